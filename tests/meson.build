@@ -45,7 +45,7 @@ if fuzz and fs.exists('fuzz/meson.build')
   subdir('fuzz')
   foreach source : fuzzers
     executable(fs.stem(source), source,
-      include_directories: test_include_dirs,
+      include_directories: [test_include_dirs, library_include],
       dependencies: engine_dep,
       link_args: '-fsanitize=fuzzer',
     )
