@@ -50,7 +50,7 @@ endif
 
 if sanitized
   args += '-fno-omit-frame-pointer'
-  if sanitize.contains('undefined')
+  if sanitize.contains('undefined') and not fuzz # tools/fuzz.sh decides whether a fuzzer goes on
     args += '-fno-sanitize-recover=undefined'
   endif
   if cc.get_id() == 'gcc'
@@ -62,6 +62,7 @@ if fuzz
     error('-Dfuzz=true needs clang: CC=clang meson setup ...')
   endif
   args += '-fsanitize=fuzzer-no-link'
+  args += '-fno-sanitize=pointer-overflow' # clang counts NULL + 0 as that, which is the end of every empty array (defined by WG14 N3322)
 endif
 add_project_arguments(args, language: 'c')
 

@@ -8,6 +8,7 @@ seconds=${FUZZ_SECONDS:-60}
 
 TMPDIR=$(mktemp -d) # data directories of those that open an engine
 export TMPDIR
+export UBSAN_OPTIONS="${UBSAN_OPTIONS:-halt_on_error=1:print_stacktrace=1}"
 trap 'rm -rf "$TMPDIR"' EXIT
 count=0
 for fuzzer in "$dir"/*_fuzz_*; do
@@ -16,7 +17,8 @@ for fuzzer in "$dir"/*_fuzz_*; do
     mkdir -p "$dir/corpus-$name"
     "$(dirname "$0")/../tests/fuzz/seeds.py" "$name" "$dir/corpus-$name"
     echo "== $name, $seconds s"
-    "$fuzzer" -max_total_time="$seconds" -print_final_stats=1 -artifact_prefix="$dir/$name-" "$dir/corpus-$name"
+    # Over a whole engine libFuzzer's entropic schedule takes a hundred times as long as the inputs. Leaks are looked for at the end.
+    "$fuzzer" -entropic=0 -detect_leaks=0 -timeout=60 -max_total_time="$seconds" -print_final_stats=1 -artifact_prefix="$dir/$name-" "$dir/corpus-$name"
     count=$((count + 1))
 done
 if [ "$count" -eq 0 ]; then

@@ -32,7 +32,9 @@ static const char fuzz_schema[] =
     "CREATE INDEX ON t1 (c0, c3); CREATE INDEX ON t1 (lower(c10)) WHERE c1 > 3;"
     "CREATE VIEW v0 AS SELECT c0, c1 FROM t0 WHERE c0 < 50 WITH CHECK OPTION;"
     "CREATE TABLE t2 (c0 int, c1 text); ANALYZE;"
-    "CREATE ROLE fuzz; GRANT ALL ON ALL TABLES IN SCHEMA public TO fuzz; GRANT CREATE ON SCHEMA public TO fuzz;";
+    "CREATE ROLE fuzz; GRANT ALL ON ALL TABLES IN SCHEMA public TO fuzz; GRANT CREATE ON SCHEMA public TO fuzz;"
+    "CREATE TABLE doomed (id int PRIMARY KEY, other int REFERENCES doomed INITIALLY DEFERRED);"
+    "GRANT INSERT ON doomed TO fuzz;";
 
 static inline void fuzz_check(int ok, const char *what, const rdb_error *error)
 {
@@ -60,26 +62,35 @@ static inline rdb_engine *fuzz_open(void)
     return engine;
 }
 
+static rdb_engine *fuzz_engine;
+static rdb_conn *fuzz_conn;
+
+/* Closing asserts that nothing has leaked. The leak sanitizer cannot tell before: it does not look into the pool's frames. */
+static inline void fuzz_close(void)
+{
+    rdb_disconnect(fuzz_conn);
+    rdb_close(fuzz_engine);
+}
+
 /* A connection in a fresh transaction. An input may have ended the last one. */
 static inline rdb_conn *fuzz_begin(void)
 {
-    static rdb_engine *engine;
-    static rdb_conn *conn;
+    static const char begin[] = "BEGIN; SET LOCAL statement_timeout = '100ms'";
     rdb_error error = {0};
-    if (engine == NULL) {
-        engine = fuzz_open();
+    if (fuzz_engine == NULL) {
+        fuzz_engine = fuzz_open();
+        (void)atexit(fuzz_close);
     }
-    if (conn != NULL && rdb_exec(conn, "BEGIN; SET LOCAL statement_timeout = '100ms'") != RDB_OK) {
-        rdb_disconnect(conn);
-        conn = NULL;
+    if (fuzz_conn != NULL && rdb_exec(fuzz_conn, begin) != RDB_OK) {
+        rdb_disconnect(fuzz_conn);
+        fuzz_conn = NULL;
     }
-    if (conn == NULL) {
-        conn = rdb_connect(engine, "fuzz", "postgres", &error);
-        fuzz_check(conn != NULL, "connect", &error);
-        fuzz_check(rdb_exec(conn, "BEGIN; SET LOCAL statement_timeout = '100ms'") == RDB_OK, "begin",
-                   rdb_last_error(conn));
+    if (fuzz_conn == NULL) {
+        fuzz_conn = rdb_connect(fuzz_engine, "fuzz", "postgres", &error);
+        fuzz_check(fuzz_conn != NULL, "connect", &error);
+        fuzz_check(rdb_exec(fuzz_conn, begin) == RDB_OK, "begin", rdb_last_error(fuzz_conn));
     }
-    return conn;
+    return fuzz_conn;
 }
 
 #endif

@@ -1,8 +1,10 @@
 /*
- * tests/fuzz/lib_fuzz_sql.c: any bytes as a statement for a whole engine: parsed, bound, planned, and run for a few rows.
+ * tests/fuzz/lib_fuzz_sql.c: any bytes as statements for a whole engine: parsed, bound, planned, and run for a few rows.
  *
- * It may fail, but never with an internal error (class XX), and the transaction can always be rolled back.
+ * Zero bytes separate them, so that an input can define what it asks about. They may fail, which ends the input, but never with an
+ * internal error (class XX), and the transaction can always be rolled back.
  */
+#include <stdbool.h>
 #include <string.h>
 
 #include "engine.h"
@@ -11,15 +13,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
 enum { ROWS = 50 };
 
-int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+static bool run(rdb_conn *conn, const char *text)
 {
-    rdb_conn *conn = fuzz_begin();
-    char *text = malloc(size + 1);
-    if (text == NULL) {
-        return 0;
-    }
-    memcpy(text, data, size);
-    text[size] = '\0';
     rdb_stmt *stmt = rdb_prepare(conn, text);
     int state = stmt == NULL ? RDB_ERROR : rdb_step(stmt);
     for (int i = 1; i < ROWS && state == RDB_ROW; i++) {
@@ -32,6 +27,31 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         fuzz_check(strncmp(rdb_last_error(conn)->sqlstate, "XX", 2) != 0, text, rdb_last_error(conn));
     }
     rdb_free(stmt);
+    return state != RDB_ERROR;
+}
+
+/* Before a further statement: is the transaction still open? Then it gets its time limit again, and a row that lets a COMMIT fail. */
+static bool may_go_on(rdb_conn *conn)
+{
+    return rdb_exec(conn, "INSERT INTO public.doomed VALUES (1, 2) ON CONFLICT DO NOTHING") == RDB_OK &&
+           rdb_exec(conn, "SET LOCAL statement_timeout = '100ms'") == RDB_OK;
+}
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+    char *text = malloc(size + 1);
+    if (text == NULL) {
+        return 0;
+    }
+    memcpy(text, data, size);
+    text[size] = '\0';
+    rdb_conn *conn = fuzz_begin();
+    for (const char *at = text; run(conn, at);) {
+        at += strlen(at) + 1;
+        if (at >= text + size || !may_go_on(conn)) {
+            break;
+        }
+    }
     free(text);
     (void)rdb_exec(conn, "ROLLBACK");
     return 0;

@@ -1,6 +1,7 @@
 #!/usr/bin/python3
 """Writes what the fuzzers of tests/fuzz begin with: tests/fuzz/seeds.py FUZZER FOLDER. Those without seeds find their way alone."""
 import pathlib
+import re
 import sys
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
@@ -8,6 +9,8 @@ sys.path.insert(0, str(ROOT / "tools"))
 import slt  # noqa: E402
 
 HEADS = ("statement", "query", "connection")
+MAKES = re.compile(r"(create|insert) (?:\w+ )*?(?:table|view|type|domain|sequence|into) (\w+)", re.I)
+SCRIPT_BYTES = 1000
 FULL = ["1", "3", "0.5", "2020-02-29", "1 day", "{a,b}", "[1]", "\\\\x00ff", "a0eebc99-9c0b-4ef8-bb6d-6bb9bd380a11", "10.0.0.1/8", "abc", "x", "12:34",
         "1e5", "7", "1.5", "2020-01-01 00:00", "12:00+01"]
 COPIES = [  # the copy of lib_fuzz_copy.c, the size of pieces, data
@@ -17,19 +20,33 @@ COPIES = [  # the copy of lib_fuzz_copy.c, the size of pieces, data
     (6, 4, "PGCOPY\n\xff\r\n\0" + "\0" * 8 + "\0\4\0\0\0\4\0\0\1\xf4" + "\xff\xff\xff\xff" * 3 + "\xff\xff"), (7, 9, "c0|c5|c6|c4\n1|{\"x\"}|[1]|2 hours\n60|\\N|\\N|\\N\n")]
 
 
-def statements():
-    """Of the SQL tests."""
-    for path in slt.find_files([str(ROOT / "tests/sql")]):
-        for record in slt.read_records(path):
-            lines = [line for line in record.lines if not line.startswith(HEADS)]
-            yield "\n".join(lines[:lines.index("----")] if "----" in lines else lines).encode()
+def statements(path):
+    for record in slt.read_records(path):
+        lines = [line for line in record.lines if not line.startswith(HEADS)]
+        yield "\n".join(lines[:lines.index("----")] if "----" in lines else lines), any(" error" in line for line in record.lines if line.startswith(HEADS))
+
+
+def scripts(path):
+    """Each statement of a file behind those that made and first filled what it names."""
+    made = {}  # name: [(place in the file, statement)], with what those need in turn
+    for place, (sql, fails) in enumerate(statements(path)):
+        target = MAKES.match(sql)
+        creates, name = (target[1].lower() == "create", target[2].lower()) if target else (False, None)
+        script = sorted({step for word in set(re.findall(r"\w+", sql.lower())) - {name if creates else None} for step in made.get(word, ())})
+        script.append((place, sql))
+        if target and not fails and (creates or (name in made and made[name][-1][1][:6].lower() == "create")):
+            made[name] = script
+        yield "\0".join(text for _, text in script)
 
 
 def main():
     fuzzer, folder = sys.argv[1], pathlib.Path(sys.argv[2])
     seeds = []
-    if fuzzer.endswith("_fuzz_sql"):
-        seeds = statements()
+    files = slt.find_files([str(ROOT / "tests/sql")])
+    if fuzzer == "parse_fuzz_sql":
+        seeds = (sql.encode() for path in files for sql, _ in statements(path))
+    elif fuzzer == "lib_fuzz_sql":
+        seeds = (script.encode() for path in files for script in scripts(path) if len(script) < SCRIPT_BYTES)
     elif fuzzer == "lib_fuzz_copy":
         seeds = (bytes([which, size]) + data.encode("latin1") for which, size, data in COPIES)
     for number, seed in enumerate(seeds):

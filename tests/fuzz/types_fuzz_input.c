@@ -2,6 +2,7 @@
  * Every type's text and binary input: no input may crash; what is accepted must be written and read back to an equal value.
  * Byte 0 picks the type, byte 1 text or binary and the typmod; the rest is the input.
  */
+#include <stdio.h>
 #include <stdlib.h>
 
 #include "types/func.h"
@@ -12,9 +13,15 @@ static const Oid types[] = {
     OID_XID,          OID_XID8,          OID_TID,      OID_PG_LSN,    OID_UUID,        OID_INT2VECTOR, OID_OIDVECTOR,
     OID_DATE,         OID_TIME,          OID_TIMETZ,   OID_TIMESTAMP, OID_TIMESTAMPTZ, OID_INTERVAL,   OID_INT4_ARRAY,
     OID_TEXT_ARRAY,   OID_NUMERIC_ARRAY, OID_REGCLASS, OID_ACLITEM,   OID_JSON,        OID_INET,       OID_CIDR,
-    OID_FLOAT8_ARRAY, OID_NAME_ARRAY};
+    OID_FLOAT8_ARRAY, OID_NAME_ARRAY,    OID_BIT,      OID_VARBIT};
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
+
+static void fail(const ValueType *t, const StrBuf *written, const char *why)
+{
+    (void)fprintf(stderr, "type %u: \"%.*s\" is not read back: %s\n", t->oid, (int)written->len, written->p, why);
+    abort();
+}
 
 /* Written as text or binary and read again, the value compares equal. */
 static void check_again(FnCtx *fx, const ValueType *t, const void *value, bool binary, Arena *arena)
@@ -26,11 +33,12 @@ static void check_again(FnCtx *fx, const ValueType *t, const void *value, bool b
     if (st == ST_OK && !sb.failed) {
         st = binary ? type_recv(fx, t, strbuf_str(&sb), arena, again) : type_in(fx, t, strbuf_str(&sb), arena, again);
         if (st != ST_OK && st != ST_OUT_OF_MEMORY) {
-            abort();
+            fail(t, &sb, fx->cx->err->message);
         }
-        bool exact = t->oid != OID_CHAR && t->oid != OID_NAME;
+        bool exact =
+            t->oid != OID_CHAR && t->oid != OID_NAME && t->oid != OID_ACLITEM; /* whose #OID is shown as a name */
         if (st == ST_OK && exact && type_compare(t) != NULL && type_cmp(t, value, again) != 0) {
-            abort();
+            fail(t, &sb, "it is another value");
         }
     }
     strbuf_done(&sb);
