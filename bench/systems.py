@@ -71,11 +71,11 @@ class System:
                 c.close()
                 return took
             except OSError:
-                time.sleep(0.001)
+                pass
             except PgError as e:  # "the database system is starting up"
                 if e.sqlstate != "57P03":
                     raise
-                time.sleep(0.001)
+            time.sleep(0.001 + (time.monotonic() - begin) / 100)  # asking more often would take a processor from recovery
         raise RuntimeError(f"{self.name} did not start:\n" + pathlib.Path(self.folder, "log").read_text(encoding="utf-8")[-2000:])
 
     def stop(self):

@@ -59,6 +59,11 @@ void vmem_free(Budget *b, void *p, size_t bytes)
     }
 }
 
+void vmem_prefault(void *p, size_t bytes)
+{
+    madvise(p, bytes, MADV_POPULATE_WRITE); /* Linux 5.14 */
+}
+
 const volatile uint32_t *fork_mark_new(Budget *b)
 {
     uint32_t *mark = vmem_alloc(b, sizeof *mark);

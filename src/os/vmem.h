@@ -12,6 +12,8 @@
  */
 MUST_CHECK void *vmem_alloc(Budget *b, size_t bytes);
 void vmem_free(Budget *b, void *p, size_t bytes);
+/* Has the kernel provide whole pages of it now instead of at their first use. Advice: changes no byte, and others may use them meanwhile. */
+void vmem_prefault(void *p, size_t bytes);
 
 /*
  * A word that reads 1 in this process and 0 in what fork() makes of it, which has none of the threads that an engine needs. NULL: no memory.

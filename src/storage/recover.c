@@ -1,7 +1,7 @@
 /*
  * storage/recover.c: redo. Every record from the checkpoint's redo position is applied to the pages whose LSN is older.
  *
- * The log is read twice: first to find its end and what it frees (analysis), then to apply it.
+ * The log is read twice: first to find its end, what it frees and which transactions it ends (analysis), then to apply it.
  *
  * R1  A page's first record after its allocation carries WAL_PAGE_INIT, so a page without a valid image (never written, punched,
  *     torn after it was freed) needs nothing before that record: other records on it are skipped, and no frame is left that
@@ -11,9 +11,21 @@
  * R3  Until store_recover has returned nothing is appended to the log; pages written meanwhile carry LSNs that are durable.
  *     So recovery may itself be cut off anywhere, and starts again from the same position.
  */
+#include "base/try.h"
 #include "storage/storage_int.h"
 
-enum { PROGRESS_EVERY_US = 2000000 };
+enum { PROGRESS_EVERY_US = 2000000, PREFAULT_FRAMES = 512 };
+
+/*
+ * Analysis mostly waits for the disk, and a third of redo's time would go to the kernel's clearing of the pool's memory. So a thread has that done
+ * beside analysis, for as many frames as the log begins pages; an empty pool gives its frames out from the first on.
+ */
+typedef struct Prefault {
+    BufPool *pool;
+    OsThread *thread;        /* started when there are PREFAULT_FRAMES */
+    uint32_t counted;        /* analysis's own */
+    _Atomic uint32_t wanted; /* frames; 0 ends the thread */
+} Prefault;
 
 typedef struct Redo {
     Store *s;
@@ -21,12 +33,51 @@ typedef struct Redo {
     int64_t said_us;
     uint64_t records;
     RedoQueue *queue;
+    Prefault prefault;
     U64Map free_extents; /* extent -> LSN of the last record that freed it whole */
     U64Map free_pages;   /* page number in a shared extent -> LSN of the last record that freed it */
     U64Map shared;       /* shared extent -> its pages in use as of the last record about it */
 } Redo;
 
 /* ---- analysis ---- */
+
+static void prefault_main(void *arg)
+{
+    Prefault *p = arg;
+    uint32_t done = 0, wanted;
+    /* Relaxed, everywhere: the number is all that is told. */
+    while ((wanted = atomic_load_explicit(&p->wanted, memory_order_relaxed)) != 0) {
+        if (done == wanted) {
+            os_park(&p->wanted, wanted, -1);
+        } else {
+            vmem_prefault(p->pool->pages + (size_t)done * PAGE_BYTES, (size_t)PREFAULT_FRAMES * PAGE_BYTES);
+            done += PREFAULT_FRAMES;
+        }
+    }
+}
+
+static void prefault_tell(Prefault *p, uint32_t wanted)
+{
+    atomic_store_explicit(&p->wanted, wanted, memory_order_relaxed);
+    os_unpark(&p->wanted, 1);
+}
+
+static Status prefault_one_more(Ctx *cx, Prefault *p)
+{
+    if (p->counted == p->pool->n_frames || ++p->counted % PREFAULT_FRAMES != 0) {
+        return ST_OK;
+    }
+    prefault_tell(p, p->counted);
+    return p->thread == NULL ? os_thread_start("prefault", prefault_main, p, cx->err, &p->thread) : ST_OK;
+}
+
+static void prefault_end(Prefault *p)
+{
+    if (p->thread != NULL) {
+        prefault_tell(p, 0);
+        os_thread_join(p->thread);
+    }
+}
 
 static bool note_shared(Redo *r, uint32_t extent, uint64_t used, Lsn lsn)
 {
@@ -58,6 +109,9 @@ static Status analyse_record(void *arg, Ctx *cx, const WalRecord *rec)
     Redo *r = arg;
     for (unsigned i = 0; i < rec->n_pages; i++) {
         const WalPage *p = &rec->pages[i];
+        if ((p->flags & WAL_PAGE_INIT) != 0 && r->s->config.background) {
+            TRY(prefault_one_more(cx, &r->prefault));
+        }
         if (p->redo != REDO_EXTENT_MAP) {
             continue;
         }
@@ -67,7 +121,8 @@ static Status analyse_record(void *arg, Ctx *cx, const WalRecord *rec)
             }
         }
     }
-    return ST_OK;
+    const StoreHooks *hooks = &r->s->registry.hooks;
+    return rec->txn.v != 0 && hooks->analyse != NULL ? hooks->analyse(hooks->arg, cx, rec->txn, rec->type) : ST_OK;
 }
 
 static bool freed_later(const Redo *r, PageId page, Lsn lsn)
@@ -149,13 +204,14 @@ static Status redo_all(Ctx *cx, Redo *r)
 
 Status store_recover(Ctx *cx, Store *s)
 {
-    Redo r = {.s = s, .from = {s->control.redo_lsn}, .said_us = os_monotonic_us()};
+    Redo r = {.s = s, .from = {s->control.redo_lsn}, .said_us = os_monotonic_us(), .prefault.pool = &s->pool};
     u64map_init(&r.free_extents, s->budget);
     u64map_init(&r.free_pages, s->budget);
     u64map_init(&r.shared, s->budget);
     Status st = dw_restore(cx, s);
     if (st == ST_OK) {
         st = wal_scan(cx, s, r.from, analyse_record, &r, true, &r.end);
+        prefault_end(&r.prefault);
     }
     if (st == ST_OK && r.end.v < s->control.checkpoint_lsn) {
         st = err_set(cx->err, ST_CORRUPTED, "the log ends at %llu, before the last checkpoint at %llu",

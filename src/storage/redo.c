@@ -7,6 +7,8 @@
  *
  * A1  A page's changes are applied in log order: within a batch along the page's list, and a batch begins when the one before is done.
  * A2  Nothing is appended to the log while batches are applied (R3), so threads only need frames, and pages written meanwhile are durable.
+ * A3  A page that the log initialises is not read: all its later changes are in the log too, and making it again costs less than asking the disk.
+ *     Should it be written half-way, the file has an older state than before, from which the next recovery goes on just as well (R3).
  */
 #include "storage/storage_int.h"
 
@@ -37,6 +39,7 @@ typedef struct Batch {
     PageList *pages;
     U64Map index; /* page -> place in `pages` */
     uint32_t used, n_changes, n_pages;
+    uint32_t recent;        /* a hint: the place found last, for changes come in runs */
     _Atomic uint32_t taken; /* pages that threads have taken */
 } Batch;
 
@@ -91,8 +94,9 @@ static Status apply_change(Ctx *cx, Store *s, const Batch *b, const Change *c, B
 static Status apply_page(Ctx *cx, Store *s, const Batch *b, const PageList *l, Applied *count)
 {
     BufFrame *f;
-    bool valid;
-    Status st = buf_fix_redo(cx, s, l->page, &f, &valid);
+    bool valid = false;
+    bool begins = (b->changes[l->first].flags & WAL_PAGE_INIT) != 0 && !buf_resident(s, l->page); /* A3 */
+    Status st = begins ? buf_fix_new(cx, s, l->page, &f) : buf_fix_redo(cx, s, l->page, &f, &valid);
     if (st != ST_OK) {
         return st;
     }
@@ -225,8 +229,9 @@ static Status hand_over(Ctx *cx, RedoQueue *q)
 
 static Status string_up(Ctx *cx, Batch *b, PageId page, int32_t change)
 {
-    uint64_t at;
-    if (u64map_get(&b->index, page.v, &at)) {
+    uint64_t at = b->recent;
+    if ((at < b->n_pages && page_eq(b->pages[at].page, page)) || u64map_get(&b->index, page.v, &at)) {
+        b->recent = (uint32_t)at;
         b->changes[b->pages[at].last].next = change;
         b->pages[at].last = change;
         return ST_OK;

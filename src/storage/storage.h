@@ -55,6 +55,8 @@ typedef struct StoreHooks {
      * log before `begin` is gone (through op_begin/store_log), and returns the oldest LSN it still needs, or LSN_MAX.
      */
     Status (*checkpoint)(void *arg, Ctx *cx, Lsn begin, Lsn *out_needed);
+    /* Recovery's first pass over the log: called for every record of a transaction, in log order, before any is replayed. */
+    Status (*analyse)(void *arg, Ctx *cx, TxnId txn, uint8_t type);
     /* Recovery reached the end of the log; pages are as of the crash. Runs before the first new operation. */
     Status (*redo_done)(void *arg, Ctx *cx);
     /* The engine stopped (failed WAL write). Called once, from the thread that met it. */
@@ -92,7 +94,7 @@ typedef struct WalRecord {
  */
 typedef Status (*RedoFn)(const WalPage *ref, uint8_t *page, Error *err);
 
-/* Called for every record during recovery, in log order, before its pages are redone (analysis). */
+/* Called for every record during recovery, in log order, before its pages are redone. */
 typedef Status (*ReplayFn)(void *arg, Ctx *cx, const WalRecord *rec);
 
 enum { REDO_KINDS = 64, WAL_TYPES = 128 };

@@ -1,7 +1,8 @@
 /*
  * txn/recover.c: what a checkpoint keeps of transactions, and rebuilding them from the log.
  *
- * Replay pushes the undo of every record of a transaction into a lane, as the first execution did, and pops it at each
+ * A first pass finds the losers: transactions that the log does not end (Mohan et al., ARIES, 1992). Of the others only delete marks and frees matter.
+ * Replay pushes the undo of every record of a loser into a lane, as the first execution did, and pops it at each
  * compensation; so when the log ends the unfinished transactions stand there as if they were running, and are rolled back by
  * the code that ROLLBACK uses. A checkpoint writes the undo of running transactions into the log again, each as of one LSN
  * (under its undo_mutex), so that replay needs nothing from before the checkpoint. But for those whose undo is a good part of what was logged
@@ -16,6 +17,26 @@ enum { PIECE_BYTES = 32768, PIECE_MAX = PIECE_BYTES + UNDO_CHUNK_BYTES, STATE_EN
 
 static Status replay_purge(Ctx *cx, TxnSystem *ts, const WalRecord *rec);
 static Status pieces_end(Ctx *cx, Txn *t, bool whole);
+
+/* ---- analysis ---- */
+
+/* StoreHooks.analyse. The set never has more members than transactions ran at a time. */
+static Status analyse(void *arg, Ctx *cx, TxnId txn, uint8_t type)
+{
+    TxnSystem *ts = arg;
+    if (type == WAL_TXN_COMMIT || type == WAL_TXN_ABORT) {
+        (void)u64map_remove(&ts->losers, txn.v, NULL);
+        return ST_OK;
+    }
+    return u64map_put(&ts->losers, txn.v, 0) ? ST_OK : ctx_nomem(cx, sizeof(struct U64Slot));
+}
+
+/* Will the record have to be undone, or does it undo one that would? */
+static bool of_loser(const TxnSystem *ts, const WalRecord *rec)
+{
+    uint64_t unused;
+    return u64map_get(&ts->losers, rec->txn.v, &unused);
+}
 
 /* ---- transactions during replay ---- */
 
@@ -198,15 +219,21 @@ static Status replay_update(Ctx *cx, Txn *t, const WalRecord *rec)
     return push(cx, t, &u);
 }
 
+/* Y2 */
+static Status note_delete_mark(Ctx *cx, TxnSystem *ts, const WalRecord *rec)
+{
+    if (rec->n_pages == 0 || rec->body_len != OBJECT_BODY_BYTES + 12) {
+        return bad(cx, rec);
+    }
+    return sweep_note(cx, ts, get_object(rec->body), rec->pages[0].id);
+}
+
 static Status replay_delete(Ctx *cx, Txn *t, const WalRecord *rec)
 {
     Tid tid;
-    if (rec->body_len != OBJECT_BODY_BYTES + 12) {
-        return bad(cx, rec);
-    }
-    Status st = one_slot(cx, rec, &tid);
+    Status st = note_delete_mark(cx, t->ts, rec);
     if (st == ST_OK) {
-        st = sweep_note(cx, t->ts, get_object(rec->body), rec->pages[0].id);
+        st = one_slot(cx, rec, &tid);
     }
     if (st != ST_OK) {
         return st;
@@ -226,6 +253,9 @@ static Status replay_heap(void *arg, Ctx *cx, const WalRecord *rec)
     Txn *t;
     if (rec->txn.v == 0) {
         return rec->type == HEAP_WAL_FREE && (rec->flags & REC_PURGE) != 0 ? replay_purge(cx, ts, rec) : ST_OK;
+    }
+    if (!of_loser(ts, rec)) {
+        return rec->type == HEAP_WAL_DELETE && (rec->flags & REC_CLR) == 0 ? note_delete_mark(cx, ts, rec) : ST_OK;
     }
     Status st = replay_txn(cx, ts, rec->txn, &t);
     if (st != ST_OK) {
@@ -292,6 +322,9 @@ static Status replay_overflow(void *arg, Ctx *cx, const WalRecord *rec)
         }
         return ST_OK;
     }
+    if (!of_loser(ts, rec)) {
+        return ST_OK;
+    }
     if (o.body_len != 8) {
         return bad(cx, rec);
     }
@@ -314,7 +347,7 @@ static Status replay_index(void *arg, Ctx *cx, const WalRecord *rec)
     TxnSystem *ts = arg;
     BTreeRecord b;
     Txn *t;
-    if (rec->txn.v == 0) {
+    if (!of_loser(ts, rec)) {
         return ST_OK;
     }
     Status st = btree_record_read(rec, &b, cx->err);
@@ -339,6 +372,9 @@ static Status replay_create(void *arg, Ctx *cx, const WalRecord *rec)
 {
     TxnSystem *ts = arg;
     Txn *t;
+    if (!of_loser(ts, rec)) {
+        return ST_OK;
+    }
     Status st = replay_txn(cx, ts, rec->txn, &t);
     if (st != ST_OK) {
         return st;
@@ -831,6 +867,7 @@ Status recover_redo_done(void *arg, Ctx *cx)
         }
     }
     u64map_clear(&ts->replay);
+    u64map_done(&ts->losers);
     VEC_DONE(&ts->stated);
     u64map_done(&ts->pending_chains);
     u64map_init(&ts->pending_chains, ts->budget);
@@ -870,5 +907,6 @@ void recover_register(TxnSystem *ts, StoreRegistry *r)
     }
     r->hooks.arg = ts;
     r->hooks.checkpoint = recover_checkpoint;
+    r->hooks.analyse = analyse;
     r->hooks.redo_done = recover_redo_done;
 }

@@ -58,6 +58,7 @@ static void init_fields(TxnSystem *ts, Vfs *vfs, Budget *budget, Log *log, const
     ts->pending.budget = ts->sweep.budget = ts->unsure.budget = budget;
     u64map_init(&ts->sweep_index, budget);
     u64map_init(&ts->replay, budget);
+    u64map_init(&ts->losers, budget);
     u64map_init(&ts->pending_objects, budget);
     u64map_init(&ts->pending_chains, budget);
     ts->stated.budget = budget;
@@ -184,6 +185,7 @@ void txn_close(Ctx *cx, TxnSystem *ts, bool checkpoint)
     VEC_DONE(&ts->unsure);
     u64map_done(&ts->sweep_index);
     u64map_done(&ts->replay);
+    u64map_done(&ts->losers);
     u64map_done(&ts->pending_objects);
     u64map_done(&ts->pending_chains);
     VEC_DONE(&ts->stated);

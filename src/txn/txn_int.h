@@ -332,6 +332,7 @@ struct TxnSystem {
     bool recovering;
     bool abandoned; /* a rollback failed: no clean stop */
     U64Map replay;  /* txn id -> Txn* during recovery */
+    U64Map losers;  /* during recovery: ids of the transactions that the log does not end */
     Mutex job_mutex;
     Cond job_cond;
     bool stop;
