@@ -179,6 +179,7 @@ typedef struct Wal {
     _Atomic bool space_wanted;   /* an operation was refused for lack of log space */
     /* RANK_WAL_PREPARE: one prepares or recycles segments at a time, which takes a while. */
     Mutex prepare_mutex;
+    uint8_t *zeros;                  /* what new segments are filled with; never written, so never resident */
     _Atomic uint64_t newest_segment; /* highest number that exists on disk, prepared; rises under prepare_mutex */
     int64_t full_until_us;           /* the disk was full: not tried again before; guarded by prepare_mutex */
 } Wal;

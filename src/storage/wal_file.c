@@ -16,7 +16,7 @@
 #include "storage/storage_int.h"
 #include "storage/wal_format.h"
 
-enum { FULL_PAUSE_US = 20000 };
+enum { FULL_PAUSE_US = 20000, ZEROS_BYTES_MOST = 1 << 20 };
 
 void wal_segment_path(uint64_t number, char out[WAL_PATH_BYTES])
 {
@@ -35,6 +35,11 @@ static uint64_t usable(const Store *s)
 
 /* ---- preparing and recycling ---- */
 
+static size_t zeros_bytes(const Store *s)
+{
+    return s->config.wal_segment_bytes < ZEROS_BYTES_MOST ? s->config.wal_segment_bytes : ZEROS_BYTES_MOST;
+}
+
 /* Other operations may be waiting for the mutex, with answers to give: a full disk is not tried again at once. */
 static Status note_full(Store *s, Status st)
 {
@@ -46,14 +51,15 @@ static Status note_full(Store *s, Status st)
 
 /*
  * Writes zeros into all of a new segment. Space that is allocated but was never written makes each later write change the file's extents,
- * and each sync of a commit write those too: it takes twice as long.
+ * and each sync of a commit write those too: it takes twice as long. Past the page cache where the log is: else each of its writes would have to
+ * drop pages there.
  */
 static Status fill_segment(const Store *s, File *f, Error *err)
 {
-    static _Alignas(FILE_ALIGN_MAX) const uint8_t zeros[64 * 1024];
     Status st = ST_OK;
-    for (uint64_t at = 0; st == ST_OK && at < s->config.wal_segment_bytes; at += sizeof zeros) {
-        st = file_write(f, zeros, sizeof zeros, at, err);
+    for (uint64_t at = 0; st == ST_OK && at < s->config.wal_segment_bytes; at += zeros_bytes(s)) {
+        uint64_t left = s->config.wal_segment_bytes - at;
+        st = file_write(f, s->wal.zeros, left < zeros_bytes(s) ? left : zeros_bytes(s), at, err);
     }
     return st;
 }
@@ -83,7 +89,7 @@ static Status prepare_one(Ctx *cx, Store *s)
     }
     w->full_until_us = 0;
     wal_segment_path(newest_segment(w) + 1, path);
-    Status st = vfs_open(s->vfs, path, FILE_CREATE, cx->err, &f);
+    Status st = vfs_open(s->vfs, path, FILE_CREATE | (s->config.direct_io ? FILE_DIRECT : 0), cx->err, &f);
     if (st != ST_OK) {
         return st;
     }
@@ -394,7 +400,8 @@ Status wal_open(Ctx *cx, Store *s)
     w->opened = true;
     w->ring = vmem_alloc(s->budget, w->ring_bytes);
     w->block = w->ring != NULL ? vmem_alloc(s->budget, WAL_BLOCK_MAX + FILE_ALIGN_MAX) : NULL;
-    if (w->block == NULL) {
+    w->zeros = w->block != NULL ? vmem_alloc(s->budget, zeros_bytes(s)) : NULL;
+    if (w->zeros == NULL) {
         return ctx_nomem(cx, w->ring_bytes);
     }
     return vfs_mkdir(s->vfs, "wal", cx->err);
@@ -441,12 +448,9 @@ void wal_close(Store *s)
         return;
     }
     file_close(w->file);
-    if (w->ring != NULL) {
-        vmem_free(s->budget, w->ring, w->ring_bytes);
-    }
-    if (w->block != NULL) {
-        vmem_free(s->budget, w->block, WAL_BLOCK_MAX + FILE_ALIGN_MAX);
-    }
+    vmem_free(s->budget, w->ring, w->ring_bytes);
+    vmem_free(s->budget, w->block, WAL_BLOCK_MAX + FILE_ALIGN_MAX);
+    vmem_free(s->budget, w->zeros, zeros_bytes(s));
     VEC_DONE(&w->live);
     cond_done(&w->durable_cond);
     cond_done(&w->flusher_cond);
