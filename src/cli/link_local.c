@@ -160,7 +160,7 @@ static Status run(Link *link, Str text, const ShellSink *sink, Error *err)
     Ctx cx;
     ctx_init(&cx, err, link->budget, NULL);
     st = engine_state(l->engine, err);
-    return st == ST_OK ? wal_wait(&cx, engine_store(l->engine), gate) : st;
+    return st == ST_OK ? wal_force(&cx, engine_store(l->engine), gate) : st;
 }
 
 static void cancel(Link *link)

@@ -258,7 +258,7 @@ bool conn_turn(rdb_conn *c, rdb_stmt *stmt)
 bool conn_durable(rdb_conn *c)
 {
     err_clear(&c->err);
-    if (wal_wait(&c->cx, engine_store(c->engine->engine), session_gate(c->session)) == ST_OK) {
+    if (wal_force(&c->cx, engine_store(c->engine->engine), session_gate(c->session)) == ST_OK) {
         return true;
     }
     error_out(&c->err, &c->last_error);

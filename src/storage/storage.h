@@ -303,6 +303,11 @@ Lsn wal_durable(Store *s);
 Lsn wal_end(Store *s); /* end of what has been reserved */
 /* Waits until the durable LSN has reached lsn. ST_CRASH_SHUTDOWN when it never will. Not interruptible by cancel. */
 STATUS wal_wait(Ctx *cx, Store *s, Lsn lsn);
+/*
+ * The same for a thread that holds no lock and has nothing else to do: unless a flush is underway it does that itself, which saves waking
+ * the flusher and being woken by it. It may call the functions of wal_on_durable.
+ */
+STATUS wal_force(Ctx *cx, Store *s, Lsn lsn);
 /* Asks the flusher to get there; returns at once. */
 void wal_request(Store *s, Lsn lsn);
 /* The same for what nobody waits for: within a fraction of a second, with whatever else has come by then. */

@@ -146,6 +146,7 @@ typedef struct Wal {
     _Atomic uint64_t requested;      /* somebody waits for this */
     _Atomic uint64_t requested_soon; /* nobody waits, but it is not to stay in memory */
     _Atomic bool flusher_rests;      /* without a time to wake up: tell it of requested_soon */
+    _Atomic bool forcing;            /* somebody is in wal_force; a hint, flush_mutex is what excludes */
     _Atomic uint64_t undo_reserved;  /* bytes promised to rollbacks */
     struct WalSlot {
         _Alignas(64) _Atomic uint64_t start;

@@ -201,6 +201,26 @@ Status wal_wait(Ctx *cx, Store *s, Lsn lsn)
     return lsn_le(lsn, wal_durable(s)) ? ST_OK : store_failed_error(s, cx->err);
 }
 
+Status wal_force(Ctx *cx, Store *s, Lsn lsn)
+{
+    Wal *w = &s->wal;
+    uint64_t durable = wal_durable(s).v;
+    if (lsn.v <= durable) {
+        return ST_OK;
+    }
+    /* Where others commit too the flusher gathers them. Relaxed, all: either way is right. */
+    if (s->threads_running && atomic_load_explicit(&w->requested, memory_order_relaxed) <= durable &&
+        !atomic_exchange_explicit(&w->forcing, true, memory_order_relaxed)) {
+        ctx_wait_begin(cx, WAIT_LOG);
+        if (wal_flush(cx, s, lsn) != ST_OK) {
+            err_clear(cx->err); /* the flusher waits for room; of a stopped engine wal_wait tells */
+        }
+        ctx_wait_end(cx);
+        atomic_store_explicit(&w->forcing, false, memory_order_relaxed);
+    }
+    return wal_wait(cx, s, lsn);
+}
+
 void wal_on_durable(Store *s, Lsn lsn, WalWaiter *waiter, void (*fn)(WalWaiter *w, bool durable))
 {
     Wal *w = &s->wal;

@@ -257,7 +257,7 @@ void worker_abort(Worker *w)
 static void acknowledge(Worker *w, Lsn gate, uint64_t ts)
 {
     Stress *s = w->s;
-    Status st = wal_wait(&w->cx, txn_store(s->ts), gate);
+    Status st = wal_force(&w->cx, txn_store(s->ts), gate);
     if (st == ST_OK) {
         model_ack(&s->model, s->sink.now != NULL ? s->sink.now(s->sink.arg) : 0, ts);
     } else {

@@ -411,6 +411,50 @@ static void after_a_failed_sync_nothing_is_acknowledged(void **state)
     close_store(f, true);
 }
 
+static void who_commits_alone_flushes_the_log_himself(void **state)
+{
+    Fixture *f = *state;
+    f->config.background = true;
+    open_store(f, true);
+    Lsn lsn = append(f, 8);
+    OK(f, wal_force(&f->cx, f->store, lsn));
+    assert_true(lsn_le(lsn, wal_durable(f->store)));
+    assert_true(atomic_load(&f->store->wal.requested) < lsn.v); /* the flusher was not asked */
+    lsn = append(f, 8);
+    simdisk_fail_at(f->disk, SIM_SYNCS, 1, true, ST_IO_ERROR);
+    FAILS(f, ST_CRASH_SHUTDOWN, wal_force(&f->cx, f->store, lsn));
+    assert_false(lsn_le(lsn, wal_durable(f->store)));
+    close_store(f, false);
+}
+
+/* A3, and enough of them for the thread that prefaults the pool. */
+static void recovery_reads_no_page_that_the_log_begins(void **state)
+{
+    enum { PAGES = 1100 };
+    Fixture *f = *state;
+    BufStats stats;
+    f->config.background = true;
+    f->config.pool_bytes = (size_t)4 * PAGES * PAGE_BYTES;
+    f->config.checkpoint_wal_bytes = 1 << 30;
+    open_store(f, true);
+    ObjectRef ref = make_object(f);
+    StoreObject *o = open_object(f, ref);
+    for (uint32_t i = 0; i < PAGES; i++) {
+        set_cell(f, o, add_page(f, o), 1, i + 7);
+    }
+    object_close(o);
+    cut_power(f, 0);
+    open_store(f, false);
+    buf_stats(f->store, &stats);
+    assert_true(stats.misses < 10);
+    o = open_object(f, ref);
+    for (uint32_t i = 0; i < PAGES; i++) {
+        assert_int_equal(get_cell(f, o, i, 1), i + 7);
+    }
+    object_close(o);
+    close_store(f, false);
+}
+
 /* The data file fails: reading and rolling back go on, new work does not; a restart finds everything. */
 static void a_failing_data_file_makes_the_store_read_only(void **state)
 {
@@ -555,6 +599,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(waiters_left_at_close_are_told, setup_sim, teardown),
         cmocka_unit_test_setup_teardown(waiters_are_told_when_a_layer_above_stops_the_engine, setup_sim, teardown),
         cmocka_unit_test_setup_teardown(after_a_failed_sync_nothing_is_acknowledged, setup_sim, teardown),
+        cmocka_unit_test_setup_teardown(who_commits_alone_flushes_the_log_himself, setup_sim, teardown),
+        cmocka_unit_test_setup_teardown(recovery_reads_no_page_that_the_log_begins, setup_sim, teardown),
         cmocka_unit_test_setup_teardown(a_failing_data_file_makes_the_store_read_only, setup_sim, teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
