@@ -23,9 +23,12 @@ void heap_table_init(HeapTable *t, StoreObject *object)
 
 uint32_t heap_row_bytes(const HeapLayout *l, const HeapValue *row)
 {
-    uint32_t fixed;
-    uint32_t strings;
-    heap_row_parts(l, row, &fixed, &strings);
+    uint32_t strings = 0;
+    for (unsigned c = 0; c < l->n_columns; c++) {
+        const HeapColumn *col = &l->columns[c];
+        uint32_t len = heap_out_of_line(col->width, heap_effective(col, &row[c]));
+        strings += len > 0 && !heap_value_eq(col->width, &row[c], &col->fill) ? len : 0;
+    }
     return strings;
 }
 

@@ -169,9 +169,10 @@ static HeapFit insert_need(HeapInsert *b, const HeapValue *row, RowNeed *out)
 /* The lowest free slot: reuse first, then grow. There is one. */
 static unsigned take_slot(HeapInsert *b)
 {
-    if (b->page != NULL && b->next_slot < heap_head_const(b->page)->n_slots) {
+    const HeapHead *h = b->page != NULL ? heap_head_const(b->page) : NULL;
+    if (h != NULL && h->n_used < h->n_slots && b->next_slot < h->n_slots) {
         const PageU64 *used = heap_used_const(b->page);
-        unsigned n_slots = heap_head_const(b->page)->n_slots;
+        unsigned n_slots = h->n_slots;
         for (unsigned w = b->next_slot / 64; w < heap_words(n_slots); w++) {
             uint64_t unused = ~used[w];
             if (w == b->next_slot / 64) {
@@ -243,6 +244,22 @@ HeapFit heap_insert_add(HeapInsert *b, const HeapValue *row, Tid *out_tid)
     return HEAP_FITS;
 }
 
+/* In column order, whatever order the rows brought them in. Returns their end. */
+static uint8_t *write_new_arrays(const HeapInsert *b, uint8_t *at)
+{
+    uint64_t made[HEAP_COLUMNS_MAX / 64] = {0};
+    for (unsigned i = 0; i < b->n_new; i++) {
+        made[b->new_columns[i] / 64] |= UINT64_C(1) << (b->new_columns[i] % 64);
+    }
+    for (unsigned w = 0; w < ARRAY_LEN(made); w++) {
+        for (uint64_t bits = made[w]; bits != 0; bits &= bits - 1) {
+            unsigned c = w * 64 + (unsigned)__builtin_ctzll(bits);
+            at = heap_entry_write(at, c, b->layout->columns[c].width, &b->layout->columns[c].fill);
+        }
+    }
+    return at;
+}
+
 /*
  * An array that a later row brought is missing from the images of the rows before it, which say NULL or FILL for the
  * column: both are right for an array made by the same record.
@@ -260,16 +277,8 @@ void heap_insert_end(HeapInsert *b)
     for (unsigned i = 0; i < (consecutive ? 1u : b->n_rows); i++, at += 2) {
         store_u16(at, (uint16_t)(b->slots[i] | (consecutive ? 0x8000 : 0)));
     }
-    /* In column order, whatever order the rows brought them in. */
-    uint64_t made[HEAP_COLUMNS_MAX / 64] = {0};
-    for (unsigned i = 0; i < b->n_new; i++) {
-        made[b->new_columns[i] / 64] |= UINT64_C(1) << (b->new_columns[i] % 64);
-    }
-    for (unsigned w = 0; w < ARRAY_LEN(made) && b->n_new != 0; w++) {
-        for (uint64_t bits = made[w]; bits != 0; bits &= bits - 1) {
-            unsigned c = w * 64 + (unsigned)__builtin_ctzll(bits);
-            at = heap_entry_write(at, c, b->layout->columns[c].width, &b->layout->columns[c].fill);
-        }
+    if (b->n_new > 0) {
+        at = write_new_arrays(b, at);
     }
     b->data.len = (uint32_t)(at - b->data.data);
     ASSERT(b->data.len <= HEAP_DATA_MAX);

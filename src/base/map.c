@@ -146,7 +146,7 @@ bool u64map_remove(U64Map *m, uint64_t key, uint64_t *out_value)
 
 bool u64map_next(const U64Map *m, size_t *io_cursor, uint64_t *out_key, uint64_t *out_value)
 {
-    while (*io_cursor < m->capacity) {
+    while (m->count > 0 && *io_cursor < m->capacity) {
         const struct U64Slot *slot = &m->slots[(*io_cursor)++];
         if (slot->key != EMPTY_KEY) {
             *out_key = slot->key;

@@ -323,7 +323,7 @@ static Status dispatch(ExprState *s, uint32_t id, const uint16_t *sel, uint32_t 
     const Step *t = &s->program->steps[id];
     switch ((StepKind)t->kind) {
     case STEP_CONST: return set_constant(s, id, t->expr->u.value);
-    case STEP_COLUMN: s->steps[id].v = &s->chunk->columns[t->column]; return ST_OK;
+    case STEP_COLUMN: break; /* step_eval has it */
     case STEP_PARAM: return eval_param(s, id);
     case STEP_CALL: return eval_call(s, id, sel, n);
     case STEP_ROW: return eval_row(s, id, sel, n);
@@ -368,8 +368,10 @@ Status step_eval(ExprState *s, uint32_t id, const uint16_t *sel, uint32_t n, con
     const Step *t = &s->program->steps[id];
     StepState *state = &s->steps[id];
     ASSERT_SLOW(n > 0);
-    if (!step_is_fresh(s, t, state)) {
-        if (UNLIKELY(!os_stack_ok(OS_STACK_RESERVE))) {
+    if (t->kind == STEP_COLUMN) {
+        state->v = &s->chunk->columns[t->column];
+    } else if (!step_is_fresh(s, t, state)) {
+        if (UNLIKELY(t->nargs > 0 && !os_stack_ok(OS_STACK_RESERVE))) {
             return err_set(s->cx->err, ST_STATEMENT_TOO_COMPLEX, NULL);
         }
         Status st = t->row_free ? eval_row_free(s, id, sel) : dispatch(s, id, sel, n);

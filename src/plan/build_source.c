@@ -1,6 +1,7 @@
 /*
  * plan/build_source.c: where rows come from that are no tables: VALUES, functions, WITH queries, COPY.
  */
+#include "expr/fold.h"
 #include "plan/build.h"
 
 Status build_values(Planner *p, const Rel *r, Physical **out)
@@ -16,6 +17,10 @@ Status build_values(Planner *p, const Rel *r, Physical **out)
     for (size_t i = 0; i < n; i++) {
         TRY(place_expr(p, l->u.values.rows[i], &cells[i]));
         TRY(expr_rep(&p->b, cells[i], &l->columns.v[i % width].type, &cells[i]));
+        if (cells[i]->nargs > 0 &&
+            l->u.values.n_rows == 1) { /* a single row is run again and again; many are not worth it */
+            TRY(expr_fold(&p->b, NULL, cells[i], &cells[i]));
+        }
         if (!expr_is_const(cells[i])) {
             TRY(PUSH(p, &computed, cells[i]));
         }

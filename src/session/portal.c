@@ -393,7 +393,9 @@ static Status begin_planned(Session *s, Portal *p)
         }
         p->columns = p->columns != NULL ? &now->physical->output : NULL;
     }
-    TRY(block_may_change(s, p->plan->logical, tree_command(p->statement->tree)));
+    if (s->own->block.read_only) {
+        TRY(block_may_change(s, p->plan->logical, tree_command(p->statement->tree)));
+    }
     TRY(block_statement(s, p));
     p->env = session_exec_env(s);
     p->env.params = p->params;

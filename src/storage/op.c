@@ -334,20 +334,30 @@ typedef struct RecordWriter {
     uint64_t at;
 } RecordWriter;
 
-static void put(RecordWriter *r, const void *p, uint32_t len)
-{
-    static const uint8_t zeros[8] = {0};
-    wal_copy_in(r->w, r->at, p, len);
-    uint32_t pad = (8 - (len & 7)) & 7;
-    if (pad > 0) {
-        wal_copy_in(r->w, r->at + len, zeros, pad);
-    }
-    r->at += len + pad;
-}
-
 static uint32_t padded(uint32_t n)
 {
     return (n + 7u) & ~7u;
+}
+
+/* Records and the ring are multiples of a word, so none lies across the ring's end. */
+static inline void store_word(const RecordWriter *r, uint64_t at, uint64_t word)
+{
+    store_u64(r->w->ring + (at & (r->w->ring_bytes - 1)), word);
+}
+
+static inline void put_word(RecordWriter *r, uint64_t word)
+{
+    store_word(r, r->at, word);
+    r->at += sizeof word;
+}
+
+static inline void put(RecordWriter *r, const void *p, uint32_t len)
+{
+    if (len % 8 != 0) {
+        store_word(r, r->at + len / 8 * 8, 0); /* the padding */
+    }
+    wal_copy_in(r->w, r->at, p, len);
+    r->at += padded(len);
 }
 
 static void apply(const StoreRegistry *reg, const LogPage *lp)
@@ -364,9 +374,12 @@ static void apply(const StoreRegistry *reg, const LogPage *lp)
 }
 
 /* All pages of the record: the caller's, then the space pages. */
-static unsigned gather(StoreOp *op, const LogPage *pages, unsigned n, LogPage *all)
+static const LogPage *gather(StoreOp *op, const LogPage *pages, unsigned n, LogPage all[WAL_PAGES_MAX])
 {
     ASSERT(n + op->n_space <= WAL_PAGES_MAX);
+    if (op->n_space == 0) {
+        return pages;
+    }
     if (n > 0) {
         memcpy(all, pages, n * sizeof *pages);
     }
@@ -374,15 +387,16 @@ static unsigned gather(StoreOp *op, const LogPage *pages, unsigned n, LogPage *a
         struct OpSpace *sp = &op->space[i];
         all[n + i] = (LogPage){.frame = sp->frame, .redo = REDO_OBJECT_MAP, .data = sp->data, .len = sp->len};
     }
-    return n + op->n_space;
+    return all;
 }
 
 Lsn store_log(StoreOp *op, uint8_t type, uint8_t flags, TxnId txn, const LogPage *pages, unsigned n_pages,
               const void *body, uint32_t body_len)
 {
     Store *s = op->store;
-    LogPage all[WAL_PAGES_MAX];
-    unsigned n = gather(op, pages, n_pages, all);
+    LogPage room[WAL_PAGES_MAX];
+    const LogPage *all = gather(op, pages, n_pages, room);
+    unsigned n = n_pages + op->n_space;
     uint32_t total = RECORD_HEADER_BYTES + 16 * n + padded(body_len);
     for (unsigned i = 0; i < n; i++) {
         total += padded(all[i].len);
@@ -391,20 +405,13 @@ Lsn store_log(StoreOp *op, uint8_t type, uint8_t flags, TxnId txn, const LogPage
     }
     WalSpace space = wal_take(op, total);
     RecordWriter r = {&s->wal, space.start.v};
-    uint8_t head[RECORD_HEADER_BYTES + 16 * WAL_PAGES_MAX];
-    store_u32(head, total);
-    head[4] = type;
-    head[5] = flags;
-    head[6] = (uint8_t)n;
-    head[7] = 0;
-    store_u64(head + 8, txn.v);
-    store_u64(head + 16, body_len);
+    put_word(&r, total | (uint64_t)type << 32 | (uint64_t)flags << 40 | (uint64_t)n << 48);
+    put_word(&r, txn.v);
+    put_word(&r, body_len);
     for (unsigned i = 0; i < n; i++) {
-        uint8_t *ref = head + RECORD_HEADER_BYTES + (size_t)16 * i;
-        store_u64(ref, buf_page_id(all[i].frame).v | (uint64_t)all[i].redo << 40 | (uint64_t)all[i].flags << 48);
-        store_u64(ref + 8, all[i].len);
+        put_word(&r, buf_page_id(all[i].frame).v | (uint64_t)all[i].redo << 40 | (uint64_t)all[i].flags << 48);
+        put_word(&r, all[i].len);
     }
-    put(&r, head, RECORD_HEADER_BYTES + 16 * n);
     for (unsigned i = 0; i < n; i++) {
         put(&r, all[i].data, all[i].len);
         page_header(all[i].frame->page)->lsn = space.end.v;
