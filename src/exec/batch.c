@@ -82,11 +82,10 @@ static STATUS open_view(Op *op, Batch *b)
     return op_new_view(op, types, n, &b->row);
 }
 
-STATUS batch_open(Op *op, Writer *w, LogicalModifyKind kind, const PhysicalExprs *values, const BatchSet *set,
-                  uint32_t rows, bool reads_old, bool shows_old, Batch *out)
+STATUS batch_open(Op *op, const PhysicalModify *plan, Writer *w, LogicalModifyKind kind, const PhysicalExprs *values,
+                  const BatchSet *set, uint32_t rows, bool reads_old, bool shows_old, Batch *out)
 {
     Arena *a = &op->exec->arena;
-    const PhysicalModify *plan = &op->node->u.modify;
     *out = (Batch){.writer = w,
                    .plan = plan,
                    .kind = kind,

@@ -1,5 +1,5 @@
 /*
- * exec/batch.h: rows on their way into a table. Private to INSERT, UPDATE, DELETE and ON CONFLICT.
+ * exec/batch.h: rows on their way into a table. Private to INSERT, UPDATE, DELETE, MERGE and ON CONFLICT.
  *
  * Key idea: all that can be done for many rows at a time is done before the first one is written: new values, old rows where they are
  * needed, NOT NULL and CHECK. Then the rows are written one by one, up to the first that violates something: only then is its error
@@ -63,8 +63,8 @@ typedef struct Batch {
 
 STATUS batch_set_open(Op *op, const Writer *w, const PhysicalModifyColumn *set, uint32_t n, BatchSet *out);
 /* `values` are the new values' expressions, `rows` the most rows of a child's chunk. */
-STATUS batch_open(Op *op, Writer *w, LogicalModifyKind kind, const PhysicalExprs *values, const BatchSet *set,
-                  uint32_t rows, bool reads_old, bool shows_old, Batch *out);
+STATUS batch_open(Op *op, const PhysicalModify *plan, Writer *w, LogicalModifyKind kind, const PhysicalExprs *values,
+                  const BatchSet *set, uint32_t rows, bool reads_old, bool shows_old, Batch *out);
 /* For rows of another run, with other parameters perhaps. */
 void batch_renew(Batch *b);
 void batch_end(Batch *b); /* also of a zeroed one */

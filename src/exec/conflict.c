@@ -55,7 +55,8 @@ STATUS conflict_open(Modify *m)
     }
     st = batch_set_open(m->op, &m->writer, c->set, c->n_set, &m->conflict_set);
     if (st == ST_OK) {
-        st = batch_open(m->op, &m->writer, LOGICAL_UPDATE, &c->values, &m->conflict_set, m->rows, true, true, &m->one);
+        st = batch_open(m->op, m->main.plan, &m->writer, LOGICAL_UPDATE, &c->values, &m->conflict_set, m->rows, true,
+                        true, &m->one);
     }
     if (st == ST_OK) {
         st = op_exprs_open(m->op, &c->views, m->rows, &m->views);

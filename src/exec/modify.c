@@ -50,8 +50,8 @@ static Status modify_open(Op *op)
     if (st == ST_OK) {
         bool reads_old = (plan->kind == LOGICAL_UPDATE && (m->set.keyed || m->set.linked)) ||
                          (plan->kind == LOGICAL_DELETE && m->writer.tells_old);
-        st =
-            batch_open(op, &m->writer, plan->kind, &plan->values, &m->set, m->rows, reads_old, plan->old_row, &m->main);
+        st = batch_open(op, plan, &m->writer, plan->kind, &plan->values, &m->set, m->rows, reads_old, plan->old_row,
+                        &m->main);
     }
     if (st == ST_OK && plan->kind != LOGICAL_INSERT) {
         st = open_pins(m);
@@ -138,7 +138,7 @@ static STATUS change_again(Modify *m, uint32_t i, Tid tid, bool *out_done)
     TxnRowResult result = TXN_ROW_CHANGED;
     Status st = ST_OK;
     if (!m->one_open) {
-        st = batch_open(m->op, &m->writer, plan->kind, &plan->values, &m->set, m->rows, m->main.reads_old,
+        st = batch_open(m->op, plan, &m->writer, plan->kind, &plan->values, &m->set, m->rows, m->main.reads_old,
                         plan->old_row, b);
         m->one_open = true;
     }
