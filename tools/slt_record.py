@@ -29,7 +29,7 @@ def record(lines, connection):
     except PgError as e:
         return [f"statement error {e.sqlstate}", *lines]
     if not result.columns:
-        count = re.fullmatch(r"(UPDATE|DELETE|INSERT 0) (\d+)", result.tag or "")
+        count = re.fullmatch(r"(UPDATE|DELETE|MERGE|INSERT 0) (\d+)", result.tag or "")
         return [f"statement count {count[2]}" if count else "statement ok", *lines]
     rows = [[show(v, "U") for v in row] for row in result.rows]
     ordered = re.search(r"order\s+by", sql, re.IGNORECASE) or len(rows) < 2

@@ -49,6 +49,7 @@ typedef enum BindPlace {
     PLACE_GENERATED, /* GENERATED ALWAYS AS (...) */
     PLACE_TRANSFORM, /* ALTER COLUMN TYPE ... USING */
     PLACE_COPY_WHERE,
+    PLACE_MERGE_WHEN,
 } BindPlace;
 
 typedef struct RangeColumn {
@@ -406,6 +407,9 @@ STATUS bind_places(Binder *b, Logical *query, LogicalStatement *out);
 /* modify.c */
 STATUS bind_modify(Binder *b, Scope *parent, AstNode *node, Rows *out);
 STATUS bind_copy_rows(Binder *b, const AstCopyStmt *copy, Rows *out);
+
+/* merge.c */
+STATUS bind_merge(Binder *b, const AstMergeStmt *q, Rows *out);
 
 /* finish.c */
 STATUS bind_finish(Binder *b, LogicalStatement *s);

@@ -246,7 +246,7 @@ static Status bind_rows(Binder *b, const Root *root, Rows *out)
     case AST_INSERT_STMT:
     case AST_UPDATE_STMT:
     case AST_DELETE_STMT: return bind_modify(b, NULL, stmt, out);
-    case AST_MERGE_STMT: return bind_unsupported(b, stmt->location, "MERGE");
+    case AST_MERGE_STMT: return bind_merge(b, (const AstMergeStmt *)stmt, out);
     default: return bind_unsupported(b, stmt->location, statement_name(stmt));
     }
 }

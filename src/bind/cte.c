@@ -174,6 +174,9 @@ Status bind_with(Binder *b, Scope *s, const AstWithClause *with)
 {
     for (uint32_t i = 0; with != NULL && i < with->ctes.count; i++) {
         const AstCommonTableExpr *c = AST_CAST(with->ctes.items[i], CommonTableExpr, COMMON_TABLE_EXPR);
+        if (c->query->tag == AST_MERGE_STMT) {
+            return bind_error(b, c->node.location, ST_FEATURE_NOT_SUPPORTED, "MERGE not supported in WITH query");
+        }
         for (uint32_t k = 0; k < i; k++) {
             if (str_eq(((AstCommonTableExpr *)with->ctes.items[k])->name, c->name)) {
                 return bind_error(b, c->node.location, ST_DUPLICATE_ALIAS,

@@ -126,6 +126,30 @@ static void put_conflict(StrBuf *sb, const LogicalConflict *c, int depth)
     }
 }
 
+static void put_modify(StrBuf *sb, const LogicalModify *m, int depth)
+{
+    static const char *const kinds[] = {"insert", "update", "delete", "merge"};
+    strbuf_printf(sb, " %s %s", kinds[m->kind], m->relation->name);
+    for (uint32_t i = 0; i < m->n_set; i++) {
+        strbuf_printf(sb, " %d=", m->set[i].attribute);
+        put_expr(sb, m->set[i].value, depth);
+    }
+    for (uint32_t i = 0; i < m->n_generated; i++) {
+        strbuf_printf(sb, " generated %d=", m->generated[i].attribute);
+        put_expr(sb, m->generated[i].value, depth);
+    }
+    put_conflict(sb, m->conflict, depth);
+    put_exprs(sb, m->returning.v, m->returning.n, depth);
+    for (uint32_t i = 0; m->merge != NULL && i < m->merge->n_whens; i++) {
+        const LogicalWhen *w = &m->merge->whens[i];
+        strbuf_puts(sb, w->matched ? " matched" : " not-matched");
+        put_exprs(sb, &w->condition, w->condition != NULL, depth);
+        if (w->action != NULL) {
+            put_modify(sb, w->action, depth);
+        }
+    }
+}
+
 static void put_node(StrBuf *sb, const Logical *l, int depth)
 {
     static const char *const names[] = {"scan",    "values",      "functions",     "input",     "cte-scan", "filter",
@@ -171,23 +195,7 @@ static void put_node(StrBuf *sb, const Logical *l, int depth)
         put_exprs(sb, &l->u.limit.offset, l->u.limit.offset != NULL, depth);
         break;
     case LOGICAL_SET_OPERATION: strbuf_printf(sb, " %d", (int)l->u.set_operation.kind); break;
-    case LOGICAL_MODIFY:
-        strbuf_printf(sb, " %s %s",
-                      l->u.modify.kind == LOGICAL_INSERT   ? "insert"
-                      : l->u.modify.kind == LOGICAL_UPDATE ? "update"
-                                                           : "delete",
-                      l->u.modify.relation->name);
-        for (uint32_t i = 0; i < l->u.modify.n_set; i++) {
-            strbuf_printf(sb, " %d=", l->u.modify.set[i].attribute);
-            put_expr(sb, l->u.modify.set[i].value, depth);
-        }
-        for (uint32_t i = 0; i < l->u.modify.n_generated; i++) {
-            strbuf_printf(sb, " generated %d=", l->u.modify.generated[i].attribute);
-            put_expr(sb, l->u.modify.generated[i].value, depth);
-        }
-        put_conflict(sb, l->u.modify.conflict, depth);
-        put_exprs(sb, l->u.modify.returning.v, l->u.modify.returning.n, depth);
-        break;
+    case LOGICAL_MODIFY: put_modify(sb, &l->u.modify, depth); break;
     default: break;
     }
     strbuf_puts(sb, " ->");

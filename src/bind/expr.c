@@ -33,6 +33,7 @@ const char *bind_place_name(BindPlace place)
         [PLACE_GENERATED] = "column generation expressions",
         [PLACE_TRANSFORM] = "transform expressions",
         [PLACE_COPY_WHERE] = "COPY FROM WHERE conditions",
+        [PLACE_MERGE_WHEN] = "MERGE WHEN conditions",
     };
     return names[place];
 }

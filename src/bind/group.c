@@ -87,7 +87,7 @@ static Status each_set(LogicalExprFn *fn, void *arg, const LogicalModifyColumn *
     return ST_OK;
 }
 
-static Status each_of_modify(LogicalModify *m, LogicalExprFn *fn, void *arg)
+static Status each_of_modify(const LogicalModify *m, LogicalExprFn *fn, void *arg)
 {
     TRY(each_set(fn, arg, m->set, m->n_set));
     for (uint32_t i = 0; i < m->n_checks; i++) {
@@ -97,6 +97,11 @@ static Status each_of_modify(LogicalModify *m, LogicalExprFn *fn, void *arg)
         TRY(each_set(fn, arg, m->conflict->set, m->conflict->n_set));
         TRY(each(fn, arg, m->conflict->view_conditions, m->conflict->n_views));
         TRY(each(fn, arg, &m->conflict->condition, 1));
+    }
+    for (uint32_t i = 0; m->merge != NULL && i < m->merge->n_whens; i++) {
+        const LogicalWhen *w = &m->merge->whens[i];
+        TRY(each(fn, arg, &w->condition, 1));
+        TRY(w->action != NULL ? each_of_modify(w->action, fn, arg) : ST_OK);
     }
     TRY(each_set(fn, arg, m->generated, m->n_generated));
     return each(fn, arg, m->returning.v, m->returning.n);

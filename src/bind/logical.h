@@ -67,7 +67,7 @@ typedef enum LogicalKind {
     LOGICAL_SET_OPERATION,
     LOGICAL_RECURSIVE, /* WITH RECURSIVE: base, step over a work table */
     LOGICAL_LOCK,      /* FOR UPDATE and the like */
-    LOGICAL_MODIFY,    /* INSERT, UPDATE, DELETE; produces RETURNING's columns */
+    LOGICAL_MODIFY,    /* INSERT, UPDATE, DELETE, MERGE; produces RETURNING's columns */
 } LogicalKind;
 
 typedef enum LogicalJoinKind {
@@ -165,12 +165,26 @@ typedef struct LogicalConflict {
     uint32_t n_views;
 } LogicalConflict;
 
-typedef enum LogicalModifyKind { LOGICAL_INSERT, LOGICAL_UPDATE, LOGICAL_DELETE } LogicalModifyKind;
+/* WHEN [NOT] MATCHED. An action says what is set, generated and checked; child and row_columns are those of the MERGE. */
+typedef struct LogicalWhen {
+    bool matched;
+    const Expr *condition;              /* NULL = true */
+    const struct LogicalModify *action; /* NULL: DO NOTHING */
+} LogicalWhen;
+
+/* MERGE. The child is the source joined with the target; LogicalModify.row is NULL where there is no match. */
+typedef struct LogicalMerge {
+    const char *alias; /* of the target */
+    const LogicalWhen *whens;
+    uint32_t n_whens;
+} LogicalMerge;
+
+typedef enum LogicalModifyKind { LOGICAL_INSERT, LOGICAL_UPDATE, LOGICAL_DELETE, LOGICAL_MERGE } LogicalModifyKind;
 
 typedef struct LogicalModify {
     LogicalModifyKind kind;
     const CatRelation *relation;
-    ColumnId row; /* UPDATE, DELETE: the child's column with the row's TID (a hidden system column of the scan) */
+    ColumnId row; /* but of INSERT: the child's column with the row's TID (a hidden system column of the scan) */
     const ColumnId *partners; /* the same of the tables in FROM or USING */
     uint32_t n_partners;
     const LogicalModifyColumn *set; /* INSERT: all columns that are not plain defaults NULL; UPDATE: those set */
@@ -188,6 +202,7 @@ typedef struct LogicalModify {
         *row_columns;       /* [relation->n_columns] ids by which checks and RETURNING name the new (DELETE: old) row */
     LogicalExprs returning; /* one for each output column */
     const LogicalConflict *conflict; /* ON CONFLICT; NULL = none */
+    const LogicalMerge *merge;       /* of LOGICAL_MERGE, which itself sets and checks nothing */
 } LogicalModify;
 
 struct Logical {

@@ -18,6 +18,7 @@ bind_sources = files(
   'hypothetical.c',
   'inline.c',
   'json_record.c',
+  'merge.c',
   'modify.c',
   'overload.c',
   'polymorphic.c',

@@ -160,8 +160,7 @@ Status modify_row(Modify *m, const char *name, const ColumnId **out_ids, RangeIt
     return ST_OK;
 }
 
-/* `conditions`: what the views above ask of the row. */
-static Status bind_checks(Modify *m, RangeItem *row, const Expr *const *conditions)
+Status modify_checks(Modify *m, RangeItem *row, const Expr *const *conditions)
 {
     Binder *b = m->b;
     uint32_t n_max = m->rel->n_constraints + modify_views(m) + 1u;
@@ -238,7 +237,7 @@ static Status finish(Modify *m, const AstOnConflict *conflict, const AstList *re
         TRY(bind_conflict(m, conflict, seen, &m->l->u.modify.conflict));
     }
     if (m->l->u.modify.kind != LOGICAL_DELETE) {
-        TRY(bind_checks(m, row, conditions));
+        TRY(modify_checks(m, row, conditions));
     }
     return bind_returning(m, seen, returning, out);
 }
@@ -267,7 +266,7 @@ static Status through_views(Modify *m, const AstRangeVar *rv, Logical **io_scan)
     return modify_view_columns(m);
 }
 
-static Status start(Modify *m, Binder *b, Scope *parent, const AstWithClause *with, const AstRangeVar *rv, AclMode want,
+Status modify_start(Modify *m, Binder *b, Scope *parent, const AstWithClause *with, const AstRangeVar *rv, AclMode want,
                     LogicalModifyKind kind, Logical **out_scan)
 {
     *m = (Modify){.b = b, .s = scope_new(b, parent)};
@@ -308,10 +307,10 @@ typedef struct InsertColumn {
 } InsertColumn;
 typedef BIND_VEC(InsertColumn) ColumnList;
 
-static Status insert_columns(Modify *m, const AstInsertStmt *q, ColumnList *out)
+static Status insert_columns(Modify *m, const AstList *names, ColumnList *out)
 {
-    for (uint32_t i = 0; i < q->columns.count; i++) {
-        const AstResTarget *t = AST_CAST(q->columns.items[i], ResTarget, RES_TARGET);
+    for (uint32_t i = 0; i < names->count; i++) {
+        const AstResTarget *t = AST_CAST(names->items[i], ResTarget, RES_TARGET);
         InsertColumn c = {.part = t->path.count > 0 ? t : NULL};
         TRY(target_column(m, t, &c.column));
         for (uint32_t k = 0; k < out->n; k++) {
@@ -322,7 +321,7 @@ static Status insert_columns(Modify *m, const AstInsertStmt *q, ColumnList *out)
         }
         TRY(PUSH(m->b, out, c));
     }
-    for (uint32_t i = 0; q->columns.count == 0 && i < m->n_columns; i++) {
+    for (uint32_t i = 0; names->count == 0 && i < m->n_columns; i++) {
         if (!m->columns[i].dropped) {
             TRY(PUSH(m->b, out, (InsertColumn){.column = &m->columns[i]}));
         }
@@ -330,14 +329,14 @@ static Status insert_columns(Modify *m, const AstInsertStmt *q, ColumnList *out)
     return ST_OK;
 }
 
-static Status check_width(Modify *m, const AstInsertStmt *q, const ColumnList *columns, uint32_t n, int32_t at)
+static Status check_width(Modify *m, const AstList *names, const ColumnList *columns, uint32_t n, int32_t at)
 {
     if (n > columns->n) {
         return bind_error(m->b, at, ST_SYNTAX_ERROR, "INSERT has more expressions than target columns");
     }
-    return n < columns->n && q->columns.count > 0 ? bind_error(m->b, q->columns.items[n]->location, ST_SYNTAX_ERROR,
-                                                               "INSERT has more target columns than expressions")
-                                                  : ST_OK;
+    return n < columns->n && names->count > 0 ? bind_error(m->b, names->items[n]->location, ST_SYNTAX_ERROR,
+                                                           "INSERT has more target columns than expressions")
+                                              : ST_OK;
 }
 
 /* Into what the statement sets. `e` is cast by now, but for parts. */
@@ -379,17 +378,14 @@ static Status columns_of_child(Modify *m, const ColumnList *columns, const Expr 
     return ST_OK;
 }
 
-/* Read as of its column; DEFAULT is the column's. */
-static Status insert_cell(Modify *m, Scope *s, AstOverriding overriding, const InsertColumn *to, AstNode *cell,
-                          const Expr **out)
+/* Read as of its column; `e` NULL is DEFAULT, the column's. */
+static Status insert_value(Modify *m, AstOverriding overriding, const InsertColumn *to, const Expr *e, const Expr **out)
 {
     const CatColumn *c = to->column;
-    const Expr *e;
-    bool as_default = cell->tag == AST_SET_TO_DEFAULT;
+    bool as_default = e == NULL;
     if (as_default) {
         TRY(to->part != NULL ? modify_no_default(m, to->part) : ST_OK);
     } else {
-        TRY(bind_expr_at(m->b, s, cell, PLACE_VALUES, &e));
         TRY(check_given(m, c, overriding, &as_default));
     }
     if (as_default) {
@@ -418,11 +414,13 @@ static Status insert_values(Modify *m, const AstInsertStmt *q, const AstSelectSt
         if (n > columns->n) {
             const Expr *extra;
             TRY(bind_expr_at(b, s, row->items[columns->n], PLACE_VALUES, &extra));
-            return check_width(m, q, columns, n, expr_leftmost(extra));
+            return check_width(m, &q->columns, columns, n, expr_leftmost(extra));
         }
-        TRY(check_width(m, q, columns, n, -1));
+        TRY(check_width(m, &q->columns, columns, n, -1));
         for (uint32_t k = 0; k < n; k++) {
-            TRY(insert_cell(m, s, q->overriding, &columns->v[k], row->items[k], &cells[i * n + k]));
+            const Expr *e = NULL;
+            TRY(row->items[k]->tag != AST_SET_TO_DEFAULT ? bind_expr_at(b, s, row->items[k], PLACE_VALUES, &e) : ST_OK);
+            TRY(insert_value(m, q->overriding, &columns->v[k], e, &cells[i * n + k]));
         }
     }
     TRY(bind_logical(b, LOGICAL_VALUES, NULL, NULL, &m->l->left));
@@ -445,7 +443,7 @@ static Status insert_select(Modify *m, const AstInsertStmt *q, ColumnList *colum
         return bind_unsupported(b, q->source->location, "this source of INSERT");
     }
     TRY(bind_select_in(b, s, (AstSelectStmt *)q->source, false, &rows));
-    TRY(check_width(m, q, columns, rows.n, -1));
+    TRY(check_width(m, &q->columns, columns, rows.n, -1));
     for (uint32_t i = 0; i < rows.n; i++) {
         const LogicalColumn *c = &rows.columns[i];
         const Expr *e;
@@ -491,6 +489,39 @@ static Status missing_defaults(Modify *m)
     return ST_OK;
 }
 
+/* As in a select list, s.* stands for several values. DEFAULT is one without an expression. */
+static Status expand_cell(Modify *m, AstNode *cell, Targets *io)
+{
+    AstResTarget target = {.node = {AST_RES_TARGET, cell->location}, .value = cell};
+    AstNode *item = &target.node;
+    if (cell->tag == AST_SET_TO_DEFAULT) {
+        return PUSH(m->b, io, (Target){0});
+    }
+    return bind_targets(m->b, m->s, &(AstList){&item, 1}, PLACE_VALUES, io);
+}
+
+Status modify_insert_row(Modify *m, const AstList *names, const AstList *cells, AstOverriding overriding)
+{
+    ColumnList columns = {0};
+    Targets values = {0};
+    int32_t extra_at = -1;
+    TRY(insert_columns(m, names, &columns));
+    for (uint32_t i = 0; i < cells->count; i++) {
+        TRY(expand_cell(m, cells->items[i], &values));
+        if (values.n > columns.n && extra_at < 0) {
+            const Expr *extra = values.v[columns.n].expr;
+            extra_at = extra != NULL ? expr_leftmost(extra) : cells->items[i]->location;
+        }
+    }
+    TRY(check_width(m, names, &columns, values.n, extra_at));
+    for (uint32_t i = 0; i < values.n; i++) {
+        const Expr *e;
+        TRY(insert_value(m, overriding, &columns.v[i], values.v[i].expr, &e));
+        TRY(put_given(m, &columns.v[i], e));
+    }
+    return missing_defaults(m);
+}
+
 static Status insert(Binder *b, Scope *parent, const AstInsertStmt *q, Rows *out)
 {
     Modify m;
@@ -500,8 +531,8 @@ static Status insert(Binder *b, Scope *parent, const AstInsertStmt *q, Rows *out
     bool reads = conflict != NULL && conflict->infer != NULL; /* it names columns */
     bool updates = conflict != NULL && conflict->action == AST_CONFLICT_UPDATE;
     AclMode want = ACL_INSERT | (reads ? ACL_SELECT : 0) | (updates ? ACL_UPDATE : 0);
-    TRY(start(&m, b, parent, q->with, q->relation, want, LOGICAL_INSERT, &unused_scan));
-    TRY(insert_columns(&m, q, &columns));
+    TRY(modify_start(&m, b, parent, q->with, q->relation, want, LOGICAL_INSERT, &unused_scan));
+    TRY(insert_columns(&m, &q->columns, &columns));
     const AstSelectStmt *values = (const AstSelectStmt *)q->source;
     bool plain = values != NULL && values->node.tag == AST_SELECT_STMT && values->values.count > 0 &&
                  values->order_by.count == 0 && values->limit == NULL && values->offset == NULL && values->with == NULL;
@@ -618,7 +649,7 @@ Status bind_copy_rows(Binder *b, const AstCopyStmt *copy, Rows *out)
     Modify m;
     Logical *unused_scan = NULL;
     ColumnList columns = {0};
-    TRY(start(&m, b, NULL, NULL, copy->relation, ACL_INSERT, LOGICAL_INSERT, &unused_scan));
+    TRY(modify_start(&m, b, NULL, NULL, copy->relation, ACL_INSERT, LOGICAL_INSERT, &unused_scan));
     TRY(copy_columns(&m, &copy->columns, &columns));
     TRY(bind_logical(b, LOGICAL_INPUT, NULL, NULL, &m.l->left));
     TRY(columns_of_child(&m, &columns, NULL));
@@ -772,7 +803,7 @@ static Status update(Binder *b, Scope *parent, const AstUpdateStmt *q, Rows *out
 {
     Modify m;
     Logical *scan = NULL;
-    TRY(start(&m, b, parent, q->with, q->relation, ACL_UPDATE, LOGICAL_UPDATE, &scan));
+    TRY(modify_start(&m, b, parent, q->with, q->relation, ACL_UPDATE, LOGICAL_UPDATE, &scan));
     TRY(rows_to_change(&m, scan, &q->from, q->where));
     TRY(modify_set(&m, &q->targets));
     return finish(&m, NULL, &q->returning, out);
@@ -782,7 +813,7 @@ static Status delete (Binder *b, Scope *parent, const AstDeleteStmt *q, Rows *ou
 {
     Modify m;
     Logical *scan = NULL;
-    TRY(start(&m, b, parent, q->with, q->relation, ACL_DELETE, LOGICAL_DELETE, &scan));
+    TRY(modify_start(&m, b, parent, q->with, q->relation, ACL_DELETE, LOGICAL_DELETE, &scan));
     TRY(rows_to_change(&m, scan, &q->using, q->where));
     return finish(&m, NULL, &q->returning, out);
 }

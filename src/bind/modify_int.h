@@ -1,5 +1,5 @@
 /*
- * bind/modify_int.h: what modify.c and conflict.c share. Private to them.
+ * bind/modify_int.h: what the files that bind changes of tables share. Private to them.
  */
 #ifndef RDB_BIND_MODIFY_INT_H
 #define RDB_BIND_MODIFY_INT_H
@@ -30,6 +30,9 @@ typedef struct Modify {
     BIND_VEC(LogicalModifyColumn) set;
 } Modify;
 
+/* Binds WITH, makes m->l and opens the target, which is not yet among the names of m->s; *out_scan reads it. */
+STATUS modify_start(Modify *m, Binder *b, Scope *parent, const AstWithClause *with, const AstRangeVar *rv, AclMode want,
+                    LogicalModifyKind kind, Logical **out_scan);
 const CatColumn *modify_column(const Modify *m, Str name); /* NULL: there is none */
 /* Stored text as an expression over the items of s. */
 STATUS modify_stored_expr(Binder *b, Scope *s, const char *text, BindPlace place, const Expr **out);
@@ -45,6 +48,10 @@ STATUS modify_put_part(Modify *m, const CatColumn *c, const AstResTarget *to, co
 STATUS modify_no_default(Modify *m, const AstResTarget *to); /* 0A000 for DEFAULT in a part */
 /* Binds the generated columns over the new row; `all`: also those that read nothing that is set. */
 STATUS modify_generated(Modify *m, RangeItem *row, bool all);
+/* Binds the CHECK constraints over the new row. `conditions`: what the views above ask of it; NULL without views. */
+STATUS modify_checks(Modify *m, RangeItem *row, const Expr *const *conditions);
+/* INSERT (names) VALUES (cells) over the items of m->s, and the defaults of all other columns, into m->set. */
+STATUS modify_insert_row(Modify *m, const AstList *names, const AstList *cells, AstOverriding overriding);
 
 /* updatable.c */
 /* Opens the target, and below views what they select from: m->table, m->views. 55000 when a view cannot be changed. */

@@ -217,6 +217,15 @@ Status scope_row(Binder *b, Scope *s, const AstColumnRef *ref, const Expr **out)
                         : scope_missing_table(b, s, schema, n->items[n->count - 1], ref->node.location);
 }
 
+static Status check_system_column(Binder *b, const Scope *s, Str name, int32_t location)
+{
+    if (s->place != PLACE_MERGE_WHEN || name_is("tableoid", name)) {
+        return ST_OK;
+    }
+    return bind_error(b, location, ST_INVALID_COLUMN_REFERENCE,
+                      "cannot use system column \"%s\" in MERGE WHEN condition", name.p);
+}
+
 static Status bare_column(Binder *b, Scope *s, const AstColumnRef *ref, const Expr **out, Target *out_target)
 {
     Str name = ref->names.items[0];
@@ -238,6 +247,7 @@ static Status bare_column(Binder *b, Scope *s, const AstColumnRef *ref, const Ex
                 if (!is_system) {
                     continue;
                 }
+                TRY(check_system_column(b, s, name, location));
                 if (found != NULL || system != NULL) {
                     return bind_error(b, location, ST_AMBIGUOUS_COLUMN, "column reference \"%s\" is ambiguous", name.p);
                 }
@@ -294,7 +304,8 @@ Status scope_column_ref(Binder *b, Scope *s, const AstColumnRef *ref, const Expr
         return found_column(b, c, location, out, out_target);
     }
     TRY(scope_system_column(b, level_of(s, item), item, column.p, location, out, &is_system));
-    return is_system ? ST_OK : scope_missing_column(b, s, table.p, column.p, location);
+    return is_system ? check_system_column(b, s, column, location)
+                     : scope_missing_column(b, s, table.p, column.p, location);
 }
 
 static Status item_targets(Binder *b, const RangeItem *item, int32_t location, Targets *out)

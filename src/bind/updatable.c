@@ -151,6 +151,16 @@ static Status refuse(Modify *m, const CatRelation *rel, LogicalModifyKind kind, 
     return st;
 }
 
+static Status refuse_merge(Modify *m, const CatRelation *rel)
+{
+    Status st = bind_error(m->b, -1, ST_FEATURE_NOT_SUPPORTED, "cannot execute MERGE on relation \"%s\"", rel->name);
+    err_detail(m->b->cx->err, "This operation is not supported for %s.",
+               rel->kind == 'v'   ? "views"
+               : rel->kind == 'm' ? "materialized views"
+                                  : "sequences");
+    return st;
+}
+
 /* The relation that a view selects from becomes the target; *out_scan reads the table at the bottom. */
 static Status open_below(Modify *m, const CatRelation *rel, AclMode want, LogicalModifyKind kind, Logical **out_scan)
 {
@@ -188,6 +198,9 @@ Status modify_open(Modify *m, const AstRangeVar *rv, AclMode want, LogicalModify
 {
     TRY(bind_table(m->b, m->s, rv, LOCK_ROW_EXCLUSIVE, want, &m->table, out_scan));
     const CatRelation *rel = m->table->rel;
+    if (kind == LOGICAL_MERGE && rel->kind != 'r') {
+        return refuse_merge(m, rel);
+    }
     if (rel->kind == 'm' && m->views != NULL) {
         return refuse(m, m->views->rel, kind, no_single_table);
     }

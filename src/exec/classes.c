@@ -28,6 +28,7 @@ static const OpClass *const classes[PHYSICAL_KIND_COUNT] = {
     [PHYSICAL_RECURSIVE] = &op_recursive,
     [PHYSICAL_LOCK_ROWS] = &op_lock_rows,
     [PHYSICAL_MODIFY] = &op_modify,
+    [PHYSICAL_MERGE_INTO] = &op_merge_into,
 };
 /* clang-format on */
 

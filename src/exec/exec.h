@@ -112,6 +112,7 @@ ExecPages exec_pages(const Ctx *cx);
 /* EXPLAIN (ANALYZE): per node of the plan, with those below it; times and pages are only taken when asked for before the first exec_next. */
 typedef struct ExecNodeStats {
     uint64_t rows, loops, spilled_bytes, rows_removed;
+    uint64_t merged[LOGICAL_DELETE + 1]; /* MERGE: rows changed, by the kind of action */
     int64_t startup_us, total_us;
     ExecPages pages;
 } ExecNodeStats;

@@ -225,5 +225,6 @@ extern const OpClass op_distinct, op_set_operation;              /* distinct.c, 
 extern const OpClass op_sort;                                    /* sort.c */
 extern const OpClass op_lock_rows;                               /* lock_rows.c */
 extern const OpClass op_modify;                                  /* modify.c */
+extern const OpClass op_merge_into;                              /* merge_into.c */
 
 #endif

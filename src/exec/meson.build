@@ -18,6 +18,8 @@ exec_sources = files(
   'kept.c',
   'key_set.c',
   'merge.c',
+  'merge_into.c',
+  'merge_when.c',
   'nested_loop.c',
   'lock_rows.c',
   'modify.c',

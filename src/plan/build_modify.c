@@ -1,5 +1,5 @@
 /*
- * plan/build_modify.c: INSERT, UPDATE, DELETE.
+ * plan/build_modify.c: INSERT, UPDATE, DELETE, MERGE.
  */
 #include "plan/build.h"
 
@@ -119,15 +119,63 @@ static Status build_partners(Planner *p, const LogicalModify *m, PhysicalModify 
     return build_row_columns(p, m->partners, m->n_partners, rows, ranges);
 }
 
+/* What is set, generated and checked. */
+static Status build_new_row(Planner *p, const LogicalModify *m, PhysicalModify *out)
+{
+    *out = (PhysicalModify){.kind = m->kind, .relation = m->relation, .range = UINT32_MAX, .row_ids = m->row_columns};
+    TRY(build_set(p, m, m->set, m->n_set, &out->values, &out->set, &out->n_set));
+    TRY(build_new_values(p, m->relation, m->generated, m->n_generated, &out->generated));
+    return build_checks(p, m, out);
+}
+
+static Status build_when(Planner *p, const LogicalWhen *w, PhysicalWhen *out)
+{
+    out->matched = w->matched;
+    if (w->action != NULL) {
+        out->action = ARENA_NEW(p->b.arena, PhysicalModify);
+        if (out->action == NULL) {
+            return plan_nomem(p);
+        }
+        TRY(build_new_row(p, w->action, out->action));
+        TRY(w->matched ? names_old_row(p, w->action, out->action) : ST_OK);
+    }
+    return place_exprs(p, &w->condition, w->condition != NULL, &out->condition);
+}
+
+/* layout.c makes `row` a position, and finds `attributes`. */
+static Status build_merge_into(Planner *p, const Logical *l, Physical *join, Physical **out)
+{
+    const LogicalModify *m = &l->u.modify;
+    PhysicalMergeInto x = {.relation = m->relation,
+                           .alias = m->merge->alias,
+                           .row = m->row,
+                           .whens = ARENA_ARRAY(p->b.arena, PhysicalWhen, m->merge->n_whens),
+                           .n_whens = m->merge->n_whens};
+    bool changes_matched = false;
+    ASSERT(l->left->kind == LOGICAL_JOIN);
+    if (x.whens == NULL) {
+        return plan_nomem(p);
+    }
+    for (uint32_t i = 0; i < x.n_whens; i++) {
+        TRY(build_when(p, &m->merge->whens[i], &x.whens[i]));
+        changes_matched |= x.whens[i].matched && x.whens[i].action != NULL;
+    }
+    TRY(changes_matched ? place_exprs(p, &l->left->u.join.condition, 1, &x.on) : ST_OK);
+    TRY(build_node(p, PHYSICAL_MERGE_INTO, join, NULL, out));
+    (*out)->u.merge_into = x;
+    return build_delivers(p, *out, &l->columns, NULL);
+}
+
 Status build_modify(Planner *p, const Rel *r, Physical **out)
 {
     const LogicalModify *m = &r->l->u.modify;
-    PhysicalModify x = {.kind = m->kind, .relation = m->relation, .range = UINT32_MAX, .row_ids = m->row_columns};
+    PhysicalModify x;
     Physical *n;
     TRY(build_rel(p, r->left, (Exprs){0}, &n));
-    TRY(build_set(p, m, m->set, m->n_set, &x.values, &x.set, &x.n_set));
-    TRY(build_new_values(p, m->relation, m->generated, m->n_generated, &x.generated));
-    TRY(build_checks(p, m, &x));
+    if (m->kind == LOGICAL_MERGE) {
+        return build_merge_into(p, r->l, n, out);
+    }
+    TRY(build_new_row(p, m, &x));
     if (m->conflict != NULL) {
         TRY(build_conflict(p, m, &x));
     }

@@ -67,14 +67,11 @@ static void check_join(const Check *c, const Physical *n)
     ASSERT(n->kind != PHYSICAL_NESTED_LOOP || (j->kind != LOGICAL_RIGHT && j->kind != LOGICAL_FULL));
 }
 
-static void check_modify(const Physical *n)
+static void check_new_row(const PhysicalModify *m)
 {
-    const PhysicalModify *m = &n->u.modify;
     check_exprs(&m->values);
     check_exprs(&m->generated);
     check_exprs(&m->checks);
-    check_exprs(&m->returning);
-    ASSERT(n->n_columns == m->returning.n);
     for (uint32_t i = 0; i < m->n_set; i++) {
         const ValueType *column = &m->relation->columns[m->set[i].attribute - 1].value_type;
         uint32_t value = m->set[i].value;
@@ -82,7 +79,29 @@ static void check_modify(const Physical *n)
         ASSERT(rep_same(column, value < m->values.n ? &m->values.exprs[value]->type
                                                     : &m->generated.exprs[value - m->values.n]->type));
     }
+}
+
+static void check_modify(const Physical *n)
+{
+    const PhysicalModify *m = &n->u.modify;
+    check_new_row(m);
+    check_exprs(&m->returning);
+    ASSERT(n->n_columns == m->returning.n);
     ASSERT(m->kind == LOGICAL_INSERT || (m->row < n->left->n_columns && n->left->types[m->row].oid == OID_INT8));
+}
+
+static void check_merge_into(const Physical *n)
+{
+    const PhysicalMergeInto *m = &n->u.merge_into;
+    ASSERT(n->n_columns == 0 && m->row < n->left->n_columns && m->attributes[m->row] == ATTRIBUTE_ROW);
+    check_exprs(&m->on);
+    for (const PhysicalWhen *w = m->whens; w < m->whens + m->n_whens; w++) {
+        check_exprs(&w->condition);
+        if (w->action != NULL) {
+            ASSERT(w->matched == (w->action->kind != LOGICAL_INSERT) && (!w->matched || m->on.n == 1));
+            check_new_row(w->action);
+        }
+    }
 }
 
 static void check_window(const Physical *n)
@@ -165,6 +184,7 @@ static void check_node(Check *c, const Physical *n)
     case PHYSICAL_SET_OPERATION:
     case PHYSICAL_RECURSIVE: check_sides(n); break;
     case PHYSICAL_MODIFY: check_modify(n); break;
+    case PHYSICAL_MERGE_INTO: check_merge_into(n); break;
     default: break;
     }
 }

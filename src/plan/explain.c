@@ -207,6 +207,34 @@ static Status put_conflict(Explain *x, const PhysicalModify *m)
     return explain_first(x, "Conflict Filter", &m->conflict->condition);
 }
 
+/* What became of the rows of MERGE's join. */
+static void put_merged(Explain *x, const Physical *n)
+{
+    static const char *const keys[] = {"Tuples Inserted", "Tuples Updated", "Tuples Deleted", "Tuples Skipped"};
+    static const char *const words[] = {"inserted", "updated", "deleted", "skipped"};
+    ExplainActual a, join;
+    if (x->o->actual == NULL) {
+        return;
+    }
+    own_actual(x, n, &a);
+    own_actual(x, n->left, &join);
+    const double counts[] = {a.inserted, a.updated, a.deleted, join.rows - a.inserted - a.updated - a.deleted};
+    if (!is_text(x)) {
+        for (size_t i = 0; i < ARRAY_LEN(counts); i++) {
+            explain_number(x, keys[i], counts[i], 0);
+        }
+    } else if (join.rows > 0) {
+        explain_indent(x);
+        strbuf_puts(x->out, "Tuples:");
+        for (size_t i = 0; i < ARRAY_LEN(counts); i++) {
+            if (counts[i] > 0) {
+                strbuf_printf(x->out, " %s=%.0f", words[i], counts[i]);
+            }
+        }
+        strbuf_putc(x->out, '\n');
+    }
+}
+
 /* One set: a line of text, a group of lists elsewhere. */
 static Status put_grouping_set(Explain *x, const PhysicalExprs *set)
 {
@@ -264,6 +292,7 @@ static Status node_details(Explain *x, const Shown *s)
         return explain_first(x, "Join Filter", &n->u.join.condition);
     case PHYSICAL_NESTED_LOOP: return explain_first(x, "Join Filter", &n->u.join.condition);
     case PHYSICAL_MODIFY: return put_conflict(x, &n->u.modify);
+    case PHYSICAL_MERGE_INTO: put_merged(x, n); return ST_OK;
     case PHYSICAL_SORT: return explain_keys(x, "Sort Key", &n->u.sort.keys, n->u.sort.keys.n, n->u.sort.order, false);
     case PHYSICAL_AGGREGATE:
         return n->u.aggregate.grouping_sets != NULL
@@ -373,6 +402,16 @@ static Status find_in(Subplans *s, const PhysicalExprs *e)
     return ST_OK;
 }
 
+/* Not in `on`: the join shows the same. */
+static Status find_in_whens(Subplans *s, const PhysicalMergeInto *m)
+{
+    for (const PhysicalWhen *w = m->whens; w < m->whens + m->n_whens; w++) {
+        TRY(find_in(s, &w->condition));
+        TRY(w->action != NULL ? find_in(s, &w->action->values) : ST_OK);
+    }
+    return ST_OK;
+}
+
 static Status find_subplans(Subplans *s, const Physical *n)
 {
     switch (n->kind) {
@@ -399,6 +438,7 @@ static Status find_subplans(Subplans *s, const Physical *n)
     case PHYSICAL_SORT: return find_in(s, &n->u.sort.keys);
     case PHYSICAL_LIMIT: TRY(find_in(s, &n->u.limit.count)); return find_in(s, &n->u.limit.offset);
     case PHYSICAL_MODIFY: TRY(find_in(s, &n->u.modify.values)); return find_in(s, &n->u.modify.returning);
+    case PHYSICAL_MERGE_INTO: return find_in_whens(s, &n->u.merge_into);
     default: return ST_OK;
     }
 }

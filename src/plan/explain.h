@@ -28,7 +28,8 @@ typedef struct ExplainSetting {
 typedef struct ExplainActual {
     double startup_ms, total_ms;
     double rows, loops;
-    double rows_removed; /* by the node's own conditions */
+    double rows_removed;               /* by the node's own conditions */
+    double inserted, updated, deleted; /* by MERGE */
     ExplainPages pages;
 } ExplainActual;
 

@@ -83,6 +83,7 @@ Title explain_title(const Physical *n)
     case PHYSICAL_MODIFY:
         name = operations[n->u.modify.kind];
         return (Title){.type = "ModifyTable", .text = name, .operation = name};
+    case PHYSICAL_MERGE_INTO: return (Title){.type = "ModifyTable", .text = "Merge", .operation = "Merge"};
     default: break;
     }
     return (Title){.type = name, .text = name};
@@ -102,6 +103,10 @@ static void target_of(const Explain *x, const Physical *n, const char **out_key,
         *out_alias = n->u.scan.alias;
         break;
     case PHYSICAL_MODIFY: *out_name = n->u.modify.relation->name; break;
+    case PHYSICAL_MERGE_INTO:
+        *out_name = n->u.merge_into.relation->name;
+        *out_alias = n->u.merge_into.alias;
+        break;
     case PHYSICAL_CTE_SCAN:
     case PHYSICAL_WORK_SCAN:
         *out_key = "CTE Name";
@@ -122,6 +127,7 @@ static const CatRelation *relation_of(const Physical *n)
 {
     return n->kind == PHYSICAL_SEQ_SCAN || n->kind == PHYSICAL_INDEX_SCAN ? n->u.scan.relation
            : n->kind == PHYSICAL_MODIFY                                   ? n->u.modify.relation
+           : n->kind == PHYSICAL_MERGE_INTO                               ? n->u.merge_into.relation
                                                                           : NULL;
 }
 

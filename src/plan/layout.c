@@ -412,14 +412,26 @@ static Status lay_conflict(Planner *p, const PhysicalModify *m, const ExprLayout
     return compile(p, &c->condition, &both);
 }
 
-static Status lay_modify(Planner *p, Physical *n)
+/* What is set, generated and checked. */
+static Status lay_new_row(Planner *p, PhysicalModify *m, const ExprLayout *from, ExprLayout *out_row)
 {
-    PhysicalModify *m = &n->u.modify;
     ValueType *types = ARENA_ARRAY(p->b.arena, ValueType, m->relation->n_columns);
-    ExprLayout both;
     if (types == NULL) {
         return plan_nomem(p);
     }
+    for (uint32_t i = 0; i < m->relation->n_columns; i++) {
+        types[i] = m->relation->columns[i].value_type;
+    }
+    *out_row = (ExprLayout){m->row_ids, types, m->relation->n_columns};
+    TRY(compile(p, &m->values, from));
+    TRY(compile(p, &m->generated, out_row));
+    return compile(p, &m->checks, out_row);
+}
+
+static Status lay_modify(Planner *p, Physical *n)
+{
+    PhysicalModify *m = &n->u.modify;
+    ExprLayout row, both;
     TRY(use_exprs(p, &m->values));
     TRY(use_exprs(p, &m->returning));
     if (m->kind != LOGICAL_INSERT) {
@@ -436,19 +448,51 @@ static Status lay_modify(Planner *p, Physical *n)
     for (uint32_t i = 0; i < m->n_partners; i++) {
         partners[i] = position(n->left, partners[i]);
     }
-    for (uint32_t i = 0; i < m->relation->n_columns; i++) {
-        types[i] = m->relation->columns[i].value_type;
-    }
-    ExprLayout row = {m->row_ids, types, m->relation->n_columns};
     ExprLayout from = layout_of(n->left);
+    TRY(lay_new_row(p, m, &from, &row));
     TRY(join_layouts(p, &row, &from, &both));
-    TRY(compile(p, &m->values, &from));
-    TRY(compile(p, &m->generated, &row));
-    TRY(compile(p, &m->checks, &row));
     if (m->conflict != NULL) {
         TRY(lay_conflict(p, m, &row));
     }
     return compile(p, &m->returning, &both);
+}
+
+/* For each column of the node, the attribute that it is of the scan's table; 0: it comes from elsewhere. */
+static Status attributes_of(Planner *p, const Physical *n, const Logical *scan, const int16_t **out)
+{
+    int16_t *attributes = ARENA_ARRAY(p->b.arena, int16_t, n->n_columns);
+    if (attributes == NULL) {
+        return plan_nomem(p);
+    }
+    for (uint32_t i = 0; i < n->n_columns; i++) {
+        const Column *c = plan_column(p, n->ids[i]);
+        if (c->producer == scan) {
+            attributes[i] = scan->u.scan.attributes[c->index];
+        }
+    }
+    *out = attributes;
+    return ST_OK;
+}
+
+static Status lay_merge_into(Planner *p, Physical *n)
+{
+    PhysicalMergeInto *m = &n->u.merge_into;
+    for (PhysicalWhen *w = m->whens; w < m->whens + m->n_whens; w++) {
+        TRY(use_exprs(p, &w->condition));
+        TRY(w->action != NULL ? use_exprs(p, &w->action->values) : ST_OK);
+    }
+    TRY(use_exprs(p, &m->on));
+    TRY(use(p, m->row));
+    TRY(layout(p, &n->left, (Wanted){0}));
+    TRY(attributes_of(p, n->left, plan_column(p, m->row)->producer, &m->attributes));
+    m->row = position(n->left, m->row);
+    ExprLayout from = layout_of(n->left);
+    for (PhysicalWhen *w = m->whens; w < m->whens + m->n_whens; w++) {
+        ExprLayout row;
+        TRY(compile(p, &w->condition, &from));
+        TRY(w->action != NULL ? lay_new_row(p, w->action, &from, &row) : ST_OK);
+    }
+    return compile(p, &m->on, &from);
 }
 
 static Status lay_aggregate(Planner *p, Physical *n)
@@ -506,6 +550,7 @@ static Status lay_kind(Planner *p, Physical **io, Wanted w, uint32_t mark)
     case PHYSICAL_RECURSIVE: return lay_sides(p, n);
     case PHYSICAL_LOCK_ROWS: return lay_lock(p, n, w);
     case PHYSICAL_MODIFY: return lay_modify(p, n);
+    case PHYSICAL_MERGE_INTO: return lay_merge_into(p, n);
     case PHYSICAL_KIND_COUNT: break;
     }
     return err_set(p->cx->err, ST_INTERNAL, "no layout for node %d", (int)n->kind);

@@ -51,6 +51,7 @@ typedef enum PhysicalKind {
     PHYSICAL_RECURSIVE,     /* left: base, right: step */
     PHYSICAL_LOCK_ROWS,
     PHYSICAL_MODIFY,
+    PHYSICAL_MERGE_INTO,
     PHYSICAL_KIND_COUNT
 } PhysicalKind;
 
@@ -277,6 +278,25 @@ typedef struct PhysicalModify {
     const PhysicalConflict *conflict; /* NULL = none */
 } PhysicalModify;
 
+/* WHEN [NOT] MATCHED. An action's child is that of the MERGE; it has no row, range, partners, returning or conflict. */
+typedef struct PhysicalWhen {
+    bool matched;
+    PhysicalExprs condition; /* one boolean over the child's chunk; n 0 = true */
+    PhysicalModify *action;  /* NULL: DO NOTHING */
+} PhysicalWhen;
+
+/* MERGE: each row of the child, the join of source and target, goes to the first WHEN that it satisfies. Delivers nothing. */
+typedef struct PhysicalMergeInto {
+    const CatRelation *relation;
+    const char *alias;
+    uint32_t row; /* column of the child's chunk with the target's TID, which is NULL where nothing matched */
+    PhysicalWhen *whens;
+    uint32_t n_whens;
+    /* For a target row that another transaction has changed: */
+    const int16_t *attributes; /* by column of the child's chunk: the target's attribute; 0: it is the source's */
+    PhysicalExprs on;          /* the join's condition, over the child's chunk; n 0: nothing is updated or deleted */
+} PhysicalMergeInto;
+
 typedef struct PhysicalLockRows {
     TxnRowLock strength;
     LockWait wait;
@@ -343,6 +363,7 @@ struct Physical {
         } set_operation;
         PhysicalLockRows lock;
         PhysicalModify modify;
+        PhysicalMergeInto merge_into;
     } u;
 };
 

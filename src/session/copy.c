@@ -128,6 +128,9 @@ static Status check_query(Copy *c, const AstNode *query)
                                : query->tag == AST_UPDATE_STMT ? &((const AstUpdateStmt *)query)->returning
                                : query->tag == AST_DELETE_STMT ? &((const AstDeleteStmt *)query)->returning
                                                                : NULL;
+    if (query->tag == AST_MERGE_STMT) {
+        return fail(c, ST_FEATURE_NOT_SUPPORTED, "MERGE not supported in COPY");
+    }
     if (returning != NULL && returning->count == 0) {
         return fail(c, ST_FEATURE_NOT_SUPPORTED, "COPY query must have a RETURNING clause");
     }

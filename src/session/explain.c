@@ -144,6 +144,9 @@ static void actual_of(void *arg, uint32_t node, ExplainActual *out)
                            .rows = (double)n->rows,
                            .loops = (double)n->loops,
                            .rows_removed = (double)n->rows_removed,
+                           .inserted = (double)n->merged[LOGICAL_INSERT],
+                           .updated = (double)n->merged[LOGICAL_UPDATE],
+                           .deleted = (double)n->merged[LOGICAL_DELETE],
                            .pages = pages_between((ExecPages){0}, n->pages)};
 }
 

@@ -188,3 +188,24 @@ select grouping(sum(a)) from t group by a
 select a from t group by grouping(a)
 select grouping(a,a,a,a,a,a,a,a,a,a,a,a,a,a,a,a,a,a,a,a,a,a,a,a,a,a,a,a,a,a,a,a) from t group by a
 select a from t fetch first 1 row with ties
+merge into t using u on t.a = u.a when matched then delete when matched and t.a > 1 then do nothing
+merge into t using t on true when matched then delete
+merge into t using (select t.a) s on true when matched then delete
+merge into t using u on a = 1 when matched then delete
+merge into t using u on count(*) = 1 when matched then delete
+merge into t using u on t.a = u.a when matched and t.a then delete
+merge into t using u on t.a = u.a when matched and count(*) > 1 then delete
+merge into t using u on t.a = u.a when matched and rank() over () > 1 then delete
+merge into t using u on t.a = u.a when matched and generate_series(1, 2) > 1 then delete
+merge into t using u on t.a = u.a when matched and t.xmin = t.xmax then delete
+merge into t using u on t.a = u.a when not matched and ctid is null then do nothing
+merge into t using u on t.a = u.a when matched then update set d = 1
+merge into t using u on t.a = u.a when not matched and t.a > 1 then do nothing
+merge into t using u on t.a = u.a when not matched then insert values (1, b)
+merge into t using u on t.a = u.a when not matched then insert values (1, 'b', 3, 4 + 4)
+merge into t using u on t.a = u.a when not matched then insert (a, b) values (1)
+merge into t using u on t.a = u.a when not matched then insert (a, a) values (1, 1)
+merge into t using u on t.a = u.a when not matched then insert values (u.*)
+merge into t using u on t.a = u.a when not matched then insert values (max(a))
+with recursive r as (select 1) merge into t using r on true when matched then delete
+with m as (merge into t using u on true when matched then delete) select 1

@@ -78,12 +78,13 @@ static void fail_each_allocation(Sql *s, const char *sql)
     StrBuf right;
     bool fired;
     OK(&s->f, run_with_fault(s, sql, -1, false, &right, &fired));
-    assert_true(right.len > 0);
+    const bool has_rows = strncmp(sql, "merge ", 6) != 0;
+    assert_true((right.len > 0) == has_rows);
     fired = true;
     for (int64_t n = 1; fired; n++) {
         StrBuf text;
         Status st = run_with_fault(s, sql, n, n % 2 == 0, &text, &fired);
-        if (st != (fired ? ST_OUT_OF_MEMORY : ST_OK) || (!fired && strcmp(text.p, right.p) != 0)) {
+        if (st != (fired ? ST_OUT_OF_MEMORY : ST_OK) || (!fired && has_rows && strcmp(text.p, right.p) != 0)) {
             fprintf(stderr, "%s: allocation %d: %s\n", sql, (int)n, status_name(st));
             fail();
         }
@@ -113,6 +114,18 @@ static void computed_keys_meet_no_memory(void **state)
     fail_each_allocation(s, "select a from c where a * 2 = 8 and length(b) > 3");
     fail_each_allocation(
         s, "with gone as (delete from c where a = 7 returning *) insert into c select * from gone returning a");
+    check_store(&s->f);
+}
+
+static void merge_meets_no_memory(void **state)
+{
+    Sql *s = *state;
+    sql_table(s, "c", "a int", "b text", NULL);
+    sql_computed_index(s, "c", "c_length", false, "length(b)", "");
+    sql_fill(s, "c", "select i, repeat('x', i) from generate_series(1, 30) i");
+    fail_each_allocation(s,
+                         "merge into c using generate_series(27, 33) i on a = i when matched and a % 3 = 1 then delete "
+                         "when matched then update set b = b || 'y' when not matched then insert values (i, 'new')");
     check_store(&s->f);
 }
 
@@ -214,6 +227,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(computed_keys_meet_no_memory, sql_setup, sql_teardown),
+        cmocka_unit_test_setup_teardown(merge_meets_no_memory, sql_setup, sql_teardown),
         cmocka_unit_test_setup_teardown(every_allocation_fails, sql_setup, sql_teardown),
         cmocka_unit_test_setup_teardown(every_allocation_fails, spilling_setup, sql_teardown),
         cmocka_unit_test_setup_teardown(executions_are_given_up, sql_setup, sql_teardown),
