@@ -75,20 +75,19 @@ static inline void fuzz_close(void)
 /* A connection in a fresh transaction. An input may have ended the last one. */
 static inline rdb_conn *fuzz_begin(void)
 {
-    static const char begin[] = "BEGIN; SET LOCAL statement_timeout = '100ms'";
     rdb_error error = {0};
     if (fuzz_engine == NULL) {
         fuzz_engine = fuzz_open();
         (void)atexit(fuzz_close);
     }
-    if (fuzz_conn != NULL && rdb_exec(fuzz_conn, begin) != RDB_OK) {
+    if (fuzz_conn != NULL && rdb_exec(fuzz_conn, "BEGIN") != RDB_OK) {
         rdb_disconnect(fuzz_conn);
         fuzz_conn = NULL;
     }
     if (fuzz_conn == NULL) {
         fuzz_conn = rdb_connect(fuzz_engine, "fuzz", "postgres", &error);
         fuzz_check(fuzz_conn != NULL, "connect", &error);
-        fuzz_check(rdb_exec(fuzz_conn, begin) == RDB_OK, "begin", rdb_last_error(fuzz_conn));
+        fuzz_check(rdb_exec(fuzz_conn, "BEGIN") == RDB_OK, "begin", rdb_last_error(fuzz_conn));
     }
     return fuzz_conn;
 }

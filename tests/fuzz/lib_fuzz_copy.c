@@ -57,8 +57,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     const char *sql = copies[data[0] % (sizeof copies / sizeof *copies)];
     Outcome whole = copy(sql, data + 2, size - 2, size);
     Outcome pieces = copy(sql, data + 2, size - 2, 1U + data[1]);
-    int late = strcmp(whole.sqlstate, "57014") == 0 || strcmp(pieces.sqlstate, "57014") == 0; /* statement_timeout */
-    if (!late && (whole.rows != pieces.rows || strcmp(whole.sqlstate, pieces.sqlstate) != 0)) {
+    if (whole.rows != pieces.rows || strcmp(whole.sqlstate, pieces.sqlstate) != 0) {
         (void)fprintf(stderr, "%s: %lld rows %s, in pieces %lld rows %s\n", sql, (long long)whole.rows, whole.sqlstate,
                       (long long)pieces.rows, pieces.sqlstate);
         abort();

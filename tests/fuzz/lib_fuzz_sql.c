@@ -15,6 +15,9 @@ enum { ROWS = 50 };
 
 static bool run(rdb_conn *conn, const char *text)
 {
+    if (rdb_exec(conn, "SET LOCAL statement_timeout = '200ms'") != RDB_OK) {
+        return false;
+    }
     rdb_stmt *stmt = rdb_prepare(conn, text);
     int state = stmt == NULL ? RDB_ERROR : rdb_step(stmt);
     for (int i = 1; i < ROWS && state == RDB_ROW; i++) {
@@ -30,11 +33,10 @@ static bool run(rdb_conn *conn, const char *text)
     return state != RDB_ERROR;
 }
 
-/* Before a further statement: is the transaction still open? Then it gets its time limit again, and a row that lets a COMMIT fail. */
+/* Before a further statement: is the transaction still open? Then it gets a row that lets a COMMIT fail. */
 static bool may_go_on(rdb_conn *conn)
 {
-    return rdb_exec(conn, "INSERT INTO public.doomed VALUES (1, 2) ON CONFLICT DO NOTHING") == RDB_OK &&
-           rdb_exec(conn, "SET LOCAL statement_timeout = '100ms'") == RDB_OK;
+    return rdb_exec(conn, "INSERT INTO public.doomed VALUES (1, 2) ON CONFLICT DO NOTHING") == RDB_OK;
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
