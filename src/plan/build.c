@@ -378,8 +378,8 @@ Status build_query(Planner *p, const LogicalQuery *q, Outer *outer, const Logica
     if (outer != NULL) {
         place_begin(p, outer, r->first, r->end, true);
     }
-    Status st = build_rel(p, r, (Exprs){0}, out);
-    st = st != ST_OK ? st : build_columns(p, output, NULL, out);
+    Status st = build_rel(p, output != NULL ? r : rel_without_trimmings(r), (Exprs){0}, out);
+    st = st != ST_OK ? st : build_columns(p, output != NULL ? output : &(LogicalColumns){0}, NULL, out);
     if (outer != NULL) {
         place_end(p, outer);
     }

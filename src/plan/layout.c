@@ -267,7 +267,7 @@ static Status fold(const Planner *p, const Expr **io)
     return (*io)->nargs > 0 ? expr_fold(&p->b, NULL, *io, io) : ST_OK;
 }
 
-/* Columns that nobody names are not computed. */
+/* Columns that nobody names are not computed, unless that may have effects. */
 static Status prune_project(Planner *p, Physical *n)
 {
     const Expr **exprs = ARENA_ARRAY(p->b.arena, const Expr *, n->n_columns);
@@ -278,7 +278,7 @@ static Status prune_project(Planner *p, Physical *n)
         return plan_nomem(p);
     }
     for (uint32_t i = 0; i < n->n_columns; i++) {
-        if (plan_column(p, n->ids[i])->uses > 0) {
+        if (plan_column(p, n->ids[i])->uses > 0 || (n->u.project.exprs[i]->facts & EXPR_HAS_VOLATILE)) {
             exprs[count] = n->u.project.exprs[i];
             TRY(fold(p, &exprs[count]));
             ids[count] = n->ids[i];

@@ -161,6 +161,8 @@ static inline bool rel_has(const Rel *r, uint32_t place)
  */
 typedef enum RelMode { REL_COLUMNS, REL_ANY, REL_OUTPUT } RelMode;
 STATUS rel_make(Planner *p, const Logical *l, RelMode mode, Rel **out);
+/* For EXISTS: without whatever neither adds the first row nor takes the last one away. */
+Rel *rel_without_trimmings(Rel *r);
 /* Calls fn for every column that e names, sublinks' outer ones included, aliases replaced. */
 STATUS rel_columns(const Planner *p, const Expr *e, void (*fn)(void *arg, const Column *c), void *arg);
 
@@ -208,6 +210,7 @@ STATUS build_rel(Planner *p, const Rel *r, Exprs conds, Physical **out);
  * With its WITH queries. The root is a PROJECT that delivers exactly `output`, in order. `outer` (NULL at the top) gets the columns
  * that the query takes from outside.
  */
+/* `output` NULL: it is only asked whether there is a row. */
 STATUS build_query(Planner *p, const LogicalQuery *q, Outer *outer, const LogicalColumns *output, Physical **out);
 STATUS build_node(Planner *p, PhysicalKind kind, Physical *left, Physical *right, Physical **out);
 /* Rows of `in` that satisfy all; *io itself when there are none. */

@@ -212,8 +212,7 @@ static RelMode mode_below(const Planner *p, const Logical *l, RelMode mode, bool
 
 /* ---- sublinks that become joins ---- */
 
-/* For EXISTS: whatever neither adds the first row nor takes the last one away. */
-static Rel *without_trimmings(Rel *r)
+Rel *rel_without_trimmings(Rel *r)
 {
     for (;;) {
         bool limit = r->kind == LOGICAL_LIMIT && r->offset == NULL && r->count != NULL && expr_is_const(r->count) &&
@@ -290,7 +289,7 @@ static Status make_semi_join(Planner *p, const Expr *e, const Expr *link, Rel **
     Rel *right;
     Rel *r;
     TRY(rel_make(p, q->root, REL_ANY, &right));
-    right = exists ? without_trimmings(right) : right;
+    right = exists ? rel_without_trimmings(right) : right;
     TRY(new_rel(p, LOGICAL_JOIN, NULL, &r));
     r->join = e == link ? LOGICAL_SEMI : LOGICAL_ANTI;
     r->left = *io;

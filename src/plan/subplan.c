@@ -97,8 +97,7 @@ Status place_subplan(Planner *p, const Expr *e, const Expr **out)
     for (uint32_t i = 0; i < e->nargs; i++) {
         TRY(place_param(p, &e->args[i]->type, NO_COLUMN, &operands[i]));
     }
-    LogicalColumns output = {q->output.v, s.kind == EXPR_SUBLINK_EXISTS ? 0 : q->output.n};
-    TRY(build_query(p, q, &outer, &output, &s.root));
+    TRY(build_query(p, q, &outer, s.kind == EXPR_SUBLINK_EXISTS ? NULL : &q->output, &s.root));
     uint32_t n = outer.params.n;
     uint32_t *params = ARENA_ARRAY(p->b.arena, uint32_t, n);
     const Expr **inputs = ARENA_ARRAY(p->b.arena, const Expr *, n + e->nargs);
