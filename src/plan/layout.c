@@ -94,12 +94,33 @@ static ExprVisit note_sequence(void *arg, const Expr *e)
     return u->meet ? EXPR_STOP : EXPR_DESCEND;
 }
 
+static Status note_sequences(Planner *p, const PhysicalExprs *e, SequenceUse *io)
+{
+    for (uint32_t i = 0; i < e->n; i++) {
+        TRY(expr_walk(e->exprs[i], note_sequence, io, p->cx->err));
+    }
+    return ST_OK;
+}
+
+/* Select lists below `e` whose use of sequences meets its own must not run ahead of it. */
+static Status keep_in_turn(Planner *p, const PhysicalExprs *e, Physical *below)
+{
+    SequenceUse above = {0};
+    TRY(note_sequences(p, e, &above));
+    for (Physical *n = below; n != NULL && above.calls > 0; n = n->left) {
+        if (n->kind == PHYSICAL_PROJECT) {
+            SequenceUse both = {.first = above.first, .calls = above.calls};
+            TRY(note_sequences(p, &n->u.project, &both));
+            n->u.project.in_turn |= both.meet;
+        }
+    }
+    return ST_OK;
+}
+
 static Status compile(Planner *p, PhysicalExprs *e, const ExprLayout *layout)
 {
     SequenceUse u = {0};
-    for (uint32_t i = 0; i < e->n; i++) {
-        TRY(expr_walk(e->exprs[i], note_sequence, &u, p->cx->err));
-    }
+    TRY(note_sequences(p, e, &u));
     e->in_turn = u.meet;
     return e->n == 0 ? ST_OK : expr_compile(p->cx, p->b.arena, e->exprs, e->n, layout, &e->program);
 }
@@ -339,6 +360,7 @@ static Status lay_project(Planner *p, Physical **io, Wanted w)
         return rename_columns(p, n, n->left);
     }
     ExprLayout from = layout_of(n->left);
+    TRY(keep_in_turn(p, &n->u.project, n->left));
     return compile(p, &n->u.project, &from);
 }
 
@@ -451,6 +473,7 @@ static Status lay_modify(Planner *p, Physical *n)
     ExprLayout from = layout_of(n->left);
     TRY(lay_new_row(p, m, &from, &row));
     TRY(join_layouts(p, &row, &from, &both));
+    TRY(keep_in_turn(p, &m->values, n->left));
     if (m->conflict != NULL) {
         TRY(lay_conflict(p, m, &row));
     }
