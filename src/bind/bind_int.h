@@ -72,9 +72,11 @@ typedef struct RangeItem {
     uint32_t range;
     bool scalar; /* a function with one column: the row is the value */
     bool is_join;
-    bool aliased;              /* of a table: its alias was written, */
-    int16_t written;           /* and names for its columns up to this attribute */
-    const char *const *merged; /* of a join: what USING or NATURAL names */
+    bool aliased;                   /* of a table: its alias was written, */
+    int16_t written;                /* and names for its columns up to this attribute */
+    const char *const *merged;      /* of a join: what USING or NATURAL names */
+    const Expr *const *merged_from; /* for each of them the left and the right column */
+    const char *using_alias;        /* NULL: none */
     uint32_t n_merged;
     struct ItemText *text; /* how the item is written; only while a query becomes text (query_text.c) */
 } RangeItem;
@@ -174,7 +176,7 @@ typedef struct ColumnOwner {
     Scope *scope; /* NULL: made above the FROM clause */
     RangeItem *item;
     const char *name;
-    const char *merged; /* the name by which USING took it */
+    const char *merged; /* the name by which USING takes it in the text of the query */
 } ColumnOwner;
 
 #define READER_ANY ACL_NOBODY

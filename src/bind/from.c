@@ -492,14 +492,6 @@ static Status rest_columns(Binder *b, const JoinSide *side, const NameVec *merge
     return ST_OK;
 }
 
-/* The columns by which USING joins must go on having its name, whatever they are called in their tables. */
-static void note_merged(Binder *b, const RangeColumn *c, const char *name)
-{
-    if (c->expr->kind == EXPR_COLUMN) {
-        b->owners.v[c->expr->u.column].merged = name;
-    }
-}
-
 /* For its text, a column that goes by the name of the join alone is the join's: all of one with an alias, merged ones of a FULL JOIN. */
 static Status own_columns(Binder *b, Scope *s, const AstJoinExpr *j, RangeItem *item)
 {
@@ -520,6 +512,7 @@ static Status join_item(Binder *b, Scope *s, const AstJoinExpr *j, JoinSide *l, 
     NameVec names = {0};
     RangeColumnVec columns = {0};
     ExprVec conditions = {0};
+    ExprVec inputs = {0};
     TRY(using_names(b, j, l, r, &names));
     for (uint32_t i = 0; i < names.n; i++) {
         const RangeColumn *lc, *rc;
@@ -533,8 +526,8 @@ static Status join_item(Binder *b, Scope *s, const AstJoinExpr *j, JoinSide *l, 
                               lc == NULL ? "left" : "right");
         }
         TRY(merge(b, j->kind, lc, rc, &condition, &c));
-        note_merged(b, lc, names.v[i]);
-        note_merged(b, rc, names.v[i]);
+        TRY(PUSH(b, &inputs, lc->expr));
+        TRY(PUSH(b, &inputs, rc->expr));
         TRY(PUSH(b, &conditions, condition));
         TRY(PUSH(b, &columns, c));
     }
@@ -549,6 +542,8 @@ static Status join_item(Binder *b, Scope *s, const AstJoinExpr *j, JoinSide *l, 
     }
     (*out)->is_join = true;
     (*out)->merged = names.v;
+    (*out)->merged_from = inputs.v;
+    (*out)->using_alias = j->using_alias != NULL ? j->using_alias->name.p : NULL;
     (*out)->n_merged = names.n;
     TRY(bind_alias(b, *out, j->alias, -1));
     TRY(b->notes != NULL ? own_columns(b, s, j, *out) : ST_OK);

@@ -167,10 +167,10 @@ static Status put_join(Text *t, const AstJoinExpr *j, const FromNote *n)
     strbuf_puts(t->out, right ? ")" : "");
     if (merged) {
         strbuf_puts(t->out, " USING ");
-        put_name_list(t, n->item->merged, n->item->n_merged);
-        if (j->using_alias != NULL) {
+        put_name_list(t, n->item->text->merged, n->item->n_merged);
+        if (n->item->text->using_alias != NULL) {
             strbuf_puts(t->out, " AS ");
-            text_ident(t, j->using_alias->name.p);
+            text_ident(t, n->item->text->using_alias);
         }
     } else if (n->condition != NULL) {
         strbuf_puts(t->out, pretty ? " ON " : " ON (");

@@ -75,10 +75,83 @@ Status text_take_name(const Text *t, U64Map *taken, const char *name, const char
     return *out != NULL && u64map_put(taken, hash_of(*out), 0) ? ST_OK : ctx_nomem(t->b->cx, sizeof text);
 }
 
-static const ColumnOwner *owner_of(const Text *t, const RangeColumn *c)
+static ColumnOwner *owner_of(const Text *t, const Expr *e)
 {
-    return c->expr->kind == EXPR_COLUMN ? &t->b->owners.v[c->expr->u.column] : NULL;
+    return e->kind == EXPR_COLUMN ? &t->b->owners.v[e->u.column] : NULL;
 }
+
+/* ---- names that USING joins by ---- */
+
+/*
+ * A merged column of a FULL JOIN is of neither side, so it is shown without a table. Where a query has such a one, what any USING names is
+ * `unique` among all columns of its FROM. A stored query qualifies the column instead: other names would show in whole rows.
+ */
+typedef struct Using {
+    bool unique;
+    U64Map taken;
+    BIND_VEC(const char *) names; /* the same */
+} Using;
+
+static bool has_bare_column(const Text *t, const RangeItem *item)
+{
+    bool bare = false;
+    for (uint32_t i = 0; item->name == NULL && i < item->n_merged; i++) {
+        bare |= owner_of(t, item->columns[i].expr)->item == item;
+    }
+    return bare;
+}
+
+static Status take_as_is(const Text *t, U64Map *taken, const char *name)
+{
+    return u64map_put(taken, hash_of(name), 0) ? ST_OK : ctx_nomem(t->b->cx, sizeof name);
+}
+
+/* The columns of both sides get the name, whatever they are called in their tables. A join above may have chosen it already. */
+static Status name_merged(Text *t, Using *u, const RangeItem *join, uint32_t i)
+{
+    ColumnOwner *own = join->name == NULL ? owner_of(t, join->columns[i].expr) : NULL;
+    ColumnOwner *all[] = {own, owner_of(t, join->merged_from[2 * i]), owner_of(t, join->merged_from[2 * i + 1])};
+    const bool chosen = own != NULL && own->merged != NULL;
+    const char *name = chosen ? own->merged : join->merged[i];
+    if (u->unique) {
+        TRY(chosen ? take_as_is(t, &u->taken, name) : text_take_name(t, &u->taken, name, &name));
+        TRY(PUSH(t->b, &u->names, name));
+    }
+    for (size_t k = 0; k < ARRAY_LEN(all); k++) {
+        if (all[k] != NULL) {
+            all[k]->merged = name;
+        }
+    }
+    join->text->merged[i] = name;
+    return ST_OK;
+}
+
+static Status name_usings(Text *t, Using *u, const AstNode *node)
+{
+    if (node->tag != AST_JOIN_EXPR) {
+        return ST_OK;
+    }
+    const FromNote *n = note_find(t->b->notes, node);
+    TRY(bind_deeper(t->b));
+    for (uint32_t i = 0; n->item != NULL && i < n->item->n_merged; i++) {
+        TRY(name_merged(t, u, n->item, i));
+    }
+    TRY(name_usings(t, u, ((const AstJoinExpr *)node)->left));
+    return name_usings(t, u, ((const AstJoinExpr *)node)->right);
+}
+
+static Status name_using_alias(Text *t, const RangeItem *item)
+{
+    static const char made_up[] = {STORED_MARK, '\0'};
+    const char *alias = item->using_alias;
+    if (alias == NULL && has_bare_column(t, item)) {
+        alias = made_up;
+    }
+    const bool written = alias != NULL && (t->form->stored || alias[0] != STORED_MARK);
+    return written ? text_take_name(t, &t->names, alias, &item->text->using_alias) : ST_OK;
+}
+
+/* ---- items ---- */
 
 /* What a column of a table is called now; a name that was written stays. */
 static const char *own_name(const Text *t, const RangeItem *item, const RangeColumn *c)
@@ -88,11 +161,15 @@ static const char *own_name(const Text *t, const RangeItem *item, const RangeCol
 }
 
 /* Names by which USING joins first: the others have to give way. */
-static Status name_columns(const Text *t, const RangeItem *item, U64Map *taken, const char **names, bool *out_changed)
+static Status name_columns(const Text *t, const Using *u, const RangeItem *item, U64Map *taken, const char **names,
+                           bool *out_changed)
 {
     for (unsigned pass = 0; pass < 2; pass++) {
+        for (uint32_t i = 0; pass == 1 && i < u->names.n; i++) {
+            TRY(take_as_is(t, taken, u->names.v[i]));
+        }
         for (uint32_t i = 0; i < item->n_columns; i++) {
-            const ColumnOwner *o = owner_of(t, &item->columns[i]);
+            const ColumnOwner *o = owner_of(t, item->columns[i].expr);
             const char *merged = o != NULL && o->item == item ? o->merged : NULL;
             const char *own = own_name(t, item, &item->columns[i]);
             if ((merged != NULL) != (pass == 0)) {
@@ -117,44 +194,76 @@ static Status name_newer(const Text *t, const RangeItem *item, U64Map *taken, co
     return ST_OK;
 }
 
-static Status name_item(Text *t, RangeItem *item)
+static Status new_item_text(Text *t, RangeItem *item)
+{
+    const char **merged = ARENA_ARRAY(t->b->c.b.arena, const char *, item->n_merged + 1u);
+    item->text = ARENA_NEW(t->b->c.b.arena, struct ItemText);
+    if (item->text == NULL || merged == NULL) {
+        return ctx_nomem(t->b->cx, sizeof *item->text);
+    }
+    item->text->merged = merged;
+    return ST_OK;
+}
+
+static Status name_item(Text *t, const Using *u, RangeItem *item)
 {
     Arena *a = t->b->c.b.arena;
-    struct ItemText *x = ARENA_NEW(a, struct ItemText);
+    struct ItemText *x = item->text;
     uint32_t n_max = item->n_columns + (item->rel != NULL ? item->rel->n_columns : 0u);
     const char **names = ARENA_ARRAY(a, const char *, n_max + 1u);
     U64Map taken;
-    if (x == NULL || names == NULL) {
+    if (names == NULL) {
         return ctx_nomem(t->b->cx, item->n_columns * sizeof *names);
     }
     const char *name = item->rel != NULL && !item->aliased && !t->form->stored ? item->rel->name : item->name;
     TRY(name != NULL ? text_take_name(t, &t->names, name, &x->name) : ST_OK);
+    TRY(name_using_alias(t, item));
     u64map_init(&taken, t->b->cx->budget);
-    Status st = name_columns(t, item, &taken, names, &x->list);
+    Status st = name_columns(t, u, item, &taken, names, &x->list);
     x->n_columns = item->n_columns;
     st = st == ST_OK ? name_newer(t, item, &taken, names, &x->n_columns) : st;
     u64map_done(&taken);
-    x->list |= item->written > 0;
+    x->list |= item->written > 0 || (item->is_join && u->unique);
     x->columns = names;
-    item->text = x;
     return st;
 }
 
-Status text_names_begin(Text *t, const QueryNote *note)
+static Status name_items(Text *t, Using *u, const Scope *s, const AstList *from)
 {
-    for (uint32_t i = 0; note != NULL && i < note->scope->all.n; i++) {
-        TRY(name_item(t, note->scope->all.v[i]));
+    for (uint32_t i = 0; i < s->all.n; i++) {
+        TRY(new_item_text(t, s->all.v[i]));
+        u->unique |= !t->form->stored && has_bare_column(t, s->all.v[i]);
+    }
+    for (uint32_t i = 0; i < from->count; i++) {
+        TRY(name_usings(t, u, from->items[i]));
+    }
+    for (uint32_t i = 0; i < s->all.n; i++) {
+        TRY(name_item(t, u, s->all.v[i]));
     }
     return ST_OK;
+}
+
+Status text_names_begin(Text *t, const QueryNote *note, const AstList *from)
+{
+    Using u = {0};
+    u64map_init(&u.taken, t->b->cx->budget);
+    Status st = note != NULL ? name_items(t, &u, note->scope, from) : ST_OK;
+    u64map_done(&u.taken);
+    return st;
+}
+
+static void give_back(Text *t, const char *name)
+{
+    if (name != NULL) {
+        (void)u64map_remove(&t->names, hash_of(name), NULL);
+    }
 }
 
 void text_names_end(Text *t, const QueryNote *note)
 {
     for (uint32_t i = 0; note != NULL && i < note->scope->all.n; i++) {
-        const char *name = note->scope->all.v[i]->text->name;
-        if (name != NULL) {
-            (void)u64map_remove(&t->names, hash_of(name), NULL);
-        }
+        give_back(t, note->scope->all.v[i]->text->name);
+        give_back(t, note->scope->all.v[i]->text->using_alias);
     }
 }
 
@@ -169,6 +278,12 @@ static const char *column_text(const RangeItem *item, ColumnId id)
         }
     }
     return NULL;
+}
+
+const char *text_qualifier(const Text *t, const ColumnOwner *o)
+{
+    const struct ItemText *x = o->item->text;
+    return x->name == NULL && t->form->stored && o->merged != NULL ? x->using_alias : x->name;
 }
 
 const char *text_column(const ColumnOwner *o, ColumnId id)

@@ -44,8 +44,9 @@ static Status put_column(void *arg, const Expr *column, StrBuf *out)
     if (name == NULL) {
         return put_field(t, column, o, out);
     }
-    if (o->item->text->name != NULL) {
-        catalog_quote(str_from(o->item->text->name), out);
+    const char *qualifier = text_qualifier(t, o);
+    if (qualifier != NULL) {
+        catalog_quote(str_from(qualifier), out);
         strbuf_putc(out, '.');
     }
     catalog_quote(str_from(name), out);
@@ -590,7 +591,7 @@ static Status put_locking(Text *t, const AstSelectStmt *q, const QueryNote *n)
 
 static Status put_clauses(Text *t, const AstSelectStmt *q, const QueryNote *n, const CatRelation *view)
 {
-    TRY(text_names_begin(t, n));
+    TRY(text_names_begin(t, n, &q->from));
     TRY(put_with(t, q->with));
     TRY(q->op != AST_SETOP_NONE ? put_set_operation(t, q, view) : put_simple(t, q, n, view));
     if (n != NULL && n->n_order > 0) {

@@ -8,6 +8,7 @@
  * In a stored query a relation of FROM is called "#"."OID", with an alias for itself and for each of its columns by attribute number: names
  * below it are those of the day it was stored, whatever is renamed, dropped or added since. "#n" instead of "#" tells that the alias was
  * written, and with names for the columns up to attribute n. bind_table reads this; a user's query cannot say it, as it is not stored text.
+ * A join without a name whose merged columns are its own has an alias behind USING, which begins with "#" unless it was written.
  * The text to be shown is made by binding the stored one and writing it with the names of now.
  */
 #ifndef RDB_BIND_QUERY_TEXT_H

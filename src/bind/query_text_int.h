@@ -17,7 +17,9 @@ struct ItemText {
     const char *name;           /* NULL: a join without a name */
     const char *const *columns; /* as RangeItem.columns, then those that a table has got since */
     uint32_t n_columns;
-    bool list; /* their names stand behind the alias */
+    bool list;               /* their names stand behind the alias */
+    const char **merged;     /* what USING names */
+    const char *using_alias; /* NULL: none */
 };
 
 /* `names` holds exactly the aliases that can be named in the query that is being written: its own and those around it. */
@@ -46,8 +48,10 @@ static inline void text_ident(Text *t, const char *name)
 /* The name, or with the first number behind it that makes it one of its own; now it is taken. */
 STATUS text_take_name(const Text *t, U64Map *taken, const char *name, const char **out);
 /* Gives the items of a query their names, until text_names_end; NULL: it has none. */
-STATUS text_names_begin(Text *t, const QueryNote *note);
+STATUS text_names_begin(Text *t, const QueryNote *note, const AstList *from);
 void text_names_end(Text *t, const QueryNote *note);
+const char *text_qualifier(const Text *t,
+                           const ColumnOwner *o);           /* of a column that has a name; NULL: it stands alone */
 const char *text_column(const ColumnOwner *o, ColumnId id); /* NULL: it has no name that can be written */
 /* Appends the column of a subquery that is the record `e`, or has it as a field; false: there is none. */
 bool text_put_record(const Scope *s, const Expr *e, StrBuf *out);
