@@ -334,7 +334,7 @@ STATUS bind_project(Binder *b, Logical *child, const Targets *targets, Rows *out
 enum { ROW_COLUMNS_MAX = 1664 };
 STATUS bind_check_width(Binder *b, uint32_t n);
 /* 42P10 "argument of LIMIT must not contain variables": of this level; those of outer ones are the same for all rows. */
-/* Does it name columns of this very level? Subqueries in it are not looked at. */
+/* Does it name columns of this very level, itself or in a subquery? */
 STATUS bind_names_columns(Binder *b, const Scope *s, const Expr *e, bool *out);
 STATUS bind_no_variables(Binder *b, const Scope *s, const Expr *e, const char *what);
 STATUS bind_limit(Binder *b, Scope *s, AstSelectStmt *q, Rows *io);

@@ -92,18 +92,6 @@ static Status put_subselect(Text *t, const AstRangeSubselect *r, const RangeItem
     return ST_OK;
 }
 
-typedef struct Lateral {
-    const Binder *b;
-    const Scope *s;
-    bool yes;
-} Lateral;
-
-static void note_lateral(void *arg, const Expr *column)
-{
-    Lateral *l = arg;
-    l->yes |= l->b->owners.v[column->u.column].scope == l->s;
-}
-
 static bool is_function(const Expr *e)
 {
     return e->kind == EXPR_SET || e->kind == EXPR_SESSION || e->kind == EXPR_COALESCE || e->kind == EXPR_MIN_MAX ||
@@ -135,12 +123,12 @@ static bool all_unnest(const FromNote *n)
 
 static Status put_function(Text *t, const AstRangeFunction *r, const FromNote *n)
 {
-    Lateral l = {t->b, t->query->scope, r->lateral};
+    bool lateral = r->lateral;
     bool unnest = all_unnest(n), rows = !unnest && (n->n_calls > 1 || (r->ordinality && r->rows_from));
-    for (uint32_t i = 0; i < n->n_calls; i++) {
-        TRY(expr_columns(n->calls[i], note_lateral, &l, t->b->cx->err));
+    for (uint32_t i = 0; i < n->n_calls && !lateral; i++) {
+        TRY(bind_names_columns(t->b, t->query->scope, n->calls[i], &lateral));
     }
-    strbuf_puts(t->out, l.yes ? "LATERAL " : "");
+    strbuf_puts(t->out, lateral ? "LATERAL " : "");
     strbuf_puts(t->out, unnest ? "UNNEST(" : rows ? "ROWS FROM(" : "");
     for (uint32_t i = 0; i < n->n_calls; i++) {
         strbuf_puts(t->out, i > 0 ? ", " : "");

@@ -249,10 +249,21 @@ static void note_variable(void *arg, const Expr *column)
     }
 }
 
+/* Replaces nothing: what names no column stands for itself, so that it is not looked into. */
+static Status find_variable(void *arg, const Expr *e, uint32_t depth, const Expr **out)
+{
+    (void)depth;
+    if (e->kind == EXPR_COLUMN) {
+        note_variable(arg, e);
+    }
+    *out = e->facts & (EXPR_HAS_COLUMN | EXPR_HAS_SUBLINK) ? NULL : e;
+    return ST_OK;
+}
+
 Status bind_names_columns(Binder *b, const Scope *s, const Expr *e, bool *out)
 {
     Variable v = {.b = b, .s = s};
-    TRY(expr_columns(e, note_variable, &v, b->cx->err));
+    TRY(bind_replace(b, find_variable, &v, &e));
     *out = v.any;
     return ST_OK;
 }
@@ -260,7 +271,7 @@ Status bind_names_columns(Binder *b, const Scope *s, const Expr *e, bool *out)
 Status bind_no_variables(Binder *b, const Scope *s, const Expr *e, const char *what)
 {
     Variable v = {.b = b, .s = s};
-    TRY(expr_columns(e, note_variable, &v, b->cx->err));
+    TRY(bind_replace(b, find_variable, &v, &e));
     return v.any ? bind_error(b, v.location, ST_INVALID_COLUMN_REFERENCE, "argument of %s must not contain variables",
                               what)
                  : ST_OK;
