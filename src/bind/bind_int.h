@@ -144,6 +144,7 @@ struct Scope {
     BindPlace place;
     bool lateral_active;
     bool in_aggregate; /* binding arguments of an aggregate call of this level */
+    bool reads_work;   /* FROM names the recursive query of whose step this is a part */
     bool has_window;   /* window functions were bound */
     bool has_set;      /* set-returning functions were bound in the select list */
     BIND_VEC(RecordSet) record_sets;
@@ -313,11 +314,13 @@ STATUS bind_sets_on_top(Binder *b, const Expr *e); /* a set-returning function i
 STATUS bind_call(Binder *b, const char *name, const Expr *const *args, uint32_t n, int32_t location, const Expr **out);
 const char *bind_place_name(BindPlace place);
 
-/* from.c, cte.c */
+/* from.c, cte.c, recursion.c */
 STATUS bind_from(Binder *b, Scope *s, const AstList *from, Logical **out); /* NULL: no FROM */
 STATUS bind_table(Binder *b, Scope *s, const AstRangeVar *rv, LockMode mode, AclMode want, RangeItem **out_item,
                   Logical **out);
 STATUS bind_with(Binder *b, Scope *s, const AstWithClause *with);
+/* Does a query of WITH RECURSIVE name itself? 42P19: where it must not. */
+STATUS bind_recursion(Binder *b, const AstCommonTableExpr *c, bool *out_recursive);
 STATUS bind_cte_scan(Binder *b, Scope *s, CteEntry *cte, const AstRangeVar *rv, RangeItem **out_item, Logical **out);
 CteEntry *bind_find_cte(Scope *s, const AstRangeVar *rv);
 STATUS bind_alias(Binder *b, RangeItem *item, const AstAlias *alias, int32_t location);

@@ -39,6 +39,7 @@ Status bind_cte_scan(Binder *b, Scope *s, CteEntry *cte, const AstRangeVar *rv, 
     (*out)->u.cte_scan.attributes = attributes;
     TRY(bind_alias(b, item, rv->alias, -1));
     TRY(PUSH(b, &cte->scans, *out));
+    s->reads_work |= cte->is_working;
     *out_item = item;
     return scope_add(b, s, item);
 }
@@ -56,16 +57,6 @@ static Status name_columns(Binder *b, CteEntry *e, const AstCommonTableExpr *c, 
         TRY(PUSH(b, &e->columns, column));
     }
     return ST_OK;
-}
-
-static Status named_in(void *arg, AstNode *node)
-{
-    const char *name = *(const char **)arg;
-    if (node->tag == AST_RANGE_VAR && ((AstRangeVar *)node)->schema.p == NULL &&
-        strcmp(((AstRangeVar *)node)->name.p, name) == 0) {
-        return ST_END;
-    }
-    return ast_each_child(node, named_in, arg);
 }
 
 static Status check_step(Binder *b, const CteEntry *e, const AstCommonTableExpr *c, const Rows *base, const Rows *step)
@@ -104,7 +95,9 @@ static Status recursive(Binder *b, Scope *s, CteEntry *e, const AstCommonTableEx
     TRY(name_columns(b, e, c, &base));
     e->next = s->ctes;
     s->ctes = e;
+    e->is_working = true;
     TRY(bind_select(b, s, &q->right->node, false, &step));
+    e->is_working = false;
     TRY(check_step(b, e, c, &base, &step));
     Oid *types = ARENA_ARRAY(b->c.b.arena, Oid, base.n + 1u);
     LogicalColumn *columns = ARENA_ARRAY(b->c.b.arena, LogicalColumn, base.n + 1u);
@@ -148,15 +141,8 @@ static Status one(Binder *b, Scope *s, const AstWithClause *with, const AstCommo
     }
     e->name = c->name.p;
     e->number = b->next_cte++;
-    AstSelectStmt *q = (AstSelectStmt *)c->query;
-    const char *name = e->name;
-    e->recursive = with->recursive && ast_each_child(c->query, named_in, &name) == ST_END;
+    TRY(with->recursive ? bind_recursion(b, c, &e->recursive) : ST_OK);
     if (e->recursive) {
-        if (q->node.tag != AST_SELECT_STMT || q->op != AST_SETOP_UNION) {
-            return bind_error(
-                b, c->node.location, ST_INVALID_RECURSION,
-                "recursive query \"%s\" does not have the form non-recursive-term UNION [ALL] recursive-term", e->name);
-        }
         TRY(recursive(b, s, e, c, &rows));
     } else {
         bool select = c->query->tag == AST_SELECT_STMT;

@@ -27,6 +27,7 @@ bind_sources = files(
   'query_note.c',
   'query_text.c',
   'record.c',
+  'recursion.c',
   'rows_below.c',
   'scope.c',
   'scope_error.c',

@@ -583,6 +583,10 @@ static Status bind_plain(Binder *b, Scope *s, AstSelectStmt *q, bool resolve_unk
     TRY(bind_window_clauses(b, s));
     TRY(s->note != NULL ? note_clauses(b, s, &targets, &order, &on, where, having) : ST_OK);
     TRY(add_filter(b, where, &l));
+    if (s->reads_work && s->aggregates.n > 0) {
+        return bind_error(b, s->aggregates.v[0]->location, ST_INVALID_RECURSION,
+                          "aggregate functions are not allowed in a recursive query's recursive term");
+    }
     TRY(bind_record_sets(b, s, q->group_by.count > 0 || s->aggregates.n > 0 || having != NULL || s->has_window, &l));
     TRY(bind_grouping(b, s, q, l, &targets, &having, &l));
     TRY(add_filter(b, having, &l));
