@@ -193,7 +193,7 @@ static Status null_test(Binder *b, Scope *s, const AstNullTest *e, const Expr **
     const Expr *arg;
     bool is_not = e->kind == AST_IS_NOT_NULL;
     TRY(bind_row_or_expr(b, s, e->arg, &arg));
-    TRY(b->notes == NULL ? bind_open_record(b, &arg) : ST_OK);
+    TRY(b->notes == NULL && type_is_composite(&arg->type) ? bind_open_record(b, &arg) : ST_OK);
     if (arg->kind != EXPR_ROW || b->notes != NULL) {
         return expr_null_test(&b->c.b, arg, is_not, out);
     }

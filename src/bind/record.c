@@ -5,6 +5,8 @@
  * field's expression. A function in the select list that delivers records becomes a lateral item of FROM; a record that a subquery
  * puts out goes up as columns of its own.
  */
+#include <stdio.h>
+
 #include "bind/bind_int.h"
 #include "types/srf.h"
 
@@ -230,12 +232,34 @@ Status bind_composite(void *arg, const Expr *row, const ValueType *to, CoerceCon
     return bind_composite_of(b, to, fields, type.names, type.n, row->location, out);
 }
 
+/* The fields of ROW(...) are called f1, f2 and so on. */
+static Status number_fields(Binder *b, const Expr **io)
+{
+    const Expr *row = *io;
+    const char **names = ARENA_ARRAY(b->c.b.arena, const char *, row->nargs + 1u);
+    if (names == NULL) {
+        return ctx_nomem(b->cx, row->nargs * sizeof *names);
+    }
+    for (uint32_t i = 0; i < row->nargs; i++) {
+        char name[16];
+        (void)snprintf(name, sizeof name, "f%u", i + 1);
+        names[i] = arena_strdup(b->c.b.arena, name);
+        if (names[i] == NULL) {
+            return ctx_nomem(b->cx, sizeof name);
+        }
+    }
+    return bind_record(b, row->args, names, row->nargs, row->location, io);
+}
+
 Status bind_open_record(Binder *b, const Expr **io)
 {
     const BindCatalog *c = b->env->catalog;
     const Expr *x = *io;
     CatComposite type;
     bool written = b->notes != NULL && x->kind == EXPR_ROW; /* (ROW(...)::t).a is to be shown as that */
+    if (x->kind == EXPR_ROW && !type_is_composite(&x->type) && bind_record_names(b, x) == NULL) {
+        return number_fields(b, io);
+    }
     if (!type_is_composite(&x->type) || (bind_record_names(b, x) != NULL && !written)) {
         return ST_OK;
     }
