@@ -301,7 +301,7 @@ static Status incomparable_type(Binder *b, const ValueType *t, Oid *out)
 
 Status bind_incomparable(Binder *b, const Expr *e, Oid *out)
 {
-    if (e->kind != EXPR_ROW) {
+    if (e->kind != EXPR_ROW && !(e->kind == EXPR_ARRAY && type_element(e->type.oid) == OID_RECORD)) {
         return incomparable_type(b, &e->type, out);
     }
     TRY(bind_deeper(b));

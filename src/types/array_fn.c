@@ -3,19 +3,20 @@
  */
 #include "types/array.h"
 #include "types/kernels.h"
+#include "types/record.h"
 #include "types/text_format.h"
 
-static bool elements_equal(const ValueType *t, CompareFn *cmp, const ArrayView *a, uint32_t i, const void *value)
+static Status elements_equal(FnCtx *fx, const ValueType *t, CompareFn *cmp, const ArrayView *a, uint32_t i,
+                             const void *value, bool *out)
 {
     uint64_t v[2] VALUE_ALIGNED;
-    if (array_is_null(a, i)) {
-        return value == NULL;
-    }
-    if (value == NULL) {
-        return false;
+    if (array_is_null(a, i) || value == NULL) {
+        *out = array_is_null(a, i) && value == NULL;
+        return ST_OK;
     }
     array_element(a, i, v);
-    return cmp(t, v, value) == 0;
+    *out = cmp(t, v, value) == 0;
+    return t->oid == OID_RECORD ? record_check_comparable(fx, t, v, value, true) : ST_OK;
 }
 
 static Status no_equality(FnCtx *fx, const ValueType *t)
@@ -214,7 +215,9 @@ static Status find_rows(FnCtx *fx, const Vector *const *args, const uint16_t *se
         for (uint32_t k = 0; k < a.n && (all || !found); k++) {
             int32_t index = a.lower[0] + (int32_t)k;
             FAIL_IF(ctx_work(fx->cx, 8));
-            if (index >= start && elements_equal(&t, cmp, &a, k, value)) {
+            bool hit = false;
+            FAIL_IF(index >= start ? elements_equal(fx, &t, cmp, &a, k, value, &hit) : ST_OK);
+            if (hit) {
                 found = true;
                 if (!all) {
                     *(int32_t *)vec_at(out, row) = index;
@@ -264,7 +267,8 @@ static Status replace_rows(FnCtx *fx, const Vector *const *args, const uint16_t 
         bool changed = false;
         array_builder_init(&b, fx->arena, t.oid);
         for (uint32_t k = 0; k < a.n; k++) {
-            bool hit = elements_equal(&t, cmp, &a, k, value);
+            bool hit;
+            FAIL_IF(elements_equal(fx, &t, cmp, &a, k, value, &hit));
             changed = changed || hit;
             FAIL_IF(ctx_work(fx->cx, 8));
             if (!hit) {
@@ -306,8 +310,8 @@ static Status contains(FnCtx *fx, const ValueType *t, CompareFn *cmp, const Arra
         if (!array_is_null(x, i)) {
             array_element(x, i, v);
             for (uint32_t k = 0; k < y->n && !found; k++) {
-                found = elements_equal(t, cmp, y, k, v);
-                Status st = ctx_work(fx->cx, 8);
+                Status st = elements_equal(fx, t, cmp, y, k, v, &found);
+                st = st == ST_OK ? ctx_work(fx->cx, 8) : st;
                 if (st != ST_OK) {
                     return st;
                 }

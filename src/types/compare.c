@@ -512,31 +512,18 @@ BY_SIGN(timetz_, TimeTz, TimeTz, cmp_timetz(&a, &b))
 KERNEL2(k_timetz_cmp, TimeTz, TimeTz, int32_t, r = cmp_timetz(&a, &b);)
 KERNEL2(k_timetz_larger, TimeTz, TimeTz, TimeTz, r = cmp_timetz(&a, &b) > 0 ? a : b;)
 KERNEL2(k_timetz_smaller, TimeTz, TimeTz, TimeTz, r = cmp_timetz(&a, &b) < 0 ? a : b;)
-BY_SIGN(any_array_, StrView, StrView, array_compare(&fx->call->args[0], &a, &b))
 
 /* Elements of some types, such as json, have no order among each other. */
-static Status check_elements(FnCtx *fx, const char *what)
-{
-    const ValueType element = value_type_of(type_element(fx->call->args[0].oid));
-    char name[TYPE_NAME_BYTES];
-    if (type_compare(&element) != NULL) {
-        return ST_OK;
-    }
-    type_name_text(element.oid, name);
-    return err_set(fx->cx->err, ST_UNDEFINED_FUNCTION, "could not identify %s for type %s", what, name);
-}
-#define ARRAY_OP(op, what)                                                                                             \
-    KERNEL_FN(k_array_##op)                                                                                            \
-    {                                                                                                                  \
-        Status st = check_elements(fx, what);                                                                          \
-        return st != ST_OK ? st : k_any_array_##op(fx, args, sel, n, out);                                             \
-    }
-ARRAY_OP(eq, "an equality operator")
-ARRAY_OP(ne, "an equality operator")
-ARRAY_OP(lt, "a comparison function")
-ARRAY_OP(le, "a comparison function")
-ARRAY_OP(gt, "a comparison function")
-ARRAY_OP(ge, "a comparison function")
+#define ARRAY_OP(name, equality, op)                                                                                   \
+    KERNEL2(k_array_##name, StrView, StrView, uint8_t,                                                                 \
+            FAIL_IF(record_check_comparable(fx, &fx->call->args[0], &a, &b, equality));                                \
+            r = array_compare(&fx->call->args[0], &a, &b) op 0;)
+ARRAY_OP(eq, true, ==)
+ARRAY_OP(ne, true, !=)
+ARRAY_OP(lt, false, <)
+ARRAY_OP(le, false, <=)
+ARRAY_OP(gt, false, >)
+ARRAY_OP(ge, false, >=)
 KERNEL2(k_btarraycmp, StrView, StrView, int32_t, r = array_compare(&fx->call->args[0], &a, &b);)
 KERNEL2(k_array_larger, StrView, StrView, StrView, r = array_compare(&fx->call->args[0], &a, &b) > 0 ? a : b;)
 KERNEL2(k_array_smaller, StrView, StrView, StrView, r = array_compare(&fx->call->args[0], &a, &b) < 0 ? a : b;)

@@ -5,6 +5,7 @@
 
 #include "base/rng.h"
 #include "os/thread.h"
+#include "types/array.h"
 #include "types/enum.h"
 #include "types/io.h"
 #include "types/kernels.h"
@@ -445,11 +446,25 @@ static Status dissimilar(FnCtx *fx, const RecordField *a, const RecordField *b, 
                    "cannot compare dissimilar column types %s and %s at record column %u", left, right, column);
 }
 
+static Status check_type(FnCtx *fx, const ValueType *t, bool equality)
+{
+    char name[TYPE_NAME_BYTES];
+    if (type_compare(t) != NULL) {
+        return ST_OK;
+    }
+    type_name_text(t->oid, name);
+    return err_set(fx->cx->err, ST_UNDEFINED_FUNCTION, "could not identify %s for type %s",
+                   equality ? "an equality operator" : "a comparison function", name);
+}
+
 /* As record_compare, but records that have no order among each other are errors: record_eq, record_cmp. */
-static Status compare_in_sql(FnCtx *fx, const void *x, const void *y, const char *what, int *out)
+static Status compare_in_sql(FnCtx *fx, const void *x, const void *y, bool equality, int *out)
 {
     RecordWalk a = record_walk(x), b = record_walk(y);
     RecordField fa, fb;
+    if (!os_stack_ok(OS_STACK_RESERVE)) {
+        return err_set(fx->cx->err, ST_STATEMENT_TOO_COMPLEX, NULL);
+    }
     *out = 0;
     for (uint32_t i = 1; *out == 0; i++) {
         bool more_a = record_next(&a, &fa), more_b = record_next(&b, &fb);
@@ -463,27 +478,61 @@ static Status compare_in_sql(FnCtx *fx, const void *x, const void *y, const char
         if (fa.type.oid != fb.type.oid) {
             return dissimilar(fx, &fa, &fb, i);
         }
-        if (type_compare(&fa.type) == NULL) {
-            char name[TYPE_NAME_BYTES];
-            type_name_text(fa.type.oid, name);
-            return err_set(fx->cx->err, ST_UNDEFINED_FUNCTION, "could not identify %s for type %s", what, name);
+        Status st = check_type(fx, &fa.type, equality);
+        if (st == ST_OK && !fa.is_null && !fb.is_null) {
+            st = record_check_comparable(fx, &fa.type, fa.value, fb.value, equality);
+        }
+        if (st != ST_OK) {
+            return st;
         }
         *out = compare_fields(&fa, &fb);
     }
     return ST_OK;
 }
 
-#define COMPARE(name, what, op)                                                                                        \
-    KERNEL2(name, StrView, StrView, uint8_t, int order = 0; FAIL_IF(compare_in_sql(fx, &a, &b, what, &order));         \
+/* Up to the elements that decide. Arrays of different sizes are unequal without a look at any. */
+static Status check_elements(FnCtx *fx, const void *x, const void *y, bool equality)
+{
+    ArrayView a, b;
+    int order = 0;
+    array_view(x, &a);
+    array_view(y, &b);
+    const ValueType element = value_type_of(a.elem);
+    Status st = check_type(fx, &element, equality);
+    if (a.elem != OID_RECORD || (equality && a.n != b.n)) {
+        return st;
+    }
+    for (uint32_t i = 0; i < a.n && i < b.n && order == 0 && st == ST_OK; i++) {
+        StrView left, right;
+        order = array_is_null(&a, i) - array_is_null(&b, i);
+        if (order == 0 && !array_is_null(&a, i)) {
+            array_element(&a, i, &left);
+            array_element(&b, i, &right);
+            st = compare_in_sql(fx, &left, &right, equality, &order);
+        }
+    }
+    return st;
+}
+
+Status record_check_comparable(FnCtx *fx, const ValueType *t, const void *a, const void *b, bool equality)
+{
+    int unused;
+    if (t->oid == OID_RECORD) {
+        return compare_in_sql(fx, a, b, equality, &unused);
+    }
+    return type_compare(t) == array_compare ? check_elements(fx, a, b, equality) : ST_OK;
+}
+
+#define COMPARE(name, equality, op)                                                                                    \
+    KERNEL2(name, StrView, StrView, uint8_t, int order = 0; FAIL_IF(compare_in_sql(fx, &a, &b, equality, &order));     \
             r = order op 0;)
-COMPARE(k_eq, "an equality operator", ==)
-COMPARE(k_ne, "an equality operator", !=)
-COMPARE(k_lt, "a comparison function", <)
-COMPARE(k_le, "a comparison function", <=)
-COMPARE(k_gt, "a comparison function", >)
-COMPARE(k_ge, "a comparison function", >=)
-KERNEL2(k_cmp, StrView, StrView, int32_t, int order = 0;
-        FAIL_IF(compare_in_sql(fx, &a, &b, "a comparison function", &order)); r = order;)
+COMPARE(k_eq, true, ==)
+COMPARE(k_ne, true, !=)
+COMPARE(k_lt, false, <)
+COMPARE(k_le, false, <=)
+COMPARE(k_gt, false, >)
+COMPARE(k_ge, false, >=)
+KERNEL2(k_cmp, StrView, StrView, int32_t, int order = 0; FAIL_IF(compare_in_sql(fx, &a, &b, false, &order)); r = order;)
 
 KERNEL_LIST(record_kernel_list, K("record_eq", k_eq), K("record_ne", k_ne), K("record_lt", k_lt), K("record_le", k_le),
             K("record_gt", k_gt), K("record_ge", k_ge), K("btrecordcmp", k_cmp))
