@@ -375,7 +375,8 @@ static Dt word_field(Parser *p, const Field *f, int i)
     Word word = datetime_word(f->p, &value);
     switch (word) {
     case W_MONTH:
-        if ((p->seen & HAS_MONTH) && !p->text_month && !(p->seen & HAS_DAY)) {
+        if ((p->seen & HAS_MONTH) && !p->text_month && !(p->seen & HAS_DAY) && p->out->parts.month >= 1 &&
+            p->out->parts.month <= 31) {
             /* "9 Jan 1999": the number was taken for the month, and is the day. */
             p->out->parts.day = p->out->parts.month;
             p->seen |= HAS_DAY;
