@@ -24,6 +24,7 @@ struct TimeZone {
     char name[NAME_MAX_BYTES + 1];
     uint32_t ntransitions;
     uint32_t ntypes;
+    bool only_rule;      /* it has no history: the rule holds before the table too */
     uint32_t first_type; /* before the first transition */
     bool repeats;        /* the rule goes on after the last transition */
     int64_t *at;         /* ascending, seconds since 1970 */
@@ -239,6 +240,7 @@ static bool apply_rule(TimeZone *tz, const Rule *r)
         julian_to_date((int)(last / 86400) + UNIX_EPOCH_JDATE, &year, &month, &day);
     } else {
         year = 1900;
+        tz->only_rule = true;
         tz->first_type = (uint32_t)std;
     }
     tz->repeats = true;
@@ -574,13 +576,15 @@ static uint32_t next_transition(const TimeZone *tz, int64_t t)
     return low;
 }
 
-/* Moves a time beyond the table back by whole 400-year cycles; *out_shift is what was taken away. */
+/* Moves a time outside the table into it by whole 400-year cycles; *out_shift is what was taken away. */
 static int64_t fold(const TimeZone *tz, int64_t t, int64_t *out_shift)
 {
     int64_t shift = 0;
     if (tz->repeats && t > tz->at[tz->ntransitions - 1]) {
         int64_t over = t - tz->at[tz->ntransitions - 1];
         shift = (over / SECS_400_YEARS + 1) * SECS_400_YEARS;
+    } else if (tz->only_rule && t < tz->at[1]) {
+        shift = -((tz->at[1] - t) / SECS_400_YEARS + 1) * SECS_400_YEARS;
     }
     *out_shift = shift;
     return t - shift;
