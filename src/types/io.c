@@ -648,6 +648,8 @@ Status type_recv(FnCtx *fx, const ValueType *t, Str bytes, Arena *heap, void *ou
     case OID_BIT:
     case OID_VARBIT: return bits_recv(fx, t, bytes, heap, out);
     case OID_BYTEA: return heap_str(heap, bytes.p, bytes.len, out) ? ST_OK : ctx_nomem(fx->cx, bytes.len);
+    case OID_INET:
+    case OID_CIDR: return inet_recv(fx, t, bytes, heap, out);
     case OID_TID: return tid_recv(fx, bytes, out);
     case OID_DATE:
     case OID_TIME:
@@ -708,6 +710,8 @@ Status type_send(FnCtx *fx, const ValueType *t, const void *v, StrBuf *sb)
     case OID_BIT:
     case OID_VARBIT:
     case OID_BYTEA: strbuf_append(sb, strview_ptr(v), ((const StrView *)v)->len); return ST_OK;
+    case OID_INET:
+    case OID_CIDR: inet_send(t, v, sb); return ST_OK;
     case OID_TID: return tid_send(fx, *(const uint64_t *)v, sb);
     case OID_TIMETZ:
     case OID_INTERVAL: return datetime_send(fx, t, v, sb);
