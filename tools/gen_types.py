@@ -182,7 +182,7 @@ def write_rest(types, functions, operators):
         'AMOP({oid}, {amopfamily}, {amoplefttype}, {amoprighttype}, {amopstrategy}, {amopopr}, {amopmethod})'.format(
             **row) for row in rows if row['amopopr'] in operators])
     rows = query('''select oid::int8, collname, collprovider, collcollate from pg_collation
-                    where oid < 1000 order by oid''')
+                    where oid < 1000 or collname = 'ucs_basic' order by oid''')
     write('collations.def', [
         'COLLATION({oid}, "{collname}", {0}, {1})'.format(c_char(row['collprovider']), c_string(row['collcollate']),
                                                           **row) for row in rows])
