@@ -256,7 +256,7 @@ STATUS ddl_may_create_in(Ddl *d, Oid schema)
     return catalog_may_use_object(d->cx, d->v, CAT_SCHEMA, schema, ACL_CREATE);
 }
 
-static Status schema_of_path(Ddl *d, Oid *out)
+static Status schema_of_path(Ddl *d, int32_t location, Oid *out)
 {
     for (unsigned i = 0; i < d->v->n_path; i++) {
         if (d->v->path[i] != OID_PG_CATALOG && d->v->path[i] != d->v->temp) {
@@ -264,7 +264,7 @@ static Status schema_of_path(Ddl *d, Oid *out)
             return ST_OK;
         }
     }
-    return ddl_fail(d, -1, ST_INVALID_SCHEMA_NAME, "no schema has been selected to create in");
+    return ddl_fail(d, location, ST_INVALID_SCHEMA_NAME, "no schema has been selected to create in");
 }
 
 static LockTag tag_of(const Ddl *d, CatKind kind, Oid oid)
@@ -333,7 +333,7 @@ STATUS ddl_creation_schema(Ddl *d, const AstRangeVar *rv, Oid *out_schema)
         return session_temp_schema(d->s, out_schema);
     }
     if (rv->schema.len == 0) {
-        TRY(schema_of_path(d, out_schema));
+        TRY(schema_of_path(d, rv->node.location, out_schema));
     } else {
         TRY(catalog_object_named(d->cx, d->v, CAT_SCHEMA, 0, rv->schema, &o));
         if (o.oid == 0) {

@@ -440,6 +440,7 @@ Status json_give(FnCtx *fx, Str value, bool as_text, Arena *heap, StrView *out, 
     Status st = ST_OK;
     if (!sb.failed && memchr(sb.p, '\0', sb.len) != NULL) {
         st = err_set(fx->cx->err, ST_UNTRANSLATABLE_CHARACTER, "unsupported Unicode escape sequence");
+        err_detail(fx->cx->err, "\\u0000 cannot be converted to text.");
     } else if (sb.failed || !heap_str(heap, sb.p, sb.len, out)) {
         st = ctx_nomem(fx->cx, value.len);
     }
