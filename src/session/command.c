@@ -66,7 +66,6 @@ static const struct Command {
     {AST_ALTER_TYPE_STMT, false, "ALTER TYPE"},
     {AST_CREATE_DOMAIN_STMT, false, "CREATE DOMAIN"},
     {AST_ALTER_DOMAIN_STMT, false, "ALTER DOMAIN"},
-    {AST_DEFINE_STMT, false, "CREATE AGGREGATE"},
     {AST_CREATE_ROLE_STMT, false, "CREATE ROLE"},
     {AST_ALTER_ROLE_STMT, false, "ALTER ROLE"},
     {AST_ALTER_ROLE_SET_STMT, false, "ALTER ROLE"},
@@ -104,10 +103,24 @@ static const char *select_command(const AstSelectStmt *select)
     return select->into != NULL ? "SELECT INTO" : "SELECT";
 }
 
+static const char *define_command(const AstDefineStmt *define)
+{
+    switch (define->kind) {
+    case AST_OBJECT_AGGREGATE: return "CREATE AGGREGATE";
+    case AST_OBJECT_COLLATION: return "CREATE COLLATION";
+    case AST_OBJECT_OPERATOR: return "CREATE OPERATOR";
+    case AST_OBJECT_TYPE: return "CREATE TYPE";
+    default: return "CREATE TEXT SEARCH";
+    }
+}
+
 const char *tree_command(const AstNode *tree)
 {
     if (tree->tag == AST_SELECT_STMT) {
         return select_command((const AstSelectStmt *)tree);
+    }
+    if (tree->tag == AST_DEFINE_STMT) {
+        return define_command((const AstDefineStmt *)tree);
     }
     const struct Command *c = command_of(tree);
     return c != NULL                      ? c->name
