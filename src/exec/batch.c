@@ -235,6 +235,13 @@ static void check_not_null(Batch *b)
     }
 }
 
+static STATUS evaluate(Batch *b, OpExprs *x, const Chunk *in, uint32_t n)
+{
+    Status st = op_exprs_eval(x, in, b->sel, n);
+    b->failed = st != ST_OK ? x : NULL;
+    return st;
+}
+
 /* NULL is no violation. */
 static STATUS check_conditions(Batch *b)
 {
@@ -242,7 +249,7 @@ static STATUS check_conditions(Batch *b)
     if (b->plan->checks.n == 0 || n == 0) {
         return ST_OK;
     }
-    Status st = op_exprs_eval(&b->checks, b->row, b->sel, n);
+    Status st = evaluate(b, &b->checks, b->row, n);
     for (uint32_t k = 0; k < b->plan->checks.n && st == ST_OK; k++) {
         const Vector *v = b->checks.values[k];
         for (uint32_t i = 0; i < b->limit; i++) {
@@ -266,7 +273,7 @@ static STATUS compute_generated(Batch *b)
     if (b->plan->generated.n == 0) {
         return ST_OK;
     }
-    Status st = op_exprs_eval(&b->generated, b->row, b->sel, b->n);
+    Status st = evaluate(b, &b->generated, b->row, b->n);
     for (uint32_t k = 0; k < b->set->n && st == ST_OK; k++) {
         if (b->set->values[k] >= b->n_values) {
             vec_ref(&b->row->columns[b->set->attributes[k]], batch_value(b, b->set->values[k]));
@@ -281,7 +288,7 @@ STATUS batch_compute(Batch *b, const Chunk *in)
     if (b->n == 0) {
         return ST_OK;
     }
-    Status st = op_exprs_eval(&b->values, in, b->sel, b->n);
+    Status st = evaluate(b, &b->values, in, b->n);
     if (st != ST_OK) {
         return st;
     }

@@ -45,6 +45,7 @@ typedef struct Batch {
     uint32_t n;
     uint32_t next;          /* the first that is not written yet; by position in sel, as all below */
     uint32_t limit;         /* the first that violates a constraint; n = none */
+    const OpExprs *failed;  /* what batch_compute could not evaluate; NULL = nothing */
     int32_t null_attribute; /* the constraint: this NOT NULL, */
     uint32_t check;         /* or, when -1, this CHECK */
     bool newest; /* `old` are versions as of `seen` (TS_NONE: the newest, and the fetch sets it), not the snapshot's */

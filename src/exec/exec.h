@@ -78,7 +78,7 @@ STATUS exec_next(Exec *e, Chunk **out_chunk, ExecAnswer *out_answer);
 void exec_feed(Exec *e, const Chunk *rows);
 /* Rows changed by the INSERT, UPDATE or DELETE at the top so far. */
 uint64_t exec_rows_changed(const Exec *e);
-/* Which row of the last chunk fed is the n-th that reached the INSERT at the top. UINT64_MAX: none. */
+/* Which row of the last chunk fed the INSERT at the top has failed at, after it inserted n of them. UINT64_MAX: none. */
 uint64_t exec_row_fed(const Exec *e, uint64_t n);
 void exec_free(Exec *e); /* at any point; NULL is allowed */
 /*

@@ -309,7 +309,7 @@ uint64_t exec_row_fed(const Exec *e, uint64_t n)
     if (m->in == NULL || n >= chunk_rows(m->in)) {
         return UINT64_MAX;
     }
-    return sel_row(m->in->sel, (uint32_t)n);
+    return m->main.failed != NULL ? expr_error_row(m->main.failed->state) : sel_row(m->in->sel, (uint32_t)n);
 }
 
 static Status modify_restart(Op *op)

@@ -152,7 +152,7 @@ static Status read_value(Copy *c, uint32_t i, Str text, uint32_t row)
 
 /* ---- the plan ---- */
 
-/* The row that failed is the one behind those that were inserted. PostgreSQL shows the line unless the error came from an index. */
+/* PostgreSQL shows the line unless the error came from an index. */
 static Status row_error(Copy *c, Status st)
 {
     const CopyFrom *in = &c->in;
