@@ -310,7 +310,10 @@ STATUS grant_strip_acl(Ddl *d, Oid owner, Oid role, Acl *io,
                        bool *out_changed); /* ... of this role, and of what it granted */
 
 /* grant_column.c. table_acl: as it was before the statement; `taken`: what a REVOKE takes from the whole table. */
-STATUS grant_columns(Ddl *d, const GrantTerms *t, Oid table, const HeapValue *table_acl, AclMode taken);
+STATUS grant_columns(Ddl *d, const GrantTerms *t, Oid table, const HeapValue *table_acl, AclMode taken,
+                     bool powerless); /* then it only refuses or warns */
+/* May the role grant anything on any single column? */
+STATUS grant_columns_have_option(Ddl *d, Oid table, Oid owner, bool *out);
 STATUS grant_columns_forget_role(Ddl *d, Oid table, Oid role);
 
 /* Takes from the role all privileges on an object of pg_class, pg_namespace or pg_database, and those it granted. */

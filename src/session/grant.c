@@ -2,7 +2,7 @@
  * session/grant.c: GRANT and REVOKE of privileges.
  *
  * Key idea: all objects are found and locked against other GRANTs first; then each gets a new ACL (acl_change.c). Nobody who uses the object has
- * to wait.
+ * to wait. A role that can change nothing of a relation takes no lock on it: it would wait, and make others wait, for a refusal.
  */
 #include "session/ddl_int.h"
 
@@ -11,6 +11,7 @@ typedef struct Target {
     char kind; /* as in acl_default_owner */
     CatTableNo table;
     Oid oid;
+    bool powerless; /* the role had no grant option: the object is not locked, and must not be changed */
 } Target;
 
 /* Where the catalogs have what all such objects have. */
@@ -47,22 +48,52 @@ static const Secured *secured_in(CatTableNo table)
 
 static Status add_target(Grant *g, char kind, CatTableNo table, Oid oid)
 {
-    Target t = {kind, table, oid};
+    Target t = {kind, table, oid, false};
     return VEC_PUSH(&g->targets, t) ? ST_OK : ctx_nomem(g->d->cx, sizeof t);
+}
+
+static Status has_option(const Grant *g, Oid relation, const HeapValue *row, bool *out)
+{
+    Ddl *d = g->d;
+    const char kind = row[pg_class_relkind].u8 == 'S' ? 's' : 'r';
+    const Oid owner = cat_get_oid(&row[pg_class_relowner]);
+    AclMode allowed, may_grant;
+    TRY(catalog_acl(d->cx, d->v, kind, owner, &row[pg_class_relacl], d->s->role, acl_default_owner(kind), &allowed,
+                    &may_grant));
+    *out = may_grant != 0;
+    return *out ? ST_OK : grant_columns_have_option(d, relation, owner, out);
+}
+
+/* False too when there is no such relation. */
+static Status is_powerless(const Grant *g, Oid relation, bool *out)
+{
+    CatRow row;
+    HeapValue key = cat_oid(relation);
+    bool option = true;
+    TRY(cat_find_one(g->d->cx, g->d->v, pg_class_oid_index, &key, 1, &row));
+    TRY(row.values != NULL && !g->d->s->superuser ? has_option(g, relation, row.values, &option) : ST_OK);
+    *out = !option;
+    return ST_OK;
 }
 
 static Status find_relation(Grant *g, const AstRangeVar *rv)
 {
     const CatRelation *rel = NULL;
     bool sequence = g->q->object_kind == AST_OBJECT_SEQUENCE;
-    TRY(ddl_open(g->d, rv, LOCK_SHARE_UPDATE_EXCLUSIVE, &rel));
+    bool no_schema, powerless = false;
+    Oid oid;
+    TRY(ddl_lookup(g->d, rv->schema, rv->name, &oid, &no_schema));
+    TRY(is_powerless(g, oid, &powerless));
+    TRY((powerless ? ddl_open_owned : ddl_open)(g->d, rv, LOCK_SHARE_UPDATE_EXCLUSIVE, &rel));
     if (rel->kind == 'i') {
         return ddl_fail(g->d, -1, ST_WRONG_OBJECT_TYPE, "\"%s\" is an index", rel->name);
     }
     if (sequence && rel->kind != 'S') {
         return ddl_fail(g->d, -1, ST_WRONG_OBJECT_TYPE, "\"%s\" is not a sequence", rel->name);
     }
-    return add_target(g, rel->kind == 'S' ? 's' : 'r', CAT_pg_class, rel->oid);
+    TRY(add_target(g, rel->kind == 'S' ? 's' : 'r', CAT_pg_class, rel->oid));
+    g->targets.v[g->targets.n - 1].powerless = powerless;
+    return ST_OK;
 }
 
 /* Locked against other GRANTs. */
@@ -130,7 +161,9 @@ static Status find_all_in(Grant *g, Str name)
     }
     TRY(cat_scan(d->cx, d->v, CAT_pg_class, note_relation, &in));
     for (size_t i = first; i < g->targets.n; i++) {
-        Status st = ddl_open_oid(d, g->targets.v[i].oid, LOCK_SHARE_UPDATE_EXCLUSIVE, &rel);
+        Target *t = &g->targets.v[i];
+        TRY(is_powerless(g, t->oid, &t->powerless));
+        Status st = t->powerless ? ST_OK : ddl_open_oid(d, t->oid, LOCK_SHARE_UPDATE_EXCLUSIVE, &rel);
         if (st == ST_UNDEFINED_TABLE) { /* dropped meanwhile */
             err_clear(d->cx->err);
             continue;
@@ -347,15 +380,18 @@ static Status change_target(const Grant *g, const Target *t)
     }
     TRY(modes_for(g, t, cat_get_str(&row.values[s->name]).p, &wanted));
     if (!g->terms.all && g->terms.modes == 0) {
-        return grant_columns(d, &g->terms, t->oid, &row.values[s->acl], 0);
+        return grant_columns(d, &g->terms, t->oid, &row.values[s->acl], 0, t->powerless);
     }
     TRY(acl_read(d->cx, d->v, t->kind, owner, &row.values[s->acl], &acl));
     TRY(acl_grantor(d->cx, d->v, owner, &acl, d->s->role, wanted, &grantor, &modes));
+    modes = t->powerless ? 0 : modes;
     TRY(tell_missing(g, t, row.values, wanted, modes));
     TRY(grant_change_acl(d, &g->terms, modes, owner, grantor, &acl));
     TRY(modes != 0 ? write_acl(d, s, t->oid, &row, &acl) : ST_OK);
     AclMode taken = t->kind == 'r' && !g->q->is_grant ? modes & ACL_COLUMN_MODES : 0;
-    return taken != 0 || g->terms.columns ? grant_columns(d, &g->terms, t->oid, &row.values[s->acl], taken) : ST_OK;
+    return taken != 0 || g->terms.columns
+               ? grant_columns(d, &g->terms, t->oid, &row.values[s->acl], taken, t->powerless)
+               : ST_OK;
 }
 
 /* ---- the statement ---- */

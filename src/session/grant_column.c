@@ -11,6 +11,7 @@ typedef struct ColumnGrant {
     const GrantTerms *t;
     const CatRelation *rel;
     const HeapValue *table_acl;
+    bool powerless;
 } ColumnGrant;
 
 /* What the statement says of single columns, by their numbers. */
@@ -87,6 +88,9 @@ static Status change_column(const ColumnGrant *g, const HeapValue *row, AclMode 
     if (!named && old->state != HEAP_PRESENT) {
         return ST_OK;
     }
+    if (g->powerless) {
+        return tell_missing(g, row, wanted, 0);
+    }
     TRY(acl_read(d->cx, d->v, 'c', g->rel->owner, old, &acl));
     TRY(find_grantor(g, &acl, wanted, &grantor, &modes));
     TRY(named ? tell_missing(g, row, wanted, modes) : ST_OK);
@@ -102,9 +106,22 @@ static Status find_columns(Ddl *d, Oid table, CatRowSet *out)
     return cat_find(d->cx, d->v, pg_attribute_relid_attnum_index, &key, 1, out);
 }
 
-STATUS grant_columns(Ddl *d, const GrantTerms *t, Oid table, const HeapValue *table_acl, AclMode taken)
+STATUS grant_columns_have_option(Ddl *d, Oid table, Oid owner, bool *out)
 {
-    ColumnGrant g = {.d = d, .t = t, .table_acl = table_acl};
+    CatRowSet rows;
+    AclMode allowed, may_grant = 0;
+    TRY(find_columns(d, table, &rows));
+    for (uint32_t i = 0; i < rows.n && may_grant == 0; i++) {
+        TRY(catalog_acl(d->cx, d->v, 'c', owner, &rows.rows[i].values[pg_attribute_attacl], d->s->role,
+                        ACL_COLUMN_MODES, &allowed, &may_grant));
+    }
+    *out = may_grant != 0;
+    return ST_OK;
+}
+
+STATUS grant_columns(Ddl *d, const GrantTerms *t, Oid table, const HeapValue *table_acl, AclMode taken, bool powerless)
+{
+    ColumnGrant g = {.d = d, .t = t, .table_acl = table_acl, .powerless = powerless};
     CatRowSet rows;
     TRY(ddl_again(d, table, &g.rel));
     AclMode *by_number = ARENA_ARRAY(d->cx->arena, AclMode, g.rel->n_columns + 1u);
