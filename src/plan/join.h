@@ -19,11 +19,12 @@
 
 enum { LEAVES_MAX = 64, CLASSES_MAX = 63 };
 
-/* What finding a leaf's rows by an index costs, for one row of the other side of a join. */
+/* What finding a leaf's rows by an index costs, for one row of the other side of a join; or all of them, in the order of its keys. */
 typedef struct Lookup {
     struct Lookup *next;
     uint64_t conds; /* that tie it to that side, as a number */
     double loops;   /* how often, roughly: later look-ups find pages that earlier ones have read */
+    bool in_order;  /* the latter */
     bool found;     /* there is such an index */
     PhysicalCost cost;
 } Lookup;
@@ -168,6 +169,8 @@ typedef struct JoinKeys {
     bool any_null_equal;
 } JoinKeys;
 
+/* What a side costs with a sort above it; what the join costs of sides that are in order. */
+PhysicalCost join_sorted_cost(const Planner *p, const PhysicalCost *side);
 PhysicalCost join_merge_cost(const Planner *p, const PhysicalCost *left, const PhysicalCost *right, uint32_t n_keys);
 /* `t` NULL: a full join. */
 STATUS join_make_merge(Group *g, const JoinTree *t, LogicalJoinKind kind, const JoinKeys *k, Physical *left,
@@ -177,6 +180,8 @@ STATUS join_make_merge(Group *g, const JoinTree *t, LogicalJoinKind kind, const 
 
 /* Conditions of the join of two sides, and those that are tested behind it. */
 STATUS join_conditions(const Group *g, uint64_t left, uint64_t right, Exprs *conds, Exprs *above);
+/* Takes the conditions apart: equalities of something on the left and something on the right, and the rest. Placed on the way. */
+STATUS join_keys(Group *g, const Exprs *conds, uint64_t left, uint64_t right, JoinKeys *out);
 /* Where in the order conditions with subqueries are tested. */
 void join_place_late(Group *g, const JoinTree *root);
 /* Makes the nodes. */

@@ -4,14 +4,20 @@
  */
 #include "plan/join.h"
 
+PhysicalCost join_sorted_cost(const Planner *p, const PhysicalCost *side)
+{
+    PhysicalCost sorted = *side;
+    sorted.startup = sorted.total = side->total + cost_sort(p, side->rows, side->width);
+    return sorted;
+}
+
 PhysicalCost join_merge_cost(const Planner *p, const PhysicalCost *left, const PhysicalCost *right, uint32_t n_keys)
 {
     const PlanSettings *c = p->settings;
-    const double sorted =
-        left->total + cost_sort(p, left->rows, left->width) + right->total + cost_sort(p, right->rows, right->width);
     return (PhysicalCost){
-        .startup = sorted,
-        .total = sorted + (left->rows + right->rows) * (c->cpu_tuple_cost + n_keys * c->cpu_operator_cost),
+        .startup = left->startup + right->startup,
+        .total = left->total + right->total +
+                 (left->rows + right->rows) * (c->cpu_tuple_cost + n_keys * c->cpu_operator_cost),
         .width = left->width + right->width,
     };
 }
@@ -42,7 +48,7 @@ static Status sort_side(Planner *p, const Leaf *leaf, const Exprs *keys, Physica
     }
     if (leaf != NULL) {
         PlanOrder wanted = {.keys = keys->v, .order = order, .n = keys->n, .limit = -1};
-        TRY(by_index(p, leaf, &wanted, c->total + cost_sort(p, c->rows, c->width), &n));
+        TRY(by_index(p, leaf, &wanted, join_sorted_cost(p, c).total, &n));
         if (n != NULL) {
             *io = n;
             bool tested = leaf->late_at != NULL && leaf->late_at->method == JOIN_LEAF; /* in the plan that *io was */

@@ -35,8 +35,7 @@ static Status add_key(Planner *p, JoinKeys *k, const Expr *e, const Expr *left, 
     return PUSH(p, &k->null_equal, distinct);
 }
 
-/* Takes the conditions apart: equalities of something on the left and something on the right, and the rest. Placed on the way. */
-static Status find_keys(Group *g, const Exprs *conds, uint64_t left, uint64_t right, JoinKeys *out)
+Status join_keys(Group *g, const Exprs *conds, uint64_t left, uint64_t right, JoinKeys *out)
 {
     Planner *p = g->p;
     for (uint32_t i = 0; i < conds->n; i++) {
@@ -166,7 +165,7 @@ static Status make_by_keys(Group *g, const JoinTree *t, LogicalJoinKind kind, co
                            Physical *right, Physical **out)
 {
     JoinKeys keys = {0};
-    TRY(find_keys(g, conds, t->left->leaves, t->right->leaves, &keys));
+    TRY(join_keys(g, conds, t->left->leaves, t->right->leaves, &keys));
     ASSERT(keys.left.n > 0); /* add_edge has asked the same */
     switch (t->method) {
     case JOIN_MERGE: return join_make_merge(g, t, kind, &keys, left, right, out);
@@ -272,7 +271,7 @@ Status join_make_full(Group *g, const Exprs *conds, Physical **out)
         selectivity *= join_selectivity(g->p, conds->v[i], l->rows, r->rows);
     }
     double rows = fmax(fmax(l->rows, r->rows), l->rows * r->rows * selectivity);
-    TRY(find_keys(g, conds, 1, 2, &keys));
+    TRY(join_keys(g, conds, 1, 2, &keys));
     if (keys.left.n == 0) {
         TRY(constant_key(g->p, &keys));
     }

@@ -221,7 +221,7 @@ static bool is_named(const Planner *p, const Rel *scan, const Exprs *conds, int1
 static bool may_use_index(const Planner *p, const Leaf *leaf, const Exprs *conds)
 {
     const Rel *r = leaf->rel->kind == LOGICAL_FILTER ? leaf->rel->left : leaf->rel;
-    if (r->kind != LOGICAL_SCAN || !p->settings->enable_nestloop || !p->settings->enable_indexscan) {
+    if (r->kind != LOGICAL_SCAN || !p->settings->enable_indexscan) {
         return false;
     }
     const Exprs *own = leaf->rel == r ? NULL : &leaf->rel->conds;
@@ -253,7 +253,7 @@ static Status add_plain(Planner *p, const Exprs *from, Exprs *to)
     return ST_OK;
 }
 
-static Status price_scan(Planner *p, const Leaf *leaf, const Exprs *conds, Lookup *out)
+static Status price_scan(Planner *p, const Leaf *leaf, const Exprs *conds, PlanOrder *order, Lookup *out)
 {
     const Rel *r = leaf->rel->kind == LOGICAL_FILTER ? leaf->rel->left : leaf->rel;
     Exprs all = {0};
@@ -262,12 +262,29 @@ static Status price_scan(Planner *p, const Leaf *leaf, const Exprs *conds, Looku
     TRY(leaf->rel != r ? add_plain(p, &leaf->rel->conds, &all) : ST_OK);
     TRY(add_plain(p, conds, &all));
     place_begin(p, &o, leaf->rel->first, leaf->rel->end, false);
-    Status st = scan_price(p, r, &all, &out->cost, &out->found);
+    Status st = scan_price(p, r, &all, order, &out->cost, &out->found);
     place_end(p, &o);
     return st;
 }
 
-/* As if the leaf were read for each row of `from`. What that makes, expressions and parameters, is forgotten at once. */
+/* The whole leaf, which is one of the two sides, in the order of the keys that the conditions give it. */
+static Status price_in_order(Group *g, const Leaf *leaf, const Exprs *conds, uint64_t both, Lookup *out)
+{
+    Planner *p = g->p;
+    const uint64_t own = join_bit((uint32_t)(leaf - g->v));
+    Exprs plain = {0};
+    JoinKeys keys = {0};
+    TRY(add_plain(p, conds, &plain));
+    TRY(join_keys(g, &plain, own, both & ~own, &keys));
+    const PhysicalSortKey *ascending = ARENA_ARRAY(p->b.arena, PhysicalSortKey, keys.left.n);
+    if (ascending == NULL) {
+        return plan_nomem(p);
+    }
+    PlanOrder order = {.keys = keys.left.v, .order = ascending, .n = keys.left.n, .limit = -1};
+    return order.n > 0 ? price_scan(p, leaf, &(Exprs){0}, &order, out) : ST_OK;
+}
+
+/* As if the leaf were read as `out` says. What that makes, expressions and parameters, is forgotten at once. */
 static Status new_lookup(Group *g, const Leaf *leaf, uint64_t left, uint64_t right, Lookup *out)
 {
     Planner *p = g->p;
@@ -282,7 +299,8 @@ static Status new_lookup(Group *g, const Leaf *leaf, uint64_t left, uint64_t rig
     memset(&p->param_columns, 0, sizeof p->param_columns);
     Status st = join_conditions(g, left, right, &conds, &above);
     if (st == ST_OK && may_use_index(p, leaf, &conds)) {
-        st = price_scan(p, leaf, &conds, out);
+        st =
+            out->in_order ? price_in_order(g, leaf, &conds, left | right, out) : price_scan(p, leaf, &conds, NULL, out);
     }
     p->b.arena = before.b.arena;
     p->outer = before.outer;
@@ -296,12 +314,12 @@ static Status new_lookup(Group *g, const Leaf *leaf, uint64_t left, uint64_t rig
     return st;
 }
 
-/* Reading `leaf`, which is one of the two sides, by an index for each of `loops` rows of the other one. */
-static Status lookup(const Choice *c, Leaf *leaf, double loops, const Lookup **out)
+/* Reading `leaf`, which is one of the two sides, by an index for each of `loops` rows of the other one, or once `in_order`. */
+static Status lookup(const Choice *c, Leaf *leaf, double loops, bool in_order, const Lookup **out)
 {
     Group *g = c->g;
     for (Lookup *l = leaf->lookups; l != NULL; l = l->next) {
-        if (l->conds == c->tie.conds && l->loops <= 2 * loops && loops <= 2 * l->loops) {
+        if (l->conds == c->tie.conds && l->in_order == in_order && l->loops <= 2 * loops && loops <= 2 * l->loops) {
             *out = l;
             return ST_OK;
         }
@@ -310,7 +328,7 @@ static Status lookup(const Choice *c, Leaf *leaf, double loops, const Lookup **o
     if (l == NULL) {
         return plan_nomem(g->p);
     }
-    *l = (Lookup){.next = leaf->lookups, .conds = c->tie.conds, .loops = loops};
+    *l = (Lookup){.next = leaf->lookups, .conds = c->tie.conds, .loops = loops, .in_order = in_order};
     leaf->lookups = l;
     *out = l;
     return new_lookup(g, leaf, c->left->leaves, c->right->leaves, l);
@@ -350,8 +368,22 @@ static void consider_hash(const Choice *c)
     }
 }
 
-/* Sorting both sides never costs less than a hash table that fits into memory. */
-static void consider_merge(const Choice *c)
+/* A side of a merge join: sorted, or read by an index that has the order. */
+static Status cost_in_order(const Choice *c, const JoinTree *side, PhysicalCost *out)
+{
+    Leaf *leaf = &c->g->v[join_first(side->leaves)];
+    const Lookup *l = NULL;
+    TRY(side->method == JOIN_LEAF && !leaf->lateral ? lookup(c, leaf, 1, true, &l) : ST_OK);
+    *out = join_sorted_cost(c->g->p, &side->cost);
+    if (l != NULL && l->found && l->cost.total < out->total) {
+        out->startup = l->cost.startup;
+        out->total = l->cost.total;
+    }
+    return ST_OK;
+}
+
+/* Having both sides in order never costs less than a hash table that fits into memory. */
+static Status consider_merge(const Choice *c)
 {
     const Planner *p = c->g->p;
     const PhysicalCost *a = &c->left->cost;
@@ -359,10 +391,14 @@ static void consider_merge(const Choice *c)
     bool fits = p->settings->enable_hashjoin &&
                 (cost_spill(p, a->rows, a->width) == 0 || cost_spill(p, b->rows, b->width) == 0);
     if (c->tie.n_keys > 0 && !fits) {
-        PhysicalCost cost = join_merge_cost(p, a, b, c->tie.n_keys);
+        PhysicalCost left, right;
+        TRY(cost_in_order(c, c->left, &left));
+        TRY(cost_in_order(c, c->right, &right));
+        PhysicalCost cost = join_merge_cost(p, &left, &right, c->tie.n_keys);
         cost.total += p->settings->enable_mergejoin ? 0 : COST_DISABLED;
         consider(c, JOIN_MERGE, cost);
     }
+    return ST_OK;
 }
 
 /* No index scan costs less than this: most pairs need no closer look. */
@@ -379,7 +415,7 @@ static Status consider_lookups(const Choice *c)
     const JoinTree *b = c->right;
     const Lookup *l;
     if (b->method == JOIN_LEAF && may_pay(c, a->cost.total, a->cost.rows)) {
-        TRY(lookup(c, &g->v[join_first(b->leaves)], a->cost.rows, &l));
+        TRY(lookup(c, &g->v[join_first(b->leaves)], a->cost.rows, false, &l));
         if (l->found) {
             consider(c, JOIN_LOOKUP, join_loop_cost(g->p, &a->cost, &l->cost, true, 0));
         }
@@ -388,7 +424,7 @@ static Status consider_lookups(const Choice *c)
         may_pay(c, b->cost.total, b->cost.rows)) {
         PhysicalCost values = b->cost;
         values.total += b->cost.rows * c->tie.n_keys * g->p->settings->cpu_operator_cost;
-        TRY(lookup(c, &g->v[join_first(a->leaves)], b->cost.rows, &l));
+        TRY(lookup(c, &g->v[join_first(a->leaves)], b->cost.rows, false, &l));
         if (l->found) {
             consider(c, JOIN_VALUES, join_loop_cost(g->p, &values, &l->cost, true, 0));
         }
@@ -407,8 +443,8 @@ Status join_price(Group *g, const JoinTree *left, const JoinTree *right, JoinTre
     }
     if (!again) {
         consider_hash(&c);
-        consider_merge(&c);
-        TRY(consider_lookups(&c));
+        TRY(consider_merge(&c));
+        TRY(p->settings->enable_nestloop ? consider_lookups(&c) : ST_OK);
     }
     PhysicalCost loop = join_loop_cost(p, &left->cost, &right->cost, again, c.tie.n_keys + c.tie.n_others);
     loop.total += p->settings->enable_nestloop || again ? 0 : COST_DISABLED;

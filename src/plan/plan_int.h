@@ -223,8 +223,9 @@ STATUS build_columns(Planner *p, const LogicalColumns *columns, const LogicalCol
 
 /* ---- scan.c ---- */
 STATUS build_scan(Planner *p, const Rel *r, const Exprs *conds, PlanOrder *order, Physical **out);
-/* What build_scan would make costs; *out_by_index: it would use an index. */
-STATUS scan_price(Planner *p, const Rel *r, const Exprs *conds, PhysicalCost *out, bool *out_by_index);
+/* What build_scan would make costs; *out_by_index: it would use an index, and have the order by it if one is given. */
+STATUS scan_price(Planner *p, const Rel *r, const Exprs *conds, PlanOrder *order, PhysicalCost *out,
+                  bool *out_by_index);
 /* May the plan read by this index? */
 bool scan_may_use(const Planner *p, const CatIndex *x);
 

@@ -622,16 +622,16 @@ Status build_scan(Planner *p, const Rel *r, const Exprs *conds, PlanOrder *order
     return never ? build_first(p, 0, out) : ST_OK;
 }
 
-Status scan_price(Planner *p, const Rel *r, const Exprs *conds, PhysicalCost *out, bool *out_by_index)
+Status scan_price(Planner *p, const Rel *r, const Exprs *conds, PlanOrder *order, PhysicalCost *out, bool *out_by_index)
 {
     Exprs placed = {0};
     bool never = false;
     Match m = {0};
     Scan s;
-    TRY(plan_scan(p, r, conds, NULL, &placed, &s, &m, &never));
+    TRY(plan_scan(p, r, conds, order, &placed, &s, &m, &never));
     *out = m.cost;
     out->rows = m.one_row ? 1 : s.rows_out;
     out->width = s.width;
-    *out_by_index = m.index != NULL && !never;
+    *out_by_index = m.index != NULL && !never && (order == NULL || m.ordered);
     return ST_OK;
 }
