@@ -336,10 +336,15 @@ static Status prepare(const Pairs *pairs, ProgramLog *log, Error *err, WaitingRo
         st = program_log_configure(log, s, err);
     }
     if (st == ST_OK) {
+        st = server_setting_set(s, STR_LIT("data_directory"), str_from(data), SETTING_FROM_COMMAND_LINE, err);
+    }
+    if (st == ST_OK) {
         append_setting(s, SETTING_listen_addresses, &addresses);
         append_setting(s, SETTING_unix_socket_directories, &dirs);
-        ServerOptions o = {
-            .listen = addresses.p, .port = (uint16_t)server_setting(s, SETTING_port).i, .socket_dir = dirs.p};
+        ServerOptions o = {.settings = s,
+                           .listen = addresses.p,
+                           .port = (uint16_t)server_setting(s, SETTING_port).i,
+                           .socket_dir = dirs.p};
         st =
             addresses.failed || dirs.failed ? err_set(err, ST_OUT_OF_MEMORY, NULL) : waiting_open(&o, err, out_waiting);
     }

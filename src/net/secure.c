@@ -8,43 +8,38 @@
  * secure_advance), and the time that a login may take runs from the first byte.
  */
 #include "net/server_int.h"
+#include "session/settings.h"
 
 /* ---- settings ---- */
 
 enum { FILE_CERT, FILE_KEY, FILE_CA, FILE_CRL, DIR_CRL, FILE_DH, CIPHERS, CURVE, TEXTS };
-static const char *const TEXT_SETTINGS[TEXTS] = {"ssl_cert_file", "ssl_key_file",  "ssl_ca_file",
-                                                 "ssl_crl_file",  "ssl_crl_dir",   "ssl_dh_params_file",
-                                                 "ssl_ciphers",   "ssl_ecdh_curve"};
+static const SettingId TEXT_SETTINGS[TEXTS] = {SETTING_ssl_cert_file, SETTING_ssl_key_file,  SETTING_ssl_ca_file,
+                                               SETTING_ssl_crl_file,  SETTING_ssl_crl_dir,   SETTING_ssl_dh_params_file,
+                                               SETTING_ssl_ciphers,   SETTING_ssl_ecdh_curve};
 
 /* The value; names of files are relative to the data directory. */
-static Status read_text(Server *s, unsigned i, StrBuf *out, Error *err)
+static Status read_text(ServerSettings *s, unsigned i, StrBuf *out, Error *err)
 {
-    StrBuf value;
-    strbuf_init(&value, &s->budget);
-    Status st = engine_setting_text(s->engine, TEXT_SETTINGS[i], &value);
-    if (st == ST_OK && i <= FILE_DH && value.len > 0 && value.p[0] != '/') {
-        st = engine_setting_text(s->engine, "data_directory", out);
+    const Str value = server_setting(s, TEXT_SETTINGS[i]).s;
+    if (i <= FILE_DH && value.len > 0 && value.p[0] != '/') {
+        const Str dir = server_setting(s, SETTING_data_directory).s;
+        strbuf_append(out, dir.p, dir.len);
         strbuf_putc(out, '/');
     }
     strbuf_append(out, value.p, value.len);
-    if (st == ST_OK && (out->failed || value.failed)) {
-        st = ST_OUT_OF_MEMORY;
-    }
-    strbuf_done(&value);
-    return st != ST_OK ? err_set(err, st, NULL) : ST_OK;
+    return out->failed ? err_set(err, ST_OUT_OF_MEMORY, NULL) : ST_OK;
 }
 
-/* *out_context NULL: TLS is off. */
-static Status load(Server *s, Error *err, TlsContext **out_context)
+Status secure_context(ServerSettings *s, Budget *budget, Error *err, TlsContext **out_context)
 {
     StrBuf texts[TEXTS];
     Status st = ST_OK;
-    if (engine_setting(s->engine, "ssl") == 0) {
+    if (server_setting(s, SETTING_ssl).i == 0) {
         *out_context = NULL;
         return ST_OK;
     }
     for (unsigned i = 0; i < TEXTS; i++) {
-        strbuf_init(&texts[i], &s->budget);
+        strbuf_init(&texts[i], budget);
         st = st == ST_OK ? read_text(s, i, &texts[i], err) : st;
     }
     if (st == ST_OK) {
@@ -57,10 +52,10 @@ static Status load(Server *s, Error *err, TlsContext **out_context)
                               .ciphers = texts[CIPHERS].p,
                               .curve = texts[CURVE].p,
                               /* Words of the settings: TLSv1 is the lowest; the highest may be empty, for any. */
-                              .version_min = (int)engine_setting(s->engine, "ssl_min_protocol_version") + 1,
-                              .version_max = (int)engine_setting(s->engine, "ssl_max_protocol_version"),
-                              .prefer_own_ciphers = engine_setting(s->engine, "ssl_prefer_server_ciphers") != 0};
-        st = tls_server_context(&o, &s->budget, err, out_context);
+                              .version_min = (int)server_setting(s, SETTING_ssl_min_protocol_version).i + 1,
+                              .version_max = (int)server_setting(s, SETTING_ssl_max_protocol_version).i,
+                              .prefer_own_ciphers = server_setting(s, SETTING_ssl_prefer_server_ciphers).i != 0};
+        st = tls_server_context(&o, budget, err, out_context);
     }
     for (unsigned i = 0; i < TEXTS; i++) {
         strbuf_done(&texts[i]);
@@ -71,7 +66,7 @@ static Status load(Server *s, Error *err, TlsContext **out_context)
 Status secure_load(Server *s, Error *err)
 {
     TlsContext *made = NULL;
-    Status st = load(s, err, &made);
+    Status st = secure_context(engine_settings(s->engine), &s->budget, err, &made);
     if (st != ST_OK) {
         return st;
     }

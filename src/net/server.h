@@ -18,9 +18,10 @@ typedef struct WaitingRoom WaitingRoom;
 
 typedef struct ServerOptions {
     Engine *engine;
-    const char *listen;     /* numeric addresses, separated by commas; "*" = all, "" = no TCP */
-    uint16_t port;          /* 0 = one that is free, see server_port */
-    const char *socket_dir; /* of the Unix socket; "" = none */
+    struct ServerSettings *settings; /* for waiting_open, which has no engine to ask about TLS; NULL = it is off */
+    const char *listen;              /* numeric addresses, separated by commas; "*" = all, "" = no TCP */
+    uint16_t port;                   /* 0 = one that is free, see server_port */
+    const char *socket_dir;          /* of the Unix socket; "" = none */
     WaitingRoom
         *waiting; /* its sockets are taken over, whatever the three above say; NULL = none. It stays the caller's */
     /* Called once, from any thread, when the engine has stopped (failed write of the log): the program should end. May be NULL. */
@@ -29,7 +30,7 @@ typedef struct ServerOptions {
 } ServerOptions;
 
 /*
- * Listens before there is an engine, whose opening can last, and tells clients so (57P03). The addresses count, not `engine`. ST_OBJECT_IN_USE: somebody
+ * Listens before there is an engine, whose opening can last, and tells clients so (57P03). Addresses and settings count, not `engine`. ST_OBJECT_IN_USE: somebody
  * has our port.
  */
 STATUS waiting_open(const ServerOptions *options, Error *err, WaitingRoom **out_room);

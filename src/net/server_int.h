@@ -300,6 +300,8 @@ void session_counted_out(Connection *c); /* gives back its place among the sessi
 
 /* ---- secure.c ---- */
 
+/* What the settings describe; *out_context NULL: TLS is off. */
+STATUS secure_context(struct ServerSettings *s, Budget *budget, Error *err, TlsContext **out_context);
 /* Certificate, key and rules as the settings have them now; on an error those in force stay. */
 STATUS secure_load(Server *s, Error *err);
 /* The connection speaks TLS from here on, after what is queued for it. `early`: see tls_accept. False: TLS is off, or has no sense here. */

@@ -24,6 +24,11 @@ static int64_t server_value(Engine *e, SettingId id)
     return setting_scaled(id, server_setting(e->settings, id).i);
 }
 
+ServerSettings *engine_settings(Engine *e)
+{
+    return e->settings;
+}
+
 int64_t engine_setting(Engine *e, const char *name)
 {
     SettingId id = setting_find(str_from(name));

@@ -43,6 +43,7 @@ Store *engine_store(Engine *e); /* wal_durable, wal_on_durable, wal_request: for
 /* Server-wide values of settings, in their base unit (bytes, microseconds, numbers, 0 and 1); strings are copied to out. */
 int64_t engine_setting(Engine *e, const char *name);
 STATUS engine_setting_text(Engine *e, const char *name, StrBuf *out);
+struct ServerSettings *engine_settings(Engine *e); /* all of them, to be read (settings.h) */
 /* Reads rustdb.conf again (SIGHUP); errors go to the log and change nothing. */
 void engine_reload(Engine *e);
 

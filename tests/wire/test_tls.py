@@ -399,6 +399,21 @@ def a_start_with_tls_makes_a_certificate():
         assert pathlib.Path(crt).read_bytes() == before
 
 
+def a_server_that_starts_says_so_over_tls():
+    with server.Server(PROGRAM, "--tls") as s:
+        s.stop()
+        secret = pathlib.Path(s.data, "rustdb.secret")
+        secret.unlink()
+        os.mkfifo(secret)  # nobody writes it: the engine never opens
+        try:
+            s.start(seconds=2)
+        except RuntimeError:
+            for mode in ("require", "disable"):
+                expect(client("psql", port=s.port, sslmode=mode), 2, "the database system is starting up")
+        else:
+            raise AssertionError("it started")
+
+
 def a_bad_certificate_stops_the_start():
     s = server.Server(PROGRAM, "--set", "ssl=on")
     try:
@@ -427,7 +442,7 @@ def main():
                 rules_tell_encrypted_connections, certificates_instead_of_passwords, new_certificates_without_a_restart, versions_and_ciphers,
                 tls_without_asking, much_goes_both_ways, statements_are_cancelled_over_tls, broken_handshakes_do_no_harm,
                 clear_text_behind_the_request_is_refused, a_handshake_has_its_time, a_start_with_tls_makes_a_certificate,
-                a_bad_certificate_stops_the_start,
+                a_server_that_starts_says_so_over_tls, a_bad_certificate_stops_the_start,
             )
 
 

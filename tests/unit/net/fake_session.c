@@ -8,6 +8,7 @@
 #include "auth/password.h"
 #include "os/thread.h"
 #include "fake_session.h"
+#include "session/settings.h"
 
 enum { FAKE_SETTINGS = 32, FAKE_SESSIONS = 4096, FAKE_NAMES = 16 };
 
@@ -145,6 +146,16 @@ Status engine_setting_text(Engine *e, const char *name, StrBuf *out)
 {
     (void)e, (void)name, (void)out;
     return ST_OK;
+}
+
+/* Asked only about TLS, which is off. */
+ServerSettings *engine_settings(Engine *e)
+{
+    return (void)e, NULL;
+}
+SettingValue server_setting(ServerSettings *s, SettingId id)
+{
+    return (void)s, (void)id, (SettingValue){.i = 0};
 }
 
 Budget *engine_budget(Engine *e)
