@@ -305,6 +305,25 @@ static Status aggregate_column(void *arg, const Expr *e, const Expr **out)
     return expr_column(&b->c.b, c.id, &c.type, e->location, out);
 }
 
+enum { PROC_PERCENTILE_FINAL = 3975 };
+
+/* A percentile gets its fraction with its rows, and there may be none: so the fraction is judged for each group, above the aggregate. */
+static Status judge_fraction(Grouping *g, const Expr *e, const Expr **io)
+{
+    const ExprBuilder *b = &g->b->c.b;
+    const AggRow *agg = e->u.aggregate->agg;
+    if (agg == NULL || agg->kind != 'o' || agg->direct_args != 1 || e->args[0]->type.oid != OID_FLOAT8) {
+        return ST_OK;
+    }
+    const Expr *fraction = e->args[0], *judged, *arms[3] = {NULL, *io, NULL};
+    TRY(bind_replace(g->b, above_group, g, &fraction));
+    TRY(expr_function(b, fn_by_oid(PROC_PERCENTILE_FINAL), EXPR_FORM_FUNCTION, &fraction, 1, OID_FLOAT8, 0, -1,
+                      &judged));
+    TRY(expr_null_test(b, judged, true, &arms[0]));
+    TRY(expr_const_null(b, &e->type, &arms[2]));
+    return expr_case(b, false, arms, 3, e->location, io);
+}
+
 static Status above_group(void *arg, const Expr *e, uint32_t depth, const Expr **out)
 {
     Grouping *g = arg;
@@ -323,7 +342,8 @@ static Status above_group(void *arg, const Expr *e, uint32_t depth, const Expr *
         for (uint32_t i = 0; i < g->s->aggregates.n; i++) {
             TRY(expr_equal(g->s->aggregates.v[i], e, g->b->cx->err, &same));
             if (same) {
-                return aggregate_column(g, e, out);
+                TRY(aggregate_column(g, e, out));
+                return judge_fraction(g, e, out);
             }
         }
     }

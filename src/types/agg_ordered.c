@@ -9,6 +9,7 @@
 #include "types/agg_int.h"
 #include "types/array.h"
 #include "types/datetime_fn.h"
+#include "types/kernels.h"
 
 typedef struct Ordered {
     ArrayBuilder values;
@@ -155,11 +156,23 @@ static Status between(FnCtx *fx, const AggCall *c, const void *low, const void *
     return ST_OK;
 }
 
+static Status check_fraction(FnCtx *fx, double p)
+{
+    return p >= 0 && p <= 1
+               ? ST_OK
+               : err_set(fx->cx->err, ST_NUMERIC_VALUE_OUT_OF_RANGE, "percentile value %g is not between 0 and 1", p);
+}
+
+/* What of the final step needs no state: it gives back the fraction, if it is one. Only the binder can call it. */
+KERNEL1(k_fraction, double, double, if (vec_is_null(args[0], row)) NULL_RESULT FAIL_IF(check_fraction(fx, a)); r = a;)
+KERNEL_LIST(ordered_kernel_list, K("percentile_cont_float8_final", k_fraction))
+
 static Status percentile(FnCtx *fx, const AggCall *c, const Ordered *s, double p, Arena *heap, void *out)
 {
     uint32_t n = s->values.n;
-    if (!(p >= 0 && p <= 1)) {
-        return err_set(fx->cx->err, ST_NUMERIC_VALUE_OUT_OF_RANGE, "percentile value %g is not between 0 and 1", p);
+    Status st = check_fraction(fx, p);
+    if (st != ST_OK) {
+        return st;
     }
     if (c->def->what == W_DISCRETE) {
         double at = ceil(p * n);
