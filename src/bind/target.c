@@ -129,6 +129,15 @@ static Status expand_record(Binder *b, Scope *s, AstNode *node, Targets *out, bo
     return ST_OK;
 }
 
+/* What the * of a subquery stands for is known only once it is bound. */
+static const char *target_name(const AstNode *node, const Expr *e)
+{
+    const bool scalar =
+        node->tag == AST_SUB_LINK && ((const AstSubLink *)node)->kind == AST_SUBLINK_EXPR && e->kind == EXPR_SUBLINK;
+    const LogicalQuery *q = scalar ? e->u.sublink->query : NULL;
+    return q != NULL ? q->output.v[0].name : bind_output_name(node);
+}
+
 Status bind_targets(Binder *b, Scope *s, const AstList *list, BindPlace place, Targets *out)
 {
     BindPlace was = s->place;
@@ -150,7 +159,7 @@ Status bind_targets(Binder *b, Scope *s, const AstList *list, BindPlace place, T
         } else {
             TRY(bind_expr(b, s, t->value, &target.expr));
         }
-        target.name = t->name.p != NULL ? t->name.p : bind_output_name(t->value);
+        target.name = t->name.p != NULL ? t->name.p : target_name(t->value, target.expr);
         TRY(PUSH(b, out, target));
     }
     s->place = was;
