@@ -129,16 +129,7 @@ typedef struct HeapValue {
 static inline HeapView heap_view(const char *p, uint32_t len)
 {
     HeapView v;
-    memset(&v, 0, sizeof v);
-    v.len = len;
-    if (len <= HEAP_VIEW_INLINE) {
-        if (len != 0) {
-            memcpy(v.inl, p, len);
-        }
-    } else {
-        memcpy(v.prefix, p, 4);
-        v.ptr = p;
-    }
+    store_view(&v, p, len);
     return v;
 }
 static inline const char *heap_view_ptr(const HeapView *v)

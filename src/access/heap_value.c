@@ -63,60 +63,6 @@ bool heap_value_eq(unsigned width, const HeapValue *a, const HeapValue *b)
 
 /* ---- one value ---- */
 
-uint8_t heap_value_tag(unsigned width, const HeapValue *v)
-{
-    if (v->state == HEAP_NULL) {
-        return HEAP_TAG_NULL;
-    }
-    if (v->state == HEAP_OVERFLOW) {
-        ASSERT(width == HEAP_STRING && v->view.len > HEAP_VIEW_INLINE);
-        return HEAP_TAG_OVERFLOW;
-    }
-    return (uint8_t)width;
-}
-
-uint32_t heap_payload_bytes(unsigned width, const HeapValue *v)
-{
-    if (v->state == HEAP_NULL) {
-        return 0;
-    }
-    if (v->state == HEAP_OVERFLOW) {
-        return HEAP_OVERFLOW_BYTES;
-    }
-    return width != HEAP_STRING ? heap_width_bytes(width) : v->view.len + (v->view.len < 128 ? 1 : 2);
-}
-
-uint8_t *heap_payload_write(uint8_t *at, unsigned width, const HeapValue *v)
-{
-    if (v->state == HEAP_NULL) {
-        return at;
-    }
-    if (v->state == HEAP_OVERFLOW) {
-        store_u32(at, v->view.len);
-        memcpy(at + 4, v->view.prefix, 4);
-        store_u64(at + 8, v->view.ref);
-        return at + HEAP_OVERFLOW_BYTES;
-    }
-    switch (width) { /* each copy a single move */
-    case HEAP_W1: *at = v->bytes[0]; return at + 1;
-    case HEAP_W2: memcpy(at, v->bytes, 2); return at + 2;
-    case HEAP_W4: memcpy(at, v->bytes, 4); return at + 4;
-    case HEAP_W8: memcpy(at, v->bytes, 8); return at + 8;
-    case HEAP_W16: memcpy(at, v->bytes, 16); return at + 16;
-    default: break;
-    }
-    uint32_t len = v->view.len;
-    ASSERT(len <= HEAP_INLINE_MAX);
-    if (len < 128) {
-        *at++ = (uint8_t)len;
-    } else {
-        *at++ = (uint8_t)(len | 128);
-        *at++ = (uint8_t)(len >> 7);
-    }
-    memcpy(at, heap_view_ptr(&v->view), len);
-    return at + len;
-}
-
 void heap_field_value(const HeapField *f, HeapValue *out)
 {
     *out = heap_null();

@@ -110,6 +110,26 @@ static inline uint64_t load_u64(const void *p)
     memcpy(&v, p, sizeof v);
     return v;
 }
+/* n <= 8 bytes with zeros behind them; nothing beyond them is read. */
+static inline uint64_t load_few(const void *p, size_t n)
+{
+    const uint8_t *b = p;
+    if (n >= 4) {
+        return load_u32(b) | (uint64_t)load_u32(b + n - 4) << (8 * (n - 4));
+    }
+    return n == 0 ? 0 : b[0] | (uint64_t)b[n / 2] << (8 * (n / 2)) | (uint64_t)b[n - 1] << (8 * (n - 1));
+}
+/*
+ * The 16 bytes of a string view, as vectors and table pages have them: the length, then up to 12 bytes and zeros, or the first 4 and
+ * the address. Put together in registers: reading a view that was just written piecemeal stalls the processor.
+ */
+static inline void store_view(void *out_view, const char *p, uint32_t len)
+{
+    const uint64_t words[2] = {len | load_few(p, len < 4 ? len : 4) << 32, len > 12  ? (uintptr_t)p
+                                                                           : len > 4 ? load_few(p + 4, len - 4)
+                                                                                     : 0};
+    memcpy(out_view, words, sizeof words);
+}
 static inline void store_u16(void *p, uint16_t v)
 {
     memcpy(p, &v, sizeof v);

@@ -447,7 +447,7 @@ KERNEL1(k_ascii, StrView, int32_t, unsigned w = 0;
 
 static Status chr(FnCtx *fx, int32_t code, StrView *out)
 {
-    char buf[4];
+    char buf[STRVIEW_INLINE];
     if (code == 0) {
         return err_set(fx->cx->err, ST_PROGRAM_LIMIT_EXCEEDED, "null character not permitted");
     }
@@ -473,7 +473,7 @@ KERNEL1(k_to_name, StrView, StrView, r = PART(a, 0, utf8_clip(strview_ptr(&a), a
 KERNEL1(k_bpchar_name, StrView, StrView, uint32_t len = trimmed_len(&a);
         r = PART(a, 0, utf8_clip(strview_ptr(&a), len, 63));)
 KERNEL1(k_text_char, StrView, uint8_t, r = char_value(STR(a));)
-KERNEL1(k_char_text, uint8_t, StrView, char text[4]; r = strview_make(text, char_text(a, text));)
+KERNEL1(k_char_text, uint8_t, StrView, char text[STRVIEW_INLINE]; r = strview_make(text, char_text(a, text));)
 KERNEL1(k_bool_text, uint8_t, StrView, r = a ? strview_make("true", 4) : strview_make("false", 5);)
 
 KERNEL_FN(k_varchar_fn)

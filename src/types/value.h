@@ -77,16 +77,7 @@ static inline Str strview_str(const StrView *v)
 static inline StrView strview_make(const char *p, uint32_t len)
 {
     StrView v;
-    memset(&v, 0, sizeof v);
-    v.len = len;
-    if (len <= STRVIEW_INLINE) {
-        if (len != 0) {
-            memcpy(v.inl, p, len);
-        }
-    } else {
-        memcpy(v.prefix, p, 4);
-        v.ptr = p;
-    }
+    store_view(&v, p, len);
     return v;
 }
 
