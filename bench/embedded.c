@@ -17,7 +17,7 @@
 
 #include "rustdb.h"
 
-enum { TURNS = 5, BATCH = 1000 };
+enum { TURNS = 5, BATCH = 1000, VALUES_ROWS = 100 };
 
 typedef struct Connection {
     rdb_conn *rdb;
@@ -96,13 +96,21 @@ static void do_select(const Connection *c, Statement s)
     }
 }
 
-static void change(const Connection *c, Statement s, int64_t id)
+static void bind(Statement s, int parameter, int64_t id)
 {
     if (s.rdb != NULL) {
-        rdb_bind_int64(s.rdb, 1, id);
+        rdb_bind_int64(s.rdb, parameter, id);
+    } else {
+        sqlite3_bind_int64(s.sqlite, parameter, id);
+    }
+}
+
+static void change(const Connection *c, Statement s, int parameter, int64_t id)
+{
+    bind(s, parameter, id);
+    if (s.rdb != NULL) {
         check(rdb_step(s.rdb) == RDB_DONE, c);
     } else {
-        sqlite3_bind_int64(s.sqlite, 1, id);
         check(sqlite3_step(s.sqlite) == SQLITE_DONE, c);
         sqlite3_reset(s.sqlite);
     }
@@ -110,12 +118,24 @@ static void change(const Connection *c, Statement s, int64_t id)
 
 static void do_insert(const Connection *c, Statement s)
 {
-    change(c, s, next_id++);
+    change(c, s, 1, next_id++);
+}
+
+/* One row of a statement of VALUES_ROWS, which runs with the last of them. */
+static void do_insert_many(const Connection *c, Statement s)
+{
+    static int bound;
+    if (++bound == VALUES_ROWS) {
+        change(c, s, bound, next_id++);
+        bound = 0;
+    } else {
+        bind(s, bound, next_id++);
+    }
 }
 
 static void do_update(const Connection *c, Statement s)
 {
-    change(c, s, random_id());
+    change(c, s, 1, random_id());
 }
 
 /* ---- measuring ---- */
@@ -127,10 +147,21 @@ typedef struct Case {
     int batch; /* operations a transaction; 0 = each is one without BEGIN */
 } Case;
 
+static char insert_many[32 * VALUES_ROWS];
+
+static void write_insert_many(void)
+{
+    char *at = insert_many;
+    for (int i = 1; i <= VALUES_ROWS; i++) {
+        at += sprintf(at, "%s ($%d, 0, 'new')", i == 1 ? "INSERT INTO kv VALUES" : ",", i);
+    }
+}
+
 static const Case cases[] = {
     {"point select", "SELECT value FROM kv WHERE id = $1", do_select, 0},
     {"insert, one a transaction", "INSERT INTO kv VALUES ($1, 0, 'new')", do_insert, 0},
     {"insert, 1000 a transaction", "INSERT INTO kv VALUES ($1, 0, 'new')", do_insert, BATCH},
+    {"insert, 1000 a transaction and 100 a statement", insert_many, do_insert_many, BATCH},
     {"update, one a transaction", "UPDATE kv SET note = 'changed' WHERE id = $1", do_update, 0},
     {"update, 1000 a transaction", "UPDATE kv SET note = 'changed' WHERE id = $1", do_update, BATCH},
 };
@@ -241,6 +272,7 @@ int main(int argc, char **argv)
     fill(&rustdb, "bigint");
     fill(&sqlite, "integer");
     next_id = rows + 1;
+    write_insert_many();
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         measure(&cases[i], seconds * 1e6 / TURNS / 2);
     }

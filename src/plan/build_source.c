@@ -17,8 +17,7 @@ Status build_values(Planner *p, const Rel *r, Physical **out)
     for (size_t i = 0; i < n; i++) {
         TRY(place_expr(p, l->u.values.rows[i], &cells[i]));
         TRY(expr_rep(&p->b, cells[i], &l->columns.v[i % width].type, &cells[i]));
-        if (cells[i]->nargs > 0 &&
-            l->u.values.n_rows == 1) { /* a single row is run again and again; many are not worth it */
+        if (cells[i]->nargs > 0) {
             TRY(expr_fold(&p->b, NULL, cells[i], &cells[i]));
         }
         if (!expr_is_const(cells[i])) {
