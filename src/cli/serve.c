@@ -387,7 +387,8 @@ int serve_main(int argc, char **argv)
                        .admin = user,
                        .password = password_file != NULL ? password : NULL,
                        .settings = pairs.v,
-                       .n_settings = pairs.n};
+                       .n_settings = pairs.n,
+                       .reload_asked = os_signal_raise_reload};
     int status = serve(&o, waiting, &log);
     waiting_close(waiting);
     program_log_done(&log);

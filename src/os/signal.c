@@ -42,3 +42,8 @@ void os_signal_raise(void)
 {
     kill(getpid(), SIGUSR1);
 }
+
+void os_signal_raise_reload(void)
+{
+    kill(getpid(), SIGHUP);
+}

@@ -20,5 +20,6 @@ void os_signals_take(void);
 OsSignal os_signal_wait(int64_t timeout_us);
 /* Wakes a waiter with OS_SIGNAL_OWN. Any thread. */
 void os_signal_raise(void);
+void os_signal_raise_reload(void); /* the same with OS_SIGNAL_RELOAD */
 
 #endif

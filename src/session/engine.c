@@ -435,6 +435,7 @@ Status engine_open(const EngineOptions *o, Error *err, Engine **out_engine)
     }
     budget_init(&e->budget, "engine", o->budget, 0, 0);
     e->log = o->log;
+    e->reload_asked = o->reload_asked;
     e->has_threads = !o->no_threads;
     e->start_us = os_wall_us() - EPOCH_2000_US;
     atomic_init(&e->definitions, 1);

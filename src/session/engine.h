@@ -26,6 +26,8 @@ typedef struct EngineOptions {
     bool must_exist;             /* do not initialise */
     Budget *budget;  /* above the engine's; NULL = none. For tests, and for several engines that share a limit */
     bool no_threads; /* for tests: nothing runs in the background, timeouts neither */
+    /* For a program that has more to read again than settings: pg_reload_conf() calls it after engine_reload, on the session's thread. May be NULL. */
+    void (*reload_asked)(void);
 } EngineOptions;
 
 /* Recovers if need be (with progress in the log). Errors name the directory and say what to do. */

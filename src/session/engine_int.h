@@ -50,7 +50,8 @@ struct Engine {
         type_changes; /* rises when a transaction commits that changed what types mean: plans are out of date */
     _Atomic uint64_t definitions; /* rises when a transaction with definitions commits: names may mean something else */
 
-    Mutex reload_mutex; /* one engine_reload at a time */
+    void (*reload_asked)(void); /* EngineOptions */
+    Mutex reload_mutex;         /* one engine_reload at a time */
 
     Mutex sessions_mutex;
     U64Map sessions;                     /* pid -> Session */

@@ -337,6 +337,9 @@ static Status sys_reload(void *arg, Ctx *cx)
         return err_set(cx->err, ST_INSUFFICIENT_PRIVILEGE, "permission denied for function pg_reload_conf");
     }
     engine_reload(s->engine);
+    if (s->engine->reload_asked != NULL) {
+        s->engine->reload_asked();
+    }
     return ST_OK;
 }
 

@@ -349,8 +349,11 @@ def host_rules():
             expect_error("28000", lambda: s.connect(user="other"))
             rules.write("host all other 127.0.0.1/32 trust\n")
             rules.flush()
-            s.process.send_signal(signal.SIGHUP)
-            time.sleep(0.5)
+            s.connect().query("select pg_reload_conf()")  # does all that SIGHUP does
+            for _ in range(500):
+                if "host rules were read again" in s.log():
+                    break
+                time.sleep(0.02)
             s.connect(user="other").close()
             rules.write("nonsense\n")
             rules.flush()
