@@ -107,13 +107,14 @@ static void copy_program(Shell *s, const Copy *c, const char *command)
 
 static void copy_file(Shell *s, const Copy *c, const char *path)
 {
-    s->copy = fopen(path, c->from ? "re" : "we");
+    s->copy = open_named(path, c->from ? "re" : "we");
     if (s->copy == NULL) {
         say_wrong(s, "%s: %s", path, strerror(errno));
         return;
     }
     run_copy(s, c);
-    if (fclose(s->copy) != 0) {
+    bool told = !c->from && !output_arrived(s, s->copy);
+    if (fclose(s->copy) != 0 && !told) {
         say_wrong(s, "%s: %s", path, strerror(errno));
     }
     s->copy = NULL;

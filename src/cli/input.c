@@ -141,7 +141,7 @@ void read_file(Shell *s, const char *path)
     for (const Input *i = s->input; i != NULL; i = i->before) {
         depth++;
     }
-    FILE *f = depth < INCLUDES_MAX ? fopen(path, "re") : NULL;
+    FILE *f = depth < INCLUDES_MAX ? open_named(path, "re") : NULL;
     if (f == NULL) {
         say_wrong(s, "%s: %s", path, depth < INCLUDES_MAX ? strerror(errno) : "included too deeply");
         return;

@@ -2,6 +2,7 @@
  * cli/run.c: runs statements over the link and shows what comes back: rows, tags, errors with their place, the time.
  */
 #include <errno.h>
+#include <limits.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/ioctl.h>
@@ -108,7 +109,7 @@ static void print_place(Str text, int32_t position)
     size_t shown = utf8_clip(text.p + begin, end - begin, ERROR_LINE_COLUMNS);
     int head = fprintf(stderr, "LINE %u: %s", number, cut ? "..." : "");
     fprintf(stderr, "%.*s%s\n", (int)shown, text.p + begin, begin + shown < end ? "..." : "");
-    fprintf(stderr, "%*s^\n", head + (int)utf8_length(text.p + begin, at - begin), "");
+    fprintf(stderr, "%*s^\n", head + (int)screen_width((Str){text.p + begin, at - begin}), "");
 }
 
 static void note_error(Run *r, const Error *e)
@@ -207,6 +208,28 @@ static void on_problem(void *arg, const char *severity, const Error *e)
 
 /* ---- where results go ---- */
 
+FILE *open_named(const char *name, const char *mode)
+{
+    const char *home = strncmp(name, "~/", 2) == 0 ? getenv("HOME") : NULL;
+    char path[PATH_MAX];
+    if (home != NULL && (size_t)snprintf(path, sizeof path, "%s%s", home, name + 1) >= sizeof path) {
+        errno = ENAMETOOLONG;
+        return NULL;
+    }
+    return fopen(home != NULL ? path : name, mode);
+}
+
+bool output_arrived(Shell *s, FILE *out)
+{
+    errno = 0;
+    if (fflush(out) == 0 && !ferror(out)) {
+        return true;
+    }
+    say_wrong(s, "could not write the result: %s", strerror(errno != 0 ? errno : EIO));
+    clearerr(out);
+    return false;
+}
+
 bool target_open(Shell *s, Target *t, const char *name)
 {
     *t = (Target){.out = stdout};
@@ -219,7 +242,7 @@ bool target_open(Shell *s, Target *t, const char *name)
             return false;
         }
         t->out = t->child.stream;
-    } else if ((t->out = fopen(name, "we")) == NULL) {
+    } else if ((t->out = open_named(name, "we")) == NULL) {
         say_wrong(s, "%s: %s", name, strerror(errno));
         t->out = stdout;
         return false;
@@ -476,6 +499,8 @@ static bool run_alone(Shell *s, Str text, const Fate *fate)
     Status st = s->link->ops->run(s->link, text, &own, &err);
     statement_end(s);
     clock_end(s);
+    const Target *target = r.fate->target != NULL ? r.fate->target : &s->target;
+    r.failed |= target->child.pid == 0 && !output_arrived(s, r.out); /* a program may have read enough */
     after_run(&r, begin_us, is_own);
     if (st != ST_OK) {
         link_lost(s, &err);

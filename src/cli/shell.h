@@ -103,6 +103,7 @@ void table_done(Table *t);
 void table_begin(Table *t, const ShellColumn *columns, uint32_t n);
 void table_row(Table *t, const Str *values);
 Str table_value(const Table *t, size_t row, uint32_t column); /* p NULL = NULL */
+uint32_t screen_width(Str s);                                 /* columns that a line takes */
 bool table_can_stream(const Format *f);                       /* no width has to be known first */
 void table_stream(Table *t, const Format *f, FILE *out);      /* behind table_begin */
 void table_print(Table *t, const Format *f, FILE *out);       /* or ends the stream; and empties it */

@@ -105,6 +105,8 @@ void show_table(Shell *s, Table *t, const Format *f);             /* perhaps in 
 void say_wrong(Shell *s, const char *fmt, ...) PRINTF_LIKE(2, 3); /* one line; the shell has failed */
 int verbosity_of(const char *name);                               /* a value of VERBOSITY; -1: it is none */
 void tell_last_error(Shell *s);
+FILE *open_named(const char *name, const char *mode);    /* fopen of what the user has named: ~/ is his home */
+bool output_arrived(Shell *s, FILE *out);                /* flushes; says so if anything written to it is lost */
 bool target_open(Shell *s, Target *t, const char *name); /* "|command", a file; NULL = standard output */
 void target_close(Target *t);
 void clock_tick(Shell *s); /* any thread, each second: shows how long the statement has been running */

@@ -94,7 +94,7 @@ void table_stream(Table *t, const Format *f, FILE *out)
 /* ---- widths ---- */
 
 /* Columns on a terminal; East Asian characters take two, combining ones none. */
-static uint32_t width_of(Str s)
+uint32_t screen_width(Str s)
 {
     uint32_t width = 0;
     for (size_t at = 0; at < s.len;) {
@@ -136,7 +136,7 @@ static uint32_t widest_line(Str value)
     bool more = value.p != NULL;
     while (more) {
         line_of(value, 0, &line, &more);
-        uint32_t w = width_of(line);
+        uint32_t w = screen_width(line);
         widest = w > widest ? w : widest;
         size_t used = line.len + more;
         value = (Str){value.p + used, value.len - used};
@@ -238,7 +238,7 @@ static void print_head(const Paper *p)
         fputs(p->lines->bar, p->out);
     }
     for (uint32_t i = 0; i < p->t->n_columns; i++) {
-        uint32_t room = p->widths[i] - width_of(p->t->columns[i].name);
+        uint32_t room = p->widths[i] - screen_width(p->t->columns[i].name);
         repeat(p, " ", room / 2 + (p->f->border > 0));
         put(p, p->t->columns[i].name);
         repeat(p, " ", room - room / 2 + 1);
@@ -260,7 +260,7 @@ static bool print_cell(const Paper *p, uint32_t column, Str value, uint32_t k)
         repeat(p, " ", last ? p->f->border > 0 : p->widths[column] + 1 + (p->f->border > 0));
         return false;
     }
-    uint32_t room = p->widths[column] - width_of(line);
+    uint32_t room = p->widths[column] - screen_width(line);
     repeat(p, " ", p->f->border > 0);
     if (column_is_number(p->t->columns[column].type)) {
         repeat(p, " ", room);
@@ -300,7 +300,7 @@ static void print_table(const Paper *p)
 {
     const Table *t = p->t;
     if (!p->f->tuples_only) {
-        uint32_t title = width_of(t->title), whole = whole_width(p);
+        uint32_t title = screen_width(t->title), whole = whole_width(p);
         if (title > 0) {
             repeat(p, " ", title < whole ? (whole - title) / 2 : 0);
             put(p, t->title);
@@ -355,11 +355,11 @@ static void print_value(const Paper *p, Str name, Str value)
             fprintf(p->out, "%s ", p->lines->bar);
         }
         put(p, left);
-        repeat(p, " ", p->names - width_of(left));
+        repeat(p, " ", p->names - screen_width(left));
         fprintf(p->out, p->f->border > 0 ? " %s " : " ", p->lines->bar);
         put(p, line);
         if (more || p->f->border == 2) {
-            repeat(p, " ", p->values - width_of(line));
+            repeat(p, " ", p->values - screen_width(line));
         }
         fputs(more ? p->lines->more : p->f->border == 2 ? " " : "", p->out);
         put_end(p);
@@ -370,7 +370,7 @@ static void print_records(Paper *p)
 {
     const Table *t = p->t;
     for (uint32_t i = 0; i < t->n_columns; i++) {
-        uint32_t name = width_of(t->columns[i].name);
+        uint32_t name = screen_width(t->columns[i].name);
         p->names = name > p->names ? name : p->names;
     }
     for (size_t k = 0; k < t->values.n; k++) {
@@ -422,7 +422,7 @@ static Str without_controls(Table *t, Str value)
     for (i = 0; i < value.len; i++) {
         char c = value.p[i];
         if (c == '\t') {
-            uint32_t width = width_of((Str){out.p + line, out.len - line});
+            uint32_t width = screen_width((Str){out.p + line, out.len - line});
             strbuf_printf(&out, "%*s", (int)(TAB_COLUMNS - width % TAB_COLUMNS), "");
         } else if (c == '\r') {
             strbuf_puts(&out, "\\r");
@@ -445,7 +445,7 @@ static bool find_widths(Paper *p, Table *t)
 {
     p->widths = ARENA_ARRAY(&t->arena, uint32_t, t->n_columns + 1);
     for (uint32_t i = 0; p->widths != NULL && i < t->n_columns; i++) {
-        p->widths[i] = width_of(t->columns[i].name);
+        p->widths[i] = screen_width(t->columns[i].name);
     }
     for (size_t k = 0; p->widths != NULL && k < t->values.n; k++) {
         uint32_t w = widest_line(shown(p, t->values.v[k]));

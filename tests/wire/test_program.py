@@ -444,6 +444,18 @@ def the_shell():
     expect([line for line in done.stdout.splitlines() if line.startswith(" ")], ["  x  ", " a;b", " y ", " 1", "  z   ", " last"])
 
 
+def the_shell_minds_where_it_writes():
+    shell = ["shell", "--port", str(shared.port)]
+    for rows in (1, 50000):
+        done = run(*shell, "--csv", "-c", "\\o /dev/full", "-c", f"select generate_series(1, {rows})")
+        assert done.returncode == 1 and "could not write the result" in done.stderr, done
+    with tempfile.TemporaryDirectory() as home:
+        done = run(*shell, "--csv", "-c", "\\copy (select 'select 7 as n') to '~/x.sql'", "-c", "\\i ~/x.sql", env={**os.environ, "HOME": home})
+        expect(done.stdout, "COPY 1\nn\n7\n")
+    done = run(*shell, "-c", "select '日本', nmae", env={**os.environ, "LC_ALL": "C.UTF-8"})
+    expect(done.stderr.splitlines()[2], " " * len("LINE 1: select '....', ") + "^")
+
+
 def a_stop_lets_statements_finish():
     with server.Server(PROGRAM) as s:
         idle, busy = Raw(s), Raw(s)
@@ -623,7 +635,7 @@ def main():
             simple_queries, extended_queries, portals_take_turns, encryption_is_declined, settings_come_with_the_connection, statements_can_be_cancelled,
             nobody_connects_as_another_role, a_role_is_kept_by_other_databases, bad_bytes_do_no_harm, random_conversations, long_values_go_both_ways, long_lists, two_hundred_idle_connections, too_many_connections, passwords, host_rules,
             command_lines, what_cannot_start_says_so, the_shell_makes_a_directory, another_format_is_refused, the_shell, a_stop_lets_statements_finish, a_second_signal_does_not_wait,
-            names_of_stored_types_are_not_for_clients, errors_tell_what_may_be_read,
+            the_shell_minds_where_it_writes, names_of_stored_types_are_not_for_clients, errors_tell_what_may_be_read,
             acknowledged_commits_survive_a_kill, reload_reads_the_configuration, stress_on_real_files,
         )
 
