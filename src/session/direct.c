@@ -66,12 +66,13 @@ Status session_read_value(Session *s, const ValueType *type, const SessionValue 
     return session_leave(s, st);
 }
 
-/* Its text is a name out of the catalog. */
+/* Its text may have names out of the catalog. */
 static bool is_named(Oid type)
 {
     Oid element = type_element(type);
     type = element != 0 ? element : type;
-    return type_is_unsigned_i32(type) && type != OID_OID && type != OID_XID && type != OID_CID;
+    return type == OID_RECORD || type == OID_ACLITEM || type >= OID_FIRST_NORMAL ||
+           (type_is_unsigned_i32(type) && type != OID_OID && type != OID_XID && type != OID_CID);
 }
 
 Status session_write_value(Session *s, const ValueType *type, const void *value, bool binary, StrBuf *out)

@@ -575,6 +575,11 @@ static Status next(Session *s, Portal *p, uint64_t max_rows, Chunk **out_chunk, 
         TRY(fetch(p, max_rows));
     }
     if (p->chunk != NULL) {
+        /* Rows may outlive their transaction, but writing an enum or a regclass needs one. Direct callers have session_write_value. */
+        if (UNLIKELY(s->txn == NULL) && p->kept != NULL && p->holder == NULL) {
+            TRY(block_admits(s, p->statement->tree));
+            TRY(session_prepare(s));
+        }
         *out_state = PORTAL_READY;
         return give(p, max_rows, out_chunk);
     }
