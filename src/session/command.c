@@ -141,6 +141,19 @@ bool tree_is_planned(const AstNode *tree)
                             tree->tag == AST_DELETE_STMT || tree->tag == AST_MERGE_STMT);
 }
 
+AstNode *tree_query(const AstNode *tree)
+{
+    const AstCreateTableAsStmt *create = (const AstCreateTableAsStmt *)tree;
+    AstNode *query = NULL;
+    switch (tree->tag) {
+    case AST_DECLARE_CURSOR_STMT: query = ((const AstDeclareCursorStmt *)tree)->query; break;
+    case AST_EXPLAIN_STMT: query = ((const AstExplainStmt *)tree)->query; break;
+    case AST_CREATE_TABLE_AS_STMT: query = create->object_kind != AST_OBJECT_MATVIEW ? create->query : NULL; break;
+    default: break;
+    }
+    return tree_is_planned(query) ? query : NULL;
+}
+
 /* ---- columns ---- */
 
 Status text_columns(Ctx *cx, Arena *arena, const char *const *names, uint32_t n, const LogicalColumns **out)
@@ -268,7 +281,7 @@ static Status define(Session *s, Portal *p, AstNode *tree)
     TRY(block_statement(s, p));
     Str text = p->statement->source->text;
     bool creates_as = tree->tag == AST_CREATE_TABLE_AS_STMT || tree->tag == AST_SELECT_STMT;
-    Status st = creates_as ? create_as_run(s, tree, text, p->tag) : ddl_run(s, tree, text, p->tag);
+    Status st = creates_as ? create_as_run(s, p) : ddl_run(s, tree, text, p->tag);
     source_cache_clear(s);
     s->own->names_are_old = b->defined = true;
     b->serial++;
@@ -292,7 +305,7 @@ Status command_run(Session *s, Portal *p)
     case AST_CHECKPOINT_STMT: return checkpoint(s);
     case AST_CONSTRAINTS_SET_STMT: return set_constraints(s, (const AstConstraintsSetStmt *)tree);
     case AST_UNLISTEN_STMT: return ST_OK; /* nobody can listen, so nobody does */
-    case AST_DECLARE_CURSOR_STMT: return declare_run(s, (const AstDeclareCursorStmt *)tree, p->statement, p->tag);
+    case AST_DECLARE_CURSOR_STMT: return declare_run(s, (const AstDeclareCursorStmt *)tree, p);
     case AST_DO_STMT: return do_run(s, (const AstDoStmt *)tree, p);
     case AST_FETCH_STMT: return fetch_run(s, (const AstFetchStmt *)tree, p);
     case AST_CLOSE_PORTAL_STMT: return close_run(s, (const AstClosePortalStmt *)tree, p->tag);

@@ -29,9 +29,7 @@ typedef struct Plan Plan;
 
 /* Runs a plan to its end and gives each row as texts, as the transaction sees the database now. */
 STATUS plan_rows(Session *s, Plan *p, SessionRow *row, void *arg);
-/* Runs one that inserts, updates or deletes. */
-STATUS plan_change(Session *s, Plan *p, uint64_t *out_rows);
-/* Either, with parameters; `row` may be NULL. What it leaves to do for foreign keys is the caller's (references_settle). */
+/* The same with parameters, also for changes; `row` may be NULL. What it leaves to do for foreign keys is the caller's (references_settle). */
 STATUS plan_run(Session *s, Plan *p, const ExprParam *params, uint32_t n_params, SessionRow *row, void *arg,
                 uint64_t *out_changed);
 
@@ -184,6 +182,8 @@ void source_cache_clear(Session *s);
 
 /* SELECT, INSERT and the others that are bound and planned. */
 bool tree_is_planned(const AstNode *tree);
+/* The planned statement inside DECLARE, EXPLAIN or CREATE TABLE AS, whose parameters are theirs; NULL for all others. */
+AstNode *tree_query(const AstNode *tree);
 /* The words that messages and tags use: "CREATE TABLE". Static, or NULL for what has none here. */
 const char *tree_command(const AstNode *tree);
 /* May it run in a read-only transaction? Planned ones are asked by their plan. */
@@ -246,6 +246,7 @@ struct Portal {
     Plan *plan;
     Arena arena; /* everything below; cx->arena while it runs */
     const LogicalColumns *columns;
+    const SessionValue *values; /* [statement->n_params] of a command, for its tree_query */
     ExprParam *params;
     uint32_t n_params;
     ExecEnv env;
@@ -288,6 +289,8 @@ STATUS portal_open(Session *s, const char *name, Statement *st, const SessionVal
  * functions say.
  */
 STATUS portal_plan(Session *s, Portal *p, Statement *st, const SessionValue *values, uint32_t n);
+/* For a command: a plan of its query, or of what it has made of that, and p->params for it. `over` as for plan_new_over. */
+STATUS portal_plan_query(Session *s, Portal *p, AstNode *query, const GivenRelations *over);
 void portal_close(Session *s, Portal *p);
 /* Takes its snapshot now rather than when the first row is asked for. */
 STATUS portal_start(Session *s, Portal *p);
@@ -337,7 +340,7 @@ enum { CANONICAL_BYTES = 64 };
 STATUS setting_canonical(Session *s, Str name, Str *io_value, char buf[CANONICAL_BYTES]);
 
 STATUS cursor_find(Session *s, Str name, Portal **out); /* 34000 */
-STATUS declare_run(Session *s, const AstDeclareCursorStmt *stmt, const Statement *from, char tag[TAG_BYTES]);
+STATUS declare_run(Session *s, const AstDeclareCursorStmt *stmt, Portal *from);
 STATUS fetch_run(Session *s, const AstFetchStmt *stmt, Portal *p);
 STATUS close_run(Session *s, const AstClosePortalStmt *stmt, char tag[TAG_BYTES]);
 /* current_of.c: ExecEnv.cursor_row; `arg` is the session. 34000, 24000. */
@@ -353,7 +356,7 @@ STATUS deallocate_run(Session *s, const AstDeallocateStmt *stmt, char tag[TAG_BY
 STATUS execute_args(Session *s, const AstExecuteStmt *stmt, Str text, Arena *arena, Statement **out_statement,
                     SessionValue **out_values);
 /* CREATE TABLE AS, SELECT INTO. */
-STATUS create_as_run(Session *s, AstNode *tree, Str text, char tag[TAG_BYTES]);
+STATUS create_as_run(Session *s, Portal *p);
 STATUS explain_columns(Session *s, const AstExplainStmt *stmt, Arena *arena, const LogicalColumns **out);
 STATUS explain_run(Session *s, const AstExplainStmt *stmt, Str text, Portal *p);
 

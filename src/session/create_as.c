@@ -8,6 +8,7 @@
 
 typedef struct CreateAs {
     Session *s;
+    Portal *portal;
     Str text;
     const AstIntoClause *into;
     AstNode *query;
@@ -49,7 +50,7 @@ static Status column_defs(const CreateAs *c, AstList *out)
 {
     Session *s = c->s;
     Plan *p;
-    TRY(plan_new(s, c->query, c->text, NULL, 0, &p));
+    TRY(plan_new(s, c->query, c->text, c->portal->statement->params, c->portal->statement->n_params, &p));
     const LogicalColumns *columns = &p->physical->output;
     AstNode **defs = ARENA_ARRAY(s->cx.arena, AstNode *, columns->n);
     Status st = defs == NULL ? ctx_nomem(&s->cx, columns->n * sizeof *defs) : ST_OK;
@@ -131,7 +132,7 @@ static Status full_target(const CreateAs *c, AstRangeVar **out)
 static Status fill(const CreateAs *c, uint64_t *out_rows)
 {
     Session *s = c->s;
-    Plan *p;
+    Portal *p = c->portal;
     AstRangeVar *target = NULL;
     const BindGiven shadowed = {c->into->relation->name.p, c->shadowed};
     const GivenRelations given = {&shadowed, c->shadowed != NULL};
@@ -143,10 +144,11 @@ static Status fill(const CreateAs *c, uint64_t *out_rows)
     TRY(full_target(c, &target));
     insert->relation = target;
     insert->source = c->query;
-    TRY(plan_new_over(s, &insert->node, c->text, NULL, 0, &given, &p));
-    Status st = plan_change(s, p, out_rows);
-    plan_drop(s, p);
-    return st;
+    TRY(portal_plan_query(s, p, &insert->node, &given));
+    Status st = plan_run(s, p->plan, p->params, p->n_params, NULL, NULL, out_rows);
+    plan_drop(s, p->plan);
+    p->plan = NULL;
+    return st == ST_OK ? references_settle(s) : st;
 }
 
 static Status take_apart(Session *s, AstNode *tree, CreateAs *out)
@@ -191,20 +193,21 @@ static Status make_and_fill(CreateAs *c, bool skips, char tag[TAG_BYTES])
     return ST_OK;
 }
 
-Status create_as_run(Session *s, AstNode *tree, Str text, char tag[TAG_BYTES])
+Status create_as_run(Session *s, Portal *p)
 {
-    CreateAs c = {.s = s, .text = text};
+    AstNode *tree = p->statement->tree;
+    CreateAs c = {.s = s, .portal = p, .text = p->statement->source->text};
     bool skips = false;
     if (tree->tag == AST_CREATE_TABLE_AS_STMT &&
         ((const AstCreateTableAsStmt *)tree)->object_kind == AST_OBJECT_MATVIEW) {
-        return ddl_run(s, tree, text, tag); /* which keeps the query */
+        return ddl_run(s, tree, c.text, p->tag); /* which keeps the query */
     }
     TRY(take_apart(s, tree, &c));
     if (c.if_not_exists) {
         TRY(exists(&c, &skips));
     }
     TRY(find_shadowed(&c));
-    Status st = make_and_fill(&c, skips, tag);
+    Status st = make_and_fill(&c, skips, p->tag);
     catalog_release(c.shadowed);
     return st;
 }

@@ -30,23 +30,27 @@ bool portal_wants_binary(const Portal *p)
 
 /* ---- DECLARE ---- */
 
-static Status open_cursor(Session *s, const AstDeclareCursorStmt *stmt, const Statement *from, Portal **out)
+static Status open_cursor(Session *s, const AstDeclareCursorStmt *stmt, const Portal *from, Portal **out)
 {
+    const Statement *declare = from->statement;
     Source *source;
-    TRY(source_copy(s, from->source, stmt->query, from->text, &source));
-    cursor_wants_places(s, &source->statements[0]);
+    TRY(source_copy(s, declare->source, stmt->query, declare->text, &source));
+    Statement *query = &source->statements[0];
+    cursor_wants_places(s, query);
+    query->n_given = declare->n_params;
+    query->given = arena_copy(&source->arena, declare->params, query->n_given * sizeof(Oid));
     Arena *outer = s->cx.arena;
-    Status st = portal_open(s, stmt->name.p, &source->statements[0], NULL, 0, out);
+    Status st = query->given != NULL ? portal_open(s, stmt->name.p, query, from->values, query->n_given, out)
+                                     : ctx_nomem(&s->cx, query->n_given * sizeof(Oid));
     s->cx.arena = outer;
     source_release(s, source); /* the portal holds it */
     return st;
 }
 
-Status declare_run(Session *s, const AstDeclareCursorStmt *stmt, const Statement *from, char tag[TAG_BYTES])
+Status declare_run(Session *s, const AstDeclareCursorStmt *stmt, Portal *from)
 {
-    Portal *p;
+    Portal *p = NULL;
     bool holds = (stmt->options & AST_CURSOR_HOLD) != 0;
-    (void)snprintf(tag, TAG_BYTES, "DECLARE CURSOR");
     if (!holds && s->own->block.state == BLOCK_NONE) {
         return err_set(&s->error, ST_NO_ACTIVE_SQL_TRANSACTION,
                        "DECLARE CURSOR can only be used in transaction blocks");

@@ -298,8 +298,7 @@ static Status find_plan(Session *s, AstNode *query, Str text, Portal *p, const c
     if (!tree_is_planned(query)) {
         return err_set(&s->error, ST_FEATURE_NOT_SUPPORTED, "EXPLAIN of %s is not supported", tree_command(query));
     }
-    TRY(plan_new(s, query, text, NULL, 0, &p->plan));
-    return plan_may_run(s, p->plan);
+    return portal_plan_query(s, p, query, NULL);
 }
 
 Status explain_run(Session *s, const AstExplainStmt *stmt, Str text, Portal *p)

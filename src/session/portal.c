@@ -115,16 +115,20 @@ void portals_close_all(Session *s, const Portal *keep)
 
 /* ---- parameters ---- */
 
+static Status count_params(Session *s, const Portal *p, uint32_t given, uint32_t needed)
+{
+    const char *name = p->statement->named.name;
+    return given == needed ? ST_OK
+                           : err_set(&s->error, ST_PROTOCOL_VIOLATION,
+                                     "bind message supplies %u parameters, but prepared statement \"%s\" requires %u",
+                                     given, name != NULL ? name : "", needed);
+}
+
 static Status read_params(Session *s, Portal *p, const SessionValue *values, uint32_t n)
 {
     const LogicalStatement *l = p->plan->logical;
     FnCtx fx = {.cx = &s->cx, .arena = &p->arena, .facts = &s->facts};
-    if (n != l->n_params) {
-        const char *name = p->statement->named.name;
-        return err_set(&s->error, ST_PROTOCOL_VIOLATION,
-                       "bind message supplies %u parameters, but prepared statement \"%s\" requires %u", n,
-                       name != NULL ? name : "", l->n_params);
-    }
+    TRY(count_params(s, p, n, l->n_params));
     p->params = ARENA_ARRAY(&p->arena, ExprParam, n);
     if (p->params == NULL) {
         return ctx_nomem(&s->cx, n * sizeof *p->params);
@@ -137,6 +141,11 @@ static Status read_params(Session *s, Portal *p, const SessionValue *values, uin
         if (text.p != NULL && values[i].native) {
             ASSERT(text.len == phys_bytes((PhysType)t->phys));
             memcpy(&p->params[i].value, text.p, text.len);
+            if (t->phys == P_STR && p->statement->is_cursor) { /* it outlives the caller's values */
+                const StrView v = p->params[i].value.str;
+                TRY(heap_str(&p->arena, strview_ptr(&v), v.len, &p->params[i].value.str) ? ST_OK
+                                                                                         : ctx_nomem(&s->cx, v.len));
+            }
         } else if (text.p != NULL) {
             TRY(values[i].binary ? type_recv(&fx, t, text, &p->arena, &p->params[i].value)
                                  : type_in(&fx, t, text, &p->arena, &p->params[i].value));
@@ -150,6 +159,30 @@ Status portal_plan(Session *s, Portal *p, Statement *st, const SessionValue *val
     TRY(plan_get(s, st, &p->plan));
     TRY(read_params(s, p, values, n));
     return p->plan->physical->wants_params && n > 0 ? plan_with_params(s, st, p->params, &p->plan) : ST_OK;
+}
+
+/* A command plans its query when it runs; by then the message that brought the values is gone. */
+static Status keep_values(Session *s, Portal *p, const SessionValue *values, uint32_t n)
+{
+    TRY(count_params(s, p, n, p->statement->n_params));
+    SessionValue *kept = n > 0 ? arena_copy(&p->arena, values, n * sizeof *values) : NULL;
+    for (uint32_t i = 0; i < n; i++) {
+        if (kept == NULL ||
+            (values[i].p != NULL && (kept[i].p = arena_strndup(&p->arena, values[i].p, values[i].len)) == NULL)) {
+            return ctx_nomem(&s->cx, values[i].len);
+        }
+    }
+    p->values = kept;
+    return ST_OK;
+}
+
+Status portal_plan_query(Session *s, Portal *p, AstNode *query, const GivenRelations *over)
+{
+    const Statement *st = p->statement;
+    ASSERT(p->plan == NULL);
+    TRY(plan_new_over(s, query, st->source->text, st->params, st->n_params, over, &p->plan));
+    TRY(plan_may_run(s, p->plan));
+    return st->n_params > 0 ? read_params(s, p, p->values, st->n_params) : ST_OK;
 }
 
 /* ---- making ---- */
@@ -186,9 +219,7 @@ static Status open_portal(Session *s, Portal *p, const SessionValue *values, uin
     if (tree_is_planned(tree)) {
         return open_planned(s, p, values, n_values);
     }
-    if (n_values > 0) {
-        return err_set(&s->error, ST_PROTOCOL_VIOLATION, "%s takes no parameters", tree_command(tree));
-    }
+    TRY(keep_values(s, p, values, n_values));
     p->kind = tree->tag == AST_COPY_STMT ? PORTAL_COPY : PORTAL_COMMAND;
     return command_columns(s, tree, &p->arena, &p->columns);
 }

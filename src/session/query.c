@@ -111,11 +111,6 @@ Status plan_rows(Session *s, Plan *p, SessionRow *row, void *arg)
     return run_and_settle(s, p, row, arg, &changed);
 }
 
-Status plan_change(Session *s, Plan *p, uint64_t *out_rows)
-{
-    return run_and_settle(s, p, NULL, NULL, out_rows);
-}
-
 /* Who asks, and where names are looked for. */
 typedef struct Asker {
     Oid role;

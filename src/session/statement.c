@@ -530,41 +530,53 @@ Status columns_copy(Ctx *cx, Arena *a, const LogicalColumns *from, const Logical
     return ST_OK;
 }
 
-static Status analyse_planned(Session *s, Statement *st)
+static Status note_params(Session *s, Statement *st, const LogicalStatement *l)
 {
-    Arena *a = &st->source->arena;
-    TRY(refresh_plan(s, st));
-    const Plan *p = st->plan;
-    const LogicalStatement *l = p->logical;
-    Oid *params = ARENA_ARRAY(a, Oid, l->n_params);
-    Status status = params == NULL ? ctx_nomem(&s->cx, l->n_params * sizeof(Oid)) : ST_OK;
-    for (uint32_t i = 0; status == ST_OK && i < l->n_params; i++) {
-        params[i] = type_declared(&l->params[i]);
+    Oid *params = ARENA_ARRAY(&st->source->arena, Oid, l->n_params);
+    if (params == NULL) {
+        return ctx_nomem(&s->cx, l->n_params * sizeof(Oid));
     }
-    if (status == ST_OK && p->physical->output.n > 0) {
-        status = columns_copy(&s->cx, a, &p->physical->output, &st->columns);
+    for (uint32_t i = 0; i < l->n_params; i++) {
+        params[i] = type_declared(&l->params[i]);
     }
     st->params = params;
     st->n_params = l->n_params;
-    return status;
+    return ST_OK;
+}
+
+static Status analyse_planned(Session *s, Statement *st)
+{
+    TRY(session_prepare(s));
+    TRY(refresh_plan(s, st));
+    TRY(note_params(s, st, st->plan->logical));
+    const LogicalColumns *output = &st->plan->physical->output;
+    return output->n > 0 ? columns_copy(&s->cx, &st->source->arena, output, &st->columns) : ST_OK;
+}
+
+static Status analyse_command(Session *s, Statement *st)
+{
+    AstNode *query = tree_query(st->tree);
+    st->params = st->given;
+    st->n_params = st->n_given;
+    if (query != NULL) {
+        Plan *p;
+        TRY(session_prepare(s));
+        TRY(plan_new(s, query, st->source->text, st->given, st->n_given, &p));
+        Status status = note_params(s, st, p->logical);
+        plan_drop(s, p);
+        TRY(status);
+    }
+    return command_columns(s, st->tree, &st->source->arena, &st->columns);
 }
 
 Status statement_analyse(Session *s, Statement *st)
 {
-    Status status = ST_OK;
     if (st->analysed || st->tree == NULL) {
         return ST_OK;
     }
-    if (tree_is_planned(st->tree)) {
-        TRY(session_prepare(s));
-        status = analyse_planned(s, st);
-    } else {
-        st->params = st->given;
-        st->n_params = st->n_given;
-        status = command_columns(s, st->tree, &st->source->arena, &st->columns);
-    }
-    st->analysed = status == ST_OK;
-    return status;
+    TRY(tree_is_planned(st->tree) ? analyse_planned(s, st) : analyse_command(s, st));
+    st->analysed = true;
+    return ST_OK;
 }
 
 Status statement_add(Session *s, const char *name, Statement *st)

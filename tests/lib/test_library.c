@@ -720,6 +720,29 @@ static void test_connections_side_by_side(void **state)
     assert_answer("SELECT n FROM counter", "800");
 }
 
+/* RETURNING's rows are read after the commit, and nobody has asked for these labels before. */
+static void test_rows_outlive_their_transaction(void **state)
+{
+    (void)state;
+    good(rdb_exec(conn, "CREATE TYPE shade AS ENUM ('dark'); CREATE TABLE shades AS SELECT 'dark'::shade AS s"));
+    good(rdb_exec(conn, "ALTER TYPE shade ADD VALUE 'light'"));
+    assert_answer("UPDATE shades SET s = s RETURNING s", "dark");
+    assert_answer("DELETE FROM shades RETURNING ROW(1259::regclass)", "(pg_class)");
+}
+
+static void test_a_cursor_keeps_its_parameters(void **state)
+{
+    (void)state;
+    good(rdb_exec(conn, "BEGIN"));
+    rdb_stmt *stmt = prepare("DECLARE c CURSOR FOR SELECT $1 || '!'");
+    good(rdb_bind_text(stmt, 1, "longer than a view takes", -1));
+    good(rdb_step(stmt));
+    good(rdb_bind_text(stmt, 1, "and another one in its place", -1));
+    rdb_free(stmt);
+    assert_answer("FETCH c", "longer than a view takes!");
+    good(rdb_exec(conn, "COMMIT"));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -740,6 +763,8 @@ int main(void)
         cmocka_unit_test(test_chunks),
         cmocka_unit_test(test_texts),
         cmocka_unit_test(test_texts_that_fail),
+        cmocka_unit_test(test_rows_outlive_their_transaction),
+        cmocka_unit_test(test_a_cursor_keeps_its_parameters),
         cmocka_unit_test(test_copy),
         cmocka_unit_test(test_copy_given_up),
         cmocka_unit_test(test_notices),
