@@ -24,6 +24,7 @@ typedef struct Recheck {
     Chunk *row;        /* the child's columns: the source's are looked at, the target's are its own */
     HeapValue *values; /* the target's physical row */
     Arena strings;     /* of that */
+    uint32_t stamp;    /* its xmin */
 } Recheck;
 
 typedef struct MergeInto {
@@ -154,7 +155,9 @@ static STATUS lock_newest(MergeInto *m, Tid *io_tid)
                          &result, &to));
         ASSERT(found || result != TXN_ROW_OK);
         switch (result) {
-        case TXN_ROW_OK: return write_fill(w, false, &r->strings, r->values);
+        case TXN_ROW_OK:
+            TRY(txn_stamp_seen(&w->cx, w->env->txn, w->rel->table, *io_tid, seen, &r->stamp));
+            return write_fill(w, false, &r->strings, r->values);
         case TXN_ROW_SELF: return second_time(m);
         case TXN_ROW_CHANGED: *io_tid = to; break;
         case TXN_ROW_GONE: *io_tid = TID_NONE; break;
@@ -169,7 +172,6 @@ static void show_newest(MergeInto *m, const Chunk *in, uint16_t number, Tid tid)
     Recheck *r = m->recheck;
     Writer *w = &m->writer;
     const PhysicalScan target = {.relation = w->rel, .attributes = m->plan->attributes};
-    const uint32_t no_stamp = 0;
     r->row->count = in->count;
     for (uint32_t i = 0; i < r->row->ncolumns; i++) {
         if (target.attributes[i] == 0) {
@@ -179,7 +181,7 @@ static void show_newest(MergeInto *m, const Chunk *in, uint16_t number, Tid tid)
                             &r->values[w->rel->columns[target.attributes[i] - 1].physical]);
         }
     }
-    scan_system(&target, r->row, number, &tid, &no_stamp, 1);
+    scan_system(&target, r->row, number, &tid, &r->stamp, 1);
 }
 
 /* `tid`: where the target's row was last heard of; TID_NONE: it is gone. */

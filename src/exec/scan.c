@@ -89,8 +89,11 @@ static Status fetch(Op *op, const PhysicalScan *scan, ScanMap *m, Tid tid, uint3
     ExecPinned *pinned = scan_pinned(op, scan);
     *out_stamp = 0;
     if (pinned != NULL && !pinned->stays) {
-        return txn_fetch_newest(e->cx, e->env->txn, r->table, &r->shape, tid, m->physical, m->n, m->values, out_found,
-                                &pinned->seen);
+        Status st = txn_fetch_newest(e->cx, e->env->txn, r->table, &r->shape, tid, m->physical, m->n, m->values,
+                                     out_found, &pinned->seen);
+        return st == ST_OK && *out_found && m->stamps
+                   ? txn_stamp_seen(e->cx, e->env->txn, r->table, tid, pinned->seen, out_stamp)
+                   : st;
     }
     return txn_fetch_stamped(e->cx, e->env->txn, r->table, &r->shape, tid, m->physical, m->n, m->values, out_stamp,
                              out_found);

@@ -213,6 +213,15 @@ Status txn_fetch_seen(Ctx *cx, Txn *t, TxnTable *tb, const HeapShape *shape, Tid
     return fetch_at(cx, t, tb, shape, tid, seen.ts.v, columns, n, out_values, &stamp, out_found);
 }
 
+Status txn_stamp_seen(Ctx *cx, Txn *t, TxnTable *tb, Tid tid, TxnSeen seen, uint32_t *out_stamp)
+{
+    bool found;
+    ASSERT(seen.ts.v >= t->snapshot);
+    Status st = fetch_at(cx, t, tb, NULL, tid, seen.ts.v, NULL, 0, NULL, out_stamp, &found);
+    ASSERT(st != ST_OK || found);
+    return st;
+}
+
 /*
  * The newest committed version is what a snapshot of now would see; `published` is read before the page is looked at, so whatever
  * the caller's next try finds newer is newer than what it has seen.

@@ -251,6 +251,8 @@ STATUS txn_fetch_newest(Ctx *cx, Txn *t, TxnTable *tb, const HeapShape *shape, T
 /* More columns of the version that txn_fetch_newest has seen. */
 STATUS txn_fetch_seen(Ctx *cx, Txn *t, TxnTable *tb, const HeapShape *shape, Tid tid, const uint16_t *columns,
                       unsigned n, TxnSeen seen, HeapValue *out_values, bool *out_found);
+/* The stamp of that version, which must have been found. */
+STATUS txn_stamp_seen(Ctx *cx, Txn *t, TxnTable *tb, Tid tid, TxnSeen seen, uint32_t *out_stamp);
 /*
  * Where a row that has left its place since the snapshot went, by a committed change; TID_NONE: it has not, or was deleted. To be asked
  * when txn_fetch_newest finds nothing at a TID that TXN_ROW_CHANGED gave: it may have moved again.
