@@ -29,6 +29,7 @@ typedef enum RefQuery {
 /* The statements for one constraint; their texts have names in them, of these versions of the tables. */
 struct RefConstraint {
     uint64_t child, parent;
+    uint32_t nulls; /* the columns in which REF_CHILD_OWN looks for NULL */
     Source *sources[REF_QUERIES];
 };
 
@@ -136,6 +137,16 @@ static bool take_key(const CatRelation *rel, const int16_t *attnums, uint16_t n,
         *out_nulls = (uint16_t)(*out_nulls + (out[i].state == HEAP_NULL));
     }
     return *out_nulls == 0;
+}
+
+/* A bit for each column. Only a key that MATCH FULL refuses becomes an event with any. */
+static uint32_t null_columns(const RefEvent *e)
+{
+    uint32_t bits = 0;
+    for (uint16_t i = 0; i < e->n; i++) {
+        bits |= (uint32_t)(e->key[i].state == HEAP_NULL) << i;
+    }
+    return bits;
 }
 
 static bool same_key(const CatRelation *rel, const int16_t *attnums, uint16_t n, const HeapValue *a, const HeapValue *b)
@@ -351,15 +362,18 @@ static Status child_written(Session *s, const CatRelation *rel, const CatConstra
     HeapValue key[32], old[32];
     uint16_t nulls;
     bool found;
+    const RefEvent e = {.constraint = c->oid, .child = rel->oid, .parent = c->ref_table, .n = c->n_keys, .key = key};
     if (!take_key(rel, c->keys, c->n_keys, new_row, key, &nulls)) {
-        return c->match == 'f' && nulls < c->n_keys ? mixed_nulls(s, rel, c) : ST_OK;
+        if (c->match != 'f' || nulls == c->n_keys) {
+            return ST_OK;
+        }
+        return references_are_deferred(s, c) ? add_event(s, true, e, rel, c->keys) : mixed_nulls(s, rel, c);
     }
     if (old_row != NULL && take_key(rel, c->keys, c->n_keys, old_row, old, &nulls) &&
         same_key(rel, c->keys, c->n_keys, old, key)) {
         return ST_OK;
     }
     TRY(find_parent(s, rel, c, key, &found));
-    const RefEvent e = {.constraint = c->oid, .child = rel->oid, .parent = c->ref_table, .n = c->n_keys, .key = key};
     return found ? ST_OK : add_event(s, references_are_deferred(s, c), e, rel, c->keys);
 }
 
@@ -494,12 +508,29 @@ static Status put_relation(Session *s, const CatRelation *rel, StrBuf *sb)
     return ST_OK;
 }
 
-static void put_condition(const CatRelation *rel, const int16_t *attnums, uint16_t n, StrBuf *sb)
+/* Whether trailing blanks count is for the referenced column to say. */
+const char *references_cast(const CatRelation *child, const CatRelation *parent, const CatConstraint *c, uint16_t i)
 {
-    for (uint16_t i = 0; i < n; i++) {
+    bool from_padded = child->columns[c->keys[i] - 1].value_type.oid == OID_BPCHAR;
+    bool to_padded = parent->columns[c->ref_keys[i] - 1].value_type.oid == OID_BPCHAR;
+    return from_padded == to_padded ? "" : to_padded ? "::pg_catalog.bpchar" : "::pg_catalog.text";
+}
+
+static void put_condition(RefQuery q, const CatRelation *child, const CatRelation *parent, const CatConstraint *c,
+                          uint32_t nulls, StrBuf *sb)
+{
+    for (uint16_t i = 0; i < c->n_keys; i++) {
+        const CatColumn *column = of_parent(q) ? &parent->columns[c->ref_keys[i] - 1] : &child->columns[c->keys[i] - 1];
+        const char *cast = q == REF_PARENT_AGAIN || q == REF_CHILD_OWN ? "" : references_cast(child, parent, c, i);
         strbuf_puts(sb, i == 0 ? " WHERE x." : " AND x.");
-        catalog_quote(str_from(rel->columns[attnums[i] - 1].name), sb);
-        strbuf_printf(sb, " = $%u", i + 1u);
+        catalog_quote(str_from(column->name), sb);
+        if (nulls >> i & 1) {
+            strbuf_puts(sb, " IS NULL");
+        } else if (of_parent(q)) {
+            strbuf_printf(sb, " = $%u%s", i + 1u, cast);
+        } else {
+            strbuf_printf(sb, "%s = $%u", cast, i + 1u);
+        }
     }
 }
 
@@ -521,7 +552,7 @@ static void put_settings(const CatRelation *child, const CatConstraint *c, RefQu
 
 /* Locked rows of both sides stay as they are until this transaction ends. */
 static Status put_query(Session *s, RefQuery q, const CatRelation *child, const CatRelation *parent,
-                        const CatConstraint *c, bool on_delete, StrBuf *sb)
+                        const CatConstraint *c, const RefEvent *e, StrBuf *sb)
 {
     bool reads = of_parent(q) || q == REF_CHILD || q == REF_CHILD_OWN;
     const CatRelation *rel = of_parent(q) ? parent : child;
@@ -529,20 +560,20 @@ static Status put_query(Session *s, RefQuery q, const CatRelation *child, const 
     TRY(put_relation(s, rel, sb));
     strbuf_puts(sb, " x");
     if (!reads && q != REF_DELETE) {
-        put_settings(child, c, q, on_delete, sb);
+        put_settings(child, c, q, e->now == NULL, sb);
     }
-    put_condition(rel, of_parent(q) ? c->ref_keys : c->keys, c->n_keys, sb);
+    put_condition(q, child, parent, c, null_columns(e), sb);
     strbuf_puts(sb, reads ? " LIMIT 1 FOR KEY SHARE OF x" : "");
     return sb->failed ? ctx_nomem(&s->cx, sb->len) : ST_OK;
 }
 
 /* Parameters are of the types that the key's values have: the child's, or the parent's. */
 static Status make_source(Session *s, RefQuery q, const CatRelation *child, const CatRelation *parent,
-                          const CatConstraint *c, bool on_delete, Source **out)
+                          const CatConstraint *c, const RefEvent *e, Source **out)
 {
     StrBuf sql;
     strbuf_init(&sql, &s->budget);
-    Status st = put_query(s, q, child, parent, c, on_delete, &sql);
+    Status st = put_query(s, q, child, parent, c, e, &sql);
     st = st == ST_OK ? source_own(s, strbuf_str(&sql), out) : st;
     strbuf_done(&sql);
     TRY(st);
@@ -564,12 +595,12 @@ static Status make_source(Session *s, RefQuery q, const CatRelation *child, cons
 
 /* Both tables are locked, so their names stay. */
 static Status source_of(Session *s, RefQuery q, const CatRelation *child, const CatRelation *parent,
-                        const CatConstraint *c, bool on_delete, Source **out)
+                        const CatConstraint *c, const RefEvent *e, Source **out)
 {
     References *r = &s->own->references;
     uint64_t at;
     /* SET NULL (some columns) is for DELETE alone. */
-    uint64_t key = (uint64_t)c->oid << 1 | on_delete;
+    uint64_t key = (uint64_t)c->oid << 1 | (e->now == NULL);
     if (!u64map_get(&r->constraints, key, &at)) {
         struct RefConstraint *fresh = mem_alloc0(&s->budget, sizeof *fresh);
         if (fresh == NULL || !u64map_put(&r->constraints, key, (uintptr_t)fresh)) {
@@ -584,8 +615,13 @@ static Status source_of(Session *s, RefQuery q, const CatRelation *child, const 
         known->child = child->version;
         known->parent = parent->version;
     }
+    if (q == REF_CHILD_OWN && known->nulls != null_columns(e)) {
+        source_release(s, known->sources[q]);
+        known->sources[q] = NULL;
+        known->nulls = null_columns(e);
+    }
     if (known->sources[q] == NULL) {
-        TRY(make_source(s, q, child, parent, c, on_delete, &known->sources[q]));
+        TRY(make_source(s, q, child, parent, c, e, &known->sources[q]));
     }
     *out = known->sources[q];
     return ST_OK;
@@ -662,7 +698,7 @@ static Status query(const RefWork *w, RefQuery q, bool *out_any)
     s->view.path = catalog_path;
     s->view.n_path = 1;
     s->own->own_queries++;
-    Status st = source_of(s, q, w->child, w->parent, w->c, w->e->now == NULL, &source);
+    Status st = source_of(s, q, w->child, w->parent, w->c, w->e, &source);
     if (st == ST_OK) {
         (void)source_hold(source);
         st = plan_get(s, &source->statements[0], &p);
@@ -688,6 +724,10 @@ static Status query(const RefWork *w, RefQuery q, bool *out_any)
 static Status settle_child(const RefWork *w)
 {
     bool any;
+    if (null_columns(w->e) != 0) {
+        TRY(query(w, REF_CHILD_OWN, &any));
+        return any ? mixed_nulls(w->s, w->child, w->c) : ST_OK;
+    }
     TRY(query(w, REF_PARENT_OF_CHILD, &any));
     if (!any) {
         TRY(query(w, REF_CHILD_OWN, &any));

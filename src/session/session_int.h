@@ -113,4 +113,7 @@ STATUS copy_read(Copy *c, Str *out_data);
 uint64_t copy_rows(const Copy *c);
 void copy_free(Copy *c); /* at any point; NULL is allowed */
 
+/* What SQL must say behind a referencing value of the foreign key's column i so that "=" compares as the referenced index does. */
+const char *references_cast(const CatRelation *child, const CatRelation *parent, const CatConstraint *c, uint16_t i);
+
 #endif
