@@ -67,8 +67,9 @@ typedef struct RangeItem {
     const char *schema; /* as written, NULL = not */
     RangeColumn *columns;
     uint32_t n_columns;
-    Logical *scan; /* of a table: where system columns are added */
-    Logical *rows; /* of a view or a subquery: its query */
+    Logical *scan;            /* of a table: where system columns are added */
+    LogicalColumns *returned; /* of the row that RETURNING sees: the same; with a scan too, xmin is the scan's */
+    Logical *rows;            /* of a view or a subquery: its query */
     uint32_t range;
     bool scalar; /* a function with one column: the row is the value */
     bool is_join;

@@ -152,6 +152,9 @@ static void mark(Finish *f, const Logical *l)
     }
     if (l->kind == LOGICAL_MODIFY) {
         const LogicalModify *m = &l->u.modify;
+        for (uint32_t i = 0; i < m->system.n; i++) {
+            f->produced[m->system.v[i].id] = 1;
+        }
         for (uint32_t i = 0; i < m->relation->n_columns; i++) {
             f->produced[m->row_columns[i]] = 1;
             if (m->conflict != NULL && m->conflict->existing != NULL) {

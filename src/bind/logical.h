@@ -201,6 +201,7 @@ typedef struct LogicalModify {
     const ColumnId
         *row_columns;       /* [relation->n_columns] ids by which checks and RETURNING name the new (DELETE: old) row */
     LogicalExprs returning; /* one for each output column */
+    LogicalColumns system;  /* the system columns of that row which RETURNING names */
     const LogicalConflict *conflict; /* ON CONFLICT; NULL = none */
     const LogicalMerge *merge;       /* of LOGICAL_MERGE, which itself sets and checks nothing */
 } LogicalModify;

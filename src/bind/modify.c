@@ -196,6 +196,10 @@ static Status bind_returning(Modify *m, RangeItem *row, const AstList *list, Row
             m->s->names.v[i].item = row;
         }
     }
+    if (m->views == NULL) { /* a view has no system columns */
+        row->returned = &m->l->u.modify.system;
+        row->scan = m->l->u.modify.kind == LOGICAL_DELETE ? m->table->scan : NULL;
+    }
     TRY(bind_targets(b, m->s, list, PLACE_RETURNING, &t));
     if (t.n > ROW_COLUMNS_MAX) {
         return bind_error(b, -1, ST_TOO_MANY_COLUMNS, "number of columns (%u) exceeds limit (%d)", t.n,

@@ -103,11 +103,35 @@ static const struct SystemColumn {
     {SYSTEM_ROW, ATTRIBUTE_ROW, OID_INT8},
 };
 
+/* A system column that is known only when the row has been written. */
+static Status returned_column(Binder *b, Scope *s, RangeItem *item, const struct SystemColumn *sys, int32_t location,
+                              const Expr **out)
+{
+    LogicalColumns *known = item->returned;
+    uint32_t at = 0;
+    while (at < known->n && known->v[at].attribute != sys->attribute) {
+        at++;
+    }
+    if (at == known->n) {
+        LogicalColumn *more = ARENA_ARRAY(b->c.b.arena, LogicalColumn, at + 1);
+        if (more == NULL) {
+            return ctx_nomem(b->cx, (at + 1) * sizeof *more);
+        }
+        for (uint32_t i = 0; i < at; i++) {
+            more[i] = known->v[i];
+        }
+        more[at] = (LogicalColumn){.type = value_type_of(sys->type), .name = sys->name, .attribute = sys->attribute};
+        TRY(bind_new_column(b, s, item, sys->name, &more[at].id));
+        *known = (LogicalColumns){more, at + 1};
+    }
+    return expr_column(&b->c.b, known->v[at].id, &known->v[at].type, location, out);
+}
+
 Status scope_system_column(Binder *b, Scope *s, RangeItem *item, const char *name, int32_t location, const Expr **out,
                            bool *out_found)
 {
     *out_found = false;
-    for (size_t i = 0; i < ARRAY_LEN(system_columns) && item->scan != NULL; i++) {
+    for (size_t i = 0; i < ARRAY_LEN(system_columns) && (item->scan != NULL || item->returned != NULL); i++) {
         const struct SystemColumn *sys = &system_columns[i];
         if (strcmp(sys->name, name) != 0) {
             continue;
@@ -115,6 +139,9 @@ Status scope_system_column(Binder *b, Scope *s, RangeItem *item, const char *nam
         *out_found = true;
         if (sys->attribute != ATTRIBUTE_ROW) { /* which no statement can name */
             TRY(bind_reads(b, item->rel->oid, sys->attribute));
+        }
+        if (item->returned != NULL && (item->scan == NULL || sys->attribute != ATTRIBUTE_XMIN)) {
+            return returned_column(b, s, item, sys, location, out);
         }
         Logical *scan = item->scan;
         ValueType t = value_type_of(sys->type);
@@ -142,6 +169,11 @@ static Scope *level_of(Scope *s, const RangeItem *item)
     for (Scope *at = s; at != NULL; at = at->parent) {
         for (uint32_t i = 0; i < at->all.n; i++) {
             if (at->all.v[i] == item) {
+                return at;
+            }
+        }
+        for (uint32_t i = 0; item->returned != NULL && i < at->names.n; i++) {
+            if (at->names.v[i].item == item) {
                 return at;
             }
         }

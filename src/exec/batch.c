@@ -3,6 +3,9 @@
  */
 #include "exec/batch.h"
 
+#include "base/try.h"
+#include "exec/scan.h"
+
 enum { BATCH_ARENA_BYTES = 16 * 1024 };
 
 /* ---- opening ---- */
@@ -64,11 +67,12 @@ static STATUS open_columns(Op *op, Batch *b, uint32_t rows)
     return ST_OK;
 }
 
-static STATUS open_view(Op *op, Batch *b)
+static STATUS open_view(Op *op, Batch *b, uint32_t rows)
 {
     const CatRelation *rel = b->writer->rel;
     const Physical *child = op->node->left;
-    uint32_t n = rel->n_columns + child->n_columns;
+    const LogicalColumns *system = &b->plan->system;
+    uint32_t viewed = rel->n_columns + child->n_columns, n = viewed + system->n;
     ValueType *types = ARENA_ARRAY(&op->exec->arena, ValueType, n + 1);
     if (types == NULL) {
         return ctx_nomem(op->exec->cx, n * sizeof *types);
@@ -79,7 +83,17 @@ static STATUS open_view(Op *op, Batch *b)
     for (uint32_t i = 0; i < child->n_columns; i++) {
         types[rel->n_columns + i] = child->types[i];
     }
-    return op_new_view(op, types, n, &b->row);
+    for (uint32_t i = 0; i < system->n; i++) {
+        types[viewed + i] = system->v[i].type;
+    }
+    TRY(op_new_view(op, types, n, &b->row));
+    b->system = b->row->columns + viewed;
+    for (uint32_t i = 0; i < system->n; i++) {
+        if (!vec_init(&b->system[i], (PhysType)system->v[i].type.phys, rows, &op->exec->arena)) {
+            return ctx_nomem(op->exec->cx, rows * sizeof(uint64_t));
+        }
+    }
+    return ST_OK;
 }
 
 STATUS batch_open(Op *op, const PhysicalModify *plan, Writer *w, LogicalModifyKind kind, const PhysicalExprs *values,
@@ -116,7 +130,7 @@ STATUS batch_open(Op *op, const PhysicalModify *plan, Writer *w, LogicalModifyKi
     if (st == ST_OK) {
         st = open_columns(op, out, rows);
     }
-    return st == ST_OK ? open_view(op, out) : st;
+    return st == ST_OK ? open_view(op, out, rows) : st;
 }
 
 void batch_renew(Batch *b)
@@ -141,6 +155,9 @@ void batch_end(Batch *b)
     for (uint32_t i = 0; b->old_columns != NULL && i < b->writer->rel->n_columns; i++) {
         vec_done(&b->old_columns[i]);
     }
+    for (uint32_t i = 0; b->system != NULL && i < b->plan->system.n; i++) {
+        vec_done(&b->system[i]);
+    }
     arena_done(&b->arena);
 }
 
@@ -157,7 +174,7 @@ void batch_begin(Batch *b, const Chunk *child, const uint16_t *sel, uint32_t n)
     b->old = NULL;
     arena_reset(&b->arena);
     b->row->count = child->count;
-    for (uint32_t i = own; i < b->row->ncolumns; i++) {
+    for (uint32_t i = own; i < b->row->ncolumns - b->plan->system.n; i++) {
         vec_ref(&b->row->columns[i], &child->columns[i - own]);
     }
 }
@@ -448,6 +465,33 @@ STATUS batch_change(Batch *b, uint32_t i, Tid tid, TxnRowResult *out_result, Tid
 }
 
 /* ---- RETURNING ---- */
+
+/*
+ * In PostgreSQL xmax names who has deleted or locked a version, and the lock that ON CONFLICT DO UPDATE takes passes to the new one: by that
+ * clients tell an updated row from an inserted one.
+ */
+static void show_system(Batch *b, uint32_t number, Tid tid)
+{
+    const uint32_t own = (uint32_t)txn_id(b->writer->env->txn).v;
+    const bool held = b->kind == LOGICAL_DELETE || (b->kind == LOGICAL_UPDATE && b->plan->conflict != NULL);
+    for (uint32_t k = 0; k < b->plan->system.n; k++) {
+        int16_t attribute = b->plan->system.v[k].attribute;
+        if (attribute == ATTRIBUTE_XMAX && held) {
+            *(uint32_t *)vec_at(&b->system[k], number) = own;
+        } else {
+            scan_system_column(b->writer->rel, attribute, &b->system[k], number, &tid, &own, 1);
+        }
+    }
+}
+
+void batch_note_done(Batch *b, uint32_t i, Tid tid)
+{
+    const uint32_t number = batch_number(b, i);
+    b->done[b->n_done++] = (uint16_t)number;
+    if (b->plan->system.n > 0) {
+        show_system(b, number, tid);
+    }
+}
 
 STATUS batch_return(Batch *b, Chunk *out)
 {

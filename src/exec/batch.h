@@ -55,7 +55,8 @@ typedef struct Batch {
     uint16_t *done;  /* numbers of rows written that RETURNING has not shown */
     uint32_t n_done;
 
-    Chunk *row;            /* view: the row's columns, then the child's */
+    Chunk *row;            /* view: the row's columns, then the child's, */
+    Vector *system;        /* then these, plan->system, with memory of their own */
     Vector *old_columns;   /* the old row's, or constant NULLs: columns that are not set */
     HeapValue *new_values; /* [set->n] */
     HeapValue *new_row;    /* [n_physical] */
@@ -93,10 +94,8 @@ STATUS batch_violation(Batch *b, Tid tid);
 
 /* Updates or deletes the row at position i, which is at `tid`; results as txn_update. */
 STATUS batch_change(Batch *b, uint32_t i, Tid tid, TxnRowResult *out_result, Tid *out_tid);
-static inline void batch_note_done(Batch *b, uint32_t i)
-{
-    b->done[b->n_done++] = (uint16_t)batch_number(b, i);
-}
+/* The row at position i has been written, and stands (DELETE: stood) at `tid`. */
+void batch_note_done(Batch *b, uint32_t i, Tid tid);
 /* RETURNING's values of the rows done into `out`, a view of the node's types. */
 STATUS batch_return(Batch *b, Chunk *out);
 

@@ -115,7 +115,7 @@ static STATUS insert_entries(Modify *m, Tid tid, bool *out_met)
     return st;
 }
 
-static STATUS insert(Modify *m, bool *out_met)
+static STATUS insert(Modify *m, Tid *out_tid, bool *out_met)
 {
     Writer *w = &m->writer;
     TxnSavepoint before;
@@ -126,6 +126,7 @@ static STATUS insert(Modify *m, bool *out_met)
         st = insert_entries(m, tid, out_met);
     }
     if (st == ST_OK && !*out_met) {
+        *out_tid = tid;
         return write_tell(w, NULL, m->new_row);
     }
     return st == ST_OK ? txn_rollback_to(&w->cx, w->env->txn, &before) : st;
@@ -214,7 +215,7 @@ static STATUS update_there(Modify *m, Tid tid, TxnRowResult *out_result, bool *o
         st = b->limit == 0 ? batch_violation(b, tid) : batch_change(b, 0, tid, out_result, &tid);
     }
     if (st == ST_OK && *out_result == TXN_ROW_OK) {
-        batch_note_done(b, 0);
+        batch_note_done(b, 0, tid);
         modify_note_changed(m, 1);
         *out_own_way = true;
     }
@@ -263,9 +264,10 @@ STATUS conflict_insert(Modify *m, uint32_t i, bool *out_own_way)
         if (st == ST_OK && there.v == 0 && i >= m->main.limit) {
             st = batch_violation(&m->main, TID_NONE);
         } else if (st == ST_OK && there.v == 0) {
-            st = insert(m, &met);
+            Tid tid = TID_NONE;
+            st = insert(m, &tid, &met);
             if (st == ST_OK && !met) {
-                batch_note_done(&m->main, i);
+                batch_note_done(&m->main, i, tid);
                 modify_note_changed(m, 1);
                 result = TXN_ROW_OK;
             }

@@ -122,7 +122,7 @@ static STATUS insert_next(Batch *b, uint32_t n)
     for (uint32_t i = 0; i < n; i++) {
         batch_new_row(b, b->next + i, write_row(b->writer, rows, i));
     }
-    Status st = write_insert(b->writer, rows, n, &done);
+    Status st = write_insert(b->writer, rows, n, NULL, &done);
     arena_reset(&b->writer->scratch);
     return st;
 }

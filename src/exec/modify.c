@@ -165,7 +165,7 @@ static STATUS change_again(Modify *m, uint32_t i, Tid tid, bool *out_done)
     b->next = b->n;
     *out_done = st == ST_OK && result == TXN_ROW_OK;
     if (*out_done) {
-        batch_note_done(b, 0);
+        batch_note_done(b, 0, tid);
     }
     return st;
 }
@@ -181,7 +181,7 @@ static STATUS change_row(Modify *m, uint32_t i, bool *out_own_way)
         return st;
     }
     if (result == TXN_ROW_OK) {
-        batch_note_done(b, i);
+        batch_note_done(b, i, tid);
         modify_note_changed(m, 1);
     } else if (result == TXN_ROW_CHANGED) {
         st = change_again(m, i, tid, out_own_way);
@@ -208,13 +208,12 @@ static STATUS insert_rows(Modify *m)
         write_put(w, b->set->attributes[k], batch_value(b, b->set->values[k]), own, n, rows);
     }
     uint32_t done;
-    st = write_insert(w, rows, n, &done);
+    Tid tids[BATCH_ROWS];
+    st = write_insert(w, rows, n, tids, &done);
     arena_reset(&w->scratch);
     modify_note_changed(m, done); /* after a failure COPY tells the line by it */
-    if (st == ST_OK) {
-        memcpy(b->done + b->n_done, own, n * sizeof *own);
-        b->n_done += n;
-        b->next += n;
+    for (uint32_t i = 0; i < n && st == ST_OK; i++) {
+        batch_note_done(b, b->next++, tids[i]);
     }
     return st;
 }

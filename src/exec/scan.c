@@ -44,8 +44,8 @@ Status scan_map(Op *op, const PhysicalScan *scan, ScanMap *out)
     return ST_OK;
 }
 
-static void system_column(const PhysicalScan *scan, int16_t attribute, Vector *v, uint32_t at, const Tid *tids,
-                          const uint32_t *stamps, uint32_t n)
+void scan_system_column(const CatRelation *rel, int16_t attribute, Vector *v, uint32_t at, const Tid *tids,
+                        const uint32_t *stamps, uint32_t n)
 {
     int64_t *wide = (int64_t *)v->data + at;
     uint32_t *narrow = (uint32_t *)v->data + at;
@@ -54,7 +54,7 @@ static void system_column(const PhysicalScan *scan, int16_t attribute, Vector *v
         case ATTRIBUTE_ROW: wide[i] = (int64_t)tids[i].v; break;
         case ATTRIBUTE_CTID: wide[i] = (int64_t)(page_number(tid_page(tids[i])) << 16 | (tid_slot(tids[i]) + 1)); break;
         case ATTRIBUTE_XMIN: narrow[i] = stamps[i]; break;
-        case ATTRIBUTE_TABLEOID: narrow[i] = scan->relation->oid; break;
+        case ATTRIBUTE_TABLEOID: narrow[i] = rel->oid; break;
         default: narrow[i] = 0; break; /* cmin, cmax, xmax: nothing on a page says them */
         }
     }
@@ -64,7 +64,7 @@ void scan_system(const PhysicalScan *scan, Chunk *out, uint32_t at, const Tid *t
 {
     for (uint32_t i = 0; i < out->ncolumns; i++) {
         if (scan->attributes[i] < 0) {
-            system_column(scan, scan->attributes[i], &out->columns[i], at, tids, stamps, n);
+            scan_system_column(scan->relation, scan->attributes[i], &out->columns[i], at, tids, stamps, n);
         }
     }
 }

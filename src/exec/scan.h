@@ -22,6 +22,9 @@ STATUS scan_map(Op *op, const PhysicalScan *scan, ScanMap *out);
 /* Fills the system columns of rows at.. of the chunk. `stamps` may be NULL when the map does not want them. */
 void scan_system(const PhysicalScan *scan, Chunk *out, uint32_t at, const Tid *tids, const uint32_t *stamps,
                  uint32_t n);
+/* The same for one of them. */
+void scan_system_column(const CatRelation *rel, int16_t attribute, Vector *v, uint32_t at, const Tid *tids,
+                        const uint32_t *stamps, uint32_t n);
 
 /*
  * The version of a row that the snapshot sees, or, when the scan is pinned, its newest one, into row `row` of a chunk with memory of

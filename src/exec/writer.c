@@ -242,12 +242,12 @@ STATUS write_entries(Writer *w, const HeapValue *row, Tid tid)
     return add_entries(w, row, tid, false);
 }
 
-STATUS write_insert(Writer *w, HeapValue *rows, uint32_t n, uint32_t *out_done)
+STATUS write_insert(Writer *w, HeapValue *rows, uint32_t n, Tid *out_tids, uint32_t *out_done)
 {
     const CatRelation *r = w->rel;
     *out_done = 0;
     const HeapValue **list = arena_alloc(&w->scratch, n * sizeof *list);
-    Tid *tids = arena_alloc(&w->scratch, n * sizeof *tids);
+    Tid *tids = out_tids != NULL ? out_tids : arena_alloc(&w->scratch, n * sizeof *tids);
     if (list == NULL || tids == NULL) {
         return ctx_nomem(w->env->cx, n * sizeof *tids);
     }

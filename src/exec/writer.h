@@ -50,8 +50,8 @@ STATUS write_fill(Writer *w, bool keyed_only, Arena *arena, HeapValue *io_row);
 
 /* Tells env->references, if foreign keys are concerned. */
 STATUS write_tell(Writer *w, HeapValue *old_row, HeapValue *new_row);
-/* Inserts rows, then their index entries. *out_done, set on failure too: the rows before the one that failed. */
-STATUS write_insert(Writer *w, HeapValue *rows, uint32_t n, uint32_t *out_done);
+/* Inserts rows, then their index entries. out_tids[n] may be NULL. *out_done, set on failure too: the rows before the one that failed. */
+STATUS write_insert(Writer *w, HeapValue *rows, uint32_t n, Tid *out_tids, uint32_t *out_done);
 /* The entry in one index, if the row is in it. ST_UNIQUE_VIOLATION without a text. */
 STATUS write_entry(Writer *w, unsigned index, const HeapValue *row, Tid tid);
 /* All index entries of a row that this transaction has inserted. 23505. */

@@ -179,6 +179,7 @@ Status build_modify(Planner *p, const Rel *r, Physical **out)
     if (m->conflict != NULL) {
         TRY(build_conflict(p, m, &x));
     }
+    x.system = m->system;
     TRY(place_exprs(p, m->returning.v, m->returning.n, &x.returning));
     if (m->kind != LOGICAL_INSERT) {
         const Expr *row;

@@ -477,6 +477,10 @@ static Status lay_modify(Planner *p, Physical *n)
     if (m->conflict != NULL) {
         TRY(lay_conflict(p, m, &row));
     }
+    for (uint32_t i = 0; i < m->system.n; i++) {
+        const ExprLayout before = both, column = {&m->system.v[i].id, &m->system.v[i].type, 1};
+        TRY(join_layouts(p, &before, &column, &both));
+    }
     return compile(p, &m->returning, &both);
 }
 

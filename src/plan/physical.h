@@ -273,7 +273,8 @@ typedef struct PhysicalModify {
     PhysicalExprs checks;    /* CHECK conditions over the row; check_names[i] */
     const char *const *check_names;
     uint32_t view_checks;    /* from this one on they are the CHECK OPTION of the views named */
-    PhysicalExprs returning; /* over [the row, then the child's columns]; these are the node's output */
+    LogicalColumns system;   /* system columns of the row */
+    PhysicalExprs returning; /* over [the row, the child's columns, `system`]; these are the node's output */
     bool old_row;            /* UPDATE, DELETE: something names columns of the row that are not set: fetch them */
     const PhysicalConflict *conflict; /* NULL = none */
 } PhysicalModify;

@@ -430,6 +430,9 @@ Status rel_make(Planner *p, const Logical *l, RelMode mode, Rel **out)
     case LOGICAL_LOCK: break;
     case LOGICAL_MODIFY:
         produce_ids(p, l, l->u.modify.row_columns, l->u.modify.relation->n_columns, p->next_place);
+        for (uint32_t i = 0; i < l->u.modify.system.n; i++) {
+            produce_ids(p, l, &l->u.modify.system.v[i].id, 1, p->next_place);
+        }
         if (l->u.modify.conflict != NULL) {
             produce_ids(p, l, l->u.modify.conflict->existing, l->u.modify.relation->n_columns, p->next_place);
         }
