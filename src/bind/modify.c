@@ -730,8 +730,31 @@ static Status rows_to_change(Modify *m, Logical *scan, const AstList *from, AstN
     return note_partners(m);
 }
 
+/* The column's field of ROW(...). One that comes of a "t.*" has no syntax of its own: *out_bound is set for it. */
+static Status row_field(Modify *m, const AstMultiAssign *a, AstNode **out, const Expr **out_bound)
+{
+    const AstRowExpr *row = (const AstRowExpr *)a->source;
+    const uint32_t wanted = (uint32_t)a->column - 1;
+    uint32_t n = 0;
+    for (uint32_t i = 0; i < row->args.count; i++) {
+        AstNode *arg = row->args.items[i];
+        Targets fields = {0};
+        bool star = arg->tag == AST_COLUMN_REF && ((const AstColumnRef *)arg)->star;
+        TRY(star ? scope_star(m->b, m->s, (const AstColumnRef *)arg, &fields) : ST_OK);
+        uint32_t width = star ? fields.n : 1;
+        if (wanted >= n && wanted - n < width) {
+            *out = arg;
+            *out_bound = star ? fields.v[wanted - n].expr : NULL;
+        }
+        n += width;
+    }
+    return n == (uint32_t)a->columns ? ST_OK
+                                     : bind_error(m->b, row->node.location, ST_SYNTAX_ERROR,
+                                                  "number of columns does not match number of values");
+}
+
 /* SET (a, b) = (x, y) or ROW(x, y); one column may also take its part of nothing else. */
-static Status set_source(Modify *m, AstNode *value, AstNode **out)
+static Status set_source(Modify *m, AstNode *value, AstNode **out, const Expr **out_bound)
 {
     *out = value;
     if (value->tag != AST_MULTI_ASSIGN) {
@@ -744,13 +767,7 @@ static Status set_source(Modify *m, AstNode *value, AstNode **out)
                    : bind_error(m->b, a->source->location, ST_FEATURE_NOT_SUPPORTED,
                                 "source for a multiple-column UPDATE item must be a sub-SELECT or ROW() expression");
     }
-    const AstRowExpr *row = (const AstRowExpr *)a->source;
-    if (row->args.count != (uint32_t)a->columns) {
-        return bind_error(m->b, row->node.location, ST_SYNTAX_ERROR,
-                          "number of columns does not match number of values");
-    }
-    *out = row->args.items[a->column - 1];
-    return ST_OK;
+    return row_field(m, a, out, out_bound);
 }
 
 /* Each column has a subquery of its own: SET (a, b) = (SELECT ...) takes its column of the same one. */
@@ -775,10 +792,10 @@ Status modify_set(Modify *m, const AstList *targets)
         const AstResTarget *t = AST_CAST(targets->items[i], ResTarget, RES_TARGET);
         AstNode *source;
         const CatColumn *c;
-        const Expr *e;
-        TRY(set_source(m, t->value, &source));
+        const Expr *e = NULL;
+        TRY(set_source(m, t->value, &source, &e));
         bool as_default = source->tag == AST_SET_TO_DEFAULT;
-        if (!as_default) {
+        if (!as_default && e == NULL) {
             TRY(set_value(m, source, &e));
         }
         TRY(target_column(m, t, &c));
