@@ -180,6 +180,7 @@ static Status describe(Ddl *d, const CatRelation *rel, const CatColumn *c, const
         return ST_OK;
     }
     TRY(analyze_column(d->cx, &s, &found));
+    TRY(ddl_column_distinct(d, rel->oid, c->attnum, &found.distinct));
     return catalog_set_column_statistics(d->cx, d->v, rel, c->attnum, &found);
 }
 

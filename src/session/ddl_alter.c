@@ -280,6 +280,8 @@ static Status change_column(Alter *a, const CatRelation *rel, const AstAlterTabl
     case AST_ALTER_DROP_IDENTITY:
         return c->identity != '\0' ? drop_identity(a, c) : not_identity(a, rel, c, cmd->missing_ok);
     case AST_ALTER_SET_STATISTICS:
+    case AST_ALTER_SET_OPTIONS:
+    case AST_ALTER_RESET_OPTIONS:
     case AST_ALTER_SET_STORAGE:
     case AST_ALTER_SET_COMPRESSION: return ddl_tune_column(a->d, rel, c, cmd);
     default: return ddl_set_not_null(a->d, rel, c, true);
@@ -380,9 +382,6 @@ static Pass pass_of(const AstAlterTableCmd *cmd)
 static const char *feature_name(AstAlterKind kind)
 {
     switch (kind) {
-    case AST_ALTER_SET_OPTIONS:
-    case AST_ALTER_RESET_OPTIONS: return "an option of a column";
-    case AST_ALTER_SET_TABLE_SPACE: return "SET TABLESPACE";
     case AST_ALTER_ADD_INHERIT:
     case AST_ALTER_DROP_INHERIT: return "INHERIT";
     case AST_ALTER_ATTACH_PARTITION:
@@ -429,6 +428,8 @@ static Status run_command(Alter *a, const AstAlterTableCmd *cmd)
     case AST_ALTER_SET_IDENTITY:
     case AST_ALTER_DROP_IDENTITY:
     case AST_ALTER_SET_STATISTICS:
+    case AST_ALTER_SET_OPTIONS:
+    case AST_ALTER_RESET_OPTIONS:
     case AST_ALTER_SET_STORAGE:
     case AST_ALTER_SET_COMPRESSION:
     case AST_ALTER_SET_NOT_NULL: return change_column(a, rel, cmd);
@@ -442,6 +443,8 @@ static Status run_command(Alter *a, const AstAlterTableCmd *cmd)
     case AST_ALTER_RESET_REL_OPTIONS:
         return ddl_set_options(a->d, a->oid, rel->kind, &AST_CAST(cmd->def, NodeList, NODE_LIST)->items,
                                cmd->kind == AST_ALTER_RESET_REL_OPTIONS);
+    case AST_ALTER_SET_TABLE_SPACE: return ddl_check_tablespace(a->d, cmd->name);
+    case AST_ALTER_SET_ACCESS_METHOD: return ddl_check_table_method(a->d, cmd->name);
     case AST_ALTER_SET_LOGGED: return ddl_set_persistence(a->d, rel, 'p');
     case AST_ALTER_SET_UNLOGGED: return ddl_set_persistence(a->d, rel, 'u');
     case AST_ALTER_CLUSTER_ON: return cluster_on(a, rel, cmd->name);
@@ -457,10 +460,11 @@ static Status run_command(Alter *a, const AstAlterTableCmd *cmd)
 
 /* ---- the statement ---- */
 
-static bool is_option(const AstNode *n)
+static bool index_takes(const AstNode *n)
 {
     const AstAlterTableCmd *cmd = AST_CAST(n, AlterTableCmd, ALTER_TABLE_CMD);
-    return cmd->kind == AST_ALTER_SET_REL_OPTIONS || cmd->kind == AST_ALTER_RESET_REL_OPTIONS;
+    return cmd->kind == AST_ALTER_SET_REL_OPTIONS || cmd->kind == AST_ALTER_RESET_REL_OPTIONS ||
+           cmd->kind == AST_ALTER_SET_TABLE_SPACE;
 }
 
 STATUS ddl_open_or_skip(Ddl *d, const AstRangeVar *rv, bool missing_ok, LockMode mode, const CatRelation **out_rel)
@@ -530,6 +534,8 @@ static LockMode lock_of(const AstAlterTableCmd *cmd)
     switch (cmd->kind) {
     case AST_ALTER_SET_REL_OPTIONS:
     case AST_ALTER_RESET_REL_OPTIONS:
+    case AST_ALTER_SET_OPTIONS:
+    case AST_ALTER_RESET_OPTIONS:
     case AST_ALTER_CLUSTER_ON:
     case AST_ALTER_DROP_CLUSTER:
     case AST_ALTER_VALIDATE_CONSTRAINT: return LOCK_SHARE_UPDATE_EXCLUSIVE;
@@ -544,7 +550,7 @@ STATUS ddl_alter_table(Ddl *d, const AstAlterTableStmt *q)
 {
     LockMode mode = LOCK_SHARE_UPDATE_EXCLUSIVE;
     const CatRelation *rel = NULL;
-    bool options = true, index = q->object_kind == AST_OBJECT_INDEX;
+    bool for_index = true, index = q->object_kind == AST_OBJECT_INDEX;
     if (q->object_kind == AST_OBJECT_TYPE) {
         return ddl_alter_attributes(d, q);
     }
@@ -555,14 +561,14 @@ STATUS ddl_alter_table(Ddl *d, const AstAlterTableStmt *q)
     }
     for (uint32_t i = 0; i < q->commands.count; i++) {
         LockMode needed = lock_of(AST_CAST(q->commands.items[i], AlterTableCmd, ALTER_TABLE_CMD));
-        options &= is_option(q->commands.items[i]);
+        for_index &= index_takes(q->commands.items[i]);
         mode = needed > mode ? needed : mode;
     }
     TRY(ddl_open_or_skip(d, q->relation, q->missing_ok, mode, &rel));
     if (rel == NULL) {
         return ST_OK;
     }
-    if (rel->kind == 'i' && !options) {
+    if (rel->kind == 'i' && !for_index) {
         return ddl_unsupported(d, -1, "this form of ALTER INDEX");
     }
     if (rel->kind == 'S') {

@@ -32,9 +32,7 @@ STATUS ddl_make_index(Ddl *d, Oid table, const CatIndexNew *x, const AstList *op
 
 static Status refuse_features(Ddl *d, const AstIndexStmt *q)
 {
-    if (q->tablespace.p != NULL && !str_eq(q->tablespace, STR_LIT("pg_default"))) {
-        return ddl_fail(d, -1, ST_UNDEFINED_OBJECT, "tablespace \"%s\" does not exist", q->tablespace.p);
-    }
+    TRY(ddl_check_tablespace(d, q->tablespace));
     static const char *const theirs[] = {"hash", "gist", "gin", "spgist", "brin"};
     for (unsigned i = 0; q->access_method.p != NULL && i < ARRAY_LEN(theirs); i++) {
         if (str_eq(q->access_method, str_from(theirs[i]))) {

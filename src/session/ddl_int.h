@@ -121,6 +121,10 @@ STATUS ddl_option_text(Ddl *d, const AstDefElem *e, Str *out);
 STATUS ddl_option_bool(Ddl *d, const AstDefElem *e, bool *out); /* 42601 "x requires a Boolean value" */
 /* Checks the options and puts them into the relation's reloptions; with `reset` takes them out. `kind` 'r', 'i' or 'v'. */
 STATUS ddl_set_options(Ddl *d, Oid relation, char kind, const AstList *options, bool reset);
+/* The same for a column's attoptions. */
+STATUS ddl_set_column_options(Ddl *d, Oid relation, int16_t attnum, const AstList *options, bool reset);
+/* Replaces *io_distinct by the column's option n_distinct, if it has one other than 0. */
+STATUS ddl_column_distinct(Ddl *d, Oid relation, int16_t attnum, float *io_distinct);
 
 /* ---- the statements ---- */
 
@@ -217,6 +221,9 @@ STATUS ddl_index_of(Ddl *d, const CatRelation *table, Str name, const CatIndex *
 STATUS ddl_index_to_cluster(Ddl *d, const CatRelation *table, Str name, const CatIndex **out);
 
 /* ddl_tuning.c */
+/* Refuse all but the one tablespace, and the one access method, that tables of users have; name.p NULL: none was named. */
+STATUS ddl_check_tablespace(Ddl *d, Str name);
+STATUS ddl_check_table_method(Ddl *d, Str name);
 STATUS ddl_tune_column(Ddl *d, const CatRelation *rel, const CatColumn *c, const AstAlterTableCmd *cmd);
 STATUS ddl_replica_identity(Ddl *d, const CatRelation *rel, const AstReplicaIdentity *q);
 

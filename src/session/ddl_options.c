@@ -2,8 +2,11 @@
  * session/ddl_options.c: storage parameters, WITH (fillfactor = 70): checked as PostgreSQL does, kept in pg_class.reloptions.
  *
  * Nothing here reads them yet: pages always keep room for their own needs, and purge runs by itself. docs/ARCHITECTURE.md lists them.
+ * Those of a TOAST table (toast.x) are only checked: there is none. Those of a column are in pg_attribute.attoptions, for ANALYZE.
  */
 #include <errno.h>
+#include <float.h>
+#include <math.h>
 #include <stdlib.h>
 
 #include "session/ddl_int.h"
@@ -15,36 +18,38 @@ typedef struct OptionDef {
     const char *name;
     OptionType type;
     double min, max;
-    const char *kinds; /* of relations that have it */
+    const char *kinds; /* of relations that have it; 't': TOAST tables, 'a': columns */
 } OptionDef;
 
 static const OptionDef option_defs[] = {
     {"fillfactor", OPTION_INT, 10, 100, "ri"},
     {"deduplicate_items", OPTION_BOOL, 0, 1, "i"},
-    {"autovacuum_enabled", OPTION_BOOL, 0, 1, "r"},
+    {"autovacuum_enabled", OPTION_BOOL, 0, 1, "rt"},
     {"user_catalog_table", OPTION_BOOL, 0, 1, "r"},
-    {"vacuum_truncate", OPTION_BOOL, 0, 1, "r"},
-    {"vacuum_index_cleanup", OPTION_CLEANUP, 0, 0, "r"},
+    {"vacuum_truncate", OPTION_BOOL, 0, 1, "rt"},
+    {"vacuum_index_cleanup", OPTION_CLEANUP, 0, 0, "rt"},
     {"toast_tuple_target", OPTION_INT, 128, 8160, "r"},
     {"parallel_workers", OPTION_INT, 0, 1024, "r"},
-    {"autovacuum_vacuum_threshold", OPTION_INT, 0, INT32_MAX, "r"},
-    {"autovacuum_vacuum_insert_threshold", OPTION_INT, -1, INT32_MAX, "r"},
+    {"autovacuum_vacuum_threshold", OPTION_INT, 0, INT32_MAX, "rt"},
+    {"autovacuum_vacuum_insert_threshold", OPTION_INT, -1, INT32_MAX, "rt"},
     {"autovacuum_analyze_threshold", OPTION_INT, 0, INT32_MAX, "r"},
-    {"autovacuum_vacuum_cost_limit", OPTION_INT, 1, 10000, "r"},
-    {"autovacuum_freeze_min_age", OPTION_INT, 0, 1000000000, "r"},
-    {"autovacuum_freeze_max_age", OPTION_INT, 100000, 2000000000, "r"},
-    {"autovacuum_freeze_table_age", OPTION_INT, 0, 2000000000, "r"},
-    {"autovacuum_multixact_freeze_min_age", OPTION_INT, 0, 1000000000, "r"},
-    {"autovacuum_multixact_freeze_max_age", OPTION_INT, 10000, 2000000000, "r"},
-    {"autovacuum_multixact_freeze_table_age", OPTION_INT, 0, 2000000000, "r"},
-    {"log_autovacuum_min_duration", OPTION_INT, -1, INT32_MAX, "r"},
-    {"autovacuum_vacuum_cost_delay", OPTION_REAL, 0, 100, "r"},
-    {"autovacuum_vacuum_scale_factor", OPTION_REAL, 0, 100, "r"},
-    {"autovacuum_vacuum_insert_scale_factor", OPTION_REAL, 0, 100, "r"},
+    {"autovacuum_vacuum_cost_limit", OPTION_INT, 1, 10000, "rt"},
+    {"autovacuum_freeze_min_age", OPTION_INT, 0, 1000000000, "rt"},
+    {"autovacuum_freeze_max_age", OPTION_INT, 100000, 2000000000, "rt"},
+    {"autovacuum_freeze_table_age", OPTION_INT, 0, 2000000000, "rt"},
+    {"autovacuum_multixact_freeze_min_age", OPTION_INT, 0, 1000000000, "rt"},
+    {"autovacuum_multixact_freeze_max_age", OPTION_INT, 10000, 2000000000, "rt"},
+    {"autovacuum_multixact_freeze_table_age", OPTION_INT, 0, 2000000000, "rt"},
+    {"log_autovacuum_min_duration", OPTION_INT, -1, INT32_MAX, "rt"},
+    {"autovacuum_vacuum_cost_delay", OPTION_REAL, 0, 100, "rt"},
+    {"autovacuum_vacuum_scale_factor", OPTION_REAL, 0, 100, "rt"},
+    {"autovacuum_vacuum_insert_scale_factor", OPTION_REAL, 0, 100, "rt"},
     {"autovacuum_analyze_scale_factor", OPTION_REAL, 0, 100, "r"},
     {"security_barrier", OPTION_BOOL, 0, 1, "v"},
     {"security_invoker", OPTION_BOOL, 0, 1, "v"},
     {"check_option", OPTION_CHECK, 0, 0, "v"},
+    {"n_distinct", OPTION_REAL, -1, DBL_MAX, "a"},
+    {"n_distinct_inherited", OPTION_REAL, -1, DBL_MAX, "a"},
 };
 
 /* ---- values ---- */
@@ -151,10 +156,11 @@ static Status check_value(Ddl *d, const OptionDef *o, Str text)
 static Status check_option(Ddl *d, const AstDefElem *e, char kind, bool reset, Str *out_value)
 {
     if (e->name_space.p != NULL) {
-        return str_eq(e->name_space, STR_LIT("toast"))
-                   ? ddl_unsupported(d, -1, "a storage parameter of a TOAST table")
-                   : ddl_fail(d, -1, ST_INVALID_PARAMETER_VALUE, "unrecognized parameter namespace \"%s\"",
-                              e->name_space.p);
+        if (!str_eq(e->name_space, STR_LIT("toast")) || kind == 'i' || kind == 'a') {
+            return ddl_fail(d, -1, ST_INVALID_PARAMETER_VALUE, "unrecognized parameter namespace \"%s\"",
+                            e->name_space.p);
+        }
+        kind = 't';
     }
     if (reset && e->arg != NULL) {
         return ddl_fail(d, -1, ST_SYNTAX_ERROR, "RESET must not include values for parameters");
@@ -171,30 +177,38 @@ static Status check_option(Ddl *d, const AstDefElem *e, char kind, bool reset, S
 
 /* ---- the array "name=value" ---- */
 
+static bool has_name(Str entry, Str name)
+{
+    return entry.len > name.len && entry.p[name.len] == '=' && memcmp(entry.p, name.p, name.len) == 0;
+}
+
 static bool is_named(const AstList *options, Str entry)
 {
     for (uint32_t i = 0; i < options->count; i++) {
-        Str name = AST_CAST(options->items[i], DefElem, DEF_ELEM)->name;
-        if (entry.len > name.len && entry.p[name.len] == '=' && memcmp(entry.p, name.p, name.len) == 0) {
+        const AstDefElem *e = AST_CAST(options->items[i], DefElem, DEF_ELEM);
+        if (e->name_space.p == NULL && has_name(entry, e->name)) {
             return true;
         }
     }
     return false;
 }
 
-static Status keep_others(Ddl *d, Oid relation, const AstList *options, ArrayBuilder *b)
+/* The entries in a column of a catalog's row; none if either is not there. *out looks into *out_bytes. */
+static void entries_of(const CatRow *row, unsigned column, StrView *out_bytes, ArrayView *out)
 {
-    CatRow row;
+    *out = (ArrayView){0};
+    if (row->values != NULL && row->values[column].state == HEAP_PRESENT) {
+        Str bytes = cat_get_str(&row->values[column]);
+        *out_bytes = strview_make(bytes.p, (uint32_t)bytes.len);
+        array_view(out_bytes, out);
+    }
+}
+
+static Status keep_others(Ddl *d, const CatRow *row, unsigned column, const AstList *options, ArrayBuilder *b)
+{
     ArrayView old;
     StrView view;
-    HeapValue key = cat_oid(relation);
-    TRY(cat_find_one(d->cx, d->v, pg_class_oid_index, &key, 1, &row));
-    if (row.values == NULL || row.values[pg_class_reloptions].state != HEAP_PRESENT) {
-        return ST_OK;
-    }
-    Str bytes = cat_get_str(&row.values[pg_class_reloptions]);
-    view = strview_make(bytes.p, (uint32_t)bytes.len);
-    array_view(&view, &old);
+    entries_of(row, column, &view, &old);
     for (uint32_t i = 0; i < old.n; i++) {
         StrView entry;
         array_element(&old, i, &entry);
@@ -205,26 +219,26 @@ static Status keep_others(Ddl *d, Oid relation, const AstList *options, ArrayBui
     return ST_OK;
 }
 
-STATUS ddl_set_options(Ddl *d, Oid relation, char kind, const AstList *options, bool reset)
+/* What that column becomes by SET or RESET. */
+static Status changed_options(Ddl *d, const CatRow *row, unsigned column, char kind, const AstList *options, bool reset,
+                              HeapValue *out)
 {
     ArrayBuilder b;
     StrView view;
-    if (options->count == 0) {
-        return ST_OK;
-    }
     array_builder_init(&b, d->cx->arena, OID_TEXT);
-    TRY(keep_others(d, relation, options, &b));
+    TRY(keep_others(d, row, column, options, &b));
     for (uint32_t i = 0; i < options->count; i++) {
         const AstDefElem *e = AST_CAST(options->items[i], DefElem, DEF_ELEM);
         Str value;
         TRY(check_option(d, e, kind, reset, &value));
         for (uint32_t k = 0; !reset && k < i; k++) {
-            if (str_eq(e->name, AST_CAST(options->items[k], DefElem, DEF_ELEM)->name)) {
+            const AstDefElem *before = AST_CAST(options->items[k], DefElem, DEF_ELEM);
+            if (str_eq(e->name, before->name) && (e->name_space.p == NULL) == (before->name_space.p == NULL)) {
                 return ddl_fail(d, -1, ST_INVALID_PARAMETER_VALUE, "parameter \"%s\" specified more than once",
                                 e->name.p);
             }
         }
-        if (!reset) {
+        if (!reset && e->name_space.p == NULL) {
             const char *text = ddl_text(d, "%s=%s", e->name.p, value.p);
             if (text == NULL) {
                 return ST_OUT_OF_MEMORY;
@@ -235,9 +249,59 @@ STATUS ddl_set_options(Ddl *d, Oid relation, char kind, const AstList *options, 
             }
         }
     }
-    if (b.n == 0) {
-        return catalog_set_relation(d->cx, d->v, relation, pg_class_reloptions, heap_null());
-    }
     TRY(array_builder_finish(&b, d->cx, d->cx->arena, &view));
-    return catalog_set_relation(d->cx, d->v, relation, pg_class_reloptions, cat_str(strview_str(&view)));
+    *out = b.n > 0 ? cat_str(strview_str(&view)) : heap_null();
+    return ST_OK;
+}
+
+STATUS ddl_set_options(Ddl *d, Oid relation, char kind, const AstList *options, bool reset)
+{
+    CatRow row;
+    HeapValue key = cat_oid(relation), value = heap_null();
+    if (options->count == 0) {
+        return ST_OK;
+    }
+    TRY(cat_find_one(d->cx, d->v, pg_class_oid_index, &key, 1, &row));
+    TRY(changed_options(d, &row, pg_class_reloptions, kind, options, reset, &value));
+    return catalog_set_relation(d->cx, d->v, relation, pg_class_reloptions, value);
+}
+
+/* ---- of columns ---- */
+
+static Status find_attribute(Ddl *d, Oid relation, int16_t attnum, CatRow *out)
+{
+    const HeapValue key[] = {cat_oid(relation), cat_int2(attnum)};
+    return cat_find_one(d->cx, d->v, pg_attribute_relid_attnum_index, key, ARRAY_LEN(key), out);
+}
+
+STATUS ddl_set_column_options(Ddl *d, Oid relation, int16_t attnum, const AstList *options, bool reset)
+{
+    CatRow row;
+    HeapValue value = heap_null();
+    TRY(find_attribute(d, relation, attnum, &row));
+    TRY(changed_options(d, &row, pg_attribute_attoptions, 'a', options, reset, &value));
+    return catalog_set_attribute(d->cx, d->v, relation, attnum, pg_attribute_attoptions, value);
+}
+
+STATUS ddl_column_distinct(Ddl *d, Oid relation, int16_t attnum, float *io_distinct)
+{
+    const Str name = STR_LIT("n_distinct");
+    CatRow row;
+    ArrayView entries;
+    StrView bytes, element;
+    TRY(find_attribute(d, relation, attnum, &row));
+    entries_of(&row, pg_attribute_attoptions, &bytes, &entries);
+    for (uint32_t i = 0; i < entries.n; i++) {
+        array_element(&entries, i, &element);
+        Str entry = strview_str(&element);
+        if (has_name(entry, name)) {
+            const char *text = ddl_text(d, "%.*s", (int)entry.len, entry.p);
+            if (text == NULL) {
+                return ST_OUT_OF_MEMORY;
+            }
+            double given = fmin(strtod(text + name.len + 1, NULL), (double)FLT_MAX);
+            *io_distinct = given != 0 ? (float)given : *io_distinct;
+        }
+    }
+    return ST_OK;
 }

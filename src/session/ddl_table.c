@@ -285,13 +285,8 @@ static Status refuse_features(Ddl *d, const AstCreateStmt *q)
     if (what != NULL) {
         return ddl_unsupported(d, -1, what);
     }
-    if (q->tablespace.p != NULL && !str_eq(q->tablespace, STR_LIT("pg_default"))) {
-        return ddl_fail(d, -1, ST_UNDEFINED_OBJECT, "tablespace \"%s\" does not exist", q->tablespace.p);
-    }
-    if (q->access_method.p != NULL && !str_eq(q->access_method, STR_LIT("heap"))) {
-        return ddl_fail(d, -1, ST_UNDEFINED_OBJECT, "access method \"%s\" does not exist", q->access_method.p);
-    }
-    return ST_OK;
+    TRY(ddl_check_tablespace(d, q->tablespace));
+    return ddl_check_table_method(d, q->access_method);
 }
 
 /* Room for all constraints and columns: a column's constraints are counted by its definition, columns of LIKE in the table it names. */

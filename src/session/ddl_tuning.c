@@ -69,8 +69,40 @@ STATUS ddl_tune_column(Ddl *d, const CatRelation *rel, const CatColumn *c, const
     if (cmd->kind == AST_ALTER_SET_STATISTICS) {
         return set_statistics(d, rel, c, cmd->def);
     }
+    if (cmd->kind == AST_ALTER_SET_OPTIONS || cmd->kind == AST_ALTER_RESET_OPTIONS) {
+        return ddl_set_column_options(d, rel->oid, c->attnum, &AST_CAST(cmd->def, NodeList, NODE_LIST)->items,
+                                      cmd->kind == AST_ALTER_RESET_OPTIONS);
+    }
     Str word = AST_CAST(cmd->def, String, STRING)->text;
     return cmd->kind == AST_ALTER_SET_STORAGE ? set_storage(d, rel, c, word) : set_compression(d, rel, c, word);
+}
+
+/* ---- TABLESPACE, ACCESS METHOD ---- */
+
+STATUS ddl_check_tablespace(Ddl *d, Str name)
+{
+    if (name.p == NULL || str_eq(name, STR_LIT("pg_default"))) {
+        return ST_OK;
+    }
+    return str_eq(name, STR_LIT("pg_global"))
+               ? ddl_fail(d, -1, ST_INVALID_PARAMETER_VALUE,
+                          "only shared relations can be placed in pg_global tablespace")
+               : ddl_fail(d, -1, ST_UNDEFINED_OBJECT, "tablespace \"%s\" does not exist", name.p);
+}
+
+STATUS ddl_check_table_method(Ddl *d, Str name)
+{
+    static const char *const of_indexes[] = {"btree", "hash", "gist", "gin", "spgist", "brin"};
+    if (name.p == NULL || str_eq(name, STR_LIT("heap"))) {
+        return ST_OK;
+    }
+    for (size_t i = 0; i < ARRAY_LEN(of_indexes); i++) {
+        if (str_eq(name, str_from(of_indexes[i]))) {
+            return ddl_fail(d, -1, ST_OBJECT_NOT_IN_PREREQUISITE_STATE, "access method \"%s\" is not of type TABLE",
+                            name.p);
+        }
+    }
+    return ddl_fail(d, -1, ST_UNDEFINED_OBJECT, "access method \"%s\" does not exist", name.p);
 }
 
 /* ---- REPLICA IDENTITY ---- */

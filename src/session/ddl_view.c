@@ -306,6 +306,10 @@ static const char *action_name(AstAlterKind kind)
     case AST_ALTER_SET_IDENTITY: return "ALTER COLUMN ... SET";
     case AST_ALTER_DROP_IDENTITY: return "ALTER COLUMN ... DROP IDENTITY";
     case AST_ALTER_COLUMN_DEFAULT: return "ALTER COLUMN ... SET DEFAULT";
+    case AST_ALTER_SET_OPTIONS: return "ALTER COLUMN ... SET";
+    case AST_ALTER_RESET_OPTIONS: return "ALTER COLUMN ... RESET";
+    case AST_ALTER_SET_TABLE_SPACE: return "SET TABLESPACE";
+    case AST_ALTER_SET_ACCESS_METHOD: return "SET ACCESS METHOD";
     default: return NULL;
     }
 }
@@ -318,6 +322,10 @@ STATUS ddl_view_takes(Ddl *d, const CatRelation *rel, const AstAlterTableCmd *cm
     }
     if (cmd->kind == AST_ALTER_CHANGE_OWNER || cmd->kind == AST_ALTER_SET_REL_OPTIONS ||
         cmd->kind == AST_ALTER_RESET_REL_OPTIONS || (cmd->kind == AST_ALTER_COLUMN_DEFAULT && !has_rows)) {
+        return ST_OK;
+    }
+    if (has_rows && (cmd->kind == AST_ALTER_SET_OPTIONS || cmd->kind == AST_ALTER_RESET_OPTIONS ||
+                     cmd->kind == AST_ALTER_SET_TABLE_SPACE || cmd->kind == AST_ALTER_SET_ACCESS_METHOD)) {
         return ST_OK;
     }
     const char *action = action_name(cmd->kind);
