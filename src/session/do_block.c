@@ -6,6 +6,7 @@
  *
  * Key idea: without variables PL/pgSQL is SQL between a few words. The text is read twice by the same functions: first to see that all of it is
  * understood (what is not answers 0A000, and nothing has run), then to run it. A block with EXCEPTION is a savepoint.
+ * FOUND, the one variable, is a column of the query that a condition becomes.
  */
 #include "os/thread.h"
 #include "parse/scan.h"
@@ -16,7 +17,8 @@ typedef struct Run {
     const Portal *portal; /* of the DO itself */
     Scanner scanner;
     ScanToken token;
-    bool runs; /* the second reading, in a branch that is taken */
+    bool runs;  /* the second reading, in a branch that is taken */
+    bool found; /* the last PERFORM, INSERT, UPDATE, DELETE or MERGE has met a row */
 } Run;
 
 /* ---- words ---- */
@@ -87,6 +89,9 @@ static Status run_statement(Run *r, Statement *st, bool discards, uint64_t *out_
     }
     status = portal_start(s, p);
     status = status == ST_OK && planned ? portal_take(s, p, 0, NULL, out_rows) : status;
+    if (status == ST_OK && planned && p->modifies) {
+        r->found = p->changed > 0;
+    }
     portal_close(s, p);
     s->cx.arena = outer;
     return status;
@@ -134,6 +139,11 @@ static Status sql(Run *r, const char *before, Str text, const char *after, bool 
                                                                           : "this statement");
     } else if (r->runs) {
         st = run_statement(r, &source->statements[0], discards, out_rows);
+        if (st == ST_UNDEFINED_COLUMN && tree_is_planned(source->statements[0].tree) &&
+            strcmp(s->error.message, "column \"found\" does not exist") == 0) {
+            err_clear(&s->error);
+            st = err_set(&s->error, ST_FEATURE_NOT_SUPPORTED, "FOUND is supported only in conditions of IF");
+        }
     }
     source_release(s, source);
     return st;
@@ -334,7 +344,9 @@ static Status choice(Run *r)
         uint64_t rows;
         r->runs = runs && !taken;
         TRY(text_until(r, "then", &condition));
-        TRY(sql(r, "SELECT 1 WHERE (", condition, "\n)", true, &rows));
+        const char *query = r->found ? "SELECT 1 FROM (SELECT true) AS block (found) WHERE ("
+                                     : "SELECT 1 FROM (SELECT false) AS block (found) WHERE (";
+        TRY(sql(r, query, condition, "\n)", true, &rows));
         r->runs = rows > 0;
         taken |= rows > 0;
         TRY(statements(r));
@@ -394,7 +406,9 @@ static Status statement(Run *r)
     if (at_word(r, "perform")) {
         advance(r);
         TRY(text_until(r, ";", &text));
-        return sql(r, "SELECT ", text, "", true, &rows);
+        TRY(sql(r, "SELECT ", text, "", true, &rows));
+        r->found = r->runs ? rows > 0 : r->found;
+        return ST_OK;
     }
     if (at_other_statement(r)) {
         return not_understood(r);
