@@ -51,6 +51,23 @@ static Status json_args(Binder *b, bool keys, const Expr **args, uint32_t n)
     return ST_OK;
 }
 
+static bool is_concat(const FnRow *fn)
+{
+    return strcmp(fn->src, "text_concat") == 0 || strcmp(fn->src, "text_concat_ws") == 0;
+}
+
+/* VARIADIC for a parameter of any type: the function itself must take the array apart. */
+static Status check_variadic_any(Binder *b, const CallArgs *call, const FnRow *fn)
+{
+    const Expr *array = call->args[call->n - 1];
+    if (type_element(array->type.oid) == 0) {
+        return bind_error(b, expr_leftmost(array), ST_DATATYPE_MISMATCH, "VARIADIC argument must be an array");
+    }
+    return is_concat(fn) || strcmp(fn->src, "text_format") == 0
+               ? ST_OK
+               : bind_unsupported(b, call->location, "VARIADIC with this function");
+}
+
 /* Brings the arguments to the chosen parameter types, defaults among them; what a variadic parameter takes becomes one array. */
 static Status coerce_args(Binder *b, const CallArgs *call, Overload *o, const Expr **args, uint32_t *out_n)
 {
@@ -73,7 +90,7 @@ static Status coerce_args(Binder *b, const CallArgs *call, Overload *o, const Ex
     }
     *out_n = o->n;
     if (call->variadic && o->fn->variadic == OID_ANY) {
-        return bind_unsupported(b, call->location, "VARIADIC with a function that takes any types");
+        return check_variadic_any(b, call, o->fn);
     }
     if (b->notes != NULL && o->fn->variadic == OID_ANY) {
         return ST_OK; /* what is done to them below was not written */
@@ -481,6 +498,16 @@ static bool stays_written(const Binder *b, const FnRow *fn, const Expr *const *a
     return b->notes != NULL && replaced && !fn_gives_rows(fn);
 }
 
+/* concat(VARIADIC a) and concat_ws(separator, VARIADIC a) are array_to_string, in what they do with NULLs too. */
+static Status concat_array(Binder *b, const Expr *const *args, uint32_t n, int32_t location, const Expr **out)
+{
+    const Expr *pair[] = {args[n - 1], args[0]};
+    const ValueType text = value_type_of(OID_TEXT);
+    const StrView empty = strview_make("", 0);
+    TRY(n == 1 ? expr_const(&b->c.b, &text, &empty, -1, &pair[1]) : ST_OK);
+    return bind_call(b, "array_to_string", pair, ARRAY_LEN(pair), location, out);
+}
+
 static Status plain_call(Binder *b, Scope *s, ExprForm form, CallArgs *call, Overload *o, const Expr **out)
 {
     const Expr *args[OVERLOAD_ARGS_MAX];
@@ -492,6 +519,9 @@ static Status plain_call(Binder *b, Scope *s, ExprForm form, CallArgs *call, Ove
     }
     if (stays_written(b, o->fn, args, n)) {
         return expr_written(&b->c.b, o->fn, form, args, n, o->result, call->location, out);
+    }
+    if (call->variadic && is_concat(o->fn)) {
+        return concat_array(b, args, n, call->location, out);
     }
     if (fn_gives_rows(o->fn)) {
         if (s != NULL && !place_takes_set(s->place) && !(o->fn->flags & FN_RETSET)) {

@@ -306,6 +306,7 @@ Status expr_fn_node(const ExprBuilder *b, const FnRow *fn, Oid oper, unsigned fo
     }
     ValueType type = call.call.result;
     type.collation = as->collation;
+    call.call.variadic = form == EXPR_FORM_VARIADIC && fn->variadic == OID_ANY;
     ExprKind kind = fn_gives_rows(fn) ? EXPR_SET : EXPR_CALL;
     return expr_call_node(b, kind, form, &call, &type, wanted, nargs, location, out);
 }

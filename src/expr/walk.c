@@ -117,6 +117,7 @@ static bool same_payload(const Expr *a, const Expr *b)
         const ExprCall *y = b->u.call;
         return x->call.fn == y->call.fn && x->call.kernel == y->call.kernel && x->call.aux[0] == y->call.aux[0] &&
                x->call.aux[1] == y->call.aux[1] && /* written as an operator or not: the same function */
+               x->call.variadic == y->call.variadic &&
                type_declared(&x->call.args[0]) == type_declared(&y->call.args[0]); /* pg_typeof */
     }
     case EXPR_SET:

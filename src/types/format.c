@@ -2,18 +2,26 @@
  * types/format.c: format(text, ...): %s, %I, %L and %%, with positions, left alignment and widths (text_format).
  */
 #include "parse/keywords.h"
+#include "types/array.h"
 #include "types/kernels.h"
 
 typedef struct Format {
     FnCtx *fx;
     const Vector *const *args;
     unsigned n_args;
+    ArrayView array; /* VARIADIC: its elements are the arguments from 1 on */
     uint32_t row;
     unsigned next; /* argument that comes next */
     const char *p, *end;
     StrBuf *out;
     StrBuf *value;
 } Format;
+
+typedef struct Argument {
+    ValueType type;
+    const void *value;             /* NULL: it is NULL */
+    _Alignas(16) char element[16]; /* where that of an array is put */
+} Argument;
 
 typedef struct Spec {
     unsigned argument; /* 0 = the next */
@@ -49,11 +57,32 @@ static Status digits(Format *f, int32_t *out, bool *out_any)
     return ST_OK;
 }
 
-static Status take_argument(Format *f, unsigned wanted, unsigned *out)
+static Status take_argument(Format *f, unsigned wanted, Argument *out)
 {
-    *out = wanted != 0 ? wanted : f->next;
-    f->next = *out + 1;
-    return *out < f->n_args ? ST_OK : bad(f, "too few arguments for format()");
+    unsigned at = wanted != 0 ? wanted : f->next;
+    f->next = at + 1;
+    if (at >= f->n_args) {
+        return bad(f, "too few arguments for format()");
+    }
+    out->value = NULL;
+    if (!f->fx->call->variadic) {
+        out->type = *fn_arg_type(f->fx->call, at);
+        out->value = vec_is_null(f->args[at], f->row) ? NULL : vec_at(f->args[at], f->row);
+    } else if (!array_is_null(&f->array, at - 1)) {
+        out->type = value_type_of(f->array.elem);
+        array_element(&f->array, at - 1, out->element);
+        out->value = out->element;
+    }
+    return ST_OK;
+}
+
+/* A NULL array is as an empty one. */
+static void spread_array(Format *f)
+{
+    if (!vec_is_null(f->args[1], f->row)) {
+        array_view(vec_at(f->args[1], f->row), &f->array);
+    }
+    f->n_args = 1 + f->array.n;
 }
 
 /* The width as an argument: "*" or "*n$". */
@@ -61,7 +90,7 @@ static Status star_width(Format *f, Spec *s)
 {
     int32_t n;
     bool any;
-    unsigned at;
+    Argument arg = {0};
     f->p++;
     Status st = digits(f, &n, &any);
     if (st == ST_OK && any && (f->p == f->end || *f->p++ != '$')) {
@@ -70,12 +99,12 @@ static Status star_width(Format *f, Spec *s)
     if (st == ST_OK && any && n == 0) {
         return bad(f, "format specifies argument 0, but arguments are numbered from 1");
     }
-    st = st != ST_OK ? st : take_argument(f, any ? (unsigned)n : 0, &at);
-    if (st != ST_OK || vec_is_null(f->args[at], f->row)) {
+    st = st != ST_OK ? st : take_argument(f, any ? (unsigned)n : 0, &arg);
+    if (st != ST_OK || arg.value == NULL) {
         return st;
     }
-    Oid type = fn_arg_type(f->fx->call, at)->oid;
-    const void *v = vec_at(f->args[at], f->row);
+    Oid type = arg.type.oid;
+    const void *v = arg.value;
     if (type != OID_INT4 && type != OID_INT2) {
         return err_set(f->fx->cx->err, ST_FEATURE_NOT_SUPPORTED, "a width of type %s in format() is not supported",
                        type_by_oid(type)->name);
@@ -147,13 +176,13 @@ static void pad(Format *f, const Spec *s, Str text)
 
 static Status convert(Format *f, const Spec *s, char kind)
 {
-    unsigned at;
+    Argument arg = {0};
     StrBuf quoted;
-    Status st = take_argument(f, s->argument, &at);
+    Status st = take_argument(f, s->argument, &arg);
     if (st != ST_OK) {
         return st;
     }
-    if (vec_is_null(f->args[at], f->row)) {
+    if (arg.value == NULL) {
         if (kind == 'I') {
             return err_set(f->fx->cx->err, ST_NULL_VALUE_NOT_ALLOWED,
                            "null values cannot be formatted as an SQL identifier");
@@ -162,7 +191,7 @@ static Status convert(Format *f, const Spec *s, char kind)
         return ST_OK;
     }
     strbuf_reset(f->value);
-    st = type_out(f->fx, fn_arg_type(f->fx->call, at), vec_at(f->args[at], f->row), f->value);
+    st = type_out(f->fx, &arg.type, arg.value, f->value);
     Str text = strbuf_str(f->value);
     if (st != ST_OK || kind == 's' || (kind == 'I' && !ident_needs_quotes(text))) {
         pad(f, s, text);
@@ -232,6 +261,9 @@ KERNEL_FN(k_format)
                     .end = pattern.p + pattern.len,
                     .out = &text,
                     .value = &value};
+        if (fx->call->variadic) {
+            spread_array(&f);
+        }
         strbuf_reset(&text);
         st = format_row(&f);
         if (st == ST_OK && (text.failed || !heap_str(&out->heap, text.p, text.len, vec_at(out, row)))) {

@@ -119,6 +119,7 @@ struct FnCall {
     FnKernel *kernel;
     uint8_t flags; /* KERNEL_..., and strictness below */
     bool strict;
+    bool variadic; /* the last argument is an array whose elements stand for arguments of any type */
     uint16_t nargs;
     ValueType args[FN_CALL_ARGS]; /* wanted; args[FN_CALL_ARGS - 1] counts for all after it */
     ValueType result;
