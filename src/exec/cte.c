@@ -225,7 +225,7 @@ static bool may_restart(const Op *op)
     }
     for (uint32_t i = 0; i < e->plan->n_ctes; i++) {
         if (e->ctes[i].root == op) {
-            return false;
+            return e->ctes[i].last != NULL; /* it starts over for other values from outside */
         }
     }
     return op != e->root; /* a subplan */
