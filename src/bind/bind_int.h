@@ -167,7 +167,7 @@ struct CteEntry {
     BIND_VEC(Logical *) scans;
 };
 
-/* What owns WITH queries: the statement or a sublink. */
+/* What owns WITH queries: the statement, a sublink or a recursive query. */
 typedef struct Frame {
     struct Frame *parent;
     BIND_VEC(CteEntry *) ctes;

@@ -132,7 +132,7 @@ static Status one(Binder *b, Scope *s, const AstWithClause *with, const AstCommo
 {
     CteEntry *e = ARENA_NEW(b->c.b.arena, CteEntry);
     Rows rows;
-    Frame none = {0};
+    Frame own = {.parent = b->frame};
     if (e == NULL) {
         return ctx_nomem(b->cx, sizeof *e);
     }
@@ -143,7 +143,10 @@ static Status one(Binder *b, Scope *s, const AstWithClause *with, const AstCommo
     e->number = b->next_cte++;
     TRY(with->recursive ? bind_recursion(b, c, &e->recursive) : ST_OK);
     if (e->recursive) {
-        TRY(recursive(b, s, e, c, &rows));
+        b->frame = &own; /* WITH queries in its step may read the work table, so they cannot come before it */
+        Status st = recursive(b, s, e, c, &rows);
+        b->frame = own.parent;
+        TRY(st);
     } else {
         bool select = c->query->tag == AST_SELECT_STMT;
         TRY(select ? bind_select(b, s, c->query, true, &rows) : bind_modify(b, s, c->query, &rows));
@@ -152,7 +155,7 @@ static Status one(Binder *b, Scope *s, const AstWithClause *with, const AstCommo
         e->next = s->ctes;
         s->ctes = e;
     }
-    TRY(bind_query_of(b, &none, &rows, &e->query));
+    TRY(bind_query_of(b, &own, &rows, &e->query));
     return PUSH(b, &b->frame->ctes, e);
 }
 

@@ -277,6 +277,15 @@ static Status check_node(Check *c, const Logical *l)
     return ST_OK;
 }
 
+static Status check_query(Check *c, const LogicalQuery *q)
+{
+    TRY(check_node(c, q->root));
+    for (uint32_t i = 0; i < q->n_ctes; i++) {
+        TRY(check_query(c, q->ctes[i].query));
+    }
+    return ST_OK;
+}
+
 Status logical_check(Ctx *cx, const LogicalStatement *s)
 {
     Check c = {.cx = cx, .seen = ARENA_ARRAY(cx->arena, uint8_t, s->next_column + 1u), .n = s->next_column};
@@ -284,8 +293,5 @@ Status logical_check(Ctx *cx, const LogicalStatement *s)
         return ctx_nomem(cx, s->next_column);
     }
     ASSERT(s->query->n_outer == 0);
-    for (uint32_t i = 0; i < s->query->n_ctes; i++) {
-        TRY(check_node(&c, s->query->ctes[i].query->root));
-    }
-    return check_node(&c, s->query->root);
+    return check_query(&c, s->query);
 }

@@ -28,6 +28,7 @@ struct ExecCte {
     RowStore *rows; /* NULL: not read to the end */
     /* Of a recursive one: the last round's rows, and those of this round. */
     RowStore *work, *next;
+    int64_t round; /* counts on when the query starts over */
 };
 typedef struct ExecCte ExecCte;
 
@@ -426,6 +427,16 @@ static Status only_new(Op *op, Recursive *s)
     return st;
 }
 
+/* Subplans and WITH queries that read the work table learn by their parameters that it has changed. */
+static void count_round(Op *op, ExecCte *c)
+{
+    const PhysicalCte *plan = &op->exec->plan->ctes[op->node->u.cte.number];
+    c->round++;
+    for (uint32_t i = 0; i < plan->n_rounds; i++) {
+        op->exec->exec[plan->rounds[i]] = (ExprParam){.value.i64 = c->round};
+    }
+}
+
 static Status next_round(Op *op, Recursive *s, ExecAnswer *out_answer)
 {
     ExecCte *c = s->cte;
@@ -433,6 +444,7 @@ static Status next_round(Op *op, Recursive *s, ExecAnswer *out_answer)
     if (*out_answer == EXEC_DONE) {
         return ST_OK;
     }
+    count_round(op, c);
     Status st = op_restart(op->child[1]); /* lets go of the old work rows */
     RowStore *done = c->work;
     c->work = c->next;

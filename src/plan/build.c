@@ -344,6 +344,47 @@ static void place_outside(const Planner *p, const LogicalQuery *cte)
     }
 }
 
+/* From here on scans of the query read its work table. Its own WITH queries are planned before the base tells how many rows that has. */
+static Status begin_recursion(Planner *p, const LogicalColumns *columns, PlanCte *io)
+{
+    enum { WORK_ROWS_GUESS = 10 };
+    const ValueType int8 = value_type_of(OID_INT8);
+    ValueType *types = ARENA_ARRAY(p->b.arena, ValueType, columns->n);
+    ColumnId round;
+    if (types == NULL) {
+        return plan_nomem(p);
+    }
+    for (uint32_t i = 0; i < columns->n; i++) {
+        types[i] = columns->v[i].type;
+    }
+    io->columns = *columns;
+    io->types = types;
+    io->rows = WORK_ROWS_GUESS;
+    TRY(plan_new_column(p, &round));
+    plan_column(p, round)->place = UINT32_MAX;
+    return expr_column(&p->b, round, &int8, -1, &io->round);
+}
+
+/* The parameters for the round are set by the recursion itself; the others stay for whoever scans it. */
+static Status end_recursion(Planner *p, Outer *outer, PlanCte *io)
+{
+    PLAN_VEC(uint32_t) rounds = {0};
+    uint32_t n = 0;
+    for (uint32_t i = 0; i < outer->params.n; i++) {
+        const OuterParam param = outer->params.v[i];
+        if (param.column == io->round->u.column) {
+            TRY(PUSH(p, &rounds, param.number));
+        } else {
+            outer->params.v[n++] = param;
+        }
+    }
+    outer->params.n = n;
+    p->ctes.v[io->number].rounds = rounds.v;
+    p->ctes.v[io->number].n_rounds = rounds.n;
+    io->round = NULL;
+    return ST_OK;
+}
+
 static Status build_cte(Planner *p, const LogicalCte *cte)
 {
     const LogicalColumns *columns = &cte->query->output;
@@ -357,9 +398,12 @@ static Status build_cte(Planner *p, const LogicalCte *cte)
     p->cte_names.v[cte->number].number = number;
     TRY(PUSH(p, &p->ctes, made));
     place_outside(p, cte->query);
+    TRY(plan_deeper(p));
+    TRY(cte->recursive ? begin_recursion(p, columns, &p->cte_names.v[cte->number]) : ST_OK);
     TRY(build_query(p, cte->query, &outer, columns, &root));
     p->ctes.v[number].root = root;
     PlanCte *named = &p->cte_names.v[cte->number];
+    TRY(cte->recursive ? end_recursion(p, &outer, named) : ST_OK);
     named->columns = *columns;
     named->types = root->types;
     named->rows = root->cost.rows;

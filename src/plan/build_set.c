@@ -56,28 +56,15 @@ Status build_recursive(Planner *p, const Rel *r, Physical **out)
     const Logical *l = r->l;
     const LogicalColumns base = {l->left->columns.v, l->columns.n};
     const LogicalColumns step = {l->right->columns.v, l->columns.n};
-    ValueType *types = ARENA_ARRAY(p->b.arena, ValueType, l->columns.n);
     Physical *left;
     Physical *right;
-    if (types == NULL) {
-        return plan_nomem(p);
-    }
     TRY(build_rel(p, r->left, (Exprs){0}, &left));
     TRY(build_columns(p, &base, &l->columns, &left));
-    for (uint32_t i = 0; i < l->columns.n; i++) {
-        types[i] = l->columns.v[i].type;
-    }
-    PlanCte *cte = &p->cte_names.v[l->u.recursive.cte];
-    cte->columns = l->columns;
-    cte->types = types;
-    cte->rows = left->cost.rows;
-    cte->working = true;
+    p->cte_names.v[l->u.recursive.cte].rows = left->cost.rows;
     TRY(build_rel(p, r->right, (Exprs){0}, &right));
     TRY(build_columns(p, &step, &l->columns, &right));
-    cte = &p->cte_names.v[l->u.recursive.cte]; /* may have moved */
-    cte->working = false;
     TRY(build_node(p, PHYSICAL_RECURSIVE, left, right, out));
-    (*out)->u.cte.number = cte->number;
+    (*out)->u.cte.number = p->cte_names.v[l->u.recursive.cte].number;
     (*out)->u.cte.distinct = l->u.recursive.distinct;
     return build_delivers(p, *out, &l->columns, NULL);
 }

@@ -119,11 +119,14 @@ Status build_cte_scan(Planner *p, const Rel *r, Physical **out)
         ASSERT(columns[i] < cte->columns.n);
         types[i] = cte->types[columns[i]];
     }
-    TRY(build_node(p, cte->working ? PHYSICAL_WORK_SCAN : PHYSICAL_CTE_SCAN, NULL, NULL, out));
+    TRY(build_node(p, cte->round != NULL ? PHYSICAL_WORK_SCAN : PHYSICAL_CTE_SCAN, NULL, NULL, out));
     (*out)->u.cte.number = cte->number;
     (*out)->u.cte.columns = columns;
     (*out)->cost.rows = cte->rows;
-    if (cte->n_outer > 0 && !cte->working) {
+    if (cte->round != NULL) {
+        const Expr *param;
+        TRY(place_outer(p, p->outer, cte->round, &param));
+    } else if (cte->n_outer > 0) {
         TRY(cte_inputs(p, cte, *out));
     }
     return build_delivers(p, *out, &l->columns, types);

@@ -388,7 +388,9 @@ typedef struct PhysicalSubplan {
 typedef struct PhysicalCte {
     const char *name;
     Physical *root;
-    bool modifies; /* run to its end even when nobody reads it */
+    bool modifies;          /* run to its end even when nobody reads it */
+    const uint32_t *rounds; /* of a recursive one: exec parameters (int8) that get a new value in each round */
+    uint32_t n_rounds;
 } PhysicalCte;
 
 typedef struct PhysicalPlan {

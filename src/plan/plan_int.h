@@ -97,7 +97,11 @@ typedef struct PlanCte {
     LogicalColumns columns;
     const ValueType *types;
     double rows;
-    bool working; /* its step is being planned: scans read the work table */
+    /*
+     * While a recursive one is being planned, scans read the work table and name this column from outside, the number of the round. So
+     * subplans and WITH queries around them take it as a parameter, and keep nothing from round to round. NULL otherwise.
+     */
+    const Expr *round;
     /* Columns of enclosing queries that it names: whoever scans it gives their values. */
     const OuterParam *outer;
     uint32_t n_outer;
