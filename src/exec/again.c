@@ -27,7 +27,9 @@ static STATUS start(Op *op, ExecPinned *pins)
     ExecAgain *a = op->again;
     if (a->exec == NULL) {
         a->env = *e->env;
-        a->env.vector_size = a->env.vector_size < AGAIN_ROWS ? a->env.vector_size : AGAIN_ROWS;
+        if (e->plan->n_ctes == 0 && a->env.vector_size > AGAIN_ROWS) { /* kept rows come in the chunks of `e` */
+            a->env.vector_size = AGAIN_ROWS;
+        }
         Status st = exec_start_at(&a->env, e->plan, op->node->left, pins, &a->exec);
         if (st != ST_OK) {
             return st;

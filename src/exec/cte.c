@@ -7,6 +7,8 @@
  * One that names columns of enclosing queries has rows for their values: whoever scans it gives these, and when they differ from the last
  * ones it starts over. All its scans belong to the query it stands in, so they see the same values.
  *
+ * A second look at a row (again.c) reads the rows that the statement has kept: nothing is deleted, locked or drawn from a sequence twice.
+ *
  * WITH RECURSIVE works in rounds. The rows that one round delivers are given out and are what the next round's step sees (WORK_SCAN);
  * a round without rows is the last. With UNION only rows that no round had before count.
  *
@@ -213,12 +215,21 @@ static void add_reader(ExecCte *c, CteScan *s)
     c->readers = s;
 }
 
-/* May the operator have to start over? Then its rows must be kept: they are computed once. */
+static bool may_look_again(const Physical *p)
+{
+    return p->kind == PHYSICAL_LOCK_ROWS ||
+           (p->kind == PHYSICAL_MODIFY && (p->u.modify.kind == LOGICAL_UPDATE || p->u.modify.kind == LOGICAL_DELETE));
+}
+
+/* May the operator have to start over, here or in a second look? Then its rows must be kept: they are computed once. */
 static bool may_restart(const Op *op)
 {
     const Exec *e = op->exec;
     for (; op->parent != NULL; op = op->parent) {
         const Physical *p = op->parent->node;
+        if (may_look_again(p)) {
+            return true;
+        }
         if (op == op->parent->child[1] &&
             (p->kind == PHYSICAL_RECURSIVE || (p->kind == PHYSICAL_NESTED_LOOP && p->u.join.n_params > 0))) {
             return true;
@@ -255,14 +266,13 @@ static Status cte_start(Op *op, CteScan *s)
 {
     uint32_t number = op->node->u.cte.number;
     ExecCte *c;
-    if (op->exec->pinned != NULL && op->exec->plan->ctes[number].modifies) {
-        return err_set(op->exec->cx->err, ST_FEATURE_NOT_SUPPORTED,
-                       "a row changed by another transaction cannot be joined again with the result of \"%s\"",
-                       op->exec->plan->ctes[number].name);
+    Exec *owner = op->exec;
+    while (s->now == NULL && owner->first != NULL) {
+        owner = owner->first;
     }
-    Status st = get_cte(op->exec, number, &c);
+    Status st = get_cte(owner, number, &c);
     if (st == ST_OK) {
-        st = get_root(op->exec, number, c);
+        st = get_root(owner, number, c);
     }
     if (st != ST_OK) {
         return st;
@@ -346,6 +356,16 @@ const OpClass op_cte_scan = {
 
 /* ---- the last round's rows ---- */
 
+/* A second look from inside a step belongs to the round of the execution that looked first. */
+static ExecCte *running_recursion(const Exec *e, uint32_t number)
+{
+    while (e->ctes == NULL || e->ctes[number].work == NULL) {
+        e = e->first;
+        ASSERT(e != NULL);
+    }
+    return &e->ctes[number];
+}
+
 static Status work_step(Op *op, const Chunk *in, ExecAnswer *out_answer)
 {
     (void)in;
@@ -353,7 +373,7 @@ static Status work_step(Op *op, const Chunk *in, ExecAnswer *out_answer)
     Chunk *c = NULL;
     Status st = ST_OK;
     if (s->cte == NULL) {
-        s->cte = &op->exec->ctes[op->node->u.cte.number];
+        s->cte = running_recursion(op->exec, op->node->u.cte.number);
         st = rows_read_begin(s->cte->work, &s->reader);
     }
     st = st == ST_OK ? rows_read(&s->reader, &c) : st;

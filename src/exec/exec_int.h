@@ -90,8 +90,8 @@ struct Exec {
     ExprEnv expr;    /* facts, params, exec, subplans: for all expression states */
     struct ExecSubplan *subplans;
     struct ExecCte *ctes;
-    ExecPinned *pinned;       /* NULL = none */
-    const struct Exec *first; /* of a second look at a row: the execution that looked first */
+    ExecPinned *pinned; /* NULL = none */
+    struct Exec *first; /* of a second look at a row: the execution that looked first */
     /* Rows from exec_feed that nobody has taken yet; after the last ones fed_all. */
     const Chunk *fed;
     bool fed_all;
