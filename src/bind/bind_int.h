@@ -322,6 +322,8 @@ STATUS bind_table(Binder *b, Scope *s, const AstRangeVar *rv, LockMode mode, Acl
 STATUS bind_with(Binder *b, Scope *s, const AstWithClause *with);
 /* Does a query of WITH RECURSIVE name itself? 42P19: where it must not. */
 STATUS bind_recursion(Binder *b, const AstCommonTableExpr *c, bool *out_recursive);
+/* The queries of a WITH, each behind those that it names; in the arena. 0A000: some name each other. */
+STATUS bind_with_order(Binder *b, const AstWithClause *with, AstList *out);
 STATUS bind_cte_scan(Binder *b, Scope *s, CteEntry *cte, const AstRangeVar *rv, RangeItem **out_item, Logical **out);
 CteEntry *bind_find_cte(Scope *s, const AstRangeVar *rv);
 STATUS bind_alias(Binder *b, RangeItem *item, const AstAlias *alias, int32_t location);

@@ -83,14 +83,16 @@ static Status check_step(Binder *b, const CteEntry *e, const AstCommonTableExpr 
     return ST_OK;
 }
 
-static Status recursive(Binder *b, Scope *s, CteEntry *e, const AstCommonTableExpr *c, Rows *out)
+static Status recursive(Binder *b, Scope *outer, CteEntry *e, const AstCommonTableExpr *c, Rows *out)
 {
     AstSelectStmt *q = (AstSelectStmt *)c->query;
     Rows base, step;
     Logical *l;
-    if (q->order_by.count > 0 || q->limit != NULL || q->offset != NULL || q->with != NULL) {
-        return bind_unsupported(b, c->node.location, "ORDER BY, LIMIT or WITH in a recursive query");
+    Scope *s = scope_new(b, outer);
+    if (s == NULL) {
+        return ST_OUT_OF_MEMORY;
     }
+    TRY(bind_with(b, s, q->with));
     TRY(bind_select(b, s, &q->left->node, true, &base));
     TRY(name_columns(b, e, c, &base));
     e->next = s->ctes;
@@ -152,9 +154,9 @@ static Status one(Binder *b, Scope *s, const AstWithClause *with, const AstCommo
         TRY(select ? bind_select(b, s, c->query, true, &rows) : bind_modify(b, s, c->query, &rows));
         TRY(name_columns(b, e, c, &rows));
         e->once = select && c->materialize != AST_MATERIALIZE_ALWAYS;
-        e->next = s->ctes;
-        s->ctes = e;
     }
+    e->next = s->ctes;
+    s->ctes = e;
     TRY(bind_query_of(b, &own, &rows, &e->query));
     return PUSH(b, &b->frame->ctes, e);
 }
@@ -173,8 +175,10 @@ Status bind_with(Binder *b, Scope *s, const AstWithClause *with)
             }
         }
     }
-    for (uint32_t i = 0; with != NULL && i < with->ctes.count; i++) {
-        TRY(one(b, s, with, (AstCommonTableExpr *)with->ctes.items[i]));
+    AstList order = {0};
+    TRY(with != NULL ? bind_with_order(b, with, &order) : ST_OK);
+    for (uint32_t i = 0; i < order.count; i++) {
+        TRY(one(b, s, with, (AstCommonTableExpr *)order.items[i]));
     }
     return ST_OK;
 }
