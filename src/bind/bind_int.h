@@ -332,6 +332,7 @@ STATUS bind_alias(Binder *b, RangeItem *item, const AstAlias *alias, int32_t loc
 STATUS bind_select(Binder *b, Scope *parent, AstNode *node, bool resolve_unknown, Rows *out);
 STATUS bind_select_in(Binder *b, Scope *s, AstSelectStmt *q, bool resolve_unknown, Rows *out);
 STATUS bind_set_operation(Binder *b, Scope *s, AstSelectStmt *q, Rows *out);
+STATUS bind_set_unlocked(Binder *b, const AstSelectStmt *q); /* 0A000: a set operation or a side of it locks rows */
 STATUS bind_values(Binder *b, Scope *s, AstSelectStmt *q, Rows *out);
 STATUS bind_targets(Binder *b, Scope *s, const AstList *list, BindPlace place, Targets *out);
 const char *bind_output_name(const AstNode *node); /* of a column that has no name of its own */

@@ -93,6 +93,7 @@ static Status recursive(Binder *b, Scope *outer, CteEntry *e, const AstCommonTab
         return ST_OUT_OF_MEMORY;
     }
     TRY(bind_with(b, s, q->with));
+    TRY(bind_set_unlocked(b, q));
     TRY(bind_select(b, s, &q->left->node, true, &base));
     TRY(name_columns(b, e, c, &base));
     e->next = s->ctes;
@@ -167,6 +168,10 @@ Status bind_with(Binder *b, Scope *s, const AstWithClause *with)
         const AstCommonTableExpr *c = AST_CAST(with->ctes.items[i], CommonTableExpr, COMMON_TABLE_EXPR);
         if (c->query->tag == AST_MERGE_STMT) {
             return bind_error(b, c->node.location, ST_FEATURE_NOT_SUPPORTED, "MERGE not supported in WITH query");
+        }
+        if (c->query->tag != AST_SELECT_STMT && s->parent != NULL) {
+            return bind_error(b, c->node.location, ST_FEATURE_NOT_SUPPORTED,
+                              "WITH clause containing a data-modifying statement must be at the top level");
         }
         for (uint32_t k = 0; k < i; k++) {
             if (str_eq(((AstCommonTableExpr *)with->ctes.items[k])->name, c->name)) {

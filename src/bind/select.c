@@ -333,11 +333,23 @@ static const char *const lock_words[] = {[AST_LOCK_FOR_KEY_SHARE] = "FOR KEY SHA
                                          [AST_LOCK_FOR_NO_KEY_UPDATE] = "FOR NO KEY UPDATE",
                                          [AST_LOCK_FOR_UPDATE] = "FOR UPDATE"};
 
+Status bind_set_unlocked(Binder *b, const AstSelectStmt *q)
+{
+    const AstSelectStmt *const parts[] = {q, q->left, q->right};
+    for (size_t i = 0; i < ARRAY_LEN(parts); i++) {
+        if (parts[i]->locking.count > 0) {
+            const AstLockingClause *c = (const AstLockingClause *)parts[i]->locking.items[0];
+            return bind_error(b, -1, ST_FEATURE_NOT_SUPPORTED, "%s is not allowed with UNION/INTERSECT/EXCEPT",
+                              lock_words[c->strength]);
+        }
+    }
+    return ST_OK;
+}
+
 static Status check_locking(Binder *b, const Scope *s, const AstSelectStmt *q)
 {
     const AstLockingClause *c = (const AstLockingClause *)q->locking.items[0];
-    const char *with = q->op != AST_SETOP_NONE ? "UNION/INTERSECT/EXCEPT"
-                       : q->distinct.count > 0 ? "DISTINCT clause"
+    const char *with = q->distinct.count > 0   ? "DISTINCT clause"
                        : q->group_by.count > 0 ? "GROUP BY clause"
                        : q->having != NULL     ? "HAVING clause"
                        : s->aggregates.n > 0   ? "aggregate functions"

@@ -177,12 +177,10 @@ Status bind_set_operation(Binder *b, Scope *s, AstSelectStmt *q, Rows *out)
     Rows l, r;
     Logical *op;
     TRY(bind_deeper(b));
+    TRY(bind_set_unlocked(b, q));
     TRY(bind_select(b, s, &q->left->node, false, &l));
     TRY(bind_select(b, s, &q->right->node, false, &r));
     TRY(unite(b, q, &l, &r));
-    if (q->locking.count > 0) {
-        return bind_error(b, -1, ST_FEATURE_NOT_SUPPORTED, "FOR UPDATE is not allowed with UNION/INTERSECT/EXCEPT");
-    }
     LogicalColumn *columns = ARENA_ARRAY(b->c.b.arena, LogicalColumn, l.n + 1u);
     if (columns == NULL) {
         return ctx_nomem(b->cx, l.n * sizeof *columns);
