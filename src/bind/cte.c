@@ -59,6 +59,20 @@ static Status name_columns(Binder *b, CteEntry *e, const AstCommonTableExpr *c, 
     return ST_OK;
 }
 
+/* How many digits the base's numbers have says nothing of later rounds. */
+static void widen_numbers(ColumnVec *columns)
+{
+    const ValueType any = value_type_of(OID_NUMERIC);
+    for (uint32_t i = 0; i < columns->n; i++) {
+        ValueType *t = &columns->v[i].type;
+        if (t->oid == OID_NUMERIC) {
+            t->phys = any.phys;
+            t->precision = any.precision;
+            t->scale = any.scale;
+        }
+    }
+}
+
 static Status check_step(Binder *b, const CteEntry *e, const AstCommonTableExpr *c, const Rows *base, const Rows *step)
 {
     if (base->n != step->n) {
@@ -96,6 +110,7 @@ static Status recursive(Binder *b, Scope *outer, CteEntry *e, const AstCommonTab
     TRY(bind_set_unlocked(b, q));
     TRY(bind_select(b, s, &q->left->node, true, &base));
     TRY(name_columns(b, e, c, &base));
+    widen_numbers(&e->columns);
     e->next = s->ctes;
     s->ctes = e;
     e->is_working = true;
@@ -110,6 +125,7 @@ static Status recursive(Binder *b, Scope *outer, CteEntry *e, const AstCommonTab
     for (uint32_t i = 0; i < base.n; i++) {
         types[i] = base.columns[i].type.oid;
         columns[i] = base.columns[i];
+        columns[i].type = e->columns.v[i].type;
         TRY(bind_new_column(b, NULL, NULL, e->columns.v[i].name, &columns[i].id));
     }
     TRY(bind_rows_as(b, &step, types, "UNION"));
