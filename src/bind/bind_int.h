@@ -57,6 +57,7 @@ typedef struct RangeColumn {
     const Expr *expr; /* EXPR_COLUMN, or what a merged column of USING is */
     Oid table;
     int16_t attribute;
+    bool unlisted; /* no part of `*` */
 } RangeColumn;
 
 /* One FROM item, or the columns of a join with USING or an alias. */
@@ -148,6 +149,7 @@ struct Scope {
     bool reads_work;   /* FROM names the recursive query of whose step this is a part */
     bool has_window;   /* window functions were bound */
     bool has_set;      /* set-returning functions were bound in the select list */
+    ExprVec carried;   /* of such a step: the columns of SEARCH and CYCLE, which go behind its select list */
     BIND_VEC(RecordSet) record_sets;
     ExprVec aggregates;                         /* EXPR_AGGREGATE that belong to this level */
     BIND_VEC(const AstWindowDef *) window_defs; /* of the WINDOW clause, then those written after OVER */
@@ -161,6 +163,8 @@ struct CteEntry {
     LogicalQuery *query; /* NULL while a recursive one is being bound */
     ColumnVec columns;
     uint32_t number;
+    uint32_t n_added; /* the last columns are those of SEARCH and CYCLE */
+    const Scope *step;
     bool recursive;
     bool is_working; /* its own step is being bound */
     bool once;       /* may be merged when there is one user */
@@ -327,6 +331,16 @@ STATUS bind_with_order(Binder *b, const AstWithClause *with, AstList *out);
 STATUS bind_cte_scan(Binder *b, Scope *s, CteEntry *cte, const AstRangeVar *rv, RangeItem **out_item, Logical **out);
 CteEntry *bind_find_cte(Scope *s, const AstRangeVar *rv);
 STATUS bind_alias(Binder *b, RangeItem *item, const AstAlias *alias, int32_t location);
+
+/* search_cycle.c */
+typedef struct CycleMarks {
+    const Expr *closed; /* of a row that closes a cycle: TO */
+    const Expr *open;   /* of the others: DEFAULT */
+} CycleMarks;
+/* Adds the columns of SEARCH and CYCLE to the base of a recursive query and to `e`, which has the others. */
+STATUS bind_search_base(Binder *b, Scope *s, CteEntry *e, const AstCommonTableExpr *c, Rows *io, CycleMarks *out_marks);
+/* Computes them for the step, whose rows come with those of the rows that they were made of. */
+STATUS bind_search_step(Binder *b, const CteEntry *e, const AstCommonTableExpr *c, const CycleMarks *marks, Rows *io);
 
 /* select.c, group.c, setop.c */
 STATUS bind_select(Binder *b, Scope *parent, AstNode *node, bool resolve_unknown, Rows *out);

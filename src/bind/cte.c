@@ -23,6 +23,12 @@ Status bind_cte_scan(Binder *b, Scope *s, CteEntry *cte, const AstRangeVar *rv, 
     if (item == NULL || names == NULL || columns == NULL || attributes == NULL) {
         return ctx_nomem(b->cx, n * sizeof *columns);
     }
+    if (cte->is_working && cte->n_added > 0 && s != cte->step) {
+        return bind_error(b, -1, ST_FEATURE_NOT_SUPPORTED,
+                          "with a SEARCH or CYCLE clause, the recursive reference to WITH query \"%s\" must be at the "
+                          "top level of its right-hand SELECT",
+                          cte->name);
+    }
     *item = (RangeItem){.name = cte->name, .columns = names, .n_columns = n, .range = b->next_range++};
     TRY(bind_logical(b, LOGICAL_CTE_SCAN, NULL, NULL, out));
     for (uint32_t i = 0; i < n; i++) {
@@ -33,6 +39,8 @@ Status bind_cte_scan(Binder *b, Scope *s, CteEntry *cte, const AstRangeVar *rv, 
         TRY(bind_new_column(b, s, item, columns[i].name, &columns[i].id));
         names[i] = (RangeColumn){.name = columns[i].name};
         TRY(expr_column(&b->c.b, columns[i].id, &columns[i].type, -1, &names[i].expr));
+        names[i].unlisted = cte->is_working && i >= n - cte->n_added;
+        TRY(names[i].unlisted ? PUSH(b, &s->carried, names[i].expr) : ST_OK);
     }
     (*out)->columns = (LogicalColumns){columns, n};
     (*out)->u.cte_scan.number = cte->number;
@@ -97,10 +105,32 @@ static Status check_step(Binder *b, const CteEntry *e, const AstCommonTableExpr 
     return ST_OK;
 }
 
+static bool searches(const AstCommonTableExpr *c)
+{
+    return c->search != NULL || c->cycle != NULL;
+}
+
+static Status step_rows(Binder *b, Scope *outer, CteEntry *e, AstSelectStmt *q, Rows *out)
+{
+    Scope *s = scope_new(b, outer);
+    if (s == NULL) {
+        return ST_OUT_OF_MEMORY;
+    }
+    TRY(bind_deeper(b));
+    e->next = s->ctes;
+    s->ctes = e;
+    e->step = s;
+    e->is_working = true;
+    TRY(bind_select_in(b, s, q, false, out));
+    e->is_working = false;
+    return ST_OK;
+}
+
 static Status recursive(Binder *b, Scope *outer, CteEntry *e, const AstCommonTableExpr *c, Rows *out)
 {
     AstSelectStmt *q = (AstSelectStmt *)c->query;
     Rows base, step;
+    CycleMarks marks = {0};
     Logical *l;
     Scope *s = scope_new(b, outer);
     if (s == NULL) {
@@ -111,11 +141,8 @@ static Status recursive(Binder *b, Scope *outer, CteEntry *e, const AstCommonTab
     TRY(bind_select(b, s, &q->left->node, true, &base));
     TRY(name_columns(b, e, c, &base));
     widen_numbers(&e->columns);
-    e->next = s->ctes;
-    s->ctes = e;
-    e->is_working = true;
-    TRY(bind_select(b, s, &q->right->node, false, &step));
-    e->is_working = false;
+    TRY(searches(c) ? bind_search_base(b, s, e, c, &base, &marks) : ST_OK);
+    TRY(step_rows(b, s, e, q->right, &step));
     TRY(check_step(b, e, c, &base, &step));
     Oid *types = ARENA_ARRAY(b->c.b.arena, Oid, base.n + 1u);
     LogicalColumn *columns = ARENA_ARRAY(b->c.b.arena, LogicalColumn, base.n + 1u);
@@ -129,6 +156,7 @@ static Status recursive(Binder *b, Scope *outer, CteEntry *e, const AstCommonTab
         TRY(bind_new_column(b, NULL, NULL, e->columns.v[i].name, &columns[i].id));
     }
     TRY(bind_rows_as(b, &step, types, "UNION"));
+    TRY(searches(c) ? bind_search_step(b, e, c, &marks, &step) : ST_OK);
     TRY(bind_logical(b, LOGICAL_RECURSIVE, base.root, step.root, &l));
     l->columns = (LogicalColumns){columns, base.n};
     l->u.recursive.cte = e->number;
@@ -155,12 +183,12 @@ static Status one(Binder *b, Scope *s, const AstWithClause *with, const AstCommo
     if (e == NULL) {
         return ctx_nomem(b->cx, sizeof *e);
     }
-    if (c->search != NULL || c->cycle != NULL) {
-        return bind_unsupported(b, c->node.location, c->search != NULL ? "SEARCH" : "CYCLE");
-    }
     e->name = c->name.p;
     e->number = b->next_cte++;
     TRY(with->recursive ? bind_recursion(b, c, &e->recursive) : ST_OK);
+    if (searches(c) && !e->recursive) {
+        return bind_error(b, c->node.location, ST_SYNTAX_ERROR, "WITH query is not recursive");
+    }
     if (e->recursive) {
         b->frame = &own; /* WITH queries in its step may read the work table, so they cannot come before it */
         Status st = recursive(b, s, e, c, &rows);

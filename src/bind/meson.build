@@ -31,6 +31,7 @@ bind_sources = files(
   'rows_below.c',
   'scope.c',
   'scope_error.c',
+  'search_cycle.c',
   'select.c',
   'setop.c',
   'target.c',

@@ -82,6 +82,12 @@ Status note_from(Binder *b, const AstNode *node, RangeItem *item, const Logical 
     return put_note(b, node, n);
 }
 
+Status note_cycle(Binder *b, const AstCteCycle *cycle, const CycleMarks *marks)
+{
+    const CycleMarks *n = arena_copy(b->c.b.arena, marks, sizeof *marks);
+    return n != NULL ? put_note(b, cycle, n) : ctx_nomem(b->cx, sizeof *n);
+}
+
 Status note_sublink(Binder *b, const LogicalQuery *q, const AstNode *query)
 {
     return put_note(b, q, query);

@@ -4,6 +4,7 @@
 #include <stdio.h>
 
 #include "bind/query_text_int.h"
+#include "parse/deparse.h"
 
 #define VALUES_NAME "\"*VALUES*\"" /* what PostgreSQL calls the rows of VALUES */
 
@@ -505,6 +506,56 @@ static Status put_set_operation(Text *t, const AstSelectStmt *q, const CatRelati
 
 /* ---- the whole query ---- */
 
+static void put_names(Text *t, const char *before, const AstNames *names)
+{
+    for (uint32_t i = 0; i < names->count; i++) {
+        strbuf_puts(t->out, i == 0 ? before : ", ");
+        text_ident(t, names->items[i].p);
+    }
+}
+
+static void put_search(Text *t, const AstCteSearch *c)
+{
+    put_names(t, c->breadth_first ? " SEARCH BREADTH FIRST BY " : " SEARCH DEPTH FIRST BY ", &c->columns);
+    strbuf_puts(t->out, " SET ");
+    text_ident(t, c->sequence_column.p);
+}
+
+static bool is_boolean(const AstNode *node, bool value)
+{
+    const AstConst *c = (const AstConst *)node;
+    return node->tag == AST_CONST && c->kind == AST_CONST_BOOL && c->ival == value;
+}
+
+/* The grammar takes a constant here but no cast, so a stored one stays as it was written. */
+static Status put_mark(Text *t, const AstNode *written, const Expr *e)
+{
+    if (!t->form->stored) {
+        return text_expr(t, e, EXPR_IS_CONDITION);
+    }
+    if (written->tag != AST_CONST) {
+        return bind_unsupported(t->b, written->location, "a cycle mark with a type name in a view");
+    }
+    return ast_deparse(written, t->b->cx->err, t->out);
+}
+
+static Status put_cycle(Text *t, const AstCteCycle *c)
+{
+    const CycleMarks *marks = note_find(t->b->notes, c);
+    put_names(t, " CYCLE ", &c->columns);
+    strbuf_puts(t->out, " SET ");
+    text_ident(t, c->mark_column.p);
+    if (!is_boolean(c->mark_value, true) || !is_boolean(c->mark_default, false)) {
+        strbuf_puts(t->out, " TO ");
+        TRY(put_mark(t, c->mark_value, marks->closed));
+        strbuf_puts(t->out, " DEFAULT ");
+        TRY(put_mark(t, c->mark_default, marks->open));
+    }
+    strbuf_puts(t->out, " USING ");
+    text_ident(t, c->path_column.p);
+    return ST_OK;
+}
+
 static Status put_with(Text *t, const AstWithClause *with)
 {
     static const char *const materialize[] = {" AS (", " AS MATERIALIZED (", " AS NOT MATERIALIZED ("};
@@ -517,16 +568,17 @@ static Status put_with(Text *t, const AstWithClause *with)
         const AstCommonTableExpr *c = AST_CAST(with->ctes.items[i], CommonTableExpr, COMMON_TABLE_EXPR);
         strbuf_puts(t->out, i > 0 ? ", " : "");
         text_ident(t, c->name.p);
-        for (uint32_t k = 0; k < c->columns.count; k++) {
-            strbuf_puts(t->out, k == 0 ? "(" : ", ");
-            text_ident(t, c->columns.items[k].p);
-        }
+        put_names(t, "(", &c->columns);
         strbuf_puts(t->out, c->columns.count > 0 ? ")" : "");
         strbuf_puts(t->out, materialize[c->materialize]);
         text_line(t, "", 0, 0, 0);
         TRY(text_query(t, AST_CAST(c->query, SelectStmt, SELECT_STMT), NULL, false));
         text_line(t, "", 0, 0, 0);
         strbuf_putc(t->out, ')');
+        if (c->search != NULL) {
+            put_search(t, c->search);
+        }
+        TRY(c->cycle != NULL ? put_cycle(t, c->cycle) : ST_OK);
     }
     t->indent -= STEP;
     text_line(t, "", 0, 0, 0);

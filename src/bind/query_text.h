@@ -51,6 +51,7 @@ struct Notes {
 STATUS note_query(Binder *b, Scope *s, const AstNode *query); /* sets s->note, for the clauses to fill */
 STATUS note_select(Binder *b, Scope *s, const Targets *targets, const Expr *where, const Expr *having);
 STATUS note_from(Binder *b, const AstNode *node, RangeItem *item, const Logical *l);
+STATUS note_cycle(Binder *b, const AstCteCycle *cycle, const CycleMarks *marks);
 STATUS note_sublink(Binder *b, const LogicalQuery *q, const AstNode *query);
 
 /* What was noted of a syntax node, or of a LogicalQuery; NULL: nothing. */

@@ -343,6 +343,9 @@ Status scope_column_ref(Binder *b, Scope *s, const AstColumnRef *ref, const Expr
 static Status item_targets(Binder *b, const RangeItem *item, int32_t location, Targets *out)
 {
     for (uint32_t i = 0; i < item->n_columns; i++) {
+        if (item->columns[i].unlisted) {
+            continue;
+        }
         Target t = {.name = item->columns[i].name};
         TRY(found_column(b, &item->columns[i], location, &t.expr, &t));
         TRY(PUSH(b, out, t));

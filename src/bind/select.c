@@ -582,6 +582,10 @@ static Status bind_plain(Binder *b, Scope *s, AstSelectStmt *q, bool resolve_unk
         TRY(one_row(b, &l));
     }
     TRY(bind_targets(b, s, &q->targets, PLACE_SELECT, &targets));
+    for (uint32_t i = 0; i < s->carried.n; i++) {
+        const Target carried = {.expr = s->carried.v[i], .name = "?column?"};
+        TRY(PUSH(b, &targets, carried));
+    }
     TRY(bind_condition(b, s, q->where, PLACE_WHERE, "WHERE", &where));
     TRY(bind_condition(b, s, q->having, PLACE_HAVING, "HAVING", &having));
     TRY(bind_order(b, s, &q->order_by, &targets, &order));
