@@ -347,6 +347,12 @@ STATUS bind_select(Binder *b, Scope *parent, AstNode *node, bool resolve_unknown
 STATUS bind_select_in(Binder *b, Scope *s, AstSelectStmt *q, bool resolve_unknown, Rows *out);
 STATUS bind_set_operation(Binder *b, Scope *s, AstSelectStmt *q, Rows *out);
 STATUS bind_set_unlocked(Binder *b, const AstSelectStmt *q); /* 0A000: a set operation or a side of it locks rows */
+typedef struct ItemLock {
+    AstLockStrength strength; /* AST_LOCK_NONE: no clause means the item */
+    AstLockWait wait;
+} ItemLock;
+/* Of the locking clauses that mean an item the strongest counts, and NOWAIT before SKIP LOCKED before waiting. */
+ItemLock bind_item_lock(const AstList *clauses, const RangeItem *item);
 STATUS bind_values(Binder *b, Scope *s, AstSelectStmt *q, Rows *out);
 STATUS bind_targets(Binder *b, Scope *s, const AstList *list, BindPlace place, Targets *out);
 const char *bind_output_name(const AstNode *node); /* of a column that has no name of its own */

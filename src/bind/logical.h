@@ -206,6 +206,12 @@ typedef struct LogicalModify {
     const LogicalMerge *merge;       /* of LOGICAL_MERGE, which itself sets and checks nothing */
 } LogicalModify;
 
+/* How the rows of one table are locked. */
+typedef struct LogicalRowLock {
+    TxnRowLock strength;
+    LockWait wait;
+} LogicalRowLock;
+
 struct Logical {
     LogicalKind kind;
     LogicalColumns columns; /* produced */
@@ -254,9 +260,8 @@ struct Logical {
             bool distinct;
         } recursive;
         struct {
-            TxnRowLock strength;
-            LockWait wait;
-            const ColumnId *rows; /* TID columns: of the relations to lock, then of those beside them */
+            const LogicalRowLock *modes; /* [n_locked] */
+            const ColumnId *rows;        /* TID columns: of the relations to lock, then of those beside them */
             const CatRelation *const *relations;
             uint32_t n;
             uint32_t n_locked;

@@ -604,40 +604,20 @@ static Status put_limits(Text *t, const AstSelectStmt *q, const QueryNote *n)
     return ST_OK;
 }
 
-static bool is_locked(const AstLockingClause *c, const RangeItem *item)
-{
-    bool locked = c->relations.count == 0 && item->rel != NULL;
-    for (uint32_t i = 0; i < c->relations.count; i++) {
-        locked |= item->name != NULL && strcmp(((const AstRangeVar *)c->relations.items[i])->name.p, item->name) == 0;
-    }
-    return locked;
-}
-
-/* Stored: one clause for all, as the binder takes no more. */
 static Status put_locking(Text *t, const AstSelectStmt *q, const QueryNote *n)
 {
     static const char *const strengths[] = {"", " FOR KEY SHARE", " FOR SHARE", " FOR NO KEY UPDATE", " FOR UPDATE"};
     static const char *const waits[] = {"", " SKIP LOCKED", " NOWAIT"};
-    bool some = false;
-    if (q->locking.count == 0) {
-        return ST_OK;
-    }
-    const AstLockingClause *c = AST_CAST(q->locking.items[0], LockingClause, LOCKING_CLAUSE);
     for (uint32_t i = 0; i < n->scope->all.n; i++) {
         const RangeItem *item = n->scope->all.v[i];
-        if (!is_locked(c, item)) {
-            continue;
+        const ItemLock lock = bind_item_lock(&q->locking, item);
+        if (lock.strength != AST_LOCK_NONE) {
+            text_line(t, strengths[lock.strength], -STEP, STEP, 0);
+            strbuf_puts(t->out, " OF ");
+            text_ident(t, item->text->name);
+            strbuf_puts(t->out, waits[lock.wait]);
         }
-        bool joins = some && t->form->stored;
-        if (!joins) {
-            text_line(t, strengths[c->strength], -STEP, STEP, 0);
-        }
-        strbuf_puts(t->out, joins ? ", " : " OF ");
-        text_ident(t, item->text->name);
-        strbuf_puts(t->out, t->form->stored ? "" : waits[c->wait]);
-        some = true;
     }
-    strbuf_puts(t->out, some && t->form->stored ? waits[c->wait] : "");
     return ST_OK;
 }
 

@@ -361,30 +361,45 @@ static Status check_locking(Binder *b, const Scope *s, const AstSelectStmt *q)
                                      lock_words[c->strength], with);
 }
 
-static Status locked_item(Binder *b, const AstLockingClause *c, const RangeItem *item, bool *out_yes)
+static bool is_lockable(const RangeItem *item)
 {
-    *out_yes = c->relations.count == 0 && (item->scan != NULL || item->rows != NULL);
-    for (uint32_t i = 0; i < c->relations.count; i++) {
-        const AstRangeVar *rv = (const AstRangeVar *)c->relations.items[i];
-        if (item->name != NULL && strcmp(item->name, rv->name.p) == 0) {
-            *out_yes = true;
-            if (item->scan == NULL && item->rows == NULL) {
-                return bind_error(b, rv->node.location, ST_FEATURE_NOT_SUPPORTED,
-                                  "%s cannot be applied to this FROM item", lock_words[c->strength]);
-            }
-        }
-    }
-    return ST_OK;
+    return item->rel != NULL || item->rows != NULL;
 }
 
-static Status unknown_locked(Binder *b, const Scope *s, const AstLockingClause *c)
+static bool is_named(const RangeItem *item, const AstRangeVar *rv)
+{
+    return item->name != NULL && strcmp(item->name, rv->name.p) == 0;
+}
+
+ItemLock bind_item_lock(const AstList *clauses, const RangeItem *item)
+{
+    ItemLock lock = {AST_LOCK_NONE, AST_LOCK_WAIT};
+    for (uint32_t i = 0; i < clauses->count && is_lockable(item); i++) {
+        const AstLockingClause *c = (const AstLockingClause *)clauses->items[i];
+        bool meant = c->relations.count == 0;
+        for (uint32_t k = 0; k < c->relations.count; k++) {
+            meant |= is_named(item, (const AstRangeVar *)c->relations.items[k]);
+        }
+        if (meant) {
+            lock.strength = c->strength > lock.strength ? c->strength : lock.strength;
+            lock.wait = c->wait > lock.wait ? c->wait : lock.wait;
+        }
+    }
+    return lock;
+}
+
+static Status check_locked_names(Binder *b, const Scope *s, const AstLockingClause *c)
 {
     for (uint32_t i = 0; i < c->relations.count; i++) {
         const AstRangeVar *rv = (const AstRangeVar *)c->relations.items[i];
         bool found = false;
         for (uint32_t k = 0; k < s->names.n; k++) {
-            const char *name = s->names.v[k].item->name;
-            found |= name != NULL && strcmp(name, rv->name.p) == 0;
+            const RangeItem *item = s->names.v[k].item;
+            if (is_named(item, rv) && !is_lockable(item)) {
+                return bind_error(b, rv->node.location, ST_FEATURE_NOT_SUPPORTED,
+                                  "%s cannot be applied to this FROM item", lock_words[c->strength]);
+            }
+            found |= is_named(item, rv);
         }
         if (!found) {
             return bind_error(b, rv->node.location, ST_UNDEFINED_TABLE,
@@ -398,7 +413,7 @@ static Status unknown_locked(Binder *b, const Scope *s, const AstLockingClause *
 typedef struct LockWanted {
     const CatRelation *rel;
     uint32_t target; /* hidden, the TID */
-    bool locked;     /* or only a partner of what is */
+    ItemLock lock;   /* none: only a partner of what is locked */
 } LockWanted;
 typedef BIND_VEC(LockWanted) LocksWanted;
 
@@ -415,14 +430,14 @@ static void note_lock(Binder *b, uint32_t held)
 }
 
 /* Of a view or a subquery all tables in it are locked; who reads a view needs the right to do so on the view itself. */
-static Status lock_below(Binder *b, const RangeItem *item, const AstLockingClause *c, Targets *t, LocksWanted *out)
+static Status lock_below(Binder *b, const RangeItem *item, ItemLock lock, Targets *t, LocksWanted *out)
 {
     RowsBelow rows = {0};
     ValueType int8 = value_type_of(OID_INT8);
-    TRY(bind_rows_below(b, item->rows, lock_words[c->strength], &rows));
+    TRY(bind_rows_below(b, item->rows, lock_words[lock.strength], &rows));
     for (uint32_t i = 0; i < rows.n; i++) {
         Target hidden = {.name = "row", .hidden = true};
-        LockWanted w = {rows.v[i].rel, t->n, true};
+        LockWanted w = {rows.v[i].rel, t->n, lock};
         TRY(expr_column(&b->c.b, rows.v[i].id, &int8, -1, &hidden.expr));
         TRY(PUSH(b, t, hidden));
         TRY(PUSH(b, out, w));
@@ -437,27 +452,26 @@ static Status lock_below(Binder *b, const RangeItem *item, const AstLockingClaus
 /* The tables to lock come first. The others' TIDs are for looking again at a row that has changed: its partners stay. */
 static Status lock_targets(Binder *b, Scope *s, const AstSelectStmt *q, Targets *t, LocksWanted *out)
 {
-    const AstLockingClause *c = q->locking.count > 0 ? (const AstLockingClause *)q->locking.items[0] : NULL;
-    if (c == NULL) {
+    if (q->locking.count == 0) {
         return ST_OK;
     }
     TRY(check_locking(b, s, q));
-    if (q->locking.count > 1) {
-        return bind_unsupported(b, -1, "more than one locking clause");
+    for (uint32_t i = 0; i < q->locking.count; i++) {
+        TRY(check_locked_names(b, s, (const AstLockingClause *)q->locking.items[i]));
     }
-    TRY(unknown_locked(b, s, c));
     for (uint32_t i = 0; i < 2 * s->names.n; i++) {
-        bool yes, found, locks = i < s->names.n;
+        bool found, locks = i < s->names.n;
         RangeItem *item = s->names.v[i % s->names.n].item;
-        TRY(locked_item(b, c, item, &yes));
+        const ItemLock lock = bind_item_lock(&q->locking, item);
+        const bool yes = lock.strength != AST_LOCK_NONE;
         if (yes && locks && item->rows != NULL) {
-            TRY(lock_below(b, item, c, t, out));
+            TRY(lock_below(b, item, lock, t, out));
         }
         if (yes != locks || item->scan == NULL) {
             continue;
         }
         Target hidden = {.name = "row", .hidden = true};
-        LockWanted w = {item->rel, t->n, locks};
+        LockWanted w = {item->rel, t->n, lock};
         TRY(scope_system_column(b, s, item, SYSTEM_ROW, -1, &hidden.expr, &found));
         TRY(PUSH(b, t, hidden));
         TRY(PUSH(b, out, w));
@@ -468,7 +482,7 @@ static Status lock_targets(Binder *b, Scope *s, const AstSelectStmt *q, Targets 
     return ST_OK;
 }
 
-static Status add_lock(Binder *b, const AstSelectStmt *q, const LocksWanted *wanted, Rows *io)
+static Status add_lock(Binder *b, const LocksWanted *wanted, Rows *io)
 {
     static const TxnRowLock strengths[] = {[AST_LOCK_FOR_KEY_SHARE] = TXN_KEY_SHARE,
                                            [AST_LOCK_FOR_SHARE] = TXN_SHARE,
@@ -477,24 +491,26 @@ static Status add_lock(Binder *b, const AstSelectStmt *q, const LocksWanted *wan
     static const LockWait waits[] = {
         [AST_LOCK_WAIT] = LOCK_WAIT, [AST_LOCK_SKIP] = LOCK_TRY, [AST_LOCK_NOWAIT] = LOCK_NOWAIT};
     Logical *l;
-    if (wanted->n == 0 || !wanted->v[0].locked) {
+    if (wanted->n == 0 || wanted->v[0].lock.strength == AST_LOCK_NONE) {
         return ST_OK;
     }
-    const AstLockingClause *c = (const AstLockingClause *)q->locking.items[0];
     uint32_t n_locked = 0;
+    LogicalRowLock *modes = ARENA_ARRAY(b->c.b.arena, LogicalRowLock, wanted->n);
     ColumnId *rows = ARENA_ARRAY(b->c.b.arena, ColumnId, wanted->n);
     const CatRelation **relations = ARENA_ARRAY(b->c.b.arena, const CatRelation *, wanted->n);
-    if (rows == NULL || relations == NULL) {
+    if (modes == NULL || rows == NULL || relations == NULL) {
         return ctx_nomem(b->cx, sizeof *rows);
     }
     for (uint32_t i = 0; i < wanted->n; i++) {
         rows[i] = io->columns[wanted->v[i].target].id;
         relations[i] = wanted->v[i].rel;
-        n_locked += wanted->v[i].locked;
+        const ItemLock lock = wanted->v[i].lock;
+        if (lock.strength != AST_LOCK_NONE) {
+            modes[n_locked++] = (LogicalRowLock){strengths[lock.strength], waits[lock.wait]};
+        }
     }
     TRY(bind_logical(b, LOGICAL_LOCK, io->root, NULL, &l));
-    l->u.lock.strength = strengths[c->strength];
-    l->u.lock.wait = waits[c->wait];
+    l->u.lock.modes = modes;
     l->u.lock.rows = rows;
     l->u.lock.relations = relations;
     l->u.lock.n = wanted->n;
@@ -617,7 +633,7 @@ static Status bind_plain(Binder *b, Scope *s, AstSelectStmt *q, bool resolve_unk
         TRY(add_sort(b, &order, out));
         TRY(add_distinct(b, q, &on, out));
     }
-    TRY(add_lock(b, q, &locks, out));
+    TRY(add_lock(b, &locks, out));
     return bind_limit(b, s, q, out);
 }
 

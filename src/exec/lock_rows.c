@@ -43,14 +43,15 @@ static STATUS lock_one(Op *op, uint32_t i, ExecPinned *pin, TxnSeen seen, Outcom
 {
     const PhysicalLockRows *plan = &op->node->u.lock;
     const CatRelation *rel = plan->relations[i];
+    const LogicalRowLock *mode = &plan->modes[i];
     Exec *e = op->exec;
     TxnRowResult result;
     /* LOCK_TRY for NOWAIT as well: the text names the table. */
-    LockWait wait = plan->wait == LOCK_WAIT ? LOCK_WAIT : LOCK_TRY;
-    Status st = txn_lock_row(e->cx, e->env->txn, rel->table, pin->tid, plan->strength, wait, seen, &result, &pin->tid);
+    LockWait wait = mode->wait == LOCK_WAIT ? LOCK_WAIT : LOCK_TRY;
+    Status st = txn_lock_row(e->cx, e->env->txn, rel->table, pin->tid, mode->strength, wait, seen, &result, &pin->tid);
     if (st == ST_WOULD_BLOCK) {
         *out = SKIPPED;
-        return plan->wait == LOCK_TRY ? ST_OK
+        return mode->wait == LOCK_TRY ? ST_OK
                                       : err_set(e->cx->err, ST_LOCK_NOT_AVAILABLE,
                                                 "could not obtain lock on row in relation \"%s\"", rel->name);
     }

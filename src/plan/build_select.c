@@ -462,7 +462,6 @@ Status build_lock(Planner *p, const Rel *r, Exprs *conds, Physical **out)
     TRY(build_rel(p, r->left, below, &from));
     TRY(build_row_columns(p, l->u.lock.rows, n, rows, ranges));
     TRY(build_node(p, PHYSICAL_LOCK_ROWS, from, NULL, out));
-    (*out)->u.lock = (PhysicalLockRows){l->u.lock.strength, l->u.lock.wait, rows, l->u.lock.relations, ranges, n,
-                                        l->u.lock.n_locked};
+    (*out)->u.lock = (PhysicalLockRows){l->u.lock.modes, rows, l->u.lock.relations, ranges, n, l->u.lock.n_locked};
     return ST_OK;
 }

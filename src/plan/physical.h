@@ -299,8 +299,7 @@ typedef struct PhysicalMergeInto {
 } PhysicalMergeInto;
 
 typedef struct PhysicalLockRows {
-    TxnRowLock strength;
-    LockWait wait;
+    const LogicalRowLock *modes;         /* [n_locked] */
     const uint32_t *rows;                /* columns of the child's chunk with TIDs */
     const CatRelation *const *relations; /* [n] */
     const uint32_t *ranges;              /* [n] FROM items */
