@@ -417,9 +417,13 @@ STATUS bind_inline(Binder *b, const BindSqlFunction *f, const Expr *const *args,
 STATUS bind_schema_function(Binder *b, Str schema, Str name, CallArgs *call, const Expr **out, bool *out_found);
 
 /* json_record.c */
-/* json_to_record and its like: their columns, over the operator in *out. *out_is false: the item is something else. */
-STATUS bind_json_rows(Binder *b, Scope *s, const AstRangeFunction *r, Targets *out_columns, Logical **out,
-                      bool *out_is);
+typedef struct JsonRows {
+    const Expr *call;     /* delivers the objects, */
+    LogicalColumn object; /* as this column */
+    const Expr *record;   /* EXPR_ROW with names, over the column */
+} JsonRows;
+/* json_to_record and its like in FROM, with their column definitions. out->record is left alone when the call is something else. */
+STATUS bind_json_rows(Binder *b, Scope *s, const AstNode *node, const AstList *defs, JsonRows *out);
 
 /* rows_below.c */
 typedef struct RowBelow {

@@ -234,10 +234,15 @@ static Status subselect(Binder *b, Scope *s, const AstRangeSubselect *r, RangeIt
 
 /* ---- functions ---- */
 
+typedef BIND_VEC(RangeColumn) RangeColumnVec;
+
 typedef struct Functions {
     const AstRangeFunction *r;
     ExprVec calls;
-    ColumnVec columns;
+    RangeItem *item;
+    ColumnVec columns;    /* of the operator */
+    RangeColumnVec shown; /* of the item: the same, or the fields of json objects */
+    bool has_json;
     BIND_VEC(uint32_t) widths;
 } Functions;
 
@@ -245,6 +250,58 @@ typedef struct Functions {
 static const char *only_name(const Functions *f, const char *function)
 {
     return f->r->functions.count == 1 && f->r->alias != NULL ? f->r->alias->name.p : function;
+}
+
+static Status function_column(Binder *b, Scope *s, Functions *f, LogicalColumn c)
+{
+    RangeColumn shown = {.name = c.name};
+    TRY(bind_new_column(b, s, f->item, c.name, &c.id));
+    TRY(expr_column(&b->c.b, c.id, &c.type, -1, &shown.expr));
+    TRY(PUSH(b, &f->shown, shown));
+    return PUSH(b, &f->columns, c);
+}
+
+static Status json_member(Binder *b, Functions *f, const JsonRows *json)
+{
+    const char *const *names = bind_record_names(b, json->record);
+    for (uint32_t i = 0; i < json->record->nargs; i++) {
+        const RangeColumn field = {.name = names[i], .expr = json->record->args[i]};
+        TRY(PUSH(b, &f->shown, field));
+    }
+    f->has_json = true;
+    TRY(PUSH(b, &f->columns, json->object));
+    TRY(PUSH(b, &f->widths, 1));
+    return PUSH(b, &f->calls, json->call);
+}
+
+/* The column definitions of a member: its own, or those behind the alias. */
+static const AstList *definitions(const AstRangeFunction *r, const AstNodeList *pair)
+{
+    const AstNode *own = pair->items.count > 1 ? pair->items.items[1] : NULL;
+    return own != NULL ? &((const AstNodeList *)own)->items : &r->column_defs;
+}
+
+/* Definitions behind the alias must be of all columns, and of one function. */
+static Status check_definitions(Binder *b, const AstRangeFunction *r, const AstNodeList *first)
+{
+    const char *wrong = r->column_defs.count == 0 ? NULL
+                        : definitions(r, first) != &r->column_defs
+                            ? "multiple column definition lists are not allowed for the same function"
+                        : r->functions.count > 1
+                            ? "ROWS FROM() with multiple functions cannot have a column definition list"
+                        : r->ordinality ? "WITH ORDINALITY cannot be used with a column definition list"
+                                        : NULL;
+    return wrong == NULL ? ST_OK : bind_error(b, r->column_defs.items[0]->location, ST_SYNTAX_ERROR, "%s", wrong);
+}
+
+static Status refuse_definitions(Binder *b, const ValueType *first, uint32_t n_columns, int32_t location)
+{
+    if (n_columns == 1 && first->oid == OID_RECORD) {
+        return bind_unsupported(b, location, "a column definition list for this function");
+    }
+    return bind_error(b, location, ST_SYNTAX_ERROR, "a column definition list is %s",
+                      n_columns > 1 ? "redundant for a function with OUT parameters"
+                                    : "only allowed for functions returning \"record\"");
 }
 
 /* One member of ROWS FROM: any expression gives a row of one column, a function those of its OUT arguments. */
@@ -256,8 +313,12 @@ static Status member(Binder *b, Scope *s, Functions *f, const AstNodeList *pair)
     ValueType types[SRF_COLUMNS_MAX];
     Str names[SRF_COLUMNS_MAX] = {{0}};
     uint32_t n = 1;
-    if (pair->items.count > 1 && pair->items.items[1] != NULL) {
-        return bind_unsupported(b, node->location, "a column definition list");
+    const AstList *defs = definitions(f->r, pair);
+    JsonRows json = {0};
+    /* Beside a longer member the object is NULL, and its fields would be those of a record that was given to be filled. */
+    TRY(defs->count > 0 || f->r->functions.count == 1 ? bind_json_rows(b, s, node, defs, &json) : ST_OK);
+    if (json.record != NULL) {
+        return json_member(b, f, &json);
     }
     TRY(bind_expr_at(b, s, node, PLACE_FROM_FUNCTION, &e));
     TRY(coerce_known(&b->c, e, &e));
@@ -265,6 +326,9 @@ static Status member(Binder *b, Scope *s, Functions *f, const AstNodeList *pair)
     types[0] = e->type;
     if ((e->kind == EXPR_SET || e->kind == EXPR_CALL) && e->op <= EXPR_FORM_SQL) {
         n = srf_columns(&e->u.call->call, types, names, SRF_COLUMNS_MAX);
+    }
+    if (defs->count > 0) {
+        return refuse_definitions(b, &types[0], n, defs->items[0]->location);
     }
     if (n == 1 && types[0].oid == OID_RECORD) {
         return bind_error(b, node->location, ST_SYNTAX_ERROR,
@@ -278,7 +342,7 @@ static Status member(Binder *b, Scope *s, Functions *f, const AstNodeList *pair)
                 return ctx_nomem(b->cx, names[i].len);
             }
         }
-        TRY(PUSH(b, &f->columns, c));
+        TRY(function_column(b, s, f, c));
     }
     TRY(PUSH(b, &f->widths, n));
     return PUSH(b, &f->calls, e);
@@ -301,34 +365,16 @@ static Status unnest_many(Binder *b, Scope *s, Functions *f, const AstNodeList *
     return ST_OK;
 }
 
-/* An item whose columns are computed from those of its operator. */
-static Status computed_item(Binder *b, Scope *s, const AstRangeFunction *r, const Targets *columns, RangeItem **out)
-{
-    const AstNodeList *first = AST_CAST(r->functions.items[0], NodeList, NODE_LIST);
-    TRY(new_item(b, bind_output_name(first->items.items[0]), columns->n, out));
-    for (uint32_t i = 0; i < columns->n; i++) {
-        (*out)->columns[i] = (RangeColumn){.name = columns->v[i].name, .expr = columns->v[i].expr};
-    }
-    TRY(bind_alias(b, *out, r->alias, -1));
-    return scope_add(b, s, *out);
-}
-
 static Status function(Binder *b, Scope *s, const AstRangeFunction *r, RangeItem **out_item, Logical **out)
 {
-    Functions f = {.r = r};
-    Targets columns = {0};
+    const AstNodeList *first = AST_CAST(r->functions.items[0], NodeList, NODE_LIST);
     RangeItem *item;
     Logical *l;
-    bool was = s->lateral_active, computed;
+    TRY(check_definitions(b, r, first));
+    TRY(new_item(b, bind_output_name(first->items.items[0]), 0, &item));
+    Functions f = {.r = r, .item = item};
+    bool was = s->lateral_active;
     s->lateral_active = true;
-    TRY(bind_json_rows(b, s, r, &columns, out, &computed));
-    if (computed) {
-        s->lateral_active = was;
-        return computed_item(b, s, r, &columns, out_item);
-    }
-    if (r->column_defs.count > 0) {
-        return bind_unsupported(b, r->column_defs.items[0]->location, "a column definition list");
-    }
     for (uint32_t i = 0; i < r->functions.count; i++) {
         const AstNodeList *pair = AST_CAST(r->functions.items[i], NodeList, NODE_LIST);
         bool many;
@@ -338,18 +384,12 @@ static Status function(Binder *b, Scope *s, const AstRangeFunction *r, RangeItem
     s->lateral_active = was;
     if (r->ordinality) {
         LogicalColumn c = {.type = value_type_of(OID_INT8), .name = "ordinality"};
-        TRY(PUSH(b, &f.columns, c));
+        TRY(function_column(b, s, &f, c));
     }
-    const AstNodeList *first = AST_CAST(r->functions.items[0], NodeList, NODE_LIST);
-    TRY(new_item(b, bind_output_name(first->items.items[0]), f.columns.n, &item));
     TRY(bind_logical(b, LOGICAL_FUNCTIONS, NULL, NULL, &l));
-    for (uint32_t i = 0; i < f.columns.n; i++) {
-        LogicalColumn *c = &f.columns.v[i];
-        TRY(bind_new_column(b, s, item, c->name, &c->id));
-        item->columns[i] = (RangeColumn){.name = c->name};
-        TRY(expr_column(&b->c.b, c->id, &c->type, -1, &item->columns[i].expr));
-    }
-    item->scalar = f.columns.n == 1;
+    item->columns = f.shown.v;
+    item->n_columns = f.shown.n;
+    item->scalar = f.shown.n == 1 && !f.has_json;
     TRY(bind_alias(b, item, r->alias, -1));
     l->columns = (LogicalColumns){f.columns.v, f.columns.n};
     l->u.functions = (LogicalFunctions){
@@ -454,7 +494,6 @@ static bool is_merged(const char *const *names, uint32_t n, const char *name)
 }
 
 typedef BIND_VEC(const char *) NameVec;
-typedef BIND_VEC(RangeColumn) RangeColumnVec;
 
 static Status using_names(Binder *b, const AstJoinExpr *j, const JoinSide *l, const JoinSide *r, NameVec *out)
 {

@@ -71,36 +71,26 @@ static Status source_of(Binder *b, Scope *s, const AstFuncCall *call, const AstL
     return populate ? bind_expr_at(b, s, call->args.items[0], PLACE_FROM_FUNCTION, &out->base) : ST_OK;
 }
 
-/* The one row or element that is made a record of, as an item that is to become columns. */
-static Status rows_of(Binder *b, Scope *s, const Source *src, int32_t location, Logical **out, const Expr **out_json)
+/* The one object, or each element, is made a record of. */
+static Status rows_of(Binder *b, Scope *s, const Source *src, int32_t location, JsonRows *out)
 {
-    const Expr **call = ARENA_ARRAY(b->c.b.arena, const Expr *, 1);
-    LogicalColumn *c = ARENA_ARRAY(b->c.b.arena, LogicalColumn, 1);
-    uint32_t *width = ARENA_ARRAY(b->c.b.arena, uint32_t, 1);
-    if (call == NULL || c == NULL || width == NULL) {
-        return ctx_nomem(b->cx, sizeof *c);
-    }
-    *width = 1;
-    *call = src->json;
-    TRY(src->set ? bind_call(b, "json_array_elements", &src->json, 1, location, call) : ST_OK);
+    LogicalColumn *c = &out->object;
+    const Expr *json;
+    out->call = src->json;
+    TRY(src->set ? bind_call(b, "json_array_elements", &src->json, 1, location, &out->call) : ST_OK);
     *c = (LogicalColumn){.type = value_type_of(OID_JSON), .name = "value"};
     TRY(bind_new_column(b, s, NULL, c->name, &c->id));
-    TRY(bind_logical(b, LOGICAL_FUNCTIONS, NULL, NULL, out));
-    (*out)->columns = (LogicalColumns){c, 1};
-    (*out)->u.functions = (LogicalFunctions){.calls = {call, 1}, .widths = width, .alias = "json"};
-    return expr_column(&b->c.b, c->id, &c->type, location, out_json);
+    TRY(expr_column(&b->c.b, c->id, &c->type, location, &json));
+    return fields_of(b, src, json, location, &out->record);
 }
 
-Status bind_json_rows(Binder *b, Scope *s, const AstRangeFunction *r, Targets *out_columns, Logical **out, bool *out_is)
+Status bind_json_rows(Binder *b, Scope *s, const AstNode *node, const AstList *defs, JsonRows *out)
 {
     static const char *const names[] = {"json_populate_record", "json_populate_recordset", "json_to_record",
                                         "json_to_recordset"};
-    const AstNodeList *pair = AST_CAST(r->functions.items[0], NodeList, NODE_LIST);
-    const AstFuncCall *call = (const AstFuncCall *)pair->items.items[0];
-    const AstList *defs = &r->column_defs;
+    const AstFuncCall *call = (const AstFuncCall *)node;
     unsigned kind = 0;
-    *out_is = false;
-    if (r->functions.count != 1 || call->node.tag != AST_FUNC_CALL || r->ordinality) {
+    if (node->tag != AST_FUNC_CALL) {
         return ST_OK;
     }
     while (kind < ARRAY_LEN(names) && !str_eq(call->name.items[call->name.count - 1], str_from(names[kind]))) {
@@ -114,19 +104,11 @@ Status bind_json_rows(Binder *b, Scope *s, const AstRangeFunction *r, Targets *o
         return bind_unsupported(b, call->node.location, "json as rows in a view");
     }
     Source src = {.set = kind % 2 != 0};
-    const Expr *json, *record;
     TRY(source_of(b, s, call, defs, populate, &src));
     if (src.base == NULL || (defs->count == 0 && !type_is_composite(&src.base->type))) {
         return populate ? ST_OK
                         : bind_error(b, call->node.location, ST_SYNTAX_ERROR,
                                      "a column definition list is required for functions returning \"record\"");
     }
-    TRY(rows_of(b, s, &src, call->node.location, out, &json));
-    TRY(fields_of(b, &src, json, call->node.location, &record));
-    for (uint32_t i = 0; i < record->nargs; i++) {
-        const Target t = {.expr = record->args[i], .name = bind_record_names(b, record)[i]};
-        TRY(PUSH(b, out_columns, t));
-    }
-    *out_is = true;
-    return ST_OK;
+    return rows_of(b, s, &src, call->node.location, out);
 }
