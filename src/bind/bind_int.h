@@ -261,6 +261,7 @@ STATUS bind_reads(Binder *b, Oid table, int16_t attribute);
 STATUS bind_uses(Binder *b, Oid table, int16_t attribute, AclMode mode);
 STATUS bind_new_column(Binder *b, Scope *s, RangeItem *item, const char *name, ColumnId *out_id);
 STATUS bind_logical(Binder *b, LogicalKind kind, Logical *left, Logical *right, Logical **out);
+STATUS bind_is_here(Binder *b, Str database, bool *out); /* the current one, or none (p NULL) */
 STATUS bind_hold(Binder *b, const AstRangeVar *rv, LockMode mode, AclMode want, const CatRelation **out_rel);
 STATUS bind_query_of(Binder *b, Frame *frame, const Rows *rows, LogicalQuery **out);
 

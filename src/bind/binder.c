@@ -97,12 +97,23 @@ static Status find_given(const BindCatalog *c, Str schema, Str name, const CatRe
     return ST_NOT_FOUND;
 }
 
+Status bind_is_here(Binder *b, Str database, bool *out)
+{
+    const BindCatalog *c = b->env->catalog;
+    *out = database.p == NULL;
+    return *out || c->is_database == NULL ? ST_OK : c->is_database(c->arg, b->cx, database, out);
+}
+
 Status bind_hold(Binder *b, const AstRangeVar *rv, LockMode mode, AclMode want, const CatRelation **out_rel)
 {
     const BindCatalog *c = b->env->catalog;
     const CatRelation *rel;
-    if (rv->catalog.p != NULL) {
-        return bind_unsupported(b, rv->node.location, "a name with a database");
+    bool here;
+    TRY(bind_is_here(b, rv->catalog, &here));
+    if (!here) {
+        return bind_error(b, rv->node.location, ST_FEATURE_NOT_SUPPORTED,
+                          "cross-database references are not implemented: \"%s.%s.%s\"", rv->catalog.p, rv->schema.p,
+                          rv->name.p);
     }
     /* What the text of a view does not qualify is of pg_catalog, whatever the search path. */
     Str schema = rv->schema.p == NULL && b->stored > 0 ? STR_LIT("pg_catalog") : rv->schema;

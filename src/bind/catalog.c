@@ -181,6 +181,17 @@ static Status sql_function(void *arg, Ctx *cx, Oid oid, Str schema, Str name, ui
     return st;
 }
 
+static Status is_database(void *arg, Ctx *cx, Str name, bool *out)
+{
+    CatView *v = arg;
+    CatObject o;
+    Status st = catalog_object(cx, v, CAT_DATABASE, v->database, &o);
+    if (st == ST_OK) {
+        *out = str_eq(name, str_from(o.name));
+    }
+    return st;
+}
+
 BindCatalog bind_catalog(CatView *view)
 {
     return (BindCatalog){
@@ -194,5 +205,6 @@ BindCatalog bind_catalog(CatView *view)
         .array_type = array_type,
         .composite = composite,
         .sql_function = sql_function,
+        .is_database = is_database,
     };
 }

@@ -20,6 +20,19 @@ Status scope_add(Binder *b, Scope *s, RangeItem *item)
     return PUSH(b, &s->all, item);
 }
 
+/* A name of four parts begins with the database, which must be this one. */
+static Status check_database(Binder *b, const AstColumnRef *ref)
+{
+    const Str *v = ref->names.items;
+    const uint32_t parts = ref->names.count + ref->star;
+    bool here = parts < 4;
+    TRY(parts == 4 ? bind_is_here(b, v[0], &here) : ST_OK);
+    return here ? ST_OK
+                : bind_error(b, ref->node.location, ST_FEATURE_NOT_SUPPORTED,
+                             "cross-database references are not implemented: %s.%s.%s.%s", v[0].p, v[1].p, v[2].p,
+                             ref->names.count > 3 ? v[3].p : "*");
+}
+
 static bool seen(const Scope *s, const ScopeEntry *e)
 {
     return !e->lateral_only || s->lateral_active;
@@ -243,6 +256,7 @@ Status scope_row(Binder *b, Scope *s, const AstColumnRef *ref, const Expr **out)
     RangeItem *item;
     const AstNames *n = &ref->names;
     Str schema = n->count > 1 ? n->items[n->count - 2] : (Str){0};
+    TRY(check_database(b, ref));
     TRY(find_item(b, s, schema, n->items[n->count - 1], ref->node.location, &item));
     TRY(item != NULL ? refuse_in_definition(b, s, n->items[n->count - 1], true, ref->node.location) : ST_OK);
     return item != NULL ? scope_whole_row(b, item, ref->node.location, out)
@@ -316,12 +330,8 @@ Status scope_column_ref(Binder *b, Scope *s, const AstColumnRef *ref, const Expr
     if (n->count == 1) {
         return bare_column(b, s, ref, out, out_target);
     }
-    if (n->count > 3) {
-        return bind_error(b, location, ST_FEATURE_NOT_SUPPORTED,
-                          "cross-database references are not implemented: %s.%s.%s.%s", n->items[0].p, n->items[1].p,
-                          n->items[2].p, n->items[3].p);
-    }
-    Str schema = n->count == 3 ? n->items[0] : (Str){0};
+    TRY(check_database(b, ref));
+    Str schema = n->count > 2 ? n->items[n->count - 3] : (Str){0};
     Str table = n->items[n->count - 2];
     Str column = n->items[n->count - 1];
     RangeItem *item;
@@ -360,6 +370,7 @@ Status scope_star(Binder *b, Scope *s, const AstColumnRef *ref, Targets *out)
     if (n->count > 0) {
         RangeItem *item;
         Str schema = n->count > 1 ? n->items[n->count - 2] : (Str){0};
+        TRY(check_database(b, ref));
         TRY(find_item(b, s, schema, n->items[n->count - 1], location, &item));
         return item != NULL ? item_targets(b, item, location, out)
                             : scope_missing_table(b, s, schema, n->items[n->count - 1], location);

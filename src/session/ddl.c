@@ -101,8 +101,7 @@ static Status hold(Ddl *d, CatRelation *rel, const CatRelation **out)
     return ST_OK;
 }
 
-/* A name may say in which database it is: in this one. */
-static Status check_database(Ddl *d, const AstRangeVar *rv)
+Status ddl_check_database(Ddl *d, const AstRangeVar *rv)
 {
     CatObject o;
     if (rv->catalog.p == NULL) {
@@ -119,7 +118,7 @@ static Status check_database(Ddl *d, const AstRangeVar *rv)
 STATUS ddl_open(Ddl *d, const AstRangeVar *rv, LockMode mode, const CatRelation **out)
 {
     CatRelation *rel;
-    TRY(check_database(d, rv));
+    TRY(ddl_check_database(d, rv));
     TRY(catalog_open_relation(d->cx, d->v, rv->schema, rv->name, mode, &rel));
     return hold(d, rel, out);
 }
@@ -156,7 +155,7 @@ static Status find_unowned(Ddl *d, const AstRangeVar *rv, CatRelation **out)
 STATUS ddl_open_owned(Ddl *d, const AstRangeVar *rv, LockMode mode, const CatRelation **out)
 {
     CatRelation *rel;
-    TRY(check_database(d, rv));
+    TRY(ddl_check_database(d, rv));
     TRY(find_unowned(d, rv, &rel));
     return rel != NULL ? hold(d, rel, out) : ddl_open(d, rv, mode, out);
 }

@@ -10,12 +10,15 @@ typedef struct ObjectName {
 static Status read_name(Ddl *d, const AstNode *n, ObjectName *out)
 {
     const AstNames *names = &AST_CAST(n, Name, NAME)->names;
-    if (names->count > 2) {
+    if (names->count == 3) {
+        const AstRangeVar rv = {.catalog = names->items[0], .schema = names->items[1], .name = names->items[2]};
+        TRY(ddl_check_database(d, &rv));
+    } else if (names->count > 3) {
         return ddl_fail(d, -1, ST_FEATURE_NOT_SUPPORTED, "cross-database references are not implemented: %s.%s.%s",
                         names->items[0].p, names->items[1].p, names->items[names->count - 1].p);
     }
     out->name = names->items[names->count - 1];
-    out->schema = names->count == 2 ? names->items[0] : (Str){0};
+    out->schema = names->count > 1 ? names->items[names->count - 2] : (Str){0};
     return ST_OK;
 }
 

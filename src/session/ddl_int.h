@@ -48,6 +48,8 @@ typedef struct Ddl {
 
 /* With the position of `location`, a byte offset in the text; -1 = none. */
 Status ddl_fail(Ddl *d, int32_t location, Status st, const char *fmt, ...) PRINTF_LIKE(4, 5);
+/* A name may say in which database it is: in this one, or else 0A000. */
+STATUS ddl_check_database(Ddl *d, const AstRangeVar *rv);
 Status ddl_unsupported(Ddl *d, int32_t location, const char *what); /* 0A000 "x is not supported" */
 void ddl_tag(char out_tag[TAG_BYTES], const char *tag);
 /* Zero-terminated, in the arena; NULL = 53200 has been recorded. */

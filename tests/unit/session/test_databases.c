@@ -124,12 +124,26 @@ static void its_owner_may_create(void **state)
     SQL(q, "DROP ROLE a", "DROP ROLE\n");
 }
 
+static void names_may_begin_with_it(void **state)
+{
+    Sql *q = *state;
+    SQL(q, "CREATE TABLE postgres.public.n (a int)", "CREATE TABLE\n");
+    SQL(q, "INSERT INTO postgres.public.n VALUES (7)", "INSERT 0 1\n");
+    SQL(q, "SELECT postgres.public.n.* FROM postgres.public.n WHERE postgres.public.n.a = 7", "7\nSELECT 1\n");
+    SQL(q, "TABLE x.public.n", "ERROR 0A000: cross-database references are not implemented: \"x.public.n\" at 7\n");
+    SQL(q, "SELECT x.public.n.* FROM n",
+        "ERROR 0A000: cross-database references are not implemented: x.public.n.* at 8\n");
+    SQL(q, "DROP TABLE x.public.n", "ERROR 0A000: cross-database references are not implemented: \"x.public.n\"\n");
+    SQL(q, "DROP TABLE postgres.public.n", "DROP TABLE\n");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_copy_keeps_others_out),
         cmocka_unit_test(sessions_are_counted),
         cmocka_unit_test(its_owner_may_create),
+        cmocka_unit_test(names_may_begin_with_it),
     };
     return cmocka_run_group_tests(tests, setup, teardown);
 }
