@@ -177,13 +177,13 @@ static void a_connection_is_charged_what_it_holds(void **state)
     int64_t before = most[1] = held[1];
     size_t charged = budget_used(&f->budget);
     assert_int_equal(pair_open(f, &pairs[1]), ST_OK);
-    print_message("a handshake takes %lld bytes of libssl\n", (long long)(most[1] - before));
+    print_message("# a handshake takes %lld bytes of libssl\n", (long long)(most[1] - before));
     assert_in_range(most[1] - before, TLS_SHAKING_BYTES / 4, TLS_SHAKING_BYTES); /* T2 */
     for (int i = 2; i < PAIRS; i++) {
         assert_int_equal(pair_open(f, &pairs[i]), ST_OK);
     }
     int64_t each = (held[1] - before) / (PAIRS - 1);
-    print_message("an open connection holds %lld bytes of libssl\n", (long long)each);
+    print_message("# an open connection holds %lld bytes of libssl\n", (long long)each);
     assert_in_range(each, TLS_OPEN_BYTES / 4, TLS_OPEN_BYTES); /* T2 */
     assert_true(budget_used(&f->budget) - charged >= 2 * (PAIRS - 1) * (size_t)TLS_OPEN_BYTES);
     for (int i = 0; i < PAIRS; i++) {
@@ -280,7 +280,7 @@ static void libssl_may_have_no_memory(void **state)
             break;
         }
     }
-    print_message("%d failed handshakes\n", failures);
+    print_message("# %d failed handshakes\n", failures);
     assert_true(failures > 50);
     assert_true(held[1] - before < 4096); /* its error queue keeps some texts */
     assert_int_equal(pair_open(f, &p), ST_OK);

@@ -220,7 +220,7 @@ static void test_every_deadlock_is_real_and_every_one_is_found(void **state)
 {
     (void)state;
     random_loads(false, 300);
-    print_message("%" PRIu64 " deadlocks, all proven\n", deadlocks_seen);
+    print_message("# %" PRIu64 " deadlocks, all proven\n", deadlocks_seen);
     assert_true(deadlocks_seen > 1000 && proven == deadlocks_seen);
 }
 
@@ -348,7 +348,7 @@ static void test_free_threads(void **state)
         os_thread_join(f->w.actors[i].thread);
     }
     LockStats s = lockmgr_stats(f->w.mgr);
-    print_message("waits %" PRIu64 ", deadlocks %" PRIu64 ", timeouts %" PRIu64 ", searches %" PRIu64
+    print_message("# waits %" PRIu64 ", deadlocks %" PRIu64 ", timeouts %" PRIu64 ", searches %" PRIu64
                   ", retracted %" PRIu64 "\n",
                   s.waits, s.deadlocks, s.timeouts, s.searches, s.retracted);
     assert_true(s.waits > 0);
