@@ -112,6 +112,9 @@ def main():
     failed = 0
     with target(options.program, options.hostile, stride) as run:
         for number, path in enumerate(files, 1):
+            if not any(slt.read_records(str(path))):
+                print(f"ok {number} - {path.parent.name}/{path.stem} # SKIP it is empty")
+                continue
             ok, said = run(path)
             failed += not ok
             if not ok:
