@@ -29,6 +29,7 @@ from random_sql import STORED, Calls, Generator, Node  # noqa: E402
 STATEMENTS = 150  # of a round
 WAYS = ["RESET enable_hashjoin; RESET enable_nestloop; RESET enable_seqscan; RESET work_mem; RESET plan_cache_mode",  # to plan and run; of RustDB only
         "SET work_mem = '64kB'", "SET plan_cache_mode = force_generic_plan", "SET enable_hashjoin = off", "SET enable_hashjoin = off; SET enable_nestloop = off", "SET enable_seqscan = off"]
+BPCHAR = 1042
 FIRST_USER_OID = 16384  # from here on the servers number types in their own ways
 SESSION = "SET timezone = 'America/New_York'; SET statement_timeout = '5s'"
 
@@ -105,7 +106,7 @@ class Pair:
             if all(s[:2] == "42" for s in states) or "42P17" in states and "NULL" in sql:
                 return None  # which of a statement's mistakes is seen first; what is folded before it is asked for being immutable
             if "42P10" in states or any(s[:2] in ("22", "21", "54") or s in ("0A000", "23514") for s in states) and (
-                    " FROM " in sql or not sql.startswith("SELECT") or any(n in sql for n in ("NULL", "CASE", "nullif", ")[", "json", "substring", " AND ", " OR ", ")."))):
+                    " FROM " in sql or not sql.startswith("SELECT") or any(n in sql for n in ("NULL", "CASE", "nullif", ")[", "json", "substr", " AND ", " OR ", ")."))):
                 self.counts["run-time errors that one sees"] += 1
                 return None
             return ("states", *states), messages
@@ -114,7 +115,13 @@ class Pair:
             return ("columns",), [str(c) for c in columns]
         if ours.tag != theirs.tag:
             return ("tag",), [ours.tag, theirs.tag]
+        if "pg_get_viewdef" in sql:  # the implicit cast of an array of a domain is not shown: docs/DEFINITIONS.md
+            for r in (ours, theirs):
+                r.rows[:] = [[re.sub(rb"\((ARRAY\[[^]]*::small[^]]*\])\)::integer\[\]", rb"\1", v) for v in row] for row in r.rows]
         rows = [r.rows if re.search(r"ORDER BY [^()]*$|^FETCH|^COPY \(", sql) else sorted(r.rows, key=self.order) for r in (ours, theirs)]
+        if rows[0] != rows[1] and collections.Counter(map(tuple, rows[0])) == collections.Counter(map(tuple, rows[1])):
+            # 'b' and 'b ' are equal as bpchar, so either may come first.
+            rows = [[[v.rstrip(b" ") if v and oid == BPCHAR else v for v, (_, oid) in zip(row, columns[0])] for row in r] for r in rows]
         if rows[0] != rows[1] and [[self.value(v) for v in r] for r in rows[0]] != [[self.value(v) for v in r] for r in rows[1]]:
             first = next((i for i, (a, b) in enumerate(zip(*rows)) if a != b), min(map(len, rows)))
             shown = [str(r[first]) if first < len(r) else "none" for r in rows]
