@@ -16,6 +16,7 @@ import argparse
 import gzip
 import hashlib
 import os
+import re
 import sys
 import threading
 import time
@@ -184,7 +185,8 @@ class Runner:
             return True
         if lines[0].startswith("query"):
             self.queries += 1
-            if self.queries % self.options.stride != 0:
+            changes = re.search(r"\b(returning|nextval|setval|fetch)\b", " ".join(lines), re.I)  # what later records depend on
+            if (self.queries - 1) % self.options.stride != 0 and not changes:
                 return True
         self.end_waiting(path, connection)
         c = self.connection(connection)
@@ -319,7 +321,7 @@ def main():
     p.add_argument("--library", help="librustdb.so: no server, the files run in this process")
     p.add_argument("--data", help="with --library: the data directory")
     p.add_argument("--known", help="a table of more records to leave out: end of the file's path, line, reason")
-    p.add_argument("--stride", type=int, default=1, help="run each N-th query only, and all statements")
+    p.add_argument("--stride", type=int, default=1, help="run each N-th query only, and all that changes something")
     p.add_argument("--quiet", action="store_true", help="only failures and the last line")
     options = p.parse_args()
     runner = Runner(options)
