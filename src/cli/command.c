@@ -13,8 +13,9 @@
 
 /* Variables that psql obeys and this shell does not, and the value that changes nothing. */
 static const char *const WITHOUT_EFFECT[][2] = {
-    {"AUTOCOMMIT", "on"},  {"ECHO", "none"},      {"ECHO_HIDDEN", "off"},     {"FETCH_COUNT", "0"},
-    {"SINGLELINE", "off"}, {"SINGLESTEP", "off"}, {"SHOW_CONTEXT", "errors"},
+    {"AUTOCOMMIT", "on"},       {"ECHO", "none"},         {"ECHO_HIDDEN", "off"},
+    {"FETCH_COUNT", "0"},       {"SINGLELINE", "off"},    {"SINGLESTEP", "off"},
+    {"SHOW_CONTEXT", "errors"}, {"PROMPT1", "%/%R%x%# "}, {"PROMPT2", "%/%R%x%# "},
 };
 
 /* ---- the statement underway, or the last one ---- */
