@@ -3,6 +3,7 @@ import os
 import pathlib
 import pwd
 import re
+import select
 import shutil
 import subprocess
 import sys
@@ -83,12 +84,17 @@ class System:
         self.process.wait(120)
 
     def crash(self):
-        """kill -9 of all its processes."""
+        """kill -9 of all its processes. They have ended afterwards: PostgreSQL does not start while one has its shared memory."""
+        dying = []
         for pid in processes(self.process.pid):
             try:
+                dying.append(os.pidfd_open(pid))
                 os.kill(pid, 9)
             except ProcessLookupError:
                 pass
+        for fd in dying:
+            select.select([fd], [], [])
+            os.close(fd)
         self.process.wait()
 
     def __enter__(self):
