@@ -63,8 +63,11 @@ static Status source_of(Binder *b, Scope *s, const AstFuncCall *call, const AstL
     const ValueType json = value_type_of(OID_JSON);
     uint32_t at = populate ? 1 : 0;
     TRY(bind_expr_at(b, s, call->args.items[at], PLACE_FROM_FUNCTION, &out->json));
-    TRY(coerce_expr(&b->c, out->json, &json, COERCE_IMPLICIT, EXPR_FORM_CAST_IMPLICIT, call->node.location,
-                    &out->json));
+    if (!coerce_possible(out->json->type.oid, OID_JSON, COERCE_IMPLICIT)) {
+        AstFuncCall whole = *call;
+        TRY(bind_expr_at(b, s, &whole.node, PLACE_FROM_FUNCTION, &out->json)); /* says that there is no such function */
+    }
+    TRY(coerce_cast(&b->c, out->json, &json, call->node.location, &out->json));
     if (defs->count > 0) {
         return defined_columns(b, defs, out);
     }
