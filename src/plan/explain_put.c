@@ -123,6 +123,26 @@ static Status window_name(void *arg, const Expr *e, StrBuf *out)
     return ST_OK;
 }
 
+/* Those of a record without a type are numbered, as ROW numbers them. */
+static Status field_name(void *arg, const Expr *e, StrBuf *out)
+{
+    const Explain *x = arg;
+    const NameHooks *hooks = x->o->facts != NULL ? x->o->facts->names : NULL;
+    const ValueType *row = &e->args[0]->type;
+    if (hooks == NULL || hooks->record_fields == NULL || !type_is_composite(row)) {
+        strbuf_printf(out, "f%u", e->u.number + 1);
+        return ST_OK;
+    }
+    FnCtx fx = {.cx = x->cx, .arena = x->cx->arena, .facts = x->o->facts};
+    RecordFields fields;
+    TRY(hooks->record_fields(hooks->arg, &fx, row->domain, &fields));
+    if (e->u.number >= fields.n) {
+        return err_set(x->cx->err, ST_UNDEFINED_COLUMN, "a field of a composite type was dropped meanwhile");
+    }
+    catalog_quote(str_from(fields.names[e->u.number]), out);
+    return ST_OK;
+}
+
 static Status put_expr(Explain *x, const Expr *e, StrBuf *out)
 {
     const ExprNames names = {.arg = x,
@@ -130,6 +150,7 @@ static Status put_expr(Explain *x, const Expr *e, StrBuf *out)
                              .sublink = sublink_name,
                              .param = param_name,
                              .window = window_name,
+                             .field = field_name,
                              .facts = x->o->facts,
                              .hooks = x->o->facts != NULL ? x->o->facts->names : NULL};
     if (!os_stack_ok(OS_STACK_RESERVE)) {
