@@ -44,7 +44,7 @@ class CrashingRunner(slt.Runner):
 
     def __init__(self, options, crashing):
         super().__init__(options)
-        self.server, self.records = crashing, 0
+        self.server, self.killed_at = crashing, 0
 
     def run_file(self, path, known):
         self.has_state = False
@@ -52,10 +52,10 @@ class CrashingRunner(slt.Runner):
 
     def run_record(self, path, record, known):
         self.has_state |= any(self.STATE.search(line) for line in record.lines)
-        self.records += 1
+        ran = self.passed + self.failed  # not those that a sample leaves out
         main = self.connections[""]
-        if self.records >= self.EVERY and not self.has_state and not self.waiting and len(self.connections) == 1 and main.status == "I":
-            self.records = 0
+        if ran - self.killed_at >= self.EVERY and not self.has_state and not self.waiting and len(self.connections) == 1 and main.status == "I":
+            self.killed_at = ran
             self.server.kill()
             self.server.start()
             self.connections[""], self.watcher = self.connect(self.database), self.connect(self.options.database)
