@@ -56,10 +56,10 @@ asan: deps-test ## unit tests under the address and undefined-behaviour sanitize
 	$(NINJA) -C $(BUILD)-asan
 	@$(FIXED_ADDRESSES) $(RUN_TESTS) $(BUILD)-asan $(SANITIZED_TEST_ARGS)
 
-tsan: deps-test ## unit tests under the thread sanitizer
+tsan: deps-test ## unit and isolation tests under the thread sanitizer
 	$(CONFIGURE) $(BUILD)-tsan $(TSAN_SETUP)
 	$(NINJA) -C $(BUILD)-tsan
-	@$(FIXED_ADDRESSES) $(RUN_TESTS) $(BUILD)-tsan $(SANITIZED_TEST_ARGS)
+	@$(FIXED_ADDRESSES) $(RUN_TESTS) $(BUILD)-tsan $(SANITIZED_TEST_ARGS) --suite isolation
 
 clang: deps-test ## build with clang, which warns about other things than gcc
 	CC=clang $(CONFIGURE) $(BUILD)-clang
@@ -88,8 +88,9 @@ bench: all deps-test ## beside PostgreSQL 15 and SQLite, in turns, 40 minutes: b
 	$(NINJA) -C $(BUILD) bench/embedded bench/tpch_data
 	bench/bench.py $(BUILD) $(BENCH)
 
-oracle: deps-test ## the SQL tests against PostgreSQL 15: it must agree with every answer
+oracle: deps-test ## the SQL and isolation tests against PostgreSQL 15: it must agree with every answer
 	tools/oracle.sh sh -c 'tools/slt.py --host "$$PGHOST" --port "$$PGPORT" --quiet tests/sql'
+	tools/oracle.sh tests/isolation/run.py postgres
 
 coverage-of-sql: all deps-test ## how many of PostgreSQL 15's functions, operators, casts and aggregates work; writes docs/SQL.md
 	tools/oracle.sh tools/coverage_of_sql.py $(BUILD)/rustdb --write

@@ -44,6 +44,8 @@ class Connection:
         self.parameters = {}
         self.pid = 0
         self.status = "I"
+        self.on_notice = None  # called with the fields of a NoticeResponse
+        self.on_notification = None  # called with the sender's pid, the channel and the payload
         self.user, self.password = user, password
         pairs = {"user": user, "database": database, "client_encoding": "UTF8", **settings}
         body = struct.pack("!i", 196608) + b"".join(
@@ -134,7 +136,10 @@ class Connection:
     def query(self, sql, data=None):
         """Sends one Query message; returns the Results of its statements. The first error is raised after Ready.
         COPY FROM STDIN gets the data; rows of COPY TO STDOUT are rows of one value."""
-        self._send(b"Q", (sql if isinstance(sql, bytes) else sql.encode()) + b"\0")
+        try:
+            self._send(b"Q", (sql if isinstance(sql, bytes) else sql.encode()) + b"\0")
+        except BrokenPipeError:
+            pass  # the server may have said why it left, and that can still be read
         results, error, current = [], None, None
         while True:
             kind, body = self._receive()
@@ -155,6 +160,11 @@ class Connection:
             elif kind == b"S":
                 name, value = body.split(b"\0")[:2]
                 self.parameters[name.decode()] = value.decode()
+            elif kind == b"N" and self.on_notice:
+                self.on_notice(self._fields(body))
+            elif kind == b"A" and self.on_notification:
+                channel, payload = body[4:].decode().split("\0")[:2]
+                self.on_notification(struct.unpack("!i", body[:4])[0], channel, payload)
             elif kind == b"d":
                 current = current or Result()
                 current.rows.append([body])
@@ -204,6 +214,13 @@ class Connection:
         """Closes the socket without a word; the buffer holds it open too."""
         self.buffer.close()
         self.sock.close()
+
+    def interrupt(self):
+        """Cuts the connection. Unlike drop(), this may be called while another thread waits for an answer."""
+        try:
+            self.sock.shutdown(socket.SHUT_RDWR)
+        except OSError:
+            pass
 
     def send_query(self, sql):
         """Does not wait for the answer."""

@@ -1,0 +1,2 @@
+# Every *.spec below this folder; their expected results are PostgreSQL 15's (README.md).
+test('isolation/specs', python, args: [files('run.py'), rustdb_program], suite: 'isolation', protocol: 'tap', timeout: 900)
