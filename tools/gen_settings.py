@@ -34,8 +34,6 @@ FIXED = {'server_version': VERSION, 'server_version_num': '1500%s' % VERSION[3:]
          'lc_collate': 'C', 'lc_ctype': 'C', 'DateStyle': 'ISO, MDY', 'log_min_messages': 'info', 'wal_segment_size': '16777216',
          'shared_memory_size': '0', 'shared_memory_size_in_huge_pages': '-1', 'data_directory_mode': '0700', 'is_superuser': 'off',
          'dynamic_shared_memory_type': 'posix', 'max_stack_depth': '2048'}
-# Of one server here, not of a session.
-CONTEXT = {'deadlock_timeout': 'sighup', 'log_lock_waits': 'sighup'}
 SECRET = {'log_file'}  # of our own: shown to superusers and members of pg_read_all_settings alone, as PostgreSQL's file names are
 REPORT = {'application_name', 'client_encoding', 'DateStyle', 'default_transaction_read_only', 'in_hot_standby', 'integer_datetimes',
           'IntervalStyle', 'is_superuser', 'server_encoding', 'server_version', 'session_authorization',
@@ -95,7 +93,7 @@ def main():
     for s in query():
         name = s['name']
         words = ','.join(s['enumvals']) if s['enumvals'] else None
-        rows.append((name, s['vartype'], CONTEXT.get(name, s['context']), s['unit'], s['category'], s['short_desc'], FIXED.get(name, s['boot_val']),
+        rows.append((name, s['vartype'], s['context'], s['unit'], s['category'], s['short_desc'], FIXED.get(name, s['boot_val']),
                      s['min_val'], s['max_val'], words, name in REPORT, name not in LIVE,
                      name not in shown_to_all))
     known = {row[0] for row in rows}

@@ -10,6 +10,7 @@
 #include "session/core.h"
 
 #include "auth/password.h"
+#include "session/locks.h"
 #include "session/settings_int.h"
 #include "sysinfo/sysinfo.h"
 
@@ -353,6 +354,7 @@ static Status open_store(Ctx *cx, Engine *e, bool create)
     TxnHooks hooks = catalog_hooks(e->catalog);
     Status st = txn_open(cx, e->vfs, &e->budget, e->log, &sc, &tc, &hooks, create, &e->txns);
     if (st == ST_OK) {
+        locks_attach(e);
         apply_settings(e);
     }
     return st;

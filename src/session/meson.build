@@ -47,6 +47,7 @@ session_sources = files(
   'hide.c',
   'grant.c',
   'grant_column.c',
+  'locks.c',
   'login.c',
   'maintain.c',
   'names.c',

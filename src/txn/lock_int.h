@@ -16,6 +16,7 @@
 
 #include "os/thread.h"
 #include "txn/lock.h"
+#include "txn/lock_host.h"
 
 enum {
     LOCK_PARTITIONS = 64, /* the top bits of a tag's hash */
@@ -100,6 +101,7 @@ typedef struct LockShard {
 struct LockManager {
     Budget *budget;
     Log *log;
+    LockHost host;
     _Atomic int64_t deadlock_timeout_us;
     _Atomic bool log_waits;
     int64_t poll_us;

@@ -59,6 +59,11 @@ void lockmgr_free(LockManager *mgr)
     mem_free(mgr->budget, mgr, sizeof *mgr);
 }
 
+void lockmgr_set_host(LockManager *mgr, const LockHost *host)
+{
+    mgr->host = *host;
+}
+
 /* Relaxed, here and below: settings and statistics publish nothing else. */
 void lockmgr_set_deadlock_timeout(LockManager *mgr, int64_t us)
 {

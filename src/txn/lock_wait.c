@@ -16,6 +16,7 @@
 enum { DEADLOCK_AGAIN_US = 10 * 1000 }; /* after a search that could not decide */
 
 typedef struct Sleep {
+    LockWaitSettings settings;
     int64_t start_us;
     int64_t deadline_us;  /* INT64_MAX = none */
     int64_t search_at_us; /* INT64_MAX = not any more */
@@ -39,7 +40,6 @@ static void log_wait(const LockOwner *owner, const Sleep *s, const char *what)
 /* The search that is due after deadlock_timeout. Not ST_OK: this owner is the victim and has left its queue. */
 static Status look_for_deadlock(Ctx *cx, LockOwner *owner, Sleep *s)
 {
-    LockManager *mgr = owner->mgr;
     bool again = false;
     Status st = lock_search(cx, owner, &again);
     s->search_at_us = again ? time_after(os_monotonic_us(), DEADLOCK_AGAIN_US) : INT64_MAX;
@@ -48,7 +48,7 @@ static Status look_for_deadlock(Ctx *cx, LockOwner *owner, Sleep *s)
         return st;
     }
     bool over = (atomic_load_explicit(&owner->park, memory_order_relaxed) & PARK_OVER) != 0; /* relaxed: a log line */
-    if (!over && !s->reported && atomic_load_explicit(&mgr->log_waits, memory_order_relaxed)) {
+    if (!over && !s->reported && s->settings.log_waits) {
         s->reported = true;
         log_wait(owner, s, "still waiting for");
     }
@@ -131,16 +131,26 @@ static WaitEvent event_of(LockKind kind)
     return events[kind];
 }
 
+static LockWaitSettings wait_settings(const Ctx *cx, const LockManager *mgr)
+{
+    /* Relaxed, both: settings. */
+    LockWaitSettings settings = {atomic_load_explicit(&mgr->deadlock_timeout_us, memory_order_relaxed),
+                                 atomic_load_explicit(&mgr->log_waits, memory_order_relaxed)};
+    if (mgr->host.wait_settings != NULL) {
+        mgr->host.wait_settings(cx, &settings);
+    }
+    return settings;
+}
+
 STATUS lock_sleep(Ctx *cx, LockOwner *owner, int64_t timeout_us)
 {
     LockManager *mgr = owner->mgr;
     SYNC_POINT("lock.queued");
     lock_note_wait(owner);
     ctx_wait_begin(cx, event_of(owner->wait.tag.kind));
-    Sleep s = {.start_us = os_monotonic_us()};
+    Sleep s = {.settings = wait_settings(cx, mgr), .start_us = os_monotonic_us()};
     s.deadline_us = time_after(s.start_us, timeout_us);
-    /* Relaxed: a setting. */
-    s.search_at_us = time_after(s.start_us, atomic_load_explicit(&mgr->deadlock_timeout_us, memory_order_relaxed));
+    s.search_at_us = time_after(s.start_us, s.settings.deadlock_timeout_us);
     Status st = sleep_until_over(cx, owner, &s);
     if (st == ST_OK && s.reported) {
         log_wait(owner, &s, "acquired");

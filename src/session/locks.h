@@ -1,0 +1,12 @@
+/*
+ * session/locks.h: the sessions' side of the lock manager.
+ */
+#ifndef RDB_SESSION_LOCKS_H
+#define RDB_SESSION_LOCKS_H
+
+#include "session/core.h"
+
+/* Makes the engine the host of its lock manager (txn/lock_host.h). */
+void locks_attach(Engine *e);
+
+#endif
