@@ -45,6 +45,8 @@ OWN = [
     ('buffer_pool_size', 'integer', 'postmaster', 'kB', MEMORY, 'Sets the size of the buffer pool, a hard limit.', '262144', 2048, 2**40, None),
     ('memory_limit', 'integer', 'sighup', 'kB', MEMORY, 'Sets the limit of all memory but the buffer pool.', '1048576', 65536, 2**40, None),
     ('undo_memory', 'integer', 'postmaster', 'kB', MEMORY, 'Sets how much of the undo records is kept in memory.', '65536', 4096, 2**40, None),
+    ('read_set_memory', 'integer', 'postmaster', 'kB', MEMORY,
+     'Sets how much a serializable transaction records of its reads before it joins neighbouring keys into ranges.', '1024', 16, 2**20, None),
     ('undo_file_limit', 'integer', 'postmaster', 'MB', WRITE, 'Sets the largest size of the undo file.', '65536', 64, 2**30, None),
     ('run_tokens', 'integer', 'postmaster', '', 'Resource Usage / Asynchronous Behavior',
      'Sets how many statements compute at the same time; 0 is one for each processor.', '0', 0, 1024, None),
@@ -56,6 +58,8 @@ OWN = [
     ('debug_execution', 'enum', 'suset', '', 'Developer Options',
      'Makes statements run as they rarely do, to test them: two rows at a time, with all hashes equal, with files in place of memory, or all of that.',
      'normal', 0, 0, 'normal,small_vectors,equal_hashes,files,all'),
+    ('debug_skip_validation', 'bool', 'suset', '', 'Developer Options',
+     'Commits serializable transactions unchecked, to prove that tests notice. Only in builds with slow checks.', 'off', 0, 0, None),
     ('transaction_timeout', 'integer', 'user', 'ms', CLIENT, 'Sets the maximum allowed duration of a transaction; 0 turns it off.', '0', 0, 2147483647, None),
 ]
 HIDDEN = [  # PostgreSQL's that its own pg_settings does not show

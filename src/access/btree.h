@@ -236,6 +236,8 @@ STATUS btree_cursor_open(Ctx *cx, BTree *t, const BTreeRange *range, BTreeCursor
 void btree_cursor_close(BTreeCursor *c); /* NULL is allowed */
 /* The next entries; n == 0 is the end (and stays it). On failure the cursor stands where it stood before the call. */
 STATUS btree_cursor_next(Ctx *cx, BTreeCursor *c, BTreeBatch *io_batch);
+/* After btree_cursor_next: narrows the cursor's range to the keys that it has come to. Valid until the cursor is used again. */
+void btree_cursor_covered(const BTreeCursor *c, BTreeRange *io_range);
 
 /* Calls fn (no latch held) for each entry of the TID: a scan of the whole tree. fn may delete the entry. */
 STATUS btree_sweep(Ctx *cx, BTree *t, Tid tid, Status (*fn)(void *arg, Ctx *cx, const BTreeEntry *e), void *arg);

@@ -480,6 +480,15 @@ Status btree_cursor_next(Ctx *cx, BTreeCursor *c, BTreeBatch *io_batch)
     return st;
 }
 
+void btree_cursor_covered(const BTreeCursor *c, BTreeRange *io_range)
+{
+    const KeyBuf *edge = c->backward ? &c->end : &c->start;
+    if (!c->done) {
+        *(c->backward ? &io_range->lower : &io_range->upper) =
+            (BTreeBound){.edge = BTREE_INCLUSIVE, .key = {edge->bytes, edge->len}};
+    }
+}
+
 /* ---- sweep ---- */
 
 enum { SWEEP_BATCH = 64 };

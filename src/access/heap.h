@@ -487,6 +487,8 @@ typedef struct HeapPredicate {
  */
 unsigned heap_filter(const HeapPage *p, const HeapPredicate *preds, unsigned n, HeapSelection *io_sel,
                      HeapSelection *io_recheck);
+/* The same for one value of that width; pred->column is not looked at. Exact, but true for an overflow value that is undecided. */
+bool heap_value_may_pass(const HeapPredicate *pred, unsigned width, const HeapValue *v);
 
 /*
  * Copies selected rows out, densely and in slot order. Buffers: data 2,048 * width (16 for strings), 16-byte aligned;

@@ -197,8 +197,7 @@ static void filter_strings(const HeapPage *p, const HeapDir *d, const HeapPredic
     }
 }
 
-/* A column without array: one answer for all rows. */
-static bool constant_passes(const HeapPredicate *pred, unsigned width, const HeapValue *v)
+bool heap_value_may_pass(const HeapPredicate *pred, unsigned width, const HeapValue *v)
 {
     if (pred->test == HEAP_IS_NULL || pred->test == HEAP_IS_NOT_NULL) {
         return (v->state == HEAP_NULL) == (pred->test == HEAP_IS_NULL);
@@ -207,7 +206,8 @@ static bool constant_passes(const HeapPredicate *pred, unsigned width, const Hea
         return false;
     }
     if (width == HEAP_STRING) {
-        return string_test((StringRef){&v->view, heap_view_ptr(&v->view)}, pred) == YES;
+        return string_test((StringRef){&v->view, v->state == HEAP_OVERFLOW ? NULL : heap_view_ptr(&v->view)}, pred) !=
+               NO;
     }
     uint64_t word = 1;
     if (width == HEAP_W16) {
@@ -226,7 +226,8 @@ static void filter_column(const HeapPage *p, const HeapPredicate *pred, HeapSele
         return; /* the copy will report it */
     }
     if (d == NULL) {
-        if (!constant_passes(pred, p->layout->columns[pred->column].width, &v)) {
+        /* A column without array: one answer for all rows. */
+        if (!heap_value_may_pass(pred, p->layout->columns[pred->column].width, &v)) {
             memset(sel->bits, 0, 8 * words);
         }
         return;

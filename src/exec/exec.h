@@ -42,7 +42,8 @@ typedef struct ExecReferences {
 /* What an execution is given; copied. What it points to lives as long as the run. */
 typedef struct ExecEnv {
     Ctx *cx;
-    Txn *txn; /* txn_statement has been called */
+    Txn *txn;           /* txn_statement has been called */
+    bool records_reads; /* for SERIALIZABLE (txn/serial.h) */
     const Registry *registry;
     const SessionFacts *facts;
     CatView

@@ -18,6 +18,7 @@
 #define RDB_EXEC_EXEC_INT_H
 
 #include "exec/exec.h"
+#include "txn/serial.h"
 
 typedef struct Op Op;
 
@@ -103,6 +104,12 @@ struct Exec {
 
 /* An execution of a part of the plan on its own; pins NULL = none. */
 STATUS exec_start_at(const ExecEnv *env, PhysicalPlan *plan, const Physical *root, ExecPinned *pins, Exec **out_exec);
+
+/* As in PostgreSQL, system catalogs and temporary tables take no part in SERIALIZABLE. */
+static inline bool exec_records_reads(const ExecEnv *env, const CatRelation *rel)
+{
+    return UNLIKELY(env->records_reads) && rel->oid >= OID_FIRST_NORMAL && rel->persistence != 't';
+}
 
 /* ---- for operators ---- */
 

@@ -52,16 +52,36 @@ static Status index_open(Op *op)
 
 /* ---- addresses ---- */
 
+static void current_range(const IndexScan *s, BTreeRange *out)
+{
+    ranges_get(&s->ranges, s->ranges.scan->backward ? s->ranges.n - s->next_range : s->next_range - 1, out);
+}
+
+/* Only as far as the scan has come: who takes the first row of a queue has not read its end. */
+static void record_range(const Op *op, const IndexScan *s)
+{
+    BTreeRange range;
+    if (!exec_records_reads(op->exec->env, s->ranges.scan->relation)) {
+        return;
+    }
+    current_range(s, &range);
+    if (s->cursor != NULL) {
+        btree_cursor_covered(s->cursor, &range);
+    }
+    txn_read_keys(op->exec->env->txn, s->ranges.index->tree, &range);
+}
+
 /* The addresses of the next range: all at once, or through a cursor. */
 static Status begin_range(Op *op, IndexScan *s, BTreeBatch *io_batch)
 {
     BTreeRange range;
     bool more = true;
-    uint32_t i = s->next_range++;
-    ranges_get(&s->ranges, s->ranges.scan->backward ? s->ranges.n - 1 - i : i, &range);
+    s->next_range++;
+    current_range(s, &range);
     if (s->ranges.whole_keys) {
         Status st = btree_lookup(op->exec->cx, s->ranges.index->tree, range.lower.key, io_batch, &more);
         if (st != ST_OK || !more) {
+            record_range(op, s);
             return st;
         }
         io_batch->n = 0;
@@ -91,6 +111,9 @@ static Status more_tids(Op *op, IndexScan *s)
         BTreeBatch b = {.tids = s->tids, .max = s->rows < TIDS ? s->rows : TIDS};
         if (s->cursor != NULL) {
             st = btree_cursor_next(op->exec->cx, s->cursor, &b);
+            if (st == ST_OK) {
+                record_range(op, s);
+            }
             if (st == ST_OK && b.n == 0) {
                 btree_cursor_close(s->cursor);
                 s->cursor = NULL;

@@ -26,6 +26,7 @@ exec_sources = files(
   'result.c',
   'rows.c',
   'scan.c',
+  'scan_reads.c',
   'seq_scan.c',
   'set_operation.c',
   'scan.c',

@@ -34,11 +34,13 @@ Status scan_map(Op *op, const PhysicalScan *scan, ScanMap *out)
         int16_t attribute = scan->attributes[i];
         if (attribute > 0) {
             m.physical[m.n] = scan->relation->columns[attribute - 1].physical;
+            m.read |= txn_column(m.physical[m.n]);
             m.column[m.n++] = (uint16_t)i;
         }
         m.system |= attribute < 0;
         m.stamps |= attribute == ATTRIBUTE_XMIN;
     }
+    m.read = m.stamps ? TXN_ALL_COLUMNS : m.read;
     sort_by_physical(&m);
     *out = m;
     return ST_OK;
@@ -108,6 +110,9 @@ Status scan_fetch(Op *op, const PhysicalScan *scan, ScanMap *m, Tid tid, Arena *
     uint32_t stamp;
     cx->arena = strings;
     Status st = fetch(op, scan, m, tid, &stamp, out_found);
+    if (exec_records_reads(e->env, scan->relation) && st == ST_OK && *out_found) {
+        txn_read_row(e->env->txn, scan->relation->table, tid, m->read);
+    }
     for (uint32_t i = 0; st == ST_OK && *out_found && i < m->n; i++) {
         if (m->values[i].state == HEAP_OVERFLOW) {
             st = txn_fetch_overflow(cx, e->env->txn, scan->relation->table, &m->values[i], strings);

@@ -16,8 +16,11 @@ typedef struct ScanMap {
     HeapValue *values;  /* room for one row of them */
     bool system;        /* there are system columns, too; */
     bool stamps;        /* xmin is among them */
+    TxnColumns read;    /* the columns whose change the scan would notice */
 } ScanMap;
 STATUS scan_map(Op *op, const PhysicalScan *scan, ScanMap *out);
+/* With exec_records_reads, when a scan of all pages starts (scan_reads.c). */
+STATUS scan_record_table(Op *op, const ScanMap *map, Arena *scratch);
 
 /* Fills the system columns of rows at.. of the chunk. `stamps` may be NULL when the map does not want them. */
 void scan_system(const PhysicalScan *scan, Chunk *out, uint32_t at, const Tid *tids, const uint32_t *stamps,

@@ -16,6 +16,7 @@
  *  Q2  A page that has overflow values is the last one of its fill, so their bits need no place but the page's own.
  *  Q3  Pages added after the scan began are not read: they hold nothing that the snapshot sees.
  */
+#include "base/try.h"
 #include "exec/scan.h"
 #include "storage/prefetch.h"
 
@@ -426,6 +427,9 @@ static Status seq_step(Op *op, const Chunk *in, ExecAnswer *out_answer)
         s->n_pages = object_page_count(txn_table_object(op->node->u.scan.relation->table));
         s->fill_pages = 1;
         s->n_rows = s->at = 0;
+        if (exec_records_reads(op->exec->env, op->node->u.scan.relation)) {
+            TRY(scan_record_table(op, &s->map, &s->heap));
+        }
     }
     if (s->at == s->n_rows) {
         Status st = fill(op, s);

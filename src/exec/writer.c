@@ -137,6 +137,9 @@ STATUS write_fetch(Writer *w, Tid tid, TxnSeen *io_seen, Arena *arena, HeapValue
     ArenaMark mark = arena_mark(&w->scratch);
     Status st;
     ASSERT(arena != &w->scratch);
+    if (exec_records_reads(w->env, w->rel)) { /* the row's lock does not outlast a rollback to a savepoint */
+        txn_read_row(t, table, tid, TXN_ALL_COLUMNS);
+    }
     if (io_seen == NULL) {
         st = txn_fetch(&w->cx, t, table, shape, tid, w->all, w->n_physical, out_row, out_found);
     } else if (io_seen->ts.v == TS_NONE.v) {

@@ -16,6 +16,7 @@ typedef enum LockRank {
     RANK_PLAN_CACHE,
     RANK_CHECKPOINT,    /* one checkpoint at a time */
     RANK_PURGE,         /* one purge pass at a time */
+    RANK_VALIDATION,    /* the last step of validating a serializable transaction, and its commit */
     RANK_FREE,          /* frees and their bookkeeping against checkpoints */
     RANK_PENDING,       /* list of pending frees */
     RANK_TXN_LIST,      /* running writers, lanes */

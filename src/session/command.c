@@ -281,7 +281,9 @@ static Status define(Session *s, Portal *p, AstNode *tree)
     TRY(block_statement(s, p));
     Str text = p->statement->source->text;
     bool creates_as = tree->tag == AST_CREATE_TABLE_AS_STMT || tree->tag == AST_SELECT_STMT;
+    s->own->defining = !creates_as;
     Status st = creates_as ? create_as_run(s, p) : ddl_run(s, tree, text, p->tag);
+    s->own->defining = false;
     source_cache_clear(s);
     s->own->names_are_old = b->defined = true;
     b->serial++;

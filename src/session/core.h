@@ -529,6 +529,7 @@ typedef struct SessionPrivate {
 
     References references;
     Oid refreshed;        /* the materialized view that session_refresh is at work on, 0 = none; */
+    bool defining;        /* ddl_run is underway */
     bool refreshes_query; /* FROM reads its query */
     TableChanges changes;
     bool automatic; /* it analyses tables by itself, and is in nobody's way */

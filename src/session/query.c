@@ -2,6 +2,15 @@
  * session/query.c: services for definitions and COPY (session_int.h), above all queries of their own.
  */
 #include "session/core.h"
+#include "txn/serial.h"
+
+/* Definitions read the newest rows under locks that keep writers out; only what fills a materialized view is a query like any other. */
+static bool records_reads(const Session *s)
+{
+    const SessionPrivate *own = s->own;
+    return own->block.isolation == ISOLATION_SERIALIZABLE && s->txn != NULL && txn_records_reads(s->txn) &&
+           (!own->defining || own->refreshed != 0);
+}
 
 ExecEnv session_exec_env(Session *s)
 {
@@ -10,6 +19,7 @@ ExecEnv session_exec_env(Session *s)
     DebugExecution debug = s->own->debug_execution;
     return (ExecEnv){.cx = &s->cx,
                      .txn = s->txn,
+                     .records_reads = records_reads(s),
                      .registry = &e->registry,
                      .facts = &s->facts,
                      .view = &s->view,

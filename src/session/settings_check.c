@@ -128,10 +128,13 @@ Status setting_check(const SettingDef *d, Str *io_text, StrBuf *canonical, Error
 Status setting_supported(const SettingDef *d, int64_t value, Error *err)
 {
     SettingId id = (SettingId)(d - setting_defs);
-    if (id == SETTING_default_transaction_isolation && value == 0 /* the first word: serializable */) {
-        Status st = err_set(err, ST_FEATURE_NOT_SUPPORTED, "isolation level SERIALIZABLE is not supported");
-        err_hint(err, "Use REPEATABLE READ.");
-        return st;
+#ifdef RDB_SLOW_CHECKS
+    const bool test_build = true;
+#else
+    const bool test_build = false;
+#endif
+    if (id == SETTING_debug_skip_validation && value != 0 && !test_build) {
+        return err_set(err, ST_FEATURE_NOT_SUPPORTED, "\"%s\" is supported only in builds for testing", d->name);
     }
     return ST_OK;
 }

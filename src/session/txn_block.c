@@ -5,6 +5,7 @@
 
 #include "session/core.h"
 #include "txn/next.h"
+#include "txn/serial.h"
 
 static const char *const isolation_names[] = {"serializable", "repeatable read", "read committed", "read uncommitted"};
 
@@ -42,22 +43,30 @@ Status block_need(Session *s)
     if (s->txn != NULL) {
         return ST_OK;
     }
-    if (b->isolation == ISOLATION_SERIALIZABLE) {
-        Status st = err_set(&s->error, ST_FEATURE_NOT_SUPPORTED, "isolation level SERIALIZABLE is not supported");
-        err_hint(&s->error, "Use REPEATABLE READ.");
-        return st;
-    }
-    TxnIsolation isolation = b->isolation == ISOLATION_REPEATABLE_READ ? TXN_REPEATABLE_READ : TXN_READ_COMMITTED;
+    TxnIsolation isolation = b->isolation == ISOLATION_SERIALIZABLE      ? TXN_SERIALIZABLE
+                             : b->isolation == ISOLATION_REPEATABLE_READ ? TXN_REPEATABLE_READ
+                                                                         : TXN_READ_COMMITTED;
     /* What a read-only transaction may not change is refused above, as temporary tables are free. */
     TRY(txn_begin_next(&s->cx, s->engine->txns, isolation, false, s->pid, &s->own->last_txn, &s->txn));
     catalog_view_begin(&s->view, s->txn);
     return ST_OK;
 }
 
+/* With the first snapshot READ ONLY is final, unless a rollback to a savepoint can take it back. */
+static void settle_validation(Session *s)
+{
+    const Block *b = &s->own->block;
+    if (b->isolation == ISOLATION_SERIALIZABLE && txn_snapshot_ts(s->txn).v == 0 &&
+        ((b->read_only && b->savepoints.n == 0) || setting_on(s->settings, SETTING_debug_skip_validation))) {
+        txn_forgo_validation(s->txn);
+    }
+}
+
 Status block_statement(Session *s, const Portal *running)
 {
     TRY(block_need(s));
     portals_give_way(s, running);
+    settle_validation(s);
     txn_statement(s->txn);
     s->own->block.statements++;
     return ST_OK;
@@ -274,11 +283,6 @@ static Status set_isolation(Session *s, Isolation level)
         return err_set(&s->error, ST_ACTIVE_SQL_TRANSACTION,
                        "SET TRANSACTION ISOLATION LEVEL must not be called in a subtransaction");
     }
-    if (level == ISOLATION_SERIALIZABLE) {
-        Status st = err_set(&s->error, ST_FEATURE_NOT_SUPPORTED, "isolation level SERIALIZABLE is not supported");
-        err_hint(&s->error, "Use REPEATABLE READ.");
-        return st;
-    }
     b->isolation = level;
     begin_anew(s);
     return ST_OK;
@@ -335,7 +339,7 @@ Status block_set_mode(Session *s, Str name, Str value)
     if (str_eq_ascii_nocase(name, STR_LIT("transaction_read_only"))) {
         return set_read_only(s, on);
     }
-    s->own->block.deferrable = on; /* matters to SERIALIZABLE alone */
+    s->own->block.deferrable = on; /* there is nothing to wait for: every snapshot is safe for who only reads */
     return ST_OK;
 }
 

@@ -5,7 +5,7 @@
  *     the row's slot is freed: so under an index latch every entry's TID names a row in use. An entry that does not is
  *     counted (stale_tids) and is a bug.
  */
-#include "txn/txn_int.h"
+#include "txn/read_set.h"
 
 typedef struct UniqueCheck {
     Txn *t;
@@ -138,7 +138,7 @@ Status txn_index_insert(Ctx *cx, Txn *t, BTree *index, TxnTable *tb, BTreeBytes 
     if (st == ST_UNIQUE_VIOLATION && out_other != NULL) {
         *out_other = bu.found;
     }
-    return st;
+    return st == ST_UNIQUE_VIOLATION && t->reads != NULL ? validate_duplicate(cx, t, tb, bu.found) : st;
 }
 
 Status txn_index_insert_many(Ctx *cx, Txn *t, BTree *index, TxnTable *tb, const BTreeEntry *entries, uint32_t n,
@@ -218,6 +218,9 @@ static Status find(Ctx *cx, Txn *t, BTree *index, TxnTable *tb, BTreeBytes key, 
     if (st == ST_OK) {
         *out_tid = verdict == BTREE_CONFLICT ? tid : TID_NONE;
         *out_own = u.own;
+    }
+    if (st == ST_OK && verdict == BTREE_CONFLICT && t->reads != NULL) {
+        txn_read_row(t, tb, tid, 0);
     }
     return st;
 }

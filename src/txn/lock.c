@@ -148,6 +148,18 @@ void lock_release_since(LockOwner *owner, LockMark mark)
     }
 }
 
+void lock_release_since_but_weak(LockOwner *owner, LockMark mark)
+{
+    LockHold *hold = owner->holds[LOCK_SCOPE_TXN].newest;
+    while (hold != NULL && hold->acquired > mark.acquired) {
+        LockHold *older = hold->scope[LOCK_SCOPE_TXN].prev;
+        if (hold->lock->tag.kind != LOCK_KIND_TABLE || hold->mode > LOCK_ROW_EXCLUSIVE) {
+            give_up(owner, hold, LOCK_SCOPE_TXN, hold->counts[LOCK_SCOPE_TXN]);
+        }
+        hold = older;
+    }
+}
+
 void lock_release_all(LockOwner *owner)
 {
     lock_release_since(owner, (LockMark){0});

@@ -256,6 +256,8 @@ typedef struct LockMark {
 } LockMark;
 LockMark lock_mark(const LockOwner *owner);
 void lock_release_since(LockOwner *owner, LockMark mark);
+/* The same, but the table locks that queries and changes of rows take (up to ROW EXCLUSIVE) stay. */
+void lock_release_since_but_weak(LockOwner *owner, LockMark mark);
 
 /* Does the owner hold `tag` in a mode that covers `mode`? For asserts and for deciding whether to acquire. */
 bool lock_held(const LockOwner *owner, const LockTag *tag, LockMode mode);

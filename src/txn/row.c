@@ -94,7 +94,7 @@ static Status latch_row(Ctx *cx, RowChange *rc)
 /* What a verdict other than FREE and WAIT means for the caller. */
 static Status answer(Ctx *cx, const RowChange *rc, TxnRowResult *out_result, Tid *out_tid)
 {
-    bool rr = rc->t->isolation == TXN_REPEATABLE_READ;
+    bool rr = rc->t->isolation != TXN_READ_COMMITTED;
     if (!rc->found || rc->check.verdict == CHAIN_GONE) {
         if (rr && rc->found && rc->check.deleted_after) {
             return err_set(cx->err, ST_SERIALIZATION_FAILURE, "could not serialize access due to concurrent delete");

@@ -45,6 +45,8 @@ void stress_config(uint64_t seed, StressConfig *out)
     /* Hardly more than the chunks that writers fill: the others go to the file. */
     out->small_chunks = rng_below(&r, 2) == 0;
     out->txn.undo_memory_bytes = out->small_chunks ? (out->threads + 2) * (UNDO_CHUNK_BYTES + 64) : 64u << 20;
+    out->serializable = 450 * (unsigned)rng_below(&r, 3);
+    out->txn.read_set_bytes = rng_below(&r, 3) == 0 ? 2048 : 1u << 20;
 }
 
 Stress *stress_new(const StressConfig *config, const StressSink *sink)
@@ -114,7 +116,7 @@ static void worker_init(Worker *w, Stress *s, unsigned number)
     ctx_init(&w->cx, &w->err, s->budget, &w->arena);
     w->cx.intr = &w->intr;
     w->scan = model_alloc(&s->model, sizeof *w->scan);
-    w->log.budget = w->locks.budget = w->found.budget = &s->model.budget;
+    w->log.budget = w->locks.budget = w->found.budget = w->reads.budget = &s->model.budget;
     u64map_init(&w->seen, &s->model.budget);
 }
 
@@ -124,6 +126,7 @@ static void worker_done(Worker *w)
     VEC_DONE(&w->log);
     VEC_DONE(&w->locks);
     VEC_DONE(&w->found);
+    VEC_DONE(&w->reads);
     u64map_done(&w->seen);
     arena_done(&w->arena);
 }
@@ -268,9 +271,10 @@ static void run_txn(Worker *w)
     uint64_t x = rng_below(&w->rng, 1000);
     TxnKind kind = x < w->s->config.ddl ? KIND_DDL : x < 750 ? KIND_WRITER : x < 900 ? KIND_READER : KIND_LONG_READER;
     bool repeatable = kind == KIND_LONG_READER || (kind != KIND_DDL && rng_below(&w->rng, 3) == 0);
+    bool serializable = kind != KIND_DDL && rng_below(&w->rng, 1000) < w->s->config.serializable;
+    TxnIsolation isolation = serializable ? TXN_SERIALIZABLE : repeatable ? TXN_REPEATABLE_READ : TXN_READ_COMMITTED;
     bool ok;
-    Status st =
-        worker_begin(w, repeatable ? TXN_REPEATABLE_READ : TXN_READ_COMMITTED, kind == KIND_READER && x % 2 == 0);
+    Status st = worker_begin(w, isolation, kind == KIND_READER && x % 2 == 0);
     if (st != ST_OK) {
         worker_judge(w, st, "beginning");
         return;

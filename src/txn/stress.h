@@ -19,14 +19,15 @@ typedef struct Stress Stress;
 typedef struct StressConfig {
     uint64_t seed;
     unsigned threads;
-    unsigned txns;     /* per thread and run */
-    unsigned tables;   /* at a time, 1..STRESS_TABLES_MAX */
-    unsigned keys;     /* unique keys of a table: about as many rows */
-    unsigned ddl;      /* chance of a transaction that changes tables, in 1/1000 */
-    bool long_values;  /* some go to overflow chains of several pages */
-    bool faults;       /* errors of memory and disk are expected: the transaction is given up */
-    bool small_chunks; /* of undo: many of them, so that some are spilled */
-    bool cross_check;  /* optimistic index look-ups are repeated under latches */
+    unsigned txns;         /* per thread and run */
+    unsigned tables;       /* at a time, 1..STRESS_TABLES_MAX */
+    unsigned keys;         /* unique keys of a table: about as many rows */
+    unsigned ddl;          /* chance of a transaction that changes tables, in 1/1000 */
+    unsigned serializable; /* chance that any other is SERIALIZABLE, in 1/1000 */
+    bool long_values;      /* some go to overflow chains of several pages */
+    bool faults;           /* errors of memory and disk are expected: the transaction is given up */
+    bool small_chunks;     /* of undo: many of them, so that some are spilled */
+    bool cross_check;      /* optimistic index look-ups are repeated under latches */
     StoreConfig store;
     TxnConfig txn;
 } StressConfig;

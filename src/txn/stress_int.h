@@ -66,6 +66,7 @@ typedef struct StressCommit {
     _Atomic(struct StressCommit *) next;
     uint64_t ts;
     uint64_t lsn;
+    bool validated;
     size_t n;
     StressWrite writes[];
 } StressCommit;
@@ -76,6 +77,7 @@ typedef struct ModelVersion {
     uint64_t lsn;
     bool deleted;
     bool moved;
+    bool validated; /* its commit was */
     StressRow row;
 } ModelVersion;
 
@@ -227,7 +229,8 @@ typedef struct Worker {
     SlotUse use[STRESS_TABLES_MAX];
     VEC(StressWrite) log;
     VEC(HeldLock) locks;
-    VEC(FoundRow) found; /* by the last read */
+    VEC(FoundRow) found;          /* by the last read */
+    VEC(struct StressRead) reads; /* at SERIALIZABLE */
     U64Map seen;
     uint64_t met_ts, met_lsn; /* newest commit whose changes it has read */
 } Worker;
@@ -266,6 +269,14 @@ typedef struct StressFilter {
     unsigned n_preds;
 } StressFilter;
 
+typedef struct KeyFilter {
+    StressFilter f;
+    unsigned index;
+    bool has_lower, has_upper;
+    uint8_t lower[STRESS_KEY_MAX], upper[STRESS_KEY_MAX];
+    uint32_t lower_len, upper_len;
+} KeyFilter;
+
 /* What the transaction must see of a row now. Model locked. */
 typedef struct Expected {
     bool exists;
@@ -290,6 +301,19 @@ STATUS index_scan_and_compare(Worker *w, StressTable *tb, unsigned index);
 bool index_usable(const Worker *w, const StressTable *tb, unsigned index);
 /* Looks a row up by its unique key and compares. */
 STATUS find_by_a(Worker *w, StressTable *tb, uint64_t a, FoundRow *out, bool *out_found);
+
+/* ---- SERIALIZABLE (stress_serial.c) ---- */
+
+typedef struct StressRead {
+    uint64_t table;
+    KeyFilter filter; /* f.pass NULL: all rows */
+} StressRead;
+
+/* Tell engine and model of a scan (the filter may be NULL), or of an index range that led to w->found. */
+void serial_scanned(Worker *w, const StressTable *tb, const StressFilter *f);
+void serial_ranged(Worker *w, const StressTable *tb, const KeyFilter *k, const BTreeRange *range);
+/* After its commit at ts: each read gives just before it what it gave at the snapshot. */
+void serial_check(Worker *w, uint64_t ts);
 
 /* ---- statements (stress_ops.c, stress_ddl.c) ---- */
 

@@ -150,6 +150,7 @@ static void apply_write(Model *m, const StressCommit *c, const StressWrite *w)
         v->older = head;
         v->ts = c->ts;
         v->lsn = c->lsn;
+        v->validated = c->validated;
         r->newest = head = v;
     }
     head->deleted = w->deleted;

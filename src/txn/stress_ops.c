@@ -323,7 +323,7 @@ static void check_answer(Change *c, Status st, TxnRowResult result)
     uint64_t uid = c->row.row.uid;
     uint64_t newest = newest_version(w, c->tb, uid, &deleted);
     const StressWrite *own = own_write(w, c->tb->ref.id.v, uid, UINT32_MAX);
-    if (st == ST_SERIALIZATION_FAILURE && (newest <= w->snapshot || w->isolation != TXN_REPEATABLE_READ)) {
+    if (st == ST_SERIALIZATION_FAILURE && (newest <= w->snapshot || w->isolation == TXN_READ_COMMITTED)) {
         false_answer(c, "serialization failure");
     }
     if (st != ST_OK) {
@@ -421,7 +421,7 @@ static Status change(Change *c)
         if (result == TXN_ROW_OK) {
             return note_change(c, tid);
         }
-        if (w->isolation == TXN_REPEATABLE_READ) {
+        if (w->isolation != TXN_READ_COMMITTED) {
             false_answer(c, "changed");
         }
         atomic_fetch_add_explicit(&w->s->retries, 1, memory_order_relaxed);

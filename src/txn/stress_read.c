@@ -237,6 +237,7 @@ Status scan_table(Worker *w, StressTable *tb, const StressFilter *f)
     bool more = true;
     Status st = ST_OK;
     w->found.n = 0;
+    serial_scanned(w, tb, f);
     for (uint32_t page = 0; more && st == ST_OK; page++) {
         scan_begin(w, n);
         st = txn_scan_page(&w->cx, w->t, tb->table, shape, page, f != NULL ? f->preds : NULL,
@@ -340,14 +341,6 @@ static int compare_bytes(const uint8_t *a, size_t a_len, const uint8_t *b, size_
     return d != 0 ? d : (a_len > b_len) - (a_len < b_len);
 }
 
-typedef struct KeyFilter {
-    StressFilter f;
-    unsigned index;
-    bool has_lower, has_upper;
-    uint8_t lower[STRESS_KEY_MAX], upper[STRESS_KEY_MAX];
-    uint32_t lower_len, upper_len;
-} KeyFilter;
-
 static bool pass_key(const StressFilter *f, const StressRow *r)
 {
     const KeyFilter *k = (const KeyFilter *)(const void *)f;
@@ -426,6 +419,7 @@ Status index_scan_and_compare(Worker *w, StressTable *tb, unsigned index)
     Status st = scan_range(w, tb, index, &range);
     if (st == ST_OK) {
         compare_rows(w, tb, "index scan", &k.f, false);
+        serial_ranged(w, tb, &k, &range);
     }
     return st;
 }
@@ -446,15 +440,21 @@ static void compare_absent(Worker *w, StressTable *tb, uint64_t a)
 Status find_by_a(Worker *w, StressTable *tb, uint64_t a, FoundRow *out, bool *out_found)
 {
     IndexBatch b;
-    uint8_t key[8];
+    KeyFilter k = {.f = {.pass = pass_key},
+                   .index = INDEX_A,
+                   .has_lower = true,
+                   .has_upper = true,
+                   .lower_len = 8,
+                   .upper_len = 8};
+    const BTreeBound at = {.edge = BTREE_INCLUSIVE, .key = {k.lower, 8}};
+    const BTreeRange range = {.lower = at, .upper = at};
     bool more;
-    store_be64(key, a);
+    store_be64(k.lower, a);
+    store_be64(k.upper, a);
     batch_init(&b);
     w->found.n = 0;
-    Status st = btree_lookup(&w->cx, tb->index[INDEX_A].tree, (BTreeBytes){key, 8}, &b.b, &more);
+    Status st = btree_lookup(&w->cx, tb->index[INDEX_A].tree, at.key, &b.b, &more);
     if (st == ST_OK && more) {
-        BTreeBound at = {.edge = BTREE_INCLUSIVE, .key = {key, 8}};
-        BTreeRange range = {.lower = at, .upper = at};
         st = scan_range(w, tb, INDEX_A, &range);
     } else if (st == ST_OK) {
         st = take_batch(w, tb, INDEX_A, &b);
@@ -462,6 +462,7 @@ Status find_by_a(Worker *w, StressTable *tb, uint64_t a, FoundRow *out, bool *ou
     if (st != ST_OK) {
         return st;
     }
+    serial_ranged(w, tb, &k, &range);
     unsigned n_own = 0;
     unsigned n_other = 0;
     *out_found = w->found.n > 0;

@@ -2,6 +2,7 @@
  * txn/stress_txn.c: a worker's transaction: begin, statements, savepoints, the end, and what it keeps beside the engine to be
  * able to say what it must see.
  */
+#include "txn/read_set.h"
 #include "txn/stress_int.h"
 
 /* ---- errors ---- */
@@ -142,6 +143,7 @@ static void use_publish(Worker *w, const StressCommit *c)
 Status worker_begin(Worker *w, TxnIsolation isolation, bool read_only)
 {
     w->log.n = w->locks.n = 0;
+    w->reads.n = 0;
     w->met_ts = w->met_lsn = 0;
     w->isolation = isolation;
     return txn_begin(&w->cx, w->s->ts, isolation, read_only, (int)w->number + 1, &w->t);
@@ -284,6 +286,9 @@ void worker_commit(Worker *w, bool wait)
     ASSERT(writes || w->log.n == 0);
     StressCommit *c = writes ? model_commit_new(&s->model, w->log.v, w->log.n) : NULL;
     w->t->note = c;
+    if (c != NULL) {
+        c->validated = validation_due(w->t);
+    }
     Status st = txn_commit_begin(&w->cx, w->t);
     if (st != ST_OK) {
         w->t->note = NULL;
@@ -296,6 +301,9 @@ void worker_commit(Worker *w, bool wait)
     }
     use_publish(w, c);
     Lsn gate = txn_commit_finish(&w->cx, w->t);
+    if (c != NULL && c->validated) {
+        serial_check(w, c->ts);
+    }
     count(&s->commits);
     worker_cancel(w, false);
     end(w);

@@ -7,6 +7,7 @@ void txn_config_default(TxnConfig *c)
 {
     *c = (TxnConfig){.undo_memory_bytes = 64u << 20,
                      .undo_file_bytes = UINT64_C(64) << 30,
+                     .read_set_bytes = 1u << 20,
                      .max_transactions = 4096,
                      .deadlock_timeout_us = 1000000,
                      .purge_every_us = 20000,
@@ -64,6 +65,7 @@ static void init_fields(TxnSystem *ts, Vfs *vfs, Budget *budget, Log *log, const
     ts->stated.budget = budget;
     budget_init(&ts->versions_budget, "version tables", budget, 0, BUDGET_QUANTUM);
     mutex_init(&ts->mutex, RANK_TXN_LIST);
+    mutex_init(&ts->serial_mutex, RANK_VALIDATION);
     mutex_init(&ts->free_mutex, RANK_FREE);
     mutex_init(&ts->pending_mutex, RANK_PENDING);
     mutex_init(&ts->purge_mutex, RANK_PURGE);
@@ -191,6 +193,7 @@ void txn_close(Ctx *cx, TxnSystem *ts, bool checkpoint)
     VEC_DONE(&ts->stated);
     budget_done(&ts->versions_budget);
     mutex_done(&ts->mutex);
+    mutex_done(&ts->serial_mutex);
     mutex_done(&ts->free_mutex);
     mutex_done(&ts->pending_mutex);
     mutex_done(&ts->purge_mutex);

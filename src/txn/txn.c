@@ -8,7 +8,7 @@
  * T3  Once the commit record is reserved nothing fails.
  */
 #include "txn/next.h"
-#include "txn/txn_int.h"
+#include "txn/read_set.h"
 
 enum { COMMIT_BODY_BYTES = 8, PENDING_PER_RECORD = 64, PENDING_BYTES = 24, NO_SLOT = UINT32_MAX };
 
@@ -84,6 +84,11 @@ Status txn_begin_next(Ctx *cx, TxnSystem *ts, TxnIsolation isolation, bool read_
     }
     t->isolation = isolation;
     t->read_only = read_only;
+    st = isolation == TXN_SERIALIZABLE && !read_only ? read_set_new(cx, ts, &t->reads) : ST_OK;
+    if (st != ST_OK) {
+        txn_free(t);
+        return st;
+    }
     *out_txn = t;
     return ST_OK;
 }
@@ -99,6 +104,7 @@ static void empty(Txn *t)
     TxnSystem *ts = t->ts;
     atomic_store_explicit(&ts->slots[t->slot].ts, 0, memory_order_release);
     lock_release_all(&t->locks);
+    read_set_free(ts, t->reads);
     undo_reader_done(&t->reader);
     mem_free(ts->budget, t->buf, t->buf != NULL ? 2 * HEAP_DATA_MAX : 0);
     mem_free(ts->budget, t->insert, t->insert != NULL ? sizeof *t->insert : 0);
@@ -167,6 +173,7 @@ void txn_statement(Txn *t)
 {
     if (t->snapshot == 0 || t->isolation == TXN_READ_COMMITTED) {
         snapshot_take(t);
+        t->first_snapshot = t->snapshot;
     }
     txn_next_command(t);
 }
@@ -445,6 +452,21 @@ Status log_pending(Ctx *cx, Txn *t, bool is_undo)
     return ST_OK;
 }
 
+/* Admission comes first: it may block, which the holder of serial_mutex must not. */
+static Status admit_commit(Ctx *cx, Txn *t)
+{
+    OpNeed need = {.wal_bytes = wal_record_bytes(0, COMMIT_BODY_BYTES)};
+    Status st = validation_due(t) ? validate_ahead(cx, t) : ST_OK;
+    st = st == ST_OK ? op_begin(cx, t->ts->store, &need, &t->commit_op) : st;
+    if (st == ST_OK && validation_due(t)) {
+        st = validate_last(cx, t);
+        if (st != ST_OK) {
+            op_end(&t->commit_op);
+        }
+    }
+    return st;
+}
+
 Status txn_commit_begin(Ctx *cx, Txn *t)
 {
     ASSERT(t->state == TXN_ACTIVE);
@@ -459,8 +481,7 @@ Status txn_commit_begin(Ctx *cx, Txn *t)
         st = pending_promise(cx, t->ts, t->pending.n);
     }
     if (st == ST_OK) {
-        OpNeed need = {.wal_bytes = wal_record_bytes(0, COMMIT_BODY_BYTES)};
-        st = op_begin(cx, t->ts->store, &need, &t->commit_op);
+        st = admit_commit(cx, t);
         if (st != ST_OK) {
             pending_unpromise(t->ts, t->pending.n);
         }
@@ -477,6 +498,10 @@ static uint64_t commit_point(Txn *t, WalSpace *out_space)
     TxnSystem *ts = t->ts;
     UndoHeader *h = header_of(t);
     uint64_t now = (uint64_t)os_wall_us() << 12;
+    if (validation_due(t)) {
+        h->last = t->last;
+        h->older_serial = atomic_load_explicit(&ts->newest_serial, memory_order_relaxed); /* relaxed: serial_mutex */
+    }
     SYNC_POINT("txn.before_commit_point");
     spin_lock(&ts->commit_lock);
     *out_space = wal_reserve(&t->commit_op, COMMIT_BODY_BYTES);
@@ -490,6 +515,11 @@ static uint64_t commit_point(Txn *t, WalSpace *out_space)
     }
     atomic_store_explicit(&ts->published, mine, memory_order_seq_cst);
     spin_unlock(&ts->commit_lock);
+    if (validation_due(t)) {
+        /* Release: who validates ahead, without the mutex, finds the header complete. */
+        atomic_store_explicit(&ts->newest_serial, t->header, memory_order_release);
+        validation_end(t);
+    }
     return mine;
 }
 
@@ -555,6 +585,9 @@ Status txn_abort(Ctx *cx, Txn *t)
     TxnSystem *ts = t->ts;
     Status st = ST_OK;
     if (t->state == TXN_COMMITTING && t->id.v != 0) {
+        if (validation_due(t)) {
+            validation_end(t);
+        }
         op_end(&t->commit_op);
         pending_unpromise(ts, t->pending.n);
     }
@@ -604,7 +637,11 @@ Status txn_rollback_to(Ctx *cx, Txn *t, const TxnSavepoint *sp)
         mutex_lock(&t->undo_mutex);
         t->pending.n = sp->n_pending;
         mutex_unlock(&t->undo_mutex);
-        lock_release_since(&t->locks, sp->locks);
+        if (t->reads != NULL) { /* what was read stays recorded, so the tables and indexes that it names must stay */
+            lock_release_since_but_weak(&t->locks, sp->locks);
+        } else {
+            lock_release_since(&t->locks, sp->locks);
+        }
         /* Who waits for a row or key that was given back looks again, and waits on for what was not. */
         if (t->id.v != 0) {
             lock_txn_ended(t->ts->locks, t->id);
@@ -666,6 +703,7 @@ UndoPtr undo_push(Txn *t, const UndoNew *n)
         memcpy(r + 1, n->payload, n->payload_len);
     }
     undo_publish(t->lane, r);
+    t->changed |= n->type != UNDO_LOCK;
     t->undo_bytes += r->len;
     t->last = ptr;
     return ptr;

@@ -33,8 +33,10 @@ typedef struct TxnTable TxnTable;
 /* ---- the system ---- */
 
 typedef struct TxnConfig {
-    size_t undo_memory_bytes;  /* resident undo; beyond it chunks go to the file */
-    uint64_t undo_file_bytes;  /* limit of the file; beyond it the oldest snapshot is cancelled (72000) */
+    size_t undo_memory_bytes; /* resident undo; beyond it chunks go to the file */
+    uint64_t undo_file_bytes; /* limit of the file; beyond it the oldest snapshot is cancelled (72000) */
+    size_t
+        read_set_bytes; /* of one serializable transaction's keys, and of its predicates; beyond it they are coarsened */
     uint32_t max_transactions; /* at a time */
     int64_t deadlock_timeout_us;
     int64_t purge_every_us;
@@ -94,7 +96,7 @@ void txn_stats(TxnSystem *ts, TxnStats *out);
 
 /* ---- transactions ---- */
 
-typedef enum TxnIsolation { TXN_READ_COMMITTED, TXN_REPEATABLE_READ } TxnIsolation;
+typedef enum TxnIsolation { TXN_READ_COMMITTED, TXN_REPEATABLE_READ, TXN_SERIALIZABLE /* serial.h */ } TxnIsolation;
 
 /* `owner_pid` names the session in deadlock reports. */
 STATUS txn_begin(Ctx *cx, TxnSystem *ts, TxnIsolation isolation, bool read_only, int owner_pid, Txn **out_txn);
@@ -132,14 +134,17 @@ void txn_view_drop(Txn *t);                          /* of those kept one is ove
 /*
  * Ends the transaction. Commit appends the commit record and returns with *out_gate the LSN that must be durable before the
  * client may hear of it (wal_wait, wal_on_durable); LSN_NONE when nothing was written or met. It can fail only before the
- * record is appended (admission); the caller then aborts. After a successful append nothing can fail. The Txn is freed by both on success.
+ * record is appended (admission, validation); the caller then aborts. After a successful append nothing can fail. The Txn is freed by both on success.
  */
 STATUS txn_commit(Ctx *cx, Txn *t, Lsn *out_gate);
 /* Rolls back. Does not fail for disk space or memory; a failure of the log or a page (the engine stops or is read-only)
  * leaves the rest to recovery: the status says so, the Txn is freed all the same. */
 Status txn_abort(Ctx *cx, Txn *t);
 
-/* The two halves of commit, for two-phase commit and replication: between them the transaction keeps locks and undo. */
+/*
+ * The two halves of commit: between them the transaction keeps locks and undo. A serializable one also keeps all others of its level from
+ * committing, so its thread goes on to the second half, or to txn_abort, without waiting.
+ */
 STATUS txn_commit_begin(Ctx *cx, Txn *t); /* everything that can fail */
 Lsn txn_commit_finish(Ctx *cx, Txn *t);   /* cannot fail, frees t */
 

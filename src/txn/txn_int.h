@@ -74,6 +74,7 @@ typedef struct UndoHeader {
     UndoRec rec;
     _Atomic uint64_t commit_ts; /* 0 running, COMMIT_ABORTED, or when */
     uint64_t commit_lsn;        /* set before commit_ts */
+    UndoPtr last, older_serial; /* likewise, if it was validated: its newest record; the header of the one before */
 } UndoHeader;
 
 static inline const uint8_t *undo_payload(const UndoRec *r)
@@ -165,6 +166,11 @@ void undo_free_first(UndoArena *u, UndoLane *lane);
 /* Replay: the lane's last transaction, whose header is pinned, has ended, and nobody will ask for its records: they go at once. */
 void undo_rewind(UndoArena *u, UndoLane *lane, UndoPtr header);
 void undo_reader_done(UndoReader *rd);
+/* Is a record that undo_get gave in the reader's buffer, where the next one will overwrite it? */
+static inline bool undo_is_copy(const UndoReader *rd, const UndoRec *rec)
+{
+    return (uintptr_t)rec - (uintptr_t)rd->buf < UNDO_CHUNK_BYTES;
+}
 /* Bytes used in a chunk and its successor in the lane (0 = none); false: there is no such chunk. */
 bool undo_chunk_state(UndoArena *u, uint64_t id, uint32_t *out_used, uint64_t *out_next);
 static inline UndoPtr undo_ptr(uint64_t chunk, uint32_t at)
@@ -221,6 +227,7 @@ typedef struct PendingFree {
 } PendingFree;
 
 typedef enum TxnState { TXN_ACTIVE, TXN_COMMITTING, TXN_ENDED } TxnState;
+typedef struct ReadSet ReadSet;
 
 struct Txn {
     TxnSystem *ts;
@@ -230,8 +237,11 @@ struct Txn {
     TxnIsolation isolation;
     bool read_only;
     bool listed;
-    bool ended;        /* its end is published; guarded by undo_mutex */
-    uint64_t snapshot; /* 0 = none taken */
+    bool ended;              /* its end is published; guarded by undo_mutex */
+    uint64_t snapshot;       /* 0 = none taken */
+    uint64_t first_snapshot; /* above READ COMMITTED: the one of all its statements */
+    ReadSet *reads;          /* NULL: it validates nothing */
+    bool changed;            /* it has done more than lock rows, even if that was rolled back since */
     uint32_t command;
     uint32_t last_command; /* the highest so far: an older statement may be underway (txn_view_swap) */
     uint32_t kept_views;   /* while there are any the slot is not raised */
@@ -307,8 +317,10 @@ struct TxnSystem {
     uint32_t free_slot;
     _Atomic uint32_t slots_top; /* no slot at or above it was ever taken */
     _Atomic uint64_t next_txn;
-    SpinLock commit_lock;       /* RANK_COMMIT: the order of commits */
-    _Atomic uint64_t published; /* newest commit timestamp */
+    SpinLock commit_lock;           /* RANK_COMMIT: the order of commits */
+    _Atomic uint64_t published;     /* newest commit timestamp */
+    Mutex serial_mutex;             /* RANK_VALIDATION: changes of newest_serial */
+    _Atomic(UndoPtr) newest_serial; /* header of the newest commit that was validated */
     /*
      * For models in tests: called with each writer's commit under commit_lock, before its timestamp is published: in commit
      * order, and ahead of every snapshot that sees the commit. `note` is the transaction's. Stores only. Set before the first commit.

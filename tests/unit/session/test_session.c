@@ -107,7 +107,7 @@ static void blocks(void **state)
     SQL(q, "SET TRANSACTION ISOLATION LEVEL READ COMMITTED",
         "ERROR 25001: SET TRANSACTION ISOLATION LEVEL must be called before any query\n");
     SQL(q, "ROLLBACK", "ROLLBACK\n");
-    SQL(q, "BEGIN ISOLATION LEVEL SERIALIZABLE", "ERROR 0A000: isolation level SERIALIZABLE is not supported\n");
+    SQL(q, "BEGIN ISOLATION LEVEL SERIALIZABLE; COMMIT", "BEGIN\nCOMMIT\n");
     assert_int_equal(session_status(q->session), 'I');
     SQL(q, "PREPARE TRANSACTION 'x'", "ERROR 0A000: prepared transactions are not supported\n");
 }

@@ -249,9 +249,11 @@ static void a_file_is_taken_whole_or_not_at_all(void **state)
 static void what_the_server_cannot_do_is_refused(void **state)
 {
     Fixture *f = *state;
-    assert_int_equal(set(f, "default_transaction_isolation", "serializable", SETTING_SET), ST_FEATURE_NOT_SUPPORTED);
-    SHOWS("default_transaction_isolation", "read committed");
-    SET("default_transaction_isolation", "repeatable read");
+#ifndef RDB_SLOW_CHECKS
+    assert_int_equal(set(f, "debug_skip_validation", "on", SETTING_SET), ST_FEATURE_NOT_SUPPORTED);
+#endif
+    SHOWS("debug_skip_validation", "off");
+    SET("debug_skip_validation", "off");
 }
 
 static void every_allocation_may_fail(void **state)

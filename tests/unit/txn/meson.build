@@ -3,5 +3,6 @@ txn_tests = files(
   'test_lock_deadlock.c',
   'test_lock_random.c',
   'test_lock_wait.c',
+  'test_spans.c',
   'test_txn.c',
 )
