@@ -11,6 +11,7 @@
  */
 #include "access/btree_int.h"
 #include "base/map.h"
+#include "os/thread.h"
 
 enum {
     BUILD_FILL = NODE_SPACE / 10 * 9,
@@ -187,6 +188,7 @@ static Status write_node(Ctx *cx, Builder *b, Level *l, uint32_t keep, const Key
     if (st == ST_OK) {
         l->nodes++;
         b->pages++;
+        SYNC_POINT("btree.build");
         st = ctx_poll(cx);
     }
     return st;

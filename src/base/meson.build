@@ -7,6 +7,7 @@ base_sources = files(
   'mem.c',
   'metrics.c',
   'rng.c',
+  'sort.c',
   'status.c',
   'str.c',
   'work.c',

@@ -255,7 +255,7 @@ Status bind_unsupported(Binder *b, int32_t location, const char *what);
 Oid bind_stored_begin(Binder *b, Oid reader);
 /* An error inside stands at `location` of the statement (-1: nowhere). */
 STATUS bind_stored_end(Binder *b, Oid outer, Status st, int32_t location);
-STATUS bind_deeper(Binder *b); /* checks the stack */
+STATUS bind_deeper(Binder *b); /* checks the stack, and for interrupts */
 /* The statement names a column of this table (0: of none): if it also changes the table, it now needs SELECT as well. */
 STATUS bind_reads(Binder *b, Oid table, int16_t attribute);
 STATUS bind_uses(Binder *b, Oid table, int16_t attribute, AclMode mode);

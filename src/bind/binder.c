@@ -6,6 +6,7 @@
  */
 #include <stdarg.h>
 
+#include "base/work.h"
 #include "bind/query_text.h"
 #include "os/thread.h"
 
@@ -62,7 +63,8 @@ Status bind_stored_end(Binder *b, Oid outer, Status st, int32_t location)
 
 Status bind_deeper(Binder *b)
 {
-    return os_stack_ok(OS_STACK_RESERVE) ? ST_OK : err_set(b->cx->err, ST_STATEMENT_TOO_COMPLEX, NULL);
+    return os_stack_ok(OS_STACK_RESERVE) ? ctx_work(b->cx, WORK_NODE)
+                                         : err_set(b->cx->err, ST_STATEMENT_TOO_COMPLEX, NULL);
 }
 
 Status bind_new_column(Binder *b, Scope *s, RangeItem *item, const char *name, ColumnId *out_id)

@@ -2,6 +2,7 @@
  * bind/group.c: GROUP BY, grouping sets and aggregates: what stands above their operator is rewritten to name the columns that it
  * computes (parse_agg.c). Windows, which do the same, are in window.c.
  */
+#include "base/work.h"
 #include "bind/query_text.h"
 
 /* ---- replacing from the top down ---- */
@@ -290,6 +291,7 @@ static Status aggregate_column(void *arg, const Expr *e, const Expr **out)
     if (e->u.aggregate->agg != NULL && e->u.aggregate->agg->kind == 'h') {
         return bind_hypothetical(b, e, aggregate_column, g, out);
     }
+    TRY(ctx_work(b->cx, (size_t)g->aggregates.n * WORK_CACHE_MISS));
     for (uint32_t i = 0; i < g->aggregates.n; i++) {
         bool same;
         TRY(expr_equal(g->aggregates.v[i], e, b->cx->err, &same));

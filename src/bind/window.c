@@ -2,6 +2,7 @@
  * bind/window.c: window functions: the WINDOW clause, what stands after OVER, and the operators that compute the calls
  * (transformWindowDefinitions, select_active_windows).
  */
+#include "base/work.h"
 #include "bind/bind_int.h"
 #include "parse/deparse.h"
 
@@ -303,6 +304,7 @@ Status bind_window_clauses(Binder *b, Scope *s)
         WindowClause w;
         bool same = false;
         TRY(bind_clause(b, s, s->window_defs.v[i], &w));
+        TRY(ctx_work(b->cx, (size_t)i * WORK_NODE));
         for (w.same = 0; w.same < i; w.same++) {
             TRY(same_clause(b, &s->windows.v[w.same], &w, &same));
             if (same) {

@@ -9,7 +9,9 @@
  * Invariant G1: in each round rows come in the order of the batch. Rows of equal keys walk the same slots in the same rounds, so the
  * first of them makes the group and all others find it.
  */
+#include "base/work.h"
 #include "exec/collect.h"
+#include "os/thread.h"
 
 enum { SLOTS_MIN = 256, HOSTILE_GROUPS = 5 };
 
@@ -78,8 +80,14 @@ static STATUS make_room(Groups *g, uint32_t n)
     if (slots == NULL) {
         return ctx_nomem(g->tuples.op->exec->cx, bytes);
     }
+    SYNC_POINT("groups.grow");
     uint32_t mask = (uint32_t)n_slots - 1;
     for (uint32_t i = 0; i < g->tuples.count; i++) {
+        Status st = ctx_round(g->tuples.op->exec->cx, i);
+        if (st != ST_OK) {
+            mem_free(g->tuples.budget, slots, bytes);
+            return st;
+        }
         uint64_t hash = tuple_head(&g->tuples, i)->hash;
         uint32_t at = (uint32_t)hash & mask;
         while (slots[at] != 0) {

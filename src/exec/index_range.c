@@ -5,6 +5,9 @@
 
 #include <stdlib.h>
 
+#include "base/sort.h"
+#include "base/try.h"
+#include "base/work.h"
 #include "types/array.h"
 #include "types/place.h"
 
@@ -179,6 +182,7 @@ static Status add_any(Op *op, IndexRanges *r, uint32_t equal_len)
     ValueType t = value_type_of(a.elem);
     t.collation = r->index->columns[r->scan->n_equal].type.collation;
     for (uint32_t i = 0; i < a.n; i++) {
+        TRY(ctx_work(op->exec->cx, WORK_CACHE_MISS));
         if (array_is_null(&a, i)) {
             continue;
         }
@@ -196,9 +200,10 @@ static Status add_any(Op *op, IndexRanges *r, uint32_t equal_len)
     if (r->bytes.failed || r->n == 0) {
         return ST_OK;
     }
-    qsort_r(r->spans, r->n, sizeof *r->spans, compare_spans, r->bytes.p);
+    TRY(sort_array(op->exec->cx, r->spans, r->n, sizeof *r->spans, compare_spans, r->bytes.p));
     uint32_t k = 1;
     for (uint32_t i = 1; i < r->n; i++) {
+        TRY(ctx_work(op->exec->cx, WORK_CACHE_MISS));
         if (compare_spans(&r->spans[k - 1], &r->spans[i], r->bytes.p) != 0) {
             r->spans[k++] = r->spans[i];
         }

@@ -7,7 +7,10 @@
  *
  * SEMI and ANTI only note who has a partner; rows that have one do not look further, unless it is the right side's rows that count.
  */
+#include "base/try.h"
+#include "base/work.h"
 #include "exec/join.h"
+#include "os/thread.h"
 
 enum { SLOTS_MIN = 16, AHEAD = 16, SLOT_BITS = 8, SIFT_TRIAL = 16384 };
 
@@ -48,9 +51,11 @@ Status join_table_index(JoinState *s)
     if (s->bits == NULL) {
         return ctx_nomem(s->op->exec->cx, bits_bytes(s));
     }
+    SYNC_POINT("join.index");
     s->n_probed = s->n_sifted = 0;
     uint32_t mask = s->n_slots - 1;
     for (uint32_t i = s->table.count; i-- > 0;) {
+        TRY(ctx_round(s->op->exec->cx, i));
         if (i >= AHEAD) {
             __builtin_prefetch(&s->slots[(uint32_t)tuple_head(&s->table, i - AHEAD)->hash & mask], 1);
         }
@@ -64,6 +69,7 @@ Status join_table_index(JoinState *s)
         head->next = (uint32_t)s->slots[at];
         s->slots[at] = slot_of(head->hash, i);
     }
+    SYNC_POINT("join.indexed");
     return ST_OK;
 }
 

@@ -18,6 +18,7 @@
  */
 #include "base/try.h"
 #include "exec/scan.h"
+#include "os/thread.h"
 #include "storage/prefetch.h"
 
 enum {
@@ -254,6 +255,7 @@ static Status fill(Op *op, SeqScan *s)
                               (s->strings != NULL && strings + PAGE_BYTES > s->strings_room))) {
             break;
         }
+        SYNC_POINT("scan.page");
         Status st = ctx_poll(op->exec->cx);
         if (st == ST_OK) {
             StoreObject *o = txn_table_object(op->node->u.scan.relation->table);

@@ -5,10 +5,11 @@
  * cost nothing), until few are left, which are sorted by insertion. Dealing keeps the order of equal ones. What is equal in all 96
  * bits and has more bytes is merged, comparing those.
  */
+#include "base/try.h"
 #include "base/work.h"
 #include "exec/sorter.h"
 
-enum { FEW = 24, POLL_EVERY = 4096 };
+enum { FEW = 24, PIECE = 1 << 16 };
 
 static const StrView *rest_of(const Sorter *s, SortEntry e)
 {
@@ -50,9 +51,29 @@ static size_t cost_of(const Sorter *s, const SortEntry *e, uint32_t n)
 {
     size_t cost = 4 * (size_t)n;
     for (uint32_t i = 0; i < n && s->has_rest; i++) {
-        cost += rest_of(s, e[i])->len / 8;
+        cost += WORK_CACHE_MISS + rest_of(s, e[i])->len / 8;
     }
     return cost;
+}
+
+/* A pass over millions of entries is made in pieces, so that its inner loop need not poll. */
+static uint32_t piece_end(uint32_t at, uint32_t n)
+{
+    return n - at < PIECE ? n : at + PIECE;
+}
+
+static STATUS between_pieces(const Sorter *s, uint32_t n)
+{
+    return ctx_work(s->op->exec->cx, 2 * (size_t)piece_end(0, n));
+}
+
+static STATUS copy_entries(const Sorter *s, SortEntry *to, const SortEntry *from, uint32_t n)
+{
+    for (uint32_t i = 0; i < n; i = piece_end(i, n)) {
+        memcpy(to + i, from + i, (piece_end(i, n) - i) * sizeof *to);
+        TRY(between_pieces(s, n));
+    }
+    return ST_OK;
 }
 
 /* Runs of FEW are sorted and merged, back and forth between e and spare. */
@@ -87,17 +108,17 @@ static STATUS merge_rest(const Sorter *s, SortEntry *e, SortEntry *spare, uint32
         to = from;
         from = sorted;
     }
-    if (from != e) {
-        memcpy(e, from, n * sizeof *e);
-    }
-    return ST_OK;
+    return from != e ? copy_entries(s, e, from, n) : ST_OK;
 }
 
 static STATUS deal_out(const Sorter *s, SortEntry *e, SortEntry *spare, uint32_t n)
 {
     SortEntry differ = 0;
-    for (uint32_t i = 1; i < n; i++) {
-        differ |= e[i] ^ e[0];
+    for (uint32_t i = 1; i < n;) {
+        for (uint32_t end = piece_end(i, n); i < end; i++) {
+            differ |= e[i] ^ e[0];
+        }
+        TRY(between_pieces(s, n));
     }
     if (differ >> 32 == 0) {
         return s->has_rest ? merge_rest(s, e, spare, n) : ST_OK; /* otherwise they are in the order they came */
@@ -106,24 +127,29 @@ static STATUS deal_out(const Sorter *s, SortEntry *e, SortEntry *spare, uint32_t
     uint32_t top = high != 0 ? 127 - (uint32_t)__builtin_clzll(high) : 63 - (uint32_t)__builtin_clzll((uint64_t)differ);
     uint32_t shift = top >= 39 ? top - 7 : 32;
     uint32_t from[257] = {0};
-    for (uint32_t i = 0; i < n; i++) {
-        from[(uint8_t)(e[i] >> shift) + 1]++;
+    for (uint32_t i = 0; i < n;) {
+        for (uint32_t end = piece_end(i, n); i < end; i++) {
+            from[(uint8_t)(e[i] >> shift) + 1]++;
+        }
+        TRY(between_pieces(s, n));
     }
     for (uint32_t i = 0; i < 256; i++) {
         from[i + 1] += from[i];
     }
     uint32_t at[256];
     memcpy(at, from, sizeof at);
-    for (uint32_t i = 0; i < n; i++) {
-        spare[at[(uint8_t)(e[i] >> shift)]++] = e[i];
+    for (uint32_t i = 0; i < n;) {
+        for (uint32_t end = piece_end(i, n); i < end; i++) {
+            spare[at[(uint8_t)(e[i] >> shift)]++] = e[i];
+        }
+        TRY(between_pieces(s, n));
     }
-    memcpy(e, spare, n * sizeof *e);
+    TRY(copy_entries(s, e, spare, n));
     for (uint32_t i = 0; i < 256; i++) {
         uint32_t some = from[i + 1] - from[i];
         Status st = ST_OK;
         if (some > FEW) {
             st = deal_out(s, e + from[i], spare, some);
-            st = st == ST_OK && some > POLL_EVERY ? ctx_poll(s->op->exec->cx) : st;
         } else {
             insert_few(s, e + from[i], some);
             st = ctx_work(s->op->exec->cx, cost_of(s, e + from[i], some));

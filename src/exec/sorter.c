@@ -5,6 +5,7 @@
  * not even stored.
  */
 #include "exec/sorter.h"
+#include "os/thread.h"
 
 enum { ENTRIES_FIRST = 64, HOSTILE_ROWS = 50, STRINGS_CHUNK_BYTES = 4096 };
 
@@ -112,6 +113,7 @@ static STATUS sort_collected(Sorter *s)
     if (spare == NULL) {
         return no_memory(s, bytes);
     }
+    SYNC_POINT("sort.begin");
     Status st = sort_entries(s, spare);
     mem_free(&s->budget, spare, bytes);
     return st;
@@ -164,6 +166,7 @@ static STATUS cut_back(Sorter *s)
             s->columns[c] = &s->chunk->columns[c];
         }
         st = tuples_add(t, s->columns, NULL, n);
+        st = st != ST_OK ? st : ctx_poll(s->op->exec->cx);
     }
     s->n_entries = keep;
     mem_free(old.budget, old.rows, (size_t)old.capacity * old.stride);

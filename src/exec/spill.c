@@ -8,6 +8,7 @@
  * A thread gives up its run token around the file's I/O, as around any other.
  */
 #include "exec/collect.h"
+#include "os/thread.h"
 
 #include <stdio.h>
 
@@ -79,6 +80,7 @@ void spill_free(SpillFile *f)
 static STATUS write_out(SpillFile *f, const void *p, size_t bytes)
 {
     Ctx *cx = f->op->exec->cx;
+    SYNC_POINT("spill.write");
     Status st = ctx_poll(cx);
     if (st != ST_OK) {
         return st;
@@ -139,6 +141,7 @@ Status spill_read(SpillFile *f, uint64_t at, void *p, size_t bytes)
 {
     Ctx *cx = f->op->exec->cx;
     ASSERT(at + bytes <= spill_bytes(f));
+    SYNC_POINT("spill.read");
     Status st = at + bytes > f->written ? spill_flush(f) : ctx_poll(cx);
     if (st != ST_OK || bytes == 0) {
         return st;

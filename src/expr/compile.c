@@ -6,6 +6,8 @@
  */
 #include "base/map.h"
 #include "base/rng.h"
+#include "base/try.h"
+#include "base/work.h"
 #include "expr/eval_int.h"
 
 enum { NO_STEP = UINT32_MAX };
@@ -240,6 +242,7 @@ static Status compile(Compiler *c, const Expr *e, uint32_t depth, uint32_t *out)
     if (!os_stack_ok(OS_STACK_RESERVE)) {
         return err_set(c->cx->err, ST_STATEMENT_TOO_COMPLEX, NULL);
     }
+    TRY(ctx_work(c->cx, WORK_NODE));
     e = worker(e);
     uint32_t bound = e->kind == EXPR_CASE_VALUE     ? c->case_value
                      : e->kind == EXPR_DOMAIN_VALUE ? c->domain_value

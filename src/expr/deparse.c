@@ -4,6 +4,8 @@
  */
 #include "expr/deparse.h"
 
+#include "base/try.h"
+#include "base/work.h"
 #include "expr/expr_int.h"
 #include "os/thread.h"
 #include "parse/keywords.h"
@@ -824,6 +826,7 @@ static Status put(Deparse *d, const Expr *e, bool show_implicit)
     if (!os_stack_ok(OS_STACK_RESERVE)) {
         return err_set(d->cx->err, ST_STATEMENT_TOO_COMPLEX, NULL);
     }
+    TRY(ctx_work(d->cx, WORK_NODE));
     e = shown(e);
     switch ((ExprKind)e->kind) {
     case EXPR_CONST: return put_const(d, e, true);

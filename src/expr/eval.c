@@ -1,6 +1,8 @@
 /*
  * expr/eval.c: states, and the evaluation of steps that do the same for every row they are asked for (see eval.h).
  */
+#include "base/try.h"
+#include "base/work.h"
 #include "expr/eval_int.h"
 #include "types/record.h"
 
@@ -374,6 +376,7 @@ Status step_eval(ExprState *s, uint32_t id, const uint16_t *sel, uint32_t n, con
         if (UNLIKELY(t->nargs > 0 && !os_stack_ok(OS_STACK_RESERVE))) {
             return err_set(s->cx->err, ST_STATEMENT_TOO_COMPLEX, NULL);
         }
+        TRY(ctx_work(s->cx, 16 * (size_t)n + WORK_CACHE_MISS)); /* an expression can have thousands of steps */
         Status st = t->row_free ? eval_row_free(s, id, sel) : dispatch(s, id, sel, n);
         if (st != ST_OK) {
             return st;

@@ -20,7 +20,7 @@ static bool is_external(Status st)
 {
     return st == ST_OUT_OF_MEMORY || st == ST_STATEMENT_TOO_COMPLEX || st == ST_QUERY_CANCELED ||
            st == ST_ADMIN_SHUTDOWN || st == ST_CRASH_SHUTDOWN || st == ST_SNAPSHOT_TOO_OLD ||
-           st == ST_LOCK_NOT_AVAILABLE;
+           st == ST_LOCK_NOT_AVAILABLE || st == ST_TRANSACTION_TIMEOUT;
 }
 
 static Status copy_value(const ExprBuilder *b, const Vector *v, const ExprValue **out)
@@ -79,6 +79,7 @@ Status expr_evaluate(const ExprBuilder *b, const SessionFacts *facts, const Expr
     arena_init(&arena, b->cx->budget, 4096);
     ctx_init(&cx, err, b->cx->budget, &arena);
     cx.intr = b->cx->intr;
+    atomic_init(&cx.intr_masked, atomic_load(&b->cx->intr_masked));
     *out_value = NULL;
     Status st = run(b, &cx, &arena, facts, e, out_value);
     *out_failed = st != ST_OK && !is_external(st);

@@ -10,6 +10,7 @@
  * Parameters are unknown.
  */
 #include "base/try.h"
+#include "base/work.h"
 #include "expr/fold.h"
 #include "expr/pred.h"
 #include "os/thread.h"
@@ -207,6 +208,7 @@ Status expr_implies(const ExprBuilder *b, const Expr *const *conds, uint32_t n, 
     if (!os_stack_ok(OS_STACK_RESERVE)) {
         return err_set(b->cx->err, ST_STATEMENT_TOO_COMPLEX, NULL);
     }
+    TRY(ctx_work(b->cx, WORK_NODE));
     *out = expr_is_true(part);
     if (part->kind == EXPR_AND) {
         *out = true;

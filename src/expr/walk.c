@@ -1,6 +1,8 @@
 /*
  * expr/walk.c: walking, rewriting and comparing trees (see expr.h).
  */
+#include "base/try.h"
+#include "base/work.h"
 #include "expr/expr_int.h"
 #include "os/thread.h"
 
@@ -47,6 +49,7 @@ Status expr_rewrite(const ExprBuilder *b, const Expr *e, ExprRewriteFn *fn, void
     if (!os_stack_ok(OS_STACK_RESERVE)) {
         return too_deep(b->cx->err);
     }
+    TRY(ctx_work(b->cx, WORK_NODE));
     const Expr *with = e;
     if (e->nargs > 0) {
         const Expr **args = ARENA_ARRAY(b->arena, const Expr *, e->nargs);

@@ -6,6 +6,7 @@
  */
 #include <string.h>
 
+#include "base/work.h"
 #include "net/server_int.h"
 
 /* How a column's values are written. */
@@ -188,7 +189,9 @@ Status rows_send(Connection *c, const LogicalColumns *columns, const RowFormats 
     Lsn gate = session_gate(c->session);
     Status st = ST_OK;
     for (uint32_t i = 0; i < chunk_rows(chunk) && st == ST_OK; i++) {
+        uint64_t queued = outq_queued_bytes(&c->out);
         st = send_row(c, &fx, columns, forms, chunk, sel_row(chunk->sel, i), gate);
+        st = st != ST_OK ? st : ctx_work(cx, 4 * (outq_queued_bytes(&c->out) - queued));
         /* A chunk of long values may be larger than the queue should get: send as we go. */
         if (outq_queued_bytes(&c->out) >= SEND_BYTES) {
             connection_flush(c, false);

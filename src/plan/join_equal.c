@@ -5,6 +5,7 @@
  * Columns that equalities tie together are a *class*. All pairs of them from different leaves get a condition, and any one of those
  * is enough to join two sides: within each side the class's columns are equal already (join_next_edge).
  */
+#include "base/work.h"
 #include "plan/join.h"
 
 bool join_is_equality(const Expr *e)
@@ -178,6 +179,7 @@ static Status imply_equalities(Group *g)
         const uint32_t first = g->edges.n;
         for (uint32_t k = i; k < m.n && class != 0; k++) {
             for (uint32_t j = k + 1; j < m.n && size > 2 && m.v[k].class == class; j++) {
+                TRY(ctx_work(g->p->cx, (size_t)g->edges.n * WORK_CACHE_MISS));
                 TRY(m.v[j].class == class ? tie(g, &m.v[k], &m.v[j], n_classes) : ST_OK);
             }
             m.v[k].class = m.v[k].class == class ? 0 : m.v[k].class;

@@ -7,6 +7,8 @@
  */
 #include <math.h>
 
+#include "base/work.h"
+#include "os/thread.h"
 #include "plan/join.h"
 
 enum { LEAVES_EXACT = 10 };
@@ -84,6 +86,7 @@ static Status best_of(Group *g, JoinTree *trees, uint64_t set)
         const JoinTree *a = &trees[left];
         const JoinTree *b = &trees[set & ~left];
         if (a->leaves != 0 && b->leaves != 0 && (a->near & b->leaves) != 0 && may_join(g, a, b)) {
+            TRY(ctx_work(g->p->cx, WORK_NODE + g->edges.n));
             TRY(join_price(g, a, b, t));
         }
     }
@@ -132,6 +135,7 @@ static Status best_next(Group *g, const JoinTree *have, const JoinTree *leaves, 
         if (!candidate || !may_join(g, have, &leaves[i])) {
             continue;
         }
+        TRY(ctx_work(g->p->cx, WORK_NODE + g->edges.n));
         TRY(join_price(g, have, &leaves[i], &t));
         if (out->leaves == 0 || t.cost.rows < out->cost.rows ||
             (t.cost.rows == out->cost.rows && t.cost.total < out->cost.total)) {
@@ -166,6 +170,7 @@ static Status leaf_by_leaf(Group *g, const JoinTree **out)
 
 Status join_order(Group *g, const JoinTree **out)
 {
+    SYNC_POINT("plan.join_order");
     *out = NULL;
     connect(g);
     if (g->n <= LEAVES_EXACT) {

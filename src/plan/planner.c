@@ -1,6 +1,7 @@
 /*
  * plan/planner.c: the planner's frame: a plan, its life, memory.
  */
+#include "base/work.h"
 #include "os/thread.h"
 #include "plan/plan_int.h"
 
@@ -53,7 +54,8 @@ Status plan_new_column(Planner *p, ColumnId *out)
 
 Status plan_deeper(const Planner *p)
 {
-    return os_stack_ok(OS_STACK_RESERVE) ? ST_OK : err_set(p->cx->err, ST_STATEMENT_TOO_COMPLEX, NULL);
+    return os_stack_ok(OS_STACK_RESERVE) ? ctx_work(p->cx, WORK_NODE)
+                                         : err_set(p->cx->err, ST_STATEMENT_TOO_COMPLEX, NULL);
 }
 
 /* What the client sees, in the representations that the root's chunks have. */

@@ -13,6 +13,7 @@
 #include <stdlib.h>
 
 #include "base/rng.h"
+#include "base/sort.h"
 #include "session/core.h"
 #include "session/ddl_int.h"
 #include "txn/give_way.h"
@@ -43,8 +44,9 @@ static void offer(Chosen *c, Rng *rng, Tid tid)
     }
 }
 
-static int compare_tids(const void *a, const void *b)
+static int compare_tids(const void *a, const void *b, void *arg)
 {
+    (void)arg;
     const Tid *x = a;
     const Tid *y = b;
     return (x->v > y->v) - (x->v < y->v);
@@ -97,7 +99,7 @@ static Status choose_rows(Ddl *d, const CatRelation *rel, uint32_t pages, uint32
             read++;
         }
     }
-    qsort(out->tids, out->n, sizeof *out->tids, compare_tids);
+    TRY(sort_array(d->cx, out->tids, out->n, sizeof *out->tids, compare_tids, NULL));
     out->table_rows = read > 0 ? floor(out->seen / read * pages + 0.5) : 0;
     return ST_OK;
 }

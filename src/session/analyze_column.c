@@ -7,7 +7,10 @@
 #include <math.h>
 #include <stdlib.h>
 
+#include "base/sort.h"
 #include "base/try.h"
+#include "base/work.h"
+#include "os/thread.h"
 #include "types/array.h"
 #include "types/numeric.h"
 
@@ -45,9 +48,10 @@ static void note_common(Runs *t, Run run, uint32_t most)
     t->common[i] = run;
 }
 
-static void count_runs(const Sample *s, Runs *t)
+static Status count_runs(Ctx *cx, const Sample *s, Runs *t)
 {
     for (uint32_t i = 0, first = 0; i < s->n; i++) {
+        TRY(ctx_work(cx, WORK_CACHE_MISS));
         t->products += (double)i * s->values[i].number;
         if (i + 1 < s->n && type_cmp(s->type, s->values[i].value, s->values[i + 1].value) == 0) {
             continue;
@@ -60,6 +64,7 @@ static void count_runs(const Sample *s, Runs *t)
             note_common(t, run, s->target);
         }
     }
+    return ST_OK;
 }
 
 /* How many different values the whole table has (Haas and Stokes 1998, their Duj1 estimator). */
@@ -212,8 +217,10 @@ Status analyze_column(Ctx *cx, Sample *s, CatStatistics *out)
         out->distinct = s->n == 0 ? -1 + out->null_fraction : 0;
         return ST_OK;
     }
-    qsort_r(s->values, s->n, sizeof *s->values, compare_values, (void *)(uintptr_t)s->type);
-    count_runs(s, &t);
+    SYNC_POINT("analyze.sort");
+    TRY(sort_array(cx, s->values, s->n, sizeof *s->values, compare_values, (void *)(uintptr_t)s->type));
+    SYNC_POINT("analyze.sorted");
+    TRY(count_runs(cx, s, &t));
     out->distinct = (float)estimate_distinct(s, &t, out->null_fraction);
     bool complete = t.n_common == t.distinct && s->too_long == 0 && out->distinct > 0;
     t.n_common = complete ? t.n_common : significant(s, &t, out);

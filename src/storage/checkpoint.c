@@ -189,27 +189,33 @@ Status checkpoint_run(Ctx *cx, Store *s)
     return st;
 }
 
+enum { INTERRUPT_LOOK_US = 20 * 1000 };
+
 Status store_checkpoint(Ctx *cx, Store *s)
 {
     if (writer_is_caller(cx, s)) {
         atomic_fetch_add_explicit(&s->checkpoint_wanted, 1, memory_order_acq_rel);
         return checkpoint_run(cx, s);
     }
+    SYNC_POINT("checkpoint.wait");
     ctx_wait_begin(cx, WAIT_CHECKPOINT);
     mutex_lock(&s->job_mutex);
     /* Before asking: the answer may be there before we look. */
     uint64_t errors = s->checkpoint_errors;
     uint64_t mine = atomic_fetch_add_explicit(&s->checkpoint_wanted, 1, memory_order_acq_rel) + 1;
     cond_signal(&s->writer_cond);
-    while (atomic_load_explicit(&s->checkpoint_done, memory_order_acquire) < mine && s->checkpoint_errors == errors &&
-           !store_failed(s) && !atomic_load_explicit(&s->read_only, memory_order_acquire)) {
-        (void)cond_wait_for(&s->checkpoint_cond, &s->job_mutex, 100000);
+    Status st = ST_OK;
+    while (st == ST_OK && atomic_load_explicit(&s->checkpoint_done, memory_order_acquire) < mine &&
+           s->checkpoint_errors == errors && !store_failed(s) &&
+           !atomic_load_explicit(&s->read_only, memory_order_acquire)) {
+        (void)cond_wait_for(&s->checkpoint_cond, &s->job_mutex, INTERRUPT_LOOK_US);
+        st = ctx_interrupted(cx); /* ends the wait; the checkpoint goes on */
     }
     bool done = atomic_load_explicit(&s->checkpoint_done, memory_order_acquire) >= mine;
     mutex_unlock(&s->job_mutex);
     ctx_wait_end(cx);
-    if (done) {
-        return ST_OK;
+    if (done || st != ST_OK) {
+        return st;
     }
     return store_failed(s) || atomic_load_explicit(&s->read_only, memory_order_acquire)
                ? store_failed_error(s, cx->err)

@@ -107,6 +107,7 @@ static Status admission_wait(Ctx *cx, Store *s)
     if (!pool_admits(s)) {
         writer_kick(s);
     }
+    SYNC_POINT("op.no_room");
     ctx_wait_begin(cx, WAIT_ROOM);
     mutex_lock(&s->wal.wait_mutex);
     atomic_fetch_add_explicit(&s->wal.room_waiters, 1, memory_order_relaxed);

@@ -6,6 +6,8 @@
  */
 #include <math.h>
 
+#include "base/try.h"
+#include "base/work.h"
 #include "types/agg_int.h"
 #include "types/array.h"
 #include "types/datetime_fn.h"
@@ -228,6 +230,7 @@ static Status mode_final(FnCtx *fx, const AggCall *c, const void *state, Arena *
     uint32_t first = 0;
     *out_null = !s->started;
     for (uint32_t i = 0; s->started && i < s->values.n; i++) {
+        TRY(ctx_round(fx->cx, i));
         first = type_cmp(&c->args[0], value_at(s, first), value_at(s, i)) == 0 ? first : i;
         if (i - first + 1 > best_count) {
             best = first;

@@ -354,6 +354,7 @@ static Status any_one_row(FnCtx *fx, const FnCall *inner, const Vector *scalar, 
         }
         const Vector *const pair[2] = {&one, &elems};
         st = fn_invoke(&ix, inner, pair, NULL, n, &result);
+        st = st != ST_OK ? st : ctx_work(fx->cx, 2 * (size_t)n + 32);
         for (uint32_t i = 0; i < n && st == ST_OK; i++) {
             have = fold3(have, vec_is_null(&result, i) ? 2 : *(uint8_t *)vec_at(&result, i), all);
         }
@@ -387,6 +388,7 @@ static Status any_constant(FnCtx *fx, const FnCall *inner, const Vector *scalar,
         vec_reset(&result);
         const Vector *const pair[2] = {scalar, &elem};
         st = fn_invoke(&ix, inner, pair, sel, n, &result);
+        st = st != ST_OK ? st : ctx_work(fx->cx, 2 * (size_t)n + 32);
         for (uint32_t i = 0; i < n && st == ST_OK; i++) {
             uint32_t row = sel_row(sel, i);
             have[row] = fold3(have[row], vec_is_null(&result, row) ? 2 : *(uint8_t *)vec_at(&result, row), all);

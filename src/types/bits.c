@@ -6,6 +6,7 @@
  */
 #include <stdio.h>
 
+#include "base/try.h"
 #include "types/io.h"
 #include "types/kernels.h"
 
@@ -40,6 +41,7 @@ static Status bits_new(FnCtx *fx, Arena *heap, int64_t n, uint8_t **out)
         return err_set(fx->cx->err, ST_PROGRAM_LIMIT_EXCEEDED, "bit string length exceeds the maximum allowed (%d)",
                        BITS_MAX);
     }
+    TRY(ctx_work(fx->cx, (size_t)n)); /* for what the caller is about to do */
     char *p = heap_bytes(heap, HEAD + byte_count(n));
     if (p == NULL) {
         return ctx_nomem(fx->cx, byte_count(n));
@@ -157,12 +159,14 @@ Status bits_in(FnCtx *fx, const ValueType *t, Str text, Arena *heap, StrView *ou
     return st;
 }
 
-void bits_out(const StrView *v, StrBuf *sb)
+Status bits_out(FnCtx *fx, const StrView *v, StrBuf *sb)
 {
     const Bits b = bits_of(v);
     for (int32_t i = 0; i < b.n; i++) {
+        TRY(ctx_round(fx->cx, (size_t)i));
         strbuf_putc(sb, bit_at(b, i) ? '1' : '0');
     }
+    return ST_OK;
 }
 
 Status bits_recv(FnCtx *fx, const ValueType *t, Str bytes, Arena *heap, StrView *out)
@@ -366,23 +370,23 @@ KERNEL3(k_overlay_all, StrView, StrView, int32_t, StrView,
         FAIL_IF(overlay(fx, &a, &b, c, bits_of(&b).n, &out->heap, &r));)
 
 /* Where `wanted` begins in b, from 1; 0: nowhere. */
-static int32_t find(Bits b, Bits wanted)
+static Status find(FnCtx *fx, Bits b, Bits wanted, int32_t *out)
 {
-    if (b.n == 0 || wanted.n > b.n) {
-        return 0;
-    }
-    for (int32_t at = 0; at <= b.n - wanted.n; at++) {
+    for (int32_t at = 0; b.n > 0 && at <= b.n - wanted.n; at++) {
         int32_t k = 0;
         while (k < wanted.n && bit_at(b, at + k) == bit_at(wanted, k)) {
             k++;
         }
         if (k == wanted.n) {
-            return at + 1;
+            *out = at + 1;
+            return ST_OK;
         }
+        TRY(ctx_work(fx->cx, (size_t)k + 1));
     }
-    return 0;
+    *out = 0;
+    return ST_OK;
 }
-KERNEL2(k_position, StrView, StrView, int32_t, r = find(bits_of(&a), bits_of(&b));)
+KERNEL2(k_position, StrView, StrView, int32_t, FAIL_IF(find(fx, bits_of(&a), bits_of(&b), &r));)
 
 KERNEL1(k_length, StrView, int32_t, r = bits_of(&a).n;)
 KERNEL1(k_octets, StrView, int32_t, r = (int32_t)byte_count(bits_of(&a).n);)

@@ -14,7 +14,20 @@ static Status digest(FnCtx *fx, Arena *heap, const EVP_MD *kind, Str s, StrView 
 {
     unsigned char bytes[EVP_MAX_MD_SIZE];
     unsigned n = 0;
-    if (EVP_Digest(s.p, s.len, bytes, &n, kind, NULL) != 1) {
+    Status st = ST_OK;
+    EVP_MD_CTX *hash = EVP_MD_CTX_new();
+    bool ok = hash != NULL && EVP_DigestInit_ex(hash, kind, NULL) == 1;
+    while (ok && st == ST_OK && s.len > 0) {
+        Str piece = next_piece(&s);
+        ok = EVP_DigestUpdate(hash, piece.p, piece.len) == 1;
+        st = ctx_work(fx->cx, piece.len);
+    }
+    ok = ok && EVP_DigestFinal_ex(hash, bytes, &n) == 1;
+    EVP_MD_CTX_free(hash);
+    if (st != ST_OK) {
+        return st;
+    }
+    if (!ok) {
         return err_set(fx->cx->err, ST_INTERNAL, "could not compute %s hash", EVP_MD_get0_name(kind));
     }
     return heap_str(heap, (const char *)bytes, n, out) ? ST_OK : ctx_nomem(fx->cx, n);

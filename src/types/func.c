@@ -210,6 +210,7 @@ KERNEL_FN(k_io_cast)
         if (st == ST_OK) {
             st = type_in(fx, to, strbuf_str(&text), &out->heap, vec_at(out, row));
         }
+        st = st != ST_OK ? st : ctx_work(fx->cx, 4 * text.len);
         if (st != ST_OK) {
             fx->error_row = row;
         }

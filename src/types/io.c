@@ -581,7 +581,7 @@ Status type_out(FnCtx *fx, const ValueType *t, const void *v, StrBuf *sb)
     case OID_INET:
     case OID_CIDR: inet_out(t, v, sb); return ST_OK;
     case OID_BIT:
-    case OID_VARBIT: bits_out(v, sb); return ST_OK;
+    case OID_VARBIT: return bits_out(fx, v, sb);
     case OID_INT2VECTOR:
     case OID_OIDVECTOR: return vector_out(v, sb);
     case OID_DATE: return date_out(fx, t, v, sb);

@@ -24,7 +24,7 @@ STATUS json_check(Ctx *cx, Str text); /* json.c: 22P02 unless it is json */
 /* bits.c: bit and bit varying */
 STATUS bits_in(FnCtx *fx, const ValueType *t, Str text, Arena *heap, StrView *out);
 STATUS bits_recv(FnCtx *fx, const ValueType *t, Str bytes, Arena *heap, StrView *out);
-void bits_out(const StrView *value, StrBuf *sb); /* the binary form is the value itself */
+STATUS bits_out(FnCtx *fx, const StrView *value, StrBuf *sb); /* the binary form is the value itself */
 CompareFn bits_compare;
 FnKernel k_bits_typmod;
 FnKernel *bits_from_number(Oid from); /* of int4 or int8: to as many bits as the result's typmod says */

@@ -1,6 +1,8 @@
 /*
  * types/json_make.c: objects out of arrays of text; json without its nulls.
  */
+#include "base/try.h"
+#include "base/work.h"
 #include "os/thread.h"
 #include "types/array.h"
 #include "types/json.h"
@@ -148,6 +150,7 @@ static Status strip(FnCtx *fx, Str text, StrBuf *out)
     if (!os_stack_ok(OS_STACK_RESERVE)) {
         return err_set(fx->cx->err, ST_STATEMENT_TOO_COMPLEX, NULL);
     }
+    TRY(ctx_work(fx->cx, 64));
     Strip s = {.fx = fx, .out = out, .object = first == '{'};
     strbuf_putc(out, first);
     Status st = json_members(fx->cx, text, strip_member, &s);

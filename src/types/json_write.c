@@ -1,6 +1,8 @@
 /*
  * types/json_write.c: any value as json (datum_to_json). Names of a record's fields come from its type, or from the record itself (record.h).
  */
+#include "base/try.h"
+#include "base/work.h"
 #include "os/thread.h"
 #include "types/array.h"
 #include "types/io.h"
@@ -104,6 +106,7 @@ Status json_put_value(FnCtx *fx, const ValueType *t, const void *v, bool pretty,
     if (!os_stack_ok(OS_STACK_RESERVE)) {
         return err_set(fx->cx->err, ST_STATEMENT_TOO_COMPLEX, NULL);
     }
+    TRY(ctx_work(fx->cx, 64));
     if (t->oid == OID_BOOL) {
         strbuf_puts(out, *(const uint8_t *)v ? "true" : "false");
         return ST_OK;

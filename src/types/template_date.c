@@ -3,6 +3,7 @@
  */
 #include "types/template_date.h"
 
+#include "base/try.h"
 #include "types/datetime.h"
 #include "types/kernels.h"
 
@@ -143,6 +144,7 @@ Status date_template_parse(FnCtx *fx, Str s, DateTemplate *out)
         return ctx_nomem(fx->cx, s.len * sizeof *items);
     }
     for (size_t at = 0; at < s.len;) {
+        TRY(ctx_round(fx->cx, n));
         uint8_t prefix = prefix_or_suffix(s, at, true);
         TemplateItem *item = &items[n];
         *item = (TemplateItem){.kind = ITEM_FIELD, .flags = prefix};
@@ -440,6 +442,7 @@ static Status to_char_row(FnCtx *fx, Oid type, const void *v, Str text, StrBuf *
     Status st = date_template_parse(fx, text, &t);
     st = st != ST_OK ? st : moment_of(fx, type, v, &m);
     for (uint32_t i = 0; i < t.n && st == ST_OK; i++) {
+        TRY(ctx_work(fx->cx, 64));
         if (t.items[i].kind == ITEM_FIELD) {
             st = put_field(fx, out, &t.items[i], &m);
         } else {

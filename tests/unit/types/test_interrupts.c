@@ -78,6 +78,9 @@ static const Case cases[] = {
     {"numeric_mul", 2, {NUMBERS}, {{"7", 60000}, {"9", 60000}}},
     {"numeric_div", 2, {NUMBERS}, {{"7", 120000}, {"9", 60000}}},
     {"numeric_mod", 2, {NUMBERS}, {{"7", 120000}, {"9", 60000}}},
+    {"sha256", 1, {OID_BYTEA}, {{"x", 4 * MB}}},
+    {"to_char", 2, {OID_INTERVAL, OID_TEXT}, {{"1 day", 1}, {"DD", 100000}}},
+    {"position", 2, {OID_BIT, OID_BIT}, {{"1", 2 * MB}, {"110", 1}}},
     {"factorial", 1, {OID_INT8}, {{"20000", 1}}},
 };
 
