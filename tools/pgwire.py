@@ -43,6 +43,7 @@ class Connection:
         self.buffer = self.sock.makefile("rb", 1 << 16)
         self.parameters = {}
         self.pid = 0
+        self.cancel_key = b""
         self.status = "I"
         self.on_notice = None  # called with the fields of a NoticeResponse
         self.on_notification = None  # called with the sender's pid, the channel and the payload
@@ -86,6 +87,7 @@ class Connection:
                 self.parameters[name.decode()] = value.decode()
             elif kind == b"K":
                 self.pid = struct.unpack("!i", body[:4])[0]
+                self.cancel_key = body
             elif kind == b"E":
                 fields = self._fields(body)
                 raise (NotNow if fields.get("C") == "57P03" else PgError)(fields)
@@ -140,6 +142,10 @@ class Connection:
             self._send(b"Q", (sql if isinstance(sql, bytes) else sql.encode()) + b"\0")
         except BrokenPipeError:
             pass  # the server may have said why it left, and that can still be read
+        return self.read_results(data)
+
+    def read_results(self, data=None):
+        """The second half of query, for what has been sent already."""
         results, error, current = [], None, None
         while True:
             kind, body = self._receive()
@@ -202,6 +208,13 @@ class Connection:
                 row.append(body[at:at + length])
                 at += length
         return row
+
+    def cancel(self):
+        """Sends a CancelRequest on a connection of its own, and waits until the server has acted on it."""
+        with socket.socket(self.sock.family) as other:
+            other.connect(self.sock.getpeername())
+            other.sendall(struct.pack("!ii", 8 + len(self.cancel_key), 80877102) + self.cancel_key)
+            other.recv(1)
 
     def close(self):
         try:

@@ -9,12 +9,14 @@
 #define RDB_BASE_TALLY_H
 
 #include <stdatomic.h>
+#include <stdbool.h>
 #include <stdint.h>
 
 /* What a thread waits for. */
 typedef enum WaitEvent {
     WAIT_NONE,
-    WAIT_CLIENT, /* for what it sends next */
+    WAIT_CLIENT,       /* for what it sends next */
+    WAIT_CLIENT_WRITE, /* for it to read what it was sent */
     WAIT_LOCK_TABLE,
     WAIT_LOCK_ROW,
     WAIT_LOCK_TRANSACTION,
@@ -28,8 +30,15 @@ typedef enum WaitEvent {
     WAIT_SPILL_READ,
     WAIT_SPILL_WRITE,
     WAIT_SLEEP,
+    WAIT_SESSION_END, /* of another one, which was told to end */
     WAIT_EVENTS
 } WaitEvent;
+
+/* Is it a wait in the lock manager? These stand together above. */
+static inline bool wait_is_for_lock(WaitEvent event)
+{
+    return event >= WAIT_LOCK_TABLE && event < WAIT_ROOM;
+}
 
 typedef enum CountKind {
     COUNT_COMMITS,

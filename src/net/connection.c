@@ -56,9 +56,7 @@ void connection_poke(Connection *c, uint32_t bits)
 
 void connection_interrupted(void *owner, uint32_t bits)
 {
-    if ((bits & (INTR_TERMINATE | INTR_SHUTDOWN)) != 0) {
-        connection_poke(owner, SIGNAL_TERMINATE);
-    }
+    connection_poke(owner, (bits & (INTR_TERMINATE | INTR_SHUTDOWN)) != 0 ? SIGNAL_TERMINATE : SIGNAL_INTERRUPT);
 }
 
 static uint32_t take_signals(Connection *c)
@@ -523,15 +521,21 @@ static bool serve(Connection *c)
         } else if ((c->terminated || c->draining) && (is_idle(c) || c->terminated)) {
             end_with(c, ST_ADMIN_SHUTDOWN, "terminating connection due to administrator command");
         } else if (!read_more(c)) {
+            if (c->session != NULL && c->order.state == ORDER_EXTENDED) {
+                session_awaits_request(c->session);
+            }
             return false;
         }
     }
     return false;
 }
 
-/* Before it waits for its client: how long it may. */
-static void watch_idle(Connection *c)
+/* Before it waits for its client: how long it may. Only traffic starts the time anew; a cancel request does not. */
+static void watch_idle(Connection *c, uint32_t bits)
 {
+    if (c->deadline == DEADLINE_IDLE && (bits & (SIGNAL_READ | SIGNAL_WRITE | SIGNAL_DURABLE)) == 0 && is_idle(c)) {
+        return;
+    }
     int64_t patience = is_idle(c) ? session_idle_timeout_us(c->session) : 0;
     if (patience > 0) {
         connection_set_deadline(c, DEADLINE_IDLE, patience);
@@ -603,6 +607,9 @@ static bool turn(Connection *c, uint32_t bits)
     if ((bits & SIGNAL_DEADLINE) != 0) {
         deadline_passed(c);
     }
+    if ((bits & SIGNAL_INTERRUPT) != 0 && c->session != NULL) {
+        query_interrupted(c);
+    }
     if (c->fd >= 0 && !c->ending) {
         more = serve(c);
     }
@@ -614,7 +621,10 @@ static bool turn(Connection *c, uint32_t bits)
     }
     if (c->fd >= 0 && !c->ending) {
         watch_keepalive(c);
-        watch_idle(c);
+        watch_idle(c, bits);
+        if (c->session != NULL && c->unwritable) {
+            ctx_note_wait(session_ctx(c->session), WAIT_CLIENT_WRITE);
+        }
         bool needs_client = c->session != NULL && session_needs_client(c->session);
         atomic_store_explicit(&c->needs_client, needs_client, memory_order_relaxed);
     }

@@ -80,7 +80,7 @@ static bool send_error(Connection *c)
         c->broken = true; /* without a reply */
         return false;
     }
-    if (e->status == ST_ADMIN_SHUTDOWN || e->status == ST_DATABASE_DROPPED || e->status == ST_TRANSACTION_TIMEOUT) {
+    if (session_ends_with(e->status)) {
         Error problem;
         err_copy(&problem, e); /* closing the session ends its error */
         connection_end(c, &problem);
@@ -89,6 +89,10 @@ static bool send_error(Connection *c)
     query_tell(c, false);
     connection_sent(c, reply_problem(&c->out, session_gate(c->session), REPLY_ERROR, e, &c->worker->err));
     order_event(&c->order, ORDER_ERROR);
+    if (session_undo_is_due(c->session)) { /* ReadyForQuery follows it: by then the locks are free */
+        connection_flush(c, false);
+        session_undo_failed(c->session);
+    }
     return true;
 }
 
@@ -273,6 +277,16 @@ bool query_advance(Connection *c)
     return room;
 }
 
+void query_interrupted(Connection *c)
+{
+    worker_statement_begin(c->worker);
+    if (session_poll(c->session) != ST_OK) {
+        send_held_tag(c); /* between two statements of a Query the error is the second one's */
+        fail_work(c);
+    }
+    worker_statement_end(c->worker);
+}
+
 void query_abandon(Connection *c)
 {
     c->work = WORK_NONE;
@@ -387,7 +401,7 @@ static Status describe(Connection *c, const WireMsg *m)
 /* The run itself is query_advance's. */
 static Status execute(Connection *c, const WireMsg *m)
 {
-    Status st = session_portal(c->session, m->execute.portal.p, &c->portal);
+    Status st = session_execute(c->session, m->execute.portal.p, &c->portal);
     if (st == ST_OK) {
         c->work = WORK_EXECUTE;
         c->rows_max = m->execute.rows_max <= INT32_MAX ? m->execute.rows_max : 0; /* PostgreSQL: negative is no limit */

@@ -59,8 +59,9 @@ enum {
     SIGNAL_TERMINATE = 1u << 5, /* by an administrator: when idle, end */
     SIGNAL_DEADLINE = 1u << 6,
     SIGNAL_REST = 1u << 7,
-    SIGNAL_DRAIN = 1u << 8, /* the server stops: when idle, end */
-    SIGNAL_DROP = 1u << 9,  /* end at once */
+    SIGNAL_DRAIN = 1u << 8,      /* the server stops: when idle, end */
+    SIGNAL_DROP = 1u << 9,       /* end at once */
+    SIGNAL_INTERRUPT = 1u << 10, /* the session was cancelled or has timed out, and may be parked */
 };
 
 typedef struct Worker Worker;
@@ -317,6 +318,8 @@ void secure_give_up(Connection *c, const char *why);
 void query_message(Connection *c, const WireFrame *frame);
 /* Goes on with the work; false when it cannot go on now (output full, or COPY data due). */
 bool query_advance(Connection *c);
+/* SIGNAL_INTERRUPT: ends the statement or the session, if the interrupt still counts. */
+void query_interrupted(Connection *c);
 /* Ends what may be running, for a connection that closes. */
 void query_abandon(Connection *c);
 /* Notices and changed settings. */

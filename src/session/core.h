@@ -422,6 +422,8 @@ STATUS block_commit(Session *s, const Portal *keep);
 void block_abort(Session *s, const Portal *keep);
 /* After a failed call: a block becomes FAILED and is rolled back to its last savepoint, anything else ends. */
 void block_failed(Session *s);
+/* The same without regard to savepoints: the whole transaction is rolled back. */
+void block_failed_whole(Session *s);
 /* 25P02 unless the block is sound or the statement ends it. */
 STATUS block_admits(Session *s, const AstNode *tree);
 STATUS block_run(Session *s, const AstTransactionStmt *stmt, const Portal *p, char tag[TAG_BYTES]);
@@ -471,6 +473,8 @@ typedef struct SessionPrivate {
     bool listed;
     _Atomic uint32_t pins;
     Timers timers;
+    bool underway;    /* a request of the client is being worked on, so a cancel request counts */
+    bool undo_is_due; /* the last call failed, and what S4 says is yet to be done */
     Block block;
     Txn *last_txn; /* one that has ended, of which the next is made */
     Lsn gate;
@@ -579,6 +583,20 @@ void session_busy(Session *s);
 /* log_statement, when a portal begins; log_duration and log_min_duration_statement, when it has ended. */
 void session_log_statement(Session *s, const AstNode *tree);
 void session_log_duration(Session *s);
+
+/* Is any interrupt set, masked or not? Relaxed: advisory. */
+static inline bool interrupts_pending(const Session *s)
+{
+    return atomic_load_explicit(&s->intr, memory_order_relaxed) != 0;
+}
+/* Drops the interrupts that end only a statement. */
+void interrupts_forget(Session *s);
+/* Cancel requests count from now on, and statement_timeout starts unless it is running (since Parse or Bind). */
+void interrupts_statement_begins(Session *s);
+/* Within a transaction, transaction_timeout starts when it is turned on and stops when it is turned off; another value waits for the next one. */
+void interrupts_settings_changed(Session *s);
+/* SysSession.signal. */
+STATUS interrupts_signal(Session *s, int32_t pid, bool terminate, int64_t wait_ms, bool *out_done);
 
 void facts_init(Session *s);
 /* From now on the settings mean this role by its name, even if the name becomes another's. */

@@ -8,7 +8,7 @@
 #include "session/ddl_int.h"
 #include "session/engine_int.h"
 
-enum { WAIT_STEP_US = 100 * 1000, WAIT_STEPS = 50 }; /* for sessions that are about to end, as PostgreSQL: 5 s */
+enum { WAIT_STEP_US = 20 * 1000, WAIT_STEPS = 250 }; /* for sessions that are about to end, as PostgreSQL: 5 s */
 
 typedef struct DatabaseOptions {
     Str template_name, encoding, locale, tablespace;
@@ -143,7 +143,7 @@ static Status count_other(void *arg, const SysActivity *a)
     o->n++;
     bool sent;
     SysSession *sys = &o->d->s->sys;
-    return o->terminate && sys->signal != NULL ? sys->signal(sys->arg, o->d->cx, a->pid, true, &sent) : ST_OK;
+    return o->terminate && sys->signal != NULL ? sys->signal(sys->arg, o->d->cx, a->pid, true, 0, &sent) : ST_OK;
 }
 
 /* Sessions that are ending get their time; `terminate` ends all of them. */

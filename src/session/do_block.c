@@ -201,6 +201,7 @@ static const char *condition_code(Str name)
         {"feature_not_supported", "0A000"},
         {"integrity_constraint_violation", "23000"},
         {"unique_violation", "23505"},
+        {"query_canceled", "57014"},
         {"foreign_key_violation", "23503"},
         {"check_violation", "23514"},
         {"not_null_violation", "23502"},
@@ -311,8 +312,11 @@ static Status block(Run *r)
     TRY(r->runs ? has_handlers(r, &guarded) : ST_OK);
     TRY(guarded ? block_inner_begin(s) : ST_OK);
     Status st = statements(r);
-    if (guarded && st != ST_OK) {
+    if (guarded && st != ST_OK && !session_ends_with(st)) {
         err_copy(&failure, &s->error);
+        if (st == ST_QUERY_CANCELED) {
+            interrupts_forget(s); /* it has become this error, which a handler may catch */
+        }
         TRY(block_inner_end(s, true, r->portal));
         err_clear(&s->error);
         TRY(skip_statements(r, scanner, token));

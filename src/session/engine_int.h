@@ -99,6 +99,8 @@ typedef struct SessionLimits {
 } SessionLimits;
 STATUS sessions_add(Engine *e, Session *s, const SessionLimits *limits, Error *err); /* 53300 */
 void sessions_remove(Engine *e, Session *s); /* returns when nobody has it pinned */
+/* The role that has logged in as this pid; false: there is no such session. */
+bool sessions_login_role(Engine *e, int32_t pid, Oid *out_role);
 /* Calls fn for all of them, in no order, with sessions_mutex held: fn must be short and take no lock of a lower rank. */
 void sessions_each(Engine *e, void (*fn)(void *arg, Session *s), void *arg);
 
@@ -124,17 +126,24 @@ typedef enum TimerKind { TIMER_STATEMENT, TIMER_LOCK, TIMER_TRANSACTION, TIMER_K
 typedef struct Timers {
     _Atomic int64_t deadline_us[TIMER_KINDS]; /* monotonic; 0 = none, or TIMER_FIRING, TIMER_FIRED */
     _Atomic uint32_t *intr;                   /* the session's interrupts */
+    _Atomic bool wake_is_due;                 /* an interrupt was set, and the session has not been woken for it */
 } Timers;
 STATUS timers_start(Engine *e, Error *err);
 void timers_stop(Engine *e);
 /* Sets the interrupt bit of its kind when the time is over, within about 10 ms. */
 void timer_arm(Engine *e, Timers *t, TimerKind kind, int64_t timeout_us);
+/* Has the timer thread wake the session for an interrupt that is set already. Takes no lock, so a signal handler may call it. */
+void timers_wake_session(Engine *e, Timers *t);
+/* True also when it has fired. Relaxed: only the session itself changes a deadline from 0 or to 0. */
+static inline bool timer_is_armed(const Timers *t, TimerKind kind)
+{
+    return atomic_load_explicit(&t->deadline_us[kind], memory_order_relaxed) != 0;
+}
 /* Afterwards the interrupt bit of its kind is clear and stays so: what could time out is over. */
 void timer_disarm_armed(Timers *t, TimerKind kind);
 static inline void timer_disarm(Timers *t, TimerKind kind)
 {
-    /* relaxed: only the session itself makes it anything but 0 from 0 */
-    if (UNLIKELY(atomic_load_explicit(&t->deadline_us[kind], memory_order_relaxed) != 0)) {
+    if (UNLIKELY(timer_is_armed(t, kind))) {
         timer_disarm_armed(t, kind);
     }
 }

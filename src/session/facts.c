@@ -85,9 +85,10 @@ void facts_from_settings(Session *s)
         (uint8_t)setting_i64(v, SETTING_IntervalStyle); /* the words are in the order of INTERVALSTYLE_... */
     f->bytea_escape = setting_i64(v, SETTING_bytea_output) == 0;
     f->extra_float_digits = (int8_t)setting_i64(v, SETTING_extra_float_digits);
-    own->statement_timeout_us = ms(s, SETTING_statement_timeout);
+    own->statement_timeout_us = own->automatic ? 0 : ms(s, SETTING_statement_timeout); /* meant for clients */
     own->lock_timeout_us = ms(s, SETTING_lock_timeout);
-    own->transaction_timeout_us = ms(s, SETTING_transaction_timeout);
+    own->transaction_timeout_us = own->automatic ? 0 : ms(s, SETTING_transaction_timeout);
+    interrupts_settings_changed(s);
     int64_t least_ms = setting_i64(v, SETTING_log_min_duration_statement);
     own->log_min_duration_us = least_ms < 0 ? -1 : least_ms * 1000;
     own->log_duration = setting_on(v, SETTING_log_duration);

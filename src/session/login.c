@@ -145,6 +145,9 @@ static Status enter_database(Session *s)
     TRY(may_enter(s, &limits));
     session_idle(s); /* what others see of it is complete */
     TRY(sessions_add(s->engine, s, &limits, &s->error));
+    if (s->own->automatic) {
+        facts_from_settings(s); /* it has no timeouts */
+    }
     return session_prepare(s);
 }
 

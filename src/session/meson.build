@@ -48,6 +48,7 @@ session_sources = files(
   'grant.c',
   'grant_column.c',
   'locks.c',
+  'interrupts.c',
   'login.c',
   'maintain.c',
   'names.c',

@@ -504,7 +504,9 @@ static Status finish(Session *s, Portal *p)
         txn_statement_end(s->txn);
     }
     session_log_duration(s);
-    timer_disarm(&s->own->timers, TIMER_STATEMENT);
+    if (p == s->own->running) { /* the end of a cursor is not that of the FETCH */
+        timer_disarm(&s->own->timers, TIMER_STATEMENT);
+    }
     BlockState state = s->own->block.state;
     return p->ends_text && !p->held && (state == BLOCK_NONE || state == BLOCK_IMPLICIT) ? block_commit(s, p) : ST_OK;
 }
@@ -569,6 +571,12 @@ static Status fetch(Portal *p, uint64_t max_rows)
     return references_settle(p->session);
 }
 
+/* Before each step: commands, and rows that are ready, come without any operator that would poll. */
+static Status check_interrupts(Session *s)
+{
+    return UNLIKELY(interrupts_pending(s)) ? ctx_interrupted(&s->cx) : ST_OK;
+}
+
 static Status next(Session *s, Portal *p, uint64_t max_rows, Chunk **out_chunk, PortalState *out_state)
 {
     *out_chunk = NULL;
@@ -585,6 +593,7 @@ static Status next(Session *s, Portal *p, uint64_t max_rows, Chunk **out_chunk, 
         p->told = true;
         return ST_OK;
     }
+    TRY(check_interrupts(s));
     if (!p->begun) {
         TRY(block_admits(s, p->statement->tree));
         TRY(begin(s, p));
@@ -599,7 +608,9 @@ static Status next(Session *s, Portal *p, uint64_t max_rows, Chunk **out_chunk, 
     if (max_rows != 0 && p->run_rows == max_rows) {
         p->run_rows = 0;
         *out_state = PORTAL_SUSPENDED;
-        session_idle(s);
+        if (p == s->own->running) {
+            session_idle(s);
+        }
         return ST_OK;
     }
     if (p->chunk == NULL || p->given == chunk_rows(p->chunk)) {
@@ -709,7 +720,8 @@ Status portal_copy_data(Portal *p, const char *data, size_t len)
 {
     Session *s = p->session;
     enter(s, p);
-    return leave(s, p, copy_write(p->copy, data, len));
+    Status st = check_interrupts(s);
+    return leave(s, p, st == ST_OK ? copy_write(p->copy, data, len) : st);
 }
 
 Status portal_copy_end(Portal *p, const char *failure)
@@ -729,7 +741,8 @@ Status portal_copy_next(Portal *p, Str *out_data)
 {
     Session *s = p->session;
     enter(s, p);
-    Status st = copy_read(p->copy, out_data);
+    Status st = check_interrupts(s);
+    st = st == ST_OK ? copy_read(p->copy, out_data) : st;
     if (st == ST_OK && out_data->len == 0) {
         p->copy_done = true;
         st = finish(s, p);
@@ -771,6 +784,18 @@ Status session_portal(Session *s, const char *name, Portal **out_portal)
 {
     session_enter(s);
     return session_leave(s, portal_find(s, name, out_portal));
+}
+
+Status session_execute(Session *s, const char *name, Portal **out_portal)
+{
+    TRY(session_portal(s, name, out_portal));
+    Portal *p = *out_portal;
+    if (s->own->underway && !p->begun) {
+        interrupts_statement_begins(s); /* Bind has done the rest */
+    } else {
+        session_running_prepared(s, p->statement);
+    }
+    return ST_OK;
 }
 
 void session_close_portal(Session *s, const char *name)

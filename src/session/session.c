@@ -14,7 +14,11 @@ void session_enter(Session *s)
 {
     SessionPrivate *own = s->own;
     if (UNLIKELY(s->error.status != ST_OK)) {
+        session_undo_failed(s);
         err_clear(&s->error);
+    }
+    if (UNLIKELY(interrupts_pending(s)) && !own->underway) {
+        interrupts_forget(s);
     }
     if (UNLIKELY(own->settings_serial != settings_serial(s->settings))) {
         facts_from_settings(s);
@@ -40,12 +44,37 @@ Status session_leave(Session *s, Status st)
     if (UNLIKELY(s->own->activity.has_hidden)) {
         hide_in_error(&s->error);
     }
+    if (st == ST_QUERY_CANCELED) {
+        s->error.position = 0; /* where in the text it happened to be says nothing */
+    }
     name_types(s);
     timer_disarm(&s->own->timers, TIMER_STATEMENT);
-    timer_disarm(&s->own->timers, TIMER_LOCK);
-    block_failed(s);
-    session_idle(s); /* only now: rolling back may take a while */
+    s->own->undo_is_due = true;
+    bool has_changes = s->txn != NULL && txn_id(s->txn).v != 0;
+    if (!(st == ST_QUERY_CANCELED && has_changes && s->own->options.reports_before_undo)) {
+        session_undo_failed(s);
+    }
     return st;
+}
+
+bool session_undo_is_due(const Session *s)
+{
+    return s->own->undo_is_due;
+}
+
+void session_undo_failed(Session *s)
+{
+    if (!s->own->undo_is_due) {
+        return;
+    }
+    s->own->undo_is_due = false;
+    ctx_note_wait(&s->cx, WAIT_NONE);
+    if (session_ends_with(s->error.status)) {
+        block_failed_whole(s);
+    } else {
+        block_failed(s);
+    }
+    session_idle(s); /* only now: rolling back may take a while */
 }
 
 void session_fail(Session *s, const Error *err)
@@ -59,18 +88,10 @@ const Error *session_error(const Session *s)
     return &s->error;
 }
 
-/* A statement begins: what was meant for the last one and came too late is forgotten, the clock is read. */
 static void begin_running(Session *s)
 {
-    uint32_t pending = atomic_load_explicit(&s->intr, memory_order_relaxed); /* relaxed: advisory, as all uses */
-    if (UNLIKELY(pending != 0)) {
-        atomic_fetch_and_explicit(&s->intr, INTR_TERMINATE | INTR_SHUTDOWN | INTR_TRANSACTION_TIMEOUT,
-                                  memory_order_relaxed);
-    }
     s->facts.statement_us = os_wall_us() - EPOCH_2000_US;
-    if (UNLIKELY(s->own->statement_timeout_us != 0)) {
-        timer_arm(s->engine, &s->own->timers, TIMER_STATEMENT, s->own->statement_timeout_us);
-    }
+    interrupts_statement_begins(s);
 }
 
 static void note_active(const Session *s, struct Activity *a)
@@ -130,8 +151,8 @@ void session_busy(Session *s)
 void session_idle(Session *s)
 {
     SessionPrivate *own = s->own;
+    own->underway = false;
     timer_disarm(&own->timers, TIMER_STATEMENT);
-    timer_disarm(&own->timers, TIMER_LOCK);
     int64_t now_us = os_wall_us() - EPOCH_2000_US;
     spin_lock(&own->activity_lock);
     own->activity.active = false;
@@ -189,12 +210,14 @@ void session_log_error(Session *s)
 
 /* ---- hooks of the context ---- */
 
-/* lock_timeout: armed around every wait; only those for locks ask for interrupts while they last, others are over before they would. */
+/* lock_timeout: each wait for a lock has the whole of it. */
 static void wait_begin(void *owner)
 {
     Session *s = owner;
     SessionPrivate *own = s->own;
-    if (own->lock_timeout_us != 0) {
+    /* Relaxed: ctx_wait_begin has just stored it. */
+    if (own->lock_timeout_us != 0 &&
+        wait_is_for_lock(atomic_load_explicit(&own->tally.waits_for, memory_order_relaxed))) {
         timer_arm(s->engine, &own->timers, TIMER_LOCK, own->lock_timeout_us);
     }
     if (own->options.wait_begin != NULL) {
@@ -206,9 +229,7 @@ static void wait_end(void *owner)
 {
     Session *s = owner;
     SessionPrivate *own = s->own;
-    if (own->lock_timeout_us != 0) {
-        timer_disarm(&own->timers, TIMER_LOCK);
-    }
+    timer_disarm(&own->timers, TIMER_LOCK);
     if (own->options.wait_end != NULL) {
         own->options.wait_end(own->options.owner);
     }
@@ -386,15 +407,6 @@ int32_t session_pid(const Session *s)
     return s->pid;
 }
 
-void session_interrupt(Session *s, uint32_t bits)
-{
-    const SessionOptions *o = &s->own->options;
-    atomic_fetch_or_explicit(&s->intr, bits, memory_order_relaxed); /* relaxed: advisory */
-    if (o->interrupted != NULL) {
-        o->interrupted(o->owner, bits);
-    }
-}
-
 char session_status(const Session *s)
 {
     BlockState state = s->own->block.state;
@@ -422,19 +434,6 @@ Ctx *session_ctx(Session *s)
 const SessionFacts *session_facts(const Session *s)
 {
     return &s->facts;
-}
-
-int64_t session_idle_timeout_us(const Session *s)
-{
-    char status = session_status(s);
-    SettingId id = status == 'I' ? SETTING_idle_session_timeout : SETTING_idle_in_transaction_session_timeout;
-    int64_t us = setting_i64(s->settings, id) * 1000;
-    if (status == 'I' || s->own->transaction_timeout_us == 0) {
-        return us;
-    }
-    int64_t left = s->own->transaction_timeout_us - (os_wall_us() - EPOCH_2000_US - s->facts.transaction_us);
-    left = left < 1 ? 1 : left;
-    return us == 0 || left < us ? left : us;
 }
 
 bool session_keepalive(const Session *s, uint64_t *io_seen, SessionKeepalive *out)

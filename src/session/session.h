@@ -40,17 +40,33 @@ typedef struct SessionOptions {
     void (*wait_end)(void *owner);
     void (*poll_hook)(void *owner);
     /*
-     * Told of every interrupt, from the thread that makes it, after the bits are set: an idle session has nobody who polls them. Must not
+     * Told of every interrupt and timeout, from any thread, with the bits that are set: a parked session has nobody who polls them. Must not
      * block nor call the session; never called after session_close has returned. NULL = nothing.
      */
     void (*interrupted)(void *owner, uint32_t bits);
+    bool reports_before_undo; /* see session_undo_is_due */
 } SessionOptions;
 
 STATUS session_open(Ctx *cx, Engine *engine, const SessionOptions *options, Session **out_session);
 void session_close(Session *s); /* rolls back what is open */
 int32_t session_pid(const Session *s);
-/* From any thread: makes the running statement end with 57014 (or 57P01), wherever it waits. */
+/* From any thread or signal handler: makes the running statement end with 57014 (or 57P01), wherever it waits. */
 void session_interrupt(Session *s, uint32_t bits);
+/* For a session that is parked: fails, as any call does, if an interrupt ends the session or the request that is underway. */
+STATUS session_poll(Session *s);
+/* All that the client has asked for is done, though its batch may be open. Until it asks for more there is nothing to cancel or to time. */
+void session_awaits_request(Session *s);
+/* Is it an error after which a server closes the connection (severity FATAL)? It rolls the whole transaction back, and no handler catches it. */
+static inline bool session_ends_with(Status st)
+{
+    return st == ST_ADMIN_SHUTDOWN || st == ST_DATABASE_DROPPED || st == ST_TRANSACTION_TIMEOUT;
+}
+/*
+ * With reports_before_undo, a call that was cancelled returns before its changes are undone, which can take as long as making them did. The caller
+ * may then send notices and error, and calls session_undo_failed before anything else; that does nothing when no undo is due.
+ */
+bool session_undo_is_due(const Session *s);
+void session_undo_failed(Session *s);
 
 /* 'I' idle, 'T' in a transaction block, 'E' in a failed one. */
 char session_status(const Session *s);
@@ -117,6 +133,8 @@ STATUS session_bind(Session *s, const char *portal, const char *statement, const
 STATUS session_describe_statement(Session *s, const char *name, const Oid **out_params, uint32_t *out_n_params,
                                   const LogicalColumns **out_columns);
 STATUS session_portal(Session *s, const char *name, Portal **out_portal);
+/* The same for Execute: a run of the portal begins, which others see and statement_timeout limits. */
+STATUS session_execute(Session *s, const char *name, Portal **out_portal);
 void session_close_statement(Session *s, const char *name);
 void session_close_portal(Session *s, const char *name);
 

@@ -202,6 +202,18 @@ void sessions_each(Engine *e, void (*fn)(void *arg, Session *s), void *arg)
     mutex_unlock(&e->sessions_mutex);
 }
 
+bool sessions_login_role(Engine *e, int32_t pid, Oid *out_role)
+{
+    uint64_t found;
+    mutex_lock(&e->sessions_mutex);
+    bool exists = pid > 0 && u64map_get(&e->sessions, (uint64_t)pid, &found);
+    if (exists) {
+        *out_role = ((const Session *)(uintptr_t)found)->own->login_role; /* set before it was listed */
+    }
+    mutex_unlock(&e->sessions_mutex);
+    return exists;
+}
+
 bool engine_interrupt(Engine *e, int32_t pid, uint32_t bits)
 {
     uint64_t found;
@@ -214,7 +226,11 @@ bool engine_interrupt(Engine *e, int32_t pid, uint32_t bits)
     }
     mutex_unlock(&e->sessions_mutex);
     if (exists) {
-        session_interrupt(s, bits); /* with no lock: it calls the server */
+        const SessionOptions *o = &s->own->options;
+        bits |= atomic_fetch_or_explicit(&s->intr, bits, memory_order_relaxed); /* relaxed: advisory */
+        if (o->interrupted != NULL) {
+            o->interrupted(o->owner, bits); /* with no lock: it is the server's */
+        }
         lock_wake_pid(txn_locks(e->txns), pid);
         atomic_fetch_sub_explicit(&s->own->pins, 1, memory_order_release);
     }

@@ -160,13 +160,22 @@ static Status sys_cursors(void *arg, Ctx *cx, Status (*fn)(void *fn_arg, const S
 static const struct {
     const char *type, *event;
 } wait_names[WAIT_EVENTS] = {
-    [WAIT_CLIENT] = {"Client", "ClientRead"},      [WAIT_LOCK_TABLE] = {"Lock", "relation"},
-    [WAIT_LOCK_ROW] = {"Lock", "tuple"},           [WAIT_LOCK_TRANSACTION] = {"Lock", "transactionid"},
-    [WAIT_LOCK_OBJECT] = {"Lock", "object"},       [WAIT_LOCK_ADVISORY] = {"Lock", "advisory"},
-    [WAIT_ROOM] = {"IPC", "WriteAdmission"},       [WAIT_LOG] = {"IO", "WALSync"},
-    [WAIT_CHECKPOINT] = {"IPC", "CheckpointDone"}, [WAIT_PAGE_READ] = {"IO", "DataFileRead"},
-    [WAIT_UNDO_READ] = {"IO", "UndoFileRead"},     [WAIT_SPILL_READ] = {"IO", "BufFileRead"},
-    [WAIT_SPILL_WRITE] = {"IO", "BufFileWrite"},   [WAIT_SLEEP] = {"Timeout", "PgSleep"},
+    [WAIT_CLIENT] = {"Client", "ClientRead"},
+    [WAIT_LOCK_TABLE] = {"Lock", "relation"},
+    [WAIT_LOCK_ROW] = {"Lock", "tuple"},
+    [WAIT_LOCK_TRANSACTION] = {"Lock", "transactionid"},
+    [WAIT_LOCK_OBJECT] = {"Lock", "object"},
+    [WAIT_LOCK_ADVISORY] = {"Lock", "advisory"},
+    [WAIT_ROOM] = {"IPC", "WriteAdmission"},
+    [WAIT_LOG] = {"IO", "WALSync"},
+    [WAIT_CHECKPOINT] = {"IPC", "CheckpointDone"},
+    [WAIT_PAGE_READ] = {"IO", "DataFileRead"},
+    [WAIT_UNDO_READ] = {"IO", "UndoFileRead"},
+    [WAIT_SPILL_READ] = {"IO", "BufFileRead"},
+    [WAIT_SPILL_WRITE] = {"IO", "BufFileWrite"},
+    [WAIT_SLEEP] = {"Timeout", "PgSleep"},
+    [WAIT_CLIENT_WRITE] = {"Client", "ClientWrite"},
+    [WAIT_SESSION_END] = {"IPC", "BackendTermination"},
 };
 
 /* Copied with the table locked, told with nothing locked. */
@@ -278,56 +287,10 @@ static void sys_table(void *arg, Oid relation, SysTableCounts *out)
 
 /* ---- signals ---- */
 
-typedef struct Target {
-    int32_t pid;
-    Oid role; /* that logged in */
-    bool found;
-} Target;
-
-static void find_target(void *arg, Session *s)
+static Status sys_signal(void *arg, Ctx *cx, int32_t pid, bool terminate, int64_t wait_ms, bool *out_done)
 {
-    Target *t = arg;
-    if (s->pid == t->pid) {
-        spin_lock(&s->own->activity_lock);
-        t->role = s->own->activity.role;
-        spin_unlock(&s->own->activity_lock);
-        t->found = true;
-    }
-}
-
-/* The session of a role that has been dropped may as well be a superuser's. */
-static Status may_signal(Session *s, Oid other, bool terminate)
-{
-    CatObject role;
-    bool may;
-    TRY(catalog_object(&s->cx, &s->view, CAT_ROLE, other, &role));
-    if ((role.superuser || role.oid == 0) && !s->superuser) {
-        return err_set(&s->error, ST_INSUFFICIENT_PRIVILEGE, "must be a superuser to %s superuser %s",
-                       terminate ? "terminate" : "cancel", terminate ? "process" : "query");
-    }
-    TRY(session_has_role(s, other, &may));
-    if (!may) {
-        TRY(session_has_role(s, ROLE_SIGNAL_BACKEND, &may));
-    }
-    return may ? ST_OK
-               : err_set(&s->error, ST_INSUFFICIENT_PRIVILEGE,
-                         "must be a member of the role whose %s is being %s or member of pg_signal_backend",
-                         terminate ? "process" : "query", terminate ? "terminated" : "canceled");
-}
-
-static Status sys_signal(void *arg, Ctx *cx, int32_t pid, bool terminate, bool *out_sent)
-{
-    Session *s = arg;
-    Target t = {.pid = pid};
     (void)cx; /* the session's own */
-    sessions_each(s->engine, find_target, &t);
-    if (t.found) {
-        TRY(may_signal(s, t.role, terminate));
-    } else {
-        session_notice(s, "WARNING", ST_WARNING, NULL, "PID %d is not a PostgreSQL backend process", pid);
-    }
-    *out_sent = t.found && engine_interrupt(s->engine, pid, terminate ? INTR_TERMINATE : INTR_CANCEL);
-    return ST_OK;
+    return interrupts_signal(arg, pid, terminate, wait_ms, out_done);
 }
 
 static Status sys_reload(void *arg, Ctx *cx)

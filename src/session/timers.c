@@ -10,12 +10,15 @@
  * A deadline is 0 -> armed -> TIMER_FIRING -> TIMER_FIRED -> 0. The thread makes the two steps in the middle and sets the interrupt between
  * them; the session makes the others, and waits while it stands at TIMER_FIRING. So no interrupt comes after a timer was disarmed, where it
  * would meet the next statement or transaction.
+ *
+ * A session that waits for a lock, or is parked in the server, does not poll. It is woken after the pass, with no lock held; waking it late or
+ * needlessly does no harm.
  */
 #include "session/core.h"
 
 enum { TICKING, ASLEEP };
 enum { TIMER_FIRED = -2, TIMER_FIRING = -1 };
-enum { TICK_US = 10 * 1000 };
+enum { TICK_US = 10 * 1000, WAKES_PER_PASS = 256 };
 
 static const uint32_t interrupt_bits[TIMER_KINDS] = {[TIMER_STATEMENT] = INTR_STATEMENT_TIMEOUT,
                                                      [TIMER_LOCK] = INTR_LOCK_TIMEOUT,
@@ -24,11 +27,18 @@ static const uint32_t interrupt_bits[TIMER_KINDS] = {[TIMER_STATEMENT] = INTR_ST
 typedef struct Pass {
     int64_t now_us;
     bool any; /* a deadline is set */
+    uint32_t n_wakes;
+    int32_t wakes[WAKES_PER_PASS]; /* pids */
 } Pass;
 
 static void look_at(void *arg, Session *s)
 {
     Pass *p = arg;
+    if (p->n_wakes == WAKES_PER_PASS) {
+        return; /* another pass follows at once */
+    }
+    _Atomic bool *due = &s->own->timers.wake_is_due;
+    bool wakes = atomic_load(due) && atomic_exchange(due, false);
     for (int kind = 0; kind < TIMER_KINDS; kind++) {
         int64_t deadline = atomic_load_explicit(&s->own->timers.deadline_us[kind], memory_order_seq_cst);
         if (deadline <= 0) {
@@ -37,19 +47,27 @@ static void look_at(void *arg, Session *s)
         if (deadline > p->now_us) {
             p->any = true;
         } else if (atomic_compare_exchange_strong(&s->own->timers.deadline_us[kind], &deadline, TIMER_FIRING)) {
-            /* No call of the server: who has a deadline is running, and polls. */
             atomic_fetch_or_explicit(&s->intr, interrupt_bits[kind], memory_order_relaxed);
             /* Release: who sees it sees the interrupt too. */
             atomic_store_explicit(&s->own->timers.deadline_us[kind], TIMER_FIRED, memory_order_release);
-            lock_wake_pid(txn_locks(s->engine->txns), s->pid); /* or waits for a lock */
+            wakes = true;
         }
+    }
+    if (wakes) {
+        p->wakes[p->n_wakes++] = s->pid;
     }
 }
 
 static bool pass(Engine *e)
 {
-    Pass p = {.now_us = os_monotonic_us()};
-    sessions_each(e, look_at, &p);
+    Pass p;
+    do {
+        p = (Pass){.now_us = os_monotonic_us()};
+        sessions_each(e, look_at, &p);
+        for (uint32_t i = 0; i < p.n_wakes; i++) {
+            (void)engine_interrupt(e, p.wakes[i], 0); /* the bits are set */
+        }
+    } while (p.n_wakes == WAKES_PER_PASS);
     return p.any;
 }
 
@@ -88,6 +106,12 @@ void timers_stop(Engine *e)
         os_thread_join(e->timer_thread);
         e->timer_thread = NULL;
     }
+}
+
+void timers_wake_session(Engine *e, Timers *t)
+{
+    atomic_store(&t->wake_is_due, true);
+    wake(e);
 }
 
 void timer_disarm_armed(Timers *t, TimerKind kind)

@@ -185,7 +185,7 @@ Status block_commit(Session *s, const Portal *keep)
         if (wrote && own->async_commit) {
             wal_request_soon(engine_store(s->engine), gate);
         }
-        if (wrote) { /* it is done: nobody may be told otherwise. Until the next transaction begins. */
+        if (wrote) { /* it is done: nobody may be told otherwise. Until the next statement begins. */
             atomic_store_explicit(&s->cx.intr_masked, UINT32_MAX, memory_order_relaxed);
         }
     }
@@ -239,6 +239,17 @@ void block_failed(Session *s)
     portals_drop(s, 0, NULL);
     roll_back(s);
     b->begun = true;
+}
+
+void block_failed_whole(Session *s)
+{
+    Block *b = &s->own->block;
+    bool in_block = b->state == BLOCK_OPEN || b->state == BLOCK_FAILED;
+    block_abort(s, NULL);
+    if (in_block) {
+        b->state = BLOCK_FAILED;
+        b->begun = true;
+    }
 }
 
 Status block_admits(Session *s, const AstNode *tree)

@@ -164,9 +164,7 @@ static Status find_activity(void *arg, const SysActivity *a)
     FindActivity *f = arg;
     if (a->pid == f->pid) {
         f->found = true;
-        if (f->query != NULL) {
-            strbuf_append(f->query, a->query.p, a->query.len);
-        }
+        strbuf_append(f->query, a->query.p, a->query.len);
     }
     return ST_OK;
 }
@@ -201,7 +199,7 @@ SYS_FN(sleep_seconds)
 SYS_FN(cancel_backend)
 {
     bool sent = false;
-    TRY(r->session->signal(r->session->arg, r->cx, sys_i32(r, 0), false, &sent));
+    TRY(r->session->signal(r->session->arg, r->cx, sys_i32(r, 0), false, 0, &sent));
     r->value.b = sent;
     return ST_OK;
 }
@@ -211,22 +209,10 @@ SYS_FN(terminate_backend)
 {
     bool sent = false;
     int64_t timeout_ms = r->n_args > 1 ? sys_i64(r, 1) : 0;
-    int64_t until_us = os_monotonic_us() + (timeout_ms < INT32_MAX ? timeout_ms : INT32_MAX) * 1000;
     if (timeout_ms < 0) {
         return sys_fail(r, ST_NUMERIC_VALUE_OUT_OF_RANGE, "\"timeout\" must not be negative");
     }
-    TRY(r->session->signal(r->session->arg, r->cx, sys_i32(r, 0), true, &sent));
-    FindActivity f = {.pid = sys_i32(r, 0), .found = sent && timeout_ms > 0};
-    while (f.found) {
-        f.found = false;
-        TRY(r->session->activity(r->session->arg, r->cx, find_activity, &f));
-        if (f.found && os_monotonic_us() >= until_us) {
-            return ST_OK;
-        }
-        if (f.found) {
-            TRY(sleep_until(r->cx, os_monotonic_us() + SLEEP_PIECE_US));
-        }
-    }
+    TRY(r->session->signal(r->session->arg, r->cx, sys_i32(r, 0), true, timeout_ms, &sent));
     r->value.b = sent;
     return ST_OK;
 }

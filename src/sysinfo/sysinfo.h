@@ -92,8 +92,8 @@ typedef struct SysSession {
     /* Of this session alone. */
     Status (*statements)(void *arg, Ctx *cx, Status (*fn)(void *fn_arg, const SysStatement *st), void *fn_arg);
     Status (*cursors)(void *arg, Ctx *cx, Status (*fn)(void *fn_arg, const SysCursor *c), void *fn_arg);
-    /* pg_cancel_backend (false), pg_terminate_backend (true). 42501 unless allowed. */
-    Status (*signal)(void *arg, Ctx *cx, int32_t pid, bool terminate, bool *out_sent);
+    /* pg_cancel_backend (false), pg_terminate_backend (true). 42501 unless allowed. With wait_ms > 0 it is done once the session has ended. */
+    Status (*signal)(void *arg, Ctx *cx, int32_t pid, bool terminate, int64_t wait_ms, bool *out_done);
     Status (*reload)(void *arg, Ctx *cx);
 } SysSession;
 

@@ -361,6 +361,30 @@ void session_log_error(Session *s)
     (void)s;
 }
 
+/* Statements here are interrupted only while they run, and have nothing to undo: tests/wire/test_interrupts.py has the rest. */
+Status session_poll(Session *s)
+{
+    (void)s;
+    return ST_OK;
+}
+void session_awaits_request(Session *s)
+{
+    (void)s;
+}
+bool session_undo_is_due(const Session *s)
+{
+    (void)s;
+    return false;
+}
+void session_undo_failed(Session *s)
+{
+    (void)s;
+}
+Status session_execute(Session *s, const char *name, Portal **out_portal)
+{
+    return session_portal(s, name, out_portal);
+}
+
 int64_t session_idle_timeout_us(const Session *s)
 {
     return engine_setting(s->e, "idle_session_timeout");
