@@ -20,6 +20,7 @@ import zlib
 from dataclasses import dataclass, field
 from typing import Callable
 
+import cancel
 import report
 import tpcc
 import tpch
@@ -38,10 +39,11 @@ class Size:
     tpch: str = "1"
     log_mb: int = 1024
     connections: int = 1000
+    cancels: int = 1000  # in each state, all rounds together
     rows: int = 1000000  # of the library's table
 
 
-QUICK = Size(rounds=1, seconds=1, accounts=2, warehouses=1, tpch="0.02", log_mb=64, connections=100, rows=20000)
+QUICK = Size(rounds=1, seconds=1, accounts=2, warehouses=1, tpch="0.02", log_mb=64, connections=100, cancels=20, rows=20000)
 
 
 @dataclass
@@ -202,6 +204,16 @@ def life_suite(size):
         Case("resident memory when idle", memory)])
 
 
+# ---- cancelling ----
+
+def cancel_suite(size):
+    def run(db, state):
+        count = size.cancels // size.rounds
+        return {report.SAMPLES: cancel.latencies_ms(db, state, count if db.name == RustDB.name else count // 10)}
+    return Suite(f"Cancelling, {size.cancels:,} times in each state (PostgreSQL: a tenth of that)", cancel.load,
+                 [Case(f"cancel while {name}", lambda db, s=state: run(db, s), {"p99 ms": "< 50"}) for name, state in cancel.STATES.items()])
+
+
 # ---- the library ----
 
 EMBEDDED = "Small statements in one's own process"
@@ -289,7 +301,7 @@ def main():
     makers = [lambda: RustDB(build / "rustdb"), PostgreSQL]
     with contextlib.ExitStack() as stack:
         files = Files(build, size.tpch, stack)
-        for suite in (pgbench_suite(size), tpcc_suite(size), copy_suite(size, files), query_suite(size, files), life_suite(size)):
+        for suite in (pgbench_suite(size), tpcc_suite(size), copy_suite(size, files), query_suite(size, files), life_suite(size), cancel_suite(size)):
             cases = [case for case in suite.cases if wanted(case.name)]
             if cases:
                 run_suite(suite, cases, makers, results, size.rounds)

@@ -10,6 +10,7 @@ import systems
 
 TPCH = "TPC-H"
 ANSWER = "answer"  # a figure that must be the same on both systems
+SAMPLES = "samples"  # latencies in ms, whose percentiles are taken over all turns together
 MORE_IS_BETTER = {"tps"}
 OURS = systems.RustDB.name
 
@@ -32,7 +33,14 @@ class Figure:
         self.times = (ours / theirs if name in MORE_IS_BETTER else theirs / ours) if ours and theirs else math.nan
 
 
+def percentiles(turns):
+    samples = sorted(sample for turn in turns for sample in turn[SAMPLES])
+    return {f"p{p} ms": samples[len(samples) * p // 100] for p in (50, 99)} | {"most ms": samples[-1]}
+
+
 def figures(case):
+    if SAMPLES in case["systems"][OURS][0]:
+        case = {"systems": {system: [percentiles(turns)] for system, turns in case["systems"].items()}}
     names = [n for n in case["systems"][OURS][0] if n != ANSWER]
     return [Figure(name, case) for name in names]
 
