@@ -502,7 +502,7 @@ static STATUS update_row(Ctx *cx, CatView *v, CatTable *tab, CatTableNo no, cons
             return st == ST_OK ? row_result(cx, r) : st;
         }
     }
-    Status st = txn_move(cx, v->txn, tab->heap, &s->shape, row->tid, values, (TxnSeen){TS_NONE}, &r, &tid);
+    Status st = txn_move(cx, v->txn, tab->heap, &s->shape, row->tid, values, TXN_UPDATE, (TxnSeen){TS_NONE}, &r, &tid);
     if (st == ST_OK) {
         st = row_result(cx, r);
     }

@@ -43,6 +43,7 @@ STATUS batch_set_open(Op *op, const Writer *w, const PhysicalModifyColumn *set, 
         out->values[at] = set[i].value;
         out->value_of[set[i].attribute - 1] = (int32_t)set[i].value;
         out->keyed |= w->keyed[physical];
+        out->unique |= w->unique[physical];
         out->linked |= w->linked[physical];
     }
     return ST_OK;
@@ -373,13 +374,13 @@ STATUS batch_violation(Batch *b, Tid tid)
  * The indexed columns of a row never change in place. A value that went to overflow pages is not compared but taken for another
  * one: then the row moves, which is always right.
  */
-static bool key_changes(const Batch *b, const HeapValue *old)
+static bool key_changes(const Batch *b, const bool *in_key, const HeapValue *old)
 {
     const BatchSet *s = b->set;
     const HeapLayout *l = heap_newest(&b->writer->rel->shape);
     for (uint32_t k = 0; k < s->n; k++) {
         const HeapValue *was = &old[s->physical[k]], *is = &b->new_values[k];
-        if (b->writer->keyed[s->physical[k]] &&
+        if (in_key[s->physical[k]] &&
             (was->state != is->state ||
              (is->state == HEAP_PRESENT && !heap_value_eq(l->columns[s->physical[k]].width, was, is)))) {
             return true;
@@ -389,13 +390,13 @@ static bool key_changes(const Batch *b, const HeapValue *old)
 }
 
 /* To a new place, with new entries in all indexes. */
-static STATUS move(Batch *b, Tid tid, HeapValue *row, TxnRowResult *out_result, Tid *out_tid)
+static STATUS move(Batch *b, Tid tid, HeapValue *row, TxnRowLock strength, TxnRowResult *out_result, Tid *out_tid)
 {
     Writer *w = b->writer;
     const CatRelation *r = w->rel;
     Status st = write_fill(w, true, &w->scratch, row);
     if (st == ST_OK) {
-        st = txn_move(&w->cx, w->env->txn, r->table, &r->shape, tid, row, b->seen, out_result, out_tid);
+        st = txn_move(&w->cx, w->env->txn, r->table, &r->shape, tid, row, strength, b->seen, out_result, out_tid);
     }
     return st == ST_OK && *out_result == TXN_ROW_OK ? write_entries(w, row, *out_tid) : st;
 }
@@ -411,7 +412,7 @@ static STATUS update(Batch *b, uint32_t i, Tid tid, TxnRowResult *out_result, Ti
             heap_value_of(batch_value(b, s->values[k]), batch_number(b, i), &r->columns[s->attributes[k]].value_type);
     }
     ASSERT(!s->keyed || old != NULL);
-    if (!s->keyed || !key_changes(b, old)) {
+    if (!s->keyed || !key_changes(b, w->keyed, old)) {
         bool no_room;
         Status st = txn_update(&w->cx, w->env->txn, r->table, &r->shape, tid, s->physical, b->new_values, s->n, b->seen,
                                out_result, out_tid, &no_room);
@@ -432,7 +433,8 @@ static STATUS update(Batch *b, uint32_t i, Tid tid, TxnRowResult *out_result, Ti
     for (uint32_t k = 0; k < s->n; k++) {
         b->new_row[s->physical[k]] = b->new_values[k];
     }
-    return move(b, tid, b->new_row, out_result, out_tid);
+    TxnRowLock strength = s->unique && key_changes(b, w->unique, old) ? TXN_UPDATE : TXN_NO_KEY_UPDATE;
+    return move(b, tid, b->new_row, strength, out_result, out_tid);
 }
 
 /* The old row was read: modify_open saw to it. */

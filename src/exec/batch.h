@@ -23,6 +23,7 @@ typedef struct BatchSet {
     uint16_t *physical;
     int32_t *value_of; /* by attribute: number of the result, -1 = not set */
     bool keyed;        /* one of them is in an index */
+    bool unique;       /* ... in a key of Writer.unique */
     bool linked;       /* ... in a foreign key, or may be referenced by one */
 } BatchSet;
 

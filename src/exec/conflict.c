@@ -231,7 +231,7 @@ static STATUS do_update(Modify *m, uint32_t i, Tid tid, TxnRowResult *out_result
     bool newest = txn_isolation(w->env->txn) == TXN_READ_COMMITTED;
     TxnSeen any = {newest ? (Ts){UINT64_MAX} : TS_NONE};
     Status st = txn_lock_row(&w->cx, w->env->txn, w->rel->table, tid,
-                             m->conflict_set.keyed ? TXN_UPDATE : TXN_NO_KEY_UPDATE, LOCK_WAIT, any, out_result, &to);
+                             m->conflict_set.unique ? TXN_UPDATE : TXN_NO_KEY_UPDATE, LOCK_WAIT, any, out_result, &to);
     if (st != ST_OK || *out_result != TXN_ROW_OK) {
         return st == ST_OK && *out_result == TXN_ROW_SELF ? second_time(m) : st;
     }

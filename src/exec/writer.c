@@ -33,7 +33,8 @@ STATUS write_open(Writer *w, const ExecEnv *env, Budget *budget, Arena *arena, c
     uint16_t *all = ARENA_ARRAY(arena, uint16_t, w->n_physical + 1u);
     bool *keyed = ARENA_ARRAY(arena, bool, w->n_physical + 1u);
     bool *linked = ARENA_ARRAY(arena, bool, w->n_physical + 1u);
-    if (all == NULL || keyed == NULL || linked == NULL) {
+    bool *unique = ARENA_ARRAY(arena, bool, w->n_physical + 1u);
+    if (all == NULL || keyed == NULL || unique == NULL || linked == NULL) {
         return ctx_nomem(env->cx, w->n_physical);
     }
     for (uint16_t i = 0; i < w->n_physical; i++) {
@@ -41,10 +42,14 @@ STATUS write_open(Writer *w, const ExecEnv *env, Budget *budget, Arena *arena, c
     }
     w->all = all;
     w->keyed = keyed;
+    w->unique = unique;
     w->linked = linked;
     note_references(w, linked);
     for (uint16_t x = 0; x < rel->n_indexes; x++) {
         catalog_index_reads(rel, &rel->indexes[x], keyed);
+        if (rel->indexes[x].unique && rel->indexes[x].computed == NULL) {
+            catalog_index_reads(rel, &rel->indexes[x], unique);
+        }
     }
     w->cx.arena = &w->scratch;
     return catalog_keys_open(&w->cx, rel, &w->keys);

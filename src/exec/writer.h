@@ -20,6 +20,7 @@ typedef struct Writer {
     uint16_t n_physical;
     const uint16_t *all; /* 0 .. n_physical - 1 */
     const bool *keyed;   /* by physical number: does an index depend on the column? */
+    const bool *unique;  /* ... in a unique key that a foreign key could reference? Changing it locks FOR UPDATE */
     const bool *linked;  /* ... in a foreign key of this table, or referenced by one? */
     bool tells_new,
         tells_old; /* what becomes of rows concerns foreign keys: when they are written, and when they change or go */

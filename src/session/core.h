@@ -22,6 +22,7 @@
 #include "parse/scan.h"
 #include "session/engine_int.h"
 #include "session/session_int.h"
+#include "txn/foreign_key.h"
 
 typedef struct Plan Plan;
 
@@ -30,8 +31,8 @@ typedef struct Plan Plan;
 /* Runs a plan to its end and gives each row as texts, as the transaction sees the database now. */
 STATUS plan_rows(Session *s, Plan *p, SessionRow *row, void *arg);
 /* The same with parameters, also for changes; `row` may be NULL. What it leaves to do for foreign keys is the caller's (references_settle). */
-STATUS plan_run(Session *s, Plan *p, const ExprParam *params, uint32_t n_params, SessionRow *row, void *arg,
-                uint64_t *out_changed);
+STATUS plan_run(Session *s, Plan *p, TxnNewerRows newer, const ExprParam *params, uint32_t n_params, SessionRow *row,
+                void *arg, uint64_t *out_changed);
 
 /* ---- names of statements and portals (names.c) ---- */
 
@@ -121,7 +122,7 @@ void source_release(Session *s, Source *source); /* NULL is allowed */
 
 typedef struct RefEvent {
     Oid constraint, child, parent;
-    /* '\0': a child row's key was not found; 'u': a unique key is there twice (`entry`); else what to do for the parent's */
+    /* '\0': a child row's key is yet to be found; 'u': a unique key is there twice (`entry`); else what to do for the parent's */
     char action;
     uint16_t n;           /* columns of the key */
     HeapValue *key, *now; /* `now`: the parent's new key, of an UPDATE */

@@ -95,13 +95,13 @@ static Status run_rows(Session *s, Plan *p, const ExprParam *params, uint32_t n_
     return st;
 }
 
-Status plan_run(Session *s, Plan *p, const ExprParam *params, uint32_t n_params, SessionRow *row, void *arg,
-                uint64_t *out_changed)
+Status plan_run(Session *s, Plan *p, TxnNewerRows newer, const ExprParam *params, uint32_t n_params, SessionRow *row,
+                void *arg, uint64_t *out_changed)
 {
     Arena arena, *outer = s->cx.arena;
     arena_init(&arena, &s->budget, 4096);
     s->cx.arena = &arena;
-    TxnFresh saved = txn_fresh_begin(s->txn);
+    TxnFresh saved = txn_fresh_begin_with(s->txn, newer);
     Status st = run_rows(s, p, params, n_params, row, arg, out_changed);
     txn_fresh_end(s->txn, saved);
     s->cx.arena = outer;
@@ -111,7 +111,7 @@ Status plan_run(Session *s, Plan *p, const ExprParam *params, uint32_t n_params,
 
 static Status run_and_settle(Session *s, Plan *p, SessionRow *row, void *arg, uint64_t *out_changed)
 {
-    TRY(plan_run(s, p, NULL, 0, row, arg, out_changed));
+    TRY(plan_run(s, p, TXN_NEWER_SEEN, NULL, 0, row, arg, out_changed));
     return references_settle(s);
 }
 

@@ -14,6 +14,12 @@
 #include "os/thread.h"
 #include "session/core.h"
 
+/*
+ * A deferred constraint locks the referenced row only when it is checked. Once so many events wait, rows that are there are locked at once
+ * instead, so that a bulk load needs no memory for them.
+ */
+enum { DEFERRED_UNCHECKED_MAX = 10000 };
+
 typedef enum RefQuery {
     REF_PARENT_OF_CHILD, /* is there a row with this key? Asked with the child's values, and with those that the parent had */
     REF_PARENT_AGAIN,
@@ -300,28 +306,7 @@ static Status violation(Session *s, const CatRelation *child, const CatRelation 
 
 /* ---- when a row is written: the referencing side ---- */
 
-/* Locks the referenced row. Each round is another transaction's commit. */
-static Status lock_parent(Session *s, const CatRelation *parent, const CatIndex *x, const StrBuf *key, bool *out_found)
-{
-    const TxnSeen newest = {{UINT64_MAX}};
-    BTreeBytes bytes = {(const uint8_t *)key->p, (uint32_t)key->len};
-    TxnRowResult result = TXN_ROW_CHANGED;
-    *out_found = false;
-    while (result == TXN_ROW_CHANGED || result == TXN_ROW_GONE) {
-        Tid tid, to;
-        bool own;
-        TRY(ctx_poll(&s->cx));
-        TRY(txn_index_find(&s->cx, s->txn, x->tree, parent->table, bytes, &tid, &own));
-        if (tid.v == 0 || own) { /* of one's own: nobody else can touch it */
-            *out_found = tid.v != 0;
-            return ST_OK;
-        }
-        TRY(txn_lock_row(&s->cx, s->txn, parent->table, tid, TXN_KEY_SHARE, LOCK_WAIT, newest, &result, &to));
-    }
-    *out_found = result == TXN_ROW_OK;
-    return ST_OK;
-}
-
+/* Locks the referenced row by way of its index. *out_found false: it takes a query to tell. */
 static Status find_parent(Session *s, const CatRelation *child, const CatConstraint *c, const HeapValue *key,
                           bool *out_found)
 {
@@ -336,7 +321,8 @@ static Status find_parent(Session *s, const CatRelation *child, const CatConstra
         const CatIndex *x = &parent->indexes[i];
         if (x->oid == c->index) {
             st = index_key(s, x, c->ref_keys, c->n_keys, child, c->keys, key, &bytes, &usable);
-            st = st == ST_OK && usable ? lock_parent(s, parent, x, &bytes, out_found) : st;
+            BTreeBytes k = {(const uint8_t *)bytes.p, (uint32_t)bytes.len};
+            st = st == ST_OK && usable ? txn_lock_key(&s->cx, s->txn, x->tree, parent->table, k, out_found) : st;
         }
     }
     strbuf_done(&bytes);
@@ -361,7 +347,7 @@ static Status child_written(Session *s, const CatRelation *rel, const CatConstra
 {
     HeapValue key[32], old[32];
     uint16_t nulls;
-    bool found;
+    bool found = false;
     const RefEvent e = {.constraint = c->oid, .child = rel->oid, .parent = c->ref_table, .n = c->n_keys, .key = key};
     if (!take_key(rel, c->keys, c->n_keys, new_row, key, &nulls)) {
         if (c->match != 'f' || nulls == c->n_keys) {
@@ -373,8 +359,11 @@ static Status child_written(Session *s, const CatRelation *rel, const CatConstra
         same_key(rel, c->keys, c->n_keys, old, key)) {
         return ST_OK;
     }
-    TRY(find_parent(s, rel, c, key, &found));
-    return found ? ST_OK : add_event(s, references_are_deferred(s, c), e, rel, c->keys);
+    const bool deferred = references_are_deferred(s, c);
+    if (!deferred || s->own->references.deferred.n >= DEFERRED_UNCHECKED_MAX) {
+        TRY(find_parent(s, rel, c, key, &found));
+    }
+    return found ? ST_OK : add_event(s, deferred, e, rel, c->keys);
 }
 
 /* ---- when a row is written: the referenced side ---- */
@@ -664,7 +653,19 @@ typedef struct RefWork {
     const CatConstraint *c;
 } RefWork;
 
-static Status run_plan(const RefWork *w, Plan *p, bool *out_any)
+/* A referenced row must be one that the transaction sees; a referencing row counts even if it is newer. */
+static TxnNewerRows newer_rows(RefQuery q)
+{
+    switch (q) {
+    case REF_PARENT_OF_CHILD: return TXN_NEWER_HIDDEN;
+    case REF_PARENT_AGAIN:
+    case REF_CHILD:
+    case REF_CHILD_OWN: return TXN_NEWER_SEEN;
+    default: return TXN_NEWER_REFUSED;
+    }
+}
+
+static Status run_plan(const RefWork *w, RefQuery q, Plan *p, bool *out_any)
 {
     Session *s = w->s;
     const RefEvent *e = w->e;
@@ -679,7 +680,7 @@ static Status run_plan(const RefWork *w, Plan *p, bool *out_any)
         const HeapValue *v = i < e->n ? &e->key[k] : &e->now[k];
         TRY(make_param(s, &column->value_type, v, &l->params[i], &params[i]));
     }
-    return plan_run(s, p, params, l->n_params, note_row, out_any, &changed);
+    return plan_run(s, p, newer_rows(q), params, l->n_params, note_row, out_any, &changed);
 }
 
 /* As the tables' owner would: no rights are asked, and names mean what they say. */
@@ -704,7 +705,7 @@ static Status query(const RefWork *w, RefQuery q, bool *out_any)
         st = plan_get(s, &source->statements[0], &p);
         if (st == ST_OK) { /* it may run; what it calls does so as the table's owner */
             s->view.role = of_parent(q) ? w->parent->owner : w->child->owner;
-            st = run_plan(w, p, out_any);
+            st = run_plan(w, q, p, out_any);
             plan_drop(s, p);
         }
         source_release(s, source);
@@ -728,7 +729,10 @@ static Status settle_child(const RefWork *w)
         TRY(query(w, REF_CHILD_OWN, &any));
         return any ? mixed_nulls(w->s, w->child, w->c) : ST_OK;
     }
-    TRY(query(w, REF_PARENT_OF_CHILD, &any));
+    ArenaMark mark = arena_mark(w->s->cx.arena);
+    TRY(find_parent(w->s, w->child, w->c, w->e->key, &any));
+    arena_rewind(w->s->cx.arena, mark);
+    TRY(any ? ST_OK : query(w, REF_PARENT_OF_CHILD, &any));
     if (!any) {
         TRY(query(w, REF_CHILD_OWN, &any));
         return any ? violation(w->s, w->child, w->parent, w->c, w->e) : ST_OK;

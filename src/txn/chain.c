@@ -6,7 +6,8 @@
  * K2  A pointer to a purged record ends the walk: everything from there on is committed before every snapshot. What is
  *     purged but still needed below it (locks of running transactions) was linked past it before (purge.c).
  */
-#include "txn/txn_int.h"
+#include "base/try.h"
+#include "txn/carry.h"
 
 Status chain_commit_ts(Ctx *cx, TxnSystem *ts, UndoReader *rd, UndoPtr header, uint64_t *out_ts, Lsn *out_lsn)
 {
@@ -74,17 +75,16 @@ static TxnRowLock strength_of(const UndoRec *r)
 {
     switch (r->type) {
     case UNDO_LOCK: return (TxnRowLock)r->aux;
-    case UNDO_UPDATE: return TXN_NO_KEY_UPDATE;
-    default: return TXN_UPDATE;
+    case UNDO_DELETE: return undo_has(r, UNDO_KEEPS_KEY) ? TXN_NO_KEY_UPDATE : TXN_UPDATE;
+    /* Also an insert: a KEY SHARE request that does not see it has come by way of a move, and has judged that. */
+    default: return undo_has(r, UNDO_FOR_UPDATE) ? TXN_UPDATE : TXN_NO_KEY_UPDATE;
     }
 }
 
 /* Own records: locks say what is held, changes of this very command are not to be made twice. */
-static void own_record(const Txn *t, const UndoRec *r, TxnRowLock strength, ChainCheck *out)
+static void own_record(const Txn *t, const UndoRec *r, ChainCheck *out)
 {
-    if (r->type == UNDO_LOCK || r->type == UNDO_UPDATE) {
-        out->held |= strength_of(r) >= strength;
-    }
+    out->held |= (uint8_t)(1u << strength_of(r));
     if (r->type != UNDO_LOCK && out->verdict == CHAIN_FREE) {
         if (r->command >= t->command) {
             out->verdict = CHAIN_SELF;
@@ -95,88 +95,115 @@ static void own_record(const Txn *t, const UndoRec *r, TxnRowLock strength, Chai
     }
 }
 
-/* A change that committed: does this statement know of it? */
-static void committed_change(const UndoRec *r, uint64_t ts, uint64_t seen, ChainCheck *out)
+/* A change that committed: does this statement know of it, and does it matter? */
+static void committed_change(const UndoRec *r, uint64_t ts, TxnRowLock strength, uint64_t seen, ChainCheck *out)
 {
+    const bool matters = conflicts(strength_of(r), strength);
+    out->changed_at = ts > out->changed_at ? ts : out->changed_at;
     if (r->type == UNDO_DELETE) {
-        out->verdict = r->moved_to != 0 && ts > seen ? CHAIN_MOVED : CHAIN_GONE;
+        out->verdict = r->moved_to == 0 || ts <= seen ? CHAIN_GONE : matters ? CHAIN_MOVED : CHAIN_PASSED;
         out->moved_to.v = r->moved_to;
         out->deleted_after = ts > seen;
-    } else if (ts > seen && !is_for_all(r, ts)) {
+    } else if (ts > seen && matters && !is_for_all(r, ts)) {
         out->verdict = CHAIN_CHANGED;
     }
 }
 
-/* One record of another transaction; *out_stop: nothing older matters. */
-static void foreign_record(const UndoRec *r, uint64_t ts, TxnRowLock strength, uint64_t seen, bool *io_change_met,
-                           ChainCheck *out, bool *out_stop)
+/* Of several that are in the way the oldest is waited for first. */
+static void running_record(const UndoRec *r, UndoPtr ptr, TxnRowLock strength, ChainCheck *out)
 {
-    *out_stop = false;
-    if (ts == COMMIT_ABORTED) {
-        return;
+    out->foreign_locks |= r->type == UNDO_LOCK;
+    if (conflicts(strength_of(r), strength)) {
+        out->wait_for.v = r->txn;
+        out->wait_record = ptr;
+    } else if (r->type == UNDO_DELETE) {
+        out->leaving = true;
+        out->moved_to.v = r->moved_to;
     }
-    if (ts == 0) {
-        out->foreign_locks |= r->type == UNDO_LOCK;
-        if (conflicts(strength_of(r), strength)) {
-            out->verdict = CHAIN_WAIT;
-            out->wait_for.v = r->txn;
-            out->wait_header = r->header;
-            *out_stop = true;
+}
+
+/* Does nothing below this committed change matter? A request for KEY SHARE passes over the changes that keep the key. */
+static bool ends_check(const UndoRec *r, uint64_t ts, uint64_t seen, const ChainCheck *c)
+{
+    return r->type == UNDO_DELETE || (!undo_has(r, UNDO_LOCKS_BELOW) && (ts <= seen || c->verdict != CHAIN_FREE));
+}
+
+static Status check_records(Ctx *cx, Txn *t, UndoPtr ptr, TxnRowLock strength, uint64_t seen, ChainCheck *out)
+{
+    UndoReader header;
+    while (ptr != 0) {
+        const UndoRec *r;
+        uint64_t ts = 0;
+        Lsn lsn = LSN_NONE;
+        TRY(undo_head(cx, &t->ts->undo, &t->reader, ptr, &r));
+        if (r == NULL) {
+            break;
         }
-        return;
+        TRY(r->txn == t->id.v ? ST_OK : chain_commit_ts(cx, t->ts, &header, r->header, &ts, &lsn));
+        /* Locks of ended transactions at the top need not be kept under a new entry. */
+        if (out->keep == 0 && (r->type != UNDO_LOCK || ts == 0)) {
+            out->keep = ptr;
+        }
+        if (r->txn == t->id.v) {
+            own_record(t, r, out);
+        } else if (ts == 0) {
+            running_record(r, ptr, strength, out);
+        } else if (ts != COMMIT_ABORTED && r->type != UNDO_LOCK) {
+            txn_raise_gate(t, lsn);
+            if (out->verdict == CHAIN_FREE) {
+                committed_change(r, ts, strength, seen, out);
+            }
+            if (ends_check(r, ts, seen, out)) {
+                break;
+            }
+        }
+        ptr = atomic_load_explicit(&r->prev_row, memory_order_acquire);
     }
-    if (r->type == UNDO_LOCK) {
-        return;
+    return ST_OK;
+}
+
+static Status check_carried(Ctx *cx, Txn *t, const PageVersions *v, unsigned slot, TxnRowLock strength, ChainCheck *out)
+{
+    const CarriedLock *locks;
+    for (size_t i = carried_at(v, slot, &locks); i-- > 0;) {
+        const bool own = locks[i].header == t->header;
+        TxnId holder = TXN_NONE;
+        TRY(own || conflicts(TXN_KEY_SHARE, strength) ? chain_holder(cx, t->ts, locks[i].record, &holder) : ST_OK);
+        if (holder.v != 0 && own) {
+            out->held |= 1u << TXN_KEY_SHARE;
+        } else if (holder.v != 0) {
+            out->wait_for = holder;
+            out->wait_record = locks[i].record;
+        }
     }
-    if (!*io_change_met && out->verdict == CHAIN_FREE) {
-        committed_change(r, ts, seen, out);
-    }
-    *io_change_met = true;
-    *out_stop = (atomic_load_explicit(&r->flags, memory_order_relaxed) & UNDO_LOCKS_BELOW) == 0;
+    return ST_OK;
 }
 
 Status chain_check(Ctx *cx, Txn *t, const BufFrame *f, const HeapPage *p, unsigned slot, TxnRowLock strength,
                    uint64_t seen, ChainCheck *out)
 {
+    const PageVersions *v = page_versions(f);
     *out = (ChainCheck){.verdict = CHAIN_FREE};
-    UndoPtr ptr = versions_head(page_versions(f), slot);
-    UndoReader hdr;
-    bool change_met = false;
-    bool stop = false;
-    bool keep_known = false;
-    Status st = ST_OK;
-    while (ptr != 0 && !stop) {
-        const UndoRec *r;
-        st = undo_head(cx, &t->ts->undo, &t->reader, ptr, &r);
-        if (st != ST_OK || r == NULL) {
-            break;
-        }
-        UndoPtr next = atomic_load_explicit(&r->prev_row, memory_order_acquire);
-        uint64_t ts = 0;
-        if (r->txn == t->id.v) {
-            own_record(t, r, strength, out);
-        } else {
-            Lsn lsn;
-            st = chain_commit_ts(cx, t->ts, &hdr, r->header, &ts, &lsn);
-            if (st != ST_OK) {
-                break;
-            }
-            if (ts != 0 && ts != COMMIT_ABORTED && r->type != UNDO_LOCK) {
-                txn_raise_gate(t, lsn);
-            }
-            foreign_record(r, ts, strength, seen, &change_met, out, &stop);
-        }
-        /* Locks of ended transactions at the top need not be kept under a new entry. */
-        if (!keep_known && !(r->type == UNDO_LOCK && r->txn != t->id.v && ts != 0)) {
-            out->keep = ptr;
-            keep_known = true;
-        }
-        ptr = next;
-    }
-    if (st == ST_OK && out->verdict == CHAIN_FREE && heap_row(p, slot).deleted) {
+    TRY(check_records(cx, t, versions_head(v, slot), strength, seen, out));
+    TRY(check_carried(cx, t, v, slot, strength, out));
+    /* Nobody waits for a row that it could not have afterwards. */
+    bool wanted = out->verdict == CHAIN_FREE || (out->verdict == CHAIN_CHANGED && t->isolation == TXN_READ_COMMITTED);
+    if (wanted && out->wait_record != 0) {
+        out->verdict = CHAIN_WAIT;
+    } else if (out->verdict == CHAIN_FREE && !out->leaving && heap_row(p, slot).deleted) {
         out->verdict = CHAIN_GONE; /* deleted before every snapshot, not purged yet */
     }
-    return st;
+    return ST_OK;
+}
+
+Status chain_below(Ctx *cx, TxnSystem *ts, UndoPtr ptr, UndoPtr *out_prev)
+{
+    UndoReader reader;
+    const UndoRec *r;
+    TRY(undo_head(cx, &ts->undo, &reader, ptr, &r));
+    ASSERT(r != NULL);
+    *out_prev = atomic_load_explicit(&r->prev_row, memory_order_acquire);
+    return ST_OK;
 }
 
 /*
@@ -271,9 +298,24 @@ Status chain_unlink(Ctx *cx, TxnSystem *ts, UndoReader *rd, BufFrame *f, unsigne
 
 /* ---- waiting for a writer's end ---- */
 
+Status chain_holder(Ctx *cx, TxnSystem *ts, UndoPtr record, TxnId *out_holder)
+{
+    UndoReader reader, header;
+    const UndoRec *r;
+    uint64_t commit_ts = COMMIT_ABORTED;
+    Lsn lsn;
+    TRY(undo_head(cx, &ts->undo, &reader, record, &r));
+    /* seq_cst: for the waiter's protocol of lock_wait_txn, as the commit timestamp. */
+    if (r != NULL && (atomic_load_explicit(&r->flags, memory_order_seq_cst) & UNDO_DEAD) == 0) {
+        TRY(chain_commit_ts(cx, ts, &header, r->header, &commit_ts, &lsn));
+    }
+    *out_holder = commit_ts == 0 ? (TxnId){r->txn} : TXN_NONE;
+    return ST_OK;
+}
+
 typedef struct Running {
     Txn *t;
-    UndoPtr header;
+    UndoPtr record;
 } Running;
 
 static bool still_running(void *arg)
@@ -283,16 +325,15 @@ static bool still_running(void *arg)
     Ctx cx;
     err_clear(&err);
     ctx_init(&cx, &err, r->t->ts->budget, NULL);
-    uint64_t ts = 0;
-    Lsn lsn;
+    TxnId holder;
     epoch_enter(r->t->ts->epoch);
-    Status st = chain_commit_ts(&cx, r->t->ts, &r->t->reader, r->header, &ts, &lsn);
+    Status st = chain_holder(&cx, r->t->ts, r->record, &holder);
     epoch_leave(r->t->ts->epoch);
-    return st == ST_OK && ts == 0;
+    return st == ST_OK && holder.v != 0;
 }
 
-Status wait_for_writer(Ctx *cx, Txn *t, TxnId id, UndoPtr header)
+Status wait_for_writer(Ctx *cx, Txn *t, TxnId id, UndoPtr record)
 {
-    Running r = {t, header};
+    Running r = {t, record};
     return lock_wait_txn(cx, &t->locks, id, still_running, &r, -1);
 }

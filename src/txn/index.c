@@ -5,13 +5,15 @@
  *     the row's slot is freed: so under an index latch every entry's TID names a row in use. An entry that does not is
  *     counted (stale_tids) and is a bug.
  */
+#include "base/try.h"
+#include "txn/foreign_key.h"
 #include "txn/read_set.h"
 
 typedef struct UniqueCheck {
     Txn *t;
     TxnTable *tb;
     TxnId wait_for;
-    UndoPtr wait_header;
+    UndoPtr wait_record;
     bool own;       /* result: this transaction inserted the row */
     bool unlatched; /* the entry may have gone since it was read, and its row with it */
 } UniqueCheck;
@@ -48,7 +50,7 @@ static Status judge(Ctx *cx, UniqueCheck *u, const BufFrame *f, const HeapPage *
             /* An unfinished insert or delete: its end decides. An unfinished update in place leaves keys alone. */
             if (ts == 0 && r->type != UNDO_UPDATE) {
                 u->wait_for.v = r->txn;
-                u->wait_header = r->header;
+                u->wait_record = ptr;
                 *out = BTREE_WAIT;
             }
             if (ts != 0 || r->type != UNDO_UPDATE) {
@@ -130,7 +132,7 @@ Status txn_index_insert(Ctx *cx, Txn *t, BTree *index, TxnTable *tb, BTreeBytes 
         if (st != ST_RETRY) {
             break;
         }
-        st = wait_for_writer(cx, t, u.wait_for, u.wait_header);
+        st = wait_for_writer(cx, t, u.wait_for, u.wait_record);
         if (st == ST_OK) {
             st = ctx_poll(cx);
         }
@@ -209,7 +211,7 @@ static Status find(Ctx *cx, Txn *t, BTree *index, TxnTable *tb, BTreeBytes key, 
     while (st == ST_OK && verdict == BTREE_WAIT) {
         st = find_once(cx, &u, index, key, wanted, &tid, &verdict);
         if (st == ST_OK && verdict == BTREE_WAIT) {
-            st = wait_for_writer(cx, t, u.wait_for, u.wait_header);
+            st = wait_for_writer(cx, t, u.wait_for, u.wait_record);
         }
         if (st == ST_OK) {
             st = ctx_poll(cx);
@@ -234,4 +236,36 @@ Status txn_index_repeated(Ctx *cx, Txn *t, BTree *index, TxnTable *tb, BTreeByte
 {
     bool own;
     return find(cx, t, index, tb, key, 2, out_tid, &own);
+}
+
+/* ---- foreign keys ---- */
+
+static Status lock_visible(Ctx *cx, Txn *t, BTree *index, TxnTable *tb, BTreeBytes key, bool *out_locked)
+{
+    BTreeBatch b;
+    TxnRowResult result = TXN_ROW_GONE;
+    bool visible = false;
+    TRY(tids_of(cx, index, key, &b));
+    for (uint32_t i = b.n; i-- > 0 && !visible;) {
+        Tid now;
+        TRY(txn_visible(cx, t, tb, b.tids[i], &visible));
+        if (!visible) {
+            continue;
+        }
+        if (t->reads != NULL) { /* the lock does not outlast a rollback to a savepoint */
+            txn_read_row(t, tb, b.tids[i], 0);
+        }
+        TRY(txn_lock_row(cx, t, tb, b.tids[i], TXN_KEY_SHARE, LOCK_WAIT, (TxnSeen){TS_NONE}, &result, &now));
+    }
+    *out_locked = result == TXN_ROW_OK;
+    return ST_OK;
+}
+
+Status txn_lock_key(Ctx *cx, Txn *t, BTree *index, TxnTable *tb, BTreeBytes key, bool *out_locked)
+{
+    TxnFresh saved = txn_fresh_begin_with(t, TXN_NEWER_HIDDEN);
+    Status st = lock_visible(cx, t, index, tb, key, out_locked);
+    saved.last = t->last; /* a lock is no change: it uses up no command number */
+    txn_fresh_end(t, saved);
+    return st;
 }

@@ -1,4 +1,5 @@
 txn_sources = files(
+  'carry.c',
   'chain.c',
   'index.c',
   'insert.c',

@@ -11,7 +11,8 @@
  * G2  An entry is removed from a version table only when its transaction is visible to every snapshot and durable; locks of running
  *     transactions below it are linked past it first.
  */
-#include "txn/txn_int.h"
+#include "base/try.h"
+#include "txn/carry.h"
 
 enum {
     CHAINS_MAX = 64,
@@ -28,6 +29,7 @@ typedef struct Purge {
     UndoRec *rec; /* copy of the record at hand: its chunk may be spilled meanwhile */
     uint64_t horizon;
     Lsn durable;
+    bool carried_purged; /* on all pages, since the horizon was taken */
 } Purge;
 
 static Status purge_begin(Ctx *cx, TxnSystem *ts, Purge *p)
@@ -152,6 +154,7 @@ static Status log_free(Ctx *cx, Purge *pg, StoreOp *op, BufFrame *f, const HeapP
     }
     PageVersions *v = page_versions(f);
     if (versions_head(v, slot) != 0) {
+        carried_forget(ts, v, slot);
         versions_remove(v, slot);
         versions_sub_delete(ts, v);
         versions_trim(ts, f);
@@ -340,9 +343,10 @@ static Status forget_row(Ctx *cx, Purge *pg, BufFrame *f, unsigned slot, UndoPtr
 {
     PageVersions *v = page_versions(f);
     bool below = (atomic_load_explicit(&r->flags, memory_order_relaxed) & UNDO_LOCKS_BELOW) != 0;
-    UndoPtr prev = atomic_load_explicit(&r->prev_row, memory_order_acquire);
     if (r->type == UNDO_LOCK || below) {
         bool needed = true;
+        UndoPtr prev;
+        TRY(chain_below(cx, pg->ts, ptr, &prev));
         if (versions_head(v, slot) != ptr) {
             /* Finding what points here is a walk over all newer versions: only for what is wanted below (K2). */
             Status st = chain_needed(cx, pg->ts, &pg->second, prev, pg->horizon, pg->durable, &needed);
@@ -395,7 +399,7 @@ static Status purge_record(Ctx *cx, Purge *pg, UndoPtr ptr, uint64_t commit_ts)
     Tid tid = {r->tid};
     Status st;
     switch (r->type) {
-    case UNDO_DELETE: /* conflicts with every lock: none of a running transaction is below */
+    case UNDO_DELETE: /* locks of running transactions below it have followed the row */
         return purge_deleted(cx, pg, object, tid_page(tid), tid_slot(tid), ptr, (Ts){commit_ts});
     case UNDO_INSERT:
     case UNDO_UPDATE:
@@ -528,6 +532,9 @@ static Status free_pending(Ctx *cx, Purge *pg, const PendingFree *f)
             pending_pop(ts);
             return ST_OK;
         }
+    } else if (!pg->carried_purged) { /* no version table may outlive its object */
+        st = carried_purge(cx, ts, true);
+        pg->carried_purged = true;
     }
     while (st == ST_OK && !done) {
         mutex_lock(&ts->free_mutex);
@@ -558,6 +565,9 @@ Status purge_pass(Ctx *cx, TxnSystem *ts, uint64_t *out_left)
     }
     if (st == ST_OK) {
         st = settle_unsure(cx, &pg);
+    }
+    if (st == ST_OK) {
+        st = carried_purge(cx, ts, false);
     }
     PendingFree f;
     while (st == ST_OK && pending_due(ts, pg.horizon, pg.durable, &f)) {

@@ -251,7 +251,7 @@ static Status check_place(Ctx *cx, Txn *t, TxnTable *tb, Tid tid, ChainCheck *ou
     st = heap_open(buf_page(f), NULL, cx->err, &p);
     if (st == ST_OK && heap_find(&p, tid, &slot)) {
         epoch_enter(t->ts->epoch);
-        st = chain_check(cx, t, f, &p, slot, TXN_KEY_SHARE, t->snapshot, out);
+        st = chain_check(cx, t, f, &p, slot, TXN_SHARE, t->snapshot, out);
         epoch_leave(t->ts->epoch);
     }
     buf_unfix(f);

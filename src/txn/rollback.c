@@ -7,7 +7,7 @@
  * B1  Compensations are logged in the exact reverse order of the records they undo, each naming it (body: its LSN): replay pops
  *     them off in the same order.
  */
-#include "txn/txn_int.h"
+#include "txn/carry.h"
 
 enum { CLR_BODY_BYTES = 8 };
 
@@ -17,7 +17,6 @@ typedef struct Undoing {
     UndoRec rec;      /* a copy: the record may move to the file */
     uint8_t *payload; /* a copy in the buffer */
     UndoPtr ptr;
-    UndoPtr prev_row;
     uint8_t body[CLR_BODY_BYTES];
 } Undoing;
 
@@ -32,7 +31,6 @@ static Status load(Ctx *cx, Undoing *u, UndoPtr ptr)
     ASSERT(st != ST_OK || r != NULL); /* not purged: the transaction is running */
     if (st == ST_OK) {
         memcpy((void *)&u->rec, (const void *)r, sizeof u->rec);
-        u->prev_row = atomic_load_explicit(&r->prev_row, memory_order_acquire);
         u->payload = u->t->buf + HEAP_DATA_MAX;
         if (r->payload_len > 0) {
             ASSERT(r->payload_len <= HEAP_DATA_MAX);
@@ -77,8 +75,12 @@ static Status unlink_row(Ctx *cx, Undoing *u, BufFrame *f, unsigned slot)
     if (page_versions(f) == NULL) {
         return ST_OK; /* after a crash there are none */
     }
+    UndoPtr prev;
     epoch_enter(u->ts->epoch);
-    Status st = chain_unlink(cx, u->ts, &u->t->reader, f, slot, u->ptr, u->prev_row);
+    Status st = chain_below(cx, u->ts, u->ptr, &prev);
+    if (st == ST_OK) {
+        st = chain_unlink(cx, u->ts, &u->t->reader, f, slot, u->ptr, prev);
+    }
     epoch_leave(u->ts->epoch);
     return st;
 }
@@ -96,6 +98,7 @@ static Status undo_insert(Ctx *cx, Undoing *u)
     }
     for (unsigned i = 0; i < u->rec.n && page_versions(f) != NULL; i++) {
         versions_remove(page_versions(f), slots[i]);
+        carried_forget(u->ts, page_versions(f), slots[i]);
     }
     heap_free_build(&p, slots, u->rec.n, u->t->buf, &data);
     (void)heap_log(&op, f, &data, REC_CLR, u->t->id, u->body, sizeof u->body);

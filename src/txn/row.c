@@ -7,67 +7,46 @@
  * X1  The record's undo entry is appended before undo_mutex is released, so a checkpoint dumps both or neither.
  * X2  A row's chain gets an entry for each change of a running transaction before its page latch is released: nobody sees
  *     an unfinished change without its undo.
+ *
+ * Queues, and how locks follow a row that moves: ROW_LOCKS.md.
  */
-#include "txn/txn_int.h"
+#include "base/try.h"
+#include "txn/carry.h"
 
-/* ---- waiting for others ---- */
-
-typedef struct RowWait {
-    Txn *t;
-    TxnTable *tb;
-    LockTag tag;
-    LockWait wait;
-    bool queued; /* holds the row's place in the queue */
-} RowWait;
-
-/*
- * Somebody stands in the way. First a place in the row's queue is taken, so that waiters get their turn in order
- * (PostgreSQL's heavyweight tuple lock); with it the row is looked at again, and then the one in the way is waited for.
- */
-static Status wait_turn(Ctx *cx, RowWait *w, const ChainCheck *check)
-{
-    if (!w->queued) {
-        Status st = lock_acquire(cx, &w->t->locks, &w->tag, LOCK_EXCLUSIVE, w->wait, -1);
-        w->queued = st == ST_OK;
-        return st;
-    }
-    if (w->wait == LOCK_TRY) {
-        return ST_WOULD_BLOCK;
-    }
-    if (w->wait == LOCK_NOWAIT) {
-        return err_set(cx->err, ST_LOCK_NOT_AVAILABLE, "could not obtain lock on row");
-    }
-    return wait_for_writer(cx, w->t, check->wait_for, check->wait_header);
-}
-
-static void leave_queue(RowWait *w)
-{
-    if (w->queued) {
-        (void)lock_release(&w->t->locks, &w->tag, LOCK_EXCLUSIVE);
-        w->queued = false;
-    }
-}
-
-/* ---- a row found and free to change ---- */
+/* ---- a request for a row ---- */
 
 typedef struct RowChange {
     Txn *t;
     TxnTable *tb;
-    Tid tid;
+    Tid tid; /* follows the row */
     TxnRowLock strength;
     uint64_t seen;
     const HeapShape *shape; /* NULL where columns are not read */
+    bool changed;           /* by a commit that the caller has not seen: the row is only locked */
+    bool queued;            /* has its turn in the queue of the address `queue` */
+    Tid queue;
+    /* A KEY SHARE lock that is being extended to the addresses where an unfinished transaction has moved the row. */
+    struct {
+        UndoPtr record; /* 0 = none */
+        UndoPtr before; /* the transaction's last record before it */
+        Tid from;       /* where it began */
+    } partial;
     /* results, while latched */
     BufFrame *frame;
     HeapPage page;
     unsigned slot;
     ChainCheck check;
-    bool found;
 } RowChange;
 
 static uint64_t effective(const Txn *t, TxnSeen seen)
 {
-    return seen.ts.v > t->snapshot ? seen.ts.v : t->snapshot;
+    return t->crosscheck != 0 ? t->crosscheck : seen.ts.v > t->snapshot ? seen.ts.v : t->snapshot;
+}
+
+/* Does the transaction hold the row in this strength or a greater one? */
+static bool holds(const RowChange *rc, TxnRowLock strength)
+{
+    return rc->check.held >> strength != 0;
 }
 
 static Status latch_row(Ctx *cx, RowChange *rc)
@@ -77,13 +56,12 @@ static Status latch_row(Ctx *cx, RowChange *rc)
         return st;
     }
     st = heap_open(buf_page(rc->frame), rc->shape, cx->err, &rc->page);
-    if (st == ST_OK) {
-        rc->found = heap_find(&rc->page, rc->tid, &rc->slot);
-        if (rc->found) {
-            epoch_enter(rc->t->ts->epoch);
-            st = chain_check(cx, rc->t, rc->frame, &rc->page, rc->slot, rc->strength, rc->seen, &rc->check);
-            epoch_leave(rc->t->ts->epoch);
-        }
+    if (st == ST_OK && heap_find(&rc->page, rc->tid, &rc->slot)) {
+        epoch_enter(rc->t->ts->epoch);
+        st = chain_check(cx, rc->t, rc->frame, &rc->page, rc->slot, rc->strength, rc->seen, &rc->check);
+        epoch_leave(rc->t->ts->epoch);
+    } else {
+        rc->check = (ChainCheck){.verdict = CHAIN_GONE};
     }
     if (st != ST_OK) {
         buf_unfix(rc->frame);
@@ -91,27 +69,109 @@ static Status latch_row(Ctx *cx, RowChange *rc)
     return st;
 }
 
-/* What a verdict other than FREE and WAIT means for the caller. */
-static Status answer(Ctx *cx, const RowChange *rc, TxnRowResult *out_result, Tid *out_tid)
+/* Links a new undo record into the row's chain. */
+static void chain_add(RowChange *rc, UndoNew *n)
 {
-    bool rr = rc->t->isolation != TXN_READ_COMMITTED;
-    if (!rc->found || rc->check.verdict == CHAIN_GONE) {
-        if (rr && rc->found && rc->check.deleted_after) {
-            return err_set(cx->err, ST_SERIALIZATION_FAILURE, "could not serialize access due to concurrent delete");
-        }
-        *out_result = TXN_ROW_GONE;
+    ASSERT(!rc->check.leaving); /* R3 */
+    n->prev_row = rc->check.keep;
+    n->flags |= rc->check.foreign_locks ? UNDO_LOCKS_BELOW : 0;
+    n->tid = rc->tid.v;
+    n->object = rc->tb->ref;
+    UndoPtr ptr = undo_push(rc->t, n);
+    versions_set(page_versions(rc->frame), rc->slot, ptr);
+}
+
+/* ---- locking the latched row ---- */
+
+/* One record, which stands in no chain, serves all the addresses. */
+static Status extend_lock(Ctx *cx, RowChange *rc)
+{
+    Txn *t = rc->t;
+    ASSERT(rc->strength == TXN_KEY_SHARE);
+    if (rc->partial.record == 0) {
+        UndoNew n = {.type = UNDO_LOCK, .aux = TXN_KEY_SHARE, .tid = rc->tid.v, .object = rc->tb->ref};
+        rc->partial.from = rc->tid;
+        rc->partial.before = t->last;
+        rc->partial.record = undo_push(t, &n);
+    }
+    return carried_add(cx, t->ts, rc->frame, rc->tb->ref, (CarriedLock){rc->partial.record, t->header, rc->tid});
+}
+
+static Status lock_latched(Ctx *cx, RowChange *rc)
+{
+    if (holds(rc, rc->strength)) {
         return ST_OK;
     }
-    if (rc->check.verdict == CHAIN_SELF) {
-        *out_result = TXN_ROW_SELF;
-        return ST_OK;
+    if (rc->check.leaving || rc->partial.record != 0) {
+        return extend_lock(cx, rc);
     }
-    if (rr) {
-        return err_set(cx->err, ST_SERIALIZATION_FAILURE, "could not serialize access due to concurrent update");
-    }
-    *out_result = TXN_ROW_CHANGED;
-    *out_tid = rc->check.verdict == CHAIN_MOVED ? rc->check.moved_to : rc->tid;
+    TRY(versions_reserve(cx, rc->t->ts, rc->frame, rc->tb->ref, 1));
+    chain_add(rc, &(UndoNew){.type = UNDO_LOCK, .aux = rc->strength});
     return ST_OK;
+}
+
+/* ---- waiting for others ---- */
+
+/* These conflict with one another as the strengths do. */
+static const LockMode queue_modes[] = {[TXN_KEY_SHARE] = LOCK_ACCESS_SHARE,
+                                       [TXN_SHARE] = LOCK_ROW_SHARE,
+                                       [TXN_NO_KEY_UPDATE] = LOCK_EXCLUSIVE,
+                                       [TXN_UPDATE] = LOCK_ACCESS_EXCLUSIVE};
+
+static Status join_queue(Ctx *cx, RowChange *rc)
+{
+    LockTag tag = lock_tag_row(0, rc->tb->ref.id.v, rc->tid);
+    TRY(lock_acquire(cx, &rc->t->locks, &tag, queue_modes[rc->strength], LOCK_WAIT, -1));
+    rc->queued = true;
+    rc->queue = rc->tid;
+    return ST_OK;
+}
+
+static void leave_queue(const RowChange *rc)
+{
+    if (rc->queued) {
+        LockTag tag = lock_tag_row(0, rc->tb->ref.id.v, rc->queue);
+        (void)lock_release(&rc->t->locks, &tag, queue_modes[rc->strength]);
+    }
+}
+
+/* R2: the request begins again without its partial lock, for which the mover may be waiting by now. */
+static Status retreat(Ctx *cx, RowChange *rc)
+{
+    TRY(rollback_to(cx, rc->t, rc->partial.before));
+    lock_txn_ended(rc->t->ts->locks, rc->t->id);
+    rc->partial.record = 0;
+    rc->tid = rc->partial.from;
+    return ST_OK;
+}
+
+/*
+ * Somebody stands in the way. First a place in the row's queue is taken, so that waiters get their turn in order
+ * (PostgreSQL's heavyweight tuple lock); with it the row is looked at again, and then the one in the way is waited for.
+ * A transaction that holds a weaker lock on the row does not queue: those in the queue may be waiting for it.
+ */
+static Status wait_turn(Ctx *cx, RowChange *rc, LockWait wait)
+{
+    TRY(rc->partial.record != 0 ? retreat(cx, rc) : ST_OK);
+    if (wait == LOCK_TRY) {
+        return ST_WOULD_BLOCK;
+    }
+    if (wait == LOCK_NOWAIT) {
+        return err_set(cx->err, ST_LOCK_NOT_AVAILABLE, "could not obtain lock on row");
+    }
+    if (!rc->queued && rc->check.held == 0) {
+        return join_queue(cx, rc);
+    }
+    return wait_for_writer(cx, rc->t, rc->check.wait_for, rc->check.wait_record);
+}
+
+/* A commit shows in its header a moment before it is published (T1). The caller is going to read it by a snapshot of now. */
+static void await_publication(TxnSystem *ts, uint64_t commit_ts)
+{
+    if (atomic_load_explicit(&ts->published, memory_order_seq_cst) < commit_ts) {
+        spin_lock(&ts->commit_lock);
+        spin_unlock(&ts->commit_lock);
+    }
 }
 
 /* ---- the loop around every change of an existing row ---- */
@@ -122,15 +182,24 @@ typedef Status (*ChangeFn)(Ctx *cx, RowChange *rc, StoreOp *op, void *arg);
 typedef struct ChangePlan {
     OpNeed need;
     uint32_t undo_payload;
-    ChangeFn fn;
+    ChangeFn fn; /* NULL: the row is only locked */
     void *arg;
+    bool only_locks; /* and no change is to follow */
 } ChangePlan;
 
-static Status try_change(Ctx *cx, RowChange *rc, const ChangePlan *plan, bool *out_decided)
+static Status change_latched(Ctx *cx, RowChange *rc, const ChangePlan *plan, StoreOp *op)
+{
+    switch (rc->check.verdict) {
+    case CHAIN_FREE: return plan->fn != NULL && !rc->changed ? plan->fn(cx, rc, op, plan->arg) : lock_latched(cx, rc);
+    case CHAIN_CHANGED: return rc->t->isolation == TXN_READ_COMMITTED ? lock_latched(cx, rc) : ST_OK;
+    default: return ST_OK;
+    }
+}
+
+static Status try_change(Ctx *cx, RowChange *rc, const ChangePlan *plan)
 {
     Txn *t = rc->t;
     StoreOp op;
-    *out_decided = true;
     Status st = op_begin(cx, t->ts->store, &plan->need, &op);
     if (st != ST_OK) {
         return st;
@@ -141,11 +210,8 @@ static Status try_change(Ctx *cx, RowChange *rc, const ChangePlan *plan, bool *o
     if (st == ST_OK) {
         st = latch_row(cx, rc);
         if (st == ST_OK) {
-            *out_decided = !rc->found || rc->check.verdict != CHAIN_WAIT;
-            if (rc->found && rc->check.verdict == CHAIN_FREE) {
-                st = plan->fn(cx, rc, &op, plan->arg);
-                versions_trim(t->ts, rc->frame); /* made for a change that then was not */
-            }
+            st = change_latched(cx, rc, plan, &op);
+            versions_trim(t->ts, rc->frame); /* made for a change that then was not */
             buf_unfix(rc->frame);
         }
     }
@@ -154,66 +220,84 @@ static Status try_change(Ctx *cx, RowChange *rc, const ChangePlan *plan, bool *o
     return st;
 }
 
+static Status not_serializable(Ctx *cx, const char *change)
+{
+    return err_set(cx->err, ST_SERIALIZATION_FAILURE, "could not serialize access due to concurrent %s", change);
+}
+
+/* Has the row another address to visit? If it was held before, the mover carries that lock. */
+static bool goes_on(const RowChange *rc)
+{
+    const ChainCheck *c = &rc->check;
+    return c->verdict == CHAIN_MOVED || c->verdict == CHAIN_PASSED || (c->leaving && c->held == 0);
+}
+
+/* Ends with the verdict at the row's last address. Each round more follows a wait for another transaction, or one of its moves. */
+static Status pursue(Ctx *cx, RowChange *rc, const ChangePlan *plan, LockWait wait)
+{
+    for (;;) {
+        TRY(try_change(cx, rc, plan));
+        TRY(ctx_poll(cx));
+        const ChainVerdict verdict = rc->check.verdict;
+        rc->changed |= verdict == CHAIN_CHANGED || verdict == CHAIN_MOVED;
+        if (rc->changed && rc->t->isolation != TXN_READ_COMMITTED) {
+            return not_serializable(cx, "update");
+        }
+        if (rc->changed) {
+            await_publication(rc->t->ts, rc->check.changed_at);
+        }
+        if (verdict == CHAIN_WAIT) {
+            TRY(wait_turn(cx, rc, wait));
+        } else if (goes_on(rc)) {
+            SYNC_POINT("txn.row.follow");
+            rc->tid = rc->check.moved_to;
+        } else {
+            return ST_OK;
+        }
+    }
+}
+
 static Status change_row(Ctx *cx, RowChange *rc, const ChangePlan *plan, LockWait wait, TxnRowResult *out_result,
                          Tid *out_tid)
 {
-    Txn *t = rc->t;
-    RowWait w = {.t = t, .tb = rc->tb, .wait = wait, .tag = lock_tag_row(0, rc->tb->ref.id.v, rc->tid)};
-    bool decided = false;
-    Status st = txn_assign_id(cx, t);
-    while (st == ST_OK && !decided) {
-        st = try_change(cx, rc, plan, &decided);
-        if (st == ST_OK && !decided) {
-            st = wait_turn(cx, &w, &rc->check);
-        }
-        if (st == ST_OK) {
-            st = ctx_poll(cx);
-        }
+    TRY(txn_assign_id(cx, rc->t));
+    Status st = pursue(cx, rc, plan, wait);
+    leave_queue(rc);
+    TRY(st);
+    const ChainCheck *c = &rc->check;
+    if (c->deleted_after && rc->t->isolation != TXN_READ_COMMITTED) {
+        return not_serializable(cx, plan->only_locks ? "update" : "delete"); /* PostgreSQL's words for a lock */
     }
-    leave_queue(&w);
-    if (st != ST_OK) {
-        return st;
-    }
-    if (rc->found && rc->check.verdict == CHAIN_FREE) {
+    /* An unfinished move that leads nowhere has been rolled back: the row is where the lock already is. */
+    if (c->verdict == CHAIN_GONE && (rc->partial.record == 0 || c->deleted_after)) {
+        *out_result = TXN_ROW_GONE;
+    } else if (c->verdict == CHAIN_SELF) {
+        *out_result = TXN_ROW_SELF;
+    } else if (rc->changed) {
+        *out_result = TXN_ROW_CHANGED;
+        *out_tid = rc->partial.record != 0 ? rc->partial.from : rc->tid;
+    } else {
         *out_result = TXN_ROW_OK;
-        return ST_OK;
     }
-    return answer(cx, rc, out_result, out_tid);
-}
-
-/* Links a new undo record into the row's chain. */
-static void chain_add(RowChange *rc, UndoNew *n)
-{
-    n->prev_row = rc->check.keep;
-    n->flags = rc->check.foreign_locks ? UNDO_LOCKS_BELOW : 0;
-    n->tid = rc->tid.v;
-    n->object = rc->tb->ref;
-    UndoPtr ptr = undo_push(rc->t, n);
-    versions_set(page_versions(rc->frame), rc->slot, ptr);
+    return ST_OK;
 }
 
 /* ---- lock ---- */
-
-static Status do_lock(Ctx *cx, RowChange *rc, StoreOp *op, void *arg)
-{
-    (void)op, (void)arg;
-    if (rc->check.held) {
-        return ST_OK;
-    }
-    Status st = versions_reserve(cx, rc->t->ts, rc->frame, rc->tb->ref, 1);
-    if (st == ST_OK) {
-        UndoNew n = {.type = UNDO_LOCK, .aux = rc->strength};
-        chain_add(rc, &n);
-    }
-    return st;
-}
 
 Status txn_lock_row(Ctx *cx, Txn *t, TxnTable *tb, Tid tid, TxnRowLock strength, LockWait wait, TxnSeen seen,
                     TxnRowResult *out_result, Tid *out_tid)
 {
     RowChange rc = {.t = t, .tb = tb, .tid = tid, .strength = strength, .seen = effective(t, seen)};
-    ChangePlan plan = {.need = {.frames = 1}, .fn = do_lock};
+    ChangePlan plan = {.need = {.frames = 1}, .only_locks = true};
     return change_row(cx, &rc, &plan, wait, out_result, out_tid);
+}
+
+/* The first step of a change that takes several. */
+static Status lock_for_change(Ctx *cx, Txn *t, TxnTable *tb, Tid tid, TxnRowLock strength, TxnSeen seen,
+                              TxnRowResult *out_result, Tid *out_tid)
+{
+    RowChange rc = {.t = t, .tb = tb, .tid = tid, .strength = strength, .seen = effective(t, seen)};
+    return change_row(cx, &rc, &(ChangePlan){.need = {.frames = 1}}, LOCK_WAIT, out_result, out_tid);
 }
 
 /* ---- delete ---- */
@@ -222,16 +306,16 @@ enum { DELETE_BODY_BYTES = OBJECT_BODY_BYTES + 4 + 8 };
 
 typedef struct DeleteArg {
     Tid moved_to;
+    CarriedLocks followers; /* result: the locks of others on a row that keeps its key */
 } DeleteArg;
 
 static Status do_delete(Ctx *cx, RowChange *rc, StoreOp *op, void *arg)
 {
-    const DeleteArg *d = arg;
+    DeleteArg *d = arg;
     Txn *t = rc->t;
-    Status st = versions_reserve(cx, t->ts, rc->frame, rc->tb->ref, 1);
-    if (st != ST_OK) {
-        return st;
-    }
+    const bool keeps_key = rc->strength < TXN_UPDATE && !holds(rc, TXN_UPDATE);
+    TRY(versions_reserve(cx, t->ts, rc->frame, rc->tb->ref, 1));
+    TRY(keeps_key ? carry_collect(cx, t, rc->frame, rc->slot, &d->followers) : ST_OK);
     uint8_t body[DELETE_BODY_BYTES];
     uint16_t slot = (uint16_t)rc->slot;
     uint32_t old_stamp = heap_row(&rc->page, rc->slot).stamp;
@@ -243,6 +327,7 @@ static Status do_delete(Ctx *cx, RowChange *rc, StoreOp *op, void *arg)
     heap_mark_build(&rc->page, HEAP_REDO_MARK, &slot, &stamp, 1, t->buf, &data);
     Lsn lsn = heap_log(op, rc->frame, &data, 0, t->id, body, sizeof body);
     UndoNew n = {.type = UNDO_DELETE, .old_stamp = old_stamp, .moved_to = d->moved_to.v, .lsn = lsn};
+    n.flags = keeps_key ? UNDO_KEEPS_KEY : 0;
     chain_add(rc, &n);
     versions_add_delete(t->ts, page_versions(rc->frame));
     return ST_OK;
@@ -257,7 +342,7 @@ static ChangePlan delete_plan(DeleteArg *arg)
 
 Status txn_delete(Ctx *cx, Txn *t, TxnTable *tb, Tid tid, TxnSeen seen, TxnRowResult *out_result, Tid *out_tid)
 {
-    DeleteArg arg = {TID_NONE};
+    DeleteArg arg = {.moved_to = TID_NONE};
     RowChange rc = {.t = t, .tb = tb, .tid = tid, .strength = TXN_UPDATE, .seen = effective(t, seen)};
     ChangePlan plan = delete_plan(&arg);
     Status st = change_row(cx, &rc, &plan, LOCK_WAIT, out_result, out_tid);
@@ -302,7 +387,7 @@ static Status do_update(Ctx *cx, RowChange *rc, StoreOp *op, void *arg)
                                     (uint32_t)t->id.v, t->buf, &data, &freed);
     if (fit != HEAP_FITS) {
         u->no_room = true;
-        return ST_OK;
+        return lock_latched(cx, rc); /* the move that follows keeps this turn */
     }
     Status st =
         heap_before_image(&rc->page, rc->slot, u->columns, u->n, cx->err, body + OBJECT_BODY_BYTES + 8, &list_len);
@@ -322,6 +407,7 @@ static Status do_update(Ctx *cx, RowChange *rc, StoreOp *op, void *arg)
     Lsn lsn = heap_log(op, rc->frame, &data, 0, t->id, body, OBJECT_BODY_BYTES + 8 + list_len);
     UndoNew n = {.type = UNDO_UPDATE,
                  .old_stamp = old_stamp,
+                 .flags = holds(rc, TXN_UPDATE) ? UNDO_FOR_UPDATE : 0,
                  .aux = freed,
                  .lsn = lsn,
                  .payload = body + OBJECT_BODY_BYTES + 8,
@@ -365,17 +451,21 @@ Status txn_update(Ctx *cx, Txn *t, TxnTable *tb, const HeapShape *shape, Tid tid
     if (push == NULL) {
         return ctx_nomem(cx, n);
     }
+    bool spills = false;
     for (unsigned i = 0; i < n; i++) {
         push[i] = l->columns[columns[i]].width == HEAP_STRING && values[i].state == HEAP_PRESENT &&
                   values[i].view.len > HEAP_INLINE_MAX;
+        spills |= push[i];
     }
-    Status st = txn_assign_id(cx, t);
-    UndoPtr last = t->last;
-    if (st == ST_OK) {
-        st = spill_values(cx, t, tb, values, push, n, &values);
-    }
-    if (st != ST_OK) {
-        return st;
+    UndoPtr before_chains = 0;
+    *out_no_room = false;
+    if (spills) { /* the lock comes first: it must stay when the chains are taken back */
+        TRY(lock_for_change(cx, t, tb, tid, TXN_NO_KEY_UPDATE, seen, out_result, out_tid));
+        if (*out_result != TXN_ROW_OK) {
+            return ST_OK;
+        }
+        before_chains = t->last;
+        TRY(spill_values(cx, t, tb, values, push, n, &values));
     }
     UpdateArg arg = {.columns = columns, .values = values, .n = n};
     uint32_t before = heap_before_bytes_max(l, columns, n);
@@ -390,26 +480,26 @@ Status txn_update(Ctx *cx, Txn *t, TxnTable *tb, const HeapShape *shape, Tid tid
     };
     RowChange rc = {
         .t = t, .tb = tb, .tid = tid, .strength = TXN_NO_KEY_UPDATE, .seen = effective(t, seen), .shape = shape};
-    st = change_row(cx, &rc, &plan, LOCK_WAIT, out_result, out_tid);
-    *out_no_room = st == ST_OK && *out_result == TXN_ROW_OK && arg.no_room;
-    if (st == ST_OK && (*out_result != TXN_ROW_OK || arg.no_room) && t->last != last) {
-        st = rollback_to(cx, t, last); /* chains for a version that was not made */
-    }
-    ctx_count(cx, COUNT_ROWS_UPDATED, st == ST_OK && *out_result == TXN_ROW_OK && !*out_no_room);
-    return st;
+    TRY(change_row(cx, &rc, &plan, LOCK_WAIT, out_result, out_tid));
+    ASSERT(!spills || *out_result == TXN_ROW_OK);
+    *out_no_room = arg.no_room;
+    ctx_count(cx, COUNT_ROWS_UPDATED, *out_result == TXN_ROW_OK && !arg.no_room);
+    return spills && arg.no_room ? rollback_to(cx, t, before_chains) : ST_OK;
 }
 
 /* ---- move ---- */
 
 /*
- * The row is locked as for a delete first, so that nobody changes it meanwhile; then its new version is inserted; then the
- * old one is marked deleted with the new TID in its undo record, for those who wait for it to follow.
+ * The row is locked first, so that nobody changes it meanwhile; then its new version is inserted; then the
+ * old one is marked deleted with the new TID in its undo record, for those who wait for it to follow. The KEY SHARE locks that
+ * it has at that moment are carried over; later ones find their way by the mark (R1).
  */
-Status txn_move(Ctx *cx, Txn *t, TxnTable *tb, const HeapShape *shape, Tid tid, const HeapValue *row, TxnSeen seen,
-                TxnRowResult *out_result, Tid *out_tid)
+Status txn_move(Ctx *cx, Txn *t, TxnTable *tb, const HeapShape *shape, Tid tid, const HeapValue *row,
+                TxnRowLock strength, TxnSeen seen, TxnRowResult *out_result, Tid *out_tid)
 {
     const HeapLayout *l = heap_newest(shape);
-    Status st = txn_lock_row(cx, t, tb, tid, TXN_UPDATE, LOCK_WAIT, seen, out_result, out_tid);
+    ASSERT(strength >= TXN_NO_KEY_UPDATE);
+    Status st = lock_for_change(cx, t, tb, tid, strength, seen, out_result, out_tid);
     if (st != ST_OK || *out_result != TXN_ROW_OK) {
         return st;
     }
@@ -423,16 +513,20 @@ Status txn_move(Ctx *cx, Txn *t, TxnTable *tb, const HeapShape *shape, Tid tid, 
             st = txn_fetch_overflow(cx, t, tb, &copy[i], cx->arena);
         }
     }
-    DeleteArg arg;
+    DeleteArg arg = {.followers = {.budget = t->ts->budget}};
     if (st == ST_OK) {
         st = insert_version(cx, t, tb, shape, copy, &arg.moved_to);
     }
     if (st != ST_OK) {
         return st;
     }
-    RowChange rc = {.t = t, .tb = tb, .tid = tid, .strength = TXN_UPDATE, .seen = effective(t, seen)};
+    RowChange rc = {.t = t, .tb = tb, .tid = tid, .strength = strength, .seen = effective(t, seen)};
     ChangePlan plan = delete_plan(&arg);
     st = change_row(cx, &rc, &plan, LOCK_WAIT, out_result, out_tid);
+    if (st == ST_OK && arg.followers.n > 0) {
+        st = carry_to(cx, t, tb, arg.moved_to, &arg.followers);
+    }
+    VEC_DONE(&arg.followers);
     if (st == ST_OK) {
         ASSERT(*out_result == TXN_ROW_OK); /* locked above */
         *out_tid = arg.moved_to;

@@ -180,7 +180,7 @@ static Status catalog_add(Worker *w, const StressTable *tb, unsigned part, Objec
     Status st = txn_insert(&w->cx, w->t, s->catalog->table, stress_shape(STRESS_LAYOUTS), values, &out->tid);
     if (st == ST_OK) {
         out->row = row;
-        worker_log(w, s->catalog, &(StressWrite){.row = row, .moved = true});
+        worker_log(w, s->catalog, &(StressWrite){.row = row, .exclusive = true});
     }
     return st;
 }
@@ -206,7 +206,7 @@ static Status catalog_remove(Worker *w, const CatalogEntry *e)
                         (unsigned long long)e->row.uid, result);
         }
         worker_log(w, w->s->catalog,
-                   &(StressWrite){.row = e->row, .deleted = true, .moved = true, .base = catalog_base(w, e)});
+                   &(StressWrite){.row = e->row, .deleted = true, .exclusive = true, .base = catalog_base(w, e)});
     }
     return st;
 }

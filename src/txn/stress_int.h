@@ -55,8 +55,8 @@ typedef struct StressWrite {
     uint64_t table; /* object id */
     StressRow row;
     bool deleted;
-    bool moved;    /* insert, delete or change of place: conflicts with key-share locks */
-    uint64_t base; /* commit timestamp of the version it replaces; 0: an own one, or none */
+    bool exclusive; /* insert, delete or move FOR UPDATE: conflicts with key-share locks */
+    uint64_t base;  /* commit timestamp of the version it replaces; 0: an own one, or none */
     uint32_t command;
 } StressWrite;
 
@@ -76,15 +76,18 @@ typedef struct ModelVersion {
     uint64_t ts;
     uint64_t lsn;
     bool deleted;
-    bool moved;
+    bool exclusive;
     bool validated; /* its commit was */
     StressRow row;
 } ModelVersion;
 
+enum { STRESS_WORKERS_MAX = 16 };
+
 typedef struct ModelRow {
     uint64_t uid;
     ModelVersion *newest;
-    uint64_t mark; /* of the comparison that met it last */
+    uint64_t mark;                      /* of the comparison that met it last */
+    uint8_t locked[STRESS_WORKERS_MAX]; /* by worker: a bit for each strength in which it holds the row */
 } ModelRow;
 
 typedef struct ModelTable {
@@ -168,7 +171,7 @@ struct Stress {
     Mutex mutex;                            /* tables */
     StressTable *tables[STRESS_TABLES_MAX]; /* as committed */
     _Atomic bool stop;
-    struct Worker *workers[16]; /* while running */
+    struct Worker *workers[STRESS_WORKERS_MAX]; /* while running */
     uint64_t runs;
     _Atomic uint64_t commits, aborts, reads, rows_compared, conflicts, deadlocks, unique_violations, retries, moved,
         ddl, given_up, spilled;
@@ -188,6 +191,7 @@ typedef struct HeldLock {
     uint64_t uid;
     uint64_t seen; /* newest commit of the row when it was locked */
     TxnRowLock strength;
+    uint8_t before; /* the worker's ModelRow.locked without it */
 } HeldLock;
 
 typedef struct SlotUse {
@@ -257,7 +261,7 @@ STATUS worker_rollback_to(Worker *w, const StressSavepoint *sp);
 STATUS worker_table(Worker *w, unsigned slot, LockMode mode, StressTable **out_table);
 /* Notes a change just made; `table`, `command` are filled in, and `base` where the row was changed before. */
 void worker_log(Worker *w, const StressTable *tb, const StressWrite *x);
-/* Notes a row lock just got: until the end nobody may commit what it forbids. */
+/* Notes a row lock just got: until the end nobody may get a lock, or commit a change, that it forbids. */
 void worker_locked(Worker *w, const StressTable *tb, uint64_t uid, TxnRowLock strength);
 
 /* ---- reading and comparing (stress_read.c) ---- */

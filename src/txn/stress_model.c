@@ -154,7 +154,7 @@ static void apply_write(Model *m, const StressCommit *c, const StressWrite *w)
         r->newest = head = v;
     }
     head->deleted = w->deleted;
-    head->moved |= w->moved;
+    head->exclusive |= w->exclusive;
     head->row = w->row;
 }
 

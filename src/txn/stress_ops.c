@@ -171,7 +171,7 @@ static Status insert_runs(Worker *w, StressTable *tb, const StressRow *rows, con
 static Status log_inserts(Worker *w, StressTable *tb, const StressRow *rows, const Tid *tids, unsigned n)
 {
     for (unsigned i = 0; i < n; i++) {
-        worker_log(w, tb, &(StressWrite){.row = rows[i], .moved = true});
+        worker_log(w, tb, &(StressWrite){.row = rows[i], .exclusive = true});
     }
     Status st = n > 1 ? insert_runs(w, tb, rows, tids, n) : ST_OK;
     for (unsigned i = 0; i < n && st == ST_OK; i++) {
@@ -246,6 +246,9 @@ static void mutate(Change *c)
         random_t(w, &c->next);
     }
     fit_layout(c->tb, &c->next);
+    if (c->kind != CHANGE_LOCK) {
+        c->strength = c->kind == CHANGE_DELETE || c->next.a != c->row.row.a ? TXN_UPDATE : TXN_NO_KEY_UPDATE;
+    }
 }
 
 static Status attempt_update(Change *c, TxnRowResult *out_result, Tid *out_tid)
@@ -282,8 +285,8 @@ static Status attempt_move(Change *c, TxnRowResult *out_result, Tid *out_tid)
     if (!row_values(&c->next, &w->arena, all)) {
         return ctx_nomem(&w->cx, c->next.s_len);
     }
-    return txn_move(&w->cx, w->t, c->tb->table, stress_shape(c->tb->n_layouts), c->row.tid, all, c->seen, out_result,
-                    out_tid);
+    return txn_move(&w->cx, w->t, c->tb->table, stress_shape(c->tb->n_layouts), c->row.tid, all, c->strength, c->seen,
+                    out_result, out_tid);
 }
 
 static Status attempt(Change *c, TxnRowResult *out_result, Tid *out_tid)
@@ -335,8 +338,8 @@ static void check_answer(Change *c, Status st, TxnRowResult result)
     if (result == TXN_ROW_SELF && (own == NULL || own->command < w->t->command)) {
         false_answer(c, "self");
     }
-    bool in_place_allowed = c->kind == CHANGE_LOCK && c->strength == TXN_KEY_SHARE;
-    if (result == TXN_ROW_OK && own == NULL && newest != c->row.base && !in_place_allowed) {
+    bool is_current = c->strength == TXN_KEY_SHARE ? !deleted : newest == c->row.base;
+    if (result == TXN_ROW_OK && own == NULL && !is_current) {
         false_answer(c, "ok");
     }
 }
@@ -346,15 +349,15 @@ static Status note_change(Change *c, Tid tid)
     Worker *w = c->w;
     StressWrite x = {.row = c->next, .base = c->row.base};
     switch (c->kind) {
-    case CHANGE_LOCK: worker_locked(w, c->tb, c->row.row.uid, c->strength); return ST_OK;
+    case CHANGE_LOCK: return ST_OK;
     case CHANGE_UPDATE: worker_log(w, c->tb, &x); return ST_OK;
     case CHANGE_DELETE:
         x.row = c->row.row;
-        x.deleted = x.moved = true;
+        x.deleted = x.exclusive = true;
         worker_log(w, c->tb, &x);
         return ST_OK;
     default:
-        x.moved = true;
+        x.exclusive = c->strength == TXN_UPDATE;
         worker_log(w, c->tb, &x);
         atomic_fetch_add_explicit(&w->s->moved, 1, memory_order_relaxed);
         return insert_entries(w, c->tb, &c->next, tid);
@@ -374,8 +377,12 @@ static Status follow(Change *c, Tid tid, bool *out_go_on)
     }
     c->row.tid = tid;
     Status st = fetch_newest_row(w, c->tb, tid, &now, &found, &seen);
+    if (st == ST_OK && !found && c->strength != TXN_KEY_SHARE) {
+        false_answer(c, "changed and locked, but not there");
+    }
     if (st != ST_OK || !found) {
-        return st; /* moved again, or deleted: the next try tells */
+        *out_go_on = false; /* it has moved on, and the lock with it */
+        return st;
     }
     if (now.uid != c->row.row.uid) {
         stress_fail(w->s, "following row %llu led to row %llu", (unsigned long long)c->row.row.uid,
@@ -399,7 +406,7 @@ static Status follow(Change *c, Tid tid, bool *out_go_on)
     return ST_OK;
 }
 
-enum { TRIES_MAX = 1000 };
+enum { TRIES_MAX = 3 }; /* the row may have changed, which it does not again once locked, and then not fit in place */
 
 static Status change(Change *c)
 {
@@ -418,6 +425,7 @@ static Status change(Change *c)
         if (st != ST_OK || result == TXN_ROW_GONE || result == TXN_ROW_SELF) {
             return st;
         }
+        worker_locked(w, c->tb, c->row.row.uid, c->strength); /* also a row that has changed */
         if (result == TXN_ROW_OK) {
             return note_change(c, tid);
         }
@@ -439,7 +447,7 @@ static void random_change(Worker *w, StressTable *tb, const FoundRow *row, Chang
     bool c_indexed = tb->index[INDEX_C].tree != NULL;
     unsigned in_place = 1u << COL_S | (c_indexed ? 0 : 1u << COL_C) | (tb->n_layouts > 1 ? 1u << COL_D : 0) |
                         (tb->n_layouts > 2 ? 1u << COL_T : 0);
-    switch (rng_below(&w->rng, 8)) {
+    switch (rng_below(&w->rng, 10)) {
     case 0: c->kind = CHANGE_DELETE; break;
     case 1:
         c->kind = CHANGE_MOVE;
@@ -450,6 +458,14 @@ static void random_change(Worker *w, StressTable *tb, const FoundRow *row, Chang
         c->kind = CHANGE_LOCK;
         c->strength = (TxnRowLock)rng_below(&w->rng, 4);
         c->wait = rng_below(&w->rng, 4) != 0 ? LOCK_WAIT : rng_below(&w->rng, 2) == 0 ? LOCK_NOWAIT : LOCK_TRY;
+        break;
+    case 4: /* this and the next meet often: a lock that has to follow its row */
+        c->kind = CHANGE_MOVE;
+        c->fields = 1u << COL_B;
+        break;
+    case 5:
+        c->kind = CHANGE_LOCK;
+        c->strength = TXN_KEY_SHARE;
         break;
     default:
         c->kind = CHANGE_UPDATE;

@@ -187,10 +187,28 @@ static uint64_t newest_conflict(Model *m, const HeldLock *h)
 {
     const ModelRow *r = model_row(model_table(m, h->table, false), h->uid);
     const ModelVersion *v = r != NULL ? r->newest : NULL;
-    while (v != NULL && h->strength == TXN_KEY_SHARE && !v->moved) {
-        v = v->older; /* updates in place do not conflict with a key-share lock */
+    while (v != NULL && h->strength == TXN_KEY_SHARE && !v->exclusive) {
+        v = v->older; /* updates that keep the key do not conflict with a key-share lock */
     }
     return v != NULL ? v->ts : 0;
+}
+
+/* The model learns of a lock after it was granted and forgets it before it is released: what it has at one time is held at one time. */
+static void enter_lock(Worker *w, HeldLock *h)
+{
+    ModelRow *r = model_row(model_table(&w->s->model, h->table, false), h->uid);
+    if (r == NULL) {
+        return; /* not committed yet */
+    }
+    for (unsigned other = 0; other < STRESS_WORKERS_MAX; other++) {
+        /* Two strengths conflict when their sum reaches the greatest. */
+        if (other != w->number && r->locked[other] >> (TXN_UPDATE - h->strength) != 0) {
+            stress_fail(w->s, "row %llu of table %llu was locked in strength %u while worker %u holds strengths %#x",
+                        (unsigned long long)h->uid, (unsigned long long)h->table, h->strength, other, r->locked[other]);
+        }
+    }
+    h->before = r->locked[w->number];
+    r->locked[w->number] |= (uint8_t)(1u << h->strength);
 }
 
 void worker_locked(Worker *w, const StressTable *tb, uint64_t uid, TxnRowLock strength)
@@ -198,14 +216,15 @@ void worker_locked(Worker *w, const StressTable *tb, uint64_t uid, TxnRowLock st
     HeldLock h = {.table = tb->ref.id.v, .uid = uid, .strength = strength};
     model_lock(&w->s->model);
     h.seen = newest_conflict(&w->s->model, &h);
+    enter_lock(w, &h);
     model_unlock(&w->s->model);
     if (!VEC_PUSH(&w->locks, h)) {
         stress_fail(w->s, "no memory for the model");
     }
 }
 
-/* Nobody has committed a change that one of our row locks forbids. */
-static void check_locks(Worker *w)
+/* Nobody has committed a change that one of our row locks forbids. All but the first `n_kept` are about to be released. */
+static void check_locks(Worker *w, size_t n_kept)
 {
     model_lock(&w->s->model);
     for (size_t i = 0; i < w->locks.n; i++) {
@@ -215,6 +234,13 @@ static void check_locks(Worker *w)
             stress_fail(w->s, "row %llu of table %llu changed at %llu under a lock of strength %u (was %llu)",
                         (unsigned long long)h->uid, (unsigned long long)h->table, (unsigned long long)now, h->strength,
                         (unsigned long long)h->seen);
+        }
+    }
+    while (w->locks.n > n_kept) {
+        const HeldLock *h = &w->locks.v[--w->locks.n];
+        ModelRow *r = model_row(model_table(&w->s->model, h->table, false), h->uid);
+        if (r != NULL) {
+            r->locked[w->number] = h->before;
         }
     }
     model_unlock(&w->s->model);
@@ -234,7 +260,7 @@ void worker_abort(Worker *w)
     if (w->t == NULL) {
         return;
     }
-    check_locks(w);
+    check_locks(w, 0);
     use_burn(w);
     for (unsigned i = 0; i < STRESS_TABLES_MAX; i++) {
         if (w->use[i].changed) {
@@ -280,7 +306,7 @@ static void check_gate(Worker *w)
 void worker_commit(Worker *w, bool wait)
 {
     Stress *s = w->s;
-    check_locks(w);
+    check_locks(w, 0);
     check_gate(w);
     bool writes = txn_id(w->t).v != 0;
     ASSERT(writes || w->log.n == 0);
@@ -337,13 +363,12 @@ void worker_savepoint_done(StressSavepoint *sp)
 
 Status worker_rollback_to(Worker *w, const StressSavepoint *sp)
 {
-    check_locks(w);
+    check_locks(w, sp->n_locks);
     use_burn(w);
     for (unsigned i = 0; i < STRESS_TABLES_MAX; i++) {
         use_restore(w, i, sp->use[i].mode, sp->use[i].table, sp->use[i].changed);
     }
     w->log.n = sp->n_log;
-    w->locks.n = sp->n_locks;
     err_clear(&w->err);
     Status st = txn_rollback_to(&w->cx, w->t, &sp->sp);
     worker_cancel(w, false);

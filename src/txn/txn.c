@@ -7,6 +7,7 @@
  *     it looks at the slots: the horizon is not above any snapshot in use or about to be taken.
  * T3  Once the commit record is reserved nothing fails.
  */
+#include "txn/foreign_key.h"
 #include "txn/next.h"
 #include "txn/read_set.h"
 
@@ -201,6 +202,8 @@ void txn_next_command(Txn *t)
 TxnFresh txn_fresh_begin(Txn *t)
 {
     TxnFresh saved = {.snapshot = t->snapshot, .command = t->command, .last_command = t->last_command, .last = t->last};
+    saved.crosscheck = t->crosscheck;
+    t->crosscheck = 0;
     if (t->snapshot == 0) {
         snapshot_take(t);
     } else {
@@ -211,8 +214,19 @@ TxnFresh txn_fresh_begin(Txn *t)
     return saved;
 }
 
+TxnFresh txn_fresh_begin_with(Txn *t, TxnNewerRows newer)
+{
+    TxnFresh saved = txn_fresh_begin(t);
+    if (t->isolation != TXN_READ_COMMITTED && saved.snapshot != 0) {
+        t->snapshot = newer == TXN_NEWER_HIDDEN ? saved.snapshot : t->snapshot;
+        t->crosscheck = newer == TXN_NEWER_REFUSED ? saved.snapshot : 0;
+    }
+    return saved;
+}
+
 void txn_fresh_end(Txn *t, TxnFresh saved)
 {
+    t->crosscheck = saved.crosscheck;
     t->snapshot = saved.snapshot;
     t->command = saved.command; /* the statement underway is not to see its own changes */
     if (t->last == saved.last) {

@@ -115,6 +115,7 @@ void txn_next_command(Txn *t);
  */
 typedef struct TxnFresh {
     uint64_t snapshot;
+    uint64_t crosscheck;
     uint64_t last;
     uint32_t command, last_command;
 } TxnFresh;
@@ -210,8 +211,8 @@ typedef enum TxnRowLock { TXN_KEY_SHARE = 0, TXN_SHARE = 1, TXN_NO_KEY_UPDATE = 
 typedef enum TxnRowResult {
     TXN_ROW_OK,      /* done */
     TXN_ROW_GONE,    /* deleted (by another transaction, or by this command's predecessor): skip it */
-    TXN_ROW_CHANGED, /* READ COMMITTED: another transaction changed it after the snapshot; *out_tid is where the row is
-                        now: re-evaluate the newest version (txn_fetch_newest), then try again with TXN_SEEN */
+    TXN_ROW_CHANGED, /* READ COMMITTED: another transaction changed it after the snapshot. It is now locked, and at
+                        *out_tid: re-evaluate the newest version (txn_fetch_newest), then try again with its TxnSeen */
     TXN_ROW_SELF,    /* already changed by this very command */
 } TxnRowResult;
 
@@ -220,6 +221,7 @@ typedef enum TxnRowResult {
  * 40P01), and report changes by others as above (at REPEATABLE READ: 40001). `seen`: the caller has evaluated the newest version, which
  * committed at or before that timestamp (TS_NONE: has seen what its snapshot shows). Statuses: ST_SERIALIZATION_FAILURE,
  * ST_DEADLOCK_DETECTED, ST_LOCK_NOT_AVAILABLE, interrupts, those of op_begin.
+ * Changes made FOR NO KEY UPDATE are none for TXN_KEY_SHARE: the row is locked wherever it is now, and the answer is TXN_ROW_OK.
  */
 typedef struct TxnSeen {
     Ts ts;
@@ -228,15 +230,18 @@ STATUS txn_lock_row(Ctx *cx, Txn *t, TxnTable *tb, Tid tid, TxnRowLock strength,
                     TxnRowResult *out_result, Tid *out_tid);
 STATUS txn_delete(Ctx *cx, Txn *t, TxnTable *tb, Tid tid, TxnSeen seen, TxnRowResult *out_result, Tid *out_tid);
 /*
- * Updates columns (ascending) that are in no index, in place. When the new values do not fit the page: *out_moved, and the row has
- * been left alone: the caller uses txn_move with the whole new row.
+ * Updates columns (ascending) that are in no index, in place. When the new values do not fit the page: *out_no_room, and the row has
+ * only been locked: the caller uses txn_move with the whole new row.
  */
 STATUS txn_update(Ctx *cx, Txn *t, TxnTable *tb, const HeapShape *shape, Tid tid, const uint16_t *columns,
                   const HeapValue *values, unsigned n, TxnSeen seen, TxnRowResult *out_result, Tid *out_tid,
                   bool *out_no_room);
-/* Deletes the row and inserts its new version elsewhere; *out_tid is the new place on TXN_ROW_OK. */
-STATUS txn_move(Ctx *cx, Txn *t, TxnTable *tb, const HeapShape *shape, Tid tid, const HeapValue *row, TxnSeen seen,
-                TxnRowResult *out_result, Tid *out_tid);
+/*
+ * Deletes the row and inserts its new version elsewhere; *out_tid is the new place on TXN_ROW_OK. `strength` is TXN_UPDATE if a key changes
+ * that foreign keys can reference, otherwise TXN_NO_KEY_UPDATE: then the KEY SHARE locks of others follow the row.
+ */
+STATUS txn_move(Ctx *cx, Txn *t, TxnTable *tb, const HeapShape *shape, Tid tid, const HeapValue *row,
+                TxnRowLock strength, TxnSeen seen, TxnRowResult *out_result, Tid *out_tid);
 
 /* ---- reading ---- */
 
@@ -260,7 +265,7 @@ STATUS txn_fetch_seen(Ctx *cx, Txn *t, TxnTable *tb, const HeapShape *shape, Tid
 STATUS txn_stamp_seen(Ctx *cx, Txn *t, TxnTable *tb, Tid tid, TxnSeen seen, uint32_t *out_stamp);
 /*
  * Where a row that has left its place since the snapshot went, by a committed change; TID_NONE: it has not, or was deleted. To be asked
- * when txn_fetch_newest finds nothing at a TID that TXN_ROW_CHANGED gave: it may have moved again.
+ * when txn_fetch_newest finds nothing at a TID that TXN_ROW_CHANGED gave: under KEY SHARE it may have moved again.
  */
 STATUS txn_moved_to(Ctx *cx, Txn *t, TxnTable *tb, Tid tid, Tid *out_tid);
 /*

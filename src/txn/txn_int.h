@@ -44,6 +44,11 @@ typedef enum UndoType {
     UNDO_CREATE,       /* an object */
 } UndoType;
 enum { UNDO_DEAD = 1, UNDO_LOCKS_BELOW = 2, UNDO_FOR_ALL = 4 /* txn_insert_for_all */ };
+/* The strength of a change, where it is not that of its type. */
+enum {
+    UNDO_KEEPS_KEY = 64,   /* a DELETE that is half of a move FOR NO KEY UPDATE */
+    UNDO_FOR_UPDATE = 128, /* an UPDATE of a row that was locked FOR UPDATE */
+};
 
 /*
  * Immutable once appended, but for flags and prev_row, which change under the page's exclusive latch (chains) or by the
@@ -80,6 +85,11 @@ typedef struct UndoHeader {
 static inline const uint8_t *undo_payload(const UndoRec *r)
 {
     return (const uint8_t *)(r + 1);
+}
+
+static inline bool undo_has(const UndoRec *r, unsigned flag)
+{
+    return (atomic_load_explicit(&r->flags, memory_order_relaxed) & flag) != 0; /* relaxed: set before it was linked */
 }
 
 typedef struct UndoChunk {
@@ -194,7 +204,8 @@ typedef struct PageVersions {
     uint16_t cap;
     uint16_t *slots;
     UndoPtr *heads;
-    UndoPtr *dense; /* HEAP_SLOTS_MAX entries, then slots and heads are NULL */
+    UndoPtr *dense;              /* HEAP_SLOTS_MAX entries, then slots and heads are NULL */
+    struct PageCarried *carried; /* locks that have followed rows here (carry.h); NULL = none */
 } PageVersions;
 
 static inline PageVersions *page_versions(const BufFrame *f)
@@ -206,7 +217,7 @@ UndoPtr versions_head(const PageVersions *v, unsigned slot);
 STATUS versions_reserve(Ctx *cx, TxnSystem *ts, BufFrame *f, ObjectRef object, unsigned n);
 void versions_set(PageVersions *v, unsigned slot, UndoPtr head);
 void versions_remove(PageVersions *v, unsigned slot);
-/* Drops the table when nothing is left in it: no entry, no reserved bytes. */
+/* Drops the table when nothing is left in it: no entry, no reserved bytes, no carried lock. */
 void versions_trim(TxnSystem *ts, BufFrame *f);
 void versions_free(TxnSystem *ts, PageVersions *v);
 void versions_add_delete(TxnSystem *ts, PageVersions *v);
@@ -253,6 +264,7 @@ struct Txn {
     Lsn undo_from;       /* the log from here on has them all; LSN_NONE: not known. Checkpoints move it */
     uint64_t undo_wal;
     uint64_t next_chain;
+    uint64_t crosscheck; /* changing a row that is newer than this is 40001 (TXN_NEWER_REFUSED); 0 = none */
     Lsn gate;
     VEC(PendingFree) pending; /* changes under undo_mutex */
     bool pending_logged;
@@ -326,8 +338,10 @@ struct TxnSystem {
      * order, and ahead of every snapshot that sees the commit. `note` is the transaction's. Stores only. Set before the first commit.
      */
     void (*commit_hook)(void *note, uint64_t commit_ts, Lsn end);
-    SpinLock marks_lock; /* RANK_VERSION_TABLE: the list below */
+    SpinLock marks_lock; /* RANK_VERSION_TABLE: the two lists below */
     PageVersions *marks;
+    struct PageCarried *carried; /* a ring of the pages with carried locks */
+    size_t n_carried;
     Mutex free_mutex;    /* RANK_FREE: a free's record and its leaving `pending` or `sweep` are one for checkpoints */
     Mutex pending_mutex; /* RANK_PENDING: pending */
     VEC(PendingFree) pending; /* a queue; its head: */
@@ -379,21 +393,35 @@ typedef enum Seen { SEEN_VISIBLE, SEEN_INVISIBLE } Seen;
 STATUS chain_writer(Ctx *cx, Txn *t, const UndoRec *rec, uint64_t snapshot, Seen *out_seen);
 /* Commit timestamp of a record's transaction: 0 running, COMMIT_ABORTED; 1 when it is purged (visible to all). */
 STATUS chain_commit_ts(Ctx *cx, TxnSystem *ts, UndoReader *rd, UndoPtr header, uint64_t *out_ts, Lsn *out_lsn);
-typedef enum ChainVerdict { CHAIN_FREE, CHAIN_WAIT, CHAIN_CHANGED, CHAIN_GONE, CHAIN_MOVED, CHAIN_SELF } ChainVerdict;
+typedef enum ChainVerdict {
+    CHAIN_FREE,
+    CHAIN_WAIT,
+    CHAIN_CHANGED, /* in place, by a commit that the statement does not see */
+    CHAIN_MOVED,   /* likewise, to moved_to */
+    CHAIN_PASSED,  /* moved too, but the request is for KEY SHARE and the key is the same */
+    CHAIN_GONE,
+    CHAIN_SELF
+} ChainVerdict;
 typedef struct ChainCheck {
     ChainVerdict verdict;
     TxnId wait_for;
-    UndoPtr wait_header;
+    UndoPtr wait_record; /* the lock or change that is in the way */
     Tid moved_to;
-    bool foreign_locks; /* running lock-only holders are in the chain */
-    bool deleted_after; /* GONE: by a commit that the statement does not see */
-    bool held;          /* this transaction holds a lock at least as strong on the newest version */
-    UndoPtr keep;       /* first entry worth keeping below a new one */
+    uint64_t changed_at; /* commit timestamp of the newest change */
+    bool leaving;        /* a running transaction has moved the row to moved_to and kept its key */
+    bool foreign_locks;  /* running lock-only holders are in the chain */
+    bool deleted_after;  /* GONE: by a commit that the statement does not see */
+    uint8_t held;        /* a bit for each strength in which this transaction has locked or changed the row */
+    UndoPtr keep;        /* first entry worth keeping below a new one */
 } ChainCheck;
 STATUS chain_check(Ctx *cx, Txn *t, const BufFrame *f, const HeapPage *p, unsigned slot, TxnRowLock strength,
                    uint64_t seen, ChainCheck *out);
-/* Waits until the transaction with that header has ended. No latch held. */
-STATUS wait_for_writer(Ctx *cx, Txn *t, TxnId id, UndoPtr header);
+/* Whose the record is; TXN_NONE: it was rolled back, or its transaction has ended. Inside an epoch. */
+STATUS chain_holder(Ctx *cx, TxnSystem *ts, UndoPtr record, TxnId *out_holder);
+/* Waits until that is so of a record (or the header) of transaction `id`; may return earlier. No latch held. */
+STATUS wait_for_writer(Ctx *cx, Txn *t, TxnId id, UndoPtr record);
+/* What the record points to now: those below it may leave the chain until its page is latched. Inside an epoch. */
+STATUS chain_below(Ctx *cx, TxnSystem *ts, UndoPtr ptr, UndoPtr *out_prev);
 STATUS chain_needed(Ctx *cx, TxnSystem *ts, UndoReader *rd, UndoPtr ptr, uint64_t horizon, Lsn durable,
                     bool *out_needed);
 /* Takes one record out of the row's chain (head or middle). */

@@ -403,6 +403,9 @@ static Status get(Ctx *cx, UndoArena *u, UndoReader *rd, UndoPtr ptr, bool whole
     ctx_note_wait(cx, WAIT_UNDO_READ);
     Status st = whole ? read_spilled(cx, u, rd, c, at, out_rec) : read_head(cx, u, rd, c, at, out_rec);
     ctx_note_wait(cx, WAIT_NONE);
+    if (chunk_find(u, ptr >> 16) == NULL) { /* purged meanwhile: its place in the file may have been another chunk's */
+        *out_rec = NULL;
+    }
     return st;
 }
 
@@ -500,7 +503,8 @@ static Status patch(Ctx *cx, UndoArena *u, UndoPtr ptr, size_t field, const void
             atomic_store_explicit(&((UndoRec *)(void *)(data + at))->prev_row, v, memory_order_release);
         } else {
             uint8_t v = *(const uint8_t *)value;
-            atomic_store_explicit(&((UndoRec *)(void *)(data + at))->flags, v, memory_order_release);
+            /* seq_cst: before a rollback to a savepoint asks who waits (chain_holder). */
+            atomic_store_explicit(&((UndoRec *)(void *)(data + at))->flags, v, memory_order_seq_cst);
         }
     }
     mutex_unlock(&u->mutex);

@@ -4,7 +4,7 @@
  * V1  A slot without an entry has one version, visible to all. A page without a table has only such slots, all durable.
  * V2  Entries change only under the page's exclusive latch; sorted by slot while sparse.
  */
-#include "txn/txn_int.h"
+#include "txn/carry.h"
 
 enum { SPARSE_MAX = 256, SPARSE_FIRST = 4 };
 
@@ -142,6 +142,7 @@ void versions_remove(PageVersions *v, unsigned slot)
 
 void versions_free(TxnSystem *ts, PageVersions *v)
 {
+    carried_free(ts, v);
     mem_free(&ts->versions_budget, v->slots, v->cap * sizeof *v->slots);
     mem_free(&ts->versions_budget, v->heads, v->cap * sizeof *v->heads);
     mem_free(&ts->versions_budget, v->dense, v->dense != NULL ? HEAP_SLOTS_MAX * sizeof *v->dense : 0);
@@ -152,7 +153,7 @@ void versions_free(TxnSystem *ts, PageVersions *v)
 void versions_trim(TxnSystem *ts, BufFrame *f)
 {
     PageVersions *v = page_versions(f);
-    if (v != NULL && v->n == 0 && v->reserved == 0) {
+    if (v != NULL && v->n == 0 && v->reserved == 0 && v->carried == NULL) {
         ASSERT(v->n_deletes == 0);
         buf_set_versions(f, NULL);
         versions_free(ts, v);

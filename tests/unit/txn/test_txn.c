@@ -13,6 +13,7 @@
 #include <cmocka.h>
 
 #include "os/simdisk.h"
+#include "os/thread.h"
 #include "txn/next.h"
 
 /* id (8 bytes, indexed), amount (8), note (string) */
@@ -561,6 +562,118 @@ static void forgotten_keys_leave_no_entries(void **state)
     assert_int_equal(stats.stale_tids, 0);
 }
 
+/* A KEY SHARE lock and a move of its row, with `between` run when the lock is half-way. */
+typedef struct Race {
+    Fixture *f;
+    Txn *mover, *locker;
+    Tid first, now;
+    void (*between)(struct Race *r);
+    Status locked;
+    TxnRowResult result;
+} Race;
+
+static void race_move(Race *r)
+{
+    const HeapValue row[3] = {heap_i64(1), heap_i64(0), heap_null()};
+    TxnRowResult result;
+    txn_statement(r->mover);
+    OK(r->f, txn_move(&r->f->cx, r->mover, r->f->table, &shape, r->now, row, TXN_NO_KEY_UPDATE, (TxnSeen){TS_NONE},
+                      &result, &r->now));
+    assert_int_equal(result, TXN_ROW_OK);
+}
+
+static void race_lock(Race *r)
+{
+    Tid now;
+    r->locked = txn_lock_row(&r->f->cx, r->locker, r->f->table, r->first, TXN_KEY_SHARE, LOCK_TRY, (TxnSeen){TS_NONE},
+                             &r->result, &now);
+}
+
+static void race_roll_back(Race *r)
+{
+    OK(r->f, txn_abort(&r->f->cx, r->mover));
+    r->mover = begin(r->f, TXN_READ_COMMITTED);
+    r->now = r->first;
+}
+
+static void race_move_elsewhere(Race *r)
+{
+    race_roll_back(r);
+    race_move(r);
+}
+
+static Status race_lock_for_update(Race *r)
+{
+    TxnRowResult result = TXN_ROW_OK;
+    Tid now;
+    txn_statement(r->mover);
+    Status st =
+        txn_lock_row(&r->f->cx, r->mover, r->f->table, r->now, TXN_UPDATE, LOCK_TRY, (TxnSeen){TS_NONE}, &result, &now);
+    assert_int_equal(result, TXN_ROW_OK);
+    return st;
+}
+
+static void race_upgrade(Race *r)
+{
+    OK(r->f, race_lock_for_update(r));
+}
+
+static void race_interrupt(void *arg)
+{
+    Race *r = arg;
+    void (*between)(Race *) = r->between;
+    r->between = NULL;
+    if (between != NULL) {
+        between(r);
+    }
+}
+
+static uint64_t version_tables_after_purge(Fixture *f)
+{
+    uint64_t left;
+    TxnStats stats;
+    OK(f, txn_purge(&f->cx, f->ts, &left));
+    txn_stats(f->ts, &stats);
+    return stats.version_tables;
+}
+
+static void a_lock_follows_a_row_that_is_moving(void **state)
+{
+    void (*const betweens[])(Race *) = {race_move, race_roll_back, race_move_elsewhere, race_upgrade};
+    Fixture *f = *state;
+    SyncHooks *hooks = sync_hooks_new();
+    Race r = {.f = f, .mover = begin(f, TXN_READ_COMMITTED)};
+    r.now = insert(f, r.mover, 1, 0, "x");
+    commit(f, r.mover);
+    sync_hooks_set(hooks, "txn.row.follow", race_interrupt, &r);
+    sync_hooks_enter(hooks);
+    for (size_t i = 0; i < ARRAY_LEN(betweens); i++) {
+        const bool refused = betweens[i] == race_upgrade;
+        r.first = r.now;
+        r.between = betweens[i];
+        r.mover = begin(f, TXN_READ_COMMITTED);
+        r.locker = begin(f, TXN_READ_COMMITTED);
+        race_move(&r);
+        race_lock(&r);
+        assert_true(r.between == NULL);
+        assert_true(refused ? r.locked == ST_WOULD_BLOCK : r.locked == ST_OK && r.result == TXN_ROW_OK);
+        if (refused) {
+            race_roll_back(&r); /* to where the lock was for a moment */
+        }
+        txn_statement_end(r.locker);
+        commit(f, r.mover);
+        assert_int_not_equal(version_tables_after_purge(f), 0);
+        r.mover = begin(f, TXN_READ_COMMITTED);
+        assert_int_equal(race_lock_for_update(&r), refused ? ST_OK : ST_WOULD_BLOCK);
+        commit(f, r.locker);
+        race_upgrade(&r);
+        commit(f, r.mover);
+        assert_int_equal(version_tables_after_purge(f), 0);
+    }
+    sync_hooks_enter(NULL);
+    sync_hooks_free(hooks);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -573,6 +686,7 @@ int main(void)
         cmocka_unit_test(a_checkpoint_cut_off_loses_no_undo),
         cmocka_unit_test_setup_teardown(long_values_come_and_go, setup, teardown),
         cmocka_unit_test_setup_teardown(forgotten_keys_leave_no_entries, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_lock_follows_a_row_that_is_moving, setup, teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
