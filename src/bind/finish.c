@@ -51,9 +51,6 @@ static void use_lists(Finish *f, const Logical *l)
     }
     if (l->kind == LOGICAL_MODIFY && l->u.modify.kind != LOGICAL_INSERT) {
         f->used[l->u.modify.row] = 1;
-        for (uint32_t i = 0; i < l->u.modify.n_partners; i++) {
-            f->used[l->u.modify.partners[i]] = 1;
-        }
     }
     use_lists(f, l->left);
     use_lists(f, l->right);

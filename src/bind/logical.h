@@ -185,8 +185,6 @@ typedef struct LogicalModify {
     LogicalModifyKind kind;
     const CatRelation *relation;
     ColumnId row; /* but of INSERT: the child's column with the row's TID (a hidden system column of the scan) */
-    const ColumnId *partners; /* the same of the tables in FROM or USING */
-    uint32_t n_partners;
     const LogicalModifyColumn *set; /* INSERT: all columns that are not plain defaults NULL; UPDATE: those set */
     uint32_t n_set;
     const LogicalModifyColumn *generated; /* computed from row_columns once the others are there, and not among `set` */
@@ -260,11 +258,10 @@ struct Logical {
             bool distinct;
         } recursive;
         struct {
-            const LogicalRowLock *modes; /* [n_locked] */
-            const ColumnId *rows;        /* TID columns: of the relations to lock, then of those beside them */
+            const LogicalRowLock *modes; /* [n] */
+            const ColumnId *rows;        /* TID columns of the relations to lock */
             const CatRelation *const *relations;
             uint32_t n;
-            uint32_t n_locked;
         } lock;
         LogicalModify modify;
     } u;

@@ -664,29 +664,6 @@ Status bind_copy_rows(Binder *b, const AstCopyStmt *copy, Rows *out)
 
 /* ---- UPDATE and DELETE ---- */
 
-/* The TIDs of the tables beside the target: a row that has changed keeps its partners when it is looked at again. */
-static Status note_partners(Modify *m)
-{
-    Binder *b = m->b;
-    ColumnId *partners = ARENA_ARRAY(b->c.b.arena, ColumnId, m->s->names.n);
-    uint32_t n = 0;
-    if (partners == NULL) {
-        return ctx_nomem(b->cx, m->s->names.n * sizeof *partners);
-    }
-    for (uint32_t i = 0; i < m->s->names.n; i++) {
-        RangeItem *item = m->s->names.v[i].item;
-        const Expr *tid;
-        bool found = false;
-        TRY(item == m->target ? ST_OK : scope_system_column(b, m->s, item, SYSTEM_ROW, -1, &tid, &found));
-        if (found) {
-            partners[n++] = tid->u.column;
-        }
-    }
-    m->l->u.modify.partners = partners;
-    m->l->u.modify.n_partners = n;
-    return ST_OK;
-}
-
 /* The scan of the target reads that row alone. */
 static Status current_of(Modify *m, Logical *scan, const AstCurrentOf *c)
 {
@@ -701,7 +678,7 @@ static Status current_of(Modify *m, Logical *scan, const AstCurrentOf *c)
     return ST_OK;
 }
 
-/* Target and FROM items joined, filtered; their TIDs beside them. */
+/* Target and FROM items joined, filtered; the target's TID beside them. */
 static Status rows_to_change(Modify *m, Logical *scan, const AstList *from, AstNode *where)
 {
     Binder *b = m->b;
@@ -727,7 +704,7 @@ static Status rows_to_change(Modify *m, Logical *scan, const AstList *from, AstN
     TRY(scope_system_column(b, m->s, m->table, SYSTEM_ROW, -1, &tid, &found));
     m->l->u.modify.row = tid->u.column;
     m->l->left = l;
-    return note_partners(m);
+    return ST_OK;
 }
 
 /* The column's field of ROW(...). One that comes of a "t.*" has no syntax of its own: *out_bound is set for it. */

@@ -130,7 +130,7 @@ static Status place_read(Binder *b, Logical *l, LogicalPlace *out)
 Status bind_places(Binder *b, Logical *l, LogicalStatement *out)
 {
     const Logical *lock = lock_of(l);
-    uint32_t n = lock != NULL ? lock->u.lock.n_locked : reads_one_table(l);
+    uint32_t n = lock != NULL ? lock->u.lock.n : reads_one_table(l);
     LogicalPlace *places = ARENA_ARRAY(b->c.b.arena, LogicalPlace, n + 1u);
     if (places == NULL) {
         return ctx_nomem(b->cx, n * sizeof *places);

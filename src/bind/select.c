@@ -413,7 +413,7 @@ static Status check_locked_names(Binder *b, const Scope *s, const AstLockingClau
 typedef struct LockWanted {
     const CatRelation *rel;
     uint32_t target; /* hidden, the TID */
-    ItemLock lock;   /* none: only a partner of what is locked */
+    ItemLock lock;
 } LockWanted;
 typedef BIND_VEC(LockWanted) LocksWanted;
 
@@ -449,7 +449,6 @@ static Status lock_below(Binder *b, const RangeItem *item, ItemLock lock, Target
     return ST_OK;
 }
 
-/* The tables to lock come first. The others' TIDs are for looking again at a row that has changed: its partners stay. */
 static Status lock_targets(Binder *b, Scope *s, const AstSelectStmt *q, Targets *t, LocksWanted *out)
 {
     if (q->locking.count == 0) {
@@ -459,15 +458,15 @@ static Status lock_targets(Binder *b, Scope *s, const AstSelectStmt *q, Targets 
     for (uint32_t i = 0; i < q->locking.count; i++) {
         TRY(check_locked_names(b, s, (const AstLockingClause *)q->locking.items[i]));
     }
-    for (uint32_t i = 0; i < 2 * s->names.n; i++) {
-        bool found, locks = i < s->names.n;
-        RangeItem *item = s->names.v[i % s->names.n].item;
+    for (uint32_t i = 0; i < s->names.n; i++) {
+        bool found;
+        RangeItem *item = s->names.v[i].item;
         const ItemLock lock = bind_item_lock(&q->locking, item);
-        const bool yes = lock.strength != AST_LOCK_NONE;
-        if (yes && locks && item->rows != NULL) {
+        const bool locks = lock.strength != AST_LOCK_NONE;
+        if (locks && item->rows != NULL) {
             TRY(lock_below(b, item, lock, t, out));
         }
-        if (yes != locks || item->scan == NULL) {
+        if (!locks || item->scan == NULL) {
             continue;
         }
         Target hidden = {.name = "row", .hidden = true};
@@ -475,9 +474,7 @@ static Status lock_targets(Binder *b, Scope *s, const AstSelectStmt *q, Targets 
         TRY(scope_system_column(b, s, item, SYSTEM_ROW, -1, &hidden.expr, &found));
         TRY(PUSH(b, t, hidden));
         TRY(PUSH(b, out, w));
-        if (locks) {
-            note_lock(b, item->held);
-        }
+        note_lock(b, item->held);
     }
     return ST_OK;
 }
@@ -491,10 +488,9 @@ static Status add_lock(Binder *b, const LocksWanted *wanted, Rows *io)
     static const LockWait waits[] = {
         [AST_LOCK_WAIT] = LOCK_WAIT, [AST_LOCK_SKIP] = LOCK_TRY, [AST_LOCK_NOWAIT] = LOCK_NOWAIT};
     Logical *l;
-    if (wanted->n == 0 || wanted->v[0].lock.strength == AST_LOCK_NONE) {
+    if (wanted->n == 0) {
         return ST_OK;
     }
-    uint32_t n_locked = 0;
     LogicalRowLock *modes = ARENA_ARRAY(b->c.b.arena, LogicalRowLock, wanted->n);
     ColumnId *rows = ARENA_ARRAY(b->c.b.arena, ColumnId, wanted->n);
     const CatRelation **relations = ARENA_ARRAY(b->c.b.arena, const CatRelation *, wanted->n);
@@ -505,16 +501,13 @@ static Status add_lock(Binder *b, const LocksWanted *wanted, Rows *io)
         rows[i] = io->columns[wanted->v[i].target].id;
         relations[i] = wanted->v[i].rel;
         const ItemLock lock = wanted->v[i].lock;
-        if (lock.strength != AST_LOCK_NONE) {
-            modes[n_locked++] = (LogicalRowLock){strengths[lock.strength], waits[lock.wait]};
-        }
+        modes[i] = (LogicalRowLock){strengths[lock.strength], waits[lock.wait]};
     }
     TRY(bind_logical(b, LOGICAL_LOCK, io->root, NULL, &l));
     l->u.lock.modes = modes;
     l->u.lock.rows = rows;
     l->u.lock.relations = relations;
     l->u.lock.n = wanted->n;
-    l->u.lock.n_locked = n_locked;
     io->root = l;
     return ST_OK;
 }

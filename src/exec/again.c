@@ -2,7 +2,8 @@
  * exec/again.c: looking again at a row that another transaction has changed (PostgreSQL's EvalPlanQual).
  *
  * Key idea: the plan below an operator is run a second time, by an execution of its own whose scans of the pinned FROM items give one row
- * each. So whatever conditions and expressions the plan has are applied to the newest version, and nothing here knows them.
+ * each. So whatever conditions and expressions the plan has are applied to the newest version, and nothing here knows them. What the
+ * row was joined with is pinned too (plan/partners.c): a table by its TID, anything else by its values.
  */
 #include "exec/exec_int.h"
 
@@ -14,6 +15,85 @@ typedef struct ExecAgain {
     Chunk row; /* the first one of a chunk */
     uint16_t sel;
 } ExecAgain;
+
+/* ---- pins ---- */
+
+STATUS exec_pins_new(Op *op, uint32_t n_tables, const PhysicalPartners *partners, ExecPinned **out_pins)
+{
+    const uint32_t n = n_tables + partners->n;
+    ExecPinned *pins = ARENA_ARRAY(&op->exec->arena, ExecPinned, n);
+    if (pins == NULL) {
+        return ctx_nomem(op->exec->cx, n * sizeof *pins);
+    }
+    for (uint32_t i = 0; i < partners->n; i++) {
+        const Physical *node = partners->v[i].node;
+        pins[n_tables + i] = (ExecPinned){
+            .range = node->is_partner ? UINT32_MAX : node->u.scan.range, .stays = true, .partner = &partners->v[i]};
+    }
+    for (uint32_t i = 1; i < n; i++) {
+        pins[i - 1].next = &pins[i];
+    }
+    *out_pins = pins;
+    return ST_OK;
+}
+
+const ExecPinned *exec_pin_of(const Exec *e, const Physical *node)
+{
+    const ExecPinned *p = e->pinned;
+    while (p != NULL && (p->partner == NULL || p->partner->node != node)) {
+        p = p->next;
+    }
+    return p;
+}
+
+static void pin_partner(ExecPinned *pin, const Chunk *joined, uint32_t number)
+{
+    const PhysicalPartner *partner = pin->partner;
+    const bool absent = partner->row != UINT32_MAX && vec_is_null(&joined->columns[partner->row], number);
+    if (partner->node->is_partner) {
+        pin->joined = absent ? NULL : joined;
+        pin->number = number;
+    } else {
+        pin->tid = absent ? TID_NONE : *(const Tid *)vec_at(&joined->columns[partner->row], number);
+    }
+}
+
+/* ---- the operator that gives a partner's values ---- */
+
+static Status partner_open(Op *op)
+{
+    op->capacity = 1;
+    return op_new_chunk(op, op->node->types, op->node->n_columns, &op->out);
+}
+
+static Status partner_step(Op *op, const Chunk *in, ExecAnswer *out_answer)
+{
+    (void)in;
+    const ExecPinned *pin = exec_pin_of(op->exec, op->node);
+    const uint16_t number = (uint16_t)pin->number;
+    if (op->answered || pin->joined == NULL) {
+        *out_answer = EXEC_DONE;
+        return ST_OK;
+    }
+    chunk_reset(op->out);
+    for (uint32_t i = 0; i < op->out->ncolumns; i++) {
+        if (!vec_copy(&op->out->columns[i], 0, &pin->joined->columns[pin->partner->values[i]], &number, 1)) {
+            return ctx_nomem(op->exec->cx, sizeof(Vector));
+        }
+    }
+    op->out->count = 1;
+    *out_answer = EXEC_OUTPUT;
+    return ST_OK;
+}
+
+static void partner_end(Op *op)
+{
+    chunk_done(op->out);
+}
+
+const OpClass op_partner = {.open = partner_open, .step = partner_step, .end = partner_end};
+
+/* ---- the second run ---- */
 
 static STATUS start(Op *op, ExecPinned *pins)
 {
@@ -66,7 +146,7 @@ static STATUS look(Op *op, ExecPinned *pins, Chunk **out_row)
     return ST_OK;
 }
 
-/* Rows that have moved on since their TIDs were learnt are followed. */
+/* A row that is locked only FOR KEY SHARE may have moved on since its TID was learnt. */
 static STATUS follow(Op *op, ExecPinned *pins, bool *out_moved)
 {
     Exec *e = op->exec;
@@ -86,11 +166,16 @@ static STATUS follow(Op *op, ExecPinned *pins, bool *out_moved)
 }
 
 /* Each round more is a move by another transaction. */
-STATUS exec_look_again(Op *op, ExecPinned *pins, Chunk **out_row)
+STATUS exec_look_again(Op *op, ExecPinned *pins, const Chunk *joined, uint32_t number, Chunk **out_row)
 {
     bool moved = true;
     Status st = ST_OK;
     *out_row = NULL;
+    for (ExecPinned *p = pins; p != NULL; p = p->next) {
+        if (p->partner != NULL) {
+            pin_partner(p, joined, number);
+        }
+    }
     while (st == ST_OK && *out_row == NULL && moved) {
         st = look(op, pins, out_row);
         if (st == ST_OK && *out_row == NULL) {

@@ -37,9 +37,8 @@ static Status not_built(Exec *e, PhysicalKind kind)
                    names[kind] != NULL ? names[kind] : "such plans");
 }
 
-static Status make(Exec *e, const Physical *node, Op *const child[2], uint32_t first, Op **out_op)
+static Status make(Exec *e, const Physical *node, const OpClass *class, Op *const child[2], uint32_t first, Op **out_op)
 {
-    const OpClass *class = op_class(node->kind);
     if (class == NULL) {
         return not_built(e, node->kind);
     }
@@ -77,13 +76,16 @@ Status op_tree(Exec *e, const Physical *root, Op **out_op)
     uint32_t first = e->n_ops;
     Op *child[2] = {NULL, NULL};
     Status st = ST_OK;
+    if (root->is_partner && exec_pin_of(e, root) != NULL) {
+        return make(e, root, &op_partner, child, first, out_op);
+    }
     if (root->left != NULL) {
         st = op_tree(e, root->left, &child[0]);
     }
     if (st == ST_OK && root->right != NULL) {
         st = op_tree(e, root->right, &child[1]);
     }
-    return st == ST_OK ? make(e, root, child, first, out_op) : st;
+    return st == ST_OK ? make(e, root, op_class(root->kind), child, first, out_op) : st;
 }
 
 /* ---- driving them ---- */

@@ -68,11 +68,14 @@ struct Op {
 
 /* Rows that scans are to give instead of their tables', while a changed row is looked at again (READ COMMITTED). */
 typedef struct ExecPinned {
-    uint32_t range; /* LogicalScan.range of the table */
+    uint32_t range; /* LogicalScan.range of the table; UINT32_MAX: it is none */
     TxnTable *table;
-    Tid tid;                 /* its newest version is read, by txn_fetch_newest; TID_NONE: the scan gives nothing */
-    bool stays;              /* a partner that is not locked: the version that the snapshot sees is read */
-    TxnSeen seen;            /* result: what was seen */
+    Tid tid;      /* its newest version is read, by txn_fetch_newest; TID_NONE: the scan gives nothing */
+    bool stays;   /* it has not changed, or is a partner: the version that the snapshot sees is read */
+    TxnSeen seen; /* result: what was seen */
+    const PhysicalPartner *partner; /* NULL: a table that is changed or locked */
+    const Chunk *joined; /* a partner that is no table has its values in row `number` of this; NULL: it gives nothing */
+    uint32_t number;
     struct ExecPinned *next; /* another FROM item; NULL = none */
 } ExecPinned;
 
@@ -196,9 +199,13 @@ void spill_free(SpillFile *f); /* removes the file; NULL is allowed */
  * READ COMMITTED: a row of a FROM item was changed by another transaction: is it still one that op's child delivers? Runs the
  * child's plan anew with the scans of the pinned FROM items giving only their rows' newest versions. *out_row NULL: no; otherwise a chunk
  * of one row of the child's columns, valid until the next call, and pins' `seen` are for the next try. What it needs is kept for the next
- * time: contended rows get here often.
+ * time: contended rows get here often. The row is locked by now. Its partners are those of row `number` of `joined`, the child's chunk.
  */
-STATUS exec_look_again(Op *op, ExecPinned *pins, Chunk **out_row);
+STATUS exec_look_again(Op *op, ExecPinned *pins, const Chunk *joined, uint32_t number, Chunk **out_row);
+/* An array of linked pins: n_tables for the caller to fill in, then those of the partners. */
+STATUS exec_pins_new(Op *op, uint32_t n_tables, const PhysicalPartners *partners, ExecPinned **out_pins);
+/* The pin that stands in for this node and all below it; NULL = none. */
+const ExecPinned *exec_pin_of(const Exec *e, const Physical *node);
 void exec_look_end(Op *op); /* by the `end` of those who have called it */
 
 /* ---- subplans (subplan.c) ---- */
@@ -231,6 +238,7 @@ extern const OpClass op_window;                                  /* window.c */
 extern const OpClass op_distinct, op_set_operation;              /* distinct.c, set_operation.c */
 extern const OpClass op_sort;                                    /* sort.c */
 extern const OpClass op_lock_rows;                               /* lock_rows.c */
+extern const OpClass op_partner;                                 /* again.c */
 extern const OpClass op_modify;                                  /* modify.c */
 extern const OpClass op_merge_into;                              /* merge_into.c */
 

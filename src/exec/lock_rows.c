@@ -2,18 +2,19 @@
  * exec/lock_rows.c: SELECT ... FOR UPDATE, NO KEY UPDATE, SHARE, KEY SHARE; NOWAIT and SKIP LOCKED.
  *
  * A row goes up when all its table rows are locked. One that another transaction has changed since the snapshot goes up as it is now, if it
- * is still part of the result; its partners stay the same: all tables are pinned (exec_look_again), those not locked as they were.
+ * is still part of the result; it stays locked if it is not. Its partners stay the same (exec_look_again).
  *
  * Rows go up in the order they come, so rows as they are now are given one by one, between runs of the others.
  * No more rows are locked than are wanted above: the others of a job queue's table are for other sessions.
  */
+#include "base/try.h"
 #include "exec/exec_int.h"
 
 typedef struct LockRows {
     const Chunk *in;
     uint32_t at; /* next row of `in` */
     uint16_t *sel;
-    ExecPinned *pins; /* [n], linked */
+    ExecPinned *pins; /* the tables to lock, then their partners */
     Chunk *changed;   /* a row as it is now, to be given */
     Chunk out;
 } LockRows;
@@ -24,22 +25,20 @@ static Status lock_open(Op *op)
     uint32_t n = op->node->u.lock.n;
     op->capacity = op->child[0]->capacity;
     s->sel = ARENA_ARRAY(&op->exec->arena, uint16_t, op->capacity);
-    s->pins = ARENA_ARRAY(&op->exec->arena, ExecPinned, n);
-    if (s->sel == NULL || s->pins == NULL) {
+    if (s->sel == NULL) {
         return ctx_nomem(op->exec->cx, op->capacity * sizeof *s->sel);
     }
+    TRY(exec_pins_new(op, n, &op->node->u.lock.partners, &s->pins));
     for (uint32_t i = 0; i < n; i++) {
         s->pins[i].range = op->node->u.lock.ranges[i];
         s->pins[i].table = op->node->u.lock.relations[i]->table;
-        s->pins[i].stays = i >= op->node->u.lock.n_locked;
-        s->pins[i].next = i + 1 < n ? &s->pins[i + 1] : NULL;
     }
     return ST_OK;
 }
 
 typedef enum Outcome { LOCKED, SKIPPED, CHANGED } Outcome;
 
-static STATUS lock_one(Op *op, uint32_t i, ExecPinned *pin, TxnSeen seen, Outcome *out)
+static STATUS lock_one(Op *op, uint32_t i, ExecPinned *pin, Outcome *out)
 {
     const PhysicalLockRows *plan = &op->node->u.lock;
     const CatRelation *rel = plan->relations[i];
@@ -48,7 +47,8 @@ static STATUS lock_one(Op *op, uint32_t i, ExecPinned *pin, TxnSeen seen, Outcom
     TxnRowResult result;
     /* LOCK_TRY for NOWAIT as well: the text names the table. */
     LockWait wait = mode->wait == LOCK_WAIT ? LOCK_WAIT : LOCK_TRY;
-    Status st = txn_lock_row(e->cx, e->env->txn, rel->table, pin->tid, mode->strength, wait, seen, &result, &pin->tid);
+    Status st = txn_lock_row(e->cx, e->env->txn, rel->table, pin->tid, mode->strength, wait, (TxnSeen){TS_NONE},
+                             &result, &pin->tid);
     if (st == ST_WOULD_BLOCK) {
         *out = SKIPPED;
         return mode->wait == LOCK_TRY ? ST_OK
@@ -72,34 +72,25 @@ static void read_tids(Op *op, const Chunk *in, uint32_t row)
     }
 }
 
-/* Locks all table rows of a row; when one has changed, of the row as it is now, and so on. *out_now NULL: it is as it was. */
+/* Locks all table rows of a row, and then looks at it again if any has changed. *out_now NULL: it is as it was. */
 static STATUS lock_row(Op *op, const Chunk *in, uint32_t row, bool *out_locked, Chunk **out_now)
 {
     LockRows *s = op->state;
-    uint32_t n = op->node->u.lock.n_locked;
+    bool changed = false;
     *out_now = NULL;
     *out_locked = false;
     read_tids(op, in, row);
-    for (uint32_t i = 0; i < n;) {
+    for (uint32_t i = 0; i < op->node->u.lock.n; i++) {
         Outcome outcome = LOCKED;
-        Status st = ST_OK;
-        if (s->pins[i].tid.v != 0) {
-            st = lock_one(op, i, &s->pins[i], *out_now == NULL ? (TxnSeen){TS_NONE} : s->pins[i].seen, &outcome);
+        TRY(s->pins[i].tid.v != 0 ? lock_one(op, i, &s->pins[i], &outcome) : ST_OK);
+        if (outcome == SKIPPED) {
+            return ST_OK;
         }
-        if (st != ST_OK || outcome == SKIPPED) {
-            return st;
-        }
-        i++;
-        if (outcome == CHANGED) {
-            st = exec_look_again(op, s->pins, out_now);
-            if (st != ST_OK || *out_now == NULL) {
-                return st;
-            }
-            read_tids(op, *out_now, sel_row((*out_now)->sel, 0));
-            i = 0; /* all again: each by what was seen of it now */
-        }
+        s->pins[i].stays = outcome == LOCKED;
+        changed |= outcome == CHANGED;
     }
-    *out_locked = true;
+    TRY(changed ? exec_look_again(op, s->pins, in, row, out_now) : ST_OK);
+    *out_locked = !changed || *out_now != NULL;
     return ST_OK;
 }
 

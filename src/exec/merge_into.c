@@ -5,7 +5,7 @@
  *
  * A target row that another transaction has changed since the snapshot (READ COMMITTED) is locked, its newest version is put beside the
  * source row, and the two are a round of their own: matched if ON still holds, not matched if it does not or the row is gone. No other
- * match is searched for. The join is not run again, as it is for UPDATE (again.c): a source row need not have an address to be found by.
+ * match is searched for. The join is not run again, as it is for UPDATE (again.c): the source row is at hand.
  *
  * Invariants
  *  M1  Rows are written in the order of the join, whichever clauses take them: one may free a unique key for the next.
@@ -133,37 +133,18 @@ static STATUS second_time(MergeInto *m)
     return st;
 }
 
-/*
- * Follows the row to where it is now (TID_NONE: it was deleted), reads it into recheck->values and locks that version. Each try more is
- * another transaction's commit.
- */
-static STATUS lock_newest(MergeInto *m, Tid *io_tid)
+/* Into recheck->values. The attempt to change the row has followed it to `tid` and locked it. */
+static STATUS read_newest(MergeInto *m, Tid tid)
 {
     Recheck *r = m->recheck;
     Writer *w = &m->writer;
-    while (!tid_eq(*io_tid, TID_NONE)) {
-        TxnSeen seen = {TS_NONE};
-        TxnRowResult result;
-        Tid to;
-        bool found;
-        arena_reset(&r->strings);
-        TRY(ctx_poll(m->op->exec->cx));
-        TRY(write_fetch(w, *io_tid, &seen, &r->strings, r->values, &found));
-        /* Where a row has gone is told only to those who have not seen it leave. */
-        r->whens.seen = found ? seen : (TxnSeen){TS_NONE};
-        TRY(txn_lock_row(&w->cx, w->env->txn, w->rel->table, *io_tid, TXN_NO_KEY_UPDATE, LOCK_WAIT, r->whens.seen,
-                         &result, &to));
-        ASSERT(found || result != TXN_ROW_OK);
-        switch (result) {
-        case TXN_ROW_OK:
-            TRY(txn_stamp_seen(&w->cx, w->env->txn, w->rel->table, *io_tid, seen, &r->stamp));
-            return write_fill(w, false, &r->strings, r->values);
-        case TXN_ROW_SELF: return second_time(m);
-        case TXN_ROW_CHANGED: *io_tid = to; break;
-        case TXN_ROW_GONE: *io_tid = TID_NONE; break;
-        }
-    }
-    return ST_OK;
+    bool found;
+    arena_reset(&r->strings);
+    r->whens.seen = (TxnSeen){TS_NONE};
+    TRY(write_fetch(w, tid, &r->whens.seen, &r->strings, r->values, &found));
+    ASSERT(found);
+    TRY(txn_stamp_seen(&w->cx, w->env->txn, w->rel->table, tid, r->whens.seen, &r->stamp));
+    return write_fill(w, false, &r->strings, r->values);
 }
 
 /* Row `number` of recheck->row becomes that of `in`, with the newest version of the target's, which is locked. */
@@ -184,16 +165,16 @@ static void show_newest(MergeInto *m, const Chunk *in, uint16_t number, Tid tid)
     scan_system(&target, r->row, number, &tid, &r->stamp, 1);
 }
 
-/* `tid`: where the target's row was last heard of; TID_NONE: it is gone. */
+/* `tid`: where the target's row is now; TID_NONE: it is gone. */
 static STATUS merge_again(MergeInto *m, const Chunk *in, uint16_t number, Tid tid)
 {
     uint32_t matches = 0, at = 0;
     TxnRowResult result;
     TRY(m->recheck == NULL ? recheck_open(m) : ST_OK);
     Recheck *r = m->recheck;
-    TRY(lock_newest(m, &tid));
     if (!tid_eq(tid, TID_NONE)) {
         uint16_t passed;
+        TRY(read_newest(m, tid));
         show_newest(m, in, number, tid);
         TRY(expr_filter(r->on.state, r->row, &number, 1, &passed, &matches));
     }

@@ -11,6 +11,8 @@
  */
 #include "exec/modify.h"
 
+#include "base/try.h"
+
 enum { BATCH_ROWS = 256 }; /* physical rows of a batch are all in memory */
 
 /* ---- opening ---- */
@@ -18,16 +20,9 @@ enum { BATCH_ROWS = 256 }; /* physical rows of a batch are all in memory */
 static STATUS open_pins(Modify *m)
 {
     const PhysicalModify *plan = &m->op->node->u.modify;
-    Exec *e = m->op->exec;
-    m->pins = ARENA_ARRAY(&e->arena, ExecPinned, plan->n_partners + 1);
-    if (m->pins == NULL) {
-        return ctx_nomem(e->cx, (plan->n_partners + 1) * sizeof *m->pins);
-    }
-    m->pins[0] = (ExecPinned){.range = plan->range, .table = plan->relation->table};
-    for (uint32_t i = 0; i < plan->n_partners; i++) {
-        m->pins[i + 1] = (ExecPinned){.range = plan->partner_ranges[i], .stays = true};
-        m->pins[i].next = &m->pins[i + 1];
-    }
+    TRY(exec_pins_new(m->op, 1, &plan->partners, &m->pins));
+    m->pins->range = plan->range;
+    m->pins->table = plan->relation->table;
     return ST_OK;
 }
 
@@ -116,58 +111,35 @@ void modify_note_changed(Modify *m, uint32_t n)
     }
 }
 
-/* Partners of a row of the main batch; none is NULL in an outer join. */
-static void pin_partners(Modify *m, uint32_t i)
-{
-    const PhysicalModify *plan = &m->op->node->u.modify;
-    uint32_t row = batch_number(&m->main, i);
-    for (uint32_t k = 0; k < plan->n_partners; k++) {
-        const Vector *v = &m->main.child->columns[plan->partners[k]];
-        m->pins[k + 1].tid = vec_is_null(v, row) ? TID_NONE : *(const Tid *)vec_at(v, row);
-    }
-}
-
-/*
- * Somebody else changed row i, which is now at `tid`: what is it now? It may change again and again: each round is another's
- * commit.
- */
+/* Somebody else changed row i. It is at `tid` now, and locked, so it changes no more: is it still one to change? */
 static STATUS change_again(Modify *m, uint32_t i, Tid tid, bool *out_done)
 {
     const PhysicalModify *plan = &m->op->node->u.modify;
     Batch *b = &m->one;
-    TxnRowResult result = TXN_ROW_CHANGED;
-    Status st = ST_OK;
+    TxnRowResult result = TXN_ROW_GONE;
+    Chunk *row;
     if (!m->one_open) {
-        st = batch_open(m->op, plan, &m->writer, plan->kind, &plan->values, &m->set, m->rows, m->main.reads_old,
-                        plan->old_row, b);
         m->one_open = true;
+        TRY(batch_open(m->op, plan, &m->writer, plan->kind, &plan->values, &m->set, m->rows, m->main.reads_old,
+                       plan->old_row, b));
     }
-    pin_partners(m, i);
-    while (st == ST_OK && result == TXN_ROW_CHANGED) {
-        Chunk *row;
-        m->pins->tid = tid;
-        st = exec_look_again(m->op, m->pins, &row);
-        if (st != ST_OK || row == NULL) {
-            return st;
-        }
-        ASSERT(chunk_rows(row) == 1);
-        b->newest = true;
-        b->seen = m->pins->seen;
-        b->next = b->n; /* the round before was in vain */
-        st = prepare(m, b, row, row->sel, 1);
-        if (st != ST_OK || b->n == 0) {
-            b->next = b->n;
-            return st;
-        }
-        tid = tid_at(m, b, 0);
-        st = b->limit == 0 ? batch_violation(b, tid) : batch_change(b, 0, tid, &result, &tid);
+    m->pins->tid = tid;
+    TRY(exec_look_again(m->op, m->pins, m->main.child, batch_number(&m->main, i), &row));
+    if (row == NULL) {
+        return ST_OK;
     }
+    b->newest = true;
+    b->seen = m->pins->seen;
+    TRY(prepare(m, b, row, row->sel, 1));
+    ASSERT(b->n == 1 && tid_eq(tid_at(m, b, 0), tid));
+    TRY(b->limit == 0 ? batch_violation(b, tid) : batch_change(b, 0, tid, &result, &tid));
+    ASSERT(result != TXN_ROW_CHANGED);
     b->next = b->n;
-    *out_done = st == ST_OK && result == TXN_ROW_OK;
+    *out_done = result == TXN_ROW_OK;
     if (*out_done) {
         batch_note_done(b, 0, tid);
     }
-    return st;
+    return ST_OK;
 }
 
 /* *out_own_way: the row is done, and stands in the batch of one. */

@@ -17,8 +17,9 @@ STATUS build_delivers_exprs(Planner *p, Physical *n, const LogicalColumns *colum
 STATUS build_all_columns(Planner *p, const LogicalColumns *columns, PhysicalExprs *out);
 /* The column with a row's address, which is always a plain one. */
 STATUS build_row_column(Planner *p, ColumnId id, const Expr **out);
-STATUS build_row_columns(Planner *p, const ColumnId *ids, uint32_t n, uint32_t *out_rows, uint32_t *out_ranges);
 uint32_t build_range_of(const Planner *p, const Expr *column); /* the FROM item whose scan produces it */
+/* partners.c: makes `rows` deliver what identifies the partners of the FROM items `ranges`. layout.c turns their columns into positions. */
+STATUS build_partners(Planner *p, Physical *rows, const uint32_t *ranges, uint32_t n_ranges, PhysicalPartners *out);
 
 /*
  * Conditions on the columns of `l` that say the same of its input, rewritten by the definitions v[0..n-1] of the columns, go to `below`;

@@ -106,19 +106,6 @@ static Status build_checks(Planner *p, const LogicalModify *m, PhysicalModify *o
     return ST_OK;
 }
 
-static Status build_partners(Planner *p, const LogicalModify *m, PhysicalModify *io)
-{
-    uint32_t *rows = ARENA_ARRAY(p->b.arena, uint32_t, m->n_partners);
-    uint32_t *ranges = ARENA_ARRAY(p->b.arena, uint32_t, m->n_partners);
-    if (rows == NULL || ranges == NULL) {
-        return plan_nomem(p);
-    }
-    io->partners = rows;
-    io->partner_ranges = ranges;
-    io->n_partners = m->n_partners;
-    return build_row_columns(p, m->partners, m->n_partners, rows, ranges);
-}
-
 /* What is set, generated and checked. */
 static Status build_new_row(Planner *p, const LogicalModify *m, PhysicalModify *out)
 {
@@ -186,7 +173,7 @@ Status build_modify(Planner *p, const Rel *r, Physical **out)
         TRY(build_row_column(p, m->row, &row));
         x.row = row->u.column; /* layout.c makes it a position */
         x.range = build_range_of(p, row);
-        TRY(build_partners(p, m, &x));
+        TRY(build_partners(p, n, &x.range, 1, &x.partners));
         TRY(names_old_row(p, m, &x));
     }
     TRY(build_node(p, PHYSICAL_MODIFY, n, NULL, out));

@@ -415,11 +415,18 @@ Status build_limit(Planner *p, const Rel *r, Physical **out)
     return ST_OK;
 }
 
-/* The FROM item whose scan produces the column. */
+/* The FROM item whose scan produces the column, which projects hand up, whether they were dropped or not. */
 uint32_t build_range_of(const Planner *p, const Expr *column)
 {
-    const Logical *l = column->kind == EXPR_COLUMN ? plan_column(p, column->u.column)->producer : NULL;
-    return l != NULL && l->kind == LOGICAL_SCAN ? l->u.scan.range : UINT32_MAX;
+    for (;;) {
+        ASSERT(column->kind == EXPR_COLUMN);
+        const Column *c = plan_column(p, column->u.column);
+        if (c->producer != NULL && c->producer->kind == LOGICAL_SCAN) {
+            return c->producer->u.scan.range;
+        }
+        ASSERT(c->producer == NULL || c->producer->kind == LOGICAL_PROJECT);
+        column = c->producer != NULL ? c->producer->u.project.v[c->index] : c->alias;
+    }
 }
 
 Status build_row_column(Planner *p, ColumnId id, const Expr **out)
@@ -431,7 +438,7 @@ Status build_row_column(Planner *p, ColumnId id, const Expr **out)
 }
 
 /* TID columns and their FROM items; layout.c makes them positions. */
-Status build_row_columns(Planner *p, const ColumnId *ids, uint32_t n, uint32_t *out_rows, uint32_t *out_ranges)
+static Status build_row_columns(Planner *p, const ColumnId *ids, uint32_t n, uint32_t *out_rows, uint32_t *out_ranges)
 {
     for (uint32_t i = 0; i < n; i++) {
         const Expr *row;
@@ -462,6 +469,7 @@ Status build_lock(Planner *p, const Rel *r, Exprs *conds, Physical **out)
     TRY(build_rel(p, r->left, below, &from));
     TRY(build_row_columns(p, l->u.lock.rows, n, rows, ranges));
     TRY(build_node(p, PHYSICAL_LOCK_ROWS, from, NULL, out));
-    (*out)->u.lock = (PhysicalLockRows){l->u.lock.modes, rows, l->u.lock.relations, ranges, n, l->u.lock.n_locked};
-    return ST_OK;
+    (*out)->u.lock = (PhysicalLockRows){
+        .modes = l->u.lock.modes, .rows = rows, .relations = l->u.lock.relations, .ranges = ranges, .n = n};
+    return build_partners(p, from, ranges, n, &(*out)->u.lock.partners);
 }

@@ -269,13 +269,39 @@ static Status lay_limit(Planner *p, Physical *n, Wanted w)
     return compile(p, &n->u.limit.offset, &nothing);
 }
 
+static Status use_partners(Planner *p, const PhysicalPartners *partners)
+{
+    for (uint32_t i = 0; i < partners->n; i++) {
+        const PhysicalPartner *partner = &partners->v[i];
+        TRY(partner->row != NO_COLUMN ? use(p, partner->row) : ST_OK);
+        for (uint32_t k = 0; k < partner->n_values; k++) {
+            TRY(use(p, partner->values[k]));
+        }
+    }
+    return ST_OK;
+}
+
+static void position_partners(const Physical *child, PhysicalPartners *partners)
+{
+    for (uint32_t i = 0; i < partners->n; i++) {
+        PhysicalPartner *partner = &partners->v[i];
+        ASSERT(!partner->node->is_partner || partner->node->n_columns == partner->n_values);
+        partner->row = partner->row != NO_COLUMN ? position(child, partner->row) : NO_COLUMN;
+        for (uint32_t k = 0; k < partner->n_values; k++) {
+            partner->values[k] = position(child, partner->values[k]);
+        }
+    }
+}
+
 static Status lay_lock(Planner *p, Physical *n, Wanted w)
 {
     uint32_t *rows = (uint32_t *)(uintptr_t)n->u.lock.rows;
     for (uint32_t i = 0; i < n->u.lock.n; i++) {
         TRY(use(p, rows[i]));
     }
+    TRY(use_partners(p, &n->u.lock.partners));
     TRY(lay_passing(p, n, NULL, w));
+    position_partners(n, &n->u.lock.partners);
     for (uint32_t i = 0; i < n->u.lock.n; i++) {
         rows[i] = position(n, rows[i]);
     }
@@ -355,7 +381,7 @@ static Status lay_project(Planner *p, Physical **io, Wanted w)
     }
     TRY(use_exprs(p, &n->u.project));
     TRY(layout(p, &n->left, (Wanted){wanted, plain, BY_ID}));
-    if (only_renames(n, w.positions)) {
+    if (!n->is_partner && only_renames(n, w.positions)) {
         *io = n->left;
         return rename_columns(p, n, n->left);
     }
@@ -459,17 +485,12 @@ static Status lay_modify(Planner *p, Physical *n)
     if (m->kind != LOGICAL_INSERT) {
         TRY(use(p, m->row));
     }
-    uint32_t *partners = (uint32_t *)(uintptr_t)m->partners;
-    for (uint32_t i = 0; i < m->n_partners; i++) {
-        TRY(use(p, partners[i]));
-    }
+    TRY(use_partners(p, &m->partners));
     TRY(layout(p, &n->left, (Wanted){0}));
     if (m->kind != LOGICAL_INSERT) {
         m->row = position(n->left, m->row);
     }
-    for (uint32_t i = 0; i < m->n_partners; i++) {
-        partners[i] = position(n->left, partners[i]);
-    }
+    position_partners(n->left, &m->partners);
     ExprLayout from = layout_of(n->left);
     TRY(lay_new_row(p, m, &from, &row));
     TRY(join_layouts(p, &row, &from, &both));

@@ -21,6 +21,7 @@ plan_sources = files(
   'join_order.c',
   'join_price.c',
   'layout.c',
+  'partners.c',
   'place.c',
   'planner.c',
   'rel.c',

@@ -234,6 +234,23 @@ typedef struct PhysicalSort {
     PhysicalExprs top;
 } PhysicalSort;
 
+/*
+ * A source of rows that is joined with a table whose rows are changed or locked. When such a row is looked at again, the source gives only
+ * the row that it was joined with (partners.c). Columns are those of the child of the node that changes or locks.
+ */
+typedef struct PhysicalPartner {
+    const struct Physical *node; /* a scan, or a PROJECT that `is_partner` */
+    /* The TID, of a scan. Otherwise a column that is NULL only where an outer join has found no row; UINT32_MAX: there always is one. */
+    uint32_t row;
+    uint32_t *values; /* of a PROJECT: where each of its columns is */
+    uint32_t n_values;
+} PhysicalPartner;
+
+typedef struct PhysicalPartners {
+    PhysicalPartner *v;
+    uint32_t n;
+} PhysicalPartners;
+
 typedef struct PhysicalModifyColumn {
     int16_t attribute;
     uint32_t value; /* number of the result of PhysicalModify.values; behind those come the results of `generated` */
@@ -260,11 +277,9 @@ typedef struct PhysicalConflict {
 typedef struct PhysicalModify {
     LogicalModifyKind kind;
     const CatRelation *relation;
-    uint32_t row;             /* UPDATE, DELETE: column of the child's chunk with the TID */
-    uint32_t range;           /* the FROM item that is changed: its scan is replaced by one row in a re-check */
-    const uint32_t *partners; /* the same of other tables joined with it, whose rows stay what they were */
-    const uint32_t *partner_ranges;
-    uint32_t n_partners;
+    uint32_t row;   /* UPDATE, DELETE: column of the child's chunk with the TID */
+    uint32_t range; /* the FROM item that is changed: its scan is replaced by one row in a re-check */
+    PhysicalPartners partners;
     PhysicalExprs values; /* over the child's chunk */
     const PhysicalModifyColumn *set;
     uint32_t n_set;
@@ -299,12 +314,12 @@ typedef struct PhysicalMergeInto {
 } PhysicalMergeInto;
 
 typedef struct PhysicalLockRows {
-    const LogicalRowLock *modes;         /* [n_locked] */
+    const LogicalRowLock *modes;         /* [n] */
     const uint32_t *rows;                /* columns of the child's chunk with TIDs */
     const CatRelation *const *relations; /* [n] */
     const uint32_t *ranges;              /* [n] FROM items */
     uint32_t n;
-    uint32_t n_locked; /* the first ones; the others stay as they were when a row is looked at again */
+    PhysicalPartners partners;
 } PhysicalLockRows;
 
 /* FILTER, DISTINCT, SORT, LIMIT and LOCK_ROWS deliver all columns of their child, in its order. */
@@ -318,6 +333,7 @@ struct Physical {
     const ColumnId *ids;
     const ValueType *types;
     uint32_t n_columns;
+    bool is_partner; /* the PROJECT of a PhysicalPartner: it stays even if it computes nothing */
     union {
         struct {
             /* [n_rows * n_columns], row by row. Constants are read from here; all others, in this order, are `computed`. */

@@ -1,0 +1,321 @@
+/*
+ * plan/partners.c: what a row that is changed or locked was joined with (PostgreSQL's row marks).
+ *
+ * When such a row is looked at again (exec/again.c) the joins and conditions run anew, but every other source gives only the row that it gave
+ * before. So each result row has to tell which that was: of a table by its TID; of anything else (a function, VALUES, a WITH query, a
+ * subquery that groups, limits or locks) by all its values, and that source does not run again.
+ *
+ * This works on physical nodes before their layout, because only then is it known which subqueries have dissolved into joins.
+ */
+#include "plan/build.h"
+#include "plan/join.h"
+
+typedef struct Marking {
+    Planner *p;
+    const uint32_t *ranges; /* the targets: FROM items that are changed or locked */
+    uint32_t n_ranges;
+    PLAN_VEC(PhysicalPartner) partners;
+    Exprs handed; /* the columns that have to reach the top */
+} Marking;
+
+/* ---- nodes before their layout ---- */
+
+static bool is_scan(const Physical *n)
+{
+    return n->kind == PHYSICAL_SEQ_SCAN || n->kind == PHYSICAL_INDEX_SCAN;
+}
+
+static bool is_join(const Physical *n)
+{
+    return n->kind == PHYSICAL_NESTED_LOOP || n->kind == PHYSICAL_HASH_JOIN || n->kind == PHYSICAL_MERGE_JOIN;
+}
+
+static bool gives_one_side(const Physical *n)
+{
+    return is_join(n) && (n->u.join.kind == LOGICAL_SEMI || n->u.join.kind == LOGICAL_ANTI);
+}
+
+static bool passes_columns(const Physical *n)
+{
+    return is_join(n) || n->kind == PHYSICAL_FILTER || n->kind == PHYSICAL_SORT || n->kind == PHYSICAL_LIMIT ||
+           n->kind == PHYSICAL_DISTINCT || n->kind == PHYSICAL_LOCK_ROWS || n->kind == PHYSICAL_WINDOW;
+}
+
+static Status push_column(Planner *p, ColumnId id, const ValueType *type, Exprs *io)
+{
+    const Expr *column;
+    TRY(expr_column(&p->b, id, type, -1, &column));
+    return PUSH(p, io, column);
+}
+
+/* Appends all that the node can deliver. */
+static Status columns_of(Planner *p, const Physical *n, Exprs *io)
+{
+    TRY(plan_deeper(p));
+    if (gives_one_side(n)) {
+        return columns_of(p, n->u.join.right_only ? n->right : n->left, io);
+    }
+    TRY(passes_columns(n) ? columns_of(p, n->left, io) : ST_OK);
+    TRY(is_join(n) ? columns_of(p, n->right, io) : ST_OK);
+    for (uint32_t i = 0; i < n->n_columns; i++) {
+        TRY(push_column(p, n->ids[i], &n->types[i], io));
+    }
+    return ST_OK;
+}
+
+static bool has_column(const Exprs *columns, ColumnId id)
+{
+    for (uint32_t i = 0; i < columns->n; i++) {
+        if (columns->v[i]->u.column == id) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A copy of an array with room for `more`; NULL: no memory. */
+static void *longer(Planner *p, const void *v, uint32_t n, uint32_t more, size_t item_bytes)
+{
+    void *copy = arena_alloc0(p->b.arena, (n + more + 1u) * item_bytes);
+    return copy != NULL && n > 0 ? memcpy(copy, v, n * item_bytes) : copy;
+}
+
+/* The project also delivers those of `columns` from `first` on that it lacks. */
+static Status hand_up(Planner *p, Physical *project, const Exprs *columns, uint32_t first)
+{
+    uint32_t n = project->n_columns, more = columns->n - first;
+    const Expr **exprs = longer(p, project->u.project.exprs, n, more, sizeof *exprs);
+    ColumnId *ids = longer(p, project->ids, n, more, sizeof *ids);
+    ValueType *types = longer(p, project->types, n, more, sizeof *types);
+    if (exprs == NULL || ids == NULL || types == NULL) {
+        return plan_nomem(p);
+    }
+    for (uint32_t i = first; i < columns->n; i++) {
+        const Expr *column = columns->v[i];
+        uint32_t at = 0;
+        while (at < n && ids[at] != column->u.column) {
+            at++;
+        }
+        if (at == n) {
+            exprs[n] = column;
+            ids[n] = column->u.column;
+            types[n++] = column->type;
+        }
+    }
+    project->u.project.exprs = exprs;
+    project->u.project.n = project->n_columns = n;
+    project->ids = ids;
+    project->types = types;
+    return ST_OK;
+}
+
+/* ---- tables ---- */
+
+/* The new column's producer is made up, for EXPLAIN to name it. */
+static Status add_tid(Planner *p, Physical *scan)
+{
+    PhysicalScan *s = &scan->u.scan;
+    const uint32_t n = scan->n_columns;
+    int16_t *attributes = longer(p, s->attributes, n, 1, sizeof *attributes);
+    ColumnId *ids = longer(p, scan->ids, n, 1, sizeof *ids);
+    ValueType *types = longer(p, scan->types, n, 1, sizeof *types);
+    LogicalColumn *column = ARENA_NEW(p->b.arena, LogicalColumn);
+    Logical *producer = ARENA_NEW(p->b.arena, Logical);
+    if (attributes == NULL || ids == NULL || types == NULL || column == NULL || producer == NULL) {
+        return plan_nomem(p);
+    }
+    TRY(plan_new_column(p, &ids[n]));
+    attributes[n] = ATTRIBUTE_ROW;
+    types[n] = value_type_of(OID_INT8);
+    *column = (LogicalColumn){.id = ids[n], .type = types[n], .name = ""};
+    *producer = (Logical){.kind = LOGICAL_SCAN, .columns = {column, 1}};
+    producer->u.scan =
+        (LogicalScan){.relation = s->relation, .alias = s->alias, .attributes = &attributes[n], .range = s->range};
+    plan_column(p, ids[n])->producer = producer;
+    s->attributes = attributes;
+    scan->ids = ids;
+    scan->types = types;
+    scan->n_columns++;
+    return ST_OK;
+}
+
+static Status mark_table(Marking *m, Physical *scan)
+{
+    uint32_t at = 0;
+    while (at < scan->n_columns && scan->u.scan.attributes[at] != ATTRIBUTE_ROW) {
+        at++;
+    }
+    TRY(at == scan->n_columns ? add_tid(m->p, scan) : ST_OK);
+    TRY(push_column(m->p, scan->ids[at], &scan->types[at], &m->handed));
+    const PhysicalPartner partner = {.node = scan, .row = scan->ids[at]};
+    return PUSH(m->p, &m->partners, partner);
+}
+
+/* ---- other sources ---- */
+
+/* Puts a project of the source's `columns` above it. A second look takes them from the columns `values` of the result row. */
+static Status mark_values(Marking *m, Physical **io, const Exprs *columns, const Exprs *values, ColumnId present)
+{
+    Planner *p = m->p;
+    PhysicalPartner partner = {
+        .row = present, .values = ARENA_ARRAY(p->b.arena, uint32_t, values->n), .n_values = values->n};
+    if (partner.values == NULL) {
+        return plan_nomem(p);
+    }
+    for (uint32_t i = 0; i < values->n; i++) {
+        partner.values[i] = values->v[i]->u.column;
+        TRY(PUSH(p, &m->handed, values->v[i]));
+    }
+    TRY(build_node(p, PHYSICAL_PROJECT, *io, NULL, io));
+    (*io)->is_partner = true;
+    (*io)->cost = (*io)->left->cost;
+    partner.node = *io;
+    TRY(hand_up(p, *io, columns, 0));
+    return PUSH(p, &m->partners, partner);
+}
+
+/* Below an outer join a last column, which is always true, tells a row of NULLs from none. */
+static Status mark_source(Marking *m, Physical **io, bool nullable)
+{
+    Planner *p = m->p;
+    Exprs columns = {0};
+    ColumnId present = NO_COLUMN;
+    const Expr *yes = NULL;
+    TRY(columns_of(p, *io, &columns));
+    if (nullable) {
+        TRY(expr_const_bool(&p->b, true, &yes));
+        TRY(plan_new_column(p, &present));
+        TRY(push_column(p, present, &yes->type, &columns));
+        plan_column(p, present)->alias = yes;
+    }
+    TRY(mark_values(m, io, &columns, &columns, present));
+    if (nullable) {
+        ((const Expr **)(uintptr_t)(*io)->u.project.exprs)[columns.n - 1] = yes;
+    }
+    return ST_OK;
+}
+
+/* ---- semi joins ---- */
+
+/* The pairs of columns that a semi join compares. */
+typedef struct SemiKeys {
+    Planner *p;
+    Exprs of_subquery; /* all its columns */
+    Exprs inner, outer;
+    bool plain; /* the join asks nothing but that the pairs are equal */
+} SemiKeys;
+
+static Status add_pair(SemiKeys *k, const Expr *a, const Expr *b)
+{
+    k->plain &= a->kind == EXPR_COLUMN && b->kind == EXPR_COLUMN && a->type.oid == b->type.oid &&
+                a->type.phys == b->type.phys && a->type.typmod == b->type.typmod;
+    if (!k->plain) {
+        return ST_OK;
+    }
+    const bool a_inner = has_column(&k->of_subquery, a->u.column);
+    k->plain =
+        a_inner != has_column(&k->of_subquery, b->u.column) && !has_column(&k->inner, (a_inner ? a : b)->u.column);
+    TRY(PUSH(k->p, &k->inner, a_inner ? a : b));
+    return PUSH(k->p, &k->outer, a_inner ? b : a);
+}
+
+static Status add_condition(void *arg, const Expr *e)
+{
+    SemiKeys *k = arg;
+    k->plain &= join_is_equality(e);
+    return k->plain ? add_pair(k, e->args[0], e->args[1]) : ST_OK;
+}
+
+/*
+ * A semi join does not deliver the subquery's row. But where it only compares columns, all that matters of that row is known from the other
+ * side: so `id IN (SELECT ... LIMIT 1 FOR UPDATE SKIP LOCKED)` picks no second row. Other subqueries run again.
+ */
+static Status mark_subquery(Marking *m, const PhysicalJoin *j, Physical **io)
+{
+    SemiKeys k = {.p = m->p, .plain = j->kind == LOGICAL_SEMI && j->n_params == 0};
+    TRY(columns_of(m->p, *io, &k.of_subquery));
+    for (uint32_t i = 0; i < j->left_keys.n; i++) {
+        TRY(add_pair(&k, j->left_keys.exprs[i], j->right_keys.exprs[i]));
+    }
+    TRY(j->condition.n > 0 ? expr_conjuncts(j->condition.exprs[0], add_condition, &k, m->p->cx->err) : ST_OK);
+    return k.plain ? mark_values(m, io, &k.inner, &k.outer, NO_COLUMN) : ST_OK;
+}
+
+/* ---- the walk ---- */
+
+static Status find_target(const Marking *m, const Physical *n, bool *io_found)
+{
+    if (n == NULL || *io_found) {
+        return ST_OK;
+    }
+    TRY(plan_deeper(m->p));
+    for (uint32_t i = 0; i < m->n_ranges && is_scan(n); i++) {
+        *io_found |= n->u.scan.range == m->ranges[i];
+    }
+    TRY(find_target(m, n->left, io_found));
+    return find_target(m, n->right, io_found);
+}
+
+static bool is_volatile(const PhysicalExprs *e)
+{
+    unsigned facts = 0;
+    for (uint32_t i = 0; i < e->n; i++) {
+        facts |= e->exprs[i]->facts;
+    }
+    return (facts & EXPR_HAS_VOLATILE) != 0;
+}
+
+/* Does the node give the same row again when its children do? */
+static bool repeats(const Physical *n)
+{
+    switch (n->kind) {
+    case PHYSICAL_FILTER:
+    case PHYSICAL_SORT: return true;
+    case PHYSICAL_PROJECT: return !n->is_partner && !is_volatile(&n->u.project);
+    case PHYSICAL_RESULT: return n->u.result.n_rows == 1 && !is_volatile(&n->u.result.computed);
+    default: return is_join(n);
+    }
+}
+
+static Status mark(Marking *m, Physical **io, bool nullable);
+
+static Status mark_join(Marking *m, Physical *n, bool nullable)
+{
+    const PhysicalJoin *j = &n->u.join;
+    if (gives_one_side(n)) {
+        TRY(mark(m, j->right_only ? &n->right : &n->left, nullable));
+        return mark_subquery(m, j, j->right_only ? &n->left : &n->right);
+    }
+    TRY(mark(m, &n->left, nullable || j->kind == LOGICAL_RIGHT || j->kind == LOGICAL_FULL));
+    return mark(m, &n->right, nullable || j->kind == LOGICAL_LEFT || j->kind == LOGICAL_FULL);
+}
+
+static Status mark(Marking *m, Physical **io, bool nullable)
+{
+    Physical *n = *io;
+    const uint32_t first = m->handed.n;
+    bool runs_again = repeats(n);
+    TRY(plan_deeper(m->p));
+    TRY(find_target(m, n, &runs_again));
+    if (!runs_again) {
+        return is_scan(n) ? mark_table(m, n) : mark_source(m, io, nullable);
+    }
+    if (n->is_partner) {
+        return ST_OK; /* of a lock further down, which has settled its columns */
+    }
+    if (is_join(n)) {
+        return mark_join(m, n, nullable);
+    }
+    TRY(n->left != NULL ? mark(m, &n->left, nullable) : ST_OK);
+    return n->kind == PHYSICAL_PROJECT && m->handed.n > first ? hand_up(m->p, n, &m->handed, first) : ST_OK;
+}
+
+Status build_partners(Planner *p, Physical *rows, const uint32_t *ranges, uint32_t n_ranges, PhysicalPartners *out)
+{
+    Marking m = {.p = p, .ranges = ranges, .n_ranges = n_ranges};
+    Physical *top = rows;
+    TRY(mark(&m, &top, false));
+    ASSERT(top == rows); /* the targets are below it */
+    *out = (PhysicalPartners){m.partners.v, m.partners.n};
+    return ST_OK;
+}
