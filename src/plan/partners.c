@@ -141,8 +141,12 @@ static Status add_tid(Planner *p, Physical *scan)
 
 static Status mark_table(Marking *m, Physical *scan)
 {
+    PhysicalScan *s = &scan->u.scan;
     uint32_t at = 0;
-    while (at < scan->n_columns && scan->u.scan.attributes[at] != ATTRIBUTE_ROW) {
+    if (s->index_condition != NULL) { /* it may be the join's, and a pinned scan does not go by the index */
+        s->recheck = (PhysicalExprs){.exprs = &s->index_condition, .n = 1};
+    }
+    while (at < scan->n_columns && s->attributes[at] != ATTRIBUTE_ROW) {
         at++;
     }
     TRY(at == scan->n_columns ? add_tid(m->p, scan) : ST_OK);

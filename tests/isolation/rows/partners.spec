@@ -12,6 +12,7 @@ step a_move: UPDATE t SET i = i + 1 WHERE k = 2; UPDATE t SET i = i + 1 WHERE k 
 step a_commit: COMMIT
 
 session b
+step b_by_index: SET enable_hashjoin = off; SET enable_mergejoin = off; SET enable_seqscan = off
 step b_table: UPDATE t SET note = x.name FROM u x WHERE x.v = t.v
 step b_subquery: UPDATE t SET note = x.name FROM (SELECT v, upper(name) AS name FROM u) x WHERE x.v = t.v
 step b_grouped: UPDATE t SET note = x.name FROM (SELECT v, max(name) AS name FROM u GROUP BY v) x WHERE x.v = t.v
@@ -83,3 +84,9 @@ permutation: a_write b_queue a_commit
 permutation: a_move b_queue a_commit
 permutation: a_write b_not_exists a_commit
 differs: NOT EXISTS is asked again for the new version; PostgreSQL keeps the answer that it got for the old one
+
+# The condition of the join is in the bounds of an index scan.
+permutation: b_by_index a_write b_subquery a_commit
+permutation: b_by_index a_move b_subquery a_commit
+permutation: b_by_index a_write b_volatile a_commit
+permutation: b_by_index a_move b_volatile a_commit
