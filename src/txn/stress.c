@@ -162,6 +162,9 @@ static Status write_statement(Worker *w, StressTable *tb)
     case 7:
     case 8: return read_statement(w, tb);
     case 9: return op_change_many(w, tb);
+    case 10:
+    case 11:
+    case 12: return op_chase(w, tb);
     default: return op_change_one(w, tb);
     }
 }

@@ -325,6 +325,7 @@ void random_row(Worker *w, StressRow *out);
 STATUS op_insert(Worker *w, StressTable *tb, unsigned n);
 STATUS op_change_one(Worker *w, StressTable *tb);
 STATUS op_change_many(Worker *w, StressTable *tb);
+STATUS op_chase(Worker *w, StressTable *tb);
 /* One change of tables or indexes, in a transaction with a snapshot a statement. */
 STATUS op_ddl(Worker *w, unsigned slot);
 STATUS ddl_create_catalog(Worker *w);

@@ -8,10 +8,11 @@
 
 /* ---- random content ---- */
 
+enum { HOT_KEYS = 6 }; /* the first ones are wanted by all */
+
 static uint64_t random_key(Worker *w)
 {
-    /* Some keys are wanted by all. */
-    return rng_below(&w->rng, 3) == 0 ? rng_below(&w->rng, 6) : rng_below(&w->rng, w->s->config.keys);
+    return rng_below(&w->rng, 3) == 0 ? rng_below(&w->rng, HOT_KEYS) : rng_below(&w->rng, w->s->config.keys);
 }
 
 static uint32_t random_length(Worker *w)
@@ -447,7 +448,7 @@ static void random_change(Worker *w, StressTable *tb, const FoundRow *row, Chang
     bool c_indexed = tb->index[INDEX_C].tree != NULL;
     unsigned in_place = 1u << COL_S | (c_indexed ? 0 : 1u << COL_C) | (tb->n_layouts > 1 ? 1u << COL_D : 0) |
                         (tb->n_layouts > 2 ? 1u << COL_T : 0);
-    switch (rng_below(&w->rng, 10)) {
+    switch (rng_below(&w->rng, 8)) {
     case 0: c->kind = CHANGE_DELETE; break;
     case 1:
         c->kind = CHANGE_MOVE;
@@ -458,14 +459,6 @@ static void random_change(Worker *w, StressTable *tb, const FoundRow *row, Chang
         c->kind = CHANGE_LOCK;
         c->strength = (TxnRowLock)rng_below(&w->rng, 4);
         c->wait = rng_below(&w->rng, 4) != 0 ? LOCK_WAIT : rng_below(&w->rng, 2) == 0 ? LOCK_NOWAIT : LOCK_TRY;
-        break;
-    case 4: /* this and the next meet often: a lock that has to follow its row */
-        c->kind = CHANGE_MOVE;
-        c->fields = 1u << COL_B;
-        break;
-    case 5:
-        c->kind = CHANGE_LOCK;
-        c->strength = TXN_KEY_SHARE;
         break;
     default:
         c->kind = CHANGE_UPDATE;
@@ -487,6 +480,40 @@ Status op_change_one(Worker *w, StressTable *tb)
     random_change(w, tb, &row, &c);
     c.key_of_a = true;
     return change(&c);
+}
+
+/* Rows that are locked are skipped if `how` says so. */
+static Status change_hot_rows(Change how)
+{
+    Status st = ST_OK;
+    for (uint64_t key = 0; key < HOT_KEYS && st == ST_OK; key++) {
+        Change c = how;
+        bool found;
+        st = find_by_a(c.w, c.tb, key, &c.row, &found);
+        st = st == ST_OK && found ? change(&c) : st;
+        st = st == ST_WOULD_BLOCK ? ST_OK : st;
+    }
+    return st;
+}
+
+/*
+ * What chance alone hardly brings together: some lock rows FOR KEY SHARE; others move them, and then try to lock them FOR UPDATE at their
+ * new addresses. Both linger, so that they meet in either order.
+ */
+Status op_chase(Worker *w, StressTable *tb)
+{
+    enum { LINGER_US = 5000 };
+    const Change move = {.w = w, .tb = tb, .kind = CHANGE_MOVE, .fields = 1u << COL_B};
+    Change lock = {.w = w, .tb = tb, .kind = CHANGE_LOCK, .strength = TXN_KEY_SHARE, .wait = LOCK_TRY};
+    const bool moves = rng_below(&w->rng, 2) == 0;
+    Status st = change_hot_rows(moves ? move : lock);
+    os_sleep_us((int64_t)rng_below(&w->rng, LINGER_US));
+    if (st != ST_OK || !moves) {
+        return st;
+    }
+    worker_statement(w);
+    lock.strength = TXN_UPDATE;
+    return change_hot_rows(lock);
 }
 
 /* One statement that changes several rows: it must not see its own changes, nor change a row twice. */
