@@ -21,7 +21,7 @@ TSAN_SETUP := -Doptimization=1 -Db_sanitize=thread
 FIXED_ADDRESSES := $(shell setarch -R true 2>/dev/null && echo setarch -R)
 
 .NOTPARALLEL:
-.PHONY: all install help deps deps-test run test ci-more asan tsan clang fuzz sqlsmith soak kill clients bench oracle coverage-of-sql corpus corpus-hostile format lint clean
+.PHONY: all install help deps deps-test run test ci-more asan tsan clang fuzz sqlsmith soak kill clients bench oracle coverage-of-sql corpus corpus-hostile long-reader format lint clean
 
 all: deps ## build the release: build/rustdb
 	$(CONFIGURE) $(BUILD)
@@ -78,6 +78,9 @@ soak: deps-test ## random transactions with power cuts, SOAK_SECONDS (3600) in e
 
 kill: all deps-test ## kill -9 under load, KILL_ROUNDS (50) times, and look for what is lost; resumes from kill.log
 	tests/crash/kill_loop.py $(BUILD)/rustdb --rounds $${KILL_ROUNDS:-50}
+
+long-reader: all deps-test ## one snapshot held for READER_SECONDS (3600) under pgbench's full write load
+	tests/wire/long_reader.py $(BUILD)/rustdb --seconds $${READER_SECONDS:-3600}
 
 clients: all deps-test ## client libraries from Debian and npm against the server
 	tests/clients/run.py $(BUILD)/rustdb --node $(BUILD)/node

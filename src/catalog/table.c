@@ -5,6 +5,7 @@
  * away meanwhile: both are judged at the same moment.
  */
 #include "catalog/catalog_int.h"
+#include "txn/snapshot.h"
 
 /* ---- definitions ---- */
 
@@ -234,6 +235,7 @@ static STATUS collect(Ctx *cx, CatView *v, CatTable *tab, const CatShape *s, BTr
     for (;;) {
         BTreeBatch b = {.tids = tids, .max = FIND_BATCH};
         Status st = btree_cursor_next(cx, cur, &b);
+        st = st == ST_OK ? txn_snapshot_check(cx, v->txn) : st;
         if (st != ST_OK || b.n == 0) {
             return st;
         }

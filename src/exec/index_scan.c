@@ -12,6 +12,7 @@
 #include "exec/index_range.h"
 #include "exec/scan.h"
 #include "storage/prefetch.h"
+#include "txn/snapshot.h"
 
 enum { TIDS = 64, ROWS_FIRST = 8, STRINGS_CHUNK_BYTES = 64 * 1024 };
 
@@ -124,6 +125,7 @@ static Status more_tids(Op *op, IndexScan *s)
             b.max = TIDS;
             st = begin_range(op, s, &b);
         }
+        st = st == ST_OK ? txn_snapshot_check(op->exec->cx, op->exec->env->txn) : st;
         s->n_tids = st == ST_OK ? b.n : 0;
     }
     if (s->n_tids > 1) {

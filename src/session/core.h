@@ -437,6 +437,8 @@ STATUS do_run(Session *s, const AstDoStmt *stmt, const Portal *p);
 STATUS block_set_mode(Session *s, Str name, Str value);
 /* SET TRANSACTION and SESSION CHARACTERISTICS. */
 STATUS block_set_modes(Session *s, const AstList *modes, bool is_session);
+/* SET TRANSACTION SNAPSHOT. */
+STATUS block_import_snapshot(Session *s, Str name);
 /* 25006 in a read-only transaction; */
 STATUS block_may_write(Session *s, const char *command);
 /* there a planned statement changes and locks rows of temporary tables alone. */

@@ -349,6 +349,7 @@ static Status open_store(Ctx *cx, Engine *e, bool create)
            undo = (size_t)server_value(e, SETTING_undo_memory);
     tc.undo_memory_bytes = undo < most ? undo : most;
     tc.undo_file_bytes = (uint64_t)server_value(e, SETTING_undo_file_limit);
+    tc.version_table_bytes = 2 * most;
     tc.read_set_bytes = (size_t)server_value(e, SETTING_read_set_memory);
     tc.deadlock_timeout_us = server_value(e, SETTING_deadlock_timeout);
     tc.max_transactions = (uint32_t)server_value(e, SETTING_max_connections) + INTERNAL_TRANSACTIONS;

@@ -237,7 +237,11 @@ static void warn_outside(Session *s, const char *command)
 static Status set_multi(Session *s, const AstVariableSetStmt *stmt)
 {
     if (str_eq(stmt->name, STR_LIT("TRANSACTION SNAPSHOT"))) {
-        return err_set(&s->error, ST_FEATURE_NOT_SUPPORTED, "SET TRANSACTION SNAPSHOT is not supported");
+        if (stmt->is_local) {
+            return err_set(&s->error, ST_FEATURE_NOT_SUPPORTED, "SET LOCAL TRANSACTION SNAPSHOT is not implemented");
+        }
+        warn_outside(s, "SET TRANSACTION");
+        return block_import_snapshot(s, AST_CAST(stmt->args.items[0], Const, CONST)->text);
     }
     bool is_session = str_eq(stmt->name, STR_LIT("SESSION CHARACTERISTICS"));
     if (!is_session) {

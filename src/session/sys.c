@@ -314,6 +314,7 @@ void sys_init(Session *s)
                           /* relaxed: shown, no more */
                           .config_load_us = atomic_load_explicit(&s->engine->load_us, memory_order_relaxed),
                           .read_only = &s->own->block.read_only,
+                          .n_savepoints = &s->own->block.savepoints.n,
                           .arg = s,
                           .setting = sys_setting,
                           .set = sys_set,

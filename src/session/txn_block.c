@@ -6,6 +6,7 @@
 #include "session/core.h"
 #include "txn/next.h"
 #include "txn/serial.h"
+#include "txn/snapshot.h"
 
 static const char *const isolation_names[] = {"serializable", "repeatable read", "read committed", "read uncommitted"};
 
@@ -367,6 +368,24 @@ Status block_set_modes(Session *s, const AstList *modes, bool is_session)
             TRY(block_set_mode(s, mode->name, value));
         }
     }
+    return ST_OK;
+}
+
+Status block_import_snapshot(Session *s, Str name)
+{
+    Block *b = &s->own->block;
+    TRY(block_need(s));
+    if (b->statements > 0 || b->savepoints.n > 0) {
+        return err_set(&s->error, ST_ACTIVE_SQL_TRANSACTION,
+                       "SET TRANSACTION SNAPSHOT must be called before any query");
+    }
+    if (txn_isolation(s->txn) == TXN_READ_COMMITTED) {
+        return err_set(&s->error, ST_FEATURE_NOT_SUPPORTED,
+                       "a snapshot-importing transaction must have isolation level SERIALIZABLE or REPEATABLE READ");
+    }
+    settle_validation(s);
+    TRY(txn_import_snapshot(&s->cx, s->txn, s->view.database, name));
+    b->statements++;
     return ST_OK;
 }
 

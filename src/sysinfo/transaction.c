@@ -2,6 +2,7 @@
  * sysinfo/transaction.c: transaction numbers, log positions, locks.
  */
 #include "sysinfo/sysinfo_int.h"
+#include "txn/snapshot.h"
 #include "types/numeric.h"
 
 /* A transaction gets its number with its first write, or here. */
@@ -16,6 +17,17 @@ SYS_FN(current_xact_id_if_assigned)
 {
     r->value.i64 = (int64_t)txn_id(r->view->txn).v;
     return r->value.i64 == 0 ? sys_null(r) : ST_OK;
+}
+
+SYS_FN(export_snapshot)
+{
+    char name[TXN_SNAPSHOT_NAME_BYTES];
+    if (*r->session->n_savepoints > 0) {
+        return err_set(r->cx->err, ST_ACTIVE_SQL_TRANSACTION, "cannot export a snapshot from a subtransaction");
+    }
+    TRY(txn_export_snapshot(r->cx, r->view->txn, r->view->database, name));
+    strbuf_puts(&r->text, name);
+    return ST_OK;
 }
 
 SYS_FN(current_lsn)
@@ -72,5 +84,6 @@ static const KernelDef kernels[] = {
     SYS("pg_current_wal_lsn", current_lsn),       SYS("pg_current_wal_insert_lsn", current_lsn),
     SYS("pg_current_wal_flush_lsn", flushed_lsn), SYS("pg_last_wal_receive_lsn", no_replay),
     SYS("pg_last_wal_replay_lsn", no_replay),     SYS("pg_last_xact_replay_timestamp", no_replay),
+    SYS("pg_export_snapshot", export_snapshot),
 };
 const SysList sys_transaction_list = {.kernels = kernels, .n_kernels = ARRAY_LEN(kernels)};

@@ -38,6 +38,10 @@ Status chain_writer(Ctx *cx, Txn *t, const UndoRec *rec, uint64_t snapshot, Seen
         *out_seen = rec->command < t->command ? SEEN_VISIBLE : SEEN_INVISIBLE;
         return ST_OK;
     }
+    if (UNLIKELY(undo_has(rec, UNDO_KEPT))) { /* its header would be one more read of the file */
+        *out_seen = rec->kept_ts <= snapshot ? SEEN_VISIBLE : SEEN_INVISIBLE;
+        return ST_OK;
+    }
     uint64_t ts = t->met_ts;
     Lsn lsn = t->met_lsn;
     if (rec->header != t->met_header) {
@@ -184,7 +188,12 @@ Status chain_check(Ctx *cx, Txn *t, const BufFrame *f, const HeapPage *p, unsign
 {
     const PageVersions *v = page_versions(f);
     *out = (ChainCheck){.verdict = CHAIN_FREE};
-    TRY(check_records(cx, t, versions_head(v, slot), strength, seen, out));
+    const UndoPtr head = versions_head(v, slot);
+    if (snapshot_sees_kept(t->ts, seen, head) && !heap_row(p, slot).deleted) {
+        out->keep = head;
+    } else {
+        TRY(check_records(cx, t, head, strength, seen, out));
+    }
     TRY(check_carried(cx, t, v, slot, strength, out));
     /* Nobody waits for a row that it could not have afterwards. */
     bool wanted = out->verdict == CHAIN_FREE || (out->verdict == CHAIN_CHANGED && t->isolation == TXN_READ_COMMITTED);

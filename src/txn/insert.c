@@ -48,13 +48,15 @@ Status overflow_store(Ctx *cx, Txn *t, TxnTable *tb, HeapValue *io_value)
 
 Status txn_fetch_overflow(Ctx *cx, Txn *t, TxnTable *tb, HeapValue *io_value, Arena *arena)
 {
-    (void)t;
     uint32_t len = io_value->view.len;
     char *p = arena_alloc(arena, len);
     if (p == NULL) {
         return ctx_nomem(cx, len);
     }
-    Status st = overflow_read(cx, tb->object, (PageId){io_value->view.ref}, len, 0, len, p);
+    epoch_enter(t->ts->epoch); /* only the snapshot keeps the chain from being freed (O1) */
+    Status st = snapshot_valid(cx, t->ts, t->snapshot);
+    st = st == ST_OK ? overflow_read(cx, tb->object, (PageId){io_value->view.ref}, len, 0, len, p) : st;
+    epoch_leave(t->ts->epoch);
     if (st == ST_OK) {
         *io_value = heap_string(p, len);
     }

@@ -13,6 +13,7 @@
  */
 #include "base/try.h"
 #include "txn/carry.h"
+#include "txn/purge.h"
 
 enum {
     CHAINS_MAX = 64,
@@ -20,23 +21,11 @@ enum {
     UNSURE_MAX = 65536 /* rows for which an index is read through at a time */
 };
 
-typedef struct Purge {
-    TxnSystem *ts;
-    UndoReader reader;
-    UndoReader second;
-    Arena arena;
-    uint8_t *buf;
-    UndoRec *rec; /* copy of the record at hand: its chunk may be spilled meanwhile */
-    uint64_t horizon;
-    Lsn durable;
-    bool carried_purged; /* on all pages, since the horizon was taken */
-} Purge;
-
 static Status purge_begin(Ctx *cx, TxnSystem *ts, Purge *p)
 {
     *p = (Purge){.ts = ts, .reader = {.budget = ts->budget}, .second = {.budget = ts->budget}};
     arena_init(&p->arena, ts->budget, 64 * 1024);
-    p->horizon = txn_horizon(ts);
+    census_take(ts, &p->census);
     p->durable = wal_durable(ts->store);
     p->buf = mem_alloc(ts->budget, HEAP_DATA_MAX);
     p->rec = p->buf != NULL ? mem_alloc(ts->budget, UNDO_CHUNK_BYTES) : NULL;
@@ -45,6 +34,7 @@ static Status purge_begin(Ctx *cx, TxnSystem *ts, Purge *p)
 
 static void purge_end(Purge *p)
 {
+    VEC_DONE(&p->census.old);
     undo_reader_done(&p->reader);
     undo_reader_done(&p->second);
     arena_done(&p->arena);
@@ -123,7 +113,7 @@ static Status purge_entry(void *arg, Ctx *cx, BTree *index, BTreeBytes key, bool
 {
     EntryArg *e = arg;
     BTreeWrite w = {.done = false};
-    BTreeDelete how = {.kind = BTREE_PURGE, .newest = {e->pg->horizon}};
+    BTreeDelete how = {.kind = BTREE_PURGE, .newest = {e->pg->census.horizon}};
     Status st = key.p != NULL ? btree_delete(cx, index, TXN_NONE, key, e->tid, &how, &w) : ST_OK;
     if (st == ST_OK && !w.done) {
         atomic_fetch_add_explicit(&e->pg->ts->missing_entries, 1, memory_order_relaxed);
@@ -142,7 +132,7 @@ static Status log_free(Ctx *cx, Purge *pg, StoreOp *op, BufFrame *f, const HeapP
     if (st != ST_OK) {
         return st;
     }
-    store_u64(body, pg->horizon);
+    store_u64(body, pg->census.horizon);
     put_object(body + 8, d->table);
     for (unsigned i = 0; i < d->n_chains; i++) {
         store_u64(body + PURGE_BODY_BYTES + 8 * i, d->chains[i].v);
@@ -150,7 +140,7 @@ static Status log_free(Ctx *cx, Purge *pg, StoreOp *op, BufFrame *f, const HeapP
     heap_free_build(p, &s, 1, pg->buf, &data);
     Lsn lsn = heap_log(op, f, &data, REC_PURGE, TXN_NONE, body, PURGE_BODY_BYTES + 8 * d->n_chains);
     for (unsigned i = 0; i < d->n_chains; i++) {
-        pending_put(ts, (PendingFree){d->table, d->chains[i], pg->horizon, lsn.v});
+        pending_put(ts, (PendingFree){d->table, d->chains[i], pg->census.horizon, lsn.v});
     }
     PageVersions *v = page_versions(f);
     if (versions_head(v, slot) != 0) {
@@ -204,7 +194,7 @@ static Status sweep_entry(void *arg, Ctx *cx, const BTreeEntry *e)
     Sweep *s = arg;
     BTreeWrite w;
     uint64_t unused;
-    BTreeDelete how = {.kind = BTREE_PURGE, .newest = {s->pg->horizon}};
+    BTreeDelete how = {.kind = BTREE_PURGE, .newest = {s->pg->census.horizon}};
     return u64map_get(&s->tids, e->tid.v, &unused) ? btree_delete(cx, s->index, TXN_NONE, e->key, e->tid, &how, &w)
                                                    : ST_OK;
 }
@@ -349,7 +339,7 @@ static Status forget_row(Ctx *cx, Purge *pg, BufFrame *f, unsigned slot, UndoPtr
         TRY(chain_below(cx, pg->ts, ptr, &prev));
         if (versions_head(v, slot) != ptr) {
             /* Finding what points here is a walk over all newer versions: only for what is wanted below (K2). */
-            Status st = chain_needed(cx, pg->ts, &pg->second, prev, pg->horizon, pg->durable, &needed);
+            Status st = chain_needed(cx, pg->ts, &pg->second, prev, pg->census.horizon, pg->durable, &needed);
             if (st != ST_OK || !needed) {
                 return st;
             }
@@ -363,21 +353,18 @@ static Status forget_row(Ctx *cx, Purge *pg, BufFrame *f, unsigned slot, UndoPtr
 }
 
 /* The page itself is not needed, and not read: after a bulk load most have left the pool by now. */
-static Status forget(Ctx *cx, Purge *pg, PageId page, ObjectRef object, UndoPtr ptr, const UndoRec *r)
+static Status forget(Ctx *cx, Purge *pg, UndoPtr ptr, const UndoRec *r, bool linked)
 {
     BufFrame *f;
-    Status st = buf_fix_versions(cx, pg->ts->store, page, &f);
+    Status st = buf_fix_versions(cx, pg->ts->store, undo_page(r), &f);
     if (st != ST_OK) {
         return st;
     }
     PageVersions *v = page_versions(f);
     /* No table, or another object's: the object was dropped and its pages freed. */
-    if (v != NULL && v->object.id.v == object.id.v) {
-        const uint16_t *slots = (const uint16_t *)(const void *)undo_payload(r);
-        uint16_t single = (uint16_t)tid_slot((Tid){r->tid});
-        unsigned n = r->type == UNDO_INSERT ? r->n : 1;
-        for (unsigned i = 0; i < n && st == ST_OK; i++) {
-            st = forget_row(cx, pg, f, r->type == UNDO_INSERT ? slots[i] : single, ptr, r);
+    if (v != NULL && v->object.id.v == r->object) {
+        for (unsigned i = 0, n = linked ? undo_n_slots(r) : 0; i < n && st == ST_OK; i++) {
+            st = forget_row(cx, pg, f, undo_slot(r, i), ptr, r);
         }
         if (st == ST_OK && r->type == UNDO_UPDATE) {
             ASSERT(v->reserved >= r->aux);
@@ -405,11 +392,18 @@ static Status purge_record(Ctx *cx, Purge *pg, UndoPtr ptr, uint64_t commit_ts)
     case UNDO_UPDATE:
     case UNDO_LOCK:
         epoch_enter(pg->ts->epoch);
-        st = forget(cx, pg, r->type == UNDO_INSERT ? (PageId){r->tid} : tid_page(tid), object, ptr, r);
+        st = forget(cx, pg, ptr, r, true);
         epoch_leave(pg->ts->epoch);
         return st;
     default: return ST_OK;
     }
+}
+
+/* Of a record that pruning has taken out of its chain only the string bytes that it reserves are left. */
+static Status purge_pruned(Ctx *cx, Purge *pg, UndoPtr ptr)
+{
+    const UndoRec *r = pg->rec;
+    return r->type == UNDO_UPDATE && r->aux > 0 && !undo_has(r, UNDO_DEAD) ? forget(cx, pg, ptr, r, false) : ST_OK;
 }
 
 /* ---- lanes ---- */
@@ -421,7 +415,10 @@ static LaneState judge_header(const Purge *pg, const UndoHeader *h)
     if (ts == COMMIT_ABORTED) {
         return LANE_SKIP;
     }
-    return ts != 0 && ts <= pg->horizon && h->commit_lsn <= pg->durable.v ? LANE_PURGE : LANE_STOP;
+    if (ts != 0 && ts <= pg->unlinked_to) {
+        return LANE_PRUNED;
+    }
+    return ts != 0 && ts <= pg->census.horizon && h->commit_lsn <= pg->durable.v ? LANE_PURGE : LANE_STOP;
 }
 
 /* The mutable fields by atomic loads, the commit timestamp before its LSN. */
@@ -443,38 +440,34 @@ static void copy_record(UndoRec *to, const UndoRec *r)
     }
 }
 
-/* One record of the lane; *out_more false: nothing (more) to do now. */
-static Status lane_step(Ctx *cx, Purge *pg, UndoLane *lane, bool *out_more)
+Status purge_read(Ctx *cx, Purge *pg, UndoPtr ptr)
 {
-    UndoArena *u = &pg->ts->undo;
-    UndoChunk *c = lane->first;
-    *out_more = false;
-    if (c == NULL) {
-        return ST_OK;
-    }
-    if (lane->purge_at >= atomic_load_explicit(&c->used, memory_order_acquire)) {
-        /* `next` before `used` again: a chunk with a successor gets no more records. */
-        if (atomic_load_explicit(&c->next, memory_order_acquire) == NULL ||
-            lane->purge_at < atomic_load_explicit(&c->used, memory_order_acquire)) {
-            return ST_OK;
-        }
-        undo_free_first(u, lane);
-        *out_more = true;
-        return ST_OK;
-    }
-    UndoPtr ptr = undo_ptr(c->id, lane->purge_at);
     const UndoRec *r;
-    undo_load(cx, u, ptr);
+    undo_load(cx, &pg->ts->undo, ptr);
     epoch_enter(pg->ts->epoch);
-    Status st = undo_get(cx, u, &pg->reader, ptr, &r);
+    Status st = undo_get(cx, &pg->ts->undo, &pg->reader, ptr, &r);
     if (st == ST_OK) {
         ASSERT(r != NULL);
         copy_record(pg->rec, r);
     }
     epoch_leave(pg->ts->epoch);
-    if (st != ST_OK) {
-        return st;
+    return st;
+}
+
+/* One record of the lane; *out_more false: nothing (more) to do now. */
+static Status lane_step(Ctx *cx, Purge *pg, UndoLane *lane, bool *out_more)
+{
+    UndoCursor at = undo_lane_start(lane);
+    const UndoPtr ptr = undo_cursor_record(&at);
+    *out_more = false;
+    while (at.chunk != NULL && lane->first != at.chunk) {
+        undo_free_first(&pg->ts->undo, lane);
     }
+    if (ptr == 0) {
+        return ST_OK;
+    }
+    TRY(purge_read(cx, pg, ptr));
+    Status st = ST_OK;
     uint32_t len = pg->rec->len;
     if (pg->rec->type == UNDO_BEGIN) {
         LaneState state = judge_header(pg, (const UndoHeader *)(const void *)pg->rec);
@@ -484,14 +477,16 @@ static Status lane_step(Ctx *cx, Purge *pg, UndoLane *lane, bool *out_more)
         lane->purge_state = (uint8_t)state;
         lane->purge_ts =
             atomic_load_explicit(&((const UndoHeader *)(const void *)pg->rec)->commit_ts, memory_order_relaxed);
-        if (state == LANE_PURGE) {
+        if (state != LANE_SKIP) {
             atomic_fetch_add_explicit(&pg->ts->purged, 1, memory_order_relaxed);
             atomic_fetch_sub_explicit(&pg->ts->unpurged, 1, memory_order_relaxed);
         }
     } else if (lane->purge_state == LANE_PURGE) {
         /* Relaxed: see undo_is_purged. */
-        atomic_store_explicit(&c->purged, lane->purge_at + len, memory_order_relaxed);
+        atomic_store_explicit(&lane->first->purged, lane->purge_at + len, memory_order_relaxed);
         st = purge_record(cx, pg, ptr, lane->purge_ts);
+    } else if (lane->purge_state == LANE_PRUNED) {
+        st = purge_pruned(cx, pg, ptr);
     }
     if (st == ST_OK) {
         lane->purge_at += len;
@@ -500,7 +495,15 @@ static Status lane_step(Ctx *cx, Purge *pg, UndoLane *lane, bool *out_more)
     return st;
 }
 
-static Status purge_lane(Ctx *cx, Purge *pg, UndoLane *lane)
+UndoLane *purge_lanes(TxnSystem *ts)
+{
+    mutex_lock(&ts->mutex);
+    UndoLane *first = ts->all_lanes;
+    mutex_unlock(&ts->mutex);
+    return first;
+}
+
+Status purge_lane(Ctx *cx, Purge *pg, UndoLane *lane)
 {
     bool more = true;
     Status st = ST_OK;
@@ -551,28 +554,32 @@ static Status free_pending(Ctx *cx, Purge *pg, const PendingFree *f)
 
 /* ---- passes ---- */
 
+static Status run_pass(Ctx *cx, Purge *pg)
+{
+    TxnSystem *ts = pg->ts;
+    const bool prunes = prune_due(pg);
+    if (prunes) { /* a kept record stands for many commits, and raises nobody's gate */
+        pg->durable = wal_end(ts->store);
+        TRY(wal_wait(cx, ts->store, pg->durable));
+    }
+    for (UndoLane *lane = purge_lanes(ts); lane != NULL; lane = lane->next_all) {
+        TRY(purge_lane(cx, pg, lane));
+    }
+    TRY(settle_unsure(cx, pg));
+    TRY(carried_purge(cx, ts, false));
+    for (PendingFree f; pending_due(ts, pg->census.horizon, pg->durable, &f);) {
+        TRY(free_pending(cx, pg, &f));
+    }
+    return prunes ? prune(cx, pg) : undo_trim_file(cx, &ts->undo);
+}
+
 Status purge_pass(Ctx *cx, TxnSystem *ts, uint64_t *out_left)
 {
     Purge pg;
     mutex_lock(&ts->purge_mutex);
     Status st = purge_begin(cx, ts, &pg);
-    mutex_lock(&ts->mutex);
-    UndoLane *lane = ts->all_lanes;
-    mutex_unlock(&ts->mutex);
-    while (st == ST_OK && lane != NULL) {
-        st = purge_lane(cx, &pg, lane);
-        lane = lane->next_all; /* lanes are only ever put in front */
-    }
-    if (st == ST_OK) {
-        st = settle_unsure(cx, &pg);
-    }
-    if (st == ST_OK) {
-        st = carried_purge(cx, ts, false);
-    }
-    PendingFree f;
-    while (st == ST_OK && pending_due(ts, pg.horizon, pg.durable, &f)) {
-        st = free_pending(cx, &pg, &f);
-    }
+    st = st == ST_OK ? run_pass(cx, &pg) : st;
+    horizon_enforce_limits(ts, &pg.census, st == ST_DISK_FULL);
     purge_end(&pg);
     mutex_unlock(&ts->purge_mutex);
     epoch_poll(ts->epoch);

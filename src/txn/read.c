@@ -77,6 +77,10 @@ static Status resolve(Ctx *cx, Txn *t, UndoPtr ptr, uint64_t snapshot, bool dele
         const UndoRec *r;
         Seen seen = SEEN_INVISIBLE;
         bool end = false;
+        if (snapshot_sees_kept(t->ts, snapshot, ptr)) {
+            v->by_newest = ptr == head;
+            return ST_OK;
+        }
         Status st = undo_get(cx, &t->ts->undo, &t->reader, ptr, &r);
         if (st != ST_OK || r == NULL) {
             return st;
@@ -174,11 +178,12 @@ static Status fetch_at(Ctx *cx, Txn *t, TxnTable *tb, const HeapShape *shape, Ti
         return st;
     }
     st = heap_open(buf_page(f), shape, cx->err, &p);
+    epoch_enter(t->ts->epoch);
+    st = st == ST_OK ? snapshot_valid(cx, t->ts, snapshot) : st;
     if (st == ST_OK && heap_find(&p, tid, &slot)) {
-        epoch_enter(t->ts->epoch);
         st = fetch_latched(cx, t, f, &p, slot, snapshot, columns, n, out_values, out_stamp, out_found);
-        epoch_leave(t->ts->epoch);
     }
+    epoch_leave(t->ts->epoch);
     buf_unfix(f);
     return st;
 }
@@ -229,7 +234,7 @@ Status txn_stamp_seen(Ctx *cx, Txn *t, TxnTable *tb, Tid tid, TxnSeen seen, uint
 Status txn_fetch_newest(Ctx *cx, Txn *t, TxnTable *tb, const HeapShape *shape, Tid tid, const uint16_t *columns,
                         unsigned n, HeapValue *out_values, bool *out_found, TxnSeen *out_seen)
 {
-    uint64_t now = atomic_load_explicit(&t->ts->published, memory_order_seq_cst);
+    uint64_t now = snapshot_now(t);
     uint32_t stamp;
     Status st = fetch_at(cx, t, tb, shape, tid, now, columns, n, out_values, &stamp, out_found);
     if (st == ST_OK) {
@@ -249,11 +254,14 @@ static Status check_place(Ctx *cx, Txn *t, TxnTable *tb, Tid tid, ChainCheck *ou
         return st;
     }
     st = heap_open(buf_page(f), NULL, cx->err, &p);
+    epoch_enter(t->ts->epoch);
+    /* The address may be a cursor's: its moves are known as long as the oldest snapshot of the transaction is. Relaxed: its own. */
+    st = st == ST_OK ? snapshot_valid(cx, t->ts, atomic_load_explicit(&t->ts->slots[t->slot].ts, memory_order_relaxed))
+                     : st;
     if (st == ST_OK && heap_find(&p, tid, &slot)) {
-        epoch_enter(t->ts->epoch);
         st = chain_check(cx, t, f, &p, slot, TXN_SHARE, t->snapshot, out);
-        epoch_leave(t->ts->epoch);
     }
+    epoch_leave(t->ts->epoch);
     buf_unfix(f);
     return st;
 }
@@ -339,6 +347,10 @@ static Status judge_versions(Ctx *cx, PageScan *s, HeapSelection *sel, OldRows *
 {
     const PageVersions *v = page_versions(s->f);
     Status st = ST_OK;
+    const UndoPtr shared = v->shared != NULL ? v->shared->head : 0;
+    for (unsigned slot = 0; shared != old->as_page && slot < s->p->n_slots && st == ST_OK; slot++) {
+        st = versions_is_shared(v, slot) ? judge_slot(cx, s, slot, shared, sel, old) : ST_OK;
+    }
     if (v->dense != NULL) {
         for (unsigned slot = 0; slot < s->p->n_slots && st == ST_OK; slot++) {
             if (v->dense[slot] != 0 && v->dense[slot] != old->as_page) {
@@ -510,7 +522,8 @@ Status txn_scan_page(Ctx *cx, Txn *t, TxnTable *tb, const HeapShape *shape, uint
                           .tids = out_tids,
                           .recheck = recheck};
             epoch_enter(t->ts->epoch);
-            st = scan_latched(cx, &s);
+            st = snapshot_valid(cx, t->ts, t->snapshot);
+            st = st == ST_OK ? scan_latched(cx, &s) : st;
             epoch_leave(t->ts->epoch);
         }
     }

@@ -56,13 +56,14 @@ static Status latch_row(Ctx *cx, RowChange *rc)
         return st;
     }
     st = heap_open(buf_page(rc->frame), rc->shape, cx->err, &rc->page);
+    epoch_enter(rc->t->ts->epoch);
+    st = st == ST_OK ? snapshot_valid(cx, rc->t->ts, effective(rc->t, (TxnSeen){TS_NONE})) : st;
     if (st == ST_OK && heap_find(&rc->page, rc->tid, &rc->slot)) {
-        epoch_enter(rc->t->ts->epoch);
         st = chain_check(cx, rc->t, rc->frame, &rc->page, rc->slot, rc->strength, rc->seen, &rc->check);
-        epoch_leave(rc->t->ts->epoch);
     } else {
         rc->check = (ChainCheck){.verdict = CHAIN_GONE};
     }
+    epoch_leave(rc->t->ts->epoch);
     if (st != ST_OK) {
         buf_unfix(rc->frame);
     }

@@ -47,6 +47,12 @@ void stress_config(uint64_t seed, StressConfig *out)
     out->txn.undo_memory_bytes = out->small_chunks ? (out->threads + 2) * (UNDO_CHUNK_BYTES + 64) : 64u << 20;
     out->serializable = 450 * (unsigned)rng_below(&r, 3);
     out->txn.read_set_bytes = rng_below(&r, 3) == 0 ? 2048 : 1u << 20;
+    if (rng_below(&r, 3) !=
+        0) { /* every snapshot is old: versions are pruned all the time, and some readers cancelled */
+        out->txn.old_snapshot_us = 0;
+        out->txn.purge_every_us = 1000;
+        out->txn.version_table_bytes = rng_below(&r, 4) == 0 ? 1024 : out->txn.version_table_bytes;
+    }
 }
 
 Stress *stress_new(const StressConfig *config, const StressSink *sink)

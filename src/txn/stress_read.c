@@ -3,6 +3,7 @@
  *
  * What a statement must see of a row: the last own write of an earlier command, otherwise the model's version as of the snapshot.
  */
+#include "txn/snapshot.h"
 #include "txn/stress_int.h"
 
 /* ---- what must be seen ---- */
@@ -353,7 +354,7 @@ static bool pass_key(const StressFilter *f, const StressRow *r)
 /* Reads the rows of a batch of entries. */
 static Status take_batch(Worker *w, StressTable *tb, unsigned index, const IndexBatch *b)
 {
-    Status st = ST_OK;
+    Status st = txn_snapshot_check(&w->cx, w->t);
     for (uint32_t i = 0; i < b->b.n && st == ST_OK; i++) {
         StressRow r;
         bool found;

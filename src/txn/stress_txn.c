@@ -10,7 +10,7 @@
 static bool is_conflict(Status st)
 {
     return st == ST_UNIQUE_VIOLATION || st == ST_SERIALIZATION_FAILURE || st == ST_DEADLOCK_DETECTED ||
-           st == ST_LOCK_NOT_AVAILABLE || st == ST_WOULD_BLOCK || st == ST_QUERY_CANCELED;
+           st == ST_LOCK_NOT_AVAILABLE || st == ST_WOULD_BLOCK || st == ST_QUERY_CANCELED || st == ST_SNAPSHOT_TOO_OLD;
 }
 
 static bool is_end(Status st)

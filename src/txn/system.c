@@ -7,6 +7,8 @@ void txn_config_default(TxnConfig *c)
 {
     *c = (TxnConfig){.undo_memory_bytes = 64u << 20,
                      .undo_file_bytes = UINT64_C(64) << 30,
+                     .version_table_bytes = 512u << 20,
+                     .old_snapshot_us = 1000000,
                      .read_set_bytes = 1u << 20,
                      .max_transactions = 4096,
                      .deadlock_timeout_us = 1000000,
@@ -27,6 +29,8 @@ static Status open_parts(Ctx *cx, TxnSystem *ts, const StoreConfig *store, bool 
     }
     for (uint32_t i = 0; i < ts->config.max_transactions; i++) {
         atomic_init(&ts->slots[i].ts, 0);
+        atomic_init(&ts->slots[i].floor, 0);
+        atomic_init(&ts->slots[i].validates, false);
         atomic_init(&ts->slots[i].next_txn, 0);
         ts->slots[i].next_free = i + 1 < ts->config.max_transactions ? i + 1 : UINT32_MAX;
     }
@@ -38,8 +42,7 @@ static Status open_parts(Ctx *cx, TxnSystem *ts, const StoreConfig *store, bool 
         st = epoch_new(ts->budget, cx->err, &ts->epoch);
     }
     if (st == ST_OK) {
-        st = undo_open(cx, &ts->undo, ts->vfs, ts->budget, ts->epoch, ts->config.undo_memory_bytes,
-                       ts->config.undo_file_bytes);
+        st = undo_open(cx, &ts->undo, ts->vfs, ts->budget, ts->epoch, ts->config.undo_memory_bytes);
     }
     if (st == ST_OK) {
         st = store_open(cx, ts->vfs, ts->budget, ts->log, store, &reg, create, &ts->store);
@@ -65,6 +68,8 @@ static void init_fields(TxnSystem *ts, Vfs *vfs, Budget *budget, Log *log, const
     ts->stated.budget = budget;
     budget_init(&ts->versions_budget, "version tables", budget, 0, BUDGET_QUANTUM);
     mutex_init(&ts->mutex, RANK_TXN_LIST);
+    u64map_init(&ts->exports, budget);
+    mutex_init(&ts->export_mutex, RANK_LEAF);
     mutex_init(&ts->serial_mutex, RANK_VALIDATION);
     mutex_init(&ts->free_mutex, RANK_FREE);
     mutex_init(&ts->pending_mutex, RANK_PENDING);
@@ -193,6 +198,8 @@ void txn_close(Ctx *cx, TxnSystem *ts, bool checkpoint)
     VEC_DONE(&ts->stated);
     budget_done(&ts->versions_budget);
     mutex_done(&ts->mutex);
+    u64map_done(&ts->exports);
+    mutex_done(&ts->export_mutex);
     mutex_done(&ts->serial_mutex);
     mutex_done(&ts->free_mutex);
     mutex_done(&ts->pending_mutex);
@@ -220,6 +227,8 @@ void txn_stats(TxnSystem *ts, TxnStats *out)
         .stale_tids = atomic_load_explicit(&ts->stale_tids, memory_order_relaxed),
         .spilled_chunks = atomic_load_explicit(&ts->undo.spilled, memory_order_relaxed),
         .undo_bytes = budget_used(&ts->undo.budget),
+        .undo_file_bytes = undo_file_used(&ts->undo),
+        .version_table_bytes = budget_used(&ts->versions_budget),
         .version_tables = atomic_load_explicit(&ts->version_tables, memory_order_relaxed),
         .unpurged = atomic_load_explicit(&ts->unpurged, memory_order_relaxed),
         .missing_entries = atomic_load_explicit(&ts->missing_entries, memory_order_relaxed),

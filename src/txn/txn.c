@@ -1,13 +1,10 @@
 /*
- * txn/txn.c: the life of a transaction: snapshot, id and lane at the first write, commit, abort, savepoints.
+ * txn/txn.c: the life of a transaction: id and lane at the first write, commit, abort, savepoints.
  *
  * T1  Commit order = log order = timestamp order: under commit_lock the record's place is reserved, the timestamp
  *     assigned and stored, then published; so a snapshot taken at timestamp s sees exactly the commits up to s.
- * T2  A snapshot slot holds a value not above the snapshot that its owner reads next, and purge takes published before
- *     it looks at the slots: the horizon is not above any snapshot in use or about to be taken.
  * T3  Once the commit record is reserved nothing fails.
  */
-#include "txn/foreign_key.h"
 #include "txn/next.h"
 #include "txn/read_set.h"
 
@@ -103,7 +100,7 @@ Status txn_begin(Ctx *cx, TxnSystem *ts, TxnIsolation isolation, bool read_only,
 static void empty(Txn *t)
 {
     TxnSystem *ts = t->ts;
-    atomic_store_explicit(&ts->slots[t->slot].ts, 0, memory_order_release);
+    snapshots_end(t);
     lock_release_all(&t->locks);
     read_set_free(ts, t->reads);
     undo_reader_done(&t->reader);
@@ -151,130 +148,21 @@ static void go_home(Txn *t)
     }
 }
 
-/* ---- snapshots ---- */
-
-static void snapshot_take(Txn *t)
-{
-    TxnSystem *ts = t->ts;
-    if (t->kept_views > 0) {
-        /* The slot keeps the older value: what the new snapshot needs, purge leaves for that one too. */
-        t->snapshot = atomic_load_explicit(&ts->published, memory_order_seq_cst);
-        return;
-    }
-    uint64_t low = atomic_load_explicit(&ts->published, memory_order_acquire);
-    /* relaxed, both: shown, no more */
-    atomic_store_explicit(&ts->slots[t->slot].next_txn, atomic_load_explicit(&ts->next_txn, memory_order_relaxed),
-                          memory_order_relaxed);
-    /* seq_cst: stored before published is read again, so purge either sees the slot or took its horizon from before (T2). */
-    atomic_store_explicit(&ts->slots[t->slot].ts, low, memory_order_seq_cst);
-    t->snapshot = atomic_load_explicit(&ts->published, memory_order_seq_cst);
-}
-
-void txn_statement(Txn *t)
-{
-    if (t->snapshot == 0 || t->isolation == TXN_READ_COMMITTED) {
-        snapshot_take(t);
-        t->first_snapshot = t->snapshot;
-    }
-    txn_next_command(t);
-}
-
-static void snapshot_drop(Txn *t)
-{
-    t->snapshot = 0;
-    if (t->kept_views == 0) {
-        atomic_store_explicit(&t->ts->slots[t->slot].ts, 0, memory_order_release);
-    }
-}
-
-void txn_statement_end(Txn *t)
-{
-    if (t->isolation == TXN_READ_COMMITTED) {
-        snapshot_drop(t);
-    }
-}
-
-void txn_next_command(Txn *t)
-{
-    t->command = ++t->last_command;
-}
-
-TxnFresh txn_fresh_begin(Txn *t)
-{
-    TxnFresh saved = {.snapshot = t->snapshot, .command = t->command, .last_command = t->last_command, .last = t->last};
-    saved.crosscheck = t->crosscheck;
-    t->crosscheck = 0;
-    if (t->snapshot == 0) {
-        snapshot_take(t);
-    } else {
-        /* The slot keeps the older value: what the new snapshot needs, purge leaves for that one too. */
-        t->snapshot = atomic_load_explicit(&t->ts->published, memory_order_seq_cst);
-    }
-    txn_next_command(t);
-    return saved;
-}
-
-TxnFresh txn_fresh_begin_with(Txn *t, TxnNewerRows newer)
-{
-    TxnFresh saved = txn_fresh_begin(t);
-    if (t->isolation != TXN_READ_COMMITTED && saved.snapshot != 0) {
-        t->snapshot = newer == TXN_NEWER_HIDDEN ? saved.snapshot : t->snapshot;
-        t->crosscheck = newer == TXN_NEWER_REFUSED ? saved.snapshot : 0;
-    }
-    return saved;
-}
-
-void txn_fresh_end(Txn *t, TxnFresh saved)
-{
-    t->crosscheck = saved.crosscheck;
-    t->snapshot = saved.snapshot;
-    t->command = saved.command; /* the statement underway is not to see its own changes */
-    if (t->last == saved.last) {
-        t->last_command = saved.last_command; /* nothing was written: the numbers are free again */
-    }
-    if (saved.snapshot == 0) {
-        snapshot_drop(t);
-    }
-}
-
-TxnView txn_view_keep(Txn *t)
-{
-    ASSERT(t->snapshot != 0);
-    t->kept_views++;
-    return (TxnView){t->snapshot, t->command};
-}
-
-TxnView txn_view_swap(Txn *t, TxnView v)
-{
-    TxnView before = {t->snapshot, t->command};
-    t->snapshot = v.snapshot;
-    t->command = v.command;
-    return before;
-}
-
-void txn_view_drop(Txn *t)
-{
-    ASSERT(t->kept_views > 0);
-    t->kept_views--;
-    if (t->snapshot == 0) {
-        snapshot_drop(t);
-    }
-}
-
-uint64_t txn_horizon(TxnSystem *ts)
-{
-    uint64_t horizon = atomic_load_explicit(&ts->published, memory_order_seq_cst);
-    uint32_t top = atomic_load_explicit(&ts->slots_top, memory_order_seq_cst);
-    for (uint32_t i = 0; i < top; i++) {
-        uint64_t v = atomic_load_explicit(&ts->slots[i].ts, memory_order_seq_cst);
-        if (v != 0 && v < horizon) {
-            horizon = v;
-        }
-    }
-    return horizon;
-}
-
 /* ---- the first write ---- */
+
+Status lane_new(Ctx *cx, TxnSystem *ts, UndoLane **out_lane)
+{
+    UndoLane *lane = mem_alloc0(ts->budget, sizeof *lane);
+    if (lane == NULL) {
+        return ctx_nomem(cx, sizeof *lane);
+    }
+    mutex_lock(&ts->mutex);
+    lane->next_all = ts->all_lanes;
+    ts->all_lanes = lane;
+    mutex_unlock(&ts->mutex);
+    *out_lane = lane;
+    return ST_OK;
+}
 
 Status lane_lease(Ctx *cx, TxnSystem *ts, UndoLane **out_lane)
 {
@@ -285,14 +173,7 @@ Status lane_lease(Ctx *cx, TxnSystem *ts, UndoLane **out_lane)
     }
     mutex_unlock(&ts->mutex);
     if (lane == NULL) {
-        lane = mem_alloc0(ts->budget, sizeof *lane);
-        if (lane == NULL) {
-            return ctx_nomem(cx, sizeof *lane);
-        }
-        mutex_lock(&ts->mutex);
-        lane->next_all = ts->all_lanes;
-        ts->all_lanes = lane;
-        mutex_unlock(&ts->mutex);
+        return lane_new(cx, ts, out_lane);
     }
     *out_lane = lane;
     return ST_OK;
@@ -300,26 +181,12 @@ Status lane_lease(Ctx *cx, TxnSystem *ts, UndoLane **out_lane)
 
 static void lane_return(TxnSystem *ts, UndoLane *lane)
 {
+    atomic_store_explicit(&lane->running_bytes, 0, memory_order_relaxed); /* relaxed, both: estimates */
+    atomic_store_explicit(&lane->running_rows, 0, memory_order_relaxed);
     mutex_lock(&ts->mutex);
     lane->next_free = ts->free_lanes;
     ts->free_lanes = lane;
     mutex_unlock(&ts->mutex);
-}
-
-static void write_header(Txn *t)
-{
-    UndoPtr ptr;
-    uint32_t payload = (uint32_t)(sizeof(UndoHeader) - sizeof(UndoRec));
-    UndoRec *r = undo_begin_append(t->lane, payload, &ptr);
-    UndoHeader *h = (UndoHeader *)(void *)r;
-    r->type = UNDO_BEGIN;
-    r->txn = t->id.v;
-    r->header = ptr;
-    atomic_init(&h->commit_ts, 0);
-    h->commit_lsn = 0;
-    undo_publish(t->lane, r);
-    undo_pin(&t->ts->undo, ptr, true);
-    t->header = t->last = ptr;
 }
 
 Status txn_start_writing(Ctx *cx, Txn *t, TxnId id)
@@ -352,7 +219,8 @@ Status txn_start_writing(Ctx *cx, Txn *t, TxnId id)
     }
     t->id = id;
     t->undo_bytes = 0;
-    write_header(t);
+    t->header = t->last = undo_append_header(t->lane, id, 0);
+    undo_pin(&ts->undo, t->header, true);
     /* Complete before a checkpoint can find it. One that passed over its number already has begun before its first record. */
     mutex_lock(&ts->mutex);
     /* Under the mutex: a checkpoint that does not see the transaction lets go of the log only before this. */
@@ -719,6 +587,8 @@ UndoPtr undo_push(Txn *t, const UndoNew *n)
     undo_publish(t->lane, r);
     t->changed |= n->type != UNDO_LOCK;
     t->undo_bytes += r->len;
+    count_own(&t->lane->running_bytes, r->len);
+    count_own(&t->lane->running_rows, n->n + 1u);
     t->last = ptr;
     return ptr;
 }

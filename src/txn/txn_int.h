@@ -31,6 +31,9 @@ enum { REC_CLR = 1, REC_PURGE = 2 };
 /* ---- undo records ---- */
 
 typedef uint64_t UndoPtr; /* chunk id << 16 | offset; 0 = none. Never reused while the database is open. */
+/* The top bits of a pointer into a lane of kept records (prune.c): that it is one, and which of the two. */
+#define UNDO_PTR_KEPT (UINT64_C(1) << 63)
+#define UNDO_PTR_TAGS (UINT64_C(3) << 62)
 enum { UNDO_CHUNK_BYTES = 65536, UNDO_LEAF = 4096, UNDO_TOP = 4096 };
 
 typedef enum UndoType {
@@ -43,7 +46,12 @@ typedef enum UndoType {
     UNDO_OVERFLOW,     /* page = head of the chain as it is; aux64 = chain number */
     UNDO_CREATE,       /* an object */
 } UndoType;
-enum { UNDO_DEAD = 1, UNDO_LOCKS_BELOW = 2, UNDO_FOR_ALL = 4 /* txn_insert_for_all */ };
+enum {
+    UNDO_DEAD = 1,
+    UNDO_LOCKS_BELOW = 2,
+    UNDO_FOR_ALL = 4 /* txn_insert_for_all */,
+    UNDO_KEPT = 8 /* a copy by prune.c */
+};
 /* The strength of a change, where it is not that of its type. */
 enum {
     UNDO_KEEPS_KEY = 64,   /* a DELETE that is half of a move FOR NO KEY UPDATE */
@@ -69,7 +77,10 @@ typedef struct UndoRec {
     uint64_t moved_to;         /* or aux64 */
     uint64_t object;
     uint64_t object_header;
-    uint64_t lsn; /* end of its log record */
+    union {
+        uint64_t lsn;     /* end of its log record */
+        uint64_t kept_ts; /* UNDO_KEPT: the timestamp in its header */
+    };
     uint32_t aux;
     uint32_t payload_len;
 } UndoRec;
@@ -90,6 +101,24 @@ static inline const uint8_t *undo_payload(const UndoRec *r)
 static inline bool undo_has(const UndoRec *r, unsigned flag)
 {
     return (atomic_load_explicit(&r->flags, memory_order_relaxed) & flag) != 0; /* relaxed: set before it was linked */
+}
+
+/* Does the record stand in the chains of rows? These are on one page; a kept insert may serve any of its slots. */
+static inline bool undo_is_of_rows(const UndoRec *r)
+{
+    return r->type == UNDO_INSERT || r->type == UNDO_UPDATE || r->type == UNDO_DELETE || r->type == UNDO_LOCK;
+}
+static inline PageId undo_page(const UndoRec *r)
+{
+    return r->type == UNDO_INSERT ? (PageId){r->tid} : tid_page((Tid){r->tid});
+}
+static inline unsigned undo_n_slots(const UndoRec *r)
+{
+    return r->type != UNDO_INSERT ? 1 : r->n > 0 ? r->n : HEAP_SLOTS_MAX;
+}
+static inline unsigned undo_slot(const UndoRec *r, unsigned i)
+{
+    return r->type != UNDO_INSERT ? tid_slot((Tid){r->tid}) : r->n > 0 ? load_u16(undo_payload(r) + 2 * i) : i;
 }
 
 typedef struct UndoChunk {
@@ -113,7 +142,6 @@ typedef struct UndoArena {
     Budget *parent;
     File *file;
     Epoch *epoch;
-    uint64_t file_limit;
     size_t memory;            /* limit of resident bytes */
     _Atomic uint32_t retired; /* chunks whose memory waits for readers to leave */
     uint32_t fill;            /* a chunk is complete at so many bytes; tests lower it */
@@ -127,7 +155,7 @@ typedef struct UndoArena {
     _Atomic(_Atomic(UndoChunk *) *) top[UNDO_TOP];
 } UndoArena;
 
-typedef enum LaneState { LANE_STOP, LANE_PURGE, LANE_SKIP } LaneState;
+typedef enum LaneState { LANE_STOP, LANE_PURGE, LANE_PRUNED, LANE_SKIP } LaneState;
 
 /* A stream of undo records. Written by the one transaction that leases it; purged from the start by purge. */
 typedef struct UndoLane {
@@ -138,7 +166,15 @@ typedef struct UndoLane {
     _Atomic(UndoChunk *) last; /* writer */
     uint64_t purge_ts;         /* when the transaction that is being purged committed */
     uint8_t purge_state;       /* purge: what to do with the records up to the next header (LaneState) */
+    UndoPtr tag;               /* of all pointers into it: UNDO_PTR_TAGS */
+    _Atomic uint64_t running_bytes, running_rows; /* writer: what its transaction has appended, and for how many rows */
 } UndoLane;
+
+/* A place in a lane, for the thread that purges. */
+typedef struct UndoCursor {
+    const UndoChunk *chunk; /* NULL: the lane has none yet */
+    uint32_t offset;
+} UndoCursor;
 
 /* Keeps the copy of a record that was in the file. One per thread of control; result valid until the next use. */
 typedef struct UndoReader {
@@ -150,13 +186,22 @@ typedef struct UndoReader {
     uint32_t patches; /* as it was then */
 } UndoReader;
 
-STATUS undo_open(Ctx *cx, UndoArena *u, Vfs *vfs, Budget *parent, Epoch *epoch, size_t memory, uint64_t file_limit);
+STATUS undo_open(Ctx *cx, UndoArena *u, Vfs *vfs, Budget *parent, Epoch *epoch, size_t memory);
 void undo_close(UndoArena *u);
 /* After it an append of so many payload bytes in all (in one record) cannot fail. */
 STATUS undo_reserve(Ctx *cx, UndoArena *u, UndoLane *lane, uint32_t payload_bytes);
 /* Room for the record, to be filled and published; *out_ptr its address. Contiguous. */
 UndoRec *undo_begin_append(UndoLane *lane, uint32_t payload_bytes, UndoPtr *out_ptr);
 void undo_publish(UndoLane *lane, const UndoRec *rec);
+/* Room was reserved. `commit_ts` 0: the transaction is running. */
+UndoPtr undo_append_header(UndoLane *lane, TxnId txn, uint64_t commit_ts);
+/* The first record that was not purged. */
+UndoCursor undo_lane_start(const UndoLane *lane);
+/* Steps over the end of a chunk. The record there, or 0 at the end of the lane. */
+UndoPtr undo_cursor_record(UndoCursor *at);
+uint64_t undo_file_used(UndoArena *u); /* bytes */
+/* Gives the file's space back if no chunk is in it. */
+STATUS undo_trim_file(Ctx *cx, UndoArena *u);
 /* The record inside epoch_enter/leave; NULL: purged. */
 STATUS undo_get(Ctx *cx, UndoArena *u, UndoReader *rd, UndoPtr ptr, const UndoRec **out_rec);
 /* The same without payload: needs no memory. */
@@ -190,6 +235,13 @@ static inline UndoPtr undo_ptr(uint64_t chunk, uint32_t at)
 
 /* ---- version tables ---- */
 
+/* Slots that have the same head, the record of their insert: a bit each in place of an entry. */
+typedef struct SharedHead {
+    UndoPtr head;
+    uint32_t n;
+    uint64_t slots[HEAP_WORDS_MAX];
+} SharedHead;
+
 /*
  * Of one page, guarded by its latch (read: shared, change: exclusive). Sparse: sorted arrays of slot and head; dense: an array
  * indexed by slot once there are many.
@@ -205,6 +257,7 @@ typedef struct PageVersions {
     uint16_t *slots;
     UndoPtr *heads;
     UndoPtr *dense;              /* HEAP_SLOTS_MAX entries, then slots and heads are NULL */
+    SharedHead *shared;          /* NULL = none */
     struct PageCarried *carried; /* locks that have followed rows here (carry.h); NULL = none */
 } PageVersions;
 
@@ -212,11 +265,17 @@ static inline PageVersions *page_versions(const BufFrame *f)
 {
     return (PageVersions *)(void *)buf_versions(f);
 }
+static inline bool versions_is_shared(const PageVersions *v, unsigned slot)
+{
+    return v->shared != NULL && (v->shared->slots[slot / 64] >> (slot % 64) & 1) != 0;
+}
 UndoPtr versions_head(const PageVersions *v, unsigned slot);
 /* After it `n` new entries can be set without failing. Creates the table. */
 STATUS versions_reserve(Ctx *cx, TxnSystem *ts, BufFrame *f, ObjectRef object, unsigned n);
 void versions_set(PageVersions *v, unsigned slot, UndoPtr head);
 void versions_remove(PageVersions *v, unsigned slot);
+/* Replaces the slot's entry by a bit, unless another head is shared already or memory is short. versions_set then needs room for it. */
+void versions_share(TxnSystem *ts, PageVersions *v, unsigned slot);
 /* Drops the table when nothing is left in it: no entry, no reserved bytes, no carried lock. */
 void versions_trim(TxnSystem *ts, BufFrame *f);
 void versions_free(TxnSystem *ts, PageVersions *v);
@@ -240,6 +299,15 @@ typedef struct PendingFree {
 typedef enum TxnState { TXN_ACTIVE, TXN_COMMITTING, TXN_ENDED } TxnState;
 typedef struct ReadSet ReadSet;
 
+/* Constant while it is in TxnSystem.exports. */
+typedef struct SnapshotExport {
+    struct SnapshotExport *next; /* of the same transaction */
+    uint64_t key;
+    uint64_t snapshot;
+    uint32_t database;
+    bool serializable, validates; /* the exporter */
+} SnapshotExport;
+
 struct Txn {
     TxnSystem *ts;
     Txn *next; /* running writers; guarded by ts->mutex */
@@ -255,7 +323,10 @@ struct Txn {
     bool changed;            /* it has done more than lock rows, even if that was rolled back since */
     uint32_t command;
     uint32_t last_command; /* the highest so far: an older statement may be underway (txn_view_swap) */
-    uint32_t kept_views;   /* while there are any the slot is not raised */
+    uint32_t kept_views;   /* while there are any the slot keeps its snapshot */
+    uint8_t floor_uses;    /* who needs the slot's floor (snapshot.c) */
+    uint32_t fresh_depth;
+    SnapshotExport *exports;
     TxnId id;
     UndoLane *lane;
     UndoPtr header;
@@ -291,10 +362,13 @@ struct Txn {
     StoreOp commit_op; /* filled by the commit */
 };
 
+/* Its owner may read at `ts`, and at any timestamp from `floor` on; 0 = none. */
 typedef struct SnapshotSlot {
-    _Alignas(64) _Atomic uint64_t ts; /* 0 = none */
-    _Atomic uint64_t next_txn;        /* of the system when the snapshot was taken */
-    int32_t pid;                      /* guarded by ts->mutex, as next_free */
+    _Alignas(64) _Atomic uint64_t ts;
+    _Atomic uint64_t floor;
+    _Atomic bool validates;    /* it will look at every commit since `ts` */
+    _Atomic uint64_t next_txn; /* of the system when the snapshot was taken */
+    int32_t pid;               /* guarded by ts->mutex, as next_free */
     uint32_t next_free;
 } SnapshotSlot;
 
@@ -310,6 +384,23 @@ typedef struct SweepPage {
     PageId page;
 } SweepPage;
 
+/* prune.c; guarded by purge_mutex. */
+typedef struct Pruning {
+    UndoLane *lanes[2]; /* of kept records; the one that is not current is being emptied */
+    bool current;
+    uint64_t complete_to; /* no other lane has a commit up to here */
+    uint64_t lasting_bytes,
+        passing_bytes; /* copied since the last compaction: by it or for the oldest snapshot, and for others */
+} Pruning;
+
+/* horizon.c; guarded by purge_mutex, but for `revoked`. */
+typedef struct Cancelling {
+    _Atomic uint64_t revoked; /* follows oldest_valid when the readers of that moment have left the epoch */
+    EpochNode grace;
+    int64_t since_us;        /* a limit has been passed since then; */
+    uint64_t published_then; /* 0: it has not */
+} Cancelling;
+
 struct TxnSystem {
     Budget *budget;
     Budget versions_budget;
@@ -318,6 +409,8 @@ struct TxnSystem {
     Store *store;
     TxnConfig config;
     TxnHooks hooks;
+    _Atomic uint64_t oldest_valid; /* older snapshots are cancelled */
+    _Atomic uint64_t pruned_to;    /* a snapshot from here on sees all kept records */
     LockManager *locks;
     Epoch *epoch; /* of undo chunks */
     UndoArena undo;
@@ -352,8 +445,13 @@ struct TxnSystem {
     VEC(PendingFree) stated; /* during replay: what the records of a checkpoint's state have brought so far */
     VEC(UnsureRow) unsure;   /* purge_mutex */
     VEC(SweepPage) sweep;
-    U64Map sweep_index;       /* page -> place in sweep */
-    Mutex purge_mutex;        /* RANK_PURGE: one pass at a time */
+    U64Map sweep_index; /* page -> place in sweep */
+    Mutex purge_mutex;  /* RANK_PURGE: one pass at a time */
+    Pruning pruning;
+    Cancelling cancelling;
+    Mutex export_mutex; /* RANK_LEAF: the next two */
+    U64Map exports;     /* key -> SnapshotExport */
+    uint32_t n_exported;
     _Atomic bool purge_ready; /* hooks may be called */
     bool recovering;
     bool abandoned; /* a rollback failed: no clean stop */
@@ -376,16 +474,37 @@ struct TxnTable {
 /* txn.c */
 STATUS txn_new(Ctx *cx, TxnSystem *ts, int pid, Txn **out_txn);
 void txn_free(Txn *t);
+STATUS lane_new(Ctx *cx, TxnSystem *ts, UndoLane **out_lane);
 STATUS lane_lease(Ctx *cx, TxnSystem *ts, UndoLane **out_lane);
 /* Assigns id, lane and header if there are none yet. */
 STATUS txn_start_writing(Ctx *cx, Txn *t, TxnId id);
 void txn_end_writing(Txn *t, uint64_t commit_ts, Lsn lsn);
 /* The same in replay, where no page has a version table: its undo goes too. */
 void txn_end_replayed(Txn *t);
-uint64_t txn_horizon(TxnSystem *ts);
 void txn_abandon(Txn *t);
 /* Logs pending frees of a running transaction; the first record takes back what was logged before. */
 STATUS log_pending(Ctx *cx, Txn *t, bool is_undo);
+
+/* snapshot.c, snapshot_export.c */
+/* Makes it the transaction's snapshot. Something else keeps purge away from it during the call. */
+void snapshot_hold(Txn *t, uint64_t snapshot);
+/* The newest commit timestamp, at which the statement may read from now on. */
+uint64_t snapshot_now(Txn *t);
+/* The transaction reads no more. */
+void snapshots_end(Txn *t);
+void snapshot_exports_end(Txn *t);
+STATUS snapshot_too_old(Ctx *cx);
+/* Before reading at a timestamp (0: at none), inside the epoch: O1 of horizon.c. */
+MUST_CHECK static inline Status snapshot_valid(Ctx *cx, const TxnSystem *ts, uint64_t snapshot)
+{
+    bool cancelled = snapshot < atomic_load_explicit(&ts->oldest_valid, memory_order_seq_cst) && snapshot != 0;
+    return UNLIKELY(cancelled) ? snapshot_too_old(cx) : ST_OK;
+}
+/* Does the snapshot see this record and all below it, as the pointer alone tells? Saves young readers the file (P3 of prune.c). */
+static inline bool snapshot_sees_kept(const TxnSystem *ts, uint64_t snapshot, UndoPtr ptr)
+{
+    return (ptr & UNDO_PTR_KEPT) != 0 && snapshot >= atomic_load_explicit(&ts->pruned_to, memory_order_relaxed);
+}
 
 /* chain.c: is a version visible, may a row be changed */
 typedef enum Seen { SEEN_VISIBLE, SEEN_INVISIBLE } Seen;

@@ -99,9 +99,6 @@ static Status take_file_slot(Ctx *cx, UndoArena *u, uint64_t *out_slot)
         *out_slot = u->free_slots.v[--u->free_slots.n];
         return ST_OK;
     }
-    if ((u->file_slots + 1) * UNDO_CHUNK_BYTES > u->file_limit) {
-        return err_set(cx->err, ST_SNAPSHOT_TOO_OLD, "the undo file has reached its limit");
-    }
     /* Room for all slots, so that giving one back cannot fail. */
     if (!VEC_RESERVE(&u->free_slots, u->file_slots + 1 - u->free_slots.n)) {
         return ctx_nomem(cx, (size_t)(u->file_slots + 1) * sizeof(uint64_t));
@@ -137,6 +134,26 @@ static Status spill_one(Ctx *cx, UndoArena *u)
         data_retire(u, data);
         atomic_fetch_add_explicit(&u->spilled, 1, memory_order_relaxed);
     }
+    return st;
+}
+
+uint64_t undo_file_used(UndoArena *u)
+{
+    mutex_lock(&u->mutex);
+    uint64_t slots = u->file_slots - u->free_slots.n;
+    mutex_unlock(&u->mutex);
+    return slots * UNDO_CHUNK_BYTES;
+}
+
+Status undo_trim_file(Ctx *cx, UndoArena *u)
+{
+    Status st = ST_OK;
+    mutex_lock(&u->mutex);
+    if (u->file_slots * UNDO_CHUNK_BYTES > u->memory && u->free_slots.n == u->file_slots) {
+        u->file_slots = u->free_slots.n = 0;
+        st = file_truncate(u->file, 0, cx->err);
+    }
+    mutex_unlock(&u->mutex);
     return st;
 }
 
@@ -197,7 +214,7 @@ static Status alloc_data(Ctx *cx, UndoArena *u, uint8_t **out_data)
     return data != NULL ? ST_OK : ctx_nomem(cx, UNDO_CHUNK_BYTES);
 }
 
-static Status chunk_new(Ctx *cx, UndoArena *u, UndoChunk **out_chunk)
+static Status chunk_new(Ctx *cx, UndoArena *u, UndoPtr tag, UndoChunk **out_chunk)
 {
     uint8_t *data;
     Status st = alloc_data(cx, u, &data);
@@ -215,7 +232,7 @@ static Status chunk_new(Ctx *cx, UndoArena *u, UndoChunk **out_chunk)
     c->arena = u;
     mutex_lock(&u->mutex);
     do {
-        c->id = u->next_id++;
+        c->id = u->next_id++ | tag >> 16;
         if (!directory_reserve(u, c->id)) {
             mutex_unlock(&u->mutex);
             chunk_free(u, &c->node);
@@ -287,7 +304,7 @@ Status undo_reserve(Ctx *cx, UndoArena *u, UndoLane *lane, uint32_t payload_byte
         }
     }
     UndoChunk *c = NULL;
-    Status st = chunk_new(cx, u, &c);
+    Status st = chunk_new(cx, u, lane->tag, &c);
     if (st != ST_OK) {
         return st;
     }
@@ -325,7 +342,44 @@ void undo_publish(UndoLane *lane, const UndoRec *rec)
     atomic_fetch_add_explicit(&c->used, rec->len, memory_order_release);
 }
 
+UndoPtr undo_append_header(UndoLane *lane, TxnId txn, uint64_t commit_ts)
+{
+    const uint32_t payload = sizeof(UndoHeader) - sizeof(UndoRec);
+    UndoPtr ptr;
+    UndoRec *r = undo_begin_append(lane, payload, &ptr);
+    memset((void *)(r + 1), 0, payload);
+    r->type = UNDO_BEGIN;
+    r->txn = txn.v;
+    r->header = ptr;
+    atomic_init(&((UndoHeader *)(void *)r)->commit_ts, commit_ts);
+    undo_publish(lane, r);
+    return ptr;
+}
+
 /* ---- reading ---- */
+
+UndoCursor undo_lane_start(const UndoLane *lane)
+{
+    /* Acquire: the writer has set both fields with the lane's first chunk. */
+    bool begun = atomic_load_explicit(&lane->last, memory_order_acquire) != NULL;
+    return begun ? (UndoCursor){lane->first, lane->purge_at} : (UndoCursor){NULL, 0};
+}
+
+UndoPtr undo_cursor_record(UndoCursor *at)
+{
+    while (at->chunk != NULL) {
+        /* `next` before `used`: a chunk with a successor gets no more records. */
+        const UndoChunk *next = atomic_load_explicit(&at->chunk->next, memory_order_acquire);
+        if (at->offset < atomic_load_explicit(&at->chunk->used, memory_order_acquire)) {
+            return undo_ptr(at->chunk->id, at->offset);
+        }
+        if (next == NULL) {
+            break;
+        }
+        *at = (UndoCursor){next, CHUNK_HEAD};
+    }
+    return 0;
+}
 
 enum { WHOLE_AFTER = 4 };
 
@@ -405,6 +459,10 @@ static Status get(Ctx *cx, UndoArena *u, UndoReader *rd, UndoPtr ptr, bool whole
     ctx_note_wait(cx, WAIT_NONE);
     if (chunk_find(u, ptr >> 16) == NULL) { /* purged meanwhile: its place in the file may have been another chunk's */
         *out_rec = NULL;
+        if (st != ST_OK) {
+            err_clear(cx->err);
+        }
+        return ST_OK;
     }
     return st;
 }
@@ -537,12 +595,11 @@ void undo_pin(UndoArena *u, UndoPtr ptr, bool pin)
 
 /* ---- open, close ---- */
 
-Status undo_open(Ctx *cx, UndoArena *u, Vfs *vfs, Budget *parent, Epoch *epoch, size_t memory, uint64_t file_limit)
+Status undo_open(Ctx *cx, UndoArena *u, Vfs *vfs, Budget *parent, Epoch *epoch, size_t memory)
 {
     memset(u, 0, sizeof *u);
     u->parent = parent;
     u->epoch = epoch;
-    u->file_limit = file_limit;
     u->memory = memory;
     u->next_id = 1;
     u->fill = UNDO_CHUNK_BYTES;

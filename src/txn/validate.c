@@ -186,7 +186,7 @@ static Status test_insert(Ctx *cx, Validation *v, UndoPtr ptr, const UndoRec *r)
     }
     TRY(conflict_if(cx, table->whole));
     for (unsigned i = 0; i < r->n; i++) {
-        Tid tid = tid_make((PageId){r->tid}, load_u16(undo_payload(r) + 2 * i), 0);
+        Tid tid = tid_make(undo_page(r), undo_slot(r, i), 0);
         TRY(test_row(cx, v, table, (ObjId){r->object}, tid, ptr));
     }
     return ST_OK;
@@ -207,6 +207,7 @@ static Status test_record(Ctx *cx, Validation *v, Txn *t, UndoPtr *io_ptr)
 {
     const UndoPtr ptr = *io_ptr;
     const UndoRec *r;
+    TRY(snapshot_valid(cx, v->ts, t->first_snapshot));
     TRY(undo_get(cx, &v->ts->undo, &t->reader, ptr, &r));
     ASSERT(r != NULL); /* it is newer than t's snapshot */
     *io_ptr = r->prev_txn;
@@ -245,7 +246,8 @@ static Status read_commit(Ctx *cx, Txn *t, UndoPtr header, SerialCommit *out)
     const UndoRec *r = NULL;
     *out = (SerialCommit){.ts = 0};
     epoch_enter(t->ts->epoch);
-    Status st = undo_head(cx, &t->ts->undo, &t->reader, header, &r);
+    Status st = snapshot_valid(cx, t->ts, t->first_snapshot);
+    st = st == ST_OK ? undo_head(cx, &t->ts->undo, &t->reader, header, &r) : st;
     if (st == ST_OK && r != NULL) {
         const UndoHeader *h = (const UndoHeader *)(const void *)r;
         /* Relaxed: it was stored before the header entered the list. */

@@ -2,7 +2,7 @@
  * txn/versions.c: the version table of a page: slot -> newest undo record of the row.
  *
  * V1  A slot without an entry has one version, visible to all. A page without a table has only such slots, all durable.
- * V2  Entries change only under the page's exclusive latch; sorted by slot while sparse.
+ * V2  Entries change only under the page's exclusive latch; sorted by slot while sparse. A slot has an entry or a bit of the shared head, never both.
  */
 #include "txn/carry.h"
 
@@ -29,6 +29,9 @@ UndoPtr versions_head(const PageVersions *v, unsigned slot)
 {
     if (v == NULL) {
         return 0;
+    }
+    if (versions_is_shared(v, slot)) {
+        return v->shared->head;
     }
     if (v->dense != NULL) {
         return v->dense[slot];
@@ -58,6 +61,16 @@ static bool sparse_grow(TxnSystem *ts, PageVersions *v, unsigned cap)
     return true;
 }
 
+static void free_entries(TxnSystem *ts, PageVersions *v)
+{
+    mem_free(&ts->versions_budget, v->slots, v->cap * sizeof *v->slots);
+    mem_free(&ts->versions_budget, v->heads, v->cap * sizeof *v->heads);
+    mem_free(&ts->versions_budget, v->dense, v->dense != NULL ? HEAP_SLOTS_MAX * sizeof *v->dense : 0);
+    v->slots = NULL;
+    v->heads = v->dense = NULL;
+    v->cap = 0;
+}
+
 static bool make_dense(TxnSystem *ts, PageVersions *v)
 {
     UndoPtr *dense = mem_alloc0(&ts->versions_budget, HEAP_SLOTS_MAX * sizeof *dense);
@@ -67,11 +80,7 @@ static bool make_dense(TxnSystem *ts, PageVersions *v)
     for (unsigned i = 0; i < v->n; i++) {
         dense[v->slots[i]] = v->heads[i];
     }
-    mem_free(&ts->versions_budget, v->slots, v->cap * sizeof *v->slots);
-    mem_free(&ts->versions_budget, v->heads, v->cap * sizeof *v->heads);
-    v->slots = NULL;
-    v->heads = NULL;
-    v->cap = 0;
+    free_entries(ts, v);
     v->dense = dense;
     return true;
 }
@@ -104,9 +113,20 @@ Status versions_reserve(Ctx *cx, TxnSystem *ts, BufFrame *f, ObjectRef object, u
     return ok ? ST_OK : ctx_nomem(cx, HEAP_SLOTS_MAX * sizeof(UndoPtr));
 }
 
+static bool clear_shared(PageVersions *v, unsigned slot)
+{
+    if (!versions_is_shared(v, slot)) {
+        return false;
+    }
+    v->shared->slots[slot / 64] &= ~(UINT64_C(1) << (slot % 64));
+    v->shared->head = --v->shared->n > 0 ? v->shared->head : 0;
+    return true;
+}
+
 void versions_set(PageVersions *v, unsigned slot, UndoPtr head)
 {
     ASSERT(head != 0 && slot < HEAP_SLOTS_MAX);
+    (void)clear_shared(v, slot);
     if (v->dense != NULL) {
         v->n = (uint16_t)(v->n + (v->dense[slot] == 0));
         v->dense[slot] = head;
@@ -126,6 +146,9 @@ void versions_set(PageVersions *v, unsigned slot, UndoPtr head)
 
 void versions_remove(PageVersions *v, unsigned slot)
 {
+    if (clear_shared(v, slot)) {
+        return;
+    }
     if (v->dense != NULL) {
         ASSERT(v->dense[slot] != 0);
         v->dense[slot] = 0;
@@ -140,12 +163,29 @@ void versions_remove(PageVersions *v, unsigned slot)
     v->n--;
 }
 
+void versions_share(TxnSystem *ts, PageVersions *v, unsigned slot)
+{
+    const UndoPtr head = versions_head(v, slot);
+    if (v->shared == NULL) {
+        v->shared = mem_alloc0(&ts->versions_budget, sizeof *v->shared);
+    }
+    if (v->shared == NULL || (v->shared->n > 0 && v->shared->head != head)) {
+        return;
+    }
+    versions_remove(v, slot);
+    v->shared->head = head;
+    v->shared->slots[slot / 64] |= UINT64_C(1) << (slot % 64);
+    v->shared->n++;
+    if (v->n == 0) {
+        free_entries(ts, v);
+    }
+}
+
 void versions_free(TxnSystem *ts, PageVersions *v)
 {
     carried_free(ts, v);
-    mem_free(&ts->versions_budget, v->slots, v->cap * sizeof *v->slots);
-    mem_free(&ts->versions_budget, v->heads, v->cap * sizeof *v->heads);
-    mem_free(&ts->versions_budget, v->dense, v->dense != NULL ? HEAP_SLOTS_MAX * sizeof *v->dense : 0);
+    free_entries(ts, v);
+    mem_free(&ts->versions_budget, v->shared, v->shared != NULL ? sizeof *v->shared : 0);
     mem_free(&ts->versions_budget, v, sizeof *v);
     atomic_fetch_sub_explicit(&ts->version_tables, 1, memory_order_relaxed);
 }
@@ -153,7 +193,7 @@ void versions_free(TxnSystem *ts, PageVersions *v)
 void versions_trim(TxnSystem *ts, BufFrame *f)
 {
     PageVersions *v = page_versions(f);
-    if (v != NULL && v->n == 0 && v->reserved == 0 && v->carried == NULL) {
+    if (v != NULL && v->n == 0 && (v->shared == NULL || v->shared->n == 0) && v->reserved == 0 && v->carried == NULL) {
         ASSERT(v->n_deletes == 0);
         buf_set_versions(f, NULL);
         versions_free(ts, v);

@@ -3,6 +3,7 @@ txn_tests = files(
   'test_lock_deadlock.c',
   'test_lock_random.c',
   'test_lock_wait.c',
+  'test_snapshots.c',
   'test_spans.c',
   'test_txn.c',
 )

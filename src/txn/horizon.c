@@ -1,0 +1,158 @@
+/*
+ * txn/horizon.c: which snapshots purge has to serve, and cancelling the oldest when that costs too much.
+ *
+ * Key idea: a snapshot is cancelled without its owner's help, who may be idle or waiting. `oldest_valid` is raised first, and purge ignores
+ * the snapshots below it only after every reader has left the epoch.
+ *
+ * O1  A snapshot that passes snapshot_valid inside an epoch finds all its versions until it leaves that epoch.
+ */
+#include <stdlib.h>
+
+#include "txn/purge.h"
+
+enum {
+    TS_PER_US = 4096,
+    ENTRY_BYTES_MAX = 160 /* what one changed or locked row can add to the version tables */
+};
+
+/* ---- the census ---- */
+
+typedef struct Counting {
+    Census *census;
+    uint64_t revoked;   /* snapshots below are cancelled */
+    uint64_t pruned_to; /* below it there are only the snapshots that an earlier census has listed */
+    uint64_t age;
+    bool failed;
+} Counting;
+
+static void count_timestamp(Census *c, uint64_t ts)
+{
+    if (ts < c->horizon) {
+        c->second = c->horizon;
+        c->horizon = ts;
+    } else if (ts > c->horizon && ts < c->second) {
+        c->second = ts;
+    }
+}
+
+/* A floor may be stored long after it was read; the snapshot that follows it is a later one (T2). */
+static void count_floor(Counting *n, uint64_t floor)
+{
+    floor = floor > n->revoked ? floor : n->revoked;
+    floor = floor > n->pruned_to ? floor : n->pruned_to;
+    count_timestamp(n->census, floor);
+    n->census->young = floor < n->census->young ? floor : n->census->young;
+}
+
+/* One that `validates` needs every change since, not only the versions that it sees. */
+static void count_snapshot(Counting *n, uint64_t ts, bool validates)
+{
+    if (ts < n->revoked) {
+        return;
+    }
+    if (ts >= n->pruned_to && (validates || ts + n->age >= n->census->published)) {
+        count_floor(n, ts);
+    } else {
+        count_timestamp(n->census, ts);
+        n->failed |= !VEC_PUSH(&n->census->old, ts);
+    }
+}
+
+static void count_all_locked(TxnSystem *ts, Counting *n)
+{
+    const uint32_t top = atomic_load_explicit(&ts->slots_top, memory_order_seq_cst);
+    for (const SnapshotSlot *slot = ts->slots; slot < ts->slots + top; slot++) {
+        /* In this order: the owner clears the floor after it has stored the other two (T2). */
+        uint64_t floor = atomic_load_explicit(&slot->floor, memory_order_seq_cst);
+        uint64_t snapshot = atomic_load_explicit(&slot->ts, memory_order_seq_cst);
+        if (floor != 0) {
+            count_floor(n, floor);
+        }
+        if (snapshot != 0) {
+            count_snapshot(n, snapshot, atomic_load_explicit(&slot->validates, memory_order_seq_cst));
+        }
+    }
+    size_t cursor = 0;
+    uint64_t key, exported;
+    while (u64map_next(&ts->exports, &cursor, &key, &exported)) {
+        count_snapshot(n, ((const SnapshotExport *)(uintptr_t)exported)->snapshot, false);
+    }
+}
+
+static int compare_timestamps(const void *a, const void *b)
+{
+    return (load_u64(a) > load_u64(b)) - (load_u64(a) < load_u64(b));
+}
+
+void census_take(TxnSystem *ts, Census *out)
+{
+    const uint64_t now = atomic_load_explicit(&ts->published, memory_order_seq_cst); /* before the slots (T2) */
+    Counting n = {.census = out,
+                  .revoked = atomic_load_explicit(&ts->cancelling.revoked, memory_order_acquire), /* acquire: O1 */
+                  .pruned_to = atomic_load_explicit(&ts->pruned_to, memory_order_relaxed), /* relaxed: purge's own */
+                  .age = (uint64_t)ts->config.old_snapshot_us * TS_PER_US};
+    *out = (Census){.published = now, .horizon = now, .second = now, .young = now, .old = {.budget = ts->budget}};
+    mutex_lock(&ts->export_mutex); /* a snapshot is not to slip from one holder to another unseen */
+    count_all_locked(ts, &n);
+    mutex_unlock(&ts->export_mutex);
+    if (n.failed) {
+        out->young = out->horizon;
+    } else if (out->old.n > 1) {
+        qsort(out->old.v, out->old.n, sizeof *out->old.v, compare_timestamps);
+    }
+}
+
+/* ---- the limits ---- */
+
+/* What running writers need does not count: no snapshot is to blame for it. */
+static bool keeps_too_much(TxnSystem *ts)
+{
+    uint64_t file_limit = ts->config.undo_file_bytes;
+    uint64_t memory_limit = ts->config.version_table_bytes;
+    for (const UndoLane *lane = purge_lanes(ts); lane != NULL; lane = lane->next_all) {
+        file_limit += atomic_load_explicit(&lane->running_bytes, memory_order_relaxed); /* relaxed, both: estimates */
+        memory_limit += atomic_load_explicit(&lane->running_rows, memory_order_relaxed) * ENTRY_BYTES_MAX;
+    }
+    return undo_file_used(&ts->undo) > file_limit || budget_used(&ts->versions_budget) > memory_limit;
+}
+
+static void readers_have_left(void *arg, EpochNode *node)
+{
+    TxnSystem *ts = arg;
+    (void)node;
+    /* Release: purge takes away what they have read only after this. */
+    atomic_store_explicit(&ts->cancelling.revoked, atomic_load_explicit(&ts->oldest_valid, memory_order_seq_cst),
+                          memory_order_release);
+}
+
+static void cancel_below(TxnSystem *ts, uint64_t oldest)
+{
+    log_line(
+        ts->log, LOG_WARNING,
+        "cancelling the oldest snapshot: old row versions take %llu MB of the undo file and %zu MB of version tables",
+        (unsigned long long)(undo_file_used(&ts->undo) >> 20), budget_used(&ts->versions_budget) >> 20);
+    /* seq_cst: whoever enters a later epoch sees it (O1). */
+    atomic_store_explicit(&ts->oldest_valid, oldest, memory_order_seq_cst);
+    epoch_retire(ts->epoch, &ts->cancelling.grace, readers_have_left, ts);
+}
+
+void horizon_enforce_limits(TxnSystem *ts, const Census *census, bool disk_full)
+{
+    Cancelling *c = &ts->cancelling;
+    if (census->horizon == census->published || !(disk_full || keeps_too_much(ts))) {
+        c->published_then = 0;
+        return;
+    }
+    /* Every snapshot is older than a large commit for a moment. Only one that stays is cancelled. */
+    if (census->horizon >= c->published_then) {
+        c->published_then = census->published;
+        c->since_us = os_monotonic_us();
+        return;
+    }
+    /* One at a time, and not before a pass has shown what the last one has freed. Relaxed: purge's own. Acquire: `grace` is free. */
+    const uint64_t valid = atomic_load_explicit(&ts->oldest_valid, memory_order_relaxed);
+    if (os_monotonic_us() - c->since_us >= ts->config.old_snapshot_us && census->horizon >= valid &&
+        atomic_load_explicit(&c->revoked, memory_order_acquire) == valid) {
+        cancel_below(ts, census->second);
+    }
+}

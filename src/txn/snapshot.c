@@ -1,0 +1,195 @@
+/*
+ * txn/snapshot.c: the timestamps that a transaction reads at, and what its slot tells purge of them.
+ *
+ * Key idea: the slot names one snapshot exactly, which lets purge prune what lies above it. All further ones (of the catalogs, of a row
+ * looked at again, of statements beside a cursor) are covered by a floor, which is there only while they are in use.
+ *
+ * T2  Purge knows of every timestamp that is in use or about to be. The owner stores the floor and then reads `published`; purge reads
+ *     `published` and then the slots. So purge either sees the floor, or has stopped at a timestamp that is not above the new snapshot.
+ */
+#include "txn/snapshot.h"
+
+#include "txn/foreign_key.h"
+#include "txn/txn_int.h"
+
+/* Txn.floor_uses */
+enum { FLOOR_STATEMENT = 1, FLOOR_FRESH = 2, FLOOR_VIEWS = 4 };
+
+/* ---- the slot ---- */
+
+static SnapshotSlot *slot_of(const Txn *t)
+{
+    return &t->ts->slots[t->slot];
+}
+
+static uint64_t take_above_floor(Txn *t, uint8_t use)
+{
+    if (t->floor_uses == 0) {
+        /* seq_cst, with the load below: T2. */
+        atomic_store_explicit(&slot_of(t)->floor, atomic_load_explicit(&t->ts->published, memory_order_acquire),
+                              memory_order_seq_cst);
+    }
+    t->floor_uses |= use;
+    return atomic_load_explicit(&t->ts->published, memory_order_seq_cst);
+}
+
+static void leave_floor(Txn *t, uint8_t use)
+{
+    t->floor_uses &= (uint8_t)~use;
+    if (t->floor_uses == 0) {
+        /* Release: after the reads above it, and after the snapshot that takes its place. */
+        atomic_store_explicit(&slot_of(t)->floor, 0, memory_order_release);
+    }
+}
+
+void snapshot_hold(Txn *t, uint64_t snapshot)
+{
+    SnapshotSlot *slot = slot_of(t);
+    t->snapshot = snapshot;
+    /* Relaxed: published by the store of `ts`. That is a release also for the reads by the snapshot before. */
+    atomic_store_explicit(&slot->next_txn, atomic_load_explicit(&t->ts->next_txn, memory_order_relaxed),
+                          memory_order_relaxed);
+    atomic_store_explicit(&slot->validates, t->reads != NULL, memory_order_relaxed);
+    atomic_store_explicit(&slot->ts, snapshot, memory_order_release);
+}
+
+uint64_t snapshot_now(Txn *t)
+{
+    return take_above_floor(t, FLOOR_STATEMENT);
+}
+
+static void snapshot_take(Txn *t)
+{
+    t->snapshot = snapshot_now(t);
+    if (t->kept_views == 0) {
+        snapshot_hold(t, t->snapshot);
+        leave_floor(t, FLOOR_STATEMENT);
+    }
+}
+
+static void snapshot_drop(Txn *t)
+{
+    t->snapshot = 0;
+    leave_floor(t, FLOOR_STATEMENT);
+    if (t->kept_views == 0) {
+        atomic_store_explicit(&slot_of(t)->ts, 0, memory_order_release); /* release: after its reads */
+    }
+}
+
+void snapshots_end(Txn *t)
+{
+    if (UNLIKELY(t->exports != NULL)) {
+        snapshot_exports_end(t); /* first: the slot keeps for importers what they validate against */
+    }
+    t->kept_views = t->floor_uses = 0;
+    snapshot_drop(t);
+}
+
+Status snapshot_too_old(Ctx *cx)
+{
+    Status st = err_set(cx->err, ST_SNAPSHOT_TOO_OLD, "snapshot too old");
+    err_detail(cx->err, "The row versions that were kept for it took too much room and have been removed.");
+    err_hint(cx->err, "Retry the transaction, or raise undo_file_limit and memory_limit.");
+    return st;
+}
+
+Status txn_snapshot_check(Ctx *cx, const Txn *t)
+{
+    return snapshot_valid(cx, t->ts, t->snapshot);
+}
+
+/* ---- statements and views ---- */
+
+void txn_statement(Txn *t)
+{
+    if (t->snapshot == 0 || t->isolation == TXN_READ_COMMITTED) {
+        snapshot_take(t);
+        t->first_snapshot = t->snapshot;
+    }
+    txn_next_command(t);
+}
+
+void txn_statement_end(Txn *t)
+{
+    if (t->isolation == TXN_READ_COMMITTED) {
+        snapshot_drop(t);
+    } else if (t->kept_views == 0) {
+        leave_floor(t, FLOOR_STATEMENT);
+    }
+}
+
+void txn_next_command(Txn *t)
+{
+    t->command = ++t->last_command;
+}
+
+TxnFresh txn_fresh_begin(Txn *t)
+{
+    TxnFresh saved = {.snapshot = t->snapshot, .command = t->command, .last_command = t->last_command, .last = t->last};
+    saved.crosscheck = t->crosscheck;
+    t->crosscheck = 0;
+    if (t->snapshot == 0) {
+        snapshot_take(t);
+    } else {
+        t->snapshot = take_above_floor(t, FLOOR_FRESH);
+    }
+    t->fresh_depth++;
+    txn_next_command(t);
+    return saved;
+}
+
+TxnFresh txn_fresh_begin_with(Txn *t, TxnNewerRows newer)
+{
+    TxnFresh saved = txn_fresh_begin(t);
+    if (t->isolation != TXN_READ_COMMITTED && saved.snapshot != 0) {
+        t->snapshot = newer == TXN_NEWER_HIDDEN ? saved.snapshot : t->snapshot;
+        t->crosscheck = newer == TXN_NEWER_REFUSED ? saved.snapshot : 0;
+    }
+    return saved;
+}
+
+void txn_fresh_end(Txn *t, TxnFresh saved)
+{
+    t->crosscheck = saved.crosscheck;
+    t->snapshot = saved.snapshot;
+    t->command = saved.command; /* the statement underway is not to see its own changes */
+    if (t->last == saved.last) {
+        t->last_command = saved.last_command; /* nothing was written: the numbers are free again */
+    }
+    if (--t->fresh_depth == 0) {
+        leave_floor(t, FLOOR_FRESH);
+    }
+    if (saved.snapshot == 0) {
+        snapshot_drop(t);
+    }
+}
+
+TxnView txn_view_keep(Txn *t)
+{
+    ASSERT(t->snapshot != 0);
+    t->kept_views++;
+    if (t->snapshot != atomic_load_explicit(&slot_of(t)->ts, memory_order_relaxed)) { /* relaxed: its own */
+        ASSERT(t->floor_uses != 0);
+        t->floor_uses |= FLOOR_VIEWS;
+    }
+    return (TxnView){t->snapshot, t->command};
+}
+
+TxnView txn_view_swap(Txn *t, TxnView v)
+{
+    TxnView before = {t->snapshot, t->command};
+    t->snapshot = v.snapshot;
+    t->command = v.command;
+    return before;
+}
+
+void txn_view_drop(Txn *t)
+{
+    ASSERT(t->kept_views > 0);
+    if (--t->kept_views == 0) {
+        leave_floor(t, FLOOR_VIEWS);
+    }
+    if (t->snapshot == 0) {
+        snapshot_drop(t);
+    }
+}

@@ -1,0 +1,26 @@
+/*
+ * txn/snapshot.h: snapshots that are shared between transactions, and snapshots that have become too old (SNAPSHOTS.md).
+ */
+#ifndef RDB_TXN_SNAPSHOT_H
+#define RDB_TXN_SNAPSHOT_H
+
+#include "txn/txn.h"
+
+/*
+ * ST_SNAPSHOT_TOO_OLD if the statement's snapshot was cancelled. Reads and changes of rows check for themselves. Whoever reads an index
+ * calls this afterwards, because purged entries are simply missing.
+ */
+STATUS txn_snapshot_check(Ctx *cx, const Txn *t);
+
+enum { TXN_SNAPSHOT_NAME_BYTES = 32 };
+
+/* Offers the statement's snapshot to the transactions of a database until t ends. They do not see t's own changes. */
+STATUS txn_export_snapshot(Ctx *cx, Txn *t, uint32_t database, char out_name[TXN_SNAPSHOT_NAME_BYTES]);
+bool txn_has_exports(const Txn *t);
+/*
+ * Makes it the snapshot of t, which is above READ COMMITTED and has none yet. ST_INVALID_PARAMETER_VALUE: nobody offers it.
+ * ST_FEATURE_NOT_SUPPORTED: it is of another database, or t is serializable and the exporter is less than that.
+ */
+STATUS txn_import_snapshot(Ctx *cx, Txn *t, uint32_t database, Str name);
+
+#endif
