@@ -145,7 +145,7 @@ static Status fill(const CreateAs *c, uint64_t *out_rows)
     insert->relation = target;
     insert->source = c->query;
     TRY(portal_plan_query(s, p, &insert->node, &given));
-    Status st = plan_run(s, p->plan, TXN_NEWER_SEEN, p->params, p->n_params, NULL, NULL, out_rows);
+    Status st = plan_run(s, p->plan, TXN_NEWER_HIDDEN, p->params, p->n_params, NULL, NULL, out_rows);
     plan_drop(s, p->plan);
     p->plan = NULL;
     return st == ST_OK ? references_settle(s) : st;

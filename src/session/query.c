@@ -111,7 +111,8 @@ Status plan_run(Session *s, Plan *p, TxnNewerRows newer, const ExprParam *params
 
 static Status run_and_settle(Session *s, Plan *p, SessionRow *row, void *arg, uint64_t *out_changed)
 {
-    TRY(plan_run(s, p, TXN_NEWER_SEEN, NULL, 0, row, arg, out_changed));
+    const bool users_query = s->own->refreshed != 0 && s->own->refreshes_query;
+    TRY(plan_run(s, p, users_query ? TXN_NEWER_HIDDEN : TXN_NEWER_SEEN, NULL, 0, row, arg, out_changed));
     return references_settle(s);
 }
 

@@ -9,7 +9,7 @@
 /* What a transaction that has one snapshot for all its statements makes of rows committed since. At READ COMMITTED it sees them. */
 typedef enum TxnNewerRows {
     TXN_NEWER_SEEN,
-    TXN_NEWER_HIDDEN, /* for finding the referenced row */
+    TXN_NEWER_HIDDEN, /* for finding the referenced row, and for a query that fills a table */
     TXN_NEWER_REFUSED, /* seen, but changing one is 40001: for actions such as CASCADE (PostgreSQL's crosscheck snapshot) */
 } TxnNewerRows;
 /* As txn_fresh_begin, which is the case TXN_NEWER_SEEN; txn_fresh_end ends it. */
