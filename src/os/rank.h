@@ -27,7 +27,8 @@ typedef enum LockRank {
     RANK_OBJECT_GROW,   /* giving an object pages */
     RANK_SPACE_GROW,    /* growing the page file */
     RANK_LOCK_GRAPH,    /* one search for deadlocks at a time; it visits the partitions one by one */
-    RANK_LOCK_MANAGER,  /* partitions of the lock manager, shards of its registry of owners */
+    RANK_LOCK_MANAGER,  /* partitions of the lock manager */
+    RANK_LOCK_OWNERS,   /* shards of its registry of owners */
     RANK_DOUBLEWRITE,   /* one batch of page writes at a time */
     RANK_LATCH,         /* stands for all page latches */
     RANK_OBJECT,        /* a storage object's allocation state */

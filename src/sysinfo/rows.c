@@ -231,7 +231,7 @@ static void add_lock(void *arg, const LockInfo *l)
     int32_t page = (int32_t)(f[2] >> 24);
     int16_t tuple = (int16_t)((f[2] >> 8 & 0xffff) + 1), sub = (int16_t)f[2], zero = 0;
     int64_t since_us = l->since_wall_us;
-    const uint8_t granted = l->granted, fast = 0;
+    const uint8_t granted = l->granted, fast = l->fast_path;
     char text[32];
     if (locks->failed != ST_OK) {
         return;

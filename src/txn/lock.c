@@ -1,9 +1,9 @@
 /*
  * txn/lock.c: acquiring and releasing.
  *
- * The way of a request: the owner's own table (held already: count); else the partition's mutex, where it is granted,
- * refused or queued in one go; then, if queued, sleep (lock_wait.c). All memory is taken before the lock changes, so a
- * failure leaves nothing behind, and granting to a sleeper cannot fail.
+ * The way of a request: the owner's own table (held already: count); else the fast path, for a weak table lock; else the
+ * partition's mutex, where it is granted, refused or queued in one go; then, if queued, sleep (lock_wait.c). All memory is
+ * taken before the lock changes, so a failure leaves nothing behind, and granting to a sleeper cannot fail.
  */
 #include "txn/lock_int.h"
 
@@ -36,6 +36,9 @@ static Status request(Ctx *cx, LockOwner *owner, const LockTag *tag, uint64_t ha
     if (!lock_prepare_locked(mgr, owner, tag, hash, mode, &hold)) {
         mutex_unlock(&p->mutex);
         return ctx_nomem(cx, sizeof *hold);
+    }
+    if (lock_is_strong(tag, mode)) {
+        lock_fast_close_locked(mgr, hold->lock);
     }
     LockOwner *other = NULL;
     LockVerdict verdict = lock_decide_locked(hold->lock, mode, own, &other);
@@ -70,7 +73,8 @@ static Status acquire(Ctx *cx, LockOwner *owner, const LockTag *tag, LockMode mo
     LockMask own;
     LockHold *hold = lock_owner_find(owner, tag, hash, mode, &own);
     if (hold == NULL) {
-        Status st = request(cx, owner, tag, hash, mode, own, wait, timeout_us, &hold);
+        hold = lock_is_weak(tag, mode) ? lock_fast_acquire(owner, tag, hash, mode) : NULL;
+        Status st = hold != NULL ? ST_OK : request(cx, owner, tag, hash, mode, own, wait, timeout_us, &hold);
         if (st != ST_OK) {
             return st;
         }
@@ -99,6 +103,9 @@ static void give_up(LockOwner *owner, LockHold *hold, LockScope scope, uint64_t 
         return;
     }
     lock_owner_remove(owner, hold);
+    if (lock_is_weak(&hold->tag, hold->mode) && lock_fast_release(hold)) {
+        return;
+    }
     LockPartition *p = lock_partition(owner->mgr, hold->hash);
     SYNC_POINT("lock.release");
     mutex_lock(&p->mutex);
@@ -153,7 +160,7 @@ void lock_release_since_but_weak(LockOwner *owner, LockMark mark)
     LockHold *hold = owner->holds[LOCK_SCOPE_TXN].newest;
     while (hold != NULL && hold->acquired > mark.acquired) {
         LockHold *older = hold->scope[LOCK_SCOPE_TXN].prev;
-        if (hold->lock->tag.kind != LOCK_KIND_TABLE || hold->mode > LOCK_ROW_EXCLUSIVE) {
+        if (hold->tag.kind != LOCK_KIND_TABLE || hold->mode > LOCK_ROW_EXCLUSIVE) {
             give_up(owner, hold, LOCK_SCOPE_TXN, hold->counts[LOCK_SCOPE_TXN]);
         }
         hold = older;
@@ -196,7 +203,7 @@ STATUS lock_transfer(Ctx *cx, LockOwner *from, LockOwner *to)
         lock_owner_remove(from, hold);
         LockPartition *p = lock_partition(from->mgr, hold->hash);
         mutex_lock(&p->mutex);
-        hold->owner = to;
+        lock_hand_over_locked(hold, to);
         mutex_unlock(&p->mutex);
         lock_owner_add(to, hold);
         lock_owner_count(to, hold, LOCK_SCOPE_TXN);

@@ -8,6 +8,8 @@
  * manner is PostgreSQL's (src/backend/storage/lmgr/README): modes, conflicts, order of queues, texts. LOCKS.md beside
  * this file has the invariants, the protocol of sleeping and waking and the proof that a deadlock found is one.
  *
+ * Weak table locks bypass the partitions while nobody wants a strong one on the same table (lock_fast.c).
+ *
  * Scopes: a lock is held by the transaction (given up by lock_release_since or lock_release_all) or by the session
  * (pg_advisory_lock; given up by lock_release_session, lock_release_session_all or lock_owner_done), or both. Locks of
  * one owner never conflict with each other.
@@ -31,6 +33,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/status.h"
+#include "os/thread.h"
 
 /* ---- what is locked, and how ---- */
 
@@ -170,7 +173,16 @@ typedef struct LockWaitNote {
     uint64_t txn;
 } LockWaitNote;
 
-enum { LOCK_OWNER_BUCKETS = 16 };
+enum { LOCK_OWNER_BUCKETS = 16, LOCK_FAST_HOLDS = 32 };
+
+/* Weak table locks that are recorded with their owner alone (lock_fast.c). */
+typedef struct LockFastPath {
+    SpinLock
+        lock; /* RANK_LEAF; guards count and holds. Other threads take it only for strong locks and for the views. */
+    unsigned count;
+    LockHold *holds[LOCK_FAST_HOLDS];
+    LockHold *spares; /* the owner's thread alone */
+} LockFastPath;
 
 /* Embedded in the caller's transaction or session; all fields are private to lock*.c. */
 struct LockOwner {
@@ -186,6 +198,8 @@ struct LockOwner {
     LockHold *first_buckets[LOCK_OWNER_BUCKETS];
     LockHoldList holds[LOCK_SCOPES];
     uint64_t acquired; /* counts first acquisitions in transaction scope; lock_mark reads it */
+
+    LockFastPath fast;
 
     _Atomic uint32_t park; /* bit 0: the wait is over; the others count calls of lock_owner_wake */
     LockWaiter wait;
@@ -293,6 +307,7 @@ typedef struct LockInfo {
     LockTag tag;
     LockMode mode;
     bool granted;
+    bool fast_path;
     int32_t pid;
     uint64_t owner_serial;
     TxnId txn;             /* of the owner; TXN_NONE = none */
@@ -301,7 +316,8 @@ typedef struct LockInfo {
 
 /*
  * Calls fn for every granted lock, every waiter and every running transaction (as an exclusive lock on itself, like
- * PostgreSQL), with copies and no lock held. Consistent per partition. 53200 before the first call for a partition.
+ * PostgreSQL), with copies and no lock held. Consistent per partition. A lock that one owner holds throughout is never
+ * missed, but comes twice if it leaves the fast path meanwhile. 53200 before the first call.
  */
 STATUS lock_each(Ctx *cx, LockManager *mgr, void (*fn)(void *arg, const LockInfo *info), void *arg);
 

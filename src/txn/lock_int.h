@@ -1,5 +1,5 @@
 /*
- * txn/lock_int.h: what the files of the lock manager share. Invariants L1..L8 are in LOCKS.md; lockmgr_check asserts
+ * txn/lock_int.h: what the files of the lock manager share. Invariants L1..L10 are in LOCKS.md; lockmgr_check asserts
  * those that can be seen from outside.
  *
  *   lock_mode.c    modes, conflicts, names
@@ -7,6 +7,7 @@
  *   lock_table.c   partitions: locks, holds, queues, granting
  *   lock_owner.c   owners: registry, what they hold
  *   lock.c         acquiring and releasing
+ *   lock_fast.c    the fast path for weak table locks
  *   lock_wait.c    sleeping until granted, or until a transaction has ended
  *   lock_graph.c   the search for deadlocks
  *   lock_view.c    pg_locks and pg_blocking_pids
@@ -21,6 +22,8 @@
 enum {
     LOCK_PARTITIONS = 64, /* the top bits of a tag's hash */
     LOCK_PARTITION_SHIFT = 58,
+    LOCK_CLOSED_COUNTS = 1024, /* also by the top bits, so each belongs to one partition */
+    LOCK_CLOSED_SHIFT = 54,
     LOCK_SHARDS = 32,        /* of the registry of owners */
     LOCK_TXN_BUCKETS = 1024, /* waiters for the end of transactions, by id */
     LOCK_SPARE_LOCKS = 32,   /* free ones that a partition keeps */
@@ -29,21 +32,29 @@ enum {
     LOCK_CACHE_LINE = 64,
 };
 
+/* Weak modes conflict with strong ones only. SHARE UPDATE EXCLUSIVE is neither. */
+enum {
+    LOCK_WEAK_MODES = 1 << LOCK_ACCESS_SHARE | 1 << LOCK_ROW_SHARE | 1 << LOCK_ROW_EXCLUSIVE,
+    LOCK_STRONG_MODES =
+        1 << LOCK_SHARE | 1 << LOCK_SHARE_ROW_EXCLUSIVE | 1 << LOCK_EXCLUSIVE | 1 << LOCK_ACCESS_EXCLUSIVE,
+};
+
 /* Bits of LockOwner.park. */
 enum { PARK_OVER = 1, PARK_POKE = 2 };
 
 /*
- * One owner's hold of one lock in one mode. From its partition's memory, also while its owner still waits for it.
- * Guarded by the partition: owner, lock, mode (constant while granted), the links in the lock's list. The owner's
- * thread alone: the rest.
+ * One owner's hold of one lock in one mode; it exists already while its owner waits for it. Constant: tag, hash, mode.
+ * Guarded by the partition: owner, the links in the lock's list. The owner's thread alone: all from `chain` on.
  */
 struct LockHold {
-    Lock *lock;
+    Lock *lock; /* NULL = on the fast path; then set under both the partition and the owner's fast.lock */
     LockOwner *owner;
     LockMode mode;
+    unsigned fast_index; /* in LockFastPath.holds, under its lock */
     LockHold *lock_prev;
     LockHold *lock_next;
 
+    LockTag tag;
     uint64_t hash;
     LockHold *chain;              /* in the owner's table */
     uint64_t counts[LOCK_SCOPES]; /* acquisitions; listed in a scope while above 0 */
@@ -64,6 +75,7 @@ struct Lock {
     LockOwner *last;
     LockMask granted_mask; /* modes with granted[mode] > 0 */
     LockMask wait_mask;
+    bool closed;                     /* to the fast path */
     uint32_t granted[LOCK_MODE_END]; /* holds by mode */
     uint32_t waiting[LOCK_MODE_END];
 };
@@ -93,7 +105,7 @@ typedef struct LockTxnBucket {
 
 /* A part of the registry of owners. */
 typedef struct LockShard {
-    _Alignas(LOCK_CACHE_LINE) Mutex mutex; /* RANK_LOCK_MANAGER; never together with a partition's */
+    _Alignas(LOCK_CACHE_LINE) Mutex mutex; /* RANK_LOCK_OWNERS */
     LockOwner *owners;
     LockOwner *waiting; /* by LockOwner.note */
 } LockShard;
@@ -106,10 +118,11 @@ struct LockManager {
     _Atomic bool log_waits;
     int64_t poll_us;
     _Atomic uint64_t next_serial;
-    _Atomic uint64_t waits;                                    /* so far; numbers them too */
-    _Atomic uint64_t deadlocks, timeouts, searches, retracted; /* LockStats */
-    Mutex graph;                                               /* RANK_LOCK_GRAPH: one search at a time */
-    uint64_t graph_pass;                                       /* guarded by graph */
+    _Atomic uint64_t waits;                                                /* so far; numbers them too */
+    _Atomic uint64_t deadlocks, timeouts, searches, retracted;             /* LockStats */
+    Mutex graph;                                                           /* RANK_LOCK_GRAPH: one search at a time */
+    uint64_t graph_pass;                                                   /* guarded by graph */
+    _Alignas(LOCK_CACHE_LINE) _Atomic uint32_t closed[LOCK_CLOSED_COUNTS]; /* closed locks, by hash */
     LockPartition partitions[LOCK_PARTITIONS];
     LockShard shards[LOCK_SHARDS];
     LockTxnBucket txn_buckets[LOCK_TXN_BUCKETS];
@@ -180,6 +193,37 @@ void lock_owner_uncount(LockOwner *owner, LockHold *hold, LockScope scope, uint6
 /* Puts the wait into the registry, for the search for deadlocks and for lock_blockers; and takes it out. */
 void lock_note_wait(LockOwner *owner);
 void lock_unnote_wait(LockOwner *owner);
+
+/* ---- lock_fast.c; `_locked`: the caller holds the partition ---- */
+
+static inline bool lock_is_weak(const LockTag *tag, LockMode mode)
+{
+    return tag->kind == LOCK_KIND_TABLE && (lock_mask(mode) & LOCK_WEAK_MODES) != 0;
+}
+static inline bool lock_is_strong(const LockTag *tag, LockMode mode)
+{
+    return tag->kind == LOCK_KIND_TABLE && (lock_mask(mode) & LOCK_STRONG_MODES) != 0;
+}
+
+/* A granted hold of a weak mode, or NULL: the request has to go to the partition. */
+LockHold *lock_fast_acquire(LockOwner *owner, const LockTag *tag, uint64_t hash, LockMode mode);
+/* Releases a hold of a weak mode. false = it is not on the fast path (any more), and nothing was done. */
+bool lock_fast_release(LockHold *hold);
+void lock_fast_done(LockOwner *owner);
+/* Gives a granted hold, fast or not, to another owner. */
+void lock_hand_over_locked(LockHold *hold, LockOwner *to);
+/* Before a strong request is decided: moves all fast holds into the lock and admits no new ones. Cannot fail. */
+void lock_fast_close_locked(LockManager *mgr, Lock *lock);
+/* After a hold or a request has gone: opens the fast path again if that was the last strong one. */
+void lock_fast_reopen_locked(LockManager *mgr, Lock *lock);
+void lock_fast_check_locked(LockManager *mgr, const Lock *lock); /* L9 and L10 */
+
+typedef struct LockFastCopy {
+    LockTag tag;
+    LockMode mode;
+} LockFastCopy;
+/* Copies the owner's fast holds and returns their number. The caller holds the owner's shard. */
+unsigned lock_fast_copy(LockOwner *owner, LockFastCopy out[LOCK_FAST_HOLDS]);
 
 /* ---- lock_wait.c ---- */
 

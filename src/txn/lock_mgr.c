@@ -20,7 +20,7 @@ static void init_empty(LockManager *mgr, Budget *budget, const LockConfig *confi
         mutex_init(&mgr->partitions[i].mutex, RANK_LOCK_MANAGER);
     }
     for (size_t i = 0; i < LOCK_SHARDS; i++) {
-        mutex_init(&mgr->shards[i].mutex, RANK_LOCK_MANAGER);
+        mutex_init(&mgr->shards[i].mutex, RANK_LOCK_OWNERS);
     }
 }
 
@@ -157,6 +157,7 @@ static void check_partition(LockManager *mgr, LockPartition *p)
             ASSERT(lock->granted_mask != 0); /* L1; and a lock with waiters alone would have granted one (L4) */
             check_holds(lock);
             check_queue(lock);
+            lock_fast_check_locked(mgr, lock);
             count++;
         }
     }

@@ -13,6 +13,7 @@ void lock_owner_init(LockOwner *owner, LockManager *mgr, int32_t pid)
 {
     *owner = (LockOwner){.mgr = mgr, .pid = pid, .bucket_count = LOCK_OWNER_BUCKETS};
     owner->buckets = owner->first_buckets;
+    spin_init(&owner->fast.lock, RANK_LEAF);
     owner->serial = atomic_fetch_add_explicit(&mgr->next_serial, 1, memory_order_relaxed); /* relaxed: only unique */
     owner->shard = (unsigned)(owner->serial % LOCK_SHARDS);
     LockShard *s = &mgr->shards[owner->shard];
@@ -46,6 +47,7 @@ void lock_owner_done(LockOwner *owner)
     lock_release_session_all(owner);
     ASSERT(owner->hold_count == 0 && !owner->wait.queued);
     unregister(owner);
+    lock_fast_done(owner);
     if (owner->buckets != owner->first_buckets) {
         mem_free(owner->mgr->budget, owner->buckets, owner->bucket_count * sizeof(LockHold *));
     }
@@ -127,7 +129,7 @@ LockHold *lock_owner_find(const LockOwner *owner, const LockTag *tag, uint64_t h
     LockHold *found = NULL;
     *out_own = 0;
     for (LockHold *hold = *bucket_of(owner, hash); hold != NULL; hold = hold->chain) {
-        if (hold->hash == hash && lock_tag_eq(&hold->lock->tag, tag)) {
+        if (hold->hash == hash && lock_tag_eq(&hold->tag, tag)) {
             *out_own |= lock_mask(hold->mode);
             if (hold->mode == mode) {
                 found = hold;

@@ -180,7 +180,7 @@ bool lock_prepare_locked(LockManager *mgr, LockOwner *owner, const LockTag *tag,
             return false;
         }
     }
-    *hold = (LockHold){.lock = lock, .owner = owner, .mode = mode, .hash = hash};
+    *hold = (LockHold){.lock = lock, .owner = owner, .mode = mode, .tag = *tag, .hash = hash};
     *out_hold = hold;
     return true;
 }
@@ -190,6 +190,7 @@ void lock_drop_locked(LockManager *mgr, LockHold *hold)
     Lock *lock = hold->lock;
     LockPartition *p = lock_partition(mgr, lock->hash);
     give_hold(mgr, p, hold);
+    lock_fast_reopen_locked(mgr, lock);
     table_remove_if_unused(mgr, p, lock);
 }
 

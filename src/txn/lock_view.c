@@ -13,40 +13,31 @@ static TxnId txn_of(const LockOwner *o)
     return (TxnId){atomic_load_explicit(&o->txn, memory_order_relaxed)}; /* relaxed: a moment's value */
 }
 
-static LockInfo hold_info(const LockHold *h)
+static LockInfo held_info(const LockOwner *o, LockTag tag, LockMode mode)
 {
-    return (LockInfo){.tag = h->lock->tag,
-                      .mode = h->mode,
-                      .granted = true,
-                      .pid = h->owner->pid,
-                      .owner_serial = h->owner->serial,
-                      .txn = txn_of(h->owner)};
+    return (LockInfo){
+        .tag = tag, .mode = mode, .granted = true, .pid = o->pid, .owner_serial = o->serial, .txn = txn_of(o)};
 }
 
 static LockInfo wait_info(const LockOwner *o)
 {
-    return (LockInfo){.tag = o->wait.tag,
-                      .mode = o->wait.mode,
-                      .pid = o->pid,
-                      .owner_serial = o->serial,
-                      .txn = txn_of(o),
-                      .since_wall_us = o->wait.since_wall_us};
+    LockInfo info = held_info(o, o->wait.tag, o->wait.mode);
+    info.granted = false;
+    info.since_wall_us = o->wait.since_wall_us;
+    return info;
 }
 
-static LockInfo txn_info(const LockOwner *o)
+static LockInfo fast_info(const LockOwner *o, LockTag tag, LockMode mode)
 {
-    return (LockInfo){.tag = lock_tag_txn(txn_of(o)),
-                      .mode = LOCK_EXCLUSIVE,
-                      .granted = true,
-                      .pid = o->pid,
-                      .owner_serial = o->serial,
-                      .txn = txn_of(o)};
+    LockInfo info = held_info(o, tag, mode);
+    info.fast_path = true;
+    return info;
 }
 
 static bool copy_lock(const Lock *lock, InfoVec *infos)
 {
     for (const LockHold *h = lock->holds; h != NULL; h = h->lock_next) {
-        if (!VEC_PUSH(infos, hold_info(h))) {
+        if (!VEC_PUSH(infos, held_info(h->owner, h->tag, h->mode))) {
             return false;
         }
     }
@@ -83,19 +74,38 @@ static bool copy_txn_waiters(LockManager *mgr, LockTxnBucket *b, InfoVec *infos)
     return ok;
 }
 
-static bool copy_txns(LockShard *s, InfoVec *infos)
+/* What is recorded with the owner alone. */
+static bool copy_owner(LockOwner *o, InfoVec *infos)
+{
+    LockFastCopy holds[LOCK_FAST_HOLDS];
+    for (unsigned i = lock_fast_copy(o, holds); i-- > 0;) {
+        if (!VEC_PUSH(infos, fast_info(o, holds[i].tag, holds[i].mode))) {
+            return false;
+        }
+    }
+    TxnId txn = txn_of(o);
+    return txn.v == 0 || VEC_PUSH(infos, held_info(o, lock_tag_txn(txn), LOCK_EXCLUSIVE));
+}
+
+static bool copy_shard(LockShard *s, InfoVec *infos)
 {
     bool ok = true;
     mutex_lock(&s->mutex);
-    for (const LockOwner *o = s->owners; o != NULL && ok; o = o->registry_next) {
-        ok = txn_of(o).v == 0 || VEC_PUSH(infos, txn_info(o));
+    for (LockOwner *o = s->owners; o != NULL && ok; o = o->registry_next) {
+        ok = copy_owner(o, infos);
     }
     mutex_unlock(&s->mutex);
     return ok;
 }
 
+/* Owners come first: holds move from there to the partitions and never back, so none is missed. */
 static bool copy_all(LockManager *mgr, InfoVec *infos)
 {
+    for (size_t i = 0; i < LOCK_SHARDS; i++) {
+        if (!copy_shard(&mgr->shards[i], infos)) {
+            return false;
+        }
+    }
     for (size_t i = 0; i < LOCK_PARTITIONS; i++) {
         if (!copy_partition(&mgr->partitions[i], infos)) {
             return false;
@@ -105,11 +115,6 @@ static bool copy_all(LockManager *mgr, InfoVec *infos)
         LockTxnBucket *b = &mgr->txn_buckets[i];
         /* Relaxed: a waiter that is just coming may be missed. */
         if (atomic_load_explicit(&b->waiters, memory_order_relaxed) > 0 && !copy_txn_waiters(mgr, b, infos)) {
-            return false;
-        }
-    }
-    for (size_t i = 0; i < LOCK_SHARDS; i++) {
-        if (!copy_txns(&mgr->shards[i], infos)) {
             return false;
         }
     }

@@ -5,6 +5,7 @@ txn_sources = files(
   'index.c',
   'insert.c',
   'lock.c',
+  'lock_fast.c',
   'lock_graph.c',
   'lock_mgr.c',
   'lock_mode.c',
