@@ -17,8 +17,7 @@
  * Threads: a LockOwner belongs to one thread at a time, which makes all calls with it, but for lock_owner_wake.
  * Ranks: what may sleep is called with no lock and no latch held, all else with locks up to RANK_PURGE held at most.
  *
- * What it does not do: it does not rearrange queues to resolve a deadlock that runs through the order of a queue (the
- * victim's retry does); it does not know row versions, names or privileges.
+ * What it does not do: it does not know row versions, names or privileges.
  */
 #ifndef RDB_TXN_LOCK_H
 #define RDB_TXN_LOCK_H
@@ -133,6 +132,7 @@ typedef struct LockStats {
     uint64_t timeouts;  /* 55P03 after waiting */
     uint64_t searches;  /* for deadlocks */
     uint64_t retracted; /* searches whose cycle fell apart before it was confirmed */
+    uint64_t reorders;  /* waiters that were moved ahead in their queue to resolve a deadlock */
 } LockStats;
 LockStats lockmgr_stats(const LockManager *mgr);
 
@@ -202,6 +202,7 @@ struct LockOwner {
     LockFastPath fast;
 
     _Atomic uint32_t park; /* bit 0: the wait is over; the others count calls of lock_owner_wake */
+    _Atomic bool moved;    /* ahead in its queue, so it has to search for deadlocks anew */
     LockWaiter wait;
 
     /* The registry: the shard's mutex. */

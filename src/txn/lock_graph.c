@@ -1,18 +1,18 @@
 /*
  * txn/lock_graph.c: the search for deadlocks: is there a cycle of waits through the caller?
  *
- * Who blocks a waiter: who holds the lock in a conflicting mode (hard edge), who waits before it for a conflicting mode
- * (soft edge), who runs the transaction whose end it waits for. A waiter needs all of them gone, so a cycle of edges that
- * exist at one moment is a deadlock. (Through a soft edge another order of the queue might help. PostgreSQL tries that;
- * here the searcher gives way.)
+ * Who blocks a waiter: who holds the lock in a conflicting mode or runs the transaction whose end it waits for (hard
+ * edges), and who waits before it for a conflicting mode (soft edges). A waiter needs all of them gone, so a cycle of edges
+ * that exist at one moment is a deadlock. A cycle of hard edges needs a victim; any other is broken by reordering a queue.
  *
  * The search, one at a time (mgr->graph):
  *  1. Collect: copy the notes of all waiters from the registry: they are the nodes. Who is not among them, or ends its
  *     wait meanwhile, is in no deadlock.
- *  2. Breadth first from the caller, visiting the partition of each node's lock, one mutex at a time.
+ *  2. Breadth first from the caller, visiting the partition of each node's lock, one mutex at a time: along hard edges
+ *     alone, and if they close no cycle, along all.
  *  3. Confirm: walk the cycle's edges once more, in the order of the cycle. Each must be there, between the same waits
  *     (sequence numbers). Then all existed together at the end of step 2; LOCKS.md has the proof.
- *  4. The caller leaves its queue before the next search begins, so one cycle never has two victims.
+ *  4. The caller leaves its queue, or reorders one, before the next search begins, so a cycle is resolved only once.
  *
  * L8  Only whoever holds mgr->graph touches graph_pass and graph_node of owners; it meets an owner only where it is
  *     certain to exist: in the registry under its shard, at a lock under its partition.
@@ -25,6 +25,9 @@
 
 enum { NO_NODE = -1 };
 
+/* Node.depth before it is measured, and of a node from which hard edges lead into a cycle of hard edges. */
+enum { DEPTH_UNKNOWN = -1, DEPTH_ENDLESS = INT32_MAX };
+
 typedef struct Node {
     const LockOwner *owner; /* compared, never followed: it may be gone */
     uint64_t serial;
@@ -36,6 +39,7 @@ typedef struct Node {
     int64_t parent; /* the node it was met from */
     int64_t next;   /* in the queue of nodes to expand */
     bool met;
+    int32_t depth; /* length of the longest path of hard edges from here */
 } Node;
 
 typedef struct Graph {
@@ -44,6 +48,7 @@ typedef struct Graph {
     VEC(Node) nodes;
     U64Map by_txn; /* transaction -> node of the waiter that runs it */
     int64_t self;
+    bool with_soft_edges;
     int64_t first; /* the queue of nodes to expand */
     int64_t last;
     int64_t closing;    /* the node met from which self was met again, or NO_NODE */
@@ -67,8 +72,7 @@ static bool add_node(Graph *g, LockOwner *owner)
                  .pid = owner->pid,
                  .mode = note->mode,
                  .tag = note->tag,
-                 .parent = NO_NODE,
-                 .next = NO_NODE};
+                 .depth = DEPTH_UNKNOWN};
     if (!VEC_PUSH(&g->nodes, node)) {
         return false;
     }
@@ -99,9 +103,9 @@ static bool collect(Graph *g, const LockOwner *self)
 /* ---- edges ---- */
 
 /* The waiter in the lock's queue, if it is still there in the wait `seq`. */
-static const LockOwner *find_waiter(const Lock *lock, const LockOwner *waiter, uint64_t seq)
+static LockOwner *find_waiter(const Lock *lock, const LockOwner *waiter, uint64_t seq)
 {
-    const LockOwner *o = lock == NULL ? NULL : lock->first;
+    LockOwner *o = lock == NULL ? NULL : lock->first;
     while (o != NULL && o != waiter) {
         o = o->wait.next;
     }
@@ -151,13 +155,19 @@ static bool waits_for_txn(LockManager *mgr, const Node *n)
 
 /* ---- the search ---- */
 
+/* Gets an edge. `expand` false: all edges from node `to` are also edges from node `from`. */
+typedef void EdgeFn(void *arg, int64_t from, int64_t to, bool expand);
+
 typedef struct Expansion {
-    Graph *g;
+    const Graph *g;
     int64_t from;
+    EdgeFn *fn;
+    void *arg;
 } Expansion;
 
-static void meet(Graph *g, int64_t from, int64_t i, bool expand)
+static void meet(void *arg, int64_t from, int64_t i, bool expand)
 {
+    Graph *g = arg;
     Node *n = node_at(g, i);
     if (i == g->self) {
         g->closing = g->closing == NO_NODE ? from : g->closing;
@@ -182,31 +192,38 @@ static void meet(Graph *g, int64_t from, int64_t i, bool expand)
 static void meet_blocker(void *arg, const LockOwner *waiter, const LockOwner *blocker, bool queued)
 {
     Expansion *e = arg;
-    if (blocker->graph_pass != e->g->pass) {
-        return; /* it does not wait */
+    if (blocker->graph_pass != e->g->pass || (queued && !e->g->with_soft_edges)) {
+        return; /* it does not wait, or the edge does not count */
     }
     bool same_edges = queued && lock_covers(waiter->wait.mode, blocker->wait.mode) &&
                       (waiter->wait.held & lock_conflicts(blocker->wait.mode)) == 0;
-    meet(e->g, e->from, (int64_t)blocker->graph_node, !same_edges);
+    e->fn(e->arg, e->from, (int64_t)blocker->graph_node, !same_edges);
 }
 
-static void expand(Graph *g, int64_t i)
+static void each_edge(const Graph *g, int64_t i, EdgeFn *fn, void *arg)
 {
     const Node *n = node_at(g, i);
     uint64_t runner;
     if (n->tag.kind != LOCK_KIND_TRANSACTION) {
-        Expansion e = {g, i};
+        Expansion e = {g, i, fn, arg};
         lock_each_blocker(g->mgr, n->owner, n->seq, &n->tag, meet_blocker, &e);
     } else if (u64map_get(&g->by_txn, n->tag.field[0], &runner)) {
-        meet(g, i, (int64_t)runner, true);
+        fn(arg, i, (int64_t)runner, true);
     }
 }
 
 /* Is self in a cycle? The shortest one then ends with g->closing. */
-static bool search(Graph *g)
+static bool search(Graph *g, bool with_soft_edges)
 {
+    g->with_soft_edges = with_soft_edges;
+    g->first = g->last = g->closing = NO_NODE;
+    for (size_t i = 0; i < g->nodes.n; i++) {
+        Node *n = &g->nodes.v[i];
+        n->parent = n->next = NO_NODE;
+        n->met = false;
+    }
     for (int64_t i = g->self; i != NO_NODE && g->closing == NO_NODE;) {
-        expand(g, i);
+        each_edge(g, i, meet, g);
         if (i == g->self) {
             i = g->first;
         } else {
@@ -238,6 +255,7 @@ static bool list_cycle(Graph *g)
 
 typedef struct Proof {
     const Node *to;
+    bool may_be_soft;
     bool found;
 } Proof;
 
@@ -246,7 +264,8 @@ static void prove_edge(void *arg, const LockOwner *waiter, const LockOwner *bloc
     Proof *proof = arg;
     const Node *to = proof->to;
     (void)waiter;
-    if (blocker == to->owner && blocker->serial == to->serial && (!queued || blocker->wait.seq == to->seq)) {
+    if (blocker == to->owner && blocker->serial == to->serial &&
+        (!queued || (proof->may_be_soft && blocker->wait.seq == to->seq))) {
         proof->found = true;
     }
 }
@@ -256,7 +275,7 @@ static bool edge_exists(Graph *g, const Node *from, const Node *to)
     if (from->tag.kind == LOCK_KIND_TRANSACTION) {
         return to->txn == from->tag.field[0] && waits_for_txn(g->mgr, from);
     }
-    Proof proof = {to, false};
+    Proof proof = {.to = to, .may_be_soft = g->with_soft_edges};
     return lock_each_blocker(g->mgr, from->owner, from->seq, &from->tag, prove_edge, &proof) && proof.found;
 }
 
@@ -270,6 +289,105 @@ static bool confirm(Graph *g)
         }
     }
     return true;
+}
+
+/* ---- reordering ---- */
+
+typedef struct Visit {
+    int64_t node;
+    bool is_return; /* all that the node's edges lead to has been visited */
+} Visit;
+
+/* A depth-first walk along hard edges, with a stack of its own: a path can be as long as there are sessions. */
+typedef struct DepthWalk {
+    Graph *g;
+    VEC(Visit) stack;
+    int32_t depth; /* of the node that the walk has returned to */
+    bool failed;
+} DepthWalk;
+
+static void plan_visit(DepthWalk *w, int64_t node, bool is_return)
+{
+    w->failed |= !VEC_PUSH(&w->stack, ((Visit){node, is_return}));
+}
+
+static void descend(void *arg, int64_t from, int64_t to, bool expand)
+{
+    (void)from, (void)expand;
+    plan_visit(arg, to, false);
+}
+
+static void deepen(void *arg, int64_t from, int64_t to, bool expand)
+{
+    DepthWalk *w = arg;
+    int32_t below = node_at(w->g, to)->depth;
+    (void)from, (void)expand;
+    if (below >= w->depth) {
+        w->depth = below == DEPTH_ENDLESS ? DEPTH_ENDLESS : below + 1;
+    }
+}
+
+/* Gives the nodes of the cycle their depths. false = no memory. */
+static bool measure_depths(Graph *g)
+{
+    DepthWalk w = {.g = g, .stack = {.budget = g->nodes.budget}};
+    g->with_soft_edges = false;
+    for (size_t i = 0; i < g->cycle.n; i++) {
+        plan_visit(&w, g->cycle.v[i], false);
+    }
+    while (w.stack.n > 0 && !w.failed) {
+        Visit visit = w.stack.v[--w.stack.n];
+        Node *n = node_at(g, visit.node);
+        if (visit.is_return) {
+            w.depth = 0;
+            each_edge(g, visit.node, deepen, &w);
+            n->depth = w.depth;
+        } else if (n->depth == DEPTH_UNKNOWN) {
+            n->depth = DEPTH_ENDLESS; /* until the return: an edge that leads here meanwhile closes a cycle */
+            plan_visit(&w, visit.node, true);
+            each_edge(g, visit.node, descend, &w);
+        }
+    }
+    VEC_DONE(&w.stack);
+    return !w.failed;
+}
+
+/* Lets `from` pass `to`. false = it does not wait behind that one (any more). */
+static bool move_ahead(Graph *g, const Node *from, const Node *to)
+{
+    uint64_t hash = lock_tag_hash(&from->tag);
+    LockPartition *p = lock_partition(g->mgr, hash);
+    mutex_lock(&p->mutex);
+    LockOwner *waiter = find_waiter(lock_find_locked(p, &from->tag, hash), from->owner, from->seq);
+    LockOwner *before = waiter;
+    while (before != NULL && before->wait.seq != to->seq) {
+        before = before->wait.prev;
+    }
+    if (before != NULL) {
+        lock_move_ahead_locked(waiter, before);
+    }
+    lock_partition_unlock(p);
+    return before != NULL;
+}
+
+/*
+ * Depth falls along every hard edge, so somewhere around the cycle it rises, along a soft one: that edge is reversed.
+ * Of several the last is taken, which is the one that PostgreSQL tries first. LOCKS.md shows that this comes to an end.
+ */
+static LockFinding reorder(Graph *g)
+{
+    if (!measure_depths(g)) {
+        return FOUND_UNDECIDED;
+    }
+    for (size_t i = g->cycle.n; i-- > 0;) {
+        const Node *from = node_at(g, g->cycle.v[i]);
+        const Node *to = node_at(g, g->cycle.v[(i + 1) % g->cycle.n]);
+        if (from->depth < to->depth && move_ahead(g, from, to)) {
+            lock_count_event(&g->mgr->reorders);
+            return FOUND_REORDERED;
+        }
+    }
+    return FOUND_UNDECIDED;
 }
 
 /* ---- the report ---- */
@@ -298,7 +416,7 @@ Status lock_deadlock_error(Ctx *cx, LockManager *mgr, const LockEdge *edges, siz
 /* At most this many edges are described: more do not fit an error's text. */
 enum { EDGES_MAX = 32 };
 
-static Status report(Ctx *cx, const Graph *g)
+static void report(Ctx *cx, const Graph *g)
 {
     LockEdge edges[EDGES_MAX];
     size_t n = g->cycle.n < EDGES_MAX ? g->cycle.n : EDGES_MAX;
@@ -307,49 +425,47 @@ static Status report(Ctx *cx, const Graph *g)
         const Node *to = node_at(g, g->cycle.v[(i + 1) % g->cycle.n]);
         edges[i] = (LockEdge){from->pid, to->pid, from->mode, from->tag};
     }
-    return lock_deadlock_error(cx, g->mgr, edges, n);
+    lock_deadlock_error(cx, g->mgr, edges, n);
 }
 
-/* Steps 1 to 4. true = self is a victim and has left its queue. */
-static bool run(Graph *g, LockOwner *self, bool *out_again)
+/* Steps 1 to 4. */
+static LockFinding run(Graph *g, LockOwner *self)
 {
     g->pass = ++g->mgr->graph_pass;
     if (!collect(g, self)) {
-        *out_again = true;
-        return false;
+        return FOUND_UNDECIDED;
     }
     SYNC_POINT("lock.graph.collected");
-    if (!search(g)) {
-        return false;
+    bool is_hard = search(g, false);
+    if (!is_hard && !search(g, true)) {
+        return FOUND_NOTHING;
     }
     SYNC_POINT("lock.graph.before_confirm");
     if (!list_cycle(g) || !confirm(g)) {
         lock_count_event(&g->mgr->retracted);
-        *out_again = true;
-        return false;
+        return FOUND_UNDECIDED;
+    }
+    if (!is_hard) {
+        return reorder(g);
     }
     SYNC_POINT("lock.graph.confirmed");
-    return lock_leave(self);
+    return lock_leave(self) ? FOUND_VICTIM : FOUND_NOTHING;
 }
 
-STATUS lock_search(Ctx *cx, LockOwner *self, bool *out_again)
+LockFinding lock_search(Ctx *cx, LockOwner *self)
 {
     LockManager *mgr = self->mgr;
-    Graph g = {.mgr = mgr,
-               .nodes = {.budget = cx->budget},
-               .cycle = {.budget = cx->budget},
-               .self = NO_NODE,
-               .first = NO_NODE,
-               .last = NO_NODE,
-               .closing = NO_NODE};
+    Graph g = {.mgr = mgr, .nodes = {.budget = cx->budget}, .cycle = {.budget = cx->budget}, .self = NO_NODE};
     u64map_init(&g.by_txn, cx->budget);
     lock_count_event(&mgr->searches);
     mutex_lock(&mgr->graph);
-    bool victim = run(&g, self, out_again);
+    LockFinding found = run(&g, self);
     mutex_unlock(&mgr->graph);
-    Status st = victim ? report(cx, &g) : ST_OK;
+    if (found == FOUND_VICTIM) {
+        report(cx, &g);
+    }
     VEC_DONE(&g.nodes);
     VEC_DONE(&g.cycle);
     u64map_done(&g.by_txn);
-    return st;
+    return found;
 }

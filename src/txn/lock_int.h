@@ -119,7 +119,7 @@ struct LockManager {
     int64_t poll_us;
     _Atomic uint64_t next_serial;
     _Atomic uint64_t waits;                                                /* so far; numbers them too */
-    _Atomic uint64_t deadlocks, timeouts, searches, retracted;             /* LockStats */
+    _Atomic uint64_t deadlocks, timeouts, searches, retracted, reorders;   /* LockStats */
     Mutex graph;                                                           /* RANK_LOCK_GRAPH: one search at a time */
     uint64_t graph_pass;                                                   /* guarded by graph */
     _Alignas(LOCK_CACHE_LINE) _Atomic uint32_t closed[LOCK_CLOSED_COUNTS]; /* closed locks, by hash */
@@ -171,6 +171,8 @@ typedef enum LockVerdict { VERDICT_GRANT, VERDICT_QUEUE, VERDICT_DEADLOCK } Lock
 LockVerdict lock_decide_locked(const Lock *lock, LockMode mode, LockMask own, LockOwner **out_before);
 /* Queues the hold's owner; fills its LockWaiter and clears its park word. */
 void lock_queue_locked(LockHold *hold, LockMask own, LockOwner *before);
+/* Moves a waiter in front of `before`, who is ahead of it in the same queue, and grants what can go then. */
+void lock_move_ahead_locked(LockOwner *owner, LockOwner *before);
 /*
  * Ends the wait of `owner`, if it is still queued: true = it has left the queue with nothing (its hold is freed, those
  * behind it may go); false = the wait was over before. Takes the mutex itself. After it nobody wakes this wait any more.
@@ -243,11 +245,15 @@ typedef struct LockEdge {
     LockTag tag;
 } LockEdge;
 Status lock_deadlock_error(Ctx *cx, LockManager *mgr, const LockEdge *edges, size_t n);
-/*
- * Looks for a cycle through the waiting owner. ST_DEADLOCK_DETECTED: there was one, the owner has left its queue and
- * the error is set. ST_OK: go on waiting (or the wait is over); *out_again: nothing can be said, search once more later.
- */
-STATUS lock_search(Ctx *cx, LockOwner *self, bool *out_again);
+
+typedef enum LockFinding {
+    FOUND_NOTHING,   /* the owner is in no deadlock */
+    FOUND_UNDECIDED, /* memory was short, the cycle changed, or it depends on a deadlock of others: search again later */
+    FOUND_REORDERED, /* a cycle was broken by reordering a queue; there may be more: search again now */
+    FOUND_VICTIM,    /* the owner has left its queue, and ST_DEADLOCK_DETECTED is recorded in cx->err */
+} LockFinding;
+/* Looks for a cycle through the waiting owner and resolves it. */
+MUST_CHECK LockFinding lock_search(Ctx *cx, LockOwner *self);
 /*
  * Calls fn, under the partition, for every owner that blocks the wait (`waiter`, `seq`) for `tag`: as a holder, or queued
  * before it. false = that wait is over. Not for waits for transactions.

@@ -84,6 +84,7 @@ LockStats lockmgr_stats(const LockManager *mgr)
         .timeouts = atomic_load_explicit(&mgr->timeouts, memory_order_relaxed),
         .searches = atomic_load_explicit(&mgr->searches, memory_order_relaxed),
         .retracted = atomic_load_explicit(&mgr->retracted, memory_order_relaxed),
+        .reorders = atomic_load_explicit(&mgr->reorders, memory_order_relaxed),
     };
 }
 

@@ -283,26 +283,31 @@ static uint64_t next_wait(LockManager *mgr)
     return atomic_fetch_add_explicit(&mgr->waits, 1, memory_order_relaxed) + 1; /* relaxed: only unique */
 }
 
+static void enqueue(Lock *lock, LockOwner *owner, LockOwner *before)
+{
+    LockWaiter *w = &owner->wait;
+    w->prev = before == NULL ? lock->last : before->wait.prev;
+    w->next = before;
+    w->queued = true;
+    *(w->prev == NULL ? &lock->first : &w->prev->wait.next) = owner;
+    *(before == NULL ? &lock->last : &before->wait.prev) = owner;
+    lock->waiting[w->mode]++;
+    lock->wait_mask |= lock_mask(w->mode);
+}
+
 void lock_queue_locked(LockHold *hold, LockMask own, LockOwner *before)
 {
     Lock *lock = hold->lock;
     LockOwner *owner = hold->owner;
-    LockOwner *prev = before == NULL ? lock->last : before->wait.prev;
     ASSERT(!owner->wait.queued);
-    owner->wait = (LockWaiter){.prev = prev,
-                               .next = before,
-                               .lock = lock,
+    owner->wait = (LockWaiter){.lock = lock,
                                .hold = hold,
                                .tag = lock->tag,
                                .mode = hold->mode,
                                .held = own,
-                               .queued = true,
                                .seq = next_wait(owner->mgr),
                                .since_wall_us = os_wall_us()};
-    *(prev == NULL ? &lock->first : &prev->wait.next) = owner;
-    *(before == NULL ? &lock->last : &before->wait.prev) = owner;
-    lock->waiting[hold->mode]++;
-    lock->wait_mask |= lock_mask(hold->mode);
+    enqueue(lock, owner, before);
     /* Relaxed: whoever sets the bit does so under the mutex that is held here. */
     atomic_fetch_and_explicit(&owner->park, ~(uint32_t)PARK_OVER, memory_order_relaxed);
 }
@@ -393,6 +398,18 @@ void lock_ungrant_locked(LockManager *mgr, LockHold *hold)
         grant_waiters(lock_partition(mgr, hold->hash), lock);
     }
     lock_drop_locked(mgr, hold);
+}
+
+void lock_move_ahead_locked(LockOwner *owner, LockOwner *before)
+{
+    Lock *lock = owner->wait.lock;
+    ASSERT(before->wait.queued && before->wait.lock == lock);
+    unqueue(lock, owner);
+    enqueue(lock, owner, before);
+    /* The owner is told first: once it is granted its lock, it may be gone. Relaxed: lock_owner_wake publishes it. */
+    atomic_store_explicit(&owner->moved, true, memory_order_relaxed);
+    lock_owner_wake(owner);
+    grant_waiters(lock_partition(owner->mgr, lock->hash), lock);
 }
 
 static bool leave_lock(LockOwner *owner)

@@ -13,14 +13,16 @@
 
 #include "txn/lock_int.h"
 
-enum { DEADLOCK_AGAIN_US = 10 * 1000 }; /* after a search that could not decide */
+/* The pause after a search that could not decide doubles from the first of these up to the second. */
+enum { SEARCH_PAUSE_US_MIN = 10 * 1000, SEARCH_PAUSE_US_MAX = 640 * 1000 };
 
 typedef struct Sleep {
     LockWaitSettings settings;
     int64_t start_us;
     int64_t deadline_us;  /* INT64_MAX = none */
     int64_t search_at_us; /* INT64_MAX = not any more */
-    bool reported;        /* "still waiting" was logged */
+    int64_t pause_us;
+    bool reported; /* "still waiting" was logged */
 } Sleep;
 
 static int64_t time_after(int64_t start_us, int64_t us)
@@ -28,29 +30,37 @@ static int64_t time_after(int64_t start_us, int64_t us)
     return us < 0 || us > INT64_MAX - start_us ? INT64_MAX : start_us + us;
 }
 
-static void log_wait(const LockOwner *owner, const Sleep *s, const char *what)
+static void log_wait(const LockOwner *owner, const Sleep *s, const char *what, const char *how)
 {
     char text[LOCK_TAG_TEXT_BYTES];
     const LockWaiter *w = &owner->wait;
     int64_t us = os_monotonic_us() - s->start_us;
-    log_line(owner->mgr->log, LOG_ASKED, "process %" PRId32 " %s %s on %s after %" PRId64 ".%03d ms", owner->pid, what,
-             lock_mode_name(w->mode), lock_tag_text(&w->tag, text, sizeof text), us / 1000, (int)(us % 1000));
+    log_line(owner->mgr->log, LOG_ASKED, "process %" PRId32 " %s %s on %s%s after %" PRId64 ".%03d ms", owner->pid,
+             what, lock_mode_name(w->mode), lock_tag_text(&w->tag, text, sizeof text), how, us / 1000,
+             (int)(us % 1000));
 }
 
 /* The search that is due after deadlock_timeout. Not ST_OK: this owner is the victim and has left its queue. */
 static Status look_for_deadlock(Ctx *cx, LockOwner *owner, Sleep *s)
 {
-    bool again = false;
-    Status st = lock_search(cx, owner, &again);
-    s->search_at_us = again ? time_after(os_monotonic_us(), DEADLOCK_AGAIN_US) : INT64_MAX;
-    if (st != ST_OK) {
-        log_wait(owner, s, "detected deadlock while waiting for");
-        return st;
+    switch (lock_search(cx, owner)) {
+    case FOUND_NOTHING: s->search_at_us = INT64_MAX; break;
+    case FOUND_UNDECIDED:
+        s->search_at_us = time_after(os_monotonic_us(), s->pause_us);
+        s->pause_us *= s->pause_us < SEARCH_PAUSE_US_MAX ? 2 : 1;
+        break;
+    case FOUND_REORDERED:
+        s->search_at_us = s->start_us;
+        if (s->settings.log_waits) {
+            log_wait(owner, s, "avoided deadlock for", " by rearranging queue order");
+        }
+        return ST_OK;
+    case FOUND_VICTIM: log_wait(owner, s, "detected deadlock while waiting for", ""); return ST_DEADLOCK_DETECTED;
     }
     bool over = (atomic_load_explicit(&owner->park, memory_order_relaxed) & PARK_OVER) != 0; /* relaxed: a log line */
     if (!over && !s->reported && s->settings.log_waits) {
         s->reported = true;
-        log_wait(owner, s, "still waiting for");
+        log_wait(owner, s, "still waiting for", "");
     }
     return ST_OK;
 }
@@ -109,7 +119,8 @@ static Status sleep_until_over(Ctx *cx, LockOwner *owner, Sleep *s)
             lock_count_event(&owner->mgr->timeouts);
             return err_set(cx->err, ST_LOCK_NOT_AVAILABLE, "canceling statement due to lock timeout");
         }
-        if (now_us >= s->search_at_us) {
+        /* Relaxed: the park word, read above, publishes it. */
+        if (atomic_exchange_explicit(&owner->moved, false, memory_order_relaxed) || now_us >= s->search_at_us) {
             st = look_for_deadlock(cx, owner, s);
             if (st != ST_OK) {
                 return st;
@@ -146,14 +157,16 @@ STATUS lock_sleep(Ctx *cx, LockOwner *owner, int64_t timeout_us)
 {
     LockManager *mgr = owner->mgr;
     SYNC_POINT("lock.queued");
+    /* Relaxed: searches move only waits that they find in the registry. */
+    atomic_store_explicit(&owner->moved, false, memory_order_relaxed);
     lock_note_wait(owner);
     ctx_wait_begin(cx, event_of(owner->wait.tag.kind));
-    Sleep s = {.settings = wait_settings(cx, mgr), .start_us = os_monotonic_us()};
+    Sleep s = {.settings = wait_settings(cx, mgr), .start_us = os_monotonic_us(), .pause_us = SEARCH_PAUSE_US_MIN};
     s.deadline_us = time_after(s.start_us, timeout_us);
     s.search_at_us = time_after(s.start_us, s.settings.deadlock_timeout_us);
     Status st = sleep_until_over(cx, owner, &s);
     if (st == ST_OK && s.reported) {
-        log_wait(owner, &s, "acquired");
+        log_wait(owner, &s, "acquired", "");
     }
     ctx_wait_end(cx);
     lock_unnote_wait(owner);

@@ -1,6 +1,6 @@
 /*
  * Deadlocks: every mixture of waits for locks, for places in a queue and for transactions, over two to five owners, is
- * found and costs exactly one victim; and what only looks like one costs none.
+ * found and costs exactly one victim, unless another order of a queue resolves it; what only looks like one costs none.
  */
 #include "test_lock_fixture.h"
 
@@ -93,6 +93,16 @@ static bool ring_valid(void)
     return true;
 }
 
+static bool ring_is_hard(void)
+{
+    for (int i = 0; i < ring.n; i++) {
+        if (ring.edges[i] == SOFT) {
+            return false;
+        }
+    }
+    return true;
+}
+
 static bool ring_next(void)
 {
     for (int i = 0; i < ring.n; i++) {
@@ -104,7 +114,7 @@ static bool ring_next(void)
     return false;
 }
 
-static void test_rings_of_all_kinds_have_one_victim(void **state)
+static void test_hard_rings_have_one_victim_and_others_none(void **state)
 {
     (void)state;
     Play p = {.stories = {ring_story, ring_story, ring_story, ring_story, ring_story}};
@@ -119,7 +129,7 @@ static void test_rings_of_all_kinds_have_one_victim(void **state)
                 Error err;
                 err_clear(&err);
                 assert_int_equal(sched_run((uint64_t)seed, 2, play_once, &p, &err, NULL), ST_OK);
-                assert_int_equal(ring.victims, 1);
+                assert_int_equal(ring.victims, ring_is_hard());
                 assert_int_equal(ring.finished, n);
                 tried++;
             }
@@ -361,7 +371,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_the_report_is_postgresqls),
-        cmocka_unit_test(test_rings_of_all_kinds_have_one_victim),
+        cmocka_unit_test(test_hard_rings_have_one_victim_and_others_none),
         cmocka_unit_test(test_two_upgrades_meet_at_once),
         cmocka_unit_test(test_searches_at_the_same_moment_take_one_victim),
         cmocka_unit_test(test_a_cycle_that_falls_apart_needs_no_victim),

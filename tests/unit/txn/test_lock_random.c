@@ -17,7 +17,7 @@ static _Thread_local LockMode wanted_mode;
 
 static uint64_t proven;
 
-/* Does x wait for y, by what stands in the manager now? */
+/* Does x wait for y, by what stands in the manager now, whatever the order of the queues? Nothing less justifies a victim. */
 static bool blocks(const Actor *x, const Actor *y)
 {
     const LockWaiter *w = &x->owner.wait;
@@ -30,11 +30,6 @@ static bool blocks(const Actor *x, const Actor *y)
     LockMask conflicts = lock_conflicts(w->mode);
     for (const LockHold *h = w->lock->holds; h != NULL; h = h->lock_next) {
         if (h->owner == &y->owner && (conflicts & lock_mask(h->mode)) != 0) {
-            return true;
-        }
-    }
-    for (const LockOwner *o = w->lock->first; o != &x->owner; o = o->wait.next) {
-        if (o == &y->owner && (conflicts & lock_mask(o->wait.mode)) != 0) {
             return true;
         }
     }
@@ -178,7 +173,7 @@ static void random_story(Actor *a)
     me = NULL;
 }
 
-static uint64_t deadlocks_seen;
+static uint64_t deadlocks_seen, reorders_seen;
 
 static void run_load(void *arg)
 {
@@ -198,6 +193,7 @@ static void run_load(void *arg)
     world_run(w);
     sync_hooks_enter(NULL);
     deadlocks_seen += lockmgr_stats(w->mgr).deadlocks;
+    reorders_seen += lockmgr_stats(w->mgr).reorders;
     world_done(w);
     sync_hooks_free(hooks);
     free(w);
@@ -220,7 +216,8 @@ static void test_every_deadlock_is_real_and_every_one_is_found(void **state)
 {
     (void)state;
     random_loads(false, 300);
-    print_message("# %" PRIu64 " deadlocks, all proven\n", deadlocks_seen);
+    print_message("# %" PRIu64 " deadlocks, all proven; %" PRIu64 " reorders\n", deadlocks_seen, reorders_seen);
+    assert_true(reorders_seen > 100);
     assert_true(deadlocks_seen > 1000 && proven == deadlocks_seen);
 }
 
