@@ -372,7 +372,8 @@ void session_close(Session *s)
     portals_close_all(s, NULL);
     block_abort(s, NULL);
     temp_end(s);
-    sessions_remove(e, s); /* by now: who no longer sees it in a database may copy or drop that */
+    txn_forget_home(&own->last_txn); /* its advisory locks are free before it is seen to have gone */
+    sessions_remove(e, s);           /* by now: who no longer sees it in a database may copy or drop that */
     drop_text(s);
     session_close_statement(s, "");
     statements_drop_all(s);
@@ -388,7 +389,6 @@ void session_close(Session *s)
     if (s->view.catalog != NULL) {
         catalog_view_done(&s->view);
     }
-    txn_forget_home(&own->last_txn);
     session_settings_free(s->settings);
     VEC_DONE(&own->block.savepoints);
     VEC_DONE(&own->path);
@@ -460,7 +460,7 @@ void session_rest(Session *s)
     SessionPrivate *own = s->own;
     source_cache_clear(s);
     plans_forget_rested(s);
-    txn_forget_home(&own->last_txn);
+    txn_rest_home(&own->last_txn);
     free_pools(s);
     arena_done(&own->scratch);
     arena_init(&own->scratch, &s->budget, SCRATCH_BYTES);

@@ -366,6 +366,8 @@ static Status discard_all(Session *s)
 {
     TRY(session_prevent_block(s, "DISCARD ALL"));
     portals_close_all(s, s->own->running);
+    TRY(block_need(s));
+    lock_release_session_all(txn_lock_owner(s->txn));
     TRY(session_set(s, STR_LIT("session_authorization"), (Str){0}, false));
     block_note_settings(s);
     TRY(setting_reset_all(s->settings, &s->error));

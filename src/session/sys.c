@@ -306,6 +306,11 @@ static Status sys_reload(void *arg, Ctx *cx)
     return ST_OK;
 }
 
+static void sys_warn(void *arg, const char *message)
+{
+    session_notice(arg, "WARNING", ST_WARNING, NULL, "%s", message);
+}
+
 void sys_init(Session *s)
 {
     s->sys = (SysSession){.view = &s->view,
@@ -316,6 +321,7 @@ void sys_init(Session *s)
                           .read_only = &s->own->block.read_only,
                           .n_savepoints = &s->own->block.savepoints.n,
                           .arg = s,
+                          .warn = sys_warn,
                           .setting = sys_setting,
                           .set = sys_set,
                           .settings = sys_settings,

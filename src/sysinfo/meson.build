@@ -1,4 +1,5 @@
 sysinfo_sources = files(
+  'advisory.c',
   'call.c',
   'definition.c',
   'describe.c',

@@ -81,6 +81,8 @@ typedef struct SysSession {
     const bool *read_only; /* the transaction */
     const size_t *n_savepoints;
     void *arg; /* of the functions below */
+    /* Sends the client a WARNING. */
+    void (*warn)(void *arg, const char *message);
     /* current_setting and set_config; *out_found false: no such setting. `out` gets what SHOW shows. */
     Status (*setting)(void *arg, Ctx *cx, Str name, StrBuf *out, bool *out_found);
     Status (*set)(void *arg, Ctx *cx, Str name, Str value, bool is_local);

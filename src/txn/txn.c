@@ -135,13 +135,20 @@ void txn_forget_home(Txn **home)
     }
 }
 
+void txn_rest_home(Txn **home)
+{
+    if (*home != NULL && (*home)->locks.hold_count == 0) {
+        txn_forget_home(home);
+    }
+}
+
 /* It has ended as it should. */
 static void go_home(Txn *t)
 {
     Txn **home = t->home;
     empty(t);
-    /* A table of locks that has grown is not kept. */
-    if (home != NULL && *home == NULL && t->locks.buckets == t->locks.first_buckets) {
+    /* A table of locks that has grown is kept only while the session has locks in it. */
+    if (home != NULL && *home == NULL && (t->locks.buckets == t->locks.first_buckets || t->locks.hold_count > 0)) {
         *home = t;
     } else {
         free_frame(t);

@@ -1,0 +1,123 @@
+/*
+ * sysinfo/advisory.c: advisory locks. Their key is one bigint or two integers, which are separate key spaces, and each
+ * database has its own. One kernel serves both forms of a function.
+ */
+#include <stdio.h>
+
+#include "sysinfo/sysinfo_int.h"
+
+static LockTag tag_of(const SysRow *r)
+{
+    if (r->n_args == 1) {
+        return lock_tag_advisory(r->view->database, (uint64_t)sys_i64(r, 0));
+    }
+    return lock_tag_advisory_pair(r->view->database, (uint32_t)sys_i32(r, 0), (uint32_t)sys_i32(r, 1));
+}
+
+static Status acquire(SysRow *r, LockScope scope, LockMode mode, LockWait wait)
+{
+    LockOwner *owner = txn_lock_owner(r->view->txn);
+    LockTag tag = tag_of(r);
+    return scope == LOCK_SCOPE_SESSION ? lock_acquire_session(r->cx, owner, &tag, mode, wait, -1)
+                                       : lock_acquire(r->cx, owner, &tag, mode, wait, -1);
+}
+
+static Status try_acquire(SysRow *r, LockScope scope, LockMode mode)
+{
+    Status st = acquire(r, scope, mode, LOCK_TRY);
+    r->value.b = st == ST_OK;
+    return st == ST_WOULD_BLOCK ? ST_OK : st;
+}
+
+static Status release(SysRow *r, LockMode mode)
+{
+    LockTag tag = tag_of(r);
+    r->value.b = lock_release_session(txn_lock_owner(r->view->txn), &tag, mode);
+    if (!r->value.b) {
+        char message[64];
+        (void)snprintf(message, sizeof message, "you don't own a lock of type %s", lock_mode_name(mode));
+        r->session->warn(r->session->arg, message);
+    }
+    return ST_OK;
+}
+
+SYS_FN(session_lock)
+{
+    return acquire(r, LOCK_SCOPE_SESSION, LOCK_EXCLUSIVE, LOCK_WAIT);
+}
+
+SYS_FN(session_lock_shared)
+{
+    return acquire(r, LOCK_SCOPE_SESSION, LOCK_SHARE, LOCK_WAIT);
+}
+
+SYS_FN(try_session_lock)
+{
+    return try_acquire(r, LOCK_SCOPE_SESSION, LOCK_EXCLUSIVE);
+}
+
+SYS_FN(try_session_lock_shared)
+{
+    return try_acquire(r, LOCK_SCOPE_SESSION, LOCK_SHARE);
+}
+
+SYS_FN(xact_lock)
+{
+    return acquire(r, LOCK_SCOPE_TXN, LOCK_EXCLUSIVE, LOCK_WAIT);
+}
+
+SYS_FN(xact_lock_shared)
+{
+    return acquire(r, LOCK_SCOPE_TXN, LOCK_SHARE, LOCK_WAIT);
+}
+
+SYS_FN(try_xact_lock)
+{
+    return try_acquire(r, LOCK_SCOPE_TXN, LOCK_EXCLUSIVE);
+}
+
+SYS_FN(try_xact_lock_shared)
+{
+    return try_acquire(r, LOCK_SCOPE_TXN, LOCK_SHARE);
+}
+
+SYS_FN(unlock)
+{
+    return release(r, LOCK_EXCLUSIVE);
+}
+
+SYS_FN(unlock_shared)
+{
+    return release(r, LOCK_SHARE);
+}
+
+SYS_FN(unlock_all)
+{
+    lock_release_session_all(txn_lock_owner(r->view->txn));
+    return ST_OK;
+}
+
+static const KernelDef kernels[] = {
+    SYS("pg_advisory_lock_int8", session_lock),
+    SYS("pg_advisory_lock_int4", session_lock),
+    SYS("pg_advisory_lock_shared_int8", session_lock_shared),
+    SYS("pg_advisory_lock_shared_int4", session_lock_shared),
+    SYS("pg_try_advisory_lock_int8", try_session_lock),
+    SYS("pg_try_advisory_lock_int4", try_session_lock),
+    SYS("pg_try_advisory_lock_shared_int8", try_session_lock_shared),
+    SYS("pg_try_advisory_lock_shared_int4", try_session_lock_shared),
+    SYS("pg_advisory_xact_lock_int8", xact_lock),
+    SYS("pg_advisory_xact_lock_int4", xact_lock),
+    SYS("pg_advisory_xact_lock_shared_int8", xact_lock_shared),
+    SYS("pg_advisory_xact_lock_shared_int4", xact_lock_shared),
+    SYS("pg_try_advisory_xact_lock_int8", try_xact_lock),
+    SYS("pg_try_advisory_xact_lock_int4", try_xact_lock),
+    SYS("pg_try_advisory_xact_lock_shared_int8", try_xact_lock_shared),
+    SYS("pg_try_advisory_xact_lock_shared_int4", try_xact_lock_shared),
+    SYS("pg_advisory_unlock_int8", unlock),
+    SYS("pg_advisory_unlock_int4", unlock),
+    SYS("pg_advisory_unlock_shared_int8", unlock_shared),
+    SYS("pg_advisory_unlock_shared_int4", unlock_shared),
+    SYS("pg_advisory_unlock_all", unlock_all),
+};
+const SysList sys_advisory_list = {.kernels = kernels, .n_kernels = ARRAY_LEN(kernels)};
