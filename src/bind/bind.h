@@ -147,6 +147,9 @@ STATUS bind_view(Ctx *cx, const BindEnv *env, AstNode *query, BindView *out);
  * begins a line; 0 = one item a line, -1 = none breaks.
  */
 STATUS bind_view_shown(Ctx *cx, const BindEnv *env, const CatRelation *view, bool pretty, int wrap, StrBuf *out);
+/* Calls fn for each relation in a FROM clause of the view's own query, subqueries included. Locks nothing. */
+STATUS bind_view_relations(Ctx *cx, CatView *v, const CatRelation *view, Status (*fn)(void *arg, Oid relation),
+                           void *arg);
 /* Why rows cannot be changed through a view with this query, in PostgreSQL's words; NULL: they can. */
 STATUS bind_view_updatable(Ctx *cx, const BindEnv *env, Str text, const char **out_reason);
 /* What can be done to a relation, and (attribute not 0) to that column of it; as pg_relation_is_updatable numbers the commands. */

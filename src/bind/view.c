@@ -135,3 +135,42 @@ Status bind_view_shown(Ctx *cx, const BindEnv *env, const CatRelation *view, boo
     work_end(&w);
     return st;
 }
+
+/* ---- what it reads ---- */
+
+typedef struct RelationWalk {
+    Ctx *cx;
+    CatView *v;
+    bool by_name; /* a system view names its relations; in the others a name is a WITH query or an alias */
+    Status (*fn)(void *arg, Oid relation);
+    void *arg;
+} RelationWalk;
+
+static Status visit_relations(void *arg, AstNode *node)
+{
+    RelationWalk *w = arg;
+    if (!os_stack_ok(OS_STACK_RESERVE)) {
+        return err_set(w->cx->err, ST_STATEMENT_TOO_COMPLEX, NULL);
+    }
+    if (node->tag != AST_RANGE_VAR) {
+        return ast_each_child(node, visit_relations, w);
+    }
+    const AstRangeVar *rv = AST_CAST(node, RangeVar, RANGE_VAR);
+    Oid schema, oid = query_text_relation(rv);
+    if (w->by_name) {
+        TRY(catalog_schema(w->cx, w->v, rv->schema.len != 0 ? rv->schema : STR_LIT("pg_catalog"), &schema));
+        TRY(catalog_relation_oid(w->cx, w->v, schema, rv->name, &oid));
+    }
+    return oid != 0 ? w->fn(w->arg, oid) : ST_OK;
+}
+
+Status bind_view_relations(Ctx *cx, CatView *v, const CatRelation *view, Status (*fn)(void *arg, Oid relation),
+                           void *arg)
+{
+    AstStmtList *list;
+    if (view->view_text == NULL) {
+        return ST_OK;
+    }
+    TRY(parse_sql(&parse_stored, cx, view->view_text, strlen(view->view_text), &list));
+    return visit_relations(&(RelationWalk){cx, v, view->oid < OID_FIRST_NORMAL, fn, arg}, list->items[0].stmt);
+}

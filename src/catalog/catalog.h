@@ -339,6 +339,7 @@ STATUS catalog_open_relation(Ctx *cx, CatView *v, Str schema, Str name, LockMode
 STATUS catalog_open_relation_wait(Ctx *cx, CatView *v, Str schema, Str name, LockMode mode, LockWait wait,
                                   CatRelation **out_rel);
 STATUS catalog_open_oid(Ctx *cx, CatView *v, Oid oid, LockMode mode, CatRelation **out_rel);
+STATUS catalog_open_oid_wait(Ctx *cx, CatView *v, Oid oid, LockMode mode, LockWait wait, CatRelation **out_rel);
 
 /* ---- what indexes have of a row (index_key.c) ---- */
 

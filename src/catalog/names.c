@@ -69,8 +69,13 @@ static LockTag relation_tag(const CatView *v, Oid oid)
 
 STATUS catalog_open_oid(Ctx *cx, CatView *v, Oid oid, LockMode mode, CatRelation **out_rel)
 {
+    return catalog_open_oid_wait(cx, v, oid, mode, LOCK_WAIT, out_rel);
+}
+
+STATUS catalog_open_oid_wait(Ctx *cx, CatView *v, Oid oid, LockMode mode, LockWait wait, CatRelation **out_rel)
+{
     LockTag tag = relation_tag(v, oid);
-    Status st = lock_acquire(cx, txn_lock_owner(v->txn), &tag, mode, LOCK_WAIT, -1);
+    Status st = lock_acquire(cx, txn_lock_owner(v->txn), &tag, mode, wait, -1);
     return st == ST_OK ? catalog_relation(cx, v, oid, out_rel) : st;
 }
 

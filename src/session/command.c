@@ -4,6 +4,7 @@
 #include <stdio.h>
 
 #include "session/core.h"
+#include "session/locks.h"
 
 /* What messages and tags call a statement; `harmless`: may run in a read-only transaction. */
 static const struct Command {
@@ -197,51 +198,6 @@ Status command_columns(Session *s, const AstNode *tree, Arena *arena, const Logi
 }
 
 /* ---- running ---- */
-
-/* Nobody waits for a lock that he may not have: others would wait behind him (LockTableAclCheck). */
-static Status may_lock(Session *s, const AstRangeVar *rv, AclMode want)
-{
-    Oid schema = 0, oid;
-    CatRelation *rel;
-    TRY(rv->schema.len != 0 ? catalog_schema(&s->cx, &s->view, rv->schema, &schema) : ST_OK);
-    TRY(catalog_relation_oid(&s->cx, &s->view, schema, rv->name, &oid));
-    Status st = oid != 0 ? catalog_relation(&s->cx, &s->view, oid, &rel) : ST_UNDEFINED_TABLE;
-    if (st == ST_UNDEFINED_TABLE) {
-        err_clear(&s->error);
-        return ST_OK; /* whoever opens it says so */
-    }
-    TRY(st);
-    st = catalog_may_use_for_any(&s->cx, &s->view, rel, want);
-    catalog_release(rel);
-    return st;
-}
-
-static Status lock_tables(Session *s, const AstLockStmt *stmt)
-{
-    if (s->own->block.state == BLOCK_NONE) {
-        return err_set(&s->error, ST_NO_ACTIVE_SQL_TRANSACTION, "LOCK TABLE can only be used in transaction blocks");
-    }
-    const AclMode changes = ACL_UPDATE | ACL_DELETE | ACL_TRUNCATE;
-    LockMode mode = (LockMode)stmt->mode;
-    AclMode want = mode == LOCK_ACCESS_SHARE ? ACL_SELECT : mode == LOCK_ROW_EXCLUSIVE ? changes | ACL_INSERT : changes;
-    TRY(session_prepare(s));
-    for (uint32_t i = 0; i < stmt->relations.count; i++) {
-        const AstRangeVar *rv = AST_CAST(stmt->relations.items[i], RangeVar, RANGE_VAR);
-        CatRelation *rel;
-        TRY(may_lock(s, rv, want));
-        Status st = catalog_open_relation_wait(&s->cx, &s->view, rv->schema, rv->name, mode,
-                                               stmt->nowait ? LOCK_NOWAIT : LOCK_WAIT, &rel);
-        if (st == ST_LOCK_NOT_AVAILABLE && stmt->nowait) {
-            err_clear(&s->error);
-            return err_set(&s->error, st, "could not obtain lock on relation \"%s\"", rv->name.p);
-        }
-        TRY(st);
-        st = catalog_may_use_for_any(&s->cx, &s->view, rel, want); /* the name may be another's by now */
-        catalog_release(rel);
-        TRY(st);
-    }
-    return ST_OK;
-}
 
 static Status checkpoint(Session *s)
 {

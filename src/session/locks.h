@@ -9,4 +9,7 @@
 /* Makes the engine the host of its lock manager (txn/lock_host.h). */
 void locks_attach(Engine *e);
 
+/* Runs LOCK TABLE (lock_table.c). */
+STATUS lock_tables(Session *s, const AstLockStmt *stmt);
+
 #endif

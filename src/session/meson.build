@@ -47,6 +47,7 @@ session_sources = files(
   'hide.c',
   'grant.c',
   'grant_column.c',
+  'lock_table.c',
   'locks.c',
   'interrupts.c',
   'login.c',
