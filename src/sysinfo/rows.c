@@ -5,6 +5,7 @@
 
 #include "parse/keywords.h"
 #include "sysinfo/sysinfo_int.h"
+#include "types/datetime.h"
 #include "types/numeric.h"
 
 static StrView view_of_text(const char *s)
@@ -230,16 +231,21 @@ static void add_lock(void *arg, const LockInfo *l)
     Oid database = (Oid)f[0], first = (Oid)f[1], second = (Oid)f[2], xid = (Oid)f[0], high = (Oid)(f[1] >> 32);
     int32_t page = (int32_t)(f[2] >> 24);
     int16_t tuple = (int16_t)((f[2] >> 8 & 0xffff) + 1), sub = (int16_t)f[2], zero = 0;
-    int64_t since_us = l->since_wall_us;
+    int64_t since_us = l->since_wall_us - SECS_1970_TO_2000 * 1000000;
     const uint8_t granted = l->granted, fast = l->fast_path;
-    char text[32];
+    char text[48];
     if (locks->failed != ST_OK) {
         return;
     }
-    snprintf(text, sizeof text, "%d/%llu", l->pid, (unsigned long long)l->owner_serial);
+    if (l->pid != 0) {
+        snprintf(text, sizeof text, "%llu/%llu", (unsigned long long)l->owner_serial,
+                 (unsigned long long)l->virtual_txn);
+    } else {
+        snprintf(text, sizeof text, "-1/%llu", (unsigned long long)l->txn.v);
+    }
     owner = view_of_text(text);
     cells[0] = &kind;
-    cells[1] = l->tag.kind != LOCK_KIND_TRANSACTION ? &database : NULL;
+    cells[1] = l->tag.kind != LOCK_KIND_TRANSACTION && l->tag.kind != LOCK_KIND_VIRTUAL ? &database : NULL;
     switch (l->tag.kind) {
     case LOCK_KIND_ROW:
         cells[3] = &page;
@@ -247,6 +253,7 @@ static void add_lock(void *arg, const LockInfo *l)
         cells[2] = &first;
         break;
     case LOCK_KIND_TABLE: cells[2] = &first; break;
+    case LOCK_KIND_VIRTUAL: cells[5] = &owner; break;
     case LOCK_KIND_TRANSACTION: cells[6] = &xid; break;
     case LOCK_KIND_OBJECT:
         cells[7] = &first;
@@ -264,7 +271,7 @@ static void add_lock(void *arg, const LockInfo *l)
     cells[12] = &mode;
     cells[13] = &granted;
     cells[14] = &fast;
-    cells[15] = since_us != 0 ? &since_us : NULL;
+    cells[15] = l->granted ? NULL : &since_us;
     locks->failed = srf_add(locks->rows.r.fx, locks->rows.state, cells);
 }
 

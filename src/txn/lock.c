@@ -67,7 +67,7 @@ static Status request(Ctx *cx, LockOwner *owner, const LockTag *tag, uint64_t ha
 static Status acquire(Ctx *cx, LockOwner *owner, const LockTag *tag, LockMode mode, LockScope scope, LockWait wait,
                       int64_t timeout_us)
 {
-    ASSERT(owner->mgr != NULL && tag->kind != LOCK_KIND_TRANSACTION);
+    ASSERT(owner->mgr != NULL && tag->kind != LOCK_KIND_TRANSACTION && tag->kind != LOCK_KIND_VIRTUAL);
     ASSERT(mode >= LOCK_ACCESS_SHARE && mode < LOCK_MODE_END);
     uint64_t hash = lock_tag_hash(tag);
     LockMask own;

@@ -42,6 +42,7 @@ typedef enum LockKind {
     LOCK_KIND_TRANSACTION, /* transaction id; only lock_wait_txn waits here, nobody acquires it */
     LOCK_KIND_OBJECT,      /* database, catalog, object: any other thing of the catalog */
     LOCK_KIND_ADVISORY,    /* database, key, 1 = one key of 64 bits, 2 = two keys of 32 bits */
+    LOCK_KIND_VIRTUAL,     /* owner's serial, number of its transaction; only shown, as PostgreSQL's virtualxid */
 } LockKind;
 
 typedef struct LockTag {
@@ -177,8 +178,8 @@ enum { LOCK_OWNER_BUCKETS = 16, LOCK_FAST_HOLDS = 32 };
 
 /* Weak table locks that are recorded with their owner alone (lock_fast.c). */
 typedef struct LockFastPath {
-    SpinLock
-        lock; /* RANK_LEAF; guards count and holds. Other threads take it only for strong locks and for the views. */
+    /* RANK_LEAF; guards count and holds. Other threads take it only for strong locks and for the views. */
+    SpinLock lock;
     unsigned count;
     LockHold *holds[LOCK_FAST_HOLDS];
     LockHold *spares; /* the owner's thread alone */
@@ -189,7 +190,9 @@ struct LockOwner {
     LockManager *mgr;
     uint64_t serial; /* never the same for two owners of a manager */
     int32_t pid;
-    _Atomic uint64_t txn; /* 0 = none; written by the owner's thread, read by anybody */
+    _Atomic uint64_t txn;         /* 0 = none; written by the owner's thread, read by anybody */
+    _Atomic uint64_t virtual_txn; /* likewise; numbers the owner's transactions, also those that get no id */
+    uint64_t txn_count;
 
     /* The owner's thread alone: what it holds, by tag and in the order of acquisition. */
     LockHold **buckets;
@@ -220,6 +223,9 @@ struct LockOwner {
 void lock_owner_init(LockOwner *owner, LockManager *mgr, int32_t pid);
 /* Gives up everything still held, in both scopes. The owner must not be waiting. A zeroed owner is allowed. */
 void lock_owner_done(LockOwner *owner);
+/* Around each transaction of the owner, so that the views show it. Its end releases the transaction's locks. */
+void lock_owner_begin(LockOwner *owner);
+void lock_owner_end(LockOwner *owner);
 /*
  * The transaction that the owner runs, TXN_NONE for none. To be set before others can meet the id, and cleared after
  * lock_txn_ended. So the search for deadlocks knows whom a waiter for `id` waits for.
@@ -311,6 +317,7 @@ typedef struct LockInfo {
     bool fast_path;
     int32_t pid;
     uint64_t owner_serial;
+    uint64_t virtual_txn;  /* 0 = the owner is between transactions */
     TxnId txn;             /* of the owner; TXN_NONE = none */
     int64_t since_wall_us; /* of a wait: when it began; of a granted lock 0 */
 } LockInfo;
@@ -324,7 +331,7 @@ STATUS lock_each(Ctx *cx, LockManager *mgr, void (*fn)(void *arg, const LockInfo
 
 /*
  * pg_blocking_pids: calls fn with the pid of every owner that blocks the one of `pid`, by what it holds or by waiting
- * before it for something conflicting; a pid may come more than once. No lock is held in fn.
+ * before it for something conflicting; each pid comes once. No lock is held in fn.
  */
 STATUS lock_blockers(Ctx *cx, LockManager *mgr, int32_t pid, void (*fn)(void *arg, int32_t blocker_pid), void *arg);
 

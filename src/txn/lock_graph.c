@@ -138,21 +138,6 @@ bool lock_each_blocker(LockManager *mgr, const LockOwner *waiter, uint64_t seq, 
     return w != NULL;
 }
 
-/* Is the owner still in the wait `seq` for its transaction's end? */
-static bool waits_for_txn(LockManager *mgr, const Node *n)
-{
-    LockTxnBucket *b = lock_txn_bucket(mgr, (TxnId){n->tag.field[0]});
-    LockPartition *p = lock_txn_partition(mgr, b);
-    mutex_lock(&p->mutex);
-    const LockOwner *o = b->first;
-    while (o != NULL && o != n->owner) {
-        o = o->wait.next;
-    }
-    bool there = o != NULL && o->wait.seq == n->seq;
-    mutex_unlock(&p->mutex);
-    return there;
-}
-
 /* ---- the search ---- */
 
 /* Gets an edge. `expand` false: all edges from node `to` are also edges from node `from`. */
@@ -273,7 +258,7 @@ static void prove_edge(void *arg, const LockOwner *waiter, const LockOwner *bloc
 static bool edge_exists(Graph *g, const Node *from, const Node *to)
 {
     if (from->tag.kind == LOCK_KIND_TRANSACTION) {
-        return to->txn == from->tag.field[0] && waits_for_txn(g->mgr, from);
+        return to->txn == from->tag.field[0] && lock_txn_is_queued(g->mgr, (TxnId){to->txn}, from->seq);
     }
     Proof proof = {.to = to, .may_be_soft = g->with_soft_edges};
     return lock_each_blocker(g->mgr, from->owner, from->seq, &from->tag, prove_edge, &proof) && proof.found;

@@ -181,6 +181,7 @@ bool lock_leave(LockOwner *owner);
 
 /* Queues the owner for the end of the transaction. */
 void lock_txn_queue(LockOwner *owner, TxnId id);
+bool lock_txn_is_queued(LockManager *mgr, TxnId id, uint64_t seq); /* does that wait still last? */
 LockTxnBucket *lock_txn_bucket(LockManager *mgr, TxnId id);
 LockPartition *lock_txn_partition(LockManager *mgr, const LockTxnBucket *bucket);
 

@@ -60,6 +60,7 @@ const char *lock_kind_name(LockKind kind)
     case LOCK_KIND_TRANSACTION: return "transactionid";
     case LOCK_KIND_OBJECT: return "object";
     case LOCK_KIND_ADVISORY: return "advisory";
+    case LOCK_KIND_VIRTUAL: return "virtualxid";
     }
     UNREACHABLE();
 }
@@ -76,6 +77,7 @@ const char *lock_tag_text(const LockTag *tag, char *buf, size_t bytes)
                  tid_slot(tid) + 1, f[1], f[0]);
         return buf;
     case LOCK_KIND_TRANSACTION: snprintf(buf, bytes, "transaction %" PRIu64, f[0]); return buf;
+    case LOCK_KIND_VIRTUAL: snprintf(buf, bytes, "virtual transaction %" PRIu64 "/%" PRIu64, f[0], f[1]); return buf;
     case LOCK_KIND_OBJECT:
         snprintf(buf, bytes, "object %" PRIu64 " of class %" PRIu64 " of database %" PRIu64, f[2], f[1], f[0]);
         return buf;

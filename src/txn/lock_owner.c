@@ -54,6 +54,17 @@ void lock_owner_done(LockOwner *owner)
     owner->mgr = NULL;
 }
 
+void lock_owner_begin(LockOwner *owner)
+{
+    atomic_store_explicit(&owner->virtual_txn, ++owner->txn_count, memory_order_relaxed); /* relaxed: only shown */
+}
+
+void lock_owner_end(LockOwner *owner)
+{
+    lock_release_all(owner);
+    atomic_store_explicit(&owner->virtual_txn, 0, memory_order_relaxed); /* relaxed: only shown */
+}
+
 void lock_owner_set_txn(LockOwner *owner, TxnId id)
 {
     /* Relaxed: the search for deadlocks reads a copy made under a mutex, lock_each a moment's value. */

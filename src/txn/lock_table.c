@@ -479,6 +479,19 @@ void lock_txn_queue(LockOwner *owner, TxnId id)
     mutex_unlock(&p->mutex);
 }
 
+bool lock_txn_is_queued(LockManager *mgr, TxnId id, uint64_t seq)
+{
+    LockTxnBucket *b = lock_txn_bucket(mgr, id);
+    LockPartition *p = lock_txn_partition(mgr, b);
+    mutex_lock(&p->mutex);
+    const LockOwner *o = b->first;
+    while (o != NULL && o->wait.seq != seq) {
+        o = o->wait.next;
+    }
+    mutex_unlock(&p->mutex);
+    return o != NULL;
+}
+
 static bool leave_txn(LockOwner *owner)
 {
     LockTxnBucket *b = lock_txn_bucket(owner->mgr, (TxnId){owner->wait.tag.field[0]});

@@ -15,8 +15,14 @@ static TxnId txn_of(const LockOwner *o)
 
 static LockInfo held_info(const LockOwner *o, LockTag tag, LockMode mode)
 {
-    return (LockInfo){
-        .tag = tag, .mode = mode, .granted = true, .pid = o->pid, .owner_serial = o->serial, .txn = txn_of(o)};
+    uint64_t virtual_txn = atomic_load_explicit(&o->virtual_txn, memory_order_relaxed); /* relaxed: as above */
+    return (LockInfo){.tag = tag,
+                      .mode = mode,
+                      .granted = true,
+                      .pid = o->pid,
+                      .owner_serial = o->serial,
+                      .virtual_txn = virtual_txn,
+                      .txn = txn_of(o)};
 }
 
 static LockInfo wait_info(const LockOwner *o)
@@ -82,6 +88,11 @@ static bool copy_owner(LockOwner *o, InfoVec *infos)
         if (!VEC_PUSH(infos, fast_info(o, holds[i].tag, holds[i].mode))) {
             return false;
         }
+    }
+    LockInfo running = fast_info(o, (LockTag){LOCK_KIND_VIRTUAL, {o->serial}}, LOCK_EXCLUSIVE);
+    running.tag.field[1] = running.virtual_txn;
+    if (running.virtual_txn != 0 && !VEC_PUSH(infos, running)) {
+        return false;
     }
     TxnId txn = txn_of(o);
     return txn.v == 0 || VEC_PUSH(infos, held_info(o, lock_tag_txn(txn), LOCK_EXCLUSIVE));
@@ -153,6 +164,7 @@ typedef VEC(int32_t) PidVec;
 
 typedef struct Wanted {
     PidVec pids;
+    U64Map listed; /* the same pids: an owner can be in the way with several modes */
     bool failed;
 } Wanted;
 
@@ -161,7 +173,10 @@ static void add_pid(void *arg, const LockOwner *waiter, const LockOwner *blocker
     Wanted *w = arg;
     (void)waiter;
     (void)queued;
-    w->failed |= !VEC_PUSH(&w->pids, blocker->pid);
+    uint64_t key = (uint32_t)blocker->pid, unused;
+    if (!u64map_get(&w->listed, key, &unused)) {
+        w->failed |= !u64map_put(&w->listed, key, 0) || !VEC_PUSH(&w->pids, blocker->pid);
+    }
 }
 
 /* Copies the wait of one owner of that pid: *out_waiter is not to be followed. */
@@ -209,11 +224,14 @@ STATUS lock_blockers(Ctx *cx, LockManager *mgr, int32_t pid, void (*fn)(void *ar
     if (!find_wait(mgr, pid, &waiter, &note)) {
         return ST_OK;
     }
-    if (note.tag.kind == LOCK_KIND_TRANSACTION) {
-        add_runner(mgr, note.tag.field[0], &w);
-    } else {
+    u64map_init(&w.listed, cx->budget);
+    /* The note outlasts the wait until the waiter runs again: only its queue says whether it is still blocked. */
+    if (note.tag.kind != LOCK_KIND_TRANSACTION) {
         lock_each_blocker(mgr, waiter, note.seq, &note.tag, add_pid, &w);
+    } else if (lock_txn_is_queued(mgr, (TxnId){note.tag.field[0]}, note.seq)) {
+        add_runner(mgr, note.tag.field[0], &w);
     }
+    u64map_done(&w.listed);
     if (w.failed) {
         st = ctx_nomem(cx, (w.pids.n + 1) * sizeof *w.pids.v);
     } else {

@@ -157,10 +157,12 @@ STATUS lock_sleep(Ctx *cx, LockOwner *owner, int64_t timeout_us)
 {
     LockManager *mgr = owner->mgr;
     SYNC_POINT("lock.queued");
+    WaitEvent event = event_of(owner->wait.tag.kind);
+    ctx_note_wait(cx, event); /* shown by the time that pg_blocking_pids knows of the wait */
     /* Relaxed: searches move only waits that they find in the registry. */
     atomic_store_explicit(&owner->moved, false, memory_order_relaxed);
     lock_note_wait(owner);
-    ctx_wait_begin(cx, event_of(owner->wait.tag.kind));
+    ctx_wait_begin(cx, event);
     Sleep s = {.settings = wait_settings(cx, mgr), .start_us = os_monotonic_us(), .pause_us = SEARCH_PAUSE_US_MIN};
     s.deadline_us = time_after(s.start_us, timeout_us);
     s.search_at_us = time_after(s.start_us, s.settings.deadlock_timeout_us);

@@ -82,6 +82,7 @@ Status txn_begin_next(Ctx *cx, TxnSystem *ts, TxnIsolation isolation, bool read_
     }
     t->isolation = isolation;
     t->read_only = read_only;
+    lock_owner_begin(&t->locks);
     st = isolation == TXN_SERIALIZABLE && !read_only ? read_set_new(cx, ts, &t->reads) : ST_OK;
     if (st != ST_OK) {
         txn_free(t);
@@ -101,7 +102,7 @@ static void empty(Txn *t)
 {
     TxnSystem *ts = t->ts;
     snapshots_end(t);
-    lock_release_all(&t->locks);
+    lock_owner_end(&t->locks);
     read_set_free(ts, t->reads);
     undo_reader_done(&t->reader);
     mem_free(ts->budget, t->buf, t->buf != NULL ? 2 * HEAP_DATA_MAX : 0);
