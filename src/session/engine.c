@@ -74,8 +74,6 @@ static void apply_settings(Engine *e)
         store_set_checkpoints(txn_store(e->txns), (uint64_t)server_value(e, SETTING_max_wal_size) / 2,
                               server_value(e, SETTING_checkpoint_timeout),
                               server_value(e, SETTING_log_checkpoints) != 0);
-        lockmgr_set_deadlock_timeout(txn_locks(e->txns), server_value(e, SETTING_deadlock_timeout));
-        lockmgr_set_log_waits(txn_locks(e->txns), server_value(e, SETTING_log_lock_waits) != 0);
     }
     atomic_store_explicit(&e->load_us, os_wall_us() - EPOCH_2000_US,
                           memory_order_relaxed); /* relaxed: shown, no more */

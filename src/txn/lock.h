@@ -121,9 +121,6 @@ typedef struct LockConfig {
 /* All memory of locks is charged to `budget`, that of a search for deadlocks to cx->budget. 53200. */
 STATUS lockmgr_new(Ctx *cx, Budget *budget, const LockConfig *config, LockManager **out_mgr);
 void lockmgr_free(LockManager *mgr); /* no owner may exist any more */
-/* May be changed at any time; waits that have begun keep the old value. */
-void lockmgr_set_deadlock_timeout(LockManager *mgr, int64_t us);
-void lockmgr_set_log_waits(LockManager *mgr, bool on);
 /* Walks everything and asserts the invariants; takes one partition at a time, may run beside anything. */
 void lockmgr_check(LockManager *mgr);
 

@@ -392,6 +392,9 @@ Status lock_deadlock_error(Ctx *cx, LockManager *mgr, const LockEdge *edges, siz
     lock_count_event(&mgr->deadlocks);
     ctx_count(cx, COUNT_DEADLOCKS, 1);
     log_line(mgr->log, LOG_INFO, "deadlock: %s", text);
+    for (size_t i = 0; i < n && mgr->host.log_statement != NULL; i++) {
+        mgr->host.log_statement(cx, edges[i].pid);
+    }
     Status st = err_set(cx->err, ST_DEADLOCK_DETECTED, NULL);
     err_detail(cx->err, "%s", text);
     err_hint(cx->err, "See server log for query details.");

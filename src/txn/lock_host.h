@@ -15,6 +15,8 @@ typedef struct LockWaitSettings {
 typedef struct LockHost {
     /* Replaces the manager's defaults in *settings with those of the session that is about to wait in `cx`, if any. */
     void (*wait_settings)(const Ctx *cx, LockWaitSettings *settings);
+    /* Logs the statement of the session `pid`, which is in the deadlock that is reported in `cx`. */
+    void (*log_statement)(const Ctx *cx, int32_t pid);
 } LockHost;
 
 /* To be called before the first wait. */

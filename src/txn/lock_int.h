@@ -114,8 +114,7 @@ struct LockManager {
     Budget *budget;
     Log *log;
     LockHost host;
-    _Atomic int64_t deadlock_timeout_us;
-    _Atomic bool log_waits;
+    LockWaitSettings defaults;
     int64_t poll_us;
     _Atomic uint64_t next_serial;
     _Atomic uint64_t waits;                                                /* so far; numbers them too */

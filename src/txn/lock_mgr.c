@@ -12,9 +12,9 @@ static void init_empty(LockManager *mgr, Budget *budget, const LockConfig *confi
     *mgr = (LockManager){.budget = budget, .log = config->log};
     mgr->poll_us = config->poll_us > 0 ? config->poll_us : POLL_DEFAULT_US;
     atomic_init(&mgr->next_serial, 1);
-    atomic_init(&mgr->log_waits, config->log_waits);
-    atomic_init(&mgr->deadlock_timeout_us,
-                config->deadlock_timeout_us > 0 ? config->deadlock_timeout_us : DEADLOCK_TIMEOUT_DEFAULT_US);
+    mgr->defaults.log_waits = config->log_waits;
+    mgr->defaults.deadlock_timeout_us =
+        config->deadlock_timeout_us > 0 ? config->deadlock_timeout_us : DEADLOCK_TIMEOUT_DEFAULT_US;
     mutex_init(&mgr->graph, RANK_LOCK_GRAPH);
     for (size_t i = 0; i < LOCK_PARTITIONS; i++) {
         mutex_init(&mgr->partitions[i].mutex, RANK_LOCK_MANAGER);
@@ -64,18 +64,7 @@ void lockmgr_set_host(LockManager *mgr, const LockHost *host)
     mgr->host = *host;
 }
 
-/* Relaxed, here and below: settings and statistics publish nothing else. */
-void lockmgr_set_deadlock_timeout(LockManager *mgr, int64_t us)
-{
-    ASSERT(us > 0);
-    atomic_store_explicit(&mgr->deadlock_timeout_us, us, memory_order_relaxed);
-}
-
-void lockmgr_set_log_waits(LockManager *mgr, bool on)
-{
-    atomic_store_explicit(&mgr->log_waits, on, memory_order_relaxed);
-}
-
+/* Relaxed: statistics publish nothing else. */
 LockStats lockmgr_stats(const LockManager *mgr)
 {
     return (LockStats){

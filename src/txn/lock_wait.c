@@ -144,9 +144,7 @@ static WaitEvent event_of(LockKind kind)
 
 static LockWaitSettings wait_settings(const Ctx *cx, const LockManager *mgr)
 {
-    /* Relaxed, both: settings. */
-    LockWaitSettings settings = {atomic_load_explicit(&mgr->deadlock_timeout_us, memory_order_relaxed),
-                                 atomic_load_explicit(&mgr->log_waits, memory_order_relaxed)};
+    LockWaitSettings settings = mgr->defaults;
     if (mgr->host.wait_settings != NULL) {
         mgr->host.wait_settings(cx, &settings);
     }
