@@ -219,7 +219,11 @@ static STATUS load_storage(Load *l)
     }
     st = shape_build(l->cx, l->arena, &s, dropped, &rel->shape);
     rel->object = l->storage.storage.object;
-    return st == ST_OK ? txn_table_open(l->cx, l->v->catalog->ts, rel->object, &rel->table) : st;
+    st = st == ST_OK ? txn_table_open(l->cx, l->v->catalog->ts, rel->object, &rel->table) : st;
+    if (st == ST_OK) {
+        txn_table_set_relation(rel->table, rel->shared ? 0 : l->v->database, rel->oid, rel->name);
+    }
+    return st;
 }
 
 /* ---- indexes ---- */

@@ -80,6 +80,7 @@ STATUS table_handles(Ctx *cx, Catalog *c, CatDatabase *db, CatTableNo no, CatTab
         if (st != ST_OK) {
             return st;
         }
+        txn_table_set_relation(heap, db->oid, cat_table_defs[no].oid, cat_table_defs[no].name);
         if (!atomic_compare_exchange_strong(&tab->heap, &none, heap)) {
             txn_table_close(heap);
         }

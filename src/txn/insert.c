@@ -374,9 +374,17 @@ Status txn_table_open(Ctx *cx, TxnSystem *ts, ObjectRef ref, TxnTable **out_tabl
     }
     tb->ts = ts;
     tb->ref = ref;
+    tb->relation = ref.id.v;
     heap_table_init(&tb->heap, tb->object);
     *out_table = tb;
     return ST_OK;
+}
+
+void txn_table_set_relation(TxnTable *tb, uint32_t database, uint32_t oid, const char *name)
+{
+    tb->database = database;
+    tb->relation = oid;
+    tb->name = name;
 }
 
 void txn_table_close(TxnTable *tb)

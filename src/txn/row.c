@@ -121,7 +121,7 @@ static const LockMode queue_modes[] = {[TXN_KEY_SHARE] = LOCK_ACCESS_SHARE,
 
 static Status join_queue(Ctx *cx, RowChange *rc)
 {
-    LockTag tag = lock_tag_row(0, rc->tb->ref.id.v, rc->tid);
+    LockTag tag = lock_tag_row(rc->tb->database, rc->tb->relation, rc->tid);
     TRY(lock_acquire(cx, &rc->t->locks, &tag, queue_modes[rc->strength], LOCK_WAIT, -1));
     rc->queued = true;
     rc->queue = rc->tid;
@@ -131,7 +131,7 @@ static Status join_queue(Ctx *cx, RowChange *rc)
 static void leave_queue(const RowChange *rc)
 {
     if (rc->queued) {
-        LockTag tag = lock_tag_row(0, rc->tb->ref.id.v, rc->queue);
+        LockTag tag = lock_tag_row(rc->tb->database, rc->tb->relation, rc->queue);
         (void)lock_release(&rc->t->locks, &tag, queue_modes[rc->strength]);
     }
 }

@@ -191,6 +191,11 @@ STATUS txn_drop_object(Ctx *cx, Txn *t, ObjectRef ref);
 
 /* A handle for one table's storage; shared by all transactions. The shape is passed with each call (it changes with DDL). */
 STATUS txn_table_open(Ctx *cx, TxnSystem *ts, ObjectRef ref, TxnTable **out_table);
+/*
+ * Says what pg_locks and messages call the table; `name` must outlive the handle. Before the handle's first use, and with the same
+ * numbers for all handles of one table, as they name the queues of its rows.
+ */
+void txn_table_set_relation(TxnTable *tb, uint32_t database, uint32_t oid, const char *name);
 void txn_table_close(TxnTable *tb);
 StoreObject *txn_table_object(TxnTable *tb);
 

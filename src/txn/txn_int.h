@@ -469,6 +469,8 @@ struct TxnTable {
     StoreObject *object;
     ObjectRef ref;
     HeapTable heap;
+    uint64_t database, relation; /* in lock tags */
+    const char *name;            /* NULL = it has none */
 };
 
 /* txn.c */
