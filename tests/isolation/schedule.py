@@ -98,7 +98,7 @@ class Player:
         if fields["C"] != "40001":  # whose DETAIL names a step of PostgreSQL's own algorithm
             text += "".join(f"\n{label}: {fields[code]}" for code, label in (("D", "DETAIL"), ("H", "HINT")) if code in fields)
         text = re.sub(r"\b([Pp]rocess|PID) (\d+)", lambda m: f"{m[1]} {self.name_of(int(m[2]))}", text)
-        return re.sub(r"\b(transaction |relation |database |object |OID |advisory lock \[)[\d/]+", r"\1N", text)
+        return re.sub(r"\b(transaction |relation |database |object |OID |tuple \(|advisory lock \[)[\d/]+", r"\1N", text)
 
     def report(self, label, session, answer):
         if isinstance(answer, PgError):
