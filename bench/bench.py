@@ -22,6 +22,7 @@ from typing import Callable
 
 import cancel
 import report
+import scaling
 import tpcc
 import tpch
 from systems import PostgreSQL, RustDB, timed_query
@@ -48,7 +49,7 @@ QUICK = Size(rounds=1, seconds=1, accounts=2, warehouses=1, tpch="0.02", log_mb=
 
 @dataclass
 class Case:
-    """run(system) gives {figure: value}. Aims: {figure: how many times better than the other system, or "< limit"}."""
+    """run(system) gives {figure: value}. Aims: {figure: how many times better than the other system, "< limit" or "> limit"}."""
     name: str
     run: Callable
     aims: dict = field(default_factory=dict)
@@ -70,6 +71,11 @@ def pgbench(db, *arguments):
     if done.returncode != 0:
         raise RuntimeError(f"pgbench on {db.name}: {done.stderr[-1000:]}")
     return done.stdout
+
+
+def load_pgbench(db, scale):
+    pgbench(db, "-i", "-q", "-s", str(scale))
+    db.settle()
 
 
 def transactions(db, seconds, clients, mode, arguments):
@@ -94,11 +100,7 @@ def pgbench_suite(size):
     for mode, clients in (("prepared", 8), ("prepared", 32), ("simple", 8)):
         cases.append(Case(f"pgbench TPC-B, {mode}, {clients} clients", lambda db, m=mode, c=clients: transactions(db, size.seconds, c, m, []),
                           {"CPU us": 1 / 0.6, "tps": 1.5}))
-
-    def load(db):
-        pgbench(db, "-i", "-q", "-s", str(size.accounts))
-        db.settle()
-    return Suite("Small statements", load, cases)
+    return Suite("Small statements", lambda db: load_pgbench(db, size.accounts), cases)
 
 
 def tpcc_suite(size):
@@ -107,6 +109,16 @@ def tpcc_suite(size):
             return transactions(db, size.seconds, 8, "prepared", tpcc.arguments(folder, size.warehouses))
     return Suite("A mix like TPC-C's", lambda db: tpcc.load(db, size.warehouses),
                  [Case(f"TPC-C mix, {size.warehouses} warehouses, 8 clients", run, {"CPU us": 1 / 0.6, "tps": 1.5})])
+
+
+def scaling_suite(size):
+    scale, crowd = 2 * size.accounts, size.connections // 2
+    hot = size.connections // 5
+    cases = [Case(f"many clients: one hot row, {name}, {hot} beside 8", lambda db, s=script: scaling.compare(db, size.seconds, 8, hot, s),
+                  {scaling.SHARE: "> 0.5"}) for name, script in scaling.HOT_ROW.items()]
+    cases.append(Case(f"many clients: TPC-B at scale {scale}, {crowd} beside 32", lambda db: scaling.compare(db, size.seconds, 32, crowd),
+                      {scaling.SHARE: "> 0.8"}))
+    return Suite("Many clients", lambda db: load_pgbench(db, scale), cases)
 
 
 # ---- TPC-H's data ----
@@ -301,7 +313,8 @@ def main():
     makers = [lambda: RustDB(build / "rustdb"), PostgreSQL]
     with contextlib.ExitStack() as stack:
         files = Files(build, size.tpch, stack)
-        for suite in (pgbench_suite(size), tpcc_suite(size), copy_suite(size, files), query_suite(size, files), life_suite(size), cancel_suite(size)):
+        for suite in (pgbench_suite(size), tpcc_suite(size), scaling_suite(size), copy_suite(size, files), query_suite(size, files),
+                      life_suite(size), cancel_suite(size)):
             cases = [case for case in suite.cases if wanted(case.name)]
             if cases:
                 run_suite(suite, cases, makers, results, size.rounds)

@@ -6,12 +6,13 @@ import platform
 import statistics
 import time
 
+import scaling
 import systems
 
 TPCH = "TPC-H"
 ANSWER = "answer"  # a figure that must be the same on both systems
 SAMPLES = "samples"  # latencies in ms, whose percentiles are taken over all turns together
-MORE_IS_BETTER = {"tps"}
+MORE_IS_BETTER = {"tps", scaling.FEW, scaling.MANY, scaling.SHARE}
 OURS = systems.RustDB.name
 
 
@@ -57,8 +58,10 @@ class Verdict:
 
 
 def verdict(name, figure, aim):
-    if isinstance(aim, str):  # "< limit"
+    if isinstance(aim, str):  # "< limit" or "> limit"
         limit = float(aim[1:])
+        if aim[0] == ">":
+            return Verdict(f"{name}, {figure.name}", f"at least {limit:g}", f"{figure.ours:.2f}", figure.ours / limit)
         return Verdict(f"{name}, {figure.name}", f"below {limit:g}", f"{figure.ours:.3f}", limit / figure.ours)
     return Verdict(f"{name}, {figure.name}", f"{aim:.2g} x {figure.other}", f"{figure.times:.2f} x", figure.times / aim)
 
