@@ -61,6 +61,8 @@ Status txn_new(Ctx *cx, TxnSystem *ts, int pid, Txn **out_txn)
     return ST_OK;
 }
 
+static void go_home(Txn *t);
+
 Status txn_begin_next(Ctx *cx, TxnSystem *ts, TxnIsolation isolation, bool read_only, int owner_pid, Txn **home,
                       Txn **out_txn)
 {
@@ -85,7 +87,7 @@ Status txn_begin_next(Ctx *cx, TxnSystem *ts, TxnIsolation isolation, bool read_
     lock_owner_begin(&t->locks);
     st = isolation == TXN_SERIALIZABLE && !read_only ? read_set_new(cx, ts, &t->reads) : ST_OK;
     if (st != ST_OK) {
-        txn_free(t);
+        go_home(t); /* it may hold locks of the session */
         return st;
     }
     *out_txn = t;

@@ -89,6 +89,17 @@ static void waits_are_interrupted(void **state)
     SQL(q, "ROLLBACK", "ROLLBACK\n");
 }
 
+static void a_resting_session_keeps_its_locks(void **state)
+{
+    Sql *q = *state;
+    Session *s = sql_session(q);
+    SQL_AS(q, s, "SELECT pg_try_advisory_lock(1)", "t\nSELECT 1\n");
+    session_rest(s);
+    SQL(q, "SELECT pg_try_advisory_xact_lock(1)", "f\nSELECT 1\n");
+    session_close(s);
+    SQL(q, "SELECT pg_try_advisory_xact_lock(1)", "t\nSELECT 1\n");
+}
+
 static void conflicts(void **state)
 {
     Sql *q = *state;
@@ -220,6 +231,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(writers_wait),
         cmocka_unit_test(waits_are_interrupted),
+        cmocka_unit_test(a_resting_session_keeps_its_locks),
         cmocka_unit_test(conflicts),
         cmocka_unit_test(reindex_locks_one_schema),
         cmocka_unit_test(late_cancel_is_forgotten),
