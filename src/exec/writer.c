@@ -226,6 +226,9 @@ STATUS write_entry(Writer *w, unsigned index, const HeapValue *row, Tid tid)
     bool later = kind == CAT_KEY_ALONE && !x->immediate && w->env->references != NULL;
     st = txn_index_insert(&w->cx, w->env->txn, x->tree, w->rel->table, key, tid, (BTreeBytes){NULL, 0},
                           kind == CAT_KEY_ALONE && !later, &other);
+    if (st == ST_DEADLOCK_DETECTED || st == ST_LOCK_NOT_AVAILABLE) {
+        txn_wait_context(&w->cx, "inserting index", tid, x->name);
+    }
     return st == ST_OK && later ? look_for_others(w, index, key) : st;
 }
 

@@ -22,6 +22,7 @@ typedef struct RowChange {
     TxnRowLock strength;
     uint64_t seen;
     const HeapShape *shape; /* NULL where columns are not read */
+    bool deletes;           /* the request is a DELETE */
     bool changed;           /* by a commit that the caller has not seen: the row is only locked */
     bool queued;            /* has its turn in the queue of the address `queue` */
     Tid queue;
@@ -113,6 +114,12 @@ static Status lock_latched(Ctx *cx, RowChange *rc)
 
 /* ---- waiting for others ---- */
 
+void txn_wait_context(Ctx *cx, const char *doing, Tid tid, const char *relation)
+{
+    err_context(cx->err, "while %s tuple (%llu,%u) in relation \"%s\"", doing, (unsigned long long)tid_page(tid).v,
+                tid_slot(tid) + 1, relation);
+}
+
 /* These conflict with one another as the strengths do. */
 static const LockMode queue_modes[] = {[TXN_KEY_SHARE] = LOCK_ACCESS_SHARE,
                                        [TXN_SHARE] = LOCK_ROW_SHARE,
@@ -151,7 +158,7 @@ static Status retreat(Ctx *cx, RowChange *rc)
  * (PostgreSQL's heavyweight tuple lock); with it the row is looked at again, and then the one in the way is waited for.
  * A transaction that holds a weaker lock on the row does not queue: those in the queue may be waiting for it.
  */
-static Status wait_turn(Ctx *cx, RowChange *rc, LockWait wait)
+static Status wait_turn(Ctx *cx, RowChange *rc, LockWait wait, const char *doing)
 {
     TRY(rc->partial.record != 0 ? retreat(cx, rc) : ST_OK);
     if (wait == LOCK_TRY) {
@@ -163,7 +170,11 @@ static Status wait_turn(Ctx *cx, RowChange *rc, LockWait wait)
     if (!rc->queued && rc->check.held == 0) {
         return join_queue(cx, rc);
     }
-    return wait_for_writer(cx, rc->t, rc->check.wait_for, rc->check.wait_record);
+    Status st = wait_for_writer(cx, rc->t, rc->check.wait_for, rc->check.wait_record);
+    if (st != ST_OK && rc->tb->name != NULL) {
+        txn_wait_context(cx, doing, rc->tid, rc->tb->name);
+    }
+    return st;
 }
 
 /* A commit shows in its header a moment before it is published (T1). The caller is going to read it by a snapshot of now. */
@@ -248,7 +259,7 @@ static Status pursue(Ctx *cx, RowChange *rc, const ChangePlan *plan, LockWait wa
             await_publication(rc->t->ts, rc->check.changed_at);
         }
         if (verdict == CHAIN_WAIT) {
-            TRY(wait_turn(cx, rc, wait));
+            TRY(wait_turn(cx, rc, wait, plan->only_locks ? "locking" : rc->deletes ? "deleting" : "updating"));
         } else if (goes_on(rc)) {
             SYNC_POINT("txn.row.follow");
             rc->tid = rc->check.moved_to;
@@ -344,7 +355,7 @@ static ChangePlan delete_plan(DeleteArg *arg)
 Status txn_delete(Ctx *cx, Txn *t, TxnTable *tb, Tid tid, TxnSeen seen, TxnRowResult *out_result, Tid *out_tid)
 {
     DeleteArg arg = {.moved_to = TID_NONE};
-    RowChange rc = {.t = t, .tb = tb, .tid = tid, .strength = TXN_UPDATE, .seen = effective(t, seen)};
+    RowChange rc = {.t = t, .tb = tb, .tid = tid, .strength = TXN_UPDATE, .seen = effective(t, seen), .deletes = true};
     ChangePlan plan = delete_plan(&arg);
     Status st = change_row(cx, &rc, &plan, LOCK_WAIT, out_result, out_tid);
     ctx_count(cx, COUNT_ROWS_DELETED, st == ST_OK && *out_result == TXN_ROW_OK);

@@ -249,6 +249,9 @@ STATUS txn_update(Ctx *cx, Txn *t, TxnTable *tb, const HeapShape *shape, Tid tid
 STATUS txn_move(Ctx *cx, Txn *t, TxnTable *tb, const HeapShape *shape, Tid tid, const HeapValue *row,
                 TxnRowLock strength, TxnSeen seen, TxnRowResult *out_result, Tid *out_tid);
 
+/* Gives the error that ended a wait PostgreSQL's CONTEXT: while `doing` tuple (1,2) in relation "t". */
+void txn_wait_context(Ctx *cx, const char *doing, Tid tid, const char *relation);
+
 /* ---- reading ---- */
 
 /*

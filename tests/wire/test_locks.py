@@ -1,0 +1,78 @@
+"""What the isolation specifications cannot show of locks: CONTEXT, the server's log, and connections that end.
+
+    tests/wire/test_locks.py PROGRAM
+"""
+import concurrent.futures
+import os
+import pathlib
+import sys
+import time
+
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+sys.path += [str(ROOT / "tests"), str(ROOT / "tests/unit/build")]
+import server  # noqa: E402
+import tap  # noqa: E402
+from pgwire import PgError  # noqa: E402
+
+PROGRAM = os.path.abspath(sys.argv[1])
+
+
+def one(c, query):
+    return c.query(query)[-1].rows[0][0].decode()
+
+
+def error_of(c, query):
+    try:
+        c.query(query)
+    except PgError as e:
+        return e
+    raise AssertionError(f"no error: {query}")
+
+
+def start_blocked(pool, waiter, query, holder):
+    running = pool.submit(waiter.query, query)
+    while one(holder, f"select pg_blocking_pids({waiter.pid})") != f"{{{holder.pid}}}":
+        assert not running.done(), query
+        time.sleep(0.002)
+    return running
+
+
+def a_failed_wait_names_its_row():
+    with server.Server(PROGRAM) as s:
+        a, b = s.connect(), s.connect()
+        ctid = one(a, "create table t (k int primary key, v int); insert into t values (1, 0) returning ctid")
+        a.query("begin; update t set v = 1; insert into t values (2, 0)")
+        b.query("set lock_timeout = 10")
+        for query, doing in (("update t set v = 2", "updating"), ("update t set k = 3", "updating"), ("delete from t", "deleting"),
+                             ("select from t for share", "locking")):
+            context = error_of(b, query).fields.get("W")
+            assert context == f'while {doing} tuple {ctid} in relation "t"', (query, context)
+        context = error_of(b, "insert into t values (2, 0)").fields.get("W", "")
+        assert context.startswith("while inserting index tuple (") and context.endswith(') in relation "t_pkey"'), context
+        assert "W" not in error_of(b, "select from t for share nowait").fields
+
+
+def the_log_has_the_statements_of_a_deadlock():
+    with concurrent.futures.ThreadPoolExecutor() as pool, server.Server(PROGRAM) as s:
+        a, b = s.connect(), s.connect()
+        a.query("set deadlock_timeout = 1; begin; select pg_advisory_xact_lock(1), pg_advisory_xact_lock_shared(1)")
+        b.query("set deadlock_timeout = '1h'; select pg_advisory_lock(2)")
+        waiting = start_blocked(pool, b, "select pg_advisory_lock(1)", a)
+        assert error_of(a, "select pg_advisory_lock(2)").sqlstate == "40P01"
+        waiting.result()
+        for c, key in ((a, 2), (b, 1)):
+            assert f"Process {c.pid}: select pg_advisory_lock({key})" in s.log(), s.log()
+
+
+def advisory_locks_belong_to_a_connection_and_a_database():
+    with concurrent.futures.ThreadPoolExecutor() as pool, server.Server(PROGRAM) as s:
+        a, b = s.connect(), s.connect()
+        a.query("create database other")
+        a.query("select pg_advisory_lock(1)")
+        assert one(s.connect(database="other"), "select pg_try_advisory_lock(1)") == "t"
+        waiting = start_blocked(pool, b, "select pg_advisory_lock(1)", a)
+        a.drop()
+        waiting.result()
+
+
+tap.run(a_failed_wait_names_its_row, the_log_has_the_statements_of_a_deadlock, advisory_locks_belong_to_a_connection_and_a_database)
