@@ -275,6 +275,7 @@ static Status size_up(Server *s, Error *err)
     s->seats = tokens > 0 ? (uint32_t)tokens : os_cpu_count();
     s->connections_max = (uint32_t)engine_setting(s->engine, "max_connections");
     s->reserved = (uint32_t)engine_setting(s->engine, "superuser_reserved_connections");
+    os_expect_parked(s->connections_max); /* each statement that waits for a lock keeps its thread */
     /* As many again may be logging in, as with PostgreSQL. */
     uint64_t slots = 2 * (uint64_t)s->connections_max + SLOTS_PER_BLOCK;
     uint64_t files = net_raise_files_max(slots + FILES_SPARE);

@@ -7,6 +7,7 @@
 #include <errno.h>
 #include <linux/futex.h>
 #include <stdio.h>
+#include <sys/prctl.h>
 #include <sys/syscall.h>
 #include <time.h>
 #include <unistd.h>
@@ -281,6 +282,21 @@ void futex_wait(_Atomic uint32_t *word, uint32_t expected, int64_t timeout_us)
 void futex_wake(_Atomic uint32_t *word, unsigned count)
 {
     syscall(SYS_futex, word, FUTEX_WAKE_PRIVATE, count > INT_MAX ? INT_MAX : (int)count, NULL, NULL, 0);
+}
+
+/*
+ * Since Linux 6.17 a process has a futex hash table of its own, sized by the number of processors: 16 slots on a small machine.
+ * With hundreds of threads asleep, every wake-up walks a long chain. Older kernels refuse the request and do not need it.
+ */
+void os_expect_parked(unsigned threads)
+{
+    enum { OPTION_FUTEX_HASH = 78, SET_SLOTS = 1, SLOTS_PER_CPU = 4 }; /* PR_FUTEX_HASH is not in older headers */
+    unsigned long wanted = (threads < OS_THREADS_MAX ? threads : OS_THREADS_MAX) + SLOTS_PER_CPU * os_cpu_count();
+    unsigned long slots = 16;
+    while (slots < wanted) {
+        slots *= 2;
+    }
+    (void)prctl(OPTION_FUTEX_HASH, (unsigned long)SET_SLOTS, slots, 0UL, 0UL);
 }
 
 void os_park(_Atomic uint32_t *word, uint32_t expected, int64_t timeout_us)

@@ -106,6 +106,8 @@ void spin_unlock(SpinLock *s);
  */
 void os_park(_Atomic uint32_t *word, uint32_t expected, int64_t timeout_us);
 void os_unpark(_Atomic uint32_t *word, unsigned count); /* UINT_MAX = all */
+/* Tells the kernel that so many threads may be parked at once. It affects the whole process: for the server, not the library. */
+void os_expect_parked(unsigned threads);
 
 /* ---- sync points ---- */
 
