@@ -271,6 +271,22 @@ static inline const char *rdb_string_bytes(const rdb_string *string)
     return string->length <= 12 ? (const char *)string + offsetof(rdb_string, prefix) : string->more.pointer;
 }
 
+/* ---- LISTEN and NOTIFY ---- */
+
+/* Plain data: copy it at will. */
+typedef struct rdb_notification {
+    int32_t pid; /* pg_backend_pid() of the connection that sent it */
+    char channel[64];
+    char payload[8000];
+} rdb_notification;
+
+/*
+ * Takes the oldest notification of the channels on which the connection has run LISTEN: RDB_ROW. They come in the order of their commits, which
+ * are on disk by then. If there is none it waits up to `timeout_ms` (0 = not at all, negative = for ever) and says RDB_DONE; rdb_interrupt ends
+ * the wait with 57014. In a transaction block it says RDB_DONE at once: notifications are kept until the block has ended.
+ */
+RDB_API int rdb_next_notification(rdb_conn *conn, int timeout_ms, rdb_notification *notification);
+
 /* ---- COPY ---- */
 
 /* After RDB_COPY_IN: the next data, cut anywhere. RDB_OK. */

@@ -44,6 +44,8 @@ MEMORY, WRITE, LOG, CLIENT = ('Resource Usage / Memory', 'Write-Ahead Log / Sett
 OWN = [
     ('buffer_pool_size', 'integer', 'postmaster', 'kB', MEMORY, 'Sets the size of the buffer pool, a hard limit.', '262144', 2048, 2**40, None),
     ('memory_limit', 'integer', 'sighup', 'kB', MEMORY, 'Sets the limit of all memory but the buffer pool.', '1048576', 65536, 2**40, None),
+    ('notify_queue_memory', 'integer', 'postmaster', 'kB', MEMORY,
+     'Sets how much memory notifications may take that listeners have not read yet.', '262144', 64, 2**40, None),
     ('undo_memory', 'integer', 'postmaster', 'kB', MEMORY, 'Sets how much of the undo records is kept in memory.', '65536', 4096, 2**40, None),
     ('read_set_memory', 'integer', 'postmaster', 'kB', MEMORY,
      'Sets how much a serializable transaction records of its reads before it joins neighbouring keys into ranges.', '1024', 16, 2**20, None),

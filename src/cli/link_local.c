@@ -21,6 +21,14 @@ static void tell_notices(LocalLink *l, const ShellSink *sink)
     }
 }
 
+static void tell_notifications(LocalLink *l, const ShellSink *sink)
+{
+    SessionNotification n;
+    while (session_next_notification(l->session, &n)) {
+        sink->notification(sink->arg, n.pid, str_from(n.channel), str_from(n.payload));
+    }
+}
+
 static void take_reports(LocalLink *l)
 {
     const char *name, *value;
@@ -154,6 +162,7 @@ static Status run(Link *link, Str text, const ShellSink *sink, Error *err)
         tell_error(l, st, sink);
     }
     tell_notices(l, sink);
+    tell_notifications(l, sink);
     take_reports(l);
     gate = lsn_max(gate, session_gate(l->session));
     /* What was committed must be safe before anybody reads that it was. */

@@ -363,6 +363,13 @@ static Status copy_in(WireLink *l, const ShellSink *sink, Error *err)
                                : send_message(l, 'c', "", 0, err);
 }
 
+static void tell_notification(Str body, const ShellSink *sink)
+{
+    int32_t pid = (int32_t)take_u32(&body);
+    Str channel = take_string(&body);
+    sink->notification(sink->arg, pid, channel, take_string(&body));
+}
+
 static Status take_answer(WireLink *l, char type, Str body, const ShellSink *sink, Error *err)
 {
     Error problem;
@@ -372,6 +379,7 @@ static Status take_answer(WireLink *l, char type, Str body, const ShellSink *sin
     case 'T': st = tell_columns(l, body, sink); break;
     case 'D': st = tell_row(l, body, sink); break;
     case 'C': sink->done(sink->arg, body.p); break;
+    case 'A': tell_notification(body, sink); break;
     case 'G': return copy_in(l, sink, err);
     case 'd': sink->copy_out(sink->arg, body); break;
     case 'E':

@@ -416,6 +416,29 @@ static LineResult on_copy_in(void *arg, Str *out)
     return end ? LINE_END : r;
 }
 
+/* They may come ahead of a result, or with a query of the shell's own. As in psql, they are shown after the user's statement. */
+static void on_notification(void *arg, int32_t pid, Str channel, Str payload)
+{
+    StrBuf *lines = &((Run *)arg)->s->notifications;
+    strbuf_printf(lines, "Asynchronous notification \"%.*s\"", (int)channel.len, channel.p);
+    if (payload.len > 0) {
+        strbuf_printf(lines, " with payload \"%.*s\"", (int)payload.len, payload.p);
+    }
+    strbuf_printf(lines, " received from server process with PID %d.\n", pid);
+}
+
+static void show_notifications(Shell *s)
+{
+    if (s->notifications.len > 0) {
+        fwrite(s->notifications.p, 1, s->notifications.len, s->target.out);
+        fflush(s->target.out);
+    }
+    if (s->notifications.failed) {
+        say_wrong(s, "out of memory: some notifications are not shown");
+    }
+    strbuf_reset(&s->notifications);
+}
+
 /* ---- statements ---- */
 
 static void print_time(FILE *out, int64_t us)
@@ -473,12 +496,15 @@ static void after_run(Run *r, int64_t begin_us, bool is_own)
     if (s->timing && !is_own) {
         print_time(r->out, os_monotonic_us() - begin_us);
     }
+    if (!is_own) {
+        show_notifications(s);
+    }
 }
 
 static bool run_alone(Shell *s, Str text, const Fate *fate)
 {
     static const Fate shown = {0};
-    const ShellSink sink = {NULL, on_columns, on_row, on_done, on_problem, on_copy_out, on_copy_in};
+    const ShellSink sink = {NULL, on_columns, on_row, on_done, on_problem, on_copy_out, on_copy_in, on_notification};
     Run r = {.s = s, .fate = fate != NULL ? fate : &shown, .format = s->format};
     ShellSink own = sink;
     Table values; /* \gexec runs others while it stands */

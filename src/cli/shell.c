@@ -346,6 +346,7 @@ static void shell_init(Shell *s)
     table_init(&s->table, &s->budget);
     strbuf_init(&s->typed, &s->budget);
     strbuf_init(&s->last, &s->budget);
+    strbuf_init(&s->notifications, &s->budget);
     strbuf_init(&s->last_wrong, &s->budget);
     err_clear(&s->last_error);
     variables_init(&s->variables, &s->budget);
@@ -362,6 +363,7 @@ static void shell_done(Shell *s)
     mutex_done(&s->cancelling);
     variables_done(&s->variables);
     strbuf_done(&s->last);
+    strbuf_done(&s->notifications);
     strbuf_done(&s->last_wrong);
     strbuf_done(&s->typed);
     table_done(&s->table);

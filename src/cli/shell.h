@@ -33,6 +33,7 @@ typedef struct ShellSink {
     void (*problem)(void *arg, const char *severity, const Error *e); /* errors and notices */
     void (*copy_out)(void *arg, Str data);
     LineResult (*copy_in)(void *arg, Str *out_line); /* with its line end; abandoned: the COPY fails */
+    void (*notification)(void *arg, int32_t pid, Str channel, Str payload);
 } ShellSink;
 
 typedef struct Link Link;

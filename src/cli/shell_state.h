@@ -55,11 +55,12 @@ typedef struct Shell {
     Table table;
 
     Input *input;
-    StrBuf typed; /* since the last statement ended, for the history */
-    StrBuf last;  /* the statement run last */
-    Str running;  /* text whose error positions count */
-    FILE *copy;   /* \copy: in place of standard input and output */
-    char *line;   /* getline's */
+    StrBuf typed;         /* since the last statement ended, for the history */
+    StrBuf last;          /* the statement run last */
+    StrBuf notifications; /* lines to be shown after the user's statement */
+    Str running;          /* text whose error positions count */
+    FILE *copy;           /* \copy: in place of standard input and output */
+    char *line;           /* getline's */
     size_t line_bytes;
 
     Error last_error; /* for \errverbose; its place is in: */

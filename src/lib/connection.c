@@ -168,7 +168,10 @@ rdb_conn *rdb_connect(rdb_engine *engine, const char *user, const char *database
         const SessionOptions o = {.user = user,
                                   .database = database != NULL ? database : user,
                                   .pid = engine_new_pid(engine->engine),
-                                  .client_address = ""};
+                                  .client_address = "",
+                                  .owner = c,
+                                  .interrupted = conn_interrupted,
+                                  .notified = conn_wake};
         st = session_open(&cx, engine->engine, &o, &c->session);
     }
     tell(&err, error);

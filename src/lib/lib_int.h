@@ -37,6 +37,9 @@ struct rdb_conn {
     Ctx cx; /* for waits on the log, and for errors of our own */
     Error err;
     rdb_error last_error;
+    /* Other threads write these, for rdb_next_notification. */
+    _Atomic uint32_t wake_count;
+    _Atomic uint32_t interrupts;
 };
 
 enum { STMT_TAG_BYTES = 64 };
@@ -91,6 +94,11 @@ static inline Budget *conn_budget(const rdb_conn *c)
 {
     return engine_budget(c->engine->engine);
 }
+
+/* ---- hooks of SessionOptions (notification.c) ---- */
+
+void conn_wake(void *conn);
+void conn_interrupted(void *conn, uint32_t bits);
 
 /* ---- statements (statement.c, run.c) ---- */
 

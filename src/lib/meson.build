@@ -1,5 +1,6 @@
 lib_sources = files(
   'connection.c',
+  'notification.c',
   'row.c',
   'run.c',
   'statement.c',

@@ -59,6 +59,11 @@ void connection_interrupted(void *owner, uint32_t bits)
     connection_poke(owner, (bits & (INTR_TERMINATE | INTR_SHUTDOWN)) != 0 ? SIGNAL_TERMINATE : SIGNAL_INTERRUPT);
 }
 
+void connection_notified(void *owner)
+{
+    connection_poke(owner, SIGNAL_NOTIFY);
+}
+
 static uint32_t take_signals(Connection *c)
 {
     uint64_t keep = ~(uint64_t)UINT32_MAX | OWNED;
@@ -473,6 +478,10 @@ static void take_message(Connection *c, const WireFrame *frame)
 {
     Error *err = &c->worker->err;
     OrderState before = c->order.state;
+    c->only_notified = false;
+    if (UNLIKELY(c->deadline == DEADLINE_IDLE)) { /* the time starts anew even if a notification follows in this turn */
+        connection_set_deadline(c, DEADLINE_NONE, 0);
+    }
     switch (order_message(&c->order, frame->type, err)) {
     case ORDER_HANDLE:
         if (before == ORDER_STARTUP) {
@@ -530,10 +539,26 @@ static bool serve(Connection *c)
     return false;
 }
 
-/* Before it waits for its client: how long it may. Only traffic starts the time anew; a cancel request does not. */
+/*
+ * Notifications for a client that has asked for nothing. They are queued only when all earlier output has left: a stream of ever newer gates
+ * would hold that back, and the socket or the log brings another turn anyway. True: more can be sent at once.
+ */
+static bool send_notifications(Connection *c)
+{
+    if (c->session == NULL || c->work != WORK_NONE || outq_queued_bytes(&c->out) > 0) {
+        return false;
+    }
+    bool more = query_notifications(c, SEND_BYTES);
+    c->only_notified |= outq_queued_bytes(&c->out) > 0;
+    connection_flush(c, true);
+    return more && outq_queued_bytes(&c->out) == 0;
+}
+
+/* Before it waits for its client: how long it may. Only traffic starts the time anew; a cancel request or a notification does not. */
 static void watch_idle(Connection *c, uint32_t bits)
 {
-    if (c->deadline == DEADLINE_IDLE && (bits & (SIGNAL_READ | SIGNAL_WRITE | SIGNAL_DURABLE)) == 0 && is_idle(c)) {
+    bool traffic = (bits & (SIGNAL_READ | SIGNAL_WRITE | SIGNAL_DURABLE)) != 0 && !c->only_notified;
+    if (c->deadline == DEADLINE_IDLE && !traffic && is_idle(c)) {
         return;
     }
     int64_t patience = is_idle(c) ? session_idle_timeout_us(c->session) : 0;
@@ -615,6 +640,7 @@ static bool turn(Connection *c, uint32_t bits)
     }
     if (c->fd >= 0) {
         connection_flush(c, true);
+        more |= send_notifications(c);
     }
     if (c->fd >= 0 && (c->broken || (c->ending && outq_queued_bytes(&c->out) == 0))) {
         connection_close(c);

@@ -209,6 +209,7 @@ static Status open_session(Connection *c)
         .wait_end = worker_wait_end,
         .poll_hook = worker_poll,
         .interrupted = connection_interrupted,
+        .notified = connection_notified,
         .reports_before_undo = true,
     };
     if (c->tls != NULL) {

@@ -39,9 +39,24 @@ void query_tell(Connection *c, bool settings)
     }
 }
 
+bool query_notifications(Connection *c, uint64_t queued_bytes_max)
+{
+    SessionNotification n;
+    while (outq_queued_bytes(&c->out) < queued_bytes_max) {
+        if (c->broken || !session_next_notification(c->session, &n)) {
+            return false;
+        }
+        connection_sent(c, reply_notification(&c->out, session_gate(c->session), (uint32_t)n.pid, str_from(n.channel),
+                                              str_from(n.payload), &c->worker->err));
+    }
+    return true;
+}
+
 static void send_ready(Connection *c)
 {
     query_tell(c, true);
+    /* Clients look for them when the answer is complete, so there is room even behind a result that has filled the queue. */
+    (void)query_notifications(c, 2 * QUEUED_BYTES_MAX);
     connection_sent(c, reply_ready(&c->out, session_gate(c->session), session_status(c->session), &c->worker->err));
     order_event(&c->order, ORDER_READY);
 }

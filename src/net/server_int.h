@@ -62,6 +62,7 @@ enum {
     SIGNAL_DRAIN = 1u << 8,      /* the server stops: when idle, end */
     SIGNAL_DROP = 1u << 9,       /* end at once */
     SIGNAL_INTERRUPT = 1u << 10, /* the session was cancelled or has timed out, and may be parked */
+    SIGNAL_NOTIFY = 1u << 11,    /* the session has notifications */
 };
 
 typedef struct Worker Worker;
@@ -110,14 +111,15 @@ typedef struct Connection {
     int64_t since_us;
     Deadline deadline;
     uint8_t encryption_asked;
-    bool counted;     /* against max_connections */
-    bool unread;      /* there may be bytes to read */
-    bool hung_up;     /* read until the end */
-    bool unwritable;  /* the socket takes no more; SIGNAL_WRITE will come */
-    bool watch_write; /* it is watched for room to write */
-    bool log_pending; /* the log waiter is pending */
-    bool broken;      /* the socket failed, or the stream is out of step: close */
-    bool ending;      /* closes when all is sent */
+    bool counted;       /* against max_connections */
+    bool unread;        /* there may be bytes to read */
+    bool hung_up;       /* read until the end */
+    bool unwritable;    /* the socket takes no more; SIGNAL_WRITE will come */
+    bool watch_write;   /* it is watched for room to write */
+    bool log_pending;   /* the log waiter is pending */
+    bool broken;        /* the socket failed, or the stream is out of step: close */
+    bool ending;        /* closes when all is sent */
+    bool only_notified; /* the last answer has left, and what is being sent are notifications */
     bool draining;
     bool terminated;
     WalWaiter log_waiter;
@@ -273,6 +275,7 @@ MUST_CHECK bool connection_signal(Connection *c, uint32_t generation, uint32_t b
 /* The same, and queues it. */
 void connection_poke(Connection *c, uint32_t bits);
 void connection_interrupted(void *owner, uint32_t bits); /* of SessionOptions */
+void connection_notified(void *owner);                   /* likewise */
 uint64_t connection_key(const Connection *c);
 Connection *connection_of_key(Server *s, uint64_t key, uint32_t *out_generation);
 /* It has hung up while somebody is at work on it. Any thread. */
@@ -322,6 +325,8 @@ bool query_advance(Connection *c);
 void query_interrupted(Connection *c);
 /* Ends what may be running, for a connection that closes. */
 void query_abandon(Connection *c);
+/* Queues notifications while less than so much output is unsent. True: there may be more. */
+bool query_notifications(Connection *c, uint64_t queued_bytes_max);
 /* Notices and changed settings. */
 void query_tell(Connection *c, bool settings);
 

@@ -262,13 +262,14 @@ Status command_run(Session *s, Portal *p)
     case AST_LOCK_STMT: return lock_tables(s, (const AstLockStmt *)tree);
     case AST_CHECKPOINT_STMT: return checkpoint(s);
     case AST_CONSTRAINTS_SET_STMT: return set_constraints(s, (const AstConstraintsSetStmt *)tree);
-    case AST_UNLISTEN_STMT: return ST_OK; /* nobody can listen, so nobody does */
+    case AST_UNLISTEN_STMT: return notify_unlisten(s, ((const AstUnlistenStmt *)tree)->channel);
+    case AST_LISTEN_STMT: return notify_listen(s, ((const AstListenStmt *)tree)->channel);
+    case AST_NOTIFY_STMT:
+        return notify_send(s, ((const AstNotifyStmt *)tree)->channel, ((const AstNotifyStmt *)tree)->payload);
     case AST_DECLARE_CURSOR_STMT: return declare_run(s, (const AstDeclareCursorStmt *)tree, p);
     case AST_DO_STMT: return do_run(s, (const AstDoStmt *)tree, p);
     case AST_FETCH_STMT: return fetch_run(s, (const AstFetchStmt *)tree, p);
     case AST_CLOSE_PORTAL_STMT: return close_run(s, (const AstClosePortalStmt *)tree, p->tag);
-    case AST_LISTEN_STMT:
-    case AST_NOTIFY_STMT:
     case AST_CALL_STMT:
     case AST_UNSUPPORTED: return not_supported(s, tree);
     default: return define(s, p, tree);

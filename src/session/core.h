@@ -170,6 +170,27 @@ void temp_end(Session *s);             /* with the session */
 /* Drops what sessions of a database have left that did not end: before there are others. `admin` is a superuser. */
 STATUS temp_sweep(Ctx *cx, Engine *e, const char *admin, const char *database);
 
+/* ---- LISTEN and NOTIFY (notify.c) ---- */
+
+typedef struct SessionNotify SessionNotify;
+/* All three take effect when the transaction commits. */
+STATUS notify_listen(Session *s, Str channel);
+STATUS notify_unlisten(Session *s, Str channel);          /* p NULL: all */
+STATUS notify_send(Session *s, Str channel, Str payload); /* 22023 */
+/* Calls fn for the channels that the session listens on, oldest first, until it fails. */
+STATUS notify_each_channel(Session *s, Status (*fn)(void *arg, Str channel), void *arg);
+/* Has the transaction run any of the three? */
+bool notify_is_pending(const Session *s);
+typedef struct NotifyMark {
+    size_t n_actions, n_sent;
+} NotifyMark;
+NotifyMark notify_mark(const Session *s);
+void notify_back_to(Session *s, NotifyMark mark);
+/* These two are for sessions that have own->notify. No statement may run between them. 54000: the queue is full. */
+STATUS notify_before_commit(Session *s);
+void notify_end(Session *s, bool committed);
+void notify_done(Session *s); /* with the session */
+
 /* ---- texts that come again (text_cache.c) ---- */
 
 /*
@@ -394,6 +415,7 @@ typedef enum Isolation {
 typedef struct Savepoint {
     char *name;
     TxnSavepoint txn;
+    NotifyMark notify;
     size_t deferred, modes; /* checks of foreign keys that waited then, and SET CONSTRAINTS so far */
 } Savepoint;
 
@@ -541,7 +563,8 @@ typedef struct SessionPrivate {
     TableChanges changes;
     bool automatic; /* it analyses tables by itself, and is in nobody's way */
     TempTables temp;
-    uint32_t own_queries; /* underway: functions in them must not change who we are and what names mean */
+    SessionNotify *notify; /* NULL until it first listens or notifies */
+    uint32_t own_queries;  /* underway: functions in them must not change who we are and what names mean */
 
     Notice *notices, **last_notice, *told; /* `told`: the one given out last */
     uint32_t n_notices;

@@ -354,6 +354,8 @@ static Status open_store(Ctx *cx, Engine *e, bool create)
     TxnHooks hooks = catalog_hooks(e->catalog);
     Status st = txn_open(cx, e->vfs, &e->budget, e->log, &sc, &tc, &hooks, create, &e->txns);
     if (st == ST_OK) {
+        size_t notify = (size_t)server_value(e, SETTING_notify_queue_memory);
+        notify_hub_start(&e->notify, e->txns, notify < most ? notify : most);
         locks_attach(e);
         apply_settings(e);
     }
@@ -444,6 +446,7 @@ Status engine_open(const EngineOptions *o, Error *err, Engine **out_engine)
     atomic_init(&e->type_changes, 1);
     mutex_init(&e->reload_mutex, RANK_SERVER);
     sessions_init(e);
+    notify_hub_init(&e->notify, &e->budget);
     table_counts_init(e);
     arena_init(&arena, &e->budget, LOGIN_ARENA_BYTES);
     ctx_init(&cx, err, &e->budget, &arena);
@@ -489,6 +492,7 @@ void engine_close(Engine *e, bool checkpoint)
         vfs_free(e->vfs);
     }
     sessions_done(e);
+    notify_hub_done(&e->notify);
     table_counts_done(e);
     mutex_done(&e->reload_mutex);
     budget_done(&e->budget);

@@ -27,6 +27,21 @@ typedef struct DatabaseCounts {
     uint64_t counts[COUNT_KINDS];
 } DatabaseCounts;
 
+/* What the notification queues of all databases share (notify_queue.c). */
+typedef struct NotifyHub {
+    Budget *budget;
+    size_t limit_bytes;
+    Budget room; /* counts committed notifications against the limit; their memory is `budget`'s */
+    _Atomic uint64_t next_serial;
+    _Atomic int64_t next_warning_us;
+    Mutex mutex;      /* guards the two maps */
+    U64Map queues;    /* database -> NotifyQueue */
+    U64Map listeners; /* pid -> NotifyListener */
+} NotifyHub;
+void notify_hub_init(NotifyHub *hub, Budget *budget);
+void notify_hub_start(NotifyHub *hub, TxnSystem *txns, size_t limit_bytes); /* before the first session */
+void notify_hub_done(NotifyHub *hub);
+
 struct Engine {
     Budget budget; /* memory_limit and, beside it, the buffer pool */
     Log *log;
@@ -67,6 +82,8 @@ struct Engine {
 
     Mutex tables_mutex; /* guards `tables` */
     U64Map tables;      /* database and relation -> TableCounts (table_counts.c) */
+
+    NotifyHub notify;
 
     /* auto_analyze.c */
     OsThread *analyze_thread;

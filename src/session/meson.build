@@ -54,6 +54,8 @@ session_sources = files(
   'maintain.c',
   'names.c',
   'notice.c',
+  'notify.c',
+  'notify_queue.c',
   'portal.c',
   'prepare.c',
   'query.c',

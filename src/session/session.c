@@ -373,7 +373,8 @@ void session_close(Session *s)
     block_abort(s, NULL);
     temp_end(s);
     txn_forget_home(&own->last_txn); /* its advisory locks are free before it is seen to have gone */
-    sessions_remove(e, s);           /* by now: who no longer sees it in a database may copy or drop that */
+    notify_done(s);
+    sessions_remove(e, s); /* by now: who no longer sees it in a database may copy or drop that */
     drop_text(s);
     session_close_statement(s, "");
     statements_drop_all(s);

@@ -44,6 +44,8 @@ typedef struct SessionOptions {
      * block nor call the session; never called after session_close has returned. NULL = nothing.
      */
     void (*interrupted)(void *owner, uint32_t bits);
+    /* Told, under the same rules, when a notification comes for a session that had none waiting. NULL = nothing. */
+    void (*notified)(void *owner);
     bool reports_before_undo; /* see session_undo_is_due */
 } SessionOptions;
 
@@ -187,6 +189,19 @@ bool portal_is_copy_to(const Portal *p, bool *out_binary, uint32_t *out_columns)
 STATUS portal_copy_data(Portal *p, const char *data, size_t len);
 STATUS portal_copy_end(Portal *p, const char *failure);
 STATUS portal_copy_next(Portal *p, Str *out_data);
+
+/* What NOTIFY has sent on a channel that the session listens on. The sizes include the zero byte. */
+enum { NOTIFY_CHANNEL_BYTES = 64, NOTIFY_PAYLOAD_BYTES = 8000 };
+typedef struct SessionNotification {
+    int32_t pid; /* of the sender */
+    char channel[NOTIFY_CHANNEL_BYTES];
+    char payload[NOTIFY_PAYLOAD_BYTES];
+} SessionNotification;
+/*
+ * The oldest one; it raises session_gate. False: there is none, or the session is in a transaction. Ask after each batch and after
+ * SessionOptions.notified, until there is no more.
+ */
+bool session_next_notification(Session *s, SessionNotification *out_notification);
 
 /* Notices of the last call, oldest first. */
 typedef struct SessionNotice {

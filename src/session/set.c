@@ -374,6 +374,7 @@ static Status discard_all(Session *s)
     facts_from_settings(s);
     session_close_statement(s, "");
     statements_drop_all(s);
+    TRY(notify_unlisten(s, (Str){0}));
     discard_sequences(s);
     return ST_OK;
 }

@@ -4,6 +4,7 @@
 #include <stdio.h>
 
 #include "session/core.h"
+#include "session/notify_queue.h"
 #include "session/settings_int.h"
 
 static Status sys_setting(void *arg, Ctx *cx, Str name, StrBuf *out, bool *out_found)
@@ -293,6 +294,21 @@ static Status sys_signal(void *arg, Ctx *cx, int32_t pid, bool terminate, int64_
     return interrupts_signal(arg, pid, terminate, wait_ms, out_done);
 }
 
+static Status sys_notify(void *arg, Str channel, Str payload)
+{
+    return notify_send(arg, channel, payload);
+}
+
+static Status sys_channels(void *arg, Status (*fn)(void *fn_arg, Str channel), void *fn_arg)
+{
+    return notify_each_channel(arg, fn, fn_arg);
+}
+
+static double sys_notify_usage(void *arg)
+{
+    return notify_hub_usage(&((Session *)arg)->engine->notify);
+}
+
 static Status sys_reload(void *arg, Ctx *cx)
 {
     Session *s = arg;
@@ -328,6 +344,9 @@ void sys_init(Session *s)
                           .activity = sys_activity,
                           .counts = sys_counts,
                           .table = sys_table,
+                          .notify = sys_notify,
+                          .channels = sys_channels,
+                          .notify_usage = sys_notify_usage,
                           .statements = sys_statements,
                           .cursors = sys_cursors,
                           .signal = sys_signal,

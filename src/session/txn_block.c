@@ -109,11 +109,14 @@ static void settings_back_to(Session *s, uint32_t level)
     }
 }
 
-static void ended(Session *s)
+static void ended(Session *s, bool committed)
 {
     Block *b = &s->own->block;
     forget_savepoints(s, 0);
     references_end(s);
+    if (UNLIKELY(s->own->notify != NULL)) {
+        notify_end(s, committed);
+    }
     b->begun = b->defined = b->types_changed = false;
     b->statements = 0;
     b->serial++;
@@ -145,7 +148,7 @@ static void roll_back(Session *s)
         source_cache_clear(s);
         s->own->names_are_old = true; /* schemas of the path may be back, or gone */
     }
-    ended(s);
+    ended(s, false);
 }
 
 void block_abort(Session *s, const Portal *keep)
@@ -163,6 +166,7 @@ Status block_commit(Session *s, const Portal *keep)
     held = held == ST_OK && s->own->references.deferred.n > 0 ? references_settle_deferred(s) : held;
     held = held == ST_OK ? portals_hold(s) : held;
     held = held == ST_OK ? temp_before_commit(s) : held;
+    held = held == ST_OK && UNLIKELY(own->notify != NULL) ? notify_before_commit(s) : held;
     if (held != ST_OK) {
         block_abort(s, keep);
         return held;
@@ -200,7 +204,7 @@ Status block_commit(Session *s, const Portal *keep)
     if (b->defined) {
         atomic_fetch_add_explicit(&s->engine->definitions, 1, memory_order_release);
     }
-    ended(s);
+    ended(s, true);
     b->state = BLOCK_NONE;
     return ST_OK;
 }
@@ -427,6 +431,7 @@ static Status savepoint(Session *s, Str name)
     Status st = block_need(s);
     if (st == ST_OK) {
         txn_savepoint(s->txn, &sp.txn);
+        sp.notify = notify_mark(s);
         sp.deferred = s->own->references.deferred.n;
         sp.modes = s->own->references.modes.n;
         st = VEC_PUSH(&b->savepoints, sp) ? ST_OK : ctx_nomem(&s->cx, sizeof sp);
@@ -476,6 +481,7 @@ static Status rollback_to(Session *s, Str name, const Portal *p)
     catalog_rolled_back(&s->view);
     table_changes_back(s);
     references_back_to(s, (uint32_t)at + 1);
+    notify_back_to(s, b->savepoints.v[at].notify);
     s->own->path_serial += b->types_changed;
     if (b->defined) {
         source_cache_clear(s);

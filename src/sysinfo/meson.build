@@ -6,6 +6,7 @@ sysinfo_sources = files(
   'function.c',
   'hba.c',
   'names.c',
+  'notify.c',
   'privilege.c',
   'random.c',
   'register.c',

@@ -95,6 +95,10 @@ typedef struct SysSession {
     /* Of this session alone. */
     Status (*statements)(void *arg, Ctx *cx, Status (*fn)(void *fn_arg, const SysStatement *st), void *fn_arg);
     Status (*cursors)(void *arg, Ctx *cx, Status (*fn)(void *fn_arg, const SysCursor *c), void *fn_arg);
+    /* pg_notify, pg_listening_channels, pg_notification_queue_usage. */
+    Status (*notify)(void *arg, Str channel, Str payload);
+    Status (*channels)(void *arg, Status (*fn)(void *fn_arg, Str channel), void *fn_arg);
+    double (*notify_usage)(void *arg);
     /* pg_cancel_backend (false), pg_terminate_backend (true). 42501 unless allowed. With wait_ms > 0 it is done once the session has ended. */
     Status (*signal)(void *arg, Ctx *cx, int32_t pid, bool terminate, int64_t wait_ms, bool *out_done);
     Status (*reload)(void *arg, Ctx *cx);

@@ -402,7 +402,7 @@ static uint64_t commit_point(Txn *t, WalSpace *out_space)
     h->commit_lsn = out_space->end.v;
     /* seq_cst: before the ender asks who waits (lock_wait_txn); a reader that sees it sees commit_lsn. */
     atomic_store_explicit(&h->commit_ts, mine, memory_order_seq_cst);
-    if (ts->commit_hook != NULL) {
+    if (t->note != NULL) {
         ts->commit_hook(t->note, mine, out_space->end);
     }
     atomic_store_explicit(&ts->published, mine, memory_order_seq_cst);
@@ -458,6 +458,8 @@ Lsn txn_commit_finish(Ctx *cx, Txn *t)
         atomic_fetch_add_explicit(&ts->commits, 1, memory_order_relaxed);
         leave(t);
         gate = space.end;
+    } else if (t->note != NULL) {
+        ts->commit_hook(t->note, 0, gate);
     }
     go_home(t);
     return lsn_le(gate, wal_durable(ts->store)) ? LSN_NONE : gate;
@@ -563,6 +565,17 @@ Ts txn_snapshot_ts(const Txn *t)
 TxnIsolation txn_isolation(const Txn *t)
 {
     return t->isolation;
+}
+
+void txn_set_commit_hook(TxnSystem *ts, TxnCommitHook *hook)
+{
+    ts->commit_hook = hook;
+}
+
+void txn_set_commit_note(Txn *t, void *note)
+{
+    ASSERT(t->ts->commit_hook != NULL);
+    t->note = note;
 }
 
 void txn_raise_gate(Txn *t, Lsn lsn)

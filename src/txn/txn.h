@@ -150,6 +150,15 @@ Status txn_abort(Ctx *cx, Txn *t);
 STATUS txn_commit_begin(Ctx *cx, Txn *t); /* everything that can fail */
 Lsn txn_commit_finish(Ctx *cx, Txn *t);   /* cannot fail, frees t */
 
+/*
+ * Called at the commit point of each transaction that has a note, while it still holds its locks. For one that has written, that is under
+ * the commit lock, so in commit order, before any snapshot can see the commit, and `gate` is the end of its record. For others commit_ts is 0
+ * and `gate` is txn_gate. The hook must not wait, allocate or fail. It is set once, before any transaction has a note.
+ */
+typedef void TxnCommitHook(void *note, uint64_t commit_ts, Lsn gate);
+void txn_set_commit_hook(TxnSystem *ts, TxnCommitHook *hook);
+void txn_set_commit_note(Txn *t, void *note);
+
 typedef struct TxnSavepoint {
     uint64_t undo;    /* newest undo record */
     size_t n_pending; /* pending frees so far */

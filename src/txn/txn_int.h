@@ -426,11 +426,7 @@ struct TxnSystem {
     _Atomic uint64_t published;     /* newest commit timestamp */
     Mutex serial_mutex;             /* RANK_VALIDATION: changes of newest_serial */
     _Atomic(UndoPtr) newest_serial; /* header of the newest commit that was validated */
-    /*
-     * For models in tests: called with each writer's commit under commit_lock, before its timestamp is published: in commit
-     * order, and ahead of every snapshot that sees the commit. `note` is the transaction's. Stores only. Set before the first commit.
-     */
-    void (*commit_hook)(void *note, uint64_t commit_ts, Lsn end);
+    TxnCommitHook *commit_hook;
     SpinLock marks_lock; /* RANK_VERSION_TABLE: the two lists below */
     PageVersions *marks;
     struct PageCarried *carried; /* a ring of the pages with carried locks */

@@ -426,6 +426,13 @@ bool session_next_report(Session *s, const char **out_name, const char **out_val
     return s->reports > 0 && s->reports-- > 0;
 }
 
+bool session_next_notification(Session *s, SessionNotification *out)
+{
+    (void)s;
+    (void)out;
+    return false;
+}
+
 bool session_next_notice(Session *s, SessionNotice *out)
 {
     if (!s->notice) {
