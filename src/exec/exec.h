@@ -33,10 +33,10 @@ typedef struct ExecReferences {
     void *arg;
     Status (*changed)(void *arg, const CatRelation *rel, const HeapValue *old_row, const HeapValue *new_row);
     /*
-     * A unique index that is not immediate has several entries with this key, of rows dead or alive: exec_check_repeated decides when its
+     * In a unique index that is not immediate, another row than the new one at `tid` may have its key: exec_check_repeated decides when its
      * constraint is due.
      */
-    Status (*repeated)(void *arg, const CatRelation *rel, unsigned index, BTreeBytes key);
+    Status (*repeated)(void *arg, const CatRelation *rel, unsigned index, BTreeBytes key, Tid tid);
 } ExecReferences;
 
 /* What an execution is given; copied. What it points to lives as long as the run. */

@@ -15,7 +15,7 @@
  */
 STATUS exec_build_index(const ExecEnv *env, const CatRelation *table, uint32_t index);
 
-/* 23505 if two rows, committed or own, have the key; waits for transactions that decide. */
-STATUS exec_check_repeated(const ExecEnv *env, const CatRelation *table, uint32_t index, BTreeBytes key);
+/* 23505 if the own row at `tid` is still there and another, committed or own, has its key; waits for transactions that decide. */
+STATUS exec_check_repeated(const ExecEnv *env, const CatRelation *table, uint32_t index, BTreeBytes key, Tid tid);
 
 #endif

@@ -203,14 +203,13 @@ STATUS write_key(Writer *w, unsigned index, const HeapValue *row, BTreeBytes *ou
 }
 
 /* The entry is there already: of two transactions that insert the same key at least one sees both entries. */
-static STATUS look_for_others(Writer *w, unsigned index, BTreeBytes key)
+static STATUS look_for_others(Writer *w, unsigned index, BTreeBytes key, Tid tid)
 {
     const ExecReferences *r = w->env->references;
-    Tid tids[2];
-    bool more = false;
-    BTreeBatch b = {.tids = tids, .max = ARRAY_LEN(tids)};
-    Status st = btree_lookup(&w->cx, w->rel->indexes[index].tree, key, &b, &more);
-    return st == ST_OK && (b.n > 1 || more) ? r->repeated(r->arg, w->rel, index, key) : st;
+    bool contested = false;
+    Status st =
+        txn_index_contested(&w->cx, w->env->txn, w->rel->indexes[index].tree, w->rel->table, key, tid, &contested);
+    return st == ST_OK && contested ? r->repeated(r->arg, w->rel, index, key, tid) : st;
 }
 
 STATUS write_entry(Writer *w, unsigned index, const HeapValue *row, Tid tid)
@@ -229,7 +228,7 @@ STATUS write_entry(Writer *w, unsigned index, const HeapValue *row, Tid tid)
     if (st == ST_DEADLOCK_DETECTED || st == ST_LOCK_NOT_AVAILABLE) {
         txn_wait_context(&w->cx, "inserting index", tid, x->name);
     }
-    return st == ST_OK && later ? look_for_others(w, index, key) : st;
+    return st == ST_OK && later ? look_for_others(w, index, key, tid) : st;
 }
 
 /* With `others` only in the indexes that write_runs leaves. */
@@ -300,12 +299,12 @@ static STATUS refuse_repeated(Writer *w, uint32_t index, Tid tid)
     return st == ST_OK ? write_unique_error(w, index, found ? row : NULL) : st;
 }
 
-STATUS exec_check_repeated(const ExecEnv *env, const CatRelation *table, uint32_t index, BTreeBytes key)
+STATUS exec_check_repeated(const ExecEnv *env, const CatRelation *table, uint32_t index, BTreeBytes key, Tid tid)
 {
-    Tid tid;
+    bool repeated = false;
     Writer w;
-    Status st = txn_index_repeated(env->cx, env->txn, table->indexes[index].tree, table->table, key, &tid);
-    if (st != ST_OK || tid.v == 0) {
+    Status st = txn_index_repeated(env->cx, env->txn, table->indexes[index].tree, table->table, key, tid, &repeated);
+    if (st != ST_OK || !repeated) {
         return st;
     }
     st = write_open(&w, env, env->cx->budget, env->cx->arena, table);

@@ -20,6 +20,7 @@
 #include "base/map.h"
 #include "base/try.h"
 #include "parse/scan.h"
+#include "session/check_queue.h"
 #include "session/engine_int.h"
 #include "session/session_int.h"
 #include "txn/foreign_key.h"
@@ -120,29 +121,30 @@ void source_release(Session *s, Source *source); /* NULL is allowed */
 
 /* ---- foreign keys, and unique ones that can wait (references.c) ---- */
 
-typedef struct RefEvent {
-    Oid constraint, child, parent;
-    /* '\0': a child row's key is yet to be found; 'u': a unique key is there twice (`entry`); else what to do for the parent's */
-    char action;
-    uint16_t n;           /* columns of the key */
-    HeapValue *key, *now; /* `now`: the parent's new key, of an UPDATE */
-    BTreeBytes entry;     /* key of an index */
-    uint32_t settled;     /* a deferred one by SET CONSTRAINTS, when there were so many savepoints; 0 = it waits */
-} RefEvent;
-
-typedef struct ReferenceMode {
-    Oid constraint; /* 0 = all */
-    bool deferred;
-} ReferenceMode;
 typedef struct References {
     ExecReferences hooks;
-    VEC(RefEvent) events;   /* of the statement that runs; with `arena` */
-    VEC(RefEvent) deferred; /* to COMMIT */
-    Arena arena, deferred_arena;
+    CheckQueue events; /* of the statement that runs */
     bool working;
-    U64Map constraints;       /* statements by constraint */
-    VEC(ReferenceMode) modes; /* SET CONSTRAINTS in this transaction, oldest first */
+    U64Map constraints; /* statements by constraint */
 } References;
+
+/* What waits for COMMIT, and what SET CONSTRAINTS has said in this transaction (deferred.c). */
+typedef struct DeferredState DeferredState;
+typedef struct Deferred {
+    CheckQueue events;
+    VEC(DeferredState) states; /* current ones, and those that savepoints may return to */
+    U64Map current;            /* constraint -> index in `states` */
+    uint64_t clock;            /* counts the modes that were set */
+} Deferred;
+typedef struct DeferredMark {
+    uint64_t events_end;
+    size_t n_states;
+} DeferredMark;
+void deferred_init(Session *s);
+void deferred_done(Session *s);
+STATUS deferred_add(Session *s, const RefEvent *e);
+DeferredMark deferred_mark(const Session *s);
+void deferred_back_to(Session *s, DeferredMark mark);
 
 void references_init(Session *s);
 void references_done(Session *s);
@@ -151,13 +153,16 @@ Status references_changed(void *arg, const CatRelation *rel, const HeapValue *ol
 /* Is the constraint due at COMMIT, as things are set in this transaction? */
 bool references_are_deferred(Session *s, const CatConstraint *c);
 /* unique_keys.c */
-STATUS references_settle_repeated(Session *s, const CatRelation *rel, const CatConstraint *c, BTreeBytes key);
-Status references_repeated(void *arg, const CatRelation *rel, unsigned index, BTreeBytes key);
+STATUS references_settle_repeated(Session *s, const CatRelation *rel, const CatConstraint *c, const RefEvent *e);
+Status references_repeated(void *arg, const CatRelation *rel, unsigned index, BTreeBytes key, Tid tid);
+/* Queues a copy of the event, for the end of the statement or for COMMIT. */
+STATUS references_add_event(Session *s, bool deferred, const RefEvent *e);
+STATUS references_settle_event(Session *s, const RefEvent *e);
 /* After a statement: what it left to do for foreign and unique keys. 23503, 23505. */
 STATUS references_settle(Session *s);
 STATUS references_settle_deferred(Session *s); /* before a commit */
-/* After a rollback to the savepoint of this number, from 1. */
-void references_back_to(Session *s, uint32_t level);
+/* After a rollback to a savepoint. */
+void references_back_to(Session *s, DeferredMark mark);
 void references_end(Session *s);
 STATUS references_set_mode(Session *s, const AstConstraintsSetStmt *stmt);
 
@@ -416,7 +421,7 @@ typedef struct Savepoint {
     char *name;
     TxnSavepoint txn;
     NotifyMark notify;
-    size_t deferred, modes; /* checks of foreign keys that waited then, and SET CONSTRAINTS so far */
+    DeferredMark deferred;
 } Savepoint;
 
 typedef struct Block {
@@ -557,6 +562,7 @@ typedef struct SessionPrivate {
     uint64_t cached_definitions; /* Engine.definitions when the first of them was made */
 
     References references;
+    Deferred deferred;
     Oid refreshed;        /* the materialized view that session_refresh is at work on, 0 = none; */
     bool defining;        /* ddl_run is underway */
     bool refreshes_query; /* FROM reads its query */

@@ -5,7 +5,7 @@
  * references; a referenced row that changes or goes asks whether anybody references it. That is nearly always the end of it. What is left
  * becomes an event, done by SQL statements when the statement has ended (or, deferred, at COMMIT): a key that was not there may be by then, and
  * actions such as CASCADE change rows, which makes events in turn. Deferrable unique keys make events too
- * (unique_keys.c).
+ * (unique_keys.c). Deferred events wait in deferred.c.
  *
  * F1  A row that is referenced by a committed row exists: who writes the referencing one holds KEY SHARE on the referenced one until its end,
  *     which conflicts with deleting it and with changing its key.
@@ -13,12 +13,6 @@
  */
 #include "os/thread.h"
 #include "session/core.h"
-
-/*
- * A deferred constraint locks the referenced row only when it is checked. Once so many events wait, rows that are there are locked at once
- * instead, so that a bulk load needs no memory for them.
- */
-enum { DEFERRED_UNCHECKED_MAX = 10000 };
 
 typedef enum RefQuery {
     REF_PARENT_OF_CHILD, /* is there a row with this key? Asked with the child's values, and with those that the parent had */
@@ -45,11 +39,9 @@ void references_init(Session *s)
 {
     References *r = &s->own->references;
     r->hooks = (ExecReferences){.arg = s, .changed = references_changed, .repeated = references_repeated};
-    arena_init(&r->arena, &s->budget, 1024);
-    arena_init(&r->deferred_arena, &s->budget, 1024);
-    r->events.budget = r->deferred.budget = &s->budget;
+    check_queue_init(&r->events, &s->budget);
     u64map_init(&r->constraints, &s->budget);
-    r->modes.budget = &s->budget;
+    deferred_init(s);
 }
 
 static void release_sources(Session *s, struct RefConstraint *c)
@@ -78,58 +70,25 @@ void references_done(Session *s)
     References *r = &s->own->references;
     references_clear(s);
     u64map_done(&r->constraints);
-    VEC_DONE(&r->modes);
-    VEC_DONE(&r->events);
-    VEC_DONE(&r->deferred);
-    arena_done(&r->arena);
-    arena_done(&r->deferred_arena);
+    check_queue_done(&r->events);
+    deferred_done(s);
 }
 
 static void forget_events(References *r)
 {
-    r->events.n = 0;
+    check_queue_cut(&r->events, 0);
     r->working = false;
-    arena_reset(&r->arena);
 }
 
-static void cut_deferred(References *r, size_t n)
+void references_back_to(Session *s, DeferredMark mark)
 {
-    forget_events(r);
-    r->deferred.n = n < r->deferred.n ? n : r->deferred.n;
-    if (r->deferred.n == 0) {
-        arena_reset(&r->deferred_arena);
-    }
-}
-
-void references_back_to(Session *s, uint32_t level)
-{
-    References *r = &s->own->references;
-    const Savepoint *sp = &s->own->block.savepoints.v[level - 1];
-    r->modes.n = sp->modes < r->modes.n ? sp->modes : r->modes.n;
-    cut_deferred(r, sp->deferred);
-    for (size_t i = 0; i < r->deferred.n; i++) { /* what satisfied them may be gone */
-        RefEvent *e = &r->deferred.v[i];
-        e->settled = e->settled >= level ? 0 : e->settled;
-    }
+    forget_events(&s->own->references);
+    deferred_back_to(s, mark);
 }
 
 void references_end(Session *s)
 {
-    References *r = &s->own->references;
-    r->modes.n = 0;
-    cut_deferred(r, 0);
-}
-
-/* The last SET CONSTRAINTS that was about it decides. */
-bool references_are_deferred(Session *s, const CatConstraint *c)
-{
-    const References *r = &s->own->references;
-    for (size_t i = r->modes.n; i-- > 0 && c->deferrable;) {
-        if (r->modes.v[i].constraint == 0 || r->modes.v[i].constraint == c->oid) {
-            return r->modes.v[i].deferred;
-        }
-    }
-    return c->deferrable && c->deferred;
+    references_back_to(s, (DeferredMark){0});
 }
 
 /* ---- keys ---- */
@@ -196,46 +155,18 @@ static Status index_key(Session *s, const CatIndex *x, const int16_t *attnums, u
 
 /* ---- events ---- */
 
-static Status copy_key(Session *s, Arena *a, const HeapValue *key, uint16_t n, HeapValue **out)
+Status references_add_event(Session *s, bool deferred, const RefEvent *e)
 {
-    *out = ARENA_ARRAY(a, HeapValue, n);
-    if (*out == NULL) {
-        return ctx_nomem(&s->cx, n * sizeof **out);
-    }
-    memcpy(*out, key, n * sizeof *key);
-    return ST_OK;
-}
-
-/* Long strings of the values lie elsewhere until now. */
-static Status keep_strings(Session *s, Arena *a, const CatRelation *rel, const int16_t *attnums, uint16_t n,
-                           HeapValue *key)
-{
-    for (uint16_t i = 0; i < n; i++) {
-        bool string = rel->columns[attnums[i] - 1].value_type.phys == P_STR;
-        if (string && key[i].state == HEAP_PRESENT && key[i].view.len > HEAP_VIEW_INLINE) {
-            const char *p = arena_copy(a, key[i].view.ptr, key[i].view.len);
-            if (p == NULL) {
-                return ctx_nomem(&s->cx, key[i].view.len);
-            }
-            key[i].view.ptr = p;
-        }
-    }
-    return ST_OK;
+    return deferred ? deferred_add(s, e) : check_queue_add(s, &s->own->references.events, e);
 }
 
 /* rel and attnums say what the keys' values are. */
 static Status add_event(Session *s, bool deferred, RefEvent e, const CatRelation *rel, const int16_t *attnums)
 {
-    References *r = &s->own->references;
-    Arena *a = deferred ? &r->deferred_arena : &r->arena;
-    TRY(copy_key(s, a, e.key, e.n, &e.key));
-    TRY(keep_strings(s, a, rel, attnums, e.n, e.key));
-    if (e.now != NULL) {
-        TRY(copy_key(s, a, e.now, e.n, &e.now));
-        TRY(keep_strings(s, a, rel, attnums, e.n, e.now));
+    for (uint16_t i = 0; i < e.n; i++) {
+        e.strings |= (uint32_t)(rel->columns[attnums[i] - 1].value_type.phys == P_STR) << i;
     }
-    bool added = deferred ? VEC_PUSH(&r->deferred, e) : VEC_PUSH(&r->events, e);
-    return added ? ST_OK : ctx_nomem(&s->cx, sizeof e);
+    return references_add_event(s, deferred, &e);
 }
 
 /* ---- errors ---- */
@@ -360,7 +291,7 @@ static Status child_written(Session *s, const CatRelation *rel, const CatConstra
         return ST_OK;
     }
     const bool deferred = references_are_deferred(s, c);
-    if (!deferred || s->own->references.deferred.n >= DEFERRED_UNCHECKED_MAX) {
+    if (!deferred) { /* otherwise the referenced row is locked only when the constraint is checked */
         TRY(find_parent(s, rel, c, key, &found));
     }
     return found ? ST_OK : add_event(s, deferred, e, rel, c->keys);
@@ -476,7 +407,7 @@ Status references_changed(void *arg, const CatRelation *rel, const HeapValue *ol
     Session *s = arg;
     ArenaMark mark = arena_mark(s->cx.arena);
     Status st = changed(s, rel, old_row, new_row);
-    arena_rewind(s->cx.arena, mark); /* events have arenas of their own */
+    arena_rewind(s->cx.arena, mark); /* events are copied */
     return st;
 }
 
@@ -729,9 +660,7 @@ static Status settle_child(const RefWork *w)
         TRY(query(w, REF_CHILD_OWN, &any));
         return any ? mixed_nulls(w->s, w->child, w->c) : ST_OK;
     }
-    ArenaMark mark = arena_mark(w->s->cx.arena);
     TRY(find_parent(w->s, w->child, w->c, w->e->key, &any));
-    arena_rewind(w->s->cx.arena, mark);
     TRY(any ? ST_OK : query(w, REF_PARENT_OF_CHILD, &any));
     if (!any) {
         TRY(query(w, REF_CHILD_OWN, &any));
@@ -758,7 +687,7 @@ static Status settle(const RefWork *w)
     bool unused;
     switch (w->e->action) {
     case '\0': return settle_child(w);
-    case 'u': return references_settle_repeated(w->s, w->child, w->c, w->e->entry);
+    case 'u': return references_settle_repeated(w->s, w->child, w->c, w->e);
     case 'r': return refuse_if_referenced(w, false);
     case 'c': return query(w, w->e->now != NULL ? REF_UPDATE : REF_DELETE, &unused);
     case 'n': return query(w, REF_SET_NULL, &unused);
@@ -769,11 +698,10 @@ static Status settle(const RefWork *w)
     }
 }
 
-/* The tables are locked before their names are read. *out_keep: the constraint is deferred, and `late` says that this matters. */
-static Status settle_event(Session *s, const RefEvent *e, bool late, bool *out_keep)
+/* The tables are locked before their names are read. */
+static Status settle_event(Session *s, const RefEvent *e)
 {
     CatRelation *child, *parent;
-    *out_keep = false;
     Status st = catalog_open_oid(&s->cx, &s->view, e->child, LOCK_ROW_SHARE, &child);
     if (st != ST_OK) {
         return st == ST_UNDEFINED_TABLE ? ST_OK : st; /* dropped since */
@@ -781,8 +709,7 @@ static Status settle_event(Session *s, const RefEvent *e, bool late, bool *out_k
     st = catalog_open_oid(&s->cx, &s->view, e->parent, LOCK_ROW_SHARE, &parent);
     if (st == ST_OK) {
         const RefWork w = {s, e, child, parent, constraint_of(child, e->constraint)};
-        *out_keep = w.c != NULL && late && references_are_deferred(s, w.c);
-        st = w.c != NULL && !*out_keep ? settle(&w) : ST_OK;
+        st = w.c != NULL ? settle(&w) : ST_OK;
         catalog_release(parent);
     } else if (st == ST_UNDEFINED_TABLE) {
         st = ST_OK;
@@ -791,16 +718,23 @@ static Status settle_event(Session *s, const RefEvent *e, bool late, bool *out_k
     return st;
 }
 
+Status references_settle_event(Session *s, const RefEvent *e)
+{
+    ArenaMark mark = arena_mark(s->cx.arena);
+    Status st = settle_event(s, e);
+    arena_rewind(s->cx.arena, mark); /* there may be millions */
+    return st;
+}
+
 /* Events that come from events are at the end of the list. */
 static Status settle_all(Session *s)
 {
     References *r = &s->own->references;
     r->working = true;
-    for (size_t i = 0; i < r->events.n; i++) {
-        const RefEvent e = r->events.v[i];
-        bool keep;
-        TRY(ctx_poll(&s->cx));
-        TRY(settle_event(s, &e, false, &keep));
+    for (uint64_t at = 0; at < check_queue_end(&r->events);) {
+        RefEvent e;
+        TRY(check_queue_read(s, &r->events, &at, &e));
+        TRY(references_settle_event(s, &e));
     }
     forget_events(r);
     return ST_OK;
@@ -809,111 +743,5 @@ static Status settle_all(Session *s)
 Status references_settle(Session *s)
 {
     References *r = &s->own->references;
-    return r->events.n == 0 || r->working ? ST_OK : settle_all(s);
-}
-
-/*
- * Deferred ones, in the order in which they came; for SET CONSTRAINTS those that are immediate now. While there are savepoints all are kept: after a
- * rollback those that were settled wait again.
- */
-static Status settle_deferred(Session *s, bool all)
-{
-    References *r = &s->own->references;
-    uint32_t level = all ? 0 : (uint32_t)s->own->block.savepoints.n;
-    size_t kept = 0;
-    for (size_t i = 0; i < r->deferred.n; i++) {
-        RefEvent e = r->deferred.v[i];
-        bool keep = false;
-        if (e.settled == 0) {
-            TRY(settle_event(s, &e, !all, &keep));
-            TRY(references_settle(s));
-            e.settled = keep ? 0 : level;
-        }
-        if (keep || level > 0) {
-            r->deferred.v[kept++] = e;
-        }
-    }
-    cut_deferred(r, kept);
-    return ST_OK;
-}
-
-static bool is_of(const RefEvent *e, Oid table)
-{
-    return (e->action == '\0' || e->action == 'u' ? e->child : e->parent) == table;
-}
-
-bool references_wait(Session *s, Oid table)
-{
-    const References *r = &s->own->references;
-    for (size_t i = 0; i < r->events.n; i++) {
-        if (is_of(&r->events.v[i], table)) {
-            return true;
-        }
-    }
-    for (size_t i = 0; i < r->deferred.n; i++) {
-        if (r->deferred.v[i].settled == 0 && is_of(&r->deferred.v[i], table)) {
-            return true;
-        }
-    }
-    return false;
-}
-
-Status references_settle_deferred(Session *s)
-{
-    return settle_deferred(s, true);
-}
-
-/* ---- SET CONSTRAINTS ---- */
-
-/* Those of this name in the schema. */
-static Status set_mode_in(Session *s, Oid schema, Str name, bool deferred, bool *out_found)
-{
-    CatRowSet rows;
-    HeapValue key[2] = {cat_str(name), cat_oid(schema)};
-    TRY(cat_find(&s->cx, &s->view, pg_constraint_conname_nsp_index, key, 2, &rows));
-    *out_found = rows.n > 0;
-    for (uint32_t i = 0; i < rows.n; i++) {
-        const HeapValue *r = rows.rows[i].values;
-        ReferenceMode m = {cat_get_oid(&r[pg_constraint_oid]), deferred};
-        if (r[pg_constraint_condeferrable].u8 == 0 && deferred) {
-            return err_set(&s->error, ST_WRONG_OBJECT_TYPE, "constraint \"%s\" is not deferrable", name.p);
-        }
-        if (!VEC_PUSH(&s->own->references.modes, m)) {
-            return ctx_nomem(&s->cx, sizeof m);
-        }
-    }
-    return ST_OK;
-}
-
-/* Without a schema the first one of the search path that has such a constraint. */
-static Status find_constraints(Session *s, const AstRangeVar *rv, bool deferred)
-{
-    Oid schema = 0;
-    bool found = false;
-    if (rv->schema.p != NULL) {
-        TRY(catalog_schema(&s->cx, &s->view, rv->schema, &schema));
-        TRY(set_mode_in(s, schema, rv->name, deferred, &found));
-    }
-    for (unsigned i = 0; i < s->view.n_path && rv->schema.p == NULL && !found; i++) {
-        TRY(set_mode_in(s, s->view.path[i], rv->name, deferred, &found));
-    }
-    return found ? ST_OK : err_set(&s->error, ST_UNDEFINED_OBJECT, "constraint \"%s\" does not exist", rv->name.p);
-}
-
-Status references_set_mode(Session *s, const AstConstraintsSetStmt *stmt)
-{
-    References *r = &s->own->references;
-    if (stmt->constraints.count == 0) {
-        ReferenceMode m = {0, stmt->deferred};
-        r->modes.n =
-            s->own->block.savepoints.n > 0 ? r->modes.n : 0; /* what was said before matters only to a ROLLBACK TO */
-        if (!VEC_PUSH(&r->modes, m)) {
-            return ctx_nomem(&s->cx, sizeof m);
-        }
-    }
-    for (uint32_t i = 0; i < stmt->constraints.count; i++) {
-        TRY(find_constraints(s, AST_CAST(stmt->constraints.items[i], RangeVar, RANGE_VAR), stmt->deferred));
-    }
-    /* What waited is looked at now; what is still wrong stays an error, as in PostgreSQL. */
-    return stmt->deferred ? ST_OK : settle_deferred(s, false);
+    return check_queue_end(&r->events) == 0 || r->working ? ST_OK : settle_all(s);
 }

@@ -163,7 +163,7 @@ Status block_commit(Session *s, const Portal *keep)
     SessionPrivate *own = s->own;
     Block *b = &own->block;
     Status held = references_settle(s);
-    held = held == ST_OK && s->own->references.deferred.n > 0 ? references_settle_deferred(s) : held;
+    held = held == ST_OK ? references_settle_deferred(s) : held;
     held = held == ST_OK ? portals_hold(s) : held;
     held = held == ST_OK ? temp_before_commit(s) : held;
     held = held == ST_OK && UNLIKELY(own->notify != NULL) ? notify_before_commit(s) : held;
@@ -233,7 +233,7 @@ void block_failed(Session *s)
         err_copy(&s->error, &kept);
         catalog_rolled_back(&s->view);
         table_changes_back(s);
-        references_back_to(s, (uint32_t)n);
+        references_back_to(s, b->savepoints.v[n - 1].deferred);
         settings_back_to(s, (uint32_t)n);
         b->serial++;
         if (st == ST_OK) {
@@ -432,8 +432,7 @@ static Status savepoint(Session *s, Str name)
     if (st == ST_OK) {
         txn_savepoint(s->txn, &sp.txn);
         sp.notify = notify_mark(s);
-        sp.deferred = s->own->references.deferred.n;
-        sp.modes = s->own->references.modes.n;
+        sp.deferred = deferred_mark(s);
         st = VEC_PUSH(&b->savepoints, sp) ? ST_OK : ctx_nomem(&s->cx, sizeof sp);
     }
     if (st != ST_OK) {
@@ -480,7 +479,7 @@ static Status rollback_to(Session *s, Str name, const Portal *p)
     TRY(txn_rollback_to(&s->cx, s->txn, &b->savepoints.v[at].txn));
     catalog_rolled_back(&s->view);
     table_changes_back(s);
-    references_back_to(s, (uint32_t)at + 1);
+    references_back_to(s, b->savepoints.v[at].deferred);
     notify_back_to(s, b->savepoints.v[at].notify);
     s->own->path_serial += b->types_changed;
     if (b->defined) {

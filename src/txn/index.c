@@ -183,8 +183,8 @@ static Status tids_of(Ctx *cx, BTree *index, BTreeBytes key, BTreeBatch *out)
     return ST_OK;
 }
 
-/* The row that is number `wanted` among those with the key, from 1. */
-static Status find_once(Ctx *cx, UniqueCheck *u, BTree *index, BTreeBytes key, uint32_t wanted, Tid *out_tid,
+/* The first row with the key, other than `except`. */
+static Status find_once(Ctx *cx, UniqueCheck *u, BTree *index, BTreeBytes key, Tid except, Tid *out_tid,
                         BTreeVerdict *out_verdict)
 {
     BTreeBatch b;
@@ -192,24 +192,20 @@ static Status find_once(Ctx *cx, UniqueCheck *u, BTree *index, BTreeBytes key, u
     Status st = tids_of(cx, index, key, &b);
     for (uint32_t i = 0; st == ST_OK && i < b.n && *out_verdict == BTREE_IGNORE; i++) {
         u->own = false;
-        st = check_tid(u, cx, b.tids[i], out_verdict);
+        st = tid_eq(b.tids[i], except) ? ST_OK : check_tid(u, cx, b.tids[i], out_verdict);
         *out_tid = b.tids[i];
-        if (*out_verdict == BTREE_CONFLICT && --wanted > 0) {
-            *out_verdict = BTREE_IGNORE;
-        }
     }
     return st;
 }
 
-static Status find(Ctx *cx, Txn *t, BTree *index, TxnTable *tb, BTreeBytes key, uint32_t wanted, Tid *out_tid,
-                   bool *out_own)
+static Status find(Ctx *cx, Txn *t, BTree *index, TxnTable *tb, BTreeBytes key, Tid except, Tid *out_tid, bool *out_own)
 {
     UniqueCheck u = {.t = t, .tb = tb, .unlatched = true};
     BTreeVerdict verdict = BTREE_WAIT;
     Tid tid = TID_NONE;
     Status st = ST_OK;
     while (st == ST_OK && verdict == BTREE_WAIT) {
-        st = find_once(cx, &u, index, key, wanted, &tid, &verdict);
+        st = find_once(cx, &u, index, key, except, &tid, &verdict);
         if (st == ST_OK && verdict == BTREE_WAIT) {
             st = wait_for_writer(cx, t, u.wait_for, u.wait_record);
         }
@@ -229,13 +225,42 @@ static Status find(Ctx *cx, Txn *t, BTree *index, TxnTable *tb, BTreeBytes key, 
 
 Status txn_index_find(Ctx *cx, Txn *t, BTree *index, TxnTable *tb, BTreeBytes key, Tid *out_tid, bool *out_own)
 {
-    return find(cx, t, index, tb, key, 1, out_tid, out_own);
+    return find(cx, t, index, tb, key, TID_NONE, out_tid, out_own);
 }
 
-Status txn_index_repeated(Ctx *cx, Txn *t, BTree *index, TxnTable *tb, BTreeBytes key, Tid *out_tid)
+/* ---- deferred unique checks ---- */
+
+Status txn_index_contested(Ctx *cx, Txn *t, BTree *index, TxnTable *tb, BTreeBytes key, Tid tid, bool *out_contested)
 {
+    UniqueCheck u = {.t = t, .tb = tb, .unlatched = true};
+    BTreeVerdict verdict = BTREE_IGNORE;
+    Tid tids[64]; /* with more the later check decides: giving n rows one key must not cost n * n */
+    BTreeBatch b = {.tids = tids, .max = ARRAY_LEN(tids)};
+    bool more = false;
+    Status st = btree_lookup(cx, index, key, &b, &more);
+    for (uint32_t i = 0; st == ST_OK && !more && i < b.n && verdict == BTREE_IGNORE; i++) {
+        st = tid_eq(tids[i], tid) ? ST_OK : check_tid(&u, cx, tids[i], &verdict);
+    }
+    if (st == ST_OK) {
+        *out_contested = more || verdict != BTREE_IGNORE;
+    }
+    return st;
+}
+
+Status txn_index_repeated(Ctx *cx, Txn *t, BTree *index, TxnTable *tb, BTreeBytes key, Tid tid, bool *out_repeated)
+{
+    UniqueCheck u = {.t = t, .tb = tb, .unlatched = true};
+    BTreeVerdict verdict;
+    Tid other = TID_NONE;
     bool own;
-    return find(cx, t, index, tb, key, 2, out_tid, &own);
+    Status st = check_tid(&u, cx, tid, &verdict);
+    if (st == ST_OK && verdict != BTREE_IGNORE) {
+        st = find(cx, t, index, tb, key, tid, &other, &own);
+    }
+    if (st == ST_OK) {
+        *out_repeated = !tid_eq(other, TID_NONE);
+    }
+    return st;
 }
 
 /* ---- foreign keys ---- */

@@ -328,8 +328,13 @@ STATUS txn_index_insert_many(Ctx *cx, Txn *t, BTree *index, TxnTable *tb, const 
  */
 STATUS txn_index_find(Ctx *cx, Txn *t, BTree *index, TxnTable *tb, BTreeBytes key, Tid *out_tid, bool *out_own);
 
-/* A row that shares its key with another one, both as txn_index_find looks for them; TID_NONE: there is at most one. Waits likewise. */
-STATUS txn_index_repeated(Ctx *cx, Txn *t, BTree *index, TxnTable *tb, BTreeBytes key, Tid *out_tid);
+/*
+ * The two halves of a deferred unique check, for the entry of an own row at `tid` that was inserted without `unique`. The first is asked right
+ * after the insert and does not wait: may another row have the key, now or when its transaction has ended? If so the second is asked before the
+ * commit: is the row still there, and another with the key as txn_index_find looks for it? It waits likewise.
+ */
+STATUS txn_index_contested(Ctx *cx, Txn *t, BTree *index, TxnTable *tb, BTreeBytes key, Tid tid, bool *out_contested);
+STATUS txn_index_repeated(Ctx *cx, Txn *t, BTree *index, TxnTable *tb, BTreeBytes key, Tid tid, bool *out_repeated);
 
 /* ---- verification ---- */
 
