@@ -107,14 +107,56 @@ static Status generated(Ddl *d, const char *table, const AstConstraint *c, DdlCo
                                       : ST_OK;
 }
 
-/* DEFERRABLE and INITIALLY DEFERRED stand behind the constraint that they are about. */
+/* NULL: it is a constraint of its own. */
+static const char *timing_clause(const AstConstraint *c)
+{
+    switch (c->kind) {
+    case AST_CONSTRAINT_ATTR_DEFERRABLE: return "DEFERRABLE";
+    case AST_CONSTRAINT_ATTR_NOT_DEFERRABLE: return "NOT DEFERRABLE";
+    case AST_CONSTRAINT_ATTR_DEFERRED: return "INITIALLY DEFERRED";
+    case AST_CONSTRAINT_ATTR_IMMEDIATE: return "INITIALLY IMMEDIATE";
+    default: return NULL;
+    }
+}
+
+/* Such clauses follow the key that they are about, at most one of each pair. */
+static Status check_timing_clauses(Ddl *d, const AstList *constraints)
+{
+    const AstConstraint *deferrable = NULL, *initially = NULL;
+    bool after_key = false;
+    for (uint32_t i = 0; i < constraints->count; i++) {
+        const AstConstraint *c = AST_CAST(constraints->items[i], Constraint, CONSTRAINT);
+        const char *clause = timing_clause(c);
+        if (clause == NULL) {
+            after_key = c->kind == AST_CONSTRAINT_PRIMARY || c->kind == AST_CONSTRAINT_UNIQUE ||
+                        c->kind == AST_CONSTRAINT_FOREIGN;
+            deferrable = initially = NULL;
+            continue;
+        }
+        if (!after_key) {
+            return ddl_fail(d, c->node.location, ST_SYNTAX_ERROR, "misplaced %s clause", clause);
+        }
+        bool is_initially = c->kind == AST_CONSTRAINT_ATTR_DEFERRED || c->kind == AST_CONSTRAINT_ATTR_IMMEDIATE;
+        const AstConstraint **seen = is_initially ? &initially : &deferrable;
+        if (*seen != NULL) {
+            return ddl_fail(d, c->node.location, ST_SYNTAX_ERROR, "multiple %s clauses not allowed",
+                            is_initially ? "INITIALLY IMMEDIATE/DEFERRED" : "DEFERRABLE/NOT DEFERRABLE");
+        }
+        *seen = c;
+        if (deferrable != NULL && deferrable->kind == AST_CONSTRAINT_ATTR_NOT_DEFERRABLE && initially != NULL &&
+            initially->kind == AST_CONSTRAINT_ATTR_DEFERRED) {
+            return ddl_fail(d, c->node.location, ST_SYNTAX_ERROR,
+                            "constraint declared INITIALLY DEFERRED must be DEFERRABLE");
+        }
+    }
+    return ST_OK;
+}
+
+/* Applies DEFERRABLE or INITIALLY DEFERRED to the key before it. */
 static Status defer(Ddl *d, const AstConstraint *c, DdlColumn *out)
 {
-    const AstConstraint *before = out->n_keys_and_checks > 0 ? out->keys_and_checks[out->n_keys_and_checks - 1] : NULL;
-    if (before == NULL || before->kind == AST_CONSTRAINT_CHECK) {
-        return ddl_fail(d, c->node.location, ST_SYNTAX_ERROR, "misplaced %s clause",
-                        c->kind == AST_CONSTRAINT_ATTR_DEFERRED ? "INITIALLY DEFERRED" : "DEFERRABLE");
-    }
+    ASSERT(out->n_keys_and_checks > 0); /* check_timing_clauses */
+    const AstConstraint *before = out->keys_and_checks[out->n_keys_and_checks - 1];
     AstConstraint *deferred = arena_copy(d->cx->arena, before, sizeof *before);
     if (deferred == NULL) {
         return ctx_nomem(d->cx, sizeof *before);
@@ -178,6 +220,7 @@ STATUS ddl_column_definition(Ddl *d, const char *table, const AstColumnDef *def,
     out->as_new.type = type_declared(&t);
     out->as_new.typmod = t.domain != 0 ? -1 : t.typmod;
     TRY(ddl_column_collation(d, def, &t, &out->as_new.collation));
+    TRY(check_timing_clauses(d, &def->constraints));
     for (uint32_t i = 0; i < def->constraints.count; i++) {
         TRY(column_constraint(d, table, AST_CAST(def->constraints.items[i], Constraint, CONSTRAINT), &seen, out));
     }
