@@ -248,6 +248,7 @@ static Status after_failure(Worker *w, Savepoints *sp, bool *out_go_on)
 static void run_statements(Worker *w, TxnKind kind, unsigned n, bool *out_ok)
 {
     Savepoints sp = {.n = 0};
+    w->defers = kind == KIND_WRITER && rng_below(&w->rng, 4) == 0;
     bool go_on = true;
     for (unsigned i = 0; i < n && go_on; i++) {
         Status st = kind == KIND_WRITER || kind == KIND_DDL ? savepoint_play(w, &sp) : ST_OK;
@@ -272,7 +273,11 @@ static void run_statements(Worker *w, TxnKind kind, unsigned n, bool *out_ok)
         go_on = go_on && !worker_stopped(w);
     }
     savepoints_cut(&sp, 0);
-    *out_ok = go_on;
+    Status checked = go_on && w->defers ? op_check_deferred(w) : ST_OK;
+    if (checked != ST_OK) {
+        worker_judge(w, checked, "checking deferred keys");
+    }
+    *out_ok = go_on && checked == ST_OK;
 }
 
 static void run_txn(Worker *w)

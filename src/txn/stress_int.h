@@ -58,6 +58,7 @@ typedef struct StressWrite {
     bool exclusive; /* insert, delete or move FOR UPDATE: conflicts with key-share locks */
     uint64_t base;  /* commit timestamp of the version it replaces; 0: an own one, or none */
     uint32_t command;
+    Tid unchecked; /* the row's place, if the check of its unique key has been put off until the commit */
 } StressWrite;
 
 /* A commit, made ready before and linked in under the commit lock. */
@@ -229,6 +230,7 @@ typedef struct Worker {
     ScanBuffers *scan;
     Txn *t;
     TxnIsolation isolation;
+    bool defers; /* the unique key is DEFERRED in this transaction */
     uint64_t snapshot;
     SlotUse use[STRESS_TABLES_MAX];
     VEC(StressWrite) log;
@@ -323,6 +325,7 @@ void serial_check(Worker *w, uint64_t ts);
 
 void random_row(Worker *w, StressRow *out);
 STATUS op_insert(Worker *w, StressTable *tb, unsigned n);
+STATUS op_check_deferred(Worker *w); /* before the commit */
 STATUS op_change_one(Worker *w, StressTable *tb);
 STATUS op_change_many(Worker *w, StressTable *tb);
 STATUS op_chase(Worker *w, StressTable *tb);

@@ -112,13 +112,54 @@ static void check_violation(Worker *w, const StressTable *tb, const StressRow *r
     model_unlock(m);
     for (size_t i = 0; i < w->log.n && !ok; i++) {
         const StressWrite *x = &w->log.v[i];
-        ok = x->table == tb->ref.id.v && !x->deleted && x->row.a == row->a &&
+        ok = x->table == tb->ref.id.v && !x->deleted && x->row.a == row->a && x->row.uid != row->uid &&
              own_write(w, x->table, x->row.uid, UINT32_MAX) == x;
     }
     if (!ok) {
         stress_fail(w->s, "a false unique violation: key %llu of table %llu", (unsigned long long)row->a,
                     (unsigned long long)tb->ref.id.v);
     }
+}
+
+/* The pending check is noted with the row's write, so a rollback to a savepoint forgets both. */
+static Status defer_check(Worker *w, StressTable *tb, const StressRow *row, Tid tid)
+{
+    uint8_t buf[STRESS_KEY_MAX];
+    bool contested = false;
+    Status st = txn_index_contested(&w->cx, w->t, tb->index[INDEX_A].tree, tb->table, row_key(row, INDEX_A, buf), tid,
+                                    &contested);
+    if (contested) {
+        w->log.v[own_write(w, tb->ref.id.v, row->uid, UINT32_MAX) - w->log.v].unchecked = tid;
+    }
+    return st;
+}
+
+static Status check_deferred(Worker *w, StressTable *tb, const StressWrite *x)
+{
+    uint8_t buf[STRESS_KEY_MAX];
+    bool repeated = false;
+    Status st = txn_index_repeated(&w->cx, w->t, tb->index[INDEX_A].tree, tb->table, row_key(&x->row, INDEX_A, buf),
+                                   x->unchecked, &repeated);
+    if (repeated) {
+        check_violation(w, tb, &x->row);
+    }
+    return repeated ? ST_UNIQUE_VIOLATION : st;
+}
+
+/* A duplicate that slips through is found by the model (M3). */
+Status op_check_deferred(Worker *w)
+{
+    Status st = ST_OK;
+    for (unsigned slot = 0; slot < STRESS_TABLES_MAX; slot++) {
+        StressTable *tb = w->use[slot].table;
+        for (size_t i = 0; tb != NULL && i < w->log.n && st == ST_OK; i++) {
+            const StressWrite *x = &w->log.v[i];
+            if (x->table == tb->ref.id.v && !tid_eq(x->unchecked, TID_NONE)) {
+                st = check_deferred(w, tb, x);
+            }
+        }
+    }
+    return st;
 }
 
 static Status insert_entries(Worker *w, StressTable *tb, const StressRow *row, Tid tid)
@@ -129,13 +170,13 @@ static Status insert_entries(Worker *w, StressTable *tb, const StressRow *row, T
         Tid other;
         if (tb->index[i].tree != NULL) {
             st = txn_index_insert(&w->cx, w->t, tb->index[i].tree, tb->table, row_key(row, i, buf), tid,
-                                  (BTreeBytes){NULL, 0}, i == INDEX_A, &other);
+                                  (BTreeBytes){NULL, 0}, i == INDEX_A && !w->defers, &other);
         }
     }
     if (st == ST_UNIQUE_VIOLATION) {
         check_violation(w, tb, row);
     }
-    return st;
+    return st == ST_OK && w->defers ? defer_check(w, tb, row, tid) : st;
 }
 
 /* ---- insert ---- */
@@ -163,7 +204,8 @@ static Status insert_runs(Worker *w, StressTable *tb, const StressRow *rows, con
         }
         qsort(entries, n, sizeof entries[0], compare_entries);
         if (tb->index[i].tree != NULL) {
-            st = txn_index_insert_many(&w->cx, w->t, tb->index[i].tree, tb->table, entries, n, i == INDEX_A);
+            st = txn_index_insert_many(&w->cx, w->t, tb->index[i].tree, tb->table, entries, n,
+                                       i == INDEX_A && !w->defers);
         }
     }
     return st == ST_UNIQUE_VIOLATION || st == ST_RETRY ? ST_OK : st;

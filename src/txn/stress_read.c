@@ -473,7 +473,7 @@ Status find_by_a(Worker *w, StressTable *tb, uint64_t a, FoundRow *out, bool *ou
         compare_one(w, tb, "look-up", &w->found.v[i].row, w->snapshot, &e);
         w->found.v[i].base = e.ts;
         /* An own row may take the key of one that was deleted after our snapshot. */
-        if (e.own ? n_own++ > 0 : n_other++ > 0) {
+        if (e.own ? n_own++ > 0 && !w->defers : n_other++ > 0) {
             wrong_row(w, tb, "a second row with the same unique key", &w->found.v[i].row, &e);
         }
         *out = w->found.v[i];
