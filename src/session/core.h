@@ -292,7 +292,7 @@ struct Portal {
     uint64_t kept_at;  /* its next row */
     uint64_t run_rows; /* rows of this run */
     uint64_t changed;  /* rows that it inserted, updated or deleted */
-    uint32_t level;    /* savepoints there were when it was made */
+    uint32_t level;    /* Block.savepoints_made when it was made */
     int64_t created_us;
     /* Cursors (cursor.c): */
     bool scrolls;      /* all rows are in `kept`, to be read in any order */
@@ -331,7 +331,7 @@ STATUS portal_keep(Portal *p, const ValueType *types, const Chunk *from, uint32_
 STATUS portals_hold(Session *s);
 /* Also those that are held. */
 void portals_close_all(Session *s, const Portal *keep);
-/* Drops those made below the savepoint number `level` (from 1; 0: all). `keep` stays: the one that ends the transaction. */
+/* Drops those made since the savepoint number `level` (from 1; 0: all). `keep` stays: the one that ends the transaction. */
 void portals_drop(Session *s, uint32_t level, const Portal *keep);
 /* Another statement is about to take the transaction's view: who reads by it keeps it for himself. */
 void portals_give_way(Session *s, const Portal *running);
@@ -418,6 +418,8 @@ typedef enum Isolation {
 } Isolation;
 
 typedef struct Savepoint {
+    /* From 1, never given twice in a transaction. Portals and settings note the last number, so RELEASE has nothing to hand over. */
+    uint32_t number;
     char *name;
     TxnSavepoint txn;
     NotifyMark notify;
@@ -431,6 +433,7 @@ typedef struct Block {
     Isolation isolation;
     bool read_only, deferrable;
     VEC(Savepoint) savepoints;
+    uint32_t savepoints_made;
     uint32_t statements; /* that took a snapshot so far; with the first the modes are settled */
     bool types_changed;  /* session_types_changed */
     bool defined;        /* it ran definitions: when it commits, all sessions look again at what they made of names */

@@ -95,9 +95,9 @@ void portal_close(Session *s, Portal *p)
 
 void portals_drop(Session *s, uint32_t level, const Portal *keep)
 {
-    for (Portal *p = s->own->all_portals, *next; p != NULL; p = next) {
+    for (Portal *p = s->own->all_portals, *next; p != NULL && p->level >= level; p = next) { /* newest first */
         next = p->next;
-        if (p != keep && !p->held && p->level >= level) {
+        if (p != keep && !p->held) {
             portal_close(s, p);
         }
     }
@@ -234,7 +234,7 @@ Status portal_open(Session *s, const char *name, Statement *st, const SessionVal
     }
     p->session = s;
     p->statement = st;
-    p->level = (uint32_t)own->block.savepoints.n;
+    p->level = own->block.savepoints_made;
     p->created_us = s->facts.statement_us;
     (void)source_hold(st->source);
     list_add(s, p);

@@ -727,14 +727,6 @@ void settings_rollback_to(SessionSettings *s, uint32_t level)
     s->level = level;
 }
 
-void settings_release_to(SessionSettings *s, uint32_t level)
-{
-    for (size_t i = s->undo.n; i > 0 && s->undo.v[i - 1].level > level; i--) {
-        s->undo.v[i - 1].level = level;
-    }
-    s->level = level;
-}
-
 void settings_commit(SessionSettings *s)
 {
     /* From the newest on: local values go; the first that is not local is what stays, and whatever it replaced is forgotten. */

@@ -129,12 +129,10 @@ void setting_text(const SessionSettings *s, SettingId id, StrBuf *out);
 bool setting_next_custom(const SessionSettings *s, uint32_t *io_at, Str *out_name, Str *out_value);
 
 /*
- * Transactions. `level` counts savepoints: 0 outside of a transaction (a change is then final), 1 in a transaction, 2 below the first
- * savepoint ... Every setting_set is noted at the current level.
+ * Transactions. `level` counts savepoints: 0 outside of a transaction (a change is then final), 1 in a transaction, 2 after the first
+ * savepoint, and so on; RELEASE leaves it as it is. Every setting_set is noted at the current level.
  */
 void settings_begin_level(SessionSettings *s, uint32_t level); /* entering `level` */
-void settings_release_to(SessionSettings *s,
-                         uint32_t level); /* RELEASE: what deeper levels did belongs to `level` now */
 void settings_rollback_to(SessionSettings *s, uint32_t level); /* undoes what was done at levels above `level` */
 void settings_commit(SessionSettings *s);                      /* SET LOCAL ends; level 0 */
 /* (ROLLBACK is settings_rollback_to(s, 0).) */

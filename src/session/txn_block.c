@@ -76,7 +76,7 @@ Status block_statement(Session *s, const Portal *running)
 void block_note_settings(Session *s)
 {
     Block *b = &s->own->block;
-    uint32_t level = b->begun ? 1 + (uint32_t)b->savepoints.n : 0;
+    uint32_t level = b->begun ? 1 + b->savepoints_made : 0;
     if (b->settings_level != level) {
         settings_begin_level(s->settings, level);
         b->settings_level = level;
@@ -119,6 +119,7 @@ static void ended(Session *s, bool committed)
     }
     b->begun = b->defined = b->types_changed = false;
     b->statements = 0;
+    b->savepoints_made = 0;
     b->serial++;
     timer_disarm(&s->own->timers, TIMER_TRANSACTION);
 }
@@ -225,7 +226,7 @@ void block_failed(Session *s)
     if (n > 0 && s->txn != NULL) {
         Error kept;
         err_copy(&kept, &s->error);
-        portals_drop(s, (uint32_t)n, NULL);
+        portals_drop(s, b->savepoints.v[n - 1].number, NULL);
         uint32_t masked = atomic_exchange_explicit(&s->cx.intr_masked, UINT32_MAX, memory_order_relaxed);
         err_clear(&s->error);
         Status st = txn_rollback_to(&s->cx, s->txn, &b->savepoints.v[n - 1].txn);
@@ -234,7 +235,7 @@ void block_failed(Session *s)
         catalog_rolled_back(&s->view);
         table_changes_back(s);
         references_back_to(s, b->savepoints.v[n - 1].deferred);
-        settings_back_to(s, (uint32_t)n);
+        settings_back_to(s, b->savepoints.v[n - 1].number);
         b->serial++;
         if (st == ST_OK) {
             return;
@@ -422,7 +423,11 @@ static Status must_be_open(Session *s, const char *command)
 static Status savepoint(Session *s, Str name)
 {
     Block *b = &s->own->block;
-    Savepoint sp = {.name = mem_alloc(&s->budget, name.len + 1)};
+    if (b->savepoints_made == UINT32_MAX - 1) {
+        return err_set(&s->error, ST_PROGRAM_LIMIT_EXCEEDED,
+                       "cannot have more than 2^32-1 subtransactions in a transaction");
+    }
+    Savepoint sp = {.name = mem_alloc(&s->budget, name.len + 1), .number = ++b->savepoints_made};
     if (sp.name == NULL) {
         return ctx_nomem(&s->cx, name.len + 1);
     }
@@ -456,17 +461,9 @@ static Status find_savepoint(Session *s, Str name, size_t *out_at)
 
 static Status release(Session *s, Str name)
 {
-    Block *b = &s->own->block;
     size_t at = 0;
     TRY(find_savepoint(s, name, &at));
     forget_savepoints(s, at);
-    for (Portal *p = s->own->all_portals; p != NULL; p = p->next) { /* cursors belong to the level that is left */
-        p->level = p->level > at ? (uint32_t)at : p->level;
-    }
-    if (b->settings_level > at + 1) {
-        settings_release_to(s->settings, (uint32_t)at + 1);
-        b->settings_level = (uint32_t)at + 1;
-    }
     return ST_OK;
 }
 
@@ -475,7 +472,7 @@ static Status rollback_to(Session *s, Str name, const Portal *p)
     Block *b = &s->own->block;
     size_t at = 0;
     TRY(find_savepoint(s, name, &at));
-    portals_drop(s, (uint32_t)at + 1, p);
+    portals_drop(s, b->savepoints.v[at].number, p);
     TRY(txn_rollback_to(&s->cx, s->txn, &b->savepoints.v[at].txn));
     catalog_rolled_back(&s->view);
     table_changes_back(s);
@@ -487,7 +484,7 @@ static Status rollback_to(Session *s, Str name, const Portal *p)
         s->own->names_are_old = true; /* schemas of the path may be back, or gone */
     }
     forget_savepoints(s, at + 1);
-    settings_back_to(s, (uint32_t)at + 1);
+    settings_back_to(s, b->savepoints.v[at].number);
     b->serial++; /* locks were given up */
     b->state = BLOCK_OPEN;
     return ST_OK;

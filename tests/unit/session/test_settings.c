@@ -152,7 +152,6 @@ static void a_transaction_puts_back_what_it_must(void **state)
     LOCAL("work_mem", "5MB");
     settings_begin_level(f->s, 2);
     SET("work_mem", "6MB");
-    settings_release_to(f->s, 1);
     settings_commit(f->s);
     SHOWS("work_mem", "6MB");
 
