@@ -423,6 +423,7 @@ typedef struct Savepoint {
     char *name;
     TxnSavepoint txn;
     NotifyMark notify;
+    bool read_only; /* the mode then: READ ONLY that is set later ends with the savepoint, however that ends */
     DeferredMark deferred;
 } Savepoint;
 
@@ -463,7 +464,7 @@ STATUS block_inner_begin(Session *s);
 STATUS block_inner_end(Session *s, bool fails, const Portal *p);
 /* do_block.c */
 STATUS do_run(Session *s, const AstDoStmt *stmt, const Portal *p);
-/* transaction_isolation, transaction_read_only, transaction_deferrable of the transaction that has begun. */
+/* transaction_isolation, transaction_read_only, transaction_deferrable of the transaction that has begun; value.p NULL: RESET. */
 STATUS block_set_mode(Session *s, Str name, Str value);
 /* SET TRANSACTION and SESSION CHARACTERISTICS. */
 STATUS block_set_modes(Session *s, const AstList *modes, bool is_session);

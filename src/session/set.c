@@ -129,7 +129,7 @@ Status session_set(Session *s, Str name, Str value, bool is_local)
     char buf[CANONICAL_BYTES];
     SettingId id = setting_find(name);
     SettingHow how = is_local ? SETTING_LOCAL : SETTING_SET;
-    if (setting_of_transaction(id) && value.p != NULL) {
+    if (setting_of_transaction(id)) {
         return block_set_mode(s, str_from(setting_defs[id].name), value);
     }
     TRY(setting_canonical(s, name, &value, buf));
@@ -276,6 +276,8 @@ Status set_run(Session *s, const AstVariableSetStmt *stmt, char tag[TAG_BYTES])
     case AST_SET_RESET:
         if (stmt->is_local) {
             warn_outside(s, "SET LOCAL");
+        } else if (setting_find(stmt->name) == SETTING_transaction_isolation) {
+            warn_outside(s, "RESET TRANSACTION");
         }
         return session_set(s, stmt->name, (Str){0}, stmt->is_local);
     case AST_SET_RESET_ALL:

@@ -4,6 +4,7 @@
 #include <stdio.h>
 
 #include "session/core.h"
+#include "session/settings_int.h"
 #include "txn/next.h"
 #include "txn/serial.h"
 #include "txn/snapshot.h"
@@ -236,6 +237,7 @@ void block_failed(Session *s)
         table_changes_back(s);
         references_back_to(s, b->savepoints.v[n - 1].deferred);
         settings_back_to(s, b->savepoints.v[n - 1].number);
+        b->read_only = b->savepoints.v[n - 1].read_only;
         b->serial++;
         if (st == ST_OK) {
             return;
@@ -323,16 +325,19 @@ static Status set_read_only(Session *s, bool read_only)
     return ST_OK;
 }
 
-static Status read_isolation(Session *s, Str text, Isolation *out)
+static Status set_deferrable(Session *s, bool deferrable)
 {
-    for (int i = 0; i < (int)ARRAY_LEN(isolation_names); i++) {
-        if (str_eq_ascii_nocase(text, str_from(isolation_names[i]))) {
-            *out = (Isolation)i;
-            return ST_OK;
-        }
+    Block *b = &s->own->block;
+    if (b->savepoints.n > 0) {
+        return err_set(&s->error, ST_ACTIVE_SQL_TRANSACTION,
+                       "SET TRANSACTION [NOT] DEFERRABLE cannot be called within a subtransaction");
     }
-    return err_set(&s->error, ST_INVALID_PARAMETER_VALUE,
-                   "invalid value for parameter \"transaction_isolation\": \"%.*s\"", (int)text.len, text.p);
+    if (b->statements > 0) {
+        return err_set(&s->error, ST_ACTIVE_SQL_TRANSACTION,
+                       "SET TRANSACTION [NOT] DEFERRABLE must be called before any query");
+    }
+    b->deferrable = deferrable; /* there is nothing to wait for: every snapshot is safe for who only reads */
+    return ST_OK;
 }
 
 static Str mode_text(const AstDefElem *mode)
@@ -346,18 +351,16 @@ static Str mode_text(const AstDefElem *mode)
 
 Status block_set_mode(Session *s, Str name, Str value)
 {
-    Isolation level = ISOLATION_READ_COMMITTED;
-    if (str_eq_ascii_nocase(name, STR_LIT("transaction_isolation"))) {
-        TRY(read_isolation(s, value, &level));
-        return set_isolation(s, level);
+    SettingId id = setting_find(name);
+    const SettingDef *def = &setting_defs[id];
+    SettingValue v;
+    ASSERT(setting_of_transaction(id));
+    TRY(setting_read(def, value.p != NULL ? value : str_from(def->boot), NULL, &s->error, &v));
+    switch (id) {
+    case SETTING_transaction_isolation: return set_isolation(s, (Isolation)v.i);
+    case SETTING_transaction_read_only: return set_read_only(s, v.i != 0);
+    default: return set_deferrable(s, v.i != 0);
     }
-    bool on = str_eq_ascii_nocase(value, STR_LIT("on")) || str_eq_ascii_nocase(value, STR_LIT("true")) ||
-              str_eq(value, STR_LIT("1"));
-    if (str_eq_ascii_nocase(name, STR_LIT("transaction_read_only"))) {
-        return set_read_only(s, on);
-    }
-    s->own->block.deferrable = on; /* there is nothing to wait for: every snapshot is safe for who only reads */
-    return ST_OK;
 }
 
 Status block_set_modes(Session *s, const AstList *modes, bool is_session)
@@ -436,6 +439,7 @@ static Status savepoint(Session *s, Str name)
     Status st = block_need(s);
     if (st == ST_OK) {
         txn_savepoint(s->txn, &sp.txn);
+        sp.read_only = b->read_only;
         sp.notify = notify_mark(s);
         sp.deferred = deferred_mark(s);
         st = VEC_PUSH(&b->savepoints, sp) ? ST_OK : ctx_nomem(&s->cx, sizeof sp);
@@ -463,6 +467,7 @@ static Status release(Session *s, Str name)
 {
     size_t at = 0;
     TRY(find_savepoint(s, name, &at));
+    s->own->block.read_only = s->own->block.savepoints.v[at].read_only;
     forget_savepoints(s, at);
     return ST_OK;
 }
@@ -483,6 +488,7 @@ static Status rollback_to(Session *s, Str name, const Portal *p)
         source_cache_clear(s);
         s->own->names_are_old = true; /* schemas of the path may be back, or gone */
     }
+    b->read_only = b->savepoints.v[at].read_only;
     forget_savepoints(s, at + 1);
     settings_back_to(s, b->savepoints.v[at].number);
     b->serial++; /* locks were given up */
