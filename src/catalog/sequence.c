@@ -40,6 +40,7 @@ static STATUS header_read(Ctx *cx, Catalog *c, SequenceState *s)
         s->last = (int64_t)load_u64(user);
         s->called = user[8] != 0;
         s->loaded = true;
+        s->logged = wal_end(txn_store(c->ts)); /* an earlier state of the object may have just written it */
     }
     return st;
 }
@@ -192,7 +193,9 @@ static STATUS take_next(Ctx *cx, Catalog *c, const CatRelation *rel, SequenceSta
     }
     if (ahead == 0) {
         uint32_t more = room_after(q, next, RESERVE);
-        Status st = header_write(cx, c, s->object, next + (int64_t)more * q->increment, true);
+        /* Unsigned: the sum is within the bounds, but the product alone may overflow. */
+        int64_t reserved = (int64_t)((uint64_t)next + more * (uint64_t)q->increment);
+        Status st = header_write(cx, c, s->object, reserved, true);
         if (st != ST_OK) {
             return st;
         }
@@ -250,6 +253,7 @@ STATUS catalog_sequence_state(Ctx *cx, CatView *v, const CatRelation *rel, int64
     Status st = s->loaded ? ST_OK : header_read(cx, v->catalog, s);
     *out_last = s->last;
     *out_called = s->called;
+    txn_raise_gate(v->txn, s->logged);
     mutex_unlock(&s->mutex);
     return st;
 }

@@ -13,10 +13,20 @@ typedef struct LocalLink {
     Arena arena; /* of a chunk's texts */
 } LocalLink;
 
+/* Nothing is shown that a crash could take back. False: the log has failed, which `run` reports. */
+static bool may_tell(LocalLink *l)
+{
+    Error err;
+    Ctx cx;
+    err_clear(&err);
+    ctx_init(&cx, &err, l->link.budget, NULL);
+    return wal_force(&cx, engine_store(l->engine), session_gate(l->session)) == ST_OK;
+}
+
 static void tell_notices(LocalLink *l, const ShellSink *sink)
 {
     SessionNotice notice;
-    while (session_next_notice(l->session, &notice)) {
+    while (session_next_notice(l->session, &notice) && may_tell(l)) {
         sink->problem(sink->arg, notice.severity, &notice.error);
     }
 }
@@ -24,7 +34,7 @@ static void tell_notices(LocalLink *l, const ShellSink *sink)
 static void tell_notifications(LocalLink *l, const ShellSink *sink)
 {
     SessionNotification n;
-    while (session_next_notification(l->session, &n)) {
+    while (session_next_notification(l->session, &n) && may_tell(l)) {
         sink->notification(sink->arg, n.pid, str_from(n.channel), str_from(n.payload));
     }
 }
@@ -95,11 +105,11 @@ static Status copy_in(Portal *p, const ShellSink *sink)
     return portal_copy_end(p, r == LINE_ABANDONED ? COPY_ABANDONED : NULL);
 }
 
-static Status copy_out(Portal *p, const ShellSink *sink)
+static Status copy_out(LocalLink *l, Portal *p, const ShellSink *sink)
 {
     Str data;
     Status st;
-    while ((st = portal_copy_next(p, &data)) == ST_OK && data.len > 0) {
+    while ((st = portal_copy_next(p, &data)) == ST_OK && data.len > 0 && may_tell(l)) {
         sink->copy_out(sink->arg, data);
     }
     return st;
@@ -113,6 +123,7 @@ static Status run_portal(LocalLink *l, Portal *p, const ShellSink *sink)
         Chunk *chunk;
         PortalState state;
         st = portal_next(p, 0, &chunk, &state);
+        st = may_tell(l) ? st : ST_CRASH_SHUTDOWN;
         tell_notices(l, sink);
         if (st != ST_OK) {
             break;
@@ -124,7 +135,7 @@ static Status run_portal(LocalLink *l, Portal *p, const ShellSink *sink)
         } else if (state == PORTAL_WANTS_COPY) {
             st = copy_in(p, sink);
         } else if (state == PORTAL_HAS_COPY) {
-            st = copy_out(p, sink);
+            st = copy_out(l, p, sink);
         } else if (state == PORTAL_DONE) {
             sink->done(sink->arg, portal_tag(p));
             return ST_OK;
@@ -143,7 +154,9 @@ static void tell_error(LocalLink *l, Status st, const ShellSink *sink)
         session_fail(l->session, &own);
         e = &own;
     }
-    sink->problem(sink->arg, "ERROR", e);
+    if (may_tell(l)) {
+        sink->problem(sink->arg, "ERROR", e);
+    }
 }
 
 static Status run(Link *link, Str text, const ShellSink *sink, Error *err)

@@ -52,6 +52,7 @@ int conn_failed(rdb_conn *c)
 {
     conn_tell_notices(c);
     error_out(session_error(c->session), &c->last_error);
+    (void)!conn_durable(c); /* L3; if the log has failed, that is the error */
     return RDB_ERROR;
 }
 
@@ -231,7 +232,7 @@ void conn_tell_notices(rdb_conn *c)
 {
     SessionNotice notice;
     while (session_next_notice(c->session, &notice)) {
-        if (c->notice != NULL) {
+        if (c->notice != NULL && conn_durable(c)) {
             rdb_error out;
             error_out(&notice.error, &out);
             c->notice(c->notice_arg, notice.severity, &out);

@@ -8,7 +8,7 @@
  *  L1  At most one statement of a connection is being read from an execution: conn->reading. Before anything else runs on the session, it is
  *      set aside (conn_turn).
  *  L2  stmt->portal is NULL whenever the session has closed the portal: nothing of the row is read then (stmt_has_row).
- *  L3  No row and no RDB_DONE is given before the log is durable up to the session's gate (conn_durable).
+ *  L3  No row, notice, error or RDB_DONE is given before the log is durable up to the session's gate (conn_durable).
  */
 #ifndef RDB_LIB_LIB_INT_H
 #define RDB_LIB_LIB_INT_H

@@ -137,6 +137,7 @@ static void roll_back(Session *s)
         if (txn_id(s->txn).v != 0) {
             session_busy(s);
         }
+        s->own->gate = session_gate(s); /* an error message, or currval later, may tell what it has met */
         (void)catalog_abort(&s->cx, &s->view);
         ctx_count(&s->cx, COUNT_ROLLBACKS, 1);
         table_changes_end(s, false);
