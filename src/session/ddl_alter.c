@@ -301,6 +301,11 @@ static const CatConstraint *find_constraint(const CatRelation *rel, Str name)
 static Status drop_constraint(Alter *a, const CatRelation *rel, const AstAlterTableCmd *cmd)
 {
     const CatConstraint *c = find_constraint(rel, cmd->name);
+    if (c != NULL && c->type == 'f') { /* checks may be pending on the referenced side */
+        const CatRelation *parent;
+        TRY(ddl_again(a->d, c->ref_table, &parent));
+        TRY(ddl_not_in_use(a->d, parent, "ALTER TABLE"));
+    }
     if (c != NULL) {
         CatAddress constraint = {CLASS_CONSTRAINT, c->oid, 0};
         return ddl_drop_objects(a->d, &constraint, 1, cmd->behavior == AST_DROP_CASCADE);

@@ -460,7 +460,7 @@ static unsigned rank(const NewConstraint *n)
                                                   : 3;
 }
 
-/* Does an earlier index have the very same columns? Then this constraint adds nothing, and PostgreSQL makes none. */
+/* Does an earlier index have the very same columns and rules? Then this constraint adds nothing, and PostgreSQL makes none. */
 static bool is_redundant(const Create *c, uint32_t at)
 {
     const NewConstraint *n = &c->constraints[at];
@@ -471,6 +471,8 @@ static bool is_redundant(const Create *c, uint32_t at)
         const Str *b = o->column.len != 0 ? &o->column : o->c->keys.items;
         uint32_t n_a = n->column.len != 0 ? 1 : n->c->keys.count, n_b = o->column.len != 0 ? 1 : o->c->keys.count;
         bool same = rank(n) == 2 && (rank(o) == 1 || rank(o) == 2) && before && n_a == n_b && n->c->name.p == NULL;
+        same = same && n->c->deferrable == o->c->deferrable && n->c->init_deferred == o->c->init_deferred &&
+               n->c->nulls_not_distinct == o->c->nulls_not_distinct;
         for (uint32_t k = 0; same && k < n_a; k++) {
             same = str_eq(a[k], b[k]);
         }
