@@ -264,11 +264,12 @@ struct Portal {
     PortalKind kind;
     bool begun;
     bool done;
-    bool told;            /* ... and the caller knows */
-    bool broken;          /* it failed */
-    bool modifies;        /* the tag counts changed rows */
-    bool copy_done;       /* all data went through */
-    bool ends_text;       /* the last statement of a simple text: what was implicit ends with it */
+    bool told;      /* ... and the caller knows */
+    bool broken;    /* it failed */
+    bool modifies;  /* the tag counts changed rows */
+    bool copy_done; /* all data went through */
+    bool
+        ends_text; /* the last statement of a simple text, or one that must run alone: what was implicit ends with it */
     Statement *statement; /* source held */
     Plan *plan;
     Arena arena; /* everything below; cx->arena while it runs */
@@ -435,6 +436,7 @@ typedef struct Block {
     bool read_only, deferrable;
     VEC(Savepoint) savepoints;
     uint32_t savepoints_made;
+    bool pipelined;      /* a statement has been completed in it */
     uint32_t statements; /* that took a snapshot so far; with the first the modes are settled */
     bool types_changed;  /* session_types_changed */
     bool defined;        /* it ran definitions: when it commits, all sessions look again at what they made of names */

@@ -507,6 +507,7 @@ static Status finish(Session *s, Portal *p)
     if (p == s->own->running) { /* the end of a cursor is not that of the FETCH */
         timer_disarm(&s->own->timers, TIMER_STATEMENT);
     }
+    s->own->block.pipelined |= s->own->block.begun && p->kind != PORTAL_EMPTY;
     BlockState state = s->own->block.state;
     return p->ends_text && !p->held && (state == BLOCK_NONE || state == BLOCK_IMPLICIT) ? block_commit(s, p) : ST_OK;
 }

@@ -224,9 +224,13 @@ Status session_prevent_block(Session *s, const char *command)
         return err_set(&s->error, ST_ACTIVE_SQL_TRANSACTION, "%s cannot run inside a transaction block", command);
     }
     /* Others before the same Sync: they would be committed with it. */
-    return b->statements <= 1
-               ? ST_OK
-               : err_set(&s->error, ST_ACTIVE_SQL_TRANSACTION, "%s cannot be executed within a pipeline", command);
+    if (b->pipelined || b->statements > 1) {
+        return err_set(&s->error, ST_ACTIVE_SQL_TRANSACTION, "%s cannot be executed within a pipeline", command);
+    }
+    if (s->own->running != NULL) { /* nor may those behind it roll it back */
+        s->own->running->ends_text = true;
+    }
+    return ST_OK;
 }
 
 Status session_commit_and_restart(Session *s)

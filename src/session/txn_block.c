@@ -121,6 +121,7 @@ static void ended(Session *s, bool committed)
     b->begun = b->defined = b->types_changed = false;
     b->statements = 0;
     b->savepoints_made = 0;
+    b->pipelined = false;
     b->serial++;
     timer_disarm(&s->own->timers, TIMER_TRANSACTION);
 }
