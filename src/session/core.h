@@ -300,6 +300,7 @@ struct Portal {
     bool binary;       /* who fetches without naming formats gets the binary ones */
     bool holds;        /* WITH HOLD: when its transaction commits, what is left is kept, */
     bool held;         /* which has happened: it outlives transactions */
+    uint64_t held_by;  /* Block.n_ended when the commit began that held it */
     uint64_t position; /* rows before the next one */
     Tid *places; /* [plan->physical->n_places] where the row given last stands, for WHERE CURRENT OF; NULL: none was */
     Copy *copy;
@@ -330,6 +331,7 @@ STATUS portal_take(Session *s, Portal *p, uint64_t n, Portal *to, uint64_t *out_
 STATUS portal_keep(Portal *p, const ValueType *types, const Chunk *from, uint32_t skip, uint32_t n);
 /* At commit: collects what cursors WITH HOLD have left. */
 STATUS portals_hold(Session *s);
+void portals_unhold(Session *s); /* the commit has failed after all */
 /* Also those that are held. */
 void portals_close_all(Session *s, const Portal *keep);
 /* Drops those made since the savepoint number `level` (from 1; 0: all). `keep` stays: the one that ends the transaction. */
@@ -436,6 +438,7 @@ typedef struct Block {
     bool read_only, deferrable;
     VEC(Savepoint) savepoints;
     uint32_t savepoints_made;
+    uint64_t n_ended;    /* transactions of the session so far; the first is that of its login */
     bool pipelined;      /* a statement has been completed in it */
     uint32_t statements; /* that took a snapshot so far; with the first the modes are settled */
     bool types_changed;  /* session_types_changed */

@@ -403,9 +403,17 @@ Status portals_hold(Session *s)
             }
             end_execution(p); /* one that scrolls has kept its view */
             p->held = true;
+            p->held_by = s->own->block.n_ended;
         }
     }
     return ST_OK;
+}
+
+void portals_unhold(Session *s)
+{
+    for (Portal *p = s->own->all_portals; p != NULL; p = p->next) {
+        p->held &= p->held_by != s->own->block.n_ended;
+    }
 }
 
 /* ---- running ---- */

@@ -121,6 +121,7 @@ static void ended(Session *s, bool committed)
     b->begun = b->defined = b->types_changed = false;
     b->statements = 0;
     b->savepoints_made = 0;
+    b->n_ended++;
     b->pipelined = false;
     b->serial++;
     timer_disarm(&s->own->timers, TIMER_TRANSACTION);
@@ -157,6 +158,7 @@ static void roll_back(Session *s)
 
 void block_abort(Session *s, const Portal *keep)
 {
+    portals_unhold(s);
     portals_drop(s, 0, keep);
     roll_back(s);
     s->own->block.state = BLOCK_NONE;
