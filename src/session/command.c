@@ -120,6 +120,13 @@ const char *tree_command(const AstNode *tree)
     if (tree->tag == AST_SELECT_STMT) {
         return select_command((const AstSelectStmt *)tree);
     }
+    if (tree->tag == AST_GRANT_STMT && !((const AstGrantStmt *)tree)->is_grant) {
+        return "REVOKE";
+    }
+    if (tree->tag == AST_CREATE_TABLE_AS_STMT &&
+        ((const AstCreateTableAsStmt *)tree)->object_kind == AST_OBJECT_MATVIEW) {
+        return "CREATE MATERIALIZED VIEW";
+    }
     if (tree->tag == AST_DEFINE_STMT) {
         return define_command((const AstDefineStmt *)tree);
     }
@@ -226,12 +233,46 @@ static Status set_constraints(Session *s, const AstConstraintsSetStmt *stmt)
     return references_set_mode(s, stmt);
 }
 
+/* The kind of object that an ALTER or DROP statement names; false for all statements that are about one kind only. */
+static bool object_kind_of(const AstNode *tree, AstObjectKind *out)
+{
+    const AstRenameStmt *renaming = (const AstRenameStmt *)tree;
+    switch (tree->tag) {
+    case AST_DROP_STMT: *out = ((const AstDropStmt *)tree)->kind; return true;
+    case AST_ALTER_TABLE_STMT: *out = ((const AstAlterTableStmt *)tree)->object_kind; return true;
+    case AST_ALTER_SCHEMA_STMT: *out = ((const AstAlterSchemaStmt *)tree)->kind; return true;
+    case AST_ALTER_OWNER_STMT: *out = ((const AstAlterOwnerStmt *)tree)->kind; return true;
+    case AST_RENAME_STMT:
+        *out = renaming->kind == AST_OBJECT_COLUMN || renaming->kind == AST_OBJECT_ATTRIBUTE ? renaming->relation_kind
+               : renaming->kind == AST_OBJECT_TABCONSTRAINT                                  ? AST_OBJECT_TABLE
+               : renaming->kind == AST_OBJECT_DOMCONSTRAINT                                  ? AST_OBJECT_DOMAIN
+                                                                                             : renaming->kind;
+        return true;
+    default: return false;
+    }
+}
+
+/* 25006 in a read-only transaction, with the tag that the statement would have had. */
+static Status may_define(Session *s, const AstNode *tree)
+{
+    AstObjectKind kind;
+    char tag[TAG_BYTES];
+    if (!object_kind_of(tree, &kind)) {
+        return block_may_write(s, tree_command(tree));
+    }
+    (void)snprintf(tag, sizeof tag, "%s %s", tree->tag == AST_DROP_STMT ? "DROP" : "ALTER", ast_object_name(kind));
+    for (char *c = tag; *c != '\0'; c++) {
+        *c = *c >= 'a' && *c <= 'z' ? (char)(*c - 'a' + 'A') : *c;
+    }
+    return block_may_write(s, tag);
+}
+
 /* Whatever ran may have changed what names mean, for this session now, for others when it commits. */
 static Status define(Session *s, Portal *p, AstNode *tree)
 {
     Block *b = &s->own->block;
     if (!tree_is_harmless(tree)) {
-        TRY(block_may_write(s, tree_command(tree)));
+        TRY(may_define(s, tree));
     }
     TRY(session_prepare(s));
     TRY(block_statement(s, p));
