@@ -16,6 +16,13 @@ const char *isolation_name(Isolation i)
     return isolation_names[i];
 }
 
+static TxnIsolation engine_isolation(Isolation i)
+{
+    return i == ISOLATION_SERIALIZABLE      ? TXN_SERIALIZABLE
+           : i == ISOLATION_REPEATABLE_READ ? TXN_REPEATABLE_READ
+                                            : TXN_READ_COMMITTED;
+}
+
 /* ---- begin ---- */
 
 void block_begin(Session *s)
@@ -45,9 +52,7 @@ Status block_need(Session *s)
     if (s->txn != NULL) {
         return ST_OK;
     }
-    TxnIsolation isolation = b->isolation == ISOLATION_SERIALIZABLE      ? TXN_SERIALIZABLE
-                             : b->isolation == ISOLATION_REPEATABLE_READ ? TXN_REPEATABLE_READ
-                                                                         : TXN_READ_COMMITTED;
+    TxnIsolation isolation = engine_isolation(b->isolation);
     /* What a read-only transaction may not change is refused above, as temporary tables are free. */
     TRY(txn_begin_next(&s->cx, s->engine->txns, isolation, false, s->pid, &s->own->last_txn, &s->txn));
     catalog_view_begin(&s->view, s->txn);
@@ -282,14 +287,10 @@ Status block_admits(Session *s, const AstNode *tree)
 
 /* ---- modes ---- */
 
-/* What was begun for reading catalogs only is begun anew, with other modes. */
-static void begin_anew(Session *s)
+/* The arguments of EXECUTE are evaluated under a snapshot before their statement begins. */
+static bool has_queried(const Session *s)
 {
-    if (s->txn != NULL) {
-        (void)catalog_abort(&s->cx, &s->view); /* it wrote nothing */
-        s->txn = NULL;
-        s->own->block.serial++;
-    }
+    return s->own->block.statements > 0 || (s->txn != NULL && txn_snapshot_ts(s->txn).v != 0);
 }
 
 static Status set_isolation(Session *s, Isolation level)
@@ -298,7 +299,7 @@ static Status set_isolation(Session *s, Isolation level)
     if (level == b->isolation) {
         return ST_OK;
     }
-    if (b->statements > 0) {
+    if (has_queried(s)) {
         return err_set(&s->error, ST_ACTIVE_SQL_TRANSACTION,
                        "SET TRANSACTION ISOLATION LEVEL must be called before any query");
     }
@@ -306,8 +307,8 @@ static Status set_isolation(Session *s, Isolation level)
         return err_set(&s->error, ST_ACTIVE_SQL_TRANSACTION,
                        "SET TRANSACTION ISOLATION LEVEL must not be called in a subtransaction");
     }
+    TRY(s->txn != NULL ? txn_set_isolation(&s->cx, s->txn, engine_isolation(level)) : ST_OK);
     b->isolation = level;
-    begin_anew(s);
     return ST_OK;
 }
 
@@ -319,11 +320,10 @@ static Status set_read_only(Session *s, bool read_only)
             return err_set(&s->error, ST_ACTIVE_SQL_TRANSACTION,
                            "cannot set transaction read-write mode inside a read-only transaction");
         }
-        if (b->statements > 0) {
+        if (has_queried(s)) {
             return err_set(&s->error, ST_ACTIVE_SQL_TRANSACTION,
                            "transaction read-write mode must be set before any query");
         }
-        begin_anew(s);
     }
     b->read_only = read_only;
     return ST_OK;
@@ -336,7 +336,7 @@ static Status set_deferrable(Session *s, bool deferrable)
         return err_set(&s->error, ST_ACTIVE_SQL_TRANSACTION,
                        "SET TRANSACTION [NOT] DEFERRABLE cannot be called within a subtransaction");
     }
-    if (b->statements > 0) {
+    if (has_queried(s)) {
         return err_set(&s->error, ST_ACTIVE_SQL_TRANSACTION,
                        "SET TRANSACTION [NOT] DEFERRABLE must be called before any query");
     }

@@ -18,4 +18,7 @@ void txn_rest_home(Txn **home);
 /* Frees what rests there, and releases the session's locks. */
 void txn_forget_home(Txn **home);
 
+/* Changes the level of a transaction that has not begun a statement yet; it keeps its locks. On failure nothing has changed. */
+STATUS txn_set_isolation(Ctx *cx, Txn *t, TxnIsolation isolation);
+
 #endif

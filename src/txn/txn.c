@@ -63,6 +63,20 @@ Status txn_new(Ctx *cx, TxnSystem *ts, int pid, Txn **out_txn)
 
 static void go_home(Txn *t);
 
+Status txn_set_isolation(Ctx *cx, Txn *t, TxnIsolation isolation)
+{
+    ReadSet *reads = NULL;
+    ASSERT(t->snapshot == 0);
+    Status st = isolation == TXN_SERIALIZABLE && !t->read_only ? read_set_new(cx, t->ts, &reads) : ST_OK;
+    if (st != ST_OK) {
+        return st;
+    }
+    read_set_free(t->ts, t->reads);
+    t->reads = reads;
+    t->isolation = isolation;
+    return ST_OK;
+}
+
 Status txn_begin_next(Ctx *cx, TxnSystem *ts, TxnIsolation isolation, bool read_only, int owner_pid, Txn **home,
                       Txn **out_txn)
 {
@@ -82,10 +96,9 @@ Status txn_begin_next(Ctx *cx, TxnSystem *ts, TxnIsolation isolation, bool read_
         }
         t->home = home;
     }
-    t->isolation = isolation;
     t->read_only = read_only;
     lock_owner_begin(&t->locks);
-    st = isolation == TXN_SERIALIZABLE && !read_only ? read_set_new(cx, ts, &t->reads) : ST_OK;
+    st = txn_set_isolation(cx, t, isolation);
     if (st != ST_OK) {
         go_home(t); /* it may hold locks of the session */
         return st;
