@@ -7,6 +7,8 @@ txn_env = cmocka_env
 txn_env.set('RDB_TXN_SEEDS', meson.current_source_dir() / 'txn_seeds.txt')
 test('crash/txn_cuts', txn_cuts, suite: 'crash', protocol: 'tap', env: txn_env, timeout: 600)
 
+test('crash/kill_sequences', python, args: [files('kill_sequences.py'), rustdb_program], suite: 'crash', protocol: 'tap', timeout: 300)
+
 # kill -9 under load; `make kill` runs its fifty rounds.
 test('crash/kill_loop', python,
   args: [files('kill_loop.py'), rustdb_program, '--rounds', '3', '--scale', '1', '--clients', '8', '--seconds', '4', '--tap'],

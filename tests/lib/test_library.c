@@ -690,6 +690,42 @@ static void test_interrupt(void **state)
     assert_answer("SELECT 'goes on'", "goes on");
 }
 
+static void *notify(void *arg)
+{
+    rdb_conn *c = rdb_connect(engine, NULL, NULL, NULL);
+    rdb_exec(c, arg);
+    rdb_disconnect(c);
+    return NULL;
+}
+
+static void test_notifications(void **state)
+{
+    (void)state;
+    char sql[] = "NOTIFY jobs, 'one'; NOTIFY jobs, 'two'";
+    rdb_notification n;
+    pthread_t thread;
+    int heard = 0;
+    good(rdb_exec(conn, "LISTEN jobs"));
+    assert_int_equal(rdb_next_notification(conn, 1, &n), RDB_DONE);
+    assert_int_equal(pthread_create(&thread, NULL, notify, sql), 0);
+    assert_int_equal(rdb_next_notification(conn, -1, &n), RDB_ROW);
+    pthread_join(thread, NULL);
+    assert_string_equal(n.channel, "jobs");
+    assert_string_equal(n.payload, "one");
+
+    good(rdb_exec(conn, "BEGIN"));
+    assert_int_equal(rdb_next_notification(conn, -1, &n), RDB_DONE);
+    good(rdb_exec(conn, "COMMIT"));
+    assert_int_equal(rdb_next_notification(conn, 0, &n), RDB_ROW);
+    assert_string_equal(n.payload, "two");
+
+    assert_int_equal(pthread_create(&thread, NULL, interrupt, &heard), 0);
+    assert_error(rdb_next_notification(conn, -1, &n), "57014");
+    __atomic_store_n(&heard, 1, __ATOMIC_RELEASE);
+    pthread_join(thread, NULL);
+    assert_int_equal(rdb_next_notification(conn, 0, &n), RDB_DONE);
+}
+
 static void *work(void *arg)
 {
     rdb_conn *c = rdb_connect(engine, NULL, NULL, NULL);
@@ -769,6 +805,7 @@ int main(void)
         cmocka_unit_test(test_copy_given_up),
         cmocka_unit_test(test_notices),
         cmocka_unit_test(test_interrupt),
+        cmocka_unit_test(test_notifications),
         cmocka_unit_test(test_connections_side_by_side),
     };
     return cmocka_run_group_tests(tests, open_all, close_all);

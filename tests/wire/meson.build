@@ -6,6 +6,8 @@ test('wire/test_locks', python, args: [files('test_locks.py'), rustdb_program], 
 test('wire/test_limits', python, args: [files('test_limits.py'), rustdb_program], suite: 'wire', protocol: 'tap', timeout: 300)
 test('wire/test_interrupts', python, args: [files('test_interrupts.py'), rustdb_program], suite: 'wire', protocol: 'tap', timeout: 300)
 test('wire/test_row_locks', python, args: [files('test_row_locks.py'), rustdb_program], suite: 'wire', protocol: 'tap', timeout: 300)
+test('wire/test_large_transactions', python, args: [files('test_large_transactions.py'), rustdb_program], suite: 'wire', protocol: 'tap', timeout: 300)
+test('wire/test_notify', python, args: [files('test_notify.py'), rustdb_program], suite: 'wire', protocol: 'tap', timeout: 300)
 test('wire/test_tls', python, args: [files('test_tls.py'), rustdb_program], suite: 'wire', protocol: 'tap', timeout: 300)
 test('wire/test_transcripts', python, args: [files('test_transcripts.py'), rustdb_program], suite: 'wire', protocol: 'tap', timeout: 300)
 test('wire/test_storm', python, args: [files('test_storm.py'), rustdb_program], suite: 'wire', protocol: 'tap', timeout: 300)

@@ -119,6 +119,9 @@ class Client(Connection):
                 yield " ".join(["Parameters", *(str(oid) for oid, in struct.iter_unpack("!I", body[2:]))])
             elif kind == b"S":
                 yield "ParameterStatus " + body[:-1].replace(b"\0", b"=").decode()
+            elif kind == b"A":
+                sender = "itself" if struct.unpack("!i", body[:4])[0] == self.pid else "another"
+                yield " ".join(["Notification", *map(show_value, body[4:-1].split(b"\0")), "from", sender])
             elif kind == b"d":
                 yield "CopyData " + show_value(body)
             else:

@@ -32,7 +32,8 @@ typedef struct Sql {
     Ctx cx;
     SimDisk *disk;
     Vfs *vfs;
-    Log *log; /* NULL = none; to be set between sql_prepare and sql_try_open_engine */
+    Log *log;        /* NULL = none; to be set between sql_prepare and sql_try_open_engine */
+    bool no_threads; /* likewise */
     Engine *engine;
     Session *session; /* of the superuser, in database postgres */
     StrBuf answer;
@@ -59,6 +60,7 @@ static inline Status sql_try_open_engine(Sql *q, const char *password)
     const EngineOptions o = {.vfs = q->vfs,
                              .budget = &q->root,
                              .log = q->log,
+                             .no_threads = q->no_threads,
                              .settings = sql_small,
                              .n_settings = SQL_SMALL,
                              .password = password};
@@ -97,6 +99,7 @@ static inline void sql_prepare(Sql *q)
     budget_init(&q->disk_budget, "disk", NULL, 0, 0);
     budget_init(&q->root, "test", NULL, 0, 0);
     q->log = NULL;
+    q->no_threads = false;
     err_clear(&q->err);
     arena_init(&q->arena, &q->root, 4096);
     ctx_init(&q->cx, &q->err, &q->root, &q->arena);

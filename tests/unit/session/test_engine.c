@@ -141,6 +141,11 @@ static void each_allocation_fails(void **state)
          "DROP MATERIALIZED VIEW IF EXISTS m"},
         {"REFRESH MATERIALIZED VIEW CONCURRENTLY m", NULL},
         {"SET search_path = pg_catalog; RESET ALL", "RESET ALL"},
+        {"CREATE TABLE d (k int UNIQUE DEFERRABLE)", "DROP TABLE IF EXISTS d"},
+        {"BEGIN; SET LOCAL debug_execution = files; SET CONSTRAINTS ALL DEFERRED; INSERT INTO d VALUES (1), (1), (1), "
+         "(1); "
+         "SAVEPOINT s; DELETE FROM d; SET CONSTRAINTS d_k_key IMMEDIATE; ROLLBACK TO s; DELETE FROM d; COMMIT",
+         "ROLLBACK"},
         {"SHOW ALL", NULL},
     };
     Sql q = {0};
