@@ -257,6 +257,10 @@ Status txn_index_repeated(Ctx *cx, Txn *t, BTree *index, TxnTable *tb, BTreeByte
     if (st == ST_OK && verdict != BTREE_IGNORE) {
         st = find(cx, t, index, tb, key, tid, &other, &own);
     }
+    if (st == ST_OK && !tid_eq(other, TID_NONE) && t->reads != NULL) {
+        st = validate_duplicate(cx, t, tb, other);
+        st = st == ST_UNIQUE_VIOLATION ? ST_OK : st;
+    }
     if (st == ST_OK) {
         *out_repeated = !tid_eq(other, TID_NONE);
     }
