@@ -150,6 +150,10 @@ static Status check_records(Ctx *cx, Txn *t, UndoPtr ptr, TxnRowLock strength, u
         }
         if (r->txn == t->id.v) {
             own_record(t, r, out);
+            /* An own update has judged all below it and has the strongest lock then held: n updates of a row do not cost n * n. */
+            if (r->type == UNDO_UPDATE && !undo_has(r, UNDO_LOCKS_BELOW)) {
+                break;
+            }
         } else if (ts == 0) {
             running_record(r, ptr, strength, out);
         } else if (ts != COMMIT_ABORTED && r->type != UNDO_LOCK) {

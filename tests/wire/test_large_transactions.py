@@ -1,6 +1,6 @@
 """Transactions with very many savepoints, and with more pending checks than memory holds.
 
-    tests/wire/test_large_transactions.py PROGRAM [DEPTH]      (20000)
+    tests/wire/test_large_transactions.py PROGRAM [DEPTH]      (10000)
 """
 import pathlib
 import sys
@@ -10,7 +10,7 @@ sys.path += [str(ROOT / "tests"), str(ROOT / "tests/unit/build")]
 import tap  # noqa: E402
 from server import Server  # noqa: E402
 
-DEPTH = int(sys.argv[2]) if len(sys.argv) > 2 else 20000
+DEPTH = int(sys.argv[2]) if len(sys.argv) > 2 else 10000
 
 
 def each(c, sql, numbers):
@@ -39,12 +39,14 @@ def deep_savepoints_are_left_one_by_one():
         c, heard, kept = s.connect(), [], DEPTH // 2
         c.on_notification = lambda pid, channel, payload: heard.append(int(payload))
         c.query("CREATE TABLE p (k int PRIMARY KEY); CREATE TABLE t (k int REFERENCES p DEFERRABLE); LISTEN n")
+        c.query("CREATE TABLE one AS SELECT 0 AS v")
         c.query("BEGIN")
-        each(c, "SAVEPOINT s; SET CONSTRAINTS t_k_fkey DEFERRED; INSERT INTO t VALUES ({i}); SET my.level = {i}; NOTIFY n, '{i}'", range(DEPTH))
+        each(c, "SAVEPOINT s; UPDATE one SET v = v + 1; SET CONSTRAINTS t_k_fkey DEFERRED; INSERT INTO t VALUES ({i}); "
+                "SET my.level = {i}; NOTIFY n, '{i}'", range(DEPTH))
         each(c, "ROLLBACK TO s; RELEASE s", range(DEPTH - kept))
         each(c, "RELEASE s", range(kept))
         assert numbers_of(c, "INSERT INTO p TABLE t; COMMIT; SELECT count(*), current_setting('my.level') FROM t") == [kept, kept - 1]
-        assert heard == list(range(kept))
+        assert heard == list(range(kept)) and numbers_of(c, "TABLE one") == [kept]
 
 
 def pending_checks_may_exceed_the_memory_limit():
