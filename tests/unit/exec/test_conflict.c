@@ -194,7 +194,7 @@ static void short_of_memory(void **state)
     statement_with_faults(s, "delete from t where id = 3", "insert into t values (3, 'c', 3)", "3|6|6\n", "2|3|3\n");
     statement_with_faults(
         s, "insert into t values (3, 'x', 3), (4, 'd', 0) on conflict (id) do update set n = t.n + excluded.n",
-        "delete from t where id > 2; ", "3|6|6\n", "4|10|9\n");
+        "with gone as (delete from t where id = 4) update t set n = 3 where id = 3", "3|6|6\n", "4|10|9\n");
 }
 
 int main(void)
