@@ -280,16 +280,29 @@ static STATUS load_entry(Ctx *cx, CatView *v, const CatKey *k, CatLoad *load, Ca
     return ST_OK;
 }
 
+/*
+ * Having changed a key does not keep others from changing it too: the lock may be a weak one, or have gone with a rollback to a savepoint.
+ * So K1 and K2 apply to a transaction's own entries as well.
+ */
 static STATUS local_entry(Ctx *cx, CatView *v, const CatKey *k, uint64_t hash, CatLoad *load, CatEntry **out_entry)
 {
     uint64_t at;
+    /* acquire, and first: a block that has been lifted has moved the number. */
+    bool blocked = atomic_load_explicit(&bucket_of(v->catalog, hash)->blocked, memory_order_acquire) != 0;
+    uint64_t seq = cache_seq(v->catalog, hash);
     if (u64map_get(&v->local, hash, &at) && entry_is((CatEntry *)(uintptr_t)at, k, hash)) {
-        *out_entry = (CatEntry *)(uintptr_t)at;
-        atomic_fetch_add_explicit(&(*out_entry)->refs, 1, memory_order_relaxed);
-        return ST_OK;
+        CatEntry *e = (CatEntry *)(uintptr_t)at;
+        if (!blocked && e->local_seq == seq) {
+            atomic_fetch_add_explicit(&e->refs, 1, memory_order_relaxed);
+            *out_entry = e;
+            return ST_OK;
+        }
+        (void)u64map_remove(&v->local, hash, NULL);
+        cache_release(e);
     }
     Status st = load_entry(cx, v, k, load, out_entry);
     if (st == ST_OK && !u64map_get(&v->local, hash, &at) && u64map_put(&v->local, hash, (uintptr_t)*out_entry)) {
+        (*out_entry)->local_seq = seq;
         atomic_fetch_add_explicit(&(*out_entry)->refs, 1, memory_order_relaxed);
     }
     return st;

@@ -65,10 +65,11 @@ struct CatEntry {
     uint8_t kind;
     Oid database;
     Oid oid;
-    size_t bytes;     /* of this allocation */
-    Oid found;        /* ENTRY_NAME: the relation's OID, 0 = there is none */
-    CatObject object; /* ENTRY_OBJECT...: its oid is 0 when there is none */
-    Arena arena;      /* ENTRY_RELATION, ENTRY_ENUM: all that rel and labels point to */
+    uint64_t local_seq; /* of an entry in CatView.local: its bucket's number before it was loaded */
+    size_t bytes;       /* of this allocation */
+    Oid found;          /* ENTRY_NAME: the relation's OID, 0 = there is none */
+    CatObject object;   /* ENTRY_OBJECT...: its oid is 0 when there is none */
+    Arena arena;        /* ENTRY_RELATION, ENTRY_ENUM: all that rel and labels point to */
     CatRelation rel;
     EnumLabels labels; /* ENTRY_ENUM */
     uint16_t name_len;
