@@ -133,6 +133,13 @@ bool lock_each_blocker(LockManager *mgr, const LockOwner *waiter, uint64_t seq, 
                 fn(arg, w, o, true);
             }
         }
+    } else if (lock != NULL && lock->watcher == waiter && waiter->wait.seq == seq) {
+        w = waiter;
+        for (const LockHold *h = lock->holds; h != NULL; h = h->lock_next) {
+            if (h->watched) {
+                fn(arg, w, h->owner, false);
+            }
+        }
     }
     mutex_unlock(&p->mutex);
     return w != NULL;

@@ -9,6 +9,7 @@
  *   lock.c         acquiring and releasing
  *   lock_fast.c    the fast path for weak table locks
  *   lock_wait.c    sleeping until granted, or until a transaction has ended
+ *   lock_holders.c waiting for the present holders of a table
  *   lock_graph.c   the search for deadlocks
  *   lock_view.c    pg_locks and pg_blocking_pids
  */
@@ -53,6 +54,7 @@ struct LockHold {
     unsigned fast_index; /* in LockFastPath.holds, under its lock */
     LockHold *lock_prev;
     LockHold *lock_next;
+    bool watched; /* under the partition: the lock's watcher, if there is one, waits for its release */
 
     LockTag tag;
     uint64_t hash;
@@ -73,6 +75,7 @@ struct Lock {
     LockHold *holds;
     LockOwner *first; /* the queue of waiters, in the order in which they may go */
     LockOwner *last;
+    LockOwner *watcher;    /* waits outside the queue (lock_holders.c) */
     LockMask granted_mask; /* modes with granted[mode] > 0 */
     LockMask wait_mask;
     bool closed;                     /* to the fast path */
@@ -170,6 +173,8 @@ typedef enum LockVerdict { VERDICT_GRANT, VERDICT_QUEUE, VERDICT_DEADLOCK } Lock
 LockVerdict lock_decide_locked(const Lock *lock, LockMode mode, LockMask own, LockOwner **out_before);
 /* Queues the hold's owner; fills its LockWaiter and clears its park word. */
 void lock_queue_locked(LockHold *hold, LockMask own, LockOwner *before);
+/* The same for the lock's watcher, whose wait has no hold and ends when a watched one is released. */
+void lock_watch_locked(Lock *lock, LockOwner *owner, LockMode mode);
 /* Moves a waiter in front of `before`, who is ahead of it in the same queue, and grants what can go then. */
 void lock_move_ahead_locked(LockOwner *owner, LockOwner *before);
 /*

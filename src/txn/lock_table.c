@@ -312,6 +312,27 @@ void lock_queue_locked(LockHold *hold, LockMask own, LockOwner *before)
     atomic_fetch_and_explicit(&owner->park, ~(uint32_t)PARK_OVER, memory_order_relaxed);
 }
 
+void lock_watch_locked(Lock *lock, LockOwner *owner, LockMode mode)
+{
+    ASSERT(lock->watcher == NULL && !owner->wait.queued);
+    owner->wait = (LockWaiter){.lock = lock,
+                               .tag = lock->tag,
+                               .mode = mode,
+                               .queued = true,
+                               .seq = next_wait(owner->mgr),
+                               .since_wall_us = os_wall_us()};
+    lock->watcher = owner;
+    atomic_fetch_and_explicit(&owner->park, ~(uint32_t)PARK_OVER, memory_order_relaxed); /* as above */
+}
+
+static LockOwner *take_watcher(Lock *lock)
+{
+    LockOwner *owner = lock->watcher;
+    lock->watcher = NULL;
+    owner->wait.queued = false;
+    return owner;
+}
+
 static void unqueue(Lock *lock, LockOwner *owner)
 {
     LockWaiter *w = &owner->wait;
@@ -394,6 +415,9 @@ void lock_ungrant_locked(LockManager *mgr, LockHold *hold)
     Lock *lock = hold->lock;
     LockMode mode = hold->mode;
     unlink_hold(hold);
+    if (hold->watched && lock->watcher != NULL) {
+        wake(lock_partition(mgr, hold->hash), take_watcher(lock));
+    }
     if ((lock_conflicts(mode) & lock->wait_mask) != 0) {
         grant_waiters(lock_partition(mgr, hold->hash), lock);
     }
@@ -416,10 +440,12 @@ static bool leave_lock(LockOwner *owner)
 {
     LockManager *mgr = owner->mgr;
     LockHold *hold = owner->wait.hold; /* the owner's thread set it */
-    LockPartition *p = lock_partition(mgr, hold->hash);
+    LockPartition *p = lock_partition(mgr, lock_tag_hash(&owner->wait.tag));
     mutex_lock(&p->mutex);
     bool left = owner->wait.queued;
-    if (left) {
+    if (left && hold == NULL) {
+        (void)take_watcher(owner->wait.lock);
+    } else if (left) {
         Lock *lock = hold->lock;
         unqueue(lock, owner);
         grant_waiters(p, lock);

@@ -52,7 +52,7 @@ static bool copy_lock(const Lock *lock, InfoVec *infos)
             return false;
         }
     }
-    return true;
+    return lock->watcher == NULL || VEC_PUSH(infos, wait_info(lock->watcher));
 }
 
 static bool copy_partition(LockPartition *p, InfoVec *infos)

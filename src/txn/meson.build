@@ -7,6 +7,7 @@ txn_sources = files(
   'lock.c',
   'lock_fast.c',
   'lock_graph.c',
+  'lock_holders.c',
   'lock_mgr.c',
   'lock_mode.c',
   'lock_owner.c',
