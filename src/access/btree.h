@@ -113,6 +113,7 @@ typedef struct BTreeRun {
     const BTreeEntry *entries; /* those left */
     uint32_t n;
     uint64_t bytes; /* of their keys and payloads */
+    bool bulk;      /* set by the caller: many higher keys follow, so splits are to leave well filled nodes behind */
 } BTreeRun;
 /* Of the entries in one record; each takes its key, its payload and a head. */
 enum { BTREE_RUN_BYTES = 8192, BTREE_ENTRY_HEAD_BYTES = 16 };

@@ -67,7 +67,7 @@ STATUS btree_latch_leaf(Ctx *cx, BTree *t, NodeKey key, LatchedNode *out);
 /* btree_shape.c. No latch may be held. */
 
 /* Splits what must be split for an entry to fit its leaf; others may have filled it again when this returns. */
-STATUS btree_make_room(Ctx *cx, BTree *t, NodeKey key, uint32_t payload_len);
+STATUS btree_make_room(Ctx *cx, BTree *t, NodeKey key, uint32_t payload_len, bool bulk);
 /* Merges the leaf that covers key with a neighbour if it has become small, and what is above it. Never fails: what
  * cannot be merged stays. */
 void btree_tidy(Ctx *cx, BTree *t, NodeKey key);

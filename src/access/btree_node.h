@@ -263,9 +263,10 @@ typedef struct NodeSplit {
 /*
  * Where to split so that both halves fit; `key` and `bytes` (slot and cell) are what is to be inserted afterwards: in a
  * leaf it is counted, in an inner node only its place matters. Prefers short separators near the middle; at the right
- * edge of the tree fills the left node. False when the node is damaged or has nothing to split.
+ * edge of the tree fills the left node, and with `bulk` (BTreeRun) cuts near the new entry.
+ * False when the node is damaged or has nothing to split.
  */
-MUST_CHECK bool node_choose_split(const Node *n, NodeKey key, uint32_t bytes, NodeSplit *out);
+MUST_CHECK bool node_choose_split(const Node *n, NodeKey key, uint32_t bytes, bool bulk, NodeSplit *out);
 
 /* ---- images: a node as bytes of a log record ---- */
 

@@ -65,6 +65,7 @@ static void scratch_page(uint8_t *page)
 typedef struct Want {
     NodeKey key;
     uint32_t payload_len;
+    bool bulk; /* as in BTreeRun */
 } Want;
 
 static uint32_t want_bytes(const Node *n, const Want *w)
@@ -179,7 +180,7 @@ static Status split_child(Ctx *cx, BTree *t, StoreOp *op, SplitLatches *l, const
     if (has_room(node, want)) {
         return ST_OK; /* somebody else has split it */
     }
-    if (!node_choose_split(node, want->key, want_bytes(node, want), &s->split)) {
+    if (!node_choose_split(node, want->key, want_bytes(node, want), want->bulk, &s->split)) {
         return btree_damaged(cx, t, id, "it cannot be split");
     }
     Want above = {.key = keybuf_key(&s->split.separator)};
@@ -260,7 +261,7 @@ static Status grow_root(Ctx *cx, BTree *t, StoreOp *op, unsigned level, const Wa
     if (page_eq(latched_id(&root), t->ref.root) && !has_room(&root.node, want)) {
         if (level + 1 > NODE_LEVEL_MAX) {
             st = err_set(cx->err, ST_PROGRAM_LIMIT_EXCEEDED, "index is too deep");
-        } else if (!node_choose_split(&root.node, want->key, want_bytes(&root.node, want), &s->split)) {
+        } else if (!node_choose_split(&root.node, want->key, want_bytes(&root.node, want), want->bulk, &s->split)) {
             st = btree_damaged(cx, t, t->ref.root, "it cannot be split");
         } else {
             st = log_grow(cx, t, op, &root, s);
@@ -316,13 +317,13 @@ static Status make_room(Ctx *cx, BTree *t, const Want *entry, Scratch *s)
     }
 }
 
-Status btree_make_room(Ctx *cx, BTree *t, NodeKey key, uint32_t payload_len)
+Status btree_make_room(Ctx *cx, BTree *t, NodeKey key, uint32_t payload_len, bool bulk)
 {
     Scratch *s = mem_alloc(cx->budget, sizeof *s);
     if (s == NULL) {
         return ctx_nomem(cx, sizeof *s);
     }
-    Status st = make_room(cx, t, &(Want){.key = key, .payload_len = payload_len}, s);
+    Status st = make_room(cx, t, &(Want){.key = key, .payload_len = payload_len, .bulk = bulk}, s);
     mem_free(cx->budget, s, sizeof *s);
     return st;
 }

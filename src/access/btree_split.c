@@ -84,12 +84,19 @@ static bool walk_start(const Node *n, NodeKey key, uint32_t bytes, Walk *w)
     return w->items >= 2;
 }
 
-static bool walk_cuts(const Walk *w, Cut *out)
+/* A bulk insert never comes back to the entries before the new one: they stay together, up to 90 % of the node. */
+static uint32_t bulk_target(const Walk *w)
+{
+    uint32_t before = w->total * w->place / w->items, least = w->total / 2, most = w->total / 10 * 9;
+    return before < least ? least : before > most ? most : before;
+}
+
+static bool walk_cuts(const Walk *w, bool bulk, Cut *out)
 {
     /* Ascending inserts at the right edge of the tree leave full pages behind instead of halves. */
-    bool append = node_high_inf(w->n) && w->place == w->n->h.count;
-    uint32_t target = append ? w->total : w->total / 2;
-    uint32_t window = append ? 0 : w->total / 8;
+    bool append = !bulk && node_high_inf(w->n) && w->place == w->n->h.count;
+    uint32_t target = append ? w->total : bulk ? bulk_target(w) : w->total / 2;
+    uint32_t window = append ? 0 : w->total / (bulk ? 32 : 8);
     Cut best = {.distance = UINT32_MAX};
     NodeKey left;
     uint32_t bytes;
@@ -126,13 +133,13 @@ static bool walk_cuts(const Walk *w, Cut *out)
     return best.at > 0;
 }
 
-bool node_choose_split(const Node *n, NodeKey key, uint32_t bytes, NodeSplit *out)
+bool node_choose_split(const Node *n, NodeKey key, uint32_t bytes, bool bulk, NodeSplit *out)
 {
     Walk w;
     Cut cut;
     NodeKey left, right;
     uint32_t unused;
-    if (!walk_start(n, key, bytes, &w) || !walk_cuts(&w, &cut) || !walk_item(&w, cut.at - 1, &left, &unused) ||
+    if (!walk_start(n, key, bytes, &w) || !walk_cuts(&w, bulk, &cut) || !walk_item(&w, cut.at - 1, &left, &unused) ||
         !walk_item(&w, cut.at, &right, &unused)) {
         return false;
     }

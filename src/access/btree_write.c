@@ -31,7 +31,7 @@ Status btree_run_begin(Ctx *cx, const BTreeEntry *entries, uint32_t n, BTreeRun 
         }
         bytes += len;
     }
-    *out_run = (BTreeRun){entries, n, bytes};
+    *out_run = (BTreeRun){.entries = entries, .n = n, .bytes = bytes};
     return ST_OK;
 }
 
@@ -311,7 +311,7 @@ Status btree_insert(Ctx *cx, BTree *t, TxnId txn, BTreeRun *io_run, uint8_t data
         }
         /* Every round that ends here found the leaf filled by others: somebody makes progress. */
         const BTreeEntry *e = io_run->entries;
-        st = btree_make_room(cx, t, node_key(e->key, e->tid), e->payload.len);
+        st = btree_make_room(cx, t, node_key(e->key, e->tid), e->payload.len, io_run->bulk);
         st = st == ST_OK ? ctx_poll(cx) : st;
         if (st != ST_OK) {
             break;

@@ -7,6 +7,7 @@
  */
 #include "base/try.h"
 #include "txn/foreign_key.h"
+#include "txn/index_merge.h"
 #include "txn/read_set.h"
 
 typedef struct UniqueCheck {
@@ -297,4 +298,88 @@ Status txn_lock_key(Ctx *cx, Txn *t, BTree *index, TxnTable *tb, BTreeBytes key,
     saved.last = t->last; /* a lock is no change: it uses up no command number */
     txn_fresh_end(t, saved);
     return st;
+}
+
+/* ---- entries of existing rows ---- */
+
+/* Counts the rows that one snapshot, taken now, sees. */
+static Status count_visible(Ctx *cx, Txn *t, TxnTable *tb, const BTreeBatch *rows, uint32_t *out_count)
+{
+    uint32_t count = 0;
+    Status st = ST_OK;
+    TxnFresh fresh = txn_fresh_begin(t);
+    for (uint32_t i = 0; st == ST_OK && i < rows->n; i++) {
+        bool visible = false;
+        st = txn_visible(cx, t, tb, rows->tids[i], &visible);
+        count += visible;
+    }
+    txn_fresh_end(t, fresh);
+    *out_count = count;
+    return st;
+}
+
+/*
+ * The rows are judged one after the other, so a transaction that replaces the first by the second may commit in between. Only a
+ * snapshot that sees both proves a duplicate. Every further round is caused by such a commit.
+ */
+static Status check_merged_key(Ctx *cx, Txn *t, BTree *index, TxnTable *tb, BTreeBytes key)
+{
+    for (;;) {
+        BTreeBatch rows;
+        Tid first = TID_NONE, second = TID_NONE;
+        bool own;
+        uint32_t visible;
+        TRY(tids_of(cx, index, key, &rows));
+        TRY(rows.n > 1 ? find(cx, t, index, tb, key, TID_NONE, &first, &own) : ST_OK);
+        TRY(first.v != 0 ? find(cx, t, index, tb, key, first, &second, &own) : ST_OK);
+        if (second.v == 0) {
+            return ST_OK;
+        }
+        TRY(count_visible(cx, t, tb, &rows, &visible));
+        if (visible > 1) {
+            return ST_UNIQUE_VIOLATION;
+        }
+    }
+}
+
+static Status note_equal_key(void *arg, Ctx *cx, Tid tid, BTreeVerdict *out_verdict)
+{
+    (void)cx;
+    (void)tid;
+    *(bool *)arg = true;
+    *out_verdict = BTREE_IGNORE;
+    return ST_OK;
+}
+
+/*
+ * An entry goes in whatever else has its key, because its own row may have been deleted since the snapshot. A writer that comes later meets
+ * it in its unique check; the entry of one that came earlier is noticed here, under the same latch, and judged afterwards.
+ */
+Status txn_index_merge(Ctx *cx, Txn *t, BTree *index, TxnTable *tb, const BTreeEntry *entries, uint32_t n, bool unique,
+                       Tid *out_duplicate)
+{
+    uint8_t data[BTREE_RUN_BYTES];
+    BTreeRun run;
+    ASSERT(t->snapshot != 0);
+    TRY(btree_run_begin(cx, entries, n, &run));
+    run.bulk = true;
+    while (run.n > 0) {
+        bool met_equal = false;
+        BTreeUnique notice = {.check = note_equal_key, .arg = &met_equal};
+        BTreeWrite w;
+        const BTreeEntry *e = run.entries;
+        TRY(ctx_poll(cx));
+        TRY(btree_insert(cx, index, TXN_NONE, &run, data, unique ? &notice : NULL, &w));
+        op_release_undo(t->ts->store, w.undo_wal_bytes);
+        for (; met_equal && e < run.entries; e++) {
+            ArenaMark mark = arena_mark(cx->arena);
+            Status st = check_merged_key(cx, t, index, tb, e->key);
+            arena_rewind(cx->arena, mark);
+            if (st == ST_UNIQUE_VIOLATION) {
+                *out_duplicate = e->tid;
+            }
+            TRY(st);
+        }
+    }
+    return ST_OK;
 }

@@ -202,7 +202,7 @@ static void every_full_node_can_be_split(void **state)
             if (level > 0 && n.h.count < 2) {
                 fail_msg("an inner node of one child has no room");
             }
-            assert_true(node_choose_split(&n, k, bytes, &split));
+            assert_true(node_choose_split(&n, k, bytes, false, &split));
             cut(page, &split, &left, &right);
             Half *to = node_key_cmp(k, keybuf_key(&split.separator)) < 0 ? &left : &right;
             if (level == 0) {
@@ -337,7 +337,7 @@ static void damaged_pages_do_no_harm(void **state)
             NodeKey k = {(const uint8_t *)"mcabc", 5, 3};
             (void)!node_find_child(&n, k, rng_below(&r, 2) == 0, &slot, &child);
             if (k.len >= n.h.prefix_len) {
-                (void)!node_choose_split(&n, k, 40, &split);
+                (void)!node_choose_split(&n, k, 40, false, &split);
             }
         }
 #ifndef RDB_SLOW_CHECKS
