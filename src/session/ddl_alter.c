@@ -533,17 +533,34 @@ static Status own_altered(Ddl *d, const CatRelation *rel, const AstList *command
     return ST_OK;
 }
 
+/* Options that change what statements may do wait for those that run. */
+static LockMode lock_of_options(const AstList *options)
+{
+    static const char *const strong[] = {"security_barrier", "security_invoker", "check_option", "user_catalog_table"};
+    for (uint32_t i = 0; i < options->count; i++) {
+        for (unsigned k = 0; k < ARRAY_LEN(strong); k++) {
+            if (str_eq(AST_CAST(options->items[i], DefElem, DEF_ELEM)->name, str_from(strong[k]))) {
+                return LOCK_ACCESS_EXCLUSIVE;
+            }
+        }
+    }
+    return LOCK_SHARE_UPDATE_EXCLUSIVE;
+}
+
 /* As weak as the change allows (AlterTableGetLockLevel): what takes long, checking the rows that are there, keeps nobody from reading them. */
 static LockMode lock_of(const AstAlterTableCmd *cmd)
 {
     switch (cmd->kind) {
     case AST_ALTER_SET_REL_OPTIONS:
-    case AST_ALTER_RESET_REL_OPTIONS:
+    case AST_ALTER_RESET_REL_OPTIONS: return lock_of_options(&AST_CAST(cmd->def, NodeList, NODE_LIST)->items);
     case AST_ALTER_SET_OPTIONS:
     case AST_ALTER_RESET_OPTIONS:
     case AST_ALTER_CLUSTER_ON:
     case AST_ALTER_DROP_CLUSTER:
+    case AST_ALTER_SET_STATISTICS:
     case AST_ALTER_VALIDATE_CONSTRAINT: return LOCK_SHARE_UPDATE_EXCLUSIVE;
+    case AST_ALTER_ENABLE_TRIG_USER:
+    case AST_ALTER_DISABLE_TRIG_USER: return LOCK_SHARE_ROW_EXCLUSIVE;
     case AST_ALTER_ADD_CONSTRAINT:
         return AST_CAST(cmd->def, Constraint, CONSTRAINT)->kind == AST_CONSTRAINT_FOREIGN ? LOCK_SHARE_ROW_EXCLUSIVE
                                                                                           : LOCK_ACCESS_EXCLUSIVE;
@@ -721,7 +738,8 @@ static Status rename_index(Ddl *d, const CatRelation *index, Str name)
 static Status rename_relation(Ddl *d, const AstRenameStmt *q)
 {
     const CatRelation *rel = NULL;
-    TRY(ddl_open_or_skip(d, q->relation, q->missing_ok, LOCK_ACCESS_EXCLUSIVE, &rel));
+    LockMode mode = q->kind == AST_OBJECT_INDEX ? LOCK_SHARE_UPDATE_EXCLUSIVE : LOCK_ACCESS_EXCLUSIVE;
+    TRY(ddl_open_or_skip(d, q->relation, q->missing_ok, mode, &rel));
     if (rel == NULL) {
         return ST_OK;
     }
