@@ -233,7 +233,9 @@ typedef struct CatIndex {
     Ts valid_from; /* reads under older snapshots ignore the index; TS_NONE = always valid */
     bool unique;
     bool primary;
-    bool valid; /* readers may use it; writers always maintain it */
+    bool valid;  /* it has every row: readers may use it (index_state.h) */
+    bool ready;  /* writers add entries to it */
+    Oid copy_of; /* of an invalid index: a valid one with the same keys and uniqueness; 0 = none */
     bool nulls_not_distinct;
     bool clustered;     /* CLUSTER sorts by it */
     uint16_t n_keys;    /* key columns */
@@ -295,7 +297,7 @@ typedef struct CatRelation {
     uint16_t n_columns;  /* user columns, dropped ones included; columns[attnum - 1] */
     CatColumn *columns;
     uint16_t n_indexes;
-    CatIndex *indexes;
+    CatIndex *indexes; /* oldest tree first */
     uint16_t n_constraints;
     CatConstraint *constraints;
     uint16_t n_references;

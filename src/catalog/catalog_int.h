@@ -220,6 +220,11 @@ bool index_computes_with(const CatIndex *x, int16_t attnum);
 /* Rewrites the texts of indexes for a column's new name. To be called before the column has it. */
 STATUS index_rename_column(Ctx *cx, CatView *v, const CatRelation *rel, int16_t attnum, Str name);
 
+/* ---- index_state.c ---- */
+
+/* Orders the indexes of a table that has just been loaded, and sets their `copy_of`. */
+void indexes_arrange(CatRelation *table);
+
 /* ---- ddl ---- */
 
 #define VIEW_RULE "_RETURN" /* the rule that has a view's query */

@@ -193,6 +193,9 @@ static STATUS create_index(Ctx *cx, CatView *v, const CatRelation *rel, const Ca
     if (st == ST_OK) {
         st = class_add(cx, v, oid, rel->schema, x->name, 0, METHOD_BTREE, 'i', x->n_columns);
     }
+    if (st == ST_OK && rel->owner != v->role) {
+        st = class_update(cx, v, oid, pg_class_relowner, cat_oid(rel->owner));
+    }
     if (st == ST_OK && rel->persistence == 'u') {
         st = class_update(cx, v, oid, pg_class_relpersistence, cat_char('u'));
     }
@@ -209,6 +212,17 @@ static STATUS create_index(Ctx *cx, CatView *v, const CatRelation *rel, const Ca
     return st;
 }
 
+/* SHARE locks do not exclude each other: another build may set the flag first, and then a second look finds nothing to change. */
+static STATUS note_has_index(Ctx *cx, CatView *v, Oid table)
+{
+    Status st = class_update(cx, v, table, pg_class_relhasindex, cat_bool(true));
+    if (st == ST_SERIALIZATION_FAILURE) {
+        err_clear(cx->err);
+        st = class_update(cx, v, table, pg_class_relhasindex, cat_bool(true));
+    }
+    return st;
+}
+
 STATUS catalog_create_index(Ctx *cx, CatView *v, Oid table, const CatIndexNew *index, Oid *out_oid)
 {
     CatRelation *rel;
@@ -218,7 +232,7 @@ STATUS catalog_create_index(Ctx *cx, CatView *v, Oid table, const CatIndexNew *i
     }
     st = create_index(cx, v, rel, index, out_oid);
     if (st == ST_OK) {
-        st = class_update(cx, v, table, pg_class_relhasindex, cat_bool(true));
+        st = note_has_index(cx, v, table);
     }
     catalog_release(rel);
     return st;

@@ -15,6 +15,7 @@ catalog_sources = files(
   'enum.c',
   'facts.c',
   'index_key.c',
+  'index_state.c',
   'name_text.c',
   'names.c',
   'purge.c',

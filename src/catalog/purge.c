@@ -166,6 +166,12 @@ static bool is_about_the_row(Status st)
     return strncmp(status_sqlstate(st), "22", 2) == 0 || st == ST_PROGRAM_LIMIT_EXCEEDED;
 }
 
+/* A build leaves out rows that were deleted before its snapshot. Such a row has an entry only if its writer made one. */
+static bool may_lack_row(const CatIndex *x, const TxnPurgeRow *row)
+{
+    return !x->valid || (row->deleted_at.v != TS_NONE.v && row->deleted_at.v <= x->valid_from.v);
+}
+
 static STATUS purge_user_row(Ctx *cx, Catalog *c, Txn *t, const TxnPurgeRow *row, StrBuf *key, TxnPurgeEntry *entry,
                              void *entry_arg)
 {
@@ -175,20 +181,14 @@ static STATUS purge_user_row(Ctx *cx, Catalog *c, Txn *t, const TxnPurgeRow *row
     for (unsigned i = 0; st == ST_OK && i < rel->n_indexes; i++) {
         const CatIndex *x = &rel->indexes[i];
         CatKeyKind kind = CAT_KEY_SHARED;
-        bool computed = x->computed != NULL;
-        if (computed && row->deleted_at.v != TS_NONE.v && row->deleted_at.v <= x->valid_from.v) {
-            continue; /* it was never in the index; the expression may not even have a value for it */
-        }
+        bool computed = x->computed != NULL, optional = may_lack_row(x, row);
         st = catalog_index_key(cx, &c->purge_keys, i, values, key, &kind);
-        BTreeBytes bytes = bytes_of(key);
-        if (st != ST_OK && computed && is_about_the_row(st)) {
-            err_clear(cx->err);
-            bytes = (BTreeBytes){NULL, 0};
-            kind = CAT_KEY_SHARED;
-            st = ST_OK;
-        }
         if (st == ST_OK && kind != CAT_KEY_ABSENT) {
-            st = entry(entry_arg, cx, x->tree, bytes, computed);
+            st = entry(entry_arg, cx, x->tree, bytes_of(key), computed && !optional);
+        } else if (st != ST_OK && computed && (optional || is_about_the_row(st))) {
+            bool never_had_key = optional && is_about_the_row(st);
+            err_clear(cx->err);
+            st = never_had_key ? ST_OK : entry(entry_arg, cx, x->tree, (BTreeBytes){NULL, 0}, true);
         }
     }
     return st;

@@ -270,6 +270,7 @@ static STATUS load_index(Load *l, const HeapValue *r, CatIndex *x)
     x->unique = r[pg_index_indisunique].u8 != 0;
     x->primary = r[pg_index_indisprimary].u8 != 0;
     x->valid = r[pg_index_indisvalid].u8 != 0;
+    x->ready = r[pg_index_indisready].u8 != 0;
     x->nulls_not_distinct = r[pg_index_indnullsnotdistinct].u8 != 0;
     x->immediate = r[pg_index_indimmediate].u8 != 0;
     x->clustered = r[pg_index_indisclustered].u8 != 0;
@@ -317,6 +318,9 @@ static STATUS load_indexes(Load *l)
     for (uint32_t i = 0; st == ST_OK && i < set.n; i++) {
         st = load_index(l, set.rows[i].values, &l->rel->indexes[i]);
         l->rel->n_indexes++; /* also when it failed: its tree may be open */
+    }
+    if (st == ST_OK) {
+        indexes_arrange(l->rel);
     }
     return st;
 }

@@ -5,6 +5,7 @@
  * the old one as it was, and the commit frees it. Who holds a CatRelation from before still reads the old rows.
  */
 #include "catalog/catalog_int.h"
+#include "catalog/index_state.h"
 
 /* ---- storage ---- */
 
@@ -67,6 +68,11 @@ STATUS catalog_truncate(Ctx *cx, CatView *v, Oid oid)
     Status st = catalog_relation(cx, v, oid, &rel);
     if (st == ST_OK) {
         st = swap_table(cx, v, rel, NULL);
+        for (unsigned i = 0; st == ST_OK && i < rel->n_indexes; i++) {
+            const CatIndex *x = &rel->indexes[i];
+            /* No index of an empty table lacks a row; but as in PostgreSQL, uniqueness is not switched on in passing. */
+            st = x->valid || x->unique ? ST_OK : catalog_set_index_state(cx, v, oid, x->oid, CAT_INDEX_VALID);
+        }
         catalog_release(rel);
     }
     return st;

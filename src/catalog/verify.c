@@ -3,7 +3,7 @@
  *
  * Key idea: an index and its table agree when they hold the same set of (key, TID). Equal sets have equal counts and equal sums of
  * hashes, so one pass over each with a few words of memory decides, whatever their size. Only where the sums differ is
- * it looked for which rows and entries are to blame.
+ * it looked for which rows and entries are to blame. An invalid index may lack rows, so each of its entries is checked against its row.
  */
 #include <stdio.h>
 
@@ -21,6 +21,7 @@ typedef struct IndexUnderCheck {
     BTree *tree;
     const CatKeyColumn *columns;
     unsigned n_keys;
+    bool invalid;
     Sum rows, entries;
 } IndexUnderCheck;
 
@@ -143,7 +144,7 @@ static Status take_row(TableUnderCheck *t, Ctx *cx, Tid tid)
     }
     for (unsigned i = 0; st == ST_OK && i < t->n_indexes; i++) {
         IndexUnderCheck *x = &t->indexes[i];
-        if (t->blame && x != t->index) {
+        if (x->invalid || (t->blame && x != t->index)) {
             continue;
         }
         bool in = false;
@@ -212,7 +213,7 @@ static Status take_entry(void *arg, Ctx *cx, const BTreeEntry *e)
         return blame_entry(t, cx, e);
     }
     sum_add(&t->index->entries, e->key, e->tid);
-    return ST_OK;
+    return t->index->invalid ? blame_entry(t, cx, e) : ST_OK;
 }
 
 static Status read_index(TableUnderCheck *t, Ctx *cx)
@@ -225,14 +226,14 @@ static Status check_index(TableUnderCheck *t, Ctx *cx, IndexUnderCheck *x)
 {
     uint64_t ignored = 0;
     t->index = x;
+    t->blamed = 0;
     Status st = read_index(t, cx);
     t->check->entries += x->entries.count;
-    if (st == ST_OK && (x->rows.count != x->entries.count || x->rows.hash != x->entries.hash)) {
+    if (st == ST_OK && !x->invalid && (x->rows.count != x->entries.count || x->rows.hash != x->entries.hash)) {
         problem(t->check,
                 "database \"%s\", table \"%s\": index \"%s\" does not agree with the table: %llu entries for %llu rows",
                 t->database, t->name, x->name, (unsigned long long)x->entries.count, (unsigned long long)x->rows.count);
         t->blame = true;
-        t->blamed = 0;
         st = read_index(t, cx);
         if (st == ST_OK) {
             st = scan_rows(t, cx, &ignored);
@@ -347,7 +348,8 @@ static Status check_user_table(Ctx *cx, CatView *v, Oid relid, TableUnderCheck *
     st = t->indexes != NULL ? ST_OK : ctx_nomem(cx, sizeof *t->indexes);
     for (unsigned x = 0; st == ST_OK && x < t->n_indexes; x++) {
         const CatIndex *i = &rel->indexes[x];
-        t->indexes[x] = (IndexUnderCheck){.name = i->name, .tree = i->tree, .columns = i->columns, .n_keys = i->n_keys};
+        t->indexes[x] = (IndexUnderCheck){
+            .name = i->name, .tree = i->tree, .columns = i->columns, .n_keys = i->n_keys, .invalid = !i->valid};
     }
     t->rel = rel;
     st = st == ST_OK ? catalog_keys_open(cx, rel, &t->keys) : st;

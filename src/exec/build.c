@@ -5,11 +5,15 @@
  * writing. What is deleted by now is left out, though older snapshots may still see it: they ignore the index (CatIndex.valid_from), and
  * purge does not mind entries that are not there. If own changes from before are rolled back, so is the index, first.
  *
+ * A concurrent build reads and sorts in the same way, but writers are at work in the tree: it inserts its entries in runs, a leaf at a time.
+ *
  * Keys are sorted as bytes, and rows of one key by their TIDs, which is the order of the tree; equal neighbours are what a unique index
  * refuses. Numbers that were given out as rows came need no sorting: a first look finds out, and ends at the first key that is out of order.
  */
+#include "base/try.h"
 #include "exec/sorter.h"
 #include "exec/writer.h"
+#include "txn/index_merge.h"
 
 enum { COLUMN_KEY, COLUMN_TID, COLUMN_ALONE, BUILD_COLUMNS }; /* ALONE: no other row may have the key */
 
@@ -33,6 +37,10 @@ typedef struct Build {
     uint32_t at;
     StrBuf last; /* the key before */
     Tid last_tid;
+
+    const BuildObserver *observer;
+    BuildProgress progress;
+    PageId counted; /* the last page in progress.pages_done */
 } Build;
 
 static const SorterKey sort_keys[] = {
@@ -44,6 +52,37 @@ static const ValueType row_types[BUILD_COLUMNS] = {
     {.oid = OID_INT8, .typmod = -1, .phys = P_I64},
     {.oid = OID_BOOL, .typmod = -1, .phys = P_BOOL},
 };
+
+/* ---- progress ---- */
+
+static void report(Build *b, BuildStep step)
+{
+    b->progress.step = step;
+    if (step != BUILD_SCANNING) {
+        b->progress.pages_done = b->progress.pages_total; /* empty pages were not counted */
+    }
+    if (b->observer != NULL) {
+        b->observer->report(b->observer->arg, &b->progress);
+    }
+}
+
+static void count_scanned(Build *b, const Chunk *in)
+{
+    for (uint32_t i = 0; i < chunk_rows(in); i++) {
+        PageId page = tid_page(*(const Tid *)vec_at(&in->columns[b->n_attributes], sel_row(in->sel, i)));
+        b->progress.pages_done += !page_eq(page, b->counted);
+        b->counted = page;
+    }
+    b->progress.entries_total += b->rows.count;
+    report(b, BUILD_SCANNING);
+}
+
+static void begin_counting(Build *b)
+{
+    b->progress = (BuildProgress){.pages_total = object_page_count(txn_table_object(b->rel->table))};
+    b->counted = PAGE_NONE;
+    report(b, BUILD_SCANNING);
+}
 
 /* ---- opening ---- */
 
@@ -180,6 +219,9 @@ static STATUS read_keys(Build *b)
         st = exec_next(b->exec, &in, &answer);
         if (st == ST_OK && answer == EXEC_OUTPUT) {
             st = keys_of(b, in);
+            if (b->progress.step == BUILD_SCANNING) {
+                count_scanned(b, in);
+            }
         }
     }
     return st;
@@ -188,6 +230,7 @@ static STATUS read_keys(Build *b)
 /* Does the table have the keys in the tree's order? */
 static STATUS look_at_order(Build *b, bool *out_in_order)
 {
+    begin_counting(b);
     Status st = begin_scan(b);
     st = st == ST_OK ? read_keys(b) : st;
     while (st == ST_OK && b->rows.count > 0) {
@@ -219,6 +262,7 @@ static STATUS sort_table(Build *b)
     for (uint32_t i = 0; i < BUILD_COLUMNS; i++) {
         columns[i] = &b->rows.columns[i];
     }
+    begin_counting(b);
     Status st = sorter_open(&b->sorter, b->exec->root, row_types, BUILD_COLUMNS, sort_keys, ARRAY_LEN(sort_keys),
                             b->env->work_mem_bytes);
     st = st == ST_OK ? read_keys(b) : st;
@@ -226,6 +270,7 @@ static STATUS sort_table(Build *b)
         st = sorter_add(&b->sorter, columns, columns, NULL, b->rows.count);
         st = st == ST_OK ? read_keys(b) : st;
     }
+    report(b, BUILD_SORTING);
     return st == ST_OK ? sorter_finish(&b->sorter) : st;
 }
 
@@ -262,35 +307,40 @@ static STATUS duplicate(Build *b, Tid tid)
     return st == ST_OK ? write_build_error(&b->writer, b->number, found ? row : NULL) : st;
 }
 
-static STATUS next_page(Build *b, Chunk **out_page)
+/* ST_END after the last one. */
+static STATUS next_page(Build *b)
 {
+    Chunk *page = NULL;
+    b->progress.entries_done += b->at;
+    report(b, BUILD_LOADING);
+    TRY(ctx_poll(b->env->cx));
     if (b->sorter.op != NULL) {
-        return sorter_read(&b->sorter, out_page);
+        TRY(sorter_read(&b->sorter, &page));
+    } else {
+        TRY(read_keys(b));
+        page = b->rows.count > 0 ? &b->rows : NULL;
     }
-    Status st = read_keys(b);
-    *out_page = b->rows.count > 0 ? &b->rows : NULL;
-    return st;
+    b->page = page;
+    b->at = 0;
+    return page != NULL ? ST_OK : ST_END;
+}
+
+static bool next_is_alone(const Build *b)
+{
+    return *(const uint8_t *)vec_at(&b->page->columns[COLUMN_ALONE], sel_row(b->page->sel, b->at)) != 0;
 }
 
 static Status next_entry(void *arg, Ctx *cx, BTreeEntry *out)
 {
     Build *b = arg;
     if (b->page == NULL || b->at == chunk_rows(b->page)) {
-        Chunk *page = NULL;
-        Status st = ctx_poll(cx);
-        if (st == ST_OK) {
-            st = next_page(b, &page);
-        }
-        if (st != ST_OK || page == NULL) {
-            return st == ST_OK ? ST_END : st;
-        }
-        b->page = page;
-        b->at = 0;
+        TRY(next_page(b));
     }
+    bool alone = next_is_alone(b);
     uint32_t row = sel_row(b->page->sel, b->at++);
     const StrView *key = vec_at(&b->page->columns[COLUMN_KEY], row);
     Tid tid = *(const Tid *)vec_at(&b->page->columns[COLUMN_TID], row);
-    if (*(const uint8_t *)vec_at(&b->page->columns[COLUMN_ALONE], row) != 0) {
+    if (alone) {
         if (b->last_tid.v != 0 && str_eq(strbuf_str(&b->last), strview_str(key))) {
             return duplicate(b, tid);
         }
@@ -302,22 +352,68 @@ static Status next_entry(void *arg, Ctx *cx, BTreeEntry *out)
     return b->last.failed ? ctx_nomem(cx, key->len) : ST_OK;
 }
 
-STATUS exec_build_index(const ExecEnv *env, const CatRelation *table, uint32_t index)
+static Status load_empty_tree(Build *b)
+{
+    BTreeBuilt built;
+    return btree_build(b->env->cx, b->index->tree, next_entry, b, &built);
+}
+
+/* Merges the next entries of the chunk, as far as all of them must be unique or none. */
+static STATUS merge_run(Build *b, BTreeEntry entries[VECTOR_SIZE])
+{
+    const ExecEnv *env = b->env;
+    bool alone = next_is_alone(b);
+    uint32_t n = 0;
+    Tid tid = TID_NONE;
+    while (n < VECTOR_SIZE && b->at < chunk_rows(b->page) && next_is_alone(b) == alone) {
+        TRY(next_entry(b, env->cx, &entries[n++]));
+    }
+    SYNC_POINT("index.before_merge");
+    Status st = txn_index_merge(env->cx, env->txn, b->index->tree, b->rel->table, entries, n, alone, &tid);
+    return st == ST_UNIQUE_VIOLATION ? duplicate(b, tid) : st;
+}
+
+static Status load_shared_tree(Build *b)
+{
+    BTreeEntry *entries = ARENA_ARRAY(b->env->cx->arena, BTreeEntry, VECTOR_SIZE);
+    Status st = entries != NULL ? next_page(b) : ctx_nomem(b->env->cx, VECTOR_SIZE * sizeof *entries);
+    while (st == ST_OK) {
+        st = b->at < chunk_rows(b->page) ? merge_run(b, entries) : next_page(b);
+    }
+    return st == ST_END ? ST_OK : st;
+}
+
+static STATUS fill(const ExecEnv *env, const CatRelation *table, uint32_t index, const BuildObserver *observer,
+                   Status (*load)(Build *b), Ts *out_snapshot)
 {
     Build *b = ARENA_NEW(env->cx->arena, Build);
     if (b == NULL) {
         return ctx_nomem(env->cx, sizeof *b);
     }
-    *b = (Build){.env = env, .rel = table, .index = &table->indexes[index], .number = index};
+    *b = (Build){.env = env, .rel = table, .index = &table->indexes[index], .number = index, .observer = observer};
     arena_init(&b->keys, env->cx->budget, 64 * 1024);
     strbuf_init(&b->last, env->cx->budget);
     TxnFresh fresh = txn_fresh_begin(env->txn);
+    SYNC_POINT("index.snapshot_taken");
     Status st = open(b);
+    st = st == ST_OK ? load(b) : st;
     if (st == ST_OK) {
-        BTreeBuilt built;
-        st = btree_build(env->cx, b->index->tree, next_entry, b, &built);
+        *out_snapshot = txn_snapshot_ts(env->txn);
     }
     txn_fresh_end(env->txn, fresh);
     done(b);
     return st;
+}
+
+STATUS exec_build_index(const ExecEnv *env, const CatRelation *table, uint32_t index, const BuildObserver *observer)
+{
+    Ts snapshot;
+    return fill(env, table, index, observer, load_empty_tree, &snapshot);
+}
+
+STATUS exec_merge_index(const ExecEnv *env, const CatRelation *table, uint32_t index, const BuildObserver *observer,
+                        Ts *out_snapshot)
+{
+    ASSERT(table->indexes[index].ready && !table->indexes[index].valid);
+    return fill(env, table, index, observer, load_shared_tree, out_snapshot);
 }

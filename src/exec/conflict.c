@@ -12,6 +12,16 @@
 
 /* ---- opening ---- */
 
+/* The copy that REINDEX CONCURRENTLY makes of an arbiter may be the first to meet the other row, so it arbitrates too. */
+static bool is_arbiter(const PhysicalConflict *c, const CatIndex *x)
+{
+    bool named = c->n_indexes == 0;
+    for (uint32_t i = 0; i < c->n_indexes; i++) {
+        named |= c->indexes[i] == x->oid || c->indexes[i] == x->copy_of;
+    }
+    return named && x->unique && x->ready;
+}
+
 static STATUS open_arbiters(Modify *m)
 {
     const PhysicalModify *plan = &m->op->node->u.modify;
@@ -21,10 +31,7 @@ static STATUS open_arbiters(Modify *m)
         return ctx_nomem(m->op->exec->cx, rel->n_indexes);
     }
     for (uint16_t x = 0; x < rel->n_indexes; x++) {
-        m->arbiters[x] = plan->conflict->n_indexes == 0 && rel->indexes[x].unique;
-        for (uint32_t i = 0; i < plan->conflict->n_indexes; i++) {
-            m->arbiters[x] |= rel->indexes[x].oid == plan->conflict->indexes[i];
-        }
+        m->arbiters[x] = is_arbiter(plan->conflict, &rel->indexes[x]);
     }
     return ST_OK;
 }

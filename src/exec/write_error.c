@@ -4,6 +4,7 @@
  * The texts are put together before the error is recorded, with an error object of their own: a value that cannot be shown
  * (for want of memory, say) costs the DETAIL and not the error.
  */
+#include "catalog/index_state.h"
 #include "exec/writer.h"
 
 enum { FIELD_BYTES_MAX = 64 }; /* of each value in "Failing row contains", as PostgreSQL cuts them */
@@ -222,6 +223,10 @@ static STATUS unique_error(Writer *w, unsigned index, const HeapValue *row, cons
 
 STATUS write_unique_error(Writer *w, unsigned index, const HeapValue *row)
 {
+    const CatIndex *original = catalog_index_of(w->rel, w->rel->indexes[index].copy_of);
+    if (original != NULL) { /* applications know the constraint's name, not that of a transient copy */
+        index = (unsigned)(original - w->rel->indexes);
+    }
     return unique_error(w, index, row, "duplicate key value violates unique constraint", "already exists");
 }
 

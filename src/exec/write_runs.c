@@ -14,7 +14,7 @@
 
 bool write_by_runs(const CatIndex *x)
 {
-    return x->computed == NULL && (x->immediate || !x->unique);
+    return x->ready && x->computed == NULL && (x->immediate || !x->unique);
 }
 
 typedef struct Entries {

@@ -218,6 +218,9 @@ STATUS write_entry(Writer *w, unsigned index, const HeapValue *row, Tid tid)
     BTreeBytes key;
     CatKeyKind kind;
     Tid other;
+    if (!x->ready) {
+        return ST_OK;
+    }
     Status st = write_key(w, index, row, &key, &kind);
     if (st != ST_OK || kind == CAT_KEY_ABSENT) {
         return st;

@@ -31,7 +31,7 @@ static bool is_unique(const CatRelation *r, int16_t attribute)
 {
     for (uint32_t i = 0; i < r->n_indexes; i++) {
         const CatIndex *x = &r->indexes[i];
-        if (x->unique && x->predicate == NULL && x->n_keys == 1 && x->columns[0].attnum == attribute) {
+        if (x->unique && x->valid && x->predicate == NULL && x->n_keys == 1 && x->columns[0].attnum == attribute) {
             return true;
         }
     }

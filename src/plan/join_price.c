@@ -95,7 +95,7 @@ static double unique_selectivity(const Planner *p, const Bound *b)
         for (uint32_t k = 0; r != NULL && k < r->n_indexes; k++) {
             const CatIndex *x = &r->indexes[k];
             const Logical *scan = plan_column(p, b->v[i]->u.column)->producer;
-            bool all = x->unique && x->predicate == NULL && x->expressions == NULL && x->n_keys > 1;
+            bool all = x->unique && x->valid && x->predicate == NULL && x->expressions == NULL && x->n_keys > 1;
             for (uint32_t n = 0; n < x->n_keys && all; n++) {
                 all = binds(p, b, scan, x->columns[n].attnum);
             }

@@ -598,6 +598,7 @@ typedef struct SessionPrivate {
         int64_t backend_start_us, xact_start_us, query_start_us, state_change_us;
         Oid role;
         char application[CAT_NAME_MAX + 1];
+        SysIndexProgress index_progress;
     } activity;
 } SessionPrivate;
 

@@ -515,6 +515,9 @@ static void begin(Ddl *d, Session *s, Str text)
 
 static Status end(Ddl *d, Status st)
 {
+    if (d->progress.command != SYS_NO_INDEX_COMMAND) {
+        ddl_begin_progress(d, SYS_NO_INDEX_COMMAND, 0, 0);
+    }
     for (DdlHeld *h = d->held; h != NULL; h = h->next) {
         catalog_release(h->rel);
     }

@@ -1,17 +1,8 @@
 /*
  * session/ddl_cluster.c: CLUSTER: writes the rows of a table anew in the order of an index.
  */
+#include "catalog/index_state.h"
 #include "session/ddl_int.h"
-
-static const CatIndex *find_index(const CatRelation *table, Oid oid)
-{
-    for (uint16_t i = 0; i < table->n_indexes; i++) {
-        if (table->indexes[i].oid == oid) {
-            return &table->indexes[i];
-        }
-    }
-    return NULL;
-}
 
 STATUS ddl_index_of(Ddl *d, const CatRelation *table, Str name, const CatIndex **out)
 {
@@ -22,7 +13,7 @@ STATUS ddl_index_of(Ddl *d, const CatRelation *table, Str name, const CatIndex *
         return ddl_fail(d, -1, ST_UNDEFINED_OBJECT, "index \"%s\" for table \"%s\" does not exist", name.p,
                         table->name);
     }
-    *out = find_index(table, oid);
+    *out = catalog_index_of(table, oid);
     if (*out == NULL) {
         TRY(ddl_again(d, oid, &rel));
         if (rel->kind != 'i') {
@@ -36,6 +27,9 @@ STATUS ddl_index_of(Ddl *d, const CatRelation *table, Str name, const CatIndex *
 STATUS ddl_index_to_cluster(Ddl *d, const CatRelation *table, Str name, const CatIndex **out)
 {
     TRY(ddl_index_of(d, table, name, out));
+    if (!(*out)->valid) {
+        return ddl_fail(d, -1, ST_FEATURE_NOT_SUPPORTED, "cannot cluster on invalid index \"%s\"", name.p);
+    }
     return (*out)->predicate == NULL
                ? ST_OK
                : ddl_fail(d, -1, ST_FEATURE_NOT_SUPPORTED, "cannot cluster on partial index \"%s\"", name.p);
@@ -133,7 +127,7 @@ static Status cluster_all(Ddl *d)
     Status st = cat_scan(d->cx, d->v, CAT_pg_index, note_marked, &m);
     for (size_t i = 0; i < m.tables.n && st == ST_OK;
          i++) { /* each in a transaction of its own: nobody waits for the others */
-        st = i > 0 ? session_commit_and_restart(d->s) : ST_OK;
+        st = i > 0 ? ddl_commit(d) : ST_OK;
         st = st == ST_OK ? cluster_again(d, m.tables.v[i]) : st;
     }
     VEC_DONE(&m.tables);

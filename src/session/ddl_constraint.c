@@ -243,6 +243,9 @@ static Status check_index(Ddl *d, const CatRelation *rel, const AstConstraint *c
                             "index \"%s\" is already associated with a constraint", x->name);
         }
     }
+    if (!x->valid) {
+        return ddl_fail(d, c->node.location, ST_OBJECT_NOT_IN_PREREQUISITE_STATE, "index \"%s\" is not valid", x->name);
+    }
     if (!x->unique) {
         return unfit(d, c, "\"%s\" is not a unique index", x->name);
     }

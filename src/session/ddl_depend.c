@@ -34,6 +34,7 @@ typedef struct Drop {
     U64Map places; /* address -> place in doomed */
     VEC(Doomed) doomed;
     VEC(uint32_t) order; /* places in doomed; dependents first */
+    bool check_only;     /* nothing is locked or dropped */
 } Drop;
 
 /* OIDs of catalogs and column numbers fit into 16 bits. */
@@ -72,10 +73,14 @@ static Status relation_of(Ddl *d, CatAddress a, Oid *out)
 }
 
 /* Tables are locked before their indexes, as everybody does who uses them. Gone meanwhile: nothing to lock. */
-static Status lock_object(Ddl *d, CatAddress a)
+static Status lock_object(const Drop *p, CatAddress a)
 {
+    Ddl *d = p->d;
     const CatRelation *rel = NULL;
     Oid oid;
+    if (p->check_only) {
+        return ST_OK;
+    }
     if (a.class_id == CLASS_TYPE) {
         return ddl_lock_object(d, CAT_TYPE, a.oid, LOCK_ACCESS_EXCLUSIVE);
     }
@@ -124,8 +129,9 @@ static bool same_list(const CatDependency *a, uint32_t n_a, const CatDependency 
 }
 
 /* The dependents of an object, all of them locked. */
-static Status lock_dependents(Ddl *d, CatAddress object, CatDependency **out, uint32_t *out_n)
+static Status lock_dependents(const Drop *p, CatAddress object, CatDependency **out, uint32_t *out_n)
 {
+    Ddl *d = p->d;
     CatDependency *then = NULL;
     uint32_t n_then = 0;
     TRY(catalog_dependents(d->cx, d->v, object, out, out_n));
@@ -133,7 +139,7 @@ static Status lock_dependents(Ddl *d, CatAddress object, CatDependency **out, ui
         then = *out;
         n_then = *out_n;
         for (uint32_t i = 0; i < n_then; i++) {
-            TRY(lock_object(d, then[i].object));
+            TRY(lock_object(p, then[i].object));
         }
         TRY(catalog_dependents(d->cx, d->v, object, out, out_n));
     } while (!same_list(then, n_then, *out, *out_n));
@@ -205,7 +211,7 @@ static Status collect_dependents(Drop *p, CatAddress object)
 {
     CatDependency *by;
     uint32_t n;
-    TRY(lock_dependents(p->d, object, &by, &n));
+    TRY(lock_dependents(p, object, &by, &n));
     for (uint32_t i = 0; i < n; i++) {
         unsigned reason = by[i].type == 'i' ? FOR_INTERNAL : by[i].type == 'a' ? FOR_AUTO : FOR_NORMAL;
         if (!same_object(by[i].object, object) || by[i].object.sub != object.sub) {
@@ -233,7 +239,7 @@ static Status collect(Drop *p, CatAddress object, unsigned reason, CatAddress be
     TRY(ctx_poll(d->cx));
     TRY(find_whole(p, object, reason, because, &whole));
     if (whole.oid != 0 && reason != FOR_ITSELF) {
-        TRY(lock_object(d, whole));
+        TRY(lock_object(p, whole));
         return collect(p, whole, FOR_PART, because);
     }
     at = p->doomed.n;
@@ -404,10 +410,22 @@ static Status drop_relation(Ddl *d, const Doomed *x)
     }
 }
 
+/* A foreign key is also a part of the table that it references: writers of that table act on it. */
+static Status lock_referenced_table(Ddl *d, Oid constraint)
+{
+    CatRow row;
+    const CatRelation *parent = NULL;
+    HeapValue key = cat_oid(constraint);
+    TRY(cat_find_one(d->cx, d->v, pg_constraint_oid_index, &key, 1, &row));
+    Oid oid = row.values != NULL ? cat_get_oid(&row.values[pg_constraint_confrelid]) : 0;
+    return oid != 0 ? ddl_open_oid(d, oid, LOCK_ACCESS_EXCLUSIVE, &parent) : ST_OK;
+}
+
 static Status drop_constraint(Ddl *d, Oid oid)
 {
     Oid table;
     TRY(relation_of(d, (CatAddress){CLASS_CONSTRAINT, oid, 0}, &table));
+    TRY(lock_referenced_table(d, oid));
     TRY(ddl_drop_comment(d, CLASS_CONSTRAINT, oid));
     return table != 0 ? catalog_drop_constraint(d->cx, d->v, table, oid) : catalog_drop_domain_check(d->cx, d->v, oid);
 }
@@ -450,19 +468,29 @@ static Status run(Drop *p, bool cascade)
     }
     TRY(keep_attributes(p));
     TRY(judge(p, cascade));
-    for (size_t i = 0; i < p->order.n; i++) {
+    for (size_t i = 0; i < p->order.n && !p->check_only; i++) {
         TRY(drop_one(p->d, &p->doomed.v[p->order.v[i]]));
     }
     return ST_OK;
 }
 
+static Status run_and_free(Drop *p, bool cascade)
+{
+    p->doomed.budget = p->order.budget = p->d->cx->budget;
+    u64map_init(&p->places, p->d->cx->budget);
+    Status st = run(p, cascade);
+    VEC_DONE(&p->order);
+    VEC_DONE(&p->doomed);
+    u64map_done(&p->places);
+    return st;
+}
+
 STATUS ddl_drop_objects(Ddl *d, const CatAddress *objects, uint32_t n, bool cascade)
 {
-    Drop p = {.d = d, .asked = objects, .n_asked = n, .doomed.budget = d->cx->budget, .order.budget = d->cx->budget};
-    u64map_init(&p.places, d->cx->budget);
-    Status st = run(&p, cascade);
-    VEC_DONE(&p.order);
-    VEC_DONE(&p.doomed);
-    u64map_done(&p.places);
-    return st;
+    return run_and_free(&(Drop){.d = d, .asked = objects, .n_asked = n}, cascade);
+}
+
+STATUS ddl_check_droppable(Ddl *d, CatAddress object)
+{
+    return run_and_free(&(Drop){.d = d, .asked = &object, .n_asked = 1, .check_only = true}, false);
 }

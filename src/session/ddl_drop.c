@@ -159,8 +159,15 @@ static Status drop_index(Ddl *d, const AstDropStmt *q, const ObjectName *n, CatA
         return wrong_kind(d, index, "an index");
     }
     TRY(ddl_may_drop(d, index->schema, index->owner, "index", index->name)); /* before anybody has to wait for us */
-    TRY(ddl_open_oid(d, index->index_of, LOCK_ACCESS_EXCLUSIVE, &table));
-    TRY(ddl_open(d, &rv, LOCK_ACCESS_EXCLUSIVE, &index));
+    bool concurrent = q->concurrent && index->persistence != 't';
+    LockMode mode = concurrent ? LOCK_SHARE_UPDATE_EXCLUSIVE : LOCK_ACCESS_EXCLUSIVE;
+    Status st = ddl_open_oid(d, index->index_of, mode, &table);
+    st = st == ST_OK ? ddl_open(d, &rv, mode, &index) : st;
+    if (st == ST_UNDEFINED_TABLE) { /* dropped while we waited */
+        err_clear(d->cx->err);
+        return missing(d, q->missing_ok, ST_UNDEFINED_OBJECT, "index", n->name);
+    }
+    TRY(st);
     if (index->kind != 'i' || index->index_of != table->oid) { /* the name was given away while we waited */
         return ddl_fail(d, -1, ST_UNDEFINED_OBJECT, "index \"%s\" does not exist", n->name.p);
     }
@@ -168,6 +175,9 @@ static Status drop_index(Ddl *d, const AstDropStmt *q, const ObjectName *n, CatA
         return ddl_fail(d, -1, ST_INSUFFICIENT_PRIVILEGE, "permission denied: \"%s\" is a system catalog", index->name);
     }
     TRY(ddl_may_drop(d, table->schema, table->owner, "index", index->name));
+    if (concurrent) { /* leaves nothing for the caller to drop */
+        return ddl_drop_concurrently(d, table->oid, index->oid);
+    }
     *out = (CatAddress){.class_id = CLASS_RELATION, .oid = index->oid};
     return ST_OK;
 }

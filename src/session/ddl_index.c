@@ -1,28 +1,59 @@
 /*
  * session/ddl_index.c: CREATE INDEX.
  *
- * The table is locked in SHARE ROW EXCLUSIVE: like PostgreSQL's SHARE it lets readers go on and stops writers; besides, two builds on
- * one table, which would both change its row in pg_class, come one after the other. CONCURRENTLY builds the same way.
+ * The table is locked in SHARE mode: readers and other builds go on, writers wait. CONCURRENTLY only creates the empty index here, and
+ * leaves the rest to ddl_concurrent.c.
  */
 #include <stdio.h>
 
+#include "catalog/index_state.h"
 #include "parse/parse.h"
 #include "session/ddl_int.h"
+
+/* ---- progress ---- */
+
+void ddl_begin_progress(Ddl *d, SysIndexCommand command, Oid table, Oid index)
+{
+    d->progress = (SysIndexProgress){.command = command, .table = table, .index = index};
+    session_show_progress(d->s, &d->progress);
+}
+
+static void show_build(void *arg, const BuildProgress *build)
+{
+    Ddl *d = arg;
+    SysIndexProgress shown = d->progress;
+    shown.phase = SYS_INDEX_BUILDING;
+    shown.step = (int32_t)build->step;
+    shown.blocks_total = build->pages_total;
+    shown.blocks_done = build->pages_done;
+    shown.tuples_total = build->step != BUILD_SCANNING ? build->entries_total : 0;
+    shown.tuples_done = build->entries_done;
+    session_show_progress(d->s, &shown);
+}
+
+BuildObserver ddl_build_observer(Ddl *d, Oid index)
+{
+    d->progress.index = index;
+    return (BuildObserver){show_build, d};
+}
+
+/* ---- making and filling ---- */
 
 STATUS ddl_fill_index(Ddl *d, Oid table, Oid index)
 {
     const CatRelation *rel = NULL;
     TRY(ddl_again(d, table, &rel));
-    for (uint32_t i = 0; i < rel->n_indexes; i++) {
-        if (rel->indexes[i].oid == index) {
-            return exec_build_index(&d->exec, rel, i);
-        }
+    const CatIndex *x = catalog_index_of(rel, index);
+    if (x == NULL) {
+        return ddl_fail(d, -1, ST_INTERNAL, "index %u is not among those of its table", index);
     }
-    return ddl_fail(d, -1, ST_INTERNAL, "index %u is not among those of its table", index);
+    const BuildObserver observer = ddl_build_observer(d, index);
+    return x->valid ? exec_build_index(&d->exec, rel, (uint32_t)(x - rel->indexes), &observer) : ST_OK;
 }
 
 STATUS ddl_make_index(Ddl *d, Oid table, const CatIndexNew *x, const AstList *options, bool rows, Oid *out_oid)
 {
+    ddl_begin_progress(d, SYS_CREATE_INDEX, table, 0);
     TRY(catalog_create_index(d->cx, d->v, table, x, out_oid));
     TRY(ddl_set_options(d, *out_oid, 'i', options, false));
     return rows ? ddl_fill_index(d, table, *out_oid) : ST_OK;
@@ -319,11 +350,12 @@ static Status make_index(IndexParts *p, const AstIndexStmt *q)
                      .reads = p->reads,
                      .n_reads = p->n_reads};
     TRY(index_name(p, q, &x.name));
-    TRY(ddl_make_index(d, p->rel->oid, &x, &q->options, true, &oid));
+    bool concurrent = q->concurrent && p->rel->persistence != 't'; /* nobody else writes a temporary table */
+    TRY(ddl_make_index(d, p->rel->oid, &x, &q->options, !concurrent, &oid));
     for (unsigned i = 0; i < p->n_definitions; i++) {
         TRY(ddl_depends_on_types(d, (CatAddress){CLASS_RELATION, oid, 0}, &p->definitions[i]));
     }
-    return ST_OK;
+    return concurrent ? ddl_build_concurrently(d, p->rel->oid, oid) : ST_OK;
 }
 
 STATUS ddl_create_index(Ddl *d, const AstIndexStmt *q)
@@ -332,7 +364,7 @@ STATUS ddl_create_index(Ddl *d, const AstIndexStmt *q)
     if (q->concurrent) {
         TRY(session_prevent_block(d->s, "CREATE INDEX CONCURRENTLY"));
     }
-    TRY(ddl_open_owned(d, q->relation, LOCK_SHARE_ROW_EXCLUSIVE, &p.rel));
+    TRY(ddl_open_owned(d, q->relation, q->concurrent ? LOCK_SHARE_UPDATE_EXCLUSIVE : LOCK_SHARE, &p.rel));
     TRY(check_table(d, p.rel));
     TRY(ddl_not_in_use(d, p.rel, "CREATE INDEX"));
     TRY(refuse_features(d, q));

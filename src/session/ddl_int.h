@@ -41,7 +41,8 @@ typedef struct Ddl {
     BindEnv bind;        /* for types */
     BindEnv expressions; /* for DEFAULT and CHECK: those of ALTER TABLE have no positions, as in PostgreSQL */
     DdlHeld *held;
-    bool quiet; /* DROP tells nobody what goes with it */
+    bool quiet;                /* DROP tells nobody what goes with it */
+    SysIndexProgress progress; /* of the index at hand */
 } Ddl;
 
 /* ---- ddl.c: errors, names, relations ---- */
@@ -173,8 +174,26 @@ STATUS ddl_create_index(Ddl *d, const AstIndexStmt *stmt);
 STATUS ddl_index_definition(Ddl *d, Oid index, AstIndexStmt **out); /* the statement that would make it */
 /* Creates the index and, with `rows`, fills it. */
 STATUS ddl_make_index(Ddl *d, Oid table, const CatIndexNew *x, const AstList *options, bool rows, Oid *out_oid);
-/* Fills an index that is empty from the rows of its table. */
+/* Fills an index that is empty from the rows of its table. An invalid one stays empty. */
 STATUS ddl_fill_index(Ddl *d, Oid table, Oid index);
+/* For pg_stat_progress_create_index, until the statement ends: the command, and an observer that shows the filling of an index. */
+void ddl_begin_progress(Ddl *d, SysIndexCommand command, Oid table, Oid index);
+BuildObserver ddl_build_observer(Ddl *d, Oid index);
+
+/*
+ * ddl_concurrent.c. These commit several times, so session_prevent_block comes first. The caller holds SHARE UPDATE EXCLUSIVE on the table;
+ * it holds no lock afterwards.
+ */
+STATUS ddl_build_concurrently(Ddl *d, Oid table, Oid index); /* which this transaction has created, empty */
+STATUS ddl_rebuild_concurrently(Ddl *d, Oid table, const Oid *indexes, uint32_t n);
+STATUS ddl_drop_concurrently(Ddl *d, Oid table, Oid index);
+/* Commits what the statement has defined so far, and goes on in a new transaction. */
+STATUS ddl_commit(Ddl *d);
+
+/* ddl_reindex.c */
+STATUS ddl_reindex(Ddl *d, const AstReindexStmt *stmt);
+/* Calls fn for the tables and materialized views of users in a schema (0 = all). They are not locked, and may be gone by then (maintain.c). */
+STATUS ddl_each_table(Ddl *d, Oid schema, Status (*fn)(void *arg, Oid table), void *arg);
 
 /* ddl_alter.c */
 STATUS ddl_alter_table(Ddl *d, const AstAlterTableStmt *stmt);
@@ -251,6 +270,8 @@ STATUS ddl_in_words(Ddl *d, CatAddress a, const char **out);
  * went because of it.
  */
 STATUS ddl_drop_objects(Ddl *d, const CatAddress *objects, uint32_t n, bool cascade);
+/* Fails as dropping it without CASCADE would, but neither drops nor locks anything. */
+STATUS ddl_check_droppable(Ddl *d, CatAddress object);
 
 /* ddl_sequence.c */
 STATUS ddl_create_sequence(Ddl *d, const AstCreateSeqStmt *stmt);

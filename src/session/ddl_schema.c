@@ -32,6 +32,10 @@ static Status create_element(Ddl *d, const AstNode *element, Str schema)
         return ddl_create_view(d, &view);
     }
     AstIndexStmt index = *(const AstIndexStmt *)element;
+    if (index.concurrent) {
+        return ddl_fail(d, -1, ST_ACTIVE_SQL_TRANSACTION,
+                        "CREATE INDEX CONCURRENTLY cannot be executed from a function");
+    }
     TRY(place(d, index.relation, schema, &index.relation));
     return ddl_create_index(d, &index);
 }

@@ -1,5 +1,5 @@
 /*
- * session/maintain.c: VACUUM, ANALYZE, REINDEX.
+ * session/maintain.c: VACUUM and ANALYZE.
  *
  * Deleted rows and old versions go by themselves; VACUUM makes one such pass now. So its options have nothing to tune and are only
  * checked, as PostgreSQL does. What ANALYZE does with a table is in analyze.c.
@@ -105,8 +105,9 @@ static Status note_table(void *arg, Ctx *cx, const CatRow *row)
 }
 
 /* Tables may be dropped while we come to them. */
-static Status analyze_one(Ddl *d, Oid oid)
+static Status analyze_one(void *arg, Oid oid)
 {
+    Ddl *d = arg;
     static const AstNames all_columns = {0};
     const CatRelation *rel = NULL;
     Status st = ddl_again(d, oid, &rel); /* whose table it is, before anybody waits for us */
@@ -121,12 +122,12 @@ static Status analyze_one(Ddl *d, Oid oid)
     return st == ST_OK ? analyze_table(d, rel, &all_columns) : st;
 }
 
-static Status analyze_all(Ddl *d)
+STATUS ddl_each_table(Ddl *d, Oid schema, Status (*fn)(void *arg, Oid table), void *arg)
 {
-    Tables t = {.temp = d->v->temp, .oids = {.budget = d->cx->budget}};
+    Tables t = {.schema = schema, .temp = d->v->temp, .oids = {.budget = d->cx->budget}};
     Status st = cat_scan(d->cx, d->v, CAT_pg_class, note_table, &t);
     for (size_t i = 0; st == ST_OK && i < t.oids.n; i++) {
-        st = analyze_one(d, t.oids.v[i]);
+        st = fn(arg, t.oids.v[i]);
     }
     VEC_DONE(&t.oids);
     return st;
@@ -174,100 +175,9 @@ static Status vacuum(Ddl *d, const AstVacuumStmt *q)
     if (q->is_vacuum) {
         TRY(purge(d));
     }
-    return q->relations.count > 0 ? run_listed(d, q, o.analyze) : o.analyze ? analyze_all(d) : ST_OK;
-}
-
-/* ---- REINDEX ---- */
-
-static Status reindex_one(Ddl *d, const CatRelation *table, Oid index)
-{
-    TRY(catalog_reset_index(d->cx, d->v, index));
-    return ddl_fill_index(d, table->oid, index);
-}
-
-static Status reindex_table(Ddl *d, const CatRelation *table)
-{
-    for (uint32_t i = 0; i < table->n_indexes; i++) {
-        TRY(reindex_one(d, table, table->indexes[i].oid));
-    }
-    return ST_OK;
-}
-
-static Status reindex_index(Ddl *d, const AstRangeVar *rv)
-{
-    const CatRelation *index = NULL, *table = NULL;
-    Oid oid;
-    bool no_schema;
-    TRY(ddl_lookup(d, rv->schema, rv->name, &oid, &no_schema));
-    if (oid == 0) {
-        return ddl_fail(d, -1, ST_UNDEFINED_TABLE, "relation \"%s\" does not exist", rv->name.p);
-    }
-    TRY(ddl_again(d, oid, &index));
-    if (index->kind != 'i') {
-        return ddl_fail(d, -1, ST_WRONG_OBJECT_TYPE, "\"%s\" is not an index", index->name);
-    }
-    TRY(session_must_own(d->s, index->owner, "index", index->name)); /* before anybody has to wait for us */
-    TRY(ddl_open_oid(d, index->index_of, LOCK_ACCESS_EXCLUSIVE, &table));
-    TRY(ddl_own_table(d, table));
-    return reindex_one(d, table, oid);
-}
-
-/* Who owns the schema or database may do it to all tables in it. */
-static Status reindex_where(Ddl *d, const AstReindexStmt *q, Oid *out_schema)
-{
-    CatObject o;
-    *out_schema = 0;
-    if (q->kind == AST_REINDEX_SCHEMA) {
-        TRY(session_prevent_block(d->s, "REINDEX SCHEMA"));
-        TRY(catalog_schema(d->cx, d->v, q->name, out_schema));
-        TRY(catalog_object(d->cx, d->v, CAT_SCHEMA, *out_schema, &o));
-        return session_must_own(d->s, o.owner, "schema", o.name);
-    }
-    TRY(session_prevent_block(d->s, q->kind == AST_REINDEX_SYSTEM ? "REINDEX SYSTEM" : "REINDEX DATABASE"));
-    TRY(catalog_object(d->cx, d->v, CAT_DATABASE, d->v->database, &o));
-    return str_eq(str_from(o.name), q->name)
-               ? session_must_own(d->s, o.owner, "database", o.name)
-               : ddl_fail(d, -1, ST_FEATURE_NOT_SUPPORTED, "can only reindex the currently open database");
-}
-
-static Status reindex_all(Ddl *d, const AstReindexStmt *q)
-{
-    Tables t = {.temp = d->v->temp, .oids = {.budget = d->cx->budget}};
-    TRY(reindex_where(d, q, &t.schema));
-    Status st = cat_scan(d->cx, d->v, CAT_pg_class, note_table, &t);
-    for (size_t i = 0; st == ST_OK && i < t.oids.n; i++) {
-        const CatRelation *rel = NULL;
-        st = ddl_open_oid(d, t.oids.v[i], LOCK_ACCESS_EXCLUSIVE, &rel);
-        if (st == ST_UNDEFINED_TABLE) { /* dropped meanwhile */
-            err_clear(d->cx->err);
-            st = ST_OK;
-        } else if (st == ST_OK && (t.schema == 0 || rel->schema == t.schema)) {
-            st = reindex_table(d, rel);
-        }
-    }
-    VEC_DONE(&t.oids);
-    return st;
-}
-
-static Status reindex(Ddl *d, const AstReindexStmt *q)
-{
-    const CatRelation *table = NULL;
-    for (uint32_t i = 0; i < q->options.count; i++) {
-        const AstDefElem *e = AST_CAST(q->options.items[i], DefElem, DEF_ELEM);
-        if (str_eq(e->name, STR_LIT("concurrently"))) {
-            TRY(session_prevent_block(d->s, "REINDEX CONCURRENTLY"));
-        } else if (!str_eq(e->name, STR_LIT("verbose"))) {
-            return ddl_fail(d, e->node.location, ST_SYNTAX_ERROR, "unrecognized REINDEX option \"%s\"", e->name.p);
-        }
-    }
-    switch (q->kind) {
-    case AST_REINDEX_INDEX: return reindex_index(d, q->relation);
-    case AST_REINDEX_TABLE:
-        TRY(ddl_open_table(d, q->relation, LOCK_ACCESS_EXCLUSIVE, &table));
-        return reindex_table(d, table);
-    case AST_REINDEX_SYSTEM: return ddl_unsupported(d, -1, "REINDEX SYSTEM");
-    default: return reindex_all(d, q);
-    }
+    return q->relations.count > 0 ? run_listed(d, q, o.analyze)
+           : o.analyze            ? ddl_each_table(d, 0, analyze_one, d)
+                                  : ST_OK;
 }
 
 STATUS maintain_run(Ddl *d, AstNode *stmt, char out_tag[TAG_BYTES])
@@ -276,7 +186,7 @@ STATUS maintain_run(Ddl *d, AstNode *stmt, char out_tag[TAG_BYTES])
     case AST_VACUUM_STMT:
         ddl_tag(out_tag, ((const AstVacuumStmt *)stmt)->is_vacuum ? "VACUUM" : "ANALYZE");
         return vacuum(d, (const AstVacuumStmt *)stmt);
-    case AST_REINDEX_STMT: ddl_tag(out_tag, "REINDEX"); return reindex(d, (const AstReindexStmt *)stmt);
+    case AST_REINDEX_STMT: ddl_tag(out_tag, "REINDEX"); return ddl_reindex(d, (const AstReindexStmt *)stmt);
     case AST_CLUSTER_STMT: ddl_tag(out_tag, "CLUSTER"); return ddl_cluster(d, (const AstClusterStmt *)stmt);
     default: return ST_NOT_FOUND;
     }

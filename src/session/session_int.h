@@ -85,6 +85,8 @@ STATUS session_has_role(Session *s, Oid role, bool *out);
 STATUS session_prevent_block(Session *s, const char *command);
 /* Ends the transaction and starts another (CREATE DATABASE, VACUUM): only after session_prevent_block. */
 STATUS session_commit_and_restart(Session *s);
+/* What pg_stat_progress_create_index shows of this session from now on. */
+void session_show_progress(Session *s, const SysIndexProgress *progress);
 /* This statement changes what a type means: all plans are made anew, here at once, elsewhere when it commits. */
 void session_types_changed(Session *s);
 

@@ -179,6 +179,13 @@ static const struct {
     [WAIT_SESSION_END] = {"IPC", "BackendTermination"},
 };
 
+void session_show_progress(Session *s, const SysIndexProgress *progress)
+{
+    spin_lock(&s->own->activity_lock);
+    s->own->activity.index_progress = *progress;
+    spin_unlock(&s->own->activity_lock);
+}
+
 /* Copied with the table locked, told with nothing locked. */
 typedef struct Seen {
     struct Activity activity;
@@ -257,6 +264,7 @@ static Status sys_activity(void *arg, Ctx *cx, Status (*fn)(void *fn_arg, const 
             .state_change_us = a->state_change_us,
             .transaction = seen->txn.id.v,
             .oldest_unseen = seen->txn.oldest_unseen.v,
+            .index_progress = a->index_progress,
         };
         st = fn(fn_arg, &row);
     }

@@ -10,12 +10,16 @@
 Status references_repeated(void *arg, const CatRelation *rel, unsigned index, BTreeBytes key, Tid tid)
 {
     Session *s = arg;
+    /* Two writers may meet only in the copy that REINDEX CONCURRENTLY makes of the constraint's index. */
+    Oid constrained = rel->indexes[index].copy_of != 0 ? rel->indexes[index].copy_of : rel->indexes[index].oid;
     const CatConstraint *c = NULL;
     for (uint16_t i = 0; i < rel->n_constraints; i++) {
         const CatConstraint *k = &rel->constraints[i];
-        c = k->index == rel->indexes[index].oid && k->type != 'f' ? k : c;
+        c = k->index == constrained && k->type != 'f' ? k : c;
     }
-    ASSERT(c != NULL); /* only constraints are deferrable */
+    if (c == NULL) { /* a copy that was left behind has no constraint of its own */
+        return ST_OK;
+    }
     const RefEvent e = {
         .constraint = c->oid, .child = rel->oid, .parent = rel->oid, .action = 'u', .entry = key, .tid = tid};
     return references_add_event(s, references_are_deferred(s, c), &e);

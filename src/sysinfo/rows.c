@@ -103,6 +103,14 @@ static Status add_tls(SysRow *r, const NetTls *tls, TlsCells *own, const void **
     return ST_OK;
 }
 
+/* May the current role see what this session does? */
+static Status may_watch(SysRow *r, const SysActivity *a, bool *out_may)
+{
+    TRY(catalog_is_member(r->cx, r->view, r->view->role, a->role, CAT_PRIVILEGED, out_may));
+    return *out_may ? ST_OK
+                    : catalog_is_member(r->cx, r->view, r->view->role, ROLE_READ_ALL_STATS, CAT_PRIVILEGED, out_may);
+}
+
 static Status add_activity(void *arg, const SysActivity *a)
 {
     Rows *rows = arg;
@@ -117,10 +125,7 @@ static Status add_activity(void *arg, const SysActivity *a)
     StrView application = strview_make(a->application.p, (uint32_t)a->application.len),
             type = view_of_text("client backend");
     bool may_see;
-    TRY(catalog_is_member(r->cx, r->view, r->view->role, a->role, CAT_PRIVILEGED, &may_see));
-    if (!may_see) {
-        TRY(catalog_is_member(r->cx, r->view, r->view->role, ROLE_READ_ALL_STATS, CAT_PRIVILEGED, &may_see));
-    }
+    TRY(may_watch(r, a, &may_see));
     Str shown = may_see ? a->query : STR_LIT("<insufficient privilege>");
     StrView query = strview_make(shown.p, (uint32_t)shown.len), state, wait_type, wait, address;
     cells[3] = &application;
@@ -163,6 +168,41 @@ static Status all_activity(FnCtx *fx, SrfState *state, const void *const *values
     Rows rows = {.state = state, .only_pid = values[0] != NULL ? *(const int32_t *)values[0] : 0};
     TRY(sys_begin(fx, &rows.r));
     return rows.r.session->activity(rows.r.session->arg, fx->cx, add_activity, &rows);
+}
+
+/* ---- pg_stat_progress_create_index ---- */
+
+static Status add_index_progress(void *arg, const SysActivity *a)
+{
+    enum { PARAMS = 20 };
+    Rows *rows = arg;
+    const SysIndexProgress *p = &a->index_progress;
+    bool may_see;
+    if (p->command == SYS_NO_INDEX_COMMAND) {
+        return ST_OK;
+    }
+    /* Subscripts are the numbers of the function's columns param1 to param20. */
+    const uint64_t params[1 + PARAMS] = {
+        [1] = p->command,       [4] = p->lockers_total, [5] = p->lockers_done,  [6] = (uint64_t)p->locker_pid,
+        [7] = p->index,         [9] = METHOD_BTREE,     [10] = p->phase,        [11] = (uint64_t)p->step,
+        [12] = p->tuples_total, [13] = p->tuples_done,  [16] = p->blocks_total, [17] = p->blocks_done};
+    TRY(may_watch(&rows->r, a, &may_see));
+    const void *cells[3 + PARAMS] = {&a->pid, &a->database, may_see ? &p->table : NULL};
+    for (unsigned i = 1; may_see && i <= PARAMS; i++) {
+        cells[2 + i] = &params[i];
+    }
+    return srf_add(rows->r.fx, rows->state, cells);
+}
+
+/* No other command reports its progress. */
+static Status all_progress(FnCtx *fx, SrfState *state, const void *const *values)
+{
+    Rows rows = {.state = state};
+    if (!str_eq_ascii_nocase(strview_str(values[0]), STR_LIT("CREATE INDEX"))) {
+        return ST_OK;
+    }
+    TRY(sys_begin(fx, &rows.r));
+    return rows.r.session->activity(rows.r.session->arg, fx->cx, add_index_progress, &rows);
 }
 
 /* ---- pg_prepared_statements, pg_cursors ---- */
@@ -420,7 +460,7 @@ static const SrfDef srfs[] = {
     {.fn = 2599, .rows = all_abbreviations}, {.fn = 2289, .rows = options_to_table},
     {.fn = 13208, .rows = expand_array},     {.fn = 2306, .rows = nothing}, /* pg_stat_get_slru */
     {.fn = 3099, .rows = nothing},                                          /* pg_stat_get_wal_senders */
-    {.fn = 3318, .rows = nothing},                                          /* pg_stat_get_progress_info */
+    {.fn = 3318, .rows = all_progress},                                     /* pg_stat_get_progress_info */
     {.fn = 6118, .rows = nothing},                                          /* pg_stat_get_subscription */
     {.fn = 6248, .rows = nothing},                                          /* pg_stat_get_recovery_prefetch */
     {.fn = 1065, .rows = nothing},                                          /* pg_prepared_xact */

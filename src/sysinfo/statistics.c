@@ -176,10 +176,17 @@ SYS_FN(counting_since)
     return ST_OK;
 }
 
-/* The phase of CREATE INDEX: its progress is not reported. */
+/* The steps of building a B+tree, from 1. */
 SYS_FN(progress_phase)
 {
-    return sys_null(r);
+    static const char *const names[] = {"initializing", "scanning table", "sorting live tuples", "sorting dead tuples",
+                                        "loading tuples in tree"};
+    int64_t step = sys_i64(r, 1);
+    if (sys_oid(r, 0) != METHOD_BTREE || step < 1 || step > (int64_t)ARRAY_LEN(names)) {
+        return sys_null(r);
+    }
+    strbuf_puts(&r->text, names[step - 1]);
+    return ST_OK;
 }
 
 static const KernelDef kernels[] = {

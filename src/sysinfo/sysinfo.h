@@ -12,6 +12,31 @@
 #include "os/socket.h"
 #include "types/srf.h"
 
+/* One row of pg_stat_progress_create_index. Commands and phases have the numbers that the view decodes. */
+typedef enum SysIndexCommand {
+    SYS_NO_INDEX_COMMAND,
+    SYS_CREATE_INDEX,
+    SYS_CREATE_INDEX_CONCURRENTLY,
+    SYS_REINDEX,
+    SYS_REINDEX_CONCURRENTLY,
+} SysIndexCommand;
+typedef enum SysIndexPhase {
+    SYS_INDEX_INITIALIZING = 0,
+    SYS_INDEX_WAIT_BEFORE_BUILD = 1,
+    SYS_INDEX_BUILDING = 2,
+    SYS_INDEX_WAIT_BEFORE_DEAD = 8,
+    SYS_INDEX_WAIT_BEFORE_DROP = 9,
+} SysIndexPhase;
+typedef struct SysIndexProgress {
+    SysIndexCommand command;
+    SysIndexPhase phase;
+    Oid table, index;
+    int32_t step; /* of building, as pg_indexam_progress_phasename numbers them */
+    int32_t locker_pid;
+    uint32_t lockers_total, lockers_done;
+    uint64_t blocks_total, blocks_done, tuples_total, tuples_done;
+} SysIndexProgress;
+
 /* One row of pg_stat_activity. Texts live until the call returns; times are microseconds since 2000-01-01 UTC, as everywhere here. */
 typedef struct SysActivity {
     int32_t pid;
@@ -25,6 +50,7 @@ typedef struct SysActivity {
     int64_t backend_start_us, xact_start_us, query_start_us, state_change_us; /* 0 = none */
     uint64_t transaction;                                                     /* 0 = none */
     uint64_t oldest_unseen; /* by its snapshot (TxnInfo); 0 = it has none */
+    SysIndexProgress index_progress;
 } SysActivity;
 
 /* One row of pg_settings. */

@@ -113,7 +113,7 @@ static Status build(Sql *s, const char *name, int16_t attnum, bool unique)
     };
     Status st = ST_NOT_FOUND;
     for (uint32_t i = 0; i < r->n_indexes; i++) {
-        st = r->indexes[i].oid == oid ? exec_build_index(&env, r, i) : st;
+        st = r->indexes[i].oid == oid ? exec_build_index(&env, r, i, NULL) : st;
     }
     catalog_release(r);
     sql_end(s, st == ST_OK);
