@@ -140,6 +140,9 @@ static void each_allocation_fails(void **state)
         {"CREATE MATERIALIZED VIEW m AS SELECT a FROM v; CREATE UNIQUE INDEX ON m (a)",
          "DROP MATERIALIZED VIEW IF EXISTS m"},
         {"REFRESH MATERIALIZED VIEW CONCURRENTLY m", NULL},
+        {"CREATE UNIQUE INDEX CONCURRENTLY i ON t ((-a))", "DROP INDEX IF EXISTS i"},
+        {"REINDEX INDEX CONCURRENTLY i", "DROP INDEX IF EXISTS i_ccnew, i_ccold"},
+        {"DROP INDEX CONCURRENTLY IF EXISTS i", NULL},
         {"SET search_path = pg_catalog; RESET ALL", "RESET ALL"},
         {"CREATE TABLE d (k int UNIQUE DEFERRABLE)", "DROP TABLE IF EXISTS d"},
         {"BEGIN; SET LOCAL debug_execution = files; SET CONSTRAINTS ALL DEFERRED; INSERT INTO d VALUES (1), (1), (1), "
