@@ -9,6 +9,7 @@
 #include "txn/foreign_key.h"
 #include "txn/index_merge.h"
 #include "txn/read_set.h"
+#include "txn/snapshot.h"
 
 typedef struct UniqueCheck {
     Txn *t;
@@ -351,6 +352,24 @@ static Status note_equal_key(void *arg, Ctx *cx, Tid tid, BTreeVerdict *out_verd
     return ST_OK;
 }
 
+/* Inserts what one leaf takes. If the snapshot was cancelled meanwhile, purge may have passed the rows already: the entries go again (N1). */
+static Status merge_once(Ctx *cx, Txn *t, BTree *index, BTreeRun *io_run, BTreeUnique *unique)
+{
+    uint8_t data[BTREE_RUN_BYTES];
+    BTreeWrite w;
+    BTreeEntry e;
+    TRY(txn_snapshot_check(cx, t));
+    SYNC_POINT("index.merge.snapshot_checked");
+    TRY(btree_insert(cx, index, TXN_NONE, io_run, data, unique, &w));
+    op_release_undo(t->ts->store, w.undo_wal_bytes);
+    Status st = txn_snapshot_check(cx, t);
+    const BTreeDelete how = {.kind = BTREE_PURGE, .newest = {t->snapshot}};
+    for (BTreeBytes added = {data, w.data_len}; st != ST_OK && btree_entry_next(&added, &e);) {
+        TRY(btree_delete(cx, index, TXN_NONE, e.key, e.tid, &how, &w));
+    }
+    return st;
+}
+
 /*
  * An entry goes in whatever else has its key, because its own row may have been deleted since the snapshot. A writer that comes later meets
  * it in its unique check; the entry of one that came earlier is noticed here, under the same latch, and judged afterwards.
@@ -358,7 +377,6 @@ static Status note_equal_key(void *arg, Ctx *cx, Tid tid, BTreeVerdict *out_verd
 Status txn_index_merge(Ctx *cx, Txn *t, BTree *index, TxnTable *tb, const BTreeEntry *entries, uint32_t n, bool unique,
                        Tid *out_duplicate)
 {
-    uint8_t data[BTREE_RUN_BYTES];
     BTreeRun run;
     ASSERT(t->snapshot != 0);
     TRY(btree_run_begin(cx, entries, n, &run));
@@ -366,11 +384,9 @@ Status txn_index_merge(Ctx *cx, Txn *t, BTree *index, TxnTable *tb, const BTreeE
     while (run.n > 0) {
         bool met_equal = false;
         BTreeUnique notice = {.check = note_equal_key, .arg = &met_equal};
-        BTreeWrite w;
         const BTreeEntry *e = run.entries;
         TRY(ctx_poll(cx));
-        TRY(btree_insert(cx, index, TXN_NONE, &run, data, unique ? &notice : NULL, &w));
-        op_release_undo(t->ts->store, w.undo_wal_bytes);
+        TRY(merge_once(cx, t, index, &run, unique ? &notice : NULL));
         for (; met_equal && e < run.entries; e++) {
             ArenaMark mark = arena_mark(cx->arena);
             Status st = check_merged_key(cx, t, index, tb, e->key);

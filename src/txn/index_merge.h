@@ -12,7 +12,7 @@
  * have no undo, nobody waits for t because of them, and they stay when t aborts.
  *
  * With `unique`, ST_UNIQUE_VIOLATION (no error text) says that two committed rows have one of the keys; *out_duplicate is the row of the
- * entry with that key. Waits for transactions that decide this.
+ * entry with that key. Waits for transactions that decide this. ST_SNAPSHOT_TOO_OLD: the snapshot was cancelled.
  */
 STATUS txn_index_merge(Ctx *cx, Txn *t, BTree *index, TxnTable *tb, const BTreeEntry *entries, uint32_t n, bool unique,
                        Tid *out_duplicate);

@@ -7,6 +7,7 @@
 #include "os/thread.h"
 #include "session/session_int.h"
 #include "sql_fixture.h"
+#include "txn/txn_int.h"
 
 static const char table[] = "CREATE TABLE t (k int PRIMARY KEY, v int, s text) WITH (autovacuum_enabled = off); "
                             "INSERT INTO t SELECT i, 301 - i, 'row ' || i FROM generate_series(1, 300) i";
@@ -284,6 +285,27 @@ static void cancel_in_every_phase(void **state)
     assert_int_equal(f->chosen, f->calls); /* none was overlooked */
 }
 
+/* What purge does at the limit of undo, without the wait for it. */
+static void cancel_snapshot_and_purge(void *arg)
+{
+    Fixture *f = arg;
+    TxnSystem *ts = catalog_txns(f->writer->view.catalog);
+    expect(&f->q, f->writer, "DELETE FROM t WHERE k < 100", NULL);
+    uint64_t now = atomic_load(&ts->published);
+    atomic_store(&ts->oldest_valid, now);
+    atomic_store(&ts->cancelling.revoked, now);
+    make_durable(&f->q);
+    expect(&f->q, f->writer, "VACUUM", NULL);
+}
+
+static void snapshot_is_cancelled(void **state)
+{
+    Fixture *f = *state;
+    sync_hooks_set(f->hooks, "index.merge.snapshot_checked", cancel_snapshot_and_purge, f);
+    SQL(&f->q, "CREATE INDEX CONCURRENTLY i ON t (v)", "ERROR 72000: snapshot too old\n");
+    SQL(&f->q, state_of_i, "f|f\nSELECT 1\n");
+}
+
 /* Recovers a copy of the disk as it is now, with a writer under way. Every other copy loses some of what was not yet synchronized. */
 static void cut_power(void *arg)
 {
@@ -429,6 +451,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(progress_is_shown, setup, teardown),
         cmocka_unit_test_setup_teardown(leaves_are_well_filled, setup, teardown),
         cmocka_unit_test_setup_teardown(cancel_in_every_phase, setup, teardown),
+        cmocka_unit_test_setup_teardown(snapshot_is_cancelled, setup, teardown),
         cmocka_unit_test_setup_teardown(power_cut_in_every_phase, setup, teardown),
         cmocka_unit_test_setup_teardown(definitions_beside_writers, setup, teardown),
     };
