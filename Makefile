@@ -21,7 +21,7 @@ TSAN_SETUP := -Doptimization=1 -Db_sanitize=thread
 FIXED_ADDRESSES := $(shell setarch -R true 2>/dev/null && echo setarch -R)
 
 .NOTPARALLEL:
-.PHONY: all install help deps deps-test run test ci-more asan tsan clang fuzz sqlsmith soak kill clients bench oracle coverage-of-sql corpus corpus-hostile long-reader format lint clean
+.PHONY: all install help deps deps-test run test ci-more asan tsan clang fuzz sqlsmith soak crash-pools kill clients bench oracle coverage-of-sql corpus corpus-hostile long-reader format lint clean
 
 all: deps ## build the release: build/rustdb
 	$(CONFIGURE) $(BUILD)
@@ -75,6 +75,16 @@ sqlsmith: all deps-test ## random statements of SQLsmith for SQLSMITH_SECONDS (6
 
 soak: deps-test ## random transactions with power cuts, SOAK_SECONDS (3600) in each of three builds; resumes from soak.log
 	for build in asan tsan release; do BUILD=$(BUILD) tools/soak.sh $$build $${SOAK_SECONDS:-3600} || exit 1; done
+
+crash-pools: deps-test ## the whole crash suite once for each combination of eviction policy and write strategy
+	$(CONFIGURE) $(BUILD)-test -Dslow_checks=enabled
+	$(NINJA) -C $(BUILD)-test
+	@for eviction in $(or $(RDB_EVICTION),clock sampled_lru random); do \
+	    for strategy in $(or $(RDB_WRITE_STRATEGY),write_back write_behind write_through); do \
+	        echo "# $$eviction, $$strategy"; \
+	        RDB_EVICTION=$$eviction RDB_WRITE_STRATEGY=$$strategy \
+	            $(RUN_TESTS) $(BUILD)-test $(TEST_ARGS) --suite crash --timeout-multiplier 3 || exit 1; \
+	    done; done
 
 kill: all deps-test ## kill -9 under load, KILL_ROUNDS (50) times, and look for what is lost; resumes from kill.log
 	tests/crash/kill_loop.py $(BUILD)/rustdb --rounds $${KILL_ROUNDS:-50}

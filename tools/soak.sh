@@ -4,6 +4,7 @@
 # BUILD is asan, tsan or release (ASSERT on, optimistic latches, every optimistic index look-up repeated under latches).
 # The log gets a line a run: build, date, form, seed, result. The seconds of earlier runs in it count: a soak that was
 # stopped goes on until SECONDS are full. A run that fails leaves its line without "ok" and ends the soak.
+# The seed chooses the eviction policy and the write strategy too, unless RDB_EVICTION or RDB_WRITE_STRATEGY is set.
 set -eu
 cd "$(dirname "$0")/.."
 

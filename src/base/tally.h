@@ -26,6 +26,7 @@ typedef enum WaitEvent {
     WAIT_LOG,  /* to become durable */
     WAIT_CHECKPOINT,
     WAIT_PAGE_READ,
+    WAIT_PAGE_WRITE,
     WAIT_UNDO_READ,
     WAIT_SPILL_READ,
     WAIT_SPILL_WRITE,

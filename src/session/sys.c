@@ -171,6 +171,7 @@ static const struct {
     [WAIT_LOG] = {"IO", "WALSync"},
     [WAIT_CHECKPOINT] = {"IPC", "CheckpointDone"},
     [WAIT_PAGE_READ] = {"IO", "DataFileRead"},
+    [WAIT_PAGE_WRITE] = {"IO", "DataFileWrite"},
     [WAIT_UNDO_READ] = {"IO", "UndoFileRead"},
     [WAIT_SPILL_READ] = {"IO", "BufFileRead"},
     [WAIT_SPILL_WRITE] = {"IO", "BufFileWrite"},

@@ -1,5 +1,5 @@
 /*
- * storage/buf.c: the buffer pool: page id -> frame, reading, eviction.
+ * storage/buf.c: the buffer pool: page id -> frame, reading, replacing the page that evict.c chooses.
  *
  * Key idea: the latch is the pin. A page is used only while its frame is latched, and a frame changes its page only
  * under the exclusive latch, so "latched and page_id is still mine" is all a reader has to check. Finding a frame takes
@@ -38,6 +38,11 @@ static void frame_setup(BufPool *p, uint32_t i)
     f->page = p->pages + (size_t)i * PAGE_BYTES;
 }
 
+static size_t dirty_bytes(const BufPool *p)
+{
+    return (p->n_frames + 63) / 64 * sizeof *p->dirty;
+}
+
 Status pool_open(Ctx *cx, Store *s)
 {
     BufPool *p = &s->pool;
@@ -48,7 +53,8 @@ Status pool_open(Ctx *cx, Store *s)
     /* Huge pages for these too: each fix of a page reads both at a place of their own. */
     p->frames = p->pages != NULL ? vmem_alloc(s->budget, p->n_frames * sizeof(BufFrame)) : NULL;
     p->buckets = p->frames != NULL ? vmem_alloc(s->budget, p->n_buckets * sizeof(uint32_t)) : NULL;
-    if (p->buckets == NULL) {
+    p->dirty = p->buckets != NULL ? vmem_alloc(s->budget, dirty_bytes(p)) : NULL;
+    if (p->dirty == NULL) {
         return ctx_nomem(cx, (size_t)p->n_frames * PAGE_BYTES);
     }
     for (uint32_t i = 0; i < p->n_buckets; i++) {
@@ -65,6 +71,7 @@ Status pool_open(Ctx *cx, Store *s)
     }
     spin_init(&p->free_lock, RANK_BUF_FREE);
     p->free_head = 0;
+    atomic_init(&p->stamp, STAMP_USED);
     atomic_init(&p->n_free, p->n_frames);
     atomic_init(&p->permits, (int32_t)(p->n_frames - p->n_frames / 4));
     return ST_OK;
@@ -73,6 +80,7 @@ Status pool_open(Ctx *cx, Store *s)
 void pool_close(Store *s)
 {
     BufPool *p = &s->pool;
+    vmem_free(s->budget, p->dirty, dirty_bytes(p));
     vmem_free(s->budget, p->frames, p->n_frames * sizeof(BufFrame));
     vmem_free(s->budget, p->buckets, p->n_buckets * sizeof(uint32_t));
     vmem_free(s->budget, p->pages, (size_t)p->n_frames * PAGE_BYTES);
@@ -103,11 +111,6 @@ static BufFrame *table_find(BufPool *p, uint32_t bucket, uint64_t id, bool locke
         i = atomic_load_explicit(&f->next, memory_order_acquire);
     }
     return NULL;
-}
-
-static uint32_t frame_index(const BufFrame *f)
-{
-    return (uint32_t)(f - f->pool->frames);
 }
 
 static void table_insert_locked(BufPool *p, uint32_t bucket, BufFrame *f, uint64_t id)
@@ -246,36 +249,31 @@ static void frame_empty(BufFrame *f)
     table_remove(p, f);
 }
 
-static bool evictable(const BufFrame *f)
+/* An exclusively latched empty frame, or NULL. */
+static BufFrame *evict(BufPool *p)
 {
-    return atomic_load_explicit(&f->page_id, memory_order_acquire) != FRAME_NO_PAGE &&
-           atomic_load_explicit(&f->rec_lsn, memory_order_acquire) == 0 &&
-           atomic_load_explicit(&f->writing, memory_order_acquire) == 0;
+    BufFrame *f = evict_victim(p);
+    if (f != NULL) {
+        frame_empty(f);
+        atomic_fetch_add_explicit(&p->evictions, 1, memory_order_relaxed);
+    }
+    return f;
 }
 
-/* Clock (second chance): one sweep of at most two rounds; returns an exclusively latched empty frame or NULL. */
-static BufFrame *clock_evict(BufPool *p)
+/*
+ * Notes a use, whatever the policy. Writes only at the first one since the clock's hand passed or LRU's time advanced. Relaxed: V1.
+ * Returns whether it is a hit: the first use of a page that was read ahead has been counted as a miss.
+ */
+static inline bool frame_touch(const BufPool *p, BufFrame *f)
 {
-    for (uint32_t n = 0; n < 2 * p->n_frames; n++) {
-        BufFrame *f = &p->frames[atomic_fetch_add_explicit(&p->hand, 1, memory_order_relaxed) % p->n_frames];
-        if (!evictable(f)) {
-            continue;
-        }
-        if (atomic_load_explicit(&f->referenced, memory_order_relaxed) != BUF_UNUSED) {
-            atomic_store_explicit(&f->referenced, BUF_UNUSED, memory_order_relaxed);
-            continue;
-        }
-        if (!frame_try_exclusive(f)) {
-            continue;
-        }
-        if (evictable(f)) {
-            frame_empty(f);
-            atomic_fetch_add_explicit(&p->evictions, 1, memory_order_relaxed);
-            return f;
-        }
-        frame_unlatch(f);
+    uint32_t now = atomic_load_explicit(&p->stamp, memory_order_relaxed);
+    uint32_t was = atomic_load_explicit(&f->stamp, memory_order_relaxed);
+    if (UNLIKELY(was != now)) {
+        /* A page that was read ahead for a scan has been used once now, and by that alone does not outlive others. */
+        atomic_store_explicit(&f->stamp, (was & STAMP_AHEAD) != 0 ? STAMP_NONE : now, memory_order_relaxed);
+        return (was & STAMP_AHEAD) == 0;
     }
-    return NULL;
+    return true;
 }
 
 /* Nothing is clean: wait for the page writer, or do its work when there is none or it is the caller. */
@@ -300,7 +298,7 @@ BufFrame *pool_try_take(BufPool *p)
 {
     BufFrame *f = free_pop(p);
     if (f == NULL) {
-        return clock_evict(p);
+        return evict(p);
     }
     /* A stale reader may hold the latch for an instant, to find that the page is gone. */
     frame_latch(f, LATCH_EXCLUSIVE);
@@ -313,6 +311,7 @@ static Status take_frame(Ctx *cx, Store *s, BufFrame **out_frame)
     for (;;) {
         BufFrame *f = pool_try_take(&s->pool);
         if (f != NULL) {
+            (void)frame_touch(&s->pool, f);
             *out_frame = f;
             return ST_OK;
         }
@@ -351,7 +350,7 @@ void pool_unclaim(BufFrame *f)
 void pool_filled(BufFrame *f, BufUse use)
 {
     f->versions = orphan_take(f->pool, atomic_load_explicit(&f->page_id, memory_order_relaxed));
-    atomic_store_explicit(&f->referenced, (uint8_t)use, memory_order_relaxed);
+    evict_note_arrival(f, use);
 }
 
 /* ---- reading ---- */
@@ -487,11 +486,6 @@ static BufFrame *fix_resident(BufPool *p, PageId id, LatchMode mode, bool try_on
         frame_unlatch(f);
         return NULL;
     }
-    uint8_t use = atomic_load_explicit(&f->referenced, memory_order_relaxed);
-    if (use != BUF_USED) {
-        /* A page that was read ahead for a scan has been used once now, and by that alone does not outlive others. */
-        atomic_store_explicit(&f->referenced, use == BUF_AHEAD ? BUF_UNUSED : BUF_USED, memory_order_relaxed);
-    }
     return f;
 }
 
@@ -514,7 +508,7 @@ static Status fix(Ctx *cx, Store *s, PageId id, ObjId object, LatchMode mode, bo
             if (mode == LATCH_SHARED) {
                 buf_downgrade(f);
             }
-        } else {
+        } else if (frame_touch(&s->pool, f)) {
             struct BufHits *hits = &s->pool.hits[os_thread_index() % BUF_HIT_STRIPES];
             atomic_fetch_add_explicit(&hits->n, 1, memory_order_relaxed);
             ctx_count(cx, COUNT_PAGES_HIT, 1);
@@ -547,6 +541,7 @@ Status buf_fix_new(Ctx *cx, Store *s, PageId id, BufFrame **out_frame)
         if (f != NULL) {
             ASSERT(f->versions == NULL);
             memset(f->page, 0, PAGE_BYTES);
+            (void)frame_touch(&s->pool, f);
             *out_frame = f;
             return ST_OK;
         }
@@ -620,7 +615,7 @@ void buf_discard(Store *s, PageId id)
     }
     ASSERT(f->versions == NULL);
     if (atomic_exchange_explicit(&f->rec_lsn, 0, memory_order_acq_rel) != 0) {
-        atomic_fetch_sub_explicit(&s->pool.n_dirty, 1, memory_order_relaxed);
+        dirty_remove(f);
     }
     buf_drop(f);
 }
@@ -661,7 +656,7 @@ void buf_mark_dirty_at(BufFrame *f, Lsn lsn)
      * plain store: the writer may be taking back a failed batch, and its older position must stay.
      */
     if (atomic_compare_exchange_strong_explicit(&f->rec_lsn, &rec, lsn.v, memory_order_seq_cst, memory_order_relaxed)) {
-        atomic_fetch_add_explicit(&f->pool->n_dirty, 1, memory_order_relaxed);
+        dirty_add(f);
     }
 }
 
@@ -694,6 +689,7 @@ bool buf_opt_begin(Store *s, PageId id, BufOpt *out)
     if ((w & LATCH_EXCL) != 0 || atomic_load_explicit(&f->page_id, memory_order_acquire) != id.v) {
         return false;
     }
+    (void)frame_touch(&s->pool, f); /* The inner nodes of an index are hardly ever used in another way. */
     out->frame = f;
     out->page = f->page;
     out->version = w / LATCH_VERSION_ONE;

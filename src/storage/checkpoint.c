@@ -51,17 +51,10 @@ bool checkpoint_due(Store *s)
            atomic_load_explicit(&s->checkpoint_begun, memory_order_acquire);
 }
 
-/* Between batches of the page writer: the pages of one under way are marked clean and not yet in place. */
 static Lsn oldest_dirty(Store *s, Lsn begin)
 {
-    Lsn oldest = begin;
     mutex_lock(&s->writer.mutex);
-    for (uint32_t i = 0; i < s->pool.n_frames; i++) {
-        uint64_t rec = atomic_load_explicit(&s->pool.frames[i].rec_lsn, memory_order_seq_cst);
-        if (rec != 0 && rec < oldest.v) {
-            oldest.v = rec;
-        }
-    }
+    Lsn oldest = dirty_oldest_locked(&s->pool, begin);
     mutex_unlock(&s->writer.mutex);
     return oldest;
 }

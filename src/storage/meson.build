@@ -3,6 +3,8 @@ storage_sources = files(
   'check.c',
   'checkpoint.c',
   'control.c',
+  'dirty.c',
+  'evict.c',
   'latch.c',
   'object.c',
   'object_free.c',
@@ -18,5 +20,6 @@ storage_sources = files(
   'wal.c',
   'wal_file.c',
   'wal_read.c',
+  'write_strategy.c',
   'writer.c',
 )

@@ -35,6 +35,11 @@ typedef struct Store Store;
 
 /* ---- open, close ---- */
 
+/* Which clean page gives up its frame (evict.c). In the order of the words of the setting buffer_eviction. */
+typedef enum EvictionPolicy { EVICT_CLOCK, EVICT_SAMPLED_LRU, EVICT_RANDOM } EvictionPolicy;
+/* When dirty pages are written (write_strategy.c). In the order of the words of the setting buffer_write_strategy. */
+typedef enum WriteStrategy { WRITE_BACK, WRITE_BEHIND, WRITE_THROUGH } WriteStrategy;
+
 typedef struct StoreConfig {
     size_t pool_bytes;             /* buffer pool, a hard limit; at least 64 frames */
     size_t wal_ring_bytes;         /* log buffer, power of two */
@@ -44,6 +49,10 @@ typedef struct StoreConfig {
     uint32_t grow_extents;         /* the page file grows by so many extents at once */
     bool direct_io;                /* ask for direct I/O (falls back silently) */
     bool background;               /* run flusher and page writer as threads; false: tests call store_tick */
+    EvictionPolicy eviction;
+    WriteStrategy write_strategy;
+    int64_t write_behind_us; /* all dirty pages are written this often, except with WRITE_BACK */
+    int64_t wal_soon_us;     /* the longest time from wal_request_soon to the start of a flush */
 } StoreConfig;
 void store_config_default(StoreConfig *c);
 
@@ -139,6 +148,7 @@ STATUS store_tick(Ctx *cx, Store *s);
 STATUS store_help(Ctx *cx, Store *s);
 /* Changes what the StoreConfig said; `log`: each checkpoint gets a line of level INFO, not DEBUG. */
 void store_set_checkpoints(Store *s, uint64_t wal_bytes, int64_t every_us, bool log);
+void store_set_delays(Store *s, int64_t write_behind_us, int64_t wal_soon_us); /* likewise */
 STATUS store_checkpoint(Ctx *cx, Store *s); /* waits until one that began after the call is complete */
 
 /* ---- pages ---- */
@@ -310,7 +320,7 @@ STATUS wal_wait(Ctx *cx, Store *s, Lsn lsn);
 STATUS wal_force(Ctx *cx, Store *s, Lsn lsn);
 /* Asks the flusher to get there; returns at once. */
 void wal_request(Store *s, Lsn lsn);
-/* The same for what nobody waits for: within a fraction of a second, with whatever else has come by then. */
+/* The same for what nobody waits for: after StoreConfig.wal_soon_us at the latest, with whatever else has come by then. */
 void wal_request_soon(Store *s, Lsn lsn);
 /*
  * Calls node->fn from the flusher (or at once, from the caller, when already durable) when the durable LSN has reached
@@ -322,6 +332,12 @@ typedef struct WalWaiter {
     void (*fn)(struct WalWaiter *w, bool durable);
 } WalWaiter;
 void wal_on_durable(Store *s, Lsn lsn, WalWaiter *w, void (*fn)(WalWaiter *w, bool durable));
+/*
+ * To be called between a synchronous commit and its acknowledgement, with no latch or lock held; the wait for the log is needed all the same. With
+ * WRITE_THROUGH it returns when all changes logged so far are synced in the data file, otherwise at once. Not interruptible. It reports no failure, because the commit
+ * stands by the log alone: a data file that cannot be written makes the store read-only, which the next operation is told.
+ */
+void store_after_commit(Ctx *cx, Store *s);
 
 /* ---- objects ---- */
 

@@ -52,22 +52,30 @@ typedef struct BufPool BufPool;
 struct BufFrame {
     _Atomic uint64_t latch;
     _Atomic uint64_t page_id;
-    _Atomic uint64_t rec_lsn;   /* reserve position before the first change since the last write; 0 = clean */
-    _Atomic uint32_t next;      /* in the bucket's chain or the free list */
-    _Atomic uint32_t park;      /* futex word of the latch */
-    _Atomic uint8_t referenced; /* BufUse */
-    bool bare;                  /* fixed for its versions, the page was not read; guarded by the exclusive latch */
-    _Atomic uint8_t writing;    /* copied by the writer, not yet synced in place: not evictable */
+    _Atomic uint64_t rec_lsn; /* reserve position before the first change since the last write; 0 = clean */
+    _Atomic uint32_t next;    /* in the bucket's chain or the free list */
+    _Atomic uint32_t park;    /* futex word of the latch */
+    _Atomic uint32_t stamp;   /* of its last use, for eviction */
+    bool bare;                /* fixed for its versions, the page was not read; guarded by the exclusive latch */
+    _Atomic uint8_t writing;  /* copied by the writer, not yet synced in place: not evictable */
     BufVersions *versions;
     BufPool *pool;
     uint8_t *page;
 };
+STATIC_ASSERT(sizeof(BufFrame) <= 64, "a hit reads one cache line of it");
 
-/* What the clock knows of a frame. */
+/* A stamp is two flags and, above them, a time (evict.c). */
+enum {
+    STAMP_NONE = 0, /* the first to go */
+    STAMP_USED = 1, /* keeps every time apart from STAMP_NONE */
+    STAMP_AHEAD = 2,
+    STAMP_TICK = 4,
+};
+
+/* Why a page came into the pool. */
 typedef enum BufUse {
-    BUF_UNUSED = 0, /* not since the hand came by: the next to go */
-    BUF_USED = 1,
-    BUF_AHEAD = 2, /* read for a scan that has not come to it yet */
+    BUF_USED,
+    BUF_AHEAD, /* read for a scan that has not come to it yet */
 } BufUse;
 
 enum { BUF_LOCKS = 256, ORPHAN_BUCKETS = 1024, BUF_HIT_STRIPES = 32 };
@@ -79,11 +87,15 @@ struct BufPool {
     BufFrame *frames;
     uint8_t *pages;
     _Atomic uint32_t *buckets;
-    SpinLock locks[BUF_LOCKS]; /* RANK_BUF_TABLE, striped by bucket */
-    SpinLock free_lock;        /* RANK_BUF_FREE: free_head, n_free */
+    _Atomic uint64_t *dirty; /* a bit for each frame (dirty.c) */
+    _Atomic uint32_t
+        stamp; /* what a hit leaves on its frame; seldom changes, and shares the cache line that a hit reads anyway */
+    _Alignas(64) SpinLock locks[BUF_LOCKS]; /* RANK_BUF_TABLE, striped by bucket */
+    SpinLock free_lock;                     /* RANK_BUF_FREE: free_head, n_free */
     uint32_t free_head;
     _Atomic uint32_t n_free;
-    _Atomic uint32_t hand;
+    _Atomic uint32_t hand;     /* of the clock; the other policies count their searches with it */
+    _Atomic uint32_t arrivals; /* pages that came in; counted for sampled LRU only */
     _Atomic uint32_t n_dirty;
     _Atomic int32_t permits;  /* frames operations may still latch */
     SpinLock orphan_lock[64]; /* RANK_VERSION_TABLE, striped by bucket */
@@ -94,6 +106,11 @@ struct BufPool {
         _Alignas(64) _Atomic uint64_t n;
     } hits[BUF_HIT_STRIPES];
 };
+
+static inline uint32_t frame_index(const BufFrame *f)
+{
+    return (uint32_t)(f - f->pool->frames);
+}
 
 /* ---- the log ---- */
 
@@ -345,6 +362,10 @@ typedef struct Writer {
     Ctx cx;      /* of the page writer's thread */
     Status said; /* the last failure logged, and when: the thread's own */
     int64_t said_us;
+    _Atomic uint64_t batches;  /* that have ended; rises under job_mutex */
+    _Atomic uint64_t in_place; /* write-through: the data file has all changes below this LSN; changes under `mutex` */
+    _Atomic uint64_t due;      /* write-behind: pages dirty since before this LSN are to be written */
+    _Atomic int64_t due_since_us;
 } Writer;
 
 typedef enum StoreStatus { STORE_OPENING, STORE_RECOVERING, STORE_RUNNING, STORE_FAILED, STORE_CLOSING } StoreStatus;
@@ -387,8 +408,9 @@ struct Store {
     _Atomic uint64_t checkpoint_wal_bytes; /* store_set_checkpoints */
     _Atomic int64_t checkpoint_every_us;
     _Atomic bool log_checkpoints;
-    _Atomic bool stop;            /* set under job_mutex */
-    _Atomic bool threads_running; /* changes only while one thread uses the store */
+    _Atomic int64_t write_behind_us, wal_soon_us; /* store_set_delays */
+    _Atomic bool stop;                            /* set under job_mutex */
+    _Atomic bool threads_running;                 /* changes only while one thread uses the store */
     _Atomic uint64_t last_checkpoint_lsn;
     _Atomic uint64_t last_checkpoint_segment; /* where the log was at its begin */
     _Atomic int64_t last_checkpoint_us;
@@ -422,7 +444,7 @@ STATUS buf_fix_new(Ctx *cx, Store *s, PageId id, BufFrame **out_frame);
 void buf_discard(Store *s, PageId id);
 /*
  * The steps of making a page resident: an empty frame, exclusively latched (without waiting for one to become clean: NULL); its place in the page
- * table (false: somebody else was first), which is given up again when the page cannot be had; the page's versions and its rank for the clock.
+ * table (false: somebody else was first), which is given up again when the page cannot be had; the page's versions and its first stamp.
  */
 BufFrame *pool_try_take(BufPool *p);
 void pool_give_back(BufFrame *f);
@@ -442,6 +464,21 @@ bool frame_try_shared(BufFrame *f);
 bool frame_try_exclusive(BufFrame *f);
 void frame_latch(BufFrame *f, LatchMode mode);
 void frame_unlatch(BufFrame *f);
+
+/* evict.c */
+BufFrame *evict_victim(BufPool *p); /* the frame of a clean page, exclusively latched; NULL when there is none */
+void evict_note_arrival(BufFrame *f, BufUse use);
+
+/* dirty.c */
+void dirty_add(BufFrame *f);
+void dirty_remove(BufFrame *f);
+uint32_t dirty_next(const BufPool *p, uint32_t from); /* the first dirty frame from this index on, or FRAME_NIL */
+/* The lowest first-dirty LSN. Caller holds writer.mutex: the pages of a batch under way are marked clean and not yet in place. */
+Lsn dirty_oldest_locked(const BufPool *p, Lsn at_most);
+
+/* write_strategy.c */
+Lsn strategy_due(Store *s); /* the page writer is to write what has been dirty since before this; LSN_NONE: nothing */
+void strategy_note_batch_locked(Store *s); /* a batch has succeeded; caller holds writer.mutex */
 
 /* wal.c, wal_file.c, wal_read.c */
 STATUS wal_open(Ctx *cx, Store *s);
@@ -475,6 +512,8 @@ void writer_close(Store *s);
 void writer_main(void *store);
 /* Cleans up to a batch of frames; *out_written how many. */
 STATUS writer_batch(Ctx *cx, Store *s, Lsn below, uint32_t *out_written);
+/* The same for a caller that holds writer.mutex. */
+STATUS writer_batch_and_unlock(Ctx *cx, Store *s, Lsn below, uint32_t *out_written);
 /* The same for a caller that may hold latches: does nothing while another batch is under way. */
 STATUS writer_try_batch(Ctx *cx, Store *s, uint32_t *out_written);
 /* Must the caller do the page writer's work itself: there is no thread for it, or the caller is that thread? */

@@ -17,7 +17,18 @@ void store_config_default(StoreConfig *c)
                        .checkpoint_every_us = 300000000,
                        .grow_extents = 16,
                        .direct_io = true,
-                       .background = true};
+                       .background = true,
+                       .eviction = EVICT_CLOCK,
+                       .write_strategy = WRITE_BACK,
+                       .write_behind_us = 1000000,
+                       .wal_soon_us = 200000};
+}
+
+void store_set_delays(Store *s, int64_t write_behind_us, int64_t wal_soon_us)
+{
+    /* Relaxed: the threads look at them again and again. */
+    atomic_store_explicit(&s->write_behind_us, write_behind_us, memory_order_relaxed);
+    atomic_store_explicit(&s->wal_soon_us, wal_soon_us, memory_order_relaxed);
 }
 
 /* ---- state ---- */
@@ -370,6 +381,7 @@ Status store_open(Ctx *cx, Vfs *vfs, Budget *budget, Log *log, const StoreConfig
     s->vfs = vfs;
     s->config = *config;
     store_set_checkpoints(s, config->checkpoint_wal_bytes, config->checkpoint_every_us, false);
+    store_set_delays(s, config->write_behind_us, config->wal_soon_us);
     s->registry = *registry;
     s->wal.ring_bytes_max = UINT64_C(1) << 30;
     register_own(&s->registry);

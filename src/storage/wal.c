@@ -12,7 +12,7 @@
  */
 #include "storage/storage_int.h"
 
-enum { NO_ROOM_US = 30000000, NO_ROOM_PAUSE_US = 20000, SOON_US = 200000 };
+enum { NO_ROOM_US = 30000000, NO_ROOM_PAUSE_US = 20000 };
 
 /* ---- slots ---- */
 
@@ -306,15 +306,27 @@ static void flusher_no_room(Ctx *cx, Store *s, int64_t *io_since_us)
     err_clear(cx->err);
 }
 
+static bool flush_is_requested(const Wal *w)
+{
+    return atomic_load_explicit(&w->requested, memory_order_seq_cst) >
+           atomic_load_explicit(&w->durable, memory_order_acquire);
+}
+
 /* Until somebody asks, with wait_mutex. What is only wanted soon is asked for when it has waited long enough. */
 static void flusher_rest(Store *s)
 {
     Wal *w = &s->wal;
     uint64_t soon = atomic_load_explicit(&w->requested_soon, memory_order_seq_cst);
     if (soon > atomic_load_explicit(&w->durable, memory_order_acquire) && !store_failed(s)) {
-        if (!cond_wait_for(&w->flusher_cond, &w->wait_mutex, SOON_US)) {
-            (void)raise_to(&w->requested, soon);
+        /* Against a fixed time: a wake-up that brings no flush must not put it off. Relaxed: a setting. */
+        int64_t left_us = atomic_load_explicit(&s->wal_soon_us, memory_order_relaxed);
+        int64_t until_us = os_monotonic_us() + left_us;
+        while (left_us > 0 && !w->stop_flusher && !flush_is_requested(w)) {
+            (void)cond_wait_for(&w->flusher_cond, &w->wait_mutex, left_us);
+            left_us = until_us - os_monotonic_us();
         }
+        /* Read anew: wal_force may have served the first request, and those after it have been waiting too. */
+        (void)raise_to(&w->requested, atomic_load_explicit(&w->requested_soon, memory_order_seq_cst));
         return;
     }
     atomic_store_explicit(&w->flusher_rests, true, memory_order_seq_cst);

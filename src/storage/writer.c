@@ -54,20 +54,28 @@ static bool take_copy(Store *s, BufFrame *f, Lsn below)
     wr->n++;
     atomic_store_explicit(&f->writing, 1, memory_order_release);
     atomic_store_explicit(&f->rec_lsn, 0, memory_order_release);
-    atomic_fetch_sub_explicit(&s->pool.n_dirty, 1, memory_order_relaxed);
+    dirty_remove(f);
     frame_unlatch(f);
     return true;
 }
 
-static void collect(Store *s, Lsn below)
+static void collect_range(Store *s, uint32_t from, uint32_t to, Lsn below)
 {
     Writer *wr = &s->writer;
     BufPool *p = &s->pool;
-    wr->n = 0;
-    for (uint32_t i = 0; i < p->n_frames && wr->n < wr->max; i++) {
-        (void)take_copy(s, &p->frames[wr->sweep], below);
-        wr->sweep = (wr->sweep + 1) % p->n_frames;
+    for (uint32_t i = dirty_next(p, from); i < to && wr->n < wr->max; i = dirty_next(p, i + 1)) {
+        if (take_copy(s, &p->frames[i], below)) {
+            wr->sweep = i + 1;
+        }
     }
+}
+
+/* Once around the pool at most, from where the last batch ended. */
+static void collect(Store *s, Lsn below)
+{
+    uint32_t start = s->writer.sweep;
+    collect_range(s, start, s->pool.n_frames, below);
+    collect_range(s, 0, start, below);
 }
 
 /* ---- writing ---- */
@@ -151,13 +159,12 @@ static void take_back(Store *s)
                                               &f->rec_lsn, &rec, was, memory_order_seq_cst, memory_order_relaxed)) {
         }
         if (rec == 0) {
-            atomic_fetch_add_explicit(&s->pool.n_dirty, 1, memory_order_relaxed);
+            dirty_add(f);
         }
     }
 }
 
-/* Caller holds writer.mutex, which is released. */
-static Status batch_locked(Ctx *cx, Store *s, Lsn below, uint32_t *out_written)
+Status writer_batch_and_unlock(Ctx *cx, Store *s, Lsn below, uint32_t *out_written)
 {
     Writer *wr = &s->writer;
     Status st = ST_OK;
@@ -168,7 +175,9 @@ static Status batch_locked(Ctx *cx, Store *s, Lsn below, uint32_t *out_written)
         collect(s, below);
         st = wr->n > 0 ? write_batch(cx, s) : ST_OK;
     }
-    if (st != ST_OK) {
+    if (st == ST_OK) {
+        strategy_note_batch_locked(s);
+    } else {
         take_back(s);
     }
     for (uint32_t i = 0; i < wr->n; i++) {
@@ -178,6 +187,7 @@ static Status batch_locked(Ctx *cx, Store *s, Lsn below, uint32_t *out_written)
     *out_written = st == ST_OK ? wr->n : 0;
     mutex_unlock(&wr->mutex);
     mutex_lock(&s->job_mutex);
+    count_own(&wr->batches, 1);
     cond_broadcast(&s->clean_cond);
     mutex_unlock(&s->job_mutex);
     return st;
@@ -186,7 +196,7 @@ static Status batch_locked(Ctx *cx, Store *s, Lsn below, uint32_t *out_written)
 Status writer_batch(Ctx *cx, Store *s, Lsn below, uint32_t *out_written)
 {
     mutex_lock(&s->writer.mutex);
-    return batch_locked(cx, s, below, out_written);
+    return writer_batch_and_unlock(cx, s, below, out_written);
 }
 
 Status writer_try_batch(Ctx *cx, Store *s, uint32_t *out_written)
@@ -196,7 +206,7 @@ Status writer_try_batch(Ctx *cx, Store *s, uint32_t *out_written)
         os_yield();
         return ST_OK;
     }
-    return batch_locked(cx, s, LSN_MAX, out_written);
+    return writer_batch_and_unlock(cx, s, LSN_MAX, out_written);
 }
 
 bool writer_is_caller(const Ctx *cx, const Store *s)
@@ -285,6 +295,7 @@ Status writer_open(Ctx *cx, Store *s)
     err_clear(&wr->err);
     ctx_init(&wr->cx, &wr->err, &s->job_budget, NULL);
     wr->opened = true;
+    atomic_init(&wr->due_since_us, os_monotonic_us());
     uint64_t part = s->config.pool_bytes / PAGE_BYTES / 16;
     wr->max = part < DW_PAGES_LEAST ? DW_PAGES_LEAST : part > DW_PAGES ? DW_PAGES : (uint32_t)part;
     wr->buffer = vmem_alloc(s->budget, buffer_bytes(wr));
@@ -333,6 +344,17 @@ static bool needs_cleaning(Store *s)
     return atomic_load_explicit(&s->pool.n_dirty, memory_order_relaxed) > s->pool.n_frames / 2;
 }
 
+static Status write_what_is_due(Ctx *cx, Store *s)
+{
+    Lsn due = strategy_due(s);
+    uint32_t written = s->writer.max;
+    Status st = ST_OK;
+    while (st == ST_OK && due.v != 0 && written == s->writer.max) {
+        st = writer_batch(cx, s, due, &written);
+    }
+    return st;
+}
+
 /* Logs a step's failure, the same one not more often than every ten seconds. Returns whether there was none. */
 static bool step_ok(Ctx *cx, Store *s, Status st)
 {
@@ -365,6 +387,7 @@ static bool writer_round(Ctx *cx, Store *s)
         ok = step_ok(cx, s, writer_batch(cx, s, LSN_MAX, &written));
     }
     ok = step_ok(cx, s, wal_prepare_segments(cx, s, 2)) && ok;
+    ok = step_ok(cx, s, write_what_is_due(cx, s)) && ok;
     ok = step_ok(cx, s, space_reclaim(cx, s, false)) && ok;
     if (checkpoint_due(s)) {
         ok = step_ok(cx, s, checkpoint_run(cx, s)) && ok;

@@ -285,6 +285,7 @@ void worker_abort(Worker *w)
 static void acknowledge(Worker *w, Lsn gate, uint64_t ts)
 {
     Stress *s = w->s;
+    store_after_commit(&w->cx, txn_store(s->ts));
     Status st = wal_force(&w->cx, txn_store(s->ts), gate);
     if (st == ST_OK) {
         model_ack(&s->model, s->sink.now != NULL ? s->sink.now(s->sink.arg) : 0, ts);

@@ -175,6 +175,17 @@ static uint64_t work_and_stop(Model *m, Disk *d, uint64_t seed, unsigned ops, ui
     return simdisk_io_count(d->disk) - before;
 }
 
+/* Verifies what a death left, on a copy. False: the death came so early that it took the end of the work's log along. */
+static bool work_outlived_death(Model *m, Disk *d)
+{
+    SimDisk *copy;
+    Recovered r;
+    assert_int_equal(simdisk_survivor(d->disk, UINT64_MAX, &d->err, &copy), ST_OK);
+    assert_int_equal(model_verify(m, copy, UINT64_MAX, &r), ST_OK);
+    simdisk_free(copy);
+    return r.end >= model_work_end(m);
+}
+
 /*
  * The process dies in its last checkpoint. The next one finds the pages as they should be and has nothing to write before its own checkpoint lets
  * go of the log: then a cut must not take those pages back.
@@ -184,7 +195,8 @@ static void death_while_stopping(void **state)
     (void)state;
     for (uint64_t seed = 1; seed <= 5; seed++) {
         uint64_t ios = 0;
-        for (uint64_t back = 0; back < 60; back++) {
+        bool stopping = true; /* The last checkpoint is short when the write strategy has left it little to do. */
+        for (uint64_t back = 0; stopping && back < 60; back++) {
             Disk d;
             SimDisk *found;
             disk_new(&d, false);
@@ -193,7 +205,10 @@ static void death_while_stopping(void **state)
                         (unsigned long long)back);
             uint64_t n = work_and_stop(m, &d, seed, 300, back == 0 ? 0 : ios - back);
             ios = back == 0 ? n : ios;
-            (void)work_and_stop(m, &d, seed, 0, 0);
+            stopping = work_outlived_death(m, &d);
+            if (stopping) {
+                (void)work_and_stop(m, &d, seed, 0, 0);
+            }
             simdisk_cut_now(d.disk);
             assert_int_equal(simdisk_survivor(d.disk, 0, &d.err, &found), ST_OK);
             assert_int_equal(model_verify(m, found, UINT64_MAX, NULL), ST_OK);

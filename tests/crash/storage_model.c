@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "base/rng.h"
+#include "pool_choice.h"
 #include "base/str.h"
 
 enum { REDO_MODEL = 60, WAL_CHANGE = 100, WAL_CREATE = 101, WAL_DROP = 102 };
@@ -81,6 +82,7 @@ struct Model {
     SimDisk *disk;
     Store *store;
     WorkConfig config;
+    uint64_t work_end;
     _Atomic uint64_t seq;
     _Atomic bool stop;
     uint64_t watermark; /* highest LSN acknowledged through wal_on_durable */
@@ -172,6 +174,11 @@ uint64_t model_acknowledged(Model *m, uint64_t io)
         lsn = m->acks[i].io <= io && m->acks[i].lsn > lsn ? m->acks[i].lsn : lsn;
     }
     return lsn;
+}
+
+uint64_t model_work_end(const Model *m)
+{
+    return m->work_end;
 }
 
 uint64_t model_changes(const Model *m)
@@ -669,6 +676,7 @@ static void wait_durable(Worker *w)
         return;
     }
     if (below(w, 2) == 0) {
+        store_after_commit(&w->cx, m->store);
         if (went(w, wal_wait(&w->cx, m->store, (Lsn){w->last_lsn}), "wal_wait")) {
             acknowledge(m, w->last_lsn);
         }
@@ -735,6 +743,7 @@ static StoreConfig store_config(const WorkConfig *config)
     c.checkpoint_every_us = 0;
     c.grow_extents = 2;
     c.background = config->threads > 0;
+    pool_choose(config->seed, &c);
     return c;
 }
 
@@ -808,6 +817,7 @@ void model_work(Model *m, SimDisk *disk, Budget *budget, const WorkConfig *confi
             work_threads(&w, budget);
         }
         close_handles(m);
+        m->work_end = wal_end(m->store).v;
         store_close(&w.cx, m->store, config->clean_close);
         err_clear(&w.err);
         m->store = NULL;
@@ -821,7 +831,7 @@ Status model_try_open(Model *m, SimDisk *disk, Budget *budget)
     Worker w;
     Vfs *vfs;
     Store *store;
-    WorkConfig config = {.seed = 1, .threads = 2}; /* recovery with its threads */
+    WorkConfig config = {.seed = m->config.seed, .threads = 2}; /* recovery with its threads */
     worker_init(&w, m, budget, 1);
     Status st = simdisk_vfs(disk, &w.err, &vfs);
     if (st != ST_OK) {
@@ -967,7 +977,7 @@ Status model_verify(Model *m, SimDisk *disk, uint64_t io, Recovered *out)
     Budget budget;
     Vfs *vfs;
     /* Recovery with its threads, but where the I/Os of recorded runs are counted. */
-    WorkConfig config = {.seed = 1, .threads = io == UINT64_MAX ? 2 : 0};
+    WorkConfig config = {.seed = m->config.seed, .threads = io == UINT64_MAX ? 2 : 0};
     m->config = config;
     m->disk = disk;
     budget_init(&budget, "verify", NULL, 0, 0);

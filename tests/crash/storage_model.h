@@ -52,6 +52,7 @@ Status model_try_open(Model *m, SimDisk *disk, Budget *budget);
 void model_cut(Model *m, uint64_t end);
 
 uint64_t model_acknowledged(Model *m, uint64_t io); /* the highest LSN acknowledged by then */
+uint64_t model_work_end(const Model *m);            /* where the log ended when model_work began to close the store */
 uint64_t model_changes(const Model *m);
 
 /* What is being tried, printed when something is wrong. */

@@ -4,7 +4,7 @@
  *
  * In `make test` the seeds of txn_seeds.txt run. RDB_TXN_SECONDS=n searches new seeds for n seconds and appends each with its
  * result to RDB_TXN_LOG; RDB_TXN_FORM (a, b, f) and RDB_TXN_SEED run one, RDB_TXN_CUT or RDB_TXN_FAULT only one of its
- * cuts or faults. A failure prints form, seed and what was being tried.
+ * cuts or faults. A failure prints form, seed and what was being tried. For the buffer pool's policies see pool_choice.h.
  */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -20,6 +20,7 @@
 #include "base/rng.h"
 #include "os/sched.h"
 #include "os/simdisk.h"
+#include "pool_choice.h"
 #include "txn/stress.h"
 
 static char doing[256];
@@ -216,6 +217,7 @@ static void form_a(uint64_t seed, uint64_t cuts)
     StressSink sink = {.arg = &d, .fail = broken, .now = disk_now};
     disk_new(&d, true);
     stress_config(seed, &config);
+    pool_choose(seed, &config.store);
     config.cross_check = true;
     Stress *s = stress_new(&config, &sink);
     (void)snprintf(doing, sizeof doing, "form a seed %llu, running", (unsigned long long)seed);
@@ -254,6 +256,7 @@ static void form_b(uint64_t seed, unsigned rounds)
     disk_new(&d, false);
     rng_seed(&rng, seed);
     stress_config(seed, &config);
+    pool_choose(seed, &config.store);
     config.cross_check = true;
     config.faults = true;
     config.threads = 2 + (unsigned)rng_below(&rng, 3);
@@ -299,6 +302,7 @@ static void with_fault(uint64_t seed, Faults f, bool *out_fired)
     f.disk = d.disk;
     atomic_init(&f.mem.countdown, -1);
     stress_config(seed, &config);
+    pool_choose(seed, &config.store);
     config.threads = 1 + (unsigned)(seed % 2);
     config.txns = f.kind == FAULT_MEMORY ? 15 : 60;
     config.long_values = true;
