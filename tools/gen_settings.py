@@ -25,7 +25,7 @@ standard_conforming_strings statement_timeout superuser_reserved_connections syn
 tcp_keepalives_idle tcp_keepalives_interval tcp_user_timeout TimeZone transaction_deferrable transaction_isolation
 transaction_read_only unix_socket_directories wal_segment_size work_mem block_size lc_collate lc_ctype password_encryption
 role default_tablespace checkpoint_timeout max_wal_size ssl ssl_ca_file ssl_cert_file ssl_ciphers ssl_crl_dir ssl_crl_file ssl_dh_params_file
-ssl_ecdh_curve ssl_key_file ssl_library ssl_max_protocol_version ssl_min_protocol_version ssl_prefer_server_ciphers
+ssl_ecdh_curve ssl_key_file ssl_library ssl_max_protocol_version ssl_min_protocol_version ssl_prefer_server_ciphers wal_writer_delay
 """.split())
 FIXED = {'server_version': VERSION, 'server_version_num': '1500%s' % VERSION[3:], 'block_size': '16384', 'max_connections': '1000',
          'data_directory': None, 'config_file': None, 'hba_file': None, 'unix_socket_directories': '', 'listen_addresses': '127.0.0.1',
@@ -43,6 +43,12 @@ MEMORY, WRITE, LOG, CLIENT = ('Resource Usage / Memory', 'Write-Ahead Log / Sett
                               'Client Connection Defaults / Statement Behavior')
 OWN = [
     ('buffer_pool_size', 'integer', 'postmaster', 'kB', MEMORY, 'Sets the size of the buffer pool, a hard limit.', '262144', 2048, 2**40, None),
+    ('buffer_eviction', 'enum', 'postmaster', '', MEMORY, 'Selects which page leaves the buffer pool when another needs room.',
+     'clock', 0, 0, 'clock,sampled_lru,random'),
+    ('buffer_write_strategy', 'enum', 'postmaster', '', 'Resource Usage / Background Writer', 'Selects when changed pages are written to the data file.',
+     'write_back', 0, 0, 'write_back,write_behind,write_through'),
+    ('write_behind_delay', 'integer', 'sighup', 'ms', 'Resource Usage / Background Writer',
+     'Sets how often all changed pages are written, unless the strategy is write_back.', '1000', 100, 3600000, None),
     ('memory_limit', 'integer', 'sighup', 'kB', MEMORY, 'Sets the limit of all memory but the buffer pool.', '1048576', 65536, 2**40, None),
     ('notify_queue_memory', 'integer', 'postmaster', 'kB', MEMORY,
      'Sets how much memory notifications may take that listeners have not read yet.', '262144', 64, 2**40, None),

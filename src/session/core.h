@@ -538,7 +538,6 @@ typedef struct SessionPrivate {
     LogStatement log_statement;
     Isolation default_isolation;
     bool default_read_only, default_deferrable;
-    bool async_commit;
     size_t work_mem_bytes;
     DebugExecution debug_execution;
     PlanSettings planning;

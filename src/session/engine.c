@@ -70,6 +70,8 @@ static void apply_settings(Engine *e)
     fixed += fixed / 32;
     budget_set_limit(&e->budget, (size_t)server_value(e, SETTING_memory_limit) + fixed);
     if (e->txns != NULL) {
+        store_set_delays(txn_store(e->txns), server_value(e, SETTING_write_behind_delay),
+                         server_value(e, SETTING_wal_writer_delay));
         /* A checkpoint takes a while: what is written meanwhile is the other half. */
         store_set_checkpoints(txn_store(e->txns), (uint64_t)server_value(e, SETTING_max_wal_size) / 2,
                               server_value(e, SETTING_checkpoint_timeout),
@@ -336,6 +338,8 @@ static Status open_store(Ctx *cx, Engine *e, bool create)
     store_config_default(&sc);
     txn_config_default(&tc);
     sc.pool_bytes = (size_t)server_value(e, SETTING_buffer_pool_size);
+    sc.eviction = (EvictionPolicy)server_value(e, SETTING_buffer_eviction);
+    sc.write_strategy = (WriteStrategy)server_value(e, SETTING_buffer_write_strategy);
     sc.wal_ring_bytes = WAL_RING_BYTES;
     sc.wal_segment_bytes = (size_t)server_value(e, SETTING_wal_segment_size);
     sc.checkpoint_wal_bytes = (uint64_t)server_value(e, SETTING_max_wal_size) / 2;

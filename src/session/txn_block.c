@@ -186,9 +186,12 @@ Status block_commit(Session *s, const Portal *keep)
     if (b->types_changed) { /* before the locks go, for those who wait for them; */
         atomic_fetch_add_explicit(&s->engine->type_changes, 1, memory_order_release);
     }
+    bool wrote = s->txn != NULL && txn_id(s->txn).v != 0;
+    /* Read now: the last statement may have changed it, and SET LOCAL ends below. */
+    bool synchronous = wrote && setting_i64(s->settings, SETTING_synchronous_commit) != SYNCHRONOUS_COMMIT_OFF;
     if (s->txn != NULL) {
-        Lsn met = txn_gate(s->txn), gate;
-        bool wrote = txn_id(s->txn).v != 0;
+        Lsn gate;
+        txn_set_async_commit(s->txn, !synchronous);
         Status st = catalog_commit(&s->cx, &s->view, &gate);
         if (st != ST_OK) {
             block_abort(s, keep);
@@ -197,10 +200,7 @@ Status block_commit(Session *s, const Portal *keep)
         s->txn = NULL;
         ctx_count(&s->cx, COUNT_COMMITS, 1);
         table_changes_end(s, true);
-        own->gate = lsn_max(own->gate, wrote && own->async_commit ? met : gate);
-        if (wrote && own->async_commit) {
-            wal_request_soon(engine_store(s->engine), gate);
-        }
+        own->gate = lsn_max(own->gate, gate);
         if (wrote) { /* it is done: nobody may be told otherwise. Until the next statement begins. */
             atomic_store_explicit(&s->cx.intr_masked, UINT32_MAX, memory_order_relaxed);
         }
@@ -217,6 +217,9 @@ Status block_commit(Session *s, const Portal *keep)
     }
     ended(s, true);
     b->state = BLOCK_NONE;
+    if (synchronous) {
+        store_after_commit(&s->cx, engine_store(s->engine));
+    }
     return ST_OK;
 }
 

@@ -9,11 +9,12 @@
 #include "base/try.h"
 #include "txn/carry.h"
 
-Status chain_commit_ts(Ctx *cx, TxnSystem *ts, UndoReader *rd, UndoPtr header, uint64_t *out_ts, Lsn *out_lsn)
+static Status read_end(Ctx *cx, TxnSystem *ts, UndoReader *rd, UndoPtr header, uint64_t *out_ts, Lsn *out_lsn,
+                       Lsn *out_gate)
 {
     const UndoRec *r;
     *out_ts = 1;
-    *out_lsn = LSN_NONE;
+    *out_lsn = *out_gate = LSN_NONE;
     Status st = undo_head(cx, &ts->undo, rd, header, &r);
     if (st == ST_OK && r != NULL) {
         const UndoHeader *h = (const UndoHeader *)(const void *)r;
@@ -21,9 +22,16 @@ Status chain_commit_ts(Ctx *cx, TxnSystem *ts, UndoReader *rd, UndoPtr header, u
         *out_ts = atomic_load_explicit(&h->commit_ts, memory_order_seq_cst);
         if (*out_ts != 0) {
             out_lsn->v = h->commit_lsn;
+            out_gate->v = h->gate_lsn;
         }
     }
     return st;
+}
+
+Status chain_commit_ts(Ctx *cx, TxnSystem *ts, UndoReader *rd, UndoPtr header, uint64_t *out_ts, Lsn *out_lsn)
+{
+    Lsn of_record;
+    return read_end(cx, ts, rd, header, out_ts, &of_record, out_lsn);
 }
 
 /* A row of a table that nobody could reach before it was committed (txn_insert_for_all). */
@@ -255,7 +263,8 @@ Status chain_needed(Ctx *cx, TxnSystem *ts, UndoReader *rd, UndoPtr ptr, uint64_
             return st;
         }
         if (!undo_is_purged(&ts->undo, ptr)) {
-            st = chain_commit_ts(cx, ts, &header, r->header, &commit_ts, &lsn);
+            Lsn gate;
+            st = read_end(cx, ts, &header, r->header, &commit_ts, &lsn, &gate);
         }
         if (st != ST_OK) {
             return st;

@@ -315,7 +315,7 @@ void txn_end_writing(Txn *t, uint64_t commit_ts, Lsn lsn)
 {
     UndoHeader *h = header_of(t);
     mutex_lock(&t->undo_mutex); /* not while a checkpoint reads the undo: purge may take it away now */
-    h->commit_lsn = lsn.v;
+    h->commit_lsn = h->gate_lsn = lsn.v;
     atomic_store_explicit(&h->commit_ts, commit_ts, memory_order_seq_cst);
     t->ended = true;
     mutex_unlock(&t->undo_mutex);
@@ -413,6 +413,7 @@ static uint64_t commit_point(Txn *t, WalSpace *out_space)
     uint64_t last = atomic_load_explicit(&ts->published, memory_order_relaxed);
     uint64_t mine = now > last ? now : last + 1;
     h->commit_lsn = out_space->end.v;
+    h->gate_lsn = t->async_commit ? t->gate.v : h->commit_lsn;
     /* seq_cst: before the ender asks who waits (lock_wait_txn); a reader that sees it sees commit_lsn. */
     atomic_store_explicit(&h->commit_ts, mine, memory_order_seq_cst);
     if (t->note != NULL) {
@@ -470,7 +471,11 @@ Lsn txn_commit_finish(Ctx *cx, Txn *t)
         atomic_fetch_add_explicit(&ts->unpurged, 1, memory_order_relaxed);
         atomic_fetch_add_explicit(&ts->commits, 1, memory_order_relaxed);
         leave(t);
-        gate = space.end;
+        if (t->async_commit) {
+            wal_request_soon(ts->store, space.end);
+        } else {
+            gate = space.end;
+        }
     } else if (t->note != NULL) {
         ts->commit_hook(t->note, 0, gate);
     }
@@ -589,6 +594,11 @@ void txn_set_commit_note(Txn *t, void *note)
 {
     ASSERT(t->ts->commit_hook != NULL);
     t->note = note;
+}
+
+void txn_set_async_commit(Txn *t, bool async)
+{
+    t->async_commit = async;
 }
 
 void txn_raise_gate(Txn *t, Lsn lsn)

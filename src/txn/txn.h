@@ -171,6 +171,11 @@ TxnId txn_id(const Txn *t); /* TXN_NONE until the first write */
 STATUS txn_assign_id(Ctx *cx, Txn *t);
 Lsn txn_gate(const Txn *t);
 void txn_raise_gate(Txn *t, Lsn lsn);
+/*
+ * An asynchronous commit becomes durable soon (wal_request_soon), but its record is nobody's gate. Its own gate, and that of those who meet
+ * its rows, is what it had met itself: its values may stem from a synchronous commit, of which nobody may learn too early.
+ */
+void txn_set_async_commit(Txn *t, bool async);
 LockOwner *txn_lock_owner(Txn *t);
 Ts txn_snapshot_ts(const Txn *t);
 TxnIsolation txn_isolation(const Txn *t);

@@ -91,6 +91,7 @@ typedef struct UndoHeader {
     _Atomic uint64_t commit_ts; /* 0 running, COMMIT_ABORTED, or when */
     uint64_t commit_lsn;        /* set before commit_ts */
     UndoPtr last, older_serial; /* likewise, if it was validated: its newest record; the header of the one before */
+    uint64_t gate_lsn; /* likewise; for who meets the commit: commit_lsn, or what an asynchronous one had met itself */
 } UndoHeader;
 
 static inline const uint8_t *undo_payload(const UndoRec *r)
@@ -337,6 +338,7 @@ struct Txn {
     uint64_t next_chain;
     uint64_t crosscheck; /* changing a row that is newer than this is 40001 (TXN_NEWER_REFUSED); 0 = none */
     Lsn gate;
+    bool async_commit;
     VEC(PendingFree) pending; /* changes under undo_mutex */
     bool pending_logged;
     bool replay_whole; /* replay has met the checkpoint's pieces: the list of undo records is complete */
@@ -508,7 +510,7 @@ static inline bool snapshot_sees_kept(const TxnSystem *ts, uint64_t snapshot, Un
 typedef enum Seen { SEEN_VISIBLE, SEEN_INVISIBLE } Seen;
 /* Whether the writer of a record is visible to the transaction's snapshot (ts_override 0: its own). Raises the gate. */
 STATUS chain_writer(Ctx *cx, Txn *t, const UndoRec *rec, uint64_t snapshot, Seen *out_seen);
-/* Commit timestamp of a record's transaction: 0 running, COMMIT_ABORTED; 1 when it is purged (visible to all). */
+/* Commit timestamp of a record's transaction: 0 running, COMMIT_ABORTED; 1 when it is purged (visible to all). *out_lsn: its gate_lsn. */
 STATUS chain_commit_ts(Ctx *cx, TxnSystem *ts, UndoReader *rd, UndoPtr header, uint64_t *out_ts, Lsn *out_lsn);
 typedef enum ChainVerdict {
     CHAIN_FREE,

@@ -12,6 +12,8 @@ In every round run side by side:
 Then the server is killed at a random moment and started again. Checked: acknowledged <= rows in pgbench_history <= acknowledged + clients; the four sums are
 equal; every mover's, rival's and definer's last answer holds; `rustdb check` is clean (after a clean stop every tenth round, else on the crashed
 files); resident memory stayed below 1.2 x (buffer_pool_size + memory_limit).
+Each round has the next of the nine combinations of eviction policy and write strategy, and recovers what the one before left; RDB_EVICTION and
+RDB_WRITE_STRATEGY in the environment fix them.
 A line a round goes to the log; rounds that stand there count, so a run that was stopped goes on.
 """
 import argparse
@@ -172,12 +174,25 @@ def peak_memory_mb(pid):
         return next(int(line.split()[1]) for line in f if line.startswith("VmHWM")) // 1024
 
 
+def pool_choice(number):
+    """(eviction policy, write strategy) of a round. The first three have each of them once."""
+    return (os.environ.get("RDB_EVICTION") or ("clock", "sampled_lru", "random")[number % 3],
+            os.environ.get("RDB_WRITE_STRATEGY") or ("write_back", "write_behind", "write_through")[(number + number // 3) % 3])
+
+
+def server_options(number, scale):
+    pool_mb = min(POOL_MB, 6 * scale)  # less than the data, so that pages are evicted
+    eviction, strategy = pool_choice(number)
+    settings = (f"buffer_pool_size={pool_mb}MB", f"memory_limit={MEMORY_MB}MB", f"buffer_eviction={eviction}", f"buffer_write_strategy={strategy}",
+                "write_behind_delay=200ms")
+    return [word for setting in settings for word in ("--set", setting)]
+
+
 class Loop:
-    def __init__(self, options):
+    def __init__(self, options, first_round):
         self.options = options
         self.folder = tempfile.mkdtemp(prefix="rustdb-kill-")
-        self.server = server.Server(options.program, "--set", f"buffer_pool_size={POOL_MB}MB", "--set", f"memory_limit={MEMORY_MB}MB",
-                                    data=self.folder)
+        self.server = server.Server(options.program, *server_options(first_round, options.scale), data=self.folder)
         self.movers = {n: {n * MOVER_ROWS + i: 0 for i in range(MOVER_ROWS)} for n in range(4)}
         self.won = [set(), set()]
         self.history = 0
@@ -219,6 +234,7 @@ class Loop:
             problems.append(f"resident memory was {memory} MiB")
         if number % 2 == 0:
             self.check_files(problems)
+        srv.options = server_options(number + 1, self.options.scale)
         began = time.monotonic()
         srv.start(600)
         recovery = time.monotonic() - began
@@ -232,7 +248,7 @@ class Loop:
             self.check_files(problems)
             srv.start()
         steps = ", ".join(f"{w.name} {w.steps}" for w in (workers[0], movers[0], rivals[0], definer))
-        return problems, f"{told} transactions, {steps}, {memory} MiB, recovery {recovery:.1f} s"
+        return problems, f"{', '.join(pool_choice(number))}, {told} transactions, {steps}, {memory} MiB, recovery {recovery:.1f} s"
 
     def check_files(self, problems):
         done = subprocess.run([self.server.program, "check", self.server.data], capture_output=True, text=True, check=False)
@@ -281,7 +297,7 @@ def main():
     if done >= options.rounds:
         print(f"{done} rounds stand in {options.log}")
         return 0
-    loop = Loop(options)
+    loop = Loop(options, done)
     print(f"1..{options.rounds}" if options.tap else f"loading, folder {loop.folder}", flush=True)
     loop.load()
     for number in range(done, options.rounds):
