@@ -331,7 +331,8 @@ Status btree_open(Ctx *cx, Store *s, BTreeRef ref, BTree **out_tree)
     return ST_OK;
 }
 
-Status btree_open_root(Ctx *cx, Store *s, PageId root, BTree **out_tree)
+/* The log names only the root; the page says whose it is. */
+static Status ref_of_root(Ctx *cx, Store *s, PageId root, BTreeRef *out_ref)
 {
     BufFrame *frame;
     Node n;
@@ -346,8 +347,32 @@ Status btree_open_root(Ctx *cx, Store *s, PageId root, BTree **out_tree)
         return err_set(cx->err, ST_INDEX_CORRUPTED, "page %llu is not the root of an index",
                        (unsigned long long)root.v);
     }
-    BTreeRef ref = {.object = {.id = object, .header = {n.h.object_header}}, .root = root};
-    return btree_open(cx, s, ref, out_tree);
+    *out_ref = (BTreeRef){.object = {.id = object, .header = {n.h.object_header}}, .root = root};
+    return ST_OK;
+}
+
+Status btree_open_root(Ctx *cx, Store *s, PageId root, BTree **out_tree)
+{
+    BTreeRef ref = {.root = root};
+    Status st = ref_of_root(cx, s, root, &ref);
+    return st == ST_OK ? btree_open(cx, s, ref, out_tree) : st;
+}
+
+Status btree_undo_insert(Ctx *cx, Store *s, BTreeRef ref, TxnId txn, BTreeBytes data, Lsn lsn)
+{
+    BTree t = {.store = s, .ref = ref};
+    BTreeEntry e;
+    Status st = ref.object.id.v == 0 ? ref_of_root(cx, s, ref.root, &t.ref) : ST_OK;
+    st = st == ST_OK ? check_root(cx, &t) : st;
+    while (st == ST_OK && btree_entry_next(&data, &e)) {
+        BTreeWrite w;
+        /* Only the last compensation ends the record. */
+        BTreeDelete how = {.kind = BTREE_UNDO, .undoes = lsn, .more = data.len > 0};
+        st = btree_delete(cx, &t, txn, e.key, e.tid, &how, &w);
+    }
+    object_close(t.object);
+    return st == ST_OK && data.len > 0 ? err_set(cx->err, ST_CORRUPTED, "an undo record of index entries is damaged")
+                                       : st;
 }
 
 void btree_close(BTree *t)

@@ -149,6 +149,11 @@ typedef struct BTreeDelete {
  * possible is no error.
  */
 STATUS btree_delete(Ctx *cx, BTree *t, TxnId txn, BTreeBytes key, Tid tid, const BTreeDelete *how, BTreeWrite *out);
+/*
+ * Deletes the entries of one insert (its data), whose record ended at `lsn`. It takes no handle and succeeds without memory; pages are merged only
+ * when there is some. `ref.object` may be zero when only the root is known. Cut short, it may be called again: entries that are gone are passed over.
+ */
+STATUS btree_undo_insert(Ctx *cx, Store *s, BTreeRef ref, TxnId txn, BTreeBytes data, Lsn lsn);
 
 /* Bytes of log that undoing an insert of such a key takes: what btree_insert reserves. */
 uint32_t btree_undo_bytes(uint32_t key_len);

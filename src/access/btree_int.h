@@ -12,7 +12,7 @@
 /* Immutable after opening, but for the atomics. */
 struct BTree {
     Store *store;
-    StoreObject *object;
+    StoreObject *object; /* NULL in btree_undo_insert until pages are to be merged */
     BTreeRef ref;
     _Atomic bool cross_check;
     _Atomic uint64_t edge; /* a hint: the tree's last leaf while entries are appended to it, otherwise 0 */

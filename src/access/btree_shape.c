@@ -554,7 +554,8 @@ void btree_tidy(Ctx *cx, BTree *t, NodeKey key)
     quiet.owner = cx->owner;
     quiet.wait_begin = cx->wait_begin;
     quiet.wait_end = cx->wait_end;
-    Status st = tidy(&quiet, t, key, &mem->s);
+    Status st = t->object == NULL ? object_open(&quiet, t->store, t->ref.object, &t->object) : ST_OK;
+    st = st == ST_OK ? tidy(&quiet, t, key, &mem->s) : st;
     if (st != ST_OK && st != ST_DISK_FULL && st != ST_OUT_OF_MEMORY && st != ST_CRASH_SHUTDOWN) {
         log_error(store_log_sink(t->store), LOG_WARNING, &mem->err, "merging index pages");
     }

@@ -26,10 +26,39 @@ static Status push_chain(Ctx *cx, Txn *t, TxnTable *tb, OverflowWriter *w, uint6
     return st == ST_OK ? ctx_poll(cx) : st;
 }
 
+/* Freeing a chain takes the table's handle. It is kept open until the transaction ends, so that a rollback needs no memory for it. */
+static Status retain_table(Ctx *cx, Txn *t, const TxnTable *tb)
+{
+    uint64_t known;
+    StoreObject *o;
+    if (u64map_get(&t->retained, tb->ref.id.v, &known)) {
+        return ST_OK;
+    }
+    Status st = object_open(cx, t->ts->store, tb->ref, &o);
+    if (st == ST_OK && !u64map_put(&t->retained, tb->ref.id.v, (uintptr_t)o)) {
+        object_close(o);
+        st = ctx_nomem(cx, 2 * sizeof known);
+    }
+    return st;
+}
+
+void overflow_release_tables(Txn *t)
+{
+    size_t cursor = 0;
+    uint64_t id, object;
+    while (u64map_next(&t->retained, &cursor, &id, &object)) {
+        object_close((StoreObject *)(uintptr_t)object);
+    }
+    u64map_done(&t->retained);
+}
+
 Status overflow_store(Ctx *cx, Txn *t, TxnTable *tb, HeapValue *io_value)
 {
     OverflowWriter w;
-    Status st = overflow_write_begin(cx, &w, tb->object, heap_view_ptr(&io_value->view), io_value->view.len);
+    Status st = retain_table(cx, t, tb);
+    if (st == ST_OK) {
+        st = overflow_write_begin(cx, &w, tb->object, heap_view_ptr(&io_value->view), io_value->view.len);
+    }
     if (st != ST_OK) {
         return st;
     }

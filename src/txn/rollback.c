@@ -175,33 +175,11 @@ static Status undo_lock(Ctx *cx, Undoing *u)
     return st;
 }
 
-/* Cut short by a crash or an error it begins again: entries that are gone are passed over. Only the last compensation ends the record. */
-static Status delete_entries(Ctx *cx, Undoing *u, BTree *tree)
-{
-    BTreeBytes left = {u->payload, u->rec.payload_len};
-    BTreeEntry e;
-    Status st = ST_OK;
-    while (st == ST_OK && btree_entry_next(&left, &e)) {
-        BTreeWrite w;
-        BTreeDelete how = {.kind = BTREE_UNDO, .undoes = {u->rec.lsn}, .more = left.len > 0};
-        st = btree_delete(cx, tree, u->t->id, e.key, e.tid, &how, &w);
-    }
-    return st == ST_OK && left.len > 0 ? err_set(cx->err, ST_CORRUPTED, "an undo record of index entries is damaged")
-                                       : st;
-}
-
 static Status undo_index_insert(Ctx *cx, Undoing *u)
 {
-    BTree *tree;
-    PageId root = {u->rec.moved_to};
-    /* The log names only the root: after a crash the page says whose it is. */
-    Status st = u->rec.object != 0 ? btree_open(cx, u->ts->store, (BTreeRef){object_of(u), root}, &tree)
-                                   : btree_open_root(cx, u->ts->store, root, &tree);
-    if (st == ST_OK) {
-        st = delete_entries(cx, u, tree);
-        btree_close(tree);
-    }
-    return st;
+    BTreeRef ref = {object_of(u), {u->rec.moved_to}};
+    BTreeBytes entries = {u->payload, u->rec.payload_len};
+    return btree_undo_insert(cx, u->ts->store, ref, u->t->id, entries, (Lsn){u->rec.lsn});
 }
 
 static Status undo_create(Ctx *cx, Undoing *u)
@@ -282,8 +260,8 @@ static Status pop_chain(Ctx *cx, Undoing *u, UndoPtr until)
 }
 
 /*
- * A rollback is not interrupted, whatever it was that made it necessary, and its errors are its own: the statement's stays. Short
- * of memory it waits until others have given some back: what it needs is little (a handle of an index or table).
+ * A rollback is not interrupted, whatever it was that made it necessary, and its errors are its own: the statement's stays. It needs
+ * no memory, except that a transaction rebuilt from the log may have to open a table to free an overflow chain: then it waits until others have given some back.
  */
 typedef struct RollbackCtx {
     Ctx cx;

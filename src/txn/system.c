@@ -171,6 +171,9 @@ void txn_close(Ctx *cx, TxnSystem *ts, bool checkpoint)
         store_stop_threads(ts->store); /* a checkpoint reads the lists that change now */
         store_each_versions(ts->store, free_versions, &l);
         ts->marks = NULL;
+        for (Txn *t = ts->running; t != NULL; t = t->next) {
+            overflow_release_tables(t); /* A transaction that is left to the next start is freed after the store. */
+        }
         store_close(cx, ts->store, checkpoint && !ts->abandoned && !l.failed);
     }
     free_replayed(ts);

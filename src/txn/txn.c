@@ -40,6 +40,7 @@ static void set_up(Txn *t, TxnSystem *ts)
     t->ts = ts;
     t->pending.budget = ts->budget;
     t->reader.budget = ts->budget;
+    t->retained.budget = ts->budget;
 }
 
 Status txn_new(Ctx *cx, TxnSystem *ts, int pid, Txn **out_txn)
@@ -120,6 +121,9 @@ static void empty(Txn *t)
     lock_owner_end(&t->locks);
     read_set_free(ts, t->reads);
     undo_reader_done(&t->reader);
+    if (t->retained.count > 0) {
+        overflow_release_tables(t);
+    }
     mem_free(ts->budget, t->buf, t->buf != NULL ? 2 * HEAP_DATA_MAX : 0);
     mem_free(ts->budget, t->insert, t->insert != NULL ? sizeof *t->insert : 0);
     VEC_DONE(&t->pending);

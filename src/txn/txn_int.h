@@ -337,6 +337,7 @@ struct Txn {
     uint64_t undo_wal;
     uint64_t next_chain;
     uint64_t crosscheck; /* changing a row that is newer than this is 40001 (TXN_NEWER_REFUSED); 0 = none */
+    U64Map retained;     /* object id -> StoreObject of the tables that it wrote overflow chains to */
     Lsn gate;
     bool async_commit;
     VEC(PendingFree) pending; /* changes under undo_mutex */
@@ -551,6 +552,7 @@ STATUS chain_unlink(Ctx *cx, TxnSystem *ts, UndoReader *rd, BufFrame *f, unsigne
 STATUS insert_version(Ctx *cx, Txn *t, TxnTable *tb, const HeapShape *shape, const HeapValue *row, Tid *out_tid);
 /* Writes a value into an overflow chain of the transaction and makes it a reference. */
 STATUS overflow_store(Ctx *cx, Txn *t, TxnTable *tb, HeapValue *io_value);
+void overflow_release_tables(Txn *t); /* those that overflow_store kept open for a rollback */
 
 /* rollback.c */
 STATUS rollback_to(Ctx *cx, Txn *t, UndoPtr until);

@@ -299,6 +299,30 @@ static unsigned entries(Fixture *f)
     return n;
 }
 
+/* Not even when nobody has its table and index open any more. */
+static void a_rollback_needs_no_memory(void **state)
+{
+    Fixture *f = *state;
+    char big[40000] = {0};
+    memset(big, 'x', sizeof big - 1);
+    Txn *t = begin(f, TXN_READ_COMMITTED);
+    for (uint64_t id = 0; id < 1000; id++) {
+        (void)insert(f, t, id, 1, id % 500 == 0 ? big : "");
+    }
+    btree_close(f->index);
+    txn_table_close(f->table);
+    OK(f, store_checkpoint(
+              &f->cx, txn_store(f->ts))); /* The simulated disk has the same budget: it is to have nothing to write. */
+    MemFault fault = {.countdown = 1, .persistent = true};
+    f->root.fault = &fault;
+    OK(f, txn_abort(&f->cx, t));
+    f->root.fault = NULL;
+    assert_true(atomic_load(&fault.fired) > 0); /* It would have liked to merge index pages. */
+    OK(f, txn_table_open(&f->cx, f->ts, f->table_ref, &f->table));
+    OK(f, btree_open(&f->cx, txn_store(f->ts), f->index_ref, &f->index));
+    assert_int_equal(entries(f), 0);
+}
+
 static void delete_some(Fixture *f, const Tid *tids, unsigned n)
 {
     Txn *t = begin(f, TXN_READ_COMMITTED);
@@ -467,6 +491,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(snapshots_see_what_was_committed, setup, teardown),
         cmocka_unit_test_setup_teardown(rollback_restores, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_rollback_needs_no_memory, setup, teardown),
         cmocka_unit_test_setup_teardown(one_follows_another, setup, teardown),
         cmocka_unit_test_setup_teardown(purge_empties_everything, setup, teardown),
         cmocka_unit_test_setup_teardown(a_crash_keeps_commits_and_undoes_the_rest, setup, teardown),
