@@ -132,6 +132,22 @@ static void free_versions(void *arg, BufVersions *base)
     versions_free(l->ts, v);
 }
 
+/* A stop after a large commit takes a while: the log says why. */
+static void announce_last_purge(TxnSystem *ts)
+{
+    enum { CHUNKS_WORTH_A_LINE = 16 };
+    mutex_lock(&ts->mutex);
+    uint64_t chunks = atomic_load_explicit(&ts->undo.live_chunks, memory_order_relaxed); /* relaxed: shown, no more */
+    for (const UndoLane *lane = ts->all_lanes; lane != NULL && chunks > 0; lane = lane->next_all) {
+        chunks--; /* A lane keeps its last chunk. */
+    }
+    mutex_unlock(&ts->mutex);
+    if (chunks >= CHUNKS_WORTH_A_LINE) {
+        log_line(ts->log, LOG_INFO, "stopping: waiting for the purge of old row versions, %llu KiB of undo are left",
+                 (unsigned long long)chunks * (UNDO_CHUNK_BYTES / 1024));
+    }
+}
+
 /* What committed last can be purged once it is durable. */
 static Status last_purge(Ctx *cx, TxnSystem *ts)
 {
@@ -157,6 +173,9 @@ void txn_close(Ctx *cx, TxnSystem *ts, bool checkpoint)
 {
     if (ts == NULL) {
         return;
+    }
+    if (checkpoint) {
+        announce_last_purge(ts);
     }
     stop_purge(ts);
     if (ts->store != NULL) {

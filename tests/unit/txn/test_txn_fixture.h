@@ -31,6 +31,7 @@ typedef struct Fixture {
     Arena arena;
     SimDisk *disk;
     Vfs *vfs;
+    Log *log; /* for the next opening */
     TxnSystem *ts;
     TxnTable *table;
     BTree *index;
@@ -99,7 +100,7 @@ static inline void open_system(Fixture *f, bool create)
     tc.max_transactions = 64;
     TxnHooks hooks = {.arg = f, .shape = hook_shape, .purge_keys = hook_keys, .computed = hook_computed};
     OK(f, simdisk_vfs(f->disk, &f->err, &f->vfs));
-    OK(f, txn_open(&f->cx, f->vfs, &f->root, NULL, &sc, &tc, &hooks, create, &f->ts));
+    OK(f, txn_open(&f->cx, f->vfs, &f->root, f->log, &sc, &tc, &hooks, create, &f->ts));
     if (!create) {
         OK(f, txn_table_open(&f->cx, f->ts, f->table_ref, &f->table));
         OK(f, btree_open(&f->cx, txn_store(f->ts), f->index_ref, &f->index));
