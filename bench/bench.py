@@ -21,11 +21,12 @@ from dataclasses import dataclass, field
 from typing import Callable
 
 import cancel
+import pools
 import report
 import scaling
 import tpcc
 import tpch
-from systems import PostgreSQL, RustDB, timed_query
+from systems import PostgreSQL, RustDB, pgbench, timed_query
 
 HERE = pathlib.Path(__file__).resolve().parent
 
@@ -42,9 +43,13 @@ class Size:
     connections: int = 1000
     cancels: int = 1000  # in each state, all rounds together
     rows: int = 1000000  # of the library's table
+    pool_accounts: int = 16  # scale, turns and their length for each combination in pools.py
+    pool_rounds: int = 3
+    pool_seconds: int = 2
 
 
-QUICK = Size(rounds=1, seconds=1, accounts=2, warehouses=1, tpch="0.02", log_mb=64, connections=100, cancels=20, rows=20000)
+QUICK = Size(rounds=1, seconds=1, accounts=2, warehouses=1, tpch="0.02", log_mb=64, connections=100, cancels=20, rows=20000,
+             pool_accounts=2, pool_rounds=1, pool_seconds=1)
 
 
 @dataclass
@@ -64,14 +69,6 @@ class Suite:
 
 
 # ---- small statements ----
-
-def pgbench(db, *arguments):
-    done = subprocess.run(["pgbench", "-h", db.host, "-p", str(db.port), "-U", "postgres", *arguments, "postgres"],
-                          capture_output=True, text=True, check=False)
-    if done.returncode != 0:
-        raise RuntimeError(f"pgbench on {db.name}: {done.stderr[-1000:]}")
-    return done.stdout
-
 
 def load_pgbench(db, scale):
     pgbench(db, "-i", "-q", "-s", str(scale))
@@ -320,6 +317,7 @@ def main():
                 run_suite(suite, cases, makers, results, size.rounds)
     if options.only is None or options.only.startswith("library"):
         embedded(build, size, results, options.only is not None)
+    pools.measure(build / "rustdb", size, results, [name for name in pools.WORKLOADS if wanted(name)])
     report.write(results, build / "bench-quick.md" if options.quick else HERE / "REPORT.md")
 
 

@@ -7,6 +7,7 @@ import statistics
 import time
 
 import scaling
+import pools
 import systems
 
 TPCH = "TPC-H"
@@ -123,6 +124,15 @@ def table_of_figures(cases):
             yield f"| {name} | **the answers differ** | | | |"
 
 
+def tables_of_pools(cases):
+    yield pools.ABOUT
+    for name, case in cases.items():
+        names = list(next(iter(case["systems"].values()))[0])
+        yield from ("", f"| {name} | {' | '.join(names)} |", "| --- |" + " ---: |" * len(names))
+        for combination, turns in case["systems"].items():
+            yield f"| {combination} | {' | '.join(spread([turn[n] for turn in turns]) for n in names)} |"
+
+
 def processor():
     for line in pathlib.Path("/proc/cpuinfo").read_text(encoding="ascii", errors="replace").splitlines():
         if line.startswith("model name"):
@@ -148,7 +158,7 @@ def write(results, path):
     suites = {}
     for name, case in results.cases.items():
         suites.setdefault(case["suite"], {})[name] = case
-    found = verdicts(results.cases)
+    found = verdicts({name: case for name, case in results.cases.items() if case["suite"] != pools.TITLE})
     picture = path.with_suffix(".svg")
     plot(found, picture)
     commits = sorted({case["commit"] for case in results.cases.values()})
@@ -157,7 +167,7 @@ def write(results, path):
              "parentheses. \"Times better\" is how much more work RustDB does in a second, or how much less time it takes.", "",
              *table_of_aims(found), "", f"![Results beside their aims]({picture.name})", ""]
     for title, cases in suites.items():
-        lines += [f"## {title}", "", *table_of_figures(cases), ""]
+        lines += [f"## {title}", "", *(tables_of_pools if title == pools.TITLE else table_of_figures)(cases), ""]
     text = "\n".join([*lines, *configuration()]) + "\n"
     path.write_text(text, encoding="utf-8")
     print(f"{sum(v.reached >= 1 for v in found)} of {len(found)} aims are met: {path}")

@@ -193,6 +193,14 @@ class PostgreSQL(System):
         return int(connection.query("select pg_backend_pid()")[-1].rows[0][0])
 
 
+def pgbench(db, *arguments):
+    done = subprocess.run(["pgbench", "-h", db.host, "-p", str(db.port), "-U", "postgres", *arguments, "postgres"],
+                          capture_output=True, text=True, check=False)
+    if done.returncode != 0:
+        raise RuntimeError(f"pgbench on {db.name}: {done.stderr[-1000:]}")
+    return done.stdout
+
+
 def thread_seconds(pid):
     """CPU time of the living threads of a process, to the nanosecond."""
     return sum(int((task / "schedstat").read_text(encoding="ascii").split()[0]) for task in pathlib.Path(f"/proc/{pid}/task").iterdir()) / 1e9
