@@ -21,6 +21,7 @@ from dataclasses import dataclass, field
 from typing import Callable
 
 import cancel
+import conflicts
 import pools
 import report
 import scaling
@@ -70,21 +71,32 @@ class Suite:
 
 # ---- small statements ----
 
+SERIALIZABLE = "dbname=postgres options='-c default_transaction_isolation=serializable'"
+RETRY = "--max-tries=0"  # until the transaction commits
+
+
 def load_pgbench(db, scale):
     pgbench(db, "-i", "-q", "-s", str(scale))
     db.settle()
 
 
-def transactions(db, seconds, clients, mode, arguments):
-    """Throughput, latencies (of a sample where there are very many) and the server's CPU time a transaction."""
+def transactions(db, seconds, clients, mode, arguments, database="postgres"):
+    """Throughput, latencies (of a sample where there are very many) and the server's CPU time a transaction.
+
+    Only transactions that succeed count, so they bear the cost of the aborted attempts. At SERIALIZABLE the share of those is a figure too."""
     with tempfile.TemporaryDirectory(prefix="rustdb-bench-log-") as folder:
         cpu = db.cpu_seconds()
-        out = pgbench(db, "-n", "-c", str(clients), "-j", "2", "-T", str(seconds), "-M", mode, "-l", "--log-prefix", folder + "/l", *arguments)
+        out = pgbench(db, "-n", "-c", str(clients), "-j", "2", "-T", str(seconds), "-M", mode, "-l", "--log-prefix", folder + "/l", *arguments,
+                      database=database)
         cpu = db.cpu_seconds() - cpu
-        latencies = sorted(int(line.split()[2]) for p in pathlib.Path(folder).iterdir() for line in p.read_text(encoding="ascii").splitlines())
+        logged = (line.split()[2] for p in pathlib.Path(folder).iterdir() for line in p.read_text(encoding="ascii").splitlines())
+        latencies = sorted(int(latency) for latency in logged if latency != "failed")
     lines = out.splitlines()
     done = next(int(line.split()[-1]) for line in lines if line.startswith("number of transactions actually processed"))
     figures = {"tps": next(float(line.split()[2]) for line in lines if line.startswith("tps")), "CPU us": cpu * 1e6 / done}
+    if database == SERIALIZABLE:
+        aborted = sum(int(line.partition(":")[2].split()[0]) for line in lines if line.startswith(("number of failed transactions", "total number of retries")))
+        figures["aborted %"] = 100 * aborted / (aborted + done)
     return figures | {f"p{p} ms": latencies[len(latencies) * p // 100] / 1000 for p in (50, 95, 99)}
 
 
@@ -97,15 +109,28 @@ def pgbench_suite(size):
     for mode, clients in (("prepared", 8), ("prepared", 32), ("simple", 8)):
         cases.append(Case(f"pgbench TPC-B, {mode}, {clients} clients", lambda db, m=mode, c=clients: transactions(db, size.seconds, c, m, []),
                           {"CPU us": 1 / 0.6, "tps": 1.5}))
+    for clients in (8, 32):
+        cases.append(Case(f"pgbench TPC-B, prepared, {clients} clients, SERIALIZABLE",
+                          lambda db, c=clients: transactions(db, size.seconds, c, "prepared", [RETRY], SERIALIZABLE), {"CPU us": 1 / 0.6, "tps": 1.5}))
     return Suite("Small statements", lambda db: load_pgbench(db, size.accounts), cases)
 
 
 def tpcc_suite(size):
-    def run(db):
+    def run(db, database="postgres"):
         with tempfile.TemporaryDirectory(prefix="rustdb-bench-") as folder:
-            return transactions(db, size.seconds, 8, "prepared", tpcc.arguments(folder, size.warehouses))
+            return transactions(db, size.seconds, 8, "prepared", [RETRY, *tpcc.arguments(folder, size.warehouses)], database)
+    name, aims = f"TPC-C mix, {size.warehouses} warehouses, 8 clients", {"CPU us": 1 / 0.6, "tps": 1.5}
     return Suite("A mix like TPC-C's", lambda db: tpcc.load(db, size.warehouses),
-                 [Case(f"TPC-C mix, {size.warehouses} warehouses, 8 clients", run, {"CPU us": 1 / 0.6, "tps": 1.5})])
+                 [Case(name, run, aims), Case(f"{name}, SERIALIZABLE", lambda db: run(db, SERIALIZABLE), aims)])
+
+
+def abort_suite(size):
+    def run(script, db):
+        with tempfile.NamedTemporaryFile("w", prefix="rustdb-bench-", encoding="ascii") as file:
+            print(script, file=file, flush=True)
+            return transactions(db, size.seconds, 8, "prepared", ["-f", file.name], SERIALIZABLE)
+    return Suite("How often SERIALIZABLE aborts, without retries", conflicts.load,
+                 [Case(f"{name}, 8 clients, SERIALIZABLE", functools.partial(run, script)) for name, script in conflicts.SCRIPTS.items()])
 
 
 def scaling_suite(size):
@@ -310,7 +335,7 @@ def main():
     makers = [lambda: RustDB(build / "rustdb"), PostgreSQL]
     with contextlib.ExitStack() as stack:
         files = Files(build, size.tpch, stack)
-        for suite in (pgbench_suite(size), tpcc_suite(size), scaling_suite(size), copy_suite(size, files), query_suite(size, files),
+        for suite in (pgbench_suite(size), tpcc_suite(size), scaling_suite(size), abort_suite(size), copy_suite(size, files), query_suite(size, files),
                       life_suite(size), cancel_suite(size)):
             cases = [case for case in suite.cases if wanted(case.name)]
             if cases:

@@ -119,7 +119,8 @@ def table_of_figures(cases):
     yield from (f"| case | figure | RustDB | {other} | times better |", "| --- | --- | ---: | ---: | ---: |")
     for name, case in cases.items():
         for f in figures(case):
-            yield f"| {name} | {f.name} | {spread(f.values[OURS])} | {spread(f.values[f.other])} | {f.times:.2f} |"
+            times = "" if math.isnan(f.times) else f"{f.times:.2f}"
+            yield f"| {name} | {f.name} | {spread(f.values[OURS])} | {spread(f.values[f.other])} | {times} |"
         if answers_differ(case):
             yield f"| {name} | **the answers differ** | | | |"
 

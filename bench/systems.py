@@ -193,8 +193,8 @@ class PostgreSQL(System):
         return int(connection.query("select pg_backend_pid()")[-1].rows[0][0])
 
 
-def pgbench(db, *arguments):
-    done = subprocess.run(["pgbench", "-h", db.host, "-p", str(db.port), "-U", "postgres", *arguments, "postgres"],
+def pgbench(db, *arguments, database="postgres"):
+    done = subprocess.run(["pgbench", "-h", db.host, "-p", str(db.port), "-U", "postgres", *arguments, database],
                           capture_output=True, text=True, check=False)
     if done.returncode != 0:
         raise RuntimeError(f"pgbench on {db.name}: {done.stderr[-1000:]}")

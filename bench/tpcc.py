@@ -162,7 +162,7 @@ SCRIPTS = {"new_order": (45, NEW_ORDER), "payment": (43, PAYMENT), "order_status
 
 def arguments(folder, warehouses):
     """pgbench's, with the scripts written to a folder."""
-    words = ["-D", f"warehouses={warehouses}", "--max-tries=10"]
+    words = ["-D", f"warehouses={warehouses}"]
     for name, (share, text) in SCRIPTS.items():
         path = f"{folder}/{name}.sql"
         with open(path, "w", encoding="ascii") as f:
