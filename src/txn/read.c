@@ -454,6 +454,27 @@ static void name_rows(PageScan *s, const HeapSelection *sel, const HeapSelection
     }
 }
 
+/*
+ * Reconstructed rows follow the copied ones. A writer that took them in that order would lock the free rows of a page first and then wait for
+ * the busy ones, and deadlock with another that goes the same way. So all rows after the first reconstructed one join the list, in slot order.
+ */
+static void keep_slot_order(const HeapPage *p, HeapSelection *sel, OldRows *old)
+{
+    unsigned first = p->n_slots;
+    for (unsigned i = 0; i < old->n; i++) {
+        const unsigned slot = old->slots[i];
+        sel->bits[slot / 64] |= UINT64_C(1) << (slot % 64);
+        first = slot < first ? slot : first;
+    }
+    old->n = 0;
+    for (unsigned slot = first; slot < p->n_slots; slot++) {
+        if (heap_selected(sel, slot)) {
+            heap_unselect(sel, slot);
+            old->slots[old->n++] = (uint16_t)slot;
+        }
+    }
+}
+
 static Status scan_latched(Ctx *cx, PageScan *s)
 {
     HeapSelection sel;
@@ -472,6 +493,9 @@ static Status scan_latched(Ctx *cx, PageScan *s)
     undecided.n_words = sel.n_words;
     if (s->n_preds > 0) {
         (void)heap_filter(s->p, s->preds, s->n_preds, &sel, &undecided);
+    }
+    if (s->tids != NULL) {
+        keep_slot_order(s->p, &sel, &old);
     }
     st = heap_copy(s->p, &sel, s->columns, s->n_columns, cx->err, s->out);
     if (st != ST_OK) {

@@ -300,7 +300,8 @@ STATUS txn_went_to(Ctx *cx, Txn *t, TxnTable *tb, Tid tid, Tid *out_tid);
 STATUS txn_visible(Ctx *cx, Txn *t, TxnTable *tb, Tid tid, bool *out_visible);
 
 /*
- * Scans one page: the rows the snapshot sees and that pass the predicates (AND), densely copied out (heap_copy). out_tids NULL: not wanted.
+ * Scans one page: the rows the snapshot sees and that pass the predicates (AND), densely copied out (heap_copy). out_tids NULL: not wanted,
+ * and the rows may come in any order; otherwise they come in the order of their slots.
  * `recheck` gets a bit per row for which a predicate needs an overflow value and is undecided. *out_more false: no page
  * with this ordinal or beyond.
  */
