@@ -73,6 +73,7 @@ class Spec:
         self.steps = {}
         self.listed = []  # permutations, each a text of words
         self.differences = []
+        self.anomaly, self.signs = None, []  # its name, and the lines of results that together show it
         self.only_rustdb = None  # the reason why PostgreSQL cannot run it
         for number, entry in entries(path.read_text(encoding="utf-8")):
             head, _, body = entry.partition(":")
@@ -95,6 +96,8 @@ class Spec:
             self.differences.append(Difference(levels, self.listed[-1] if self.listed else None, " ".join(body.split())))
         elif (keyword, argument) == ("only", "rustdb"):
             self.only_rustdb = " ".join(body.split())
+        elif keyword == "anomaly" and argument and not self.anomaly:
+            self.anomaly, self.signs = argument, body.splitlines()
         elif argument:
             raise SpecError(f"unexpected or repeated: {keyword} {argument}")
         elif keyword == "levels":
