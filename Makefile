@@ -21,7 +21,7 @@ TSAN_SETUP := -Doptimization=1 -Db_sanitize=thread
 FIXED_ADDRESSES := $(shell setarch -R true 2>/dev/null && echo setarch -R)
 
 .NOTPARALLEL:
-.PHONY: all install help deps deps-test run test ci-more asan tsan clang fuzz sqlsmith soak crash-pools kill anomalies clients bench oracle coverage-of-sql corpus corpus-hostile long-reader format lint clean
+.PHONY: all install help deps deps-test run test ci-more asan tsan clang fuzz sqlsmith soak crash-pools kill history anomalies clients bench oracle coverage-of-sql corpus corpus-hostile long-reader format lint clean
 
 all: deps ## build the release: build/rustdb
 	$(CONFIGURE) $(BUILD)
@@ -91,6 +91,10 @@ kill: all deps-test ## kill -9 under load, KILL_ROUNDS (50) times, and look for 
 
 long-reader: all deps-test ## one snapshot held for READER_SECONDS (3600) under pgbench's full write load
 	tests/wire/long_reader.py $(BUILD)/rustdb --seconds $${READER_SECONDS:-3600}
+
+history: all deps-test ## check histories of random transactions, HISTORY_ROUNDS (90) of 20 s and a kill -9 at each of two levels; resumes from history.log
+	for level in serializable "repeatable read"; do \
+	    tests/isolation/history/run.py $(BUILD)/rustdb --level "$$level" --rounds $${HISTORY_ROUNDS:-90} --log history.log || exit 1; done
 
 anomalies: all deps-test ## which anomalies each isolation level allows, beside PostgreSQL 15
 	@tests/isolation/anomaly_table.py $(BUILD)/rustdb

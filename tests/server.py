@@ -1,6 +1,7 @@
 """A RustDB server for a test: private folder, free port, stopped at the end."""
 import os
 import pathlib
+import re
 import shutil
 import signal
 import socket
@@ -51,6 +52,11 @@ class Server:
 
     def log(self):
         return pathlib.Path(self.folder, "log").read_text(encoding="utf-8", errors="replace")
+
+    def sanitizer_report(self):
+        """The lines of the log from the first report of a sanitizer on."""
+        report = re.search(r"^.*(Sanitizer|runtime error):(?s:.*)", self.log(), re.MULTILINE)
+        return report[0].splitlines() if report else []
 
     def kill(self):
         """As a crash: kill -9."""

@@ -1,3 +1,18 @@
 # Every *.spec below this folder; their expected results are PostgreSQL 15's (README.md).
 test('isolation/specs', python, args: [files('run.py'), rustdb_program], suite: 'isolation', protocol: 'tap', timeout: 900)
 test('isolation/anomaly_table', python, args: [files('anomaly_table.py'), rustdb_program, '--tap'], suite: 'isolation', protocol: 'tap', timeout: 300)
+
+# The history checker, in short rounds; `make history` runs long ones.
+test('isolation/history_checker', python, args: files('history/test_checker.py'), suite: 'isolation', protocol: 'tap', timeout: 300)
+histories = {
+  'repeatable_read': ['--level', 'repeatable read'],
+  'serializable': ['--level', 'serializable'],
+  'finds_write_skew': ['--level', 'repeatable read', '--expect-cycle', '--rounds', '30'],
+}
+if slow_checks
+  histories += {'finds_planted_bug': ['--skip-validation', '--expect-cycle', '--rounds', '30']}
+endif
+foreach name, options : histories
+  test('isolation/history_' + name, python, args: [files('history/run.py'), rustdb_program, '--transactions', '600', options],
+    suite: 'isolation', protocol: 'tap', timeout: 600)
+endforeach

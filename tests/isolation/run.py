@@ -10,7 +10,6 @@ import difflib
 import functools
 import os
 import pathlib
-import re
 import sys
 
 HERE = pathlib.Path(__file__).resolve().parent
@@ -21,7 +20,6 @@ from server import Server  # noqa: E402
 from spec import Spec, SpecError, read_results, write_results  # noqa: E402
 
 POSTGRES = "postgres"
-SANITIZER_REPORT = re.compile(r"^.*(\w+Sanitizer|runtime error):", re.MULTILINE)
 LINES_SHOWN_MAX = 120
 
 
@@ -39,11 +37,11 @@ def target(program, settings, complaints):
         try:
             yield server.connect
         finally:
-            status, log = server.stop(), server.log()
-            if report := SANITIZER_REPORT.search(log):
-                complaints += log[report.start():].splitlines()
+            status = server.stop()
+            if report := server.sanitizer_report():
+                complaints += report
             elif status != 0:
-                complaints += [f"the server ended with status {status}", *log.splitlines()[-30:]]
+                complaints += [f"the server ended with status {status}", *server.log().splitlines()[-30:]]
 
 
 def compare(expected, results):
