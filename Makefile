@@ -94,7 +94,7 @@ long-reader: all deps-test ## one snapshot held for READER_SECONDS (3600) under 
 
 history: all deps-test ## check histories of random transactions, HISTORY_ROUNDS (90) of 20 s and a kill -9 at each of two levels; resumes from history.log
 	for level in serializable "repeatable read"; do \
-	    tests/isolation/history/run.py $(BUILD)/rustdb --level "$$level" --rounds $${HISTORY_ROUNDS:-90} --log history.log || exit 1; done
+	    tests/isolation/history/run.py $(BUILD)/rustdb --level "$$level" --two-phase --rounds $${HISTORY_ROUNDS:-90} --log history.log || exit 1; done
 
 anomalies: all deps-test ## which anomalies each isolation level allows, beside PostgreSQL 15
 	@tests/isolation/anomaly_table.py $(BUILD)/rustdb

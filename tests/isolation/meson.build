@@ -5,8 +5,8 @@ test('isolation/anomaly_table', python, args: [files('anomaly_table.py'), rustdb
 # The history checker, in short rounds; `make history` runs long ones.
 test('isolation/history_checker', python, args: files('history/test_checker.py'), suite: 'isolation', protocol: 'tap', timeout: 300)
 histories = {
-  'repeatable_read': ['--level', 'repeatable read'],
-  'serializable': ['--level', 'serializable'],
+  'repeatable_read': ['--level', 'repeatable read', '--two-phase'],
+  'serializable': ['--two-phase'],
   'finds_write_skew': ['--level', 'repeatable read', '--expect-cycle', '--rounds', '30'],
 }
 if slow_checks
