@@ -186,11 +186,24 @@ bool lock_held(const LockOwner *owner, const LockTag *tag, LockMode mode)
     return false;
 }
 
+/* In any mode: modes of one owner may conflict once they belong to two (L3). */
+static bool session_holds_too(const LockOwner *owner, const LockHold *hold)
+{
+    for (LockMode m = LOCK_ACCESS_SHARE; m < LOCK_MODE_END; m++) {
+        LockMask own;
+        const LockHold *other = lock_owner_find(owner, &hold->tag, hold->hash, m, &own);
+        if (other != NULL && other->counts[LOCK_SCOPE_SESSION] > 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 STATUS lock_transfer(Ctx *cx, LockOwner *from, LockOwner *to)
 {
     ASSERT(from->mgr == to->mgr && to->hold_count == 0);
     for (LockHold *hold = from->holds[LOCK_SCOPE_TXN].oldest; hold != NULL; hold = hold->scope[LOCK_SCOPE_TXN].next) {
-        if (hold->counts[LOCK_SCOPE_SESSION] > 0) {
+        if (session_holds_too(from, hold)) {
             return err_set(cx->err, ST_FEATURE_NOT_SUPPORTED,
                            "cannot PREPARE while holding both session-level and transaction-level locks on the same "
                            "object");

@@ -80,6 +80,16 @@ static void test_the_next_transaction_allocates_nothing(void **state)
     w->root.fault = NULL;
 }
 
+static void test_a_transfer_does_not_split_the_modes_of_one_lock(void **state)
+{
+    World *w = *state;
+    Actor *a = &w->actors[0];
+    LockTag tag = table(1);
+    CHECK(lock_acquire_session(&a->cx, &a->owner, &tag, LOCK_ROW_SHARE, LOCK_WAIT, -1) == ST_OK);
+    CHECK(take(a, tag, LOCK_EXCLUSIVE) == ST_OK);
+    CHECK(lock_transfer(&a->cx, &a->owner, &w->actors[1].owner) == ST_FEATURE_NOT_SUPPORTED);
+}
+
 /* ---- races ---- */
 
 static int writers_inside; /* only one scheduled thread runs at a time */
@@ -125,6 +135,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_a_strong_lock_closes_the_fast_path_while_it_lasts, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_overflow_and_savepoints, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_the_next_transaction_allocates_nothing, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(test_a_transfer_does_not_split_the_modes_of_one_lock, set_up, tear_down),
         cmocka_unit_test(test_weak_and_strong_locks_exclude_each_other),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
