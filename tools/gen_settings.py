@@ -26,8 +26,10 @@ tcp_keepalives_idle tcp_keepalives_interval tcp_user_timeout TimeZone transactio
 transaction_read_only unix_socket_directories wal_segment_size work_mem block_size lc_collate lc_ctype password_encryption
 role default_tablespace checkpoint_timeout max_wal_size ssl ssl_ca_file ssl_cert_file ssl_ciphers ssl_crl_dir ssl_crl_file ssl_dh_params_file
 ssl_ecdh_curve ssl_key_file ssl_library ssl_max_protocol_version ssl_min_protocol_version ssl_prefer_server_ciphers wal_writer_delay
+max_prepared_transactions
 """.split())
 FIXED = {'server_version': VERSION, 'server_version_num': '1500%s' % VERSION[3:], 'block_size': '16384', 'max_connections': '1000',
+         'max_prepared_transactions': '1000',
          'data_directory': None, 'config_file': None, 'hba_file': None, 'unix_socket_directories': '', 'listen_addresses': '127.0.0.1',
          'TimeZone': 'UTC', 'log_timezone': 'UTC', 'lc_messages': 'C', 'lc_monetary': 'C', 'lc_numeric': 'C', 'lc_time': 'C',
          'default_text_search_config': 'pg_catalog.english', 'port': '5432', 'client_encoding': 'UTF8', 'server_encoding': 'UTF8',

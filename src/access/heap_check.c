@@ -72,6 +72,14 @@ static Status check_table_page(Walk *w, const uint8_t *page)
             }
         }
     }
+    /* Columns that the layout does not know yet: a prepared transaction has added them. */
+    for (unsigned c = p.layout->n_columns; c < p.n_columns; c++) {
+        const HeapDir *d = &heap_dir_const(page)[c];
+        st = d->width == HEAP_STRING && d->offset != 0 ? collect_chains(w, &p, d) : ST_OK;
+        if (st != ST_OK) {
+            return st;
+        }
+    }
     for (unsigned slot = 0; w->check->row != NULL && slot < p.n_slots; slot++) {
         if (heap_row(&p, slot).used) {
             st = w->check->row(w->check->arg, w->cx, &p, slot);

@@ -16,6 +16,7 @@
 
 #include "base/rng.h"
 
+/* Part of the log's format: prepared transactions keep these values across restarts. */
 uint64_t cache_hash(const CatKey *k)
 {
     uint64_t h = mix64((uint64_t)k->kind << 56 ^ (uint64_t)k->database << 32 ^ k->oid);

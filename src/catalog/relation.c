@@ -560,6 +560,7 @@ STATUS catalog_relation(Ctx *cx, CatView *v, Oid oid, CatRelation **out_rel)
     Status st =
         cat_entry(cx, v, &(CatKey){.kind = ENTRY_RELATION, .database = v->database, .oid = oid}, load_whole, &e);
     if (st == ST_OK) {
+        v->used_temp |= e->rel.persistence == 't';
         *out_rel = &e->rel;
     }
     return st;

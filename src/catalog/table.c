@@ -426,6 +426,7 @@ static STATUS note_object(Ctx *cx, CatView *v, CatTableNo no, const HeapValue *v
             Oid schema = kind == CAT_TYPE ? cat_get_oid(&values[pg_type_typnamespace]) : 0;
             CatKey by_oid = object_key(v, kind, cat_get_oid(&values[0]), (Str){NULL, 0});
             CatKey by_name = object_key(v, kind, schema, cat_get_str(&values[objects[i].name]));
+            v->used_temp |= v->temp != 0 && v->temp == (kind == CAT_SCHEMA ? by_oid.oid : schema);
             Status st = cat_changed(cx, v, &by_oid);
             return st == ST_OK ? cat_changed(cx, v, &by_name) : st;
         }

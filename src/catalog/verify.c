@@ -4,11 +4,14 @@
  * Key idea: an index and its table agree when they hold the same set of (key, TID). Equal sets have equal counts and equal sums of
  * hashes, so one pass over each with a few words of memory decides, whatever their size. Only where the sums differ is
  * it looked for which rows and entries are to blame. An invalid index may lack rows, so each of its entries is checked against its row.
+ *
+ * What prepared transactions have inserted or created is left out of the comparisons; its pages are checked like all others.
  */
 #include <stdio.h>
 
 #include "base/rng.h"
 #include "catalog/catalog_int.h"
+#include "txn/prepared.h"
 
 enum { PURGE_ROUNDS = 1000, BLAMED_MAX = 10 /* rows or entries named for one index */ };
 
@@ -28,6 +31,7 @@ typedef struct IndexUnderCheck {
 typedef struct TableUnderCheck {
     CatalogCheck *check;
     Txn *txn;
+    const PreparedFootprint *in_doubt;
     const char *database;
     const char *name;
     TxnTable *heap;
@@ -209,6 +213,9 @@ static Status blame_entry(TableUnderCheck *t, Ctx *cx, const BTreeEntry *e)
 static Status take_entry(void *arg, Ctx *cx, const BTreeEntry *e)
 {
     TableUnderCheck *t = arg;
+    if (footprint_has_row(t->in_doubt, e->tid)) {
+        return ST_OK;
+    }
     if (t->blame) {
         return blame_entry(t, cx, e);
     }
@@ -285,6 +292,7 @@ static Status check_table(TableUnderCheck *t, Ctx *cx)
     Status st = plan_reads(t, cx);
     if (st == ST_OK) {
         st = heap_check(cx, txn_table_object(t->heap), t->shape, &hc);
+        footprint_discount(t->in_doubt, t->heap, &hc);
     }
     if (st == ST_OK) {
         st = scan_rows(t, cx, &rows);
@@ -378,10 +386,11 @@ static Status note_table(void *arg, Ctx *cx, const CatRow *row)
     return VEC_PUSH(names, name) ? ST_OK : ctx_nomem(cx, sizeof name);
 }
 
-static Status check_named(Ctx *cx, Catalog *c, CatView *v, const TableName *name, CatalogCheck *check)
+static Status check_named(Ctx *cx, Catalog *c, CatView *v, const TableName *name, const PreparedFootprint *in_doubt,
+                          CatalogCheck *check)
 {
     CatObject database = {.name = "(shared)"};
-    TableUnderCheck t = {.check = check, .txn = v->txn};
+    TableUnderCheck t = {.check = check, .txn = v->txn, .in_doubt = in_doubt};
     CatTableNo no = cat_table_number(name->relid);
     CatDatabase *db = c->shared;
     Status st = ST_OK;
@@ -406,7 +415,7 @@ static bool ends_all(Status st)
     return st != ST_OK && st != ST_CORRUPTED && st != ST_INDEX_CORRUPTED && st != ST_FEATURE_NOT_SUPPORTED;
 }
 
-static Status check_tables(Ctx *cx, Catalog *c, CatalogCheck *check)
+static Status check_tables(Ctx *cx, Catalog *c, const PreparedFootprint *in_doubt, CatalogCheck *check)
 {
     CatView v;
     TableNames names = {.budget = cx->budget};
@@ -418,7 +427,7 @@ static Status check_tables(Ctx *cx, Catalog *c, CatalogCheck *check)
     TxnFresh fresh = txn_fresh_begin(v.txn);
     for (size_t i = 0; st == ST_OK && i < names.n; i++) {
         ArenaMark mark = arena_mark(cx->arena);
-        st = check_named(cx, c, &v, &names.v[i], check);
+        st = check_named(cx, c, &v, &names.v[i], in_doubt, check);
         arena_rewind(cx->arena, mark);
         if (st != ST_OK && !ends_all(st)) {
             problem(check, "table %u of database %u cannot be checked: %s", names.v[i].relid, names.v[i].database,
@@ -464,12 +473,15 @@ static Status purge_everything(Ctx *cx, TxnSystem *ts)
 typedef struct Known {
     CatalogCheck *check;
     U64Map objects;
+    PreparedFootprint in_doubt;
 } Known;
 
 static bool is_known(void *arg, ObjectRef ref)
 {
     uint64_t header;
-    return u64map_get(&((Known *)arg)->objects, ref.id.v, &header) && header == ref.header.v;
+    const Known *k = arg;
+    return (u64map_get(&k->objects, ref.id.v, &header) && header == ref.header.v) ||
+           footprint_has_object(&k->in_doubt, ref);
 }
 
 static void report_store(void *arg, const char *text)
@@ -481,9 +493,12 @@ Status catalog_check(Ctx *cx, Catalog *c, CatalogCheck *check)
 {
     Known known = {.check = check};
     u64map_init(&known.objects, cx->budget);
-    Status st = purge_everything(cx, c->ts);
+    Status st = footprint_take(cx, c->ts, &known.in_doubt);
     if (st == ST_OK) {
-        st = check_tables(cx, c, check);
+        st = purge_everything(cx, c->ts);
+    }
+    if (st == ST_OK) {
+        st = check_tables(cx, c, &known.in_doubt, check);
     }
     if (st == ST_OK) {
         st = purge_everything(cx, c->ts);
@@ -496,5 +511,6 @@ Status catalog_check(Ctx *cx, Catalog *c, CatalogCheck *check)
         st = txn_check_store(cx, c->ts, &tc);
     }
     u64map_done(&known.objects);
+    footprint_done(&known.in_doubt);
     return st;
 }

@@ -2,6 +2,7 @@
  * catalog/view.c: the engine's Catalog and the views of transactions on it: open, databases, begin, commit, abort, OIDs.
  */
 #include "catalog/catalog_int.h"
+#include "catalog/prepared.h"
 
 enum { OID_BATCH = 256, COUNTER_OID = 1 };
 
@@ -186,6 +187,7 @@ void catalog_view_begin(CatView *v, Txn *t)
 {
     ASSERT(v->txn == NULL && v->changed.count == 0 && v->local.count == 0);
     v->txn = t;
+    v->used_temp = false;
 }
 
 static void each_changed(CatView *v, void (*fn)(Catalog *c, uint64_t hash))
@@ -229,6 +231,48 @@ Status catalog_abort(Ctx *cx, CatView *v)
 void catalog_rolled_back(CatView *v)
 {
     view_forget(v); /* `changed` stays: those keys are read from the tables until the end, which is right and rare */
+}
+
+/* ---- two-phase commit ---- */
+
+STATUS catalog_prepare(Ctx *cx, CatView *v, Str gid, Oid owner, StrBuf *sections)
+{
+    size_t cursor = 0, begin = prepared_section_begin(sections, PREPARED_CATALOG);
+    uint64_t hash, ignored;
+    while (u64map_next(&v->changed, &cursor, &hash, &ignored)) {
+        prepared_put_u64(sections, hash);
+    }
+    prepared_section_end(sections, begin);
+    view_forget(v); /* as before a rollback, which another session may begin at once */
+    Status st = txn_prepare(cx, &v->txn, gid, owner, v->database, sections);
+    if (st == ST_OK) {
+        view_ended(v);
+    }
+    return st;
+}
+
+static void each_hash(Catalog *c, const StrBuf *hashes, void (*fn)(Catalog *c, uint64_t hash))
+{
+    for (size_t at = 0; at + sizeof(uint64_t) <= hashes->len; at += sizeof(uint64_t)) {
+        fn(c, load_u64(hashes->p + at));
+    }
+}
+
+STATUS catalog_commit_prepared(Ctx *cx, Catalog *c, Txn *t)
+{
+    const Str section = prepared_section(t, PREPARED_CATALOG);
+    StrBuf hashes; /* a copy, as the section goes with the commit */
+    Lsn gate;      /* prepared_gate covers it */
+    strbuf_init(&hashes, cx->budget);
+    strbuf_append(&hashes, section.p, section.len);
+    if (hashes.failed) {
+        return ctx_nomem(cx, section.len);
+    }
+    each_hash(c, &hashes, cache_block);
+    Status st = txn_commit(cx, t, &gate);
+    each_hash(c, &hashes, cache_unblock);
+    strbuf_done(&hashes);
+    return st;
 }
 
 /* ---- OIDs ---- */

@@ -7,6 +7,7 @@
 #include "os/thread.h"
 #include "session/ddl_int.h"
 #include "session/engine_int.h"
+#include "txn/prepared.h"
 
 enum { WAIT_STEP_US = 20 * 1000, WAIT_STEPS = 250 }; /* for sessions that are about to end, as PostgreSQL: 5 s */
 
@@ -130,7 +131,7 @@ static Status read_options(Ddl *d, const AstList *list, bool create, DatabaseOpt
 typedef struct Others {
     Ddl *d;
     Oid database;
-    unsigned n;
+    unsigned n, prepared;
     bool terminate;
 } Others;
 
@@ -146,17 +147,49 @@ static Status count_other(void *arg, const SysActivity *a)
     return o->terminate && sys->signal != NULL ? sys->signal(sys->arg, o->d->cx, a->pid, true, 0, &sent) : ST_OK;
 }
 
-/* Sessions that are ending get their time; `terminate` ends all of them. */
+static Status count_prepared(void *arg, const PreparedInfo *info)
+{
+    Others *o = arg;
+    o->prepared += info->database == o->database;
+    return ST_OK;
+}
+
+static Status find_prepared(Others *o)
+{
+    o->prepared = 0;
+    return prepared_each(o->d->cx, catalog_txns(o->d->v->catalog), count_prepared, o);
+}
+
+static Status refuse_in_use(const Others *o, const char *what, const CatObject *db, const char *how)
+{
+    Error *err = o->d->cx->err;
+    const unsigned n = o->n + o->prepared;
+    Status st = ddl_fail(o->d, -1, ST_OBJECT_IN_USE, "%s \"%s\" is being %s", what, db->name, how);
+    if (o->n > 0 && o->prepared > 0) {
+        err_detail(err, "There are %u other session(s) and %u prepared transaction(s) using the database.", o->n,
+                   o->prepared);
+    } else {
+        err_detail(err, n == 1 ? "There is %u %s using the database." : "There are %u %ss using the database.", n,
+                   o->n > 0 ? "other session" : "prepared transaction");
+    }
+    return st;
+}
+
+/* Sessions that are ending get their time; `terminate` ends all of them, unless prepared transactions would stay anyway. */
 static Status refuse_others(Ddl *d, const CatObject *db, bool terminate, const char *what)
 {
     Others o = {.d = d, .database = db->oid, .terminate = terminate};
     const SysSession *sys = &d->s->sys;
+    TRY(terminate ? find_prepared(&o) : ST_OK);
+    if (o.prepared > 0) {
+        return refuse_in_use(&o, what, db, "used by prepared transactions");
+    }
     for (unsigned i = 0; i < WAIT_STEPS && sys->activity != NULL; i++) {
         o.n = 0;
         auto_analyze_leave(d->s->engine, db->oid);
         TRY(sys->activity(sys->arg, d->cx, count_other, &o));
         if (o.n == 0) {
-            return ST_OK;
+            break;
         }
         o.terminate = false;
         TRY(ctx_poll(d->cx));
@@ -164,15 +197,8 @@ static Status refuse_others(Ddl *d, const CatObject *db, bool terminate, const c
         os_sleep_us(WAIT_STEP_US);
         ctx_wait_end(d->cx);
     }
-    if (o.n == 0) {
-        return ST_OK;
-    }
-    Status st = ddl_fail(d, -1, ST_OBJECT_IN_USE, "%s \"%s\" is being accessed by other users", what, db->name);
-    err_detail(d->cx->err,
-               o.n == 1 ? "There is %u other session using the database."
-                        : "There are %u other sessions using the database.",
-               o.n);
-    return st;
+    TRY(find_prepared(&o)); /* after the sessions, the last of which may have left one */
+    return o.n + o.prepared == 0 ? ST_OK : refuse_in_use(&o, what, db, "accessed by other users");
 }
 
 /* By name, owned by the current role. */

@@ -354,7 +354,8 @@ static Status open_store(Ctx *cx, Engine *e, bool create)
     tc.version_table_bytes = 2 * most;
     tc.read_set_bytes = (size_t)server_value(e, SETTING_read_set_memory);
     tc.deadlock_timeout_us = server_value(e, SETTING_deadlock_timeout);
-    tc.max_transactions = (uint32_t)server_value(e, SETTING_max_connections) + INTERNAL_TRANSACTIONS;
+    tc.max_prepared = (uint32_t)server_value(e, SETTING_max_prepared_transactions);
+    tc.max_transactions = (uint32_t)server_value(e, SETTING_max_connections) + tc.max_prepared + INTERNAL_TRANSACTIONS;
     TxnHooks hooks = catalog_hooks(e->catalog);
     Status st = txn_open(cx, e->vfs, &e->budget, e->log, &sc, &tc, &hooks, create, &e->txns);
     if (st == ST_OK) {

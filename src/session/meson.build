@@ -81,6 +81,7 @@ session_sources = files(
   'temp.c',
   'text_cache.c',
   'timers.c',
+  'two_phase.c',
   'txn_block.c',
   'unique_keys.c',
 )

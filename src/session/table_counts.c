@@ -86,6 +86,34 @@ void table_changes_end(Session *s, bool committed)
     }
 }
 
+enum { SAVED_BYTES = 16 }; /* u32 relation, u32 dropped, u64 rows */
+
+void table_changes_save(const Session *s, StrBuf *out)
+{
+    const TableChanges *all = &s->own->changes;
+    for (size_t i = 0; i < all->v.n; i++) {
+        const TableChange *c = &all->v.v[i];
+        uint8_t entry[SAVED_BYTES];
+        if (c->open > 0 || c->dropped) {
+            store_u32(entry, c->relation);
+            store_u32(entry + 4, c->dropped);
+            store_u64(entry + 8, c->open);
+            strbuf_append(out, entry, sizeof entry);
+        }
+    }
+}
+
+void table_changes_restore(Session *s, Str saved)
+{
+    for (size_t at = 0; at + SAVED_BYTES <= saved.len; at += SAVED_BYTES) {
+        TableChange *c = change_of(&s->own->changes, load_u32(saved.p + at));
+        if (c != NULL) {
+            c->dropped = load_u32(saved.p + at + 4) != 0;
+            c->open = load_u64(saved.p + at + 8);
+        }
+    }
+}
+
 /* ---- the engine's ---- */
 
 static uint64_t key_of(Oid database, Oid relation)

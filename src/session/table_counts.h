@@ -50,6 +50,9 @@ void table_changes_back(Session *s);
 /* The transaction has ended. Tells the engine when it is time. */
 void table_changes_end(Session *s, bool committed);
 void table_changes_tell(Session *s);
+/* Appends the running transaction's changes to a prepared state; and makes them those of the session that commits it. */
+void table_changes_save(const Session *s, StrBuf *out);
+void table_changes_restore(Session *s, Str saved);
 
 /* ---- the engine's ---- */
 

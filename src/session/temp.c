@@ -215,10 +215,12 @@ static Status sweep(Session *s)
     return st == ST_OK ? block_commit(s, NULL) : st;
 }
 
-Status temp_sweep(Ctx *cx, Engine *e, const char *admin, const char *database)
+static Status sweep_as_session(Ctx *cx, Engine *e, const char *admin, const char *database)
 {
+    static const char *const settings[] = {"lock_timeout", "1s"};
     Session *s;
-    const SessionOptions o = {.user = admin, .database = database, .pid = engine_new_pid(e)};
+    const SessionOptions o = {
+        .user = admin, .database = database, .pid = engine_new_pid(e), .settings = settings, .n_settings = 1};
     TRY(session_open(cx, e, &o, &s));
     Status st = sweep(s);
     if (st != ST_OK) {
@@ -226,5 +228,17 @@ Status temp_sweep(Ctx *cx, Engine *e, const char *admin, const char *database)
         block_abort(s, NULL);
     }
     session_close(s);
+    return st;
+}
+
+/* Only a prepared transaction can be in the way, and nobody can end that before the engine is open. */
+Status temp_sweep(Ctx *cx, Engine *e, const char *admin, const char *database)
+{
+    Status st = sweep_as_session(cx, e, admin, database);
+    if (st == ST_LOCK_NOT_AVAILABLE) {
+        log_error(e->log, LOG_WARNING, cx->err, "temporary tables stay until the next start");
+        err_clear(cx->err);
+        st = ST_OK;
+    }
     return st;
 }

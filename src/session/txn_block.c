@@ -5,6 +5,7 @@
 
 #include "session/core.h"
 #include "session/settings_int.h"
+#include "session/two_phase.h"
 #include "txn/next.h"
 #include "txn/serial.h"
 #include "txn/snapshot.h"
@@ -565,6 +566,27 @@ static Status end(Session *s, const AstTransactionStmt *stmt, const Portal *p, b
     return ST_OK;
 }
 
+/* As COMMIT does, it rolls back a block that has failed, and only warns outside of one. */
+static Status prepare(Session *s, Str gid, const Portal *p, bool *out_prepared)
+{
+    Block *b = &s->own->block;
+    if (b->state == BLOCK_NONE || b->state == BLOCK_IMPLICIT) {
+        session_notice(s, "WARNING", ST_NO_ACTIVE_SQL_TRANSACTION, NULL, "there is no transaction in progress");
+    }
+    if (b->state == BLOCK_NONE) {
+        return ST_OK;
+    }
+    Status st = b->state != BLOCK_FAILED ? two_phase_prepare(s, gid, p) : ST_OK;
+    *out_prepared = b->state != BLOCK_FAILED && st == ST_OK;
+    if (*out_prepared && b->settings_level > 0) {
+        settings_commit(s->settings);
+        b->settings_level = 0;
+    }
+    /* Its SET commands apart, a prepared transaction is to its session like one that was rolled back. */
+    block_abort(s, p);
+    return st;
+}
+
 Status block_run(Session *s, const AstTransactionStmt *stmt, const Portal *p, char tag[TAG_BYTES])
 {
     const char *done = "ROLLBACK";
@@ -595,9 +617,15 @@ Status block_run(Session *s, const AstTransactionStmt *stmt, const Portal *p, ch
         TRY(rollback_to(s, stmt->savepoint, p));
         break;
     case AST_TRANS_PREPARE:
+        TRY(prepare(s, stmt->gid, p, &committed));
+        done = committed ? "PREPARE TRANSACTION" : "ROLLBACK";
+        break;
     case AST_TRANS_COMMIT_PREPARED:
     case AST_TRANS_ROLLBACK_PREPARED:
-        return err_set(&s->error, ST_FEATURE_NOT_SUPPORTED, "prepared transactions are not supported");
+        committed = stmt->kind == AST_TRANS_COMMIT_PREPARED;
+        TRY(two_phase_finish(s, stmt->gid, committed, p));
+        done = committed ? "COMMIT PREPARED" : "ROLLBACK PREPARED";
+        break;
     }
     (void)snprintf(tag, TAG_BYTES, "%s", done);
     return ST_OK;

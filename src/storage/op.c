@@ -220,6 +220,11 @@ void op_end(StoreOp *op)
     SYNC_POINT("op.end");
 }
 
+void op_reserve_undo(Store *s, uint64_t bytes)
+{
+    atomic_fetch_add_explicit(&s->wal.undo_reserved, bytes, memory_order_acq_rel); /* as in try_admit */
+}
+
 void op_release_undo(Store *s, uint64_t bytes)
 {
     uint64_t before = atomic_fetch_sub_explicit(&s->wal.undo_reserved, bytes, memory_order_relaxed);

@@ -268,6 +268,8 @@ typedef struct StoreOp {
 STATUS op_begin(Ctx *cx, Store *s, const OpNeed *need, StoreOp *op);
 /* All latches taken for it are released by the caller before; unused reservations go back. */
 void op_end(StoreOp *op);
+/* Adds to what is reserved for rollbacks, without an operation: no later one is admitted unless the disk covers these bytes too. */
+void op_reserve_undo(Store *s, uint64_t bytes);
 /* Ends the reservation of undo bytes made by operations of a transaction (it ended). */
 void op_release_undo(Store *s, uint64_t bytes);
 uint64_t op_undo_reserved(Store *s); /* bytes of all transactions now: 0 when none is running */

@@ -6,6 +6,8 @@
 #include "parse/keywords.h"
 #include "sysinfo/sysinfo_int.h"
 #include "types/datetime.h"
+#include "txn/prepared.h"
+#include "types/datetime.h"
 #include "types/numeric.h"
 
 static StrView view_of_text(const char *s)
@@ -205,6 +207,28 @@ static Status all_progress(FnCtx *fx, SrfState *state, const void *const *values
     return rows.r.session->activity(rows.r.session->arg, fx->cx, add_index_progress, &rows);
 }
 
+/* ---- pg_prepared_xacts ---- */
+
+static Status add_prepared(void *arg, const PreparedInfo *p)
+{
+    Rows *rows = arg;
+    const uint32_t xid = (uint32_t)p->id.v;
+    const StrView gid = view_of_text(p->gid);
+    const int64_t prepared_us = p->wall_us - SECS_1970_TO_2000 * 1000000;
+    return srf_add(rows->r.fx, rows->state, (const void *[]){&xid, &gid, &prepared_us, &p->owner, &p->database});
+}
+
+static Status all_prepared(FnCtx *fx, SrfState *state, const void *const *values)
+{
+    Rows rows = {.state = state};
+    (void)values;
+    TRY(sys_begin(fx, &rows.r));
+    TxnSystem *ts = catalog_txns(rows.r.view->catalog);
+    TRY(prepared_each(fx->cx, ts, add_prepared, &rows));
+    txn_raise_gate(rows.r.view->txn, prepared_gate(ts));
+    return ST_OK;
+}
+
 /* ---- pg_prepared_statements, pg_cursors ---- */
 
 static StrView view_of(Str s)
@@ -307,7 +331,7 @@ static void add_lock(void *arg, const LockInfo *l)
         break;
     }
     cells[10] = &owner;
-    cells[11] = &l->pid;
+    cells[11] = l->pid != 0 ? &l->pid : NULL; /* a prepared transaction has no session */
     cells[12] = &mode;
     cells[13] = &granted;
     cells[14] = &fast;
@@ -463,7 +487,7 @@ static const SrfDef srfs[] = {
     {.fn = 3318, .rows = all_progress},                                     /* pg_stat_get_progress_info */
     {.fn = 6118, .rows = nothing},                                          /* pg_stat_get_subscription */
     {.fn = 6248, .rows = nothing},                                          /* pg_stat_get_recovery_prefetch */
-    {.fn = 1065, .rows = nothing},                                          /* pg_prepared_xact */
+    {.fn = 1065, .rows = all_prepared},                                     /* pg_prepared_xact */
     {.fn = 3082, .rows = nothing},                                          /* pg_available_extensions */
     {.fn = 3083, .rows = nothing},                                          /* pg_available_extension_versions */
     {.fn = 3400, .rows = nothing},                                          /* pg_config */

@@ -11,10 +11,11 @@ enum {
     PURGE_PAGES_IN_VAIN = 32
 }; /* a pass stops after so many pages whose locks are all in force; the next one goes on there */
 
-/* The links are guarded by ts->marks_lock, `locks` by the page's latch. */
+/* The links are guarded by ts->marks_lock, `locks` by the page's latch or by `guard`: changing it takes both. */
 typedef struct PageCarried {
     struct PageCarried *next, *prev;
     PageId page;
+    SpinLock guard;     /* RANK_LEAF */
     CarriedLocks locks; /* ascending by slot */
 } PageCarried;
 
@@ -65,6 +66,34 @@ static bool ring_turn(TxnSystem *ts, PageId *out_page)
     }
     spin_unlock(&ts->marks_lock);
     return c != NULL;
+}
+
+/* Copies as many locks as there is room for, and returns how many there are. */
+static size_t ring_copy(TxnSystem *ts, CarriedLocks *out_locks)
+{
+    size_t n = 0;
+    spin_lock(&ts->marks_lock);
+    PageCarried *c = ts->carried;
+    for (size_t i = 0; i < ts->n_carried; i++, c = c->next) {
+        spin_lock(&c->guard);
+        if (c->locks.n > 0 && n + c->locks.n <= out_locks->cap) {
+            memcpy(out_locks->v + n, c->locks.v, c->locks.n * sizeof *c->locks.v);
+        }
+        n += c->locks.n;
+        spin_unlock(&c->guard);
+    }
+    spin_unlock(&ts->marks_lock);
+    return n;
+}
+
+Status carried_copy_all(Ctx *cx, TxnSystem *ts, CarriedLocks *out_locks)
+{
+    size_t n;
+    while ((n = ring_copy(ts, out_locks)) > out_locks->cap) {
+        TRY(VEC_RESERVE(out_locks, n + n / 8 + 64) ? ST_OK : ctx_nomem(cx, n * sizeof *out_locks->v));
+    }
+    out_locks->n = n;
+    return ST_OK;
 }
 
 /* ---- one page ---- */
@@ -123,10 +152,13 @@ Status carried_add(Ctx *cx, TxnSystem *ts, BufFrame *f, ObjectRef table, Carried
             return ctx_nomem(cx, sizeof *v->carried);
         }
         *v->carried = (PageCarried){.page = v->base.page, .locks = {.budget = &ts->versions_budget}};
+        spin_init(&v->carried->guard, RANK_LEAF);
         ring_append(ts, v->carried);
     }
     CarriedLocks *locks = &v->carried->locks;
+    spin_lock(&v->carried->guard);
     if (!VEC_RESERVE(locks, 1)) {
+        spin_unlock(&v->carried->guard);
         free_if_empty(ts, v);
         return ctx_nomem(cx, sizeof lock);
     }
@@ -134,6 +166,7 @@ Status carried_add(Ctx *cx, TxnSystem *ts, BufFrame *f, ObjectRef table, Carried
     memmove(locks->v + at + 1, locks->v + at, (locks->n - at) * sizeof lock);
     locks->v[at] = lock;
     locks->n++;
+    spin_unlock(&v->carried->guard);
     return ST_OK;
 }
 
@@ -144,8 +177,10 @@ void carried_forget(TxnSystem *ts, PageVersions *v, unsigned slot)
     }
     CarriedLocks *locks = &v->carried->locks;
     size_t first = count_before(locks, slot), end = count_before(locks, slot + 1);
+    spin_lock(&v->carried->guard);
     memmove(locks->v + first, locks->v + end, (locks->n - end) * sizeof *locks->v);
     locks->n -= end - first;
+    spin_unlock(&v->carried->guard);
     free_if_empty(ts, v);
 }
 
@@ -219,8 +254,9 @@ Status carry_to(Ctx *cx, Txn *t, const TxnTable *tb, Tid tid, const CarriedLocks
 /* ---- purge ---- */
 
 /* Only headers are read, which are in memory while their transactions run. A lock that cannot be judged stays. */
-static Status remove_ended(Ctx *cx, TxnSystem *ts, CarriedLocks *locks)
+static Status remove_ended(Ctx *cx, TxnSystem *ts, PageCarried *c)
 {
+    CarriedLocks *locks = &c->locks;
     Status st = ST_OK;
     UndoPtr header = 0;
     bool running = true;
@@ -232,11 +268,15 @@ static Status remove_ended(Ctx *cx, TxnSystem *ts, CarriedLocks *locks)
             st = is_running(cx, ts, header, &running);
         }
         if (running || st != ST_OK) {
+            spin_lock(&c->guard);
             locks->v[kept++] = locks->v[i];
+            spin_unlock(&c->guard);
         }
     }
     epoch_leave(ts->epoch);
+    spin_lock(&c->guard);
     locks->n = kept;
+    spin_unlock(&c->guard);
     return st;
 }
 
@@ -248,7 +288,7 @@ static Status purge_page(Ctx *cx, TxnSystem *ts, PageId page, unsigned *io_in_va
     Status st = ST_OK;
     if (v != NULL && v->carried != NULL) {
         size_t before = v->carried->locks.n;
-        st = remove_ended(cx, ts, &v->carried->locks);
+        st = remove_ended(cx, ts, v->carried);
         *io_in_vain += v->carried->locks.n == before;
         free_if_empty(ts, v);
         versions_trim(ts, f);

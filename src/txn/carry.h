@@ -31,6 +31,9 @@ STATUS carry_collect(Ctx *cx, Txn *t, const BufFrame *f, unsigned slot, CarriedL
 /* Puts them on the row's new version, which t has inserted. No latch is held. */
 STATUS carry_to(Ctx *cx, Txn *t, const TxnTable *tb, Tid tid, const CarriedLocks *locks);
 
+/* Copies the locks of all pages into an empty array, void ones included and some perhaps twice. Takes no latch: for checkpoints. */
+STATUS carried_copy_all(Ctx *cx, TxnSystem *ts, CarriedLocks *out_locks);
+
 /* Removes the locks of ended transactions: from all pages, or as long as that pays. The caller holds purge_mutex. */
 STATUS carried_purge(Ctx *cx, TxnSystem *ts, bool all_pages);
 

@@ -157,14 +157,15 @@ static Status log_rows(Ctx *cx, InsertJob *j, StoreOp *op, BufFrame *f, HeapInse
     }
     uint8_t body[OBJECT_BODY_BYTES];
     put_object(body, j->tb->ref);
-    Lsn lsn = heap_log(op, f, &b->data, 0, t->id, body, sizeof body);
+    const uint8_t flags = t->for_all.v != 0 && t->for_all.v == j->tb->ref.id.v ? UNDO_FOR_ALL : 0;
+    Lsn lsn = heap_log(op, f, &b->data, flags, t->id, body, sizeof body);
     UndoNew n = {.type = UNDO_INSERT,
                  .n = b->n_rows,
                  .payload = b->slots,
                  .payload_len = b->n_rows * 2u,
                  .lsn = lsn,
                  .tid = buf_page_id(f).v,
-                 .flags = t->for_all.v != 0 && t->for_all.v == j->tb->ref.id.v ? UNDO_FOR_ALL : 0,
+                 .flags = flags,
                  .object = j->tb->ref};
     UndoPtr ptr = undo_push(t, &n);
     for (unsigned i = 0; i < b->n_rows; i++) {

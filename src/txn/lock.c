@@ -224,3 +224,10 @@ STATUS lock_transfer(Ctx *cx, LockOwner *from, LockOwner *to)
     }
     return ST_OK;
 }
+
+void lock_each_held(const LockOwner *owner, void (*fn)(void *arg, const LockTag *tag, LockMode mode), void *arg)
+{
+    for (const LockHold *h = owner->holds[LOCK_SCOPE_TXN].oldest; h != NULL; h = h->scope[LOCK_SCOPE_TXN].next) {
+        fn(arg, &h->tag, h->mode);
+    }
+}

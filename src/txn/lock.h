@@ -285,6 +285,8 @@ bool lock_held(const LockOwner *owner, const LockTag *tag, LockMode mode);
  * free in between. ST_FEATURE_NOT_SUPPORTED, nothing changed: the session holds one of them too.
  */
 STATUS lock_transfer(Ctx *cx, LockOwner *from, LockOwner *to);
+/* Calls fn for each lock and mode that the owner's transaction holds, oldest first. */
+void lock_each_held(const LockOwner *owner, void (*fn)(void *arg, const LockTag *tag, LockMode mode), void *arg);
 
 /* ---- the end of transactions ---- */
 

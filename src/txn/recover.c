@@ -7,10 +7,12 @@
  * the code that ROLLBACK uses. A checkpoint writes the undo of running transactions into the log again, each as of one LSN
  * (under its undo_mutex), so that replay needs nothing from before the checkpoint. But for those whose undo is a good part of what was logged
  * since it began, or since it was written last: then replay begins there, and the log stays that long.
+ * Prepared transactions are replayed and written again in the same way, with their row locks, but are not rolled back (prepared_recover.c).
  *
  * Y1  After the pieces of a transaction were replayed its list equals what it was when they were written.
  * Y2  Every delete mark in a page is known to somebody: a running transaction, an unpurged one in a lane, or the sweep list.
  */
+#include "txn/prepared_int.h"
 #include "txn/txn_int.h"
 
 enum { PIECE_BYTES = 32768, PIECE_MAX = PIECE_BYTES + UNDO_CHUNK_BYTES, STATE_ENTRIES = 256, STATE_HEAD_BYTES = 24 };
@@ -172,6 +174,7 @@ static Status replay_insert(Ctx *cx, Txn *t, const WalRecord *rec)
     }
     UndoNew u = {.type = UNDO_INSERT,
                  .n = (uint16_t)n,
+                 .flags = rec->flags & UNDO_LOGGED_FLAGS,
                  .payload = slots,
                  .payload_len = n * 2,
                  .lsn = rec->end,
@@ -208,8 +211,9 @@ static Status replay_update(Ctx *cx, Txn *t, const WalRecord *rec)
     if (st != ST_OK) {
         return st;
     }
-    /* aux stays 0: there is no version table that has reserved bytes for it. */
     UndoNew u = {.type = UNDO_UPDATE,
+                 .flags = rec->flags & UNDO_LOGGED_FLAGS,
+                 .aux = load_u32(rec->body + 20),
                  .tid = tid.v,
                  .object = get_object(rec->body),
                  .old_stamp = load_u32(rec->body + 16),
@@ -239,6 +243,7 @@ static Status replay_delete(Ctx *cx, Txn *t, const WalRecord *rec)
         return st;
     }
     UndoNew u = {.type = UNDO_DELETE,
+                 .flags = rec->flags & UNDO_LOGGED_FLAGS,
                  .tid = tid.v,
                  .object = get_object(rec->body),
                  .old_stamp = load_u32(rec->body + 16),
@@ -272,6 +277,17 @@ static Status replay_heap(void *arg, Ctx *cx, const WalRecord *rec)
     }
 }
 
+static Status replay_free(void *arg, Ctx *cx, const WalRecord *rec)
+{
+    Status st = places_replay_free(cx, arg, rec);
+    return st == ST_OK ? replay_heap(arg, cx, rec) : st;
+}
+
+static Status replay_carried(void *arg, Ctx *cx, const WalRecord *rec)
+{
+    return rec->body_len % sizeof(LockPlace) == 0 ? places_replay(cx, arg, rec) : bad(cx, rec);
+}
+
 /* ---- frees ---- */
 
 /* A purged row's chains become due with the record that frees its slot. */
@@ -296,7 +312,8 @@ static Status pop_chain(Ctx *cx, Txn *t, uint64_t number)
         if (st != ST_OK) {
             return st;
         }
-        if (r.type != UNDO_OVERFLOW || r.moved_to != number) {
+        /* Row locks, which a prepared transaction has in its list, are undone without a compensation. */
+        if (r.type != UNDO_LOCK && (r.type != UNDO_OVERFLOW || r.moved_to != number)) {
             break;
         }
         st = pop_top(cx, t, &r);
@@ -483,14 +500,11 @@ static Status pieces_begin(Ctx *cx, Txn *t)
     return st;
 }
 
-static Status replay_piece(void *arg, Ctx *cx, const WalRecord *rec)
+/* Appends the undo records in the body to the transaction's list. */
+static Status push_records(Ctx *cx, Txn *t, const WalRecord *rec)
 {
-    TxnSystem *ts = arg;
-    Txn *t;
-    Status st = find_txn(cx, ts, rec->txn, &t);
-    if (st == ST_OK && (rec->flags & UNDO_PIECE_FIRST) != 0) {
-        st = pieces_begin(cx, t);
-    }
+    TxnSystem *ts = t->ts;
+    Status st = ST_OK;
     for (uint32_t at = 0; st == ST_OK && at < rec->body_len;) {
         UndoRec r;
         if (rec->body_len - at < sizeof r) {
@@ -506,6 +520,8 @@ static Status replay_piece(void *arg, Ctx *cx, const WalRecord *rec)
                      .payload_len = r.payload_len,
                      .old_stamp = r.old_stamp,
                      .n = r.n,
+                     .aux = r.aux,
+                     .flags = atomic_load(&r.flags) & UNDO_LOGGED_FLAGS,
                      .tid = r.tid,
                      .moved_to = r.moved_to,
                      .object = {{r.object}, {r.object_header}},
@@ -518,7 +534,35 @@ static Status replay_piece(void *arg, Ctx *cx, const WalRecord *rec)
         }
         at += r.len;
     }
+    return st;
+}
+
+static Status replay_piece(void *arg, Ctx *cx, const WalRecord *rec)
+{
+    Txn *t;
+    Status st = find_txn(cx, arg, rec->txn, &t);
+    if (st == ST_OK && (rec->flags & UNDO_PIECE_FIRST) != 0) {
+        st = pieces_begin(cx, t);
+    }
+    if (st == ST_OK) {
+        st = push_records(cx, t, rec);
+    }
     return st == ST_OK && (rec->flags & UNDO_PIECE_LAST) != 0 ? pieces_end(cx, t, true) : st;
+}
+
+/* The records of two-phase commit. That a transaction was prepared is of no interest once it has ended. */
+static Status replay_prepared(void *arg, Ctx *cx, const WalRecord *rec)
+{
+    TxnSystem *ts = arg;
+    Txn *t;
+    if (!of_loser(ts, rec)) {
+        return ST_OK;
+    }
+    Status st = replay_txn(cx, ts, rec->txn, &t);
+    if (st != ST_OK) {
+        return st;
+    }
+    return rec->type == WAL_TXN_LOCKS ? push_records(cx, t, rec) : prepared_replay(cx, ts, rec);
 }
 
 /* The list of frees as a whole; what was replayed before is part of it or gone. */
@@ -565,10 +609,10 @@ static Status replay_state(void *arg, Ctx *cx, const WalRecord *rec)
 
 /* ---- writing the checkpoint ---- */
 
-static Status log_plain(Ctx *cx, TxnSystem *ts, uint8_t type, uint8_t flags, TxnId txn, const void *body, uint32_t len)
+Status log_record(Ctx *cx, TxnSystem *ts, bool is_undo, uint8_t type, uint8_t flags, TxnId txn, const void *body,
+                  uint32_t len)
 {
-    /* As a rollback: a checkpoint must go through on a full disk. */
-    OpNeed need = {.wal_bytes = wal_record_bytes(0, len), .is_undo = true};
+    OpNeed need = {.wal_bytes = wal_record_bytes(0, len), .is_undo = is_undo};
     StoreOp op;
     Status st = op_begin(cx, ts->store, &need, &op);
     if (st == ST_OK) {
@@ -578,66 +622,63 @@ static Status log_plain(Ctx *cx, TxnSystem *ts, uint8_t type, uint8_t flags, Txn
     return st;
 }
 
+/* As a rollback: a checkpoint must go through on a full disk. */
+static Status log_plain(Ctx *cx, TxnSystem *ts, uint8_t type, uint8_t flags, TxnId txn, const void *body, uint32_t len)
+{
+    return log_record(cx, ts, true, type, flags, txn, body, len);
+}
+
 typedef struct Dump {
     TxnSystem *ts;
     Txn *t;
     uint8_t *body;
     uint32_t len;
     bool first;
+    bool only_locks; /* for PREPARE, which adds them to what the log has */
 } Dump;
 
-/* The last piece is written even if empty: with it they count. */
+/* A checkpoint's last piece is written even if empty: with it they count. */
 static Status dump_flush(Ctx *cx, Dump *d, uint8_t last)
 {
-    uint8_t flags = last | (d->first ? UNDO_PIECE_FIRST : 0);
-    Status st = log_plain(cx, d->ts, WAL_TXN_UNDO, flags, d->t->id, d->body, d->len);
+    Status st = ST_OK;
+    if (!d->only_locks) {
+        st = log_plain(cx, d->ts, WAL_TXN_UNDO, last | (d->first ? UNDO_PIECE_FIRST : 0), d->t->id, d->body, d->len);
+    } else if (d->len > 0) {
+        st = log_record(cx, d->ts, false, WAL_TXN_LOCKS, 0, d->t->id, d->body, d->len);
+    }
     d->len = 0;
     d->first = false;
     return st;
 }
 
-/* All live records of the transaction, oldest first: its lane read forward from its header. undo_mutex is held. */
+/* The live records of the transaction, oldest first. Row locks outlive a crash only if it is prepared. undo_mutex is held. */
 static Status dump_txn(Ctx *cx, Dump *d)
 {
-    UndoArena *u = &d->ts->undo;
-    uint64_t chunk = d->t->header >> 16;
-    uint32_t at = (uint32_t)(d->t->header & 0xffff);
-    UndoReader rd = {.budget = d->ts->budget};
+    const bool with_locks = d->only_locks || prepared_in_log(d->t);
+    UndoWalk walk = undo_walk(d->t);
     Status st = ST_OK;
     while (st == ST_OK) {
-        uint32_t used;
-        uint64_t next;
-        if (!undo_chunk_state(u, chunk, &used, &next)) {
-            break;
-        }
-        if (at >= used) {
-            if (next == 0) {
-                break;
-            }
-            chunk = next;
-            at = 16;
-            continue;
-        }
-        const UndoRec *r;
-        undo_load(cx, u, undo_ptr(chunk, at));
-        epoch_enter(d->ts->epoch);
-        st = undo_get(cx, u, &rd, undo_ptr(chunk, at), &r);
-        if (st == ST_OK) {
-            ASSERT(r != NULL && r->txn == d->t->id.v);
-            at += r->len;
-            bool live = (atomic_load_explicit(&r->flags, memory_order_relaxed) & UNDO_DEAD) == 0;
-            if (live && r->type != UNDO_LOCK && r->type != UNDO_BEGIN) {
-                memcpy(d->body + d->len, (const void *)r, r->len);
-                d->len += r->len;
-            }
-        }
-        epoch_leave(d->ts->epoch);
-        if (st == ST_OK && d->len >= PIECE_BYTES) {
-            st = dump_flush(cx, d, 0);
+        UndoRec *r = (UndoRec *)(void *)(d->body + d->len);
+        st = undo_walk_next(cx, &walk, r);
+        if (st == ST_OK && (r->type == UNDO_LOCK ? with_locks : !d->only_locks)) {
+            r->moved_to = r->type == UNDO_LOCK ? row_lock_name(r, walk.ptr) : r->moved_to;
+            d->len += r->len;
+            st = d->len >= PIECE_BYTES ? dump_flush(cx, d, 0) : ST_OK;
         }
     }
-    undo_reader_done(&rd);
-    return st == ST_OK ? dump_flush(cx, d, UNDO_PIECE_LAST) : st;
+    undo_walk_done(&walk);
+    return st == ST_END ? dump_flush(cx, d, UNDO_PIECE_LAST) : st;
+}
+
+Status log_row_locks(Ctx *cx, Txn *t)
+{
+    Dump d = {.ts = t->ts, .t = t, .body = mem_alloc(t->ts->budget, PIECE_MAX), .only_locks = true};
+    if (d.body == NULL) {
+        return ctx_nomem(cx, PIECE_MAX);
+    }
+    Status st = dump_txn(cx, &d);
+    mem_free(t->ts->budget, d.body, PIECE_MAX);
+    return st;
 }
 
 /* The next running writer above `after`, its undo_mutex held; *out_busy: one is there but busy. */
@@ -665,7 +706,8 @@ static Txn *next_running(TxnSystem *ts, uint64_t after, bool *out_busy)
  */
 static bool undo_stays(const Txn *t, Lsn now)
 {
-    return t->undo_from.v != 0 && (now.v - t->undo_from.v) / 2 < t->undo_bytes;
+    uint64_t bytes = t->undo_bytes + (prepared_in_log(t) ? t->prepared->state.len : 0);
+    return t->undo_from.v != 0 && (now.v - t->undo_from.v) / 2 < bytes;
 }
 
 /* undo_mutex is held. */
@@ -680,6 +722,9 @@ static Status dump_one(Ctx *cx, TxnSystem *ts, Txn *t, uint8_t *body, Lsn *io_ne
     Status st = dump_txn(cx, &d);
     if (st == ST_OK) {
         st = log_pending(cx, t, true);
+    }
+    if (st == ST_OK && prepared_in_log(t)) {
+        st = prepared_state_log(cx, t, true);
     }
     if (st == ST_OK) {
         t->undo_from = now;
@@ -826,6 +871,9 @@ Status recover_checkpoint(void *arg, Ctx *cx, Lsn begin, Lsn *out_needed)
                 st = log_state(cx, ts, &pending, &pages, body);
             }
             mutex_unlock(&ts->pending_mutex);
+            if (st == ST_OK) {
+                st = places_checkpoint(cx, ts);
+            }
             mutex_unlock(&ts->free_mutex);
         }
     }
@@ -837,15 +885,15 @@ Status recover_checkpoint(void *arg, Ctx *cx, Lsn begin, Lsn *out_needed)
 
 /* ---- the end of redo ---- */
 
-/* Rolls back what was unfinished, newest transaction first (they never touch the same row). */
+/* Rolls back what was unfinished and not prepared, in any order (they never touch the same row). No page has a version table yet. */
 Status recover_redo_done(void *arg, Ctx *cx)
 {
     TxnSystem *ts = arg;
     size_t cursor = 0;
     uint64_t id;
     uint64_t p;
-    Status st = ST_OK;
-    size_t n = ts->replay.count;
+    Status st = places_replay_done(cx, ts);
+    size_t n = ts->replay.count - ts->prepared.by_id.count;
     if (n > 0) {
         log_line(ts->log, LOG_INFO, "recovery: rolling back %zu unfinished transactions", n);
     }
@@ -853,7 +901,7 @@ Status recover_redo_done(void *arg, Ctx *cx)
         Txn *t = (Txn *)(uintptr_t)p;
         st = pieces_end(cx, t, false);
         if (st == ST_OK) {
-            st = txn_abort(cx, t);
+            st = prepared_adopt(t) ? ST_OK : txn_abort(cx, t);
         } else {
             txn_abandon(t);
             txn_free(t);
@@ -886,7 +934,7 @@ void recover_register(TxnSystem *ts, StoreRegistry *r)
         {HEAP_WAL_UPDATE, replay_heap, NULL},
         {HEAP_WAL_DELETE, replay_heap, NULL},
         {HEAP_WAL_UNDELETE, replay_heap, NULL},
-        {HEAP_WAL_FREE, replay_heap, NULL},
+        {HEAP_WAL_FREE, replay_free, NULL},
         {HEAP_WAL_OVERFLOW_WRITE, replay_overflow, NULL},
         {HEAP_WAL_OVERFLOW_FREE, replay_overflow, NULL},
         {WAL_BTREE_INSERT, replay_index, NULL},
@@ -897,6 +945,10 @@ void recover_register(TxnSystem *ts, StoreRegistry *r)
         {WAL_TXN_STATE, replay_state, "TXN_STATE"},
         {WAL_TXN_PENDING, replay_pending, "TXN_PENDING"},
         {WAL_TXN_CREATE, replay_create, "TXN_CREATE"},
+        {WAL_TXN_LOCKS, replay_prepared, "TXN_LOCKS"},
+        {WAL_TXN_PREPARE, replay_prepared, "TXN_PREPARE"},
+        {WAL_TXN_REVOKE, replay_prepared, "TXN_REVOKE"},
+        {WAL_TXN_CARRIED, replay_carried, "TXN_CARRIED"},
     };
     for (size_t i = 0; i < ARRAY_LEN(replays); i++) {
         r->replay[replays[i].type] = replays[i].fn;

@@ -8,6 +8,7 @@
  *     them off in the same order.
  */
 #include "txn/carry.h"
+#include "txn/prepared_int.h"
 
 enum { CLR_BODY_BYTES = 8 };
 
@@ -361,7 +362,10 @@ Status rollback_all(Ctx *cx, Txn *t)
 {
     RollbackCtx rc;
     ctx_rollback(&rc, cx);
-    Status st = rollback(&rc, t, t->header);
+    Status st = t->prepared != NULL ? prepared_revoke(&rc.cx, t) : ST_OK;
+    if (st == ST_OK) {
+        st = rollback(&rc, t, t->header);
+    }
     if (st == ST_OK) {
         OpNeed need = {.wal_bytes = wal_record_bytes(0, 0), .is_undo = true};
         StoreOp op;

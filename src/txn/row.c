@@ -12,6 +12,7 @@
  */
 #include "base/try.h"
 #include "txn/carry.h"
+#include "txn/prepared_int.h"
 
 /* ---- a request for a row ---- */
 
@@ -249,6 +250,9 @@ static Status pursue(Ctx *cx, RowChange *rc, const ChangePlan *plan, LockWait wa
 {
     for (;;) {
         TRY(try_change(cx, rc, plan));
+        if (rc->partial.record != 0) {
+            TRY(places_log(cx, rc->t->ts, &(CarriedLock){.record = rc->partial.record}, 1, rc->tid));
+        }
         TRY(ctx_poll(cx));
         const ChainVerdict verdict = rc->check.verdict;
         rc->changed |= verdict == CHAIN_CHANGED || verdict == CHAIN_MOVED;
@@ -337,9 +341,10 @@ static Status do_delete(Ctx *cx, RowChange *rc, StoreOp *op, void *arg)
     store_u32(body + 16, old_stamp);
     store_u64(body + 20, d->moved_to.v);
     heap_mark_build(&rc->page, HEAP_REDO_MARK, &slot, &stamp, 1, t->buf, &data);
-    Lsn lsn = heap_log(op, rc->frame, &data, 0, t->id, body, sizeof body);
+    const uint8_t flags = keeps_key ? UNDO_KEEPS_KEY : 0;
+    Lsn lsn = heap_log(op, rc->frame, &data, flags, t->id, body, sizeof body);
     UndoNew n = {.type = UNDO_DELETE, .old_stamp = old_stamp, .moved_to = d->moved_to.v, .lsn = lsn};
-    n.flags = keeps_key ? UNDO_KEEPS_KEY : 0;
+    n.flags = flags;
     chain_add(rc, &n);
     versions_add_delete(t->ts, page_versions(rc->frame));
     return ST_OK;
@@ -416,10 +421,11 @@ static Status do_update(Ctx *cx, RowChange *rc, StoreOp *op, void *arg)
     put_object(body, rc->tb->ref);
     store_u32(body + 16, old_stamp);
     store_u32(body + 20, freed);
-    Lsn lsn = heap_log(op, rc->frame, &data, 0, t->id, body, OBJECT_BODY_BYTES + 8 + list_len);
+    const uint8_t flags = holds(rc, TXN_UPDATE) ? UNDO_FOR_UPDATE : 0;
+    Lsn lsn = heap_log(op, rc->frame, &data, flags, t->id, body, OBJECT_BODY_BYTES + 8 + list_len);
     UndoNew n = {.type = UNDO_UPDATE,
                  .old_stamp = old_stamp,
-                 .flags = holds(rc, TXN_UPDATE) ? UNDO_FOR_UPDATE : 0,
+                 .flags = flags,
                  .aux = freed,
                  .lsn = lsn,
                  .payload = body + OBJECT_BODY_BYTES + 8,
@@ -537,6 +543,7 @@ Status txn_move(Ctx *cx, Txn *t, TxnTable *tb, const HeapShape *shape, Tid tid, 
     st = change_row(cx, &rc, &plan, LOCK_WAIT, out_result, out_tid);
     if (st == ST_OK && arg.followers.n > 0) {
         st = carry_to(cx, t, tb, arg.moved_to, &arg.followers);
+        st = st == ST_OK ? places_log(cx, t->ts, arg.followers.v, arg.followers.n, arg.moved_to) : st;
     }
     VEC_DONE(&arg.followers);
     if (st == ST_OK) {

@@ -5,6 +5,7 @@
 
 #include <stdio.h>
 
+#include "base/try.h"
 #include "txn/stress_int.h"
 
 _Noreturn void stress_fail(Stress *s, const char *fmt, ...)
@@ -53,6 +54,7 @@ void stress_config(uint64_t seed, StressConfig *out)
         out->txn.purge_every_us = 1000;
         out->txn.version_table_bytes = rng_below(&r, 4) == 0 ? 1024 : out->txn.version_table_bytes;
     }
+    out->prepare = rng_below(&r, 3) == 0 ? 400 : 80;
 }
 
 Stress *stress_new(const StressConfig *config, const StressSink *sink)
@@ -71,6 +73,20 @@ Stress *stress_new(const StressConfig *config, const StressSink *sink)
         stress_fail(s, "no memory for the model");
     }
     return s;
+}
+
+Stress *stress_fork(Stress *s, uint64_t until, const StressSink *sink)
+{
+    ASSERT(s->ts == NULL);
+    Stress *copy = stress_new(&s->config, sink);
+    if (copy != NULL) {
+        atomic_store(&copy->next_uid, atomic_load(&s->next_uid));
+        copy->catalog_ref = s->catalog_ref;
+        copy->runs = s->runs + until; /* other random choices for each cut */
+        model_copy(&copy->model, &s->model);
+        model_prepared_copy(&copy->model, &s->model, until);
+    }
+    return copy;
 }
 
 void stress_free(Stress *s)
@@ -105,7 +121,8 @@ void stress_stats(const Stress *s, StressStats *out)
 #define GET(field) .field = atomic_load_explicit(&s->field, memory_order_relaxed)
     *out = (StressStats){
         GET(commits),           GET(aborts),  GET(reads), GET(rows_compared), GET(conflicts), GET(deadlocks),
-        GET(unique_violations), GET(retries), GET(moved), GET(ddl),           GET(given_up),  GET(spilled)};
+        GET(unique_violations), GET(retries), GET(moved), GET(ddl),           GET(given_up),  GET(spilled),
+        GET(prepared),          GET(in_doubt)};
 #undef GET
 }
 
@@ -280,28 +297,6 @@ static void run_statements(Worker *w, TxnKind kind, unsigned n, bool *out_ok)
     *out_ok = go_on && checked == ST_OK;
 }
 
-static void run_txn(Worker *w)
-{
-    uint64_t x = rng_below(&w->rng, 1000);
-    TxnKind kind = x < w->s->config.ddl ? KIND_DDL : x < 750 ? KIND_WRITER : x < 900 ? KIND_READER : KIND_LONG_READER;
-    bool repeatable = kind == KIND_LONG_READER || (kind != KIND_DDL && rng_below(&w->rng, 3) == 0);
-    bool serializable = kind != KIND_DDL && rng_below(&w->rng, 1000) < w->s->config.serializable;
-    TxnIsolation isolation = serializable ? TXN_SERIALIZABLE : repeatable ? TXN_REPEATABLE_READ : TXN_READ_COMMITTED;
-    bool ok;
-    Status st = worker_begin(w, isolation, kind == KIND_READER && x % 2 == 0);
-    if (st != ST_OK) {
-        worker_judge(w, st, "beginning");
-        return;
-    }
-    unsigned n = kind == KIND_LONG_READER && x % 4 == 0 ? 60 : 1 + (unsigned)rng_below(&w->rng, 6);
-    run_statements(w, kind, n, &ok);
-    if (ok && rng_below(&w->rng, 5) != 0) {
-        worker_commit(w, rng_below(&w->rng, 2) == 0);
-    } else {
-        worker_abort(w);
-    }
-}
-
 /* What background threads would do, and checkpoints at odd times. */
 static void housekeeping(Worker *w)
 {
@@ -319,6 +314,44 @@ static void housekeeping(Worker *w)
     }
     if (st != ST_OK) {
         worker_judge(w, st, "housekeeping");
+    }
+}
+
+/* Other transactions, purge and checkpoints come between the phases. */
+static void end_in_two_phases(Worker *w)
+{
+    StressPrepared *p = worker_prepare(w);
+    if (p == NULL) {
+        return;
+    }
+    for (uint64_t n = rng_below(&w->rng, 8); n > 0 && !worker_stopped(w); n--) {
+        os_sleep_us((int64_t)rng_below(&w->rng, 500));
+        housekeeping(w);
+    }
+    worker_end_prepared(w, p);
+}
+
+static void run_txn(Worker *w)
+{
+    uint64_t x = rng_below(&w->rng, 1000);
+    TxnKind kind = x < w->s->config.ddl ? KIND_DDL : x < 750 ? KIND_WRITER : x < 900 ? KIND_READER : KIND_LONG_READER;
+    bool repeatable = kind == KIND_LONG_READER || (kind != KIND_DDL && rng_below(&w->rng, 3) == 0);
+    bool serializable = kind != KIND_DDL && rng_below(&w->rng, 1000) < w->s->config.serializable;
+    TxnIsolation isolation = serializable ? TXN_SERIALIZABLE : repeatable ? TXN_REPEATABLE_READ : TXN_READ_COMMITTED;
+    bool ok;
+    Status st = worker_begin(w, isolation, kind == KIND_READER && x % 2 == 0);
+    if (st != ST_OK) {
+        worker_judge(w, st, "beginning");
+        return;
+    }
+    unsigned n = kind == KIND_LONG_READER && x % 4 == 0 ? 60 : 1 + (unsigned)rng_below(&w->rng, 6);
+    run_statements(w, kind, n, &ok);
+    if (ok && !serializable && rng_below(&w->rng, 1000) < w->s->config.prepare) {
+        end_in_two_phases(w);
+    } else if (ok && rng_below(&w->rng, 5) != 0) {
+        worker_commit(w, rng_below(&w->rng, 2) == 0);
+    } else {
+        worker_abort(w);
     }
 }
 
@@ -363,7 +396,7 @@ void stress_run(Stress *s)
 static Status as_worker(Stress *s, Status (*fn)(Worker *w), const char *doing)
 {
     Worker *w = model_alloc(&s->model, sizeof *w);
-    worker_init(w, s, 63);
+    worker_init(w, s, STRESS_WORKERS_MAX - 1);
     w->cx.intr = NULL;
     Status st = fn(w);
     if (st != ST_OK && !s->config.faults) {
@@ -410,6 +443,9 @@ static Status create(Worker *w)
 static Status found(Worker *w)
 {
     Status st = ddl_open_catalog(&w->cx, w->s);
+    if (st == ST_OK) {
+        st = in_doubt_compare(w);
+    }
     return st == ST_OK ? check_contents(w) : st;
 }
 
@@ -451,8 +487,39 @@ Status stress_open(Stress *s, Vfs *vfs, Budget *budget, Log *log, bool is_new, u
     return st;
 }
 
+static void cancel_wait(void *worker)
+{
+    worker_cancel(worker, true);
+}
+
+/* One thread does it all, so a statement that comes to wait for a transaction in doubt is cancelled. */
+static Status settle_in_doubt(Worker *w)
+{
+    enum { TXNS_BESIDE = 4 };
+    w->cx.intr = &w->intr;
+    w->cx.owner = w;
+    w->cx.wait_begin = cancel_wait;
+    for (unsigned i = 0; i < TXNS_BESIDE; i++) {
+        bool ok;
+        worker_cancel(w, false);
+        TRY(worker_begin(w, TXN_READ_COMMITTED, false));
+        run_statements(w, KIND_WRITER, 3, &ok);
+        if (ok) {
+            worker_commit(w, true);
+        } else {
+            worker_abort(w);
+        }
+        housekeeping(w);
+    }
+    w->cx.intr = NULL;
+    TRY(rng_below(&w->rng, 4) == 0 ? store_checkpoint(&w->cx, w->s->ts->store) : ST_OK);
+    TRY(in_doubt_probe(w));
+    return in_doubt_end(w);
+}
+
 Status stress_verify(Stress *s)
 {
+    TRY(in_doubt_any(s) ? as_worker(s, settle_in_doubt, "ending prepared transactions") : ST_OK);
     return as_worker(s, check_all, "verifying");
 }
 

@@ -24,6 +24,7 @@ typedef struct StressConfig {
     unsigned keys;         /* unique keys of a table: about as many rows */
     unsigned ddl;          /* chance of a transaction that changes tables, in 1/1000 */
     unsigned serializable; /* chance that any other is SERIALIZABLE, in 1/1000 */
+    unsigned prepare;      /* chance that a transaction ends in two phases, in 1/1000 */
     bool long_values;      /* some go to overflow chains of several pages */
     bool faults;           /* errors of memory and disk are expected: the transaction is given up */
     bool small_chunks;     /* of undo: many of them, so that some are spilled */
@@ -46,6 +47,8 @@ typedef struct StressSink {
 /* Memory of the model is charged to a budget of its own: the model is not what is tested. NULL: no memory. */
 Stress *stress_new(const StressConfig *config, const StressSink *sink);
 void stress_free(Stress *s);
+/* A copy of a closed one, to go on with a disk that was cut at `until` by the sink's clock. The original is not changed. NULL: no memory. */
+Stress *stress_fork(Stress *s, uint64_t until, const StressSink *sink);
 StressConfig *stress_settings(Stress *s); /* may be changed while closed */
 
 /*
@@ -56,7 +59,10 @@ STATUS stress_open(Stress *s, Vfs *vfs, Budget *budget, Log *log, bool create, u
 void stress_close(Stress *s, bool checkpoint);
 /* Runs the workload on its threads. Errors that follow from a cut, or faults that are expected, end the work early. */
 void stress_run(Stress *s);
-/* Purges all, then proves: contents, each index entry its row and the reverse, pages, extents, nothing left over. */
+/*
+ * Works beside the prepared transactions that recovery found, and ends them (stress_cut comes first).
+ * Purges all, then proves: contents, each index entry its row and the reverse, pages, extents, nothing left over.
+ */
 STATUS stress_verify(Stress *s);
 /* After stress_open on a disk that was cut: what was committed beyond what it found never happened. */
 void stress_cut(Stress *s);
@@ -69,6 +75,7 @@ TxnSystem *stress_system(Stress *s);  /* NULL while closed */
 typedef struct StressStats {
     uint64_t commits, aborts, reads, rows_compared, conflicts, deadlocks, unique_violations, retries, moved, ddl,
         given_up, spilled;
+    uint64_t prepared, in_doubt; /* in_doubt: prepared ones that recoveries found */
 } StressStats;
 void stress_stats(const Stress *s, StressStats *out);
 

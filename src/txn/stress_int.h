@@ -98,6 +98,8 @@ typedef struct ModelTable {
     U64Map live_a; /* a -> uid of the newest state */
 } ModelTable;
 
+typedef struct StressPrepared StressPrepared;
+
 typedef struct Model {
     Stress *stress;
     Budget budget;
@@ -111,6 +113,7 @@ typedef struct Model {
         uint64_t when, ts;
     } * acks;
     size_t n_acks, cap_acks;
+    VEC(StressPrepared *) prepared;
 } Model;
 
 Status model_init(Model *m, Stress *s);
@@ -129,6 +132,8 @@ const ModelVersion *model_version(const ModelRow *r, uint64_t ts);
 void model_ack(Model *m, uint64_t when, uint64_t ts);
 /* Forgets what was committed after ts. */
 void model_cut(Model *m, uint64_t ts);
+/* Gives a new model the rows and versions of another; neither is locked. */
+void model_copy(Model *to, Model *from);
 
 /* ---- tables ---- */
 
@@ -176,6 +181,7 @@ struct Stress {
     uint64_t runs;
     _Atomic uint64_t commits, aborts, reads, rows_compared, conflicts, deadlocks, unique_violations, retries, moved,
         ddl, given_up, spilled;
+    _Atomic uint64_t prepared, in_doubt;
 };
 
 _Noreturn void stress_fail(Stress *s, const char *fmt, ...) PRINTF_LIKE(2, 3);
@@ -254,7 +260,7 @@ bool worker_stopped(const Worker *w);
 void worker_cancel(Worker *w, bool on); /* as if the client had asked for it; a rollback or the end forgets it */
 STATUS worker_begin(Worker *w, TxnIsolation isolation, bool read_only);
 void worker_statement(Worker *w);
-void worker_commit(Worker *w, bool wait);
+uint64_t worker_commit(Worker *w, bool wait); /* its timestamp; 0: it wrote nothing, or was rolled back */
 void worker_abort(Worker *w);
 void worker_savepoint(Worker *w, StressSavepoint *out);
 void worker_savepoint_done(StressSavepoint *sp);
@@ -335,6 +341,19 @@ STATUS ddl_create_catalog(Worker *w);
 STATUS ddl_open_catalog(Ctx *cx, Stress *s);
 /* Makes the tables that the catalog names, as the worker's statement sees it. */
 STATUS ddl_load(Worker *w);
+
+/* ---- two-phase commit (stress_prepared.c) ---- */
+
+StressPrepared *worker_prepare(Worker *w);              /* NULL: that failed, and it was rolled back */
+void worker_end_prepared(Worker *w, StressPrepared *p); /* either way, by chance */
+/* The prepared transactions that recovery found: are they the right ones, are there any, do they hold their locks; ends them. */
+STATUS in_doubt_compare(Worker *w);
+bool in_doubt_any(const Stress *s);
+STATUS in_doubt_probe(Worker *w);
+STATUS in_doubt_end(Worker *w);
+void model_prepared_copy(Model *to, const Model *from, uint64_t until); /* what was known at that time */
+void model_prepared_cut(Model *m); /* those found are undecided again, all others are over */
+void model_prepared_done(Model *m);
 
 /* ---- verifying (stress_check.c) ---- */
 

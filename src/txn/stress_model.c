@@ -266,6 +266,7 @@ void model_cut(Model *m, uint64_t ts)
     m->applied->ts = ts;
     m->applied->lsn = 0;
     m->n_acks = 0;
+    model_prepared_cut(m);
     model_unlock(m);
 }
 
@@ -277,6 +278,7 @@ Status model_init(Model *m, Stress *s)
     budget_init(&m->budget, "stress model", NULL, 0, BUDGET_QUANTUM);
     mutex_init(&m->mutex, RANK_NONE);
     u64map_init(&m->tables, &m->budget);
+    m->prepared.budget = &m->budget;
     m->first = mem_alloc0(&m->budget, commit_bytes(0));
     if (m->first == NULL) {
         return ST_OUT_OF_MEMORY;
@@ -284,6 +286,32 @@ Status model_init(Model *m, Stress *s)
     m->applied = m->first;
     atomic_init(&m->last, m->first);
     return ST_OK;
+}
+
+static void copy_table(Model *to, const ModelTable *from)
+{
+    ModelTable *t = model_table(to, from->id, true);
+    for (size_t i = 0; i < from->rows.n; i++) {
+        ModelVersion **link = &row_new(to, t, from->rows.v[i]->uid)->newest;
+        for (const ModelVersion *v = from->rows.v[i]->newest; v != NULL; v = v->older) {
+            *link = model_alloc(to, sizeof *v);
+            **link = *v;
+            link = &(*link)->older;
+        }
+    }
+    cut_table(to, t, UINT64_MAX); /* for its keys */
+}
+
+void model_copy(Model *to, Model *from)
+{
+    size_t cursor = 0;
+    uint64_t id;
+    uint64_t p;
+    model_lock(from);
+    while (u64map_next(&from->tables, &cursor, &id, &p)) {
+        copy_table(to, (const ModelTable *)(uintptr_t)p);
+    }
+    model_unlock(from);
 }
 
 static void free_table(Model *m, ModelTable *t)
@@ -311,6 +339,7 @@ void model_done(Model *m)
         free_table(m, (ModelTable *)(uintptr_t)p);
     }
     u64map_done(&m->tables);
+    model_prepared_done(m);
     for (StressCommit *c = m->first; c != NULL;) {
         StressCommit *next = atomic_load_explicit(&c->next, memory_order_relaxed);
         model_commit_drop(m, c);

@@ -304,7 +304,7 @@ static void check_gate(Worker *w)
     }
 }
 
-void worker_commit(Worker *w, bool wait)
+uint64_t worker_commit(Worker *w, bool wait)
 {
     Stress *s = w->s;
     check_locks(w, 0);
@@ -324,7 +324,7 @@ void worker_commit(Worker *w, bool wait)
         }
         worker_judge(w, st, "committing");
         worker_abort(w);
-        return;
+        return 0;
     }
     use_publish(w, c);
     Lsn gate = txn_commit_finish(&w->cx, w->t);
@@ -337,6 +337,7 @@ void worker_commit(Worker *w, bool wait)
     if (wait) {
         acknowledge(w, gate, c != NULL ? c->ts : w->met_ts);
     }
+    return c != NULL ? c->ts : 0;
 }
 
 /* ---- savepoints ---- */

@@ -1,6 +1,7 @@
 /*
  * txn/system.c: opening and closing the transaction system over a store.
  */
+#include "txn/prepared_int.h"
 #include "txn/txn_int.h"
 
 void txn_config_default(TxnConfig *c)
@@ -11,6 +12,7 @@ void txn_config_default(TxnConfig *c)
                      .old_snapshot_us = 1000000,
                      .read_set_bytes = 1u << 20,
                      .max_transactions = 4096,
+                     .max_prepared = 1000,
                      .deadlock_timeout_us = 1000000,
                      .purge_every_us = 20000,
                      .background = true};
@@ -47,7 +49,7 @@ static Status open_parts(Ctx *cx, TxnSystem *ts, const StoreConfig *store, bool 
     if (st == ST_OK) {
         st = store_open(cx, ts->vfs, ts->budget, ts->log, store, &reg, create, &ts->store);
     }
-    return st;
+    return st == ST_OK ? prepared_restore_all(cx, ts) : st;
 }
 
 static void init_fields(TxnSystem *ts, Vfs *vfs, Budget *budget, Log *log, const TxnConfig *config,
@@ -66,6 +68,7 @@ static void init_fields(TxnSystem *ts, Vfs *vfs, Budget *budget, Log *log, const
     u64map_init(&ts->pending_objects, budget);
     u64map_init(&ts->pending_chains, budget);
     ts->stated.budget = budget;
+    prepared_table_init(ts);
     budget_init(&ts->versions_budget, "version tables", budget, 0, BUDGET_QUANTUM);
     mutex_init(&ts->mutex, RANK_TXN_LIST);
     u64map_init(&ts->exports, budget);
@@ -188,6 +191,10 @@ void txn_close(Ctx *cx, TxnSystem *ts, bool checkpoint)
             ts->hooks.closing(ts->hooks.arg);
         }
         store_stop_threads(ts->store); /* a checkpoint reads the lists that change now */
+        if (checkpoint && places_set_aside(cx, ts) != ST_OK) {
+            l.failed = true; /* without a last checkpoint the log keeps them */
+            err_clear(cx->err);
+        }
         store_each_versions(ts->store, free_versions, &l);
         ts->marks = NULL;
         for (Txn *t = ts->running; t != NULL; t = t->next) {
@@ -196,6 +203,7 @@ void txn_close(Ctx *cx, TxnSystem *ts, bool checkpoint)
         store_close(cx, ts->store, checkpoint && !ts->abandoned && !l.failed);
     }
     free_replayed(ts);
+    prepared_table_done(ts);
     while (ts->all_lanes != NULL) {
         UndoLane *next = ts->all_lanes->next_all;
         mem_free(ts->budget, ts->all_lanes, sizeof *next);

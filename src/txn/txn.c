@@ -6,6 +6,7 @@
  * T3  Once the commit record is reserved nothing fails.
  */
 #include "txn/next.h"
+#include "txn/prepared_int.h"
 #include "txn/read_set.h"
 
 enum { COMMIT_BODY_BYTES = 8, PENDING_PER_RECORD = 64, PENDING_BYTES = 24, NO_SLOT = UINT32_MAX };
@@ -166,6 +167,9 @@ void txn_rest_home(Txn **home)
 static void go_home(Txn *t)
 {
     Txn **home = t->home;
+    if (UNLIKELY(t->prepared != NULL)) {
+        prepared_ended(t);
+    }
     empty(t);
     /* A table of locks that has grown is kept only while the session has locks in it. */
     if (home != NULL && *home == NULL && (t->locks.buckets == t->locks.first_buckets || t->locks.hold_count > 0)) {
@@ -268,6 +272,51 @@ Status txn_assign_id(Ctx *cx, Txn *t)
     return txn_start_writing(cx, t, TXN_NONE);
 }
 
+/* ---- leaving the session ---- */
+
+/* Takes ts->mutex at a moment when no checkpoint is reading the transaction; none can find it while that is held. */
+static void lock_list_between_dumps(Txn *t)
+{
+    mutex_lock(&t->ts->mutex);
+    while (!mutex_try_lock(&t->undo_mutex)) { /* once for each checkpoint at most */
+        mutex_unlock(&t->ts->mutex);
+        mutex_lock(&t->undo_mutex);
+        mutex_unlock(&t->undo_mutex);
+        mutex_lock(&t->ts->mutex);
+    }
+    mutex_unlock(&t->undo_mutex);
+}
+
+Status txn_detach(Ctx *cx, Txn **io_txn)
+{
+    Txn *from = *io_txn, *to = NULL;
+    TxnSystem *ts = from->ts;
+    ASSERT(from->listed);
+    Status st = txn_new(cx, ts, 0, &to);
+    if (st != ST_OK) {
+        return st;
+    }
+    st = lock_transfer(cx, txn_lock_owner(from), txn_lock_owner(to));
+    if (st != ST_OK) {
+        txn_free(to);
+        return st;
+    }
+    lock_owner_set_txn(txn_lock_owner(to), from->id);
+    lock_owner_set_txn(txn_lock_owner(from), TXN_NONE);
+    snapshots_end(from);
+    lock_list_between_dumps(from);
+    memcpy(to, from, offsetof(Txn, home));
+    *(to->prev != NULL ? &to->prev->next : &ts->running) = to;
+    if (to->next != NULL) {
+        to->next->prev = to;
+    }
+    mutex_unlock(&ts->mutex);
+    set_up(from, ts);
+    go_home(from);
+    *io_txn = to;
+    return ST_OK;
+}
+
 /* ---- the end ---- */
 
 static UndoHeader *header_of(Txn *t)
@@ -361,10 +410,22 @@ Status log_pending(Ctx *cx, Txn *t, bool is_undo)
     return ST_OK;
 }
 
+uint64_t txn_commit_wal_bytes(const Txn *t)
+{
+    uint64_t records = t->pending.n / PENDING_PER_RECORD + 1;
+    return records * wal_record_bytes(0, PENDING_PER_RECORD * PENDING_BYTES) + wal_record_bytes(0, COMMIT_BODY_BYTES);
+}
+
+/* PREPARE has set that much aside. */
+static bool log_is_reserved(const Txn *t)
+{
+    return t->prepared != NULL;
+}
+
 /* Admission comes first: it may block, which the holder of serial_mutex must not. */
 static Status admit_commit(Ctx *cx, Txn *t)
 {
-    OpNeed need = {.wal_bytes = wal_record_bytes(0, COMMIT_BODY_BYTES)};
+    OpNeed need = {.wal_bytes = wal_record_bytes(0, COMMIT_BODY_BYTES), .is_undo = log_is_reserved(t)};
     Status st = validation_due(t) ? validate_ahead(cx, t) : ST_OK;
     st = st == ST_OK ? op_begin(cx, t->ts->store, &need, &t->commit_op) : st;
     if (st == ST_OK && validation_due(t)) {
@@ -384,7 +445,7 @@ Status txn_commit_begin(Ctx *cx, Txn *t)
         return ST_OK;
     }
     mutex_lock(&t->undo_mutex);
-    Status st = log_pending(cx, t, false);
+    Status st = log_pending(cx, t, log_is_reserved(t));
     mutex_unlock(&t->undo_mutex);
     if (st == ST_OK) {
         st = pending_promise(cx, t->ts, t->pending.n);

@@ -39,6 +39,7 @@ typedef struct TxnConfig {
     int64_t old_snapshot_us;    /* from this age on a snapshot is pruned around, and may be cancelled */
     size_t read_set_bytes;      /* of one serializable transaction; beyond it reads are coarsened */
     uint32_t max_transactions;  /* at a time */
+    uint32_t max_prepared; /* of those, so many may be prepared ones (prepared.h) */
     int64_t deadlock_timeout_us;
     int64_t purge_every_us;
     bool background; /* run purge as a thread; false: tests call txn_purge */
@@ -78,7 +79,7 @@ typedef struct TxnHooks {
  */
 STATUS txn_open(Ctx *cx, Vfs *vfs, Budget *budget, Log *log, const StoreConfig *store, const TxnConfig *config,
                 const TxnHooks *hooks, bool create, TxnSystem **out_system);
-/* All transactions must have ended. With `checkpoint` a clean stop: purges what it can and checkpoints. */
+/* All transactions must have ended or be prepared. With `checkpoint` a clean stop: purges what it can and checkpoints. */
 void txn_close(Ctx *cx, TxnSystem *ts, bool checkpoint);
 Store *txn_store(TxnSystem *ts);
 LockManager *txn_locks(TxnSystem *ts);

@@ -21,9 +21,13 @@ enum {
     WAL_TXN_STATE = 51,   /* checkpoint: counters, pending frees, pages with delete marks */
     WAL_TXN_PENDING = 52, /* frees that the transaction's commit makes due */
     WAL_TXN_CREATE = 53,  /* an object created; body as object_create writes it */
+    WAL_TXN_LOCKS = 54,   /* PREPARE: the undo records of its row locks */
+    WAL_TXN_PREPARE = 55, /* PREPARE, checkpoint: a piece of the prepared state; flags UNDO_PIECE_* */
+    WAL_TXN_REVOKE = 56,  /* a prepared transaction begins to roll back */
+    WAL_TXN_CARRIED = 57, /* move, checkpoint: addresses to which row locks have followed their rows */
 };
 enum { UNDO_PIECE_FIRST = 1, UNDO_PIECE_LAST = 2 };
-/* Flags of heap, overflow and index records. */
+/* Flags of heap, overflow and index records; those of heap records include UNDO_LOGGED_FLAGS. */
 enum { REC_CLR = 1, REC_PURGE = 2 };
 
 #define COMMIT_ABORTED UINT64_MAX
@@ -41,7 +45,7 @@ typedef enum UndoType {
     UNDO_INSERT,       /* payload: n slots, u16 each */
     UNDO_UPDATE,       /* payload: before image (a list); aux = string bytes it reserves */
     UNDO_DELETE,       /* moved_to: where the row went */
-    UNDO_LOCK,         /* aux = strength; not logged */
+    UNDO_LOCK,         /* aux = strength; logged for prepared transactions only, with moved_to = row_lock_name */
     UNDO_INDEX_INSERT, /* payload: entries (btree_entry_next); moved_to = root */
     UNDO_OVERFLOW,     /* page = head of the chain as it is; aux64 = chain number */
     UNDO_CREATE,       /* an object */
@@ -57,6 +61,9 @@ enum {
     UNDO_KEEPS_KEY = 64,   /* a DELETE that is half of a move FOR NO KEY UPDATE */
     UNDO_FOR_UPDATE = 128, /* an UPDATE of a row that was locked FOR UPDATE */
 };
+/* What a prepared transaction needs back after a restart. */
+enum { UNDO_LOGGED_FLAGS = UNDO_FOR_ALL | UNDO_KEEPS_KEY | UNDO_FOR_UPDATE };
+STATIC_ASSERT((UNDO_LOGGED_FLAGS & (REC_CLR | REC_PURGE)) == 0, "they share a byte in the log");
 
 /*
  * Immutable once appended, but for flags and prev_row, which change under the page's exclusive latch (chains) or by the
@@ -213,6 +220,7 @@ STATUS undo_head(Ctx *cx, UndoArena *u, UndoReader *rd, UndoPtr ptr, const UndoR
  */
 void undo_load(const Ctx *cx, UndoArena *u, UndoPtr ptr);
 STATUS undo_set_prev(Ctx *cx, UndoArena *u, UndoPtr ptr, UndoPtr prev);
+STATUS undo_set_flags(Ctx *cx, UndoArena *u, UndoPtr ptr, uint8_t flags);
 STATUS undo_mark_dead(Ctx *cx, UndoArena *u, UndoPtr ptr);
 /* Has purge come to the record? Then it is committed before every snapshot and its row's chain ends with it (but for locks). */
 bool undo_is_purged(UndoArena *u, UndoPtr ptr);
@@ -297,6 +305,22 @@ typedef struct PendingFree {
     uint64_t lsn;
 } PendingFree;
 
+typedef struct Prepared Prepared; /* prepared_int.h */
+typedef struct PreparedTable {
+    Mutex mutex;   /* RANK_LEAF: all below */
+    U64Map by_id;  /* transaction id -> Prepared; owns them */
+    U64Map by_gid; /* hash of the gid -> list of Prepared */
+    Lsn gate;      /* end of the log when one was last prepared or ended */
+} PreparedTable;
+
+/* An address to which a row lock has followed its row (prepared_carry.c). */
+typedef struct LockPlace {
+    TxnId holder;
+    uint64_t lock; /* row_lock_name */
+    Tid tid;
+} LockPlace;
+typedef VEC(LockPlace) LockPlaces;
+
 typedef enum TxnState { TXN_ACTIVE, TXN_COMMITTING, TXN_ENDED } TxnState;
 typedef struct ReadSet ReadSet;
 
@@ -342,7 +366,8 @@ struct Txn {
     bool async_commit;
     VEC(PendingFree) pending; /* changes under undo_mutex */
     bool pending_logged;
-    bool replay_whole; /* replay has met the checkpoint's pieces: the list of undo records is complete */
+    Prepared *prepared; /* NULL before PREPARE; set under undo_mutex */
+    bool replay_whole;  /* replay has met the checkpoint's pieces: the list of undo records is complete */
     UndoPtr
         replaced; /* replay: the newest of the list that a checkpoint's pieces are to replace, 0 = none are under way */
     UndoReader reader;
@@ -452,6 +477,9 @@ struct TxnSystem {
     U64Map exports;     /* key -> SnapshotExport */
     uint32_t n_exported;
     _Atomic bool purge_ready; /* hooks may be called */
+    PreparedTable prepared;
+    U64Map replayed_places; /* during recovery: page and slot -> its list of places */
+    LockPlaces places;      /* while opening and closing, when version tables do not have them; guarded by free_mutex */
     bool recovering;
     bool abandoned; /* a rollback failed: no clean stop */
     U64Map replay;  /* txn id -> Txn* during recovery */
@@ -483,6 +511,12 @@ void txn_end_writing(Txn *t, uint64_t commit_ts, Lsn lsn);
 /* The same in replay, where no page has a version table: its undo goes too. */
 void txn_end_replayed(Txn *t);
 void txn_abandon(Txn *t);
+/*
+ * Moves a writer with its locks into a frame that belongs to no session and has no snapshot; the old one is free for the session's next
+ * transaction. After a failure nothing has changed.
+ */
+STATUS txn_detach(Ctx *cx, Txn **io_txn);
+uint64_t txn_commit_wal_bytes(const Txn *t); /* the most that its commit appends to the log */
 /* Logs pending frees of a running transaction; the first record takes back what was logged before. */
 STATUS log_pending(Ctx *cx, Txn *t, bool is_undo);
 
@@ -554,6 +588,19 @@ STATUS insert_version(Ctx *cx, Txn *t, TxnTable *tb, const HeapShape *shape, con
 STATUS overflow_store(Ctx *cx, Txn *t, TxnTable *tb, HeapValue *io_value);
 void overflow_release_tables(Txn *t); /* those that overflow_store kept open for a rollback */
 
+/* undo_walk.c; for the transaction's own thread, or under its undo_mutex */
+typedef struct UndoWalk {
+    const Txn *t;
+    uint64_t chunk;
+    uint32_t at;
+    UndoPtr ptr; /* of the record given last */
+    UndoReader reader;
+} UndoWalk;
+UndoWalk undo_walk(const Txn *t);
+/* Copies the next record that was not undone, without prev_row, to a place of UNDO_CHUNK_BYTES such as Txn.buf. ST_END: there is none. */
+STATUS undo_walk_next(Ctx *cx, UndoWalk *w, UndoRec *out_rec);
+void undo_walk_done(UndoWalk *w);
+
 /* rollback.c */
 STATUS rollback_to(Ctx *cx, Txn *t, UndoPtr until);
 STATUS rollback_all(Ctx *cx, Txn *t); /* with the record that says so */
@@ -598,6 +645,10 @@ void sweep_add(TxnSystem *ts, ObjectRef object, PageId page, bool *out_failed);
 void recover_register(TxnSystem *ts, StoreRegistry *r);
 STATUS recover_redo_done(void *arg, Ctx *cx);
 STATUS recover_checkpoint(void *arg, Ctx *cx, Lsn begin, Lsn *out_needed);
+/* Appends a record that changes no page. `is_undo` as in OpNeed. */
+STATUS log_record(Ctx *cx, TxnSystem *ts, bool is_undo, uint8_t type, uint8_t flags, TxnId txn, const void *body,
+                  uint32_t len);
+STATUS log_row_locks(Ctx *cx, Txn *t); /* undo_mutex is held */
 
 /* Body prefix of heap records: whose table. */
 enum { OBJECT_BODY_BYTES = 16 };

@@ -574,10 +574,14 @@ Status undo_set_prev(Ctx *cx, UndoArena *u, UndoPtr ptr, UndoPtr prev)
     return patch(cx, u, ptr, offsetof(UndoRec, prev_row), &prev, sizeof prev);
 }
 
+Status undo_set_flags(Ctx *cx, UndoArena *u, UndoPtr ptr, uint8_t flags)
+{
+    return patch(cx, u, ptr, offsetof(UndoRec, flags), &flags, 1);
+}
+
 Status undo_mark_dead(Ctx *cx, UndoArena *u, UndoPtr ptr)
 {
-    uint8_t flags = UNDO_DEAD;
-    return patch(cx, u, ptr, offsetof(UndoRec, flags), &flags, 1);
+    return undo_set_flags(cx, u, ptr, UNDO_DEAD);
 }
 
 void undo_pin(UndoArena *u, UndoPtr ptr, bool pin)

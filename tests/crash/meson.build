@@ -13,3 +13,5 @@ test('crash/kill_sequences', python, args: [files('kill_sequences.py'), rustdb_p
 test('crash/kill_loop', python,
   args: [files('kill_loop.py'), rustdb_program, '--rounds', '3', '--scale', '1', '--clients', '8', '--seconds', '4', '--tap'],
   suite: 'crash', protocol: 'tap', timeout: 600)
+
+test('crash/two_phase', python, args: [files('two_phase.py'), rustdb_program], suite: 'crash', protocol: 'tap', timeout: 600)

@@ -3,7 +3,7 @@
  * with several survivals; free-running threads with cuts at random moments; and failing allocations and I/O.
  *
  * In `make test` the seeds of txn_seeds.txt run. RDB_TXN_SECONDS=n searches new seeds for n seconds and appends each with its
- * result to RDB_TXN_LOG; RDB_TXN_FORM (a, b, f) and RDB_TXN_SEED run one, RDB_TXN_CUT or RDB_TXN_FAULT only one of its
+ * result to RDB_TXN_LOG; RDB_TXN_FORM (a, b, f, p) and RDB_TXN_SEED run one, RDB_TXN_CUT or RDB_TXN_FAULT only one of its
  * cuts or faults. A failure prints form, seed and what was being tried. For the buffer pool's policies see pool_choice.h.
  */
 #include <setjmp.h>
@@ -177,40 +177,67 @@ static void print_stats(const Stress *s, uint64_t ios)
     stress_stats(s, &x);
     printf("# %s: %llu I/Os, %llu commits, %llu aborts, %llu reads, %llu rows compared, %llu conflicts, %llu "
            "deadlocks, %llu unique, "
-           "%llu retries, %llu moved, %llu ddl, %llu given up, %llu chunks spilled\n",
+           "%llu retries, %llu moved, %llu ddl, %llu given up, %llu chunks spilled, %llu prepared, %llu in doubt\n",
            doing, (unsigned long long)ios, (unsigned long long)x.commits, (unsigned long long)x.aborts,
            (unsigned long long)x.reads, (unsigned long long)x.rows_compared, (unsigned long long)x.conflicts,
            (unsigned long long)x.deadlocks, (unsigned long long)x.unique_violations, (unsigned long long)x.retries,
            (unsigned long long)x.moved, (unsigned long long)x.ddl, (unsigned long long)x.given_up,
-           (unsigned long long)x.spilled);
+           (unsigned long long)x.spilled, (unsigned long long)x.prepared, (unsigned long long)x.in_doubt);
 }
 
 /* ---- form a: every I/O of a recorded run ---- */
 
-static void recover_at(Stress *s, Disk *d, uint64_t io, uint64_t survival, uint64_t seed, bool cut_again)
+/* Recovers d->disk, which was cut at `io`. Ending the prepared transactions found changes the model: that is a copy, and the result. */
+static Stress *recover_copy(Stress *s, Disk *d, uint64_t io, uint64_t acknowledged)
 {
-    SimDisk *found;
-    OK(simdisk_survivor_at(d->disk, io, survival, &d->err, &found));
-    if (cut_again) {
-        OK(simdisk_record(found, true, &d->err));
-    }
-    Life l = {.s = s, .disk = found, .verify = true, .acknowledged = stress_acknowledged(s, io)};
+    StressSink sink = {.arg = d, .fail = broken, .now = disk_now};
+    Life l = {
+        .s = stress_fork(s, io, &sink), .disk = d->disk, .verify = true, .cut = true, .acknowledged = acknowledged};
     live(&l);
-    for (uint64_t i = 1 + seed % 7; cut_again && i <= simdisk_io_count(found); i += 7) {
-        SimDisk *again;
-        (void)snprintf(
-            doing, sizeof doing, "form a seed %llu, cut after I/O %llu survival %llu, then after I/O %llu of recovery",
-            (unsigned long long)seed, (unsigned long long)io, (unsigned long long)survival, (unsigned long long)i);
-        OK(simdisk_survivor_at(found, i, mix64(i), &d->err, &again));
-        Life l2 = {.s = s, .disk = again, .verify = true, .acknowledged = l.acknowledged};
-        live(&l2);
-        simdisk_free(again);
+    return l.s;
+}
+
+/* Returns how many prepared transactions were found. */
+static uint64_t recover_at(Stress *s, Disk *d, uint64_t io, uint64_t survival, char form, uint64_t seed, bool cut_again)
+{
+    Disk found, again; /* of these only the disks are used */
+    StressStats stats;
+    const uint64_t acknowledged = stress_acknowledged(s, io);
+    OK(simdisk_survivor_at(d->disk, io, survival, &d->err, &found.disk));
+    if (cut_again) {
+        OK(simdisk_record(found.disk, true, &d->err));
     }
-    simdisk_free(found);
+    Stress *after = recover_copy(s, &found, io, acknowledged);
+    for (uint64_t i = 1 + seed % 7; cut_again && i <= simdisk_io_count(found.disk); i += 7) {
+        const uint64_t since = stress_acknowledged(after, i);
+        (void)snprintf(doing, sizeof doing,
+                       "form %c seed %llu, cut after I/O %llu survival %llu, then after I/O %llu of recovery", form,
+                       (unsigned long long)seed, (unsigned long long)io, (unsigned long long)survival,
+                       (unsigned long long)i);
+        OK(simdisk_survivor_at(found.disk, i, mix64(i), &d->err, &again.disk));
+        stress_free(recover_copy(after, &again, i, since > acknowledged ? since : acknowledged));
+        simdisk_free(again.disk);
+    }
+    stress_stats(after, &stats);
+    stress_free(after);
+    simdisk_free(found.disk);
+    return stats.in_doubt;
+}
+
+/* Form p is form a with a short run in which most transactions are prepared, and meet on few rows. */
+static void mostly_prepared(StressConfig *config)
+{
+    config->prepare = 800;
+    config->serializable = 0;
+    config->threads = 5;
+    config->txns = 25;
+    config->tables = 1;
+    config->keys = 6;
+    config->ddl = 25;
 }
 
 /* About so many cuts, spread over the run; 0 = after every I/O. */
-static void form_a(uint64_t seed, uint64_t cuts)
+static void form_a(char form, uint64_t seed, uint64_t cuts)
 {
     Disk d;
     StressConfig config;
@@ -218,9 +245,12 @@ static void form_a(uint64_t seed, uint64_t cuts)
     disk_new(&d, true);
     stress_config(seed, &config);
     pool_choose(seed, &config.store);
+    if (form == 'p') {
+        mostly_prepared(&config);
+    }
     config.cross_check = true;
     Stress *s = stress_new(&config, &sink);
-    (void)snprintf(doing, sizeof doing, "form a seed %llu, running", (unsigned long long)seed);
+    (void)snprintf(doing, sizeof doing, "form %c seed %llu, running", form, (unsigned long long)seed);
     Life l = {.s = s, .disk = d.disk, .is_new = true, .run = true, .checkpoint = seed % 2 == 0};
     OK(sched_run(seed, 1 + (unsigned)(seed % 4), live, &l, &d.err, NULL));
     uint64_t ios = simdisk_io_count(d.disk);
@@ -231,15 +261,19 @@ static void form_a(uint64_t seed, uint64_t cuts)
     stress_settings(s)->txn.background = false;
     uint64_t stride = cuts == 0 || ios <= cuts ? 1 : ios / cuts;
     uint64_t only = getenv("RDB_TXN_CUT") != NULL ? strtoull(getenv("RDB_TXN_CUT"), NULL, 10) : 0;
+    uint64_t in_doubt = 0;
     const uint64_t survivals[] = {0, mix64(seed), UINT64_MAX};
     for (uint64_t io = only != 0 ? only : l.first_io + seed % stride; io <= (only != 0 ? only : ios); io += stride) {
         for (size_t i = 0; i < ARRAY_LEN(survivals); i++) {
             uint64_t survival = i == 1 ? mix64(seed + io) : survivals[i];
-            (void)snprintf(doing, sizeof doing, "form a seed %llu, cut after I/O %llu of %llu, survival %llu",
+            (void)snprintf(doing, sizeof doing, "form %c seed %llu, cut after I/O %llu of %llu, survival %llu", form,
                            (unsigned long long)seed, (unsigned long long)io, (unsigned long long)ios,
                            (unsigned long long)survival);
-            recover_at(s, &d, io, survival, seed, i == 1 && io / stride % 16 == 0);
+            in_doubt += recover_at(s, &d, io, survival, form, seed, i == 1 && io / stride % 16 == 0);
         }
+    }
+    if (getenv("RDB_TXN_VERBOSE") != NULL) {
+        printf("# the recoveries found %llu prepared transactions\n", (unsigned long long)in_doubt);
     }
     stress_free(s);
     disk_done(&d);
@@ -352,8 +386,8 @@ static void form_f(uint64_t seed, uint64_t stride)
 
 static void one(char form, uint64_t seed, uint64_t cuts)
 {
-    if (form == 'a') {
-        form_a(seed, cuts);
+    if (form == 'a' || form == 'p') {
+        form_a(form, seed, cuts);
     } else if (form == 'b') {
         form_b(seed, 6);
     } else {
@@ -364,7 +398,7 @@ static void one(char form, uint64_t seed, uint64_t cuts)
 static int soak(int64_t seconds)
 {
     const char *path = getenv("RDB_TXN_LOG") != NULL ? getenv("RDB_TXN_LOG") : "txn_soak.log";
-    const char *forms = getenv("RDB_TXN_FORM") != NULL ? getenv("RDB_TXN_FORM") : "abf";
+    const char *forms = getenv("RDB_TXN_FORM") != NULL ? getenv("RDB_TXN_FORM") : "abfp";
     int64_t until = os_monotonic_us() + seconds * 1000000;
     uint64_t seed = (uint64_t)os_wall_us();
     while (os_monotonic_us() < until) {
@@ -381,7 +415,7 @@ static int soak(int64_t seconds)
         fprintf(log, "%s %s %c %llu ", build != NULL ? build : "-", date, form, (unsigned long long)seed);
         fflush(log);
         int64_t began = os_monotonic_us();
-        one(form, seed, form == 'a' ? 100 : 20);
+        one(form, seed, form == 'a' || form == 'p' ? 100 : 20);
         fprintf(log, "ok %lld ms\n", (long long)(os_monotonic_us() - began) / 1000);
         fclose(log);
         seed++;

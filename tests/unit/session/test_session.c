@@ -109,7 +109,6 @@ static void blocks(void **state)
     SQL(q, "ROLLBACK", "ROLLBACK\n");
     SQL(q, "BEGIN ISOLATION LEVEL SERIALIZABLE; COMMIT", "BEGIN\nCOMMIT\n");
     assert_int_equal(session_status(q->session), 'I');
-    SQL(q, "PREPARE TRANSACTION 'x'", "ERROR 0A000: prepared transactions are not supported\n");
 }
 
 static void savepoints(void **state)

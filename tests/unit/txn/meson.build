@@ -4,6 +4,7 @@ txn_tests = files(
   'test_lock_fast.c',
   'test_lock_random.c',
   'test_lock_wait.c',
+  'test_prepared.c',
   'test_snapshots.c',
   'test_spans.c',
   'test_txn.c',

@@ -1,0 +1,147 @@
+/*
+ * session/two_phase.c: PREPARE TRANSACTION, COMMIT PREPARED and ROLLBACK PREPARED.
+ *
+ * Key idea: what a commit does beyond the transaction layer (telling the catalog cache, other sessions and the tables' counters) goes into
+ * sections of the prepared state, and is done from there by the session that commits, before or after a restart alike.
+ *
+ * Every answer, a refusal too, waits until what it says is durable, whatever synchronous_commit is: a coordinator that hears "does not exist"
+ * forgets the transaction.
+ */
+#include "session/two_phase.h"
+
+#include "catalog/prepared.h"
+#include "txn/snapshot.h"
+
+enum { DID_DEFINE = 1, DID_CHANGE_TYPES = 2 }; /* the byte of PREPARED_SESSION */
+
+static void gate_answer(Session *s)
+{
+    s->own->gate = lsn_max(s->own->gate, prepared_gate(s->engine->txns));
+}
+
+/* S7: it is done, and nobody may be told otherwise. */
+static void hold_interrupts(Session *s)
+{
+    atomic_store_explicit(&s->cx.intr_masked, UINT32_MAX, memory_order_relaxed); /* relaxed: own thread reads it */
+}
+
+/* ---- PREPARE TRANSACTION ---- */
+
+static Status refuse(Session *s, const char *what)
+{
+    return err_set(&s->error, ST_FEATURE_NOT_SUPPORTED, "cannot PREPARE a transaction that has %s", what);
+}
+
+/* What ties a transaction to its session. */
+static Status may_prepare(Session *s)
+{
+    for (const Portal *p = s->own->all_portals; p != NULL; p = p->next) {
+        if (p->holds && !p->held && !p->broken) {
+            return refuse(s, "created a cursor WITH HOLD");
+        }
+    }
+    if (s->view.used_temp) {
+        return refuse(s, "operated on temporary objects");
+    }
+    if (notify_is_pending(s)) {
+        return refuse(s, "executed LISTEN, UNLISTEN, or NOTIFY");
+    }
+    if (txn_has_exports(s->txn)) {
+        return refuse(s, "exported snapshots");
+    }
+    return ST_OK;
+}
+
+static void put_sections(Session *s, StrBuf *state)
+{
+    const Block *b = &s->own->block;
+    size_t begin = prepared_section_begin(state, PREPARED_SESSION);
+    strbuf_putc(state, (char)((b->defined ? DID_DEFINE : 0) | (b->types_changed ? DID_CHANGE_TYPES : 0)));
+    prepared_section_end(state, begin);
+    begin = prepared_section_begin(state, PREPARED_COUNTS);
+    table_changes_save(s, state);
+    prepared_section_end(state, begin);
+}
+
+Status two_phase_prepare(Session *s, Str gid, const Portal *keep)
+{
+    StrBuf sections;
+    TRY(session_prepare(s));
+    TRY(references_settle(s));
+    TRY(references_settle_deferred(s));
+    TRY(may_prepare(s));
+    portals_drop(s, 0, keep);
+    strbuf_init(&sections, &s->budget);
+    put_sections(s, &sections);
+    Status st = catalog_prepare(&s->cx, &s->view, gid, s->role, &sections);
+    strbuf_done(&sections);
+    s->txn = s->view.txn; /* S1 */
+    gate_answer(s);
+    if (st == ST_OK) {
+        table_changes_end(s, false);
+        hold_interrupts(s);
+    }
+    return st;
+}
+
+/* ---- COMMIT PREPARED, ROLLBACK PREPARED ---- */
+
+static Status may_finish(void *arg, Ctx *cx, const PreparedInfo *info)
+{
+    const Session *s = arg;
+    Status st = ST_OK;
+    if (info->owner != s->role && !s->superuser) {
+        st = err_set(cx->err, ST_INSUFFICIENT_PRIVILEGE, "permission denied to finish prepared transaction");
+        err_hint(cx->err, "Must be superuser or the user that prepared the transaction.");
+    } else if (info->database != s->view.database) {
+        st = err_set(cx->err, ST_FEATURE_NOT_SUPPORTED, "prepared transaction belongs to another database");
+        err_hint(cx->err, "Connect to the database where the transaction was prepared to finish it.");
+    }
+    return st;
+}
+
+static void announce(_Atomic uint64_t *changes, bool changed)
+{
+    if (changed) {
+        atomic_fetch_add_explicit(changes, 1, memory_order_release); /* release: who sees it sees the commit */
+    }
+}
+
+/* Other sessions are told in the order of block_commit. After a failure the transaction is still prepared. */
+static Status commit(Session *s, Txn *t)
+{
+    const Str section = prepared_section(t, PREPARED_SESSION);
+    const int did = section.len > 0 ? section.p[0] : 0;
+    table_changes_restore(s, prepared_section(t, PREPARED_COUNTS));
+    announce(&s->engine->type_changes, (did & DID_CHANGE_TYPES) != 0);
+    Status st = catalog_commit_prepared(&s->cx, s->engine->catalog, t);
+    table_changes_end(s, st == ST_OK);
+    if (st != ST_OK) {
+        prepared_unclaim(t);
+        return st;
+    }
+    announce(&s->engine->type_changes, (did & DID_CHANGE_TYPES) != 0);
+    announce(&s->engine->definitions, (did & DID_DEFINE) != 0);
+    store_after_commit(&s->cx, engine_store(s->engine));
+    return ST_OK;
+}
+
+Status two_phase_finish(Session *s, Str gid, bool commits, const Portal *running)
+{
+    Txn *t;
+    /* The statement's own transaction serves to find out who asks. It ends first, so that nothing is left that could fail afterwards. */
+    TRY(session_prepare(s));
+    TRY(block_statement(s, running));
+    TRY(session_prevent_block(s, commits ? "COMMIT PREPARED" : "ROLLBACK PREPARED"));
+    TRY(block_commit(s, running));
+    Status st = prepared_claim(&s->cx, s->engine->txns, gid, may_finish, s, &t);
+    if (st == ST_OK) {
+        hold_interrupts(s);
+        st = commits ? commit(s, t) : txn_abort(&s->cx, t);
+    }
+    gate_answer(s);
+    if (st == ST_OK) {
+        ctx_count(&s->cx, commits ? COUNT_COMMITS : COUNT_ROLLBACKS, 1);
+    }
+    return st;
+}
