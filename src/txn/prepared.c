@@ -6,6 +6,7 @@
 #include "base/rng.h"
 #include "base/try.h"
 #include "txn/prepared_int.h"
+#include "txn/read_set.h"
 
 /* ---- the table ---- */
 
@@ -206,12 +207,10 @@ Status txn_prepare(Ctx *cx, Txn **io_txn, Str gid, uint32_t owner, uint32_t data
     Txn *t = *io_txn;
     ASSERT(t->state == TXN_ACTIVE && t->prepared == NULL);
     TRY(may_prepare(cx, t->ts, gid));
-    if (t->reads != NULL) {
-        return err_set(cx->err, ST_FEATURE_NOT_SUPPORTED, "cannot PREPARE a serializable transaction");
-    }
     t->read_only = false; /* one that only holds locks needs an id too, for its records */
     TRY(txn_assign_id(cx, t));
     TRY(take_gid(cx, t, gid, owner, database));
+    TRY(validation_due(t) ? validate_prepare(cx, t) : ST_OK);
     TRY(txn_detach(cx, io_txn));
     t = *io_txn;
     reserve_ending(t);

@@ -21,6 +21,7 @@ typedef enum PreparedTag {
     PREPARED_IDENTITY = 1, /* txn: owner, database, time, reserved log space, gid */
     PREPARED_LOCKS = 2,    /* txn: what it holds in the lock manager */
     PREPARED_FREES = 3,    /* txn: the objects and overflow chains that its commit frees */
+    PREPARED_READS = 4,    /* txn: what it has read, if it was validated */
     PREPARED_CATALOG = 16, /* catalog: the cache keys that its commit invalidates */
     PREPARED_SESSION = 17, /* session: whether it changed definitions and types */
     PREPARED_COUNTS = 18,  /* session: how many rows it changed in which table */
@@ -45,7 +46,7 @@ typedef struct PreparedInfo {
 /*
  * Prepares the transaction under the global identifier `gid`; `sections` is the part of the state that the layers above have made.
  * On success *io_txn is NULL. On failure the caller must abort *io_txn, which may have moved to another address.
- * Statuses: 22023 (gid too long), 42710 (gid in use), 55000 and 53200 (TxnConfig.max_prepared), those of lock_transfer and op_begin.
+ * Statuses: 40001, 22023 (gid too long), 42710 (gid in use), 55000 and 53200 (TxnConfig.max_prepared), those of lock_transfer and op_begin.
  */
 STATUS txn_prepare(Ctx *cx, Txn **io_txn, Str gid, uint32_t owner, uint32_t database, const StrBuf *sections);
 

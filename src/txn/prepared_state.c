@@ -4,6 +4,7 @@
  */
 #include "base/try.h"
 #include "txn/prepared_int.h"
+#include "txn/read_set.h"
 
 enum { HEAD_BYTES = 8, TAG_BITS = 8, RECORD_BYTES = 32768 };
 enum { IDENTITY_BYTES = 24, LOCK_BYTES = 32, FREE_BYTES = OBJECT_BODY_BYTES + 8 };
@@ -171,6 +172,7 @@ static const struct {
     {PREPARED_IDENTITY, 1, put_identity, restore_identity},
     {PREPARED_LOCKS, LOCK_BYTES, put_locks, restore_locks},
     {PREPARED_FREES, FREE_BYTES, put_frees, restore_frees},
+    {PREPARED_READS, 1, read_set_put, read_set_restore},
 };
 
 Status prepared_state_make(Ctx *cx, Txn *t, const StrBuf *sections)

@@ -6,6 +6,9 @@
  */
 #include "txn/read_set.h"
 
+#include "base/try.h"
+#include "txn/prepared.h"
+
 enum {
     FILTERS_MAX = 256,       /* of a table: each changed row is tested against all of them */
     STRING_BYTES_MAX = 4096, /* of a predicate's constant */
@@ -206,4 +209,85 @@ bool table_read_matches(const TableRead *table, const HeapValue *values)
         }
     }
     return false;
+}
+
+/* ---- across a restart; the format is in PREPARED.md ---- */
+
+enum { ENTRY_HEAD_BYTES = 24 };
+#define WHOLE_TABLE UINT64_MAX /* in place of the lengths of a span's keys */
+
+static void put_entry(StrBuf *state, uint64_t object, TxnColumns columns, uint64_t lengths)
+{
+    prepared_put_u64(state, object);
+    prepared_put_u64(state, columns);
+    prepared_put_u64(state, lengths);
+}
+
+void read_set_put(StrBuf *state, Txn *t)
+{
+    if (!validation_due(t)) {
+        return;
+    }
+    const ReadSet *reads = t->reads;
+    strbuf_putc(state, reads->everything);
+    if (reads->everything) {
+        return;
+    }
+    size_t cursor = 0;
+    for (uint64_t header, value; u64map_next(&reads->tables, &cursor, &header, &value);) {
+        const TableRead *table = (const TableRead *)(uintptr_t)value;
+        put_entry(state, header, table->whole_columns | table->filtered_columns, WHOLE_TABLE);
+    }
+    for (size_t i = 0; i < reads->spans.spans.n; i++) {
+        const KeySpan *span = &reads->spans.spans.v[i];
+        put_entry(state, span->object, span->columns, span->low.len | (uint64_t)span->high.len << 32);
+        strbuf_append(state, reads->spans.bytes.p + span->low.at, span->low.len);
+        strbuf_append(state, reads->spans.bytes.p + span->high.at, span->high.len);
+    }
+}
+
+/* The bytes of the entry at the start of `s`; 0: it is not whole. */
+static size_t restore_entry(ReadSet *reads, Str s)
+{
+    if (s.len < ENTRY_HEAD_BYTES) {
+        return 0;
+    }
+    const PageId object = {load_u64(s.p) & INT64_MAX};
+    const TxnColumns columns = load_u64(s.p + 8);
+    if (load_u64(s.p + 16) == WHOLE_TABLE) {
+        TableRead *table = add_table(reads, object);
+        if (table != NULL) {
+            *table = (TableRead){.whole = true, .whole_columns = columns};
+        }
+        return ENTRY_HEAD_BYTES;
+    }
+    const uint32_t low = load_u32(s.p + 16), high = load_u32(s.p + 20);
+    const size_t bytes = ENTRY_HEAD_BYTES + (size_t)low + high;
+    if (bytes > s.len) {
+        return 0;
+    }
+    const uint8_t *keys = (const uint8_t *)s.p + ENTRY_HEAD_BYTES;
+    const BTreeRange range = {
+        .lower = {.edge = BTREE_INCLUSIVE, .key = {keys, low}},
+        .upper = {.edge = high > 0 ? BTREE_EXCLUSIVE : BTREE_UNBOUNDED, .key = {keys + low, high}}};
+    add_span(reads, object, &range, columns);
+    return bytes;
+}
+
+Status read_set_restore(Ctx *cx, Txn *t, Str section)
+{
+    if (section.len == 0) {
+        return ST_OK;
+    }
+    TRY(read_set_new(cx, t->ts, &t->reads));
+    t->reads->everything = section.p[0] != 0;
+    for (size_t at = 1, bytes; at < section.len; at += bytes) {
+        bytes = restore_entry(t->reads, (Str){section.p + at, section.len - at});
+        if (bytes == 0) {
+            return err_set(cx->err, ST_CORRUPTED, "the reads of prepared transaction %llu in the log are corrupted",
+                           (unsigned long long)t->id.v);
+        }
+    }
+    validation_restore(t);
+    return ST_OK;
 }

@@ -29,7 +29,8 @@ typedef struct TableRead {
     uint16_t n_columns;
 } TableRead;
 
-/* Belongs to its transaction's thread. A table is named by its header page and an index by its root, as in undo records. */
+/* Belongs to its transaction's thread; from PREPARE on it is constant, and others read it under serial_mutex.
+ * A table is named by its header page and an index by its root, as in undo records. */
 struct ReadSet {
     bool everything; /* memory ran short: any change conflicts, and the fields below are not to be used */
     SpanSet spans;   /* index ranges and rows */
@@ -37,6 +38,10 @@ struct ReadSet {
     Arena arena;
     UndoPtr validated;     /* header of the newest commit that it was checked against, */
     uint64_t validated_ts; /* and its timestamp; 0: none yet */
+    bool prepared;         /* it is in the list TxnSystem.prepared_reads; then also: */
+    ReadSet *next, **link;
+    TxnId id;
+    UndoPtr last; /* the newest record of its transaction */
 };
 
 STATUS read_set_new(Ctx *cx, TxnSystem *ts, ReadSet **out_reads);
@@ -47,6 +52,9 @@ const TableRead *read_set_table(const ReadSet *reads, PageId header);
 const KeySpan *read_set_row(const ReadSet *reads, PageId header, Tid tid);
 /* May a row with these values of the tested columns pass one of the filters? */
 bool table_read_matches(const TableRead *table, const HeapValue *values);
+/* The section of a prepared transaction's state. Filters come back as reads of the whole table. */
+void read_set_put(StrBuf *state, Txn *t);
+STATUS read_set_restore(Ctx *cx, Txn *t, Str section);
 
 /* ---- validate.c ---- */
 
@@ -60,6 +68,14 @@ STATUS validate_ahead(Ctx *cx, Txn *t);
 /* The last step. On success serial_mutex is held until validation_end: no other serializable transaction commits in between. */
 STATUS validate_last(Ctx *cx, Txn *t);
 void validation_end(Txn *t);
+/* At the commit point, in place of validation_end: enters the commit into the list that later ones are checked against. */
+void validation_publish(Txn *t);
+/* At PREPARE: validates for good. From then on others fail instead (S3), until validation_publish or validation_withdraw. */
+STATUS validate_prepare(Ctx *cx, Txn *t);
+/* The same without a check, at recovery. */
+void validation_restore(Txn *t);
+/* Before a rollback; does nothing unless it is prepared. */
+void validation_withdraw(Txn *t);
 /* A row refuses a key of a unique index. ST_UNIQUE_VIOLATION, unless the transaction's reads said otherwise (as validate_ahead). */
 STATUS validate_duplicate(Ctx *cx, Txn *t, TxnTable *tb, Tid other);
 

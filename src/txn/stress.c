@@ -346,7 +346,7 @@ static void run_txn(Worker *w)
     }
     unsigned n = kind == KIND_LONG_READER && x % 4 == 0 ? 60 : 1 + (unsigned)rng_below(&w->rng, 6);
     run_statements(w, kind, n, &ok);
-    if (ok && !serializable && rng_below(&w->rng, 1000) < w->s->config.prepare) {
+    if (ok && rng_below(&w->rng, 1000) < w->s->config.prepare) {
         end_in_two_phases(w);
     } else if (ok && rng_below(&w->rng, 5) != 0) {
         worker_commit(w, rng_below(&w->rng, 2) == 0);

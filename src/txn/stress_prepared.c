@@ -25,6 +25,8 @@ struct StressPrepared {
     LockMode modes[STRESS_TABLES_MAX];
     VEC(StressWrite) log;
     VEC(HeldLock) locks;
+    VEC(StressRead) reads;
+    uint64_t snapshot;
 };
 
 #define COPY_VEC(s, to, from)                                                                                          \
@@ -54,7 +56,7 @@ static StressPrepared *record_new(Model *m)
 {
     StressPrepared *p = model_alloc(m, sizeof *p);
     p->prepared = p->decided = p->ended = NEVER;
-    p->log.budget = p->locks.budget = &m->budget;
+    p->log.budget = p->locks.budget = p->reads.budget = &m->budget;
     model_lock(m);
     p->number = m->prepared.n;
     if (!VEC_PUSH(&m->prepared, p)) {
@@ -77,6 +79,8 @@ void model_prepared_copy(Model *to, const Model *from, uint64_t until)
         memcpy(copy->modes, p->modes, sizeof p->modes);
         COPY_VEC(to->stress, &copy->log, &p->log);
         COPY_VEC(to->stress, &copy->locks, &p->locks);
+        COPY_VEC(to->stress, &copy->reads, &p->reads);
+        copy->snapshot = p->snapshot;
     }
 }
 
@@ -85,6 +89,7 @@ void model_prepared_done(Model *m)
     for (size_t i = 0; i < m->prepared.n; i++) {
         VEC_DONE(&m->prepared.v[i]->log);
         VEC_DONE(&m->prepared.v[i]->locks);
+        VEC_DONE(&m->prepared.v[i]->reads);
         mem_free(&m->budget, m->prepared.v[i], sizeof(StressPrepared));
     }
     VEC_DONE(&m->prepared);
@@ -137,6 +142,8 @@ StressPrepared *worker_prepare(Worker *w)
     StrBuf sections;
     COPY_VEC(w->s, &p->log, &w->log);
     COPY_VEC(w->s, &p->locks, &w->locks);
+    COPY_VEC(w->s, &p->reads, &w->reads);
+    p->snapshot = w->snapshot;
     for (unsigned i = 0; i < STRESS_TABLES_MAX; i++) {
         p->modes[i] = w->use[i].mode;
         p->ddl |= w->use[i].changed;
@@ -342,6 +349,8 @@ Status in_doubt_end(Worker *w)
         }
         COPY_VEC(w->s, &w->log, &p->log);
         COPY_VEC(w->s, &w->locks, &p->locks);
+        COPY_VEC(w->s, &w->reads, &p->reads);
+        w->snapshot = p->snapshot;
         for (size_t k = 0; k < w->locks.n; k++) {
             w->locks.v[k].before = 0; /* it was another worker's */
         }

@@ -487,9 +487,7 @@ static uint64_t commit_point(Txn *t, WalSpace *out_space)
     atomic_store_explicit(&ts->published, mine, memory_order_seq_cst);
     spin_unlock(&ts->commit_lock);
     if (validation_due(t)) {
-        /* Release: who validates ahead, without the mutex, finds the header complete. */
-        atomic_store_explicit(&ts->newest_serial, t->header, memory_order_release);
-        validation_end(t);
+        validation_publish(t);
     }
     return mine;
 }
@@ -570,6 +568,7 @@ Status txn_abort(Ctx *cx, Txn *t)
     }
     t->state = TXN_ENDED;
     if (t->id.v != 0) {
+        validation_withdraw(t);
         st = rollback_all(cx, t);
         atomic_fetch_add_explicit(&ts->aborts, 1, memory_order_relaxed);
         if (st == ST_OK) {

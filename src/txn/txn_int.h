@@ -452,8 +452,9 @@ struct TxnSystem {
     _Atomic uint64_t next_txn;
     SpinLock commit_lock;           /* RANK_COMMIT: the order of commits */
     _Atomic uint64_t published;     /* newest commit timestamp */
-    Mutex serial_mutex;             /* RANK_VALIDATION: changes of newest_serial */
+    Mutex serial_mutex;             /* RANK_VALIDATION: changes of the next two */
     _Atomic(UndoPtr) newest_serial; /* header of the newest commit that was validated */
+    ReadSet *prepared_reads;
     TxnCommitHook *commit_hook;
     SpinLock marks_lock; /* RANK_VERSION_TABLE: the two lists below */
     PageVersions *marks;

@@ -6,6 +6,7 @@
  *
  * S2  A serializable transaction that has changed something commits only under serial_mutex, and only after its reads were checked against
  *     the whole list as it is then.
+ * S3  What a prepared transaction has read stays as it is until it commits: no serializable transaction that changes it commits or is prepared.
  */
 #include "base/try.h"
 #include "txn/read_set.h"
@@ -38,6 +39,13 @@ static void validation_done(Validation *v)
     undo_reader_done(&v->reader);
     arena_done(&v->arena);
     u64map_done(&v->tested);
+}
+
+static void sort_reads(ReadSet *reads)
+{
+    if (!reads->everything) {
+        spans_sort(&reads->spans);
+    }
 }
 
 static Status conflict_if(Ctx *cx, bool conflict)
@@ -268,9 +276,7 @@ static Status test_commits(Ctx *cx, Validation *v, Txn *t, UndoPtr newest)
             break;
         }
         newest_ts = header == newest ? commit.ts : newest_ts;
-        if (!t->reads->everything) {
-            spans_sort(&t->reads->spans);
-        }
+        sort_reads(t->reads);
         Status st = test_changes(cx, v, t, commit.last);
         if (st == ST_SERIALIZATION_FAILURE) {
             err_detail(cx->err, "Reason code: Canceled on a change by transaction %llu to what this one has read.",
@@ -302,6 +308,9 @@ static Status validate_round(Ctx *cx, Txn *t, uint64_t *out_records)
 Status validate_ahead(Ctx *cx, Txn *t)
 {
     uint64_t n_records = UINT64_MAX;
+    if (t->reads->prepared) {
+        return ST_OK;
+    }
     t->reads->validated = 0; /* more may have been read since an earlier call */
     t->reads->validated_ts = t->first_snapshot != 0 ? t->first_snapshot : UINT64_MAX;
     for (unsigned round = 0; round < ROUNDS_MAX && n_records > RECORDS_FEW; round++) {
@@ -310,14 +319,44 @@ Status validate_ahead(Ctx *cx, Txn *t)
     return ST_OK;
 }
 
-Status validate_last(Ctx *cx, Txn *t)
+/* ---- the last step ---- */
+
+/* Changes that are not committed, from the record `last` back. One side is t and the other is `prepared`. */
+static Status test_undecided(Ctx *cx, Txn *t, const ReadSet *reads, UndoPtr last, const ReadSet *prepared)
+{
+    Validation v;
+    validation_init(&v, t->ts, reads, COMMIT_ABORTED - 1);
+    Status st = test_changes(cx, &v, t, last);
+    validation_done(&v);
+    if (st == ST_SERIALIZATION_FAILURE) {
+        err_detail(cx->err, "Reason code: Canceled on conflict with prepared transaction %llu.",
+                   (unsigned long long)prepared->id.v);
+    }
+    return st;
+}
+
+/* Who commits now comes before all that are prepared. Who `prepares` may come to commit before or after them. */
+static Status validate_locked(const Ctx *outer, Txn *t, bool prepares)
 {
     uint64_t n_records;
-    Ctx locked; /* keeps its run token: those who wait for the mutex may hold all the others */
-    ctx_init(&locked, cx->err, cx->budget, NULL);
+    Ctx cx; /* keeps its run token: those who wait for the mutex may hold all the others */
+    ctx_init(&cx, outer->err, outer->budget, NULL);
+    cx.intr = outer->intr;
+    atomic_init(&cx.intr_masked,
+                atomic_load_explicit(&outer->intr_masked, memory_order_relaxed)); /* relaxed: its own */
+    TRY(validate_round(&cx, t, &n_records));
+    for (const ReadSet *other = t->ts->prepared_reads; other != NULL; other = other->next) {
+        TRY(test_undecided(&cx, t, other, t->last, other));
+        TRY(prepares ? test_undecided(&cx, t, t->reads, other->last, other) : ST_OK);
+    }
+    return ST_OK;
+}
+
+Status validate_last(Ctx *cx, Txn *t)
+{
     SYNC_POINT("txn.before_last_validation");
     mutex_lock(&t->ts->serial_mutex);
-    Status st = validate_round(&locked, t, &n_records);
+    Status st = t->reads->prepared ? ST_OK : validate_locked(cx, t, false);
     if (st != ST_OK) {
         validation_end(t);
     }
@@ -328,6 +367,72 @@ void validation_end(Txn *t)
 {
     mutex_unlock(&t->ts->serial_mutex);
 }
+
+static void enter_prepared_locked(Txn *t)
+{
+    ReadSet *reads = t->reads;
+    reads->prepared = true;
+    reads->id = t->id;
+    reads->last = t->last;
+    reads->link = &t->ts->prepared_reads;
+    reads->next = *reads->link;
+    if (reads->next != NULL) {
+        reads->next->link = &reads->next;
+    }
+    *reads->link = reads;
+}
+
+static void leave_prepared_locked(ReadSet *reads)
+{
+    reads->prepared = false;
+    *reads->link = reads->next;
+    if (reads->next != NULL) {
+        reads->next->link = reads->link;
+    }
+}
+
+void validation_publish(Txn *t)
+{
+    if (t->reads->prepared) {
+        leave_prepared_locked(t->reads);
+    }
+    /* Release: who validates ahead, without the mutex, finds the header complete. */
+    atomic_store_explicit(&t->ts->newest_serial, t->header, memory_order_release);
+    validation_end(t);
+}
+
+Status validate_prepare(Ctx *cx, Txn *t)
+{
+    sort_reads(t->reads);
+    TRY(validate_ahead(cx, t));
+    mutex_lock(&t->ts->serial_mutex);
+    Status st = validate_locked(cx, t, true);
+    if (st == ST_OK) {
+        enter_prepared_locked(t);
+    }
+    mutex_unlock(&t->ts->serial_mutex);
+    return st;
+}
+
+void validation_restore(Txn *t)
+{
+    t->changed = true;
+    sort_reads(t->reads);
+    mutex_lock(&t->ts->serial_mutex);
+    enter_prepared_locked(t);
+    mutex_unlock(&t->ts->serial_mutex);
+}
+
+void validation_withdraw(Txn *t)
+{
+    if (t->reads != NULL && t->reads->prepared) {
+        mutex_lock(&t->ts->serial_mutex);
+        leave_prepared_locked(t->reads);
+        mutex_unlock(&t->ts->serial_mutex);
+    }
+}
+
+/* ---- unique keys ---- */
 
 /*
  * Whoever looked for a key, did not find it and then cannot insert it has seen what no serial order explains, and is to retry. The refusal

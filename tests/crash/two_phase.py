@@ -123,6 +123,21 @@ def a_foreign_key_holds_a_parent_that_moves():
         verify(s)
 
 
+def serializable_reads_survive():
+    serializable = "set transaction isolation level serializable; set local enable_seqscan = off"
+    with server.Server(PROGRAM, *SMALL) as s:
+        c = s.connect()
+        c.query("create table t (k int primary key, v int); insert into t values (1, 1), (5, 1); create table u (v int); create table sums (v int)")
+        prepare(c, "p", f"{serializable}; select from u where v = 1; insert into sums select sum(v) from t where k < 3")
+        for c in restarts(s):
+            for query in "update t set v = 2 where k = 1", "insert into t values (2)", "insert into u values (1)":
+                fails(c, f"begin; {serializable}; {query}; commit", "40001")
+            c.query(f"begin; {serializable}; update t set v = v + 1 where k = 5; commit")
+        c.query(f"begin; {serializable}; insert into t select 2, count(*) from sums")
+        s.connect().query("commit prepared 'p'")
+        fails(c, "commit", "40001")
+
+
 def definitions_survive():
     with server.Server(PROGRAM, *SMALL) as s:
         c = s.connect()
@@ -228,4 +243,4 @@ def psycopg2_recovers_and_commits():
 
 
 tap.run(rows_and_locks_survive, a_foreign_key_holds_a_parent_that_moves, definitions_survive, databases_and_limits, kills_under_load,
-        psycopg2_recovers_and_commits)
+        serializable_reads_survive, psycopg2_recovers_and_commits)

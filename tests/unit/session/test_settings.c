@@ -248,11 +248,12 @@ static void a_file_is_taken_whole_or_not_at_all(void **state)
 static void what_the_server_cannot_do_is_refused(void **state)
 {
     Fixture *f = *state;
-#ifndef RDB_SLOW_CHECKS
-    assert_int_equal(set(f, "debug_skip_validation", "on", SETTING_SET), ST_FEATURE_NOT_SUPPORTED);
+    Status st = setting_set(f->s, STR_LIT("debug_skip_validation"), STR_LIT("on"), SETTING_SET, true, &f->err);
+#ifdef RDB_SLOW_CHECKS
+    assert_int_equal(st, ST_OK);
+#else
+    assert_int_equal(st, ST_FEATURE_NOT_SUPPORTED);
 #endif
-    SHOWS("debug_skip_validation", "off");
-    SET("debug_skip_validation", "off");
 }
 
 static void every_allocation_may_fail(void **state)
