@@ -97,6 +97,7 @@ def rows_and_locks_survive():
         assert rows(c, "table pg_prepared_xacts") == []
         assert rows(c, "select k, n, length(v) from t where k not between 5 and 20 order by k") == ["1 0 0", "2 0 0", "4 1 500", "100 1 48000"]
         assert rows(c, "select k, n, md5(v) from t where k between 5 and 20 order by k for update nowait") == before[4:]
+        prepare(c, "at the stop", f"insert into t values (200, 0, {LONG_TEXT})")  # keeps its table's handle open
         verify(s)
 
 
