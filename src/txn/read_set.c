@@ -61,10 +61,16 @@ void txn_read_keys(Txn *t, const BTree *index, const BTreeRange *range)
     add_span(t->reads, btree_ref(index).root, range, 0);
 }
 
+/* Without the generation, which records rebuilt by recovery lack. The slot of a row that was read is not used again meanwhile. */
+static void put_row_key(uint8_t key[8], Tid tid)
+{
+    store_be64(key, tid_make(tid_page(tid), tid_slot(tid), 0).v);
+}
+
 void txn_read_row(Txn *t, const TxnTable *tb, Tid tid, TxnColumns columns)
 {
     uint8_t key[8];
-    store_be64(key, tid.v);
+    put_row_key(key, tid);
     const BTreeBound at = {.edge = BTREE_INCLUSIVE, .key = {key, sizeof key}};
     add_span(t->reads, tb->ref.header, &(BTreeRange){.lower = at, .upper = at}, columns);
 }
@@ -72,7 +78,7 @@ void txn_read_row(Txn *t, const TxnTable *tb, Tid tid, TxnColumns columns)
 const KeySpan *read_set_row(const ReadSet *reads, PageId header, Tid tid)
 {
     uint8_t key[8];
-    store_be64(key, tid.v);
+    put_row_key(key, tid);
     return spans_find(&reads->spans, header.v, (BTreeBytes){key, sizeof key});
 }
 

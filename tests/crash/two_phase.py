@@ -139,6 +139,19 @@ def serializable_reads_survive():
         fails(c, "commit", "40001")
 
 
+def a_recovered_change_of_a_reused_slot_conflicts():
+    serializable = "set transaction isolation level serializable; set local enable_seqscan = off"
+    with server.Server(PROGRAM, *SMALL) as s:
+        c = s.connect()
+        c.query("create table t (k int primary key, v int); create table sums (v int)")
+        c.query("begin; insert into t values (1, 1); rollback; insert into t values (1, 1)")
+        prepare(c, "p", f"{serializable}; update t set v = 2 where not exists (table sums)")
+        c = crash(s)
+        c.query(f"begin; {serializable}; insert into sums select v from t where k = 1")
+        s.connect().query("commit prepared 'p'")
+        fails(c, "commit", "40001")
+
+
 def definitions_survive():
     with server.Server(PROGRAM, *SMALL) as s:
         c = s.connect()
@@ -244,4 +257,4 @@ def psycopg2_recovers_and_commits():
 
 
 tap.run(rows_and_locks_survive, a_foreign_key_holds_a_parent_that_moves, definitions_survive, databases_and_limits, kills_under_load,
-        serializable_reads_survive, psycopg2_recovers_and_commits)
+        serializable_reads_survive, a_recovered_change_of_a_reused_slot_conflicts, psycopg2_recovers_and_commits)

@@ -228,7 +228,6 @@ static uint64_t recover_at(Stress *s, Disk *d, uint64_t io, uint64_t survival, c
 static void mostly_prepared(StressConfig *config)
 {
     config->prepare = 800;
-    config->serializable = 0;
     config->threads = 5;
     config->txns = 25;
     config->tables = 1;
