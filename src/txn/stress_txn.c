@@ -367,7 +367,8 @@ Status worker_rollback_to(Worker *w, const StressSavepoint *sp)
 {
     check_locks(w, sp->n_locks);
     use_burn(w);
-    for (unsigned i = 0; i < STRESS_TABLES_MAX; i++) {
+    /* A serializable one keeps its weak table locks, and here it has no others. */
+    for (unsigned i = 0; i < STRESS_TABLES_MAX && w->t->reads == NULL; i++) {
         use_restore(w, i, sp->use[i].mode, sp->use[i].table, sp->use[i].changed);
     }
     w->log.n = sp->n_log;

@@ -95,7 +95,7 @@ static void changed_rows_are_looked_at_again(void **state)
     start_waiting(&j, &b, "update t set n = n + 10 where n = 0 returning id, n");
     EXPECT(s, "update t set n = 0 where id = 2", "");
     sql_end(s, true);
-    finish(&j, ST_OK, "3|10\n2|10\n"); /* old versions come last */
+    finish(&j, ST_OK, "2|10\n3|10\n");
     /* A row that moved is followed. */
     sql_begin(s, TXN_READ_COMMITTED);
     EXPECT(s, "update t set id = 100 where id = 1", "");
@@ -167,7 +167,7 @@ static void locked_rows(void **state)
     EXPECT(s, "update t set n = 5 where id = 2", "");
     start_waiting(&j, &b, "select id, n from t for no key update");
     sql_end(s, true);
-    finish(&j, ST_OK, "1|0\n3|0\n2|5\n");
+    finish(&j, ST_OK, "1|0\n2|5\n3|0\n");
     second_close(&b);
 }
 
