@@ -609,25 +609,55 @@ static void rest(Connection *c)
     }
 }
 
-/* True: it is to be queued, since others wait. */
-static bool turn(Connection *c, uint32_t bits)
+void connections_resume(ThrottleEntry *released)
+{
+    while (released != NULL) {
+        Connection *c = (Connection *)(void *)((char *)released - offsetof(Connection, throttle));
+        released = released->next;
+        /* Its answer is still to be sent, which a lone SIGNAL_REST would not do. Relaxed: it is ours. */
+        atomic_fetch_or_explicit(&c->signals, SIGNAL_WRITE, memory_order_relaxed);
+        queue_push(c->server, c);
+    }
+}
+
+/* Tells the throttle where a marked connection stands. true: it owns the connection now. */
+static bool is_held(Connection *c)
+{
+    if (c->fd < 0 || c->ending || !is_idle(c)) {
+        return false;
+    }
+    if (c->throttle.admitted && session_status(c->session) == 'I') {
+        connections_resume(throttle_ended(&c->server->throttle, &c->throttle));
+        return false;
+    }
+    return !c->throttle.admitted && session_has_only_begun(c->session) &&
+           throttle_hold(&c->server->throttle, &c->throttle);
+}
+
+typedef enum Turn {
+    TURN_DONE,
+    TURN_MORE, /* messages are left, and others are to have a turn first */
+    TURN_HELD, /* the connection is no longer the caller's */
+} Turn;
+
+static Turn turn(Connection *c, uint32_t bits)
 {
     bool more = false;
     note(c, bits);
     if (c->fd < 0) {
-        return false;
+        return TURN_DONE;
     }
     if (atomic_load_explicit(&c->server->failed, memory_order_acquire) || (bits & SIGNAL_DROP) != 0) {
         connection_close(c); /* without a reply: nobody knows what will be found after recovery */
-        return false;
+        return TURN_DONE;
     }
     if (c->terminated && c->unwritable && outq_queued_bytes(&c->out) >= QUEUED_BYTES_MAX) {
         connection_close(c); /* the client does not read: no message would reach it */
-        return false;
+        return TURN_DONE;
     }
     if (bits == SIGNAL_REST) {
         rest(c);
-        return false;
+        return TURN_DONE;
     }
     if ((bits & SIGNAL_DEADLINE) != 0) {
         deadline_passed(c);
@@ -637,6 +667,9 @@ static bool turn(Connection *c, uint32_t bits)
     }
     if (c->fd >= 0 && !c->ending) {
         more = serve(c);
+    }
+    if (UNLIKELY(c->throttle.marked > 0) && !more && is_held(c)) {
+        return TURN_HELD;
     }
     if (c->fd >= 0) {
         connection_flush(c, true);
@@ -654,7 +687,7 @@ static bool turn(Connection *c, uint32_t bits)
         bool needs_client = c->session != NULL && session_needs_client(c->session);
         atomic_store_explicit(&c->needs_client, needs_client, memory_order_relaxed);
     }
-    return more && c->fd >= 0;
+    return more && c->fd >= 0 ? TURN_MORE : TURN_DONE;
 }
 
 void connection_run(Worker *w, Connection *c)
@@ -666,7 +699,11 @@ void connection_run(Worker *w, Connection *c)
             atomic_fetch_add_explicit(&c->turns, 1, memory_order_relaxed); /* for the clock */
             atomic_store_explicit(&c->resting, false, memory_order_relaxed);
         }
-        if (turn(c, bits)) {
+        const Turn outcome = turn(c, bits);
+        if (outcome == TURN_HELD) {
+            return;
+        }
+        if (outcome == TURN_MORE) {
             /* Messages are left in the buffer, for which no event will come: a lone SIGNAL_REST would put them to sleep. */
             atomic_fetch_or_explicit(&c->signals, SIGNAL_READ, memory_order_relaxed); /* we hold the connection */
             queue_push(c->server, c);

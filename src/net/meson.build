@@ -13,6 +13,7 @@ net_sources = files(
   'rows.c',
   'secure.c',
   'server.c',
+  'throttle.c',
   'tls.c',
   'tls_certificate.c',
   'tls_context.c',

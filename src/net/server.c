@@ -305,6 +305,7 @@ Status server_start(const ServerOptions *o, Error *err, Server **out_server)
     budget_init(&s->budget, "connections", budget, 0, 64 * 1024);
     mutex_init(&s->table, RANK_SERVER);
     mutex_init(&s->queue_lock, RANK_TASK);
+    throttle_init(&s->throttle, THROTTLE_CROWD_PER_CPU * os_cpu_count());
     u64map_init(&s->pids, &s->budget);
     Status st = size_up(s, err);
     if (st == ST_OK) {
@@ -428,6 +429,7 @@ void server_free(Server *s)
         mem_free(&s->budget, s->seated, s->seats * sizeof *s->seated);
     }
     u64map_done(&s->pids);
+    throttle_done(&s->throttle);
     mutex_done(&s->queue_lock);
     mutex_done(&s->table);
     Budget *budget = s->budget.parent;

@@ -31,6 +31,7 @@
 #include "net/pgwire.h"
 #include "net/reply.h"
 #include "net/server.h"
+#include "net/throttle.h"
 #include "net/tls.h"
 #include "os/socket.h"
 #include "os/thread.h"
@@ -123,6 +124,7 @@ typedef struct Connection {
     bool draining;
     bool terminated;
     WalWaiter log_waiter;
+    ThrottleEntry throttle;
 
     Work work;
     Portal *portal;    /* being run; NULL: the next statement is due */
@@ -218,6 +220,8 @@ struct Server {
     uint32_t worker_count;
     _Atomic uint32_t helping; /* threads on their way to wake or start a worker; raised under the lock */
 
+    Throttle throttle;
+
     OsThread *clock;
     _Atomic uint32_t clock_word; /* parked on */
     _Atomic int64_t clock_next_us;
@@ -281,6 +285,8 @@ Connection *connection_of_key(Server *s, uint64_t key, uint32_t *out_generation)
 /* It has hung up while somebody is at work on it. Any thread. */
 void connection_lost(Connection *c, uint32_t generation);
 void connection_run(Worker *w, Connection *c); /* the caller owns it */
+/* Queues the connections that the throttle has released. */
+void connections_resume(ThrottleEntry *released);
 void connection_set_deadline(Connection *c, Deadline why, int64_t after_us);
 /* Sends what may be sent; true when so much is left that no more should be made. */
 bool connection_flush(Connection *c, bool all);

@@ -29,6 +29,7 @@ static void watch_main(void *arg)
     unsigned quiet = 0;
     while (!atomic_load_explicit(&s->stopping, memory_order_acquire)) {
         uint32_t word = atomic_load_explicit(&s->watch_word, memory_order_acquire);
+        connections_resume(throttle_tick(&s->throttle));
         quiet = workers_watch(s) ? quiet + 1 : 0;
         bool rest = quiet >= LOOKS_UNTIL_REST && may_rest(s);
         os_park(&s->watch_word, word, rest ? -1 : WATCH_EVERY_US);

@@ -252,9 +252,22 @@ void worker_statement_end(Worker *w)
     w->timed = false;
 }
 
+static bool waits_for_row(const Connection *c)
+{
+    /* Relaxed: ctx_wait_begin has just stored it. */
+    WaitEvent event = c->session != NULL
+                          ? atomic_load_explicit(&session_ctx(c->session)->tally->waits_for, memory_order_relaxed)
+                          : WAIT_NONE;
+    return event == WAIT_LOCK_ROW || event == WAIT_LOCK_TRANSACTION;
+}
+
 void worker_wait_begin(void *owner)
 {
-    Worker *w = ((Connection *)owner)->worker;
+    Connection *c = owner;
+    Worker *w = c->worker;
+    if (waits_for_row(c)) {
+        throttle_wait_begin(&c->server->throttle, &c->throttle);
+    }
     if (seat_of(w) == SEAT_LENT) {
         leave_seat(w);
     }
@@ -262,7 +275,11 @@ void worker_wait_begin(void *owner)
 
 void worker_wait_end(void *owner)
 {
-    Worker *w = ((Connection *)owner)->worker;
+    Connection *c = owner;
+    Worker *w = c->worker;
+    if (c->throttle.waits) {
+        throttle_wait_end(&c->server->throttle, &c->throttle);
+    }
     if (seat_of(w) == SEAT_NONE && take_free_seat(w)) {
         w->since_us = SINCE_POLLED;
     }

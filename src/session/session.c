@@ -408,6 +408,11 @@ int32_t session_pid(const Session *s)
     return s->pid;
 }
 
+bool session_has_only_begun(const Session *s)
+{
+    return s->own->block.state == BLOCK_OPEN && s->txn == NULL && s->own->transaction_timeout_us == 0;
+}
+
 char session_status(const Session *s)
 {
     BlockState state = s->own->block.state;

@@ -72,6 +72,8 @@ void session_undo_failed(Session *s);
 
 /* 'I' idle, 'T' in a transaction block, 'E' in a failed one. */
 char session_status(const Session *s);
+/* Is it in a block that has no lock, no snapshot and no time limit yet? */
+bool session_has_only_begun(const Session *s);
 Lsn session_gate(const Session *s);
 /* Settings that changed since the last call and are to be reported (ParameterStatus). */
 bool session_next_report(Session *s, const char **out_name, const char **out_value);
