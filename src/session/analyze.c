@@ -99,7 +99,9 @@ static Status choose_rows(Ddl *d, const CatRelation *rel, uint32_t pages, uint32
             read++;
         }
     }
-    TRY(sort_array(d->cx, out->tids, out->n, sizeof *out->tids, compare_tids, NULL));
+    if (out->seen > max) { /* otherwise they are in the table's order, which the numbers of reused pages do not tell */
+        TRY(sort_array(d->cx, out->tids, out->n, sizeof *out->tids, compare_tids, NULL));
+    }
     out->table_rows = read > 0 ? floor(out->seen / read * pages + 0.5) : 0;
     return ST_OK;
 }
