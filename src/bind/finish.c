@@ -192,6 +192,7 @@ static Status produce_query(Finish *f, const LogicalQuery *query)
 {
     LogicalQuery *q = (LogicalQuery *)(uintptr_t)query;
     if (q->finished) {
+        q->shared = true;
         return ST_OK;
     }
     q->finished = true;

@@ -284,6 +284,7 @@ struct LogicalQuery {
     uint32_t n_outer;
     LogicalColumns output; /* what the client sees (root may produce hidden ones behind: sort keys, TIDs) */
     bool finished;         /* by bind_finish: expressions may share a query (x BETWEEN SYMMETRIC names x twice) */
+    bool shared;           /* by several sublinks: BETWEEN, IN lists and changes through views repeat expressions */
 };
 
 /* A column of the root with the addresses of the rows of a table that a cursor's rows come from. */

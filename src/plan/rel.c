@@ -269,13 +269,16 @@ static bool compares_by_hash(const Expr *e)
 /*
  * EXISTS, NOT EXISTS and = ANY; what a join cannot say, or would not make faster, is left to subplans. Those end at the row that decides: so
  * EXISTS reads one row when it does not depend on the outer one, and rows are locked and numbers taken for those asked for only.
+ *
+ * Sublinks that share a query share its ColumnIds. Subplans can do that, because each is planned from start to end before the next. A join
+ * cannot: its columns get their places in this pass and must keep them until it is built.
  */
 static bool is_join(const Expr *e, const Expr **out_sublink)
 {
     const Expr *link = e->kind == EXPR_NOT ? e->args[0] : e;
     *out_sublink = link;
     const LogicalQuery *q = link->kind == EXPR_SUBLINK ? link->u.sublink->query : NULL;
-    if (q == NULL || q->n_ctes > 0 || (q->n_outer > 0 && link->u.sublink->is_volatile)) {
+    if (q == NULL || q->shared || q->n_ctes > 0 || (q->n_outer > 0 && link->u.sublink->is_volatile)) {
         return false;
     }
     return (link->op == EXPR_SUBLINK_EXISTS && q->n_outer > 0) ||
