@@ -143,6 +143,7 @@ Status build_aggregate_call(Planner *p, const Expr *e, Exprs *inputs, PhysicalAg
         types[i] = arg->type;
     }
     TRY(agg_resolve(a->fn, types, n, e->type.oid, p->cx->err, &out->call));
+    out->call.result.domain = e->type.domain; /* aggregates know base types only */
     for (uint32_t i = 0; i < n; i++) {
         const Expr *arg = i < a->nargs ? args[i] : e->args[i - a->nargs];
         TRY(build_input_expr(p, arg, i < out->call.nargs ? &out->call.args[i] : NULL, inputs));
