@@ -747,7 +747,9 @@ static Status put_subquery(Deparse *d, const Expr *e)
     Status st = ST_OK;
     strbuf_puts(d->out, head);
     if (sublink_tests(e)) {
-        st = put_function_like(d, e->nargs > 1 ? "(" : "", e->args, e->nargs, e->nargs > 1 ? ")" : "");
+        strbuf_puts(d->out, e->nargs > 1 ? "(" : "");
+        st = put_list(d, e->args, e->nargs, true, "");
+        strbuf_puts(d->out, e->nargs > 1 ? ")" : "");
         if (e->op == EXPR_SUBLINK_ANY && strcmp(e->u.sublink->opers[0]->name, "=") == 0) {
             strbuf_puts(d->out, " IN (");
         } else {
