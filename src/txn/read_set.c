@@ -217,6 +217,13 @@ bool table_read_matches(const TableRead *table, const HeapValue *values)
     return false;
 }
 
+/* A new index or a rewritten table showed rows that others will change under another name, which is not known here. */
+void read_set_lose_object(ReadSet *reads, PageId object)
+{
+    reads->everything =
+        reads->everything || find_table(reads, object) != NULL || spans_has_object(&reads->spans, object.v);
+}
+
 /* ---- across a restart; the format is in PREPARED.md ---- */
 
 enum { ENTRY_HEAD_BYTES = 24 };

@@ -32,7 +32,7 @@ typedef struct TableRead {
 /* Belongs to its transaction's thread; from PREPARE on it is constant, and others read it under serial_mutex.
  * A table is named by its header page and an index by its root, as in undo records. */
 struct ReadSet {
-    bool everything; /* memory ran short: any change conflicts, and the fields below are not to be used */
+    bool everything; /* any change conflicts, and the fields below are not to be used */
     SpanSet spans;   /* index ranges and rows */
     U64Map tables;   /* header page -> TableRead */
     Arena arena;
@@ -50,6 +50,8 @@ void read_set_free(TxnSystem *ts, ReadSet *reads);
 const TableRead *read_set_table(const ReadSet *reads, PageId header);
 /* NULL: the row was not read by its address. The spans are sorted. */
 const KeySpan *read_set_row(const ReadSet *reads, PageId header, Tid tid);
+/* A rollback to a savepoint removes this table or index, which the transaction had created. */
+void read_set_lose_object(ReadSet *reads, PageId object);
 /* May a row with these values of the tested columns pass one of the filters? */
 bool table_read_matches(const TableRead *table, const HeapValue *values);
 /* The section of a prepared transaction's state. Filters come back as reads of the whole table. */

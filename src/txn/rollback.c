@@ -9,6 +9,7 @@
  */
 #include "txn/carry.h"
 #include "txn/prepared_int.h"
+#include "txn/read_set.h"
 
 enum { CLR_BODY_BYTES = 8 };
 
@@ -187,6 +188,9 @@ static Status undo_create(Ctx *cx, Undoing *u)
 {
     bool done = false;
     Status st = ST_OK;
+    if (u->t->reads != NULL && u->t->state == TXN_ACTIVE) {
+        read_set_lose_object(u->t->reads, (PageId){u->rec.moved_to != 0 ? u->rec.moved_to : u->rec.object_header});
+    }
     while (st == ST_OK && !done) {
         st = object_free_step(cx, u->ts->store, object_of(u), &done);
     }

@@ -65,6 +65,16 @@ const KeySpan *spans_find(const SpanSet *s, uint64_t object, BTreeBytes key)
     return find_sorted(s, object, (Str){(const char *)key.p, key.len});
 }
 
+bool spans_has_object(const SpanSet *s, uint64_t object)
+{
+    for (size_t i = 0; i < s->spans.n; i++) {
+        if (s->spans.v[i].object == object) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* ---- sorting and coarsening ---- */
 
 static int compare_spans(const void *a, const void *b, void *set)

@@ -40,5 +40,7 @@ MUST_CHECK bool spans_add(SpanSet *s, uint64_t object, const BTreeRange *range, 
 void spans_sort(SpanSet *s);
 /* The span that holds the key, or NULL. */
 const KeySpan *spans_find(const SpanSet *s, uint64_t object, BTreeBytes key);
+/* Looks at every span, sorted or not. */
+bool spans_has_object(const SpanSet *s, uint64_t object);
 
 #endif
