@@ -436,6 +436,7 @@ typedef struct PlanSettings {
     size_t work_mem_bytes;
     bool enable_seqscan, enable_indexscan, enable_hashjoin, enable_nestloop, enable_hashagg, enable_sort,
         enable_mergejoin;
+    bool narrow_reads; /* whatever is read can make the transaction fail (txn/SERIALIZABLE.md) */
 } PlanSettings;
 extern const PlanSettings plan_settings_default;
 

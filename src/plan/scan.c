@@ -261,6 +261,18 @@ static bool is_used(const Match *m, const Exprs *conds, const Expr *e)
     return false;
 }
 
+/*
+ * A scan that no key bounds may conflict with every writer of the table. A fixed price for that risk has small tables searched by key,
+ * and leaves the plans for large ones as they are.
+ */
+static double cost_unbounded(const Scan *s)
+{
+    enum { RETRY_PAGES = 100 };
+    const PlanSettings *c = s->p->settings;
+    const bool recorded = c->narrow_reads && s->relation->oid >= OID_FIRST_NORMAL && s->relation->persistence != 't';
+    return recorded ? RETRY_PAGES * c->random_page_cost : 0;
+}
+
 static void cost_index(const Scan *s, Match *m)
 {
     const PlanSettings *c = s->p->settings;
@@ -280,12 +292,13 @@ static void cost_index(const Scan *s, Match *m)
     m->cost.startup = (ceil(log2(s->rows + 1)) + 100) * c->cpu_operator_cost;
     m->cost.total = m->cost.startup + index_pages * c->random_page_cost + cost_rows_pages(s, m, rows, part, loops) +
                     rows * (c->cpu_index_tuple_cost + c->cpu_tuple_cost + s->conds->n * c->cpu_operator_cost);
+    m->cost.total += m->n_used == 0 ? cost_unbounded(s) : 0;
 }
 
 static void cost_pages(const Scan *s, Match *m)
 {
     const PlanSettings *c = s->p->settings;
-    m->cost = (PhysicalCost){.total = s->pages * c->seq_page_cost +
+    m->cost = (PhysicalCost){.total = cost_unbounded(s) + s->pages * c->seq_page_cost +
                                       s->rows * (c->cpu_tuple_cost + s->conds->n * c->cpu_operator_cost)};
 }
 

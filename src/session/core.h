@@ -68,6 +68,7 @@ struct Plan {
     uint64_t pages; /* of its tables when it was made */
     /* It was made under these. */
     Oid role;
+    bool narrow_reads; /* of PlanSettings */
     uint64_t path_serial;
     uint64_t type_changes; /* Engine.type_changes */
     /* Its relations were locked and found unchanged in this state of this transaction: nothing to ask again. */

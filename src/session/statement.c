@@ -5,6 +5,7 @@
 
 #include "catalog/statistics.h"
 #include "parse/parse.h"
+#include "txn/serial.h"
 
 enum { SOURCE_ARENA_BYTES = 4096, PLAN_ARENA_BYTES = 8192, STATISTICS_ARENA_BYTES = 16384 };
 
@@ -328,7 +329,9 @@ static Status make_plan(Session *s, Plan *p, AstNode *tree, Str text, const Oid 
         .params = use->params,
     };
     arena_init(&asked.arena, &s->budget, STATISTICS_ARENA_BYTES);
-    st = plan_statement(&s->cx, p->logical, &s->own->planning, &statistics, &s->engine->registry, &p->physical);
+    PlanSettings settings = s->own->planning;
+    settings.narrow_reads = p->narrow_reads = txn_records_reads(s->txn);
+    st = plan_statement(&s->cx, p->logical, &settings, &statistics, &s->engine->registry, &p->physical);
     arena_done(&asked.arena);
     p->pages = pages_of(p->logical);
     return st == ST_OK ? asked.failed : st;
@@ -401,12 +404,18 @@ static bool types_are_same(const Session *s, const Plan *p)
     return p->type_changes == atomic_load_explicit(&s->engine->type_changes, memory_order_acquire);
 }
 
+/* A plan for SERIALIZABLE serves the other levels too, so a session that alternates does not plan each time. */
+static bool suits_isolation(const Session *s, const Plan *p)
+{
+    return s->own->block.isolation != ISOLATION_SERIALIZABLE || p->narrow_reads || !txn_records_reads(s->txn);
+}
+
 /* Locks what the plan uses and asks whether all of it is still the same. */
 static Status plan_lock(Session *s, Plan *p, bool *out_good)
 {
     *out_good = false;
     if (p->role != s->role || p->path_serial != s->own->path_serial || !types_are_same(s, p) ||
-        !plan_suits(p->physical, txn_snapshot_ts(s->txn))) {
+        !suits_isolation(s, p) || !plan_suits(p->physical, txn_snapshot_ts(s->txn))) {
         return ST_OK;
     }
     for (uint32_t i = 0; p->locked_serial != s->own->block.serial && i < p->logical->n_relations; i++) {
