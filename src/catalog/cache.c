@@ -11,6 +11,8 @@
  *     old entry. (cache_block, cache_unblock)
  * K3  A chain is at most CACHE_CHAIN_MAX long: the oldest entry makes room. So the cache is bounded.
  * K4  refs counts the cache and every holder; an entry found inside an epoch has the cache's reference until the epoch ends.
+ * K5  Finding an entry raises the transaction's durability gate as loading it would: by the commits that its own rows came from or were
+ *     deleted by, not by what else its loader had read. (load_entry, cat_entry)
  */
 #include "catalog/catalog_int.h"
 
@@ -272,7 +274,10 @@ static STATUS load_entry(Ctx *cx, CatView *v, const CatKey *k, CatLoad *load, Ca
     if (e == NULL) {
         return ctx_nomem(cx, sizeof *e);
     }
+    Lsn earlier = txn_take_gate(v->txn);
     Status st = load(cx, v, e);
+    e->gate = txn_gate(v->txn);
+    txn_raise_gate(v->txn, earlier);
     if (st != ST_OK) {
         cache_release(e);
         return st;
@@ -317,6 +322,7 @@ STATUS cat_entry(Ctx *cx, CatView *v, const CatKey *k, CatLoad *load, CatEntry *
     }
     *out_entry = cache_get(v->catalog, k, hash, &seq);
     if (*out_entry != NULL) {
+        txn_raise_gate(v->txn, (*out_entry)->gate); /* K5 */
         return ST_OK;
     }
     SYNC_POINT("catalog.before_load");

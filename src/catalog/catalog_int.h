@@ -66,6 +66,7 @@ struct CatEntry {
     Oid database;
     Oid oid;
     uint64_t local_seq; /* of an entry in CatView.local: its bucket's number before it was loaded */
+    Lsn gate;           /* the newest commit that loading it met (K5) */
     size_t bytes;       /* of this allocation */
     Oid found;          /* ENTRY_NAME: the relation's OID, 0 = there is none */
     CatObject object;   /* ENTRY_OBJECT...: its oid is 0 when there is none */

@@ -670,6 +670,13 @@ void txn_raise_gate(Txn *t, Lsn lsn)
     t->gate = lsn_max(t->gate, lsn);
 }
 
+Lsn txn_take_gate(Txn *t)
+{
+    Lsn gate = t->gate;
+    t->gate = LSN_NONE;
+    return gate;
+}
+
 /* ---- appending undo records ---- */
 
 UndoPtr undo_push(Txn *t, const UndoNew *n)

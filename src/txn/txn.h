@@ -39,7 +39,7 @@ typedef struct TxnConfig {
     int64_t old_snapshot_us;    /* from this age on a snapshot is pruned around, and may be cancelled */
     size_t read_set_bytes;      /* of one serializable transaction; beyond it reads are coarsened */
     uint32_t max_transactions;  /* at a time */
-    uint32_t max_prepared; /* of those, so many may be prepared ones (prepared.h) */
+    uint32_t max_prepared;      /* of those, so many may be prepared ones (prepared.h) */
     int64_t deadlock_timeout_us;
     int64_t purge_every_us;
     bool background; /* run purge as a thread; false: tests call txn_purge */
@@ -172,6 +172,8 @@ TxnId txn_id(const Txn *t); /* TXN_NONE until the first write */
 STATUS txn_assign_id(Ctx *cx, Txn *t);
 Lsn txn_gate(const Txn *t);
 void txn_raise_gate(Txn *t, Lsn lsn);
+/* Clears the gate, to learn that of the following reads alone. The caller then raises it by the value returned, also after an error. */
+MUST_CHECK Lsn txn_take_gate(Txn *t);
 /*
  * An asynchronous commit becomes durable soon (wal_request_soon), but its record is nobody's gate. Its own gate, and that of those who meet
  * its rows, is what it had met itself: its values may stem from a synchronous commit, of which nobody may learn too early.

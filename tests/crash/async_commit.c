@@ -132,6 +132,30 @@ static void only_synchronous_commits_hold_up_others(void **state)
     crash(&q);
 }
 
+static void cached_definitions_hold_up_only_their_users(void **state)
+{
+    Sql q;
+    start(&q, copy_disk(*state), EVICT_CLOCK, WRITE_BACK);
+    Session *reader = sql_session(&q);
+
+    /* Each time q.session fills the cache while its commit is not durable yet. */
+    run(&q, q.session, "CREATE TABLE fresh (a int)");
+    run(&q, q.session, "SELECT * FROM fresh; SELECT * FROM journal");
+    assert_false(waits(&q, reader, "SELECT * FROM journal"));
+    assert_true(waits(&q, reader, "SELECT * FROM fresh"));
+
+    assert_false(waits(&q, reader, "PREPARE planned AS SELECT a FROM fresh; EXECUTE planned"));
+    run(&q, q.session, "ALTER TABLE fresh ADD b int");
+    run(&q, q.session, "SELECT * FROM fresh");
+    assert_true(waits(&q, reader, "EXECUTE planned"));
+
+    run(&q, q.session, "DROP TABLE fresh");
+    run(&q, q.session, "SELECT to_regclass('fresh')");
+    assert_true(waits(&q, reader, "SELECT to_regclass('fresh')"));
+    session_close(reader);
+    crash(&q);
+}
+
 static void only_synchronous_commits_write_through(void **state)
 {
     Sql q;
@@ -243,6 +267,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_value_at_commit_decides),
         cmocka_unit_test(only_synchronous_commits_hold_up_others),
+        cmocka_unit_test(cached_definitions_hold_up_only_their_users),
         cmocka_unit_test(only_synchronous_commits_write_through),
         cmocka_unit_test(a_power_cut_loses_only_a_suffix_of_asynchronous_commits),
     };
