@@ -590,7 +590,9 @@ static Status next(Session *s, Portal *p, uint64_t max_rows, Chunk **out_chunk, 
 {
     *out_chunk = NULL;
     *out_state = PORTAL_DONE;
-    if (p->broken) {
+    /* Repeating the tag of a statement without a result would claim that it ran again. */
+    bool spent = p->done && p->told && p->columns == NULL && p->kind != PORTAL_EMPTY;
+    if (p->broken || spent) {
         return err_set(&s->error, ST_OBJECT_NOT_IN_PREREQUISITE_STATE, "portal \"%s\" cannot be run",
                        p->named.name != NULL ? p->named.name : "");
     }
