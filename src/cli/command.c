@@ -353,7 +353,7 @@ static void do_o(Shell *s, Args *a)
 
 /* ---- variables ---- */
 
-static bool has_effect(Shell *s, const char *name, const char *value)
+bool variable_has_effect(Shell *s, const char *name, const char *value)
 {
     if (strcmp(name, "VERBOSITY") == 0 && verbosity_of(value) < 0) {
         say_wrong(s, "unrecognized value \"%s\" for \"%s\": expected default, verbose, terse or sqlstate", value, name);
@@ -386,7 +386,7 @@ static void do_set(Shell *s, Args *a)
     for (char *word; (word = next_arg(a)) != NULL;) {
         strbuf_puts(&value, word);
     }
-    if (has_effect(s, name, value.p) && !variables_set(&s->variables, str_from(name), strbuf_str(&value))) {
+    if (variable_has_effect(s, name, value.p) && !variables_set(&s->variables, str_from(name), strbuf_str(&value))) {
         say_wrong(s, "out of memory");
     }
     strbuf_done(&value);

@@ -277,7 +277,8 @@ static bool take_options(Shell *s)
             fprintf(stderr, "rustdb shell: invalid variable name: \"%s\"\n", name);
             return false;
         }
-        if (!variables_set(&s->variables, str_from(name), str_from(value != NULL ? value : ""))) {
+        value = value != NULL ? value : "";
+        if (!variable_has_effect(s, name, value) || !variables_set(&s->variables, str_from(name), str_from(value))) {
             return false;
         }
     }
