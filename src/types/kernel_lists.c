@@ -6,11 +6,11 @@
 extern const KernelList arith_kernel_list, float_kernel_list, num_kernel_list, compare_kernel_list, text_kernel_list,
     array_kernel_list, datetime_kernel_list, like_kernel_list, regex_kernel_list, regex_fn_kernel_list,
     in_range_kernel_list, inet_kernel_list, format_kernel_list, similar_kernel_list, json_kernel_list, part_kernel_list,
-    md5_kernel_list, replace_kernel_list, encode_kernel_list, num_cast_kernel_list, template_date_kernel_list,
-    template_number_kernel_list, template_read_kernel_list, datetime_make_kernel_list, bytea_kernel_list,
-    json_rows_kernel_list, json_make_kernel_list, enum_kernel_list, record_kernel_list, ident_kernel_list,
-    bits_kernel_list, json_write_kernel_list, json_populate_kernel_list, normalize_kernel_list, ascii_kernel_list,
-    ordered_kernel_list;
+    md5_kernel_list, hashtext_kernel_list, replace_kernel_list, encode_kernel_list, num_cast_kernel_list,
+    template_date_kernel_list, template_number_kernel_list, template_read_kernel_list, datetime_make_kernel_list,
+    bytea_kernel_list, json_rows_kernel_list, json_make_kernel_list, enum_kernel_list, record_kernel_list,
+    ident_kernel_list, bits_kernel_list, json_write_kernel_list, json_populate_kernel_list, normalize_kernel_list,
+    ascii_kernel_list, ordered_kernel_list;
 
 /* clang-format off */
 const KernelList *const kernel_lists[] = {
@@ -31,6 +31,7 @@ const KernelList *const kernel_lists[] = {
     &json_kernel_list,
     &part_kernel_list,
     &md5_kernel_list,
+    &hashtext_kernel_list,
     &replace_kernel_list,
     &encode_kernel_list,
     &num_cast_kernel_list,

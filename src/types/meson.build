@@ -25,6 +25,7 @@ types_sources = files(
   'float.c',
   'format.c',
   'func.c',
+  'hashtext.c',
   'in_range.c',
   'inet.c',
   'interval.c',
