@@ -125,12 +125,28 @@ static void readers_have_left(void *arg, EpochNode *node)
                           memory_order_release);
 }
 
+/* One of those who hold a snapshot below `oldest`; 0: it is only exported. */
+static int32_t holder_below(TxnSystem *ts, uint64_t oldest)
+{
+    int32_t pid = 0;
+    mutex_lock(&ts->mutex);
+    /* Relaxed, all: shown, no more. */
+    const uint64_t valid = atomic_load_explicit(&ts->oldest_valid, memory_order_relaxed);
+    for (uint32_t i = atomic_load_explicit(&ts->slots_top, memory_order_relaxed); i-- > 0;) {
+        const uint64_t snapshot = atomic_load_explicit(&ts->slots[i].ts, memory_order_relaxed);
+        pid = snapshot != 0 && snapshot >= valid && snapshot < oldest ? ts->slots[i].pid : pid;
+    }
+    mutex_unlock(&ts->mutex);
+    return pid;
+}
+
 static void cancel_below(TxnSystem *ts, uint64_t oldest)
 {
     log_line(
         ts->log, LOG_WARNING,
-        "cancelling the oldest snapshot: old row versions take %llu MB of the undo file and %zu MB of version tables",
-        (unsigned long long)(undo_file_used(&ts->undo) >> 20), budget_used(&ts->versions_budget) >> 20);
+        "cancelling the snapshot of process %d: old row versions take %llu MB of the undo file and %zu MB of memory",
+        holder_below(ts, oldest), (unsigned long long)(undo_file_used(&ts->undo) >> 20),
+        budget_used(&ts->versions_budget) >> 20);
     /* seq_cst: whoever enters a later epoch sees it (O1). */
     atomic_store_explicit(&ts->oldest_valid, oldest, memory_order_seq_cst);
     epoch_retire(ts->epoch, &ts->cancelling.grace, readers_have_left, ts);

@@ -331,6 +331,7 @@ static Status test_undecided(Ctx *cx, Txn *t, const ReadSet *reads, UndoPtr last
     if (st == ST_SERIALIZATION_FAILURE) {
         err_detail(cx->err, "Reason code: Canceled on conflict with prepared transaction %llu.",
                    (unsigned long long)prepared->id.v);
+        err_hint(cx->err, "Retry when that transaction has ended; pg_prepared_xacts lists it.");
     }
     return st;
 }
