@@ -71,8 +71,11 @@ typedef struct RangeItem {
     Logical *scan;            /* of a table: where system columns are added */
     LogicalColumns *returned; /* of the row that RETURNING sees: the same; with a scan too, xmin is the scan's */
     Logical *rows;            /* of a view or a subquery: its query */
+    Logical **side;           /* the input of a join that it is; NULL: it is in no JOIN, or is one itself */
+    const Expr *witness;      /* see nullable.c; NULL: not needed so far */
     uint32_t range;
-    bool scalar; /* a function with one column: the row is the value */
+    bool nullable; /* an outer join may find no row of it */
+    bool scalar;   /* a function with one column: the row is the value */
     bool is_join;
     bool aliased;                   /* of a table: its alias was written, */
     int16_t written;                /* and names for its columns up to this attribute */
@@ -100,9 +103,10 @@ typedef struct Scope Scope;
 
 /* A record and what its fields are called. */
 typedef struct RecordShape {
-    const Expr *row; /* EXPR_ROW, by address */
+    const Expr *row; /* EXPR_ROW, or the guard around one; by address */
     const char *const *names;
     const RangeItem *item; /* whose whole row it is; NULL: of none */
+    const Expr *witness;   /* of a record that a subquery puts out: a column that is NULL where the record is */
 } RecordShape;
 
 /* A function of the select list that delivers records. */
@@ -404,12 +408,21 @@ STATUS bind_record(Binder *b, const Expr *const *fields, const char *const *name
 const char *const *bind_record_names(const Binder *b, const Expr *record); /* NULL: not a record, or names unknown */
 const Expr *bind_record_field(const Binder *b, const Expr *record, const char *name); /* NULL: no such field */
 const RangeItem *bind_record_item(const Binder *b, const Expr *record); /* NULL: not the row of a FROM item */
+/* Puts a guard around an EXPR_ROW: the record is NULL where `witness` is. Its fields must be NULL there, too. */
+STATUS bind_record_guard(Binder *b, const Expr *witness, const Expr **io);
+const Expr *bind_record_unguarded(const Binder *b, const Expr *e); /* the EXPR_ROW in a guard; anything else as it is */
+STATUS bind_record_nullable(Binder *b, const Expr **io); /* guards what bind_record_column made; anything else stays */
 /* A call in the select list that delivers records: the record of one of them. */
 STATUS bind_record_set(Binder *b, Scope *s, const Expr *call, const Expr **out);
 /* Joins the calls of the level to its rows. */
 STATUS bind_record_sets(Binder *b, Scope *s, bool grouped, Logical **io);
 /* A column of type record of the query `root`, as a record of columns of its own; *out is left alone when that cannot be. */
 STATUS bind_record_column(Binder *b, Scope *s, Logical *root, ColumnId id, const Expr **out);
+
+/* nullable.c */
+/* Tells the items of one side of a join where they stand, and whether the join may find no row of them. */
+STATUS bind_join_side(Binder *b, const ScopeEntries *names, Logical **side, bool nullable);
+STATUS bind_witness(Binder *b, Scope *level, RangeItem *item); /* sets item->witness */
 
 /* inline.c */
 STATUS bind_inline(Binder *b, const BindSqlFunction *f, const Expr *const *args, uint32_t n, int32_t location,
@@ -433,6 +446,7 @@ typedef struct RowBelow {
     ColumnId id;   /* the address of its row */
 } RowBelow;
 typedef BIND_VEC(RowBelow) RowsBelow;
+STATUS bind_row_of_scan(Binder *b, Logical *scan, RowsBelow *out); /* appends nothing unless it reads a table */
 /* Appends the rows of tables that the query reads, as columns that it puts out; `lock` ("FOR UPDATE") is for 0A000 where they cannot be told. */
 STATUS bind_rows_below(Binder *b, Logical *query, const char *lock, RowsBelow *out);
 /* Where the rows of a cursor's query stand: out->places. There are none when it is not one through which rows can be changed. */

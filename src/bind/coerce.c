@@ -221,7 +221,7 @@ static Status to_composite(const Coercer *c, const Expr *e, const ValueType *to,
     if (e->type.oid == OID_UNKNOWN && e->kind == EXPR_PARAM && c->param_type != NULL) {
         return record_param(c, e, to, out);
     }
-    if (e->kind == EXPR_ROW && e->type.domain == 0) {
+    if (e->type.oid == OID_RECORD && e->type.domain == 0) {
         return c->composite(c->param_arg, e, to, context, location, out);
     }
     if (type_category(e->type.oid) != 'S' || context != COERCE_EXPLICIT) {

@@ -21,7 +21,7 @@ typedef struct Coercer {
     /* A value of the base type as to->domain: checked. A record of the type: its fields are. */
     Status (*domain)(void *arg, const Expr *value, const ValueType *to, ExprForm form, int32_t location,
                      const Expr **out);
-    /* A record as to->domain, a composite type: field by field. */
+    /* A record as to->domain, a composite type: field by field. ST_NOT_FOUND: its fields are not known. */
     Status (*composite)(void *arg, const Expr *row, const ValueType *to, CoerceContext context, int32_t location,
                         const Expr **out);
     void *param_arg; /* of all */

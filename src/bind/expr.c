@@ -194,6 +194,8 @@ static Status null_test(Binder *b, Scope *s, const AstNullTest *e, const Expr **
     bool is_not = e->kind == AST_IS_NOT_NULL;
     TRY(bind_row_or_expr(b, s, e->arg, &arg));
     TRY(b->notes == NULL && type_is_composite(&arg->type) ? bind_open_record(b, &arg) : ST_OK);
+    const Expr *row = bind_record_unguarded(b, arg);
+    arg = is_not && row->nargs == 0 ? arg : row; /* without fields, only the guard tells that a row is missing */
     if (arg->kind != EXPR_ROW || b->notes != NULL) {
         return expr_null_test(&b->c.b, arg, is_not, out);
     }

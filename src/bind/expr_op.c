@@ -144,7 +144,7 @@ static Status any_all(Binder *b, const char *name, bool all, const Expr *scalar,
 /* One value while the rows of this level are looked at: columns of outer ones are. */
 static Status stands_free(Binder *b, const Scope *s, const Expr *x, bool *out)
 {
-    bool names = x->kind == EXPR_ROW;
+    bool names = bind_record_unguarded(b, x)->kind == EXPR_ROW;
     if (!names) {
         TRY(bind_names_columns(b, s, x, &names));
     }

@@ -628,6 +628,9 @@ static Status join(Binder *b, Scope *s, const AstJoinExpr *j, ScopeEntries *io, 
     s->names = was;
     TRY(st);
     TRY(check_names(b, &l.names, &r.names));
+    TRY(bind_logical(b, LOGICAL_JOIN, l.rows, r.rows, out));
+    TRY(bind_join_side(b, &l.names, &(*out)->left, j->kind == AST_JOIN_RIGHT || j->kind == AST_JOIN_FULL));
+    TRY(bind_join_side(b, &r.names, &(*out)->right, j->kind == AST_JOIN_LEFT || j->kind == AST_JOIN_FULL));
     bool merged = j->natural || j->using.count > 0;
     RangeItem *item = NULL;
     if (merged || j->alias != NULL) {
@@ -654,7 +657,6 @@ static Status join(Binder *b, Scope *s, const AstJoinExpr *j, ScopeEntries *io, 
         }
         TRY(append(b, io, names));
     }
-    TRY(bind_logical(b, LOGICAL_JOIN, l.rows, r.rows, out));
     (*out)->u.join.kind = kinds[j->kind];
     (*out)->u.join.condition = condition;
     (*out)->u.join.lateral = r.lateral;

@@ -20,6 +20,7 @@ bind_sources = files(
   'json_record.c',
   'merge.c',
   'modify.c',
+  'nullable.c',
   'overload.c',
   'polymorphic.c',
   'query_from.c',

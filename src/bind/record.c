@@ -20,7 +20,8 @@ Status bind_record(Binder *b, const Expr *const *fields, const char *const *name
 
 static const RecordShape *shape_of(const Binder *b, const Expr *record)
 {
-    for (uint32_t i = b->shapes.n; i > 0 && record->kind == EXPR_ROW; i--) {
+    const bool may_have = record->kind == EXPR_ROW || (record->kind == EXPR_CASE && record->type.oid == OID_RECORD);
+    for (uint32_t i = b->shapes.n; i > 0 && may_have; i--) {
         if (b->shapes.v[i - 1].row == record) {
             return &b->shapes.v[i - 1];
         }
@@ -49,6 +50,33 @@ const Expr *bind_record_field(const Binder *b, const Expr *record, const char *n
         }
     }
     return NULL;
+}
+
+/* ---- records that may be NULL ---- */
+
+/* A guard is CASE WHEN witness IS NOT NULL THEN row END. A shape without names tells it from a CASE that was written. */
+enum { GUARD_TEST, GUARD_ROW, GUARD_ELSE, GUARD_ARGS };
+
+Status bind_record_guard(Binder *b, const Expr *witness, const Expr **io)
+{
+    const Expr *args[GUARD_ARGS] = {[GUARD_ROW] = *io};
+    TRY(expr_null_test(&b->c.b, witness, true, &args[GUARD_TEST]));
+    TRY(expr_const_null(&b->c.b, &(*io)->type, &args[GUARD_ELSE]));
+    TRY(expr_case(&b->c.b, false, args, GUARD_ARGS, (*io)->location, io));
+    ASSERT((*io)->args[GUARD_ROW]->kind == EXPR_ROW);
+    RecordShape shape = {.row = *io};
+    return PUSH(b, &b->shapes, shape);
+}
+
+const Expr *bind_record_unguarded(const Binder *b, const Expr *e)
+{
+    return e->kind == EXPR_CASE && shape_of(b, e) != NULL ? e->args[GUARD_ROW] : e;
+}
+
+Status bind_record_nullable(Binder *b, const Expr **io)
+{
+    const RecordShape *shape = shape_of(b, *io);
+    return shape != NULL && shape->witness != NULL ? bind_record_guard(b, shape->witness, io) : ST_OK;
 }
 
 /* ---- functions in the select list ---- */
@@ -156,7 +184,7 @@ Status bind_record_column(Binder *b, Scope *s, Logical *root, ColumnId id, const
 {
     uint32_t at = 0;
     Logical *l = project_of(root, id, &at);
-    const Expr *record = l != NULL ? l->u.project.v[at] : NULL;
+    const Expr *record = l != NULL ? bind_record_unguarded(b, l->u.project.v[at]) : NULL;
     const char *const *names = record != NULL ? bind_record_names(b, record) : NULL;
     if (names == NULL || type_is_composite(&record->type)) { /* a composite type knows its names */
         return ST_OK;
@@ -170,9 +198,13 @@ Status bind_record_column(Binder *b, Scope *s, Logical *root, ColumnId id, const
     }
     memcpy(columns, l->columns.v, n * sizeof *columns);
     memcpy(exprs, l->u.project.v, n * sizeof *exprs);
-    ValueType text = value_type_of(OID_TEXT);
-    TRY(expr_const_null(&b->c.b, &text, &exprs[at])); /* nobody names the record itself any more */
-    columns[at].type = text;
+    /* The record's own column remains as its witness. A constant will do for ROW(...), whose fields must not be computed twice. */
+    const bool guarded = record != exprs[at];
+    if (!guarded && bind_record_item(b, record) == NULL) {
+        const StrView empty = strview_make("", 0);
+        columns[at].type = value_type_of(OID_TEXT);
+        TRY(expr_const(&b->c.b, &columns[at].type, &empty, -1, &exprs[at]));
+    }
     for (uint32_t i = 0; i < record->nargs; i++) {
         LogicalColumn *c = &columns[n + i];
         exprs[n + i] = record->args[i];
@@ -182,7 +214,9 @@ Status bind_record_column(Binder *b, Scope *s, Logical *root, ColumnId id, const
     }
     l->columns = (LogicalColumns){columns, total};
     l->u.project = (LogicalExprs){exprs, total};
-    return bind_record(b, fields, names, record->nargs, -1, out);
+    TRY(bind_record(b, fields, names, record->nargs, -1, out));
+    TRY(expr_column(&b->c.b, id, &columns[at].type, -1, &b->shapes.v[b->shapes.n - 1].witness));
+    return guarded ? bind_record_nullable(b, out) : ST_OK;
 }
 
 /* ---- composite types ---- */
@@ -202,12 +236,16 @@ Status bind_composite_of(Binder *b, const ValueType *type, const Expr *const *fi
     return PUSH(b, &b->shapes, shape);
 }
 
-Status bind_composite(void *arg, const Expr *row, const ValueType *to, CoerceContext context, int32_t location,
+Status bind_composite(void *arg, const Expr *record, const ValueType *to, CoerceContext context, int32_t location,
                       const Expr **out)
 {
     Binder *b = arg;
     const BindCatalog *c = b->env->catalog;
     CatComposite type;
+    const Expr *row = bind_record_unguarded(b, record); /* as in PostgreSQL, a missing row becomes a row of NULLs */
+    if (row->kind != EXPR_ROW) {
+        return ST_NOT_FOUND;
+    }
     int32_t at = location >= 0 ? location : row->location;
     TRY(c->composite(c->arg, b->cx, to->domain, &type));
     if (row->nargs != type.n) {
@@ -254,6 +292,7 @@ static Status number_fields(Binder *b, const Expr **io)
 Status bind_open_record(Binder *b, const Expr **io)
 {
     const BindCatalog *c = b->env->catalog;
+    *io = bind_record_unguarded(b, *io);
     const Expr *x = *io;
     CatComposite type;
     bool written = b->notes != NULL && x->kind == EXPR_ROW; /* (ROW(...)::t).a is to be shown as that */
@@ -301,6 +340,7 @@ static Status incomparable_type(Binder *b, const ValueType *t, Oid *out)
 
 Status bind_incomparable(Binder *b, const Expr *e, Oid *out)
 {
+    e = bind_record_unguarded(b, e);
     if (e->kind != EXPR_ROW && !(e->kind == EXPR_ARRAY && type_element(e->type.oid) == OID_RECORD)) {
         return incomparable_type(b, &e->type, out);
     }

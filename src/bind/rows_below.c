@@ -9,7 +9,7 @@
 #include "bind/bind_int.h"
 
 /* The column of a scan; its arrays were made with room for all system columns (bind_table). */
-static Status row_of_scan(Binder *b, Logical *l, RowsBelow *out)
+Status bind_row_of_scan(Binder *b, Logical *l, RowsBelow *out)
 {
     RowBelow row = {.rel = l->u.scan.relation, .held = l->u.scan.held};
     LogicalColumn *columns = (LogicalColumn *)(uintptr_t)l->columns.v;
@@ -68,7 +68,7 @@ Status bind_rows_below(Binder *b, Logical *l, const char *lock, RowsBelow *out)
     uint32_t first = out->n;
     TRY(bind_deeper(b));
     switch (l->kind) {
-    case LOGICAL_SCAN: return row_of_scan(b, l, out);
+    case LOGICAL_SCAN: return bind_row_of_scan(b, l, out);
     case LOGICAL_JOIN: TRY(bind_rows_below(b, l->left, lock, out)); return bind_rows_below(b, l->right, lock, out);
     case LOGICAL_PROJECT:
         TRY(bind_rows_below(b, l->left, lock, out));
@@ -115,7 +115,7 @@ static Status place_read(Binder *b, Logical *l, LogicalPlace *out)
     RowsBelow rows = {0};
     TRY(bind_deeper(b));
     if (l->kind == LOGICAL_SCAN) {
-        TRY(row_of_scan(b, l, &rows));
+        TRY(bind_row_of_scan(b, l, &rows));
     } else {
         RowBelow row = {0};
         TRY(place_read(b, l->left, out));

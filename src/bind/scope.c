@@ -208,7 +208,7 @@ static Status found_column(Binder *b, const RangeColumn *c, int32_t location, co
     return ST_OK;
 }
 
-static Status scope_whole_row(Binder *b, RangeItem *item, int32_t location, const Expr **out)
+static Status scope_whole_row(Binder *b, Scope *s, RangeItem *item, int32_t location, const Expr **out)
 {
     if (item->scalar && item->n_columns == 1) {
         return found_column(b, &item->columns[0], location, out, NULL);
@@ -225,7 +225,13 @@ static Status scope_whole_row(Binder *b, RangeItem *item, int32_t location, cons
     }
     TRY(bind_record(b, fields, names, item->n_columns, location, out));
     b->shapes.v[b->shapes.n - 1].item = item;
-    return ST_OK;
+    if (!item->nullable || item->side == NULL) { /* as in PostgreSQL 15, the row of a join is never NULL */
+        return ST_OK;
+    }
+    const Expr *witness;
+    TRY(bind_witness(b, level_of(s, item), item));
+    TRY(expr_column(&b->c.b, item->witness->u.column, &item->witness->type, location, &witness));
+    return bind_record_guard(b, witness, out);
 }
 
 /* What is no column of the table, where only such are allowed: a system column, or the table's name for the whole row. */
@@ -259,7 +265,7 @@ Status scope_row(Binder *b, Scope *s, const AstColumnRef *ref, const Expr **out)
     TRY(check_database(b, ref));
     TRY(find_item(b, s, schema, n->items[n->count - 1], ref->node.location, &item));
     TRY(item != NULL ? refuse_in_definition(b, s, n->items[n->count - 1], true, ref->node.location) : ST_OK);
-    return item != NULL ? scope_whole_row(b, item, ref->node.location, out)
+    return item != NULL ? scope_whole_row(b, s, item, ref->node.location, out)
                         : scope_missing_table(b, s, schema, n->items[n->count - 1], ref->node.location);
 }
 
@@ -317,7 +323,8 @@ static Status bare_column(Binder *b, Scope *s, const AstColumnRef *ref, const Ex
     RangeItem *item;
     TRY(find_item(b, s, (Str){0}, name, location, &item));
     TRY(refuse_in_definition(b, s, name, item != NULL, location));
-    return item != NULL ? scope_whole_row(b, item, location, out) : scope_missing_column(b, s, NULL, name.p, location);
+    return item != NULL ? scope_whole_row(b, s, item, location, out)
+                        : scope_missing_column(b, s, NULL, name.p, location);
 }
 
 Status scope_column_ref(Binder *b, Scope *s, const AstColumnRef *ref, const Expr **out, Target *out_target)
