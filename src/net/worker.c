@@ -254,10 +254,9 @@ void worker_statement_end(Worker *w)
 
 static bool waits_for_row(const Connection *c)
 {
+    const Tally *tally = c->session != NULL ? session_ctx(c->session)->tally : NULL;
     /* Relaxed: ctx_wait_begin has just stored it. */
-    WaitEvent event = c->session != NULL
-                          ? atomic_load_explicit(&session_ctx(c->session)->tally->waits_for, memory_order_relaxed)
-                          : WAIT_NONE;
+    WaitEvent event = tally != NULL ? atomic_load_explicit(&tally->waits_for, memory_order_relaxed) : WAIT_NONE;
     return event == WAIT_LOCK_ROW || event == WAIT_LOCK_TRANSACTION;
 }
 

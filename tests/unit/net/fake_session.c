@@ -336,6 +336,11 @@ void session_close(Session *s)
     free(s);
 }
 
+bool session_has_only_begun(const Session *s)
+{
+    (void)s;
+    return false;
+}
 char session_status(const Session *s)
 {
     return s->state;
