@@ -365,7 +365,7 @@ static void load_marks(JoinState *s)
         s->misses[n] = (uint16_t)i;
         n += !matched;
     }
-    if (s->marks != NULL && !join_gives_pairs(s)) { /* the others have been given out, or never will be */
+    if (s->marks != NULL && !join_gives_all_pairs(s)) { /* the others have been given out, or never will be */
         memcpy(s->part_sel, s->misses, n * sizeof *s->misses);
         b->sel = s->part_sel;
         b->n = n;

@@ -113,9 +113,9 @@ static inline bool join_keeps_right(const JoinState *s)
 /* Does the table give rows when all of the left side has been seen? */
 static inline bool join_gives_right(const JoinState *s)
 {
-    return join_keeps_right(s) || s->node->right_only;
+    return join_keeps_right(s) || (s->node->right_only && !s->node->with_partner);
 }
-static inline bool join_gives_pairs(const JoinState *s)
+static inline bool join_gives_all_pairs(const JoinState *s)
 {
     return s->kind != LOGICAL_SEMI && s->kind != LOGICAL_ANTI;
 }

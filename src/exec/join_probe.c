@@ -6,6 +6,7 @@
  * round leaves room (rows with many partners) those of several rounds are put together, and left values copied.
  *
  * SEMI and ANTI only note who has a partner; rows that have one do not look further, unless it is the right side's rows that count.
+ * A SEMI `with_partner` gives out the pair by which a row has got its first one.
  */
 #include "base/try.h"
 #include "base/work.h"
@@ -292,6 +293,22 @@ static void mark_pairs(JoinState *s, bool in_place)
     }
 }
 
+/* Of the selected pairs of one round, keeps those whose tuple had no partner yet. */
+static uint32_t first_pairs_of_tuples(JoinState *s)
+{
+    uint32_t n = 0;
+    for (uint32_t i = 0; i < chunk_rows(&s->pairs); i++) {
+        const uint32_t row = sel_row(s->pairs.sel, i);
+        TupleHead *head = tuple_head(&s->table, s->tuple[row]);
+        s->sel[n] = (uint16_t)row;
+        n += !(head->flags & JOIN_MATCHED);
+        head->flags |= JOIN_MATCHED;
+    }
+    s->pairs.sel = s->sel;
+    s->pairs.sel_count = n;
+    return n;
+}
+
 static void show(JoinState *s)
 {
     Chunk *out = s->op->out;
@@ -353,7 +370,8 @@ static void drop_matched(JoinBatch *b)
 Status join_batch_next(JoinState *s, uint32_t *out_n)
 {
     JoinBatch *b = &s->batch;
-    bool pairs_wanted = join_gives_pairs(s);
+    const bool all_pairs = join_gives_all_pairs(s);
+    const bool pairs_wanted = all_pairs || s->node->with_partner;
     while (b->n_todo > 0) {
         uint32_t n = 0;
         uint32_t rounds = 0;
@@ -361,7 +379,7 @@ Status join_batch_next(JoinState *s, uint32_t *out_n)
             uint32_t hits = one_round(s, n);
             n += hits;
             rounds += hits > 0;
-        } while (b->n_todo > 0 && n + b->n_todo <= s->pairs.capacity && pairs_wanted);
+        } while (b->n_todo > 0 && n + b->n_todo <= s->pairs.capacity && all_pairs);
         bool in_place = rounds <= 1;
         if (pairs_wanted || s->condition.state != NULL) {
             fill_columns(s, n, in_place);
@@ -370,19 +388,22 @@ Status join_batch_next(JoinState *s, uint32_t *out_n)
         if (st != ST_OK) {
             return st;
         }
-        if (s->kind != LOGICAL_INNER) {
+        if (s->node->with_partner && s->node->right_only) {
+            n = first_pairs_of_tuples(s);
+        } else if (s->kind != LOGICAL_INNER) {
             mark_pairs(s, in_place);
         }
-        if (!pairs_wanted) {
+        if (!all_pairs) {
             drop_matched(b);
-        } else if (n > 0) {
+        }
+        if (pairs_wanted && n > 0) {
             show(s);
             *out_n = n;
             return ctx_poll(s->op->exec->cx);
         }
     }
     *out_n = 0;
-    bool gives_left = s->kind == LOGICAL_SEMI && !s->node->right_only;
+    bool gives_left = s->kind == LOGICAL_SEMI && !s->node->right_only && !pairs_wanted;
     if (!b->rest_given && (gives_left || (join_keeps_left(s) && s->last_slice))) {
         b->rest_given = true;
         *out_n = left_rest(s);

@@ -8,7 +8,7 @@
  * gathered until a chunk is full or the left chunk is done with: left columns by row number, right ones copied, since their rows go
  * with the next ones. Many matches at a time need no copy: then the output looks at both sides.
  *
- * SEMI and ANTI copy nothing: their output is a selection of the left chunk.
+ * SEMI and ANTI copy nothing: their output is a selection of the left chunk. A SEMI `with_partner` is an inner join that ends at the first match.
  *
  * State: left row `row` of chunk `left`; its right side is `open`; of the last right chunk, matches at..n_matches are still to be put out.
  */
@@ -37,7 +37,7 @@ typedef struct NestedLoop {
 
 static bool left_only(const Op *op)
 {
-    return op->node->u.join.kind == LOGICAL_SEMI || op->node->u.join.kind == LOGICAL_ANTI;
+    return physical_gives_one_side(&op->node->u.join);
 }
 
 static Status pair_open(Op *op, NestedLoop *s)
@@ -136,7 +136,8 @@ static Status next_right(Op *op, NestedLoop *s, Chunk **out)
         return rows_read(&s->reader, out);
     }
     /* Rows of a LATERAL subquery may be locked: those for which there is no use any more are not. */
-    op->child[1]->wanted = left_only(op) ? 1 : op->wanted == UINT32_MAX ? UINT32_MAX : op->wanted - s->out->count;
+    const bool one = left_only(op) || op->node->u.join.with_partner;
+    op->child[1]->wanted = one ? 1 : op->wanted == UINT32_MAX ? UINT32_MAX : op->wanted - s->out->count;
     Status st = op_next(op->child[1], out, &answer);
     *out = answer == EXEC_OUTPUT ? *out : NULL;
     return st;
@@ -262,9 +263,10 @@ static Status advance(Op *op, NestedLoop *s, bool *out_ready)
         }
         return gather(op, s);
     }
-    Chunk *right;
+    const bool first_only = op->node->u.join.with_partner;
+    Chunk *right = NULL;
     Status st = s->open ? ST_OK : open_right(op, s);
-    if (st == ST_OK) {
+    if (st == ST_OK && !(first_only && s->matched)) {
         st = next_right(op, s, &right);
     }
     if (st != ST_OK) {
@@ -273,6 +275,9 @@ static Status advance(Op *op, NestedLoop *s, bool *out_ready)
     s->right = right;
     if (right != NULL) {
         st = find_matches(op, s);
+        if (first_only && s->n_matches > 1) {
+            s->n_matches = 1;
+        }
         if (st == ST_OK && s->merge != NULL) {
             merge_matched(s->merge, s->matches, s->n_matches);
         }

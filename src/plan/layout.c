@@ -412,7 +412,7 @@ static Status lay_join(Planner *p, Physical *n, Wanted w, uint32_t mark)
 {
     PhysicalJoin *j = &n->u.join;
     PhysicalParam *params = (PhysicalParam *)(uintptr_t)j->params;
-    bool left_only = (j->kind == LOGICAL_SEMI || j->kind == LOGICAL_ANTI) && !j->right_only;
+    bool left_only = physical_gives_one_side(j) && !j->right_only;
     uint32_t *from;
     ExprLayout both;
     TRY(use_exprs(p, &j->condition));

@@ -3,12 +3,12 @@
  *
  * When such a row is looked at again (exec/again.c) the joins and conditions run anew, but every other source gives only the row that it gave
  * before. So each result row has to tell which that was: of a table by its TID; of anything else (a function, VALUES, a WITH query, a
- * subquery that groups, limits or locks) by all its values, and that source does not run again.
+ * subquery that groups, limits or locks) by all its values, and that source does not run again. IN and EXISTS are no exception: so
+ * `id IN (SELECT ... LIMIT 1 FOR UPDATE SKIP LOCKED)` picks no second row.
  *
  * This works on physical nodes before their layout, because only then is it known which subqueries have dissolved into joins.
  */
 #include "plan/build.h"
-#include "plan/join.h"
 
 typedef struct Marking {
     Planner *p;
@@ -30,11 +30,6 @@ static bool is_join(const Physical *n)
     return n->kind == PHYSICAL_NESTED_LOOP || n->kind == PHYSICAL_HASH_JOIN || n->kind == PHYSICAL_MERGE_JOIN;
 }
 
-static bool gives_one_side(const Physical *n)
-{
-    return is_join(n) && (n->u.join.kind == LOGICAL_SEMI || n->u.join.kind == LOGICAL_ANTI);
-}
-
 static bool passes_columns(const Physical *n)
 {
     return is_join(n) || n->kind == PHYSICAL_FILTER || n->kind == PHYSICAL_SORT || n->kind == PHYSICAL_LIMIT ||
@@ -52,7 +47,7 @@ static Status push_column(Planner *p, ColumnId id, const ValueType *type, Exprs 
 static Status columns_of(Planner *p, const Physical *n, Exprs *io)
 {
     TRY(plan_deeper(p));
-    if (gives_one_side(n)) {
+    if (is_join(n) && physical_gives_one_side(&n->u.join)) {
         return columns_of(p, n->u.join.right_only ? n->right : n->left, io);
     }
     TRY(passes_columns(n) ? columns_of(p, n->left, io) : ST_OK);
@@ -61,16 +56,6 @@ static Status columns_of(Planner *p, const Physical *n, Exprs *io)
         TRY(push_column(p, n->ids[i], &n->types[i], io));
     }
     return ST_OK;
-}
-
-static bool has_column(const Exprs *columns, ColumnId id)
-{
-    for (uint32_t i = 0; i < columns->n; i++) {
-        if (columns->v[i]->u.column == id) {
-            return true;
-        }
-    }
-    return false;
 }
 
 /* A copy of an array with room for `more`; NULL: no memory. */
@@ -157,18 +142,18 @@ static Status mark_table(Marking *m, Physical *scan)
 
 /* ---- other sources ---- */
 
-/* Puts a project of the source's `columns` above it. A second look takes them from the columns `values` of the result row. */
-static Status mark_values(Marking *m, Physical **io, const Exprs *columns, const Exprs *values, ColumnId present)
+/* Puts a project of the source's `columns` above it. A second look takes them from the result row. */
+static Status mark_values(Marking *m, Physical **io, const Exprs *columns, ColumnId present)
 {
     Planner *p = m->p;
     PhysicalPartner partner = {
-        .row = present, .values = ARENA_ARRAY(p->b.arena, uint32_t, values->n), .n_values = values->n};
+        .row = present, .values = ARENA_ARRAY(p->b.arena, uint32_t, columns->n), .n_values = columns->n};
     if (partner.values == NULL) {
         return plan_nomem(p);
     }
-    for (uint32_t i = 0; i < values->n; i++) {
-        partner.values[i] = values->v[i]->u.column;
-        TRY(PUSH(p, &m->handed, values->v[i]));
+    for (uint32_t i = 0; i < columns->n; i++) {
+        partner.values[i] = columns->v[i]->u.column;
+        TRY(PUSH(p, &m->handed, columns->v[i]));
     }
     TRY(build_node(p, PHYSICAL_PROJECT, *io, NULL, io));
     (*io)->is_partner = true;
@@ -192,57 +177,11 @@ static Status mark_source(Marking *m, Physical **io, bool nullable)
         TRY(push_column(p, present, &yes->type, &columns));
         plan_column(p, present)->alias = yes;
     }
-    TRY(mark_values(m, io, &columns, &columns, present));
+    TRY(mark_values(m, io, &columns, present));
     if (nullable) {
         ((const Expr **)(uintptr_t)(*io)->u.project.exprs)[columns.n - 1] = yes;
     }
     return ST_OK;
-}
-
-/* ---- semi joins ---- */
-
-/* The pairs of columns that a semi join compares. */
-typedef struct SemiKeys {
-    Planner *p;
-    Exprs of_subquery; /* all its columns */
-    Exprs inner, outer;
-    bool plain; /* the join asks nothing but that the pairs are equal */
-} SemiKeys;
-
-static Status add_pair(SemiKeys *k, const Expr *a, const Expr *b)
-{
-    k->plain &= a->kind == EXPR_COLUMN && b->kind == EXPR_COLUMN && a->type.oid == b->type.oid &&
-                a->type.phys == b->type.phys && a->type.typmod == b->type.typmod;
-    if (!k->plain) {
-        return ST_OK;
-    }
-    const bool a_inner = has_column(&k->of_subquery, a->u.column);
-    k->plain =
-        a_inner != has_column(&k->of_subquery, b->u.column) && !has_column(&k->inner, (a_inner ? a : b)->u.column);
-    TRY(PUSH(k->p, &k->inner, a_inner ? a : b));
-    return PUSH(k->p, &k->outer, a_inner ? b : a);
-}
-
-static Status add_condition(void *arg, const Expr *e)
-{
-    SemiKeys *k = arg;
-    k->plain &= join_is_equality(e);
-    return k->plain ? add_pair(k, e->args[0], e->args[1]) : ST_OK;
-}
-
-/*
- * A semi join does not deliver the subquery's row. But where it only compares columns, all that matters of that row is known from the other
- * side: so `id IN (SELECT ... LIMIT 1 FOR UPDATE SKIP LOCKED)` picks no second row. Other subqueries run again.
- */
-static Status mark_subquery(Marking *m, const PhysicalJoin *j, Physical **io)
-{
-    SemiKeys k = {.p = m->p, .plain = j->kind == LOGICAL_SEMI && j->n_params == 0};
-    TRY(columns_of(m->p, *io, &k.of_subquery));
-    for (uint32_t i = 0; i < j->left_keys.n; i++) {
-        TRY(add_pair(&k, j->left_keys.exprs[i], j->right_keys.exprs[i]));
-    }
-    TRY(j->condition.n > 0 ? expr_conjuncts(j->condition.exprs[0], add_condition, &k, m->p->cx->err) : ST_OK);
-    return k.plain ? mark_values(m, io, &k.inner, &k.outer, NO_COLUMN) : ST_OK;
 }
 
 /* ---- the walk ---- */
@@ -285,11 +224,11 @@ static Status mark(Marking *m, Physical **io, bool nullable);
 
 static Status mark_join(Marking *m, Physical *n, bool nullable)
 {
-    const PhysicalJoin *j = &n->u.join;
-    if (gives_one_side(n)) {
-        TRY(mark(m, j->right_only ? &n->right : &n->left, nullable));
-        return mark_subquery(m, j, j->right_only ? &n->left : &n->right);
+    PhysicalJoin *j = &n->u.join;
+    if (j->kind == LOGICAL_ANTI) { /* there is no partner: the subquery is asked again */
+        return mark(m, j->right_only ? &n->right : &n->left, nullable);
     }
+    j->with_partner = j->kind == LOGICAL_SEMI;
     TRY(mark(m, &n->left, nullable || j->kind == LOGICAL_RIGHT || j->kind == LOGICAL_FULL));
     return mark(m, &n->right, nullable || j->kind == LOGICAL_LEFT || j->kind == LOGICAL_FULL);
 }

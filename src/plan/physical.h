@@ -138,8 +138,9 @@ typedef struct PhysicalParam {
 /* Column i of a join's output is column output[i] of [left columns, right columns]. */
 typedef struct PhysicalJoin {
     LogicalJoinKind kind; /* NESTED_LOOP: INNER, LEFT, SEMI, ANTI; HASH_JOIN, MERGE_JOIN: all */
-    bool
-        right_only; /* HASH_JOIN, SEMI and ANTI: it is the right side's rows that are given, or not, for having a partner */
+    /* HASH_JOIN, SEMI and ANTI: it is the right side's rows that are given, or not, for having a partner. */
+    bool right_only;
+    bool with_partner; /* SEMI: each row comes with the columns of its first partner (partners.c) */
     const uint32_t *output;
     PhysicalExprs
         condition; /* one boolean over [left columns, right columns]; HASH_JOIN, MERGE_JOIN: beside the keys */
@@ -151,6 +152,11 @@ typedef struct PhysicalJoin {
     PhysicalExprs right_keys; /* over the right chunk */
     const bool *null_equal;   /* IS NOT DISTINCT FROM; NULL = none */
 } PhysicalJoin;
+
+static inline bool physical_gives_one_side(const PhysicalJoin *j)
+{
+    return j->kind == LOGICAL_ANTI || (j->kind == LOGICAL_SEMI && !j->with_partner);
+}
 
 typedef struct PhysicalAggregateCall {
     const Expr *expr; /* the EXPR_AGGREGATE */

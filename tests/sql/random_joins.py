@@ -100,6 +100,17 @@ class Joins:
             on = f"{self.column(names)} = {self.column(more)}"
         return f"({left} {kind} {right} on {on})", names + more
 
+    def locking_query(self):
+        """Below FOR UPDATE, joins also deliver what identifies each row's partners, those of IN and EXISTS too."""
+        r = self.rng
+        x = self.name()
+        where = []
+        for _ in range(r.choice([1, 1, 2])):
+            text, names = self.source(r.choice([0, 0, 1]))
+            where.append(r.choice([f"exists (select from {text} where {self.condition([x], names)})",
+                                   f"{self.column([x])} in (select {self.column(names)} from {text})"]))
+        return f"select * from t{r.randrange(5)} {x} where {' and '.join(where)} for update"
+
     def query(self):
         r = self.rng
         items, names = [], []
@@ -146,7 +157,7 @@ def compare(ours, oracle, options):
                 c.query(sql)
         oracle.query("set statement_timeout = '5s'")
         for _ in range(options.queries):
-            sql = joins.query()
+            sql = joins.locking_query() if joins.rng.random() < .25 else joins.query()
             expected = answer(oracle, sql)
             if expected == "57014":
                 continue

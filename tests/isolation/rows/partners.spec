@@ -13,6 +13,8 @@ step a_commit: COMMIT
 
 session b
 step b_by_index: SET enable_hashjoin = off; SET enable_mergejoin = off; SET enable_seqscan = off
+step b_by_hash: SET enable_nestloop = off; SET enable_mergejoin = off
+step b_by_merge: SET enable_nestloop = off; SET enable_hashjoin = off
 step b_table: UPDATE t SET note = x.name FROM u x WHERE x.v = t.v
 step b_subquery: UPDATE t SET note = x.name FROM (SELECT v, upper(name) AS name FROM u) x WHERE x.v = t.v
 step b_grouped: UPDATE t SET note = x.name FROM (SELECT v, max(name) AS name FROM u GROUP BY v) x WHERE x.v = t.v
@@ -33,6 +35,9 @@ step b_both: SELECT t.k, t.i, t.v, o.i, o.v FROM t JOIN t o USING (k) ORDER BY k
 step b_nested: SELECT * FROM (SELECT k, i, v, g FROM t, generate_series(1, 2) g FOR SHARE OF t) x JOIN u USING (v) ORDER BY k, g FOR UPDATE
 step b_scalar: UPDATE t SET note = (SELECT name FROM u WHERE u.v = t.v)
 step b_exists: UPDATE t SET note = 'found' WHERE EXISTS (SELECT FROM u WHERE u.v = t.v)
+step b_exists_and: UPDATE t SET note = 'found' WHERE EXISTS (SELECT FROM u WHERE u.v = t.v AND length(name) > t.k)
+step b_exists_range: UPDATE t SET note = 'found' WHERE EXISTS (SELECT FROM u WHERE u.v >= t.v)
+step b_in_many: UPDATE t SET note = 'found' WHERE v IN (SELECT g / 2 FROM generate_series(1, 50000::bigint) g)
 step b_picked: UPDATE t SET note = 'picked' WHERE k IN (SELECT (nextval('s') + 1)::int FROM u LIMIT 1)
 step b_queue: UPDATE t SET note = 'taken' WHERE k IN (SELECT k FROM t WHERE v = 1 ORDER BY k DESC LIMIT 1 FOR UPDATE)
 step b_not_exists: DELETE FROM t WHERE NOT EXISTS (SELECT FROM u WHERE u.v = t.v - 1)
@@ -90,3 +95,17 @@ permutation: b_by_index a_write b_subquery a_commit
 permutation: b_by_index a_move b_subquery a_commit
 permutation: b_by_index a_write b_volatile a_commit
 permutation: b_by_index a_move b_volatile a_commit
+
+# IN and EXISTS keep their row by every method, and whatever they compare.
+permutation: b_by_index a_write b_exists a_commit
+permutation: b_by_index a_move b_exists a_commit
+permutation: b_by_index a_write b_exists_and a_commit
+permutation: b_by_index a_move b_exists_and a_commit
+permutation: b_by_hash a_write b_exists_and a_commit
+permutation: b_by_hash a_move b_exists_and a_commit
+permutation: b_by_merge a_write b_exists_and a_commit
+permutation: b_by_merge a_move b_exists_and a_commit
+permutation: a_write b_exists_range a_commit
+permutation: a_move b_exists_range a_commit
+permutation: b_by_hash a_write b_in_many a_commit
+permutation: b_by_hash a_move b_in_many a_commit
