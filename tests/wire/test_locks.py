@@ -75,4 +75,25 @@ def advisory_locks_belong_to_a_connection_and_a_database():
         waiting.result()
 
 
-tap.run(a_failed_wait_names_its_row, the_log_has_the_statements_of_a_deadlock, advisory_locks_belong_to_a_connection_and_a_database)
+def a_crowd_on_one_row_loses_nothing():
+    """Load control holds back answers to BEGIN here. Each client leaves without reading its last one."""
+    clients, transactions = 90, 10
+
+    def work(c):
+        for _ in range(transactions):
+            for query in ("begin", "update t set v = v + 1", "commit"):
+                c.query(query)
+        c.send_query("begin")
+        c.drop()
+
+    with concurrent.futures.ThreadPoolExecutor(clients) as pool, server.Server(PROGRAM) as s:
+        a = s.connect()
+        a.query("create table t as select 0 as v")
+        list(pool.map(work, [s.connect() for _ in range(clients)]))
+        assert one(a, "table t") == str(clients * transactions)
+        while one(a, "select count(*) from pg_stat_activity where backend_type = 'client backend'") != "1":
+            time.sleep(0.002)
+
+
+tap.run(a_failed_wait_names_its_row, the_log_has_the_statements_of_a_deadlock, advisory_locks_belong_to_a_connection_and_a_database,
+        a_crowd_on_one_row_loses_nothing)
