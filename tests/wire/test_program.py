@@ -367,7 +367,7 @@ def host_rules():
 
 def command_lines():
     done = run("shell", "-v", "AUTOCOMMIT=off", "--port", "1", "-c", "select 1")
-    expect("a variable that is not obeyed is refused", done.returncode != 0 and "AUTOCOMMIT" in done.stderr)
+    assert done.returncode != 0 and "AUTOCOMMIT" in done.stderr, done.stderr
     for args in (["nosuch"], [], ["serve"], ["serve", "--nosuch"], ["serve", "--data"], ["serve", "--data", "a", "--data", "b"],
                  ["shell", "--port", "x"], ["shell", "--data", "a", "--host", "b"], ["check"], ["stress", "a", "b"]):
         done = run(*args)
