@@ -14,8 +14,8 @@ POOL_MB_PER_SCALE = 3  # of about 15 MB of data
 CLIENTS = 8
 ABOUT = (f"pgbench's accounts, about five times the pool. *Zipf*: {CLIENTS} clients read (80 %) or update (20 %) one row, drawn with exponent 1.001; the hot rows "
          "are scattered over the table. *Scan-heavy*: the same while another client scans the whole table again and again. Each combination has a freshly "
-         "started and warmed server, and turns too short for a checkpoint. Hits are those of `pg_stat_database`, which leaves out index pages that are read "
-         "without a latch; reads and writes are pages for each 1,000 transactions, the scans' included.")
+         "started and warmed server, and turns too short for a checkpoint. Hits are those of `pg_stat_database`; "
+         "reads and writes are pages for each 1,000 transactions, the scans' included.")
 PICK = "\\set aid 1 + permute(random_zipfian(1, 100000 * :scale, 1.001), 100000 * :scale, 1)\n"
 SCRIPTS = ((80, "select abalance from pgbench_accounts where aid = :aid"), (20, "update pgbench_accounts set abalance = abalance + 1 where aid = :aid"))
 

@@ -107,7 +107,7 @@ Status btree_descend(Ctx *cx, BTree *t, NodeKey key, bool before, unsigned level
 
 /* ---- optimistically ---- */
 
-bool btree_opt_descend(BTree *t, NodeKey key, bool before, unsigned level, BufOpt *out_opt, Node *out)
+bool btree_opt_descend(Ctx *cx, BTree *t, NodeKey key, bool before, unsigned level, BufOpt *out_opt, Node *out)
 {
     if (!buf_opt_begin(t->store, t->ref.root, out_opt)) {
         return false;
@@ -120,6 +120,7 @@ bool btree_opt_descend(BTree *t, NodeKey key, bool before, unsigned level, BufOp
             return false;
         }
         if (out->h.level <= level) {
+            ctx_count(cx, COUNT_PAGES_HIT, depth + 1); /* a descent that fails is counted when it is repeated */
             return true;
         }
         if (!node_find_child(out, key, before, &slot, &id)) {
@@ -172,7 +173,7 @@ static Status try_latch_leaf(Ctx *cx, BTree *t, NodeKey key, LatchedNode *out)
     Node n;
     uint32_t slot;
     PageId leaf = t->ref.root;
-    if (!btree_opt_descend(t, key, false, 1, &parent, &n)) {
+    if (!btree_opt_descend(cx, t, key, false, 1, &parent, &n)) {
         return ST_WOULD_BLOCK;
     }
     if ((n.h.level == 1 && !node_find_child(&n, key, false, &slot, &leaf)) || !buf_opt_valid(&parent)) {

@@ -59,7 +59,8 @@ STATUS btree_descend(Ctx *cx, BTree *t, NodeKey key, bool before, unsigned level
  * The same without latches: *out is to be believed once buf_opt_valid(out_opt). Ends at the root when the tree is not
  * that high (out->h.level tells). False: try again or use btree_descend.
  */
-MUST_CHECK bool btree_opt_descend(BTree *t, NodeKey key, bool before, unsigned level, BufOpt *out_opt, Node *out);
+MUST_CHECK bool btree_opt_descend(Ctx *cx, BTree *t, NodeKey key, bool before, unsigned level, BufOpt *out_opt,
+                                  Node *out);
 
 /* Latches the leaf that covers key exclusively; optimistic on the way down, which is saved where entries are appended. */
 STATUS btree_latch_leaf(Ctx *cx, BTree *t, NodeKey key, LatchedNode *out);

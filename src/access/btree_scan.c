@@ -186,12 +186,12 @@ static Status collect_latched(Ctx *cx, BTree *t, const Span *s, BTreeBatch *b, K
     return st;
 }
 
-static bool collect_optimistic(BTree *t, const Span *s, BTreeBatch *b, KeyBuf *out_rest, LeafEnd *out_end,
+static bool collect_optimistic(Ctx *cx, BTree *t, const Span *s, BTreeBatch *b, KeyBuf *out_rest, LeafEnd *out_end,
                                PageId *out_leaf, uint64_t *out_lsn)
 {
     BufOpt opt;
     Node leaf;
-    if (!btree_opt_descend(t, span_edge(s), s->backward, 0, &opt, &leaf) || leaf.h.level != 0) {
+    if (!btree_opt_descend(cx, t, span_edge(s), s->backward, 0, &opt, &leaf) || leaf.h.level != 0) {
         return false;
     }
     LeafEnd end = leaf_collect(&leaf, s, b, out_rest);
@@ -266,7 +266,7 @@ static Status collect(Ctx *cx, BTree *t, const Span *s, BTreeBatch *b, KeyBuf *o
     PageId leaf;
     uint64_t lsn;
     for (int i = 0; i < BTREE_OPT_ATTEMPTS; i++) {
-        if (collect_optimistic(t, s, b, out_rest, out_end, &leaf, &lsn)) {
+        if (collect_optimistic(cx, t, s, b, out_rest, out_end, &leaf, &lsn)) {
             bool check = atomic_load_explicit(&t->cross_check, memory_order_relaxed);
             return UNLIKELY(check) ? cross_check(cx, t, s, b, from, out_rest, out_end, leaf, lsn) : ST_OK;
         }

@@ -117,6 +117,16 @@ static void databases_are_counted(void **state)
     SQL(q, "DROP DATABASE counted", "DROP DATABASE\n");
 }
 
+/* Counting only the latched descents, which follow a miss, would make a worse pool show a better hit rate. */
+static void index_pages_are_hits_without_a_latch(void **state)
+{
+    Sql *q = *state;
+    SQL(q, "CREATE TABLE keyed (a int PRIMARY KEY); INSERT INTO keyed SELECT generate_series(1, 5000)",
+        "CREATE TABLE\nINSERT 0 5000\n");
+    const char *plan = sql_answer(q, "EXPLAIN (ANALYZE, BUFFERS) SELECT FROM keyed WHERE a = 0");
+    assert_non_null(strstr(plan, "Buffers: shared hit=2\n")); /* the root and a leaf */
+}
+
 static void changes_of_tables_are_counted(void **state)
 {
     Sql *q = *state;
@@ -190,9 +200,13 @@ static void log_and_checkpoints_are_counted(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(waits_are_shown),          cmocka_unit_test(transactions_are_shown),
-        cmocka_unit_test(databases_are_counted),    cmocka_unit_test(changes_of_tables_are_counted),
-        cmocka_unit_test(busy_tables_are_analysed), cmocka_unit_test(log_and_checkpoints_are_counted),
+        cmocka_unit_test(waits_are_shown),
+        cmocka_unit_test(transactions_are_shown),
+        cmocka_unit_test(databases_are_counted),
+        cmocka_unit_test(changes_of_tables_are_counted),
+        cmocka_unit_test(busy_tables_are_analysed),
+        cmocka_unit_test(log_and_checkpoints_are_counted),
+        cmocka_unit_test(index_pages_are_hits_without_a_latch),
     };
     return cmocka_run_group_tests(tests, setup, teardown);
 }
