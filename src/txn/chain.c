@@ -31,7 +31,13 @@ static Status read_end(Ctx *cx, TxnSystem *ts, UndoReader *rd, UndoPtr header, u
 Status chain_commit_ts(Ctx *cx, TxnSystem *ts, UndoReader *rd, UndoPtr header, uint64_t *out_ts, Lsn *out_lsn)
 {
     Lsn of_record;
-    return read_end(cx, ts, rd, header, out_ts, &of_record, out_lsn);
+    TRY(read_end(cx, ts, rd, header, out_ts, &of_record, out_lsn));
+    /* T4. Acquire: the caller's next snapshot is not older than this. */
+    if (*out_ts != COMMIT_ABORTED && *out_ts > atomic_load_explicit(&ts->published, memory_order_acquire)) {
+        spin_lock(&ts->commit_lock);
+        spin_unlock(&ts->commit_lock);
+    }
+    return ST_OK;
 }
 
 /* A row of a table that nobody could reach before it was committed (txn_insert_for_all). */
@@ -54,10 +60,8 @@ Status chain_writer(Ctx *cx, Txn *t, const UndoRec *rec, uint64_t snapshot, Seen
     Lsn lsn = t->met_lsn;
     if (rec->header != t->met_header) {
         UndoReader second; /* rec itself may stand in the first one's buffer */
-        Status st = chain_commit_ts(cx, t->ts, &second, rec->header, &ts, &lsn);
-        if (st != ST_OK) {
-            return st;
-        }
+        Lsn of_record;
+        TRY(read_end(cx, t->ts, &second, rec->header, &ts, &of_record, &lsn));
         if (ts != 0) { /* an end is final */
             t->met_header = rec->header;
             t->met_ts = ts;
@@ -111,7 +115,6 @@ static void own_record(const Txn *t, const UndoRec *r, ChainCheck *out)
 static void committed_change(const UndoRec *r, uint64_t ts, TxnRowLock strength, uint64_t seen, ChainCheck *out)
 {
     const bool matters = conflicts(strength_of(r), strength);
-    out->changed_at = ts > out->changed_at ? ts : out->changed_at;
     if (r->type == UNDO_DELETE) {
         out->verdict = r->moved_to == 0 || ts <= seen ? CHAIN_GONE : matters ? CHAIN_MOVED : CHAIN_PASSED;
         out->moved_to.v = r->moved_to;

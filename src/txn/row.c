@@ -178,15 +178,6 @@ static Status wait_turn(Ctx *cx, RowChange *rc, LockWait wait, const char *doing
     return st;
 }
 
-/* A commit shows in its header a moment before it is published (T1). The caller is going to read it by a snapshot of now. */
-static void await_publication(TxnSystem *ts, uint64_t commit_ts)
-{
-    if (atomic_load_explicit(&ts->published, memory_order_seq_cst) < commit_ts) {
-        spin_lock(&ts->commit_lock);
-        spin_unlock(&ts->commit_lock);
-    }
-}
-
 /* ---- the loop around every change of an existing row ---- */
 
 /* Makes the change on the latched row: everything fallible, then log and undo. ST_RETRY is not allowed. */
@@ -258,9 +249,6 @@ static Status pursue(Ctx *cx, RowChange *rc, const ChangePlan *plan, LockWait wa
         rc->changed |= verdict == CHAIN_CHANGED || verdict == CHAIN_MOVED;
         if (rc->changed && rc->t->isolation != TXN_READ_COMMITTED) {
             return not_serializable(cx, "update");
-        }
-        if (rc->changed) {
-            await_publication(rc->t->ts, rc->check.changed_at);
         }
         if (verdict == CHAIN_WAIT) {
             TRY(wait_turn(cx, rc, wait, plan->only_locks ? "locking" : rc->deletes ? "deleting" : "updating"));

@@ -481,6 +481,7 @@ static uint64_t commit_point(Txn *t, WalSpace *out_space)
     h->gate_lsn = t->async_commit ? t->gate.v : h->commit_lsn;
     /* seq_cst: before the ender asks who waits (lock_wait_txn); a reader that sees it sees commit_lsn. */
     atomic_store_explicit(&h->commit_ts, mine, memory_order_seq_cst);
+    SYNC_POINT("txn.before_publication");
     if (t->note != NULL) {
         ts->commit_hook(t->note, mine, out_space->end);
     }

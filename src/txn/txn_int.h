@@ -546,7 +546,10 @@ static inline bool snapshot_sees_kept(const TxnSystem *ts, uint64_t snapshot, Un
 typedef enum Seen { SEEN_VISIBLE, SEEN_INVISIBLE } Seen;
 /* Whether the writer of a record is visible to the transaction's snapshot (ts_override 0: its own). Raises the gate. */
 STATUS chain_writer(Ctx *cx, Txn *t, const UndoRec *rec, uint64_t snapshot, Seen *out_seen);
-/* Commit timestamp of a record's transaction: 0 running, COMMIT_ABORTED; 1 when it is purged (visible to all). *out_lsn: its gate_lsn. */
+/*
+ * Commit timestamp of a record's transaction: 0 running, COMMIT_ABORTED; 1 when it is purged (visible to all). *out_lsn: its gate_lsn.
+ * A commit that this returns is published (T4): it may wait for commit_lock.
+ */
 STATUS chain_commit_ts(Ctx *cx, TxnSystem *ts, UndoReader *rd, UndoPtr header, uint64_t *out_ts, Lsn *out_lsn);
 typedef enum ChainVerdict {
     CHAIN_FREE,
@@ -562,12 +565,11 @@ typedef struct ChainCheck {
     TxnId wait_for;
     UndoPtr wait_record; /* the lock or change that is in the way */
     Tid moved_to;
-    uint64_t changed_at; /* commit timestamp of the newest change */
-    bool leaving;        /* a running transaction has moved the row to moved_to and kept its key */
-    bool foreign_locks;  /* running lock-only holders are in the chain */
-    bool deleted_after;  /* GONE: by a commit that the statement does not see */
-    uint8_t held;        /* a bit for each strength in which this transaction has locked or changed the row */
-    UndoPtr keep;        /* first entry worth keeping below a new one */
+    bool leaving;       /* a running transaction has moved the row to moved_to and kept its key */
+    bool foreign_locks; /* running lock-only holders are in the chain */
+    bool deleted_after; /* GONE: by a commit that the statement does not see */
+    uint8_t held;       /* a bit for each strength in which this transaction has locked or changed the row */
+    UndoPtr keep;       /* first entry worth keeping below a new one */
 } ChainCheck;
 STATUS chain_check(Ctx *cx, Txn *t, const BufFrame *f, const HeapPage *p, unsigned slot, TxnRowLock strength,
                    uint64_t seen, ChainCheck *out);

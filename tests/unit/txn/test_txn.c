@@ -2,6 +2,7 @@
  * Transactions over one table with one index, on the simulated disk: what each snapshot sees, what waits, what rollback
  * restores, what purge takes away, what recovery finds.
  */
+#include "os/sched.h"
 #include "test_txn_fixture.h"
 
 static void snapshots_see_what_was_committed(void **state)
@@ -520,6 +521,96 @@ static void a_lock_follows_a_row_that_is_moving(void **state)
     sync_hooks_free(hooks);
 }
 
+/* One transaction takes over a row or a key from another, which has been preempted between its commit and the publication of that. */
+typedef struct Handover {
+    void (*hold)(Fixture *f, Txn *t, Tid tid);
+    void (*take)(Fixture *f, Txn *t, Tid tid);
+    bool saw_commit; /* the taker, in its next statement */
+    Fixture *f;
+    Txn *holder;
+} Handover;
+
+static void share_key(Fixture *f, Txn *t, Tid tid)
+{
+    TxnRowResult result;
+    OK(f, txn_lock_row(&f->cx, t, f->table, tid, TXN_KEY_SHARE, LOCK_WAIT, (TxnSeen){TS_NONE}, &result, &tid));
+}
+
+static void delete_row(Fixture *f, Txn *t, Tid tid)
+{
+    TxnRowResult result;
+    OK(f, txn_delete(&f->cx, t, f->table, tid, (TxnSeen){TS_NONE}, &result, &tid));
+}
+
+static void reuse_key(Fixture *f, Txn *t, Tid tid)
+{
+    (void)tid;
+    insert(f, t, 1, 0, "again");
+}
+
+enum { PREEMPTED_US = 1000000 }; /* of the scheduler's time */
+
+static void preempt(void *arg)
+{
+    (void)arg;
+    os_sleep_us(PREEMPTED_US);
+}
+
+static void commit_holder(void *arg)
+{
+    Handover *h = arg;
+    commit(h->f, h->holder);
+}
+
+static void hand_over(void *arg)
+{
+    Handover *h = arg;
+    void *state;
+    OsThread *thread;
+    SyncHooks *hooks = sync_hooks_new();
+    sync_hooks_set(hooks, "txn.before_publication", preempt, NULL);
+    sync_hooks_enter(hooks);
+    setup(&state);
+    Fixture *f = h->f = state;
+    Txn *t = begin(f, TXN_READ_COMMITTED);
+    const Tid parent = insert(f, t, 1, 0, "parent");
+    commit(f, t);
+
+    h->holder = begin(f, TXN_READ_COMMITTED);
+    h->hold(f, h->holder, parent);
+    const Tid child = insert(f, h->holder, 2, 0, "child");
+    OK(f, os_thread_start("holder", commit_holder, h, &f->err, &thread));
+    os_sleep_us(PREEMPTED_US / 2);
+    t = begin(f, TXN_READ_COMMITTED);
+    h->take(f, t, parent);
+    txn_statement(t);
+    h->saw_commit = amount_of(f, t, child) == 0;
+
+    os_thread_join(thread);
+    commit(f, t);
+    (void)version_tables_after_purge(f); /* while the index is open */
+    teardown(&state);
+    sync_hooks_enter(NULL);
+    sync_hooks_free(hooks);
+}
+
+/* T4. Without it: a parent deleted under a new child, a deleted row that is back, a unique key seen twice. */
+static void who_acts_on_a_commit_sees_it_afterwards(void **state)
+{
+    (void)state;
+    Handover cases[] = {{.hold = share_key, .take = delete_row},
+                        {.hold = delete_row, .take = delete_row},
+                        {.hold = delete_row, .take = reuse_key}};
+    size_t seen = 0;
+    for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
+        Error err;
+        err_clear(&err);
+        assert_int_equal(sched_run(1, 1, hand_over, &cases[i], &err, NULL), ST_OK);
+        seen += cases[i].saw_commit;
+    }
+    assert_int_equal(seen, ARRAY_LEN(cases));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -535,6 +626,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(long_values_come_and_go, setup, teardown),
         cmocka_unit_test_setup_teardown(forgotten_keys_leave_no_entries, setup, teardown),
         cmocka_unit_test_setup_teardown(a_lock_follows_a_row_that_is_moving, setup, teardown),
+        cmocka_unit_test(who_acts_on_a_commit_sees_it_afterwards),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
