@@ -27,6 +27,8 @@
 #include "base/rng.h"
 #include "os/os_int.h"
 
+enum { POINT_BUCKETS = 512, PREEMPTION_US_MAX = 3000 };
+
 typedef struct SchedRun SchedRun;
 
 typedef enum TaskState { TASK_RUNNABLE, TASK_BLOCKED, TASK_DONE } TaskState;
@@ -50,6 +52,8 @@ struct SchedTask {
 struct SchedRun {
     uint64_t seed;
     unsigned switch_one_in;
+    bool preempts;
+    uint32_t preemptions[POINT_BUCKETS]; /* so far, by the hash of the point's name */
     Rng choice;
     Rng entropy;
     SchedTask *made;
@@ -191,12 +195,28 @@ static void note_point(SchedTask *t, const char *name)
     r->stats.hash = mix64(r->stats.hash ^ hash_text(name)) + t->id;
 }
 
+void sched_preempt(void)
+{
+    sched_self->run->preempts = true;
+}
+
+/* Of n visits of a point about sqrt(2n): rare points get their share. */
+static bool is_preempted_at(SchedRun *r, const char *name)
+{
+    uint32_t *count = &r->preemptions[mix64(hash_text(name)) % POINT_BUCKETS];
+    const bool now = rng_below(&r->choice, *count + 2) == 0;
+    *count += now;
+    return now;
+}
+
 void sched_point(const char *name)
 {
     SchedTask *t = sched_self;
     SchedRun *r = t->run;
     note_point(t, name);
-    if (r->runnable_count > 1 && (r->switch_one_in <= 1 || rng_below(&r->choice, r->switch_one_in) == 0)) {
+    if (r->preempts && is_preempted_at(r, name)) {
+        (void)sched_block("the processor", NULL, 1 + (int64_t)rng_below(&r->choice, PREEMPTION_US_MAX));
+    } else if (r->runnable_count > 1 && (r->switch_one_in <= 1 || rng_below(&r->choice, r->switch_one_in) == 0)) {
         switch_to(choose(r));
     }
 }

@@ -27,5 +27,10 @@ typedef struct SchedStats {
 STATUS sched_run(uint64_t seed, unsigned switch_one_in, void (*fn)(void *arg), void *arg, Error *err,
                  SchedStats *out_stats);
 bool sched_active(void); /* is the calling thread scheduled? */
+/*
+ * From now on the threads of the caller's run are also put to sleep at random points, as a loaded kernel does. Choosing anew at each point
+ * hardly ever lets one thread do a whole statement while another stands between two instructions.
+ */
+void sched_preempt(void);
 
 #endif

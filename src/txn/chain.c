@@ -15,6 +15,7 @@ static Status read_end(Ctx *cx, TxnSystem *ts, UndoReader *rd, UndoPtr header, u
     const UndoRec *r;
     *out_ts = 1;
     *out_lsn = *out_gate = LSN_NONE;
+    SYNC_POINT("chain.before_header");
     Status st = undo_head(cx, &ts->undo, rd, header, &r);
     if (st == ST_OK && r != NULL) {
         const UndoHeader *h = (const UndoHeader *)(const void *)r;

@@ -64,6 +64,7 @@ static void count_all_locked(TxnSystem *ts, Counting *n)
     for (const SnapshotSlot *slot = ts->slots; slot < ts->slots + top; slot++) {
         /* In this order: the owner clears the floor after it has stored the other two (T2). */
         uint64_t floor = atomic_load_explicit(&slot->floor, memory_order_seq_cst);
+        SYNC_POINT("census.slot");
         uint64_t snapshot = atomic_load_explicit(&slot->ts, memory_order_seq_cst);
         if (floor != 0) {
             count_floor(n, floor);

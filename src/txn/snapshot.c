@@ -25,9 +25,9 @@ static SnapshotSlot *slot_of(const Txn *t)
 static uint64_t take_above_floor(Txn *t, uint8_t use)
 {
     if (t->floor_uses == 0) {
-        /* seq_cst, with the load below: T2. */
-        atomic_store_explicit(&slot_of(t)->floor, atomic_load_explicit(&t->ts->published, memory_order_acquire),
-                              memory_order_seq_cst);
+        const uint64_t floor = atomic_load_explicit(&t->ts->published, memory_order_acquire);
+        SYNC_POINT("snapshot.before_floor");
+        atomic_store_explicit(&slot_of(t)->floor, floor, memory_order_seq_cst); /* seq_cst, with the load below: T2 */
     }
     t->floor_uses |= use;
     return atomic_load_explicit(&t->ts->published, memory_order_seq_cst);
@@ -46,6 +46,7 @@ void snapshot_hold(Txn *t, uint64_t snapshot)
 {
     SnapshotSlot *slot = slot_of(t);
     t->snapshot = snapshot;
+    SYNC_POINT("snapshot.before_hold");
     /* Relaxed: published by the store of `ts`. That is a release also for the reads by the snapshot before. */
     atomic_store_explicit(&slot->next_txn, atomic_load_explicit(&t->ts->next_txn, memory_order_relaxed),
                           memory_order_relaxed);

@@ -3,7 +3,7 @@
  * with several survivals; free-running threads with cuts at random moments; and failing allocations and I/O.
  *
  * In `make test` the seeds of txn_seeds.txt run. RDB_TXN_SECONDS=n searches new seeds for n seconds and appends each with its
- * result to RDB_TXN_LOG; RDB_TXN_FORM (a, b, f, p) and RDB_TXN_SEED run one, RDB_TXN_CUT or RDB_TXN_FAULT only one of its
+ * result to RDB_TXN_LOG; RDB_TXN_FORM (a, b, f, p, s) and RDB_TXN_SEED run one, RDB_TXN_CUT or RDB_TXN_FAULT only one of its
  * cuts or faults. A failure prints form, seed and what was being tried. For the buffer pool's policies see pool_choice.h.
  */
 #include <setjmp.h>
@@ -235,6 +235,20 @@ static void mostly_prepared(StressConfig *config)
     config->ddl = 25;
 }
 
+/* Form s is form a with threads that meet on few rows and stall anywhere. It is after races, so few cuts are enough. */
+static void crowded(StressConfig *config)
+{
+    config->threads = 5;
+    config->tables = 1;
+    config->keys = 12;
+}
+
+static void live_preempted(void *arg)
+{
+    sched_preempt();
+    live(arg);
+}
+
 /* About so many cuts, spread over the run; 0 = after every I/O. */
 static void form_a(char form, uint64_t seed, uint64_t cuts)
 {
@@ -246,12 +260,14 @@ static void form_a(char form, uint64_t seed, uint64_t cuts)
     pool_choose(seed, &config.store);
     if (form == 'p') {
         mostly_prepared(&config);
+    } else if (form == 's') {
+        crowded(&config);
     }
     config.cross_check = true;
     Stress *s = stress_new(&config, &sink);
     (void)snprintf(doing, sizeof doing, "form %c seed %llu, running", form, (unsigned long long)seed);
     Life l = {.s = s, .disk = d.disk, .is_new = true, .run = true, .checkpoint = seed % 2 == 0};
-    OK(sched_run(seed, 1 + (unsigned)(seed % 4), live, &l, &d.err, NULL));
+    OK(sched_run(seed, 1 + (unsigned)(seed % 4), form == 's' ? live_preempted : live, &l, &d.err, NULL));
     uint64_t ios = simdisk_io_count(d.disk);
     if (getenv("RDB_TXN_VERBOSE") != NULL) {
         print_stats(s, ios);
@@ -385,7 +401,7 @@ static void form_f(uint64_t seed, uint64_t stride)
 
 static void one(char form, uint64_t seed, uint64_t cuts)
 {
-    if (form == 'a' || form == 'p') {
+    if (form == 'a' || form == 'p' || form == 's') {
         form_a(form, seed, cuts);
     } else if (form == 'b') {
         form_b(seed, 6);
@@ -397,7 +413,7 @@ static void one(char form, uint64_t seed, uint64_t cuts)
 static int soak(int64_t seconds)
 {
     const char *path = getenv("RDB_TXN_LOG") != NULL ? getenv("RDB_TXN_LOG") : "txn_soak.log";
-    const char *forms = getenv("RDB_TXN_FORM") != NULL ? getenv("RDB_TXN_FORM") : "abfp";
+    const char *forms = getenv("RDB_TXN_FORM") != NULL ? getenv("RDB_TXN_FORM") : "abfps";
     int64_t until = os_monotonic_us() + seconds * 1000000;
     uint64_t seed = (uint64_t)os_wall_us();
     while (os_monotonic_us() < until) {
