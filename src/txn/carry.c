@@ -253,21 +253,25 @@ Status carry_to(Ctx *cx, Txn *t, const TxnTable *tb, Tid tid, const CarriedLocks
 
 /* ---- purge ---- */
 
-/* Only headers are read, which are in memory while their transactions run. A lock that cannot be judged stays. */
-static Status remove_ended(Ctx *cx, TxnSystem *ts, PageCarried *c)
+/* Unless `thorough`, only headers are read, which are in memory while their transactions run. A lock that cannot be judged stays. */
+static Status remove_void(Ctx *cx, TxnSystem *ts, PageCarried *c, bool thorough)
 {
     CarriedLocks *locks = &c->locks;
     Status st = ST_OK;
     UndoPtr header = 0;
-    bool running = true;
+    bool held = true;
     size_t kept = 0;
     epoch_enter(ts->epoch);
     for (size_t i = 0; i < locks->n; i++) {
-        if (st == ST_OK && locks->v[i].header != header) {
+        if (st == ST_OK && thorough) {
+            TxnId holder = TXN_NONE;
+            st = chain_holder(cx, ts, locks->v[i].record, &holder);
+            held = holder.v != 0;
+        } else if (st == ST_OK && locks->v[i].header != header) {
             header = locks->v[i].header;
-            st = is_running(cx, ts, header, &running);
+            st = is_running(cx, ts, header, &held);
         }
-        if (running || st != ST_OK) {
+        if (held || st != ST_OK) {
             spin_lock(&c->guard);
             locks->v[kept++] = locks->v[i];
             spin_unlock(&c->guard);
@@ -280,7 +284,7 @@ static Status remove_ended(Ctx *cx, TxnSystem *ts, PageCarried *c)
     return st;
 }
 
-static Status purge_page(Ctx *cx, TxnSystem *ts, PageId page, unsigned *io_in_vain)
+static Status purge_page(Ctx *cx, TxnSystem *ts, PageId page, bool thorough, unsigned *io_in_vain)
 {
     BufFrame *f;
     TRY(buf_fix_versions(cx, ts->store, page, &f));
@@ -288,7 +292,7 @@ static Status purge_page(Ctx *cx, TxnSystem *ts, PageId page, unsigned *io_in_va
     Status st = ST_OK;
     if (v != NULL && v->carried != NULL) {
         size_t before = v->carried->locks.n;
-        st = remove_ended(cx, ts, v->carried);
+        st = remove_void(cx, ts, v->carried, thorough);
         *io_in_vain += v->carried->locks.n == before;
         free_if_empty(ts, v);
         versions_trim(ts, f);
@@ -297,12 +301,12 @@ static Status purge_page(Ctx *cx, TxnSystem *ts, PageId page, unsigned *io_in_va
     return st;
 }
 
-Status carried_purge(Ctx *cx, TxnSystem *ts, bool all_pages)
+Status carried_purge(Ctx *cx, TxnSystem *ts, bool thorough)
 {
     PageId page;
     unsigned in_vain = 0;
-    for (size_t n = ring_size(ts); n > 0 && (all_pages || in_vain < PURGE_PAGES_IN_VAIN) && ring_turn(ts, &page); n--) {
-        TRY(purge_page(cx, ts, page, &in_vain));
+    for (size_t n = ring_size(ts); n > 0 && (thorough || in_vain < PURGE_PAGES_IN_VAIN) && ring_turn(ts, &page); n--) {
+        TRY(purge_page(cx, ts, page, thorough, &in_vain));
     }
     return ST_OK;
 }

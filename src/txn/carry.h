@@ -34,7 +34,10 @@ STATUS carry_to(Ctx *cx, Txn *t, const TxnTable *tb, Tid tid, const CarriedLocks
 /* Copies the locks of all pages into an empty array, void ones included and some perhaps twice. Takes no latch: for checkpoints. */
 STATUS carried_copy_all(Ctx *cx, TxnSystem *ts, CarriedLocks *out_locks);
 
-/* Removes the locks of ended transactions: from all pages, or as long as that pays. The caller holds purge_mutex. */
-STATUS carried_purge(Ctx *cx, TxnSystem *ts, bool all_pages);
+/*
+ * Removes the locks of ended transactions as long as that pays. `thorough`: from all pages, and also those that a running transaction has
+ * rolled back. The caller holds purge_mutex.
+ */
+STATUS carried_purge(Ctx *cx, TxnSystem *ts, bool thorough);
 
 #endif

@@ -521,6 +521,32 @@ static void a_lock_follows_a_row_that_is_moving(void **state)
     sync_hooks_free(hooks);
 }
 
+/* The locker has given back its lock on the table too, but is still running when the pages are freed. */
+static void a_table_goes_with_a_carried_lock_that_was_rolled_back(void **state)
+{
+    Fixture *f = *state;
+    TxnSavepoint before;
+    Race r = {.f = f, .mover = begin(f, TXN_READ_COMMITTED)};
+    r.first = r.now = insert(f, r.mover, 1, 0, "x");
+    commit(f, r.mover);
+    r.locker = begin(f, TXN_READ_COMMITTED);
+    txn_savepoint(r.locker, &before);
+    race_lock(&r);
+    r.mover = begin(f, TXN_READ_COMMITTED);
+    race_move(&r);
+    commit(f, r.mover);
+    OK(f, txn_rollback_to(&f->cx, r.locker, &before));
+    txn_statement_end(r.locker);
+
+    Txn *dropper = begin(f, TXN_READ_COMMITTED);
+    OK(f, txn_drop_object(&f->cx, dropper, f->table_ref));
+    txn_table_close(f->table);
+    f->table = NULL;
+    commit(f, dropper);
+    assert_int_equal(version_tables_after_purge(f), 0);
+    commit(f, r.locker);
+}
+
 /* One transaction takes over a row or a key from another, which has been preempted between its commit and the publication of that. */
 typedef struct Handover {
     void (*hold)(Fixture *f, Txn *t, Tid tid);
@@ -626,6 +652,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(long_values_come_and_go, setup, teardown),
         cmocka_unit_test_setup_teardown(forgotten_keys_leave_no_entries, setup, teardown),
         cmocka_unit_test_setup_teardown(a_lock_follows_a_row_that_is_moving, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_table_goes_with_a_carried_lock_that_was_rolled_back, setup, teardown),
         cmocka_unit_test(who_acts_on_a_commit_sees_it_afterwards),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
