@@ -36,7 +36,8 @@ done_ms() {
 while [ "$(done_ms)" -lt $((seconds * 1000)) ]; do
     left=$((seconds - $(done_ms) / 1000))
     slice=$((left < 60 ? left + 1 : 60))
-    RDB_TXN_BUILD=$build RDB_TXN_SECONDS=$slice RDB_TXN_LOG=$log $fixed "$dir/tests/crash/crash_txn_cuts" || {
+    TSAN_OPTIONS=halt_on_error=1 UBSAN_OPTIONS=halt_on_error=1 \
+        RDB_TXN_BUILD=$build RDB_TXN_SECONDS=$slice RDB_TXN_LOG=$log $fixed "$dir/tests/crash/crash_txn_cuts" || {
         echo "soak: failed; the seed is in the last line of $log; add it to tests/crash/txn_seeds.txt" >&2
         exit 1
     }

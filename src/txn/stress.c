@@ -534,12 +534,6 @@ void stress_close(Stress *s, bool checkpoint)
     Ctx cx;
     err_clear(&err);
     ctx_init(&cx, &err, s->budget, NULL);
-    for (unsigned i = 0; i < STRESS_TABLES_MAX; i++) {
-        table_unref(s->tables[i]);
-        s->tables[i] = NULL;
-    }
-    table_unref(s->catalog);
-    s->catalog = NULL;
     if (s->ts != NULL) {
         atomic_fetch_add_explicit(&s->spilled, atomic_load_explicit(&s->ts->undo.spilled, memory_order_relaxed),
                                   memory_order_relaxed);

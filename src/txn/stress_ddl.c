@@ -152,9 +152,20 @@ static Status hook_keys(void *arg, Ctx *cx, const TxnPurgeRow *row, TxnPurgeEntr
     return st;
 }
 
+static void hook_closing(void *arg)
+{
+    Stress *s = arg;
+    for (unsigned i = 0; i < STRESS_TABLES_MAX; i++) {
+        table_unref(s->tables[i]);
+        s->tables[i] = NULL;
+    }
+    table_unref(s->catalog);
+    s->catalog = NULL;
+}
+
 void stress_hooks(Stress *s, TxnHooks *out)
 {
-    *out = (TxnHooks){.arg = s, .shape = hook_shape, .purge_keys = hook_keys};
+    *out = (TxnHooks){.arg = s, .shape = hook_shape, .purge_keys = hook_keys, .closing = hook_closing};
 }
 
 /* ---- catalog rows ---- */
