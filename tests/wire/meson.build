@@ -12,6 +12,7 @@ test('wire/test_notify', python, args: [files('test_notify.py'), rustdb_program]
 test('wire/test_tls', python, args: [files('test_tls.py'), rustdb_program], suite: 'wire', protocol: 'tap', timeout: 300)
 test('wire/test_transcripts', python, args: [files('test_transcripts.py'), rustdb_program], suite: 'wire', protocol: 'tap', timeout: 300)
 test('wire/test_storm', python, args: [files('test_storm.py'), rustdb_program], suite: 'wire', protocol: 'tap', timeout: 300)
+test('wire/test_ledger', python, args: [files('test_ledger.py'), rustdb_program], suite: 'wire', protocol: 'tap', timeout: 300)
 if not sanitized # their runtime must be the first library
   failing_disk = shared_module('failing_disk', 'failing_disk.c', name_prefix: '', dependencies: meson.get_compiler('c').find_library('dl'))
   test('wire/test_disk', python, args: [files('test_disk.py'), rustdb_program, failing_disk], suite: 'wire', protocol: 'tap', timeout: 300)
