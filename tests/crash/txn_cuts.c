@@ -162,7 +162,8 @@ static void live(void *arg)
             if (help != NULL) {
                 os_thread_join(help);
             }
-            stress_settings(l->s)->faults = stress_stopped(l->s);
+            /* An I/O error may have stopped the engine unseen by the workers. The next life verifies in any case. */
+            stress_settings(l->s)->faults = stress_stopped(l->s) || (f->kind == FAULT_IO && f->fired);
         }
         st = stress_stopped(l->s) || simdisk_is_cut(l->disk) ? ST_IO_ERROR : stress_verify(l->s);
     }
@@ -424,7 +425,7 @@ static int soak(int64_t seconds)
             perror(path);
             return 1;
         }
-        char form = forms[seed % strlen(forms)];
+        char form = forms[mix64(seed) % strlen(forms)]; /* the forms choose by remainders of the seed too */
         (void)strftime(date, sizeof date, "%Y-%m-%dT%H:%M:%SZ", gmtime(&now));
         const char *build = getenv("RDB_TXN_BUILD");
         fprintf(log, "%s %s %c %llu ", build != NULL ? build : "-", date, form, (unsigned long long)seed);
