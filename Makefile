@@ -102,7 +102,7 @@ anomalies: all deps-test ## which anomalies each isolation level allows, beside 
 clients: all deps-test ## client libraries from Debian and npm against the server
 	tests/clients/run.py $(BUILD)/rustdb --node $(BUILD)/node
 
-bench: all deps-test ## beside PostgreSQL 15 and SQLite, in turns, 40 minutes: bench/REPORT.md; BENCH="--quick" or "--only TEXT" for less
+bench: all deps-test ## beside PostgreSQL 15 and SQLite, in turns, 70 minutes: bench/REPORT.md; BENCH="--quick" or "--only TEXT" for less
 	@tools/install-deps.sh bench
 	$(CONFIGURE) $(BUILD)
 	$(NINJA) -C $(BUILD) bench/embedded bench/tpch_data
