@@ -250,19 +250,27 @@ static Status build_kind(Planner *p, const Rel *r, Exprs *conds, Physical **out)
     return err_set(p->cx->err, ST_INTERNAL, "no plan for operator %d", (int)r->kind);
 }
 
+Status build_take_leakproof(Planner *p, Exprs *conds, Exprs *taken)
+{
+    Exprs rest = {0};
+    for (uint32_t i = 0; i < conds->n; i++) {
+        const Expr *e;
+        TRY(place_aliases(p, conds->v[i], &e)); /* columns may stand for functions, too */
+        bool safe = expr_is_leakproof(e) && !(e->facts & (EXPR_HAS_VOLATILE | EXPR_HAS_SUBLINK));
+        TRY(PUSH(p, safe ? taken : &rest, conds->v[i]));
+    }
+    *conds = rest;
+    return ST_OK;
+}
+
 /*
  * A security_barrier view: a function that may tell its arguments must not see rows that the view leaves out. Other conditions go below, to
  * indexes for example.
  */
 static Status build_barrier(Planner *p, const Rel *r, const Exprs *conds, Physical **out)
 {
-    Exprs below = {0}, above = {0};
-    for (uint32_t i = 0; i < conds->n; i++) {
-        const Expr *e;
-        TRY(place_aliases(p, conds->v[i], &e)); /* columns may stand for functions, too */
-        bool safe = expr_is_leakproof(e) && !(e->facts & (EXPR_HAS_VOLATILE | EXPR_HAS_SUBLINK));
-        TRY(PUSH(p, safe ? &below : &above, conds->v[i]));
-    }
+    Exprs below = {0}, above = *conds;
+    TRY(build_take_leakproof(p, &above, &below));
     TRY(build_rel(p, r->left, below, out));
     return build_filter(p, &above, out);
 }

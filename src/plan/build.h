@@ -27,6 +27,9 @@ STATUS build_partners(Planner *p, Physical *rows, const uint32_t *ranges, uint32
  */
 STATUS build_push_through(Planner *p, const Logical *l, const Expr *const *v, uint32_t n, Exprs *conds, Exprs *below);
 
+/* Moves the conditions that neither fail nor have effects, whatever rows they see, from `conds` to `taken`. */
+STATUS build_take_leakproof(Planner *p, Exprs *conds, Exprs *taken);
+
 /* build_source.c */
 STATUS build_values(Planner *p, const Rel *r, Physical **out);
 STATUS build_functions(Planner *p, const Rel *r, Physical **out);

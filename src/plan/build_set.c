@@ -28,7 +28,7 @@ static Status build_side(Planner *p, const Rel *r, const Rel *from, const Logica
     return build_columns(p, &columns, &r->l->columns, out);
 }
 
-Status build_set_operation(Planner *p, const Rel *r, Exprs *conds, Physical **out)
+static Status build_both_sides(Planner *p, const Rel *r, Exprs *conds, Physical **out)
 {
     const Logical *l = r->l;
     LogicalSetKind kind = l->u.set_operation.kind;
@@ -47,6 +47,25 @@ Status build_set_operation(Planner *p, const Rel *r, Exprs *conds, Physical **ou
         cost_node(p, *out);
         TRY(build_node(p, PHYSICAL_DISTINCT, *out, NULL, out));
         return build_all_columns(p, &l->columns, &(*out)->u.distinct.keys);
+    }
+    return ST_OK;
+}
+
+/*
+ * The rows that EXCEPT removes must not be shown to a condition that may fail, or that tells equal values apart: x::text = '1.0' would take
+ * 1.00 from the right side, and so let 1.0 of the left one through. Leakproof functions do neither.
+ */
+Status build_set_operation(Planner *p, const Rel *r, Exprs *conds, Physical **out)
+{
+    LogicalSetKind kind = r->l->u.set_operation.kind;
+    if (kind != LOGICAL_EXCEPT && kind != LOGICAL_EXCEPT_ALL) {
+        return build_both_sides(p, r, conds, out);
+    }
+    Exprs leakproof = {0};
+    TRY(build_take_leakproof(p, conds, &leakproof));
+    TRY(build_both_sides(p, r, &leakproof, out));
+    for (uint32_t i = 0; i < leakproof.n; i++) {
+        TRY(PUSH(p, conds, leakproof.v[i]));
     }
     return ST_OK;
 }
