@@ -130,8 +130,8 @@ static bool depends_on_settings(const Expr *e)
 static bool is_ready(const Fold *f, const Expr *e)
 {
     unsigned known = EXPR_HAS_LEAK | (f->facts != NULL ? EXPR_HAS_STABLE : 0);
-    return (e->facts & ~known) == 0 && e->kind != EXPR_ROW && e->kind != EXPR_DOMAIN && e->kind != EXPR_FIELD &&
-           args_constant(e) && (f->facts != NULL || !depends_on_settings(e));
+    return (e->facts & ~known) == 0 && e->kind != EXPR_ROW && e->kind != EXPR_DOMAIN && args_constant(e) &&
+           (f->facts != NULL || !depends_on_settings(e));
 }
 
 static Status evaluate(const Fold *f, const ExprBuilder *b, const Expr *e, const Expr **out)
