@@ -49,6 +49,7 @@ static void put_expr(StrBuf *sb, const Expr *e, int depth)
         [EXPR_STORE] = "store",
         [EXPR_FIELD] = "field",
         [EXPR_SESSION] = "session",
+        [EXPR_ONCE] = "once",
         [EXPR_COLLATE] = "collate",
         [EXPR_SUBLINK] = "sublink",
         [EXPR_DOMAIN] = "domain",

@@ -62,11 +62,11 @@ static Status count(const Counts *c, const Expr *which, bool distinct, const Exp
         agg.nargs = 1;
         TRY(expr_row(e, c->call->args + a->ndirect, NULL, a->norder, -1, &args[n++]));
     }
-    if (which != NULL) {
-        filters[n_filters++] = which;
-    }
     if (a->has_filter) {
         filters[n_filters++] = c->call->args[a->ndirect + a->nargs + a->norder];
+    }
+    if (which != NULL) {
+        filters[n_filters++] = which;
     }
     if (n_filters > 0) {
         agg.has_filter = true;

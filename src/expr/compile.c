@@ -18,6 +18,7 @@ typedef struct Compiler {
     const ExprLayout *layout;
     U64Map columns; /* id -> index in the chunk */
     U64Map numbers; /* hash -> the last step with it */
+    U64Map once;    /* number of an EXPR_ONCE -> its step */
     VEC(Step) steps;
     VEC(uint32_t) older;   /* by step: the one before it with the same hash, or NO_STEP */
     uint32_t case_value;   /* step of the nearest CASE's compared value */
@@ -237,6 +238,17 @@ static const Expr *worker(const Expr *e)
     }
 }
 
+static Status compile_once(Compiler *c, const Expr *e, uint32_t depth, uint32_t *out)
+{
+    uint64_t step;
+    if (u64map_get(&c->once, e->u.number, &step)) {
+        *out = (uint32_t)step;
+        return ST_OK;
+    }
+    TRY(compile(c, e->args[0], depth, out));
+    return u64map_put(&c->once, e->u.number, *out) ? ST_OK : ctx_nomem(c->cx, 2 * sizeof step);
+}
+
 static Status compile(Compiler *c, const Expr *e, uint32_t depth, uint32_t *out)
 {
     if (!os_stack_ok(OS_STACK_RESERVE)) {
@@ -244,6 +256,9 @@ static Status compile(Compiler *c, const Expr *e, uint32_t depth, uint32_t *out)
     }
     TRY(ctx_work(c->cx, WORK_NODE));
     e = worker(e);
+    if (e->kind == EXPR_ONCE) {
+        return compile_once(c, e, depth, out);
+    }
     uint32_t bound = e->kind == EXPR_CASE_VALUE     ? c->case_value
                      : e->kind == EXPR_DOMAIN_VALUE ? c->domain_value
                                                     : NO_STEP;
@@ -318,6 +333,7 @@ static Status compile_all(Ctx *cx, Arena *arena, const Expr *const *exprs, uint3
     c.older.budget = cx->budget;
     u64map_init(&c.columns, cx->budget);
     u64map_init(&c.numbers, cx->budget);
+    u64map_init(&c.once, cx->budget);
     uint32_t *roots = ARENA_ARRAY(arena, uint32_t, n);
     Status st = roots != NULL ? map_columns(&c) : ctx_nomem(cx, n * sizeof *roots);
     st = st == ST_OK && of_elements ? element_step(&c) : st;
@@ -331,6 +347,7 @@ static Status compile_all(Ctx *cx, Arena *arena, const Expr *const *exprs, uint3
     VEC_DONE(&c.older);
     u64map_done(&c.columns);
     u64map_done(&c.numbers);
+    u64map_done(&c.once);
     return st;
 }
 

@@ -859,6 +859,7 @@ static Status put(Deparse *d, const Expr *e, bool show_implicit)
     case EXPR_ROW_COMPARE: return put_row_compare(d, e);
     case EXPR_SUBSCRIPT: return put_subscript(d, e, 1);
     case EXPR_STORE: return put_store(d, e);
+    case EXPR_ONCE: return put(d, e->args[0], true);
     case EXPR_SESSION: return put_session(d, e);
     case EXPR_COLLATE: return put_collate(d, e);
     case EXPR_SUBLINK: return put_sublink(d, e);

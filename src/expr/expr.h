@@ -66,6 +66,7 @@ typedef enum ExprKind {
     EXPR_STORE,   /* op 0 element, 1 slice; u.call; args: array, value, subscripts...: the array with the value there */
     EXPR_FIELD,   /* u.number, from 0; args: row */
     EXPR_SESSION, /* op ExprSessionOp, u.number the precision + 1 or 0; args: the expression that computes it */
+    EXPR_ONCE,    /* u.number; args: value. See expr_once */
     EXPR_COLLATE, /* the type carries the collation; args: value */
     EXPR_SUBLINK, /* op ExprSublinkKind, u.sublink; args: left operands of ANY, ALL, ROW */
     EXPR_AGGREGATE, /* u.aggregate; args: direct..., arguments..., order keys..., filter; also GROUPING() */
@@ -336,6 +337,11 @@ STATUS expr_field(const ExprBuilder *b, const Expr *row, uint32_t field, const V
 /* `body` computes it: now()::date, current_user(), ...; precision -1 = none. */
 STATUS expr_session(const ExprBuilder *b, ExprSessionOp op, int32_t precision, const Expr *body, int32_t location,
                     const Expr **out);
+/*
+ * For a value that several expressions of one program need: all nodes with this `id`, which no column has, are one step, even if `arg` is
+ * volatile. The first to be evaluated must be so for all rows that the others are.
+ */
+STATUS expr_once(const ExprBuilder *b, const Expr *arg, ColumnId id, const Expr **out);
 STATUS expr_collate(const ExprBuilder *b, const Expr *arg, Oid collation, int32_t location, const Expr **out);
 STATUS expr_sublink(const ExprBuilder *b, ExprSublinkKind kind, const ExprSublink *sublink, const Expr *const *left,
                     uint32_t n, const ValueType *type, int32_t location, const Expr **out);

@@ -306,6 +306,11 @@ Status expr_session(const ExprBuilder *b, ExprSessionOp op, int32_t precision, c
     return expr_numbered(b, EXPR_SESSION, op, (uint32_t)(precision + 1), &body->type, &body, 1, location, out);
 }
 
+Status expr_once(const ExprBuilder *b, const Expr *arg, ColumnId id, const Expr **out)
+{
+    return expr_numbered(b, EXPR_ONCE, 0, id, &arg->type, &arg, 1, arg->location, out);
+}
+
 Status expr_collate(const ExprBuilder *b, const Expr *arg, Oid collation, int32_t location, const Expr **out)
 {
     ValueType t = arg->type;

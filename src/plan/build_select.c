@@ -123,6 +123,54 @@ Status build_input_expr(Planner *p, const Expr *e, const ValueType *to, Exprs *i
     return PUSH(p, inputs, e);
 }
 
+static Status compute_once(Planner *p, const Expr **io)
+{
+    ColumnId id;
+    TRY(plan_new_column(p, &id));
+    return expr_once(&p->b, *io, id, io);
+}
+
+/* The call's FILTER, placed; NULL: it has none. As a test, for AND and OR keep no result when they choose rows. */
+static Status place_filter(Planner *p, const Expr *call, const Expr **out)
+{
+    *out = NULL;
+    if (!call->u.aggregate->has_filter) {
+        return ST_OK;
+    }
+    TRY(place_expr(p, call->args[call->nargs - 1], out));
+    TRY(expr_bool_test(&p->b, *out, EXPR_IS_TRUE, out));
+    return compute_once(p, out);
+}
+
+/* An argument is computed only for the rows that `filter` (or NULL) lets through: sum(a / b) FILTER (WHERE b <> 0). */
+static Status place_argument(Planner *p, const Expr *e, const Expr *filter, const Expr **out)
+{
+    TRY(place_expr(p, e, out));
+    if (filter == NULL || (*out)->kind == EXPR_COLUMN || expr_is_const(*out)) {
+        return ST_OK;
+    }
+    const Expr *choice[3] = {filter, *out};
+    TRY(expr_const_null(&p->b, &(*out)->type, &choice[2]));
+    return expr_case(&p->b, false, choice, ARRAY_LEN(choice), e->location, out);
+}
+
+/* A sort key that is also one of the call's arguments is that very value, volatile or not; `placed` has them. */
+static Status place_order_key(Planner *p, const Expr *call, const Expr *key, const Expr *filter, const Expr **placed,
+                              const Expr **out)
+{
+    const ExprAggregate *a = call->u.aggregate;
+    for (uint32_t i = 0; i < a->nargs && (key->facts & (EXPR_HAS_VOLATILE | EXPR_HAS_SUBLINK)); i++) {
+        bool same;
+        TRY(expr_equal(key, call->args[a->ndirect + i], p->cx->err, &same));
+        if (same) {
+            TRY(compute_once(p, &placed[i]));
+            *out = placed[i];
+            return ST_OK;
+        }
+    }
+    return place_argument(p, key, filter, out);
+}
+
 Status build_aggregate_call(Planner *p, const Expr *e, Exprs *inputs, PhysicalAggregateCall *out)
 {
     const ExprAggregate *a = e->u.aggregate;
@@ -137,24 +185,27 @@ Status build_aggregate_call(Planner *p, const Expr *e, Exprs *inputs, PhysicalAg
                                    .distinct = a->distinct,
                                    .n_order = a->norder,
                                    .order_flags = a->order_flags};
+    const Expr *filter, *arg;
+    TRY(place_filter(p, e, &filter));
     for (uint32_t i = 0; i < n; i++) {
-        const Expr *arg;
-        TRY(place_expr(p, i < a->nargs ? args[i] : e->args[i - a->nargs], &arg));
+        TRY(i < a->nargs ? place_argument(p, args[i], filter, &arg) : place_expr(p, e->args[i - a->nargs], &arg));
+        TRY(PUSH(p, inputs, arg));
         types[i] = arg->type;
     }
     TRY(agg_resolve(a->fn, types, n, e->type.oid, p->cx->err, &out->call));
     out->call.result.domain = e->type.domain; /* aggregates know base types only */
-    for (uint32_t i = 0; i < n; i++) {
-        const Expr *arg = i < a->nargs ? args[i] : e->args[i - a->nargs];
-        TRY(build_input_expr(p, arg, i < out->call.nargs ? &out->call.args[i] : NULL, inputs));
+    for (uint32_t i = 0; i < n && i < out->call.nargs; i++) {
+        const Expr **input = &inputs->v[out->first_arg + i];
+        TRY(expr_rep(&p->b, *input, &out->call.args[i], input));
     }
     out->first_order = inputs->n;
     for (uint32_t i = 0; i < a->norder; i++) {
-        TRY(build_input_expr(p, args[a->nargs + i], NULL, inputs));
+        TRY(place_order_key(p, e, args[a->nargs + i], filter, inputs->v + out->first_arg, &arg));
+        TRY(PUSH(p, inputs, arg));
     }
-    if (a->has_filter) {
+    if (filter != NULL) {
         out->filter = (int32_t)inputs->n;
-        TRY(build_input_expr(p, args[a->nargs + a->norder], NULL, inputs));
+        TRY(PUSH(p, inputs, filter));
     }
     return ST_OK;
 }
