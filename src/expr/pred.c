@@ -44,7 +44,8 @@ static bool has_elements(const Expr *array)
 {
     ArrayView v;
     if (!expr_is_const(array)) {
-        return array->kind == EXPR_ARRAY && array->nargs > 0;
+        /* ARRAY[] of arrays is as empty as they are. */
+        return array->kind == EXPR_ARRAY && array->nargs > 0 && type_element(array->args[0]->type.oid) == 0;
     }
     if (array->u.value != NULL) {
         array_view(&array->u.value->str, &v);
