@@ -316,9 +316,8 @@ typedef struct Subscripts {
 STATUS bind_subscripts(Binder *b, Scope *s, const Expr *base, const AstList *path, uint32_t *io_at, Subscripts *out);
 STATUS bind_op_expr(Binder *b, Scope *s, AstOpExpr *e, const Expr **out);
 STATUS bind_sublink(Binder *b, Scope *s, AstSubLink *e, const Expr **out);
-/* A scalar subquery of several columns, as one of them. */
-STATUS bind_sublink_column(Binder *b, Scope *s, const AstSubLink *e, uint32_t column, uint32_t columns,
-                           const Expr **out);
+/* The n columns of a subquery of one row at most. It runs once for all of them, if they are computed together. */
+STATUS bind_sublink_columns(Binder *b, Scope *s, const AstSubLink *e, uint32_t n, ExprVec *out);
 STATUS bind_func_call(Binder *b, Scope *s, AstFuncCall *e, const Expr **out);
 STATUS bind_sets_on_top(Binder *b, const Expr *e); /* a set-returning function in FROM is the whole expression */
 STATUS bind_call(Binder *b, const char *name, const Expr *const *args, uint32_t n, int32_t location, const Expr **out);

@@ -385,18 +385,50 @@ static bool is_row_and_query(const AstOpExpr *e)
            ((const AstSubLink *)e->right)->kind == AST_SUBLINK_EXPR;
 }
 
-Status bind_sublink_column(Binder *b, Scope *s, const AstSubLink *e, uint32_t column, uint32_t columns,
-                           const Expr **out)
+/* The query delivers its columns as one record. */
+static Status as_record(Binder *b, LogicalQuery *q)
+{
+    ExprVec fields = {0};
+    Target record = {.name = "row"};
+    Targets targets = {0};
+    Rows rows = {0};
+    for (uint32_t i = 0; i < q->output.n; i++) {
+        const Expr *field;
+        TRY(expr_column(&b->c.b, q->output.v[i].id, &q->output.v[i].type, -1, &field));
+        TRY(PUSH(b, &fields, field));
+    }
+    TRY(expr_row(&b->c.b, fields.v, NULL, fields.n, -1, &record.expr));
+    TRY(PUSH(b, &targets, record));
+    TRY(bind_project(b, q->root, &targets, &rows));
+    q->root = rows.root;
+    q->output = (LogicalColumns){rows.columns, rows.n};
+    return ST_OK;
+}
+
+Status bind_sublink_columns(Binder *b, Scope *s, const AstSubLink *e, uint32_t n, ExprVec *out)
 {
     LogicalQuery *q;
+    const Expr *record, *field;
+    ColumnId id;
     TRY(sub_query(b, s, e->query, &q));
-    if (q->output.n != columns) {
+    const LogicalColumns columns = q->output;
+    if (columns.n != n) {
         return bind_error(b, e->node.location, ST_SYNTAX_ERROR, "number of columns does not match number of values");
     }
-    q->output = (LogicalColumns){&q->output.v[column], 1};
+    TRY(as_record(b, q));
     ExprSublink link = {.query = q};
     TRY(is_volatile(b, q, &link.is_volatile));
-    return expr_sublink(&b->c.b, EXPR_SUBLINK_SCALAR, &link, NULL, 0, &q->output.v[0].type, e->node.location, out);
+    TRY(expr_sublink(&b->c.b, EXPR_SUBLINK_SCALAR, &link, NULL, 0, &q->output.v[0].type, e->node.location, &record));
+    TRY(bind_new_column(b, NULL, NULL, "row", &id));
+    TRY(expr_once(&b->c.b, record, id, &record));
+    *out = (ExprVec){0};
+    for (uint32_t i = 0; i < n; i++) {
+        /* Records hold numerics in variable form. */
+        const ValueType type = columns.v[i].type.oid == OID_NUMERIC ? value_type_of(OID_NUMERIC) : columns.v[i].type;
+        TRY(expr_field(&b->c.b, record, i, &type, e->node.location, &field));
+        TRY(PUSH(b, out, field));
+    }
+    return ST_OK;
 }
 
 /* Where a definition may have none: what PostgreSQL calls the place; NULL: it may. */

@@ -747,24 +747,29 @@ static Status set_source(Modify *m, AstNode *value, AstNode **out, const Expr **
     return row_field(m, a, out, out_bound);
 }
 
-/* Each column has a subquery of its own: SET (a, b) = (SELECT ...) takes its column of the same one. */
-static Status set_value(Modify *m, AstNode *source, const Expr **out)
+/* The subquery of SET (a, b) = (SELECT ...) is bound for its first column; `io_row` has all of them from then on. */
+static Status set_value(Modify *m, AstNode *source, ExprVec *io_row, const Expr **out)
 {
     Binder *b = m->b;
     if (source->tag != AST_MULTI_ASSIGN) {
         return bind_expr_at(b, m->s, source, PLACE_UPDATE, out);
     }
     const AstMultiAssign *a = (const AstMultiAssign *)source;
-    BindPlace was = m->s->place;
-    m->s->place = PLACE_UPDATE;
-    Status st =
-        bind_sublink_column(b, m->s, (AstSubLink *)a->source, (uint32_t)a->column - 1, (uint32_t)a->columns, out);
-    m->s->place = was;
-    return st;
+    if (a->column == 1) {
+        BindPlace was = m->s->place;
+        m->s->place = PLACE_UPDATE;
+        Status st = bind_sublink_columns(b, m->s, (AstSubLink *)a->source, (uint32_t)a->columns, io_row);
+        m->s->place = was;
+        TRY(st);
+    }
+    ASSERT(io_row->v != NULL && io_row->n == (uint32_t)a->columns);
+    *out = io_row->v[a->column - 1];
+    return ST_OK;
 }
 
 Status modify_set(Modify *m, const AstList *targets)
 {
+    ExprVec row = {0};
     for (uint32_t i = 0; i < targets->count; i++) {
         const AstResTarget *t = AST_CAST(targets->items[i], ResTarget, RES_TARGET);
         AstNode *source;
@@ -773,7 +778,7 @@ Status modify_set(Modify *m, const AstList *targets)
         TRY(set_source(m, t->value, &source, &e));
         bool as_default = source->tag == AST_SET_TO_DEFAULT;
         if (!as_default && e == NULL) {
-            TRY(set_value(m, source, &e));
+            TRY(set_value(m, source, &row, &e));
         }
         TRY(target_column(m, t, &c));
         if (t->path.count > 0) {
