@@ -141,6 +141,11 @@ typedef struct WindowClause {
 
 typedef struct QueryNote QueryNote;
 
+typedef struct SeenSublink {
+    const AstNode *text;
+    const LogicalQuery *query;
+} SeenSublink;
+
 /* One query level. */
 struct Scope {
     Scope *parent;
@@ -155,6 +160,7 @@ struct Scope {
     bool has_set;      /* set-returning functions were bound in the select list */
     ExprVec carried;   /* of such a step: the columns of SEARCH and CYCLE, which go behind its select list */
     BIND_VEC(RecordSet) record_sets;
+    BIND_VEC(SeenSublink) sublinks;             /* of the select list and the clauses that refer to it */
     ExprVec aggregates;                         /* EXPR_AGGREGATE that belong to this level */
     BIND_VEC(const AstWindowDef *) window_defs; /* of the WINDOW clause, then those written after OVER */
     BIND_VEC(WindowClause) windows;             /* the same, bound */

@@ -1,6 +1,7 @@
 /*
  * bind/expr_op.c: operators and what is written like one (transformAExprOp and its kin), row comparisons, sublinks.
  */
+#include "base/work.h"
 #include "bind/query_text.h"
 
 static Status bind_operator_pair(Binder *b, const char *name, const Expr **l, const Expr **r, int32_t location,
@@ -329,10 +330,39 @@ static Status sublink_pair(Binder *b, const char *name, bool ordered, const Expr
                             "row comparison operator must yield type boolean, not type %s", type_text(out->result).s);
 }
 
+/* Where expressions are matched with each other. Names mean the same in all of these. */
+static bool is_matched(BindPlace place)
+{
+    return place == PLACE_SELECT || place == PLACE_GROUP_BY || place == PLACE_HAVING || place == PLACE_ORDER_BY ||
+           place == PLACE_DISTINCT_ON || place == PLACE_WINDOW || place == PLACE_FILTER;
+}
+
+/* `text` is the whole sublink, with what it compares. One that is written again is equal to the first, unless volatile: GROUP BY (SELECT ...). */
+static Status describe_sublink(Binder *b, Scope *s, const AstNode *text, LogicalQuery *q, ExprSublink *out)
+{
+    *out = (ExprSublink){.query = q};
+    TRY(is_volatile(b, q, &out->is_volatile));
+    if (!is_matched(s->place) || out->is_volatile) {
+        return ST_OK;
+    }
+    TRY(ctx_work(b->cx, (size_t)s->sublinks.n * WORK_NODE));
+    for (uint32_t i = 0; i < s->sublinks.n; i++) {
+        AstDiff diff;
+        TRY(ast_compare(s->sublinks.v[i].text, text, b->cx->err, &diff));
+        if (diff.node == AST_NONE) {
+            out->same_as = s->sublinks.v[i].query;
+            return ST_OK;
+        }
+    }
+    const SeenSublink seen = {text, q};
+    return PUSH(b, &s->sublinks, seen);
+}
+
 /* A query whose rows are compared with the left side: ANY, ALL, or the one row of (a, b) = (SELECT ...). */
 static Status test_sublink(Binder *b, Scope *s, ExprSublinkKind kind, const char *name, AstNode *left_side,
-                           LogicalQuery *q, int32_t location, const Expr **out)
+                           LogicalQuery *q, const AstNode *text, const Expr **out)
 {
+    const int32_t location = text->location;
     const Expr *test;
     ExprRowOp order;
     TRY(bind_expr(b, s, left_side, &test));
@@ -365,8 +395,9 @@ static Status test_sublink(Binder *b, Scope *s, ExprSublinkKind kind, const char
     TRY(bind_rows_as(b, &rows, types, "ANY"));
     q->root = rows.root;
     q->output = (LogicalColumns){rows.columns, rows.n};
-    ExprSublink link = {.query = q, .opers = opers};
-    TRY(is_volatile(b, q, &link.is_volatile));
+    ExprSublink link;
+    TRY(describe_sublink(b, s, text, q, &link));
+    link.opers = opers;
     ValueType boolean = value_type_of(OID_BOOL);
     return expr_sublink(&b->c.b, kind, &link, left, n, &boolean, location, out);
 }
@@ -376,7 +407,7 @@ static Status row_sublink(Binder *b, Scope *s, const AstOpExpr *e, const char *n
 {
     LogicalQuery *q;
     TRY(sub_query(b, s, ((AstSubLink *)e->right)->query, &q));
-    return test_sublink(b, s, EXPR_SUBLINK_ROW, name, e->left, q, e->node.location, out);
+    return test_sublink(b, s, EXPR_SUBLINK_ROW, name, e->left, q, &e->node, out);
 }
 
 static bool is_row_and_query(const AstOpExpr *e)
@@ -454,17 +485,17 @@ Status bind_sublink(Binder *b, Scope *s, AstSubLink *e, const Expr **out)
         return bind_error(b, e->node.location, ST_FEATURE_NOT_SUPPORTED, "cannot use subquery in %s", without);
     }
     TRY(sub_query(b, s, e->query, &q));
-    ExprSublink link = {.query = q};
-    TRY(is_volatile(b, q, &link.is_volatile));
+    if (e->kind == AST_SUBLINK_ANY || e->kind == AST_SUBLINK_ALL) {
+        return test_sublink(b, s, e->kind == AST_SUBLINK_ALL ? EXPR_SUBLINK_ALL : EXPR_SUBLINK_ANY,
+                            e->op_name.count > 0 ? e->op_name.items[e->op_name.count - 1].p : "=", e->test, q, &e->node,
+                            out);
+    }
+    ExprSublink link;
+    TRY(describe_sublink(b, s, &e->node, q, &link));
     ValueType type = value_type_of(OID_BOOL);
     switch (e->kind) {
     case AST_SUBLINK_EXISTS:
         return expr_sublink(&b->c.b, EXPR_SUBLINK_EXISTS, &link, NULL, 0, &type, e->node.location, out);
-    case AST_SUBLINK_ANY:
-    case AST_SUBLINK_ALL:
-        return test_sublink(b, s, e->kind == AST_SUBLINK_ALL ? EXPR_SUBLINK_ALL : EXPR_SUBLINK_ANY,
-                            e->op_name.count > 0 ? e->op_name.items[e->op_name.count - 1].p : "=", e->test, q,
-                            e->node.location, out);
     case AST_SUBLINK_EXPR:
     case AST_SUBLINK_ARRAY: break;
     default: return bind_unsupported(b, e->node.location, "this kind of subquery");

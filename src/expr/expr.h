@@ -169,10 +169,16 @@ typedef struct ExprAggregate {
 } ExprAggregate;
 
 typedef struct ExprSublink {
-    const void *query;           /* the binder's; compared by address */
+    const void *query;   /* the binder's */
+    const void *same_as; /* an earlier query that means the same, or NULL: for equality it stands for this one */
     const OperRow *const *opers; /* of ANY and ALL, one for each of args */
     bool is_volatile;            /* the query calls volatile functions, or locks or changes rows */
 } ExprSublink;
+
+static inline const void *expr_sublink_identity(const ExprSublink *link)
+{
+    return link->same_as != NULL ? link->same_as : link->query;
+}
 
 /* What a domain demands, its base domains' demands included. */
 typedef struct ExprDomain {

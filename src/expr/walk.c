@@ -135,7 +135,8 @@ static bool same_payload(const Expr *a, const Expr *b)
     case EXPR_AGGREGATE:
     case EXPR_WINDOW: return same_aggregate(a->u.aggregate, b->u.aggregate);
     case EXPR_ROW: return same_names(a, b);
-    case EXPR_SUBLINK: return a->op == b->op && a->u.sublink->query == b->u.sublink->query;
+    case EXPR_SUBLINK:
+        return a->op == b->op && expr_sublink_identity(a->u.sublink) == expr_sublink_identity(b->u.sublink);
     default: return a->op == b->op;
     }
 }
