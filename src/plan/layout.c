@@ -314,29 +314,56 @@ static Status fold(const Planner *p, const Expr **io)
     return (*io)->nargs > 0 ? expr_fold(&p->b, NULL, *io, io) : ST_OK;
 }
 
-/* Columns that nobody names are not computed, unless that may have effects. */
-static Status prune_project(Planner *p, Physical *n)
+/* Keeps the columns that `used` marks; of a project, their expressions too. */
+static Status keep_marked(Planner *p, Physical *n, const bool *used)
 {
     const Expr **exprs = ARENA_ARRAY(p->b.arena, const Expr *, n->n_columns);
     ColumnId *ids = ARENA_ARRAY(p->b.arena, ColumnId, n->n_columns);
     ValueType *types = ARENA_ARRAY(p->b.arena, ValueType, n->n_columns);
+    const bool is_project = n->kind == PHYSICAL_PROJECT;
     uint32_t count = 0;
     if (exprs == NULL || ids == NULL || types == NULL) {
         return plan_nomem(p);
     }
     for (uint32_t i = 0; i < n->n_columns; i++) {
-        if (plan_column(p, n->ids[i])->uses > 0 || (n->u.project.exprs[i]->facts & EXPR_HAS_VOLATILE)) {
-            exprs[count] = n->u.project.exprs[i];
-            TRY(fold(p, &exprs[count]));
+        if (used[i]) {
+            exprs[count] = is_project ? n->u.project.exprs[i] : NULL;
+            TRY(is_project ? fold(p, &exprs[count]) : ST_OK);
             ids[count] = n->ids[i];
             types[count++] = n->types[i];
         }
     }
-    n->u.project = (PhysicalExprs){.exprs = exprs, .n = count};
+    if (is_project) {
+        n->u.project = (PhysicalExprs){.exprs = exprs, .n = count};
+    }
     n->ids = ids;
     n->types = types;
     n->n_columns = count;
     return ST_OK;
+}
+
+/* For each column of the node: is it named above? */
+static Status mark_used(Planner *p, const Physical *n, bool **out_used)
+{
+    *out_used = ARENA_ARRAY(p->b.arena, bool, n->n_columns);
+    if (*out_used == NULL) {
+        return plan_nomem(p);
+    }
+    for (uint32_t i = 0; i < n->n_columns; i++) {
+        (*out_used)[i] = plan_column(p, n->ids[i])->uses > 0;
+    }
+    return ST_OK;
+}
+
+/* Columns that nobody names are not computed, unless that may have effects. */
+static Status prune_project(Planner *p, Physical *n)
+{
+    bool *used;
+    TRY(mark_used(p, n, &used));
+    for (uint32_t i = 0; i < n->n_columns; i++) {
+        used[i] |= (n->u.project.exprs[i]->facts & EXPR_HAS_VOLATILE) != 0;
+    }
+    return keep_marked(p, n, used);
 }
 
 /* Are the project's columns the first ones of its input (and all, where positions are exact)? */
@@ -446,6 +473,18 @@ static Status lay_sides(Planner *p, Physical *n)
     return layout(p, &n->right, (Wanted){.positions = EXACT});
 }
 
+/* Its sides are projects that only arrange columns (build_columns): what has effects is computed below them. */
+static Status lay_append(Planner *p, Physical *n)
+{
+    bool *used;
+    ASSERT(n->left->kind == PHYSICAL_PROJECT && n->right->kind == PHYSICAL_PROJECT);
+    TRY(mark_used(p, n, &used));
+    TRY(keep_marked(p, n->left, used));
+    TRY(keep_marked(p, n->right, used));
+    TRY(keep_marked(p, n, used));
+    return lay_sides(p, n);
+}
+
 static Status lay_conflict(Planner *p, const PhysicalModify *m, const ExprLayout *row)
 {
     PhysicalConflict *c = (PhysicalConflict *)(uintptr_t)m->conflict;
@@ -543,8 +582,60 @@ static Status lay_merge_into(Planner *p, Physical *n)
     return compile(p, &m->on, &from);
 }
 
+/* The inputs of a call that is dropped, [first, end) and its filter, become NULLs: the others keep their numbers. */
+static Status drop_inputs(Planner *p, const PhysicalExprs *inputs, uint32_t first, uint32_t end, int32_t filter)
+{
+    const Expr **v = (const Expr **)(uintptr_t)inputs->exprs;
+    for (uint32_t i = first; i < end; i++) {
+        TRY(expr_const_null(&p->b, &v[i]->type, &v[i]));
+    }
+    return filter >= 0 ? expr_const_null(&p->b, &v[filter]->type, &v[filter]) : ST_OK;
+}
+
+/* Calls that nobody names are not computed, unless that may have effects. */
+static Status prune_aggregate(Planner *p, Physical *n)
+{
+    PhysicalAggregate *a = &n->u.aggregate;
+    PhysicalAggregateCall *calls = (PhysicalAggregateCall *)(uintptr_t)a->calls;
+    uint32_t count = 0;
+    bool *used;
+    TRY(mark_used(p, n, &used));
+    for (uint32_t i = 0; i < n->n_columns; i++) {
+        const PhysicalAggregateCall *c = i >= a->n_keys && i < a->n_keys + a->n_calls ? &calls[i - a->n_keys] : NULL;
+        used[i] |= c == NULL || (c->expr->facts & EXPR_HAS_VOLATILE);
+        if (!used[i]) {
+            TRY(drop_inputs(p, &a->inputs, c->first_arg, c->first_order + c->n_order, c->filter));
+        } else if (c != NULL) {
+            calls[count++] = *c;
+        }
+    }
+    a->n_calls = count;
+    return keep_marked(p, n, used);
+}
+
+static Status prune_window(Planner *p, Physical *n)
+{
+    PhysicalWindow *w = &n->u.window;
+    PhysicalWindowCall *calls = (PhysicalWindowCall *)(uintptr_t)w->calls;
+    uint32_t count = 0;
+    bool *used;
+    TRY(mark_used(p, n, &used));
+    for (uint32_t i = 0; i < w->n_calls; i++) {
+        const PhysicalWindowCall *c = &calls[i];
+        used[i] |= (c->expr->facts & EXPR_HAS_VOLATILE) != 0;
+        if (used[i]) {
+            calls[count++] = *c;
+        } else {
+            TRY(drop_inputs(p, &w->inputs, c->first_arg, c->first_arg + c->n_args, c->filter));
+        }
+    }
+    w->n_calls = count;
+    return keep_marked(p, n, used);
+}
+
 static Status lay_aggregate(Planner *p, Physical *n)
 {
+    TRY(prune_aggregate(p, n));
     TRY(use_exprs(p, &n->u.aggregate.inputs));
     TRY(layout(p, &n->left, (Wanted){0}));
     ExprLayout from = layout_of(n->left);
@@ -555,6 +646,7 @@ static Status lay_aggregate(Planner *p, Physical *n)
 static Status lay_window(Planner *p, Physical *n, Wanted w, uint32_t mark)
 {
     PhysicalWindow *window = &n->u.window;
+    TRY(prune_window(p, n));
     ExprLayout calls = layout_of(n);
     ExprLayout both;
     uint32_t *from;
@@ -593,7 +685,7 @@ static Status lay_kind(Planner *p, Physical **io, Wanted w, uint32_t mark)
     case PHYSICAL_DISTINCT: return lay_passing(p, n, &n->u.distinct.keys, w);
     case PHYSICAL_SORT: return lay_sort(p, n, w);
     case PHYSICAL_LIMIT: return lay_limit(p, n, w);
-    case PHYSICAL_APPEND:
+    case PHYSICAL_APPEND: return lay_append(p, n);
     case PHYSICAL_SET_OPERATION:
     case PHYSICAL_RECURSIVE: return lay_sides(p, n);
     case PHYSICAL_LOCK_ROWS: return lay_lock(p, n, w);
