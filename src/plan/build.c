@@ -275,34 +275,46 @@ static Status build_barrier(Planner *p, const Rel *r, const Exprs *conds, Physic
     return build_filter(p, &above, out);
 }
 
+typedef struct Names {
+    const Rel *r;
+    bool any, own; /* columns; those of r */
+} Names;
+
 static void note_column(void *arg, const Column *c)
 {
-    (void)c;
-    *(bool *)arg = true;
+    Names *names = arg;
+    names->any = true;
+    names->own |= c->place == 0 || rel_has(names->r, c->place);
 }
 
-/* A subquery that settles the matter for all rows at once, such as EXISTS without a column from outside. */
-static Status is_for_all(const Planner *p, const Expr *e, bool *out)
+/*
+ * Does the condition settle the matter for all rows of the filter `r` at once: one on parameters or columns of an outer query, or a subquery
+ * such as EXISTS without a column from outside? A scan sees to constants itself.
+ */
+static Status is_for_all(const Planner *p, const Rel *r, const Expr *e, bool *out)
 {
     const Expr *link = e->kind == EXPR_NOT ? e->args[0] : e;
-    bool names = false;
+    Names names = {.r = r};
     bool exists = link->kind == EXPR_SUBLINK && link->op == EXPR_SUBLINK_EXISTS; /* answered once, whatever it does */
     TRY(rel_columns(p, e, note_column, &names));
-    *out = !names && (e->facts & EXPR_HAS_SUBLINK) && (exists || !(e->facts & EXPR_HAS_VOLATILE));
+    bool varies = (e->facts & EXPR_HAS_SUBLINK ? names.any : names.own) || (!exists && (e->facts & EXPR_HAS_VOLATILE));
+    *out = !varies && !(expr_is_const(e) && r->left->kind == LOGICAL_SCAN);
     return ST_OK;
 }
 
 /* Conditions for all rows stand above what they let through. */
-static Status build_gate(Planner *p, const Exprs *conds, Physical **io)
+static Status build_gate(Planner *p, Exprs *conds, Physical **io)
 {
     if (conds->n == 0) {
         return ST_OK;
     }
-    TRY(build_filter(p, conds, io));
-    ASSERT((*io)->kind == PHYSICAL_FILTER);
+    for (uint32_t i = 0; i < conds->n; i++) {
+        TRY(place_expr(p, conds->v[i], &conds->v[i]));
+    }
+    TRY(build_node(p, PHYSICAL_FILTER, *io, NULL, io));
     (*io)->u.filter.once = true;
     (*io)->cost = (*io)->left->cost;
-    return ST_OK;
+    return build_condition(p, conds, &(*io)->u.filter.condition);
 }
 
 static Status build_filtered(Planner *p, const Rel *r, Exprs conds, Physical **out)
@@ -310,7 +322,7 @@ static Status build_filtered(Planner *p, const Rel *r, Exprs conds, Physical **o
     Exprs for_all = {0};
     for (uint32_t i = 0; i < r->conds.n; i++) {
         bool gates;
-        TRY(is_for_all(p, r->conds.v[i], &gates));
+        TRY(is_for_all(p, r, r->conds.v[i], &gates));
         TRY(PUSH(p, gates ? &for_all : &conds, r->conds.v[i]));
     }
     TRY(build_rel(p, r->left, conds, out)); /* the order, too, is for what is below */
