@@ -125,11 +125,25 @@ static Status collect_outer(Group *g, const Rel *r, LogicalJoinKind kind, bool l
     return ST_OK;
 }
 
+static bool any_volatile(const Exprs *conds)
+{
+    unsigned facts = 0;
+    for (uint32_t i = 0; i < conds->n; i++) {
+        facts |= conds->v[i]->facts;
+    }
+    return (facts & EXPR_HAS_VOLATILE) != 0;
+}
+
 /* `waiting` leaves at least will follow. */
 static Status collect(Group *g, const Rel *r, bool lateral, uint32_t waiting)
 {
     Planner *p = g->p;
     TRY(plan_deeper(p));
+    /* A volatile condition is for the rows of its own join, not for those of the whole group. */
+    if (g->n + waiting > 0 && any_volatile(&r->conds)) {
+        add_leaf_of(g, r, lateral);
+        return ST_OK;
+    }
     if (r->kind == LOGICAL_FILTER && r->left->kind == LOGICAL_JOIN) {
         TRY(add_conds(p, &r->conds, &g->conds));
         return collect(g, r->left, lateral, waiting);
@@ -153,11 +167,16 @@ static Status collect(Group *g, const Rel *r, bool lateral, uint32_t waiting)
 
 /* ---- conditions to the leaves they concern ---- */
 
+bool join_may_be_key(const Expr *e)
+{
+    const bool not_distinct = e->kind == EXPR_DISTINCT && e->op == 1;
+    return (join_is_equality(e) || not_distinct) && !(e->facts & EXPR_HAS_VOLATILE);
+}
+
 static Status add_edge(Group *g, const Expr *e, uint64_t leaves, uint32_t owner)
 {
     Edge edge = {.cond = e, .leaves = leaves, .owner = owner, .selectivity = -1};
-    const bool not_distinct = e->kind == EXPR_DISTINCT && e->op == 1;
-    if (join_is_equality(e) || not_distinct) {
+    if (join_may_be_key(e)) {
         Oid type = place_common_type(e->args[0]->type.oid, e->args[1]->type.oid);
         TRY(join_leaves_of(g, e->args[0], &edge.sides[0]));
         TRY(join_leaves_of(g, e->args[1], &edge.sides[1]));

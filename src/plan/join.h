@@ -144,6 +144,7 @@ static inline bool join_is_above(const Edge *e, bool outer)
 
 /* `=` of a type whose values can be hashed. */
 bool join_is_equality(const Expr *e);
+bool join_may_be_key(const Expr *e); /* its operands can be computed apart, and hashed or sorted */
 /* Conditions that the written ones imply: a = 1 and a = b give b = 1; a = b and b = c give a = c. */
 STATUS join_imply(Group *g);
 

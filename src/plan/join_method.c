@@ -42,9 +42,8 @@ Status join_keys(Group *g, const Exprs *conds, uint64_t left, uint64_t right, Jo
         const Expr *e = conds->v[i];
         const Expr *placed;
         bool ok = false;
-        bool not_distinct = e->kind == EXPR_DISTINCT && e->op == 1;
         TRY(place_expr(p, e, &placed));
-        if ((join_is_equality(e) || not_distinct) && placed->kind == e->kind && !(e->facts & EXPR_HAS_VOLATILE)) {
+        if (join_may_be_key(e) && placed->kind == e->kind) {
             uint64_t a;
             uint64_t b;
             TRY(join_leaves_of(g, e->args[0], &a));
