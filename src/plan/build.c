@@ -71,6 +71,37 @@ Status build_first(Planner *p, int64_t rows, Physical **io)
     return ST_OK;
 }
 
+Status plan_append(Planner *p, Exprs *to, const Exprs *more)
+{
+    for (uint32_t i = 0; i < more->n; i++) {
+        TRY(PUSH(p, to, more->v[i]));
+    }
+    return ST_OK;
+}
+
+/*
+ * When a condition is tested; within a turn the order stays. So a guard comes before what it guards if it is written first, and also if it is
+ * a simple one, which PostgreSQL's order by cost puts first.
+ */
+typedef enum Turn { TURN_SIMPLE, TURN_COMPUTED, TURN_SUBPLAN, TURN_COUNT } Turn;
+
+static bool is_plain_operand(const Expr *e)
+{
+    while (e->kind == EXPR_CALL && (e->u.call->relabel || e->op == EXPR_FORM_REP)) {
+        e = e->args[0];
+    }
+    return e->kind == EXPR_COLUMN || expr_is_row_free(e);
+}
+
+static Turn turn_of(const Expr *e)
+{
+    if (e->facts & (EXPR_HAS_SUBLINK | EXPR_HAS_VOLATILE)) {
+        return e->facts & EXPR_HAS_SUBLINK ? TURN_SUBPLAN : TURN_COMPUTED;
+    }
+    bool compares = e->nargs == 2 && is_plain_operand(e->args[0]) && is_plain_operand(e->args[1]);
+    return compares || expr_is_leakproof(e) ? TURN_SIMPLE : TURN_COMPUTED;
+}
+
 Status build_condition(Planner *p, const Exprs *conds, PhysicalExprs *out)
 {
     const Expr **one = ARENA_ARRAY(p->b.arena, const Expr *, 1);
@@ -83,9 +114,9 @@ Status build_condition(Planner *p, const Exprs *conds, PhysicalExprs *out)
         *out = (PhysicalExprs){0};
         return ST_OK;
     }
-    for (unsigned subplans = 0; subplans < 2; subplans++) { /* they run for the rows that the others leave */
+    for (Turn turn = TURN_SIMPLE; turn < TURN_COUNT; turn++) {
         for (uint32_t i = 0; i < conds->n; i++) {
-            if (((conds->v[i]->facts & EXPR_HAS_SUBLINK) != 0) == subplans) {
+            if (turn_of(conds->v[i]) == turn) {
                 ordered[n++] = conds->v[i];
             }
         }
@@ -317,14 +348,16 @@ static Status build_gate(Planner *p, Exprs *conds, Physical **io)
     return build_condition(p, conds, &(*io)->u.filter.condition);
 }
 
-static Status build_filtered(Planner *p, const Rel *r, Exprs conds, Physical **out)
+/* Its own conditions come before those from `above`, which may rely on them. */
+static Status build_filtered(Planner *p, const Rel *r, const Exprs *above, Physical **out)
 {
-    Exprs for_all = {0};
+    Exprs for_all = {0}, conds = {0};
     for (uint32_t i = 0; i < r->conds.n; i++) {
         bool gates;
         TRY(is_for_all(p, r, r->conds.v[i], &gates));
         TRY(PUSH(p, gates ? &for_all : &conds, r->conds.v[i]));
     }
+    TRY(plan_append(p, &conds, above));
     TRY(build_rel(p, r->left, conds, out)); /* the order, too, is for what is below */
     return build_gate(p, &for_all, out);
 }
@@ -334,7 +367,7 @@ Status build_rel(Planner *p, const Rel *r, Exprs conds, Physical **out)
     PlanOrder *order = p->order;
     TRY(plan_deeper(p));
     if (r->kind == LOGICAL_FILTER) {
-        return build_filtered(p, r, conds, out);
+        return build_filtered(p, r, &conds, out);
     }
     if (r->kind == LOGICAL_LIMIT && r->l->u.limit.barrier) {
         return build_barrier(p, r, &conds, out);

@@ -64,10 +64,7 @@ Status build_set_operation(Planner *p, const Rel *r, Exprs *conds, Physical **ou
     Exprs leakproof = {0};
     TRY(build_take_leakproof(p, conds, &leakproof));
     TRY(build_both_sides(p, r, &leakproof, out));
-    for (uint32_t i = 0; i < leakproof.n; i++) {
-        TRY(PUSH(p, conds, leakproof.v[i]));
-    }
-    return ST_OK;
+    return plan_append(p, conds, &leakproof);
 }
 
 Status build_recursive(Planner *p, const Rel *r, Physical **out)

@@ -94,6 +94,19 @@ static Status add_conds(Planner *p, const Exprs *from, Exprs *to)
     return ST_OK;
 }
 
+/* Those from further down come first: they may be what keeps the others from failing. */
+static Status add_inner_conds(Group *g, const Exprs *from)
+{
+    Exprs all = {0};
+    if (from->n == 0) {
+        return ST_OK;
+    }
+    TRY(add_conds(g->p, from, &all));
+    TRY(plan_append(g->p, &all, &g->conds));
+    g->conds = all;
+    return ST_OK;
+}
+
 static void add_leaf_of(Group *g, const Rel *r, bool lateral)
 {
     g->v[g->n++] = (Leaf){.rel = r, .lateral = lateral};
@@ -145,7 +158,7 @@ static Status collect(Group *g, const Rel *r, bool lateral, uint32_t waiting)
         return ST_OK;
     }
     if (r->kind == LOGICAL_FILTER && r->left->kind == LOGICAL_JOIN) {
-        TRY(add_conds(p, &r->conds, &g->conds));
+        TRY(add_inner_conds(g, &r->conds));
         return collect(g, r->left, lateral, waiting);
     }
     if (r->kind != LOGICAL_JOIN || g->n + waiting + 2 > LEAVES_MAX) {
@@ -154,7 +167,7 @@ static Status collect(Group *g, const Rel *r, bool lateral, uint32_t waiting)
     }
     LogicalJoinKind kind = reduced(p, r, &g->conds);
     if (kind == LOGICAL_INNER) {
-        TRY(add_conds(p, &r->conds, &g->conds));
+        TRY(add_inner_conds(g, &r->conds));
         TRY(collect(g, r->left, lateral, waiting + 1));
         return collect(g, r->right, lateral || r->lateral, waiting);
     }

@@ -4,6 +4,7 @@
  */
 #include <math.h>
 
+#include "plan/build.h"
 #include "plan/join.h"
 
 /* ---- what a join decides ---- */
@@ -118,16 +119,17 @@ static Status index_loop(Planner *p, LogicalJoinKind kind, Physical *left, const
                          Physical **out)
 {
     Outer o;
-    Exprs all = {0};
+    Rel filter = {
+        .kind = LOGICAL_FILTER, .left = (Rel *)(uintptr_t)leaf->rel, .first = leaf->rel->first, .end = leaf->rel->end};
     Exprs none = {0};
     Physical *right;
-    for (uint32_t i = 0; i < leaf->conds.n + conds->n; i++) {
-        TRY(PUSH(p, &all, i < leaf->conds.n ? leaf->conds.v[i] : conds->v[i - leaf->conds.n]));
-    }
+    TRY(plan_append(p, &filter.conds, &leaf->conds));
+    Exprs rest = *conds; /* those that may fail wait for a partner; the others may spare the look-up */
+    TRY(build_take_leakproof(p, &rest, &filter.conds));
     double loops = p->loops;
     p->loops = loops * left->cost.rows;
     place_begin(p, &o, leaf->rel->first, leaf->rel->end, false);
-    Status st = build_rel(p, leaf->rel, all, &right);
+    Status st = build_rel(p, &filter, rest, &right);
     place_end(p, &o);
     p->loops = loops;
     TRY(st);

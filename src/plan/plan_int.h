@@ -219,6 +219,7 @@ STATUS build_query(Planner *p, const LogicalQuery *q, Outer *outer, const Logica
 STATUS build_node(Planner *p, PhysicalKind kind, Physical *left, Physical *right, Physical **out);
 /* Rows of `in` that satisfy all; *io itself when there are none. */
 STATUS build_filter(Planner *p, const Exprs *conds, Physical **io);
+STATUS plan_append(Planner *p, Exprs *to, const Exprs *more);
 /* AND of the conditions, which are placed already. */
 STATUS build_condition(Planner *p, const Exprs *conds, PhysicalExprs *out);
 STATUS build_first(Planner *p, int64_t rows, Physical **io); /* the first ones */

@@ -474,7 +474,7 @@ static bool is_changed(const Logical *l)
     return false;
 }
 
-/* Conditions on constants only are tested on the page as far as that goes. */
+/* Conditions on constants only are tested on the page as far as that goes. The rest keep their order. */
 static Status make_page(Planner *p, const Rel *r, Exprs *io_rest, PhysicalScan *out)
 {
     const unsigned never = EXPR_HAS_PARAM | EXPR_HAS_EXEC_PARAM | EXPR_HAS_VOLATILE | EXPR_HAS_SUBLINK;
@@ -482,27 +482,23 @@ static Status make_page(Planner *p, const Rel *r, Exprs *io_rest, PhysicalScan *
     ExprHeapColumns columns = {heap_column, &h};
     Exprs page = {0};
     Exprs rest = {0};
-    HeapPredicate *preds = NULL;
-    const Expr *residual = NULL;
-    PhysicalExprs whole;
+    PLAN_VEC(HeapPredicate) all = {0};
     for (uint32_t i = 0; i < io_rest->n; i++) {
-        const Expr *e = io_rest->v[i];
-        TRY((e->facts & never) ? PUSH(p, &rest, e) : PUSH(p, &page, e));
+        const Expr *e = io_rest->v[i], *residual = e;
+        HeapPredicate *preds = NULL;
+        uint32_t n = 0;
+        TRY(e->facts & never ? ST_OK : expr_heap_predicates(&p->b, e, &columns, &preds, &n, &residual));
+        for (uint32_t k = 0; k < n; k++) {
+            TRY(PUSH(p, &all, preds[k]));
+        }
+        TRY(n > 0 ? PUSH(p, &page, e) : ST_OK);
+        TRY(residual != NULL ? PUSH(p, &rest, residual) : ST_OK);
     }
-    if (page.n == 0) {
-        return ST_OK;
-    }
-    TRY(build_condition(p, &page, &whole));
-    TRY(expr_heap_predicates(&p->b, whole.exprs[0], &columns, &preds, &out->n_page, &residual));
-    out->page = preds;
-    if (out->n_page > 0) { /* for overflow values, and versions that are not on the page any more */
-        out->recheck = whole;
-    }
-    if (residual != NULL) {
-        TRY(PUSH(p, &rest, residual));
-    }
+    out->page = all.v;
+    out->n_page = all.n;
     *io_rest = rest;
-    return ST_OK;
+    /* For overflow values, and versions that are not on the page any more. */
+    return build_condition(p, &page, &out->recheck);
 }
 
 static Status left_over(Planner *p, const Match *m, const Exprs *conds, Exprs *out, Exprs *out_done)
