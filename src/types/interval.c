@@ -86,9 +86,10 @@ typedef struct IntervalParser {
     Int128 months;
     bool any;
     bool overflow;
-    uint16_t seen;     /* units, as unit_bits has them: each comes once */
-    Unit bare;         /* what a last number without unit counts */
-    bool all_negative; /* SQL standard: a leading minus applies to every field */
+    uint16_t seen;      /* units, as unit_bits has them: each comes once */
+    Unit bare;          /* what a last number without unit counts */
+    bool minutes_first; /* the type is MINUTE TO SECOND */
+    bool all_negative;  /* SQL standard: a leading minus applies to every field */
 } IntervalParser;
 
 static bool is_alpha(char c)
@@ -227,7 +228,7 @@ static bool skip_unit(IntervalParser *s)
     return find_unit(name) != NULL;
 }
 
-/* hh:mm[:ss[.fff]] from the first number on; mm:ss.fff when there are two parts and a fraction. */
+/* hh:mm[:ss[.fff]] from the first number on; mm:ss.fff when there are two parts and a fraction, or the type says so. */
 static bool take_time(IntervalParser *s, int64_t first, int sign)
 {
     int64_t part[3] = {first, 0, 0};
@@ -240,7 +241,7 @@ static bool take_time(IntervalParser *s, int64_t first, int sign)
         part[n++] = take_digits(s);
     }
     double fraction = take_fraction(s);
-    if (n == 2 && fraction != 0) {
+    if (n == 2 && (fraction != 0 || s->minutes_first)) {
         part[2] = part[1];
         part[1] = part[0];
         part[0] = 0;
@@ -445,9 +446,8 @@ static bool parse_iso(IntervalParser *s)
 /* Fields of an interval typmod. */
 enum { RANGE_MONTH = 2, RANGE_YEAR = 4, RANGE_DAY = 8, RANGE_HOUR = 1024, RANGE_MINUTE = 2048, RANGE_SECOND = 4096 };
 
-static Unit bare_unit(int32_t typmod)
+static Unit bare_unit(int range)
 {
-    int range = typmod < 0 ? 0x7fff : (typmod >> 16) & 0x7fff;
     switch (range) {
     case RANGE_YEAR: return (Unit){"", PART_MONTHS, 12};
     case RANGE_MONTH:
@@ -466,7 +466,11 @@ Status interval_parse(FnCtx *fx, Str text, int32_t typmod, Interval *out)
 {
     Error *err = fx->cx->err;
     Str s = str_trim(text);
-    IntervalParser p = {.p = s.p, .end = s.p + s.len, .bare = bare_unit(typmod)};
+    int range = typmod < 0 ? 0x7fff : (typmod >> 16) & 0x7fff;
+    IntervalParser p = {.p = s.p,
+                        .end = s.p + s.len,
+                        .bare = bare_unit(range),
+                        .minutes_first = range == (RANGE_MINUTE | RANGE_SECOND)};
     bool ago = false;
     /* SQL standard: a leading minus with no other sign negates everything. */
     if (fx->facts->interval_style == INTERVALSTYLE_SQL_STANDARD && s.len > 0 && s.p[0] == '-') {
