@@ -64,9 +64,10 @@ typedef struct BindEnv {
     size_t text_len;
     const Oid *param_types; /* of $1..; 0 = to be inferred */
     uint32_t n_params;
-    Oid refreshed;        /* a materialized view that the statement may change; */
-    bool refreshes_query; /* its name in FROM stands for its query */
-    bool is_cursor;       /* a SELECT also says where its rows stand (LogicalStatement.places) */
+    bool params_are_literals; /* 42P18 for one that would not be read as a literal in its place is */
+    Oid refreshed;            /* a materialized view that the statement may change; */
+    bool refreshes_query;     /* its name in FROM stands for its query */
+    bool is_cursor;           /* a SELECT also says where its rows stand (LogicalStatement.places) */
 } BindEnv;
 
 /*

@@ -289,6 +289,7 @@ static Status bind_whole(Ctx *cx, const BindEnv *env, const Root *root, LogicalS
     Binder b = {.cx = cx, .env = env, .next_range = 1};
     b.c = (Coercer){.b = {cx, cx->arena, env->registry},
                     .facts = env->facts,
+                    .params_are_literals = env->params_are_literals,
                     .param_type = param_type,
                     .domain = bind_domain,
                     .composite = bind_composite,

@@ -160,6 +160,9 @@ static Status literal_to(const Coercer *c, const Expr *e, const ValueType *to, C
 static Status param_to(const Coercer *c, const Expr *e, const ValueType *to, CoerceContext context, ExprForm form,
                        int32_t location, const Expr **out)
 {
+    if (c->params_are_literals && to->oid == OID_INTERVAL && to->typmod != -1) { /* '30' is days for an interval DAY */
+        return err_set(c->b.cx->err, ST_INDETERMINATE_DATATYPE, NULL);
+    }
     ValueType plain = without_typmod(to);
     Status st = c->param_type(c->param_arg, e->u.number, to->oid, e->location);
     const Expr *param;

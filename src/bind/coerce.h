@@ -16,6 +16,7 @@ typedef enum CoerceContext { COERCE_IMPLICIT, COERCE_ASSIGNMENT, COERCE_EXPLICIT
 typedef struct Coercer {
     ExprBuilder b;
     const SessionFacts *facts; /* for the input functions of literals */
+    bool params_are_literals;  /* see BindEnv */
     /* The type of a parameter that has none yet is set by its first use; NULL: parameters have types. */
     Status (*param_type)(void *arg, uint32_t number, Oid type, int32_t location);
     /* A value of the base type as to->domain: checked. A record of the type: its fields are. */

@@ -516,6 +516,10 @@ static Status next_statement(Session *s, Portal **out_portal)
     }
     TRY(block_admits(s, st->tree));
     Status status = portal_open(s, NULL, st, own->values, own->n_values, out_portal);
+    if (status == ST_PROTOCOL_VIOLATION && st->plan != NULL) { /* no Bind message is to blame */
+        err_clear(&s->error);
+        return err_set(&s->error, ST_UNDEFINED_PARAMETER, "there is no parameter $%u", st->plan->logical->n_params);
+    }
     if (status != ST_OK && own->n_values > 0 && is_about_the_text(&s->error)) {
         /* What is wrong with a literal is said of the literal, where it stands. */
         err_clear(&s->error);

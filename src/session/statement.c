@@ -295,6 +295,7 @@ typedef struct PlanFor {
     const ExprParam *params;    /* of one execution; NULL = any */
     const GivenRelations *over; /* NULL = none */
     bool cursor;                /* rows may be changed through it */
+    bool literals;              /* its parameters stand for literals (text_cache.c) */
 } PlanFor;
 
 static Status make_plan(Session *s, Plan *p, AstNode *tree, Str text, const Oid *given, uint32_t n_given,
@@ -310,6 +311,7 @@ static Status make_plan(Session *s, Plan *p, AstNode *tree, Str text, const Oid 
                          .text_len = text.len,
                          .param_types = given,
                          .n_params = n_given,
+                         .params_are_literals = use->literals,
                          .refreshed = s->own->refreshed,
                          .refreshes_query = s->own->refreshes_query,
                          .is_cursor = use->cursor};
@@ -496,7 +498,7 @@ static Status refresh_plan(Session *s, Statement *st)
     if (!good) {
         Plan *p;
         const Oid *types = st->analysed ? st->params : st->given;
-        const PlanFor use = {.cursor = st->is_cursor};
+        const PlanFor use = {.cursor = st->is_cursor, .literals = st->source->n_params > 0};
         TRY(new_plan(s, st->tree, st->source->text, types, st->analysed ? st->n_params : st->n_given, &use, &p));
         if (st->analysed && st->columns != NULL && !same_columns(st->columns, &p->physical->output)) {
             plan_drop(s, p);

@@ -9,10 +9,35 @@
  * Pinned literals were read when the plan was made: whatever changes their meaning empties the cache (source_cache_clear), and those
  * that mean the time of reading are never kept.
  */
+#include "os/thread.h"
 #include "parse/parse.h"
 #include "session/core.h"
 
 enum { TEXT_BYTES_MAX = 8192, GAPS_MAX = 64, NEGATIVE = 1 << 30 };
+
+typedef bool NodeTest(const AstNode *node);
+
+static Status find_node(void *arg, AstNode *node)
+{
+    NodeTest *const *test = arg;
+    return (*test)(node) || !os_stack_ok(OS_STACK_RESERVE) ? ST_END : ast_each_child(node, find_node, arg);
+}
+
+/* Also true for a tree that is too deep to tell. */
+static bool tree_has(AstNode *tree, NodeTest *test)
+{
+    return find_node(&test, tree) == ST_END;
+}
+
+static bool is_column(const AstNode *node)
+{
+    return node->tag == AST_COLUMN_REF;
+}
+
+static bool is_parameter(const AstNode *node)
+{
+    return node->tag == AST_PARAM_REF;
+}
 
 /* ---- literals into parameters ---- */
 
@@ -55,7 +80,7 @@ static Status lift_const(Lift *l, AstNode **io)
     l->types[source->n_params++] = is_int ? OID_INT4 : 0;
     p->node = (AstNode){AST_PARAM_REF, c->node.location};
     p->number = (int32_t)source->n_params;
-    source->gap_params[at] = source->n_params | (is_int && c->ival < 0 ? NEGATIVE : 0);
+    source->gap_params[at] = source->n_params | (source->gaps[at].minus == (uint32_t)c->node.location ? NEGATIVE : 0);
     *io = &p->node;
     return ST_OK;
 }
@@ -92,8 +117,7 @@ static Status lift_condition(Lift *l, AstNode **io)
     } else if (node != NULL && node->tag == AST_OP_EXPR) {
         AstOpExpr *op = (AstOpExpr *)node;
         bool compares = op->name.count == 1 && is_one_of(op->name.items[0], comparisons);
-        bool constant =
-            op->left != NULL && op->left->tag == AST_CONST && op->right->tag == AST_CONST; /* to be folded */
+        bool constant = !tree_has(node, is_column); /* to be folded */
         if (op->kind == AST_OP && op->left != NULL && !constant &&
             (compares || (op->name.count == 1 && is_one_of(op->name.items[0], arithmetic)))) {
             TRY(lift_operand(l, &op->left, compares));
@@ -139,8 +163,10 @@ static Status lift(Lift *l, AstNode *tree)
 
 /* ---- literals that cannot be kept ---- */
 
-static bool names_a_time(Str text)
+static bool names_a_time(const AstNode *node)
 {
+    const AstConst *c = (const AstConst *)node;
+    const Str text = node->tag == AST_CONST && c->kind == AST_CONST_STRING ? c->text : (Str){0};
     static const char *const words[] = {"now", "today", "tomorrow", "yesterday"};
     for (size_t i = 0; i < text.len; i++) {
         for (size_t w = 0; w < ARRAY_LEN(words); w++) {
@@ -148,18 +174,6 @@ static bool names_a_time(Str text)
             if (i + len <= text.len && str_eq_ascii_nocase((Str){text.p + i, len}, (Str){words[w], len})) {
                 return true;
             }
-        }
-    }
-    return false;
-}
-
-static bool pinned_times(const Source *source)
-{
-    for (uint32_t i = 0; i < source->n_gaps; i++) {
-        const ScanGap *g = &source->gaps[i];
-        if (source->gap_params[i] == 0 && g->cls == SCAN_GAP_STRING &&
-            names_a_time((Str){source->text.p + g->begin, g->len})) {
-            return true;
         }
     }
     return false;
@@ -251,8 +265,9 @@ static bool fits(const Source *source, Str text, const ScanGap *gaps, uint32_t n
 static Status prepare(Session *s, Source *source, const ScanGap *gaps, uint32_t n, bool *out_useful)
 {
     Lift l = {.s = s, .source = source};
-    const AstNode *tree = source->n == 1 ? source->statements[0].tree : NULL;
-    *out_useful = tree != NULL && (tree_is_planned(tree) || tree->tag == AST_TRANSACTION_STMT);
+    AstNode *tree = source->n == 1 ? source->statements[0].tree : NULL;
+    *out_useful =
+        tree != NULL && (tree_is_planned(tree) || tree->tag == AST_TRANSACTION_STMT) && !tree_has(tree, is_parameter);
     if (!*out_useful) {
         return ST_OK;
     }
@@ -266,7 +281,7 @@ static Status prepare(Session *s, Source *source, const ScanGap *gaps, uint32_t 
     TRY(lift(&l, st->tree));
     st->given = arena_copy(&source->arena, l.types, source->n_params * sizeof *l.types);
     st->n_given = source->n_params;
-    *out_useful = !pinned_times(source);
+    *out_useful = !tree_has(st->tree, names_a_time);
     return st->given == NULL ? ctx_nomem(&s->cx, sizeof l.types) : ST_OK;
 }
 
