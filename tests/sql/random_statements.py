@@ -1,14 +1,16 @@
 #!/usr/bin/python3
 """Random statements on RustDB and on PostgreSQL 15: the answers must be the same rows, types and SQLSTATEs.
 
-    tools/oracle.sh tests/sql/random_statements.py build/rustdb [--seed N] [--rounds N | --seconds N] [--set NAME=VALUE]
+    tools/oracle.sh tests/sql/random_statements.py build/rustdb [--seed N] [--rounds N | --seconds N] [--set NAME=VALUE] [--strict]
 
 A round is one seed: a schema with rows (random_schema.py), then statements over it (random_sql.py). Functions, operators and casts are taken from
 PostgreSQL's own catalog, so whatever both know between the types here is called; what answers 0A000 or is unknown to RustDB is
 left out (and counted). What differs is made smaller before it is shown: every piece that can go without the difference going.
 Speaks TAP, one test a round.
 
-Not compared: which of several run-time errors (class 22) comes first, and whether a part that nobody needs is computed.
+Not compared: which of several run-time errors (class 22) comes first, and whether a part that nobody needs is computed. So a run-time error that
+only one server raises is counted, not reported. --strict reports those of RustDB: most come from another order of evaluation, but a guard that
+does not work shows nowhere else. Never generated: volatile functions, and texts that come again with other literals.
 """
 import argparse
 import collections
@@ -37,8 +39,8 @@ SESSION = "SET timezone = 'America/New_York'; SET statement_timeout = '5s'"
 class Pair:
     """The same statement to both servers."""
 
-    def __init__(self, program, oracle):
-        self.server, self.oracle = program, oracle
+    def __init__(self, program, oracle, strict):
+        self.server, self.oracle, self.strict = program, oracle, strict
         self.counts = collections.Counter()
         self.unbuilt = collections.Counter()  # messages
         self.states = collections.Counter()  # of PostgreSQL's errors
@@ -105,10 +107,11 @@ class Pair:
                 return None  # PostgreSQL's function refuses that too, but its planner drops the call unless the value is a constant
             if all(s[:2] == "42" for s in states) or "42P17" in states and "NULL" in sql:
                 return None  # which of a statement's mistakes is seen first; what is folded before it is asked for being immutable
-            if "42P10" in states or any(s[:2] in ("22", "21", "54") or s in ("0A000", "23514") for s in states) and (
+            if any(s[:2] in ("22", "21", "54") or s in ("0A000", "23514") for s in states) and (
                     " FROM " in sql or not sql.startswith("SELECT") or any(n in sql for n in ("NULL", "CASE", "nullif", ")[", "json", "substr", " AND ", " OR ", ")."))):
-                self.counts["run-time errors that one sees"] += 1
-                return None
+                self.counts[f"run-time errors of {'both' if all(states) else 'RustDB' if states[0] else 'PostgreSQL'}"] += 1
+                if states[1] or not self.strict:
+                    return None
             return ("states", *states), messages
         columns = [[(name, oid if oid < FIRST_USER_OID else 0) for name, oid in r.columns] for r in (ours, theirs)]
         if columns[0] != columns[1]:
@@ -254,6 +257,7 @@ def main():
     parser.add_argument("--rounds", type=int, default=10)
     parser.add_argument("--seconds", type=int, help="as many rounds as fit")
     parser.add_argument("--set", action="append", default=[], help="a setting of the server")
+    parser.add_argument("--strict", action="store_true", help="report run-time errors that only RustDB raises")
     options = parser.parse_args()
     if "PGHOST" not in os.environ:
         print("1..0 # SKIP no PostgreSQL: run under tools/oracle.sh")
@@ -261,7 +265,7 @@ def main():
     failed, until = 0, time.monotonic() + (options.seconds or 1e9)
     with server.Server(options.program, *(a for s in options.set for a in ("--set", s))) as s:
         oracle = Connection(host=os.environ["PGHOST"], port=int(os.environ["PGPORT"]), user=os.environ["PGUSER"])
-        pair = Pair(s, oracle)
+        pair = Pair(s, oracle, options.strict)
         calls = Calls(oracle, pair.rustdb)
         print(f"# {sum(map(len, calls.functions.values()))} functions, {sum(map(len, calls.aggregates.values()))} aggregates; left out:",
               {k: len(v) for k, v in calls.left_out.items()}, flush=True)
