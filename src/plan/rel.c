@@ -199,7 +199,8 @@ static RelMode mode_below(const Planner *p, const Logical *l, RelMode mode, bool
     case LOGICAL_LIMIT:
     case LOGICAL_LOCK: return mode; /* computed above it */
     case LOGICAL_SORT: return sorts_by_sublink(l) ? once : mode;
-    case LOGICAL_FILTER: return once;
+    case LOGICAL_FILTER:
+    case LOGICAL_WINDOW: return once; /* both pass their input on */
     case LOGICAL_JOIN:
         if (l->u.join.kind == LOGICAL_INNER || l->u.join.kind == (right ? LOGICAL_RIGHT : LOGICAL_LEFT)) {
             return once;
