@@ -54,6 +54,8 @@ static Status check_possible(Session *s, SettingId id, Str value)
         SettingId id;
         const char *values[4];
     } possible[] = {{SETTING_standard_conforming_strings, {"on", "true", "yes", "1"}},
+                    {SETTING_array_nulls, {"on", "true", "yes", "1"}},
+                    {SETTING_transform_null_equals, {"off", "false", "no", "0"}},
                     {SETTING_password_encryption, {"scram-sha-256"}},
                     {SETTING_default_tablespace, {"", "pg_default"}}};
     for (size_t i = 0; i < ARRAY_LEN(possible); i++) {
