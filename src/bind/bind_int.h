@@ -50,6 +50,7 @@ typedef enum BindPlace {
     PLACE_TRANSFORM, /* ALTER COLUMN TYPE ... USING */
     PLACE_COPY_WHERE,
     PLACE_MERGE_WHEN,
+    PLACE_EXECUTE,
 } BindPlace;
 
 typedef struct RangeColumn {

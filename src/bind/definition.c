@@ -336,6 +336,36 @@ Status bind_domain_definition(Ctx *cx, const BindEnv *env, const ValueType *base
     return in_characters(cx, env, domain_definition(&b, base, name, is_default, node, out));
 }
 
+/* ---- arguments of EXECUTE ---- */
+
+static Status argument(Binder *b, AstNode *node, uint32_t number, Oid type, const Expr **out)
+{
+    Scope *s = scope_new(b, NULL);
+    const Expr *given;
+    ValueType to;
+    if (s == NULL) {
+        return ST_OUT_OF_MEMORY;
+    }
+    TRY(bind_value_type(b, type, -1, &to));
+    TRY(bind_expr_at(b, s, node, PLACE_EXECUTE, &given));
+    Status st = coerce_expr(&b->c, given, &to, COERCE_ASSIGNMENT, EXPR_FORM_CAST_IMPLICIT, -1, out);
+    if (st == ST_NOT_FOUND) {
+        st = bind_error(b, expr_leftmost(given), ST_DATATYPE_MISMATCH,
+                        "parameter $%u of type %s cannot be coerced to the expected type %s", number,
+                        type_text(type_declared(&given->type)).s, type_text(type).s);
+        err_hint(b->cx->err, "You will need to rewrite or cast the expression.");
+    }
+    return st == ST_OK ? expr_rep(&b->c.b, *out, &to, out) : st;
+}
+
+Status bind_argument(Ctx *cx, const BindEnv *env, AstNode *node, uint32_t number, Oid type, const Expr **out)
+{
+    Binder b;
+    Frame frame = {0};
+    binder_init(&b, cx, env, &frame);
+    return in_characters(cx, env, argument(&b, node, number, type, out));
+}
+
 /* ---- indexes ---- */
 
 static Status check_immutable(Binder *b, const Expr *e, bool is_predicate)

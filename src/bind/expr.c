@@ -32,6 +32,7 @@ const char *bind_place_name(BindPlace place)
         [PLACE_INDEX_WHERE] = "index predicates",
         [PLACE_GENERATED] = "column generation expressions",
         [PLACE_TRANSFORM] = "transform expressions",
+        [PLACE_EXECUTE] = "EXECUTE parameters",
         [PLACE_COPY_WHERE] = "COPY FROM WHERE conditions",
         [PLACE_MERGE_WHEN] = "MERGE WHEN conditions",
     };

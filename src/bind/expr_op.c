@@ -472,6 +472,7 @@ static const char *place_without_subquery(BindPlace place)
     case PLACE_INDEX_WHERE: return "index predicate";
     case PLACE_GENERATED: return "column generation expression";
     case PLACE_TRANSFORM: return "transform expression";
+    case PLACE_EXECUTE: return "EXECUTE parameter";
     case PLACE_COPY_WHERE: return "COPY FROM WHERE condition";
     default: return NULL;
     }

@@ -29,9 +29,10 @@ typedef struct Plan Plan;
 
 /* ---- queries of the session's own (query.c) ---- */
 
-/* Runs a plan to its end and gives each row as texts, as the transaction sees the database now. */
-STATUS plan_rows(Session *s, Plan *p, SessionRow *row, void *arg);
-/* The same with parameters, also for changes; `row` may be NULL. What it leaves to do for foreign keys is the caller's (references_settle). */
+/*
+ * Runs a plan to its end and gives each row as texts, as the transaction sees the database now; `row` may be NULL. What it leaves to do for
+ * foreign keys is the caller's (references_settle).
+ */
 STATUS plan_run(Session *s, Plan *p, TxnNewerRows newer, const ExprParam *params, uint32_t n_params, SessionRow *row,
                 void *arg, uint64_t *out_changed);
 

@@ -3,7 +3,14 @@
  */
 #include <stdio.h>
 
+#include "expr/fold.h"
 #include "session/core.h"
+
+static BindEnv env_of(Session *s, const BindCatalog *catalog, Str text)
+{
+    return (BindEnv){
+        .catalog = catalog, .registry = &s->engine->registry, .facts = &s->facts, .text = text.p, .text_len = text.len};
+}
 
 Status prepare_run(Session *s, const AstPrepareStmt *stmt, const Statement *from, char tag[TAG_BYTES])
 {
@@ -14,11 +21,7 @@ Status prepare_run(Session *s, const AstPrepareStmt *stmt, const Statement *from
     Statement *st = &source->statements[0];
     Oid *types = ARENA_ARRAY(&source->arena, Oid, stmt->types.count);
     BindCatalog catalog = bind_catalog(&s->view);
-    const BindEnv env = {.catalog = &catalog,
-                         .registry = &s->engine->registry,
-                         .facts = &s->facts,
-                         .text = source->text.p,
-                         .text_len = source->text.len};
+    const BindEnv env = env_of(s, &catalog, source->text);
     Status status = types == NULL ? ctx_nomem(&s->cx, stmt->types.count * sizeof *types) : ST_OK;
     s->cx.arena = &source->arena;
     for (uint32_t i = 0; status == ST_OK && i < stmt->types.count; i++) {
@@ -57,56 +60,18 @@ Status deallocate_run(Session *s, const AstDeallocateStmt *stmt, char tag[TAG_BY
 
 /* ---- EXECUTE ---- */
 
-/* SELECT CAST(argument AS its type), ...: so arguments may be any expression. */
-static Status select_of(Session *s, const AstExecuteStmt *stmt, const Statement *st, Arena *a, AstSelectStmt **out)
+/* The values live in s->cx.arena. */
+static Status evaluate_args(Session *s, const AstExecuteStmt *stmt, Str text, const Oid *types, SessionValue *out)
 {
-    AstSelectStmt *select = ARENA_NEW(a, AstSelectStmt);
-    AstNode **targets = ARENA_ARRAY(a, AstNode *, stmt->params.count);
-    if (select == NULL || targets == NULL) {
-        return ctx_nomem(&s->cx, sizeof *select);
-    }
+    BindCatalog catalog = bind_catalog(&s->view);
+    const BindEnv env = env_of(s, &catalog, text);
+    const ExprBuilder b = {&s->cx, s->cx.arena, env.registry};
     for (uint32_t i = 0; i < stmt->params.count; i++) {
-        AstResTarget *target = ARENA_NEW(a, AstResTarget);
-        AstTypeCast *cast = ARENA_NEW(a, AstTypeCast);
-        AstTypeName *type = ARENA_NEW(a, AstTypeName);
-        Str *names = ARENA_ARRAY(a, Str, 2);
-        if (target == NULL || cast == NULL || type == NULL || names == NULL) {
-            return ctx_nomem(&s->cx, sizeof *type);
-        }
-        names[0] = STR_LIT("pg_catalog");
-        /* Types of users by OID: see bind/typename.c. */
-        const char *name =
-            st->params[i] < OID_FIRST_NORMAL ? type_by_oid(st->params[i])->name : arena_printf(a, "#%u", st->params[i]);
-        if (name == NULL) {
-            return ctx_nomem(&s->cx, sizeof *type);
-        }
-        names[1] = str_from(name);
-        *type = (AstTypeName){.node = {AST_TYPE_NAME, -1}, .names = {names, 2}, .stored = true};
-        *cast = (AstTypeCast){.node = {AST_TYPE_CAST, -1}, .arg = stmt->params.items[i], .type = type};
-        *target = (AstResTarget){.node = {AST_RES_TARGET, -1}, .value = &cast->node};
-        targets[i] = &target->node;
-    }
-    select->node = (AstNode){AST_SELECT_STMT, -1};
-    select->targets = (AstList){targets, stmt->params.count};
-    *out = select;
-    return ST_OK;
-}
-
-typedef struct Arguments {
-    Session *s;
-    Arena *arena;
-    SessionValue *values;
-} Arguments;
-
-static Status keep_arguments(void *arg, const Str *values, uint32_t n)
-{
-    Arguments *a = arg;
-    for (uint32_t i = 0; i < n; i++) {
-        const char *copy = values[i].p == NULL ? NULL : arena_strndup(a->arena, values[i].p, values[i].len);
-        if (values[i].p != NULL && copy == NULL) {
-            return ctx_nomem(&a->s->cx, values[i].len);
-        }
-        a->values[i] = (SessionValue){.p = copy, .len = (uint32_t)values[i].len};
+        const Expr *e;
+        TRY(bind_argument(&s->cx, &env, stmt->params.items[i], i + 1, types[i], &e));
+        TRY(expr_is_const(e) ? ST_OK : expr_fold_now(&b, &s->facts, e, &e));
+        out[i] = (SessionValue){
+            .p = (const char *)e->u.value, .len = (uint32_t)phys_bytes((PhysType)e->type.phys), .native = true};
     }
     return ST_OK;
 }
@@ -115,8 +80,6 @@ Status execute_args(Session *s, const AstExecuteStmt *stmt, Str text, Arena *are
                     SessionValue **out_values)
 {
     Statement *st;
-    Plan *p;
-    AstSelectStmt *select = NULL;
     TRY(statement_find(s, stmt->name.p, &st));
     if (stmt->params.count != st->n_params) {
         Status failed = err_set(&s->error, ST_SYNTAX_ERROR, "wrong number of parameters for prepared statement \"%s\"",
@@ -124,19 +87,15 @@ Status execute_args(Session *s, const AstExecuteStmt *stmt, Str text, Arena *are
         err_detail(&s->error, "Expected %u parameters but got %u.", st->n_params, stmt->params.count);
         return failed;
     }
-    Arguments a = {s, arena, ARENA_ARRAY(arena, SessionValue, stmt->params.count)};
-    if (a.values == NULL) {
-        return ctx_nomem(&s->cx, stmt->params.count * sizeof *a.values);
-    }
-    if (stmt->params.count > 0) {
-        TRY(session_prepare(s));
-        TRY(select_of(s, stmt, st, arena, &select));
-        TRY(plan_new(s, &select->node, text, NULL, 0, &p));
-        Status status = plan_rows(s, p, keep_arguments, &a);
-        plan_drop(s, p);
-        TRY(status);
-    }
     *out_statement = st;
-    *out_values = a.values;
-    return ST_OK;
+    *out_values = ARENA_ARRAY(arena, SessionValue, st->n_params);
+    if (*out_values == NULL) {
+        return ctx_nomem(&s->cx, st->n_params * sizeof **out_values);
+    }
+    TRY(st->n_params > 0 ? session_prepare(s) : ST_OK);
+    Arena *outer = s->cx.arena;
+    s->cx.arena = arena;
+    Status status = evaluate_args(s, stmt, text, st->params, *out_values);
+    s->cx.arena = outer;
+    return status;
 }

@@ -116,12 +116,6 @@ static Status run_and_settle(Session *s, Plan *p, SessionRow *row, void *arg, ui
     return references_settle(s);
 }
 
-Status plan_rows(Session *s, Plan *p, SessionRow *row, void *arg)
-{
-    uint64_t changed;
-    return run_and_settle(s, p, row, arg, &changed);
-}
-
 /* Who asks, and where names are looked for. */
 typedef struct Asker {
     Oid role;
