@@ -13,6 +13,7 @@
  */
 #include "os/thread.h"
 #include "session/core.h"
+#include "txn/serial.h"
 
 typedef enum RefQuery {
     REF_PARENT_OF_CHILD, /* is there a row with this key? Asked with the child's values, and with those that the parent had */
@@ -355,12 +356,18 @@ static const CatConstraint *constraint_of(const CatRelation *rel, Oid oid)
     return NULL;
 }
 
+/* The look into the index records no read. The row's lock makes up for that, unless a rollback to a savepoint releases it. */
+static bool must_record_children(const Session *s)
+{
+    return s->own->block.savepoints.n > 0 && txn_records_reads(s->txn);
+}
+
 static Status parent_changed(Session *s, const CatRelation *rel, const CatRelation *child, const CatConstraint *c,
                              const HeapValue *old_row, const HeapValue *new_row)
 {
     HeapValue key[32], now[32];
     uint16_t nulls;
-    bool may;
+    bool may = true;
     if (!take_key(rel, c->ref_keys, c->n_keys, old_row, key, &nulls)) {
         return ST_OK;
     }
@@ -368,7 +375,9 @@ static Status parent_changed(Session *s, const CatRelation *rel, const CatRelati
         same_key(rel, c->ref_keys, c->n_keys, key, now)) {
         return ST_OK;
     }
-    TRY(may_have_children(s, rel, child, c, key, &may));
+    if (!must_record_children(s)) {
+        TRY(may_have_children(s, rel, child, c, key, &may));
+    }
     const RefEvent e = {.constraint = c->oid,
                         .child = child->oid,
                         .parent = rel->oid,
