@@ -109,6 +109,12 @@ typedef struct PlanCte {
 
 enum { NO_COLUMN = UINT32_MAX };
 
+/* A volatile subquery without inputs, and the EXPR_SUBPLAN that it has become. */
+typedef struct PlacedQuery {
+    const LogicalQuery *query;
+    const Expr *subplan;
+} PlacedQuery;
+
 typedef struct Planner {
     Ctx *cx;
     ExprBuilder b;
@@ -128,6 +134,7 @@ typedef struct Planner {
     double loops;     /* how often what is planned will be run */
     Ts snapshot;      /* the oldest one that the plan is for */
     PLAN_VEC(PhysicalSubplan) subplans;
+    PLAN_VEC(PlacedQuery) placed;
     PLAN_VEC(PhysicalCte) ctes;
     PLAN_VEC(PlanCte) cte_names; /* by LogicalCte.number */
     PLAN_VEC(ValueType) params;

@@ -85,7 +85,7 @@ static Status make_test(Planner *p, const Expr *link, const PhysicalSubplan *s, 
     return ST_OK;
 }
 
-Status place_subplan(Planner *p, const Expr *e, const Expr **out)
+static Status make_subplan(Planner *p, const Expr *e, const Expr **out)
 {
     const LogicalQuery *q = e->u.sublink->query;
     Outer outer = {0};
@@ -125,4 +125,18 @@ Status place_subplan(Planner *p, const Expr *e, const Expr **out)
     bool repeats = n + e->nargs > 0; /* otherwise it is computed once, whoever asks */
     return expr_subplan(&p->b, repeats && e->u.sublink->is_volatile, number, inputs, n + e->nargs, type, e->location,
                         out);
+}
+
+/* Without inputs a volatile subquery has one value, even if it is placed twice, as the ON of MERGE is. */
+Status place_subplan(Planner *p, const Expr *e, const Expr **out)
+{
+    for (uint32_t i = 0; i < p->placed.n; i++) {
+        if (p->placed.v[i].query == e->u.sublink->query) {
+            *out = p->placed.v[i].subplan;
+            return ST_OK;
+        }
+    }
+    TRY(make_subplan(p, e, out));
+    const PlacedQuery placed = {e->u.sublink->query, *out};
+    return e->u.sublink->is_volatile && (*out)->nargs == 0 ? PUSH(p, &p->placed, placed) : ST_OK;
 }
