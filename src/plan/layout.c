@@ -515,6 +515,20 @@ static Status lay_new_row(Planner *p, PhysicalModify *m, const ExprLayout *from,
     return compile(p, &m->checks, out_row);
 }
 
+/* ON CONFLICT and RETURNING use sequences after a row's values and before those of the next row. */
+static Status keep_rows_in_turn(Planner *p, PhysicalModify *m, Physical *below)
+{
+    const PhysicalConflict none = {0}, *c = m->conflict != NULL ? m->conflict : &none;
+    const PhysicalExprs *lists[] = {&m->values, &c->condition, &c->values, &m->returning};
+    SequenceUse all = {0};
+    for (uint32_t i = 0; i < ARRAY_LEN(lists); i++) {
+        TRY(note_sequences(p, lists[i], &all));
+        TRY(keep_in_turn(p, lists[i], below));
+    }
+    m->values.in_turn = all.meet;
+    return ST_OK;
+}
+
 static Status lay_modify(Planner *p, Physical *n)
 {
     PhysicalModify *m = &n->u.modify;
@@ -533,7 +547,7 @@ static Status lay_modify(Planner *p, Physical *n)
     ExprLayout from = layout_of(n->left);
     TRY(lay_new_row(p, m, &from, &row));
     TRY(join_layouts(p, &row, &from, &both));
-    TRY(keep_in_turn(p, &m->values, n->left));
+    TRY(keep_rows_in_turn(p, m, n->left));
     if (m->conflict != NULL) {
         TRY(lay_conflict(p, m, &row));
     }
