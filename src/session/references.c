@@ -375,7 +375,9 @@ static Status parent_changed(Session *s, const CatRelation *rel, const CatRelati
         same_key(rel, c->ref_keys, c->n_keys, key, now)) {
         return ST_OK;
     }
-    if (!must_record_children(s)) {
+    /* An action also applies to references that this UPDATE has yet to write. */
+    const bool more_to_come = child->oid == rel->oid && new_row != NULL && c->on_update != 'a';
+    if (!more_to_come && !must_record_children(s)) {
         TRY(may_have_children(s, rel, child, c, key, &may));
     }
     const RefEvent e = {.constraint = c->oid,
