@@ -285,7 +285,7 @@ static Status child_written(Session *s, const CatRelation *rel, const CatConstra
         if (c->match != 'f' || nulls == c->n_keys) {
             return ST_OK;
         }
-        return references_are_deferred(s, c) ? add_event(s, true, e, rel, c->keys) : mixed_nulls(s, rel, c);
+        return add_event(s, references_are_deferred(s, c), e, rel, c->keys); /* an action may yet change the row */
     }
     if (old_row != NULL && take_key(rel, c->keys, c->n_keys, old_row, old, &nulls) &&
         same_key(rel, c->keys, c->n_keys, old, key)) {
