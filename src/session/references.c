@@ -439,11 +439,15 @@ static Status put_relation(Session *s, const CatRelation *rel, StrBuf *sb)
     return ST_OK;
 }
 
-/* Whether trailing blanks count is for the referenced column to say. */
+/* Whether trailing blanks count, and how exact numbers are rounded, is for the referenced column to say. */
 const char *references_cast(const CatRelation *child, const CatRelation *parent, const CatConstraint *c, uint16_t i)
 {
-    bool from_padded = child->columns[c->keys[i] - 1].value_type.oid == OID_BPCHAR;
-    bool to_padded = parent->columns[c->ref_keys[i] - 1].value_type.oid == OID_BPCHAR;
+    const Oid from = child->columns[c->keys[i] - 1].value_type.oid;
+    const Oid to = parent->columns[c->ref_keys[i] - 1].value_type.oid;
+    if (to == OID_FLOAT4 && from != OID_FLOAT4 && from != OID_FLOAT8) {
+        return "::pg_catalog.float4";
+    }
+    const bool from_padded = from == OID_BPCHAR, to_padded = to == OID_BPCHAR;
     return from_padded == to_padded ? "" : to_padded ? "::pg_catalog.bpchar" : "::pg_catalog.text";
 }
 
