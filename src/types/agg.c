@@ -73,13 +73,18 @@ static Status extreme_keep(FnCtx *fx, const AggCall *c, Arena *arena, Extreme *s
     return ST_OK;
 }
 
+/* Equal values can look different (1.0 and 1.00, 30 days and a month): of these types PostgreSQL answers with the last of them. */
+static bool takes_equal(const ValueType *t)
+{
+    return t->oid == OID_NUMERIC || t->oid == OID_INTERVAL || t->oid == OID_FLOAT4 || t->oid == OID_FLOAT8 ||
+           (t->phys == P_STR && type_element(t->oid) != 0);
+}
+
 static Status extreme_take(FnCtx *fx, const AggCall *c, Arena *arena, Extreme *s, const void *v)
 {
     int sign = c->def->what == W_MIN ? -1 : 1;
     int order = s->any ? c->compare(&c->args[0], v, s->value) * sign : 1;
-    /* Equal values can look different (1.0 and 1.00, 30 days and a month): PostgreSQL answers with the last of them. */
-    bool takes_equal = c->args[0].oid == OID_NUMERIC || c->args[0].oid == OID_INTERVAL;
-    if (order < 0 || (order == 0 && !takes_equal)) {
+    if (order < 0 || (order == 0 && !takes_equal(&c->args[0]))) {
         return ST_OK;
     }
     return extreme_keep(fx, c, arena, s, v);
