@@ -2,7 +2,8 @@
  * exec/cte.c: WITH queries that are computed once, and recursive ones.
  *
  * Key idea: a WITH query with a single reader that never starts over is no different from a subquery: its chunks are handed on as they
- * come, so `WITH RECURSIVE ... LIMIT 10` ends although the recursion would not. All others are read to their end at first need and kept.
+ * come. The rows of all others are kept, and whoever is at their end computes more. So `WITH RECURSIVE ... LIMIT 10` ends although the
+ * recursion would not.
  *
  * One that names columns of enclosing queries has rows for their values: whoever scans it gives these, and when they differ from the last
  * ones it starts over. All its scans belong to the query it stands in, so they see the same values.
@@ -16,6 +17,7 @@
  */
 #include "exec/collect.h"
 
+#include "base/try.h"
 #include "os/thread.h"
 
 typedef struct CteScan CteScan;
@@ -27,7 +29,8 @@ struct ExecCte {
     Arena *strings;
     CteScan *readers; /* of `rows` */
     uint32_t n_scans;
-    RowStore *rows; /* NULL: not read to the end */
+    RowStore *rows; /* computed so far; NULL: none are kept */
+    bool complete;
     /* Of a recursive one: the last round's rows, and those of this round. */
     RowStore *work, *next;
     int64_t round; /* counts on when the query starts over */
@@ -122,6 +125,9 @@ struct CteScan {
     ExecCte *cte;
     bool direct; /* chunks come from the query's own operators */
     RowReader reader;
+    uint64_t n_read;
+    RowStore *tail; /* see copy_tail */
+    RowReader tail_reader;
     CteScan *next_reader;
     OpExprs inputs; /* what the query names from outside, */
     ExprParam *now; /* and its values; NULL: nothing */
@@ -200,6 +206,7 @@ static Status bind_inputs(Op *op, CteScan *s, ExecCte *c)
     c->readers = NULL;
     rows_free(c->rows);
     c->rows = NULL;
+    c->complete = false;
     Status st = keep_params(op, s, c);
     return st == ST_OK ? op_restart(c->root) : st;
 }
@@ -243,23 +250,62 @@ static bool may_restart(const Op *op)
     return op != e->root; /* a subplan */
 }
 
-static Status keep_rows(Op *op, CteScan *s)
+static Status new_store(const ExecCte *c, RowStore **out)
 {
-    Exec *e = op->exec;
-    const Physical *root = s->cte->root->node;
-    RowStore *rows = NULL;
-    Chunk *c;
+    const Physical *root = c->root->node;
+    return rows_new(c->root, root->types, root->n_columns, c->root->exec->env->work_mem_bytes, out);
+}
+
+static Status keep_chunk(ExecCte *c)
+{
+    Chunk *chunk;
     ExecAnswer answer;
-    Status st = rows_new(s->cte->root, root->types, root->n_columns, e->env->work_mem_bytes, &rows);
-    while (st == ST_OK && (st = op_next(s->cte->root, &c, &answer)) == ST_OK && answer == EXEC_OUTPUT) {
-        st = rows_add(rows, c);
+    TRY(op_next(c->root, &chunk, &answer));
+    c->complete = answer != EXEC_OUTPUT;
+    return c->complete ? ST_OK : rows_add(c->rows, chunk);
+}
+
+/* The last page of a store may go to its file when another reader adds rows, so nobody may go on looking at it. */
+static Status copy_tail(CteScan *s, Chunk **io)
+{
+    if (s->tail == NULL) {
+        TRY(new_store(s->cte, &s->tail));
+        TRY(rows_read_begin(s->tail, &s->tail_reader));
     }
-    if (st != ST_OK) {
-        rows_free(rows);
-        return st;
+    rows_clear(s->tail);
+    TRY(rows_add(s->tail, *io));
+    rows_read_again(&s->tail_reader);
+    return rows_read(&s->tail_reader, io);
+}
+
+static void skip_rows(Chunk *page, uint32_t n)
+{
+    page->sel = page->sel_words;
+    page->sel_count = page->count - n;
+    for (uint32_t i = 0; i < page->sel_count; i++) {
+        page->sel_words[i] = (uint16_t)(n + i);
     }
-    s->cte->rows = rows;
-    return ST_OK;
+}
+
+/* *out is NULL at the end. */
+static Status read_kept(const Op *op, CteScan *s, Chunk **out)
+{
+    ExecCte *c = s->cte;
+    if (s->n_read == rows_count(c->rows) && !c->complete) {
+        c->root->wanted = op->wanted;
+        TRY(keep_chunk(c));
+    }
+    if (s->n_read == rows_count(c->rows)) {
+        *out = NULL;
+        return ST_OK;
+    }
+    const uint64_t first = rows_read_page_of(&s->reader, s->n_read);
+    TRY(rows_read(&s->reader, out));
+    if (s->n_read > first) {
+        skip_rows(*out, (uint32_t)(s->n_read - first));
+    }
+    s->n_read += chunk_rows(*out);
+    return s->n_read == rows_count(c->rows) && !c->complete ? copy_tail(s, out) : ST_OK;
 }
 
 static Status cte_start(Op *op, CteScan *s)
@@ -289,8 +335,13 @@ static Status cte_start(Op *op, CteScan *s)
     if (s->direct) {
         return ST_OK;
     }
-    st = c->rows == NULL ? keep_rows(op, s) : ST_OK;
-    return st == ST_OK ? rows_read_begin(c->rows, &s->reader) : st;
+    TRY(c->rows == NULL ? new_store(c, &c->rows) : ST_OK);
+    /* One with values from outside cannot be left halfway: the WITH queries that it reads may start over meanwhile. */
+    while (!c->complete && (s->now != NULL || owner->plan->ctes[number].modifies)) {
+        TRY(keep_chunk(c));
+    }
+    s->n_read = 0;
+    return rows_read_begin(c->rows, &s->reader);
 }
 
 /* The columns of the rows that the scan wants. */
@@ -316,7 +367,7 @@ static Status cte_step(Op *op, const Chunk *in, ExecAnswer *out_answer)
         s->cte->root->wanted = op->wanted;
         st = op_next(s->cte->root, &c, out_answer);
     } else if (st == ST_OK) {
-        st = rows_read(&s->reader, &c);
+        st = read_kept(op, s, &c);
     }
     if (st == ST_OK && c != NULL) {
         look_at(op, c);
@@ -341,6 +392,8 @@ static void cte_end(Op *op)
 {
     CteScan *s = op->state;
     rows_read_end(&s->reader);
+    rows_read_end(&s->tail_reader);
+    rows_free(s->tail);
     if (s->now != NULL) {
         op_exprs_end(&s->inputs);
     }
