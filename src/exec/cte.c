@@ -86,9 +86,10 @@ static Status get_root(Exec *e, uint32_t number, ExecCte *c)
     return c->root == NULL ? op_tree(e, e->plan->ctes[number].root, &c->root) : ST_OK;
 }
 
+/* Last to first, as in PostgreSQL; so none is drained before a later one has read its rows. */
 Status exec_ctes_finish(Exec *e)
 {
-    for (uint32_t i = 0; i < e->plan->n_ctes; i++) {
+    for (uint32_t i = e->plan->n_ctes; i-- > 0;) {
         ExecCte *c;
         Chunk *chunk;
         ExecAnswer answer = EXEC_OUTPUT;
