@@ -175,11 +175,46 @@ static Status recursive(Binder *b, Scope *outer, CteEntry *e, const AstCommonTab
     return ST_OK;
 }
 
+typedef struct Outside {
+    Binder *b;
+    ColumnId first; /* of the query's own columns */
+    bool named;
+} Outside;
+
+static Status note_outside(void *arg, const Expr *e, uint32_t depth, const Expr **out)
+{
+    Outside *o = arg;
+    (void)depth;
+    o->named |= e->kind == EXPR_COLUMN && e->u.column < o->first;
+    *out = o->named ? e : NULL;
+    return ST_OK;
+}
+
+static Status find_outside(void *arg, const Expr **io)
+{
+    return bind_replace(((Outside *)arg)->b, note_outside, arg, io);
+}
+
+/*
+ * Merged into its reader, a volatile query would run as often as that does. One that names outer columns is merged all the same: it must
+ * run for each outer row, and kept rows serve all those with equal values.
+ */
+static Status may_merge(Binder *b, const LogicalQuery *q, ColumnId first, bool *out)
+{
+    Outside outside = {.b = b, .first = first};
+    bool is_volatile = false;
+    TRY(bind_is_volatile(b, q, &is_volatile));
+    TRY(is_volatile ? logical_each_expr(b, q->root, find_outside, &outside) : ST_OK);
+    *out = !is_volatile || outside.named;
+    return ST_OK;
+}
+
 static Status one(Binder *b, Scope *s, const AstWithClause *with, const AstCommonTableExpr *c)
 {
     CteEntry *e = ARENA_NEW(b->c.b.arena, CteEntry);
     Rows rows;
     Frame own = {.parent = b->frame};
+    const ColumnId first = b->owners.n;
     if (e == NULL) {
         return ctx_nomem(b->cx, sizeof *e);
     }
@@ -203,6 +238,7 @@ static Status one(Binder *b, Scope *s, const AstWithClause *with, const AstCommo
     e->next = s->ctes;
     s->ctes = e;
     TRY(bind_query_of(b, &own, &rows, &e->query));
+    TRY(e->once ? may_merge(b, e->query, first, &e->once) : ST_OK);
     return PUSH(b, &b->frame->ctes, e);
 }
 

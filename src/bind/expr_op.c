@@ -299,11 +299,10 @@ static Status note_volatile(void *arg, const Expr **e)
     return ST_OK;
 }
 
-/* Does it matter how often the query runs, and how far? */
-static Status is_volatile(Binder *b, const LogicalQuery *q, bool *io_yes)
+Status bind_is_volatile(Binder *b, const LogicalQuery *q, bool *io_yes)
 {
     for (uint32_t i = 0; i < q->n_ctes; i++) {
-        TRY(is_volatile(b, q->ctes[i].query, io_yes));
+        TRY(bind_is_volatile(b, q->ctes[i].query, io_yes));
     }
     TRY(logical_each_expr(b, q->root, note_volatile, io_yes)); /* has found the stack deep enough, */
     *io_yes |= changes_or_locks(q->root);                      /* so this is not checked again */
@@ -341,7 +340,7 @@ static bool is_matched(BindPlace place)
 static Status describe_sublink(Binder *b, Scope *s, const AstNode *text, LogicalQuery *q, ExprSublink *out)
 {
     *out = (ExprSublink){.query = q};
-    TRY(is_volatile(b, q, &out->is_volatile));
+    TRY(bind_is_volatile(b, q, &out->is_volatile));
     if (!is_matched(s->place) || out->is_volatile) {
         return ST_OK;
     }
@@ -448,7 +447,7 @@ Status bind_sublink_columns(Binder *b, Scope *s, const AstSubLink *e, uint32_t n
     }
     TRY(as_record(b, q));
     ExprSublink link = {.query = q};
-    TRY(is_volatile(b, q, &link.is_volatile));
+    TRY(bind_is_volatile(b, q, &link.is_volatile));
     TRY(expr_sublink(&b->c.b, EXPR_SUBLINK_SCALAR, &link, NULL, 0, &q->output.v[0].type, e->node.location, &record));
     TRY(bind_new_column(b, NULL, NULL, "row", &id));
     TRY(expr_once(&b->c.b, record, id, &record));
