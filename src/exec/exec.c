@@ -7,6 +7,7 @@
  */
 #include "exec/exec_int.h"
 
+#include "base/try.h"
 #include "os/thread.h"
 
 enum { ARENA_BYTES = 4096, REST_BYTES = 48 * 1024 };
@@ -255,12 +256,25 @@ Status op_new_view(Op *op, const ValueType *types, uint32_t n, Chunk **out_chunk
     return ST_OK;
 }
 
+static ExprVisit note_subplan(void *arg, const Expr *e)
+{
+    OpExprs *x = arg;
+    if (e->kind == EXPR_SUBPLAN) {
+        x->subplans_first = e->u.number < x->subplans_first ? e->u.number : x->subplans_first;
+        x->subplans_end = e->u.number < x->subplans_end ? x->subplans_end : e->u.number + 1;
+    }
+    return e->facts & EXPR_HAS_SUBLINK ? EXPR_DESCEND : EXPR_SKIP;
+}
+
 Status op_exprs_open(Op *op, const PhysicalExprs *exprs, uint32_t capacity, OpExprs *out)
 {
     Exec *e = op->exec;
-    *out = (OpExprs){.exprs = exprs, .exec = e};
+    *out = (OpExprs){.exprs = exprs, .exec = e, .subplans_first = UINT32_MAX};
     for (uint32_t i = 0; i < exprs->n; i++) {
-        out->is_volatile |= (exprs->exprs[i]->facts & EXPR_HAS_VOLATILE) != 0;
+        if (exprs->exprs[i]->facts & EXPR_HAS_VOLATILE) {
+            out->is_volatile = true;
+            TRY(expr_walk(exprs->exprs[i], note_subplan, out, e->cx->err));
+        }
     }
     if (exprs->n == 0) {
         return ST_OK;
@@ -338,6 +352,7 @@ void op_exprs_restart(OpExprs *x)
 {
     if (x->state != NULL) {
         expr_params_changed(x->state);
+        exec_subplans_restart(x->exec, x->subplans_first, x->subplans_end);
     }
 }
 

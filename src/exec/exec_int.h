@@ -146,6 +146,7 @@ typedef struct OpExprs {
     const Vector **values;
     const Exec *exec;
     bool is_volatile;
+    uint32_t subplans_first, subplans_end; /* if so: the numbers of their subplans */
 } OpExprs;
 STATUS op_exprs_open(Op *op, const PhysicalExprs *e, uint32_t capacity, OpExprs *out);
 STATUS op_exprs_eval(OpExprs *x, const Chunk *in, const uint16_t *sel, uint32_t n);
@@ -213,6 +214,7 @@ void exec_look_end(Op *op); /* by the `end` of those who have called it */
 /* ExprEnv.subplan; `arg` is the Exec. */
 Status exec_subplan(void *arg, uint32_t number, const Vector *const *inputs, const uint16_t *sel, uint32_t n,
                     Vector *out, uint32_t *out_row);
+void exec_subplans_restart(const Exec *e, uint32_t first, uint32_t end); /* forgets the answers that vary */
 void exec_subplans_end(Exec *e);
 
 /* ---- WITH queries (cte.c) ---- */

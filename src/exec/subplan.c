@@ -3,6 +3,7 @@
  *
  * Key idea: what a subquery answers depends on its parameters, and those often repeat. So the last parameters are kept with the answer,
  * and it runs again only when they differ; one without parameters runs once in an execution, when a row first needs it.
+ * Volatile ones with parameters run for equal ones too (PhysicalSubplan.varies).
  *
  *   EXISTS, scalar, ARRAY        the answer is a value
  *   ANY, ALL of other rows too   rows are tested against the operands as they come; without parameters they are kept (RowStore)
@@ -128,7 +129,7 @@ static void set_param(ExprParam *p, const Vector *v, uint32_t row)
 static Status bind_params(Exec *e, ExecSubplan *s, const Vector *const *inputs, uint32_t row)
 {
     const PhysicalSubplan *p = s->plan;
-    bool same = s->has_last;
+    bool same = s->has_last && !p->each_row;
     for (uint32_t i = 0; i < p->n_params && same; i++) {
         same = same_value(&s->last[i], inputs[i], row);
     }
@@ -151,6 +152,13 @@ static Status bind_params(Exec *e, ExecSubplan *s, const Vector *const *inputs, 
     }
     s->has_last = true;
     return op_restart(s->root);
+}
+
+void exec_subplans_restart(const Exec *e, uint32_t first, uint32_t end)
+{
+    for (uint32_t i = first; e->subplans != NULL && i < end; i++) {
+        e->subplans[i].has_last &= !e->plan->subplans[i].varies;
+    }
 }
 
 /* ---- one value: EXISTS, scalar, ARRAY ---- */

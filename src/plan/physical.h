@@ -398,6 +398,8 @@ typedef struct PhysicalSubplan {
     ExprSublinkKind kind;
     const uint32_t *params;
     uint32_t n_params; /* 0: computed once in an execution (as far as operands do not matter) */
+    bool varies;       /* volatile, with parameters: its answer lasts until the operator that asks starts over, */
+    bool each_row;     /* or for one row, if they come from that operator's rows */
     const uint32_t *operands;
     uint32_t n_operands;
     PhysicalExprs test; /* ANY, ALL, ROW: one boolean over root's chunk and `operands` */

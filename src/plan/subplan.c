@@ -104,9 +104,11 @@ static Status make_subplan(Planner *p, const Expr *e, const Expr **out)
     if (params == NULL || inputs == NULL) {
         return plan_nomem(p);
     }
+    s.varies = n > 0 && e->u.sublink->is_volatile;
     for (uint32_t i = 0; i < n; i++) {
         params[i] = outer.params.v[i].number;
         TRY(place_outer(p, p->outer, outer.params.v[i].expr, &inputs[i]));
+        s.each_row |= s.varies && inputs[i]->kind == EXPR_COLUMN;
     }
     if (e->nargs > 0) {
         memcpy(inputs + n, e->args, e->nargs * sizeof *inputs);
