@@ -366,6 +366,7 @@ typedef struct ItemLock {
 } ItemLock;
 /* Of the locking clauses that mean an item the strongest counts, and NOWAIT before SKIP LOCKED before waiting. */
 ItemLock bind_item_lock(const AstList *clauses, const RangeItem *item);
+STATUS bind_one_row(Binder *b, Logical **out); /* of no columns */
 STATUS bind_values(Binder *b, Scope *s, AstSelectStmt *q, Rows *out);
 STATUS bind_targets(Binder *b, Scope *s, const AstList *list, BindPlace place, Targets *out);
 const char *bind_output_name(const AstNode *node); /* of a column that has no name of its own */

@@ -510,6 +510,34 @@ static Status group_keys(Grouping *g, const AstSelectStmt *q, const Targets *t)
     return g->sets && out->n == 1 && g->keys.n > 0 ? plain_keys(g) : ST_OK;
 }
 
+/* Keys with set-returning functions multiply the rows before these are grouped: they become columns of a lateral subquery. */
+static Status join_set_keys(Grouping *g, Logical **io)
+{
+    Binder *b = g->b;
+    Targets sets = {0};
+    Logical *row;
+    Rows rows;
+    for (uint32_t i = 0; i < g->keys.n; i++) {
+        const Target key = {.expr = g->keys.v[i], .name = "?column?"};
+        TRY(key.expr->facts & EXPR_HAS_SET ? PUSH(b, &sets, key) : ST_OK);
+    }
+    if (sets.n == 0) {
+        return ST_OK;
+    }
+    TRY(bind_one_row(b, &row));
+    TRY(bind_project(b, row, &sets, &rows));
+    for (uint32_t i = 0, k = 0; i < g->keys.n; i++) {
+        if (g->keys.v[i]->facts & EXPR_HAS_SET) {
+            const LogicalColumn *c = &rows.columns[k++];
+            TRY(expr_column(&b->c.b, c->id, &c->type, -1, &g->keys.v[i]));
+        }
+    }
+    TRY(bind_logical(b, LOGICAL_JOIN, *io, rows.root, io));
+    (*io)->u.join.kind = LOGICAL_INNER;
+    (*io)->u.join.lateral = true;
+    return ST_OK;
+}
+
 static Status make_aggregate(Grouping *g, Logical *child, Logical **out)
 {
     Binder *b = g->b;
@@ -557,8 +585,8 @@ Status bind_grouping(Binder *b, Scope *s, AstSelectStmt *q, Logical *child, Targ
     }
     TRY(bind_window_replace(b, s, above_group, &g));
     if (g.keys.n == 0 && g.aggregates.n == 0 && !g.sets) { /* HAVING alone: one row, whatever FROM has */
-        TRY(bind_logical(b, LOGICAL_VALUES, NULL, NULL, &child));
-        child->u.values.n_rows = 1;
+        TRY(bind_one_row(b, &child));
     }
+    TRY(join_set_keys(&g, &child));
     return make_aggregate(&g, child, out);
 }

@@ -537,7 +537,7 @@ static Status add_windows(Binder *b, Scope *s, const SortItems *order, Targets *
     return bind_windows(b, s, &keys, *io, targets, io);
 }
 
-static Status one_row(Binder *b, Logical **out)
+Status bind_one_row(Binder *b, Logical **out)
 {
     TRY(bind_logical(b, LOGICAL_VALUES, NULL, NULL, out));
     (*out)->u.values.n_rows = 1;
@@ -588,7 +588,7 @@ static Status bind_plain(Binder *b, Scope *s, AstSelectStmt *q, bool resolve_unk
     }
     TRY(bind_from(b, s, &q->from, &l));
     if (l == NULL) {
-        TRY(one_row(b, &l));
+        TRY(bind_one_row(b, &l));
     }
     TRY(bind_targets(b, s, &q->targets, PLACE_SELECT, &targets));
     for (uint32_t i = 0; i < s->carried.n; i++) {
