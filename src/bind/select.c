@@ -182,20 +182,40 @@ static Status add_sort(Binder *b, const SortItems *items, Rows *io)
 
 /* ---- DISTINCT ---- */
 
+static bool is_distinct_on(const ExprVec *on, uint32_t target)
+{
+    for (uint32_t i = 0; i < on->n; i++) {
+        if (on->v[i]->u.number == target) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* ORDER BY may name something else only behind all keys of DISTINCT ON. */
+static Status check_distinct_order(Binder *b, const Targets *t, const SortItems *order, const ExprVec *on)
+{
+    SortItems leading = {.v = order->v};
+    while (leading.n < order->n && is_distinct_on(on, order->v[leading.n].target)) {
+        leading.n++;
+    }
+    for (uint32_t i = 0; i < on->n && leading.n < order->n; i++) {
+        const uint32_t target = on->v[i]->u.number;
+        if (!is_sorted_by(&leading, target)) {
+            return bind_error(b, expr_leftmost(t->v[target].expr), ST_INVALID_COLUMN_REFERENCE,
+                              "SELECT DISTINCT ON expressions must match initial ORDER BY expressions");
+        }
+    }
+    return ST_OK;
+}
+
 static Status distinct_on(Binder *b, Scope *s, const AstSelectStmt *q, Targets *t, const SortItems *order, ExprVec *out)
 {
     bool on = q->distinct.count > 0 && q->distinct.items[0] != NULL;
     for (uint32_t i = 0; on && i < q->distinct.count; i++) {
         uint32_t target;
         TRY(find_target(b, s, q->distinct.items[i], t, PLACE_DISTINCT_ON, &target));
-        bool matched = order->n == 0;
-        for (uint32_t k = 0; k < order->n && k < q->distinct.count; k++) {
-            matched |= order->v[k].target == target;
-        }
-        if (!matched) {
-            return bind_error(b, expr_leftmost(t->v[target].expr), ST_INVALID_COLUMN_REFERENCE,
-                              "SELECT DISTINCT ON expressions must match initial ORDER BY expressions");
-        }
+        TRY(bind_check_equality(b, t->v[target].expr, expr_leftmost(t->v[target].expr)));
         ValueType int4 = value_type_of(OID_INT4);
         const Expr *number; /* of the target, until the project gives it a column */
         TRY(expr_param(&b->c.b, EXPR_PARAM_EXEC, target, &int4, -1, &number));
@@ -208,7 +228,7 @@ static Status distinct_on(Binder *b, Scope *s, const AstSelectStmt *q, Targets *
                               "for SELECT DISTINCT, ORDER BY expressions must appear in select list");
         }
     }
-    return ST_OK;
+    return check_distinct_order(b, t, order, out);
 }
 
 static Status add_distinct(Binder *b, const AstSelectStmt *q, const ExprVec *on, Rows *io)
@@ -229,6 +249,68 @@ static Status add_distinct(Binder *b, const AstSelectStmt *q, const ExprVec *on,
     l->u.distinct.on = (LogicalExprs){on->v, on->n};
     io->root = l;
     return ST_OK;
+}
+
+/* Under ORDER BY, sets are expanded after DISTINCT ON has chosen its rows, unless one of them is a key (make_sort_input_target). */
+static bool sets_come_last(const Targets *t, const SortItems *order, const ExprVec *on)
+{
+    bool any = false;
+    for (uint32_t i = 0; i < t->n; i++) {
+        if (t->v[i].expr->facts & EXPR_HAS_SET) {
+            if (is_sorted_by(order, i) || is_distinct_on(on, i)) {
+                return false;
+            }
+            any = true;
+        }
+    }
+    return any && order->n > 0 && on->n > 0;
+}
+
+/* Sort and DISTINCT ON below the project. Each computes its own keys, so a volatile one can serve only one of the three. */
+static Status distinct_first(Binder *b, const Targets *t, const SortItems *order, const ExprVec *on, Logical *l,
+                             Rows *out)
+{
+    BIND_VEC(LogicalSort) sort = {0};
+    ExprVec keys = {0};
+    Targets shown = {0};
+    for (uint32_t i = 0; i < t->n; i++) {
+        const Target *x = &t->v[i];
+        if ((x->expr->facts & EXPR_HAS_VOLATILE) && !x->hidden + is_sorted_by(order, i) + is_distinct_on(on, i) > 1) {
+            return bind_unsupported(b, expr_leftmost(x->expr),
+                                    "a volatile key beside DISTINCT ON and a set-returning function");
+        }
+        TRY(is_distinct_on(on, i) ? PUSH(b, &keys, x->expr) : ST_OK);
+        TRY(x->hidden ? ST_OK : PUSH(b, &shown, *x));
+    }
+    for (uint32_t i = 0; i < order->n; i++) {
+        TRY(PUSH(b, &sort, order->v[i].sort));
+        sort.v[i].key = t->v[order->v[i].target].expr;
+    }
+    TRY(bind_logical(b, LOGICAL_SORT, l, NULL, &l));
+    l->u.sort.keys = sort.v;
+    l->u.sort.n = sort.n;
+    TRY(bind_logical(b, LOGICAL_DISTINCT, l, NULL, &l));
+    l->u.distinct.on = (LogicalExprs){keys.v, keys.n};
+    return bind_project(b, l, &shown, out);
+}
+
+/* The select list, ORDER BY and DISTINCT. */
+static Status add_output(Binder *b, const AstSelectStmt *q, const Targets *t, const SortItems *order, const ExprVec *on,
+                         Logical *l, Rows *out)
+{
+    if (sets_come_last(t, order, on)) {
+        if (q->limit_kind == AST_LIMIT_WITH_TIES) {
+            return bind_unsupported(b, -1, "WITH TIES beside DISTINCT ON and a set-returning function");
+        }
+        return distinct_first(b, t, order, on, l, out);
+    }
+    TRY(bind_project(b, l, t, out));
+    if (on->n == 0) {
+        TRY(add_distinct(b, q, on, out));
+        return add_sort(b, order, out);
+    }
+    TRY(add_sort(b, order, out));
+    return add_distinct(b, q, on, out);
 }
 
 /* ---- LIMIT ---- */
@@ -618,14 +700,7 @@ static Status bind_plain(Binder *b, Scope *s, AstSelectStmt *q, bool resolve_unk
     TRY(add_windows(b, s, &order, &targets, &l));
     TRY(bind_check_width(b, targets.n));
     TRY(lock_targets(b, s, q, &targets, &locks));
-    TRY(bind_project(b, l, &targets, out));
-    if (q->distinct.count > 0 && on.n == 0) {
-        TRY(add_distinct(b, q, &on, out));
-        TRY(add_sort(b, &order, out));
-    } else {
-        TRY(add_sort(b, &order, out));
-        TRY(add_distinct(b, q, &on, out));
-    }
+    TRY(add_output(b, q, &targets, &order, &on, l, out));
     TRY(add_lock(b, &locks, out));
     return bind_limit(b, s, q, out);
 }
