@@ -370,6 +370,12 @@ STATUS bind_one_row(Binder *b, Logical **out); /* of no columns */
 STATUS bind_values(Binder *b, Scope *s, AstSelectStmt *q, Rows *out);
 STATUS bind_targets(Binder *b, Scope *s, const AstList *list, BindPlace place, Targets *out);
 const char *bind_output_name(const AstNode *node); /* of a column that has no name of its own */
+/* The number of the target that a position or a bare name means in `clause`. */
+STATUS bind_target_at(Binder *b, const Targets *t, const AstConst *c, const char *clause, uint32_t *out);
+STATUS bind_target_named(Binder *b, const Targets *t, const AstColumnRef *ref, const char *clause, uint32_t *out,
+                         bool *out_found);
+/* The keys that one element of GROUP BY lists: (a, b) are two, ROW(a, b) is one. NULL: it is no list. */
+const AstList *bind_group_list(const AstNode *node);
 STATUS bind_project(Binder *b, Logical *child, const Targets *targets, Rows *out);
 /* 54011 for more columns than a row of a result has (MaxTupleAttributeNumber). */
 enum { ROW_COLUMNS_MAX = 1664 };

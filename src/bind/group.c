@@ -146,7 +146,7 @@ Status logical_each_expr(Binder *b, Logical *l, LogicalExprFn *fn, void *arg)
 
 typedef BIND_VEC(uint64_t) SetVec;
 
-enum { GROUPING_ARGS_MAX = 31 };
+enum { GROUPING_ARGS_MAX = 31, GROUPING_SETS_MAX = 4096, GROUPING_KEYS_MAX = 64 };
 
 typedef struct Grouping {
     Binder *b;
@@ -162,16 +162,39 @@ typedef struct Grouping {
     bool sets;
 } Grouping;
 
+/* A grouping set makes a constant NULL only in the item of the select list that GROUP BY means, not wherever an equal one stands. */
+static Status is_key(const Grouping *g, uint32_t key, const Expr *e, bool *out)
+{
+    if (g->sets && e->kind == EXPR_CONST) {
+        *out = e == g->keys.v[key];
+        return ST_OK;
+    }
+    return expr_equal(g->keys.v[key], e, g->b->cx->err, out);
+}
+
+static bool is_in_all_sets(const Grouping *g, uint32_t key)
+{
+    for (uint32_t i = 0; g->sets && i < g->all_sets.n; i++) {
+        if (!(g->all_sets.v[i] >> key & 1)) {
+            return false;
+        }
+    }
+    return true;
+}
+
 static Status add_key(Grouping *g, const Expr *key, uint32_t *out)
 {
     Binder *b = g->b;
     for (uint32_t i = 0; i < g->keys.n; i++) {
         bool same;
-        TRY(expr_equal(g->keys.v[i], key, b->cx->err, &same));
+        TRY(is_key(g, i, key, &same));
         if (same) {
             *out = i;
             return ST_OK;
         }
+    }
+    if (g->sets && g->keys.n == GROUPING_KEYS_MAX) {
+        return bind_unsupported(b, key->location, "more than 64 grouping columns");
     }
     TRY(bind_check_equality(b, key, expr_leftmost(key)));
     LogicalColumn c = {.type = key->type, .name = "?column?"};
@@ -184,7 +207,7 @@ static Status add_key(Grouping *g, const Expr *key, uint32_t *out)
     return PUSH(b, &g->key_columns, c);
 }
 
-/* The columns of a primary key are keys: then so may be all columns of its table. NULL: they are not. */
+/* The columns of a primary key are keys of every set: then so may be all columns of its table. NULL: they are not. */
 static const CatConstraint *determined_by(const Grouping *g, const ColumnOwner *o)
 {
     const CatRelation *rel = o->item != NULL ? o->item->rel : NULL;
@@ -196,7 +219,7 @@ static const CatConstraint *determined_by(const Grouping *g, const ColumnOwner *
             for (uint32_t n = 0; n < o->item->n_columns; n++) {
                 for (uint32_t key = 0; key < g->keys.n && o->item->columns[n].attribute == k->keys[i]; key++) {
                     found |= g->keys.v[key]->kind == EXPR_COLUMN &&
-                             g->keys.v[key]->u.column == o->item->columns[n].expr->u.column;
+                             g->keys.v[key]->u.column == o->item->columns[n].expr->u.column && is_in_all_sets(g, key);
                 }
             }
             have += found;
@@ -212,11 +235,14 @@ static Status ungrouped(Grouping *g, const Expr *e, uint32_t depth, const Expr *
 {
     Binder *b = g->b;
     const ColumnOwner *o = &b->owners.v[e->u.column];
-    const CatConstraint *key = g->sets ? NULL : determined_by(g, o);
+    const CatConstraint *key = determined_by(g, o);
     if (key != NULL) {
         uint32_t at;
         TRY(b->notes != NULL ? PUSH(b, &b->keys, key->oid) : ST_OK);
         TRY(add_key(g, e, &at));
+        for (uint32_t i = 0; g->sets && i < g->all_sets.n; i++) {
+            g->all_sets.v[i] |= UINT64_C(1) << at;
+        }
         return expr_column(&b->c.b, g->key_columns.v[at].id, &g->key_columns.v[at].type, e->location, out);
     }
     const char *table = o->item != NULL && o->item->name != NULL ? o->item->name : "unnamed_join";
@@ -266,7 +292,20 @@ static Status grouping_column(Grouping *g, const Expr *e, const Expr **out)
 
 static Status above_group(void *arg, const Expr *e, uint32_t depth, const Expr **out);
 
-/* They are the same for all rows of a group. */
+static Status refuse_partial_key(void *arg, const Expr *e, uint32_t depth, const Expr **out)
+{
+    const Grouping *g = arg;
+    (void)depth;
+    (void)out;
+    for (uint32_t i = 0; e->kind == EXPR_COLUMN && i < g->keys.n; i++) {
+        if (g->key_columns.v[i].id == e->u.column && !is_in_all_sets(g, i)) {
+            return bind_unsupported(g->b, e->location, "a direct argument that is not in all grouping sets");
+        }
+    }
+    return ST_OK;
+}
+
+/* They are computed for each row, so they must be the same for all rows of a group. */
 static Status check_direct_args(Grouping *g, const Expr *e)
 {
     for (uint32_t i = 0; i < e->u.aggregate->ndirect; i++) {
@@ -276,6 +315,10 @@ static Status check_direct_args(Grouping *g, const Expr *e)
             err_detail(g->b->cx->err, "Direct arguments of an ordered-set aggregate must use only grouped columns.");
         }
         TRY(st);
+        if (e->args[i]->facts & EXPR_HAS_VOLATILE) {
+            return bind_unsupported(g->b, expr_leftmost(e->args[i]), "a volatile direct argument");
+        }
+        TRY(bind_replace(g->b, refuse_partial_key, g, &arg));
     }
     return ST_OK;
 }
@@ -331,9 +374,9 @@ static Status above_group(void *arg, const Expr *e, uint32_t depth, const Expr *
     Grouping *g = arg;
     bool same = false;
     /* In a subquery only columns mean what is grouped by: an expression there is its own, as in PostgreSQL. */
-    bool may_be_key = depth == 0 ? e->kind != EXPR_CONST : e->kind == EXPR_COLUMN;
+    bool may_be_key = depth == 0 ? g->sets || e->kind != EXPR_CONST : e->kind == EXPR_COLUMN;
     for (uint32_t i = 0; i < g->keys.n && may_be_key; i++) {
-        TRY(expr_equal(g->keys.v[i], e, g->b->cx->err, &same));
+        TRY(is_key(g, i, e, &same));
         if (same) {
             const LogicalColumn *c = &g->key_columns.v[i];
             return expr_column(&g->b->c.b, c->id, &c->type, e->location, out);
@@ -353,53 +396,55 @@ static Status above_group(void *arg, const Expr *e, uint32_t depth, const Expr *
     return ours ? ungrouped(g, e, depth, out) : ST_OK;
 }
 
-/* What a GROUP BY item means: a column of FROM before an output name. */
+static bool is_column_of_from(const Scope *s, const char *name)
+{
+    bool found = false;
+    for (uint32_t i = 0; i < s->names.n; i++) {
+        const RangeItem *item = s->names.v[i].item;
+        for (uint32_t k = 0; s->names.v[i].columns_visible && k < item->n_columns; k++) {
+            found |= strcmp(item->columns[k].name, name) == 0;
+        }
+    }
+    return found;
+}
+
+/* What a GROUP BY item means: a column of FROM before an output name. A constant of the select list is that very node (see is_key). */
 static Status group_item(Grouping *g, AstNode *node, const Targets *t, const Expr **out)
 {
     Binder *b = g->b;
     const AstColumnRef *ref = (const AstColumnRef *)node;
-    const AstConst *c = (const AstConst *)node;
-    uint32_t visible = 0;
-    if (node->tag == AST_CONST) {
-        if (c->kind != AST_CONST_INT) {
-            return bind_error(b, node->location, ST_SYNTAX_ERROR, "non-integer constant in GROUP BY");
-        }
-        for (uint32_t i = 0; i < t->n; i++) {
-            if (!t->v[i].hidden && (int32_t)++visible == c->ival) {
-                *out = t->v[i].expr;
-                return ST_OK;
-            }
-        }
-        return bind_error(b, node->location, ST_INVALID_COLUMN_REFERENCE, "GROUP BY position %d is not in select list",
-                          c->ival);
+    const bool bare = node->tag == AST_COLUMN_REF && ref->names.count == 1 && !ref->star;
+    bool found = node->tag == AST_CONST;
+    uint32_t at = 0;
+    if (found) {
+        TRY(bind_target_at(b, t, (const AstConst *)node, "GROUP BY", &at));
+    } else if (bare && !is_column_of_from(g->s, ref->names.items[0].p)) {
+        TRY(bind_target_named(b, t, ref, "GROUP BY", &at, &found));
     }
-    bool bare = node->tag == AST_COLUMN_REF && ref->names.count == 1 && !ref->star;
-    bool in_from = false;
-    for (uint32_t i = 0; bare && i < g->s->names.n; i++) {
-        const RangeItem *item = g->s->names.v[i].item;
-        for (uint32_t k = 0; g->s->names.v[i].columns_visible && k < item->n_columns; k++) {
-            in_from |= strcmp(item->columns[k].name, ref->names.items[0].p) == 0;
-        }
-    }
-    for (uint32_t i = 0; bare && !in_from && i < t->n; i++) {
-        if (!t->v[i].hidden && strcmp(t->v[i].name, ref->names.items[0].p) == 0) {
-            *out = t->v[i].expr;
-            return ST_OK;
-        }
+    if (found) {
+        TRY(g->sets ? coerce_known(&b->c, t->v[at].expr, &t->v[at].expr) : ST_OK);
+        *out = t->v[at].expr;
+        return ST_OK;
     }
     TRY(bind_expr_at(b, g->s, node, PLACE_GROUP_BY, out));
-    return coerce_known(&b->c, *out, out);
+    TRY(coerce_known(&b->c, *out, out));
+    for (uint32_t i = 0; i < t->n && !found && (*out)->kind == EXPR_CONST; i++) {
+        TRY(expr_equal(t->v[i].expr, *out, b->cx->err, &found));
+        *out = found ? t->v[i].expr : *out;
+    }
+    return ST_OK;
 }
 
-enum { GROUPING_SETS_MAX = 4096, GROUPING_KEYS_MAX = 64 };
+const AstList *bind_group_list(const AstNode *node)
+{
+    const AstRowExpr *row = (const AstRowExpr *)node;
+    return node->tag == AST_ROW_EXPR && row->format == AST_CALL_IMPLICIT ? &row->args : NULL;
+}
 
 static Status bits_of(Grouping *g, AstNode *node, const Targets *t, uint64_t *out)
 {
-    AstNode *one[1] = {node};
-    AstList list = {one, 1};
-    if (node->tag == AST_ROW_EXPR) {
-        list = ((AstRowExpr *)node)->args;
-    }
+    const AstList *several = bind_group_list(node);
+    const AstList list = several != NULL ? *several : (AstList){&node, 1};
     *out = 0;
     for (uint32_t i = 0; i < list.count; i++) {
         const Expr *e;
@@ -407,9 +452,6 @@ static Status bits_of(Grouping *g, AstNode *node, const Targets *t, uint64_t *ou
         TRY(group_item(g, list.items[i], t, &e));
         TRY(g->s->note != NULL ? PUSH(g->b, &g->s->note->group, e) : ST_OK);
         TRY(add_key(g, e, &key));
-        if (g->sets && key >= GROUPING_KEYS_MAX) {
-            return bind_unsupported(g->b, node->location, "more than 64 grouping columns");
-        }
         *out |= g->sets ? UINT64_C(1) << key : 0;
     }
     return ST_OK;
@@ -468,7 +510,7 @@ static void drop_repeated(SetVec *io)
     io->n = kept;
 }
 
-/* One set of all keys is no grouping set: columns that they determine may be named then. */
+/* One set of all keys is no grouping set. */
 static Status plain_keys(Grouping *g)
 {
     QueryNote *note = g->s->note;

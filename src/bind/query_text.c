@@ -351,7 +351,8 @@ static Status put_group(Text *t, const QueryNote *n, const AstNode *node, bool b
         strbuf_puts(t->out, set->kind != AST_GROUPING_EMPTY ? ")" : "");
         return ST_OK;
     }
-    uint32_t count = node->tag == AST_ROW_EXPR ? ((const AstRowExpr *)node)->args.count : 1;
+    const AstList *several = bind_group_list(node);
+    uint32_t count = several != NULL ? several->count : 1;
     bool parens = !bare || count != 1;
     strbuf_puts(t->out, parens ? "(" : "");
     for (uint32_t i = 0; i < count; i++) {

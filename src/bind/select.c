@@ -8,7 +8,7 @@
 
 /* ---- ORDER BY, GROUP BY, DISTINCT ON: what an item means ---- */
 
-static Status by_position(Binder *b, const Targets *t, const AstConst *c, const char *clause, uint32_t *out)
+Status bind_target_at(Binder *b, const Targets *t, const AstConst *c, const char *clause, uint32_t *out)
 {
     uint32_t visible = 0;
     if (c->kind != AST_CONST_INT) {
@@ -24,8 +24,8 @@ static Status by_position(Binder *b, const Targets *t, const AstConst *c, const 
                       c->ival);
 }
 
-static Status by_name(Binder *b, const Targets *t, const AstColumnRef *ref, const char *clause, uint32_t *out,
-                      bool *out_found)
+Status bind_target_named(Binder *b, const Targets *t, const AstColumnRef *ref, const char *clause, uint32_t *out,
+                         bool *out_found)
 {
     *out_found = false;
     for (uint32_t i = 0; i < t->n; i++) {
@@ -53,11 +53,11 @@ static Status find_target(Binder *b, Scope *s, AstNode *node, Targets *t, BindPl
     const char *clause = bind_place_name(place);
     const Expr *e;
     if (node->tag == AST_CONST) {
-        return by_position(b, t, (AstConst *)node, clause, out);
+        return bind_target_at(b, t, (AstConst *)node, clause, out);
     }
     if (node->tag == AST_COLUMN_REF && ((AstColumnRef *)node)->names.count == 1 && !((AstColumnRef *)node)->star) {
         bool found;
-        TRY(by_name(b, t, (AstColumnRef *)node, clause, out, &found));
+        TRY(bind_target_named(b, t, (AstColumnRef *)node, clause, out, &found));
         if (found) {
             return ST_OK;
         }
