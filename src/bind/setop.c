@@ -114,7 +114,71 @@ static bool has_number(const uint32_t *numbers, uint32_t n, uint32_t number)
     return false;
 }
 
-static Status order_by_output(Binder *b, const Scope *s, const AstSelectStmt *q, Rows *io)
+/* The output column that an item of ORDER BY means by its position or name; NULL: none. */
+static Status output_column(Binder *b, const Rows *rows, const AstNode *node, const LogicalColumn **out)
+{
+    const AstColumnRef *ref = (const AstColumnRef *)node;
+    const AstConst *k = (const AstConst *)node;
+    *out = NULL;
+    if (node->tag == AST_CONST) {
+        if (k->kind != AST_CONST_INT) {
+            return bind_error(b, node->location, ST_SYNTAX_ERROR, "non-integer constant in ORDER BY");
+        }
+        if (k->ival < 1 || (uint32_t)k->ival > rows->n) {
+            return bind_error(b, node->location, ST_INVALID_COLUMN_REFERENCE,
+                              "ORDER BY position %d is not in select list", k->ival);
+        }
+        *out = &rows->columns[k->ival - 1];
+    }
+    if (node->tag != AST_COLUMN_REF || ref->names.count != 1 || ref->star) {
+        return ST_OK;
+    }
+    const char *name = ref->names.items[0].p;
+    for (uint32_t i = 0; i < rows->n; i++) {
+        if (strcmp(rows->columns[i].name, name) != 0) {
+            continue;
+        }
+        if (*out != NULL) {
+            return bind_error(b, node->location, ST_AMBIGUOUS_COLUMN, "ORDER BY \"%s\" is ambiguous", name);
+        }
+        *out = &rows->columns[i];
+    }
+    return *out != NULL ? ST_OK
+                        : bind_error(b, node->location, ST_UNDEFINED_COLUMN, "column \"%s\" does not exist", name);
+}
+
+/* Lets expressions name the columns of VALUES. */
+static Status name_values(Binder *b, Scope *s, const Rows *rows)
+{
+    RangeItem *item = ARENA_NEW(b->c.b.arena, RangeItem);
+    RangeColumn *names = ARENA_ARRAY(b->c.b.arena, RangeColumn, rows->n);
+    if (item == NULL || names == NULL) {
+        return ctx_nomem(b->cx, rows->n * sizeof *names);
+    }
+    *item = (RangeItem){.name = "*VALUES*", .columns = names, .n_columns = rows->n};
+    for (uint32_t i = 0; i < rows->n; i++) {
+        const LogicalColumn *c = &rows->columns[i];
+        b->owners.v[c->id].scope = s;
+        names[i].name = c->name;
+        TRY(expr_column(&b->c.b, c->id, &c->type, -1, &names[i].expr));
+    }
+    const ScopeEntry entry = {.item = item, .table_visible = true, .columns_visible = true};
+    return PUSH(b, &s->names, entry);
+}
+
+static Status values_key(Binder *b, Scope *s, const Rows *rows, const AstSortBy *sb, LogicalSort *out)
+{
+    const Expr *key;
+    TRY(s->names.n == 0 ? name_values(b, s, rows) : ST_OK);
+    TRY(bind_expr_at(b, s, sb->expr, PLACE_ORDER_BY, &key));
+    TRY(coerce_known(&b->c, key, &key));
+    if (s->note != NULL || s->aggregates.n > 0 || s->has_window || s->has_set || s->record_sets.n > 0) {
+        return bind_unsupported(b, expr_leftmost(key), "this expression in ORDER BY of VALUES");
+    }
+    return bind_order_key(b, sb, key, out);
+}
+
+static Status order_by_output(Binder *b, Scope *s, const AstSelectStmt *q, Rows *io)
 {
     LogicalSort *keys = ARENA_ARRAY(b->c.b.arena, LogicalSort, q->order_by.count + 1u);
     uint32_t *numbers = ARENA_ARRAY(b->c.b.arena, uint32_t, q->order_by.count + 1u);
@@ -125,23 +189,12 @@ static Status order_by_output(Binder *b, const Scope *s, const AstSelectStmt *q,
     }
     for (uint32_t i = 0; i < q->order_by.count; i++) {
         const AstSortBy *sb = (const AstSortBy *)q->order_by.items[i];
-        const LogicalColumn *c = NULL;
-        const AstColumnRef *ref = (const AstColumnRef *)sb->expr;
-        const AstConst *k = (const AstConst *)sb->expr;
-        if (sb->expr->tag == AST_CONST && k->kind == AST_CONST_INT) {
-            if (k->ival < 1 || (uint32_t)k->ival > io->n) {
-                return bind_error(b, k->node.location, ST_INVALID_COLUMN_REFERENCE,
-                                  "ORDER BY position %d is not in select list", k->ival);
-            }
-            c = &io->columns[k->ival - 1];
-        }
-        bool bare = sb->expr->tag == AST_COLUMN_REF && ref->names.count == 1 && !ref->star;
-        for (uint32_t n = 0; bare && n < io->n && c == NULL; n++) {
-            c = strcmp(io->columns[n].name, ref->names.items[0].p) == 0 ? &io->columns[n] : NULL;
-        }
-        if (c == NULL && bare) {
-            return bind_error(b, ref->node.location, ST_UNDEFINED_COLUMN, "column \"%s\" does not exist",
-                              ref->names.items[0].p);
+        const LogicalColumn *c;
+        TRY(output_column(b, io, sb->expr, &c));
+        if (c == NULL && q->values.count > 0) {
+            TRY(values_key(b, s, io, sb, &keys[n_keys]));
+            numbers[n_keys++] = 0;
+            continue;
         }
         if (c == NULL) {
             Status st = bind_error(b, ast_leftmost(sb->expr), ST_FEATURE_NOT_SUPPORTED,
