@@ -35,6 +35,11 @@ static Status own_expr(const Inference *f, const Expr *e, const Expr **out)
     return expr_fold(b, NULL, e, out);
 }
 
+static bool same_equality(const OpclassRow *x, const OpclassRow *y)
+{
+    return x != NULL && y != NULL && x->family == y->family && x->type == y->type;
+}
+
 /* Collation and operator class matter only where the clause says them. */
 static bool class_fits(const AstIndexElem *e, const CatKeyColumn *key)
 {
@@ -42,7 +47,7 @@ static bool class_fits(const AstIndexElem *e, const CatKeyColumn *key)
         e->opclass.count > 0 ? opclass_by_name(e->opclass.items[e->opclass.count - 1], METHOD_BTREE) : NULL;
     const CollationRow *k =
         e->collation.count > 0 ? collation_by_name(e->collation.items[e->collation.count - 1]) : NULL;
-    return (e->opclass.count == 0 || (c != NULL && c->oid == key->opclass)) &&
+    return (e->opclass.count == 0 || same_equality(c, opclass_by_oid(key->opclass))) &&
            (e->collation.count == 0 || (k != NULL && k->oid == key->type.collation));
 }
 
@@ -96,11 +101,24 @@ static Status arbitrates(const Inference *f, const CatIndex *x, bool *out)
     return expr_implies(&f->m->b->c.b, &f->where, f->where != NULL, predicate, out);
 }
 
+static const Expr *without_idle_collate(const Expr *e)
+{
+    while (e->kind == EXPR_COLLATE && e->type.collation == e->args[0]->type.collation) {
+        e = e->args[0];
+    }
+    return e;
+}
+
 static Status read_element(Inference *f, uint32_t i, Scope *row)
 {
     Binder *b = f->m->b;
     const AstIndexElem *e = AST_CAST(f->clause->elements.items[i], IndexElem, INDEX_ELEM);
     const CatRelation *rel = f->m->rel;
+    if (e->dir != AST_SORT_DEFAULT || e->nulls != AST_NULLS_DEFAULT) {
+        return bind_error(b, f->clause->node.location, ST_INVALID_COLUMN_REFERENCE,
+                          "%s is not allowed in ON CONFLICT clause",
+                          e->dir != AST_SORT_DEFAULT ? "ASC/DESC" : "NULLS FIRST/LAST");
+    }
     if (e->name.p != NULL) {
         const CatColumn *column = modify_column(f->m, e->name);
         if (column == NULL) {
@@ -111,6 +129,7 @@ static Status read_element(Inference *f, uint32_t i, Scope *row)
         return bind_reads(b, rel->oid, column->attnum);
     }
     TRY(bind_expr_at(b, row, e->expr, PLACE_INDEX, &f->exprs[i]));
+    f->exprs[i] = without_idle_collate(f->exprs[i]);
     for (uint16_t a = 0; f->exprs[i]->kind == EXPR_COLUMN && a < rel->n_columns; a++) { /* (a) is the column a */
         if (f->ids[a] == f->exprs[i]->u.column) {
             f->columns[i] = (int16_t)(a + 1);
