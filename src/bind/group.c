@@ -612,6 +612,7 @@ Status bind_grouping(Binder *b, Scope *s, AstSelectStmt *q, Logical *child, Targ
         return ST_OK;
     }
     TRY(group_keys(&g, q, targets));
+    TRY(bind_record_sets(b, s, true, &child)); /* refuses those that the keys have brought */
     for (uint32_t i = 0; i < g.keys.n; i++) {
         if (g.keys.v[i]->facts & (EXPR_HAS_AGGREGATE | EXPR_HAS_WINDOW)) {
             bool aggregate = (g.keys.v[i]->facts & EXPR_HAS_AGGREGATE) != 0;
