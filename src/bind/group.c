@@ -305,6 +305,24 @@ static Status refuse_partial_key(void *arg, const Expr *e, uint32_t depth, const
     return ST_OK;
 }
 
+static bool has_fraction(const Expr *e)
+{
+    const AggRow *agg = e->u.aggregate->agg;
+    return agg != NULL && agg->kind == 'o' && agg->direct_args == 1 && e->args[0]->type.oid == OID_FLOAT8;
+}
+
+/* A fraction that is NULL wherever such a key is does no harm: judge_fraction makes the percentile NULL. */
+static Status refuse_unless_strict(void *arg, const Expr *e, uint32_t depth, const Expr **out)
+{
+    (void)depth;
+    const FnRow *fn = e->kind == EXPR_CALL ? e->u.call->call.fn : NULL;
+    if (e->kind == EXPR_COLUMN || (fn != NULL && (fn->flags & FN_STRICT))) {
+        return ST_OK;
+    }
+    *out = e;
+    return bind_replace(((Grouping *)arg)->b, refuse_partial_key, arg, out);
+}
+
 /* They are computed for each row, so they must be the same for all rows of a group. */
 static Status check_direct_args(Grouping *g, const Expr *e)
 {
@@ -318,7 +336,7 @@ static Status check_direct_args(Grouping *g, const Expr *e)
         if (e->args[i]->facts & EXPR_HAS_VOLATILE) {
             return bind_unsupported(g->b, expr_leftmost(e->args[i]), "a volatile direct argument");
         }
-        TRY(bind_replace(g->b, refuse_partial_key, g, &arg));
+        TRY(bind_replace(g->b, has_fraction(e) ? refuse_unless_strict : refuse_partial_key, g, &arg));
     }
     return ST_OK;
 }
@@ -356,8 +374,7 @@ enum { PROC_PERCENTILE_FINAL = 3975 };
 static Status judge_fraction(Grouping *g, const Expr *e, const Expr **io)
 {
     const ExprBuilder *b = &g->b->c.b;
-    const AggRow *agg = e->u.aggregate->agg;
-    if (agg == NULL || agg->kind != 'o' || agg->direct_args != 1 || e->args[0]->type.oid != OID_FLOAT8) {
+    if (!has_fraction(e)) {
         return ST_OK;
     }
     const Expr *fraction = e->args[0], *judged, *arms[3] = {NULL, *io, NULL};
