@@ -16,13 +16,18 @@ typedef struct CreateAs {
     CatRelation *shadowed; /* what the table's bare name meant before there was the table; NULL = nothing */
 } CreateAs;
 
-/* A type as a definition would write it. */
+/* A type as a definition would write it. Without a length it is not "character" or "bit": those mean a length of 1. */
 static Status type_name(Session *s, const ValueType *t, AstTypeName **out)
 {
     StrBuf sb;
     const ParseEnv env = {0};
     strbuf_init(&sb, &s->budget);
-    Status st = catalog_format_type(&s->cx, &s->view, type_declared(t), t->domain != 0 ? -1 : t->typmod, &sb);
+    Status st = ST_OK;
+    if (t->domain == 0 && t->oid < OID_FIRST_NORMAL && t->typmod == -1) {
+        strbuf_printf(&sb, "pg_catalog.\"%s\"", type_by_oid(t->oid)->name);
+    } else {
+        st = catalog_format_type(&s->cx, &s->view, type_declared(t), t->domain != 0 ? -1 : t->typmod, &sb);
+    }
     const char *text = arena_strndup(s->cx.arena, sb.p, sb.len);
     if (st == ST_OK) {
         st = sb.failed || text == NULL ? ctx_nomem(&s->cx, sb.len) : parse_type_name(&env, &s->cx, text, sb.len, out);
