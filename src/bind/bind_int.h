@@ -303,6 +303,10 @@ STATUS bind_composite_of(Binder *b, const ValueType *type, const Expr *const *fi
 STATUS bind_incomparable(Binder *b, const Expr *e, Oid *out);
 /* A value of a composite type becomes an EXPR_ROW of its fields, whose names are known; others stay. */
 STATUS bind_open_record(Binder *b, const Expr **io);
+/* Appends the name of a field of a composite value, for text that is stored or shown. */
+STATUS bind_field_text(const Binder *b, const Expr *field, bool stored, StrBuf *out);
+/* Turns what stored text calls a field of the composite type into its name of now. */
+STATUS bind_stored_field(const Binder *b, Oid composite, const char **io_name);
 
 /* typename.c */
 STATUS bind_type_name(Binder *b, const AstTypeName *name, ValueType *out);

@@ -222,18 +222,24 @@ static Status used_objects(Binder *b, const Expr *e, BindDefinition *out)
     return o.status;
 }
 
-static Status field_name(void *arg, const Expr *field, StrBuf *out)
+static Status field_text(const Binder *b, const Expr *field, bool stored, StrBuf *out)
 {
-    const Binder *b = arg;
     const BindCatalog *c = b->env->catalog;
     const ValueType *row = &field->args[0]->type;
-    CatComposite type;
     if (c->composite == NULL || !type_is_composite(row)) {
         return err_set(b->cx->err, ST_FEATURE_NOT_SUPPORTED, "a field of a row has no text");
     }
-    TRY(c->composite(c->arg, b->cx, row->domain, &type));
-    catalog_quote(str_from(type.names[field->u.number]), out);
-    return ST_OK;
+    return bind_field_text(b, field, stored, out);
+}
+
+static Status stored_field(void *arg, const Expr *field, StrBuf *out)
+{
+    return field_text(arg, field, true, out);
+}
+
+static Status shown_field(void *arg, const Expr *field, StrBuf *out)
+{
+    return field_text(arg, field, false, out);
 }
 
 static Status text_with(Binder *b, const Expr *e, bool pretty, const ExprNames *names, Str *out)
@@ -250,9 +256,11 @@ static Status text_with(Binder *b, const Expr *e, bool pretty, const ExprNames *
     return st;
 }
 
+/* Without hooks: the text to be stored. */
 static Status text_of(Binder *b, const Expr *e, bool pretty, const NameHooks *hooks, Str *out)
 {
-    const ExprNames names = {.arg = b, .column = column_name, .field = field_name, .hooks = hooks};
+    const ExprNames names = {
+        .arg = b, .column = column_name, .field = hooks != NULL ? shown_field : stored_field, .hooks = hooks};
     return text_with(b, e, pretty, &names, out);
 }
 

@@ -483,6 +483,9 @@ static Status indirection(Binder *b, Scope *s, const AstIndirection *e, const Ex
             continue;
         }
         const char *name = step->tag == AST_STRING ? ((const AstString *)step)->text.p : NULL;
+        if (e->stored && name != NULL && type_is_composite(&x->type)) {
+            TRY(bind_stored_field(b, x->type.domain, &name));
+        }
         TRY(bind_open_record(b, &x));
         const Expr *field = name != NULL ? bind_record_field(b, x, name) : NULL;
         if (field == NULL && x->type.oid == OID_RECORD) {

@@ -89,15 +89,12 @@ static Status put_whole_row(void *arg, const Expr *row, StrBuf *out, bool *out_d
 static Status put_field_name(void *arg, const Expr *field, StrBuf *out)
 {
     const Text *t = arg;
-    CatComposite type;
     const BindCatalog *c = t->b->env->catalog;
     const ValueType *row = &field->args[0]->type;
     if (c->composite == NULL || !type_is_composite(row)) {
         return bind_unsupported(t->b, field->location, "a field of this record in a view");
     }
-    TRY(c->composite(c->arg, t->b->cx, row->domain, &type));
-    catalog_quote(str_from(type.names[field->u.number]), out);
-    return ST_OK;
+    return bind_field_text(t->b, field, t->form->stored, out);
 }
 
 static Status put_window(void *arg, const Expr *call, StrBuf *out);

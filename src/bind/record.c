@@ -313,6 +313,38 @@ Status bind_open_record(Binder *b, const Expr **io)
     return bind_record(b, fields, type.names, type.n, x->location, io);
 }
 
+/* Stored text calls a field by its attribute number, so that it may be renamed. */
+#define STORED_FIELD "#%d"
+
+Status bind_field_text(const Binder *b, const Expr *field, bool stored, StrBuf *out)
+{
+    const BindCatalog *c = b->env->catalog;
+    CatComposite type;
+    TRY(c->composite(c->arg, b->cx, field->args[0]->type.domain, &type));
+    if (stored) {
+        strbuf_printf(out, "\"" STORED_FIELD "\"", type.attnums[field->u.number]);
+    } else {
+        catalog_quote(str_from(type.names[field->u.number]), out);
+    }
+    return ST_OK;
+}
+
+Status bind_stored_field(const Binder *b, Oid composite, const char **io_name)
+{
+    const BindCatalog *c = b->env->catalog;
+    CatComposite type;
+    TRY(c->composite(c->arg, b->cx, composite, &type));
+    for (uint32_t i = 0; i < type.n; i++) {
+        char stored[16];
+        (void)snprintf(stored, sizeof stored, STORED_FIELD, type.attnums[i]);
+        if (strcmp(stored, *io_name) == 0) {
+            *io_name = type.names[i];
+            break;
+        }
+    }
+    return ST_OK;
+}
+
 /* ---- what cannot be compared ---- */
 
 static Status incomparable_type(Binder *b, const ValueType *t, Oid *out)

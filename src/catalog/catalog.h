@@ -434,6 +434,7 @@ typedef struct CatComposite {
     uint32_t n;
     const char **names;
     ValueType *types; /* as they lie in records */
+    int16_t *attnums;
 } CatComposite;
 STATUS catalog_composite(Ctx *cx, CatView *v, Arena *a, Oid type, CatComposite *out);
 

@@ -82,8 +82,9 @@ STATUS catalog_composite(Ctx *cx, CatView *v, Arena *a, Oid type, CatComposite *
         return st;
     }
     *out = (CatComposite){.names = ARENA_ARRAY(a, const char *, rel->n_columns + 1u),
-                          .types = ARENA_ARRAY(a, ValueType, rel->n_columns + 1u)};
-    bool failed = out->names == NULL || out->types == NULL;
+                          .types = ARENA_ARRAY(a, ValueType, rel->n_columns + 1u),
+                          .attnums = ARENA_ARRAY(a, int16_t, rel->n_columns + 1u)};
+    bool failed = out->names == NULL || out->types == NULL || out->attnums == NULL;
     for (uint32_t i = 0; !failed && i < rel->n_columns; i++) {
         const CatColumn *c = &rel->columns[i];
         if (c->dropped) {
@@ -96,6 +97,7 @@ STATUS catalog_composite(Ctx *cx, CatView *v, Arena *a, Oid type, CatComposite *
             t->typmod = c->value_type.typmod;
             t->domain = c->value_type.domain;
         }
+        out->attnums[out->n] = c->attnum;
         out->names[out->n] = arena_strdup(a, c->name);
         failed = out->names[out->n++] == NULL;
     }

@@ -16,10 +16,10 @@ static Status put_column(const CatRelation *rel, int attnum, StrBuf *sb)
 
 /* ---- expressions ---- */
 
-/* Does the text have a value like '16400'::regclass, or a type of users (bind/typename.c)? */
+/* Does the text have a value like '16400'::regclass, a type of users (bind/typename.c) or a field (bind/record.c)? */
 static bool has_object(Str text)
 {
-    static const char marks[2][13] = {"'::reg", "pg_catalog.\""};
+    static const char marks[][13] = {"'::reg", "pg_catalog.\"", ".\"#"};
     for (size_t i = 0; i < text.len; i++) {
         for (unsigned k = 0; k < ARRAY_LEN(marks); k++) {
             size_t len = strlen(marks[k]);
