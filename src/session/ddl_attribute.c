@@ -194,6 +194,7 @@ static Status open_composite(Ddl *d, const AstRangeVar *rv, const CatRelation **
     TRY(session_must_own(d->s, (*out)->owner, "type", (*out)->name));
     const Oid relation = (*out)->oid, type = (*out)->row_type;
     TRY(ddl_lock_object(d, CAT_TYPE, type, LOCK_EXCLUSIVE));
+    session_types_changed(d->s);
     TRY(find_users(d, type, out_users));
     return ddl_again(d, relation, out);
 }
