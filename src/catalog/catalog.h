@@ -86,6 +86,7 @@ struct CatView {
     Oid temp;                      /* the session's schema of temporary objects, also known as pg_temp; 0 = none yet */
     bool temp_named, temp_default; /* the search path names it; it does so first: what is made goes there */
     bool used_temp; /* the transaction has opened a temporary relation, or changed a temporary type or the schema */
+    uint64_t regclass_reads; /* counts the names that were read as values of regclass */
 };
 
 /* ST_INVALID_CATALOG_NAME when there is no such database. */

@@ -512,6 +512,7 @@ static Status hook_reg_in(void *arg, FnCtx *fx, Oid reg_type, Str text, Oid *out
     CatView *v = arg;
     StrBuf parts[NAME_PARTS];
     unsigned n = 0;
+    v->regclass_reads += reg_type == OID_REGCLASS;
     switch (reg_type) {
     case OID_REGTYPE: return find_type(fx->cx, v, text, out_object);
     case OID_REGPROC:

@@ -72,6 +72,7 @@ struct Plan {
     bool narrow_reads; /* of PlanSettings */
     uint64_t path_serial;
     uint64_t type_changes; /* Engine.type_changes */
+    uint64_t names_serial; /* SessionPrivate.rights_serial if literals name relations, as in nextval('s'); else 0 */
     /* Its relations were locked and found unchanged in this state of this transaction: nothing to ask again. */
     uint64_t locked_serial;
     Exec *resting; /* the last execution, for the next one; NULL = none. Then own->rested[resting_at] is this plan */

@@ -355,7 +355,9 @@ static Status new_plan(Session *s, AstNode *tree, Str text, const Oid *given, ui
     p->rights_serial = 0;
     Arena *outer = s->cx.arena;
     s->cx.arena = &p->arena;
+    const uint64_t regclass_reads = s->view.regclass_reads;
     Status st = make_plan(s, p, tree, text, given, n_given, use);
+    p->names_serial = s->view.regclass_reads != regclass_reads ? s->own->rights_serial : 0;
     s->cx.arena = outer;
     if (st != ST_OK) {
         plan_drop(s, p);
@@ -406,6 +408,12 @@ static bool types_are_same(const Session *s, const Plan *p)
     return p->type_changes == atomic_load_explicit(&s->engine->type_changes, memory_order_acquire);
 }
 
+/* Relations that literals name are neither held nor locked: after any definition the names may mean others. */
+static bool names_are_same(const Session *s, const Plan *p)
+{
+    return p->path_serial == s->own->path_serial && (p->names_serial == 0 || p->names_serial == s->own->rights_serial);
+}
+
 /* A plan for SERIALIZABLE serves the other levels too, so a session that alternates does not plan each time. */
 static bool suits_isolation(const Session *s, const Plan *p)
 {
@@ -416,8 +424,8 @@ static bool suits_isolation(const Session *s, const Plan *p)
 static Status plan_lock(Session *s, Plan *p, bool *out_good)
 {
     *out_good = false;
-    if (p->role != s->role || p->path_serial != s->own->path_serial || !types_are_same(s, p) ||
-        !suits_isolation(s, p) || !plan_suits(p->physical, txn_snapshot_ts(s->txn))) {
+    if (p->role != s->role || !names_are_same(s, p) || !types_are_same(s, p) || !suits_isolation(s, p) ||
+        !plan_suits(p->physical, txn_snapshot_ts(s->txn))) {
         return ST_OK;
     }
     for (uint32_t i = 0; p->locked_serial != s->own->block.serial && i < p->logical->n_relations; i++) {
