@@ -279,6 +279,7 @@ Status expr_subscript(const ExprBuilder *b, const Expr *array, bool slice, const
     memcpy(args + 1, subscripts, n * sizeof *args);
     ValueType t = slice ? array->type : value_type_of(type_element(array->type.oid));
     t.collation = array->type.collation;
+    t.domain = 0; /* what holds for the whole need not hold for a slice */
     return syntax_call(b, EXPR_SUBSCRIPT, slice, slice ? k_array_slice : k_array_get, &t, args, n + 1, location, out);
 }
 
