@@ -65,16 +65,33 @@ static Status fill_value(Ddl *d, const Expr *e, const ValueType *type, HeapValue
     return ST_OK;
 }
 
+static Status without_checks(Ddl *d, const CatRelation *rel, CatRelation *out)
+{
+    *out = *rel;
+    out->constraints = ARENA_ARRAY(d->cx->arena, CatConstraint, rel->n_constraints + 1u);
+    if (out->constraints == NULL) {
+        return ctx_nomem(d->cx, rel->n_constraints * sizeof *rel->constraints);
+    }
+    out->n_constraints = 0;
+    for (uint16_t i = 0; i < rel->n_constraints; i++) {
+        if (rel->constraints[i].type != 'c') {
+            out->constraints[out->n_constraints++] = rel->constraints[i];
+        }
+    }
+    return ST_OK;
+}
+
 /* Defaults that differ from row to row, or are long: an UPDATE gives them to the rows there are. */
 static Status fill_by_update(Ddl *d, const CatRelation *rel, Str column)
 {
-    const char *table;
+    CatRelation unchecked;
     StrBuf name;
-    TRY(ddl_full_name(d, rel, &table));
+    TRY(without_checks(d, rel, &unchecked)); /* none reads the column, and old rows need not pass them */
+    const GivenRelations given = {&(BindGiven){"t", &unchecked}, 1};
     strbuf_init(&name, d->cx->budget);
     catalog_quote(column, &name);
-    const char *sql = name.failed ? NULL : ddl_text(d, "UPDATE %s SET %s = DEFAULT", table, name.p);
-    Status st = sql != NULL ? session_query(d->s, sql, NULL, NULL) : ctx_nomem(d->cx, name.len);
+    const char *sql = name.failed ? NULL : ddl_text(d, "UPDATE t SET %s = DEFAULT", name.p);
+    Status st = sql != NULL ? session_query_over(d->s, sql, &given, NULL, NULL) : ctx_nomem(d->cx, name.len);
     strbuf_done(&name);
     return st;
 }
