@@ -23,6 +23,8 @@ typedef enum Pass {
 typedef struct Alter {
     Ddl *d;
     Oid oid;
+    DdlColumn *added; /* new columns, whose constraints wait for their passes */
+    uint32_t n_added;
 } Alter;
 
 static Status no_column(Alter *a, const CatRelation *rel, Str name, bool missing_ok)
@@ -158,8 +160,24 @@ static Status add_column(Alter *a, const AstAlterTableCmd *cmd)
     if (not_null) {
         TRY(ddl_set_not_null(d, rel, &rel->columns[attnum - 1], true));
     }
-    for (unsigned i = 0; i < c.n_keys_and_checks; i++) {
-        TRY(ddl_add_constraint(d, a->oid, c.keys_and_checks[i], def->name, true));
+    c.as_new.fill = NULL;
+    a->added[a->n_added++] = c;
+    return ST_OK;
+}
+
+static Pass pass_of_constraint(const AstConstraint *c)
+{
+    return c->kind == AST_CONSTRAINT_CHECK || c->kind == AST_CONSTRAINT_FOREIGN ? PASS_CHECK : PASS_INDEX;
+}
+
+static Status constrain_added(Alter *a, Pass pass)
+{
+    for (const DdlColumn *c = a->added; c < a->added + a->n_added; c++) {
+        for (unsigned i = 0; i < c->n_keys_and_checks; i++) {
+            if (pass_of_constraint(c->keys_and_checks[i]) == pass) {
+                TRY(ddl_add_constraint(a->d, a->oid, c->keys_and_checks[i], c->as_new.name, true));
+            }
+        }
     }
     return ST_OK;
 }
@@ -390,13 +408,13 @@ static Pass pass_of(const AstAlterTableCmd *cmd)
     case AST_ALTER_DROP_COLUMN:
     case AST_ALTER_DROP_CONSTRAINT:
     case AST_ALTER_DROP_EXPRESSION:
+    case AST_ALTER_DROP_IDENTITY:
     case AST_ALTER_DROP_NOT_NULL: return PASS_DROP;
     case AST_ALTER_ALTER_COLUMN_TYPE: return PASS_TYPE;
     case AST_ALTER_ADD_COLUMN: return PASS_ADD_COLUMN;
     case AST_ALTER_COLUMN_DEFAULT: return cmd->def == NULL ? PASS_DROP : PASS_CHECK;
     case AST_ALTER_SET_NOT_NULL: return PASS_COLUMN;
-    case AST_ALTER_ADD_CONSTRAINT:
-        return AST_CAST(cmd->def, Constraint, CONSTRAINT)->kind == AST_CONSTRAINT_CHECK ? PASS_CHECK : PASS_INDEX;
+    case AST_ALTER_ADD_CONSTRAINT: return pass_of_constraint(AST_CAST(cmd->def, Constraint, CONSTRAINT));
     default: return PASS_OTHER;
     }
 }
@@ -517,7 +535,7 @@ static Status own_index(Ddl *d, const CatRelation *rel)
 static Status alter_sequence(Ddl *d, const CatRelation *rel, const AstList *commands)
 {
     CatDependency owner;
-    Alter a = {d, rel->oid};
+    Alter a = {.d = d, .oid = rel->oid};
     TRY(ddl_own_relation(d, rel));
     TRY(ddl_sequence_owner(d, rel->oid, &owner));
     for (uint32_t i = 0; i < commands->count; i++) {
@@ -622,10 +640,13 @@ STATUS ddl_alter_table(Ddl *d, const AstAlterTableStmt *q)
     TRY(rel->kind == 'i' || index ? own_index(d, rel) : own_altered(d, rel, &q->commands));
     TRY(ddl_not_in_use(d, rel, "ALTER TABLE"));
     TRY(ddl_persistence_once(d, &q->commands));
-    Alter a = {d, rel->oid};
+    Alter a = {.d = d, .oid = rel->oid, .added = ARENA_ARRAY(d->cx->arena, DdlColumn, q->commands.count + 1u)};
+    if (a.added == NULL) {
+        return ctx_nomem(d->cx, q->commands.count * sizeof *a.added);
+    }
     d->expressions.text = NULL;
     for (unsigned pass = 0; pass < PASS_COUNT; pass++) {
-        TRY(pass == PASS_TYPE ? ddl_alter_types(d, rel->oid, &q->commands) : ST_OK);
+        TRY(pass == PASS_TYPE ? ddl_alter_types(d, rel->oid, &q->commands) : constrain_added(&a, (Pass)pass));
         for (uint32_t i = 0; i < q->commands.count && pass != PASS_TYPE; i++) {
             const AstAlterTableCmd *cmd = AST_CAST(q->commands.items[i], AlterTableCmd, ALTER_TABLE_CMD);
             if (pass_of(cmd) == pass) {
