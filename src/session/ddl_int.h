@@ -282,7 +282,7 @@ STATUS ddl_sequence_of_column(Ddl *d, const CatRelation *table, const CatColumn 
                               bool identity, Oid *out_oid);
 /* The column that the sequence belongs to ('a') or is the identity of ('i'); type '\0': none. */
 STATUS ddl_sequence_owner(Ddl *d, Oid sequence, CatDependency *out);
-/* The sequences that belong to a column, or with attnum 0 to any of the table's. */
+/* The sequence of an identity column, or with attnum 0 all that belong to the table. */
 STATUS ddl_each_sequence(Ddl *d, Oid table, int16_t attnum, Status (*fn)(Ddl *d, Oid sequence, void *arg), void *arg);
 STATUS ddl_restart_sequences(Ddl *d, Oid table);
 STATUS ddl_alter_identity_sequence(Ddl *d, Oid table, int16_t attnum, const AstList *options);

@@ -101,7 +101,7 @@ static Status set_type(Ddl *d, const Options *o, bool identity, CatSequence *io,
         return ST_OK;
     }
     TRY(bind_type(d->cx, &d->bind, AST_CAST(o->as->arg, TypeName, TYPE_NAME), &t));
-    if (t.oid != OID_INT2 && t.oid != OID_INT4 && t.oid != OID_INT8) {
+    if (t.domain != 0 || (t.oid != OID_INT2 && t.oid != OID_INT4 && t.oid != OID_INT8)) {
         return ddl_fail(d, -1, ST_INVALID_PARAMETER_VALUE, "%s type must be smallint, integer, or bigint",
                         identity ? "identity column" : "sequence");
     }
@@ -354,6 +354,9 @@ STATUS ddl_sequence_of_column(Ddl *d, const CatRelation *table, const CatColumn 
         TRY(ddl_choose_name(d, schema, table->name, c->name, "seq", DDL_NAME_RELATION, &name));
     }
     TRY(catalog_create_sequence(d->cx, d->v, schema, name, &s, out_oid));
+    if (table->owner != d->v->role) {
+        TRY(catalog_set_owner(d->cx, d->v, *out_oid, table->owner));
+    }
     TRY(default_acl_of_relation(d, 'S', *out_oid, schema));
     if (table->persistence == 'u') {
         TRY(catalog_set_relation(d->cx, d->v, *out_oid, pg_class_relpersistence, cat_char('u')));
@@ -365,7 +368,6 @@ STATUS ddl_sequence_of_column(Ddl *d, const CatRelation *table, const CatColumn 
                           (CatAddress){CLASS_RELATION, table->oid, c->attnum}, identity ? 'i' : 'a');
 }
 
-/* The sequences that are owned by a column (attnum 0: by any of the table's), or are its identity. */
 STATUS ddl_each_sequence(Ddl *d, Oid table, int16_t attnum, Status (*fn)(Ddl *d, Oid sequence, void *arg), void *arg)
 {
     CatDependency *by;
@@ -374,7 +376,7 @@ STATUS ddl_each_sequence(Ddl *d, Oid table, int16_t attnum, Status (*fn)(Ddl *d,
     for (uint32_t i = 0; i < n; i++) {
         const CatRelation *rel = NULL;
         if (by[i].object.class_id != CLASS_RELATION || by[i].object.sub != 0 ||
-            (by[i].type != 'a' && by[i].type != 'i')) {
+            (by[i].type != 'i' && (by[i].type != 'a' || attnum != 0))) {
             continue;
         }
         TRY(ddl_again(d, by[i].object.oid, &rel));

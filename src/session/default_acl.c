@@ -183,7 +183,9 @@ static Status first_acl(Ddl *d, const DefaultKind *k, Oid owner, Oid schema, Hea
 STATUS default_acl_of_relation(Ddl *d, char kind, Oid relation, Oid schema)
 {
     HeapValue acl;
-    TRY(first_acl(d, kind_of_type(kind), d->s->role, schema, &acl));
+    const CatRelation *rel = NULL;
+    TRY(ddl_again(d, relation, &rel));
+    TRY(first_acl(d, kind_of_type(kind), rel->owner, schema, &acl));
     return acl.state == HEAP_PRESENT ? catalog_set_relation(d->cx, d->v, relation, pg_class_relacl, acl) : ST_OK;
 }
 
