@@ -89,7 +89,7 @@ static Status add_check(Ddl *d, const CatRelation *rel, const AstConstraint *c, 
                           .no_inherit = c->no_inherit,
                           .not_valid = c->skip_validation && rows};
     TRY(catalog_add_constraint(d->cx, d->v, rel->oid, &k, &oid));
-    TRY(ddl_depends_on_types(d, (CatAddress){CLASS_CONSTRAINT, oid, 0}, &def));
+    TRY(ddl_depends_on_named(d, (CatAddress){CLASS_CONSTRAINT, oid, 0}, &def));
     return rows && !k.not_valid ? check_rows(d, rel, name, def.text) : ST_OK;
 }
 

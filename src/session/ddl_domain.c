@@ -81,7 +81,7 @@ static Status add_check(Ddl *d, Oid domain, Str name, const BindDefinition *def,
 {
     Oid oid;
     TRY(catalog_add_domain_check(d->cx, d->v, domain, name, def->text, validated, &oid));
-    return ddl_depends_on_types(d, (CatAddress){CLASS_CONSTRAINT, oid, 0}, def);
+    return ddl_depends_on_named(d, (CatAddress){CLASS_CONSTRAINT, oid, 0}, def);
 }
 
 /* ---- CREATE DOMAIN ---- */

@@ -353,7 +353,7 @@ static Status make_index(IndexParts *p, const AstIndexStmt *q)
     bool concurrent = q->concurrent && p->rel->persistence != 't'; /* nobody else writes a temporary table */
     TRY(ddl_make_index(d, p->rel->oid, &x, &q->options, !concurrent, &oid));
     for (unsigned i = 0; i < p->n_definitions; i++) {
-        TRY(ddl_depends_on_types(d, (CatAddress){CLASS_RELATION, oid, 0}, &p->definitions[i]));
+        TRY(ddl_depends_on_named(d, (CatAddress){CLASS_RELATION, oid, 0}, &p->definitions[i]));
     }
     return concurrent ? ddl_build_concurrently(d, p->rel->oid, oid) : ST_OK;
 }

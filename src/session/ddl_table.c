@@ -260,14 +260,14 @@ STATUS ddl_default_depends(Ddl *d, Oid table, int16_t attnum, const BindDefiniti
         return ST_OK;
     }
     CatAddress object = {CLASS_DEFAULT, cat_get_oid(&row.values[pg_attrdef_oid]), 0};
+    return ddl_depends_on_named(d, object, def);
+}
+
+STATUS ddl_depends_on_named(Ddl *d, CatAddress object, const BindDefinition *def)
+{
     for (uint32_t i = 0; i < def->n_relations; i++) {
         TRY(catalog_depend(d->cx, d->v, object, (CatAddress){CLASS_RELATION, def->relations[i], 0}, 'n'));
     }
-    return ddl_depends_on_types(d, object, def);
-}
-
-STATUS ddl_depends_on_types(Ddl *d, CatAddress object, const BindDefinition *def)
-{
     for (uint32_t i = 0; i < def->n_types; i++) {
         TRY(ddl_depends_on_type(d, object, def->types[i]));
     }
