@@ -242,6 +242,16 @@ static Status shown_field(void *arg, const Expr *field, StrBuf *out)
     return field_text(arg, field, false, out);
 }
 
+/* As ROW(a, b) it would lose the names of its fields, and miss the columns that are added. */
+static Status no_whole_row(void *arg, const Expr *row, StrBuf *out, bool *out_done)
+{
+    Binder *b = arg;
+    (void)out;
+    *out_done = false;
+    return bind_record_item(b, row) != NULL ? bind_unsupported(b, row->location, "a whole row in a table's definition")
+                                            : ST_OK;
+}
+
 static Status text_with(Binder *b, const Expr *e, bool pretty, const ExprNames *names, Str *out)
 {
     StrBuf sb;
@@ -259,8 +269,11 @@ static Status text_with(Binder *b, const Expr *e, bool pretty, const ExprNames *
 /* Without hooks: the text to be stored. */
 static Status text_of(Binder *b, const Expr *e, bool pretty, const NameHooks *hooks, Str *out)
 {
-    const ExprNames names = {
-        .arg = b, .column = column_name, .field = hooks != NULL ? shown_field : stored_field, .hooks = hooks};
+    const ExprNames names = {.arg = b,
+                             .column = column_name,
+                             .field = hooks != NULL ? shown_field : stored_field,
+                             .row = no_whole_row,
+                             .hooks = hooks};
     return text_with(b, e, pretty, &names, out);
 }
 
