@@ -15,8 +15,9 @@ SYS_FN(format_type)
     }
     Oid type = sys_oid(r, 0);
     int32_t typmod = r->args[1] != NULL ? sys_i32(r, 1) : -1;
-    if (r->args[1] != NULL && typmod < 0 && (type == OID_BPCHAR || type == OID_BIT)) {
-        strbuf_puts(&r->text, type == OID_BIT ? "\"bit\"" : "bpchar");
+    Oid scalar = type_element(type) != 0 ? type_element(type) : type;
+    if (r->args[1] != NULL && typmod < 0 && (scalar == OID_BPCHAR || scalar == OID_BIT)) {
+        strbuf_printf(&r->text, "%s%s", scalar == OID_BIT ? "\"bit\"" : "bpchar", scalar != type ? "[]" : "");
         return ST_OK;
     }
     return catalog_format_type(r->cx, r->view, type, typmod, &r->text);
