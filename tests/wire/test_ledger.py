@@ -19,6 +19,7 @@ from pgwire import PgError  # noqa: E402
 PROGRAM = sys.argv[1]
 SECONDS, ROUNDS, SEED = [*map(int, sys.argv[2:]), *(3, 2, 1)[len(sys.argv) - 2:]]
 CLIENTS, KEYS = 8, 20
+COMMITS_MIN = 200  # of a round, however slow the machine is
 
 SCHEMA = f"""
     create table account (k int primary key, balance int, tag int, note text);
@@ -125,6 +126,8 @@ def one_round(s, seed):
     with concurrent.futures.ThreadPoolExecutor(CLIENTS) as pool:
         running = [pool.submit(c.work, c is clients[0]) for c in clients]
         time.sleep(SECONDS)
+        while sum(c.commits for c in clients) < COMMITS_MIN and not any(f.done() for f in running):
+            time.sleep(0.1)
         alive = s.process.poll() is None
         s.kill()
     assert alive, s.log()[-2000:]
