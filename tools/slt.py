@@ -9,6 +9,7 @@ https://www.sqlite.org/sqllogictest, with PostgreSQL's SQLSTATE after `statement
 exactly), B (boolean as t or f), `connection NAME` (the next record runs on a second connection), .gz files.
 After `connection NAME waits` the record must come to wait for another connection's lock; the file goes on meanwhile, and the answer
 is looked at before the next record of that connection, or at the end of the file.
+For `onlyif` and `skipif` both servers are postgresql, and ours is rustdb too.
 Records listed in a KNOWN_PG15.tsv above the file (script, line, reason) are left out, and those of --known.
 Ends with the line `N passed, N failed, N skipped`; the status is 0 only when something ran and nothing failed.
 """
@@ -25,7 +26,6 @@ sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 from pgwire import Connection, PgError  # noqa: E402
 import rustdb  # noqa: E402
 
-ENGINE = "postgresql"
 CUT = 20  # failures shown per file
 
 
@@ -121,6 +121,8 @@ class Runner:
 
     def run_file(self, path, known):
         self.watcher = self.connect(self.options.database)
+        ours = self.watcher.query("SELECT 1 FROM pg_settings WHERE name = 'undo_memory'")[0].rows
+        self.engines = {"postgresql", "rustdb"} if ours else {"postgresql"}
         name = f"slt_{os.getpid()}"
         self.watcher.query(f"DROP DATABASE IF EXISTS {name}")
         self.watcher.query(f"CREATE DATABASE {name}")
@@ -167,7 +169,7 @@ class Runner:
         lines, connection, waits = list(record.lines), "", False
         while lines:
             words = lines[0].split()
-            if words[0] == "skipif" and words[1] == ENGINE or words[0] == "onlyif" and words[1] != ENGINE:
+            if words[0] == "skipif" and words[1] in self.engines or words[0] == "onlyif" and words[1] not in self.engines:
                 return True
             if words[0] == "connection":
                 connection, waits = words[1], words[2:] == ["waits"]

@@ -54,6 +54,9 @@ def rewrite(path):
     with open(path, encoding="utf-8") as f:
         blocks = f.read().strip("\n").split("\n\n")
     for block in blocks:
+        if "onlyif rustdb" in block.split("\n"):
+            out.append(block)
+            continue
         lines, name, head, waits = block.split("\n"), "", [], False
         while lines and re.match(r"#|connection |skipif |onlyif |statement |query ", lines[0]):
             if lines[0].startswith("connection "):
