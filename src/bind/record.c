@@ -198,13 +198,8 @@ Status bind_record_column(Binder *b, Scope *s, Logical *root, ColumnId id, const
     }
     memcpy(columns, l->columns.v, n * sizeof *columns);
     memcpy(exprs, l->u.project.v, n * sizeof *exprs);
-    /* The record's own column remains as its witness. A constant will do for ROW(...), whose fields must not be computed twice. */
+    /* The record's own column remains: it is the witness, and ORDER BY or DISTINCT ON may read it. */
     const bool guarded = record != exprs[at];
-    if (!guarded && bind_record_item(b, record) == NULL) {
-        const StrView empty = strview_make("", 0);
-        columns[at].type = value_type_of(OID_TEXT);
-        TRY(expr_const(&b->c.b, &columns[at].type, &empty, -1, &exprs[at]));
-    }
     for (uint32_t i = 0; i < record->nargs; i++) {
         LogicalColumn *c = &columns[n + i];
         exprs[n + i] = record->args[i];
