@@ -376,6 +376,18 @@ static Status check_window(Binder *b, const Scope *s, const AstFuncCall *e, cons
     return ST_OK;
 }
 
+/* first_value and its like give the records that they get; lag and lead also their default, the third argument. */
+static Status record_result(Binder *b, const FnRow *fn, const Expr **args, uint32_t n, Oid *out_composite)
+{
+    const uint32_t other = n == 3 ? 2 : 0;
+    const Expr *pair[2] = {args[0], args[other]};
+    TRY(coerce_all(&b->c, pair, 2, OID_RECORD, fn->name));
+    args[0] = pair[0];
+    args[other] = pair[1];
+    *out_composite = expr_common_rep(&pair[0]->type, &pair[1]->type).domain;
+    return ST_OK;
+}
+
 static Status aggregate(Binder *b, Scope *s, const AstFuncCall *e, const Overload *o, const Expr *const *args,
                         uint32_t n, const Expr **out)
 {
@@ -417,8 +429,8 @@ static Status aggregate(Binder *b, Scope *s, const AstFuncCall *e, const Overloa
     all[n + norder] = filter;
     ValueType type;
     TRY(value_type(o->result, -1, b->cx->err, &type));
-    if (o->result == OID_RECORD && n > 0 && type_is_composite(&args[agg.ndirect]->type)) {
-        type.domain = args[agg.ndirect]->type.domain; /* first_value and its like give what they get */
+    if (o->result == OID_RECORD && agg.nargs > 0) {
+        TRY(record_result(b, o->fn, all + agg.ndirect, agg.nargs, &type.domain));
     }
     bool conflict;
     type.collation = bind_collation(args, n, o->result, &conflict);

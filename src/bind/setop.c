@@ -253,7 +253,8 @@ Status bind_set_operation(Binder *b, Scope *s, AstSelectStmt *q, Rows *out)
 
 /* ---- VALUES ---- */
 
-static Status values_column(Binder *b, const Expr **cells, uint32_t n_rows, uint32_t n, uint32_t at)
+static Status values_column(Binder *b, const Expr **cells, uint32_t n_rows, uint32_t n, uint32_t at,
+                            ValueType *out_type)
 {
     const Expr **v = ARENA_ARRAY(b->c.b.arena, const Expr *, n_rows);
     Oid type;
@@ -265,8 +266,10 @@ static Status values_column(Binder *b, const Expr **cells, uint32_t n_rows, uint
     }
     TRY(coerce_common_type(&b->c, v, n_rows, "VALUES", &type));
     TRY(coerce_all(&b->c, v, n_rows, type, "VALUES"));
+    *out_type = v[0]->type;
     for (uint32_t i = 0; i < n_rows; i++) {
         cells[i * n + at] = v[i];
+        *out_type = expr_common_rep(out_type, &v[i]->type);
     }
     return ST_OK;
 }
@@ -295,12 +298,12 @@ Status bind_values(Binder *b, Scope *s, AstSelectStmt *q, Rows *out)
         s->note->cells = cells;
     }
     for (uint32_t k = 0; k < n; k++) {
-        TRY(values_column(b, cells, rows, n, k));
         const char *name = arena_printf(b->c.b.arena, "column%u", k + 1);
         if (name == NULL) {
             return ctx_nomem(b->cx, 16);
         }
-        columns[k] = (LogicalColumn){.type = cells[k]->type, .name = name};
+        columns[k] = (LogicalColumn){.name = name};
+        TRY(values_column(b, cells, rows, n, k, &columns[k].type));
         TRY(bind_new_column(b, NULL, NULL, name, &columns[k].id));
     }
     TRY(bind_logical(b, LOGICAL_VALUES, NULL, NULL, &l));
