@@ -559,7 +559,9 @@ static Status plain_call(Binder *b, Scope *s, ExprForm form, CallArgs *call, Ove
     Oid collation = bind_collation(args, n, o->result, &conflict);
     TRY(expr_function(&b->c.b, o->fn, form, args, n, o->result, collation, call->location, out));
     if (o->fn->rettype == OID_ANYELEMENT && n > 0 && type_is_composite(&args[0]->type)) {
-        return expr_of_composite(&b->c.b, *out, args[0]->type.domain, out);
+        /* json_populate_record and its set read fields as their base types. */
+        TRY(expr_of_composite(&b->c.b, *out, args[0]->type.domain, out));
+        return bind_domain(b, *out, &(*out)->type, EXPR_FORM_CAST_IMPLICIT, call->location, out);
     }
     bool records = (*out)->kind == EXPR_SET && o->result == OID_RECORD && o->fn->all_args != NULL;
     return records && s != NULL && s->place != PLACE_FROM_FUNCTION ? bind_record_set(b, s, *out, out) : ST_OK;

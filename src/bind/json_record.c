@@ -52,6 +52,9 @@ static Status fields_of(Binder *b, const Source *s, const Expr *json, int32_t lo
     }
     for (uint32_t i = 0; i < n; i++) {
         TRY(expr_field(&b->c.b, record, i, &s->base->args[i]->type, location, &fields[i]));
+        if (type_is_composite(&s->types[i])) {
+            TRY(bind_domain(b, fields[i], &s->types[i], EXPR_FORM_CAST_IMPLICIT, location, &fields[i]));
+        }
         TRY(coerce_expr(&b->c, fields[i], &s->types[i], COERCE_ASSIGNMENT, EXPR_FORM_CAST_IMPLICIT, location,
                         &fields[i]));
     }
