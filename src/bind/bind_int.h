@@ -391,7 +391,7 @@ STATUS bind_no_variables(Binder *b, const Scope *s, const Expr *e, const char *w
 STATUS bind_limit(Binder *b, Scope *s, AstSelectStmt *q, Rows *io);
 STATUS bind_check_equality(Binder *b, const Expr *e, int32_t location); /* 42883 */
 STATUS bind_order_key(Binder *b, const AstSortBy *sb, const Expr *key, LogicalSort *out);
-STATUS bind_rows_as(Binder *b, Rows *io, const Oid *types, const char *what);
+STATUS bind_rows_as(Binder *b, Rows *io, const ValueType *types, const char *what);
 STATUS bind_grouping(Binder *b, Scope *s, AstSelectStmt *q, Logical *child, Targets *targets, const Expr **having,
                      Logical **out);
 /* GROUPING(...) */

@@ -353,7 +353,7 @@ Status coerce_common_type(const Coercer *c, const Expr *const *exprs, uint32_t n
     return ST_OK;
 }
 
-/* The composite type that all records among them are of, for NULLs and literals to be of too; 0: none. */
+/* The composite type that all records among them are of; 0: none. */
 static Oid common_composite(const Expr *const *exprs, uint32_t n)
 {
     Oid composite = 0;
@@ -367,10 +367,16 @@ static Oid common_composite(const Expr *const *exprs, uint32_t n)
     return composite;
 }
 
-Status coerce_all(const Coercer *c, const Expr **exprs, uint32_t n, Oid type, const char *what)
+ValueType coerce_target(const Expr *const *exprs, uint32_t n, Oid type)
 {
     ValueType to = value_type_of(type);
     to.domain = type == OID_RECORD ? common_composite(exprs, n) : 0;
+    return to;
+}
+
+Status coerce_all(const Coercer *c, const Expr **exprs, uint32_t n, Oid type, const char *what)
+{
+    const ValueType to = coerce_target(exprs, n, type);
     for (uint32_t i = 0; i < n; i++) {
         Status st =
             coerce_expr(c, exprs[i], &to, COERCE_IMPLICIT, EXPR_FORM_CAST_IMPLICIT, exprs[i]->location, &exprs[i]);

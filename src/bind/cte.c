@@ -144,13 +144,13 @@ static Status recursive(Binder *b, Scope *outer, CteEntry *e, const AstCommonTab
     TRY(searches(c) ? bind_search_base(b, s, e, c, &base, &marks) : ST_OK);
     TRY(step_rows(b, s, e, q->right, &step));
     TRY(check_step(b, e, c, &base, &step));
-    Oid *types = ARENA_ARRAY(b->c.b.arena, Oid, base.n + 1u);
+    ValueType *types = ARENA_ARRAY(b->c.b.arena, ValueType, base.n + 1u);
     LogicalColumn *columns = ARENA_ARRAY(b->c.b.arena, LogicalColumn, base.n + 1u);
     if (types == NULL || columns == NULL) {
         return ctx_nomem(b->cx, base.n * sizeof *columns);
     }
     for (uint32_t i = 0; i < base.n; i++) {
-        types[i] = base.columns[i].type.oid;
+        types[i] = value_type_of(base.columns[i].type.oid);
         columns[i] = base.columns[i];
         columns[i].type = e->columns.v[i].type;
         TRY(bind_new_column(b, NULL, NULL, e->columns.v[i].name, &columns[i].id));

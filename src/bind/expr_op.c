@@ -374,7 +374,7 @@ static Status test_sublink(Binder *b, Scope *s, ExprSublinkKind kind, const char
     }
     const OperRow **opers = ARENA_ARRAY(b->c.b.arena, const OperRow *, n + 1u);
     const Expr **left = ARENA_ARRAY(b->c.b.arena, const Expr *, n + 1u);
-    Oid *types = ARENA_ARRAY(b->c.b.arena, Oid, n + 1u);
+    ValueType *types = ARENA_ARRAY(b->c.b.arena, ValueType, n + 1u);
     if (opers == NULL || left == NULL || types == NULL) {
         return ctx_nomem(b->cx, n * sizeof *left);
     }
@@ -385,7 +385,7 @@ static Status test_sublink(Binder *b, Scope *s, ExprSublinkKind kind, const char
         TRY(expr_column(&b->c.b, q->output.v[i].id, &q->output.v[i].type, -1, &r));
         TRY(sublink_pair(b, name, ordered, &left[i], r, location, &choice));
         opers[i] = choice.oper;
-        types[i] = choice.right;
+        types[i] = value_type_of(choice.right);
     }
     if (ordered && !expr_row_op(name, &order)) {
         return no_row_operator(b, name, location);

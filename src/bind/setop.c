@@ -7,11 +7,11 @@
  * Columns as the given types. Literals without a type, which the project below carries, are read as of the type.
  * Nothing is added when all columns are right already.
  */
-Status bind_rows_as(Binder *b, Rows *io, const Oid *types, const char *what)
+Status bind_rows_as(Binder *b, Rows *io, const ValueType *types, const char *what)
 {
     bool needed = false;
     for (uint32_t i = 0; i < io->n; i++) {
-        needed |= io->columns[i].type.oid != types[i];
+        needed |= io->columns[i].type.oid != types[i].oid;
     }
     if (!needed) {
         return ST_OK;
@@ -20,7 +20,6 @@ Status bind_rows_as(Binder *b, Rows *io, const Oid *types, const char *what)
     for (uint32_t i = 0; i < io->n; i++) {
         const LogicalColumn *c = &io->columns[i];
         Target target = {.name = c->name};
-        ValueType to = value_type_of(types[i]);
         bool carried = c->type.oid == OID_UNKNOWN && io->root->kind == LOGICAL_PROJECT;
         if (carried) {
             target.expr = io->root->u.project.v[i];
@@ -28,10 +27,11 @@ Status bind_rows_as(Binder *b, Rows *io, const Oid *types, const char *what)
             TRY(expr_column(&b->c.b, c->id, &c->type, -1, &target.expr));
         }
         int32_t at = carried ? target.expr->location : -1;
-        Status st = coerce_expr(&b->c, target.expr, &to, COERCE_IMPLICIT, EXPR_FORM_CAST_IMPLICIT, at, &target.expr);
+        Status st =
+            coerce_expr(&b->c, target.expr, &types[i], COERCE_IMPLICIT, EXPR_FORM_CAST_IMPLICIT, at, &target.expr);
         if (st == ST_NOT_FOUND) {
             return bind_error(b, at, ST_CANNOT_COERCE, "%s could not convert type %s to %s", what,
-                              type_text(c->type.oid).s, type_text(types[i]).s);
+                              type_text(c->type.oid).s, type_text(type_declared(&types[i])).s);
         }
         TRY(st);
         if (carried && io->note != NULL) {
@@ -78,15 +78,17 @@ static Status unite(Binder *b, const AstSelectStmt *q, Rows *l, Rows *r)
         return bind_error(b, e != NULL ? expr_leftmost(e) : -1, ST_SYNTAX_ERROR,
                           "each %s query must have the same number of columns", name);
     }
-    Oid *types = ARENA_ARRAY(b->c.b.arena, Oid, l->n + 1u);
+    ValueType *types = ARENA_ARRAY(b->c.b.arena, ValueType, l->n + 1u);
     if (types == NULL) {
         return ctx_nomem(b->cx, sizeof *types);
     }
     for (uint32_t i = 0; i < l->n; i++) {
         const Expr *pair[2];
+        Oid type;
         TRY(output_expr(b, l, i, &pair[0]));
         TRY(output_expr(b, r, i, &pair[1]));
-        TRY(coerce_common_type(&b->c, pair, 2, name, &types[i]));
+        TRY(coerce_common_type(&b->c, pair, 2, name, &type));
+        types[i] = coerce_target(pair, 2, type);
         for (uint32_t k = 0; k < 2 && op_kind(q) != LOGICAL_UNION_ALL; k++) {
             TRY(pair[k]->type.oid != OID_UNKNOWN ? bind_check_equality(b, pair[k], expr_leftmost(pair[k])) : ST_OK);
         }
