@@ -81,28 +81,60 @@ static void widen_numbers(ColumnVec *columns)
     }
 }
 
-static Status check_step(Binder *b, const CteEntry *e, const AstCommonTableExpr *c, const Rows *base, const Rows *step)
+static void put_type(const ValueType *t, StrBuf *out)
+{
+    if (t->domain == 0 && t->typmod >= 0) {
+        type_format(t->oid, t->typmod, out);
+    } else {
+        strbuf_puts(out, type_text(type_declared(t)).s);
+    }
+}
+
+static Status other_type_overall(Binder *b, const CteEntry *e, uint32_t column, const ValueType *overall)
+{
+    StrBuf sb;
+    strbuf_init(&sb, b->cx->budget);
+    put_type(&e->columns.v[column].type, &sb);
+    strbuf_puts(&sb, " in non-recursive term but type ");
+    put_type(overall, &sb);
+    Status st = sb.failed
+                    ? ctx_nomem(b->cx, sb.len)
+                    : bind_error(b, -1, ST_DATATYPE_MISMATCH, "recursive query \"%s\" column %u has type %.*s overall",
+                                 e->name, column + 1, (int)sb.len, sb.p);
+    if (st == ST_DATATYPE_MISMATCH) {
+        err_hint(b->cx->err, "Cast the output of the non-recursive term to the correct type.");
+    }
+    strbuf_done(&sb);
+    return st;
+}
+
+/* The step was bound over the base's types, modifiers and domains: the union must have just these. */
+static Status coerce_step(Binder *b, const CteEntry *e, const AstCommonTableExpr *c, const Rows *base, Rows *step)
 {
     if (base->n != step->n) {
         return bind_error(b, c->node.location, ST_SYNTAX_ERROR,
                           "each UNION query must have the same number of columns");
     }
+    ValueType *types = ARENA_ARRAY(b->c.b.arena, ValueType, base->n + 1u);
+    if (types == NULL) {
+        return ctx_nomem(b->cx, base->n * sizeof *types);
+    }
     for (uint32_t i = 0; i < base->n; i++) {
+        const ValueType *first = &base->columns[i].type, *later = &step->columns[i].type;
         const Expr *pair[2];
         Oid type;
-        TRY(expr_column(&b->c.b, base->columns[i].id, &base->columns[i].type, -1, &pair[0]));
-        TRY(expr_column(&b->c.b, step->columns[i].id, &step->columns[i].type, -1, &pair[1]));
+        TRY(expr_column(&b->c.b, base->columns[i].id, first, -1, &pair[0]));
+        TRY(expr_column(&b->c.b, step->columns[i].id, later, -1, &pair[1]));
         TRY(coerce_common_type(&b->c, pair, 2, "UNION", &type));
-        if (type != base->columns[i].type.oid) {
-            Status st =
-                bind_error(b, -1, ST_DATATYPE_MISMATCH,
-                           "recursive query \"%s\" column %u has type %s in non-recursive term but type %s overall",
-                           e->name, i + 1, type_text(base->columns[i].type.oid).s, type_text(type).s);
-            err_hint(b->cx->err, "Cast the output of the non-recursive term to the correct type.");
-            return st;
+        types[i] = coerce_target(pair, 2, type);
+        const ValueType overall = first->oid == later->oid ? expr_common_rep(first, later) : types[i];
+        /* A view was judged when it was made. The text of an older one may lack a cast that only drops a modifier. */
+        const bool exact = type_declared(&overall) == type_declared(first) && overall.typmod == first->typmod;
+        if (type != first->oid || (!exact && b->stored == 0)) {
+            return other_type_overall(b, e, i, &overall);
         }
     }
-    return ST_OK;
+    return bind_rows_as(b, step, types, "UNION");
 }
 
 static bool searches(const AstCommonTableExpr *c)
@@ -143,19 +175,16 @@ static Status recursive(Binder *b, Scope *outer, CteEntry *e, const AstCommonTab
     widen_numbers(&e->columns);
     TRY(searches(c) ? bind_search_base(b, s, e, c, &base, &marks) : ST_OK);
     TRY(step_rows(b, s, e, q->right, &step));
-    TRY(check_step(b, e, c, &base, &step));
-    ValueType *types = ARENA_ARRAY(b->c.b.arena, ValueType, base.n + 1u);
+    TRY(coerce_step(b, e, c, &base, &step));
     LogicalColumn *columns = ARENA_ARRAY(b->c.b.arena, LogicalColumn, base.n + 1u);
-    if (types == NULL || columns == NULL) {
+    if (columns == NULL) {
         return ctx_nomem(b->cx, base.n * sizeof *columns);
     }
     for (uint32_t i = 0; i < base.n; i++) {
-        types[i] = value_type_of(base.columns[i].type.oid);
         columns[i] = base.columns[i];
         columns[i].type = e->columns.v[i].type;
         TRY(bind_new_column(b, NULL, NULL, e->columns.v[i].name, &columns[i].id));
     }
-    TRY(bind_rows_as(b, &step, types, "UNION"));
     TRY(searches(c) ? bind_search_step(b, e, c, &marks, &step) : ST_OK);
     TRY(bind_logical(b, LOGICAL_RECURSIVE, base.root, step.root, &l));
     l->columns = (LogicalColumns){columns, base.n};
