@@ -268,7 +268,7 @@ static Status nullif(Binder *b, const AstOpExpr *e, const Expr *l, const Expr *r
 {
     OperChoice choice;
     TRY(bind_operator_pair(b, "=", &l, &r, e->node.location, &choice));
-    return expr_nullif(&b->c.b, choice.oper, l, r, l, e->node.location, out); /* NULLIF(1, 2.5) is numeric */
+    return expr_nullif(&b->c.b, choice.oper, l, r, e->node.location, out); /* NULLIF(1, 2.5) is numeric */
 }
 
 /* ---- sublinks ---- */

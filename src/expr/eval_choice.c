@@ -233,6 +233,7 @@ static void null_where_equal(Vector *out, const Vector *equal, const uint16_t *s
 
 Status eval_nullif(ExprState *s, uint32_t id, const uint16_t *sel, uint32_t n)
 {
+    const Step *t = &s->program->steps[id];
     StepState *state = &s->steps[id];
     const Vector *value;
     Vector *out = NULL;
@@ -242,7 +243,7 @@ Status eval_nullif(ExprState *s, uint32_t id, const uint16_t *sel, uint32_t n)
         st = compare(s, id, sel, n, state->equal, &c);
     }
     if (st == ST_OK) {
-        st = step_eval(s, s->program->steps[id].args[2], sel, n, &value);
+        st = step_eval(s, t->args[expr_nullif_result(t->expr)], sel, n, &value);
     }
     if (st == ST_OK) {
         st = step_output(s, id, &out);

@@ -56,7 +56,7 @@ typedef enum ExprKind {
     EXPR_DISTINCT,    /* op 0 IS DISTINCT FROM, 1 IS NOT DISTINCT FROM; u.call "="; args: left, right */
     EXPR_CASE,        /* op 1: args[0] is what is compared; then pairs condition, result; last the ELSE result */
     EXPR_COALESCE,    /* args: values... of one representation */
-    EXPR_NULLIF,      /* u.call "="; args: left, right (as "=" wants them), the value returned */
+    EXPR_NULLIF,      /* u.call "="; args: left, right (as "=" wants them); left as it was, if that differs */
     EXPR_MIN_MAX,     /* op 0 GREATEST, 1 LEAST; args: values... of one type and representation */
     EXPR_ANY_ALL,     /* op 0 ANY, 1 ALL; u.call; args: scalar, array */
     EXPR_ARRAY,       /* u.call; args: elements... */
@@ -309,9 +309,14 @@ STATUS expr_distinct(const ExprBuilder *b, const OperRow *eq, const Expr *left, 
 STATUS expr_case(const ExprBuilder *b, bool has_value, const Expr *const *args, uint32_t nargs, int32_t location,
                  const Expr **out);
 STATUS expr_coalesce(const ExprBuilder *b, const Expr *const *args, uint32_t nargs, int32_t location, const Expr **out);
-/* cmp_left and cmp_right are left and right cast to what `eq` compares; the value is `left`, of its own type. */
-STATUS expr_nullif(const ExprBuilder *b, const OperRow *eq, const Expr *cmp_left, const Expr *cmp_right,
-                   const Expr *left, int32_t location, const Expr **out);
+/* left and right have the types that `eq` compares. */
+STATUS expr_nullif(const ExprBuilder *b, const OperRow *eq, const Expr *left, const Expr *right, int32_t location,
+                   const Expr **out);
+/* Which of its args a NULLIF returns. */
+static inline uint32_t expr_nullif_result(const Expr *e)
+{
+    return e->nargs == 3 ? 2 : 0;
+}
 STATUS expr_min_max(const ExprBuilder *b, bool least, const Expr *const *args, uint32_t nargs, int32_t location,
                     const Expr **out);
 enum { EXPR_ARRAY_MAX = UINT16_MAX }; /* elements of an array constructor; longer lists are several arrays */

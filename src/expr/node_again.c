@@ -55,7 +55,8 @@ static Status rebuild(const ExprBuilder *b, const Expr *e, const Expr **a, const
     case EXPR_CALL:
     case EXPR_SET: return call_again(b, e, a, out);
     case EXPR_DISTINCT: return expr_distinct(b, oper_by_oid(e->u.call->oper), a[0], a[1], e->op, e->location, out);
-    case EXPR_NULLIF: return expr_nullif(b, oper_by_oid(e->u.call->oper), a[0], a[1], a[2], e->location, out);
+    case EXPR_NULLIF:
+        return expr_nullif(b, oper_by_oid(e->u.call->oper), a[expr_nullif_result(e)], a[1], e->location, out);
     case EXPR_ANY_ALL: return expr_any_all(b, oper_by_oid(e->u.call->oper), e->op, a[0], a[1], e->location, out);
     case EXPR_ARRAY: return expr_array(b, e->type.oid, a, e->nargs, e->location, out);
     case EXPR_SUBSCRIPT: return expr_subscript(b, a[0], e->op, a + 1, e->nargs - 1, e->location, out);

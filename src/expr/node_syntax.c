@@ -1,6 +1,7 @@
 /*
  * expr/node_syntax.c: nodes for what SQL has a syntax of its own for: AND, CASE, ARRAY[], sublinks, aggregates.
  */
+#include "base/try.h"
 #include "expr/expr_int.h"
 #include "types/array.h"
 
@@ -50,22 +51,16 @@ Status expr_bool_test(const ExprBuilder *b, const Expr *arg, ExprBoolTest kind, 
     return test(b, EXPR_BOOL_TEST, kind, arg, out);
 }
 
-/* A node that compares with "=", whose arguments are brought to what that wants. args[0], args[1] are compared. */
-static Status equality(const ExprBuilder *b, ExprKind kind, unsigned op, const OperRow *eq, const ValueType *type,
-                       const Expr **args, uint32_t nargs, int32_t location, const Expr **out)
+/* Resolves "=" for args[0] and args[1], and brings them to what it wants. */
+static Status equality(const ExprBuilder *b, const OperRow *eq, const Expr **args, ExprCall *out)
 {
-    ExprCall call = {.oper = eq->oid};
     const Expr **wanted = NULL;
-    Status st = expr_resolve(b, fn_by_oid(eq->fn), args, 2, OID_BOOL, &call.call);
-    if (st == ST_OK) {
-        st = expr_wanted_args(b, &call.call, args, 2, &wanted);
-    }
-    if (st != ST_OK) {
-        return st;
-    }
+    *out = (ExprCall){.oper = eq->oid};
+    TRY(expr_resolve(b, fn_by_oid(eq->fn), args, 2, OID_BOOL, &out->call));
+    TRY(expr_wanted_args(b, &out->call, args, 2, &wanted));
     args[0] = wanted[0];
     args[1] = wanted[1];
-    return expr_call_node(b, kind, op, &call, type, args, nargs, location, out);
+    return ST_OK;
 }
 
 Status expr_distinct(const ExprBuilder *b, const OperRow *eq, const Expr *left, const Expr *right, bool is_not,
@@ -73,16 +68,25 @@ Status expr_distinct(const ExprBuilder *b, const OperRow *eq, const Expr *left, 
 {
     ValueType t = expr_bool_type();
     const Expr *args[2] = {left, right};
-    return equality(b, EXPR_DISTINCT, is_not, eq, &t, args, 2, location, out);
+    ExprCall call;
+    TRY(equality(b, eq, args, &call));
+    return expr_call_node(b, EXPR_DISTINCT, is_not, &call, &t, args, 2, location, out);
 }
 
-Status expr_nullif(const ExprBuilder *b, const OperRow *eq, const Expr *cmp_left, const Expr *cmp_right,
-                   const Expr *left, int32_t location, const Expr **out)
+Status expr_nullif(const ExprBuilder *b, const OperRow *eq, const Expr *left, const Expr *right, int32_t location,
+                   const Expr **out)
 {
-    const Expr *args[3] = {cmp_left, cmp_right, left};
+    if (left->type.oid == OID_NUMERIC && (left->facts & EXPR_HAS_VOLATILE)) {
+        /* It must not stand there twice, and "=" takes this form as it is. */
+        const ValueType variable = value_type_of(OID_NUMERIC);
+        TRY(expr_rep(b, left, &variable, &left));
+    }
+    const Expr *args[3] = {left, right, left};
+    ExprCall call;
     ValueType type = left->type;
     type.domain = type_is_composite(&type) ? type.domain : 0; /* a domain might not take a NULL */
-    return equality(b, EXPR_NULLIF, 0, eq, &type, args, 3, location, out);
+    TRY(equality(b, eq, args, &call));
+    return expr_call_node(b, EXPR_NULLIF, 0, &call, &type, args, args[0] == left ? 2 : 3, location, out);
 }
 
 /* ---- choices ---- */

@@ -77,7 +77,7 @@ static bool is_null(const Nulls *z, const Expr *e)
     case EXPR_COALESCE:
     case EXPR_MIN_MAX: return all_null(z, e);
     case EXPR_SUBSCRIPT: return any_null(z, e);
-    case EXPR_NULLIF: return is_null(z, e->args[2]);
+    case EXPR_NULLIF: return is_null(z, e->args[0]);
     case EXPR_ANY_ALL:
         return is_null(z, e->args[1]) ||
                (fn_is_strict(e->u.call->oper) && has_elements(e->args[1]) && is_null(z, e->args[0]));

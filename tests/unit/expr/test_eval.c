@@ -168,7 +168,7 @@ static void coalesce_nullif_greatest(void **state)
     assert_int_equal(expr_coalesce(&t->b, fails, 2, -1, &e), ST_OK);
     assert_string_equal(on_ints(e, 1, rows), "1");
     assert_string_equal(on_ints(e, 2, rows), "!22012@1");
-    assert_int_equal(expr_nullif(&t->b, oper("=", OID_INT4, OID_INT4), a_int(), b_int(), a_int(), -1, &e), ST_OK);
+    assert_int_equal(expr_nullif(&t->b, oper("=", OID_INT4, OID_INT4), a_int(), b_int(), -1, &e), ST_OK);
     assert_string_equal(on_ints(e, 4, rows), "1|NULL|NULL|NULL");
     assert_int_equal(expr_min_max(&t->b, false, both, 2, -1, &e), ST_OK);
     assert_string_equal(on_ints(e, 4, rows), "2|3|NULL|4");

@@ -91,7 +91,7 @@ static const Expr *int_node(int d)
     case 2:
         args[0] = tree(INT, d);
         args[1] = tree(INT, d);
-        t->st = expr_nullif(&t->b, oper("=", OID_INT4, OID_INT4), args[0], args[1], args[0], -1, &e);
+        t->st = expr_nullif(&t->b, oper("=", OID_INT4, OID_INT4), args[0], args[1], -1, &e);
         return e;
     case 3:
         args[0] = tree(INT, d);
