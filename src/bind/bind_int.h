@@ -335,6 +335,8 @@ STATUS bind_func_call(Binder *b, Scope *s, AstFuncCall *e, const Expr **out);
 STATUS bind_sets_on_top(Binder *b, const Expr *e); /* a set-returning function in FROM is the whole expression */
 STATUS bind_call(Binder *b, const char *name, const Expr *const *args, uint32_t n, int32_t location, const Expr **out);
 const char *bind_place_name(BindPlace place);
+/* Where expressions are matched with each other. Names mean the same in all of these. */
+bool bind_place_is_matched(BindPlace place);
 
 /* from.c, cte.c, recursion.c */
 STATUS bind_from(Binder *b, Scope *s, const AstList *from, Logical **out); /* NULL: no FROM */

@@ -35,6 +35,7 @@ static void put_expr(StrBuf *sb, const Expr *e, int depth)
         [EXPR_OR] = "or",
         [EXPR_NOT] = "not",
         [EXPR_NULL_TEST] = "null-test",
+        [EXPR_FIELDS_TEST] = "fields-test",
         [EXPR_BOOL_TEST] = "bool-test",
         [EXPR_DISTINCT] = "distinct",
         [EXPR_CASE] = "case",

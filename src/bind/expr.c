@@ -39,6 +39,12 @@ const char *bind_place_name(BindPlace place)
     return names[place];
 }
 
+bool bind_place_is_matched(BindPlace place)
+{
+    return place == PLACE_SELECT || place == PLACE_GROUP_BY || place == PLACE_HAVING || place == PLACE_ORDER_BY ||
+           place == PLACE_DISTINCT_ON || place == PLACE_WINDOW || place == PLACE_FILTER;
+}
+
 Status bind_expr_at(Binder *b, Scope *s, AstNode *node, BindPlace place, const Expr **out)
 {
     BindPlace was = s->place;
@@ -194,20 +200,22 @@ static Status null_test(Binder *b, Scope *s, const AstNullTest *e, const Expr **
     const Expr *arg;
     bool is_not = e->kind == AST_IS_NOT_NULL;
     TRY(bind_row_or_expr(b, s, e->arg, &arg));
-    TRY(b->notes == NULL && type_is_composite(&arg->type) ? bind_open_record(b, &arg) : ST_OK);
-    const Expr *row = bind_record_unguarded(b, arg);
-    arg = is_not && row->nargs == 0 ? arg : row; /* without fields, only the guard tells that a row is missing */
-    if (arg->kind != EXPR_ROW || b->notes != NULL) {
+    if (arg->type.oid != OID_RECORD) {
         return expr_null_test(&b->c.b, arg, is_not, out);
     }
-    const Expr **tests = ARENA_ARRAY(b->c.b.arena, const Expr *, arg->nargs + 1u);
+    /* The planner makes more of a test for each field. But a row may be a group key, and one without fields has only its guard. */
+    const Expr *row = bind_record_unguarded(b, arg);
+    if (row->kind != EXPR_ROW || row->nargs == 0 || b->notes != NULL || bind_place_is_matched(s->place)) {
+        return expr_fields_test(&b->c.b, arg, is_not, out);
+    }
+    const Expr **tests = ARENA_ARRAY(b->c.b.arena, const Expr *, row->nargs);
     if (tests == NULL) {
         return ctx_nomem(b->cx, sizeof *tests);
     }
-    for (uint32_t i = 0; i < arg->nargs; i++) {
-        TRY(expr_null_test(&b->c.b, arg->args[i], is_not, &tests[i]));
+    for (uint32_t i = 0; i < row->nargs; i++) {
+        TRY(expr_null_test(&b->c.b, row->args[i], is_not, &tests[i]));
     }
-    return expr_and(&b->c.b, tests, arg->nargs, out);
+    return expr_and(&b->c.b, tests, row->nargs, out);
 }
 
 static Status boolean_test(Binder *b, Scope *s, const AstBooleanTest *e, const Expr **out)

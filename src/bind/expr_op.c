@@ -329,19 +329,12 @@ static Status sublink_pair(Binder *b, const char *name, bool ordered, const Expr
                             "row comparison operator must yield type boolean, not type %s", type_text(out->result).s);
 }
 
-/* Where expressions are matched with each other. Names mean the same in all of these. */
-static bool is_matched(BindPlace place)
-{
-    return place == PLACE_SELECT || place == PLACE_GROUP_BY || place == PLACE_HAVING || place == PLACE_ORDER_BY ||
-           place == PLACE_DISTINCT_ON || place == PLACE_WINDOW || place == PLACE_FILTER;
-}
-
 /* `text` is the whole sublink, with what it compares. One that is written again is equal to the first, unless volatile: GROUP BY (SELECT ...). */
 static Status describe_sublink(Binder *b, Scope *s, const AstNode *text, LogicalQuery *q, ExprSublink *out)
 {
     *out = (ExprSublink){.query = q};
     TRY(bind_is_volatile(b, q, &out->is_volatile));
-    if (!is_matched(s->place) || out->is_volatile) {
+    if (!bind_place_is_matched(s->place) || out->is_volatile) {
         return ST_OK;
     }
     TRY(ctx_work(b->cx, (size_t)s->sublinks.n * WORK_NODE));

@@ -183,6 +183,7 @@ static Status step_kind(Compiler *c, const Expr *e, Step *t)
         [EXPR_OR] = STEP_OR,
         [EXPR_NOT] = STEP_NOT,
         [EXPR_NULL_TEST] = STEP_NULL_TEST,
+        [EXPR_FIELDS_TEST] = STEP_FIELDS_TEST,
         [EXPR_BOOL_TEST] = STEP_BOOL_TEST,
         [EXPR_DISTINCT] = STEP_DISTINCT,
         [EXPR_CASE] = STEP_CASE,

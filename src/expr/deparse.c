@@ -103,6 +103,7 @@ static bool is_simple(const Expr *e, const Expr *parent)
     case EXPR_OR: return delimits(parent) && parent->kind != EXPR_NOT && parent->kind != EXPR_AND;
     case EXPR_DISTINCT:
     case EXPR_NULL_TEST:
+    case EXPR_FIELDS_TEST:
     case EXPR_SUBLINK:
     case EXPR_BOOL_TEST: return delimits(parent);
     case EXPR_ANY_ALL:
@@ -513,6 +514,14 @@ static Status put_test(Deparse *d, const Expr *e, const char *word, bool show_im
     return st;
 }
 
+static Status put_null_test(Deparse *d, const Expr *e)
+{
+    if (e->kind == EXPR_NULL_TEST && e->args[0]->type.oid == OID_RECORD) { /* IS NULL would ask its fields */
+        return put_test(d, e, e->op ? " IS DISTINCT FROM NULL" : " IS NOT DISTINCT FROM NULL", true);
+    }
+    return put_test(d, e, e->op ? " IS NOT NULL" : " IS NULL", true);
+}
+
 static Status put_between(Deparse *d, const Expr *e, const char *word)
 {
     Status st = put_operand(d, e->args[0], e, true);
@@ -846,7 +855,8 @@ static Status put(Deparse *d, const Expr *e, bool show_implicit)
     case EXPR_AND: return put_nary(d, e, " AND ");
     case EXPR_OR: return put_nary(d, e, " OR ");
     case EXPR_NOT: return put_not(d, e);
-    case EXPR_NULL_TEST: return put_test(d, e, e->op ? " IS NOT NULL" : " IS NULL", true);
+    case EXPR_NULL_TEST:
+    case EXPR_FIELDS_TEST: return put_null_test(d, e);
     case EXPR_BOOL_TEST: return put_test(d, e, tests[e->op], false);
     case EXPR_DISTINCT: return put_distinct(d, e);
     case EXPR_CASE: return put_case(d, e);

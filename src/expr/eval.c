@@ -335,6 +335,7 @@ static Status dispatch(ExprState *s, uint32_t id, const uint16_t *sel, uint32_t 
     case STEP_OR: return eval_and_or(s, id, sel, n);
     case STEP_NOT: return eval_not(s, id, sel, n);
     case STEP_NULL_TEST: return eval_null_test(s, id, sel, n);
+    case STEP_FIELDS_TEST: return eval_fields_test(s, id, sel, n);
     case STEP_BOOL_TEST: return eval_bool_test(s, id, sel, n);
     case STEP_DISTINCT: return eval_distinct(s, id, sel, n);
     case STEP_CASE: return eval_case(s, id, sel, n);

@@ -5,6 +5,7 @@
  * selection shrinks to the rows not decided. A row that met a NULL stays: a later part may still decide it.
  */
 #include "expr/eval_int.h"
+#include "types/record.h"
 
 /* ---- AND, OR as values ---- */
 
@@ -124,6 +125,35 @@ Status eval_null_test(ExprState *s, uint32_t id, const uint16_t *sel, uint32_t n
     for (uint32_t i = 0; i < n; i++) {
         uint32_t row = sel_row(sel, i);
         r[row] = vec_is_null(v, row) != is_not;
+    }
+    return ST_OK;
+}
+
+static bool all_fields(const void *record, bool null)
+{
+    RecordWalk w = record_walk(record);
+    RecordField field;
+    while (record_next(&w, &field)) {
+        if (field.is_null != null) {
+            return false;
+        }
+    }
+    return true;
+}
+
+Status eval_fields_test(ExprState *s, uint32_t id, const uint16_t *sel, uint32_t n)
+{
+    const Vector *v;
+    Vector *out;
+    Status st = unary(s, id, &sel, &n, &v, &out);
+    if (st != ST_OK) {
+        return st;
+    }
+    uint8_t *r = out->data;
+    const bool null = !s->program->steps[id].op;
+    for (uint32_t i = 0; i < n; i++) {
+        uint32_t row = sel_row(sel, i);
+        r[row] = vec_is_null(v, row) ? null : all_fields(vec_at(v, row), null);
     }
     return ST_OK;
 }

@@ -18,6 +18,7 @@ typedef enum StepKind {
     STEP_OR,
     STEP_NOT,
     STEP_NULL_TEST,
+    STEP_FIELDS_TEST,
     STEP_BOOL_TEST,
     STEP_DISTINCT,
     STEP_CASE,
@@ -141,6 +142,7 @@ void merge_rows(Vector *out, const Vector *from, const uint16_t *sel, uint32_t n
 STATUS eval_and_or(ExprState *s, uint32_t id, const uint16_t *sel, uint32_t n);
 STATUS eval_not(ExprState *s, uint32_t id, const uint16_t *sel, uint32_t n);
 STATUS eval_null_test(ExprState *s, uint32_t id, const uint16_t *sel, uint32_t n);
+STATUS eval_fields_test(ExprState *s, uint32_t id, const uint16_t *sel, uint32_t n);
 STATUS eval_bool_test(ExprState *s, uint32_t id, const uint16_t *sel, uint32_t n);
 STATUS eval_distinct(ExprState *s, uint32_t id, const uint16_t *sel, uint32_t n);
 STATUS eval_case(ExprState *s, uint32_t id, const uint16_t *sel, uint32_t n);

@@ -52,6 +52,7 @@ typedef enum ExprKind {
     EXPR_OR,          /* likewise */
     EXPR_NOT,         /* args: condition */
     EXPR_NULL_TEST,   /* op 0 IS NULL, 1 IS NOT NULL; args: value */
+    EXPR_FIELDS_TEST, /* the same of all fields, so neither is the other's negation; args: record */
     EXPR_BOOL_TEST,   /* op ExprBoolTest; args: condition */
     EXPR_DISTINCT,    /* op 0 IS DISTINCT FROM, 1 IS NOT DISTINCT FROM; u.call "="; args: left, right */
     EXPR_CASE,        /* op 1: args[0] is what is compared; then pairs condition, result; last the ELSE result */
@@ -299,6 +300,7 @@ STATUS expr_and(const ExprBuilder *b, const Expr *const *args, uint32_t nargs, c
 STATUS expr_or(const ExprBuilder *b, const Expr *const *args, uint32_t nargs, const Expr **out);
 STATUS expr_not(const ExprBuilder *b, const Expr *arg, const Expr **out);
 STATUS expr_null_test(const ExprBuilder *b, const Expr *arg, bool is_not, const Expr **out);
+STATUS expr_fields_test(const ExprBuilder *b, const Expr *record, bool is_not, const Expr **out);
 STATUS expr_bool_test(const ExprBuilder *b, const Expr *arg, ExprBoolTest test, const Expr **out);
 STATUS expr_distinct(const ExprBuilder *b, const OperRow *eq, const Expr *left, const Expr *right, bool is_not,
                      int32_t location, const Expr **out);

@@ -46,6 +46,12 @@ Status expr_null_test(const ExprBuilder *b, const Expr *arg, bool is_not, const 
     return test(b, EXPR_NULL_TEST, is_not, arg, out);
 }
 
+Status expr_fields_test(const ExprBuilder *b, const Expr *record, bool is_not, const Expr **out)
+{
+    ASSERT(record->type.oid == OID_RECORD);
+    return test(b, EXPR_FIELDS_TEST, is_not, record, out);
+}
+
 Status expr_bool_test(const ExprBuilder *b, const Expr *arg, ExprBoolTest kind, const Expr **out)
 {
     return test(b, EXPR_BOOL_TEST, kind, arg, out);

@@ -105,7 +105,7 @@ static bool not_true(const Nulls *z, const Expr *e)
     if (e->kind == EXPR_BOOL_TEST && (e->op == EXPR_IS_FALSE || e->op == EXPR_IS_NOT_UNKNOWN)) {
         return is_null(z, e->args[0]);
     }
-    if (e->kind == EXPR_NULL_TEST && e->op == 1) {
+    if ((e->kind == EXPR_NULL_TEST || e->kind == EXPR_FIELDS_TEST) && e->op == 1) {
         return is_null(z, e->args[0]);
     }
     if (e->kind == EXPR_ANY_ALL && e->op == 0) { /* over an empty array it is false: not true either */

@@ -142,6 +142,7 @@ double cost_selectivity(const Planner *p, const Expr *e, double rows)
     }
     switch (e->kind) {
     case EXPR_CALL: return call_selectivity(p, e, rows);
+    case EXPR_FIELDS_TEST:
     case EXPR_NULL_TEST: return e->op ? 1 - unknown_default : unknown_default;
     case EXPR_ANY_ALL: return list_selectivity(p, e, rows);
     case EXPR_DISTINCT:
