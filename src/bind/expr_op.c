@@ -63,6 +63,20 @@ static Status no_row_operator(Binder *b, const char *name, int32_t location)
     return st;
 }
 
+/* Rows are ordered by pairs of one type: the common one of those that the operator takes. */
+static Status ordered_pair(Binder *b, const char *name, const Expr **l, const Expr **r, int32_t location,
+                           OperChoice *out)
+{
+    Oid type;
+    TRY(bind_operator_pair(b, name, l, r, location, out));
+    const Expr *pair[2] = {*l, *r};
+    TRY(coerce_common_type(&b->c, pair, 2, "ROW", &type));
+    TRY(coerce_all(&b->c, pair, 2, type, "ROW"));
+    *l = pair[0];
+    *r = pair[1];
+    return bind_operator_pair(b, name, l, r, location, out);
+}
+
 static Status row_order(Binder *b, const char *name, const Expr *l, const Expr *r, int32_t location, const Expr **out)
 {
     TRY(same_length(b, l, r, location));
@@ -72,15 +86,10 @@ static Status row_order(Binder *b, const char *name, const Expr *l, const Expr *
     }
     const Expr **right = left + l->nargs;
     for (uint32_t i = 0; i < l->nargs; i++) {
-        const Expr *pair[2] = {l->args[i], r->args[i]};
         OperChoice choice;
-        Oid type;
-        TRY(overload_operator(&b->c, name, pair[0], pair[1], location, &choice)); /* there must be one */
-        TRY(coerce_common_type(&b->c, pair, 2, "ROW", &type));
-        TRY(coerce_all(&b->c, pair, 2, type, "ROW"));
-        TRY(bind_operator_pair(b, name, &pair[0], &pair[1], location, &choice)); /* of varchar that of text */
-        left[i] = pair[0];
-        right[i] = pair[1];
+        left[i] = l->args[i];
+        right[i] = r->args[i];
+        TRY(ordered_pair(b, name, &left[i], &right[i], location, &choice));
     }
     ExprRowOp op;
     return expr_row_op(name, &op) ? expr_row_compare(&b->c.b, op, left, right, l->nargs, location, out)
@@ -98,10 +107,10 @@ static Status row_compare(Binder *b, const char *name, const Expr *l, const Expr
     return row_order(b, name, l, r, location, out);
 }
 
-/* ROW(...), compared field by field, with SQL's NULLs; whole rows of tables are compared as values. */
+/* ROW(...), compared field by field, with SQL's NULLs; whole rows and records from subqueries are compared as values. */
 static bool is_row(const Binder *b, const Expr *e)
 {
-    return e->kind == EXPR_ROW && bind_record_item(b, e) == NULL;
+    return e->kind == EXPR_ROW && e->u.names == NULL && bind_record_item(b, e) == NULL;
 }
 
 static Status compare(Binder *b, const char *name, const Expr *l, const Expr *r, int32_t location, const Expr **out)
@@ -175,11 +184,11 @@ static Status in_list(Binder *b, Scope *s, const AstOpExpr *e, const Expr **out)
     TRY(bind_expr(b, s, e->left, &left));
     for (uint32_t i = 0; i < n; i++) {
         TRY(bind_expr(b, s, list->items.items[i], &all[i]));
-        v[n_free] = all[i];
+        v[1 + n_free] = all[i];
         TRY(stands_free(b, s, all[i], &is_free[i]));
         n_free += is_free[i];
     }
-    v[n_free] = left;
+    v[0] = left; /* of types that turn into each other, the first wins */
     Oid type = 0;
     bool as_array =
         n_free > 1 && coerce_common_type(&b->c, v, n_free + 1, "IN", &type) == ST_OK && type_array(type) != 0;
@@ -187,11 +196,11 @@ static Status in_list(Binder *b, Scope *s, const AstOpExpr *e, const Expr **out)
         err_clear(b->cx->err); /* no common type: each operator says what is wrong */
     }
     if (as_array) {
-        TRY(coerce_all(&b->c, v, n_free, type, "IN"));
+        TRY(coerce_all(&b->c, v + 1, n_free, type, "IN"));
         for (uint32_t i = 0; i < n_free; i += EXPR_ARRAY_MAX) {
             const Expr *array;
             uint32_t some = n_free - i < EXPR_ARRAY_MAX ? n_free - i : EXPR_ARRAY_MAX;
-            TRY(expr_array(&b->c.b, type_array(type), v + i, some, v[i]->location, &array));
+            TRY(expr_array(&b->c.b, type_array(type), v + 1 + i, some, v[1 + i]->location, &array));
             TRY(any_all(b, name, negated, left, array, e->node.location, &tests[n_tests++]));
         }
     }
@@ -313,16 +322,8 @@ Status bind_is_volatile(Binder *b, const LogicalQuery *q, bool *io_yes)
 static Status sublink_pair(Binder *b, const char *name, bool ordered, const Expr **io_left, const Expr *right,
                            int32_t location, OperChoice *out)
 {
-    if (ordered) {
-        const Expr *pair[2] = {*io_left, right};
-        Oid type;
-        TRY(overload_operator(&b->c, name, pair[0], pair[1], location, out)); /* there must be one */
-        TRY(coerce_common_type(&b->c, pair, 2, "ROW", &type));
-        TRY(coerce_all(&b->c, pair, 2, type, "ROW"));
-        *io_left = pair[0];
-        right = pair[1];
-    }
-    TRY(bind_operator_pair(b, name, io_left, &right, location, out));
+    TRY(ordered ? ordered_pair(b, name, io_left, &right, location, out)
+                : bind_operator_pair(b, name, io_left, &right, location, out));
     return out->result == OID_BOOL
                ? ST_OK
                : bind_error(b, location, ST_DATATYPE_MISMATCH,
