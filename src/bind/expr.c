@@ -297,6 +297,12 @@ static Status unified(Binder *b, Scope *s, const AstList *list, const char *what
 
 /* ---- arrays, rows, casts ---- */
 
+/* int2vector and oidvector have array types of their own. */
+static bool adds_dimension(Oid element)
+{
+    return type_array(element) == 0 && type_element(element) != 0;
+}
+
 /* `want` 0: the common type of the elements; otherwise an array type, of a cast around the constructor. */
 static Status array(Binder *b, Scope *s, const AstArrayExpr *e, Oid want, const Expr **out)
 {
@@ -308,8 +314,8 @@ static Status array(Binder *b, Scope *s, const AstArrayExpr *e, Oid want, const 
     bool nested = false;
     for (uint32_t i = 0; i < n; i++) {
         AstNode *el = e->elements.items[i];
-        nested |= el->tag == AST_ARRAY_EXPR;
         TRY(el->tag == AST_ARRAY_EXPR ? array(b, s, (AstArrayExpr *)el, want, &v[i]) : bind_expr(b, s, el, &v[i]));
+        nested |= el->tag == AST_ARRAY_EXPR || adds_dimension(v[i]->type.oid);
     }
     Oid type = nested ? want : type_element(want);
     if (want == 0) {
@@ -321,8 +327,7 @@ static Status array(Binder *b, Scope *s, const AstArrayExpr *e, Oid want, const 
         }
         TRY(coerce_common_type(&b->c, v, n, "ARRAY", &type));
         TRY(coerce_all(&b->c, v, n, type, "ARRAY"));
-        bool of_arrays = type_array(type) == 0 && type_element(type) != 0;
-        want = of_arrays ? type : type_array(type);
+        want = adds_dimension(type) ? type : type_array(type);
         if (want == 0) {
             return bind_error(b, e->node.location, ST_UNDEFINED_OBJECT, "could not find array type for data type %s",
                               type_text(type).s);
