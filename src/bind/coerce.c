@@ -260,7 +260,8 @@ Status coerce_expr(const Coercer *c, const Expr *e, const ValueType *to, CoerceC
     }
     if (e->type.oid == to->oid && (to->typmod == -1 || to->typmod == e->type.typmod)) {
         *out = e;
-        return e->type.domain != 0 && context == COERCE_EXPLICIT ? expr_undomain(&c->b, e, location, out) : ST_OK;
+        const bool widens = e->type.domain != 0 || (form == EXPR_FORM_CAST_EXPLICIT && to->typmod != e->type.typmod);
+        return widens && context == COERCE_EXPLICIT ? expr_relabel(&c->b, e, to->typmod, location, out) : ST_OK;
     }
     if (!coerce_possible(e->type.oid, to->oid, context)) {
         return ST_NOT_FOUND;

@@ -372,8 +372,8 @@ STATUS expr_domain(const ExprBuilder *b, const ExprDomain *d, ExprForm form, con
                    const Expr *const *conditions, uint32_t n, const ValueType *type, int32_t location,
                    const Expr **out);
 STATUS expr_domain_value(const ExprBuilder *b, const ValueType *type, const Expr **out);
-/* The same value, no longer of a domain, as a cast says. */
-STATUS expr_undomain(const ExprBuilder *b, const Expr *arg, int32_t location, const Expr **out);
+/* The same value, no longer of a domain, as a cast says. `typmod` is its own or -1. */
+STATUS expr_relabel(const ExprBuilder *b, const Expr *arg, int32_t typmod, int32_t location, const Expr **out);
 
 /*
  * The node with other children (as many, of the same type OIDs). Calls whose arguments change representation are

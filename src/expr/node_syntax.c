@@ -288,6 +288,7 @@ Status expr_subscript(const ExprBuilder *b, const Expr *array, bool slice, const
     args[0] = array;
     memcpy(args + 1, subscripts, n * sizeof *args);
     ValueType t = slice ? array->type : value_type_of(type_element(array->type.oid));
+    t.typmod = array->type.typmod;
     t.collation = array->type.collation;
     t.domain = 0; /* what holds for the whole need not hold for a slice */
     return syntax_call(b, EXPR_SUBSCRIPT, slice, slice ? k_array_slice : k_array_get, &t, args, n + 1, location, out);
@@ -389,11 +390,12 @@ Status expr_domain_value(const ExprBuilder *b, const ValueType *type, const Expr
     return expr_plain(b, EXPR_DOMAIN_VALUE, 0, type, NULL, 0, -1, out);
 }
 
-Status expr_undomain(const ExprBuilder *b, const Expr *arg, int32_t location, const Expr **out)
+Status expr_relabel(const ExprBuilder *b, const Expr *arg, int32_t typmod, int32_t location, const Expr **out)
 {
     ExprCall call = {.relabel = true, .is_explicit = true};
     ValueType type = arg->type;
     type.domain = 0;
+    type.typmod = typmod;
     Status st = cast_resolve(b->registry, &type, &type, b->cx->err, &call.call);
     return st != ST_OK ? st
                        : expr_call_node(b, EXPR_CALL, EXPR_FORM_CAST_EXPLICIT, &call, &type, &arg, 1, location, out);
