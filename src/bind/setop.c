@@ -16,13 +16,18 @@ Status bind_rows_as(Binder *b, Rows *io, const ValueType *types, const char *wha
     if (!needed) {
         return ST_OK;
     }
+    const Logical *below = io->root;
+    while (below->kind == LOGICAL_LIMIT || below->kind == LOGICAL_SORT) {
+        below = below->left;
+    }
     Targets t = {0};
     for (uint32_t i = 0; i < io->n; i++) {
         const LogicalColumn *c = &io->columns[i];
         Target target = {.name = c->name};
-        bool carried = c->type.oid == OID_UNKNOWN && io->root->kind == LOGICAL_PROJECT;
+        bool carried =
+            c->type.oid == OID_UNKNOWN && (below->kind == LOGICAL_PROJECT || below->kind == LOGICAL_SET_PROJECT);
         if (carried) {
-            target.expr = io->root->u.project.v[i];
+            target.expr = below->u.project.v[i];
         } else {
             TRY(expr_column(&b->c.b, c->id, &c->type, -1, &target.expr));
         }
