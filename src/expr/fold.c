@@ -426,7 +426,8 @@ static Status fold_node(void *arg, const ExprBuilder *b, const Expr *e, const Ex
         *out = e;
         return ST_OK;
     }
-    if (e->kind == EXPR_CALL && e->u.call->call.strict && any_null_arg(e)) {
+    if ((e->kind == EXPR_CALL && e->u.call->call.strict && any_null_arg(e)) ||
+        (e->kind == EXPR_NULLIF && expr_is_null_const(e->args[0]))) {
         return expr_const_null(b, &e->type, out);
     }
     if (e->kind != EXPR_CASE && is_ready(f, e)) {
