@@ -825,6 +825,7 @@ static Status rename_schema(Ddl *d, Str old_name, Str new_name)
     }
     HeapValue key = cat_oid(o.oid);
     TRY(cat_find_one(d->cx, d->v, pg_namespace_oid_index, &key, 1, &row));
+    session_types_changed(d->s); /* all plans go: their qualified names may mean something else now */
     const CatSet set = {pg_namespace_nspname, cat_str(new_name)};
     return cat_set(d->cx, d->v, CAT_pg_namespace, &row, &set, 1);
 }
