@@ -685,7 +685,8 @@ static Status rows_to_change(Modify *m, Logical *scan, const AstList *from, AstN
     const Expr *condition, *tid;
     Logical *others = NULL, *l = scan;
     bool found;
-    ScopeEntry e = {.item = m->target, .table_visible = true, .columns_visible = true};
+    /* Not even LATERAL items may name the target. */
+    ScopeEntry e = {.item = m->target, .table_visible = true, .columns_visible = true, .lateral_only = true};
     TRY(PUSH(b, &m->s->names, e));
     TRY(bind_from(b, m->s, from, &others));
     if (others != NULL) {
