@@ -187,6 +187,12 @@ Status modify_checks(Modify *m, RangeItem *row, const Expr *const *conditions)
     return ST_OK;
 }
 
+static void show_system_columns(Modify *m, RangeItem *row)
+{
+    row->returned = &m->l->u.modify.system;
+    row->scan = m->l->u.modify.kind == LOGICAL_DELETE ? m->table->scan : NULL;
+}
+
 static Status bind_returning(Modify *m, RangeItem *row, const AstList *list, Rows *out)
 {
     Binder *b = m->b;
@@ -197,8 +203,7 @@ static Status bind_returning(Modify *m, RangeItem *row, const AstList *list, Row
         }
     }
     if (m->views == NULL) { /* a view has no system columns */
-        row->returned = &m->l->u.modify.system;
-        row->scan = m->l->u.modify.kind == LOGICAL_DELETE ? m->table->scan : NULL;
+        show_system_columns(m, row);
     }
     TRY(bind_targets(b, m->s, list, PLACE_RETURNING, &t));
     if (t.n > ROW_COLUMNS_MAX) {
@@ -236,6 +241,9 @@ static Status finish(Modify *m, const AstOnConflict *conflict, const AstList *re
     }
     m->l->u.modify.set = m->set.v;
     m->l->u.modify.n_set = m->set.n;
+    if (m->views != NULL) {
+        show_system_columns(m, row);
+    }
     TRY(modify_over_views(m, row, m->target->name, &seen, conditions));
     if (conflict != NULL) {
         TRY(bind_conflict(m, conflict, seen, &m->l->u.modify.conflict));

@@ -11,38 +11,61 @@
 /* ---- which views can be changed ---- */
 
 typedef struct Calls {
+    Str table;      /* the name of the view's FROM item: in stored text no other has it, and columns are qualified */
+    uint32_t depth; /* of subqueries */
+    uint32_t own_columns, other_columns;
     bool aggregate, window, set;
 } Calls;
+
+static Status note_call(void *arg, AstNode *n);
+
+/* An aggregate in a subquery is the view's if it names the view's columns alone. */
+static Status note_function(Calls *c, AstFuncCall *f)
+{
+    const Calls before = *c;
+    uint32_t first, rows = fn_by_name(f->name.items[f->name.count - 1], &first);
+    TRY(ast_each_child(&f->node, note_call, c));
+    const bool own = c->depth == 0 || (c->own_columns > before.own_columns && c->other_columns == before.other_columns);
+    c->window |= c->depth == 0 && f->over != NULL;
+    for (uint32_t i = 0; i < rows; i++) {
+        const FnRow *fn = &fn_rows[fn_name_index[first + i]];
+        c->aggregate |= own && fn->kind == 'a' && f->over == NULL;
+        c->set |= c->depth == 0 && (fn->flags & FN_RETSET);
+    }
+    return ST_OK;
+}
 
 static Status note_call(void *arg, AstNode *n)
 {
     Calls *c = arg;
-    uint32_t first, rows;
-    if (n->tag == AST_SUB_LINK) {
-        return ST_OK;
-    }
     if (n->tag == AST_FUNC_CALL) {
-        const AstFuncCall *f = (const AstFuncCall *)n;
-        c->window |= f->over != NULL;
-        rows = fn_by_name(f->name.items[f->name.count - 1], &first);
-        for (uint32_t i = 0; i < rows; i++) {
-            const FnRow *fn = &fn_rows[fn_name_index[first + i]];
-            c->aggregate |= fn->kind == 'a' && f->over == NULL;
-            c->set |= (fn->flags & FN_RETSET) != 0;
-        }
+        return note_function(c, (AstFuncCall *)n);
     }
-    return ast_each_child(n, note_call, c);
+    if (n->tag == AST_COLUMN_REF) {
+        const AstNames *names = &((const AstColumnRef *)n)->names;
+        const bool own = names->count > 0 && str_eq(names->items[0], c->table);
+        c->own_columns += own;
+        c->other_columns += !own;
+    }
+    c->depth += n->tag == AST_SELECT_STMT;
+    Status st = ast_each_child(n, note_call, c);
+    c->depth -= n->tag == AST_SELECT_STMT;
+    return st;
 }
 
 /* In PostgreSQL's words and order; NULL: its rows are those of the one relation in FROM. */
 static Status why_not(Binder *b, const AstSelectStmt *q, const char **out)
 {
-    Calls calls = {0};
+    const AstNode *from = q->from.count == 1 ? q->from.items[0] : NULL;
+    const AstAlias *alias = from != NULL && from->tag == AST_RANGE_VAR ? ((const AstRangeVar *)from)->alias : NULL;
+    Calls calls = {.table = alias != NULL ? alias->name : STR_LIT("")};
     TRY(bind_deeper(b));
     for (uint32_t i = 0; i < q->targets.count; i++) {
         TRY(note_call(&calls, q->targets.items[i]));
     }
-    const AstNode *from = q->from.count == 1 ? q->from.items[0] : NULL;
+    for (uint32_t i = 0; i < q->order_by.count; i++) {
+        TRY(note_call(&calls, q->order_by.items[i]));
+    }
     *out = q->distinct.count > 0     ? "Views containing DISTINCT are not automatically updatable."
            : q->group_by.count > 0   ? "Views containing GROUP BY are not automatically updatable."
            : q->having != NULL       ? "Views containing HAVING are not automatically updatable."
