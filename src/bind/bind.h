@@ -47,6 +47,8 @@ typedef struct BindCatalog {
      * The function in SQL with this OID, or (0) of this schema, name and number of arguments; in cx->arena. NULL: there are none.
      */
     Status (*sql_function)(void *arg, Ctx *cx, Oid oid, Str schema, Str name, uint32_t n_args, BindSqlFunction *out);
+    /* 0 in *out_oid: there is no such schema. NULL: schemas are known only as FROM writes them. */
+    Status (*schema)(void *arg, Ctx *cx, Str name, Oid *out_oid);
     /* Is this the name of the database? NULL: it has none. */
     Status (*is_database)(void *arg, Ctx *cx, Str name, bool *out);
     const BindGiven *given; /* looked at before `relation`; one reference more is taken of each that is used */

@@ -192,6 +192,14 @@ static Status is_database(void *arg, Ctx *cx, Str name, bool *out)
     return st;
 }
 
+static Status schema_named(void *arg, Ctx *cx, Str name, Oid *out_oid)
+{
+    CatObject schema = {0};
+    Status st = catalog_object_named(cx, arg, CAT_SCHEMA, 0, name, &schema);
+    *out_oid = schema.oid;
+    return st;
+}
+
 BindCatalog bind_catalog(CatView *view)
 {
     return (BindCatalog){
@@ -205,6 +213,7 @@ BindCatalog bind_catalog(CatView *view)
         .array_type = array_type,
         .composite = composite,
         .sql_function = sql_function,
+        .schema = schema_named,
         .is_database = is_database,
     };
 }

@@ -56,24 +56,27 @@ static Status lateral_check(Binder *b, const ScopeEntry *e, int32_t location)
 
 /* ---- tables ---- */
 
-static bool item_matches(const RangeItem *item, Str schema, Str name)
+static bool item_matches(const RangeItem *item, Str schema, Oid schema_oid, Str name)
 {
     if (schema.p == NULL) {
         return name_is(item->name, name);
     }
     /* Qualified: the relation itself, not an alias. */
-    return item->rel != NULL && item->schema != NULL && name_is(item->schema, schema) &&
+    return item->rel != NULL && (item->rel->schema == schema_oid || name_is(item->schema, schema)) &&
            name_is(item->rel->name, name) && name_is(item->name, name);
 }
 
 static Status find_item(Binder *b, Scope *s, Str schema, Str name, int32_t location, RangeItem **out)
 {
     *out = NULL;
+    const BindCatalog *c = b->env->catalog;
+    Oid schema_oid = 0;
+    TRY(schema.p != NULL && c->schema != NULL ? c->schema(c->arg, b->cx, schema, &schema_oid) : ST_OK);
     for (Scope *at = s; at != NULL && *out == NULL; at = at->parent) {
         const ScopeEntry *found = NULL;
         for (uint32_t i = 0; i < at->names.n; i++) {
             const ScopeEntry *e = &at->names.v[i];
-            if (!e->table_visible || !seen(at, e) || !item_matches(e->item, schema, name)) {
+            if (!e->table_visible || !seen(at, e) || !item_matches(e->item, schema, schema_oid, name)) {
                 continue;
             }
             if (found != NULL) {
