@@ -330,6 +330,9 @@ static Status member(Binder *b, Scope *s, Functions *f, const AstNodeList *pair)
     if (defs->count > 0) {
         return refuse_definitions(b, &types[0], n, defs->items[0]->location);
     }
+    if (n == 1 && type_is_composite(&types[0])) {
+        return bind_unsupported(b, node->location, "this function of a composite type in FROM");
+    }
     if (n == 1 && types[0].oid == OID_RECORD) {
         return bind_error(b, node->location, ST_SYNTAX_ERROR,
                           "a column definition list is required for functions returning \"record\"");
@@ -365,6 +368,24 @@ static Status unnest_many(Binder *b, Scope *s, Functions *f, const AstNodeList *
     return ST_OK;
 }
 
+/* The fields that are read from json become columns, for an outer join to make them NULL. */
+static Status project_fields(Binder *b, Scope *s, RangeItem *item, Logical **io)
+{
+    ColumnVec columns = {0};
+    ExprVec fields = {0};
+    for (RangeColumn *shown = item->columns; shown < item->columns + item->n_columns; shown++) {
+        LogicalColumn c = {0};
+        TRY(produced(b, s, item, shown->name, &shown->expr->type, &c));
+        TRY(PUSH(b, &columns, c));
+        TRY(PUSH(b, &fields, shown->expr));
+        TRY(expr_column(&b->c.b, c.id, &c.type, -1, &shown->expr));
+    }
+    TRY(bind_logical(b, LOGICAL_PROJECT, *io, NULL, io));
+    (*io)->columns = (LogicalColumns){columns.v, columns.n};
+    (*io)->u.project = (LogicalExprs){fields.v, fields.n};
+    return ST_OK;
+}
+
 static Status function(Binder *b, Scope *s, const AstRangeFunction *r, RangeItem **out_item, Logical **out)
 {
     const AstNodeList *first = AST_CAST(r->functions.items[0], NodeList, NODE_LIST);
@@ -394,6 +415,7 @@ static Status function(Binder *b, Scope *s, const AstRangeFunction *r, RangeItem
     l->columns = (LogicalColumns){f.columns.v, f.columns.n};
     l->u.functions = (LogicalFunctions){
         .calls = {f.calls.v, f.calls.n}, .widths = f.widths.v, .ordinality = r->ordinality, .alias = item->name};
+    TRY(f.has_json ? project_fields(b, s, item, &l) : ST_OK);
     *out_item = item;
     *out = l;
     return scope_add(b, s, item);
@@ -473,13 +495,16 @@ static Status merge(Binder *b, AstJoinKind kind, const RangeColumn *l, const Ran
     TRY(bind_operator(&b->c, "=", l->expr, r->expr, -1, out_condition));
     TRY(coerce_common_type(&b->c, pair, 2, "JOIN/USING", &type));
     TRY(coerce_all(&b->c, pair, 2, type, "JOIN/USING"));
-    *out = kind == AST_JOIN_RIGHT ? *r : *l;
+    /* An inner join may show either side: the one that needs no cast. */
+    const bool right =
+        kind == AST_JOIN_RIGHT || (kind == AST_JOIN_INNER && l->expr->type.oid != type && r->expr->type.oid == type);
+    *out = right ? *r : *l;
     if (kind == AST_JOIN_FULL) {
         out->table = 0;
         out->attribute = 0;
         return expr_coalesce(&b->c.b, pair, 2, -1, &out->expr);
     }
-    out->expr = kind == AST_JOIN_RIGHT ? pair[1] : pair[0];
+    out->expr = pair[right];
     return ST_OK;
 }
 
