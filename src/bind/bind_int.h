@@ -40,6 +40,7 @@ typedef enum BindPlace {
     PLACE_LIMIT,
     PLACE_OFFSET,
     PLACE_VALUES,
+    PLACE_INSERTED_ROW, /* the only row of an INSERT's VALUES */
     PLACE_RETURNING,
     PLACE_UPDATE,
     PLACE_CHECK,
@@ -374,7 +375,10 @@ typedef struct ItemLock {
 ItemLock bind_item_lock(const AstList *clauses, const RangeItem *item);
 STATUS bind_one_row(Binder *b, Logical **out); /* of no columns */
 STATUS bind_values(Binder *b, Scope *s, AstSelectStmt *q, Rows *out);
+STATUS bind_uneven_values(Binder *b, const AstList *row); /* 42601 */
 STATUS bind_targets(Binder *b, Scope *s, const AstList *list, BindPlace place, Targets *out);
+/* Appends a cell of VALUES. As in a select list, t.* stands for several. */
+STATUS bind_cell(Binder *b, Scope *s, AstNode *cell, BindPlace place, Targets *io);
 const char *bind_output_name(const AstNode *node); /* of a column that has no name of its own */
 /* The number of the target that a position or a bare name means in `clause`. */
 STATUS bind_target_at(Binder *b, const Targets *t, const AstConst *c, const char *clause, uint32_t *out);
@@ -393,6 +397,8 @@ STATUS bind_no_variables(Binder *b, const Scope *s, const Expr *e, const char *w
 STATUS bind_limit(Binder *b, Scope *s, AstSelectStmt *q, Rows *io);
 STATUS bind_check_equality(Binder *b, const Expr *e, int32_t location); /* 42883 */
 STATUS bind_order_key(Binder *b, const AstSortBy *sb, const Expr *key, LogicalSort *out);
+/* The literal or parameter without a type that a column of the rows is; NULL: it is something else. */
+const Expr *bind_untyped_column(const Rows *rows, uint32_t column);
 STATUS bind_rows_as(Binder *b, Rows *io, const ValueType *types, const char *what);
 STATUS bind_grouping(Binder *b, Scope *s, AstSelectStmt *q, Logical *child, Targets *targets, const Expr **having,
                      Logical **out);

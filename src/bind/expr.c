@@ -23,6 +23,7 @@ const char *bind_place_name(BindPlace place)
         [PLACE_FRAME_GROUPS] = "window GROUPS",
         [PLACE_LIMIT] = "LIMIT",
         [PLACE_OFFSET] = "OFFSET",
+        [PLACE_INSERTED_ROW] = "VALUES",
         [PLACE_VALUES] = "VALUES",
         [PLACE_RETURNING] = "RETURNING",
         [PLACE_UPDATE] = "UPDATE",

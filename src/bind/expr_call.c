@@ -280,7 +280,7 @@ static bool place_takes_window(BindPlace p)
 static bool place_takes_set(BindPlace p)
 {
     return p == PLACE_SELECT || p == PLACE_ORDER_BY || p == PLACE_FROM_FUNCTION || p == PLACE_GROUP_BY ||
-           p == PLACE_DISTINCT_ON;
+           p == PLACE_DISTINCT_ON || p == PLACE_INSERTED_ROW;
 }
 
 /* ---- aggregates and windows ---- */

@@ -127,7 +127,12 @@ Status modify_put(Modify *m, const CatColumn *c, const Expr *value)
         }
     }
     LogicalModifyColumn set = {.attribute = c->attnum, .value = value};
-    return PUSH(m->b, &m->set, set);
+    TRY(PUSH(m->b, &m->set, set));
+    for (uint32_t i = m->set.n - 1; i > 0 && m->set.v[i - 1].attribute > c->attnum; i--) {
+        m->set.v[i] = m->set.v[i - 1];
+        m->set.v[i - 1] = set;
+    }
+    return ST_OK;
 }
 
 /* ---- the row, its checks, RETURNING ---- */
@@ -406,40 +411,79 @@ static Status insert_value(Modify *m, AstOverriding overriding, const InsertColu
     return to->part != NULL ? modify_part_value(m, c, to->part, e, out) : modify_assign(m, c, e, out);
 }
 
-static Status insert_values(Modify *m, const AstInsertStmt *q, const AstSelectStmt *values, ColumnList *columns)
+/* A row of VALUES as written; DEFAULT is a value without an expression. *out_extra_at: where the first one beyond `room` stands. */
+static Status row_values(Modify *m, Scope *s, const AstList *row, BindPlace place, uint32_t room, Targets *out,
+                         int32_t *out_extra_at)
+{
+    out->n = 0;
+    *out_extra_at = -1;
+    for (uint32_t i = 0; i < row->count; i++) {
+        AstNode *cell = row->items[i];
+        if (cell->tag == AST_SET_TO_DEFAULT) {
+            TRY(PUSH(m->b, out, (Target){0}));
+        } else {
+            TRY(bind_cell(m->b, s, cell, place, out));
+        }
+        if (out->n > room && *out_extra_at < 0) {
+            const Expr *extra = out->v[room].expr;
+            *out_extra_at = extra != NULL ? expr_leftmost(extra) : cell->location;
+        }
+    }
+    return ST_OK;
+}
+
+/* A single row may return sets. If it is volatile it is computed with the defaults, in the order of the columns: currval() of its own serial. */
+static Status insert_cells(Modify *m, const ColumnList *columns, const ExprVec *cells, uint32_t rows)
+{
+    Logical **child = &m->l->left;
+    unsigned facts = 0;
+    for (uint32_t i = 0; rows == 1 && i < cells->n; i++) {
+        facts |= cells->v[i]->facts;
+    }
+    TRY(bind_one_row(m->b, child));
+    if (facts & EXPR_HAS_SET) {
+        TRY(bind_logical(m->b, LOGICAL_SET_PROJECT, *child, NULL, child));
+        (*child)->u.project = (LogicalExprs){cells->v, cells->n};
+    } else if (facts & EXPR_HAS_VOLATILE) {
+        for (uint32_t i = 0; i < cells->n; i++) {
+            TRY(put_given(m, &columns->v[i], cells->v[i]));
+        }
+        return ST_OK;
+    } else {
+        (*child)->u.values.rows = cells->v;
+        (*child)->u.values.n_rows = rows;
+    }
+    return columns_of_child(m, columns, cells->v);
+}
+
+static Status insert_values(Modify *m, const AstInsertStmt *q, const AstList *rows, ColumnList *columns)
 {
     Binder *b = m->b;
-    uint32_t rows = values->values.count;
-    uint32_t n = AST_CAST(values->values.items[0], NodeList, NODE_LIST)->items.count;
+    const BindPlace place = rows->count == 1 ? PLACE_INSERTED_ROW : PLACE_VALUES;
     Scope *s = scope_new(b, m->s->parent);
-    const Expr **cells = ARENA_ARRAY(b->c.b.arena, const Expr *, (size_t)rows *n + 1u);
-    if (s == NULL || cells == NULL) {
-        return ctx_nomem(b->cx, (size_t)rows * n * sizeof *cells);
+    Targets values = {0};
+    ExprVec cells = {0};
+    if (s == NULL) {
+        return ST_OUT_OF_MEMORY;
     }
     s->ctes = m->s->ctes;
-    for (uint32_t i = 0; i < rows; i++) {
-        const AstList *row = &AST_CAST(values->values.items[i], NodeList, NODE_LIST)->items;
-        if (row->count != n) {
-            return bind_error(b, row->count > 0 ? row->items[0]->location : -1, ST_SYNTAX_ERROR,
-                              "VALUES lists must all be the same length");
-        }
-        if (n > columns->n) {
-            const Expr *extra;
-            TRY(bind_expr_at(b, s, row->items[columns->n], PLACE_VALUES, &extra));
-            return check_width(m, &q->columns, columns, n, expr_leftmost(extra));
-        }
-        TRY(check_width(m, &q->columns, columns, n, -1));
-        for (uint32_t k = 0; k < n; k++) {
-            const Expr *e = NULL;
-            TRY(row->items[k]->tag != AST_SET_TO_DEFAULT ? bind_expr_at(b, s, row->items[k], PLACE_VALUES, &e) : ST_OK);
-            TRY(insert_value(m, q->overriding, &columns->v[k], e, &cells[i * n + k]));
+    for (uint32_t i = 0; i < rows->count; i++) {
+        const AstList *row = &AST_CAST(rows->items[i], NodeList, NODE_LIST)->items;
+        int32_t extra_at;
+        TRY(row_values(m, s, row, place, columns->n, &values, &extra_at));
+        TRY(i > 0 && values.n != columns->n ? bind_uneven_values(b, row)
+                                            : check_width(m, &q->columns, columns, values.n, extra_at));
+        columns->n = values.n;
+        for (uint32_t k = 0; k < values.n; k++) {
+            const Expr *e;
+            TRY(insert_value(m, q->overriding, &columns->v[k], values.v[k].expr, &e));
+            TRY(PUSH(b, &cells, e));
         }
     }
-    TRY(bind_logical(b, LOGICAL_VALUES, NULL, NULL, &m->l->left));
-    m->l->left->u.values.rows = cells;
-    m->l->left->u.values.n_rows = rows;
-    columns->n = n;
-    return columns_of_child(m, columns, cells);
+    if (s->record_sets.n > 0) {
+        return bind_unsupported(b, s->record_sets.v[0].call->location, "a function that returns records in VALUES");
+    }
+    return insert_cells(m, columns, &cells, rows->count);
 }
 
 static Status insert_select(Modify *m, const AstInsertStmt *q, ColumnList *columns)
@@ -458,12 +502,8 @@ static Status insert_select(Modify *m, const AstInsertStmt *q, ColumnList *colum
     TRY(check_width(m, &q->columns, columns, rows.n, -1));
     for (uint32_t i = 0; i < rows.n; i++) {
         const LogicalColumn *c = &rows.columns[i];
-        const Expr *e;
-        if (c->type.oid == OID_UNKNOWN && rows.root->kind == LOGICAL_PROJECT) {
-            e = rows.root->u.project.v[i];
-        } else {
-            TRY(expr_column(&b->c.b, c->id, &c->type, -1, &e));
-        }
+        const Expr *e = bind_untyped_column(&rows, i);
+        TRY(e == NULL ? expr_column(&b->c.b, c->id, &c->type, -1, &e) : ST_OK);
         bool as_default;
         int32_t at = rows.root->kind == LOGICAL_PROJECT ? expr_leftmost(rows.root->u.project.v[i]) : -1;
         const InsertColumn *to = &columns->v[i];
@@ -501,30 +541,13 @@ static Status missing_defaults(Modify *m)
     return ST_OK;
 }
 
-/* As in a select list, s.* stands for several values. DEFAULT is one without an expression. */
-static Status expand_cell(Modify *m, AstNode *cell, Targets *io)
-{
-    AstResTarget target = {.node = {AST_RES_TARGET, cell->location}, .value = cell};
-    AstNode *item = &target.node;
-    if (cell->tag == AST_SET_TO_DEFAULT) {
-        return PUSH(m->b, io, (Target){0});
-    }
-    return bind_targets(m->b, m->s, &(AstList){&item, 1}, PLACE_VALUES, io);
-}
-
 Status modify_insert_row(Modify *m, const AstList *names, const AstList *cells, AstOverriding overriding)
 {
     ColumnList columns = {0};
     Targets values = {0};
     int32_t extra_at = -1;
     TRY(insert_columns(m, names, &columns));
-    for (uint32_t i = 0; i < cells->count; i++) {
-        TRY(expand_cell(m, cells->items[i], &values));
-        if (values.n > columns.n && extra_at < 0) {
-            const Expr *extra = values.v[columns.n].expr;
-            extra_at = extra != NULL ? expr_leftmost(extra) : cells->items[i]->location;
-        }
-    }
+    TRY(row_values(m, m->s, cells, PLACE_VALUES, columns.n, &values, &extra_at));
     TRY(check_width(m, names, &columns, values.n, extra_at));
     for (uint32_t i = 0; i < values.n; i++) {
         const Expr *e;
@@ -552,7 +575,7 @@ static Status insert(Binder *b, Scope *parent, const AstInsertStmt *q, Rows *out
         TRY(bind_logical(b, LOGICAL_VALUES, NULL, NULL, &m.l->left));
         m.l->left->u.values.n_rows = 1;
     } else {
-        TRY(plain ? insert_values(&m, q, values, &columns) : insert_select(&m, q, &columns));
+        TRY(plain ? insert_values(&m, q, &values->values, &columns) : insert_select(&m, q, &columns));
     }
     TRY(missing_defaults(&m));
     ScopeEntry e = {.item = m.target, .table_visible = true, .columns_visible = true};

@@ -40,7 +40,7 @@ STATUS modify_stored_expr(Binder *b, Scope *s, const char *text, BindPlace place
 STATUS modify_row(Modify *m, const char *name, const ColumnId **out_ids, RangeItem **out_item);
 /* A value for the column, cast by assignment. */
 STATUS modify_assign(Modify *m, const CatColumn *c, const Expr *e, const Expr **out);
-/* Into m->set. */
+/* Into m->set, which is kept, and so computed, in the order of the columns. */
 STATUS modify_put(Modify *m, const CatColumn *c, const Expr *value);
 /* A value as the part of the column takes it that `to` names; the same, into m->set beside the rest of the column. */
 STATUS modify_part_value(Modify *m, const CatColumn *c, const AstResTarget *to, const Expr *e, const Expr **out);

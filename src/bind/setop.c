@@ -3,6 +3,17 @@
  */
 #include "bind/query_text.h"
 
+const Expr *bind_untyped_column(const Rows *rows, uint32_t column)
+{
+    const Logical *l = rows->root;
+    while (l->kind == LOGICAL_LIMIT || l->kind == LOGICAL_SORT || l->kind == LOGICAL_LOCK ||
+           l->kind == LOGICAL_DISTINCT) {
+        l = l->left;
+    }
+    const bool projects = l->kind == LOGICAL_PROJECT || l->kind == LOGICAL_SET_PROJECT;
+    return projects && rows->columns[column].type.oid == OID_UNKNOWN ? l->u.project.v[column] : NULL;
+}
+
 /*
  * Columns as the given types. Literals without a type, which the project below carries, are read as of the type.
  * Nothing is added when all columns are right already.
@@ -16,19 +27,12 @@ Status bind_rows_as(Binder *b, Rows *io, const ValueType *types, const char *wha
     if (!needed) {
         return ST_OK;
     }
-    const Logical *below = io->root;
-    while (below->kind == LOGICAL_LIMIT || below->kind == LOGICAL_SORT) {
-        below = below->left;
-    }
     Targets t = {0};
     for (uint32_t i = 0; i < io->n; i++) {
         const LogicalColumn *c = &io->columns[i];
-        Target target = {.name = c->name};
-        bool carried =
-            c->type.oid == OID_UNKNOWN && (below->kind == LOGICAL_PROJECT || below->kind == LOGICAL_SET_PROJECT);
-        if (carried) {
-            target.expr = below->u.project.v[i];
-        } else {
+        Target target = {.name = c->name, .expr = bind_untyped_column(io, i)};
+        const bool carried = target.expr != NULL;
+        if (!carried) {
             TRY(expr_column(&b->c.b, c->id, &c->type, -1, &target.expr));
         }
         int32_t at = carried ? target.expr->location : -1;
@@ -281,25 +285,45 @@ static Status values_column(Binder *b, const Expr **cells, uint32_t n_rows, uint
     return ST_OK;
 }
 
+/* Row after row, *out_width cells each. */
+static Status values_cells(Binder *b, Scope *s, const AstList *rows, ExprVec *out, uint32_t *out_width)
+{
+    Targets values = {0};
+    for (uint32_t i = 0; i < rows->count; i++) {
+        const AstList *row = &AST_CAST(rows->items[i], NodeList, NODE_LIST)->items;
+        values.n = 0;
+        for (uint32_t k = 0; k < row->count; k++) {
+            TRY(bind_cell(b, s, row->items[k], PLACE_VALUES, &values));
+        }
+        if (i > 0 && values.n != *out_width) {
+            return bind_uneven_values(b, row);
+        }
+        if (s->note != NULL && values.n != row->count) {
+            return bind_unsupported(b, row->items[0]->location, "\"*\" in the VALUES of a view");
+        }
+        *out_width = values.n;
+        for (uint32_t k = 0; k < values.n; k++) {
+            TRY(PUSH(b, out, values.v[k].expr));
+        }
+    }
+    return ST_OK;
+}
+
+Status bind_uneven_values(Binder *b, const AstList *row)
+{
+    return bind_error(b, row->items[0]->location, ST_SYNTAX_ERROR, "VALUES lists must all be the same length");
+}
+
 Status bind_values(Binder *b, Scope *s, AstSelectStmt *q, Rows *out)
 {
-    uint32_t rows = q->values.count;
-    uint32_t n = AST_CAST(q->values.items[0], NodeList, NODE_LIST)->items.count;
-    const Expr **cells = ARENA_ARRAY(b->c.b.arena, const Expr *, (size_t)rows *n + 1u);
+    uint32_t rows = q->values.count, n = 0;
+    ExprVec all = {0};
+    TRY(values_cells(b, s, &q->values, &all, &n));
+    const Expr **cells = all.v;
     LogicalColumn *columns = ARENA_ARRAY(b->c.b.arena, LogicalColumn, n + 1u);
     Logical *l;
-    if (cells == NULL || columns == NULL) {
-        return ctx_nomem(b->cx, (size_t)rows * n * sizeof *cells);
-    }
-    for (uint32_t i = 0; i < rows; i++) {
-        const AstList *row = &AST_CAST(q->values.items[i], NodeList, NODE_LIST)->items;
-        if (row->count != n) {
-            return bind_error(b, row->count > 0 ? row->items[0]->location : -1, ST_SYNTAX_ERROR,
-                              "VALUES lists must all be the same length");
-        }
-        for (uint32_t k = 0; k < n; k++) {
-            TRY(bind_expr_at(b, s, row->items[k], PLACE_VALUES, &cells[i * n + k]));
-        }
+    if (columns == NULL) {
+        return ctx_nomem(b->cx, n * sizeof *columns);
     }
     if (s->note != NULL) {
         s->note->cells = cells;

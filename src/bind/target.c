@@ -166,6 +166,13 @@ Status bind_targets(Binder *b, Scope *s, const AstList *list, BindPlace place, T
     return ST_OK;
 }
 
+Status bind_cell(Binder *b, Scope *s, AstNode *cell, BindPlace place, Targets *io)
+{
+    AstResTarget target = {.node = {AST_RES_TARGET, cell->location}, .value = cell};
+    AstNode *item = &target.node;
+    return bind_targets(b, s, &(AstList){&item, 1}, place, io);
+}
+
 Status bind_check_width(Binder *b, uint32_t n)
 {
     return n <= ROW_COLUMNS_MAX

@@ -50,7 +50,7 @@ static void rows_come_in_the_order_named_and_defaults_fill_the_rest(void **state
                 "    input -> c3 c4 c5\n");
     expect_tree(*state, "copy t (c, a) from stdin",
                 "query ()\n"
-                "  modify insert t 3=c3 1=c4 2='x'::text [] ->\n"
+                "  modify insert t 1=c4 2='x'::text 3=c3 [] ->\n"
                 "    input -> c3 c4\n");
 }
 
