@@ -73,6 +73,7 @@ static Status report(ExprState *s, const ExprDomain *d, const Fault *f)
 struct ElementCheck {
     Arena arena;
     ExprState *state; /* NULL: only nulls are judged */
+    uint64_t env;     /* the parent's env_serial that it has followed */
     Vector column;
     const Vector **answers;
     uint16_t *rows; /* whose element stands at a place */
@@ -124,6 +125,10 @@ static Status judge_arrays(ExprState *s, const Step *t, const Vector *value, Ele
                            uint32_t n, Fault *f)
 {
     const ExprDomain *d = t->expr->u.domain;
+    if (c->state != NULL && c->env != s->env_serial) {
+        expr_params_changed(c->state);
+        c->env = s->env_serial;
+    }
     for (uint32_t i = 0; i < n && f->row == NO_ROW; i++) {
         uint32_t row = sel_row(sel, i);
         ArrayView a;
