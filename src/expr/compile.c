@@ -20,9 +20,10 @@ typedef struct Compiler {
     U64Map numbers; /* hash -> the last step with it */
     U64Map once;    /* number of an EXPR_ONCE -> its step */
     VEC(Step) steps;
-    VEC(uint32_t) older;   /* by step: the one before it with the same hash, or NO_STEP */
-    uint32_t case_value;   /* step of the nearest CASE's compared value */
-    uint32_t domain_value; /* step of what the nearest domain judges */
+    VEC(uint32_t) older;    /* by step: the one before it with the same hash, or NO_STEP */
+    uint32_t case_value;    /* step of the nearest CASE's compared value */
+    uint32_t domain_value;  /* step of what the nearest domain judges */
+    uint32_t after_effects; /* the step behind the last volatile one, which may have changed what stable ones read */
     uint32_t args_max;
     uint32_t depth_max;
 } Compiler;
@@ -38,10 +39,15 @@ static Status planner_only(Compiler *c, const char *what)
 
 /* ---- numbering ---- */
 
+/* A cast that leaves the bytes alone is no step, so one step may be an argument of several types: oid and regclass. */
 static bool same_step(const Step *a, const Step *b)
 {
-    return a->kind == b->kind && a->nargs == b->nargs && expr_same_node(a->expr, b->expr) &&
-           (a->nargs == 0 || memcmp(a->args, b->args, a->nargs * sizeof *a->args) == 0);
+    bool same = a->kind == b->kind && a->nargs == b->nargs && expr_same_node(a->expr, b->expr);
+    for (uint32_t i = 0; i < a->nargs && same; i++) {
+        same = a->args[i] == b->args[i] &&
+               type_declared(&a->expr->args[i]->type) == type_declared(&b->expr->args[i]->type);
+    }
+    return same;
 }
 
 static uint64_t step_hash(const Step *t)
@@ -69,7 +75,9 @@ static Status number(Compiler *c, const Step *t, uint32_t *out)
     uint64_t h = step_hash(t);
     uint64_t last = NO_STEP;
     (void)u64map_get(&c->numbers, h, &last);
-    for (uint32_t i = (uint32_t)last; i != NO_STEP && may_share(t->expr); i = c->older.v[i]) {
+    const bool shared = may_share(t->expr);
+    const uint32_t oldest = t->expr->facts & EXPR_HAS_STABLE ? c->after_effects : 0;
+    for (uint32_t i = (uint32_t)last; i != NO_STEP && i >= oldest && shared; i = c->older.v[i]) {
         if (same_step(&c->steps.v[i], t)) {
             *out = i;
             return ST_OK;
@@ -79,6 +87,7 @@ static Status number(Compiler *c, const Step *t, uint32_t *out)
         !u64map_put(&c->numbers, h, c->steps.n - 1)) {
         return ctx_nomem(c->cx, sizeof *t);
     }
+    c->after_effects = shared ? c->after_effects : (uint32_t)c->steps.n;
     *out = (uint32_t)(c->steps.n - 1);
     return ST_OK;
 }
