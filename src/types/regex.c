@@ -315,9 +315,13 @@ Status regex_find(FnCtx *fx, Regex *re, Str s, size_t start, bool *out)
         to = pcre2_get_ovector_pointer(spans)[1];
     }
     pcre2_match_data_free(spans);
+    if (pcre2_get_ovector_count(re->data) == 1) { /* no groups to fill */
+        v[1] = to;
+    }
     if (st == ST_OK && to != v[1]) {
-        st = match(fx, re, (Str){s.p, to}, from, PCRE2_ANCHORED | PCRE2_ENDANCHORED | PCRE2_NOTEOL, &rc);
-        if (st == ST_OK && rc < 0) { /* $ or a look-ahead at the end: keep PCRE2's own match */
+        const uint32_t cut = to < s.len ? PCRE2_NOTEOL : 0;
+        st = match(fx, re, (Str){s.p, to}, from, PCRE2_ANCHORED | PCRE2_ENDANCHORED | cut, &rc);
+        if (st == ST_OK && rc < 0) { /* a look-ahead at the end: keep PCRE2's own match */
             st = match(fx, re, s, start, 0, &rc);
         }
     }
