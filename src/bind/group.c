@@ -188,7 +188,7 @@ static Status add_key(Grouping *g, const Expr *key, uint32_t *out)
     for (uint32_t i = 0; i < g->keys.n; i++) {
         bool same;
         TRY(is_key(g, i, key, &same));
-        if (same) {
+        if (same && (!(key->facts & EXPR_HAS_VOLATILE) || key == g->keys.v[i])) {
             *out = i;
             return ST_OK;
         }
@@ -386,13 +386,24 @@ static Status judge_fraction(Grouping *g, const Expr *e, const Expr **io)
     return expr_case(b, false, arms, 3, e->location, io);
 }
 
+/* Of several equal volatile keys, an item of the select list is the one that names it. 0 where that says nothing. */
+static uint32_t first_key_for(const Grouping *g, const Expr *e)
+{
+    for (uint32_t i = 0; i < g->keys.n && (e->facts & EXPR_HAS_VOLATILE); i++) {
+        if (g->keys.v[i] == e) {
+            return i;
+        }
+    }
+    return 0;
+}
+
 static Status above_group(void *arg, const Expr *e, uint32_t depth, const Expr **out)
 {
     Grouping *g = arg;
     bool same = false;
     /* In a subquery only columns mean what is grouped by: an expression there is its own, as in PostgreSQL. */
     bool may_be_key = depth == 0 ? g->sets || e->kind != EXPR_CONST : e->kind == EXPR_COLUMN;
-    for (uint32_t i = 0; i < g->keys.n && may_be_key; i++) {
+    for (uint32_t i = first_key_for(g, e); i < g->keys.n && may_be_key; i++) {
         TRY(is_key(g, i, e, &same));
         if (same) {
             const LogicalColumn *c = &g->key_columns.v[i];

@@ -115,16 +115,29 @@ Status text_expr(Text *t, const Expr *e, ExprPlace place)
     return expr_deparse(t->b->cx, e, &names, t->form->pretty, t->out);
 }
 
-static Status put_keys(Text *t, const ExprVec *v)
+/* A key of the query `n`, or (NULL) of a window. A volatile item of the select list is stored by its position: its text may mean another. */
+static Status put_key(Text *t, const QueryNote *n, const Expr *key)
+{
+    const bool by_position = n != NULL && t->form->stored && (key->facts & EXPR_HAS_VOLATILE);
+    for (uint32_t i = 0; by_position && i < n->n_targets && !n->targets[i].hidden; i++) {
+        if (n->targets[i].expr == key) {
+            strbuf_printf(t->out, "%u", i + 1);
+            return ST_OK;
+        }
+    }
+    return text_expr(t, key, EXPR_IS_KEY);
+}
+
+static Status put_keys(Text *t, const QueryNote *query, const ExprVec *v)
 {
     for (uint32_t i = 0; i < v->n; i++) {
         strbuf_puts(t->out, i > 0 ? ", " : "");
-        TRY(text_expr(t, v->v[i], EXPR_IS_KEY));
+        TRY(put_key(t, query, v->v[i]));
     }
     return ST_OK;
 }
 
-static Status put_order(Text *t, const LogicalSort *order, const uint32_t *columns, uint32_t n)
+static Status put_order(Text *t, const QueryNote *query, const LogicalSort *order, const uint32_t *columns, uint32_t n)
 {
     for (uint32_t i = 0; i < n; i++) {
         const LogicalSort *s = &order[i];
@@ -134,7 +147,7 @@ static Status put_order(Text *t, const LogicalSort *order, const uint32_t *colum
         } else if (columns != NULL) {
             strbuf_printf(t->out, "%u", columns[i]);
         } else {
-            TRY(text_expr(t, s->key, EXPR_IS_KEY));
+            TRY(put_key(t, query, s->key));
         }
         strbuf_puts(t->out, s->descending ? " DESC" : "");
         strbuf_puts(t->out, s->nulls_first == s->descending ? "" : s->nulls_first ? " NULLS FIRST" : " NULLS LAST");
@@ -184,12 +197,12 @@ static Status put_window_spec(Text *t, const WindowClause *w)
         space = " ";
     } else if (w->partition.n > 0) {
         strbuf_puts(t->out, "PARTITION BY ");
-        TRY(put_keys(t, &w->partition));
+        TRY(put_keys(t, NULL, &w->partition));
         space = " ";
     }
     if (w->n_order > 0 && !w->takes_order) {
         strbuf_printf(t->out, "%sORDER BY ", space);
-        TRY(put_order(t, w->order, NULL, w->n_order));
+        TRY(put_order(t, NULL, w->order, NULL, w->n_order));
         space = " ";
     }
     if (w->frame & AST_FRAME_NONDEFAULT) {
@@ -354,7 +367,7 @@ static Status put_group(Text *t, const QueryNote *n, const AstNode *node, bool b
     strbuf_puts(t->out, parens ? "(" : "");
     for (uint32_t i = 0; i < count; i++) {
         strbuf_puts(t->out, i > 0 ? ", " : "");
-        TRY(text_expr(t, n->group.v[(*io_at)++], EXPR_IS_KEY));
+        TRY(put_key(t, n, n->group.v[(*io_at)++]));
     }
     strbuf_puts(t->out, parens ? ")" : "");
     return ST_OK;
@@ -369,7 +382,7 @@ static Status put_group_by(Text *t, const AstSelectStmt *q, const QueryNote *n)
             text_line(t, q->group_distinct ? " GROUP BY DISTINCT " : " GROUP BY ", -STEP, STEP, 1);
         }
         strbuf_puts(t->out, i > 0 ? ", " : "");
-        TRY(n->one_set ? text_expr(t, n->group.v[i], EXPR_IS_KEY) : put_group(t, n, q->group_by.items[i], true, &at));
+        TRY(n->one_set ? put_key(t, n, n->group.v[i]) : put_group(t, n, q->group_by.items[i], true, &at));
     }
     return ST_OK;
 }
@@ -439,7 +452,7 @@ static Status put_simple(Text *t, const AstSelectStmt *q, const QueryNote *n, co
     strbuf_puts(t->out, q->distinct.count > 0 ? "SELECT DISTINCT" : "SELECT");
     if (n->on.n > 0) {
         strbuf_puts(t->out, " ON (");
-        TRY(put_keys(t, &n->on));
+        TRY(put_keys(t, n, &n->on));
         strbuf_putc(t->out, ')');
     }
     TRY(put_targets(t, n, view));
@@ -626,7 +639,7 @@ static Status put_clauses(Text *t, const AstSelectStmt *q, const QueryNote *n, c
     TRY(q->op != AST_SETOP_NONE ? put_set_operation(t, q, view) : put_simple(t, q, n, view));
     if (n != NULL && n->n_order > 0) {
         text_line(t, " ORDER BY ", -STEP, STEP, 1);
-        TRY(put_order(t, n->order, n->order_columns, n->n_order));
+        TRY(put_order(t, n, n->order, n->order_columns, n->n_order));
     }
     TRY(n != NULL ? put_limits(t, q, n) : ST_OK);
     TRY(n != NULL ? put_locking(t, q, n) : ST_OK);
