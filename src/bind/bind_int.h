@@ -397,8 +397,8 @@ STATUS bind_no_variables(Binder *b, const Scope *s, const Expr *e, const char *w
 STATUS bind_limit(Binder *b, Scope *s, AstSelectStmt *q, Rows *io);
 STATUS bind_check_equality(Binder *b, const Expr *e, int32_t location); /* 42883 */
 STATUS bind_order_key(Binder *b, const AstSortBy *sb, const Expr *key, LogicalSort *out);
-/* The literal or parameter without a type that a column of the rows is; NULL: it is something else. */
-const Expr *bind_untyped_column(const Rows *rows, uint32_t column);
+/* A column of the rows, to be cast. A literal or parameter without a type is moved out of their select list, for the cast to give it one. */
+STATUS bind_take_column(Binder *b, const Rows *rows, uint32_t column, const Expr **out);
 STATUS bind_rows_as(Binder *b, Rows *io, const ValueType *types, const char *what);
 STATUS bind_grouping(Binder *b, Scope *s, AstSelectStmt *q, Logical *child, Targets *targets, const Expr **having,
                      Logical **out);

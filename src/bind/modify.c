@@ -501,11 +501,10 @@ static Status insert_select(Modify *m, const AstInsertStmt *q, ColumnList *colum
     TRY(bind_select_in(b, s, (AstSelectStmt *)q->source, false, &rows));
     TRY(check_width(m, &q->columns, columns, rows.n, -1));
     for (uint32_t i = 0; i < rows.n; i++) {
-        const LogicalColumn *c = &rows.columns[i];
-        const Expr *e = bind_untyped_column(&rows, i);
-        TRY(e == NULL ? expr_column(&b->c.b, c->id, &c->type, -1, &e) : ST_OK);
+        const Expr *e;
         bool as_default;
         int32_t at = rows.root->kind == LOGICAL_PROJECT ? expr_leftmost(rows.root->u.project.v[i]) : -1;
+        TRY(bind_take_column(b, &rows, i, &e));
         const InsertColumn *to = &columns->v[i];
         TRY(check_given(m, to->column, q->overriding, &as_default));
         if (as_default) {

@@ -215,6 +215,7 @@ static Status distinct_on(Binder *b, Scope *s, const AstSelectStmt *q, Targets *
     for (uint32_t i = 0; on && i < q->distinct.count; i++) {
         uint32_t target;
         TRY(find_target(b, s, q->distinct.items[i], t, PLACE_DISTINCT_ON, &target));
+        TRY(coerce_known(&b->c, t->v[target].expr, &t->v[target].expr));
         TRY(bind_check_equality(b, t->v[target].expr, expr_leftmost(t->v[target].expr)));
         ValueType int4 = value_type_of(OID_INT4);
         const Expr *number; /* of the target, until the project gives it a column */
@@ -680,7 +681,7 @@ static Status bind_plain(Binder *b, Scope *s, AstSelectStmt *q, bool resolve_unk
     TRY(bind_condition(b, s, q->where, PLACE_WHERE, "WHERE", &where));
     TRY(bind_condition(b, s, q->having, PLACE_HAVING, "HAVING", &having));
     TRY(bind_order(b, s, &q->order_by, &targets, &order));
-    if (resolve_unknown || q->distinct.count > 0) {
+    if (resolve_unknown || (q->distinct.count > 0 && q->distinct.items[0] == NULL)) {
         TRY(resolve_unknowns(b, &targets));
     }
     for (uint32_t i = 0; i < order.n; i++) {

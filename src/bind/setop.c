@@ -3,7 +3,7 @@
  */
 #include "bind/query_text.h"
 
-const Expr *bind_untyped_column(const Rows *rows, uint32_t column)
+Status bind_take_column(Binder *b, const Rows *rows, uint32_t column, const Expr **out)
 {
     const Logical *l = rows->root;
     while (l->kind == LOGICAL_LIMIT || l->kind == LOGICAL_SORT || l->kind == LOGICAL_LOCK ||
@@ -11,7 +11,13 @@ const Expr *bind_untyped_column(const Rows *rows, uint32_t column)
         l = l->left;
     }
     const bool projects = l->kind == LOGICAL_PROJECT || l->kind == LOGICAL_SET_PROJECT;
-    return projects && rows->columns[column].type.oid == OID_UNKNOWN ? l->u.project.v[column] : NULL;
+    const LogicalColumn *c = &rows->columns[column];
+    if (!projects || c->type.oid != OID_UNKNOWN || l->u.project.v[column]->kind == EXPR_COLUMN) {
+        return expr_column(&b->c.b, c->id, &c->type, -1, out);
+    }
+    const Expr **slot = (const Expr **)(uintptr_t)&l->u.project.v[column]; /* the array is the binder's own */
+    *out = *slot;
+    return expr_const_null(&b->c.b, &c->type, slot);
 }
 
 /*
@@ -30,11 +36,9 @@ Status bind_rows_as(Binder *b, Rows *io, const ValueType *types, const char *wha
     Targets t = {0};
     for (uint32_t i = 0; i < io->n; i++) {
         const LogicalColumn *c = &io->columns[i];
-        Target target = {.name = c->name, .expr = bind_untyped_column(io, i)};
-        const bool carried = target.expr != NULL;
-        if (!carried) {
-            TRY(expr_column(&b->c.b, c->id, &c->type, -1, &target.expr));
-        }
+        Target target = {.name = c->name};
+        TRY(bind_take_column(b, io, i, &target.expr));
+        const bool carried = target.expr->kind != EXPR_COLUMN;
         int32_t at = carried ? target.expr->location : -1;
         Status st =
             coerce_expr(&b->c, target.expr, &types[i], COERCE_IMPLICIT, EXPR_FORM_CAST_IMPLICIT, at, &target.expr);

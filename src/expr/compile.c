@@ -212,6 +212,13 @@ static Status step_kind(Compiler *c, const Expr *e, Step *t)
     if (expr_is_constant_like(e, &negated, &pattern)) {
         return like_step(c, pattern, negated, t);
     }
+    if (e->kind == EXPR_PARAM && e->op == EXPR_PARAM_EXTERN && e->type.oid == OID_UNKNOWN) {
+        /* $1 IS NULL OR a = $1: the value will come in the type of the later use, which this node does not know. */
+        Status st =
+            err_set(c->cx->err, ST_AMBIGUOUS_PARAMETER, "could not determine data type of parameter $%u", e->u.number);
+        err_hint(c->cx->err, "Cast it where it first stands, as in $%u::integer.", e->u.number);
+        return st;
+    }
     switch (e->kind) {
     case EXPR_DOMAIN: return element_program(c, e, t);
     case EXPR_ANY_ALL: t->kind = in_set_serves(e) ? STEP_IN : STEP_CALL; return ST_OK;

@@ -114,7 +114,8 @@ class Script:
             column, kind = rng.choice(table.columns)
             kinds, query = [kind], Node("query", f"SELECT * FROM {table.name} WHERE {column} {rng.choice(['=', '=', '<', '>='])} $1")
         runs = [Node("query", f"EXECUTE {name}(", Node("row", *(Node(t, g.value(t)) for t in kinds), by=", "), ")") for _ in range(EXECUTIONS)]
-        return [Node("query", f"PREPARE {name} ({', '.join(kinds)}) AS ", query), *runs, Node("query", f"DEALLOCATE {name}")]
+        declared = f"({', '.join(kinds)})" if self.chance(.6) else ""
+        return [Node("query", f"PREPARE {name} {declared} AS ", query), *runs, Node("query", f"DEALLOCATE {name}")]
 
     # ---- COPY ----
 
