@@ -495,9 +495,17 @@ static Status merge(Binder *b, AstJoinKind kind, const RangeColumn *l, const Ran
     TRY(bind_operator(&b->c, "=", l->expr, r->expr, -1, out_condition));
     TRY(coerce_common_type(&b->c, pair, 2, "JOIN/USING", &type));
     TRY(coerce_all(&b->c, pair, 2, type, "JOIN/USING"));
+    const bool same_typmod = l->expr->type.oid == r->expr->type.oid && l->expr->type.typmod == r->expr->type.typmod;
+    bool is_cast[2] = {l->expr->type.oid != type, r->expr->type.oid != type};
+    for (unsigned i = 0; i < 2 && !same_typmod; i++) {
+        if (pair[i]->type.typmod != -1) {
+            /* The text of a view names the side's own column. */
+            TRY(b->notes == NULL ? expr_relabel(&b->c.b, pair[i], -1, -1, &pair[i]) : ST_OK);
+            is_cast[i] = true;
+        }
+    }
     /* An inner join may show either side: the one that needs no cast. */
-    const bool right =
-        kind == AST_JOIN_RIGHT || (kind == AST_JOIN_INNER && l->expr->type.oid != type && r->expr->type.oid == type);
+    const bool right = kind == AST_JOIN_RIGHT || (kind == AST_JOIN_INNER && is_cast[0] && !is_cast[1]);
     *out = right ? *r : *l;
     if (kind == AST_JOIN_FULL) {
         out->table = 0;
