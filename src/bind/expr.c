@@ -185,9 +185,12 @@ static Status parameter(Binder *b, const AstParamRef *p, const Expr **out)
 static Status boolean(Binder *b, Scope *s, const AstBoolExpr *e, const Expr **out)
 {
     static const char *const names[] = {"AND", "OR", "NOT"};
-    const Expr **args;
-    TRY(bind_list(b, s, &e->args, &args));
+    const Expr **args = ARENA_ARRAY(b->c.b.arena, const Expr *, e->args.count);
+    if (args == NULL) {
+        return ctx_nomem(b->cx, e->args.count * sizeof *args);
+    }
     for (uint32_t i = 0; i < e->args.count; i++) {
+        TRY(bind_expr(b, s, e->args.items[i], &args[i]));
         TRY(coerce_boolean(&b->c, args[i], names[e->op], &args[i]));
     }
     return e->op == AST_BOOL_NOT   ? expr_not(&b->c.b, args[0], out)

@@ -422,9 +422,9 @@ static Status aggregate(Binder *b, Scope *s, const AstFuncCall *e, const Overloa
         agg.nargs = norder;
         memcpy(all + n, all + agg.ndirect, norder * sizeof *all);
     }
+    TRY(filter_of(b, s, e, &filter));
     TRY(order_of(b, s, e, all + n, flags));
     TRY(match_distinct_order(b, e, args, n, all + n));
-    TRY(filter_of(b, s, e, &filter));
     agg.has_filter = filter != NULL;
     all[n + norder] = filter;
     ValueType type;

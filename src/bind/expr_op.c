@@ -237,13 +237,16 @@ static Status between_expr(Binder *b, Scope *s, const AstOpExpr *e, const Expr *
     const Expr *x, *low, *high, *ways[2], *yes;
     TRY(bind_expr(b, s, e->left, &x));
     TRY(bind_expr(b, s, bounds->items.items[0], &low));
+    const bool outside = negated && !symmetric; /* as PostgreSQL writes it: errors name < and > */
+    TRY(compare(b, outside ? "<" : ">=", x, low, e->node.location, &ways[0]));
+    /* That may have given a parameter its type: d BETWEEN $1 AND $1 + 7. */
+    TRY(x->kind == EXPR_PARAM ? bind_expr(b, s, e->left, &x) : ST_OK);
     TRY(bind_expr(b, s, bounds->items.items[1], &high));
-    if (negated && !symmetric) { /* as PostgreSQL writes it: errors name < and > */
-        TRY(compare(b, "<", x, low, e->node.location, &ways[0]));
-        TRY(compare(b, ">", x, high, e->node.location, &ways[1]));
+    TRY(compare(b, outside ? ">" : "<=", x, high, e->node.location, &ways[1]));
+    if (outside) {
         return expr_or(&b->c.b, ways, 2, out);
     }
-    TRY(between(b, x, low, high, e->node.location, &yes));
+    TRY(expr_and(&b->c.b, ways, 2, &yes));
     if (symmetric) {
         ways[0] = yes;
         TRY(between(b, x, high, low, e->node.location, &ways[1]));
