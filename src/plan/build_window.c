@@ -168,6 +168,7 @@ static Status build_call(Planner *p, const Expr *e, Exprs *inputs, PhysicalWindo
     } else if (out->fn >= WINDOW_LAG) {
         TRY(value_args(p, e, inputs));
         *out_type = inputs->v[out->first_arg]->type;
+        out_type->typmod = e->type.typmod; /* the default need not fit that of the value */
     } else if (e->nargs > 0) {
         TRY(build_input_expr(p, e->args[0], NULL, inputs));
     }
