@@ -293,7 +293,7 @@ static Status find_plan(Session *s, AstNode *query, Str text, Portal *p, const c
                            tree_command(prepared->tree));
         }
         *out_command = tree_command(prepared->tree);
-        return portal_plan(s, p, prepared, values, call->params.count);
+        return portal_plan(s, p, prepared, values, prepared->n_params);
     }
     if (!tree_is_planned(query)) {
         return err_set(&s->error, ST_FEATURE_NOT_SUPPORTED, "EXPLAIN of %s is not supported", tree_command(query));

@@ -210,7 +210,7 @@ static Status open_portal(Session *s, Portal *p, const SessionValue *values, uin
         (void)source_hold(inner->source);
         source_release(s, p->statement->source);
         p->statement = inner;
-        return open_portal(s, p, args, call->params.count);
+        return open_portal(s, p, args, inner->n_params);
     }
     if (tree == NULL) {
         p->kind = PORTAL_EMPTY;

@@ -81,18 +81,22 @@ Status execute_args(Session *s, const AstExecuteStmt *stmt, Str text, Arena *are
 {
     Statement *st;
     TRY(statement_find(s, stmt->name.p, &st));
+    *out_statement = st;
+    *out_values = NULL;
+    if (st->n_params == 0) { /* as in PostgreSQL, arguments are not looked at then */
+        return ST_OK;
+    }
     if (stmt->params.count != st->n_params) {
         Status failed = err_set(&s->error, ST_SYNTAX_ERROR, "wrong number of parameters for prepared statement \"%s\"",
                                 stmt->name.p);
         err_detail(&s->error, "Expected %u parameters but got %u.", st->n_params, stmt->params.count);
         return failed;
     }
-    *out_statement = st;
     *out_values = ARENA_ARRAY(arena, SessionValue, st->n_params);
     if (*out_values == NULL) {
         return ctx_nomem(&s->cx, st->n_params * sizeof **out_values);
     }
-    TRY(st->n_params > 0 ? session_prepare(s) : ST_OK);
+    TRY(session_prepare(s));
     Arena *outer = s->cx.arena;
     s->cx.arena = arena;
     Status status = evaluate_args(s, stmt, text, st->params, *out_values);
