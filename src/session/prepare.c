@@ -99,7 +99,9 @@ Status execute_args(Session *s, const AstExecuteStmt *stmt, Str text, Arena *are
     TRY(session_prepare(s));
     Arena *outer = s->cx.arena;
     s->cx.arena = arena;
+    const TxnFresh saved = txn_fresh_begin(s->txn);
     Status status = evaluate_args(s, stmt, text, st->params, *out_values);
+    txn_fresh_end(s->txn, saved);
     s->cx.arena = outer;
     return status;
 }
