@@ -30,6 +30,36 @@ static bool add_months(DateParts *p, int32_t months)
 }
 
 /* Months and days on the wall clock of the zone, then microseconds on the time line. */
+/* Moves the date on the calendar and keeps the time that clocks show. */
+static Status move_date(FnCtx *fx, bool is_tz, int32_t months, int32_t days, int64_t *io)
+{
+    Error *err = fx->cx->err;
+    int64_t local = *io;
+    int32_t east;
+    const char *zone;
+    DateParts p = {0};
+    Status st = is_tz ? utc_to_local(err, fx->facts->timezone, *io, &local, &east, &zone) : ST_OK;
+    if (st != ST_OK) {
+        return st;
+    }
+    timestamp_split(local, &p);
+    if (months != 0 && !add_months(&p, months)) {
+        return timestamp_range_error(err);
+    }
+    if (days != 0) {
+        int64_t julian = (int64_t)date_to_julian(p.year, p.month, p.day) + days;
+        if (julian < 0 || julian > INT32_MAX) {
+            return timestamp_range_error(err);
+        }
+        julian_to_date((int)julian, &p.year, &p.month, &p.day);
+    }
+    if (!timestamp_join(&p, &local)) {
+        return timestamp_range_error(err);
+    }
+    *io = local;
+    return is_tz ? local_to_utc(err, fx->facts->timezone, local, io) : ST_OK;
+}
+
 Status timestamp_add(FnCtx *fx, bool is_tz, int64_t ts, const Interval *span, int64_t *out)
 {
     Error *err = fx->cx->err;
@@ -37,34 +67,11 @@ Status timestamp_add(FnCtx *fx, bool is_tz, int64_t ts, const Interval *span, in
         *out = ts;
         return ST_OK;
     }
-    if (span->months != 0 || span->days != 0) {
-        int64_t local = ts;
-        int32_t east;
-        const char *zone;
-        DateParts p = {0};
-        Status st = is_tz ? utc_to_local(err, fx->facts->timezone, ts, &local, &east, &zone) : ST_OK;
-        if (st != ST_OK) {
-            return st;
-        }
-        timestamp_split(local, &p);
-        if (span->months != 0 && !add_months(&p, span->months)) {
-            return timestamp_range_error(err);
-        }
-        if (span->days != 0) {
-            int64_t julian = (int64_t)date_to_julian(p.year, p.month, p.day) + span->days;
-            if (julian < 0 || julian > INT32_MAX) {
-                return timestamp_range_error(err);
-            }
-            julian_to_date((int)julian, &p.year, &p.month, &p.day);
-        }
-        if (!timestamp_join(&p, &local)) {
-            return timestamp_range_error(err);
-        }
-        st = is_tz ? local_to_utc(err, fx->facts->timezone, local, &ts) : ST_OK;
-        if (st != ST_OK) {
-            return st;
-        }
-        ts = is_tz ? ts : local;
+    /* In two steps: the months may lead into an hour that a change of clocks skips, and the days count from the hour after it. */
+    Status st = span->months != 0 ? move_date(fx, is_tz, span->months, 0, &ts) : ST_OK;
+    st = st == ST_OK && span->days != 0 ? move_date(fx, is_tz, 0, span->days, &ts) : st;
+    if (st != ST_OK) {
+        return st;
     }
     if (__builtin_add_overflow(ts, span->time_us, &ts) || !timestamp_in_range(ts)) {
         return timestamp_range_error(err);
