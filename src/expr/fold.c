@@ -400,12 +400,12 @@ static Status fold_call(const ExprBuilder *b, const Expr *e, const Expr **out)
     return ST_OK;
 }
 
-static Status fold_field(const Expr *e, const Expr **out)
+static Status fold_field(const ExprBuilder *b, const Expr *e, const Expr **out)
 {
     const Expr *row = e->args[0];
     bool known = row->kind == EXPR_ROW && e->u.number < row->nargs && !(row->facts & EXPR_HAS_VOLATILE);
-    *out = known ? row->args[e->u.number] : e;
-    return ST_OK;
+    *out = e;
+    return known ? expr_rep(b, row->args[e->u.number], &e->type, out) : ST_OK;
 }
 
 static Status fold_distinct(const ExprBuilder *b, const Expr *e, const Expr **out)
@@ -442,7 +442,7 @@ static Status fold_node(void *arg, const ExprBuilder *b, const Expr *e, const Ex
     case EXPR_CASE: return fold_case(f, b, e, out);
     case EXPR_COALESCE: return fold_coalesce(b, e, out);
     case EXPR_ANY_ALL: return fold_any_all(b, e, out);
-    case EXPR_FIELD: return fold_field(e, out);
+    case EXPR_FIELD: return fold_field(b, e, out);
     default: *out = e; return ST_OK;
     }
 }
