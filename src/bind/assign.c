@@ -77,7 +77,7 @@ static Status into_record(const Descent *d, uint32_t at, const char *column, con
                           "cannot assign to field \"%s\" of column \"%s\" because its type %s is not a composite type",
                           name, column, type_text(type_declared(type)).s);
     }
-    TRY(bind_open_record(b, &old));
+    TRY(bind_record_names(b, old) == NULL ? bind_open_record(b, &old) : ST_OK); /* else an earlier assignment made it */
     const char *const *names = bind_record_names(b, old);
     uint32_t i = 0;
     while (i < old->nargs && strcmp(names[i], name) != 0) {

@@ -42,6 +42,7 @@ typedef struct BindCatalog {
     Status (*value_type)(void *arg, Ctx *cx, Oid oid, int32_t typmod, ValueType *out);
     Status (*domain)(void *arg, Ctx *cx, Oid oid, CatDomain *out);
     Status (*array_type)(void *arg, Ctx *cx, Oid element, Oid *out_oid);
+    Status (*element_type)(void *arg, Ctx *cx, Oid array, Oid *out_oid);
     Status (*composite)(void *arg, Ctx *cx, Oid type, CatComposite *out); /* in cx->arena */
     /*
      * The function in SQL with this OID, or (0) of this schema, name and number of arguments; in cx->arena. NULL: there are none.

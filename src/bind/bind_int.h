@@ -70,7 +70,9 @@ typedef struct RangeItem {
     const char *schema; /* as written, NULL = not */
     RangeColumn *columns;
     uint32_t n_columns;
-    Logical *scan;            /* of a table: where system columns are added */
+    uint32_t n_later; /* behind them: those added to `rel` since stored text named it, which only its whole row has */
+    Oid row_type;     /* of a function: the composite type that its columns are the fields of; 0 = none */
+    Logical *scan;    /* of a table: where system columns are added */
     LogicalColumns *returned; /* of the row that RETURNING sees: the same; with a scan too, xmin is the scan's */
     Logical *rows;            /* of a view or a subquery: its query */
     Logical **side;           /* the input of a join that it is; NULL: it is in no JOIN, or is one itself */
@@ -260,6 +262,7 @@ typedef struct Target {
 typedef BIND_VEC(Target) Targets;
 
 /* binder.c */
+Coercer bind_coercer(Binder *b); /* for text without parameters */
 void *bind_grow(Binder *b, void *v, uint32_t *cap, size_t item_bytes);
 Status bind_error(Binder *b, int32_t location, Status st, const char *fmt, ...) PRINTF_LIKE(4, 5);
 Status bind_unsupported(Binder *b, int32_t location, const char *what);
@@ -296,7 +299,8 @@ STATUS bind_value_type(Binder *b, Oid oid, int32_t typmod, ValueType *out); /* v
 
 /* record.c */
 Status bind_composite(void *binder, const Expr *row, const ValueType *to, CoerceContext context, int32_t location,
-                      const Expr **out); /* Coercer.composite */
+                      const Expr **out);                                  /* Coercer.composite */
+Status bind_counterpart(void *binder, const ValueType *t, Oid *out_type); /* Coercer.counterpart */
 /* Fields of the composite type's own types as a value of it. */
 STATUS bind_composite_of(Binder *b, const ValueType *type, const Expr *const *fields, const char *const *names,
                          uint32_t n, int32_t location, const Expr **out);
@@ -343,6 +347,8 @@ bool bind_place_is_matched(BindPlace place);
 STATUS bind_from(Binder *b, Scope *s, const AstList *from, Logical **out); /* NULL: no FROM */
 STATUS bind_table(Binder *b, Scope *s, const AstRangeVar *rv, LockMode mode, AclMode want, RangeItem **out_item,
                   Logical **out);
+STATUS bind_redundant_definitions(Binder *b,
+                                  int32_t location); /* 42601: of columns, for a function of a composite type */
 STATUS bind_with(Binder *b, Scope *s, const AstWithClause *with);
 /* Does a query of WITH RECURSIVE name itself? 42P19: where it must not. */
 STATUS bind_recursion(Binder *b, const AstCommonTableExpr *c, bool *out_recursive);
@@ -458,13 +464,14 @@ STATUS bind_inline(Binder *b, const BindSqlFunction *f, const Expr *const *args,
 STATUS bind_schema_function(Binder *b, Str schema, Str name, CallArgs *call, const Expr **out, bool *out_found);
 
 /* json_record.c */
-typedef struct JsonRows {
-    const Expr *call;     /* delivers the objects, */
-    LogicalColumn object; /* as this column */
-    const Expr *record;   /* EXPR_ROW with names, over the column */
-} JsonRows;
+/* A function in FROM whose values are taken apart. */
+typedef struct OpenedRows {
+    const Expr *call;    /* delivers the values, */
+    LogicalColumn value; /* as this column */
+    const Expr *record;  /* EXPR_ROW with names, over the column */
+} OpenedRows;
 /* json_to_record and its like in FROM, with their column definitions. out->record is left alone when the call is something else. */
-STATUS bind_json_rows(Binder *b, Scope *s, const AstNode *node, const AstList *defs, JsonRows *out);
+STATUS bind_json_rows(Binder *b, Scope *s, const AstNode *node, const AstList *defs, OpenedRows *out);
 
 /* rows_below.c */
 typedef struct RowBelow {

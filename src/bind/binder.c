@@ -211,6 +211,23 @@ static Status param_type(void *arg, uint32_t number, Oid type, int32_t location)
     return ST_OK;
 }
 
+static Status no_param(void *arg, uint32_t number, Oid type, int32_t location)
+{
+    (void)type;
+    return bind_error(arg, location, ST_UNDEFINED_PARAMETER, "there is no parameter $%u", number);
+}
+
+Coercer bind_coercer(Binder *b)
+{
+    return (Coercer){.b = {b->cx, b->cx->arena, b->env->registry},
+                     .facts = b->env->facts,
+                     .param_type = no_param,
+                     .domain = bind_domain,
+                     .composite = bind_composite,
+                     .counterpart = bind_counterpart,
+                     .param_arg = b};
+}
+
 static Status given_params(Binder *b)
 {
     for (uint32_t i = 0; i < b->env->n_params; i++) {
@@ -287,13 +304,9 @@ static Status bind_root(Binder *b, const Root *root, LogicalStatement *out)
 static Status bind_whole(Ctx *cx, const BindEnv *env, const Root *root, LogicalStatement **out)
 {
     Binder b = {.cx = cx, .env = env, .next_range = 1};
-    b.c = (Coercer){.b = {cx, cx->arena, env->registry},
-                    .facts = env->facts,
-                    .params_are_literals = env->params_are_literals,
-                    .param_type = param_type,
-                    .domain = bind_domain,
-                    .composite = bind_composite,
-                    .param_arg = &b};
+    b.c = bind_coercer(&b);
+    b.c.params_are_literals = env->params_are_literals;
+    b.c.param_type = param_type;
     LogicalStatement *s = ARENA_NEW(cx->arena, LogicalStatement);
     Status st = s == NULL ? ctx_nomem(cx, sizeof *s) : bind_root(&b, root, s);
     if (st != ST_OK) {

@@ -98,6 +98,14 @@ static Status array_type(void *arg, Ctx *cx, Oid element, Oid *out_oid)
     return st;
 }
 
+static Status element_type(void *arg, Ctx *cx, Oid array, Oid *out_oid)
+{
+    CatObject o;
+    const Status st = catalog_object(cx, arg, CAT_TYPE, array, &o);
+    *out_oid = st == ST_OK ? o.element : 0;
+    return st;
+}
+
 /* ---- functions in SQL ---- */
 
 static Status take_names(Ctx *cx, const ArrayView *names, uint32_t n, const char *const **out)
@@ -210,6 +218,7 @@ BindCatalog bind_catalog(CatView *view)
         .type = type,
         .value_type = value_type_of_oid,
         .domain = domain,
+        .element_type = element_type,
         .array_type = array_type,
         .composite = composite,
         .sql_function = sql_function,

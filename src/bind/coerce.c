@@ -3,6 +3,7 @@
  */
 #include "bind/coerce.h"
 
+#include "base/try.h"
 #include "expr/fold.h"
 #include "os/thread.h"
 #include "types/enum.h"
@@ -113,7 +114,7 @@ static bool is_unknown_literal(const Expr *e)
 static ValueType as_made(const ValueType *t)
 {
     ValueType made = *t;
-    made.typmod = t->oid >= OID_ENUM_FIRST || type_is_composite(t) ? -1 : t->typmod;
+    made.typmod = t->oid >= OID_ENUM_FIRST || type_is_composite_or_array(t) ? -1 : t->typmod;
     return made;
 }
 
@@ -225,7 +226,7 @@ static Status to_composite(const Coercer *c, const Expr *e, const ValueType *to,
     if (e->type.oid == OID_UNKNOWN && e->kind == EXPR_PARAM && c->param_type != NULL) {
         return record_param(c, e, to, out);
     }
-    if (e->type.oid == OID_RECORD && e->type.domain == 0) {
+    if (e->type.oid == OID_RECORD && e->type.domain == 0 && to->oid == OID_RECORD) {
         return c->composite(c->param_arg, e, to, context, location, out);
     }
     if (type_category(e->type.oid) != 'S' || context != COERCE_EXPLICIT) {
@@ -252,8 +253,12 @@ static Status to_domain(const Coercer *c, const Expr *e, const ValueType *to, Co
 Status coerce_expr(const Coercer *c, const Expr *e, const ValueType *to, CoerceContext context, ExprForm form,
                    int32_t location, const Expr **out)
 {
-    if (type_is_composite(to)) {
+    if (type_is_composite_or_array(to)) {
         return to_composite(c, e, to, context, form, location, out);
+    }
+    if (e->type.oid == to->oid && type_holds_records(to->oid)) {
+        *out = e; /* a cast to record keeps the composite type */
+        return ST_OK;
     }
     if (to->domain != 0) {
         return to_domain(c, e, to, context, form, location, out);
@@ -267,7 +272,7 @@ Status coerce_expr(const Coercer *c, const Expr *e, const ValueType *to, CoerceC
         return ST_NOT_FOUND;
     }
     bool literal = is_unknown_literal(e);
-    if (type_by_oid(to->oid)->kind == 'p' && !(literal && to->oid == OID_RECORD)) {
+    if (type_by_oid(to->oid)->kind == 'p' && !(e->type.oid == OID_UNKNOWN && type_holds_records(to->oid))) {
         *out = e; /* taken as it is by a polymorphic argument */
         return ST_OK;
     }
@@ -355,13 +360,13 @@ Status coerce_common_type(const Coercer *c, const Expr *const *exprs, uint32_t n
     return ST_OK;
 }
 
-/* The composite type that all records among them are of; 0: none. */
+/* The composite type, or type of arrays of one, that all are of but those without a type; 0: none. */
 static Oid common_composite(const Expr *const *exprs, uint32_t n)
 {
     Oid composite = 0;
     for (uint32_t i = 0; i < n; i++) {
         const ValueType *t = &exprs[i]->type;
-        if (t->oid != OID_UNKNOWN && (!type_is_composite(t) || (composite != 0 && composite != t->domain))) {
+        if (t->oid != OID_UNKNOWN && (!type_is_composite_or_array(t) || (composite != 0 && composite != t->domain))) {
             return 0;
         }
         composite = t->oid != OID_UNKNOWN ? t->domain : composite;
@@ -372,7 +377,7 @@ static Oid common_composite(const Expr *const *exprs, uint32_t n)
 ValueType coerce_target(const Expr *const *exprs, uint32_t n, Oid type)
 {
     ValueType to = value_type_of(type);
-    to.domain = type == OID_RECORD ? common_composite(exprs, n) : 0;
+    to.domain = type_holds_records(type) ? common_composite(exprs, n) : 0;
     return to;
 }
 
@@ -392,4 +397,31 @@ Status coerce_all(const Coercer *c, const Expr **exprs, uint32_t n, Oid type, co
         }
     }
     return expr_unify(&c->b, exprs, n);
+}
+
+/* ---- composite types through polymorphic functions ---- */
+
+Status coerce_shared_composite(const Coercer *c, const Expr *const *exprs, uint32_t n, Oid as, Oid *out_domain)
+{
+    Oid shared = 0;
+    bool agree = type_holds_records(as);
+    for (uint32_t i = 0; i < n && agree; i++) {
+        const ValueType *t = &exprs[i]->type;
+        Oid own = t->domain;
+        if (!type_holds_records(t->oid)) {
+            continue;
+        }
+        TRY(own != 0 && t->oid != as ? c->counterpart(c->param_arg, t, &own) : ST_OK);
+        agree = own != 0 && (shared == 0 || shared == own);
+        shared = own;
+    }
+    *out_domain = agree ? shared : 0;
+    return ST_OK;
+}
+
+Status coerce_keep_composite(const Coercer *c, const Expr *const *exprs, uint32_t n, const Expr **io)
+{
+    Oid type;
+    TRY(coerce_shared_composite(c, exprs, n, (*io)->type.oid, &type));
+    return type != 0 ? expr_of_composite(&c->b, *io, type, io) : ST_OK;
 }

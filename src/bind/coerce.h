@@ -25,6 +25,8 @@ typedef struct Coercer {
     /* A record as to->domain, a composite type: field by field. ST_NOT_FOUND: its fields are not known. */
     Status (*composite)(void *arg, const Expr *row, const ValueType *to, CoerceContext context, int32_t location,
                         const Expr **out);
+    /* What t->domain is for the other of the two: a composite type and the type of its arrays. */
+    Status (*counterpart)(void *arg, const ValueType *t, Oid *out_type);
     void *param_arg; /* of all */
 } Coercer;
 
@@ -56,6 +58,14 @@ STATUS coerce_common_type(const Coercer *c, const Expr *const *exprs, uint32_t n
 ValueType coerce_target(const Expr *const *exprs, uint32_t n, Oid type);
 /* Brings all to it, and to one numeric representation. 42846 `what could not convert type x to y`. */
 STATUS coerce_all(const Coercer *c, const Expr **exprs, uint32_t n, Oid type, const char *what);
+
+/*
+ * For what takes records, or arrays of them, and gives such of the same type: array_agg, unnest, ||, a subscript. *out_domain is that of a value of
+ * type `as` (record or record[]) if all records in the expressions share a composite type; else, and for any other `as`, it is 0.
+ */
+STATUS coerce_shared_composite(const Coercer *c, const Expr *const *exprs, uint32_t n, Oid as, Oid *out_domain);
+/* Gives *io, which was made of the expressions, that type. */
+STATUS coerce_keep_composite(const Coercer *c, const Expr *const *exprs, uint32_t n, const Expr **io);
 
 /* "integer", for messages. */
 typedef struct TypeText {

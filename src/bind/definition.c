@@ -18,21 +18,10 @@ static Status in_characters(Ctx *cx, const BindEnv *env, Status st)
     return st;
 }
 
-static Status no_param(void *arg, uint32_t number, Oid type, int32_t location)
-{
-    (void)type;
-    return bind_error(arg, location, ST_UNDEFINED_PARAMETER, "there is no parameter $%u", number);
-}
-
 static void binder_init(Binder *b, Ctx *cx, const BindEnv *env, Frame *frame)
 {
     *b = (Binder){.cx = cx, .env = env, .next_range = 1, .frame = frame};
-    b->c = (Coercer){.b = {cx, cx->arena, env->registry},
-                     .facts = env->facts,
-                     .param_type = no_param,
-                     .domain = bind_domain,
-                     .composite = bind_composite,
-                     .param_arg = b};
+    b->c = bind_coercer(b);
 }
 
 Status bind_type(Ctx *cx, const BindEnv *env, const AstTypeName *name, ValueType *out)

@@ -116,10 +116,24 @@ static Status domain_of(Binder *b, Oid oid, const ValueType *record, const Bound
     return PUSH(b, &b->domains, made);
 }
 
+/* Nothing judges the fields of each element of an array that was read as a whole. */
+static Status unchecked_elements(Binder *b, const ValueType *array, int32_t location)
+{
+    const BoundDomain *d;
+    ValueType element = value_type_of(OID_RECORD);
+    TRY(bind_counterpart(b, array, &element.domain));
+    TRY(domain_of(b, element.domain, &element, &d));
+    return d->n == 0 ? ST_OK : bind_unsupported(b, location, "input of arrays of a composite type that has domains");
+}
+
 Status bind_domain(void *arg, const Expr *value, const ValueType *to, ExprForm form, int32_t location, const Expr **out)
 {
     Binder *b = arg;
     const BoundDomain *d;
+    if (to->oid == OID_RECORD_ARRAY) {
+        *out = value;
+        return unchecked_elements(b, to, location);
+    }
     TRY(domain_of(b, to->domain, type_is_composite(to) ? to : NULL, &d));
     if (d->domain.of_fields && d->n == 0) {
         *out = value;

@@ -174,7 +174,7 @@ static Status parameter(Binder *b, const AstParamRef *p, const Expr **out)
         TRY(PUSH(b, &b->params, value_type_of(OID_UNKNOWN)));
     }
     ValueType declared = b->params.v[p->number - 1], read = declared;
-    read.domain = type_is_composite(&read) ? read.domain : 0; /* no domain has seen it yet */
+    read.domain = type_has_domain(&read) ? 0 : read.domain; /* no domain has seen it yet */
     TRY(expr_param(&b->c.b, EXPR_PARAM_EXTERN, (uint32_t)p->number, &read, p->node.location, out));
     return declared.domain == 0 ? ST_OK
                                 : bind_domain(b, *out, &declared, EXPR_FORM_CAST_IMPLICIT, p->node.location, out);
@@ -307,9 +307,11 @@ static bool adds_dimension(Oid element)
     return type_array(element) == 0 && type_element(element) != 0;
 }
 
-/* `want` 0: the common type of the elements; otherwise an array type, of a cast around the constructor. */
-static Status array(Binder *b, Scope *s, const AstArrayExpr *e, Oid want, const Expr **out)
+/* `cast_to`: the array type of a cast around the constructor; NULL: that of the common type of the elements. */
+static Status array(Binder *b, Scope *s, const AstArrayExpr *e, const ValueType *cast_to, const Expr **out)
 {
+    const bool of_composite = cast_to != NULL && type_is_composite_or_array(cast_to);
+    Oid want = cast_to != NULL ? cast_to->oid : 0;
     uint32_t n = e->elements.count;
     const Expr **v = ARENA_ARRAY(b->c.b.arena, const Expr *, n + 1u);
     if (v == NULL) {
@@ -318,7 +320,7 @@ static Status array(Binder *b, Scope *s, const AstArrayExpr *e, Oid want, const 
     bool nested = false;
     for (uint32_t i = 0; i < n; i++) {
         AstNode *el = e->elements.items[i];
-        TRY(el->tag == AST_ARRAY_EXPR ? array(b, s, (AstArrayExpr *)el, want, &v[i]) : bind_expr(b, s, el, &v[i]));
+        TRY(el->tag == AST_ARRAY_EXPR ? array(b, s, (AstArrayExpr *)el, cast_to, &v[i]) : bind_expr(b, s, el, &v[i]));
         nested |= el->tag == AST_ARRAY_EXPR || adds_dimension(v[i]->type.oid);
     }
     Oid type = nested ? want : type_element(want);
@@ -338,11 +340,15 @@ static Status array(Binder *b, Scope *s, const AstArrayExpr *e, Oid want, const 
         }
     } else {
         ValueType to = value_type_of(type);
+        to.domain = of_composite ? cast_to->domain : 0;
+        TRY(of_composite && !nested ? bind_counterpart(b, cast_to, &to.domain) : ST_OK);
         for (uint32_t i = 0; i < n; i++) {
             TRY(coerce_cast(&b->c, v[i], &to, -1, &v[i]));
         }
     }
-    return expr_array(&b->c.b, want, v, n, e->node.location, out);
+    TRY(expr_array(&b->c.b, want, v, n, e->node.location, out));
+    return of_composite ? expr_of_composite(&b->c.b, *out, cast_to->domain, out)
+                        : coerce_keep_composite(&b->c, v, n, out);
 }
 
 Status bind_row_or_expr(Binder *b, Scope *s, AstNode *node, const Expr **out)
@@ -395,7 +401,7 @@ static Status cast(Binder *b, Scope *s, const AstTypeCast *e, const Expr **out)
     bool of_elements = e->arg->tag == AST_ARRAY_EXPR && element != 0 &&
                        (!e->type->stored || ((const AstArrayExpr *)e->arg)->elements.count == 0);
     if (of_elements) {
-        TRY(array(b, s, (AstArrayExpr *)e->arg, to.oid, &arg));
+        TRY(array(b, s, (AstArrayExpr *)e->arg, &to, &arg));
     } else {
         TRY(bind_row_or_expr(b, s, e->arg, &arg));
     }
@@ -486,7 +492,8 @@ static Status subscripts(Binder *b, Scope *s, const Expr *base, const AstList *p
         return name_subscript(b, s, base, first, out);
     }
     TRY(bind_subscripts(b, s, base, path, io_at, &at));
-    return expr_subscript(&b->c.b, base, at.slice, at.v, at.n, base->location, out);
+    TRY(expr_subscript(&b->c.b, base, at.slice, at.v, at.n, base->location, out));
+    return coerce_keep_composite(&b->c, &base, 1, out);
 }
 
 static Status indirection(Binder *b, Scope *s, const AstIndirection *e, const Expr **out)
@@ -580,7 +587,7 @@ Status bind_expr(Binder *b, Scope *s, AstNode *node, const Expr **out)
         return expr_min_max(&b->c.b, m->op == AST_LEAST, v, m->args.count, node->location, out);
     }
     case AST_ROW_EXPR: return row(b, s, (AstRowExpr *)node, out);
-    case AST_ARRAY_EXPR: return array(b, s, (AstArrayExpr *)node, 0, out);
+    case AST_ARRAY_EXPR: return array(b, s, (AstArrayExpr *)node, NULL, out);
     case AST_INDIRECTION: return indirection(b, s, (AstIndirection *)node, out);
     case AST_TYPE_CAST: return cast(b, s, (AstTypeCast *)node, out);
     case AST_COLLATE_CLAUSE: return collate(b, s, (AstCollateClause *)node, out);

@@ -81,11 +81,13 @@ static Status coerce_args(Binder *b, const CallArgs *call, Overload *o, const Ex
     }
     for (uint32_t i = 0; i < o->n; i++) {
         const TypeRow *row = type_by_oid(o->params[i]);
-        if (row == NULL || row->kind == 'p') {
+        const bool untyped_records = type_holds_records(o->params[i]) && args[i]->type.oid == OID_UNKNOWN;
+        if (row == NULL || (row->kind == 'p' && !untyped_records)) {
             continue; /* "any" and what stayed polymorphic is taken as it is */
         }
         ValueType to;
         TRY(value_type(o->params[i], -1, b->cx->err, &to));
+        TRY(untyped_records ? overload_literal_composite(&b->c, o->fn, args, o->n, &to) : ST_OK);
         TRY(coerce_expr(&b->c, args[i], &to, COERCE_IMPLICIT, EXPR_FORM_CAST_IMPLICIT, args[i]->location, &args[i]));
     }
     *out_n = o->n;
@@ -376,18 +378,6 @@ static Status check_window(Binder *b, const Scope *s, const AstFuncCall *e, cons
     return ST_OK;
 }
 
-/* first_value and its like give the records that they get; lag and lead also their default, the third argument. */
-static Status record_result(Binder *b, const FnRow *fn, const Expr **args, uint32_t n, Oid *out_composite)
-{
-    const uint32_t other = n == 3 ? 2 : 0;
-    const Expr *pair[2] = {args[0], args[other]};
-    TRY(coerce_all(&b->c, pair, 2, OID_RECORD, fn->name));
-    args[0] = pair[0];
-    args[other] = pair[1];
-    *out_composite = expr_common_rep(&pair[0]->type, &pair[1]->type).domain;
-    return ST_OK;
-}
-
 static Status aggregate(Binder *b, Scope *s, const AstFuncCall *e, const Overload *o, const Expr *const *args,
                         uint32_t n, const Expr **out)
 {
@@ -429,9 +419,7 @@ static Status aggregate(Binder *b, Scope *s, const AstFuncCall *e, const Overloa
     all[n + norder] = filter;
     ValueType type;
     TRY(value_type(o->result, -1, b->cx->err, &type));
-    if (o->result == OID_RECORD && agg.nargs > 0) {
-        TRY(record_result(b, o->fn, all + agg.ndirect, agg.nargs, &type.domain));
-    }
+    TRY(coerce_shared_composite(&b->c, all + agg.ndirect, agg.nargs, type.oid, &type.domain));
     bool conflict;
     type.collation = bind_collation(args, n, o->result, &conflict);
     if (e->over != NULL) {
@@ -530,7 +518,8 @@ static Status plain_call(Binder *b, Scope *s, ExprForm form, CallArgs *call, Ove
         form = EXPR_FORM_VARIADIC; /* the last ones have become an array */
     }
     if (stays_written(b, o->fn, args, n)) {
-        return expr_written(&b->c.b, o->fn, form, args, n, o->result, call->location, out);
+        TRY(expr_written(&b->c.b, o->fn, form, args, n, o->result, call->location, out));
+        return coerce_keep_composite(&b->c, args, n, out);
     }
     if (call->variadic && is_concat(o->fn)) {
         return concat_array(b, args, n, call->location, out);
@@ -544,7 +533,7 @@ static Status plain_call(Binder *b, Scope *s, ExprForm form, CallArgs *call, Ove
                               "set-returning functions are not allowed in %s", bind_place_name(s->place));
         }
         if (s != NULL) {
-            s->has_set |= s->place != PLACE_FROM_FUNCTION && o->result != OID_RECORD;
+            s->has_set |= s->place != PLACE_FROM_FUNCTION && !(o->result == OID_RECORD && o->fn->all_args != NULL);
         }
     }
     const BindCatalog *c = b->env->catalog;
@@ -558,9 +547,9 @@ static Status plain_call(Binder *b, Scope *s, ExprForm form, CallArgs *call, Ove
     }
     Oid collation = bind_collation(args, n, o->result, &conflict);
     TRY(expr_function(&b->c.b, o->fn, form, args, n, o->result, collation, call->location, out));
-    if (o->fn->rettype == OID_ANYELEMENT && n > 0 && type_is_composite(&args[0]->type)) {
+    TRY(coerce_keep_composite(&b->c, args, n, out));
+    if (type_is_composite(&(*out)->type) && type_is_composite(&args[0]->type)) {
         /* json_populate_record and its set read fields as their base types. */
-        TRY(expr_of_composite(&b->c.b, *out, args[0]->type.domain, out));
         return bind_domain(b, *out, &(*out)->type, EXPR_FORM_CAST_IMPLICIT, call->location, out);
     }
     bool records = (*out)->kind == EXPR_SET && o->result == OID_RECORD && o->fn->all_args != NULL;

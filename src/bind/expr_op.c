@@ -510,7 +510,10 @@ Status bind_sublink(Binder *b, Scope *s, AstSubLink *e, const Expr **out)
         return bind_error(b, e->node.location, ST_UNDEFINED_OBJECT, "could not find array type for data type %s",
                           type_text(type.oid).s);
     }
+    const Expr *element;
+    TRY(expr_column(&b->c.b, q->output.v[0].id, &type, -1, &element));
     type = value_type_of(array);
+    TRY(coerce_shared_composite(&b->c, &element, 1, array, &type.domain));
     return expr_sublink(&b->c.b, EXPR_SUBLINK_ARRAY, &link, NULL, 0, &type, e->node.location, out);
 }
 

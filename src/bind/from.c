@@ -241,8 +241,8 @@ typedef struct Functions {
     ExprVec calls;
     RangeItem *item;
     ColumnVec columns;    /* of the operator */
-    RangeColumnVec shown; /* of the item: the same, or the fields of json objects */
-    bool has_json;
+    RangeColumnVec shown; /* of the item: the same, or the fields of records */
+    bool has_fields;
     BIND_VEC(uint32_t) widths;
 } Functions;
 
@@ -261,17 +261,34 @@ static Status function_column(Binder *b, Scope *s, Functions *f, LogicalColumn c
     return PUSH(b, &f->columns, c);
 }
 
-static Status json_member(Binder *b, Functions *f, const JsonRows *json)
+static Status opened_member(Binder *b, Functions *f, const OpenedRows *rows)
 {
-    const char *const *names = bind_record_names(b, json->record);
-    for (uint32_t i = 0; i < json->record->nargs; i++) {
-        const RangeColumn field = {.name = names[i], .expr = json->record->args[i]};
+    const char *const *names = bind_record_names(b, rows->record);
+    for (uint32_t i = 0; i < rows->record->nargs; i++) {
+        const RangeColumn field = {.name = names[i], .expr = rows->record->args[i]};
         TRY(PUSH(b, &f->shown, field));
     }
-    f->has_json = true;
-    TRY(PUSH(b, &f->columns, json->object));
+    f->has_fields = true;
+    TRY(PUSH(b, &f->columns, rows->value));
     TRY(PUSH(b, &f->widths, 1));
-    return PUSH(b, &f->calls, json->call);
+    return PUSH(b, &f->calls, rows->call);
+}
+
+/* Values of a composite type give a column for each field. The function's own result is judged by their domains only when it has been made. */
+static Status composite_member(Binder *b, Scope *s, Functions *f, const Expr *e)
+{
+    const bool unchecked = e->kind == EXPR_DOMAIN && e->u.domain->of_fields;
+    OpenedRows rows = {.call = unchecked ? e->args[0] : e, .value = {.type = e->type, .name = "value"}};
+    if (b->notes != NULL) {
+        return bind_unsupported(b, e->location, "a function of a composite type in the FROM clause of a view");
+    }
+    TRY(bind_sets_on_top(b, rows.call));
+    TRY(bind_new_column(b, s, NULL, rows.value.name, &rows.value.id));
+    TRY(expr_column(&b->c.b, rows.value.id, &e->type, e->location, &rows.record));
+    TRY(unchecked ? bind_domain(b, rows.record, &e->type, EXPR_FORM_CAST_IMPLICIT, e->location, &rows.record) : ST_OK);
+    TRY(bind_open_record(b, &rows.record));
+    f->item->row_type = e->type.domain;
+    return opened_member(b, f, &rows);
 }
 
 /* The column definitions of a member: its own, or those behind the alias. */
@@ -294,8 +311,17 @@ static Status check_definitions(Binder *b, const AstRangeFunction *r, const AstN
     return wrong == NULL ? ST_OK : bind_error(b, r->column_defs.items[0]->location, ST_SYNTAX_ERROR, "%s", wrong);
 }
 
+Status bind_redundant_definitions(Binder *b, int32_t location)
+{
+    return bind_error(b, location, ST_SYNTAX_ERROR,
+                      "a column definition list is redundant for a function returning a named composite type");
+}
+
 static Status refuse_definitions(Binder *b, const ValueType *first, uint32_t n_columns, int32_t location)
 {
+    if (n_columns == 1 && type_is_composite(first)) {
+        return bind_redundant_definitions(b, location);
+    }
     if (n_columns == 1 && first->oid == OID_RECORD) {
         return bind_unsupported(b, location, "a column definition list for this function");
     }
@@ -314,24 +340,23 @@ static Status member(Binder *b, Scope *s, Functions *f, const AstNodeList *pair)
     Str names[SRF_COLUMNS_MAX] = {{0}};
     uint32_t n = 1;
     const AstList *defs = definitions(f->r, pair);
-    JsonRows json = {0};
-    /* Beside a longer member the object is NULL, and its fields would be those of a record that was given to be filled. */
-    TRY(defs->count > 0 || f->r->functions.count == 1 ? bind_json_rows(b, s, node, defs, &json) : ST_OK);
+    OpenedRows json = {0};
+    TRY(bind_json_rows(b, s, node, defs, &json));
     if (json.record != NULL) {
-        return json_member(b, f, &json);
+        return opened_member(b, f, &json);
     }
     TRY(bind_expr_at(b, s, node, PLACE_FROM_FUNCTION, &e));
     TRY(coerce_known(&b->c, e, &e));
+    if (type_is_composite(&e->type) && defs->count == 0) {
+        return composite_member(b, s, f, e);
+    }
     TRY(bind_sets_on_top(b, e));
     types[0] = e->type;
     if ((e->kind == EXPR_SET || e->kind == EXPR_CALL) && e->op <= EXPR_FORM_SQL) {
         n = srf_columns(&e->u.call->call, types, names, SRF_COLUMNS_MAX);
     }
     if (defs->count > 0) {
-        return refuse_definitions(b, &types[0], n, defs->items[0]->location);
-    }
-    if (n == 1 && type_is_composite(&types[0])) {
-        return bind_unsupported(b, node->location, "this function of a composite type in FROM");
+        return refuse_definitions(b, n == 1 ? &e->type : &types[0], n, defs->items[0]->location);
     }
     if (n == 1 && types[0].oid == OID_RECORD) {
         return bind_error(b, node->location, ST_SYNTAX_ERROR,
@@ -368,7 +393,7 @@ static Status unnest_many(Binder *b, Scope *s, Functions *f, const AstNodeList *
     return ST_OK;
 }
 
-/* The fields that are read from json become columns, for an outer join to make them NULL. */
+/* The fields that are read from records become columns, for an outer join to make them NULL. */
 static Status project_fields(Binder *b, Scope *s, RangeItem *item, Logical **io)
 {
     ColumnVec columns = {0};
@@ -410,12 +435,13 @@ static Status function(Binder *b, Scope *s, const AstRangeFunction *r, RangeItem
     TRY(bind_logical(b, LOGICAL_FUNCTIONS, NULL, NULL, &l));
     item->columns = f.shown.v;
     item->n_columns = f.shown.n;
-    item->scalar = f.shown.n == 1 && !f.has_json;
+    item->scalar = f.shown.n == 1 && !f.has_fields;
+    item->row_type = f.calls.n == 1 && !r->ordinality ? item->row_type : 0;
     TRY(bind_alias(b, item, r->alias, -1));
     l->columns = (LogicalColumns){f.columns.v, f.columns.n};
     l->u.functions = (LogicalFunctions){
         .calls = {f.calls.v, f.calls.n}, .widths = f.widths.v, .ordinality = r->ordinality, .alias = item->name};
-    TRY(f.has_json ? project_fields(b, s, item, &l) : ST_OK);
+    TRY(f.has_fields ? project_fields(b, s, item, &l) : ST_OK);
     *out_item = item;
     *out = l;
     return scope_add(b, s, item);

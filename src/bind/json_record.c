@@ -1,7 +1,7 @@
 /*
- * bind/json_record.c: json objects as rows in FROM: json_populate_record, json_to_record, and the sets of both.
+ * bind/json_record.c: json objects as rows of a column definition list: json_populate_record, json_to_record, and the sets of both.
  *
- * All are json_populate_record. Its result is opened into the item's columns; of a set it is called for each element. A column definition list becomes
+ * All are json_populate_record. Its result is opened into the item's columns; of a set it is called for each element. The list becomes
  * a record of NULLs with names, which tells the function what to make.
  */
 #include "bind/bind_int.h"
@@ -9,7 +9,7 @@
 typedef struct Source {
     const Expr *base;
     const Expr *json;
-    ValueType *types; /* of a column definition list; NULL: `base` is of a composite type */
+    ValueType *types; /* of the column definition list */
     bool set;
 } Source;
 
@@ -33,7 +33,7 @@ static Status defined_columns(Binder *b, const AstList *defs, Source *out)
     return bind_record(b, nulls, names, n, -1, &out->base);
 }
 
-/* The value with its composite type, opened; those of a definition list get the lengths that it names. */
+/* The fields get the lengths that the definition list names. */
 static Status fields_of(Binder *b, const Source *s, const Expr *json, int32_t location, const Expr **out)
 {
     const ValueType boolean = value_type_of(OID_BOOL);
@@ -41,10 +41,6 @@ static Status fields_of(Binder *b, const Source *s, const Expr *json, int32_t lo
     const Expr *args[3] = {s->base, json}, *record;
     TRY(expr_const(&b->c.b, &boolean, &no, -1, &args[2]));
     TRY(bind_call(b, "json_populate_record", args, 3, location, &record));
-    if (s->types == NULL) {
-        *out = record;
-        return bind_open_record(b, out);
-    }
     uint32_t n = s->base->nargs;
     const Expr **fields = ARENA_ARRAY(b->c.b.arena, const Expr *, n + 1u);
     if (fields == NULL) {
@@ -61,26 +57,37 @@ static Status fields_of(Binder *b, const Source *s, const Expr *json, int32_t lo
     return bind_record(b, fields, bind_record_names(b, s->base), n, location, out);
 }
 
+/* The list says what the columns are, so the record to be filled must be a bare NULL::record. */
+static Status check_base(Binder *b, Scope *s, AstNode *node, const AstList *defs)
+{
+    const Expr *base;
+    TRY(bind_expr_at(b, s, node, PLACE_FROM_FUNCTION, &base));
+    if (type_is_composite(&base->type)) {
+        return bind_redundant_definitions(b, defs->items[0]->location);
+    }
+    return expr_is_null_const(base)
+               ? ST_OK
+               : bind_unsupported(b, node->location, "filling a record that has no composite type");
+}
+
 static Status source_of(Binder *b, Scope *s, const AstFuncCall *call, const AstList *defs, bool populate, Source *out)
 {
     const ValueType json = value_type_of(OID_JSON);
     uint32_t at = populate ? 1 : 0;
+    TRY(populate ? check_base(b, s, call->args.items[0], defs) : ST_OK);
     TRY(bind_expr_at(b, s, call->args.items[at], PLACE_FROM_FUNCTION, &out->json));
     if (!coerce_possible(out->json->type.oid, OID_JSON, COERCE_IMPLICIT)) {
         AstFuncCall whole = *call;
         TRY(bind_expr_at(b, s, &whole.node, PLACE_FROM_FUNCTION, &out->json)); /* says that there is no such function */
     }
     TRY(coerce_cast(&b->c, out->json, &json, call->node.location, &out->json));
-    if (defs->count > 0) {
-        return defined_columns(b, defs, out);
-    }
-    return populate ? bind_expr_at(b, s, call->args.items[0], PLACE_FROM_FUNCTION, &out->base) : ST_OK;
+    return defined_columns(b, defs, out);
 }
 
 /* The one object, or each element, is made a record of. */
-static Status rows_of(Binder *b, Scope *s, const Source *src, int32_t location, JsonRows *out)
+static Status rows_of(Binder *b, Scope *s, const Source *src, int32_t location, OpenedRows *out)
 {
-    LogicalColumn *c = &out->object;
+    LogicalColumn *c = &out->value;
     const Expr *json;
     out->call = src->json;
     TRY(src->set ? bind_call(b, "json_array_elements", &src->json, 1, location, &out->call) : ST_OK);
@@ -90,7 +97,7 @@ static Status rows_of(Binder *b, Scope *s, const Source *src, int32_t location, 
     return fields_of(b, src, json, location, &out->record);
 }
 
-Status bind_json_rows(Binder *b, Scope *s, const AstNode *node, const AstList *defs, JsonRows *out)
+Status bind_json_rows(Binder *b, Scope *s, const AstNode *node, const AstList *defs, OpenedRows *out)
 {
     static const char *const names[] = {"json_populate_record", "json_populate_recordset", "json_to_record",
                                         "json_to_recordset"};
@@ -106,15 +113,15 @@ Status bind_json_rows(Binder *b, Scope *s, const AstNode *node, const AstList *d
     if (kind == ARRAY_LEN(names) || call->args.count < (populate ? 2u : 1u)) {
         return ST_OK;
     }
+    if (defs->count == 0) {
+        return populate ? ST_OK
+                        : bind_error(b, call->node.location, ST_SYNTAX_ERROR,
+                                     "a column definition list is required for functions returning \"record\"");
+    }
     if (b->notes != NULL) {
         return bind_unsupported(b, call->node.location, "json as rows in a view");
     }
     Source src = {.set = kind % 2 != 0};
     TRY(source_of(b, s, call, defs, populate, &src));
-    if (src.base == NULL || (defs->count == 0 && !type_is_composite(&src.base->type))) {
-        return populate ? ST_OK
-                        : bind_error(b, call->node.location, ST_SYNTAX_ERROR,
-                                     "a column definition list is required for functions returning \"record\"");
-    }
     return rows_of(b, s, &src, call->node.location, out);
 }

@@ -293,6 +293,13 @@ Status overload_operator(const Coercer *c, const char *name, const Expr *left, c
                                      type_declared(&right->type), location);
 }
 
+Status overload_literal_composite(const Coercer *c, const FnRow *fn, const Expr *const *args, uint32_t n, ValueType *io)
+{
+    /* As in PostgreSQL, a parameter that is declared as record takes no type from the others. */
+    const bool declared = fn->nargs > 0 && fn->args[0] == OID_RECORD;
+    return declared ? ST_OK : coerce_shared_composite(c, args, n, io->oid, &io->domain);
+}
+
 Status bind_operator(const Coercer *c, const char *name, const Expr *left, const Expr *right, int32_t location,
                      const Expr **out)
 {
@@ -303,6 +310,10 @@ Status bind_operator(const Coercer *c, const char *name, const Expr *left, const
         ValueType to;
         st = value_type(i == 0 ? choice.left : choice.right, -1, c->b.cx->err, &to);
         if (st == ST_OK && args[i]->type.oid != to.oid) {
+            st = overload_literal_composite(c, fn_by_oid(choice.oper->fn), args + (left == NULL), 1 + (left != NULL),
+                                            &to);
+        }
+        if (st == ST_OK && args[i]->type.oid != to.oid) {
             st = coerce_expr(c, args[i], &to, COERCE_IMPLICIT, EXPR_FORM_CAST_IMPLICIT, args[i]->location, &args[i]);
             ASSERT(st != ST_NOT_FOUND); /* the choice was made among operators that take it */
         }
@@ -312,7 +323,8 @@ Status bind_operator(const Coercer *c, const char *name, const Expr *left, const
     }
     bool conflict;
     Oid collation = bind_collation(left != NULL ? args : args + 1, left != NULL ? 2 : 1, choice.result, &conflict);
-    return expr_operator(&c->b, choice.oper, args[0], args[1], choice.result, collation, location, out);
+    st = expr_operator(&c->b, choice.oper, args[0], args[1], choice.result, collation, location, out);
+    return st == ST_OK && left != NULL ? coerce_keep_composite(c, args, 2, out) : st;
 }
 
 Oid bind_collation(const Expr *const *args, uint32_t n, Oid result_type, bool *out_conflict)
@@ -451,7 +463,7 @@ static Status no_function(const Coercer *c, bool ambiguous, const char *name, co
  * A call of one argument whose name is a type's is a cast, when the types coerce without a function (or from or to text)
  * and no function fits exactly: int4('5'), text(5).
  */
-static bool is_cast_call(const char *name, const CallArgs *call, Oid *out_type)
+static bool is_cast_call(const Coercer *c, const char *name, const CallArgs *call, Oid *out_type)
 {
     if (call->n != 1 || call->names[0] != NULL || call->variadic) {
         return false;
@@ -465,7 +477,8 @@ static bool is_cast_call(const char *name, const CallArgs *call, Oid *out_type)
     bool relabel = from == t->oid || (row != NULL && row->method == 'b');
     bool through_text = row == NULL && (type_category(from) == 'S' || t->category == 'S');
     *out_type = t->oid;
-    return from == OID_UNKNOWN || relabel || through_text;
+    const bool literal = from == OID_UNKNOWN && (call->args[0]->kind != EXPR_PARAM || c->params_are_literals);
+    return literal || relabel || through_text;
 }
 
 /* A default fits, whatever its type. */
@@ -488,7 +501,7 @@ static Status choose(const Coercer *c, const char *name, CallArgs *call, Candida
         *out_best = *exact;
         return ST_OK;
     }
-    if (is_cast_call(name, call, out_type)) {
+    if (is_cast_call(c, name, call, out_type)) {
         *out_cast = true;
         return ST_OK;
     }

@@ -63,4 +63,8 @@ bool overload_polymorphic(const Oid *actual, Oid *params, uint32_t n, Oid declar
 /* Are there anyelement, anyarray and their kin among the parameters, and literals of no type alone for them? */
 bool overload_undetermined(const Oid *actual, const Oid *params, uint32_t n);
 
+/* *io is what a polymorphic function wants of an argument without a type: records get the composite type of the other arguments. */
+STATUS overload_literal_composite(const Coercer *c, const FnRow *fn, const Expr *const *args, uint32_t n,
+                                  ValueType *io);
+
 #endif

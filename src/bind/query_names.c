@@ -34,13 +34,10 @@ void query_text_names(const AstRangeVar *rv, RangeItem *item)
     uint32_t written = 0, n = 0;
     const AstNames *names = &rv->alias->columns;
     (void)read_number(rv->schema, 1, &written);
-    for (uint32_t i = 0; i < item->n_columns; i++) {
-        uint32_t at = (uint32_t)item->columns[i].attribute - 1;
-        if (at < names->count) {
-            item->columns[n] = item->columns[i];
-            item->columns[n++].name = names->items[at].p;
-        }
+    for (; n < item->n_columns && (uint32_t)item->columns[n].attribute <= names->count; n++) {
+        item->columns[n].name = names->items[item->columns[n].attribute - 1].p;
     }
+    item->n_later = item->n_columns - n;
     item->n_columns = n;
     item->name = rv->alias->name.p;
     item->aliased = rv->schema.len > 1;

@@ -265,6 +265,13 @@ Status bind_composite(void *arg, const Expr *record, const ValueType *to, Coerce
     return bind_composite_of(b, to, fields, type.names, type.n, row->location, out);
 }
 
+Status bind_counterpart(void *arg, const ValueType *t, Oid *out_type)
+{
+    Binder *b = arg;
+    const BindCatalog *c = b->env->catalog;
+    return (type_is_composite(t) ? c->array_type : c->element_type)(c->arg, b->cx, t->domain, out_type);
+}
+
 /* The fields of ROW(...) are called f1, f2 and so on. */
 static Status number_fields(Binder *b, const Expr **io)
 {
@@ -290,7 +297,8 @@ Status bind_open_record(Binder *b, const Expr **io)
     *io = bind_record_unguarded(b, *io);
     const Expr *x = *io;
     CatComposite type;
-    bool written = b->notes != NULL && x->kind == EXPR_ROW; /* (ROW(...)::t).a is to be shown as that */
+    /* (ROW(...)::t).a stays that until it is folded: a view shows it, and grouping looks at all of it. */
+    const bool written = x->kind == EXPR_ROW && bind_record_item(b, x) == NULL;
     if (x->kind == EXPR_ROW && !type_is_composite(&x->type) && bind_record_names(b, x) == NULL) {
         return number_fields(b, io);
     }

@@ -211,23 +211,44 @@ static Status found_column(Binder *b, const RangeColumn *c, int32_t location, co
     return ST_OK;
 }
 
+/* Those of system relations are no types of values here: their rows are records. */
+static Oid row_type_of(const Binder *b, const RangeItem *item)
+{
+    const bool typed =
+        item->rel != NULL && item->rel->row_type >= OID_FIRST_NORMAL && b->env->catalog->composite != NULL;
+    return typed ? item->rel->row_type : item->row_type;
+}
+
+/* Aliases name the fields for (t).a, but a value of a relation's type has the names of the relation. It carries them, so that json need not look them up. */
+static Status row_of_item(Binder *b, const RangeItem *item, int32_t location, const Expr **out)
+{
+    const uint32_t n = item->n_columns + item->n_later;
+    const Oid type = row_type_of(b, item);
+    const Expr **fields = ARENA_ARRAY(b->c.b.arena, const Expr *, n + 1u);
+    const char **names = ARENA_ARRAY(b->c.b.arena, const char *, 2 * n + 1u);
+    if (fields == NULL || names == NULL) {
+        return ctx_nomem(b->cx, n * sizeof *fields);
+    }
+    const char **carried = names + n;
+    for (uint32_t i = 0; i < n; i++) {
+        const RangeColumn *c = &item->columns[i];
+        fields[i] = c->expr;
+        names[i] = c->name;
+        carried[i] = item->rel != NULL ? item->rel->columns[c->attribute - 1].name : c->name;
+        TRY(bind_reads(b, c->table, c->attribute));
+    }
+    TRY(expr_row(&b->c.b, fields, item->row_type == 0 ? carried : NULL, n, location, out));
+    TRY(expr_of_composite(&b->c.b, *out, type, out));
+    const RecordShape shape = {.row = *out, .names = names, .item = item};
+    return PUSH(b, &b->shapes, shape);
+}
+
 static Status scope_whole_row(Binder *b, Scope *s, RangeItem *item, int32_t location, const Expr **out)
 {
     if (item->scalar && item->n_columns == 1) {
         return found_column(b, &item->columns[0], location, out, NULL);
     }
-    const Expr **fields = ARENA_ARRAY(b->c.b.arena, const Expr *, item->n_columns + 1u);
-    const char **names = ARENA_ARRAY(b->c.b.arena, const char *, item->n_columns + 1u);
-    if (fields == NULL || names == NULL) {
-        return ctx_nomem(b->cx, sizeof *fields);
-    }
-    for (uint32_t i = 0; i < item->n_columns; i++) {
-        fields[i] = item->columns[i].expr;
-        names[i] = item->columns[i].name;
-        TRY(bind_reads(b, item->columns[i].table, item->columns[i].attribute));
-    }
-    TRY(bind_record(b, fields, names, item->n_columns, location, out));
-    b->shapes.v[b->shapes.n - 1].item = item;
+    TRY(row_of_item(b, item, location, out));
     if (!item->nullable || item->side == NULL) { /* as in PostgreSQL 15, the row of a join is never NULL */
         return ST_OK;
     }

@@ -3,12 +3,6 @@
  */
 #include "bind/query_text.h"
 
-static Status no_parameters(void *arg, uint32_t number, Oid type, int32_t location)
-{
-    (void)type;
-    return bind_error(arg, location, ST_UNDEFINED_PARAMETER, "there is no parameter $%u", number);
-}
-
 /* ---- what it depends on ---- */
 
 typedef struct Relations {
@@ -45,12 +39,7 @@ typedef struct Work {
 static void work_begin(Work *w, Ctx *cx, const BindEnv *env)
 {
     *w = (Work){.b = {.cx = cx, .env = env, .next_range = 1}};
-    w->b.c = (Coercer){.b = {cx, cx->arena, env->registry},
-                       .facts = env->facts,
-                       .param_type = no_parameters,
-                       .domain = bind_domain,
-                       .composite = bind_composite,
-                       .param_arg = &w->b};
+    w->b.c = bind_coercer(&w->b);
     w->b.frame = &w->frame;
     w->b.notes = &w->notes;
     u64map_init(&w->notes.map, cx->budget);

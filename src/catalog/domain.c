@@ -26,7 +26,7 @@ static STATUS unsupported(Ctx *cx, Oid oid, const char *what)
     return err_set(cx->err, ST_FEATURE_NOT_SUPPORTED, "%s %s is not supported", what, name);
 }
 
-/* Of an array whose elements are a domain's. */
+/* Of an array whose elements are a domain's or of a composite type. */
 static STATUS array_value_type(Ctx *cx, CatView *v, Oid oid, Oid element, ValueType *out)
 {
     ValueType e;
@@ -34,7 +34,7 @@ static STATUS array_value_type(Ctx *cx, CatView *v, Oid oid, Oid element, ValueT
     if (st != ST_OK) {
         return st;
     }
-    if (type_array(e.oid) == 0 || e.oid == OID_RECORD) {
+    if (type_array(e.oid) == 0) {
         return unsupported(cx, element, "an array of values of");
     }
     st = value_type(type_array(e.oid), e.typmod, cx->err, out);

@@ -194,7 +194,7 @@ static Status put_user_type(Deparse *d, const ValueType *t, bool literal)
     if (st != ST_OK || found) {
         return st;
     }
-    bool by_key = literal && (t->oid >= OID_ENUM_FIRST || type_is_composite(t));
+    bool by_key = literal && (t->oid >= OID_ENUM_FIRST || type_is_composite_or_array(t));
     strbuf_printf(d->out, "pg_catalog.\"%c%u\"", by_key ? '=' : '#', oid);
     return ST_OK;
 }

@@ -273,8 +273,8 @@ STATUS expr_case_value(const ExprBuilder *b, const ValueType *type, const Expr *
  */
 STATUS expr_function(const ExprBuilder *b, const FnRow *fn, ExprForm form, const Expr *const *args, uint32_t nargs,
                      Oid result, Oid collation, int32_t location, const Expr **out);
-/* The same call, whose result is known to be of a composite type. */
-STATUS expr_of_composite(const ExprBuilder *b, const Expr *call, Oid type, const Expr **out);
+/* The same record or array of records, which is known to be of a composite type or of its arrays' type (0: of none). */
+STATUS expr_of_composite(const ExprBuilder *b, const Expr *records, Oid type, const Expr **out);
 /* A call that is only to become text: nothing computes it, and its arguments may be of any types. */
 STATUS expr_written(const ExprBuilder *b, const FnRow *fn, ExprForm form, const Expr *const *args, uint32_t nargs,
                     Oid result, int32_t location, const Expr **out);

@@ -90,7 +90,7 @@ Status expr_nullif(const ExprBuilder *b, const OperRow *eq, const Expr *left, co
     const Expr *args[3] = {left, right, left};
     ExprCall call;
     ValueType type = left->type;
-    type.domain = type_is_composite(&type) ? type.domain : 0; /* a domain might not take a NULL */
+    type.domain = type_has_domain(&type) ? 0 : type.domain; /* a domain might not take a NULL */
     TRY(equality(b, eq, args, &call));
     return expr_call_node(b, EXPR_NULLIF, 0, &call, &type, args, args[0] == left ? 2 : 3, location, out);
 }
@@ -223,9 +223,14 @@ Status expr_row(const ExprBuilder *b, const Expr *const *fields, const char *con
     return ST_OK;
 }
 
-Status expr_of_composite(const ExprBuilder *b, const Expr *call, Oid type, const Expr **out)
+Status expr_of_composite(const ExprBuilder *b, const Expr *records, Oid type, const Expr **out)
 {
-    Expr *copy = arena_copy(b->arena, call, sizeof *call);
+    if (records->type.domain == type) {
+        *out = records;
+        return ST_OK;
+    }
+    ASSERT(type_holds_records(records->type.oid));
+    Expr *copy = arena_copy(b->arena, records, sizeof *records);
     if (copy == NULL) {
         return expr_nomem(b);
     }

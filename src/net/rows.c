@@ -69,7 +69,7 @@ Status rows_describe(Connection *c, const LogicalColumns *columns, const RowForm
             .name = str_from(column->name != NULL ? column->name : "?column?"),
             .table_oid = column->table,
             .attnum = (uint16_t)column->attribute,
-            .type_oid = type_is_composite(&column->type) ? column->type.domain : column->type.oid,
+            .type_oid = type_is_composite_or_array(&column->type) ? column->type.domain : column->type.oid,
             .type_bytes = type != NULL ? type->len : -1,
             .typmod = column->type.typmod,
             .format = (uint16_t)row_format(formats, i),

@@ -157,7 +157,7 @@ STATUS ddl_create_domain(Ddl *d, const AstCreateDomainStmt *q)
     TRY(ddl_type_schema(d, &q->name, &schema));
     TRY(bind_type(d->cx, &d->bind, q->type, &base));
     const TypeRow *row = type_by_oid(base.oid);
-    if (type_is_composite(&base)) {
+    if (type_is_composite_or_array(&base)) {
         return ddl_unsupported(d, -1, "a domain over a composite type");
     }
     if (row->kind == 'p') {

@@ -86,6 +86,9 @@ STATUS ddl_create_matview(Ddl *d, const AstCreateTableAsStmt *q, char out_tag[TA
         return ddl_fail(d, -1, ST_SYNTAX_ERROR, "too many column names were specified");
     }
     TRY(ddl_view_columns(d, &def, &into->columns, &columns));
+    for (uint32_t i = 0; i < def.columns.n; i++) {
+        TRY(ddl_keep_type(d, columns[i].type));
+    }
     const CatViewNew view = {.kind = 'm', .text = def.text, .columns = columns, .n_columns = def.columns.n};
     TRY(catalog_create_view(d->cx, d->v, schema, into->relation->name, &view, &oid));
     TRY(default_acl_of_relation(d, 'r', oid, schema));

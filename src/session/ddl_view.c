@@ -66,7 +66,7 @@ STATUS ddl_view_columns(Ddl *d, const BindView *def, const AstNames *names, CatC
         const LogicalColumn *c = &def->columns.v[i];
         const TypeRow *type = type_by_oid(type_declared(&c->type)); /* NULL: of a user */
         if (type != NULL && type->kind == 'p') {
-            return ddl_unsupported(d, -1, "a view with a column of composite values");
+            return ddl_unsupported(d, -1, "a view with a column of records that have no composite type");
         }
         columns[i] = (CatColumnNew){.name = i < names->count ? names->items[i] : str_from(c->name),
                                     .type = type_declared(&c->type),

@@ -4,6 +4,7 @@
 #include "base/work.h"
 #include "types/array.h"
 #include "types/io.h"
+#include "types/record.h"
 #include "types/text_format.h"
 
 /* ---- text input ---- */
@@ -233,6 +234,8 @@ Status array_in(FnCtx *fx, const ValueType *t, Str text, Arena *heap, void *out)
     ArrayParser p = {.fx = fx, .text = text, .heap = heap, .ndim = -1};
     int given = 0;
     Status st = value_type(type_element(t->oid), t->typmod, fx->cx->err, &p.elem);
+    st = st == ST_OK ? record_element_type(fx, t, &p.elem) : st;
+    p.elem.typmod = p.elem.oid == OID_RECORD ? t->typmod : p.elem.typmod; /* ENUM_BY_KEY */
     if (st != ST_OK) {
         return st;
     }
@@ -467,6 +470,7 @@ Status array_recv(FnCtx *fx, const ValueType *t, Str bytes, Arena *heap, void *o
     int32_t lower[ARRAY_DIMS_MAX];
     Oid declared;
     Status st = declared_element(fx, t, elem.oid, &declared);
+    st = st == ST_OK ? record_element_type(fx, t, &elem) : st;
     st = st == ST_OK ? recv_head(fx, &bytes, elem.oid, declared, &ndim, dims, lower, &n) : st;
     if (st != ST_OK) {
         return st;
@@ -492,6 +496,7 @@ Status array_send(FnCtx *fx, const ValueType *t, const void *value, StrBuf *sb)
     array_view(value, &a);
     ValueType elem = value_type_of(a.elem);
     Status found = declared_element(fx, t, a.elem, &declared);
+    found = found == ST_OK ? record_element_type(fx, t, &elem) : found;
     if (found != ST_OK) {
         return found;
     }

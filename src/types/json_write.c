@@ -17,7 +17,8 @@ static void put_comma(bool pretty, StrBuf *out)
     strbuf_puts(out, pretty ? ",\n " : ",");
 }
 
-static Status put_array(FnCtx *fx, const ArrayView *a, int dim, bool pretty, uint32_t *io_at, StrBuf *out)
+static Status put_array(FnCtx *fx, const ArrayView *a, const ValueType *t, int dim, bool pretty, uint32_t *io_at,
+                        StrBuf *out)
 {
     strbuf_putc(out, '[');
     for (int32_t i = 0; dim < a->ndim && i < a->dims[dim]; i++) {
@@ -27,14 +28,13 @@ static Status put_array(FnCtx *fx, const ArrayView *a, int dim, bool pretty, uin
             put_comma(pretty, out);
         }
         if (dim + 1 < a->ndim) {
-            st = put_array(fx, a, dim + 1, false, io_at, out);
+            st = put_array(fx, a, t, dim + 1, false, io_at, out);
         } else if (array_is_null(a, *io_at)) {
             strbuf_puts(out, "null");
             (*io_at)++;
         } else {
-            ValueType t = value_type_of(a->elem);
             array_element(a, (*io_at)++, element);
-            st = json_put_value(fx, &t, element, false, out);
+            st = json_put_value(fx, t, element, false, out);
         }
         if (st != ST_OK) {
             return st;
@@ -60,7 +60,7 @@ static Status put_record(FnCtx *fx, const ValueType *t, const void *v, bool pret
     RecordField f;
     RecordFields declared = {0};
     ArenaMark mark = arena_mark(fx->arena);
-    Status st = type_is_composite(t) ? record_type_fields(fx, t, &declared) : ST_OK;
+    Status st = type_is_composite(t) && !w.named ? record_type_fields(fx, t, &declared) : ST_OK;
     strbuf_putc(out, '{');
     for (uint32_t i = 0; st == ST_OK && record_next(&w, &f); i++) {
         if (i > 0) {
@@ -115,7 +115,9 @@ Status json_put_value(FnCtx *fx, const ValueType *t, const void *v, bool pretty,
         ArrayView a;
         uint32_t at = 0;
         array_view(v, &a);
-        return put_array(fx, &a, 0, pretty, &at, out);
+        ValueType element = value_type_of(a.elem);
+        TRY(record_element_type(fx, t, &element));
+        return put_array(fx, &a, &element, 0, pretty, &at, out);
     }
     if (t->oid == OID_RECORD) {
         return put_record(fx, t, v, pretty, out);

@@ -125,6 +125,16 @@ Status record_type_fields(FnCtx *fx, const ValueType *t, RecordFields *out)
                          "input of anonymous composite types is not implemented");
 }
 
+Status record_element_type(FnCtx *fx, const ValueType *t, ValueType *io_element)
+{
+    RecordFields element = {0};
+    const Status st = type_is_composite_or_array(t) ? record_type_fields(fx, t, &element) : ST_OK;
+    if (st == ST_OK && element.n == 1) {
+        io_element->domain = element.types[0].domain;
+    }
+    return st;
+}
+
 static Status malformed(Reader *r, const char *detail)
 {
     Status st = err_set(r->fx->cx->err, ST_INVALID_TEXT_REPRESENTATION, "malformed record literal: \"%.*s\"",

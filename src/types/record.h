@@ -33,6 +33,9 @@ bool record_next(RecordWalk *w, RecordField *out);
 /* What the composite type t->domain says of its fields; 0A000 for a type record. */
 STATUS record_type_fields(FnCtx *fx, const ValueType *t, RecordFields *out);
 
+/* Gives the elements of an array of type `t` their composite type, if they have one. */
+STATUS record_element_type(FnCtx *fx, const ValueType *t, ValueType *io_element);
+
 /* A field of type `t`, as its physical value; strings point into the record. NULL too where there is none; 42804: it has another type. */
 STATUS record_field(Error *err, const void *record, uint32_t index, const ValueType *t, void *out_value,
                     bool *out_null);

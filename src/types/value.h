@@ -225,6 +225,7 @@ enum {
     OID_TRIGGER = 2279,
     OID_INTERNAL = 2281,
     OID_ANYELEMENT = 2283,
+    OID_RECORD_ARRAY = 2287,
     OID_ANYNONARRAY = 2776,
     OID_UUID = 2950,
     OID_PG_LSN = 3220,
@@ -242,14 +243,23 @@ enum {
     OID_ANYCOMPATIBLENONARRAY = 5079,
 };
 
-/* Of what a value's `domain` is: a composite type, or a domain that it was checked against. */
+static inline bool type_holds_records(Oid type)
+{
+    return type == OID_RECORD || type == OID_RECORD_ARRAY;
+}
+
+/* Of what a value's `domain` is: a composite type, the type of arrays of one, or a domain that it was checked against. */
 static inline bool type_is_composite(const ValueType *t)
 {
     return t->oid == OID_RECORD && t->domain != 0;
 }
+static inline bool type_is_composite_or_array(const ValueType *t)
+{
+    return type_holds_records(t->oid) && t->domain != 0;
+}
 static inline bool type_has_domain(const ValueType *t)
 {
-    return t->oid != OID_RECORD && t->domain != 0;
+    return !type_holds_records(t->oid) && t->domain != 0;
 }
 
 enum { COLLATION_DEFAULT = 100, COLLATION_C = 950, COLLATION_POSIX = 951 };
