@@ -196,7 +196,6 @@ static Status add_key(Grouping *g, const Expr *key, uint32_t *out)
     if (g->sets && g->keys.n == GROUPING_KEYS_MAX) {
         return bind_unsupported(b, key->location, "more than 64 grouping columns");
     }
-    TRY(bind_check_equality(b, key, expr_leftmost(key)));
     LogicalColumn c = {.type = key->type, .name = "?column?"};
     if (key->kind == EXPR_COLUMN && b->owners.v[key->u.column].name != NULL) {
         c.name = b->owners.v[key->u.column].name;
@@ -231,19 +230,33 @@ static const CatConstraint *determined_by(const Grouping *g, const ColumnOwner *
     return NULL;
 }
 
+/* A column that the primary key determines is one more key, which parts no groups. Where its type has no equality (json), its text is. */
+static Status dependent_column(Grouping *g, const Expr *e, const Expr **out)
+{
+    Binder *b = g->b;
+    const ValueType text = value_type_of(OID_TEXT), own = value_type_of(e->type.oid);
+    const Expr *key = e;
+    uint32_t at;
+    Oid incomparable = 0;
+    /* Keys that are records pass over such fields, and the text of a query is not run. */
+    TRY(e->type.oid != OID_RECORD && b->notes == NULL ? bind_incomparable(b, e, &incomparable) : ST_OK);
+    TRY(incomparable != 0 ? coerce_cast(&b->c, e, &text, -1, &key) : ST_OK);
+    TRY(add_key(g, key, &at));
+    for (uint32_t i = 0; g->sets && i < g->all_sets.n; i++) {
+        g->all_sets.v[i] |= UINT64_C(1) << at;
+    }
+    TRY(expr_column(&b->c.b, g->key_columns.v[at].id, &g->key_columns.v[at].type, e->location, out));
+    return incomparable != 0 ? coerce_cast(&b->c, *out, &own, -1, out) : ST_OK;
+}
+
 static Status ungrouped(Grouping *g, const Expr *e, uint32_t depth, const Expr **out)
 {
     Binder *b = g->b;
     const ColumnOwner *o = &b->owners.v[e->u.column];
     const CatConstraint *key = determined_by(g, o);
     if (key != NULL) {
-        uint32_t at;
         TRY(b->notes != NULL ? PUSH(b, &b->keys, key->oid) : ST_OK);
-        TRY(add_key(g, e, &at));
-        for (uint32_t i = 0; g->sets && i < g->all_sets.n; i++) {
-            g->all_sets.v[i] |= UINT64_C(1) << at;
-        }
-        return expr_column(&b->c.b, g->key_columns.v[at].id, &g->key_columns.v[at].type, e->location, out);
+        return dependent_column(g, e, out);
     }
     const char *table = o->item != NULL && o->item->name != NULL ? o->item->name : "unnamed_join";
     return bind_error(b, e->location, ST_GROUPING_ERROR,
@@ -479,6 +492,7 @@ static Status bits_of(Grouping *g, AstNode *node, const Targets *t, uint64_t *ou
         uint32_t key;
         TRY(group_item(g, list.items[i], t, &e));
         TRY(g->s->note != NULL ? PUSH(g->b, &g->s->note->group, e) : ST_OK);
+        TRY(bind_check_equality(g->b, e, expr_leftmost(e)));
         TRY(add_key(g, e, &key));
         *out |= g->sets ? UINT64_C(1) << key : 0;
     }
@@ -577,7 +591,7 @@ static Status group_keys(Grouping *g, const AstSelectStmt *q, const Targets *t)
     if (q->group_distinct) {
         drop_repeated(out);
     }
-    return g->sets && out->n == 1 && g->keys.n > 0 ? plain_keys(g) : ST_OK;
+    return out->n == 1 && g->keys.n > 0 ? plain_keys(g) : ST_OK;
 }
 
 /* Keys with set-returning functions multiply the rows before these are grouped: they become columns of a lateral subquery. */

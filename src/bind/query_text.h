@@ -24,7 +24,7 @@ struct QueryNote {
     uint32_t n_targets;
     const Expr *where, *having, *limit, *offset;
     ExprVec group; /* what GROUP BY names, in the order of the text */
-    bool one_set;  /* its grouping sets come to one, so there are none: `group` has the keys */
+    bool one_set;  /* it has no grouping sets, or they come to one: `group` has the keys, each once */
     ExprVec on;
     const LogicalSort *order;      /* keys are NULL for a set operation, */
     const uint32_t *order_columns; /* which sorts by these columns, from 1 */
