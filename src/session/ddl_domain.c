@@ -4,6 +4,7 @@
  * A change that values must satisfy is tried on all columns of the domain, and of domains over it, before it is made; their tables are locked
  * against changes.
  */
+#include "parse/parse.h"
 #include "session/ddl_int.h"
 
 static Status not_for_domains(Ddl *d, const AstConstraint *c)
@@ -33,17 +34,38 @@ static BindEnv without_text(const Ddl *d)
 
 /* ---- defaults ---- */
 
-/* The text to be stored, and as people read it. */
-static Status read_default(Ddl *d, const ValueType *base, const char *name, AstNode *node, Str *out, Str *out_shown)
+typedef struct Default {
+    BindDefinition def; /* all zero: there is none */
+    Str shown;          /* as people read it */
+} Default;
+
+/* `node` NULL, and DEFAULT NULL, are none. */
+static Status read_default(Ddl *d, const ValueType *base, const char *name, AstNode *node, Default *out)
 {
     BindDefinition def;
-    TRY(bind_domain_definition(d->cx, &d->expressions, base, name, true, node, &def));
-    if (expr_is_null_const(def.expr)) { /* DEFAULT NULL is none */
-        *out = *out_shown = (Str){0};
+    *out = (Default){0};
+    if (node == NULL) {
         return ST_OK;
     }
-    *out = def.text;
-    return bind_shown(d->cx, &d->expressions, NULL, def.text, false, out_shown);
+    TRY(bind_domain_definition(d->cx, &d->expressions, base, name, true, node, &def));
+    if (expr_is_null_const(def.expr)) {
+        return ST_OK;
+    }
+    out->def = def;
+    return bind_shown(d->cx, &d->expressions, NULL, def.text, false, &out->shown);
+}
+
+/* Leaves what the domain needs without a default: its schema and its base type. */
+static Status forget_default(Ddl *d, Oid domain, const ValueType *base)
+{
+    const CatAddress self = {CLASS_TYPE, domain, 0};
+    CatDependency *on;
+    uint32_t n;
+    TRY(catalog_dependencies(d->cx, d->v, self, &on, &n));
+    for (uint32_t i = 0; i < n; i++) {
+        TRY(on[i].object.class_id == CLASS_NAMESPACE ? ST_OK : catalog_independent(d->cx, d->v, self, on[i].object));
+    }
+    return catalog_depend(d->cx, d->v, self, (CatAddress){CLASS_TYPE, type_declared(base), 0}, 'n');
 }
 
 /* ---- CHECK ---- */
@@ -86,17 +108,16 @@ static Status add_check(Ddl *d, Oid domain, Str name, const BindDefinition *def,
 
 /* ---- CREATE DOMAIN ---- */
 
-static Status read_constraint(Ddl *d, const AstCreateDomainStmt *q, const AstConstraint *c, const ValueType *base,
-                              bool *io_nullable, bool *io_default, CatDomainNew *out)
+static Status read_constraint(Ddl *d, const AstConstraint *c, bool *io_nullable, AstNode **io_default,
+                              CatDomainNew *out)
 {
-    const char *name = q->name.items[q->name.count - 1].p;
     switch (c->kind) {
     case AST_CONSTRAINT_DEFAULT:
-        if (*io_default) {
+        if (*io_default != NULL) {
             return ddl_fail(d, -1, ST_SYNTAX_ERROR, "multiple default expressions");
         }
-        *io_default = true;
-        return read_default(d, base, name, c->expr, &out->default_text, &out->default_shown);
+        *io_default = c->expr;
+        return ST_OK;
     case AST_CONSTRAINT_NULL:
     case AST_CONSTRAINT_NOT_NULL:
         if (c->kind == AST_CONSTRAINT_NULL ? out->not_null : *io_nullable) {
@@ -131,7 +152,7 @@ static Status domain_collation(Ddl *d, const AstCreateDomainStmt *q, const Value
 }
 
 /* What a domain over a domain takes from it. */
-static Status inherit_default(Ddl *d, const ValueType *base, CatDomainNew *out)
+static Status inherit_default(Ddl *d, const ValueType *base, AstNode **out)
 {
     CatRow row;
     HeapValue key = cat_oid(base->domain);
@@ -139,11 +160,12 @@ static Status inherit_default(Ddl *d, const ValueType *base, CatDomainNew *out)
         return ST_OK;
     }
     TRY(cat_find_one(d->cx, d->v, pg_type_oid_index, &key, 1, &row));
-    if (row.values != NULL && row.values[pg_type_typdefaultbin].state == HEAP_PRESENT) {
-        out->default_text = cat_get_str(&row.values[pg_type_typdefaultbin]);
-        out->default_shown = cat_get_str(&row.values[pg_type_typdefault]);
+    if (row.values == NULL || row.values[pg_type_typdefaultbin].state != HEAP_PRESENT) {
+        return ST_OK;
     }
-    return ST_OK;
+    Str text = cat_get_str(&row.values[pg_type_typdefaultbin]);
+    const char *copy = arena_strndup(d->cx->arena, text.p, text.len);
+    return copy != NULL ? parse_expr(&parse_stored, d->cx, copy, text.len, out) : ctx_nomem(d->cx, text.len);
 }
 
 STATUS ddl_create_domain(Ddl *d, const AstCreateDomainStmt *q)
@@ -152,7 +174,10 @@ STATUS ddl_create_domain(Ddl *d, const AstCreateDomainStmt *q)
     CatObject o = {0};
     CatDomainNew new = {0};
     ValueType base;
-    bool nullable = false, has_default = false;
+    Default value;
+    AstNode *given = NULL;
+    bool nullable = false;
+    const Str domain = q->name.items[q->name.count - 1];
     d->bind = d->expressions = without_text(d);
     TRY(ddl_type_schema(d, &q->name, &schema));
     TRY(bind_type(d->cx, &d->bind, q->type, &base));
@@ -168,12 +193,15 @@ STATUS ddl_create_domain(Ddl *d, const AstCreateDomainStmt *q)
     new.typmod = base.domain != 0 ? -1 : base.typmod;
     new.dimensions = (int32_t)q->type->array_bounds.count;
     TRY(domain_collation(d, q, &base, &new.collation));
-    TRY(inherit_default(d, &base, &new));
     for (uint32_t i = 0; i < q->constraints.count; i++) {
-        TRY(read_constraint(d, q, AST_CAST(q->constraints.items[i], Constraint, CONSTRAINT), &base, &nullable,
-                            &has_default, &new));
+        TRY(read_constraint(d, AST_CAST(q->constraints.items[i], Constraint, CONSTRAINT), &nullable, &given, &new));
     }
-    TRY(catalog_create_domain(d->cx, d->v, schema, q->name.items[q->name.count - 1], &new, &o.oid));
+    TRY(given == NULL ? inherit_default(d, &base, &given) : ST_OK);
+    TRY(read_default(d, &base, domain.p, given, &value));
+    new.default_text = value.def.text;
+    new.default_shown = value.shown;
+    TRY(catalog_create_domain(d->cx, d->v, schema, domain, &new, &o.oid));
+    TRY(ddl_depends_on_named(d, (CatAddress){CLASS_TYPE, o.oid, 0}, &value.def));
     TRY(catalog_object(d->cx, d->v, CAT_TYPE, o.oid, &o));
     TRY(default_acl_of_type(d, o.oid, schema));
     for (uint32_t i = 0; i < q->constraints.count; i++) {
@@ -249,7 +277,7 @@ static Status try_users(Ddl *d, const Trial *t, Oid domain, Oid type, bool conta
 {
     CatDependency *by;
     uint32_t n;
-    TRY(catalog_dependents(d->cx, d->v, (CatAddress){CLASS_TYPE, type, 0}, &by, &n));
+    TRY(ddl_type_holders(d, type, &by, &n));
     for (uint32_t i = 0; i < n; i++) {
         CatAddress a = by[i].object;
         if (a.class_id == CLASS_RELATION && a.sub > 0) {
@@ -277,8 +305,11 @@ static Status open_domain(Ddl *d, const AstNames *names, CatObject *out, ValueTy
 
 static Status set_default(Ddl *d, const CatObject *o, const ValueType *base, AstNode *node)
 {
-    Str text = {0}, shown = {0};
-    TRY(node != NULL ? read_default(d, base, o->name, node, &text, &shown) : ST_OK);
+    Default value;
+    TRY(read_default(d, base, o->name, node, &value));
+    TRY(forget_default(d, o->oid, base));
+    TRY(ddl_depends_on_named(d, (CatAddress){CLASS_TYPE, o->oid, 0}, &value.def));
+    const Str text = value.def.text, shown = value.shown;
     TRY(catalog_set_type(d->cx, d->v, o->oid, pg_type_typdefaultbin, text.len != 0 ? cat_str(text) : heap_null()));
     return catalog_set_type(d->cx, d->v, o->oid, pg_type_typdefault, text.len != 0 ? cat_str(shown) : heap_null());
 }

@@ -303,6 +303,8 @@ STATUS ddl_open_type(Ddl *d, const AstNames *names, CatObject *out); /* ... lock
  */
 typedef bool DdlSkipColumn(void *arg, CatAddress column);
 STATUS ddl_stored_column(Ddl *d, Oid type, DdlSkipColumn *skip, void *arg, CatAddress *out);
+/* The dependents that hold values of the type: columns, domains over it, its array type. Not a domain whose default only names it. */
+STATUS ddl_type_holders(Ddl *d, Oid type, CatDependency **out, uint32_t *out_n);
 STATUS ddl_type_schema(Ddl *d, const AstNames *names, Oid *out); /* where a new one of this name goes */
 /* domain: it must be one. */
 STATUS ddl_rename_type(Ddl *d, const AstNames *names, bool domain, Str name);

@@ -52,6 +52,34 @@ STATUS ddl_depends_on_type(Ddl *d, CatAddress object, Oid type)
     return catalog_depend(d->cx, d->v, object, (CatAddress){CLASS_TYPE, type, 0}, 'n');
 }
 
+static Status is_made_of(Ddl *d, Oid type, Oid part, bool *out)
+{
+    CatRow row;
+    HeapValue key = cat_oid(type);
+    TRY(cat_find_one(d->cx, d->v, pg_type_oid_index, &key, 1, &row));
+    *out = row.values != NULL &&
+           (cat_get_oid(&row.values[pg_type_typbasetype]) == part || cat_get_oid(&row.values[pg_type_typelem]) == part);
+    return ST_OK;
+}
+
+STATUS ddl_type_holders(Ddl *d, Oid type, CatDependency **out, uint32_t *out_n)
+{
+    CatDependency *by;
+    uint32_t n, kept = 0;
+    TRY(catalog_dependents(d->cx, d->v, (CatAddress){CLASS_TYPE, type, 0}, &by, &n));
+    for (uint32_t i = 0; i < n; i++) {
+        const CatAddress a = by[i].object;
+        bool holds = a.class_id == CLASS_RELATION && a.sub != 0;
+        TRY(a.class_id == CLASS_TYPE ? is_made_of(d, a.oid, type, &holds) : ST_OK);
+        if (holds) {
+            by[kept++] = by[i];
+        }
+    }
+    *out = by;
+    *out_n = kept;
+    return ST_OK;
+}
+
 STATUS ddl_stored_column(Ddl *d, Oid type, DdlSkipColumn *skip, void *arg, CatAddress *out)
 {
     CatDependency *by;
@@ -60,7 +88,7 @@ STATUS ddl_stored_column(Ddl *d, Oid type, DdlSkipColumn *skip, void *arg, CatAd
     if (!os_stack_ok(OS_STACK_RESERVE)) {
         return err_set(d->cx->err, ST_STATEMENT_TOO_COMPLEX, NULL);
     }
-    TRY(catalog_dependents(d->cx, d->v, (CatAddress){CLASS_TYPE, type, 0}, &by, &n));
+    TRY(ddl_type_holders(d, type, &by, &n));
     for (uint32_t i = 0; i < n && out->oid == 0; i++) {
         CatAddress a = by[i].object;
         const CatRelation *rel = NULL;
