@@ -88,6 +88,12 @@ STATUS bind_statement(Ctx *cx, const BindEnv *env, AstNode *stmt, LogicalStateme
  */
 STATUS bind_copy_from(Ctx *cx, const BindEnv *env, const AstCopyStmt *copy, LogicalStatement **out);
 
+/* An attribute of a composite type. */
+typedef struct BindField {
+    Oid type;
+    int16_t attribute;
+} BindField;
+
 /* What a definition says, bound: lives in cx->arena. */
 typedef struct BindDefinition {
     const Expr *expr;          /* DEFAULT: of the column's type, over nothing; CHECK: a boolean */
@@ -98,6 +104,8 @@ typedef struct BindDefinition {
     uint32_t n_relations;
     const Oid *types; /* of users, that its constants and casts are of: it depends on these, too */
     uint32_t n_types;
+    const BindField *fields; /* that it reads of composite values */
+    uint32_t n_fields;
     Oid collation;  /* of an index's key: what a COLLATE around it says, which is not part of `expr` */
     bool immutable; /* bind_row_value: whether what folding leaves of `expr` is */
 } BindDefinition;
@@ -140,6 +148,8 @@ typedef struct BindView {
     uint32_t n_relations;
     const Oid *types; /* of users, that it names */
     uint32_t n_types;
+    const BindField *fields; /* that it reads of composite values */
+    uint32_t n_fields;
     const Oid *keys; /* primary keys without which its GROUP BY would not do; some stand there more than once */
     uint32_t n_keys;
     const CatColumnUse *uses; /* columns that it names; some stand there more than once */

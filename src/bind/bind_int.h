@@ -226,7 +226,8 @@ typedef struct Binder {
     BIND_VEC(Oid) as;          /* and who must be allowed to; see LogicalStatement */
     BIND_VEC(Changed) changed; /* which of them it changes */
     BIND_VEC(CatColumnUse) uses;
-    BIND_VEC(Oid) keys; /* of `notes`: primary keys that determine columns which are not grouped by */
+    BIND_VEC(Oid) keys;         /* of `notes`: primary keys that determine columns which are not grouped by */
+    BIND_VEC(BindField) fields; /* that the text to be stored reads */
     BIND_VEC(ValueType) params;
     BIND_VEC(RecordShape) shapes;
     BIND_VEC(const BoundDomain *) domains; /* that values were checked against */
@@ -312,6 +313,13 @@ STATUS bind_open_record(Binder *b, const Expr **io);
 STATUS bind_field_text(const Binder *b, const Expr *field, bool stored, StrBuf *out);
 /* Turns what stored text calls a field of the composite type into its name of now. */
 STATUS bind_stored_field(const Binder *b, Oid composite, const char **io_name);
+
+/* stored_row.c */
+struct ExprAttributes;
+Status bind_attributes(void *binder, Oid composite, struct ExprAttributes *out); /* ExprNames.attributes */
+STATUS bind_note_field(Binder *b, const Expr *field);                            /* in Binder.fields, once */
+bool bind_is_stored_row(const AstTypeCast *e, const ValueType *to);
+STATUS bind_stored_row(Binder *b, Scope *s, const AstTypeCast *e, const ValueType *to, const Expr **out);
 
 /* typename.c */
 STATUS bind_type_name(Binder *b, const AstTypeName *name, ValueType *out);

@@ -223,7 +223,8 @@ static Status field_text(const Binder *b, const Expr *field, bool stored, StrBuf
 
 static Status stored_field(void *arg, const Expr *field, StrBuf *out)
 {
-    return field_text(arg, field, true, out);
+    TRY(field_text(arg, field, true, out));
+    return bind_note_field(arg, field);
 }
 
 static Status shown_field(void *arg, const Expr *field, StrBuf *out)
@@ -262,8 +263,17 @@ static Status text_of(Binder *b, const Expr *e, bool pretty, const NameHooks *ho
                              .column = column_name,
                              .field = hooks != NULL ? shown_field : stored_field,
                              .row = no_whole_row,
+                             .attributes = hooks == NULL ? bind_attributes : NULL,
                              .hooks = hooks};
     return text_with(b, e, pretty, &names, out);
+}
+
+static Status stored_text(Binder *b, BindDefinition *io)
+{
+    TRY(text_of(b, io->expr, false, NULL, &io->text));
+    io->fields = b->fields.v;
+    io->n_fields = b->fields.n;
+    return ST_OK;
 }
 
 static Status define(Binder *b, const CatRelation *rel, const CatColumn *column, AstNode *node, BindDefinition *out)
@@ -271,7 +281,7 @@ static Status define(Binder *b, const CatRelation *rel, const CatColumn *column,
     TRY(column != NULL ? default_expr(b, column, node, &out->expr) : check_expr(b, rel, node, &out->expr));
     TRY(column != NULL ? ST_OK : used_columns(b, rel, out->expr, out));
     TRY(used_objects(b, out->expr, out));
-    TRY(text_of(b, out->expr, false, NULL, &out->text));
+    TRY(stored_text(b, out));
     return column != NULL ? expr_rep(&b->c.b, out->expr, &column->value_type, &out->expr) : ST_OK;
 }
 
@@ -316,7 +326,7 @@ Status bind_row_value(Ctx *cx, const BindEnv *env, const CatRelation *rel, const
     }
     st = st == ST_OK ? used_columns(&b, rel, out->expr, out) : st;
     st = st == ST_OK ? used_objects(&b, out->expr, out) : st;
-    st = st == ST_OK ? text_of(&b, out->expr, false, NULL, &out->text) : st;
+    st = st == ST_OK ? stored_text(&b, out) : st;
     return in_characters(cx, env, st == ST_OK ? is_immutable(&b, out->expr, &out->immutable) : st);
 }
 
@@ -333,7 +343,7 @@ static Status domain_definition(Binder *b, const ValueType *base, const char *na
         TRY(coerce_boolean(&b->c, out->expr, "CHECK", &out->expr));
     }
     TRY(used_objects(b, out->expr, out));
-    return text_of(b, out->expr, false, NULL, &out->text);
+    return stored_text(b, out);
 }
 
 Status bind_domain_definition(Ctx *cx, const BindEnv *env, const ValueType *base, const char *name, bool is_default,
@@ -399,7 +409,8 @@ static Status index_part(Binder *b, const CatRelation *rel, AstNode *node, bool 
     }
     TRY(used_columns(b, rel, out->expr, out));
     TRY(used_objects(b, out->expr, out));
-    const ExprNames names = {.arg = b, .column = column_name}; /* fields of composite values: 0A000 */
+    const ExprNames names = {
+        .arg = b, .column = column_name, .attributes = bind_attributes}; /* fields of composite values: 0A000 */
     return text_with(b, out->expr, false, &names, &out->text);
 }
 

@@ -396,6 +396,9 @@ static Status cast(Binder *b, Scope *s, const AstTypeCast *e, const Expr **out)
     ValueType to;
     const Expr *arg;
     TRY(bind_type_name(b, e->type, &to));
+    if (bind_is_stored_row(e, &to)) {
+        return bind_stored_row(b, s, e, &to, out);
+    }
     Oid element = type_element(to.oid);
     /* What is written around the constructor goes for its elements; in stored text these have their types, and the cast is one of the array. */
     bool of_elements = e->arg->tag == AST_ARRAY_EXPR && element != 0 &&

@@ -35,6 +35,7 @@ bind_sources = files(
   'search_cycle.c',
   'select.c',
   'setop.c',
+  'stored_row.c',
   'target.c',
   'typename.c',
   'updatable.c',

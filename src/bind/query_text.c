@@ -94,7 +94,14 @@ static Status put_field_name(void *arg, const Expr *field, StrBuf *out)
     if (c->composite == NULL || !type_is_composite(row)) {
         return bind_unsupported(t->b, field->location, "a field of this record in a view");
     }
+    TRY(bind_note_field(t->b, field));
     return bind_field_text(t->b, field, t->form->stored, out);
+}
+
+static Status attributes_of(void *arg, Oid composite, ExprAttributes *out)
+{
+    const Text *t = arg;
+    return bind_attributes(t->b, composite, out);
 }
 
 static Status put_window(void *arg, const Expr *call, StrBuf *out);
@@ -107,6 +114,7 @@ Status text_expr(Text *t, const Expr *e, ExprPlace place)
                              .window = put_window,
                              .field = put_field_name,
                              .row = put_whole_row,
+                             .attributes = t->form->stored ? attributes_of : NULL,
                              .hooks = t->form->hooks,
                              .facts = t->form->facts,
                              .exact = t->form->stored,

@@ -78,6 +78,8 @@ static Status define(Binder *b, AstNode *query, BindView *out)
                       .n_relations = used.oids.n,
                       .types = used.types.v,
                       .n_types = used.types.n,
+                      .fields = b->fields.v,
+                      .n_fields = b->fields.n,
                       .keys = b->keys.v,
                       .n_keys = b->keys.n,
                       .uses = b->uses.v,

@@ -10,6 +10,7 @@
 #include "os/thread.h"
 #include "parse/keywords.h"
 #include "types/array.h"
+#include "types/record.h"
 
 typedef struct Deparse {
     Ctx *cx;
@@ -234,12 +235,68 @@ static bool types_itself(const ValueType *t, Str text)
     return t->oid == OID_NUMERIC && digit && fraction;
 }
 
+/* The type behind ROW(...). In stored text its modifiers are the numbers of the attributes; 0 stands for none. */
+static Status put_row_type(Deparse *d, const ValueType *t, bool literal)
+{
+    ExprAttributes a;
+    TRY(put_type(d, t, literal));
+    if (d->names->attributes == NULL) {
+        return ST_OK;
+    }
+    TRY(d->names->attributes(d->names->arg, t->domain, &a));
+    strbuf_puts(d->out, a.n == 0 ? "(0" : "(");
+    for (uint32_t i = 0; i < a.n; i++) {
+        strbuf_printf(d->out, "%s%d", i > 0 ? ", " : "", a.numbers[i]);
+    }
+    strbuf_putc(d->out, ')');
+    return ST_OK;
+}
+
+static Status put_const(Deparse *d, const Expr *e, bool label);
+
+/* The types of the fields are the composite type's business: the hooks do not hear of them. */
+static Status put_const_fields(Deparse *d, const Expr *e)
+{
+    ExprAttributes a;
+    RecordField field;
+    ExprNames names = *d->names;
+    Deparse inner = {.cx = d->cx, .names = &names, .out = d->out, .fx = d->fx};
+    RecordWalk walk = record_walk(e->u.value);
+    names.hooks = NULL;
+    if (!os_stack_ok(OS_STACK_RESERVE)) {
+        return err_set(d->cx->err, ST_STATEMENT_TOO_COMPLEX, NULL);
+    }
+    TRY(names.attributes(names.arg, e->type.domain, &a));
+    for (uint32_t i = 0; i < a.n && record_next(&walk, &field); i++) {
+        ExprValue value;
+        memcpy(&value, field.value, sizeof value);
+        Expr c = {.kind = EXPR_CONST, .type = field.type, .u.value = &value};
+        c.type.domain = type_is_composite(&a.types[i]) ? a.types[i].domain : 0;
+        strbuf_puts(d->out, i > 0 ? ", " : "");
+        strbuf_puts(d->out, field.is_null ? "NULL" : "");
+        TRY(field.is_null ? ST_OK : put_const(&inner, &c, true));
+    }
+    return ST_OK;
+}
+
+/* Field by field, since the attributes of a type in it may change as well. */
+static Status put_stored_record(Deparse *d, const Expr *e)
+{
+    strbuf_puts(d->out, "ROW(");
+    TRY(put_const_fields(d, e));
+    strbuf_putc(d->out, ')');
+    return put_row_type(d, &e->type, true);
+}
+
 static Status put_const(Deparse *d, const Expr *e, bool label)
 {
     StrBuf text;
     if (e->u.value == NULL) {
         strbuf_puts(d->out, "NULL");
         return label ? put_type(d, &e->type, true) : ST_OK;
+    }
+    if (type_is_composite(&e->type) && d->names->attributes != NULL) {
+        return put_stored_record(d, e);
     }
     if (e->type.oid == OID_BOOL) {
         strbuf_puts(d->out, e->u.value->b ? "true" : "false");
@@ -733,7 +790,7 @@ static Status put_row(Deparse *d, const Expr *e)
     Status st = d->names->row != NULL ? d->names->row(d->names->arg, e, d->out, &done) : ST_OK;
     if (st == ST_OK && !done) {
         st = put_function_like(d, "ROW(", e->args, e->nargs, ")");
-        st = st == ST_OK && type_is_composite(&e->type) ? put_type(d, &e->type, false) : st;
+        st = st == ST_OK && type_is_composite(&e->type) ? put_row_type(d, &e->type, false) : st;
     }
     return st;
 }

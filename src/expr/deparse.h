@@ -19,6 +19,13 @@ typedef enum ExprPlace {
     EXPR_IS_KEY /* of ORDER BY and the like: in parentheses if it could be taken for something else */
 } ExprPlace;
 
+/* The attributes that a composite type has now. */
+typedef struct ExprAttributes {
+    uint32_t n;
+    const ValueType *types;
+    const int16_t *numbers;
+} ExprAttributes;
+
 typedef struct ExprNames {
     void *arg;
     /* Appends the column's name as it is to be shown (qualified, quoted). */
@@ -35,6 +42,8 @@ typedef struct ExprNames {
     Status (*field)(void *arg, const Expr *field, StrBuf *out);
     /* Appends t.* for a row that is one of FROM; *out_done false: it is another. May be NULL. */
     Status (*row)(void *arg, const Expr *row, StrBuf *out, bool *out_done);
+    /* For text to be stored, whose composite values say which attribute each field is of (bind/stored_row.c); else NULL. */
+    Status (*attributes)(void *arg, Oid composite, ExprAttributes *out);
     const NameHooks *hooks; /* for reg* constants; may be NULL */
     const SessionFacts
         *facts; /* for constants that look different from session to session; NULL: for text to be stored */

@@ -156,6 +156,7 @@ static Status change_type(Ddl *d, const CatRelation *rel, const CatColumn *was, 
         return ddl_fail(d, -1, ST_FEATURE_NOT_SUPPORTED, "cannot alter type \"%s\" because column \"%s.%s\" uses it",
                         name, user->name, user->columns[users->v[0].sub - 1].name);
     }
+    TRY(ddl_may_retype(d, rel, was));
     named.name = str_from(was->name);
     TRY(ddl_column_definition(d, rel->name, &named, &c));
     TRY(catalog_set_column_type(d->cx, d->v, column.oid, (int16_t)column.sub, &c.as_new));

@@ -228,6 +228,8 @@ STATUS ddl_store_generated(Ddl *d, const CatRelation *rel, const CatColumn *c, c
 STATUS ddl_drop_expression(Ddl *d, const CatRelation *rel, const CatColumn *c, bool missing_ok);
 
 /* ddl_retype.c */
+/* 0A000 if something depends on the column, or attribute, that cannot follow it to another type. */
+STATUS ddl_may_retype(Ddl *d, const CatRelation *of, const CatColumn *c);
 /* All ALTER COLUMN TYPE among the commands. */
 STATUS ddl_alter_types(Ddl *d, Oid table, const AstList *commands);
 /*
@@ -303,6 +305,7 @@ STATUS ddl_open_type(Ddl *d, const AstNames *names, CatObject *out); /* ... lock
  */
 typedef bool DdlSkipColumn(void *arg, CatAddress column);
 STATUS ddl_stored_column(Ddl *d, Oid type, DdlSkipColumn *skip, void *arg, CatAddress *out);
+STATUS ddl_depends_on_fields(Ddl *d, CatAddress object, const BindField *fields, uint32_t n);
 /* The dependents that hold values of the type: columns, domains over it, its array type. Not a domain whose default only names it. */
 STATUS ddl_type_holders(Ddl *d, Oid type, CatDependency **out, uint32_t *out_n);
 STATUS ddl_type_schema(Ddl *d, const AstNames *names, Oid *out); /* where a new one of this name goes */

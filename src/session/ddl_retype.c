@@ -231,27 +231,30 @@ static Status depends(Ddl *d, CatAddress object, const CatColumn *c, const char 
 }
 
 /* The column's own default is no obstacle; that of another one computes from this. */
-static Status check_default(Retype *r, const CatColumn *c, Oid oid)
+static Status check_default(Ddl *d, const CatRelation *of, const CatColumn *c, Oid oid)
 {
-    Ddl *d = r->d;
+    const CatRelation *table = NULL;
     CatRow row;
     HeapValue key = cat_oid(oid);
     TRY(cat_find_one(d->cx, d->v, pg_attrdef_oid_index, &key, 1, &row));
-    if (row.values == NULL || row.values[pg_attrdef_adnum].u16 == (uint16_t)c->attnum) {
+    if (row.values == NULL) {
+        return ST_OK;
+    }
+    TRY(ddl_again(d, cat_get_oid(&row.values[pg_attrdef_adrelid]), &table));
+    const CatColumn *computed = &table->columns[row.values[pg_attrdef_adnum].u16 - 1];
+    if (table->oid == of->oid && computed->attnum == c->attnum) {
         return ST_OK;
     }
     Status st = ddl_fail(d, -1, ST_FEATURE_NOT_SUPPORTED, "cannot alter type of a column used by a generated column");
-    err_detail(d->cx->err, "Column \"%s\" is used by generated column \"%s\".", c->name,
-               r->old->columns[row.values[pg_attrdef_adnum].u16 - 1].name);
+    err_detail(d->cx->err, "Column \"%s\" is used by generated column \"%s\".", c->name, computed->name);
     return st;
 }
 
-static Status check_dependents(Retype *r, const CatColumn *c)
+STATUS ddl_may_retype(Ddl *d, const CatRelation *of, const CatColumn *c)
 {
-    Ddl *d = r->d;
     CatDependency *by;
     uint32_t n;
-    TRY(catalog_dependents(d->cx, d->v, (CatAddress){CLASS_RELATION, r->old->oid, c->attnum}, &by, &n));
+    TRY(catalog_dependents(d->cx, d->v, (CatAddress){CLASS_RELATION, of->oid, c->attnum}, &by, &n));
     for (uint32_t i = 0; i < n; i++) {
         const CatRelation *rel = NULL;
         switch (by[i].object.class_id) {
@@ -260,7 +263,7 @@ static Status check_dependents(Retype *r, const CatColumn *c)
             TRY(rel->kind == 'v' ? depends(d, by[i].object, c, "by a view or rule") : ST_OK);
             break;
         case CLASS_CONSTRAINT: break;
-        case CLASS_DEFAULT: TRY(check_default(r, c, by[i].object.oid)); break;
+        case CLASS_DEFAULT: TRY(check_default(d, of, c, by[i].object.oid)); break;
         case CLASS_REWRITE: return depends(d, by[i].object, c, "by a view or rule");
         case CLASS_TRIGGER: return depends(d, by[i].object, c, "in a trigger definition");
         case CLASS_POLICY: return depends(d, by[i].object, c, "in a policy definition");
@@ -465,7 +468,7 @@ static Status change_catalog(Retype *r)
     Ddl *d = r->d;
     for (uint32_t i = 0; i < r->n; i++) {
         const Change *c = &r->changes[i];
-        TRY(check_dependents(r, c->was));
+        TRY(ddl_may_retype(d, r->old, c->was));
         TRY(c->was->identity != '\0' ? ddl_retype_identity(d, r->old->oid, c->was->attnum, c->def->type) : ST_OK);
         TRY(catalog_set_column_type(d->cx, d->v, r->old->oid, c->was->attnum, &c->as_new));
         CatAddress column = {CLASS_RELATION, r->old->oid, c->was->attnum};

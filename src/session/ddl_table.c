@@ -271,7 +271,7 @@ STATUS ddl_depends_on_named(Ddl *d, CatAddress object, const BindDefinition *def
     for (uint32_t i = 0; i < def->n_types; i++) {
         TRY(ddl_depends_on_type(d, object, def->types[i]));
     }
-    return ST_OK;
+    return ddl_depends_on_fields(d, object, def->fields, def->n_fields);
 }
 
 /* The sequence behind a column, which is there already, and what the column takes from it. */

@@ -52,6 +52,23 @@ STATUS ddl_depends_on_type(Ddl *d, CatAddress object, Oid type)
     return catalog_depend(d->cx, d->v, object, (CatAddress){CLASS_TYPE, type, 0}, 'n');
 }
 
+STATUS ddl_depends_on_fields(Ddl *d, CatAddress object, const BindField *fields, uint32_t n)
+{
+    for (uint32_t i = 0; i < n; i++) {
+        const CatRelation *row;
+        TRY(keep(d, fields[i].type, &row));
+        if (row == NULL) { /* of a system catalog */
+            continue;
+        }
+        if (row->columns[fields[i].attribute - 1].dropped) { /* while we waited */
+            return ddl_fail(d, -1, ST_UNDEFINED_COLUMN, "attribute %d of type %s has been dropped", fields[i].attribute,
+                            row->name);
+        }
+        TRY(catalog_depend(d->cx, d->v, object, (CatAddress){CLASS_RELATION, row->oid, fields[i].attribute}, 'n'));
+    }
+    return ST_OK;
+}
+
 static Status is_made_of(Ddl *d, Oid type, Oid part, bool *out)
 {
     CatRow row;

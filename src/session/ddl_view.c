@@ -51,7 +51,7 @@ STATUS ddl_view_depends(Ddl *d, Oid view, const BindView *def)
                                              : catalog_depend(d->cx, d->v, by, on[i], 'n'));
         }
     }
-    return ST_OK;
+    return ddl_depends_on_fields(d, (CatAddress){CLASS_REWRITE, rule, 0}, def->fields, def->n_fields);
 }
 
 /* ---- columns ---- */
