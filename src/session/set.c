@@ -47,37 +47,9 @@ static Status canonical_zone(Session *s, Str *io, char buf[CANONICAL_BYTES])
     return ST_OK;
 }
 
-/* Parameters of which we can do one value only. */
-static Status check_possible(Session *s, SettingId id, Str value)
-{
-    static const struct {
-        SettingId id;
-        const char *values[4];
-    } possible[] = {{SETTING_standard_conforming_strings, {"on", "true", "yes", "1"}},
-                    {SETTING_array_nulls, {"on", "true", "yes", "1"}},
-                    {SETTING_transform_null_equals, {"off", "false", "no", "0"}},
-                    {SETTING_password_encryption, {"scram-sha-256"}},
-                    {SETTING_default_tablespace, {"", "pg_default"}}};
-    for (size_t i = 0; i < ARRAY_LEN(possible); i++) {
-        bool known = possible[i].id != id;
-        for (size_t k = 0; k < ARRAY_LEN(possible[i].values) && possible[i].values[k] != NULL; k++) {
-            known |= str_eq_ascii_nocase(value, str_from(possible[i].values[k]));
-        }
-        if (!known) {
-            return err_set(&s->error, ST_FEATURE_NOT_SUPPORTED, "setting \"%s\" to \"%.*s\" is not supported",
-                           setting_defs[id].name, (int)value.len, value.p);
-        }
-    }
-    return ST_OK;
-}
-
 Status setting_canonical(Session *s, Str name, Str *io_value, char buf[CANONICAL_BYTES])
 {
-    SettingId id = setting_find(name);
-    if (io_value->p == NULL) {
-        return ST_OK;
-    }
-    return id == SETTING_TimeZone ? canonical_zone(s, io_value, buf) : check_possible(s, id, *io_value);
+    return io_value->p != NULL && setting_find(name) == SETTING_TimeZone ? canonical_zone(s, io_value, buf) : ST_OK;
 }
 
 /* ---- roles ---- */

@@ -117,10 +117,6 @@ static Status server_set(ServerSettings *s, Values *values, Str name, Str value,
         return ST_OK; /* the command line stands above the file */
     }
     Status st = set_value(s, values, id, value, err);
-    if (st == ST_OK && id == SETTING_standard_conforming_strings && values->v[id].i == 0) {
-        values->v[id].i = 1;
-        st = err_set(err, ST_FEATURE_NOT_SUPPORTED, "standard_conforming_strings cannot be off");
-    }
     values->source[id] = st == ST_OK ? (uint8_t)source : values->source[id];
     return st;
 }

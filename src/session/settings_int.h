@@ -24,6 +24,6 @@ Status setting_invalid(const SettingDef *d, Str text, Error *err);
 /* Checks of single STRING parameters (settings_check.c); *io_text becomes what is kept. */
 STATUS setting_check(const SettingDef *d, Str *io_text, StrBuf *canonical, Error *err);
 /* 0A000 for a BOOL or ENUM that means what the server cannot do. */
-STATUS setting_supported(const SettingDef *d, int64_t value, Error *err);
+STATUS setting_supported(const SettingDef *d, Str text, int64_t value, Error *err);
 
 #endif

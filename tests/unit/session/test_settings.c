@@ -256,6 +256,19 @@ static void what_the_server_cannot_do_is_refused(void **state)
 #endif
 }
 
+static void the_file_is_refused_what_set_is(void **state)
+{
+    static const char *const lines[] = {"array_nulls = off", "transform_null_equals = on",
+                                        "standard_conforming_strings = off", "password_encryption = md5",
+                                        "default_tablespace = fast"};
+    Fixture *f = *state;
+    for (size_t i = 0; i < ARRAY_LEN(lines); i++) {
+        assert_int_equal(server_settings_parse(f->server, "f", str_from(lines[i]), true, NULL, NULL, &f->err),
+                         ST_FEATURE_NOT_SUPPORTED);
+        err_clear(&f->err);
+    }
+}
+
 static void every_allocation_may_fail(void **state)
 {
     Fixture *f = *state;
@@ -288,6 +301,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(only_what_changed_is_reported, setup, teardown),
         cmocka_unit_test_setup_teardown(a_file_is_taken_whole_or_not_at_all, setup, teardown),
         cmocka_unit_test_setup_teardown(what_the_server_cannot_do_is_refused, setup, teardown),
+        cmocka_unit_test_setup_teardown(the_file_is_refused_what_set_is, setup, teardown),
         cmocka_unit_test_setup_teardown(every_allocation_may_fail, setup, teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
