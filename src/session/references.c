@@ -498,6 +498,9 @@ static Status put_query(Session *s, RefQuery q, const CatRelation *child, const 
         put_settings(child, c, q, e->now == NULL, sb);
     }
     put_condition(q, child, parent, c, null_columns(e), sb);
+    if (q == REF_CHILD_OWN && !c->validated) { /* older rows may have the key without a parent */
+        strbuf_puts(sb, " AND x.xmin = pg_catalog.pg_current_xact_id()::pg_catalog.xid");
+    }
     strbuf_puts(sb, reads ? " LIMIT 1 FOR KEY SHARE OF x" : "");
     return sb->failed ? ctx_nomem(&s->cx, sb->len) : ST_OK;
 }
