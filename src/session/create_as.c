@@ -36,6 +36,23 @@ static Status type_name(Session *s, const ValueType *t, AstTypeName **out)
     return st;
 }
 
+static Status collate_clause(Session *s, const ValueType *t, AstCollateClause **out)
+{
+    const CollationRow *row = collation_by_oid(t->collation);
+    if (row == NULL || type_by_oid(t->oid)->collation == 0) {
+        return ST_OK;
+    }
+    AstCollateClause *clause = ARENA_NEW(s->cx.arena, AstCollateClause);
+    Str *name = ARENA_NEW(s->cx.arena, Str);
+    if (clause == NULL || name == NULL) {
+        return ctx_nomem(&s->cx, sizeof *clause);
+    }
+    *name = str_from(row->name);
+    *clause = (AstCollateClause){.node = {AST_COLLATE_CLAUSE, -1}, .name = {name, 1}};
+    *out = clause;
+    return ST_OK;
+}
+
 static Status column_def(const CreateAs *c, const LogicalColumn *column, uint32_t at, AstNode **out)
 {
     Session *s = c->s;
@@ -47,6 +64,7 @@ static Status column_def(const CreateAs *c, const LogicalColumn *column, uint32_
     def->node = (AstNode){AST_COLUMN_DEF, -1};
     def->name = at < c->into->columns.count ? c->into->columns.items[at] : str_from(name);
     *out = &def->node;
+    TRY(collate_clause(s, &column->type, &def->collation));
     return type_name(s, &column->type, &def->type);
 }
 
