@@ -646,7 +646,7 @@ STATUS ddl_alter_table(Ddl *d, const AstAlterTableStmt *q)
     }
     d->expressions.text = NULL;
     for (unsigned pass = 0; pass < PASS_COUNT; pass++) {
-        TRY(pass == PASS_TYPE ? ddl_alter_types(d, rel->oid, &q->commands) : constrain_added(&a, (Pass)pass));
+        TRY(pass == PASS_TYPE ? ddl_alter_types(d, rel, &q->commands) : constrain_added(&a, (Pass)pass));
         for (uint32_t i = 0; i < q->commands.count && pass != PASS_TYPE; i++) {
             const AstAlterTableCmd *cmd = AST_CAST(q->commands.items[i], AlterTableCmd, ALTER_TABLE_CMD);
             if (pass_of(cmd) == pass) {

@@ -230,8 +230,8 @@ STATUS ddl_drop_expression(Ddl *d, const CatRelation *rel, const CatColumn *c, b
 /* ddl_retype.c */
 /* 0A000 if something depends on the column, or attribute, that cannot follow it to another type. */
 STATUS ddl_may_retype(Ddl *d, const CatRelation *of, const CatColumn *c);
-/* All ALTER COLUMN TYPE among the commands. */
-STATUS ddl_alter_types(Ddl *d, Oid table, const AstList *commands);
+/* All ALTER COLUMN TYPE among the commands. `found`: the table before any command of the statement. */
+STATUS ddl_alter_types(Ddl *d, const CatRelation *found, const AstList *commands);
 /*
  * Gives the table new storage and writes all rows of `old`, which is the table as it was, into it, then fills its indexes. `values`: the select
  * list, one value for each column that is there now; `order`: " ORDER BY ..." or "".

@@ -30,6 +30,8 @@ typedef struct Remade {
 typedef struct Retype {
     Ddl *d;
     const CatRelation *old;
+    CatRelation
+        source; /* what USING reads: the rows as the statement found them, with the columns that it has dropped */
     Change *changes;
     uint32_t n;
     bool rewrites;
@@ -145,7 +147,7 @@ static Status read_value(Retype *r, Change *c)
     if (node == NULL) {
         TRY(old_column(d, c->was, &node));
     }
-    Status st = bind_row_value(d->cx, &d->bind, r->old, &c->now, node, true, &c->value);
+    Status st = bind_row_value(d->cx, &d->bind, &r->source, &c->now, node, true, &c->value);
     c->rewrites = c->def->raw_default != NULL || !same_values(c->was, &c->now);
     return st == ST_NOT_FOUND ? cannot_cast(d, c) : st;
 }
@@ -346,7 +348,7 @@ static Status rewrite(Retype *r)
         }
         comma = ", ";
     }
-    Status st = sb.failed ? ctx_nomem(d->cx, sb.len) : ddl_rewrite_rows(d, r->old, sb.p, "");
+    Status st = sb.failed ? ctx_nomem(d->cx, sb.len) : ddl_rewrite_rows(d, &r->source, sb.p, "");
     strbuf_done(&sb);
     return st;
 }
@@ -482,13 +484,15 @@ static Status change_catalog(Retype *r)
     return ST_OK;
 }
 
-STATUS ddl_alter_types(Ddl *d, Oid table, const AstList *commands)
+STATUS ddl_alter_types(Ddl *d, const CatRelation *found, const AstList *commands)
 {
     Retype r = {.d = d, .changes = ARENA_ARRAY(d->cx->arena, Change, commands->count + 1u)};
     if (r.changes == NULL) {
         return ctx_nomem(d->cx, commands->count * sizeof *r.changes);
     }
-    TRY(ddl_again(d, table, &r.old));
+    r.source = *found;
+    r.source.n_indexes = 0; /* some may be gone */
+    TRY(ddl_again(d, found->oid, &r.old));
     for (uint32_t i = 0; i < commands->count; i++) {
         const AstAlterTableCmd *cmd = AST_CAST(commands->items[i], AlterTableCmd, ALTER_TABLE_CMD);
         if (cmd->kind == AST_ALTER_ALTER_COLUMN_TYPE) {
