@@ -100,6 +100,7 @@ typedef struct BindDefinition {
     Str text;                  /* to be stored: binds to the same expression again */
     const int16_t *attributes; /* CHECK: the columns it names, ascending */
     uint32_t n_attributes;
+    bool names_tableoid;  /* which is not among them */
     const Oid *relations; /* that constants of it name (regclass): it depends on them */
     uint32_t n_relations;
     const Oid *types; /* of users, that its constants and casts are of: it depends on these, too */

@@ -78,10 +78,24 @@ static Status table_scope(Binder *b, const CatRelation *rel, Scope **out)
     return PUSH(b, &s->names, e);
 }
 
+/* With tableoid, the one system column that a check may name. Its ColumnId follows those of the columns. */
+static Status check_scope(Binder *b, const CatRelation *rel, Scope **out)
+{
+    const ValueType oid = value_type_of(OID_OID);
+    ColumnId id;
+    TRY(table_scope(b, rel, out));
+    RangeItem *item = (*out)->names.v[0].item;
+    RangeColumn *r = &item->columns[item->n_columns++];
+    *r = (RangeColumn){.name = "tableoid", .unlisted = true};
+    TRY(bind_new_column(b, *out, item, r->name, &id));
+    ASSERT(id == rel->n_columns);
+    return expr_column(&b->c.b, id, &oid, -1, &r->expr);
+}
+
 static Status check_expr(Binder *b, const CatRelation *rel, AstNode *node, const Expr **out)
 {
     Scope *s = NULL;
-    TRY(table_scope(b, rel, &s));
+    TRY(check_scope(b, rel, &s));
     TRY(bind_expr_at(b, s, node, PLACE_CHECK, out));
     return coerce_boolean(&b->c, *out, "CHECK", out);
 }
@@ -131,14 +145,14 @@ static Status row_value(Binder *b, const CatRelation *rel, const CatColumn *c, A
 /* ---- text and columns ---- */
 
 typedef struct Used {
-    uint8_t *seen; /* by ColumnId, which is the attribute number - 1 */
+    uint8_t *seen; /* by ColumnId, which is the attribute number - 1, or `n` for tableoid */
     uint32_t n;
 } Used;
 
 static void note_column(void *arg, const Expr *column)
 {
     Used *u = arg;
-    if (column->u.column < u->n) {
+    if (column->u.column <= u->n) {
         u->seen[column->u.column] = 1;
     }
 }
@@ -157,6 +171,7 @@ static Status used_columns(Binder *b, const CatRelation *rel, const Expr *e, Bin
         }
     }
     out->attributes = attributes;
+    out->names_tableoid = u.seen[u.n];
     return ST_OK;
 }
 
@@ -485,7 +500,7 @@ static Status shown(Binder *b, const CatRelation *rel, const ValueType *value, S
     char *copy = arena_strndup(b->c.b.arena, text.p, text.len); /* the parser wants a zero byte behind it */
     TRY(copy != NULL ? parse_expr(&parse_stored, b->cx, copy, text.len, &node) : ctx_nomem(b->cx, text.len));
     if (rel != NULL || value != NULL) {
-        TRY(rel != NULL ? table_scope(b, rel, &s) : bind_value_scope(b, value, &s));
+        TRY(rel != NULL ? check_scope(b, rel, &s) : bind_value_scope(b, value, &s));
     } else {
         s = scope_new(b, NULL);
     }

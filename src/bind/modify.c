@@ -165,6 +165,24 @@ Status modify_row(Modify *m, const char *name, const ColumnId **out_ids, RangeIt
     return ST_OK;
 }
 
+/* The row as checks see it: with tableoid, which is known before the row is written. */
+static Status checked_row(Modify *m, const RangeItem *row, RangeItem **out)
+{
+    Binder *b = m->b;
+    const ValueType oid = value_type_of(OID_OID);
+    RangeItem *item = arena_copy(b->c.b.arena, row, sizeof *row);
+    RangeColumn *columns = ARENA_ARRAY(b->c.b.arena, RangeColumn, row->n_columns + 1u);
+    if (item == NULL || columns == NULL) {
+        return ctx_nomem(b->cx, row->n_columns * sizeof *columns);
+    }
+    memcpy(columns, row->columns, row->n_columns * sizeof *columns);
+    item->columns = columns;
+    RangeColumn *r = &columns[item->n_columns++];
+    *r = (RangeColumn){.name = "tableoid", .unlisted = true};
+    *out = item;
+    return expr_const(&b->c.b, &oid, &m->rel->oid, -1, &r->expr);
+}
+
 Status modify_checks(Modify *m, RangeItem *row, const Expr *const *conditions)
 {
     Binder *b = m->b;
@@ -175,7 +193,8 @@ Status modify_checks(Modify *m, RangeItem *row, const Expr *const *conditions)
     if (checks == NULL || s == NULL) {
         return ctx_nomem(b->cx, sizeof *checks);
     }
-    ScopeEntry e = {.item = row, .table_visible = true, .columns_visible = true};
+    ScopeEntry e = {.table_visible = true, .columns_visible = true};
+    TRY(checked_row(m, row, &e.item));
     TRY(PUSH(b, &s->names, e));
     for (uint32_t i = 0; i < m->rel->n_constraints; i++) {
         const CatConstraint *k = &m->rel->constraints[i];

@@ -78,7 +78,9 @@ static Status add_check(Ddl *d, const CatRelation *rel, const AstConstraint *c, 
     Oid oid;
     TRY(bind_definition(d->cx, &d->expressions, rel, NULL, c->expr, &def));
     if (name.p == NULL) {
-        const char *column = def.n_attributes == 1 ? rel->columns[def.attributes[0] - 1].name : NULL;
+        const char *column = def.n_attributes + def.names_tableoid != 1 ? NULL
+                             : def.names_tableoid                       ? "tableoid"
+                                                                        : rel->columns[def.attributes[0] - 1].name;
         TRY(ddl_choose_name(d, rel->schema, rel->name, column, "check", DDL_NAME_CONSTRAINT, &name));
     }
     CatConstraintNew k = {.name = name,
