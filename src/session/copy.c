@@ -323,10 +323,11 @@ static Status read_file(Copy *c, File *f, char *portion)
 /* Rows are gathered in the portion; one that is longer goes out by itself. */
 static Status write_file(Copy *c, File *f, char *portion)
 {
-    uint64_t at = 0;
+    uint64_t at = 0, size;
     size_t n = 0;
     Str row;
-    TRY(file_truncate(f, 0, &c->s->error));
+    TRY(file_size(f, &c->s->error, &size));
+    TRY(size > 0 ? file_truncate(f, 0, &c->s->error) : ST_OK); /* a device has no size, and cannot be cut */
     do {
         TRY(copy_read(c, &row));
         if (n > 0 && (row.len == 0 || n + row.len > FILE_PORTION_BYTES)) {
