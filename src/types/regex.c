@@ -133,10 +133,7 @@ static Status watch(FnCtx *fx, Regex *re)
 
 static uint32_t options_of(const RegexFlags *f)
 {
-    uint32_t options = PCRE2_UTF | PCRE2_NO_UTF_CHECK | (f->nocase ? PCRE2_CASELESS : 0);
-    if (f->literal) {
-        return options | PCRE2_LITERAL;
-    }
+    uint32_t options = PCRE2_UTF | PCRE2_NO_UTF_CHECK;
     options |= f->stops ? 0 : PCRE2_DOTALL;
     return options | (f->anchors ? PCRE2_MULTILINE | PCRE2_ALT_CIRCUMFLEX : PCRE2_DOLLAR_ENDONLY);
 }

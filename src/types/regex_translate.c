@@ -4,6 +4,8 @@
  * One walk over the pattern (lex() of regc_lex.c): everything that PCRE2 understands otherwise is written in other words, and what it would take
  * beyond PostgreSQL (possessive quantifiers, verbs, its other groups) is refused. On the way it finds out whether the expression prefers the longest
  * match or the shortest (manual, 9.7.3.5).
+ *
+ * In the locale C only the letters of ASCII have two cases. PCRE2 knows those of Unicode, so it is not asked to ignore case: letters are written in both.
  */
 #include <ctype.h>
 
@@ -19,6 +21,14 @@ typedef struct Level {
     uint8_t greed;
 } Level;
 
+/* The bracket expression that is being read. */
+typedef struct Bracket {
+    bool open;
+    bool in_range;    /* `last` and a hyphen came before */
+    int64_t last;     /* the character before, if a range may begin with it; else -1 */
+    uint32_t letters; /* a bit for each that it has in either case */
+} Bracket;
+
 typedef struct Translator {
     const char *p;
     const char *end;
@@ -28,7 +38,8 @@ typedef struct Translator {
     bool atom;       /* something that a quantifier may follow has just ended */
     uint8_t greed;   /* of it */
     bool only_lists; /* a BRE's ^ and * are special by where they stand: nothing but a ( or ^ came before */
-    int error;       /* PCRE2_ERROR_*, or 0 */
+    Bracket bracket;
+    int error; /* PCRE2_ERROR_*, or 0 */
 } Translator;
 
 static int peek(const Translator *t, size_t ahead)
@@ -64,10 +75,55 @@ static void begin_atom(Translator *t)
     t->only_lists = false;
 }
 
+/* ---- characters ---- */
+
+enum { LETTERS = 26 };
+
+/* A bit for each letter of which one case lies between the two codes. */
+static uint32_t letters_in(int64_t from, int64_t to)
+{
+    uint32_t bits = 0;
+    for (int i = 0; i < LETTERS; i++) {
+        bits |= (uint32_t)((from <= 'a' + i && 'a' + i <= to) || (from <= 'A' + i && 'A' + i <= to)) << i;
+    }
+    return bits;
+}
+
+static void put_both_cases(Translator *t, uint32_t letters)
+{
+    for (int i = 0; i < LETTERS; i++) {
+        if (letters >> i & 1) {
+            strbuf_printf(t->out, "%c%c", 'a' + i, 'A' + i);
+        }
+    }
+}
+
+/* Takes note of a character that means itself. True: it has been written, too. */
+static bool fold_case(Translator *t, uint32_t code)
+{
+    Bracket *b = &t->bracket;
+    if (!t->flags->nocase) {
+        return false;
+    }
+    const uint32_t letters = letters_in(b->in_range ? b->last : code, code);
+    if (b->open) {
+        *b = (Bracket){.open = true, .last = b->in_range ? -1 : (int64_t)code, .letters = b->letters | letters};
+        return false;
+    }
+    if (letters != 0) {
+        strbuf_putc(t->out, '[');
+        put_both_cases(t, letters);
+        strbuf_putc(t->out, ']');
+    }
+    return letters != 0;
+}
+
 /* A character that means itself. */
 static void put_plain(Translator *t, uint32_t code)
 {
-    strbuf_printf(t->out, "\\x{%x}", code);
+    if (!fold_case(t, code)) {
+        strbuf_printf(t->out, "\\x{%x}", code);
+    }
 }
 
 static void put_char(Translator *t)
@@ -76,7 +132,9 @@ static void put_char(Translator *t)
     if (ispunct((uint8_t)*t->p)) {
         strbuf_putc(t->out, '\\');
     }
-    strbuf_append(t->out, t->p, n);
+    if (!fold_case(t, (uint8_t)*t->p)) { /* the first byte tells enough of a character beyond ASCII */
+        strbuf_append(t->out, t->p, n);
+    }
     t->p += n;
 }
 
@@ -132,6 +190,13 @@ static bool escaped_char(Translator *t)
     return true;
 }
 
+static void put_reference(Translator *t, const char *number, int len)
+{
+    begin_atom(t);
+    strbuf_puts(t->out, t->flags->nocase ? "(?i:" : "(?:");
+    strbuf_printf(t->out, len == 1 ? "\\g{%.*s})" : "\\%.*s)", len, number);
+}
+
 /* \1 is what the first group matched; \12 too if there are 12 groups, which PCRE2 judges likewise, and else an octal code. */
 static void back_reference(Translator *t)
 {
@@ -139,8 +204,7 @@ static void back_reference(Translator *t)
     while (t->p < t->end && isdigit((uint8_t)*t->p)) {
         t->p++;
     }
-    begin_atom(t);
-    strbuf_printf(t->out, t->p - from == 1 ? "\\g{%.*s}" : "(?:\\%.*s)", (int)(t->p - from), from);
+    put_reference(t, from, (int)(t->p - from));
 }
 
 static void escape(Translator *t)
@@ -189,6 +253,9 @@ static void named_item(Translator *t)
             fail(t, PCRE2_ERROR_UNKNOWN_POSIX_CLASS);
             return;
         }
+        const bool one_case = str_eq((Str){name, n}, STR_LIT("lower")) || str_eq((Str){name, n}, STR_LIT("upper"));
+        t->bracket.letters |= one_case && t->flags->nocase ? letters_in('a', 'z') : 0;
+        t->bracket.last = -1;
         strbuf_append(t->out, t->p, n + 4);
         t->p = end + 2;
     } else if (n > 0 && utf8_length(name, n) == 1) {
@@ -198,6 +265,22 @@ static void named_item(Translator *t)
     } else {
         fail(t, REGEX_BAD_COLLATION);
     }
+}
+
+/* Of a range, or by itself: PCRE2 tells them apart as PostgreSQL does. */
+static void hyphen(Translator *t, bool at_edge)
+{
+    Bracket *b = &t->bracket;
+    if (at_edge) {
+        put_char(t);
+        return;
+    }
+    if (b->in_range || b->last < 0) {
+        (void)fold_case(t, '-');
+    } else {
+        b->in_range = true;
+    }
+    strbuf_putc(t->out, *t->p++);
 }
 
 static void bracket(Translator *t)
@@ -211,6 +294,7 @@ static void bracket(Translator *t)
         return;
     }
     strbuf_putc(t->out, '[');
+    t->bracket = (Bracket){.open = true, .last = -1};
     if (peek(t, 0) == '^') {
         strbuf_puts(t->out, t->flags->stops ? "^\\n" : "^");
         t->p++;
@@ -231,14 +315,15 @@ static void bracket(Translator *t)
             if (!escaped_char(t)) {
                 fail(t, PCRE2_ERROR_UNKNOWN_ESCAPE);
             }
-        } else if (c == '-') { /* of a range, or by itself: PCRE2 tells them apart as PostgreSQL does */
-            strbuf_puts(t->out, first || next == ']' ? "\\-" : "-");
-            t->p++;
+        } else if (c == '-') {
+            hyphen(t, first || next == ']');
         } else {
             put_char(t);
         }
     }
     t->p++;
+    put_both_cases(t, t->bracket.letters);
+    t->bracket = (Bracket){0};
     strbuf_putc(t->out, ']');
 }
 
@@ -436,8 +521,7 @@ static void basic_step(Translator *t)
             t->p++;
         }
     } else if (c == '\\' && next >= '1' && next <= '9') {
-        begin_atom(t);
-        strbuf_printf(t->out, "\\g{%c}", next);
+        put_reference(t, t->p + 1, 1);
         t->p += 2;
     } else if (c == '\\') {
         escape(t);
@@ -531,11 +615,16 @@ int regex_translate(Str pattern, RegexFlags *io_flags, StrBuf *out, bool *out_sh
     const Level whole = {0};
     int error = io_flags->literal ? 0 : directors(&pattern, io_flags);
     *out_shortest = false;
-    if (error != 0 || io_flags->literal) {
-        strbuf_append(out, pattern.p, pattern.len);
+    if (error != 0) {
         return error;
     }
     Translator t = {.p = pattern.p, .end = pattern.p + pattern.len, .flags = io_flags, .out = out, .only_lists = true};
+    if (io_flags->literal) {
+        while (t.p < t.end) {
+            put_char(&t);
+        }
+        return 0;
+    }
     strbuf_init(&t.levels, out->budget);
     strbuf_append(&t.levels, &whole, sizeof whole);
     while (t.p < t.end && !t.levels.failed) {
