@@ -444,6 +444,11 @@ Status exec_next(Exec *e, Chunk **out_chunk, ExecAnswer *out_answer)
     return finishes ? exec_ctes_finish(e) : st;
 }
 
+void exec_follow_settings(Exec *e, uint64_t serial)
+{
+    e->expr.settings_serial = serial;
+}
+
 void exec_feed(Exec *e, const Chunk *rows)
 {
     ASSERT(e->fed == NULL && !e->fed_all);

@@ -73,6 +73,8 @@ typedef struct Exec Exec;
 STATUS exec_start(const ExecEnv *env, PhysicalPlan *plan, Exec **out_exec); /* holds the plan */
 /* How many rows will be taken for now, of this and the next chunks together: no more are locked by FOR UPDATE. UINT32_MAX = all. */
 void exec_want(Exec *e, uint32_t rows);
+/* Before exec_next, if the session may have changed its settings since the last: `serial` differs when it has. */
+void exec_follow_settings(Exec *e, uint64_t serial);
 /* The next chunk of output rows (valid until the next call; its first plan->output.n columns are the client's), or none. */
 STATUS exec_next(Exec *e, Chunk **out_chunk, ExecAnswer *out_answer);
 /* After EXEC_BLOCKED: rows for PHYSICAL_INPUT, valid until the next EXEC_BLOCKED; NULL = that was all. */

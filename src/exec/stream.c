@@ -21,8 +21,8 @@ static Status input_open(Op *op, Input *p)
     return p->rest != NULL ? ST_OK : ctx_nomem(op->exec->cx, op->capacity * sizeof *p->rest);
 }
 
-/* How many rows to evaluate next, and which. With volatile functions none more than are wanted: they may take locks or numbers. */
-static uint32_t input_next(Op *op, Input *p, const Chunk *in, bool is_volatile, uint16_t **out_sel)
+/* How many rows to evaluate next, and which. `paced`: none more than are wanted, as with volatile functions, which may take locks or numbers. */
+static uint32_t input_next(Op *op, Input *p, const Chunk *in, bool paced, uint16_t **out_sel)
 {
     op->child[0]->wanted = op->wanted;
     if (in != NULL) {
@@ -42,7 +42,7 @@ static uint32_t input_next(Op *op, Input *p, const Chunk *in, bool is_volatile, 
         }
         *out_sel = p->rest;
     }
-    return is_volatile && op->wanted < n ? op->wanted : n;
+    return paced && op->wanted < n ? op->wanted : n;
 }
 
 /* ---- filter ---- */
@@ -165,14 +165,26 @@ const OpClass op_filter = {
 
 typedef struct ProjectState {
     OpExprs values;
+    bool reads_setting; /* which may have another value at the next FETCH */
     Input input;
 } ProjectState;
+
+static ExprVisit find_setting(void *found, const Expr *e)
+{
+    const FnRow *fn = e->kind == EXPR_CALL ? e->u.call->call.fn : NULL;
+    *(bool *)found |= fn != NULL && strcmp(fn->name, "current_setting") == 0;
+    return e->facts & EXPR_HAS_STABLE ? EXPR_DESCEND : EXPR_SKIP;
+}
 
 static Status project_open(Op *op)
 {
     ProjectState *s = op->state;
     const Physical *p = op->node;
     Status st = input_open(op, &s->input);
+    for (uint32_t i = 0; st == ST_OK && i < p->u.project.n; i++) {
+        const Expr *e = p->u.project.exprs[i];
+        st = e->facts & EXPR_HAS_STABLE ? expr_walk(e, find_setting, &s->reads_setting, op->exec->cx->err) : ST_OK;
+    }
     st = st == ST_OK ? op_new_view(op, p->types, p->n_columns, &op->out) : st;
     return st == ST_OK ? op_exprs_open(op, &p->u.project, op->capacity, &s->values) : st;
 }
@@ -181,7 +193,7 @@ static Status project_step(Op *op, const Chunk *in, ExecAnswer *out_answer)
 {
     ProjectState *s = op->state;
     uint16_t *sel;
-    uint32_t n = input_next(op, &s->input, in, s->values.is_volatile, &sel);
+    uint32_t n = input_next(op, &s->input, in, s->values.is_volatile || s->reads_setting, &sel);
     if (n == 0) {
         *out_answer = op->ended[0] ? EXEC_DONE : EXEC_INPUT;
         return ST_OK;

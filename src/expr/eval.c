@@ -396,6 +396,10 @@ static Status begin(ExprState *s, const Chunk *chunk, const uint16_t *sel, uint3
     ASSERT(sel_bound(sel, n) <= s->capacity);
     ASSERT(chunk == NULL ? s->program->ncolumns == 0 : chunk->ncolumns >= s->program->ncolumns);
     Status st = ctx_poll(s->cx);
+    if (UNLIKELY(s->settings_serial != s->env->settings_serial)) {
+        s->settings_serial = s->env->settings_serial;
+        expr_params_changed(s);
+    }
     arena_reset(&s->scratch);
     s->chunk = chunk;
     s->batch++;

@@ -63,6 +63,7 @@ typedef struct ExprEnv {
     Status (*subplan)(void *arg, uint32_t number, const Vector *const *inputs, const uint16_t *sel, uint32_t n,
                       Vector *out, uint32_t *out_row);
     void *subplan_arg;
+    uint64_t settings_serial; /* when it changes between batches, what is the same for all rows is computed again */
 } ExprEnv;
 
 /*

@@ -106,7 +106,8 @@ struct ExprState {
     uint64_t serial;
     uint64_t batch;
     uint64_t env_serial;
-    uint16_t **sels; /* selection buffers, stack-like; made when first needed */
+    uint64_t settings_serial; /* of `env`, at the last batch */
+    uint16_t **sels;          /* selection buffers, stack-like; made when first needed */
     uint32_t nsels;
     uint32_t sels_max;
     uint64_t *hashes;

@@ -332,6 +332,7 @@ static Status keep_rest(Portal *p, const Chunk *c, uint32_t skip)
 static Status advance(Portal *p, Chunk **out_chunk, ExecAnswer *out_answer)
 {
     Txn *txn = p->session->txn;
+    exec_follow_settings(p->exec, settings_serial(p->session->settings));
     if (!p->aside) {
         return exec_next(p->exec, out_chunk, out_answer);
     }
