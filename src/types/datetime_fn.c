@@ -638,11 +638,32 @@ typedef struct Period {
     const void *end;   /* NULL = unknown */
 } Period;
 
-static Period period_of(const ValueType *t, const Vector *a, const Vector *b, uint32_t row)
+/* The end that lies a span behind the start, which is a time or a timestamp. */
+static Status end_after(FnCtx *fx, Oid type, int64_t start, const Interval *span, int64_t *out)
 {
+    if (type != OID_TIME) {
+        return timestamp_add(fx, type == OID_TIMESTAMPTZ, start, span, out);
+    }
+    *out = time_of_day(start + span->time_us % US_PER_DAY);
+    return ST_OK;
+}
+
+/* Of the arguments `first` and the next, which is the other end or a span; `room` takes the end in that case. */
+static Status period_of(FnCtx *fx, const Vector *const *args, unsigned first, uint32_t row, int64_t *room, Period *out)
+{
+    const ValueType *t = fn_arg_type(fx->call, first);
+    const Vector *a = args[first], *b = args[first + 1];
     const void *x = vec_is_null(a, row) ? NULL : vec_at(a, row), *y = vec_is_null(b, row) ? NULL : vec_at(b, row);
+    if (y != NULL && fn_arg_type(fx->call, first + 1)->oid == OID_INTERVAL) {
+        Status st = x != NULL ? end_after(fx, t->oid, *(const int64_t *)x, y, room) : ST_OK;
+        if (st != ST_OK) {
+            return st;
+        }
+        y = x != NULL ? room : NULL;
+    }
     bool swap = x == NULL || (y != NULL && type_cmp(t, x, y) > 0);
-    return swap ? (Period){y, x} : (Period){x, y};
+    *out = swap ? (Period){y, x} : (Period){x, y};
+    return ST_OK;
 }
 
 /* 1, 0, or -1: unknown. Of the two periods that which starts first must reach into the other. */
@@ -667,7 +688,11 @@ KERNEL_FN(k_overlaps)
     const ValueType *t = fn_arg_type(fx->call, 0);
     for (uint32_t i = 0; i < n; i++) {
         uint32_t row = sel_row(sel, i);
-        int r = overlap(t, period_of(t, args[0], args[1], row), period_of(t, args[2], args[3], row));
+        int64_t ends[2];
+        Period a, b;
+        FAIL_IF(period_of(fx, args, 0, row, &ends[0], &a));
+        FAIL_IF(period_of(fx, args, 2, row, &ends[1], &b));
+        int r = overlap(t, a, b);
         if (r < 0) {
             vec_set_null(out, row);
         }
@@ -677,8 +702,15 @@ KERNEL_FN(k_overlaps)
 }
 
 /* clang-format off */
+/* PostgreSQL writes these in SQL. Their bodies name a start twice, so they cannot stand for a call with a volatile one. */
+#define OVERLAPS_DEFS(t) \
+    K("overlaps(" t ", interval, " t ", interval)", k_overlaps), \
+    K("overlaps(" t ", " t ", " t ", interval)", k_overlaps), \
+    K("overlaps(" t ", interval, " t ", " t ")", k_overlaps)
+
 KERNEL_LIST(datetime_kernel_list, K("overlaps_timestamp", k_overlaps), K("overlaps_time", k_overlaps),
-            K("overlaps_timetz", k_overlaps),
+    K("overlaps_timetz", k_overlaps), OVERLAPS_DEFS("time without time zone"),
+    OVERLAPS_DEFS("timestamp without time zone"), OVERLAPS_DEFS("timestamp with time zone"),
     K("timestamp_pl_interval", k_timestamp_pl), K("timestamp_mi_interval", k_timestamp_mi),
     K("timestamptz_pl_interval", k_timestamptz_pl), K("timestamptz_mi_interval", k_timestamptz_mi),
     K("interval_pl_timestamp(interval, timestamp without time zone)", k_timestamp_lp),
