@@ -1,9 +1,11 @@
 /*
  * cli/layout.c: results whose rows are written as they come: unaligned, CSV, JSON, Markdown. A million rows need no memory.
  */
+#include <ctype.h>
 #include <string.h>
 
 #include "cli/shell.h"
+#include "types/registry.h"
 
 typedef struct Style {
     void (*head)(const Table *t, const Format *f, FILE *out);
@@ -109,37 +111,94 @@ static void csv_row(const Table *t, const Format *f, FILE *out, const Str *value
 
 /* ---- JSON: an array of objects, or with \t an object a line ---- */
 
+static void json_char(FILE *out, char c)
+{
+    if (c == '"' || c == '\\') {
+        fprintf(out, "\\%c", c);
+    } else if (c == '\n' || c == '\t' || c == '\r') {
+        fputs(c == '\n' ? "\\n" : c == '\t' ? "\\t" : "\\r", out);
+    } else if ((unsigned char)c < 0x20) {
+        fprintf(out, "\\u%04x", (unsigned)c);
+    } else {
+        putc(c, out);
+    }
+}
+
 static void json_string(FILE *out, Str s)
 {
     putc('"', out);
     for (size_t i = 0; i < s.len; i++) {
-        char c = s.p[i];
-        if (c == '"' || c == '\\') {
-            fprintf(out, "\\%c", c);
-        } else if (c == '\n' || c == '\t' || c == '\r') {
-            fputs(c == '\n' ? "\\n" : c == '\t' ? "\\t" : "\\r", out);
-        } else if ((unsigned char)c < 0x20) {
-            fprintf(out, "\\u%04x", (unsigned)c);
-        } else {
-            putc(c, out);
-        }
+        json_char(out, s.p[i]);
     }
     putc('"', out);
 }
 
-static void json_value(FILE *out, Oid type, Str s)
+static bool is_json(Oid type)
+{
+    return type == OID_JSON || type == OID_JSONB;
+}
+
+static void json_scalar(FILE *out, Oid type, Str s)
 {
     if (s.p == NULL) {
         fputs("null", out);
     } else if (type == OID_BOOL) {
         fputs(str_eq(s, STR_LIT("t")) ? "true" : "false", out);
-    } else if (type == OID_JSON || type == OID_JSONB) {
+    } else if (is_json(type)) {
         put(out, s);
     } else if (column_is_number(type) && type != OID_MONEY && s.len > 0 &&
                (ascii_digit(s.p[0]) || (s.p[0] == '-' && ascii_digit(s.p[s.len > 1])))) { /* not NaN and Infinity */
         put(out, s);
     } else {
         json_string(out, s);
+    }
+}
+
+/* The element of an array whose opening quote is at `p`; answers what follows it. Numbers and booleans never have quotes. */
+static const char *json_quoted_element(FILE *out, Oid type, const char *p, const char *end)
+{
+    fputs(is_json(type) ? "" : "\"", out);
+    for (p++; p < end && *p != '"'; p++) {
+        p += *p == '\\' && p + 1 < end;
+        if (is_json(type)) {
+            putc(*p, out);
+        } else {
+            json_char(out, *p);
+        }
+    }
+    fputs(is_json(type) ? "" : "\"", out);
+    return p + (p < end);
+}
+
+/* From the first brace of an array's text on: JSON has no place for bounds. */
+static void json_array(FILE *out, const TypeRow *element, const char *p, const char *end)
+{
+    while (p < end) {
+        const char *from = p;
+        if (*p == '"') {
+            p = json_quoted_element(out, element->oid, p, end);
+        } else if (*p == '{' || *p == '}' || *p == element->delim) {
+            fputs(*p == '{' ? "[" : *p == '}' ? "]" : ", ", out);
+            p++;
+        } else {
+            while (p < end && *p != '}' && *p != element->delim) {
+                p++;
+            }
+            const Str word = {from, (size_t)(p - from)};
+            json_scalar(out, element->oid, str_eq(word, STR_LIT("NULL")) ? (Str){0} : word);
+        }
+    }
+}
+
+/* The shell does not ask the catalog, so arrays of domains are not known as arrays. */
+static void json_value(FILE *out, Oid type, Str s)
+{
+    const Oid element = type_element(type);
+    const char *brace = element != 0 && s.p != NULL ? memchr(s.p, '{', s.len) : NULL;
+    if (brace != NULL) {
+        json_array(out, type_by_oid(element), brace, s.p + s.len);
+    } else {
+        json_scalar(out, type, s);
     }
 }
 
@@ -169,13 +228,23 @@ static void json_foot(const Table *t, const Format *f, FILE *out)
 
 /* ---- Markdown ---- */
 
+/* Would it be taken for markup? An underscore within a word is not (CommonMark, 6.2). */
+static bool is_markup(Str s, size_t at)
+{
+    if (s.p[at] == '_') {
+        return at == 0 || at + 1 == s.len || !isalnum((unsigned char)s.p[at - 1]) ||
+               !isalnum((unsigned char)s.p[at + 1]);
+    }
+    return s.p[at] != '\0' && strchr("\\|*`~<[&", s.p[at]) != NULL;
+}
+
 static void markdown_cell(FILE *out, Str s)
 {
     for (size_t i = 0; i < s.len; i++) {
         if (s.p[i] == '\n') {
             fputs("<br>", out);
         } else {
-            fputs(s.p[i] == '|' || s.p[i] == '\\' ? "\\" : "", out);
+            fputs(is_markup(s, i) ? "\\" : "", out);
             putc(s.p[i], out);
         }
     }
@@ -184,7 +253,9 @@ static void markdown_cell(FILE *out, Str s)
 static void markdown_head(const Table *t, const Format *f, FILE *out)
 {
     if (t->title.len > 0 && !f->tuples_only) {
-        fprintf(out, "**%.*s**\n\n", (int)t->title.len, t->title.p);
+        fputs("**", out);
+        markdown_cell(out, (Str){t->title.p, t->title.len});
+        fputs("**\n\n", out);
     }
     for (uint32_t i = 0; i < t->n_columns; i++) {
         fputs("| ", out);

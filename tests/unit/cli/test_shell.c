@@ -11,6 +11,7 @@
 #include <cmocka.h>
 
 #include "cli/shell.h"
+#include "types/registry.h"
 
 /* Statements and commands, each with "|" behind it. */
 static void split(const char *text, size_t portion, char *out)
@@ -150,6 +151,45 @@ static void print_so(void *arg)
     table_print(p->t, &p->f, stdout);
 }
 
+static void value_is_printed(Layout layout, Oid type, const char *value, const char *wanted)
+{
+    Budget budget;
+    Table t;
+    char out[1000];
+    const Str row = str_from(value);
+    budget_init(&budget, "test", NULL, 0, 0);
+    table_init(&t, &budget);
+    Print print = {&t, format_default};
+    print.f.layout = layout;
+    table_begin(&t, &(ShellColumn){STR_LIT("v"), type}, 1);
+    table_row(&t, &row);
+    captured(print_so, &print, out, sizeof out);
+    if (strstr(out, wanted) == NULL) {
+        fail_msg("%s is not in %s", wanted, out);
+    }
+    table_done(&t);
+    budget_done(&budget);
+}
+
+static void json_has_arrays(void **state)
+{
+    (void)state;
+    value_is_printed(LAYOUT_JSON, type_array(OID_INT4), "[0:1][1:2]={{1,-2},{NULL,4}}", ": [[1, -2], [null, 4]]}");
+    value_is_printed(LAYOUT_JSON, type_array(OID_BOOL), "{t,f}", ": [true, false]}");
+    value_is_printed(LAYOUT_JSON, type_array(OID_FLOAT8), "{}", ": []}");
+    value_is_printed(LAYOUT_JSON, type_array(OID_TEXT), "{1,\"NULL\",\"\",\"},\\\"\n\"}",
+                     ": [\"1\", \"NULL\", \"\", \"},\\\"\\n\"]}");
+    value_is_printed(LAYOUT_JSON, type_array(OID_JSON), "{1,\"{\\\"a\\\": 2}\"}", ": [1, {\"a\": 2}]}");
+    value_is_printed(LAYOUT_JSON, OID_TEXT, "{1}", ": \"{1}\"}");
+}
+
+static void markdown_has_no_markup_of_values(void **state)
+{
+    (void)state;
+    value_is_printed(LAYOUT_MARKDOWN, OID_TEXT, "*a* <b> _c_d_ `e` &amp;",
+                     "| \\*a\\* \\<b> \\_c_d\\_ \\`e\\` \\&amp; |");
+}
+
 /* Layouts that psql does not have; the others are compared with it by test_psql.py. */
 static void json_and_markdown(void **state)
 {
@@ -157,7 +197,7 @@ static void json_and_markdown(void **state)
         [LAYOUT_JSON] = "[\n{\"n\": -1.5, \"b\": true, \"j\": {\"a\": [1]}, \"t|\": \"a\\\"\\\\\\n\\u0001\"},\n"
                         "{\"n\": \"NaN\", \"b\": null, \"j\": null, \"t|\": \"\"}\n]\n",
         [LAYOUT_MARKDOWN] =
-            "| n | b | j | t\\| |\n| ---: | --- | --- | --- |\n| -1.5 | t | {\"a\": [1]} | a\"\\\\<br>\x01 |\n"
+            "| n | b | j | t\\| |\n| ---: | --- | --- | --- |\n| -1.5 | t | {\"a\": \\[1]} | a\"\\\\<br>\x01 |\n"
             "| NaN |  |  |  |\n\n",
     };
     const ShellColumn columns[] = {
@@ -266,6 +306,8 @@ int main(void)
         cmocka_unit_test(statements_are_taken_where_they_stand),
         cmocka_unit_test(tables_look_like_psql),
         cmocka_unit_test(json_and_markdown),
+        cmocka_unit_test(json_has_arrays),
+        cmocka_unit_test(markdown_has_no_markup_of_values),
         cmocka_unit_test(variables_are_replaced),
         cmocka_unit_test(connection_strings_are_taken_apart),
     };
