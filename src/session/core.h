@@ -323,6 +323,9 @@ STATUS portal_open(Session *s, const char *name, Statement *st, const SessionVal
 STATUS portal_plan(Session *s, Portal *p, Statement *st, const SessionValue *values, uint32_t n);
 /* For a command: a plan of its query, or of what it has made of that, and p->params for it. `over` as for plan_new_over. */
 STATUS portal_plan_query(Session *s, Portal *p, AstNode *query, const GivenRelations *over);
+/* The same for a query with the text and the parameters of another statement, `of`. */
+STATUS portal_plan_query_of(Session *s, Portal *p, const Statement *of, const SessionValue *values, AstNode *query,
+                            const GivenRelations *over);
 void portal_close(Session *s, Portal *p);
 /* Takes its snapshot now rather than when the first row is asked for. */
 STATUS portal_start(Session *s, Portal *p);

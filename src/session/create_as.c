@@ -12,6 +12,8 @@ typedef struct CreateAs {
     Str text;
     const AstIntoClause *into;
     AstNode *query;
+    const Statement *of; /* whose text and parameters the query has: the portal's, or the one that EXECUTE names */
+    const SessionValue *values;
     bool if_not_exists;
     CatRelation *shadowed; /* what the table's bare name meant before there was the table; NULL = nothing */
 } CreateAs;
@@ -73,7 +75,7 @@ static Status column_defs(const CreateAs *c, AstList *out)
 {
     Session *s = c->s;
     Plan *p;
-    TRY(plan_new(s, c->query, c->text, c->portal->statement->params, c->portal->statement->n_params, &p));
+    TRY(plan_new(s, c->query, c->of->source->text, c->of->params, c->of->n_params, &p));
     const LogicalColumns *columns = &p->physical->output;
     AstNode **defs = ARENA_ARRAY(s->cx.arena, AstNode *, columns->n);
     Status st = defs == NULL ? ctx_nomem(&s->cx, columns->n * sizeof *defs) : ST_OK;
@@ -167,15 +169,30 @@ static Status fill(const CreateAs *c, uint64_t *out_rows)
     TRY(full_target(c, &target));
     insert->relation = target;
     insert->source = c->query;
-    TRY(portal_plan_query(s, p, &insert->node, &given));
+    TRY(portal_plan_query_of(s, p, c->of, c->values, &insert->node, &given));
     Status st = plan_run(s, p->plan, TXN_NEWER_HIDDEN, p->params, p->n_params, NULL, NULL, out_rows);
     plan_drop(s, p->plan);
     p->plan = NULL;
     return st == ST_OK ? references_settle(s) : st;
 }
 
-static Status take_apart(Session *s, AstNode *tree, CreateAs *out)
+static Status take_prepared(CreateAs *c, const AstExecuteStmt *call)
 {
+    Statement *prepared;
+    SessionValue *values;
+    TRY(execute_args(c->s, call, c->text, &c->portal->arena, &prepared, &values));
+    if (!tree_is_planned(prepared->tree) || prepared->tree->tag != AST_SELECT_STMT) {
+        return err_set(&c->s->error, ST_WRONG_OBJECT_TYPE, "prepared statement is not a SELECT");
+    }
+    c->query = prepared->tree;
+    c->of = prepared;
+    c->values = values;
+    return ST_OK;
+}
+
+static Status take_apart(Session *s, Portal *p, AstNode *tree, CreateAs *out)
+{
+    *out = (CreateAs){.s = s, .portal = p, .text = p->statement->source->text, .of = p->statement, .values = p->values};
     if (tree->tag == AST_SELECT_STMT) { /* SELECT ... INTO */
         AstSelectStmt *query = arena_copy(s->cx.arena, tree, sizeof *query);
         if (query == NULL) {
@@ -190,6 +207,9 @@ static Status take_apart(Session *s, AstNode *tree, CreateAs *out)
     out->into = stmt->into;
     out->query = stmt->query;
     out->if_not_exists = stmt->if_not_exists;
+    if (stmt->query->tag == AST_EXECUTE_STMT) {
+        return take_prepared(out, AST_CAST(stmt->query, ExecuteStmt, EXECUTE_STMT));
+    }
     return tree_is_planned(stmt->query) ? ST_OK
                                         : err_set(&s->error, ST_FEATURE_NOT_SUPPORTED,
                                                   "CREATE TABLE AS %s is not supported", tree_command(stmt->query));
@@ -219,13 +239,13 @@ static Status make_and_fill(CreateAs *c, bool skips, char tag[TAG_BYTES])
 Status create_as_run(Session *s, Portal *p)
 {
     AstNode *tree = p->statement->tree;
-    CreateAs c = {.s = s, .portal = p, .text = p->statement->source->text};
+    CreateAs c;
     bool skips = false;
     if (tree->tag == AST_CREATE_TABLE_AS_STMT &&
         ((const AstCreateTableAsStmt *)tree)->object_kind == AST_OBJECT_MATVIEW) {
-        return ddl_run(s, tree, c.text, p->tag); /* which keeps the query */
+        return ddl_run(s, tree, p->statement->source->text, p->tag); /* which keeps the query */
     }
-    TRY(take_apart(s, tree, &c));
+    TRY(take_apart(s, p, tree, &c));
     if (c.if_not_exists) {
         TRY(exists(&c, &skips));
     }

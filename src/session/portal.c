@@ -176,13 +176,18 @@ static Status keep_values(Session *s, Portal *p, const SessionValue *values, uin
     return ST_OK;
 }
 
+Status portal_plan_query_of(Session *s, Portal *p, const Statement *of, const SessionValue *values, AstNode *query,
+                            const GivenRelations *over)
+{
+    ASSERT(p->plan == NULL);
+    TRY(plan_new_over(s, query, of->source->text, of->params, of->n_params, over, &p->plan));
+    TRY(plan_may_run(s, p->plan));
+    return of->n_params > 0 ? read_params(s, p, values, of->n_params) : ST_OK;
+}
+
 Status portal_plan_query(Session *s, Portal *p, AstNode *query, const GivenRelations *over)
 {
-    const Statement *st = p->statement;
-    ASSERT(p->plan == NULL);
-    TRY(plan_new_over(s, query, st->source->text, st->params, st->n_params, over, &p->plan));
-    TRY(plan_may_run(s, p->plan));
-    return st->n_params > 0 ? read_params(s, p, p->values, st->n_params) : ST_OK;
+    return portal_plan_query_of(s, p, p->statement, p->values, query, over);
 }
 
 /* ---- making ---- */
