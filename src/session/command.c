@@ -149,6 +149,13 @@ bool tree_is_planned(const AstNode *tree)
                             tree->tag == AST_DELETE_STMT || tree->tag == AST_MERGE_STMT);
 }
 
+bool tree_creates_table_as(const AstNode *tree)
+{
+    return tree->tag == AST_SELECT_STMT ? ((const AstSelectStmt *)tree)->into != NULL
+                                        : tree->tag == AST_CREATE_TABLE_AS_STMT &&
+                                              ((const AstCreateTableAsStmt *)tree)->object_kind != AST_OBJECT_MATVIEW;
+}
+
 AstNode *tree_query(const AstNode *tree)
 {
     const AstCreateTableAsStmt *create = (const AstCreateTableAsStmt *)tree;
@@ -159,7 +166,7 @@ AstNode *tree_query(const AstNode *tree)
     case AST_CREATE_TABLE_AS_STMT: query = create->object_kind != AST_OBJECT_MATVIEW ? create->query : NULL; break;
     default: break;
     }
-    return tree_is_planned(query) ? query : NULL;
+    return query == NULL || tree_is_planned(query) ? query : tree_query(query);
 }
 
 /* ---- columns ---- */
@@ -268,7 +275,7 @@ static Status may_define(Session *s, const AstNode *tree)
 }
 
 /* Whatever ran may have changed what names mean, for this session now, for others when it commits. */
-static Status define(Session *s, Portal *p, AstNode *tree)
+Status command_define(Session *s, Portal *p, AstNode *tree, const PlanShower *shower)
 {
     Block *b = &s->own->block;
     if (!tree_is_harmless(tree)) {
@@ -279,7 +286,7 @@ static Status define(Session *s, Portal *p, AstNode *tree)
     Str text = p->statement->source->text;
     bool creates_as = tree->tag == AST_CREATE_TABLE_AS_STMT || tree->tag == AST_SELECT_STMT;
     s->own->defining = !creates_as;
-    Status st = creates_as ? create_as_run(s, p) : ddl_run(s, tree, text, p->tag);
+    Status st = creates_as ? create_as_run(s, p, tree, shower) : ddl_run(s, tree, text, p->tag);
     s->own->defining = false;
     source_cache_clear(s);
     s->own->names_are_old = b->defined = true;
@@ -313,6 +320,6 @@ Status command_run(Session *s, Portal *p)
     case AST_CLOSE_PORTAL_STMT: return close_run(s, (const AstClosePortalStmt *)tree, p->tag);
     case AST_CALL_STMT:
     case AST_UNSUPPORTED: return not_supported(s, tree);
-    default: return define(s, p, tree);
+    default: return command_define(s, p, tree, NULL);
     }
 }

@@ -391,8 +391,18 @@ STATUS deallocate_run(Session *s, const AstDeallocateStmt *stmt, char tag[TAG_BY
 /* EXECUTE: the prepared statement and its arguments as texts, ready for portal_open. */
 STATUS execute_args(Session *s, const AstExecuteStmt *stmt, Str text, Arena *arena, Statement **out_statement,
                     SessionValue **out_values);
-/* CREATE TABLE AS, SELECT INTO. */
-STATUS create_as_run(Session *s, Portal *p);
+/* What EXPLAIN does with p->plan in place of running it. `fills`: it is the INSERT of the query, not the query itself. */
+typedef struct PlanShower {
+    Status (*show)(void *arg, Session *s, Portal *p, bool fills);
+    void *arg;
+} PlanShower;
+bool tree_creates_table_as(const AstNode *tree); /* CREATE TABLE AS or SELECT INTO */
+/* Runs such a statement. `shower` may be NULL. */
+STATUS create_as_run(Session *s, Portal *p, AstNode *tree, const PlanShower *shower);
+/* Only shows its query. */
+STATUS create_as_show(Session *s, Portal *p, AstNode *tree, const PlanShower *shower);
+/* Runs a definition; `shower` is for create_as_run. */
+STATUS command_define(Session *s, Portal *p, AstNode *tree, const PlanShower *shower);
 STATUS explain_columns(Session *s, const AstExplainStmt *stmt, Arena *arena, const LogicalColumns **out);
 STATUS explain_run(Session *s, const AstExplainStmt *stmt, Str text, Portal *p);
 

@@ -14,6 +14,7 @@ typedef struct CreateAs {
     AstNode *query;
     const Statement *of; /* whose text and parameters the query has: the portal's, or the one that EXECUTE names */
     const SessionValue *values;
+    const PlanShower *shower; /* NULL: not under EXPLAIN */
     bool if_not_exists;
     CatRelation *shadowed; /* what the table's bare name meant before there was the table; NULL = nothing */
 } CreateAs;
@@ -154,6 +155,20 @@ static Status full_target(const CreateAs *c, AstRangeVar **out)
     return st == ST_OK && name == NULL ? ctx_nomem(&s->cx, sizeof schema.name) : st;
 }
 
+static void drop_plan(const CreateAs *c)
+{
+    plan_drop(c->s, c->portal->plan);
+    c->portal->plan = NULL;
+}
+
+static Status show_query(const CreateAs *c)
+{
+    TRY(portal_plan_query_of(c->s, c->portal, c->of, c->values, c->query, NULL));
+    Status st = c->shower->show(c->shower->arg, c->s, c->portal, false);
+    drop_plan(c);
+    return st;
+}
+
 static Status fill(const CreateAs *c, uint64_t *out_rows)
 {
     Session *s = c->s;
@@ -170,9 +185,10 @@ static Status fill(const CreateAs *c, uint64_t *out_rows)
     insert->relation = target;
     insert->source = c->query;
     TRY(portal_plan_query_of(s, p, c->of, c->values, &insert->node, &given));
-    Status st = plan_run(s, p->plan, TXN_NEWER_HIDDEN, p->params, p->n_params, NULL, NULL, out_rows);
-    plan_drop(s, p->plan);
-    p->plan = NULL;
+    Status st = c->shower != NULL
+                    ? c->shower->show(c->shower->arg, s, p, true)
+                    : plan_run(s, p->plan, TXN_NEWER_HIDDEN, p->params, p->n_params, NULL, NULL, out_rows);
+    drop_plan(c);
     return st == ST_OK ? references_settle(s) : st;
 }
 
@@ -226,6 +242,9 @@ static Status find_shadowed(CreateAs *c)
 static Status make_and_fill(CreateAs *c, bool skips, char tag[TAG_BYTES])
 {
     uint64_t rows = 0;
+    if (c->shower != NULL && c->into->skip_data && !skips) {
+        TRY(show_query(c));
+    }
     TRY(create(c, tag)); /* says so when there is nothing to do */
     (void)snprintf(tag, TAG_BYTES, "CREATE TABLE AS");
     if (skips || c->into->skip_data) {
@@ -236,16 +255,33 @@ static Status make_and_fill(CreateAs *c, bool skips, char tag[TAG_BYTES])
     return ST_OK;
 }
 
-Status create_as_run(Session *s, Portal *p)
+Status create_as_show(Session *s, Portal *p, AstNode *tree, const PlanShower *shower)
 {
-    AstNode *tree = p->statement->tree;
+    CreateAs c;
+    bool is_there = false;
+    TRY(take_apart(s, p, tree, &c));
+    c.shower = shower;
+    TRY(exists(&c, &is_there));
+    if (!is_there) {
+        return show_query(&c);
+    }
+    const char *name = c.into->relation->name.p;
+    if (!c.if_not_exists) {
+        return err_set(&s->error, ST_DUPLICATE_TABLE, "relation \"%s\" already exists", name);
+    }
+    session_notice(s, "NOTICE", ST_DUPLICATE_TABLE, NULL, "relation \"%s\" already exists, skipping", name);
+    return ST_OK;
+}
+
+Status create_as_run(Session *s, Portal *p, AstNode *tree, const PlanShower *shower)
+{
     CreateAs c;
     bool skips = false;
-    if (tree->tag == AST_CREATE_TABLE_AS_STMT &&
-        ((const AstCreateTableAsStmt *)tree)->object_kind == AST_OBJECT_MATVIEW) {
+    if (!tree_creates_table_as(tree)) {                              /* a materialized view */
         return ddl_run(s, tree, p->statement->source->text, p->tag); /* which keeps the query */
     }
     TRY(take_apart(s, p, tree, &c));
+    c.shower = shower;
     if (c.if_not_exists) {
         TRY(exists(&c, &skips));
     }

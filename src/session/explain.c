@@ -12,6 +12,7 @@ typedef struct Options {
     bool analyze, verbose, costs, buffers, wal, settings, timing, summary;
     bool timing_set, summary_set;
     const char *command; /* what is explained */
+    bool fills;          /* the plan is the INSERT behind CREATE TABLE AS, of which only the query is shown */
     ExplainFormat format;
 } Options;
 
@@ -268,7 +269,10 @@ static Status show_plan(Session *s, Portal *p, const Options *o, double planning
     st = st == ST_OK && o->analyze ? analyse(s, p, o, &show, &exec) : st;
     strbuf_init(&sb, &s->budget);
     if (st == ST_OK) {
-        st = plan_explain(&s->cx, p->plan->physical, &show, &sb);
+        PhysicalPlan shown;
+        memcpy(&shown, p->plan->physical, sizeof shown);
+        shown.root = o->fills ? shown.root->left : shown.root;
+        st = plan_explain(&s->cx, &shown, &show, &sb);
     }
     if (st == ST_OK) {
         st = sb.failed ? ctx_nomem(&s->cx, sb.len) : give_lines(p, &sb, o->format != EXPLAIN_TEXT);
@@ -301,12 +305,44 @@ static Status find_plan(Session *s, AstNode *query, Str text, Portal *p, const c
     return portal_plan_query(s, p, query, NULL);
 }
 
+/* An EXPLAIN, from before its planning on. */
+typedef struct Explaining {
+    Options o;
+    int64_t begin_us;
+    ExecPages before;
+} Explaining;
+
+static Status show_planned(const Explaining *x, Session *s, Portal *p)
+{
+    return show_plan(s, p, &x->o, ms_since(x->begin_us), pages_between(x->before, exec_pages(&s->cx)));
+}
+
+/* WITH NO DATA runs nothing. */
+static Status show_create_as(void *arg, Session *s, Portal *p, bool fills)
+{
+    Explaining *x = arg;
+    x->o.fills = fills;
+    x->o.analyze &= fills;
+    return show_planned(x, s, p);
+}
+
+static Status explain_create_as(Explaining *x, Session *s, Portal *p, AstNode *tree)
+{
+    const PlanShower shower = {show_create_as, x};
+    x->o.command = tree_command(tree);
+    TRY(session_prepare(s));
+    TRY(x->o.analyze ? command_define(s, p, tree, &shower) : create_as_show(s, p, tree, &shower));
+    (void)snprintf(p->tag, sizeof p->tag, "EXPLAIN");
+    return ST_OK;
+}
+
 Status explain_run(Session *s, const AstExplainStmt *stmt, Str text, Portal *p)
 {
-    Options o;
-    int64_t begin_us = os_monotonic_us();
-    const ExecPages before = exec_pages(&s->cx);
-    TRY(read_options(s, stmt, &o));
-    TRY(find_plan(s, stmt->query, text, p, &o.command));
-    return show_plan(s, p, &o, ms_since(begin_us), pages_between(before, exec_pages(&s->cx)));
+    Explaining x = {.begin_us = os_monotonic_us(), .before = exec_pages(&s->cx)};
+    TRY(read_options(s, stmt, &x.o));
+    if (tree_creates_table_as(stmt->query)) {
+        return explain_create_as(&x, s, p, stmt->query);
+    }
+    TRY(find_plan(s, stmt->query, text, p, &x.o.command));
+    return show_planned(&x, s, p);
 }
