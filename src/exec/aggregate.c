@@ -263,8 +263,7 @@ static STATUS take_unseen(Op *op, CallState *c, const uint16_t *sel, uint32_t n,
     Groups *g = &c->seen;
     groups_limit(g, op->exec->env->work_mem_bytes);
     const Vector *const *keys = c->columns + s->plain;
-    hash_keys(&g->tuples, g->tuples.n_columns, keys, sel, n, s->hashes);
-    Status st = groups_find(g, keys, s->hashes, sel, n, s->numbers);
+    Status st = groups_find_keys(g, keys, sel, n, s->hashes, s->numbers);
     if (st != ST_OK) {
         return st;
     }
@@ -376,7 +375,7 @@ static STATUS update_calls(Op *op, const Vector *const *inputs, const uint32_t *
     return st;
 }
 
-/* Rows as they lie in `spread`, in s->row: to their groups, or to a file. */
+/* Rows as they lie in `spread`, in s->row: to their groups, or to a file. `hashes` NULL: they have none yet. */
 static STATUS collect(Op *op, const uint64_t *hashes, const uint16_t *sel, uint32_t n)
 {
     AggregateState *s = op->state;
@@ -386,7 +385,8 @@ static STATUS collect(Op *op, const uint64_t *hashes, const uint16_t *sel, uint3
     if (s->node->sorted && had >= (op->wanted < SORTED_GROUPS ? op->wanted : SORTED_GROUPS)) {
         g->max = had;
     }
-    Status st = groups_find(g, s->row + 1, hashes, sel, n, s->group);
+    Status st = hashes != NULL ? groups_find(g, s->row + 1, hashes, sel, n, s->group)
+                               : groups_find_keys(g, s->row + 1, sel, n, s->hashes, s->group);
     if (st != ST_OK) {
         return st;
     }
@@ -406,7 +406,7 @@ static STATUS collect(Op *op, const uint64_t *hashes, const uint16_t *sel, uint3
             memcpy(s->rest, s->filtered, others * sizeof *s->rest);
             s->n_rest = others;
         } else if (others > 0) {
-            st = spread_add(&s->spread, 0, s->row, hashes, s->filtered, others);
+            st = spread_add(&s->spread, 0, s->row, hashes != NULL ? hashes : s->hashes, s->filtered, others);
         }
         sel = s->sel;
         n = kept;
@@ -435,8 +435,7 @@ static STATUS collect_input(Op *op, const Vector *const *values, const uint16_t 
         Vector set = {.phys = P_I32, .kind = VEC_CONSTANT, .capacity = 1, .data = &i};
         choose_set(s, values, s->n_sets > 0 ? &set : NULL);
         s->row[0] = &hashes;
-        hash_keys(&s->groups.tuples, s->n_keys, s->row + 1, sel, n, s->hashes);
-        st = collect(op, s->hashes, sel, n);
+        st = collect(op, NULL, sel, n);
     }
     return st;
 }

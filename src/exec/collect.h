@@ -8,7 +8,7 @@
  *
  * and on these stand
  *
- *   Groups    groups.c   a hash table that numbers the different keys it meets
+ *   Groups    groups.c   a hash table that numbers the different keys it meets; group_cache.c is a short cut to it
  *   KeySet    key_set.c  different keys, however many: which of a batch are among them
  *   Spread    spread.c   rows that did not fit into memory, by hash, to be worked off part by part
  *   Sorter    sorter.c   rows in the order of their keys
@@ -166,6 +166,8 @@ STATUS changes_mark(KeyChanges *c, const Vector *const *keys, const uint16_t *se
 
 #define GROUP_NONE UINT32_MAX
 
+typedef struct GroupCache GroupCache;
+
 /*
  * A hash table of different keys, numbered in the order they came: tuples' rows, with room for the owner's states behind them.
  * Open addressing: a slot holds the upper half of the hash and number + 1; 0 = empty. Nothing is ever removed.
@@ -175,6 +177,10 @@ typedef struct Groups {
     uint32_t max; /* no more groups than this are made */
     uint64_t *slots;
     uint32_t n_slots; /* a power of two */
+    /* Of groups_find_keys: */
+    GroupCache *cache;  /* NULL until it is first used; on the execution's arena */
+    uint64_t n_rows;    /* looked up since there were no groups */
+    int64_t cache_gain; /* rows that the cache has found, less those that it has not */
     /* Of one call, as long as a vector: */
     uint16_t *todo, *found, *made;
     uint32_t *place;
@@ -193,6 +199,16 @@ STATUS groups_find(Groups *g, const Vector *const *keys, const uint64_t *hashes,
 uint32_t groups_fresh(const Groups *g, const uint16_t *sel, uint32_t n, uint16_t *out_sel);
 /* To be called before rows are added: past `memory_bytes` (or soon, when everything is to spill) no more groups are made. */
 void groups_limit(Groups *g, size_t memory_bytes);
+
+/* ---- group_cache.c ---- */
+
+/*
+ * hash_keys and groups_find in one, and faster where keys are few and short. Not every row is hashed: out_hashes[row] is valid for
+ * those that get GROUP_NONE.
+ */
+STATUS groups_find_keys(Groups *g, const Vector *const *keys, const uint16_t *sel, uint32_t n, uint64_t *out_hashes,
+                        uint32_t *out_groups);
+void group_cache_clear(Groups *g); /* for groups_clear */
 
 /* ---- key_set.c ---- */
 

@@ -63,14 +63,15 @@ static Status distinct_open(Op *op)
 
 /*
  * Looks up the rows in s->row. Those with new keys are in s->sel then, *out_n many; what the groups have no room for has been put
- * aside.
+ * aside. `hashes` NULL: the rows have none yet.
  */
 static STATUS find_new(Op *op, const uint64_t *hashes, const uint16_t *sel, uint32_t n, uint32_t *out_n)
 {
     DistinctState *s = op->state;
     const Vector *const *keys = s->row + ASIDE_COLUMNS + op->node->n_columns;
     groups_limit(&s->groups, op->exec->env->work_mem_bytes);
-    Status st = groups_find(&s->groups, keys, hashes, sel, n, s->group);
+    Status st = hashes != NULL ? groups_find(&s->groups, keys, hashes, sel, n, s->group)
+                               : groups_find_keys(&s->groups, keys, sel, n, s->hashes, s->group);
     if (st == ST_OK && s->groups.tuples.count == s->groups.max) {
         uint32_t others = 0;
         for (uint32_t i = 0; i < n; i++) {
@@ -79,7 +80,8 @@ static STATUS find_new(Op *op, const uint64_t *hashes, const uint16_t *sel, uint
             others += s->group[row] == GROUP_NONE;
         }
         s->aside |= others > 0;
-        st = others > 0 ? spread_add(&s->spread, 0, s->row, hashes, s->sel, others) : ST_OK;
+        st =
+            others > 0 ? spread_add(&s->spread, 0, s->row, hashes != NULL ? hashes : s->hashes, s->sel, others) : ST_OK;
     }
     *out_n = st == ST_OK ? groups_fresh(&s->groups, sel, n, s->sel) : 0;
     return st;
@@ -107,10 +109,9 @@ static STATUS add_input(Op *op, const Chunk *in, ExecAnswer *out_answer)
     for (uint32_t i = 0; i < n; i++) {
         s->numbers[sel_row(in->sel, i)] = s->n_rows++;
     }
-    hash_keys(&s->groups.tuples, s->keys.exprs->n, s->keys.values, in->sel, n, s->hashes);
     s->out = *in;
     s->out.sel = s->sel;
-    st = find_new(op, s->hashes, in->sel, n, &s->out.sel_count);
+    st = find_new(op, NULL, in->sel, n, &s->out.sel_count);
     op->out = &s->out;
     *out_answer = s->out.sel_count > 0 ? EXEC_OUTPUT : EXEC_INPUT;
     return st;

@@ -47,6 +47,7 @@ void groups_clear(Groups *g)
         g->n_slots = 0;
         g->max = GROUP_NONE - 1;
         tuples_clear(&g->tuples);
+        group_cache_clear(g);
     }
 }
 

@@ -10,6 +10,7 @@ exec_sources = files(
   'cte.c',
   'exec.c',
   'functions.c',
+  'group_cache.c',
   'groups.c',
   'hash_join.c',
   'index_range.c',

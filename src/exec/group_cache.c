@@ -1,0 +1,296 @@
+/*
+ * exec/group_cache.c: groups of short keys, found without hashing or comparing values (see collect.h).
+ *
+ * Key idea: all keys of a row are packed into one word, column by column, each in as many bits as its values have needed so far. A small
+ * table leads from words to numbers of groups. Only rows whose word is not there are hashed and looked up by groups_find, and their
+ * words are noted then.
+ *
+ * The cache knows nothing of types. Values that are equal in other bits (0 and -0, 'a' and 'a ' as char, 1.0 and 1.00) are several words,
+ * and groups_find has given each of them the same group.
+ *
+ * It is used while groups are few, and given up for the rest of the execution when it has missed more rows than it has found: keys that
+ * are too long, or that do not come again.
+ *
+ * Invariants
+ *  G2  Rows with the same word have the same bits, or NULL, in each key. So a word counts only if every value fitted its field, and the
+ *      table is emptied when a field is widened.
+ *  G3  What the table has are groups that exist: it is emptied with them, and GROUP_NONE is never noted.
+ */
+#include "exec/collect.h"
+
+enum {
+    SLOT_BITS = 11,
+    SLOTS = 1 << SLOT_BITS,
+    WORDS_MAX = SLOTS / 4,          /* so that most are in the first slot tried */
+    ROWS_BEFORE = 1024,             /* fewer do not pay for emptying the table */
+    FIRST_CREDIT = 8 * VECTOR_SIZE, /* misses while it learns */
+    STRING_LEN_BITS = 3,            /* strings of up to 7 bytes */
+    WORD_BITS = 64,
+};
+
+/* A key's bits in the word: its value, and above that one for NULL if there has been any. */
+typedef struct Field {
+    uint8_t shift;
+    uint8_t value_bits; /* at least 1 */
+    bool nullable;
+} Field;
+
+/* What the values of one key in one batch ask of their field. */
+typedef struct Needs {
+    uint64_t codes; /* all of them, or-ed */
+    bool nulls;
+    bool too_long; /* for any field */
+} Needs;
+
+struct GroupCache {
+    uint64_t slot_words[SLOTS];
+    uint32_t slot_groups[SLOTS]; /* GROUP_NONE: empty */
+    uint32_t n_words;
+    uint64_t multiplier; /* 0 when all hashes are to be equal */
+    Field fields[WORD_BITS];
+    /* Of one call, as long as a vector: */
+    uint64_t *words;  /* by place in the selection; after look_up by place in `missed` */
+    uint16_t *missed; /* rows */
+};
+
+/* ---- packing ---- */
+
+/* A value as a number, small where the value is short. Bits in *io_lost: it was not all of the value. */
+static inline __attribute__((always_inline)) uint64_t code_of(PhysType phys, const void *data, size_t row,
+                                                              uint64_t *io_lost)
+{
+    switch (phys) {
+    case P_BOOL: return ((const uint8_t *)data)[row];
+    case P_I16: return ((const uint16_t *)data)[row];
+    case P_I32: return load_u32((const char *)data + row * 4);
+    case P_I64: return load_u64((const char *)data + row * 8);
+    case P_STR: {
+        const StrView *s = (const StrView *)data + row;
+        *io_lost |= s->len;
+        return (load_u64(s->inl) << STRING_LEN_BITS) + s->len; /* zeros follow its bytes (V1) */
+    }
+    default: *io_lost |= load_u64((const char *)data + row * 16 + 8); return load_u64((const char *)data + row * 16);
+    }
+}
+
+static inline __attribute__((always_inline)) Needs pack_values(PhysType phys, Field f, const Vector *v,
+                                                               const uint16_t *sel, size_t n, uint64_t *restrict words)
+{
+    const void *data = v->data;
+    uint64_t codes = 0;
+    uint64_t lost = 0;
+    uint64_t nulls = 0;
+    if (v->nulls != NULL) {
+        uint64_t null_bit = f.nullable ? UINT64_C(1) << (f.shift + f.value_bits) : 0;
+        for (size_t i = 0; i < n; i++) {
+            uint32_t row = sel_row(sel, (uint32_t)i);
+            uint64_t null = 0 - (v->nulls[row / 64] >> (row % 64) & 1); /* masks the garbage under a NULL */
+            uint64_t its_lost = 0;
+            uint64_t code = code_of(phys, data, row, &its_lost) & ~null;
+            words[i] |= code << f.shift | (null_bit & null);
+            codes |= code;
+            lost |= its_lost & ~null;
+            nulls |= null;
+        }
+    } else if (sel != NULL) {
+        for (size_t i = 0; i < n; i++) {
+            uint64_t code = code_of(phys, data, sel[i], &lost);
+            words[i] |= code << f.shift;
+            codes |= code;
+        }
+    } else {
+        for (size_t i = 0; i < n; i++) {
+            uint64_t code = code_of(phys, data, i, &lost);
+            words[i] |= code << f.shift;
+            codes |= code;
+        }
+    }
+    return (Needs){codes, nulls != 0, (phys == P_STR ? lost >> STRING_LEN_BITS : lost) != 0};
+}
+
+/* Adds one key to the words, whether it fits its field or not. Of a constant only row 0 may be asked for. */
+static Needs pack_key(Field f, const Vector *v, const uint16_t *sel, uint32_t n, uint64_t *words)
+{
+    switch (v->phys) {
+    case P_BOOL: return pack_values(P_BOOL, f, v, sel, n, words);
+    case P_I16: return pack_values(P_I16, f, v, sel, n, words);
+    case P_I32:
+    case P_F32: return pack_values(P_I32, f, v, sel, n, words);
+    case P_I64:
+    case P_F64: return pack_values(P_I64, f, v, sel, n, words);
+    case P_STR: return pack_values(P_STR, f, v, sel, n, words);
+    default: return pack_values(P_I128, f, v, sel, n, words);
+    }
+}
+
+static Needs pack_constant(Field f, const Vector *v, uint32_t n, uint64_t *words)
+{
+    uint64_t word = 0;
+    Needs needs = pack_key(f, v, NULL, 1, &word);
+    for (uint32_t i = 0; i < n; i++) {
+        words[i] |= word;
+    }
+    return needs;
+}
+
+static void empty(GroupCache *c)
+{
+    memset(c->slot_groups, 0xff, sizeof c->slot_groups);
+    c->n_words = 0;
+}
+
+typedef enum Packed { PACKED, PACKED_WIDENED, PACKED_TOO_LONG } Packed;
+
+/* Makes the words of a batch. They hold (G2) only if the answer is PACKED; after PACKED_WIDENED they will the next time. */
+static Packed pack(GroupCache *c, const Vector *const *keys, uint32_t n_keys, const uint16_t *sel, uint32_t n)
+{
+    Field wider[WORD_BITS];
+    uint32_t used = 0;
+    bool same = true;
+    memset(c->words, 0, n * sizeof *c->words);
+    for (uint32_t k = 0; k < n_keys; k++) {
+        Field f = c->fields[k];
+        Needs needs = keys[k]->kind == VEC_CONSTANT ? pack_constant(f, keys[k], n, c->words)
+                                                    : pack_key(f, keys[k], sel, n, c->words);
+        uint8_t bits = (uint8_t)(WORD_BITS - __builtin_clzll(needs.codes | 1));
+        wider[k] = (Field){(uint8_t)used, bits > f.value_bits ? bits : f.value_bits, f.nullable || needs.nulls};
+        same &= wider[k].value_bits == f.value_bits && wider[k].nullable == f.nullable;
+        used += (uint32_t)wider[k].value_bits + wider[k].nullable;
+        if (needs.too_long || used > WORD_BITS) {
+            return PACKED_TOO_LONG;
+        }
+    }
+    if (same) {
+        return PACKED;
+    }
+    memcpy(c->fields, wider, n_keys * sizeof *wider);
+    empty(c);
+    return PACKED_WIDENED;
+}
+
+/* ---- the table ---- */
+
+/* The slot that has the word, or the empty one where it belongs. */
+static inline size_t slot_for(const GroupCache *c, uint64_t multiplier, uint64_t word)
+{
+    size_t at = word * multiplier >> (WORD_BITS - SLOT_BITS);
+    while (UNLIKELY(c->slot_words[at] != word) && c->slot_groups[at] != GROUP_NONE) {
+        at = (at + 1) % SLOTS;
+    }
+    return at;
+}
+
+/* Returns how many rows are in c->missed. */
+static inline __attribute__((always_inline)) uint32_t look_up(GroupCache *c, const uint16_t *sel, uint32_t n,
+                                                              uint32_t *groups)
+{
+    uint64_t *words = c->words;
+    uint64_t multiplier = c->multiplier;
+    uint32_t n_missed = 0;
+    for (size_t i = 0; i < n; i++) {
+        size_t row = sel != NULL ? sel[i] : i;
+        uint32_t group = c->slot_groups[slot_for(c, multiplier, words[i])];
+        groups[row] = group;
+        if (UNLIKELY(group == GROUP_NONE)) {
+            words[n_missed] = words[i];
+            c->missed[n_missed++] = (uint16_t)row;
+        }
+    }
+    return n_missed;
+}
+
+static void note_missed(GroupCache *c, uint32_t n_missed, const uint32_t *groups)
+{
+    for (uint32_t i = 0; i < n_missed && c->n_words < WORDS_MAX; i++) {
+        size_t at = slot_for(c, c->multiplier, c->words[i]);
+        uint32_t group = groups[c->missed[i]];
+        ASSERT(c->slot_groups[at] == GROUP_NONE || c->slot_groups[at] == group); /* G2 */
+        if (c->slot_groups[at] == GROUP_NONE && group != GROUP_NONE) {
+            c->slot_words[at] = c->words[i];
+            c->slot_groups[at] = group;
+            c->n_words++;
+        }
+    }
+}
+
+/* ---- in front of the groups ---- */
+
+static STATUS make_cache(Groups *g)
+{
+    Exec *e = g->tuples.op->exec;
+    GroupCache *c = ARENA_NEW(&e->arena, GroupCache);
+    uint64_t *words = SCRATCH(&e->arena, uint64_t, e->env->vector_size);
+    uint16_t *missed = SCRATCH(&e->arena, uint16_t, e->env->vector_size);
+    if (c == NULL || words == NULL || missed == NULL) {
+        return ctx_nomem(e->cx, sizeof *c);
+    }
+    c->words = words;
+    c->missed = missed;
+    c->multiplier = e->env->all_hashes_equal ? 0 : UINT64_C(0x9e3779b97f4a7c15); /* 2^64 by the golden ratio */
+    for (uint32_t k = 0; k < g->tuples.n_columns; k++) {
+        c->fields[k] = (Field){.shift = (uint8_t)k, .value_bits = 1};
+    }
+    empty(c);
+    g->cache = c;
+    return ST_OK;
+}
+
+void group_cache_clear(Groups *g)
+{
+    g->n_rows = 0;
+    if (g->cache != NULL && g->cache->n_words > 0) {
+        empty(g->cache);
+    }
+}
+
+static bool cache_pays(const Groups *g)
+{
+    return g->n_rows >= ROWS_BEFORE && g->tuples.count <= WORDS_MAX && g->tuples.n_columns <= WORD_BITS &&
+           g->cache_gain > -FIRST_CREDIT;
+}
+
+static STATUS hash_and_find(Groups *g, const Vector *const *keys, const uint16_t *sel, uint32_t n, uint64_t *hashes,
+                            uint32_t *groups)
+{
+    hash_keys(&g->tuples, g->tuples.n_columns, keys, sel, n, hashes);
+    return groups_find(g, keys, hashes, sel, n, groups);
+}
+
+static STATUS find_by_words(Groups *g, const Vector *const *keys, const uint16_t *sel, uint32_t n, uint64_t *hashes,
+                            uint32_t *groups)
+{
+    GroupCache *c = g->cache;
+    uint32_t n_missed = sel != NULL ? look_up(c, sel, n, groups) : look_up(c, NULL, n, groups);
+    g->cache_gain += (int64_t)(n - n_missed) - n_missed;
+    /* groups_find clears these bits only as far as the rows that it is given. */
+    memset(g->fresh, 0, vec_null_words(sel_bound(sel, n)) * sizeof *g->fresh);
+    Status st = n_missed > 0 ? hash_and_find(g, keys, c->missed, n_missed, hashes, groups) : ST_OK;
+    if (st == ST_OK) {
+        note_missed(c, n_missed, groups);
+    }
+    return st;
+}
+
+Status groups_find_keys(Groups *g, const Vector *const *keys, const uint16_t *sel, uint32_t n, uint64_t *hashes,
+                        uint32_t *groups)
+{
+    bool pays = cache_pays(g);
+    g->n_rows += n;
+    if (!pays) {
+        return hash_and_find(g, keys, sel, n, hashes, groups);
+    }
+    Status st = g->cache == NULL ? make_cache(g) : ST_OK;
+    if (st != ST_OK) {
+        return st;
+    }
+    Packed packed = pack(g->cache, keys, g->tuples.n_columns, sel, n);
+    if (packed == PACKED_WIDENED) {
+        packed = pack(g->cache, keys, g->tuples.n_columns, sel, n);
+        ASSERT(packed == PACKED);
+    }
+    if (packed == PACKED_TOO_LONG) {
+        g->cache_gain -= n;
+        return hash_and_find(g, keys, sel, n, hashes, groups);
+    }
+    return find_by_words(g, keys, sel, n, hashes, groups);
+}
