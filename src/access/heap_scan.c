@@ -59,7 +59,16 @@ static void rows_of(const HeapPage *p, const HeapSelection *sel, Rows *out)
     unsigned n = 0;
     unsigned words = sel->n_words < heap_words(p->n_slots) ? sel->n_words : heap_words(p->n_slots);
     for (unsigned w = 0; w < words; w++) {
-        for (uint64_t bits = sel->bits[w]; bits != 0; bits &= bits - 1) {
+        uint64_t bits = sel->bits[w];
+        if (bits != 0 && (bits & (bits + 1)) == 0) { /* no gaps: a loop of fixed length, which is vectorized */
+            uint16_t *to = out->slots + n;
+            for (uint16_t i = 0; i < 64; i++) {
+                to[i] = (uint16_t)(w * 64 + i);
+            }
+            n += (unsigned)__builtin_popcountll(bits);
+            continue;
+        }
+        for (; bits != 0; bits &= bits - 1) {
             out->slots[n++] = (uint16_t)(w * 64 + (unsigned)__builtin_ctzll(bits));
         }
     }
@@ -142,6 +151,16 @@ static void begin_strings(StringCopy *s, const Rows *rows)
     }
 }
 
+/* So many views at the start, at least, hold their strings themselves. In columns of codes and flags all do. */
+static unsigned leading_inline(const HeapView *views, unsigned n)
+{
+    unsigned i = 0;
+    while (i + 4 <= n && (views[i].len | views[i + 1].len | views[i + 2].len | views[i + 3].len) <= HEAP_VIEW_INLINE) {
+        i += 4;
+    }
+    return i;
+}
+
 /*
  * Makes views of page offsets ones of pointers. False: one points outside the page, or there are more bytes than a
  * page has.
@@ -153,7 +172,7 @@ static bool move_strings(StringCopy *s, const HeapDir *d, HeapColumnOut *c, cons
     HeapView *views = c->data;
     uint32_t start = heap_head_const(page)->strings_start;
     const char *shared = NULL;
-    for (unsigned i = 0; i < n; i++) {
+    for (unsigned i = leading_inline(views, n); i < n; i++) {
         HeapView *v = &views[i];
         if (v->len <= HEAP_VIEW_INLINE) {
             continue;
@@ -258,12 +277,33 @@ static void copy_rows(const HeapPage *p, const Rows *rows, HeapBatch *out)
     }
 }
 
+/* A scan finds a page in no cache, and the arrays are too short for the processor to guess them: asked for together, they come together. */
+static inline __attribute__((always_inline)) void prefetch_arrays(const HeapPage *p, const Rows *rows,
+                                                                  const HeapColumnOut *columns, unsigned n_columns)
+{
+    enum { LINE_BYTES = 64, AHEAD_BYTES = 2048 };
+    for (unsigned i = 0; i < n_columns; i++) {
+        if (columns[i].column >= p->n_columns) {
+            continue;
+        }
+        /* The entry is not checked yet; the width is the layout's, and a prefetch of any address is harmless. */
+        unsigned offset = heap_dir_const(p->page)[columns[i].column].offset;
+        unsigned bytes = rows->n * heap_width_bytes(p->layout->columns[columns[i].column].width);
+        for (unsigned at = 0; at < bytes && at < AHEAD_BYTES; at += LINE_BYTES) {
+            __builtin_prefetch(p->page + offset + at);
+        }
+    }
+}
+
 Status heap_copy(const HeapPage *p, const HeapSelection *sel, HeapColumnOut *columns, unsigned n_columns, Error *err,
                  HeapBatch *out)
 {
     Rows rows;
     rows_of(p, sel, &rows);
     StringCopy strings = {.page = p, .to = out->strings};
+    if (rows.all) {
+        prefetch_arrays(p, &rows, columns, n_columns);
+    }
     copy_rows(p, &rows, out);
     for (unsigned i = 0; i < n_columns; i++) {
         if (!copy_column(p, &rows, &columns[i], &strings)) {
