@@ -222,7 +222,10 @@ static Oid row_type_of(const Binder *b, const RangeItem *item)
 /* Aliases name the fields for (t).a, but a value of a relation's type has the names of the relation. It carries them, so that json need not look them up. */
 static Status row_of_item(Binder *b, const RangeItem *item, int32_t location, const Expr **out)
 {
-    const uint32_t n = item->n_columns + item->n_later;
+    uint32_t n = item->n_columns + item->n_later;
+    while (item->rel != NULL && n > 0 && item->columns[n - 1].unlisted) { /* a check's tableoid */
+        n--;
+    }
     const Oid type = row_type_of(b, item);
     const Expr **fields = ARENA_ARRAY(b->c.b.arena, const Expr *, n + 1u);
     const char **names = ARENA_ARRAY(b->c.b.arena, const char *, 2 * n + 1u);

@@ -232,7 +232,7 @@ Status bind_type_name(Binder *b, const AstTypeName *t, ValueType *out)
         oid = stored_type(t->names.items[1], &by_key);
         if (oid != 0) {
             TRY(bind_value_type(b, oid, by_key ? ENUM_BY_KEY : -1, out));
-            out->typmod = by_key && type_is_composite_or_array(out) ? ENUM_BY_KEY : out->typmod;
+            out->typmod = by_key && type_is_composite(out) ? ENUM_BY_KEY : out->typmod;
             return ST_OK;
         }
     }

@@ -195,7 +195,7 @@ static Status put_user_type(Deparse *d, const ValueType *t, bool literal)
     if (st != ST_OK || found) {
         return st;
     }
-    bool by_key = literal && (t->oid >= OID_ENUM_FIRST || type_is_composite_or_array(t));
+    bool by_key = literal && (t->oid >= OID_ENUM_FIRST || type_is_composite(t));
     strbuf_printf(d->out, "pg_catalog.\"%c%u\"", by_key ? '=' : '#', oid);
     return ST_OK;
 }
@@ -288,6 +288,13 @@ static Status put_stored_record(Deparse *d, const Expr *e)
     return put_row_type(d, &e->type, true);
 }
 
+static bool is_empty_array(const Expr *e)
+{
+    ArrayView a;
+    array_view(&e->u.value->str, &a);
+    return a.n == 0;
+}
+
 static Status put_const(Deparse *d, const Expr *e, bool label)
 {
     StrBuf text;
@@ -297,6 +304,13 @@ static Status put_const(Deparse *d, const Expr *e, bool label)
     }
     if (type_is_composite(&e->type) && d->names->attributes != NULL) {
         return put_stored_record(d, e);
+    }
+    if (type_is_composite_or_array(&e->type) && d->names->attributes != NULL && !is_empty_array(e)) {
+        /* Its text would not follow the attributes of the type. */
+        Status st = err_set(d->cx->err, ST_FEATURE_NOT_SUPPORTED,
+                            "a definition cannot have a literal array of composite values");
+        err_hint(d->cx->err, "Write it as ARRAY[...].");
+        return st;
     }
     if (e->type.oid == OID_BOOL) {
         strbuf_puts(d->out, e->u.value->b ? "true" : "false");

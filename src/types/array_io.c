@@ -235,7 +235,6 @@ Status array_in(FnCtx *fx, const ValueType *t, Str text, Arena *heap, void *out)
     int given = 0;
     Status st = value_type(type_element(t->oid), t->typmod, fx->cx->err, &p.elem);
     st = st == ST_OK ? record_element_type(fx, t, &p.elem) : st;
-    p.elem.typmod = p.elem.oid == OID_RECORD ? t->typmod : p.elem.typmod; /* ENUM_BY_KEY */
     if (st != ST_OK) {
         return st;
     }

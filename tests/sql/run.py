@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Runs the SQL tests of this folder: tests/sql/run.py PROGRAM-OR-LIBRARY [--hostile HOW] [FILE-OR-FOLDER ...]. Speaks TAP.
+"""Runs the SQL tests of this folder: tests/sql/run.py [--hostile HOW] PROGRAM-OR-LIBRARY [FILE-OR-FOLDER ...]. Speaks TAP.
 
 With the program (rustdb) against a server that it starts. With the library (librustdb.so) each file in a process of its own that opens the data
 directory: a crash fails one file, and the next one recovers from it.
