@@ -43,6 +43,7 @@ enum {
     HEAP_WORDS_MAX = HEAP_SLOTS_MAX / 64,
     HEAP_COLUMNS_MAX = 1600,
     HEAP_INLINE_MAX = 2048, /* longer strings go to overflow chains before they come here */
+    HEAP_FILLS_MAX = 2048,  /* bytes of all long fills of a layout: a page has each beside the column's array */
     HEAP_DATA_MAX = 32768,  /* bytes of a build buffer: no change needs more */
     HEAP_FORMAT = 1,
 };
@@ -189,7 +190,11 @@ const HeapLayout *heap_layout(const HeapShape *s, uint32_t id);
  * The layout is legal: widths known, fills short enough. ST_TOO_MANY_COLUMNS, ST_PROGRAM_LIMIT_EXCEEDED, ST_INTERNAL.
  */
 STATUS heap_layout_check(const HeapLayout *l, Error *err);
+/* May a string column with this fill be added to the layout? The fills must leave a page room for a row (HEAP_FILLS_MAX). */
+bool heap_fill_fits(const HeapLayout *l, const HeapValue *fill);
 
+/* Quick, and true of nearly all rows: it fits an empty page as it is. If not, heap_row_plan knows more. */
+bool heap_row_is_small(const HeapLayout *l, const HeapValue *row);
 /*
  * Which values of a row must go to overflow chains before the row is written: all strings beyond HEAP_INLINE_MAX, then
  * the longest ones until the row fits an empty page. Sets `out_push[c]` for those (n_columns flags, all written).

@@ -12,7 +12,7 @@ uint32_t heap_insert_bytes_max(const HeapLayout *l, const HeapValue *row)
         bytes += heap_payload_bytes(col->width, heap_effective(col, &row[c])) + 2 +
                  heap_payload_bytes(col->width, &col->fill);
     }
-    return bytes;
+    return bytes < HEAP_DATA_MAX ? bytes : HEAP_DATA_MAX;
 }
 
 uint32_t heap_update_bytes_max(const HeapLayout *l, const uint16_t *columns, const HeapValue *values, unsigned n)
@@ -22,7 +22,7 @@ uint32_t heap_update_bytes_max(const HeapLayout *l, const uint16_t *columns, con
         const HeapColumn *col = &l->columns[columns[i]];
         bytes += 2 + heap_payload_bytes(col->width, &col->fill);
     }
-    return bytes;
+    return bytes < HEAP_DATA_MAX ? bytes : HEAP_DATA_MAX; /* what is longer has no room */
 }
 
 uint32_t heap_restore_bytes_max(const HeapLayout *l, const uint16_t *columns, unsigned n)
@@ -50,6 +50,35 @@ static uint32_t first_row_room(const HeapLayout *l, const HeapValue *row, const 
         room += heap_array_room(col, capacity) + (pushed ? 0 : heap_out_of_line(col->width, &row[c]));
     }
     return room;
+}
+
+bool heap_fill_fits(const HeapLayout *l, const HeapValue *fill)
+{
+    const uint32_t own = heap_out_of_line(HEAP_STRING, fill);
+    uint32_t bytes = own;
+    for (unsigned c = 0; c < l->n_columns; c++) {
+        const HeapColumn *col = &l->columns[c];
+        bytes += heap_out_of_line(col->width, heap_effective(col, &col->fill));
+    }
+    return own == 0 || bytes <= HEAP_FILLS_MAX;
+}
+
+/* An upper bound of first_row_room that compares nothing: as if each column had an array of the greatest width. */
+bool heap_row_is_small(const HeapLayout *l, const HeapValue *row)
+{
+    uint32_t room = heap_arrays_at(l->n_columns, 1) + l->n_columns * heap_array_bytes(HEAP_STRING, 1);
+    for (unsigned c = 0; c < l->n_columns; c++) {
+        const HeapColumn *col = &l->columns[c];
+        if (col->width != HEAP_STRING) {
+            continue;
+        }
+        const uint32_t len = heap_out_of_line(HEAP_STRING, &row[c]);
+        if (len > HEAP_INLINE_MAX) {
+            return false;
+        }
+        room += len + heap_out_of_line(HEAP_STRING, &col->fill);
+    }
+    return room <= PAGE_BODY_END;
 }
 
 Status heap_row_plan(const HeapLayout *l, const HeapValue *row, bool *out_push, Error *err)

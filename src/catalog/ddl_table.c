@@ -347,9 +347,9 @@ STATUS catalog_add_column(Ctx *cx, CatView *v, Oid table, const CatColumnNew *co
     }
     int16_t attnum = (int16_t)(rel->n_columns + 1);
     if (column->fill != NULL && column->fill->state == HEAP_PRESENT && column_value_type(cx, v, column, &t) == ST_OK &&
-        t.phys == P_STR && column->fill->view.len > HEAP_INLINE_MAX) {
-        st = err_set(cx->err, ST_PROGRAM_LIMIT_EXCEEDED, "the default of an added column has at most %d bytes",
-                     HEAP_INLINE_MAX);
+        t.phys == P_STR && !heap_fill_fits(heap_newest(&rel->shape), column->fill)) {
+        st = err_set(cx->err, ST_PROGRAM_LIMIT_EXCEEDED, "the defaults of added columns have at most %d bytes together",
+                     HEAP_FILLS_MAX);
     }
     if (st == ST_OK) {
         st = column_value_type(cx, v, column, &t);

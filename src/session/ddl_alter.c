@@ -41,7 +41,8 @@ static Status no_column(Alter *a, const CatRelation *rel, Str name, bool missing
 /* ---- ADD COLUMN ---- */
 
 /* The value of a default for rows that exist, when it is one value for all and may stand in the layout. */
-static Status fill_value(Ddl *d, const Expr *e, const ValueType *type, HeapValue *out, bool *out_known)
+static Status fill_value(Ddl *d, const CatRelation *rel, const Expr *e, const ValueType *type, HeapValue *out,
+                         bool *out_known)
 {
     ExprBuilder b = {d->cx, d->cx->arena, d->exec.registry};
     const Expr *folded = NULL;
@@ -60,7 +61,7 @@ static Status fill_value(Ddl *d, const Expr *e, const ValueType *type, HeapValue
     }
     if (*out_known && type->phys == P_STR) { /* its bytes outlive the vector */
         const char *p = arena_copy(d->cx->arena, heap_view_ptr(&out->view), out->view.len);
-        *out_known = p != NULL && out->view.len <= HEAP_INLINE_MAX;
+        *out_known = p != NULL && heap_fill_fits(heap_newest(&rel->shape), out);
         *out = heap_string(p != NULL ? p : "", p != NULL ? out->view.len : 0);
     }
     vec_done(&v);
@@ -138,7 +139,7 @@ static Status add_column(Alter *a, const AstAlterTableCmd *cmd)
         TRY(bind_definition(d->cx, &d->expressions, NULL, &column, c.default_value->expr, &value));
         if (!expr_is_null_const(value.expr)) {
             c.as_new.default_text = value.text;
-            TRY(fill_value(d, value.expr, &column.value_type, &fill, &filled));
+            TRY(fill_value(d, rel, value.expr, &column.value_type, &fill, &filled));
         }
     }
     bool not_null = c.as_new.not_null;

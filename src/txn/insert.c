@@ -92,19 +92,12 @@ Status txn_fetch_overflow(Ctx *cx, Txn *t, TxnTable *tb, HeapValue *io_value, Ar
     return st;
 }
 
-/* So many columns without long strings fit a page, whatever their types. */
-enum { COLUMNS_THAT_FIT = 400 };
-
 /* The row with its long values moved out; *out_row is `row` itself when none had to. */
 static Status plan_row(Ctx *cx, Txn *t, TxnTable *tb, const HeapLayout *l, const HeapValue *row,
                        const HeapValue **out_row)
 {
-    bool any_string = l->n_columns > COLUMNS_THAT_FIT;
     *out_row = row;
-    for (unsigned i = 0; i < l->n_columns && !any_string; i++) {
-        any_string = l->columns[i].width == HEAP_STRING && row[i].state == HEAP_PRESENT && row[i].view.len > 64;
-    }
-    if (!any_string) {
+    if (heap_row_is_small(l, row)) {
         return ST_OK;
     }
     bool *push = arena_alloc0(cx->arena, l->n_columns + 1u);

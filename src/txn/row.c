@@ -357,6 +357,8 @@ Status txn_delete(Ctx *cx, Txn *t, TxnTable *tb, Tid tid, TxnSeen seen, TxnRowRe
 
 /* ---- update in place ---- */
 
+enum { UPDATE_BODY_BYTES = OBJECT_BODY_BYTES + 4 + 4 }; /* the before image follows */
+
 typedef struct UpdateArg {
     const uint16_t *columns;
     const HeapValue *values;
@@ -394,13 +396,12 @@ static Status do_update(Ctx *cx, RowChange *rc, StoreOp *op, void *arg)
         u->no_room = true;
         return lock_latched(cx, rc); /* the move that follows keeps this turn */
     }
-    Status st =
-        heap_before_image(&rc->page, rc->slot, u->columns, u->n, cx->err, body + OBJECT_BODY_BYTES + 8, &list_len);
+    Status st = heap_before_image(&rc->page, rc->slot, u->columns, u->n, cx->err, body + UPDATE_BODY_BYTES, &list_len);
     if (st == ST_OK) {
         st = versions_reserve(cx, t->ts, rc->frame, rc->tb->ref, 1);
     }
     if (st == ST_OK) {
-        st = note_old_chains(cx, t, rc->tb->ref, body + OBJECT_BODY_BYTES + 8, list_len);
+        st = note_old_chains(cx, t, rc->tb->ref, body + UPDATE_BODY_BYTES, list_len);
     }
     if (st != ST_OK) {
         return st;
@@ -410,13 +411,13 @@ static Status do_update(Ctx *cx, RowChange *rc, StoreOp *op, void *arg)
     store_u32(body + 16, old_stamp);
     store_u32(body + 20, freed);
     const uint8_t flags = holds(rc, TXN_UPDATE) ? UNDO_FOR_UPDATE : 0;
-    Lsn lsn = heap_log(op, rc->frame, &data, flags, t->id, body, OBJECT_BODY_BYTES + 8 + list_len);
+    Lsn lsn = heap_log(op, rc->frame, &data, flags, t->id, body, UPDATE_BODY_BYTES + list_len);
     UndoNew n = {.type = UNDO_UPDATE,
                  .old_stamp = old_stamp,
                  .flags = flags,
                  .aux = freed,
                  .lsn = lsn,
-                 .payload = body + OBJECT_BODY_BYTES + 8,
+                 .payload = body + UPDATE_BODY_BYTES,
                  .payload_len = list_len};
     chain_add(rc, &n);
     page_versions(rc->frame)->reserved += freed;
@@ -465,6 +466,13 @@ Status txn_update(Ctx *cx, Txn *t, TxnTable *tb, const HeapShape *shape, Tid tid
     }
     UndoPtr before_chains = 0;
     *out_no_room = false;
+    const uint32_t before = heap_before_bytes_max(l, columns, n);
+    if (UPDATE_BODY_BYTES + before >
+        HEAP_DATA_MAX) { /* the old values might not fit a record: a move needs none of them */
+        TRY(lock_for_change(cx, t, tb, tid, TXN_NO_KEY_UPDATE, seen, out_result, out_tid));
+        *out_no_room = *out_result == TXN_ROW_OK;
+        return ST_OK;
+    }
     if (spills) { /* the lock comes first: it must stay when the chains are taken back */
         TRY(lock_for_change(cx, t, tb, tid, TXN_NO_KEY_UPDATE, seen, out_result, out_tid));
         if (*out_result != TXN_ROW_OK) {
@@ -474,10 +482,9 @@ Status txn_update(Ctx *cx, Txn *t, TxnTable *tb, const HeapShape *shape, Tid tid
         TRY(spill_values(cx, t, tb, values, push, n, &values));
     }
     UpdateArg arg = {.columns = columns, .values = values, .n = n};
-    uint32_t before = heap_before_bytes_max(l, columns, n);
     ChangePlan plan = {
         .need = {.wal_bytes =
-                     wal_record_bytes(1, heap_update_bytes_max(l, columns, values, n) + OBJECT_BODY_BYTES + 8 + before),
+                     wal_record_bytes(1, heap_update_bytes_max(l, columns, values, n) + UPDATE_BODY_BYTES + before),
                  .undo_wal_bytes = wal_record_bytes(1, heap_restore_bytes_max(l, columns, n) + 8),
                  .frames = 2},
         .undo_payload = before,
