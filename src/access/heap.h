@@ -158,7 +158,7 @@ bool heap_value_eq(unsigned width, const HeapValue *a, const HeapValue *b);
 typedef struct HeapColumn {
     uint8_t width; /* HeapWidth */
     /*
-     * Nobody reads the column any more: arrays are dropped at re-layout, writes ignore the value given. May be set only
+     * Nobody reads the column any more: arrays without overflow chains are dropped at re-layout, writes ignore the value given. May be set only
      * once the transaction that dropped the column has committed (its undo could need the array).
      */
     bool dropped;
@@ -240,6 +240,8 @@ Tid heap_tid(const HeapPage *p, unsigned slot);
  */
 STATUS heap_read(const HeapPage *p, unsigned slot, const uint16_t *columns, unsigned n, char *strings, Error *err,
                  HeapValue *out_values);
+/* The overflow chains that a row in use owns, also in columns that have been dropped. `out_heads`: room for p->n_columns. ST_CORRUPTED. */
+STATUS heap_row_chains(const HeapPage *p, unsigned slot, Error *err, PageId *out_heads, unsigned *out_n);
 
 /* Bytes of free space: between arrays and strings, and string garbage. What may be used is this less `reserved`. */
 uint32_t heap_free_bytes(const HeapPage *p);

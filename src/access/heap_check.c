@@ -65,15 +65,9 @@ static Status check_table_page(Walk *w, const uint8_t *page)
         if (!heap_locate(&p, c, &d, &v)) {
             return heap_corrupted(w->cx->err, page, "a column is not what its layout says");
         }
-        if (d != NULL && d->width == HEAP_STRING) {
-            st = collect_chains(w, &p, d);
-            if (st != ST_OK) {
-                return st;
-            }
-        }
     }
-    /* Columns that the layout does not know yet: a prepared transaction has added them. */
-    for (unsigned c = p.layout->n_columns; c < p.n_columns; c++) {
+    /* Also of columns that are dropped, or that a prepared transaction has added. */
+    for (unsigned c = 0; c < p.n_columns; c++) {
         const HeapDir *d = &heap_dir_const(page)[c];
         st = d->width == HEAP_STRING && d->offset != 0 ? collect_chains(w, &p, d) : ST_OK;
         if (st != ST_OK) {

@@ -52,6 +52,26 @@ Status heap_read(const HeapPage *p, unsigned slot, const uint16_t *columns, unsi
     return ST_OK;
 }
 
+Status heap_row_chains(const HeapPage *p, unsigned slot, Error *err, PageId *out_heads, unsigned *out_n)
+{
+    const HeapDir *dir = heap_dir_const(p->page);
+    unsigned n = 0;
+    for (unsigned c = 0; c < p->n_columns; c++) {
+        HeapValue v;
+        if (dir[c].width != HEAP_STRING || dir[c].offset == 0) {
+            continue;
+        }
+        if (!heap_dir_ok(p->page, &dir[c]) || !heap_stored(p->page, &dir[c], slot, &v)) {
+            return contradiction(p, err);
+        }
+        if (v.state == HEAP_OVERFLOW) {
+            out_heads[n++].v = v.view.ref;
+        }
+    }
+    *out_n = n;
+    return ST_OK;
+}
+
 Status heap_before_image(const HeapPage *p, unsigned slot, const uint16_t *columns, unsigned n, Error *err,
                          uint8_t *out, uint32_t *out_len)
 {

@@ -449,6 +449,21 @@ void heap_free_build(const HeapPage *p, const uint16_t *slots, unsigned n, uint8
     *out = (HeapData){.redo = HEAP_REDO_FREE, .data = buf, .len = heap_slots_bytes(n)};
 }
 
+/* Such an array stays even if its column is dropped: the chains are freed with their rows, and nothing else leads to them. */
+static bool holds_chains(const HeapPage *p, const HeapDir *d)
+{
+    if (d->width != HEAP_STRING || d->offset == 0 || !heap_dir_ok(p->page, d)) {
+        return false;
+    }
+    for (unsigned slot = 0; slot < p->n_slots; slot++) {
+        HeapValue v;
+        if (heap_bit(heap_used_const(p->page), slot) && heap_stored(p->page, d, slot, &v) && v.state == HEAP_OVERFLOW) {
+            return true;
+        }
+    }
+    return false;
+}
+
 bool heap_relayout_build(const HeapPage *p, unsigned capacity, uint32_t reserved, uint8_t *buf, HeapData *out)
 {
     const HeapLayout *l = p->layout;
@@ -465,7 +480,7 @@ bool heap_relayout_build(const HeapPage *p, unsigned capacity, uint32_t reserved
     }
     unsigned n_dropped = 0;
     for (unsigned c = 0; c < p->n_columns && c < l->n_columns; c++) {
-        if (l->columns[c].dropped && (dir[c].offset != 0 || dir[c].flags != 0)) {
+        if (l->columns[c].dropped && (dir[c].offset != 0 || dir[c].flags != 0) && !holds_chains(p, &dir[c])) {
             store_u16(at, (uint16_t)c);
             at += 2;
             n_dropped++;

@@ -16,7 +16,6 @@
 #include "txn/purge.h"
 
 enum {
-    CHAINS_MAX = 64,
     PURGE_BODY_BYTES = 8 + OBJECT_BODY_BYTES,
     UNSURE_MAX = 65536 /* rows for which an index is read through at a time */
 };
@@ -50,7 +49,7 @@ typedef struct DeadRow {
     UndoPtr ptr; /* the record of its delete, 0 when found by a sweep */
     HeapValue *values;
     uint16_t n;
-    PageId chains[CHAINS_MAX];
+    PageId *chains; /* those of dropped columns too */
     unsigned n_chains;
 } DeadRow;
 
@@ -86,20 +85,15 @@ static Status read_dead(Ctx *cx, Purge *pg, const HeapShape *shape, PageId page,
         for (uint16_t c = 0; c < l->n_columns; c++) {
             cols[c] = c;
         }
-        st = heap_read(&p, slot, cols, l->n_columns, strings, cx->err, d->values);
+        d->chains = ARENA_ARRAY(&pg->arena, PageId, p.n_columns + 1u);
+        st = d->chains != NULL ? heap_row_chains(&p, slot, cx->err, d->chains, &d->n_chains)
+                               : ctx_nomem(cx, p.n_columns * sizeof *d->chains);
+        st = st == ST_OK ? heap_read(&p, slot, cols, l->n_columns, strings, cx->err, d->values) : st;
         d->tid = heap_tid(&p, slot);
         d->n = l->n_columns;
         *out_dead = st == ST_OK;
     }
     buf_unfix(f);
-    for (unsigned c = 0; *out_dead && c < d->n; c++) {
-        if (l->columns[c].width == HEAP_STRING && d->values[c].state == HEAP_OVERFLOW) {
-            if (d->n_chains == CHAINS_MAX) {
-                return err_set(cx->err, ST_PROGRAM_LIMIT_EXCEEDED, "a row has more than %d long values", CHAINS_MAX);
-            }
-            d->chains[d->n_chains++].v = d->values[c].view.ref;
-        }
-    }
     return st;
 }
 
@@ -125,7 +119,7 @@ static Status purge_entry(void *arg, Ctx *cx, BTree *index, BTreeBytes key, bool
 static Status log_free(Ctx *cx, Purge *pg, StoreOp *op, BufFrame *f, const HeapPage *p, unsigned slot, const DeadRow *d)
 {
     TxnSystem *ts = pg->ts;
-    uint8_t body[PURGE_BODY_BYTES + 8 * CHAINS_MAX];
+    uint8_t body[PURGE_BODY_BYTES + 8 * HEAP_COLUMNS_MAX];
     uint16_t s = (uint16_t)slot;
     HeapData data;
     Status st = pending_reserve(cx, ts, d->n_chains);
@@ -155,7 +149,7 @@ static Status log_free(Ctx *cx, Purge *pg, StoreOp *op, BufFrame *f, const HeapP
 static Status free_dead(Ctx *cx, Purge *pg, PageId page, unsigned slot, const DeadRow *d)
 {
     TxnSystem *ts = pg->ts;
-    OpNeed need = {.wal_bytes = wal_record_bytes(1, heap_slots_bytes(1) + PURGE_BODY_BYTES + 8 * CHAINS_MAX),
+    OpNeed need = {.wal_bytes = wal_record_bytes(1, heap_slots_bytes(1) + PURGE_BODY_BYTES + 8 * d->n_chains),
                    .frames = 2,
                    .is_undo = true};
     StoreOp op;
