@@ -78,6 +78,7 @@ struct CatView {
     U64Map changed;             /* private: hashes of cache keys that this transaction has changed */
     U64Map local;               /* private: entries made from own, uncommitted rows, by hash */
     U64Map new_labels;          /* private: OIDs of enum labels that this transaction has added */
+    U64Map dropped_columns;     /* private: those that this transaction has dropped, by cat_column_key */
     struct CatEntry *last_enum; /* private: what catalog_enum_labels answered last, */
     uint64_t last_enum_seq;     /* and its bucket's number then */
     unsigned fresh;             /* private: depth of reads that share one snapshot */

@@ -130,6 +130,10 @@ void cache_init(Catalog *c);
 void cache_done(Catalog *c);
 /* Notes that this view's transaction changes what the key names. */
 STATUS cat_changed(Ctx *cx, CatView *v, const CatKey *k);
+static inline uint64_t cat_column_key(Oid table, int attnum)
+{
+    return (uint64_t)table << 16 | (uint16_t)attnum;
+}
 STATUS cat_changed_relation(Ctx *cx, CatView *v, Oid oid);
 STATUS cat_changed_name(Ctx *cx, CatView *v, Oid schema, Str name);
 /* Key of a small object: `oid` of the object, or of the schema when there is a name. */

@@ -506,7 +506,8 @@ STATUS catalog_drop_column(Ctx *cx, CatView *v, Oid table, int16_t attnum)
                            {pg_attribute_attisdropped, cat_bool(true)},
                            {pg_attribute_attnotnull, cat_bool(false)},
                            {pg_attribute_atthasdef, cat_bool(false)}};
-    st = cat_changed_relation(cx, v, table);
+    st = u64map_put(&v->dropped_columns, cat_column_key(table, attnum), 0) ? cat_changed_relation(cx, v, table)
+                                                                           : ctx_nomem(cx, sizeof(uint64_t));
     if (st == ST_OK) {
         st = drop_users_of_column(cx, v, rel, attnum);
     }

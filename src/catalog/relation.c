@@ -12,7 +12,6 @@ typedef struct Load {
     Arena *arena; /* the entry's: what lives */
     CatRelation *rel;
     StorageRow storage;
-    bool own; /* changed by this very transaction */
 } Load;
 
 static STATUS keep_text(Load *l, const HeapValue *v, char **out)
@@ -214,7 +213,9 @@ static STATUS load_storage(Load *l)
         if (attnum > 0) {
             rel->columns[attnum - 1].physical = (uint16_t)i;
             /* Only once the drop has committed: its undo could need the values (heap.h). */
-            dropped[attnum] = rel->columns[attnum - 1].dropped && !l->own;
+            uint64_t ignored;
+            dropped[attnum] = rel->columns[attnum - 1].dropped &&
+                              !u64map_get(&l->v->dropped_columns, cat_column_key(rel->oid, attnum), &ignored);
         }
     }
     st = shape_build(l->cx, l->arena, &s, dropped, &rel->shape);
@@ -506,9 +507,8 @@ static void load_view_options(CatRelation *rel, const HeapValue *options)
 
 static Status load_relation(Ctx *cx, CatView *v, CatEntry *e)
 {
-    uint64_t ignored;
     CatRow row;
-    Load l = {.cx = cx, .v = v, .arena = &e->arena, .rel = &e->rel, .own = u64map_get(&v->changed, e->hash, &ignored)};
+    Load l = {.cx = cx, .v = v, .arena = &e->arena, .rel = &e->rel};
     CatRelation *rel = l.rel;
     HeapValue key = cat_oid(e->oid);
     Status st = cat_find_one(cx, v, pg_class_oid_index, &key, 1, &row);

@@ -172,6 +172,7 @@ STATUS catalog_view_init(Ctx *cx, Catalog *c, Oid database, Oid role, CatView *o
     u64map_init(&out_view->changed, c->budget);
     u64map_init(&out_view->local, c->budget);
     u64map_init(&out_view->new_labels, c->budget);
+    u64map_init(&out_view->dropped_columns, c->budget);
     return database == 0 ? ST_OK : database_get(cx, c, database, &out_view->db);
 }
 
@@ -181,6 +182,7 @@ void catalog_view_done(CatView *v)
     u64map_done(&v->changed);
     u64map_done(&v->local);
     u64map_done(&v->new_labels);
+    u64map_done(&v->dropped_columns);
 }
 
 void catalog_view_begin(CatView *v, Txn *t)
@@ -204,6 +206,7 @@ static void view_ended(CatView *v)
     view_forget(v);
     u64map_clear(&v->changed);
     u64map_clear(&v->new_labels);
+    u64map_clear(&v->dropped_columns);
     v->txn = NULL;
 }
 
