@@ -386,8 +386,9 @@ void portals_give_way(Session *s, const Portal *running)
 bool session_reads(const Session *s, Oid relation)
 {
     for (const Portal *p = s->own->all_portals; p != NULL; p = p->next) {
-        bool open = p->exec != NULL || p->named.name != NULL; /* a cursor keeps its tables until it is closed */
-        if (p == s->own->running || p->plan == NULL || !open || !p->begun || p->broken || p->held) {
+        /* A cursor keeps its tables until it is closed. */
+        bool open = p->exec != NULL || (p->begun && p->named.name != NULL);
+        if (p == s->own->running || p->plan == NULL || !open || p->broken || p->held) {
             continue;
         }
         const LogicalStatement *l = p->plan->logical;
@@ -467,7 +468,7 @@ static Status begin(Session *s, Portal *p)
     p->begun = true;
     session_log_statement(s, p->statement->tree);
     switch (p->kind) {
-    case PORTAL_PLANNED: return begin_planned(s, p);
+    case PORTAL_PLANNED: return p->exec != NULL ? ST_OK : begin_planned(s, p); /* begin_at_bind */
     case PORTAL_COPY: return begin_copy(s, p);
     case PORTAL_COMMAND: return command_run(s, p);
     case PORTAL_EMPTY:
@@ -812,7 +813,9 @@ Status session_execute(Session *s, const char *name, Portal **out_portal)
     } else {
         session_running_prepared(s, p->statement);
     }
-    return ST_OK;
+    /* Refused before it runs, the portal can go on after ROLLBACK TO. */
+    return UNLIKELY(s->own->block.state == BLOCK_FAILED) ? session_leave(s, block_admits(s, p->statement->tree))
+                                                         : ST_OK;
 }
 
 void session_close_portal(Session *s, const char *name)
@@ -821,6 +824,21 @@ void session_close_portal(Session *s, const char *name)
     if (p != NULL) {
         portal_close(s, p);
     }
+}
+
+/* A query that changes nothing has its view and uses its tables from Bind on, as in PostgreSQL. All else begins with Execute. */
+static Status begin_at_bind(Session *s, const Statement *st, Portal *p)
+{
+    if (p->kind != PORTAL_PLANNED || st->tree->tag != AST_SELECT_STMT || p->plan->logical->changes) {
+        return ST_OK;
+    }
+    s->cx.arena = &p->arena;
+    Status status = begin_planned(s, p);
+    s->cx.arena = &s->own->scratch;
+    if (status != ST_OK) {
+        portal_close(s, p);
+    }
+    return status;
 }
 
 static Status bind(Session *s, const char *portal, const char *statement, const SessionValue *params, uint32_t n_params,
@@ -837,7 +855,11 @@ static Status bind(Session *s, const char *portal, const char *statement, const 
     } else {
         cursor_wants_places(s, st);
     }
-    return portal_open(s, portal, st, params, n_params, out_portal);
+    Portal *p = NULL;
+    TRY(portal_open(s, portal, st, params, n_params, &p));
+    TRY(begin_at_bind(s, st, p));
+    *out_portal = p;
+    return ST_OK;
 }
 
 Status session_bind(Session *s, const char *portal, const char *statement, const SessionValue *params,

@@ -515,6 +515,7 @@ static Status next_statement(Session *s, Portal **out_portal)
         own->block.state = BLOCK_IMPLICIT;
     }
     TRY(block_admits(s, st->tree));
+    session_close_portal(s, ""); /* as PostgreSQL does, which runs a simple text in it */
     Status status = portal_open(s, NULL, st, own->values, own->n_values, out_portal);
     if (status == ST_PROTOCOL_VIOLATION && st->plan != NULL) { /* no Bind message is to blame */
         err_clear(&s->error);
