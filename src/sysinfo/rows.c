@@ -9,6 +9,7 @@
 #include "txn/prepared.h"
 #include "types/datetime.h"
 #include "types/numeric.h"
+#include "types/timezone.h"
 
 static StrView view_of_text(const char *s)
 {
@@ -374,6 +375,28 @@ static Status all_keywords(FnCtx *fx, SrfState *state, const void *const *values
     return ST_OK;
 }
 
+/* As it is when the transaction began. */
+static Status add_zone(void *arg, const TimeZone *tz)
+{
+    Rows *rows = arg;
+    FnCtx *fx = rows->r.fx;
+    const char *letters;
+    bool dst;
+    const int32_t east_s = tz_offset_at(tz, fx->facts->transaction_us / US_PER_SEC + SECS_1970_TO_2000, &dst, &letters);
+    const StrView name = view_of_text(tz_name(tz)), abbreviation = view_of_text(letters);
+    const Interval offset = {.time_us = east_s * US_PER_SEC};
+    const uint8_t is_dst = dst;
+    return srf_add(fx, rows->state, (const void *[]){&name, &abbreviation, &offset, &is_dst});
+}
+
+static Status all_zones(FnCtx *fx, SrfState *state, const void *const *values)
+{
+    Rows rows = {.state = state};
+    (void)values;
+    TRY(sys_begin(fx, &rows.r));
+    return tz_each(fx->cx, fx->facts->tz_cache, add_zone, &rows);
+}
+
 static Status all_abbreviations(FnCtx *fx, SrfState *state, const void *const *values)
 {
     static const struct {
@@ -500,7 +523,7 @@ static const SrfDef srfs[] = {
     {.fn = 6014, .rows = nothing},                                          /* pg_show_replication_origin_status */
     {.fn = 3425, .rows = nothing},                                          /* pg_partition_ancestors */
     {.fn = 3423, .rows = nothing},                                          /* pg_partition_tree */
-    {.fn = 2856, .rows = nothing},                                          /* pg_timezone_names */
+    {.fn = 2856, .rows = all_zones},                                        /* pg_timezone_names */
     {.fn = 3427, .rows = nothing},                                          /* pg_mcv_list_items */
     {.fn = 3035, .rows = nothing},                                          /* pg_listening_channels */
     {.fn = 3195, .rows = one_row_of_zeros},                                 /* pg_stat_get_archiver */

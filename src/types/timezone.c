@@ -27,6 +27,7 @@ struct TimeZone {
     bool only_rule;      /* it has no history: the rule holds before the table too */
     uint32_t first_type; /* before the first transition */
     bool repeats;        /* the rule goes on after the last transition */
+    bool has_leaps;      /* its file counts leap seconds */
     int64_t *at;         /* ascending, seconds since 1970 */
     uint8_t *type;       /* after at[i] */
     uint32_t capacity;
@@ -313,6 +314,7 @@ static bool load_tzif(TimeZone *tz, const uint8_t *p, size_t len)
     }
     p += skip + 44;
     len -= skip + 44;
+    tz->has_leaps = h.leap > 0;
     const uint8_t *types = p + h.time * 9;
     if (!load_types(tz, &h, types, types + h.type * 6)) {
         return false;
@@ -469,23 +471,23 @@ static bool spell_path(TzCache *c, Str name, char path[NAME_MAX_BYTES + 1])
     return name.len > 0 && name.p[name.len - 1] != '/';
 }
 
-static Status read_zone(TzCache *c, const char *path, TimeZone *tz, Error *err, bool *out_ok)
+static Status read_zone(Vfs *vfs, Budget *budget, const char *path, TimeZone *tz, Error *err, bool *out_ok)
 {
     File *f;
     uint64_t bytes;
     *out_ok = false;
-    if (vfs_open(c->vfs, path, FILE_READONLY, NULL, &f) != ST_OK) {
+    if (vfs_open(vfs, path, FILE_READONLY, NULL, &f) != ST_OK) {
         return ST_OK;
     }
     Status st = ST_OK;
     uint8_t *buf = NULL;
     if (file_size(f, NULL, &bytes) == ST_OK && bytes >= 44 && bytes <= FILE_BYTES_MAX) {
-        buf = mem_alloc(c->budget, bytes);
+        buf = mem_alloc(budget, bytes);
         if (buf == NULL) {
             st = err_set(err, ST_OUT_OF_MEMORY, NULL);
         } else {
             *out_ok = file_read(f, buf, bytes, 0, NULL) == ST_OK && load_tzif(tz, buf, bytes);
-            mem_free(c->budget, buf, bytes);
+            mem_free(budget, buf, bytes);
         }
     }
     file_close(f);
@@ -509,7 +511,7 @@ static Status load_zone_locked(TzCache *c, Str name, Error *err, TimeZone **out)
         return err_set(err, ST_OUT_OF_MEMORY, NULL);
     }
     if (spelled) {
-        st = read_zone(c, path, tz, err, &ok);
+        st = read_zone(c->vfs, c->budget, path, tz, err, &ok);
     }
     if (!ok && st == ST_OK) {
         Rule rule;
@@ -555,6 +557,70 @@ Status tz_find(TzCache *c, Str name, Error *err, const TimeZone **out)
     }
     mutex_unlock(&c->lock);
     *out = found;
+    return st;
+}
+
+/* ---- all zones ---- */
+
+enum { WALK_DEPTH_MAX = 8 }; /* links may lead in a circle */
+
+typedef struct ZoneWalk {
+    Ctx *cx;
+    Vfs *vfs;
+    TzVisit visit;
+    void *arg;
+    Status status; /* why the walk has stopped; what cannot be listed does not stop it */
+    unsigned depth;
+    char path[NAME_MAX_BYTES + 1];
+} ZoneWalk;
+
+static Status visit_file(ZoneWalk *w, bool *out_is_zone)
+{
+    Budget *budget = w->cx->budget;
+    TimeZone *tz = zone_new(budget, str_from(w->path));
+    Status st = tz == NULL || tz->at == NULL || tz->type == NULL
+                    ? ctx_nomem(w->cx, sizeof *tz)
+                    : read_zone(w->vfs, budget, w->path, tz, w->cx->err, out_is_zone);
+    if (st == ST_OK && *out_is_zone && !tz->has_leaps) {
+        st = w->visit(w->arg, tz);
+    }
+    zone_free(budget, tz);
+    return st == ST_OK ? ctx_poll(w->cx) : st;
+}
+
+static Status visit_entry(void *arg, const char *name);
+
+static Status visit_directory(ZoneWalk *w)
+{
+    w->depth++;
+    Status listed = vfs_list(w->vfs, w->path, visit_entry, w, NULL);
+    w->depth--;
+    return listed == ST_OK ? ST_OK : w->status;
+}
+
+static Status visit_entry(void *arg, const char *name)
+{
+    ZoneWalk *w = arg;
+    const size_t len = strlen(w->path), room = sizeof w->path - len;
+    bool is_zone = false;
+    if (name[0] != '.' && (size_t)snprintf(w->path + len, room, "%s%s", len > 0 ? "/" : "", name) < room) {
+        w->status = visit_file(w, &is_zone);
+        if (w->status == ST_OK && !is_zone && w->depth < WALK_DEPTH_MAX) {
+            w->status = visit_directory(w);
+        }
+    }
+    w->path[len] = '\0';
+    return w->status;
+}
+
+Status tz_each(Ctx *cx, const TzCache *c, TzVisit visit, void *arg)
+{
+    ZoneWalk w = {.cx = cx, .visit = visit, .arg = arg, .status = ST_OK};
+    if (c == NULL || vfs_open_dir(cx->budget, c->directory, false, NULL, &w.vfs) != ST_OK) {
+        return visit(arg, &utc_zone);
+    }
+    Status st = visit_directory(&w);
+    vfs_free(w.vfs);
     return st;
 }
 

@@ -8,6 +8,7 @@
 #ifndef RDB_TYPES_TIMEZONE_H
 #define RDB_TYPES_TIMEZONE_H
 
+#include "base/ctx.h"
 #include "base/mem.h"
 #include "base/status.h"
 #include "base/str.h"
@@ -23,6 +24,12 @@ void tz_cache_free(TzCache *c); /* no TimeZone of it may be in use */
  * *out_zone NULL when there is none. cache may be NULL: then only UTC and fixed offsets are found. From any thread.
  */
 STATUS tz_find(TzCache *cache, Str name, Error *err, const TimeZone **out_zone);
+/*
+ * Calls `visit` for each zone of the directory but those that count leap seconds, in no order, until it fails; without a cache or a directory, for UTC.
+ * The zone lasts for the call: the cache is neither filled nor locked.
+ */
+typedef Status (*TzVisit)(void *arg, const TimeZone *tz);
+STATUS tz_each(Ctx *cx, const TzCache *cache, TzVisit visit, void *arg);
 
 const char *tz_name(const TimeZone *tz);
 /* Seconds east of Greenwich at a moment (seconds since 1970 UTC). tz NULL = UTC. */
