@@ -269,7 +269,7 @@ struct Portal {
     bool done;
     bool told;      /* ... and the caller knows */
     bool broken;    /* it failed */
-    bool modifies;  /* the tag counts changed rows */
+    bool modifies;  /* INSERT, UPDATE, DELETE or MERGE */
     bool copy_done; /* all data went through */
     bool
         ends_text; /* the last statement of a simple text, or one that must run alone: what was implicit ends with it */

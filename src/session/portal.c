@@ -503,7 +503,8 @@ static void make_tag(Portal *p)
                            : tree->tag == AST_DELETE_STMT ? "DELETE"
                            : tree->tag == AST_MERGE_STMT  ? "MERGE"
                                                           : "SELECT";
-        counted_tag(p, verb, p->modifies ? p->changed : p->run_rows);
+        /* What gives rows counts those of the last run, also with RETURNING. */
+        counted_tag(p, verb, p->columns == NULL ? p->changed : p->run_rows);
     }
 }
 
