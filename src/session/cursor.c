@@ -47,6 +47,21 @@ static Status open_cursor(Session *s, const AstDeclareCursorStmt *stmt, const Po
     return st;
 }
 
+/* Only a plain cursor may lock the rows of its own FROM. */
+static Status may_lock(Session *s, const AstDeclareCursorStmt *stmt, const LogicalStatement *l)
+{
+    const AstList *clauses = &AST_CAST(stmt->query, SelectStmt, SELECT_STMT)->locking;
+    const bool holds = (stmt->options & AST_CURSOR_HOLD) != 0, scrolls = (stmt->options & AST_CURSOR_SCROLL) != 0;
+    if (clauses->count == 0 || l->read_only || !(holds || scrolls)) {
+        return ST_OK;
+    }
+    const char *clause = tree_command(stmt->query) + strlen("SELECT ");
+    Status st = err_set(&s->error, ST_FEATURE_NOT_SUPPORTED, "DECLARE %s ... %s is not supported",
+                        holds ? "CURSOR WITH HOLD" : "SCROLL CURSOR", clause);
+    err_detail(&s->error, "%s cursors must be READ ONLY.", holds ? "Holdable" : "Scrollable");
+    return st;
+}
+
 Status declare_run(Session *s, const AstDeclareCursorStmt *stmt, Portal *from)
 {
     Portal *p = NULL;
@@ -63,10 +78,12 @@ Status declare_run(Session *s, const AstDeclareCursorStmt *stmt, Portal *from)
                        tree_command(stmt->query));
     }
     TRY(open_cursor(s, stmt, from, &p));
-    if (p->plan->logical->changes) {
+    Status st = p->plan->logical->changes ? err_set(&s->error, ST_FEATURE_NOT_SUPPORTED,
+                                                    "DECLARE CURSOR must not contain data-modifying statements in WITH")
+                                          : may_lock(s, stmt, p->plan->logical);
+    if (st != ST_OK) {
         portal_close(s, p);
-        return err_set(&s->error, ST_FEATURE_NOT_SUPPORTED,
-                       "DECLARE CURSOR must not contain data-modifying statements in WITH");
+        return st;
     }
     p->holds = holds;
     p->scrolls = (stmt->options & AST_CURSOR_SCROLL) != 0;
