@@ -156,11 +156,12 @@ bool tree_creates_table_as(const AstNode *tree)
                                               ((const AstCreateTableAsStmt *)tree)->object_kind != AST_OBJECT_MATVIEW;
 }
 
-AstNode *tree_query(const AstNode *tree)
+AstNode *tree_query(AstNode *tree)
 {
     const AstCreateTableAsStmt *create = (const AstCreateTableAsStmt *)tree;
     AstNode *query = NULL;
     switch (tree->tag) {
+    case AST_SELECT_STMT: return tree; /* with INTO */
     case AST_DECLARE_CURSOR_STMT: query = ((const AstDeclareCursorStmt *)tree)->query; break;
     case AST_EXPLAIN_STMT: query = ((const AstExplainStmt *)tree)->query; break;
     case AST_CREATE_TABLE_AS_STMT: query = create->object_kind != AST_OBJECT_MATVIEW ? create->query : NULL; break;

@@ -212,8 +212,8 @@ void source_cache_clear(Session *s);
 
 /* SELECT, INSERT and the others that are bound and planned. */
 bool tree_is_planned(const AstNode *tree);
-/* The planned statement inside DECLARE, EXPLAIN or CREATE TABLE AS, whose parameters are theirs; NULL for all others. */
-AstNode *tree_query(const AstNode *tree);
+/* The planned statement inside DECLARE, EXPLAIN or CREATE TABLE AS, whose parameters are theirs; a SELECT INTO as it is; NULL for all others. */
+AstNode *tree_query(AstNode *tree);
 /* The words that messages and tags use: "CREATE TABLE". Static, or NULL for what has none here. */
 const char *tree_command(const AstNode *tree);
 /* May it run in a read-only transaction? Planned ones are asked by their plan. */

@@ -577,6 +577,12 @@ static Status analyse_command(Session *s, Statement *st)
     AstNode *query = tree_query(st->tree);
     st->params = st->given;
     st->n_params = st->n_given;
+    AstSelectStmt without_into;
+    if (query != NULL && tree_creates_table_as(query)) {
+        without_into = *AST_CAST(query, SelectStmt, SELECT_STMT);
+        without_into.into = NULL;
+        query = &without_into.node;
+    }
     if (query != NULL) {
         Plan *p;
         TRY(session_prepare(s));
