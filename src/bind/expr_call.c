@@ -100,9 +100,9 @@ static Status coerce_args(Binder *b, const CallArgs *call, Overload *o, const Ex
     if (o->fn->rettype == OID_JSON && o->fn->variadic == OID_ANY) {
         return json_args(b, strcmp(o->fn->src, "json_build_object") == 0, args, o->n);
     }
-    /* A call knows the types of its first arguments only: more of any types go on as text. */
-    for (uint32_t i = FN_CALL_ARGS - 1; o->spread && o->fn->variadic == OID_ANY && o->n > FN_CALL_ARGS && i < o->n;
-         i++) {
+    /* A kernel knows the types of its first arguments only: more of any types go on as text. */
+    const bool many = o->fn->kind == 'f' && o->spread && o->fn->variadic == OID_ANY && o->n > FN_CALL_ARGS;
+    for (uint32_t i = FN_CALL_ARGS - 1; many && i < o->n; i++) {
         ValueType text = value_type_of(OID_TEXT);
         TRY(coerce_cast(&b->c, args[i], &text, args[i]->location, &args[i]));
     }
