@@ -68,6 +68,19 @@ static Status check_variadic_any(Binder *b, const CallArgs *call, const FnRow *f
                : bind_unsupported(b, call->location, "VARIADIC with this function");
 }
 
+/* The text that a value is put out as. For three types the cast to text gives another. */
+static Status as_printed(Binder *b, const Expr **io)
+{
+    const ValueType text = value_type_of(OID_TEXT);
+    const Oid type = (*io)->type.oid;
+    const char *output = type == OID_BOOL     ? "boolout"
+                         : type == OID_BPCHAR ? "bpcharout"
+                         : type == OID_INET   ? "inet_out"
+                                              : NULL;
+    TRY(output != NULL ? bind_call(b, output, io, 1, (*io)->location, io) : ST_OK);
+    return coerce_cast(&b->c, *io, &text, (*io)->location, io);
+}
+
 /* Brings the arguments to the chosen parameter types, defaults among them; what a variadic parameter takes becomes one array. */
 static Status coerce_args(Binder *b, const CallArgs *call, Overload *o, const Expr **args, uint32_t *out_n)
 {
@@ -103,8 +116,7 @@ static Status coerce_args(Binder *b, const CallArgs *call, Overload *o, const Ex
     /* A kernel knows the types of its first arguments only: more of any types go on as text. */
     const bool many = o->fn->kind == 'f' && o->spread && o->fn->variadic == OID_ANY && o->n > FN_CALL_ARGS;
     for (uint32_t i = FN_CALL_ARGS - 1; many && i < o->n; i++) {
-        ValueType text = value_type_of(OID_TEXT);
-        TRY(coerce_cast(&b->c, args[i], &text, args[i]->location, &args[i]));
+        TRY(as_printed(b, &args[i]));
     }
     if (o->spread && o->fn->variadic != OID_ANY) {
         Oid element = o->params[o->n_fixed];

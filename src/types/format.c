@@ -85,6 +85,20 @@ static void spread_array(Format *f)
     f->n_args = 1 + f->array.n;
 }
 
+/* A value of any type, by its text. */
+static Status as_width(FnCtx *fx, const Argument *arg, int32_t *out)
+{
+    const ValueType int4 = value_type_of(OID_INT4);
+    StrBuf text;
+    strbuf_init(&text, fx->cx->budget);
+    Status st = type_out(fx, &arg->type, arg->value, &text);
+    if (st == ST_OK) {
+        st = text.failed ? ctx_nomem(fx->cx, text.len) : type_in(fx, &int4, strbuf_str(&text), fx->arena, out);
+    }
+    strbuf_done(&text);
+    return st;
+}
+
 /* The width as an argument: "*" or "*n$". */
 static Status star_width(Format *f, Spec *s)
 {
@@ -103,14 +117,7 @@ static Status star_width(Format *f, Spec *s)
     if (st != ST_OK || arg.value == NULL) {
         return st;
     }
-    Oid type = arg.type.oid;
-    const void *v = arg.value;
-    if (type != OID_INT4 && type != OID_INT2) {
-        return err_set(f->fx->cx->err, ST_FEATURE_NOT_SUPPORTED, "a width of type %s in format() is not supported",
-                       type_by_oid(type)->name);
-    }
-    s->width = type == OID_INT4 ? *(const int32_t *)v : *(const int16_t *)v;
-    return ST_OK;
+    return as_width(f->fx, &arg, &s->width);
 }
 
 static Status read_spec(Format *f, Spec *s)

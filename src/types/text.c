@@ -123,6 +123,12 @@ KERNEL_FN(k_concat_ws)
     return concat_rows(fx, args, sel, n, out, 1);
 }
 
+/* The output function of the argument's type. */
+KERNEL_FN(k_output)
+{
+    return concat_rows(fx, args, sel, n, out, 0);
+}
+
 static Status count_nulls(const FnCtx *fx, const Vector *const *args, const uint16_t *sel, uint32_t n, Vector *out,
                           bool nulls)
 {
@@ -507,6 +513,7 @@ KERNEL_FN(k_bpchar_fn)
 KERNEL_LIST(text_kernel_list, KN("pg_num_nulls", k_num_nulls), KN("pg_num_nonnulls", k_num_nonnulls),
     K("textcat", k_textcat), K("byteacat", k_textcat), K("textanycat", k_textanycat), K("anytextcat", k_anytextcat),
     K("textanycat(text, anynonarray)", k_textanycat), K("anytextcat(anynonarray, text)", k_anytextcat),
+    K("boolout", k_output), K("bpcharout", k_output), K("inet_out", k_output),
     KN("text_concat", k_concat), KN("text_concat_ws", k_concat_ws), K("textlen", k_textlen),
     K("bpcharlen", k_bpcharlen), K("textoctetlen", k_octetlen), K("bpcharoctetlen", k_octetlen),
     K("byteaoctetlen", k_octetlen), K("bit_length(text)", k_bitlen), K("bit_length(bytea)", k_bitlen),
