@@ -329,9 +329,6 @@ Status bind_values(Binder *b, Scope *s, AstSelectStmt *q, Rows *out)
     if (columns == NULL) {
         return ctx_nomem(b->cx, n * sizeof *columns);
     }
-    if (s->note != NULL) {
-        s->note->cells = cells;
-    }
     for (uint32_t k = 0; k < n; k++) {
         const char *name = arena_printf(b->c.b.arena, "column%u", k + 1);
         if (name == NULL) {
@@ -340,6 +337,12 @@ Status bind_values(Binder *b, Scope *s, AstSelectStmt *q, Rows *out)
         columns[k] = (LogicalColumn){.name = name};
         TRY(values_column(b, cells, rows, n, k, &columns[k].type));
         TRY(bind_new_column(b, NULL, NULL, name, &columns[k].id));
+    }
+    if (s->note != NULL && all.n > 0) { /* a copy: the grouping of an outer level replaces cells in place */
+        s->note->cells = arena_copy(b->c.b.arena, cells, all.n * sizeof *cells);
+        if (s->note->cells == NULL) {
+            return ctx_nomem(b->cx, all.n * sizeof *cells);
+        }
     }
     TRY(bind_logical(b, LOGICAL_VALUES, NULL, NULL, &l));
     l->columns = (LogicalColumns){columns, n};
