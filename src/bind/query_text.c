@@ -10,18 +10,24 @@
 
 /* ---- expressions ---- */
 
+static Status put_record_call(Text *t, const RecordSet *set, StrBuf *out)
+{
+    StrBuf *outer = t->out;
+    t->out = out;
+    Status st = text_expr(t, set->call, EXPR_IS_TARGET);
+    t->out = outer;
+    return st;
+}
+
 /* (f(x)).field, of a function in the select list that delivers records, or (t.r).field, of a record that a subquery puts out. */
 static Status put_field(Text *t, const Expr *column, const ColumnOwner *o, StrBuf *out)
 {
-    StrBuf *outer = t->out;
     for (uint32_t i = 0; o->scope != NULL && i < o->scope->record_sets.n; i++) {
         const RecordSet *set = &o->scope->record_sets.v[i];
         for (uint32_t k = 0; k < set->n; k++) {
             if (set->columns[k].id == column->u.column) {
-                t->out = out;
                 strbuf_putc(out, '(');
-                Status st = text_expr(t, set->call, EXPR_IS_TARGET);
-                t->out = outer;
+                Status st = put_record_call(t, set, out);
                 strbuf_puts(out, ").");
                 catalog_quote(str_from(o->name), out);
                 return st;
@@ -71,17 +77,24 @@ static Status put_subquery(void *arg, const Expr *sublink, int indent, StrBuf *o
     return st;
 }
 
-/* t.*, where a function takes the whole row. */
+/* t.*, where a function takes the whole row; f(x), for the record that a function delivers. */
 static Status put_whole_row(void *arg, const Expr *row, StrBuf *out, bool *out_done)
 {
-    const Text *t = arg;
+    Text *t = arg;
+    const Scope *s = t->query->scope;
+    for (uint32_t i = 0; i < s->record_sets.n; i++) {
+        if (s->record_sets.v[i].record == row) {
+            *out_done = true;
+            return put_record_call(t, &s->record_sets.v[i], out);
+        }
+    }
     const RangeItem *item = bind_record_item(t->b, row);
     *out_done = item != NULL && item->text != NULL && item->text->name != NULL;
     if (*out_done) {
         catalog_quote(str_from(item->text->name), out);
         strbuf_puts(out, ".*");
     } else {
-        *out_done = text_put_record(t->query->scope, row, out);
+        *out_done = text_put_record(s, row, out);
     }
     return ST_OK;
 }
