@@ -191,6 +191,12 @@ typedef struct Frame {
     BIND_VEC(CteEntry *) ctes;
 } Frame;
 
+/* A WITH query that nobody reads is no part of its owner, but what it names from outside is still judged. */
+typedef struct UnreadCte {
+    const LogicalQuery *owner;
+    const LogicalQuery *query;
+} UnreadCte;
+
 /* Whose a column is. */
 typedef struct ColumnOwner {
     Scope *scope; /* NULL: made above the FROM clause */
@@ -230,6 +236,7 @@ typedef struct Binder {
     BIND_VEC(BindField) fields; /* that the text to be stored reads */
     BIND_VEC(ValueType) params;
     BIND_VEC(RecordShape) shapes;
+    BIND_VEC(UnreadCte) unread;
     BIND_VEC(const BoundDomain *) domains; /* that values were checked against */
     const InlinedArgs *inlined;            /* NULL: $n are the statement's */
     Frame *frame;

@@ -167,6 +167,8 @@ Status bind_query_of(Binder *b, Frame *frame, const Rows *rows, LogicalQuery **o
         const CteEntry *e = frame->ctes.v[i];
         bool writes = e->query->root->kind == LOGICAL_MODIFY;
         if (e->scans.n == 0 && !writes) {
+            const UnreadCte unread = {.owner = q, .query = e->query};
+            TRY(PUSH(b, &b->unread, unread));
             continue; /* nobody reads it, so it is not run */
         }
         if (e->scans.n == 1 && e->once) {

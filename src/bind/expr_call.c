@@ -219,6 +219,9 @@ static Status note_query(LevelOf *l, const LogicalQuery *q)
     for (uint32_t i = 0; i < q->n_ctes; i++) {
         TRY(note_query(l, q->ctes[i].query));
     }
+    for (uint32_t i = 0; i < l->b->unread.n; i++) {
+        TRY(l->b->unread.v[i].owner == q ? note_query(l, l->b->unread.v[i].query) : ST_OK);
+    }
     return logical_each_expr(l->b, q->root, note_expr, l);
 }
 

@@ -27,6 +27,9 @@ static Status map_query(Map *m, const LogicalQuery *q)
     for (uint32_t i = 0; i < q->n_ctes; i++) {
         TRY(map_query(m, q->ctes[i].query));
     }
+    for (uint32_t i = 0; i < m->b->unread.n; i++) {
+        TRY(m->b->unread.v[i].owner == q ? map_query(m, m->b->unread.v[i].query) : ST_OK);
+    }
     TRY(logical_each_expr(m->b, q->root, map_in_query, m));
     m->depth--;
     return ST_OK;
