@@ -165,10 +165,15 @@ typedef struct Grouping {
     bool sets;
 } Grouping;
 
+static bool is_constant(const Expr *e)
+{
+    return e->kind == EXPR_CONST || e->kind == EXPR_PARAM;
+}
+
 /* A grouping set makes a constant NULL only in the item of the select list that GROUP BY means, not wherever an equal one stands. */
 static Status is_key(const Grouping *g, uint32_t key, const Expr *e, bool *out)
 {
-    if (g->sets && e->kind == EXPR_CONST) {
+    if (g->sets && is_constant(e)) {
         *out = e == g->keys.v[key];
         return ST_OK;
     }
@@ -472,7 +477,7 @@ static Status group_item(Grouping *g, AstNode *node, const Targets *t, const Exp
     }
     TRY(bind_expr_at(b, g->s, node, PLACE_GROUP_BY, out));
     TRY(coerce_known(&b->c, *out, out));
-    for (uint32_t i = 0; i < t->n && !found && (*out)->kind == EXPR_CONST; i++) {
+    for (uint32_t i = 0; i < t->n && !found && is_constant(*out); i++) {
         TRY(expr_equal(t->v[i].expr, *out, b->cx->err, &found));
         *out = found ? t->v[i].expr : *out;
     }
