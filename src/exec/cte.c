@@ -28,6 +28,7 @@ struct ExecCte {
     ExprParam *last; /* what `rows` are for; strings in `strings`. NULL: nothing yet */
     Arena *strings;
     CteScan *readers; /* of `rows` */
+    bool has_inputs;
     uint32_t n_scans;
     RowStore *rows; /* computed so far; NULL: none are kept */
     bool complete;
@@ -47,6 +48,7 @@ static Status count_scans(Exec *e, const Physical *n)
     for (; n != NULL; n = n->right) {
         if (n->kind == PHYSICAL_CTE_SCAN) {
             e->ctes[n->u.cte.number].n_scans++;
+            e->ctes[n->u.cte.number].has_inputs |= n->u.cte.inputs.n > 0;
         }
         Status st = n->left != NULL ? count_scans(e, n->left) : ST_OK;
         if (st != ST_OK) {
@@ -309,6 +311,20 @@ static Status read_kept(const Op *op, CteScan *s, Chunk **out)
     return s->n_read == rows_count(c->rows) && !c->complete ? copy_tail(s, out) : ST_OK;
 }
 
+/*
+ * May rows that the query reads be thrown away while it stands halfway? Those of a WITH query with values from outside may, and a work table
+ * that such queries read. All that it can read have lower numbers, but for those inside it, which start over only when it runs.
+ */
+static bool may_lose_source(const Exec *e, uint32_t number)
+{
+    for (uint32_t i = 0; i < number; i++) {
+        if (e->ctes[i].has_inputs || e->plan->ctes[i].n_rounds > 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static Status cte_start(Op *op, CteScan *s)
 {
     uint32_t number = op->node->u.cte.number;
@@ -337,8 +353,8 @@ static Status cte_start(Op *op, CteScan *s)
         return ST_OK;
     }
     TRY(c->rows == NULL ? new_store(c, &c->rows) : ST_OK);
-    /* One with values from outside cannot be left halfway: the WITH queries that it reads may start over meanwhile. */
-    while (!c->complete && (s->now != NULL || owner->plan->ctes[number].modifies)) {
+    const bool to_end = owner->plan->ctes[number].modifies || (s->now != NULL && may_lose_source(owner, number));
+    while (!c->complete && to_end) {
         TRY(keep_chunk(c));
     }
     s->n_read = 0;
