@@ -435,8 +435,10 @@ Status expr_convert_node(const ExprBuilder *b, const Expr *arg, const ValueType 
     call.relabel = row != NULL && row->method == 'b';
     ValueType type = call.call.result;
     type.oid = to->oid;
-    /* Only of a number that becomes bits does the cast itself count them. */
-    type.typmod = to->oid == OID_BIT && type_by_oid(arg->type.oid)->category == 'N' ? to->typmod : -1;
+    /* Only of numbers that become bits does the cast itself count them. */
+    const bool arrays = type_element(to->oid) == OID_BIT && type_element(arg->type.oid) != 0;
+    const Oid from = arrays ? type_element(arg->type.oid) : arg->type.oid;
+    type.typmod = (arrays || to->oid == OID_BIT) && type_by_oid(from)->category == 'N' ? to->typmod : -1;
     type.collation = to->collation;
     return expr_call_node(b, EXPR_CALL, form, &call, &type, &arg, 1, location, out);
 }

@@ -97,6 +97,7 @@ Status k_array_cast(FnCtx *fx, const Vector *const *args, const uint16_t *sel, u
     ValueType to = value_type_of(type_element(outer->result.oid));
     FnCall call;
     FnCall store;
+    to.typmod = outer->result.typmod; /* only where the cast itself must know it: numbers as bits */
     Status st = cast_resolve(outer->registry, &from, &to, fx->cx->err, &call);
     if (st != ST_OK) {
         return st;

@@ -235,9 +235,9 @@ static Status cannot_cast(const ValueType *from, const ValueType *to, Error *err
 }
 
 /* A number as bit(n) has its last n bits: the cast itself must know the length. */
-static bool is_counted(const ValueType *from, const ValueType *to)
+static bool is_counted(Oid from, Oid to)
 {
-    return to->oid == OID_BIT && (from->oid == OID_INT4 || from->oid == OID_INT8);
+    return to == OID_BIT && (from == OID_INT4 || from == OID_INT8);
 }
 
 static Status cast_without_row(const Registry *r, const ValueType *from, const ValueType *to, Error *err, FnCall *call)
@@ -247,9 +247,6 @@ static Status cast_without_row(const Registry *r, const ValueType *from, const V
     if (from_elem != 0 && to_elem != 0 && to->oid != OID_INT2VECTOR && to->oid != OID_OIDVECTOR) {
         ValueType a = value_type_of(from_elem);
         ValueType b = value_type_of(to_elem);
-        if (is_counted(&a, &b)) {
-            return cannot_cast(from, to, err); /* elements do not know the length */
-        }
         if (cast_resolve(r, &a, &b, NULL, call) != ST_OK) {
             return cannot_cast(from, to, err);
         }
@@ -274,10 +271,11 @@ Status cast_resolve(const Registry *r, const ValueType *from, const ValueType *t
     const CastRow *cast = cast_find(from->oid, to->oid);
     if (cast == NULL) {
         ValueType plain = base_form(*to);
-        plain.typmod = -1;
+        const bool counted = is_counted(type_element(from->oid), type_element(to->oid));
+        plain.typmod = counted ? to->typmod : -1;
         return cast_without_row(r, from, &plain, err, out_call);
     }
-    if (is_counted(from, to)) {
+    if (is_counted(from->oid, to->oid)) {
         conversion(out_call, from, to, bits_from_number(from->oid));
         return ST_OK;
     }
