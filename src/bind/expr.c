@@ -198,6 +198,20 @@ static Status boolean(Binder *b, Scope *s, const AstBoolExpr *e, const Expr **ou
                                    : expr_or(&b->c.b, args, e->args.count, out);
 }
 
+/* May the row be a group key: of this level, or of the one whose whole row it is? */
+static bool may_be_grouped(const Binder *b, const Scope *s, const Expr *row)
+{
+    const RangeItem *item = bind_record_item(b, row);
+    for (const Scope *at = s->parent; item != NULL && at != NULL; at = at->parent) {
+        for (uint32_t i = 0; i < at->all.n; i++) {
+            if (at->all.v[i] == item && bind_place_is_matched(at->place)) {
+                return true;
+            }
+        }
+    }
+    return bind_place_is_matched(s->place);
+}
+
 /* A row is (not) null when all its fields are; so neither may hold. */
 static Status null_test(Binder *b, Scope *s, const AstNullTest *e, const Expr **out)
 {
@@ -209,7 +223,7 @@ static Status null_test(Binder *b, Scope *s, const AstNullTest *e, const Expr **
     }
     /* The planner makes more of a test for each field. But a row may be a group key, and one without fields has only its guard. */
     const Expr *row = bind_record_unguarded(b, arg);
-    if (row->kind != EXPR_ROW || row->nargs == 0 || b->notes != NULL || bind_place_is_matched(s->place)) {
+    if (row->kind != EXPR_ROW || row->nargs == 0 || b->notes != NULL || may_be_grouped(b, s, row)) {
         return expr_fields_test(&b->c.b, arg, is_not, out);
     }
     const Expr **tests = ARENA_ARRAY(b->c.b.arena, const Expr *, row->nargs);

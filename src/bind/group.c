@@ -422,8 +422,10 @@ static Status above_group(void *arg, const Expr *e, uint32_t depth, const Expr *
 {
     Grouping *g = arg;
     bool same = false;
-    /* In a subquery only columns mean what is grouped by: an expression there is its own, as in PostgreSQL. */
-    bool may_be_key = depth == 0 ? g->sets || e->kind != EXPR_CONST : e->kind == EXPR_COLUMN;
+    /* In a subquery only columns and whole rows mean what is grouped by: an expression there is its own, as in PostgreSQL. */
+    bool may_be_key = depth == 0
+                          ? g->sets || e->kind != EXPR_CONST
+                          : e->kind == EXPR_COLUMN || bind_record_item(g->b, bind_record_unguarded(g->b, e)) != NULL;
     for (uint32_t i = first_key_for(g, e); i < g->keys.n && may_be_key; i++) {
         TRY(is_key(g, i, e, &same));
         if (same) {
