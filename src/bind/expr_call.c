@@ -435,6 +435,10 @@ static Status aggregate(Binder *b, Scope *s, const AstFuncCall *e, const Overloa
     ValueType type;
     TRY(value_type(o->result, -1, b->cx->err, &type));
     TRY(coerce_shared_composite(&b->c, all + agg.ndirect, agg.nargs, type.oid, &type.domain));
+    if (o->fn->rettype == OID_ANYELEMENT && type_has_domain(&all[agg.ndirect]->type)) { /* it picks one of the values */
+        type.domain = all[agg.ndirect]->type.domain;
+        type.typmod = all[agg.ndirect]->type.typmod;
+    }
     bool conflict;
     type.collation = bind_collation(args, n, o->result, &conflict);
     if (e->over != NULL) {
