@@ -199,6 +199,17 @@ static Status syntax_call(const ExprBuilder *b, ExprKind kind, unsigned op, FnKe
     return st != ST_OK ? st : expr_call_node(b, kind, op, &call, type, wanted, nargs, location, out);
 }
 
+/* The modifier that all have, or -1. That of a domain is its base type's, which does not go for arrays of it. */
+static int32_t common_typmod(const Expr *const *v, uint32_t n)
+{
+    for (uint32_t i = 0; i < n; i++) {
+        if (v[i]->type.domain != 0 || v[i]->type.typmod != v[0]->type.typmod) {
+            return -1;
+        }
+    }
+    return n > 0 ? v[0]->type.typmod : -1;
+}
+
 Status expr_array(const ExprBuilder *b, Oid array_type, const Expr *const *elements, uint32_t n, int32_t location,
                   const Expr **out)
 {
@@ -207,6 +218,7 @@ Status expr_array(const ExprBuilder *b, Oid array_type, const Expr *const *eleme
         return err_set(b->cx->err, ST_PROGRAM_LIMIT_EXCEEDED, "array constructor has more than %d elements",
                        EXPR_ARRAY_MAX);
     }
+    t.typmod = common_typmod(elements, n);
     return syntax_call(b, EXPR_ARRAY, 0, k_array_ctor, &t, elements, n, location, out);
 }
 
