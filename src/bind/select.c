@@ -267,9 +267,39 @@ static bool sets_come_last(const Targets *t, const SortItems *order, const ExprV
     return any && order->n > 0 && on->n > 0;
 }
 
+static bool is_field_of_set(void *arg, ColumnId id)
+{
+    const Scope *s = arg;
+    for (uint32_t i = 0; i < s->record_sets.n; i++) {
+        for (uint32_t k = 0; k < s->record_sets.v[i].n; k++) {
+            if (s->record_sets.v[i].columns[k].id == id) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+/* The same for functions that deliver records, which the targets name by their fields. */
+static Status records_come_last(Binder *b, Scope *s, const Targets *t, const SortItems *order, const ExprVec *on,
+                                bool *out)
+{
+    bool sets = false, is_key = false;
+    for (uint32_t i = 0; i < s->record_sets.n; i++) {
+        sets |= (s->record_sets.v[i].call->u.call->call.fn->flags & FN_RETSET) != 0;
+    }
+    for (uint32_t i = 0; sets && i < t->n && !is_key; i++) {
+        if (is_sorted_by(order, i) || is_distinct_on(on, i)) {
+            TRY(expr_uses_columns(t->v[i].expr, is_field_of_set, s, b->cx->err, &is_key));
+        }
+    }
+    *out = sets && !is_key && order->n > 0 && on->n > 0;
+    return ST_OK;
+}
+
 /* Sort and DISTINCT ON below the project. Each computes its own keys, so a volatile one can serve only one of the three. */
-static Status distinct_first(Binder *b, const Targets *t, const SortItems *order, const ExprVec *on, Logical *l,
-                             Rows *out)
+static Status distinct_first(Binder *b, Scope *s, const Targets *t, const SortItems *order, const ExprVec *on,
+                             Logical *l, Rows *out)
 {
     BIND_VEC(LogicalSort) sort = {0};
     ExprVec keys = {0};
@@ -292,18 +322,19 @@ static Status distinct_first(Binder *b, const Targets *t, const SortItems *order
     l->u.sort.n = sort.n;
     TRY(bind_logical(b, LOGICAL_DISTINCT, l, NULL, &l));
     l->u.distinct.on = (LogicalExprs){keys.v, keys.n};
+    TRY(bind_record_sets(b, s, false, &l));
     return bind_project(b, l, &shown, out);
 }
 
-/* The select list, ORDER BY and DISTINCT. */
-static Status add_output(Binder *b, const AstSelectStmt *q, const Targets *t, const SortItems *order, const ExprVec *on,
-                         Logical *l, Rows *out)
+/* The select list, ORDER BY and DISTINCT. `records_last`: the functions that deliver records have not been joined yet. */
+static Status add_output(Binder *b, Scope *s, const AstSelectStmt *q, const Targets *t, const SortItems *order,
+                         const ExprVec *on, bool records_last, Logical *l, Rows *out)
 {
-    if (sets_come_last(t, order, on)) {
+    if (records_last || sets_come_last(t, order, on)) {
         if (q->limit_kind == AST_LIMIT_WITH_TIES) {
             return bind_unsupported(b, -1, "WITH TIES beside DISTINCT ON and a set-returning function");
         }
-        return distinct_first(b, t, order, on, l, out);
+        return distinct_first(b, s, t, order, on, l, out);
     }
     TRY(bind_project(b, l, t, out));
     if (on->n == 0) {
@@ -695,13 +726,16 @@ static Status bind_plain(Binder *b, Scope *s, AstSelectStmt *q, bool resolve_unk
         return bind_error(b, s->aggregates.v[0]->location, ST_INVALID_RECURSION,
                           "aggregate functions are not allowed in a recursive query's recursive term");
     }
-    TRY(bind_record_sets(b, s, q->group_by.count > 0 || s->aggregates.n > 0 || having != NULL || s->has_window, &l));
+    const bool grouped = q->group_by.count > 0 || s->aggregates.n > 0 || having != NULL || s->has_window;
+    bool records_last = false;
+    TRY(grouped ? ST_OK : records_come_last(b, s, &targets, &order, &on, &records_last));
+    TRY(records_last ? ST_OK : bind_record_sets(b, s, grouped, &l));
     TRY(bind_grouping(b, s, q, l, &targets, &having, &l));
     TRY(add_filter(b, having, &l));
     TRY(add_windows(b, s, &order, &targets, &l));
     TRY(bind_check_width(b, targets.n));
     TRY(lock_targets(b, s, q, &targets, &locks));
-    TRY(add_output(b, q, &targets, &order, &on, l, out));
+    TRY(add_output(b, s, q, &targets, &order, &on, records_last, l, out));
     TRY(add_lock(b, &locks, out));
     return bind_limit(b, s, q, out);
 }
