@@ -73,9 +73,8 @@ Status bind_rows_below(Binder *b, Logical *l, const char *lock, RowsBelow *out)
     case LOGICAL_PROJECT:
         TRY(bind_rows_below(b, l->left, lock, out));
         return out->n > first ? hand_up(b, l, out, first) : ST_OK;
-    case LOGICAL_LIMIT:
-        return l->u.limit.barrier ? bind_rows_below(b, l->left, lock, out)
-                                  : bind_unsupported(b, -1, "locking rows of a view or subquery with LIMIT");
+    case LOGICAL_LIMIT: /* the rows that it counts have a lock of their own below it (select.c) */
+        return l->u.limit.barrier ? bind_rows_below(b, l->left, lock, out) : ST_OK;
     case LOGICAL_FILTER:
     case LOGICAL_SORT:
     case LOGICAL_LOCK: return bind_rows_below(b, l->left, lock, out);

@@ -527,6 +527,7 @@ static Status check_locked_names(Binder *b, const Scope *s, const AstLockingClau
 typedef struct LockWanted {
     const CatRelation *rel;
     uint32_t target; /* hidden, the TID */
+    ColumnId row;    /* the same, once it is a column */
     ItemLock lock;
 } LockWanted;
 typedef BIND_VEC(LockWanted) LocksWanted;
@@ -543,15 +544,80 @@ static void note_lock(Binder *b, uint32_t held)
     b->writes = true;
 }
 
+static Status add_lock(Binder *b, const LocksWanted *wanted, Logical **io)
+{
+    static const TxnRowLock strengths[] = {[AST_LOCK_FOR_KEY_SHARE] = TXN_KEY_SHARE,
+                                           [AST_LOCK_FOR_SHARE] = TXN_SHARE,
+                                           [AST_LOCK_FOR_NO_KEY_UPDATE] = TXN_NO_KEY_UPDATE,
+                                           [AST_LOCK_FOR_UPDATE] = TXN_UPDATE};
+    static const LockWait waits[] = {
+        [AST_LOCK_WAIT] = LOCK_WAIT, [AST_LOCK_SKIP] = LOCK_TRY, [AST_LOCK_NOWAIT] = LOCK_NOWAIT};
+    Logical *l;
+    if (wanted->n == 0) {
+        return ST_OK;
+    }
+    LogicalRowLock *modes = ARENA_ARRAY(b->c.b.arena, LogicalRowLock, wanted->n);
+    ColumnId *rows = ARENA_ARRAY(b->c.b.arena, ColumnId, wanted->n);
+    const CatRelation **relations = ARENA_ARRAY(b->c.b.arena, const CatRelation *, wanted->n);
+    if (modes == NULL || rows == NULL || relations == NULL) {
+        return ctx_nomem(b->cx, sizeof *rows);
+    }
+    for (uint32_t i = 0; i < wanted->n; i++) {
+        rows[i] = wanted->v[i].row;
+        relations[i] = wanted->v[i].rel;
+        const ItemLock lock = wanted->v[i].lock;
+        modes[i] = (LogicalRowLock){strengths[lock.strength], waits[lock.wait]};
+    }
+    TRY(bind_logical(b, LOGICAL_LOCK, *io, NULL, &l));
+    l->u.lock.modes = modes;
+    l->u.lock.rows = rows;
+    l->u.lock.relations = relations;
+    l->u.lock.n = wanted->n;
+    *io = l;
+    return ST_OK;
+}
+
+/* Rows that a LIMIT counts are locked below it, as if its own query had the clause. `nullable`: an outer join may find no row of `l`. */
+static Status lock_under_limits(Binder *b, Logical *l, ItemLock lock, bool nullable)
+{
+    const bool join = l->kind == LOGICAL_JOIN, full = join && l->u.join.kind == LOGICAL_FULL;
+    RowsBelow rows = {0};
+    LocksWanted wanted = {0};
+    if (!join && l->kind != LOGICAL_PROJECT && l->kind != LOGICAL_FILTER && l->kind != LOGICAL_SORT &&
+        l->kind != LOGICAL_LOCK && l->kind != LOGICAL_LIMIT) {
+        return ST_OK;
+    }
+    TRY(bind_deeper(b));
+    TRY(lock_under_limits(b, l->left, lock, nullable || full || (join && l->u.join.kind == LOGICAL_RIGHT)));
+    if (join) {
+        return lock_under_limits(b, l->right, lock, nullable || full || l->u.join.kind == LOGICAL_LEFT);
+    }
+    if (l->kind != LOGICAL_LIMIT || l->u.limit.barrier) {
+        return ST_OK;
+    }
+    if (nullable) {
+        return bind_error(b, -1, ST_FEATURE_NOT_SUPPORTED, "%s cannot be applied to the nullable side of an outer join",
+                          lock_words[lock.strength]);
+    }
+    TRY(bind_rows_below(b, l->left, lock_words[lock.strength], &rows));
+    for (uint32_t i = 0; i < rows.n; i++) {
+        const LockWanted w = {.rel = rows.v[i].rel, .row = rows.v[i].id, .lock = lock};
+        TRY(PUSH(b, &wanted, w));
+        note_lock(b, rows.v[i].held);
+    }
+    return add_lock(b, &wanted, &l->left);
+}
+
 /* Of a view or a subquery all tables in it are locked; who reads a view needs the right to do so on the view itself. */
 static Status lock_below(Binder *b, const RangeItem *item, ItemLock lock, Targets *t, LocksWanted *out)
 {
     RowsBelow rows = {0};
     ValueType int8 = value_type_of(OID_INT8);
+    TRY(lock_under_limits(b, item->rows, lock, item->nullable));
     TRY(bind_rows_below(b, item->rows, lock_words[lock.strength], &rows));
     for (uint32_t i = 0; i < rows.n; i++) {
         Target hidden = {.name = "row", .hidden = true};
-        LockWanted w = {rows.v[i].rel, t->n, lock};
+        LockWanted w = {.rel = rows.v[i].rel, .target = t->n, .lock = lock};
         TRY(expr_column(&b->c.b, rows.v[i].id, &int8, -1, &hidden.expr));
         TRY(PUSH(b, t, hidden));
         TRY(PUSH(b, out, w));
@@ -584,45 +650,12 @@ static Status lock_targets(Binder *b, Scope *s, const AstSelectStmt *q, Targets 
             continue;
         }
         Target hidden = {.name = "row", .hidden = true};
-        LockWanted w = {item->rel, t->n, lock};
+        LockWanted w = {.rel = item->rel, .target = t->n, .lock = lock};
         TRY(scope_system_column(b, s, item, SYSTEM_ROW, -1, &hidden.expr, &found));
         TRY(PUSH(b, t, hidden));
         TRY(PUSH(b, out, w));
         note_lock(b, item->held);
     }
-    return ST_OK;
-}
-
-static Status add_lock(Binder *b, const LocksWanted *wanted, Rows *io)
-{
-    static const TxnRowLock strengths[] = {[AST_LOCK_FOR_KEY_SHARE] = TXN_KEY_SHARE,
-                                           [AST_LOCK_FOR_SHARE] = TXN_SHARE,
-                                           [AST_LOCK_FOR_NO_KEY_UPDATE] = TXN_NO_KEY_UPDATE,
-                                           [AST_LOCK_FOR_UPDATE] = TXN_UPDATE};
-    static const LockWait waits[] = {
-        [AST_LOCK_WAIT] = LOCK_WAIT, [AST_LOCK_SKIP] = LOCK_TRY, [AST_LOCK_NOWAIT] = LOCK_NOWAIT};
-    Logical *l;
-    if (wanted->n == 0) {
-        return ST_OK;
-    }
-    LogicalRowLock *modes = ARENA_ARRAY(b->c.b.arena, LogicalRowLock, wanted->n);
-    ColumnId *rows = ARENA_ARRAY(b->c.b.arena, ColumnId, wanted->n);
-    const CatRelation **relations = ARENA_ARRAY(b->c.b.arena, const CatRelation *, wanted->n);
-    if (modes == NULL || rows == NULL || relations == NULL) {
-        return ctx_nomem(b->cx, sizeof *rows);
-    }
-    for (uint32_t i = 0; i < wanted->n; i++) {
-        rows[i] = io->columns[wanted->v[i].target].id;
-        relations[i] = wanted->v[i].rel;
-        const ItemLock lock = wanted->v[i].lock;
-        modes[i] = (LogicalRowLock){strengths[lock.strength], waits[lock.wait]};
-    }
-    TRY(bind_logical(b, LOGICAL_LOCK, io->root, NULL, &l));
-    l->u.lock.modes = modes;
-    l->u.lock.rows = rows;
-    l->u.lock.relations = relations;
-    l->u.lock.n = wanted->n;
-    io->root = l;
     return ST_OK;
 }
 
@@ -736,7 +769,10 @@ static Status bind_plain(Binder *b, Scope *s, AstSelectStmt *q, bool resolve_unk
     TRY(bind_check_width(b, targets.n));
     TRY(lock_targets(b, s, q, &targets, &locks));
     TRY(add_output(b, s, q, &targets, &order, &on, records_last, l, out));
-    TRY(add_lock(b, &locks, out));
+    for (uint32_t i = 0; i < locks.n; i++) {
+        locks.v[i].row = out->columns[locks.v[i].target].id;
+    }
+    TRY(add_lock(b, &locks, &out->root));
     return bind_limit(b, s, q, out);
 }
 
