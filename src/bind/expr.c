@@ -499,6 +499,23 @@ Status bind_subscripts(Binder *b, Scope *s, const Expr *base, const AstList *pat
     return ST_OK;
 }
 
+/* What was checked of each element holds for any part of the array. A domain over the array as a whole says nothing of these. */
+static Status keep_element_domain(Binder *b, const ValueType *array, bool slice, const Expr **io)
+{
+    const BindCatalog *c = b->env->catalog;
+    CatDomain d;
+    TRY(c->domain(c->arg, b->cx, array->domain, &d));
+    Oid type = d.of_elements ? array->domain : d.array;
+    TRY(type != 0 && !slice ? c->element_type(c->arg, b->cx, type, &type) : ST_OK);
+    Expr *part = arena_copy(b->c.b.arena, *io, sizeof **io);
+    if (part == NULL) {
+        return ctx_nomem(b->cx, sizeof *part);
+    }
+    part->type.domain = type; /* no part of its hash */
+    *io = part;
+    return ST_OK;
+}
+
 static Status subscripts(Binder *b, Scope *s, const Expr *base, const AstList *path, uint32_t *io_at, const Expr **out)
 {
     Subscripts at;
@@ -510,7 +527,8 @@ static Status subscripts(Binder *b, Scope *s, const Expr *base, const AstList *p
     }
     TRY(bind_subscripts(b, s, base, path, io_at, &at));
     TRY(expr_subscript(&b->c.b, base, at.slice, at.v, at.n, base->location, out));
-    return coerce_keep_composite(&b->c, &base, 1, out);
+    return type_has_domain(&base->type) ? keep_element_domain(b, &base->type, at.slice, out)
+                                        : coerce_keep_composite(&b->c, &base, 1, out);
 }
 
 static Status indirection(Binder *b, Scope *s, const AstIndirection *e, const Expr **out)
