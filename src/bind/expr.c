@@ -353,7 +353,10 @@ static Status array(Binder *b, Scope *s, const AstArrayExpr *e, const ValueType 
                               type_text(type).s);
         }
     } else {
-        ValueType to = value_type_of(type);
+        /* The modifier is the elements' own: a number as bit(3) is not one as bit(1), made longer. */
+        const bool modified = cast_to->domain == 0 && type < OID_FIRST_NORMAL && !type_holds_records(type);
+        ValueType to;
+        TRY(value_type(type, modified ? cast_to->typmod : -1, b->cx->err, &to));
         to.domain = of_composite ? cast_to->domain : 0;
         TRY(of_composite && !nested ? bind_counterpart(b, cast_to, &to.domain) : ST_OK);
         for (uint32_t i = 0; i < n; i++) {
