@@ -519,7 +519,6 @@ static Status expand(Grouping *g, AstNode *node, const Targets *t, SetVec *out)
         return PUSH(b, out, bits);
     }
     const AstGroupingSet *set = (const AstGroupingSet *)node;
-    uint64_t part[16];
     uint32_t n = set->content.count;
     if (set->kind == AST_GROUPING_EMPTY) {
         return PUSH(b, out, bits);
@@ -530,8 +529,12 @@ static Status expand(Grouping *g, AstNode *node, const Targets *t, SetVec *out)
         }
         return ST_OK;
     }
-    if (n > (set->kind == AST_GROUPING_CUBE ? 12 : ARRAY_LEN(part))) {
+    if (set->kind == AST_GROUPING_CUBE && n > 12) {
         return bind_error(b, node->location, ST_TOO_MANY_COLUMNS, "CUBE is limited to 12 elements");
+    }
+    uint64_t *part = ARENA_ARRAY(b->c.b.arena, uint64_t, n);
+    if (part == NULL) {
+        return ctx_nomem(b->cx, n * sizeof *part);
     }
     for (uint32_t i = 0; i < n; i++) {
         TRY(bits_of(g, set->content.items[i], t, &part[i]));
