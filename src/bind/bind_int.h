@@ -328,6 +328,10 @@ STATUS bind_note_field(Binder *b, const Expr *field);                           
 bool bind_is_stored_row(const AstTypeCast *e, const ValueType *to);
 STATUS bind_stored_row(Binder *b, Scope *s, const AstTypeCast *e, const ValueType *to, const Expr **out);
 
+/* definition.c */
+/* Stored text has all its parentheses, so it may be deeper than the parser goes, though what was written is not: 54001. A zero byte follows `text`. */
+STATUS bind_check_stored(Binder *b, Str text, bool is_query);
+
 /* typename.c */
 STATUS bind_type_name(Binder *b, const AstTypeName *name, ValueType *out);
 

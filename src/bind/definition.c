@@ -257,6 +257,24 @@ static Status no_whole_row(void *arg, const Expr *row, StrBuf *out, bool *out_do
                                             : ST_OK;
 }
 
+Status bind_check_stored(Binder *b, Str text, bool is_query)
+{
+    AstStmtList *list;
+    AstNode *node;
+    /* With room for what its readers put around it. */
+    const char *read = is_query ? text.p : arena_printf(b->c.b.arena, "ROW(((((%s)))))", text.p);
+    if (read == NULL) {
+        return ctx_nomem(b->cx, text.len);
+    }
+    Status st = is_query ? parse_sql(&parse_stored, b->cx, read, text.len, &list)
+                         : parse_expr(&parse_stored, b->cx, read, strlen(read), &node);
+    if (st != ST_SYNTAX_ERROR) {
+        return st;
+    }
+    err_clear(b->cx->err);
+    return bind_error(b, -1, ST_STATEMENT_TOO_COMPLEX, "expression is nested too deeply to be stored");
+}
+
 static Status text_with(Binder *b, const Expr *e, bool pretty, const ExprNames *names, Str *out)
 {
     StrBuf sb;
@@ -268,7 +286,7 @@ static Status text_with(Binder *b, const Expr *e, bool pretty, const ExprNames *
     }
     *out = (Str){p, sb.len};
     strbuf_done(&sb);
-    return st;
+    return st == ST_OK && names->hooks == NULL ? bind_check_stored(b, *out, false) : st;
 }
 
 /* Without hooks: the text to be stored. */

@@ -85,7 +85,7 @@ static Status define(Binder *b, AstNode *query, BindView *out)
                       .uses = b->uses.v,
                       .n_uses = b->uses.n};
     strbuf_done(&sb);
-    return st;
+    return st == ST_OK ? bind_check_stored(b, out->text, true) : st;
 }
 
 Status bind_view(Ctx *cx, const BindEnv *env, AstNode *query, BindView *out)

@@ -245,5 +245,16 @@ def memory_has_a_limit():
         assert SANITIZED or peak <= 1.2 * (pool + limit), peak
 
 
+def no_definition_is_too_deep_to_be_read_again():
+    deep = "+".join(["a"] * 12000)
+    with server.Server(PROGRAM) as s:
+        c = s.connect()
+        c.query("create table t (a int)")
+        for definition in (f"create index concurrently on t (({deep}))", f"alter table t add check ({deep} > 0) not valid",
+                           f"create view v as select {deep} from t"):
+            expect_state("54001", lambda: c.query(definition))
+        c.query("insert into t values (1); drop table t")
+
+
 tap.run(many_idle_connections, descriptors_run_out, roles_have_limits, time_runs_out, long_values_hold_up_nobody,
-        an_old_snapshot_does_not_fill_memory, memory_has_a_limit)
+        an_old_snapshot_does_not_fill_memory, memory_has_a_limit, no_definition_is_too_deep_to_be_read_again)
