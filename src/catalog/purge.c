@@ -172,12 +172,17 @@ static bool may_lack_row(const CatIndex *x, const TxnPurgeRow *row)
     return !x->valid || (row->deleted_at.v != TS_NONE.v && row->deleted_at.v <= x->valid_from.v);
 }
 
+/* Where a key cannot be made, for whatever reason, the entry is looked for by the row's address: no row may stop purge for good. */
 static STATUS purge_user_row(Ctx *cx, Catalog *c, Txn *t, const TxnPurgeRow *row, StrBuf *key, TxnPurgeEntry *entry,
                              void *entry_arg)
 {
     const CatRelation *rel = c->purge_rel;
     HeapValue *values;
     Status st = whole_row(cx, rel, t, row, &values);
+    if (st == ST_OUT_OF_MEMORY && rel->n_indexes > 0) {
+        err_clear(cx->err);
+        return entry(entry_arg, cx, rel->indexes[0].tree, (BTreeBytes){NULL, 0}, true);
+    }
     for (unsigned i = 0; st == ST_OK && i < rel->n_indexes; i++) {
         const CatIndex *x = &rel->indexes[i];
         CatKeyKind kind = CAT_KEY_SHARED;
@@ -185,7 +190,7 @@ static STATUS purge_user_row(Ctx *cx, Catalog *c, Txn *t, const TxnPurgeRow *row
         st = catalog_index_key(cx, &c->purge_keys, i, values, key, &kind);
         if (st == ST_OK && kind != CAT_KEY_ABSENT) {
             st = entry(entry_arg, cx, x->tree, bytes_of(key), computed && !optional);
-        } else if (st != ST_OK && computed && (optional || is_about_the_row(st))) {
+        } else if (st != ST_OK) {
             bool never_had_key = optional && is_about_the_row(st);
             err_clear(cx->err);
             st = never_had_key ? ST_OK : entry(entry_arg, cx, x->tree, (BTreeBytes){NULL, 0}, true);
@@ -216,12 +221,12 @@ static Status hook_purge_keys(void *arg, Ctx *cx, const TxnPurgeRow *row, TxnPur
     return st;
 }
 
-static Status hook_computed(void *arg, Ctx *cx, Status (*index)(void *index_arg, Ctx *cx, BTree *tree), void *index_arg)
+static Status hook_indexes(void *arg, Ctx *cx, Status (*index)(void *index_arg, Ctx *cx, BTree *tree), void *index_arg)
 {
     const CatRelation *rel = ((Catalog *)arg)->purge_rel;
     Status st = ST_OK;
     for (unsigned i = 0; st == ST_OK && rel != NULL && i < rel->n_indexes; i++) {
-        st = rel->indexes[i].computed != NULL ? index(index_arg, cx, rel->indexes[i].tree) : ST_OK;
+        st = index(index_arg, cx, rel->indexes[i].tree);
     }
     return st;
 }
@@ -233,11 +238,8 @@ static void hook_closing(void *arg)
 
 TxnHooks catalog_hooks(Catalog *c)
 {
-    return (TxnHooks){.arg = c,
-                      .shape = hook_shape,
-                      .purge_keys = hook_purge_keys,
-                      .computed = hook_computed,
-                      .closing = hook_closing};
+    return (TxnHooks){
+        .arg = c, .shape = hook_shape, .purge_keys = hook_purge_keys, .indexes = hook_indexes, .closing = hook_closing};
 }
 
 /* ---- verification ---- */

@@ -232,8 +232,8 @@ static Status settle_table(Ctx *cx, Purge *pg)
             st = ctx_nomem(cx, sizeof *u);
         }
     }
-    if (st == ST_OK && !gone && ts->hooks.computed != NULL) {
-        st = ts->hooks.computed(ts->hooks.arg, cx, sweep_index, &s);
+    if (st == ST_OK && !gone && ts->hooks.indexes != NULL) {
+        st = ts->hooks.indexes(ts->hooks.arg, cx, sweep_index, &s);
     }
     for (size_t i = 0; st == ST_OK && i < ts->unsure.n; i++) {
         const UnsureRow *u = &ts->unsure.v[i];
@@ -672,9 +672,25 @@ static Status dead_slots(Ctx *cx, TxnSystem *ts, const SweepPage *sp, uint16_t *
     return st;
 }
 
+/* One table must not keep all others from opening. Failures of the machine (classes 53, 57, 58) do. */
+static Status pass_over(Ctx *cx, TxnSystem *ts, Status st, bool *io_left)
+{
+    const char *state = status_sqlstate(st);
+    if (st == ST_OK || (state[0] == '5' && strchr("378", state[1]) != NULL)) {
+        return st;
+    }
+    if (!*io_left) {
+        log_error(ts->log, LOG_WARNING, cx->err, "some deleted rows stay until the next start");
+    }
+    *io_left = true;
+    err_clear(cx->err);
+    return ST_OK;
+}
+
 Status txn_sweep(Ctx *cx, TxnSystem *ts)
 {
     Purge pg;
+    bool left = false;
     Status st = ST_OK;
     uint16_t *slots = mem_alloc(ts->budget, HEAP_SLOTS_MAX * sizeof *slots);
     if (slots == NULL) {
@@ -689,18 +705,20 @@ Status txn_sweep(Ctx *cx, TxnSystem *ts)
         for (unsigned i = 0; st == ST_OK && i < n; i++) {
             st = purge_deleted(cx, &pg, sp.object, sp.page, slots[i], 0, TS_NONE);
         }
+        st = pass_over(cx, ts, st, &left);
     }
     if (st == ST_OK) {
-        st = settle_unsure(cx, &pg);
+        st = pass_over(cx, ts, settle_unsure(cx, &pg), &left);
+        ts->unsure.n = 0; /* if any are left, so are their pages */
     }
-    if (st == ST_OK) { /* only now: some rows may have waited for others */
+    if (st == ST_OK && !left) { /* only now: some rows may have waited for others */
         mutex_lock(&ts->free_mutex);
         ts->sweep.n = 0;
         mutex_unlock(&ts->free_mutex);
+        u64map_clear(&ts->sweep_index);
     }
     purge_end(&pg);
     if (st == ST_OK) {
-        u64map_clear(&ts->sweep_index);
         atomic_store_explicit(&ts->purge_ready, true, memory_order_release);
     }
     mutex_unlock(&ts->purge_mutex);

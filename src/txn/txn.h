@@ -67,8 +67,8 @@ typedef struct TxnHooks {
     /* The table's shape, to read a row for its keys. ST_NOT_FOUND: the table is gone, nothing to purge. */
     Status (*shape)(void *arg, Ctx *cx, ObjectRef table, const HeapShape **out_shape);
     Status (*purge_keys)(void *arg, Ctx *cx, const TxnPurgeRow *row, TxnPurgeEntry *entry, void *entry_arg);
-    /* Calls `index` for each index with computed keys of the table that `shape` was asked for last. NULL: there are none. */
-    Status (*computed)(void *arg, Ctx *cx, Status (*index)(void *index_arg, Ctx *cx, BTree *tree), void *index_arg);
+    /* Calls `index` for each index of the table that `shape` was asked for last. NULL: all keys can always be made again. */
+    Status (*indexes)(void *arg, Ctx *cx, Status (*index)(void *index_arg, Ctx *cx, BTree *tree), void *index_arg);
     /* txn_close, after the last purge: the layers above let go of their tables and indexes. NULL = they have done so before. */
     void (*closing)(void *arg);
 } TxnHooks;
@@ -83,7 +83,10 @@ STATUS txn_open(Ctx *cx, Vfs *vfs, Budget *budget, Log *log, const StoreConfig *
 void txn_close(Ctx *cx, TxnSystem *ts, bool checkpoint);
 Store *txn_store(TxnSystem *ts);
 LockManager *txn_locks(TxnSystem *ts);
-/* Called once by the layers above when TxnHooks can answer: removes delete marks that a crash left behind. */
+/*
+ * Called once by the layers above when TxnHooks can answer: removes delete marks that a crash left behind.
+ * Those of a table that is damaged, or whose definition cannot be read, stay with a warning until the next start.
+ */
 STATUS txn_sweep(Ctx *cx, TxnSystem *ts);
 /* One purge pass by the calling thread; *out_left: transactions still unpurged. */
 STATUS txn_purge(Ctx *cx, TxnSystem *ts, uint64_t *out_left);

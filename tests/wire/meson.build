@@ -4,6 +4,7 @@ test('wire/test_settings', python, args: [files('test_settings.py'), rustdb_prog
 test('wire/test_snapshots', python, args: [files('test_snapshots.py'), rustdb_program], suite: 'wire', protocol: 'tap', timeout: 300)
 test('wire/test_locks', python, args: [files('test_locks.py'), rustdb_program], suite: 'wire', protocol: 'tap', timeout: 120)
 test('wire/test_index_kill', python, args: [files('test_index_kill.py'), rustdb_program], suite: 'wire', protocol: 'tap', timeout: 300)
+test('wire/test_purge', python, args: [files('test_purge.py'), rustdb_program], suite: 'wire', protocol: 'tap', timeout: 300)
 test('wire/test_limits', python, args: [files('test_limits.py'), rustdb_program], suite: 'wire', protocol: 'tap', timeout: 300)
 test('wire/test_interrupts', python, args: [files('test_interrupts.py'), rustdb_program], suite: 'wire', protocol: 'tap', timeout: 300)
 test('wire/test_row_locks', python, args: [files('test_row_locks.py'), rustdb_program], suite: 'wire', protocol: 'tap', timeout: 300)

@@ -369,6 +369,37 @@ static void delete_some(Fixture *f, const Tid *tids, unsigned n)
     commit(f, t);
 }
 
+static void cut_and_open(Fixture *f)
+{
+    SimDisk *after;
+    simdisk_cut_now(f->disk);
+    close_system(f, false);
+    OK(f, simdisk_survivor(f->disk, 5, &f->err, &after));
+    simdisk_free(f->disk);
+    f->disk = after;
+    open_system(f, false);
+}
+
+static void unreadable_table_is_swept_at_a_later_start(void **state)
+{
+    enum { ROWS = 10, DELETED = 4 };
+    Fixture *f = *state;
+    Tid tids[ROWS];
+    Txn *t = begin(f, TXN_READ_COMMITTED);
+    for (unsigned i = 0; i < ROWS; i++) {
+        tids[i] = insert(f, t, i, 1, "x");
+    }
+    commit(f, t);
+    delete_some(f, tids, DELETED);
+    f->unreadable = true;
+    cut_and_open(f);
+    assert_int_equal(entries(f), ROWS);
+    close_system(f, true);
+    f->unreadable = false;
+    open_system(f, false);
+    assert_int_equal(entries(f), ROWS - DELETED);
+}
+
 /* Entries whose keys cannot be made again are found by address, all with one look through the index; after a crash too. */
 static void forgotten_keys_leave_no_entries(void **state)
 {
@@ -391,13 +422,7 @@ static void forgotten_keys_leave_no_entries(void **state)
     assert_int_equal(stats.index_sweeps, 1);
     assert_int_equal(entries(f), ROWS - FIRST);
     delete_some(f, tids + FIRST, SECOND);
-    simdisk_cut_now(f->disk);
-    close_system(f, false);
-    SimDisk *after;
-    OK(f, simdisk_survivor(f->disk, 5, &f->err, &after));
-    simdisk_free(f->disk);
-    f->disk = after;
-    open_system(f, false);
+    cut_and_open(f);
     txn_stats(f->ts, &stats);
     assert_int_equal(stats.index_sweeps, 1);
     assert_int_equal(entries(f), ROWS - FIRST - SECOND);
@@ -651,6 +676,7 @@ int main(void)
         cmocka_unit_test(a_checkpoint_cut_off_loses_no_undo),
         cmocka_unit_test_setup_teardown(long_values_come_and_go, setup, teardown),
         cmocka_unit_test_setup_teardown(forgotten_keys_leave_no_entries, setup, teardown),
+        cmocka_unit_test_setup_teardown(unreadable_table_is_swept_at_a_later_start, setup, teardown),
         cmocka_unit_test_setup_teardown(a_lock_follows_a_row_that_is_moving, setup, teardown),
         cmocka_unit_test_setup_teardown(a_table_goes_with_a_carried_lock_that_was_rolled_back, setup, teardown),
         cmocka_unit_test(who_acts_on_a_commit_sees_it_afterwards),

@@ -38,6 +38,7 @@ typedef struct Fixture {
     ObjectRef table_ref;
     BTreeRef index_ref;
     bool forgets_keys; /* keys that purge is told are computed, and wrong or not known any more */
+    bool unreadable;   /* the table's definition */
 } Fixture;
 
 #define OK(f, call)                                                                                                    \
@@ -51,10 +52,12 @@ typedef struct Fixture {
 
 static inline Status hook_shape(void *arg, Ctx *cx, ObjectRef table, const HeapShape **out_shape)
 {
-    (void)cx;
     Fixture *f = arg;
     if (table.id.v != f->table_ref.id.v) {
         return ST_NOT_FOUND;
+    }
+    if (f->unreadable) {
+        return err_set(cx->err, ST_CORRUPTED, "the definition is damaged");
     }
     *out_shape = &shape;
     return ST_OK;
@@ -78,8 +81,8 @@ static inline Status hook_keys(void *arg, Ctx *cx, const TxnPurgeRow *row, TxnPu
     return entry(entry_arg, cx, f->index, key_of(id, buf), false);
 }
 
-static inline Status hook_computed(void *arg, Ctx *cx, Status (*index)(void *index_arg, Ctx *cx, BTree *tree),
-                                   void *index_arg)
+static inline Status hook_indexes(void *arg, Ctx *cx, Status (*index)(void *index_arg, Ctx *cx, BTree *tree),
+                                  void *index_arg)
 {
     return index(index_arg, cx, ((Fixture *)arg)->index);
 }
@@ -98,7 +101,7 @@ static inline void open_system(Fixture *f, bool create)
     sc.background = false;
     tc.background = false;
     tc.max_transactions = 64;
-    TxnHooks hooks = {.arg = f, .shape = hook_shape, .purge_keys = hook_keys, .computed = hook_computed};
+    TxnHooks hooks = {.arg = f, .shape = hook_shape, .purge_keys = hook_keys, .indexes = hook_indexes};
     OK(f, simdisk_vfs(f->disk, &f->err, &f->vfs));
     OK(f, txn_open(&f->cx, f->vfs, &f->root, f->log, &sc, &tc, &hooks, create, &f->ts));
     if (!create) {

@@ -1,0 +1,66 @@
+#!/usr/bin/python3
+"""Deleted rows that are hard to purge: each goes, by VACUUM and after kill -9, and leaves nothing behind. Speaks TAP.
+
+    tests/wire/test_purge.py build/rustdb
+"""
+import pathlib
+import subprocess
+import sys
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1]))
+from server import Server  # noqa: E402
+
+LONG = range(7)
+# What is done before an old snapshot begins, and while it keeps the deleted rows.
+CASES = {
+    "a key that its domain refuses by now": (
+        "CREATE DOMAIN d AS int; CREATE TABLE t (a int); CREATE INDEX ON t ((a::d)); INSERT INTO t VALUES (1), (2)",
+        "ALTER DOMAIN d ADD CHECK (VALUE > 1); DELETE FROM t WHERE a = 1"),
+    "a predicate with a constant that its domain refuses by now": (
+        "CREATE DOMAIN d AS int; CREATE TABLE t (a int); CREATE INDEX ON t (a) WHERE a <> 5::d; INSERT INTO t VALUES (1), (2)",
+        "ALTER DOMAIN d ADD CHECK (VALUE <> 5); DELETE FROM t"),
+    "indexed values that do not fit into memory together": (
+        f"CREATE TABLE t ({', '.join(f's{i} text' for i in LONG)}); INSERT INTO t DEFAULT VALUES;"
+        + ";".join(f"UPDATE t SET s{i} = repeat('x', 7000000)" for i in LONG),
+        "DELETE FROM t;" + ";".join(f"CREATE INDEX ON t (s{i})" for i in LONG)),
+    "long values of a dropped column": (
+        "CREATE TABLE t AS SELECT a, repeat('x', 50000) AS b FROM generate_series(1, 20) a; ALTER TABLE t DROP b; ALTER TABLE t ADD c int;"
+        "INSERT INTO t VALUES (21, 1)",
+        "DELETE FROM t WHERE a % 2 = 0"),
+}
+
+
+def run(connection, script):
+    for statement in script.split(";"):
+        connection.query(statement)
+
+
+def trouble(program, before, meanwhile, crashes):
+    """What `rustdb check` or the log has to complain of."""
+    with Server(program, "--set", "memory_limit=64MB") as server:
+        writer, reader = server.connect(), server.connect()
+        run(writer, before)
+        reader.query("BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT 1")
+        run(writer, meanwhile)
+        if crashes:
+            server.kill()
+            server.start()
+        else:
+            reader.query("COMMIT")
+            writer.query("VACUUM")
+        server.stop()
+        check = subprocess.run([server.program, "check", server.data], capture_output=True, text=True)
+        return (check.stdout + check.stderr if check.returncode != 0 else "") + (server.log() if "WARNING" in server.log() else "")
+
+
+def main():
+    runs = [(name, crashes) for name in CASES for crashes in (False, True)]
+    print(f"1..{len(runs)}")
+    for number, (name, crashes) in enumerate(runs, 1):
+        found = trouble(sys.argv[1], *CASES[name], crashes)
+        print(f"{'not ok' if found else 'ok'} {number} - {name}{', after a crash' if crashes else ''}")
+        print("".join(f"# {line}\n" for line in found.splitlines()[:20]), end="")
+
+
+if __name__ == "__main__":
+    main()
