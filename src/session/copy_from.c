@@ -40,6 +40,16 @@ static Status line_error(Copy *c, Str line, Status st)
     return st;
 }
 
+/* The first field of `line` was refused. A byte order mark before it is data, as in PostgreSQL, but no message lets one see it. */
+static void hint_at_byte_order_mark(Copy *c, Str line)
+{
+    if (c->in.lines.number == 1 && line.len >= 3 && memcmp(line.p, "\xef\xbb\xbf", 3) == 0) {
+        err_hint(&c->s->error,
+                 "The input begins with an invisible byte order mark (bytes EF BB BF), which counts as data. "
+                 "Save the file as UTF-8 without BOM.");
+    }
+}
+
 /* ST_CHARACTER_NOT_IN_REPERTOIRE, in the words of the type text. */
 static Status check_utf8(Copy *c, Str text)
 {
@@ -257,8 +267,13 @@ static Status match_header(Copy *c, Str line)
                              i + 1, c->o.null.p, name);
         }
         if (!str_eq(got, str_from(name))) {
-            return fail_line(c, line, "column name mismatch in header line field %u: got \"%.*s\", expected \"%s\"",
-                             i + 1, (int)got.len, got.p, name);
+            Status st =
+                fail_line(c, line, "column name mismatch in header line field %u: got \"%.*s\", expected \"%s\"", i + 1,
+                          (int)got.len, got.p, name);
+            if (i == 0) {
+                hint_at_byte_order_mark(c, line);
+            }
+            return st;
         }
     }
     return ST_OK;
@@ -289,7 +304,11 @@ static Status take_line(Copy *c, Str line)
         if (in->lines.scan.has_backslash && text.p != NULL) { /* escapes may make any byte */
             TRY(line_error(c, line, check_utf8(c, text)));
         }
-        TRY(read_value(c, i, text, in->rows.count));
+        st = read_value(c, i, text, in->rows.count);
+        if (st != ST_OK && i == 0) {
+            hint_at_byte_order_mark(c, line);
+        }
+        TRY(st);
     }
     return row_done(c, line.len);
 }
