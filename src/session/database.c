@@ -37,6 +37,17 @@ static Status check_locale(Ddl *d, Str name)
                : ddl_fail(d, -1, ST_FEATURE_NOT_SUPPORTED, "locale \"%s\" is not supported: databases use C", name.p);
 }
 
+static Status check_locale_provider(Ddl *d, Str name)
+{
+    if (str_eq_ascii_nocase(name, STR_LIT("libc"))) {
+        return ST_OK;
+    }
+    return str_eq_ascii_nocase(name, STR_LIT("icu"))
+               ? ddl_fail(d, -1, ST_FEATURE_NOT_SUPPORTED,
+                          "locale provider \"icu\" is not supported: databases use libc")
+               : ddl_fail(d, -1, ST_INVALID_OBJECT_DEFINITION, "unrecognized locale provider: %s", name.p);
+}
+
 static Status read_owner(Ddl *d, Str name, Oid *out)
 {
     CatObject o;
@@ -93,6 +104,9 @@ static Status read_option(Ddl *d, const AstDefElem *e, bool create, DatabaseOpti
     if (str_eq(name, STR_LIT("locale")) || str_eq(name, STR_LIT("lc_collate")) || str_eq(name, STR_LIT("lc_ctype"))) {
         return is_default ? ST_OK : check_locale(d, text);
     }
+    if (str_eq(name, STR_LIT("locale_provider"))) {
+        return is_default ? ST_OK : check_locale_provider(d, text);
+    }
     if (str_eq(name, STR_LIT("tablespace"))) {
         return is_default || str_eq(text, STR_LIT("pg_default"))
                    ? ST_OK
@@ -103,7 +117,7 @@ static Status read_option(Ddl *d, const AstDefElem *e, bool create, DatabaseOpti
                    ? ST_OK
                    : ddl_fail(d, -1, ST_INVALID_PARAMETER_VALUE, "invalid create database strategy \"%s\"", text.p);
     }
-    static const char *const theirs[] = {"icu_locale", "locale_provider", "collation_version", "oid"};
+    static const char *const theirs[] = {"icu_locale", "collation_version", "oid"};
     for (unsigned i = 0; i < ARRAY_LEN(theirs); i++) {
         if (str_eq(name, str_from(theirs[i]))) {
             return ddl_unsupported(d, e->node.location, theirs[i]);
