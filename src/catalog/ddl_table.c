@@ -523,6 +523,10 @@ STATUS catalog_drop_column(Ctx *cx, CatView *v, Oid table, int16_t attnum)
         st = delete_where(cx, v, pg_depend_depender_index, key, ARRAY_LEN(key)); /* on its type */
     }
     if (st == ST_OK) {
+        const HeapValue key[] = {cat_oid(table), cat_oid(OID_CLASS_CLASS), cat_int4(attnum)};
+        st = delete_where(cx, v, pg_description_o_c_o_index, key, ARRAY_LEN(key));
+    }
+    if (st == ST_OK) {
         st = attribute_update(cx, v, table, attnum, sets, ARRAY_LEN(sets));
     }
     catalog_release(rel);

@@ -186,7 +186,7 @@ static Status relation_comment(Ddl *d, const AstCommentStmt *q, Commented *out)
         return ddl_fail(d, -1, ST_SYNTAX_ERROR, "column name must be qualified");
     }
     TRY(open_named(d, names, names->count - part, &rel));
-    bool has_columns = q->kind == AST_OBJECT_COLUMN && (rel->kind == 'v' || rel->kind == 'm');
+    bool has_columns = q->kind == AST_OBJECT_COLUMN && (rel->kind == 'v' || rel->kind == 'm' || rel->kind == 'c');
     if (rel->kind != kind && !has_columns) {
         return ddl_fail(d, -1, ST_WRONG_OBJECT_TYPE, "\"%s\" is not %s", rel->name,
                         kind == 'i'   ? "an index"
