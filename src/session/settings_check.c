@@ -88,9 +88,9 @@ static Status check_date_style(const SettingDef *d, Str *io, StrBuf *canonical, 
 
 static Status check_encoding(const SettingDef *d, Str *io, Error *err)
 {
-    static const char *const others[] = {"sqlascii", "latin1", "latin2",  "latin9",     "win1252",  "win1251",
-                                         "eucjp",    "sjis",   "gbk",     "big5",       "iso88591", "iso885915",
-                                         "koi8r",    "euckr",  "gb18030", "windows1252"};
+    static const char *const others[] = {"latin1",    "latin2", "latin9", "win1252", "win1251",
+                                         "eucjp",     "sjis",   "gbk",    "big5",    "iso88591",
+                                         "iso885915", "koi8r",  "euckr",  "gb18030", "windows1252"};
     char name[24];
     size_t n = 0;
     for (size_t i = 0; i < io->len && n + 1 < sizeof name; i++) {
@@ -103,6 +103,10 @@ static Status check_encoding(const SettingDef *d, Str *io, Error *err)
     name[n] = '\0';
     if (strcmp(name, "utf8") == 0 || strcmp(name, "unicode") == 0) {
         *io = STR_LIT("UTF8");
+        return ST_OK;
+    }
+    if (strcmp(name, "sqlascii") == 0) { /* no conversion: texts are checked and sent as UTF-8 all the same */
+        *io = STR_LIT("SQL_ASCII");
         return ST_OK;
     }
     for (size_t i = 0; i < ARRAY_LEN(others); i++) {

@@ -154,6 +154,12 @@ SYS_FN(database_encoding)
     return ST_OK;
 }
 
+SYS_FN(client_encoding)
+{
+    bool found;
+    return r->session->setting(r->session->arg, r->cx, STR_LIT("client_encoding"), &r->text, &found);
+}
+
 static const KernelDef kernels[] = {
     SYS("format_type", format_type),
     SYS("nameconcatoid", name_with_oid),
@@ -173,6 +179,6 @@ static const KernelDef kernels[] = {
     SYS("PG_encoding_to_char", encoding_to_char),
     SYS("PG_char_to_encoding", char_to_encoding),
     SYS("getdatabaseencoding", database_encoding),
-    SYS("pg_client_encoding", database_encoding),
+    SYS("pg_client_encoding", client_encoding),
 };
 const SysList sys_names_list = {.kernels = kernels, .n_kernels = ARRAY_LEN(kernels)};

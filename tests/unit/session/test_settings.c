@@ -72,6 +72,7 @@ static void values_are_read_and_shown_like_postgresql(void **state)
         {"constraint_exclusion", "yes", "on"},
         {"client_min_messages", "NOTICE", "notice"},
         {"client_encoding", "'utf-8'", "UTF8"},
+        {"client_encoding", "sql_ascii", "SQL_ASCII"},
         {"DateStyle", "dmy", "ISO, DMY"},
         {"DateStyle", "postgres", "Postgres, DMY"},
         {"a.b", "x y", "x y"},
