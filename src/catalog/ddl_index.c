@@ -515,6 +515,19 @@ STATUS constraint_delete(Ctx *cx, CatView *v, const CatRow *row)
     return st == ST_OK ? cat_delete(cx, v, CAT_pg_constraint, row) : st;
 }
 
+/* pg_dump trusts pg_class.relchecks: it fails, or crashes, when it finds another number of checks. */
+static STATUS recount_checks(Ctx *cx, CatView *v, Oid table)
+{
+    CatRowSet rows;
+    HeapValue key = cat_oid(table);
+    unsigned checks = 0;
+    Status st = cat_find(cx, v, pg_constraint_conrelid_contypid_conname_index, &key, 1, &rows);
+    for (uint32_t i = 0; st == ST_OK && i < rows.n; i++) {
+        checks += rows.rows[i].values[pg_constraint_contype].u8 == 'c';
+    }
+    return st == ST_OK ? class_update(cx, v, table, pg_class_relchecks, cat_int2((int16_t)checks)) : st;
+}
+
 STATUS catalog_drop_constraint(Ctx *cx, CatView *v, Oid table, Oid constraint)
 {
     CatRow row;
@@ -529,5 +542,8 @@ STATUS catalog_drop_constraint(Ctx *cx, CatView *v, Oid table, Oid constraint)
     char type = (char)row.values[pg_constraint_contype].u8;
     Oid index = cat_get_oid(&row.values[pg_constraint_conindid]);
     st = constraint_delete(cx, v, &row);
+    if (st == ST_OK && type == 'c') {
+        st = recount_checks(cx, v, table);
+    }
     return st == ST_OK && (type == 'p' || type == 'u') && index != 0 ? index_drop(cx, v, index) : st;
 }
