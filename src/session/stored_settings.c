@@ -135,7 +135,8 @@ STATUS stored_settings_change(Ddl *d, Oid database, Oid role, const AstVariableS
         st = check_value(d, set->name, &value, &canonical);
     }
     if (st == ST_OK) {
-        st = store(d, database, role, set->name, value);
+        SettingId id = setting_find(set->name); /* "TimeZone", however it was written */
+        st = store(d, database, role, id != SETTING_COUNT ? str_from(setting_defs[id].name) : set->name, value);
     }
     strbuf_done(&text);
     strbuf_done(&canonical);
