@@ -19,6 +19,8 @@
  *
  * ERRORS. A function that returns a pointer returns NULL when it fails; one that returns int returns RDB_ERROR, the only negative result.
  * What went wrong is in the rdb_error you passed (rdb_open, rdb_connect), otherwise in rdb_last_error of the connection.
+ * The NULL of a failed rdb_prepare may be passed on as a statement: binding, stepping and copying return RDB_ERROR and leave rdb_last_error
+ * as it is, so one check at the end tells what was wrong with the SQL. It has no parameters, columns or rows, and its tag is "".
  *
  * TRANSACTIONS. As in PostgreSQL: outside BEGIN ... COMMIT each statement is a transaction of its own, which ends when the statement has
  * given its last row, is reset, freed or run again, or when another one runs on the connection. A change is on disk when the call that

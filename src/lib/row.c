@@ -9,7 +9,7 @@
 
 int rdb_column_count(const rdb_stmt *stmt)
 {
-    return stmt->columns != NULL ? (int)stmt->columns->n : 0;
+    return stmt != NULL && stmt->columns != NULL ? (int)stmt->columns->n : 0;
 }
 
 static bool has_column(const rdb_stmt *t, int column)
@@ -32,7 +32,7 @@ uint32_t rdb_column_type(const rdb_stmt *stmt, int column)
 /* NULL: there is none, or it is NULL. */
 static const void *value_at(const rdb_stmt *t, int column, uint32_t row)
 {
-    if (t->portal == NULL || row >= t->rows || !has_column(t, column)) {
+    if (!has_column(t, column) || t->portal == NULL || row >= t->rows) {
         return NULL;
     }
     const Vector *v = &t->chunk->columns[column];
@@ -40,9 +40,15 @@ static const void *value_at(const rdb_stmt *t, int column, uint32_t row)
     return vec_is_null(v, at) ? NULL : vec_at(v, at);
 }
 
+/* Of the row that was stepped to. */
+static const void *current_value(const rdb_stmt *t, int column)
+{
+    return t != NULL ? value_at(t, column, t->at) : NULL;
+}
+
 int rdb_is_null(const rdb_stmt *stmt, int column)
 {
-    return value_at(stmt, column, stmt->at) == NULL;
+    return current_value(stmt, column) == NULL;
 }
 
 /* ---- numbers ---- */
@@ -85,7 +91,7 @@ static int64_t whole(double v)
 
 int64_t rdb_int64(const rdb_stmt *stmt, int column)
 {
-    const void *p = value_at(stmt, column, stmt->at);
+    const void *p = current_value(stmt, column);
     int64_t v = 0;
     if (p == NULL) {
         return 0;
@@ -108,7 +114,7 @@ int64_t rdb_int64(const rdb_stmt *stmt, int column)
 
 double rdb_double(const rdb_stmt *stmt, int column)
 {
-    const void *p = value_at(stmt, column, stmt->at);
+    const void *p = current_value(stmt, column);
     double v = 0;
     if (p == NULL) {
         return 0;
@@ -160,7 +166,7 @@ static const char *written(rdb_stmt *t, int column, const void *p, bool binary, 
 
 const char *rdb_text(rdb_stmt *stmt, int column, size_t *length)
 {
-    return rdb_chunk_text(stmt, column, stmt->at, length);
+    return stmt != NULL ? rdb_chunk_text(stmt, column, stmt->at, length) : NULL;
 }
 
 const char *rdb_chunk_text(rdb_stmt *stmt, int column, uint32_t row, size_t *length)
@@ -171,7 +177,7 @@ const char *rdb_chunk_text(rdb_stmt *stmt, int column, uint32_t row, size_t *len
 
 const void *rdb_binary(rdb_stmt *stmt, int column, size_t *length)
 {
-    const void *p = value_at(stmt, column, stmt->at);
+    const void *p = current_value(stmt, column);
     if (p == NULL) {
         return NULL;
     }

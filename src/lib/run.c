@@ -41,7 +41,7 @@ static void end_run(rdb_stmt *t)
 
 void rdb_reset(rdb_stmt *stmt)
 {
-    if (stmt->running && stmt->statement != NULL && *stmt->conn->engine->here != 0) {
+    if (stmt != NULL && stmt->running && stmt->statement != NULL && *stmt->conn->engine->here != 0) {
         end_run(stmt);
     }
 }
@@ -119,6 +119,9 @@ static int begin_or_go_on(rdb_stmt *t)
 
 int rdb_step(rdb_stmt *stmt)
 {
+    if (stmt == NULL) {
+        return RDB_ERROR;
+    }
     if (stmt->at + 1 < stmt->rows && stmt->portal != NULL) {
         stmt->at++;
         if (stmt->has_texts) {
@@ -199,6 +202,9 @@ static const rdb_vector *chunk_vectors(rdb_stmt *t)
 
 int rdb_next_chunk(rdb_stmt *stmt, rdb_chunk *chunk)
 {
+    if (stmt == NULL) {
+        return RDB_ERROR;
+    }
     if (stmt_has_row(stmt)) {
         portal_unread(stmt->portal, stmt->rows - stmt->at - 1);
     }
@@ -217,12 +223,12 @@ int rdb_next_chunk(rdb_stmt *stmt, rdb_chunk *chunk)
 
 const char *rdb_tag(const rdb_stmt *stmt)
 {
-    return stmt->tag;
+    return stmt != NULL ? stmt->tag : "";
 }
 
 int64_t rdb_row_count(const rdb_stmt *stmt)
 {
-    const char *number = strrchr(stmt->tag, ' ');
+    const char *number = strrchr(rdb_tag(stmt), ' ');
     return number != NULL ? strtoll(number, NULL, 10) : 0;
 }
 
@@ -232,6 +238,9 @@ static bool copies(rdb_stmt *t, bool in)
 {
     bool binary;
     uint32_t columns;
+    if (t == NULL) {
+        return false;
+    }
     if (conn_turn(t->conn, t) && t->portal != NULL &&
         (in ? portal_is_copy_from(t->portal, &binary, &columns) : portal_is_copy_to(t->portal, &binary, &columns))) {
         return true;

@@ -147,17 +147,20 @@ bool stmt_run(rdb_stmt *t)
 
 int rdb_parameter_count(const rdb_stmt *stmt)
 {
-    return (int)stmt->n_params;
+    return stmt != NULL ? (int)stmt->n_params : 0;
 }
 
 uint32_t rdb_parameter_type(const rdb_stmt *stmt, int parameter)
 {
-    return parameter > 0 && (uint32_t)parameter <= stmt->n_params ? stmt->params[parameter - 1].type.oid : 0;
+    return parameter > 0 && parameter <= rdb_parameter_count(stmt) ? stmt->params[parameter - 1].type.oid : 0;
 }
 
 /* The place of a parameter's value, empty; NULL: there is none. */
 static StmtParam *open_param(rdb_stmt *t, int parameter)
 {
+    if (t == NULL) {
+        return NULL;
+    }
     if (parameter < 1 || (uint32_t)parameter > t->n_params) {
         conn_fail(t->conn, ST_INVALID_PARAMETER_VALUE, "there is no parameter $%d", parameter);
         return NULL;

@@ -779,6 +779,41 @@ static void test_a_cursor_keeps_its_parameters(void **state)
     good(rdb_exec(conn, "COMMIT"));
 }
 
+static void test_a_statement_that_was_not_prepared(void **state)
+{
+    rdb_chunk chunk;
+    const char *data;
+    size_t length;
+    (void)state;
+    rdb_stmt *stmt = rdb_prepare(conn, "SELECT $1 FROM nowhere");
+    assert_null(stmt);
+    assert_error(rdb_bind_null(stmt, 1), "42P01");
+    assert_error(rdb_bind_int64(stmt, 1, 1), "42P01");
+    assert_error(rdb_bind_double(stmt, 1, 1), "42P01");
+    assert_error(rdb_bind_text(stmt, 1, "a", -1), "42P01");
+    assert_error(rdb_bind_binary(stmt, 1, "a", 1), "42P01");
+    assert_error(rdb_step(stmt), "42P01");
+    assert_error(rdb_next_chunk(stmt, &chunk), "42P01");
+    assert_error(rdb_copy_write(stmt, "a", 1), "42P01");
+    assert_error(rdb_copy_end(stmt, NULL), "42P01");
+    assert_error(rdb_copy_read(stmt, &data, &length), "42P01");
+    assert_int_equal(rdb_parameter_count(stmt), 0);
+    assert_int_equal(rdb_parameter_type(stmt, 1), 0);
+    assert_int_equal(rdb_column_count(stmt), 0);
+    assert_int_equal(rdb_column_type(stmt, 0), 0);
+    assert_null(rdb_column_name(stmt, 0));
+    assert_true(rdb_is_null(stmt, 0));
+    assert_int_equal(rdb_int64(stmt, 0), 0);
+    assert_true(rdb_double(stmt, 0) == 0);
+    assert_null(rdb_text(stmt, 0, NULL));
+    assert_null(rdb_binary(stmt, 0, NULL));
+    assert_null(rdb_chunk_text(stmt, 0, 0, NULL));
+    assert_string_equal(rdb_tag(stmt), "");
+    assert_int_equal(rdb_row_count(stmt), 0);
+    rdb_reset(stmt);
+    rdb_free(stmt);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -787,6 +822,7 @@ int main(void)
         cmocka_unit_test(test_child_is_refused),
         cmocka_unit_test(test_values_in_and_out),
         cmocka_unit_test(test_values_that_do_not_fit),
+        cmocka_unit_test(test_a_statement_that_was_not_prepared),
         cmocka_unit_test(test_times_out_of_range),
         cmocka_unit_test(test_a_loop_may_run_others),
         cmocka_unit_test(test_bytes_of_one_row_go_into_another),
