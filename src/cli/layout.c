@@ -241,8 +241,9 @@ static bool is_markup(Str s, size_t at)
 static void markdown_cell(FILE *out, Str s)
 {
     for (size_t i = 0; i < s.len; i++) {
-        if (s.p[i] == '\n') {
+        if (s.p[i] == '\n' || s.p[i] == '\r') { /* either would end the row, as both together do (CommonMark, 2.1) */
             fputs("<br>", out);
+            i += s.p[i] == '\r' && i + 1 < s.len && s.p[i + 1] == '\n';
         } else {
             fputs(is_markup(s, i) ? "\\" : "", out);
             putc(s.p[i], out);

@@ -188,6 +188,7 @@ static void markdown_has_no_markup_of_values(void **state)
     (void)state;
     value_is_printed(LAYOUT_MARKDOWN, OID_TEXT, "*a* <b> _c_d_ `e` &amp;",
                      "| \\*a\\* \\<b> \\_c_d\\_ \\`e\\` \\&amp; |");
+    value_is_printed(LAYOUT_MARKDOWN, OID_TEXT, "a\rb\r\nc\n\rd\r", "| a<br>b<br>c<br><br>d<br> |");
 }
 
 /* Layouts that psql does not have; the others are compared with it by test_psql.py. */
