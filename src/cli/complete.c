@@ -1,5 +1,5 @@
 /*
- * cli/complete.c: what a Tab may complete: commands of the shell, keywords, tables, files, columns of the tables that the statement names.
+ * cli/complete.c: what a Tab may complete: commands of the shell, keywords, tables, files, databases, columns of the tables that the statement names.
  *
  * Names come from the catalog at each Tab, as in psql, so they are always those of now. In a failed transaction there are keywords alone.
  */
@@ -24,6 +24,11 @@ static const char *const STATEMENTS[] = {
     "MOVE",     "NOTIFY",    "PREPARE", "REASSIGN",   "REFRESH", "REINDEX",    "RELEASE", "RESET",    "REVOKE",
     "ROLLBACK", "SAVEPOINT", "SELECT",  "SET",        "SHOW",    "START",      "TABLE",   "TRUNCATE", "UNLISTEN",
     "UPDATE",   "VACUUM",    "VALUES",  "WITH"};
+
+/* What \c takes. */
+static const char DATABASES[] =
+    "SELECT pg_catalog.quote_ident(datname) AS name FROM pg_catalog.pg_database WHERE datallowconn";
+static const char ROLES[] = "SELECT pg_catalog.quote_ident(rolname) AS name FROM pg_catalog.pg_roles WHERE rolcanlogin";
 
 static void offer(Completions *out, char *word)
 {
@@ -97,17 +102,34 @@ static void offer_names(Shell *s, Completions *out, const StrBuf *sql)
     table_done(&t);
 }
 
-/* For \i, \o and others that take a file. */
+/* The quote of a folder stays open: its files come next. */
+static void offer_quoted_file(Completions *out, Str path)
+{
+    StrBuf quoted;
+    strbuf_init(&quoted, out->words.budget);
+    append_quoted(&quoted, path, '\'');
+    if (!quoted.failed) {
+        offer(out, strndup(quoted.p, quoted.len - (path.p[path.len - 1] == '/')));
+    }
+    strbuf_done(&quoted);
+}
+
+/* For \i, \o and others that take a file; in quotes if the word begins with one. */
 static void offer_files(Completions *out, Str word)
 {
     char *pattern;
     glob_t found;
-    if (asprintf(&pattern, "%.*s*", (int)word.len, word.p) < 0) {
+    bool quoted = word.len > 0 && word.p[0] == '\'';
+    if (asprintf(&pattern, "%.*s*", (int)word.len - quoted, word.p + quoted) < 0) {
         return;
     }
     if (glob(pattern, GLOB_MARK | GLOB_TILDE, NULL, &found) == 0) {
         for (size_t i = 0; i < found.gl_pathc; i++) {
-            offer(out, strdup(found.gl_pathv[i]));
+            if (quoted) {
+                offer_quoted_file(out, str_from(found.gl_pathv[i]));
+            } else {
+                offer(out, strdup(found.gl_pathv[i]));
+            }
         }
         globfree(&found);
     }
@@ -191,34 +213,85 @@ static void offer_columns(Shell *s, Completions *out, Str statement, Str word)
     strbuf_done(&sql);
 }
 
-/* Behind a command of the shell: its own name, a file, a table. */
+/* `names`: DATABASES or ROLES. */
+static void offer_for_connecting(Shell *s, Completions *out, const char *names, Str word)
+{
+    StrBuf sql;
+    strbuf_init(&sql, &s->budget);
+    strbuf_printf(&sql, "SELECT name FROM (%s) x WHERE ", names);
+    append_begins(&sql, "name", word);
+    strbuf_printf(&sql, " ORDER BY 1 LIMIT %d", NAMES_MAX);
+    offer_names(s, out, &sql);
+    strbuf_done(&sql);
+}
+
+static void offer_format_words(Completions *out, Str option, Str word)
+{
+    const char *name;
+    for (size_t i = 0; (name = format_word(option, i)) != NULL; i++) {
+        if (strncmp(name, word.p, word.len) == 0) {
+            offer(out, strdup(name));
+        }
+    }
+}
+
+/* A command as far as it is typed. Blanks within single quotes divide nothing. */
+typedef struct Typed {
+    Str name, previous, word; /* the first word, the last but one, the last (empty behind a blank) */
+    unsigned position;        /* of the last; the name has 0 */
+} Typed;
+
+static Typed read_command(Str command)
+{
+    Typed t = {.word = {command.p, 0}};
+    bool quoted = false;
+    for (size_t i = 0; i < command.len; i++) {
+        quoted ^= command.p[i] == '\'';
+        if (quoted || !ascii_space(command.p[i])) {
+            t.word.len++;
+            continue;
+        }
+        if (t.word.len > 0) {
+            t.name = t.position++ == 0 ? t.word : t.name;
+            t.previous = t.word;
+        }
+        t.word = (Str){command.p + i + 1, 0};
+    }
+    return t;
+}
+
+static bool wants_file(const Typed *t)
+{
+    static const char *const commands[] = {"\\i", "\\ir",    "\\include", "\\o",    "\\out",
+                                           "\\w", "\\write", "\\e",       "\\edit", "\\cd"};
+    for (unsigned i = 0; i < ARRAY_LEN(commands); i++) {
+        if (str_eq(t->name, str_from(commands[i]))) {
+            return true;
+        }
+    }
+    return str_eq(t->name, STR_LIT("\\copy")) &&
+           (str_eq_ascii_nocase(t->previous, STR_LIT("from")) || str_eq_ascii_nocase(t->previous, STR_LIT("to")));
+}
+
+/* Behind a command of the shell: its own name, a file, a format, a database and a role, a table. */
 static void complete_command(Shell *s, Str command, Completions *out)
 {
-    static const char *const files[] = {"\\i", "\\ir",    "\\include", "\\o",    "\\out",
-                                        "\\w", "\\write", "\\e",       "\\edit", "\\cd"};
-    Str name = {command.p, strcspn(command.p, " \t")};
-    Str word = command;
-    if (name.len == command.len) {
-        out->replaced = command.len;
-        offer_commands(out, command);
-        return;
-    }
-    while (word.len > 0 && !ascii_space(word.p[0])) {
-        word = (Str){word.p + 1, word.len - 1};
-    }
-    for (const char *blank; (blank = strpbrk(word.p, " \t")) != NULL;) {
-        word = (Str){blank + 1, word.len - (size_t)(blank + 1 - word.p)};
-    }
-    out->replaced = word.len;
-    bool file =
-        str_eq(name, STR_LIT("\\copy")) && (strstr(command.p, " from ") != NULL || strstr(command.p, " to ") != NULL);
-    for (unsigned i = 0; i < ARRAY_LEN(files); i++) {
-        file |= str_eq(name, str_from(files[i]));
-    }
-    if (file) {
-        offer_files(out, word);
+    Typed t = read_command(command);
+    out->replaced = t.word.len;
+    if (t.position == 0) {
+        offer_commands(out, t.word);
+    } else if (wants_file(&t)) {
+        offer_files(out, t.word);
+    } else if (str_eq(t.name, STR_LIT("\\pset"))) {
+        if (t.position <= 2) {
+            offer_format_words(out, t.position == 1 ? STR_LIT("") : t.previous, t.word);
+        }
+    } else if (str_eq(t.name, STR_LIT("\\c")) || str_eq(t.name, STR_LIT("\\connect"))) {
+        if (t.position <= 2) {
+            offer_for_connecting(s, out, t.position == 1 ? DATABASES : ROLES, t.word);
+        }
     } else {
-        offer_tables(s, out, word);
+        offer_tables(s, out, t.word);
     }
 }
 

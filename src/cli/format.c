@@ -11,6 +11,9 @@ typedef struct Named {
     int value;
 } Named;
 
+static const char *const OPTIONS[] = {"border",    "csv_fieldsep", "expanded", "fieldsep",  "footer", "format",
+                                      "linestyle", "null",         "pager",    "recordsep", "title",  "tuples_only"};
+static const Named LINE_STYLES[] = {{"ascii", false}, {"unicode", true}};
 static const Named LAYOUTS[] = {{"aligned", LAYOUT_ALIGNED},
                                 {"unaligned", LAYOUT_UNALIGNED},
                                 {"csv", LAYOUT_CSV},
@@ -95,8 +98,7 @@ static bool set_border(Shell *s, const char *value)
 
 static bool set_line_style(Shell *s, const char *value)
 {
-    static const Named styles[] = {{"ascii", false}, {"unicode", true}};
-    int style = value != NULL ? find(styles, ARRAY_LEN(styles), value) : (int)s->format.unicode;
+    int style = value != NULL ? find(LINE_STYLES, ARRAY_LEN(LINE_STYLES), value) : (int)s->format.unicode;
     if (style < 0) {
         say_wrong(s, "\\pset: allowed line styles are ascii, unicode");
         return false;
@@ -197,17 +199,15 @@ static bool change(Shell *s, const char *name, const char *value)
 
 bool set_format(Shell *s, const char *name, const char *value)
 {
-    static const char *const all[] = {"border",    "csv_fieldsep", "expanded", "fieldsep",  "footer", "format",
-                                      "linestyle", "null",         "pager",    "recordsep", "title",  "tuples_only"};
     if (name == NULL) {
-        for (unsigned i = 0; i < ARRAY_LEN(all); i++) {
-            tell(s, all[i]);
+        for (unsigned i = 0; i < ARRAY_LEN(OPTIONS); i++) {
+            tell(s, OPTIONS[i]);
         }
         return true;
     }
     name = strcmp(name, "x") == 0 ? "expanded" : strcmp(name, "t") == 0 ? "tuples_only" : name;
-    for (unsigned i = 0; i < ARRAY_LEN(all); i++) {
-        if (strcmp(all[i], name) == 0) {
+    for (unsigned i = 0; i < ARRAY_LEN(OPTIONS); i++) {
+        if (strcmp(OPTIONS[i], name) == 0) {
             bool changed = change(s, name, value);
             if (changed && !s->quiet) {
                 tell(s, name);
@@ -217,4 +217,15 @@ bool set_format(Shell *s, const char *name, const char *value)
     }
     say_wrong(s, "\\pset: unknown option: %s", name);
     return false;
+}
+
+const char *format_word(Str option, size_t i)
+{
+    if (option.len == 0) {
+        return i < ARRAY_LEN(OPTIONS) ? OPTIONS[i] : NULL;
+    }
+    if (str_eq(option, STR_LIT("format"))) {
+        return i < ARRAY_LEN(LAYOUTS) ? LAYOUTS[i].name : NULL;
+    }
+    return str_eq(option, STR_LIT("linestyle")) && i < ARRAY_LEN(LINE_STYLES) ? LINE_STYLES[i].name : NULL;
 }

@@ -129,6 +129,8 @@ void read_file(Shell *s, const char *path); /* \i */
 void run_command(Shell *s, Str line);                           /* from its backslash on */
 void tell_encryption(const Shell *s);                           /* one line, if there is any */
 bool set_format(Shell *s, const char *name, const char *value); /* \pset */
+/* For a Tab: value number i of a \pset option that has named ones; of the empty option, the options. NULL: no more. */
+const char *format_word(Str option, size_t i);
 /* false: this shell would not obey the value, and has said so. */
 bool variable_has_effect(Shell *s, const char *name, const char *value);
 size_t command_name_count(void);

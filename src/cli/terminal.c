@@ -223,7 +223,7 @@ static unsigned char complete(EditLine *edit, int key)
             char *text = strndup(c.words.v[0], n);
             el_deletestr(edit, (int)utf8_length(line->cursor - c.replaced, c.replaced));
             el_insertstr(edit, text != NULL ? text : "");
-            el_insertstr(edit, single && text != NULL && text[n - 1] != '.' ? " " : "");
+            el_insertstr(edit, single && text != NULL && strchr("./", text[n - 1]) == NULL ? " " : "");
             free(text);
             result = CC_REFRESH;
         } else {

@@ -214,6 +214,25 @@ def tab_completes():
         assert "ERROR" not in t.see("postgres=!# ")
 
 
+def tab_completes_arguments():
+    shared.connect().query("create database shop")
+    with tempfile.TemporaryDirectory() as folder, on_server() as t:
+        pathlib.Path(folder, "new goods").mkdir()
+        pathlib.Path(folder, "new goods/items.csv").write_text("1\n2\n")
+        t.ask(f"\\cd {folder}", "\n[^$]*postgres=# ")
+        t.ask("create table basket (a int);", "CREATE TABLE[^$]*postgres=# ")
+        t.tab("\\copy basket FROM 'new", "goods/")
+        t.tab("it", r"ems\.csv' ")
+        t.ask("csv", "COPY 2[^$]*postgres=# ")
+        t.tab("\\pset form", "at ")
+        assert "basket" not in t.tab("", r"aligned +unaligned +csv +json +markdown\r\n")
+        t.tab("mark", "down ")
+        t.ask("", "Output format is markdown[^$]*postgres=# ")
+        t.tab("\\c sh", "op ")
+        t.tab("postg", "res ")
+        t.ask("", "shop=# ")
+
+
 def statements_are_edited_and_watched():
     with tempfile.TemporaryDirectory() as folder:
         editor = pathlib.Path(folder, "editor")
@@ -275,7 +294,7 @@ def it_works_without_a_server():
 def main():
     global shared
     cases = (an_abandoned_statement_does_not_run, lines_are_edited_and_remembered, running_statements_are_cancelled, a_stopped_shell_goes_on,
-             conditions_show_in_the_prompt, tab_completes, statements_are_edited_and_watched, long_results_go_to_a_pager,
+             conditions_show_in_the_prompt, tab_completes, tab_completes_arguments, statements_are_edited_and_watched, long_results_go_to_a_pager,
              long_statements_show_their_time, a_server_may_come_back, it_works_without_a_server)
     with server.Server(PROGRAM) as shared:
         tap.run(*(case for case in cases if case.__name__ in sys.argv[2:] or not sys.argv[2:]))
