@@ -569,8 +569,16 @@ void heap_place_begin(HeapPlace *pl, HeapTable *t, uint32_t hint, uint32_t bytes
 STATUS heap_place_next(Ctx *cx, StoreOp *op, HeapPlace *pl, BufFrame **out_frame);
 void heap_place_reject(Ctx *cx, HeapPlace *pl, BufFrame *frame, uint32_t reserved);
 void heap_place_done(Ctx *cx, HeapPlace *pl, BufFrame *frame, uint32_t reserved);
-/* After FREE (purge, undo of inserts): tells the free-space map. The page is latched. */
-void heap_note_space(Ctx *cx, HeapTable *t, const HeapPage *p, uint32_t reserved);
+
+/* After FREE (purge, undo of inserts): what the latched page has for new rows, to be offered once no latch is held. */
+typedef struct HeapSpace {
+    uint32_t ordinal;
+    unsigned space_class; /* 0: too little to speak of */
+} HeapSpace;
+HeapSpace heap_free_space(const HeapPage *p, uint32_t reserved);
+void heap_offer_space(Ctx *cx, StoreObject *o, HeapSpace space);
+/* Reads the whole table and offers what it has: the map is not logged, so a crash loses what it was told last. */
+STATUS heap_offer_all(Ctx *cx, StoreObject *o);
 
 /* ---- verification ---- */
 

@@ -1,14 +1,16 @@
 /*
  * access/heap_place.c: where new rows go. A table has several insertion pages, one per value of the caller's hint
  * modulo HEAP_INSERT_PAGES; each is filled until a row does not fit. Then the free-space map is asked, then a new page
- * is taken, with as many slots as rows of the table's usual size fit.
+ * is taken, with as many slots as rows of the table's usual size fit. Purge and rollback tell the map of the slots that they free.
  */
 #include "access/heap_int.h"
 
 enum {
     PLACE_TRIES = 3,  /* pages tried before a new one is taken */
     SHARE_PAGES = 16, /* a smaller table shares its insertion pages among writers rather than grow */
-    MEAN_ROWS = 8,    /* a page with fewer rows says nothing about their usual size */
+    REUSE_SHARE =
+        8, /* a page is offered again when one in so many slots is free: else writers would change pages for every row */
+    MEAN_ROWS = 8, /* a page with fewer rows says nothing about their usual size */
 };
 
 void heap_table_init(HeapTable *t, StoreObject *object)
@@ -99,19 +101,19 @@ static _Atomic uint32_t *own_ordinal(const HeapPlace *pl)
     return &pl->table->insert_ordinal[pl->hint % HEAP_INSERT_PAGES];
 }
 
-/* Another writer fills this page, in a table large enough for each to have his own. */
-static bool is_taken(const HeapPlace *pl, uint32_t ordinal)
+/* The pages that other writers fill, in a table large enough for each to have his own. */
+static unsigned taken_pages(const HeapPlace *pl, uint32_t out[HEAP_INSERT_PAGES])
 {
+    unsigned n = 0;
     if (object_page_count(pl->table->object) < SHARE_PAGES) {
-        return false;
+        return 0;
     }
     for (unsigned i = 0; i < HEAP_INSERT_PAGES; i++) {
-        if (i != pl->hint % HEAP_INSERT_PAGES &&
-            atomic_load_explicit(&pl->table->insert_ordinal[i], memory_order_relaxed) == ordinal) {
-            return true;
+        if (i != pl->hint % HEAP_INSERT_PAGES) {
+            out[n++] = atomic_load_explicit(&pl->table->insert_ordinal[i], memory_order_relaxed);
         }
     }
-    return false;
+    return n;
 }
 
 /* An ordinal worth a try: the writer's own page first, then what the free-space map finds. */
@@ -124,15 +126,9 @@ static Status candidate(Ctx *cx, HeapPlace *pl, uint32_t *out_ordinal)
             return ST_OK;
         }
     }
-    uint32_t ordinal;
-    Status st = object_find_space(cx, pl->table->object, pl->min_class, pl->hint, &ordinal);
-    if (st == ST_OK && is_taken(pl, ordinal)) {
-        return ST_NOT_FOUND;
-    }
-    if (st == ST_OK) {
-        *out_ordinal = ordinal;
-    }
-    return st;
+    uint32_t taken[HEAP_INSERT_PAGES];
+    const SpaceWanted want = {pl->min_class, pl->hint, taken, taken_pages(pl, taken)};
+    return object_find_space(cx, pl->table->object, &want, out_ordinal);
 }
 
 /* Latches the page if it is one of the table's; ST_NOT_FOUND when the hint was out of date. */
@@ -204,11 +200,55 @@ void heap_place_done(Ctx *cx, HeapPlace *pl, BufFrame *frame, uint32_t reserved)
     HeapPage p;
     atomic_store_explicit(own_ordinal(pl), pl->ordinal, memory_order_relaxed);
     if (pl->is_new && heap_open(buf_page(frame), NULL, NULL, &p) == ST_OK) {
-        heap_note_space(cx, pl->table, &p, reserved); /* found again after a restart */
+        /* So that it is found again after a restart. */
+        object_note_space(cx, pl->table->object, pl->ordinal, heap_space_class(&p, reserved));
     }
 }
 
-void heap_note_space(Ctx *cx, HeapTable *t, const HeapPage *p, uint32_t reserved)
+/* ---- space that has become free ---- */
+
+HeapSpace heap_free_space(const HeapPage *p, uint32_t reserved)
 {
-    object_note_space(cx, t->object, page_header_const(p->page)->ordinal, heap_space_class(p, reserved));
+    const bool worth_it = (uint32_t)(p->capacity - p->n_used) * REUSE_SHARE >= p->capacity;
+    return (HeapSpace){page_header_const(p->page)->ordinal, worth_it ? heap_space_class(p, reserved) : 0};
+}
+
+void heap_offer_space(Ctx *cx, StoreObject *o, HeapSpace space)
+{
+    if (space.space_class > 0) {
+        object_note_freed(cx, o, space.ordinal, space.space_class);
+    }
+}
+
+/* Without the bytes that unfinished versions have reserved: a class that is too high is corrected by the first who tries the page. */
+static Status offer_page(Ctx *cx, StoreObject *o, PageId id)
+{
+    BufFrame *f;
+    HeapPage p;
+    HeapSpace space = {0};
+    Status st = buf_fix(cx, object_store(o), id, OBJ_NONE, LATCH_SHARED, &f);
+    if (st != ST_OK) {
+        return st;
+    }
+    const PageHeader *h = page_header_const(buf_page(f));
+    if (h->type == PAGE_TABLE && h->object == object_ref(o).id.v) {
+        st = heap_open(buf_page(f), NULL, cx->err, &p);
+        space = st == ST_OK ? heap_free_space(&p, 0) : space;
+    }
+    buf_unfix(f);
+    heap_offer_space(cx, o, space);
+    return st;
+}
+
+Status heap_offer_all(Ctx *cx, StoreObject *o)
+{
+    ReadAhead ahead = {0};
+    Status st = ST_OK;
+    for (uint32_t ordinal = 0; ordinal < object_page_count(o) && st == ST_OK; ordinal++) {
+        PageId id;
+        object_read_ahead(cx, o, &ahead, ordinal);
+        st = object_page_at(o, ordinal, &id) ? offer_page(cx, o, id) : ST_OK;
+        st = st == ST_OK ? ctx_poll(cx) : st;
+    }
+    return st;
 }

@@ -1,7 +1,8 @@
 /*
  * session/maintain.c: VACUUM and ANALYZE.
  *
- * Deleted rows and old versions go by themselves; VACUUM makes one such pass now. So its options have nothing to tune and are only
+ * Deleted rows and old versions go by themselves; VACUUM makes one such pass now, and finds free space that a crash has made a table forget.
+ * So its options have nothing to tune and are only
  * checked, as PostgreSQL does. What ANALYZE does with a table is in analyze.c.
  */
 #include "session/ddl_int.h"
@@ -104,14 +105,27 @@ static Status note_table(void *arg, Ctx *cx, const CatRow *row)
     return !wanted || VEC_PUSH(&t->oids, oid) ? ST_OK : ctx_nomem(cx, sizeof oid);
 }
 
-/* Tables may be dropped while we come to them. */
-static Status analyze_one(void *arg, Oid oid)
+typedef struct Maintenance {
+    Ddl *d;
+    bool vacuum, analyze;
+} Maintenance;
+
+static Status maintain_table(const Maintenance *m, const CatRelation *rel, const AstNames *columns)
 {
-    Ddl *d = arg;
+    TRY(m->analyze ? check_columns(m->d, rel, columns) : ST_OK);
+    TRY(m->vacuum && cat_is_table(rel) ? heap_offer_all(m->d->cx, txn_table_object(rel->table)) : ST_OK);
+    return m->analyze ? analyze_table(m->d, rel, columns) : ST_OK;
+}
+
+/* Tables may be dropped while we come to them. */
+static Status maintain_one(void *arg, Oid oid)
+{
+    const Maintenance *m = arg;
+    Ddl *d = m->d;
     static const AstNames all_columns = {0};
     const CatRelation *rel = NULL;
     Status st = ddl_again(d, oid, &rel); /* whose table it is, before anybody waits for us */
-    if (st == ST_OK && !may_maintain(d, rel, "analyze")) {
+    if (st == ST_OK && !may_maintain(d, rel, m->vacuum ? "vacuum" : "analyze")) {
         return ST_OK;
     }
     st = st == ST_OK ? ddl_open_oid(d, oid, LOCK_SHARE_UPDATE_EXCLUSIVE, &rel) : st;
@@ -119,7 +133,7 @@ static Status analyze_one(void *arg, Oid oid)
         err_clear(d->cx->err);
         return ST_OK;
     }
-    return st == ST_OK ? analyze_table(d, rel, &all_columns) : st;
+    return st == ST_OK ? maintain_table(m, rel, &all_columns) : st;
 }
 
 STATUS ddl_each_table(Ddl *d, Oid schema, Status (*fn)(void *arg, Oid table), void *arg)
@@ -145,19 +159,19 @@ static Status purge(Ddl *d)
     return st;
 }
 
-static Status run_listed(Ddl *d, const AstVacuumStmt *q, bool analyze)
+static Status run_listed(const Maintenance *m, const AstVacuumStmt *q)
 {
+    Ddl *d = m->d;
     for (uint32_t i = 0; i < q->relations.count; i++) {
         const AstVacuumRelation *r = AST_CAST(q->relations.items[i], VacuumRelation, VACUUM_RELATION);
         const CatRelation *rel = NULL;
-        if (r->columns.count > 0 && !analyze) {
+        if (r->columns.count > 0 && !m->analyze) {
             return ddl_fail(d, -1, ST_FEATURE_NOT_SUPPORTED,
                             "ANALYZE option must be specified when a column list is provided");
         }
         TRY(ddl_open_owned(d, r->relation, LOCK_SHARE_UPDATE_EXCLUSIVE, &rel));
-        if (may_maintain(d, rel, q->is_vacuum ? "vacuum" : "analyze") && analyze) {
-            TRY(check_columns(d, rel, &r->columns));
-            TRY(analyze_table(d, rel, &r->columns));
+        if (may_maintain(d, rel, q->is_vacuum ? "vacuum" : "analyze")) {
+            TRY(maintain_table(m, rel, &r->columns));
         }
     }
     return ST_OK;
@@ -175,9 +189,8 @@ static Status vacuum(Ddl *d, const AstVacuumStmt *q)
     if (q->is_vacuum) {
         TRY(purge(d));
     }
-    return q->relations.count > 0 ? run_listed(d, q, o.analyze)
-           : o.analyze            ? ddl_each_table(d, 0, analyze_one, d)
-                                  : ST_OK;
+    Maintenance m = {d, q->is_vacuum, o.analyze};
+    return q->relations.count > 0 ? run_listed(&m, q) : ddl_each_table(d, 0, maintain_one, &m);
 }
 
 STATUS maintain_run(Ddl *d, AstNode *stmt, char out_tag[TAG_BYTES])

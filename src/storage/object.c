@@ -614,9 +614,30 @@ static uint32_t search_classes(const uint8_t *classes, uint32_t from, uint32_t t
     return to;
 }
 
+static bool is_taken(const SpaceWanted *want, uint32_t ordinal)
+{
+    for (unsigned i = 0; i < want->n_taken; i++) {
+        if (want->taken[i] == ordinal) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The same, past those that are taken; classes[0] is of the ordinal `first`. */
+static uint32_t search_wanted(const uint8_t *classes, uint32_t first, uint32_t from, uint32_t to,
+                              const SpaceWanted *want, uint8_t *io_max)
+{
+    uint32_t at = search_classes(classes, from, to, want->min_class, io_max);
+    while (at < to && is_taken(want, first + at)) {
+        *io_max = classes[at] > *io_max ? classes[at] : *io_max;
+        at = search_classes(classes, at + 1, to, want->min_class, io_max);
+    }
+    return at;
+}
+
 /* Looks for a class on one unit's page, from a place chosen by the hint; learns the unit's highest class on a miss. */
-static bool search_unit(uint8_t *page, uint32_t unit, unsigned min_class, uint32_t hint, uint32_t *out_index,
-                        uint8_t *out_max)
+static bool search_unit(uint8_t *page, uint32_t unit, const SpaceWanted *want, uint32_t *out_index, uint8_t *out_max)
 {
     uint32_t n;
     uint32_t skip;
@@ -624,17 +645,18 @@ static bool search_unit(uint8_t *page, uint32_t unit, unsigned min_class, uint32
     const uint8_t *classes = class_array(page, unit, &n, &skip);
     const ObjectHeaderPage *h = (const ObjectHeaderPage *)(const void *)page;
     if (unit == 0) {
-        uint32_t i = search_classes(h->single_class, 0, h->n_singles, min_class, &max);
+        uint32_t i = search_wanted(h->single_class, 0, 0, h->n_singles, want, &max);
         if (i < h->n_singles) {
             *out_index = i;
             return true;
         }
     }
-    uint32_t start = n > 0 ? hint % n : 0;
-    uint32_t i = search_classes(classes, start, n, min_class, &max);
+    uint32_t start = n > 0 ? want->hint % n : 0;
+    const uint32_t first = unit_first(unit) + skip;
+    uint32_t i = search_wanted(classes, first, start, n, want, &max);
     bool found = i < n;
     if (!found) {
-        i = search_classes(classes, 0, start, min_class, &max);
+        i = search_wanted(classes, first, 0, start, want, &max);
         found = i < start;
     }
     *out_index = skip + i;
@@ -654,8 +676,9 @@ static uint32_t promising_unit(StoreObject *o, uint32_t from, unsigned min_class
     return found ? u : UINT32_MAX;
 }
 
-Status object_find_space(Ctx *cx, StoreObject *o, unsigned min_class, uint32_t hint, uint32_t *out_ordinal)
+Status object_find_space(Ctx *cx, StoreObject *o, const SpaceWanted *want, uint32_t *out_ordinal)
 {
+    const unsigned min_class = want->min_class;
     ASSERT(min_class <= SPACE_CLASS_MAX);
     for (uint32_t u = promising_unit(o, 0, min_class); u != UINT32_MAX; u = promising_unit(o, u + 1, min_class)) {
         uint16_t ignored;
@@ -666,7 +689,7 @@ Status object_find_space(Ctx *cx, StoreObject *o, unsigned min_class, uint32_t h
         if (st != ST_OK) {
             return st;
         }
-        bool found = search_unit(buf_page(f), u, min_class, hint, &index, &max);
+        bool found = search_unit(buf_page(f), u, want, &index, &max);
         if (!found) {
             spin_lock(&o->lock);
             o->unit_max.v[u] = max;
@@ -681,7 +704,7 @@ Status object_find_space(Ctx *cx, StoreObject *o, unsigned min_class, uint32_t h
     return ST_NOT_FOUND;
 }
 
-void object_note_space(Ctx *cx, StoreObject *o, uint32_t ordinal, unsigned space_class)
+static void note_class(Ctx *cx, StoreObject *o, uint32_t ordinal, unsigned space_class, bool waits)
 {
     ASSERT(space_class <= SPACE_CLASS_MAX);
     uint16_t index;
@@ -691,7 +714,7 @@ void object_note_space(Ctx *cx, StoreObject *o, uint32_t ordinal, unsigned space
         return;
     }
     PageId page = object_map_of(o, ordinal, &index);
-    Status st = buf_try_fix(cx, o->store, page, o->ref.id, LATCH_EXCLUSIVE, &f);
+    Status st = (waits ? buf_fix : buf_try_fix)(cx, o->store, page, o->ref.id, LATCH_EXCLUSIVE, &f);
     if (st != ST_OK) {
         if (st != ST_WOULD_BLOCK) {
             err_clear(cx->err);
@@ -714,6 +737,16 @@ void object_note_space(Ctx *cx, StoreObject *o, uint32_t ordinal, unsigned space
         spin_unlock(&o->lock);
     }
     buf_unfix(f);
+}
+
+void object_note_space(Ctx *cx, StoreObject *o, uint32_t ordinal, unsigned space_class)
+{
+    note_class(cx, o, ordinal, space_class, false);
+}
+
+void object_note_freed(Ctx *cx, StoreObject *o, uint32_t ordinal, unsigned space_class)
+{
+    note_class(cx, o, ordinal, space_class, true);
 }
 
 /* ---- the user area ---- */

@@ -389,11 +389,19 @@ typedef struct ReadAhead {
 void object_read_ahead(Ctx *cx, StoreObject *o, ReadAhead *ra, uint32_t ordinal);
 /* Free-space classes are hints, 0 (full) .. 250 (empty). */
 enum { SPACE_CLASS_MAX = 250 };
-/* An ordinal whose class is at least min_class, starting the search at a caller-specific place (spread by `hint`). */
-STATUS object_find_space(Ctx *cx, StoreObject *o, unsigned min_class, uint32_t hint, uint32_t *out_ordinal);
+typedef struct SpaceWanted {
+    unsigned min_class;
+    uint32_t hint;         /* spreads the places where callers begin to look */
+    const uint32_t *taken; /* a few ordinals that will not do */
+    unsigned n_taken;
+} SpaceWanted;
+/* ST_NOT_FOUND: no page is known to have that much room. */
+STATUS object_find_space(Ctx *cx, StoreObject *o, const SpaceWanted *want, uint32_t *out_ordinal);
 /* Notes a page's class; no latch on table or index pages needed, may be called while holding them. Never waits for I/O
  * of its own if the map page is resident; failure is ignored (a hint). */
 void object_note_space(Ctx *cx, StoreObject *o, uint32_t ordinal, unsigned space_class);
+/* The same for who holds no latch, and waits for the map's: nobody else may ever tell of this page. */
+void object_note_freed(Ctx *cx, StoreObject *o, uint32_t ordinal, unsigned space_class);
 /* The header's user area (access methods keep roots there); changed by a record of redo kind REDO_OBJECT_USER. */
 STATUS object_read_user(Ctx *cx, StoreObject *o, void *out_user);
 STATUS object_write_user(Ctx *cx, StoreObject *o, TxnId txn, const void *user);

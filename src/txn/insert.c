@@ -316,6 +316,30 @@ void txn_insert_for_all(Txn *t, const TxnTable *tb)
     t->for_all = tb != NULL ? tb->ref.id : (ObjId){0};
 }
 
+/* ---- slots that are free again ---- */
+
+HeapSpace space_after_free(BufFrame *f)
+{
+    HeapPage p;
+    return heap_open(buf_page(f), NULL, NULL, &p) == ST_OK ? heap_free_space(&p, versions_reserved(f)) : (HeapSpace){0};
+}
+
+void space_offer(Ctx *cx, TxnSystem *ts, ObjectRef table, HeapSpace space, StoreObject **io_open)
+{
+    if (space.space_class == 0) {
+        return;
+    }
+    if (*io_open == NULL || object_ref(*io_open).id.v != table.id.v) {
+        object_close(*io_open);
+        *io_open = NULL;
+        if (object_open(cx, ts->store, table, io_open) != ST_OK) {
+            err_clear(cx->err); /* a hint */
+            return;
+        }
+    }
+    heap_offer_space(cx, *io_open, space);
+}
+
 /* ---- objects ---- */
 
 Status txn_create_table(Ctx *cx, Txn *t, ObjectRef *out_ref)

@@ -155,6 +155,8 @@ static Status free_dead(Ctx *cx, Purge *pg, PageId page, unsigned slot, const De
     StoreOp op;
     BufFrame *f;
     HeapPage p;
+    HeapSpace space = {0};
+    StoreObject *table = NULL;
     Status st = op_begin(cx, ts->store, &need, &op);
     if (st != ST_OK) {
         return st;
@@ -166,12 +168,17 @@ static Status free_dead(Ctx *cx, Purge *pg, PageId page, unsigned slot, const De
         st = heap_open(buf_page(f), NULL, cx->err, &p);
         if (st == ST_OK && is_dead(f, &p, slot, d->ptr) && tid_eq(heap_tid(&p, slot), d->tid)) {
             st = log_free(cx, pg, &op, f, &p, slot, d);
+            space = space_after_free(f);
         }
         buf_unfix(f);
     }
     mutex_unlock(&ts->pending_mutex);
     mutex_unlock(&ts->free_mutex);
     op_end(&op);
+    if (st == ST_OK) {
+        space_offer(cx, ts, d->table, space, &table);
+        object_close(table);
+    }
     return st;
 }
 

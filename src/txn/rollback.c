@@ -20,6 +20,7 @@ typedef struct Undoing {
     uint8_t *payload; /* a copy in the buffer */
     UndoPtr ptr;
     uint8_t body[CLR_BODY_BYTES];
+    StoreObject *offered; /* the table whose free slots were told of last; NULL = none */
 } Undoing;
 
 static Status load(Ctx *cx, Undoing *u, UndoPtr ptr)
@@ -105,8 +106,10 @@ static Status undo_insert(Ctx *cx, Undoing *u)
     heap_free_build(&p, slots, u->rec.n, u->t->buf, &data);
     (void)heap_log(&op, f, &data, REC_CLR, u->t->id, u->body, sizeof u->body);
     versions_trim(u->ts, f);
+    const HeapSpace space = space_after_free(f);
     buf_unfix(f);
     op_end(&op);
+    space_offer(cx, u->ts, object_of(u), space, &u->offered);
     return ST_OK;
 }
 
@@ -188,6 +191,8 @@ static Status undo_create(Ctx *cx, Undoing *u)
 {
     bool done = false;
     Status st = ST_OK;
+    object_close(u->offered); /* it may be this one */
+    u->offered = NULL;
     if (u->t->reads != NULL && u->t->state == TXN_ACTIVE) {
         read_set_lose_object(u->t->reads, (PageId){u->rec.moved_to != 0 ? u->rec.moved_to : u->rec.object_header});
     }
@@ -352,6 +357,7 @@ static Status rollback(RollbackCtx *rc, Txn *t, UndoPtr until)
             st = ST_OK;
         }
     }
+    object_close(u.offered);
     return st;
 }
 

@@ -590,6 +590,10 @@ STATUS insert_version(Ctx *cx, Txn *t, TxnTable *tb, const HeapShape *shape, con
 /* Writes a value into an overflow chain of the transaction and makes it a reference. */
 STATUS overflow_store(Ctx *cx, Txn *t, TxnTable *tb, HeapValue *io_value);
 void overflow_release_tables(Txn *t); /* those that overflow_store kept open for a rollback */
+/* Of a latched table page. */
+HeapSpace space_after_free(BufFrame *f);
+/* With no latch held. *io_open: NULL, or the table of the call before; the caller closes it in the end. */
+void space_offer(Ctx *cx, TxnSystem *ts, ObjectRef table, HeapSpace space, StoreObject **io_open);
 
 /* undo_walk.c; for the transaction's own thread, or under its undo_mutex */
 typedef struct UndoWalk {

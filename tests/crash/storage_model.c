@@ -535,8 +535,9 @@ static void use_hints(Worker *w)
     if (some_page(w, o, &ordinal, &id)) {
         object_note_space(&w->cx, o->handle, ordinal, (unsigned)below(w, SPACE_CLASS_MAX + 1));
     }
-    Status st =
-        object_find_space(&w->cx, o->handle, (unsigned)below(w, SPACE_CLASS_MAX), (uint32_t)below(w, 100), &ordinal);
+    Status st = object_find_space(
+        &w->cx, o->handle,
+        &(SpaceWanted){.min_class = (unsigned)below(w, SPACE_CLASS_MAX), .hint = (uint32_t)below(w, 100)}, &ordinal);
     if (st != ST_NOT_FOUND) {
         went(w, st, "object_find_space");
     }

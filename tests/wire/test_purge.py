@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Deleted rows that are hard to purge: each goes, by VACUUM and after kill -9, and leaves nothing behind. Speaks TAP.
+"""Purge: the space of deleted rows is used again; and rows that are hard to purge go, by VACUUM and after kill -9, and leave nothing behind. Speaks TAP.
 
     tests/wire/test_purge.py build/rustdb
 """
@@ -53,10 +53,53 @@ def trouble(program, before, meanwhile, crashes):
         return (check.stdout + check.stderr if check.returncode != 0 else "") + (server.log() if "WARNING" in server.log() else "")
 
 
+def growth(program, free):
+    """By how much a table grows that is filled again after `free` has taken all rows away. Other writers have a page each that they do not fill."""
+    fill = "INSERT INTO t SELECT g, repeat('x', 50) FROM generate_series(1, 100000) g"
+    with Server(program) as server:
+        def size():
+            return int(server.connect().query("SELECT pg_relation_size('t')")[0].rows[0][0])
+
+        server.connect().query("CREATE TABLE t (a int, b text)")
+        free(server, fill)
+        before = size()
+        idle = [server.connect() for _ in range(3)]
+        for connection in idle:
+            connection.query("BEGIN; INSERT INTO t VALUES (0, 'idle')")
+        server.connect().query(fill)
+        return size() / before
+
+
+def by_delete(server, fill):
+    """VACUUM of another table only waits for the pass."""
+    run(server.connect(), f"{fill}; DELETE FROM t; CREATE TABLE other (); VACUUM other")
+
+
+def by_rollback(server, fill):
+    run(server.connect(), f"BEGIN; {fill}; ROLLBACK")
+
+
+def before_a_stop(server, fill):
+    by_delete(server, fill)
+    server.stop()
+    server.start()
+
+
+def before_a_crash(server, fill):
+    by_delete(server, fill)
+    server.connect().query("INSERT INTO other DEFAULT VALUES")  # makes the purge durable
+    server.kill()
+    server.start().connect().query("VACUUM")
+
+
 def main():
+    ways = [by_delete, by_rollback, before_a_stop, before_a_crash]
     runs = [(name, crashes) for name in CASES for crashes in (False, True)]
-    print(f"1..{len(runs)}")
-    for number, (name, crashes) in enumerate(runs, 1):
+    print(f"1..{len(ways) + len(runs)}")
+    for number, free in enumerate(ways, 1):
+        factor = growth(sys.argv[1], free)
+        print(f"{'ok' if factor < 1.2 else 'not ok'} {number} - space freed {free.__name__.replace('_', ' ')} is used again: {factor:.2f} times the size")
+    for number, (name, crashes) in enumerate(runs, len(ways) + 1):
         found = trouble(sys.argv[1], *CASES[name], crashes)
         print(f"{'not ok' if found else 'ok'} {number} - {name}{', after a crash' if crashes else ''}")
         print("".join(f"# {line}\n" for line in found.splitlines()[:20]), end="")

@@ -265,8 +265,9 @@ static Status free_key(World *w, uint64_t key)
         heap_free_build(&p, slots, 1, w->buf, &data);
         heap_log(&op, frame, &data, 0, TXN_NONE, NULL, 0);
         st = heap_open(buf_page(frame), &w->shape, &w->err, &p);
-        heap_note_space(&w->cx, &w->table, &p, 0);
+        const HeapSpace space = heap_free_space(&p, 0);
         buf_unfix(frame);
+        heap_offer_space(&w->cx, w->table.object, space);
         w->tids[key] = TID_NONE;
     }
     op_end(&op);

@@ -50,7 +50,7 @@ static void a_large_object_over_several_maps(void **state)
     set_cell(f, o, ordinal, 5, 55);
     object_note_space(&f->cx, o, ordinal, 200);
     uint32_t found;
-    OK(f, object_find_space(&f->cx, o, 150, 0, &found));
+    OK(f, object_find_space(&f->cx, o, &(SpaceWanted){.min_class = 150}, &found));
     assert_int_equal(found, in_last);
     OK(f, wal_wait(&f->cx, f->store, wal_end(f->store)));
     object_close(o);

@@ -253,15 +253,23 @@ static void space_hints_find_pages(void **state)
         add_page(f, o);
     }
     uint32_t found;
-    assert_int_equal(object_find_space(&f->cx, o, 100, 0, &found), ST_NOT_FOUND);
+    assert_int_equal(object_find_space(&f->cx, o, &(SpaceWanted){.min_class = 100}, &found), ST_NOT_FOUND);
     object_note_space(&f->cx, o, 5, 120);
     object_note_space(&f->cx, o, 150, 200);
-    OK(f, object_find_space(&f->cx, o, 130, 7, &found));
+    OK(f, object_find_space(&f->cx, o, &(SpaceWanted){.min_class = 130, .hint = 7}, &found));
     assert_int_equal(found, 150);
-    OK(f, object_find_space(&f->cx, o, 100, 0, &found));
+    OK(f, object_find_space(&f->cx, o, &(SpaceWanted){.min_class = 100}, &found));
     assert_int_equal(found, 5);
+    OK(f,
+       object_find_space(&f->cx, o, &(SpaceWanted){.min_class = 100, .taken = (uint32_t[]){5}, .n_taken = 1}, &found));
+    assert_int_equal(found, 150);
+    assert_int_equal(object_find_space(&f->cx, o,
+                                       &(SpaceWanted){.min_class = 100, .taken = (uint32_t[]){150, 5}, .n_taken = 2},
+                                       &found),
+                     ST_NOT_FOUND);
+    OK(f, object_find_space(&f->cx, o, &(SpaceWanted){.min_class = 130}, &found)); /* the miss has not hidden it */
     object_note_space(&f->cx, o, 150, 0);
-    assert_int_equal(object_find_space(&f->cx, o, 130, 0, &found), ST_NOT_FOUND);
+    assert_int_equal(object_find_space(&f->cx, o, &(SpaceWanted){.min_class = 130}, &found), ST_NOT_FOUND);
     object_close(o);
     store_close(&f->cx, f->store, true);
 }
