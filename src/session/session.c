@@ -507,6 +507,10 @@ static Status next_statement(Session *s, Portal **out_portal)
     }
     Statement *st = &own->text->statements[own->text_at++];
     if (own->text_at > 1) {
+        /* A text of several statements runs only once, and their plans together may be more than there is memory. */
+        Statement *previous = st - 1;
+        plan_drop(s, previous->plan);
+        previous->plan = NULL;
         int64_t begun_us = s->facts.statement_us;
         session_running(s, st->text);
         s->facts.statement_us = begun_us; /* one time for the whole text */

@@ -199,6 +199,14 @@ def an_old_snapshot_does_not_fill_memory():
         assert old.query("select sum(b), max(length(c)) from t")[0].rows == [[b"0", b"600"]]
 
 
+def a_long_script_keeps_no_plans():
+    with server.Server(PROGRAM, "--set", "buffer_pool_size=16MB", "--set", "memory_limit=64MB") as s:
+        c, n = s.connect(), 6000
+        c.query("create table t (b int); insert into t values (0)")
+        c.query("update t set b = b + 1;" * n)
+        assert c.query("select sum(b) from t")[0].rows == [[b"%d" % n]]
+
+
 def memory_has_a_limit():
     pool, limit = 64 << 20, 256 << 20
     with server.Server(PROGRAM, "--set", "buffer_pool_size=64MB", "--set", "memory_limit=256MB") as s:
@@ -257,4 +265,5 @@ def no_definition_is_too_deep_to_be_read_again():
 
 
 tap.run(many_idle_connections, descriptors_run_out, roles_have_limits, time_runs_out, long_values_hold_up_nobody,
-        an_old_snapshot_does_not_fill_memory, memory_has_a_limit, no_definition_is_too_deep_to_be_read_again)
+        an_old_snapshot_does_not_fill_memory, a_long_script_keeps_no_plans, memory_has_a_limit,
+        no_definition_is_too_deep_to_be_read_again)
