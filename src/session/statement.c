@@ -11,6 +11,35 @@ enum { SOURCE_ARENA_BYTES = 4096, PLAN_ARENA_BYTES = 8192, STATISTICS_ARENA_BYTE
 
 /* ---- texts ---- */
 
+/*
+ * What Source.text points into. Statements that outlive their text (PREPARE, DECLARE) need all of it, since positions in errors count from
+ * its start. Those of one text share one copy, which lies in a source without statements, so that the trees of the others can go.
+ */
+typedef struct Text {
+    Source *shared; /* has that copy; NULL = none was made. Every other source with this Text holds it */
+    char bytes[];
+} Text;
+
+static Text *text_of(const Source *source)
+{
+    return (Text *)((uintptr_t)source->text.p - offsetof(Text, bytes));
+}
+
+static Status copy_text(Session *s, Source *source, Str text)
+{
+    Text *copy = arena_alloc(&source->arena, sizeof *copy + text.len + 1);
+    if (copy == NULL) {
+        return ctx_nomem(&s->cx, text.len);
+    }
+    copy->shared = NULL;
+    if (text.len > 0) {
+        memcpy(copy->bytes, text.p, text.len);
+    }
+    copy->bytes[text.len] = '\0';
+    source->text = (Str){copy->bytes, text.len};
+    return ST_OK;
+}
+
 static void parser_notice(void *owner, ParseNoticeLevel level, const Error *notice)
 {
     session_notice(owner, level == PARSE_WARNING ? "WARNING" : "NOTICE", notice->status, notice->detail, "%s",
@@ -38,11 +67,8 @@ static Status fill(Session *s, Source *source, Str text, bool own)
     AstStmtList *list;
     Arena *a = &source->arena;
     const ParseEnv env = {.notice = parser_notice, .owner = s, .stored = own};
-    char *copy = arena_strndup(a, text.p, text.len);
-    if (copy == NULL) {
-        return ctx_nomem(&s->cx, text.len);
-    }
-    source->text = (Str){copy, text.len};
+    TRY(copy_text(s, source, text));
+    const char *copy = source->text.p;
     Arena *outer = s->cx.arena;
     s->cx.arena = a;
     Status st = parse_sql(&env, &s->cx, copy, text.len, &list);
@@ -85,21 +111,40 @@ Status source_own(Session *s, Str text, Source **out)
     return source_of(s, text, true, out);
 }
 
+static Status share_text(Session *s, Source *source, const Source *from)
+{
+    Text *original = text_of(from);
+    if (original->shared == NULL) {
+        Source *shared;
+        TRY(source_empty(s, &shared));
+        Status st = copy_text(s, shared, from->text);
+        if (st != ST_OK) {
+            source_release(s, shared);
+            return st;
+        }
+        original->shared = text_of(shared)->shared = shared;
+    }
+    source->text = source_hold(original->shared)->text;
+    return ST_OK;
+}
+
 Status source_copy(Session *s, const Source *from, const AstNode *tree, Str text, Source **out)
 {
     Source *source;
     TRY(source_empty(s, &source));
     Arena *a = &source->arena;
-    char *copy = arena_strndup(a, from->text.p, from->text.len);
     source->statements = ARENA_NEW(a, Statement);
     AstNode *own_tree = NULL;
-    Status st = copy == NULL || source->statements == NULL ? ctx_nomem(&s->cx, from->text.len)
-                                                           : ast_copy(&s->cx, a, tree, &own_tree);
+    Status st =
+        source->statements == NULL ? ctx_nomem(&s->cx, sizeof(Statement)) : ast_copy(&s->cx, a, tree, &own_tree);
+    if (st == ST_OK) {
+        st = from->n > 1 ? share_text(s, source, from) : copy_text(s, source, from->text);
+    }
     if (st != ST_OK) {
         source_release(s, source);
         return st;
     }
-    source->text = (Str){copy, from->text.len};
+    const char *copy = source->text.p;
     source->n = 1;
     source->statements[0] =
         (Statement){.source = source, .tree = own_tree, .text = {copy + (text.p - from->text.p), text.len}};
@@ -120,6 +165,10 @@ void source_release(Session *s, Source *source)
     }
     for (uint32_t i = 0; i < source->n; i++) {
         plan_drop(s, source->statements[i].plan);
+    }
+    Source *shared = source->text.p != NULL ? text_of(source)->shared : NULL;
+    if (shared != source) {
+        source_release(s, shared);
     }
     arena_reset(&source->arena);
     source->text = (Str){0};

@@ -207,6 +207,24 @@ def a_long_script_keeps_no_plans():
         assert c.query("select sum(b) from t")[0].rows == [[b"%d" % n]]
 
 
+def statements_of_a_script_share_its_text():
+    with server.Server(PROGRAM, "--set", "buffer_pool_size=16MB", "--set", "memory_limit=64MB") as s:
+        c = s.connect()
+        c.query("create table t (a int); insert into t values (7)")
+        script = f"/* {'é' * 500000} */ begin;" + "".join(
+            f"prepare p{i} as select a from t; declare c{i} cursor for select a from t;" for i in range(100))
+        for _ in range(80):  # the text goes with the last that needs it
+            c.query("rollback; deallocate all")
+            c.query(script)
+        assert c.query("fetch c99")[0].rows == c.query("execute p99")[0].rows == [[b"7"]]
+        c.query("commit; alter table t rename a to b")
+        try:
+            c.query("execute p99")
+            raise AssertionError("the column is gone")
+        except PgError as e:
+            assert int(e.fields["P"]) == script.index("a from t; declare c99") + 1, e.fields
+
+
 def memory_has_a_limit():
     pool, limit = 64 << 20, 256 << 20
     with server.Server(PROGRAM, "--set", "buffer_pool_size=64MB", "--set", "memory_limit=256MB") as s:
@@ -265,5 +283,6 @@ def no_definition_is_too_deep_to_be_read_again():
 
 
 tap.run(many_idle_connections, descriptors_run_out, roles_have_limits, time_runs_out, long_values_hold_up_nobody,
-        an_old_snapshot_does_not_fill_memory, a_long_script_keeps_no_plans, memory_has_a_limit,
+        an_old_snapshot_does_not_fill_memory, a_long_script_keeps_no_plans, statements_of_a_script_share_its_text,
+        memory_has_a_limit,
         no_definition_is_too_deep_to_be_read_again)
