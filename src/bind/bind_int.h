@@ -302,6 +302,7 @@ STATUS scope_system_column(Binder *b, Scope *s, RangeItem *item, const char *nam
 Status bind_domain(void *binder, const Expr *value, const ValueType *to, ExprForm form, int32_t location,
                    const Expr **out);                                     /* Coercer.domain */
 STATUS bind_domain_default(Binder *b, Oid domain, const char **out_text); /* NULL = none */
+STATUS bind_known_domain(Binder *b, Oid domain, const Expr **io); /* for what has passed its checks before; 0 = none */
 STATUS bind_value_scope(Binder *b, const ValueType *value, Scope **out);
 STATUS bind_value_type(Binder *b, Oid oid, int32_t typmod, ValueType *out); /* value_type, of any type */
 
@@ -466,8 +467,8 @@ const Expr *bind_record_unguarded(const Binder *b, const Expr *e); /* the EXPR_R
 STATUS bind_record_nullable(Binder *b, const Expr **io); /* guards what bind_record_column made; anything else stays */
 /* A call in the select list that delivers records: the record of one of them. */
 STATUS bind_record_set(Binder *b, Scope *s, const Expr *call, const Expr **out);
-/* Joins the calls of the level to its rows. */
-STATUS bind_record_sets(Binder *b, Scope *s, bool grouped, Logical **io);
+/* Joins the calls of the level to its rows, in no order. `out_number`, unless NULL: the column that counts what they deliver for a row. */
+STATUS bind_record_sets(Binder *b, Scope *s, bool grouped, Logical **io, const Expr **out_number);
 /* A column of type record of the query `root`, as a record of columns of its own; *out is left alone when that cannot be. */
 STATUS bind_record_column(Binder *b, Scope *s, Logical *root, ColumnId id, const Expr **out);
 

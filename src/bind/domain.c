@@ -148,6 +148,17 @@ Status bind_domain(void *arg, const Expr *value, const ValueType *to, ExprForm f
     return expr_domain(&b->c.b, &d->domain, form, value, d->conditions, d->n, to, location, out);
 }
 
+Status bind_known_domain(Binder *b, Oid domain, const Expr **io)
+{
+    Expr *copy = arena_copy(b->c.b.arena, *io, sizeof **io);
+    if (copy == NULL) {
+        return ctx_nomem(b->cx, sizeof *copy);
+    }
+    copy->type.domain = domain; /* no part of its hash */
+    *io = copy;
+    return ST_OK;
+}
+
 Status bind_domain_default(Binder *b, Oid domain, const char **out_text)
 {
     const BoundDomain *d;

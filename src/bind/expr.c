@@ -510,13 +510,7 @@ static Status keep_element_domain(Binder *b, const ValueType *array, bool slice,
     TRY(c->domain(c->arg, b->cx, array->domain, &d));
     Oid type = d.of_elements ? array->domain : d.array;
     TRY(type != 0 && !slice ? c->element_type(c->arg, b->cx, type, &type) : ST_OK);
-    Expr *part = arena_copy(b->c.b.arena, *io, sizeof **io);
-    if (part == NULL) {
-        return ctx_nomem(b->cx, sizeof *part);
-    }
-    part->type.domain = type; /* no part of its hash */
-    *io = part;
-    return ST_OK;
+    return bind_known_domain(b, type, io);
 }
 
 static Status subscripts(Binder *b, Scope *s, const Expr *base, const AstList *path, uint32_t *io_at, const Expr **out)

@@ -435,9 +435,12 @@ static Status aggregate(Binder *b, Scope *s, const AstFuncCall *e, const Overloa
     ValueType type;
     TRY(value_type(o->result, -1, b->cx->err, &type));
     TRY(coerce_shared_composite(&b->c, all + agg.ndirect, agg.nargs, type.oid, &type.domain));
-    if (o->fn->rettype == OID_ANYELEMENT && type_has_domain(&all[agg.ndirect]->type)) { /* it picks one of the values */
-        type.domain = all[agg.ndirect]->type.domain;
-        type.typmod = all[agg.ndirect]->type.typmod;
+    const bool picks = o->fn->rettype == OID_ANYELEMENT || o->fn->rettype == OID_ANYCOMPATIBLE; /* one of the values */
+    if (picks && type_has_domain(&all[agg.ndirect]->type)) {
+        const ValueType *of = &all[agg.ndirect]->type;
+        const bool other_default = agg.nargs == 3 && all[2]->type.domain != of->domain; /* of lag or lead */
+        type.domain = other_default ? 0 : of->domain;
+        type.typmod = other_default ? -1 : of->typmod;
     }
     bool conflict;
     type.collation = bind_collation(args, n, o->result, &conflict);

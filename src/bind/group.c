@@ -190,12 +190,14 @@ static bool is_in_all_sets(const Grouping *g, uint32_t key)
     return true;
 }
 
-static Status add_key(Grouping *g, const Expr *key, uint32_t *out)
+/* `everywhere`: one that is there already will do only if all grouping sets have it. */
+static Status add_key(Grouping *g, const Expr *key, bool everywhere, uint32_t *out)
 {
     Binder *b = g->b;
     for (uint32_t i = 0; i < g->keys.n; i++) {
         bool same;
         TRY(is_key(g, i, key, &same));
+        same = same && (!everywhere || is_in_all_sets(g, i));
         if (same && (!(key->facts & EXPR_HAS_VOLATILE) || key == g->keys.v[i])) {
             *out = i;
             return ST_OK;
@@ -249,12 +251,16 @@ static Status dependent_column(Grouping *g, const Expr *e, const Expr **out)
     /* Keys that are records pass over such fields, and the text of a query is not run. */
     TRY(e->type.oid != OID_RECORD && b->notes == NULL ? bind_incomparable(b, e, &incomparable) : ST_OK);
     TRY(incomparable != 0 ? coerce_cast(&b->c, e, &text, -1, &key) : ST_OK);
-    TRY(add_key(g, key, &at));
+    TRY(add_key(g, key, true, &at));
     for (uint32_t i = 0; g->sets && i < g->all_sets.n; i++) {
         g->all_sets.v[i] |= UINT64_C(1) << at;
     }
     TRY(expr_column(&b->c.b, g->key_columns.v[at].id, &g->key_columns.v[at].type, e->location, out));
-    return incomparable != 0 ? coerce_cast(&b->c, *out, &own, -1, out) : ST_OK;
+    if (incomparable == 0) {
+        return ST_OK;
+    }
+    TRY(coerce_cast(&b->c, *out, &own, -1, out));
+    return bind_known_domain(b, e->type.domain, out);
 }
 
 static Status ungrouped(Grouping *g, const Expr *e, uint32_t depth, const Expr **out)
@@ -503,7 +509,7 @@ static Status bits_of(Grouping *g, AstNode *node, const Targets *t, uint64_t *ou
         TRY(group_item(g, list.items[i], t, &e));
         TRY(g->s->note != NULL ? PUSH(g->b, &g->s->note->group, e) : ST_OK);
         TRY(bind_check_equality(g->b, e, expr_leftmost(e)));
-        TRY(add_key(g, e, &key));
+        TRY(add_key(g, e, false, &key));
         *out |= g->sets ? UINT64_C(1) << key : 0;
     }
     return ST_OK;
@@ -667,7 +673,7 @@ Status bind_grouping(Binder *b, Scope *s, AstSelectStmt *q, Logical *child, Targ
         return ST_OK;
     }
     TRY(group_keys(&g, q, targets));
-    TRY(bind_record_sets(b, s, true, &child)); /* refuses those that the keys have brought */
+    TRY(bind_record_sets(b, s, true, &child, NULL)); /* refuses those that the keys have brought */
     for (uint32_t i = 0; i < g.keys.n; i++) {
         if (g.keys.v[i]->facts & (EXPR_HAS_AGGREGATE | EXPR_HAS_WINDOW)) {
             bool aggregate = (g.keys.v[i]->facts & EXPR_HAS_AGGREGATE) != 0;

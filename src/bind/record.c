@@ -126,7 +126,7 @@ Status bind_record_set(Binder *b, Scope *s, const Expr *call, const Expr **out)
 }
 
 /* Runs them beside each other, as the select list does, for each row that WHERE let through. */
-Status bind_record_sets(Binder *b, Scope *s, bool grouped, Logical **io)
+Status bind_record_sets(Binder *b, Scope *s, bool grouped, Logical **io, const Expr **out_number)
 {
     uint32_t n = s->record_sets.n;
     Logical *functions;
@@ -152,10 +152,18 @@ Status bind_record_sets(Binder *b, Scope *s, bool grouped, Logical **io)
             TRY(PUSH(b, &columns, set->columns[k]));
         }
     }
+    if (out_number != NULL) {
+        LogicalColumn number = {.type = value_type_of(OID_INT8), .name = "ordinality"};
+        TRY(bind_new_column(b, s, NULL, number.name, &number.id));
+        TRY(PUSH(b, &columns, number));
+        TRY(expr_column(&b->c.b, number.id, &number.type, -1, out_number));
+    }
     TRY(bind_logical(b, LOGICAL_FUNCTIONS, NULL, NULL, &functions));
     functions->columns = (LogicalColumns){columns.v, columns.n};
-    functions->u.functions =
-        (LogicalFunctions){.calls = {calls, n}, .widths = widths, .alias = calls[0]->u.call->call.fn->name};
+    functions->u.functions = (LogicalFunctions){.calls = {calls, n},
+                                                .widths = widths,
+                                                .ordinality = out_number != NULL,
+                                                .alias = calls[0]->u.call->call.fn->name};
     TRY(bind_logical(b, LOGICAL_JOIN, *io, functions, io));
     (*io)->u.join.kind = LOGICAL_INNER;
     (*io)->u.join.lateral = true;

@@ -297,6 +297,25 @@ static Status records_come_last(Binder *b, Scope *s, const Targets *t, const Sor
     return ST_OK;
 }
 
+static Status refuse_volatile_key(Binder *b, const Expr *key)
+{
+    return bind_unsupported(b, expr_leftmost(key), "a volatile key beside DISTINCT ON and a set-returning function");
+}
+
+static Status sort_again(Binder *b, const LogicalSort *keys, uint32_t n, LogicalSort last, Logical **io)
+{
+    BIND_VEC(LogicalSort) all = {0};
+    for (uint32_t i = 0; i < n; i++) {
+        TRY(keys[i].key->facts & EXPR_HAS_VOLATILE ? refuse_volatile_key(b, keys[i].key) : ST_OK);
+        TRY(PUSH(b, &all, keys[i]));
+    }
+    TRY(PUSH(b, &all, last));
+    TRY(bind_logical(b, LOGICAL_SORT, *io, NULL, io));
+    (*io)->u.sort.keys = all.v;
+    (*io)->u.sort.n = all.n;
+    return ST_OK;
+}
+
 /* Sort and DISTINCT ON below the project. Each computes its own keys, so a volatile one can serve only one of the three. */
 static Status distinct_first(Binder *b, Scope *s, const Targets *t, const SortItems *order, const ExprVec *on,
                              Logical *l, Rows *out)
@@ -307,8 +326,7 @@ static Status distinct_first(Binder *b, Scope *s, const Targets *t, const SortIt
     for (uint32_t i = 0; i < t->n; i++) {
         const Target *x = &t->v[i];
         if ((x->expr->facts & EXPR_HAS_VOLATILE) && !x->hidden + is_sorted_by(order, i) + is_distinct_on(on, i) > 1) {
-            return bind_unsupported(b, expr_leftmost(x->expr),
-                                    "a volatile key beside DISTINCT ON and a set-returning function");
+            return refuse_volatile_key(b, x->expr);
         }
         TRY(is_distinct_on(on, i) ? PUSH(b, &keys, x->expr) : ST_OK);
         TRY(x->hidden ? ST_OK : PUSH(b, &shown, *x));
@@ -322,7 +340,11 @@ static Status distinct_first(Binder *b, Scope *s, const Targets *t, const SortIt
     l->u.sort.n = sort.n;
     TRY(bind_logical(b, LOGICAL_DISTINCT, l, NULL, &l));
     l->u.distinct.on = (LogicalExprs){keys.v, keys.n};
-    TRY(bind_record_sets(b, s, false, &l));
+    LogicalSort within_row = {0};
+    TRY(bind_record_sets(b, s, false, &l, &within_row.key));
+    if (within_row.key != NULL) { /* their join keeps no order */
+        TRY(sort_again(b, sort.v, sort.n, within_row, &l));
+    }
     return bind_project(b, l, &shown, out);
 }
 
@@ -762,7 +784,7 @@ static Status bind_plain(Binder *b, Scope *s, AstSelectStmt *q, bool resolve_unk
     const bool grouped = q->group_by.count > 0 || s->aggregates.n > 0 || having != NULL || s->has_window;
     bool records_last = false;
     TRY(grouped ? ST_OK : records_come_last(b, s, &targets, &order, &on, &records_last));
-    TRY(records_last ? ST_OK : bind_record_sets(b, s, grouped, &l));
+    TRY(records_last ? ST_OK : bind_record_sets(b, s, grouped, &l, NULL));
     TRY(bind_grouping(b, s, q, l, &targets, &having, &l));
     TRY(add_filter(b, having, &l));
     TRY(add_windows(b, s, &order, &targets, &l));

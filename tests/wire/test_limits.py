@@ -284,5 +284,4 @@ def no_definition_is_too_deep_to_be_read_again():
 
 tap.run(many_idle_connections, descriptors_run_out, roles_have_limits, time_runs_out, long_values_hold_up_nobody,
         an_old_snapshot_does_not_fill_memory, a_long_script_keeps_no_plans, statements_of_a_script_share_its_text,
-        memory_has_a_limit,
-        no_definition_is_too_deep_to_be_read_again)
+        memory_has_a_limit, no_definition_is_too_deep_to_be_read_again)
