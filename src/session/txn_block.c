@@ -177,13 +177,15 @@ Status block_commit(Session *s, const Portal *keep)
     Status held = references_settle(s);
     held = held == ST_OK ? references_settle_deferred(s) : held;
     held = held == ST_OK ? portals_hold(s) : held;
-    held = held == ST_OK ? temp_before_commit(s) : held;
+    if (held == ST_OK) {
+        portals_drop(s, 0, keep); /* first: ON COMMIT drops and empties tables that they may read */
+        held = temp_before_commit(s);
+    }
     held = held == ST_OK && UNLIKELY(own->notify != NULL) ? notify_before_commit(s) : held;
     if (held != ST_OK) {
         block_abort(s, keep);
         return held;
     }
-    portals_drop(s, 0, keep);
     if (b->types_changed) { /* before the locks go, for those who wait for them; */
         atomic_fetch_add_explicit(&s->engine->type_changes, 1, memory_order_release);
     }
