@@ -305,6 +305,8 @@ STATUS ddl_open_type(Ddl *d, const AstNames *names, CatObject *out); /* ... lock
  */
 typedef bool DdlSkipColumn(void *arg, CatAddress column);
 STATUS ddl_stored_column(Ddl *d, Oid type, DdlSkipColumn *skip, void *arg, CatAddress *out);
+/* A view, default, check or index whose text has a value of the type, or of one that holds it; out->oid 0: there is none. */
+STATUS ddl_stored_value(Ddl *d, Oid type, CatAddress *out);
 STATUS ddl_depends_on_fields(Ddl *d, CatAddress object, const BindField *fields, uint32_t n);
 /* The dependents that hold values of the type: columns, domains over it, its array type. Not a domain whose default only names it. */
 STATUS ddl_type_holders(Ddl *d, Oid type, CatDependency **out, uint32_t *out_n);

@@ -252,6 +252,16 @@ static Status check_default(Ddl *d, const CatRelation *of, const CatColumn *c, O
     return st;
 }
 
+static Status holds_rows(Ddl *d, const CatRelation *of, CatAddress object)
+{
+    const char *name;
+    TRY(ddl_in_words(d, object, &name));
+    return of->kind == 'c' ? ddl_fail(d, -1, ST_FEATURE_NOT_SUPPORTED, "cannot alter type \"%s\" because %s uses it",
+                                      of->name, name)
+                           : ddl_fail(d, -1, ST_FEATURE_NOT_SUPPORTED,
+                                      "cannot alter table \"%s\" because %s uses its row type", of->name, name);
+}
+
 STATUS ddl_may_retype(Ddl *d, const CatRelation *of, const CatColumn *c)
 {
     CatDependency *by;
@@ -273,7 +283,9 @@ STATUS ddl_may_retype(Ddl *d, const CatRelation *of, const CatColumn *c)
         default: return depends(d, by[i].object, c, "elsewhere");
         }
     }
-    return ST_OK;
+    CatAddress user = {0};
+    TRY(ddl_stored_value(d, of->row_type, &user));
+    return user.oid != 0 ? holds_rows(d, of, user) : ST_OK;
 }
 
 /* ---- rows ---- */

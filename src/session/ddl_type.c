@@ -125,6 +125,32 @@ STATUS ddl_stored_column(Ddl *d, Oid type, DdlSkipColumn *skip, void *arg, CatAd
     return ST_OK;
 }
 
+STATUS ddl_stored_value(Ddl *d, Oid type, CatAddress *out)
+{
+    CatDependency *by;
+    uint32_t n;
+    out->oid = 0;
+    if (!os_stack_ok(OS_STACK_RESERVE)) {
+        return err_set(d->cx->err, ST_STATEMENT_TOO_COMPLEX, NULL);
+    }
+    TRY(catalog_dependents(d->cx, d->v, (CatAddress){CLASS_TYPE, type, 0}, &by, &n));
+    for (uint32_t i = 0; i < n && out->oid == 0; i++) {
+        const CatAddress a = by[i].object;
+        const CatRelation *rel = NULL;
+        bool made_of = false;
+        TRY(a.class_id == CLASS_TYPE ? is_made_of(d, a.oid, type, &made_of) : ST_OK);
+        if (made_of) {
+            TRY(ddl_stored_value(d, a.oid, out));
+        } else if (a.class_id == CLASS_RELATION && a.sub != 0) {
+            TRY(ddl_again(d, a.oid, &rel));
+            TRY(rel->kind == 'c' ? ddl_stored_value(d, rel->row_type, out) : ST_OK);
+        } else if (by[i].type == 'n') { /* not the type's own relation */
+            *out = a;
+        }
+    }
+    return ST_OK;
+}
+
 static Str last_name(const AstNames *names)
 {
     return names->items[names->count - 1];
