@@ -192,10 +192,15 @@ static Status fill(const CreateAs *c, uint64_t *out_rows)
     return st == ST_OK ? references_settle(s) : st;
 }
 
-static Status take_prepared(CreateAs *c, const AstExecuteStmt *call)
+/* Computes the arguments of EXECUTE, which may have effects: only for a table that is not there. */
+static Status take_prepared(CreateAs *c)
 {
     Statement *prepared;
     SessionValue *values;
+    if (c->query->tag != AST_EXECUTE_STMT) {
+        return ST_OK;
+    }
+    const AstExecuteStmt *call = AST_CAST(c->query, ExecuteStmt, EXECUTE_STMT);
     TRY(execute_args(c->s, call, c->text, &c->portal->arena, &prepared, &values));
     if (!tree_is_planned(prepared->tree) || prepared->tree->tag != AST_SELECT_STMT) {
         return err_set(&c->s->error, ST_WRONG_OBJECT_TYPE, "prepared statement is not a SELECT");
@@ -223,12 +228,10 @@ static Status take_apart(Session *s, Portal *p, AstNode *tree, CreateAs *out)
     out->into = stmt->into;
     out->query = stmt->query;
     out->if_not_exists = stmt->if_not_exists;
-    if (stmt->query->tag == AST_EXECUTE_STMT) {
-        return take_prepared(out, AST_CAST(stmt->query, ExecuteStmt, EXECUTE_STMT));
-    }
-    return tree_is_planned(stmt->query) ? ST_OK
-                                        : err_set(&s->error, ST_FEATURE_NOT_SUPPORTED,
-                                                  "CREATE TABLE AS %s is not supported", tree_command(stmt->query));
+    return stmt->query->tag == AST_EXECUTE_STMT || tree_is_planned(stmt->query)
+               ? ST_OK
+               : err_set(&s->error, ST_FEATURE_NOT_SUPPORTED, "CREATE TABLE AS %s is not supported",
+                         tree_command(stmt->query));
 }
 
 static Status find_shadowed(CreateAs *c)
@@ -255,6 +258,16 @@ static Status make_and_fill(CreateAs *c, bool skips, char tag[TAG_BYTES])
     return ST_OK;
 }
 
+static Status already_exists(const CreateAs *c)
+{
+    const char *name = c->into->relation->name.p;
+    if (!c->if_not_exists) {
+        return err_set(&c->s->error, ST_DUPLICATE_TABLE, "relation \"%s\" already exists", name);
+    }
+    session_notice(c->s, "NOTICE", ST_DUPLICATE_TABLE, NULL, "relation \"%s\" already exists, skipping", name);
+    return ST_OK;
+}
+
 Status create_as_show(Session *s, Portal *p, AstNode *tree, const PlanShower *shower)
 {
     CreateAs c;
@@ -262,15 +275,11 @@ Status create_as_show(Session *s, Portal *p, AstNode *tree, const PlanShower *sh
     TRY(take_apart(s, p, tree, &c));
     c.shower = shower;
     TRY(exists(&c, &is_there));
-    if (!is_there) {
-        return show_query(&c);
+    if (is_there) {
+        return already_exists(&c);
     }
-    const char *name = c.into->relation->name.p;
-    if (!c.if_not_exists) {
-        return err_set(&s->error, ST_DUPLICATE_TABLE, "relation \"%s\" already exists", name);
-    }
-    session_notice(s, "NOTICE", ST_DUPLICATE_TABLE, NULL, "relation \"%s\" already exists, skipping", name);
-    return ST_OK;
+    TRY(take_prepared(&c));
+    return show_query(&c);
 }
 
 Status create_as_run(Session *s, Portal *p, AstNode *tree, const PlanShower *shower)
@@ -282,9 +291,15 @@ Status create_as_run(Session *s, Portal *p, AstNode *tree, const PlanShower *sho
     }
     TRY(take_apart(s, p, tree, &c));
     c.shower = shower;
-    if (c.if_not_exists) {
+    const bool executes = c.query->tag == AST_EXECUTE_STMT;
+    if (c.if_not_exists || executes) {
         TRY(exists(&c, &skips));
     }
+    if (skips && executes) {
+        (void)snprintf(p->tag, TAG_BYTES, "CREATE TABLE AS");
+        return already_exists(&c);
+    }
+    TRY(take_prepared(&c));
     TRY(find_shadowed(&c));
     Status st = make_and_fill(&c, skips, p->tag);
     catalog_release(c.shadowed);
