@@ -455,6 +455,7 @@ typedef struct Block {
     VEC(Savepoint) savepoints;
     uint32_t savepoints_made;
     uint64_t n_ended;    /* transactions of the session so far; the first is that of its login */
+    uint32_t only_bound; /* of its statements: begun by Bind, and never executed */
     bool pipelined;      /* a statement has been completed in it */
     uint32_t statements; /* that took a snapshot so far; with the first the modes are settled */
     bool types_changed;  /* session_types_changed */

@@ -468,7 +468,12 @@ static Status begin(Session *s, Portal *p)
     p->begun = true;
     session_log_statement(s, p->statement->tree);
     switch (p->kind) {
-    case PORTAL_PLANNED: return p->exec != NULL ? ST_OK : begin_planned(s, p); /* begin_at_bind */
+    case PORTAL_PLANNED:
+        if (p->exec == NULL) {
+            return begin_planned(s, p);
+        }
+        s->own->block.only_bound--; /* begin_at_bind */
+        break;
     case PORTAL_COPY: return begin_copy(s, p);
     case PORTAL_COMMAND: return command_run(s, p);
     case PORTAL_EMPTY:
@@ -838,8 +843,10 @@ static Status begin_at_bind(Session *s, const Statement *st, Portal *p)
     s->cx.arena = &s->own->scratch;
     if (status != ST_OK) {
         portal_close(s, p);
+        return status;
     }
-    return status;
+    s->own->block.only_bound++;
+    return ST_OK;
 }
 
 static Status bind(Session *s, const char *portal, const char *statement, const SessionValue *params, uint32_t n_params,

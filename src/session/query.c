@@ -218,7 +218,7 @@ Status session_prevent_block(Session *s, const char *command)
         return err_set(&s->error, ST_ACTIVE_SQL_TRANSACTION, "%s cannot run inside a transaction block", command);
     }
     /* Others before the same Sync: they would be committed with it. */
-    if (b->pipelined || b->statements > 1) {
+    if (b->pipelined || b->statements - b->only_bound > 1) {
         return err_set(&s->error, ST_ACTIVE_SQL_TRANSACTION, "%s cannot be executed within a pipeline", command);
     }
     if (s->own->running != NULL) { /* nor may those behind it roll it back */

@@ -125,7 +125,7 @@ static void ended(Session *s, bool committed)
         notify_end(s, committed);
     }
     b->begun = b->defined = b->types_changed = false;
-    b->statements = 0;
+    b->statements = b->only_bound = 0;
     b->savepoints_made = 0;
     b->n_ended++;
     b->pipelined = false;
