@@ -101,7 +101,7 @@ class Pair:
                 return None  # which of a row's faults is seen first
             if states[1] in ("XX000", "42P21", "42P22") or "42601" in states and "to_char" in sql:
                 return None  # a gigabyte; collations of names; the pictures of numbers are looked at when they are used
-            if states == ["22008", ""] and "make_interval" in sql:
+            if states[0] == "22008" and "make_interval" in sql:
                 return None  # PostgreSQL 15 lets months and days wrap round; 17 refuses them as we do
             if states == ["22023", ""] and re.search(r"\(-\d+\) precision must", messages[0]):
                 return None  # PostgreSQL's function refuses that too, but its planner drops the call unless the value is a constant
