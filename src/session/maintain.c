@@ -128,7 +128,7 @@ static Status maintain_one(void *arg, Oid oid)
     if (st == ST_OK && !may_maintain(d, rel, m->vacuum ? "vacuum" : "analyze")) {
         return ST_OK;
     }
-    st = st == ST_OK ? ddl_open_oid(d, oid, LOCK_SHARE_UPDATE_EXCLUSIVE, &rel) : st;
+    st = st == ST_OK ? ddl_open_oid(d, oid, m->analyze ? LOCK_SHARE_UPDATE_EXCLUSIVE : LOCK_ACCESS_SHARE, &rel) : st;
     if (st == ST_UNDEFINED_TABLE) {
         err_clear(d->cx->err);
         return ST_OK;
