@@ -14,8 +14,9 @@ project('rustdb', 'c',
 # The modules, bottom up. Each is a folder of src/ and a static library of its own, and uses only those before it.
 # A folder without a meson.build is not built yet and left out. How to write one: "Adding a module" in README.md.
 modules = [
-  'base', 'os', 'storage', 'access', 'txn', 'parse', 'types', 'expr', 'catalog', 'bind', 'plan', 'exec',
-  'auth', 'sysinfo', 'session', 'net', 'lib', 'cli',
+  'base', 'os', 'lock', 'settings', 'tls', 'auth', 'storage', 'access', 'txn',
+  'parse', 'types', 'expr', 'catalog', 'bind', 'plan', 'exec', 'sysinfo', 'session',
+  'ddl', 'copy', 'plpgsql', 'net', 'pgwire', 'lib', 'cli',
 ]
 
 fs = import('fs')

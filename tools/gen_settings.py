@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Writes src/session/settings.def: PostgreSQL 15's configuration parameters and RustDB's own.
+"""Writes src/settings/settings.def: PostgreSQL 15's configuration parameters and RustDB's own.
 
     tools/oracle.sh tools/gen_settings.py
 
@@ -79,7 +79,7 @@ HIDDEN = [  # PostgreSQL's that its own pg_settings does not show
     ('seed', 'real', 'user', '', 'Ungrouped', 'Sets the seed for random-number generation.', '0', -1, 1, None),
 ]
 HEAD = """/*
- * session/settings.def: SETTING(name, type, context, unit, category, description, boot value, min, max, words of an enum, reported, inert,
+ * settings/settings.def: SETTING(name, type, context, unit, category, description, boot value, min, max, words of an enum, reported, inert,
  * secret).
  * Written by tools/gen_settings.py from a PostgreSQL 15. Do not edit.
  */

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Writes the lists of docs/SETTINGS.md from src/session/settings.def; with --check, only says whether they are as they should be.
+"""Writes the lists of docs/SETTINGS.md from src/settings/settings.def; with --check, only says whether they are as they should be.
 
     tools/settings_doc.py [--check]
 """
@@ -20,7 +20,7 @@ WHEN = {"POSTMASTER": "restart", "SIGHUP": "reload", "SU_BACKEND": "connection, 
 
 def read():
     found = []
-    for line in (ROOT / "src/session/settings.def").read_text(encoding="ascii").splitlines():
+    for line in (ROOT / "src/settings/settings.def").read_text(encoding="ascii").splitlines():
         if line.startswith("SETTING("):
             name, kind, context, unit, category, text, boot, low, high, words, _, inert = SETTING.fullmatch(line).groups()
             found.append({"name": name, "type": kind, "context": context, "unit": json.loads(unit), "category": json.loads(category),

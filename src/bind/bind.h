@@ -144,7 +144,7 @@ STATUS bind_shown_check(Ctx *cx, const BindEnv *env, const ValueType *value, Str
 /* What the query of a view says, bound: lives in cx->arena. */
 typedef struct BindView {
     LogicalColumns columns; /* as the query calls them */
-    Str text;               /* to be stored: see bind/query_text.h */
+    Str text;               /* to be stored: see bind/stored/query_text.h */
     const Oid *relations;   /* that it reads, and that constants of it name (regclass) */
     uint32_t n_relations;
     const Oid *types; /* of users, that it names */

@@ -8,7 +8,7 @@
 #include "bind/bind.h"
 #include "bind/overload.h"
 #include "parse/parse.h"
-#include "types/array.h"
+#include "types/array/array.h"
 
 /* A growing array in the arena. */
 #define BIND_VEC(T)                                                                                                    \

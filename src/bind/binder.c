@@ -7,7 +7,7 @@
 #include <stdarg.h>
 
 #include "base/work.h"
-#include "bind/query_text.h"
+#include "bind/stored/query_text.h"
 #include "os/thread.h"
 
 void *bind_grow(Binder *b, void *v, uint32_t *cap, size_t item_bytes)

@@ -6,7 +6,7 @@
  * A record that was read as a whole, from text or a message, has fields that no domain has seen yet. It is judged by its type as by a domain, whose conditions
  * put the fields into theirs.
  */
-#include "bind/modify_int.h"
+#include "bind/modify/modify_int.h"
 
 struct BoundDomain {
     Oid oid;

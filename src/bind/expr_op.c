@@ -2,7 +2,7 @@
  * bind/expr_op.c: operators and what is written like one (transformAExprOp and its kin), row comparisons, sublinks.
  */
 #include "base/work.h"
-#include "bind/query_text.h"
+#include "bind/stored/query_text.h"
 
 static Status bind_operator_pair(Binder *b, const char *name, const Expr **l, const Expr **r, int32_t location,
                                  OperChoice *out)

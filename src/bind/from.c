@@ -4,7 +4,7 @@
  * While the list is being bound, what stands to the left is in scope->names as lateral_only: LATERAL items see it, others
  * do not. A join with USING gets an item of its own for its merged columns; its inputs then show only as t.a.
  */
-#include "bind/query_text.h"
+#include "bind/stored/query_text.h"
 #include "types/srf.h"
 
 static Status new_item(Binder *b, const char *name, uint32_t n, RangeItem **out)

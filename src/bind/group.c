@@ -3,7 +3,7 @@
  * computes (parse_agg.c). Windows, which do the same, are in window.c.
  */
 #include "base/work.h"
-#include "bind/query_text.h"
+#include "bind/stored/query_text.h"
 
 /* ---- replacing from the top down ---- */
 

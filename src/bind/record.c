@@ -1,7 +1,7 @@
 /*
  * bind/record.c: composite values, as far as they can be taken apart while binding.
  *
- * A record as one value has no names (types/record.h). Where they are asked for, a record is an EXPR_ROW whose field names the binder knows (its shape), so that (r).f is the
+ * A record as one value has no names (types/array/record.h). Where they are asked for, a record is an EXPR_ROW whose field names the binder knows (its shape), so that (r).f is the
  * field's expression. A function in the select list that delivers records becomes a lateral item of FROM; a record that a subquery
  * puts out goes up as columns of its own.
  */

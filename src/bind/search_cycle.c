@@ -9,7 +9,7 @@
  *      CYCLE: mark     open                 closed if ROW(keys) = ANY (path), else open; nothing is made of a closed row
  *             path     ARRAY[ROW(keys)]     path || ROW(keys)
  */
-#include "bind/query_text.h"
+#include "bind/stored/query_text.h"
 
 /* One side of the UNION. */
 typedef struct Term {

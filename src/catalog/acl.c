@@ -4,7 +4,7 @@
 #include <ctype.h>
 
 #include "catalog/catalog_int.h"
-#include "types/array.h"
+#include "types/array/array.h"
 
 const char acl_letters[ACL_BITS + 1] = "arwdDxtXUCTcsA";
 

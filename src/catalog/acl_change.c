@@ -6,7 +6,7 @@
  */
 #include "catalog/catalog_int.h"
 #include "os/thread.h"
-#include "types/array.h"
+#include "types/array/array.h"
 
 typedef struct Edit {
     Ctx *cx;

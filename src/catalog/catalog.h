@@ -316,7 +316,7 @@ typedef struct CatRelation {
     bool security_invoker;       /* of a view: what it reads is asked of who reads it, not of its owner */
     char check_option;           /* of a view: '\0', 'l' LOCAL, 'c' CASCADED */
     bool populated;              /* of a materialized view: its query has been run */
-    const char *view_text;       /* of a view: its query (bind/query_text.h), and what a sequence shows as a table */
+    const char *view_text;       /* of a view: its query (bind/stored/query_text.h), and what a sequence shows as a table */
     const CatSequence *sequence; /* of a sequence */
 } CatRelation;
 
@@ -683,7 +683,7 @@ STATUS catalog_set_schema(Ctx *cx, CatView *v, Oid oid, Oid schema);
 /* Of a table with its indexes and types. */
 STATUS catalog_set_owner(Ctx *cx, CatView *v, Oid table, Oid owner);
 
-/* Of a view ('v'; a materialized one, 'm', has storage too). `text`: its query, as stored (bind/query_text.h). */
+/* Of a view ('v'; a materialized one, 'm', has storage too). `text`: its query, as stored (bind/stored/query_text.h). */
 typedef struct CatViewNew {
     char kind;
     Str text;

@@ -2,7 +2,7 @@
  * catalog/ddl_index.c: indexes and constraints.
  */
 #include "catalog/catalog_int.h"
-#include "types/array.h"
+#include "types/array/array.h"
 
 enum { OID_CLASS_CLASS = 1259, OID_CONSTRAINT_CLASS = 2606 };
 

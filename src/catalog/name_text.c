@@ -7,7 +7,7 @@
 #include "catalog/catalog_int.h"
 #include "parse/keywords.h"
 #include "parse/parse.h"
-#include "types/array.h"
+#include "types/array/array.h"
 
 void catalog_quote(Str name, StrBuf *sb)
 {

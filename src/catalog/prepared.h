@@ -6,7 +6,7 @@
 #define RDB_CATALOG_PREPARED_H
 
 #include "catalog/catalog.h"
-#include "txn/prepared.h"
+#include "txn/prepared/prepared.h"
 
 /* txn_prepare of the view's transaction, with the catalog's section appended to `sections`. After a failure: catalog_abort. */
 STATUS catalog_prepare(Ctx *cx, CatView *v, Str gid, Oid owner, StrBuf *sections);

@@ -2,7 +2,7 @@
  * catalog/relation.c: a relation as one immutable object, made from its rows.
  */
 #include "catalog/catalog_int.h"
-#include "types/array.h"
+#include "types/array/array.h"
 
 enum { OID_CLASS_CLASS = 1259, OID_CONSTRAINT_CLASS = 2606 };
 

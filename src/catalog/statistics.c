@@ -4,7 +4,7 @@
 #include "catalog/statistics.h"
 
 #include "catalog/catalog_int.h"
-#include "types/array.h"
+#include "types/array/array.h"
 
 enum { KIND_COMMON = 1, KIND_HISTOGRAM = 2, KIND_CORRELATION = 3, SLOTS = 5, LESS = 1, EQUAL = 3 };
 

@@ -6,7 +6,7 @@
 
 #include "catalog/catalog.h"
 
-/* Arrays are values as types/array.h has them; len 0 = there is none. */
+/* Arrays are values as types/array/array.h has them; len 0 = there is none. */
 typedef struct CatStatistics {
     float null_fraction;
     float distinct;           /* different values; negative: minus their number for each row; 0 = unknown */

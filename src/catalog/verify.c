@@ -11,7 +11,7 @@
 
 #include "base/rng.h"
 #include "catalog/catalog_int.h"
-#include "txn/prepared.h"
+#include "txn/prepared/prepared.h"
 
 enum { PURGE_ROUNDS = 1000, BLAMED_MAX = 10 /* rows or entries named for one index */ };
 

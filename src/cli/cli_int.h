@@ -9,8 +9,8 @@
 #include "base/log.h"
 #include "cli/cli.h"
 #include "cli/options.h"
-#include "session/engine.h"
-#include "session/settings.h"
+#include "session/engine/engine.h"
+#include "settings/settings.h"
 
 enum { EXIT_WELL = 0, EXIT_FAILED = 1, EXIT_USAGE = 2 };
 

@@ -7,7 +7,7 @@
 
 #include "cli/cli_int.h"
 #include "net/server.h"
-#include "net/tls.h"
+#include "tls/tls.h"
 #include "os/signal.h"
 #include "os/thread.h"
 

@@ -5,7 +5,7 @@
 #define RDB_CLI_STREAM_H
 
 #include "cli/shell.h"
-#include "net/tls.h"
+#include "tls/tls.h"
 
 enum { STREAM_WAIT_MS = 10000 };
 

@@ -1,5 +1,5 @@
 /*
- * cli/stress.c: `rustdb stress DIR`: random transactions checked by a model (txn/stress.h), on the files of a real disk.
+ * cli/stress.c: `rustdb stress DIR`: random transactions checked by a model (txn/stress/stress.h), on the files of a real disk.
  *
  * Round after round: a new system, the workload on several threads, the verifier, a stop (clean or not), and the same contents again
  * after reopening.
@@ -12,7 +12,7 @@
 #include "cli/cli_int.h"
 #include "os/signal.h"
 #include "os/thread.h"
-#include "txn/stress.h"
+#include "txn/stress/stress.h"
 
 enum { SHOW_EVERY_US = 200 * 1000 };
 static const char marker[] = "rustdb.stress"; /* says that the files here are ours to delete */

@@ -43,7 +43,7 @@ typedef struct ExecReferences {
 typedef struct ExecEnv {
     Ctx *cx;
     Txn *txn;           /* txn_statement has been called */
-    bool records_reads; /* for SERIALIZABLE (txn/serial.h) */
+    bool records_reads; /* for SERIALIZABLE (txn/serial/serial.h) */
     const Registry *registry;
     const SessionFacts *facts;
     CatView

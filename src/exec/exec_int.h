@@ -18,7 +18,7 @@
 #define RDB_EXEC_EXEC_INT_H
 
 #include "exec/exec.h"
-#include "txn/serial.h"
+#include "txn/serial/serial.h"
 
 typedef struct Op Op;
 

@@ -8,7 +8,7 @@
 #include "base/sort.h"
 #include "base/try.h"
 #include "base/work.h"
-#include "types/array.h"
+#include "types/array/array.h"
 #include "types/place.h"
 
 typedef struct IndexSpan IndexSpan;

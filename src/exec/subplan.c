@@ -14,8 +14,8 @@
  */
 #include "exec/collect.h"
 
-#include "types/agg.h"
-#include "types/array.h"
+#include "types/agg/agg.h"
+#include "types/array/array.h"
 
 typedef struct Answer {
     ExprValue value;

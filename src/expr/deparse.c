@@ -9,8 +9,8 @@
 #include "expr/expr_int.h"
 #include "os/thread.h"
 #include "parse/keywords.h"
-#include "types/array.h"
-#include "types/record.h"
+#include "types/array/array.h"
+#include "types/array/record.h"
 
 typedef struct Deparse {
     Ctx *cx;

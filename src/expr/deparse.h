@@ -42,7 +42,7 @@ typedef struct ExprNames {
     Status (*field)(void *arg, const Expr *field, StrBuf *out);
     /* Appends t.* for a row that is one of FROM; *out_done false: it is another. May be NULL. */
     Status (*row)(void *arg, const Expr *row, StrBuf *out, bool *out_done);
-    /* For text to be stored, whose composite values say which attribute each field is of (bind/stored_row.c); else NULL. */
+    /* For text to be stored, whose composite values say which attribute each field is of (bind/stored/stored_row.c); else NULL. */
     Status (*attributes)(void *arg, Oid composite, ExprAttributes *out);
     const NameHooks *hooks; /* for reg* constants; may be NULL */
     const SessionFacts

@@ -4,7 +4,7 @@
 #include "base/try.h"
 #include "base/work.h"
 #include "expr/eval_int.h"
-#include "types/record.h"
+#include "types/array/record.h"
 
 enum { SCRATCH_BYTES = 4096 };
 

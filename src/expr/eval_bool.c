@@ -5,7 +5,7 @@
  * selection shrinks to the rows not decided. A row that met a NULL stays: a later part may still decide it.
  */
 #include "expr/eval_int.h"
-#include "types/record.h"
+#include "types/array/record.h"
 
 /* ---- AND, OR as values ---- */
 

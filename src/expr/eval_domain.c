@@ -5,7 +5,7 @@
  * gathered into a column of their own, over which the conditions are another program.
  */
 #include "expr/eval_int.h"
-#include "types/array.h"
+#include "types/array/array.h"
 
 enum { NOT_NULL = UINT32_MAX, NO_ROW = UINT32_MAX };
 

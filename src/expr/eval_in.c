@@ -5,7 +5,7 @@
  * looked up by hash, with the hash and the equality of the type's default operator classes.
  */
 #include "expr/eval_int.h"
-#include "types/array.h"
+#include "types/array/array.h"
 
 enum { HASHED_MIN = 9 }; /* PostgreSQL's MIN_ARRAY_SIZE_FOR_HASHED_SAOP; below it comparing is as fast */
 

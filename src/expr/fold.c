@@ -7,7 +7,7 @@
 #include "expr/eval.h"
 #include "expr/expr_int.h"
 #include "os/thread.h"
-#include "types/array.h"
+#include "types/array/array.h"
 
 typedef struct Fold {
     const SessionFacts *facts;

@@ -14,7 +14,7 @@
 #include "expr/fold.h"
 #include "expr/pred.h"
 #include "os/thread.h"
-#include "types/array.h"
+#include "types/array/array.h"
 
 enum { LIST_MAX = 100 }; /* longer lists are not looked through */
 

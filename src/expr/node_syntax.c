@@ -3,7 +3,7 @@
  */
 #include "base/try.h"
 #include "expr/expr_int.h"
-#include "types/array.h"
+#include "types/array/array.h"
 
 /* ---- booleans ---- */
 

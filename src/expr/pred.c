@@ -6,8 +6,8 @@
 #include "base/map.h"
 #include "expr/expr_int.h"
 #include "os/thread.h"
-#include "types/array.h"
-#include "types/numeric.h"
+#include "types/array/array.h"
+#include "types/numeric/numeric.h"
 #include "types/place.h"
 
 /* ---- NULL rejection ---- */

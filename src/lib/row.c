@@ -3,7 +3,7 @@
  */
 #include "lib/lib_int.h"
 
-#include "types/numeric.h"
+#include "types/numeric/numeric.h"
 
 /* ---- columns ---- */
 

@@ -1,23 +1,9 @@
-net_deps = [cc.find_library('ssl')] # not by pkg-config: it would enter rustdb.pc, and the library does without
 net_sources = files(
   'connection.c',
-  'login.c',
-  'order.c',
   'outq.c',
-  'pgwire_frame.c',
-  'pgwire_message.c',
-  'pgwire_read.c',
-  'pgwire_start.c',
-  'query.c',
-  'reply.c',
-  'rows.c',
   'secure.c',
   'server.c',
   'throttle.c',
-  'tls.c',
-  'tls_certificate.c',
-  'tls_context.c',
-  'waiting.c',
   'watch.c',
   'worker.c',
 )

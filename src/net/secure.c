@@ -8,7 +8,7 @@
  * secure_advance), and the time that a login may take runs from the first byte.
  */
 #include "net/server_int.h"
-#include "session/settings.h"
+#include "settings/settings.h"
 
 /* ---- settings ---- */
 

@@ -11,7 +11,7 @@
 #ifndef RDB_NET_SERVER_H
 #define RDB_NET_SERVER_H
 
-#include "session/engine.h"
+#include "session/engine/engine.h"
 
 typedef struct Server Server;
 typedef struct WaitingRoom WaitingRoom;

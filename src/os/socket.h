@@ -38,7 +38,7 @@ MUST_CHECK bool net_addr_parse(const char *text, NetAddr *out_addr);
 bool net_addr_is_loopback(const NetAddr *a);
 
 /*
- * What encrypts a connection. net/tls.h finds it out; it stands here because pg_stat_ssl, far below, shows it. Texts are cut where they do not
+ * What encrypts a connection. tls/tls.h finds it out; it stands here because pg_stat_ssl, far below, shows it. Texts are cut where they do not
  * fit, as PostgreSQL does.
  */
 typedef struct NetTls {

@@ -5,7 +5,7 @@
 
 #include "os/thread.h"
 #include "plan/plan_int.h"
-#include "types/array.h"
+#include "types/array/array.h"
 
 void plan_table_size(const Planner *p, const CatRelation *r, double *out_pages, double *out_rows)
 {

@@ -7,7 +7,7 @@
 #include "plan/facts.h"
 
 #include "expr/fold.h"
-#include "types/numeric.h"
+#include "types/numeric/numeric.h"
 #include "types/place.h"
 
 static const double distinct_default = 200;

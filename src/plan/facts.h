@@ -7,7 +7,7 @@
 #include <math.h>
 
 #include "plan/plan_int.h"
-#include "types/array.h"
+#include "types/array/array.h"
 
 /* PostgreSQL's guesses where nobody has looked. */
 #define SELECTIVITY_INEQUALITY (1.0 / 3)

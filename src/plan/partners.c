@@ -1,7 +1,7 @@
 /*
  * plan/partners.c: what a row that is changed or locked was joined with (PostgreSQL's row marks).
  *
- * When such a row is looked at again (exec/again.c) the joins and conditions run anew, but every other source gives only the row that it gave
+ * When such a row is looked at again (exec/write/again.c) the joins and conditions run anew, but every other source gives only the row that it gave
  * before. So each result row has to tell which that was: of a table by its TID; of anything else (a function, VALUES, a WITH query, a
  * subquery that groups, limits or locks) by all its values, and that source does not run again. IN and EXISTS are no exception: so
  * `id IN (SELECT ... LIMIT 1 FOR UPDATE SKIP LOCKED)` picks no second row.

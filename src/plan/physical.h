@@ -24,7 +24,7 @@
 
 #include "bind/logical.h"
 #include "expr/eval.h"
-#include "types/agg.h"
+#include "types/agg/agg.h"
 #include "types/srf.h"
 
 typedef enum PhysicalKind {
@@ -444,7 +444,7 @@ typedef struct PlanSettings {
     size_t work_mem_bytes;
     bool enable_seqscan, enable_indexscan, enable_hashjoin, enable_nestloop, enable_hashagg, enable_sort,
         enable_mergejoin;
-    bool narrow_reads; /* whatever is read can make the transaction fail (txn/SERIALIZABLE.md) */
+    bool narrow_reads; /* whatever is read can make the transaction fail (txn/serial/README.md) */
 } PlanSettings;
 extern const PlanSettings plan_settings_default;
 

@@ -4,7 +4,7 @@
 #include <stdio.h>
 
 #include "session/core.h"
-#include "session/locks.h"
+#include "session/engine/locks.h"
 
 /* What messages and tags call a statement; `harmless`: may run in a read-only transaction. */
 static const struct Command {

@@ -20,9 +20,9 @@
 #include "base/map.h"
 #include "base/try.h"
 #include "parse/scan.h"
-#include "session/check_queue.h"
-#include "session/engine_int.h"
-#include "session/session_int.h"
+#include "session/constraint/check_queue.h"
+#include "session/engine/engine_int.h"
+#include "session/services.h"
 #include "txn/foreign_key.h"
 
 typedef struct Plan Plan;

@@ -5,7 +5,7 @@
  * refused. A view is locked with all tables and views that its query reads, recursively. No snapshot is taken, so a
  * REPEATABLE READ transaction that begins with LOCK sees what was committed while it waited.
  */
-#include "session/locks.h"
+#include "session/engine/locks.h"
 
 typedef struct Locking {
     Session *s;

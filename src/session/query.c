@@ -2,7 +2,7 @@
  * session/query.c: services for definitions and COPY (session_int.h), above all queries of their own.
  */
 #include "session/core.h"
-#include "txn/serial.h"
+#include "txn/serial/serial.h"
 
 /* Definitions read the newest rows under locks that keep writers out; only what fills a materialized view is a query like any other. */
 static bool records_reads(const Session *s)

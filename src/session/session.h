@@ -19,7 +19,7 @@
 #define RDB_SESSION_SESSION_H
 
 #include "exec/exec.h"
-#include "session/engine.h"
+#include "session/engine/engine.h"
 
 typedef struct Session Session;
 typedef struct Portal Portal;

@@ -9,7 +9,7 @@
 #include <stdlib.h>
 
 #include "session/core.h"
-#include "session/settings_int.h"
+#include "settings/value.h"
 
 /* ---- time zones ---- */
 

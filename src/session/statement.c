@@ -5,7 +5,7 @@
 
 #include "catalog/statistics.h"
 #include "parse/parse.h"
-#include "txn/serial.h"
+#include "txn/serial/serial.h"
 
 enum { SOURCE_ARENA_BYTES = 4096, PLAN_ARENA_BYTES = 8192, STATISTICS_ARENA_BYTES = 16384 };
 

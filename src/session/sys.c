@@ -5,7 +5,7 @@
 
 #include "session/core.h"
 #include "session/notify_queue.h"
-#include "session/settings_int.h"
+#include "settings/value.h"
 
 static Status sys_setting(void *arg, Ctx *cx, Str name, StrBuf *out, bool *out_found)
 {

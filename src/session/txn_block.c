@@ -4,10 +4,10 @@
 #include <stdio.h>
 
 #include "session/core.h"
-#include "session/settings_int.h"
+#include "settings/value.h"
 #include "session/two_phase.h"
 #include "txn/next.h"
-#include "txn/serial.h"
+#include "txn/serial/serial.h"
 #include "txn/snapshot.h"
 
 static const char *const isolation_names[] = {"serializable", "repeatable read", "read committed", "read uncommitted"};

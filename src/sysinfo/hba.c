@@ -3,7 +3,7 @@
  */
 #include "auth/hba.h"
 #include "sysinfo/sysinfo_int.h"
-#include "types/array.h"
+#include "types/array/array.h"
 
 static StrView view_of(const char *text)
 {

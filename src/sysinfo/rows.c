@@ -5,11 +5,11 @@
 
 #include "parse/keywords.h"
 #include "sysinfo/sysinfo_int.h"
-#include "types/datetime.h"
-#include "txn/prepared.h"
-#include "types/datetime.h"
-#include "types/numeric.h"
-#include "types/timezone.h"
+#include "types/datetime/datetime.h"
+#include "txn/prepared/prepared.h"
+#include "types/datetime/datetime.h"
+#include "types/numeric/numeric.h"
+#include "types/datetime/timezone.h"
 
 static StrView view_of_text(const char *s)
 {

@@ -4,7 +4,7 @@
 
 #include "storage/page.h"
 #include "sysinfo/sysinfo_int.h"
-#include "types/numeric.h"
+#include "types/numeric/numeric.h"
 
 typedef struct Sizes {
     int64_t table;

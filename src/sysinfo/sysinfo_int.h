@@ -9,7 +9,7 @@
 
 #include "base/try.h"
 #include "sysinfo/sysinfo.h"
-#include "types/array.h"
+#include "types/array/array.h"
 
 typedef struct SysRow {
     FnCtx *fx;

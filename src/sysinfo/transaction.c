@@ -3,7 +3,7 @@
  */
 #include "sysinfo/sysinfo_int.h"
 #include "txn/snapshot.h"
-#include "types/numeric.h"
+#include "types/numeric/numeric.h"
 
 /* A transaction gets its number with its first write, or here. */
 SYS_FN(current_xact_id)

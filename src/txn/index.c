@@ -8,7 +8,7 @@
 #include "base/try.h"
 #include "txn/foreign_key.h"
 #include "txn/index_merge.h"
-#include "txn/read_set.h"
+#include "txn/serial/read_set.h"
 #include "txn/snapshot.h"
 
 typedef struct UniqueCheck {

@@ -8,8 +8,8 @@
  *     them off in the same order.
  */
 #include "txn/carry.h"
-#include "txn/prepared_int.h"
-#include "txn/read_set.h"
+#include "txn/prepared/prepared_int.h"
+#include "txn/serial/read_set.h"
 
 enum { CLR_BODY_BYTES = 8 };
 

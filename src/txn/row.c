@@ -12,7 +12,7 @@
  */
 #include "base/try.h"
 #include "txn/carry.h"
-#include "txn/prepared_int.h"
+#include "txn/prepared/prepared_int.h"
 
 /* ---- a request for a row ---- */
 

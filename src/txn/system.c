@@ -1,7 +1,7 @@
 /*
  * txn/system.c: opening and closing the transaction system over a store.
  */
-#include "txn/prepared_int.h"
+#include "txn/prepared/prepared_int.h"
 #include "txn/txn_int.h"
 
 void txn_config_default(TxnConfig *c)

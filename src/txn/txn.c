@@ -6,8 +6,8 @@
  * T3  Once the commit record is reserved nothing fails.
  */
 #include "txn/next.h"
-#include "txn/prepared_int.h"
-#include "txn/read_set.h"
+#include "txn/prepared/prepared_int.h"
+#include "txn/serial/read_set.h"
 
 enum { COMMIT_BODY_BYTES = 8, PENDING_PER_RECORD = 64, PENDING_BYTES = 24, NO_SLOT = UINT32_MAX };
 

@@ -24,7 +24,7 @@
 #include "base/ctx.h"
 #include "base/ids.h"
 #include "storage/storage.h"
-#include "txn/lock.h"
+#include "lock/lock.h"
 
 typedef struct TxnSystem TxnSystem;
 typedef struct Txn Txn;

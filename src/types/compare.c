@@ -8,11 +8,11 @@
 #include <math.h>
 
 #include "base/rng.h"
-#include "types/array.h"
+#include "types/array/array.h"
 #include "types/io.h"
 #include "types/kernels.h"
-#include "types/num_kernels.h"
-#include "types/record.h"
+#include "types/numeric/num_kernels.h"
+#include "types/array/record.h"
 
 /* ---- scalar orders ---- */
 

@@ -3,10 +3,10 @@
  */
 #include "types/enum.h"
 
-#include "types/array.h"
+#include "types/array/array.h"
 #include "types/io.h"
 #include "types/kernels.h"
-#include "types/text_format.h"
+#include "types/text/text_format.h"
 
 /* ---- keys ---- */
 

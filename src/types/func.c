@@ -3,11 +3,11 @@
  */
 #include "types/func.h"
 
-#include "types/array.h"
+#include "types/array/array.h"
 #include "types/io.h"
 #include "types/kernels.h"
-#include "types/num_kernels.h"
-#include "types/numeric.h"
+#include "types/numeric/num_kernels.h"
+#include "types/numeric/numeric.h"
 
 const SessionFacts session_facts_default = {
     .date_style = DATESTYLE_ISO, .date_order = DATEORDER_MDY, .extra_float_digits = 1};

@@ -6,10 +6,10 @@
  */
 #include <math.h>
 
-#include "types/datetime.h"
-#include "types/datetime_fn.h"
+#include "types/datetime/datetime.h"
+#include "types/datetime/datetime_fn.h"
 #include "types/kernels.h"
-#include "types/num_kernels.h"
+#include "types/numeric/num_kernels.h"
 
 #define NEGATIVE_OFFSET()                                                                                              \
     FAIL(ST_INVALID_PRECEDING_OR_FOLLOWING_SIZE, "invalid preceding or following size in window function")

@@ -6,11 +6,11 @@
 #include <ctype.h>
 #include <stdlib.h>
 
-#include "types/array.h"
+#include "types/array/array.h"
 #include "types/enum.h"
-#include "types/record.h"
-#include "types/text_format.h"
-#include "types/text_part.h"
+#include "types/array/record.h"
+#include "types/text/text_format.h"
+#include "types/text/text_part.h"
 
 Status recv_size(Error *err, Str bytes, size_t want)
 {

@@ -8,9 +8,9 @@
 
 #include <math.h>
 
-#include "types/datetime.h"
-#include "types/num_kernels.h"
-#include "types/timezone.h"
+#include "types/datetime/datetime.h"
+#include "types/numeric/num_kernels.h"
+#include "types/datetime/timezone.h"
 
 typedef struct Ceiling {
     Int128 v;

@@ -3,10 +3,10 @@
  */
 #include "types/srf.h"
 
-#include "types/array.h"
-#include "types/datetime.h"
+#include "types/array/array.h"
+#include "types/datetime/datetime.h"
 #include "types/kernels.h"
-#include "types/num_kernels.h"
+#include "types/numeric/num_kernels.h"
 #include "types/srf_rows.h"
 
 typedef struct SrfCell {

@@ -1,7 +1,7 @@
 crash_tests = files('async_commit.c', 'storage_cuts.c', 'storage_faults.c')
 crash_test_helpers = files('storage_model.c')
 
-# Random transactions (txn/stress.h): the program is also what tools/soak.sh runs.
+# Random transactions (txn/stress/stress.h): the program is also what tools/soak.sh runs.
 txn_cuts = executable('crash_txn_cuts', 'txn_cuts.c', dependencies: [module_deps['txn'], cmocka_dep])
 txn_env = cmocka_env
 txn_env.set('RDB_TXN_SEEDS', meson.current_source_dir() / 'txn_seeds.txt')

@@ -1,5 +1,5 @@
 /*
- * Power cuts over random transactions (txn/stress.h): a cut after each I/O of recorded runs under the deterministic scheduler, each
+ * Power cuts over random transactions (txn/stress/stress.h): a cut after each I/O of recorded runs under the deterministic scheduler, each
  * with several survivals; free-running threads with cuts at random moments; and failing allocations and I/O.
  *
  * In `make test` the seeds of txn_seeds.txt run. RDB_TXN_SECONDS=n searches new seeds for n seconds and appends each with its
@@ -21,7 +21,7 @@
 #include "os/sched.h"
 #include "os/simdisk.h"
 #include "pool_choice.h"
-#include "txn/stress.h"
+#include "txn/stress/stress.h"
 
 static char doing[256];
 

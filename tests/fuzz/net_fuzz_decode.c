@@ -13,8 +13,8 @@
 #include <string.h>
 
 #include "base/rng.h"
-#include "net/order.h"
-#include "net/pgwire.h"
+#include "pgwire/order.h"
+#include "pgwire/pgwire.h"
 
 typedef struct Run {
     Budget budget;

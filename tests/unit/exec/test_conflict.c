@@ -3,7 +3,7 @@
  */
 #include "change_fixture.h"
 
-#include "exec/write.h"
+#include "exec/write/write.h"
 
 static void nothing_or_update(void **state)
 {

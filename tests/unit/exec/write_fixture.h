@@ -7,7 +7,7 @@
 #include "unit/catalog/fixture.h"
 
 #include "exec/exec.h"
-#include "exec/write.h"
+#include "exec/write/write.h"
 
 enum { PLAN_COLUMNS_MAX = 16 };
 

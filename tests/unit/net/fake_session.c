@@ -8,7 +8,7 @@
 #include "auth/password.h"
 #include "os/thread.h"
 #include "fake_session.h"
-#include "session/settings.h"
+#include "settings/settings.h"
 
 enum { FAKE_SETTINGS = 32, FAKE_SESSIONS = 4096, FAKE_NAMES = 16 };
 

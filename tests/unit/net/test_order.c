@@ -8,7 +8,7 @@
 #include <string.h>
 #include <cmocka.h>
 
-#include "net/order.h"
+#include "pgwire/order.h"
 
 static Error error;
 

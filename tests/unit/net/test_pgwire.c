@@ -9,7 +9,7 @@
 #include <cmocka.h>
 
 #include "base/rng.h"
-#include "net/pgwire.h"
+#include "pgwire/pgwire.h"
 
 typedef struct Fixture {
     MemFault fault;

@@ -11,9 +11,9 @@
 #include <cmocka.h>
 
 #include "auth/scram.h"
-#include "net/order.h"
-#include "net/pgwire.h"
-#include "net/reply.h"
+#include "pgwire/order.h"
+#include "pgwire/pgwire.h"
+#include "pgwire/reply.h"
 #include "os/socket.h"
 #include "os/thread.h"
 

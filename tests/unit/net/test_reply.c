@@ -8,8 +8,8 @@
 #include <string.h>
 #include <cmocka.h>
 
-#include "net/pgwire.h"
-#include "net/reply.h"
+#include "pgwire/pgwire.h"
+#include "pgwire/reply.h"
 
 typedef struct Fixture {
     MemFault fault;

@@ -12,7 +12,7 @@
 #include <openssl/crypto.h>
 
 #include "base/rng.h"
-#include "net/tls.h"
+#include "tls/tls.h"
 
 /* ---- libssl's memory, counted ---- */
 

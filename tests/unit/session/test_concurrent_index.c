@@ -5,7 +5,7 @@
 #include "base/rng.h"
 #include "catalog/catalog.h"
 #include "os/thread.h"
-#include "session/session_int.h"
+#include "session/services.h"
 #include "sql_fixture.h"
 #include "txn/txn_int.h"
 

@@ -12,7 +12,7 @@
 #include <cmocka.h>
 
 #include "base/rng.h"
-#include "session/copy_int.h"
+#include "copy/copy_int.h"
 
 enum { FIELDS = 8, OUT_BYTES = 4096 };
 

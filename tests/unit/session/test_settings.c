@@ -7,7 +7,7 @@
 
 #include <cmocka.h>
 
-#include "session/settings.h"
+#include "settings/settings.h"
 
 typedef struct Fixture {
     MemFault fault;

@@ -1,7 +1,7 @@
 /*
  * Temporary tables are of one session: others see that they are there and cannot read them; they go with it, however it ends.
  */
-#include "session/engine_int.h"
+#include "session/engine/engine_int.h"
 #include "sql_fixture.h"
 
 static const char schemas[] = "select count(*) from pg_namespace where nspname like 'pg_temp%'";

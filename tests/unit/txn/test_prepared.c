@@ -2,7 +2,7 @@
  * Prepared transactions: what they reserve, what they do not hold back, and how they end (P3 to P5 of PREPARED.md).
  */
 #include "test_txn_fixture.h"
-#include "txn/prepared.h"
+#include "txn/prepared/prepared.h"
 
 static void prepare(Fixture *f, Txn *t)
 {

@@ -2,7 +2,7 @@
  * Old snapshots: what is kept for them and what is pruned, who is cancelled at the limit, and snapshots that are handed on.
  */
 #include "test_txn_fixture.h"
-#include "txn/serial.h"
+#include "txn/serial/serial.h"
 #include "txn/snapshot.h"
 #include "txn/txn_int.h"
 

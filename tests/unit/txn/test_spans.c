@@ -9,7 +9,7 @@
 #include <cmocka.h>
 
 #include "base/rng.h"
-#include "txn/spans.h"
+#include "txn/serial/spans.h"
 
 typedef struct Key {
     uint8_t bytes[4];

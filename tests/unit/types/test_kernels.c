@@ -4,9 +4,9 @@
 #include "types_test.h"
 
 #include "base/rng.h"
-#include "types/agg.h"
-#include "types/num_kernels.h"
-#include "types/numeric.h"
+#include "types/agg/agg.h"
+#include "types/numeric/num_kernels.h"
+#include "types/numeric/numeric.h"
 
 static TypesTest t;
 

@@ -8,8 +8,8 @@
 #include <stdlib.h>
 
 #include "os/thread.h"
-#include "types/numeric.h"
-#include "types/timezone.h"
+#include "types/numeric/numeric.h"
+#include "types/datetime/timezone.h"
 
 static TypesTest t;
 

@@ -10,11 +10,11 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "types/array.h"
+#include "types/array/array.h"
 #include "types/func.h"
-#include "types/num_kernels.h"
+#include "types/numeric/num_kernels.h"
 #include "types/srf.h"
-#include "types/timezone.h"
+#include "types/datetime/timezone.h"
 
 enum { ARGS_MAX = 16, LINE_BYTES = 1 << 20 };
 

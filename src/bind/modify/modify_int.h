@@ -1,0 +1,76 @@
+/*
+ * bind/modify/modify_int.h: what the files that bind changes of tables share. Private to them.
+ */
+#ifndef RDB_BIND_MODIFY_INT_H
+#define RDB_BIND_MODIFY_INT_H
+
+#include "bind/bind_int.h"
+
+/* A view through which the statement changes the relation below it. */
+typedef struct ViewTarget {
+    const CatRelation *rel;
+    AstSelectStmt *query;
+    const AstRangeVar *from; /* its one relation */
+    Oid reader;              /* with whose rights it reads that */
+    const RangeItem *rows;   /* those to change, as it shows them */
+    struct ViewTarget *above;
+} ViewTarget;
+
+typedef struct Modify {
+    Binder *b;
+    Scope *s;                 /* of the statement: target and FROM items */
+    const CatRelation *rel;   /* the table that changes */
+    ViewTarget *views;        /* over it, from below; NULL: the statement names the table itself */
+    RangeItem *table;         /* the rows to change */
+    RangeItem *target;        /* the same, as the statement sees them */
+    const CatColumn *columns; /* that it can name; attnum is the table's, 0 = it cannot be changed */
+    uint32_t n_columns;
+    const char **defaults; /* of the table's columns, as INSERT through the views has them; NULL: there are no views */
+    Logical *l;
+    BIND_VEC(LogicalModifyColumn) set;
+} Modify;
+
+/* Binds WITH, makes m->l and opens the target, which is not yet among the names of m->s; *out_scan reads it. */
+STATUS modify_start(Modify *m, Binder *b, Scope *parent, const AstWithClause *with, const AstRangeVar *rv, AclMode want,
+                    LogicalModifyKind kind, Logical **out_scan);
+const CatColumn *modify_column(const Modify *m, Str name); /* NULL: there is none */
+/* Stored text as an expression over the items of s. */
+STATUS modify_stored_expr(Binder *b, Scope *s, const char *text, BindPlace place, const Expr **out);
+/* An item that names a row of the table by ids of its own, one for each column of the relation. */
+STATUS modify_row(Modify *m, const char *name, const ColumnId **out_ids, RangeItem **out_item);
+/* A value for the column, cast by assignment. */
+STATUS modify_assign(Modify *m, const CatColumn *c, const Expr *e, const Expr **out);
+/* Into m->set, which is kept, and so computed, in the order of the columns. */
+STATUS modify_put(Modify *m, const CatColumn *c, const Expr *value);
+/* A value as the part of the column takes it that `to` names; the same, into m->set beside the rest of the column. */
+STATUS modify_part_value(Modify *m, const CatColumn *c, const AstResTarget *to, const Expr *e, const Expr **out);
+STATUS modify_put_part(Modify *m, const CatColumn *c, const AstResTarget *to, const Expr *e, bool insert);
+STATUS modify_no_default(Modify *m, const AstResTarget *to); /* 0A000 for DEFAULT in a part */
+/* Binds the generated columns over the new row; `all`: also those that read nothing that is set. */
+STATUS modify_generated(Modify *m, RangeItem *row, bool all);
+/* Binds the CHECK constraints over the new row. `conditions`: what the views above ask of it; NULL without views. */
+STATUS modify_checks(Modify *m, RangeItem *row, const Expr *const *conditions);
+/* INSERT (names) VALUES (cells) over the items of m->s, and the defaults of all other columns, into m->set. */
+STATUS modify_insert_row(Modify *m, const AstList *names, const AstList *cells, AstOverriding overriding);
+
+/* updatable.c */
+/* Opens the target, and below views what they select from: m->table, m->views. 55000 when a view cannot be changed. */
+STATUS modify_open(Modify *m, const AstRangeVar *rv, AclMode want, LogicalModifyKind kind, Logical **out_scan);
+uint32_t modify_views(const Modify *m); /* how many there are */
+/* The item by which the statement sees a row of the table; out_conditions[modify_views(m)]: what the views ask of it, NULL = nothing. */
+STATUS modify_over_views(Modify *m, RangeItem *row, const char *name, RangeItem **out, const Expr **out_conditions);
+STATUS modify_view_columns(Modify *m); /* m->columns and m->defaults of a view */
+/* Notes, for privileges, that the column of the table is changed, and by whom: through each view by who reads what is below it. */
+STATUS modify_uses(Modify *m, int16_t attribute, AclMode mode);
+STATUS modify_check_column(const Modify *m, const CatColumn *c); /* 0A000 for one that cannot be changed */
+/* CHECK OPTION: appends what must hold for a new row, at most modify_views(m) checks. */
+STATUS modify_view_checks(Modify *m, const Expr *const *conditions, struct LogicalCheck *checks, uint32_t *io_n);
+/* The SET list, into m->set. */
+STATUS modify_set(Modify *m, const AstList *targets);
+/* Takes generated columns out of m->set: they can be set to DEFAULT alone, and are computed whatever the statement says. */
+void modify_without_generated(Modify *m);
+
+/* ON CONFLICT; `row` is what was proposed for insertion. */
+STATUS bind_conflict(const Modify *m, const AstOnConflict *c, RangeItem *row, const LogicalConflict **out);
+
+#endif

@@ -1,0 +1,203 @@
+/*
+ * bind/stored/query_from.c: the text of FROM (get_from_clause_item).
+ */
+#include "bind/stored/query_text_int.h"
+
+static Status put_from_item(Text *t, const void *node);
+
+static void put_name_list(Text *t, const char *const *names, uint32_t n)
+{
+    for (uint32_t i = 0; i < n; i++) {
+        strbuf_puts(t->out, i == 0 ? "(" : ", ");
+        text_ident(t, names[i]);
+    }
+    strbuf_puts(t->out, n > 0 ? ")" : "");
+}
+
+static void put_alias(Text *t, const RangeItem *item, bool list)
+{
+    strbuf_putc(t->out, ' ');
+    text_ident(t, item->text->name);
+    if (list) {
+        put_name_list(t, item->text->columns, item->text->n_columns);
+    }
+}
+
+/* "#"."16400" t(a, b): a name for each attribute, dropped ones too. */
+static void put_stored_relation(Text *t, const RangeItem *item)
+{
+    uint32_t at = 0;
+    const CatRelation *rel = item->rel;
+    strbuf_printf(t->out, "\"%c", STORED_MARK);
+    if (item->aliased) {
+        strbuf_printf(t->out, "%d", item->written);
+    }
+    strbuf_printf(t->out, "\".\"%u\" ", rel->oid);
+    text_ident(t, item->text->name);
+    for (uint32_t i = 0; i < rel->n_columns; i++) {
+        bool live = at < item->n_columns && item->columns[at].attribute == rel->columns[i].attnum;
+        strbuf_puts(t->out, i == 0 ? "(" : ", ");
+        text_ident(t, live ? item->text->columns[at] : rel->columns[i].name);
+        at += live;
+    }
+    strbuf_puts(t->out, rel->n_columns > 0 ? ")" : "");
+}
+
+Status text_relation(Text *t, const CatRelation *rel)
+{
+    bool found = false;
+    FnCtx fx = {.cx = t->b->cx, .arena = t->b->c.b.arena, .facts = t->b->c.facts};
+    const NameHooks *hooks = t->form->hooks;
+    TRY(hooks != NULL ? hooks->reg_out(hooks->arg, &fx, OID_REGCLASS, rel->oid, t->out, &found) : ST_OK);
+    if (!found) {
+        text_ident(t, rel->name);
+    }
+    return ST_OK;
+}
+
+static Status put_relation(Text *t, const AstRangeVar *rv, const RangeItem *item)
+{
+    const CatRelation *rel = item->rel;
+    strbuf_puts(t->out, rv->inherit ? "" : "ONLY ");
+    if (t->form->stored) {
+        put_stored_relation(t, item);
+        return ST_OK;
+    }
+    TRY(text_relation(t, rel));
+    if (item->aliased || item->text->list || strcmp(item->text->name, rel->name) != 0) {
+        put_alias(t, item, item->text->list);
+    }
+    return ST_OK;
+}
+
+static Status put_range_var(Text *t, const AstRangeVar *rv, const RangeItem *item)
+{
+    if (item->rel != NULL) {
+        return put_relation(t, rv, item);
+    }
+    text_ident(t, rv->name.p);
+    bool list = item->text->list || (rv->alias != NULL && rv->alias->columns.count > 0);
+    if (rv->alias != NULL || list || strcmp(item->text->name, rv->name.p) != 0) {
+        put_alias(t, item, list);
+    }
+    return ST_OK;
+}
+
+static Status put_subselect(Text *t, const AstRangeSubselect *r, const RangeItem *item)
+{
+    strbuf_puts(t->out, r->lateral ? "LATERAL (" : "(");
+    TRY(text_query(t, AST_CAST(r->query, SelectStmt, SELECT_STMT), NULL, false));
+    strbuf_putc(t->out, ')');
+    put_alias(t, item, item->text->list || r->alias->columns.count > 0);
+    return ST_OK;
+}
+
+static bool is_function(const Expr *e)
+{
+    return e->kind == EXPR_SET || e->kind == EXPR_SESSION || e->kind == EXPR_COALESCE || e->kind == EXPR_MIN_MAX ||
+           e->kind == EXPR_NULLIF || (e->kind == EXPR_CALL && e->op <= EXPR_FORM_SQL);
+}
+
+static Status put_call(Text *t, const Expr *e)
+{
+    if (is_function(e)) {
+        return text_expr(t, e, EXPR_IS_TARGET);
+    }
+    strbuf_puts(t->out, "CAST(");
+    TRY(text_expr(t, e, EXPR_IS_CONDITION));
+    strbuf_puts(t->out, " AS ");
+    expr_put_type(&e->type, t->out);
+    strbuf_putc(t->out, ')');
+    return ST_OK;
+}
+
+static bool all_unnest(const FromNote *n)
+{
+    bool all = n->n_calls > 1;
+    for (uint32_t i = 0; i < n->n_calls; i++) {
+        const Expr *e = n->calls[i];
+        all &= e->kind == EXPR_SET && e->nargs == 1 && strcmp(e->u.call->call.fn->name, "unnest") == 0;
+    }
+    return all;
+}
+
+static Status put_function(Text *t, const AstRangeFunction *r, const FromNote *n)
+{
+    bool lateral = r->lateral;
+    bool unnest = all_unnest(n), rows = !unnest && (n->n_calls > 1 || (r->ordinality && r->rows_from));
+    for (uint32_t i = 0; i < n->n_calls && !lateral; i++) {
+        TRY(bind_names_columns(t->b, t->query->scope, n->calls[i], &lateral));
+    }
+    strbuf_puts(t->out, lateral ? "LATERAL " : "");
+    strbuf_puts(t->out, unnest ? "UNNEST(" : rows ? "ROWS FROM(" : "");
+    for (uint32_t i = 0; i < n->n_calls; i++) {
+        strbuf_puts(t->out, i > 0 ? ", " : "");
+        TRY(unnest ? text_expr(t, n->calls[i]->args[0], EXPR_IS_TARGET) : put_call(t, n->calls[i]));
+    }
+    strbuf_puts(t->out, unnest || rows ? ")" : "");
+    strbuf_puts(t->out, r->ordinality ? " WITH ORDINALITY" : "");
+    put_alias(t, n->item, true);
+    return ST_OK;
+}
+
+static Status put_join(Text *t, const AstJoinExpr *j, const FromNote *n)
+{
+    static const char *const words[] = {" JOIN ", " LEFT JOIN ", " FULL JOIN ", " RIGHT JOIN "};
+    bool merged = n->item != NULL && n->item->n_merged > 0, pretty = t->form->pretty;
+    bool cross = j->kind == AST_JOIN_INNER && n->condition == NULL && !merged;
+    bool right = pretty && j->right->tag == AST_JOIN_EXPR && ((const AstJoinExpr *)j->right)->alias == NULL;
+    bool parens = !pretty || j->alias != NULL;
+    strbuf_puts(t->out, parens ? "(" : "");
+    TRY(put_from_item(t, j->left));
+    text_line(t, cross ? " CROSS JOIN " : words[j->kind], -STEP, STEP, JOIN_STEP);
+    strbuf_puts(t->out, right ? "(" : "");
+    TRY(put_from_item(t, j->right));
+    strbuf_puts(t->out, right ? ")" : "");
+    if (merged) {
+        strbuf_puts(t->out, " USING ");
+        put_name_list(t, n->item->text->merged, n->item->n_merged);
+        if (n->item->text->using_alias != NULL) {
+            strbuf_puts(t->out, " AS ");
+            text_ident(t, n->item->text->using_alias);
+        }
+    } else if (n->condition != NULL) {
+        strbuf_puts(t->out, pretty ? " ON " : " ON (");
+        TRY(text_expr(t, n->condition, EXPR_IS_CONDITION));
+        strbuf_puts(t->out, pretty ? "" : ")");
+    } else if (!cross) {
+        strbuf_puts(t->out, " ON TRUE");
+    }
+    strbuf_puts(t->out, parens ? ")" : "");
+    if (j->alias != NULL) {
+        put_alias(t, n->item, n->item->text->list || j->alias->columns.count > 0);
+    }
+    return ST_OK;
+}
+
+static Status put_from_item(Text *t, const void *item)
+{
+    const AstNode *node = item;
+    const FromNote *n = note_find(t->b->notes, node);
+    TRY(bind_deeper(t->b));
+    ASSERT(n != NULL);
+    switch (node->tag) {
+    case AST_RANGE_VAR: return put_range_var(t, (const AstRangeVar *)node, n->item);
+    case AST_RANGE_SUBSELECT: return put_subselect(t, (const AstRangeSubselect *)node, n->item);
+    case AST_RANGE_FUNCTION: return put_function(t, (const AstRangeFunction *)node, n);
+    default: return put_join(t, AST_CAST(node, JoinExpr, JOIN_EXPR), n);
+    }
+}
+
+Status text_from(Text *t, const AstList *from)
+{
+    for (uint32_t i = 0; i < from->count; i++) {
+        if (i == 0) {
+            text_line(t, " FROM ", -STEP, STEP, 2);
+            TRY(put_from_item(t, from->items[i]));
+            continue;
+        }
+        strbuf_puts(t->out, ", ");
+        TRY(text_wrapped(t, put_from_item, from->items[i], false, NULL));
+    }
+    return ST_OK;
+}

@@ -1,0 +1,320 @@
+/*
+ * bind/stored/query_names.c: what FROM items and their columns are called in the text of a query (set_rtable_names, set_relation_column_names), and how
+ * a stored query names relations (query_text.h).
+ */
+#include <stdio.h>
+
+#include "bind/stored/query_text_int.h"
+
+/* ---- stored names of relations ---- */
+
+static bool read_number(Str s, size_t from, uint32_t *out)
+{
+    uint64_t n = 0;
+    for (size_t i = from; i < s.len; i++) {
+        if (s.p[i] < '0' || s.p[i] > '9' || n > UINT32_MAX) {
+            return false;
+        }
+        n = n * 10 + (uint64_t)(s.p[i] - '0');
+    }
+    *out = (uint32_t)n;
+    return n <= UINT32_MAX;
+}
+
+Oid query_text_relation(const AstRangeVar *rv)
+{
+    uint32_t oid, written;
+    bool is = rv->schema.len > 0 && rv->schema.p[0] == STORED_MARK && rv->alias != NULL &&
+              read_number(rv->schema, 1, &written) && read_number(rv->name, 0, &oid);
+    return is ? oid : 0;
+}
+
+void query_text_names(const AstRangeVar *rv, RangeItem *item)
+{
+    uint32_t written = 0, n = 0;
+    const AstNames *names = &rv->alias->columns;
+    (void)read_number(rv->schema, 1, &written);
+    for (; n < item->n_columns && (uint32_t)item->columns[n].attribute <= names->count; n++) {
+        item->columns[n].name = names->items[item->columns[n].attribute - 1].p;
+    }
+    item->n_later = item->n_columns - n;
+    item->n_columns = n;
+    item->name = rv->alias->name.p;
+    item->aliased = rv->schema.len > 1;
+    item->written = (int16_t)written;
+}
+
+/* ---- names ---- */
+
+static uint64_t hash_of(const char *s)
+{
+    uint64_t h = UINT64_C(0xcbf29ce484222325);
+    for (; *s != '\0'; s++) {
+        h = (h ^ (uint8_t)*s) * UINT64_C(0x100000001b3);
+    }
+    return h >> 1; /* a map has no key of all ones */
+}
+
+Status text_take_name(const Text *t, U64Map *taken, const char *name, const char **out)
+{
+    uint64_t ignored;
+    char text[CAT_NAME_MAX + 1];
+    *out = name;
+    for (unsigned n = 1; u64map_get(taken, hash_of(*out), &ignored); n++) {
+        char suffix[16];
+        int len = snprintf(suffix, sizeof suffix, "_%u", n);
+        size_t kept = utf8_clip(name, strlen(name), sizeof text - 1 - (size_t)len);
+        memcpy(text, name, kept);
+        memcpy(text + kept, suffix, (size_t)len + 1);
+        *out = text;
+    }
+    *out = *out == text ? arena_strdup(t->b->c.b.arena, text) : name;
+    return *out != NULL && u64map_put(taken, hash_of(*out), 0) ? ST_OK : ctx_nomem(t->b->cx, sizeof text);
+}
+
+static ColumnOwner *owner_of(const Text *t, const Expr *e)
+{
+    return e->kind == EXPR_COLUMN ? &t->b->owners.v[e->u.column] : NULL;
+}
+
+/* ---- names that USING joins by ---- */
+
+/*
+ * A merged column of a FULL JOIN is of neither side, so it is shown without a table. Where a query has such a one, what any USING names is
+ * `unique` among all columns of its FROM. A stored query qualifies the column instead: other names would show in whole rows.
+ */
+typedef struct Using {
+    bool unique;
+    U64Map taken;
+    BIND_VEC(const char *) names; /* the same */
+} Using;
+
+static bool has_bare_column(const Text *t, const RangeItem *item)
+{
+    bool bare = false;
+    for (uint32_t i = 0; item->name == NULL && i < item->n_merged; i++) {
+        bare |= owner_of(t, item->columns[i].expr)->item == item;
+    }
+    return bare;
+}
+
+static Status take_as_is(const Text *t, U64Map *taken, const char *name)
+{
+    return u64map_put(taken, hash_of(name), 0) ? ST_OK : ctx_nomem(t->b->cx, sizeof name);
+}
+
+/* The columns of both sides get the name, whatever they are called in their tables. A join above may have chosen it already. */
+static Status name_merged(Text *t, Using *u, const RangeItem *join, uint32_t i)
+{
+    ColumnOwner *own = join->name == NULL ? owner_of(t, join->columns[i].expr) : NULL;
+    ColumnOwner *all[] = {own, owner_of(t, join->merged_from[2 * i]), owner_of(t, join->merged_from[2 * i + 1])};
+    const bool chosen = own != NULL && own->merged != NULL;
+    const char *name = chosen ? own->merged : join->merged[i];
+    if (u->unique) {
+        TRY(chosen ? take_as_is(t, &u->taken, name) : text_take_name(t, &u->taken, name, &name));
+        TRY(PUSH(t->b, &u->names, name));
+    }
+    for (size_t k = 0; k < ARRAY_LEN(all); k++) {
+        if (all[k] != NULL) {
+            all[k]->merged = name;
+        }
+    }
+    join->text->merged[i] = name;
+    return ST_OK;
+}
+
+static Status name_usings(Text *t, Using *u, const AstNode *node)
+{
+    if (node->tag != AST_JOIN_EXPR) {
+        return ST_OK;
+    }
+    const FromNote *n = note_find(t->b->notes, node);
+    TRY(bind_deeper(t->b));
+    for (uint32_t i = 0; n->item != NULL && i < n->item->n_merged; i++) {
+        TRY(name_merged(t, u, n->item, i));
+    }
+    TRY(name_usings(t, u, ((const AstJoinExpr *)node)->left));
+    return name_usings(t, u, ((const AstJoinExpr *)node)->right);
+}
+
+static Status name_using_alias(Text *t, const RangeItem *item)
+{
+    static const char made_up[] = {STORED_MARK, '\0'};
+    const char *alias = item->using_alias;
+    if (alias == NULL && has_bare_column(t, item)) {
+        alias = made_up;
+    }
+    const bool written = alias != NULL && (t->form->stored || alias[0] != STORED_MARK);
+    return written ? text_take_name(t, &t->names, alias, &item->text->using_alias) : ST_OK;
+}
+
+/* ---- items ---- */
+
+/* What a column of a table is called now; a name that was written stays. */
+static const char *own_name(const Text *t, const RangeItem *item, const RangeColumn *c)
+{
+    bool table = item->rel != NULL && !t->form->stored && c->attribute > item->written;
+    return table ? item->rel->columns[c->attribute - 1].name : c->name;
+}
+
+/* Names by which USING joins first: the others have to give way. */
+static Status name_columns(const Text *t, const Using *u, const RangeItem *item, U64Map *taken, const char **names,
+                           bool *out_changed)
+{
+    for (unsigned pass = 0; pass < 2; pass++) {
+        for (uint32_t i = 0; pass == 1 && i < u->names.n; i++) {
+            TRY(take_as_is(t, taken, u->names.v[i]));
+        }
+        for (uint32_t i = 0; i < item->n_columns; i++) {
+            const ColumnOwner *o = owner_of(t, item->columns[i].expr);
+            const char *merged = o != NULL && o->item == item ? o->merged : NULL;
+            const char *own = own_name(t, item, &item->columns[i]);
+            if ((merged != NULL) != (pass == 0)) {
+                continue;
+            }
+            TRY(text_take_name(t, taken, merged != NULL ? merged : own, &names[i]));
+            *out_changed |= strcmp(names[i], own) != 0;
+        }
+    }
+    return ST_OK;
+}
+
+/* Columns that are newer than the stored query, which does not know them: a list of names has them, too. */
+static Status name_newer(const Text *t, const RangeItem *item, U64Map *taken, const char **names, uint32_t *io_n)
+{
+    int16_t last = item->n_columns > 0 ? item->columns[item->n_columns - 1].attribute : 0;
+    for (uint32_t i = (uint32_t)last; item->rel != NULL && !t->form->stored && i < item->rel->n_columns; i++) {
+        if (!item->rel->columns[i].dropped) {
+            TRY(text_take_name(t, taken, item->rel->columns[i].name, &names[(*io_n)++]));
+        }
+    }
+    return ST_OK;
+}
+
+static Status new_item_text(Text *t, RangeItem *item)
+{
+    const char **merged = ARENA_ARRAY(t->b->c.b.arena, const char *, item->n_merged + 1u);
+    item->text = ARENA_NEW(t->b->c.b.arena, struct ItemText);
+    if (item->text == NULL || merged == NULL) {
+        return ctx_nomem(t->b->cx, sizeof *item->text);
+    }
+    item->text->merged = merged;
+    return ST_OK;
+}
+
+static Status name_item(Text *t, const Using *u, RangeItem *item)
+{
+    Arena *a = t->b->c.b.arena;
+    struct ItemText *x = item->text;
+    uint32_t n_max = item->n_columns + (item->rel != NULL ? item->rel->n_columns : 0u);
+    const char **names = ARENA_ARRAY(a, const char *, n_max + 1u);
+    U64Map taken;
+    if (names == NULL) {
+        return ctx_nomem(t->b->cx, item->n_columns * sizeof *names);
+    }
+    const char *name = item->rel != NULL && !item->aliased && !t->form->stored ? item->rel->name : item->name;
+    TRY(name != NULL ? text_take_name(t, &t->names, name, &x->name) : ST_OK);
+    TRY(name_using_alias(t, item));
+    u64map_init(&taken, t->b->cx->budget);
+    Status st = name_columns(t, u, item, &taken, names, &x->list);
+    x->n_columns = item->n_columns;
+    st = st == ST_OK ? name_newer(t, item, &taken, names, &x->n_columns) : st;
+    u64map_done(&taken);
+    x->list |= item->written > 0 || (item->is_join && u->unique);
+    x->columns = names;
+    return st;
+}
+
+static Status name_items(Text *t, Using *u, const Scope *s, const AstList *from)
+{
+    for (uint32_t i = 0; i < s->all.n; i++) {
+        TRY(new_item_text(t, s->all.v[i]));
+        u->unique |= !t->form->stored && has_bare_column(t, s->all.v[i]);
+    }
+    for (uint32_t i = 0; i < from->count; i++) {
+        TRY(name_usings(t, u, from->items[i]));
+    }
+    for (uint32_t i = 0; i < s->all.n; i++) {
+        TRY(name_item(t, u, s->all.v[i]));
+    }
+    return ST_OK;
+}
+
+Status text_names_begin(Text *t, const QueryNote *note, const AstList *from)
+{
+    Using u = {0};
+    u64map_init(&u.taken, t->b->cx->budget);
+    Status st = note != NULL ? name_items(t, &u, note->scope, from) : ST_OK;
+    u64map_done(&u.taken);
+    return st;
+}
+
+static void give_back(Text *t, const char *name)
+{
+    if (name != NULL) {
+        (void)u64map_remove(&t->names, hash_of(name), NULL);
+    }
+}
+
+void text_names_end(Text *t, const QueryNote *note)
+{
+    for (uint32_t i = 0; note != NULL && i < note->scope->all.n; i++) {
+        give_back(t, note->scope->all.v[i]->text->name);
+        give_back(t, note->scope->all.v[i]->text->using_alias);
+    }
+}
+
+/* ---- columns ---- */
+
+static const char *column_text(const RangeItem *item, ColumnId id)
+{
+    for (uint32_t i = 0; i < item->n_columns; i++) {
+        const Expr *e = item->columns[i].expr;
+        if (e->kind == EXPR_COLUMN && e->u.column == id) {
+            return item->text->columns[i];
+        }
+    }
+    return NULL;
+}
+
+const char *text_qualifier(const Text *t, const ColumnOwner *o)
+{
+    const struct ItemText *x = o->item->text;
+    return x->name == NULL && t->form->stored && o->merged != NULL ? x->using_alias : x->name;
+}
+
+const char *text_column(const ColumnOwner *o, ColumnId id)
+{
+    if (o->item == NULL || o->item->text == NULL) {
+        return NULL;
+    }
+    const char *name = column_text(o->item, id);
+    return name == NULL && o->item->scan != NULL ? o->name : name; /* a system column */
+}
+
+static bool is_or_has(const Expr *record, const Expr *e)
+{
+    bool yes = record == e;
+    for (uint32_t i = 0; !yes && record->kind == EXPR_ROW && e->kind == EXPR_COLUMN && i < record->nargs; i++) {
+        yes = record->args[i]->kind == EXPR_COLUMN && record->args[i]->u.column == e->u.column;
+    }
+    return yes;
+}
+
+bool text_put_record(const Scope *s, const Expr *e, StrBuf *out)
+{
+    for (; s != NULL; s = s->parent) {
+        for (uint32_t i = 0; i < s->all.n; i++) {
+            const RangeItem *item = s->all.v[i];
+            for (uint32_t k = 0; item->rows != NULL && item->text != NULL && k < item->n_columns; k++) {
+                if (item->columns[k].expr->kind == EXPR_ROW && is_or_has(item->columns[k].expr, e)) {
+                    catalog_quote(str_from(item->text->name), out);
+                    strbuf_putc(out, '.');
+                    catalog_quote(str_from(item->text->columns[k]), out);
+                    return true;
+                }
+            }
+        }
+    }
+    return false;
+}

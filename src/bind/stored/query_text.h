@@ -1,0 +1,77 @@
+/*
+ * bind/stored/query_text.h: queries as SQL text again: what is stored of a view, and what pg_get_viewdef shows. Private.
+ *
+ * Key idea: the binder takes notes of what each clause meant, and the text is written from them, along the syntax tree: expressions as
+ * expr_deparse writes them, everything else as PostgreSQL 15 lays it out. So a stored query means the same under any search path, time zone
+ * and so on, as stored defaults do, and there is one way from query to text.
+ *
+ * In a stored query a relation of FROM is called "#"."OID", with an alias for itself and for each of its columns by attribute number: names
+ * below it are those of the day it was stored, whatever is renamed, dropped or added since. "#n" instead of "#" tells that the alias was
+ * written, and with names for the columns up to attribute n. bind_table reads this; a user's query cannot say it, as it is not stored text.
+ * A join without a name whose merged columns are its own has an alias behind USING, which begins with "#" unless it was written.
+ * The text to be shown is made by binding the stored one and writing it with the names of now.
+ */
+#ifndef RDB_BIND_QUERY_TEXT_H
+#define RDB_BIND_QUERY_TEXT_H
+
+#include "base/map.h"
+#include "bind/bind_int.h"
+
+/* One SELECT, VALUES or set operation: expressions as they are before grouping replaces parts of them. */
+struct QueryNote {
+    Scope *scope;
+    Target *targets; /* hidden ones too */
+    uint32_t n_targets;
+    const Expr *where, *having, *limit, *offset;
+    ExprVec group; /* what GROUP BY names, in the order of the text */
+    bool one_set;  /* it has no grouping sets, or they come to one: `group` has the keys, each once */
+    ExprVec on;
+    const LogicalSort *order;      /* keys are NULL for a set operation, */
+    const uint32_t *order_columns; /* which sorts by these columns, from 1 */
+    uint32_t n_order;
+    const Expr **cells; /* of VALUES */
+    const WindowClause *windows;
+    uint32_t n_windows;
+};
+
+/* A FROM item. */
+typedef struct FromNote {
+    RangeItem *item; /* NULL: a join without a name or merged columns */
+    const Expr *condition;
+    const Expr *const *calls;
+    uint32_t n_calls;
+} FromNote;
+
+/* Notes by the address of the syntax node; a sublink's LogicalQuery leads to its syntax node. */
+struct Notes {
+    U64Map map;
+};
+
+/* All are for b->notes != NULL; ST_OUT_OF_MEMORY. */
+STATUS note_query(Binder *b, Scope *s, const AstNode *query); /* sets s->note, for the clauses to fill */
+STATUS note_select(Binder *b, Scope *s, const Targets *targets, const Expr *where, const Expr *having);
+STATUS note_from(Binder *b, const AstNode *node, RangeItem *item, const Logical *l);
+STATUS note_cycle(Binder *b, const AstCteCycle *cycle, const CycleMarks *marks);
+STATUS note_sublink(Binder *b, const LogicalQuery *q, const AstNode *query);
+
+/* What was noted of a syntax node, or of a LogicalQuery; NULL: nothing. */
+const void *note_find(const Notes *notes, const void *node);
+
+/* How a query is to be written. */
+typedef struct QueryForm {
+    bool stored; /* with OIDs; else with the names of now */
+    bool pretty;
+    int wrap; /* see bind_view_shown */
+    const NameHooks *hooks;
+    const SessionFacts *facts; /* NULL: stored */
+    const CatRelation *view;   /* whose columns name those of the query; may be NULL */
+} QueryForm;
+/* Appends the text of a query of which b->notes tell. ST_FEATURE_NOT_SUPPORTED names what has none. */
+STATUS query_text(Binder *b, const AstNode *query, const QueryForm *form, StrBuf *out);
+
+/* The OID when the name is that of a stored relation, else 0. */
+Oid query_text_relation(const AstRangeVar *rv);
+/* Gives an item of a table the names of the stored query; hides the columns that are newer. */
+void query_text_names(const AstRangeVar *rv, RangeItem *item);
+
+#endif

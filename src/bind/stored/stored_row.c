@@ -1,0 +1,91 @@
+/*
+ * bind/stored/stored_row.c: values of composite types in stored text (defaults, checks, views), which outlives ADD and DROP ATTRIBUTE.
+ *
+ * Key idea: such a value says which attribute each of its fields is of: ROW(1, 2)::pg_catalog."#16385"(1, 3). When the text is bound, fields
+ * of attributes that are gone are left out, and attributes that have come are NULL. A literal is written in the same way, with "=" for "#"
+ * (typename.c), and becomes a constant again. An attribute that the text reads cannot go: the definition depends on it.
+ */
+#include "bind/bind_int.h"
+#include "expr/deparse.h"
+#include "expr/fold.h"
+#include "types/enum.h"
+
+Status bind_attributes(void *binder, Oid composite, ExprAttributes *out)
+{
+    const Binder *b = binder;
+    const BindCatalog *c = b->env->catalog;
+    CatComposite type;
+    TRY(c->composite(c->arg, b->cx, composite, &type));
+    *out = (ExprAttributes){type.n, type.types, type.attnums};
+    return ST_OK;
+}
+
+Status bind_note_field(Binder *b, const Expr *field)
+{
+    ExprAttributes a;
+    const Oid composite = field->args[0]->type.domain;
+    TRY(bind_attributes(b, composite, &a));
+    const BindField read = {composite, a.numbers[field->u.number]};
+    for (uint32_t i = 0; i < b->fields.n; i++) {
+        if (b->fields.v[i].type == read.type && b->fields.v[i].attribute == read.attribute) {
+            return ST_OK;
+        }
+    }
+    return PUSH(b, &b->fields, read);
+}
+
+bool bind_is_stored_row(const AstTypeCast *e, const ValueType *to)
+{
+    return e->type->stored && e->type->typmods.count > 0 && e->arg->tag == AST_ROW_EXPR && type_is_composite(to);
+}
+
+/* The field's place in the type of today; type->n: its attribute is gone. */
+static uint32_t place_of(const CatComposite *type, const AstNode *number)
+{
+    uint32_t at = 0;
+    while (at < type->n && type->attnums[at] != AST_CAST(number, Const, CONST)->ival) {
+        at++;
+    }
+    return at;
+}
+
+/* The fields of a literal have passed the checks of their domains. */
+static Status as_attribute(Binder *b, const Expr *value, ValueType to, bool literal, const Expr **out)
+{
+    to.domain = literal && !type_is_composite(&to) ? 0 : to.domain;
+    Status st = coerce_expr(&b->c, value, &to, COERCE_EXPLICIT, EXPR_FORM_CAST_IMPLICIT, -1, out);
+    return st != ST_NOT_FOUND ? st
+                              : bind_error(b, -1, ST_CANNOT_COERCE, "cannot cast type %s to %s",
+                                           type_text(type_declared(&value->type)).s, type_text(type_declared(&to)).s);
+}
+
+Status bind_stored_row(Binder *b, Scope *s, const AstTypeCast *e, const ValueType *to, const Expr **out)
+{
+    const BindCatalog *c = b->env->catalog;
+    const AstList *args = &AST_CAST(e->arg, RowExpr, ROW_EXPR)->args;
+    const bool literal = to->typmod == ENUM_BY_KEY;
+    ValueType made = *to;
+    CatComposite type;
+    ASSERT(args->count <= e->type->typmods.count);
+    made.typmod = -1;
+    TRY(c->composite(c->arg, b->cx, to->domain, &type));
+    const Expr **fields = ARENA_ARRAY(b->c.b.arena, const Expr *, type.n + 1u);
+    if (fields == NULL) {
+        return ctx_nomem(b->cx, type.n * sizeof *fields);
+    }
+    for (uint32_t i = 0; i < type.n; i++) {
+        TRY(expr_const_null(&b->c.b, &type.types[i], &fields[i]));
+    }
+    for (uint32_t i = 0; i < args->count; i++) {
+        const uint32_t at = place_of(&type, e->type->typmods.items[i]);
+        const Expr *value;
+        if (at == type.n && literal) { /* its type may be gone too */
+            continue;
+        }
+        /* Even if it is left out: it may be the aggregate that makes its query one of groups. */
+        TRY(bind_expr(b, s, args->items[i], &value));
+        TRY(at < type.n ? as_attribute(b, value, type.types[at], literal, &fields[at]) : ST_OK);
+    }
+    TRY(bind_composite_of(b, &made, fields, type.names, type.n, e->arg->location, out));
+    return literal ? expr_fold_now(&b->c.b, b->c.facts, *out, out) : ST_OK;
+}

@@ -1,0 +1,167 @@
+/*
+ * bind/stored/view.c: the query of a view: what is stored of it, and how it is shown (query_text.h).
+ */
+#include "bind/stored/query_text.h"
+
+/* ---- what it depends on ---- */
+
+typedef struct Relations {
+    Binder *b;
+    BIND_VEC(Oid) oids;
+    BIND_VEC(Oid) types; /* of users */
+} Relations;
+
+/*
+ * A relation that stands in the query as a value, 's'::regclass, is stored by its OID, which is what a value without a name shows; so are the types
+ * of users.
+ */
+static Status note_value(void *arg, FnCtx *fx, Oid reg_type, Oid object, StrBuf *sb, bool *out_found)
+{
+    Relations *r = arg;
+    (void)fx;
+    (void)sb;
+    *out_found = false;
+    if (reg_type == OID_REGTYPE && object >= OID_FIRST_NORMAL) {
+        return PUSH(r->b, &r->types, object);
+    }
+    return reg_type == OID_REGCLASS ? PUSH(r->b, &r->oids, object) : ST_OK;
+}
+
+/* ---- binding for text ---- */
+
+/* Everything that a query needs while it becomes text; nothing of it is planned. */
+typedef struct Work {
+    Binder b;
+    Notes notes;
+    Frame frame;
+} Work;
+
+static void work_begin(Work *w, Ctx *cx, const BindEnv *env)
+{
+    *w = (Work){.b = {.cx = cx, .env = env, .next_range = 1}};
+    w->b.c = bind_coercer(&w->b);
+    w->b.frame = &w->frame;
+    w->b.notes = &w->notes;
+    u64map_init(&w->notes.map, cx->budget);
+}
+
+static void work_end(Work *w)
+{
+    for (uint32_t i = 0; i < w->b.relations.n; i++) {
+        w->b.env->catalog->release(w->b.env->catalog->arg, w->b.relations.v[i]);
+    }
+    u64map_done(&w->notes.map);
+}
+
+static Status define(Binder *b, AstNode *query, BindView *out)
+{
+    StrBuf sb;
+    Rows rows;
+    Relations used = {.b = b};
+    const NameHooks hooks = {.arg = &used, .reg_out = note_value};
+    const QueryForm form = {.stored = true, .hooks = &hooks};
+    TRY(bind_select(b, NULL, query, true, &rows));
+    if (b->params.n > 0) {
+        return bind_error(b, -1, ST_UNDEFINED_PARAMETER, "there is no parameter $1");
+    }
+    for (uint32_t i = 0; i < b->relations.n; i++) {
+        Oid oid = b->relations.v[i]->oid;
+        TRY(PUSH(b, &used.oids, oid));
+    }
+    strbuf_init(&sb, b->cx->budget);
+    Status st = query_text(b, query, &form, &sb);
+    char *text = st == ST_OK ? arena_strndup(b->c.b.arena, sb.p, sb.len) : NULL;
+    st = st == ST_OK && text == NULL ? ctx_nomem(b->cx, sb.len) : st;
+    *out = (BindView){.columns = {rows.columns, rows.n},
+                      .text = {text, sb.len},
+                      .relations = used.oids.v,
+                      .n_relations = used.oids.n,
+                      .types = used.types.v,
+                      .n_types = used.types.n,
+                      .fields = b->fields.v,
+                      .n_fields = b->fields.n,
+                      .keys = b->keys.v,
+                      .n_keys = b->keys.n,
+                      .uses = b->uses.v,
+                      .n_uses = b->uses.n};
+    strbuf_done(&sb);
+    return st == ST_OK ? bind_check_stored(b, out->text, true) : st;
+}
+
+Status bind_view(Ctx *cx, const BindEnv *env, AstNode *query, BindView *out)
+{
+    Work w;
+    *out = (BindView){.n_uses = 0};
+    work_begin(&w, cx, env);
+    Status st = define(&w.b, query, out);
+    if (st != ST_OK && cx->err->position > 0) {
+        cx->err->position = env->text != NULL ? parse_position(env->text, env->text_len, cx->err->position - 1) : 0;
+    }
+    work_end(&w);
+    return st;
+}
+
+static Status show(Binder *b, const CatRelation *view, const QueryForm *form, StrBuf *out)
+{
+    Rows rows;
+    AstStmtList *list;
+    TRY(parse_sql(&parse_stored, b->cx, view->view_text, strlen(view->view_text), &list));
+    (void)bind_stored_begin(b, READER_ANY);
+    TRY(bind_select(b, NULL, list->items[0].stmt, true, &rows));
+    TRY(query_text(b, list->items[0].stmt, form, out));
+    strbuf_putc(out, ';');
+    return ST_OK;
+}
+
+Status bind_view_shown(Ctx *cx, const BindEnv *env, const CatRelation *view, bool pretty, int wrap, StrBuf *out)
+{
+    Work w;
+    const QueryForm form = {
+        .pretty = pretty, .wrap = wrap, .hooks = env->facts->names, .facts = env->facts, .view = view};
+    work_begin(&w, cx, env);
+    Status st = show(&w.b, view, &form, out);
+    if (st != ST_OK) {
+        cx->err->position = 0; /* in a text that the client has not seen */
+    }
+    work_end(&w);
+    return st;
+}
+
+/* ---- what it reads ---- */
+
+typedef struct RelationWalk {
+    Ctx *cx;
+    CatView *v;
+    bool by_name; /* a system view names its relations; in the others a name is a WITH query or an alias */
+    Status (*fn)(void *arg, Oid relation);
+    void *arg;
+} RelationWalk;
+
+static Status visit_relations(void *arg, AstNode *node)
+{
+    RelationWalk *w = arg;
+    if (!os_stack_ok(OS_STACK_RESERVE)) {
+        return err_set(w->cx->err, ST_STATEMENT_TOO_COMPLEX, NULL);
+    }
+    if (node->tag != AST_RANGE_VAR) {
+        return ast_each_child(node, visit_relations, w);
+    }
+    const AstRangeVar *rv = AST_CAST(node, RangeVar, RANGE_VAR);
+    Oid schema, oid = query_text_relation(rv);
+    if (w->by_name) {
+        TRY(catalog_schema(w->cx, w->v, rv->schema.len != 0 ? rv->schema : STR_LIT("pg_catalog"), &schema));
+        TRY(catalog_relation_oid(w->cx, w->v, schema, rv->name, &oid));
+    }
+    return oid != 0 ? w->fn(w->arg, oid) : ST_OK;
+}
+
+Status bind_view_relations(Ctx *cx, CatView *v, const CatRelation *view, Status (*fn)(void *arg, Oid relation),
+                           void *arg)
+{
+    AstStmtList *list;
+    if (view->view_text == NULL) {
+        return ST_OK;
+    }
+    TRY(parse_sql(&parse_stored, cx, view->view_text, strlen(view->view_text), &list));
+    return visit_relations(&(RelationWalk){cx, v, view->oid < OID_FIRST_NORMAL, fn, arg}, list->items[0].stmt);
+}

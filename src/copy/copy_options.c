@@ -1,0 +1,276 @@
+/*
+ * copy/copy_options.c: the options of COPY: PostgreSQL 15's ProcessCopyOptions, with its order of refusals.
+ */
+#include "parse/parse.h"
+#include "copy/copy_int.h"
+
+typedef struct Reader {
+    Session *s;
+    Str text;
+    const AstCopyStmt *stmt;
+    CopyOptions *o;
+    Str delimiter, null, quote, escape; /* p NULL: not given */
+} Reader;
+
+static Status fail(Reader *r, int32_t location, Status st, const char *fmt, ...) PRINTF_LIKE(4, 5);
+static Status fail(Reader *r, int32_t location, Status st, const char *fmt, ...)
+{
+    va_list ap;
+    va_start(ap, fmt);
+    st = err_setv(&r->s->error, st, fmt, ap);
+    va_end(ap);
+    if (location >= 0) {
+        err_position(&r->s->error, parse_position(r->text.p, r->text.len, location));
+    }
+    return st;
+}
+
+/* The value as a word; *out_len 0 and p NULL when there is none. */
+static Str word(const AstDefElem *e)
+{
+    const AstNode *n = e->arg;
+    if (n == NULL) {
+        return (Str){0};
+    }
+    if (n->tag == AST_STRING) {
+        return ((const AstString *)n)->text;
+    }
+    if (n->tag == AST_CONST) {
+        const AstConst *c = (const AstConst *)n;
+        bool number = c->kind == AST_CONST_INT || c->kind == AST_CONST_BOOL;
+        return !number ? c->text : c->ival == 0 ? STR_LIT("0") : c->ival == 1 ? STR_LIT("1") : STR_LIT("?");
+    }
+    const AstNames *names = n->tag == AST_TYPE_NAME ? &((const AstTypeName *)n)->names
+                            : n->tag == AST_NAME    ? &((const AstName *)n)->names
+                                                    : NULL;
+    return names != NULL ? names->items[names->count - 1] : STR_LIT("?");
+}
+
+static bool is_yes(Str w)
+{
+    return w.p == NULL || str_eq_ascii_nocase(w, STR_LIT("true")) || str_eq_ascii_nocase(w, STR_LIT("on")) ||
+           str_eq(w, STR_LIT("1"));
+}
+
+static bool is_no(Str w)
+{
+    return str_eq_ascii_nocase(w, STR_LIT("false")) || str_eq_ascii_nocase(w, STR_LIT("off")) ||
+           str_eq(w, STR_LIT("0"));
+}
+
+static Status read_format(Reader *r, const AstDefElem *e)
+{
+    static const char *const formats[] = {[COPY_TEXT] = "text", [COPY_CSV] = "csv", [COPY_BINARY] = "binary"};
+    Str w = word(e);
+    for (unsigned i = 0; i < ARRAY_LEN(formats); i++) {
+        if (str_eq(w, str_from(formats[i]))) {
+            r->o->format = (CopyFormat)i;
+            return ST_OK;
+        }
+    }
+    return fail(r, e->node.location, ST_INVALID_PARAMETER_VALUE, "COPY format \"%.*s\" not recognized", (int)w.len,
+                w.p != NULL ? w.p : "");
+}
+
+static Status read_header(Reader *r, const AstDefElem *e)
+{
+    Str w = word(e);
+    if (str_eq_ascii_nocase(w, STR_LIT("match"))) {
+        r->o->header = COPY_HEADER_MATCH;
+        return r->stmt->is_from ? ST_OK
+                                : fail(r, -1, ST_FEATURE_NOT_SUPPORTED, "cannot use \"match\" with HEADER in COPY TO");
+    }
+    r->o->header = is_yes(w) ? COPY_HEADER_SKIP : COPY_HEADER_NONE;
+    return is_yes(w) || is_no(w) ? ST_OK : fail(r, -1, ST_SYNTAX_ERROR, "header requires a Boolean value or \"match\"");
+}
+
+static Status read_columns(Reader *r, const AstDefElem *e, const AstNames **out, bool *out_all)
+{
+    if (e->arg != NULL && e->arg->tag == AST_NAME) { /* a list of words */
+        *out = &((const AstName *)e->arg)->names;
+        return ST_OK;
+    }
+    if (e->arg != NULL && e->arg->tag == AST_STAR && out_all != NULL) {
+        *out_all = true;
+        return ST_OK;
+    }
+    return fail(r, e->node.location, ST_INVALID_PARAMETER_VALUE,
+                "argument to option \"%s\" must be a list of column names", e->name.p);
+}
+
+static Status read_encoding(Reader *r, const AstDefElem *e)
+{
+    static const char *const utf8[] = {"utf8", "utf-8", "unicode"};
+    static const char *const theirs[] = {"latin1", "latin9", "sql_ascii", "win1252", "iso_8859_1",
+                                         "euc_jp", "sjis",   "gbk",       "big5"};
+    Str w = word(e);
+    for (unsigned i = 0; i < ARRAY_LEN(utf8); i++) {
+        if (str_eq_ascii_nocase(w, str_from(utf8[i]))) {
+            return ST_OK;
+        }
+    }
+    for (unsigned i = 0; i < ARRAY_LEN(theirs); i++) {
+        if (str_eq_ascii_nocase(w, str_from(theirs[i]))) {
+            return fail(r, e->node.location, ST_FEATURE_NOT_SUPPORTED, "encoding \"%s\" is not supported", theirs[i]);
+        }
+    }
+    return fail(r, e->node.location, ST_INVALID_PARAMETER_VALUE,
+                "argument to option \"encoding\" must be a valid encoding name");
+}
+
+static Status read_string(Reader *r, const AstDefElem *e, Str *out)
+{
+    Str w = word(e);
+    *out = w.p != NULL ? w : STR_LIT("");
+    return w.p != NULL ? ST_OK : fail(r, -1, ST_SYNTAX_ERROR, "%s requires a parameter", e->name.p);
+}
+
+static Status read_option(Reader *r, const AstDefElem *e)
+{
+    Str name = e->name;
+    if (str_eq(name, STR_LIT("format"))) {
+        return read_format(r, e);
+    }
+    if (str_eq(name, STR_LIT("freeze"))) {
+        Str w = word(e);
+        r->o->freeze = is_yes(w);
+        return is_yes(w) || is_no(w) ? ST_OK : fail(r, -1, ST_SYNTAX_ERROR, "freeze requires a Boolean value");
+    }
+    if (str_eq(name, STR_LIT("delimiter"))) {
+        return read_string(r, e, &r->delimiter);
+    }
+    if (str_eq(name, STR_LIT("null"))) {
+        return read_string(r, e, &r->null);
+    }
+    if (str_eq(name, STR_LIT("header"))) {
+        return read_header(r, e);
+    }
+    if (str_eq(name, STR_LIT("quote"))) {
+        return read_string(r, e, &r->quote);
+    }
+    if (str_eq(name, STR_LIT("escape"))) {
+        return read_string(r, e, &r->escape);
+    }
+    if (str_eq(name, STR_LIT("force_quote"))) {
+        return read_columns(r, e, &r->o->force_quote, &r->o->force_quote_all);
+    }
+    if (str_eq(name, STR_LIT("force_not_null"))) {
+        return read_columns(r, e, &r->o->force_not_null, NULL);
+    }
+    if (str_eq(name, STR_LIT("force_null"))) {
+        return read_columns(r, e, &r->o->force_null, NULL);
+    }
+    return str_eq(name, STR_LIT("encoding"))
+               ? read_encoding(r, e)
+               : fail(r, e->node.location, ST_SYNTAX_ERROR, "option \"%s\" not recognized", name.p);
+}
+
+/* ---- what goes together ---- */
+
+static Status check_delimiter(Reader *r)
+{
+    bool csv = r->o->format == COPY_CSV;
+    char d = r->delimiter.p[0];
+    if (r->delimiter.len != 1) {
+        return fail(r, -1, ST_FEATURE_NOT_SUPPORTED, "COPY delimiter must be a single one-byte character");
+    }
+    if (d == '\r' || d == '\n') {
+        return fail(r, -1, ST_INVALID_PARAMETER_VALUE, "COPY delimiter cannot be newline or carriage return");
+    }
+    if (memchr(r->null.p, '\r', r->null.len) != NULL || memchr(r->null.p, '\n', r->null.len) != NULL) {
+        return fail(r, -1, ST_INVALID_PARAMETER_VALUE,
+                    "COPY null representation cannot use newline or carriage return");
+    }
+    return !csv && strchr("\\.abcdefghijklmnopqrstuvwxyz0123456789", d) != NULL
+               ? fail(r, -1, ST_INVALID_PARAMETER_VALUE, "COPY delimiter cannot be \"%s\"", r->delimiter.p)
+               : ST_OK;
+}
+
+static Status check_quotes(Reader *r)
+{
+    bool csv = r->o->format == COPY_CSV;
+    if (!csv && r->quote.p != NULL) {
+        return fail(r, -1, ST_FEATURE_NOT_SUPPORTED, "COPY quote available only in CSV mode");
+    }
+    r->quote = r->quote.p != NULL ? r->quote : STR_LIT("\"");
+    if (csv && r->quote.len != 1) {
+        return fail(r, -1, ST_FEATURE_NOT_SUPPORTED, "COPY quote must be a single one-byte character");
+    }
+    if (csv && r->delimiter.p[0] == r->quote.p[0]) {
+        return fail(r, -1, ST_INVALID_PARAMETER_VALUE, "COPY delimiter and quote must be different");
+    }
+    if (!csv && r->escape.p != NULL) {
+        return fail(r, -1, ST_FEATURE_NOT_SUPPORTED, "COPY escape available only in CSV mode");
+    }
+    r->escape = r->escape.p != NULL ? r->escape : r->quote;
+    return csv && r->escape.len != 1
+               ? fail(r, -1, ST_FEATURE_NOT_SUPPORTED, "COPY escape must be a single one-byte character")
+               : ST_OK;
+}
+
+static Status check_forced(Reader *r)
+{
+    bool csv = r->o->format == COPY_CSV, from = r->stmt->is_from;
+    const struct {
+        bool given, wants_from;
+        const char *name, *where;
+    } all[] = {{r->o->force_quote != NULL || r->o->force_quote_all, false, "force quote", "COPY TO"},
+               {r->o->force_not_null != NULL, true, "force not null", "COPY FROM"},
+               {r->o->force_null != NULL, true, "force null", "COPY FROM"}};
+    for (unsigned i = 0; i < ARRAY_LEN(all); i++) {
+        if (all[i].given && !csv) {
+            return fail(r, -1, ST_FEATURE_NOT_SUPPORTED, "COPY %s available only in CSV mode", all[i].name);
+        }
+        if (all[i].given && all[i].wants_from != from) {
+            return fail(r, -1, ST_FEATURE_NOT_SUPPORTED, "COPY %s only available using %s", all[i].name, all[i].where);
+        }
+    }
+    return ST_OK;
+}
+
+static Status check_options(Reader *r)
+{
+    CopyOptions *o = r->o;
+    if (o->format == COPY_BINARY) {
+        return r->delimiter.p != NULL ? fail(r, -1, ST_SYNTAX_ERROR, "cannot specify DELIMITER in BINARY mode")
+               : r->null.p != NULL    ? fail(r, -1, ST_SYNTAX_ERROR, "cannot specify NULL in BINARY mode")
+               : o->header != COPY_HEADER_NONE
+                   ? fail(r, -1, ST_FEATURE_NOT_SUPPORTED, "cannot specify HEADER in BINARY mode")
+               : r->quote.p != NULL  ? fail(r, -1, ST_FEATURE_NOT_SUPPORTED, "COPY quote available only in CSV mode")
+               : r->escape.p != NULL ? fail(r, -1, ST_FEATURE_NOT_SUPPORTED, "COPY escape available only in CSV mode")
+                                     : check_forced(r);
+    }
+    bool csv = o->format == COPY_CSV;
+    r->delimiter = r->delimiter.p != NULL ? r->delimiter : csv ? STR_LIT(",") : STR_LIT("\t");
+    r->null = r->null.p != NULL ? r->null : csv ? STR_LIT("") : STR_LIT("\\N");
+    TRY(check_delimiter(r));
+    TRY(check_quotes(r));
+    TRY(check_forced(r));
+    if (memchr(r->null.p, r->delimiter.p[0], r->null.len) != NULL) {
+        return fail(r, -1, ST_FEATURE_NOT_SUPPORTED, "COPY delimiter must not appear in the NULL specification");
+    }
+    if (csv && memchr(r->null.p, r->quote.p[0], r->null.len) != NULL) {
+        return fail(r, -1, ST_FEATURE_NOT_SUPPORTED, "CSV quote character must not appear in the NULL specification");
+    }
+    o->delimiter = r->delimiter.p[0];
+    o->quote = r->quote.p[0];
+    o->escape = r->escape.p[0];
+    o->null = r->null;
+    return ST_OK;
+}
+
+Status copy_read_options(Session *s, const AstCopyStmt *stmt, Str text, CopyOptions *out)
+{
+    Reader r = {.s = s, .text = text, .stmt = stmt, .o = out};
+    *out = (CopyOptions){.format = COPY_TEXT};
+    for (uint32_t i = 0; i < stmt->options.count; i++) {
+        const AstDefElem *e = AST_CAST(stmt->options.items[i], DefElem, DEF_ELEM);
+        for (uint32_t k = 0; k < i; k++) {
+            if (str_eq(e->name, AST_CAST(stmt->options.items[k], DefElem, DEF_ELEM)->name)) {
+                return fail(&r, e->node.location, ST_SYNTAX_ERROR, "conflicting or redundant options");
+            }
+        }
+        TRY(read_option(&r, e));
+    }
+    return check_options(&r);
+}

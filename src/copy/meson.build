@@ -1,0 +1,8 @@
+copy_sources = files(
+  'copy.c',
+  'copy_binary.c',
+  'copy_from.c',
+  'copy_line.c',
+  'copy_options.c',
+  'copy_to.c',
+)

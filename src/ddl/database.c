@@ -1,0 +1,436 @@
+/*
+ * ddl/database.c: CREATE, ALTER, DROP DATABASE.
+ *
+ * A database in use cannot be dropped, renamed or copied. Who connects takes ROW EXCLUSIVE on it (lock_tag_object of pg_database) before
+ * he is listed as active (login.c); who changes it takes ACCESS EXCLUSIVE, who copies it SHARE, and then looks who is there.
+ */
+#include "os/thread.h"
+#include "ddl/ddl_int.h"
+#include "session/engine/engine_int.h"
+#include "txn/prepared/prepared.h"
+
+enum { WAIT_STEP_US = 20 * 1000, WAIT_STEPS = 250 }; /* for sessions that are about to end, as PostgreSQL: 5 s */
+
+typedef struct DatabaseOptions {
+    Str template_name, encoding, locale, tablespace;
+    Oid owner;
+    bool allow_given, template_given, limit_given;
+    bool allow_connections, is_template;
+    int32_t limit;
+} DatabaseOptions;
+
+/* ---- options ---- */
+
+static Status check_encoding(Ddl *d, Str name)
+{
+    if (str_eq_ascii_nocase(name, STR_LIT("utf8")) || str_eq_ascii_nocase(name, STR_LIT("utf-8")) ||
+        str_eq(name, STR_LIT("6"))) {
+        return ST_OK;
+    }
+    return ddl_fail(d, -1, ST_FEATURE_NOT_SUPPORTED, "encoding \"%s\" is not supported: databases are UTF8", name.p);
+}
+
+static Status check_locale(Ddl *d, Str name)
+{
+    return str_eq(name, STR_LIT("C")) || str_eq(name, STR_LIT("POSIX"))
+               ? ST_OK
+               : ddl_fail(d, -1, ST_FEATURE_NOT_SUPPORTED, "locale \"%s\" is not supported: databases use C", name.p);
+}
+
+static Status check_locale_provider(Ddl *d, Str name)
+{
+    if (str_eq_ascii_nocase(name, STR_LIT("libc"))) {
+        return ST_OK;
+    }
+    return str_eq_ascii_nocase(name, STR_LIT("icu"))
+               ? ddl_fail(d, -1, ST_FEATURE_NOT_SUPPORTED,
+                          "locale provider \"icu\" is not supported: databases use libc")
+               : ddl_fail(d, -1, ST_INVALID_OBJECT_DEFINITION, "unrecognized locale provider: %s", name.p);
+}
+
+static Status read_owner(Ddl *d, Str name, Oid *out)
+{
+    CatObject o;
+    TRY(catalog_object_named(d->cx, d->v, CAT_ROLE, 0, name, &o));
+    *out = o.oid;
+    return o.oid != 0 ? ST_OK : ddl_fail(d, -1, ST_UNDEFINED_OBJECT, "role \"%s\" does not exist", name.p);
+}
+
+static Status read_limit(Ddl *d, const AstDefElem *e, DatabaseOptions *out)
+{
+    const AstConst *c = (const AstConst *)e->arg;
+    out->limit_given = true;
+    if (c == NULL || c->node.tag != AST_CONST || c->kind != AST_CONST_INT) {
+        return ddl_fail(d, -1, ST_SYNTAX_ERROR, "connection_limit requires an integer value");
+    }
+    out->limit = c->ival;
+    return out->limit >= -1 ? ST_OK
+                            : ddl_fail(d, -1, ST_INVALID_PARAMETER_VALUE, "invalid connection limit: %d", out->limit);
+}
+
+/* `create`: the options of CREATE; otherwise those of ALTER. */
+static Status read_option(Ddl *d, const AstDefElem *e, bool create, DatabaseOptions *out)
+{
+    Str text = {0};
+    Str name = e->name;
+    if (str_eq(name, STR_LIT("connection_limit"))) {
+        return read_limit(d, e, out);
+    }
+    if (str_eq(name, STR_LIT("allow_connections"))) {
+        out->allow_given = true;
+        return ddl_option_bool(d, e, &out->allow_connections);
+    }
+    if (str_eq(name, STR_LIT("is_template"))) {
+        out->template_given = true;
+        return ddl_option_bool(d, e, &out->is_template);
+    }
+    if (!create) {
+        return str_eq(name, STR_LIT("tablespace"))
+                   ? ddl_unsupported(d, -1, "ALTER DATABASE SET TABLESPACE")
+                   : ddl_fail(d, e->node.location, ST_SYNTAX_ERROR, "option \"%s\" not recognized", name.p);
+    }
+    bool is_default = e->arg == NULL;
+    TRY(ddl_option_text(d, e, &text));
+    if (str_eq(name, STR_LIT("owner"))) {
+        return is_default ? ST_OK : read_owner(d, text, &out->owner);
+    }
+    if (str_eq(name, STR_LIT("template"))) {
+        out->template_name = is_default ? (Str){0} : text;
+        return ST_OK;
+    }
+    if (str_eq(name, STR_LIT("encoding"))) {
+        return is_default ? ST_OK : check_encoding(d, text);
+    }
+    if (str_eq(name, STR_LIT("locale")) || str_eq(name, STR_LIT("lc_collate")) || str_eq(name, STR_LIT("lc_ctype"))) {
+        return is_default ? ST_OK : check_locale(d, text);
+    }
+    if (str_eq(name, STR_LIT("locale_provider"))) {
+        return is_default ? ST_OK : check_locale_provider(d, text);
+    }
+    if (str_eq(name, STR_LIT("tablespace"))) {
+        return is_default || str_eq(text, STR_LIT("pg_default"))
+                   ? ST_OK
+                   : ddl_fail(d, -1, ST_UNDEFINED_OBJECT, "tablespace \"%s\" does not exist", text.p);
+    }
+    if (str_eq(name, STR_LIT("strategy"))) { /* how the copy is logged; there is one way */
+        return str_eq_ascii_nocase(text, STR_LIT("wal_log")) || str_eq_ascii_nocase(text, STR_LIT("file_copy"))
+                   ? ST_OK
+                   : ddl_fail(d, -1, ST_INVALID_PARAMETER_VALUE, "invalid create database strategy \"%s\"", text.p);
+    }
+    static const char *const theirs[] = {"icu_locale", "collation_version", "oid"};
+    for (unsigned i = 0; i < ARRAY_LEN(theirs); i++) {
+        if (str_eq(name, str_from(theirs[i]))) {
+            return ddl_unsupported(d, e->node.location, theirs[i]);
+        }
+    }
+    return ddl_fail(d, e->node.location, ST_SYNTAX_ERROR, "option \"%s\" not recognized", name.p);
+}
+
+static Status read_options(Ddl *d, const AstList *list, bool create, DatabaseOptions *out)
+{
+    for (uint32_t i = 0; i < list->count; i++) {
+        const AstDefElem *e = AST_CAST(list->items[i], DefElem, DEF_ELEM);
+        for (uint32_t k = 0; k < i; k++) {
+            if (str_eq(e->name, AST_CAST(list->items[k], DefElem, DEF_ELEM)->name)) {
+                return ddl_fail(d, e->node.location, ST_SYNTAX_ERROR, "conflicting or redundant options");
+            }
+        }
+        TRY(read_option(d, e, create, out));
+    }
+    return ST_OK;
+}
+
+/* ---- who is there ---- */
+
+typedef struct Others {
+    Ddl *d;
+    Oid database;
+    unsigned n, prepared;
+    bool terminate;
+} Others;
+
+static Status count_other(void *arg, const SysActivity *a)
+{
+    Others *o = arg;
+    if (a->database != o->database || a->pid == o->d->s->pid) {
+        return ST_OK;
+    }
+    o->n++;
+    bool sent;
+    SysSession *sys = &o->d->s->sys;
+    return o->terminate && sys->signal != NULL ? sys->signal(sys->arg, o->d->cx, a->pid, true, 0, &sent) : ST_OK;
+}
+
+static Status count_prepared(void *arg, const PreparedInfo *info)
+{
+    Others *o = arg;
+    o->prepared += info->database == o->database;
+    return ST_OK;
+}
+
+static Status find_prepared(Others *o)
+{
+    o->prepared = 0;
+    return prepared_each(o->d->cx, catalog_txns(o->d->v->catalog), count_prepared, o);
+}
+
+static Status refuse_in_use(const Others *o, const char *what, const CatObject *db, const char *how)
+{
+    Error *err = o->d->cx->err;
+    const unsigned n = o->n + o->prepared;
+    Status st = ddl_fail(o->d, -1, ST_OBJECT_IN_USE, "%s \"%s\" is being %s", what, db->name, how);
+    if (o->n > 0 && o->prepared > 0) {
+        err_detail(err, "There are %u other session(s) and %u prepared transaction(s) using the database.", o->n,
+                   o->prepared);
+    } else {
+        err_detail(err, n == 1 ? "There is %u %s using the database." : "There are %u %ss using the database.", n,
+                   o->n > 0 ? "other session" : "prepared transaction");
+    }
+    return st;
+}
+
+/* Sessions that are ending get their time; `terminate` ends all of them, unless prepared transactions would stay anyway. */
+static Status refuse_others(Ddl *d, const CatObject *db, bool terminate, const char *what)
+{
+    Others o = {.d = d, .database = db->oid, .terminate = terminate};
+    const SysSession *sys = &d->s->sys;
+    TRY(terminate ? find_prepared(&o) : ST_OK);
+    if (o.prepared > 0) {
+        return refuse_in_use(&o, what, db, "used by prepared transactions");
+    }
+    for (unsigned i = 0; i < WAIT_STEPS && sys->activity != NULL; i++) {
+        o.n = 0;
+        auto_analyze_leave(d->s->engine, db->oid);
+        TRY(sys->activity(sys->arg, d->cx, count_other, &o));
+        if (o.n == 0) {
+            break;
+        }
+        o.terminate = false;
+        TRY(ctx_poll(d->cx));
+        ctx_wait_begin(d->cx, WAIT_SLEEP);
+        os_sleep_us(WAIT_STEP_US);
+        ctx_wait_end(d->cx);
+    }
+    TRY(find_prepared(&o)); /* after the sessions, the last of which may have left one */
+    return o.n + o.prepared == 0 ? ST_OK : refuse_in_use(&o, what, db, "accessed by other users");
+}
+
+/* By name, owned by the current role. */
+static Status find_owned(Ddl *d, Str name, CatObject *out)
+{
+    TRY(catalog_object_named(d->cx, d->v, CAT_DATABASE, 0, name, out));
+    return out->oid != 0 ? session_must_own(d->s, out->owner, "database", out->name)
+                         : ddl_fail(d, -1, ST_INVALID_CATALOG_NAME, "database \"%s\" does not exist", name.p);
+}
+
+/* The same, locked against all others. Whoever does not own it is to keep nobody waiting. */
+static Status open_database(Ddl *d, Str name, CatObject *out)
+{
+    TRY(find_owned(d, name, out));
+    TRY(ddl_lock_named(d, CAT_DATABASE, 0, name, LOCK_ACCESS_EXCLUSIVE, out));
+    return find_owned(d, name, out);
+}
+
+/* ---- pg_database ---- */
+
+static Status update_row(Ddl *d, Oid oid, const DatabaseOptions *o, Str name, Oid owner)
+{
+    CatRow row;
+    HeapValue now[pg_database_datacl + 1], key = cat_oid(oid);
+    TRY(cat_find_one(d->cx, d->v, pg_database_oid_index, &key, 1, &row));
+    if (row.values == NULL) {
+        return ddl_fail(d, -1, ST_INVALID_CATALOG_NAME, "database with OID %u does not exist", oid);
+    }
+    memcpy(now, row.values, sizeof now);
+    if (o != NULL && o->limit_given) {
+        now[pg_database_datconnlimit] = cat_int4(o->limit);
+    }
+    if (o != NULL && o->allow_given) {
+        now[pg_database_datallowconn] = cat_bool(o->allow_connections);
+    }
+    if (o != NULL && o->template_given) {
+        now[pg_database_datistemplate] = cat_bool(o->is_template);
+    }
+    if (name.len != 0) {
+        now[pg_database_datname] = cat_str(name);
+    }
+    if (owner != 0) {
+        now[pg_database_datdba] = cat_oid(owner);
+        TRY(acl_change_owner(d->cx, d->v, cat_get_oid(&row.values[pg_database_datdba]), owner,
+                             &now[pg_database_datacl]));
+    }
+    return cat_update(d->cx, d->v, CAT_pg_database, &row, now);
+}
+
+/* ---- statements ---- */
+
+/* Superuser or CREATEDB; `refusal` is the message of the 42501. */
+static Status may_create_databases(Ddl *d, const char *refusal)
+{
+    CatObject me;
+    TRY(catalog_object(d->cx, d->v, CAT_ROLE, d->s->role, &me));
+    return d->s->superuser || me.create_db ? ST_OK : ddl_fail(d, -1, ST_INSUFFICIENT_PRIVILEGE, "%s", refusal);
+}
+
+/* template0 is what dumps name for "nothing of mine in it"; template1 serves, as long as that is true of it. */
+static Status find_template(Ddl *d, Str name, Oid *out)
+{
+    CatObject o;
+    if (name.len == 0) {
+        name = STR_LIT("template1");
+    }
+    TRY(catalog_object_named(d->cx, d->v, CAT_DATABASE, 0, name, &o));
+    if (o.oid == 0 && str_eq(name, STR_LIT("template0"))) {
+        *out = OID_TEMPLATE1;
+        return ST_OK;
+    }
+    *out = o.oid;
+    return o.oid != 0 ? ST_OK
+                      : ddl_fail(d, -1, ST_INVALID_CATALOG_NAME, "template database \"%s\" does not exist", name.p);
+}
+
+static Status may_copy(Ddl *d, Oid from)
+{
+    CatRow row;
+    HeapValue key = cat_oid(from);
+    bool may;
+    TRY(cat_find_one(d->cx, d->v, pg_database_oid_index, &key, 1, &row));
+    if (row.values == NULL || row.values[pg_database_datistemplate].u8) {
+        return ST_OK; /* one that has just been dropped is missed below */
+    }
+    TRY(session_has_role(d->s, cat_get_oid(&row.values[pg_database_datdba]), &may));
+    Str name = cat_get_str(&row.values[pg_database_datname]);
+    return may ? ST_OK
+               : ddl_fail(d, -1, ST_INSUFFICIENT_PRIVILEGE, "permission denied to copy database \"%.*s\"",
+                          (int)name.len, name.p);
+}
+
+static Status create_database(Ddl *d, const AstCreateDatabaseStmt *q)
+{
+    DatabaseOptions o = {.owner = d->s->role};
+    CatObject other;
+    Oid from, oid;
+    TRY(session_prevent_block(d->s, "CREATE DATABASE"));
+    TRY(read_options(d, &q->options, true, &o));
+    TRY(may_create_databases(d, "permission denied to create database"));
+    TRY(ddl_may_give_to(d, o.owner));
+    TRY(find_template(d, o.template_name, &from));
+    TRY(may_copy(d, from));
+    TRY(ddl_lock_object(d, CAT_DATABASE, from, LOCK_SHARE));
+    TRY(catalog_object(d->cx, d->v, CAT_DATABASE, from, &other));
+    TRY(refuse_others(d, &other, false, "source database"));
+    TRY(catalog_create_database(d->cx, d->v, q->name, from, o.owner, &oid));
+    return o.limit_given || o.allow_given || o.template_given ? update_row(d, oid, &o, (Str){0}, 0) : ST_OK;
+}
+
+static Status wants_force(Ddl *d, const AstList *options, bool *out)
+{
+    *out = false;
+    for (uint32_t i = 0; i < options->count; i++) {
+        const AstDefElem *e = AST_CAST(options->items[i], DefElem, DEF_ELEM);
+        if (!str_eq(e->name, STR_LIT("force"))) {
+            return ddl_fail(d, e->node.location, ST_SYNTAX_ERROR, "unrecognized DROP DATABASE option \"%s\"",
+                            e->name.p);
+        }
+        *out = true;
+    }
+    return ST_OK;
+}
+
+static Status drop_database(Ddl *d, const AstDropDatabaseStmt *q)
+{
+    CatObject o;
+    CatRow row;
+    bool force;
+    TRY(session_prevent_block(d->s, "DROP DATABASE"));
+    TRY(wants_force(d, &q->options, &force));
+    TRY(catalog_object_named(d->cx, d->v, CAT_DATABASE, 0, q->name, &o));
+    if (o.oid == 0 && q->missing_ok) {
+        session_notice(d->s, "NOTICE", ST_OK, NULL, "database \"%s\" does not exist, skipping", q->name.p);
+        return ST_OK;
+    }
+    TRY(open_database(d, q->name, &o));
+    HeapValue key = cat_oid(o.oid);
+    TRY(cat_find_one(d->cx, d->v, pg_database_oid_index, &key, 1, &row));
+    if (row.values == NULL) {
+        return ddl_fail(d, -1, ST_INVALID_CATALOG_NAME, "database \"%s\" does not exist", q->name.p);
+    }
+    if (row.values[pg_database_datistemplate].u8) {
+        return ddl_fail(d, -1, ST_WRONG_OBJECT_TYPE, "cannot drop a template database");
+    }
+    if (o.oid == d->v->database) {
+        return ddl_fail(d, -1, ST_OBJECT_IN_USE, "cannot drop the currently open database");
+    }
+    TRY(refuse_others(d, &o, force, "database"));
+    TRY(ddl_drop_comment(d, CLASS_DATABASE, o.oid));
+    TRY(stored_settings_drop(d, o.oid, 0));
+    TRY(catalog_drop_database(d->cx, d->v, o.oid));
+    table_counts_forget_database(d->s->engine, o.oid);
+    sessions_forget_counts(d->s->engine, o.oid);
+    return ST_OK;
+}
+
+static Status alter_database(Ddl *d, const AstAlterDatabaseStmt *q)
+{
+    DatabaseOptions o = {0};
+    CatObject db;
+    TRY(read_options(d, &q->options, false, &o));
+    TRY(find_owned(d, q->name, &db));
+    if (o.allow_given && !o.allow_connections && db.oid == d->v->database) {
+        return ddl_fail(d, -1, ST_INVALID_PARAMETER_VALUE, "cannot disallow connections for current database");
+    }
+    return update_row(d, db.oid, &o, (Str){0}, 0);
+}
+
+STATUS database_rename(Ddl *d, Str old_name, Str new_name)
+{
+    CatObject o, other;
+    TRY(open_database(d, old_name, &o));
+    TRY(may_create_databases(d, "permission denied to rename database"));
+    TRY(catalog_object_named(d->cx, d->v, CAT_DATABASE, 0, new_name, &other));
+    if (other.oid != 0) {
+        return ddl_fail(d, -1, ST_DUPLICATE_DATABASE, "database \"%s\" already exists", new_name.p);
+    }
+    if (o.oid == d->v->database) {
+        return ddl_fail(d, -1, ST_FEATURE_NOT_SUPPORTED, "current database cannot be renamed");
+    }
+    TRY(refuse_others(d, &o, false, "database"));
+    return update_row(d, o.oid, NULL, new_name, 0);
+}
+
+STATUS database_set_owner(Ddl *d, Str name, Oid owner)
+{
+    CatObject o;
+    TRY(find_owned(d, name, &o));
+    TRY(ddl_may_give_to(d, owner));
+    TRY(may_create_databases(d, "permission denied to change owner of database"));
+    return update_row(d, o.oid, NULL, (Str){0}, owner);
+}
+
+STATUS database_change_owner(Ddl *d, Oid database, Oid owner)
+{
+    return update_row(d, database, NULL, (Str){0}, owner);
+}
+
+STATUS database_run(Ddl *d, AstNode *stmt, char out_tag[TAG_BYTES])
+{
+    switch (stmt->tag) {
+    case AST_CREATE_DATABASE_STMT:
+        ddl_tag(out_tag, "CREATE DATABASE");
+        return create_database(d, (const AstCreateDatabaseStmt *)stmt);
+    case AST_DROP_DATABASE_STMT:
+        ddl_tag(out_tag, "DROP DATABASE");
+        return drop_database(d, (const AstDropDatabaseStmt *)stmt);
+    case AST_ALTER_DATABASE_STMT:
+        ddl_tag(out_tag, "ALTER DATABASE");
+        return alter_database(d, (const AstAlterDatabaseStmt *)stmt);
+    case AST_ALTER_DATABASE_SET_STMT: {
+        const AstAlterDatabaseSetStmt *q = (const AstAlterDatabaseSetStmt *)stmt;
+        CatObject o;
+        ddl_tag(out_tag, "ALTER DATABASE");
+        TRY(find_owned(d, q->name, &o));
+        return stored_settings_change(d, o.oid, 0, q->set);
+    }
+    default: return ST_NOT_FOUND;
+    }
+}

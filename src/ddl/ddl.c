@@ -1,0 +1,541 @@
+/*
+ * ddl/ddl.c: statements that define things: who does which, and what they share: errors, names, relations held.
+ */
+#include <stdio.h>
+
+#include "parse/parse.h"
+#include "ddl/ddl_int.h"
+
+/* ---- errors and texts ---- */
+
+Status ddl_fail(Ddl *d, int32_t location, Status st, const char *fmt, ...)
+{
+    va_list ap;
+    va_start(ap, fmt);
+    st = err_setv(d->cx->err, st, fmt, ap);
+    va_end(ap);
+    if (location >= 0) {
+        err_position(d->cx->err, parse_position(d->text.p, d->text.len, location));
+    }
+    return st;
+}
+
+Status ddl_unsupported(Ddl *d, int32_t location, const char *what)
+{
+    return ddl_fail(d, location, ST_FEATURE_NOT_SUPPORTED, "%s is not supported", what);
+}
+
+void ddl_tag(char out_tag[TAG_BYTES], const char *tag)
+{
+    (void)snprintf(out_tag, TAG_BYTES, "%s", tag);
+}
+
+char *ddl_text(Ddl *d, const char *fmt, ...)
+{
+    StrBuf sb;
+    va_list ap;
+    strbuf_init(&sb, d->cx->budget);
+    va_start(ap, fmt);
+    strbuf_vprintf(&sb, fmt, ap);
+    va_end(ap);
+    char *p = sb.failed ? NULL : arena_strndup(d->cx->arena, sb.p, sb.len);
+    if (p == NULL) {
+        (void)ctx_nomem(d->cx, sb.len);
+    }
+    strbuf_done(&sb);
+    return p;
+}
+
+static Status take_text(Ddl *d, Status st, StrBuf *sb, const char **out)
+{
+    const char *p = st == ST_OK && !sb->failed ? arena_strndup(d->cx->arena, sb->p, sb->len) : NULL;
+    if (st == ST_OK && p == NULL) {
+        st = ctx_nomem(d->cx, sb->len);
+    }
+    strbuf_done(sb);
+    *out = p;
+    return st;
+}
+
+STATUS ddl_schema_text(Ddl *d, Oid schema, Str *out)
+{
+    CatObject o;
+    TRY(catalog_object(d->cx, d->v, CAT_SCHEMA, schema, &o));
+    const char *p = arena_strdup(d->cx->arena, o.name);
+    *out = p != NULL ? str_from(p) : (Str){0};
+    return p != NULL ? ST_OK : ctx_nomem(d->cx, sizeof o.name);
+}
+
+STATUS ddl_full_name(Ddl *d, const CatRelation *rel, const char **out)
+{
+    StrBuf sb;
+    Str schema;
+    TRY(ddl_schema_text(d, rel->schema, &schema));
+    strbuf_init(&sb, d->cx->budget);
+    catalog_quote(schema, &sb);
+    strbuf_putc(&sb, '.');
+    catalog_quote(str_from(rel->name), &sb);
+    return take_text(d, ST_OK, &sb, out);
+}
+
+STATUS ddl_shown_name(Ddl *d, Oid relation, const char **out)
+{
+    StrBuf sb;
+    bool found;
+    strbuf_init(&sb, d->cx->budget);
+    return take_text(d, catalog_relation_text(d->cx, d->v, relation, &sb, &found), &sb, out);
+}
+
+/* ---- relations ---- */
+
+static Status hold(Ddl *d, CatRelation *rel, const CatRelation **out)
+{
+    DdlHeld *h = ARENA_NEW(d->cx->arena, DdlHeld);
+    if (h == NULL) {
+        catalog_release(rel);
+        return ctx_nomem(d->cx, sizeof *h);
+    }
+    *h = (DdlHeld){rel, d->held};
+    d->held = h;
+    *out = rel;
+    return ST_OK;
+}
+
+Status ddl_check_database(Ddl *d, const AstRangeVar *rv)
+{
+    CatObject o;
+    if (rv->catalog.p == NULL) {
+        return ST_OK;
+    }
+    TRY(catalog_object(d->cx, d->v, CAT_DATABASE, d->v->database, &o));
+    return str_eq(rv->catalog, str_from(o.name))
+               ? ST_OK
+               : ddl_fail(d, -1, ST_FEATURE_NOT_SUPPORTED,
+                          "cross-database references are not implemented: \"%s.%s.%s\"", rv->catalog.p, rv->schema.p,
+                          rv->name.p);
+}
+
+STATUS ddl_open(Ddl *d, const AstRangeVar *rv, LockMode mode, const CatRelation **out)
+{
+    CatRelation *rel;
+    TRY(ddl_check_database(d, rv));
+    TRY(catalog_open_relation(d->cx, d->v, rv->schema, rv->name, mode, &rel));
+    return hold(d, rel, out);
+}
+
+/*
+ * A relation that the role does not own, as it is now and not locked: all that can follow is a refusal, and nobody is to wait for that. NULL:
+ * it is his, or there is none.
+ */
+static Status find_unowned(Ddl *d, const AstRangeVar *rv, CatRelation **out)
+{
+    CatRelation *rel;
+    Oid oid;
+    bool no_schema, own;
+    *out = NULL;
+    TRY(ddl_lookup(d, rv->schema, rv->name, &oid, &no_schema));
+    if (oid == 0 || d->s->superuser) {
+        return ST_OK;
+    }
+    Status st = catalog_relation(d->cx, d->v, oid, &rel);
+    if (st == ST_UNDEFINED_TABLE) { /* dropped this moment */
+        err_clear(d->cx->err);
+        return ST_OK;
+    }
+    TRY(st);
+    st = session_has_role(d->s, rel->owner, &own);
+    if (st == ST_OK && !own) {
+        *out = rel;
+    } else {
+        catalog_release(rel);
+    }
+    return st;
+}
+
+STATUS ddl_open_owned(Ddl *d, const AstRangeVar *rv, LockMode mode, const CatRelation **out)
+{
+    CatRelation *rel;
+    TRY(ddl_check_database(d, rv));
+    TRY(find_unowned(d, rv, &rel));
+    return rel != NULL ? hold(d, rel, out) : ddl_open(d, rv, mode, out);
+}
+
+STATUS ddl_open_oid(Ddl *d, Oid oid, LockMode mode, const CatRelation **out)
+{
+    CatRelation *rel;
+    TRY(catalog_open_oid(d->cx, d->v, oid, mode, &rel));
+    return hold(d, rel, out);
+}
+
+STATUS ddl_again(Ddl *d, Oid oid, const CatRelation **out)
+{
+    CatRelation *rel;
+    TRY(catalog_relation(d->cx, d->v, oid, &rel));
+    return hold(d, rel, out);
+}
+
+const char *ddl_kind_name(char kind)
+{
+    return kind == 'v'   ? "view"
+           : kind == 'm' ? "materialized view"
+           : kind == 'i' ? "index"
+           : kind == 'S' ? "sequence"
+                         : "table";
+}
+
+STATUS ddl_own_relation(Ddl *d, const CatRelation *rel)
+{
+    if (rel->oid < OID_FIRST_NORMAL) {
+        return ddl_fail(d, -1, ST_INSUFFICIENT_PRIVILEGE, "permission denied: \"%s\" is a system catalog", rel->name);
+    }
+    return session_must_own(d->s, rel->owner, ddl_kind_name(rel->kind), rel->name);
+}
+
+STATUS ddl_own_table(Ddl *d, const CatRelation *rel)
+{
+    if (rel->kind != 'r') {
+        return ddl_fail(d, -1, ST_WRONG_OBJECT_TYPE, "\"%s\" is not a table", rel->name);
+    }
+    return ddl_own_relation(d, rel);
+}
+
+STATUS ddl_not_in_use(Ddl *d, const CatRelation *rel, const char *command)
+{
+    if (rel->kind == 'v') {
+        return ST_OK; /* nobody reads a view once its query is planned */
+    }
+    if (session_reads(d->s, rel->oid)) {
+        return ddl_fail(d, -1, ST_OBJECT_IN_USE,
+                        "cannot %s \"%s\" because it is being used by active queries in this session", command,
+                        rel->name);
+    }
+    return !references_wait(d->s, rel->oid)
+               ? ST_OK
+               : ddl_fail(d, -1, ST_OBJECT_IN_USE, "cannot %s \"%s\" because it has pending trigger events", command,
+                          rel->name);
+}
+
+STATUS ddl_open_table(Ddl *d, const AstRangeVar *rv, LockMode mode, const CatRelation **out)
+{
+    TRY(ddl_open_owned(d, rv, mode, out));
+    return ddl_own_table(d, *out);
+}
+
+STATUS ddl_lookup(Ddl *d, Str schema, Str name, Oid *out_oid, bool *out_schema_missing)
+{
+    CatObject o = {.oid = 0};
+    *out_oid = 0;
+    *out_schema_missing = false;
+    if (schema.len != 0) {
+        TRY(catalog_object_named(d->cx, d->v, CAT_SCHEMA, 0, schema, &o));
+        if (o.oid == 0) {
+            *out_schema_missing = true;
+            return ST_OK;
+        }
+        TRY(catalog_may_use_object(d->cx, d->v, CAT_SCHEMA, o.oid, ACL_USAGE));
+    }
+    return catalog_relation_oid(d->cx, d->v, o.oid, name, out_oid);
+}
+
+const CatColumn *ddl_column(const CatRelation *rel, Str name)
+{
+    for (uint32_t i = 0; i < rel->n_columns; i++) {
+        const CatColumn *c = &rel->columns[i];
+        if (!c->dropped && str_eq(str_from(c->name), name)) {
+            return c;
+        }
+    }
+    return NULL;
+}
+
+/* ---- schemas and roles ---- */
+
+STATUS ddl_may_create_in(Ddl *d, Oid schema)
+{
+    return catalog_may_use_object(d->cx, d->v, CAT_SCHEMA, schema, ACL_CREATE);
+}
+
+static Status schema_of_path(Ddl *d, int32_t location, Oid *out)
+{
+    for (unsigned i = 0; i < d->v->n_path; i++) {
+        if (d->v->path[i] != OID_PG_CATALOG && d->v->path[i] != d->v->temp) {
+            *out = d->v->path[i];
+            return ST_OK;
+        }
+    }
+    return ddl_fail(d, location, ST_INVALID_SCHEMA_NAME, "no schema has been selected to create in");
+}
+
+static LockTag tag_of(const Ddl *d, CatKind kind, Oid oid)
+{
+    switch (kind) {
+    case CAT_SCHEMA: return lock_tag_object(d->v->database, CLASS_NAMESPACE, oid);
+    case CAT_ROLE: return lock_tag_object(0, CLASS_ROLE, oid);
+    case CAT_DATABASE: return lock_tag_object(0, CLASS_DATABASE, oid);
+    case CAT_TYPE:
+        return lock_tag_object(d->v->database, CLASS_TYPE, type_is_enum_array(oid) ? type_element(oid) : oid);
+    }
+    UNREACHABLE();
+}
+
+STATUS ddl_lock_object(Ddl *d, CatKind kind, Oid oid, LockMode mode)
+{
+    LockTag tag = tag_of(d, kind, oid);
+    return lock_acquire(d->cx, txn_lock_owner(d->v->txn), &tag, mode, LOCK_WAIT, -1);
+}
+
+STATUS ddl_lock_named(Ddl *d, CatKind kind, Oid schema, Str name, LockMode mode, CatObject *out)
+{
+    Oid locked = 0;
+    TRY(catalog_object_named(d->cx, d->v, kind, schema, name, out));
+    while (out->oid != 0 && out->oid != locked) { /* each round is somebody's dropping or renaming while we waited */
+        locked = out->oid;
+        TRY(ddl_lock_object(d, kind, locked, mode));
+        TRY(catalog_object_named(d->cx, d->v, kind, schema, name, out));
+    }
+    return ST_OK;
+}
+
+/* The lock is looked behind: the schema may have been dropped while we waited for it. */
+static Status keep_schema(Ddl *d, Oid schema)
+{
+    CatObject o;
+    TRY(ddl_lock_object(d, CAT_SCHEMA, schema, LOCK_ACCESS_SHARE));
+    TRY(catalog_object(d->cx, d->v, CAT_SCHEMA, schema, &o));
+    return o.oid != 0 ? ST_OK : ddl_fail(d, -1, ST_INVALID_SCHEMA_NAME, "schema with OID %u does not exist", schema);
+}
+
+/* Do the words or the schema make it temporary? Both must then say so. */
+static Status is_temporary(Ddl *d, const AstRangeVar *rv, bool *out)
+{
+    CatObject o = {.oid = 0};
+    bool says = rv->persistence == 't';
+    *out = rv->schema.len == 0 ? says || d->v->temp_default : str_eq(rv->schema, STR_LIT("pg_temp"));
+    if (rv->schema.len != 0 && !*out) {
+        TRY(catalog_object_named(d->cx, d->v, CAT_SCHEMA, 0, rv->schema, &o));
+        *out = o.oid != 0 && o.oid == d->v->temp;
+    }
+    const char *problem =
+        o.oid != 0 && !*out && temp_is_schema(o.name) ? "cannot create relations in temporary schemas of other sessions"
+        : says && !*out                               ? "cannot create temporary relation in non-temporary schema"
+        : rv->persistence == 'u' && *out              ? "only temporary relations may be created in temporary schemas"
+                                                      : NULL;
+    return problem != NULL ? ddl_fail(d, rv->node.location, ST_INVALID_TABLE_DEFINITION, "%s", problem) : ST_OK;
+}
+
+STATUS ddl_creation_schema(Ddl *d, const AstRangeVar *rv, Oid *out_schema)
+{
+    CatObject o;
+    bool temporary;
+    TRY(is_temporary(d, rv, &temporary));
+    if (temporary) {
+        return session_temp_schema(d->s, out_schema);
+    }
+    if (rv->schema.len == 0) {
+        TRY(schema_of_path(d, rv->node.location, out_schema));
+    } else {
+        TRY(catalog_object_named(d->cx, d->v, CAT_SCHEMA, 0, rv->schema, &o));
+        if (o.oid == 0) {
+            return ddl_fail(d, rv->node.location, ST_INVALID_SCHEMA_NAME, "schema \"%s\" does not exist", rv->schema.p);
+        }
+        *out_schema = o.oid;
+    }
+    if (*out_schema == OID_PG_CATALOG) {
+        Status st =
+            ddl_fail(d, -1, ST_INSUFFICIENT_PRIVILEGE, "permission denied to create \"pg_catalog.%s\"", rv->name.p);
+        err_detail(d->cx->err, "System catalog modifications are currently disallowed.");
+        return st;
+    }
+    Status st = ddl_may_create_in(d, *out_schema);
+    if (st != ST_OK && rv->node.location < 0) {
+        return st;
+    }
+    if (st != ST_OK) {
+        if (rv->node.location >= 0) {
+            err_position(d->cx->err, parse_position(d->text.p, d->text.len, rv->node.location));
+        }
+        return st;
+    }
+    return keep_schema(d, *out_schema);
+}
+
+/* DROP ROLE takes the lock alone, then looks for what depends on the role. */
+STATUS ddl_keep_role(Ddl *d, Oid role)
+{
+    CatObject o;
+    if (role < OID_FIRST_NORMAL) { /* cannot be dropped */
+        return ST_OK;
+    }
+    TRY(ddl_lock_object(d, CAT_ROLE, role, LOCK_ACCESS_SHARE));
+    TRY(catalog_object(d->cx, d->v, CAT_ROLE, role, &o));
+    return o.oid != 0 ? ST_OK : ddl_fail(d, -1, ST_UNDEFINED_OBJECT, "role %u was concurrently dropped", role);
+}
+
+STATUS ddl_view_schema(Ddl *d, const AstRangeVar *rv, Oid *out_schema)
+{
+    AstRangeVar nowhere = *rv; /* PostgreSQL tells no position here */
+    nowhere.node.location = -1;
+    return ddl_creation_schema(d, &nowhere, out_schema);
+}
+
+STATUS ddl_role(Ddl *d, const AstRoleSpec *spec, Oid *out_role)
+{
+    CatObject o;
+    switch (spec->kind) {
+    case AST_ROLE_CURRENT_ROLE:
+    case AST_ROLE_CURRENT_USER: *out_role = d->s->role; return ST_OK;
+    case AST_ROLE_SESSION_USER: *out_role = d->s->session_role; return ST_OK;
+    case AST_ROLE_PUBLIC: return ddl_fail(d, -1, ST_UNDEFINED_OBJECT, "role \"public\" does not exist");
+    case AST_ROLE_NAME: break;
+    }
+    TRY(catalog_object_named(d->cx, d->v, CAT_ROLE, 0, spec->name, &o));
+    *out_role = o.oid;
+    return o.oid != 0 ? ddl_keep_role(d, o.oid)
+                      : ddl_fail(d, -1, ST_UNDEFINED_OBJECT, "role \"%s\" does not exist", spec->name.p);
+}
+
+STATUS ddl_may_give_to(Ddl *d, Oid role)
+{
+    CatObject o;
+    bool may;
+    TRY(catalog_is_member(d->cx, d->v, d->s->role, role, CAT_MEMBER, &may));
+    TRY(catalog_object(d->cx, d->v, CAT_ROLE, role, &o));
+    return may ? ST_OK : ddl_fail(d, -1, ST_INSUFFICIENT_PRIVILEGE, "must be member of role \"%s\"", o.name);
+}
+
+STATUS ddl_may_give_in(Ddl *d, Oid role, Oid schema)
+{
+    Oid giver = d->v->role;
+    TRY(ddl_may_give_to(d, role));
+    if (d->s->superuser) {
+        return ST_OK;
+    }
+    d->v->role = role;
+    Status st = ddl_may_create_in(d, schema);
+    d->v->role = giver;
+    return st;
+}
+
+/* ---- queries of our own ---- */
+
+static Status note_row(void *arg, const Str *values, uint32_t n)
+{
+    (void)values;
+    (void)n;
+    *(bool *)arg = true;
+    return ST_OK;
+}
+
+STATUS ddl_any_row(Ddl *d, const char *sql, bool *out_any)
+{
+    *out_any = false;
+    return sql == NULL ? ST_OUT_OF_MEMORY : session_query(d->s, sql, note_row, out_any);
+}
+
+/* ---- dispatch ---- */
+
+static Status tagged(Status st, const char *tag, char out_tag[TAG_BYTES])
+{
+    if (st == ST_OK) {
+        ddl_tag(out_tag, tag);
+    }
+    return st;
+}
+
+static Status run(Ddl *d, AstNode *stmt, char out_tag[TAG_BYTES])
+{
+    Status st;
+    switch (stmt->tag) {
+    case AST_CREATE_STMT: return tagged(ddl_create_table(d, (const AstCreateStmt *)stmt), "CREATE TABLE", out_tag);
+    case AST_VIEW_STMT: return tagged(ddl_create_view(d, (const AstViewStmt *)stmt), "CREATE VIEW", out_tag);
+    case AST_CREATE_TABLE_AS_STMT: return ddl_create_matview(d, (const AstCreateTableAsStmt *)stmt, out_tag);
+    case AST_REFRESH_MATVIEW_STMT:
+        return tagged(ddl_refresh_matview(d, (const AstRefreshMatViewStmt *)stmt), "REFRESH MATERIALIZED VIEW",
+                      out_tag);
+    case AST_INDEX_STMT: return tagged(ddl_create_index(d, (const AstIndexStmt *)stmt), "CREATE INDEX", out_tag);
+    case AST_ALTER_TABLE_STMT:
+        return tagged(ddl_alter_table(d, (const AstAlterTableStmt *)stmt),
+                      ((const AstAlterTableStmt *)stmt)->object_kind == AST_OBJECT_INDEX      ? "ALTER INDEX"
+                      : ((const AstAlterTableStmt *)stmt)->object_kind == AST_OBJECT_SEQUENCE ? "ALTER SEQUENCE"
+                      : ((const AstAlterTableStmt *)stmt)->object_kind == AST_OBJECT_VIEW     ? "ALTER VIEW"
+                      : ((const AstAlterTableStmt *)stmt)->object_kind == AST_OBJECT_TYPE     ? "ALTER TYPE"
+                      : ((const AstAlterTableStmt *)stmt)->object_kind == AST_OBJECT_MATVIEW ? "ALTER MATERIALIZED VIEW"
+                                                                                             : "ALTER TABLE",
+                      out_tag);
+    case AST_TRUNCATE_STMT: return tagged(ddl_truncate(d, (const AstTruncateStmt *)stmt), "TRUNCATE TABLE", out_tag);
+    case AST_CREATE_SEQ_STMT:
+        return tagged(ddl_create_sequence(d, (const AstCreateSeqStmt *)stmt), "CREATE SEQUENCE", out_tag);
+    case AST_ALTER_SEQ_STMT:
+        return tagged(ddl_alter_sequence(d, (const AstAlterSeqStmt *)stmt), "ALTER SEQUENCE", out_tag);
+    case AST_CREATE_EXTENSION_STMT:
+        return tagged(ddl_create_extension(d, (const AstCreateExtensionStmt *)stmt), "CREATE EXTENSION", out_tag);
+    case AST_CREATE_ENUM_STMT:
+        return tagged(ddl_create_enum(d, (const AstCreateEnumStmt *)stmt), "CREATE TYPE", out_tag);
+    case AST_COMPOSITE_TYPE_STMT:
+        return tagged(ddl_create_composite(d, (const AstCompositeTypeStmt *)stmt), "CREATE TYPE", out_tag);
+    case AST_ALTER_ENUM_STMT: return tagged(ddl_alter_enum(d, (const AstAlterEnumStmt *)stmt), "ALTER TYPE", out_tag);
+    case AST_CREATE_DOMAIN_STMT:
+        return tagged(ddl_create_domain(d, (const AstCreateDomainStmt *)stmt), "CREATE DOMAIN", out_tag);
+    case AST_ALTER_DOMAIN_STMT:
+        return tagged(ddl_alter_domain(d, (const AstAlterDomainStmt *)stmt), "ALTER DOMAIN", out_tag);
+    case AST_CREATE_SCHEMA_STMT:
+        return tagged(ddl_create_schema(d, (const AstCreateSchemaStmt *)stmt), "CREATE SCHEMA", out_tag);
+    case AST_COMMENT_STMT: return tagged(ddl_comment(d, (const AstCommentStmt *)stmt), "COMMENT", out_tag);
+    case AST_DROP_STMT: return ddl_drop(d, (const AstDropStmt *)stmt, out_tag);
+    case AST_RENAME_STMT: return ddl_rename(d, (const AstRenameStmt *)stmt, out_tag);
+    case AST_ALTER_SCHEMA_STMT: return ddl_set_schema(d, (const AstAlterSchemaStmt *)stmt, out_tag);
+    case AST_ALTER_OWNER_STMT: return ddl_alter_owner(d, (const AstAlterOwnerStmt *)stmt, out_tag);
+    case AST_GRANT_STMT:
+        return tagged(ddl_grant(d, (const AstGrantStmt *)stmt),
+                      ((const AstGrantStmt *)stmt)->is_grant ? "GRANT" : "REVOKE", out_tag);
+    case AST_ALTER_DEFAULT_PRIVILEGES_STMT:
+        return tagged(ddl_alter_default_privileges(d, (const AstAlterDefaultPrivilegesStmt *)stmt),
+                      "ALTER DEFAULT PRIVILEGES", out_tag);
+    case AST_DROP_OWNED_STMT: return tagged(ddl_drop_owned(d, (const AstDropOwnedStmt *)stmt), "DROP OWNED", out_tag);
+    case AST_REASSIGN_OWNED_STMT:
+        return tagged(ddl_reassign_owned(d, (const AstReassignOwnedStmt *)stmt), "REASSIGN OWNED", out_tag);
+    default: break;
+    }
+    st = role_run(d, stmt, out_tag);
+    st = st == ST_NOT_FOUND ? database_run(d, stmt, out_tag) : st;
+    return st == ST_NOT_FOUND ? maintain_run(d, stmt, out_tag) : st;
+}
+
+static void begin(Ddl *d, Session *s, Str text)
+{
+    *d = (Ddl){.s = s, .cx = &s->cx, .v = &s->view, .text = text, .exec = session_exec_env(s)};
+    d->catalog = bind_catalog(d->v);
+    d->bind = (BindEnv){.catalog = &d->catalog,
+                        .registry = d->exec.registry,
+                        .facts = d->exec.facts,
+                        .text = text.p,
+                        .text_len = text.len};
+    d->expressions = d->bind;
+}
+
+static Status end(Ddl *d, Status st)
+{
+    if (d->progress.command != SYS_NO_INDEX_COMMAND) {
+        ddl_begin_progress(d, SYS_NO_INDEX_COMMAND, 0, 0);
+    }
+    for (DdlHeld *h = d->held; h != NULL; h = h->next) {
+        catalog_release(h->rel);
+    }
+    return st;
+}
+
+STATUS ddl_run(Session *s, AstNode *stmt, Str text, char out_tag[TAG_BYTES])
+{
+    Ddl d;
+    begin(&d, s, text);
+    Status st = ddl_keep_role(&d, s->role); /* who will own what is made */
+    return end(&d, st == ST_OK ? run(&d, stmt, out_tag) : st);
+}
+
+STATUS ddl_drop_quietly(Session *s, CatAddress object)
+{
+    Ddl d;
+    begin(&d, s, (Str){0});
+    d.quiet = true;
+    return end(&d, ddl_drop_objects(&d, &object, 1, true));
+}

@@ -1,0 +1,163 @@
+/*
+ * ddl/ddl_cluster.c: CLUSTER: writes the rows of a table anew in the order of an index.
+ */
+#include "catalog/index_state.h"
+#include "ddl/ddl_int.h"
+
+STATUS ddl_index_of(Ddl *d, const CatRelation *table, Str name, const CatIndex **out)
+{
+    Oid oid;
+    const CatRelation *rel = NULL;
+    TRY(catalog_relation_oid(d->cx, d->v, table->schema, name, &oid));
+    if (oid == 0) {
+        return ddl_fail(d, -1, ST_UNDEFINED_OBJECT, "index \"%s\" for table \"%s\" does not exist", name.p,
+                        table->name);
+    }
+    *out = catalog_index_of(table, oid);
+    if (*out == NULL) {
+        TRY(ddl_again(d, oid, &rel));
+        if (rel->kind != 'i') {
+            return ddl_fail(d, -1, ST_WRONG_OBJECT_TYPE, "\"%s\" is not an index", name.p);
+        }
+        return ddl_fail(d, -1, ST_WRONG_OBJECT_TYPE, "\"%s\" is not an index for table \"%s\"", name.p, table->name);
+    }
+    return ST_OK;
+}
+
+STATUS ddl_index_to_cluster(Ddl *d, const CatRelation *table, Str name, const CatIndex **out)
+{
+    TRY(ddl_index_of(d, table, name, out));
+    if (!(*out)->valid) {
+        return ddl_fail(d, -1, ST_FEATURE_NOT_SUPPORTED, "cannot cluster on invalid index \"%s\"", name.p);
+    }
+    return (*out)->predicate == NULL
+               ? ST_OK
+               : ddl_fail(d, -1, ST_FEATURE_NOT_SUPPORTED, "cannot cluster on partial index \"%s\"", name.p);
+}
+
+/* The index's order as SQL says it. */
+static Status put_order(Ddl *d, const CatRelation *table, const CatIndex *x, StrBuf *sb)
+{
+    for (uint16_t i = 0; i < x->n_keys; i++) {
+        strbuf_puts(sb, i == 0 ? " ORDER BY " : ", ");
+        TRY(catalog_index_key_text(d->cx, table, x, i, false, NULL, sb));
+        strbuf_puts(sb, x->columns[i].desc ? " DESC" : "");
+        strbuf_puts(sb, x->columns[i].nulls_first ? " NULLS FIRST" : " NULLS LAST");
+    }
+    return ST_OK;
+}
+
+static void put_columns(const CatRelation *table, StrBuf *sb)
+{
+    const char *comma = "";
+    for (uint16_t i = 0; i < table->n_columns; i++) {
+        if (!table->columns[i].dropped) {
+            strbuf_puts(sb, comma);
+            catalog_quote(str_from(table->columns[i].name), sb);
+            comma = ", ";
+        }
+    }
+}
+
+static Status cluster(Ddl *d, const CatRelation *table, const CatIndex *x)
+{
+    StrBuf columns, order;
+    TRY(ddl_not_in_use(d, table, "CLUSTER"));
+    TRY(catalog_flag_index(d->cx, d->v, table, pg_index_indisclustered, x->oid));
+    strbuf_init(&columns, d->cx->budget);
+    strbuf_init(&order, d->cx->budget);
+    put_columns(table, &columns);
+    Status st = put_order(d, table, x, &order);
+    st = st == ST_OK && (columns.failed || order.failed) ? ctx_nomem(d->cx, columns.len + order.len) : st;
+    st = st == ST_OK ? ddl_rewrite_rows(d, table, columns.p, order.p) : st;
+    strbuf_done(&columns);
+    strbuf_done(&order);
+    return st;
+}
+
+static const CatIndex *marked(const CatRelation *table)
+{
+    for (uint16_t i = 0; i < table->n_indexes; i++) {
+        if (table->indexes[i].clustered) {
+            return &table->indexes[i];
+        }
+    }
+    return NULL;
+}
+
+/* ---- all tables that were clustered before ---- */
+
+typedef struct Marked {
+    VEC(Oid) tables;
+} Marked;
+
+static Status note_marked(void *arg, Ctx *cx, const CatRow *row)
+{
+    Marked *m = arg;
+    bool is = row->values[pg_index_indisclustered].u8 != 0;
+    return !is || VEC_PUSH(&m->tables, cat_get_oid(&row->values[pg_index_indrelid])) ? ST_OK
+                                                                                     : ctx_nomem(cx, sizeof(Oid));
+}
+
+/* Those of others are passed over, as in PostgreSQL; one may have been dropped meanwhile. */
+static Status cluster_again(Ddl *d, Oid oid)
+{
+    const CatRelation *table = NULL;
+    bool own;
+    Status st = ddl_again(d, oid, &table);
+    if (st == ST_OK) {
+        TRY(session_has_role(d->s, table->owner, &own));
+        if (!own) {
+            return ST_OK;
+        }
+        st = ddl_open_oid(d, oid, LOCK_ACCESS_EXCLUSIVE, &table);
+    }
+    if (st == ST_UNDEFINED_TABLE) {
+        err_clear(d->cx->err);
+        return ST_OK;
+    }
+    TRY(st);
+    return marked(table) != NULL ? cluster(d, table, marked(table)) : ST_OK;
+}
+
+static Status cluster_all(Ddl *d)
+{
+    Marked m = {.tables = {.budget = d->cx->budget}};
+    TRY(session_prevent_block(d->s, "CLUSTER"));
+    Status st = cat_scan(d->cx, d->v, CAT_pg_index, note_marked, &m);
+    for (size_t i = 0; i < m.tables.n && st == ST_OK;
+         i++) { /* each in a transaction of its own: nobody waits for the others */
+        st = i > 0 ? ddl_commit(d) : ST_OK;
+        st = st == ST_OK ? cluster_again(d, m.tables.v[i]) : st;
+    }
+    VEC_DONE(&m.tables);
+    return st;
+}
+
+/* ---- the statement ---- */
+
+STATUS ddl_cluster(Ddl *d, const AstClusterStmt *q)
+{
+    const CatRelation *table = NULL;
+    const CatIndex *x = NULL;
+    for (uint32_t i = 0; i < q->options.count; i++) {
+        const AstDefElem *e = AST_CAST(q->options.items[i], DefElem, DEF_ELEM);
+        bool verbose;
+        if (!str_eq(e->name, STR_LIT("verbose"))) {
+            return ddl_fail(d, e->node.location, ST_SYNTAX_ERROR, "unrecognized CLUSTER option \"%s\"", e->name.p);
+        }
+        TRY(ddl_option_bool(d, e, &verbose));
+    }
+    if (q->relation == NULL) {
+        return cluster_all(d);
+    }
+    TRY(ddl_open_table(d, q->relation, LOCK_ACCESS_EXCLUSIVE, &table));
+    if (q->index.p != NULL) {
+        TRY(ddl_index_to_cluster(d, table, q->index, &x));
+        return cluster(d, table, x);
+    }
+    x = marked(table);
+    return x != NULL ? cluster(d, table, x)
+                     : ddl_fail(d, -1, ST_UNDEFINED_OBJECT, "there is no previously clustered index for table \"%s\"",
+                                table->name);
+}

@@ -1,0 +1,354 @@
+/*
+ * ddl/ddl_drop.c: DROP TABLE, INDEX, SCHEMA, TYPE; TRUNCATE.
+ */
+#include "ddl/ddl_int.h"
+
+typedef struct ObjectName {
+    Str schema, name;
+} ObjectName;
+
+static Status read_name(Ddl *d, const AstNode *n, ObjectName *out)
+{
+    const AstNames *names = &AST_CAST(n, Name, NAME)->names;
+    if (names->count == 3) {
+        const AstRangeVar rv = {.catalog = names->items[0], .schema = names->items[1], .name = names->items[2]};
+        TRY(ddl_check_database(d, &rv));
+    } else if (names->count > 3) {
+        return ddl_fail(d, -1, ST_FEATURE_NOT_SUPPORTED, "cross-database references are not implemented: %s.%s.%s",
+                        names->items[0].p, names->items[1].p, names->items[names->count - 1].p);
+    }
+    out->name = names->items[names->count - 1];
+    out->schema = names->count > 1 ? names->items[names->count - 2] : (Str){0};
+    return ST_OK;
+}
+
+/* What is missing: skipped with a notice, or an error. */
+static Status missing(Ddl *d, bool missing_ok, Status st, const char *kind, Str name)
+{
+    if (missing_ok) {
+        session_notice(d->s, "NOTICE", ST_OK, NULL, "%s \"%s\" does not exist, skipping", kind, name.p);
+        return ST_OK;
+    }
+    return ddl_fail(d, -1, st, "%s \"%s\" does not exist", kind, name.p);
+}
+
+/* ---- tables ---- */
+
+/* Relations that DROP takes, each by its own word. */
+static const struct Droppable {
+    AstObjectKind object;
+    char kind;
+    const char *name, *with_article, *command;
+} droppables[] = {{AST_OBJECT_TABLE, 'r', "table", "a table", "DROP TABLE"},
+                  {AST_OBJECT_INDEX, 'i', "index", "an index", "DROP INDEX"},
+                  {AST_OBJECT_VIEW, 'v', "view", "a view", "DROP VIEW"},
+                  {AST_OBJECT_MATVIEW, 'm', "materialized view", "a materialized view", "DROP MATERIALIZED VIEW"},
+                  {AST_OBJECT_SEQUENCE, 'S', "sequence", "a sequence", "DROP SEQUENCE"},
+                  {AST_OBJECT_TYPE, 'c', "type", "a type", "DROP TYPE"}};
+
+static const struct Droppable *droppable(AstObjectKind object)
+{
+    for (unsigned i = 0; i < ARRAY_LEN(droppables); i++) {
+        if (droppables[i].object == object) {
+            return &droppables[i];
+        }
+    }
+    UNREACHABLE();
+}
+
+static Status wrong_kind(Ddl *d, const CatRelation *rel, const char *wanted)
+{
+    Status st = ddl_fail(d, -1, ST_WRONG_OBJECT_TYPE, "\"%s\" is not %s", rel->name, wanted);
+    for (unsigned i = 0; i < ARRAY_LEN(droppables); i++) {
+        if (droppables[i].kind == rel->kind) {
+            err_hint(d->cx->err, "Use %s to remove %s.", droppables[i].command, droppables[i].with_article);
+        }
+    }
+    return st;
+}
+
+STATUS ddl_may_drop(Ddl *d, Oid schema, Oid owner, const char *kind, const char *name)
+{
+    CatObject in;
+    bool may = false;
+    TRY(catalog_object(d->cx, d->v, CAT_SCHEMA, schema, &in));
+    TRY(in.oid != 0 ? session_has_role(d->s, in.owner, &may) : ST_OK);
+    return may ? ST_OK : session_must_own(d->s, owner, kind, name);
+}
+
+static Status may_drop_relation(Ddl *d, const CatRelation *rel)
+{
+    return rel->oid >= OID_FIRST_NORMAL ? ddl_may_drop(d, rel->schema, rel->owner, ddl_kind_name(rel->kind), rel->name)
+                                        : ddl_own_relation(d, rel); /* refused */
+}
+
+/* Anything but an index. *out_rel NULL: there is none, and that is fine. */
+static Status find_relation(Ddl *d, const AstDropStmt *q, const ObjectName *n, const CatRelation **out_rel)
+{
+    const struct Droppable *k = droppable(q->kind);
+    Oid oid;
+    bool no_schema;
+    *out_rel = NULL;
+    TRY(ddl_lookup(d, n->schema, n->name, &oid, &no_schema));
+    if (no_schema) {
+        return missing(d, q->missing_ok, ST_INVALID_SCHEMA_NAME, "schema", n->schema);
+    }
+    if (oid == 0) {
+        return missing(d, q->missing_ok, ST_UNDEFINED_TABLE, k->name, n->name);
+    }
+    TRY(ddl_again(d, oid, out_rel));
+    if ((*out_rel)->kind != k->kind) {
+        return wrong_kind(d, *out_rel, k->with_article);
+    }
+    TRY(may_drop_relation(d, *out_rel)); /* before anybody has to wait for us */
+    AstRangeVar rv = {.schema = n->schema, .name = n->name};
+    TRY(ddl_open(d, &rv, LOCK_ACCESS_EXCLUSIVE, out_rel));
+    return (*out_rel)->kind == k->kind
+               ? may_drop_relation(d, *out_rel)
+               : wrong_kind(d, *out_rel, k->with_article); /* the name was given away meanwhile */
+}
+
+/* Finds, locks and allows one object of the statement; out->oid 0: there is none, and that is fine. */
+typedef Status FindObject(Ddl *d, const AstDropStmt *q, const ObjectName *n, CatAddress *out);
+
+static Status find_all_and_drop(Ddl *d, const AstDropStmt *q, FindObject *find)
+{
+    uint32_t n_found = 0;
+    CatAddress *found = ARENA_ARRAY(d->cx->arena, CatAddress, q->objects.count);
+    if (found == NULL) {
+        return ctx_nomem(d->cx, q->objects.count * sizeof *found);
+    }
+    for (uint32_t i = 0; i < q->objects.count; i++) {
+        ObjectName n;
+        CatAddress a = {0};
+        TRY(read_name(d, q->objects.items[i], &n));
+        TRY(find(d, q, &n, &a));
+        if (a.oid != 0) {
+            found[n_found++] = a;
+        }
+    }
+    return ddl_drop_objects(d, found, n_found, q->behavior == AST_DROP_CASCADE);
+}
+
+static Status drop_relation(Ddl *d, const AstDropStmt *q, const ObjectName *n, CatAddress *out)
+{
+    const CatRelation *rel = NULL;
+    TRY(find_relation(d, q, n, &rel));
+    *out = (CatAddress){.class_id = CLASS_RELATION, .oid = rel != NULL ? rel->oid : 0};
+    return ST_OK;
+}
+
+/* ---- indexes ---- */
+
+/* The table is locked before its index, as everybody does who uses them. */
+static Status drop_index(Ddl *d, const AstDropStmt *q, const ObjectName *n, CatAddress *out)
+{
+    Oid oid;
+    bool no_schema;
+    const CatRelation *index = NULL, *table = NULL;
+    AstRangeVar rv = {.schema = n->schema, .name = n->name};
+    TRY(ddl_lookup(d, n->schema, n->name, &oid, &no_schema));
+    if (no_schema) {
+        return missing(d, q->missing_ok, ST_INVALID_SCHEMA_NAME, "schema", n->schema);
+    }
+    if (oid == 0) {
+        return missing(d, q->missing_ok, ST_UNDEFINED_OBJECT, "index", n->name);
+    }
+    TRY(ddl_again(d, oid, &index));
+    if (index->kind != 'i') {
+        return wrong_kind(d, index, "an index");
+    }
+    TRY(ddl_may_drop(d, index->schema, index->owner, "index", index->name)); /* before anybody has to wait for us */
+    bool concurrent = q->concurrent && index->persistence != 't';
+    LockMode mode = concurrent ? LOCK_SHARE_UPDATE_EXCLUSIVE : LOCK_ACCESS_EXCLUSIVE;
+    Status st = ddl_open_oid(d, index->index_of, mode, &table);
+    st = st == ST_OK ? ddl_open(d, &rv, mode, &index) : st;
+    if (st == ST_UNDEFINED_TABLE) { /* dropped while we waited */
+        err_clear(d->cx->err);
+        return missing(d, q->missing_ok, ST_UNDEFINED_OBJECT, "index", n->name);
+    }
+    TRY(st);
+    if (index->kind != 'i' || index->index_of != table->oid) { /* the name was given away while we waited */
+        return ddl_fail(d, -1, ST_UNDEFINED_OBJECT, "index \"%s\" does not exist", n->name.p);
+    }
+    if (index->oid < OID_FIRST_NORMAL) {
+        return ddl_fail(d, -1, ST_INSUFFICIENT_PRIVILEGE, "permission denied: \"%s\" is a system catalog", index->name);
+    }
+    TRY(ddl_may_drop(d, table->schema, table->owner, "index", index->name));
+    if (concurrent) { /* leaves nothing for the caller to drop */
+        return ddl_drop_concurrently(d, table->oid, index->oid);
+    }
+    *out = (CatAddress){.class_id = CLASS_RELATION, .oid = index->oid};
+    return ST_OK;
+}
+
+static Status drop_indexes(Ddl *d, const AstDropStmt *q)
+{
+    if (q->concurrent) {
+        TRY(session_prevent_block(d->s, "DROP INDEX CONCURRENTLY"));
+        if (q->objects.count > 1) {
+            return ddl_fail(d, -1, ST_FEATURE_NOT_SUPPORTED,
+                            "DROP INDEX CONCURRENTLY does not support dropping multiple objects");
+        }
+        if (q->behavior == AST_DROP_CASCADE) {
+            return ddl_fail(d, -1, ST_FEATURE_NOT_SUPPORTED, "DROP INDEX CONCURRENTLY does not support CASCADE");
+        }
+    }
+    return find_all_and_drop(d, q, drop_index);
+}
+
+/* ---- schemas ---- */
+
+/* Locked against creations in it. */
+static Status drop_schema(Ddl *d, const AstDropStmt *q, const ObjectName *n, CatAddress *out)
+{
+    CatObject o;
+    TRY(ddl_lock_named(d, CAT_SCHEMA, 0, n->name, LOCK_ACCESS_EXCLUSIVE, &o));
+    if (o.oid == 0) {
+        return missing(d, q->missing_ok, ST_INVALID_SCHEMA_NAME, "schema", n->name);
+    }
+    TRY(session_must_own(d->s, o.owner, "schema", o.name));
+    if (o.oid < OID_FIRST_NORMAL && o.oid != OID_PUBLIC) {
+        return ddl_fail(d, -1, ST_DEPENDENT_OBJECTS_STILL_EXIST,
+                        "cannot drop schema %s because it is required by the database system", o.name);
+    }
+    *out = (CatAddress){.class_id = CLASS_NAMESPACE, .oid = o.oid};
+    return ST_OK;
+}
+
+/* ---- types ---- */
+
+static Status drop_types(Ddl *d, const AstDropStmt *q)
+{
+    uint32_t n_found = 0;
+    CatAddress *found = ARENA_ARRAY(d->cx->arena, CatAddress, q->objects.count);
+    if (found == NULL) {
+        return ctx_nomem(d->cx, q->objects.count * sizeof *found);
+    }
+    for (uint32_t i = 0; i < q->objects.count; i++) {
+        CatAddress a = {0};
+        TRY(ddl_find_dropped_type(d, q, &AST_CAST(q->objects.items[i], TypeName, TYPE_NAME)->names, &a));
+        if (a.oid != 0) {
+            found[n_found++] = a;
+        }
+    }
+    return ddl_drop_objects(d, found, n_found, q->behavior == AST_DROP_CASCADE);
+}
+
+STATUS ddl_drop(Ddl *d, const AstDropStmt *q, char out_tag[TAG_BYTES])
+{
+    switch (q->kind) {
+    case AST_OBJECT_TABLE:
+    case AST_OBJECT_VIEW:
+    case AST_OBJECT_MATVIEW:
+    case AST_OBJECT_SEQUENCE:
+        ddl_tag(out_tag, droppable(q->kind)->command);
+        return find_all_and_drop(d, q, drop_relation);
+    case AST_OBJECT_INDEX: ddl_tag(out_tag, "DROP INDEX"); return drop_indexes(d, q);
+    case AST_OBJECT_SCHEMA: ddl_tag(out_tag, "DROP SCHEMA"); return find_all_and_drop(d, q, drop_schema);
+    case AST_OBJECT_TYPE: ddl_tag(out_tag, "DROP TYPE"); return drop_types(d, q);
+    case AST_OBJECT_DOMAIN: ddl_tag(out_tag, "DROP DOMAIN"); return drop_types(d, q);
+    case AST_OBJECT_EXTENSION: ddl_tag(out_tag, "DROP EXTENSION"); return ddl_drop_extensions(d, q);
+    default:
+        return ddl_fail(d, -1, ST_FEATURE_NOT_SUPPORTED, "dropping a %s is not supported", ast_object_name(q->kind));
+    }
+}
+
+/* ---- TRUNCATE ---- */
+
+static Status may_truncate(Ddl *d, const CatRelation *rel)
+{
+    if (rel->kind != 'r') {
+        return ddl_fail(d, -1, ST_WRONG_OBJECT_TYPE, "\"%s\" is not a table", rel->name);
+    }
+    return rel->oid < OID_FIRST_NORMAL ? ddl_own_table(d, rel) : catalog_may_use(d->cx, d->v, rel, ACL_TRUNCATE);
+}
+
+/* Asks before anybody has to wait for us, and again for what the name means once we have the lock. */
+static Status open_to_truncate(Ddl *d, const AstRangeVar *rv, const CatRelation **out)
+{
+    Oid oid;
+    bool no_schema;
+    TRY(ddl_lookup(d, rv->schema, rv->name, &oid, &no_schema));
+    if (oid != 0) {
+        Status st = ddl_again(d, oid, out);
+        if (st == ST_UNDEFINED_TABLE) { /* dropped this moment */
+            err_clear(d->cx->err);
+        } else {
+            TRY(st);
+            TRY(may_truncate(d, *out));
+        }
+    }
+    TRY(ddl_open(d, rv, LOCK_ACCESS_EXCLUSIVE, out));
+    return may_truncate(d, *out);
+}
+
+typedef VEC(const CatRelation *) Emptied;
+
+static bool is_emptied(const Emptied *e, Oid table)
+{
+    for (size_t i = 0; i < e->n; i++) {
+        if (e->v[i]->oid == table) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static Status add_emptied(Ddl *d, Emptied *e, const CatRelation *rel)
+{
+    TRY(ddl_not_in_use(d, rel, "TRUNCATE"));
+    return is_emptied(e, rel->oid) || VEC_PUSH(e, rel) ? ST_OK : ctx_nomem(d->cx, sizeof rel);
+}
+
+/* Tables that reference one of them must be emptied with them. */
+static Status add_referencing(Ddl *d, Emptied *e, bool cascade)
+{
+    for (size_t i = 0; i < e->n; i++) {
+        const CatRelation *rel = e->v[i];
+        for (uint16_t k = 0; k < rel->n_references; k++) {
+            const CatRelation *child = NULL;
+            if (is_emptied(e, rel->references[k].table)) {
+                continue;
+            }
+            if (cascade) {
+                TRY(ddl_open_oid(d, rel->references[k].table, LOCK_ACCESS_EXCLUSIVE, &child));
+                session_notice(d->s, "NOTICE", ST_OK, NULL, "truncate cascades to table \"%s\"", child->name);
+                TRY(may_truncate(d, child));
+                TRY(add_emptied(d, e, child));
+                continue;
+            }
+            TRY(ddl_again(d, rel->references[k].table, &child));
+            Status st = ddl_fail(d, -1, ST_FEATURE_NOT_SUPPORTED,
+                                 "cannot truncate a table referenced in a foreign key constraint");
+            err_detail(d->cx->err, "Table \"%s\" references \"%s\".", child->name, rel->name);
+            err_hint(d->cx->err, "Truncate table \"%s\" at the same time, or use TRUNCATE ... CASCADE.", child->name);
+            return st;
+        }
+    }
+    return ST_OK;
+}
+
+/* All are checked and locked before the first is emptied. */
+static Status truncate(Ddl *d, const AstTruncateStmt *q, Emptied *e)
+{
+    for (uint32_t i = 0; i < q->relations.count; i++) {
+        const CatRelation *rel = NULL;
+        TRY(open_to_truncate(d, AST_CAST(q->relations.items[i], RangeVar, RANGE_VAR), &rel));
+        TRY(add_emptied(d, e, rel));
+    }
+    TRY(add_referencing(d, e, q->behavior == AST_DROP_CASCADE));
+    for (size_t i = 0; i < e->n; i++) {
+        TRY(q->restart_identity ? ddl_restart_sequences(d, e->v[i]->oid) : ST_OK);
+        TRY(catalog_truncate(d->cx, d->v, e->v[i]->oid));
+    }
+    return ST_OK;
+}
+
+STATUS ddl_truncate(Ddl *d, const AstTruncateStmt *q)
+{
+    Emptied e = {.budget = d->cx->budget};
+    Status st = truncate(d, q, &e);
+    VEC_DONE(&e);
+    return st;
+}

@@ -1,0 +1,406 @@
+/*
+ * ddl/ddl_index.c: CREATE INDEX.
+ *
+ * The table is locked in SHARE mode: readers and other builds go on, writers wait. CONCURRENTLY only creates the empty index here, and
+ * leaves the rest to ddl_concurrent.c.
+ */
+#include <stdio.h>
+
+#include "catalog/index_state.h"
+#include "parse/parse.h"
+#include "ddl/ddl_int.h"
+
+/* ---- progress ---- */
+
+void ddl_begin_progress(Ddl *d, SysIndexCommand command, Oid table, Oid index)
+{
+    d->progress = (SysIndexProgress){.command = command, .table = table, .index = index};
+    session_show_progress(d->s, &d->progress);
+}
+
+static void show_build(void *arg, const BuildProgress *build)
+{
+    Ddl *d = arg;
+    SysIndexProgress shown = d->progress;
+    shown.phase = SYS_INDEX_BUILDING;
+    shown.step = (int32_t)build->step;
+    shown.blocks_total = build->pages_total;
+    shown.blocks_done = build->pages_done;
+    shown.tuples_total = build->step != BUILD_SCANNING ? build->entries_total : 0;
+    shown.tuples_done = build->entries_done;
+    session_show_progress(d->s, &shown);
+}
+
+BuildObserver ddl_build_observer(Ddl *d, Oid index)
+{
+    d->progress.index = index;
+    return (BuildObserver){show_build, d};
+}
+
+/* ---- making and filling ---- */
+
+STATUS ddl_fill_index(Ddl *d, Oid table, Oid index)
+{
+    const CatRelation *rel = NULL;
+    TRY(ddl_again(d, table, &rel));
+    const CatIndex *x = catalog_index_of(rel, index);
+    if (x == NULL) {
+        return ddl_fail(d, -1, ST_INTERNAL, "index %u is not among those of its table", index);
+    }
+    const BuildObserver observer = ddl_build_observer(d, index);
+    return x->valid ? exec_build_index(&d->exec, rel, (uint32_t)(x - rel->indexes), &observer) : ST_OK;
+}
+
+STATUS ddl_make_index(Ddl *d, Oid table, const CatIndexNew *x, const AstList *options, bool rows, Oid *out_oid)
+{
+    ddl_begin_progress(d, SYS_CREATE_INDEX, table, 0);
+    TRY(catalog_create_index(d->cx, d->v, table, x, out_oid));
+    TRY(ddl_set_options(d, *out_oid, 'i', options, false));
+    return rows ? ddl_fill_index(d, table, *out_oid) : ST_OK;
+}
+
+/* ---- what the statement says ---- */
+
+static Status refuse_features(Ddl *d, const AstIndexStmt *q)
+{
+    TRY(ddl_check_tablespace(d, q->tablespace));
+    static const char *const theirs[] = {"hash", "gist", "gin", "spgist", "brin"};
+    for (unsigned i = 0; q->access_method.p != NULL && i < ARRAY_LEN(theirs); i++) {
+        if (str_eq(q->access_method, str_from(theirs[i]))) {
+            return ddl_fail(d, -1, ST_FEATURE_NOT_SUPPORTED, "access method \"%s\" is not supported", theirs[i]);
+        }
+    }
+    return q->access_method.p == NULL || str_eq(q->access_method, STR_LIT("btree"))
+               ? ST_OK
+               : ddl_fail(d, -1, ST_UNDEFINED_OBJECT, "access method \"%s\" does not exist", q->access_method.p);
+}
+
+static Status check_table(Ddl *d, const CatRelation *rel)
+{
+    if (cat_is_table(rel)) {
+        return ddl_own_relation(d, rel);
+    }
+    Status st = ddl_fail(d, -1, ST_WRONG_OBJECT_TYPE, "cannot create index on relation \"%s\"", rel->name);
+    err_detail(d->cx->err, "This operation is not supported for %s.", rel->kind == 'v' ? "views" : "indexes");
+    return st;
+}
+
+static bool class_accepts(const OpclassRow *row, Oid type)
+{
+    return row->type == type || (row->type == OID_TEXT && type == OID_VARCHAR);
+}
+
+static Status element_class(Ddl *d, const AstIndexElem *e, Oid type, Oid *out)
+{
+    *out = 0;
+    if (e->opclass.count == 0) {
+        return ST_OK;
+    }
+    Str name = e->opclass.items[e->opclass.count - 1];
+    const OpclassRow *row = opclass_by_name(name, METHOD_BTREE);
+    if (row == NULL) {
+        return ddl_fail(d, -1, ST_UNDEFINED_OBJECT, "operator class \"%s\" does not exist for access method \"btree\"",
+                        name.p);
+    }
+    if (!class_accepts(row, type)) {
+        char text[TYPE_NAME_BYTES];
+        type_name_text(type, text);
+        return ddl_fail(d, -1, ST_DATATYPE_MISMATCH, "operator class \"%s\" does not accept data type %s", name.p,
+                        text);
+    }
+    *out = row->oid;
+    return ST_OK;
+}
+
+/* All collations that there are compare bytes: another one than the column's changes nothing but what is shown. */
+static Status element_collation(Ddl *d, const AstIndexElem *e, ValueType *io)
+{
+    if (e->collation.count == 0) {
+        return ST_OK;
+    }
+    Str name = e->collation.items[e->collation.count - 1];
+    const CollationRow *row = collation_by_name(name);
+    if (row == NULL) {
+        return ddl_fail(d, -1, ST_UNDEFINED_OBJECT, "collation \"%s\" for encoding \"UTF8\" does not exist", name.p);
+    }
+    if (io->collation == 0) {
+        char text[TYPE_NAME_BYTES];
+        type_name_text(io->oid, text);
+        return ddl_fail(d, -1, ST_DATATYPE_MISMATCH, "collations are not supported by type %s", text);
+    }
+    io->collation = row->oid;
+    return ST_OK;
+}
+
+/* What an index statement says, as it is read. */
+typedef struct IndexParts {
+    Ddl *d;
+    const CatRelation *rel;
+    CatKeyColumn keys[CAT_INDEX_COLUMNS_MAX];
+    const char *names[CAT_INDEX_COLUMNS_MAX];
+    StrBuf expressions;
+    Str predicate;
+    int16_t *reads; /* attributes in expressions, with repetitions */
+    unsigned n_reads;
+    BindDefinition definitions[CAT_INDEX_COLUMNS_MAX + 1]; /* expressions and predicate */
+    unsigned n_definitions;
+} IndexParts;
+
+static Status note_definition(IndexParts *p, const BindDefinition *def)
+{
+    int16_t *reads = ARENA_ARRAY(p->d->cx->arena, int16_t, p->n_reads + def->n_attributes + 1u);
+    if (reads == NULL) {
+        return ctx_nomem(p->d->cx, def->n_attributes);
+    }
+    for (unsigned i = 0; i < p->n_reads + def->n_attributes; i++) {
+        reads[i] = i < p->n_reads ? p->reads[i] : def->attributes[i - p->n_reads];
+    }
+    p->reads = reads;
+    p->n_reads += def->n_attributes;
+    p->definitions[p->n_definitions++] = *def;
+    return ST_OK;
+}
+
+static Status refuse_system_column(const IndexParts *p, Str name)
+{
+    static const char *const names[] = {"ctid", "xmin", "xmax", "cmin", "cmax", "tableoid"};
+    for (unsigned i = 0; i < ARRAY_LEN(names); i++) {
+        if (str_eq(name, str_from(names[i])) && ddl_column(p->rel, name) == NULL) {
+            return ddl_fail(p->d, -1, ST_FEATURE_NOT_SUPPORTED, "index creation on system columns is not supported");
+        }
+    }
+    return ST_OK;
+}
+
+static Status refuse_system_columns(void *arg, AstNode *n)
+{
+    if (n->tag == AST_COLUMN_REF) {
+        const AstNames *names = &((const AstColumnRef *)n)->names;
+        return names->count > 0 ? refuse_system_column(arg, names->items[names->count - 1]) : ST_OK;
+    }
+    return ast_each_child(n, refuse_system_columns, arg);
+}
+
+static Status read_part(IndexParts *p, AstNode *node, bool is_predicate, BindDefinition *out)
+{
+    TRY(refuse_system_columns(p, node));
+    return bind_index_part(p->d->cx, &p->d->expressions, p->rel, node, is_predicate, out);
+}
+
+/* (a) is the column a. */
+static Status read_expression(IndexParts *p, const AstIndexElem *e, CatKeyColumn *out)
+{
+    BindDefinition def;
+    TRY(read_part(p, e->expr, false, &def));
+    if (def.expr->kind == EXPR_COLUMN) {
+        out->attnum = (int16_t)(def.expr->u.column + 1);
+        out->type.collation = def.collation;
+        return ST_OK;
+    }
+    if (e->expr->tag == AST_COLUMN_REF) {
+        return ddl_unsupported(p->d, -1, "an index on whole rows");
+    }
+    const TypeRow *type = type_by_oid(def.expr->type.oid);
+    if (type != NULL && type->kind == 'p') {
+        return ddl_fail(p->d, -1, ST_INVALID_TABLE_DEFINITION, "column \"%s\" has pseudo-type %s",
+                        bind_index_column_name(e->expr), type->name);
+    }
+    strbuf_puts(&p->expressions, p->expressions.len > 0 ? ", " : "");
+    strbuf_append(&p->expressions, def.text.p, def.text.len);
+    out->type = def.expr->type;
+    out->type.collation = def.collation;
+    return p->expressions.failed ? ctx_nomem(p->d->cx, def.text.len) : note_definition(p, &def);
+}
+
+static Status read_key(IndexParts *p, const AstIndexElem *e, CatKeyColumn *out)
+{
+    Ddl *d = p->d;
+    *out = (CatKeyColumn){.desc = e->dir == AST_SORT_DESC};
+    out->nulls_first = e->nulls == AST_NULLS_DEFAULT ? out->desc : e->nulls == AST_NULLS_FIRST;
+    if (e->name.p == NULL) {
+        TRY(read_expression(p, e, out));
+    } else {
+        const CatColumn *c = ddl_column(p->rel, e->name);
+        if (c == NULL) {
+            TRY(refuse_system_column(p, e->name));
+            return ddl_fail(d, -1, ST_UNDEFINED_COLUMN, "column \"%s\" does not exist", e->name.p);
+        }
+        out->attnum = c->attnum;
+    }
+    if (e->opclass_options.count > 0) {
+        return ddl_unsupported(d, -1, "options of an operator class");
+    }
+    if (out->attnum > 0) {
+        Oid collation = out->type.collation;
+        out->type = p->rel->columns[out->attnum - 1].value_type;
+        out->type.collation = collation != 0 ? collation : out->type.collation;
+    }
+    TRY(element_collation(d, e, &out->type));
+    return element_class(d, e, out->type.oid, &out->opclass);
+}
+
+static Status read_included(IndexParts *p, const AstIndexElem *e, CatKeyColumn *out)
+{
+    const char *what = e->expr != NULL                 ? "expressions are not supported in included columns"
+                       : e->collation.count > 0        ? "including column does not support a collation"
+                       : e->opclass.count > 0          ? "including column does not support an operator class"
+                       : e->dir != AST_SORT_DEFAULT    ? "including column does not support ASC/DESC options"
+                       : e->nulls != AST_NULLS_DEFAULT ? "including column does not support NULLS FIRST/LAST options"
+                                                       : NULL;
+    const CatColumn *c = e->expr == NULL ? ddl_column(p->rel, e->name) : NULL;
+    if (what != NULL) {
+        return ddl_fail(p->d, -1, e->expr != NULL ? ST_FEATURE_NOT_SUPPORTED : ST_INVALID_OBJECT_DEFINITION, "%s",
+                        what);
+    }
+    if (c == NULL) {
+        return ddl_fail(p->d, -1, ST_UNDEFINED_COLUMN, "column \"%s\" does not exist", e->name.p);
+    }
+    *out = (CatKeyColumn){.attnum = c->attnum};
+    return ST_OK;
+}
+
+/* The index's columns are called after the table's, or after what computes them; later ones of one name get a number. */
+static Status name_columns(IndexParts *p, const AstIndexStmt *q)
+{
+    uint32_t n = q->params.count + q->including.count;
+    for (uint32_t i = 0; i < n; i++) {
+        const AstList *list = i < q->params.count ? &q->params : &q->including;
+        const AstIndexElem *e =
+            AST_CAST(list->items[i < q->params.count ? i : i - q->params.count], IndexElem, INDEX_ELEM);
+        const char *base = e->name.p != NULL ? e->name.p : bind_index_column_name(e->expr);
+        p->names[i] = base;
+        for (uint32_t k = 0, number = 1; k < i; k++) {
+            if (strcmp(p->names[k], p->names[i]) == 0) { /* once more from the first one */
+                char digits[16];
+                int len = snprintf(digits, sizeof digits, "%u", number++);
+                size_t most = utf8_clip(base, strlen(base), (size_t)(CAT_NAME_MAX - len));
+                p->names[i] = ddl_text(p->d, "%.*s%s", (int)most, base, digits);
+                if (p->names[i] == NULL) {
+                    return ST_OUT_OF_MEMORY;
+                }
+                k = UINT32_MAX;
+            }
+        }
+    }
+    return ST_OK;
+}
+
+static Status read_parts(IndexParts *p, const AstIndexStmt *q)
+{
+    BindDefinition def;
+    if (q->where != NULL) {
+        TRY(read_part(p, q->where, true, &def));
+        if (!expr_is_true(def.expr)) {
+            TRY(note_definition(p, &def));
+            p->predicate = def.text;
+        }
+    }
+    for (uint32_t i = 0; i < q->params.count; i++) {
+        TRY(read_key(p, AST_CAST(q->params.items[i], IndexElem, INDEX_ELEM), &p->keys[i]));
+    }
+    for (uint32_t i = 0; i < q->including.count; i++) {
+        TRY(read_included(p, AST_CAST(q->including.items[i], IndexElem, INDEX_ELEM), &p->keys[q->params.count + i]));
+    }
+    return name_columns(p, q);
+}
+
+static Status index_name(IndexParts *p, const AstIndexStmt *q, Str *out)
+{
+    char joined[DDL_JOINED_BYTES];
+    *out = q->name;
+    if (q->name.p != NULL) {
+        return ST_OK;
+    }
+    ddl_join_names(p->names, q->params.count + q->including.count, joined);
+    return ddl_choose_name(p->d, p->rel->schema, p->rel->name, joined, "idx", DDL_NAME_RELATION, out);
+}
+
+static Status exists_already(Ddl *d, const CatRelation *rel, const AstIndexStmt *q, bool *out)
+{
+    Oid other = 0;
+    if (q->name.p != NULL) {
+        TRY(catalog_relation_oid(d->cx, d->v, rel->schema, q->name, &other));
+    }
+    *out = other != 0;
+    if (*out && q->if_not_exists) {
+        session_notice(d->s, "NOTICE", ST_DUPLICATE_TABLE, NULL, "relation \"%s\" already exists, skipping", q->name.p);
+        return ST_OK;
+    }
+    return *out ? ddl_fail(d, -1, ST_DUPLICATE_TABLE, "relation \"%s\" already exists", q->name.p) : ST_OK;
+}
+
+static Status make_index(IndexParts *p, const AstIndexStmt *q)
+{
+    Ddl *d = p->d;
+    bool exists;
+    Oid oid;
+    TRY(read_parts(p, q));
+    TRY(exists_already(d, p->rel, q, &exists));
+    if (exists) {
+        return ST_OK;
+    }
+    CatIndexNew x = {.unique = q->unique,
+                     .nulls_not_distinct = q->nulls_not_distinct,
+                     .columns = p->keys,
+                     .names = p->names,
+                     .n_columns = q->params.count + q->including.count,
+                     .n_keys = q->params.count,
+                     .expressions = strbuf_str(&p->expressions),
+                     .predicate = p->predicate,
+                     .reads = p->reads,
+                     .n_reads = p->n_reads};
+    TRY(index_name(p, q, &x.name));
+    bool concurrent = q->concurrent && p->rel->persistence != 't'; /* nobody else writes a temporary table */
+    TRY(ddl_make_index(d, p->rel->oid, &x, &q->options, !concurrent, &oid));
+    for (unsigned i = 0; i < p->n_definitions; i++) {
+        TRY(ddl_depends_on_named(d, (CatAddress){CLASS_RELATION, oid, 0}, &p->definitions[i]));
+    }
+    return concurrent ? ddl_build_concurrently(d, p->rel->oid, oid) : ST_OK;
+}
+
+STATUS ddl_create_index(Ddl *d, const AstIndexStmt *q)
+{
+    IndexParts p = {.d = d};
+    if (q->concurrent) {
+        TRY(session_prevent_block(d->s, "CREATE INDEX CONCURRENTLY"));
+    }
+    TRY(ddl_open_owned(d, q->relation, q->concurrent ? LOCK_SHARE_UPDATE_EXCLUSIVE : LOCK_SHARE, &p.rel));
+    TRY(check_table(d, p.rel));
+    TRY(ddl_not_in_use(d, p.rel, "CREATE INDEX"));
+    TRY(refuse_features(d, q));
+    if (q->params.count + q->including.count > CAT_INDEX_COLUMNS_MAX) {
+        return ddl_fail(d, -1, ST_TOO_MANY_COLUMNS, "cannot use more than %d columns in an index",
+                        CAT_INDEX_COLUMNS_MAX);
+    }
+    strbuf_init(&p.expressions, d->cx->budget);
+    Status st = make_index(&p, q);
+    strbuf_done(&p.expressions);
+    return st;
+}
+
+/* ---- the statement that would make an index ---- */
+
+static Status keep_text(void *arg, const Str *values, uint32_t n)
+{
+    StrBuf *sb = arg;
+    (void)n;
+    strbuf_append(sb, values[0].p, values[0].len);
+    return ST_OK;
+}
+
+STATUS ddl_index_definition(Ddl *d, Oid index, AstIndexStmt **out)
+{
+    StrBuf sb;
+    AstStmtList *list = NULL;
+    const char *query = ddl_text(d, "SELECT pg_get_indexdef('%u'::oid)", index);
+    TRY(query != NULL ? ST_OK : ST_OUT_OF_MEMORY);
+    strbuf_init(&sb, d->cx->budget);
+    Status st = session_query(d->s, query, keep_text, &sb);
+    const char *text = st == ST_OK && !sb.failed ? arena_strndup(d->cx->arena, sb.p, sb.len) : NULL;
+    st = st == ST_OK && text == NULL ? ctx_nomem(d->cx, sb.len) : st;
+    strbuf_done(&sb);
+    TRY(st);
+    TRY(parse_sql(NULL, d->cx, text, strlen(text), &list));
+    *out = AST_CAST(list->items[0].stmt, IndexStmt, INDEX_STMT);
+    return ST_OK;
+}

@@ -1,0 +1,208 @@
+/*
+ * ddl/ddl_like.c: LIKE in CREATE TABLE.
+ *
+ * Names, types and NOT NULL of the columns are copied as if they had been written there. All else that INCLUDING names is added once the table
+ * is there, from the definitions that the catalog has of it, by the ways that statements take.
+ */
+#include "parse/parse.h"
+#include "ddl/ddl_int.h"
+
+STATUS ddl_like_open(Ddl *d, const AstTableLike *like, DdlLike *out)
+{
+    Status st = ddl_open(d, like->relation, LOCK_ACCESS_SHARE, &out->from);
+    if (st != ST_OK) {
+        err_position(d->cx->err, parse_position(d->text.p, d->text.len, like->relation->node.location));
+        return st;
+    }
+    out->options = like->options;
+    if (out->from->kind != 'r' && out->from->kind != 'v' && out->from->kind != 'm') {
+        st = ddl_fail(d, like->relation->node.location, ST_WRONG_OBJECT_TYPE,
+                      "relation \"%s\" is invalid in LIKE clause", out->from->name);
+        err_detail(d->cx->err, "This operation is not supported for %s.",
+                   out->from->kind == 'i' ? "indexes" : "sequences");
+        return st;
+    }
+    return catalog_may_use(d->cx, d->v, out->from, ACL_SELECT);
+}
+
+/* ---- columns ---- */
+
+static Status note_oid(Ddl *d, Oid oid, void *arg)
+{
+    (void)d;
+    *(Oid *)arg = oid;
+    return ST_OK;
+}
+
+/* A sequence of its own, that counts in the same way. */
+static Status copy_identity(Ddl *d, const DdlLike *like, const CatColumn *from, int16_t attnum)
+{
+    Oid oid = 0;
+    const CatRelation *rel = NULL;
+    AstStmtList *list;
+    TRY(ddl_each_sequence(d, like->from->oid, from->attnum, note_oid, &oid));
+    TRY(ddl_again(d, oid, &rel));
+    const CatSequence *q = rel->sequence;
+    const char *text =
+        ddl_text(d, "CREATE SEQUENCE s INCREMENT %lld MINVALUE %lld MAXVALUE %lld START %lld CACHE %lld %s",
+                 (long long)q->increment, (long long)q->min, (long long)q->max, (long long)q->start,
+                 (long long)q->cache, q->cycle ? "CYCLE" : "NO CYCLE");
+    TRY(text != NULL ? parse_sql(NULL, d->cx, text, strlen(text), &list) : ST_OUT_OF_MEMORY);
+    const AstConstraint identity = {.node = {AST_CONSTRAINT, -1},
+                                    .kind = AST_CONSTRAINT_IDENTITY,
+                                    .generated_when = from->identity,
+                                    .options = AST_CAST(list->items[0].stmt, CreateSeqStmt, CREATE_SEQ_STMT)->options};
+    return ddl_column_sequence(d, like->table, attnum, &(DdlColumn){.identity = &identity});
+}
+
+static Status copy_default(Ddl *d, const DdlLike *like, const CatColumn *from, const CatColumn *to)
+{
+    AstNode *n = NULL;
+    BindDefinition def;
+    bool wanted = like->options & (from->generated != '\0' ? AST_LIKE_GENERATED : AST_LIKE_DEFAULTS);
+    if (from->identity != '\0') {
+        return like->options & AST_LIKE_IDENTITY ? copy_identity(d, like, from, to->attnum) : ST_OK;
+    }
+    if (from->default_text == NULL || !wanted) {
+        return ST_OK;
+    }
+    TRY(parse_expr(&parse_stored, d->cx, from->default_text, strlen(from->default_text), &n));
+    if (from->generated != '\0') {
+        return ddl_set_generated(d, like->table, to->attnum, n);
+    }
+    TRY(bind_definition(d->cx, &d->expressions, NULL, to, n, &def));
+    return ddl_set_default(d, like->table, to->attnum, &def);
+}
+
+static Status expand_columns(Ddl *d, const DdlLike *like)
+{
+    const CatRelation *now = NULL;
+    for (uint16_t i = 0; i < like->from->n_columns; i++) { /* none may read another, wherever it stands */
+        const CatColumn *c = &like->from->columns[i];
+        if (!c->dropped && c->generated != '\0' && like->options & AST_LIKE_GENERATED) {
+            TRY(ddl_again(d, like->table, &now));
+            TRY(catalog_set_generated(d->cx, d->v, like->table, ddl_column(now, str_from(c->name))->attnum, 's'));
+        }
+    }
+    TRY(ddl_again(d, like->table, &now));
+    for (uint16_t i = 0; i < like->from->n_columns; i++) {
+        const CatColumn *c = &like->from->columns[i];
+        if (c->dropped) {
+            continue;
+        }
+        const CatColumn *to = ddl_column(now, str_from(c->name));
+        TRY(copy_default(d, like, c, to));
+        if (like->options & AST_LIKE_COMMENTS) {
+            TRY(ddl_copy_comment(d, (CatAddress){CLASS_RELATION, like->from->oid, c->attnum},
+                                 (CatAddress){CLASS_RELATION, like->table, to->attnum}));
+        }
+    }
+    return ST_OK;
+}
+
+/* ---- constraints and indexes ---- */
+
+static Status copy_check(Ddl *d, const DdlLike *like, const CatConstraint *k)
+{
+    const CatRelation *now = NULL;
+    AstConstraint check = {.node = {AST_CONSTRAINT, -1},
+                           .kind = AST_CONSTRAINT_CHECK,
+                           .name = str_from(k->name),
+                           .no_inherit = k->no_inherit};
+    TRY(parse_expr(&parse_stored, d->cx, k->text, strlen(k->text), &check.expr));
+    TRY(ddl_add_constraint(d, like->table, &check, (Str){0}, false));
+    TRY(ddl_again(d, like->table, &now));
+    for (uint16_t i = 0; i < now->n_constraints && like->options & AST_LIKE_COMMENTS; i++) {
+        if (strcmp(now->constraints[i].name, k->name) == 0) {
+            TRY(ddl_copy_comment(d, (CatAddress){CLASS_CONSTRAINT, k->oid, 0},
+                                 (CatAddress){CLASS_CONSTRAINT, now->constraints[i].oid, 0}));
+        }
+    }
+    return ST_OK;
+}
+
+static const CatConstraint *constraint_of_index(const CatRelation *rel, Oid index)
+{
+    for (uint16_t i = 0; i < rel->n_constraints; i++) {
+        if (rel->constraints[i].index == index && rel->constraints[i].type != 'f') {
+            return &rel->constraints[i];
+        }
+    }
+    return NULL;
+}
+
+/* The statement that would make the index, for the new table and without its name. */
+static Status index_statement(Ddl *d, const DdlLike *like, const CatIndex *x, AstIndexStmt **out)
+{
+    const CatRelation *now = NULL;
+    Str schema;
+    AstRangeVar *rv = ARENA_NEW(d->cx->arena, AstRangeVar);
+    TRY(rv != NULL ? ddl_index_definition(d, x->oid, out) : ctx_nomem(d->cx, sizeof *rv));
+    TRY(ddl_again(d, like->table, &now));
+    TRY(ddl_schema_text(d, now->schema, &schema));
+    *rv = (AstRangeVar){.node = {AST_RANGE_VAR, -1}, .schema = schema, .name = str_from(now->name)};
+    (*out)->relation = rv;
+    (*out)->name = (Str){0};
+    return ST_OK;
+}
+
+static Status copy_key(Ddl *d, const DdlLike *like, const CatConstraint *k, const CatIndex *x)
+{
+    Str *names = ARENA_ARRAY(d->cx->arena, Str, x->n_columns + 1u);
+    if (names == NULL) {
+        return ctx_nomem(d->cx, x->n_columns * sizeof *names);
+    }
+    for (uint16_t i = 0; i < x->n_columns; i++) {
+        names[i] = str_from(like->from->columns[x->columns[i].attnum - 1].name);
+    }
+    AstConstraint key = {.node = {AST_CONSTRAINT, -1},
+                         .kind = k->type == 'p' ? AST_CONSTRAINT_PRIMARY : AST_CONSTRAINT_UNIQUE,
+                         .keys = {names, x->n_keys},
+                         .including = {names + x->n_keys, (uint32_t)(x->n_columns - x->n_keys)},
+                         .nulls_not_distinct = x->nulls_not_distinct,
+                         .deferrable = k->deferrable,
+                         .init_deferred = k->deferred};
+    return ddl_add_constraint(d, like->table, &key, (Str){0}, false);
+}
+
+static Status copy_index(Ddl *d, const DdlLike *like, const CatIndex *x)
+{
+    const CatRelation *before = NULL, *now = NULL;
+    AstIndexStmt *stmt = NULL;
+    const CatConstraint *k = constraint_of_index(like->from, x->oid);
+    TRY(ddl_again(d, like->table, &before));
+    if (k != NULL) {
+        TRY(copy_key(d, like, k, x));
+    } else {
+        TRY(index_statement(d, like, x, &stmt));
+        TRY(ddl_create_index(d, stmt));
+    }
+    if (!(like->options & AST_LIKE_COMMENTS)) {
+        return ST_OK;
+    }
+    TRY(ddl_again(d, like->table, &now));
+    for (uint16_t i = 0; i < now->n_indexes; i++) {
+        bool is_new = true;
+        for (uint16_t n = 0; n < before->n_indexes; n++) {
+            is_new &= before->indexes[n].oid != now->indexes[i].oid;
+        }
+        if (is_new) {
+            TRY(ddl_copy_comment(d, (CatAddress){CLASS_RELATION, x->oid, 0},
+                                 (CatAddress){CLASS_RELATION, now->indexes[i].oid, 0}));
+        }
+    }
+    return ST_OK;
+}
+
+STATUS ddl_like_expand(Ddl *d, const DdlLike *like)
+{
+    const CatRelation *from = like->from;
+    TRY(expand_columns(d, like));
+    for (uint16_t i = 0; i < from->n_constraints && like->options & AST_LIKE_CONSTRAINTS; i++) {
+        TRY(from->constraints[i].type == 'c' ? copy_check(d, like, &from->constraints[i]) : ST_OK);
+    }
+    for (uint16_t i = 0; i < from->n_indexes && like->options & AST_LIKE_INDEXES; i++) {
+        TRY(copy_index(d, like, &from->indexes[i]));
+    }
+    return ST_OK;
+}

@@ -1,0 +1,264 @@
+/*
+ * ddl/ddl_matview.c: CREATE MATERIALIZED VIEW, REFRESH (ExecRefreshMatView).
+ *
+ * A materialized view is a table whose rows a query makes. In a statement of session_refresh its name is both: what INSERT and DELETE change is the
+ * table, and what FROM reads is the query, or the table too.
+ *
+ * CONCURRENTLY: readers go on with the rows there are, so the new ones go to a table of their own first, which nobody else ever sees. Then
+ * only those rows change that differ. A unique index tells which belong together.
+ */
+#include <stdio.h>
+
+#include "ddl/ddl_int.h"
+
+/* ---- filling ---- */
+
+/* Its rows are what its owner sees: functions in the query are to know him as the current user. */
+static Status as_owner(Ddl *d, const CatRelation *rel, bool query, const char *sql, uint64_t *out_rows)
+{
+    CatObject owner;
+    Oid role = d->v->role;
+    bool superuser = d->s->superuser;
+    TRY(sql != NULL ? ST_OK : ST_OUT_OF_MEMORY);
+    TRY(catalog_object(d->cx, d->v, CAT_ROLE, rel->owner, &owner));
+    d->v->role = d->s->role = d->s->sys.role = rel->owner;
+    d->s->superuser = owner.superuser;
+    Status st = session_refresh(d->s, rel->oid, query, sql, out_rows);
+    d->v->role = d->s->role = d->s->sys.role = role;
+    d->s->superuser = superuser;
+    return st;
+}
+
+/* Into storage that was made for it just now. `again`: older snapshots see the new rows too, for the old ones are gone. */
+static Status fill_view(Ddl *d, Oid oid, bool again, uint64_t *out_rows)
+{
+    const CatRelation *rel = NULL;
+    const char *name;
+    TRY(catalog_set_relation(d->cx, d->v, oid, pg_class_relispopulated, cat_bool(true)));
+    TRY(ddl_again(d, oid, &rel));
+    TRY(ddl_full_name(d, rel, &name));
+    txn_insert_for_all(d->v->txn, again ? rel->table : NULL);
+    Status st = as_owner(d, rel, true, ddl_text(d, "INSERT INTO %s SELECT * FROM %s", name, name), out_rows);
+    txn_insert_for_all(d->v->txn, NULL);
+    return st;
+}
+
+/* ---- CREATE ---- */
+
+static Status check_new(Ddl *d, const AstCreateTableAsStmt *q, Oid schema, bool *out_skip)
+{
+    Oid oid;
+    Str name = q->into->relation->name;
+    TRY(catalog_relation_oid(d->cx, d->v, schema, name, &oid));
+    *out_skip = oid != 0;
+    if (oid != 0 && !q->if_not_exists) {
+        return ddl_fail(d, -1, ST_DUPLICATE_TABLE, "relation \"%s\" already exists", name.p);
+    }
+    if (oid != 0) {
+        session_notice(d->s, "NOTICE", ST_DUPLICATE_TABLE, NULL, "relation \"%s\" already exists, skipping", name.p);
+    }
+    return ST_OK;
+}
+
+STATUS ddl_create_matview(Ddl *d, const AstCreateTableAsStmt *q, char out_tag[TAG_BYTES])
+{
+    Oid oid, schema;
+    uint64_t rows;
+    BindView def;
+    CatColumnNew *columns;
+    const AstIntoClause *into = q->into;
+    bool skip = false;
+    ddl_tag(out_tag, "CREATE MATERIALIZED VIEW");
+    if (into->relation->persistence == 'u') {
+        return ddl_fail(d, -1, ST_FEATURE_NOT_SUPPORTED, "materialized views cannot be unlogged");
+    }
+    TRY(ddl_view_query(d, q->query, &def));
+    TRY(ddl_view_reads_temporary(d, &def, &skip));
+    if (skip) {
+        return ddl_fail(d, -1, ST_FEATURE_NOT_SUPPORTED, "materialized views must not use temporary tables or views");
+    }
+    TRY(ddl_view_schema(d, into->relation, &schema));
+    TRY(check_new(d, q, schema, &skip));
+    if (skip) {
+        return ST_OK;
+    }
+    if (into->columns.count > def.columns.n) {
+        return ddl_fail(d, -1, ST_SYNTAX_ERROR, "too many column names were specified");
+    }
+    TRY(ddl_view_columns(d, &def, &into->columns, &columns));
+    for (uint32_t i = 0; i < def.columns.n; i++) {
+        TRY(ddl_keep_type(d, columns[i].type));
+    }
+    const CatViewNew view = {.kind = 'm', .text = def.text, .columns = columns, .n_columns = def.columns.n};
+    TRY(catalog_create_view(d->cx, d->v, schema, into->relation->name, &view, &oid));
+    TRY(default_acl_of_relation(d, 'r', oid, schema));
+    TRY(ddl_set_options(d, oid, 'm', &into->options, false));
+    TRY(ddl_view_depends(d, oid, &def));
+    TRY(ddl_view_check(d, oid));
+    if (into->skip_data) {
+        return catalog_set_relation(d->cx, d->v, oid, pg_class_relispopulated, cat_bool(false));
+    }
+    TRY(fill_view(d, oid, false, &rows));
+    (void)snprintf(out_tag, TAG_BYTES, "SELECT %llu", (unsigned long long)rows);
+    return ST_OK;
+}
+
+/* ---- REFRESH CONCURRENTLY ---- */
+
+static const CatIndex *unique_index(const CatRelation *rel)
+{
+    for (unsigned i = 0; i < rel->n_indexes; i++) {
+        const CatIndex *x = &rel->indexes[i];
+        if (x->unique && x->valid && x->predicate == NULL && x->expressions == NULL) {
+            return x;
+        }
+    }
+    return NULL;
+}
+
+static void put_name(const CatColumn *c, const char *table, StrBuf *sb)
+{
+    strbuf_printf(sb, "%s.", table);
+    catalog_quote(str_from(c->name), sb);
+}
+
+/* Same key, and all columns look the same: 1.0 is not 1.00 here. */
+static void put_same(const CatRelation *rel, const CatIndex *x, StrBuf *sb)
+{
+    for (unsigned i = 0; i < x->n_keys; i++) {
+        const CatColumn *c = &rel->columns[x->columns[i].attnum - 1];
+        strbuf_puts(sb, i > 0 ? " AND " : "");
+        put_name(c, "a", sb);
+        strbuf_puts(sb, " = ");
+        put_name(c, "b", sb);
+    }
+    for (unsigned i = 0; i < rel->n_columns; i++) {
+        strbuf_puts(sb, " AND ");
+        put_name(&rel->columns[i], "a", sb);
+        strbuf_puts(sb, "::text IS NOT DISTINCT FROM ");
+        put_name(&rel->columns[i], "b", sb);
+        strbuf_puts(sb, "::text");
+    }
+}
+
+static void put_columns(const CatRelation *rel, const char *separator, const char *behind, StrBuf *sb)
+{
+    for (unsigned i = 0; i < rel->n_columns; i++) {
+        strbuf_puts(sb, i > 0 ? separator : "");
+        catalog_quote(str_from(rel->columns[i].name), sb);
+        strbuf_puts(sb, behind);
+    }
+}
+
+/* Two new rows that look the same would both pass for one that is there. */
+static Status check_unique(Ddl *d, const CatRelation *rel, const char *fresh)
+{
+    StrBuf all, given;
+    bool twice = false;
+    strbuf_init(&all, d->cx->budget);
+    strbuf_init(&given, d->cx->budget);
+    put_columns(rel, ", ", "::text", &all);
+    put_columns(rel, " AND ", " IS NOT NULL", &given);
+    const char *sql = NULL;
+    if (!all.failed && !given.failed) {
+        sql = ddl_text(d, "SELECT 1 FROM %s WHERE %s GROUP BY %s HAVING count(*) > 1 LIMIT 1", fresh, given.p, all.p);
+    }
+    Status st = sql != NULL ? ddl_any_row(d, sql, &twice) : ctx_nomem(d->cx, all.len);
+    strbuf_done(&all);
+    strbuf_done(&given);
+    return st != ST_OK || !twice
+               ? st
+               : ddl_fail(d, -1, ST_CARDINALITY_VIOLATION,
+                          "new data for materialized view \"%s\" contains duplicate rows without any null columns",
+                          rel->name);
+}
+
+static Status take_differences(Ddl *d, const CatRelation *rel, const CatIndex *x, const char *name, const char *fresh)
+{
+    StrBuf same;
+    uint64_t rows;
+    strbuf_init(&same, d->cx->budget);
+    put_same(rel, x, &same);
+    const char *gone = NULL, *more = NULL;
+    if (!same.failed) {
+        gone = ddl_text(d, "DELETE FROM %s a WHERE NOT EXISTS (SELECT 1 FROM %s b WHERE %s)", name, fresh, same.p);
+        more = ddl_text(d, "INSERT INTO %s SELECT * FROM %s a WHERE NOT EXISTS (SELECT 1 FROM %s b WHERE %s)", name,
+                        fresh, name, same.p);
+    }
+    Status st = same.failed ? ctx_nomem(d->cx, same.len) : as_owner(d, rel, false, gone, &rows);
+    st = st == ST_OK ? as_owner(d, rel, false, more, &rows) : st;
+    strbuf_done(&same);
+    return st;
+}
+
+/* A table like the view, for the time of this statement. */
+static Status make_fresh(Ddl *d, const CatRelation *rel, Oid *out_oid, const char **out_name)
+{
+    const CatRelation *made = NULL;
+    CatColumnNew *columns = ARENA_ARRAY(d->cx->arena, CatColumnNew, rel->n_columns + 1u);
+    const char *name = ddl_text(d, "pg_temp_%u", rel->oid);
+    if (columns == NULL || name == NULL) {
+        return ctx_nomem(d->cx, rel->n_columns * sizeof *columns);
+    }
+    for (unsigned i = 0; i < rel->n_columns; i++) {
+        const CatColumn *c = &rel->columns[i];
+        columns[i] =
+            (CatColumnNew){.name = str_from(c->name), .type = c->type, .typmod = c->typmod, .collation = c->collation};
+    }
+    TRY(catalog_create_table(d->cx, d->v, rel->schema, str_from(name), columns, rel->n_columns, out_oid));
+    TRY(catalog_set_owner(d->cx, d->v, *out_oid, rel->owner));
+    TRY(ddl_again(d, *out_oid, &made));
+    return ddl_full_name(d, made, out_name);
+}
+
+static Status refresh_concurrently(Ddl *d, const CatRelation *rel)
+{
+    Oid fresh_oid;
+    uint64_t rows;
+    const char *name, *fresh;
+    const CatIndex *x = unique_index(rel);
+    TRY(ddl_full_name(d, rel, &name));
+    if (x == NULL) {
+        Status st = ddl_fail(d, -1, ST_OBJECT_NOT_IN_PREREQUISITE_STATE,
+                             "cannot refresh materialized view \"%s\" concurrently", name);
+        err_hint(d->cx->err, "Create a unique index with no WHERE clause on one or more columns of the materialized "
+                             "view.");
+        return st;
+    }
+    TRY(make_fresh(d, rel, &fresh_oid, &fresh));
+    TRY(as_owner(d, rel, true, ddl_text(d, "INSERT INTO %s SELECT * FROM %s", fresh, name), &rows));
+    TRY(check_unique(d, rel, fresh));
+    TRY(take_differences(d, rel, x, name, fresh));
+    return catalog_drop_table(d->cx, d->v, fresh_oid);
+}
+
+/* ---- REFRESH ---- */
+
+STATUS ddl_refresh_matview(Ddl *d, const AstRefreshMatViewStmt *q)
+{
+    uint64_t rows;
+    const CatRelation *rel = NULL;
+    TRY(ddl_open_owned(d, q->relation, q->concurrent ? LOCK_EXCLUSIVE : LOCK_ACCESS_EXCLUSIVE, &rel));
+    TRY(session_must_own(d->s, rel->owner, rel->kind == 'm' ? "materialized view" : "relation", rel->name));
+    if (!cat_is_table(rel)) {
+        return ddl_fail(d, -1, ST_WRONG_OBJECT_TYPE, "\"%s\" is not a table or materialized view", rel->name);
+    }
+    if (rel->kind != 'm') {
+        return ddl_fail(d, -1, ST_FEATURE_NOT_SUPPORTED, "\"%s\" is not a materialized view", rel->name);
+    }
+    if (q->concurrent && !rel->populated) {
+        return ddl_fail(d, -1, ST_FEATURE_NOT_SUPPORTED,
+                        "CONCURRENTLY cannot be used when the materialized view is not populated");
+    }
+    if (q->concurrent && q->skip_data) {
+        return ddl_fail(d, -1, ST_SYNTAX_ERROR, "%s and %s options cannot be used together", "CONCURRENTLY",
+                        "WITH NO DATA");
+    }
+    TRY(ddl_not_in_use(d, rel, "REFRESH MATERIALIZED VIEW"));
+    if (q->concurrent) {
+        return refresh_concurrently(d, rel);
+    }
+    TRY(catalog_truncate(d->cx, d->v, rel->oid));
+    return q->skip_data ? catalog_set_relation(d->cx, d->v, rel->oid, pg_class_relispopulated, cat_bool(false))
+                        : fill_view(d, rel->oid, true, &rows);
+}

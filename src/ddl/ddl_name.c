@@ -1,0 +1,75 @@
+/*
+ * ddl/ddl_name.c: names for indexes and constraints that were not given one, as PostgreSQL chooses them (indexcmds.c).
+ */
+#include <stdio.h>
+
+#include "ddl/ddl_int.h"
+
+/* name1_name2_label: the longer one of the first two loses bytes, at character boundaries, until all fit. */
+static Str make_name(const char *name1, const char *name2, const char *label, char out[CAT_NAME_MAX + 1])
+{
+    size_t n1 = strlen(name1), n2 = name2 != NULL ? strlen(name2) : 0;
+    size_t more = (name2 != NULL ? 1 : 0) + (label != NULL ? strlen(label) + 1 : 0);
+    while (n1 + n2 + more > CAT_NAME_MAX) {
+        if (n1 > n2) {
+            n1--;
+        } else {
+            n2--;
+        }
+    }
+    n1 = utf8_clip(name1, strlen(name1), n1);
+    n2 = name2 != NULL ? utf8_clip(name2, strlen(name2), n2) : 0;
+    int len = snprintf(out, CAT_NAME_MAX + 1, "%.*s%s%.*s%s%s", (int)n1, name1, name2 != NULL ? "_" : "", (int)n2,
+                       name2 != NULL ? name2 : "", label != NULL ? "_" : "", label != NULL ? label : "");
+    return (Str){out, (size_t)len};
+}
+
+void ddl_join_names(const char *const *names, unsigned n, char out[DDL_JOINED_BYTES])
+{
+    size_t len = 0;
+    out[0] = '\0';
+    for (unsigned i = 0; i < n && len <= CAT_NAME_MAX; i++) {
+        size_t more = strlen(names[i]);
+        ASSERT(more <= CAT_NAME_MAX);
+        if (i > 0) {
+            out[len++] = '_';
+        }
+        memcpy(out + len, names[i], more + 1);
+        len += more;
+    }
+}
+
+static Status is_taken(Ddl *d, Oid schema, Str name, DdlNameUse use, bool *out)
+{
+    CatRowSet rows;
+    Oid oid = 0;
+    HeapValue key[2] = {cat_str(name), cat_oid(schema)};
+    if (use != DDL_NAME_CONSTRAINT) {
+        TRY(catalog_relation_oid(d->cx, d->v, schema, name, &oid));
+    }
+    *out = oid != 0;
+    if (!*out && use != DDL_NAME_RELATION) {
+        TRY(cat_find(d->cx, d->v, pg_constraint_conname_nsp_index, key, 2, &rows));
+        *out = rows.n > 0;
+    }
+    return ST_OK;
+}
+
+STATUS ddl_choose_name(Ddl *d, Oid schema, const char *name1, const char *name2, const char *label, DdlNameUse use,
+                       Str *out)
+{
+    char numbered[CAT_NAME_MAX + 1], name[CAT_NAME_MAX + 1];
+    ASSERT(label != NULL && strlen(label) < 16);
+    /* Ends: there are fewer names than numbers; each round is an index lookup, and can be interrupted. */
+    for (unsigned number = 0;; number++) {
+        bool taken;
+        (void)snprintf(numbered, sizeof numbered, number == 0 ? "%s" : "%s%u", label, number);
+        *out = make_name(name1, name2, numbered, name);
+        TRY(is_taken(d, schema, *out, use, &taken));
+        if (!taken) {
+            out->p = arena_strndup(d->cx->arena, out->p, out->len);
+            return out->p != NULL ? ST_OK : ctx_nomem(d->cx, out->len);
+        }
+        TRY(ctx_poll(d->cx));
+    }
+}

@@ -1,0 +1,528 @@
+/*
+ * ddl/ddl_retype.c: ALTER TABLE ... ALTER COLUMN ... TYPE.
+ *
+ * All such subcommands of a statement are one step, as in PostgreSQL: their USING expressions see the rows as they were, and the rows are
+ * written once. First everything is read and checked, then the catalog says the new types, then rows go from the old storage to the new
+ * (catalog_renew_storage), and what hangs on the columns is made anew: indexes, checks, foreign keys.
+ *
+ * Rows stay where they are when each value is its own new value: a longer varchar, or text.
+ */
+#include "parse/parse.h"
+#include "ddl/ddl_int.h"
+
+typedef struct Change {
+    const AstColumnDef *def;
+    const CatColumn *was;
+    CatColumn now;
+    CatColumnNew as_new;
+    BindDefinition value;         /* over the old row */
+    BindDefinition default_value; /* text empty: there is none that has to change */
+    bool rewrites;
+} Change;
+
+/* An index with expressions or conditions over the columns: it is dropped, and made again from its definition. */
+typedef struct Remade {
+    AstIndexStmt *stmt;
+    Str comment;
+    bool clustered;
+} Remade;
+
+typedef struct Retype {
+    Ddl *d;
+    const CatRelation *old;
+    CatRelation
+        source; /* what USING reads: the rows as the statement found them, with the columns that it has dropped */
+    Change *changes;
+    uint32_t n;
+    bool rewrites;
+    Remade *remade;
+    uint32_t n_remade;
+} Retype;
+
+static const Change *change_of(const Retype *r, int16_t attnum)
+{
+    for (uint32_t i = 0; i < r->n; i++) {
+        if (r->changes[i].was->attnum == attnum) {
+            return &r->changes[i];
+        }
+    }
+    return NULL;
+}
+
+static bool changes_any(const Retype *r, const int16_t *attnums, unsigned n)
+{
+    for (unsigned i = 0; i < n; i++) {
+        if (change_of(r, attnums[i]) != NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* ---- must rows be written? ---- */
+
+/* "No modifier" is the widest there is. */
+static bool widens(int32_t from, int32_t to)
+{
+    return to == -1 || (from != -1 && from <= to);
+}
+
+/* Is every value of the old type one of the new type, in the same bytes? */
+static bool same_values(const CatColumn *a, const CatColumn *b)
+{
+    bool texts = (a->type == OID_TEXT || a->type == OID_VARCHAR) && (b->type == OID_TEXT || b->type == OID_VARCHAR);
+    if (a->type != b->type && !texts) {
+        return false;
+    }
+    if (a->value_type.phys != b->value_type.phys || a->value_type.scale != b->value_type.scale) {
+        return false; /* numerics are as wide as their precision needs */
+    }
+    if (a->typmod == b->typmod || b->typmod == -1) {
+        return true;
+    }
+    switch (b->type) {
+    case OID_VARCHAR:
+    case OID_VARBIT: return widens(a->typmod, b->typmod);
+    case OID_TIME:
+    case OID_TIMETZ:
+    case OID_TIMESTAMP:
+    case OID_TIMESTAMPTZ: return widens(a->typmod, b->typmod) || b->typmod == 6;
+    case OID_NUMERIC: /* precision and scale: only the former may grow */
+        return a->typmod != -1 && ((a->typmod ^ b->typmod) & 0xffff) == 0 && a->typmod <= b->typmod;
+    default: return false;
+    }
+}
+
+/* ---- reading ---- */
+
+static Status cannot_cast(Ddl *d, const Change *c)
+{
+    StrBuf type, name;
+    bool has_using = c->def->raw_default != NULL;
+    strbuf_init(&type, d->cx->budget);
+    strbuf_init(&name, d->cx->budget);
+    catalog_quote(str_from(c->was->name), &name);
+    Status st = catalog_format_type(d->cx, d->v, c->now.type, c->now.typmod, &type);
+    st = st == ST_OK && (type.failed || name.failed) ? ctx_nomem(d->cx, type.len) : st;
+    if (st == ST_OK) {
+        char plain[TYPE_NAME_BYTES];
+        type_name_text(c->now.type, plain);
+        st = ddl_fail(d, -1, ST_DATATYPE_MISMATCH, "%s\"%s\" cannot be cast automatically to type %s",
+                      has_using ? "result of USING clause for column " : "column ", c->was->name, plain);
+        if (has_using) {
+            err_hint(d->cx->err, "You might need to add an explicit cast.");
+        } else if (c->was->generated == '\0') {
+            err_hint(d->cx->err, "You might need to specify \"USING %s::%s\".", name.p, type.p);
+        }
+    }
+    strbuf_done(&type);
+    strbuf_done(&name);
+    return st;
+}
+
+/* Without USING the new value is the old one, cast. */
+static Status old_column(Ddl *d, const CatColumn *c, AstNode **out)
+{
+    AstColumnRef *ref = ARENA_NEW(d->cx->arena, AstColumnRef);
+    Str *name = ARENA_ARRAY(d->cx->arena, Str, 1);
+    if (ref == NULL || name == NULL) {
+        return ctx_nomem(d->cx, sizeof *ref);
+    }
+    *name = str_from(c->name);
+    *ref = (AstColumnRef){.node = {AST_COLUMN_REF, -1}, .names = {name, 1}};
+    *out = &ref->node;
+    return ST_OK;
+}
+
+static Status read_value(Retype *r, Change *c)
+{
+    Ddl *d = r->d;
+    AstNode *node = c->def->raw_default;
+    if (node != NULL && c->was->generated != '\0') {
+        Status st = ddl_fail(d, -1, ST_INVALID_COLUMN_DEFINITION,
+                             "cannot specify USING when altering type of generated column");
+        err_detail(d->cx->err, "Column \"%s\" is a generated column.", c->was->name);
+        return st;
+    }
+    if (node == NULL) {
+        TRY(old_column(d, c->was, &node));
+    }
+    Status st = bind_row_value(d->cx, &d->bind, &r->source, &c->now, node, true, &c->value);
+    c->rewrites = c->def->raw_default != NULL || !same_values(c->was, &c->now);
+    return st == ST_NOT_FOUND ? cannot_cast(d, c) : st;
+}
+
+/* The default too is cast, if that needs no word from the user. */
+static Status read_default(Retype *r, Change *c)
+{
+    Ddl *d = r->d;
+    AstNode *n = NULL;
+    char type[TYPE_NAME_BYTES];
+    bool generated = c->was->generated != '\0';
+    if (c->was->default_text == NULL || c->was->identity != '\0') {
+        return ST_OK;
+    }
+    TRY(parse_expr(&parse_stored, d->cx, c->was->default_text, strlen(c->was->default_text), &n));
+    Status st = generated ? ddl_generated_value(d, r->old, &c->now, n, &d->expressions, &c->default_value)
+                          : bind_definition(d->cx, &d->expressions, NULL, &c->now, n, &c->default_value);
+    if (st != ST_DATATYPE_MISMATCH) {
+        return st;
+    }
+    err_clear(d->cx->err);
+    type_name_text(c->now.type, type);
+    return ddl_fail(d, -1, ST_DATATYPE_MISMATCH, "%s for column \"%s\" cannot be cast automatically to type %s",
+                    generated ? "generation expression" : "default", c->was->name, type);
+}
+
+/* Only USING has positions, as in PostgreSQL. */
+static Status without_position(Ddl *d, Status st)
+{
+    if (st != ST_OK) {
+        d->cx->err->position = 0;
+    }
+    return st;
+}
+
+static Status check_twice(const Retype *r)
+{
+    for (uint32_t i = 0; i < r->n; i++) {
+        if (change_of(r, r->changes[i].was->attnum) != &r->changes[i]) {
+            return ddl_fail(r->d, -1, ST_FEATURE_NOT_SUPPORTED, "cannot alter type of column \"%s\" twice",
+                            r->changes[i].was->name);
+        }
+    }
+    return ST_OK;
+}
+
+static Status read_change(Retype *r, const AstAlterTableCmd *cmd)
+{
+    Ddl *d = r->d;
+    Change *c = &r->changes[r->n];
+    const CatColumn *was = ddl_column(r->old, cmd->name);
+    if (was == NULL) {
+        return ddl_fail(d, -1, ST_UNDEFINED_COLUMN, "column \"%s\" of relation \"%s\" does not exist", cmd->name.p,
+                        r->old->name);
+    }
+    *c = (Change){.def = AST_CAST(cmd->def, ColumnDef, COLUMN_DEF), .was = was, .now = *was};
+    ValueType t = {0};
+    TRY(without_position(d, bind_type(d->cx, &d->expressions, c->def->type, &t)));
+    TRY(ddl_keep_type(d, type_declared(&t)));
+    c->as_new =
+        (CatColumnNew){.name = str_from(was->name), .type = type_declared(&t), .typmod = t.domain != 0 ? -1 : t.typmod};
+    TRY(without_position(d, ddl_column_collation(d, c->def, &t, &c->as_new.collation)));
+    c->now.type = c->as_new.type;
+    c->now.typmod = c->as_new.typmod;
+    c->now.collation = c->as_new.collation != 0 ? c->as_new.collation : t.collation;
+    TRY(catalog_value_type(d->cx, d->v, c->now.type, c->now.typmod, &c->now.value_type));
+    TRY(read_value(r, c));
+    TRY(read_default(r, c));
+    r->n++;
+    r->rewrites |= c->rewrites;
+    return ST_OK;
+}
+
+/* ---- what depends on the column ---- */
+
+static Status depends(Ddl *d, CatAddress object, const CatColumn *c, const char *what)
+{
+    const char *name;
+    TRY(ddl_in_words(d, object, &name));
+    Status st = ddl_fail(d, -1, ST_FEATURE_NOT_SUPPORTED, "cannot alter type of a column used %s", what);
+    err_detail(d->cx->err, "%s depends on column \"%s\"", name, c->name);
+    return st;
+}
+
+/* The column's own default is no obstacle; that of another one computes from this. */
+static Status check_default(Ddl *d, const CatRelation *of, const CatColumn *c, Oid oid)
+{
+    const CatRelation *table = NULL;
+    CatRow row;
+    HeapValue key = cat_oid(oid);
+    TRY(cat_find_one(d->cx, d->v, pg_attrdef_oid_index, &key, 1, &row));
+    if (row.values == NULL) {
+        return ST_OK;
+    }
+    TRY(ddl_again(d, cat_get_oid(&row.values[pg_attrdef_adrelid]), &table));
+    const CatColumn *computed = &table->columns[row.values[pg_attrdef_adnum].u16 - 1];
+    if (table->oid == of->oid && computed->attnum == c->attnum) {
+        return ST_OK;
+    }
+    Status st = ddl_fail(d, -1, ST_FEATURE_NOT_SUPPORTED, "cannot alter type of a column used by a generated column");
+    err_detail(d->cx->err, "Column \"%s\" is used by generated column \"%s\".", c->name, computed->name);
+    return st;
+}
+
+static Status holds_rows(Ddl *d, const CatRelation *of, CatAddress object)
+{
+    const char *name;
+    TRY(ddl_in_words(d, object, &name));
+    return of->kind == 'c' ? ddl_fail(d, -1, ST_FEATURE_NOT_SUPPORTED, "cannot alter type \"%s\" because %s uses it",
+                                      of->name, name)
+                           : ddl_fail(d, -1, ST_FEATURE_NOT_SUPPORTED,
+                                      "cannot alter table \"%s\" because %s uses its row type", of->name, name);
+}
+
+STATUS ddl_may_retype(Ddl *d, const CatRelation *of, const CatColumn *c)
+{
+    CatDependency *by;
+    uint32_t n;
+    TRY(catalog_dependents(d->cx, d->v, (CatAddress){CLASS_RELATION, of->oid, c->attnum}, &by, &n));
+    for (uint32_t i = 0; i < n; i++) {
+        const CatRelation *rel = NULL;
+        switch (by[i].object.class_id) {
+        case CLASS_RELATION: /* indexes and sequences follow */
+            TRY(ddl_again(d, by[i].object.oid, &rel));
+            TRY(rel->kind == 'v' ? depends(d, by[i].object, c, "by a view or rule") : ST_OK);
+            break;
+        case CLASS_CONSTRAINT: break;
+        case CLASS_DEFAULT: TRY(check_default(d, of, c, by[i].object.oid)); break;
+        case CLASS_REWRITE: return depends(d, by[i].object, c, "by a view or rule");
+        case CLASS_TRIGGER: return depends(d, by[i].object, c, "in a trigger definition");
+        case CLASS_POLICY: return depends(d, by[i].object, c, "in a policy definition");
+        case CLASS_FUNCTION: return depends(d, by[i].object, c, "by a function or procedure");
+        default: return depends(d, by[i].object, c, "elsewhere");
+        }
+    }
+    CatAddress user = {0};
+    TRY(ddl_stored_value(d, of->row_type, &user));
+    return user.oid != 0 ? holds_rows(d, of, user) : ST_OK;
+}
+
+/* ---- rows ---- */
+
+/* A table to write into and nothing else: what hangs on it is made when all rows are there. */
+static Status bare_table(Ddl *d, const CatRelation *rel, CatRelation *out)
+{
+    *out = *rel;
+    out->columns = arena_copy(d->cx->arena, rel->columns, rel->n_columns * sizeof *rel->columns);
+    if (out->columns == NULL) {
+        return ctx_nomem(d->cx, rel->n_columns * sizeof *rel->columns);
+    }
+    for (uint16_t i = 0; i < rel->n_columns; i++) { /* every value is given */
+        out->columns[i].identity = out->columns[i].generated = '\0';
+        out->columns[i].default_text = NULL;
+    }
+    out->n_indexes = out->n_constraints = out->n_references = 0;
+    out->has_foreign_key = false;
+    return ST_OK;
+}
+
+static Status contains_nulls(Ddl *d, const CatRelation *rel)
+{
+    Str schema;
+    const char *column = arena_strdup(d->cx->arena, d->cx->err->column_name);
+    if (column == NULL) {
+        return ST_NOT_NULL_VIOLATION; /* in other words */
+    }
+    err_clear(d->cx->err);
+    TRY(ddl_schema_text(d, rel->schema, &schema));
+    Status st = ddl_fail(d, -1, ST_NOT_NULL_VIOLATION, "column \"%s\" of relation \"%s\" contains null values", column,
+                         rel->name);
+    err_object(d->cx->err, schema.p, rel->name, column, NULL);
+    return st;
+}
+
+STATUS ddl_rewrite_rows(Ddl *d, const CatRelation *old, const char *values, const char *order)
+{
+    const CatRelation *now = NULL;
+    CatRelation bare;
+    TRY(catalog_renew_storage(d->cx, d->v, old->oid));
+    TRY(ddl_again(d, old->oid, &now));
+    TRY(bare_table(d, now, &bare));
+    const BindGiven given[] = {{"new", &bare}, {"old", old}};
+    const char *sql = ddl_text(d, "INSERT INTO \"new\" SELECT %s FROM ONLY \"old\"%s", values, order);
+    TRY(sql != NULL ? ST_OK : ST_OUT_OF_MEMORY);
+    Status st = session_query_over(d->s, sql, &(GivenRelations){given, ARRAY_LEN(given)}, NULL, NULL);
+    TRY(st == ST_NOT_NULL_VIOLATION ? contains_nulls(d, now) : st);
+    for (uint16_t i = 0; i < now->n_indexes; i++) {
+        TRY(ddl_fill_index(d, now->oid, now->indexes[i].oid));
+    }
+    return ST_OK;
+}
+
+static Status rewrite(Retype *r)
+{
+    Ddl *d = r->d;
+    StrBuf sb;
+    const char *comma = "";
+    strbuf_init(&sb, d->cx->budget);
+    for (uint16_t i = 0; i < r->old->n_columns; i++) {
+        const CatColumn *c = &r->old->columns[i];
+        const Change *change = change_of(r, c->attnum);
+        if (c->dropped) {
+            continue;
+        }
+        strbuf_puts(&sb, comma);
+        if (change != NULL) {
+            strbuf_append(&sb, change->value.text.p, change->value.text.len);
+        } else {
+            catalog_quote(str_from(c->name), &sb);
+        }
+        comma = ", ";
+    }
+    Status st = sb.failed ? ctx_nomem(d->cx, sb.len) : ddl_rewrite_rows(d, &r->source, sb.p, "");
+    strbuf_done(&sb);
+    return st;
+}
+
+/* ---- what hangs on the columns ---- */
+
+static Status reads_changed(Retype *r, Oid index, bool *out)
+{
+    CatDependency *on;
+    uint32_t n;
+    *out = false;
+    TRY(catalog_dependencies(r->d->cx, r->d->v, (CatAddress){CLASS_RELATION, index, 0}, &on, &n));
+    for (uint32_t i = 0; i < n; i++) {
+        *out |= on[i].object.class_id == CLASS_RELATION && on[i].object.oid == r->old->oid && on[i].object.sub != 0 &&
+                change_of(r, (int16_t)on[i].object.sub) != NULL;
+    }
+    return ST_OK;
+}
+
+/* Before anything changes: their texts mean what they say under the old types. */
+static Status drop_computed_indexes(Retype *r)
+{
+    Ddl *d = r->d;
+    r->remade = ARENA_ARRAY(d->cx->arena, Remade, r->old->n_indexes + 1u);
+    if (r->remade == NULL) {
+        return ctx_nomem(d->cx, r->old->n_indexes * sizeof *r->remade);
+    }
+    for (uint16_t i = 0; i < r->old->n_indexes; i++) {
+        const CatIndex *x = &r->old->indexes[i];
+        bool reads = false;
+        if (x->expressions != NULL || x->predicate != NULL) {
+            TRY(reads_changed(r, x->oid, &reads));
+        }
+        if (reads) {
+            Remade *m = &r->remade[r->n_remade++];
+            m->clustered = x->clustered;
+            TRY(ddl_index_definition(d, x->oid, &m->stmt));
+            TRY(ddl_comment_of(d, (CatAddress){CLASS_RELATION, x->oid, 0}, &m->comment));
+            TRY(catalog_drop_index(d->cx, d->v, x->oid));
+        }
+    }
+    return r->n_remade > 0 ? ddl_again(d, r->old->oid, &r->old) : ST_OK;
+}
+
+static Status make_again(Retype *r, const Remade *m)
+{
+    Ddl *d = r->d;
+    const CatRelation *now = NULL;
+    TRY(ddl_create_index(d, m->stmt));
+    TRY(ddl_again(d, r->old->oid, &now));
+    for (uint16_t i = 0; i < now->n_indexes; i++) {
+        const CatIndex *x = &now->indexes[i];
+        if (str_eq(str_from(x->name), m->stmt->name)) {
+            TRY(m->clustered ? catalog_flag_index(d->cx, d->v, now, pg_index_indisclustered, x->oid) : ST_OK);
+            return m->comment.len > 0 ? ddl_set_comment(d, (CatAddress){CLASS_RELATION, x->oid, 0}, m->comment) : ST_OK;
+        }
+    }
+    return ST_OK;
+}
+
+static Status retype_indexes(Retype *r)
+{
+    Ddl *d = r->d;
+    for (uint16_t i = 0; i < r->old->n_indexes; i++) {
+        const CatIndex *x = &r->old->indexes[i];
+        bool uses = false, changed = false;
+        for (uint16_t k = 0; k < x->n_columns; k++) {
+            uses |= change_of(r, x->columns[k].attnum) != NULL;
+        }
+        if (!uses) {
+            continue;
+        }
+        TRY(catalog_retype_index(d->cx, d->v, r->old->oid, x->oid, &changed));
+        if (changed && !r->rewrites) {
+            TRY(catalog_reset_index(d->cx, d->v, x->oid));
+            TRY(ddl_fill_index(d, r->old->oid, x->oid));
+        }
+    }
+    return ST_OK;
+}
+
+static Status retype_reference(Retype *r, const CatReference *reference)
+{
+    const CatRelation *child = NULL;
+    bool uses = false;
+    TRY(ddl_again(r->d, reference->table, &child));
+    for (uint16_t i = 0; i < child->n_constraints; i++) {
+        const CatConstraint *k = &child->constraints[i];
+        uses |= k->oid == reference->constraint && changes_any(r, k->ref_keys, k->n_ref_keys);
+    }
+    return uses ? ddl_check_foreign_key(r->d, reference->table, reference->constraint) : ST_OK;
+}
+
+static Status retype_constraints(Retype *r)
+{
+    Ddl *d = r->d;
+    const CatRelation *now = NULL;
+    TRY(ddl_again(d, r->old->oid, &now));
+    for (uint16_t i = 0; i < now->n_constraints; i++) {
+        const CatConstraint *k = &now->constraints[i];
+        AstNode *n = NULL;
+        if (k->type == 'c' && changes_any(r, k->keys, k->n_keys)) {
+            TRY(parse_expr(&parse_stored, d->cx, k->text, strlen(k->text), &n));
+            TRY(ddl_store_check(d, now, k, n, true));
+        } else if (k->type == 'f' && r->rewrites && changes_any(r, k->keys, k->n_keys)) {
+            TRY(ddl_check_foreign_key(d, now->oid, k->oid));
+        }
+    }
+    for (uint16_t i = 0; i < now->n_references && r->rewrites; i++) {
+        TRY(retype_reference(r, &now->references[i]));
+    }
+    return ST_OK;
+}
+
+/* ---- the step ---- */
+
+static Status change_catalog(Retype *r)
+{
+    Ddl *d = r->d;
+    for (uint32_t i = 0; i < r->n; i++) {
+        const Change *c = &r->changes[i];
+        TRY(ddl_may_retype(d, r->old, c->was));
+        TRY(c->was->identity != '\0' ? ddl_retype_identity(d, r->old->oid, c->was->attnum, c->def->type) : ST_OK);
+        TRY(catalog_set_column_type(d->cx, d->v, r->old->oid, c->was->attnum, &c->as_new));
+        CatAddress column = {CLASS_RELATION, r->old->oid, c->was->attnum};
+        TRY(catalog_independent(d->cx, d->v, column, (CatAddress){CLASS_TYPE, c->was->type, 0}));
+        TRY(catalog_depend(d->cx, d->v, column, (CatAddress){CLASS_TYPE, c->now.type, 0}, 'n'));
+        if (c->default_value.text.len != 0) {
+            TRY(c->was->generated != '\0' ? ddl_store_generated(d, r->old, c->was, &c->default_value)
+                                          : ddl_set_default(d, r->old->oid, c->was->attnum, &c->default_value));
+        }
+    }
+    return ST_OK;
+}
+
+STATUS ddl_alter_types(Ddl *d, const CatRelation *found, const AstList *commands)
+{
+    Retype r = {.d = d, .changes = ARENA_ARRAY(d->cx->arena, Change, commands->count + 1u)};
+    if (r.changes == NULL) {
+        return ctx_nomem(d->cx, commands->count * sizeof *r.changes);
+    }
+    r.source = *found;
+    r.source.n_indexes = 0; /* some may be gone */
+    TRY(ddl_again(d, found->oid, &r.old));
+    for (uint32_t i = 0; i < commands->count; i++) {
+        const AstAlterTableCmd *cmd = AST_CAST(commands->items[i], AlterTableCmd, ALTER_TABLE_CMD);
+        if (cmd->kind == AST_ALTER_ALTER_COLUMN_TYPE) {
+            TRY(read_change(&r, cmd));
+        }
+    }
+    if (r.n == 0) {
+        return ST_OK;
+    }
+    TRY(check_twice(&r));
+    TRY(drop_computed_indexes(&r));
+    TRY(change_catalog(&r));
+    TRY(retype_indexes(&r));
+    if (r.rewrites) {
+        TRY(rewrite(&r));
+    }
+    for (uint32_t i = 0; i < r.n_remade; i++) {
+        TRY(make_again(&r, &r.remade[i]));
+    }
+    return retype_constraints(&r);
+}

@@ -1,0 +1,283 @@
+/*
+ * ddl/maintain/analyze.c: ANALYZE of one table: a sample of its rows, and what each column's values in it say.
+ *
+ * Key idea: only the addresses of the sample are chosen first, then each column is read for itself. So the memory is that of one
+ * column's values, however wide the table is, and long values are not kept. Rows that go meanwhile are left out.
+ *
+ * As in PostgreSQL the sample has 300 rows for each entry that statistics may have (default_statistics_target), from as many pages at
+ * most, each row with the same chance.
+ */
+#include "ddl/maintain/analyze.h"
+
+#include <math.h>
+#include <stdlib.h>
+
+#include "base/rng.h"
+#include "base/sort.h"
+#include "session/core.h"
+#include "ddl/ddl_int.h"
+#include "lock/give_way.h"
+
+enum { ROWS_PER_ENTRY = 300, LONG_BYTES = 1024, ARENA_BYTES = 64 * 1024, ROWS_BETWEEN_POLLS = 1024 };
+
+typedef struct Chosen {
+    Tid *tids; /* ascending: in the order of the table */
+    uint32_t n, max;
+    double seen;       /* rows of the pages that were read */
+    double table_rows; /* estimated from them */
+    Arena *scratch;    /* of one page or row */
+} Chosen;
+
+/* ---- which rows ---- */
+
+/* Keeps each of the rows seen so far with the same chance (Vitter's algorithm R). */
+static void offer(Chosen *c, Rng *rng, Tid tid)
+{
+    c->seen++;
+    if (c->n < c->max) {
+        c->tids[c->n++] = tid;
+        return;
+    }
+    uint64_t at = rng_below(rng, (uint64_t)c->seen);
+    if (at < c->max) {
+        c->tids[at] = tid;
+    }
+}
+
+static int compare_tids(const void *a, const void *b, void *arg)
+{
+    (void)arg;
+    const Tid *x = a;
+    const Tid *y = b;
+    return (x->v > y->v) - (x->v < y->v);
+}
+
+/* Nobody waits for an analysis that nobody asked for. */
+static Status poll(Ddl *d, const CatRelation *rel)
+{
+    const LockTag tag = lock_tag_table(d->v->database, rel->oid);
+    TRY(ctx_poll(d->cx));
+    return d->s->own->automatic && lock_is_wanted(txn_locks(catalog_txns(d->v->catalog)), &tag)
+               ? err_set(d->cx->err, ST_QUERY_CANCELED, "canceling automatic analyze: table \"%s\" is needed",
+                         rel->name)
+               : ST_OK;
+}
+
+static Status read_page(Ddl *d, const CatRelation *rel, uint32_t page, Rng *rng, Tid *tids, Chosen *io)
+{
+    uint64_t marks[HEAP_WORDS_MAX];
+    HeapBatch batch = {0};
+    bool more;
+    Arena *outer = d->cx->arena;
+    TRY(poll(d, rel));
+    arena_reset(io->scratch);
+    d->cx->arena = io->scratch;
+    Status st =
+        txn_scan_page(d->cx, d->v->txn, rel->table, &rel->shape, page, NULL, 0, NULL, 0, &batch, tids, marks, &more);
+    d->cx->arena = outer;
+    TRY(st);
+    for (uint32_t i = 0; i < batch.n_rows; i++) {
+        offer(io, rng, tids[i]);
+    }
+    return ST_OK;
+}
+
+static Status choose_rows(Ddl *d, const CatRelation *rel, uint32_t pages, uint32_t max, Arena *scratch, Chosen *out)
+{
+    Rng rng;
+    Tid *tids = arena_alloc(d->cx->arena, HEAP_SLOTS_MAX * sizeof *tids);
+    *out = (Chosen){.tids = arena_alloc(d->cx->arena, max * sizeof *out->tids), .max = max, .scratch = scratch};
+    if (tids == NULL || out->tids == NULL) {
+        return ctx_nomem(d->cx, max * sizeof *tids);
+    }
+    rng_seed(&rng, rel->oid);
+    uint32_t wanted = pages < max ? pages : max;
+    uint32_t read = 0;
+    for (uint32_t page = 0; page < pages && read < wanted; page++) {
+        if (rng_below(&rng, pages - page) < wanted - read) { /* as many of the rest as are still wanted */
+            TRY(read_page(d, rel, page, &rng, tids, out));
+            read++;
+        }
+    }
+    if (out->seen > max) { /* otherwise they are in the table's order, which the numbers of reused pages do not tell */
+        TRY(sort_array(d->cx, out->tids, out->n, sizeof *out->tids, compare_tids, NULL));
+    }
+    out->table_rows = read > 0 ? floor(out->seen / read * pages + 0.5) : 0;
+    return ST_OK;
+}
+
+/* ---- columns ---- */
+
+/* Bytes as PostgreSQL counts them: a string has a length of one byte, or four. */
+static double value_bytes(const ValueType *t, const HeapValue *v)
+{
+    return t->phys != P_STR ? (double)phys_bytes((PhysType)t->phys) : v->view.len + (v->view.len < 127 ? 1.0 : 4.0);
+}
+
+/* The value lies in cx->arena, or is overflow; strings that are kept go to `keep`. */
+static Status take_value(Ddl *d, const CatRelation *rel, HeapValue *v, Arena *keep, Sample *s)
+{
+    const bool is_string = s->type->phys == P_STR;
+    s->rows++;
+    if (v->state == HEAP_NULL) {
+        s->nulls++;
+        return ST_OK;
+    }
+    s->bytes += value_bytes(s->type, v);
+    if (is_string && v->view.len > LONG_BYTES) {
+        s->too_long++;
+        return ST_OK;
+    }
+    if (v->state == HEAP_OVERFLOW) {
+        TRY(txn_fetch_overflow(d->cx, d->v->txn, rel->table, v, d->cx->arena));
+    }
+    if (is_string && v->view.len > STRVIEW_INLINE) {
+        const char *copy = arena_copy(keep, heap_view_ptr(&v->view), v->view.len);
+        if (copy == NULL) {
+            return ctx_nomem(d->cx, v->view.len);
+        }
+        v->view = heap_view(copy, v->view.len);
+    }
+    SampleValue *to = &s->values[s->n];
+    *to = (SampleValue){.number = s->n++};
+    memcpy(to->value, v->bytes, phys_bytes((PhysType)s->type->phys));
+    return ST_OK;
+}
+
+static Status read_row(Ddl *d, const CatRelation *rel, const CatColumn *c, Tid tid, Arena *keep, Sample *s)
+{
+    HeapValue value;
+    bool found;
+    TRY(txn_fetch(d->cx, d->v->txn, rel->table, &rel->shape, tid, &c->physical, 1, &value, &found));
+    return found ? take_value(d, rel, &value, keep, s) : ST_OK;
+}
+
+static Status read_column(Ddl *d, const CatRelation *rel, const CatColumn *c, const Chosen *rows, Sample *s)
+{
+    Arena *keep = d->cx->arena;
+    Status st = ST_OK;
+    d->cx->arena = rows->scratch;
+    for (uint32_t i = 0; i < rows->n && st == ST_OK; i++) {
+        arena_reset(rows->scratch);
+        st = i % ROWS_BETWEEN_POLLS == 0 ? poll(d, rel) : ST_OK;
+        if (st == ST_OK) {
+            st = read_row(d, rel, c, rows->tids[i], keep, s);
+        }
+    }
+    d->cx->arena = keep;
+    return st;
+}
+
+static Status describe(Ddl *d, const CatRelation *rel, const CatColumn *c, const Chosen *rows, uint32_t target)
+{
+    CatStatistics found;
+    Sample s = {.type = &c->value_type, .table_rows = rows->table_rows, .target = target};
+    s.values = arena_alloc(d->cx->arena, rows->n * sizeof *s.values);
+    if (s.values == NULL) {
+        return ctx_nomem(d->cx, rows->n * sizeof *s.values);
+    }
+    TxnFresh fresh = txn_fresh_begin(d->v->txn);
+    Status st = read_column(d, rel, c, rows, &s);
+    txn_fresh_end(d->v->txn, fresh);
+    TRY(st);
+    if (s.rows == 0) {
+        return ST_OK;
+    }
+    TRY(analyze_column(d->cx, &s, &found));
+    TRY(ddl_column_distinct(d, rel->oid, c->attnum, &found.distinct));
+    return catalog_set_column_statistics(d->cx, d->v, rel, c->attnum, &found);
+}
+
+/* ---- the table ---- */
+
+static bool is_listed(const CatColumn *c, const AstNames *columns)
+{
+    for (uint32_t i = 0; i < columns->count; i++) {
+        if (str_eq(columns->items[i], str_from(c->name))) {
+            return true;
+        }
+    }
+    return columns->count == 0;
+}
+
+static Status index_pages(Ddl *d, const CatIndex *x, uint32_t *out)
+{
+    StoreObject *o;
+    TRY(object_open(d->cx, txn_store(catalog_txns(d->v->catalog)), x->ref.object, &o));
+    *out = object_page_count(o);
+    object_close(o);
+    return ST_OK;
+}
+
+/* How many entries the statistics of each column may have: ALTER TABLE ... SET STATISTICS, else default_statistics_target; 0: none are wanted. */
+static Status read_targets(Ddl *d, const CatRelation *rel, const AstNames *columns, uint32_t *out, uint32_t *out_most)
+{
+    const uint32_t usual = (uint32_t)setting_i64(d->s->settings, SETTING_default_statistics_target);
+    *out_most = 1;
+    for (uint32_t i = 0; i < rel->n_columns; i++) {
+        const CatColumn *c = &rel->columns[i];
+        const HeapValue key[] = {cat_oid(rel->oid), cat_int2(c->attnum)};
+        CatRow row;
+        out[i] = 0;
+        if (c->dropped || !is_listed(c, columns)) {
+            continue;
+        }
+        TRY(cat_find_one(d->cx, d->v, pg_attribute_relid_attnum_index, key, ARRAY_LEN(key), &row));
+        int32_t own = row.values != NULL ? (int32_t)row.values[pg_attribute_attstattarget].u32 : -1;
+        out[i] = own >= 0 ? (uint32_t)own : usual;
+        *out_most = out[i] > *out_most ? out[i] : *out_most;
+    }
+    return ST_OK;
+}
+
+static Status describe_columns(Ddl *d, const CatRelation *rel, const Chosen *rows, const uint32_t *targets)
+{
+    Arena values;
+    Arena *outer = d->cx->arena;
+    Status st = ST_OK;
+    arena_init(&values, d->cx->budget, ARENA_BYTES);
+    d->cx->arena = &values;
+    for (uint32_t i = 0; st == ST_OK && i < rel->n_columns; i++) {
+        if (targets[i] > 0) {
+            arena_reset(&values);
+            st = describe(d, rel, &rel->columns[i], rows, targets[i]);
+        }
+    }
+    d->cx->arena = outer;
+    arena_done(&values);
+    return st;
+}
+
+static Status describe_table(Ddl *d, const CatRelation *rel, const AstNames *columns, Arena *scratch, double *out_rows)
+{
+    Chosen rows;
+    uint32_t most = 1;
+    uint32_t *targets = ARENA_ARRAY(d->cx->arena, uint32_t, rel->n_columns + 1u); /* scratch is emptied for each page */
+    uint32_t pages = object_page_count(txn_table_object(rel->table));
+    TRY(targets != NULL ? read_targets(d, rel, columns, targets, &most) : ctx_nomem(d->cx, rel->n_columns));
+    TxnFresh fresh = txn_fresh_begin(d->v->txn);
+    Status st = choose_rows(d, rel, pages, most * ROWS_PER_ENTRY, scratch, &rows);
+    txn_fresh_end(d->v->txn, fresh);
+    TRY(st);
+    *out_rows = rows.table_rows;
+    TRY(describe_columns(d, rel, &rows, targets));
+    TRY(catalog_set_statistics(d->cx, d->v, rel->oid, pages, (float)rows.table_rows));
+    for (uint32_t i = 0; i < rel->n_indexes; i++) {
+        TRY(index_pages(d, &rel->indexes[i], &pages));
+        TRY(catalog_set_statistics(d->cx, d->v, rel->indexes[i].oid, pages, (float)rows.table_rows));
+    }
+    return ST_OK;
+}
+
+Status analyze_table(Ddl *d, const CatRelation *rel, const AstNames *columns)
+{
+    Arena scratch;
+    arena_init(&scratch, d->cx->budget, ARENA_BYTES);
+    double rows;
+    Status st = describe_table(d, rel, columns, &scratch, &rows);
+    arena_done(&scratch);
+    if (st == ST_OK && columns->count == 0) {
+        table_counts_analyzed(d->s->engine, d->v->database, rel->oid, rows, d->s->own->automatic);
+    }
+    return st;
+}

@@ -1,0 +1,206 @@
+/*
+ * ddl/maintain/maintain.c: VACUUM and ANALYZE.
+ *
+ * Deleted rows and old versions go by themselves; VACUUM makes one such pass now, and finds free space that a crash has made a table forget.
+ * So its options have nothing to tune and are only
+ * checked, as PostgreSQL does. What ANALYZE does with a table is in analyze.c.
+ */
+#include "ddl/ddl_int.h"
+
+/* ---- options ---- */
+
+typedef struct MaintainOptions {
+    bool analyze;
+} MaintainOptions;
+
+static Status read_vacuum_option(Ddl *d, const AstDefElem *e, bool is_vacuum, MaintainOptions *out)
+{
+    static const char *const both[] = {"verbose", "skip_locked"};
+    static const char *const bools[] = {"freeze", "full", "disable_page_skipping", "process_toast", "truncate"};
+    bool ignored;
+    for (unsigned i = 0; i < ARRAY_LEN(both); i++) {
+        if (str_eq(e->name, str_from(both[i]))) {
+            return ddl_option_bool(d, e, &ignored);
+        }
+    }
+    for (unsigned i = 0; is_vacuum && i < ARRAY_LEN(bools); i++) {
+        if (str_eq(e->name, str_from(bools[i]))) {
+            return ddl_option_bool(d, e, &ignored);
+        }
+    }
+    if (is_vacuum && str_eq(e->name, STR_LIT("analyze"))) {
+        return ddl_option_bool(d, e, &out->analyze);
+    }
+    if (is_vacuum && str_eq(e->name, STR_LIT("index_cleanup"))) {
+        Str text;
+        TRY(ddl_option_text(d, e, &text));
+        return str_eq_ascii_nocase(text, STR_LIT("auto")) ? ST_OK : ddl_option_bool(d, e, &ignored);
+    }
+    if (is_vacuum && str_eq(e->name, STR_LIT("parallel"))) {
+        const AstConst *c = (const AstConst *)e->arg;
+        if (c == NULL || c->node.tag != AST_CONST || c->kind != AST_CONST_INT) {
+            return ddl_fail(d, e->node.location, ST_SYNTAX_ERROR,
+                            "parallel option requires a value between 0 and 1024");
+        }
+        return c->ival >= 0 && c->ival <= 1024 ? ST_OK
+                                               : ddl_fail(d, e->node.location, ST_SYNTAX_ERROR,
+                                                          "parallel workers for vacuum must be between 0 and 1024");
+    }
+    return ddl_fail(d, e->node.location, ST_SYNTAX_ERROR, "unrecognized %s option \"%s\"",
+                    is_vacuum ? "VACUUM" : "ANALYZE", e->name.p);
+}
+
+/* ---- ANALYZE ---- */
+
+static Status check_columns(Ddl *d, const CatRelation *rel, const AstNames *columns)
+{
+    for (uint32_t i = 0; i < columns->count; i++) {
+        if (ddl_column(rel, columns->items[i]) == NULL) {
+            return ddl_fail(d, -1, ST_UNDEFINED_COLUMN, "column \"%s\" of relation \"%s\" does not exist",
+                            columns->items[i].p, rel->name);
+        }
+        for (uint32_t k = 0; k < i; k++) {
+            if (str_eq(columns->items[i], columns->items[k])) {
+                return ddl_fail(d, -1, ST_DUPLICATE_COLUMN, "column \"%s\" of relation \"%s\" appears more than once",
+                                columns->items[i].p, rel->name);
+            }
+        }
+    }
+    return ST_OK;
+}
+
+/* What is no table, or not ours, is skipped with a warning. */
+static bool may_maintain(Ddl *d, const CatRelation *rel, const char *verb)
+{
+    if (!cat_is_table(rel)) {
+        session_notice(d->s, "WARNING", ST_WARNING, NULL,
+                       "skipping \"%s\" --- cannot %s non-tables or special system tables", rel->name, verb);
+        return false;
+    }
+    if (session_must_own(d->s, rel->owner, "table", rel->name) != ST_OK) {
+        err_clear(d->cx->err);
+        session_notice(d->s, "WARNING", ST_WARNING, NULL, "skipping \"%s\" --- only table or database owner can %s it",
+                       rel->name, verb);
+        return false;
+    }
+    return true;
+}
+
+typedef struct Tables {
+    Oid schema; /* 0 = all */
+    Oid temp;   /* temporary tables are those of this schema, others have theirs */
+    VEC(Oid) oids;
+} Tables;
+
+static Status note_table(void *arg, Ctx *cx, const CatRow *row)
+{
+    Tables *t = arg;
+    Oid oid = cat_get_oid(&row->values[pg_class_oid]);
+    char kind = (char)row->values[pg_class_relkind].u8;
+    bool wanted = (kind == 'r' || kind == 'm') && oid >= OID_FIRST_NORMAL &&
+                  (t->schema == 0 || cat_get_oid(&row->values[pg_class_relnamespace]) == t->schema);
+    if ((char)row->values[pg_class_relpersistence].u8 == 't') {
+        wanted &= cat_get_oid(&row->values[pg_class_relnamespace]) == t->temp;
+    }
+    return !wanted || VEC_PUSH(&t->oids, oid) ? ST_OK : ctx_nomem(cx, sizeof oid);
+}
+
+typedef struct Maintenance {
+    Ddl *d;
+    bool vacuum, analyze;
+} Maintenance;
+
+static Status maintain_table(const Maintenance *m, const CatRelation *rel, const AstNames *columns)
+{
+    TRY(m->analyze ? check_columns(m->d, rel, columns) : ST_OK);
+    TRY(m->vacuum && cat_is_table(rel) ? heap_offer_all(m->d->cx, txn_table_object(rel->table)) : ST_OK);
+    return m->analyze ? analyze_table(m->d, rel, columns) : ST_OK;
+}
+
+/* Tables may be dropped while we come to them. */
+static Status maintain_one(void *arg, Oid oid)
+{
+    const Maintenance *m = arg;
+    Ddl *d = m->d;
+    static const AstNames all_columns = {0};
+    const CatRelation *rel = NULL;
+    Status st = ddl_again(d, oid, &rel); /* whose table it is, before anybody waits for us */
+    if (st == ST_OK && !may_maintain(d, rel, m->vacuum ? "vacuum" : "analyze")) {
+        return ST_OK;
+    }
+    st = st == ST_OK ? ddl_open_oid(d, oid, m->analyze ? LOCK_SHARE_UPDATE_EXCLUSIVE : LOCK_ACCESS_SHARE, &rel) : st;
+    if (st == ST_UNDEFINED_TABLE) {
+        err_clear(d->cx->err);
+        return ST_OK;
+    }
+    return st == ST_OK ? maintain_table(m, rel, &all_columns) : st;
+}
+
+STATUS ddl_each_table(Ddl *d, Oid schema, Status (*fn)(void *arg, Oid table), void *arg)
+{
+    Tables t = {.schema = schema, .temp = d->v->temp, .oids = {.budget = d->cx->budget}};
+    Status st = cat_scan(d->cx, d->v, CAT_pg_class, note_table, &t);
+    for (size_t i = 0; st == ST_OK && i < t.oids.n; i++) {
+        st = fn(arg, t.oids.v[i]);
+    }
+    VEC_DONE(&t.oids);
+    return st;
+}
+
+/* ---- the statement ---- */
+
+/* A snapshot of our own would hold up what is to go. */
+static Status purge(Ddl *d)
+{
+    uint64_t left;
+    txn_statement_end(d->v->txn);
+    Status st = txn_purge(d->cx, catalog_txns(d->v->catalog), &left);
+    txn_statement(d->v->txn);
+    return st;
+}
+
+static Status run_listed(const Maintenance *m, const AstVacuumStmt *q)
+{
+    Ddl *d = m->d;
+    for (uint32_t i = 0; i < q->relations.count; i++) {
+        const AstVacuumRelation *r = AST_CAST(q->relations.items[i], VacuumRelation, VACUUM_RELATION);
+        const CatRelation *rel = NULL;
+        if (r->columns.count > 0 && !m->analyze) {
+            return ddl_fail(d, -1, ST_FEATURE_NOT_SUPPORTED,
+                            "ANALYZE option must be specified when a column list is provided");
+        }
+        TRY(ddl_open_owned(d, r->relation, LOCK_SHARE_UPDATE_EXCLUSIVE, &rel));
+        if (may_maintain(d, rel, q->is_vacuum ? "vacuum" : "analyze")) {
+            TRY(maintain_table(m, rel, &r->columns));
+        }
+    }
+    return ST_OK;
+}
+
+static Status vacuum(Ddl *d, const AstVacuumStmt *q)
+{
+    MaintainOptions o = {.analyze = !q->is_vacuum};
+    if (q->is_vacuum) {
+        TRY(session_prevent_block(d->s, "VACUUM"));
+    }
+    for (uint32_t i = 0; i < q->options.count; i++) {
+        TRY(read_vacuum_option(d, AST_CAST(q->options.items[i], DefElem, DEF_ELEM), q->is_vacuum, &o));
+    }
+    if (q->is_vacuum) {
+        TRY(purge(d));
+    }
+    Maintenance m = {d, q->is_vacuum, o.analyze};
+    return q->relations.count > 0 ? run_listed(&m, q) : ddl_each_table(d, 0, maintain_one, &m);
+}
+
+STATUS maintain_run(Ddl *d, AstNode *stmt, char out_tag[TAG_BYTES])
+{
+    switch (stmt->tag) {
+    case AST_VACUUM_STMT:
+        ddl_tag(out_tag, ((const AstVacuumStmt *)stmt)->is_vacuum ? "VACUUM" : "ANALYZE");
+        return vacuum(d, (const AstVacuumStmt *)stmt);
+    case AST_REINDEX_STMT: ddl_tag(out_tag, "REINDEX"); return ddl_reindex(d, (const AstReindexStmt *)stmt);
+    case AST_CLUSTER_STMT: ddl_tag(out_tag, "CLUSTER"); return ddl_cluster(d, (const AstClusterStmt *)stmt);
+    default: return ST_NOT_FOUND;
+    }
+}

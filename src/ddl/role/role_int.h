@@ -1,0 +1,23 @@
+/*
+ * ddl/role/role_int.h: what the files of role statements share. Private.
+ */
+#ifndef RDB_SESSION_ROLE_INT_H
+#define RDB_SESSION_ROLE_INT_H
+
+#include "ddl/ddl_int.h"
+
+/* Superuser or CREATEROLE. */
+STATUS role_may_create_roles(Ddl *d, bool *out);
+Status role_refuse(Ddl *d, const char *text); /* 42501 */
+
+/* role_member.c */
+/* 0LP01 when it closes a circle. `grantor` is written down, no more. */
+STATUS role_add_member(Ddl *d, Oid role, Oid member, bool admin, Oid grantor);
+STATUS role_add_members(Ddl *d, Oid role, const AstList *members, bool admin);
+STATUS role_drop_member(Ddl *d, Oid role, Oid member, bool admin_only);
+STATUS role_grant(Ddl *d, const AstGrantRoleStmt *q);
+
+/* role_drop.c */
+STATUS role_drop(Ddl *d, const AstRoleSpec *spec, bool missing_ok);
+
+#endif

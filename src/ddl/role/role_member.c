@@ -1,0 +1,120 @@
+/*
+ * ddl/role/role_member.c: which roles belong to which: GRANT and REVOKE of roles, and the same said in CREATE ROLE.
+ */
+#include "ddl/role/role_int.h"
+
+static Status role_name(Ddl *d, Oid oid, const char **out)
+{
+    CatObject o;
+    TRY(catalog_object(d->cx, d->v, CAT_ROLE, oid, &o));
+    *out = arena_strdup(d->cx->arena, o.name);
+    return *out != NULL ? ST_OK : ctx_nomem(d->cx, sizeof o.name);
+}
+
+Status role_add_member(Ddl *d, Oid role, Oid member, bool admin, Oid grantor)
+{
+    CatRow old;
+    const char *role_text, *member_text;
+    bool loop;
+    HeapValue key[2] = {cat_oid(role), cat_oid(member)};
+    CatObject target;
+    TRY(catalog_object(d->cx, d->v, CAT_ROLE, role, &target));
+    if (target.superuser && !d->s->superuser) { /* a member may become the role: SET ROLE */
+        return role_refuse(d, "must be superuser to alter superusers");
+    }
+    TRY(role_name(d, role, &role_text));
+    TRY(role_name(d, member, &member_text));
+    if (role == ROLE_DATABASE_OWNER || member == ROLE_DATABASE_OWNER) {
+        return role == ROLE_DATABASE_OWNER
+                   ? ddl_fail(d, -1, ST_INTERNAL, "role \"%s\" cannot have explicit members", role_text)
+                   : ddl_fail(d, -1, ST_INTERNAL, "role \"%s\" cannot be a member of any role", member_text);
+    }
+    TRY(catalog_is_member(d->cx, d->v, role, member, CAT_GRANTED, &loop));
+    if (loop) {
+        return ddl_fail(d, -1, ST_INVALID_GRANT_OPERATION, "role \"%s\" is a member of role \"%s\"", role_text,
+                        member_text);
+    }
+    TRY(cat_find_one(d->cx, d->v, pg_auth_members_role_member_index, key, 2, &old));
+    HeapValue row[] = {key[0], key[1], cat_oid(grantor), cat_bool(admin)};
+    if (old.values == NULL) {
+        return cat_insert(d->cx, d->v, CAT_pg_auth_members, row);
+    }
+    if (!admin || old.values[pg_auth_members_admin_option].u8) {
+        session_notice(d->s, "NOTICE", ST_OK, NULL, "role \"%s\" is already a member of role \"%s\"", member_text,
+                       role_text);
+        return ST_OK;
+    }
+    return cat_update(d->cx, d->v, CAT_pg_auth_members, &old, row);
+}
+
+Status role_drop_member(Ddl *d, Oid role, Oid member, bool admin_only)
+{
+    CatRow old;
+    HeapValue key[2] = {cat_oid(role), cat_oid(member)};
+    TRY(cat_find_one(d->cx, d->v, pg_auth_members_role_member_index, key, 2, &old));
+    if (old.values == NULL) {
+        const char *role_text, *member_text;
+        TRY(role_name(d, role, &role_text));
+        TRY(role_name(d, member, &member_text));
+        session_notice(d->s, "WARNING", ST_WARNING, NULL, "role \"%s\" is not a member of role \"%s\"", member_text,
+                       role_text);
+        return ST_OK;
+    }
+    if (!admin_only) {
+        return cat_delete(d->cx, d->v, CAT_pg_auth_members, &old);
+    }
+    HeapValue row[] = {key[0], key[1], old.values[pg_auth_members_grantor], cat_bool(false)};
+    return cat_update(d->cx, d->v, CAT_pg_auth_members, &old, row);
+}
+
+Status role_add_members(Ddl *d, Oid role, const AstList *members, bool admin)
+{
+    for (uint32_t i = 0; members != NULL && i < members->count; i++) {
+        Oid member;
+        TRY(ddl_role(d, AST_CAST(members->items[i], RoleSpec, ROLE_SPEC), &member));
+        TRY(role_add_member(d, role, member, admin, d->s->role));
+    }
+    return ST_OK;
+}
+
+/* ---- GRANT role TO role ---- */
+
+static Status may_grant(Ddl *d, const CatObject *role)
+{
+    bool allowed;
+    if (role->superuser && !d->s->superuser) {
+        return role_refuse(d, "must be superuser to alter superusers");
+    }
+    TRY(role_may_create_roles(d, &allowed));
+    if (!allowed) {
+        TRY(catalog_is_admin(d->cx, d->v, d->s->role, role->oid, &allowed));
+    }
+    return allowed ? ST_OK
+                   : ddl_fail(d, -1, ST_INSUFFICIENT_PRIVILEGE, "must have admin option on role \"%s\"", role->name);
+}
+
+Status role_grant(Ddl *d, const AstGrantRoleStmt *q)
+{
+    Oid grantor = d->s->role;
+    TRY(q->grantor != NULL ? ddl_role(d, q->grantor, &grantor) : ST_OK);
+    if (q->is_grant && grantor != d->s->role && !d->s->superuser) {
+        return role_refuse(d, "must be superuser to set grantor");
+    }
+    for (uint32_t i = 0; i < q->granted.count; i++) {
+        Str name = AST_CAST(q->granted.items[i], AccessPriv, ACCESS_PRIV)->name;
+        CatObject role;
+        TRY(catalog_object_named(d->cx, d->v, CAT_ROLE, 0, name, &role));
+        if (role.oid == 0) {
+            return ddl_fail(d, -1, ST_UNDEFINED_OBJECT, "role \"%s\" does not exist", name.p);
+        }
+        TRY(may_grant(d, &role));
+        TRY(ddl_keep_role(d, role.oid));
+        for (uint32_t k = 0; k < q->grantees.count; k++) {
+            Oid member;
+            TRY(ddl_role(d, AST_CAST(q->grantees.items[k], RoleSpec, ROLE_SPEC), &member));
+            TRY(q->is_grant ? role_add_member(d, role.oid, member, q->admin_option, grantor)
+                            : role_drop_member(d, role.oid, member, q->admin_option));
+        }
+    }
+    return ST_OK;
+}

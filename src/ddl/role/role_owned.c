@@ -1,0 +1,234 @@
+/*
+ * ddl/role/role_owned.c: DROP OWNED, REASSIGN OWNED: what a role has in this database, and the databases it owns.
+ */
+#include "ddl/role/role_int.h"
+
+typedef struct Item {
+    CatTableNo table;
+    Oid oid;
+    bool owned; /* else its ACL names the role; of pg_attribute: that of a column of this table does */
+} Item;
+
+typedef struct Items {
+    Ddl *d;
+    Oid role;
+    CatTableNo table;
+    VEC(Item) list;
+} Items;
+
+static Status note_item(void *arg, Ctx *cx, const CatRow *row)
+{
+    static const struct {
+        CatTableNo table;
+        uint8_t owner, acl;
+    } kinds[] = {{CAT_pg_class, pg_class_relowner, pg_class_relacl},
+                 {CAT_pg_namespace, pg_namespace_nspowner, pg_namespace_nspacl},
+                 {CAT_pg_database, pg_database_datdba, pg_database_datacl},
+                 {CAT_pg_type, pg_type_typowner, pg_type_typacl}};
+    Items *items = arg;
+    unsigned k = 0;
+    if (items->table == CAT_pg_attribute) {
+        Item column = {.table = CAT_pg_attribute, .oid = cat_get_oid(&row->values[pg_attribute_attrelid])};
+        bool is;
+        TRY(acl_mentions(cx, items->d->v, &row->values[pg_attribute_attacl], items->role, &is));
+        return !is || VEC_PUSH(&items->list, column) ? ST_OK : ctx_nomem(cx, sizeof column);
+    }
+    while (kinds[k].table != items->table) {
+        k++;
+    }
+    Item item = {.table = items->table, .oid = cat_get_oid(&row->values[0])};
+    item.owned = cat_get_oid(&row->values[kinds[k].owner]) == items->role;
+    bool named = item.owned;
+    if (items->table == CAT_pg_class && (char)row->values[pg_class_relkind].u8 == 'i') {
+        return ST_OK; /* goes with its table */
+    }
+    if (items->table == CAT_pg_type && !ddl_is_whole_type(row->values)) {
+        return ST_OK; /* with its table, or its element */
+    }
+    TRY(named ? ST_OK : acl_mentions(cx, items->d->v, &row->values[kinds[k].acl], items->role, &named));
+    return !named || VEC_PUSH(&items->list, item) ? ST_OK : ctx_nomem(cx, sizeof item);
+}
+
+static Status find_items(Items *items)
+{
+    static const CatTableNo tables[] = {CAT_pg_attribute, CAT_pg_class, CAT_pg_type, CAT_pg_namespace, CAT_pg_database};
+    for (unsigned i = 0; i < ARRAY_LEN(tables); i++) {
+        items->table = tables[i];
+        TRY(cat_scan(items->d->cx, items->d->v, tables[i], note_item, items));
+    }
+    return ST_OK;
+}
+
+/* Locked; *out_gone: dropped since we looked. */
+static Status lock_item(Ddl *d, const Item *item, LockMode mode, bool *out_gone)
+{
+    const CatRelation *rel = NULL;
+    *out_gone = false;
+    if (item->table != CAT_pg_class && item->table != CAT_pg_attribute) {
+        CatKind kind = item->table == CAT_pg_namespace ? CAT_SCHEMA
+                       : item->table == CAT_pg_type    ? CAT_TYPE
+                                                       : CAT_DATABASE;
+        return ddl_lock_object(d, kind, item->oid, kind == CAT_DATABASE ? LOCK_SHARE_UPDATE_EXCLUSIVE : mode);
+    }
+    Status st = ddl_open_oid(d, item->oid, mode, &rel);
+    if (st == ST_UNDEFINED_TABLE) {
+        err_clear(d->cx->err);
+        *out_gone = true;
+        return ST_OK;
+    }
+    return st;
+}
+
+static Status address_of(Ddl *d, const Item *item, CatAddress *out)
+{
+    const CatRelation *rel = NULL;
+    *out = (CatAddress){.class_id = item->table == CAT_pg_class  ? CLASS_RELATION
+                                    : item->table == CAT_pg_type ? CLASS_TYPE
+                                                                 : CLASS_NAMESPACE,
+                        .oid = item->oid};
+    TRY(item->table == CAT_pg_class ? ddl_again(d, item->oid, &rel) : ST_OK);
+    if (rel != NULL && rel->kind == 'c') { /* a part of its type */
+        *out = (CatAddress){CLASS_TYPE, rel->row_type, 0};
+    }
+    return ST_OK;
+}
+
+/* The sequences of columns go, or change hands, with their tables. */
+static Status is_part(Ddl *d, const Item *item, bool *out)
+{
+    CatDependency owner = {.type = '\0'};
+    const CatRelation *rel = NULL;
+    *out = false;
+    if (item->table == CAT_pg_class) {
+        TRY(ddl_again(d, item->oid, &rel));
+        TRY(rel->kind == 'S' ? ddl_sequence_owner(d, item->oid, &owner) : ST_OK);
+        *out = owner.type != '\0';
+    }
+    return ST_OK;
+}
+
+static Status find_roles(Ddl *d, const AstList *specs, const char *verb, Oid *out)
+{
+    for (uint32_t i = 0; i < specs->count; i++) {
+        bool may;
+        TRY(ddl_role(d, AST_CAST(specs->items[i], RoleSpec, ROLE_SPEC), &out[i]));
+        TRY(catalog_is_member(d->cx, d->v, d->s->role, out[i], CAT_PRIVILEGED, &may));
+        if (!may) {
+            return ddl_fail(d, -1, ST_INSUFFICIENT_PRIVILEGE, "permission denied to %s objects", verb);
+        }
+    }
+    for (uint32_t i = 0; i < specs->count; i++) {
+        CatObject o;
+        if (out[i] < OID_FIRST_NORMAL) {
+            TRY(catalog_object(d->cx, d->v, CAT_ROLE, out[i], &o));
+            return ddl_fail(d, -1, ST_DEPENDENT_OBJECTS_STILL_EXIST,
+                            "cannot %s objects owned by role %s because they are required by the database system",
+                            verb[0] == 'd' ? "drop" : "reassign ownership of", o.name);
+        }
+    }
+    return ST_OK;
+}
+
+/* ---- DROP OWNED ---- */
+
+/* Privileges go at once; what is to be dropped comes into `doomed`. */
+static Status drop_item(Ddl *d, const Item *item, Oid role, CatAddress *doomed, uint32_t *io_n)
+{
+    bool gone, part = false;
+    if (!item->owned) {
+        TRY(lock_item(d, item, LOCK_SHARE_UPDATE_EXCLUSIVE, &gone));
+        return gone                              ? ST_OK
+               : item->table == CAT_pg_attribute ? grant_columns_forget_role(d, item->oid, role)
+                                                 : grant_forget_role(d, item->table, item->oid, role);
+    }
+    if (item->table == CAT_pg_database) {
+        return ST_OK; /* databases stay, as in PostgreSQL */
+    }
+    TRY(lock_item(d, item, LOCK_ACCESS_EXCLUSIVE, &gone));
+    TRY(gone ? ST_OK : is_part(d, item, &part));
+    return gone || part ? ST_OK : address_of(d, item, &doomed[(*io_n)++]);
+}
+
+static Status drop_all(Items *items, const Oid *roles, uint32_t n_roles, bool cascade)
+{
+    Ddl *d = items->d;
+    uint32_t n = 0;
+    size_t ends[2] = {0, 0};
+    for (uint32_t i = 0; i < n_roles; i++) {
+        items->role = roles[i];
+        TRY(find_items(items));
+        ends[0] = ends[1];
+        ends[1] = items->list.n;
+        CatAddress *doomed = ARENA_ARRAY(d->cx->arena, CatAddress, ends[1] - ends[0] + 1);
+        if (doomed == NULL) {
+            return ctx_nomem(d->cx, (ends[1] - ends[0]) * sizeof *doomed);
+        }
+        n = 0;
+        for (size_t k = ends[0]; k < ends[1]; k++) {
+            TRY(drop_item(d, &items->list.v[k], roles[i], doomed, &n));
+        }
+        TRY(n > 0 ? ddl_drop_objects(d, doomed, n, cascade) : ST_OK);
+        TRY(default_acl_forget(d, 0, roles[i]));
+    }
+    return ST_OK;
+}
+
+STATUS ddl_drop_owned(Ddl *d, const AstDropOwnedStmt *q)
+{
+    Items items = {.d = d, .list = {.budget = d->cx->budget}};
+    Oid *roles = ARENA_ARRAY(d->cx->arena, Oid, q->roles.count);
+    if (roles == NULL) {
+        return ctx_nomem(d->cx, q->roles.count * sizeof *roles);
+    }
+    TRY(find_roles(d, &q->roles, "drop", roles));
+    Status st = drop_all(&items, roles, q->roles.count, q->behavior == AST_DROP_CASCADE);
+    VEC_DONE(&items.list);
+    return st;
+}
+
+/* ---- REASSIGN OWNED ---- */
+
+static Status reassign(Ddl *d, const Item *item, Oid owner)
+{
+    bool gone;
+    if (!item->owned) {
+        return ST_OK;
+    }
+    TRY(lock_item(d, item, LOCK_ACCESS_EXCLUSIVE, &gone));
+    if (gone) {
+        return ST_OK;
+    }
+    switch (item->table) {
+    case CAT_pg_class: return catalog_set_owner(d->cx, d->v, item->oid, owner);
+    case CAT_pg_namespace: return ddl_set_schema_owner(d, item->oid, owner);
+    case CAT_pg_type: return catalog_set_type_owner(d->cx, d->v, item->oid, owner);
+    default: return database_change_owner(d, item->oid, owner);
+    }
+}
+
+STATUS ddl_reassign_owned(Ddl *d, const AstReassignOwnedStmt *q)
+{
+    Items items = {.d = d, .list = {.budget = d->cx->budget}};
+    Oid owner, *roles = ARENA_ARRAY(d->cx->arena, Oid, q->roles.count);
+    bool may;
+    if (roles == NULL) {
+        return ctx_nomem(d->cx, q->roles.count * sizeof *roles);
+    }
+    TRY(find_roles(d, &q->roles, "reassign", roles));
+    TRY(ddl_role(d, q->new_role, &owner));
+    TRY(catalog_is_member(d->cx, d->v, d->s->role, owner, CAT_PRIVILEGED, &may));
+    if (!may) {
+        return ddl_fail(d, -1, ST_INSUFFICIENT_PRIVILEGE, "permission denied to reassign objects");
+    }
+    Status st = ST_OK;
+    for (uint32_t i = 0; st == ST_OK && i < q->roles.count; i++) {
+        items.role = roles[i];
+        items.list.n = 0;
+        st = find_items(&items);
+        for (size_t k = 0; st == ST_OK && k < items.list.n; k++) {
+            st = reassign(d, &items.list.v[k], owner);
+        }
+    }
+    VEC_DONE(&items.list);
+    return st;
+}

@@ -1,0 +1,199 @@
+/*
+ * ddl/role/stored_settings.c: ALTER ROLE SET, ALTER DATABASE SET: settings that sessions start with, in pg_db_role_setting.
+ *
+ * Four rows may hold for a session; what is more special wins: everywhere < the database < the role < the role in this database. What the
+ * client says when it connects comes above all.
+ */
+#include "ddl/ddl_int.h"
+
+#include "session/core.h"
+#include "settings/value.h"
+#include "types/array/array.h"
+
+/* ---- the array "name=value" ---- */
+
+static void read_array(const CatRow *row, ArrayView *out)
+{
+    Str bytes = cat_get_str(&row->values[pg_db_role_setting_setconfig]);
+    StrView view = strview_make(bytes.p, (uint32_t)bytes.len);
+    array_view(&view, out);
+}
+
+static bool is_named(Str entry, Str name)
+{
+    return entry.len > name.len && entry.p[name.len] == '=' && str_eq_ascii_nocase((Str){entry.p, name.len}, name);
+}
+
+static Status find_row(Ctx *cx, CatView *v, Oid database, Oid role, CatRow *out)
+{
+    HeapValue key[2] = {cat_oid(database), cat_oid(role)};
+    return cat_find_one(cx, v, pg_db_role_setting_databaseid_rol_index, key, 2, out);
+}
+
+/* ---- ALTER ... SET ---- */
+
+/* In the words it is kept in: checked as SET would. */
+static Status check_value(Ddl *d, Str name, Str *io_value, StrBuf *canonical)
+{
+    char buf[CANONICAL_BYTES];
+    SettingId id = setting_find(name);
+    SettingValue unused;
+    if (id == SETTING_COUNT) {
+        return memchr(name.p, '.', name.len) != NULL
+                   ? ST_OK
+                   : ddl_fail(d, -1, ST_UNDEFINED_OBJECT, "unrecognized configuration parameter \"%s\"", name.p);
+    }
+    const SettingDef *def = &setting_defs[id];
+    if (def->context < SETTING_SU_BACKEND) {
+        return ddl_fail(d, -1, ST_CANT_CHANGE_RUNTIME_PARAM, "parameter \"%s\" cannot be changed now", def->name);
+    }
+    if ((def->context == SETTING_SUSET || def->context == SETTING_SU_BACKEND) && !d->s->superuser) {
+        return ddl_fail(d, -1, ST_INSUFFICIENT_PRIVILEGE, "permission denied to set parameter \"%s\"", def->name);
+    }
+    if (io_value->p == NULL) {
+        return ST_OK;
+    }
+    TRY(setting_canonical(d->s, name, io_value, buf));
+    TRY(setting_read(def, *io_value, canonical, d->cx->err, &unused));
+    const char *p = arena_strndup(d->cx->arena, io_value->p, io_value->len); /* `buf` ends here */
+    io_value->p = p;
+    return p != NULL ? ST_OK : ctx_nomem(d->cx, io_value->len);
+}
+
+static Status keep_others(Ddl *d, const CatRow *row, Str name, ArrayBuilder *b)
+{
+    ArrayView old;
+    if (row->values == NULL) {
+        return ST_OK;
+    }
+    read_array(row, &old);
+    for (uint32_t i = 0; i < old.n; i++) {
+        StrView entry;
+        array_element(&old, i, &entry);
+        if (!is_named(strview_str(&entry), name) && !array_builder_add(b, &entry, true)) {
+            return ctx_nomem(d->cx, entry.len);
+        }
+    }
+    return ST_OK;
+}
+
+/* `value` p NULL: takes the setting out; name p NULL: all of them. */
+static Status store(Ddl *d, Oid database, Oid role, Str name, Str value)
+{
+    CatRow row;
+    ArrayBuilder b;
+    StrView array;
+    array_builder_init(&b, d->cx->arena, OID_TEXT);
+    TRY(find_row(d->cx, d->v, database, role, &row));
+    if (name.p != NULL) {
+        TRY(keep_others(d, &row, name, &b));
+    }
+    if (value.p != NULL) {
+        const char *text = ddl_text(d, "%s=%.*s", name.p, (int)value.len, value.p);
+        StrView entry = strview_make(text != NULL ? text : "", text != NULL ? (uint32_t)strlen(text) : 0);
+        if (text == NULL || !array_builder_add(&b, &entry, false)) {
+            return ctx_nomem(d->cx, value.len);
+        }
+    }
+    if (b.n == 0) {
+        return row.values != NULL ? cat_delete(d->cx, d->v, CAT_pg_db_role_setting, &row) : ST_OK;
+    }
+    TRY(array_builder_finish(&b, d->cx, d->cx->arena, &array));
+    HeapValue now[] = {cat_oid(database), cat_oid(role), cat_str(strview_str(&array))};
+    return row.values != NULL ? cat_update(d->cx, d->v, CAT_pg_db_role_setting, &row, now)
+                              : cat_insert(d->cx, d->v, CAT_pg_db_role_setting, now);
+}
+
+static Status set_text(Ddl *d, const AstVariableSetStmt *set, StrBuf *out)
+{
+    if (set->kind != AST_SET_CURRENT) {
+        return set_arguments(d->s, set, out);
+    }
+    return session_show(d->s, set->name, out)
+               ? ST_OK
+               : ddl_fail(d, -1, ST_UNDEFINED_OBJECT, "unrecognized configuration parameter \"%s\"", set->name.p);
+}
+
+STATUS stored_settings_change(Ddl *d, Oid database, Oid role, const AstVariableSetStmt *set)
+{
+    StrBuf text, canonical;
+    Str value = {0};
+    if (set->kind == AST_SET_RESET_ALL) {
+        return store(d, database, role, (Str){0}, value);
+    }
+    if (set->kind == AST_SET_MULTI) {
+        return ddl_unsupported(d, -1, "SET TRANSACTION as a stored setting");
+    }
+    strbuf_init(&text, d->cx->budget);
+    strbuf_init(&canonical, d->cx->budget);
+    Status st = ST_OK;
+    if (set->kind == AST_SET_VALUE || set->kind == AST_SET_CURRENT) {
+        st = set_text(d, set, &text);
+        value = strbuf_str(&text);
+    }
+    if (st == ST_OK) {
+        st = check_value(d, set->name, &value, &canonical);
+    }
+    if (st == ST_OK) {
+        SettingId id = setting_find(set->name); /* "TimeZone", however it was written */
+        st = store(d, database, role, id != SETTING_COUNT ? str_from(setting_defs[id].name) : set->name, value);
+    }
+    strbuf_done(&text);
+    strbuf_done(&canonical);
+    return st;
+}
+
+STATUS stored_settings_drop(Ddl *d, Oid database, Oid role)
+{
+    CatRowSet rows;
+    HeapValue key = cat_oid(database);
+    TRY(cat_find(d->cx, d->v, pg_db_role_setting_databaseid_rol_index, &key, database != 0, &rows));
+    for (uint32_t i = 0; i < rows.n; i++) { /* of a role: all databases; there is a row for few things */
+        if (role == 0 || cat_get_oid(&rows.rows[i].values[pg_db_role_setting_setrole]) == role) {
+            TRY(cat_delete(d->cx, d->v, CAT_pg_db_role_setting, &rows.rows[i]));
+        }
+    }
+    return ST_OK;
+}
+
+/* ---- a session begins ---- */
+
+/* What cannot be applied (any more) is no reason to refuse a login. */
+static void apply(Session *s, Str entry, SettingHow how)
+{
+    const char *equals = memchr(entry.p, '=', entry.len);
+    if (equals == NULL) {
+        return;
+    }
+    Str name = {entry.p, (size_t)(equals - entry.p)}, value = {equals + 1, entry.len - name.len - 1};
+    if (setting_set(s->settings, name, value, how, true, &s->error) != ST_OK) {
+        session_notice(s, "WARNING", s->error.status, NULL, "%s", s->error.message);
+        err_clear(&s->error);
+    }
+}
+
+STATUS stored_settings_apply(Session *s, Oid database, Oid role)
+{
+    const struct {
+        Oid database, role;
+        SettingHow how;
+    } rows[] = {{0, 0, SETTING_EVERYWHERE},
+                {database, 0, SETTING_DATABASE},
+                {0, role, SETTING_ROLE},
+                {database, role, SETTING_ROLE_IN_DATABASE}};
+    for (unsigned i = 0; i < ARRAY_LEN(rows); i++) {
+        CatRow row;
+        ArrayView list;
+        TRY(find_row(&s->cx, &s->view, rows[i].database, rows[i].role, &row));
+        if (row.values == NULL || row.values[pg_db_role_setting_setconfig].state != HEAP_PRESENT) {
+            continue;
+        }
+        read_array(&row, &list);
+        for (uint32_t k = 0; k < list.n; k++) {
+            StrView entry;
+            array_element(&list, k, &entry);
+            apply(s, strview_str(&entry), rows[i].how);
+        }
+    }
+    return ST_OK;
+}

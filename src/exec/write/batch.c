@@ -1,0 +1,512 @@
+/*
+ * exec/write/batch.c: new values, old rows and constraints of a batch of rows (see batch.h).
+ */
+#include "exec/write/batch.h"
+
+#include "base/try.h"
+#include "exec/scan.h"
+
+enum { BATCH_ARENA_BYTES = 16 * 1024 };
+
+/* ---- opening ---- */
+
+static uint16_t physical_of(const Writer *w, const PhysicalModifyColumn *c)
+{
+    return w->rel->columns[c->attribute - 1].physical;
+}
+
+STATUS batch_set_open(Op *op, const Writer *w, const PhysicalModifyColumn *set, uint32_t n, BatchSet *out)
+{
+    Arena *a = &op->exec->arena;
+    uint32_t columns = w->rel->n_columns;
+    *out = (BatchSet){
+        .n = n,
+        .attributes = ARENA_ARRAY(a, uint32_t, n + 1),
+        .values = ARENA_ARRAY(a, uint32_t, n + 1),
+        .physical = ARENA_ARRAY(a, uint16_t, n + 1),
+        .value_of = ARENA_ARRAY(a, int32_t, columns + 1),
+    };
+    if (out->attributes == NULL || out->values == NULL || out->physical == NULL || out->value_of == NULL) {
+        return ctx_nomem(op->exec->cx, columns * sizeof(int32_t));
+    }
+    memset(out->value_of, -1, columns * sizeof *out->value_of);
+    for (uint32_t i = 0; i < n; i++) {
+        uint32_t at = i;
+        uint16_t physical = physical_of(w, &set[i]);
+        for (; at > 0 && out->physical[at - 1] > physical; at--) {
+            out->physical[at] = out->physical[at - 1];
+            out->attributes[at] = out->attributes[at - 1];
+            out->values[at] = out->values[at - 1];
+        }
+        out->physical[at] = physical;
+        out->attributes[at] = (uint32_t)set[i].attribute - 1;
+        out->values[at] = set[i].value;
+        out->value_of[set[i].attribute - 1] = (int32_t)set[i].value;
+        out->keyed |= w->keyed[physical];
+        out->unique |= w->unique[physical];
+        out->linked |= w->linked[physical];
+    }
+    return ST_OK;
+}
+
+/* Columns that no expression gives: the old row's, or NULL. */
+static STATUS open_columns(Op *op, Batch *b, uint32_t rows)
+{
+    const CatRelation *rel = b->writer->rel;
+    Arena *a = &op->exec->arena;
+    b->old_columns = ARENA_ARRAY(a, Vector, rel->n_columns + 1u);
+    if (b->old_columns == NULL) {
+        return ctx_nomem(op->exec->cx, rel->n_columns * sizeof(Vector));
+    }
+    for (uint32_t i = 0; i < rel->n_columns; i++) {
+        Vector *v = &b->old_columns[i];
+        if (!vec_init(v, (PhysType)rel->columns[i].value_type.phys, b->shows_old ? rows : 1, a) ||
+            (!b->shows_old && !vec_set_constant(v, NULL))) {
+            return ctx_nomem(op->exec->cx, rows * sizeof(uint64_t));
+        }
+    }
+    return ST_OK;
+}
+
+static STATUS open_view(Op *op, Batch *b, uint32_t rows)
+{
+    const CatRelation *rel = b->writer->rel;
+    const Physical *child = op->node->left;
+    const LogicalColumns *system = &b->plan->system;
+    uint32_t viewed = rel->n_columns + child->n_columns, n = viewed + system->n;
+    ValueType *types = ARENA_ARRAY(&op->exec->arena, ValueType, n + 1);
+    if (types == NULL) {
+        return ctx_nomem(op->exec->cx, n * sizeof *types);
+    }
+    for (uint32_t i = 0; i < rel->n_columns; i++) {
+        types[i] = rel->columns[i].value_type;
+    }
+    for (uint32_t i = 0; i < child->n_columns; i++) {
+        types[rel->n_columns + i] = child->types[i];
+    }
+    for (uint32_t i = 0; i < system->n; i++) {
+        types[viewed + i] = system->v[i].type;
+    }
+    TRY(op_new_view(op, types, n, &b->row));
+    b->system = b->row->columns + viewed;
+    for (uint32_t i = 0; i < system->n; i++) {
+        if (!vec_init(&b->system[i], (PhysType)system->v[i].type.phys, rows, &op->exec->arena)) {
+            return ctx_nomem(op->exec->cx, rows * sizeof(uint64_t));
+        }
+    }
+    return ST_OK;
+}
+
+STATUS batch_open(Op *op, const PhysicalModify *plan, Writer *w, LogicalModifyKind kind, const PhysicalExprs *values,
+                  const BatchSet *set, uint32_t rows, bool reads_old, bool shows_old, Batch *out)
+{
+    Arena *a = &op->exec->arena;
+    *out = (Batch){.writer = w,
+                   .plan = plan,
+                   .kind = kind,
+                   .n_values = values->n,
+                   .set = set,
+                   .reads_old = reads_old || shows_old,
+                   .shows_old = shows_old};
+    arena_init(&out->arena, &op->exec->budget, BATCH_ARENA_BYTES);
+    out->found = ARENA_ARRAY(a, uint16_t, rows);
+    out->done = ARENA_ARRAY(a, uint16_t, rows);
+    out->new_values = ARENA_ARRAY(a, HeapValue, set->n + 1);
+    Status st = write_rows(w, a, 1, &out->new_row);
+    if (st == ST_OK && (out->found == NULL || out->done == NULL || out->new_values == NULL)) {
+        st = ctx_nomem(op->exec->cx, rows * sizeof(uint16_t));
+    }
+    if (st == ST_OK) {
+        st = op_exprs_open(op, values, rows, &out->values);
+    }
+    if (st == ST_OK && kind != LOGICAL_DELETE) {
+        st = op_exprs_open(op, &plan->generated, rows, &out->generated);
+    }
+    if (st == ST_OK) {
+        st = op_exprs_open(op, &plan->checks, rows, &out->checks);
+    }
+    if (st == ST_OK) {
+        st = op_exprs_open(op, &plan->returning, rows, &out->returning);
+    }
+    if (st == ST_OK) {
+        st = open_columns(op, out, rows);
+    }
+    return st == ST_OK ? open_view(op, out, rows) : st;
+}
+
+void batch_renew(Batch *b)
+{
+    op_exprs_restart(&b->values);
+    op_exprs_restart(&b->generated);
+    op_exprs_restart(&b->checks);
+    op_exprs_restart(&b->returning);
+    b->n_done = 0;
+    b->next = b->n;
+}
+
+void batch_end(Batch *b)
+{
+    if (b->writer == NULL) {
+        return;
+    }
+    op_exprs_end(&b->values);
+    op_exprs_end(&b->generated);
+    op_exprs_end(&b->checks);
+    op_exprs_end(&b->returning);
+    for (uint32_t i = 0; b->old_columns != NULL && i < b->writer->rel->n_columns; i++) {
+        vec_done(&b->old_columns[i]);
+    }
+    for (uint32_t i = 0; b->system != NULL && i < b->plan->system.n; i++) {
+        vec_done(&b->system[i]);
+    }
+    arena_done(&b->arena);
+}
+
+/* ---- the rows ---- */
+
+void batch_begin(Batch *b, const Chunk *child, const uint16_t *sel, uint32_t n)
+{
+    uint32_t own = b->writer->rel->n_columns;
+    ASSERT(b->n_done == 0 && b->next == b->n);
+    b->child = child;
+    b->sel = sel;
+    b->n = b->limit = n;
+    b->next = 0;
+    b->old = NULL;
+    arena_reset(&b->arena);
+    b->row->count = child->count;
+    for (uint32_t i = own; i < b->row->ncolumns - b->plan->system.n; i++) {
+        vec_ref(&b->row->columns[i], &child->columns[i - own]);
+    }
+}
+
+static void show_old(Batch *b, uint32_t number, const HeapValue *old)
+{
+    const CatRelation *rel = b->writer->rel;
+    for (uint32_t i = 0; i < rel->n_columns; i++) {
+        Vector *v = &b->old_columns[i];
+        const HeapValue none = heap_null();
+        heap_value_show(v, number, rel->columns[i].dropped ? &none : &old[rel->columns[i].physical]);
+    }
+}
+
+static TxnSeen *seen_of(Batch *b)
+{
+    return b->newest ? &b->seen : NULL;
+}
+
+STATUS batch_fetch(Batch *b, const Tid *tids)
+{
+    Writer *w = b->writer;
+    if (!b->reads_old) {
+        return ST_OK;
+    }
+    Status st = write_rows(w, &b->arena, b->n, &b->old);
+    uint32_t n = 0;
+    for (uint32_t i = 0; i < b->n && st == ST_OK; i++) {
+        HeapValue *old = write_row(w, b->old, n);
+        bool found;
+        st = write_fetch(w, tids[i], seen_of(b), &b->arena, old, &found);
+        if (st == ST_OK && found && b->shows_old) {
+            st = write_fill(w, false, &b->arena, old);
+        }
+        if (st == ST_OK && found) {
+            uint32_t number = batch_number(b, i);
+            b->found[n++] = (uint16_t)number;
+            if (b->shows_old) {
+                show_old(b, number, old);
+            }
+        }
+    }
+    if (st == ST_OK && n < b->n) {
+        b->sel = b->found;
+        b->n = b->limit = n;
+    }
+    return st;
+}
+
+/* ---- new values and constraints ---- */
+
+static void note_violation(Batch *b, uint32_t at, int32_t attribute, uint32_t check)
+{
+    if (at < b->limit) {
+        b->limit = at;
+        b->null_attribute = attribute;
+        b->check = check;
+    }
+}
+
+static void check_not_null(Batch *b)
+{
+    const CatRelation *rel = b->writer->rel;
+    for (uint32_t a = 0; a < rel->n_columns; a++) {
+        const CatColumn *c = &rel->columns[a];
+        const Vector *v = &b->row->columns[a];
+        if (!c->not_null || c->dropped || v->nulls == NULL || (b->kind == LOGICAL_UPDATE && b->set->value_of[a] < 0)) {
+            continue;
+        }
+        for (uint32_t i = 0; i < b->limit; i++) {
+            if (vec_is_null(v, batch_number(b, i))) {
+                note_violation(b, i, (int32_t)a, 0);
+            }
+        }
+    }
+}
+
+static STATUS evaluate(Batch *b, OpExprs *x, const Chunk *in, uint32_t n)
+{
+    Status st = op_exprs_eval(x, in, b->sel, n);
+    b->failed = st != ST_OK ? x : NULL;
+    return st;
+}
+
+/* NULL is no violation. */
+static STATUS check_conditions(Batch *b)
+{
+    uint32_t n = b->limit;
+    if (b->plan->checks.n == 0 || n == 0) {
+        return ST_OK;
+    }
+    Status st = evaluate(b, &b->checks, b->row, n);
+    for (uint32_t k = 0; k < b->plan->checks.n && st == ST_OK; k++) {
+        const Vector *v = b->checks.values[k];
+        for (uint32_t i = 0; i < b->limit; i++) {
+            uint32_t number = batch_number(b, i);
+            if (!vec_is_null(v, number) && *(const uint8_t *)vec_at(v, number) == 0) {
+                note_violation(b, i, -1, k);
+            }
+        }
+    }
+    return st;
+}
+
+const Vector *batch_value(const Batch *b, uint32_t number)
+{
+    return number < b->n_values ? b->values.values[number] : b->generated.values[number - b->n_values];
+}
+
+/* Generated columns are computed from the others' new values, and read no column that is generated. */
+static STATUS compute_generated(Batch *b)
+{
+    if (b->plan->generated.n == 0) {
+        return ST_OK;
+    }
+    Status st = evaluate(b, &b->generated, b->row, b->n);
+    for (uint32_t k = 0; k < b->set->n && st == ST_OK; k++) {
+        if (b->set->values[k] >= b->n_values) {
+            vec_ref(&b->row->columns[b->set->attributes[k]], batch_value(b, b->set->values[k]));
+        }
+    }
+    return st;
+}
+
+STATUS batch_compute(Batch *b, const Chunk *in)
+{
+    const CatRelation *rel = b->writer->rel;
+    if (b->n == 0) {
+        return ST_OK;
+    }
+    Status st = evaluate(b, &b->values, in, b->n);
+    if (st != ST_OK) {
+        return st;
+    }
+    for (uint32_t a = 0; a < rel->n_columns; a++) {
+        int32_t value = b->kind == LOGICAL_DELETE ? -1 : b->set->value_of[a];
+        bool computed = value >= 0 && (uint32_t)value < b->n_values;
+        vec_ref(&b->row->columns[a], computed ? b->values.values[value] : &b->old_columns[a]);
+    }
+    if (b->kind != LOGICAL_DELETE) {
+        st = compute_generated(b);
+    }
+    if (b->kind != LOGICAL_DELETE && st == ST_OK) {
+        check_not_null(b);
+        st = check_conditions(b);
+    }
+    return st;
+}
+
+void batch_new_row(Batch *b, uint32_t i, HeapValue *out_row)
+{
+    const BatchSet *s = b->set;
+    const uint16_t number = (uint16_t)batch_number(b, i);
+    if (b->old != NULL) {
+        memcpy(out_row, write_row(b->writer, b->old, i), b->writer->n_physical * sizeof *out_row);
+    } else {
+        for (uint16_t k = 0; k < b->writer->n_physical; k++) {
+            out_row[k] = heap_null();
+        }
+    }
+    for (uint32_t k = 0; k < s->n && b->kind != LOGICAL_DELETE; k++) {
+        write_put(b->writer, s->attributes[k], batch_value(b, s->values[k]), &number, 1, out_row);
+    }
+}
+
+bool batch_refused_by_view(const Batch *b)
+{
+    return b->limit < b->n && b->null_attribute < 0 && b->check >= b->plan->view_checks;
+}
+
+/* What is shown of a row is all of it: an UPDATE that had no need of the old one reads it now. */
+STATUS batch_violation(Batch *b, Tid tid)
+{
+    Writer *w = b->writer;
+    if (b->kind == LOGICAL_UPDATE && b->old == NULL) {
+        HeapValue *old;
+        bool found;
+        Status st = write_rows(w, &b->arena, b->n, &old);
+        if (st == ST_OK) {
+            st = write_fetch(w, tid, seen_of(b), &b->arena, write_row(w, old, b->limit), &found);
+        }
+        if (st != ST_OK) {
+            return st;
+        }
+        b->old = old;
+    }
+    batch_new_row(b, b->limit, b->new_row);
+    return b->null_attribute >= 0
+               ? write_not_null_error(w, (uint32_t)b->null_attribute, b->new_row)
+               : write_check_error(w, b->plan->check_names[b->check], batch_refused_by_view(b), b->new_row);
+}
+
+/* ---- changing rows ---- */
+
+/*
+ * The indexed columns of a row never change in place. A value that went to overflow pages is not compared but taken for another
+ * one: then the row moves, which is always right.
+ */
+static bool key_changes(const Batch *b, const bool *in_key, const HeapValue *old)
+{
+    const BatchSet *s = b->set;
+    const HeapLayout *l = heap_newest(&b->writer->rel->shape);
+    for (uint32_t k = 0; k < s->n; k++) {
+        const HeapValue *was = &old[s->physical[k]], *is = &b->new_values[k];
+        if (in_key[s->physical[k]] &&
+            (was->state != is->state ||
+             (is->state == HEAP_PRESENT && !heap_value_eq(l->columns[s->physical[k]].width, was, is)))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* To a new place, with new entries in all indexes. */
+static STATUS move(Batch *b, Tid tid, HeapValue *row, TxnRowLock strength, TxnRowResult *out_result, Tid *out_tid)
+{
+    Writer *w = b->writer;
+    const CatRelation *r = w->rel;
+    Status st = write_fill(w, true, &w->scratch, row);
+    if (st == ST_OK) {
+        st = txn_move(&w->cx, w->env->txn, r->table, &r->shape, tid, row, strength, b->seen, out_result, out_tid);
+    }
+    return st == ST_OK && *out_result == TXN_ROW_OK ? write_entries(w, row, *out_tid) : st;
+}
+
+static STATUS update(Batch *b, uint32_t i, Tid tid, TxnRowResult *out_result, Tid *out_tid)
+{
+    Writer *w = b->writer;
+    const CatRelation *r = w->rel;
+    const BatchSet *s = b->set;
+    const HeapValue *old = b->old != NULL ? write_row(w, b->old, i) : NULL;
+    for (uint32_t k = 0; k < s->n; k++) {
+        b->new_values[k] =
+            heap_value_of(batch_value(b, s->values[k]), batch_number(b, i), &r->columns[s->attributes[k]].value_type);
+    }
+    ASSERT(!s->keyed || old != NULL);
+    if (!s->keyed || !key_changes(b, w->keyed, old)) {
+        bool no_room;
+        Status st = txn_update(&w->cx, w->env->txn, r->table, &r->shape, tid, s->physical, b->new_values, s->n, b->seen,
+                               out_result, out_tid, &no_room);
+        if (st != ST_OK || !no_room) {
+            return st;
+        }
+    }
+    if (old == NULL) {
+        bool found;
+        Status st = write_fetch(w, tid, seen_of(b), &b->arena, b->new_row, &found);
+        if (st != ST_OK || !found) {
+            *out_result = TXN_ROW_GONE;
+            return st;
+        }
+    } else {
+        memcpy(b->new_row, old, w->n_physical * sizeof *old);
+    }
+    for (uint32_t k = 0; k < s->n; k++) {
+        b->new_row[s->physical[k]] = b->new_values[k];
+    }
+    TxnRowLock strength = s->unique && key_changes(b, w->unique, old) ? TXN_UPDATE : TXN_NO_KEY_UPDATE;
+    return move(b, tid, b->new_row, strength, out_result, out_tid);
+}
+
+/* The old row was read: modify_open saw to it. */
+static STATUS tell(Batch *b, uint32_t i)
+{
+    Writer *w = b->writer;
+    HeapValue *old = write_row(w, b->old, i), *now = NULL;
+    if (b->kind != LOGICAL_DELETE) {
+        now = b->new_row;
+        memcpy(now, old, w->n_physical * sizeof *old);
+        for (uint32_t k = 0; k < b->set->n; k++) {
+            now[b->set->physical[k]] = b->new_values[k];
+        }
+    }
+    return write_tell(w, old, now);
+}
+
+STATUS batch_change(Batch *b, uint32_t i, Tid tid, TxnRowResult *out_result, Tid *out_tid)
+{
+    Writer *w = b->writer;
+    ArenaMark mark = arena_mark(&w->scratch);
+    Status st = b->kind == LOGICAL_DELETE
+                    ? txn_delete(&w->cx, w->env->txn, w->rel->table, tid, b->seen, out_result, out_tid)
+                    : update(b, i, tid, out_result, out_tid);
+    if (st == ST_OK && *out_result == TXN_ROW_OK && (b->kind == LOGICAL_DELETE ? w->tells_old : b->set->linked)) {
+        st = tell(b, i);
+    }
+    arena_rewind(&w->scratch, mark);
+    return st;
+}
+
+/* ---- RETURNING ---- */
+
+/*
+ * In PostgreSQL xmax names who has deleted or locked a version, and the lock that ON CONFLICT DO UPDATE takes passes to the new one: by that
+ * clients tell an updated row from an inserted one.
+ */
+static void show_system(Batch *b, uint32_t number, Tid tid)
+{
+    const uint32_t own = (uint32_t)txn_id(b->writer->env->txn).v;
+    const bool held = b->kind == LOGICAL_DELETE || (b->kind == LOGICAL_UPDATE && b->plan->conflict != NULL);
+    for (uint32_t k = 0; k < b->plan->system.n; k++) {
+        int16_t attribute = b->plan->system.v[k].attribute;
+        if (attribute == ATTRIBUTE_XMAX && held) {
+            *(uint32_t *)vec_at(&b->system[k], number) = own;
+        } else {
+            scan_system_column(b->writer->rel, attribute, &b->system[k], number, &tid, &own, 1);
+        }
+    }
+}
+
+void batch_note_done(Batch *b, uint32_t i, Tid tid)
+{
+    const uint32_t number = batch_number(b, i);
+    b->done[b->n_done++] = (uint16_t)number;
+    if (b->plan->system.n > 0) {
+        show_system(b, number, tid);
+    }
+}
+
+STATUS batch_return(Batch *b, Chunk *out)
+{
+    Status st = op_exprs_eval(&b->returning, b->row, b->done, b->n_done);
+    if (st != ST_OK) {
+        return st;
+    }
+    for (uint32_t i = 0; i < out->ncolumns; i++) {
+        vec_ref(&out->columns[i], b->returning.values[i]);
+    }
+    out->count = b->row->count;
+    out->sel = b->done;
+    out->sel_count = b->n_done;
+    b->n_done = 0;
+    return ST_OK;
+}

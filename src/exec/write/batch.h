@@ -1,0 +1,103 @@
+/*
+ * exec/write/batch.h: rows on their way into a table. Private to INSERT, UPDATE, DELETE, MERGE and ON CONFLICT.
+ *
+ * Key idea: all that can be done for many rows at a time is done before the first one is written: new values, old rows where they are
+ * needed, NOT NULL and CHECK. Then the rows are written one by one, up to the first that violates something: only then is its error
+ * reported, so that an earlier row's error (a duplicate key) comes first, as in PostgreSQL.
+ *
+ * A row keeps its number from the child's chunk everywhere, so nothing is copied but what changes.
+ *
+ * A batch of one row is used where a row takes a way of its own: it was changed by another transaction and looked at again, or it met a
+ * row with its key and changes that.
+ */
+#ifndef RDB_EXEC_BATCH_H
+#define RDB_EXEC_BATCH_H
+
+#include "exec/write/writer.h"
+
+/* The columns that a change sets, ascending by physical number, as txn_update wants them. */
+typedef struct BatchSet {
+    uint32_t n;
+    uint32_t *attributes; /* from 0 */
+    uint32_t *values;     /* numbers of results */
+    uint16_t *physical;
+    int32_t *value_of; /* by attribute: number of the result, -1 = not set */
+    bool keyed;        /* one of them is in an index */
+    bool unique;       /* ... in a key of Writer.unique */
+    bool linked;       /* ... in a foreign key, or may be referenced by one */
+} BatchSet;
+
+typedef struct Batch {
+    Writer *writer;
+    const PhysicalModify *plan;
+    LogicalModifyKind kind;
+    const BatchSet *set;
+    OpExprs values;
+    uint32_t n_values;
+    OpExprs generated; /* over `row` */
+    OpExprs checks;
+    OpExprs returning;
+    bool reads_old; /* old rows are fetched */
+    bool shows_old; /* and their columns shown in `row` */
+
+    /* The rows: their numbers in the chunk, NULL = 0 .. n - 1. */
+    const Chunk *child; /* whose columns RETURNING sees behind the row's */
+    const uint16_t *sel;
+    uint32_t n;
+    uint32_t next;          /* the first that is not written yet; by position in sel, as all below */
+    uint32_t limit;         /* the first that violates a constraint; n = none */
+    const OpExprs *failed;  /* what batch_compute could not evaluate; NULL = nothing */
+    int32_t null_attribute; /* the constraint: this NOT NULL, */
+    uint32_t check;         /* or, when -1, this CHECK */
+    bool newest; /* `old` are versions as of `seen` (TS_NONE: the newest, and the fetch sets it), not the snapshot's */
+    TxnSeen seen;
+    HeapValue *old;  /* physical rows, by position */
+    uint16_t *found; /* own memory for sel */
+    uint16_t *done;  /* numbers of rows written that RETURNING has not shown */
+    uint32_t n_done;
+
+    Chunk *row;            /* view: the row's columns, then the child's, */
+    Vector *system;        /* then these, plan->system, with memory of their own */
+    Vector *old_columns;   /* the old row's, or constant NULLs: columns that are not set */
+    HeapValue *new_values; /* [set->n] */
+    HeapValue *new_row;    /* [n_physical] */
+    Arena arena;           /* of one run of the batch */
+} Batch;
+
+STATUS batch_set_open(Op *op, const Writer *w, const PhysicalModifyColumn *set, uint32_t n, BatchSet *out);
+/* `values` are the new values' expressions, `rows` the most rows of a child's chunk. */
+STATUS batch_open(Op *op, const PhysicalModify *plan, Writer *w, LogicalModifyKind kind, const PhysicalExprs *values,
+                  const BatchSet *set, uint32_t rows, bool reads_old, bool shows_old, Batch *out);
+/* For rows of another run, with other parameters perhaps. */
+void batch_renew(Batch *b);
+void batch_end(Batch *b); /* also of a zeroed one */
+
+/*
+ * batch_begin names the rows; then, for UPDATE and DELETE, batch_fetch gets their old versions (rows that are gone leave the batch); then
+ * batch_compute evaluates the new values over `in` and looks for violations.
+ */
+void batch_begin(Batch *b, const Chunk *child, const uint16_t *sel, uint32_t n);
+STATUS batch_fetch(Batch *b, const Tid *tids); /* by position */
+STATUS batch_compute(Batch *b, const Chunk *in);
+static inline uint32_t batch_number(const Batch *b, uint32_t i)
+{
+    return sel_row(b->sel, i);
+}
+
+/* A column's new value: BatchSet.values are numbers of these. */
+const Vector *batch_value(const Batch *b, uint32_t number);
+/* The new (DELETE: old) physical row of position i; strings are those of the vectors. */
+void batch_new_row(Batch *b, uint32_t i, HeapValue *out_row);
+/* Is it CHECK OPTION that the row at `limit` violates? */
+bool batch_refused_by_view(const Batch *b);
+/* The error of the row at `limit`. */
+STATUS batch_violation(Batch *b, Tid tid);
+
+/* Updates or deletes the row at position i, which is at `tid`; results as txn_update. */
+STATUS batch_change(Batch *b, uint32_t i, Tid tid, TxnRowResult *out_result, Tid *out_tid);
+/* The row at position i has been written, and stands (DELETE: stood) at `tid`. */
+void batch_note_done(Batch *b, uint32_t i, Tid tid);
+/* RETURNING's values of the rows done into `out`, a view of the node's types. */
+STATUS batch_return(Batch *b, Chunk *out);
+
+#endif

@@ -1,0 +1,419 @@
+/*
+ * exec/write/build.c: filling a new index.
+ *
+ * The rows are those of now: committed ones and the transaction's own, whatever its snapshot. The caller's table lock keeps others from
+ * writing. What is deleted by now is left out, though older snapshots may still see it: they ignore the index (CatIndex.valid_from), and
+ * purge does not mind entries that are not there. If own changes from before are rolled back, so is the index, first.
+ *
+ * A concurrent build reads and sorts in the same way, but writers are at work in the tree: it inserts its entries in runs, a leaf at a time.
+ *
+ * Keys are sorted as bytes, and rows of one key by their TIDs, which is the order of the tree; equal neighbours are what a unique index
+ * refuses. Numbers that were given out as rows came need no sorting: a first look finds out, and ends at the first key that is out of order.
+ */
+#include "base/try.h"
+#include "exec/sorter.h"
+#include "exec/write/writer.h"
+#include "txn/index_merge.h"
+
+enum { COLUMN_KEY, COLUMN_TID, COLUMN_ALONE, BUILD_COLUMNS }; /* ALONE: no other row may have the key */
+
+typedef struct Build {
+    const ExecEnv *env;
+    const CatRelation *rel;
+    const CatIndex *index;
+    uint32_t number;   /* of the index */
+    PhysicalPlan plan; /* one node: the scan */
+    Physical scan;
+    Exec *exec;
+    Writer writer;
+    Sorter sorter;              /* not open: the table has the keys in order */
+    Chunk rows;                 /* BUILD_COLUMNS */
+    Arena keys;                 /* bytes of one chunk's */
+    const uint32_t *attributes; /* of the scan's columns, the last of which is the TID */
+    uint32_t n_attributes;
+
+    /* Reading the rows in order: */
+    const Chunk *page;
+    uint32_t at;
+    StrBuf last; /* the key before */
+    Tid last_tid;
+
+    const BuildObserver *observer;
+    BuildProgress progress;
+    PageId counted; /* the last page in progress.pages_done */
+} Build;
+
+static const SorterKey sort_keys[] = {
+    {.type = {.oid = OID_BYTEA, .typmod = -1, .phys = P_STR}, .never_null = true},
+    {.type = {.oid = OID_INT8, .typmod = -1, .phys = P_I64}, .never_null = true},
+};
+static const ValueType row_types[BUILD_COLUMNS] = {
+    {.oid = OID_BYTEA, .typmod = -1, .phys = P_STR},
+    {.oid = OID_INT8, .typmod = -1, .phys = P_I64},
+    {.oid = OID_BOOL, .typmod = -1, .phys = P_BOOL},
+};
+
+/* ---- progress ---- */
+
+static void report(Build *b, BuildStep step)
+{
+    b->progress.step = step;
+    if (step != BUILD_SCANNING) {
+        b->progress.pages_done = b->progress.pages_total; /* empty pages were not counted */
+    }
+    if (b->observer != NULL) {
+        b->observer->report(b->observer->arg, &b->progress);
+    }
+}
+
+static void count_scanned(Build *b, const Chunk *in)
+{
+    for (uint32_t i = 0; i < chunk_rows(in); i++) {
+        PageId page = tid_page(*(const Tid *)vec_at(&in->columns[b->n_attributes], sel_row(in->sel, i)));
+        b->progress.pages_done += !page_eq(page, b->counted);
+        b->counted = page;
+    }
+    b->progress.entries_total += b->rows.count;
+    report(b, BUILD_SCANNING);
+}
+
+static void begin_counting(Build *b)
+{
+    b->progress = (BuildProgress){.pages_total = object_page_count(txn_table_object(b->rel->table))};
+    b->counted = PAGE_NONE;
+    report(b, BUILD_SCANNING);
+}
+
+/* ---- opening ---- */
+
+/* A scan of the columns that keys are made from, and the TID. */
+static STATUS plan_scan(Build *b, Arena *a)
+{
+    uint32_t n = 0;
+    bool *reads = ARENA_ARRAY(a, bool, b->writer.n_physical + 1u);
+    if (reads == NULL) {
+        return ctx_nomem(b->env->cx, b->writer.n_physical);
+    }
+    catalog_index_reads(b->rel, b->index, reads);
+    for (uint32_t i = 0; i < b->writer.n_physical; i++) {
+        n += reads[i];
+    }
+    uint32_t *attributes = ARENA_ARRAY(a, uint32_t, n + 1);
+    int16_t *numbers = ARENA_ARRAY(a, int16_t, n + 1);
+    ValueType *types = ARENA_ARRAY(a, ValueType, n + 1);
+    ColumnId *ids = ARENA_ARRAY(a, ColumnId, n + 1);
+    if (attributes == NULL || numbers == NULL || types == NULL || ids == NULL) {
+        return ctx_nomem(b->env->cx, n * sizeof *types);
+    }
+    for (uint32_t i = 0, k = 0; i < b->rel->n_columns; i++) {
+        const CatColumn *c = &b->rel->columns[i];
+        if (!c->dropped && reads[c->physical]) {
+            numbers[k] = c->attnum;
+            attributes[k] = i;
+            types[k] = c->value_type;
+            ids[k] = k;
+            k++;
+        }
+    }
+    numbers[n] = ATTRIBUTE_ROW;
+    types[n] = (ValueType){.oid = OID_TID, .typmod = -1, .phys = P_I64};
+    ids[n] = n;
+    b->attributes = attributes;
+    b->n_attributes = n;
+    b->scan = (Physical){.kind = PHYSICAL_SEQ_SCAN, .ids = ids, .types = types, .n_columns = n + 1};
+    b->scan.u.scan = (PhysicalScan){.relation = b->rel, .alias = b->rel->name, .attributes = numbers};
+    b->plan.root = &b->scan;
+    b->plan.n_nodes = 1;
+    b->plan.references = 1; /* never the last one to go: the plan is not on an arena */
+    return ST_OK;
+}
+
+static void end_scan(Build *b)
+{
+    if (b->exec != NULL) {
+        sorter_end(&b->sorter);
+        chunk_done(&b->rows);
+        exec_free(b->exec);
+    }
+    b->exec = NULL;
+    b->rows = (Chunk){0};
+}
+
+/* From the table's first row on, also again. */
+static STATUS begin_scan(Build *b)
+{
+    end_scan(b);
+    strbuf_reset(&b->last);
+    b->last_tid = TID_NONE;
+    Status st = exec_start(b->env, &b->plan, &b->exec);
+    if (st != ST_OK) {
+        return st;
+    }
+    uint32_t capacity = b->exec->root->capacity;
+    return chunk_init(&b->rows, row_types, BUILD_COLUMNS, capacity, &b->exec->arena)
+               ? ST_OK
+               : ctx_nomem(b->env->cx, capacity * sizeof(StrView));
+}
+
+static void done(Build *b)
+{
+    end_scan(b);
+    write_done(&b->writer);
+    arena_done(&b->keys);
+    strbuf_done(&b->last);
+}
+
+/* ---- collecting ---- */
+
+/* *out_n: as many rows are in the index. */
+static STATUS make_keys(Build *b, const Chunk *in, HeapValue *rows, uint32_t n, uint32_t *out_n)
+{
+    Writer *w = &b->writer;
+    StrView *keys = b->rows.columns[COLUMN_KEY].data;
+    Tid *tids = b->rows.columns[COLUMN_TID].data;
+    uint8_t *alone = b->rows.columns[COLUMN_ALONE].data;
+    uint32_t at = 0;
+    for (uint32_t i = 0; i < n; i++) {
+        BTreeBytes key;
+        CatKeyKind kind;
+        Status st = write_key(w, b->number, write_row(w, rows, i), &key, &kind);
+        if (st != ST_OK) {
+            return st;
+        }
+        if (kind == CAT_KEY_ABSENT) {
+            continue;
+        }
+        if (!heap_str(&b->keys, w->key.p, w->key.len, &keys[at])) {
+            return ctx_nomem(b->env->cx, w->key.len);
+        }
+        tids[at] = *(const Tid *)vec_at(&in->columns[b->n_attributes], sel_row(in->sel, i));
+        alone[at++] = kind == CAT_KEY_ALONE;
+    }
+    *out_n = at;
+    return ST_OK;
+}
+
+static STATUS keys_of(Build *b, const Chunk *in)
+{
+    HeapValue *rows;
+    uint32_t n = chunk_rows(in);
+    arena_reset(&b->keys);
+    Status st = write_rows(&b->writer, &b->keys, n, &rows);
+    if (st != ST_OK) {
+        return st;
+    }
+    for (uint32_t k = 0; k < b->n_attributes; k++) {
+        write_put(&b->writer, b->attributes[k], &in->columns[k], in->sel, n, rows);
+    }
+    return make_keys(b, in, rows, n, &b->rows.count);
+}
+
+/* The next rows that are in the index, to b->rows; none at the end. */
+static STATUS read_keys(Build *b)
+{
+    Status st = ST_OK;
+    ExecAnswer answer = EXEC_OUTPUT;
+    b->rows.count = 0;
+    while (st == ST_OK && answer != EXEC_DONE && b->rows.count == 0) {
+        Chunk *in;
+        st = exec_next(b->exec, &in, &answer);
+        if (st == ST_OK && answer == EXEC_OUTPUT) {
+            st = keys_of(b, in);
+            if (b->progress.step == BUILD_SCANNING) {
+                count_scanned(b, in);
+            }
+        }
+    }
+    return st;
+}
+
+/* Does the table have the keys in the tree's order? */
+static STATUS look_at_order(Build *b, bool *out_in_order)
+{
+    begin_counting(b);
+    Status st = begin_scan(b);
+    st = st == ST_OK ? read_keys(b) : st;
+    while (st == ST_OK && b->rows.count > 0) {
+        const StrView *keys = b->rows.columns[COLUMN_KEY].data;
+        const Tid *tids = b->rows.columns[COLUMN_TID].data;
+        Str last = strbuf_str(&b->last);
+        Tid last_tid = b->last_tid;
+        for (uint32_t i = 0; i < b->rows.count; i++) {
+            Str key = strview_str(&keys[i]);
+            int c = str_cmp(last, key);
+            if (c > 0 || (c == 0 && last_tid.v >= tids[i].v)) {
+                return ST_OK;
+            }
+            last = key;
+            last_tid = tids[i];
+        }
+        strbuf_reset(&b->last);
+        strbuf_append(&b->last, last.p, last.len);
+        b->last_tid = last_tid;
+        st = b->last.failed ? ctx_nomem(b->env->cx, last.len) : read_keys(b);
+    }
+    *out_in_order = st == ST_OK;
+    return st;
+}
+
+static STATUS sort_table(Build *b)
+{
+    const Vector *columns[BUILD_COLUMNS];
+    for (uint32_t i = 0; i < BUILD_COLUMNS; i++) {
+        columns[i] = &b->rows.columns[i];
+    }
+    begin_counting(b);
+    Status st = sorter_open(&b->sorter, b->exec->root, row_types, BUILD_COLUMNS, sort_keys, ARRAY_LEN(sort_keys),
+                            b->env->work_mem_bytes);
+    st = st == ST_OK ? read_keys(b) : st;
+    while (st == ST_OK && b->rows.count > 0) {
+        st = sorter_add(&b->sorter, columns, columns, NULL, b->rows.count);
+        st = st == ST_OK ? read_keys(b) : st;
+    }
+    report(b, BUILD_SORTING);
+    return st == ST_OK ? sorter_finish(&b->sorter) : st;
+}
+
+static STATUS open(Build *b)
+{
+    const ExecEnv *env = b->env;
+    bool in_order = false;
+    Status st = write_open(&b->writer, env, env->cx->budget, env->cx->arena, b->rel);
+    if (st == ST_OK) {
+        st = plan_scan(b, env->cx->arena);
+    }
+    if (st == ST_OK) {
+        st = look_at_order(b, &in_order);
+    }
+    if (st == ST_OK) {
+        st = begin_scan(b);
+    }
+    return st == ST_OK && !in_order ? sort_table(b) : st;
+}
+
+/* ---- into the tree ---- */
+
+static STATUS duplicate(Build *b, Tid tid)
+{
+    HeapValue *row;
+    bool found = false;
+    Status st = write_rows(&b->writer, &b->keys, 1, &row);
+    if (st == ST_OK) {
+        st = write_fetch(&b->writer, tid, NULL, &b->keys, row, &found);
+    }
+    if (st == ST_OK && found) {
+        st = write_fill(&b->writer, true, &b->keys, row);
+    }
+    return st == ST_OK ? write_build_error(&b->writer, b->number, found ? row : NULL) : st;
+}
+
+/* ST_END after the last one. */
+static STATUS next_page(Build *b)
+{
+    Chunk *page = NULL;
+    b->progress.entries_done += b->at;
+    report(b, BUILD_LOADING);
+    TRY(ctx_poll(b->env->cx));
+    if (b->sorter.op != NULL) {
+        TRY(sorter_read(&b->sorter, &page));
+    } else {
+        TRY(read_keys(b));
+        page = b->rows.count > 0 ? &b->rows : NULL;
+    }
+    b->page = page;
+    b->at = 0;
+    return page != NULL ? ST_OK : ST_END;
+}
+
+static bool next_is_alone(const Build *b)
+{
+    return *(const uint8_t *)vec_at(&b->page->columns[COLUMN_ALONE], sel_row(b->page->sel, b->at)) != 0;
+}
+
+static Status next_entry(void *arg, Ctx *cx, BTreeEntry *out)
+{
+    Build *b = arg;
+    if (b->page == NULL || b->at == chunk_rows(b->page)) {
+        TRY(next_page(b));
+    }
+    bool alone = next_is_alone(b);
+    uint32_t row = sel_row(b->page->sel, b->at++);
+    const StrView *key = vec_at(&b->page->columns[COLUMN_KEY], row);
+    Tid tid = *(const Tid *)vec_at(&b->page->columns[COLUMN_TID], row);
+    if (alone) {
+        if (b->last_tid.v != 0 && str_eq(strbuf_str(&b->last), strview_str(key))) {
+            return duplicate(b, tid);
+        }
+        strbuf_reset(&b->last);
+        strbuf_append(&b->last, strview_ptr(key), key->len);
+        b->last_tid = tid;
+    }
+    *out = (BTreeEntry){.key = {(const uint8_t *)strview_ptr(key), key->len}, .tid = tid};
+    return b->last.failed ? ctx_nomem(cx, key->len) : ST_OK;
+}
+
+static Status load_empty_tree(Build *b)
+{
+    BTreeBuilt built;
+    return btree_build(b->env->cx, b->index->tree, next_entry, b, &built);
+}
+
+/* Merges the next entries of the chunk, as far as all of them must be unique or none. */
+static STATUS merge_run(Build *b, BTreeEntry entries[VECTOR_SIZE])
+{
+    const ExecEnv *env = b->env;
+    bool alone = next_is_alone(b);
+    uint32_t n = 0;
+    Tid tid = TID_NONE;
+    while (n < VECTOR_SIZE && b->at < chunk_rows(b->page) && next_is_alone(b) == alone) {
+        TRY(next_entry(b, env->cx, &entries[n++]));
+    }
+    SYNC_POINT("index.before_merge");
+    Status st = txn_index_merge(env->cx, env->txn, b->index->tree, b->rel->table, entries, n, alone, &tid);
+    return st == ST_UNIQUE_VIOLATION ? duplicate(b, tid) : st;
+}
+
+static Status load_shared_tree(Build *b)
+{
+    BTreeEntry *entries = ARENA_ARRAY(b->env->cx->arena, BTreeEntry, VECTOR_SIZE);
+    Status st = entries != NULL ? next_page(b) : ctx_nomem(b->env->cx, VECTOR_SIZE * sizeof *entries);
+    while (st == ST_OK) {
+        st = b->at < chunk_rows(b->page) ? merge_run(b, entries) : next_page(b);
+    }
+    return st == ST_END ? ST_OK : st;
+}
+
+static STATUS fill(const ExecEnv *env, const CatRelation *table, uint32_t index, const BuildObserver *observer,
+                   Status (*load)(Build *b), Ts *out_snapshot)
+{
+    Build *b = ARENA_NEW(env->cx->arena, Build);
+    if (b == NULL) {
+        return ctx_nomem(env->cx, sizeof *b);
+    }
+    *b = (Build){.env = env, .rel = table, .index = &table->indexes[index], .number = index, .observer = observer};
+    arena_init(&b->keys, env->cx->budget, 64 * 1024);
+    strbuf_init(&b->last, env->cx->budget);
+    TxnFresh fresh = txn_fresh_begin(env->txn);
+    SYNC_POINT("index.snapshot_taken");
+    Status st = open(b);
+    st = st == ST_OK ? load(b) : st;
+    if (st == ST_OK) {
+        *out_snapshot = txn_snapshot_ts(env->txn);
+    }
+    txn_fresh_end(env->txn, fresh);
+    done(b);
+    return st;
+}
+
+STATUS exec_build_index(const ExecEnv *env, const CatRelation *table, uint32_t index, const BuildObserver *observer)
+{
+    Ts snapshot;
+    return fill(env, table, index, observer, load_empty_tree, &snapshot);
+}
+
+STATUS exec_merge_index(const ExecEnv *env, const CatRelation *table, uint32_t index, const BuildObserver *observer,
+                        Ts *out_snapshot)
+{
+    ASSERT(table->indexes[index].ready && !table->indexes[index].valid);
+    return fill(env, table, index, observer, load_shared_tree, out_snapshot);
+}

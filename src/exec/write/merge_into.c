@@ -1,0 +1,242 @@
+/*
+ * exec/write/merge_into.c: MERGE.
+ *
+ * The child is the join of source and target; its chunks are worked off in rounds (merge_when.h).
+ *
+ * A target row that another transaction has changed since the snapshot (READ COMMITTED) is locked, its newest version is put beside the
+ * source row, and the two are a round of their own: matched if ON still holds, not matched if it does not or the row is gone. No other
+ * match is searched for. The join is not run again, as it is for UPDATE (again.c): the source row is at hand.
+ *
+ * Invariants
+ *  M1  Rows are written in the order of the join, whichever clauses take them: one may free a unique key for the next.
+ *  M2  A row is looked at again once at most: it is locked by then.
+ */
+#include "base/try.h"
+#include "exec/write/merge_when.h"
+#include "exec/scan.h"
+
+enum { STRINGS_BYTES = 1024 };
+
+/* What looking again needs; made for the first such row. */
+typedef struct Recheck {
+    Whens whens;
+    OpExprs on;
+    Chunk *row;        /* the child's columns: the source's are looked at, the target's are its own */
+    HeapValue *values; /* the target's physical row */
+    Arena strings;     /* of that */
+    uint32_t stamp;    /* its xmin */
+} Recheck;
+
+typedef struct MergeInto {
+    Op *op;
+    const PhysicalMergeInto *plan;
+    Writer writer;
+    uint32_t rows_max; /* of a round */
+    Whens whens;
+    Recheck *recheck;
+} MergeInto;
+
+/* ---- opening ---- */
+
+/* How many of them may see what another has done, as far as it matters: 0, 1 or 2. */
+static uint32_t count_effects(const PhysicalExprs *e)
+{
+    bool any = false;
+    for (uint32_t i = 0; i < e->n; i++) {
+        any |= (e->exprs[i]->facts & EXPR_HAS_VOLATILE) != 0;
+    }
+    return e->in_turn ? 2 : any;
+}
+
+/* A round is computed clause by clause; but two clauses that draw from one sequence must do so in the order of the rows. */
+static bool goes_row_by_row(const PhysicalMergeInto *plan)
+{
+    uint32_t effects = 0;
+    for (const PhysicalWhen *w = plan->whens; w < plan->whens + plan->n_whens; w++) {
+        effects += count_effects(&w->condition) + (w->action != NULL ? count_effects(&w->action->values) : 0);
+    }
+    return effects > 1;
+}
+
+static Status merge_into_open(Op *op)
+{
+    MergeInto *m = op->state;
+    Exec *e = op->exec;
+    ASSERT(e->pinned == NULL); /* only what reads is run again */
+    m->op = op;
+    m->plan = &op->node->u.merge_into;
+    op->capacity = op->child[0]->capacity;
+    m->rows_max = goes_row_by_row(m->plan) ? 1 : op->capacity < WHEN_ROWS ? op->capacity : WHEN_ROWS;
+    TRY(write_open(&m->writer, e->env, &e->budget, &e->arena, m->plan->relation));
+    return whens_open(op, &m->writer, m->rows_max, &m->whens);
+}
+
+static STATUS recheck_open(MergeInto *m)
+{
+    Op *op = m->op;
+    Exec *e = op->exec;
+    const Physical *join = op->node->left;
+    Recheck *r = m->recheck = ARENA_NEW(&e->arena, Recheck);
+    if (r == NULL) {
+        return ctx_nomem(e->cx, sizeof *r);
+    }
+    arena_init(&r->strings, &e->budget, STRINGS_BYTES);
+    TRY(write_rows(&m->writer, &e->arena, 1, &r->values));
+    TRY(op_new_view(op, join->types, join->n_columns, &r->row));
+    for (uint32_t i = 0; i < join->n_columns; i++) {
+        if (m->plan->attributes[i] != 0 &&
+            !vec_init(&r->row->columns[i], (PhysType)join->types[i].phys, op->capacity, &e->arena)) {
+            return ctx_nomem(e->cx, op->capacity * sizeof(uint64_t));
+        }
+    }
+    TRY(op_exprs_open(op, &m->plan->on, op->capacity, &r->on));
+    return whens_open(op, &m->writer, 1, &r->whens);
+}
+
+static void recheck_end(MergeInto *m)
+{
+    Recheck *r = m->recheck;
+    if (r == NULL) {
+        return;
+    }
+    whens_end(&r->whens);
+    op_exprs_end(&r->on);
+    for (uint32_t i = 0; r->row != NULL && i < r->row->ncolumns; i++) {
+        if (m->plan->attributes[i] != 0) {
+            vec_done(&r->row->columns[i]);
+        }
+    }
+    arena_done(&r->strings);
+}
+
+static void merge_into_end(Op *op)
+{
+    MergeInto *m = op->state;
+    const ExecEnv *env = op->exec->env;
+    for (LogicalModifyKind kind = LOGICAL_INSERT; kind <= LOGICAL_DELETE && env->changed != NULL; kind++) {
+        if (op->stats.merged[kind] > 0) {
+            env->changed(env->changed_arg, m->plan->relation, kind, op->stats.merged[kind]);
+        }
+    }
+    recheck_end(m);
+    whens_end(&m->whens);
+    write_done(&m->writer);
+}
+
+/* ---- rows that are no longer what the join has seen ---- */
+
+static STATUS second_time(MergeInto *m)
+{
+    Error *err = m->op->exec->cx->err;
+    Status st = err_set(err, ST_CARDINALITY_VIOLATION, "MERGE command cannot affect row a second time");
+    err_hint(err, "Ensure that not more than one source row matches any one target row.");
+    return st;
+}
+
+/* Into recheck->values. The attempt to change the row has followed it to `tid` and locked it. */
+static STATUS read_newest(MergeInto *m, Tid tid)
+{
+    Recheck *r = m->recheck;
+    Writer *w = &m->writer;
+    bool found;
+    arena_reset(&r->strings);
+    r->whens.seen = (TxnSeen){TS_NONE};
+    TRY(write_fetch(w, tid, &r->whens.seen, &r->strings, r->values, &found));
+    ASSERT(found);
+    TRY(txn_stamp_seen(&w->cx, w->env->txn, w->rel->table, tid, r->whens.seen, &r->stamp));
+    return write_fill(w, false, &r->strings, r->values);
+}
+
+/* Row `number` of recheck->row becomes that of `in`, with the newest version of the target's, which is locked. */
+static void show_newest(MergeInto *m, const Chunk *in, uint16_t number, Tid tid)
+{
+    Recheck *r = m->recheck;
+    Writer *w = &m->writer;
+    const PhysicalScan target = {.relation = w->rel, .attributes = m->plan->attributes};
+    r->row->count = in->count;
+    for (uint32_t i = 0; i < r->row->ncolumns; i++) {
+        if (target.attributes[i] == 0) {
+            vec_ref(&r->row->columns[i], &in->columns[i]);
+        } else if (target.attributes[i] > 0) {
+            heap_value_show(&r->row->columns[i], number,
+                            &r->values[w->rel->columns[target.attributes[i] - 1].physical]);
+        }
+    }
+    scan_system(&target, r->row, number, &tid, &r->stamp, 1);
+}
+
+/* `tid`: where the target's row is now; TID_NONE: it is gone. */
+static STATUS merge_again(MergeInto *m, const Chunk *in, uint16_t number, Tid tid)
+{
+    uint32_t matches = 0, at = 0;
+    TxnRowResult result;
+    TRY(m->recheck == NULL ? recheck_open(m) : ST_OK);
+    Recheck *r = m->recheck;
+    if (!tid_eq(tid, TID_NONE)) {
+        uint16_t passed;
+        TRY(read_newest(m, tid));
+        show_newest(m, in, number, tid);
+        TRY(expr_filter(r->on.state, r->row, &number, 1, &passed, &matches));
+    }
+    r->whens.n = 1;
+    r->whens.numbers[0] = number;
+    r->whens.tids[0] = matches > 0 ? tid : TID_NONE;
+    TRY(whens_deal(&r->whens, matches > 0 ? r->row : in));
+    TRY(whens_write(&r->whens, &at, &result, &tid));
+    /* M2; but a WITH query that a clause has read only now may have changed the row. */
+    ASSERT(result == TXN_ROW_OK || result == TXN_ROW_SELF);
+    return result == TXN_ROW_OK ? ST_OK : second_time(m);
+}
+
+/* ---- the operator ---- */
+
+static STATUS begin_round(MergeInto *m, const Chunk *in, uint32_t first)
+{
+    Whens *w = &m->whens;
+    const Vector *tids = &in->columns[m->plan->row];
+    uint32_t left = chunk_rows(in) - first;
+    w->n = left < m->rows_max ? left : m->rows_max;
+    for (uint32_t i = 0; i < w->n; i++) {
+        uint32_t number = sel_row(in->sel, first + i);
+        w->numbers[i] = (uint16_t)number;
+        w->tids[i] = vec_is_null(tids, number) ? TID_NONE : *(const Tid *)vec_at(tids, number);
+    }
+    return whens_deal(w, in);
+}
+
+static STATUS write_round(MergeInto *m, const Chunk *in)
+{
+    for (uint32_t at = 0; at < m->whens.n;) {
+        const uint16_t number = m->whens.numbers[at];
+        TxnRowResult result;
+        Tid tid = TID_NONE;
+        TRY(whens_write(&m->whens, &at, &result, &tid));
+        switch (result) {
+        case TXN_ROW_OK: break;
+        case TXN_ROW_SELF: return second_time(m);
+        case TXN_ROW_CHANGED: TRY(merge_again(m, in, number, tid)); break;
+        case TXN_ROW_GONE: TRY(merge_again(m, in, number, TID_NONE)); break;
+        }
+    }
+    return ST_OK;
+}
+
+static Status merge_into_step(Op *op, const Chunk *in, ExecAnswer *out_answer)
+{
+    MergeInto *m = op->state;
+    for (uint32_t first = 0; in != NULL && first < chunk_rows(in); first += m->rows_max) {
+        TRY(begin_round(m, in, first));
+        TRY(write_round(m, in));
+        TRY(ctx_poll(op->exec->cx));
+    }
+    *out_answer = op->ended[0] ? EXEC_DONE : EXEC_INPUT;
+    return ST_OK;
+}
+
+/* It is the top of its plan, which nothing restarts. */
+const OpClass op_merge_into = {
+    .state_bytes = sizeof(MergeInto),
+    .open = merge_into_open,
+    .step = merge_into_step,
+    .end = merge_into_end,
+};

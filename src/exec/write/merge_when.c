@@ -1,0 +1,155 @@
+/*
+ * exec/write/merge_when.c: rows dealt out to the WHEN clauses of MERGE, and written (see merge_when.h).
+ */
+#include "exec/write/merge_when.h"
+
+#include "base/try.h"
+
+struct WhenClause {
+    const PhysicalWhen *plan;
+    OpExprs condition;
+    uint16_t *numbers; /* of the rows that it has taken */
+    BatchSet set;
+    Batch batch; /* opened for the first of them */
+};
+
+/* ---- opening ---- */
+
+STATUS whens_open(Op *op, Writer *writer, uint32_t rows_max, Whens *out)
+{
+    const PhysicalMergeInto *plan = &op->node->u.merge_into;
+    Arena *a = &op->exec->arena;
+    ASSERT(rows_max <= WHEN_ROWS);
+    uint16_t *numbers = ARENA_ARRAY(a, uint16_t, (size_t)rows_max * plan->n_whens);
+    *out = (Whens){.op = op,
+                   .writer = writer,
+                   .clauses = ARENA_ARRAY(a, WhenClause, plan->n_whens),
+                   .seen = {TS_NONE},
+                   .numbers = ARENA_ARRAY(a, uint16_t, rows_max),
+                   .tids = ARENA_ARRAY(a, Tid, rows_max),
+                   .taken = ARENA_ARRAY(a, WhenClause *, rows_max)};
+    if (numbers == NULL || out->clauses == NULL || out->numbers == NULL || out->tids == NULL || out->taken == NULL) {
+        return ctx_nomem(op->exec->cx, plan->n_whens * sizeof(WhenClause));
+    }
+    for (uint32_t i = 0; i < plan->n_whens; i++) {
+        WhenClause *c = &out->clauses[i];
+        c->plan = &plan->whens[i];
+        c->numbers = numbers + (size_t)i * rows_max;
+        TRY(op_exprs_open(op, &c->plan->condition, op->capacity, &c->condition));
+    }
+    return ST_OK;
+}
+
+static STATUS open_batch(Whens *w, WhenClause *c)
+{
+    const PhysicalModify *a = c->plan->action;
+    TRY(batch_set_open(w->op, w->writer, a->set, a->n_set, &c->set));
+    bool reads_old = (a->kind == LOGICAL_UPDATE && (c->set.keyed || c->set.linked)) ||
+                     (a->kind == LOGICAL_DELETE && w->writer->tells_old);
+    return batch_open(w->op, a, w->writer, a->kind, &a->values, &c->set, w->op->capacity, reads_old, a->old_row,
+                      &c->batch);
+}
+
+void whens_end(Whens *w)
+{
+    for (uint32_t i = 0; w->clauses != NULL && i < w->op->node->u.merge_into.n_whens; i++) {
+        op_exprs_end(&w->clauses[i].condition);
+        batch_end(&w->clauses[i].batch);
+    }
+}
+
+/* ---- dealing ---- */
+
+/* Into c->numbers: the rows that no clause before has taken and that satisfy this one. */
+static STATUS choose(const Whens *w, WhenClause *c, const Chunk *in, uint32_t *out_n)
+{
+    uint32_t n = 0;
+    for (uint32_t i = 0; i < w->n; i++) {
+        if (w->taken[i] == NULL && c->plan->matched != tid_eq(w->tids[i], TID_NONE)) {
+            c->numbers[n++] = w->numbers[i];
+        }
+    }
+    if (n > 0 && c->condition.state != NULL) {
+        return expr_filter(c->condition.state, in, c->numbers, n, c->numbers, out_n);
+    }
+    *out_n = n;
+    return ST_OK;
+}
+
+static STATUS prepare(Whens *w, WhenClause *c, const Chunk *in, const Tid *tids, uint32_t n)
+{
+    Batch *b = &c->batch;
+    TRY(b->writer == NULL ? open_batch(w, c) : ST_OK);
+    batch_begin(b, in, c->numbers, n);
+    b->newest = w->seen.ts.v != TS_NONE.v;
+    b->seen = w->seen;
+    TRY(batch_fetch(b, tids));
+    ASSERT(b->n == n); /* the snapshot still sees what the join has found, and a newer version is locked */
+    return batch_compute(b, in);
+}
+
+static STATUS take(Whens *w, WhenClause *c, const Chunk *in)
+{
+    Tid tids[WHEN_ROWS];
+    uint32_t n;
+    TRY(choose(w, c, in, &n));
+    for (uint32_t i = 0, k = 0; k < n; i++) {
+        ASSERT(i < w->n);
+        if (w->numbers[i] == c->numbers[k]) {
+            w->taken[i] = c;
+            tids[k++] = w->tids[i];
+        }
+    }
+    return n > 0 && c->plan->action != NULL ? prepare(w, c, in, tids, n) : ST_OK;
+}
+
+STATUS whens_deal(Whens *w, const Chunk *in)
+{
+    memset(w->taken, 0, w->n * sizeof *w->taken);
+    for (uint32_t i = 0; i < w->op->node->u.merge_into.n_whens; i++) {
+        TRY(take(w, &w->clauses[i], in));
+    }
+    return ST_OK;
+}
+
+/* ---- writing ---- */
+
+static STATUS insert_next(Batch *b, uint32_t n)
+{
+    HeapValue *rows;
+    uint32_t done;
+    TRY(write_rows(b->writer, &b->arena, n, &rows));
+    for (uint32_t i = 0; i < n; i++) {
+        batch_new_row(b, b->next + i, write_row(b->writer, rows, i));
+    }
+    Status st = write_insert(b->writer, rows, n, NULL, &done);
+    arena_reset(&b->writer->scratch);
+    return st;
+}
+
+STATUS whens_write(Whens *w, uint32_t *io_at, TxnRowResult *out_result, Tid *out_tid)
+{
+    const uint32_t at = (*io_at)++;
+    WhenClause *c = w->taken[at];
+    *out_result = TXN_ROW_OK;
+    if (c == NULL || c->plan->action == NULL) {
+        return ST_OK;
+    }
+    Batch *b = &c->batch;
+    uint32_t n = 1;
+    ASSERT(batch_number(b, b->next) == w->numbers[at]); /* M1 */
+    if (b->next == b->limit) {
+        return batch_violation(b, w->tids[at]);
+    }
+    while (b->kind == LOGICAL_INSERT && b->next + n < b->limit && w->taken[at + n] == c) {
+        n++;
+    }
+    TRY(b->kind == LOGICAL_INSERT ? insert_next(b, n) : batch_change(b, b->next, w->tids[at], out_result, out_tid));
+    b->next += n;
+    *io_at = at + n;
+    if (*out_result == TXN_ROW_OK) {
+        w->op->stats.merged[b->kind] += n;
+        w->op->exec->rows_changed += n;
+    }
+    return ST_OK;
+}

@@ -1,0 +1,312 @@
+/*
+ * exec/write/modify.c: INSERT, UPDATE, DELETE.
+ *
+ * Key idea: the child's chunk is worked off in batches (batch.h). A row that another transaction has changed since the snapshot is looked
+ * at again (READ COMMITTED): is it still one to change, and with which values? That is a batch of one row.
+ *
+ * The statement does not see its own changes: they carry its command number. So a row that the child delivers several times is changed by the
+ * first one only (TXN_ROW_SELF).
+ *
+ * Between two steps no latch is held and nothing is half done: each row that was written has all its index entries.
+ */
+#include "exec/write/modify.h"
+
+#include "base/try.h"
+
+enum { BATCH_ROWS = 256 }; /* physical rows of a batch are all in memory */
+
+/* ---- opening ---- */
+
+static STATUS open_pins(Modify *m)
+{
+    const PhysicalModify *plan = &m->op->node->u.modify;
+    TRY(exec_pins_new(m->op, 1, &plan->partners, &m->pins));
+    m->pins->range = plan->range;
+    m->pins->table = plan->relation->table;
+    return ST_OK;
+}
+
+static Status modify_open(Op *op)
+{
+    Modify *m = op->state;
+    Exec *e = op->exec;
+    const PhysicalModify *plan = &op->node->u.modify;
+    ASSERT(e->pinned == NULL); /* only what reads is run again */
+    m->op = op;
+    m->rows = op->child[0]->capacity;
+    op->capacity = m->rows;
+    /* CHECK OPTION judges what is inserted, so after ON CONFLICT: row by row, because a row that it refuses ends a batch. */
+    bool one_by_one = plan->values.in_turn || (plan->conflict != NULL && plan->checks.n > plan->view_checks);
+    m->rows_max = one_by_one ? 1 : m->rows < BATCH_ROWS ? m->rows : BATCH_ROWS;
+    Status st = write_open(&m->writer, e->env, &e->budget, &e->arena, plan->relation);
+    if (st == ST_OK) {
+        st = batch_set_open(op, &m->writer, plan->set, plan->kind == LOGICAL_DELETE ? 0 : plan->n_set, &m->set);
+    }
+    if (st == ST_OK) {
+        bool reads_old = (plan->kind == LOGICAL_UPDATE && (m->set.keyed || m->set.linked)) ||
+                         (plan->kind == LOGICAL_DELETE && m->writer.tells_old);
+        st = batch_open(op, plan, &m->writer, plan->kind, &plan->values, &m->set, m->rows, reads_old, plan->old_row,
+                        &m->main);
+    }
+    if (st == ST_OK && plan->kind != LOGICAL_INSERT) {
+        st = open_pins(m);
+    }
+    if (st == ST_OK) {
+        st = op_new_view(op, op->node->types, op->node->n_columns, &m->out);
+    }
+    return st == ST_OK && plan->conflict != NULL ? conflict_open(m) : st;
+}
+
+static void tell_changed(Modify *m)
+{
+    const ExecEnv *env = m->op != NULL ? m->op->exec->env : NULL;
+    if (m->changed > 0 && env->changed != NULL) {
+        env->changed(env->changed_arg, m->op->node->u.modify.relation, m->op->node->u.modify.kind, m->changed);
+    }
+    m->changed = 0;
+}
+
+static void modify_end(Op *op)
+{
+    Modify *m = op->state;
+    tell_changed(m);
+    conflict_end(m);
+    exec_look_end(op);
+    batch_end(&m->one);
+    batch_end(&m->main);
+    write_done(&m->writer);
+}
+
+/* ---- rows ---- */
+
+static Tid tid_at(const Modify *m, const Batch *b, uint32_t i)
+{
+    const Vector *v = &b->child->columns[m->op->node->u.modify.row];
+    ASSERT(v->phys == P_I64 && !vec_is_null(v, batch_number(b, i)));
+    return *(const Tid *)vec_at(v, batch_number(b, i));
+}
+
+static STATUS prepare(Modify *m, Batch *b, const Chunk *child, const uint16_t *sel, uint32_t n)
+{
+    Tid tids[BATCH_ROWS];
+    ASSERT(n <= BATCH_ROWS);
+    batch_begin(b, child, sel, n);
+    if (b->reads_old) {
+        for (uint32_t i = 0; i < n; i++) {
+            tids[i] = tid_at(m, b, i);
+        }
+        Status st = batch_fetch(b, tids);
+        if (st != ST_OK) {
+            return st;
+        }
+    }
+    return batch_compute(b, child);
+}
+
+void modify_note_changed(Modify *m, uint32_t n)
+{
+    m->changed += n;
+    if (m->op == m->op->exec->root) {
+        m->op->exec->rows_changed += n;
+    }
+}
+
+/* Somebody else changed row i. It is at `tid` now, and locked, so it changes no more: is it still one to change? */
+static STATUS change_again(Modify *m, uint32_t i, Tid tid, bool *out_done)
+{
+    const PhysicalModify *plan = &m->op->node->u.modify;
+    Batch *b = &m->one;
+    TxnRowResult result = TXN_ROW_GONE;
+    Chunk *row;
+    if (!m->one_open) {
+        m->one_open = true;
+        TRY(batch_open(m->op, plan, &m->writer, plan->kind, &plan->values, &m->set, m->rows, m->main.reads_old,
+                       plan->old_row, b));
+    }
+    m->pins->tid = tid;
+    TRY(exec_look_again(m->op, m->pins, m->main.child, batch_number(&m->main, i), &row));
+    if (row == NULL) {
+        return ST_OK;
+    }
+    b->newest = true;
+    b->seen = m->pins->seen;
+    TRY(prepare(m, b, row, row->sel, 1));
+    ASSERT(b->n == 1 && tid_eq(tid_at(m, b, 0), tid));
+    TRY(b->limit == 0 ? batch_violation(b, tid) : batch_change(b, 0, tid, &result, &tid));
+    ASSERT(result != TXN_ROW_CHANGED);
+    b->next = b->n;
+    *out_done = result == TXN_ROW_OK;
+    if (*out_done) {
+        batch_note_done(b, 0, tid);
+    }
+    return ST_OK;
+}
+
+/* *out_own_way: the row is done, and stands in the batch of one. */
+static STATUS change_row(Modify *m, uint32_t i, bool *out_own_way)
+{
+    Batch *b = &m->main;
+    TxnRowResult result;
+    Tid tid = tid_at(m, b, i);
+    Status st = batch_change(b, i, tid, &result, &tid);
+    if (st != ST_OK) {
+        return st;
+    }
+    if (result == TXN_ROW_OK) {
+        batch_note_done(b, i, tid);
+        modify_note_changed(m, 1);
+    } else if (result == TXN_ROW_CHANGED) {
+        st = change_again(m, i, tid, out_own_way);
+        modify_note_changed(m, *out_own_way);
+    }
+    return st;
+}
+
+static STATUS insert_rows(Modify *m)
+{
+    Batch *b = &m->main;
+    Writer *w = &m->writer;
+    HeapValue *rows;
+    uint32_t n = b->limit - b->next;
+    Status st = write_rows(w, &b->arena, n, &rows);
+    if (st != ST_OK) {
+        return st;
+    }
+    uint16_t own[BATCH_ROWS];
+    for (uint32_t i = 0; i < n; i++) {
+        own[i] = (uint16_t)batch_number(b, b->next + i);
+    }
+    for (uint32_t k = 0; k < b->set->n; k++) {
+        write_put(w, b->set->attributes[k], batch_value(b, b->set->values[k]), own, n, rows);
+    }
+    uint32_t done;
+    Tid tids[BATCH_ROWS];
+    st = write_insert(w, rows, n, tids, &done);
+    arena_reset(&w->scratch);
+    modify_note_changed(m, done); /* after a failure COPY tells the line by it */
+    for (uint32_t i = 0; i < n && st == ST_OK; i++) {
+        batch_note_done(b, b->next++, tids[i]);
+    }
+    return st;
+}
+
+/* Writes what can be written before a row that takes its own way has to be shown. */
+static STATUS write_batch(Modify *m)
+{
+    const PhysicalModify *plan = &m->op->node->u.modify;
+    Batch *b = &m->main;
+    bool own_way = false;
+    Status st = ST_OK;
+    if (plan->kind == LOGICAL_INSERT && plan->conflict == NULL && b->next < b->limit) {
+        st = insert_rows(m);
+    }
+    uint32_t end = plan->conflict != NULL && batch_refused_by_view(b) ? b->n : b->limit;
+    while (b->next < end && st == ST_OK && !own_way) {
+        uint32_t i = b->next++;
+        st = plan->conflict != NULL ? conflict_insert(m, i, &own_way) : change_row(m, i, &own_way);
+        if (own_way && plan->returning.n == 0) {
+            m->one.n_done = 0;
+            own_way = false;
+        }
+    }
+    if (st == ST_OK && !own_way && b->next < b->n) {
+        st = batch_violation(b, plan->kind == LOGICAL_UPDATE ? tid_at(m, b, b->limit) : TID_NONE);
+    }
+    return st;
+}
+
+/* ---- the operator ---- */
+
+static STATUS give(Modify *m, Batch *b, ExecAnswer *out_answer)
+{
+    m->op->out = m->out;
+    *out_answer = EXEC_OUTPUT;
+    return batch_return(b, m->out);
+}
+
+static STATUS next_batch(Modify *m)
+{
+    const Chunk *in = m->in;
+    Batch *b = &m->main;
+    uint32_t n = chunk_rows(in) - m->at;
+    n = n < m->rows_max ? n : m->rows_max;
+    if (in->sel == NULL && m->at > 0) {
+        for (uint32_t i = 0; i < n; i++) {
+            b->found[i] = (uint16_t)(m->at + i);
+        }
+    }
+    const uint16_t *sel = in->sel != NULL ? in->sel + m->at : m->at > 0 ? b->found : NULL;
+    m->at += n;
+    return prepare(m, b, in, sel, n);
+}
+
+static Status modify_step(Op *op, const Chunk *in, ExecAnswer *out_answer)
+{
+    Modify *m = op->state;
+    bool returns = op->node->u.modify.returning.n > 0;
+    Status st = ST_OK;
+    if (in != NULL) {
+        m->in = in;
+        m->at = 0;
+    }
+    while (st == ST_OK && m->in != NULL) {
+        Batch *b = &m->main;
+        if (!returns) {
+            b->n_done = 0;
+        } else if (b->n_done > 0 && (m->one.n_done > 0 || b->next == b->n)) {
+            return give(m, b, out_answer);
+        } else if (m->one.n_done > 0) {
+            return give(m, &m->one, out_answer);
+        }
+        if (b->next < b->n) {
+            st = write_batch(m);
+        } else if (m->at < chunk_rows(m->in)) {
+            st = next_batch(m);
+        } else {
+            m->in = NULL;
+        }
+        if (st == ST_OK) {
+            st = ctx_poll(op->exec->cx);
+        }
+    }
+    *out_answer = op->ended[0] ? EXEC_DONE : EXEC_INPUT;
+    return st;
+}
+
+uint64_t exec_row_fed(const Exec *e, uint64_t n)
+{
+    ASSERT(e->root->node->kind == PHYSICAL_MODIFY);
+    const Modify *m = e->root->state;
+    if (m->in == NULL || n >= chunk_rows(m->in)) {
+        return UINT64_MAX;
+    }
+    return m->main.failed != NULL ? expr_error_row(m->main.failed->state) : sel_row(m->in->sel, (uint32_t)n);
+}
+
+static Status modify_restart(Op *op)
+{
+    return err_set(op->exec->cx->err, ST_INTERNAL, "a part of a plan that changes rows was started twice");
+}
+
+/* A plan that went its normal way: no conflicts, no second looks. */
+static bool modify_renew(Op *op)
+{
+    Modify *m = op->state;
+    if (op->node->u.modify.conflict != NULL || m->one_open || op->again != NULL) {
+        return false;
+    }
+    m->in = NULL;
+    tell_changed(m);
+    batch_renew(&m->main);
+    write_rest(&m->writer);
+    return true;
+}
+
+const OpClass op_modify = {
+    .state_bytes = sizeof(Modify),
+    .open = modify_open,
+    .step = modify_step,
+    .restart = modify_restart,
+    .renew = modify_renew,
+    .end = modify_end,
+};

@@ -1,0 +1,317 @@
+/*
+ * exec/write/writer.c: physical rows out of vectors and tables, into tables and indexes (see writer.h).
+ */
+#include "exec/write/writer.h"
+
+enum { SCRATCH_BYTES = 4096 }; /* enough for one row that is inserted; it grows */
+
+/* ---- a table to write to ---- */
+
+static void note_references(Writer *w, bool *linked)
+{
+    const CatRelation *r = w->rel;
+    w->tells_new = w->env->references != NULL && r->has_foreign_key;
+    w->tells_old = w->env->references != NULL && r->n_references > 0;
+    for (uint16_t i = 0; i < r->n_constraints && w->tells_new; i++) {
+        const CatConstraint *c = &r->constraints[i];
+        for (uint16_t k = 0; k < c->n_keys && c->type == 'f'; k++) {
+            linked[r->columns[c->keys[k] - 1].physical] = true;
+        }
+    }
+    for (uint16_t x = 0; x < r->n_indexes && w->tells_old; x++) { /* only unique keys can be referenced */
+        if (r->indexes[x].unique) {
+            catalog_index_reads(r, &r->indexes[x], linked);
+        }
+    }
+}
+
+STATUS write_open(Writer *w, const ExecEnv *env, Budget *budget, Arena *arena, const CatRelation *rel)
+{
+    *w = (Writer){.env = env, .rel = rel, .cx = *env->cx, .n_physical = heap_newest(&rel->shape)->n_columns};
+    arena_init(&w->scratch, budget, SCRATCH_BYTES);
+    strbuf_init(&w->key, budget);
+    uint16_t *all = ARENA_ARRAY(arena, uint16_t, w->n_physical + 1u);
+    bool *keyed = ARENA_ARRAY(arena, bool, w->n_physical + 1u);
+    bool *linked = ARENA_ARRAY(arena, bool, w->n_physical + 1u);
+    bool *unique = ARENA_ARRAY(arena, bool, w->n_physical + 1u);
+    if (all == NULL || keyed == NULL || unique == NULL || linked == NULL) {
+        return ctx_nomem(env->cx, w->n_physical);
+    }
+    for (uint16_t i = 0; i < w->n_physical; i++) {
+        all[i] = i;
+    }
+    w->all = all;
+    w->keyed = keyed;
+    w->unique = unique;
+    w->linked = linked;
+    note_references(w, linked);
+    for (uint16_t x = 0; x < rel->n_indexes; x++) {
+        catalog_index_reads(rel, &rel->indexes[x], keyed);
+        if (rel->indexes[x].unique && rel->indexes[x].computed == NULL) {
+            catalog_index_reads(rel, &rel->indexes[x], unique);
+        }
+    }
+    w->cx.arena = &w->scratch;
+    return catalog_keys_open(&w->cx, rel, &w->keys);
+}
+
+void write_rest(Writer *w)
+{
+    arena_reset(&w->scratch);
+}
+
+void write_done(Writer *w)
+{
+    if (w->env != NULL) {
+        catalog_keys_close(&w->keys);
+        strbuf_done(&w->key);
+        arena_done(&w->scratch);
+    }
+}
+
+/* ---- rows ---- */
+
+STATUS write_rows(Writer *w, Arena *arena, uint32_t n, HeapValue **out_rows)
+{
+    size_t values = (size_t)n * w->n_physical;
+    HeapValue *rows = ARENA_ARRAY(arena, HeapValue, values + 1);
+    if (rows == NULL) {
+        return ctx_nomem(w->env->cx, values * sizeof *rows);
+    }
+    for (size_t i = 0; i < values; i++) {
+        rows[i].state = HEAP_NULL;
+    }
+    *out_rows = rows;
+    return ST_OK;
+}
+
+static inline void put_value(HeapValue *to, const void *from, size_t bytes)
+{
+    to->view = (HeapView){.len = 0};
+    memcpy(to->bytes, from, bytes);
+    to->state = HEAP_PRESENT;
+}
+
+/* One loop for each width, so that the copies are single moves. */
+#define PUT_ALL(bytes)                                                                                                 \
+    for (uint32_t i = 0; i < n; i++, rows += stride) {                                                                 \
+        uint32_t row = sel_row(sel, i) & mask;                                                                         \
+        if (v->nulls != NULL && (v->nulls[row / 64] >> (row % 64) & 1)) {                                              \
+            *rows = heap_null();                                                                                       \
+        } else {                                                                                                       \
+            put_value(rows, (const char *)v->data + (size_t)row * (bytes), bytes);                                     \
+        }                                                                                                              \
+    }
+
+void write_put(const Writer *w, uint32_t attribute, const Vector *v, const uint16_t *sel, uint32_t n, HeapValue *rows)
+{
+    const CatColumn *c = &w->rel->columns[attribute];
+    size_t stride = w->n_physical;
+    uint32_t mask = vec_mask(v);
+    ASSERT(v->phys == c->value_type.phys && c->physical < w->n_physical && !c->dropped);
+    rows += c->physical;
+    switch (phys_bytes((PhysType)v->phys)) {
+    case 1: PUT_ALL(1) break;
+    case 2: PUT_ALL(2) break;
+    case 4: PUT_ALL(4) break;
+    case 8: PUT_ALL(8) break;
+    default: PUT_ALL(16) break;
+    }
+}
+
+static Status keep_strings(Writer *w, Arena *arena, HeapValue *row)
+{
+    const HeapLayout *l = heap_newest(&w->rel->shape);
+    for (uint16_t i = 0; i < w->n_physical; i++) {
+        if (l->columns[i].width == HEAP_STRING && row[i].state == HEAP_PRESENT && row[i].view.len > HEAP_VIEW_INLINE) {
+            const char *p = arena_copy(arena, row[i].view.ptr, row[i].view.len);
+            if (p == NULL) {
+                return ctx_nomem(w->env->cx, row[i].view.len);
+            }
+            row[i].view.ptr = p;
+        }
+    }
+    return ST_OK;
+}
+
+STATUS write_fetch(Writer *w, Tid tid, TxnSeen *io_seen, Arena *arena, HeapValue *out_row, bool *out_found)
+{
+    Txn *t = w->env->txn;
+    TxnTable *table = w->rel->table;
+    const HeapShape *shape = &w->rel->shape;
+    ArenaMark mark = arena_mark(&w->scratch);
+    Status st;
+    ASSERT(arena != &w->scratch);
+    if (exec_records_reads(w->env, w->rel)) { /* the row's lock does not outlast a rollback to a savepoint */
+        txn_read_row(t, table, tid, TXN_ALL_COLUMNS);
+    }
+    if (io_seen == NULL) {
+        st = txn_fetch(&w->cx, t, table, shape, tid, w->all, w->n_physical, out_row, out_found);
+    } else if (io_seen->ts.v == TS_NONE.v) {
+        st = txn_fetch_newest(&w->cx, t, table, shape, tid, w->all, w->n_physical, out_row, out_found, io_seen);
+    } else {
+        st = txn_fetch_seen(&w->cx, t, table, shape, tid, w->all, w->n_physical, *io_seen, out_row, out_found);
+    }
+    if (st == ST_OK && *out_found) {
+        st = keep_strings(w, arena, out_row);
+    }
+    arena_rewind(&w->scratch, mark);
+    return st;
+}
+
+STATUS write_fill(Writer *w, bool keyed_only, Arena *arena, HeapValue *io_row)
+{
+    Status st = ST_OK;
+    for (uint16_t i = 0; i < w->n_physical && st == ST_OK; i++) {
+        if (io_row[i].state == HEAP_OVERFLOW && (w->keyed[i] || !keyed_only)) {
+            st = txn_fetch_overflow(&w->cx, w->env->txn, w->rel->table, &io_row[i], arena);
+        }
+    }
+    return st;
+}
+
+/* ---- foreign keys ---- */
+
+static Status fill_linked(Writer *w, HeapValue *row)
+{
+    Status st = ST_OK;
+    for (uint16_t i = 0; row != NULL && i < w->n_physical && st == ST_OK; i++) {
+        if (w->linked[i] && row[i].state == HEAP_OVERFLOW) {
+            st = txn_fetch_overflow(&w->cx, w->env->txn, w->rel->table, &row[i], &w->scratch);
+        }
+    }
+    return st;
+}
+
+STATUS write_tell(Writer *w, HeapValue *old_row, HeapValue *new_row)
+{
+    if (!(new_row != NULL && w->tells_new) && !(old_row != NULL && w->tells_old)) {
+        return ST_OK;
+    }
+    Status st = fill_linked(w, old_row);
+    st = st == ST_OK ? fill_linked(w, new_row) : st;
+    return st == ST_OK ? w->env->references->changed(w->env->references->arg, w->rel, old_row, new_row) : st;
+}
+
+/* ---- into table and indexes ---- */
+
+STATUS write_key(Writer *w, unsigned index, const HeapValue *row, BTreeBytes *out_key, CatKeyKind *out_kind)
+{
+    Status st = catalog_index_key(&w->cx, &w->keys, index, row, &w->key, out_kind);
+    *out_key = (BTreeBytes){(const uint8_t *)w->key.p, (uint32_t)w->key.len};
+    return st;
+}
+
+/* The entry is there already: of two transactions that insert the same key at least one sees both entries. */
+static STATUS look_for_others(Writer *w, unsigned index, BTreeBytes key, Tid tid)
+{
+    const ExecReferences *r = w->env->references;
+    bool contested = false;
+    Status st =
+        txn_index_contested(&w->cx, w->env->txn, w->rel->indexes[index].tree, w->rel->table, key, tid, &contested);
+    return st == ST_OK && contested ? r->repeated(r->arg, w->rel, index, key, tid) : st;
+}
+
+STATUS write_entry(Writer *w, unsigned index, const HeapValue *row, Tid tid)
+{
+    const CatIndex *x = &w->rel->indexes[index];
+    BTreeBytes key;
+    CatKeyKind kind;
+    Tid other;
+    if (!x->ready) {
+        return ST_OK;
+    }
+    Status st = write_key(w, index, row, &key, &kind);
+    if (st != ST_OK || kind == CAT_KEY_ABSENT) {
+        return st;
+    }
+    bool later = kind == CAT_KEY_ALONE && !x->immediate && w->env->references != NULL;
+    st = txn_index_insert(&w->cx, w->env->txn, x->tree, w->rel->table, key, tid, (BTreeBytes){NULL, 0},
+                          kind == CAT_KEY_ALONE && !later, &other);
+    if (st == ST_DEADLOCK_DETECTED || st == ST_LOCK_NOT_AVAILABLE) {
+        txn_wait_context(&w->cx, "inserting index", tid, x->name);
+    }
+    return st == ST_OK && later ? look_for_others(w, index, key, tid) : st;
+}
+
+/* With `others` only in the indexes that write_runs leaves. */
+static STATUS add_entries(Writer *w, const HeapValue *row, Tid tid, bool others)
+{
+    Status st = ST_OK;
+    for (uint16_t x = 0; st == ST_OK && x < w->rel->n_indexes; x++) {
+        if (others && write_by_runs(&w->rel->indexes[x])) {
+            continue;
+        }
+        st = write_entry(w, x, row, tid);
+        if (st == ST_UNIQUE_VIOLATION) {
+            return write_unique_error(w, x, row);
+        }
+    }
+    return st;
+}
+
+STATUS write_entries(Writer *w, const HeapValue *row, Tid tid)
+{
+    return add_entries(w, row, tid, false);
+}
+
+STATUS write_insert(Writer *w, HeapValue *rows, uint32_t n, Tid *out_tids, uint32_t *out_done)
+{
+    const CatRelation *r = w->rel;
+    *out_done = 0;
+    const HeapValue **list = arena_alloc(&w->scratch, n * sizeof *list);
+    Tid *tids = out_tids != NULL ? out_tids : arena_alloc(&w->scratch, n * sizeof *tids);
+    if (list == NULL || tids == NULL) {
+        return ctx_nomem(w->env->cx, n * sizeof *tids);
+    }
+    for (uint32_t i = 0; i < n; i++) {
+        list[i] = write_row(w, rows, i);
+    }
+    Status st = txn_insert_many(&w->cx, w->env->txn, r->table, &r->shape, list, n, tids);
+    bool others = false;
+    if (st == ST_OK && n > 1) {
+        st = write_runs(w, list, tids, n, &others);
+    }
+    for (uint32_t i = 0; i < n && st == ST_OK && r->n_indexes > 0; i++) {
+        *out_done = i;
+        st = add_entries(w, list[i], tids[i], others);
+    }
+    for (uint32_t i = 0; i < n && st == ST_OK && w->tells_new; i++) {
+        *out_done = i;
+        st = write_tell(w, NULL, write_row(w, rows, i));
+    }
+    *out_done = st == ST_OK ? n : *out_done;
+    return st;
+}
+
+/* ---- unique when somebody looks ---- */
+
+static STATUS refuse_repeated(Writer *w, uint32_t index, Tid tid)
+{
+    HeapValue *row;
+    bool found = false;
+    Status st = write_rows(w, w->env->cx->arena, 1, &row);
+    if (st == ST_OK) {
+        TxnFresh fresh = txn_fresh_begin(w->env->txn); /* it may be of the statement that has just ended */
+        st = write_fetch(w, tid, NULL, w->env->cx->arena, row, &found);
+        txn_fresh_end(w->env->txn, fresh);
+    }
+    if (st == ST_OK && found) {
+        st = write_fill(w, true, w->env->cx->arena, row);
+    }
+    return st == ST_OK ? write_unique_error(w, index, found ? row : NULL) : st;
+}
+
+STATUS exec_check_repeated(const ExecEnv *env, const CatRelation *table, uint32_t index, BTreeBytes key, Tid tid)
+{
+    bool repeated = false;
+    Writer w;
+    Status st = txn_index_repeated(env->cx, env->txn, table->indexes[index].tree, table->table, key, tid, &repeated);
+    if (st != ST_OK || !repeated) {
+        return st;
+    }
+    st = write_open(&w, env, env->cx->budget, env->cx->arena, table);
+    st = st == ST_OK ? refuse_repeated(&w, index, tid) : st;
+    write_done(&w);
+    return st;
+}

@@ -1,0 +1,77 @@
+/*
+ * exec/write/writer.h: a table as those see it who change its rows. Private.
+ *
+ * A physical row is an array of HeapValue, one for each physical column of the newest layout; a column's attribute and its
+ * physical number differ (CatColumn.physical).
+ *
+ * What a call needs for itself is taken from `scratch`; the caller resets it when it needs none of the results any more.
+ */
+#ifndef RDB_EXEC_WRITER_H
+#define RDB_EXEC_WRITER_H
+
+#include "exec/exec_int.h"
+#include "exec/write/write.h"
+
+typedef struct Writer {
+    const ExecEnv *env;
+    const CatRelation *rel;
+    Ctx cx; /* the execution's, with `scratch` as its arena */
+    Arena scratch;
+    uint16_t n_physical;
+    const uint16_t *all; /* 0 .. n_physical - 1 */
+    const bool *keyed;   /* by physical number: does an index depend on the column? */
+    const bool *unique;  /* ... in a unique key that a foreign key could reference? Changing it locks FOR UPDATE */
+    const bool *linked;  /* ... in a foreign key of this table, or referenced by one? */
+    bool tells_new,
+        tells_old; /* what becomes of rows concerns foreign keys: when they are written, and when they change or go */
+    CatKeys keys;
+    StrBuf key;
+} Writer;
+
+STATUS write_open(Writer *w, const ExecEnv *env, Budget *budget, Arena *arena, const CatRelation *rel);
+void write_rest(Writer *w); /* gives back what the next run gets anew */
+void write_done(Writer *w); /* also of a zeroed one */
+
+/* Room for n physical rows of NULLs on `arena`. */
+STATUS write_rows(Writer *w, Arena *arena, uint32_t n, HeapValue **out_rows);
+static inline HeapValue *write_row(const Writer *w, HeapValue *rows, uint32_t i)
+{
+    return rows + (size_t)i * w->n_physical;
+}
+/* Values of an attribute for n rows: row i gets that of row sel[i] of the vector. Strings are not copied. */
+void write_put(const Writer *w, uint32_t attribute, const Vector *v, const uint16_t *sel, uint32_t n, HeapValue *rows);
+
+/*
+ * A version of a row: io_seen NULL: the one that the statement's snapshot sees; TS_NONE: the newest one, and io_seen says as of when;
+ * otherwise the one as of then. Strings live on `arena`, overflow values are references. *out_found false: there is none.
+ */
+STATUS write_fetch(Writer *w, Tid tid, TxnSeen *io_seen, Arena *arena, HeapValue *out_row, bool *out_found);
+/* Brings the bytes of overflow values, of all columns or of those that keys are made from. */
+STATUS write_fill(Writer *w, bool keyed_only, Arena *arena, HeapValue *io_row);
+
+/* Tells env->references, if foreign keys are concerned. */
+STATUS write_tell(Writer *w, HeapValue *old_row, HeapValue *new_row);
+/* Inserts rows, then their index entries. out_tids[n] may be NULL. *out_done, set on failure too: the rows before the one that failed. */
+STATUS write_insert(Writer *w, HeapValue *rows, uint32_t n, Tid *out_tids, uint32_t *out_done);
+/* The entry in one index, if the row is in it. ST_UNIQUE_VIOLATION without a text. */
+STATUS write_entry(Writer *w, unsigned index, const HeapValue *row, Tid tid);
+/* All index entries of a row that this transaction has inserted. 23505. */
+STATUS write_entries(Writer *w, const HeapValue *row, Tid tid);
+/*
+ * The entries of many rows in all indexes that write_by_runs names; the transaction has inserted the rows. *out_done false: something is in
+ * the way of one of them, and all entries are to be inserted row by row.
+ */
+STATUS write_runs(Writer *w, const HeapValue *const *rows, const Tid *tids, uint32_t n, bool *out_done);
+bool write_by_runs(const CatIndex *x);
+/* The key of a row in rel->indexes[index], in w->key. */
+STATUS write_key(Writer *w, unsigned index, const HeapValue *row, BTreeBytes *out_key, CatKeyKind *out_kind);
+
+/* The errors, with DETAIL and object fields; `row` may have overflow references. */
+STATUS write_not_null_error(Writer *w, uint32_t attribute, HeapValue *row);
+/* view: `constraint` is the name of a view with CHECK OPTION. */
+STATUS write_check_error(Writer *w, const char *constraint, bool view, HeapValue *row);
+STATUS write_unique_error(Writer *w, unsigned index, const HeapValue *row);
+STATUS write_arbiter_error(Writer *w, unsigned index); /* ON CONFLICT meets a deferrable constraint */
+STATUS write_build_error(Writer *w, unsigned index, const HeapValue *row); /* of a new index; row NULL: gone */
+
+#endif

@@ -1,0 +1,603 @@
+/*
+ * pgwire/login.c: from a connection's first byte to ReadyForQuery (section "Start-up").
+ *
+ * Who may come in is settled in PostgreSQL's order: host rules, proof, then role, database and limits, so that a stranger learns nothing
+ * about which roles exist.
+ */
+#include <stdio.h>
+#include <string.h>
+
+#include "net/server_int.h"
+
+enum { SETTINGS_MAX = 128 }; /* in a start-up packet */
+
+struct Login {
+    size_t body_bytes;
+    WireStart start; /* points into `body` */
+    HbaLine rule;    /* what decides about him: its method and what his certificate must say */
+    bool has_scram;
+    uint32_t binding_bytes; /* 0: SCRAM cannot be bound to the channel */
+    uint8_t binding[TLS_BINDING_BYTES_MAX];
+    EngineLogin found;
+    ScramServer scram;
+    const char *settings[2 * SETTINGS_MAX];
+    uint32_t n_settings;
+    char body[];
+};
+
+void login_free(Connection *c)
+{
+    Login *l = c->login;
+    if (l != NULL) {
+        if (l->has_scram) {
+            scram_server_done(&l->scram);
+        }
+        auth_wipe(l->found.record, sizeof l->found.record);
+        mem_free(&c->server->budget, l, sizeof *l + l->body_bytes);
+        c->login = NULL;
+    }
+}
+
+static void refuse(Connection *c, Status why, const char *fmt, ...) PRINTF_LIKE(3, 4);
+static void refuse(Connection *c, Status why, const char *fmt, ...)
+{
+    Error problem;
+    va_list ap;
+    err_clear(&problem);
+    va_start(ap, fmt);
+    err_setv(&problem, why, fmt, ap);
+    va_end(ap);
+    connection_end(c, &problem);
+}
+
+/* A refusal of somebody who gave a name: the log says whom. */
+static void refuse_with(Connection *c, const Error *problem)
+{
+    char host[SOCKET_ADDR_TEXT_BYTES];
+    net_addr_text(&c->peer, host);
+    log_line(c->server->log, LOG_NOTICE, "login refused: host=%s user=%.*s database=%.*s: %s", host,
+             (int)c->login->start.user.len, c->login->start.user.p, (int)c->login->start.database.len,
+             c->login->start.database.p, problem->message);
+    connection_end(c, problem);
+}
+
+/* ---- settings of the start-up packet ---- */
+
+static MUST_CHECK bool add_setting(Login *l, const char *name, const char *value)
+{
+    if (l->n_settings == SETTINGS_MAX) {
+        return false;
+    }
+    l->settings[2 * l->n_settings] = name;
+    l->settings[2 * l->n_settings + 1] = value;
+    l->n_settings++;
+    return true;
+}
+
+/* The next word of a command line, blanks escaped by backslashes; cut out in place. NULL: no more. */
+static char *next_word(char **io_at)
+{
+    char *from = *io_at + strspn(*io_at, " \t\n\r\f\v");
+    char *to = from;
+    char *p = from;
+    if (*from == '\0') {
+        return NULL;
+    }
+    for (; *p != '\0' && strchr(" \t\n\r\f\v", *p) == NULL; p++) {
+        if (*p == '\\' && p[1] != '\0') {
+            p++;
+        }
+        *to++ = *p;
+    }
+    *io_at = *p == '\0' ? p : p + 1;
+    *to = '\0';
+    return from;
+}
+
+/* "-c name=value", "-cname=value", "--name=value": what PostgreSQL's clients put there. */
+static bool take_option(Login *l, char *word, char **io_at)
+{
+    char *assignment = NULL;
+    if (strncmp(word, "--", 2) == 0) {
+        assignment = word + 2;
+    } else if (strncmp(word, "-c", 2) == 0) {
+        assignment = word[2] != '\0' ? word + 2 : next_word(io_at);
+    }
+    char *equals = assignment != NULL ? strchr(assignment, '=') : NULL;
+    if (equals == NULL || equals == assignment) {
+        return false;
+    }
+    *equals = '\0';
+    for (char *p = assignment; *p != '\0'; p++) {
+        *p = *p == '-' ? '_' : *p;
+    }
+    return add_setting(l, assignment, equals + 1);
+}
+
+static bool take_settings(Connection *c)
+{
+    Login *l = c->login;
+    Str name, value;
+    if (l->start.options.len > 0) {
+        char *at =
+            arena_strndup(&c->worker->arena, l->start.options.p, l->start.options.len); /* taken apart in place */
+        if (at == NULL) {
+            refuse(c, ST_OUT_OF_MEMORY, "out of memory");
+            return false;
+        }
+        for (char *word = next_word(&at); word != NULL; word = next_word(&at)) {
+            if (!take_option(l, word, &at)) {
+                refuse(c, ST_SYNTAX_ERROR, "invalid command-line argument for server process: %s", word);
+                return false;
+            }
+        }
+    }
+    for (size_t cursor = 0; wire_start_param(&l->start, &cursor, &name, &value);) {
+        bool ours = str_eq(name, STR_LIT("user")) || str_eq(name, STR_LIT("database")) ||
+                    str_eq(name, STR_LIT("options")) || str_eq(name, STR_LIT("replication")) ||
+                    wire_param_is_extension(name);
+        if (!ours && !add_setting(l, name.p, value.p)) {
+            refuse(c, ST_PROGRAM_LIMIT_EXCEEDED, "too many parameters in the start-up packet");
+            return false;
+        }
+    }
+    return true;
+}
+
+/* ---- places ---- */
+
+static Status count_in_locked(Connection *c, const EngineLogin *found, Error *err)
+{
+    Server *s = c->server;
+    if (s->sessions >= s->connections_max) {
+        return err_set(err, ST_TOO_MANY_CONNECTIONS, "sorry, too many clients already");
+    }
+    if (!found->superuser && s->sessions + s->reserved >= s->connections_max) {
+        return err_set(err, ST_TOO_MANY_CONNECTIONS,
+                       "remaining connection slots are reserved for non-replication superuser connections");
+    }
+    s->sessions++;
+    c->counted = true;
+    return ST_OK;
+}
+
+void session_counted_out(Connection *c)
+{
+    Server *s = c->server;
+    mutex_lock(&s->table);
+    if (c->pid != 0) {
+        u64map_remove(&s->pids, (uint64_t)c->pid, NULL);
+        c->pid = 0;
+    }
+    if (c->counted) {
+        s->sessions--;
+        c->counted = false;
+    }
+    mutex_unlock(&s->table);
+}
+
+/* ---- the session ---- */
+
+static Status open_session(Connection *c)
+{
+    NetTls tls;
+    Server *s = c->server;
+    Login *l = c->login;
+    Error *err = &c->worker->err;
+    char host[SOCKET_ADDR_TEXT_BYTES] = "";
+    const char *application = "";
+    Ctx cx;
+    ctx_init(&cx, err, &s->budget, NULL);
+    if (c->peer.family != NET_UNIX) {
+        net_addr_text(&c->peer, host);
+    }
+    for (uint32_t i = 0; i < l->n_settings; i++) {
+        application = strcmp(l->settings[2 * i], "application_name") == 0 ? l->settings[2 * i + 1] : application;
+    }
+    SessionOptions o = {
+        .user = l->start.user.p,
+        .database = l->start.database.p,
+        .application_name = application,
+        .pid = engine_new_pid(s->engine),
+        .settings = l->settings,
+        .n_settings = l->n_settings,
+        .client_address = host,
+        .client_port = c->peer.port,
+        .tls = c->tls != NULL ? &tls : NULL,
+        .owner = c,
+        .wait_begin = worker_wait_begin,
+        .wait_end = worker_wait_end,
+        .poll_hook = worker_poll,
+        .interrupted = connection_interrupted,
+        .notified = connection_notified,
+        .reports_before_undo = true,
+    };
+    if (c->tls != NULL) {
+        tls_facts(c->tls, &tls);
+    }
+    worker_statement_begin(c->worker);
+    Status st = session_open(&cx, s->engine, &o, &c->session);
+    worker_statement_end(c->worker);
+    if (st != ST_OK) {
+        return st;
+    }
+    os_random_bytes(c->secret, sizeof c->secret);
+    c->secret_bytes = c->login->start.protocol == WIRE_PROTOCOL_3_2 ? SECRET_BYTES : 4;
+    mutex_lock(&s->table);
+    bool noted = u64map_put(&s->pids, (uint64_t)o.pid, c->slot);
+    if (noted) {
+        c->pid = o.pid;
+    }
+    mutex_unlock(&s->table);
+    return noted ? ST_OK : err_set(err, ST_OUT_OF_MEMORY, NULL);
+}
+
+static void say_welcome(Connection *c)
+{
+    Error *err = &c->worker->err;
+    Str key = {(const char *)c->secret, c->secret_bytes};
+    connection_sent(c, reply_auth(&c->out, LSN_NONE, REPLY_AUTH_OK, (Str){"", 0}, err));
+    query_tell(c, true);
+    connection_sent(c, reply_key_data(&c->out, LSN_NONE, (uint32_t)c->pid, key, err));
+    connection_sent(c, reply_ready(&c->out, session_gate(c->session), session_status(c->session), err));
+}
+
+static void log_authorized(Connection *c)
+{
+    const Login *l = c->login;
+    NetTls tls;
+    char encryption[128] = "";
+    if (c->tls != NULL) {
+        tls_facts(c->tls, &tls);
+        snprintf(encryption, sizeof encryption, " SSL enabled (protocol=%s, cipher=%s, bits=%d)", tls.version,
+                 tls.cipher, tls.bits);
+    }
+    log_line(c->server->log, LOG_INFO, "connection authorized: pid=%d user=%s database=%s%s", c->pid, l->start.user.p,
+             l->start.database.p, encryption);
+}
+
+/* He is who he says, or nobody asked. */
+static void finish(Connection *c)
+{
+    Server *s = c->server;
+    Login *l = c->login;
+    const EngineLogin *found = &l->found;
+    Error *err = &c->worker->err;
+    const char *user = l->start.user.p;
+    Status st = ST_OK;
+    err_clear(err);
+    if (atomic_load(&s->draining)) {
+        st = err_set(err, ST_CANNOT_CONNECT_NOW, "the database system is shutting down");
+    } else if (!found->role_exists) {
+        st = err_set(err, ST_INVALID_AUTHORIZATION_SPECIFICATION, "role \"%s\" does not exist", user);
+    } else if (!found->may_login) {
+        st = err_set(err, ST_INVALID_AUTHORIZATION_SPECIFICATION, "role \"%s\" is not permitted to log in", user);
+    } else if (!found->database_exists) {
+        st = err_set(err, ST_INVALID_CATALOG_NAME, "database \"%s\" does not exist", l->start.database.p);
+    } else if (!found->database_allows) {
+        st = err_set(err, ST_OBJECT_NOT_IN_PREREQUISITE_STATE, "database \"%s\" is not currently accepting connections",
+                     l->start.database.p);
+    }
+    if (st == ST_OK) {
+        mutex_lock(&s->table);
+        st = count_in_locked(c, found, err);
+        mutex_unlock(&s->table);
+    }
+    if (st == ST_OK && !take_settings(c)) {
+        return;
+    }
+    if (st == ST_OK) {
+        st = open_session(c);
+    }
+    arena_reset(&c->worker->arena);
+    if (st != ST_OK) {
+        refuse_with(c, err);
+        return;
+    }
+    say_welcome(c);
+    if (engine_setting(s->engine, "log_connections") != 0) {
+        log_authorized(c);
+    }
+    order_event(&c->order, ORDER_READY);
+    wire_set_phase(&c->in, WIRE_MAIN);
+    connection_set_deadline(c, DEADLINE_NONE, 0);
+    login_free(c);
+}
+
+/* ---- proof ---- */
+
+typedef struct MemberQuestion {
+    Connection *c;
+    Ctx *cx;
+} MemberQuestion;
+
+static bool is_member(void *arg, Str role, Str user)
+{
+    const MemberQuestion *q = arg;
+    return engine_is_member(q->cx, q->c->server->engine, role, user);
+}
+
+static bool is_own_user(Connection *c)
+{
+    uint32_t uid = 0, pid = 0;
+    Error err;
+    err_clear(&err);
+    return c->peer.family == NET_UNIX && net_peer_credentials(c->fd, &err, &uid, &pid) == ST_OK && uid == net_own_uid();
+}
+
+/* What the host rules ask of him, into Login.rule. */
+static Status choose_method(Connection *c, Ctx *cx)
+{
+    Server *s = c->server;
+    Login *l = c->login;
+    MemberQuestion question = {c, cx};
+    HbaPeer peer = {.addr = c->peer,
+                    .tls = c->tls != NULL,
+                    .database = l->start.database,
+                    .user = l->start.user,
+                    .is_member = is_member,
+                    .arg = &question};
+    Rules *r = rules_get(s);
+    Status st = ST_OK;
+    if (r == NULL) {
+        l->rule.method = hba_default(&peer, is_own_user(c), l->found.admin_has_password);
+        return ST_OK;
+    }
+    peer.interfaces = r->interfaces.v;
+    peer.interface_count = (uint32_t)r->interfaces.n;
+    const HbaLine *line = hba_match(r->rules, &peer);
+    if (line == NULL || line->method == HBA_REJECT) {
+        st = hba_refuse(line, &peer, cx->err);
+    } else {
+        l->rule.method = line->method;
+        l->rule.client_cert = line->client_cert;
+        l->rule.whole_name = line->whole_name;
+    }
+    rules_put(s, r);
+    return st;
+}
+
+/* Has he shown a certificate, if the rule wants one? What it says comes after the method's own proof. */
+static Status check_certificate(Connection *c, Error *err)
+{
+    NetTls tls;
+    if (c->login->rule.client_cert == HBA_CLIENTCERT_NONE) {
+        return ST_OK;
+    }
+    if (!tls_has_authorities(c->tls)) { /* there is one: only hostssl rules can ask for certificates */
+        return err_set(err, ST_CONFIG_FILE_ERROR,
+                       "client certificates can only be checked if a root certificate store is available");
+    }
+    tls_facts(c->tls, &tls);
+    return tls.has_certificate
+               ? ST_OK
+               : err_set(err, ST_INVALID_AUTHORIZATION_SPECIFICATION, "connection requires a valid client certificate");
+}
+
+static Status certificate_failed(const Login *l, Error *err)
+{
+    const char *user = l->start.user.p;
+    switch (l->rule.method) {
+    case HBA_SCRAM: return err_set(err, ST_INVALID_PASSWORD, "password authentication failed for user \"%s\"", user);
+    case HBA_CERT:
+        return err_set(err, ST_INVALID_AUTHORIZATION_SPECIFICATION, "certificate authentication failed for user \"%s\"",
+                       user);
+    default:
+        return err_set(err, ST_INVALID_AUTHORIZATION_SPECIFICATION, "\"trust\" authentication failed for user \"%s\"",
+                       user);
+    }
+}
+
+/* The method is content with him. */
+static void finish_proof(Connection *c)
+{
+    Login *l = c->login;
+    Error *err = &c->worker->err;
+    StrBuf name;
+    Status st = ST_OK;
+    err_clear(err);
+    strbuf_init(&name, &c->server->budget);
+    if (l->rule.client_cert == HBA_CLIENTCERT_NAMED) {
+        bool named = tls_peer_name(c->tls, l->rule.whole_name, &name);
+        if (!named || !str_eq(strbuf_str(&name), l->start.user)) {
+            log_line(c->server->log, LOG_NOTICE, "the client certificate is made out to \"%s\", the user is \"%s\"",
+                     named ? name.p : "", l->start.user.p);
+            st = certificate_failed(l, err);
+        }
+    }
+    strbuf_done(&name);
+    if (st != ST_OK) {
+        refuse_with(c, err);
+    } else {
+        finish(c);
+    }
+}
+
+static void begin_proof(Connection *c)
+{
+    Login *l = c->login;
+    Error *err = &c->worker->err;
+    Ctx cx;
+    err_clear(err);
+    ctx_init(&cx, err, &c->server->budget, NULL);
+    cx.owner = c;
+    cx.wait_begin = worker_wait_begin;
+    cx.wait_end = worker_wait_end;
+    Status st = engine_login(&cx, c->server->engine, l->start.user, l->start.database, &l->found);
+    if (st == ST_OK) {
+        st = choose_method(c, &cx);
+    }
+    if (st == ST_OK) {
+        st = check_certificate(c, err);
+    }
+    if (st != ST_OK) {
+        refuse_with(c, err);
+    } else if (l->rule.method != HBA_SCRAM) {
+        finish_proof(c);
+    } else {
+        l->binding_bytes = c->tls != NULL ? (uint32_t)tls_binding(c->tls, l->binding) : 0;
+        connection_sent(c, reply_auth(&c->out, LSN_NONE, REPLY_AUTH_SASL, scram_mechanisms(l->binding_bytes > 0), err));
+    }
+}
+
+/* The exchange begins: *out_in is the client's first message. */
+static Status begin_scram(Connection *c, Str body, Str *out_in)
+{
+    Login *l = c->login;
+    Error *err = &c->worker->err;
+    PasswordRecord record = {0};
+    Str mechanism;
+    bool has_response = false;
+    Status st = wire_decode_sasl_initial(body, err, &mechanism, &has_response, out_in);
+    if (st != ST_OK) {
+        return st;
+    }
+    bool usable = l->found.role_exists && l->found.record[0] != '\0' && !l->found.expired;
+    if (usable && password_parse(str_from(l->found.record), NULL, &record) != ST_OK) {
+        log_line(c->server->log, LOG_ERROR, "the password record of role \"%s\" is damaged", l->start.user.p);
+        record.has_scram = false;
+    }
+    ScramServerOptions o = {
+        .user = l->start.user,
+        .verifier = usable && record.has_scram ? &record.scram : NULL,
+        .mock_secret = engine_mock_secret(c->server->engine),
+        .mock_iterations = SCRAM_ITERATIONS_DEFAULT,
+        .tls = l->binding_bytes > 0,
+        .binding = {(const char *)l->binding, l->binding_bytes},
+    };
+    st = scram_server_init(&l->scram, &o, mechanism, err);
+    auth_wipe(&record, sizeof record);
+    l->has_scram = st == ST_OK;
+    return st;
+}
+
+void login_answer(Connection *c, Str body)
+{
+    Login *l = c->login;
+    Error *err = &c->worker->err;
+    ScramResult result = SCRAM_MORE;
+    StrBuf out;
+    Str in = body;
+    err_clear(err);
+    strbuf_init(&out, &c->server->budget);
+    Status st = l->has_scram ? ST_OK : begin_scram(c, body, &in);
+    if (st == ST_OK) {
+        st = scram_server_step(&l->scram, in, &out, err, &result);
+    }
+    if (st != ST_OK) {
+        refuse_with(c, err);
+    } else {
+        ReplyAuth what = result == SCRAM_DONE ? REPLY_AUTH_SASL_FINAL : REPLY_AUTH_SASL_CONTINUE;
+        connection_sent(c, reply_auth(&c->out, LSN_NONE, what, strbuf_str(&out), err));
+        if (result == SCRAM_DONE) {
+            finish_proof(c);
+        }
+    }
+    strbuf_done(&out);
+}
+
+/* ---- the first packet ---- */
+
+/* Without an answer, whatever the key: as PostgreSQL. */
+static void cancel(Connection *c, const WireStart *start)
+{
+    Server *s = c->server;
+    uint64_t slot;
+    mutex_lock(&s->table);
+    if (u64map_get(&s->pids, start->cancel_pid, &slot)) {
+        const Connection *target = &s->blocks[slot / SLOTS_PER_BLOCK][slot % SLOTS_PER_BLOCK];
+        uint8_t differs = start->cancel_key.len != target->secret_bytes;
+        for (size_t i = 0; i < start->cancel_key.len && i < SECRET_BYTES; i++) {
+            differs |= (uint8_t)start->cancel_key.p[i] ^ target->secret[i]; /* in constant time */
+        }
+        if (differs == 0) {
+            engine_interrupt(s->engine, (int32_t)start->cancel_pid, INTR_CANCEL);
+        }
+    }
+    mutex_unlock(&s->table);
+}
+
+static void answer_encryption(Connection *c, bool tls)
+{
+    Error *err = &c->worker->err;
+    if (c->tls != NULL) {
+        refuse(c, ST_FEATURE_NOT_SUPPORTED, "the connection is encrypted already");
+        return;
+    }
+    if (wire_pending_bytes(&c->in) > 0) { /* somebody put clear text before the handshake: CVE-2021-23222 */
+        refuse(c, ST_PROTOCOL_VIOLATION, "received unencrypted data after %s request",
+               tls ? "SSL" : "GSSAPI encryption");
+        return;
+    }
+    if (++c->encryption_asked > 2) { /* TLS and GSSAPI once each */
+        connection_close(c);
+        return;
+    }
+    bool secure = tls && secure_begin(c, (Str){"", 0});
+    if (c->fd >= 0) {
+        connection_sent(c, reply_encryption(&c->out, LSN_NONE, secure ? 'S' : 'N', err));
+    }
+}
+
+static void negotiate(Connection *c, const WireStart *start)
+{
+    Error *err = &c->worker->err;
+    Str unknown[32];
+    Str name, value;
+    uint32_t n = 0;
+    for (size_t cursor = 0; n < 32 && wire_start_param(start, &cursor, &name, &value);) {
+        if (wire_param_is_extension(name)) {
+            unknown[n++] = name;
+        }
+    }
+    connection_sent(c, reply_negotiate(&c->out, LSN_NONE, start->protocol, unknown, n, err));
+}
+
+static void begin_session(Connection *c, Str body)
+{
+    Error *err = &c->worker->err;
+    Login *l = mem_alloc0(&c->server->budget, sizeof *l + body.len);
+    if (l == NULL) {
+        refuse(c, ST_OUT_OF_MEMORY, "out of memory");
+        return;
+    }
+    c->login = l;
+    l->body_bytes = body.len;
+    memcpy(l->body, body.p, body.len);
+    order_event(&c->order, ORDER_SESSION);
+    wire_set_phase(&c->in, WIRE_AUTH);
+    if (wire_decode_start((Str){l->body, body.len}, err, &l->start) != ST_OK) {
+        connection_end(c, err);
+        return;
+    }
+    if (l->start.negotiate) {
+        negotiate(c, &l->start);
+    }
+    if (atomic_load(&c->server->draining)) {
+        refuse(c, ST_CANNOT_CONNECT_NOW, "the database system is shutting down");
+    } else if (l->start.replication.len > 0 && !str_eq(l->start.replication, STR_LIT("false"))) {
+        refuse(c, ST_FEATURE_NOT_SUPPORTED, "replication connections are not supported");
+    } else {
+        begin_proof(c);
+    }
+}
+
+void login_start(Connection *c, Str body)
+{
+    Error *err = &c->worker->err;
+    WireStart start;
+    err_clear(err);
+    if (wire_decode_start(body, err, &start) != ST_OK) {
+        connection_end(c, err);
+        return;
+    }
+    switch (start.kind) {
+    case WIRE_START_SSL:
+    case WIRE_START_GSSENC: answer_encryption(c, start.kind == WIRE_START_SSL); break;
+    case WIRE_START_CANCEL:
+        cancel(c, &start);
+        connection_close(c);
+        break;
+    case WIRE_START_SESSION: begin_session(c, body); break;
+    }
+}

@@ -1,0 +1,12 @@
+pgwire_sources = files(
+  'login.c',
+  'order.c',
+  'pgwire_frame.c',
+  'pgwire_message.c',
+  'pgwire_read.c',
+  'pgwire_start.c',
+  'query.c',
+  'reply.c',
+  'rows.c',
+  'waiting.c',
+)

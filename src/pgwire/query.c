@@ -1,0 +1,540 @@
+/*
+ * pgwire/query.c: messages of a logged-in client to calls of the session, and its answers to messages.
+ *
+ * A statement is a loop over portal_next that can stop after any chunk, when the output queue is full, and go on in a later turn
+ * (connection.c), perhaps on another thread. Queries and Execute share it; they differ in what comes before and after.
+ *
+ * CommandComplete of a Query's last statement waits until its transaction has ended: a commit that fails is answered by
+ * its error alone, and the message carries the commit's gate.
+ */
+#include <stdio.h>
+#include <string.h>
+
+#include "net/server_int.h"
+
+/* ---- what the session has to tell ---- */
+
+static ReplySeverity severity_of(const char *name)
+{
+    static const char *const names[] = {"DEBUG", "LOG", "INFO", "NOTICE"};
+    for (unsigned i = 0; i < 4; i++) {
+        if (strcmp(name, names[i]) == 0) {
+            return (ReplySeverity)i;
+        }
+    }
+    return REPLY_WARNING;
+}
+
+void query_tell(Connection *c, bool settings)
+{
+    Error *err = &c->worker->err;
+    SessionNotice notice;
+    const char *name, *value;
+    while (session_next_notice(c->session, &notice)) {
+        connection_sent(
+            c, reply_problem(&c->out, session_gate(c->session), severity_of(notice.severity), &notice.error, err));
+    }
+    while (settings && session_next_report(c->session, &name, &value)) {
+        connection_sent(c, reply_parameter(&c->out, session_gate(c->session), str_from(name), str_from(value), err));
+    }
+}
+
+bool query_notifications(Connection *c, uint64_t queued_bytes_max)
+{
+    SessionNotification n;
+    while (outq_queued_bytes(&c->out) < queued_bytes_max) {
+        if (c->broken || !session_next_notification(c->session, &n)) {
+            return false;
+        }
+        connection_sent(c, reply_notification(&c->out, session_gate(c->session), (uint32_t)n.pid, str_from(n.channel),
+                                              str_from(n.payload), &c->worker->err));
+    }
+    return true;
+}
+
+static void send_ready(Connection *c)
+{
+    query_tell(c, true);
+    /* Clients look for them when the answer is complete, so there is room even behind a result that has filled the queue. */
+    (void)query_notifications(c, 2 * QUEUED_BYTES_MAX);
+    connection_sent(c, reply_ready(&c->out, session_gate(c->session), session_status(c->session), &c->worker->err));
+    order_event(&c->order, ORDER_READY);
+}
+
+static void send_tag(Connection *c, const char *tag)
+{
+    Error *err = &c->worker->err;
+    Lsn gate = session_gate(c->session);
+    connection_sent(c, tag[0] == '\0' ? reply_empty_query(&c->out, gate, err)
+                                      : reply_command_complete(&c->out, gate, str_from(tag), err));
+}
+
+static void send_held_tag(Connection *c)
+{
+    if (c->has_tag) {
+        c->has_tag = false;
+        send_tag(c, c->tag);
+    }
+}
+
+/* ---- errors ---- */
+
+/*
+ * The session's last call failed: ErrorResponse, or the end of the connection. False: it has ended. After a Query's error the caller ends the
+ * Query.
+ */
+static bool send_error(Connection *c)
+{
+    const Error *e = session_error(c->session);
+    c->work = WORK_NONE;
+    c->portal = NULL;
+    c->copy = COPY_NONE;
+    session_log_error(c->session);
+    if (e->status == ST_CRASH_SHUTDOWN || engine_state(c->server->engine, &c->worker->err) != ST_OK) {
+        server_failed(c->server);
+        c->broken = true; /* without a reply */
+        return false;
+    }
+    if (session_ends_with(e->status)) {
+        Error problem;
+        err_copy(&problem, e); /* closing the session ends its error */
+        connection_end(c, &problem);
+        return false;
+    }
+    query_tell(c, false);
+    connection_sent(c, reply_problem(&c->out, session_gate(c->session), REPLY_ERROR, e, &c->worker->err));
+    order_event(&c->order, ORDER_ERROR);
+    if (session_undo_is_due(c->session)) { /* ReadyForQuery follows it: by then the locks are free */
+        connection_flush(c, false);
+        session_undo_failed(c->session);
+    }
+    return true;
+}
+
+/* An error of ours in the answer or the message: the session is to treat it like one of its own. */
+static void fail_session(Connection *c, const Error *e)
+{
+    session_fail(c->session, e);
+}
+
+/* ---- Query ---- */
+
+/* Ends the implicit transaction; `failed`: an error was sent. */
+static void end_query(Connection *c, bool failed)
+{
+    c->work = WORK_NONE;
+    Status st = session_end_of_batch(c->session);
+    if (st != ST_OK && !failed) {
+        c->has_tag = false;
+        if (!send_error(c)) {
+            return;
+        }
+    }
+    send_held_tag(c);
+    send_ready(c);
+}
+
+static void fail_query(Connection *c)
+{
+    if (send_error(c)) {
+        end_query(c, true);
+    }
+}
+
+/* Of a Query, which names no formats. */
+static Status describe_rows(Connection *c)
+{
+    const LogicalColumns *columns = portal_columns(c->portal);
+    RowFormats *formats = NULL;
+    if (columns == NULL) {
+        return ST_OK;
+    }
+    if (portal_wants_binary(c->portal)) {
+        formats = portal_note(c->portal, sizeof *formats + 1);
+        if (formats == NULL) {
+            return err_set(&c->worker->err, ST_OUT_OF_MEMORY, NULL);
+        }
+        formats->n = 1;
+        formats->v[0] = 1;
+    }
+    return rows_describe(c, columns, formats, &c->worker->err);
+}
+
+/* Begins the next statement; false: there was none, or it failed. */
+static bool next_statement(Connection *c)
+{
+    Status st = session_next_statement(c->session, &c->portal);
+    if (st == ST_END) {
+        if (!c->answered) {
+            c->has_tag = true;
+            c->tag[0] = '\0'; /* EmptyQueryResponse */
+        }
+        end_query(c, false);
+        return false;
+    }
+    send_held_tag(c);
+    if (st != ST_OK) {
+        fail_query(c);
+        return false;
+    }
+    c->answered = true;
+    if (describe_rows(c) != ST_OK) {
+        fail_session(c, &c->worker->err);
+        fail_query(c);
+        return false;
+    }
+    return true;
+}
+
+/* ---- portals ---- */
+
+static void fail_work(Connection *c)
+{
+    if (c->work == WORK_QUERY) {
+        fail_query(c);
+    } else {
+        send_error(c);
+    }
+}
+
+static void end_portal(Connection *c)
+{
+    if (c->work == WORK_QUERY) {
+        const char *tag = portal_tag(c->portal);
+        size_t len = strlen(tag);
+        ASSERT(len < sizeof c->tag);
+        memcpy(c->tag, tag, len + 1); /* a format costs as much as the reply */
+        c->has_tag = true;
+        c->portal = NULL;
+    } else {
+        send_tag(c, portal_tag(c->portal));
+        c->portal = NULL;
+        c->work = WORK_NONE;
+    }
+}
+
+static void begin_copy(Connection *c, bool in)
+{
+    bool binary = false;
+    uint32_t columns = 0;
+    bool known =
+        in ? portal_is_copy_from(c->portal, &binary, &columns) : portal_is_copy_to(c->portal, &binary, &columns);
+    ASSERT(known);
+    connection_sent(
+        c, reply_copy_begin(&c->out, session_gate(c->session), in ? 'G' : 'H', binary, columns, &c->worker->err));
+    c->copy = in ? COPY_IN : COPY_OUT;
+    if (in) {
+        order_event(&c->order, ORDER_COPY_IN);
+    }
+}
+
+/* The next piece of COPY TO STDOUT. */
+static void copy_out(Connection *c)
+{
+    Error *err = &c->worker->err;
+    Str data;
+    if (portal_copy_next(c->portal, &data) != ST_OK) {
+        fail_work(c);
+    } else if (data.len > 0) {
+        connection_sent(c, reply_copy_data(&c->out, session_gate(c->session), data, err));
+    } else {
+        connection_sent(c, reply_copy_done(&c->out, session_gate(c->session), err));
+        c->copy = COPY_NONE;
+    }
+}
+
+static void run_portal(Connection *c)
+{
+    Chunk *chunk = NULL;
+    PortalState state = PORTAL_READY;
+    if (portal_next(c->portal, c->rows_max, &chunk, &state) != ST_OK) {
+        fail_work(c);
+        return;
+    }
+    query_tell(c, false);
+    if (chunk != NULL) {
+        if (rows_send(c, portal_columns(c->portal), portal_note(c->portal, sizeof(RowFormats)), chunk) != ST_OK) {
+            fail_session(c, session_ctx(c->session)->err);
+            fail_work(c);
+        }
+        return;
+    }
+    switch (state) {
+    case PORTAL_DONE: end_portal(c); break;
+    case PORTAL_SUSPENDED:
+        ASSERT(c->work == WORK_EXECUTE);
+        connection_sent(c, reply_portal_suspended(&c->out, session_gate(c->session), &c->worker->err));
+        c->portal = NULL;
+        c->work = WORK_NONE;
+        break;
+    case PORTAL_WANTS_COPY: begin_copy(c, true); break;
+    case PORTAL_HAS_COPY: begin_copy(c, false); break;
+    case PORTAL_READY: break; /* nothing yet: ask again */
+    }
+}
+
+bool query_advance(Connection *c)
+{
+    bool room = true;
+    worker_statement_begin(c->worker);
+    while (c->work != WORK_NONE && c->copy != COPY_IN && !c->broken && room) {
+        if (c->portal == NULL && !next_statement(c)) {
+            continue;
+        }
+        if (c->copy == COPY_OUT) {
+            copy_out(c);
+        } else {
+            run_portal(c);
+        }
+        room = outq_queued_bytes(&c->out) < SEND_BYTES || !connection_flush(c, false);
+    }
+    worker_statement_end(c->worker);
+    return room;
+}
+
+void query_interrupted(Connection *c)
+{
+    worker_statement_begin(c->worker);
+    if (session_poll(c->session) != ST_OK) {
+        send_held_tag(c); /* between two statements of a Query the error is the second one's */
+        fail_work(c);
+    }
+    worker_statement_end(c->worker);
+}
+
+void query_abandon(Connection *c)
+{
+    c->work = WORK_NONE;
+    c->portal = NULL;
+    c->copy = COPY_NONE;
+    c->has_tag = false;
+}
+
+/* ---- the extended protocol ---- */
+
+static Status parse(Connection *c, const WireMsg *m)
+{
+    Error *err = &c->worker->err;
+    uint32_t n = m->parse.types.n;
+    Oid *types = ARENA_ARRAY(&c->worker->arena, Oid, n);
+    if (types == NULL) {
+        fail_session(c, (err_set(err, ST_OUT_OF_MEMORY, NULL), err));
+        return ST_OUT_OF_MEMORY;
+    }
+    for (uint32_t i = 0; i < n; i++) {
+        types[i] = wire_int32_at(m->parse.types, i);
+    }
+    Status st = session_parse(c->session, m->parse.name.p, m->parse.text.p, m->parse.text.len, types, n);
+    if (st == ST_OK) {
+        connection_sent(c, reply_parse_complete(&c->out, session_gate(c->session), err));
+    }
+    return st;
+}
+
+/* Notes with the portal how its columns are to be sent. */
+static Status note_formats(const Portal *portal, WireInt16s formats, RowFormats *out, Error *err)
+{
+    const LogicalColumns *columns = portal_columns(portal);
+    if (columns == NULL) {
+        return ST_OK; /* any number will do, as with PostgreSQL */
+    }
+    if (formats.n > 1 && formats.n != columns->n) {
+        return err_set(err, ST_PROTOCOL_VIOLATION, "bind message has %u result formats but query has %u columns",
+                       formats.n, columns->n);
+    }
+    out->n = formats.n;
+    for (uint32_t i = 0; i < formats.n; i++) {
+        out->v[i] = (uint8_t)wire_int16_at(formats, i);
+    }
+    return ST_OK;
+}
+
+static Status bind(Connection *c, const WireMsg *m)
+{
+    Error *err = &c->worker->err;
+    uint32_t n = m->bind.values.n;
+    SessionValue *values = ARENA_ARRAY(&c->worker->arena, SessionValue, n);
+    if (values == NULL) {
+        fail_session(c, (err_set(err, ST_OUT_OF_MEMORY, NULL), err));
+        return ST_OUT_OF_MEMORY;
+    }
+    size_t cursor = 0;
+    Str value;
+    bool null;
+    for (uint32_t i = 0; i < n && wire_value_next(m->bind.values, &cursor, &value, &null); i++) {
+        values[i] = (SessionValue){
+            .p = null ? NULL : value.p, .len = (uint32_t)value.len, .binary = wire_format_at(m->bind.formats, i) == 1};
+    }
+    Portal *portal = NULL;
+    Status st = session_bind(c->session, m->bind.portal.p, m->bind.statement.p, values, n, &portal);
+    if (st != ST_OK) {
+        return st;
+    }
+    RowFormats *formats = portal_note(portal, sizeof *formats + m->bind.result_formats.n);
+    st = formats == NULL ? err_set(err, ST_OUT_OF_MEMORY, NULL)
+                         : note_formats(portal, m->bind.result_formats, formats, err);
+    if (st != ST_OK) {
+        fail_session(c, err);
+        return st;
+    }
+    connection_sent(c, reply_bind_complete(&c->out, session_gate(c->session), err));
+    return ST_OK;
+}
+
+static Status describe_columns(Connection *c, const LogicalColumns *columns, const RowFormats *formats)
+{
+    Error *err = &c->worker->err;
+    if (columns == NULL) {
+        connection_sent(c, reply_no_data(&c->out, session_gate(c->session), err));
+        return ST_OK;
+    }
+    Status st = rows_describe(c, columns, formats, err);
+    if (st != ST_OK) {
+        fail_session(c, err);
+    }
+    return st;
+}
+
+static Status describe(Connection *c, const WireMsg *m)
+{
+    if (m->object.what == 'P') {
+        Portal *portal = NULL;
+        Status st = session_portal(c->session, m->object.name.p, &portal);
+        return st != ST_OK ? st : describe_columns(c, portal_columns(portal), portal_note(portal, sizeof(RowFormats)));
+    }
+    const Oid *params = NULL;
+    uint32_t n = 0;
+    const LogicalColumns *columns = NULL;
+    Status st = session_describe_statement(c->session, m->object.name.p, &params, &n, &columns);
+    if (st != ST_OK) {
+        return st;
+    }
+    connection_sent(c, reply_parameter_description(&c->out, session_gate(c->session), params, n, &c->worker->err));
+    return describe_columns(c, columns, NULL);
+}
+
+/* The run itself is query_advance's. */
+static Status execute(Connection *c, const WireMsg *m)
+{
+    Status st = session_execute(c->session, m->execute.portal.p, &c->portal);
+    if (st == ST_OK) {
+        c->work = WORK_EXECUTE;
+        c->rows_max = m->execute.rows_max <= INT32_MAX ? m->execute.rows_max : 0; /* PostgreSQL: negative is no limit */
+    }
+    return st;
+}
+
+static void close_object(Connection *c, const WireMsg *m)
+{
+    if (m->object.what == 'P') {
+        session_close_portal(c->session, m->object.name.p);
+    } else {
+        session_close_statement(c->session, m->object.name.p);
+    }
+    connection_sent(c, reply_close_complete(&c->out, session_gate(c->session), &c->worker->err));
+}
+
+static void sync(Connection *c)
+{
+    if (session_end_of_batch(c->session) != ST_OK && !send_error(c)) {
+        return;
+    }
+    send_ready(c);
+}
+
+/* ---- COPY FROM STDIN ---- */
+
+static void copy_in(Connection *c, const WireMsg *m)
+{
+    Status st;
+    if (m->type == WIRE_COPY_DATA) {
+        st = portal_copy_data(c->portal, m->copy_data.bytes.p, m->copy_data.bytes.len);
+    } else if (m->type == WIRE_COPY_DONE) {
+        st = portal_copy_end(c->portal, NULL);
+    } else {
+        st = portal_copy_end(c->portal, m->copy_fail.message.p);
+    }
+    if (st != ST_OK) {
+        fail_work(c);
+    } else if (m->type != WIRE_COPY_DATA) {
+        c->copy = COPY_NONE; /* query_advance goes on */
+        order_event(&c->order, ORDER_COPY_END);
+    }
+}
+
+/* ---- all messages ---- */
+
+static void begin_query(Connection *c, const WireMsg *m)
+{
+    c->work = WORK_QUERY;
+    c->portal = NULL;
+    c->rows_max = 0;
+    c->answered = false;
+    if (session_submit(c->session, m->query.text.p, m->query.text.len) != ST_OK) {
+        fail_query(c);
+    }
+}
+
+static void refuse_call(Connection *c)
+{
+    Error *err = &c->worker->err;
+    err_set(err, ST_FEATURE_NOT_SUPPORTED, "function calls by message are not supported");
+    err_hint(err, "Call the function in a SELECT.");
+    fail_session(c, err);
+    fail_query(c);
+}
+
+static Status extended(Connection *c, const WireMsg *m)
+{
+    switch (m->type) {
+    case WIRE_PARSE: return parse(c, m);
+    case WIRE_BIND: return bind(c, m);
+    case WIRE_DESCRIBE: return describe(c, m);
+    case WIRE_EXECUTE: return execute(c, m);
+    case WIRE_CLOSE: close_object(c, m); return ST_OK;
+    default: return ST_OK; /* Flush: everything leaves at the end of the turn */
+    }
+}
+
+static void handle(Connection *c, const WireMsg *m)
+{
+    switch (m->type) {
+    case WIRE_QUERY: begin_query(c, m); break;
+    case WIRE_FUNCTION_CALL: refuse_call(c); break;
+    case WIRE_SYNC: sync(c); break;
+    case WIRE_COPY_DATA:
+    case WIRE_COPY_DONE:
+    case WIRE_COPY_FAIL: copy_in(c, m); break;
+    default:
+        if (extended(c, m) != ST_OK) {
+            send_error(c);
+        } else {
+            query_tell(c, false);
+        }
+        arena_reset(&c->worker->arena);
+        break;
+    }
+}
+
+void query_message(Connection *c, const WireFrame *frame)
+{
+    Error *err = &c->worker->err;
+    WireMsg m;
+    worker_statement_begin(c->worker);
+    err_reuse(err);
+    if (wire_decode(frame, err, &m) == ST_OK) {
+        handle(c, &m);
+    } else {
+        fail_session(c, err);
+        if (c->copy != COPY_NONE) {
+            fail_work(c);
+        } else if (frame->type == WIRE_QUERY || frame->type == WIRE_FUNCTION_CALL) {
+            fail_query(c);
+        } else if (frame->type == WIRE_SYNC) {
+            sync(c);
+        } else {
+            send_error(c);
+        }
+    }
+    worker_statement_end(c->worker);
+}

@@ -1,0 +1,202 @@
+/*
+ * pgwire/rows.c: typed chunks to DataRow messages.
+ *
+ * What each column needs is found out once a chunk; integers and texts, which most values are, are then written straight into the
+ * output queue, and only the others go through the type's output function.
+ */
+#include <string.h>
+
+#include "base/work.h"
+#include "net/server_int.h"
+
+/* How a column's values are written. */
+typedef enum ColumnForm {
+    FORM_BOOL_TEXT,
+    FORM_I16_TEXT,
+    FORM_I32_TEXT,
+    FORM_I64_TEXT,
+    FORM_U32_TEXT,
+    FORM_16, /* binary, big-endian */
+    FORM_32,
+    FORM_64,
+    FORM_BYTES, /* as they are */
+    FORM_OUT,   /* type_out */
+    FORM_SEND,  /* type_send */
+} ColumnForm;
+
+static ColumnForm text_form(const ValueType *t)
+{
+    switch (t->oid) {
+    case OID_BOOL: return FORM_BOOL_TEXT;
+    case OID_INT2: return FORM_I16_TEXT;
+    case OID_INT4: return FORM_I32_TEXT;
+    case OID_INT8: return FORM_I64_TEXT;
+    case OID_OID: return FORM_U32_TEXT;
+    case OID_TEXT:
+    case OID_VARCHAR:
+    case OID_BPCHAR:
+    case OID_NAME: return FORM_BYTES;
+    default: return FORM_OUT;
+    }
+}
+
+static ColumnForm binary_form(const ValueType *t)
+{
+    switch (t->oid) {
+    case OID_INT2: return FORM_16;
+    case OID_INT4:
+    case OID_OID: return FORM_32;
+    case OID_INT8: return FORM_64;
+    case OID_TEXT:
+    case OID_VARCHAR:
+    case OID_BPCHAR:
+    case OID_NAME: return FORM_BYTES;
+    default: return FORM_SEND;
+    }
+}
+
+Status rows_describe(Connection *c, const LogicalColumns *columns, const RowFormats *formats, Error *err)
+{
+    Arena *arena = &c->worker->arena;
+    ReplyColumn *out = ARENA_ARRAY(arena, ReplyColumn, columns->n);
+    if (out == NULL) {
+        return err_set(err, ST_OUT_OF_MEMORY, NULL);
+    }
+    for (uint32_t i = 0; i < columns->n; i++) {
+        const LogicalColumn *column = &columns->v[i];
+        const TypeRow *type = type_by_oid(column->type.oid);
+        out[i] = (ReplyColumn){
+            .name = str_from(column->name != NULL ? column->name : "?column?"),
+            .table_oid = column->table,
+            .attnum = (uint16_t)column->attribute,
+            .type_oid = type_is_composite_or_array(&column->type) ? column->type.domain : column->type.oid,
+            .type_bytes = type != NULL ? type->len : -1,
+            .typmod = column->type.typmod,
+            .format = (uint16_t)row_format(formats, i),
+        };
+    }
+    Status st = reply_row_description(&c->out, session_gate(c->session), out, columns->n, err);
+    arena_reset(arena);
+    return st;
+}
+
+/* Decimal digits of v, written so that they end at `end`; returns their begin. */
+static char *digits(uint64_t v, char *end)
+{
+    static const char pairs[] = "00010203040506070809101112131415161718192021222324252627282930313233343536373839"
+                                "40414243444546474849505152535455565758596061626364656667686970717273747576777879"
+                                "8081828384858687888990919293949596979899";
+    while (v >= 100) {
+        end -= 2;
+        memcpy(end, pairs + 2 * (v % 100), 2);
+        v /= 100;
+    }
+    if (v >= 10) {
+        end -= 2;
+        memcpy(end, pairs + 2 * v, 2);
+    } else {
+        *--end = (char)('0' + v);
+    }
+    return end;
+}
+
+static void put_integer(Reply *r, int64_t v)
+{
+    char buf[24];
+    char *end = buf + sizeof buf;
+    char *from = digits(v < 0 ? 0 - (uint64_t)v : (uint64_t)v, end);
+    if (v < 0) {
+        *--from = '-';
+    }
+    reply_value(r, from, (size_t)(end - from));
+}
+
+/* Through the type's own function; `fx` has the statement's facts. */
+static Status put_other(Reply *r, FnCtx *fx, StrBuf *text, ColumnForm form, const ValueType *t, const void *value)
+{
+    strbuf_reset(text);
+    Status st = form == FORM_OUT ? type_out(fx, t, value, text) : type_send(fx, t, value, text);
+    if (st == ST_OK && text->failed) {
+        st = err_set(fx->cx->err, ST_OUT_OF_MEMORY, NULL);
+    }
+    if (st == ST_OK) {
+        reply_value(r, text->p, text->len);
+    }
+    return st;
+}
+
+static Status put_value(Reply *r, FnCtx *fx, StrBuf *text, ColumnForm form, const ValueType *t, const void *value)
+{
+    char wide[8];
+    switch (form) {
+    case FORM_BOOL_TEXT: reply_value(r, *(const uint8_t *)value ? "t" : "f", 1); break;
+    case FORM_I16_TEXT: put_integer(r, *(const int16_t *)value); break;
+    case FORM_I32_TEXT: put_integer(r, *(const int32_t *)value); break;
+    case FORM_I64_TEXT: put_integer(r, *(const int64_t *)value); break;
+    case FORM_U32_TEXT: put_integer(r, *(const uint32_t *)value); break;
+    case FORM_16:
+        store_be16(wide, *(const uint16_t *)value);
+        reply_value(r, wide, 2);
+        break;
+    case FORM_32:
+        store_be32(wide, *(const uint32_t *)value);
+        reply_value(r, wide, 4);
+        break;
+    case FORM_64:
+        store_be64(wide, *(const uint64_t *)value);
+        reply_value(r, wide, 8);
+        break;
+    case FORM_BYTES: reply_value(r, strview_ptr(value), ((const StrView *)value)->len); break;
+    case FORM_OUT:
+    case FORM_SEND: return put_other(r, fx, text, form, t, value);
+    }
+    return ST_OK;
+}
+
+static Status send_row(Connection *c, FnCtx *fx, const LogicalColumns *columns, const uint8_t *forms,
+                       const Chunk *chunk, uint32_t row, Lsn gate)
+{
+    Reply r = reply_row_begin(&c->out, (uint16_t)columns->n);
+    for (uint32_t i = 0; i < columns->n; i++) {
+        const Vector *v = &chunk->columns[i];
+        if (vec_is_null(v, row)) {
+            reply_null(&r);
+            continue;
+        }
+        Status st = put_value(&r, fx, &c->worker->text, (ColumnForm)forms[i], &columns->v[i].type, vec_at(v, row));
+        if (st != ST_OK) {
+            reply_drop(&r);
+            return st;
+        }
+    }
+    return reply_end(&r, gate, fx->cx->err);
+}
+
+Status rows_send(Connection *c, const LogicalColumns *columns, const RowFormats *formats, const Chunk *chunk)
+{
+    Ctx *cx = session_ctx(c->session);
+    Arena *arena = &c->worker->arena;
+    FnCtx fx = {.cx = cx, .arena = arena, .facts = session_facts(c->session)};
+    uint8_t few[64];
+    uint8_t *forms = columns->n <= sizeof few ? few : arena_alloc(arena, columns->n);
+    if (forms == NULL) {
+        return err_set(cx->err, ST_OUT_OF_MEMORY, NULL);
+    }
+    for (uint32_t i = 0; i < columns->n; i++) {
+        const ValueType *t = &columns->v[i].type;
+        forms[i] = (uint8_t)(row_format(formats, i) == 0 ? text_form(t) : binary_form(t));
+    }
+    Lsn gate = session_gate(c->session);
+    Status st = ST_OK;
+    for (uint32_t i = 0; i < chunk_rows(chunk) && st == ST_OK; i++) {
+        uint64_t queued = outq_queued_bytes(&c->out);
+        st = send_row(c, &fx, columns, forms, chunk, sel_row(chunk->sel, i), gate);
+        st = st != ST_OK ? st : ctx_work(cx, 4 * (outq_queued_bytes(&c->out) - queued));
+        /* A chunk of long values may be larger than the queue should get: send as we go. */
+        if (outq_queued_bytes(&c->out) >= SEND_BYTES) {
+            connection_flush(c, false);
+        }
+    }
+    arena_reset(arena);
+    return st;
+}

@@ -1,0 +1,254 @@
+/*
+ * pgwire/waiting.c: the waiting room: who comes while the engine opens gets 57P03, as from PostgreSQL, and not "connection refused".
+ *
+ * The sockets listen before the engine is opened, which can last (a recovery), so that a second server on the same port learns it at once; the
+ * server takes them over as they are. One thread reads start-up packets, over TLS where that is on and asked for,
+ * answers and hangs up. It has few seats: when all are taken, who came first goes.
+ */
+#include <stdlib.h>
+
+#include "net/server_int.h"
+
+enum { SEATS = 32, PACKET_HEAD_BYTES = 8, GUEST_KEY = LISTENERS_MAX };
+
+typedef struct Guest {
+    int fd;   /* -1: the seat is free */
+    Tls *tls; /* NULL: in clear */
+    uint8_t head[PACKET_HEAD_BYTES];
+    uint32_t got;  /* of the head */
+    uint32_t left; /* of the packet behind it, to be read over */
+} Guest;
+
+struct WaitingRoom {
+    Listeners listen;
+    NetPoller poller;
+    Budget budget;    /* of TLS; the seats bound it */
+    TlsContext *tls;  /* NULL: off, or */
+    bool tls_to_come; /* on, with a certificate that is yet to be made or to be complained of */
+    OsThread *thread;
+    _Atomic bool closing;
+    unsigned next; /* the seat to be given next */
+    Guest guests[SEATS];
+};
+
+static void see_off(WaitingRoom *w, Guest *g)
+{
+    if (g->fd >= 0) {
+        net_poller_remove(&w->poller, g->fd);
+        tls_free(g->tls);
+        g->tls = NULL;
+        net_close(g->fd);
+        g->fd = -1;
+    }
+}
+
+/* The packet was read in full: unread bytes would make the hang-up a reset, which may overtake the answer. */
+static void answer(Guest *g)
+{
+    static const char text[] =
+        "SFATAL\0VFATAL\0C57P03\0Mthe database system is starting up\0"; /* with a zero at the end */
+    uint8_t message[5 + sizeof text] = {'E', 0, 0, 0, 4 + sizeof text};
+    Error err;
+    size_t n;
+    err_clear(&err);
+    memcpy(message + 5, text, sizeof text);
+    /* Fits any socket's buffer; who has gone has gone. */
+    const struct iovec all = {message, sizeof message};
+    if ((g->tls != NULL ? tls_writev(g->tls, &all, 1, &err, &n)
+                        : net_write(g->fd, message, sizeof message, &err, &n)) == ST_OK) {
+        net_shutdown_write(g->fd);
+    }
+}
+
+static uint32_t big_endian(const uint8_t *p)
+{
+    return (uint32_t)p[0] << 24 | (uint32_t)p[1] << 16 | (uint32_t)p[2] << 8 | p[3];
+}
+
+/* False: the guest has to go. Nobody is told that there is no TLS if there will be. */
+static bool answer_encryption(WaitingRoom *w, Guest *g, bool asks_tls)
+{
+    const bool yes = asks_tls && w->tls != NULL;
+    Error err;
+    size_t n;
+    err_clear(&err);
+    if (asks_tls && w->tls_to_come) {
+        answer(g);
+        return false;
+    }
+    return net_write(g->fd, yes ? "S" : "N", 1, &err, &n) == ST_OK &&
+           (!yes || tls_accept(w->tls, &w->budget, g->fd, STR_LIT(""), &err, &g->tls) == ST_OK);
+}
+
+/* The head of a packet is complete. False: the guest has to go. */
+static bool judge(WaitingRoom *w, Guest *g)
+{
+    uint32_t bytes = big_endian(g->head);
+    uint32_t code = big_endian(g->head + 4);
+    if (bytes < PACKET_HEAD_BYTES || bytes > WIRE_STARTUP_BYTES_MAX || code == WIRE_CANCEL_REQUEST) {
+        return false;
+    }
+    g->left = bytes - PACKET_HEAD_BYTES;
+    if (code == WIRE_SSL_REQUEST || code == WIRE_GSSENC_REQUEST) {
+        g->got = 0; /* the next packet follows */
+        return g->left == 0 && g->tls == NULL && answer_encryption(w, g, code == WIRE_SSL_REQUEST);
+    }
+    return true;
+}
+
+static Status receive(Guest *g, void *p, size_t bytes, Error *err, size_t *out_bytes)
+{
+    if (g->tls == NULL) {
+        return net_read(g->fd, p, bytes, err, out_bytes);
+    }
+    tls_arrived(g->tls, false);
+    Status st = tls_is_open(g->tls) ? ST_OK : tls_handshake(g->tls, err);
+    return st == ST_OK ? tls_read(g->tls, p, bytes, err, out_bytes) : st;
+}
+
+static unsigned awaited(const Guest *g)
+{
+    return g->tls != NULL && tls_wants_write(g->tls) ? NET_WRITE : NET_READ;
+}
+
+/* Reads what is there. False: the guest has to go. */
+static bool attend_to(WaitingRoom *w, Guest *g)
+{
+    Error err;
+    uint8_t over[1024];
+    err_clear(&err);
+    for (;;) {
+        size_t n;
+        const bool in_head = g->got < PACKET_HEAD_BYTES;
+        size_t want = in_head ? PACKET_HEAD_BYTES - g->got : g->left < sizeof over ? g->left : sizeof over;
+        Status st = receive(g, in_head ? g->head + g->got : over, want, &err, &n);
+        if (st != ST_OK) {
+            return st == ST_WOULD_BLOCK;
+        }
+        if (!in_head) {
+            g->left -= (uint32_t)n;
+        } else if ((g->got += (uint32_t)n) == PACKET_HEAD_BYTES && !judge(w, g)) {
+            return false;
+        }
+        if (g->got == PACKET_HEAD_BYTES && g->left == 0) {
+            answer(g);
+            return false;
+        }
+    }
+}
+
+static void look_after(WaitingRoom *w, unsigned seat, bool first)
+{
+    Guest *g = &w->guests[seat];
+    Error err;
+    err_clear(&err);
+    if (g->fd < 0) {
+        return;
+    }
+    bool stays =
+        first ? net_poller_add(&w->poller, g->fd, GUEST_KEY + seat, NET_READ, &err) == ST_OK
+              : attend_to(w, g) && net_poller_arm(&w->poller, g->fd, GUEST_KEY + seat, awaited(g), &err) == ST_OK;
+    if (!stays) {
+        see_off(w, g);
+    }
+}
+
+static void let_in(WaitingRoom *w, const NetListener *l)
+{
+    Error err;
+    NetAddr peer;
+    int fd;
+    err_clear(&err);
+    if (net_accept(l, &err, &fd, &peer) == ST_OK) {
+        unsigned seat = w->next++ % SEATS;
+        see_off(w, &w->guests[seat]);
+        w->guests[seat] = (Guest){.fd = fd};
+        look_after(w, seat, true);
+    }
+}
+
+static void waiting_main(void *arg)
+{
+    WaitingRoom *w = arg;
+    Error err;
+    err_clear(&err);
+    while (!atomic_load_explicit(&w->closing, memory_order_acquire)) {
+        NetEvent events[SEATS];
+        unsigned n = 0;
+        if (net_poller_wait(&w->poller, events, SEATS, -1, &err, &n) != ST_OK) {
+            return; /* clients wait for the server then */
+        }
+        for (unsigned i = 0; i < n; i++) {
+            if (events[i].key < w->listen.n) {
+                let_in(w, &w->listen.v[events[i].key]);
+            } else if (events[i].key != NET_WAKE_KEY) {
+                look_after(w, (unsigned)(events[i].key - GUEST_KEY), false);
+            }
+        }
+    }
+}
+
+Status waiting_open(const ServerOptions *o, Error *err, WaitingRoom **out_room)
+{
+    WaitingRoom *w = calloc(1, sizeof *w); /* there is no engine yet whose budget it could be on */
+    if (w == NULL) {
+        return err_set(err, ST_OUT_OF_MEMORY, NULL);
+    }
+    w->poller = (NetPoller){-1, -1};
+    for (unsigned i = 0; i < SEATS; i++) {
+        w->guests[i].fd = -1;
+    }
+    budget_init(&w->budget, "waiting room", NULL, 0, 0);
+    if (o->settings != NULL && secure_context(o->settings, &w->budget, err, &w->tls) != ST_OK) {
+        w->tls_to_come = true;
+        err_clear(err);
+    }
+    Status st = listeners_open(&w->listen, o, err);
+    if (st == ST_OK) {
+        st = net_poller_init(&w->poller, err);
+    }
+    for (unsigned i = 0; st == ST_OK && i < w->listen.n; i++) {
+        st = net_poller_add_listener(&w->poller, w->listen.v[i].fd, i, err);
+    }
+    if (st == ST_OK) {
+        st = os_thread_start("net waiting", waiting_main, w, err, &w->thread);
+    }
+    if (st != ST_OK) {
+        waiting_close(w);
+        return st;
+    }
+    *out_room = w;
+    return ST_OK;
+}
+
+void waiting_take_listeners(WaitingRoom *w, Listeners *out)
+{
+    if (w->thread != NULL) {
+        atomic_store_explicit(&w->closing, true, memory_order_release);
+        net_poller_wake(&w->poller);
+        os_thread_join(w->thread);
+        w->thread = NULL;
+    }
+    for (unsigned i = 0; i < SEATS; i++) {
+        see_off(w, &w->guests[i]);
+    }
+    for (unsigned i = 0; i < w->listen.n && w->poller.epoll_fd >= 0; i++) {
+        net_poller_remove(&w->poller, w->listen.v[i].fd);
+    }
+    *out = w->listen;
+    w->listen.n = 0;
+}
+
+void waiting_close(WaitingRoom *w)
+{
+    Listeners left;
+    if (w == NULL) {
+        return;
+    }
+    waiting_take_listeners(w, &left);
+    listeners_close(&left);
+    net_poller_done(&w->poller);
+    tls_context_release(w->tls);
+    budget_done(&w->budget);
+    free(w);
+}

@@ -1,0 +1,3 @@
+plpgsql_sources = files(
+  'do_block.c',
+)

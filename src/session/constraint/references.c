@@ -1,0 +1,765 @@
+/*
+ * session/constraint/references.c: foreign keys (PostgreSQL's ri_triggers.c), and unique keys that are deferrable.
+ *
+ * Key idea: what can be settled when a row is written is settled there, through the indexes: a referencing row finds and locks the row it
+ * references; a referenced row that changes or goes asks whether anybody references it. That is nearly always the end of it. What is left
+ * becomes an event, done by SQL statements when the statement has ended (or, deferred, at COMMIT): a key that was not there may be by then, and
+ * actions such as CASCADE change rows, which makes events in turn. Deferrable unique keys make events too
+ * (unique_keys.c). Deferred events wait in deferred.c.
+ *
+ * F1  A row that is referenced by a committed row exists: who writes the referencing one holds KEY SHARE on the referenced one until its end,
+ *     which conflicts with deleting it and with changing its key.
+ * F2  Events hold copies of keys, not addresses: what counts at the end is whether some row still has the key.
+ */
+#include "os/thread.h"
+#include "session/core.h"
+#include "txn/serial/serial.h"
+
+typedef enum RefQuery {
+    REF_PARENT_OF_CHILD, /* is there a row with this key? Asked with the child's values, and with those that the parent had */
+    REF_PARENT_AGAIN,
+    REF_CHILD, /* does any row reference it? */
+    REF_CHILD_OWN,
+    REF_DELETE,
+    REF_UPDATE,
+    REF_SET_NULL,
+    REF_SET_DEFAULT,
+    REF_QUERIES
+} RefQuery;
+
+/* The statements for one constraint; their texts have names in them, of these versions of the tables. */
+struct RefConstraint {
+    uint64_t child, parent;
+    uint32_t nulls; /* the columns in which REF_CHILD_OWN looks for NULL */
+    Source *sources[REF_QUERIES];
+};
+
+/* ---- the session's part ---- */
+
+void references_init(Session *s)
+{
+    References *r = &s->own->references;
+    r->hooks = (ExecReferences){.arg = s, .changed = references_changed, .repeated = references_repeated};
+    check_queue_init(&r->events, &s->budget);
+    u64map_init(&r->constraints, &s->budget);
+    deferred_init(s);
+}
+
+static void release_sources(Session *s, struct RefConstraint *c)
+{
+    for (unsigned i = 0; i < REF_QUERIES; i++) {
+        source_release(s, c->sources[i]);
+        c->sources[i] = NULL;
+    }
+}
+
+void references_clear(Session *s)
+{
+    References *r = &s->own->references;
+    size_t cursor = 0;
+    uint64_t oid, at;
+    while (u64map_next(&r->constraints, &cursor, &oid, &at)) {
+        struct RefConstraint *c = (struct RefConstraint *)(uintptr_t)at;
+        release_sources(s, c);
+        mem_free(&s->budget, c, sizeof *c);
+    }
+    u64map_clear(&r->constraints);
+}
+
+void references_done(Session *s)
+{
+    References *r = &s->own->references;
+    references_clear(s);
+    u64map_done(&r->constraints);
+    check_queue_done(&r->events);
+    deferred_done(s);
+}
+
+static void forget_events(References *r)
+{
+    check_queue_cut(&r->events, 0);
+    r->working = false;
+}
+
+void references_back_to(Session *s, DeferredMark mark)
+{
+    forget_events(&s->own->references);
+    deferred_back_to(s, mark);
+}
+
+void references_end(Session *s)
+{
+    references_back_to(s, (DeferredMark){0});
+}
+
+/* ---- keys ---- */
+
+static bool take_key(const CatRelation *rel, const int16_t *attnums, uint16_t n, const HeapValue *row, HeapValue *out,
+                     uint16_t *out_nulls)
+{
+    *out_nulls = 0;
+    for (uint16_t i = 0; i < n; i++) {
+        out[i] = row[rel->columns[attnums[i] - 1].physical];
+        *out_nulls = (uint16_t)(*out_nulls + (out[i].state == HEAP_NULL));
+    }
+    return *out_nulls == 0;
+}
+
+/* A bit for each column. Only a key that MATCH FULL refuses becomes an event with any. */
+static uint32_t null_columns(const RefEvent *e)
+{
+    uint32_t bits = 0;
+    for (uint16_t i = 0; i < e->n; i++) {
+        bits |= (uint32_t)(e->key[i].state == HEAP_NULL) << i;
+    }
+    return bits;
+}
+
+static bool same_key(const CatRelation *rel, const int16_t *attnums, uint16_t n, const HeapValue *a, const HeapValue *b)
+{
+    const HeapLayout *l = heap_newest(&rel->shape);
+    for (uint16_t i = 0; i < n; i++) {
+        const HeapColumn *c = &l->columns[rel->columns[attnums[i] - 1].physical];
+        if (a[i].state != b[i].state || (a[i].state == HEAP_PRESENT && !heap_value_eq(c->width, &a[i], &b[i]))) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static bool same_type(const ValueType *a, const ValueType *b)
+{
+    return a->oid == b->oid && a->phys == b->phys && (a->oid != OID_NUMERIC || a->typmod == b->typmod);
+}
+
+/*
+ * The key of an index that begins with the columns of the foreign key, in whatever order: a prefix where it has more. `from` has the values, of
+ * these columns of another table. *out_usable false: the index begins with others, or they are of other types.
+ */
+static Status index_key(Session *s, const CatIndex *x, const int16_t *attnums, uint16_t n, const CatRelation *from,
+                        const int16_t *from_attnums, const HeapValue *key, StrBuf *out, bool *out_usable)
+{
+    *out_usable = x->n_keys >= n && x->valid && x->expressions == NULL && x->predicate == NULL;
+    strbuf_reset(out);
+    for (uint16_t k = 0; k < n && *out_usable; k++) {
+        uint16_t i = 0;
+        while (i < n && attnums[i] != x->columns[k].attnum) {
+            i++;
+        }
+        *out_usable = i < n && same_type(&x->columns[k].type, &from->columns[from_attnums[i] - 1].value_type);
+        if (*out_usable) {
+            cat_key_append(&x->columns[k], &key[i], out);
+        }
+    }
+    return out->failed ? ctx_nomem(&s->cx, out->len) : ST_OK;
+}
+
+/* ---- events ---- */
+
+Status references_add_event(Session *s, bool deferred, const RefEvent *e)
+{
+    return deferred ? deferred_add(s, e) : check_queue_add(s, &s->own->references.events, e);
+}
+
+/* rel and attnums say what the keys' values are. */
+static Status add_event(Session *s, bool deferred, RefEvent e, const CatRelation *rel, const int16_t *attnums)
+{
+    for (uint16_t i = 0; i < e.n; i++) {
+        e.strings |= (uint32_t)(rel->columns[attnums[i] - 1].value_type.phys == P_STR) << i;
+    }
+    return references_add_event(s, deferred, &e);
+}
+
+/* ---- errors ---- */
+
+static Status put_key(Session *s, const CatRelation *rel, const int16_t *attnums, const CatRelation *types,
+                      const int16_t *type_attnums, uint16_t n, const HeapValue *key, StrBuf *out)
+{
+    FnCtx fx = {.cx = &s->cx, .arena = s->cx.arena, .facts = &s->facts};
+    for (uint16_t i = 0; i < n; i++) {
+        strbuf_printf(out, "%s%s", i == 0 ? "(" : ", ", rel->columns[attnums[i] - 1].name);
+    }
+    for (uint16_t i = 0; i < n; i++) {
+        HeapValue v = key[i];
+        strbuf_puts(out, i == 0 ? ")=(" : ", ");
+        TRY(type_out(&fx, &types->columns[type_attnums[i] - 1].value_type, v.bytes, out));
+    }
+    strbuf_putc(out, ')');
+    return out->failed ? ctx_nomem(&s->cx, out->len) : ST_OK;
+}
+
+/* Keys are shown to those who may read the columns that they are in. */
+static Status may_read_key(Session *s, const CatRelation *rel, const int16_t *attnums, uint16_t n, bool *out)
+{
+    CatColumnUse uses[CAT_INDEX_COLUMNS_MAX];
+    for (uint16_t i = 0; i < n; i++) {
+        uses[i] = (CatColumnUse){rel->oid, attnums[i], ACL_SELECT, 0};
+    }
+    Status st = catalog_may_use_columns(&s->cx, &s->view, rel, ACL_SELECT, uses, n, 0);
+    *out = st == ST_OK;
+    if (st == ST_INSUFFICIENT_PRIVILEGE) {
+        err_clear(&s->error);
+        return ST_OK;
+    }
+    return st;
+}
+
+static Status violation(Session *s, const CatRelation *child, const CatRelation *parent, const CatConstraint *c,
+                        const RefEvent *e)
+{
+    StrBuf text;
+    CatObject schema;
+    bool by_child = e->action == '\0';
+    strbuf_init(&text, &s->budget);
+    const CatRelation *rel = by_child ? child : parent;
+    bool may_read;
+    Status st = may_read_key(s, rel, by_child ? c->keys : c->ref_keys, e->n, &may_read);
+    strbuf_puts(&text, "Key ");
+    st = !may_read || st != ST_OK ? st
+         : by_child               ? put_key(s, child, c->keys, child, c->keys, e->n, e->key, &text)
+                                  : put_key(s, parent, c->ref_keys, parent, c->ref_keys, e->n, e->key, &text);
+    st = st == ST_OK ? catalog_object(&s->cx, &s->view, CAT_SCHEMA, child->schema, &schema) : st;
+    if (st == ST_OK) {
+        st = by_child
+                 ? err_set(&s->error, ST_FOREIGN_KEY_VIOLATION,
+                           "insert or update on table \"%s\" violates foreign key constraint \"%s\"", child->name,
+                           c->name)
+                 : err_set(&s->error, ST_FOREIGN_KEY_VIOLATION,
+                           "update or delete on table \"%s\" violates foreign key constraint \"%s\" on table \"%s\"",
+                           parent->name, c->name, child->name);
+        err_detail(&s->error,
+                   by_child ? "%s is not present in table \"%s\"." : "%s is still referenced from table \"%s\".",
+                   may_read ? text.p : "Key", by_child ? parent->name : child->name);
+        err_object(&s->error, schema.name, child->name, NULL, c->name);
+    }
+    strbuf_done(&text);
+    return st;
+}
+
+/* ---- when a row is written: the referencing side ---- */
+
+/* Locks the referenced row by way of its index. *out_found false: it takes a query to tell. */
+static Status find_parent(Session *s, const CatRelation *child, const CatConstraint *c, const HeapValue *key,
+                          bool *out_found)
+{
+    CatRelation *parent;
+    StrBuf bytes;
+    bool usable = false;
+    *out_found = false;
+    TRY(catalog_open_oid(&s->cx, &s->view, c->ref_table, LOCK_ROW_SHARE, &parent));
+    strbuf_init(&bytes, &s->budget);
+    Status st = ST_OK;
+    for (uint16_t i = 0; i < parent->n_indexes && st == ST_OK; i++) {
+        const CatIndex *x = &parent->indexes[i];
+        if (x->oid == c->index) {
+            st = index_key(s, x, c->ref_keys, c->n_keys, child, c->keys, key, &bytes, &usable);
+            BTreeBytes k = {(const uint8_t *)bytes.p, (uint32_t)bytes.len};
+            st = st == ST_OK && usable ? txn_lock_key(&s->cx, s->txn, x->tree, parent->table, k, out_found) : st;
+        }
+    }
+    strbuf_done(&bytes);
+    catalog_release(parent);
+    return st;
+}
+
+static Status mixed_nulls(Session *s, const CatRelation *child, const CatConstraint *c)
+{
+    CatObject schema;
+    TRY(catalog_object(&s->cx, &s->view, CAT_SCHEMA, child->schema, &schema));
+    Status st =
+        err_set(&s->error, ST_FOREIGN_KEY_VIOLATION,
+                "insert or update on table \"%s\" violates foreign key constraint \"%s\"", child->name, c->name);
+    err_detail(&s->error, "MATCH FULL does not allow mixing of null and nonnull key values.");
+    err_object(&s->error, schema.name, child->name, NULL, c->name);
+    return st;
+}
+
+static Status child_written(Session *s, const CatRelation *rel, const CatConstraint *c, const HeapValue *old_row,
+                            const HeapValue *new_row)
+{
+    HeapValue key[32], old[32];
+    uint16_t nulls;
+    bool found = false;
+    const RefEvent e = {.constraint = c->oid, .child = rel->oid, .parent = c->ref_table, .n = c->n_keys, .key = key};
+    if (!take_key(rel, c->keys, c->n_keys, new_row, key, &nulls)) {
+        if (c->match != 'f' || nulls == c->n_keys) {
+            return ST_OK;
+        }
+        return add_event(s, references_are_deferred(s, c), e, rel, c->keys); /* an action may yet change the row */
+    }
+    if (old_row != NULL && take_key(rel, c->keys, c->n_keys, old_row, old, &nulls) &&
+        same_key(rel, c->keys, c->n_keys, old, key)) {
+        return ST_OK;
+    }
+    const bool deferred = references_are_deferred(s, c);
+    if (!deferred) { /* otherwise the referenced row is locked only when the constraint is checked */
+        TRY(find_parent(s, rel, c, key, &found));
+    }
+    return found ? ST_OK : add_event(s, deferred, e, rel, c->keys);
+}
+
+/* ---- when a row is written: the referenced side ---- */
+
+/* Has the index an entry with the key, or one that begins with it? */
+static Status has_entry(Session *s, const CatIndex *x, uint16_t n_keys, const StrBuf *key, bool *out_has)
+{
+    Tid tid;
+    BTreeBatch found = {.tids = &tid, .max = 1};
+    BTreeBytes k = {(const uint8_t *)key->p, (uint32_t)key->len};
+    if (x->n_keys == n_keys) {
+        bool more;
+        TRY(btree_lookup(&s->cx, x->tree, k, &found, &more));
+        *out_has = found.n > 0 || more;
+        return ST_OK;
+    }
+    BTreeCursor *c;
+    const BTreeBound all = {.edge = BTREE_INCLUSIVE, .prefix = true, .key = k};
+    TRY(btree_cursor_open(&s->cx, x->tree, &(BTreeRange){.lower = all, .upper = all}, &c));
+    Status st = btree_cursor_next(&s->cx, c, &found);
+    btree_cursor_close(c);
+    *out_has = found.n > 0;
+    return st;
+}
+
+/*
+ * With an index that begins with these columns a look tells that nobody references the row: who does has its entry there before it locks the row, and we
+ * waited for that lock. It must not wait itself: an unfinished writer there may be waiting for us. Without an index, and when there are entries, the
+ * end of the statement decides.
+ */
+static Status may_have_children(Session *s, const CatRelation *parent, const CatRelation *child, const CatConstraint *c,
+                                const HeapValue *key, bool *out_may)
+{
+    StrBuf bytes;
+    Status st = ST_OK;
+    *out_may = true;
+    strbuf_init(&bytes, &s->budget);
+    for (uint16_t i = 0; i < child->n_indexes && st == ST_OK; i++) {
+        bool usable;
+        const CatIndex *x = &child->indexes[i];
+        st = index_key(s, x, c->keys, c->n_keys, parent, c->ref_keys, key, &bytes, &usable);
+        if (st == ST_OK && usable) {
+            st = has_entry(s, x, c->n_keys, &bytes, out_may);
+            break;
+        }
+    }
+    strbuf_done(&bytes);
+    return st;
+}
+
+static const CatConstraint *constraint_of(const CatRelation *rel, Oid oid)
+{
+    for (uint16_t i = 0; i < rel->n_constraints; i++) {
+        if (rel->constraints[i].oid == oid) {
+            return &rel->constraints[i];
+        }
+    }
+    return NULL;
+}
+
+/* The look into the index records no read. The row's lock makes up for that, unless a rollback to a savepoint releases it. */
+static bool must_record_children(const Session *s)
+{
+    return s->own->block.savepoints.n > 0 && txn_records_reads(s->txn);
+}
+
+static Status parent_changed(Session *s, const CatRelation *rel, const CatRelation *child, const CatConstraint *c,
+                             const HeapValue *old_row, const HeapValue *new_row)
+{
+    HeapValue key[32], now[32];
+    uint16_t nulls;
+    bool may = true;
+    if (!take_key(rel, c->ref_keys, c->n_keys, old_row, key, &nulls)) {
+        return ST_OK;
+    }
+    if (new_row != NULL && take_key(rel, c->ref_keys, c->n_keys, new_row, now, &nulls) &&
+        same_key(rel, c->ref_keys, c->n_keys, key, now)) {
+        return ST_OK;
+    }
+    /* An action also applies to references that this UPDATE has yet to write. */
+    const bool more_to_come = child->oid == rel->oid && new_row != NULL && c->on_update != 'a';
+    if (!more_to_come && !must_record_children(s)) {
+        TRY(may_have_children(s, rel, child, c, key, &may));
+    }
+    const RefEvent e = {.constraint = c->oid,
+                        .child = child->oid,
+                        .parent = rel->oid,
+                        .action = new_row != NULL ? c->on_update : c->on_delete,
+                        .n = c->n_keys,
+                        .key = key,
+                        .now = new_row != NULL ? now : NULL};
+    return may ? add_event(s, e.action == 'a' && references_are_deferred(s, c), e, rel, c->ref_keys) : ST_OK;
+}
+
+/* Where a table references itself, a row's own reference may follow its key: so actions come before checks, as with PostgreSQL's triggers. */
+static Status changed(Session *s, const CatRelation *rel, const HeapValue *old_row, const HeapValue *new_row)
+{
+    for (uint16_t i = 0; old_row != NULL && i < rel->n_references; i++) {
+        CatRelation *child;
+        Status st = catalog_relation(&s->cx, &s->view, rel->references[i].table, &child);
+        if (st == ST_UNDEFINED_TABLE) { /* dropped, which needs no lock on this table */
+            continue;
+        }
+        TRY(st);
+        const CatConstraint *c = constraint_of(child, rel->references[i].constraint);
+        st = c != NULL ? parent_changed(s, rel, child, c, old_row, new_row) : ST_OK;
+        catalog_release(child);
+        TRY(st);
+    }
+    for (uint16_t i = 0; new_row != NULL && i < rel->n_constraints; i++) {
+        if (rel->constraints[i].type == 'f') {
+            TRY(child_written(s, rel, &rel->constraints[i], old_row, new_row));
+        }
+    }
+    return ST_OK;
+}
+
+Status references_changed(void *arg, const CatRelation *rel, const HeapValue *old_row, const HeapValue *new_row)
+{
+    Session *s = arg;
+    ArenaMark mark = arena_mark(s->cx.arena);
+    Status st = changed(s, rel, old_row, new_row);
+    arena_rewind(s->cx.arena, mark); /* events are copied */
+    return st;
+}
+
+/* ---- statements of our own ---- */
+
+static bool of_parent(RefQuery q)
+{
+    return q == REF_PARENT_OF_CHILD || q == REF_PARENT_AGAIN;
+}
+
+static Status put_relation(Session *s, const CatRelation *rel, StrBuf *sb)
+{
+    CatObject schema;
+    TRY(catalog_object(&s->cx, &s->view, CAT_SCHEMA, rel->schema, &schema));
+    catalog_quote(str_from(schema.name), sb);
+    strbuf_putc(sb, '.');
+    catalog_quote(str_from(rel->name), sb);
+    return ST_OK;
+}
+
+/* Whether trailing blanks count, and how exact numbers are rounded, is for the referenced column to say. */
+const char *references_cast(const CatRelation *child, const CatRelation *parent, const CatConstraint *c, uint16_t i)
+{
+    const Oid from = child->columns[c->keys[i] - 1].value_type.oid;
+    const Oid to = parent->columns[c->ref_keys[i] - 1].value_type.oid;
+    if (to == OID_FLOAT4 && from != OID_FLOAT4 && from != OID_FLOAT8) {
+        return "::pg_catalog.float4";
+    }
+    const bool from_padded = from == OID_BPCHAR, to_padded = to == OID_BPCHAR;
+    return from_padded == to_padded ? "" : to_padded ? "::pg_catalog.bpchar" : "::pg_catalog.text";
+}
+
+static void put_condition(RefQuery q, const CatRelation *child, const CatRelation *parent, const CatConstraint *c,
+                          uint32_t nulls, StrBuf *sb)
+{
+    for (uint16_t i = 0; i < c->n_keys; i++) {
+        const CatColumn *column = of_parent(q) ? &parent->columns[c->ref_keys[i] - 1] : &child->columns[c->keys[i] - 1];
+        const char *cast = q == REF_PARENT_AGAIN || q == REF_CHILD_OWN ? "" : references_cast(child, parent, c, i);
+        strbuf_puts(sb, i == 0 ? " WHERE x." : " AND x.");
+        catalog_quote(str_from(column->name), sb);
+        if (nulls >> i & 1) {
+            strbuf_puts(sb, " IS NULL");
+        } else if (of_parent(q)) {
+            strbuf_printf(sb, " = $%u%s", i + 1u, cast);
+        } else {
+            strbuf_printf(sb, "%s = $%u", cast, i + 1u);
+        }
+    }
+}
+
+static void put_settings(const CatRelation *child, const CatConstraint *c, RefQuery q, bool on_delete, StrBuf *sb)
+{
+    bool some = on_delete && c->n_reset_keys > 0 && q != REF_UPDATE;
+    uint16_t n = some ? c->n_reset_keys : c->n_keys;
+    const int16_t *attnums = some ? c->reset_keys : c->keys;
+    for (uint16_t i = 0; i < n; i++) {
+        strbuf_puts(sb, i == 0 ? " SET " : ", ");
+        catalog_quote(str_from(child->columns[attnums[i] - 1].name), sb);
+        if (q == REF_UPDATE) {
+            strbuf_printf(sb, " = $%u", c->n_keys + i + 1u);
+        } else {
+            strbuf_puts(sb, q == REF_SET_NULL ? " = NULL" : " = DEFAULT");
+        }
+    }
+}
+
+/* Locked rows of both sides stay as they are until this transaction ends. */
+static Status put_query(Session *s, RefQuery q, const CatRelation *child, const CatRelation *parent,
+                        const CatConstraint *c, const RefEvent *e, StrBuf *sb)
+{
+    bool reads = of_parent(q) || q == REF_CHILD || q == REF_CHILD_OWN;
+    const CatRelation *rel = of_parent(q) ? parent : child;
+    strbuf_puts(sb, reads ? "SELECT 1 FROM ONLY " : q == REF_DELETE ? "DELETE FROM ONLY " : "UPDATE ONLY ");
+    TRY(put_relation(s, rel, sb));
+    strbuf_puts(sb, " x");
+    if (!reads && q != REF_DELETE) {
+        put_settings(child, c, q, e->now == NULL, sb);
+    }
+    put_condition(q, child, parent, c, null_columns(e), sb);
+    if (q == REF_CHILD_OWN && !c->validated) { /* older rows may have the key without a parent */
+        strbuf_puts(sb, " AND x.xmin = pg_catalog.pg_current_xact_id()::pg_catalog.xid");
+    }
+    strbuf_puts(sb, reads ? " LIMIT 1 FOR KEY SHARE OF x" : "");
+    return sb->failed ? ctx_nomem(&s->cx, sb->len) : ST_OK;
+}
+
+/* Parameters are of the types that the key's values have: the child's, or the parent's. */
+static Status make_source(Session *s, RefQuery q, const CatRelation *child, const CatRelation *parent,
+                          const CatConstraint *c, const RefEvent *e, Source **out)
+{
+    StrBuf sql;
+    strbuf_init(&sql, &s->budget);
+    Status st = put_query(s, q, child, parent, c, e, &sql);
+    st = st == ST_OK ? source_own(s, strbuf_str(&sql), out) : st;
+    strbuf_done(&sql);
+    TRY(st);
+    bool of_child = q == REF_PARENT_OF_CHILD || q == REF_CHILD_OWN;
+    uint32_t n = c->n_keys * (q == REF_UPDATE ? 2u : 1u);
+    Oid *types = ARENA_ARRAY(&(*out)->arena, Oid, n);
+    if (types == NULL) {
+        source_release(s, *out);
+        return ctx_nomem(&s->cx, n * sizeof *types);
+    }
+    for (uint32_t i = 0; i < n; i++) {
+        uint32_t k = i % c->n_keys;
+        types[i] = of_child ? child->columns[c->keys[k] - 1].type : parent->columns[c->ref_keys[k] - 1].type;
+    }
+    (*out)->statements[0].given = types;
+    (*out)->statements[0].n_given = n;
+    return ST_OK;
+}
+
+/* Both tables are locked, so their names stay. */
+static Status source_of(Session *s, RefQuery q, const CatRelation *child, const CatRelation *parent,
+                        const CatConstraint *c, const RefEvent *e, Source **out)
+{
+    References *r = &s->own->references;
+    uint64_t at;
+    /* SET NULL (some columns) is for DELETE alone. */
+    uint64_t key = (uint64_t)c->oid << 1 | (e->now == NULL);
+    if (!u64map_get(&r->constraints, key, &at)) {
+        struct RefConstraint *fresh = mem_alloc0(&s->budget, sizeof *fresh);
+        if (fresh == NULL || !u64map_put(&r->constraints, key, (uintptr_t)fresh)) {
+            mem_free(&s->budget, fresh, fresh != NULL ? sizeof *fresh : 0);
+            return ctx_nomem(&s->cx, sizeof *fresh);
+        }
+        at = (uintptr_t)fresh;
+    }
+    struct RefConstraint *known = (struct RefConstraint *)(uintptr_t)at;
+    if (known->child != child->version || known->parent != parent->version) {
+        release_sources(s, known);
+        known->child = child->version;
+        known->parent = parent->version;
+    }
+    if (q == REF_CHILD_OWN && known->nulls != null_columns(e)) {
+        source_release(s, known->sources[q]);
+        known->sources[q] = NULL;
+        known->nulls = null_columns(e);
+    }
+    if (known->sources[q] == NULL) {
+        TRY(make_source(s, q, child, parent, c, e, &known->sources[q]));
+    }
+    *out = known->sources[q];
+    return ST_OK;
+}
+
+/* A numeric of a column may have another form than a parameter. */
+static Status make_param(Session *s, const ValueType *from, const HeapValue *v, const ValueType *to, ExprParam *out)
+{
+    FnCtx fx = {.cx = &s->cx, .arena = s->cx.arena, .facts = &s->facts};
+    *out = (ExprParam){.is_null = v->state == HEAP_NULL};
+    if (out->is_null) {
+        return ST_OK;
+    }
+    if (from->phys == to->phys && from->oid == to->oid) {
+        memcpy(&out->value, v->bytes, phys_bytes((PhysType)from->phys));
+        return ST_OK;
+    }
+    StrBuf text;
+    HeapValue copy = *v;
+    strbuf_init(&text, &s->budget);
+    Status st = type_out(&fx, from, copy.bytes, &text);
+    st = st == ST_OK && text.failed ? ctx_nomem(&s->cx, text.len) : st;
+    st = st == ST_OK ? type_in(&fx, to, strbuf_str(&text), s->cx.arena, &out->value) : st;
+    strbuf_done(&text);
+    return st;
+}
+
+static Status note_row(void *arg, const Str *values, uint32_t n)
+{
+    (void)values;
+    (void)n;
+    *(bool *)arg = true;
+    return ST_OK;
+}
+
+typedef struct RefWork {
+    Session *s;
+    const RefEvent *e;
+    const CatRelation *child, *parent;
+    const CatConstraint *c;
+} RefWork;
+
+/* A referenced row must be one that the transaction sees; a referencing row counts even if it is newer. */
+static TxnNewerRows newer_rows(RefQuery q)
+{
+    switch (q) {
+    case REF_PARENT_OF_CHILD: return TXN_NEWER_HIDDEN;
+    case REF_PARENT_AGAIN:
+    case REF_CHILD:
+    case REF_CHILD_OWN: return TXN_NEWER_SEEN;
+    default: return TXN_NEWER_REFUSED;
+    }
+}
+
+static Status run_plan(const RefWork *w, RefQuery q, Plan *p, bool *out_any)
+{
+    Session *s = w->s;
+    const RefEvent *e = w->e;
+    const LogicalStatement *l = p->logical;
+    bool by_child = e->action == '\0';
+    ExprParam params[64];
+    uint64_t changed = 0;
+    for (uint32_t i = 0; i < l->n_params; i++) {
+        uint32_t k = i % e->n;
+        const CatColumn *column =
+            by_child ? &w->child->columns[w->c->keys[k] - 1] : &w->parent->columns[w->c->ref_keys[k] - 1];
+        const HeapValue *v = i < e->n ? &e->key[k] : &e->now[k];
+        TRY(make_param(s, &column->value_type, v, &l->params[i], &params[i]));
+    }
+    return plan_run(s, p, newer_rows(q), params, l->n_params, note_row, out_any, &changed);
+}
+
+/* As the tables' owner would: no rights are asked, and names mean what they say. */
+static Status query(const RefWork *w, RefQuery q, bool *out_any)
+{
+    static const Oid catalog_path[] = {OID_PG_CATALOG};
+    Session *s = w->s;
+    Source *source = NULL;
+    Plan *p;
+    CatView saved = s->view;
+    Arena arena, *outer = s->cx.arena;
+    *out_any = false;
+    arena_init(&arena, &s->budget, 1024);
+    s->cx.arena = &arena;
+    s->view.role = OID_ADMIN;
+    s->view.path = catalog_path;
+    s->view.n_path = 1;
+    s->own->own_queries++;
+    Status st = source_of(s, q, w->child, w->parent, w->c, w->e, &source);
+    if (st == ST_OK) {
+        (void)source_hold(source);
+        st = plan_get(s, &source->statements[0], &p);
+        if (st == ST_OK) { /* it may run; what it calls does so as the table's owner */
+            s->view.role = of_parent(q) ? w->parent->owner : w->child->owner;
+            st = run_plan(w, q, p, out_any);
+            plan_drop(s, p);
+        }
+        source_release(s, source);
+    }
+    s->own->own_queries--;
+    s->view.role = saved.role;
+    s->view.path = saved.path;
+    s->view.n_path = saved.n_path;
+    s->cx.arena = outer;
+    arena_done(&arena);
+    return st;
+}
+
+/* ---- when the statement has ended ---- */
+
+/* The key is there by now, or the row that needed it is not any more. */
+static Status settle_child(const RefWork *w)
+{
+    bool any;
+    if (null_columns(w->e) != 0) {
+        TRY(query(w, REF_CHILD_OWN, &any));
+        return any ? mixed_nulls(w->s, w->child, w->c) : ST_OK;
+    }
+    TRY(find_parent(w->s, w->child, w->c, w->e->key, &any));
+    TRY(any ? ST_OK : query(w, REF_PARENT_OF_CHILD, &any));
+    if (!any) {
+        TRY(query(w, REF_CHILD_OWN, &any));
+        return any ? violation(w->s, w->child, w->parent, w->c, w->e) : ST_OK;
+    }
+    return ST_OK;
+}
+
+static Status refuse_if_referenced(const RefWork *w, bool may_be_back)
+{
+    bool any = false;
+    if (may_be_back) { /* another row may have the key now */
+        TRY(query(w, REF_PARENT_AGAIN, &any));
+    }
+    if (!any) {
+        TRY(query(w, REF_CHILD, &any));
+        return any ? violation(w->s, w->child, w->parent, w->c, w->e) : ST_OK;
+    }
+    return ST_OK;
+}
+
+static Status settle(const RefWork *w)
+{
+    bool unused;
+    switch (w->e->action) {
+    case '\0': return settle_child(w);
+    case 'u': return references_settle_repeated(w->s, w->child, w->c, w->e);
+    case 'r': return refuse_if_referenced(w, false);
+    case 'c': return query(w, w->e->now != NULL ? REF_UPDATE : REF_DELETE, &unused);
+    case 'n': return query(w, REF_SET_NULL, &unused);
+    case 'd':
+        TRY(query(w, REF_SET_DEFAULT, &unused));
+        return refuse_if_referenced(w, true); /* the default may be the key that went */
+    default: return refuse_if_referenced(w, true);
+    }
+}
+
+/* The tables are locked before their names are read. */
+static Status settle_event(Session *s, const RefEvent *e)
+{
+    CatRelation *child, *parent;
+    Status st = catalog_open_oid(&s->cx, &s->view, e->child, LOCK_ROW_SHARE, &child);
+    if (st != ST_OK) {
+        return st == ST_UNDEFINED_TABLE ? ST_OK : st; /* dropped since */
+    }
+    st = catalog_open_oid(&s->cx, &s->view, e->parent, LOCK_ROW_SHARE, &parent);
+    if (st == ST_OK) {
+        const RefWork w = {s, e, child, parent, constraint_of(child, e->constraint)};
+        st = w.c != NULL ? settle(&w) : ST_OK;
+        catalog_release(parent);
+    } else if (st == ST_UNDEFINED_TABLE) {
+        st = ST_OK;
+    }
+    catalog_release(child);
+    return st;
+}
+
+Status references_settle_event(Session *s, const RefEvent *e)
+{
+    ArenaMark mark = arena_mark(s->cx.arena);
+    Status st = settle_event(s, e);
+    arena_rewind(s->cx.arena, mark); /* there may be millions */
+    return st;
+}
+
+/* Events that come from events are at the end of the list. */
+static Status settle_all(Session *s)
+{
+    References *r = &s->own->references;
+    r->working = true;
+    for (uint64_t at = 0; at < check_queue_end(&r->events);) {
+        RefEvent e;
+        TRY(check_queue_read(s, &r->events, &at, &e));
+        TRY(references_settle_event(s, &e));
+    }
+    forget_events(r);
+    return ST_OK;
+}
+
+Status references_settle(Session *s)
+{
+    References *r = &s->own->references;
+    return check_queue_end(&r->events) == 0 || r->working ? ST_OK : settle_all(s);
+}

@@ -1,0 +1,17 @@
+/*
+ * session/engine/check.c: the verifier over an open engine.
+ */
+#include "session/engine/engine_int.h"
+
+enum { ARENA_BYTES = 64 * 1024 };
+
+Status engine_check(Engine *e, CatalogCheck *check, Error *err)
+{
+    Ctx cx;
+    Arena arena;
+    arena_init(&arena, &e->budget, ARENA_BYTES);
+    ctx_init(&cx, err, &e->budget, &arena);
+    Status st = catalog_check(&cx, e->catalog, check);
+    arena_done(&arena);
+    return st;
+}

@@ -1,0 +1,240 @@
+/*
+ * session/engine/directory.c: the files of a data directory that are not the store's: lock, format version, configuration, temporary files.
+ *
+ *   rustdb.lock     locked as long as an engine has the directory open
+ *   rustdb.version  a number: the format of everything here; the first file that is written
+ *   rustdb.conf     settings, for people to edit
+ *   temp/           spill files, of no use after a restart
+ */
+#include <stdio.h>
+
+#include "session/engine/engine_int.h"
+#include "settings/value.h"
+
+#define FORMAT_VERSION "2"
+static const char lock_name[] = "rustdb.lock", version_name[] = "rustdb.version", conf_name[] = "rustdb.conf";
+
+enum { FILE_BYTES_MAX = 1 << 20 };
+
+Status directory_read(Vfs *vfs, const char *name, StrBuf *out, Error *err)
+{
+    File *f;
+    uint64_t size = 0;
+    Status st = vfs_open(vfs, name, FILE_READONLY, err, &f);
+    if (st != ST_OK) {
+        return st;
+    }
+    st = file_size(f, err, &size);
+    if (st == ST_OK && size > FILE_BYTES_MAX) {
+        st = err_set(err, ST_PROGRAM_LIMIT_EXCEEDED, "file \"%s\" is too large", name);
+    }
+    if (st == ST_OK && !strbuf_reserve(out, size)) {
+        st = err_set(err, ST_OUT_OF_MEMORY, NULL);
+    }
+    if (st == ST_OK && size > 0) {
+        st = file_read(f, out->p + out->len, size, 0, err);
+    }
+    if (st == ST_OK && size > 0) {
+        out->len += size;
+        out->p[out->len] = '\0';
+    }
+    file_close(f);
+    return st;
+}
+
+Status directory_write(Vfs *vfs, const char *name, Str text, Error *err)
+{
+    char other[64];
+    File *f;
+    (void)snprintf(other, sizeof other, "%s.new", name);
+    Status st = vfs_open(vfs, other, FILE_CREATE, err, &f);
+    if (st != ST_OK) {
+        return st;
+    }
+    st = file_truncate(f, 0, err);
+    if (st == ST_OK && text.len > 0) {
+        st = file_write(f, text.p, text.len, 0, err);
+    }
+    if (st == ST_OK) {
+        st = file_sync(f, err);
+    }
+    file_close(f);
+    if (st == ST_OK) {
+        st = vfs_rename(vfs, other, name, err);
+    }
+    return st == ST_OK ? vfs_sync_dir(vfs, "", err) : st;
+}
+
+/* ---- the format ---- */
+
+static Status found_name(void *arg, const char *name)
+{
+    static const char *const harmless[] = {"lost+found", ".gitignore", ".gitkeep"};
+    if (strncmp(name, "rustdb.", 7) == 0) { /* configuration may have been put there beforehand */
+        return ST_OK;
+    }
+    for (unsigned i = 0; i < ARRAY_LEN(harmless); i++) {
+        if (strcmp(name, harmless[i]) == 0) {
+            return ST_OK;
+        }
+    }
+    *(bool *)arg = true;
+    return ST_END; /* one is enough */
+}
+
+static Status begin_fresh(Engine *e, bool must_exist, Error *err)
+{
+    const char *root = vfs_root(e->vfs);
+    bool occupied = false;
+    if (must_exist) {
+        Status st = err_set(err, ST_FILE_NOT_FOUND, "\"%s\" is not a RustDB data directory", root);
+        err_detail(err, "File \"%s\" is missing.", version_name);
+        return st;
+    }
+    Status st = vfs_list(e->vfs, "", found_name, &occupied, err);
+    if (occupied) {
+        err_clear(err);
+        st = err_set(err, ST_FILE_EXISTS, "directory \"%s\" exists but is not empty", root);
+        err_hint(err, "Name an empty or a new directory, or one that RustDB has initialised.");
+        return st;
+    }
+    return st == ST_OK ? directory_write(e->vfs, version_name, STR_LIT(FORMAT_VERSION "\n"), err) : st;
+}
+
+static Status check_version(Engine *e, bool must_exist, Error *err)
+{
+    StrBuf sb;
+    strbuf_init(&sb, &e->budget);
+    Status st = directory_read(e->vfs, version_name, &sb, err);
+    if (st == ST_FILE_NOT_FOUND) {
+        err_clear(err);
+        st = begin_fresh(e, must_exist, err);
+    } else if (st == ST_OK) {
+        size_t len = strcspn(sb.p, "\r\n");
+        if (len == 0) {
+            st = err_set(err, ST_CORRUPTED, "file \"%s/%s\" names no format version", vfs_root(e->vfs), version_name);
+        } else if (!str_eq((Str){sb.p, len}, STR_LIT(FORMAT_VERSION))) {
+            st = err_set(
+                err, ST_FEATURE_NOT_SUPPORTED,
+                "directory \"%s\" has format version %.*s, this program reads and writes version " FORMAT_VERSION,
+                vfs_root(e->vfs), (int)(len < 20 ? len : 20), sb.p);
+        }
+    }
+    strbuf_done(&sb);
+    return st;
+}
+
+/* ---- temporary files ---- */
+
+typedef struct Clearing {
+    Engine *e;
+    Error *err;
+} Clearing;
+
+static Status remove_temp(void *arg, const char *name)
+{
+    Clearing *c = arg;
+    char path[300];
+    (void)snprintf(path, sizeof path, "temp/%s", name);
+    return vfs_unlink(c->e->vfs, path, c->err);
+}
+
+static Status clear_temp(Engine *e, Error *err)
+{
+    Clearing c = {e, err};
+    Status st = vfs_mkdir(e->vfs, "temp", err);
+    return st == ST_OK ? vfs_list(e->vfs, "temp", remove_temp, &c, err) : st;
+}
+
+/* ---- rustdb.conf ---- */
+
+static void conf_entry(StrBuf *sb, const SettingDef *d)
+{
+    const char *boot = d->boot != NULL ? d->boot : "";
+    bool quoted = d->type == SETTING_STRING || d->type == SETTING_ENUM;
+    strbuf_printf(sb, "#%s = %s%s%s", d->name, quoted ? "'" : "", boot, quoted ? "'" : "");
+    strbuf_printf(sb, "%s%s%s\n", d->unit[0] != '\0' ? "  # in " : "", d->unit,
+                  d->context == SETTING_POSTMASTER ? (d->unit[0] != '\0' ? "; needs a restart" : "  # needs a restart")
+                                                   : "");
+}
+
+/* Every setting that does something, by category, commented out. */
+static Status write_conf(Engine *e, Error *err)
+{
+    StrBuf sb;
+    strbuf_init(&sb, &e->budget);
+    strbuf_puts(&sb, "# Settings of this server: name = value. Lines show the defaults; remove the # to change one.\n"
+                     "# Read at the start and on SIGHUP. Sessions change most of them for themselves with SET.\n");
+    for (unsigned i = 0; i < SETTING_COUNT; i++) {
+        const char *category = setting_defs[i].category;
+        bool first = true;
+        for (unsigned k = 0; k < i && first; k++) { /* some hundred: this happens once in a directory's life */
+            first = strcmp(setting_defs[k].category, category) != 0;
+        }
+        bool headed = false;
+        for (unsigned k = i; first && k < SETTING_COUNT; k++) {
+            const SettingDef *d = &setting_defs[k];
+            if (strcmp(d->category, category) == 0 && d->context != SETTING_INTERNAL && !d->inert && d->boot != NULL) {
+                if (!headed) {
+                    strbuf_printf(&sb, "\n# ---- %s ----\n", category);
+                    headed = true;
+                }
+                strbuf_printf(&sb, "\n# %s\n", d->short_desc);
+                conf_entry(&sb, d);
+            }
+        }
+    }
+    Status st =
+        sb.failed ? err_set(err, ST_OUT_OF_MEMORY, NULL) : directory_write(e->vfs, conf_name, strbuf_str(&sb), err);
+    strbuf_done(&sb);
+    return st;
+}
+
+/* The directory turned out to be none of ours: nothing is left in it. */
+static void take_lock_file_away(Engine *e)
+{
+    bool ours = true;
+    Error ignored;
+    err_clear(&ignored);
+    if (vfs_exists(e->vfs, version_name, &ignored, &ours) == ST_OK && !ours) {
+        Status st = vfs_unlink(e->vfs, lock_name, &ignored);
+        (void)st;
+    }
+}
+
+Status directory_open(Engine *e, bool must_exist, Error *err)
+{
+    bool has_conf;
+    Status st = vfs_lock(e->vfs, lock_name, err, &e->lock);
+    if (st == ST_OBJECT_IN_USE) {
+        Error cause;
+        err_copy(&cause, err);
+        err_clear(err);
+        st = err_set(err, st, "data directory \"%s\" is in use by another server", vfs_root(e->vfs));
+        if (cause.detail != NULL) {
+            err_detail(err, "%s", cause.detail);
+        }
+        err_hint(err, "Stop the other one, or name another directory.");
+    }
+    if (st == ST_OK) {
+        st = check_version(e, must_exist, err);
+        if (st != ST_OK) {
+            take_lock_file_away(e);
+        }
+    }
+    if (st == ST_OK) {
+        st = clear_temp(e, err);
+    }
+    if (st == ST_OK) {
+        st = vfs_exists(e->vfs, conf_name, err, &has_conf);
+    }
+    return st == ST_OK && !has_conf ? write_conf(e, err) : st;
+}
+
+void directory_close(Engine *e)
+{
+    if (e->lock != NULL) {
+        vfs_unlock(e->lock);
+        e->lock = NULL;
+    }
+}

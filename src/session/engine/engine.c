@@ -1,0 +1,646 @@
+/*
+ * session/engine/engine.c: opening and closing an engine, its settings, and what a login asks.
+ *
+ * Initialising is a sequence of steps that can be cut anywhere: the file of the secret is written last, so a directory without it is
+ * initialised further from where it stands.
+ */
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "session/core.h"
+
+#include "auth/password.h"
+#include "session/engine/locks.h"
+#include "settings/value.h"
+#include "sysinfo/sysinfo.h"
+
+static const char secret_name[] = "rustdb.secret";
+
+enum { LOGIN_ARENA_BYTES = 4096, INTERNAL_TRANSACTIONS = 256, WAL_RING_BYTES = 16 << 20 };
+
+/* ---- settings ---- */
+
+static int64_t server_value(Engine *e, SettingId id)
+{
+    return setting_scaled(id, server_setting(e->settings, id).i);
+}
+
+ServerSettings *engine_settings(Engine *e)
+{
+    return e->settings;
+}
+
+int64_t engine_setting(Engine *e, const char *name)
+{
+    SettingId id = setting_find(str_from(name));
+    ASSERT(id != SETTING_COUNT && setting_defs[id].type != SETTING_STRING && setting_defs[id].type != SETTING_REAL);
+    return server_value(e, id);
+}
+
+Status engine_setting_text(Engine *e, const char *name, StrBuf *out)
+{
+    SettingId id = setting_find(str_from(name));
+    ASSERT(id != SETTING_COUNT);
+    SettingValue v = server_setting(e->settings, id);
+    setting_write(&setting_defs[id], &v, true, out);
+    return out->failed ? ST_OUT_OF_MEMORY : ST_OK;
+}
+
+static void log_skipped(void *arg, const char *name)
+{
+    log_line(arg, LOG_WARNING, "parameter \"%s\" cannot be changed without restarting the server", name);
+}
+
+static Status read_conf(Engine *e, bool reload, Error *err)
+{
+    StrBuf sb;
+    strbuf_init(&sb, &e->budget);
+    Status st = directory_read(e->vfs, "rustdb.conf", &sb, err);
+    if (st == ST_OK) {
+        st = server_settings_parse(e->settings, "rustdb.conf", strbuf_str(&sb), reload, log_skipped, e->log, err);
+    }
+    strbuf_done(&sb);
+    return st;
+}
+
+/* Everything is charged to one budget; the pool with what describes its frames comes on top of the limit. */
+static void apply_settings(Engine *e)
+{
+    size_t fixed = (size_t)server_value(e, SETTING_buffer_pool_size);
+    fixed += fixed / 32;
+    budget_set_limit(&e->budget, (size_t)server_value(e, SETTING_memory_limit) + fixed);
+    if (e->txns != NULL) {
+        store_set_delays(txn_store(e->txns), server_value(e, SETTING_write_behind_delay),
+                         server_value(e, SETTING_wal_writer_delay));
+        /* A checkpoint takes a while: what is written meanwhile is the other half. */
+        store_set_checkpoints(txn_store(e->txns), (uint64_t)server_value(e, SETTING_max_wal_size) / 2,
+                              server_value(e, SETTING_checkpoint_timeout),
+                              server_value(e, SETTING_log_checkpoints) != 0);
+    }
+    atomic_store_explicit(&e->load_us, os_wall_us() - EPOCH_2000_US,
+                          memory_order_relaxed); /* relaxed: shown, no more */
+}
+
+void engine_reload(Engine *e)
+{
+    Error err;
+    err_clear(&err);
+    mutex_lock(&e->reload_mutex);
+    Status st = read_conf(e, true, &err);
+    if (st == ST_OK) {
+        apply_settings(e);
+        log_line(e->log, LOG_INFO, "settings were read again");
+    } else {
+        log_error(e->log, LOG_ERROR, &err, "reading rustdb.conf again; nothing was changed");
+    }
+    mutex_unlock(&e->reload_mutex);
+}
+
+/* data_directory and config_file, whatever anybody has set them to. */
+static Status name_files(Engine *e, Error *err)
+{
+    StrBuf conf;
+    Str root = str_from(vfs_root(e->vfs));
+    strbuf_init(&conf, &e->budget);
+    strbuf_printf(&conf, "%.*s/rustdb.conf", (int)root.len, root.p);
+    Status st = conf.failed ? err_set(err, ST_OUT_OF_MEMORY, NULL) : ST_OK;
+    if (st == ST_OK) {
+        st = server_setting_set(e->settings, STR_LIT("data_directory"), root, SETTING_FROM_COMMAND_LINE, err);
+    }
+    if (st == ST_OK) {
+        st = server_setting_set(e->settings, STR_LIT("config_file"), strbuf_str(&conf), SETTING_FROM_COMMAND_LINE, err);
+    }
+    strbuf_done(&conf);
+    return st;
+}
+
+static Status load_settings(Engine *e, const EngineOptions *o, Error *err)
+{
+    Status st = server_settings_new(&e->budget, err, &e->settings);
+    if (st == ST_OK) {
+        st = read_conf(e, false, err);
+    }
+    for (uint32_t i = 0; st == ST_OK && i < o->n_settings; i++) {
+        st = server_setting_set(e->settings, str_from(o->settings[2 * i]), str_from(o->settings[2 * i + 1]),
+                                SETTING_FROM_COMMAND_LINE, err);
+    }
+    if (st == ST_OK) {
+        st = name_files(e, err);
+    }
+    if (st == ST_OK) {
+        apply_settings(e);
+    }
+    return st;
+}
+
+/* ---- short transactions of the engine's own ---- */
+
+typedef struct Task {
+    Ctx *cx;
+    CatView view;
+    Arena arena;
+    Arena *outer;
+} Task;
+
+/* database 0: the shared catalogs alone. */
+static Status task_begin_in(Ctx *cx, Engine *e, Oid database, Task *t)
+{
+    Txn *txn;
+    t->cx = cx;
+    t->outer = cx->arena;
+    arena_init(&t->arena, &e->budget, LOGIN_ARENA_BYTES);
+    cx->arena = &t->arena;
+    Status st = catalog_view_init(cx, e->catalog, database, OID_ADMIN, &t->view);
+    if (st == ST_OK) {
+        st = txn_begin(cx, e->txns, TXN_READ_COMMITTED, false, 0, &txn);
+    }
+    if (st != ST_OK) {
+        cx->arena = t->outer;
+        arena_done(&t->arena);
+        return st;
+    }
+    txn_statement(txn);
+    catalog_view_begin(&t->view, txn);
+    return ST_OK;
+}
+
+static Status task_begin(Ctx *cx, Engine *e, Task *t)
+{
+    return task_begin_in(cx, e, 0, t);
+}
+
+static Status task_end(Task *t, Status st, Lsn *out_gate)
+{
+    Lsn gate = LSN_NONE;
+    if (st == ST_OK) {
+        st = catalog_commit(t->cx, &t->view, &gate);
+    }
+    if (st != ST_OK) {
+        (void)catalog_abort(t->cx, &t->view); /* st says what failed first */
+    }
+    catalog_view_done(&t->view);
+    arena_done(&t->arena);
+    t->cx->arena = t->outer;
+    *out_gate = gate;
+    return st;
+}
+
+/* ---- initialising ---- */
+
+static Status put_password(Ctx *cx, CatView *v, Str password)
+{
+    CatRow row;
+    HeapValue key = cat_oid(OID_ADMIN);
+    StrBuf record;
+    strbuf_init(&record, cx->budget);
+    Status st = password_make(password, SCRAM_ITERATIONS_DEFAULT, cx->budget, &record, cx->err);
+    if (st == ST_OK) {
+        st = cat_find_one(cx, v, pg_authid_oid_index, &key, 1, &row);
+    }
+    if (st == ST_OK) {
+        ASSERT(row.values != NULL); /* bootstrap made him */
+        HeapValue values[CAT_COLUMNS_MAX];
+        memcpy(values, row.values, (pg_authid_rolvaliduntil + 1) * sizeof *values);
+        values[pg_authid_rolpassword] = cat_str(strbuf_str(&record));
+        st = cat_update(cx, v, CAT_pg_authid, &row, values);
+    }
+    strbuf_done(&record);
+    return st;
+}
+
+static Status set_admin_password(Ctx *cx, Engine *e, const char *password)
+{
+    Task t;
+    Lsn gate;
+    Status st = task_begin(cx, e, &t);
+    if (st != ST_OK) {
+        return st;
+    }
+    st = task_end(&t, put_password(cx, &t.view, str_from(password)), &gate);
+    return st == ST_OK ? wal_wait(cx, txn_store(e->txns), gate) : st;
+}
+
+static Status initialise(Ctx *cx, Engine *e, const EngineOptions *o)
+{
+    bool exists;
+    Status st = catalog_exists(e->catalog, cx->err, &exists);
+    if (st == ST_OK && !exists) {
+        log_line(e->log, LOG_INFO, "initialising data directory \"%s\"", vfs_root(e->vfs));
+        st = catalog_bootstrap(cx, e->catalog, e->txns, o->admin != NULL ? o->admin : "postgres");
+    }
+    return st;
+}
+
+/* The last step: see the head. */
+static Status finish_initialising(Ctx *cx, Engine *e, const EngineOptions *o)
+{
+    Status st = o->password != NULL ? set_admin_password(cx, e, o->password) : ST_OK;
+    if (st == ST_OK) {
+        os_random_bytes(e->secret, sizeof e->secret);
+        st = directory_write(e->vfs, secret_name, (Str){(const char *)e->secret, sizeof e->secret}, cx->err);
+    }
+    return st;
+}
+
+static Status read_secret(Engine *e, Error *err, bool *out_found)
+{
+    StrBuf sb;
+    strbuf_init(&sb, &e->budget);
+    Status st = directory_read(e->vfs, secret_name, &sb, err);
+    *out_found = st == ST_OK;
+    if (st == ST_FILE_NOT_FOUND) {
+        err_clear(err);
+        st = ST_OK;
+    } else if (st == ST_OK && sb.len != sizeof e->secret) {
+        st = err_set(err, ST_CORRUPTED, "file \"%s\" has %zu bytes instead of %zu", secret_name, sb.len,
+                     sizeof e->secret);
+        err_hint(err, "Restore it, or remove it to have a new one made.");
+    } else if (st == ST_OK) {
+        memcpy(e->secret, sb.p, sizeof e->secret);
+    }
+    strbuf_done(&sb);
+    return st;
+}
+
+/* ---- temporary tables that a crash has left ---- */
+
+typedef struct Database {
+    Oid oid;
+    char name[CAT_NAME_MAX + 1];
+} Database;
+
+typedef struct Databases {
+    char admin[CAT_NAME_MAX + 1];
+    VEC(Database) v;
+} Databases;
+
+static Status note_database(void *arg, Ctx *cx, const CatRow *row)
+{
+    Databases *all = arg;
+    Database d = {.oid = cat_get_oid(&row->values[pg_database_oid])};
+    Str name = cat_get_str(&row->values[pg_database_datname]);
+    memcpy(d.name, name.p, name.len);
+    return VEC_PUSH(&all->v, d) ? ST_OK : ctx_nomem(cx, sizeof d);
+}
+
+static Status list_databases(Ctx *cx, CatView *v, Databases *out)
+{
+    CatObject admin;
+    Status st = catalog_object(cx, v, CAT_ROLE, OID_ADMIN, &admin);
+    memcpy(out->admin, admin.name, sizeof out->admin);
+    return st == ST_OK ? cat_scan(cx, v, CAT_pg_database, note_database, out) : st;
+}
+
+static Status note_leftover(void *arg, Ctx *cx, const CatRow *row)
+{
+    char name[CAT_NAME_MAX + 1];
+    Str text = cat_get_str(&row->values[pg_namespace_nspname]);
+    (void)cx;
+    (void)snprintf(name, sizeof name, "%.*s", (int)text.len, text.p);
+    *(bool *)arg |= temp_is_schema(name);
+    return ST_OK;
+}
+
+static Status sweep_database(Ctx *cx, Engine *e, const char *admin, const Database *d)
+{
+    Task t;
+    Lsn gate;
+    bool any = false;
+    Status st = task_begin_in(cx, e, d->oid, &t);
+    if (st == ST_OK) {
+        st = task_end(&t, cat_scan(cx, &t.view, CAT_pg_namespace, note_leftover, &any), &gate);
+    }
+    return st == ST_OK && any ? temp_sweep(cx, e, admin, d->name) : st;
+}
+
+static Status sweep_temporary(Ctx *cx, Engine *e)
+{
+    Task t;
+    Lsn gate;
+    Databases all = {.v = {.budget = &e->budget}};
+    Status st = task_begin(cx, e, &t);
+    if (st == ST_OK) {
+        st = task_end(&t, list_databases(cx, &t.view, &all), &gate);
+    }
+    for (size_t i = 0; st == ST_OK && i < all.v.n; i++) {
+        st = sweep_database(cx, e, all.admin, &all.v.v[i]);
+    }
+    VEC_DONE(&all.v);
+    return st;
+}
+
+/* ---- opening ---- */
+
+static Status open_store(Ctx *cx, Engine *e, bool create)
+{
+    StoreConfig sc;
+    TxnConfig tc;
+    store_config_default(&sc);
+    txn_config_default(&tc);
+    sc.pool_bytes = (size_t)server_value(e, SETTING_buffer_pool_size);
+    sc.eviction = (EvictionPolicy)server_value(e, SETTING_buffer_eviction);
+    sc.write_strategy = (WriteStrategy)server_value(e, SETTING_buffer_write_strategy);
+    sc.wal_ring_bytes = WAL_RING_BYTES;
+    sc.wal_segment_bytes = (size_t)server_value(e, SETTING_wal_segment_size);
+    sc.checkpoint_wal_bytes = (uint64_t)server_value(e, SETTING_max_wal_size) / 2;
+    sc.checkpoint_every_us = server_value(e, SETTING_checkpoint_timeout);
+    sc.direct_io = server_setting(e->settings, SETTING_direct_io).i != 0;
+    sc.background = tc.background = e->has_threads;
+    /* More undo goes to its file; were it to fill the limit, one old snapshot would end all writing. */
+    size_t most = (size_t)server_value(e, SETTING_memory_limit) / 4,
+           undo = (size_t)server_value(e, SETTING_undo_memory);
+    tc.undo_memory_bytes = undo < most ? undo : most;
+    tc.undo_file_bytes = (uint64_t)server_value(e, SETTING_undo_file_limit);
+    tc.version_table_bytes = 2 * most;
+    tc.read_set_bytes = (size_t)server_value(e, SETTING_read_set_memory);
+    tc.deadlock_timeout_us = server_value(e, SETTING_deadlock_timeout);
+    tc.max_prepared = (uint32_t)server_value(e, SETTING_max_prepared_transactions);
+    tc.max_transactions = (uint32_t)server_value(e, SETTING_max_connections) + tc.max_prepared + INTERNAL_TRANSACTIONS;
+    TxnHooks hooks = catalog_hooks(e->catalog);
+    Status st = txn_open(cx, e->vfs, &e->budget, e->log, &sc, &tc, &hooks, create, &e->txns);
+    if (st == ST_OK) {
+        size_t notify = (size_t)server_value(e, SETTING_notify_queue_memory);
+        notify_hub_start(&e->notify, e->txns, notify < most ? notify : most);
+        locks_attach(e);
+        apply_settings(e);
+    }
+    return st;
+}
+
+static Status open_parts(Ctx *cx, Engine *e, const EngineOptions *o)
+{
+    bool complete = false;
+    Status st = directory_open(e, o->must_exist, cx->err);
+    if (st == ST_OK) {
+        st = load_settings(e, o, cx->err);
+    }
+    if (st == ST_OK) {
+        st = registry_init(&e->registry, &e->budget, cx->err);
+    }
+    if (st == ST_OK) {
+        st = sysinfo_register(&e->registry, cx->err);
+    }
+    if (st == ST_OK) {
+        st = tz_cache_new(&e->budget, NULL, cx->err, &e->zones);
+    }
+    if (st == ST_OK) {
+        st = read_secret(e, cx->err, &complete);
+    }
+    if (st == ST_OK) {
+        st = catalog_new(&e->budget, e->vfs, cx->err, &e->catalog);
+    }
+    if (st == ST_OK) {
+        e->index_facts = session_facts_default;
+        e->index_facts.tz_cache = e->zones;
+        e->index_env = (BindIndexEnv){&e->registry, &e->index_facts};
+        catalog_set_binder(e->catalog, bind_index_texts, &e->index_env, &e->index_facts);
+        st = complete ? catalog_check_format(cx, e->catalog) : ST_OK;
+    }
+    if (st == ST_OK) {
+        st = open_store(cx, e, !complete);
+    }
+    if (st == ST_OK && !complete) {
+        st = initialise(cx, e, o);
+    }
+    if (st == ST_OK) {
+        st = catalog_open(cx, e->catalog, e->txns);
+    }
+    if (st == ST_OK) {
+        st = txn_sweep(cx, e->txns);
+    }
+    if (st == ST_OK && !complete) {
+        st = finish_initialising(cx, e, o);
+        e->is_new = true;
+    }
+    if (st == ST_OK && e->has_threads) {
+        st = timers_start(e, cx->err);
+    }
+    if (st == ST_OK && complete) {
+        st = sweep_temporary(cx, e);
+    }
+    return st == ST_OK && e->has_threads ? auto_analyze_start(e, cx->err) : st;
+}
+
+static Status open_vfs(Engine *e, const EngineOptions *o, Error *err)
+{
+    if (o->vfs != NULL) {
+        e->vfs = o->vfs;
+        return ST_OK;
+    }
+    ASSERT(o->dir != NULL);
+    Status st = vfs_open_dir(&e->budget, o->dir, !o->must_exist, err, &e->vfs);
+    e->owns_vfs = st == ST_OK;
+    return st;
+}
+
+Status engine_open(const EngineOptions *o, Error *err, Engine **out_engine)
+{
+    Ctx cx;
+    Arena arena;
+    int64_t begin_us = os_monotonic_us();
+    Engine *e = calloc(1, sizeof *e); /* it holds the budget itself */
+    if (e == NULL) {
+        return err_set(err, ST_OUT_OF_MEMORY, NULL);
+    }
+    budget_init(&e->budget, "engine", o->budget, 0, 0);
+    e->log = o->log;
+    e->reload_asked = o->reload_asked;
+    e->has_threads = !o->no_threads;
+    e->start_us = os_wall_us() - EPOCH_2000_US;
+    atomic_init(&e->definitions, 1);
+    atomic_init(&e->type_changes, 1);
+    mutex_init(&e->reload_mutex, RANK_SERVER);
+    sessions_init(e);
+    notify_hub_init(&e->notify, &e->budget);
+    table_counts_init(e);
+    arena_init(&arena, &e->budget, LOGIN_ARENA_BYTES);
+    ctx_init(&cx, err, &e->budget, &arena);
+    Status st = open_vfs(e, o, err);
+    if (st == ST_OK) {
+        st = open_parts(&cx, e, o);
+    }
+    arena_done(&arena);
+    if (st != ST_OK) {
+        engine_close(e, false);
+        return st;
+    }
+    log_line(e->log, LOG_INFO, "data directory \"%s\" is open after %lld ms", vfs_root(e->vfs),
+             (long long)((os_monotonic_us() - begin_us) / 1000));
+    *out_engine = e;
+    return ST_OK;
+}
+
+/* Also of a half opened one. */
+void engine_close(Engine *e, bool checkpoint)
+{
+    Ctx cx;
+    Error err;
+    Arena arena;
+    if (e == NULL) {
+        return;
+    }
+    err_clear(&err);
+    arena_init(&arena, &e->budget, LOGIN_ARENA_BYTES);
+    ctx_init(&cx, &err, &e->budget, &arena);
+    auto_analyze_stop(e);
+    timers_stop(e);
+    txn_close(&cx, e->txns, checkpoint);
+    catalog_free(e->catalog);
+    arena_done(&arena);
+    tz_cache_free(e->zones);
+    if (e->registry.budget != NULL) {
+        registry_done(&e->registry);
+    }
+    server_settings_free(e->settings);
+    directory_close(e);
+    if (e->owns_vfs) {
+        vfs_free(e->vfs);
+    }
+    sessions_done(e);
+    notify_hub_done(&e->notify);
+    table_counts_done(e);
+    mutex_done(&e->reload_mutex);
+    budget_done(&e->budget);
+    free(e);
+}
+
+Status engine_state(Engine *e, Error *err)
+{
+    return store_state(txn_store(e->txns), err);
+}
+
+bool engine_is_new(const Engine *e)
+{
+    return e->is_new;
+}
+
+Budget *engine_budget(Engine *e)
+{
+    return &e->budget;
+}
+
+Log *engine_log(Engine *e)
+{
+    return e->log;
+}
+
+Store *engine_store(Engine *e)
+{
+    return txn_store(e->txns);
+}
+
+/* ---- login ---- */
+
+static Status login_role(Ctx *cx, CatView *v, Str user, EngineLogin *out)
+{
+    CatRow row;
+    HeapValue key = cat_str(user);
+    Status st = cat_find_one(cx, v, pg_authid_rolname_index, &key, 1, &row);
+    if (st != ST_OK || row.values == NULL) {
+        return st;
+    }
+    const HeapValue *r = row.values;
+    out->role_exists = true;
+    out->may_login = r[pg_authid_rolcanlogin].u8 != 0;
+    out->superuser = r[pg_authid_rolsuper].u8 != 0;
+    out->expired = r[pg_authid_rolvaliduntil].state == HEAP_PRESENT &&
+                   (int64_t)r[pg_authid_rolvaliduntil].u64 < os_wall_us() - EPOCH_2000_US;
+    if (r[pg_authid_rolpassword].state == HEAP_PRESENT) {
+        Str record = cat_get_str(&r[pg_authid_rolpassword]);
+        if (record.len > ENGINE_RECORD_BYTES) {
+            return err_set(cx->err, ST_CORRUPTED, "the password record of role \"%.*s\" is too long", (int)user.len,
+                           user.p);
+        }
+        memcpy(out->record, record.p, record.len);
+        out->record[record.len] = '\0';
+    }
+    return ST_OK;
+}
+
+static Status login_rows(Ctx *cx, CatView *v, Str user, Str database, EngineLogin *out)
+{
+    CatRow row;
+    HeapValue key = cat_oid(OID_ADMIN);
+    Status st = cat_find_one(cx, v, pg_authid_oid_index, &key, 1, &row);
+    if (st == ST_OK) {
+        out->admin_has_password = row.values != NULL && row.values[pg_authid_rolpassword].state == HEAP_PRESENT;
+        st = login_role(cx, v, user, out);
+    }
+    key = cat_str(database);
+    if (st == ST_OK) {
+        st = cat_find_one(cx, v, pg_database_datname_index, &key, 1, &row);
+    }
+    if (st == ST_OK && row.values != NULL) {
+        out->database_exists = true;
+        out->database_allows = row.values[pg_database_datallowconn].u8 != 0;
+    }
+    return st;
+}
+
+Status engine_login(Ctx *cx, Engine *e, Str user, Str database, EngineLogin *out)
+{
+    Task t;
+    Lsn gate;
+    EngineLogin *login = out;
+    *login = (EngineLogin){0};
+    Status st = task_begin(cx, e, &t);
+    return st == ST_OK ? task_end(&t, login_rows(cx, &t.view, user, database, login), &gate) : st;
+}
+
+static Status read_names(Ctx *cx, CatView *v, Oid database, EngineNames *out)
+{
+    CatObject role, object;
+    CatRow row;
+    HeapValue key = cat_oid(database);
+    Status st = catalog_object(cx, v, CAT_ROLE, OID_ADMIN, &role);
+    st = st == ST_OK ? catalog_object(cx, v, CAT_DATABASE, database, &object) : st;
+    st = st == ST_OK ? cat_find_one(cx, v, pg_database_oid_index, &key, 1, &row) : st;
+    if (st == ST_OK && row.values != NULL && row.values[pg_database_datallowconn].u8 != 0) {
+        memcpy(out->admin, role.name, sizeof out->admin);
+        memcpy(out->database, object.name, sizeof out->database);
+    }
+    return st;
+}
+
+Status engine_names(Ctx *cx, Engine *e, Oid database, EngineNames *out)
+{
+    Task t;
+    Lsn gate;
+    *out = (EngineNames){0};
+    Status st = task_begin(cx, e, &t);
+    return st == ST_OK ? task_end(&t, read_names(cx, &t.view, database, out), &gate) : st;
+}
+
+const uint8_t *engine_mock_secret(Engine *e)
+{
+    return e->secret;
+}
+
+static Status role_oid(Ctx *cx, CatView *v, Str name, Oid *out)
+{
+    CatRow row;
+    HeapValue key = cat_str(name);
+    Status st = cat_find_one(cx, v, pg_authid_rolname_index, &key, 1, &row);
+    *out = st == ST_OK && row.values != NULL ? cat_get_oid(&row.values[pg_authid_oid]) : 0;
+    return st;
+}
+
+bool engine_is_member(Ctx *cx, Engine *e, Str role, Str member)
+{
+    Task t;
+    Lsn gate;
+    Oid role_id = 0, member_id = 0;
+    bool is = false;
+    Status st = task_begin(cx, e, &t);
+    if (st != ST_OK) {
+        return false;
+    }
+    st = role_oid(cx, &t.view, role, &role_id);
+    if (st == ST_OK) {
+        st = role_oid(cx, &t.view, member, &member_id);
+    }
+    if (st == ST_OK && role_id != 0 && member_id != 0) {
+        st = catalog_is_member(cx, &t.view, member_id, role_id, CAT_GRANTED, &is);
+    }
+    return task_end(&t, st, &gate) == ST_OK && is;
+}

@@ -1,0 +1,83 @@
+/*
+ * session/engine/engine.h: one data directory, opened: everything below hangs off an Engine, and nothing is global.
+ *
+ * An engine is what PostgreSQL calls a cluster: several databases, one set of roles, one log. Sessions (session.h) run on it from any
+ * thread. Several engines may live in one process; a second opener of the same directory is refused by a file lock.
+ */
+#ifndef RDB_SESSION_ENGINE_H
+#define RDB_SESSION_ENGINE_H
+
+#include "base/log.h"
+#include "base/status.h"
+#include "base/str.h"
+#include "os/file.h"
+#include "storage/storage.h"
+
+typedef struct Engine Engine;
+
+typedef struct EngineOptions {
+    const char *dir;             /* data directory; made and initialised when missing or empty */
+    Vfs *vfs;                    /* instead of dir, for tests: a simulated disk */
+    Log *log;                    /* NULL = nothing is logged */
+    const char *admin;           /* when initialising: name of the superuser; NULL = "postgres" */
+    const char *password;        /* when initialising: his password; NULL = none */
+    const char *const *settings; /* name, value, ...: above rustdb.conf */
+    uint32_t n_settings;         /* pairs */
+    bool must_exist;             /* do not initialise */
+    Budget *budget;  /* above the engine's; NULL = none. For tests, and for several engines that share a limit */
+    bool no_threads; /* for tests: nothing runs in the background, timeouts neither */
+    /* For a program that has more to read again than settings: pg_reload_conf() calls it after engine_reload, on the session's thread. May be NULL. */
+    void (*reload_asked)(void);
+} EngineOptions;
+
+/* Recovers if need be (with progress in the log). Errors name the directory and say what to do. */
+STATUS engine_open(const EngineOptions *o, Error *err, Engine **out_engine);
+/* All sessions are closed. With `checkpoint` a clean stop. */
+void engine_close(Engine *e, bool checkpoint);
+/* ST_OK, or why the engine has stopped (failed log write): connections are to be closed without a reply. */
+STATUS engine_state(Engine *e, Error *err);
+
+bool engine_is_new(const Engine *e); /* the directory was initialised when it was opened */
+Budget *engine_budget(Engine *e);    /* memory_limit: everything but the buffer pool */
+Log *engine_log(Engine *e);
+Store *engine_store(Engine *e); /* wal_durable, wal_on_durable, wal_request: for gates */
+
+/* Server-wide values of settings, in their base unit (bytes, microseconds, numbers, 0 and 1); strings are copied to out. */
+int64_t engine_setting(Engine *e, const char *name);
+STATUS engine_setting_text(Engine *e, const char *name, StrBuf *out);
+struct ServerSettings *engine_settings(Engine *e); /* all of them, to be read (settings.h) */
+/* Reads rustdb.conf again (SIGHUP); errors go to the log and change nothing. */
+void engine_reload(Engine *e);
+
+/*
+ * The verifier over everything (catalog_check); nobody else may be at work. Problems are counted and reported there; other statuses than
+ * ST_OK: it could not be finished.
+ */
+typedef struct CatalogCheck CatalogCheck;
+STATUS engine_check(Engine *e, CatalogCheck *check, Error *err);
+
+/* ---- login ---- */
+
+enum { ENGINE_RECORD_BYTES = 2048 };
+typedef struct EngineLogin {
+    bool role_exists, may_login, superuser, expired;
+    char record[ENGINE_RECORD_BYTES + 1]; /* password record (auth/password.h), "" = none */
+    bool database_exists, database_allows;
+    bool admin_has_password; /* ends trust on loopback */
+} EngineLogin;
+/* What authentication asks, as newest committed. An unknown role or database is no failure. */
+STATUS engine_login(Ctx *cx, Engine *e, Str user, Str database, EngineLogin *out);
+/* 32 random bytes of this directory, for scram_server_init. */
+const uint8_t *engine_mock_secret(Engine *e);
+/* Is `member` a member of `role`, directly or not? For host rules. */
+bool engine_is_member(Ctx *cx, Engine *e, Str role, Str member);
+
+/* ---- sessions by pid ---- */
+
+/* A free pid (1 ..), for SessionOptions.pid. */
+int32_t engine_new_pid(Engine *e);
+/* Sets interrupt bits (INTR_*) of a session; false: there is none. */
+bool engine_interrupt(Engine *e, int32_t pid, uint32_t bits);
+uint32_t engine_session_count(Engine *e);
+
+#endif

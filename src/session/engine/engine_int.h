@@ -1,0 +1,168 @@
+/*
+ * session/engine/engine_int.h: an engine from inside: what sessions share. Private to session.
+ *
+ * Concurrency
+ *  E1  `sessions_mutex` (RANK_SESSION) guards the table of sessions. A session found there is pinned before the mutex is let go;
+ *      session_close takes it out of the table and waits until nobody has it pinned.
+ *  E2  Deadlines are written by the session's thread and read by the timer thread, both through atomics: arming one takes no lock and no
+ *      system call unless the timer thread sleeps for want of deadlines (timers.c).
+ */
+#ifndef RDB_SESSION_ENGINE_INT_H
+#define RDB_SESSION_ENGINE_INT_H
+
+#include "base/map.h"
+#include "bind/bind.h"
+#include "catalog/catalog.h"
+#include "os/thread.h"
+#include "session/engine/engine.h"
+#include "session/session.h"
+#include "settings/settings.h"
+#include "session/engine/table_counts.h"
+#include "types/datetime/timezone.h"
+
+enum { ENGINE_SECRET_BYTES = 32 };
+
+typedef struct DatabaseCounts {
+    uint64_t sessions;
+    uint64_t counts[COUNT_KINDS];
+} DatabaseCounts;
+
+/* What the notification queues of all databases share (notify_queue.c). */
+typedef struct NotifyHub {
+    Budget *budget;
+    size_t limit_bytes;
+    Budget room; /* counts committed notifications against the limit; their memory is `budget`'s */
+    _Atomic uint64_t next_serial;
+    _Atomic int64_t next_warning_us;
+    Mutex mutex;      /* guards the two maps */
+    U64Map queues;    /* database -> NotifyQueue */
+    U64Map listeners; /* pid -> NotifyListener */
+} NotifyHub;
+void notify_hub_init(NotifyHub *hub, Budget *budget);
+void notify_hub_start(NotifyHub *hub, TxnSystem *txns, size_t limit_bytes); /* before the first session */
+void notify_hub_done(NotifyHub *hub);
+
+struct Engine {
+    Budget budget; /* memory_limit and, beside it, the buffer pool */
+    Log *log;
+    Vfs *vfs;
+    bool owns_vfs;
+    bool has_threads;
+    bool is_new; /* initialised by this opening */
+    File *lock;
+    ServerSettings *settings;
+    Registry registry;
+    TzCache *zones;
+    SessionFacts index_facts; /* under which indexes compute their keys */
+    BindIndexEnv index_env;
+    Catalog *catalog;
+    TxnSystem *txns;
+    uint8_t secret[ENGINE_SECRET_BYTES];
+    int64_t start_us;             /* since 2000, as timestamps are */
+    _Atomic int64_t load_us;      /* when rustdb.conf was read last */
+    _Atomic uint64_t temp_number; /* names of spill files */
+    _Atomic uint64_t
+        type_changes; /* rises when a transaction commits that changed what types mean: plans are out of date */
+    _Atomic uint64_t definitions; /* rises when a transaction with definitions commits: names may mean something else */
+
+    void (*reload_asked)(void); /* EngineOptions */
+    Mutex reload_mutex;         /* one engine_reload at a time */
+
+    Mutex sessions_mutex;
+    U64Map sessions;                     /* pid -> Session */
+    U64Map ended;                        /* database -> DatabaseCounts of its sessions that have ended */
+    U64Map role_counts, database_counts; /* OID -> number of sessions: of who logged in, whatever SET ROLE says */
+    int32_t last_pid;
+    _Atomic uint32_t session_count;
+
+    /* timers.c */
+    OsThread *timer_thread;
+    _Atomic uint32_t timer_state;
+    _Atomic bool timer_stop;
+
+    Mutex tables_mutex; /* guards `tables` */
+    U64Map tables;      /* database and relation -> TableCounts (table_counts.c) */
+
+    NotifyHub notify;
+
+    /* auto_analyze.c */
+    OsThread *analyze_thread;
+    _Atomic uint32_t analyze_state;
+    _Atomic bool analyze_stop;
+    _Atomic int32_t analyze_pid; /* of the session that is analysing; 0 = none */
+    _Atomic uint32_t analyze_database;
+};
+
+/* Microseconds from 1970 to 2000, where SQL's timestamps begin. */
+#define EPOCH_2000_US INT64_C(946684800000000)
+
+/* ---- the data directory (directory.c) ---- */
+
+/* Locks the directory, checks or writes the format's version, empties "temp", writes rustdb.conf where there is none. */
+STATUS directory_open(Engine *e, bool must_exist, Error *err);
+void directory_close(Engine *e);
+/* The whole file, or ST_FILE_NOT_FOUND. `out` is initialised by the caller. */
+STATUS directory_read(Vfs *vfs, const char *name, StrBuf *out, Error *err);
+/* Replaces the file as a whole, durably. */
+STATUS directory_write(Vfs *vfs, const char *name, Str text, Error *err);
+
+/* ---- sessions by pid (sessions.c) ---- */
+
+void sessions_init(Engine *e);
+void sessions_done(Engine *e); /* all are closed */
+/* How many sessions there may be with this one; -1 = any number. */
+typedef struct SessionLimits {
+    int32_t of_role, of_database;
+} SessionLimits;
+STATUS sessions_add(Engine *e, Session *s, const SessionLimits *limits, Error *err); /* 53300 */
+void sessions_remove(Engine *e, Session *s); /* returns when nobody has it pinned */
+/* The role that has logged in as this pid; false: there is no such session. */
+bool sessions_login_role(Engine *e, int32_t pid, Oid *out_role);
+/* Calls fn for all of them, in no order, with sessions_mutex held: fn must be short and take no lock of a lower rank. */
+void sessions_each(Engine *e, void (*fn)(void *arg, Session *s), void *arg);
+
+/* Of all sessions of a database since the engine was opened. */
+void sessions_counts(Engine *e, Oid database, DatabaseCounts *out);
+void sessions_forget_counts(Engine *e, Oid database); /* it has been dropped */
+
+/* ---- tables analysed by themselves (auto_analyze.c) ---- */
+
+/* What a session of the engine's own logs in with; "" = there is no such database, or it takes no connections. */
+typedef struct EngineNames {
+    char admin[CAT_NAME_MAX + 1], database[CAT_NAME_MAX + 1];
+} EngineNames;
+STATUS engine_names(Ctx *cx, Engine *e, Oid database, EngineNames *out);
+STATUS auto_analyze_start(Engine *e, Error *err);
+void auto_analyze_stop(Engine *e);
+/* Ends its session if that is in this database, which somebody wants for himself. */
+void auto_analyze_leave(Engine *e, Oid database);
+
+/* ---- timeouts (timers.c) ---- */
+
+typedef enum TimerKind { TIMER_STATEMENT, TIMER_LOCK, TIMER_TRANSACTION, TIMER_KINDS } TimerKind;
+typedef struct Timers {
+    _Atomic int64_t deadline_us[TIMER_KINDS]; /* monotonic; 0 = none, or TIMER_FIRING, TIMER_FIRED */
+    _Atomic uint32_t *intr;                   /* the session's interrupts */
+    _Atomic bool wake_is_due;                 /* an interrupt was set, and the session has not been woken for it */
+} Timers;
+STATUS timers_start(Engine *e, Error *err);
+void timers_stop(Engine *e);
+/* Sets the interrupt bit of its kind when the time is over, within about 10 ms. */
+void timer_arm(Engine *e, Timers *t, TimerKind kind, int64_t timeout_us);
+/* Has the timer thread wake the session for an interrupt that is set already. Takes no lock, so a signal handler may call it. */
+void timers_wake_session(Engine *e, Timers *t);
+/* True also when it has fired. Relaxed: only the session itself changes a deadline from 0 or to 0. */
+static inline bool timer_is_armed(const Timers *t, TimerKind kind)
+{
+    return atomic_load_explicit(&t->deadline_us[kind], memory_order_relaxed) != 0;
+}
+/* Afterwards the interrupt bit of its kind is clear and stays so: what could time out is over. */
+void timer_disarm_armed(Timers *t, TimerKind kind);
+static inline void timer_disarm(Timers *t, TimerKind kind)
+{
+    if (UNLIKELY(timer_is_armed(t, kind))) {
+        timer_disarm_armed(t, kind);
+    }
+}
+
+#endif

@@ -1,0 +1,54 @@
+/*
+ * session/engine/locks.c: what the lock manager needs to know of sessions.
+ */
+#include "session/engine/locks.h"
+
+#include "lock/lock_host.h"
+
+/* NULL for the engine's own transactions: only the context of a session has a tally. */
+static Session *session_of(const Ctx *cx)
+{
+    Session *s = cx->tally != NULL ? cx->owner : NULL;
+    ASSERT(s == NULL || cx->tally == &s->own->tally);
+    return s;
+}
+
+static void wait_settings(const Ctx *cx, LockWaitSettings *settings)
+{
+    const Session *s = session_of(cx);
+    if (s != NULL) {
+        settings->deadlock_timeout_us = setting_i64(s->settings, SETTING_deadlock_timeout) * 1000;
+        settings->log_waits = setting_on(s->settings, SETTING_log_lock_waits);
+    }
+}
+
+/* false = there is no such session. */
+static bool copy_activity(Engine *e, int32_t pid, struct Activity *out)
+{
+    uint64_t found;
+    mutex_lock(&e->sessions_mutex);
+    bool exists = pid > 0 && u64map_get(&e->sessions, (uint64_t)pid, &found);
+    if (exists) {
+        SessionPrivate *own = ((Session *)(uintptr_t)found)->own;
+        spin_lock(&own->activity_lock);
+        *out = own->activity;
+        spin_unlock(&own->activity_lock);
+    }
+    mutex_unlock(&e->sessions_mutex);
+    return exists;
+}
+
+/* The client is not told: it may have no right to see the statements of others. */
+static void log_statement(const Ctx *cx, int32_t pid)
+{
+    Session *s = session_of(cx);
+    struct Activity a;
+    if (s != NULL && s->engine->log != NULL && copy_activity(s->engine, pid, &a)) {
+        log_line(&s->own->log, LOG_ERROR, "deadlock: Process %d: %.*s", (int)pid, (int)a.query_len, a.query);
+    }
+}
+
+void locks_attach(Engine *e)
+{
+    lockmgr_set_host(txn_locks(e->txns), &(LockHost){.wait_settings = wait_settings, .log_statement = log_statement});
+}

@@ -1,0 +1,243 @@
+/*
+ * session/engine/sessions.c: sessions by pid: for cancel requests, pg_stat_activity and shutdown.
+ */
+#include "session/core.h"
+
+void sessions_init(Engine *e)
+{
+    mutex_init(&e->sessions_mutex, RANK_SESSION);
+    u64map_init(&e->sessions, &e->budget);
+    u64map_init(&e->ended, &e->budget);
+    u64map_init(&e->role_counts, &e->budget);
+    u64map_init(&e->database_counts, &e->budget);
+    atomic_init(&e->session_count, 0);
+}
+
+void sessions_done(Engine *e)
+{
+    ASSERT(e->sessions.count == 0);
+    size_t cursor = 0;
+    uint64_t database, counts;
+    while (u64map_next(&e->ended, &cursor, &database, &counts)) {
+        mem_free(&e->budget, (DatabaseCounts *)(uintptr_t)counts, sizeof(DatabaseCounts));
+    }
+    u64map_done(&e->ended);
+    u64map_done(&e->sessions);
+    u64map_done(&e->role_counts);
+    u64map_done(&e->database_counts);
+    mutex_done(&e->sessions_mutex);
+}
+
+int32_t engine_new_pid(Engine *e)
+{
+    uint64_t taken;
+    mutex_lock(&e->sessions_mutex);
+    do {
+        e->last_pid = e->last_pid == INT32_MAX ? 1 : e->last_pid + 1;
+    } while (u64map_get(&e->sessions, (uint64_t)e->last_pid, &taken));
+    int32_t pid = e->last_pid;
+    mutex_unlock(&e->sessions_mutex);
+    return pid;
+}
+
+/* ---- how many there are ---- */
+
+static uint64_t count_of(const U64Map *counts, Oid oid)
+{
+    uint64_t n = 0;
+    (void)u64map_get(counts, oid, &n);
+    return n;
+}
+
+/* There is room for the key. */
+static void count_one_more(U64Map *counts, Oid oid)
+{
+    if (!u64map_put(counts, oid, count_of(counts, oid) + 1)) {
+        UNREACHABLE();
+    }
+}
+
+static void count_one_less(U64Map *counts, Oid oid)
+{
+    uint64_t n = count_of(counts, oid);
+    ASSERT(n > 0);
+    if (n == 1) {
+        (void)u64map_remove(counts, oid, NULL);
+    } else if (!u64map_put(counts, oid, n - 1)) {
+        UNREACHABLE(); /* the key is there: nothing grows */
+    }
+}
+
+static Status check_limits(const Engine *e, const Session *s, const SessionLimits *limits, Error *err)
+{
+    const SessionOptions *o = &s->own->options;
+    if (limits->of_role >= 0 && count_of(&e->role_counts, s->own->login_role) >= (uint64_t)limits->of_role) {
+        return err_set(err, ST_TOO_MANY_CONNECTIONS, "too many connections for role \"%s\"", o->user);
+    }
+    if (limits->of_database >= 0 && count_of(&e->database_counts, s->view.database) >= (uint64_t)limits->of_database) {
+        return err_set(err, ST_TOO_MANY_CONNECTIONS, "too many connections for database \"%s\"", o->database);
+    }
+    return ST_OK;
+}
+
+/* ---- the table ---- */
+
+static Status add_locked(Engine *e, Session *s, const SessionLimits *limits, Error *err)
+{
+    uint64_t taken;
+    /* One of our own takes nobody's place. */
+    s->own->automatic = s->pid == atomic_load_explicit(&e->analyze_pid, memory_order_seq_cst);
+    TRY(s->own->automatic ? ST_OK : check_limits(e, s, limits, err));
+    if (u64map_get(&e->sessions, (uint64_t)s->pid, &taken)) {
+        return err_set(err, ST_OBJECT_IN_USE, "there is a session with pid %d", s->pid);
+    }
+    if (!u64map_reserve(&e->role_counts, e->role_counts.count + 1) ||
+        !u64map_reserve(&e->database_counts, e->database_counts.count + 1) ||
+        !u64map_put(&e->sessions, (uint64_t)s->pid, (uintptr_t)s)) {
+        return err_set(err, ST_OUT_OF_MEMORY, NULL);
+    }
+    if (!s->own->automatic) {
+        count_one_more(&e->role_counts, s->own->login_role);
+        count_one_more(&e->database_counts, s->view.database);
+    }
+    atomic_fetch_add_explicit(&e->session_count, 1, memory_order_relaxed); /* relaxed: a count */
+    s->own->listed = true;
+    return ST_OK;
+}
+
+Status sessions_add(Engine *e, Session *s, const SessionLimits *limits, Error *err)
+{
+    mutex_lock(&e->sessions_mutex);
+    Status st = add_locked(e, s, limits, err);
+    mutex_unlock(&e->sessions_mutex);
+    return st;
+}
+
+/* ---- what sessions have done, by database ---- */
+
+static void add_tally(DatabaseCounts *to, const Session *s)
+{
+    to->sessions++;
+    for (unsigned i = 0; i < COUNT_KINDS; i++) {
+        to->counts[i] += count_read(&s->own->tally.counts[i]);
+    }
+}
+
+static DatabaseCounts *ended_of(Engine *e, Oid database)
+{
+    uint64_t at;
+    return u64map_get(&e->ended, database, &at) ? (DatabaseCounts *)(uintptr_t)at : NULL;
+}
+
+/* Without memory its counts are lost, and nothing else. Caller holds sessions_mutex. */
+static void keep_counts(Engine *e, const Session *s)
+{
+    DatabaseCounts *kept = ended_of(e, s->view.database);
+    if (kept == NULL) {
+        kept = mem_alloc0(&e->budget, sizeof *kept);
+        if (kept == NULL || !u64map_put(&e->ended, s->view.database, (uintptr_t)kept)) {
+            mem_free(&e->budget, kept, kept != NULL ? sizeof *kept : 0);
+            return;
+        }
+    }
+    add_tally(kept, s);
+}
+
+void sessions_counts(Engine *e, Oid database, DatabaseCounts *out)
+{
+    size_t cursor = 0;
+    uint64_t pid, session;
+    mutex_lock(&e->sessions_mutex);
+    const DatabaseCounts *kept = ended_of(e, database);
+    *out = kept != NULL ? *kept : (DatabaseCounts){0};
+    while (u64map_next(&e->sessions, &cursor, &pid, &session)) {
+        const Session *s = (const Session *)(uintptr_t)session;
+        if (s->view.database == database) {
+            add_tally(out, s);
+        }
+    }
+    mutex_unlock(&e->sessions_mutex);
+}
+
+void sessions_forget_counts(Engine *e, Oid database)
+{
+    uint64_t at;
+    mutex_lock(&e->sessions_mutex);
+    if (u64map_remove(&e->ended, database, &at)) {
+        mem_free(&e->budget, (DatabaseCounts *)(uintptr_t)at, sizeof(DatabaseCounts));
+    }
+    mutex_unlock(&e->sessions_mutex);
+}
+
+/* ---- the end of a session ---- */
+
+void sessions_remove(Engine *e, Session *s)
+{
+    if (!s->own->listed) {
+        return;
+    }
+    mutex_lock(&e->sessions_mutex);
+    (void)u64map_remove(&e->sessions, (uint64_t)s->pid, NULL);
+    keep_counts(e, s);
+    if (!s->own->automatic) {
+        count_one_less(&e->role_counts, s->own->login_role);
+        count_one_less(&e->database_counts, s->view.database);
+    }
+    mutex_unlock(&e->sessions_mutex);
+    atomic_fetch_sub_explicit(&e->session_count, 1, memory_order_relaxed); /* relaxed: a count */
+    /* Acquire: what the last one who had it pinned did is over. A pin is held for a few instructions. */
+    while (atomic_load_explicit(&s->own->pins, memory_order_acquire) != 0) {
+        os_yield();
+    }
+}
+
+void sessions_each(Engine *e, void (*fn)(void *arg, Session *s), void *arg)
+{
+    size_t cursor = 0;
+    uint64_t pid, session;
+    mutex_lock(&e->sessions_mutex);
+    while (u64map_next(&e->sessions, &cursor, &pid, &session)) {
+        fn(arg, (Session *)(uintptr_t)session);
+    }
+    mutex_unlock(&e->sessions_mutex);
+}
+
+bool sessions_login_role(Engine *e, int32_t pid, Oid *out_role)
+{
+    uint64_t found;
+    mutex_lock(&e->sessions_mutex);
+    bool exists = pid > 0 && u64map_get(&e->sessions, (uint64_t)pid, &found);
+    if (exists) {
+        *out_role = ((const Session *)(uintptr_t)found)->own->login_role; /* set before it was listed */
+    }
+    mutex_unlock(&e->sessions_mutex);
+    return exists;
+}
+
+bool engine_interrupt(Engine *e, int32_t pid, uint32_t bits)
+{
+    uint64_t found;
+    mutex_lock(&e->sessions_mutex);
+    bool exists = pid > 0 && u64map_get(&e->sessions, (uint64_t)pid, &found);
+    Session *s = exists ? (Session *)(uintptr_t)found : NULL;
+    if (exists) {
+        atomic_fetch_add_explicit(&s->own->pins, 1,
+                                  memory_order_relaxed); /* relaxed: the mutex orders it before the removal */
+    }
+    mutex_unlock(&e->sessions_mutex);
+    if (exists) {
+        const SessionOptions *o = &s->own->options;
+        bits |= atomic_fetch_or_explicit(&s->intr, bits, memory_order_relaxed); /* relaxed: advisory */
+        if (o->interrupted != NULL) {
+            o->interrupted(o->owner, bits); /* with no lock: it is the server's */
+        }
+        lock_wake_pid(txn_locks(e->txns), pid);
+        atomic_fetch_sub_explicit(&s->own->pins, 1, memory_order_release);
+    }
+    return exists;
+}
+
+uint32_t engine_session_count(Engine *e)
+{
+    return atomic_load_explicit(&e->session_count, memory_order_relaxed);
+}

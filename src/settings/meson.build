@@ -1,0 +1,5 @@
+settings_sources = files(
+  'settings.c',
+  'settings_check.c',
+  'settings_value.c',
+)

@@ -1,0 +1,787 @@
+/*
+ * settings/settings.c: the values in force, of the server and of a session (see settings.h).
+ *
+ * A session keeps only what differs from the server: a *cell* for each parameter that was ever set, found through one byte for each
+ * parameter. So an idle session costs little, and a reload reaches all that did not say otherwise.
+ *
+ * Invariants
+ *  G1  A cell's `now` is in force when `is_set`; otherwise its `reset`, if it has one (`has_reset`); otherwise the server's value.
+ *  G2  Strings of cells and of the undo list are owned by them.
+ *  G3  Levels in the undo list never fall from its start to its end.
+ */
+#include "base/map.h"
+#include "base/rng.h"
+#include "os/thread.h"
+#include "settings/value.h"
+
+/* ---- the server's ---- */
+
+typedef struct Values {
+    struct Values *older; /* kept until the end: sessions may look at them */
+    SettingValue v[SETTING_COUNT];
+    uint8_t source[SETTING_COUNT]; /* SettingSource */
+    bool waits[SETTING_COUNT];     /* rustdb.conf says otherwise: from the next start on */
+} Values;
+
+struct ServerSettings {
+    Budget *budget;
+    Mutex mutex; /* of those who change: everything below */
+    _Atomic(Values *) values;
+    Arena strings;
+};
+
+static Status keep_string(ServerSettings *s, SettingValue *v, Error *err)
+{
+    if (v->s.p == NULL) {
+        return ST_OK;
+    }
+    v->s.p = arena_strndup(&s->strings, v->s.p, v->s.len);
+    return v->s.p != NULL ? ST_OK : err_set(err, ST_OUT_OF_MEMORY, NULL);
+}
+
+static Status set_value(ServerSettings *s, Values *values, SettingId id, Str text, Error *err)
+{
+    StrBuf canonical;
+    SettingValue v;
+    const SettingDef *d = &setting_defs[id];
+    strbuf_init(&canonical, s->budget);
+    strbuf_append(&canonical, values->v[id].s.p, values->v[id].s.len);
+    Status st = setting_read(d, text, &canonical, err, &v);
+    if (st == ST_OK && d->type == SETTING_STRING) {
+        st = keep_string(s, &v, err);
+    }
+    if (st == ST_OK) {
+        values->v[id] = v;
+    }
+    strbuf_done(&canonical);
+    return st;
+}
+
+Status server_settings_new(Budget *budget, Error *err, ServerSettings **out)
+{
+    ServerSettings *s = mem_alloc0(budget, sizeof *s);
+    Values *values = mem_alloc0(budget, sizeof *values);
+    if (s == NULL || values == NULL) {
+        mem_free(budget, s, s != NULL ? sizeof *s : 0);
+        mem_free(budget, values, values != NULL ? sizeof *values : 0);
+        return err_set(err, ST_OUT_OF_MEMORY, NULL);
+    }
+    s->budget = budget;
+    mutex_init(&s->mutex, RANK_SESSION);
+    arena_init(&s->strings, budget, 1024);
+    atomic_init(&s->values, values);
+    Status st = ST_OK;
+    for (unsigned i = 0; i < SETTING_COUNT && st == ST_OK; i++) {
+        if (setting_defs[i].boot != NULL) {
+            st = set_value(s, values, (SettingId)i, str_from(setting_defs[i].boot), err);
+        }
+    }
+    if (st != ST_OK) {
+        server_settings_free(s);
+        return st;
+    }
+    *out = s;
+    return ST_OK;
+}
+
+void server_settings_free(ServerSettings *s)
+{
+    if (s == NULL) {
+        return;
+    }
+    for (Values *v = atomic_load(&s->values), *older; v != NULL; v = older) {
+        older = v->older;
+        mem_free(s->budget, v, sizeof *v);
+    }
+    arena_done(&s->strings);
+    mutex_done(&s->mutex);
+    mem_free(s->budget, s, sizeof *s);
+}
+
+static Status unrecognized(Str name, Error *err)
+{
+    return err_set(err, ST_UNDEFINED_OBJECT, "unrecognized configuration parameter \"%.*s\"", (int)name.len, name.p);
+}
+
+/* For the server: everything but what is fixed in the program. */
+static Status server_set(ServerSettings *s, Values *values, Str name, Str value, SettingSource source, Error *err)
+{
+    SettingId id = setting_find(name);
+    if (id == SETTING_COUNT) {
+        return unrecognized(name, err);
+    }
+    if (setting_defs[id].context == SETTING_INTERNAL) {
+        return err_set(err, ST_CANT_CHANGE_RUNTIME_PARAM, "parameter \"%s\" cannot be changed", setting_defs[id].name);
+    }
+    if (source < values->source[id]) {
+        return ST_OK; /* the command line stands above the file */
+    }
+    Status st = set_value(s, values, id, value, err);
+    values->source[id] = st == ST_OK ? (uint8_t)source : values->source[id];
+    return st;
+}
+
+Status server_setting_set(ServerSettings *s, Str name, Str value, SettingSource source, Error *err)
+{
+    mutex_lock(&s->mutex);
+    Status st = server_set(s, atomic_load(&s->values), name, value, source, err);
+    mutex_unlock(&s->mutex);
+    return st;
+}
+
+SettingValue server_setting(ServerSettings *s, SettingId id)
+{
+    /* Acquire: the values were written before the pointer. */
+    return atomic_load_explicit(&s->values, memory_order_acquire)->v[id];
+}
+
+/* ---- rustdb.conf ---- */
+
+static const char *skip_blanks(const char *p, const char *end)
+{
+    while (p < end && (*p == ' ' || *p == '\t' || *p == '\r')) {
+        p++;
+    }
+    return p;
+}
+
+/* A word, or a 'quoted text' with '' and \' for a quote; false: the quote is not closed. */
+static bool conf_value(const char **io_p, const char *end, StrBuf *out)
+{
+    const char *p = *io_p;
+    strbuf_reset(out);
+    if (p == end || *p != '\'') {
+        while (p < end && strchr(" \t\r#", *p) == NULL) {
+            strbuf_putc(out, *p++);
+        }
+        *io_p = p;
+        return true;
+    }
+    for (p++; p < end; p++) {
+        bool escaped = p + 1 < end && p[1] == '\'' && (*p == '\'' || *p == '\\');
+        if (*p == '\'' && !escaped) {
+            *io_p = p + 1;
+            return true;
+        }
+        p += escaped;
+        strbuf_putc(out, *p);
+    }
+    return false;
+}
+
+/* One line; *out_name.len 0: there is nothing on it. */
+static Status conf_line(const char *p, const char *end, Str *out_name, StrBuf *value, Error *err)
+{
+    p = skip_blanks(p, end);
+    const char *name = p;
+    while (p < end && strchr(" \t\r=#", *p) == NULL) {
+        p++;
+    }
+    *out_name = (Str){name, (size_t)(p - name)};
+    if (out_name->len == 0) {
+        return p == end || *p == '#' ? ST_OK
+                                     : err_set(err, ST_CONFIG_FILE_ERROR, "syntax error: expected a parameter's name");
+    }
+    p = skip_blanks(p, end);
+    p = skip_blanks(p < end && *p == '=' ? p + 1 : p, end);
+    if (p == end || *p == '#') {
+        return err_set(err, ST_CONFIG_FILE_ERROR, "syntax error: parameter \"%.*s\" has no value", (int)out_name->len,
+                       name);
+    }
+    if (!conf_value(&p, end, value)) {
+        return err_set(err, ST_CONFIG_FILE_ERROR, "syntax error: a quoted value is not closed");
+    }
+    p = skip_blanks(p, end);
+    return p == end || *p == '#' ? ST_OK
+                                 : err_set(err, ST_CONFIG_FILE_ERROR, "syntax error near \"%.*s\"", (int)(end - p), p);
+}
+
+/* Values that the file no longer sets go back to their defaults. */
+static Status forget_file(ServerSettings *s, Values *values, bool reload, Error *err)
+{
+    Status st = ST_OK;
+    for (unsigned i = 0; i < SETTING_COUNT && st == ST_OK; i++) {
+        const SettingDef *d = &setting_defs[i];
+        if (values->source[i] == SETTING_FROM_FILE && !(reload && d->context == SETTING_POSTMASTER)) {
+            values->v[i] = (SettingValue){0};
+            values->source[i] = SETTING_FROM_DEFAULT;
+            st = d->boot != NULL ? set_value(s, values, (SettingId)i, str_from(d->boot), err) : ST_OK;
+        }
+    }
+    return st;
+}
+
+static bool same_value(const SettingValue *a, const SettingValue *b)
+{
+    return a->i == b->i && memcmp(&a->r, &b->r, sizeof a->r) == 0 && str_eq(a->s, b->s);
+}
+
+Status server_settings_parse(ServerSettings *s, const char *file, Str text, bool reload,
+                             void (*skipped)(void *arg, const char *name), void *arg, Error *err)
+{
+    StrBuf value;
+    Values *values = mem_alloc0(s->budget, sizeof *values);
+    if (values == NULL) {
+        return err_set(err, ST_OUT_OF_MEMORY, NULL);
+    }
+    strbuf_init(&value, s->budget);
+    mutex_lock(&s->mutex);
+    Values *before = atomic_load(&s->values);
+    *values = *before;
+    values->older = before;
+    memset(values->waits, 0, sizeof values->waits);
+    Status st = forget_file(s, values, reload, err);
+    unsigned line = 0;
+    for (const char *p = text.p, *end = text.p + text.len; p < end && st == ST_OK;) {
+        const char *stop = memchr(p, '\n', (size_t)(end - p));
+        stop = stop != NULL ? stop : end;
+        Str name;
+        line++;
+        st = conf_line(p, stop, &name, &value, err);
+        if (st == ST_OK && name.len > 0) {
+            SettingId id = setting_find(name);
+            bool fixed = reload && id != SETTING_COUNT && setting_defs[id].context == SETTING_POSTMASTER;
+            st = server_set(s, values, name, strbuf_str(&value), SETTING_FROM_FILE, err);
+            if (st == ST_OK && fixed && !same_value(&values->v[id], &before->v[id])) {
+                values->v[id] = before->v[id];
+                values->source[id] = before->source[id];
+                values->waits[id] = true;
+                if (skipped != NULL) {
+                    skipped(arg, setting_defs[id].name);
+                }
+            }
+        }
+        p = stop + 1;
+    }
+    if (st == ST_OK && value.failed) {
+        st = err_set(err, ST_OUT_OF_MEMORY, NULL);
+    }
+    if (st == ST_OK) {
+        /* Release: sessions that see the pointer see the values. */
+        atomic_store_explicit(&s->values, values, memory_order_release);
+    } else {
+        mem_free(s->budget, values, sizeof *values);
+        err_context(err, "line %u of configuration file \"%s\"", line, file);
+    }
+    mutex_unlock(&s->mutex);
+    strbuf_done(&value);
+    return st;
+}
+
+/* ---- a session's ---- */
+
+enum { NO_CELL = UINT32_MAX };
+
+typedef struct Cell {
+    SettingId id;  /* SETTING_COUNT: a two-part name */
+    Str name;      /* of a two-part one */
+    uint32_t next; /* with the same hash of the name */
+    bool is_set;
+    bool has_reset;
+    uint8_t reset_by; /* SettingHow; SETTING_SET: by the session itself (setting_put) */
+    bool decided;     /* while a commit goes through the undo list */
+    SettingValue now;
+    SettingValue reset;
+} Cell;
+
+typedef struct Undo {
+    uint32_t cell;
+    uint32_t level;
+    bool is_local;
+    bool was_set;
+    SettingValue old;
+} Undo;
+
+struct SessionSettings {
+    Budget *budget;
+    ServerSettings *server;
+    const Values *base;
+    uint64_t serial;
+    uint64_t reported_serial; /* nothing to report while it equals serial */
+    uint32_t report_at;
+    uint32_t level;
+    uint16_t slot[SETTING_COUNT]; /* subscript of the cell + 1 */
+    VEC(Cell) cells;
+    VEC(Undo) undo;
+    U64Map customs; /* hash of a two-part name -> first cell */
+    VEC(struct Told {
+        SettingId id;
+        uint64_t hash; /* of the text told last */
+    })
+    told;
+};
+
+static uint64_t text_hash(Str s, bool any_case)
+{
+    uint64_t h = s.len;
+    for (size_t i = 0; i < s.len; i++) {
+        char c = s.p[i];
+        c = any_case && c >= 'A' && c <= 'Z' ? (char)(c + 32) : c;
+        h = (h ^ (uint8_t)c) * UINT64_C(0x100000001b3);
+    }
+    return h >> 1; /* the map reserves the largest key */
+}
+
+Status session_settings_new(Budget *budget, ServerSettings *server, Error *err, SessionSettings **out)
+{
+    SessionSettings *s = mem_alloc0(budget, sizeof *s);
+    if (s == NULL) {
+        return err_set(err, ST_OUT_OF_MEMORY, NULL);
+    }
+    s->budget = s->cells.budget = s->undo.budget = s->told.budget = budget;
+    s->server = server;
+    s->serial = 1;
+    s->base = atomic_load_explicit(&server->values, memory_order_acquire); /* as server_setting */
+    u64map_init(&s->customs, budget);
+    *out = s;
+    return ST_OK;
+}
+
+static void string_free(SessionSettings *s, SettingValue *v)
+{
+    if (v->s.p != NULL) {
+        mem_free(s->budget, (char *)(uintptr_t)v->s.p, v->s.len + 1);
+        v->s = (Str){0};
+    }
+}
+
+static bool string_copy(SessionSettings *s, Str from, Str *out)
+{
+    char *p = mem_alloc(s->budget, from.len + 1);
+    if (p == NULL) {
+        return false;
+    }
+    if (from.len > 0) {
+        memcpy(p, from.p, from.len);
+    }
+    p[from.len] = '\0';
+    *out = (Str){p, from.len};
+    return true;
+}
+
+void session_settings_free(SessionSettings *s)
+{
+    if (s == NULL) {
+        return;
+    }
+    for (size_t i = 0; i < s->cells.n; i++) {
+        Cell *c = &s->cells.v[i];
+        string_free(s, &c->now);
+        string_free(s, &c->reset);
+        string_free(s, &(SettingValue){.s = c->name});
+    }
+    for (size_t i = 0; i < s->undo.n; i++) {
+        string_free(s, &s->undo.v[i].old);
+    }
+    VEC_DONE(&s->cells);
+    VEC_DONE(&s->undo);
+    VEC_DONE(&s->told);
+    u64map_done(&s->customs);
+    mem_free(s->budget, s, sizeof *s);
+}
+
+void session_settings_refresh(SessionSettings *s)
+{
+    const Values *now = atomic_load_explicit(&s->server->values, memory_order_acquire); /* as server_setting */
+    if (UNLIKELY(now != s->base)) {
+        s->base = now;
+        s->serial++;
+    }
+}
+
+const char *setting_source(const SessionSettings *s, SettingId id, bool *out_waits)
+{
+    static const char *const names[] = {"default", "configuration file", "command line"};
+    static const char *const resets[] = {[SETTING_SET] = "override",
+                                         [SETTING_EVERYWHERE] = "global",
+                                         [SETTING_DATABASE] = "database",
+                                         [SETTING_ROLE] = "user",
+                                         [SETTING_ROLE_IN_DATABASE] = "database user",
+                                         [SETTING_CONNECT] = "client"};
+    const Cell *c = s->slot[id] != 0 ? &s->cells.v[s->slot[id] - 1] : NULL;
+    *out_waits = s->base->waits[id];
+    return c != NULL && c->is_set      ? "session"
+           : c != NULL && c->has_reset ? resets[c->reset_by]
+                                       : names[s->base->source[id]];
+}
+
+uint64_t settings_serial(const SessionSettings *s)
+{
+    return s->serial;
+}
+
+/* ---- reading ---- */
+
+static const SettingValue *cell_value(const SessionSettings *s, const Cell *c)
+{
+    static const SettingValue empty;
+    const SettingValue *otherwise = c->id == SETTING_COUNT ? &empty : &s->base->v[c->id];
+    return c->is_set ? &c->now : c->has_reset ? &c->reset : otherwise;
+}
+
+static const SettingValue *value_of(const SessionSettings *s, SettingId id)
+{
+    uint32_t slot = s->slot[id];
+    return slot == 0 ? &s->base->v[id] : cell_value(s, &s->cells.v[slot - 1]);
+}
+
+int64_t setting_i64(const SessionSettings *s, SettingId id)
+{
+    return value_of(s, id)->i;
+}
+double setting_real(const SessionSettings *s, SettingId id)
+{
+    return value_of(s, id)->r;
+}
+Str setting_str(const SessionSettings *s, SettingId id)
+{
+    return value_of(s, id)->s;
+}
+
+static uint32_t custom_find(const SessionSettings *s, Str name)
+{
+    uint64_t at = NO_CELL;
+    (void)u64map_get(&s->customs, text_hash(name, true), &at);
+    while (at != NO_CELL && !str_eq_ascii_nocase(s->cells.v[at].name, name)) {
+        at = s->cells.v[at].next;
+    }
+    return (uint32_t)at;
+}
+
+bool setting_show(const SessionSettings *s, Str name, StrBuf *out)
+{
+    SettingId id = setting_find(name);
+    if (id != SETTING_COUNT) {
+        setting_write(&setting_defs[id], value_of(s, id), true, out);
+        return true;
+    }
+    uint32_t at = custom_find(s, name);
+    if (at != NO_CELL) {
+        Str text = cell_value(s, &s->cells.v[at])->s;
+        strbuf_append(out, text.p, text.len);
+    }
+    return at != NO_CELL;
+}
+
+void setting_text(const SessionSettings *s, SettingId id, StrBuf *out)
+{
+    setting_write(&setting_defs[id], value_of(s, id), false, out);
+}
+
+bool setting_is_boot(const SessionSettings *s, SettingId id, StrBuf *scratch)
+{
+    const char *boot = setting_defs[id].boot;
+    strbuf_reset(scratch);
+    setting_text(s, id, scratch);
+    return str_eq(strbuf_str(scratch), str_from(boot != NULL ? boot : ""));
+}
+
+void setting_reset_text(const SessionSettings *s, SettingId id, StrBuf *out)
+{
+    const Cell *c = s->slot[id] != 0 ? &s->cells.v[s->slot[id] - 1] : NULL;
+    setting_write(&setting_defs[id], c != NULL && c->has_reset ? &c->reset : &s->base->v[id], false, out);
+}
+
+bool setting_next_custom(const SessionSettings *s, uint32_t *io_at, Str *out_name, Str *out_value)
+{
+    while (*io_at < s->cells.n) {
+        const Cell *c = &s->cells.v[(*io_at)++];
+        if (c->id == SETTING_COUNT) {
+            *out_name = c->name;
+            *out_value = cell_value(s, c)->s;
+            return true;
+        }
+    }
+    return false;
+}
+
+/* ---- changing ---- */
+
+static bool new_cell(SessionSettings *s, SettingId id, Str name, uint32_t *out)
+{
+    Cell c = {.id = id, .next = NO_CELL};
+    uint64_t first = NO_CELL, hash = text_hash(name, true);
+    if (!VEC_RESERVE(&s->cells, 1)) {
+        return false;
+    }
+    if (id == SETTING_COUNT) {
+        (void)u64map_get(&s->customs, hash, &first);
+        if (!u64map_reserve(&s->customs, s->customs.count + 1) || !string_copy(s, name, &c.name)) {
+            return false;
+        }
+        c.next = (uint32_t)first;
+        bool put = u64map_put(&s->customs, hash, s->cells.n);
+        ASSERT(put);
+    } else {
+        s->slot[id] = (uint16_t)(s->cells.n + 1);
+    }
+    *out = (uint32_t)s->cells.n;
+    s->cells.v[s->cells.n++] = c;
+    return true;
+}
+
+/* Notes the old value and puts the new one (owned) in its place. */
+static Status change(SessionSettings *s, uint32_t at, bool is_set, SettingValue value, bool is_local, Error *err)
+{
+    Cell *c = &s->cells.v[at];
+    if (s->level > 0) {
+        Undo u = {.cell = at, .level = s->level, .is_local = is_local, .was_set = c->is_set, .old = c->now};
+        if (!VEC_PUSH(&s->undo, u)) {
+            string_free(s, &value);
+            return err_set(err, ST_OUT_OF_MEMORY, NULL);
+        }
+    } else {
+        string_free(s, &c->now);
+    }
+    c->now = value;
+    c->is_set = is_set;
+    s->serial++;
+    return ST_OK;
+}
+
+static Status may_change(const SettingDef *d, SettingHow how, bool superuser, Error *err)
+{
+    bool connecting = how >= SETTING_EVERYWHERE;
+    switch (d->context) {
+    case SETTING_INTERNAL:
+        return err_set(err, ST_CANT_CHANGE_RUNTIME_PARAM, "parameter \"%s\" cannot be changed", d->name);
+    case SETTING_POSTMASTER:
+        return err_set(err, ST_CANT_CHANGE_RUNTIME_PARAM,
+                       "parameter \"%s\" cannot be changed without restarting the server", d->name);
+    case SETTING_SIGHUP:
+        return err_set(err, ST_CANT_CHANGE_RUNTIME_PARAM, "parameter \"%s\" cannot be changed now", d->name);
+    case SETTING_SU_BACKEND:
+    case SETTING_BACKEND:
+        if (!connecting) {
+            return err_set(err, ST_CANT_CHANGE_RUNTIME_PARAM, "parameter \"%s\" cannot be set after connection start",
+                           d->name);
+        }
+        break;
+    case SETTING_SUSET:
+    case SETTING_USER: break;
+    }
+    return superuser || d->context == SETTING_USER || d->context == SETTING_BACKEND
+               ? ST_OK
+               : err_set(err, ST_INSUFFICIENT_PRIVILEGE, "permission denied to set parameter \"%s\"", d->name);
+}
+
+/* Two or more identifiers with dots between. */
+static bool is_custom_name(Str name)
+{
+    bool start = true, dot = false;
+    for (size_t i = 0; i < name.len; i++) {
+        char c = name.p[i];
+        bool letter = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '_' || (uint8_t)c >= 0x80;
+        if (c == '.' ? start : !(letter || (!start && ((c >= '0' && c <= '9') || c == '$')))) {
+            return false;
+        }
+        dot |= c == '.';
+        start = c == '.';
+    }
+    return dot && !start;
+}
+
+static Status custom_name(Str name, Error *err)
+{
+    if (memchr(name.p, '.', name.len) == NULL) {
+        return unrecognized(name, err);
+    }
+    if (is_custom_name(name)) {
+        return ST_OK;
+    }
+    Status st = err_set(err, ST_INVALID_NAME, "invalid configuration parameter name \"%.*s\"", (int)name.len, name.p);
+    err_detail(err, "Custom parameter names must be two or more simple identifiers separated by dots.");
+    return st;
+}
+
+static Status read_value(SessionSettings *s, SettingId id, Str text, Error *err, SettingValue *out)
+{
+    StrBuf canonical;
+    if (id == SETTING_COUNT) {
+        *out = (SettingValue){0};
+        return string_copy(s, text, &out->s) ? ST_OK : err_set(err, ST_OUT_OF_MEMORY, NULL);
+    }
+    strbuf_init(&canonical, s->budget);
+    Str before = value_of(s, id)->s;
+    strbuf_append(&canonical, before.p, before.len);
+    Status st = setting_read(&setting_defs[id], text, &canonical, err, out);
+    if (st == ST_OK && setting_defs[id].type == SETTING_STRING) {
+        st = string_copy(s, out->s, &out->s) ? ST_OK : err_set(err, ST_OUT_OF_MEMORY, NULL);
+    }
+    strbuf_done(&canonical);
+    return st;
+}
+
+static Status cell_for(SessionSettings *s, SettingId id, Str name, Error *err, uint32_t *out)
+{
+    uint32_t at = id != SETTING_COUNT ? s->slot[id] - 1u : custom_find(s, name);
+    if (at == NO_CELL && !new_cell(s, id, name, &at)) {
+        return err_set(err, ST_OUT_OF_MEMORY, NULL);
+    }
+    *out = at;
+    return ST_OK;
+}
+
+static void put_reset(SessionSettings *s, Cell *c, SettingValue value, SettingHow by)
+{
+    string_free(s, &c->reset);
+    c->reset = value;
+    c->has_reset = true;
+    c->reset_by = (uint8_t)by;
+    s->serial++;
+}
+
+Status setting_set(SessionSettings *s, Str name, Str value, SettingHow how, bool superuser, Error *err)
+{
+    uint32_t at = NO_CELL;
+    SettingValue v = {0};
+    SettingId id = setting_find(name);
+    Status st = id != SETTING_COUNT ? may_change(&setting_defs[id], how, superuser, err) : custom_name(name, err);
+    if (st == ST_OK && how >= SETTING_EVERYWHERE && (id == SETTING_role || id == SETTING_session_authorization)) {
+        /* Nobody has checked yet whether this user may become that role. */
+        st = err_set(err, ST_CANT_CHANGE_RUNTIME_PARAM, "parameter \"%s\" cannot be set at connection start",
+                     setting_defs[id].name);
+    }
+    if (st == ST_OK && value.p != NULL) {
+        st = read_value(s, id, value, err, &v);
+    }
+    if (st != ST_OK) {
+        return st;
+    }
+    st = cell_for(s, id, name, err, &at);
+    if (st != ST_OK) {
+        string_free(s, &v);
+        return st;
+    }
+    if (how >= SETTING_EVERYWHERE) {
+        put_reset(s, &s->cells.v[at], v, how);
+        return ST_OK;
+    }
+    if (how == SETTING_LOCAL && s->level == 0) { /* its transaction is over at once */
+        string_free(s, &v);
+        return ST_OK;
+    }
+    return change(s, at, value.p != NULL, v, how == SETTING_LOCAL, err);
+}
+
+Status setting_put(SessionSettings *s, SettingId id, Str value, Error *err)
+{
+    uint32_t at = NO_CELL;
+    SettingValue v = {0};
+    Status st = read_value(s, id, value, err, &v);
+    if (st == ST_OK) {
+        st = cell_for(s, id, (Str){0}, err, &at);
+    }
+    if (st != ST_OK) {
+        string_free(s, &v);
+        return st;
+    }
+    put_reset(s, &s->cells.v[at], v, SETTING_SET);
+    return ST_OK;
+}
+
+/* RESET ALL leaves alone what belongs to the transaction or names a user, as PostgreSQL's GUC_NO_RESET_ALL. */
+static bool stays_at_reset(SettingId id)
+{
+    return id == SETTING_role || id == SETTING_session_authorization || id == SETTING_transaction_isolation ||
+           id == SETTING_transaction_read_only || id == SETTING_transaction_deferrable || id == SETTING_seed;
+}
+
+Status setting_reset_all(SessionSettings *s, Error *err)
+{
+    Status st = ST_OK;
+    for (uint32_t i = 0; i < s->cells.n && st == ST_OK; i++) {
+        if (s->cells.v[i].is_set && !stays_at_reset(s->cells.v[i].id)) {
+            st = change(s, i, false, (SettingValue){0}, false, err);
+        }
+    }
+    return st;
+}
+
+/* ---- transactions ---- */
+
+void settings_begin_level(SessionSettings *s, uint32_t level)
+{
+    ASSERT(level >= s->level);
+    s->level = level;
+}
+
+static void restore(SessionSettings *s, Undo *u)
+{
+    Cell *c = &s->cells.v[u->cell];
+    string_free(s, &c->now);
+    c->now = u->old;
+    c->is_set = u->was_set;
+    s->serial++;
+}
+
+void settings_rollback_to(SessionSettings *s, uint32_t level)
+{
+    while (s->undo.n > 0 && s->undo.v[s->undo.n - 1].level > level) {
+        restore(s, &s->undo.v[--s->undo.n]);
+    }
+    s->level = level;
+}
+
+void settings_commit(SessionSettings *s)
+{
+    /* From the newest on: local values go; the first that is not local is what stays, and whatever it replaced is forgotten. */
+    for (size_t i = s->undo.n; i > 0; i--) {
+        Undo *u = &s->undo.v[i - 1];
+        Cell *c = &s->cells.v[u->cell];
+        c->decided |= !u->is_local;
+        if (c->decided) {
+            string_free(s, &u->old);
+        } else {
+            restore(s, u);
+        }
+    }
+    for (size_t i = 0; i < s->undo.n; i++) {
+        s->cells.v[s->undo.v[i].cell].decided = false;
+    }
+    s->undo.n = 0;
+    s->level = 0;
+}
+
+/* ---- ParameterStatus ---- */
+
+static bool is_told(SessionSettings *s, SettingId id, uint64_t hash)
+{
+    for (size_t i = 0; i < s->told.n; i++) { /* some dozen are reported */
+        if (s->told.v[i].id == id) {
+            bool same = s->told.v[i].hash == hash;
+            s->told.v[i].hash = hash;
+            return same;
+        }
+    }
+    (void)VEC_PUSH(&s->told, ((struct Told){id, hash})); /* without memory it is told again */
+    return false;
+}
+
+bool settings_next_report(SessionSettings *s, const char **out_name, StrBuf *out_value)
+{
+    if (LIKELY(s->reported_serial == s->serial)) {
+        return false;
+    }
+    for (; s->report_at < SETTING_COUNT; s->report_at++) {
+        const SettingDef *d = &setting_defs[s->report_at];
+        if (!d->report) {
+            continue;
+        }
+        size_t before = out_value->len;
+        setting_write(d, value_of(s, (SettingId)s->report_at), true, out_value);
+        Str text = {out_value->p + before, out_value->len - before};
+        if (!is_told(s, (SettingId)s->report_at, text_hash(text, false))) {
+            *out_name = d->name;
+            s->report_at++;
+            return true;
+        }
+        if (out_value->len > before) {
+            out_value->len = before;
+            out_value->p[before] = '\0';
+        }
+    }
+    s->report_at = 0;
+    s->reported_serial = s->serial;
+    return false;
+}

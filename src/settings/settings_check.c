@@ -1,0 +1,160 @@
+/*
+ * settings/settings_check.c: STRING parameters whose text has a meaning that is checked, or a form of its own when kept.
+ *
+ * Time zones are checked by who sets them: that takes the engine's cache of zones (set.c).
+ */
+#include "settings/value.h"
+
+/* ---- DateStyle: "style, order" in any sequence ---- */
+
+typedef struct DateStyle {
+    const char *style;
+    const char *order;
+} DateStyle;
+
+static bool word(Str text, const char *want)
+{
+    return str_eq_ascii_nocase(text, str_from(want));
+}
+
+/* false: a second, different word of the same kind. */
+static bool put(const char **io_slot, const char *value)
+{
+    bool fits = *io_slot == NULL || strcmp(*io_slot, value) == 0;
+    *io_slot = value;
+    return fits;
+}
+
+static bool take(DateStyle *ds, Str w, bool *out_known)
+{
+    static const struct {
+        const char *word, *style, *order;
+    } words[] = {{"ISO", "ISO", NULL},       {"SQL", "SQL", NULL},      {"Postgres", "Postgres", NULL},
+                 {"German", "German", NULL}, {"YMD", NULL, "YMD"},      {"DMY", NULL, "DMY"},
+                 {"Euro", NULL, "DMY"},      {"European", NULL, "DMY"}, {"MDY", NULL, "MDY"},
+                 {"US", NULL, "MDY"},        {"NonEuro", NULL, "MDY"},  {"NonEuropean", NULL, "MDY"}};
+    for (size_t i = 0; i < ARRAY_LEN(words); i++) {
+        if (word(w, words[i].word)) {
+            *out_known = true;
+            return words[i].style != NULL ? put(&ds->style, words[i].style) : put(&ds->order, words[i].order);
+        }
+    }
+    *out_known = word(w, "default");
+    return true;
+}
+
+/* What is not named stays; the caller of setting_check has put the value so far into `canonical`. */
+static Status check_date_style(const SettingDef *d, Str *io, StrBuf *canonical, Error *err)
+{
+    DateStyle ds = {0};
+    Str rest = *io;
+    while (rest.len > 0) {
+        const char *comma = memchr(rest.p, ',', rest.len);
+        size_t len = comma != NULL ? (size_t)(comma - rest.p) : rest.len;
+        Str w = str_trim((Str){rest.p, len});
+        bool known = false;
+        bool fits = take(&ds, w, &known);
+        if (!known || !fits) {
+            Status st = setting_invalid(d, *io, err);
+            if (known) {
+                err_detail(err, "Conflicting \"datestyle\" specifications.");
+            } else {
+                err_detail(err, "Unrecognized key word: \"%.*s\".", (int)w.len, w.p);
+            }
+            return st;
+        }
+        rest = comma != NULL ? (Str){comma + 1, rest.len - len - 1} : (Str){rest.p, 0};
+    }
+    Str before = strbuf_str(canonical);
+    const char *comma = before.len > 0 ? memchr(before.p, ',', before.len) : NULL;
+    char style[16] = "ISO", order[8] = "MDY";
+    if (comma != NULL && (size_t)(comma - before.p) < sizeof style && before.len - (size_t)(comma - before.p) == 5) {
+        memcpy(style, before.p, (size_t)(comma - before.p));
+        style[comma - before.p] = '\0';
+        memcpy(order, comma + 2, 4);
+        order[3] = '\0';
+    }
+    /* German dates are written day first unless the order is given. */
+    const char *new_order = ds.order != NULL                                      ? ds.order
+                            : ds.style != NULL && strcmp(ds.style, "German") == 0 ? "DMY"
+                                                                                  : order;
+    strbuf_reset(canonical);
+    strbuf_printf(canonical, "%s, %s", ds.style != NULL ? ds.style : style, new_order);
+    *io = strbuf_str(canonical);
+    return canonical->failed ? err_set(err, ST_OUT_OF_MEMORY, NULL) : ST_OK;
+}
+
+/* ---- client_encoding: names are compared without case, blanks and punctuation ---- */
+
+static Status check_encoding(const SettingDef *d, Str *io, Error *err)
+{
+    static const char *const others[] = {"latin1",    "latin2", "latin9", "win1252", "win1251",
+                                         "eucjp",     "sjis",   "gbk",    "big5",    "iso88591",
+                                         "iso885915", "koi8r",  "euckr",  "gb18030", "windows1252"};
+    char name[24];
+    size_t n = 0;
+    for (size_t i = 0; i < io->len && n + 1 < sizeof name; i++) {
+        char c = io->p[i];
+        c = c >= 'A' && c <= 'Z' ? (char)(c + 32) : c;
+        if ((c >= 'a' && c <= 'z') || (c >= '0' && c <= '9')) {
+            name[n++] = c;
+        }
+    }
+    name[n] = '\0';
+    if (strcmp(name, "utf8") == 0 || strcmp(name, "unicode") == 0) {
+        *io = STR_LIT("UTF8");
+        return ST_OK;
+    }
+    if (strcmp(name, "sqlascii") == 0) { /* no conversion: texts are checked and sent as UTF-8 all the same */
+        *io = STR_LIT("SQL_ASCII");
+        return ST_OK;
+    }
+    for (size_t i = 0; i < ARRAY_LEN(others); i++) {
+        if (strcmp(name, others[i]) == 0) {
+            Status st = err_set(err, ST_FEATURE_NOT_SUPPORTED, "client encoding \"%.*s\" is not supported",
+                                (int)io->len, io->p);
+            err_hint(err, "Use UTF8.");
+            return st;
+        }
+    }
+    return setting_invalid(d, *io, err);
+}
+
+/* ---- values that the server cannot do, wherever they come from ---- */
+
+static Status not_supported(const SettingDef *d, Str text, Error *err)
+{
+    return err_set(err, ST_FEATURE_NOT_SUPPORTED, "setting \"%s\" to \"%.*s\" is not supported", d->name, (int)text.len,
+                   text.p);
+}
+
+Status setting_check(const SettingDef *d, Str *io_text, StrBuf *canonical, Error *err)
+{
+    switch ((SettingId)(d - setting_defs)) {
+    case SETTING_DateStyle: return check_date_style(d, io_text, canonical, err);
+    case SETTING_client_encoding: return check_encoding(d, io_text, err);
+    case SETTING_default_tablespace:
+        return io_text->len == 0 || word(*io_text, "pg_default") ? ST_OK : not_supported(d, *io_text, err);
+    default: return ST_OK;
+    }
+}
+
+Status setting_supported(const SettingDef *d, Str text, int64_t value, Error *err)
+{
+    SettingId id = (SettingId)(d - setting_defs);
+#ifdef RDB_SLOW_CHECKS
+    const bool test_build = true;
+#else
+    const bool test_build = false;
+#endif
+    if (id == SETTING_debug_skip_validation && value != 0 && !test_build) {
+        return err_set(err, ST_FEATURE_NOT_SUPPORTED, "\"%s\" is supported only in builds for testing", d->name);
+    }
+    switch (id) {
+    case SETTING_standard_conforming_strings:
+    case SETTING_array_nulls: return value != 0 ? ST_OK : not_supported(d, text, err);
+    case SETTING_transform_null_equals: return value == 0 ? ST_OK : not_supported(d, text, err);
+    case SETTING_password_encryption: return word(text, "scram-sha-256") ? ST_OK : not_supported(d, text, err);
+    default: return ST_OK;
+    }
+}

@@ -1,0 +1,29 @@
+/*
+ * settings/value.h: values of parameters from text and back. Private to settings*.c.
+ */
+#ifndef RDB_SESSION_SETTINGS_INT_H
+#define RDB_SESSION_SETTINGS_INT_H
+
+#include "settings/settings.h"
+
+/* Bytes that hold any value but a string as text. */
+enum { SETTING_TEXT_BYTES = 64 };
+
+/*
+ * Reads a value with its unit and limits. A STRING's result points into `text`, or to static memory, or to `canonical`, which some checks fill with the
+ * form that is kept (DateStyle). 22023 with PostgreSQL's texts.
+ */
+STATUS setting_read(const SettingDef *d, Str text, StrBuf *canonical, Error *err, SettingValue *out);
+/* Appends the value; `units` as SHOW does ("4MB"), without as pg_settings does. */
+void setting_write(const SettingDef *d, const SettingValue *v, bool units, StrBuf *out);
+/* The subscript of a name, whatever its case; SETTING_COUNT = there is none. */
+SettingId setting_find(Str name);
+
+/* 22023 "invalid value for parameter ..." */
+Status setting_invalid(const SettingDef *d, Str text, Error *err);
+/* Checks of single STRING parameters (settings_check.c); *io_text becomes what is kept. */
+STATUS setting_check(const SettingDef *d, Str *io_text, StrBuf *canonical, Error *err);
+/* 0A000 for a BOOL or ENUM that means what the server cannot do. */
+STATUS setting_supported(const SettingDef *d, Str text, int64_t value, Error *err);
+
+#endif

@@ -1,0 +1,6 @@
+tls_deps = [cc.find_library('ssl')] # not by pkg-config: it would enter rustdb.pc, and the library does without
+tls_sources = files(
+  'tls.c',
+  'tls_certificate.c',
+  'tls_context.c',
+)

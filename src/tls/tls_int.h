@@ -1,0 +1,27 @@
+/*
+ * tls/tls_int.h: what the files over libssl share: tls.c (connections), tls_context.c, tls_certificate.c.
+ */
+#ifndef RDB_NET_TLS_INT_H
+#define RDB_NET_TLS_INT_H
+
+#include <openssl/ssl.h>
+#include <stdatomic.h>
+
+#include "tls/tls.h"
+
+struct TlsContext {
+    _Atomic uint32_t users;
+    Budget *budget;
+    SSL_CTX *ssl;
+    BIO_METHOD *socket; /* see tls.c */
+    bool has_authorities;
+    TlsTrust trust; /* of a client's */
+};
+
+const SSL *tls_ssl(const Tls *t);
+/* Why the library's last call failed, in its words; takes the reason out of its queue. */
+const char *tls_reason(char buf[128]);
+/* How connections read and write. NULL: no memory. */
+BIO_METHOD *tls_socket_method(void);
+
+#endif

@@ -1,0 +1,391 @@
+/*
+ * types/agg/agg.c: aggregate functions (see agg.h): which there are, how states are driven; counts, extreme values, bits.
+ *
+ * Families share a state. Sums and what is made of them stand in agg_sum.c, functions that keep every row in agg_list.c.
+ */
+#include "types/agg/agg_int.h"
+#include "types/io.h"
+
+/* ---- count ---- */
+
+static Status count_update(FnCtx *fx, const AggCall *c, Arena *arena, void *state, const Vector *const *args,
+                           uint32_t row)
+{
+    (void)fx, (void)c, (void)arena, (void)args, (void)row;
+    ++*(int64_t *)state;
+    return ST_OK;
+}
+static Status count_combine(FnCtx *fx, const AggCall *c, Arena *arena, void *into, const void *from)
+{
+    (void)fx, (void)c, (void)arena;
+    *(int64_t *)into += *(const int64_t *)from;
+    return ST_OK;
+}
+static Status count_final(FnCtx *fx, const AggCall *c, const void *state, Arena *heap, void *out, bool *out_null)
+{
+    (void)fx, (void)c, (void)heap, (void)out_null;
+    *(int64_t *)out = *(const int64_t *)state;
+    return ST_OK;
+}
+static void count_rows(const AggCall *c, char *base, size_t stride, const uint32_t *group, const Vector *arg,
+                       const uint16_t *sel, uint32_t n)
+{
+    (void)c, (void)arg;
+    if (group == NULL) {
+        *(int64_t *)(void *)base += n;
+        return;
+    }
+    for (uint32_t i = 0; i < n; i++) {
+        ++*(int64_t *)(void *)(base + group[sel_row(sel, i)] * stride);
+    }
+}
+
+/* ---- the extreme value ---- */
+
+typedef struct Extreme {
+    uint64_t value[2] VALUE_ALIGNED;
+    char *buf; /* of a long string: reused while it fits */
+    uint32_t cap;
+    bool any;
+} Extreme;
+
+/* A copy of the value, in place of the one before. */
+static Status extreme_keep(FnCtx *fx, const AggCall *c, Arena *arena, Extreme *s, const void *v)
+{
+    s->any = true;
+    if (c->args[0].phys != P_STR || ((const StrView *)v)->len <= STRVIEW_INLINE) {
+        memcpy(s->value, v, phys_bytes((PhysType)c->args[0].phys));
+        return ST_OK;
+    }
+    const StrView *str = v;
+    if (str->len > s->cap) {
+        uint32_t cap = str->len < 32 ? 64 : str->len * 2;
+        char *buf = arena_alloc(arena, cap);
+        if (buf == NULL) {
+            return ctx_nomem(fx->cx, cap);
+        }
+        s->buf = buf;
+        s->cap = cap;
+    }
+    memmove(s->buf, str->ptr, str->len);
+    StrView kept = strview_make(s->buf, str->len);
+    memcpy(s->value, &kept, sizeof kept);
+    return ST_OK;
+}
+
+/* Equal values can look different (1.0 and 1.00, 30 days and a month): of these types PostgreSQL answers with the last of them. */
+static bool takes_equal(const ValueType *t)
+{
+    return t->oid == OID_NUMERIC || t->oid == OID_INTERVAL || t->oid == OID_FLOAT4 || t->oid == OID_FLOAT8 ||
+           (t->phys == P_STR && type_element(t->oid) != 0);
+}
+
+static Status extreme_take(FnCtx *fx, const AggCall *c, Arena *arena, Extreme *s, const void *v)
+{
+    int sign = c->def->what == W_MIN ? -1 : 1;
+    int order = s->any ? c->compare(&c->args[0], v, s->value) * sign : 1;
+    if (order < 0 || (order == 0 && !takes_equal(&c->args[0]))) {
+        return ST_OK;
+    }
+    return extreme_keep(fx, c, arena, s, v);
+}
+static Status extreme_update(FnCtx *fx, const AggCall *c, Arena *arena, void *state, const Vector *const *args,
+                             uint32_t row)
+{
+    return extreme_take(fx, c, arena, state, vec_at(args[0], row));
+}
+static Status extreme_combine(FnCtx *fx, const AggCall *c, Arena *arena, void *into, const void *from)
+{
+    const Extreme *b = from;
+    return b->any ? extreme_take(fx, c, arena, into, b->value) : ST_OK;
+}
+static Status extreme_final(FnCtx *fx, const AggCall *c, const void *state, Arena *heap, void *out, bool *out_null)
+{
+    const Extreme *s = state;
+    *out_null = !s->any;
+    if (s->any && c->result.phys == P_STR) {
+        const StrView *v = (const StrView *)s->value;
+        return heap_str(heap, strview_ptr(v), v->len, out) ? ST_OK : ctx_nomem(fx->cx, v->len);
+    }
+    memcpy(out, s->value, phys_bytes((PhysType)c->result.phys));
+    return ST_OK;
+}
+static void extreme_save(const AggCall *c, const void *state, StrBuf *out)
+{
+    const Extreme *s = state;
+    const StrView *v = (const StrView *)s->value;
+    strbuf_append(out, s, sizeof *s);
+    if (s->any && c->args[0].phys == P_STR) {
+        strbuf_append(out, strview_ptr(v), v->len);
+    }
+}
+static Status extreme_load(FnCtx *fx, const AggCall *c, Arena *arena, Str bytes, void *state)
+{
+    Extreme saved;
+    Extreme *s = state;
+    ASSERT(bytes.len >= sizeof saved);
+    memcpy(&saved, bytes.p, sizeof saved);
+    *s = (Extreme){0};
+    if (!saved.any) {
+        return ST_OK;
+    }
+    if (c->args[0].phys != P_STR) {
+        memcpy(s->value, saved.value, sizeof s->value);
+        s->any = true;
+        return ST_OK;
+    }
+    StrView v = strview_make(bytes.p + sizeof saved, (uint32_t)(bytes.len - sizeof saved));
+    return extreme_take(fx, c, arena, s, &v);
+}
+
+/* ---- booleans and bits ---- */
+
+typedef struct Bits {
+    uint64_t v;
+    bool any;
+} Bits;
+
+static void bits_take(const AggCall *c, Bits *s, uint64_t v)
+{
+    s->v = !s->any ? v : c->def->what == W_AND ? (s->v & v) : c->def->what == W_OR ? (s->v | v) : (s->v ^ v);
+    s->any = true;
+}
+static Status bits_update(FnCtx *fx, const AggCall *c, Arena *arena, void *state, const Vector *const *args,
+                          uint32_t row)
+{
+    uint64_t v = 0;
+    (void)fx, (void)arena;
+    memcpy(&v, vec_at(args[0], row), phys_bytes((PhysType)c->args[0].phys));
+    bits_take(c, state, v);
+    return ST_OK;
+}
+static Status bits_combine(FnCtx *fx, const AggCall *c, Arena *arena, void *into, const void *from)
+{
+    const Bits *b = from;
+    (void)fx, (void)arena;
+    if (b->any) {
+        bits_take(c, into, b->v);
+    }
+    return ST_OK;
+}
+static Status bits_final(FnCtx *fx, const AggCall *c, const void *state, Arena *heap, void *out, bool *out_null)
+{
+    const Bits *s = state;
+    (void)fx, (void)heap;
+    *out_null = !s->any;
+    memcpy(out, &s->v, phys_bytes((PhysType)c->result.phys));
+    return ST_OK;
+}
+
+/* ---- bit strings: the first is kept, and the others are put into it ---- */
+
+static Status string_take(FnCtx *fx, const AggCall *c, Arena *arena, Extreme *s, const StrView *v)
+{
+    const char op = c->def->what == W_AND ? '&' : c->def->what == W_OR ? '|' : '#';
+    if (!s->any) {
+        return extreme_keep(fx, c, arena, s, v);
+    }
+    StrView *own = (StrView *)(void *)s->value;
+    char *p = own->len <= STRVIEW_INLINE ? own->inl : s->buf;
+    return bits_merge(fx->cx->err, op, v, (uint8_t *)p + 4, (int32_t)load_be32(p));
+}
+static Status string_update(FnCtx *fx, const AggCall *c, Arena *arena, void *state, const Vector *const *args,
+                            uint32_t row)
+{
+    return string_take(fx, c, arena, state, vec_at(args[0], row));
+}
+static Status string_combine(FnCtx *fx, const AggCall *c, Arena *arena, void *into, const void *from)
+{
+    const Extreme *b = from;
+    return b->any ? string_take(fx, c, arena, into, (const StrView *)(const void *)b->value) : ST_OK;
+}
+static Status string_load(FnCtx *fx, const AggCall *c, Arena *arena, Str bytes, void *state)
+{
+    Extreme saved;
+    ASSERT(bytes.len >= sizeof saved);
+    memcpy(&saved, bytes.p, sizeof saved);
+    *(Extreme *)state = (Extreme){0};
+    StrView v = strview_make(bytes.p + sizeof saved, (uint32_t)(bytes.len - sizeof saved));
+    return saved.any ? extreme_keep(fx, c, arena, state, &v) : ST_OK;
+}
+
+/* ---- which ---- */
+
+#define COUNT_DEF(name, nulls)                                                                                         \
+    {                                                                                                                  \
+        name, W_SUM, 16, nulls, count_update, count_combine, count_final, NULL, NULL, count_rows, true                 \
+    }
+#define EXTREME_DEF(name, what)                                                                                        \
+    {                                                                                                                  \
+        name, what, ROUND16(sizeof(Extreme)), false, extreme_update, extreme_combine, extreme_final, extreme_save,     \
+            extreme_load, NULL, true                                                                                   \
+    }
+#define BITS_DEF(name, what)                                                                                           \
+    {                                                                                                                  \
+        name, what, ROUND16(sizeof(Bits)), false, bits_update, bits_combine, bits_final, NULL, NULL, NULL, true        \
+    }
+
+#define STRING_DEF(name, what)                                                                                         \
+    {                                                                                                                  \
+        name, what, ROUND16(sizeof(Extreme)), false, string_update, string_combine, extreme_final, extreme_save,       \
+            string_load, NULL, true                                                                                    \
+    }
+
+static const AggDef string_defs[] = {STRING_DEF("bit_and", W_AND), STRING_DEF("bit_or", W_OR),
+                                     STRING_DEF("bit_xor", W_XOR)};
+static const AggDef extreme_defs[] = {EXTREME_DEF("min", W_MIN), EXTREME_DEF("max", W_MAX)};
+static const AggDef bits_defs[] = {BITS_DEF("bool_and", W_AND), BITS_DEF("every", W_AND), BITS_DEF("bool_or", W_OR),
+                                   BITS_DEF("bit_and", W_AND),  BITS_DEF("bit_or", W_OR), BITS_DEF("bit_xor", W_XOR)};
+static const AggDef count_defs[] = {COUNT_DEF("count", false)};
+
+const AggDef *agg_find(const AggDef *defs, size_t n, const char *name)
+{
+    for (size_t i = 0; i < n; i++) {
+        if (strcmp(defs[i].name, name) == 0) {
+            return &defs[i];
+        }
+    }
+    return NULL;
+}
+Status agg_resolve(const FnRow *fn, const ValueType *args, unsigned nargs, Oid result_oid, Error *err, AggCall *out)
+{
+    AggCall c = {.fn = fn, .nargs = (uint16_t)(nargs < 3 ? nargs : 3)};
+    Status st = value_type(result_oid, -1, err, &c.result);
+    if (st != ST_OK) {
+        return st;
+    }
+    for (unsigned i = 0; i < c.nargs; i++) {
+        c.args[i] = args[i];
+    }
+    const AggRow *row = agg_row(fn->oid);
+    const AggDef *def = row != NULL && row->kind == 'n' ? AGG_FIND(count_defs, fn->name) : NULL;
+    if (row != NULL && row->kind == 'o' && nargs >= 1) {
+        def = agg_ordered_find(fn->name, &c);
+    } else if (def == NULL && nargs >= 1 && row != NULL && row->kind == 'n') {
+        def = agg_sum_find(fn->name, &c);
+        def = def != NULL ? def : agg_list_find(fn->name, &c);
+        def = def != NULL ? def : agg_json_find(fn->name);
+        def = def != NULL || nargs != 2 ? def : agg_pair_find(fn->name);
+        def = def != NULL || args[0].oid != OID_BIT ? def : AGG_FIND(string_defs, fn->name);
+        def = def != NULL ? def : AGG_FIND(bits_defs, fn->name);
+        if (def == NULL && (def = AGG_FIND(extreme_defs, fn->name)) != NULL) {
+            c.compare = type_compare(&c.args[0]);
+            def = c.compare != NULL ? def : NULL;
+            c.result.phys = c.args[0].phys; /* a fixed numeric stays one */
+            c.result.precision = c.args[0].precision;
+            c.result.scale = c.args[0].scale;
+        }
+    }
+    if (def == NULL) {
+        return err_set(err, ST_FEATURE_NOT_SUPPORTED, "aggregate function %s is not supported", fn->name);
+    }
+    c.def = def;
+    c.state_bytes = def->state_bytes;
+    *out = c;
+    return ST_OK;
+}
+
+void agg_init(const AggCall *call, char *base, size_t stride, uint32_t n)
+{
+    for (uint32_t i = 0; i < n; i++) {
+        memset(base + i * stride, 0, call->state_bytes);
+    }
+}
+
+/* Takes null rows out, some rows at a time. */
+static void update_rows(const AggCall *call, char *base, size_t stride, const uint32_t *group, const Vector *arg,
+                        const uint16_t *sel, uint32_t n)
+{
+    uint16_t some[256];
+    if (arg == NULL || arg->nulls == NULL) {
+        call->def->update_rows(call, base, stride, group, arg, sel, n);
+        return;
+    }
+    for (uint32_t at = 0; at < n;) {
+        uint32_t kept = 0;
+        for (uint32_t end = n - at < ARRAY_LEN(some) ? n : at + (uint32_t)ARRAY_LEN(some); at < end; at++) {
+            uint32_t row = sel_row(sel, at);
+            some[kept] = (uint16_t)row;
+            kept += !vec_is_null(arg, row);
+        }
+        call->def->update_rows(call, base, stride, group, arg, some, kept);
+    }
+}
+
+Status agg_update(FnCtx *fx, const AggCall *call, Arena *arena, char *base, size_t stride, const uint32_t *group,
+                  const Vector *const *args, const uint16_t *sel, uint32_t n)
+{
+    const AggDef *def = call->def;
+    const Vector *arg = call->nargs > 0 ? args[0] : NULL;
+    if (def->update_rows != NULL && (arg == NULL || arg->kind == VEC_FLAT)) {
+        update_rows(call, base, stride, group, arg, sel, n);
+        return ST_OK;
+    }
+    for (uint32_t i = 0; i < n; i++) {
+        uint32_t row = sel_row(sel, i);
+        if (!def->takes_nulls && arg != NULL && vec_is_null(arg, row)) {
+            continue;
+        }
+        void *state = base + (group != NULL ? group[row] : 0) * stride;
+        Status st = def->update(fx, call, arena, state, args, row);
+        if (UNLIKELY(st != ST_OK)) {
+            return fn_fail(fx, row, st);
+        }
+    }
+    return ST_OK;
+}
+
+Status agg_combine(FnCtx *fx, const AggCall *call, Arena *arena, void *into, const void *from)
+{
+    return call->def->combine(fx, call, arena, into, from);
+}
+
+Status agg_finalize_row(FnCtx *fx, const AggCall *call, const void *state, uint32_t row, Vector *out)
+{
+    bool is_null = false;
+    ArenaMark mark = arena_mark(fx->arena);
+    ASSERT(out->phys == call->result.phys && row < out->capacity);
+    Status st = call->def->final(fx, call, state, &out->heap, vec_at(out, row), &is_null);
+    if (st != ST_OK) {
+        return fn_fail(fx, row, st);
+    }
+    if (is_null) {
+        vec_set_null(out, row);
+    }
+    arena_rewind(fx->arena, mark);
+    return ST_OK;
+}
+
+Status agg_finalize(FnCtx *fx, const AggCall *call, const char *base, size_t stride, uint32_t n, Vector *out)
+{
+    Status st = ST_OK;
+    for (uint32_t i = 0; i < n && st == ST_OK; i++) {
+        st = agg_finalize_row(fx, call, base + i * stride, i, out);
+    }
+    return st;
+}
+
+bool agg_is_exact(const AggCall *call)
+{
+    return call->def->exact;
+}
+
+void agg_save(const AggCall *call, const void *state, StrBuf *out)
+{
+    if (call->def->save != NULL) {
+        call->def->save(call, state, out);
+    } else {
+        strbuf_append(out, state, call->state_bytes);
+    }
+}
+
+Status agg_load(FnCtx *fx, const AggCall *call, Arena *arena, Str bytes, void *out_state)
+{
+    if (call->def->load != NULL) {
+        memset(out_state, 0, call->state_bytes);
+        return call->def->load(fx, call, arena, bytes, out_state);
+    }
+    ASSERT(bytes.len == call->state_bytes);
+    memcpy(out_state, bytes.p, bytes.len);
+    return ST_OK;
+}

@@ -1,0 +1,479 @@
+/*
+ * types/datetime/datetime_part.c: one field of a moment or a span (extract, date_part), and all below it set to its start (date_trunc).
+ *
+ * A field's value is an integer with a decimal scale, so extract gives it as numeric and date_part as float8.
+ */
+#include <math.h>
+
+#include "types/datetime/datetime.h"
+#include "types/kernels.h"
+#include "types/numeric/numeric.h"
+#include "types/datetime/timezone.h"
+
+typedef enum Unit {
+    UNIT_NONE,
+    /* from small to large, as date_trunc needs it */
+    UNIT_MICROSECOND,
+    UNIT_MILLISECOND,
+    UNIT_SECOND,
+    UNIT_MINUTE,
+    UNIT_HOUR,
+    UNIT_DAY,
+    UNIT_WEEK,
+    UNIT_MONTH,
+    UNIT_QUARTER,
+    UNIT_YEAR,
+    UNIT_DECADE,
+    UNIT_CENTURY,
+    UNIT_MILLENNIUM,
+    /* for extract alone */
+    UNIT_DOW,
+    UNIT_ISODOW,
+    UNIT_DOY,
+    UNIT_ISOYEAR,
+    UNIT_JULIAN,
+    UNIT_EPOCH,
+    UNIT_TIMEZONE,
+    UNIT_TIMEZONE_HOUR,
+    UNIT_TIMEZONE_MINUTE
+} Unit;
+
+static Unit unit_named(Str name)
+{
+    static const struct {
+        Unit unit;
+        const char *words; /* each between blanks */
+    } units[] = {
+        {UNIT_MICROSECOND, " microsecond microseconds us usec usecs usecond useconds microsecon "},
+        {UNIT_MILLISECOND, " millisecond milliseconds ms msec msecs millisecon "},
+        {UNIT_SECOND, " second seconds s sec secs "},
+        {UNIT_MINUTE, " minute minutes m min mins "},
+        {UNIT_HOUR, " hour hours h hr hrs "},
+        {UNIT_DAY, " day days d "},
+        {UNIT_WEEK, " week weeks w "},
+        {UNIT_MONTH, " month months mon mons "},
+        {UNIT_QUARTER, " quarter qtr "},
+        {UNIT_YEAR, " year years y yr yrs "},
+        {UNIT_DECADE, " decade decades dec decs "},
+        {UNIT_CENTURY, " century centuries c cent "},
+        {UNIT_MILLENNIUM, " millennium millennia mil mils "},
+        {UNIT_DOW, " dow "},
+        {UNIT_ISODOW, " isodow "},
+        {UNIT_DOY, " doy "},
+        {UNIT_ISOYEAR, " isoyear "},
+        {UNIT_JULIAN, " julian jd j "},
+        {UNIT_EPOCH, " epoch "},
+        {UNIT_TIMEZONE, " timezone "},
+        {UNIT_TIMEZONE_HOUR, " timezone_hour timezone_h "},
+        {UNIT_TIMEZONE_MINUTE, " timezone_minute timezone_m "},
+    };
+    char word[20] = " ";
+    if (name.len == 0 || name.len > sizeof word - 3) {
+        return UNIT_NONE;
+    }
+    for (size_t i = 0; i < name.len; i++) {
+        char c = name.p[i];
+        if (c == ' ') {
+            return UNIT_NONE;
+        }
+        word[i + 1] = (char)(c >= 'A' && c <= 'Z' ? c + 'a' - 'A' : c);
+    }
+    word[name.len + 1] = ' ';
+    word[name.len + 2] = '\0';
+    for (size_t i = 0; i < ARRAY_LEN(units); i++) {
+        if (strstr(units[i].words, word) != NULL) {
+            return units[i].unit;
+        }
+    }
+    return UNIT_NONE;
+}
+
+static Status bad_unit(FnCtx *fx, Unit unit, Str name, Oid type)
+{
+    char text[TYPE_NAME_BYTES];
+    type_name_text(type, text);
+    return unit == UNIT_NONE ? err_set(fx->cx->err, ST_INVALID_PARAMETER_VALUE,
+                                       "unit \"%.*s\" not recognized for type %s", (int)name.len, name.p, text)
+                             : err_set(fx->cx->err, ST_FEATURE_NOT_SUPPORTED, "unit \"%.*s\" not supported for type %s",
+                                       (int)name.len, name.p, text);
+}
+
+/* ---- the fields ---- */
+
+typedef struct Field {
+    Int128 value; /* times 10^-scale */
+    int scale;
+    bool known; /* false: the type has no such field */
+    bool clock; /* value is microseconds of a minute: as a double the seconds and their fraction are added */
+    bool is_null;
+    int infinite;   /* sign */
+    int64_t day_us; /* UNIT_JULIAN: what of the day has passed, added as a fraction */
+} Field;
+
+static Field whole(int64_t v)
+{
+    return (Field){.value = v, .known = true};
+}
+
+/* Days of ISO week 1's Monday. */
+int iso_year_start(int year)
+{
+    int january4 = date_to_julian(year, 1, 4);
+    return january4 - (julian_weekday(january4) + 6) % 7;
+}
+
+int iso_year_of(int year, int julian)
+{
+    return julian < iso_year_start(year) ? year - 1 : julian >= iso_year_start(year + 1) ? year + 1 : year;
+}
+
+static Field of_date(Unit unit, const DateParts *p)
+{
+    int julian = date_to_julian(p->year, p->month, p->day), year = p->year;
+    switch (unit) {
+    case UNIT_DAY: return whole(p->day);
+    case UNIT_WEEK: return whole((julian - iso_year_start(iso_year_of(year, julian))) / 7 + 1);
+    case UNIT_MONTH: return whole(p->month);
+    case UNIT_QUARTER: return whole((p->month - 1) / 3 + 1);
+    case UNIT_YEAR: return whole(year > 0 ? year : year - 1); /* 1 BC is year 0 inside */
+    case UNIT_DECADE: return whole(year >= 0 ? year / 10 : -((8 - (year - 1)) / 10));
+    case UNIT_CENTURY: return whole(year > 0 ? (year + 99) / 100 : -((99 - (year - 1)) / 100));
+    case UNIT_MILLENNIUM: return whole(year > 0 ? (year + 999) / 1000 : -((999 - (year - 1)) / 1000));
+    case UNIT_DOW: return whole(julian_weekday(julian));
+    case UNIT_ISODOW: return whole((julian_weekday(julian) + 6) % 7 + 1);
+    case UNIT_DOY: return whole(julian - date_to_julian(year, 1, 1) + 1);
+    case UNIT_JULIAN: return whole(julian);
+    case UNIT_ISOYEAR: {
+        int iso = iso_year_of(year, julian);
+        return whole(iso > 0 ? iso : iso - 1);
+    }
+    default: return (Field){0};
+    }
+}
+
+static Field of_clock(Unit unit, int64_t hour, int64_t minute, int64_t second_us)
+{
+    switch (unit) {
+    case UNIT_MICROSECOND: return whole(second_us);
+    case UNIT_MILLISECOND: return (Field){.value = second_us, .scale = 3, .known = true, .clock = true};
+    case UNIT_SECOND: return (Field){.value = second_us, .scale = 6, .known = true, .clock = true};
+    case UNIT_MINUTE: return whole(minute);
+    case UNIT_HOUR: return whole(hour);
+    default: return (Field){0};
+    }
+}
+
+static Field of_zone(Unit unit, int32_t east_s)
+{
+    switch (unit) {
+    case UNIT_TIMEZONE: return whole(east_s);
+    case UNIT_TIMEZONE_HOUR: return whole(east_s / 3600);
+    case UNIT_TIMEZONE_MINUTE: return whole(east_s % 3600 / 60);
+    default: return (Field){0};
+    }
+}
+
+enum { UNIX_EPOCH_DAYS = 10957 }; /* from 1970 to 2000 */
+
+/* Of an infinite moment: fields that grow without bound are infinite, others unknown. */
+static Field of_infinity(Unit unit, bool negative)
+{
+    bool grows =
+        unit >= UNIT_YEAR && unit != UNIT_DOW && unit != UNIT_ISODOW && unit != UNIT_DOY && unit < UNIT_TIMEZONE;
+    return (Field){.known = unit != UNIT_NONE, .is_null = !grows, .infinite = negative ? -1 : 1};
+}
+
+static Status of_timestamp(FnCtx *fx, Unit unit, int64_t us, bool zoned, Field *out)
+{
+    DateParts p;
+    int64_t local = us;
+    int32_t east_s = 0;
+    const char *abbreviation;
+    if (!timestamp_is_finite(us)) {
+        *out = of_infinity(unit, us == TIMESTAMP_NEG_INFINITY);
+        return ST_OK;
+    }
+    if (unit == UNIT_EPOCH) {
+        Int128 since = (Int128)us + UNIX_EPOCH_DAYS * US_PER_DAY;
+        /* Where PostgreSQL has to divide, it keeps sixteen digits. */
+        since = since > INT64_MAX ? (since + 50) / 100 * 100 : since;
+        *out = (Field){.value = since, .scale = 6, .known = true};
+        return ST_OK;
+    }
+    if (zoned) {
+        Status st = utc_to_local(fx->cx->err, fx->facts->timezone, us, &local, &east_s, &abbreviation);
+        if (st != ST_OK) {
+            return st;
+        }
+    }
+    timestamp_split(local, &p);
+    *out = of_date(unit, &p);
+    if (unit == UNIT_JULIAN) {
+        out->day_us = time_join(&p);
+        out->scale = -1; /* has a fraction, be it zero */
+    }
+    if (!out->known) {
+        *out = of_clock(unit, p.hour, p.minute, p.second * US_PER_SEC + p.us);
+    }
+    if (!out->known && zoned) {
+        *out = of_zone(unit, east_s);
+    }
+    return ST_OK;
+}
+
+static Field of_date_value(Unit unit, int32_t days)
+{
+    DateParts p = {0};
+    if (days == INT32_MAX || days == INT32_MIN) {
+        Field f = of_infinity(unit, days == INT32_MIN);
+        f.known &= unit >= UNIT_DAY && unit < UNIT_TIMEZONE;
+        return f;
+    }
+    julian_to_date(days + date_to_julian(2000, 1, 1), &p.year, &p.month, &p.day);
+    return unit == UNIT_EPOCH ? whole(((int64_t)days + UNIX_EPOCH_DAYS) * 86400) : of_date(unit, &p);
+}
+
+static Field of_time(Unit unit, int64_t us, const int32_t *zone_west_s)
+{
+    if (unit == UNIT_EPOCH) {
+        return (Field){.value = us + (zone_west_s != NULL ? *zone_west_s * US_PER_SEC : 0), .scale = 6, .known = true};
+    }
+    Field f = of_clock(unit, us / (3600 * US_PER_SEC), us / (60 * US_PER_SEC) % 60, us % (60 * US_PER_SEC));
+    return f.known || zone_west_s == NULL ? f : of_zone(unit, -*zone_west_s);
+}
+
+static Field of_interval(Unit unit, const Interval *v)
+{
+    int64_t us = v->time_us;
+    int32_t years = v->months / 12, months = v->months % 12;
+    switch (unit) {
+    case UNIT_EPOCH: { /* a year is 365.25 days, a month 30: in quarters of a day */
+        int64_t quarters = (int64_t)years * 1461 + (int64_t)months * 120 + (int64_t)v->days * 4;
+        return (Field){.value = (Int128)quarters * 21600 * US_PER_SEC + us, .scale = 6, .known = true};
+    }
+    case UNIT_DAY: return whole(v->days);
+    case UNIT_MONTH: return whole(months);
+    case UNIT_QUARTER: return whole(months / 3 + 1);
+    case UNIT_YEAR: return whole(years);
+    case UNIT_DECADE: return whole(years / 10);
+    case UNIT_CENTURY: return whole(years / 100);
+    case UNIT_MILLENNIUM: return whole(years / 1000);
+    default: return of_clock(unit, us / (3600 * US_PER_SEC), us / (60 * US_PER_SEC) % 60, us % (60 * US_PER_SEC));
+    }
+}
+
+static Status field_of(FnCtx *fx, Unit unit, Oid type, const void *v, Field *out)
+{
+    switch (type) {
+    case OID_TIMESTAMP:
+    case OID_TIMESTAMPTZ: return of_timestamp(fx, unit, *(const int64_t *)v, type == OID_TIMESTAMPTZ, out);
+    case OID_DATE: *out = of_date_value(unit, *(const int32_t *)v); return ST_OK;
+    case OID_TIME: *out = of_time(unit, *(const int64_t *)v, NULL); return ST_OK;
+    case OID_TIMETZ: {
+        const TimeTz *t = v;
+        *out = of_time(unit, t->time_us, &t->zone_s);
+        return ST_OK;
+    }
+    default: *out = of_interval(unit, v); return ST_OK;
+    }
+}
+
+/* ---- extract, date_part ---- */
+
+static Status as_numeric(FnCtx *fx, const Field *f, Arena *heap, StrView *out)
+{
+    Num n, us, day;
+    Ctx *cx = fx->cx;
+    Status st = f->infinite != 0
+                    ? num_parse(cx, fx->arena, f->infinite > 0 ? STR_LIT("Infinity") : STR_LIT("-Infinity"), &n)
+                    : num_from_i128(cx, fx->arena, f->value, f->scale > 0 ? f->scale : 0, &n);
+    if (st == ST_OK && f->scale < 0 && f->infinite == 0) {
+        st = num_from_i128(cx, fx->arena, f->day_us, 0, &us);
+        st = st != ST_OK ? st : num_from_i128(cx, fx->arena, US_PER_DAY, 0, &day);
+        st = st != ST_OK ? st : num_div(cx, fx->arena, &us, &day, &us);
+        st = st != ST_OK ? st : num_add(cx, fx->arena, &n, &us, &n);
+    }
+    return st != ST_OK ? st : num_to_view(cx, heap, &n, out);
+}
+
+static double as_double(const Field *f)
+{
+    static const double powers[] = {1, 10, 100, 1000, 1e4, 1e5, 1e6};
+    if (f->clock) {
+        double seconds = (double)(f->value / US_PER_SEC), us = (double)(f->value % US_PER_SEC);
+        return f->scale == 6 ? seconds + us / 1e6 : seconds * 1000 + us / 1000;
+    }
+    double v =
+        f->scale > 0 ? (double)f->value / powers[f->scale] : (double)f->value + (double)f->day_us / (double)US_PER_DAY;
+    return f->infinite != 0 ? (f->infinite > 0 ? HUGE_VAL : -HUGE_VAL) : v;
+}
+
+KERNEL_FN(k_part)
+{
+    Oid type = fn_arg_type(fx->call, 1)->oid;
+    Unit unit = UNIT_NONE;
+    for (uint32_t i = 0; i < n; i++) {
+        uint32_t row = sel_row(sel, i);
+        Str name = strview_str(vec_at(args[0], row));
+        unit = i > 0 && args[0]->kind == VEC_CONSTANT ? unit : unit_named(name);
+        Field f;
+        Status st = field_of(fx, unit, type, vec_at(args[1], row), &f);
+        if (st == ST_OK && !f.known) {
+            st = bad_unit(fx, unit, name, type);
+        }
+        if (st == ST_OK && f.is_null) {
+            vec_set_null(out, row);
+        } else if (st == ST_OK && out->phys == P_F64) {
+            ((double *)out->data)[row] = as_double(&f);
+        } else if (st == ST_OK) {
+            st = as_numeric(fx, &f, &out->heap, vec_at(out, row));
+        }
+        if (st != ST_OK) {
+            return fn_fail(fx, row, st);
+        }
+    }
+    return ST_OK;
+}
+
+/* ---- date_trunc ---- */
+
+static int floor_to(int v, int step)
+{
+    return v - ((v % step) + step) % step;
+}
+
+static void trunc_date(Unit unit, DateParts *p)
+{
+    switch (unit) {
+    case UNIT_WEEK: {
+        int julian = date_to_julian(p->year, p->month, p->day);
+        julian_to_date(julian - (julian_weekday(julian) + 6) % 7, &p->year, &p->month, &p->day);
+        return;
+    }
+    case UNIT_MILLENNIUM: p->year = floor_to(p->year - 1, 1000) + 1; break; /* the third one began in 2001 */
+    case UNIT_CENTURY: p->year = floor_to(p->year - 1, 100) + 1; break;
+    case UNIT_DECADE: p->year = floor_to(p->year, 10); break;
+    default: break;
+    }
+    if (unit >= UNIT_YEAR) {
+        p->month = 1;
+    }
+    if (unit == UNIT_QUARTER) {
+        p->month = floor_to(p->month - 1, 3) + 1;
+    }
+    if (unit >= UNIT_MONTH) {
+        p->day = 1;
+    }
+}
+
+static int64_t trunc_time(Unit unit, int64_t us)
+{
+    static const int64_t steps[] = {[UNIT_MICROSECOND] = 1,
+                                    [UNIT_MILLISECOND] = 1000,
+                                    [UNIT_SECOND] = US_PER_SEC,
+                                    [UNIT_MINUTE] = 60 * US_PER_SEC,
+                                    [UNIT_HOUR] = 3600 * US_PER_SEC};
+    return unit <= UNIT_HOUR ? us - us % steps[unit] : 0;
+}
+
+static Status trunc_local(FnCtx *fx, Unit unit, int64_t us, int64_t *out)
+{
+    DateParts p;
+    timestamp_split(us, &p);
+    int64_t time = trunc_time(unit, time_join(&p));
+    trunc_date(unit, &p);
+    p.hour = p.minute = p.second = 0;
+    p.us = 0;
+    if (!timestamp_join(&p, out)) {
+        return timestamp_range_error(fx->cx->err);
+    }
+    *out += time;
+    return ST_OK;
+}
+
+static Status trunc_moment(FnCtx *fx, Str name, int64_t us, Oid type, const TimeZone *tz, int64_t *out)
+{
+    Unit unit = unit_named(name);
+    int64_t local = us;
+    int32_t east_s;
+    const char *abbreviation;
+    *out = us;
+    if (!timestamp_is_finite(us)) {
+        return ST_OK;
+    }
+    if (unit == UNIT_NONE || unit > UNIT_MILLENNIUM) {
+        return bad_unit(fx, unit < UNIT_TIMEZONE ? UNIT_NONE : unit, name, type);
+    }
+    Status st = type == OID_TIMESTAMPTZ ? utc_to_local(fx->cx->err, tz, us, &local, &east_s, &abbreviation) : ST_OK;
+    st = st != ST_OK ? st : trunc_local(fx, unit, local, &local);
+    if (st != ST_OK || type == OID_TIMESTAMP) {
+        *out = local;
+        return st;
+    }
+    if (unit <= UNIT_HOUR) { /* keeps the offset: an hour may come twice */
+        *out = local - east_s * US_PER_SEC;
+        return ST_OK;
+    }
+    return local_to_utc(fx->cx->err, tz, local, out);
+}
+
+KERNEL2(k_trunc, StrView, int64_t, int64_t, FAIL_IF(trunc_moment(fx, strview_str(&a), b, OID_TIMESTAMP, NULL, &r));)
+KERNEL2(k_trunc_tz, StrView, int64_t, int64_t,
+        FAIL_IF(trunc_moment(fx, strview_str(&a), b, OID_TIMESTAMPTZ, fx->facts->timezone, &r));)
+
+static Status trunc_in_zone(FnCtx *fx, Str name, int64_t us, Str zone, int64_t *out)
+{
+    const TimeZone *tz;
+    *out = us;
+    if (!timestamp_is_finite(us)) {
+        return ST_OK;
+    }
+    int32_t east;
+    bool dst;
+    if (tz_abbreviation(zone, &east, &dst)) {
+        Status fixed = trunc_moment(fx, name, us + east * US_PER_SEC, OID_TIMESTAMP, NULL, out);
+        *out -= east * US_PER_SEC;
+        return fixed;
+    }
+    Status st = tz_find(fx->facts->tz_cache, zone, fx->cx->err, &tz);
+    if (st == ST_OK && tz == NULL) {
+        st = err_set(fx->cx->err, ST_INVALID_PARAMETER_VALUE, "time zone \"%.*s\" not recognized", (int)zone.len,
+                     zone.p);
+    }
+    return st != ST_OK ? st : trunc_moment(fx, name, us, OID_TIMESTAMPTZ, tz, out);
+}
+KERNEL3(k_trunc_zone, StrView, int64_t, StrView, int64_t,
+        FAIL_IF(trunc_in_zone(fx, strview_str(&a), b, strview_str(&c), &r));)
+
+static Status trunc_interval(FnCtx *fx, Str name, const Interval *v, Interval *out)
+{
+    Unit unit = unit_named(name);
+    static const int32_t months[] = {[UNIT_MONTH] = 1,    [UNIT_QUARTER] = 3,    [UNIT_YEAR] = 12,
+                                     [UNIT_DECADE] = 120, [UNIT_CENTURY] = 1200, [UNIT_MILLENNIUM] = 12000};
+    if (unit == UNIT_NONE || unit > UNIT_MILLENNIUM || unit == UNIT_WEEK) {
+        Status st = bad_unit(fx, unit == UNIT_WEEK || unit >= UNIT_TIMEZONE ? unit : UNIT_NONE, name, OID_INTERVAL);
+        if (unit == UNIT_WEEK) {
+            err_detail(fx->cx->err, "Months usually have fractional weeks.");
+        }
+        return st;
+    }
+    *out = *v;
+    out->time_us = trunc_time(unit, v->time_us);
+    if (unit >= UNIT_MONTH) {
+        out->days = 0;
+        out->months -= out->months % months[unit];
+    }
+    return ST_OK;
+}
+KERNEL2(k_trunc_interval, StrView, Interval, Interval, FAIL_IF(trunc_interval(fx, strview_str(&a), &b, &r));)
+
+#define P(name, function)                                                                                              \
+    {                                                                                                                  \
+        .src = name, .kernel = function                                                                                \
+    }
+KERNEL_LIST(part_kernel_list, P("extract_date", k_part), P("extract_time", k_part), P("extract_timetz", k_part),
+            P("extract_timestamp", k_part), P("extract_timestamptz", k_part), P("extract_interval", k_part),
+            P("time_part", k_part), P("timetz_part", k_part), P("timestamp_part", k_part),
+            P("timestamptz_part", k_part), P("interval_part", k_part), P("timestamp_trunc", k_trunc),
+            P("timestamptz_trunc", k_trunc_tz), P("timestamptz_trunc_zone", k_trunc_zone),
+            P("interval_trunc", k_trunc_interval), )

@@ -1,0 +1,30 @@
+/*
+ * types/json/json.h: walking along json texts, for the files of functions on json. Private. Texts were checked when they came in.
+ */
+#ifndef RDB_TYPES_JSON_H
+#define RDB_TYPES_JSON_H
+
+#include "types/kernels.h"
+
+typedef struct JsonMember {
+    Str name; /* with its quotes; empty in arrays */
+    uint32_t index;
+    Str value;
+} JsonMember;
+typedef void JsonEach(void *arg, const JsonMember *m);
+
+void json_put_string(Str text, StrBuf *out); /* in quotes, with escapes */
+void json_put_again(Str token,
+                    StrBuf *out); /* a string token as PostgreSQL writes it: with no more escapes than need be */
+Str json_trim(Str text);          /* without the blanks around it */
+char json_first(Str text);        /* the first character that is no blank; zero: there is none */
+/* Any value as json; `pretty`: members of the outermost array or record begin lines. */
+STATUS json_put_value(FnCtx *fx, const ValueType *t, const void *v, bool pretty, StrBuf *out);
+/* Tells of each member of an object or array. */
+STATUS json_members(Ctx *cx, Str text, JsonEach *each, void *arg);
+/* The member of that name, or, name NULL, of that index (negative: from the end); p NULL: there is none. */
+STATUS json_member(Ctx *cx, Str text, const Str *name, int64_t index, Str *out);
+/* A value as json, or as text: strings without quotes, null as NULL. p NULL is NULL. */
+STATUS json_give(FnCtx *fx, Str value, bool as_text, Arena *heap, StrView *out, bool *out_null);
+
+#endif

@@ -1,0 +1,136 @@
+/*
+ * types/numeric/num_cast.c: casts between numeric and the other number types.
+ */
+#include <math.h>
+
+#include "types/numeric/num_kernels.h"
+
+static Status to_int(FnCtx *fx, const Num *x, int64_t min, int64_t max, const char *type, int64_t *out)
+{
+    if (num_is_special(x)) {
+        return err_set(fx->cx->err, ST_FEATURE_NOT_SUPPORTED, "cannot convert %s to %s",
+                       x->kind == NUM_NAN ? "NaN" : "infinity", type);
+    }
+    if (!num_to_i64(x, out) || *out < min || *out > max) {
+        return err_set(fx->cx->err, ST_NUMERIC_VALUE_OUT_OF_RANGE, "%s out of range", type);
+    }
+    return ST_OK;
+}
+
+KERNEL_FN(k_to_int2)
+{
+    NUM_ROWS(int16_t, int64_t v; FAIL_IF(to_int(fx, &x, INT16_MIN, INT16_MAX, "smallint", &v)); r = (int16_t)v;)
+}
+KERNEL_FN(k_to_int4)
+{
+    NUM_ROWS(int32_t, int64_t v; FAIL_IF(to_int(fx, &x, INT32_MIN, INT32_MAX, "integer", &v)); r = (int32_t)v;)
+}
+KERNEL_FN(k_to_int8)
+{
+    NUM_ROWS(int64_t, FAIL_IF(to_int(fx, &x, INT64_MIN, INT64_MAX, "bigint", &r));)
+}
+
+static Status float_range(FnCtx *fx, const Num *x, const char *type)
+{
+    StrBuf text;
+    strbuf_init(&text, fx->cx->budget);
+    num_append(x, &text);
+    Status st = err_set(fx->cx->err, ST_NUMERIC_VALUE_OUT_OF_RANGE, "\"%s\" is out of range for type %s", text.p, type);
+    strbuf_done(&text);
+    return st;
+}
+
+KERNEL_FN(k_to_float8)
+{
+    NUM_ROWS(
+        double, r = num_to_f64(fx->cx, fx->arena, &x); if (!num_is_special(&x) && (isinf(r) || (r == 0 && x.n != 0))) {
+            return fn_fail(fx, row, float_range(fx, &x, "double precision"));
+        })
+}
+
+/* Through the decimal text, not through double: one rounding. */
+static float num_to_f32(FnCtx *fx, const Num *x)
+{
+    double d = num_to_f64(fx->cx, fx->arena, x);
+    float f = (float)d;
+    /* Double rounding matters only when d is exactly between two floats; then the decimal value decides. */
+    if (num_is_special(x) || (double)f == d) {
+        return f;
+    }
+    float other = nextafterf(f, d > (double)f ? INFINITY : -INFINITY);
+    if (((double)f + (double)other) / 2 != d) {
+        return f;
+    }
+    Num exact;
+    Num diff;
+    if (num_from_f64(fx->cx, fx->arena, d, 60, &exact) != ST_OK ||
+        num_sub(fx->cx, fx->arena, x, &exact, &diff) != ST_OK || diff.n == 0) {
+        return f;
+    }
+    bool up = diff.kind == NUM_POS;
+    return up == (other > f) ? other : f;
+}
+
+KERNEL_FN(k_to_float4)
+{
+    NUM_ROWS(
+        float, r = num_to_f32(fx, &x); if (!num_is_special(&x) && (isinf(r) || (r == 0 && x.n != 0))) {
+            return fn_fail(fx, row, float_range(fx, &x, "real"));
+        })
+}
+
+KERNEL1(k_int2_i64, int16_t, int64_t, r = a;)
+KERNEL1(k_int4_i64, int32_t, int64_t, r = a;)
+KERNEL1(k_int8_i128, int64_t, Int128, r = a;)
+
+static Status resolve_from_int(FnCall *call, Error *err)
+{
+    static const struct {
+        Oid oid;
+        int precision;
+        FnKernel *kernel;
+    } ints[] = {{OID_INT2, 5, k_int2_i64}, {OID_INT4, 10, k_int4_i64}, {OID_INT8, 19, k_int8_i128}};
+    for (size_t i = 0; i < ARRAY_LEN(ints); i++) {
+        if (ints[i].oid == call->args[0].oid) {
+            num_want(call, ints[i].kernel, call->args[0], num_form(ints[i].precision, 0));
+            return ST_OK;
+        }
+    }
+    return err_set(err, ST_INTERNAL, "no integer type");
+}
+
+static Status from_float(FnCtx *fx, double v, int digits, Vector *out, uint32_t row)
+{
+    Num x;
+    ArenaMark mark = arena_mark(fx->arena);
+    FAIL_IF(num_from_f64(fx->cx, fx->arena, v, digits, &x));
+    FAIL_IF(num_to_view(fx->cx, &out->heap, &x, (StrView *)out->data + row));
+    arena_rewind(fx->arena, mark);
+    return ST_OK;
+}
+
+KERNEL_FN(k_from_float8)
+{
+    for (uint32_t i = 0; i < n; i++) {
+        uint32_t row = sel_row(sel, i);
+        FAIL_IF(from_float(fx, *(const double *)vec_at(args[0], row), 15, out, row));
+    }
+    return ST_OK;
+}
+KERNEL_FN(k_from_float4)
+{
+    for (uint32_t i = 0; i < n; i++) {
+        uint32_t row = sel_row(sel, i);
+        FAIL_IF(from_float(fx, (double)*(const float *)vec_at(args[0], row), 6, out, row));
+    }
+    return ST_OK;
+}
+
+/* clang-format off */
+KERNEL_LIST(num_cast_kernel_list,
+    {"numeric_int2", k_to_int2, 0, num_resolve_any}, {"numeric_int4", k_to_int4, 0, num_resolve_any},
+    {"numeric_int8", k_to_int8, 0, num_resolve_any}, {"numeric_float4", k_to_float4, 0, num_resolve_any},
+    {"numeric_float8", k_to_float8, 0, num_resolve_any}, {"int2_numeric", k_int2_i64, 0, resolve_from_int},
+    {"int4_numeric", k_int4_i64, 0, resolve_from_int}, {"int8_numeric", k_int8_i128, 0, resolve_from_int},
+    {"float4_numeric", k_from_float4, 0, NULL}, {"float8_numeric", k_from_float8, 0, NULL})
+/* clang-format on */

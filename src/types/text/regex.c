@@ -1,0 +1,383 @@
+/*
+ * types/text/regex.c: regular expressions, and their operators ~ ~* !~ !~*. Functions are in regex_fn.c.
+ *
+ * Patterns are PostgreSQL's; the engine is PCRE2, so they are translated first (regex_translate.c). A boolean match asks pcre2_match. Where the extent
+ * of the match matters, PostgreSQL takes the longest, or the shortest: it is found by pcre2_dfa_match, and pcre2_match fills the groups on that span.
+ * What still differs: the groups of patterns that mix greedy and non-greedy quantifiers.
+ *
+ * Classes (\w, [[:alpha:]]) are ASCII, as PostgreSQL has them under the C collation; so PCRE2_UCP is not set.
+ *
+ * A compiled pattern is kept at the call site while the pattern stays the same (almost always: it is a constant). Limits
+ * on matching steps and heap turn runaway patterns into PostgreSQL's 2201B "regular expression failed".
+ *
+ * Interrupts: PCRE2 looks at nothing while it matches, but calls back where the pattern has callouts. So a pattern is compiled a second time, with one
+ * before each item, once a subject is long or a match takes many steps; short and easy matches, which are nearly all, run without.
+ */
+#include "types/text/regex.h"
+
+#include <stdlib.h>
+
+enum { SHORT_SUBJECT = 4096, SHORT_MATCH_LIMIT = 5000 }; /* without callouts */
+enum { MATCH_LIMIT = 10000000, DEPTH_LIMIT = 100000, HEAP_LIMIT_KB = 65536, DFA_WORKSPACE = 4096 };
+
+void regex_free(void *self)
+{
+    Regex *re = self;
+    if (re == NULL) {
+        return;
+    }
+    pcre2_code_free(re->code);
+    pcre2_code_free(re->watched);
+    pcre2_match_context_free(re->short_limits);
+    free(re->text);
+    pcre2_match_data_free(re->data);
+    pcre2_match_context_free(re->limits);
+    free(re->pattern);
+    free(re);
+}
+
+/* ---- compiling ---- */
+
+static Status compile_error(FnCtx *fx, int code)
+{
+    PCRE2_UCHAR text[128];
+    const char *message = (const char *)text;
+    (void)pcre2_get_error_message(code, text, sizeof text);
+    switch (code) { /* PostgreSQL's words for the usual ones */
+    case PCRE2_ERROR_MISSING_CLOSING_PARENTHESIS:
+    case PCRE2_ERROR_UNMATCHED_CLOSING_PARENTHESIS: message = "parentheses () not balanced"; break;
+    case PCRE2_ERROR_MISSING_SQUARE_BRACKET: message = "brackets [] not balanced"; break;
+    case PCRE2_ERROR_QUANTIFIER_INVALID: message = "quantifier operand invalid"; break;
+    case PCRE2_ERROR_QUANTIFIER_OUT_OF_ORDER:
+    case PCRE2_ERROR_QUANTIFIER_TOO_BIG: message = "invalid repetition count(s)"; break;
+    case PCRE2_ERROR_END_BACKSLASH:
+    case PCRE2_ERROR_UNKNOWN_ESCAPE: message = "invalid escape \\ sequence"; break;
+    case PCRE2_ERROR_CLASS_RANGE_ORDER: message = "invalid character range"; break;
+    case PCRE2_ERROR_UNKNOWN_POSIX_CLASS: message = "invalid character class"; break;
+    case PCRE2_ERROR_BAD_SUBPATTERN_REFERENCE: message = "invalid backreference number"; break;
+    case REGEX_BAD_OPTION: message = "invalid embedded option"; break;
+    case REGEX_BAD_BRACES: message = "braces {} not balanced"; break;
+    case REGEX_BAD_COLLATION: message = "invalid collating element"; break;
+    case REGEX_BAD_PATTERN: message = "invalid regexp (reg version 0.8)"; break;
+    default: break;
+    }
+    return err_set(fx->cx->err, ST_INVALID_REGULAR_EXPRESSION, "invalid regular expression: %s", message);
+}
+
+static Regex *regex_new(Str pattern, RegexFlags flags)
+{
+    Regex *re = calloc(1, sizeof *re);
+    if (re == NULL) {
+        return NULL;
+    }
+    re->site.free = regex_free;
+    re->pattern = malloc(pattern.len + 1);
+    re->limits = pcre2_match_context_create(NULL);
+    re->short_limits = pcre2_match_context_create(NULL);
+    re->flags = flags;
+    if (re->pattern == NULL || re->limits == NULL || re->short_limits == NULL) {
+        regex_free(re);
+        return NULL;
+    }
+    memcpy(re->pattern, pattern.p, pattern.len);
+    re->pattern_len = pattern.len;
+    pcre2_set_match_limit(re->limits, MATCH_LIMIT);
+    pcre2_set_depth_limit(re->limits, DEPTH_LIMIT);
+    pcre2_set_heap_limit(re->limits, HEAP_LIMIT_KB);
+    pcre2_set_match_limit(re->short_limits, SHORT_MATCH_LIMIT);
+    return re;
+}
+
+/* Keeps what the pattern with callouts is made of. */
+static Status keep_text(FnCtx *fx, Regex *re, const StrBuf *text, uint32_t options)
+{
+    re->text = malloc(text->len + 1);
+    if (re->text == NULL) {
+        return ctx_nomem(fx->cx, text->len);
+    }
+    if (text->len > 0) {
+        memcpy(re->text, text->p, text->len);
+    }
+    re->text_len = text->len;
+    re->options = options;
+    return ST_OK;
+}
+
+/* An item like a* can run over the whole subject between two callouts. */
+static int on_callout(pcre2_callout_block *block, void *arg)
+{
+    Regex *re = arg;
+    PCRE2_SIZE at = block->current_position;
+    PCRE2_SIZE moved = at > re->at_last ? at - re->at_last : re->at_last - at;
+    re->at_last = at;
+    return ctx_work(re->cx, moved + 8) == ST_OK ? 0 : PCRE2_ERROR_CALLOUT;
+}
+
+/* Makes re->watched ready for a match. */
+static Status watch(FnCtx *fx, Regex *re)
+{
+    int code = 0;
+    PCRE2_SIZE at;
+    if (re->watched == NULL) {
+        re->watched =
+            pcre2_compile((PCRE2_SPTR)re->text, re->text_len, re->options | PCRE2_AUTO_CALLOUT, &code, &at, NULL);
+        if (re->watched == NULL) {
+            return ctx_nomem(fx->cx, re->text_len);
+        }
+        (void)pcre2_jit_compile(re->watched, PCRE2_JIT_COMPLETE);
+    }
+    re->cx = fx->cx;
+    (void)pcre2_set_callout(re->limits, on_callout, re);
+    return ST_OK;
+}
+
+static uint32_t options_of(const RegexFlags *f)
+{
+    uint32_t options = PCRE2_UTF | PCRE2_NO_UTF_CHECK;
+    options |= f->stops ? 0 : PCRE2_DOTALL;
+    return options | (f->anchors ? PCRE2_MULTILINE | PCRE2_ALT_CIRCUMFLEX : PCRE2_DOLLAR_ENDONLY);
+}
+
+/* Compiles; the caller frees. Memory is malloc's, bounded by PCRE2's own limit on pattern size. */
+static Status compile(FnCtx *fx, Str pattern, RegexFlags flags, Regex **out)
+{
+    bool shortest;
+    int code;
+    PCRE2_SIZE at;
+    StrBuf text;
+    Regex *re = regex_new(pattern, flags);
+    if (re == NULL) {
+        return ctx_nomem(fx->cx, sizeof *re);
+    }
+    strbuf_init(&text, fx->cx->budget);
+    code = regex_translate(pattern, &flags, &text, &shortest);
+    uint32_t options = options_of(&flags);
+    options |= shortest ? PCRE2_NO_AUTO_POSSESS : 0; /* a possessive item would hide the shorter matches from the DFA */
+    Status st = text.failed ? ctx_nomem(fx->cx, pattern.len) : code != 0 ? compile_error(fx, code) : ST_OK;
+    if (st == ST_OK) {
+        re->code = pcre2_compile((PCRE2_SPTR)text.p, text.len, options, &code, &at, NULL);
+        st = re->code == NULL ? compile_error(fx, code) : ST_OK;
+    }
+    st = st != ST_OK ? st : keep_text(fx, re, &text, options);
+    if (st == ST_OK) {
+        uint32_t back = 0;
+        (void)pcre2_pattern_info(re->code, PCRE2_INFO_BACKREFMAX, &back);
+        re->back_references = back > 0;
+        re->non_greedy = shortest;
+        (void)pcre2_jit_compile(re->code, PCRE2_JIT_COMPLETE); /* without it the interpreter runs */
+        re->data = pcre2_match_data_create_from_pattern(re->code, NULL);
+        st = re->data == NULL ? ctx_nomem(fx->cx, 0) : ST_OK;
+    }
+    strbuf_done(&text);
+    if (st != ST_OK) {
+        regex_free(re);
+        return st;
+    }
+    *out = re;
+    return ST_OK;
+}
+
+static bool same_pattern(const Regex *re, Str pattern, const RegexFlags *flags)
+{
+    return re->pattern_len == pattern.len && memcmp(re->pattern, pattern.p, pattern.len) == 0 &&
+           memcmp(&re->flags, flags, sizeof *flags) == 0;
+}
+
+Status regex_use(FnCtx *fx, Str pattern, RegexFlags flags, Regex **io_last)
+{
+    Regex *re = *io_last;
+    if (re != NULL && same_pattern(re, pattern, &flags)) {
+        return ST_OK;
+    }
+    Status st = compile(fx, pattern, flags, &re);
+    if (st != ST_OK) {
+        return st;
+    }
+    if (*io_last != NULL) {
+        regex_free(*io_last);
+    }
+    *io_last = re;
+    return ST_OK;
+}
+
+static Status match_error(FnCtx *fx, int code)
+{
+    if (code == PCRE2_ERROR_CALLOUT) {
+        return fx->cx->err->status; /* interrupted */
+    }
+    if (code == PCRE2_ERROR_NOMEMORY) {
+        return ctx_nomem(fx->cx, 0);
+    }
+    return err_set(fx->cx->err, ST_INVALID_REGULAR_EXPRESSION, "regular expression failed: %s",
+                   code == PCRE2_ERROR_MATCHLIMIT || code == PCRE2_ERROR_DEPTHLIMIT || code == PCRE2_ERROR_HEAPLIMIT
+                       ? "regular expression is too complex"
+                       : "internal error");
+}
+
+/* pcre2_match that can be interrupted; *out_rc is its result. */
+static Status match(FnCtx *fx, Regex *re, Str s, size_t start, uint32_t options, int *out_rc)
+{
+    PCRE2_SPTR p = (PCRE2_SPTR)s.p;
+    Status st = ctx_work(fx->cx, s.len - start < SHORT_SUBJECT ? s.len - start + 64 : SHORT_SUBJECT);
+    int rc = PCRE2_ERROR_MATCHLIMIT;
+    if (st == ST_OK && s.len - start <= SHORT_SUBJECT) {
+        rc = pcre2_match(re->code, p, s.len, start, options | PCRE2_NO_UTF_CHECK, re->data, re->short_limits);
+    }
+    if (rc == PCRE2_ERROR_MATCHLIMIT || rc == PCRE2_ERROR_JIT_STACKLIMIT) {
+        st = st != ST_OK ? st : watch(fx, re);
+        options |= rc == PCRE2_ERROR_JIT_STACKLIMIT ? PCRE2_NO_JIT : 0;
+        if (st == ST_OK) {
+            rc = pcre2_match(re->watched, p, s.len, start, options | PCRE2_NO_UTF_CHECK, re->data, re->limits);
+        }
+        if (st == ST_OK &&
+            rc ==
+                PCRE2_ERROR_JIT_STACKLIMIT) { /* compiled code has a small stack, the interpreter a heap with a limit */
+            options |= PCRE2_NO_JIT;
+            rc = pcre2_match(re->watched, p, s.len, start, options | PCRE2_NO_UTF_CHECK, re->data, re->limits);
+        }
+    }
+    *out_rc = rc;
+    return rc == PCRE2_ERROR_CALLOUT ? match_error(fx, rc) : st;
+}
+
+/* Likewise pcre2_dfa_match. From one place of a short subject it needs no callouts: it never goes back. */
+static Status match_dfa(FnCtx *fx, Regex *re, Str s, size_t start, uint32_t options, pcre2_match_data *data,
+                        int *out_rc)
+{
+    int workspace[DFA_WORKSPACE];
+    bool brief = (options & PCRE2_ANCHORED) != 0 && s.len - start <= SHORT_SUBJECT;
+    Status st = brief ? ST_OK : watch(fx, re);
+    if (st == ST_OK) {
+        *out_rc = pcre2_dfa_match(brief ? re->code : re->watched, (PCRE2_SPTR)s.p, s.len, start,
+                                  options | PCRE2_NO_UTF_CHECK, data, re->limits, workspace, DFA_WORKSPACE);
+        st = *out_rc == PCRE2_ERROR_CALLOUT ? match_error(fx, *out_rc) : ST_OK;
+    }
+    return st;
+}
+
+/* pcre2_match first; on its limit the DFA, which needs no backtracking. */
+Status regex_is_match(FnCtx *fx, Regex *re, Str s, bool *out)
+{
+    int rc;
+    Status st = match(fx, re, s, 0, 0, &rc);
+    if (st != ST_OK) {
+        return st;
+    }
+    if (rc == PCRE2_ERROR_MATCHLIMIT || rc == PCRE2_ERROR_DEPTHLIMIT || rc == PCRE2_ERROR_JIT_STACKLIMIT ||
+        rc == PCRE2_ERROR_HEAPLIMIT) {
+        st = match_dfa(fx, re, s, 0, PCRE2_DFA_SHORTEST, re->data, &rc);
+        if (st != ST_OK) {
+            return st;
+        }
+        rc = rc == 0 ? 1 : rc;
+    }
+    if (rc < 0 && rc != PCRE2_ERROR_NOMATCH) {
+        return match_error(fx, rc);
+    }
+    *out = rc >= 0;
+    return ST_OK;
+}
+
+/*
+ * The match from `start` on with PostgreSQL's extent; group offsets are then in re->data. *out false = none.
+ */
+Status regex_find(FnCtx *fx, Regex *re, Str s, size_t start, bool *out)
+{
+    int rc;
+    Status st = match(fx, re, s, start, 0, &rc);
+    if (st != ST_OK) {
+        return st;
+    }
+    if (rc == PCRE2_ERROR_NOMATCH) {
+        *out = false;
+        return ST_OK;
+    }
+    if (rc < 0) {
+        return match_error(fx, rc);
+    }
+    *out = true;
+    if (re->back_references) {
+        return ST_OK; /* the DFA cannot follow them */
+    }
+    PCRE2_SIZE *v = pcre2_get_ovector_pointer(re->data);
+    size_t from = v[0];
+    size_t to = v[1];
+    pcre2_match_data *spans = pcre2_match_data_create(16, NULL);
+    if (spans == NULL) {
+        return ctx_nomem(fx->cx, 0);
+    }
+    uint32_t shortest = re->non_greedy ? PCRE2_DFA_SHORTEST : 0;
+    st = match_dfa(fx, re, s, from, PCRE2_ANCHORED | shortest, spans, &rc);
+    if (st == ST_OK && rc >= 0) {
+        to = pcre2_get_ovector_pointer(spans)[1];
+    }
+    pcre2_match_data_free(spans);
+    if (pcre2_get_ovector_count(re->data) == 1) { /* no groups to fill */
+        v[1] = to;
+    }
+    if (st == ST_OK && to != v[1]) {
+        const uint32_t cut = to < s.len ? PCRE2_NOTEOL : 0;
+        st = match(fx, re, (Str){s.p, to}, from, PCRE2_ANCHORED | PCRE2_ENDANCHORED | cut, &rc);
+        if (st == ST_OK && rc < 0) { /* a look-ahead at the end: keep PCRE2's own match */
+            st = match(fx, re, s, start, 0, &rc);
+        }
+    }
+    return st != ST_OK ? st : rc < 0 ? match_error(fx, rc) : ST_OK;
+}
+
+/* ---- boolean operators ---- */
+
+Regex *regex_take(FnCtx *fx)
+{
+    return fx->site != NULL ? *fx->site : NULL;
+}
+void regex_give(FnCtx *fx, Regex *re)
+{
+    if (fx->site != NULL) {
+        *fx->site = re;
+    } else if (re != NULL) {
+        regex_free(re);
+    }
+}
+
+static Status bool_rows(FnCtx *fx, const Vector *const *args, const uint16_t *sel, uint32_t n, Vector *out, bool nocase,
+                        bool negate)
+{
+    Regex *re = regex_take(fx);
+    RegexFlags flags = {.nocase = nocase};
+    Status st = ST_OK;
+    for (uint32_t i = 0; i < n && st == ST_OK; i++) {
+        uint32_t row = sel_row(sel, i);
+        bool hit = false;
+        fx->error_row = row;
+        st = regex_use(fx, strview_str(vec_at(args[1], row)), flags, &re);
+        st = st != ST_OK ? st : regex_is_match(fx, re, strview_str(vec_at(args[0], row)), &hit);
+        ((uint8_t *)out->data)[row] = hit != negate;
+    }
+    regex_give(fx, re);
+    return st;
+}
+KERNEL_FN(k_regexeq)
+{
+    return bool_rows(fx, args, sel, n, out, false, false);
+}
+KERNEL_FN(k_regexne)
+{
+    return bool_rows(fx, args, sel, n, out, false, true);
+}
+KERNEL_FN(k_icregexeq)
+{
+    return bool_rows(fx, args, sel, n, out, true, false);
+}
+KERNEL_FN(k_icregexne)
+{
+    return bool_rows(fx, args, sel, n, out, true, true);
+}
+
+/* clang-format off */
+KERNEL_LIST(regex_kernel_list,
+    KS("textregexeq", k_regexeq), KS("textregexne", k_regexne), KS("texticregexeq", k_icregexeq),
+    KS("texticregexne", k_icregexne), KS("bpcharregexeq", k_regexeq), KS("bpcharregexne", k_regexne),
+    KS("bpcharicregexeq", k_icregexeq), KS("bpcharicregexne", k_icregexne), KS("nameregexeq", k_regexeq),
+    KS("nameregexne", k_regexne), KS("nameicregexeq", k_icregexeq), KS("nameicregexne", k_icregexne))
+/* clang-format on */

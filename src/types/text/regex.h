@@ -1,0 +1,84 @@
+/*
+ * types/text/regex.h: compiled regular expressions, for the files of functions on them. Private.
+ */
+#ifndef RDB_TYPES_REGEX_H
+#define RDB_TYPES_REGEX_H
+
+#define PCRE2_CODE_UNIT_WIDTH 8
+#include <pcre2.h>
+
+#include "types/kernels.h"
+
+/* Flags of the functions that take them. */
+typedef enum RegexSyntax { REGEX_ARE, REGEX_ERE, REGEX_BRE } RegexSyntax;
+typedef struct RegexFlags {
+    bool nocase;
+    bool global;
+    bool stops;     /* . and [^...] match no newline */
+    bool anchors;   /* ^ and $ match at newlines */
+    bool extended;  /* x */
+    bool literal;   /* q */
+    uint8_t syntax; /* RegexSyntax */
+} RegexFlags;
+bool regex_option(char letter, RegexFlags *io); /* false: there is none of that letter */
+
+/* Besides PCRE2's errors. */
+enum { REGEX_BAD_OPTION = 1, REGEX_BAD_BRACES, REGEX_BAD_COLLATION, REGEX_BAD_PATTERN };
+/*
+ * Appends the pattern as PCRE2 reads it, and takes the options that stand in it. Answers 0 or what is wrong: PCRE2_ERROR_* of compiling, or one of
+ * those above. *out_shortest: it prefers the shortest match.
+ */
+int regex_translate(Str pattern, RegexFlags *io_flags, StrBuf *out, bool *out_shortest);
+
+/* A row of a KERNEL_LIST whose kernel keeps its pattern at the call site. */
+#define KS(src, kernel)                                                                                                \
+    {                                                                                                                  \
+        src, kernel, KERNEL_SITE, NULL                                                                                 \
+    }
+
+typedef struct Regex {
+    SiteObject site; /* first */
+    pcre2_code *code;
+    pcre2_code *watched; /* with callouts; NULL = not needed yet */
+    char *text;          /* as PCRE2 reads it, for that */
+    size_t text_len;
+    uint32_t options;
+    pcre2_match_context *short_limits;
+    Ctx *cx;            /* of the match that runs */
+    PCRE2_SIZE at_last; /* where its last callout was */
+    pcre2_match_data *data;
+    pcre2_match_context *limits;
+    char *pattern;
+    size_t pattern_len;
+    RegexFlags flags;
+    bool non_greedy; /* PostgreSQL makes the whole expression prefer the shortest match */
+    bool back_references;
+} Regex;
+
+/* Makes *io_last the compiled pattern: kept when it is the same, else a new one takes its place. The owner ends it with regex_free. */
+STATUS regex_use(FnCtx *fx, Str pattern, RegexFlags flags, Regex **io_last);
+void regex_free(void *self); /* takes NULL */
+
+/* Takes the site's object for the time of a batch, and gives it back. */
+Regex *regex_take(FnCtx *fx);
+void regex_give(FnCtx *fx, Regex *re);
+
+/* Is there a match? */
+STATUS regex_is_match(FnCtx *fx, Regex *re, Str s, bool *out);
+/* The match from `start` on with PostgreSQL's extent, for regex_group. *out false = none. */
+STATUS regex_find(FnCtx *fx, Regex *re, Str s, size_t start, bool *out);
+
+/* Bytes of a group of the last match; 0 is all of it. false: it took no part. */
+static inline bool regex_group(const Regex *re, uint32_t group, size_t *out_from, size_t *out_to)
+{
+    PCRE2_SIZE *v = pcre2_get_ovector_pointer(re->data);
+    *out_from = v[2 * group];
+    *out_to = v[2 * group + 1];
+    return v[2 * group] != PCRE2_UNSET;
+}
+static inline uint32_t regex_groups(const Regex *re)
+{
+    return pcre2_get_ovector_count(re->data) - 1;
+}
+
+#endif
