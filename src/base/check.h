@@ -3,7 +3,8 @@
  *
  * ASSERT stays on in release builds: it guards arguments, state and results whose violation would mean that the
  * process is about to write wrong data. It logs and aborts, also in the embedded library: corrupt state must never
- * reach the disk. ASSERT_SLOW is for checks that walk a whole page, list or tree; it is on in debug and test builds.
+ * reach the disk. Where a failure can only have harmed one session, it ends that session instead (base/guard.h).
+ * ASSERT_SLOW is for checks that walk a whole page, list or tree; it is on in debug and test builds.
  *
  * Data from disk or network is never asserted: it is checked and answered with a status.
  */
@@ -12,7 +13,7 @@
 
 #include <stddef.h>
 
-/* Writes "ASSERT failed: cond (file:line, func)" to standard error and aborts. Takes no lock, allocates nothing. */
+/* Returns to the innermost guard if base/guard.h allows it. Otherwise writes the condition to stderr and aborts. */
 _Noreturn void rdb_assert_failed(const char *cond, const char *file, int line, const char *func);
 
 #define ASSERT(cond) (__builtin_expect(!!(cond), 1) ? (void)0 : rdb_assert_failed(#cond, __FILE__, __LINE__, __func__))

@@ -28,11 +28,27 @@ void budget_init(Budget *b, const char *name, Budget *parent, size_t limit, size
     atomic_init(&b->unused, 0);
     atomic_init(&b->peak, 0);
     b->fault = NULL;
+    atomic_init(&b->leaky, false);
 }
+
+void budget_expect_leaks(Budget *b)
+{
+    atomic_store_explicit(&b->root->leaky, true, memory_order_relaxed);
+}
+
+bool budget_leaks_expected(const Budget *b)
+{
+    return atomic_load_explicit(&b->root->leaky, memory_order_relaxed);
+}
+
+static void give_back(Budget *b, size_t bytes);
 
 void budget_done(Budget *b)
 {
     budget_trim(b);
+    if (UNLIKELY(load(&b->drawn) != 0) && budget_leaks_expected(b)) {
+        give_back(b, load(&b->drawn));
+    }
     ASSERT(load(&b->drawn) == 0 && load(&b->unused) == 0); /* M3 */
 }
 

@@ -54,11 +54,15 @@ typedef struct Budget {
     _Atomic size_t unused; /* of those, the ones not charged */
     _Atomic size_t peak;   /* highest `used` noted; read it with budget_peak */
     MemFault *fault;       /* roots only; may be NULL. Set while nothing allocates */
+    _Atomic bool leaky;    /* roots only: budget_expect_leaks has been called */
 } Budget;
 
 /* `limit` 0 is taken as SIZE_MAX (no limit of its own). The parent must outlive the child. */
 void budget_init(Budget *b, const char *name, Budget *parent, size_t limit, size_t quantum);
 void budget_done(Budget *b); /* asserts used == 0, gives all back to the parent */
+/* Some allocations have lost their owner (base/guard.h). From now on budget_done, anywhere in b's tree, writes them off. */
+void budget_expect_leaks(Budget *b);
+bool budget_leaks_expected(const Budget *b);
 MUST_CHECK bool budget_charge(Budget *b, size_t bytes);
 void budget_release(Budget *b, size_t bytes);
 /* Gives back to the parent what was drawn and is not used. */
