@@ -29,6 +29,7 @@ void ctx_init(Ctx *cx, Error *err, Budget *budget, Arena *arena)
     cx->intr = NULL;
     atomic_init(&cx->intr_masked, 0);
     cx->tally = NULL;
+    cx->guard = NULL;
     cx->owner = NULL;
     cx->wait_begin = NULL;
     cx->wait_end = NULL;
