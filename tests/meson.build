@@ -17,7 +17,7 @@ foreach module, dep : module_deps
       name = fs.stem(source)
       program = executable(module + '_' + name, source, get_variable(module + '_test_helpers', []),
         include_directories: test_include_dirs,
-        dependencies: [module in ['session', 'net'] ? engine_dep : dep, cmocka_dep],
+        dependencies: [module == 'session' ? engine_dep : dep, cmocka_dep],
       )
       test(module / name, program, suite: 'unit', protocol: 'tap', env: cmocka_env, timeout: 300)
     endforeach

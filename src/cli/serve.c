@@ -6,7 +6,7 @@
 #include <unistd.h>
 
 #include "cli/cli_int.h"
-#include "net/server.h"
+#include "pgwire/protocol.h"
 #include "tls/tls.h"
 #include "os/signal.h"
 #include "os/thread.h"
@@ -236,11 +236,17 @@ static Status start_server(Engine *e, WaitingRoom *waiting, Error *err, Server *
     if (st != ST_OK) {
         (void)err_set(err, st, NULL);
     } else {
+        static const Protocol *const protocols[] = {&PGWIRE_PROTOCOL, NULL};
+        Listeners listeners;
+        if (waiting != NULL) {
+            waiting_take_listeners(waiting, &listeners);
+        }
         ServerOptions o = {.engine = e,
                            .listen = addresses.p,
                            .port = (uint16_t)engine_setting(e, "port"),
                            .socket_dir = dirs.p,
-                           .waiting = waiting,
+                           .listeners = waiting != NULL ? &listeners : NULL,
+                           .protocols = protocols,
                            .failed = on_failure};
         st = server_start(&o, err, out);
         if (st == ST_OK) {

@@ -121,6 +121,9 @@ static Connection *take_slot(Server *s)
 static void give_slot_back(Connection *c)
 {
     Server *s = c->server;
+    if (c->protocol != NULL) {
+        mem_free(&s->budget, c->state, c->protocol->state_bytes);
+    }
     mutex_lock(&s->table);
     uint64_t next = (uint64_t)(generation_of(atomic_load_explicit(&c->signals, memory_order_relaxed)) + 1);
     atomic_store_explicit(&c->signals, next << GENERATION_SHIFT, memory_order_release);
@@ -160,8 +163,6 @@ static void reset(Connection *c, int fd, const NetAddr *peer)
     memset(&c->worker, 0, sizeof *c - offsetof(Connection, worker));
     c->fd = fd;
     c->peer = *peer;
-    c->order = order_start();
-    wire_in_init(&c->in, &s->budget);
     outq_init(&c->out, &s->budget);
     c->since_us = os_monotonic_us();
     atomic_store_explicit(&c->resting, true, memory_order_relaxed);
@@ -189,10 +190,10 @@ static void take_connection(Worker *w, int fd, const NetAddr *peer)
         .user_timeout_ms = (int)(engine_setting(s->engine, "tcp_user_timeout") / 1000),
     };
     connection_set_deadline(c, DEADLINE_LOGIN, engine_setting(s->engine, "authentication_timeout"));
-    err_reuse(&w->err);
-    if ((peer->family != NET_UNIX && net_set_keepalive(fd, &c->keepalive, &w->err) != ST_OK) ||
-        net_poller_watch(&s->poller, fd, connection_key(c), true, false, &w->err) != ST_OK) {
-        log_error(s->log, LOG_WARNING, &w->err, "taking a connection");
+    err_reuse(&w->scratch.err);
+    if ((peer->family != NET_UNIX && net_set_keepalive(fd, &c->keepalive, &w->scratch.err) != ST_OK) ||
+        net_poller_watch(&s->poller, fd, connection_key(c), true, false, &w->scratch.err) != ST_OK) {
+        log_error(s->log, LOG_WARNING, &w->scratch.err, "taking a connection");
         connection_close(c);
     }
     /* Bytes that are there already come as an event: it may have set a bit by now. Not run at once: a login can wait, see K3. */
@@ -205,8 +206,8 @@ void connection_accept(Worker *w, unsigned listener)
     for (int i = 0; i < ACCEPTED_AT_ONCE; i++) {
         int fd;
         NetAddr peer;
-        err_reuse(&w->err);
-        Status st = net_accept(&s->listen.v[listener], &w->err, &fd, &peer);
+        err_reuse(&w->scratch.err);
+        Status st = net_accept(&s->listen.v[listener], &w->scratch.err, &fd, &peer);
         if (st == ST_OK) {
             take_connection(w, fd, &peer);
         } else {
@@ -215,7 +216,7 @@ void connection_accept(Worker *w, unsigned listener)
                     net_poller_remove(&s->poller, s->listen.v[k].fd);
                 }
                 if (!atomic_exchange(&s->accept_paused, true)) { /* last: from here on the clock adds them again */
-                    log_error(s->log, LOG_WARNING, &w->err, "taking a connection");
+                    log_error(s->log, LOG_WARNING, &w->scratch.err, "taking a connection");
                 }
             }
             return;
@@ -225,39 +226,29 @@ void connection_accept(Worker *w, unsigned listener)
 
 /* ---- bytes ---- */
 
-/* False: nothing came, or the connection is closed. */
-static bool read_more(Connection *c)
+size_t connection_read(Connection *c, char *p, size_t room)
 {
-    Error *err = &c->worker->err;
-    char *p;
-    size_t room, n = 0;
-    if (!c->unread) {
-        return false;
-    }
+    Error *err = &c->scratch->err;
+    size_t n = 0;
     err_reuse(err);
-    if (wire_space(&c->in, err, &p, &room) != ST_OK) {
-        connection_end(c, err);
-        return false;
-    }
     Status st = c->tls != NULL ? tls_read(c->tls, p, room, err, &n) : net_read(c->fd, p, room, err, &n);
     if (st == ST_WOULD_BLOCK) {
         c->unread = false;
         if (c->tls != NULL && tls_wants_write(c->tls)) {
             connection_await_room(c);
         }
-        return false;
+        return 0;
     }
     if (st != ST_OK) {
         if (st != ST_END) {
             log_error(c->server->log, LOG_INFO, err, "reading from a client");
         }
         connection_close(c);
-        return false;
+        return 0;
     }
-    wire_filled(&c->in, n);
     /* Edge-triggered: a short read means empty, and what comes later is told. The end of the stream was told already. */
     c->unread = c->tls != NULL ? tls_may_have_more(c->tls) : n == room || c->hung_up;
-    return true;
+    return n;
 }
 
 static void on_durable(WalWaiter *w, bool durable)
@@ -271,7 +262,7 @@ static void on_durable(WalWaiter *w, bool durable)
 
 static void watch_write(Connection *c, bool on)
 {
-    Error *err = &c->worker->err;
+    Error *err = &c->scratch->err;
     if (c->watch_write == on) {
         return;
     }
@@ -292,7 +283,7 @@ void connection_await_room(Connection *c)
 /* Writes what the log has released. */
 static void write_ready(Connection *c, Lsn durable)
 {
-    Error *err = &c->worker->err;
+    Error *err = &c->scratch->err;
     while (!c->unwritable && !c->broken && outq_ready_bytes(&c->out, durable) > 0) {
         struct iovec iov[VECTORS_MAX];
         size_t sent = 0;
@@ -348,30 +339,6 @@ void connection_sent(Connection *c, Status st)
 
 /* ---- the end ---- */
 
-static void log_disconnection(const Connection *c)
-{
-    if (engine_setting(c->server->engine, "log_disconnections") != 0) {
-        char host[SOCKET_ADDR_TEXT_BYTES];
-        net_addr_text(&c->peer, host);
-        log_line(c->server->log, LOG_INFO, "disconnection: pid=%d host=%s port=%u session time: %.3f s", c->pid, host,
-                 c->peer.port, (double)(os_monotonic_us() - c->since_us) / 1e6);
-    }
-}
-
-static void close_session(Connection *c)
-{
-    if (c->session != NULL) {
-        query_abandon(c);
-        worker_statement_begin(c->worker);
-        session_close(c->session);
-        worker_statement_end(c->worker);
-        c->session = NULL;
-        log_disconnection(c);
-    }
-    session_counted_out(c);
-    login_free(c);
-}
-
 void connection_end(Connection *c, const Error *problem)
 {
     if (c->ending || c->fd < 0) {
@@ -381,12 +348,8 @@ void connection_end(Connection *c, const Error *problem)
         secure_give_up(c, problem->message);
         return;
     }
-    Error err;
-    err_clear(&err);
     c->ending = true;
-    order_event(&c->order, ORDER_CLOSE);
-    connection_sent(c, reply_problem(&c->out, LSN_NONE, REPLY_FATAL, problem, &err));
-    close_session(c);
+    c->protocol->fail(c, problem);
     connection_set_deadline(c, DEADLINE_GOODBYE, GOODBYE_US);
 }
 
@@ -395,14 +358,15 @@ void connection_close(Connection *c)
     if (c->fd < 0) {
         return;
     }
-    close_session(c);
+    if (c->protocol != NULL) {
+        c->protocol->close(c);
+    }
     connection_set_deadline(c, DEADLINE_NONE, 0);
     net_poller_remove(&c->server->poller, c->fd);
     tls_free(c->tls);
     c->tls = NULL;
     net_close(c->fd);
     c->fd = -1;
-    wire_in_done(&c->in);
     outq_done(&c->out);
 }
 
@@ -418,46 +382,19 @@ void connection_set_deadline(Connection *c, Deadline why, int64_t after_us)
 
 /* ---- a turn ---- */
 
-/* Does the connection wait for its client, with nothing begun? */
-static bool is_idle(const Connection *c)
-{
-    return c->session != NULL && c->work == WORK_NONE && c->order.state == ORDER_IDLE;
-}
-
-static void end_with(Connection *c, Status why, const char *text)
-{
-    Error problem;
-    err_clear(&problem);
-    err_set(&problem, why, "%s", text);
-    connection_end(c, &problem);
-}
-
-/* Out of patience with a client: the log says so too, for whoever looks for lost connections. */
-static void give_up(Connection *c, Status why, const char *text)
-{
-    char host[SOCKET_ADDR_TEXT_BYTES];
-    net_addr_text(&c->peer, host);
-    log_line(c->server->log, LOG_NOTICE, "pid %d, host=%s: %s", c->pid, host, text);
-    end_with(c, why, text);
-}
-
-static void deadline_passed(Connection *c)
+/* Handles the deadlines that need no protocol. True: one has passed that the protocol must answer. */
+static bool deadline_passed(Connection *c)
 {
     int64_t at = atomic_load_explicit(&c->deadline_us, memory_order_relaxed);
     if (at == 0 || os_monotonic_us() < at) {
-        return; /* it was moved meanwhile */
+        return false; /* it was moved meanwhile */
     }
     if (c->tls != NULL && !tls_is_open(c->tls)) {
         secure_give_up(c, "timeout expired");
-    } else if (c->deadline == DEADLINE_GOODBYE || (c->deadline == DEADLINE_LOGIN && c->order.state == ORDER_STARTUP)) {
+    } else if (c->deadline == DEADLINE_GOODBYE || c->protocol == NULL) {
         connection_close(c);
-    } else if (c->deadline == DEADLINE_LOGIN) {
-        give_up(c, ST_QUERY_CANCELED, "canceling authentication due to timeout");
-    } else if (c->deadline == DEADLINE_IDLE && session_status(c->session) != 'I') {
-        give_up(c, ST_IDLE_IN_TRANSACTION_TIMEOUT, "terminating connection due to idle-in-transaction timeout");
-    } else if (c->deadline == DEADLINE_IDLE) {
-        give_up(c, ST_IDLE_SESSION_TIMEOUT, "terminating connection due to idle-session timeout");
     }
+    return c->fd >= 0;
 }
 
 static void note(Connection *c, uint32_t bits)
@@ -474,116 +411,16 @@ static void note(Connection *c, uint32_t bits)
     c->draining |= (bits & SIGNAL_DRAIN) != 0;
 }
 
-static void take_message(Connection *c, const WireFrame *frame)
+void connection_set_keepalive(Connection *c, const NetKeepalive *k)
 {
-    Error *err = &c->worker->err;
-    OrderState before = c->order.state;
-    c->only_notified = false;
-    if (UNLIKELY(c->deadline == DEADLINE_IDLE)) { /* the time starts anew even if a notification follows in this turn */
-        connection_set_deadline(c, DEADLINE_NONE, 0);
-    }
-    switch (order_message(&c->order, frame->type, err)) {
-    case ORDER_HANDLE:
-        if (before == ORDER_STARTUP) {
-            login_start(c, frame->body);
-        } else if (before == ORDER_AUTH) {
-            login_answer(c, frame->body);
-        } else {
-            query_message(c, frame);
-        }
-        break;
-    case ORDER_PASS_OVER: break;
-    case ORDER_END: connection_close(c); break;
-    case ORDER_WAIT:
-    case ORDER_VIOLATION: connection_end(c, err); break;
-    }
-}
-
-/* Works until the client, the socket or the log must do something first. True: others wait, and it should go on later. */
-static bool serve(Connection *c)
-{
-    Error *err = &c->worker->err;
-    for (unsigned n = 0; c->fd >= 0 && !c->ending && !c->broken;) {
-        if (outq_queued_bytes(&c->out) >= SEND_BYTES && connection_flush(c, false)) {
-            return false;
-        }
-        if (c->work != WORK_NONE && c->copy != COPY_IN) {
-            if (!query_advance(c)) {
-                return false;
-            }
-            continue;
-        }
-        if (n == MESSAGES_PER_TURN && worker_is_wanted(c->worker)) {
-            return true;
-        }
-        if (c->order.state == ORDER_STARTUP && !secure_advance(c)) {
-            return false;
-        }
-        WireFrame frame;
-        err_reuse(err);
-        Status st = wire_next(&c->in, err, &frame);
-        if (st == ST_OK) {
-            n = n < MESSAGES_PER_TURN ? n + 1 : n;
-            take_message(c, &frame);
-        } else if (st != ST_WOULD_BLOCK) {
-            connection_end(c, err);
-        } else if ((c->terminated || c->draining) && (is_idle(c) || c->terminated)) {
-            end_with(c, ST_ADMIN_SHUTDOWN, "terminating connection due to administrator command");
-        } else if (!read_more(c)) {
-            if (c->session != NULL && c->order.state == ORDER_EXTENDED) {
-                session_awaits_request(c->session);
-            }
-            return false;
-        }
-    }
-    return false;
-}
-
-/*
- * Notifications for a client that has asked for nothing. They are queued only when all earlier output has left: a stream of ever newer gates
- * would hold that back, and the socket or the log brings another turn anyway. True: more can be sent at once.
- */
-static bool send_notifications(Connection *c)
-{
-    if (c->session == NULL || c->work != WORK_NONE || outq_queued_bytes(&c->out) > 0) {
-        return false;
-    }
-    bool more = query_notifications(c, SEND_BYTES);
-    c->only_notified |= outq_queued_bytes(&c->out) > 0;
-    connection_flush(c, true);
-    return more && outq_queued_bytes(&c->out) == 0;
-}
-
-/* Before it waits for its client: how long it may. Only traffic starts the time anew; a cancel request or a notification does not. */
-static void watch_idle(Connection *c, uint32_t bits)
-{
-    bool traffic = (bits & (SIGNAL_READ | SIGNAL_WRITE | SIGNAL_DURABLE)) != 0 && !c->only_notified;
-    if (c->deadline == DEADLINE_IDLE && !traffic && is_idle(c)) {
+    if (c->peer.family == NET_UNIX || memcmp(k, &c->keepalive, sizeof *k) == 0) {
         return;
     }
-    int64_t patience = is_idle(c) ? session_idle_timeout_us(c->session) : 0;
-    if (patience > 0) {
-        connection_set_deadline(c, DEADLINE_IDLE, patience);
-    } else if (c->deadline == DEADLINE_IDLE) {
-        connection_set_deadline(c, DEADLINE_NONE, 0);
-    }
-}
-
-/* What the session has set for its socket. */
-static void watch_keepalive(Connection *c)
-{
-    SessionKeepalive k;
-    if (c->session == NULL || !session_keepalive(c->session, &c->settings_seen, &k) || c->peer.family == NET_UNIX) {
-        return;
-    }
-    if (k.idle_s != c->keepalive.idle_s || k.interval_s != c->keepalive.interval_s || k.count != c->keepalive.count ||
-        k.user_timeout_ms != c->keepalive.user_timeout_ms) {
-        Error *err = &c->worker->err;
-        err_reuse(err);
-        c->keepalive = (NetKeepalive){k.idle_s, k.interval_s, k.count, k.user_timeout_ms};
-        if (net_set_keepalive(c->fd, &c->keepalive, err) != ST_OK) {
-            log_error(c->server->log, LOG_WARNING, err, "tcp_keepalives of a session");
-        }
+    Error *err = &c->scratch->err;
+    err_reuse(err);
+    c->keepalive = *k;
+    if (net_set_keepalive(c->fd, k, err) != ST_OK) {
+        log_error(c->server->log, LOG_WARNING, err, "tcp_keepalives of a session");
     }
 }
 
@@ -601,14 +438,6 @@ void connection_lost(Connection *c, uint32_t generation)
     mutex_unlock(&s->table);
 }
 
-static void rest(Connection *c)
-{
-    wire_idle(&c->in);
-    if (is_idle(c)) {
-        session_rest(c->session);
-    }
-}
-
 void connections_resume(ThrottleEntry *released)
 {
     while (released != NULL) {
@@ -620,29 +449,18 @@ void connections_resume(ThrottleEntry *released)
     }
 }
 
-/* Tells the throttle where a marked connection stands. true: it owns the connection now. */
-static bool is_held(Connection *c)
+bool connection_hold(Connection *c)
 {
-    if (c->fd < 0 || c->ending || !is_idle(c)) {
-        return false;
-    }
-    if (c->throttle.admitted && session_status(c->session) == 'I') {
-        connections_resume(throttle_ended(&c->server->throttle, &c->throttle));
-        return false;
-    }
-    return !c->throttle.admitted && session_has_only_begun(c->session) &&
-           throttle_hold(&c->server->throttle, &c->throttle);
+    return throttle_hold(&c->server->throttle, &c->throttle);
 }
 
-typedef enum Turn {
-    TURN_DONE,
-    TURN_MORE, /* messages are left, and others are to have a turn first */
-    TURN_HELD, /* the connection is no longer the caller's */
-} Turn;
+void connection_leave_throttle(Connection *c)
+{
+    connections_resume(throttle_ended(&c->server->throttle, &c->throttle));
+}
 
 static Turn turn(Connection *c, uint32_t bits)
 {
-    bool more = false;
     note(c, bits);
     if (c->fd < 0) {
         return TURN_DONE;
@@ -655,44 +473,26 @@ static Turn turn(Connection *c, uint32_t bits)
         connection_close(c); /* the client does not read: no message would reach it */
         return TURN_DONE;
     }
-    if (bits == SIGNAL_REST) {
-        rest(c);
+    if ((bits & SIGNAL_DEADLINE) != 0 && !deadline_passed(c)) {
+        bits &= ~(uint32_t)SIGNAL_DEADLINE;
+    }
+    if (c->fd < 0 || (UNLIKELY(c->protocol == NULL) && !choose_protocol(c))) {
         return TURN_DONE;
     }
-    if ((bits & SIGNAL_DEADLINE) != 0) {
-        deadline_passed(c);
-    }
-    if ((bits & SIGNAL_INTERRUPT) != 0 && c->session != NULL) {
-        query_interrupted(c);
-    }
-    if (c->fd >= 0 && !c->ending) {
-        more = serve(c);
-    }
-    if (UNLIKELY(c->throttle.marked > 0) && !more && is_held(c)) {
+    const Turn outcome = c->protocol->turn(c, bits);
+    if (outcome == TURN_HELD) {
         return TURN_HELD;
-    }
-    if (c->fd >= 0) {
-        connection_flush(c, true);
-        more |= send_notifications(c);
     }
     if (c->fd >= 0 && (c->broken || (c->ending && outq_queued_bytes(&c->out) == 0))) {
         connection_close(c);
     }
-    if (c->fd >= 0 && !c->ending) {
-        watch_keepalive(c);
-        watch_idle(c, bits);
-        if (c->session != NULL && c->unwritable) {
-            ctx_note_wait(session_ctx(c->session), WAIT_CLIENT_WRITE);
-        }
-        bool needs_client = c->session != NULL && session_needs_client(c->session);
-        atomic_store_explicit(&c->needs_client, needs_client, memory_order_relaxed);
-    }
-    return more && c->fd >= 0 ? TURN_MORE : TURN_DONE;
+    return c->fd >= 0 ? outcome : TURN_DONE;
 }
 
 void connection_run(Worker *w, Connection *c)
 {
     c->worker = w;
+    c->scratch = &w->scratch;
     for (;;) {
         uint32_t bits = take_signals(c);
         if ((bits & ~(uint32_t)SIGNAL_REST) != 0) {

@@ -1,4 +1,6 @@
 net_sources = files(
+  'admission.c',
+  'choose.c',
   'connection.c',
   'outq.c',
   'secure.c',

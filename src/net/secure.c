@@ -4,7 +4,7 @@
  *     SSLRequest --'S' in clear--> handshake --> start-up packet          PostgreSQL's way
  *     (first byte of a TLS record) --> handshake --> start-up packet      sslnegotiation=direct of its newer clients
  *
- * The handshake is one more thing that a connection can wait in without a thread: each event takes it a step further (connection.c asks
+ * The handshake is one more thing that a connection can wait in without a thread: each event takes it a step further (see
  * secure_advance), and the time that a login may take runs from the first byte.
  */
 #include "net/server_int.h"
@@ -70,6 +70,9 @@ Status secure_load(Server *s, Error *err)
     if (st != ST_OK) {
         return st;
     }
+    for (const Protocol *const *p = s->protocols; made != NULL && *p != NULL; p++) {
+        tls_context_offer(made, (*p)->alpn);
+    }
     mutex_lock(&s->table);
     TlsContext *old = s->tls;
     s->tls = made;
@@ -99,7 +102,7 @@ static void log_failure(Connection *c, const char *why)
 
 bool secure_begin(Connection *c, Str early)
 {
-    Error *err = &c->worker->err;
+    Error *err = &c->scratch->err;
     TlsContext *context = c->peer.family != NET_UNIX ? context_of(c->server) : NULL;
     if (context == NULL) {
         return false;
@@ -116,7 +119,7 @@ bool secure_begin(Connection *c, Str early)
 /* One step of the handshake; true when it is done. */
 static bool shake_hands(Connection *c)
 {
-    Error *err = &c->worker->err;
+    Error *err = &c->scratch->err;
     connection_flush(c, true); /* the 'S', in clear */
     if (outq_queued_bytes(&c->out) > 0) {
         return false;
@@ -139,12 +142,6 @@ static bool shake_hands(Connection *c)
 
 bool secure_advance(Connection *c)
 {
-    if (c->tls == NULL && c->encryption_asked == 0 && wire_begins_tls(&c->in)) {
-        Str early = wire_take_pending(&c->in);
-        if (!secure_begin(c, early)) {
-            secure_give_up(c, "SSL is off");
-        }
-    }
     return c->fd >= 0 && (c->tls == NULL || tls_is_open(c->tls) || shake_hands(c));
 }
 

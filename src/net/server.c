@@ -294,8 +294,16 @@ Status server_start(const ServerOptions *o, Error *err, Server **out_server)
     Budget *budget = engine_budget(o->engine);
     Server *s = mem_alloc0(budget, sizeof *s);
     if (s == NULL) {
+        if (o->listeners != NULL) {
+            listeners_close(o->listeners);
+        }
         return err_set(err, ST_OUT_OF_MEMORY, NULL);
     }
+    ASSERT(o->protocols != NULL && o->protocols[0] != NULL);
+    if (o->listeners != NULL) {
+        s->listen = *o->listeners;
+    }
+    s->protocols = o->protocols;
     s->engine = o->engine;
     s->store = engine_store(o->engine);
     s->log = engine_log(o->engine);
@@ -317,9 +325,7 @@ Status server_start(const ServerOptions *o, Error *err, Server **out_server)
     if (st == ST_OK) {
         st = net_poller_init(&s->poller, err);
     }
-    if (st == ST_OK && o->waiting != NULL) {
-        waiting_take_listeners(o->waiting, &s->listen);
-    } else if (st == ST_OK) {
+    if (st == ST_OK && o->listeners == NULL) {
         st = listeners_open(&s->listen, o, err);
     }
     if (st == ST_OK) {
@@ -344,7 +350,27 @@ uint16_t server_port(const Server *s)
     return s->listen.port;
 }
 
+Engine *server_engine(const Server *s)
+{
+    return s->engine;
+}
+
+Log *server_log(const Server *s)
+{
+    return s->log;
+}
+
+Budget *server_budget(Server *s)
+{
+    return &s->budget;
+}
+
 /* ---- stop ---- */
+
+bool server_is_draining(const Server *s)
+{
+    return atomic_load(&s->draining);
+}
 
 void server_failed(Server *s)
 {

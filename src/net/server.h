@@ -1,7 +1,7 @@
 /*
- * net/server.h: the server: connections of PostgreSQL's protocol over TCP and Unix sockets, run by a few threads.
+ * net/server.h: the server: connections over TCP and Unix sockets, run by a few threads. What they say is a protocol's matter (protocol.h).
  *
- * Key idea (DESIGN.md, section 6): a connection is a state machine that holds no thread while it waits for its client, for room to
+ * Key idea: a connection is a state machine that holds no thread while it waits for its client, for room to
  * write or for the log. Workers take ready connections in batches and run short statements inline, one after another; a worker whose
  * statement waits or takes long hands the rest of its batch on (worker.c). Replies leave when the log is durable up to their gate,
  * and nobody sleeps for that.
@@ -11,10 +11,19 @@
 #ifndef RDB_NET_SERVER_H
 #define RDB_NET_SERVER_H
 
+#include "os/socket.h"
 #include "session/engine/engine.h"
+#include "tls/tls.h"
 
 typedef struct Server Server;
-typedef struct WaitingRoom WaitingRoom;
+typedef struct Protocol Protocol;
+
+enum { LISTENERS_MAX = 16 };
+typedef struct Listeners {
+    NetListener v[LISTENERS_MAX];
+    unsigned n;
+    uint16_t port; /* of all */
+} Listeners;
 
 typedef struct ServerOptions {
     Engine *engine;
@@ -22,19 +31,21 @@ typedef struct ServerOptions {
     const char *listen;              /* numeric addresses, separated by commas; "*" = all, "" = no TCP */
     uint16_t port;                   /* 0 = one that is free, see server_port */
     const char *socket_dir;          /* of the Unix socket; "" = none */
-    WaitingRoom
-        *waiting; /* its sockets are taken over, whatever the three above say; NULL = none. It stays the caller's */
+    /* Sockets that listen already, instead of the three above; NULL = none. server_start owns them, even if it fails. */
+    Listeners *listeners;
+    /* Ends with NULL, and outlives the server. A connection gets the first one that recognizes it. */
+    const Protocol *const *protocols;
     /* Called once, from any thread, when the engine has stopped (failed write of the log): the program should end. May be NULL. */
     void (*failed)(void *arg);
     void *arg;
 } ServerOptions;
 
-/*
- * Listens before there is an engine, whose opening can last, and tells clients so (57P03). Addresses and settings count, not `engine`. ST_OBJECT_IN_USE: somebody
- * has our port.
- */
-STATUS waiting_open(const ServerOptions *options, Error *err, WaitingRoom **out_room);
-void waiting_close(WaitingRoom *w); /* closes the sockets too, unless a server has taken them */
+/* What the options name; on failure the caller closes those that are open. */
+STATUS listeners_open(Listeners *l, const ServerOptions *o, Error *err);
+void listeners_close(Listeners *l);
+/* What the settings describe; *out_context NULL: TLS is off. */
+STATUS secure_context(struct ServerSettings *s, Budget *budget, Error *err, TlsContext **out_context);
+
 /* Takes connections when it returns. Statuses: ST_OBJECT_IN_USE (port, socket), host rules with errors, memory, system. */
 STATUS server_start(const ServerOptions *options, Error *err, Server **out_server);
 uint16_t server_port(const Server *s);

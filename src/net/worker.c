@@ -22,6 +22,7 @@
  */
 #include <limits.h>
 
+#include "base/tally.h"
 #include "net/server_int.h"
 
 enum { IDLE_WORKER_US = 20 * 1000 * 1000 }; /* a parked worker ends after so long */
@@ -254,7 +255,7 @@ void worker_statement_end(Worker *w)
 
 static bool waits_for_row(const Connection *c)
 {
-    const Tally *tally = c->session != NULL ? session_ctx(c->session)->tally : NULL;
+    const Tally *tally = c->cx != NULL ? c->cx->tally : NULL;
     /* Relaxed: ctx_wait_begin has just stored it. */
     WaitEvent event = tally != NULL ? atomic_load_explicit(&tally->waits_for, memory_order_relaxed) : WAIT_NONE;
     return event == WAIT_LOCK_ROW || event == WAIT_LOCK_TRANSACTION;
@@ -345,9 +346,9 @@ static void gather(Worker *w)
     bool wait = s->queue_first == NULL && !atomic_load_explicit(&s->stopping, memory_order_relaxed);
     s->polling += wait;
     mutex_unlock(&s->queue_lock);
-    err_reuse(&w->err);
-    if (net_poller_wait(&s->poller, events, EVENTS_MAX, wait ? -1 : 0, &w->err, &n) != ST_OK) {
-        log_error(s->log, LOG_ERROR, &w->err, "waiting for connections");
+    err_reuse(&w->scratch.err);
+    if (net_poller_wait(&s->poller, events, EVENTS_MAX, wait ? -1 : 0, &w->scratch.err, &n) != ST_OK) {
+        log_error(s->log, LOG_ERROR, &w->scratch.err, "waiting for connections");
         os_sleep_us(100 * 1000); /* not a busy loop, whatever the reason */
     }
     mutex_lock(&s->queue_lock);
@@ -442,8 +443,8 @@ static void worker_main(void *arg)
         }
     }
     get_up(w);
-    arena_done(&w->arena);
-    strbuf_done(&w->text);
+    arena_done(&w->scratch.arena);
+    strbuf_done(&w->scratch.text);
     atomic_store_explicit(&w->ended, true, memory_order_release); /* the clock joins it */
 }
 
@@ -456,10 +457,9 @@ static Status make_worker(Server *s, Error *err)
         return err_set(err, ST_OUT_OF_MEMORY, NULL);
     }
     w->server = s;
-    w->budget = &s->budget;
-    err_clear(&w->err);
-    strbuf_init(&w->text, &s->budget);
-    arena_init(&w->arena, &s->budget, 4096);
+    err_clear(&w->scratch.err);
+    strbuf_init(&w->scratch.text, &s->budget);
+    arena_init(&w->scratch.arena, &s->budget, 4096);
     /* In the list before it starts: the thread may be joined as soon as it runs. */
     mutex_lock(&s->queue_lock);
     Status st = os_thread_start("net worker", worker_main, w, err, &w->thread);

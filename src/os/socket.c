@@ -441,11 +441,11 @@ static Status transfer_failed(Error *err, const char *doing, int os_errno)
     }
 }
 
-Status net_read(int fd, void *p, size_t bytes, Error *err, size_t *out_bytes)
+static Status receive(int fd, void *p, size_t bytes, int flags, Error *err, size_t *out_bytes)
 {
     ssize_t n;
     do {
-        n = recv(fd, p, bytes, 0);
+        n = recv(fd, p, bytes, flags);
     } while (n < 0 && errno == EINTR);
     if (n < 0) {
         return transfer_failed(err, "receive data from client", errno);
@@ -455,6 +455,16 @@ Status net_read(int fd, void *p, size_t bytes, Error *err, size_t *out_bytes)
     }
     *out_bytes = (size_t)n;
     return ST_OK;
+}
+
+Status net_read(int fd, void *p, size_t bytes, Error *err, size_t *out_bytes)
+{
+    return receive(fd, p, bytes, 0, err, out_bytes);
+}
+
+Status net_peek(int fd, void *p, size_t bytes, Error *err, size_t *out_bytes)
+{
+    return receive(fd, p, bytes, MSG_PEEK, err, out_bytes);
 }
 
 Status net_writev(int fd, const struct iovec *iov, unsigned n, Error *err, size_t *out_bytes)

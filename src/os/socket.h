@@ -97,6 +97,8 @@ STATUS net_connect_unix(const char *dir, uint16_t port, Error *err, int *out_fd)
 /* ---- bytes ---- */
 
 STATUS net_read(int fd, void *p, size_t bytes, Error *err, size_t *out_bytes);
+/* Like net_read, but the bytes stay in the socket. */
+STATUS net_peek(int fd, void *p, size_t bytes, Error *err, size_t *out_bytes);
 STATUS net_write(int fd, const void *p, size_t bytes, Error *err, size_t *out_bytes);
 STATUS net_writev(int fd, const struct iovec *iov, unsigned n, Error *err, size_t *out_bytes);
 /* Waits for one socket; for clients. ST_WOULD_BLOCK: timed out. Negative timeout: for ever. */

@@ -7,7 +7,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "net/server_int.h"
+#include "pgwire/pgwire_int.h"
+#include "pgwire/protocol.h"
 
 enum { SETTINGS_MAX = 128 }; /* in a start-up packet */
 
@@ -27,14 +28,14 @@ struct Login {
 
 void login_free(Connection *c)
 {
-    Login *l = c->login;
+    Login *l = pg(c)->login;
     if (l != NULL) {
         if (l->has_scram) {
             scram_server_done(&l->scram);
         }
         auth_wipe(l->found.record, sizeof l->found.record);
-        mem_free(&c->server->budget, l, sizeof *l + l->body_bytes);
-        c->login = NULL;
+        mem_free(server_budget(c->server), l, sizeof *l + l->body_bytes);
+        pg(c)->login = NULL;
     }
 }
 
@@ -55,9 +56,9 @@ static void refuse_with(Connection *c, const Error *problem)
 {
     char host[SOCKET_ADDR_TEXT_BYTES];
     net_addr_text(&c->peer, host);
-    log_line(c->server->log, LOG_NOTICE, "login refused: host=%s user=%.*s database=%.*s: %s", host,
-             (int)c->login->start.user.len, c->login->start.user.p, (int)c->login->start.database.len,
-             c->login->start.database.p, problem->message);
+    log_line(server_log(c->server), LOG_NOTICE, "login refused: host=%s user=%.*s database=%.*s: %s", host,
+             (int)pg(c)->login->start.user.len, pg(c)->login->start.user.p, (int)pg(c)->login->start.database.len,
+             pg(c)->login->start.database.p, problem->message);
     connection_end(c, problem);
 }
 
@@ -116,11 +117,11 @@ static bool take_option(Login *l, char *word, char **io_at)
 
 static bool take_settings(Connection *c)
 {
-    Login *l = c->login;
+    Login *l = pg(c)->login;
     Str name, value;
     if (l->start.options.len > 0) {
         char *at =
-            arena_strndup(&c->worker->arena, l->start.options.p, l->start.options.len); /* taken apart in place */
+            arena_strndup(&c->scratch->arena, l->start.options.p, l->start.options.len); /* taken apart in place */
         if (at == NULL) {
             refuse(c, ST_OUT_OF_MEMORY, "out of memory");
             return false;
@@ -146,34 +147,15 @@ static bool take_settings(Connection *c)
 
 /* ---- places ---- */
 
-static Status count_in_locked(Connection *c, const EngineLogin *found, Error *err)
-{
-    Server *s = c->server;
-    if (s->sessions >= s->connections_max) {
-        return err_set(err, ST_TOO_MANY_CONNECTIONS, "sorry, too many clients already");
-    }
-    if (!found->superuser && s->sessions + s->reserved >= s->connections_max) {
-        return err_set(err, ST_TOO_MANY_CONNECTIONS,
-                       "remaining connection slots are reserved for non-replication superuser connections");
-    }
-    s->sessions++;
-    c->counted = true;
-    return ST_OK;
-}
-
 void session_counted_out(Connection *c)
 {
-    Server *s = c->server;
-    mutex_lock(&s->table);
     if (c->pid != 0) {
-        u64map_remove(&s->pids, (uint64_t)c->pid, NULL);
-        c->pid = 0;
+        connection_unregister(c, c->pid);
     }
-    if (c->counted) {
-        s->sessions--;
-        c->counted = false;
+    if (pg(c)->counted) {
+        server_release(c->server);
+        pg(c)->counted = false;
     }
-    mutex_unlock(&s->table);
 }
 
 /* ---- the session ---- */
@@ -182,12 +164,12 @@ static Status open_session(Connection *c)
 {
     NetTls tls;
     Server *s = c->server;
-    Login *l = c->login;
-    Error *err = &c->worker->err;
+    Login *l = pg(c)->login;
+    Error *err = &c->scratch->err;
     char host[SOCKET_ADDR_TEXT_BYTES] = "";
     const char *application = "";
     Ctx cx;
-    ctx_init(&cx, err, &s->budget, NULL);
+    ctx_init(&cx, err, server_budget(s), NULL);
     if (c->peer.family != NET_UNIX) {
         net_addr_text(&c->peer, host);
     }
@@ -198,7 +180,7 @@ static Status open_session(Connection *c)
         .user = l->start.user.p,
         .database = l->start.database.p,
         .application_name = application,
-        .pid = engine_new_pid(s->engine),
+        .pid = engine_new_pid(server_engine(s)),
         .settings = l->settings,
         .n_settings = l->n_settings,
         .client_address = host,
@@ -216,35 +198,30 @@ static Status open_session(Connection *c)
         tls_facts(c->tls, &tls);
     }
     worker_statement_begin(c->worker);
-    Status st = session_open(&cx, s->engine, &o, &c->session);
+    Status st = session_open(&cx, server_engine(s), &o, &pg(c)->session);
     worker_statement_end(c->worker);
     if (st != ST_OK) {
         return st;
     }
-    os_random_bytes(c->secret, sizeof c->secret);
-    c->secret_bytes = c->login->start.protocol == WIRE_PROTOCOL_3_2 ? SECRET_BYTES : 4;
-    mutex_lock(&s->table);
-    bool noted = u64map_put(&s->pids, (uint64_t)o.pid, c->slot);
-    if (noted) {
-        c->pid = o.pid;
-    }
-    mutex_unlock(&s->table);
-    return noted ? ST_OK : err_set(err, ST_OUT_OF_MEMORY, NULL);
+    c->cx = session_ctx(pg(c)->session);
+    os_random_bytes(pg(c)->secret, sizeof pg(c)->secret);
+    pg(c)->secret_bytes = pg(c)->login->start.protocol == WIRE_PROTOCOL_3_2 ? SECRET_BYTES : 4;
+    return connection_register(c, o.pid) ? ST_OK : err_set(err, ST_OUT_OF_MEMORY, NULL);
 }
 
 static void say_welcome(Connection *c)
 {
-    Error *err = &c->worker->err;
-    Str key = {(const char *)c->secret, c->secret_bytes};
+    Error *err = &c->scratch->err;
+    Str key = {(const char *)pg(c)->secret, pg(c)->secret_bytes};
     connection_sent(c, reply_auth(&c->out, LSN_NONE, REPLY_AUTH_OK, (Str){"", 0}, err));
     query_tell(c, true);
     connection_sent(c, reply_key_data(&c->out, LSN_NONE, (uint32_t)c->pid, key, err));
-    connection_sent(c, reply_ready(&c->out, session_gate(c->session), session_status(c->session), err));
+    connection_sent(c, reply_ready(&c->out, session_gate(pg(c)->session), session_status(pg(c)->session), err));
 }
 
 static void log_authorized(Connection *c)
 {
-    const Login *l = c->login;
+    const Login *l = pg(c)->login;
     NetTls tls;
     char encryption[128] = "";
     if (c->tls != NULL) {
@@ -252,21 +229,21 @@ static void log_authorized(Connection *c)
         snprintf(encryption, sizeof encryption, " SSL enabled (protocol=%s, cipher=%s, bits=%d)", tls.version,
                  tls.cipher, tls.bits);
     }
-    log_line(c->server->log, LOG_INFO, "connection authorized: pid=%d user=%s database=%s%s", c->pid, l->start.user.p,
-             l->start.database.p, encryption);
+    log_line(server_log(c->server), LOG_INFO, "connection authorized: pid=%d user=%s database=%s%s", c->pid,
+             l->start.user.p, l->start.database.p, encryption);
 }
 
 /* He is who he says, or nobody asked. */
 static void finish(Connection *c)
 {
     Server *s = c->server;
-    Login *l = c->login;
+    Login *l = pg(c)->login;
     const EngineLogin *found = &l->found;
-    Error *err = &c->worker->err;
+    Error *err = &c->scratch->err;
     const char *user = l->start.user.p;
     Status st = ST_OK;
     err_clear(err);
-    if (atomic_load(&s->draining)) {
+    if (server_is_draining(s)) {
         st = err_set(err, ST_CANNOT_CONNECT_NOW, "the database system is shutting down");
     } else if (!found->role_exists) {
         st = err_set(err, ST_INVALID_AUTHORIZATION_SPECIFICATION, "role \"%s\" does not exist", user);
@@ -279,9 +256,8 @@ static void finish(Connection *c)
                      l->start.database.p);
     }
     if (st == ST_OK) {
-        mutex_lock(&s->table);
-        st = count_in_locked(c, found, err);
-        mutex_unlock(&s->table);
+        st = server_admit(s, found->superuser, err);
+        pg(c)->counted = st == ST_OK;
     }
     if (st == ST_OK && !take_settings(c)) {
         return;
@@ -289,17 +265,17 @@ static void finish(Connection *c)
     if (st == ST_OK) {
         st = open_session(c);
     }
-    arena_reset(&c->worker->arena);
+    arena_reset(&c->scratch->arena);
     if (st != ST_OK) {
         refuse_with(c, err);
         return;
     }
     say_welcome(c);
-    if (engine_setting(s->engine, "log_connections") != 0) {
+    if (engine_setting(server_engine(s), "log_connections") != 0) {
         log_authorized(c);
     }
-    order_event(&c->order, ORDER_READY);
-    wire_set_phase(&c->in, WIRE_MAIN);
+    order_event(&pg(c)->order, ORDER_READY);
+    wire_set_phase(&pg(c)->in, WIRE_MAIN);
     connection_set_deadline(c, DEADLINE_NONE, 0);
     login_free(c);
 }
@@ -314,7 +290,7 @@ typedef struct MemberQuestion {
 static bool is_member(void *arg, Str role, Str user)
 {
     const MemberQuestion *q = arg;
-    return engine_is_member(q->cx, q->c->server->engine, role, user);
+    return engine_is_member(q->cx, server_engine(q->c->server), role, user);
 }
 
 static bool is_own_user(Connection *c)
@@ -329,7 +305,7 @@ static bool is_own_user(Connection *c)
 static Status choose_method(Connection *c, Ctx *cx)
 {
     Server *s = c->server;
-    Login *l = c->login;
+    Login *l = pg(c)->login;
     MemberQuestion question = {c, cx};
     HbaPeer peer = {.addr = c->peer,
                     .tls = c->tls != NULL,
@@ -361,7 +337,7 @@ static Status choose_method(Connection *c, Ctx *cx)
 static Status check_certificate(Connection *c, Error *err)
 {
     NetTls tls;
-    if (c->login->rule.client_cert == HBA_CLIENTCERT_NONE) {
+    if (pg(c)->login->rule.client_cert == HBA_CLIENTCERT_NONE) {
         return ST_OK;
     }
     if (!tls_has_authorities(c->tls)) { /* there is one: only hostssl rules can ask for certificates */
@@ -391,17 +367,18 @@ static Status certificate_failed(const Login *l, Error *err)
 /* The method is content with him. */
 static void finish_proof(Connection *c)
 {
-    Login *l = c->login;
-    Error *err = &c->worker->err;
+    Login *l = pg(c)->login;
+    Error *err = &c->scratch->err;
     StrBuf name;
     Status st = ST_OK;
     err_clear(err);
-    strbuf_init(&name, &c->server->budget);
+    strbuf_init(&name, server_budget(c->server));
     if (l->rule.client_cert == HBA_CLIENTCERT_NAMED) {
         bool named = tls_peer_name(c->tls, l->rule.whole_name, &name);
         if (!named || !str_eq(strbuf_str(&name), l->start.user)) {
-            log_line(c->server->log, LOG_NOTICE, "the client certificate is made out to \"%s\", the user is \"%s\"",
-                     named ? name.p : "", l->start.user.p);
+            log_line(server_log(c->server), LOG_NOTICE,
+                     "the client certificate is made out to \"%s\", the user is \"%s\"", named ? name.p : "",
+                     l->start.user.p);
             st = certificate_failed(l, err);
         }
     }
@@ -415,15 +392,15 @@ static void finish_proof(Connection *c)
 
 static void begin_proof(Connection *c)
 {
-    Login *l = c->login;
-    Error *err = &c->worker->err;
+    Login *l = pg(c)->login;
+    Error *err = &c->scratch->err;
     Ctx cx;
     err_clear(err);
-    ctx_init(&cx, err, &c->server->budget, NULL);
+    ctx_init(&cx, err, server_budget(c->server), NULL);
     cx.owner = c;
     cx.wait_begin = worker_wait_begin;
     cx.wait_end = worker_wait_end;
-    Status st = engine_login(&cx, c->server->engine, l->start.user, l->start.database, &l->found);
+    Status st = engine_login(&cx, server_engine(c->server), l->start.user, l->start.database, &l->found);
     if (st == ST_OK) {
         st = choose_method(c, &cx);
     }
@@ -443,8 +420,8 @@ static void begin_proof(Connection *c)
 /* The exchange begins: *out_in is the client's first message. */
 static Status begin_scram(Connection *c, Str body, Str *out_in)
 {
-    Login *l = c->login;
-    Error *err = &c->worker->err;
+    Login *l = pg(c)->login;
+    Error *err = &c->scratch->err;
     PasswordRecord record = {0};
     Str mechanism;
     bool has_response = false;
@@ -454,13 +431,13 @@ static Status begin_scram(Connection *c, Str body, Str *out_in)
     }
     bool usable = l->found.role_exists && l->found.record[0] != '\0' && !l->found.expired;
     if (usable && password_parse(str_from(l->found.record), NULL, &record) != ST_OK) {
-        log_line(c->server->log, LOG_ERROR, "the password record of role \"%s\" is damaged", l->start.user.p);
+        log_line(server_log(c->server), LOG_ERROR, "the password record of role \"%s\" is damaged", l->start.user.p);
         record.has_scram = false;
     }
     ScramServerOptions o = {
         .user = l->start.user,
         .verifier = usable && record.has_scram ? &record.scram : NULL,
-        .mock_secret = engine_mock_secret(c->server->engine),
+        .mock_secret = engine_mock_secret(server_engine(c->server)),
         .mock_iterations = SCRAM_ITERATIONS_DEFAULT,
         .tls = l->binding_bytes > 0,
         .binding = {(const char *)l->binding, l->binding_bytes},
@@ -473,13 +450,13 @@ static Status begin_scram(Connection *c, Str body, Str *out_in)
 
 void login_answer(Connection *c, Str body)
 {
-    Login *l = c->login;
-    Error *err = &c->worker->err;
+    Login *l = pg(c)->login;
+    Error *err = &c->scratch->err;
     ScramResult result = SCRAM_MORE;
     StrBuf out;
     Str in = body;
     err_clear(err);
-    strbuf_init(&out, &c->server->budget);
+    strbuf_init(&out, server_budget(c->server));
     Status st = l->has_scram ? ST_OK : begin_scram(c, body, &in);
     if (st == ST_OK) {
         st = scram_server_step(&l->scram, in, &out, err, &result);
@@ -498,38 +475,34 @@ void login_answer(Connection *c, Str body)
 
 /* ---- the first packet ---- */
 
-/* Without an answer, whatever the key: as PostgreSQL. */
-static void cancel(Connection *c, const WireStart *start)
+static void cancel_if_key_matches(void *arg, const Connection *target)
 {
-    Server *s = c->server;
-    uint64_t slot;
-    mutex_lock(&s->table);
-    if (u64map_get(&s->pids, start->cancel_pid, &slot)) {
-        const Connection *target = &s->blocks[slot / SLOTS_PER_BLOCK][slot % SLOTS_PER_BLOCK];
-        uint8_t differs = start->cancel_key.len != target->secret_bytes;
-        for (size_t i = 0; i < start->cancel_key.len && i < SECRET_BYTES; i++) {
-            differs |= (uint8_t)start->cancel_key.p[i] ^ target->secret[i]; /* in constant time */
-        }
-        if (differs == 0) {
-            engine_interrupt(s->engine, (int32_t)start->cancel_pid, INTR_CANCEL);
-        }
+    const WireStart *start = arg;
+    if (target->protocol != &PGWIRE_PROTOCOL) {
+        return;
     }
-    mutex_unlock(&s->table);
+    uint8_t differs = start->cancel_key.len != pg(target)->secret_bytes;
+    for (size_t i = 0; i < start->cancel_key.len && i < SECRET_BYTES; i++) {
+        differs |= (uint8_t)start->cancel_key.p[i] ^ pg(target)->secret[i]; /* in constant time */
+    }
+    if (differs == 0) {
+        engine_interrupt(server_engine(target->server), (int32_t)start->cancel_pid, INTR_CANCEL);
+    }
 }
 
 static void answer_encryption(Connection *c, bool tls)
 {
-    Error *err = &c->worker->err;
+    Error *err = &c->scratch->err;
     if (c->tls != NULL) {
         refuse(c, ST_FEATURE_NOT_SUPPORTED, "the connection is encrypted already");
         return;
     }
-    if (wire_pending_bytes(&c->in) > 0) { /* somebody put clear text before the handshake: CVE-2021-23222 */
+    if (wire_pending_bytes(&pg(c)->in) > 0) { /* somebody put clear text before the handshake: CVE-2021-23222 */
         refuse(c, ST_PROTOCOL_VIOLATION, "received unencrypted data after %s request",
                tls ? "SSL" : "GSSAPI encryption");
         return;
     }
-    if (++c->encryption_asked > 2) { /* TLS and GSSAPI once each */
+    if (++pg(c)->encryption_asked > 2) { /* TLS and GSSAPI once each */
         connection_close(c);
         return;
     }
@@ -541,7 +514,7 @@ static void answer_encryption(Connection *c, bool tls)
 
 static void negotiate(Connection *c, const WireStart *start)
 {
-    Error *err = &c->worker->err;
+    Error *err = &c->scratch->err;
     Str unknown[32];
     Str name, value;
     uint32_t n = 0;
@@ -555,17 +528,17 @@ static void negotiate(Connection *c, const WireStart *start)
 
 static void begin_session(Connection *c, Str body)
 {
-    Error *err = &c->worker->err;
-    Login *l = mem_alloc0(&c->server->budget, sizeof *l + body.len);
+    Error *err = &c->scratch->err;
+    Login *l = mem_alloc0(server_budget(c->server), sizeof *l + body.len);
     if (l == NULL) {
         refuse(c, ST_OUT_OF_MEMORY, "out of memory");
         return;
     }
-    c->login = l;
+    pg(c)->login = l;
     l->body_bytes = body.len;
     memcpy(l->body, body.p, body.len);
-    order_event(&c->order, ORDER_SESSION);
-    wire_set_phase(&c->in, WIRE_AUTH);
+    order_event(&pg(c)->order, ORDER_SESSION);
+    wire_set_phase(&pg(c)->in, WIRE_AUTH);
     if (wire_decode_start((Str){l->body, body.len}, err, &l->start) != ST_OK) {
         connection_end(c, err);
         return;
@@ -573,7 +546,7 @@ static void begin_session(Connection *c, Str body)
     if (l->start.negotiate) {
         negotiate(c, &l->start);
     }
-    if (atomic_load(&c->server->draining)) {
+    if (server_is_draining(c->server)) {
         refuse(c, ST_CANNOT_CONNECT_NOW, "the database system is shutting down");
     } else if (l->start.replication.len > 0 && !str_eq(l->start.replication, STR_LIT("false"))) {
         refuse(c, ST_FEATURE_NOT_SUPPORTED, "replication connections are not supported");
@@ -584,7 +557,7 @@ static void begin_session(Connection *c, Str body)
 
 void login_start(Connection *c, Str body)
 {
-    Error *err = &c->worker->err;
+    Error *err = &c->scratch->err;
     WireStart start;
     err_clear(err);
     if (wire_decode_start(body, err, &start) != ST_OK) {
@@ -594,8 +567,8 @@ void login_start(Connection *c, Str body)
     switch (start.kind) {
     case WIRE_START_SSL:
     case WIRE_START_GSSENC: answer_encryption(c, start.kind == WIRE_START_SSL); break;
-    case WIRE_START_CANCEL:
-        cancel(c, &start);
+    case WIRE_START_CANCEL: /* without an answer, whatever the key: as PostgreSQL */
+        server_visit(c->server, (int32_t)start.cancel_pid, cancel_if_key_matches, &start);
         connection_close(c);
         break;
     case WIRE_START_SESSION: begin_session(c, body); break;

@@ -5,6 +5,7 @@ pgwire_sources = files(
   'pgwire_message.c',
   'pgwire_read.c',
   'pgwire_start.c',
+  'protocol.c',
   'query.c',
   'reply.c',
   'rows.c',

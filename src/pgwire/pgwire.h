@@ -77,10 +77,6 @@ void wire_filled(WireIn *in, size_t bytes); /* that many were read there */
 STATUS wire_next(WireIn *in, Error *err, WireFrame *out_frame);
 /* Bytes read and not handed out. After SSLRequest it must be 0, or somebody slipped in clear text (CVE-2021-23222). */
 size_t wire_pending_bytes(const WireIn *in);
-/* Has a record of TLS come in place of a start-up packet? */
-MUST_CHECK bool wire_begins_tls(const WireIn *in);
-/* Takes all that was read; valid until the next wire_space. */
-Str wire_take_pending(WireIn *in);
 /* Gives the buffer back if it holds nothing; for connections that wait. */
 void wire_idle(WireIn *in);
 /* What it holds of its budget. */

@@ -12,7 +12,7 @@
 
 #include "pgwire/pgwire.h"
 
-enum { LENGTH_BYTES = 4, TLS_HANDSHAKE = 22 /* RFC 8446, section 5.1: ContentType */ };
+enum { LENGTH_BYTES = 4 };
 
 void wire_in_init(WireIn *in, Budget *budget)
 {
@@ -45,19 +45,6 @@ void wire_set_phase(WireIn *in, WirePhase phase)
 size_t wire_pending_bytes(const WireIn *in)
 {
     return in->end - in->start;
-}
-
-bool wire_begins_tls(const WireIn *in)
-{
-    /* A start-up packet is shorter than 10,000 bytes, so its first one is 0. */
-    return in->phase == WIRE_STARTUP && in->end > in->start && in->buf[in->start] == TLS_HANDSHAKE;
-}
-
-Str wire_take_pending(WireIn *in)
-{
-    Str s = {in->buf + in->start, in->end - in->start};
-    in->start = in->end;
-    return s;
 }
 
 void wire_idle(WireIn *in)

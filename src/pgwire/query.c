@@ -10,7 +10,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "net/server_int.h"
+#include "pgwire/pgwire_int.h"
 
 /* ---- what the session has to tell ---- */
 
@@ -27,15 +27,16 @@ static ReplySeverity severity_of(const char *name)
 
 void query_tell(Connection *c, bool settings)
 {
-    Error *err = &c->worker->err;
+    Error *err = &c->scratch->err;
     SessionNotice notice;
     const char *name, *value;
-    while (session_next_notice(c->session, &notice)) {
+    while (session_next_notice(pg(c)->session, &notice)) {
         connection_sent(
-            c, reply_problem(&c->out, session_gate(c->session), severity_of(notice.severity), &notice.error, err));
+            c, reply_problem(&c->out, session_gate(pg(c)->session), severity_of(notice.severity), &notice.error, err));
     }
-    while (settings && session_next_report(c->session, &name, &value)) {
-        connection_sent(c, reply_parameter(&c->out, session_gate(c->session), str_from(name), str_from(value), err));
+    while (settings && session_next_report(pg(c)->session, &name, &value)) {
+        connection_sent(c,
+                        reply_parameter(&c->out, session_gate(pg(c)->session), str_from(name), str_from(value), err));
     }
 }
 
@@ -43,11 +44,11 @@ bool query_notifications(Connection *c, uint64_t queued_bytes_max)
 {
     SessionNotification n;
     while (outq_queued_bytes(&c->out) < queued_bytes_max) {
-        if (c->broken || !session_next_notification(c->session, &n)) {
+        if (c->broken || !session_next_notification(pg(c)->session, &n)) {
             return false;
         }
-        connection_sent(c, reply_notification(&c->out, session_gate(c->session), (uint32_t)n.pid, str_from(n.channel),
-                                              str_from(n.payload), &c->worker->err));
+        connection_sent(c, reply_notification(&c->out, session_gate(pg(c)->session), (uint32_t)n.pid,
+                                              str_from(n.channel), str_from(n.payload), &c->scratch->err));
     }
     return true;
 }
@@ -57,23 +58,24 @@ static void send_ready(Connection *c)
     query_tell(c, true);
     /* Clients look for them when the answer is complete, so there is room even behind a result that has filled the queue. */
     (void)query_notifications(c, 2 * QUEUED_BYTES_MAX);
-    connection_sent(c, reply_ready(&c->out, session_gate(c->session), session_status(c->session), &c->worker->err));
-    order_event(&c->order, ORDER_READY);
+    connection_sent(
+        c, reply_ready(&c->out, session_gate(pg(c)->session), session_status(pg(c)->session), &c->scratch->err));
+    order_event(&pg(c)->order, ORDER_READY);
 }
 
 static void send_tag(Connection *c, const char *tag)
 {
-    Error *err = &c->worker->err;
-    Lsn gate = session_gate(c->session);
+    Error *err = &c->scratch->err;
+    Lsn gate = session_gate(pg(c)->session);
     connection_sent(c, tag[0] == '\0' ? reply_empty_query(&c->out, gate, err)
                                       : reply_command_complete(&c->out, gate, str_from(tag), err));
 }
 
 static void send_held_tag(Connection *c)
 {
-    if (c->has_tag) {
-        c->has_tag = false;
-        send_tag(c, c->tag);
+    if (pg(c)->has_tag) {
+        pg(c)->has_tag = false;
+        send_tag(c, pg(c)->tag);
     }
 }
 
@@ -85,12 +87,12 @@ static void send_held_tag(Connection *c)
  */
 static bool send_error(Connection *c)
 {
-    const Error *e = session_error(c->session);
-    c->work = WORK_NONE;
-    c->portal = NULL;
-    c->copy = COPY_NONE;
-    session_log_error(c->session);
-    if (e->status == ST_CRASH_SHUTDOWN || engine_state(c->server->engine, &c->worker->err) != ST_OK) {
+    const Error *e = session_error(pg(c)->session);
+    pg(c)->work = WORK_NONE;
+    pg(c)->portal = NULL;
+    pg(c)->copy = COPY_NONE;
+    session_log_error(pg(c)->session);
+    if (e->status == ST_CRASH_SHUTDOWN || engine_state(server_engine(c->server), &c->scratch->err) != ST_OK) {
         server_failed(c->server);
         c->broken = true; /* without a reply */
         return false;
@@ -102,11 +104,11 @@ static bool send_error(Connection *c)
         return false;
     }
     query_tell(c, false);
-    connection_sent(c, reply_problem(&c->out, session_gate(c->session), REPLY_ERROR, e, &c->worker->err));
-    order_event(&c->order, ORDER_ERROR);
-    if (session_undo_is_due(c->session)) { /* ReadyForQuery follows it: by then the locks are free */
+    connection_sent(c, reply_problem(&c->out, session_gate(pg(c)->session), REPLY_ERROR, e, &c->scratch->err));
+    order_event(&pg(c)->order, ORDER_ERROR);
+    if (session_undo_is_due(pg(c)->session)) { /* ReadyForQuery follows it: by then the locks are free */
         connection_flush(c, false);
-        session_undo_failed(c->session);
+        session_undo_failed(pg(c)->session);
     }
     return true;
 }
@@ -114,7 +116,7 @@ static bool send_error(Connection *c)
 /* An error of ours in the answer or the message: the session is to treat it like one of its own. */
 static void fail_session(Connection *c, const Error *e)
 {
-    session_fail(c->session, e);
+    session_fail(pg(c)->session, e);
 }
 
 /* ---- Query ---- */
@@ -122,10 +124,10 @@ static void fail_session(Connection *c, const Error *e)
 /* Ends the implicit transaction; `failed`: an error was sent. */
 static void end_query(Connection *c, bool failed)
 {
-    c->work = WORK_NONE;
-    Status st = session_end_of_batch(c->session);
+    pg(c)->work = WORK_NONE;
+    Status st = session_end_of_batch(pg(c)->session);
     if (st != ST_OK && !failed) {
-        c->has_tag = false;
+        pg(c)->has_tag = false;
         if (!send_error(c)) {
             return;
         }
@@ -144,30 +146,30 @@ static void fail_query(Connection *c)
 /* Of a Query, which names no formats. */
 static Status describe_rows(Connection *c)
 {
-    const LogicalColumns *columns = portal_columns(c->portal);
+    const LogicalColumns *columns = portal_columns(pg(c)->portal);
     RowFormats *formats = NULL;
     if (columns == NULL) {
         return ST_OK;
     }
-    if (portal_wants_binary(c->portal)) {
-        formats = portal_note(c->portal, sizeof *formats + 1);
+    if (portal_wants_binary(pg(c)->portal)) {
+        formats = portal_note(pg(c)->portal, sizeof *formats + 1);
         if (formats == NULL) {
-            return err_set(&c->worker->err, ST_OUT_OF_MEMORY, NULL);
+            return err_set(&c->scratch->err, ST_OUT_OF_MEMORY, NULL);
         }
         formats->n = 1;
         formats->v[0] = 1;
     }
-    return rows_describe(c, columns, formats, &c->worker->err);
+    return rows_describe(c, columns, formats, &c->scratch->err);
 }
 
 /* Begins the next statement; false: there was none, or it failed. */
 static bool next_statement(Connection *c)
 {
-    Status st = session_next_statement(c->session, &c->portal);
+    Status st = session_next_statement(pg(c)->session, &pg(c)->portal);
     if (st == ST_END) {
-        if (!c->answered) {
-            c->has_tag = true;
-            c->tag[0] = '\0'; /* EmptyQueryResponse */
+        if (!pg(c)->answered) {
+            pg(c)->has_tag = true;
+            pg(c)->tag[0] = '\0'; /* EmptyQueryResponse */
         }
         end_query(c, false);
         return false;
@@ -177,9 +179,9 @@ static bool next_statement(Connection *c)
         fail_query(c);
         return false;
     }
-    c->answered = true;
+    pg(c)->answered = true;
     if (describe_rows(c) != ST_OK) {
-        fail_session(c, &c->worker->err);
+        fail_session(c, &c->scratch->err);
         fail_query(c);
         return false;
     }
@@ -190,7 +192,7 @@ static bool next_statement(Connection *c)
 
 static void fail_work(Connection *c)
 {
-    if (c->work == WORK_QUERY) {
+    if (pg(c)->work == WORK_QUERY) {
         fail_query(c);
     } else {
         send_error(c);
@@ -199,17 +201,17 @@ static void fail_work(Connection *c)
 
 static void end_portal(Connection *c)
 {
-    if (c->work == WORK_QUERY) {
-        const char *tag = portal_tag(c->portal);
+    if (pg(c)->work == WORK_QUERY) {
+        const char *tag = portal_tag(pg(c)->portal);
         size_t len = strlen(tag);
-        ASSERT(len < sizeof c->tag);
-        memcpy(c->tag, tag, len + 1); /* a format costs as much as the reply */
-        c->has_tag = true;
-        c->portal = NULL;
+        ASSERT(len < sizeof pg(c)->tag);
+        memcpy(pg(c)->tag, tag, len + 1); /* a format costs as much as the reply */
+        pg(c)->has_tag = true;
+        pg(c)->portal = NULL;
     } else {
-        send_tag(c, portal_tag(c->portal));
-        c->portal = NULL;
-        c->work = WORK_NONE;
+        send_tag(c, portal_tag(pg(c)->portal));
+        pg(c)->portal = NULL;
+        pg(c)->work = WORK_NONE;
     }
 }
 
@@ -217,29 +219,29 @@ static void begin_copy(Connection *c, bool in)
 {
     bool binary = false;
     uint32_t columns = 0;
-    bool known =
-        in ? portal_is_copy_from(c->portal, &binary, &columns) : portal_is_copy_to(c->portal, &binary, &columns);
+    bool known = in ? portal_is_copy_from(pg(c)->portal, &binary, &columns)
+                    : portal_is_copy_to(pg(c)->portal, &binary, &columns);
     ASSERT(known);
     connection_sent(
-        c, reply_copy_begin(&c->out, session_gate(c->session), in ? 'G' : 'H', binary, columns, &c->worker->err));
-    c->copy = in ? COPY_IN : COPY_OUT;
+        c, reply_copy_begin(&c->out, session_gate(pg(c)->session), in ? 'G' : 'H', binary, columns, &c->scratch->err));
+    pg(c)->copy = in ? COPY_IN : COPY_OUT;
     if (in) {
-        order_event(&c->order, ORDER_COPY_IN);
+        order_event(&pg(c)->order, ORDER_COPY_IN);
     }
 }
 
 /* The next piece of COPY TO STDOUT. */
 static void copy_out(Connection *c)
 {
-    Error *err = &c->worker->err;
+    Error *err = &c->scratch->err;
     Str data;
-    if (portal_copy_next(c->portal, &data) != ST_OK) {
+    if (portal_copy_next(pg(c)->portal, &data) != ST_OK) {
         fail_work(c);
     } else if (data.len > 0) {
-        connection_sent(c, reply_copy_data(&c->out, session_gate(c->session), data, err));
+        connection_sent(c, reply_copy_data(&c->out, session_gate(pg(c)->session), data, err));
     } else {
-        connection_sent(c, reply_copy_done(&c->out, session_gate(c->session), err));
-        c->copy = COPY_NONE;
+        connection_sent(c, reply_copy_done(&c->out, session_gate(pg(c)->session), err));
+        pg(c)->copy = COPY_NONE;
     }
 }
 
@@ -247,14 +249,15 @@ static void run_portal(Connection *c)
 {
     Chunk *chunk = NULL;
     PortalState state = PORTAL_READY;
-    if (portal_next(c->portal, c->rows_max, &chunk, &state) != ST_OK) {
+    if (portal_next(pg(c)->portal, pg(c)->rows_max, &chunk, &state) != ST_OK) {
         fail_work(c);
         return;
     }
     query_tell(c, false);
     if (chunk != NULL) {
-        if (rows_send(c, portal_columns(c->portal), portal_note(c->portal, sizeof(RowFormats)), chunk) != ST_OK) {
-            fail_session(c, session_ctx(c->session)->err);
+        if (rows_send(c, portal_columns(pg(c)->portal), portal_note(pg(c)->portal, sizeof(RowFormats)), chunk) !=
+            ST_OK) {
+            fail_session(c, session_ctx(pg(c)->session)->err);
             fail_work(c);
         }
         return;
@@ -262,10 +265,10 @@ static void run_portal(Connection *c)
     switch (state) {
     case PORTAL_DONE: end_portal(c); break;
     case PORTAL_SUSPENDED:
-        ASSERT(c->work == WORK_EXECUTE);
-        connection_sent(c, reply_portal_suspended(&c->out, session_gate(c->session), &c->worker->err));
-        c->portal = NULL;
-        c->work = WORK_NONE;
+        ASSERT(pg(c)->work == WORK_EXECUTE);
+        connection_sent(c, reply_portal_suspended(&c->out, session_gate(pg(c)->session), &c->scratch->err));
+        pg(c)->portal = NULL;
+        pg(c)->work = WORK_NONE;
         break;
     case PORTAL_WANTS_COPY: begin_copy(c, true); break;
     case PORTAL_HAS_COPY: begin_copy(c, false); break;
@@ -277,11 +280,11 @@ bool query_advance(Connection *c)
 {
     bool room = true;
     worker_statement_begin(c->worker);
-    while (c->work != WORK_NONE && c->copy != COPY_IN && !c->broken && room) {
-        if (c->portal == NULL && !next_statement(c)) {
+    while (pg(c)->work != WORK_NONE && pg(c)->copy != COPY_IN && !c->broken && room) {
+        if (pg(c)->portal == NULL && !next_statement(c)) {
             continue;
         }
-        if (c->copy == COPY_OUT) {
+        if (pg(c)->copy == COPY_OUT) {
             copy_out(c);
         } else {
             run_portal(c);
@@ -295,7 +298,7 @@ bool query_advance(Connection *c)
 void query_interrupted(Connection *c)
 {
     worker_statement_begin(c->worker);
-    if (session_poll(c->session) != ST_OK) {
+    if (session_poll(pg(c)->session) != ST_OK) {
         send_held_tag(c); /* between two statements of a Query the error is the second one's */
         fail_work(c);
     }
@@ -304,19 +307,19 @@ void query_interrupted(Connection *c)
 
 void query_abandon(Connection *c)
 {
-    c->work = WORK_NONE;
-    c->portal = NULL;
-    c->copy = COPY_NONE;
-    c->has_tag = false;
+    pg(c)->work = WORK_NONE;
+    pg(c)->portal = NULL;
+    pg(c)->copy = COPY_NONE;
+    pg(c)->has_tag = false;
 }
 
 /* ---- the extended protocol ---- */
 
 static Status parse(Connection *c, const WireMsg *m)
 {
-    Error *err = &c->worker->err;
+    Error *err = &c->scratch->err;
     uint32_t n = m->parse.types.n;
-    Oid *types = ARENA_ARRAY(&c->worker->arena, Oid, n);
+    Oid *types = ARENA_ARRAY(&c->scratch->arena, Oid, n);
     if (types == NULL) {
         fail_session(c, (err_set(err, ST_OUT_OF_MEMORY, NULL), err));
         return ST_OUT_OF_MEMORY;
@@ -324,9 +327,9 @@ static Status parse(Connection *c, const WireMsg *m)
     for (uint32_t i = 0; i < n; i++) {
         types[i] = wire_int32_at(m->parse.types, i);
     }
-    Status st = session_parse(c->session, m->parse.name.p, m->parse.text.p, m->parse.text.len, types, n);
+    Status st = session_parse(pg(c)->session, m->parse.name.p, m->parse.text.p, m->parse.text.len, types, n);
     if (st == ST_OK) {
-        connection_sent(c, reply_parse_complete(&c->out, session_gate(c->session), err));
+        connection_sent(c, reply_parse_complete(&c->out, session_gate(pg(c)->session), err));
     }
     return st;
 }
@@ -351,9 +354,9 @@ static Status note_formats(const Portal *portal, WireInt16s formats, RowFormats 
 
 static Status bind(Connection *c, const WireMsg *m)
 {
-    Error *err = &c->worker->err;
+    Error *err = &c->scratch->err;
     uint32_t n = m->bind.values.n;
-    SessionValue *values = ARENA_ARRAY(&c->worker->arena, SessionValue, n);
+    SessionValue *values = ARENA_ARRAY(&c->scratch->arena, SessionValue, n);
     if (values == NULL) {
         fail_session(c, (err_set(err, ST_OUT_OF_MEMORY, NULL), err));
         return ST_OUT_OF_MEMORY;
@@ -366,7 +369,7 @@ static Status bind(Connection *c, const WireMsg *m)
             .p = null ? NULL : value.p, .len = (uint32_t)value.len, .binary = wire_format_at(m->bind.formats, i) == 1};
     }
     Portal *portal = NULL;
-    Status st = session_bind(c->session, m->bind.portal.p, m->bind.statement.p, values, n, &portal);
+    Status st = session_bind(pg(c)->session, m->bind.portal.p, m->bind.statement.p, values, n, &portal);
     if (st != ST_OK) {
         return st;
     }
@@ -377,15 +380,15 @@ static Status bind(Connection *c, const WireMsg *m)
         fail_session(c, err);
         return st;
     }
-    connection_sent(c, reply_bind_complete(&c->out, session_gate(c->session), err));
+    connection_sent(c, reply_bind_complete(&c->out, session_gate(pg(c)->session), err));
     return ST_OK;
 }
 
 static Status describe_columns(Connection *c, const LogicalColumns *columns, const RowFormats *formats)
 {
-    Error *err = &c->worker->err;
+    Error *err = &c->scratch->err;
     if (columns == NULL) {
-        connection_sent(c, reply_no_data(&c->out, session_gate(c->session), err));
+        connection_sent(c, reply_no_data(&c->out, session_gate(pg(c)->session), err));
         return ST_OK;
     }
     Status st = rows_describe(c, columns, formats, err);
@@ -399,27 +402,28 @@ static Status describe(Connection *c, const WireMsg *m)
 {
     if (m->object.what == 'P') {
         Portal *portal = NULL;
-        Status st = session_portal(c->session, m->object.name.p, &portal);
+        Status st = session_portal(pg(c)->session, m->object.name.p, &portal);
         return st != ST_OK ? st : describe_columns(c, portal_columns(portal), portal_note(portal, sizeof(RowFormats)));
     }
     const Oid *params = NULL;
     uint32_t n = 0;
     const LogicalColumns *columns = NULL;
-    Status st = session_describe_statement(c->session, m->object.name.p, &params, &n, &columns);
+    Status st = session_describe_statement(pg(c)->session, m->object.name.p, &params, &n, &columns);
     if (st != ST_OK) {
         return st;
     }
-    connection_sent(c, reply_parameter_description(&c->out, session_gate(c->session), params, n, &c->worker->err));
+    connection_sent(c, reply_parameter_description(&c->out, session_gate(pg(c)->session), params, n, &c->scratch->err));
     return describe_columns(c, columns, NULL);
 }
 
 /* The run itself is query_advance's. */
 static Status execute(Connection *c, const WireMsg *m)
 {
-    Status st = session_execute(c->session, m->execute.portal.p, &c->portal);
+    Status st = session_execute(pg(c)->session, m->execute.portal.p, &pg(c)->portal);
     if (st == ST_OK) {
-        c->work = WORK_EXECUTE;
-        c->rows_max = m->execute.rows_max <= INT32_MAX ? m->execute.rows_max : 0; /* PostgreSQL: negative is no limit */
+        pg(c)->work = WORK_EXECUTE;
+        pg(c)->rows_max =
+            m->execute.rows_max <= INT32_MAX ? m->execute.rows_max : 0; /* PostgreSQL: negative is no limit */
     }
     return st;
 }
@@ -427,16 +431,16 @@ static Status execute(Connection *c, const WireMsg *m)
 static void close_object(Connection *c, const WireMsg *m)
 {
     if (m->object.what == 'P') {
-        session_close_portal(c->session, m->object.name.p);
+        session_close_portal(pg(c)->session, m->object.name.p);
     } else {
-        session_close_statement(c->session, m->object.name.p);
+        session_close_statement(pg(c)->session, m->object.name.p);
     }
-    connection_sent(c, reply_close_complete(&c->out, session_gate(c->session), &c->worker->err));
+    connection_sent(c, reply_close_complete(&c->out, session_gate(pg(c)->session), &c->scratch->err));
 }
 
 static void sync(Connection *c)
 {
-    if (session_end_of_batch(c->session) != ST_OK && !send_error(c)) {
+    if (session_end_of_batch(pg(c)->session) != ST_OK && !send_error(c)) {
         return;
     }
     send_ready(c);
@@ -448,17 +452,17 @@ static void copy_in(Connection *c, const WireMsg *m)
 {
     Status st;
     if (m->type == WIRE_COPY_DATA) {
-        st = portal_copy_data(c->portal, m->copy_data.bytes.p, m->copy_data.bytes.len);
+        st = portal_copy_data(pg(c)->portal, m->copy_data.bytes.p, m->copy_data.bytes.len);
     } else if (m->type == WIRE_COPY_DONE) {
-        st = portal_copy_end(c->portal, NULL);
+        st = portal_copy_end(pg(c)->portal, NULL);
     } else {
-        st = portal_copy_end(c->portal, m->copy_fail.message.p);
+        st = portal_copy_end(pg(c)->portal, m->copy_fail.message.p);
     }
     if (st != ST_OK) {
         fail_work(c);
     } else if (m->type != WIRE_COPY_DATA) {
-        c->copy = COPY_NONE; /* query_advance goes on */
-        order_event(&c->order, ORDER_COPY_END);
+        pg(c)->copy = COPY_NONE; /* query_advance goes on */
+        order_event(&pg(c)->order, ORDER_COPY_END);
     }
 }
 
@@ -466,18 +470,18 @@ static void copy_in(Connection *c, const WireMsg *m)
 
 static void begin_query(Connection *c, const WireMsg *m)
 {
-    c->work = WORK_QUERY;
-    c->portal = NULL;
-    c->rows_max = 0;
-    c->answered = false;
-    if (session_submit(c->session, m->query.text.p, m->query.text.len) != ST_OK) {
+    pg(c)->work = WORK_QUERY;
+    pg(c)->portal = NULL;
+    pg(c)->rows_max = 0;
+    pg(c)->answered = false;
+    if (session_submit(pg(c)->session, m->query.text.p, m->query.text.len) != ST_OK) {
         fail_query(c);
     }
 }
 
 static void refuse_call(Connection *c)
 {
-    Error *err = &c->worker->err;
+    Error *err = &c->scratch->err;
     err_set(err, ST_FEATURE_NOT_SUPPORTED, "function calls by message are not supported");
     err_hint(err, "Call the function in a SELECT.");
     fail_session(c, err);
@@ -511,14 +515,14 @@ static void handle(Connection *c, const WireMsg *m)
         } else {
             query_tell(c, false);
         }
-        arena_reset(&c->worker->arena);
+        arena_reset(&c->scratch->arena);
         break;
     }
 }
 
 void query_message(Connection *c, const WireFrame *frame)
 {
-    Error *err = &c->worker->err;
+    Error *err = &c->scratch->err;
     WireMsg m;
     worker_statement_begin(c->worker);
     err_reuse(err);
@@ -526,7 +530,7 @@ void query_message(Connection *c, const WireFrame *frame)
         handle(c, &m);
     } else {
         fail_session(c, err);
-        if (c->copy != COPY_NONE) {
+        if (pg(c)->copy != COPY_NONE) {
             fail_work(c);
         } else if (frame->type == WIRE_QUERY || frame->type == WIRE_FUNCTION_CALL) {
             fail_query(c);

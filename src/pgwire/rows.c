@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "base/work.h"
-#include "net/server_int.h"
+#include "pgwire/pgwire_int.h"
 
 /* How a column's values are written. */
 typedef enum ColumnForm {
@@ -57,7 +57,7 @@ static ColumnForm binary_form(const ValueType *t)
 
 Status rows_describe(Connection *c, const LogicalColumns *columns, const RowFormats *formats, Error *err)
 {
-    Arena *arena = &c->worker->arena;
+    Arena *arena = &c->scratch->arena;
     ReplyColumn *out = ARENA_ARRAY(arena, ReplyColumn, columns->n);
     if (out == NULL) {
         return err_set(err, ST_OUT_OF_MEMORY, NULL);
@@ -75,7 +75,7 @@ Status rows_describe(Connection *c, const LogicalColumns *columns, const RowForm
             .format = (uint16_t)row_format(formats, i),
         };
     }
-    Status st = reply_row_description(&c->out, session_gate(c->session), out, columns->n, err);
+    Status st = reply_row_description(&c->out, session_gate(pg(c)->session), out, columns->n, err);
     arena_reset(arena);
     return st;
 }
@@ -163,7 +163,7 @@ static Status send_row(Connection *c, FnCtx *fx, const LogicalColumns *columns, 
             reply_null(&r);
             continue;
         }
-        Status st = put_value(&r, fx, &c->worker->text, (ColumnForm)forms[i], &columns->v[i].type, vec_at(v, row));
+        Status st = put_value(&r, fx, &c->scratch->text, (ColumnForm)forms[i], &columns->v[i].type, vec_at(v, row));
         if (st != ST_OK) {
             reply_drop(&r);
             return st;
@@ -174,9 +174,9 @@ static Status send_row(Connection *c, FnCtx *fx, const LogicalColumns *columns, 
 
 Status rows_send(Connection *c, const LogicalColumns *columns, const RowFormats *formats, const Chunk *chunk)
 {
-    Ctx *cx = session_ctx(c->session);
-    Arena *arena = &c->worker->arena;
-    FnCtx fx = {.cx = cx, .arena = arena, .facts = session_facts(c->session)};
+    Ctx *cx = session_ctx(pg(c)->session);
+    Arena *arena = &c->scratch->arena;
+    FnCtx fx = {.cx = cx, .arena = arena, .facts = session_facts(pg(c)->session)};
     uint8_t few[64];
     uint8_t *forms = columns->n <= sizeof few ? few : arena_alloc(arena, columns->n);
     if (forms == NULL) {
@@ -186,7 +186,7 @@ Status rows_send(Connection *c, const LogicalColumns *columns, const RowFormats 
         const ValueType *t = &columns->v[i].type;
         forms[i] = (uint8_t)(row_format(formats, i) == 0 ? text_form(t) : binary_form(t));
     }
-    Lsn gate = session_gate(c->session);
+    Lsn gate = session_gate(pg(c)->session);
     Status st = ST_OK;
     for (uint32_t i = 0; i < chunk_rows(chunk) && st == ST_OK; i++) {
         uint64_t queued = outq_queued_bytes(&c->out);

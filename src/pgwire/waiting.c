@@ -7,7 +7,9 @@
  */
 #include <stdlib.h>
 
-#include "net/server_int.h"
+#include "os/thread.h"
+#include "pgwire/pgwire.h"
+#include "pgwire/protocol.h"
 
 enum { SEATS = 32, PACKET_HEAD_BYTES = 8, GUEST_KEY = LISTENERS_MAX };
 

@@ -289,6 +289,14 @@ static Status check_protocol(Tls *t, Error *err)
     return ST_OK;
 }
 
+Str tls_protocol(const Tls *t)
+{
+    const unsigned char *name;
+    unsigned n = 0;
+    SSL_get0_alpn_selected(t->ssl, &name, &n);
+    return (Str){n > 0 ? (const char *)name : "", n};
+}
+
 Status tls_handshake(Tls *t, Error *err)
 {
     ASSERT(!t->open && !t->broken);

@@ -52,6 +52,8 @@ typedef struct TlsServerOptions {
 
 /* F0000 with PostgreSQL's texts when a file cannot be read, the key is open to others, or it all does not fit together. */
 STATUS tls_server_context(const TlsServerOptions *o, Budget *budget, Error *err, TlsContext **out_context);
+/* Adds a protocol that clients may name by ALPN, before the context is used. Without any, it is "postgresql". */
+void tls_context_offer(TlsContext *c, const char *protocol);
 
 typedef enum TlsTrust {
     TLS_TRUST_ANY,   /* encrypted, whoever it is */
@@ -92,6 +94,8 @@ void tls_free(Tls *t);
  * socket must take more. Other statuses: it has failed, err says why in one line.
  */
 STATUS tls_handshake(Tls *t, Error *err);
+/* The protocol that ALPN has settled; empty if the client named none. */
+Str tls_protocol(const Tls *t);
 bool tls_is_open(const Tls *t); /* false for NULL */
 bool tls_wants_write(const Tls *t);
 

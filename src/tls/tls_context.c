@@ -236,13 +236,24 @@ static int choose_protocol(SSL *ssl, const unsigned char **out, unsigned char *o
                            unsigned in_bytes, void *arg)
 {
     unsigned char *chosen;
+    const TlsContext *c = arg;
+    const bool own = c->offered_bytes > 0;
     (void)ssl;
-    (void)arg;
-    if (SSL_select_next_proto(&chosen, out_bytes, PROTOCOL, PROTOCOL_BYTES, in, in_bytes) != OPENSSL_NPN_NEGOTIATED) {
+    if (SSL_select_next_proto(&chosen, out_bytes, own ? c->offered : PROTOCOL, own ? c->offered_bytes : PROTOCOL_BYTES,
+                              in, in_bytes) != OPENSSL_NPN_NEGOTIATED) {
         return SSL_TLSEXT_ERR_ALERT_FATAL;
     }
     *out = chosen;
     return SSL_TLSEXT_ERR_OK;
+}
+
+void tls_context_offer(TlsContext *c, const char *protocol)
+{
+    const size_t len = strlen(protocol);
+    ASSERT(len > 0 && c->offered_bytes + 1 + len <= sizeof c->offered);
+    c->offered[c->offered_bytes] = (unsigned char)len;
+    memcpy(c->offered + c->offered_bytes + 1, protocol, len);
+    c->offered_bytes += 1 + (unsigned)len;
 }
 
 /* ---- both sides ---- */
@@ -256,7 +267,7 @@ Status tls_server_context(const TlsServerOptions *o, Budget *budget, Error *err,
     }
     SSL_CTX_set_options(c->ssl, SSL_OP_NO_TICKET);
     SSL_CTX_set_num_tickets(c->ssl, 0);
-    SSL_CTX_set_alpn_select_cb(c->ssl, choose_protocol, NULL);
+    SSL_CTX_set_alpn_select_cb(c->ssl, choose_protocol, c);
     st = load_pair(c->ssl, o->cert_file, o->key_file, "server ", err);
     if (st == ST_OK) {
         st = set_versions(c->ssl, o->version_min, o->version_max, err);

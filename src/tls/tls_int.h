@@ -13,7 +13,9 @@ struct TlsContext {
     _Atomic uint32_t users;
     Budget *budget;
     SSL_CTX *ssl;
-    BIO_METHOD *socket; /* see tls.c */
+    BIO_METHOD *socket;        /* see tls.c */
+    unsigned char offered[64]; /* protocols, as ALPN lists them */
+    unsigned offered_bytes;
     bool has_authorities;
     TlsTrust trust; /* of a client's */
 };

@@ -13,7 +13,7 @@
 #include "auth/scram.h"
 #include "base/rng.h"
 #include "fake_session.h"
-#include "net/server.h"
+#include "pgwire/protocol.h"
 #include "os/socket.h"
 #include "os/thread.h"
 
@@ -41,6 +41,8 @@ static void on_failure(void *arg)
     atomic_fetch_add((_Atomic int *)arg, 1);
 }
 
+static const Protocol *const PROTOCOLS[] = {&PGWIRE_PROTOCOL, NULL};
+
 static void start(Fixture *f)
 {
     Error err;
@@ -48,6 +50,7 @@ static void start(Fixture *f)
     ServerOptions o = {.engine = f->engine,
                        .listen = "127.0.0.1",
                        .socket_dir = "",
+                       .protocols = PROTOCOLS,
                        .failed = on_failure,
                        .arg = (void *)&f->failures};
     Status st = server_start(&o, &err, &f->server);
@@ -564,7 +567,10 @@ static void the_early_are_told_to_come_back(void **state)
         assert_string_equal(client.sqlstate, "57P03");
         hang_up(&client);
     }
-    o.waiting = room;
+    Listeners listeners;
+    waiting_take_listeners(room, &listeners);
+    o.listeners = &listeners;
+    o.protocols = PROTOCOLS;
     assert_int_equal(server_start(&o, &err, &f->server), ST_OK);
     waiting_close(room);
     login(f, &client, "postgres");

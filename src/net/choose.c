@@ -1,0 +1,78 @@
+/*
+ * net/choose.c: which protocol a new connection speaks.
+ *
+ * A connection that opens with a TLS record gets its handshake first, and ALPN names the protocol. Otherwise the
+ * protocols look at the first bytes, which stay in the socket for the chosen one to read.
+ */
+#include "net/server_int.h"
+
+enum {
+    TLS_HANDSHAKE = 22, /* RFC 8446, section 5.1: ContentType */
+    EARLY_BYTES = 8192, /* of a handshake that are read here */
+};
+
+static void begin_tls(Connection *c)
+{
+    char early[EARLY_BYTES];
+    const size_t n = connection_read(c, early, sizeof early);
+    if (n > 0 && !secure_begin(c, (Str){early, n})) {
+        secure_give_up(c, "SSL is off");
+    }
+}
+
+static bool adopt(Connection *c, const Protocol *protocol)
+{
+    c->state = protocol != NULL ? mem_alloc0(&c->server->budget, protocol->state_bytes) : NULL;
+    if (c->state == NULL) {
+        log_line(c->server->log, LOG_NOTICE, "a connection was closed: %s",
+                 protocol == NULL ? "it speaks no protocol that is served" : "out of memory");
+        connection_close(c);
+        return false;
+    }
+    c->protocol = protocol;
+    protocol->open(c);
+    return true;
+}
+
+static bool choose_by_alpn(Connection *c)
+{
+    if (!secure_advance(c)) {
+        return false;
+    }
+    const Protocol *const *p = c->server->protocols;
+    while (*p != NULL && !str_eq(tls_protocol(c->tls), str_from((*p)->alpn))) {
+        p++;
+    }
+    return adopt(c, *p);
+}
+
+static bool choose_by_opening(Connection *c, Str opening)
+{
+    const Protocol *const *p = c->server->protocols;
+    while (*p != NULL && (*p)->recognizes != NULL && !(*p)->recognizes(opening)) {
+        p++;
+    }
+    return adopt(c, *p);
+}
+
+bool choose_protocol(Connection *c)
+{
+    if (c->tls != NULL) {
+        return choose_by_alpn(c);
+    }
+    char opening[OPENING_BYTES];
+    size_t n = 0;
+    err_reuse(&c->scratch->err);
+    const Status st = c->unread ? net_peek(c->fd, opening, sizeof opening, &c->scratch->err, &n) : ST_WOULD_BLOCK;
+    if (st == ST_OK && opening[0] == TLS_HANDSHAKE) {
+        begin_tls(c);
+        return c->tls != NULL && choose_by_alpn(c);
+    }
+    if (st == ST_OK && n == sizeof opening) {
+        return choose_by_opening(c, (Str){opening, n});
+    }
+    if ((st != ST_OK && st != ST_WOULD_BLOCK) || c->hung_up || c->terminated) {
+        connection_close(c);
+    }
+    return false;
+}

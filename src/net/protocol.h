@@ -1,0 +1,203 @@
+/*
+ * net/protocol.h: what a wire protocol implements, and what the server does for it.
+ *
+ * The server owns sockets, TLS, workers, gated output, deadlines and the limits on connections. A protocol owns
+ * everything that depends on the meaning of the bytes: frames, login and sessions. The server chooses one protocol for
+ * each connection, by ALPN or by the first bytes, and calls it only on the thread that owns the connection
+ * (server_int.h, N1), so a protocol needs no lock for its state.
+ *
+ *     accept --> choose --> open --> turn, turn, ... --> [fail] --> close --> the state is freed
+ */
+#ifndef RDB_NET_PROTOCOL_H
+#define RDB_NET_PROTOCOL_H
+
+#include "auth/hba.h"
+#include "base/map.h"
+#include "net/outq.h"
+#include "net/server.h"
+#include "net/throttle.h"
+#include "os/socket.h"
+#include "tls/tls.h"
+
+enum {
+    MESSAGES_PER_TURN = 64,     /* of one connection while others wait */
+    SEND_BYTES = 64 * 1024,     /* so much output does not wait for the end of the batch */
+    QUEUED_BYTES_MAX = 1 << 20, /* with so much unsent a statement is suspended */
+    OPENING_BYTES = 4,          /* a protocol is recognized by so many bytes */
+};
+
+/* Why a connection gets a turn. Bit 0 is the server's own. */
+enum {
+    SIGNAL_READ = 1u << 1,
+    SIGNAL_WRITE = 1u << 2,
+    SIGNAL_HANGUP = 1u << 3,     /* the client closed its side */
+    SIGNAL_DURABLE = 1u << 4,    /* the log has released output */
+    SIGNAL_TERMINATE = 1u << 5,  /* by an administrator: when idle, end */
+    SIGNAL_DEADLINE = 1u << 6,   /* Connection.deadline has passed */
+    SIGNAL_REST = 1u << 7,       /* the client has been silent for a while: give memory back */
+    SIGNAL_DRAIN = 1u << 8,      /* the server stops: when idle, end */
+    SIGNAL_DROP = 1u << 9,       /* end at once; a protocol never sees it */
+    SIGNAL_INTERRUPT = 1u << 10, /* a session was cancelled or has timed out, and may be parked */
+    SIGNAL_NOTIFY = 1u << 11,    /* a session has notifications */
+};
+
+/* Why the deadline was set. */
+typedef enum Deadline { DEADLINE_NONE, DEADLINE_LOGIN, DEADLINE_IDLE, DEADLINE_GOODBYE } Deadline;
+
+typedef struct Worker Worker;
+
+/* A worker's temporary memory. It serves the connection that the worker runs, until the end of the turn. */
+typedef struct Scratch {
+    Error err;
+    StrBuf text; /* a value's output */
+    Arena arena; /* of a row or a login */
+} Scratch;
+
+typedef struct Connection {
+    /* The server's alone. */
+    _Atomic uint64_t signals;
+    /* Read by the clock thread, which then sends a signal; a late or early look does no harm. */
+    _Atomic int64_t deadline_us; /* 0 = none */
+    _Atomic uint32_t turns;      /* rises each time it is worked on */
+    uint32_t turns_seen;         /* these two are the clock's */
+    int64_t turns_us;            /* when it saw them rise */
+    _Atomic bool resting;
+
+    /* The protocol sets it: a hang-up ends the running statement of the session `pid`. */
+    _Atomic bool needs_client;
+
+    /* All else is the owner's. A protocol may read it, and writes only `out`, `cx` and `broken`. */
+    Server *server; /* never changes, nor does `slot` */
+    uint32_t slot;
+    Worker *worker;   /* on which the owner runs */
+    Scratch *scratch; /* that worker's */
+    struct Connection *next;
+    const Protocol *protocol; /* NULL until it is chosen */
+    void *state;              /* the protocol's; it stays valid after `close`, to the end of the turn */
+    int fd;                   /* -1 = closed */
+    Tls *tls;                 /* NULL: in clear */
+    NetAddr peer;
+    NetKeepalive keepalive; /* of the socket */
+    OutQueue out;
+    const Ctx *cx; /* of the session that runs statements; NULL = none */
+    int32_t pid;   /* registered last; 0 = none */
+    int64_t since_us;
+    Deadline deadline;
+    bool unread;      /* there may be bytes to read */
+    bool hung_up;     /* read until the end */
+    bool unwritable;  /* the socket takes no more; SIGNAL_WRITE will come */
+    bool watch_write; /* it is watched for room to write */
+    bool log_pending; /* the log waiter is pending */
+    bool broken;      /* the socket failed, or the stream is out of step: close */
+    bool ending;      /* closes when all is sent */
+    bool draining;
+    bool terminated;
+    WalWaiter log_waiter;
+    ThrottleEntry throttle;
+} Connection;
+
+typedef enum Turn {
+    TURN_DONE, /* the client, the socket or the log must do something first */
+    TURN_MORE, /* messages are left, and others are to have a turn first */
+    TURN_HELD, /* connection_hold took the connection: the caller must not touch it again */
+} Turn;
+
+struct Protocol {
+    const char *alpn; /* its name in a TLS handshake */
+    size_t state_bytes;
+    /* Looks at the first OPENING_BYTES bytes. NULL accepts any, so such a protocol stands last in the server's list. */
+    bool (*recognizes)(Str opening);
+    /* Initializes Connection.state, which is zeroed. */
+    void (*open)(Connection *c);
+    /* Reads, works and flushes as far as it can without waiting for the client or the log. */
+    Turn (*turn)(Connection *c, uint32_t signals);
+    /* Queues the error as the last message and closes the sessions. The server closes the socket when all is sent. */
+    void (*fail)(Connection *c, const Error *problem);
+    /* Closes the sessions that are left and frees what the state holds. Called once. */
+    void (*close)(Connection *c);
+};
+
+/* err_clear for an error that was cleared before and may have been set since: mostly there is nothing to do. */
+static inline void err_reuse(Error *err)
+{
+    if (UNLIKELY(err->status != ST_OK)) {
+        err_clear(err);
+    }
+}
+
+/* ---- bytes ---- */
+
+/* Reads up to `room` bytes and returns their number. 0: there are none now, or the connection has been closed. */
+size_t connection_read(Connection *c, char *p, size_t room);
+/* Sends what the log has released; `all`: also asks the log for the rest. True: too much is unsent to make more. */
+bool connection_flush(Connection *c, bool all);
+/* Takes the status of queueing a reply. A failure breaks the connection, because the stream would be out of step. */
+void connection_sent(Connection *c, Status st);
+
+/* ---- TLS that a protocol negotiates itself ---- */
+
+/* The connection speaks TLS after what is queued. `early`: see tls_accept. False: TLS is off, or has no sense here. */
+MUST_CHECK bool secure_begin(Connection *c, Str early);
+/* Takes a handshake a step further, if there is one. False: the protocol cannot read yet. */
+MUST_CHECK bool secure_advance(Connection *c);
+
+/* ---- time, and the end ---- */
+
+void connection_set_deadline(Connection *c, Deadline why, int64_t after_us);
+void connection_set_keepalive(Connection *c, const NetKeepalive *keepalive);
+/* Ends the connection with an error, through Protocol.fail. */
+void connection_end(Connection *c, const Error *problem);
+/* Ends it at once, through Protocol.close. */
+void connection_close(Connection *c);
+
+/* ---- sessions ---- */
+
+/* Takes one of the max_connections places for a session. Fails with 53300 when none is left for such a role. */
+STATUS server_admit(Server *s, bool superuser, Error *err);
+void server_release(Server *s);
+/* A registered session is interrupted when the server stops, and server_visit finds it. False: no memory. */
+MUST_CHECK bool connection_register(Connection *c, int32_t pid);
+void connection_unregister(Connection *c, int32_t pid);
+/*
+ * Calls fn with the connection of a registered session, if there is one. Another thread may own that connection: fn may
+ * read only what was written before the registration, and takes no lock above RANK_SERVER.
+ */
+void server_visit(Server *s, int32_t pid, void (*fn)(void *arg, const Connection *c), void *arg);
+
+/* The hooks of Ctx and SessionOptions; `owner` is the Connection. */
+void worker_wait_begin(void *owner);
+void worker_wait_end(void *owner);
+void worker_poll(void *owner);
+void connection_interrupted(void *owner, uint32_t bits);
+void connection_notified(void *owner);
+
+/* These two stand around calls of a session, so that a long statement hands the worker's other connections on. */
+void worker_statement_begin(Worker *w);
+void worker_statement_end(Worker *w);
+/* Are other connections waiting for this worker? */
+bool worker_is_wanted(const Worker *w);
+
+/* Load control (throttle.h), for a connection with throttle.marked > 0. It has begun a transaction; true: TURN_HELD. */
+MUST_CHECK bool connection_hold(Connection *c);
+/* Its admitted transaction has ended. */
+void connection_leave_throttle(Connection *c);
+
+/* ---- the server ---- */
+
+Engine *server_engine(const Server *s);
+Log *server_log(const Server *s);
+Budget *server_budget(Server *s); /* of all connections */
+bool server_is_draining(const Server *s);
+/* The engine has stopped: all connections are closed without a reply. */
+void server_failed(Server *s);
+
+/* Host rules in force; counted because a login may be using them during a reload. */
+typedef struct Rules {
+    uint32_t users;
+    HbaRules *rules;
+    VEC(NetInterface) interfaces;
+} Rules;
+Rules *rules_get(Server *s); /* NULL = none */
+void rules_put(Server *s, Rules *r);
+
+#endif

@@ -1,0 +1,93 @@
+/*
+ * pgwire/pgwire_int.h: the state of a connection that speaks PostgreSQL's protocol. Private.
+ *
+ * Files: protocol.c (a turn: frames, deadlines, notifications, the end), login.c (from the first byte to ReadyForQuery),
+ * query.c (messages to the session), rows.c (values to bytes).
+ */
+#ifndef RDB_PGWIRE_PGWIRE_INT_H
+#define RDB_PGWIRE_PGWIRE_INT_H
+
+#include "auth/scram.h"
+#include "net/protocol.h"
+#include "pgwire/order.h"
+#include "pgwire/pgwire.h"
+#include "pgwire/reply.h"
+#include "session/session.h"
+
+enum { SECRET_BYTES = 32 }; /* of the cancel key of protocol 3.2; 3.0 uses the first 4 */
+
+typedef struct Login Login; /* login.c */
+
+/* What a connection does for its client at the moment. */
+typedef enum Work {
+    WORK_NONE,
+    WORK_QUERY,   /* statements of a Query message */
+    WORK_EXECUTE, /* of an Execute message */
+} Work;
+
+typedef enum CopyState { COPY_NONE, COPY_IN, COPY_OUT } CopyState;
+
+typedef struct PgState {
+    Order order;
+    WireIn in;
+    Login *login;           /* until ReadyForQuery */
+    Session *session;       /* after it */
+    uint64_t settings_seen; /* see session_keepalive */
+    uint8_t secret[SECRET_BYTES];
+    uint8_t secret_bytes; /* of it, as the client was told: 4 before protocol 3.2 */
+    uint8_t encryption_asked;
+    bool counted;       /* against max_connections */
+    bool only_notified; /* the last answer has left, and what is being sent are notifications */
+
+    Work work;
+    Portal *portal;    /* being run; NULL: the next statement is due */
+    uint64_t rows_max; /* of this run; 0 = all */
+    CopyState copy;
+    bool answered; /* some statement of the Query was */
+    bool has_tag;  /* of the last statement, held back until its transaction has ended */
+    char tag[64];
+} PgState;
+
+static inline PgState *pg(const Connection *c)
+{
+    return c->state;
+}
+
+/* ---- login.c ---- */
+
+void login_start(Connection *c, Str body);  /* a start-up packet */
+void login_answer(Connection *c, Str body); /* a password or SASL message */
+void login_free(Connection *c);
+void session_counted_out(Connection *c); /* gives back its place among the sessions */
+
+/* ---- query.c ---- */
+
+/* A message that `order` allows. */
+void query_message(Connection *c, const WireFrame *frame);
+/* Goes on with the work; false when it cannot go on now (output full, or COPY data due). */
+bool query_advance(Connection *c);
+/* SIGNAL_INTERRUPT: ends the statement or the session, if the interrupt still counts. */
+void query_interrupted(Connection *c);
+/* Ends what may be running, for a connection that closes. */
+void query_abandon(Connection *c);
+/* Queues notifications while less than so much output is unsent. True: there may be more. */
+bool query_notifications(Connection *c, uint64_t queued_bytes_max);
+/* Notices and changed settings. */
+void query_tell(Connection *c, bool settings);
+
+/* ---- rows.c ---- */
+
+/* Formats of a portal's columns, as Bind asked: none (all text), one for all, or one each. Lives as the portal's note. */
+typedef struct RowFormats {
+    uint32_t n;
+    uint8_t v[];
+} RowFormats;
+static inline unsigned row_format(const RowFormats *f, uint32_t column)
+{
+    return f == NULL || f->n == 0 ? 0 : f->v[f->n == 1 ? 0 : column];
+}
+STATUS rows_describe(Connection *c, const LogicalColumns *columns, const RowFormats *formats, Error *err);
+/* All rows of a chunk as DataRow messages. On an error the rows before it are in the queue. */
+STATUS rows_send(Connection *c, const LogicalColumns *columns, const RowFormats *formats, const Chunk *chunk);
+
+#endif

@@ -1,0 +1,287 @@
+/*
+ * pgwire/protocol.c: PostgreSQL's protocol as the server sees it: a turn of a connection, its deadlines and its end.
+ */
+#include "pgwire/protocol.h"
+
+#include "pgwire/pgwire_int.h"
+
+/* ---- open and close ---- */
+
+static void open_connection(Connection *c)
+{
+    pg(c)->order = order_start();
+    wire_in_init(&pg(c)->in, server_budget(c->server));
+}
+
+static void log_disconnection(const Connection *c)
+{
+    if (engine_setting(server_engine(c->server), "log_disconnections") != 0) {
+        char host[SOCKET_ADDR_TEXT_BYTES];
+        net_addr_text(&c->peer, host);
+        log_line(server_log(c->server), LOG_INFO, "disconnection: pid=%d host=%s port=%u session time: %.3f s", c->pid,
+                 host, c->peer.port, (double)(os_monotonic_us() - c->since_us) / 1e6);
+    }
+}
+
+static void close_session(Connection *c)
+{
+    if (pg(c)->session != NULL) {
+        query_abandon(c);
+        worker_statement_begin(c->worker);
+        session_close(pg(c)->session);
+        worker_statement_end(c->worker);
+        pg(c)->session = NULL;
+        c->cx = NULL;
+        log_disconnection(c);
+    }
+    session_counted_out(c);
+    login_free(c);
+}
+
+static void fail_connection(Connection *c, const Error *problem)
+{
+    Error err;
+    err_clear(&err);
+    order_event(&pg(c)->order, ORDER_CLOSE);
+    connection_sent(c, reply_problem(&c->out, LSN_NONE, REPLY_FATAL, problem, &err));
+    close_session(c);
+}
+
+static void close_connection(Connection *c)
+{
+    close_session(c);
+    wire_in_done(&pg(c)->in);
+}
+
+/* ---- a turn ---- */
+
+/* Does the connection wait for its client, with nothing begun? */
+static bool is_idle(const Connection *c)
+{
+    return pg(c)->session != NULL && pg(c)->work == WORK_NONE && pg(c)->order.state == ORDER_IDLE;
+}
+
+static void end_with(Connection *c, Status why, const char *text)
+{
+    Error problem;
+    err_clear(&problem);
+    err_set(&problem, why, "%s", text);
+    connection_end(c, &problem);
+}
+
+/* Out of patience with a client: the log says so too, for whoever looks for lost connections. */
+static void give_up(Connection *c, Status why, const char *text)
+{
+    char host[SOCKET_ADDR_TEXT_BYTES];
+    net_addr_text(&c->peer, host);
+    log_line(server_log(c->server), LOG_NOTICE, "pid %d, host=%s: %s", c->pid, host, text);
+    end_with(c, why, text);
+}
+
+static void deadline_passed(Connection *c)
+{
+    if (c->deadline == DEADLINE_LOGIN && pg(c)->order.state == ORDER_STARTUP) {
+        connection_close(c);
+    } else if (c->deadline == DEADLINE_LOGIN) {
+        give_up(c, ST_QUERY_CANCELED, "canceling authentication due to timeout");
+    } else if (c->deadline == DEADLINE_IDLE && session_status(pg(c)->session) != 'I') {
+        give_up(c, ST_IDLE_IN_TRANSACTION_TIMEOUT, "terminating connection due to idle-in-transaction timeout");
+    } else if (c->deadline == DEADLINE_IDLE) {
+        give_up(c, ST_IDLE_SESSION_TIMEOUT, "terminating connection due to idle-session timeout");
+    }
+}
+
+/* False: nothing came, or the connection is closed. */
+static bool read_more(Connection *c)
+{
+    Error *err = &c->scratch->err;
+    char *p;
+    size_t room;
+    if (!c->unread) {
+        return false;
+    }
+    err_reuse(err);
+    if (wire_space(&pg(c)->in, err, &p, &room) != ST_OK) {
+        connection_end(c, err);
+        return false;
+    }
+    const size_t n = connection_read(c, p, room);
+    if (n > 0) {
+        wire_filled(&pg(c)->in, n);
+    }
+    return n > 0;
+}
+
+static void take_message(Connection *c, const WireFrame *frame)
+{
+    Error *err = &c->scratch->err;
+    OrderState before = pg(c)->order.state;
+    pg(c)->only_notified = false;
+    if (UNLIKELY(c->deadline == DEADLINE_IDLE)) { /* the time starts anew even if a notification follows in this turn */
+        connection_set_deadline(c, DEADLINE_NONE, 0);
+    }
+    switch (order_message(&pg(c)->order, frame->type, err)) {
+    case ORDER_HANDLE:
+        if (before == ORDER_STARTUP) {
+            login_start(c, frame->body);
+        } else if (before == ORDER_AUTH) {
+            login_answer(c, frame->body);
+        } else {
+            query_message(c, frame);
+        }
+        break;
+    case ORDER_PASS_OVER: break;
+    case ORDER_END: connection_close(c); break;
+    case ORDER_WAIT:
+    case ORDER_VIOLATION: connection_end(c, err); break;
+    }
+}
+
+/* Works until the client, the socket or the log must do something first. True: others wait, and it should go on later. */
+static bool serve(Connection *c)
+{
+    Error *err = &c->scratch->err;
+    for (unsigned n = 0; c->fd >= 0 && !c->ending && !c->broken;) {
+        if (outq_queued_bytes(&c->out) >= SEND_BYTES && connection_flush(c, false)) {
+            return false;
+        }
+        if (pg(c)->work != WORK_NONE && pg(c)->copy != COPY_IN) {
+            if (!query_advance(c)) {
+                return false;
+            }
+            continue;
+        }
+        if (n == MESSAGES_PER_TURN && worker_is_wanted(c->worker)) {
+            return true;
+        }
+        if (pg(c)->order.state == ORDER_STARTUP && !secure_advance(c)) {
+            return false;
+        }
+        WireFrame frame;
+        err_reuse(err);
+        Status st = wire_next(&pg(c)->in, err, &frame);
+        if (st == ST_OK) {
+            n = n < MESSAGES_PER_TURN ? n + 1 : n;
+            take_message(c, &frame);
+        } else if (st != ST_WOULD_BLOCK) {
+            connection_end(c, err);
+        } else if ((c->terminated || c->draining) && (is_idle(c) || c->terminated)) {
+            end_with(c, ST_ADMIN_SHUTDOWN, "terminating connection due to administrator command");
+        } else if (!read_more(c)) {
+            if (pg(c)->session != NULL && pg(c)->order.state == ORDER_EXTENDED) {
+                session_awaits_request(pg(c)->session);
+            }
+            return false;
+        }
+    }
+    return false;
+}
+
+/*
+ * Notifications for a client that has asked for nothing. They are queued only when all earlier output has left: a stream of ever newer gates
+ * would hold that back, and the socket or the log brings another turn anyway. True: more can be sent at once.
+ */
+static bool send_notifications(Connection *c)
+{
+    if (pg(c)->session == NULL || pg(c)->work != WORK_NONE || outq_queued_bytes(&c->out) > 0) {
+        return false;
+    }
+    bool more = query_notifications(c, SEND_BYTES);
+    pg(c)->only_notified |= outq_queued_bytes(&c->out) > 0;
+    connection_flush(c, true);
+    return more && outq_queued_bytes(&c->out) == 0;
+}
+
+/* Before it waits for its client: how long it may. Only traffic starts the time anew; a cancel request or a notification does not. */
+static void watch_idle(Connection *c, uint32_t bits)
+{
+    bool traffic = (bits & (SIGNAL_READ | SIGNAL_WRITE | SIGNAL_DURABLE)) != 0 && !pg(c)->only_notified;
+    if (c->deadline == DEADLINE_IDLE && !traffic && is_idle(c)) {
+        return;
+    }
+    int64_t patience = is_idle(c) ? session_idle_timeout_us(pg(c)->session) : 0;
+    if (patience > 0) {
+        connection_set_deadline(c, DEADLINE_IDLE, patience);
+    } else if (c->deadline == DEADLINE_IDLE) {
+        connection_set_deadline(c, DEADLINE_NONE, 0);
+    }
+}
+
+/* Passes the session's settings on to its socket. */
+static void watch_keepalive(Connection *c)
+{
+    SessionKeepalive k;
+    if (pg(c)->session != NULL && session_keepalive(pg(c)->session, &pg(c)->settings_seen, &k)) {
+        connection_set_keepalive(c, &(NetKeepalive){k.idle_s, k.interval_s, k.count, k.user_timeout_ms});
+    }
+}
+
+static void rest(Connection *c)
+{
+    wire_idle(&pg(c)->in);
+    if (is_idle(c)) {
+        session_rest(pg(c)->session);
+    }
+}
+
+/* Tells the throttle where a marked connection stands. True: the throttle owns the connection now. */
+static bool is_held(Connection *c)
+{
+    if (c->fd < 0 || c->ending || !is_idle(c)) {
+        return false;
+    }
+    if (c->throttle.admitted && session_status(pg(c)->session) == 'I') {
+        connection_leave_throttle(c);
+        return false;
+    }
+    return !c->throttle.admitted && session_has_only_begun(pg(c)->session) && connection_hold(c);
+}
+
+static void await_client(Connection *c, uint32_t bits)
+{
+    watch_keepalive(c);
+    watch_idle(c, bits);
+    if (pg(c)->session != NULL && c->unwritable) {
+        ctx_note_wait(session_ctx(pg(c)->session), WAIT_CLIENT_WRITE);
+    }
+    const bool needs_client = pg(c)->session != NULL && session_needs_client(pg(c)->session);
+    atomic_store_explicit(&c->needs_client, needs_client, memory_order_relaxed); /* a late look does no harm */
+}
+
+static Turn turn(Connection *c, uint32_t bits)
+{
+    bool more = false;
+    if (bits == SIGNAL_REST) {
+        rest(c);
+        return TURN_DONE;
+    }
+    if ((bits & SIGNAL_DEADLINE) != 0) {
+        deadline_passed(c);
+    }
+    if ((bits & SIGNAL_INTERRUPT) != 0 && pg(c)->session != NULL) {
+        query_interrupted(c);
+    }
+    if (c->fd >= 0 && !c->ending) {
+        more = serve(c);
+    }
+    if (UNLIKELY(c->throttle.marked > 0) && !more && is_held(c)) {
+        return TURN_HELD;
+    }
+    if (c->fd >= 0) {
+        connection_flush(c, true);
+        more |= send_notifications(c);
+    }
+    if (c->fd >= 0 && !c->ending && !c->broken) {
+        await_client(c, bits);
+    }
+    return more ? TURN_MORE : TURN_DONE;
+}
+
+const Protocol PGWIRE_PROTOCOL = {
+    .alpn = "postgresql",
+    .state_bytes = sizeof(PgState),
+    .open = open_connection,
+    .turn = turn,
+    .fail = fail_connection,
+    .close = close_connection,
+};

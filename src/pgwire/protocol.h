@@ -1,0 +1,24 @@
+/*
+ * pgwire/protocol.h: what the program needs to serve PostgreSQL's protocol.
+ */
+#ifndef RDB_PGWIRE_PROTOCOL_H
+#define RDB_PGWIRE_PROTOCOL_H
+
+#include "net/server.h"
+
+/* For ServerOptions.protocols. It accepts any first bytes, so it stands last in the list. */
+extern const Protocol PGWIRE_PROTOCOL;
+
+typedef struct WaitingRoom WaitingRoom;
+
+/*
+ * Listens while the engine opens, which can take long, and answers clients with 57P03. Only the addresses and settings
+ * of the options count. Fails with ST_OBJECT_IN_USE if another process has the port.
+ */
+STATUS waiting_open(const ServerOptions *options, Error *err, WaitingRoom **out_room);
+/* Stops answering and hands over the sockets, which go on listening (ServerOptions.listeners). */
+void waiting_take_listeners(WaitingRoom *w, Listeners *out);
+/* Also closes the sockets, unless they were taken. NULL is allowed. */
+void waiting_close(WaitingRoom *w);
+
+#endif

@@ -1,0 +1,1 @@
+tls_tests = files('test_tls.c')
