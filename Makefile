@@ -49,7 +49,7 @@ test: deps-test ## build with slow checks and run all tests
 	$(NINJA) -C $(BUILD)-test
 	@$(RUN_TESTS) $(BUILD)-test $(TEST_ARGS)
 
-ci-more: clang asan ## what CI runs after the tests: a clang build and the address sanitizer
+ci-more: lint clang asan ## what CI runs after the tests: the linters, a clang build and the address sanitizer
 
 asan: deps-test ## unit tests under the address and undefined-behaviour sanitizers
 	$(CONFIGURE) $(BUILD)-asan $(ASAN_SETUP)
@@ -129,8 +129,8 @@ corpus-hostile: all deps-test ## 20,000 queries of them in each hostile configur
 format: deps-test ## bring C sources into the common format
 	@tools/lint.sh format
 
-lint: deps-test ## check format, that headers compile alone, shell scripts
-	@tools/lint.sh check
+lint: deps-test ## clang-format, clang-tidy, shellcheck, flake8 and mypy
+	@JOBS=$(JOBS) tools/lint.sh check
 
 clean: ## remove the build directories
 	rm -rf $(BUILD) $(BUILD)-test $(BUILD)-asan $(BUILD)-tsan $(BUILD)-clang $(BUILD)-fuzz

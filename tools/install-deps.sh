@@ -14,7 +14,7 @@ libpcre2-dev libsodium-dev libssl-dev liburing-dev libxxhash-dev uthash-dev
 tzdata
 '
 test_packages='
-clang clang-format g++ libclang-rt-dev libsqlite3-dev llvm
+clang clang-format clang-tidy flake8 g++ libclang-rt-dev libsqlite3-dev llvm mypy
 openssl postgresql-15 postgresql-client-15 python3-psycopg2
 shellcheck sqlsmith util-linux
 '

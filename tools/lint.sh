@@ -1,43 +1,77 @@
 #!/bin/bash
-# Format and small checks of the source tree.
-#   tools/lint.sh format    rewrites C sources into the common format
-#   tools/lint.sh check     changes nothing; fails when something is out of order
+# Format, linters and type checker. Files named in tools/lint_exempt.txt are passed over.
+#   tools/lint.sh format [FILE...]   rewrites C sources into the common format
+#   tools/lint.sh check [FILE...]    changes nothing; fails when something is out of order
+# Without files, all of the project's. JOBS bounds the parallel work.
 set -eu
 cd "$(dirname "$0")/.."
-shopt -s globstar nullglob
+export LC_ALL=C
 
-sources=(src/**/*.[ch] tests/**/*.[ch] include/*.h examples/*.c bench/**/*.[ch])
-headers=(src/**/*.h include/*.h)
-scripts=(tools/*.sh .ci/run)
-
-case "${1-}" in
-format)
-    [ ${#sources[@]} -eq 0 ] || clang-format -i "${sources[@]}"
-    exit
-    ;;
-check) ;;
-*)
-    echo "usage: $0 format|check" >&2
+mode=${1-}
+if [ "$mode" != format ] && [ "$mode" != check ]; then
+    echo "usage: $0 format|check [FILE...]" >&2
     exit 2
-    ;;
-esac
+fi
+shift
+
+candidates() {
+    if [ $# -gt 0 ]; then
+        printf '%s\n' "${@#./}"
+    else
+        find . -path './build*' -prune -o -path ./data -prune -o -name .git -prune -o -name node_modules -prune \
+            -o -type f -printf '%P\n'
+    fi
+}
+
+c_sources=() headers=() scripts=() python=() typed=()
+while IFS= read -r file; do
+    case $file in
+    *.c) c_sources+=("$file") ;;
+    *.h) headers+=("$file") ;;
+    *.sh | *.bash) scripts+=("$file") ;;
+    tests/*.py) python+=("$file") ;;
+    *.py) python+=("$file") typed+=("$file") ;;
+    *.*) ;;
+    *) ! head -n 1 "$file" | grep -qaE '^#!/bin/(ba)?sh' || scripts+=("$file") ;;
+    esac
+done < <(candidates "$@" | sort | comm -23 - <(grep -v '^#' tools/lint_exempt.txt | sort))
+c_files=("${c_sources[@]}" "${headers[@]}")
+
+if [ "$mode" = format ]; then
+    [ ${#c_files[@]} -eq 0 ] || clang-format -i "${c_files[@]}"
+    exit
+fi
 
 failed=0
-for source in "${sources[@]}"; do
-    if ! clang-format --dry-run --Werror "$source" 2>/dev/null; then
-        echo "lint: $source is not in the common format ('make format' puts that right)" >&2
-        failed=1
-    fi
-done
+# each COMMAND... -- FILE...: runs the command on the files, if there are any.
+each() {
+    local command=()
+    while [ "$1" != -- ]; do
+        command+=("$1")
+        shift
+    done
+    shift
+    [ $# -eq 0 ] || "${command[@]}" "$@" || failed=1
+}
 
-# A header includes what it uses.
-for header in "${headers[@]}"; do
-    gcc -std=gnu17 -D_GNU_SOURCE -Wall -Wextra -Werror -Isrc -Iinclude -fsyntax-only -include "$header" -x c /dev/null || {
-        echo "lint: $header does not compile alone" >&2
-        failed=1
-    }
-done
+c_flags=(-std=gnu17 -D_GNU_SOURCE '-DRDB_VERSION="0"' -Isrc -Iinclude -Itests)
 
-shellcheck "${scripts[@]}" || failed=1
-[ $failed -eq 0 ] && echo "lint: clean"
+# Headers are checked as sources of their own, which also shows that each includes what it uses.
+# shellcheck disable=SC2317 # called through each
+tidy() {
+    printf '%s\n' "$@" | xargs -d '\n' -P "${JOBS:-$(nproc)}" -I {} clang-tidy --quiet {} -- -xc "${c_flags[@]}" 2>&1 |
+        { grep -v ' generated\.$' || true; }
+    return "${PIPESTATUS[1]}"
+}
+
+each clang-format --dry-run --Werror -- "${c_files[@]}"
+each tidy -- "${c_files[@]}"
+each shellcheck -- "${scripts[@]}"
+each /usr/bin/python3 -m flake8 --max-line-length 120 -- "${python[@]}"
+each env MYPYPATH=tools /usr/bin/python3 -m mypy --strict --follow-imports silent --allow-untyped-calls \
+    --no-error-summary --cache-dir /dev/null -- "${typed[@]}"
+
+if [ $failed -eq 0 ]; then
+    echo "lint: ${#c_files[@]} C files, ${#scripts[@]} shell scripts and ${#python[@]} Python files are clean"
+fi
 exit $failed
