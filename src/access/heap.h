@@ -406,7 +406,7 @@ Lsn heap_log(StoreOp *op, BufFrame *frame, const HeapData *data, uint8_t flags, 
 /* Upper bounds of HeapData.len, for wal_record_bytes(1, data + body) in OpNeed. */
 uint32_t heap_insert_bytes_max(const HeapLayout *l, const HeapValue *row); /* one row; add up for several */
 uint32_t heap_update_bytes_max(const HeapLayout *l, const uint16_t *columns, const HeapValue *values, unsigned n);
-uint32_t heap_restore_bytes_max(const HeapLayout *l, const uint16_t *columns, unsigned n);
+uint32_t heap_restore_bytes(uint32_t list_len); /* of a before image of that length */
 uint32_t heap_relayout_bytes_max(const HeapLayout *l);
 static inline uint32_t heap_mark_bytes(unsigned n)
 {

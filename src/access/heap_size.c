@@ -25,9 +25,9 @@ uint32_t heap_update_bytes_max(const HeapLayout *l, const uint16_t *columns, con
     return bytes < HEAP_DATA_MAX ? bytes : HEAP_DATA_MAX; /* what is longer has no room */
 }
 
-uint32_t heap_restore_bytes_max(const HeapLayout *l, const uint16_t *columns, unsigned n)
+uint32_t heap_restore_bytes(uint32_t list_len)
 {
-    return HEAP_UPDATE_BYTES + heap_before_bytes_max(l, columns, n);
+    return HEAP_UPDATE_BYTES + list_len;
 }
 
 uint32_t heap_relayout_bytes_max(const HeapLayout *l)

@@ -20,6 +20,9 @@ static bool due_by_space(Store *s)
     if (atomic_load_explicit(&s->wal.space_wanted, memory_order_acquire) && segments > 0) {
         return true;
     }
+    if (atomic_load_explicit(&s->wal.kept_released, memory_order_relaxed)) {
+        return true;
+    }
     /* Small commits fill blocks badly: bytes on disk may be many times those of the log. */
     return segments > 1 && (segments - 1) * s->config.wal_segment_bytes >=
                                atomic_load_explicit(&s->checkpoint_wal_bytes, memory_order_relaxed);
@@ -141,7 +144,7 @@ static Status checkpoint_locked(Ctx *cx, Store *s)
     if (st == ST_OK) {
         st = wal_recycle(cx, s, redo);
     }
-    return st;
+    return st == ST_OK ? wal_trim(cx, s) : st;
 }
 
 Status checkpoint_run(Ctx *cx, Store *s)
@@ -156,6 +159,7 @@ Status checkpoint_run(Ctx *cx, Store *s)
     bool asked = wanted > atomic_load_explicit(&s->checkpoint_done, memory_order_relaxed) || due_by_space(s) ||
                  begin - last >= atomic_load_explicit(&s->checkpoint_wal_bytes, memory_order_relaxed);
     atomic_store_explicit(&s->wal.space_wanted, false, memory_order_release);
+    atomic_store_explicit(&s->wal.kept_released, false, memory_order_relaxed);
     Status st = checkpoint_locked(cx, s);
     count_own(asked ? &s->checkpoints_asked : &s->checkpoints_timed, 1);
     count_own(&s->checkpoint_us, (uint64_t)(os_monotonic_us() - start_us));

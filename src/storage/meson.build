@@ -20,6 +20,7 @@ storage_sources = files(
   'wal.c',
   'wal_file.c',
   'wal_read.c',
+  'wal_trim.c',
   'write_strategy.c',
   'writer.c',
 )

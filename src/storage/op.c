@@ -30,10 +30,15 @@ static bool ring_admit(Wal *w, uint32_t bytes)
 }
 
 /*
- * Is there disk for what is in the ring, what is admitted, what rollbacks were promised, and `bytes` more? Padding of blocks,
- * the switch of segments and checkpoints cost space that no operation reserves: a quarter segment and some blocks are kept
- * for them.
+ * Padding of blocks, the switch of segments and checkpoints cost space that no operation reserves: a quarter segment and some
+ * blocks are kept for them.
  */
+uint64_t wal_disk_needed(const Store *s, uint64_t bytes)
+{
+    return bytes + bytes / 8 + s->config.wal_segment_bytes / 4 + UINT64_C(16) * WAL_BLOCK_ALIGN;
+}
+
+/* Is there disk for what is in the ring, what is admitted, what rollbacks were promised, and `bytes` more? */
 static bool disk_covers(Store *s, uint64_t bytes)
 {
     Wal *w = &s->wal;
@@ -41,8 +46,7 @@ static bool disk_covers(Store *s, uint64_t bytes)
     uint64_t written = atomic_load_explicit(&w->written, memory_order_acquire);
     uint64_t all = atomic_load_explicit(&w->admitted, memory_order_acquire) - written + bytes +
                    atomic_load_explicit(&w->undo_reserved, memory_order_acquire);
-    uint64_t slack = s->config.wal_segment_bytes / 4 + UINT64_C(16) * WAL_BLOCK_ALIGN;
-    return all + all / 8 + slack <= atomic_load_explicit(&w->disk_bytes, memory_order_acquire);
+    return wal_disk_needed(s, all) <= atomic_load_explicit(&w->disk_bytes, memory_order_acquire);
 }
 
 /* Prepares segments until there is disk for the operation. */

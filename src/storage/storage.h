@@ -273,6 +273,13 @@ void op_reserve_undo(Store *s, uint64_t bytes);
 /* Ends the reservation of undo bytes made by operations of a transaction (it ended). */
 void op_release_undo(Store *s, uint64_t bytes);
 uint64_t op_undo_reserved(Store *s); /* bytes of all transactions now: 0 when none is running */
+/*
+ * From now on the page writer removes the spare log segments that neither the reserve nor the next checkpoint cycle needs. Call it
+ * after recovery, when the transactions that outlive a restart have their reserve again.
+ */
+void wal_start_trimming(Store *s);
+/* A transaction has ended that made the last checkpoint keep `bytes` of log. If that is much, a checkpoint soon recycles it. */
+void wal_release_kept(Store *s, uint64_t bytes);
 /* Bytes of WAL a record with n pages and so many bytes of data in all takes, with alignment: the figure for OpNeed. */
 uint32_t wal_record_bytes(unsigned n_pages, uint32_t data_bytes);
 

@@ -195,10 +195,12 @@ typedef struct Wal {
     Mutex segment_mutex;         /* RANK_WAL_SEGMENT: held for a few instructions */
     _Atomic uint64_t disk_bytes; /* free in the current and the prepared segments */
     _Atomic bool space_wanted;   /* an operation was refused for lack of log space */
+    _Atomic bool kept_released;  /* wal_release_kept asks for a checkpoint */
+    _Atomic bool trims;          /* wal_start_trimming was called */
     /* RANK_WAL_PREPARE: one prepares or recycles segments at a time, which takes a while. */
     Mutex prepare_mutex;
     uint8_t *zeros;                  /* what new segments are filled with; never written, so never resident */
-    _Atomic uint64_t newest_segment; /* highest number that exists on disk, prepared; rises under prepare_mutex */
+    _Atomic uint64_t newest_segment; /* highest number that exists on disk, prepared; changes under prepare_mutex */
     int64_t full_until_us;           /* the disk was full: not tried again before; guarded by prepare_mutex */
 } Wal;
 
@@ -505,6 +507,15 @@ STATUS wal_start_append(Ctx *cx, Store *s);
 STATUS wal_remove_all(Ctx *cx, Store *s);
 void wal_set_position(Store *s, Lsn at);
 void wal_copy_in(Wal *w, uint64_t at, const void *p, size_t len);
+
+/* The free disk space that the log needs for `bytes` of records. */
+uint64_t wal_disk_needed(const Store *s, uint64_t bytes);
+
+/* wal_trim.c */
+/* Is there a spare segment fewer than the next checkpoint cycle and the reserve for rollbacks can use? */
+bool wal_wants_spare(Store *s);
+/* Removes surplus spare segments. The caller holds no lock of the log. */
+STATUS wal_trim(Ctx *cx, Store *s);
 
 /* writer.c */
 STATUS writer_open(Ctx *cx, Store *s);

@@ -140,9 +140,7 @@ static Status retire_one(Ctx *cx, Store *s, uint64_t number)
     char from[WAL_PATH_BYTES];
     char to[WAL_PATH_BYTES];
     wal_segment_path(number, from);
-    uint64_t limit = atomic_load_explicit(&s->checkpoint_wal_bytes, memory_order_relaxed); /* a setting */
-    uint64_t keep = limit / s->config.wal_segment_bytes + 2;
-    if (newest_segment(w) >= atomic_load_explicit(&w->segment, memory_order_acquire) + keep) {
+    if (!wal_wants_spare(s)) {
         return vfs_unlink(s->vfs, from, cx->err);
     }
     wal_segment_path(newest_segment(w) + 1, to);

@@ -387,6 +387,7 @@ static bool writer_round(Ctx *cx, Store *s)
         ok = step_ok(cx, s, writer_batch(cx, s, LSN_MAX, &written));
     }
     ok = step_ok(cx, s, wal_prepare_segments(cx, s, 2)) && ok;
+    ok = step_ok(cx, s, wal_trim(cx, s)) && ok;
     ok = step_ok(cx, s, write_what_is_due(cx, s)) && ok;
     ok = step_ok(cx, s, space_reclaim(cx, s, false)) && ok;
     if (checkpoint_due(s)) {

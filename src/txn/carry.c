@@ -6,6 +6,7 @@
 #include "txn/carry.h"
 
 #include "base/try.h"
+#include "txn/versions_spill.h"
 
 enum {
     PURGE_PAGES_IN_VAIN = 32
@@ -239,7 +240,7 @@ Status carry_to(Ctx *cx, Txn *t, const TxnTable *tb, Tid tid, const CarriedLocks
 {
     BufFrame *f;
     SYNC_POINT("txn.move.before_carry");
-    TRY(buf_fix(cx, t->ts->store, tid_page(tid), tb->ref.id, LATCH_EXCLUSIVE, &f));
+    TRY(table_page_fix(cx, t->ts, tid_page(tid), tb->ref.id, LATCH_EXCLUSIVE, &f));
     ASSERT(versions_head(page_versions(f), tid_slot(tid)) != 0); /* the insert: there is nothing to trim */
     Status st = ST_OK;
     for (size_t i = 0; i < locks->n && st == ST_OK; i++) {

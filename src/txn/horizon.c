@@ -9,10 +9,11 @@
 #include <stdlib.h>
 
 #include "txn/purge.h"
+#include "txn/versions_spill.h"
 
 enum {
     TS_PER_US = 4096,
-    ENTRY_BYTES_MAX = 160 /* what one changed or locked row can add to the version tables */
+    ENTRY_BYTES_MAX = 192 /* what one changed or locked row can add to the version tables */
 };
 
 /* ---- the census ---- */
@@ -105,16 +106,23 @@ void census_take(TxnSystem *ts, Census *out)
 
 /* ---- the limits ---- */
 
+static uint64_t files_used(TxnSystem *ts)
+{
+    return undo_file_used(&ts->undo) + versions_file_used(ts);
+}
+
 /* What running writers need does not count: no snapshot is to blame for it. */
 static bool keeps_too_much(TxnSystem *ts)
 {
     uint64_t file_limit = ts->config.undo_file_bytes;
     uint64_t memory_limit = ts->config.version_table_bytes;
     for (const UndoLane *lane = purge_lanes(ts); lane != NULL; lane = lane->next_all) {
-        file_limit += atomic_load_explicit(&lane->running_bytes, memory_order_relaxed); /* relaxed, both: estimates */
-        memory_limit += atomic_load_explicit(&lane->running_rows, memory_order_relaxed) * ENTRY_BYTES_MAX;
+        /* Relaxed, both: estimates. */
+        uint64_t entry_bytes = atomic_load_explicit(&lane->running_rows, memory_order_relaxed) * ENTRY_BYTES_MAX;
+        file_limit += atomic_load_explicit(&lane->running_bytes, memory_order_relaxed) + entry_bytes;
+        memory_limit += entry_bytes;
     }
-    return undo_file_used(&ts->undo) > file_limit || budget_used(&ts->versions_budget) > memory_limit;
+    return files_used(ts) > file_limit || budget_used(&ts->versions_budget) > memory_limit;
 }
 
 static void readers_have_left(void *arg, EpochNode *node)
@@ -146,8 +154,7 @@ static void cancel_below(TxnSystem *ts, uint64_t oldest)
     log_line(
         ts->log, LOG_WARNING,
         "cancelling the snapshot of process %d: old row versions take %llu MB of the undo file and %zu MB of memory",
-        holder_below(ts, oldest), (unsigned long long)(undo_file_used(&ts->undo) >> 20),
-        budget_used(&ts->versions_budget) >> 20);
+        holder_below(ts, oldest), (unsigned long long)(files_used(ts) >> 20), budget_used(&ts->versions_budget) >> 20);
     /* seq_cst: whoever enters a later epoch sees it (O1). */
     atomic_store_explicit(&ts->oldest_valid, oldest, memory_order_seq_cst);
     epoch_retire(ts->epoch, &ts->cancelling.grace, readers_have_left, ts);

@@ -10,6 +10,7 @@
 #include "txn/index_merge.h"
 #include "txn/serial/read_set.h"
 #include "txn/snapshot.h"
+#include "txn/versions_spill.h"
 
 typedef struct UniqueCheck {
     Txn *t;
@@ -78,7 +79,8 @@ static Status check_tid(void *arg, Ctx *cx, Tid tid, BTreeVerdict *out_verdict)
     if (st != ST_OK) {
         return st;
     }
-    st = heap_open(buf_page(f), NULL, cx->err, &p);
+    st = versions_load(cx, u->t->ts, page_versions(f)); /* not table_page_fix: index pages may be latched */
+    st = st == ST_OK ? heap_open(buf_page(f), NULL, cx->err, &p) : st;
     if (st == ST_OK) {
         if (heap_find(&p, tid, &slot)) {
             epoch_enter(u->t->ts->epoch);
@@ -100,6 +102,7 @@ static Status insert_once(Ctx *cx, Txn *t, BTree *index, BTreeRun *io_run, BTree
     uint8_t data[BTREE_RUN_BYTES];
     BTreeWrite w;
     uint64_t most = io_run->n * (uint64_t)BTREE_ENTRY_HEAD_BYTES + io_run->bytes;
+    TRY(versions_make_room(cx, t->ts)); /* unique checks load version tables */
     mutex_lock(&t->undo_mutex);
     Status st = undo_reserve(cx, &t->ts->undo, t->lane, most < BTREE_RUN_BYTES ? (uint32_t)most : BTREE_RUN_BYTES);
     if (st == ST_OK) {
@@ -110,6 +113,7 @@ static Status insert_once(Ctx *cx, Txn *t, BTree *index, BTreeRun *io_run, BTree
         UndoNew n = {.type = UNDO_INDEX_INSERT,
                      .payload = data,
                      .payload_len = w.data_len,
+                     .aux = w.undo_wal_bytes,
                      .moved_to = ref.root.v,
                      .object = ref.object,
                      .lsn = w.lsn};
@@ -191,6 +195,7 @@ static Status find_once(Ctx *cx, UniqueCheck *u, BTree *index, BTreeBytes key, T
 {
     BTreeBatch b;
     *out_verdict = BTREE_IGNORE;
+    TRY(versions_make_room(cx, u->t->ts));
     Status st = tids_of(cx, index, key, &b);
     for (uint32_t i = 0; st == ST_OK && i < b.n && *out_verdict == BTREE_IGNORE; i++) {
         u->own = false;

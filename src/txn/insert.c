@@ -1,7 +1,9 @@
 /*
  * txn/insert.c: inserting rows, one or many, and values that go to overflow chains.
  */
+#include "base/try.h"
 #include "txn/txn_int.h"
+#include "txn/versions_spill.h"
 
 /* ---- overflow ---- */
 
@@ -15,10 +17,12 @@ static Status push_chain(Ctx *cx, Txn *t, TxnTable *tb, OverflowWriter *w, uint6
     Status st = undo_reserve(cx, &t->ts->undo, t->lane, 0);
     if (st == ST_OK) {
         PageId before = w->head;
+        uint64_t reserved_before = w->undo_reserved;
         st = overflow_write_step(cx, w, t->id, body, sizeof body, out_done);
         if (w->head.v != before.v) {
             /* Also after a failure: what was written must be undone. */
             UndoNew n = {.type = UNDO_OVERFLOW, .tid = w->head.v, .moved_to = number, .object = tb->ref};
+            n.aux = (uint32_t)(w->undo_reserved - reserved_before);
             (void)undo_push(t, &n);
         }
     }
@@ -218,16 +222,17 @@ static Status insert_some(Ctx *cx, InsertJob *j)
     uint32_t data = rows == 1 ? heap_insert_bytes_max(l, j->rows[j->done]) : HEAP_DATA_MAX;
     OpNeed need = {.wal_bytes = wal_record_bytes(2, data + OBJECT_BODY_BYTES + 64) +
                                 wal_record_bytes(1, heap_relayout_bytes_max(l)),
-                   .undo_wal_bytes = wal_record_bytes(1, heap_slots_bytes(rows) + 8),
+                   .undo_wal_bytes = rollback_insert_bytes(rows),
                    .frames = 4,
                    .new_pages = 1,
                    .object = j->tb->object};
     StoreOp op;
+    TRY(versions_make_room(cx, t->ts));
     Status st = op_begin(cx, t->ts->store, &need, &op);
     if (st != ST_OK) {
         return st;
     }
-    t->undo_wal += need.undo_wal_bytes;
+    const uint32_t done_before = j->done;
     mutex_lock(&t->undo_mutex);
     st = undo_reserve(cx, &t->ts->undo, t->lane, rows * 2);
     if (st == ST_OK) {
@@ -255,6 +260,7 @@ static Status insert_some(Ctx *cx, InsertJob *j)
     }
     mutex_unlock(&t->undo_mutex);
     op_end(&op);
+    rollback_keep_reserve(t, need.undo_wal_bytes, st == ST_OK ? rollback_insert_bytes(j->done - done_before) : 0);
     return st;
 }
 

@@ -19,6 +19,7 @@ txn_sources = files(
   'undo.c',
   'undo_walk.c',
   'versions.c',
+  'versions_spill.c',
   'prepared/prepared.c',
   'prepared/prepared_carry.c',
   'prepared/prepared_check.c',

@@ -12,6 +12,7 @@
  */
 #include "base/try.h"
 #include "txn/purge.h"
+#include "txn/versions_spill.h"
 
 enum {
     LONG_CHAIN =
@@ -294,7 +295,7 @@ static Status prune_record(Ctx *cx, Interval *iv, const UndoRec *r)
     if (!undo_is_of_rows(r) || undo_has(r, UNDO_DEAD)) {
         return ST_OK;
     }
-    TRY(buf_fix_versions(cx, iv->pg->ts->store, undo_page(r), &f));
+    TRY(table_page_fix_versions(cx, iv->pg->ts, undo_page(r), &f));
     Status st = page_versions(f) != NULL ? prune_rows(cx, iv, f, r) : ST_OK;
     versions_trim(iv->pg->ts, f);
     buf_unfix_versions(f);

@@ -14,6 +14,7 @@
 #include "base/try.h"
 #include "txn/carry.h"
 #include "txn/purge.h"
+#include "txn/versions_spill.h"
 
 enum {
     PURGE_BODY_BYTES = 8 + OBJECT_BODY_BYTES,
@@ -76,7 +77,7 @@ static Status read_dead(Ctx *cx, Purge *pg, const HeapShape *shape, PageId page,
     if (cols == NULL || d->values == NULL || strings == NULL) {
         return ctx_nomem(cx, PAGE_BYTES);
     }
-    Status st = buf_fix(cx, pg->ts->store, page, d->table.id, LATCH_SHARED, &f);
+    Status st = table_page_fix(cx, pg->ts, page, d->table.id, LATCH_SHARED, &f);
     if (st != ST_OK) {
         return st;
     }
@@ -163,7 +164,7 @@ static Status free_dead(Ctx *cx, Purge *pg, PageId page, unsigned slot, const De
     }
     mutex_lock(&ts->free_mutex);
     mutex_lock(&ts->pending_mutex);
-    st = buf_fix(cx, ts->store, page, d->table.id, LATCH_EXCLUSIVE, &f);
+    st = table_page_fix(cx, ts, page, d->table.id, LATCH_EXCLUSIVE, &f);
     if (st == ST_OK) {
         st = heap_open(buf_page(f), NULL, cx->err, &p);
         if (st == ST_OK && is_dead(f, &p, slot, d->ptr) && tid_eq(heap_tid(&p, slot), d->tid)) {
@@ -311,7 +312,7 @@ static Status purge_deleted(Ctx *cx, Purge *pg, ObjectRef table, PageId page, un
 Status drop_entry(Ctx *cx, TxnSystem *ts, ObjectRef table, PageId page, unsigned slot, UndoPtr ptr)
 {
     BufFrame *f;
-    Status st = buf_fix(cx, ts->store, page, table.id, LATCH_EXCLUSIVE, &f);
+    Status st = table_page_fix(cx, ts, page, table.id, LATCH_EXCLUSIVE, &f);
     if (st == ST_CORRUPTED) {
         err_clear(cx->err); /* freed already */
         return ST_OK;
@@ -357,7 +358,7 @@ static Status forget_row(Ctx *cx, Purge *pg, BufFrame *f, unsigned slot, UndoPtr
 static Status forget(Ctx *cx, Purge *pg, UndoPtr ptr, const UndoRec *r, bool linked)
 {
     BufFrame *f;
-    Status st = buf_fix_versions(cx, pg->ts->store, undo_page(r), &f);
+    Status st = table_page_fix_versions(cx, pg->ts, undo_page(r), &f);
     if (st != ST_OK) {
         return st;
     }
@@ -659,7 +660,7 @@ static Status dead_slots(Ctx *cx, TxnSystem *ts, const SweepPage *sp, uint16_t *
     BufFrame *f;
     HeapPage p;
     *out_n = 0;
-    Status st = buf_fix(cx, ts->store, sp->page, sp->object.id, LATCH_SHARED, &f);
+    Status st = table_page_fix(cx, ts, sp->page, sp->object.id, LATCH_SHARED, &f);
     if (st == ST_CORRUPTED) {
         err_clear(cx->err);
         return ST_OK;

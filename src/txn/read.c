@@ -8,6 +8,7 @@
  * While a page is latched: no waiting but for undo records that were spilled to the file.
  */
 #include "txn/txn_int.h"
+#include "txn/versions_spill.h"
 
 /* What the walk found out about the visible version. */
 typedef struct Version {
@@ -173,7 +174,7 @@ static Status fetch_at(Ctx *cx, Txn *t, TxnTable *tb, const HeapShape *shape, Ti
     HeapPage p;
     unsigned slot;
     *out_found = false;
-    Status st = buf_fix(cx, t->ts->store, tid_page(tid), tb->ref.id, LATCH_SHARED, &f);
+    Status st = table_page_fix(cx, t->ts, tid_page(tid), tb->ref.id, LATCH_SHARED, &f);
     if (st != ST_OK) {
         return st;
     }
@@ -249,7 +250,7 @@ static Status check_place(Ctx *cx, Txn *t, TxnTable *tb, Tid tid, ChainCheck *ou
     HeapPage p;
     unsigned slot;
     *out = (ChainCheck){.verdict = CHAIN_GONE};
-    Status st = buf_fix(cx, t->ts->store, tid_page(tid), tb->ref.id, LATCH_SHARED, &f);
+    Status st = table_page_fix(cx, t->ts, tid_page(tid), tb->ref.id, LATCH_SHARED, &f);
     if (st != ST_OK) {
         return st;
     }
@@ -528,7 +529,7 @@ Status txn_scan_page(Ctx *cx, Txn *t, TxnTable *tb, const HeapShape *shape, uint
     if (!*out_more || !object_page_at(tb->object, ordinal, &id)) {
         return ST_OK;
     }
-    Status st = buf_fix(cx, t->ts->store, id, tb->ref.id, LATCH_SHARED, &f);
+    Status st = table_page_fix(cx, t->ts, id, tb->ref.id, LATCH_SHARED, &f);
     if (st != ST_OK) {
         return st;
     }

@@ -715,6 +715,7 @@ static Status dump_one(Ctx *cx, TxnSystem *ts, Txn *t, uint8_t *body, Lsn *io_ne
 {
     Dump d = {.ts = ts, .t = t, .body = body, .first = true};
     Lsn now = wal_end(ts->store);
+    t->log_kept = undo_stays(t, now) ? now.v - t->undo_from.v : 0;
     if (undo_stays(t, now)) {
         *io_needed = lsn_min(*io_needed, t->undo_from);
         return ST_OK;

@@ -10,8 +10,59 @@
 #include "txn/carry.h"
 #include "txn/prepared/prepared_int.h"
 #include "txn/serial/read_set.h"
+#include "txn/versions_spill.h"
 
 enum { CLR_BODY_BYTES = 8 };
+
+/* ---- the reserve of log ---- */
+
+uint32_t rollback_insert_bytes(uint32_t n)
+{
+    return wal_record_bytes(1, heap_slots_bytes(n) + CLR_BODY_BYTES);
+}
+
+uint32_t rollback_update_bytes(uint32_t image_bytes)
+{
+    return wal_record_bytes(1, heap_restore_bytes(image_bytes) + CLR_BODY_BYTES);
+}
+
+uint32_t rollback_delete_bytes(void)
+{
+    return wal_record_bytes(1, heap_mark_bytes(1) + CLR_BODY_BYTES);
+}
+
+void rollback_keep_reserve(Txn *t, uint32_t admitted, uint32_t needed)
+{
+    ASSERT(needed <= admitted);
+    t->undo_wal += needed;
+    if (needed < admitted) {
+        op_release_undo(t->ts->store, admitted - needed);
+    }
+}
+
+static uint32_t reserve_of(const UndoRec *r)
+{
+    switch (r->type) {
+    case UNDO_INSERT: return rollback_insert_bytes(r->n);
+    case UNDO_UPDATE: return rollback_update_bytes(r->payload_len);
+    case UNDO_DELETE: return rollback_delete_bytes();
+    case UNDO_INDEX_INSERT:
+    case UNDO_OVERFLOW: return r->aux;
+    case UNDO_CREATE: return OBJECT_CREATE_UNDO_BYTES;
+    default: return 0;
+    }
+}
+
+/* The record is undone. A transaction that recovery rolls back has reserved nothing. */
+static void release_reserve(Txn *t, const UndoRec *r)
+{
+    uint64_t bytes = reserve_of(r);
+    bytes = bytes < t->undo_wal ? bytes : t->undo_wal;
+    t->undo_wal -= bytes;
+    op_release_undo(t->ts->store, bytes);
+}
+
+/* ---- undoing records ---- */
 
 typedef struct Undoing {
     Txn *t;
@@ -52,15 +103,15 @@ static ObjectRef object_of(const Undoing *u)
 }
 
 /* Latches the page of a row of the record under an operation of the rollback. */
-static Status open_page(Ctx *cx, Undoing *u, PageId page, uint32_t data_bytes, StoreOp *op, BufFrame **out_frame,
+static Status open_page(Ctx *cx, Undoing *u, PageId page, uint32_t wal_bytes, StoreOp *op, BufFrame **out_frame,
                         HeapPage *out_page)
 {
-    OpNeed need = {.wal_bytes = wal_record_bytes(1, data_bytes + CLR_BODY_BYTES), .frames = 2, .is_undo = true};
+    OpNeed need = {.wal_bytes = wal_bytes, .frames = 2, .is_undo = true};
     Status st = op_begin(cx, u->ts->store, &need, op);
     if (st != ST_OK) {
         return st;
     }
-    st = buf_fix(cx, u->ts->store, page, object_of(u).id, LATCH_EXCLUSIVE, out_frame);
+    st = table_page_fix(cx, u->ts, page, object_of(u).id, LATCH_EXCLUSIVE, out_frame);
     if (st == ST_OK) {
         st = heap_open(buf_page(*out_frame), NULL, cx->err, out_page);
         if (st != ST_OK) {
@@ -95,7 +146,7 @@ static Status undo_insert(Ctx *cx, Undoing *u)
     HeapPage p;
     HeapData data;
     const uint16_t *slots = (const uint16_t *)(const void *)u->payload;
-    Status st = open_page(cx, u, (PageId){u->rec.tid}, heap_slots_bytes(u->rec.n), &op, &f, &p);
+    Status st = open_page(cx, u, (PageId){u->rec.tid}, reserve_of(&u->rec), &op, &f, &p);
     if (st != ST_OK) {
         return st;
     }
@@ -120,7 +171,7 @@ static Status undo_update(Ctx *cx, Undoing *u)
     HeapPage p;
     HeapData data;
     Tid tid = {u->rec.tid};
-    Status st = open_page(cx, u, tid_page(tid), u->rec.payload_len + 64, &op, &f, &p);
+    Status st = open_page(cx, u, tid_page(tid), reserve_of(&u->rec), &op, &f, &p);
     if (st != ST_OK) {
         return st;
     }
@@ -149,7 +200,7 @@ static Status undo_delete(Ctx *cx, Undoing *u)
     HeapData data;
     Tid tid = {u->rec.tid};
     uint16_t slot = (uint16_t)tid_slot(tid);
-    Status st = open_page(cx, u, tid_page(tid), heap_mark_bytes(1), &op, &f, &p);
+    Status st = open_page(cx, u, tid_page(tid), reserve_of(&u->rec), &op, &f, &p);
     if (st != ST_OK) {
         return st;
     }
@@ -171,7 +222,7 @@ static Status undo_lock(Ctx *cx, Undoing *u)
 {
     BufFrame *f;
     Tid tid = {u->rec.tid};
-    Status st = buf_fix(cx, u->ts->store, tid_page(tid), object_of(u).id, LATCH_EXCLUSIVE, &f);
+    Status st = table_page_fix(cx, u->ts, tid_page(tid), object_of(u).id, LATCH_EXCLUSIVE, &f);
     if (st == ST_OK) {
         st = unlink_row(cx, u, f, tid_slot(tid));
         versions_trim(u->ts, f);
@@ -251,6 +302,7 @@ static Status pop(Ctx *cx, Undoing *u)
     Status st = undo_mark_dead(cx, &u->ts->undo, u->ptr);
     u->t->last = u->rec.prev_txn;
     u->t->undo_bytes -= u->rec.len;
+    release_reserve(u->t, &u->rec);
     return st;
 }
 

@@ -13,6 +13,7 @@
 #include "base/try.h"
 #include "txn/carry.h"
 #include "txn/prepared/prepared_int.h"
+#include "txn/versions_spill.h"
 
 /* ---- a request for a row ---- */
 
@@ -38,6 +39,7 @@ typedef struct RowChange {
     HeapPage page;
     unsigned slot;
     ChainCheck check;
+    uint32_t undo_wal; /* bytes of log that undoing the change takes; 0: the row was not changed */
 } RowChange;
 
 static uint64_t effective(const Txn *t, TxnSeen seen)
@@ -53,7 +55,7 @@ static bool holds(const RowChange *rc, TxnRowLock strength)
 
 static Status latch_row(Ctx *cx, RowChange *rc)
 {
-    Status st = buf_fix(cx, rc->t->ts->store, tid_page(rc->tid), rc->tb->ref.id, LATCH_EXCLUSIVE, &rc->frame);
+    Status st = table_page_fix(cx, rc->t->ts, tid_page(rc->tid), rc->tb->ref.id, LATCH_EXCLUSIVE, &rc->frame);
     if (st != ST_OK) {
         return st;
     }
@@ -204,11 +206,12 @@ static Status try_change(Ctx *cx, RowChange *rc, const ChangePlan *plan)
 {
     Txn *t = rc->t;
     StoreOp op;
+    TRY(versions_make_room(cx, t->ts));
     Status st = op_begin(cx, t->ts->store, &plan->need, &op);
     if (st != ST_OK) {
         return st;
     }
-    t->undo_wal += plan->need.undo_wal_bytes;
+    rc->undo_wal = 0;
     mutex_lock(&t->undo_mutex);
     st = undo_reserve(cx, &t->ts->undo, t->lane, plan->undo_payload);
     if (st == ST_OK) {
@@ -221,6 +224,7 @@ static Status try_change(Ctx *cx, RowChange *rc, const ChangePlan *plan)
     }
     mutex_unlock(&t->undo_mutex);
     op_end(&op);
+    rollback_keep_reserve(t, plan->need.undo_wal_bytes, rc->undo_wal);
     return st;
 }
 
@@ -335,13 +339,14 @@ static Status do_delete(Ctx *cx, RowChange *rc, StoreOp *op, void *arg)
     n.flags = flags;
     chain_add(rc, &n);
     versions_add_delete(t->ts, page_versions(rc->frame));
+    rc->undo_wal = rollback_delete_bytes();
     return ST_OK;
 }
 
 static ChangePlan delete_plan(DeleteArg *arg)
 {
     uint32_t redo = wal_record_bytes(1, heap_mark_bytes(1) + DELETE_BODY_BYTES);
-    uint32_t undo = wal_record_bytes(1, heap_mark_bytes(1) + 8);
+    uint32_t undo = rollback_delete_bytes();
     return (ChangePlan){.need = {.wal_bytes = redo, .undo_wal_bytes = undo, .frames = 2}, .fn = do_delete, .arg = arg};
 }
 
@@ -421,6 +426,7 @@ static Status do_update(Ctx *cx, RowChange *rc, StoreOp *op, void *arg)
                  .payload_len = list_len};
     chain_add(rc, &n);
     page_versions(rc->frame)->reserved += freed;
+    rc->undo_wal = rollback_update_bytes(list_len);
     return ST_OK;
 }
 
@@ -485,7 +491,7 @@ Status txn_update(Ctx *cx, Txn *t, TxnTable *tb, const HeapShape *shape, Tid tid
     ChangePlan plan = {
         .need = {.wal_bytes =
                      wal_record_bytes(1, heap_update_bytes_max(l, columns, values, n) + UPDATE_BODY_BYTES + before),
-                 .undo_wal_bytes = wal_record_bytes(1, heap_restore_bytes_max(l, columns, n) + 8),
+                 .undo_wal_bytes = rollback_update_bytes(before),
                  .frames = 2},
         .undo_payload = before,
         .fn = do_update,

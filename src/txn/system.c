@@ -1,8 +1,10 @@
 /*
  * txn/system.c: opening and closing the transaction system over a store.
  */
+#include "base/try.h"
 #include "txn/prepared/prepared_int.h"
 #include "txn/txn_int.h"
+#include "txn/versions_spill.h"
 
 void txn_config_default(TxnConfig *c)
 {
@@ -21,6 +23,7 @@ void txn_config_default(TxnConfig *c)
 static Status open_parts(Ctx *cx, TxnSystem *ts, const StoreConfig *store, bool create)
 {
     StoreRegistry reg;
+    TRY(versions_spill_open(cx, ts));
     memset(&reg, 0, sizeof reg);
     heap_register(&reg);
     btree_register(&reg);
@@ -101,6 +104,7 @@ Status txn_open(Ctx *cx, Vfs *vfs, Budget *budget, Log *log, const StoreConfig *
         txn_close(cx, ts, false);
         return st;
     }
+    wal_start_trimming(ts->store);
     *out_system = ts;
     return ST_OK;
 }
@@ -226,6 +230,7 @@ void txn_close(Ctx *cx, TxnSystem *ts, bool checkpoint)
     u64map_done(&ts->pending_objects);
     u64map_done(&ts->pending_chains);
     VEC_DONE(&ts->stated);
+    versions_spill_close(ts);
     budget_done(&ts->versions_budget);
     mutex_done(&ts->mutex);
     u64map_done(&ts->exports);
@@ -256,8 +261,9 @@ void txn_stats(TxnSystem *ts, TxnStats *out)
         .purged = atomic_load_explicit(&ts->purged, memory_order_relaxed),
         .stale_tids = atomic_load_explicit(&ts->stale_tids, memory_order_relaxed),
         .spilled_chunks = atomic_load_explicit(&ts->undo.spilled, memory_order_relaxed),
+        .spilled_version_tables = versions_spill_count(ts),
         .undo_bytes = budget_used(&ts->undo.budget),
-        .undo_file_bytes = undo_file_used(&ts->undo),
+        .undo_file_bytes = undo_file_used(&ts->undo) + versions_file_used(ts),
         .version_table_bytes = budget_used(&ts->versions_budget),
         .version_tables = atomic_load_explicit(&ts->version_tables, memory_order_relaxed),
         .unpurged = atomic_load_explicit(&ts->unpurged, memory_order_relaxed),

@@ -360,6 +360,9 @@ static void leave(Txn *t)
     unlist(t);
     op_release_undo(ts->store, t->undo_wal);
     t->undo_wal = 0;
+    if (UNLIKELY(t->log_kept > 0)) {
+        wal_release_kept(ts->store, t->log_kept);
+    }
     lane_return(ts, t->lane);
     t->lane = NULL;
     lock_owner_set_txn(&t->locks, TXN_NONE);

@@ -33,13 +33,14 @@ typedef struct TxnTable TxnTable;
 /* ---- the system ---- */
 
 typedef struct TxnConfig {
-    size_t undo_memory_bytes;   /* resident undo; beyond it chunks go to the file */
-    uint64_t undo_file_bytes;   /* limit of the file; beyond it the oldest snapshot is cancelled (72000) */
-    size_t version_table_bytes; /* likewise for the memory of version tables */
-    int64_t old_snapshot_us;    /* from this age on a snapshot is pruned around, and may be cancelled */
-    size_t read_set_bytes;      /* of one serializable transaction; beyond it reads are coarsened */
-    uint32_t max_transactions;  /* at a time */
-    uint32_t max_prepared;      /* of those, so many may be prepared ones (prepared.h) */
+    size_t undo_memory_bytes; /* resident undo; beyond it chunks go to the file */
+    uint64_t undo_file_bytes; /* limit of both spill files; beyond it the oldest snapshot is cancelled (72000) */
+    size_t
+        version_table_bytes; /* likewise for the memory of version tables, whose entries spill beyond a quarter of it */
+    int64_t old_snapshot_us; /* from this age on a snapshot is pruned around, and may be cancelled */
+    size_t read_set_bytes;   /* of one serializable transaction; beyond it reads are coarsened */
+    uint32_t max_transactions; /* at a time */
+    uint32_t max_prepared;     /* of those, so many may be prepared ones (prepared.h) */
     int64_t deadlock_timeout_us;
     int64_t purge_every_us;
     bool background; /* run purge as a thread; false: tests call txn_purge */
@@ -92,7 +93,7 @@ STATUS txn_sweep(Ctx *cx, TxnSystem *ts);
 STATUS txn_purge(Ctx *cx, TxnSystem *ts, uint64_t *out_left);
 
 typedef struct TxnStats {
-    uint64_t commits, aborts, purged, stale_tids, spilled_chunks;
+    uint64_t commits, aborts, purged, stale_tids, spilled_chunks, spilled_version_tables;
     uint64_t undo_bytes, undo_file_bytes, version_tables, version_table_bytes, unpurged;
     uint64_t missing_entries; /* that purge did not find: normal after a crash, and of rows older than the index */
     uint64_t index_sweeps;    /* indexes read through for addresses of rows whose computed keys were not found */

@@ -46,8 +46,8 @@ typedef enum UndoType {
     UNDO_UPDATE,       /* payload: before image (a list); aux = string bytes it reserves */
     UNDO_DELETE,       /* moved_to: where the row went */
     UNDO_LOCK,         /* aux = strength; logged for prepared transactions only, with moved_to = row_lock_name */
-    UNDO_INDEX_INSERT, /* payload: entries (btree_entry_next); moved_to = root */
-    UNDO_OVERFLOW,     /* page = head of the chain as it is; aux64 = chain number */
+    UNDO_INDEX_INSERT, /* payload: entries (btree_entry_next); moved_to = root; aux = its reserve of log */
+    UNDO_OVERFLOW,     /* page = head of the chain as it is; aux64 = chain number; aux = its reserve of log */
     UNDO_CREATE,       /* an object; moved_to: the root if it is an index, but not after a restart */
 } UndoType;
 enum {
@@ -251,9 +251,18 @@ typedef struct SharedHead {
     uint64_t slots[HEAP_WORDS_MAX];
 } SharedHead;
 
+/* The copy of a version table's entries in the spill file (versions_spill.c). */
+typedef struct VersionsCopy {
+    uint32_t unit; /* where its slot begins */
+    uint32_t checksum;
+    uint16_t n_dense;   /* heads of a dense table that were written; 0: the table is sparse */
+    uint8_t size_class; /* of the slot; 0: there is none */
+    bool current;       /* the entries have not changed since */
+} VersionsCopy;
+
 /*
  * Of one page, guarded by its latch (read: shared, change: exclusive). Sparse: sorted arrays of slot and head; dense: an array
- * indexed by slot once there are many.
+ * indexed by slot once there are many. While `spilled` the arrays are in the spill file only.
  */
 typedef struct PageVersions {
     BufVersions base;                           /* first: storage links it */
@@ -263,12 +272,33 @@ typedef struct PageVersions {
     uint32_t n_deletes;
     uint16_t n;
     uint16_t cap;
+    uint16_t queued_bytes; /* of the arrays, if the table is in the spill queue; otherwise 0 */
+    _Atomic bool spilled;
+    bool overdrawn; /* the arrays are charged to VersionSpill.overdraft */
     uint16_t *slots;
     UndoPtr *heads;
-    UndoPtr *dense;              /* HEAP_SLOTS_MAX entries, then slots and heads are NULL */
-    SharedHead *shared;          /* NULL = none */
-    struct PageCarried *carried; /* locks that have followed rows here (carry.h); NULL = none */
+    UndoPtr *dense;                               /* HEAP_SLOTS_MAX entries, then slots and heads are NULL */
+    SharedHead *shared;                           /* NULL = none */
+    struct PageCarried *carried;                  /* locks that have followed rows here (carry.h); NULL = none */
+    struct PageVersions *queue_next, *queue_prev; /* guarded by VersionSpill.mutex */
+    VersionsCopy copy;
 } PageVersions;
+
+enum { VERSIONS_SIZE_CLASSES = 7 };
+
+/* versions_spill.c */
+typedef struct VersionSpill {
+    size_t limit_bytes;
+    uint32_t min_bytes; /* smaller arrays stay in memory; tests lower it */
+    File *file;
+    Mutex mutex;         /* RANK_VERSION_TABLE: all below, and the loading of a table */
+    PageVersions *queue; /* a ring of the tables that can be spilled, oldest first */
+    size_t queued_bytes;
+    uint32_t end_unit, used_units; /* of the file */
+    VEC(uint32_t) free_slots[VERSIONS_SIZE_CLASSES];
+    uint64_t n_spilled;
+    Budget overdraft; /* has no parent: serves a load that the engine's budget refuses */
+} VersionSpill;
 
 static inline PageVersions *page_versions(const BufFrame *f)
 {
@@ -279,7 +309,7 @@ static inline bool versions_is_shared(const PageVersions *v, unsigned slot)
     return v->shared != NULL && (v->shared->slots[slot / 64] >> (slot % 64) & 1) != 0;
 }
 UndoPtr versions_head(const PageVersions *v, unsigned slot);
-/* After it `n` new entries can be set without failing. Creates the table. */
+/* After it `n` new entries can be set without failing. Creates the table, or loads its entries. */
 STATUS versions_reserve(Ctx *cx, TxnSystem *ts, BufFrame *f, ObjectRef object, unsigned n);
 void versions_set(PageVersions *v, unsigned slot, UndoPtr head);
 void versions_remove(PageVersions *v, unsigned slot);
@@ -290,6 +320,9 @@ void versions_trim(TxnSystem *ts, BufFrame *f);
 void versions_free(TxnSystem *ts, PageVersions *v);
 void versions_add_delete(TxnSystem *ts, PageVersions *v);
 void versions_sub_delete(TxnSystem *ts, PageVersions *v);
+/* For versions_spill.c: empty arrays for v->n entries, and freeing the arrays. Neither touches the queue. */
+MUST_CHECK bool versions_alloc_arrays(TxnSystem *ts, PageVersions *v, bool dense);
+void versions_free_arrays(TxnSystem *ts, PageVersions *v);
 static inline uint32_t versions_reserved(const BufFrame *f)
 {
     const PageVersions *v = page_versions(f);
@@ -358,7 +391,8 @@ struct Txn {
     UndoPtr last;
     uint64_t undo_bytes; /* of the records from header to last; changes under undo_mutex */
     Lsn undo_from;       /* the log from here on has them all; LSN_NONE: not known. Checkpoints move it */
-    uint64_t undo_wal;
+    uint64_t log_kept;   /* bytes of log that the last checkpoint kept for these records; changes under undo_mutex */
+    uint64_t undo_wal;   /* bytes of log that are reserved for its rollback */
     uint64_t next_chain;
     uint64_t crosscheck; /* changing a row that is newer than this is 40001 (TXN_NEWER_REFUSED); 0 = none */
     U64Map retained;     /* object id -> StoreObject of the tables that it wrote overflow chains to */
@@ -432,11 +466,13 @@ typedef struct Cancelling {
 struct TxnSystem {
     Budget *budget;
     Budget versions_budget;
+    VersionSpill spill;
     Log *log;
     Vfs *vfs;
     Store *store;
     TxnConfig config;
     TxnHooks hooks;
+    _Atomic bool versions_crowded; /* version tables are to be spilled; every fix of a table page reads it */
     _Atomic uint64_t oldest_valid; /* older snapshots are cancelled */
     _Atomic uint64_t pruned_to;    /* a snapshot from here on sees all kept records */
     LockManager *locks;
@@ -609,6 +645,12 @@ STATUS undo_walk_next(Ctx *cx, UndoWalk *w, UndoRec *out_rec);
 void undo_walk_done(UndoWalk *w);
 
 /* rollback.c */
+/* The log that undoing one record appends: an insert of `n` rows, an update with a before image of so many bytes, a delete. */
+uint32_t rollback_insert_bytes(uint32_t n);
+uint32_t rollback_update_bytes(uint32_t image_bytes);
+uint32_t rollback_delete_bytes(void);
+/* Admission has reserved the worst case, `admitted` bytes, for undoing an operation. The transaction keeps the `needed` ones. */
+void rollback_keep_reserve(Txn *t, uint32_t admitted, uint32_t needed);
 STATUS rollback_to(Ctx *cx, Txn *t, UndoPtr until);
 STATUS rollback_all(Ctx *cx, Txn *t); /* with the record that says so */
 

@@ -4,7 +4,9 @@
  * V1  A slot without an entry has one version, visible to all. A page without a table has only such slots, all durable.
  * V2  Entries change only under the page's exclusive latch; sorted by slot while sparse. A slot has an entry or a bit of the shared head, never both.
  */
+#include "base/try.h"
 #include "txn/carry.h"
+#include "txn/versions_spill.h"
 
 enum { SPARSE_MAX = 256, SPARSE_FIRST = 4 };
 
@@ -25,11 +27,18 @@ static unsigned sparse_find(const PageVersions *v, unsigned slot, bool *out_foun
     return lo;
 }
 
+/* V3. Relaxed: the caller has loaded the entries, or seen them loaded. */
+static bool is_loaded(const PageVersions *v)
+{
+    return !atomic_load_explicit(&v->spilled, memory_order_relaxed);
+}
+
 UndoPtr versions_head(const PageVersions *v, unsigned slot)
 {
     if (v == NULL) {
         return 0;
     }
+    ASSERT(is_loaded(v));
     if (versions_is_shared(v, slot)) {
         return v->shared->head;
     }
@@ -41,20 +50,34 @@ UndoPtr versions_head(const PageVersions *v, unsigned slot)
     return found ? v->heads[i] : 0;
 }
 
+static Budget *arrays_budget(TxnSystem *ts, const PageVersions *v)
+{
+    return v->overdrawn ? &ts->spill.overdraft : &ts->versions_budget;
+}
+
+static unsigned sparse_capacity(unsigned n)
+{
+    unsigned cap = SPARSE_FIRST;
+    while (cap < n) {
+        cap *= 2;
+    }
+    return cap;
+}
+
 static bool sparse_grow(TxnSystem *ts, PageVersions *v, unsigned cap)
 {
-    uint16_t *slots = mem_alloc(&ts->versions_budget, cap * sizeof *slots);
-    UndoPtr *heads = slots != NULL ? mem_alloc(&ts->versions_budget, cap * sizeof *heads) : NULL;
+    uint16_t *slots = mem_alloc(arrays_budget(ts, v), cap * sizeof *slots);
+    UndoPtr *heads = slots != NULL ? mem_alloc(arrays_budget(ts, v), cap * sizeof *heads) : NULL;
     if (heads == NULL) {
-        mem_free(&ts->versions_budget, slots, slots != NULL ? cap * sizeof *slots : 0);
+        mem_free(arrays_budget(ts, v), slots, slots != NULL ? cap * sizeof *slots : 0);
         return false;
     }
-    if (v->n > 0) {
+    if (v->cap > 0) {
         memcpy(slots, v->slots, v->n * sizeof *slots);
         memcpy(heads, v->heads, v->n * sizeof *heads);
     }
-    mem_free(&ts->versions_budget, v->slots, v->cap * sizeof *slots);
-    mem_free(&ts->versions_budget, v->heads, v->cap * sizeof *heads);
+    mem_free(arrays_budget(ts, v), v->slots, v->cap * sizeof *slots);
+    mem_free(arrays_budget(ts, v), v->heads, v->cap * sizeof *heads);
     v->slots = slots;
     v->heads = heads;
     v->cap = (uint16_t)cap;
@@ -63,17 +86,33 @@ static bool sparse_grow(TxnSystem *ts, PageVersions *v, unsigned cap)
 
 static void free_entries(TxnSystem *ts, PageVersions *v)
 {
-    mem_free(&ts->versions_budget, v->slots, v->cap * sizeof *v->slots);
-    mem_free(&ts->versions_budget, v->heads, v->cap * sizeof *v->heads);
-    mem_free(&ts->versions_budget, v->dense, v->dense != NULL ? HEAP_SLOTS_MAX * sizeof *v->dense : 0);
+    mem_free(arrays_budget(ts, v), v->slots, v->cap * sizeof *v->slots);
+    mem_free(arrays_budget(ts, v), v->heads, v->cap * sizeof *v->heads);
+    mem_free(arrays_budget(ts, v), v->dense, v->dense != NULL ? HEAP_SLOTS_MAX * sizeof *v->dense : 0);
     v->slots = NULL;
     v->heads = v->dense = NULL;
     v->cap = 0;
 }
 
+void versions_free_arrays(TxnSystem *ts, PageVersions *v)
+{
+    free_entries(ts, v);
+    v->overdrawn = false;
+}
+
+bool versions_alloc_arrays(TxnSystem *ts, PageVersions *v, bool dense)
+{
+    ASSERT(v->cap == 0 && v->dense == NULL);
+    if (!dense) {
+        return sparse_grow(ts, v, sparse_capacity(v->n));
+    }
+    v->dense = mem_alloc0(arrays_budget(ts, v), HEAP_SLOTS_MAX * sizeof *v->dense);
+    return v->dense != NULL;
+}
+
 static bool make_dense(TxnSystem *ts, PageVersions *v)
 {
-    UndoPtr *dense = mem_alloc0(&ts->versions_budget, HEAP_SLOTS_MAX * sizeof *dense);
+    UndoPtr *dense = mem_alloc0(arrays_budget(ts, v), HEAP_SLOTS_MAX * sizeof *dense);
     if (dense == NULL) {
         return false;
     }
@@ -97,19 +136,12 @@ Status versions_reserve(Ctx *cx, TxnSystem *ts, BufFrame *f, ObjectRef object, u
         buf_set_versions(f, &v->base);
         atomic_fetch_add_explicit(&ts->version_tables, 1, memory_order_relaxed);
     }
+    TRY(versions_load(cx, ts, v));
     if (v->dense != NULL || v->n + n <= v->cap) {
         return ST_OK;
     }
-    bool ok;
-    if (v->n + n > SPARSE_MAX) {
-        ok = make_dense(ts, v);
-    } else {
-        unsigned cap = v->cap == 0 ? SPARSE_FIRST : v->cap;
-        while (cap < v->n + n) {
-            cap *= 2;
-        }
-        ok = sparse_grow(ts, v, cap);
-    }
+    bool ok = v->n + n > SPARSE_MAX ? make_dense(ts, v) : sparse_grow(ts, v, sparse_capacity(v->n + n));
+    versions_requeue(ts, v);
     return ok ? ST_OK : ctx_nomem(cx, HEAP_SLOTS_MAX * sizeof(UndoPtr));
 }
 
@@ -125,7 +157,8 @@ static bool clear_shared(PageVersions *v, unsigned slot)
 
 void versions_set(PageVersions *v, unsigned slot, UndoPtr head)
 {
-    ASSERT(head != 0 && slot < HEAP_SLOTS_MAX);
+    ASSERT(head != 0 && slot < HEAP_SLOTS_MAX && is_loaded(v));
+    v->copy.current = false;
     (void)clear_shared(v, slot);
     if (v->dense != NULL) {
         v->n = (uint16_t)(v->n + (v->dense[slot] == 0));
@@ -146,6 +179,8 @@ void versions_set(PageVersions *v, unsigned slot, UndoPtr head)
 
 void versions_remove(PageVersions *v, unsigned slot)
 {
+    ASSERT(is_loaded(v));
+    v->copy.current = false;
     if (clear_shared(v, slot)) {
         return;
     }
@@ -177,14 +212,17 @@ void versions_share(TxnSystem *ts, PageVersions *v, unsigned slot)
     v->shared->slots[slot / 64] |= UINT64_C(1) << (slot % 64);
     v->shared->n++;
     if (v->n == 0) {
-        free_entries(ts, v);
+        versions_free_arrays(ts, v);
+        versions_requeue(ts, v);
     }
 }
 
 void versions_free(TxnSystem *ts, PageVersions *v)
 {
     carried_free(ts, v);
-    free_entries(ts, v);
+    versions_free_arrays(ts, v);
+    versions_requeue(ts, v);
+    versions_drop_copy(ts, v);
     mem_free(&ts->versions_budget, v->shared, v->shared != NULL ? sizeof *v->shared : 0);
     mem_free(&ts->versions_budget, v, sizeof *v);
     atomic_fetch_sub_explicit(&ts->version_tables, 1, memory_order_relaxed);

@@ -9,6 +9,7 @@
 
 #include "base/try.h"
 #include "txn/prepared/prepared_int.h"
+#include "txn/versions_spill.h"
 
 enum { PLACES_PER_RECORD = 128 };
 STATIC_ASSERT(sizeof(LockPlace) == 24, "the body of WAL_TXN_CARRIED is an array of them");
@@ -240,7 +241,7 @@ static Status carry(Ctx *cx, Txn *t, const UndoRec *r, UndoPtr ptr, Tid tid, boo
 {
     const ObjectRef table = {{r->object}, {r->object_header}};
     BufFrame *f;
-    TRY(buf_fix(cx, t->ts->store, tid_page(tid), table.id, LATCH_EXCLUSIVE, &f));
+    TRY(table_page_fix(cx, t->ts, tid_page(tid), table.id, LATCH_EXCLUSIVE, &f));
     Status st = carry_latched(cx, t, f, table, (CarriedLock){ptr, t->header, tid}, io_committed);
     versions_trim(t->ts, f);
     buf_unfix(f);

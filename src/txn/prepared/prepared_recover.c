@@ -5,6 +5,7 @@
  */
 #include "base/try.h"
 #include "txn/prepared/prepared_int.h"
+#include "txn/versions_spill.h"
 
 /* ---- replay ---- */
 
@@ -147,7 +148,7 @@ static Status link_record(Ctx *cx, Txn *t, const UndoRec *r, UndoPtr ptr)
     const ObjectRef table = {{r->object}, {r->object_header}};
     BufFrame *f;
     HeapPage page;
-    TRY(buf_fix(cx, t->ts->store, undo_page(r), table.id, LATCH_EXCLUSIVE, &f));
+    TRY(table_page_fix(cx, t->ts, undo_page(r), table.id, LATCH_EXCLUSIVE, &f));
     Status st = heap_open(buf_page(f), NULL, cx->err, &page);
     if (st == ST_OK) {
         st = versions_reserve(cx, t->ts, f, table, undo_n_slots(r));

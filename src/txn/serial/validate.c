@@ -10,6 +10,7 @@
  */
 #include "base/try.h"
 #include "txn/serial/read_set.h"
+#include "txn/versions_spill.h"
 
 enum {
     ROUNDS_MAX = 4,     /* of validation without the mutex */
@@ -144,7 +145,7 @@ static Status test_row(Ctx *cx, Validation *v, const TableRead *table, ObjId obj
     if (v->tested.count < ROWS_REMEMBERED && !u64map_put(&v->tested, place.v, 0)) {
         return ctx_nomem(cx, sizeof place);
     }
-    TRY(buf_fix(cx, v->ts->store, tid_page(tid), object, LATCH_SHARED, &f));
+    TRY(table_page_fix(cx, v->ts, tid_page(tid), object, LATCH_SHARED, &f));
     Status st = test_slot(cx, v, table, f, tid_slot(tid), change);
     buf_unfix(f);
     return st;

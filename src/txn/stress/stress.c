@@ -475,6 +475,10 @@ Status stress_open(Stress *s, Vfs *vfs, Budget *budget, Log *log, bool is_new, u
     }
     s->ts->commit_hook = model_commit_hook;
     s->ts->undo.fill = s->config.small_chunks ? 2048 : UNDO_CHUNK_BYTES;
+    if (s->config.small_chunks) { /* version tables go to their file too, all the time */
+        s->ts->spill.limit_bytes = 64;
+        s->ts->spill.min_bytes = 1;
+    }
     uint64_t is = atomic_load_explicit(&s->ts->published, memory_order_acquire);
     if (!is_new && is < acknowledged) {
         stress_fail(s, "the commit at %llu was acknowledged, found is only %llu", (unsigned long long)acknowledged,

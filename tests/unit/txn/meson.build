@@ -1,4 +1,5 @@
 txn_tests = files(
+  'test_bounds.c',
   'test_prepared.c',
   'test_snapshots.c',
   'test_spans.c',

@@ -1,0 +1,179 @@
+/*
+ * What a large transaction takes of disk and memory, and that it gives it back.
+ */
+#include "test_txn_fixture.h"
+#include "txn/txn_int.h"
+
+enum { ROWS = 4000, MEGABYTE = 1 << 20, ENTRIES_LIMIT = 40000, LONG_NOTE = 1900 };
+
+/* Rows without index entries, each with the amount 1. The caller frees the result. */
+static Tid *fill(Fixture *f, uint32_t note_bytes)
+{
+    static const char zeros[LONG_NOTE];
+    const HeapValue row[3] = {heap_i64(0), heap_i64(1), heap_string(zeros, note_bytes)};
+    const HeapValue **rows = arena_alloc(&f->arena, ROWS * sizeof(const HeapValue *));
+    Tid *tids = calloc(ROWS, sizeof *tids);
+    uint64_t left;
+    for (unsigned i = 0; i < ROWS; i++) {
+        rows[i] = row;
+    }
+    Txn *t = begin(f, TXN_READ_COMMITTED);
+    OK(f, txn_insert_many(&f->cx, t, f->table, &shape, rows, ROWS, tids));
+    assert_in_range(op_undo_reserved(txn_store(f->ts)), 2 * ROWS, 16 * ROWS);
+    commit(f, t);
+    OK(f, txn_purge(&f->cx, f->ts, &left));
+    return tids;
+}
+
+/* Visits the pages in turn, again and again, when `step` is large. It has no factor in common with ROWS. */
+static void update_all(Fixture *f, Txn *t, const Tid *tids, unsigned step, int64_t amount)
+{
+    for (unsigned i = 0; i < ROWS; i++) {
+        assert_int_equal(update(f, t, tids[i * step % ROWS], amount, "b"), TXN_ROW_OK);
+    }
+    txn_statement(t);
+}
+
+static TxnStats stats_of(Fixture *f)
+{
+    TxnStats stats;
+    txn_stats(f->ts, &stats);
+    return stats;
+}
+
+static uint64_t sum_of(Fixture *f, Txn *t)
+{
+    unsigned rows;
+    return scan_sum(f, t, &rows);
+}
+
+static uint64_t committed_sum(Fixture *f)
+{
+    Txn *t = begin(f, TXN_READ_COMMITTED);
+    uint64_t sum = sum_of(f, t);
+    commit(f, t);
+    return sum;
+}
+
+static void the_reserve_follows_what_is_to_be_undone(void **state)
+{
+    Fixture *f = *state;
+    Store *store = txn_store(f->ts);
+    Tid *tids = fill(f, 1);
+    char long_note[3 * PAGE_BYTES] = {0};
+    TxnSavepoint updated;
+    TxnRowResult result;
+    Tid now;
+    Txn *t = begin(f, TXN_READ_COMMITTED);
+    update_all(f, t, tids, 1, 2);
+    const uint64_t reserved = op_undo_reserved(store);
+    assert_in_range(reserved, 64 * ROWS, 112 * ROWS);
+
+    txn_savepoint(t, &updated);
+    memset(long_note, 'x', sizeof long_note - 1);
+    (void)insert(f, t, 1, 1, long_note);
+    (void)update(f, t, tids[1], 3, long_note);
+    OK(f, txn_delete(&f->cx, t, f->table, tids[0], (TxnSeen){TS_NONE}, &result, &now));
+    assert_true(op_undo_reserved(store) > reserved);
+    OK(f, txn_rollback_to(&f->cx, t, &updated));
+    assert_int_equal(op_undo_reserved(store), reserved);
+    commit(f, t);
+    assert_int_equal(op_undo_reserved(store), 0);
+    free(tids);
+}
+
+static void spare_segments_and_kept_log_go_when_the_transaction_ends(void **state)
+{
+    Fixture *f = *state;
+    Store *store = txn_store(f->ts);
+    Tid *tids = fill(f, LONG_NOTE);
+    OK(f, store_tick(&f->cx, store));
+    const uint64_t before = simdisk_used_bytes(f->disk);
+    Txn *t = begin(f, TXN_READ_COMMITTED);
+    update_all(f, t, tids, 1, 2);
+    OK(f, store_checkpoint(&f->cx, store));
+    assert_true(simdisk_used_bytes(f->disk) > before + 10 * MEGABYTE);
+    commit(f, t);
+    OK(f, store_tick(&f->cx, store));
+    assert_true(simdisk_used_bytes(f->disk) <= before + 2 * MEGABYTE);
+    free(tids);
+}
+
+static void spilled_version_tables_give_the_same_answers(void **state)
+{
+    Fixture *f = *state;
+    f->ts->spill.limit_bytes = ENTRIES_LIMIT;
+    Tid *tids = fill(f, 1);
+    uint64_t left;
+    Txn *reader = begin(f, TXN_REPEATABLE_READ);
+    Txn *t = begin(f, TXN_READ_COMMITTED);
+    update_all(f, t, tids, 1, 2);
+    update_all(f, t, tids, 7, 3);
+    assert_true(stats_of(f).spilled_version_tables > 0);
+    assert_int_equal(sum_of(f, t), 3 * ROWS);
+    assert_int_equal(committed_sum(f), ROWS);
+    commit(f, t);
+    assert_int_equal(sum_of(f, reader), ROWS);
+    assert_int_equal(committed_sum(f), 3 * ROWS);
+    assert_true(budget_peak(&f->ts->versions_budget) < 3 * ENTRIES_LIMIT);
+    commit(f, reader);
+    OK(f, txn_purge(&f->cx, f->ts, &left));
+    assert_int_equal(stats_of(f).version_tables + stats_of(f).undo_file_bytes, 0);
+    free(tids);
+}
+
+static void a_rollback_finishes_on_a_full_disk(void **state)
+{
+    Fixture *f = *state;
+    f->ts->spill.limit_bytes = 1000;
+    f->ts->spill.min_bytes = 1;
+    Tid *tids = fill(f, LONG_NOTE);
+    const uint16_t changed[2] = {1, 2};
+    const HeapValue values[2] = {heap_i64(2), heap_string("b", 1)};
+    Txn *t = begin(f, TXN_READ_COMMITTED);
+    Status st = ST_OK;
+    for (unsigned i = 0; st == ST_OK && i < ROWS; i++) {
+        TxnRowResult result;
+        Tid now;
+        bool no_room;
+        if (i == ROWS / 2) {
+            simdisk_set_capacity(f->disk, simdisk_used_bytes(f->disk));
+        }
+        st = txn_update(&f->cx, t, f->table, &shape, tids[i * 7 % ROWS], changed, values, 2, (TxnSeen){TS_NONE},
+                        &result, &now, &no_room);
+    }
+    assert_int_equal(st, ST_DISK_FULL);
+    err_clear(&f->err);
+    OK(f, txn_abort(&f->cx, t));
+    OK(f, wal_wait(&f->cx, txn_store(f->ts), wal_end(txn_store(f->ts))));
+    assert_int_equal(committed_sum(f), ROWS);
+    free(tids);
+}
+
+static void a_rollback_loads_version_tables_when_memory_is_used_up(void **state)
+{
+    Fixture *f = *state;
+    f->ts->spill.limit_bytes = ENTRIES_LIMIT;
+    Tid *tids = fill(f, 1);
+    Txn *t = begin(f, TXN_READ_COMMITTED);
+    update_all(f, t, tids, 7, 2);
+    budget_trim(&f->ts->versions_budget);
+    budget_set_limit(&f->ts->versions_budget, 1);
+    OK(f, txn_abort(&f->cx, t));
+    assert_in_range(budget_peak(&f->ts->spill.overdraft), 1, ENTRIES_LIMIT);
+    assert_int_equal(stats_of(f).version_tables, 0);
+    assert_int_equal(committed_sum(f), ROWS);
+    free(tids);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(the_reserve_follows_what_is_to_be_undone, setup, teardown),
+        cmocka_unit_test_setup_teardown(spare_segments_and_kept_log_go_when_the_transaction_ends, setup, teardown),
+        cmocka_unit_test_setup_teardown(spilled_version_tables_give_the_same_answers, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_rollback_finishes_on_a_full_disk, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_rollback_loads_version_tables_when_memory_is_used_up, setup, teardown),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
