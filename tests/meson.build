@@ -10,6 +10,7 @@ subdir('unit/build')
 
 # Unit tests: tests/unit/<module>/meson.build sets <module>_tests = files('test_x.c', ...), each a cmocka program,
 # linked with the module and those below it. <module>_test_helpers are sources that all of them share.
+# The session's tests run SQL, so they also get the modules that add statements to it.
 foreach module, dep : module_deps
   if fs.exists('unit' / module / 'meson.build')
     subdir('unit' / module)
@@ -17,7 +18,7 @@ foreach module, dep : module_deps
       name = fs.stem(source)
       program = executable(module + '_' + name, source, get_variable(module + '_test_helpers', []),
         include_directories: test_include_dirs,
-        dependencies: [module == 'session' ? engine_dep : dep, cmocka_dep],
+        dependencies: [module == 'session' ? module_deps['boot'] : dep, cmocka_dep],
       )
       test(module / name, program, suite: 'unit', protocol: 'tap', env: cmocka_env, timeout: 300)
     endforeach

@@ -1,6 +1,7 @@
 /*
  * cli/check.c: `rustdb check DIR`: the verifier over a data directory that nobody has open.
  */
+#include "boot/boot.h"
 #include "catalog/catalog.h"
 #include "cli/cli_int.h"
 #include "os/thread.h"

@@ -1,6 +1,7 @@
 /*
  * cli/link_local.c: a session in this process, on a data directory of its own.
  */
+#include "boot/boot.h"
 #include "cli/cli_int.h"
 #include "cli/shell.h"
 #include "session/session.h"

@@ -5,6 +5,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "boot/boot.h"
 #include "cli/cli_int.h"
 #include "pgwire/protocol.h"
 #include "tls/tls.h"

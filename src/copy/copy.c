@@ -185,7 +185,7 @@ static Status force(Copy *c, const AstNames *names, uint8_t flag, const char *op
 /* Of COPY FROM those of the rows handed in, below the INSERT; of COPY TO the query's. */
 static Status read_columns(Copy *c)
 {
-    const LogicalStatement *l = c->plan->logical;
+    const LogicalStatement *l = plan_logical(c->plan);
     const Logical *input = l->query->root;
     while (c->from && input->kind != LOGICAL_INPUT) { /* WHERE stands between */
         input = input->left;
@@ -197,7 +197,7 @@ static Status read_columns(Copy *c)
         return ctx_nomem(&c->s->cx, from->n * sizeof *c->columns);
     }
     const ValueType *types =
-        c->plan->physical->root->types; /* numerics may come in another form than the binder expects */
+        plan_physical(c->plan)->root->types; /* numerics may come in another form than the binder expects */
     for (uint32_t i = 0; i < from->n; i++) {
         c->columns[i] = (CopyColumn){.name = from->v[i].name,
                                      .type = c->from ? from->v[i].type : types[i],
@@ -227,11 +227,11 @@ static Status open(Copy *c, const AstCopyStmt *q, Str text)
     TRY(q->relation != NULL ? open_relation(c, q, &tree) : check_query(c, tree));
     TRY(plan_new(c->s, tree, text, NULL, 0, &c->plan));
     TRY(plan_may_run(c->s, c->plan));
-    TRY(block_may_change(c->s, c->plan->logical, c->from ? "COPY FROM" : tree_command(tree)));
+    TRY(block_may_change(c->s, plan_logical(c->plan), c->from ? "COPY FROM" : tree_command(c->s, tree)));
     TRY(read_columns(c));
     c->env = session_exec_env(c->s);
     plan_env(c->plan, &c->env);
-    TRY(exec_start(&c->env, c->plan->physical, &c->exec));
+    TRY(exec_start(&c->env, plan_physical(c->plan), &c->exec));
     return c->from ? copy_from_open(c) : ST_OK;
 }
 
@@ -383,3 +383,17 @@ Status copy_run(Copy *c)
     mem_free(budget, portion, portion != NULL ? FILE_PORTION_BYTES : 0);
     return st;
 }
+
+const CopyOps COPY_OPS = {
+    .open = copy_open,
+    .is_from = copy_is_from,
+    .uses_client = copy_uses_client,
+    .is_binary = copy_is_binary,
+    .columns = copy_columns,
+    .run = copy_run,
+    .write = copy_write,
+    .finish = copy_finish,
+    .read = copy_read,
+    .rows = copy_rows,
+    .free = copy_free,
+};

@@ -10,7 +10,9 @@
 #ifndef RDB_SESSION_COPY_INT_H
 #define RDB_SESSION_COPY_INT_H
 
-#include "session/core.h"
+#include "base/map.h"
+#include "base/try.h"
+#include "copy/copy.h"
 
 typedef enum CopyFormat { COPY_TEXT, COPY_CSV, COPY_BINARY } CopyFormat;
 typedef enum CopyHeader { COPY_HEADER_NONE, COPY_HEADER_SKIP, COPY_HEADER_MATCH } CopyHeader;
@@ -135,5 +137,19 @@ extern const char copy_signature[11];
 /* Takes a tuple from the buffer into the chunk: ST_WOULD_BLOCK (no error set) when it is not there as a whole. */
 STATUS copy_binary_row(Copy *c, const char *p, size_t len, bool last, size_t *out_next, bool *out_row);
 STATUS copy_binary_out(Copy *c, const Chunk *chunk, uint32_t row);
+
+/* ---- the members of COPY_OPS; CopyOps has their contracts ---- */
+
+STATUS copy_open(Session *s, const AstCopyStmt *stmt, Str text, Copy **out_copy);
+bool copy_is_from(const Copy *c);
+bool copy_uses_client(const Copy *c);
+bool copy_is_binary(const Copy *c);
+uint32_t copy_columns(const Copy *c);
+STATUS copy_run(Copy *c);
+STATUS copy_write(Copy *c, const char *data, size_t len);
+STATUS copy_finish(Copy *c);
+STATUS copy_read(Copy *c, Str *out_data);
+uint64_t copy_rows(const Copy *c);
+void copy_free(Copy *c); /* NULL is allowed */
 
 #endif

@@ -6,7 +6,7 @@
  */
 #include "os/thread.h"
 #include "ddl/ddl_int.h"
-#include "session/engine/engine_int.h"
+#include "session/engine/table_counts.h"
 #include "txn/prepared/prepared.h"
 
 enum { WAIT_STEP_US = 20 * 1000, WAIT_STEPS = 250 }; /* for sessions that are about to end, as PostgreSQL: 5 s */
@@ -305,7 +305,7 @@ static Status may_copy(Ddl *d, Oid from)
                           (int)name.len, name.p);
 }
 
-static Status create_database(Ddl *d, const AstCreateDatabaseStmt *q)
+Status database_create(Ddl *d, const AstCreateDatabaseStmt *q)
 {
     DatabaseOptions o = {.owner = d->s->role};
     CatObject other;
@@ -337,7 +337,7 @@ static Status wants_force(Ddl *d, const AstList *options, bool *out)
     return ST_OK;
 }
 
-static Status drop_database(Ddl *d, const AstDropDatabaseStmt *q)
+Status database_drop(Ddl *d, const AstDropDatabaseStmt *q)
 {
     CatObject o;
     CatRow row;
@@ -370,7 +370,7 @@ static Status drop_database(Ddl *d, const AstDropDatabaseStmt *q)
     return ST_OK;
 }
 
-static Status alter_database(Ddl *d, const AstAlterDatabaseStmt *q)
+Status database_alter(Ddl *d, const AstAlterDatabaseStmt *q)
 {
     DatabaseOptions o = {0};
     CatObject db;
@@ -412,25 +412,9 @@ STATUS database_change_owner(Ddl *d, Oid database, Oid owner)
     return update_row(d, database, NULL, (Str){0}, owner);
 }
 
-STATUS database_run(Ddl *d, AstNode *stmt, char out_tag[TAG_BYTES])
+Status database_alter_set(Ddl *d, const AstAlterDatabaseSetStmt *q)
 {
-    switch (stmt->tag) {
-    case AST_CREATE_DATABASE_STMT:
-        ddl_tag(out_tag, "CREATE DATABASE");
-        return create_database(d, (const AstCreateDatabaseStmt *)stmt);
-    case AST_DROP_DATABASE_STMT:
-        ddl_tag(out_tag, "DROP DATABASE");
-        return drop_database(d, (const AstDropDatabaseStmt *)stmt);
-    case AST_ALTER_DATABASE_STMT:
-        ddl_tag(out_tag, "ALTER DATABASE");
-        return alter_database(d, (const AstAlterDatabaseStmt *)stmt);
-    case AST_ALTER_DATABASE_SET_STMT: {
-        const AstAlterDatabaseSetStmt *q = (const AstAlterDatabaseSetStmt *)stmt;
-        CatObject o;
-        ddl_tag(out_tag, "ALTER DATABASE");
-        TRY(find_owned(d, q->name, &o));
-        return stored_settings_change(d, o.oid, 0, q->set);
-    }
-    default: return ST_NOT_FOUND;
-    }
+    CatObject o;
+    TRY(find_owned(d, q->name, &o));
+    return stored_settings_change(d, o.oid, 0, q->set);
 }

@@ -1,5 +1,5 @@
 /*
- * ddl/ddl.c: statements that define things: who does which, and what they share: errors, names, relations held.
+ * ddl/ddl.c: statements that define things: what they share: errors, names, relations held.
  */
 #include <stdio.h>
 
@@ -429,77 +429,10 @@ static Status note_row(void *arg, const Str *values, uint32_t n)
 STATUS ddl_any_row(Ddl *d, const char *sql, bool *out_any)
 {
     *out_any = false;
-    return sql == NULL ? ST_OUT_OF_MEMORY : session_query(d->s, sql, note_row, out_any);
+    return sql == NULL ? ST_OUT_OF_MEMORY : frame_query(d->s, NULL, sql, note_row, out_any, NULL);
 }
 
-/* ---- dispatch ---- */
-
-static Status tagged(Status st, const char *tag, char out_tag[TAG_BYTES])
-{
-    if (st == ST_OK) {
-        ddl_tag(out_tag, tag);
-    }
-    return st;
-}
-
-static Status run(Ddl *d, AstNode *stmt, char out_tag[TAG_BYTES])
-{
-    Status st;
-    switch (stmt->tag) {
-    case AST_CREATE_STMT: return tagged(ddl_create_table(d, (const AstCreateStmt *)stmt), "CREATE TABLE", out_tag);
-    case AST_VIEW_STMT: return tagged(ddl_create_view(d, (const AstViewStmt *)stmt), "CREATE VIEW", out_tag);
-    case AST_CREATE_TABLE_AS_STMT: return ddl_create_matview(d, (const AstCreateTableAsStmt *)stmt, out_tag);
-    case AST_REFRESH_MATVIEW_STMT:
-        return tagged(ddl_refresh_matview(d, (const AstRefreshMatViewStmt *)stmt), "REFRESH MATERIALIZED VIEW",
-                      out_tag);
-    case AST_INDEX_STMT: return tagged(ddl_create_index(d, (const AstIndexStmt *)stmt), "CREATE INDEX", out_tag);
-    case AST_ALTER_TABLE_STMT:
-        return tagged(ddl_alter_table(d, (const AstAlterTableStmt *)stmt),
-                      ((const AstAlterTableStmt *)stmt)->object_kind == AST_OBJECT_INDEX      ? "ALTER INDEX"
-                      : ((const AstAlterTableStmt *)stmt)->object_kind == AST_OBJECT_SEQUENCE ? "ALTER SEQUENCE"
-                      : ((const AstAlterTableStmt *)stmt)->object_kind == AST_OBJECT_VIEW     ? "ALTER VIEW"
-                      : ((const AstAlterTableStmt *)stmt)->object_kind == AST_OBJECT_TYPE     ? "ALTER TYPE"
-                      : ((const AstAlterTableStmt *)stmt)->object_kind == AST_OBJECT_MATVIEW ? "ALTER MATERIALIZED VIEW"
-                                                                                             : "ALTER TABLE",
-                      out_tag);
-    case AST_TRUNCATE_STMT: return tagged(ddl_truncate(d, (const AstTruncateStmt *)stmt), "TRUNCATE TABLE", out_tag);
-    case AST_CREATE_SEQ_STMT:
-        return tagged(ddl_create_sequence(d, (const AstCreateSeqStmt *)stmt), "CREATE SEQUENCE", out_tag);
-    case AST_ALTER_SEQ_STMT:
-        return tagged(ddl_alter_sequence(d, (const AstAlterSeqStmt *)stmt), "ALTER SEQUENCE", out_tag);
-    case AST_CREATE_EXTENSION_STMT:
-        return tagged(ddl_create_extension(d, (const AstCreateExtensionStmt *)stmt), "CREATE EXTENSION", out_tag);
-    case AST_CREATE_ENUM_STMT:
-        return tagged(ddl_create_enum(d, (const AstCreateEnumStmt *)stmt), "CREATE TYPE", out_tag);
-    case AST_COMPOSITE_TYPE_STMT:
-        return tagged(ddl_create_composite(d, (const AstCompositeTypeStmt *)stmt), "CREATE TYPE", out_tag);
-    case AST_ALTER_ENUM_STMT: return tagged(ddl_alter_enum(d, (const AstAlterEnumStmt *)stmt), "ALTER TYPE", out_tag);
-    case AST_CREATE_DOMAIN_STMT:
-        return tagged(ddl_create_domain(d, (const AstCreateDomainStmt *)stmt), "CREATE DOMAIN", out_tag);
-    case AST_ALTER_DOMAIN_STMT:
-        return tagged(ddl_alter_domain(d, (const AstAlterDomainStmt *)stmt), "ALTER DOMAIN", out_tag);
-    case AST_CREATE_SCHEMA_STMT:
-        return tagged(ddl_create_schema(d, (const AstCreateSchemaStmt *)stmt), "CREATE SCHEMA", out_tag);
-    case AST_COMMENT_STMT: return tagged(ddl_comment(d, (const AstCommentStmt *)stmt), "COMMENT", out_tag);
-    case AST_DROP_STMT: return ddl_drop(d, (const AstDropStmt *)stmt, out_tag);
-    case AST_RENAME_STMT: return ddl_rename(d, (const AstRenameStmt *)stmt, out_tag);
-    case AST_ALTER_SCHEMA_STMT: return ddl_set_schema(d, (const AstAlterSchemaStmt *)stmt, out_tag);
-    case AST_ALTER_OWNER_STMT: return ddl_alter_owner(d, (const AstAlterOwnerStmt *)stmt, out_tag);
-    case AST_GRANT_STMT:
-        return tagged(ddl_grant(d, (const AstGrantStmt *)stmt),
-                      ((const AstGrantStmt *)stmt)->is_grant ? "GRANT" : "REVOKE", out_tag);
-    case AST_ALTER_DEFAULT_PRIVILEGES_STMT:
-        return tagged(ddl_alter_default_privileges(d, (const AstAlterDefaultPrivilegesStmt *)stmt),
-                      "ALTER DEFAULT PRIVILEGES", out_tag);
-    case AST_DROP_OWNED_STMT: return tagged(ddl_drop_owned(d, (const AstDropOwnedStmt *)stmt), "DROP OWNED", out_tag);
-    case AST_REASSIGN_OWNED_STMT:
-        return tagged(ddl_reassign_owned(d, (const AstReassignOwnedStmt *)stmt), "REASSIGN OWNED", out_tag);
-    default: break;
-    }
-    st = role_run(d, stmt, out_tag);
-    st = st == ST_NOT_FOUND ? database_run(d, stmt, out_tag) : st;
-    return st == ST_NOT_FOUND ? maintain_run(d, stmt, out_tag) : st;
-}
+/* ---- around a statement ---- */
 
 static void begin(Ddl *d, Session *s, Str text)
 {
@@ -513,7 +446,7 @@ static void begin(Ddl *d, Session *s, Str text)
     d->expressions = d->bind;
 }
 
-static Status end(Ddl *d, Status st)
+Status ddl_end(Ddl *d, Status st)
 {
     if (d->progress.command != SYS_NO_INDEX_COMMAND) {
         ddl_begin_progress(d, SYS_NO_INDEX_COMMAND, 0, 0);
@@ -524,12 +457,11 @@ static Status end(Ddl *d, Status st)
     return st;
 }
 
-STATUS ddl_run(Session *s, AstNode *stmt, Str text, char out_tag[TAG_BYTES])
+Status ddl_begin(Ddl *d, Session *s, Str text, char tag[TAG_BYTES])
 {
-    Ddl d;
-    begin(&d, s, text);
-    Status st = ddl_keep_role(&d, s->role); /* who will own what is made */
-    return end(&d, st == ST_OK ? run(&d, stmt, out_tag) : st);
+    begin(d, s, text);
+    d->tag = tag;
+    return ddl_keep_role(d, s->role); /* who will own what is made */
 }
 
 STATUS ddl_drop_quietly(Session *s, CatAddress object)
@@ -537,5 +469,5 @@ STATUS ddl_drop_quietly(Session *s, CatAddress object)
     Ddl d;
     begin(&d, s, (Str){0});
     d.quiet = true;
-    return end(&d, ddl_drop_objects(&d, &object, 1, true));
+    return ddl_end(&d, ddl_drop_objects(&d, &object, 1, true));
 }

@@ -94,7 +94,8 @@ static Status fill_by_update(Ddl *d, const CatRelation *rel, Str column)
     strbuf_init(&name, d->cx->budget);
     catalog_quote(column, &name);
     const char *sql = name.failed ? NULL : ddl_text(d, "UPDATE t SET %s = DEFAULT", name.p);
-    Status st = sql != NULL ? session_query_over(d->s, sql, &given, NULL, NULL) : ctx_nomem(d->cx, name.len);
+    Status st = sql != NULL ? frame_query(d->s, &(FrameOptions){.over = &given}, sql, NULL, NULL, NULL)
+                            : ctx_nomem(d->cx, name.len);
     strbuf_done(&name);
     return st;
 }
@@ -831,7 +832,7 @@ static Status rename_schema(Ddl *d, Str old_name, Str new_name)
     return cat_set(d->cx, d->v, CAT_pg_namespace, &row, &set, 1);
 }
 
-STATUS ddl_rename(Ddl *d, const AstRenameStmt *q, char out_tag[TAG_BYTES])
+STATUS ddl_rename(Ddl *d, const AstRenameStmt *q)
 {
     const char *tag = q->kind == AST_OBJECT_INDEX                                         ? "ALTER INDEX"
                       : q->kind == AST_OBJECT_SEQUENCE                                    ? "ALTER SEQUENCE"
@@ -844,7 +845,7 @@ STATUS ddl_rename(Ddl *d, const AstRenameStmt *q, char out_tag[TAG_BYTES])
                       : q->kind == AST_OBJECT_TYPE || q->kind == AST_OBJECT_ATTRIBUTE       ? "ALTER TYPE"
                       : q->kind == AST_OBJECT_DOMAIN || q->kind == AST_OBJECT_DOMCONSTRAINT ? "ALTER DOMAIN"
                                                                                             : "ALTER TABLE";
-    ddl_tag(out_tag, tag);
+    ddl_tag(d->tag, tag);
     switch (q->kind) {
     case AST_OBJECT_TABLE:
     case AST_OBJECT_VIEW:
@@ -891,7 +892,7 @@ static Status set_schema_owner(Ddl *d, Str name, Oid owner)
     return ddl_set_schema_owner(d, o.oid, owner);
 }
 
-STATUS ddl_alter_owner(Ddl *d, const AstAlterOwnerStmt *q, char out_tag[TAG_BYTES])
+STATUS ddl_alter_owner(Ddl *d, const AstAlterOwnerStmt *q)
 {
     Oid owner;
     if (q->kind != AST_OBJECT_SCHEMA && q->kind != AST_OBJECT_DATABASE && q->kind != AST_OBJECT_TYPE &&
@@ -900,10 +901,10 @@ STATUS ddl_alter_owner(Ddl *d, const AstAlterOwnerStmt *q, char out_tag[TAG_BYTE
                         ast_object_name(q->kind));
     }
     const AstNames *names = &AST_CAST(q->object, Name, NAME)->names;
-    ddl_tag(out_tag, q->kind == AST_OBJECT_SCHEMA   ? "ALTER SCHEMA"
-                     : q->kind == AST_OBJECT_TYPE   ? "ALTER TYPE"
-                     : q->kind == AST_OBJECT_DOMAIN ? "ALTER DOMAIN"
-                                                    : "ALTER DATABASE");
+    ddl_tag(d->tag, q->kind == AST_OBJECT_SCHEMA   ? "ALTER SCHEMA"
+                    : q->kind == AST_OBJECT_TYPE   ? "ALTER TYPE"
+                    : q->kind == AST_OBJECT_DOMAIN ? "ALTER DOMAIN"
+                                                   : "ALTER DATABASE");
     TRY(ddl_role(d, q->new_owner, &owner));
     if (q->kind == AST_OBJECT_TYPE || q->kind == AST_OBJECT_DOMAIN) {
         return ddl_set_type_owner(d, names, q->kind == AST_OBJECT_DOMAIN, owner);

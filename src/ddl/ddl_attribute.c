@@ -97,7 +97,7 @@ static Status fill(Ddl *d, Oid type, CatAddress column, Str attribute)
     strbuf_puts(&sql, " = NULL WHERE num_nonnulls(");
     catalog_quote(str_from(c->name), &sql);
     strbuf_puts(&sql, ") = 1"); /* IS NOT NULL asks for the fields */
-    Status st = sql.failed ? ctx_nomem(d->cx, sql.len) : session_query(d->s, sql.p, NULL, NULL);
+    Status st = sql.failed ? ctx_nomem(d->cx, sql.len) : frame_query(d->s, NULL, sql.p, NULL, NULL, NULL);
     strbuf_done(&sql);
     return st;
 }

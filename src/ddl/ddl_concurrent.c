@@ -8,7 +8,6 @@
  * Each step is a transaction. SHARE UPDATE EXCLUSIVE, held by the session across all of them, keeps other definitions off the table.
  */
 #include "catalog/index_state.h"
-#include "session/core.h"
 #include "ddl/ddl_int.h"
 #include "lock/lock_holders.h"
 
@@ -25,7 +24,7 @@ typedef struct Job {
 
 STATUS ddl_commit(Ddl *d)
 {
-    d->s->own->block.defined = true;
+    session_note_definitions(d->s);
     TRY(session_commit_and_restart(d->s));
     d->exec = session_exec_env(d->s);
     return ST_OK;
@@ -34,17 +33,15 @@ STATUS ddl_commit(Ddl *d)
 /* READ COMMITTED whatever the session's default is, and without a snapshot: a step that waits does not hold up purge. */
 static Status begin_step(Ddl *d)
 {
-    block_begin(d->s);
-    d->s->own->block.isolation = ISOLATION_READ_COMMITTED;
-    TRY(session_prepare(d->s));
+    TRY(session_begin_read_committed(d->s));
     d->exec = session_exec_env(d->s);
     return ST_OK;
 }
 
 static Status commit_step(Ddl *d)
 {
-    d->s->own->block.defined = true;
-    return block_commit(d->s, d->s->own->running);
+    session_note_definitions(d->s);
+    return session_commit(d->s);
 }
 
 static Status next_step(Ddl *d)
@@ -103,7 +100,7 @@ static Status run(Job *j, Status (*steps)(const Job *j))
     Status st = steps(j);
     st = st == ST_OK ? ddl_commit(d) : st;
     if (st != ST_OK) { /* the failed step is undone before others can get at the table */
-        block_abort(d->s, d->s->own->running);
+        session_abort(d->s);
     }
     bool released = lock_release_session(owner, &j->lock, LOCK_SHARE_UPDATE_EXCLUSIVE);
     ASSERT(released);
@@ -136,7 +133,7 @@ static void abandon(const Job *j)
     Ddl *d = j->d;
     Error cause;
     err_copy(&cause, d->cx->err);
-    block_abort(d->s, d->s->own->running);
+    session_abort(d->s);
     err_clear(d->cx->err);
     block_begin(d->s);
     /* Relaxed, both: only this thread reads it. */

@@ -490,7 +490,7 @@ static Status check_references(Ddl *d, Oid child, Oid constraint)
     TRY(ddl_again(d, o.c->ref_table, &o.parent));
     strbuf_init(&sql, d->cx->budget);
     Status st = orphans_query(d, o.child, o.parent, o.c, &sql);
-    st = st == ST_OK ? session_query(d->s, sql.p, report_orphan, &o) : st;
+    st = st == ST_OK ? frame_query(d->s, NULL, sql.p, report_orphan, &o, NULL) : st;
     strbuf_done(&sql);
     return st;
 }

@@ -235,20 +235,20 @@ static Status drop_types(Ddl *d, const AstDropStmt *q)
     return ddl_drop_objects(d, found, n_found, q->behavior == AST_DROP_CASCADE);
 }
 
-STATUS ddl_drop(Ddl *d, const AstDropStmt *q, char out_tag[TAG_BYTES])
+STATUS ddl_drop(Ddl *d, const AstDropStmt *q)
 {
     switch (q->kind) {
     case AST_OBJECT_TABLE:
     case AST_OBJECT_VIEW:
     case AST_OBJECT_MATVIEW:
     case AST_OBJECT_SEQUENCE:
-        ddl_tag(out_tag, droppable(q->kind)->command);
+        ddl_tag(d->tag, droppable(q->kind)->command);
         return find_all_and_drop(d, q, drop_relation);
-    case AST_OBJECT_INDEX: ddl_tag(out_tag, "DROP INDEX"); return drop_indexes(d, q);
-    case AST_OBJECT_SCHEMA: ddl_tag(out_tag, "DROP SCHEMA"); return find_all_and_drop(d, q, drop_schema);
-    case AST_OBJECT_TYPE: ddl_tag(out_tag, "DROP TYPE"); return drop_types(d, q);
-    case AST_OBJECT_DOMAIN: ddl_tag(out_tag, "DROP DOMAIN"); return drop_types(d, q);
-    case AST_OBJECT_EXTENSION: ddl_tag(out_tag, "DROP EXTENSION"); return ddl_drop_extensions(d, q);
+    case AST_OBJECT_INDEX: ddl_tag(d->tag, "DROP INDEX"); return drop_indexes(d, q);
+    case AST_OBJECT_SCHEMA: ddl_tag(d->tag, "DROP SCHEMA"); return find_all_and_drop(d, q, drop_schema);
+    case AST_OBJECT_TYPE: ddl_tag(d->tag, "DROP TYPE"); return drop_types(d, q);
+    case AST_OBJECT_DOMAIN: ddl_tag(d->tag, "DROP DOMAIN"); return drop_types(d, q);
+    case AST_OBJECT_EXTENSION: ddl_tag(d->tag, "DROP EXTENSION"); return ddl_drop_extensions(d, q);
     default:
         return ddl_fail(d, -1, ST_FEATURE_NOT_SUPPORTED, "dropping a %s is not supported", ast_object_name(q->kind));
     }

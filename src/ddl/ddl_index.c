@@ -395,7 +395,7 @@ STATUS ddl_index_definition(Ddl *d, Oid index, AstIndexStmt **out)
     const char *query = ddl_text(d, "SELECT pg_get_indexdef('%u'::oid)", index);
     TRY(query != NULL ? ST_OK : ST_OUT_OF_MEMORY);
     strbuf_init(&sb, d->cx->budget);
-    Status st = session_query(d->s, query, keep_text, &sb);
+    Status st = frame_query(d->s, NULL, query, keep_text, &sb, NULL);
     const char *text = st == ST_OK && !sb.failed ? arena_strndup(d->cx->arena, sb.p, sb.len) : NULL;
     st = st == ST_OK && text == NULL ? ctx_nomem(d->cx, sb.len) : st;
     strbuf_done(&sb);

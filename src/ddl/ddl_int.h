@@ -8,7 +8,7 @@
 #define RDB_SESSION_DDL_INT_H
 
 #include "base/try.h"
-#include "session/services.h"
+#include "session/frame.h"
 
 /* pg_class etc. as object classes: pg_depend.classid, pg_description.classoid. */
 enum {
@@ -35,7 +35,8 @@ typedef struct Ddl {
     Session *s;
     Ctx *cx;
     CatView *v;
-    Str text; /* what locations point into */
+    Str text;  /* what locations point into */
+    char *tag; /* [TAG_BYTES] the command tag, preset to the name in commands.c */
     ExecEnv exec;
     BindCatalog catalog;
     BindEnv bind;        /* for types */
@@ -197,10 +198,10 @@ STATUS ddl_each_table(Ddl *d, Oid schema, Status (*fn)(void *arg, Oid table), vo
 
 /* ddl_alter.c */
 STATUS ddl_alter_table(Ddl *d, const AstAlterTableStmt *stmt);
-STATUS ddl_rename(Ddl *d, const AstRenameStmt *stmt, char out_tag[TAG_BYTES]);
+STATUS ddl_rename(Ddl *d, const AstRenameStmt *stmt);
 /* *out_rel NULL: IF EXISTS, and it does not. */
 STATUS ddl_open_or_skip(Ddl *d, const AstRangeVar *rv, bool missing_ok, LockMode mode, const CatRelation **out_rel);
-STATUS ddl_alter_owner(Ddl *d, const AstAlterOwnerStmt *stmt, char out_tag[TAG_BYTES]);
+STATUS ddl_alter_owner(Ddl *d, const AstAlterOwnerStmt *stmt);
 
 /* ddl_view.c */
 STATUS ddl_create_view(Ddl *d, const AstViewStmt *stmt);
@@ -262,7 +263,7 @@ STATUS ddl_rename_attribute(Ddl *d, const AstRenameStmt *q);
 /* ddl_move.c */
 STATUS ddl_persistence_once(Ddl *d, const AstList *commands);                 /* 0A000 when ALTER TABLE says it twice */
 STATUS ddl_set_persistence(Ddl *d, const CatRelation *rel, char persistence); /* 'p' logged, 'u' unlogged */
-STATUS ddl_set_schema(Ddl *d, const AstAlterSchemaStmt *stmt, char out_tag[TAG_BYTES]);
+STATUS ddl_set_schema(Ddl *d, const AstAlterSchemaStmt *stmt);
 
 /* ddl_depend.c */
 /* "table t", "column a of table t": as messages name an object. */
@@ -324,7 +325,7 @@ STATUS ddl_alter_domain(Ddl *d, const AstAlterDomainStmt *stmt);
 STATUS ddl_rename_domain_constraint(Ddl *d, const AstNames *names, Str old_name, Str new_name);
 
 /* ddl_drop.c */
-STATUS ddl_drop(Ddl *d, const AstDropStmt *stmt, char out_tag[TAG_BYTES]);
+STATUS ddl_drop(Ddl *d, const AstDropStmt *stmt);
 STATUS ddl_truncate(Ddl *d, const AstTruncateStmt *stmt);
 
 /* grant.c */
@@ -385,10 +386,17 @@ STATUS stored_settings_change(Ddl *d, Oid database, Oid role, const AstVariableS
 STATUS stored_settings_drop(Ddl *d, Oid database, Oid role); /* with the database, or with the role */
 
 /* role.c, database.c, maintain.c; ST_NOT_FOUND: not theirs */
-STATUS role_run(Ddl *d, AstNode *stmt, char out_tag[TAG_BYTES]);
+STATUS role_create(Ddl *d, const AstCreateRoleStmt *q);
+STATUS role_alter(Ddl *d, const AstAlterRoleStmt *q);
+STATUS role_alter_set(Ddl *d, const AstAlterRoleSetStmt *q);
+STATUS role_drop_all(Ddl *d, const AstDropRoleStmt *q);
+STATUS role_grant(Ddl *d, const AstGrantRoleStmt *q);
 STATUS role_may_comment(Ddl *d, bool on_superuser);
 STATUS role_rename(Ddl *d, Str old_name, Str new_name);
-STATUS database_run(Ddl *d, AstNode *stmt, char out_tag[TAG_BYTES]);
+STATUS database_create(Ddl *d, const AstCreateDatabaseStmt *q);
+STATUS database_drop(Ddl *d, const AstDropDatabaseStmt *q);
+STATUS database_alter(Ddl *d, const AstAlterDatabaseStmt *q);
+STATUS database_alter_set(Ddl *d, const AstAlterDatabaseSetStmt *q);
 STATUS database_rename(Ddl *d, Str old_name, Str new_name);
 STATUS database_set_owner(Ddl *d, Str name, Oid owner);
 STATUS ddl_set_schema_owner(Ddl *d, Oid schema, Oid owner); /* ddl_alter.c; asks for no right */
@@ -398,6 +406,15 @@ STATUS database_change_owner(Ddl *d, Oid database, Oid owner);
 /* Statistics of the table and of the columns named (none: of all). */
 STATUS analyze_table(Ddl *d, const CatRelation *rel, const AstNames *columns);
 
-STATUS maintain_run(Ddl *d, AstNode *stmt, char out_tag[TAG_BYTES]);
+STATUS maintain_vacuum(Ddl *d, const AstVacuumStmt *q); /* also ANALYZE */
+
+/* ---- for commands.c ---- */
+
+/* Around each statement; `text` is what locations point into. ddl_end follows even if ddl_begin fails, and returns `st`. */
+STATUS ddl_begin(Ddl *d, Session *s, Str text, char tag[TAG_BYTES]);
+STATUS ddl_end(Ddl *d, Status st);
+/* See DdlOps. */
+STATUS ddl_drop_quietly(Session *s, CatAddress object);
+STATUS stored_settings_apply(Session *s, Oid database, Oid role);
 
 #endif

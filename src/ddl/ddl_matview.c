@@ -1,7 +1,7 @@
 /*
  * ddl/ddl_matview.c: CREATE MATERIALIZED VIEW, REFRESH (ExecRefreshMatView).
  *
- * A materialized view is a table whose rows a query makes. In a statement of session_refresh its name is both: what INSERT and DELETE change is the
+ * A materialized view is a table whose rows a query makes. In a frame that refreshes it, its name is both: what INSERT and DELETE change is the
  * table, and what FROM reads is the query, or the table too.
  *
  * CONCURRENTLY: readers go on with the rows there are, so the new ones go to a table of their own first, which nobody else ever sees. Then
@@ -16,17 +16,16 @@
 /* Its rows are what its owner sees: functions in the query are to know him as the current user. */
 static Status as_owner(Ddl *d, const CatRelation *rel, bool query, const char *sql, uint64_t *out_rows)
 {
-    CatObject owner;
-    Oid role = d->v->role;
-    bool superuser = d->s->superuser;
+    const FrameOptions options = {.snapshot = query ? FRAME_SEES_SNAPSHOT : FRAME_SEES_NEWEST,
+                                  .role = rel->owner,
+                                  .becomes_user = true,
+                                  .refreshed = rel->oid,
+                                  .refreshes_query = query};
+    FrameCounts counts;
     TRY(sql != NULL ? ST_OK : ST_OUT_OF_MEMORY);
-    TRY(catalog_object(d->cx, d->v, CAT_ROLE, rel->owner, &owner));
-    d->v->role = d->s->role = d->s->sys.role = rel->owner;
-    d->s->superuser = owner.superuser;
-    Status st = session_refresh(d->s, rel->oid, query, sql, out_rows);
-    d->v->role = d->s->role = d->s->sys.role = role;
-    d->s->superuser = superuser;
-    return st;
+    TRY(frame_query(d->s, &options, sql, NULL, NULL, &counts));
+    *out_rows = counts.changed;
+    return ST_OK;
 }
 
 /* Into storage that was made for it just now. `again`: older snapshots see the new rows too, for the old ones are gone. */

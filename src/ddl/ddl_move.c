@@ -42,13 +42,13 @@ static Status may_move(Ddl *d, const AstAlterSchemaStmt *q, const CatRelation *r
     return st;
 }
 
-STATUS ddl_set_schema(Ddl *d, const AstAlterSchemaStmt *q, char out_tag[TAG_BYTES])
+STATUS ddl_set_schema(Ddl *d, const AstAlterSchemaStmt *q)
 {
     const CatRelation *rel = NULL;
     Oid schema;
     if (q->kind == AST_OBJECT_TYPE || q->kind == AST_OBJECT_DOMAIN) {
         bool domain = q->kind == AST_OBJECT_DOMAIN;
-        ddl_tag(out_tag, domain ? "ALTER DOMAIN" : "ALTER TYPE");
+        ddl_tag(d->tag, domain ? "ALTER DOMAIN" : "ALTER TYPE");
         return ddl_move_type(d, &AST_CAST(q->object, Name, NAME)->names, domain, q->new_schema);
     }
     const char *tag = q->kind == AST_OBJECT_TABLE      ? "ALTER TABLE"
@@ -60,7 +60,7 @@ STATUS ddl_set_schema(Ddl *d, const AstAlterSchemaStmt *q, char out_tag[TAG_BYTE
         return ddl_fail(d, -1, ST_FEATURE_NOT_SUPPORTED, "changing the schema of a %s is not supported",
                         ast_object_name(q->kind));
     }
-    ddl_tag(out_tag, tag);
+    ddl_tag(d->tag, tag);
     TRY(ddl_open_or_skip(d, q->relation, q->missing_ok, LOCK_ACCESS_EXCLUSIVE, &rel));
     if (rel == NULL) {
         return ST_OK;

@@ -332,7 +332,8 @@ STATUS ddl_rewrite_rows(Ddl *d, const CatRelation *old, const char *values, cons
     const BindGiven given[] = {{"new", &bare}, {"old", old}};
     const char *sql = ddl_text(d, "INSERT INTO \"new\" SELECT %s FROM ONLY \"old\"%s", values, order);
     TRY(sql != NULL ? ST_OK : ST_OUT_OF_MEMORY);
-    Status st = session_query_over(d->s, sql, &(GivenRelations){given, ARRAY_LEN(given)}, NULL, NULL);
+    const GivenRelations over = {given, ARRAY_LEN(given)};
+    Status st = frame_query(d->s, &(FrameOptions){.over = &over}, sql, NULL, NULL, NULL);
     TRY(st == ST_NOT_NULL_VIOLATION ? contains_nulls(d, now) : st);
     for (uint16_t i = 0; i < now->n_indexes; i++) {
         TRY(ddl_fill_index(d, now->oid, now->indexes[i].oid));

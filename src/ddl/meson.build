@@ -1,4 +1,5 @@
 ddl_sources = files(
+  'commands.c',
   'database.c',
   'ddl.c',
   'ddl_alter.c',

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "boot/boot.h"
 #include "lib/lib_int.h"
 #include "os/thread.h"
 #include "os/vmem.h"

@@ -8,13 +8,15 @@
  * understood (what is not answers 0A000, and nothing has run), then to run it. A block with EXCEPTION is a savepoint.
  * FOUND, the one variable, is a column of the query that a condition becomes.
  */
+#include "base/try.h"
 #include "os/thread.h"
 #include "parse/scan.h"
-#include "session/core.h"
+#include "plpgsql/plpgsql.h"
+#include "session/frame.h"
 
 typedef struct Run {
     Session *s;
-    const Portal *portal; /* of the DO itself */
+    Frame *frame; /* of the DO, or of the innermost block with EXCEPTION */
     Scanner scanner;
     ScanToken token;
     bool runs;  /* the second reading, in a branch that is taken */
@@ -73,28 +75,19 @@ static Status take_sign(Run *r, const char *sign)
 static Status run_statement(Run *r, Statement *st, bool discards, uint64_t *out_rows)
 {
     Session *s = r->s;
-    Portal *p = NULL;
-    const bool planned = tree_is_planned(st->tree);
-    Arena *outer = s->cx.arena;
-    *out_rows = 0;
-    if (st->tree->tag == AST_SELECT_STMT && !discards) {
+    const AstNode *tree = statement_tree(st);
+    FrameCounts counts;
+    if (tree->tag == AST_SELECT_STMT && !discards) {
         Status bad = err_set(&s->error, ST_SYNTAX_ERROR, "query has no destination for result data");
         err_hint(&s->error, "If you want to discard the results of a SELECT, use PERFORM instead.");
         return bad;
     }
-    Status status = portal_open(s, NULL, st, NULL, 0, &p);
-    s->cx.arena = outer;
-    if (status != ST_OK) {
-        return status;
+    TRY(frame_run(r->frame, st, &counts));
+    *out_rows = counts.rows;
+    if (tree_is_planned(tree) && tree->tag != AST_SELECT_STMT) {
+        r->found = counts.changed > 0;
     }
-    status = portal_start(s, p);
-    status = status == ST_OK && planned ? portal_take(s, p, 0, NULL, out_rows) : status;
-    if (status == ST_OK && planned && p->modifies) {
-        r->found = p->changed > 0;
-    }
-    portal_close(s, p);
-    s->cx.arena = outer;
-    return status;
+    return ST_OK;
 }
 
 /* What changes the session or the transaction rather than data and definitions has no place here. */
@@ -133,13 +126,13 @@ static Status sql(Run *r, const char *before, Str text, const char *after, bool 
     if (st != ST_OK) {
         return st;
     }
-    if (source->n != 1 || source->statements[0].tree == NULL || !may_stand_here(source->statements[0].tree)) {
+    Statement *only = source_only_statement(source);
+    if (only == NULL || !may_stand_here(statement_tree(only))) {
         st = err_set(&s->error, ST_FEATURE_NOT_SUPPORTED, "%s is not supported in a DO block",
-                     source->n == 1 && source->statements[0].tree != NULL ? tree_command(source->statements[0].tree)
-                                                                          : "this statement");
+                     only != NULL ? tree_command(s, statement_tree(only)) : "this statement");
     } else if (r->runs) {
-        st = run_statement(r, &source->statements[0], discards, out_rows);
-        if (st == ST_UNDEFINED_COLUMN && tree_is_planned(source->statements[0].tree) &&
+        st = run_statement(r, only, discards, out_rows);
+        if (st == ST_UNDEFINED_COLUMN && tree_is_planned(statement_tree(only)) &&
             strcmp(s->error.message, "column \"found\" does not exist") == 0) {
             err_clear(&s->error);
             st = err_set(&s->error, ST_FEATURE_NOT_SUPPORTED, "FOUND is supported only in conditions of IF");
@@ -301,6 +294,21 @@ static Status has_handlers(const Run *r, bool *out)
     return ST_OK;
 }
 
+/* Runs the statements of a block with EXCEPTION. An error that a handler may catch is undone and moves to *out_failure. */
+static Status guarded_statements(Run *r, Error *out_failure)
+{
+    Frame *outer = r->frame, *frame;
+    TRY(frame_push(r->s, &(FrameOptions){.snapshot = FRAME_AS_CLIENT, .savepoint = true}, &frame));
+    r->frame = frame;
+    Status st = statements(r);
+    r->frame = outer;
+    if (st != ST_OK && !session_ends_with(st)) {
+        err_copy(out_failure, &r->s->error);
+        st = frame_undo(frame);
+    }
+    return frame_pop(frame, st);
+}
+
 /* BEGIN has been read; up to and with END. */
 static Status block(Run *r)
 {
@@ -310,19 +318,9 @@ static Status block(Run *r)
     const Scanner scanner = r->scanner;
     const ScanToken token = r->token;
     TRY(r->runs ? has_handlers(r, &guarded) : ST_OK);
-    TRY(guarded ? block_inner_begin(s) : ST_OK);
-    Status st = statements(r);
-    if (guarded && st != ST_OK && !session_ends_with(st)) {
-        err_copy(&failure, &s->error);
-        if (st == ST_QUERY_CANCELED) {
-            interrupts_forget(s); /* it has become this error, which a handler may catch */
-        }
-        TRY(block_inner_end(s, true, r->portal));
-        err_clear(&s->error);
+    TRY(guarded ? guarded_statements(r, &failure) : statements(r));
+    if (failure.status != ST_OK) {
         TRY(skip_statements(r, scanner, token));
-    } else {
-        TRY(st);
-        TRY(guarded ? block_inner_end(s, false, r->portal) : ST_OK);
     }
     if (at_word(r, "exception")) {
         const bool runs = r->runs;
@@ -460,14 +458,24 @@ static Status read_block(Run *r)
     return r->token.kind == SCAN_END ? ST_OK : not_understood(r);
 }
 
-Status do_run(Session *s, const AstDoStmt *stmt, const Portal *p)
+static Status do_run(Session *s, Portal *p, AstNode *tree)
 {
     Str text;
-    Status st = read_text(s, stmt, &text);
-    s->own->block.statements++; /* it has several: what must be alone in its transaction cannot be one of them */
+    Frame *frame;
+    (void)p;
+    TRY(read_text(s, AST_CAST(tree, DoStmt, DO_STMT), &text));
+    TRY(frame_push(s, &(FrameOptions){.snapshot = FRAME_AS_CLIENT}, &frame));
+    Status st = ST_OK;
     for (int reading = 0; reading < 2 && st == ST_OK; reading++) {
-        st = read_block(&(Run){.s = s, .portal = p, .scanner = scan_begin(text.p, text.len), .runs = reading == 1});
+        st = read_block(&(Run){.s = s, .frame = frame, .scanner = scan_begin(text.p, text.len), .runs = reading == 1});
     }
     s->error.position = 0; /* in the text of a statement that the client does not know as one */
-    return st;
+    return frame_pop(frame, st);
 }
+
+static const CommandDef commands[] = {
+    {.tag = AST_DO_STMT, .name = "DO", .flags = COMMAND_READS, .run = do_run},
+    {.tag = AST_CALL_STMT, .name = "CALL", .flags = COMMAND_READS},
+};
+
+const CommandTable PLPGSQL_COMMANDS = {commands, ARRAY_LEN(commands)};

@@ -1,5 +1,5 @@
 /*
- * session/core.h: what the files that run statements share. Private to them; what definitions and COPY see is session_int.h.
+ * session/core.h: what the files that run statements share. Private to them; what definitions and COPY see is services.h.
  *
  * Terms
  *   Source     a parsed text and its statements
@@ -20,21 +20,38 @@
 #include "base/map.h"
 #include "base/try.h"
 #include "parse/scan.h"
+#include "session/command.h"
 #include "session/constraint/check_queue.h"
 #include "session/engine/engine_int.h"
-#include "session/services.h"
+#include "session/frame.h"
 #include "txn/foreign_key.h"
 
-typedef struct Plan Plan;
+/* ---- frames (frame.c) ---- */
 
-/* ---- queries of the session's own (query.c) ---- */
+/* Who runs statements, and where their names are looked up. */
+typedef struct Identity {
+    Oid role, user; /* whose privileges count; current_user */
+    bool superuser;
+    const Oid *path;
+    unsigned n_path;
+} Identity;
 
-/*
- * Runs a plan to its end and gives each row as texts, as the transaction sees the database now; `row` may be NULL. What it leaves to do for
- * foreign keys is the caller's (references_settle).
- */
-STATUS plan_run(Session *s, Plan *p, TxnNewerRows newer, const ExprParam *params, uint32_t n_params, SessionRow *row,
-                void *arg, uint64_t *out_changed);
+struct Frame {
+    Session *session;
+    Frame *parent; /* NULL: the root frame, in which the client's statements run */
+    uint32_t depth;
+    FrameOptions options;
+    bool restricted; /* functions must not change who we are and what names mean */
+    bool defines;
+    bool has_savepoint;
+    uint64_t events_from; /* its first position in References.events */
+    Arena arena;
+    Arena *outer_arena;
+    Identity outer;
+};
+void frames_init(Session *s);
+/* Frees the frames that an internal error has left on the stack. */
+void frames_abandon(Session *s);
 
 /* ---- names of statements and portals (names.c) ---- */
 
@@ -53,11 +70,6 @@ void names_remove(NameTable *t, Named *n);
 STATUS names_each(const NameTable *t, Status (*fn)(void *arg, const Named *n), void *arg);
 /* Any of them, NULL when there are none: for dropping all. */
 Named *names_any(const NameTable *t);
-
-/* ---- what sessions start with (stored_settings.c) ---- */
-
-/* Applies ALTER ROLE SET and ALTER DATABASE SET; in a transaction. */
-STATUS stored_settings_apply(Session *s, Oid database, Oid role);
 
 /* ---- texts, statements, plans (statement.c) ---- */
 
@@ -81,7 +93,6 @@ struct Plan {
         rights_serial; /* SessionPrivate's when the role was last found to be allowed what it does; 0 = not asked yet */
 };
 
-typedef struct Source Source;
 struct Statement {
     Named named; /* of a prepared one */
     Source *source;
@@ -114,20 +125,17 @@ struct Source {
     uint32_t n_gaps, n_params;
 };
 
-/* Parses a text; the source has one reference. A text without a statement has n 0. */
-STATUS source_new(Session *s, Str text, Source **out);
-STATUS source_own(Session *s, Str text, Source **out); /* written here, perhaps with stored expressions in it */
+/* source_new for a text that was written here, perhaps with stored expressions in it. */
+STATUS source_own(Session *s, Str text, Source **out);
 /* For a part of a text that is parsed already (PREPARE): a source of its own with a copy of the tree. */
 STATUS source_copy(Session *s, const Source *from, const AstNode *tree, Str text, Source **out);
 Source *source_hold(Source *source);
-void source_release(Session *s, Source *source); /* NULL is allowed */
 
 /* ---- foreign keys, and unique ones that can wait (references.c) ---- */
 
 typedef struct References {
     ExecReferences hooks;
-    CheckQueue events; /* of the statement that runs */
-    bool working;
+    CheckQueue events;  /* of the statement that runs */
     U64Map constraints; /* statements by constraint */
 } References;
 
@@ -161,8 +169,6 @@ Status references_repeated(void *arg, const CatRelation *rel, unsigned index, BT
 /* Queues a copy of the event, for the end of the statement or for COMMIT. */
 STATUS references_add_event(Session *s, bool deferred, const RefEvent *e);
 STATUS references_settle_event(Session *s, const RefEvent *e);
-/* After a statement: what it left to do for foreign and unique keys. 23503, 23505. */
-STATUS references_settle(Session *s);
 STATUS references_settle_deferred(Session *s); /* before a commit */
 /* After a rollback to a savepoint. */
 void references_back_to(Session *s, DeferredMark mark);
@@ -210,36 +216,25 @@ STATUS source_cached(Session *s, Str text, Source **out);
 STATUS source_plain(Session *s, Source **io_source);
 void source_cache_clear(Session *s);
 
-/* SELECT, INSERT and the others that are bound and planned. */
-bool tree_is_planned(const AstNode *tree);
 /* The planned statement inside DECLARE, EXPLAIN or CREATE TABLE AS, whose parameters are theirs; a SELECT INTO as it is; NULL for all others. */
 AstNode *tree_query(AstNode *tree);
-/* The words that messages and tags use: "CREATE TABLE". Static, or NULL for what has none here. */
-const char *tree_command(const AstNode *tree);
 /* May it run in a read-only transaction? Planned ones are asked by their plan. */
-bool tree_is_harmless(const AstNode *tree);
+bool tree_is_harmless(const Session *s, const AstNode *tree);
 
 /*
  * A plan of the statement that is good now and may be run, its relations locked in this transaction: the one it has, or a new one. Holds a
  * reference for the caller. session_prepare has been called.
  */
 STATUS plan_get(Session *s, Statement *st, Plan **out_plan);
-/* 42501 unless the current role may do what the plan does. Asked before every execution; costs a comparison while nothing is defined. */
-STATUS plan_may_run(Session *s, Plan *p);
 Plan *plan_keep(Plan *p);
-void plan_drop(Session *s, Plan *p); /* NULL is allowed */
 /* Begins an execution of the plan: the one that rests, or a new one. */
 STATUS plan_start(Session *s, Plan *p, ExecEnv *env, Exec **out);
-void plan_env(const Plan *p,
-              ExecEnv *env); /* what an execution must know of the statement; plan_start does so itself */
 /* Ends one; unless it `failed` it may rest for the next time. NULL is allowed. */
 void plan_end(Session *s, Plan *p, Exec *e, bool failed);
 void plans_forget_rested(Session *s);
-/* Binds and plans a tree that belongs to no Statement. Who runs it asks plan_may_run. */
-STATUS plan_new(Session *s, AstNode *tree, Str text, const Oid *given, uint32_t n_given, Plan **out_plan);
 /* Another plan in place of *io_plan, for one execution with these parameters (PhysicalPlan.wants_params). */
 STATUS plan_with_params(Session *s, const Statement *st, const ExprParam *params, Plan **io_plan);
-/* The same with relations that are known by names of their own; NULL = none. */
+/* plan_new with relations that are known by names of their own; NULL = none. */
 STATUS plan_new_over(Session *s, AstNode *tree, Str text, const Oid *given, uint32_t n_given,
                      const GivenRelations *over, Plan **out_plan);
 /* Fills st->params and st->columns: for Parse and Describe. */
@@ -313,6 +308,11 @@ struct Portal {
     Portal *prev, *next; /* of the session */
 };
 
+static inline const CopyOps *portal_copy_ops(const Portal *p)
+{
+    return p->session->engine->copy;
+}
+
 /* A portal for a statement, with its columns known; params are copied. `name` NULL: it has none, and the caller keeps it. */
 STATUS portal_open(Session *s, const char *name, Statement *st, const SessionValue *values, uint32_t n_values,
                    Portal **out);
@@ -350,6 +350,8 @@ STATUS portal_add_row(Portal *p, const Str *values);
 
 /* ---- statements that are not planned (command.c, set.c, prepare.c) ---- */
 
+/* Indexes the commands of the session and of the modules by tag. */
+void commands_init(Engine *e, const SessionModules *modules);
 /* The columns that the statement will return; NULL = none. Lives in `arena`. */
 STATUS command_columns(Session *s, const AstNode *tree, Arena *arena, const LogicalColumns **out);
 /* Columns of type text. */
@@ -357,23 +359,16 @@ STATUS text_columns(Ctx *cx, Arena *arena, const char *const *names, uint32_t n,
 /* Runs it: rows by portal_add_row, the tag into p->tag. */
 STATUS command_run(Session *s, Portal *p);
 
-/* The value of a SET as one text. */
-STATUS set_arguments(Session *s, const AstVariableSetStmt *stmt, StrBuf *out);
 STATUS set_run(Session *s, const AstVariableSetStmt *stmt, char tag[TAG_BYTES]);
 STATUS show_columns(Session *s, const AstVariableShowStmt *stmt, Arena *arena, const LogicalColumns **out);
 STATUS show_run(Session *s, const AstVariableShowStmt *stmt, Portal *p);
 STATUS discard_run(Session *s, const AstDiscardStmt *stmt, char tag[TAG_BYTES]);
 /* 42501 for a setting that is not for everybody. */
 STATUS session_may_see(Session *s, Str name);
-/* current_setting and SHOW: what the settings know, and what the transaction knows better. */
-bool session_show(Session *s, Str name, StrBuf *out);
 /* transaction_isolation and its like: the transaction has them, not the settings. */
 bool setting_of_transaction(SettingId id);
 /* With the transaction's level noted. Used by SET and set_config. */
 STATUS session_set(Session *s, Str name, Str value, bool is_local);
-/* The value in the form that is kept, where that takes more than the settings know (time zones). `buf` may hold it. */
-enum { CANONICAL_BYTES = 64 };
-STATUS setting_canonical(Session *s, Str name, Str *io_value, char buf[CANONICAL_BYTES]);
 
 STATUS cursor_find(Session *s, Str name, Portal **out); /* 34000 */
 STATUS declare_run(Session *s, const AstDeclareCursorStmt *stmt, Portal *from);
@@ -401,7 +396,7 @@ bool tree_creates_table_as(const AstNode *tree); /* CREATE TABLE AS or SELECT IN
 STATUS create_as_run(Session *s, Portal *p, AstNode *tree, const PlanShower *shower);
 /* Only shows its query. */
 STATUS create_as_show(Session *s, Portal *p, AstNode *tree, const PlanShower *shower);
-/* Runs a definition; `shower` is for create_as_run. */
+/* Runs a COMMAND_DEFINES statement. With a `shower` it is one for create_as_run. */
 STATUS command_define(Session *s, Portal *p, AstNode *tree, const PlanShower *shower);
 STATUS explain_columns(Session *s, const AstExplainStmt *stmt, Arena *arena, const LogicalColumns **out);
 STATUS explain_run(Session *s, const AstExplainStmt *stmt, Str text, Portal *p);
@@ -465,8 +460,6 @@ typedef struct Block {
         serial; /* rises with each transaction, rollback to a savepoint and definition: plans are looked at again */
 } Block;
 
-/* Fixes now() and the modes if no transaction has begun. */
-void block_begin(Session *s);
 /* A transaction, for reading catalogs at least. */
 STATUS block_need(Session *s);
 /* ... and in it a new statement of `running` (NULL = none): snapshot and command. Other portals give way. */
@@ -484,18 +477,14 @@ STATUS block_run(Session *s, const AstTransactionStmt *stmt, const Portal *p, ch
 /* A part of a statement that can be undone alone: a savepoint without a name. `fails`: back to where it began. `p`: the statement's own. */
 STATUS block_inner_begin(Session *s);
 STATUS block_inner_end(Session *s, bool fails, const Portal *p);
-/* do_block.c */
-STATUS do_run(Session *s, const AstDoStmt *stmt, const Portal *p);
 /* transaction_isolation, transaction_read_only, transaction_deferrable of the transaction that has begun; value.p NULL: RESET. */
 STATUS block_set_mode(Session *s, Str name, Str value);
 /* SET TRANSACTION and SESSION CHARACTERISTICS. */
 STATUS block_set_modes(Session *s, const AstList *modes, bool is_session);
 /* SET TRANSACTION SNAPSHOT. */
 STATUS block_import_snapshot(Session *s, Str name);
-/* 25006 in a read-only transaction; */
+/* 25006 in a read-only transaction. */
 STATUS block_may_write(Session *s, const char *command);
-/* there a planned statement changes and locks rows of temporary tables alone. */
-STATUS block_may_change(Session *s, const LogicalStatement *l, const char *command);
 /* The settings note what changes from now on at the block's level. */
 void block_note_settings(Session *s);
 const char *isolation_name(Isolation i);
@@ -588,14 +577,11 @@ typedef struct SessionPrivate {
 
     References references;
     Deferred deferred;
-    Oid refreshed;        /* the materialized view that session_refresh is at work on, 0 = none; */
-    bool defining;        /* ddl_run is underway */
-    bool refreshes_query; /* FROM reads its query */
+    Frame root_frame, *frame; /* `frame` is the top of the stack */
     TableChanges changes;
     bool automatic; /* it analyses tables by itself, and is in nobody's way */
     TempTables temp;
     SessionNotify *notify; /* NULL until it first listens or notifies */
-    uint32_t own_queries;  /* underway: functions in them must not change who we are and what names mean */
 
     Notice *notices, **last_notice, *told; /* `told`: the one given out last */
     uint32_t n_notices;
@@ -624,8 +610,6 @@ STATUS session_login(Session *s, const SessionOptions *o);
 void session_enter(Session *s);
 /* ... and ends with it: on failure undoes what S4 says. */
 Status session_leave(Session *s, Status st);
-/* A transaction, and facts, role and search path as the settings say. */
-STATUS session_prepare(Session *s);
 /* The text that runs now, for pg_stat_activity, the log and the clock. */
 void session_running(Session *s, Str text);
 /* The same for one that is likely to be what ran last. */

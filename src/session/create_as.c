@@ -125,7 +125,8 @@ static Status create(const CreateAs *c, char tag[TAG_BYTES])
     create->access_method = c->into->access_method;
     create->if_not_exists = c->if_not_exists;
     TRY(column_defs(c, &create->elements));
-    return ddl_run(c->s, &create->node, c->text, tag);
+    (void)snprintf(tag, TAG_BYTES, "CREATE TABLE");
+    return c->s->engine->ddl->create_table(c->s, create, c->text);
 }
 
 /* Where the table was made: its bare name may mean another one to the query. */
@@ -169,6 +170,16 @@ static Status show_query(const CreateAs *c)
     return st;
 }
 
+static Status run_insert(Session *s, Portal *p, uint64_t *out_rows)
+{
+    Frame *frame;
+    FrameCounts counts = {0};
+    TRY(frame_push(s, &(FrameOptions){.snapshot = FRAME_SEES_SNAPSHOT}, &frame));
+    Status st = frame_execute(frame, p->plan, p->params, p->n_params, NULL, &counts);
+    *out_rows = counts.changed;
+    return frame_pop(frame, st);
+}
+
 static Status fill(const CreateAs *c, uint64_t *out_rows)
 {
     Session *s = c->s;
@@ -185,9 +196,7 @@ static Status fill(const CreateAs *c, uint64_t *out_rows)
     insert->relation = target;
     insert->source = c->query;
     TRY(portal_plan_query_of(s, p, c->of, c->values, &insert->node, &given));
-    Status st = c->shower != NULL
-                    ? c->shower->show(c->shower->arg, s, p, true)
-                    : plan_run(s, p->plan, TXN_NEWER_HIDDEN, p->params, p->n_params, NULL, NULL, out_rows);
+    Status st = c->shower != NULL ? c->shower->show(c->shower->arg, s, p, true) : run_insert(s, p, out_rows);
     drop_plan(c);
     return st == ST_OK ? references_settle(s) : st;
 }
@@ -231,7 +240,7 @@ static Status take_apart(Session *s, Portal *p, AstNode *tree, CreateAs *out)
     return stmt->query->tag == AST_EXECUTE_STMT || tree_is_planned(stmt->query)
                ? ST_OK
                : err_set(&s->error, ST_FEATURE_NOT_SUPPORTED, "CREATE TABLE AS %s is not supported",
-                         tree_command(stmt->query));
+                         tree_command(s, stmt->query));
 }
 
 static Status find_shadowed(CreateAs *c)
@@ -286,8 +295,8 @@ Status create_as_run(Session *s, Portal *p, AstNode *tree, const PlanShower *sho
 {
     CreateAs c;
     bool skips = false;
-    if (!tree_creates_table_as(tree)) {                              /* a materialized view */
-        return ddl_run(s, tree, p->statement->source->text, p->tag); /* which keeps the query */
+    if (!tree_creates_table_as(tree)) { /* a materialized view, which keeps the query */
+        return s->engine->ddl->create_matview(s, (const AstCreateTableAsStmt *)tree, portal_source_text(p), p->tag);
     }
     TRY(take_apart(s, p, tree, &c));
     c.shower = shower;

@@ -55,7 +55,7 @@ static Status may_lock(Session *s, const AstDeclareCursorStmt *stmt, const Logic
     if (clauses->count == 0 || l->read_only || !(holds || scrolls)) {
         return ST_OK;
     }
-    const char *clause = tree_command(stmt->query) + strlen("SELECT ");
+    const char *clause = tree_command(s, stmt->query) + strlen("SELECT ");
     Status st = err_set(&s->error, ST_FEATURE_NOT_SUPPORTED, "DECLARE %s ... %s is not supported",
                         holds ? "CURSOR WITH HOLD" : "SCROLL CURSOR", clause);
     err_detail(&s->error, "%s cursors must be READ ONLY.", holds ? "Holdable" : "Scrollable");
@@ -75,7 +75,7 @@ Status declare_run(Session *s, const AstDeclareCursorStmt *stmt, Portal *from)
     }
     if (!tree_is_planned(stmt->query)) {
         return err_set(&s->error, ST_FEATURE_NOT_SUPPORTED, "cursors for %s are not supported",
-                       tree_command(stmt->query));
+                       tree_command(s, stmt->query));
     }
     TRY(open_cursor(s, stmt, from, &p));
     Status st = p->plan->logical->changes ? err_set(&s->error, ST_FEATURE_NOT_SUPPORTED,

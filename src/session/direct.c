@@ -131,7 +131,7 @@ Status session_run(Session *s, Statement *st, const SessionValue *params, uint32
 void session_run_end(Session *s, Portal *p)
 {
     session_enter(s);
-    bool given_up = p->copy != NULL && copy_is_from(p->copy) && !p->copy_done;
+    bool given_up = p->copy != NULL && portal_copy_ops(p)->is_from(p->copy) && !p->copy_done;
     portal_close(s, p);
     /* Other changes were committed when they were made: there is nothing left whose failure would be news. */
     (void)session_leave(s, given_up ? err_set(&s->error, ST_QUERY_CANCELED, "COPY from stdin failed: it was given up")

@@ -287,20 +287,20 @@ static Status find_plan(Session *s, AstNode *query, Str text, Portal *p, const c
 {
     Statement *prepared;
     SessionValue *values;
-    *out_command = tree_command(query);
+    *out_command = tree_command(s, query);
     TRY(session_prepare(s));
     if (query->tag == AST_EXECUTE_STMT) {
         const AstExecuteStmt *call = (const AstExecuteStmt *)query;
         TRY(execute_args(s, call, text, &p->arena, &prepared, &values));
         if (!tree_is_planned(prepared->tree)) {
             return err_set(&s->error, ST_FEATURE_NOT_SUPPORTED, "EXPLAIN of %s is not supported",
-                           tree_command(prepared->tree));
+                           tree_command(s, prepared->tree));
         }
-        *out_command = tree_command(prepared->tree);
+        *out_command = tree_command(s, prepared->tree);
         return portal_plan(s, p, prepared, values, prepared->n_params);
     }
     if (!tree_is_planned(query)) {
-        return err_set(&s->error, ST_FEATURE_NOT_SUPPORTED, "EXPLAIN of %s is not supported", tree_command(query));
+        return err_set(&s->error, ST_FEATURE_NOT_SUPPORTED, "EXPLAIN of %s is not supported", tree_command(s, query));
     }
     return portal_plan_query(s, p, query, NULL);
 }
@@ -329,7 +329,7 @@ static Status show_create_as(void *arg, Session *s, Portal *p, bool fills)
 static Status explain_create_as(Explaining *x, Session *s, Portal *p, AstNode *tree)
 {
     const PlanShower shower = {show_create_as, x};
-    x->o.command = tree_command(tree);
+    x->o.command = tree_command(s, tree);
     TRY(session_prepare(s));
     TRY(x->o.analyze ? command_define(s, p, tree, &shower) : create_as_show(s, p, tree, &shower));
     (void)snprintf(p->tag, sizeof p->tag, "EXPLAIN");

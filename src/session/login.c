@@ -26,7 +26,7 @@ static Status find_login(Session *s, const SessionOptions *o, Oid *out_database)
     s->superuser = s->own->login_superuser = role.superuser;
     *out_database = database.oid;
     TRY(facts_know_role(s, &role));
-    TRY(stored_settings_apply(s, database.oid, role.oid));
+    TRY(s->engine->ddl->apply_stored_settings(s, database.oid, role.oid));
     return setting_put(s->settings, SETTING_session_authorization, str_from(role.name), &s->error);
 }
 

@@ -63,6 +63,14 @@ static void end_execution(Portal *p)
     own->live = own->live == p ? NULL : own->live;
 }
 
+static void end_copy(Portal *p)
+{
+    if (p->copy != NULL) {
+        portal_copy_ops(p)->free(p->copy);
+        p->copy = NULL;
+    }
+}
+
 void portal_close(Session *s, Portal *p)
 {
     SessionPrivate *own = s->own;
@@ -70,7 +78,7 @@ void portal_close(Session *s, Portal *p)
     if (p->holder != NULL) {
         *p->holder = NULL;
     }
-    copy_free(p->copy);
+    end_copy(p);
     for (uint32_t i = 0; i < p->n_rows; i++) {
         chunk_done(p->rows[i]);
     }
@@ -440,7 +448,7 @@ static Status begin_planned(Session *s, Portal *p)
         p->columns = p->columns != NULL ? &now->physical->output : NULL;
     }
     if (s->own->block.read_only) {
-        TRY(block_may_change(s, p->plan->logical, tree_command(p->statement->tree)));
+        TRY(block_may_change(s, p->plan->logical, tree_command(s, p->statement->tree)));
     }
     TRY(block_statement(s, p));
     p->env = session_exec_env(s);
@@ -455,9 +463,9 @@ static Status begin_copy(Session *s, Portal *p)
     const AstCopyStmt *stmt = AST_CAST(p->statement->tree, CopyStmt, COPY_STMT);
     TRY(session_prepare(s));
     TRY(block_statement(s, p));
-    TRY(copy_open(s, stmt, p->statement->source->text, &p->copy));
-    if (!copy_uses_client(p->copy)) {
-        TRY(copy_run(p->copy));
+    TRY(portal_copy_ops(p)->open(s, stmt, p->statement->source->text, &p->copy));
+    if (!portal_copy_ops(p)->uses_client(p->copy)) {
+        TRY(portal_copy_ops(p)->run(p->copy));
         p->copy_done = true;
     }
     return ST_OK;
@@ -500,7 +508,7 @@ static void counted_tag(Portal *p, const char *verb, uint64_t n)
 static void make_tag(Portal *p)
 {
     if (p->kind == PORTAL_COPY) {
-        counted_tag(p, "COPY", copy_rows(p->copy));
+        counted_tag(p, "COPY", portal_copy_ops(p)->rows(p->copy));
     } else if (p->kind != PORTAL_COMMAND && p->plan != NULL) {
         const AstNode *tree = p->statement->tree;
         const char *verb = tree->tag == AST_INSERT_STMT   ? "INSERT 0"
@@ -518,8 +526,7 @@ static Status finish(Session *s, Portal *p)
 {
     end_execution(p);
     make_tag(p);
-    copy_free(p->copy);
-    p->copy = NULL;
+    end_copy(p);
     p->done = true;
     if (s->txn != NULL && s->own->live == NULL) { /* a cursor may go on reading */
         txn_statement_end(s->txn);
@@ -626,7 +633,7 @@ static Status next(Session *s, Portal *p, uint64_t max_rows, Chunk **out_chunk, 
         }
     }
     if (p->copy != NULL && !p->copy_done) {
-        *out_state = copy_is_from(p->copy) ? PORTAL_WANTS_COPY : PORTAL_HAS_COPY;
+        *out_state = portal_copy_ops(p)->is_from(p->copy) ? PORTAL_WANTS_COPY : PORTAL_HAS_COPY;
         return ST_OK;
     }
     if (max_rows != 0 && p->run_rows == max_rows) {
@@ -693,7 +700,7 @@ static Status leave(Session *s, Portal *p, Status st)
 {
     s->cx.arena = &s->own->scratch;
     s->own->running = NULL;
-    if (p->copy != NULL && st == ST_OK && copy_is_from(p->copy) && !p->copy_done) {
+    if (p->copy != NULL && st == ST_OK && portal_copy_ops(p)->is_from(p->copy) && !p->copy_done) {
         ctx_note_wait(&s->cx, WAIT_CLIENT);
     }
     if (st != ST_OK) {
@@ -722,20 +729,20 @@ Status portal_next(Portal *p, uint64_t max_rows, Chunk **out_chunk, PortalState 
 
 bool portal_is_copy_from(const Portal *p, bool *out_binary, uint32_t *out_columns)
 {
-    bool is = p->copy != NULL && copy_is_from(p->copy);
+    bool is = p->copy != NULL && portal_copy_ops(p)->is_from(p->copy);
     if (is) {
-        *out_binary = copy_is_binary(p->copy);
-        *out_columns = copy_columns(p->copy);
+        *out_binary = portal_copy_ops(p)->is_binary(p->copy);
+        *out_columns = portal_copy_ops(p)->columns(p->copy);
     }
     return is;
 }
 
 bool portal_is_copy_to(const Portal *p, bool *out_binary, uint32_t *out_columns)
 {
-    bool is = p->copy != NULL && !copy_is_from(p->copy);
+    bool is = p->copy != NULL && !portal_copy_ops(p)->is_from(p->copy);
     if (is) {
-        *out_binary = copy_is_binary(p->copy);
-        *out_columns = copy_columns(p->copy);
+        *out_binary = portal_copy_ops(p)->is_binary(p->copy);
+        *out_columns = portal_copy_ops(p)->columns(p->copy);
     }
     return is;
 }
@@ -745,7 +752,7 @@ Status portal_copy_data(Portal *p, const char *data, size_t len)
     Session *s = p->session;
     enter(s, p);
     Status st = check_interrupts(s);
-    return leave(s, p, st == ST_OK ? copy_write(p->copy, data, len) : st);
+    return leave(s, p, st == ST_OK ? portal_copy_ops(p)->write(p->copy, data, len) : st);
 }
 
 Status portal_copy_end(Portal *p, const char *failure)
@@ -753,7 +760,7 @@ Status portal_copy_end(Portal *p, const char *failure)
     Session *s = p->session;
     enter(s, p);
     Status st = failure != NULL ? err_set(&s->error, ST_QUERY_CANCELED, "COPY from stdin failed: %s", failure)
-                                : copy_finish(p->copy);
+                                : portal_copy_ops(p)->finish(p->copy);
     if (st == ST_OK) {
         p->copy_done = true;
         st = finish(s, p);
@@ -766,7 +773,7 @@ Status portal_copy_next(Portal *p, Str *out_data)
     Session *s = p->session;
     enter(s, p);
     Status st = check_interrupts(s);
-    st = st == ST_OK ? copy_read(p->copy, out_data) : st;
+    st = st == ST_OK ? portal_copy_ops(p)->read(p->copy, out_data) : st;
     if (st == ST_OK && out_data->len == 0) {
         p->copy_done = true;
         st = finish(s, p);
@@ -784,6 +791,16 @@ const LogicalColumns *portal_columns(const Portal *p)
 const char *portal_tag(const Portal *p)
 {
     return p->tag;
+}
+
+char *portal_tag_buffer(Portal *p)
+{
+    return p->tag;
+}
+
+Str portal_source_text(const Portal *p)
+{
+    return p->statement->source->text;
 }
 
 void *portal_note(Portal *p, size_t bytes)

@@ -1,12 +1,10 @@
 /*
- * session/services.h: a session from inside: what the statements that are not queries work on. Private.
+ * session/services.h: what the session offers to the modules that run statements for it (ddl, copy, plpgsql).
  *
- * Files: engine.c (open, close, background work), session.c (life of a session), txn_block.c (transaction blocks, savepoints), statement.c
- * (parse, bind, plan, prepared statements), portal.c, settings*.c, set.c (SET, SHOW, RESET), explain.c, ddl*.c (definitions), role.c, database.c,
- * copy*.c, maintain.c (VACUUM, ANALYZE).
+ * They add their statements through command.h and run SQL of their own through frame.h.
  */
-#ifndef RDB_SESSION_SESSION_INT_H
-#define RDB_SESSION_SESSION_INT_H
+#ifndef RDB_SESSION_SERVICES_H
+#define RDB_SESSION_SERVICES_H
 
 #include "bind/bind.h"
 #include "exec/write/write.h"
@@ -49,23 +47,11 @@ void session_notice(Session *s, const char *severity, Status code, const char *d
     PRINTF_LIKE(5, 6);
 /* What an execution in this session's transaction needs; txn_statement has been called. */
 ExecEnv session_exec_env(Session *s);
-/*
- * Runs a query of our own in the session's transaction, as superuser, with search path pg_catalog; `row` (may be NULL) gets each row's
- * values as text (p NULL = NULL). For checks of existing rows and the like: sees all own changes so far.
- */
-typedef Status SessionRow(void *arg, const Str *values, uint32_t n);
-STATUS session_query(Session *s, const char *sql, SessionRow *row, void *arg);
-/*
- * The same for what maintains a materialized view, in the current role: the statement may change it, and with `from_query` its name in FROM
- * stands for its query.
- */
-STATUS session_refresh(Session *s, Oid view, bool from_query, const char *sql, uint64_t *out_rows);
-/* The same over relations that the query knows by names of their own: a table as it was before a change, and as it is now. */
+/* Relations that a query knows by names of their own: a table as it was before a change, and as it is now. */
 typedef struct GivenRelations {
     const BindGiven *v;
     uint32_t n;
 } GivenRelations;
-STATUS session_query_over(Session *s, const char *sql, const GivenRelations *relations, SessionRow *row, void *arg);
 /* The schema of the session's temporary objects, made if need be. 42501 without the right to have them. */
 STATUS session_temp_schema(Session *s, Oid *out);
 bool temp_is_schema(const char *name); /* of whichever session */
@@ -90,31 +76,70 @@ void session_show_progress(Session *s, const SysIndexProgress *progress);
 /* This statement changes what a type means: all plans are made anew, here at once, elsewhere when it commits. */
 void session_types_changed(Session *s);
 
-/* ---- definitions: ddl*.c, role.c, database.c, maintain.c ----
- *
- * Runs one statement in the open transaction; `text` is what locations point into. ST_NOT_FOUND (no error set): not a statement of theirs.
- */
-STATUS ddl_run(Session *s, AstNode *stmt, Str text, char out_tag[TAG_BYTES]);
-/* Drops an object with all that depends on it, and says nothing. */
-STATUS ddl_drop_quietly(Session *s, CatAddress object);
+/* Is this a session of the engine's that analyses tables in the background? */
+bool session_is_automatic(const Session *s);
 
-/* ---- COPY: copy*.c ---- */
+/* ---- transactions of a statement that commits by itself ---- */
 
-typedef struct Copy Copy;
-STATUS copy_open(Session *s, const AstCopyStmt *stmt, Str text, Copy **out_copy);
-bool copy_is_from(const Copy *c);
-bool copy_uses_client(const Copy *c); /* STDIN, STDOUT; otherwise copy_run does it all */
-bool copy_is_binary(const Copy *c);
-uint32_t copy_columns(const Copy *c);
-STATUS copy_run(Copy *c);
-/* FROM STDIN: bytes in any portions, then the end. */
-STATUS copy_write(Copy *c, const char *data, size_t len);
-STATUS copy_finish(Copy *c);
-/* TO STDOUT: the next row with its line end (clients rely on one row a message), valid until the next call; len 0 = the end. */
-STATUS copy_read(Copy *c, Str *out_data);
-uint64_t copy_rows(const Copy *c);
-void copy_free(Copy *c); /* at any point; NULL is allowed */
+/* Fixes now() and the modes if no transaction has begun. */
+void block_begin(Session *s);
+/* A transaction, and facts, role and search path as the settings say. */
+STATUS session_prepare(Session *s);
+/* Begins a transaction at READ COMMITTED, whatever the session's default is, without a snapshot. */
+STATUS session_begin_read_committed(Session *s);
+/* The transaction has changed definitions: when it commits, all sessions check their plans. */
+void session_note_definitions(Session *s);
+/* Both end the transaction and keep the portal of the running statement. */
+STATUS session_commit(Session *s);
+void session_abort(Session *s);
+/* 25006 in a read-only transaction, unless the statement changes and locks rows of temporary tables alone. */
+STATUS block_may_change(Session *s, const LogicalStatement *l, const char *command);
 
+/* ---- texts and plans ---- */
+
+typedef struct Source Source;
+typedef struct Plan Plan;
+
+/* Parses a text; the source has one reference. A text without a statement has n 0. */
+STATUS source_new(Session *s, Str text, Source **out);
+void source_release(Session *s, Source *source); /* NULL is allowed */
+/* The statement of a text that has exactly one; otherwise NULL. */
+Statement *source_only_statement(Source *source);
+AstNode *statement_tree(const Statement *st);
+/* SELECT, INSERT and the others that are bound and planned. */
+bool tree_is_planned(const AstNode *tree);
+/* The words that messages and tags use: "CREATE TABLE". */
+const char *tree_command(const Session *s, const AstNode *tree);
+/* Binds and plans a tree that belongs to no Statement. Who runs it asks plan_may_run. */
+STATUS plan_new(Session *s, AstNode *tree, Str text, const Oid *given, uint32_t n_given, Plan **out_plan);
+/* 42501 unless the current role may do what the plan does. Asked before every execution; costs a comparison while nothing is defined. */
+STATUS plan_may_run(Session *s, Plan *p);
+void plan_env(const Plan *p,
+              ExecEnv *env);         /* what an execution must know of the statement; plan_start does so itself */
+void plan_drop(Session *s, Plan *p); /* NULL is allowed */
+const LogicalStatement *plan_logical(const Plan *p);
+PhysicalPlan *plan_physical(const Plan *p);
+
+/* ---- settings ---- */
+
+/* current_setting and SHOW: what the settings know, and what the transaction knows better. */
+bool session_show(Session *s, Str name, StrBuf *out);
+/* The value of a SET as one text. */
+STATUS set_arguments(Session *s, const AstVariableSetStmt *stmt, StrBuf *out);
+/* The value in the form that is kept, where that takes more than the settings know (time zones). `buf` may hold it. */
+enum { CANONICAL_BYTES = 64 };
+STATUS setting_canonical(Session *s, Str name, Str *io_value, char buf[CANONICAL_BYTES]);
+
+/* ---- databases ---- */
+
+/* Ends the session that analyses tables if it is in this database, which a statement needs alone. */
+void auto_analyze_leave(Engine *e, Oid database);
+void sessions_forget_counts(Engine *e, Oid database); /* it has been dropped */
+
+/* ---- foreign keys ---- */
+
+/* After a statement: what it left to do for foreign and unique keys. 23503, 23505. */
+STATUS references_settle(Session *s);
 /* What SQL must say behind a referencing value of the foreign key's column i so that "=" compares as the referenced index does. */
 const char *references_cast(const CatRelation *child, const CatRelation *parent, const CatConstraint *c, uint16_t i);
 

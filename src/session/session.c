@@ -177,7 +177,7 @@ void session_log_statement(Session *s, const AstNode *tree)
     LogStatement is = tree_is_planned(tree) ? (tree->tag == AST_SELECT_STMT ? LOG_STATEMENT_ALL : LOG_STATEMENT_MOD)
                       : tree->tag == AST_COPY_STMT && ((const AstCopyStmt *)tree)->is_from ? LOG_STATEMENT_MOD
                       : tree->tag == AST_TRUNCATE_STMT                                     ? LOG_STATEMENT_MOD
-                      : tree_is_harmless(tree)                                             ? LOG_STATEMENT_ALL
+                      : tree_is_harmless(s, tree)                                          ? LOG_STATEMENT_ALL
                                                                                            : LOG_STATEMENT_DDL;
     if (is <= wanted) {
         log_line(log_of(s), LOG_ASKED, "statement: %.*s", (int)s->own->activity.query_len, s->own->activity.query);
@@ -310,6 +310,7 @@ static Status open_session(Session *s, const SessionOptions *o)
     s->cx.poll_hook = o->poll_hook != NULL ? polled : NULL;
     TRY(session_settings_new(&s->budget, s->engine->settings, &s->error, &s->settings));
     sys_init(s);
+    frames_init(s);
     references_init(s);
     table_changes_init(s);
     session_running(s, STR_LIT(""));
@@ -369,6 +370,7 @@ void session_close(Session *s)
     }
     Engine *e = s->engine;
     SessionPrivate *own = s->own;
+    frames_abandon(s);
     portals_close_all(s, NULL);
     block_abort(s, NULL);
     temp_end(s);

@@ -152,6 +152,16 @@ Status source_copy(Session *s, const Source *from, const AstNode *tree, Str text
     return ST_OK;
 }
 
+Statement *source_only_statement(Source *source)
+{
+    return source->n == 1 && source->statements[0].tree != NULL ? &source->statements[0] : NULL;
+}
+
+AstNode *statement_tree(const Statement *st)
+{
+    return st->tree;
+}
+
 Source *source_hold(Source *source)
 {
     source->references++;
@@ -197,6 +207,16 @@ static Plan *plan_empty(Session *s)
         }
     }
     return p;
+}
+
+const LogicalStatement *plan_logical(const Plan *p)
+{
+    return p->logical;
+}
+
+PhysicalPlan *plan_physical(const Plan *p)
+{
+    return p->physical;
 }
 
 Plan *plan_keep(Plan *p)
@@ -361,8 +381,8 @@ static Status make_plan(Session *s, Plan *p, AstNode *tree, Str text, const Oid 
                          .param_types = given,
                          .n_params = n_given,
                          .params_are_literals = use->literals,
-                         .refreshed = s->own->refreshed,
-                         .refreshes_query = s->own->refreshes_query,
+                         .refreshed = s->own->frame->options.refreshed,
+                         .refreshes_query = s->own->frame->options.refreshes_query,
                          .is_cursor = use->cursor};
     const AstCopyStmt *copy = (const AstCopyStmt *)tree; /* COPY FROM is planned as an INSERT */
     Status st = tree->tag == AST_COPY_STMT ? bind_copy_from(&s->cx, &env, copy, &p->logical)
@@ -518,7 +538,7 @@ static bool same_columns(const LogicalColumns *a, const LogicalColumns *b)
 
 static Status check_populated(Session *s, const CatRelation *rel)
 {
-    if (rel->kind != 'm' || rel->populated || rel->oid == s->own->refreshed) {
+    if (rel->kind != 'm' || rel->populated || rel->oid == s->own->frame->options.refreshed) {
         return ST_OK;
     }
     Status st = err_set(&s->error, ST_OBJECT_NOT_IN_PREREQUISITE_STATE,
@@ -535,7 +555,8 @@ Status plan_may_run(Session *s, Plan *p)
     }
     for (uint32_t i = 0; i < l->n_relations; i++) {
         /* Its owner may fill it, whatever its ACL says. */
-        bool refreshed = l->relations[i]->oid == s->own->refreshed && s->own->refreshes_query;
+        bool refreshed =
+            l->relations[i]->oid == s->own->frame->options.refreshed && s->own->frame->options.refreshes_query;
         TRY(check_populated(s, l->relations[i]));
         TRY(l->wanted[i] != 0 && !refreshed
                 ? catalog_may_use_columns(&s->cx, &s->view, l->relations[i], l->wanted[i], l->uses, l->n_uses, l->as[i])

@@ -17,7 +17,7 @@ static Status sys_setting(void *arg, Ctx *cx, Str name, StrBuf *out, bool *out_f
 static Status sys_set(void *arg, Ctx *cx, Str name, Str value, bool is_local)
 {
     const Session *s = arg;
-    if (s->own->own_queries > 0) {
+    if (s->own->frame->restricted) {
         return err_set(cx->err, ST_INSUFFICIENT_PRIVILEGE,
                        "cannot set parameter \"%.*s\" within security-restricted operation", (int)name.len, name.p);
     }

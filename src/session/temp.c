@@ -56,7 +56,7 @@ Status session_temp_schema(Session *s, Oid *out)
         schema_name(s, name);
         if (!s->own->temp.used) { /* of a session that could not end as it should */
             TRY(catalog_object_named(&s->cx, &s->view, CAT_SCHEMA, 0, str_from(name), &left));
-            TRY(left.oid != 0 ? ddl_drop_quietly(s, (CatAddress){2615, left.oid, 0}) : ST_OK);
+            TRY(left.oid != 0 ? s->engine->ddl->drop_quietly(s, (CatAddress){2615, left.oid, 0}) : ST_OK);
         }
         TRY(catalog_create_schema(&s->cx, &s->view, str_from(name), OID_ADMIN, out));
         s->own->temp.used = true;
@@ -87,7 +87,8 @@ static Status empty(Session *s, const CatRelation *rel)
 {
     bool any = false;
     const BindGiven given[] = {{"t", rel}};
-    TRY(session_query_over(s, "SELECT 1 FROM t LIMIT 1", &(GivenRelations){given, 1}, note_row, &any));
+    TRY(frame_query(s, &(FrameOptions){.over = &(GivenRelations){given, 1}}, "SELECT 1 FROM t LIMIT 1", note_row, &any,
+                    NULL));
     return any ? catalog_truncate(&s->cx, &s->view, rel->oid) : ST_OK;
 }
 
@@ -126,7 +127,7 @@ static Status end_one(Session *s, const TempEnd *end, bool *out_gone)
     TRY(st);
     if (end->drop) {
         s->own->block.defined = true;
-        st = ddl_drop_quietly(s, (CatAddress){1259, end->table, 0});
+        st = s->engine->ddl->drop_quietly(s, (CatAddress){1259, end->table, 0});
     } else {
         st = check_references(s, rel);
         st = st == ST_OK ? empty(s, rel) : st;
@@ -162,7 +163,7 @@ Status temp_drop_all(Session *s)
         return ST_OK;
     }
     TRY(block_statement(s, s->own->running));
-    TRY(ddl_drop_quietly(s, (CatAddress){2615, s->view.temp, 0}));
+    TRY(s->engine->ddl->drop_quietly(s, (CatAddress){2615, s->view.temp, 0}));
     s->own->names_are_old = s->own->block.defined = true;
     return ST_OK;
 }
@@ -209,7 +210,7 @@ static Status sweep(Session *s)
     TRY(block_statement(s, NULL));
     Status st = cat_scan(&s->cx, &s->view, CAT_pg_namespace, note_schema, &l);
     for (size_t i = 0; st == ST_OK && i < l.schemas.n; i++) {
-        st = ddl_drop_quietly(s, (CatAddress){2615, l.schemas.v[i], 0});
+        st = s->engine->ddl->drop_quietly(s, (CatAddress){2615, l.schemas.v[i], 0});
     }
     VEC_DONE(&l.schemas);
     return st == ST_OK ? block_commit(s, NULL) : st;

@@ -4,6 +4,7 @@
  * The engines have no threads, so the log is flushed only when somebody waits for it or a page is written, and every run is the same.
  * That the flusher comes in time by itself is shown in tests/unit/storage/test_policies.c.
  */
+#include "boot/boot.h"
 #include "base/rng.h"
 #include "pool_choice.h"
 #include "unit/session/sql_fixture.h"

@@ -14,7 +14,7 @@
 
 #include "base/rng.h"
 #include "base/sort.h"
-#include "session/core.h"
+#include "session/engine/table_counts.h"
 #include "ddl/ddl_int.h"
 #include "lock/give_way.h"
 
@@ -57,7 +57,7 @@ static Status poll(Ddl *d, const CatRelation *rel)
 {
     const LockTag tag = lock_tag_table(d->v->database, rel->oid);
     TRY(ctx_poll(d->cx));
-    return d->s->own->automatic && lock_is_wanted(txn_locks(catalog_txns(d->v->catalog)), &tag)
+    return session_is_automatic(d->s) && lock_is_wanted(txn_locks(catalog_txns(d->v->catalog)), &tag)
                ? err_set(d->cx->err, ST_QUERY_CANCELED, "canceling automatic analyze: table \"%s\" is needed",
                          rel->name)
                : ST_OK;
@@ -277,7 +277,7 @@ Status analyze_table(Ddl *d, const CatRelation *rel, const AstNames *columns)
     Status st = describe_table(d, rel, columns, &scratch, &rows);
     arena_done(&scratch);
     if (st == ST_OK && columns->count == 0) {
-        table_counts_analyzed(d->s->engine, d->v->database, rel->oid, rows, d->s->own->automatic);
+        table_counts_analyzed(d->s->engine, d->v->database, rel->oid, rows, session_is_automatic(d->s));
     }
     return st;
 }

@@ -177,7 +177,7 @@ static Status run_listed(const Maintenance *m, const AstVacuumStmt *q)
     return ST_OK;
 }
 
-static Status vacuum(Ddl *d, const AstVacuumStmt *q)
+Status maintain_vacuum(Ddl *d, const AstVacuumStmt *q)
 {
     MaintainOptions o = {.analyze = !q->is_vacuum};
     if (q->is_vacuum) {
@@ -191,16 +191,4 @@ static Status vacuum(Ddl *d, const AstVacuumStmt *q)
     }
     Maintenance m = {d, q->is_vacuum, o.analyze};
     return q->relations.count > 0 ? run_listed(&m, q) : ddl_each_table(d, 0, maintain_one, &m);
-}
-
-STATUS maintain_run(Ddl *d, AstNode *stmt, char out_tag[TAG_BYTES])
-{
-    switch (stmt->tag) {
-    case AST_VACUUM_STMT:
-        ddl_tag(out_tag, ((const AstVacuumStmt *)stmt)->is_vacuum ? "VACUUM" : "ANALYZE");
-        return vacuum(d, (const AstVacuumStmt *)stmt);
-    case AST_REINDEX_STMT: ddl_tag(out_tag, "REINDEX"); return ddl_reindex(d, (const AstReindexStmt *)stmt);
-    case AST_CLUSTER_STMT: ddl_tag(out_tag, "CLUSTER"); return ddl_cluster(d, (const AstClusterStmt *)stmt);
-    default: return ST_NOT_FOUND;
-    }
 }

@@ -247,7 +247,7 @@ static Status check_alterable(Ddl *d, const AstRoleSpec *role)
     return role->kind == AST_ROLE_NAME ? refuse_reserved(d, role->name, "Cannot alter reserved roles.") : ST_OK;
 }
 
-static Status create_role(Ddl *d, const AstCreateRoleStmt *q)
+Status role_create(Ddl *d, const AstCreateRoleStmt *q)
 {
     RoleOptions o = {.password = heap_null(), .until = heap_null(), .limit = -1};
     Oid oid;
@@ -278,7 +278,7 @@ static Status create_role(Ddl *d, const AstCreateRoleStmt *q)
     return role_add_members(d, oid, o.members, false);
 }
 
-static Status alter_role(Ddl *d, const AstAlterRoleStmt *q)
+Status role_alter(Ddl *d, const AstAlterRoleStmt *q)
 {
     RoleOptions o = {.password = heap_null(), .until = heap_null()};
     CatRow row;
@@ -329,7 +329,7 @@ static Status may_set(Ddl *d, const CatObject *role)
     return allowed || role->oid == d->s->role ? ST_OK : role_refuse(d, "permission denied");
 }
 
-static Status alter_role_set(Ddl *d, const AstAlterRoleSetStmt *q)
+Status role_alter_set(Ddl *d, const AstAlterRoleSetStmt *q)
 {
     CatObject role = {.oid = 0}, database = {.oid = 0};
     if (q->role != NULL) {
@@ -383,27 +383,10 @@ STATUS role_rename(Ddl *d, Str old_name, Str new_name)
     return cat_set(d->cx, d->v, CAT_pg_authid, &row, &set, 1);
 }
 
-STATUS role_run(Ddl *d, AstNode *stmt, char out_tag[TAG_BYTES])
+Status role_drop_all(Ddl *d, const AstDropRoleStmt *q)
 {
-    switch (stmt->tag) {
-    case AST_CREATE_ROLE_STMT: ddl_tag(out_tag, "CREATE ROLE"); return create_role(d, (const AstCreateRoleStmt *)stmt);
-    case AST_ALTER_ROLE_STMT: ddl_tag(out_tag, "ALTER ROLE"); return alter_role(d, (const AstAlterRoleStmt *)stmt);
-    case AST_GRANT_ROLE_STMT:
-        ddl_tag(out_tag, ((const AstGrantRoleStmt *)stmt)->is_grant ? "GRANT ROLE" : "REVOKE ROLE");
-        return role_grant(d, (const AstGrantRoleStmt *)stmt);
-    case AST_DROP_ROLE_STMT: {
-        const AstDropRoleStmt *q = (const AstDropRoleStmt *)stmt;
-        ddl_tag(out_tag, "DROP ROLE");
-        for (uint32_t i = 0; i < q->roles.count; i++) {
-            TRY(role_drop(d, AST_CAST(q->roles.items[i], RoleSpec, ROLE_SPEC), q->missing_ok));
-        }
-        return ST_OK;
+    for (uint32_t i = 0; i < q->roles.count; i++) {
+        TRY(role_drop(d, AST_CAST(q->roles.items[i], RoleSpec, ROLE_SPEC), q->missing_ok));
     }
-    case AST_ALTER_ROLE_SET_STMT:
-        ddl_tag(out_tag, "ALTER ROLE");
-        return alter_role_set(d, (const AstAlterRoleSetStmt *)stmt);
-    case AST_DROP_OWNED_STMT: return ddl_unsupported(d, -1, "DROP OWNED");
-    case AST_REASSIGN_OWNED_STMT: return ddl_unsupported(d, -1, "REASSIGN OWNED");
-    default: return ST_NOT_FOUND;
-    }
+    return ST_OK;
 }

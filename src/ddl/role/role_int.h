@@ -15,7 +15,6 @@ Status role_refuse(Ddl *d, const char *text); /* 42501 */
 STATUS role_add_member(Ddl *d, Oid role, Oid member, bool admin, Oid grantor);
 STATUS role_add_members(Ddl *d, Oid role, const AstList *members, bool admin);
 STATUS role_drop_member(Ddl *d, Oid role, Oid member, bool admin_only);
-STATUS role_grant(Ddl *d, const AstGrantRoleStmt *q);
 
 /* role_drop.c */
 STATUS role_drop(Ddl *d, const AstRoleSpec *spec, bool missing_ok);

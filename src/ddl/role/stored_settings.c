@@ -6,7 +6,6 @@
  */
 #include "ddl/ddl_int.h"
 
-#include "session/core.h"
 #include "settings/value.h"
 #include "types/array/array.h"
 

@@ -75,21 +75,25 @@ void references_done(Session *s)
     deferred_done(s);
 }
 
-static void forget_events(References *r)
+/* Those of enclosing statements stay (R3). */
+static void forget_events(Session *s)
 {
-    check_queue_cut(&r->events, 0);
-    r->working = false;
+    CheckQueue *events = &s->own->references.events;
+    if (check_queue_end(events) >= s->own->frame->events_from) {
+        check_queue_cut(events, s->own->frame->events_from);
+    }
 }
 
 void references_back_to(Session *s, DeferredMark mark)
 {
-    forget_events(&s->own->references);
+    forget_events(s);
     deferred_back_to(s, mark);
 }
 
 void references_end(Session *s)
 {
-    references_back_to(s, (DeferredMark){0});
+    check_queue_cut(&s->own->references.events, 0);
+    deferred_back_to(s, (DeferredMark){0});
 }
 
 /* ---- keys ---- */
@@ -587,14 +591,6 @@ static Status make_param(Session *s, const ValueType *from, const HeapValue *v, 
     return st;
 }
 
-static Status note_row(void *arg, const Str *values, uint32_t n)
-{
-    (void)values;
-    (void)n;
-    *(bool *)arg = true;
-    return ST_OK;
-}
-
 typedef struct RefWork {
     Session *s;
     const RefEvent *e;
@@ -603,25 +599,25 @@ typedef struct RefWork {
 } RefWork;
 
 /* A referenced row must be one that the transaction sees; a referencing row counts even if it is newer. */
-static TxnNewerRows newer_rows(RefQuery q)
+static FrameSnapshot snapshot_of(RefQuery q)
 {
     switch (q) {
-    case REF_PARENT_OF_CHILD: return TXN_NEWER_HIDDEN;
+    case REF_PARENT_OF_CHILD: return FRAME_SEES_SNAPSHOT;
     case REF_PARENT_AGAIN:
     case REF_CHILD:
-    case REF_CHILD_OWN: return TXN_NEWER_SEEN;
-    default: return TXN_NEWER_REFUSED;
+    case REF_CHILD_OWN: return FRAME_SEES_NEWEST;
+    default: return FRAME_REFUSES_NEWER;
     }
 }
 
-static Status run_plan(const RefWork *w, RefQuery q, Plan *p, bool *out_any)
+static Status run_plan(const RefWork *w, Frame *frame, Plan *p, bool *out_any)
 {
     Session *s = w->s;
     const RefEvent *e = w->e;
     const LogicalStatement *l = p->logical;
     bool by_child = e->action == '\0';
     ExprParam params[64];
-    uint64_t changed = 0;
+    FrameCounts counts;
     for (uint32_t i = 0; i < l->n_params; i++) {
         uint32_t k = i % e->n;
         const CatColumn *column =
@@ -629,43 +625,33 @@ static Status run_plan(const RefWork *w, RefQuery q, Plan *p, bool *out_any)
         const HeapValue *v = i < e->n ? &e->key[k] : &e->now[k];
         TRY(make_param(s, &column->value_type, v, &l->params[i], &params[i]));
     }
-    return plan_run(s, p, newer_rows(q), params, l->n_params, note_row, out_any, &changed);
+    TRY(frame_execute(frame, p, params, l->n_params, NULL, &counts));
+    *out_any = counts.rows > 0;
+    return ST_OK;
 }
 
-/* As the tables' owner would: no rights are asked, and names mean what they say. */
+/* No rights are asked, and names mean what they say; what the statement calls does so as the table's owner. */
 static Status query(const RefWork *w, RefQuery q, bool *out_any)
 {
-    static const Oid catalog_path[] = {OID_PG_CATALOG};
     Session *s = w->s;
     Source *source = NULL;
+    Frame *frame;
     Plan *p;
-    CatView saved = s->view;
-    Arena arena, *outer = s->cx.arena;
+    const FrameOptions options = {
+        .snapshot = snapshot_of(q), .role = of_parent(q) ? w->parent->owner : w->child->owner, .catalog_path = true, .internal = true, .leaves_events = true};
     *out_any = false;
-    arena_init(&arena, &s->budget, 1024);
-    s->cx.arena = &arena;
-    s->view.role = OID_ADMIN;
-    s->view.path = catalog_path;
-    s->view.n_path = 1;
-    s->own->own_queries++;
+    TRY(frame_push(s, &options, &frame));
     Status st = source_of(s, q, w->child, w->parent, w->c, w->e, &source);
     if (st == ST_OK) {
         (void)source_hold(source);
-        st = plan_get(s, &source->statements[0], &p);
-        if (st == ST_OK) { /* it may run; what it calls does so as the table's owner */
-            s->view.role = of_parent(q) ? w->parent->owner : w->child->owner;
-            st = run_plan(w, q, p, out_any);
+        st = frame_plan(frame, &source->statements[0], &p);
+        if (st == ST_OK) {
+            st = run_plan(w, frame, p, out_any);
             plan_drop(s, p);
         }
         source_release(s, source);
     }
-    s->own->own_queries--;
-    s->view.role = saved.role;
-    s->view.path = saved.path;
-    s->view.n_path = saved.n_path;
-    s->cx.arena = outer;
-    arena_done(&arena);
-    return st;
+    return frame_pop(frame, st);
 }
 
 /* ---- when the statement has ended ---- */
@@ -748,18 +734,17 @@ Status references_settle_event(Session *s, const RefEvent *e)
 static Status settle_all(Session *s)
 {
     References *r = &s->own->references;
-    r->working = true;
-    for (uint64_t at = 0; at < check_queue_end(&r->events);) {
+    for (uint64_t at = s->own->frame->events_from; at < check_queue_end(&r->events);) {
         RefEvent e;
         TRY(check_queue_read(s, &r->events, &at, &e));
         TRY(references_settle_event(s, &e));
     }
-    forget_events(r);
+    forget_events(s);
     return ST_OK;
 }
 
 Status references_settle(Session *s)
 {
     References *r = &s->own->references;
-    return check_queue_end(&r->events) == 0 || r->working ? ST_OK : settle_all(s);
+    return check_queue_end(&r->events) <= s->own->frame->events_from ? ST_OK : settle_all(s);
 }

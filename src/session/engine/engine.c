@@ -433,7 +433,7 @@ static Status open_vfs(Engine *e, const EngineOptions *o, Error *err)
     return st;
 }
 
-Status engine_open(const EngineOptions *o, Error *err, Engine **out_engine)
+Status engine_open_with(const EngineOptions *o, const SessionModules *modules, Error *err, Engine **out_engine)
 {
     Ctx cx;
     Arena arena;
@@ -450,6 +450,7 @@ Status engine_open(const EngineOptions *o, Error *err, Engine **out_engine)
     atomic_init(&e->definitions, 1);
     atomic_init(&e->type_changes, 1);
     mutex_init(&e->reload_mutex, RANK_SERVER);
+    commands_init(e, modules);
     sessions_init(e);
     notify_hub_init(&e->notify, &e->budget);
     table_counts_init(e);

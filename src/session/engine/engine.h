@@ -30,8 +30,8 @@ typedef struct EngineOptions {
     void (*reload_asked)(void);
 } EngineOptions;
 
-/* Recovers if need be (with progress in the log). Errors name the directory and say what to do. */
-STATUS engine_open(const EngineOptions *o, Error *err, Engine **out_engine);
+/* engine_open is in boot/boot.h. */
+
 /* All sessions are closed. With `checkpoint` a clean stop. */
 void engine_close(Engine *e, bool checkpoint);
 /* ST_OK, or why the engine has stopped (failed log write): connections are to be closed without a reply. */

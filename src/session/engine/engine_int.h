@@ -14,6 +14,7 @@
 #include "bind/bind.h"
 #include "catalog/catalog.h"
 #include "os/thread.h"
+#include "session/command.h"
 #include "session/engine/engine.h"
 #include "session/session.h"
 #include "settings/settings.h"
@@ -51,6 +52,9 @@ struct Engine {
     bool is_new; /* initialised by this opening */
     File *lock;
     ServerSettings *settings;
+    const CommandDef *commands[AST_TAG_COUNT]; /* by tag; NULL = not known */
+    const CopyOps *copy;
+    const DdlOps *ddl;
     Registry registry;
     TzCache *zones;
     SessionFacts index_facts; /* under which indexes compute their keys */
@@ -123,7 +127,6 @@ void sessions_each(Engine *e, void (*fn)(void *arg, Session *s), void *arg);
 
 /* Of all sessions of a database since the engine was opened. */
 void sessions_counts(Engine *e, Oid database, DatabaseCounts *out);
-void sessions_forget_counts(Engine *e, Oid database); /* it has been dropped */
 
 /* ---- tables analysed by themselves (auto_analyze.c) ---- */
 
@@ -134,8 +137,6 @@ typedef struct EngineNames {
 STATUS engine_names(Ctx *cx, Engine *e, Oid database, EngineNames *out);
 STATUS auto_analyze_start(Engine *e, Error *err);
 void auto_analyze_stop(Engine *e);
-/* Ends its session if that is in this database, which somebody wants for himself. */
-void auto_analyze_leave(Engine *e, Oid database);
 
 /* ---- timeouts (timers.c) ---- */
 

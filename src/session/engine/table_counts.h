@@ -1,5 +1,5 @@
 /*
- * session/engine/table_counts.h: how many rows of each table have changed: for pg_stat_all_tables, and for whoever analyses tables by itself. Private.
+ * session/engine/table_counts.h: how many rows of each table have changed: for pg_stat_all_tables, and for whoever analyses tables by itself.
  *
  * Key idea: a session counts for itself and adds up in the engine's table once a second at most, or when much has come together. So a
  * short transaction takes no lock that others take.

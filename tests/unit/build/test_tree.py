@@ -36,7 +36,7 @@ def modules_include_only_below():
                 owner = name.split("/")[0] if "/" in name else module
                 if owner in MODULES and MODULES.index(owner) > rank:
                     problems.append(f"{path.relative_to(ROOT)} includes {name} of a module above it")
-                if owner != module and name.endswith("_int.h"):
+                if owner != module and name.endswith(("_int.h", "/core.h")):
                     problems.append(f"{path.relative_to(ROOT)} includes {name}, which is private to {owner}")
     fail_on(problems)
 
@@ -50,8 +50,8 @@ def every_source_is_built():
         if not build_file.is_file():
             continue
         listed = build_file.read_text(encoding="utf-8")
-        for path in sorted(folder.glob("*.c")):
-            if f"'{path.name}'" not in listed:
+        for path in sorted(folder.rglob("*.c") if folder.parent == ROOT / "src" else folder.glob("*.c")):
+            if f"'{path.relative_to(folder)}'" not in listed:
                 problems.append(f"{path.relative_to(ROOT)} is not named in its meson.build")
     fail_on(problems)
 

@@ -22,6 +22,7 @@
 
 #include <cmocka.h>
 
+#include "boot/boot.h"
 #include "os/simdisk.h"
 #include "session/session.h"
 

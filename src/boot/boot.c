@@ -1,0 +1,15 @@
+/*
+ * boot/boot.c: hands the tables of the modules above the session to the engine.
+ */
+#include "boot/boot.h"
+
+#include "copy/copy.h"
+#include "ddl/ddl.h"
+#include "plpgsql/plpgsql.h"
+
+Status engine_open(const EngineOptions *o, Error *err, Engine **out_engine)
+{
+    static const CommandTable *const commands[] = {&DDL_COMMANDS, &PLPGSQL_COMMANDS, NULL};
+    static const SessionModules modules = {.commands = commands, .copy = &COPY_OPS, .ddl = &DDL_OPS};
+    return engine_open_with(o, &modules, err, out_engine);
+}

@@ -1,0 +1,138 @@
+/*
+ * ddl/commands.c: the table of this module's statements. A new statement is a function and a row.
+ */
+#include "ddl/ddl.h"
+#include "ddl/ddl_int.h"
+
+/* ---- names that depend on clauses ---- */
+
+static const char *alter_table_name(const AstNode *tree)
+{
+    switch (((const AstAlterTableStmt *)tree)->object_kind) {
+    case AST_OBJECT_INDEX: return "ALTER INDEX";
+    case AST_OBJECT_SEQUENCE: return "ALTER SEQUENCE";
+    case AST_OBJECT_VIEW: return "ALTER VIEW";
+    case AST_OBJECT_TYPE: return "ALTER TYPE";
+    case AST_OBJECT_MATVIEW: return "ALTER MATERIALIZED VIEW";
+    default: return "ALTER TABLE";
+    }
+}
+
+static const char *grant_name(const AstNode *tree)
+{
+    return ((const AstGrantStmt *)tree)->is_grant ? "GRANT" : "REVOKE";
+}
+
+static const char *grant_role_name(const AstNode *tree)
+{
+    return ((const AstGrantRoleStmt *)tree)->is_grant ? "GRANT ROLE" : "REVOKE ROLE";
+}
+
+static const char *vacuum_name(const AstNode *tree)
+{
+    return ((const AstVacuumStmt *)tree)->is_vacuum ? "VACUUM" : "ANALYZE";
+}
+
+static const char *define_name(const AstNode *tree)
+{
+    switch (((const AstDefineStmt *)tree)->kind) {
+    case AST_OBJECT_AGGREGATE: return "CREATE AGGREGATE";
+    case AST_OBJECT_COLLATION: return "CREATE COLLATION";
+    case AST_OBJECT_OPERATOR: return "CREATE OPERATOR";
+    case AST_OBJECT_TYPE: return "CREATE TYPE";
+    default: return "CREATE TEXT SEARCH";
+    }
+}
+
+/* ---- the table ---- */
+
+/* X(tag, node type, function, name, CommandDef.name_of, flags beside COMMAND_DEFINES) */
+/* clang-format off */
+#define STATEMENTS(X) \
+    X(ALTER_DATABASE_SET_STMT, AlterDatabaseSetStmt, database_alter_set, "ALTER DATABASE", NULL, 0) \
+    X(ALTER_DATABASE_STMT, AlterDatabaseStmt, database_alter, "ALTER DATABASE", NULL, 0) \
+    X(ALTER_DEFAULT_PRIVILEGES_STMT, AlterDefaultPrivilegesStmt, ddl_alter_default_privileges, \
+      "ALTER DEFAULT PRIVILEGES", NULL, 0) \
+    X(ALTER_DOMAIN_STMT, AlterDomainStmt, ddl_alter_domain, "ALTER DOMAIN", NULL, 0) \
+    X(ALTER_ENUM_STMT, AlterEnumStmt, ddl_alter_enum, "ALTER TYPE", NULL, 0) \
+    X(ALTER_OWNER_STMT, AlterOwnerStmt, ddl_alter_owner, "ALTER ... OWNER TO", NULL, 0) \
+    X(ALTER_ROLE_SET_STMT, AlterRoleSetStmt, role_alter_set, "ALTER ROLE", NULL, 0) \
+    X(ALTER_ROLE_STMT, AlterRoleStmt, role_alter, "ALTER ROLE", NULL, 0) \
+    X(ALTER_SCHEMA_STMT, AlterSchemaStmt, ddl_set_schema, "ALTER ... SET SCHEMA", NULL, 0) \
+    X(ALTER_SEQ_STMT, AlterSeqStmt, ddl_alter_sequence, "ALTER SEQUENCE", NULL, 0) \
+    X(ALTER_TABLE_STMT, AlterTableStmt, ddl_alter_table, "ALTER TABLE", alter_table_name, 0) \
+    X(CLUSTER_STMT, ClusterStmt, ddl_cluster, "CLUSTER", NULL, COMMAND_READS) \
+    X(COMMENT_STMT, CommentStmt, ddl_comment, "COMMENT", NULL, 0) \
+    X(COMPOSITE_TYPE_STMT, CompositeTypeStmt, ddl_create_composite, "CREATE TYPE", NULL, 0) \
+    X(CREATE_DATABASE_STMT, CreateDatabaseStmt, database_create, "CREATE DATABASE", NULL, 0) \
+    X(CREATE_DOMAIN_STMT, CreateDomainStmt, ddl_create_domain, "CREATE DOMAIN", NULL, 0) \
+    X(CREATE_ENUM_STMT, CreateEnumStmt, ddl_create_enum, "CREATE TYPE", NULL, 0) \
+    X(CREATE_EXTENSION_STMT, CreateExtensionStmt, ddl_create_extension, "CREATE EXTENSION", NULL, 0) \
+    X(CREATE_ROLE_STMT, CreateRoleStmt, role_create, "CREATE ROLE", NULL, 0) \
+    X(CREATE_SCHEMA_STMT, CreateSchemaStmt, ddl_create_schema, "CREATE SCHEMA", NULL, 0) \
+    X(CREATE_SEQ_STMT, CreateSeqStmt, ddl_create_sequence, "CREATE SEQUENCE", NULL, 0) \
+    X(CREATE_STMT, CreateStmt, ddl_create_table, "CREATE TABLE", NULL, 0) \
+    X(DROP_DATABASE_STMT, DropDatabaseStmt, database_drop, "DROP DATABASE", NULL, 0) \
+    X(DROP_OWNED_STMT, DropOwnedStmt, ddl_drop_owned, "DROP OWNED", NULL, 0) \
+    X(DROP_ROLE_STMT, DropRoleStmt, role_drop_all, "DROP ROLE", NULL, 0) \
+    X(DROP_STMT, DropStmt, ddl_drop, "DROP", NULL, 0) \
+    X(GRANT_ROLE_STMT, GrantRoleStmt, role_grant, "GRANT ROLE", grant_role_name, 0) \
+    X(GRANT_STMT, GrantStmt, ddl_grant, "GRANT", grant_name, 0) \
+    X(INDEX_STMT, IndexStmt, ddl_create_index, "CREATE INDEX", NULL, 0) \
+    X(REASSIGN_OWNED_STMT, ReassignOwnedStmt, ddl_reassign_owned, "REASSIGN OWNED", NULL, 0) \
+    X(REFRESH_MATVIEW_STMT, RefreshMatViewStmt, ddl_refresh_matview, "REFRESH MATERIALIZED VIEW", NULL, 0) \
+    X(REINDEX_STMT, ReindexStmt, ddl_reindex, "REINDEX", NULL, COMMAND_READS) \
+    X(RENAME_STMT, RenameStmt, ddl_rename, "ALTER ... RENAME", NULL, 0) \
+    X(TRUNCATE_STMT, TruncateStmt, ddl_truncate, "TRUNCATE TABLE", NULL, 0) \
+    X(VACUUM_STMT, VacuumStmt, maintain_vacuum, "VACUUM", vacuum_name, COMMAND_READS) \
+    X(VIEW_STMT, ViewStmt, ddl_create_view, "CREATE VIEW", NULL, 0)
+/* clang-format on */
+
+/* Gives each function its Ddl, and its node in the type that the compiler can check. */
+#define RUNNER(TAG, Node, function, name, name_of, flags)                                                              \
+    static Status run_##TAG(Session *s, Portal *p, AstNode *tree)                                                      \
+    {                                                                                                                  \
+        Ddl d;                                                                                                         \
+        Status st = ddl_begin(&d, s, portal_source_text(p), portal_tag_buffer(p));                                     \
+        return ddl_end(&d, st == ST_OK ? function(&d, AST_CAST(tree, Node, TAG)) : st);                                \
+    }
+STATEMENTS(RUNNER)
+
+#define ROW(TAG, Node, function, name, name_of, flags)                                                                 \
+    {AST_##TAG, name, COMMAND_DEFINES | (flags), run_##TAG, name_of, NULL},
+
+static const CommandDef commands[] = {
+    /* These are not built: they answer 0A000 under their names. */
+    {.tag = AST_ALTER_FUNCTION_STMT, .name = "ALTER FUNCTION", .flags = COMMAND_DEFINES},
+    {.tag = AST_ALTER_SYSTEM_STMT, .name = "ALTER SYSTEM", .flags = COMMAND_DEFINES},
+    {.tag = AST_ALTER_TYPE_STMT, .name = "ALTER TYPE", .flags = COMMAND_DEFINES},
+    {.tag = AST_CREATE_FUNCTION_STMT, .name = "CREATE FUNCTION", .flags = COMMAND_DEFINES},
+    {.tag = AST_CREATE_RANGE_STMT, .name = "CREATE TYPE", .flags = COMMAND_DEFINES},
+    {.tag = AST_CREATE_TRIGGER_STMT, .name = "CREATE TRIGGER", .flags = COMMAND_DEFINES},
+    {.tag = AST_DEFINE_STMT, .name = "CREATE", .flags = COMMAND_DEFINES, .name_of = define_name},
+    {.tag = AST_RULE_STMT, .name = "CREATE RULE", .flags = COMMAND_DEFINES},
+    STATEMENTS(ROW)};
+
+const CommandTable DDL_COMMANDS = {commands, ARRAY_LEN(commands)};
+
+/* ---- what the session calls directly ---- */
+
+static Status create_table(Session *s, const AstCreateStmt *stmt, Str text)
+{
+    Ddl d;
+    char tag[TAG_BYTES];
+    Status st = ddl_begin(&d, s, text, tag);
+    return ddl_end(&d, st == ST_OK ? ddl_create_table(&d, stmt) : st);
+}
+
+static Status create_matview(Session *s, const AstCreateTableAsStmt *stmt, Str text, char out_tag[TAG_BYTES])
+{
+    Ddl d;
+    Status st = ddl_begin(&d, s, text, out_tag);
+    return ddl_end(&d, st == ST_OK ? ddl_create_matview(&d, stmt, out_tag) : st);
+}
+
+const DdlOps DDL_OPS = {.create_table = create_table,
+                        .create_matview = create_matview,
+                        .drop_quietly = ddl_drop_quietly,
+                        .apply_stored_settings = stored_settings_apply};

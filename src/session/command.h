@@ -1,0 +1,76 @@
+/*
+ * session/command.h: how modules above the session add statements to it.
+ *
+ * Each kind of statement is one CommandDef in the table of the module that runs it. boot/engine_open hands the tables
+ * to the engine, which indexes them by the tag of the syntax tree.
+ */
+#ifndef RDB_SESSION_COMMAND_H
+#define RDB_SESSION_COMMAND_H
+
+#include "session/services.h"
+
+enum {
+    COMMAND_READS = 1u << 0, /* may run in a read-only transaction */
+    /* Runs in a transaction and a frame. Afterwards names may mean something else, so plans are checked again. */
+    COMMAND_DEFINES = 1u << 1,
+};
+
+typedef struct CommandDef {
+    uint16_t tag;     /* AstTag */
+    const char *name; /* in messages, and the command tag unless `run` writes another */
+    unsigned flags;
+    /* NULL for statements that portals run themselves (planned ones, COPY, EXECUTE) and for those that answer 0A000. */
+    Status (*run)(Session *s, Portal *p, AstNode *tree);
+    /* For a name that depends on the statement's clauses; may be NULL. */
+    const char *(*name_of)(const AstNode *tree);
+    /* For a command that returns rows: their columns, allocated in `arena`. */
+    Status (*columns)(Session *s, const AstNode *tree, Arena *arena, const LogicalColumns **out);
+} CommandDef;
+
+typedef struct CommandTable {
+    const CommandDef *v;
+    size_t n;
+} CommandTable;
+
+/* COPY, which exchanges data with the client while it runs. */
+typedef struct Copy Copy;
+typedef struct CopyOps {
+    Status (*open)(Session *s, const AstCopyStmt *stmt, Str text, Copy **out_copy);
+    bool (*is_from)(const Copy *c);
+    bool (*uses_client)(const Copy *c); /* STDIN, STDOUT; otherwise `run` does it all */
+    bool (*is_binary)(const Copy *c);
+    uint32_t (*columns)(const Copy *c);
+    Status (*run)(Copy *c);
+    /* FROM STDIN: bytes in any portions, then the end. */
+    Status (*write)(Copy *c, const char *data, size_t len);
+    Status (*finish)(Copy *c);
+    /* TO STDOUT: the next row with its line end (clients rely on one row a message), valid until the next call; len 0 = the end. */
+    Status (*read)(Copy *c, Str *out_data);
+    uint64_t (*rows)(const Copy *c);
+    void (*free)(Copy *c); /* at any point */
+} CopyOps;
+
+/* Definitions that the session needs for its own work. `text` is what the locations in `stmt` point into. */
+typedef struct DdlOps {
+    Status (*create_table)(Session *s, const AstCreateStmt *stmt, Str text);
+    Status (*create_matview)(Session *s, const AstCreateTableAsStmt *stmt, Str text, char out_tag[TAG_BYTES]);
+    /* Drops an object with all that depends on it, without a notice. */
+    Status (*drop_quietly)(Session *s, CatAddress object);
+    /* Applies ALTER ROLE SET and ALTER DATABASE SET at login, in a transaction. */
+    Status (*apply_stored_settings)(Session *s, Oid database, Oid role);
+} DdlOps;
+
+typedef struct SessionModules {
+    const CommandTable *const *commands; /* ends with NULL; no tag stands in two tables */
+    const CopyOps *copy;
+    const DdlOps *ddl;
+} SessionModules;
+
+/* engine_open, with the modules named by the caller. They must outlive the engine. */
+STATUS engine_open_with(const EngineOptions *o, const SessionModules *modules, Error *err, Engine **out_engine);
+
+/* For CommandDef.run: the text that the locations in its tree point into, and the command tag, which it may overwrite. */
+Str portal_source_text(const Portal *p);
+char *portal_tag_buffer(Portal *p); /* TAG_BYTES */
+
+#endif

@@ -1,0 +1,262 @@
+/*
+ * session/frame.c: the stack of frames, and running statements in them (frame.h).
+ */
+#include "os/thread.h"
+#include "session/core.h"
+
+enum { FRAME_ARENA_BYTES = 4096 };
+
+static const Oid CATALOG_PATH[] = {OID_PG_CATALOG};
+
+/* ---- who runs a statement ---- */
+
+static Identity identity_of(const Session *s)
+{
+    return (Identity){.role = s->view.role,
+                      .user = s->role,
+                      .superuser = s->superuser,
+                      .path = s->view.path,
+                      .n_path = s->view.n_path};
+}
+
+static void set_path(Session *s, const Oid *path, unsigned n_path)
+{
+    s->view.path = path;
+    s->view.n_path = n_path;
+}
+
+static void set_user(Session *s, Oid user, bool superuser)
+{
+    s->role = s->sys.role = user;
+    s->superuser = superuser;
+}
+
+static Status assume_identity(Session *s, const FrameOptions *o)
+{
+    ASSERT(!o->becomes_user || o->role != 0);
+    if (o->becomes_user) {
+        CatObject role;
+        TRY(catalog_object(&s->cx, &s->view, CAT_ROLE, o->role, &role));
+        set_user(s, o->role, role.superuser);
+    }
+    if (o->role != 0) {
+        s->view.role = o->role;
+    }
+    if (o->catalog_path) {
+        set_path(s, CATALOG_PATH, ARRAY_LEN(CATALOG_PATH));
+    }
+    return ST_OK;
+}
+
+/* Restores only what the frame has set: a SET ROLE or SET search_path in a DO block outlasts the block. */
+static void restore_identity(Session *s, const Frame *f)
+{
+    if (f->options.becomes_user) {
+        set_user(s, f->outer.user, f->outer.superuser);
+    }
+    if (f->options.role != 0) {
+        s->view.role = f->outer.role;
+    }
+    if (f->options.catalog_path) {
+        set_path(s, f->outer.path, f->outer.n_path);
+    }
+}
+
+/* ---- the stack ---- */
+
+void frames_init(Session *s)
+{
+    s->own->root_frame = (Frame){.session = s};
+    s->own->frame = &s->own->root_frame;
+}
+
+static void free_top(Session *s)
+{
+    Frame *f = s->own->frame;
+    restore_identity(s, f);
+    s->own->frame = f->parent;
+    s->cx.arena = f->outer_arena;
+    arena_done(&f->arena);
+    mem_free(&s->budget, f, sizeof *f);
+}
+
+void frames_abandon(Session *s)
+{
+    while (s->own->frame->parent != NULL) {
+        free_top(s);
+        s->cx.arena = &s->own->scratch; /* the outer arena may have been on the stack that was left */
+    }
+}
+
+Status frame_push(Session *s, const FrameOptions *options, Frame **out_frame)
+{
+    Frame *parent = s->own->frame;
+    if (parent->depth == FRAME_DEPTH_MAX || !os_stack_ok(OS_STACK_RESERVE)) {
+        return err_set(&s->error, ST_STATEMENT_TOO_COMPLEX, NULL);
+    }
+    Frame *f = mem_alloc(&s->budget, sizeof *f);
+    if (f == NULL) {
+        return ctx_nomem(&s->cx, sizeof *f);
+    }
+    *f = (Frame){.session = s,
+                 .parent = parent,
+                 .depth = parent->depth + 1,
+                 .options = *options,
+                 .restricted = parent->restricted || options->internal,
+                 .defines = parent->defines || options->defines,
+                 .events_from = check_queue_end(&s->own->references.events),
+                 .outer = identity_of(s),
+                 .outer_arena = s->cx.arena};
+    arena_init(&f->arena, &s->budget, FRAME_ARENA_BYTES);
+    s->own->frame = f;
+    s->cx.arena = &f->arena;
+    Status st = assume_identity(s, options);
+    if (st == ST_OK && options->savepoint) {
+        st = block_inner_begin(s);
+        f->has_savepoint = st == ST_OK;
+    }
+    if (st != ST_OK) {
+        free_top(s);
+        return st;
+    }
+    /* A statement that must be alone in its transaction cannot be one of the frame's. */
+    s->own->block.statements += options->snapshot == FRAME_AS_CLIENT;
+    *out_frame = f;
+    return ST_OK;
+}
+
+static Status end_savepoint(Frame *f, bool undo)
+{
+    ASSERT(f->has_savepoint);
+    f->has_savepoint = false;
+    return block_inner_end(f->session, undo, f->session->own->running);
+}
+
+Status frame_undo(Frame *f)
+{
+    Session *s = f->session;
+    ASSERT(f == s->own->frame);
+    if (s->error.status == ST_QUERY_CANCELED) {
+        interrupts_forget(s); /* the interrupt has become this error, which the caller catches */
+    }
+    TRY(end_savepoint(f, true));
+    err_clear(&s->error);
+    return ST_OK;
+}
+
+/* A failure of the rollback takes the place of the error that caused it. */
+static Status undo_failed(Frame *f, Status st)
+{
+    Error cause;
+    err_copy(&cause, &f->session->error);
+    TRY(end_savepoint(f, true));
+    err_copy(&f->session->error, &cause);
+    return st;
+}
+
+Status frame_pop(Frame *f, Status st)
+{
+    Session *s = f->session;
+    ASSERT(f == s->own->frame && f->parent != NULL); /* R1 */
+    if (f->has_savepoint && !session_ends_with(st)) {
+        st = st == ST_OK ? end_savepoint(f, false) : undo_failed(f, st);
+    }
+    free_top(s);
+    return st;
+}
+
+/* ---- statements ---- */
+
+Status frame_run(Frame *f, Statement *st, FrameCounts *out_counts)
+{
+    Session *s = f->session;
+    Portal *p = NULL;
+    uint64_t rows = 0;
+    ASSERT(f == s->own->frame && f->options.snapshot == FRAME_AS_CLIENT);
+    Status status = portal_open(s, NULL, st, NULL, 0, &p);
+    s->cx.arena = &f->arena;
+    TRY(status);
+    status = portal_start(s, p);
+    if (status == ST_OK && p->kind == PORTAL_PLANNED) {
+        status = portal_take(s, p, 0, NULL, &rows);
+    }
+    if (status == ST_OK) {
+        *out_counts = (FrameCounts){.rows = rows, .changed = p->changed};
+    }
+    portal_close(s, p);
+    s->cx.arena = &f->arena;
+    return status;
+}
+
+/* A plan that depends on the frame's options is not kept with the statement. */
+static Status plan_once(Frame *f, Statement *st, Oid checked_role, Plan **out_plan)
+{
+    Session *s = f->session;
+    Plan *p;
+    TRY(plan_new_over(s, st->tree, st->source->text, st->given, st->n_given, f->options.over, &p));
+    s->view.role = checked_role;
+    Status status = plan_may_run(s, p);
+    if (status != ST_OK) {
+        plan_drop(s, p);
+        return status;
+    }
+    *out_plan = p;
+    return ST_OK;
+}
+
+Status frame_plan(Frame *f, Statement *st, Plan **out_plan)
+{
+    Session *s = f->session;
+    const FrameOptions *o = &f->options;
+    const Identity running = identity_of(s);
+    ASSERT(f == s->own->frame && o->snapshot != FRAME_AS_CLIENT);
+    if (o->internal) {
+        s->view.role = OID_ADMIN;
+        set_path(s, CATALOG_PATH, ARRAY_LEN(CATALOG_PATH));
+    }
+    /* A materialized view reads what its owner may read, also through views that ask for their reader's rights. */
+    const Oid checked_role = o->refreshed != 0 ? running.role : s->view.role;
+    const bool reusable = o->over == NULL && o->refreshed == 0;
+    Status status = reusable ? plan_get(s, st, out_plan) : plan_once(f, st, checked_role, out_plan);
+    s->view.role = running.role;
+    set_path(s, running.path, running.n_path);
+    return status;
+}
+
+static Status drain(Exec *exec, const PhysicalPlan *plan, const ChunkSink *sink, FrameCounts *out_counts)
+{
+    uint64_t rows = 0;
+    for (ExecAnswer answer = EXEC_OUTPUT; answer != EXEC_DONE;) {
+        Chunk *chunk = NULL;
+        TRY(exec_next(exec, &chunk, &answer));
+        if (chunk != NULL) {
+            rows += chunk_rows(chunk);
+            TRY(sink != NULL ? sink->take(sink->arg, plan, chunk) : ST_OK);
+        }
+    }
+    *out_counts = (FrameCounts){.rows = rows, .changed = exec_rows_changed(exec)};
+    return ST_OK;
+}
+
+Status frame_execute(Frame *f, Plan *p, const ExprParam *params, uint32_t n_params, const ChunkSink *sink,
+                     FrameCounts *out_counts)
+{
+    static const TxnNewerRows newer_rows[] = {[FRAME_SEES_NEWEST] = TXN_NEWER_SEEN,
+                                              [FRAME_SEES_SNAPSHOT] = TXN_NEWER_HIDDEN,
+                                              [FRAME_REFUSES_NEWER] = TXN_NEWER_REFUSED};
+    Session *s = f->session;
+    Exec *exec = NULL;
+    ASSERT(f == s->own->frame && f->options.snapshot < ARRAY_LEN(newer_rows));
+    const TxnFresh saved = txn_fresh_begin_with(s->txn, newer_rows[f->options.snapshot]);
+    ExecEnv env = session_exec_env(s);
+    env.params = params;
+    env.n_params = n_params;
+    plan_env(p, &env);
+    Status st = exec_start(&env, p->physical, &exec);
+    if (st == ST_OK) {
+        st = drain(exec, p->physical, sink, out_counts);
+        exec_free(exec);
+    }
+    txn_fresh_end(s->txn, saved);
+    return st == ST_OK && !f->options.leaves_events ? references_settle(s) : st;
+}
