@@ -16,7 +16,7 @@ tzdata
 test_packages='
 clang clang-format clang-tidy flake8 g++ libclang-rt-dev libsqlite3-dev llvm mypy
 openssl postgresql-15 postgresql-client-15 python3-psycopg2
-shellcheck sqlsmith util-linux
+shellcheck sqlsmith util-linux zstd
 '
 
 case "${1-}" in

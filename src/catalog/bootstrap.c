@@ -1,308 +1,13 @@
 /*
- * catalog/bootstrap.c: the catalogs of a fresh directory, and finding them again.
+ * catalog/bootstrap.c: the catalogs of a fresh directory.
  *
  * All tables, indexes and rows are made by one transaction. When it is durable, the root file is written: it says where
  * rdb_storage is, and that says where everything else is. So a directory has a root file and a whole catalog, or neither.
- *
- * Root file "catalog.root", 128 bytes, little-endian:
- *     0    8   magic "RDBCATLG"
- *     8    8   format, 2: of the rows' contents, raised by hand
- *     16   16  rdb_storage: object id, header page
- *     32   24  its first index: object id, header page, root page
- *     56   24  its second
- *     80   8   what tables there are, with their columns and indexes: a digest of the definitions
- *     120  8   checksum: mix64 over the words before
  */
 #include <ctype.h>
 
-#include "base/rng.h"
-#include "catalog/catalog_int.h"
-
-enum { ROOT_WORDS = 16, ROOT_FORMAT = 2, ROOT_TABLES = 10 };
-static const char root_name[] = "catalog.root";
-static const char root_tmp[] = "catalog.root.new";
-static const char root_magic[8] = "RDBCATLG";
-
-/* ---- the root file ---- */
-
-static uint64_t root_sum(const uint64_t *w)
-{
-    uint64_t h = 0;
-    for (unsigned i = 0; i < ROOT_WORDS - 1; i++) {
-        h = mix64(h ^ w[i]);
-    }
-    return h;
-}
-
-static uint64_t text_sum(uint64_t h, const char *s)
-{
-    for (; *s != '\0'; s++) {
-        h = mix64(h ^ (uint8_t)*s);
-    }
-    return mix64(h);
-}
-
-/* Another one means that rows or keys of this program and of the directory would not fit each other. */
-static uint64_t tables_sum(const Catalog *c)
-{
-    uint64_t h = 0;
-    for (unsigned t = 0; t < CAT_TABLE_COUNT; t++) {
-        h = text_sum(h ^ cat_table_defs[t].oid, cat_table_defs[t].name);
-        for (unsigned i = 0; i < c->columns[t].n; i++) {
-            const CatColumnDef *d = &cat_column_defs[c->columns[t].first + i];
-            h = text_sum(h ^ d->type, d->name);
-        }
-        for (unsigned x = 0; x < c->indexes[t].n; x++) {
-            const CatIndexDef *d = &cat_index_defs[c->indexes[t].first + x];
-            h = mix64(h ^ d->oid);
-            for (unsigned k = 0; k < d->n_keys; k++) {
-                h = mix64(h ^ d->keys[k]);
-            }
-        }
-    }
-    return h;
-}
-
-static STATUS root_write(Ctx *cx, Catalog *c)
-{
-    _Alignas(FILE_ALIGN_MAX) uint64_t w[ROOT_WORDS] = {0};
-    const CatTable *t = &c->shared->tables[CAT_rdb_storage];
-    File *f;
-    memcpy(&w[0], root_magic, 8);
-    w[1] = ROOT_FORMAT;
-    w[2] = t->storage.object.id.v;
-    w[3] = t->storage.object.header.v;
-    for (unsigned x = 0; x < 2; x++) {
-        w[4 + 3 * x] = t->index_storage[x].object.id.v;
-        w[5 + 3 * x] = t->index_storage[x].object.header.v;
-        w[6 + 3 * x] = t->index_storage[x].root.v;
-    }
-    w[ROOT_TABLES] = tables_sum(c);
-    w[ROOT_WORDS - 1] = root_sum(w);
-    Status st = vfs_open(c->vfs, root_tmp, FILE_CREATE, cx->err, &f);
-    if (st != ST_OK) {
-        return st;
-    }
-    st = file_write(f, w, sizeof w, 0, cx->err);
-    if (st == ST_OK) {
-        st = file_sync(f, cx->err);
-    }
-    file_close(f);
-    if (st == ST_OK) {
-        st = vfs_rename(c->vfs, root_tmp, root_name, cx->err);
-    }
-    return st == ST_OK ? vfs_sync_dir(c->vfs, "", cx->err) : st;
-}
-
-static STATUS root_read(Ctx *cx, Catalog *c, CatTable *t)
-{
-    _Alignas(FILE_ALIGN_MAX) uint64_t w[ROOT_WORDS] = {0};
-    File *f;
-    uint64_t size;
-    Status st = vfs_open(c->vfs, root_name, FILE_READONLY, cx->err, &f);
-    if (st != ST_OK) {
-        return st;
-    }
-    st = file_size(f, cx->err, &size);
-    if (st == ST_OK && size >= sizeof w) {
-        st = file_read(f, w, sizeof w, 0, cx->err);
-    }
-    file_close(f);
-    if (st != ST_OK) {
-        return st;
-    }
-    if (memcmp(w, root_magic, 8) != 0 || w[ROOT_WORDS - 1] != root_sum(w)) {
-        return err_set(cx->err, ST_CORRUPTED, "file \"%s\" is damaged", root_name);
-    }
-    if (w[1] != ROOT_FORMAT || w[ROOT_TABLES] != tables_sum(c)) {
-        Status other =
-            err_set(cx->err, ST_FEATURE_NOT_SUPPORTED,
-                    "the data directory was made by another version of RustDB: its catalog has format %llu.%08x, "
-                    "this program reads %d.%08x",
-                    (unsigned long long)w[1], (unsigned)w[ROOT_TABLES], ROOT_FORMAT, (unsigned)tables_sum(c));
-        err_hint(cx->err, "Dump it with pg_dump through the version that made it, and load that into a new directory.");
-        return other;
-    }
-    t->storage.object = (ObjectRef){{w[2]}, {w[3]}};
-    for (unsigned x = 0; x < 2; x++) {
-        t->index_storage[x] = (CatStorage){.object = {{w[4 + 3 * x]}, {w[5 + 3 * x]}}, .root = {w[6 + 3 * x]}};
-    }
-    return ST_OK;
-}
-
-STATUS catalog_exists(Catalog *c, Error *err, bool *out_exists)
-{
-    return vfs_exists(c->vfs, root_name, err, out_exists);
-}
-
-STATUS catalog_check_format(Ctx *cx, Catalog *c)
-{
-    CatTable ignored;
-    return root_read(cx, c, &ignored);
-}
-
-STATUS catalog_open(Ctx *cx, Catalog *c, TxnSystem *ts)
-{
-    CatView v;
-    CatDatabase *shared = mem_alloc0(c->budget, sizeof *shared);
-    if (shared == NULL) {
-        return ctx_nomem(cx, sizeof *shared);
-    }
-    ASSERT(c->shared == NULL);
-    c->ts = ts;
-    Status st = root_read(cx, c, &shared->tables[CAT_rdb_storage]);
-    if (st != ST_OK) {
-        database_free(c, shared);
-        return st;
-    }
-    c->shared = shared;
-    st = internal_begin(cx, c, 0, &v);
-    if (st == ST_OK) {
-        st = internal_end(cx, &v, database_fill(cx, c, &v, shared));
-    }
-    /* release: purge reads the rest after it. */
-    atomic_store_explicit(&c->ready, st == ST_OK, memory_order_release);
-    return st;
-}
-
-/* ---- rows from the generated text ---- */
-
-typedef struct TextRows {
-    Ctx *cx;
-    Catalog *c;
-    const CatShape *shape;
-    CatTableNo no;
-    const char *admin;
-    FnCtx fx;
-    HeapValue defaults[CAT_COLUMNS_MAX];
-    StrBuf field;
-    StrBuf second; /* the row's second column, for the fields that repeat it */
-    StrBuf second_default;
-} TextRows;
-
-/* The generated rows name PostgreSQL's superuser. Ours may be called otherwise, now or later: privileges have his number. */
-static void rename_admin(const TextRows *r, unsigned column, StrBuf *field, StrBuf *tmp)
-{
-    static const char theirs[] = "postgres";
-    Oid type = r->shape->types[column].oid;
-    bool is_admin_row = r->no == CAT_pg_authid && column == pg_authid_rolname && strcmp(field->p, theirs) == 0;
-    const char *ours = is_admin_row ? r->admin : "#10";
-    STATIC_ASSERT(OID_ADMIN == 10, "as it stands there");
-    if (type != 1034 && !is_admin_row) {
-        return;
-    }
-    strbuf_reset(tmp);
-    for (const char *p = field->p; *p != '\0';) {
-        bool match = strncmp(p, theirs, 8) == 0 && !isalnum((unsigned char)p[8]) && p[8] != '_';
-        strbuf_append(tmp, match ? ours : p, match ? strlen(ours) : 1);
-        p += match ? 8 : 1;
-    }
-    strbuf_reset(field);
-    strbuf_append(field, tmp->p, tmp->len);
-}
-
-static STATUS parse_value(TextRows *r, unsigned column, HeapValue *out)
-{
-    ValueType t = r->shape->types[column];
-    _Alignas(16) uint8_t value[16] = {0};
-    StrBuf tmp;
-    strbuf_init(&tmp, r->cx->budget);
-    rename_admin(r, column, &r->field, &tmp);
-    bool failed = tmp.failed || r->field.failed;
-    strbuf_done(&tmp);
-    if (failed) {
-        return ctx_nomem(r->cx, r->field.len);
-    }
-    if (type_is_unsigned_i32(t.oid) && t.oid != OID_XID) {
-        t = value_type_of(OID_OID); /* reg* are written as numbers */
-    } else if (t.oid == OID_PG_NODE_TREE) {
-        t = value_type_of(OID_TEXT);
-    }
-    Status st = type_in(&r->fx, &t, strbuf_str(&r->field), r->cx->arena, value);
-    if (st == ST_OK) {
-        memcpy(out->bytes, value, sizeof value);
-        out->state = HEAP_PRESENT;
-    }
-    return st;
-}
-
-/* One field into r->field; *out_kind: 'v' value, 'n' NULL, 'd' the column's default. Returns where the next one begins. */
-static const char *read_field(TextRows *r, const char *p, char *out_kind)
-{
-    const char *from = p;
-    strbuf_reset(&r->field);
-    *out_kind = 'v';
-    for (; *p != '|' && *p != '\n'; p++) {
-        if (*p != '\\') {
-            strbuf_putc(&r->field, *p);
-            continue;
-        }
-        switch (*++p) {
-        case 'n': strbuf_putc(&r->field, '\n'); break;
-        case 'p': strbuf_putc(&r->field, '|'); break;
-        case 'e': break;
-        case '=': strbuf_append(&r->field, r->second.p, r->second.len); break;
-        default: strbuf_putc(&r->field, *p); break;
-        }
-    }
-    if (p == from) {
-        *out_kind = 'd';
-    } else if (p == from + 1 && *from == '~') {
-        *out_kind = 'n';
-    }
-    return p;
-}
-
-static STATUS read_row(TextRows *r, const char **io_at, bool is_defaults, HeapValue *out)
-{
-    const char *p = *io_at;
-    for (unsigned i = 0; i < r->shape->layout.n_columns; i++) {
-        char kind = 'd';
-        if (*p != '\n') {
-            p = read_field(r, p, &kind);
-            p += *p == '|' && i + 1 < r->shape->layout.n_columns;
-        }
-        ASSERT(kind != 'd' || !is_defaults);
-        if (kind == 'd') {
-            out[i] = r->defaults[i];
-        } else if (kind == 'n') {
-            out[i] = heap_null();
-        } else {
-            Status st = parse_value(r, i, &out[i]);
-            if (st != ST_OK) {
-                err_context(r->cx->err, "generated rows of %s, column %u", cat_table_defs[r->no].name, i + 1);
-                return st;
-            }
-        }
-        if (i == 1) {
-            const StrBuf *text = kind == 'd' ? &r->second_default : &r->field;
-            StrBuf *to = is_defaults ? &r->second_default : &r->second;
-            strbuf_reset(to);
-            strbuf_append(to, text->p, text->len);
-        }
-    }
-    ASSERT(*p == '\n');
-    *io_at = p + 1;
-    return ST_OK;
-}
-
-static void text_rows_begin(TextRows *r, Ctx *cx, Catalog *c, CatTableNo no, const char *admin)
-{
-    *r = (TextRows){.cx = cx, .c = c, .shape = &c->shapes[no], .no = no, .admin = admin};
-    r->fx = (FnCtx){.cx = cx, .arena = cx->arena, .facts = &session_facts_default};
-    strbuf_init(&r->field, cx->budget);
-    strbuf_init(&r->second, cx->budget);
-    strbuf_init(&r->second_default, cx->budget);
-}
-
-static void text_rows_end(TextRows *r)
-{
-    strbuf_done(&r->field);
-    strbuf_done(&r->second);
-    strbuf_done(&r->second_default);
-}
-
-/* ---- making it ---- */
+#include "catalog/builtin/rows_int.h"
+#include "catalog/upgrade/upgrade_int.h"
 
 typedef struct Boot {
     Ctx *cx;
@@ -331,26 +36,23 @@ static STATUS insert_row(Boot *b, CatTableNo no, const HeapValue *row)
     return st;
 }
 
-static STATUS insert_text(Boot *b, CatTableNo no, const char *text, size_t len, bool with_defaults)
+typedef struct BootTable {
+    Boot *b;
+    CatTableNo no;
+} BootTable;
+
+static Status insert_builtin(void *arg, const HeapValue *row)
 {
-    TextRows r;
-    HeapValue row[CAT_COLUMNS_MAX];
-    const char *p = text;
-    text_rows_begin(&r, b->cx, b->c, no, b->admin);
-    Status st = with_defaults ? read_row(&r, &p, true, r.defaults) : ST_OK;
-    while (st == ST_OK && p < text + len) {
-        ArenaMark mark = arena_mark(b->cx->arena);
-        st = read_row(&r, &p, false, row);
-        if (st == ST_OK) {
-            st = insert_row(b, no, row);
-        }
-        arena_rewind(b->cx->arena, mark);
-        if (st == ST_OK) {
-            st = ctx_poll(b->cx);
-        }
-    }
-    text_rows_end(&r);
-    return st;
+    const BootTable *t = arg;
+    return insert_row(t->b, t->no, row);
+}
+
+/* The rows of a text; without one, the table's built-in rows. */
+static STATUS insert_rows(Boot *b, CatTableNo no, const char *text)
+{
+    BootTable table = {b, no};
+    const BuiltinRows to = {b->cx, b->c, no, b->admin, insert_builtin, &table};
+    return text != NULL ? builtin_text_rows(&to, str_from(text)) : builtin_rows(&to);
 }
 
 static STATUS create_storage(Boot *b, CatDatabase *db)
@@ -429,14 +131,19 @@ static STATUS fill_all(Boot *b)
         NoteStorage n = {b, b->dbs[d]};
         st = database_each_storage(b->c, b->dbs[d], note_storage, &n);
     }
-    for (size_t i = 0; st == ST_OK && i < cat_rows_count; i++) {
-        st = insert_text(b, cat_rows_all[i].table, cat_rows_all[i].text, cat_rows_all[i].len, true);
+    for (unsigned t = 0; st == ST_OK && t < CAT_TABLE_COUNT; t++) {
+        st = insert_rows(b, (CatTableNo)t, NULL);
     }
     if (st == ST_OK) {
-        st = insert_text(b, CAT_pg_database, databases, sizeof databases - 1, false);
+        st = insert_rows(b, CAT_pg_database, databases);
     }
     if (st == ST_OK) {
-        st = insert_text(b, CAT_pg_shdescription, descriptions, sizeof descriptions - 1, false);
+        st = insert_rows(b, CAT_pg_shdescription, descriptions);
+    }
+    if (st == ST_OK) {
+        HeapValue created[CAT_COLUMNS_MAX];
+        history_row(CATALOG_FORMAT, HISTORY_CREATED, created);
+        st = insert_row(b, CAT_rdb_upgrade, created);
     }
     for (unsigned d = 0; d < 3; d++) {
         for (unsigned t = 0; t < CAT_TABLE_COUNT; t++) {
@@ -496,9 +203,7 @@ STATUS catalog_bootstrap(Ctx *cx, Catalog *c, TxnSystem *ts, const char *admin)
     }
     st = wal_wait(cx, txn_store(ts), gate);
     if (st == ST_OK) {
-        c->shared = b.dbs[0];
-        st = root_write(cx, c);
-        c->shared = NULL;
+        st = root_write(cx, c, &b.dbs[0]->tables[CAT_rdb_storage]);
     }
 out:
     for (unsigned d = 0; d < 3; d++) {

@@ -52,14 +52,17 @@ TxnHooks catalog_hooks(Catalog *c);
 
 /* Is there a catalog in this directory? (The root file is written last, so a half bootstrapped directory has none.) */
 STATUS catalog_exists(Catalog *c, Error *err, bool *out_exists);
-/* Of an existing one, before anything is touched: 0A000 when another version of the program made it. */
+/* Of an existing one, before anything is touched: 0A000 when a later version of the program wrote it. */
 STATUS catalog_check_format(Ctx *cx, Catalog *c);
 /*
  * Creates all catalog tables, indexes and rows of databases template1 and postgres in one transaction, waits for its
  * durability and then writes the root file. `admin` is the name of the superuser (OID 10).
  */
 STATUS catalog_bootstrap(Ctx *cx, Catalog *c, TxnSystem *ts, const char *admin);
-/* ST_FILE_NOT_FOUND: nothing was bootstrapped. ST_CORRUPTED, ST_FEATURE_NOT_SUPPORTED (other format). */
+/*
+ * Upgrades a catalog that an earlier version wrote (upgrade/upgrade.h). ST_FILE_NOT_FOUND: nothing was bootstrapped.
+ * ST_CORRUPTED, ST_FEATURE_NOT_SUPPORTED (a later format).
+ */
 STATUS catalog_open(Ctx *cx, Catalog *c, TxnSystem *ts);
 TxnSystem *catalog_txns(Catalog *c);
 
@@ -312,11 +315,11 @@ typedef struct CatRelation {
     HeapShape shape;
     /* Indexes: the table. */
     Oid index_of;
-    bool security_barrier;       /* of a view: conditions from outside must not see rows that it leaves out */
-    bool security_invoker;       /* of a view: what it reads is asked of who reads it, not of its owner */
-    char check_option;           /* of a view: '\0', 'l' LOCAL, 'c' CASCADED */
-    bool populated;              /* of a materialized view: its query has been run */
-    const char *view_text;       /* of a view: its query (bind/stored/query_text.h), and what a sequence shows as a table */
+    bool security_barrier; /* of a view: conditions from outside must not see rows that it leaves out */
+    bool security_invoker; /* of a view: what it reads is asked of who reads it, not of its owner */
+    char check_option;     /* of a view: '\0', 'l' LOCAL, 'c' CASCADED */
+    bool populated;        /* of a materialized view: its query has been run */
+    const char *view_text; /* of a view: its query (bind/stored/query_text.h), and what a sequence shows as a table */
     const CatSequence *sequence; /* of a sequence */
 } CatRelation;
 

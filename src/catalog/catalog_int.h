@@ -7,6 +7,8 @@
 #include "catalog/catalog.h"
 #include "os/thread.h"
 
+enum { OID_ACL_ARRAY = 1034 };
+
 /* ---- catalog tables as handles ---- */
 
 typedef struct CatStorage {
@@ -88,6 +90,7 @@ typedef struct CacheBucket {
 struct Catalog {
     Budget *budget;
     Vfs *vfs;
+    Log *log; /* NULL = none */
     TxnSystem *ts;
     Epoch *epoch;
     CatShape shapes[CAT_TABLE_COUNT];

@@ -47,6 +47,9 @@ const CatViewFact cat_view_facts[] = {
 #define CAT_VIEW(oid, schema, name, text) {oid, schema, name, text},
 #include "catalog/gen/views.def"
 #undef CAT_VIEW
+#define OWN_VIEW(oid, name, readers, comment, query, ...) {oid, "pg_catalog", #name, query},
+#include "catalog/builtin/own_views.def"
+#undef OWN_VIEW
 };
 const size_t cat_view_count = sizeof cat_view_facts / sizeof cat_view_facts[0];
 

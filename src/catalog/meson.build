@@ -2,6 +2,8 @@ catalog_sources = files(
   'acl.c',
   'acl_change.c',
   'bootstrap.c',
+  'builtin/own.c',
+  'builtin/rows.c',
   'cache.c',
   'ddl_alter.c',
   'ddl_index.c',
@@ -27,6 +29,9 @@ catalog_sources = files(
   'storage_row.c',
   'table.c',
   'table_fill.c',
+  'upgrade/reconcile.c',
+  'upgrade/root.c',
+  'upgrade/upgrade.c',
   'verify.c',
   'view.c',
 )

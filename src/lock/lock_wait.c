@@ -162,7 +162,7 @@ STATUS lock_sleep(Ctx *cx, LockOwner *owner, int64_t timeout_us)
     lock_note_wait(owner);
     ctx_wait_begin(cx, event);
     Sleep s = {.settings = wait_settings(cx, mgr), .start_us = os_monotonic_us(), .pause_us = SEARCH_PAUSE_US_MIN};
-    s.deadline_us = time_after(s.start_us, timeout_us);
+    s.deadline_us = time_after(s.start_us, owner->never_waits ? 0 : timeout_us);
     s.search_at_us = time_after(s.start_us, s.settings.deadlock_timeout_us);
     Status st = sleep_until_over(cx, owner, &s);
     if (st == ST_OK && s.reported) {

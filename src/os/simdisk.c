@@ -82,6 +82,18 @@ Status simdisk_survivor_at(const SimDisk *d, uint64_t after_io, uint64_t survive
     return st;
 }
 
+uint64_t simdisk_next_change(const SimDisk *d, uint64_t after_io)
+{
+    uint64_t io = 0;
+    simdisk_lock(d);
+    ASSERT(d->record != NULL);
+    for (size_t i = d->record->events.n; i-- > 0 && d->record->events.v[i].io > after_io;) {
+        io = d->record->events.v[i].io;
+    }
+    simdisk_unlock(d);
+    return io;
+}
+
 Status simdisk_record(SimDisk *d, bool on, Error *err)
 {
     simdisk_lock(d);

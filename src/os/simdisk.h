@@ -52,6 +52,8 @@ STATUS simdisk_survivor(const SimDisk *d, uint64_t survive_seed, Error *err, Sim
  */
 STATUS simdisk_record(SimDisk *d, bool on, Error *err); /* on: before the disk's first I/O */
 STATUS simdisk_survivor_at(const SimDisk *d, uint64_t after_io, uint64_t survive_seed, Error *err, SimDisk **out_disk);
+/* The first recorded I/O after `after_io` that changed the disk, 0 = none. A cut after a read leaves nothing new. */
+uint64_t simdisk_next_change(const SimDisk *d, uint64_t after_io);
 
 /* The n-th I/O from now that matches fails with ST_IO_ERROR (or ST_DISK_FULL); if persistent all later ones too. */
 typedef enum SimOpClass { SIM_ANY, SIM_READS, SIM_WRITES, SIM_SYNCS, SIM_ALLOCS } SimOpClass;

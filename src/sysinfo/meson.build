@@ -16,5 +16,6 @@ sysinfo_sources = files(
   'size.c',
   'statistics.c',
   'transaction.c',
+  'upgrade.c',
   'visible.c',
 )

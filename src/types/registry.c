@@ -24,6 +24,12 @@ const FnRow fn_rows[] = {
     {oid, name, src, kind, vol, par, lang, flags, nargs, ndef, ret, variadic, __VA_ARGS__},
 #include "types/gen/functions.def"
 #undef FN
+#define INPUTS(...) .args = FN_ARGS(__VA_ARGS__), .nargs = sizeof(FN_ARGS(__VA_ARGS__)) / sizeof(Oid)
+#define ALL_ARGS(letters, names, ...) .modes = (letters), .arg_names = (names), .all_args = FN_ARGS(__VA_ARGS__, 0)
+#define OWN_FUNCTION(oid, name, comment, ...)                                                                          \
+    {oid, #name, #name, .kind = 'f', .parallel = 'r', .language = 'i', __VA_ARGS__},
+#include "types/own_functions.def"
+#undef OWN_FUNCTION
 };
 const uint32_t fn_row_count = ARRAY_LEN(fn_rows);
 
@@ -69,8 +75,19 @@ const CollationRow collation_rows[] = {
 };
 const uint32_t collation_row_count = ARRAY_LEN(collation_rows);
 
+enum {
+#define OWN_FUNCTION(oid, ...) OWN_FUNCTION_##oid,
+#include "types/own_functions.def"
+#undef OWN_FUNCTION
+    OWN_FUNCTIONS,
+    GENERATED_FUNCTIONS = ARRAY_LEN(fn_rows) - OWN_FUNCTIONS
+};
+
 const uint16_t fn_name_index[] = {
 #include "types/gen/function_names.def"
+#define OWN_FUNCTION(oid, ...) GENERATED_FUNCTIONS + OWN_FUNCTION_##oid,
+#include "types/own_functions.def"
+#undef OWN_FUNCTION
 };
 const uint16_t oper_name_index[] = {
 #include "types/gen/operator_names.def"
@@ -207,7 +224,17 @@ static uint32_t name_range(const char *(*name_at)(uint32_t), uint32_t count, Str
 
 uint32_t fn_by_name(Str name, uint32_t *out_first)
 {
-    return name_range(fn_name_at, fn_row_count, name, out_first);
+    uint32_t n = name_range(fn_name_at, GENERATED_FUNCTIONS, name, out_first);
+    if (n > 0 || memchr(name.p, 0, name.len) != NULL) {
+        return n;
+    }
+    for (uint32_t i = fn_row_count; i-- > GENERATED_FUNCTIONS;) { /* RustDB's own: a short, fixed list */
+        if (name_cmp(fn_name_at(i), name) == 0) {
+            *out_first = i;
+            n++;
+        }
+    }
+    return n;
 }
 
 uint32_t oper_by_name(Str name, uint32_t *out_first)

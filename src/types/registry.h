@@ -8,7 +8,8 @@
  * resolution. Modules above register kernels for what needs catalog or session (pg_table_is_visible, nextval).
  *
  * Invariants
- *  R1  fact tables are sorted by OID; the name indexes are sorted by (name, OID). Held by test_registry.
+ *  R1  fact tables are sorted by OID; the name indexes are sorted by (name, OID), except that RustDB's own functions
+ *      (own_functions.def) come last. Held by test_registry.
  *  R2  after registry_init the Registry is read only until registry_add_kernels (engine open), so any thread may read.
  */
 #ifndef RDB_TYPES_REGISTRY_H
@@ -45,6 +46,7 @@ typedef struct TypeRow {
 
 enum { FN_STRICT = 1, FN_RETSET = 2, FN_LEAKPROOF = 4 };
 enum { FN_ARGS_MAX = 100 };
+enum { OID_FIRST_OWN = 15000 }; /* built-in objects that PostgreSQL does not have start here */
 
 /* One pg_proc row. */
 typedef struct FnRow {

@@ -15,6 +15,7 @@ wire_scripts = [
   'test_storm',
   'test_tls',
   'test_transcripts',
+  'test_upgrade',
 ]
 foreach name : wire_scripts
   test('wire' / name, python, args: [files(name + '.py'), rustdb_program], suite: 'wire', protocol: 'tap', timeout: 600)

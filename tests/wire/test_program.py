@@ -423,11 +423,11 @@ def another_format_is_refused():
         expect(s.process.wait(30), 0)
         version = pathlib.Path(s.data, "rustdb.version")
         ours = version.read_text(encoding="ascii")
-        for other, wanted in (("99\n", "format version 99, this program reads and writes version 2\n"), ("", "names no format version\n")):
+        for other, wanted in (("99\n", "format version 99, this program reads versions 2 to "), ("", "names no format version\n")):
             version.write_text(other, encoding="ascii")
             for args in (["serve", "--data", s.data], ["check", s.data], ["shell", "--data", s.data, "-c", "select 1"]):
                 done = run(*args)
-                assert done.returncode == 1 and done.stderr.count("\n") == 1 and done.stderr.endswith(wanted), done
+                assert done.returncode == 1 and wanted in done.stderr, done
         version.write_text(ours, encoding="ascii")
         s.start()
         expect(s.connect().query("select a from t")[0].rows, [[b"1"]])

@@ -2,16 +2,17 @@
  * session/engine/directory.c: the files of a data directory that are not the store's: lock, format version, configuration, temporary files.
  *
  *   rustdb.lock     locked as long as an engine has the directory open
- *   rustdb.version  a number: the format of everything here; the first file that is written
+ *   rustdb.version  a number: the format of everything here; the first file that is written, also by an upgrade
  *   rustdb.conf     settings, for people to edit
  *   temp/           spill files, of no use after a restart
  */
 #include <stdio.h>
+#include <stdlib.h>
 
+#include "catalog/upgrade/upgrade.h"
 #include "session/engine/engine_int.h"
 #include "settings/value.h"
 
-#define FORMAT_VERSION "2"
 static const char lock_name[] = "rustdb.lock", version_name[] = "rustdb.version", conf_name[] = "rustdb.conf";
 
 enum { FILE_BYTES_MAX = 1 << 20 };
@@ -82,6 +83,13 @@ static Status found_name(void *arg, const char *name)
     return ST_END; /* one is enough */
 }
 
+static Status write_version(Engine *e, Error *err)
+{
+    char text[16];
+    (void)snprintf(text, sizeof text, "%d\n", CATALOG_FORMAT);
+    return directory_write(e->vfs, version_name, str_from(text), err);
+}
+
 static Status begin_fresh(Engine *e, bool must_exist, Error *err)
 {
     const char *root = vfs_root(e->vfs);
@@ -98,30 +106,62 @@ static Status begin_fresh(Engine *e, bool must_exist, Error *err)
         err_hint(err, "Name an empty or a new directory, or one that RustDB has initialised.");
         return st;
     }
-    return st == ST_OK ? directory_write(e->vfs, version_name, STR_LIT(FORMAT_VERSION "\n"), err) : st;
+    return st == ST_OK ? write_version(e, err) : st;
 }
 
-static Status check_version(Engine *e, bool must_exist, Error *err)
+static Status refuse_version(Engine *e, unsigned version, Error *err)
+{
+    const bool newer = version > CATALOG_FORMAT;
+    Status st = err_set(err, ST_FEATURE_NOT_SUPPORTED,
+                        "directory \"%s\" has format version %u, this program reads versions %d to %d",
+                        vfs_root(e->vfs), version, CATALOG_FORMAT_OLDEST, CATALOG_FORMAT);
+    err_hint(err, newer ? "A newer RustDB has written it. Open it with that version or a later one."
+                        : "Dump it with pg_dump through the version that made it, and load that into a new directory.");
+    return st;
+}
+
+/* Only reads. ST_FILE_NOT_FOUND: there is no version file. 0A000: this program cannot open that version. */
+static Status read_version(Engine *e, Error *err, unsigned *out_version)
 {
     StrBuf sb;
     strbuf_init(&sb, &e->budget);
     Status st = directory_read(e->vfs, version_name, &sb, err);
-    if (st == ST_FILE_NOT_FOUND) {
-        err_clear(err);
-        st = begin_fresh(e, must_exist, err);
+    const size_t digits = st == ST_OK && sb.len > 0 ? strspn(sb.p, "0123456789") : 0;
+    if (st == ST_OK && (digits == 0 || digits > 9 || digits != strcspn(sb.p, "\r\n"))) {
+        st = err_set(err, ST_CORRUPTED, "file \"%s/%s\" names no format version", vfs_root(e->vfs), version_name);
     } else if (st == ST_OK) {
-        size_t len = strcspn(sb.p, "\r\n");
-        if (len == 0) {
-            st = err_set(err, ST_CORRUPTED, "file \"%s/%s\" names no format version", vfs_root(e->vfs), version_name);
-        } else if (!str_eq((Str){sb.p, len}, STR_LIT(FORMAT_VERSION))) {
-            st = err_set(
-                err, ST_FEATURE_NOT_SUPPORTED,
-                "directory \"%s\" has format version %.*s, this program reads and writes version " FORMAT_VERSION,
-                vfs_root(e->vfs), (int)(len < 20 ? len : 20), sb.p);
+        *out_version = (unsigned)strtoul(sb.p, NULL, 10);
+        if (*out_version < CATALOG_FORMAT_OLDEST || *out_version > CATALOG_FORMAT) {
+            st = refuse_version(e, *out_version, err);
         }
     }
     strbuf_done(&sb);
     return st;
+}
+
+static Status check_version(Engine *e, bool must_exist, Error *err)
+{
+    unsigned version;
+    Status st = read_version(e, err, &version);
+    if (st == ST_FILE_NOT_FOUND) {
+        err_clear(err);
+        st = begin_fresh(e, must_exist, err);
+    }
+    return st;
+}
+
+Status directory_raise_version(Engine *e, Error *err)
+{
+    unsigned version = CATALOG_FORMAT;
+    Status st = read_version(e, err, &version);
+    if (st != ST_OK || version == CATALOG_FORMAT) {
+        return st;
+    }
+    log_line(
+        e->log, LOG_INFO,
+        "upgrading data directory \"%s\" from format %u to %d; earlier versions of RustDB cannot open it afterwards",
+        vfs_root(e->vfs), version, CATALOG_FORMAT);
+    return write_version(e, err);
 }
 
 /* ---- temporary files ---- */
@@ -205,7 +245,14 @@ static void take_lock_file_away(Engine *e)
 Status directory_open(Engine *e, bool must_exist, Error *err)
 {
     bool has_conf;
-    Status st = vfs_lock(e->vfs, lock_name, err, &e->lock);
+    unsigned version;
+    /* Taking the lock writes its file, and a directory that is refused stays as it is. The check that counts follows. */
+    Status st = read_version(e, err, &version);
+    if (st == ST_FEATURE_NOT_SUPPORTED) {
+        return st;
+    }
+    err_clear(err);
+    st = vfs_lock(e->vfs, lock_name, err, &e->lock);
     if (st == ST_OBJECT_IN_USE) {
         Error cause;
         err_copy(&cause, err);

@@ -10,6 +10,7 @@
 #include "session/core.h"
 
 #include "auth/password.h"
+#include "catalog/upgrade/upgrade.h"
 #include "session/engine/locks.h"
 #include "settings/value.h"
 #include "sysinfo/sysinfo.h"
@@ -394,7 +395,11 @@ static Status open_parts(Ctx *cx, Engine *e, const EngineOptions *o)
         e->index_facts.tz_cache = e->zones;
         e->index_env = (BindIndexEnv){&e->registry, &e->index_facts};
         catalog_set_binder(e->catalog, bind_index_texts, &e->index_env, &e->index_facts);
+        catalog_set_log(e->catalog, e->log);
         st = complete ? catalog_check_format(cx, e->catalog) : ST_OK;
+    }
+    if (st == ST_OK) {
+        st = directory_raise_version(e, cx->err);
     }
     if (st == ST_OK) {
         st = open_store(cx, e, !complete);

@@ -104,6 +104,8 @@ struct Engine {
 
 /* Locks the directory, checks or writes the format's version, empties "temp", writes rustdb.conf where there is none. */
 STATUS directory_open(Engine *e, bool must_exist, Error *err);
+/* Makes earlier programs refuse the directory. To be called before anything is written that they could misread. */
+STATUS directory_raise_version(Engine *e, Error *err);
 void directory_close(Engine *e);
 /* The whole file, or ST_FILE_NOT_FOUND. `out` is initialised by the caller. */
 STATUS directory_read(Vfs *vfs, const char *name, StrBuf *out, Error *err);

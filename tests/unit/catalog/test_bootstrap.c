@@ -10,12 +10,17 @@ static uint32_t count_rows(Fixture *f, CatView *v, CatIndexNo index)
     return set.n;
 }
 
+static uint32_t own_functions(void)
+{
+    return fn_row_count - (uint32_t)(fn_by_oid(OID_FIRST_OWN) - fn_rows);
+}
+
 static void catalogs_have_postgresql_rows(void **state)
 {
     Fixture *f = *state;
     CatView v = view_of(f, OID_POSTGRES_DB);
     begin(f, &v);
-    assert_int_equal(count_rows(f, &v, pg_proc_oid_index), 3245);
+    assert_int_equal(count_rows(f, &v, pg_proc_oid_index), 3245 + own_functions());
     assert_int_equal(count_rows(f, &v, pg_operator_oid_index), 799);
     assert_int_equal(count_rows(f, &v, pg_cast_oid_index), 229);
     assert_int_equal(count_rows(f, &v, pg_database_oid_index), 2);

@@ -98,7 +98,7 @@ static void refusals(void **state)
 
     put_file(&q, "rustdb.version", "99\n");
     assert_int_equal(sql_try_open_engine(&q, NULL), ST_FEATURE_NOT_SUPPORTED);
-    assert_non_null(strstr(q.err.message, "format version 99, this program reads and writes version 2"));
+    assert_non_null(strstr(q.err.message, "format version 99, this program reads versions 2 to"));
     err_clear(&q.err);
     put_file(&q, "rustdb.version", "2\n");
     put_file(&q, "rustdb.conf", "work_mem = 'much'\n");

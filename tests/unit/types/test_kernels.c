@@ -350,6 +350,11 @@ static void fact_tables_are_sorted_and_consistent(void **state)
     (void)state;
     for (uint32_t i = 1; i < fn_row_count; i++) {
         assert_true(fn_rows[i - 1].oid < fn_rows[i].oid);
+        if (fn_rows[i].oid >= OID_FIRST_OWN) {
+            uint32_t first, n = fn_by_name(str_from(fn_rows[i].name), &first);
+            assert_true(fn_name_index[i] == i && first <= i && i < first + n && fn_rows[i].oid < OID_FIRST_NORMAL);
+            continue;
+        }
         int c = strcmp(fn_rows[fn_name_index[i - 1]].name, fn_rows[fn_name_index[i]].name);
         assert_true(c < 0 || (c == 0 && fn_name_index[i - 1] < fn_name_index[i]));
     }

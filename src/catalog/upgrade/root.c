@@ -1,0 +1,159 @@
+/*
+ * catalog/upgrade/root.c: the root file, and opening the catalog through it.
+ *
+ * The file says where rdb_storage is, and that table says where everything else is. Bootstrap and upgrades write the
+ * file last, so its format and digest tell what has been completed.
+ *
+ * "catalog.root", 128 bytes, little-endian:
+ *     0    8   magic "RDBCATLG"
+ *     8    8   format
+ *     16   16  rdb_storage: object id, header page
+ *     32   24  its first index: object id, header page, root page
+ *     56   24  its second
+ *     80   8   digest of the catalog's definitions and built-in rows (format 2: of the definitions)
+ *     88   8   number of columns of all catalog tables, which only grows (format 2: zero)
+ *     120  8   checksum: mix64 over the words before
+ */
+#include "base/rng.h"
+#include "base/try.h"
+#include "catalog/builtin/rows_int.h"
+#include "catalog/upgrade/upgrade_int.h"
+
+enum { ROOT_FORMAT = 1, ROOT_TABLE = 2, ROOT_INDEXES = 4, ROOT_DIGEST = 10, ROOT_COLUMNS = 11, ROOT_SUM = 15 };
+enum { ROOT_WORDS = 16, ROOT_INDEX_COUNT = 2, ROOT_INDEX_WORDS = 3 };
+static const char root_name[] = "catalog.root";
+static const char root_tmp[] = "catalog.root.new";
+static const char root_magic[8] = "RDBCATLG";
+
+typedef struct Root {
+    _Alignas(FILE_ALIGN_MAX) uint64_t words[ROOT_WORDS];
+} Root;
+
+static uint64_t root_sum(const Root *root)
+{
+    uint64_t sum = 0;
+    for (unsigned i = 0; i < ROOT_SUM; i++) {
+        sum = mix64(sum ^ root->words[i]);
+    }
+    return sum;
+}
+
+static uint64_t column_count(const Catalog *c)
+{
+    const CatSpan *last = &c->columns[CAT_TABLE_COUNT - 1];
+    return (uint64_t)last->first + last->n;
+}
+
+static STATUS root_store(Ctx *cx, Catalog *c, const Root *root)
+{
+    File *f;
+    TRY(vfs_open(c->vfs, root_tmp, FILE_CREATE, cx->err, &f));
+    Status st = file_write(f, root->words, sizeof root->words, 0, cx->err);
+    if (st == ST_OK) {
+        st = file_sync(f, cx->err);
+    }
+    file_close(f);
+    TRY(st);
+    TRY(vfs_rename(c->vfs, root_tmp, root_name, cx->err));
+    return vfs_sync_dir(c->vfs, "", cx->err);
+}
+
+Status root_write(Ctx *cx, Catalog *c, const CatTable *rdb_storage)
+{
+    Root root = {{0}};
+    uint64_t *w = root.words;
+    memcpy(&w[0], root_magic, sizeof root_magic);
+    w[ROOT_FORMAT] = CATALOG_FORMAT;
+    w[ROOT_TABLE] = rdb_storage->storage.object.id.v;
+    w[ROOT_TABLE + 1] = rdb_storage->storage.object.header.v;
+    for (unsigned x = 0; x < ROOT_INDEX_COUNT; x++) {
+        uint64_t *index = &w[ROOT_INDEXES + ROOT_INDEX_WORDS * x];
+        index[0] = rdb_storage->index_storage[x].object.id.v;
+        index[1] = rdb_storage->index_storage[x].object.header.v;
+        index[2] = rdb_storage->index_storage[x].root.v;
+    }
+    TRY(builtin_digest(cx, c, &w[ROOT_DIGEST]));
+    w[ROOT_COLUMNS] = column_count(c);
+    w[ROOT_SUM] = root_sum(&root);
+    return root_store(cx, c, &root);
+}
+
+static STATUS root_check(Ctx *cx, const Catalog *c, const Root *root)
+{
+    const uint64_t *w = root->words;
+    if (memcmp(w, root_magic, sizeof root_magic) != 0 || w[ROOT_SUM] != root_sum(root)) {
+        return err_set(cx->err, ST_CORRUPTED, "file \"%s\" is damaged", root_name);
+    }
+    if (w[ROOT_FORMAT] >= CATALOG_FORMAT_OLDEST && w[ROOT_FORMAT] <= CATALOG_FORMAT &&
+        w[ROOT_COLUMNS] <= column_count(c)) {
+        return ST_OK;
+    }
+    Status st = err_set(cx->err, ST_FEATURE_NOT_SUPPORTED,
+                        "the catalog of directory \"%s\" was written by another version of RustDB", vfs_root(c->vfs));
+    err_detail(cx->err, "It has format %llu with %llu columns, this program has format %d with %llu.",
+               (unsigned long long)w[ROOT_FORMAT], (unsigned long long)w[ROOT_COLUMNS], CATALOG_FORMAT,
+               (unsigned long long)column_count(c));
+    err_hint(cx->err, "Open it with the version that wrote it.");
+    return st;
+}
+
+static STATUS root_read(Ctx *cx, Catalog *c, Root *out_root)
+{
+    File *f;
+    uint64_t size;
+    memset(out_root->words, 0, sizeof out_root->words);
+    TRY(vfs_open(c->vfs, root_name, FILE_READONLY, cx->err, &f));
+    Status st = file_size(f, cx->err, &size);
+    if (st == ST_OK && size >= sizeof out_root->words) {
+        st = file_read(f, out_root->words, sizeof out_root->words, 0, cx->err);
+    }
+    file_close(f);
+    return st == ST_OK ? root_check(cx, c, out_root) : st;
+}
+
+Status catalog_exists(Catalog *c, Error *err, bool *out_exists)
+{
+    return vfs_exists(c->vfs, root_name, err, out_exists);
+}
+
+Status catalog_check_format(Ctx *cx, Catalog *c)
+{
+    Root root;
+    return root_read(cx, c, &root);
+}
+
+static void locate_rdb_storage(const Root *root, CatTable *out)
+{
+    const uint64_t *w = root->words;
+    out->storage.object = (ObjectRef){{w[ROOT_TABLE]}, {w[ROOT_TABLE + 1]}};
+    for (unsigned x = 0; x < ROOT_INDEX_COUNT; x++) {
+        const uint64_t *index = &w[ROOT_INDEXES + ROOT_INDEX_WORDS * x];
+        out->index_storage[x] = (CatStorage){.object = {{index[0]}, {index[1]}}, .root = {index[2]}};
+    }
+}
+
+Status catalog_open(Ctx *cx, Catalog *c, TxnSystem *ts)
+{
+    Root root;
+    uint64_t digest;
+    ASSERT(c->shared == NULL);
+    c->ts = ts;
+    TRY(root_read(cx, c, &root));
+    TRY(builtin_digest(cx, c, &digest));
+    c->shared = mem_alloc0(c->budget, sizeof *c->shared);
+    if (c->shared == NULL) {
+        return ctx_nomem(cx, sizeof *c->shared);
+    }
+    locate_rdb_storage(&root, &c->shared->tables[CAT_rdb_storage]);
+    if (root.words[ROOT_FORMAT] == CATALOG_FORMAT && root.words[ROOT_DIGEST] == digest) {
+        CatView v;
+        TRY(internal_begin(cx, c, 0, &v));
+        TRY(internal_end(cx, &v, database_fill(cx, c, &v, c->shared)));
+    } else {
+        bool complete;
+        TRY(upgrade_catalog(cx, c, (int)root.words[ROOT_FORMAT], &complete));
+        TRY(complete ? root_write(cx, c, &c->shared->tables[CAT_rdb_storage]) : ST_OK);
+    }
+    atomic_store_explicit(&c->ready, true, memory_order_release); /* release: purge reads the rest after it */
+    return ST_OK;
+}

@@ -1,0 +1,203 @@
+/*
+ * catalog/upgrade/upgrade.c: brings the catalog of an older directory up to this program's.
+ *
+ * There are three phases: catalog tables that are missing are created, the built-in rows of each database are
+ * reconciled, and the numbered steps run. Each is made of ordinary transactions that first look at what is there, so
+ * after a crash the whole upgrade is run again and does what is left.
+ *
+ * U1  A step commits together with its row in rdb_upgrade, and runs only if there is no such row: exactly once.
+ * U2  No transaction of an upgrade waits for a lock. Only a prepared transaction could hold it, and nobody can end
+ *     that before the engine is open.
+ */
+#include "base/try.h"
+#include "catalog/upgrade/upgrade_int.h"
+#include "types/datetime/datetime.h"
+
+/* ---- the steps ---- */
+
+typedef struct Step {
+    int format; /* that the step leads to, from the one before */
+    const char *description;
+    /* What new tables and built-in rows do not cover; may be NULL. `v` is a view of the shared tables. */
+    Status (*run)(Ctx *cx, CatView *v);
+} Step;
+
+void history_row(int format, const char *description, HeapValue out_row[CAT_COLUMNS_MAX])
+{
+    out_row[rdb_upgrade_format] = cat_int4(format);
+    out_row[rdb_upgrade_reached_at] = heap_i64(os_wall_us() - SECS_1970_TO_2000 * 1000000);
+    out_row[rdb_upgrade_description] = cat_text(description);
+}
+
+/* A directory of format 2 was created as such, at a time that it does not record. */
+static Status begin_history(Ctx *cx, CatView *v)
+{
+    HeapValue row[CAT_COLUMNS_MAX];
+    history_row(2, HISTORY_CREATED, row);
+    row[rdb_upgrade_reached_at] = heap_null();
+    return cat_insert(cx, v, CAT_rdb_upgrade, row);
+}
+
+static const Step steps[] = {
+    {3, "keep a history of formats", begin_history},
+};
+STATIC_ASSERT(ARRAY_LEN(steps) == CATALOG_FORMAT - CATALOG_FORMAT_OLDEST, "one step for each format");
+
+static STATUS begin(Ctx *cx, Catalog *c, Oid database, CatView *out_view)
+{
+    TRY(internal_begin(cx, c, database, out_view));
+    txn_lock_owner(out_view->txn)->never_waits = true; /* U2 */
+    return ST_OK;
+}
+
+static STATUS run_step(Ctx *cx, CatView *v, const Step *step)
+{
+    CatRow done;
+    HeapValue row[CAT_COLUMNS_MAX];
+    history_row(step->format, step->description, row);
+    TRY(cat_find_one(cx, v, rdb_upgrade_format_index, &row[rdb_upgrade_format], 1, &done));
+    if (done.values != NULL) {
+        return ST_OK;
+    }
+    log_line(v->catalog->log, LOG_INFO, "upgrade: step to format %d: %s", step->format, step->description);
+    TRY(step->run != NULL ? step->run(cx, v) : ST_OK);
+    return cat_insert(cx, v, CAT_rdb_upgrade, row);
+}
+
+static STATUS run_steps(Ctx *cx, Catalog *c, int format)
+{
+    for (int from = format; from < CATALOG_FORMAT; from++) {
+        CatView v;
+        const Step *step = &steps[from - CATALOG_FORMAT_OLDEST];
+        ASSERT(step->format == from + 1);
+        TRY(begin(cx, c, 0, &v));
+        TRY(internal_end(cx, &v, run_step(cx, &v, step)));
+    }
+    return ST_OK;
+}
+
+/* ---- new catalog tables ---- */
+
+static STATUS add_table(Ctx *cx, CatView *v, CatDatabase *db, CatTableNo no)
+{
+    Catalog *c = v->catalog;
+    const CatTable *table = &db->tables[no];
+    TRY(database_create_table(cx, c, v->txn, db, no));
+    TRY(storage_add(cx, v, db->oid, cat_table_defs[no].oid, &table->storage, TS_NONE, NULL));
+    for (unsigned x = 0; x < c->indexes[no].n; x++) {
+        const Oid index = cat_index_defs[c->indexes[no].first + x].oid;
+        TRY(storage_add(cx, v, db->oid, index, &table->index_storage[x], TS_NONE, NULL));
+    }
+    log_line(c->log, LOG_INFO, "upgrade: adding catalog table %s", cat_table_defs[no].name);
+    return ST_OK;
+}
+
+static STATUS add_tables_to(Ctx *cx, CatView *v, Oid database)
+{
+    CatDatabase *db = ARENA_ARRAY(cx->arena, CatDatabase, 1); /* only receives where the new tables are */
+    if (db == NULL) {
+        return ctx_nomem(cx, sizeof *db);
+    }
+    db->oid = database;
+    for (CatTableNo no = 0; no < CAT_TABLE_COUNT; no++) {
+        StorageRow found;
+        if (cat_table_defs[no].shared == (database == 0)) {
+            Status st = storage_find(cx, v, database, cat_table_defs[no].oid, &found);
+            TRY(st == ST_NOT_FOUND ? add_table(cx, v, db, no) : st);
+        }
+    }
+    return ST_OK;
+}
+
+static Status add_tables_to_listed(void *arg, Ctx *cx, const CatRow *row)
+{
+    return add_tables_to(cx, arg, cat_get_oid(&row->values[pg_database_oid]));
+}
+
+static STATUS add_tables(Ctx *cx, CatView *v)
+{
+    TRY(add_tables_to(cx, v, 0));
+    TRY(database_fill(cx, v->catalog, v, v->catalog->shared));
+    return cat_scan(cx, v, CAT_pg_database, add_tables_to_listed, v);
+}
+
+/* ---- built-in rows ---- */
+
+/* What the operator can do about a failure that concerns one database alone; NULL if the failure concerns all. */
+static const char *remedy(Status st)
+{
+    switch (st) {
+    case ST_LOCK_NOT_AVAILABLE:
+        return "a prepared transaction has changed a catalog row that the upgrade needs; commit it or roll it back";
+    case ST_UNIQUE_VIOLATION: return "an object in a system schema has the name of a new built-in one; rename it";
+    case ST_CORRUPTED:
+    case ST_INDEX_CORRUPTED: return "a catalog table is damaged; run \"rustdb check\"";
+    default: return NULL;
+    }
+}
+
+/* `what` names the database in the log. */
+static STATUS reconcile(Ctx *cx, Catalog *c, Oid database, const char *what, bool *io_complete)
+{
+    CatView v;
+    Reconciled counts = {0};
+    ArenaMark mark = arena_mark(cx->arena);
+    Status st = begin(cx, c, database, &v);
+    if (st == ST_OK) {
+        st = internal_end(cx, &v, reconcile_database(cx, &v, &counts));
+    }
+    arena_rewind(cx->arena, mark);
+    if (st == ST_OK) {
+        log_line(c->log, LOG_INFO, "upgrade: %s: %u built-in rows added, %u changed, %u removed", what, counts.added,
+                 counts.changed, counts.removed);
+    } else if (remedy(st) != NULL) {
+        log_line(c->log, LOG_WARNING,
+                 "upgrade: %s: the built-in objects stay as they were until a later start: %s (%s)", what, remedy(st),
+                 st == ST_LOCK_NOT_AVAILABLE ? "see pg_prepared_xacts" : cx->err->message);
+        err_clear(cx->err);
+        *io_complete = false;
+        st = ST_OK;
+    }
+    return st;
+}
+
+static STATUS reconcile_all(Ctx *cx, Catalog *c, bool *io_complete)
+{
+    CatView v;
+    CatRowSet databases = {0};
+    TRY(reconcile(cx, c, 0, "shared catalogs", io_complete));
+    TRY(begin(cx, c, 0, &v));
+    TRY(internal_end(cx, &v, cat_find(cx, &v, pg_database_oid_index, NULL, 0, &databases)));
+    for (uint32_t i = 0; i < databases.n; i++) {
+        const HeapValue *row = databases.rows[i].values;
+        const Str name = cat_get_str(&row[pg_database_datname]);
+        const char *what =
+            arena_printf(cx->arena, "database \"%.*s\" (%u of %u)", (int)name.len, name.p, i + 1, databases.n);
+        TRY(what != NULL ? reconcile(cx, c, cat_get_oid(&row[pg_database_oid]), what, io_complete)
+                         : ctx_nomem(cx, name.len));
+    }
+    return ST_OK;
+}
+
+/* ---- the whole ---- */
+
+void catalog_set_log(Catalog *c, Log *log)
+{
+    c->log = log;
+}
+
+Status upgrade_catalog(Ctx *cx, Catalog *c, int format, bool *out_complete)
+{
+    CatView v;
+    bool complete = true;
+    Store *store = txn_store(c->ts);
+    ASSERT(format >= CATALOG_FORMAT_OLDEST && format <= CATALOG_FORMAT);
+    TRY(begin(cx, c, 0, &v));
+    TRY(internal_end(cx, &v, add_tables(cx, &v)));
+    TRY(reconcile_all(cx, c, &complete));
+    TRY(run_steps(cx, c, format));
+    TRY(wal_wait(cx, store, wal_end(store)));
+    log_line(c->log, LOG_INFO, "upgrade: the catalog has format %d", CATALOG_FORMAT);
+    *out_complete = complete;
+    return ST_OK;
+}

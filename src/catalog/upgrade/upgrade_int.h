@@ -1,0 +1,41 @@
+/*
+ * catalog/upgrade/upgrade_int.h: shared by the files of this folder and by bootstrap.
+ */
+#ifndef RDB_CATALOG_UPGRADE_INT_H
+#define RDB_CATALOG_UPGRADE_INT_H
+
+#include "catalog/catalog_int.h"
+#include "catalog/upgrade/upgrade.h"
+
+/* ---- the root file: root.c ---- */
+
+/* Replaces the root file durably. It then says that the catalog is exactly as this program would have it. */
+STATUS root_write(Ctx *cx, Catalog *c, const CatTable *rdb_storage);
+
+/* ---- steps and their history: upgrade.c ---- */
+
+#define HISTORY_CREATED "created"
+
+/* A row of rdb_upgrade with the time of now. `description` must outlive the row. */
+void history_row(int format, const char *description, HeapValue out_row[CAT_COLUMNS_MAX]);
+
+/*
+ * Brings a catalog of `format` up to this program's, and waits until that is durable. Of c->shared only rdb_storage
+ * has been located; afterwards all shared tables are. Nobody else uses the catalog, but prepared transactions may hold
+ * locks. *out_complete false: a database had to be left as it was, with a warning, and the next start must try again.
+ */
+STATUS upgrade_catalog(Ctx *cx, Catalog *c, int format, bool *out_complete);
+
+/* ---- built-in rows: reconcile.c ---- */
+
+typedef struct Reconciled {
+    uint32_t added, changed, removed; /* rows */
+} Reconciled;
+
+/*
+ * Makes the built-in rows of the view's database (0: of the shared tables) those of this program, in the view's
+ * transaction. What users may change on built-in objects is kept. 23505: a user's object has the name of a new one.
+ */
+STATUS reconcile_database(Ctx *cx, CatView *v, Reconciled *out_counts);
+
+#endif
