@@ -5,7 +5,7 @@
  * each under a mutex of its own; a waiter queues at its lock and sleeps on a word of its own. Deadlocks are not
  * prevented, they are looked for by whoever has waited for deadlock_timeout. That a transaction runs is a lock nobody
  * takes: one waits for its end with lock_wait_txn, so that a transaction without waiters costs nothing here. The
- * manner is PostgreSQL's (src/backend/storage/lmgr/README): modes, conflicts, order of queues, texts. LOCKS.md beside
+ * manner is PostgreSQL's (src/backend/storage/lmgr/README): modes, conflicts, order of queues, texts. README.md beside
  * this file has the invariants, the protocol of sleeping and waking and the proof that a deadlock found is one.
  *
  * Weak table locks bypass the partitions while nobody wants a strong one on the same table (lock_fast.c).

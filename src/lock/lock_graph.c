@@ -11,7 +11,7 @@
  *  2. Breadth first from the caller, visiting the partition of each node's lock, one mutex at a time: along hard edges
  *     alone, and if they close no cycle, along all.
  *  3. Confirm: walk the cycle's edges once more, in the order of the cycle. Each must be there, between the same waits
- *     (sequence numbers). Then all existed together at the end of step 2; LOCKS.md has the proof.
+ *     (sequence numbers). Then all existed together at the end of step 2; README.md has the proof.
  *  4. The caller leaves its queue, or reorders one, before the next search begins, so a cycle is resolved only once.
  *
  * L8  Only whoever holds mgr->graph touches graph_pass and graph_node of owners; it meets an owner only where it is
@@ -364,7 +364,7 @@ static bool move_ahead(Graph *g, const Node *from, const Node *to)
 
 /*
  * Depth falls along every hard edge, so somewhere around the cycle it rises, along a soft one: that edge is reversed.
- * Of several the last is taken, which is the one that PostgreSQL tries first. LOCKS.md shows that this comes to an end.
+ * Of several the last is taken, which is the one that PostgreSQL tries first. README.md shows that this comes to an end.
  */
 static LockFinding reorder(Graph *g)
 {

@@ -1,5 +1,5 @@
 /*
- * lock/lock_int.h: what the files of the lock manager share. Invariants L1..L10 are in LOCKS.md; lockmgr_check asserts
+ * lock/lock_int.h: what the files of the lock manager share. Invariants L1..L10 are in README.md; lockmgr_check asserts
  * those that can be seen from outside.
  *
  *   lock_mode.c    modes, conflicts, names

@@ -1,7 +1,7 @@
 /*
  * net/outq.h: the output queue of a connection, whose bytes leave only once the log is durable up to their gate.
  *
- * Key idea (DESIGN.md, "durable LSN"): a reply is written as soon as it is known, with the LSN that must be durable
+ * Key idea: a reply is written as soon as it is known, with the LSN that must be durable
  * before the client may learn of it, and the thread goes on; the event loop sends what the durable LSN has released.
  * A stream leaves in order, so a byte's gate is the highest gate of all bytes up to it, and the queue keeps
  * one range for each step of that running maximum, not one for each message.

@@ -14,7 +14,7 @@
  *   durable LSN      wal_on_durable / wal_wait: nothing leaves the engine before the log it rests on is on disk.
  *   object           A named bag of pages (a table's or index's storage) with its page sequence and free-space map.
  *
- * Recipe for a change (STYLE.md): op_begin; latch; everything fallible; store_log (cannot fail); unlatch; op_end.
+ * Recipe for a change: op_begin; latch; everything fallible; store_log (cannot fail); unlatch; op_end.
  */
 #ifndef RDB_STORAGE_STORAGE_H
 #define RDB_STORAGE_STORAGE_H

@@ -1,5 +1,5 @@
 /*
- * txn/prepared/prepared.c: the table of prepared transactions, and how they enter and leave it. Invariants P1..P7 are in PREPARED.md.
+ * txn/prepared/prepared.c: the table of prepared transactions, and how they enter and leave it. Invariants P1..P7 are in prepared/README.md.
  */
 #include <stdlib.h>
 

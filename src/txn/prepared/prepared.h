@@ -1,5 +1,5 @@
 /*
- * txn/prepared/prepared.h: prepared transactions, the participant's side of two-phase commit. PREPARED.md has the invariants and the log format.
+ * txn/prepared/prepared.h: prepared transactions, the participant's side of two-phase commit. prepared/README.md has the invariants and the log format.
  *
  * Key idea: a prepared transaction is a running writer that belongs to no session and has no snapshot. Readers, writers, purge and
  * checkpoints treat it like any other, and it ends by txn_commit or txn_abort. All that is added is its *state* in the log: what

@@ -3,7 +3,7 @@
  *
  * The address in such a lock's undo record may be another row's by the time of a crash. So every further address of a lock, a *place*,
  * is logged when the lock is carried there, whether its holder is prepared yet or not, and again by each checkpoint. Replay forgets the
- * places in a slot when that is freed. This is invariant P7 of PREPARED.md.
+ * places in a slot when that is freed. This is invariant P7 of prepared/README.md.
  */
 #include <stdlib.h>
 

@@ -1,6 +1,6 @@
 /*
  * txn/prepared/prepared_state.c: the state of a prepared transaction as bytes. Each section's writer stands beside its reader; the formats are
- * in PREPARED.md. The bytes are made once, and logged unchanged by PREPARE and by checkpoints.
+ * in prepared/README.md. The bytes are made once, and logged unchanged by PREPARE and by checkpoints.
  */
 #include "base/try.h"
 #include "txn/prepared/prepared_int.h"

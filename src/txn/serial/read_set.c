@@ -224,7 +224,7 @@ void read_set_lose_object(ReadSet *reads, PageId object)
         reads->everything || find_table(reads, object) != NULL || spans_has_object(&reads->spans, object.v);
 }
 
-/* ---- across a restart; the format is in PREPARED.md ---- */
+/* ---- across a restart; the format is in prepared/README.md ---- */
 
 enum { ENTRY_HEAD_BYTES = 24 };
 #define WHOLE_TABLE UINT64_MAX /* in place of the lengths of a span's keys */

@@ -1,5 +1,5 @@
 /*
- * txn/serial/serial.h: what a SERIALIZABLE transaction has to be told of its reads. SERIALIZABLE.md has the argument.
+ * txn/serial/serial.h: what a SERIALIZABLE transaction has to be told of its reads. serial/README.md has the argument.
  *
  * Key idea (Neumann, Mühlbauer, Kemper: Fast Serializable Multi-Version Concurrency Control for Main-Memory Database Systems, SIGMOD 2015):
  * the transaction reads by its snapshot and records what it asked for. If it has changed anything, its commit checks that no serializable

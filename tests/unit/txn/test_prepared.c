@@ -1,5 +1,5 @@
 /*
- * Prepared transactions: what they reserve, what they do not hold back, and how they end (P3 to P5 of PREPARED.md).
+ * Prepared transactions: what they reserve, what they do not hold back, and how they end (P3 to P5 of prepared/README.md).
  */
 #include "test_txn_fixture.h"
 #include "txn/prepared/prepared.h"
