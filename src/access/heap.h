@@ -47,6 +47,7 @@ enum {
     HEAP_DATA_MAX = 32768,  /* bytes of a build buffer: no change needs more */
     HEAP_FORMAT = 1,
 };
+#define HEAP_LAYOUT_PACKED UINT32_MAX /* the layout id of pages that hold packed rows (heap_packed.h) */
 
 /* Redo kinds (storage.h gives this module 16..31). */
 enum {
@@ -198,10 +199,10 @@ bool heap_row_is_small(const HeapLayout *l, const HeapValue *row);
 /*
  * Which values of a row must go to overflow chains before the row is written: all strings beyond HEAP_INLINE_MAX, then
  * the longest ones until the row fits an empty page. Sets `out_push[c]` for those (n_columns flags, all written).
- * Values that are HEAP_OVERFLOW already stay. ST_PROGRAM_LIMIT_EXCEEDED when the row does not fit a page even so
- * (54000).
+ * Values that are HEAP_OVERFLOW already stay. Returns false when a few more chains do not make the row fit: then it is
+ * to be packed (heap_packed.h), and only the strings beyond HEAP_INLINE_MAX are flagged.
  */
-STATUS heap_row_plan(const HeapLayout *l, const HeapValue *row, bool *out_push, Error *err);
+MUST_CHECK bool heap_row_plan(const HeapLayout *l, const HeapValue *row, bool *out_push);
 
 /* ---- looking at a page ---- */
 
@@ -218,6 +219,7 @@ typedef struct HeapPage {
     uint16_t n_columns; /* of the page's directory; columns beyond read as the fill */
     uint16_t n_used;
     uint16_t n_deleted;
+    bool packed; /* only heap_packed.h can read its columns, and its rows are not updated in place */
 } HeapPage;
 STATUS heap_open(const uint8_t *page, const HeapShape *shape, Error *err, HeapPage *out_page);
 

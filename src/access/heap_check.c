@@ -3,8 +3,10 @@
  * caller's callback end it.
  */
 #include "access/heap_int.h"
+#include "access/heap_packed.h"
 #include "access/overflow.h"
 #include "base/map.h"
+#include "base/try.h"
 
 typedef struct Chain {
     PageId head;
@@ -47,6 +49,21 @@ static Status collect_chains(Walk *w, const HeapPage *p, const HeapDir *d)
     return ST_OK;
 }
 
+/* The image of a packed row decodes; its overflow values are followed like those of the page. */
+static Status check_packed_row(Walk *w, const HeapPage *p, unsigned slot)
+{
+    PageId heads[HEAP_COLUMNS_MAX];
+    uint32_t lengths[HEAP_COLUMNS_MAX];
+    unsigned n;
+    TRY(heap_packed_chains(w->cx, object_store(w->object), p, slot, heads, lengths, &n));
+    for (unsigned i = 0; i < n; i++) {
+        if (!VEC_PUSH(&w->chains, ((Chain){heads[i], lengths[i]}))) {
+            return ctx_nomem(w->cx, sizeof(Chain));
+        }
+    }
+    return ST_OK;
+}
+
 static Status check_table_page(Walk *w, const uint8_t *page)
 {
     HeapPage p;
@@ -59,7 +76,10 @@ static Status check_table_page(Walk *w, const uint8_t *page)
     }
     w->check->rows += p.n_used;
     w->check->deleted += p.n_deleted;
-    for (unsigned c = 0; c < p.layout->n_columns; c++) {
+    for (unsigned slot = 0; p.packed && slot < p.n_slots; slot++) {
+        TRY(heap_row(&p, slot).used ? check_packed_row(w, &p, slot) : ST_OK);
+    }
+    for (unsigned c = 0; !p.packed && c < p.layout->n_columns; c++) {
         const HeapDir *d;
         HeapValue v;
         if (!heap_locate(&p, c, &d, &v)) {

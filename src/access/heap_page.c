@@ -46,6 +46,7 @@ Status heap_open(const uint8_t *page, const HeapShape *shape, Error *err, HeapPa
         .n_columns = h->n_columns,
         .n_used = h->n_used,
         .n_deleted = h->n_deleted,
+        .packed = h->layout_id == HEAP_LAYOUT_PACKED,
     };
     return ST_OK;
 }

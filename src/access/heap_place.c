@@ -48,6 +48,9 @@ unsigned heap_choose_capacity(const HeapTable *t, const HeapLayout *l, const Hea
     /* Relaxed: a running mean. Arrays that only the row at hand has are made all the same. */
     uint32_t mean_fixed = atomic_load_explicit(&t->fixed_bytes, memory_order_relaxed) / 16;
     uint32_t mean_strings = atomic_load_explicit(&t->string_bytes, memory_order_relaxed);
+    if (l->id == HEAP_LAYOUT_PACKED) { /* the means describe the table's other rows */
+        mean_fixed = mean_strings = 0;
+    }
     fixed = mean_fixed > fixed ? mean_fixed : fixed;
     /* In sixteenths of a byte, and a sixteenth more for updates that make strings longer. */
     uint32_t strings16 = mean_strings != 0 ? mean_strings : strings * 16;
@@ -70,7 +73,7 @@ static void note_mean(_Atomic uint32_t *mean, uint32_t value16)
 /* What a page that has filled up says about the table's rows. */
 static void note_sizes(HeapTable *t, const HeapPage *p)
 {
-    if (p->n_used < MEAN_ROWS) {
+    if (p->n_used < MEAN_ROWS || p->packed) {
         return;
     }
     const HeapHead *h = heap_head_const(p->page);

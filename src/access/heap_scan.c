@@ -241,6 +241,9 @@ static bool copy_column(const HeapPage *p, const Rows *rows, HeapColumnOut *c, S
     c->any_null = false;
     c->any_overflow = false;
     c->constant = false;
+    if (UNLIKELY(p->packed) && rows->n == 0) {
+        return true;
+    }
     if (!heap_locate(p, c->column, &d, &v)) {
         return false;
     }

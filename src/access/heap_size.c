@@ -81,31 +81,41 @@ bool heap_row_is_small(const HeapLayout *l, const HeapValue *row)
     return room <= PAGE_BODY_END;
 }
 
-Status heap_row_plan(const HeapLayout *l, const HeapValue *row, bool *out_push, Error *err)
+static void push_long_strings(const HeapLayout *l, const HeapValue *row, bool *out_push)
 {
     for (unsigned c = 0; c < l->n_columns; c++) {
         out_push[c] = !l->columns[c].dropped && heap_out_of_line(l->columns[c].width, &row[c]) > HEAP_INLINE_MAX;
     }
-    uint32_t room = first_row_room(l, row, out_push, 1);
-    while (room > PAGE_BODY_END) {
-        unsigned longest = l->n_columns;
-        uint32_t bytes = HEAP_VIEW_INLINE;
-        for (unsigned c = 0; c < l->n_columns; c++) {
-            uint32_t len = out_push[c] || l->columns[c].dropped ? 0 : heap_out_of_line(l->columns[c].width, &row[c]);
-            if (len > bytes) {
-                longest = c;
-                bytes = len;
-            }
+}
+
+/* The column whose string takes the most room in the page; n_columns when none takes any. */
+static unsigned longest_string(const HeapLayout *l, const HeapValue *row, const bool *push)
+{
+    unsigned longest = l->n_columns;
+    uint32_t bytes = HEAP_VIEW_INLINE;
+    for (unsigned c = 0; c < l->n_columns; c++) {
+        uint32_t len = push[c] || l->columns[c].dropped ? 0 : heap_out_of_line(l->columns[c].width, &row[c]);
+        if (len > bytes) {
+            longest = c;
+            bytes = len;
         }
-        if (longest == l->n_columns) {
-            return err_set(err, ST_PROGRAM_LIMIT_EXCEEDED, "row is too big: size %u, maximum size %u",
-                           room - heap_arrays_at(l->n_columns, 1),
-                           (unsigned)PAGE_BODY_END - heap_arrays_at(l->n_columns, 1));
+    }
+    return longest;
+}
+
+bool heap_row_plan(const HeapLayout *l, const HeapValue *row, bool *out_push)
+{
+    enum { SHORT_CHAINS_MAX = 32 }; /* each takes a whole page, however short its string is */
+    push_long_strings(l, row, out_push);
+    for (unsigned chains = 0; first_row_room(l, row, out_push, 1) > PAGE_BODY_END; chains++) {
+        unsigned longest = longest_string(l, row, out_push);
+        if (longest == l->n_columns || chains == SHORT_CHAINS_MAX) {
+            push_long_strings(l, row, out_push);
+            return false;
         }
         out_push[longest] = true;
-        room = first_row_room(l, row, out_push, 1);
     }
-    return ST_OK;
+    return true;
 }
 
 bool heap_first_row_fits(const HeapLayout *l, const HeapValue *row, unsigned capacity)

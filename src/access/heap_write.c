@@ -357,7 +357,7 @@ HeapFit heap_update_build(const HeapPage *p, unsigned slot, const uint16_t *colu
 {
     ASSERT(p->layout != NULL && slot < p->n_slots && heap_bit(heap_used_const(p->page), slot));
     UpdateNeed need;
-    HeapFit fit = update_need(p, slot, columns, values, n, &need);
+    HeapFit fit = p->packed ? HEAP_NO_ROOM : update_need(p, slot, columns, values, n, &need);
     if (fit != HEAP_FITS) {
         return fit;
     }
@@ -471,7 +471,7 @@ bool heap_relayout_build(const HeapPage *p, unsigned capacity, uint32_t reserved
     const HeapDir *dir = heap_dir_const(p->page);
     unsigned n_columns = p->n_columns > l->n_columns ? p->n_columns : l->n_columns;
     capacity = capacity == 0 ? p->capacity : capacity;
-    if (capacity < p->n_slots || capacity > HEAP_SLOTS_MAX) {
+    if (p->packed || capacity < p->n_slots || capacity > HEAP_SLOTS_MAX) {
         return false;
     }
     uint8_t *at = buf + HEAP_RELAYOUT_BYTES;

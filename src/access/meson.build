@@ -11,6 +11,7 @@ access_sources = files(
   'heap_check.c',
   'heap_filter.c',
   'heap_like.c',
+  'heap_packed.c',
   'heap_page.c',
   'heap_place.c',
   'heap_range.c',

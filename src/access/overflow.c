@@ -230,22 +230,27 @@ HeapValue overflow_value(const OverflowWriter *w)
 
 /* ---- read ---- */
 
-static Status broken(Ctx *cx, StoreObject *o, PageId page)
+static OverflowOwner owner_of(StoreObject *o)
+{
+    return (OverflowOwner){object_store(o), object_ref(o).id};
+}
+
+static Status broken(Ctx *cx, OverflowOwner o, PageId page)
 {
     return err_set(cx->err, ST_CORRUPTED,
                    "overflow page %llu of object %llu is not the part of a chain that it should be",
-                   (unsigned long long)page.v, (unsigned long long)object_ref(o).id.v);
+                   (unsigned long long)page.v, (unsigned long long)o.id.v);
 }
 
 /* Latches a page of a chain; with index ANY_INDEX wherever it stands. */
 #define ANY_INDEX UINT32_MAX
-static Status fix_part(Ctx *cx, StoreObject *o, PageId page, uint32_t index, LatchMode mode, BufFrame **out_frame)
+static Status fix_part(Ctx *cx, OverflowOwner o, PageId page, uint32_t index, LatchMode mode, BufFrame **out_frame)
 {
     BufFrame *frame;
     if (page_eq(page, PAGE_NONE) || page.v >> 40 != 0) {
         return broken(cx, o, page);
     }
-    Status st = buf_fix(cx, object_store(o), page, object_ref(o).id, mode, &frame);
+    Status st = buf_fix(cx, o.store, page, o.id, mode, &frame);
     if (st != ST_OK) {
         return st;
     }
@@ -263,7 +268,7 @@ static Status fix_part(Ctx *cx, StoreObject *o, PageId page, uint32_t index, Lat
 Status overflow_length(Ctx *cx, StoreObject *o, PageId head, uint32_t *out_len)
 {
     BufFrame *frame;
-    Status st = fix_part(cx, o, head, 0, LATCH_SHARED, &frame);
+    Status st = fix_part(cx, owner_of(o), head, 0, LATCH_SHARED, &frame);
     if (st == ST_OK) {
         *out_len = head_of(buf_page(frame))->value_bytes;
         buf_unfix(frame);
@@ -282,7 +287,7 @@ static PageId leap(const OverflowHead *h, uint32_t target)
 }
 
 /* Latches the page of a chain that holds `target`, coming from a page latched shared (which is let go). */
-static Status seek(Ctx *cx, StoreObject *o, BufFrame *from, uint32_t target, BufFrame **out_frame)
+static Status seek(Ctx *cx, OverflowOwner o, BufFrame *from, uint32_t target, BufFrame **out_frame)
 {
     while (head_of(buf_page(from))->index < target) {
         const OverflowHead *h = head_of(buf_page(from));
@@ -305,7 +310,8 @@ static Status seek(Ctx *cx, StoreObject *o, BufFrame *from, uint32_t target, Buf
     return ST_OK;
 }
 
-Status overflow_read(Ctx *cx, StoreObject *o, PageId head, uint32_t value_len, uint32_t offset, uint32_t len, char *out)
+Status overflow_read_of(Ctx *cx, OverflowOwner o, PageId head, uint32_t value_len, uint32_t offset, uint32_t len,
+                        char *out)
 {
     ASSERT(offset <= value_len && len <= value_len - offset);
     BufFrame *frame;
@@ -346,6 +352,11 @@ Status overflow_read(Ctx *cx, StoreObject *o, PageId head, uint32_t value_len, u
     return st;
 }
 
+Status overflow_read(Ctx *cx, StoreObject *o, PageId head, uint32_t value_len, uint32_t offset, uint32_t len, char *out)
+{
+    return overflow_read_of(cx, owner_of(o), head, value_len, offset, len, out);
+}
+
 /* ---- free ---- */
 
 typedef struct FreeStep {
@@ -371,13 +382,13 @@ static Status fix_tail(Ctx *cx, StoreObject *o, FreeStep *f, uint32_t first, uin
     Status st = ST_OK;
     if (first > index + 1) {
         PageId next = leap(h, first - 1);
-        st = fix_part(cx, o, next, ANY_INDEX, LATCH_SHARED, &at);
+        st = fix_part(cx, owner_of(o), next, ANY_INDEX, LATCH_SHARED, &at);
         if (st == ST_OK && (head_of(buf_page(at))->index <= index || head_of(buf_page(at))->index >= first)) {
             buf_unfix(at);
-            st = broken(cx, o, next);
+            st = broken(cx, owner_of(o), next);
         }
         if (st == ST_OK) {
-            st = seek(cx, o, at, first - 1, &at);
+            st = seek(cx, owner_of(o), at, first - 1, &at);
         }
     }
     for (uint32_t i = first; i < end && st == ST_OK; i++) {
@@ -385,7 +396,7 @@ static Status fix_tail(Ctx *cx, StoreObject *o, FreeStep *f, uint32_t first, uin
         if (at != f->frames[0] && i == first) {
             buf_unfix(at);
         }
-        st = fix_part(cx, o, next, i, LATCH_EXCLUSIVE, &at);
+        st = fix_part(cx, owner_of(o), next, i, LATCH_EXCLUSIVE, &at);
         if (st == ST_OK) {
             f->frames[f->n++] = at;
         }
@@ -444,7 +455,7 @@ Status overflow_free_step(Ctx *cx, StoreObject *o, PageId head, TxnId txn, uint8
     if (st != ST_OK) {
         return st;
     }
-    st = fix_part(cx, o, head, ANY_INDEX, LATCH_EXCLUSIVE, &f.frames[0]);
+    st = fix_part(cx, owner_of(o), head, ANY_INDEX, LATCH_EXCLUSIVE, &f.frames[0]);
     if (st == ST_OK) {
         f.n = 1;
         st = free_locked(cx, o, &f, txn, flags, full_body, RECORD_BODY + body_len, out_done);
@@ -502,7 +513,7 @@ Status overflow_check(Ctx *cx, StoreObject *o, PageId head, uint32_t value_len, 
     for (uint32_t i = 0; i < n; i++) {
         Status st = ctx_poll(cx);
         if (st == ST_OK) {
-            st = fix_part(cx, o, page, i, LATCH_SHARED, &frame);
+            st = fix_part(cx, owner_of(o), page, i, LATCH_SHARED, &frame);
         }
         if (st != ST_OK) {
             return st;
@@ -514,7 +525,7 @@ Status overflow_check(Ctx *cx, StoreObject *o, PageId head, uint32_t value_len, 
         PageId next = {h->ahead[0]};
         buf_unfix(frame);
         if (!ok) {
-            return broken(cx, o, page);
+            return broken(cx, owner_of(o), page);
         }
         page = next;
         (*io_pages)++;

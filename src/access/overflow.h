@@ -52,6 +52,13 @@ STATUS overflow_length(Ctx *cx, StoreObject *o, PageId head, uint32_t *out_len);
  */
 STATUS overflow_read(Ctx *cx, StoreObject *o, PageId head, uint32_t value_len, uint32_t offset, uint32_t len,
                      char *out);
+/* The same for a caller that has no handle of the table. */
+typedef struct OverflowOwner {
+    Store *store;
+    ObjId id;
+} OverflowOwner;
+STATUS overflow_read_of(Ctx *cx, OverflowOwner o, PageId head, uint32_t value_len, uint32_t offset, uint32_t len,
+                        char *out);
 
 /*
  * For purge: frees some pages from the end of a chain, with one record HEAP_WAL_OVERFLOW_FREE (txn as given) whose body

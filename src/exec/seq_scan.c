@@ -251,8 +251,9 @@ static Status fill(Op *op, SeqScan *s)
     arena_reset(&s->heap);
     for (uint32_t pages = 0; s->page < s->n_pages && !s->overflow; s->page++) {
         uint32_t n;
-        if (s->n_rows > 0 && (pages >= s->fill_pages || s->n_rows + most > VECTOR_SIZE ||
-                              (s->strings != NULL && strings + PAGE_BYTES > s->strings_room))) {
+        if (s->n_rows > 0 &&
+            (pages >= s->fill_pages || s->n_rows + most > VECTOR_SIZE || s->heap.total_bytes > OVERFLOW_BYTES ||
+             (s->strings != NULL && strings + PAGE_BYTES > s->strings_room))) {
             break;
         }
         SYNC_POINT("scan.page");

@@ -1,6 +1,7 @@
 /*
  * txn/insert.c: inserting rows, one or many, and values that go to overflow chains.
  */
+#include "access/heap_packed.h"
 #include "base/try.h"
 #include "txn/txn_int.h"
 #include "txn/versions_spill.h"
@@ -96,10 +97,39 @@ Status txn_fetch_overflow(Ctx *cx, Txn *t, TxnTable *tb, HeapValue *io_value, Ar
     return st;
 }
 
-/* The row with its long values moved out; *out_row is `row` itself when none had to. */
-static Status plan_row(Ctx *cx, Txn *t, TxnTable *tb, const HeapLayout *l, const HeapValue *row,
+/* *out_row is a copy of the row in which the flagged values are in chains, or `row` itself when none is flagged. */
+static Status push_values(Ctx *cx, Txn *t, TxnTable *tb, const HeapLayout *l, const HeapValue *row, const bool *push,
+                          const HeapValue **out_row)
+{
+    Status st = ST_OK;
+    HeapValue *copy = NULL;
+    for (unsigned i = 0; st == ST_OK && i < l->n_columns; i++) {
+        if (!push[i]) {
+            continue;
+        }
+        if (copy == NULL) {
+            copy = arena_copy(cx->arena, row, l->n_columns * sizeof *row);
+        }
+        st = copy != NULL ? overflow_store(cx, t, tb, &copy[i]) : ctx_nomem(cx, l->n_columns * sizeof *row);
+    }
+    *out_row = copy != NULL ? copy : row;
+    return st;
+}
+
+static Status pack_row(Ctx *cx, Txn *t, TxnTable *tb, const HeapLayout *l, const HeapValue **io_row)
+{
+    HeapValue *pieces;
+    TRY(heap_pack(cx, l, *io_row, &pieces));
+    *io_row = pieces;
+    HeapValue *tail = &pieces[HEAP_PACKED_TAIL];
+    return tail->state == HEAP_PRESENT && tail->view.len > HEAP_VIEW_INLINE ? overflow_store(cx, t, tb, tail) : ST_OK;
+}
+
+/* The row as it goes into a page, with its long values moved out. *io_shape becomes heap_packed_shape if it is packed. */
+static Status plan_row(Ctx *cx, Txn *t, TxnTable *tb, const HeapShape **io_shape, const HeapValue *row,
                        const HeapValue **out_row)
 {
+    const HeapLayout *l = heap_newest(*io_shape);
     *out_row = row;
     if (heap_row_is_small(l, row)) {
         return ST_OK;
@@ -108,19 +138,13 @@ static Status plan_row(Ctx *cx, Txn *t, TxnTable *tb, const HeapLayout *l, const
     if (push == NULL) {
         return ctx_nomem(cx, l->n_columns);
     }
-    Status st = heap_row_plan(l, row, push, cx->err);
-    HeapValue *copy = NULL;
-    for (unsigned i = 0; st == ST_OK && i < l->n_columns; i++) {
-        if (!push[i]) {
-            continue;
-        }
-        if (copy == NULL) {
-            copy = arena_copy(cx->arena, row, l->n_columns * sizeof *row);
-            *out_row = copy;
-        }
-        st = copy != NULL ? overflow_store(cx, t, tb, &copy[i]) : ctx_nomem(cx, l->n_columns * sizeof *row);
+    const bool fits = heap_row_plan(l, row, push);
+    TRY(push_values(cx, t, tb, l, row, push, out_row));
+    if (fits) {
+        return ST_OK;
     }
-    return st;
+    *io_shape = &heap_packed_shape;
+    return pack_row(cx, t, tb, l, out_row);
 }
 
 /* ---- into one page ---- */
@@ -186,6 +210,9 @@ static Status try_page(Ctx *cx, InsertJob *j, StoreOp *op, HeapPlace *pl, BufFra
     } else {
         HeapPage p;
         st = heap_open(buf_page(f), j->shape, cx->err, &p);
+        if (st == ST_OK && p.packed != (j->shape == &heap_packed_shape)) {
+            return ST_RETRY;
+        }
         if (st == ST_OK && p.n_columns < l->n_columns) {
             HeapData relayout;
             if (heap_relayout_build(&p, 0, versions_reserved(f), t->buf, &relayout)) {
@@ -274,25 +301,35 @@ static Status insert_ready(Ctx *cx, Txn *t)
     return st;
 }
 
+/* Inserts the job's rows up to row `end`. */
+static Status insert_until(Ctx *cx, InsertJob *j, uint32_t end)
+{
+    j->n = end;
+    while (j->done < end) {
+        TRY(insert_some(cx, j));
+        TRY(ctx_poll(cx));
+    }
+    return ST_OK;
+}
+
 Status txn_insert_many(Ctx *cx, Txn *t, TxnTable *tb, const HeapShape *shape, const HeapValue *const *rows, uint32_t n,
                        Tid *out_tids)
 {
-    const HeapLayout *l = heap_newest(shape);
     Status st = insert_ready(cx, t);
     const HeapValue **planned = st == ST_OK ? arena_alloc(cx->arena, n * sizeof *planned) : NULL;
     if (st == ST_OK && planned == NULL) {
         st = ctx_nomem(cx, n * sizeof *planned);
     }
+    InsertJob j = {.t = t, .tb = tb, .shape = shape, .rows = planned, .tids = out_tids};
     for (uint32_t i = 0; st == ST_OK && i < n; i++) {
-        st = plan_row(cx, t, tb, l, rows[i], &planned[i]);
-    }
-    InsertJob j = {.t = t, .tb = tb, .shape = shape, .rows = planned, .n = n, .tids = out_tids};
-    while (st == ST_OK && j.done < n) {
-        st = insert_some(cx, &j);
-        if (st == ST_OK) {
-            st = ctx_poll(cx);
+        const HeapShape *stored = shape;
+        st = plan_row(cx, t, tb, &stored, rows[i], &planned[i]);
+        if (st == ST_OK && stored != j.shape) { /* packed rows and others do not share a page */
+            st = insert_until(cx, &j, i);
+            j.shape = stored;
         }
     }
+    st = st == ST_OK ? insert_until(cx, &j, n) : st;
     ctx_count(cx, COUNT_ROWS_INSERTED, j.done);
     return st;
 }
@@ -308,7 +345,7 @@ Status insert_version(Ctx *cx, Txn *t, TxnTable *tb, const HeapShape *shape, con
     const HeapValue *planned;
     Status st = insert_ready(cx, t);
     if (st == ST_OK) {
-        st = plan_row(cx, t, tb, heap_newest(shape), row, &planned);
+        st = plan_row(cx, t, tb, &shape, row, &planned);
     }
     if (st != ST_OK) {
         return st;

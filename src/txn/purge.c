@@ -11,6 +11,7 @@
  * G2  An entry is removed from a version table only when its transaction is visible to every snapshot and durable; locks of running
  *     transactions below it are linked past it first.
  */
+#include "access/heap_packed.h"
 #include "base/try.h"
 #include "txn/carry.h"
 #include "txn/purge.h"
@@ -62,6 +63,20 @@ static bool is_dead(const BufFrame *f, const HeapPage *p, unsigned slot, UndoPtr
     return row.used && row.deleted && (head == 0 || head == ptr);
 }
 
+/* Reads all columns of a packed row, and adds the chains of its values to that of its tail. */
+static Status read_packed(Ctx *cx, Purge *pg, const HeapPage *p, unsigned slot, const uint16_t *columns, DeadRow *d)
+{
+    Ctx sub = *cx;
+    unsigned n = 0;
+    sub.arena = &pg->arena;
+    if (d->n_chains > 1) {
+        return err_set(cx->err, ST_CORRUPTED, "a packed row has more than one tail");
+    }
+    Status st = heap_packed_chains(&sub, pg->ts->store, p, slot, d->chains + d->n_chains, NULL, &n);
+    d->n_chains += n;
+    return st == ST_OK ? heap_packed_read(&sub, pg->ts->store, p, slot, columns, p->layout->n_columns, d->values) : st;
+}
+
 /* Reads the row for its keys and chains; *out_dead false: nothing to do. */
 static Status read_dead(Ctx *cx, Purge *pg, const HeapShape *shape, PageId page, unsigned slot, DeadRow *d,
                         bool *out_dead)
@@ -86,10 +101,13 @@ static Status read_dead(Ctx *cx, Purge *pg, const HeapShape *shape, PageId page,
         for (uint16_t c = 0; c < l->n_columns; c++) {
             cols[c] = c;
         }
-        d->chains = ARENA_ARRAY(&pg->arena, PageId, p.n_columns + 1u);
+        d->chains = ARENA_ARRAY(&pg->arena, PageId, p.packed ? HEAP_ROW_CHAINS_MAX : p.n_columns + 1u);
         st = d->chains != NULL ? heap_row_chains(&p, slot, cx->err, d->chains, &d->n_chains)
                                : ctx_nomem(cx, p.n_columns * sizeof *d->chains);
-        st = st == ST_OK ? heap_read(&p, slot, cols, l->n_columns, strings, cx->err, d->values) : st;
+        if (st == ST_OK) {
+            st = p.packed ? read_packed(cx, pg, &p, slot, cols, d)
+                          : heap_read(&p, slot, cols, l->n_columns, strings, cx->err, d->values);
+        }
         d->tid = heap_tid(&p, slot);
         d->n = l->n_columns;
         *out_dead = st == ST_OK;
@@ -120,7 +138,7 @@ static Status purge_entry(void *arg, Ctx *cx, BTree *index, BTreeBytes key, bool
 static Status log_free(Ctx *cx, Purge *pg, StoreOp *op, BufFrame *f, const HeapPage *p, unsigned slot, const DeadRow *d)
 {
     TxnSystem *ts = pg->ts;
-    uint8_t body[PURGE_BODY_BYTES + 8 * HEAP_COLUMNS_MAX];
+    uint8_t body[PURGE_BODY_BYTES + 8 * HEAP_ROW_CHAINS_MAX];
     uint16_t s = (uint16_t)slot;
     HeapData data;
     Status st = pending_reserve(cx, ts, d->n_chains);

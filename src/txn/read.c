@@ -5,8 +5,9 @@
  * one with an entry the chain is walked from the newest version back to the first whose writer the snapshot sees, and
  * the before images met on the way are laid over the values read from the page.
  *
- * While a page is latched: no waiting but for undo records that were spilled to the file.
+ * While a page is latched: no waiting but for undo records that were spilled to the file, and for the tails of packed rows.
  */
+#include "access/heap_packed.h"
 #include "txn/txn_int.h"
 #include "txn/versions_spill.h"
 
@@ -133,9 +134,6 @@ static Status read_values(Ctx *cx, const HeapPage *p, unsigned slot, const Versi
     for (unsigned i = 0; i < n && room == 0; i++) {
         room = p->layout->columns[columns[i]].width == HEAP_STRING ? PAGE_BYTES : 0;
     }
-    if (n == 0) {
-        return ST_OK;
-    }
     if (room > 0 && (strings = arena_alloc(cx->arena, room)) == NULL) {
         return ctx_nomem(cx, room);
     }
@@ -164,7 +162,11 @@ static Status fetch_latched(Ctx *cx, Txn *t, const BufFrame *f, const HeapPage *
     }
     *out_found = v.exists;
     *out_stamp = v.restamped ? v.stamp : row.stamp;
-    return st == ST_OK && v.exists ? read_values(cx, p, slot, &v, columns, n, out_values) : st;
+    if (st != ST_OK || !v.exists || n == 0) {
+        return st;
+    }
+    return UNLIKELY(p->packed) ? heap_packed_read(cx, t->ts->store, p, slot, columns, n, out_values)
+                               : read_values(cx, p, slot, &v, columns, n, out_values);
 }
 
 static Status fetch_at(Ctx *cx, Txn *t, TxnTable *tb, const HeapShape *shape, Tid tid, uint64_t snapshot,
@@ -458,10 +460,11 @@ static void name_rows(PageScan *s, const HeapSelection *sel, const HeapSelection
 /*
  * Reconstructed rows follow the copied ones. A writer that took them in that order would lock the free rows of a page first and then wait for
  * the busy ones, and deadlock with another that goes the same way. So all rows after the first reconstructed one join the list, in slot order.
+ * Of a packed page all rows do: they are read one by one.
  */
 static void keep_slot_order(const HeapPage *p, HeapSelection *sel, OldRows *old)
 {
-    unsigned first = p->n_slots;
+    unsigned first = p->packed ? 0 : p->n_slots;
     for (unsigned i = 0; i < old->n; i++) {
         const unsigned slot = old->slots[i];
         sel->bits[slot / 64] |= UINT64_C(1) << (slot % 64);
@@ -492,10 +495,10 @@ static Status scan_latched(Ctx *cx, PageScan *s)
         return st;
     }
     undecided.n_words = sel.n_words;
-    if (s->n_preds > 0) {
+    if (s->n_preds > 0 && !s->p->packed) {
         (void)heap_filter(s->p, s->preds, s->n_preds, &sel, &undecided);
     }
-    if (s->tids != NULL) {
+    if (s->tids != NULL || s->p->packed) {
         keep_slot_order(s->p, &sel, &old);
     }
     st = heap_copy(s->p, &sel, s->columns, s->n_columns, cx->err, s->out);

@@ -8,6 +8,7 @@
  *     the whole list as it is then.
  * S3  What a prepared transaction has read stays as it is until it commits: no serializable transaction that changes it commits or is prepared.
  */
+#include "access/heap_packed.h"
 #include "base/try.h"
 #include "txn/serial/read_set.h"
 #include "txn/versions_spill.h"
@@ -126,7 +127,14 @@ static Status test_slot(Ctx *cx, Validation *v, const TableRead *table, BufFrame
     if (strings == NULL) {
         return ctx_nomem(cx, PAGE_BYTES);
     }
-    if (heap_read(&p, slot, table->tested, table->n_tested, strings, cx->err, image.values) != ST_OK) {
+    Ctx sub = *cx;
+    sub.arena = &v->arena;
+    Status st = p.packed ? heap_packed_read(&sub, v->ts->store, &p, slot, table->tested, table->n_tested, image.values)
+                         : heap_read(&p, slot, table->tested, table->n_tested, strings, cx->err, image.values);
+    if (st != ST_OK && st != ST_CORRUPTED) {
+        return st;
+    }
+    if (st != ST_OK) {
         err_clear(cx->err); /* a column that the reader added and took back may have another width by now */
         return conflict_if(cx, true);
     }

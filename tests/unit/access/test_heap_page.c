@@ -157,12 +157,10 @@ static void a_long_fill_is_kept_once(void **state)
     page_model_free(m);
 }
 
-/* Long strings, then long enough ones in order of length, go to overflow; a row that cannot fit is refused. */
+/* Long strings, then long enough ones in order of length, go to overflow; a row that cannot fit is to be packed. */
 static void row_plan_pushes_the_longest(void **state)
 {
     (void)state;
-    Error err;
-    err_clear(&err);
     static HeapColumn columns[1600];
     static HeapValue row[1600];
     static bool push[1600];
@@ -173,20 +171,25 @@ static void row_plan_pushes_the_longest(void **state)
         row[c] = heap_string(text, 1500 + c);
     }
     row[11] = heap_string(text, 5000);
-    assert_int_equal(heap_row_plan(&l, row, push, &err), ST_OK);
+    assert_true(heap_row_plan(&l, row, push));
     for (unsigned c = 0; c < 12; c++) {
         assert_int_equal(push[c], c >= 10); /* 10 * 1500 fit; 11 do not */
+    }
+    l.n_columns = 100; /* it would take some ninety chains */
+    assert_false(heap_row_plan(&l, row, push));
+    for (unsigned c = 0; c < 100; c++) {
+        assert_int_equal(push[c], c == 11);
     }
     l.n_columns = 1600;
     for (unsigned c = 0; c < 1600; c++) {
         columns[c].width = HEAP_W8;
         row[c] = heap_i64(c + 1);
     }
-    assert_int_equal(heap_row_plan(&l, row, push, &err), ST_PROGRAM_LIMIT_EXCEEDED);
+    assert_false(heap_row_plan(&l, row, push));
     for (unsigned c = 100; c < 1600; c++) { /* NULLs cost 8 bytes of directory each */
         row[c] = heap_null();
     }
-    assert_int_equal(heap_row_plan(&l, row, push, &err), ST_OK);
+    assert_true(heap_row_plan(&l, row, push));
 }
 
 /* ---- damage ---- */
