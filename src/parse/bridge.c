@@ -135,8 +135,9 @@ void parse_thread_done(void)
 
 typedef struct ParserCall {
     const ParseEnv *env;
-    const char *text;
+    const char *text; /* what the parser reads */
     size_t len;
+    const ShortText *shortened; /* NULL: that is the original text */
     MemoryContext context;
     sigjmp_buf jump;
 } ParserCall;
@@ -176,12 +177,26 @@ static bool junk_token(const ParserCall *call, const ErrorData *e, Str *out)
     return true;
 }
 
+/* The parser counts characters from 1, in the text that it has read. */
+static int original_position(const ParserCall *call, int position)
+{
+    const ShortText *s = call->shortened;
+    if (s == NULL) {
+        return position;
+    }
+    const size_t offset = short_text_offset(s, utf8_prefix_bytes(call->text, call->len, (size_t)position - 1));
+    return parse_position(s->original.p, s->original.len, (int)(offset < s->original.len ? offset : s->original.len));
+}
+
 static Status copy_error(const ParserCall *call, const ErrorData *e, Error *err)
 {
     char sqlstate[6];
     unpack_sqlstate(e->sqlerrcode, sqlstate);
     Status st = status_of_sqlstate(sqlstate);
     Str junk;
+    if (call->shortened != NULL && e->message != NULL) {
+        short_text_clean_message(e->message);
+    }
     if (junk_token(call, e, &junk)) {
         const char *kind = strstr(e->message, "parameter") != NULL ? "parameter" : "numeric literal";
         (void)err_set(err, st, "trailing junk after %s at or near \"%.*s\"", kind, (int)junk.len, junk.p);
@@ -198,7 +213,7 @@ static Status copy_error(const ParserCall *call, const ErrorData *e, Error *err)
         err_hint(err, "%s", e->hint);
     }
     if (e->cursorpos > 0) {
-        err_position(err, e->cursorpos);
+        err_position(err, original_position(call, e->cursorpos));
     }
     return st;
 }
@@ -272,7 +287,7 @@ static Status run_parser(ParserCall *call, BridgeMode mode, Error *err, List **o
 }
 
 STATUS bridge_parse(const ParseEnv *env, Ctx *cx, BridgeMode mode, const char *text, size_t len,
-                    AstStmtList **out_stmts, size_t *out_parser_bytes)
+                    const ShortText *shortened, AstStmtList **out_stmts, size_t *out_parser_bytes)
 {
     if (!os_stack_ok(OS_STACK_RESERVE)) {
         return err_set(cx->err, ST_STATEMENT_TOO_COMPLEX, NULL);
@@ -281,14 +296,15 @@ STATUS bridge_parse(const ParseEnv *env, Ctx *cx, BridgeMode mode, const char *t
     if (st != ST_OK) {
         return st;
     }
-    ParserCall call = {.env = env, .text = text, .len = len, .context = new_context()};
+    const Str read = shortened != NULL ? strbuf_str(&shortened->text) : (Str){text, len};
+    ParserCall call = {.env = env, .text = read.p, .len = read.len, .shortened = shortened, .context = new_context()};
     if (call.context == NULL) {
         return err_set(cx->err, ST_OUT_OF_MEMORY, NULL);
     }
     List *tree = NULL;
     st = run_parser(&call, mode, cx->err, &tree);
     if (st == ST_OK) {
-        st = convert_statements(cx, tree, text, len, env != NULL && env->stored, out_stmts);
+        st = convert_statements(cx, tree, text, len, shortened, env != NULL && env->stored, out_stmts);
     }
     if (out_parser_bytes != NULL) {
         *out_parser_bytes = call.context->mem_allocated;

@@ -28,9 +28,10 @@ typedef struct Conv {
     Arena *arena;
     const char *text;
     size_t len;
-    bool stored;         /* see ParseEnv */
-    const Node *shared;  /* the source of the last SET (a, b) = source, */
-    AstNode *shared_ast; /* and what became of it */
+    const ShortText *shortened; /* NULL: the parser has read the text itself */
+    bool stored;                /* see ParseEnv */
+    const Node *shared;         /* the source of the last SET (a, b) = source, */
+    AstNode *shared_ast;        /* and what became of it */
 } Conv;
 
 static Status conv_node(Conv *cv, const Node *node, AstNode **out);
@@ -41,10 +42,16 @@ static Status conv_alloc(Conv *cv, size_t bytes, void **out)
     return LIKELY(*out != NULL) ? ST_OK : ctx_nomem(cv->cx, bytes);
 }
 
+/* A location of the parser's tree as an offset in cv->text; -1 stays. */
+static int conv_location(const Conv *cv, int location)
+{
+    return cv->shortened == NULL || location < 0 ? location : (int)short_text_offset(cv->shortened, (size_t)location);
+}
+
 static Status new_node(Conv *cv, size_t bytes, AstTag tag, int location, void **out)
 {
     TRY(conv_alloc(cv, bytes, out));
-    *(AstNode *)*out = (AstNode){(uint16_t)tag, location};
+    *(AstNode *)*out = (AstNode){(uint16_t)tag, conv_location(cv, location)};
     return ST_OK;
 }
 
@@ -53,6 +60,10 @@ static Status conv_str(Conv *cv, const char *s, Str *out)
     if (s == NULL) {
         *out = (Str){NULL, 0};
         return ST_OK;
+    }
+    const LongLiteral *literal = cv->shortened != NULL ? short_text_literal(cv->shortened, s) : NULL;
+    if (literal != NULL) {
+        return short_text_value(cv->cx, cv->shortened, literal, out);
     }
     size_t len = strlen(s);
     void *copy;
@@ -135,7 +146,7 @@ static Status reject_param(Conv *cv, const Node *node)
     }
     const ParamRef *param = (const ParamRef *)node;
     Status st = err_set(cv->cx->err, ST_SYNTAX_ERROR, "syntax error at or near \"$%d\"", param->number);
-    err_position(cv->cx->err, parse_position(cv->text, cv->len, param->location));
+    err_position(cv->cx->err, parse_position(cv->text, cv->len, conv_location(cv, param->location)));
     return st;
 }
 
@@ -543,8 +554,9 @@ static bool is_blank(char c)
 /* The parser's range of a statement begins right behind the last semicolon; 0 bytes mean "to the end". */
 static void statement_range(const Conv *cv, const RawStmt *s, AstRawStmt *out)
 {
-    size_t begin = s->stmt_location > 0 ? (size_t)s->stmt_location : 0;
-    size_t end = s->stmt_len > 0 ? begin + (size_t)s->stmt_len : cv->len;
+    const int first = s->stmt_location > 0 ? s->stmt_location : 0;
+    size_t begin = (size_t)conv_location(cv, first);
+    size_t end = s->stmt_len > 0 ? (size_t)conv_location(cv, first + s->stmt_len) : cv->len;
     ASSERT(begin <= end && end <= cv->len);
     while (begin < end && is_blank(cv->text[begin])) {
         begin++;
@@ -576,9 +588,10 @@ static Status conv_statement(Conv *cv, const Node *node, AstRawStmt *out)
     return ST_OK;
 }
 
-Status convert_statements(Ctx *cx, const List *tree, const char *text, size_t len, bool stored, AstStmtList **out_stmts)
+Status convert_statements(Ctx *cx, const List *tree, const char *text, size_t len, const ShortText *shortened,
+                          bool stored, AstStmtList **out_stmts)
 {
-    Conv cv = {.cx = cx, .arena = cx->arena, .text = text, .len = len, .stored = stored};
+    Conv cv = {.cx = cx, .arena = cx->arena, .text = text, .len = len, .shortened = shortened, .stored = stored};
     void *fresh;
     TRY(conv_alloc(&cv, sizeof(AstStmtList), &fresh));
     AstStmtList *list = fresh;

@@ -10,6 +10,7 @@ parse_sources = files(
   'deparse_write.c',
   'fingerprint.c',
   'keywords.c',
+  'long_literal.c',
   'parse.c',
   'scan.c',
   'selftest.c',

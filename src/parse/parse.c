@@ -59,6 +59,7 @@ enum { SIGN_RUN_MAX = 1000, COMMENT_DEPTH_MAX = 200 };
 typedef struct TextMeasure {
     size_t tokens;
     bool too_complex;
+    bool has_long_token;
 } TextMeasure;
 
 /* A text below a kilobyte is not looked at: each byte is taken for a token, and its square is small. */
@@ -69,8 +70,9 @@ static TextMeasure measure(const char *text, size_t len)
         return (TextMeasure){.tokens = len};
     }
     Scanner s = scan_begin(text, len);
-    while (scan_next(&s).kind != SCAN_END) {
+    for (ScanToken t = scan_next(&s); t.kind != SCAN_END; t = scan_next(&s)) {
         m.tokens++;
+        m.has_long_token = m.has_long_token || t.len >= LONG_LITERAL_BYTES;
         m.too_complex = m.too_complex || (s.signs_until > s.pos && s.signs_until - s.pos > SIGN_RUN_MAX);
     }
     m.too_complex = m.too_complex || s.comment_depth_max > COMMENT_DEPTH_MAX;
@@ -192,6 +194,18 @@ static size_t notices_until(const Ctx *cx, Status st, const char *text, size_t l
 
 const ParseEnv parse_stored = {.stored = true};
 
+static Status run_charged(const ParseEnv *env, Ctx *cx, BridgeMode mode, Str text, const TextMeasure *m,
+                          const ShortText *shortened, AstStmtList **out)
+{
+    size_t charge = charge_of(m, shortened != NULL ? shortened->text.len : text.len);
+    if (!budget_charge(cx->budget, charge)) {
+        return ctx_nomem(cx, charge);
+    }
+    Status st = bridge_parse(env, cx, mode, text.p, text.len, shortened, out, NULL);
+    budget_release(cx->budget, charge);
+    return st;
+}
+
 static Status run(const ParseEnv *env, Ctx *cx, BridgeMode mode, const char *text, size_t len, AstStmtList **out)
 {
     Status st = check_text(cx, text, len);
@@ -202,12 +216,14 @@ static Status run(const ParseEnv *env, Ctx *cx, BridgeMode mode, const char *tex
     if (m.too_complex) {
         return err_set(cx->err, ST_STATEMENT_TOO_COMPLEX, NULL);
     }
-    size_t charge = charge_of(&m, len);
-    if (!budget_charge(cx->budget, charge)) {
-        return ctx_nomem(cx, charge);
+    if (UNLIKELY(m.has_long_token)) {
+        ShortText shortened;
+        st = short_text_make(cx, (Str){text, len}, &shortened);
+        st = st == ST_OK ? run_charged(env, cx, mode, (Str){text, len}, &m, &shortened, out) : st;
+        short_text_done(&shortened);
+    } else {
+        st = run_charged(env, cx, mode, (Str){text, len}, &m, NULL, out);
     }
-    st = bridge_parse(env, cx, mode, text, len, out, NULL);
-    budget_release(cx->budget, charge);
     if (env != NULL && env->notice != NULL && may_have_long_ident(text, len)) {
         Status reported = report_truncated(env, cx, text, len, notices_until(cx, st, text, len));
         st = st == ST_OK ? reported : st;

@@ -4,6 +4,7 @@
 #ifndef RDB_PARSE_PARSE_INT_H
 #define RDB_PARSE_PARSE_INT_H
 
+#include "parse/long_literal.h"
 #include "parse/parse.h"
 
 typedef enum BridgeMode { BRIDGE_STATEMENTS, BRIDGE_EXPR, BRIDGE_TYPE_NAME } BridgeMode;
@@ -11,9 +12,9 @@ typedef enum BridgeMode { BRIDGE_STATEMENTS, BRIDGE_EXPR, BRIDGE_TYPE_NAME } Bri
 /*
  * One call of the parser, converted: statements, one SELECT whose target is the expression, or one AstTypeName. The
  * text is valid UTF-8 without zero bytes, followed by one. *out_parser_bytes (may be NULL): what the parser had
- * allocated when it ended, also on failure.
+ * allocated when it ended, also on failure. `shortened` (may be NULL) is what the parser reads in place of the text.
  */
 STATUS bridge_parse(const ParseEnv *env, Ctx *cx, BridgeMode mode, const char *text, size_t len,
-                    AstStmtList **out_stmts, size_t *out_parser_bytes);
+                    const ShortText *shortened, AstStmtList **out_stmts, size_t *out_parser_bytes);
 
 #endif

@@ -168,7 +168,7 @@ static void the_charge_covers_the_parser(void **state)
             size_t used;
             arena_reset(&f->arena);
             err_clear(&f->err);
-            Status st = bridge_parse(NULL, &f->cx, BRIDGE_STATEMENTS, text, len, &list, &used);
+            Status st = bridge_parse(NULL, &f->cx, BRIDGE_STATEMENTS, text, len, NULL, &list, &used);
             assert_true(st == ST_OK || st == ST_SYNTAX_ERROR || st == ST_STATEMENT_TOO_COMPLEX);
             if (used > parse_charge_bytes(text, len)) {
                 fail_msg("%s%s... (%zu bytes): used %zu, charged %zu", parts[i][0], parts[i][1], len, used,
