@@ -10,6 +10,8 @@
 #include <string.h>
 #include <sys/mman.h>
 
+#include "base/allocator.h"
+
 enum { MAPPED_BYTES = 4 * 1024 * 1024, MAPPED_ALIGN = 4096 };
 
 static size_t load(const _Atomic size_t *p)
@@ -27,6 +29,10 @@ void budget_init(Budget *b, const char *name, Budget *parent, size_t limit, size
     atomic_init(&b->drawn, 0);
     atomic_init(&b->unused, 0);
     atomic_init(&b->peak, 0);
+    atomic_init(&b->reserve, 0);
+    atomic_init(&b->freed, 0);
+    atomic_init(&b->bounds_resident, false);
+    b->share = BUDGET_ESSENTIAL;
     b->fault = NULL;
     atomic_init(&b->leaky, false);
 }
@@ -85,15 +91,65 @@ static void lower_drawn(Budget *b, size_t bytes)
     ASSERT(before >= bytes); /* more released than charged */
 }
 
+static size_t less(size_t a, size_t b)
+{
+    return a > b ? a - b : 0;
+}
+
+static size_t room(const Budget *b)
+{
+    return less(load(&b->limit), load(&b->drawn));
+}
+
+/* Charges the parent for `bytes` that b->drawn includes already, and leaves it what b may not take of its reserve. */
+static bool charge_parent(Budget *b, size_t bytes)
+{
+    Budget *parent = b->parent;
+    if (b->share == BUDGET_ESSENTIAL) {
+        return budget_charge(parent, bytes);
+    }
+    const bool modest = (b->share == BUDGET_OF_CLIENT ? load(&b->drawn) : bytes) <= BUDGET_MODEST_BYTES;
+    const size_t leave = modest ? load(&parent->reserve) / 4 : load(&parent->reserve);
+    if (less(room(parent), leave) < bytes || !budget_charge(parent, bytes)) {
+        return false;
+    }
+    if (room(parent) < leave) { /* another thread has charged between the look and the charge */
+        budget_release(parent, bytes);
+        return false;
+    }
+    return true;
+}
+
+static bool bounds_resident(const Budget *b)
+{
+    return atomic_load_explicit(&b->bounds_resident, memory_order_relaxed);
+}
+
+/*
+ * `freed` overstates what the allocator retains, since it uses blocks again. A quarter of the reserve is tolerated, or
+ * a budget at its limit would release pages at every charge.
+ */
+static void limit_retained(Budget *b)
+{
+    size_t freed = load(&b->freed);
+    if (UNLIKELY(freed > room(b)) && freed > load(&b->reserve) / 4 &&
+        atomic_compare_exchange_strong_explicit(&b->freed, &freed, 0, memory_order_relaxed, memory_order_relaxed)) {
+        allocator_release_pages();
+    }
+}
+
 /* Adds exactly `bytes` to the balance, taken from the parent. */
 static bool draw(Budget *b, size_t bytes)
 {
     if (!raise_drawn(b, bytes)) {
         return false;
     }
-    if (b->parent != NULL && !budget_charge(b->parent, bytes)) {
+    if (b->parent != NULL && !charge_parent(b, bytes)) {
         lower_drawn(b, bytes);
         return false;
+    }
+    if (bounds_resident(b)) {
+        limit_retained(b);
     }
     atomic_fetch_add_explicit(&b->unused, bytes, memory_order_relaxed);
     return true;
@@ -112,6 +168,9 @@ static void note_peak(Budget *b)
 static void give_back(Budget *b, size_t bytes)
 {
     lower_drawn(b, bytes);
+    if (bounds_resident(b)) {
+        atomic_fetch_add_explicit(&b->freed, bytes, memory_order_relaxed);
+    }
     if (b->parent != NULL) {
         budget_release(b->parent, bytes);
     }
@@ -185,6 +244,27 @@ void budget_set_limit(Budget *b, size_t limit)
     if (over_limit(b)) {
         budget_trim(b);
     }
+}
+
+void budget_set_reserve(Budget *b, size_t bytes)
+{
+    atomic_store_explicit(&b->reserve, bytes, memory_order_relaxed);
+}
+
+void budget_bound_resident(Budget *b)
+{
+    atomic_store_explicit(&b->bounds_resident, true, memory_order_relaxed);
+}
+
+size_t budget_spare(const Budget *b)
+{
+    enum { SHORT_RESERVES = 4 };
+    size_t least = SIZE_MAX;
+    for (; b != NULL; b = b->parent) {
+        const size_t spare = less(room(b), SHORT_RESERVES * load(&b->reserve));
+        least = spare < least ? spare : least;
+    }
+    return least;
 }
 
 size_t budget_peak(const Budget *b)

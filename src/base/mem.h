@@ -11,6 +11,10 @@
  * refuses. So close to a limit a charge may be refused because of another one in the middle of failing, or because a
  * sibling holds part of a quantum; it is never granted wrongly.
  *
+ * Sharing: a budget may have a reserve, the top of its limit. A child that serves clients (BudgetShare) draws on the
+ * reserve only while it is modest, and never on the last quarter of it, which is left to the other children. So a
+ * session that takes all it can get fails neither small statements nor the engine's own work.
+ *
  * Invariants
  *  M1  used(budget) >= sum of bytes of live allocations charged to it (leaf budgets take from their parent in quanta).
  *  M2  used <= drawn <= limit at every level, also under concurrent charges (while a limit lowered below `used` is being
@@ -42,19 +46,30 @@ typedef struct MemFault {
     _Atomic uint64_t fired;
 } MemFault;
 
-enum { BUDGET_QUANTUM = 64 * 1024 };
+enum { BUDGET_QUANTUM = 64 * 1024, BUDGET_MODEST_BYTES = 2 * 1024 * 1024 };
+
+/* When a budget may draw on its parent's reserve. */
+typedef enum BudgetShare {
+    BUDGET_ESSENTIAL,  /* always, and on all of it */
+    BUDGET_OF_CLIENT,  /* while it holds at most BUDGET_MODEST_BYTES */
+    BUDGET_OF_CLIENTS, /* for charges of at most BUDGET_MODEST_BYTES each */
+} BudgetShare;
 
 typedef struct Budget {
-    const char *name;      /* static string, for messages and metrics */
-    struct Budget *parent; /* NULL for a root */
-    struct Budget *root;   /* itself for a root */
-    size_t quantum;        /* how much is taken from the parent at once; 0 for exact */
-    _Atomic size_t limit;  /* bytes; SIZE_MAX = none of its own */
-    _Atomic size_t drawn;  /* bytes taken from the parent (of a root: taken into use) */
-    _Atomic size_t unused; /* of those, the ones not charged */
-    _Atomic size_t peak;   /* highest `used` noted; read it with budget_peak */
-    MemFault *fault;       /* roots only; may be NULL. Set while nothing allocates */
-    _Atomic bool leaky;    /* roots only: budget_expect_leaks has been called */
+    const char *name;       /* static string, for messages and metrics */
+    struct Budget *parent;  /* NULL for a root */
+    struct Budget *root;    /* itself for a root */
+    size_t quantum;         /* how much is taken from the parent at once; 0 for exact */
+    _Atomic size_t limit;   /* bytes; SIZE_MAX = none of its own */
+    _Atomic size_t drawn;   /* bytes taken from the parent (of a root: taken into use) */
+    _Atomic size_t unused;  /* of those, the ones not charged */
+    _Atomic size_t peak;    /* highest `used` noted; read it with budget_peak */
+    _Atomic size_t reserve; /* bytes at the top of the limit; 0 = none */
+    _Atomic size_t freed;   /* with bounds_resident: bytes given back since the allocator last released its pages */
+    _Atomic bool bounds_resident;
+    BudgetShare share;  /* set before the first charge */
+    MemFault *fault;    /* roots only; may be NULL. Set while nothing allocates */
+    _Atomic bool leaky; /* roots only: budget_expect_leaks has been called */
 } Budget;
 
 /* `limit` 0 is taken as SIZE_MAX (no limit of its own). The parent must outlive the child. */
@@ -68,6 +83,17 @@ void budget_release(Budget *b, size_t bytes);
 /* Gives back to the parent what was drawn and is not used. */
 void budget_trim(Budget *b);
 void budget_set_limit(Budget *b, size_t limit); /* may be below used: charges fail until it shrinks */
+void budget_set_reserve(Budget *b, size_t bytes);
+/*
+ * From now on the limit also bounds what the C allocator retains of blocks that were freed: before the two together
+ * could pass it, the allocator is made to release its pages. That affects the whole process.
+ */
+void budget_bound_resident(Budget *b);
+/*
+ * How much more can be charged before memory runs short, at this budget or above it. It runs short well before charges
+ * fail, four reserves below a limit: work that can use files stops growing there.
+ */
+size_t budget_spare(const Budget *b);
 /* Bytes charged. Exact while nobody charges, otherwise a moment's estimate. */
 static inline size_t budget_used(const Budget *b)
 {

@@ -1,4 +1,5 @@
 base_sources = files(
+  'allocator.c',
   'arena.c',
   'check.c',
   'ctx.c',

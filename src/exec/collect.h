@@ -24,6 +24,25 @@
  */
 #define SCRATCH(arena, type, n) ((type *)arena_alloc((arena), (size_t)(n) * sizeof(type)))
 
+/*
+ * How much memory a collection may hold that has `held` bytes and is allowed `most`: less than that when the engine's
+ * memory runs short. It may then hold as much as is spare beside it, which is what its next growth or its sort may take,
+ * and always COLLECT_BYTES_MIN.
+ */
+enum { COLLECT_BYTES_MIN = 256 * 1024 };
+static inline size_t collect_allowance(const Op *op, size_t held, size_t most)
+{
+    size_t share = budget_spare(&op->exec->budget) / 2 + held / 2;
+    share = share > COLLECT_BYTES_MIN ? share : COLLECT_BYTES_MIN;
+    return share < most ? share : most;
+}
+
+/* Is it time for that collection to go on in files? */
+static inline bool collect_is_full(const Op *op, size_t held, size_t most)
+{
+    return held > most || (held > COLLECT_BYTES_MIN && held > collect_allowance(op, held, most));
+}
+
 /* ---- rows.c ---- */
 
 /*

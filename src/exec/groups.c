@@ -55,7 +55,8 @@ void groups_limit(Groups *g, size_t memory_bytes)
 {
     if (g->tuples.op->exec->env->spill_always) {
         g->max = HOSTILE_GROUPS;
-    } else if (g->max > g->tuples.count && g->tuples.count > 0 && budget_used(g->tuples.budget) > memory_bytes) {
+    } else if (g->max > g->tuples.count && g->tuples.count > 0 &&
+               collect_is_full(g->tuples.op, budget_used(g->tuples.budget), memory_bytes)) {
         g->max = g->tuples.count;
     }
 }

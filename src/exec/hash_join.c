@@ -128,8 +128,9 @@ static Status join_open(Op *op)
 static bool is_full(const JoinState *s)
 {
     size_t slots = s->table.count * 2 * sizeof *s->slots;
-    return s->op->exec->env->spill_always ? s->table.count >= HOSTILE_ROWS
-                                          : budget_used(&s->budget) + slots > s->op->exec->env->work_mem_bytes;
+    return s->op->exec->env->spill_always
+               ? s->table.count >= HOSTILE_ROWS
+               : collect_is_full(s->op, budget_used(&s->budget) + slots, s->op->exec->env->work_mem_bytes);
 }
 
 /* Rows in s->right_row become tuples. */
@@ -258,7 +259,8 @@ static bool is_too_large(const JoinState *s, const SpreadPart *p)
     uint64_t n = rows_count(p->rows[1]);
     return s->op->exec->env->spill_always
                ? n > HOSTILE_ROWS && p->depth < 2
-               : rows_bytes(p->rows[1]) + n * ROW_OVERHEAD > s->op->exec->env->work_mem_bytes;
+               : rows_bytes(p->rows[1]) + n * ROW_OVERHEAD >
+                     collect_allowance(s->op, budget_used(&s->budget), s->op->exec->env->work_mem_bytes);
 }
 
 static STATUS spread_side(JoinState *s, const SpreadPart *p, int side)

@@ -204,7 +204,8 @@ static STATUS write_run(KeySet *s, uint32_t first)
 static STATUS make_room(KeySet *s)
 {
     uint64_t n = s->table.tuples.count;
-    bool full = s->op->exec->env->spill_always ? n >= HOSTILE_KEYS : budget_used(&s->budget) > s->memory_bytes;
+    bool full = s->op->exec->env->spill_always ? n >= HOSTILE_KEYS
+                                               : collect_is_full(s->op, budget_used(&s->budget), s->memory_bytes);
     if (n == 0 || !full) {
         return ST_OK;
     }

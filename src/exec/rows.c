@@ -224,7 +224,7 @@ static STATUS write_page(RowStore *r, RowPage *p)
 
 static bool is_full(const RowStore *r)
 {
-    return r->memory + r->strings.total_bytes >= r->memory_max;
+    return r->memory_max == 0 || collect_is_full(r->op, r->memory + r->strings.total_bytes, r->memory_max);
 }
 
 Status rows_finish(RowStore *r)

@@ -253,7 +253,7 @@ static STATUS merge_some(Sorter *s, uint32_t n)
 /* How many runs are read at a time. */
 static uint32_t merge_width(const Sorter *s)
 {
-    size_t pages = s->memory_bytes / (2 * RUN_PAGE_BYTES);
+    size_t pages = collect_allowance(s->op, 0, s->memory_bytes) / (2 * RUN_PAGE_BYTES);
     uint32_t max = pages < MERGE_MIN ? MERGE_MIN : pages > MERGE_MAX ? MERGE_MAX : (uint32_t)pages;
     return s->op->exec->env->spill_always ? HOSTILE_MERGE : max;
 }

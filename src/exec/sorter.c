@@ -189,8 +189,9 @@ static uint32_t within_bound(Sorter *s, const uint16_t *sel, uint32_t n)
 static bool is_full(const Sorter *s)
 {
     size_t spare = s->n_entries * sizeof(SortEntry);
-    return s->n_entries > 0 && (s->op->exec->env->spill_always ? s->n_entries >= HOSTILE_ROWS
-                                                               : budget_used(&s->budget) + spare > s->memory_bytes);
+    return s->n_entries > 0 &&
+           (s->op->exec->env->spill_always ? s->n_entries >= HOSTILE_ROWS
+                                           : collect_is_full(s->op, budget_used(&s->budget) + spare, s->memory_bytes));
 }
 
 Status sorter_add(Sorter *s, const Vector *const *columns, const Vector *const *keys, const uint16_t *sel, uint32_t n)

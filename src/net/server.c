@@ -311,6 +311,8 @@ Status server_start(const ServerOptions *o, Error *err, Server **out_server)
     s->on_failure_arg = o->arg;
     s->poller = (NetPoller){-1, -1};
     budget_init(&s->budget, "connections", budget, 0, 64 * 1024);
+    s->budget.share = BUDGET_OF_CLIENTS;
+    budget_bound_resident(budget); /* a server has its process to itself */
     mutex_init(&s->table, RANK_SERVER);
     mutex_init(&s->queue_lock, RANK_TASK);
     throttle_init(&s->throttle, THROTTLE_CROWD_PER_CPU * os_cpu_count());

@@ -283,6 +283,7 @@ static Session *session_new(Engine *e)
                          .clock = e->log->clock};
     }
     budget_init(&s->budget, "session", &e->budget, 0, SESSION_QUANTUM);
+    s->budget.share = BUDGET_OF_CLIENT;
     arena_init(&own->arena, &s->budget, SESSION_ARENA_BYTES);
     arena_init(&own->scratch, &s->budget, SCRATCH_BYTES);
     err_clear(&s->error);

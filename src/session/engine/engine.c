@@ -70,6 +70,7 @@ static void apply_settings(Engine *e)
     size_t fixed = (size_t)server_value(e, SETTING_buffer_pool_size);
     fixed += fixed / 32;
     budget_set_limit(&e->budget, (size_t)server_value(e, SETTING_memory_limit) + fixed);
+    budget_set_reserve(&e->budget, (size_t)server_value(e, SETTING_memory_limit) / 16);
     if (e->txns != NULL) {
         store_set_delays(txn_store(e->txns), server_value(e, SETTING_write_behind_delay),
                          server_value(e, SETTING_wal_writer_delay));
