@@ -3,9 +3,9 @@
 
     tools/oracle.sh tests/sql/random_wide.py build/rustdb [--seed N] [--rounds N]
 
-A round is one table of up to 250 columns, which is filled, updated and altered, in transactions and savepoints that are often rolled back, and under
+A round is one table of up to 1,500 columns, which is filled, updated and altered, in transactions and savepoints that are often rolled back, and under
 an old snapshot of a second connection. After each step both must have the same rows. At the end the server is killed, and must have them still;
-`rustdb check` must find all in order, and the log no warning. A row that is too big for either (54000) ends the round. Speaks TAP, one test a round.
+`rustdb check` must find all in order, and the log no warning. A row that is too big for PostgreSQL (54000), or too many columns, end the round; RustDB stores rows of any size. Speaks TAP, one test a round.
 """
 import argparse
 import os
@@ -39,11 +39,13 @@ class TooBig(Exception):
 
 
 def on_both(pair, sql):
-    try:
-        theirs, ours = (connection.query(sql)[-1].rows for connection in pair)
-    except PgError as e:
-        raise (TooBig() if e.sqlstate == "54000" else Differs(f"{e} at {sql[:300]}")) from e
-    if ours != theirs:
+    answers = []
+    for connection, limits in zip(pair, (("54000", "54011"), ("54011",))):
+        try:
+            answers.append(connection.query(sql)[-1].rows)
+        except PgError as e:
+            raise (TooBig() if e.sqlstate in limits else Differs(f"{e} at {sql[:300]}")) from e
+    if answers[0] != answers[1]:
         raise Differs(f"other rows at {sql[:300]}")
 
 
@@ -52,8 +54,10 @@ class Table:
 
     def __init__(self, rng):
         self.rng, self.made, self.last_id = rng, 0, 0
-        self.types = rng.choice([["text"], ["text", "int", "bool"], list(VALUES)])
-        self.columns = self.new_columns(rng.choice([3, 8, 20, 70, 160, 250]))
+        width = rng.choice([3, 8, 20, 70, 160, 250, 380, 420, 700, 1000, 1500])
+        mixes = [["text"], ["text", "int", "bool"], list(VALUES)] if width < 400 else [["int"], ["text", "int", "bool"], ["text", "bool"]]
+        self.types = rng.choice(mixes)
+        self.columns = self.new_columns(width)
 
     def new_columns(self, n):
         self.made += n
@@ -66,8 +70,10 @@ class Table:
         rng = self.rng
         of_a_page = rng.choice([4000, 8000, 14000, 16000, 20000, 32000]) // len(self.columns) + rng.randint(-40, 5)
         size = max(0, rng.choice([12, 13, rng.randint(0, 200), rng.randint(200, 2100), 2048, of_a_page, of_a_page, of_a_page]))
+        if len(self.columns) > 400:  # PostgreSQL has 8 KB for the row
+            size = rng.randint(0, 6000 // len(self.columns))
         size = rng.choice([size, f"({n} * 7919 % {size + 1})"])
-        return [VALUES[t].format(n=n, bytes=size) if rng.random() < 0.95 else "NULL" for t in types]
+        return [VALUES[t].format(n=n, bytes=size if rng.random() < 0.998 else 5000) if rng.random() < 0.95 else "NULL" for t in types]
 
     def create(self):
         return f"CREATE TABLE w (id int PRIMARY KEY, {', '.join(f'{c} {t}' for c, t in self.columns.items())})"
