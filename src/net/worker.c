@@ -24,6 +24,7 @@
 
 #include "base/tally.h"
 #include "net/server_int.h"
+#include "os/stack.h"
 
 enum { IDLE_WORKER_US = 20 * 1000 * 1000 }; /* a parked worker ends after so long */
 
@@ -414,6 +415,7 @@ static void run_lent(Worker *w, Connection *c)
     atomic_fetch_add_explicit(&w->runs, 1, memory_order_relaxed);     /* for the watch */
     atomic_store_explicit(&w->seat, SEAT_LENT, memory_order_release); /* K4 */
     connection_run(w, c);
+    os_stack_release();
     (void)take_lent_seat(w, SEAT_HELD);
 }
 

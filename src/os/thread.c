@@ -12,10 +12,12 @@
 #include <sched.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <unistd.h>
 
 #include "base/check.h"
 #include "os/os_int.h"
+#include "os/stack.h"
 
 enum { THREAD_STACK_BYTES = 8 * 1024 * 1024, NAME_BYTES = 16 };
 
@@ -215,15 +217,34 @@ static const char *find_stack_bottom(void)
     return rc == 0 ? (const char *)bottom + guard : NULL;
 }
 
+/* Thread-local by their meaning. The bottom is found once, since that costs a system call or more. */
+static _Thread_local const char *stack_bottom;
+static _Thread_local bool stack_known;
+static _Thread_local uintptr_t stack_deepest = UINTPTR_MAX; /* the lowest frame since the last release */
+
+void os_stack_release(void)
+{
+    enum { KEPT_BYTES = 256 * 1024 };
+    const uintptr_t kept = (uintptr_t)__builtin_frame_address(0) - KEPT_BYTES;
+    if (LIKELY(stack_deepest >= kept) || stack_bottom == NULL) {
+        return;
+    }
+    const uintptr_t page = (uintptr_t)sysconf(_SC_PAGESIZE);
+    const uintptr_t from = ((uintptr_t)stack_bottom + page - 1) / page * page;
+    const uintptr_t to = kept / page * page;
+    if (from < to) {
+        (void)madvise((void *)from, to - from, MADV_DONTNEED); /* if it fails, the pages merely stay */
+    }
+    stack_deepest = UINTPTR_MAX;
+}
+
 bool os_stack_ok(size_t reserve)
 {
-    /* Thread-local by its meaning; found once, since it costs a system call or more. */
-    static _Thread_local const char *stack_bottom;
-    static _Thread_local bool stack_known;
     if (UNLIKELY(!stack_known)) {
         stack_bottom = find_stack_bottom();
         stack_known = true;
     }
     const char *here = __builtin_frame_address(0);
+    stack_deepest = (uintptr_t)here < stack_deepest ? (uintptr_t)here : stack_deepest;
     return (uintptr_t)here > (uintptr_t)stack_bottom && (uintptr_t)here - (uintptr_t)stack_bottom >= reserve;
 }
