@@ -184,7 +184,7 @@ static void the_charge_is_taken_and_given_back(void **state)
     Fixture *f = *state;
     size_t before = budget_used(&f->budget);
     budget_set_limit(&f->budget, before + 64 * 1024);
-    assert_int_equal(parse_repeated(f, "select '", "x", 100000, "'"), ST_OUT_OF_MEMORY);
+    assert_int_equal(parse_repeated(f, "select '", "x", 50000, "'"), ST_OUT_OF_MEMORY);
     assert_string_equal(f->err.sqlstate, "53200");
     assert_int_equal(budget_used(&f->budget), before);
 }
