@@ -6,6 +6,7 @@ wire_scripts = [
   'test_ledger',
   'test_limits',
   'test_locks',
+  'test_memory',
   'test_notify',
   'test_program',
   'test_purge',
@@ -16,6 +17,7 @@ wire_scripts = [
   'test_tls',
   'test_transcripts',
   'test_upgrade',
+  'test_wide_rows',
 ]
 foreach name : wire_scripts
   test('wire' / name, python, args: [files(name + '.py'), rustdb_program], suite: 'wire', protocol: 'tap', timeout: 600)
