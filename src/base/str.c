@@ -195,7 +195,7 @@ unsigned utf8_encode(uint32_t cp, char out[4])
 /* What an empty buffer's p points to; cap 0 tells it from memory of its own, and nothing is ever written to it. */
 static const char EMPTY[1] = "";
 
-enum { STRBUF_FIRST = 64 };
+enum { STRBUF_FIRST = 64, STRBUF_LARGE = 4 * 1024 * 1024 };
 
 void strbuf_init(StrBuf *b, Budget *budget)
 {
@@ -232,7 +232,9 @@ bool strbuf_reserve(StrBuf *b, size_t more)
         return false;
     }
     size_t need = b->len + more + 1;
-    size_t cap = b->cap * 2 > need ? b->cap * 2 : need;
+    /* A large block grows without a copy (mem_realloc), so doubling it would only waste the budget. */
+    size_t cap = b->cap < STRBUF_LARGE ? b->cap * 2 : b->cap + b->cap / 8;
+    cap = cap > need ? cap : need;
     cap = cap < STRBUF_FIRST ? STRBUF_FIRST : cap;
     char *p = mem_realloc(b->budget, b->cap == 0 ? NULL : b->p, b->cap, cap);
     if (p == NULL) {

@@ -133,7 +133,7 @@ static Status read_literal(const Coercer *c, const Expr *e, const ValueType *to,
         err_position(c->b.cx->err, e->location + 1); /* in bytes here; the statement turns it into characters */
         return st;
     }
-    return expr_const(&c->b, &made, &v, e->location, out);
+    return expr_const_shared(&c->b, &made, &v, e->location, out);
 }
 
 static ValueType without_typmod(const ValueType *t)

@@ -238,7 +238,7 @@ static Status split(Copy *c, Str line, uint32_t *out_n)
     CopyFrom *in = &c->in;
     bool unterminated;
     if (line.len >= in->scratch_bytes) { /* also for an empty line: a text without address would be NULL */
-        size_t bytes = line.len * 2 + 1;
+        size_t bytes = line.len + line.len / 8 + 1;
         char *p = mem_realloc(c->s->cx.budget, in->scratch, in->scratch_bytes, bytes);
         if (p == NULL) {
             return ctx_nomem(&c->s->cx, bytes);

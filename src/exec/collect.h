@@ -47,7 +47,7 @@ static inline bool collect_is_full(const Op *op, size_t held, size_t most)
 
 /*
  * As rows_new, with memory taken from `budget`; `file` is shared with others (NULL: one of its own, when needed).
- * `page_bytes` bounds a page (roughly: strings come on top); 0 = as many rows as a vector.
+ * `page_bytes` bounds a page (roughly: up to twice as much in strings comes on top); 0 = as many rows as a vector.
  */
 STATUS rows_new_in(Op *op, Budget *budget, const ValueType *types, uint32_t n_columns, size_t memory_bytes,
                    size_t page_bytes, SpillFile *file, RowStore **out_rows);

@@ -3,7 +3,7 @@
  *
  * Rows fill one page after another. A page is one block of memory: for each column whether it has nulls, null words, and an
  * array of values. Strings of up to 12 bytes lie in their views, longer ones on an arena. The first pages are small, so that few
- * rows cost little. A full page that would exceed the store's memory is appended to a file: first its long strings, then the
+ * rows cost little, and a page of long strings has few rows. A full page that would exceed the store's memory is appended to a file: first its long strings, then the
  * block, with the strings' places in the views instead of addresses.
  *
  * A reader hands out pages as chunks whose vectors look at the page: nothing is copied.
@@ -15,6 +15,7 @@
 #include "exec/collect.h"
 
 enum { PAGE_ROWS_FIRST = 64, PAGE_GROWTH = 4, STRINGS_CHUNK_BYTES = 4096 };
+enum { PAGE_STRING_BYTES = 256 * 1024, SAMPLE_ROWS = 16 };
 
 typedef struct RowPage {
     char *data;            /* the block; NULL: in the file */
@@ -22,6 +23,7 @@ typedef struct RowPage {
     uint64_t string_bytes; /* that lie outside of views */
     uint64_t before;       /* rows of the pages before it */
     uint32_t rows;
+    uint32_t rows_max;
     uint32_t capacity; /* a multiple of 64 */
     int64_t first;     /* of the first row the first column, if that is as wide: see rows_read_from */
 } RowPage;
@@ -32,7 +34,8 @@ struct RowStore {
     size_t memory_max;
     uint64_t count;
     uint64_t bytes;
-    uint32_t page_rows; /* of the largest pages */
+    uint32_t page_rows;       /* of the largest pages */
+    size_t page_string_bytes; /* what the long strings of a page should come to at most */
     uint32_t n_columns;
     uint32_t *at;      /* [n_columns + 1] where a column's values begin, in a page of one row */
     uint8_t *phys;     /* [n_columns] */
@@ -109,6 +112,7 @@ Status rows_new_in(Op *op, Budget *budget, const ValueType *types, uint32_t n, s
         r->at[i + 1] = r->at[i] + (uint32_t)phys_bytes((PhysType)types[i].phys);
     }
     r->page_rows = op->exec->env->vector_size;
+    r->page_string_bytes = bytes_a_page > 0 ? 2 * bytes_a_page : PAGE_STRING_BYTES;
     size_t width = r->at[n] > 0 ? r->at[n] : 1;
     if (bytes_a_page > 0 && bytes_a_page / width < r->page_rows) {
         r->page_rows = bytes_a_page / width > 64 ? (uint32_t)(bytes_a_page / width)
@@ -241,7 +245,7 @@ Status rows_finish(RowStore *r)
     return st;
 }
 
-static STATUS add_page(RowStore *r, uint32_t wanted_rows)
+static STATUS add_page(RowStore *r, uint32_t wanted_rows, size_t string_bytes_a_row)
 {
     Ctx *cx = r->op->exec->cx;
     uint32_t rows = PAGE_ROWS_FIRST;
@@ -265,9 +269,11 @@ static STATUS add_page(RowStore *r, uint32_t wanted_rows)
         r->pages_max = more;
     }
     rows = rows > wanted_rows ? rows : wanted_rows;
-    rows = rows < r->page_rows ? rows : r->page_rows;
+    size_t most = r->page_string_bytes / (string_bytes_a_row + 1) + 1;
+    most = most < r->page_rows ? most : r->page_rows;
     RowPage *p = &r->pages[r->n_pages];
-    *p = (RowPage){.capacity = (rows + 63) / 64 * 64, .before = r->count};
+    *p = (RowPage){.capacity = ((rows < most ? rows : (uint32_t)most) + 63) / 64 * 64, .before = r->count};
+    p->rows_max = p->capacity < most ? p->capacity : (uint32_t)most;
     size_t bytes = page_bytes(r, p->capacity);
     p->data = mem_alloc(r->budget, bytes);
     if (p->data == NULL) {
@@ -355,6 +361,23 @@ static STATUS add_to_last(RowStore *r, const Vector *const *columns, const Vecto
     return ST_OK;
 }
 
+/* Estimates the bytes of a row's long strings from the first few of the rows `from` to `n`. */
+static size_t sample_strings(const RowStore *r, const Vector *const *columns, const Vector *chunk, const uint16_t *sel,
+                             uint32_t from, uint32_t n)
+{
+    const uint32_t rows = n - from < SAMPLE_ROWS ? n - from : SAMPLE_ROWS;
+    size_t bytes = 0;
+    for (uint32_t c = 0; c < r->n_columns; c++) {
+        const Vector *v = columns != NULL ? columns[c] : &chunk[c];
+        for (uint32_t i = 0; i < rows && r->phys[c] == P_STR; i++) {
+            const uint32_t row = sel_row(sel, from + i);
+            const uint32_t len = vec_is_null(v, row) ? 0 : ((const StrView *)v->data)[row & vec_mask(v)].len;
+            bytes += len > STRVIEW_INLINE ? len : 0;
+        }
+    }
+    return bytes / rows;
+}
+
 /* `columns` or `chunk`: pointers to the vectors, or the vectors. A selection of NULL begins at row `from`. */
 static STATUS add_rows(RowStore *r, const Vector *const *columns, const Vector *chunk, const uint16_t *sel, uint32_t n)
 {
@@ -363,9 +386,9 @@ static STATUS add_rows(RowStore *r, const Vector *const *columns, const Vector *
     Status st = ST_OK;
     for (uint32_t done = 0; done < n && st == ST_OK;) {
         RowPage *p = r->n_pages > 0 ? &r->pages[r->n_pages - 1] : NULL;
-        uint32_t max = p == NULL ? 0 : p->capacity < r->page_rows ? p->capacity : r->page_rows;
+        uint32_t max = p == NULL ? 0 : p->rows_max;
         if (p == NULL || p->rows == max) {
-            st = add_page(r, n - done);
+            st = add_page(r, n - done, sample_strings(r, columns, chunk, sel, done, n));
             continue;
         }
         uint32_t now = max - p->rows < n - done ? max - p->rows : n - done;

@@ -260,6 +260,9 @@ typedef struct ExprBuilder {
 
 /* `value` has phys_bytes(type->phys) bytes; NULL = the value NULL. */
 STATUS expr_const(const ExprBuilder *b, const ValueType *type, const void *value, int32_t location, const Expr **out);
+/* The same without a copy of a string's bytes, which live as long as b->arena. */
+STATUS expr_const_shared(const ExprBuilder *b, const ValueType *type, const void *value, int32_t location,
+                         const Expr **out);
 STATUS expr_const_bool(const ExprBuilder *b, bool value, const Expr **out);
 STATUS expr_const_null(const ExprBuilder *b, const ValueType *type, const Expr **out);
 STATUS expr_column(const ExprBuilder *b, ColumnId id, const ValueType *type, int32_t location, const Expr **out);

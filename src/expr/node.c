@@ -187,7 +187,8 @@ ValueType expr_bool_type(void)
 
 /* ---- leaves ---- */
 
-Status expr_const(const ExprBuilder *b, const ValueType *type, const void *value, int32_t location, const Expr **out)
+Status expr_const_shared(const ExprBuilder *b, const ValueType *type, const void *value, int32_t location,
+                         const Expr **out)
 {
     Expr *e = expr_new(b, EXPR_CONST, 0, type, NULL, 0, location);
     if (e == NULL) {
@@ -199,13 +200,22 @@ Status expr_const(const ExprBuilder *b, const ValueType *type, const void *value
             return expr_nomem(b);
         }
         memcpy(v, value, phys_bytes((PhysType)type->phys));
-        if (type->phys == P_STR && !heap_str(b->arena, strview_ptr(value), ((const StrView *)value)->len, &v->str)) {
-            return ctx_nomem(b->cx, ((const StrView *)value)->len);
-        }
         e->u.value = v;
     }
     *out = expr_seal(e);
     return ST_OK;
+}
+
+Status expr_const(const ExprBuilder *b, const ValueType *type, const void *value, int32_t location, const Expr **out)
+{
+    StrView copy;
+    if (value != NULL && type->phys == P_STR) {
+        if (!heap_str(b->arena, strview_ptr(value), ((const StrView *)value)->len, &copy)) {
+            return ctx_nomem(b->cx, ((const StrView *)value)->len);
+        }
+        value = &copy;
+    }
+    return expr_const_shared(b, type, value, location, out);
 }
 
 Status expr_const_bool(const ExprBuilder *b, bool value, const Expr **out)

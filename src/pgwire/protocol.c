@@ -163,6 +163,9 @@ static bool serve(Connection *c)
         if (st == ST_OK) {
             n = n < MESSAGES_PER_TURN ? n + 1 : n;
             take_message(c, &frame);
+            if (UNLIKELY(frame.type == WIRE_QUERY && frame.body.len > WIRE_BASE_BYTES && c->fd >= 0)) {
+                wire_idle(&pg(c)->in); /* the session has its own copy of the long text */
+            }
         } else if (st != ST_WOULD_BLOCK) {
             connection_end(c, err);
         } else if ((c->terminated || c->draining) && (is_idle(c) || c->terminated)) {

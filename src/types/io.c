@@ -103,12 +103,13 @@ static Status bytea_escaped(FnCtx *fx, Str text, char *bytes, size_t *out_len)
 static Status bytea_in(FnCtx *fx, const ValueType *t, Str text, Arena *heap, void *out_value)
 {
     (void)t;
-    char *bytes = heap_bytes(heap, text.len);
+    bool hex = text.len >= 2 && text.p[0] == '\\' && text.p[1] == 'x';
+    size_t most = hex ? text.len / 2 : text.len;
+    char *bytes = heap_bytes(heap, most);
     size_t n = 0;
     if (bytes == NULL) {
-        return ctx_nomem(fx->cx, text.len);
+        return ctx_nomem(fx->cx, most);
     }
-    bool hex = text.len >= 2 && text.p[0] == '\\' && text.p[1] == 'x';
     Status st = hex ? bytea_hex(fx, text, bytes, &n) : bytea_escaped(fx, text, bytes, &n);
     if (st == ST_OK) {
         *(StrView *)out_value = strview_make(bytes, (uint32_t)n);
