@@ -256,15 +256,24 @@ void budget_bound_resident(Budget *b)
     atomic_store_explicit(&b->bounds_resident, true, memory_order_relaxed);
 }
 
-size_t budget_spare(const Budget *b)
+static size_t least_room(const Budget *b, size_t reserves)
 {
-    enum { SHORT_RESERVES = 4 };
     size_t least = SIZE_MAX;
     for (; b != NULL; b = b->parent) {
-        const size_t spare = less(room(b), SHORT_RESERVES * load(&b->reserve));
+        const size_t spare = less(room(b), reserves * load(&b->reserve));
         least = spare < least ? spare : least;
     }
     return least;
+}
+
+size_t budget_room(const Budget *b)
+{
+    return least_room(b, 1);
+}
+
+size_t budget_spare(const Budget *b)
+{
+    return least_room(b, 4);
 }
 
 size_t budget_peak(const Budget *b)

@@ -89,6 +89,8 @@ void budget_set_reserve(Budget *b, size_t bytes);
  * could pass it, the allocator is made to release its pages. That affects the whole process.
  */
 void budget_bound_resident(Budget *b);
+/* How much more can be charged without drawing on a reserve, at this budget or above it. */
+size_t budget_room(const Budget *b);
 /*
  * How much more can be charged before memory runs short, at this budget or above it. It runs short well before charges
  * fail, four reserves below a limit: work that can use files stops growing there.

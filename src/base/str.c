@@ -212,6 +212,9 @@ void strbuf_done(StrBuf *b)
 
 void strbuf_reset(StrBuf *b)
 {
+    if (UNLIKELY(b->cap >= STRBUF_LARGE)) { /* a buffer that lives long does not keep the room of one long value */
+        strbuf_done(b);
+    }
     b->len = 0;
     b->failed = false;
     if (b->cap > 0) {

@@ -136,7 +136,9 @@ static Status put_value(Copy *c, const CopyColumn *col, const void *value)
     TRY(type_out(&fx, &col->type, value, text));
     arena_rewind(fx.arena, mark);
     put_field(c, strbuf_str(text), col->flags & COPY_FORCE_QUOTE);
-    return text->failed ? ctx_nomem(&c->s->cx, text->len) : ST_OK;
+    Status st = text->failed ? ctx_nomem(&c->s->cx, text->len) : ST_OK;
+    strbuf_reset(text); /* frees it after a long value */
+    return st;
 }
 
 static Status put_row(Copy *c, const Chunk *chunk, uint32_t row)

@@ -85,7 +85,8 @@ static uint32_t next_chunk_size(const OutQueue *q, size_t wanted)
 static MUST_CHECK bool add_chunk(OutQueue *q, size_t wanted)
 {
     uint32_t size = next_chunk_size(q, wanted);
-    OutChunk *c = mem_alloc(q->budget, sizeof *c + size);
+    const bool greedy = q->held_bytes > BUDGET_MODEST_BYTES && budget_room(q->budget) < size;
+    OutChunk *c = greedy ? NULL : mem_alloc(q->budget, sizeof *c + size);
     if (c == NULL) {
         q->failed = true;
         return false;

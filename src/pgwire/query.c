@@ -238,7 +238,11 @@ static void copy_out(Connection *c)
     if (portal_copy_next(pg(c)->portal, &data) != ST_OK) {
         fail_work(c);
     } else if (data.len > 0) {
-        connection_sent(c, reply_copy_data(&c->out, session_gate(pg(c)->session), data, err));
+        err_reuse(err);
+        if (reply_copy_data(&c->out, session_gate(pg(c)->session), data, err) != ST_OK) {
+            fail_session(c, err);
+            fail_work(c);
+        }
     } else {
         connection_sent(c, reply_copy_done(&c->out, session_gate(pg(c)->session), err));
         pg(c)->copy = COPY_NONE;

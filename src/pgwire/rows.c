@@ -114,7 +114,6 @@ static void put_integer(Reply *r, int64_t v)
 /* Through the type's own function; `fx` has the statement's facts. */
 static Status put_other(Reply *r, FnCtx *fx, StrBuf *text, ColumnForm form, const ValueType *t, const void *value)
 {
-    strbuf_reset(text);
     Status st = form == FORM_OUT ? type_out(fx, t, value, text) : type_send(fx, t, value, text);
     if (st == ST_OK && text->failed) {
         st = err_set(fx->cx->err, ST_OUT_OF_MEMORY, NULL);
@@ -122,6 +121,7 @@ static Status put_other(Reply *r, FnCtx *fx, StrBuf *text, ColumnForm form, cons
     if (st == ST_OK) {
         reply_value(r, text->p, text->len);
     }
+    strbuf_reset(text); /* frees it after a long value */
     return st;
 }
 

@@ -48,6 +48,43 @@ static void every_ancestor_limits(void **state)
     budget_done(&root);
 }
 
+static void the_reserve_is_kept_from_greedy_clients(void **state)
+{
+    (void)state;
+    enum { MIB = 1024 * 1024 };
+    Budget root;
+    Budget greedy;
+    Budget modest;
+    Budget shared;
+    budget_init(&root, "root", NULL, 64 * MIB, 0);
+    budget_set_reserve(&root, 4 * MIB);
+    budget_init(&greedy, "greedy", &root, 0, 0);
+    budget_init(&modest, "modest", &root, 0, 0);
+    budget_init(&shared, "shared", &root, 0, 0);
+    greedy.share = modest.share = BUDGET_OF_CLIENT;
+    shared.share = BUDGET_OF_CLIENTS;
+    assert_int_equal(budget_room(&greedy), 60 * MIB);
+    assert_int_equal(budget_spare(&greedy), 48 * MIB);
+    assert_true(budget_charge(&shared, 10 * MIB));
+    assert_true(budget_charge(&greedy, 50 * MIB));
+    assert_int_equal(budget_spare(&modest), 0);
+    assert_false(budget_charge(&greedy, 1));
+    assert_false(budget_charge(&shared, BUDGET_MODEST_BYTES + 1));
+    assert_true(budget_charge(&modest, BUDGET_MODEST_BYTES));
+    assert_false(budget_charge(&modest, 1));
+    assert_true(budget_charge(&shared, MIB));
+    assert_false(budget_charge(&shared, 1));
+    assert_true(budget_charge(&root, MIB));
+    budget_release(&root, MIB);
+    budget_release(&shared, 11 * MIB);
+    budget_release(&modest, BUDGET_MODEST_BYTES);
+    budget_release(&greedy, 50 * MIB);
+    budget_done(&shared);
+    budget_done(&modest);
+    budget_done(&greedy);
+    budget_done(&root);
+}
+
 static void a_leaf_draws_quanta_and_gives_them_back(void **state)
 {
     (void)state;
@@ -369,6 +406,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_charge_within_the_limit_is_granted_to_the_byte),
         cmocka_unit_test(every_ancestor_limits),
+        cmocka_unit_test(the_reserve_is_kept_from_greedy_clients),
         cmocka_unit_test(a_leaf_draws_quanta_and_gives_them_back),
         cmocka_unit_test(a_lowered_limit_refuses_until_worked_off),
         cmocka_unit_test(concurrent_charges_never_pass_a_limit_nor_lose_a_byte),
