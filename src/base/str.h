@@ -79,7 +79,7 @@ typedef struct StrBuf {
 
 void strbuf_init(StrBuf *b, Budget *budget); /* allocates nothing; p is "" */
 void strbuf_done(StrBuf *b);
-void strbuf_reset(StrBuf *b);                           /* keeps the memory */
+void strbuf_reset(StrBuf *b);                           /* keeps the memory, unless it is 4 MiB or more */
 MUST_CHECK bool strbuf_reserve(StrBuf *b, size_t more); /* room for `more` bytes beyond len */
 void strbuf_append(StrBuf *b, const void *p, size_t len);
 void strbuf_puts(StrBuf *b, const char *s);
