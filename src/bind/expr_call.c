@@ -617,7 +617,12 @@ Status bind_func_call(Binder *b, Scope *s, AstFuncCall *e, const Expr **out)
     }
     TRY(overload_function(&b->c, name, &call, &o));
     if (o.cast_to != 0) {
-        ValueType to = value_type_of(o.cast_to);
+        ValueType to;
+        Status st = value_type(o.cast_to, -1, b->cx->err, &to);
+        if (st != ST_OK) {
+            err_position(b->cx->err, e->node.location + 1);
+            return st;
+        }
         return coerce_cast(&b->c, call.args[0], &to, e->node.location, out);
     }
     TRY(misuse(b, e, name, o.fn));

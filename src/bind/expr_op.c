@@ -382,7 +382,7 @@ static Status test_sublink(Binder *b, Scope *s, ExprSublinkKind kind, const char
         TRY(expr_column(&b->c.b, q->output.v[i].id, &q->output.v[i].type, -1, &r));
         TRY(sublink_pair(b, name, ordered, &left[i], r, location, &choice));
         opers[i] = choice.oper;
-        types[i] = value_type_of(choice.right);
+        TRY(value_type(choice.right, -1, b->cx->err, &types[i]));
     }
     if (ordered && !expr_row_op(name, &order)) {
         return no_row_operator(b, name, location);

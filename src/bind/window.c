@@ -140,7 +140,8 @@ static Status frame_offset(Binder *b, Scope *s, AstNode *node, const WindowClaus
         TRY(find_in_range(b, opclass_type(w->order[0].key->type.oid), *out, out_in_range, &type));
     }
     int32_t at = expr_leftmost(*out);
-    ValueType to = value_type_of(type);
+    ValueType to;
+    TRY(value_type(type, -1, b->cx->err, &to));
     Oid given = (*out)->type.oid;
     Status st = coerce_expr(&b->c, *out, &to, COERCE_ASSIGNMENT, EXPR_FORM_CAST_IMPLICIT, at, out);
     if (st == ST_NOT_FOUND) {

@@ -73,8 +73,10 @@ static STATUS column_type(Load *l, CatColumn *c)
         st = catalog_value_type(l->cx, l->v, c->type, c->typmod, &c->value_type);
         l->cx->err = outer;
     }
-    if (st == ST_UNDEFINED_OBJECT || st == ST_FEATURE_NOT_SUPPORTED) { /* only catalogs have such; all NULL */
-        c->value_type = (ValueType){.oid = c->type, .typmod = -1, .phys = P_STR};
+    if (st == ST_UNDEFINED_OBJECT || st == ST_FEATURE_NOT_SUPPORTED) {
+        /* Only dropped columns and pg_statistic_ext_data.stxdexpr, which are NULL. The binder needs a type with code. */
+        c->value_type =
+            c->dropped ? (ValueType){.oid = c->type, .typmod = -1, .phys = P_STR} : value_type_of(OID_ANYARRAY);
         return ST_OK;
     }
     if (st != ST_OK) {

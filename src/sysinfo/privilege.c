@@ -366,7 +366,8 @@ SYS_FN(acl_default)
     char kind = (char)*(const uint8_t *)r->args[0];
     Oid owner = sys_oid(r, 1);
     if (strchr("crsdflLntFSTp", kind) == NULL || kind == '\0') {
-        return err_set(r->cx->err, ST_INTERNAL, "unrecognized objtype abbreviation: %c", kind);
+        return err_set(r->cx->err, ST_INVALID_PARAMETER_VALUE, "unrecognized objtype abbreviation: %c",
+                       kind >= ' ' && kind <= '~' ? kind : '?');
     }
     array_builder_init(&b, r->cx->arena, OID_ACLITEM);
     TRY(add_acl_item(r, &b, 0, acl_default_public(kind), owner));

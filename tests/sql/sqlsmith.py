@@ -52,8 +52,8 @@ READ_BY_SQLSMITH = {
 # What stands for a pseudotype in a trial. SQLsmith knows the same.
 CONCRETE = {"anyelement": "int4", "anynonarray": "int4", "anyarray": "int4[]", '"any"': "text", "anycompatible": "int4",
             "anycompatiblearray": "int4[]", "anycompatiblenonarray": "int4", "record": "record", "internal": "internal"}
-# What these do to other sessions would look like a crash or a hang; acldefault answers XX000 in PostgreSQL too.
-NOT_CALLED = re.compile("pg_(terminate_backend|cancel_backend|sleep.*|reload_conf|.*advisory.*)|acldefault")
+# What these do to other sessions would look like a crash or a hang.
+NOT_CALLED = re.compile("pg_(terminate_backend|cancel_backend|sleep.*|reload_conf|.*advisory.*)")
 LITERALS = VALUES | {
     "_int4": VALUES["int4[]"], "_text": VALUES["text[]"], "_float8": ["{0.5,NaN}", "{}"], "_numeric": ["{1.5,NULL}"],
     "char": ["a", ""], "oid": ["0", "1259", "4294967295"], "oidvector": ["23 25", ""], "tid": ["(0,1)", "(4294967295,65535)"],

@@ -194,7 +194,9 @@ static Status ctor_nested(FnCtx *fx, const Vector *const *args, uint32_t row, Ar
 
 Status k_array_ctor(FnCtx *fx, const Vector *const *args, const uint16_t *sel, uint32_t n, Vector *out)
 {
-    bool nested = fx->call->nargs > 0 && type_element(fx->call->args[0].oid) != 0;
+    /* An int2vector or oidvector is an array within, but an element of its own array type. */
+    const Oid first = fx->call->nargs > 0 ? fx->call->args[0].oid : 0;
+    bool nested = type_element(first) != 0 && first != type_element(fx->call->result.oid);
     for (uint32_t i = 0; i < n; i++) {
         uint32_t row = sel_row(sel, i);
         ArrayBuilder b;
