@@ -138,6 +138,53 @@ static uint32_t not_null_rows(const Vector *v, const uint16_t *sel, uint32_t n, 
     return k;
 }
 
+/* The bytes of the string arguments in one row. */
+static size_t row_bytes(const FnCall *call, const Vector *const *args, uint32_t row)
+{
+    size_t bytes = 0;
+    for (unsigned i = 0; i < call->nargs; i++) {
+        if (args[i]->phys == P_STR && !vec_is_null(args[i], row)) {
+            bytes += ((const StrView *)vec_at(args[i], row))->len;
+        }
+    }
+    return bytes;
+}
+
+static Status run_in_slices(FnCtx *fx, const FnCall *call, const Vector *const *args, const uint16_t *sel, uint32_t n,
+                            Vector *out)
+{
+    uint16_t slice[VECTOR_SIZE];
+    for (uint32_t i = 0; i < n && out->kind == VEC_FLAT;) {
+        uint32_t k = 0;
+        size_t bytes = 0;
+        for (; i < n && bytes < WORK_POLL; i++) {
+            slice[k] = (uint16_t)sel_row(sel, i);
+            bytes += row_bytes(call, args, slice[k++]);
+        }
+        fx->call = call;
+        Status st = call->kernel(fx, args, slice, k, out);
+        st = st == ST_OK ? ctx_work(fx->cx, bytes) : st;
+        if (st != ST_OK) {
+            return st;
+        }
+    }
+    return ST_OK;
+}
+
+/*
+ * All rows of a batch can share one long string, so that even a single pass over each takes minutes. Such a batch is
+ * given to a function a few rows at a time, with polls in between. The first row tells whether it is one.
+ */
+static Status run_kernel(FnCtx *fx, const FnCall *call, const Vector *const *args, const uint16_t *sel, uint32_t n,
+                         Vector *out)
+{
+    enum { BATCH_BYTES_MAX = 8 * WORK_POLL };
+    if (n > 1 && call->fn != NULL && UNLIKELY(row_bytes(call, args, sel_row(sel, 0)) * n > BATCH_BYTES_MAX)) {
+        return run_in_slices(fx, call, args, sel, n, out);
+    }
+    return call->kernel(fx, args, sel, n, out);
+}
+
 static Status invoke_strict(FnCtx *fx, const FnCall *call, const Vector *const *args, const uint16_t *sel, uint32_t n,
                             Vector *out)
 {
@@ -152,7 +199,7 @@ static Status invoke_strict(FnCtx *fx, const FnCall *call, const Vector *const *
         n = not_null_rows(out, sel, n, not_null);
         sel = not_null;
     }
-    return call->kernel(fx, args, sel, n, out);
+    return run_kernel(fx, call, args, sel, n, out);
 }
 
 Status fn_invoke(FnCtx *fx, const FnCall *call, const Vector *const *args, const uint16_t *sel, uint32_t n, Vector *out)
@@ -168,7 +215,7 @@ Status fn_invoke(FnCtx *fx, const FnCall *call, const Vector *const *args, const
         sel = NULL;
         n = 1;
     }
-    st = call->strict ? invoke_strict(fx, call, args, sel, n, out) : call->kernel(fx, args, sel, n, out);
+    st = call->strict ? invoke_strict(fx, call, args, sel, n, out) : run_kernel(fx, call, args, sel, n, out);
     if (constant && st == ST_OK) {
         out->kind = VEC_CONSTANT;
     }

@@ -188,6 +188,7 @@ static Status skip_members(Json *j, bool object, JsonEach *each, void *arg)
         }
         const char *start = j->p;
         st = st != ST_OK ? st : skip_value(j);
+        st = st != ST_OK ? st : ctx_work(j->cx, 16); /* a path or a record walks the same members many times */
         if (st != ST_OK) {
             return st;
         }

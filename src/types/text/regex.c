@@ -15,10 +15,34 @@
  */
 #include "types/text/regex.h"
 
-#include <stdlib.h>
+#include "base/try.h"
 
 enum { SHORT_SUBJECT = 4096, SHORT_MATCH_LIMIT = 5000 }; /* without callouts */
 enum { MATCH_LIMIT = 10000000, DEPTH_LIMIT = 100000, HEAP_LIMIT_KB = 65536, DFA_WORKSPACE = 4096 };
+
+/* ---- memory ---- */
+
+enum { BLOCK_HEAD = 16 }; /* holds the size, which PCRE2 does not tell when it frees */
+
+static void *block_new(PCRE2_SIZE bytes, void *budget)
+{
+    char *head = mem_alloc(budget, BLOCK_HEAD + bytes);
+    if (head == NULL) {
+        return NULL;
+    }
+    memcpy(head, &bytes, sizeof bytes);
+    return head + BLOCK_HEAD;
+}
+
+static void block_free(void *block, void *budget)
+{
+    if (block != NULL) {
+        char *head = (char *)block - BLOCK_HEAD;
+        PCRE2_SIZE bytes;
+        memcpy(&bytes, head, sizeof bytes);
+        mem_free(budget, head, BLOCK_HEAD + bytes);
+    }
+}
 
 void regex_free(void *self)
 {
@@ -29,11 +53,13 @@ void regex_free(void *self)
     pcre2_code_free(re->code);
     pcre2_code_free(re->watched);
     pcre2_match_context_free(re->short_limits);
-    free(re->text);
+    block_free(re->text, re->budget);
     pcre2_match_data_free(re->data);
     pcre2_match_context_free(re->limits);
-    free(re->pattern);
-    free(re);
+    block_free(re->pattern, re->budget);
+    pcre2_general_context_free(re->memory);
+    budget_release(re->budget, re->jit_bytes);
+    mem_free(re->budget, re, sizeof *re);
 }
 
 /* ---- compiling ---- */
@@ -43,6 +69,9 @@ static Status compile_error(FnCtx *fx, int code)
     PCRE2_UCHAR text[128];
     const char *message = (const char *)text;
     (void)pcre2_get_error_message(code, text, sizeof text);
+    if (code == PCRE2_ERROR_HEAP_FAILED) {
+        return ctx_nomem(fx->cx, 0);
+    }
     switch (code) { /* PostgreSQL's words for the usual ones */
     case PCRE2_ERROR_MISSING_CLOSING_PARENTHESIS:
     case PCRE2_ERROR_UNMATCHED_CLOSING_PARENTHESIS: message = "parentheses () not balanced"; break;
@@ -64,16 +93,20 @@ static Status compile_error(FnCtx *fx, int code)
     return err_set(fx->cx->err, ST_INVALID_REGULAR_EXPRESSION, "invalid regular expression: %s", message);
 }
 
-static Regex *regex_new(Str pattern, RegexFlags flags)
+static Regex *regex_new(Budget *budget, Str pattern, RegexFlags flags)
 {
-    Regex *re = calloc(1, sizeof *re);
+    Regex *re = mem_alloc0(budget, sizeof *re);
     if (re == NULL) {
         return NULL;
     }
     re->site.free = regex_free;
-    re->pattern = malloc(pattern.len + 1);
-    re->limits = pcre2_match_context_create(NULL);
-    re->short_limits = pcre2_match_context_create(NULL);
+    re->budget = budget;
+    re->memory = pcre2_general_context_create(block_new, block_free, budget);
+    if (re->memory != NULL) {
+        re->pattern = block_new(pattern.len, budget);
+        re->limits = pcre2_match_context_create(re->memory);
+        re->short_limits = pcre2_match_context_create(re->memory);
+    }
     re->flags = flags;
     if (re->pattern == NULL || re->limits == NULL || re->short_limits == NULL) {
         regex_free(re);
@@ -91,7 +124,7 @@ static Regex *regex_new(Str pattern, RegexFlags flags)
 /* Keeps what the pattern with callouts is made of. */
 static Status keep_text(FnCtx *fx, Regex *re, const StrBuf *text, uint32_t options)
 {
-    re->text = malloc(text->len + 1);
+    re->text = block_new(text->len, re->budget);
     if (re->text == NULL) {
         return ctx_nomem(fx->cx, text->len);
     }
@@ -101,6 +134,30 @@ static Status keep_text(FnCtx *fx, Regex *re, const StrBuf *text, uint32_t optio
     re->text_len = text->len;
     re->options = options;
     return ST_OK;
+}
+
+/* Compiles re->text, to machine code too where the system allows it; otherwise the interpreter runs. */
+static Status compile_text(FnCtx *fx, Regex *re, uint32_t options, pcre2_code **out)
+{
+    int error = PCRE2_ERROR_HEAP_FAILED;
+    PCRE2_SIZE at;
+    size_t jit_bytes = 0;
+    pcre2_compile_context *context = pcre2_compile_context_create(re->memory);
+    pcre2_code *code =
+        context != NULL ? pcre2_compile((PCRE2_SPTR)re->text, re->text_len, options, &error, &at, context) : NULL;
+    pcre2_compile_context_free(context);
+    if (code == NULL) {
+        return compile_error(fx, error);
+    }
+    (void)pcre2_jit_compile(code, PCRE2_JIT_COMPLETE);
+    (void)pcre2_pattern_info(code, PCRE2_INFO_JITSIZE, &jit_bytes);
+    if (!budget_charge(re->budget, jit_bytes)) {
+        pcre2_code_free(code);
+        return ctx_nomem(fx->cx, jit_bytes);
+    }
+    re->jit_bytes += jit_bytes;
+    *out = code;
+    return ctx_work(fx->cx, WORK_NODE * (re->text_len + 16));
 }
 
 /* An item like a* can run over the whole subject between two callouts. */
@@ -116,16 +173,7 @@ static int on_callout(pcre2_callout_block *block, void *arg)
 /* Makes re->watched ready for a match. */
 static Status watch(FnCtx *fx, Regex *re)
 {
-    int code = 0;
-    PCRE2_SIZE at;
-    if (re->watched == NULL) {
-        re->watched =
-            pcre2_compile((PCRE2_SPTR)re->text, re->text_len, re->options | PCRE2_AUTO_CALLOUT, &code, &at, NULL);
-        if (re->watched == NULL) {
-            return ctx_nomem(fx->cx, re->text_len);
-        }
-        (void)pcre2_jit_compile(re->watched, PCRE2_JIT_COMPLETE);
-    }
+    TRY(re->watched == NULL ? compile_text(fx, re, re->options | PCRE2_AUTO_CALLOUT, &re->watched) : ST_OK);
     re->cx = fx->cx;
     (void)pcre2_set_callout(re->limits, on_callout, re);
     return ST_OK;
@@ -138,14 +186,13 @@ static uint32_t options_of(const RegexFlags *f)
     return options | (f->anchors ? PCRE2_MULTILINE | PCRE2_ALT_CIRCUMFLEX : PCRE2_DOLLAR_ENDONLY);
 }
 
-/* Compiles; the caller frees. Memory is malloc's, bounded by PCRE2's own limit on pattern size. */
+/* Compiles; the caller frees. */
 static Status compile(FnCtx *fx, Str pattern, RegexFlags flags, Regex **out)
 {
     bool shortest;
     int code;
-    PCRE2_SIZE at;
     StrBuf text;
-    Regex *re = regex_new(pattern, flags);
+    Regex *re = regex_new(fx->cx->budget, pattern, flags);
     if (re == NULL) {
         return ctx_nomem(fx->cx, sizeof *re);
     }
@@ -154,18 +201,14 @@ static Status compile(FnCtx *fx, Str pattern, RegexFlags flags, Regex **out)
     uint32_t options = options_of(&flags);
     options |= shortest ? PCRE2_NO_AUTO_POSSESS : 0; /* a possessive item would hide the shorter matches from the DFA */
     Status st = text.failed ? ctx_nomem(fx->cx, pattern.len) : code != 0 ? compile_error(fx, code) : ST_OK;
-    if (st == ST_OK) {
-        re->code = pcre2_compile((PCRE2_SPTR)text.p, text.len, options, &code, &at, NULL);
-        st = re->code == NULL ? compile_error(fx, code) : ST_OK;
-    }
     st = st != ST_OK ? st : keep_text(fx, re, &text, options);
+    st = st != ST_OK ? st : compile_text(fx, re, options, &re->code);
     if (st == ST_OK) {
         uint32_t back = 0;
         (void)pcre2_pattern_info(re->code, PCRE2_INFO_BACKREFMAX, &back);
         re->back_references = back > 0;
         re->non_greedy = shortest;
-        (void)pcre2_jit_compile(re->code, PCRE2_JIT_COMPLETE); /* without it the interpreter runs */
-        re->data = pcre2_match_data_create_from_pattern(re->code, NULL);
+        re->data = pcre2_match_data_create_from_pattern(re->code, re->memory);
         st = re->data == NULL ? ctx_nomem(fx->cx, 0) : ST_OK;
     }
     strbuf_done(&text);
@@ -302,7 +345,7 @@ Status regex_find(FnCtx *fx, Regex *re, Str s, size_t start, bool *out)
     PCRE2_SIZE *v = pcre2_get_ovector_pointer(re->data);
     size_t from = v[0];
     size_t to = v[1];
-    pcre2_match_data *spans = pcre2_match_data_create(16, NULL);
+    pcre2_match_data *spans = pcre2_match_data_create(16, re->memory);
     if (spans == NULL) {
         return ctx_nomem(fx->cx, 0);
     }

@@ -38,6 +38,9 @@ int regex_translate(Str pattern, RegexFlags *io_flags, StrBuf *out, bool *out_sh
 
 typedef struct Regex {
     SiteObject site; /* first */
+    Budget *budget;  /* of all that follows, which PCRE2 allocates through `memory` */
+    pcre2_general_context *memory;
+    size_t jit_bytes; /* charged for machine code, which PCRE2 maps by itself */
     pcre2_code *code;
     pcre2_code *watched; /* with callouts; NULL = not needed yet */
     char *text;          /* as PCRE2 reads it, for that */

@@ -1,9 +1,14 @@
 /*
  * types/text/text_normalize.c: normalize() and IS NORMALIZED, by ICU. ASCII is the same in all forms.
+ *
+ * ICU cannot be interrupted, and orders a run of combining marks in quadratic time. So it gets the text in pieces that
+ * end where a character cannot combine with the one before, and a piece without such a place has a limit.
  */
 #include <unicode/unorm2.h>
 #include <unicode/ustring.h>
+#include <unicode/utf8.h>
 
+#include "base/try.h"
 #include "types/kernels.h"
 #include "types/text/text_part.h"
 
@@ -36,59 +41,79 @@ static bool is_ascii(Str s)
     return true;
 }
 
-/* ICU works on UTF-16: never more units than bytes. */
-static Status to_units(FnCtx *fx, Str s, UChar **out, int32_t *out_n)
+/* A piece ends at the first boundary after PIECE_CHARS characters. Unicode's stream-safe format has runs of 30 marks. */
+enum { PIECE_CHARS = 256, RUN_CHARS_MAX = 2048, PIECE_UNITS_MAX = 2 * (PIECE_CHARS + RUN_CHARS_MAX) };
+
+/* Takes the next piece off a text that is not empty, as UTF-16. */
+static Status take_piece(FnCtx *fx, const UNormalizer2 *form, Str *io_rest, UChar units[PIECE_UNITS_MAX],
+                         int32_t *out_n)
 {
-    UErrorCode code = U_ZERO_ERROR;
-    *out = arena_alloc(fx->arena, (s.len + 1) * sizeof **out);
-    if (*out == NULL) {
-        return ctx_nomem(fx->cx, s.len * sizeof **out);
+    size_t at = 0, steps = 0;
+    int32_t n = 0;
+    for (unsigned chars = 0, run = 0; at < io_rest->len; chars++) {
+        size_t next = at;
+        UChar32 c;
+        U8_NEXT_OR_FFFD((const uint8_t *)io_rest->p, next, io_rest->len, c);
+        run = unorm2_hasBoundaryBefore(form, c) ? 0 : run + 1;
+        if (run == 0 && chars >= PIECE_CHARS) {
+            break;
+        }
+        if (run > RUN_CHARS_MAX) {
+            Status st = err_set(fx->cx->err, ST_PROGRAM_LIMIT_EXCEEDED, "text cannot be normalized");
+            err_detail(fx->cx->err, "It has more than %d combining characters in a row.", RUN_CHARS_MAX);
+            return st;
+        }
+        U16_APPEND_UNSAFE(units, n, c);
+        steps += 8 + run;
+        at = next;
     }
-    u_strFromUTF8(*out, (int32_t)s.len + 1, out_n, s.p, (int32_t)s.len, &code);
-    return U_SUCCESS(code) ? ctx_work(fx->cx, s.len) : err_set(fx->cx->err, ST_INTERNAL, "ICU: %s", u_errorName(code));
+    *io_rest = (Str){io_rest->p + at, io_rest->len - at};
+    *out_n = n;
+    return ctx_work(fx->cx, steps);
 }
 
-static Status normalized(FnCtx *fx, const UNormalizer2 *form, Str s, Arena *heap, StrView *out)
+static Status append_normalized(FnCtx *fx, const UNormalizer2 *form, const UChar *from, int32_t n, StrBuf *out)
 {
+    enum { GROWTH_MAX = 18 }; /* of U+FDFA */
     UErrorCode code = U_ZERO_ERROR;
-    UChar *from;
-    int32_t n, bytes = 0;
-    Status st = to_units(fx, s, &from, &n);
-    if (st != ST_OK) {
-        return st;
-    }
-    int32_t units = unorm2_normalize(form, from, n, NULL, 0, &code);
-    UChar *to = arena_alloc(fx->arena, ((size_t)units + 1) * sizeof *to);
-    char *text = arena_alloc(fx->arena, (size_t)units * 3 + 1); /* a unit is three bytes at most, a pair of them four */
+    const int32_t room = n * GROWTH_MAX + 1;
+    int32_t bytes = 0;
+    UChar *to = arena_alloc(fx->arena, (size_t)room * sizeof *to);
+    char *text = arena_alloc(fx->arena, (size_t)room * 3); /* a unit is three bytes at most, a pair of them four */
     if (to == NULL || text == NULL) {
-        return ctx_nomem(fx->cx, (size_t)units * 5);
+        return ctx_nomem(fx->cx, (size_t)room * 5);
     }
-    code = U_ZERO_ERROR;
-    unorm2_normalize(form, from, n, to, units + 1, &code);
-    u_strToUTF8(text, units * 3 + 1, &bytes, to, units, &code);
+    const int32_t units = unorm2_normalize(form, from, n, to, room, &code);
+    u_strToUTF8(text, room * 3, &bytes, to, units, &code);
     if (U_FAILURE(code)) {
         return err_set(fx->cx->err, ST_INTERNAL, "ICU: %s", u_errorName(code));
     }
-    return heap_str(heap, text, (size_t)bytes, out) ? ST_OK : ctx_nomem(fx->cx, (size_t)bytes);
+    strbuf_append(out, text, (size_t)bytes);
+    return out->failed ? ctx_nomem(fx->cx, out->len) : out->len > VALUE_BYTES_MAX ? too_long(fx) : ST_OK;
 }
 
 static Status normalize(FnCtx *fx, Str s, Str form_name, Arena *heap, StrView *out)
 {
-    enum { BYTES_MAX = INT32_MAX / 64 }; /* a character may become eighteen */
     const UNormalizer2 *form = NULL;
-    Status st = find_form(fx, form_name, &form);
-    if (st != ST_OK) {
-        return st;
-    }
+    TRY(find_form(fx, form_name, &form));
     if (is_ascii(s)) {
         return heap_str(heap, s.p, s.len, out) ? ST_OK : ctx_nomem(fx->cx, s.len);
     }
-    if (s.len > BYTES_MAX) {
-        return err_set(fx->cx->err, ST_PROGRAM_LIMIT_EXCEEDED, "text is too long to be normalized");
+    Status st = ST_OK;
+    StrBuf text;
+    strbuf_init(&text, fx->cx->budget);
+    while (st == ST_OK && s.len > 0) {
+        UChar units[PIECE_UNITS_MAX];
+        int32_t n = 0;
+        ArenaMark mark = arena_mark(fx->arena);
+        st = take_piece(fx, form, &s, units, &n);
+        st = st == ST_OK ? append_normalized(fx, form, units, n, &text) : st;
+        arena_rewind(fx->arena, mark);
     }
-    ArenaMark mark = arena_mark(fx->arena);
-    st = normalized(fx, form, s, heap, out);
-    arena_rewind(fx->arena, mark);
+    if (st == ST_OK && !heap_str(heap, text.p, text.len, out)) {
+        st = ctx_nomem(fx->cx, text.len);
+    }
+    strbuf_done(&text);
     return st;
 }
 KERNEL2(k_normalize, StrView, StrView, StrView, FAIL_IF(normalize(fx, STR(a), STR(b), &out->heap, &r));)
@@ -96,21 +121,16 @@ KERNEL2(k_normalize, StrView, StrView, StrView, FAIL_IF(normalize(fx, STR(a), ST
 static Status is_normalized(FnCtx *fx, Str s, Str form_name, uint8_t *out)
 {
     const UNormalizer2 *form = NULL;
-    UErrorCode code = U_ZERO_ERROR;
-    UChar *units;
-    int32_t n;
-    Status st = find_form(fx, form_name, &form);
+    TRY(find_form(fx, form_name, &form));
     *out = 1;
-    if (st != ST_OK || is_ascii(s)) {
-        return st;
-    }
-    ArenaMark mark = arena_mark(fx->arena);
-    st = to_units(fx, s, &units, &n);
-    if (st == ST_OK) {
+    for (Str rest = is_ascii(s) ? (Str){0} : s; *out && rest.len > 0;) {
+        UErrorCode code = U_ZERO_ERROR;
+        UChar units[PIECE_UNITS_MAX];
+        int32_t n = 0;
+        TRY(take_piece(fx, form, &rest, units, &n));
         *out = (uint8_t)unorm2_isNormalized(form, units, n, &code);
     }
-    arena_rewind(fx->arena, mark);
-    return st;
+    return ST_OK;
 }
 KERNEL2(k_is_normalized, StrView, StrView, uint8_t, FAIL_IF(is_normalized(fx, STR(a), STR(b), &r));)
 
