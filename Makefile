@@ -51,10 +51,11 @@ test: deps-test ## build with slow checks and run all tests
 
 ci-more: lint clang asan ## what CI runs after the tests: the linters, a clang build and the address sanitizer
 
-asan: deps-test ## unit tests under the address and undefined-behaviour sanitizers
+asan: deps-test ## unit tests and the sweep of the catalogs under the address and undefined-behaviour sanitizers
 	$(CONFIGURE) $(BUILD)-asan $(ASAN_SETUP)
 	$(NINJA) -C $(BUILD)-asan
-	@$(FIXED_ADDRESSES) $(RUN_TESTS) $(BUILD)-asan $(SANITIZED_TEST_ARGS)
+	@$(FIXED_ADDRESSES) $(RUN_TESTS) $(BUILD)-asan $(SANITIZED_TEST_ARGS) --suite failures
+	@$(FIXED_ADDRESSES) $(RUN_TESTS) $(BUILD)-asan --suite sweep --verbose
 
 tsan: deps-test ## unit and isolation tests under the thread sanitizer
 	$(CONFIGURE) $(BUILD)-tsan $(TSAN_SETUP)

@@ -32,6 +32,8 @@
  *
  * ONE PROCESS AT A TIME opens a directory; a second rdb_open of it fails with 55006. The library installs no signal handlers, sets no
  * locale, writes to no standard stream and never ends your process, but for abort() where its own state would be found corrupt.
+ * An internal error that can only have harmed one connection fails the call with XX000 and rolls its transaction back; every
+ * later call on that connection fails likewise, so close it and open another.
  *
  * Texts are UTF-8. Parameters are counted from 1, as in $1; columns from 0.
  */

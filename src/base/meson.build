@@ -1,8 +1,10 @@
 base_sources = files(
   'allocator.c',
   'arena.c',
+  'backtrace.c',
   'check.c',
   'ctx.c',
+  'guard.c',
   'log.c',
   'map.c',
   'mem.c',

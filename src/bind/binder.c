@@ -6,6 +6,7 @@
  */
 #include <stdarg.h>
 
+#include "base/guard.h"
 #include "base/work.h"
 #include "bind/stored/query_text.h"
 #include "os/thread.h"
@@ -310,7 +311,7 @@ static Status bind_whole(Ctx *cx, const BindEnv *env, const Root *root, LogicalS
     b.c.params_are_literals = env->params_are_literals;
     b.c.param_type = param_type;
     LogicalStatement *s = ARENA_NEW(cx->arena, LogicalStatement);
-    Status st = s == NULL ? ctx_nomem(cx, sizeof *s) : bind_root(&b, root, s);
+    Status st = s == NULL ? ctx_nomem(cx, sizeof *s) : GUARDED(cx, bind_root(&b, root, s));
     if (st != ST_OK) {
         for (uint32_t i = 0; i < b.relations.n; i++) {
             env->catalog->release(env->catalog->arg, b.relations.v[i]);

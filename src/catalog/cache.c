@@ -215,7 +215,8 @@ void cache_done(Catalog *c)
         CatEntry *e = atomic_load_explicit(&c->buckets[i].head, memory_order_relaxed);
         while (e != NULL) {
             CatEntry *next = atomic_load_explicit(&e->next, memory_order_relaxed);
-            ASSERT(atomic_load_explicit(&e->refs, memory_order_relaxed) == 1); /* K4: nobody holds it any more */
+            /* K4: nobody holds it any more */
+            ASSERT(atomic_load_explicit(&e->refs, memory_order_relaxed) == 1 || budget_leaks_expected(c->budget));
             cache_release(e);
             e = next;
         }

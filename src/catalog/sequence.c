@@ -149,7 +149,7 @@ void sequences_done(Catalog *c)
     ctx_init(&cx, &err, c->budget, NULL);
     while (u64map_next(&c->sequences, &cursor, &id, &at)) {
         SequenceState *s = (SequenceState *)(uintptr_t)at;
-        ASSERT(atomic_load(&s->refs) == 1); /* nobody holds a relation any more */
+        ASSERT(atomic_load(&s->refs) == 1 || budget_leaks_expected(c->budget)); /* nobody holds a relation any more */
         settle(&cx, c, s);
     }
     u64map_done(&c->sequences);

@@ -4,6 +4,7 @@
  * Everything reads by a snapshot of now (txn_fresh_begin), so that a lookup never finds an index entry whose row has moved
  * away meanwhile: both are judged at the same moment.
  */
+#include "base/guard.h"
 #include "catalog/catalog_int.h"
 #include "txn/snapshot.h"
 
@@ -594,6 +595,7 @@ STATUS internal_begin(Ctx *cx, Catalog *c, Oid database, CatView *out_view)
     if (st == ST_OK) {
         txn_statement(t);
         catalog_view_begin(out_view, t);
+        guard_hold(); /* no session would roll this transaction back */
     }
     return st;
 }
@@ -608,5 +610,6 @@ STATUS internal_end(Ctx *cx, CatView *v, Status so_far)
         (void)catalog_abort(cx, v);
     }
     catalog_view_done(v);
+    guard_release();
     return so_far;
 }

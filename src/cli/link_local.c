@@ -1,6 +1,7 @@
 /*
  * cli/link_local.c: a session in this process, on a data directory of its own.
  */
+#include "base/guard.h"
 #include "boot/boot.h"
 #include "cli/cli_int.h"
 #include "cli/shell.h"
@@ -77,7 +78,7 @@ static Status tell_row(LocalLink *l, const LogicalColumns *columns, const Chunk 
             continue;
         }
         strbuf_reset(&text);
-        st = type_out(&fx, &columns->v[i].type, vec_at(v, row), &text);
+        st = GUARDED(fx.cx, type_out(&fx, &columns->v[i].type, vec_at(v, row), &text));
         if (st == ST_OK) {
             values[i] = (Str){arena_copy(&l->arena, text.p, text.len), text.len};
             st = values[i].p != NULL && !text.failed ? ST_OK : ST_OUT_OF_MEMORY;

@@ -7,6 +7,7 @@
 
 #include "boot/boot.h"
 #include "cli/cli_int.h"
+#include "os/fatal.h"
 #include "pgwire/protocol.h"
 #include "tls/tls.h"
 #include "os/signal.h"
@@ -396,7 +397,9 @@ int serve_main(int argc, char **argv)
                        .settings = pairs.v,
                        .n_settings = pairs.n,
                        .reload_asked = os_signal_raise_reload};
+    os_fatal_signals_take(&log.log);
     int status = serve(&o, waiting, &log);
+    os_fatal_signals_done();
     waiting_close(waiting);
     program_log_done(&log);
     return status;

@@ -7,6 +7,7 @@
  */
 #include "exec/exec_int.h"
 
+#include "base/guard.h"
 #include "base/try.h"
 #include "os/thread.h"
 
@@ -416,7 +417,7 @@ Status exec_start_at(const ExecEnv *env, PhysicalPlan *plan, const Physical *roo
     budget_init(&e->budget, "execution", cx->budget, 0, BUDGET_QUANTUM);
     arena_init(&e->arena, &e->budget, ARENA_BYTES);
     e->pinned = pins;
-    Status st = start(e, env, root);
+    Status st = GUARDED(cx, start(e, env, root));
     if (st != ST_OK) {
         exec_free(e);
         return st;
@@ -436,12 +437,17 @@ void exec_want(Exec *e, uint32_t rows)
     e->root->wanted = rows;
 }
 
-Status exec_next(Exec *e, Chunk **out_chunk, ExecAnswer *out_answer)
+static Status next_chunk(Exec *e, Chunk **out_chunk, ExecAnswer *out_answer)
 {
     Status st = op_next(e->root, out_chunk, out_answer);
     /* A second look at a row (pinned) must not change tables a second time. */
     bool finishes = st == ST_OK && *out_answer == EXEC_DONE && e->plan->n_ctes > 0 && e->pinned == NULL;
     return finishes ? exec_ctes_finish(e) : st;
+}
+
+Status exec_next(Exec *e, Chunk **out_chunk, ExecAnswer *out_answer)
+{
+    return GUARDED(e->cx, next_chunk(e, out_chunk, out_answer));
 }
 
 void exec_follow_settings(Exec *e, uint64_t serial)
@@ -461,19 +467,29 @@ uint64_t exec_rows_changed(const Exec *e)
     return e->rows_changed;
 }
 
-void exec_free(Exec *e)
+static Status end_operators(Exec *e, uint32_t *io_left)
 {
-    if (e == NULL) {
-        return;
-    }
-    for (uint32_t i = e->n_ops; i-- > 0;) {
-        Op *op = e->order[i];
+    while (*io_left > 0) {
+        Op *op = e->order[--*io_left];
         if (op->class->end != NULL) {
             op->class->end(op);
         }
     }
     exec_subplans_end(e);
     exec_ctes_end(e);
+    return ST_OK;
+}
+
+void exec_free(Exec *e)
+{
+    if (e == NULL) {
+        return;
+    }
+    /* If an assertion fails in one operator, the guard's owner remembers it, and the others still close their files. */
+    uint32_t left = e->n_ops;
+    do {
+        (void)GUARDED(e->cx, end_operators(e, &left));
+    } while (left > 0);
     arena_done(&e->arena);
     budget_done(&e->budget);
     plan_release(e->plan);

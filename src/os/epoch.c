@@ -17,6 +17,7 @@
 #include <string.h>
 
 #include "base/check.h"
+#include "base/guard.h"
 #include "os/os_int.h"
 
 enum { LINE = 64, STRIPES = 64, PHASES = 3, RETIRES_PER_POLL = 64 };
@@ -112,6 +113,7 @@ void epoch_enter(Epoch *e)
         seen = now;
     }
     in->depth = 1;
+    guard_hold();
 }
 
 void epoch_leave(Epoch *e)
@@ -119,6 +121,7 @@ void epoch_leave(Epoch *e)
     Inside *in = find_inside(e);
     ASSERT(in != NULL);
     if (--in->depth == 0) {
+        guard_release();
         /* Release: what was read inside was read before advance() sees the count gone. */
         atomic_fetch_sub_explicit(&e->stripes[in->stripe].active[in->phase], 1, memory_order_release);
     }

@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "base/check.h"
+#include "base/guard.h"
 #include "os/os_int.h"
 
 #ifdef RDB_SLOW_CHECKS
@@ -45,6 +46,7 @@ static void note_held(const void *lock, LockRank rank)
 {
     ASSERT(held_count < HELD_MAX);
     held[held_count++] = (Held){lock, rank};
+    guard_hold();
 }
 
 /* Searched from the newest: locks are mostly released in reverse order. */
@@ -67,6 +69,7 @@ static void note_released(const void *lock)
     for (held_count--; i < held_count; i++) {
         held[i] = held[i + 1];
     }
+    guard_release();
 }
 
 bool mutex_held(const Mutex *m)
@@ -87,11 +90,13 @@ static inline void note_held(const void *lock, LockRank rank)
 {
     (void)lock;
     (void)rank;
+    guard_hold();
 }
 
 static inline void note_released(const void *lock)
 {
     (void)lock;
+    guard_release();
 }
 
 bool mutex_held(const Mutex *m)

@@ -2,6 +2,7 @@ os_deps = [dependency('liburing')]
 os_sources = files(
   'clock.c',
   'epoch.c',
+  'fatal.c',
   'ioq.c',
   'ioq_pool.c',
   'ioq_uring.c',

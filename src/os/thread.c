@@ -16,6 +16,7 @@
 #include <unistd.h>
 
 #include "base/check.h"
+#include "os/fatal.h"
 #include "os/os_int.h"
 #include "os/stack.h"
 
@@ -98,7 +99,7 @@ static void *thread_main(void *p)
         sched_task_enter(t->task);
     }
     sync_hooks_enter(t->hooks);
-    t->fn(t->arg);
+    os_run_with_signal_stack(t->fn, t->arg);
     sync_hooks_enter(NULL);
     /* Before the next scheduled thread runs: else its number would depend on how fast this one dies. */
     release_index();

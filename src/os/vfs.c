@@ -92,7 +92,7 @@ static Status check_path(const Vfs *v, const char *path, bool may_be_root, Error
 void vfs_free(Vfs *v)
 {
     if (v != NULL) {
-        ASSERT(atomic_load_explicit(&v->open_files, memory_order_relaxed) == 0);
+        ASSERT(atomic_load_explicit(&v->open_files, memory_order_relaxed) == 0 || budget_leaks_expected(v->budget));
         v->ops->free(v);
     }
 }

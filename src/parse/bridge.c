@@ -33,6 +33,7 @@ extern void SetDatabaseEncoding(int encoding);
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/guard.h"
 #include "os/thread.h"
 #include "parse/convert_int.h"
 #include "parse/parse_int.h"
@@ -302,9 +303,11 @@ STATUS bridge_parse(const ParseEnv *env, Ctx *cx, BridgeMode mode, const char *t
         return err_set(cx->err, ST_OUT_OF_MEMORY, NULL);
     }
     List *tree = NULL;
+    guard_hold(); /* the library's frames lie below on_report */
     st = run_parser(&call, mode, cx->err, &tree);
+    guard_release();
     if (st == ST_OK) {
-        st = convert_statements(cx, tree, text, len, shortened, env != NULL && env->stored, out_stmts);
+        st = GUARDED(cx, convert_statements(cx, tree, text, len, shortened, env != NULL && env->stored, out_stmts));
     }
     if (out_parser_bytes != NULL) {
         *out_parser_bytes = call.context->mem_allocated;

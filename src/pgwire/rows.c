@@ -6,6 +6,7 @@
  */
 #include <string.h>
 
+#include "base/guard.h"
 #include "base/work.h"
 #include "pgwire/pgwire_int.h"
 
@@ -153,21 +154,31 @@ static Status put_value(Reply *r, FnCtx *fx, StrBuf *text, ColumnForm form, cons
     return ST_OK;
 }
 
+static Status put_row(Reply *r, FnCtx *fx, StrBuf *text, const LogicalColumns *columns, const uint8_t *forms,
+                      const Chunk *chunk, uint32_t row)
+{
+    for (uint32_t i = 0; i < columns->n; i++) {
+        const Vector *v = &chunk->columns[i];
+        if (vec_is_null(v, row)) {
+            reply_null(r);
+            continue;
+        }
+        Status st = put_value(r, fx, text, (ColumnForm)forms[i], &columns->v[i].type, vec_at(v, row));
+        if (st != ST_OK) {
+            return st;
+        }
+    }
+    return ST_OK;
+}
+
 static Status send_row(Connection *c, FnCtx *fx, const LogicalColumns *columns, const uint8_t *forms,
                        const Chunk *chunk, uint32_t row, Lsn gate)
 {
     Reply r = reply_row_begin(&c->out, (uint16_t)columns->n);
-    for (uint32_t i = 0; i < columns->n; i++) {
-        const Vector *v = &chunk->columns[i];
-        if (vec_is_null(v, row)) {
-            reply_null(&r);
-            continue;
-        }
-        Status st = put_value(&r, fx, &c->scratch->text, (ColumnForm)forms[i], &columns->v[i].type, vec_at(v, row));
-        if (st != ST_OK) {
-            reply_drop(&r);
-            return st;
-        }
+    Status st = GUARDED(fx->cx, put_row(&r, fx, &c->scratch->text, columns, forms, chunk, row));
+    if (st != ST_OK) {
+        reply_drop(&r);
+        return st;
     }
     return reply_end(&r, gate, fx->cx->err);
 }

@@ -1,6 +1,7 @@
 /*
  * plan/planner.c: the planner's frame: a plan, its life, memory.
  */
+#include "base/guard.h"
 #include "base/work.h"
 #include "os/thread.h"
 #include "plan/plan_int.h"
@@ -163,7 +164,7 @@ Status plan_statement(Ctx *cx, const LogicalStatement *s, const PlanSettings *se
     if (statistics != NULL && statistics->snapshot.v != TS_NONE.v) {
         p.snapshot = statistics->snapshot;
     }
-    Status st = p.columns != NULL && p.known != NULL ? run(&p, s) : plan_nomem(&p);
+    Status st = p.columns != NULL && p.known != NULL ? GUARDED(cx, run(&p, s)) : plan_nomem(&p);
     st = st == ST_OK ? failed : st;
     if (st != ST_OK) {
         plan_release(plan);

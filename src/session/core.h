@@ -17,6 +17,7 @@
 #ifndef RDB_SESSION_CORE_H
 #define RDB_SESSION_CORE_H
 
+#include "base/guard.h"
 #include "base/map.h"
 #include "base/try.h"
 #include "parse/scan.h"
@@ -539,6 +540,7 @@ typedef struct SessionPrivate {
     int64_t statement_timeout_us, lock_timeout_us, transaction_timeout_us;
     Log log; /* the engine's with the session's own log_min_messages */
     LogSource log_source;
+    GuardOwner guard;            /* s->cx.guard points here */
     int64_t log_min_duration_us; /* -1 = none */
     bool log_duration;
     LogStatement log_statement;
@@ -610,6 +612,8 @@ STATUS session_login(Session *s, const SessionOptions *o);
 void session_enter(Session *s);
 /* ... and ends with it: on failure undoes what S4 says. */
 Status session_leave(Session *s, Status st);
+/* The work of such a call, between the two. After a failed assertion the session refuses all work (base/guard.h). */
+#define SESSION_GUARDED(s, call) (UNLIKELY((s)->own->guard.failed) ? guard_error(&(s)->cx) : GUARDED(&(s)->cx, call))
 /* The text that runs now, for pg_stat_activity, the log and the clock. */
 void session_running(Session *s, Str text);
 /* The same for one that is likely to be what ran last. */

@@ -10,7 +10,7 @@
 static Status end_implicit(Session *s)
 {
     SessionPrivate *own = s->own;
-    Status st = own->block.state == BLOCK_NONE && own->block.begun ? block_commit(s, NULL) : ST_OK;
+    Status st = own->block.state == BLOCK_NONE && own->block.begun ? SESSION_GUARDED(s, block_commit(s, NULL)) : ST_OK;
     arena_reset(&own->scratch);
     session_idle(s);
     return st;
@@ -24,7 +24,7 @@ Status session_statement_new(Session *s, const char *text, size_t len, Statement
     session_settings_refresh(s->settings);
     session_enter(s);
     session_running(s, (Str){text, len});
-    Status st = statement_new(s, (Str){text, len}, NULL, 0, &source);
+    Status st = SESSION_GUARDED(s, statement_new(s, (Str){text, len}, NULL, 0, &source));
     if (st == ST_OK) {
         st = end_implicit(s);
     }
@@ -56,9 +56,9 @@ Status session_read_value(Session *s, const ValueType *type, const SessionValue 
     FnCtx fx = {.cx = &s->cx, .arena = &s->own->scratch, .facts = &s->facts};
     const Str text = {value->p, value->len};
     session_enter(s);
-    Status st = session_prepare(s);
+    Status st = SESSION_GUARDED(s, session_prepare(s));
     if (st == ST_OK) {
-        st = value->binary ? type_recv(&fx, type, text, heap, out_value) : type_in(&fx, type, text, heap, out_value);
+        st = SESSION_GUARDED(s, (value->binary ? type_recv : type_in)(&fx, type, text, heap, out_value));
     }
     if (st == ST_OK) {
         st = end_implicit(s);
@@ -80,9 +80,9 @@ Status session_write_value(Session *s, const ValueType *type, const void *value,
     FnCtx fx = {.cx = &s->cx, .arena = &s->own->scratch, .facts = &s->facts};
     bool begins = UNLIKELY(s->txn == NULL && is_named(type->oid)); /* rows may outlive their transaction */
     session_enter(s);
-    Status st = begins ? session_prepare(s) : ST_OK;
+    Status st = begins ? SESSION_GUARDED(s, session_prepare(s)) : ST_OK;
     if (st == ST_OK) {
-        st = binary ? type_send(&fx, type, value, out) : type_out(&fx, type, value, out);
+        st = SESSION_GUARDED(s, (binary ? type_send : type_out)(&fx, type, value, out));
     }
     if (st == ST_OK && out->failed) {
         st = ctx_nomem(&s->cx, out->len);
@@ -125,7 +125,7 @@ Status session_run(Session *s, Statement *st, const SessionValue *params, uint32
 {
     session_settings_refresh(s->settings);
     session_enter(s);
-    return session_leave(s, run(s, st, params, n_params, holder));
+    return session_leave(s, SESSION_GUARDED(s, run(s, st, params, n_params, holder)));
 }
 
 void session_run_end(Session *s, Portal *p)
@@ -156,5 +156,5 @@ Status session_set_aside(Session *s, Portal *p)
     if (p->copy != NULL) { /* no failed call: the COPY goes on */
         return err_set(&s->error, ST_OBJECT_IN_USE, "COPY is underway on this connection");
     }
-    return session_leave(s, hold(s, p));
+    return session_leave(s, SESSION_GUARDED(s, hold(s, p)));
 }

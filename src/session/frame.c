@@ -157,6 +157,9 @@ static Status undo_failed(Frame *f, Status st)
 Status frame_pop(Frame *f, Status st)
 {
     Session *s = f->session;
+    while (UNLIKELY(s->own->guard.failed) && s->own->frame != f) {
+        free_top(s); /* a failed assertion has jumped over its pop */
+    }
     ASSERT(f == s->own->frame && f->parent != NULL); /* R1 */
     if (f->has_savepoint && !session_ends_with(st)) {
         st = st == ST_OK ? end_savepoint(f, false) : undo_failed(f, st);

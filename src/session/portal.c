@@ -722,7 +722,7 @@ Status portal_next(Portal *p, uint64_t max_rows, Chunk **out_chunk, PortalState 
 {
     Session *s = p->session;
     enter(s, p);
-    return leave(s, p, next(s, p, max_rows, out_chunk, out_state));
+    return leave(s, p, SESSION_GUARDED(s, next(s, p, max_rows, out_chunk, out_state)));
 }
 
 /* ---- COPY ---- */
@@ -752,7 +752,7 @@ Status portal_copy_data(Portal *p, const char *data, size_t len)
     Session *s = p->session;
     enter(s, p);
     Status st = check_interrupts(s);
-    return leave(s, p, st == ST_OK ? portal_copy_ops(p)->write(p->copy, data, len) : st);
+    return leave(s, p, st == ST_OK ? SESSION_GUARDED(s, portal_copy_ops(p)->write(p->copy, data, len)) : st);
 }
 
 Status portal_copy_end(Portal *p, const char *failure)
@@ -760,10 +760,10 @@ Status portal_copy_end(Portal *p, const char *failure)
     Session *s = p->session;
     enter(s, p);
     Status st = failure != NULL ? err_set(&s->error, ST_QUERY_CANCELED, "COPY from stdin failed: %s", failure)
-                                : portal_copy_ops(p)->finish(p->copy);
+                                : SESSION_GUARDED(s, portal_copy_ops(p)->finish(p->copy));
     if (st == ST_OK) {
         p->copy_done = true;
-        st = finish(s, p);
+        st = SESSION_GUARDED(s, finish(s, p));
     }
     return leave(s, p, st);
 }
@@ -773,10 +773,10 @@ Status portal_copy_next(Portal *p, Str *out_data)
     Session *s = p->session;
     enter(s, p);
     Status st = check_interrupts(s);
-    st = st == ST_OK ? portal_copy_ops(p)->read(p->copy, out_data) : st;
+    st = st == ST_OK ? SESSION_GUARDED(s, portal_copy_ops(p)->read(p->copy, out_data)) : st;
     if (st == ST_OK && out_data->len == 0) {
         p->copy_done = true;
-        st = finish(s, p);
+        st = SESSION_GUARDED(s, finish(s, p));
     }
     return leave(s, p, st);
 }
@@ -892,5 +892,5 @@ Status session_bind(Session *s, const char *portal, const char *statement, const
 {
     session_settings_refresh(s->settings);
     session_enter(s);
-    return session_leave(s, bind(s, portal, statement, params, n_params, out_portal));
+    return session_leave(s, SESSION_GUARDED(s, bind(s, portal, statement, params, n_params, out_portal)));
 }

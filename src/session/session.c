@@ -70,6 +70,7 @@ void session_undo_failed(Session *s)
     s->own->undo_is_due = false;
     ctx_note_wait(&s->cx, WAIT_NONE);
     if (session_ends_with(s->error.status)) {
+        frames_abandon(s);
         block_failed_whole(s);
     } else {
         block_failed(s);
@@ -202,6 +203,9 @@ void session_log_duration(Session *s)
 void session_log_error(Session *s)
 {
     const struct Activity *a = &s->own->activity; /* only this thread writes it */
+    if (s->error.status == ST_ASSERTION_FAILED) {
+        return; /* the guard has logged it */
+    }
     log_error(log_of(s), LOG_ERROR, &s->error, NULL);
     if (setting_log_level(setting_i64(s->settings, SETTING_log_min_error_statement)) <= LOG_ERROR && a->query_len > 0) {
         log_line(log_of(s), LOG_ERROR, "STATEMENT: %.*s", (int)a->query_len, a->query);
@@ -290,6 +294,11 @@ static Session *session_new(Engine *e)
     ctx_init(&s->cx, &s->error, &s->budget, &own->scratch);
     s->cx.intr = own->timers.intr = &s->intr;
     s->cx.tally = &own->tally;
+    own->guard = (GuardOwner){.log = log_of(s),
+                              .statement = own->activity.query,
+                              .statement_len = &own->activity.query_len,
+                              .contains = guard_is_enabled()};
+    s->cx.guard = &own->guard;
     s->cx.owner = s;
     s->cx.wait_begin = wait_begin;
     s->cx.wait_end = wait_end;
@@ -316,7 +325,7 @@ static Status open_session(Session *s, const SessionOptions *o)
     table_changes_init(s);
     session_running(s, STR_LIT(""));
     s->own->activity.backend_start_us = s->facts.statement_us;
-    return session_login(s, o);
+    return GUARDED(&s->cx, session_login(s, o));
 }
 
 Status session_open(Ctx *cx, Engine *engine, const SessionOptions *options, Session **out_session)
@@ -374,6 +383,7 @@ void session_close(Session *s)
     frames_abandon(s);
     portals_close_all(s, NULL);
     block_abort(s, NULL);
+    own->guard.failed = false; /* its temporary tables are dropped all the same */
     temp_end(s);
     txn_forget_home(&own->last_txn); /* its advisory locks are free before it is seen to have gone */
     notify_done(s);
@@ -488,7 +498,7 @@ Status session_submit(Session *s, const char *text, size_t len)
     drop_text(s);
     session_running(s, (Str){text, len});
     session_close_statement(s, ""); /* as PostgreSQL does */
-    Status st = source_cached(s, (Str){text, len}, &own->text);
+    Status st = SESSION_GUARDED(s, source_cached(s, (Str){text, len}, &own->text));
     return session_leave(s, st);
 }
 
@@ -543,7 +553,7 @@ static Status next_statement(Session *s, Portal **out_portal)
 Status session_next_statement(Session *s, Portal **out_portal)
 {
     session_enter(s);
-    return session_leave(s, next_statement(s, out_portal));
+    return session_leave(s, SESSION_GUARDED(s, next_statement(s, out_portal)));
 }
 
 Status session_end_of_batch(Session *s)
@@ -557,7 +567,7 @@ Status session_end_of_batch(Session *s)
         portal_close(s, own->simple);
     }
     if (state == BLOCK_NONE || state == BLOCK_IMPLICIT) {
-        st = own->block.begun ? block_commit(s, NULL) : ST_OK;
+        st = own->block.begun ? SESSION_GUARDED(s, block_commit(s, NULL)) : ST_OK;
         own->block.state = BLOCK_NONE;
         portals_drop(s, 0, NULL);
     }

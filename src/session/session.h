@@ -61,7 +61,8 @@ void session_awaits_request(Session *s);
 /* Is it an error after which a server closes the connection (severity FATAL)? It rolls the whole transaction back, and no handler catches it. */
 static inline bool session_ends_with(Status st)
 {
-    return st == ST_ADMIN_SHUTDOWN || st == ST_DATABASE_DROPPED || st == ST_TRANSACTION_TIMEOUT;
+    return st == ST_ADMIN_SHUTDOWN || st == ST_DATABASE_DROPPED || st == ST_TRANSACTION_TIMEOUT ||
+           st == ST_ASSERTION_FAILED;
 }
 /*
  * With reports_before_undo, a call that was cancelled returns before its changes are undone, which can take as long as making them did. The caller

@@ -770,7 +770,7 @@ Status session_parse(Session *s, const char *name, const char *text, size_t len,
     session_settings_refresh(s->settings);
     session_enter(s);
     session_running(s, (Str){text, len});
-    Status st = parse_one(s, name, (Str){text, len}, param_types, n_params, &source);
+    Status st = SESSION_GUARDED(s, parse_one(s, name, (Str){text, len}, param_types, n_params, &source));
     source_release(s, source);
     return session_leave(s, st);
 }

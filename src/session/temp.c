@@ -180,7 +180,7 @@ void temp_end(Session *s)
     if (s->own->temp.used) {
         s->own->temp.ending = true;
         err_clear(&s->error);
-        if (drop_in_own_transaction(s) != ST_OK) {
+        if (GUARDED(&s->cx, drop_in_own_transaction(s)) != ST_OK) {
             log_error(s->engine->log, LOG_WARNING, &s->error, "temporary tables stay until the next start");
             block_abort(s, NULL);
         }

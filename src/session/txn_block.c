@@ -182,6 +182,7 @@ Status block_commit(Session *s, const Portal *keep)
         held = temp_before_commit(s);
     }
     held = held == ST_OK && UNLIKELY(own->notify != NULL) ? notify_before_commit(s) : held;
+    held = UNLIKELY(own->guard.failed) ? guard_error(&s->cx) : held; /* of a destructor, which cannot report it */
     if (held != ST_OK) {
         block_abort(s, keep);
         return held;

@@ -7,17 +7,19 @@
  * L3  A parked thread has seen the parked bit set by itself after reading `park`, and every release that finds the bit
  *     clears it and bumps `park` before waking: no wake-up is lost.
  */
+#include "base/guard.h"
 #include "storage/storage_int.h"
 
 enum { LATCH_SPINS = 64 };
 
-/* Latches take part in the check of lock ranks, which only exists with slow checks: nothing is called in a release. */
+/* Latches take part in the check of lock ranks, which only exists with slow checks: a release only counts them. */
 static void note_latched(const BufFrame *f)
 {
 #ifdef RDB_SLOW_CHECKS
     rank_enter(f, RANK_LATCH);
 #else
     (void)f;
+    guard_hold();
 #endif
 }
 
@@ -27,6 +29,7 @@ static void note_unlatched(const BufFrame *f)
     rank_leave(f);
 #else
     (void)f;
+    guard_release();
 #endif
 }
 

@@ -148,7 +148,7 @@ void object_close(StoreObject *o)
 void objects_done(Store *s)
 {
     for (size_t i = 0; i < OBJECT_BUCKETS; i++) {
-        ASSERT(s->objects[i] == NULL); /* a handle was not closed */
+        ASSERT(s->objects[i] == NULL || budget_leaks_expected(s->budget)); /* a handle was not closed */
     }
 }
 

@@ -6,6 +6,7 @@
  * O2  A page's content changes only by the redo function of a record that store_log appends (hints excepted).
  * O3  Disk space for the log of every admitted operation and of the undoing of every running transaction is allocated.
  */
+#include "base/guard.h"
 #include "storage/storage_int.h"
 #include "storage/wal_format.h"
 
@@ -189,6 +190,7 @@ Status op_begin(Ctx *cx, Store *s, const OpNeed *need, StoreOp *op)
         }
         return st;
     }
+    guard_hold();
     op->store = s;
     op->object = need->object;
     op->tally = cx->tally;
@@ -221,6 +223,7 @@ void op_end(StoreOp *op)
         mutex_unlock(&s->wal.wait_mutex);
     }
     op->store = NULL;
+    guard_release();
     SYNC_POINT("op.end");
 }
 

@@ -10,6 +10,7 @@
  * Keys are sorted as bytes, and rows of one key by their TIDs, which is the order of the tree; equal neighbours are what a unique index
  * refuses. Numbers that were given out as rows came need no sorting: a first look finds out, and ends at the first key that is out of order.
  */
+#include "base/guard.h"
 #include "base/try.h"
 #include "exec/sorter.h"
 #include "exec/write/writer.h"
@@ -330,11 +331,22 @@ static bool next_is_alone(const Build *b)
     return *(const uint8_t *)vec_at(&b->page->columns[COLUMN_ALONE], sel_row(b->page->sel, b->at)) != 0;
 }
 
+/* btree_build calls next_entry, and a failed assertion must not jump over its frames (base/guard.h, G4). */
+static STATUS next_page_guarded(Build *b)
+{
+    return GUARDED(b->env->cx, next_page(b));
+}
+
+static STATUS duplicate_guarded(Build *b, Tid tid)
+{
+    return GUARDED(b->env->cx, duplicate(b, tid));
+}
+
 static Status next_entry(void *arg, Ctx *cx, BTreeEntry *out)
 {
     Build *b = arg;
     if (b->page == NULL || b->at == chunk_rows(b->page)) {
-        TRY(next_page(b));
+        TRY(next_page_guarded(b));
     }
     bool alone = next_is_alone(b);
     uint32_t row = sel_row(b->page->sel, b->at++);
@@ -342,7 +354,7 @@ static Status next_entry(void *arg, Ctx *cx, BTreeEntry *out)
     Tid tid = *(const Tid *)vec_at(&b->page->columns[COLUMN_TID], row);
     if (alone) {
         if (b->last_tid.v != 0 && str_eq(strbuf_str(&b->last), strview_str(key))) {
-            return duplicate(b, tid);
+            return duplicate_guarded(b, tid);
         }
         strbuf_reset(&b->last);
         strbuf_append(&b->last, strview_ptr(key), key->len);
@@ -395,8 +407,8 @@ static STATUS fill(const ExecEnv *env, const CatRelation *table, uint32_t index,
     strbuf_init(&b->last, env->cx->budget);
     TxnFresh fresh = txn_fresh_begin(env->txn);
     SYNC_POINT("index.snapshot_taken");
-    Status st = open(b);
-    st = st == ST_OK ? load(b) : st;
+    Status st = GUARDED(env->cx, open(b));
+    st = st == ST_OK ? GUARDED(env->cx, load(b)) : st;
     if (st == ST_OK) {
         *out_snapshot = txn_snapshot_ts(env->txn);
     }

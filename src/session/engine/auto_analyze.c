@@ -62,7 +62,7 @@ static Status look_up(Session *s, Oid relation, Table *out)
     session_enter(s);
     Status st = session_prepare(s);
     st = st != ST_OK ? st : block_statement(s, NULL);
-    st = st != ST_OK ? st : frame_query(s, NULL, sql, take_table, out, NULL);
+    st = st != ST_OK ? st : SESSION_GUARDED(s, frame_query(s, NULL, sql, take_table, out, NULL));
     st = session_leave(s, st);
     Status ended = session_end_of_batch(s);
     return st != ST_OK ? st : ended;

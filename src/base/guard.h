@@ -1,0 +1,124 @@
+/*
+ * base/guard.h: assertions that end one session instead of the process.
+ *
+ * Key idea: GUARDED(cx, call) evaluates a call that returns a Status. If an assertion fails below it, and the failure
+ * can only have harmed the session, the failure is logged, the frames below the guard are skipped with siglongjmp, and
+ * the call yields ST_ASSERTION_FAILED. From there on it is an ordinary error that ends the session. Guards stand at the
+ * entry points of a session, and inside the parser, binder, planner and executor just below the code that frees what
+ * they own, so that the usual error paths do nearly all of the cleaning up. This is the only non-local jump outside
+ * the parser bridge.
+ *
+ * A failure is contained if all of these hold; otherwise the process aborts.
+ *  G1  The assertion stands in a module whose state belongs to one session (the table in guard.c).
+ *  G2  The context of the innermost guard has a GuardOwner, and that has `contains` set.
+ *  G3  The skipped frames hold nothing that other threads wait for. Mutexes, spin locks, latches, admitted storage
+ *      operations, epochs and the catalog's own transactions count themselves with guard_hold and guard_release.
+ *  G4  The skipped frames include none of storage, access or txn. A callback that those modules call either runs
+ *      under a hold or has a guard of its own.
+ *
+ * Memory and references that only the skipped frames knew of are lost; see budget_expect_leaks.
+ */
+#ifndef RDB_BASE_GUARD_H
+#define RDB_BASE_GUARD_H
+
+#include <setjmp.h>
+
+#include "base/ctx.h"
+#include "base/log.h"
+
+/* GUARDED changes no local variable between sigsetjmp and the jump, but gcc cannot tell once it has inlined the call. */
+#if !defined(__clang__)
+#pragma GCC diagnostic ignored "-Wclobbered"
+#endif
+
+/* Where an assertion stands. The strings are static. */
+typedef struct GuardFailure {
+    const char *condition;
+    const char *file;
+    const char *function;
+    int line;
+} GuardFailure;
+
+/* A session, as far as a failure concerns it. Only the thread that runs the session uses it. */
+typedef struct GuardOwner {
+    Log *log;              /* NULL = none */
+    const char *statement; /* the text that runs, with its passwords hidden */
+    const uint32_t *statement_len;
+    bool contains;        /* false: every failure aborts */
+    bool failed;          /* a failure has been contained, */
+    GuardFailure failure; /* and this was the first */
+} GuardOwner;
+
+typedef struct Guard {
+    struct Guard *outer;
+    Ctx *cx;
+    Arena *arena;   /* cx->arena on entry; the skipped frames may have pointed it to their stack */
+    uint32_t holds; /* of the thread on entry */
+    sigjmp_buf jump;
+} Guard;
+
+/* Thread-local by its meaning: it describes the calling thread's stack. */
+typedef struct GuardThread {
+    Guard *innermost;
+    uint32_t holds;
+    bool reporting; /* a failure is being logged, or has been logged and the process is about to end */
+} GuardThread;
+extern _Thread_local GuardThread guard_thread;
+
+static inline void guard_hold(void)
+{
+    guard_thread.holds++;
+}
+
+static inline void guard_release(void)
+{
+    guard_thread.holds--;
+}
+
+/* The value for GuardOwner.contains: false in builds with slow checks or a sanitizer, which are there to find faults. */
+bool guard_is_enabled(void);
+
+/* Replaces the error of cx by that of its owner's failure. Returns ST_ASSERTION_FAILED. */
+Status guard_error(Ctx *cx);
+
+static inline void guard_begin(Guard *g, Ctx *cx)
+{
+    g->outer = guard_thread.innermost;
+    g->cx = cx;
+    g->arena = cx->arena;
+    g->holds = guard_thread.holds;
+    guard_thread.innermost = g;
+}
+
+/* A failure that a guard further in has contained fails this call too, even if the code between them ignored it. */
+static inline Status guard_end(const Guard *g, Status st)
+{
+    ASSERT_SLOW(guard_thread.holds == g->holds);
+    guard_thread.innermost = g->outer;
+    return UNLIKELY(g->cx->guard != NULL && g->cx->guard->failed) ? guard_error(g->cx) : st;
+}
+
+/* The Status of `call`, or ST_ASSERTION_FAILED. The signal mask is not saved, so a guard makes no system call. */
+#define GUARDED(cx, call)                                                                                              \
+    __extension__({                                                                                                    \
+        Guard guard_;                                                                                                  \
+        Status guarded_;                                                                                               \
+        guard_begin(&guard_, (cx));                                                                                    \
+        if (sigsetjmp(guard_.jump, 0) == 0) {                                                                          \
+            guarded_ = (call);                                                                                         \
+        } else {                                                                                                       \
+            guarded_ = ST_ASSERTION_FAILED;                                                                            \
+        }                                                                                                              \
+        guard_end(&guard_, guarded_);                                                                                  \
+    })
+
+/* For rdb_assert_failed: logs the failure and jumps to the innermost guard. Returns if the failure is not contained. */
+void guard_assertion_failed(GuardFailure failure);
+
+/*
+ * For the handler of a fatal signal: logs `cause`, the statement of the calling thread and its backtrace, to the log
+ * of the thread's session or else to `log`. Does nothing if the thread has just logged a failed assertion.
+ */
+void guard_report_fatal(Log *log, const char *cause);
+
+#endif
