@@ -189,10 +189,13 @@ def write_rest(types, functions, operators):
 
 
 def write_abbreviations():
-    rows = query("""select abbrev, extract(epoch from utc_offset)::int as east_s, is_dst from pg_timezone_abbrevs
-                    order by abbrev""")
+    rows = query(r"""select abbrev, extract(epoch from utc_offset)::int as east_s, is_dst,
+                            substring(file from '(?n)^' || abbrev || '\s+([A-Za-z]+/\S+)') as zone
+                     from pg_timezone_abbrevs, pg_config, pg_read_file(setting || '/timezonesets/Default') file
+                     where name = 'SHAREDIR' order by abbrev collate "C" """)
     write('tz_abbreviations.def', [
-        'TZ_ABBREVIATION("{abbrev}", {east_s}, {0})'.format(c_bool(row['is_dst']), **row) for row in rows])
+        'TZ_ABBREVIATION("{abbrev}", {east_s}, {0}, {1})'.format(
+            c_bool(row['is_dst']), json.dumps(row['zone']) if row['zone'] else 'NULL', **row) for row in rows])
 
 
 def main():

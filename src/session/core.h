@@ -530,6 +530,7 @@ typedef struct SessionPrivate {
     bool names_are_old;     /* role and path are to be looked up */
     uint64_t rights_serial; /* rises whenever they are: since then the role may have lost or got privileges */
     NameHooks names;
+    TimeZone timezone; /* s->facts.timezone points here */
     VEC(Oid) path;
     uint64_t path_serial;             /* rises when the path becomes another */
     char role_name[CAT_NAME_MAX + 1]; /* of s->role */

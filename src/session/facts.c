@@ -63,8 +63,7 @@ static void read_planning(const Session *s, PlanSettings *out)
 
 static bool read_alike(const SessionFacts *a, const SessionFacts *b)
 {
-    return a->timezone == b->timezone && a->date_style == b->date_style && a->date_order == b->date_order &&
-           a->interval_style == b->interval_style;
+    return a->date_style == b->date_style && a->date_order == b->date_order && a->interval_style == b->interval_style;
 }
 
 void facts_from_settings(Session *s)
@@ -77,8 +76,13 @@ void facts_from_settings(Session *s)
     const TimeZone *zone = NULL;
     Error ignored;
     err_clear(&ignored);
-    if (tz_find(s->engine->zones, setting_str(v, SETTING_TimeZone), &ignored, &zone) == ST_OK && zone != NULL) {
-        f->timezone = zone; /* SET has checked it */
+    TimeZone room;
+    const bool found = tz_find(s->engine->zones, setting_str(v, SETTING_TimeZone), &ignored, &room, &zone) == ST_OK &&
+                       zone != NULL; /* SET has checked it */
+    if (found && (f->timezone == NULL || strcmp(tz_name(zone), tz_name(f->timezone)) != 0)) {
+        own->timezone = *zone;
+        f->timezone = &own->timezone;
+        source_cache_clear(s);
     }
     date_style(setting_str(v, SETTING_DateStyle), f);
     f->interval_style =

@@ -13,6 +13,7 @@
 #include "session/session.h"
 #include "settings/settings.h"
 #include "sysinfo/sysinfo.h"
+#include "types/datetime/timezone.h"
 
 enum { TAG_BYTES = 64 }; /* of a command tag with its zero byte */
 
@@ -127,7 +128,7 @@ bool session_show(Session *s, Str name, StrBuf *out);
 /* The value of a SET as one text. */
 STATUS set_arguments(Session *s, const AstVariableSetStmt *stmt, StrBuf *out);
 /* The value in the form that is kept, where that takes more than the settings know (time zones). `buf` may hold it. */
-enum { CANONICAL_BYTES = 64 };
+enum { CANONICAL_BYTES = TZ_NAME_BYTES };
 STATUS setting_canonical(Session *s, Str name, Str *io_value, char buf[CANONICAL_BYTES]);
 
 /* ---- databases ---- */

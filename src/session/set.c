@@ -38,12 +38,14 @@ static Status canonical_zone(Session *s, Str *io, char buf[CANONICAL_BYTES])
         offset_name((int32_t)lrint(hours * 3600), buf);
         *io = str_from(buf);
     }
-    TRY(tz_find(s->engine->zones, *io, &s->error, &zone));
+    TimeZone room;
+    TRY(tz_find(s->engine->zones, *io, &s->error, &room, &zone));
     if (zone == NULL) {
         return err_set(&s->error, ST_INVALID_PARAMETER_VALUE, "invalid value for parameter \"TimeZone\": \"%.*s\"",
                        (int)io->len, io->p);
     }
-    *io = str_from(tz_name(zone));
+    (void)snprintf(buf, CANONICAL_BYTES, "%s", tz_name(zone));
+    *io = str_from(buf);
     return ST_OK;
 }
 

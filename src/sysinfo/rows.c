@@ -399,20 +399,19 @@ static Status all_zones(FnCtx *fx, SrfState *state, const void *const *values)
 
 static Status all_abbreviations(FnCtx *fx, SrfState *state, const void *const *values)
 {
-    static const struct {
-        const char *name;
-        int32_t east_s;
-        uint8_t dst;
-    } zones[] = {
-#define TZ_ABBREVIATION(name, east_s, dst) {name, east_s, dst},
-#include "types/gen/tz_abbreviations.def"
-#undef TZ_ABBREVIATION
-    };
     (void)values;
-    for (size_t i = 0; i < ARRAY_LEN(zones); i++) {
-        StrView name = view_of_text(zones[i].name);
-        Interval offset = {.time_us = (int64_t)zones[i].east_s * 1000000};
-        TRY(srf_add(fx, state, (const void *[]){&name, &offset, &zones[i].dst}));
+    for (uint32_t i = 0; i < tz_abbreviation_count; i++) {
+        const TzAbbreviation *a = &tz_abbreviations[i];
+        const int64_t now_s = fx->facts->transaction_us / US_PER_SEC + SECS_1970_TO_2000;
+        const TimeZone *zone;
+        const char *letters;
+        TimeZone room;
+        bool dst = a->dst;
+        TRY(tz_of_abbreviation(fx->facts->tz_cache, a, fx->cx->err, &room, &zone));
+        StrView name = view_of_text(a->name);
+        Interval offset = {.time_us =
+                               (zone != NULL ? tz_offset_at(zone, now_s, &dst, &letters) : a->east_s) * US_PER_SEC};
+        TRY(srf_add(fx, state, (const void *[]){&name, &offset, &dst}));
     }
     return ST_OK;
 }

@@ -34,6 +34,8 @@ types_sources = files(
   'datetime/template_date.c',
   'datetime/template_read.c',
   'datetime/timezone.c',
+  'datetime/tz_abbreviation.c',
+  'datetime/tz_rule.c',
   'json/json.c',
   'json/json_make.c',
   'json/json_populate.c',

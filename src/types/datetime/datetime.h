@@ -7,6 +7,7 @@
 #ifndef RDB_TYPES_DATETIME_H
 #define RDB_TYPES_DATETIME_H
 
+#include "types/datetime/timezone.h"
 #include "types/func.h"
 
 #define US_PER_SEC INT64_C(1000000)
@@ -93,6 +94,7 @@ typedef struct DtParsed {
     bool has_zone;
     int32_t zone_west_s;  /* when has_zone and zone == NULL */
     const TimeZone *zone; /* a named zone whose offset depends on the date */
+    TimeZone room;        /* `zone` may point here; last, because it is not cleared */
 } DtParsed;
 
 /* Seconds west of Greenwich of "+05:30", "-8"; false: it is something else, or *out_overflow. */

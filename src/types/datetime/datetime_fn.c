@@ -411,17 +411,16 @@ KERNEL2(k_scale_interval, Interval, int32_t, Interval, r = a; FAIL_IF(interval_a
 /* ---- AT TIME ZONE ---- */
 
 /* A zone by name or abbreviation: a TimeZone, or a fixed offset east. */
-static Status zone_by_name(FnCtx *fx, const StrView *name, const TimeZone **out_zone, int32_t *out_east,
+static Status zone_by_name(FnCtx *fx, const StrView *name, TimeZone *room, const TimeZone **out_zone, int32_t *out_east,
                            bool *out_fixed)
 {
     Str s = strview_str(name);
-    bool dst;
-    *out_fixed = tz_abbreviation(s, out_east, &dst);
-    if (*out_fixed) {
-        return ST_OK;
-    }
-    Status st = tz_find(fx->facts->tz_cache, s, fx->cx->err, out_zone);
-    if (st == ST_OK && *out_zone == NULL) {
+    const TzAbbreviation *a = tz_abbreviation(s);
+    Status st = a != NULL ? tz_of_abbreviation(fx->facts->tz_cache, a, fx->cx->err, room, out_zone)
+                          : tz_find(fx->facts->tz_cache, s, fx->cx->err, room, out_zone);
+    *out_fixed = *out_zone == NULL;
+    *out_east = a != NULL ? a->east_s : 0;
+    if (st == ST_OK && *out_zone == NULL && a == NULL) {
         return err_set(fx->cx->err, ST_INVALID_PARAMETER_VALUE, "time zone \"%.*s\" not recognized", (int)s.len, s.p);
     }
     return st;
@@ -437,7 +436,8 @@ Status timestamp_at_zone(FnCtx *fx, const StrView *name, int64_t ts, bool to_utc
     if (!timestamp_is_finite(ts)) {
         return ST_OK; /* in any zone, even in one that is not there */
     }
-    Status st = zone_by_name(fx, name, &zone, &east, &fixed);
+    TimeZone room;
+    Status st = zone_by_name(fx, name, &room, &zone, &east, &fixed);
     if (st != ST_OK) {
         return st;
     }
@@ -466,7 +466,8 @@ static Status timetz_at_zone(FnCtx *fx, const StrView *name, const TimeTz *t, Ti
     int32_t east = 0;
     int64_t local;
     bool fixed;
-    Status st = zone_by_name(fx, name, &zone, &east, &fixed);
+    TimeZone room;
+    Status st = zone_by_name(fx, name, &room, &zone, &east, &fixed);
     if (st == ST_OK && !fixed) {
         st = utc_to_local(fx->cx->err, zone, fx->facts->transaction_us, &local, &east, &abbreviation);
     }

@@ -325,17 +325,21 @@ static Dt set_zone(Parser *p, int32_t west)
 
 static Dt named_zone(Parser *p, const Field *f)
 {
+    const Str name = {f->p, f->len};
+    const TzAbbreviation *a = tz_abbreviation(name);
+    TzCache *cache = p->fx->facts->tz_cache;
+    const TimeZone *zone = NULL;
     int32_t east;
-    bool dst;
-    if (tz_abbreviation((Str){f->p, f->len}, &east, &dst)) {
-        return set_zone(p, -east);
-    }
     if (p->seen & HAS_ZONE) {
         return DT_BAD;
     }
-    const TimeZone *zone = NULL;
-    if (tz_find(p->fx->facts->tz_cache, (Str){f->p, f->len}, NULL, &zone) != ST_OK || zone == NULL) {
-        p->zone_name = (Str){f->p, f->len};
+    Status st = a != NULL ? tz_of_abbreviation(cache, a, NULL, &p->out->room, &zone)
+                          : tz_find(cache, name, NULL, &p->out->room, &zone);
+    if (st == ST_OK && zone == NULL && a != NULL) {
+        return set_zone(p, -a->east_s);
+    }
+    if (st != ST_OK || zone == NULL) {
+        p->zone_name = name;
         return DT_BAD;
     }
     p->seen |= HAS_ZONE;
@@ -560,6 +564,22 @@ static Dt check_time(Parser *p)
     return check_clock(d);
 }
 
+/* Without a date, an abbreviation means what it means today. False if the zone is not an abbreviation. */
+static bool use_todays_offset(Parser *p)
+{
+    const TimeZone *zone = p->out->zone;
+    int64_t local;
+    int32_t east;
+    const char *letters;
+    if (zone->abbreviation == NULL ||
+        utc_to_local(NULL, zone, p->fx->facts->transaction_us, &local, &east, &letters) != ST_OK) {
+        return false;
+    }
+    p->out->zone = NULL;
+    p->out->zone_west_s = -east;
+    return true;
+}
+
 static Dt decode(Parser *p, bool time_only)
 {
     for (int i = 0; i < p->nfields; i++) {
@@ -583,7 +603,7 @@ static Dt decode(Parser *p, bool time_only)
     }
     if (time_only) {
         /* A zone with daylight saving needs a date; a date alone is no time. */
-        bool needs_date = p->out->zone != NULL && !p->out->has_date;
+        bool needs_date = p->out->zone != NULL && !p->out->has_date && !use_todays_offset(p);
         bool part_of_date = (p->seen & HAS_DATE) != 0 && !p->out->has_date;
         return p->out->has_time && !needs_date && !part_of_date ? DT_OK : DT_BAD;
     }
@@ -594,7 +614,8 @@ Status datetime_parse(FnCtx *fx, Str text, const char *type, bool time_only, DtP
 {
     Error *err = fx->cx->err;
     Parser p = {.fx = fx, .out = out, .time_only = time_only};
-    *out = (DtParsed){.kind = DT_VALUE};
+    memset(out, 0, offsetof(DtParsed, room));
+    out->kind = DT_VALUE;
     p.nfields = datetime_cut(fx->arena, text, p.fields);
     Dt dt = p.nfields > 0 ? decode(&p, time_only) : DT_BAD;
     int len = (int)text.len;

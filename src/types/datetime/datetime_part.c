@@ -428,14 +428,16 @@ static Status trunc_in_zone(FnCtx *fx, Str name, int64_t us, Str zone, int64_t *
     if (!timestamp_is_finite(us)) {
         return ST_OK;
     }
-    int32_t east;
-    bool dst;
-    if (tz_abbreviation(zone, &east, &dst)) {
-        Status fixed = trunc_moment(fx, name, us + east * US_PER_SEC, OID_TIMESTAMP, NULL, out);
-        *out -= east * US_PER_SEC;
-        return fixed;
+    /* As in PostgreSQL, an abbreviation with a history stands for its whole zone here. */
+    const TzAbbreviation *a = tz_abbreviation(zone);
+    const Str wanted = a == NULL ? zone : str_from(a->zone != NULL ? a->zone : "");
+    TimeZone room;
+    Status st = tz_find(fx->facts->tz_cache, wanted, fx->cx->err, &room, &tz);
+    if (st == ST_OK && tz == NULL && a != NULL) {
+        st = trunc_moment(fx, name, us + a->east_s * US_PER_SEC, OID_TIMESTAMP, NULL, out);
+        *out -= a->east_s * US_PER_SEC;
+        return st;
     }
-    Status st = tz_find(fx->facts->tz_cache, zone, fx->cx->err, &tz);
     if (st == ST_OK && tz == NULL) {
         st = err_set(fx->cx->err, ST_INVALID_PARAMETER_VALUE, "time zone \"%.*s\" not recognized", (int)zone.len,
                      zone.p);

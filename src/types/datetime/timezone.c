@@ -1,16 +1,20 @@
 /*
- * types/datetime/timezone.c: reader of TZif files and their footer rules (see timezone.h).
+ * types/datetime/timezone.c: TZif files, their cache, and offsets at a moment (see timezone.h).
  */
 #include "types/datetime/timezone.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "base/map.h"
+#include "base/rng.h"
 #include "os/file.h"
 #include "os/thread.h"
 #include "types/datetime/datetime.h"
 
-enum { NAME_MAX_BYTES = 255, FILE_BYTES_MAX = 64 * 1024, TYPES_MAX = 64, LAST_YEAR = 2500, ABBR_BYTES = 512 };
+enum { PATH_PARTS_MAX = 4 }; /* posix/America/Argentina/Salta; links in a circle would give endless names */
+enum { NAME_MAX_BYTES = TZ_NAME_BYTES - 1, FILE_BYTES_MAX = 64 * 1024, TYPES_MAX = 64, ABBR_BYTES = 512 };
+enum { FIRST_YEAR = 1900, LAST_YEAR = 2500 }; /* of transitions by rule in a table */
 #define SECS_400_YEARS INT64_C(12622780800)
 
 typedef struct TzType {
@@ -19,30 +23,30 @@ typedef struct TzType {
     uint16_t abbreviation; /* offset in abbreviations */
 } TzType;
 
-struct TimeZone {
-    TimeZone *next; /* in the cache */
-    char name[NAME_MAX_BYTES + 1];
+/* A zone that was read from a file. */
+typedef struct TzTable {
+    TimeZone zone;        /* zone.table points here */
+    struct TzTable *next; /* of the cache, with the same hash */
     uint32_t ntransitions;
-    uint32_t ntypes;
-    bool only_rule;      /* it has no history: the rule holds before the table too */
-    uint32_t first_type; /* before the first transition */
-    bool repeats;        /* the rule goes on after the last transition */
-    bool has_leaps;      /* its file counts leap seconds */
-    int64_t *at;         /* ascending, seconds since 1970 */
-    uint8_t *type;       /* after at[i] */
+    uint32_t ntypes; /* the first one holds before the first transition */
+    bool repeats;    /* the rule goes on after the last transition */
+    bool has_leaps;  /* its file counts leap seconds */
+    int64_t *at;     /* ascending, seconds since 1970 */
+    uint8_t *type;   /* after at[i] */
     uint32_t capacity;
     TzType types[TYPES_MAX];
     char abbreviations[ABBR_BYTES];
     uint32_t abbreviation_bytes;
-};
+} TzTable;
 
 struct TzCache {
     Budget *budget;
     Vfs *vfs; /* opened at first use */
     char *directory;
     size_t directory_bytes;
-    Mutex lock; /* guards vfs and zones */
-    TimeZone *zones;
+    Mutex lock;       /* guards vfs and what follows */
+    U64Map zones;     /* name_hash -> TzTable */
+    U64Map top_level; /* name_hash of the directory's entries: no other name needs a look at the disk */
 };
 
 const char *tz_name(const TimeZone *tz)
@@ -50,155 +54,9 @@ const char *tz_name(const TimeZone *tz)
     return tz != NULL ? tz->name : "UTC";
 }
 
-/* ---- POSIX rules: "EST5EDT,M3.2.0,M11.1.0" ---- */
+/* ---- tables of transitions ---- */
 
-typedef struct RuleDate {
-    char kind; /* M, J, or 0 for a zero-based day of the year */
-    int month;
-    int week;
-    int day;
-    int32_t time_s;
-} RuleDate;
-
-typedef struct Rule {
-    char std[32];
-    char dst[32];
-    int32_t std_east;
-    int32_t dst_east;
-    bool has_dst;
-    RuleDate start;
-    RuleDate end;
-} Rule;
-
-static bool rule_name(const char **io, char out[32])
-{
-    const char *p = *io;
-    size_t n = 0;
-    if (*p == '<') {
-        for (p++; *p != '\0' && *p != '>' && n < 31; p++) {
-            out[n++] = *p;
-        }
-        if (*p++ != '>') {
-            return false;
-        }
-    } else {
-        /* Not only letters: PostgreSQL reads "12.5" as 12 hours west, and in summer, which it calls ".", 5. */
-        while (*p != '\0' && strchr("0123456789,+-", *p) == NULL && n < 31) {
-            out[n++] = *p++;
-        }
-    }
-    out[n] = '\0';
-    *io = p;
-    return true; /* a name may be empty: PostgreSQL takes "100" for an offset of 100 hours */
-}
-
-static bool rule_number(const char **io, int max, int *out)
-{
-    const char *p = *io;
-    int v = 0;
-    if (*p < '0' || *p > '9') {
-        return false;
-    }
-    while (*p >= '0' && *p <= '9') {
-        v = v * 10 + (*p++ - '0');
-        if (v > max) {
-            return false;
-        }
-    }
-    *io = p;
-    *out = v;
-    return true;
-}
-
-/* [+-]hh[:mm[:ss]] */
-static bool rule_time(const char **io, int32_t *out)
-{
-    int sign = **io == '-' ? -1 : 1;
-    int part[3] = {0, 0, 0};
-    if (**io == '-' || **io == '+') {
-        ++*io;
-    }
-    for (int i = 0; i < 3; i++) {
-        if (!rule_number(io, i == 0 ? 167 : 59, &part[i])) {
-            return false;
-        }
-        if (**io != ':' || i == 2) {
-            break;
-        }
-        ++*io;
-    }
-    *out = sign * (part[0] * 3600 + part[1] * 60 + part[2]);
-    return true;
-}
-
-static bool rule_date(const char **io, RuleDate *out)
-{
-    bool ok;
-    *out = (RuleDate){.time_s = 7200};
-    if (**io == 'M') {
-        out->kind = 'M';
-        ++*io;
-        ok = rule_number(io, 12, &out->month) && *(*io)++ == '.' && rule_number(io, 5, &out->week) && *(*io)++ == '.' &&
-             rule_number(io, 6, &out->day) && out->month > 0 && out->week > 0;
-    } else {
-        out->kind = **io == 'J' ? 'J' : 0;
-        *io += out->kind == 'J';
-        ok = rule_number(io, 365, &out->day);
-    }
-    if (ok && **io == '/') {
-        ++*io;
-        ok = rule_time(io, &out->time_s);
-    }
-    return ok;
-}
-
-static bool parse_rule(const char *p, Rule *r)
-{
-    int32_t west;
-    *r = (Rule){0};
-    if (!rule_name(&p, r->std) || !rule_time(&p, &west)) {
-        return false;
-    }
-    r->std_east = -west;
-    if (*p == '\0') {
-        return true;
-    }
-    r->has_dst = true;
-    r->dst_east = r->std_east + 3600;
-    if (!rule_name(&p, r->dst)) {
-        return false;
-    }
-    if (*p != ',' && *p != '\0') {
-        if (!rule_time(&p, &west)) {
-            return false;
-        }
-        r->dst_east = -west;
-    }
-    if (*p == '\0') {
-        p = ",M3.2.0,M11.1.0"; /* the rule PostgreSQL and tzcode assume */
-    }
-    return *p++ == ',' && rule_date(&p, &r->start) && *p++ == ',' && rule_date(&p, &r->end) && *p == '\0';
-}
-
-/* Local seconds since 1970 (wall clock) of a rule's date in a year. */
-static int64_t rule_moment(const RuleDate *d, int year)
-{
-    int julian;
-    if (d->kind == 'M') {
-        int first = date_to_julian(year, d->month, 1);
-        int day = 1 + (d->day - julian_weekday(first) + 7) % 7 + (d->week - 1) * 7;
-        if (day > days_in_month(year, d->month)) {
-            day -= 7;
-        }
-        julian = first + day - 1;
-    } else {
-        bool after_february = d->kind == 'J' && d->day >= 60 && is_leap(year);
-        julian = date_to_julian(year, 1, 1) + d->day - (d->kind == 'J') + after_february;
-    }
-    return (int64_t)(julian - UNIX_EPOCH_JDATE) * 86400 + d->time_s;
-}
-
-static int add_type(TimeZone *tz, int32_t east, bool dst, const char *abbreviation)
+static int add_type(TzTable *tz, int32_t east, bool dst, const char *abbreviation)
 {
     size_t len = strlen(abbreviation) + 1;
     if (tz->ntypes == TYPES_MAX || tz->abbreviation_bytes + len > ABBR_BYTES) {
@@ -210,7 +68,7 @@ static int add_type(TimeZone *tz, int32_t east, bool dst, const char *abbreviati
     return (int)tz->ntypes++;
 }
 
-static bool add_transition(TimeZone *tz, int64_t at, int type)
+static bool add_transition(TzTable *tz, int64_t at, int type)
 {
     if (tz->ntransitions == tz->capacity || (tz->ntransitions > 0 && at <= tz->at[tz->ntransitions - 1])) {
         return tz->ntransitions < tz->capacity; /* in the file already */
@@ -220,41 +78,31 @@ static bool add_transition(TimeZone *tz, int64_t at, int type)
     return true;
 }
 
-static bool apply_rule(TimeZone *tz, const Rule *r)
+/* Continues the file's transitions by the rule of its footer. */
+static bool apply_rule(TzTable *tz, const TzRule *r)
 {
-    int std = add_type(tz, r->std_east, false, r->std);
-    if (std < 0) {
-        return false;
-    }
-    if (!r->has_dst) {
-        if (tz->ntransitions == 0) {
-            tz->first_type = (uint32_t)std;
-        }
-        return true;
-    }
-    int dst = add_type(tz, r->dst_east, true, r->dst);
-    int64_t last = tz->ntransitions > 0 ? tz->at[tz->ntransitions - 1] : INT64_MIN;
-    int year = 1970;
+    enum { YEARS_MAX = LAST_YEAR - FIRST_YEAR + 1 };
+    int64_t at[2 * YEARS_MAX];
+    uint8_t is_dst[2 * YEARS_MAX];
+    const int std = add_type(tz, r->std_east, false, r->std);
+    const int dst = add_type(tz, r->dst_east, true, r->dst);
+    int year = FIRST_YEAR;
     if (tz->ntransitions > 0) {
         int month;
         int day;
-        julian_to_date((int)(last / 86400) + UNIX_EPOCH_JDATE, &year, &month, &day);
-    } else {
-        year = 1900;
-        tz->only_rule = true;
-        tz->first_type = (uint32_t)std;
+        julian_to_date((int)(tz->at[tz->ntransitions - 1] / 86400) + UNIX_EPOCH_JDATE, &year, &month, &day);
     }
+    if (std < 0 || dst < 0 || year > LAST_YEAR) {
+        return false;
+    }
+    const uint32_t n = tz_rule_transitions(r, year > FIRST_YEAR ? year : FIRST_YEAR, LAST_YEAR, at, is_dst);
     tz->repeats = true;
-    for (; dst >= 0 && year <= LAST_YEAR; year++) {
-        int64_t start = rule_moment(&r->start, year) - r->std_east;
-        int64_t end = rule_moment(&r->end, year) - r->dst_east;
-        bool ok = start < end ? add_transition(tz, start, dst) && add_transition(tz, end, std)
-                              : add_transition(tz, end, std) && add_transition(tz, start, dst);
-        if (!ok) {
+    for (uint32_t i = 0; i < n; i++) {
+        if (!add_transition(tz, at[i], is_dst[i] ? dst : std)) {
             return false;
         }
     }
-    return dst >= 0;
+    return true;
 }
 
 /* ---- TZif files ---- */
@@ -283,7 +131,7 @@ static size_t block_bytes(const Header *h, size_t time_bytes)
     return h->time * (time_bytes + 1) + h->type * 6 + h->chars + h->leap * (time_bytes + 4) + h->isstd + h->isut;
 }
 
-static bool load_types(TimeZone *tz, const Header *h, const uint8_t *types, const uint8_t *chars)
+static bool load_types(TzTable *tz, const Header *h, const uint8_t *types, const uint8_t *chars)
 {
     if (chars[h->chars - 1] != 0) {
         return false;
@@ -302,7 +150,7 @@ static bool load_types(TimeZone *tz, const Header *h, const uint8_t *types, cons
 }
 
 /* The 64-bit block and the footer of a version 2 file. false = not a usable zone file. */
-static bool load_tzif(TimeZone *tz, const uint8_t *p, size_t len)
+static bool load_tzif(TzTable *tz, const uint8_t *p, size_t len)
 {
     Header h;
     if (!read_header(p, len, &h) || p[4] < '2') {
@@ -337,26 +185,27 @@ static bool load_tzif(TimeZone *tz, const uint8_t *p, size_t len)
     }
     memcpy(text, footer + 1, (size_t)(end - footer - 1));
     text[end - footer - 1] = '\0';
-    Rule rule;
-    return !parse_rule(text, &rule) || !rule.has_dst || apply_rule(tz, &rule);
+    TzRule rule;
+    return !tz_rule_parse(text, &rule) || !rule.has_dst || apply_rule(tz, &rule);
 }
 
-enum { TRANSITIONS_MAX = 4096 + 2 * (LAST_YEAR - 1900) };
+enum { TRANSITIONS_MAX = 4096 + 2 * (LAST_YEAR - FIRST_YEAR) };
 
-static TimeZone *zone_new(Budget *budget, Str name)
+static TzTable *zone_new(Budget *budget, Str name)
 {
-    TimeZone *tz = mem_alloc0(budget, sizeof *tz);
+    TzTable *tz = mem_alloc0(budget, sizeof *tz);
     if (tz == NULL) {
         return NULL;
     }
-    memcpy(tz->name, name.p, name.len);
+    memcpy(tz->zone.name, name.p, name.len);
+    tz->zone.table = tz;
     tz->capacity = TRANSITIONS_MAX;
     tz->at = mem_alloc(budget, tz->capacity * sizeof *tz->at);
     tz->type = mem_alloc(budget, tz->capacity);
     return tz;
 }
 
-static void zone_free(Budget *budget, TimeZone *tz)
+static void zone_free(Budget *budget, TzTable *tz)
 {
     if (tz != NULL) {
         mem_free(budget, tz->at, tz->at == NULL ? 0 : tz->capacity * sizeof *tz->at);
@@ -366,7 +215,7 @@ static void zone_free(Budget *budget, TimeZone *tz)
 }
 
 /* Gives back what the transitions do not need. */
-static void zone_shrink(Budget *budget, TimeZone *tz)
+static void zone_shrink(Budget *budget, TzTable *tz)
 {
     uint32_t n = tz->ntransitions == 0 ? 1 : tz->ntransitions;
     int64_t *at = mem_realloc(budget, tz->at, tz->capacity * sizeof *at, n * sizeof *at);
@@ -404,6 +253,8 @@ Status tz_cache_new(Budget *budget, const char *directory, Error *err, TzCache *
     }
     memcpy(c->directory, directory, c->directory_bytes);
     mutex_init(&c->lock, RANK_LEAF);
+    u64map_init(&c->zones, budget);
+    u64map_init(&c->top_level, budget);
     *out = c;
     return ST_OK;
 }
@@ -413,11 +264,16 @@ void tz_cache_free(TzCache *c)
     if (c == NULL) {
         return;
     }
-    while (c->zones != NULL) {
-        TimeZone *next = c->zones->next;
-        zone_free(c->budget, c->zones);
-        c->zones = next;
+    size_t cursor = 0;
+    uint64_t hash, first;
+    while (u64map_next(&c->zones, &cursor, &hash, &first)) {
+        for (TzTable *tz = (TzTable *)(uintptr_t)first, *next; tz != NULL; tz = next) {
+            next = tz->next;
+            zone_free(c->budget, tz);
+        }
     }
+    u64map_done(&c->zones);
+    u64map_done(&c->top_level);
     if (c->vfs != NULL) {
         vfs_free(c->vfs);
     }
@@ -449,11 +305,11 @@ static bool spell_path(TzCache *c, Str name, char path[NAME_MAX_BYTES + 1])
 {
     size_t done = 0;
     path[0] = '\0';
-    while (done < name.len) {
+    for (unsigned parts = 1; done < name.len; parts++) {
         const char *slash = memchr(name.p + done, '/', name.len - done);
         size_t part = slash != NULL ? (size_t)(slash - name.p) - done : name.len - done;
         NameSearch s = {.wanted = {name.p + done, part}};
-        if (part == 0 || (name.p[done] == '.')) {
+        if (part == 0 || name.p[done] == '.' || parts > PATH_PARTS_MAX) {
             return false;
         }
         Status st = vfs_list(c->vfs, path, match_name, &s, NULL);
@@ -471,7 +327,7 @@ static bool spell_path(TzCache *c, Str name, char path[NAME_MAX_BYTES + 1])
     return name.len > 0 && name.p[name.len - 1] != '/';
 }
 
-static Status read_zone(Vfs *vfs, Budget *budget, const char *path, TimeZone *tz, Error *err, bool *out_ok)
+static Status read_zone(Vfs *vfs, Budget *budget, const char *path, TzTable *tz, Error *err, bool *out_ok)
 {
     File *f;
     uint64_t bytes;
@@ -494,69 +350,114 @@ static Status read_zone(Vfs *vfs, Budget *budget, const char *path, TimeZone *tz
     return st;
 }
 
-static Status load_zone_locked(TzCache *c, Str name, Error *err, TimeZone **out)
+/* The same whatever the case of the letters; a key of U64Map. */
+static uint64_t name_hash(Str name)
 {
-    char path[NAME_MAX_BYTES + 1];
-    bool ok = false;
-    Status st = ST_OK;
-    if (c->vfs == NULL) {
-        if (vfs_open_dir(c->budget, c->directory, false, NULL, &c->vfs) != ST_OK) {
-            c->vfs = NULL;
+    uint64_t h = 0;
+    for (size_t i = 0; i < name.len; i++) {
+        h = h * 131 + (uint8_t)(name.p[i] | 0x20);
+    }
+    return mix64(h) >> 1;
+}
+
+static Status note_top_level(void *arg, const char *name)
+{
+    TzCache *c = arg;
+    return u64map_put(&c->top_level, name_hash(str_from(name)), 1) ? ST_OK : ST_OUT_OF_MEMORY;
+}
+
+/* A directory that cannot be read is tried again the next time. */
+static bool open_directory_locked(TzCache *c)
+{
+    Vfs *vfs;
+    if (c->vfs == NULL && vfs_open_dir(c->budget, c->directory, false, NULL, &vfs) == ST_OK) {
+        if (vfs_list(vfs, "", note_top_level, c, NULL) == ST_OK) {
+            c->vfs = vfs;
+        } else {
+            vfs_free(vfs);
         }
     }
-    bool spelled = c->vfs != NULL && spell_path(c, name, path);
-    TimeZone *tz = zone_new(c->budget, spelled ? (Str){path, name.len} : name);
-    if (tz == NULL || tz->at == NULL || tz->type == NULL) {
-        zone_free(c->budget, tz);
-        return err_set(err, ST_OUT_OF_MEMORY, NULL);
+    return c->vfs != NULL;
+}
+
+/* *out is NULL if no file has this name. */
+static Status load_zone_locked(TzCache *c, Str name, Error *err, TzTable **out)
+{
+    char path[NAME_MAX_BYTES + 1];
+    const char *slash = memchr(name.p, '/', name.len);
+    const Str first_part = {name.p, slash != NULL ? (size_t)(slash - name.p) : name.len};
+    uint64_t listed;
+    *out = NULL;
+    if (!open_directory_locked(c) || !u64map_get(&c->top_level, name_hash(first_part), &listed) ||
+        !spell_path(c, name, path)) {
+        return ST_OK;
     }
-    if (spelled) {
-        st = read_zone(c->vfs, c->budget, path, tz, err, &ok);
-    }
-    if (!ok && st == ST_OK) {
-        Rule rule;
-        tz->ntypes = tz->ntransitions = 0;
-        tz->abbreviation_bytes = 0;
-        bool is_file = tz->name[0] == ':'; /* behind a colon only a file's name may stand */
-        ok = !is_file && parse_rule(tz->name, &rule) && apply_rule(tz, &rule);
-    }
+    bool ok = false;
+    TzTable *tz = zone_new(c->budget, (Str){path, name.len});
+    Status st = tz == NULL || tz->at == NULL || tz->type == NULL || !u64map_reserve(&c->zones, c->zones.count + 1)
+                    ? err_set(err, ST_OUT_OF_MEMORY, NULL)
+                    : read_zone(c->vfs, c->budget, path, tz, err, &ok);
     if (!ok) {
         zone_free(c->budget, tz);
         return st;
     }
     zone_shrink(c->budget, tz);
-    tz->next = c->zones;
-    c->zones = tz;
     *out = tz;
     return ST_OK;
 }
 
-static const TimeZone utc_zone = {.name = "UTC", .ntypes = 1, .types = {{0, false, 0}}, .abbreviations = "UTC"};
-
-Status tz_find(TzCache *c, Str name, Error *err, const TimeZone **out)
+static Status find_file(TzCache *c, Str name, Error *err, const TimeZone **out)
 {
-    TimeZone *found = NULL;
+    const uint64_t hash = name_hash(name);
+    uint64_t first = 0;
     Status st = ST_OK;
-    *out = NULL;
-    if (name.len == 0 || name.len > NAME_MAX_BYTES || memchr(name.p, 0, name.len) != NULL) {
-        return ST_OK;
-    }
-    if (c == NULL) {
-        bool utc = str_eq_ascii_nocase(name, STR_LIT("UTC")) || str_eq_ascii_nocase(name, STR_LIT("GMT"));
-        *out = utc ? &utc_zone : NULL;
-        return ST_OK;
-    }
     mutex_lock(&c->lock);
-    for (TimeZone *tz = c->zones; tz != NULL && found == NULL; tz = tz->next) {
-        if (str_eq_ascii_nocase(name, str_from(tz->name))) {
-            found = tz;
+    (void)u64map_get(&c->zones, hash, &first);
+    TzTable *tz = (TzTable *)(uintptr_t)first;
+    while (tz != NULL && !str_eq_ascii_nocase(name, str_from(tz->zone.name))) {
+        tz = tz->next;
+    }
+    if (tz == NULL) {
+        st = load_zone_locked(c, name, err, &tz);
+        if (tz != NULL) {
+            tz->next = (TzTable *)(uintptr_t)first;
+            bool put = u64map_put(&c->zones, hash, (uintptr_t)tz);
+            ASSERT(put); /* the place was reserved */
         }
     }
-    if (found == NULL) {
-        st = load_zone_locked(c, name, err, &found);
-    }
     mutex_unlock(&c->lock);
-    *out = found;
+    *out = tz != NULL ? &tz->zone : NULL;
+    return st;
+}
+
+/* These need no file: the first is the default zone, and drivers send both. */
+static const TimeZone utc_zone = {.name = "UTC", .rule = {.std = "UTC"}};
+static const TimeZone gmt_zone = {.name = "GMT", .rule = {.std = "GMT"}};
+
+/* As in PostgreSQL, the letters of a rule become capitals. Behind a colon only the name of a file may stand. */
+static bool zone_of_rule(Str name, TimeZone *out)
+{
+    out->table = NULL;
+    out->abbreviation = NULL;
+    for (size_t i = 0; i < name.len; i++) {
+        out->name[i] = (char)(name.p[i] >= 'a' && name.p[i] <= 'z' ? name.p[i] - 'a' + 'A' : name.p[i]);
+    }
+    out->name[name.len] = '\0';
+    return name.p[0] != ':' && tz_rule_parse(out->name, &out->rule);
+}
+
+Status tz_find(TzCache *c, Str name, Error *err, TimeZone *room, const TimeZone **out)
+{
+    *out = str_eq_ascii_nocase(name, STR_LIT("UTC"))   ? &utc_zone
+           : str_eq_ascii_nocase(name, STR_LIT("GMT")) ? &gmt_zone
+                                                       : NULL;
+    if (*out != NULL || name.len == 0 || name.len > NAME_MAX_BYTES || memchr(name.p, 0, name.len) != NULL) {
+        return ST_OK;
+    }
+    Status st = c != NULL ? find_file(c, name, err, out) : ST_OK;
+    if (st == ST_OK && *out == NULL && zone_of_rule(name, room)) {
+        *out = room;
+    }
     return st;
 }
 
@@ -577,12 +478,12 @@ typedef struct ZoneWalk {
 static Status visit_file(ZoneWalk *w, bool *out_is_zone)
 {
     Budget *budget = w->cx->budget;
-    TimeZone *tz = zone_new(budget, str_from(w->path));
+    TzTable *tz = zone_new(budget, str_from(w->path));
     Status st = tz == NULL || tz->at == NULL || tz->type == NULL
                     ? ctx_nomem(w->cx, sizeof *tz)
                     : read_zone(w->vfs, budget, w->path, tz, w->cx->err, out_is_zone);
     if (st == ST_OK && *out_is_zone && !tz->has_leaps) {
-        st = w->visit(w->arg, tz);
+        st = w->visit(w->arg, &tz->zone);
     }
     zone_free(budget, tz);
     return st == ST_OK ? ctx_poll(w->cx) : st;
@@ -617,7 +518,8 @@ Status tz_each(Ctx *cx, const TzCache *c, TzVisit visit, void *arg)
 {
     ZoneWalk w = {.cx = cx, .visit = visit, .arg = arg, .status = ST_OK};
     if (c == NULL || vfs_open_dir(cx->budget, c->directory, false, NULL, &w.vfs) != ST_OK) {
-        return visit(arg, &utc_zone);
+        Status st = visit(arg, &utc_zone);
+        return st == ST_OK ? visit(arg, &gmt_zone) : st;
     }
     Status st = visit_directory(&w);
     vfs_free(w.vfs);
@@ -626,14 +528,50 @@ Status tz_each(Ctx *cx, const TzCache *c, TzVisit visit, void *arg)
 
 /* ---- use ---- */
 
+enum { WINDOW_YEARS = 5 }; /* a transition may lie a week outside its year */
+
+/* The transitions around a moment: all those of a table, or those that a rule has in a few years. */
+typedef struct Transitions {
+    const TimeZone *tz;
+    int64_t moment; /* moved by whole cycles of 400 years to where the transitions are */
+    uint32_t n;
+    const int64_t *at;
+    const uint8_t *type; /* after at[i]; of a rule, 1 = daylight saving time */
+    int64_t rule_at[2 * WINDOW_YEARS];
+    uint8_t rule_type[2 * WINDOW_YEARS];
+} Transitions;
+
+static void transitions_around(const TimeZone *tz, int64_t t, Transitions *out)
+{
+    const TzTable *table = tz->table;
+    out->tz = tz;
+    if (table != NULL) {
+        const int64_t over = table->repeats ? t - table->at[table->ntransitions - 1] : 0;
+        out->moment = over > 0 ? t - (over / SECS_400_YEARS + 1) * SECS_400_YEARS : t;
+        out->n = table->ntransitions;
+        out->at = table->at;
+        out->type = table->type;
+        return;
+    }
+    out->moment = t % SECS_400_YEARS;
+    out->n = 0;
+    out->at = out->rule_at;
+    out->type = out->rule_type;
+    if (tz->rule.has_dst) {
+        const int year = 1970 + (int)(out->moment / (SECS_400_YEARS / 400));
+        out->n = tz_rule_transitions(&tz->rule, year - WINDOW_YEARS / 2 - (out->moment < 0),
+                                     year + WINDOW_YEARS / 2 - (out->moment < 0), out->rule_at, out->rule_type);
+    }
+}
+
 /* Index of the first transition after t. */
-static uint32_t next_transition(const TimeZone *tz, int64_t t)
+static uint32_t next_transition(const Transitions *x, int64_t t)
 {
     uint32_t low = 0;
-    uint32_t high = tz->ntransitions;
+    uint32_t high = x->n;
     while (low < high) {
         uint32_t mid = low + (high - low) / 2;
-        if (tz->at[mid] <= t) {
+        if (x->at[mid] <= t) {
             low = mid + 1;
         } else {
             high = mid;
@@ -642,45 +580,66 @@ static uint32_t next_transition(const TimeZone *tz, int64_t t)
     return low;
 }
 
-/* Moves a time outside the table into it by whole 400-year cycles; *out_shift is what was taken away. */
-static int64_t fold(const TimeZone *tz, int64_t t, int64_t *out_shift)
+typedef struct LocalTime {
+    int32_t east_s;
+    bool dst;
+    const char *abbreviation;
+} LocalTime;
+
+/* What holds before transition i, which may be one past the last. */
+static LocalTime time_before(const Transitions *x, uint32_t i)
 {
-    int64_t shift = 0;
-    if (tz->repeats && t > tz->at[tz->ntransitions - 1]) {
-        int64_t over = t - tz->at[tz->ntransitions - 1];
-        shift = (over / SECS_400_YEARS + 1) * SECS_400_YEARS;
-    } else if (tz->only_rule && t < tz->at[1]) {
-        shift = -((tz->at[1] - t) / SECS_400_YEARS + 1) * SECS_400_YEARS;
+    const TzTable *table = x->tz->table;
+    const TzRule *r = &x->tz->rule;
+    const uint8_t type = i == 0 ? 0 : x->type[i - 1];
+    if (table == NULL) {
+        return type != 0 ? (LocalTime){r->dst_east, true, r->dst} : (LocalTime){r->std_east, false, r->std};
     }
-    *out_shift = shift;
-    return t - shift;
+    const TzType *t = &table->types[type];
+    return (LocalTime){t->east_s, t->dst, table->abbreviations + t->abbreviation};
+}
+
+/*
+ * What the zone's abbreviation means at a moment: what it meant when it was last used, or else when it was first used
+ * (PostgreSQL's manual, B.4). False if the zone has never used it.
+ */
+static bool abbreviation_at(const Transitions *x, int64_t t, LocalTime *out)
+{
+    const uint32_t next = next_transition(x, t);
+    for (uint32_t k = 0; k < x->n; k++) {
+        const LocalTime then = time_before(x, k < next ? next - k : k + 1);
+        if (strcmp(then.abbreviation, x->tz->abbreviation) == 0) {
+            *out = then;
+            return true;
+        }
+    }
+    return false;
 }
 
 int32_t tz_offset_at(const TimeZone *tz, int64_t unix_s, bool *out_dst, const char **out_abbreviation)
 {
-    tz = tz != NULL ? tz : &utc_zone;
-    int64_t shift;
-    uint32_t i = next_transition(tz, fold(tz, unix_s, &shift));
-    const TzType *type = &tz->types[i == 0 ? tz->first_type : tz->type[i - 1]];
-    *out_dst = type->dst;
-    *out_abbreviation = tz->abbreviations + type->abbreviation;
-    return type->east_s;
+    Transitions x;
+    LocalTime local;
+    transitions_around(tz != NULL ? tz : &utc_zone, unix_s, &x);
+    if (x.tz->abbreviation == NULL || !abbreviation_at(&x, x.moment, &local)) {
+        local = time_before(&x, next_transition(&x, x.moment));
+    }
+    *out_dst = local.dst;
+    *out_abbreviation = local.abbreviation;
+    return local.east_s;
 }
 
-int32_t tz_offset_of_local(const TimeZone *tz, int64_t local_s)
+static int32_t offset_of_local(const Transitions *x)
 {
-    tz = tz != NULL ? tz : &utc_zone;
-    int64_t shift;
-    int64_t t = fold(tz, local_s, &shift);
-    uint32_t i = next_transition(tz, t - 86400);
-    int32_t before = tz->types[i == 0 ? tz->first_type : tz->type[i - 1]].east_s;
-    if (i == tz->ntransitions) {
+    const uint32_t i = next_transition(x, x->moment - 86400);
+    const int32_t before = time_before(x, i).east_s;
+    if (i == x->n) {
         return before;
     }
-    int32_t after = tz->types[tz->type[i]].east_s;
-    int64_t boundary = tz->at[i];
-    int64_t if_before = t - before;
-    int64_t if_after = t - after;
+    int32_t after = time_before(x, i + 1).east_s;
+    int64_t boundary = x->at[i];
+    int64_t if_before = x->moment - before;
+    int64_t if_after = x->moment - after;
     if (if_before < boundary && if_after < boundary) {
         return before;
     }
@@ -690,30 +649,17 @@ int32_t tz_offset_of_local(const TimeZone *tz, int64_t local_s)
     return if_before > if_after ? before : after;
 }
 
-bool tz_is_fixed(const TimeZone *tz, int32_t *out_east_s)
+int32_t tz_offset_of_local(const TimeZone *tz, int64_t local_s)
 {
-    *out_east_s = tz->types[tz->first_type].east_s;
-    return tz->ntransitions == 0;
+    Transitions x;
+    LocalTime local;
+    transitions_around(tz != NULL ? tz : &utc_zone, local_s, &x);
+    const int32_t east_s = offset_of_local(&x);
+    return x.tz->abbreviation != NULL && abbreviation_at(&x, x.moment - east_s, &local) ? local.east_s : east_s;
 }
 
-static const struct TzAbbreviation {
-    const char *name;
-    int32_t east_s;
-    bool dst;
-} tz_abbreviations[] = {
-#define TZ_ABBREVIATION(...) {__VA_ARGS__},
-#include "types/gen/tz_abbreviations.def"
-#undef TZ_ABBREVIATION
-};
-
-bool tz_abbreviation(Str name, int32_t *out_east_s, bool *out_dst)
+bool tz_is_fixed(const TimeZone *tz, int32_t *out_east_s)
 {
-    for (size_t i = 0; i < ARRAY_LEN(tz_abbreviations); i++) {
-        if (str_eq_ascii_nocase(name, str_from(tz_abbreviations[i].name))) {
-            *out_east_s = tz_abbreviations[i].east_s;
-            *out_dst = tz_abbreviations[i].dst;
-            return true;
-        }
-    }
-    return false;
+    *out_east_s = tz->table != NULL ? tz->table->types[0].east_s : tz->rule.std_east;
+    return tz->table != NULL ? tz->table->ntransitions == 0 : !tz->rule.has_dst;
 }

@@ -102,7 +102,7 @@ static void every_type_reads_and_writes(void **state)
     TzCache *zones;
     (void)state;
     assert_int_equal(tz_cache_new(&t.budget, NULL, &t.err, &zones), ST_OK);
-    assert_int_equal(tz_find(zones, STR_LIT("America/New_York"), &t.err, &t.facts.timezone), ST_OK);
+    assert_int_equal(tz_find(zones, STR_LIT("America/New_York"), &t.err, &(TimeZone){0}, &t.facts.timezone), ST_OK);
     t.facts.tz_cache = zones;
     for (size_t i = 0; i < ARRAY_LEN(in_out); i++) {
         const InOut *c = &in_out[i];

@@ -304,7 +304,7 @@ static void open_eval(Eval *e, TzCache **out_zones)
     e->facts = session_facts_default;
     if (registry_init(&e->registry, &e->budget, &e->err) != ST_OK ||
         tz_cache_new(&e->budget, NULL, &e->err, out_zones) != ST_OK ||
-        tz_find(*out_zones, STR_LIT("America/New_York"), &e->err, &e->facts.timezone) != ST_OK) {
+        tz_find(*out_zones, STR_LIT("America/New_York"), &e->err, &(TimeZone){0}, &e->facts.timezone) != ST_OK) {
         abort();
     }
     e->facts.tz_cache = *out_zones;
