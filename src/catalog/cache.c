@@ -9,7 +9,8 @@
  * K2  From before a commit is published until after it, the buckets of what it changes are blocked: nothing is found or
  *     kept there, so readers go to the tables. Locks are given up inside that span, so whoever waited for one of them finds no
  *     old entry. (cache_block, cache_unblock)
- * K3  A chain is at most CACHE_CHAIN_MAX long: the oldest entry makes room. So the cache is bounded.
+ * K3  A chain is at most CACHE_CHAIN_MAX long: the oldest entry makes room. Entries can be of any size, so the cache also
+ *     gives up entries while it is larger than the memory that is left to spare. (make_room)
  * K4  refs counts the cache and every holder; an entry found inside an epoch has the cache's reference until the epoch ends.
  * K5  Finding an entry raises the transaction's durability gate as loading it would: by the commits that its own rows came from or were
  *     deleted by, not by what else its loader had read. (load_entry, cat_entry)
@@ -127,10 +128,17 @@ static EpochNode *unlink_entries(CacheBucket *b, uint64_t hash, bool oldest)
     return out;
 }
 
+/* Nothing is added to an entry once it is loaded. */
+static size_t entry_bytes(const CatEntry *e)
+{
+    return e->bytes + e->arena.total_bytes;
+}
+
 static void retire_list(Catalog *c, EpochNode *list)
 {
     while (list != NULL) {
         EpochNode *next = list->next;
+        atomic_fetch_sub_explicit(&c->cached_bytes, entry_bytes((CatEntry *)list), memory_order_relaxed);
         epoch_retire(c->epoch, list, release_later, NULL);
         list = next;
     }
@@ -157,6 +165,29 @@ bool cache_unchanged(Catalog *c, uint64_t hash, uint64_t seq)
     return cache_seq(c, hash) == seq;
 }
 
+static bool is_too_large(const Catalog *c)
+{
+    enum { BYTES_ALWAYS_ALLOWED = 4 * 1024 * 1024 };
+    const size_t bytes =
+        atomic_load_explicit(&c->cached_bytes, memory_order_relaxed); /* relaxed: an estimate will do */
+    return bytes > BYTES_ALWAYS_ALLOWED && bytes > budget_spare(c->budget);
+}
+
+/* K3: the buckets give up their oldest entries in turn. */
+static void make_room(Catalog *c)
+{
+    for (unsigned i = 0; i < CACHE_BUCKETS * CACHE_CHAIN_MAX && is_too_large(c); i++) {
+        CacheBucket *b = bucket_of(c, atomic_fetch_add_explicit(&c->evict_next, 1, memory_order_relaxed));
+        spin_lock(&b->lock);
+        EpochNode *oldest = unlink_entries(b, 0, true);
+        spin_unlock(&b->lock);
+        if (oldest != NULL) {
+            retire_list(c, oldest);
+            epoch_poll(c->epoch);
+        }
+    }
+}
+
 void cache_put(Catalog *c, CatEntry *e, uint64_t seq)
 {
     CacheBucket *b = bucket_of(c, e->hash);
@@ -171,11 +202,13 @@ void cache_put(Catalog *c, CatEntry *e, uint64_t seq)
     if (keep) {
         old = chain_length(b) >= CACHE_CHAIN_MAX ? unlink_entries(b, 0, true) : NULL;
         atomic_fetch_add_explicit(&e->refs, 1, memory_order_relaxed);
+        atomic_fetch_add_explicit(&c->cached_bytes, entry_bytes(e), memory_order_relaxed);
         atomic_store_explicit(&e->next, atomic_load_explicit(&b->head, memory_order_relaxed), memory_order_relaxed);
         atomic_store_explicit(&b->head, e, memory_order_release);
     }
     spin_unlock(&b->lock);
     retire_list(c, old);
+    make_room(c);
 }
 
 void cache_block(Catalog *c, uint64_t hash)

@@ -100,8 +100,10 @@ struct Catalog {
     U64Map databases;      /* OID -> CatDatabase */
     CatDatabase *shared;
     CacheBucket buckets[CACHE_BUCKETS];
-    _Atomic uint64_t version; /* of the last relation loaded */
-    Mutex oid_mutex;          /* RANK_CATALOG_CACHE: next_oid, oid_end; held while more are reserved */
+    _Atomic size_t cached_bytes; /* of the entries in the buckets */
+    _Atomic uint32_t evict_next; /* the bucket that gives up an entry next */
+    _Atomic uint64_t version;    /* of the last relation loaded */
+    Mutex oid_mutex;             /* RANK_CATALOG_CACHE: next_oid, oid_end; held while more are reserved */
     uint64_t next_oid;
     uint64_t oid_end;
     _Atomic bool ready;    /* the catalog is open: purge may ask */

@@ -5,6 +5,7 @@
  * partition's mutex, where it is granted, refused or queued in one go; then, if queued, sleep (lock_wait.c). All memory is
  * taken before the lock changes, so a failure leaves nothing behind, and granting to a sleeper cannot fail.
  */
+#include "base/try.h"
 #include "lock/lock_int.h"
 
 static Status refused(Ctx *cx, const LockTag *tag, LockWait wait)
@@ -64,6 +65,22 @@ static Status request(Ctx *cx, LockOwner *owner, const LockTag *tag, uint64_t ha
     return wait == LOCK_WAIT ? deadlock_at_once(cx, owner, tag, mode, other_pid, other_mode) : refused(cx, tag, wait);
 }
 
+/*
+ * A client can take any number of advisory locks, and they are the engine's memory, which may use the reserve
+ * (base/mem.h). So an owner of many gets no more once memory runs short.
+ */
+static Status admit_advisory(Ctx *cx, const LockOwner *owner)
+{
+    enum { HOLDS_ALWAYS_ALLOWED = 1024 };
+    if (owner->hold_count < HOLDS_ALWAYS_ALLOWED || budget_spare(owner->mgr->budget) > 0) {
+        return ST_OK;
+    }
+    Status st = err_set(cx->err, ST_OUT_OF_MEMORY, "out of memory for advisory locks");
+    err_detail(cx->err, "The session holds %zu locks.", owner->hold_count);
+    err_hint(cx->err, "Release some of them, or raise memory_limit.");
+    return st;
+}
+
 static Status acquire(Ctx *cx, LockOwner *owner, const LockTag *tag, LockMode mode, LockScope scope, LockWait wait,
                       int64_t timeout_us)
 {
@@ -73,6 +90,7 @@ static Status acquire(Ctx *cx, LockOwner *owner, const LockTag *tag, LockMode mo
     LockMask own;
     LockHold *hold = lock_owner_find(owner, tag, hash, mode, &own);
     if (hold == NULL) {
+        TRY(UNLIKELY(tag->kind == LOCK_KIND_ADVISORY) ? admit_advisory(cx, owner) : ST_OK);
         hold = lock_is_weak(tag, mode) ? lock_fast_acquire(owner, tag, hash, mode) : NULL;
         Status st = hold != NULL ? ST_OK : request(cx, owner, tag, hash, mode, own, wait, timeout_us, &hold);
         if (st != ST_OK) {

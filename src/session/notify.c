@@ -135,6 +135,8 @@ Status notify_unlisten(Session *s, Str channel)
     return channel.p != NULL ? add_action(s, UNLISTEN_ONE, channel) : add_action(s, UNLISTEN_ALL, STR_LIT(""));
 }
 
+enum { NOTIFICATIONS_ALWAYS_ALLOWED = 128 };
+
 Status notify_send(Session *s, Str channel, Str payload)
 {
     const char *wrong = channel.len == 0                      ? "channel name cannot be empty"
@@ -146,6 +148,12 @@ Status notify_send(Session *s, Str channel, Str payload)
     }
     TRY(attach(s));
     SessionNotify *n = s->own->notify;
+    /* Notifications are the engine's memory, which may use the reserve (base/mem.h); a few are always allowed. */
+    if (n->batch.items.n >= NOTIFICATIONS_ALWAYS_ALLOWED && budget_spare(&s->budget) == 0) {
+        Status st = err_set(&s->error, ST_OUT_OF_MEMORY, "out of memory for notifications");
+        err_detail(&s->error, "The transaction has sent %zu notifications.", n->batch.items.n);
+        return st;
+    }
     Notification *item = notification_new(&s->engine->notify, s->pid, channel, payload);
     if (item == NULL) {
         return ctx_nomem(&s->cx, sizeof *item + payload.len);

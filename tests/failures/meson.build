@@ -17,6 +17,9 @@ every_call = executable('test_every_call', 'test_every_call.c',
 )
 test('failures/test_every_call', every_call, suite: 'failures', protocol: 'tap', env: cmocka_env, timeout: 600)
 
+test('failures/test_shared', python, args: [files('test_shared.py'), rustdb_program],
+  suite: 'failures', protocol: 'tap', timeout: 300)
+
 # Under a sanitizer the whole sweep; otherwise every seventh statement of it.
 test('failures/sweep', python, args: [files('sweep.py'), rustdb_program, '--every', sanitized ? '1' : '7'],
   suite: 'sweep', protocol: 'tap', env: cmocka_env, timeout: 900)
