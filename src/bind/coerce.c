@@ -37,6 +37,11 @@ char type_category(Oid oid)
     return t != NULL ? t->category : 'X';
 }
 
+bool coerce_reads_literal(Oid pseudo_type)
+{
+    return type_holds_records(pseudo_type) || pseudo_type == OID_ANYARRAY;
+}
+
 static bool is_array(Oid oid)
 {
     return type_element(oid) != 0;
@@ -272,7 +277,7 @@ Status coerce_expr(const Coercer *c, const Expr *e, const ValueType *to, CoerceC
         return ST_NOT_FOUND;
     }
     bool literal = is_unknown_literal(e);
-    if (type_by_oid(to->oid)->kind == 'p' && !(e->type.oid == OID_UNKNOWN && type_holds_records(to->oid))) {
+    if (type_by_oid(to->oid)->kind == 'p' && !(e->type.oid == OID_UNKNOWN && coerce_reads_literal(to->oid))) {
         *out = e; /* taken as it is by a polymorphic argument */
         return ST_OK;
     }

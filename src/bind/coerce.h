@@ -75,5 +75,7 @@ TypeText type_text(Oid oid);
 
 /* typcategory; 'X' for a type that is not there. */
 char type_category(Oid type);
+/* Must a literal go through the input function of this pseudo-type? Its values are not texts; others take it as it is. */
+bool coerce_reads_literal(Oid pseudo_type);
 
 #endif

@@ -94,8 +94,9 @@ static Status coerce_args(Binder *b, const CallArgs *call, Overload *o, const Ex
     }
     for (uint32_t i = 0; i < o->n; i++) {
         const TypeRow *row = type_by_oid(o->params[i]);
-        const bool untyped_records = type_holds_records(o->params[i]) && args[i]->type.oid == OID_UNKNOWN;
-        if (row == NULL || (row->kind == 'p' && !untyped_records)) {
+        const bool untyped = args[i]->type.oid == OID_UNKNOWN;
+        const bool untyped_records = untyped && type_holds_records(o->params[i]);
+        if (row == NULL || (row->kind == 'p' && !(untyped && coerce_reads_literal(o->params[i])))) {
             continue; /* "any" and what stayed polymorphic is taken as it is */
         }
         ValueType to;
@@ -541,7 +542,7 @@ static Status plain_call(Binder *b, Scope *s, ExprForm form, CallArgs *call, Ove
     }
     if (stays_written(b, o->fn, args, n)) {
         TRY(expr_written(&b->c.b, o->fn, form, args, n, o->result, call->location, out));
-        return coerce_keep_composite(&b->c, args, n, out);
+        return o->fn->rettype != OID_RECORD ? coerce_keep_composite(&b->c, args, n, out) : ST_OK;
     }
     if (call->variadic && is_concat(o->fn)) {
         return concat_array(b, args, n, call->location, out);
@@ -569,7 +570,8 @@ static Status plain_call(Binder *b, Scope *s, ExprForm form, CallArgs *call, Ove
     }
     Oid collation = bind_collation(args, n, o->result, &conflict);
     TRY(expr_function(&b->c.b, o->fn, form, args, n, o->result, collation, call->location, out));
-    TRY(coerce_keep_composite(&b->c, args, n, out));
+    /* A row of OUT arguments is never of the composite type that an argument has. */
+    TRY(o->fn->rettype != OID_RECORD ? coerce_keep_composite(&b->c, args, n, out) : ST_OK);
     if (type_is_composite(&(*out)->type) && type_is_composite(&args[0]->type)) {
         /* json_populate_record and its set read fields as their base types. */
         return bind_domain(b, *out, &(*out)->type, EXPR_FORM_CAST_IMPLICIT, call->location, out);

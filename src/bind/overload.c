@@ -526,6 +526,9 @@ static Status finish(const Coercer *c, const char *name, const CallArgs *call, c
         return err_set(c->b.cx->err, ST_DATATYPE_MISMATCH,
                        "could not determine polymorphic type because input has type unknown");
     }
+    if (overload_needs_element(from, out->params, call->n, x->fn->kind == 'a', x->fn->rettype)) {
+        return err_set(c->b.cx->err, ST_DATATYPE_MISMATCH, "cannot determine element type of \"anyarray\" argument");
+    }
     if (!overload_polymorphic(from, out->params, call->n, x->fn->rettype, &out->result)) {
         return no_function(c, false, name, call);
     }

@@ -60,6 +60,11 @@ Oid bind_collation(const Expr *const *args, uint32_t n, Oid result_type, bool *o
  * agree, so the candidate does not fit (check_generic_type_consistency).
  */
 bool overload_polymorphic(const Oid *actual, Oid *params, uint32_t n, Oid declared_result, Oid *out_result);
+/*
+ * The columns of type anyarray in the statistics have elements of another type in each row. Does the call have such an
+ * argument, and relate its elements to another argument, to other rows or to the result?
+ */
+bool overload_needs_element(const Oid *actual, const Oid *params, uint32_t n, bool is_aggregate, Oid declared_result);
 /* Are there anyelement, anyarray and their kin among the parameters, and literals of no type alone for them? */
 bool overload_undetermined(const Oid *actual, const Oid *params, uint32_t n);
 

@@ -114,6 +114,17 @@ static Oid poly_actual(Oid declared, const PolyFamily *any, const PolyFamily *co
     }
 }
 
+bool overload_needs_element(const Oid *actual, const Oid *params, uint32_t n, bool is_aggregate, Oid declared_result)
+{
+    bool unknown_element = false;
+    uint32_t related = is_aggregate || (is_poly(declared_result) && declared_result != OID_ANYARRAY);
+    for (uint32_t i = 0; i < n; i++) {
+        unknown_element |= params[i] == OID_ANYARRAY && actual[i] == OID_ANYARRAY;
+        related += is_poly(params[i]);
+    }
+    return unknown_element && related > 1;
+}
+
 bool overload_polymorphic(const Oid *actual, Oid *params, uint32_t n, Oid declared_result, Oid *out_result)
 {
     PolyFamily any = {0};
@@ -136,7 +147,8 @@ bool overload_polymorphic(const Oid *actual, Oid *params, uint32_t n, Oid declar
     if (!some) {
         return true;
     }
-    if (!poly_complete(&any) || !poly_complete(&compatible)) {
+    if (overload_needs_element(actual, params, n, false, declared_result) || !poly_complete(&any) ||
+        !poly_complete(&compatible)) {
         return false;
     }
     for (uint32_t i = 0; i < n; i++) {

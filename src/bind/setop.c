@@ -42,7 +42,8 @@ Status bind_rows_as(Binder *b, Rows *io, const ValueType *types, const char *wha
         int32_t at = carried ? target.expr->location : -1;
         Status st =
             coerce_expr(&b->c, target.expr, &types[i], COERCE_IMPLICIT, EXPR_FORM_CAST_IMPLICIT, at, &target.expr);
-        if (st == ST_NOT_FOUND) {
+        /* A pseudo-type takes a value as it is, which would leave the column with two types. */
+        if (st == ST_NOT_FOUND || (st == ST_OK && target.expr->type.oid != types[i].oid)) {
             return bind_error(b, at, ST_CANNOT_COERCE, "%s could not convert type %s to %s", what,
                               type_text(c->type.oid).s, type_text(type_declared(&types[i])).s);
         }

@@ -27,7 +27,8 @@ SETUP = """
     create domain positive as int check (value > 0);
     create domain numbers as int[];
     create type pair as (x int, y text);
-    create table sample (a int primary key, b text); insert into sample values (1, 'a'); create sequence a"""
+    create table sample (a int primary key, b text); create sequence a;
+    insert into sample select g, repeat('b', 20 + g) from generate_series(1, 9) g; analyze sample"""
 CALLS_PER_FUNCTION = 14
 LONG_TIMEOUT_MS = 100
 
@@ -97,6 +98,9 @@ class Sweep:
         """An expression of the type; NULL at times."""
         if t.short == "record":
             return self.random.choice(["row()", "row(1, 'a')", "row(null::json)", "'(1,a)'::pair", "null::record"])
+        if t.short == "anyarray":  # its values exist only in statistics, with elements of any type
+            column = self.random.choice("ab")
+            return f"(select histogram_bounds from pg_stats where tablename = 'sample' and attname = '{column}')"
         return f"null::{t.name}" if self.random.randrange(12) == 0 else f"{quoted(self.text(t))}::{t.name}"
 
     def arguments(self, declared, stand_in):
@@ -113,7 +117,8 @@ class Sweep:
         """Argument types to call with: `times` the same ones, or for a polymorphic routine one list for each type."""
         if self.arguments(declared, self.usable[0]) == [self.types[oid] for oid in declared]:
             return [[self.types[oid] for oid in declared]] * (times if declared else 1)
-        stand_ins = [t for t in self.types.values() if t.short in ("int4", "record", "void", "unknown")]
+        stand_ins = [t for t in self.types.values() if t.short in ("record", "void", "unknown")]
+        stand_ins += 4 * [t for t in self.types.values() if t.short in ("int4", "text", "pair", "mood", "anyarray")]
         stand_ins += [t for t in self.usable if t.element == 0 or self.random.randrange(8) == 0]
         return [self.arguments(declared, t) for t in stand_ins]
 
@@ -237,6 +242,8 @@ class Sweep:
         constants = [prefix + self.value(t) for prefix, t in zip(prefixes, types)]
         columns = [f"{prefix}c{i}" for i, prefix in enumerate(prefixes)]
         mixed = [self.random.choice(both) for both in zip(constants, columns)]
+        if len(types) > 1 and self.random.randrange(6) == 0:
+            constants[-1] = mixed[-1] = quoted(self.text(types[-1]))
         self.run(self.random.choice(CALLS).format(constants=f"{f.name}({', '.join(constants)})",
                                                   mixed=f"{f.name}({', '.join(mixed)})", v=self.columns(types)))
 

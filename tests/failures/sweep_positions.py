@@ -63,6 +63,8 @@ POSITIONS = [
     "select case c0 when {a} then 1 end, greatest(c0, {a}), least(c0, null) from {v}",
     "select c0 from {v} union select {a} union all select {s}",
     "select c0 from {v} union all select null",
+    "select c0 from {v} union all select {s}",
+    "select coalesce(case when n = 0 then c0 end, {s}), lag(c0, 1, {s}) over () from {v}",
     "select c0 from {v} intersect all select {a} except select {b}",
     "with recursive r(n, c) as (select n, c0 from {v} union select n + 1, c from r where n < 2) select * from r",
     "with recursive r(c) as (select c0 from {v} union all select c from r) cycle c set seen using way "
