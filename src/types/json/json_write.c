@@ -111,7 +111,7 @@ Status json_put_value(FnCtx *fx, const ValueType *t, const void *v, bool pretty,
         strbuf_puts(out, *(const uint8_t *)v ? "true" : "false");
         return ST_OK;
     }
-    if (type_element(t->oid) != 0) {
+    if (type_element(t->oid) != 0 || t->oid == OID_ANYARRAY) {
         ArrayView a;
         uint32_t at = 0;
         array_view(v, &a);
