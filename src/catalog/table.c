@@ -151,7 +151,9 @@ void cat_key_append(const CatKeyColumn *c, const HeapValue *value, StrBuf *out)
     ASSERT(value->state == HEAP_PRESENT);
     strbuf_putc(out, 1);
     size_t from = out->len;
-    type_key(&c->type, value->bytes, out);
+    uint64_t aligned[2] VALUE_ALIGNED; /* as types expects of every value; a HeapValue is aligned to 8 bytes only */
+    memcpy(aligned, value->bytes, sizeof aligned);
+    type_key(&c->type, aligned, out);
     for (size_t i = from; c->desc && !out->failed && i < out->len; i++) {
         out->p[i] = (char)~out->p[i];
     }

@@ -168,6 +168,11 @@ Status array_builder_finish_dims(ArrayBuilder *b, Ctx *cx, int ndim, const int32
         return err_set(cx->err, ST_PROGRAM_LIMIT_EXCEEDED, "array size exceeds the maximum allowed (%u)",
                        VALUE_BYTES_MAX);
     }
+    uint32_t n;
+    Status shape = array_check_shape(cx->err, ndim, dims, lower, &n); /* an upper bound must fit an integer */
+    if (shape != ST_OK) {
+        return shape;
+    }
     char *p = heap_bytes(heap, len);
     if (p == NULL) {
         return ctx_nomem(cx, len);
