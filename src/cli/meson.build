@@ -20,6 +20,7 @@ cli_sources = files(
   'serve.c',
   'shell.c',
   'split.c',
+  'stop.c',
   'stream.c',
   'stress.c',
   'table.c',

@@ -7,6 +7,7 @@
 
 #include "boot/boot.h"
 #include "cli/cli_int.h"
+#include "cli/stop.h"
 #include "os/fatal.h"
 #include "pgwire/protocol.h"
 #include "tls/tls.h"
@@ -15,8 +16,6 @@
 
 enum {
     PAIRS_MAX = OPTION_VALUES_MAX + 8,
-    LOOK_EVERY_US = 20 * 1000,     /* while connections end */
-    CANCEL_TIME_US = 10 * 1000000, /* for statements to end after they were told to */
     PASSWORD_FILE_BYTES = 8192,
 };
 
@@ -38,7 +37,7 @@ const Command serve_command = {
     .name = "serve",
     .summary = "Runs the server until it gets SIGTERM or SIGINT.",
     .more = "Without a password everybody on this machine comes in as administrator; setting one ends that.\n"
-            "SIGTERM lets running statements finish for shutdown_timeout (30 s), a second one ends them at once.\n"
+            "SIGTERM stops it within shutdown_timeout (30 s), a second one within a second.\n"
             "SIGHUP reads rustdb.conf and the host rules again and reopens the log file.\n"
             "Settings have PostgreSQL's names and units, and some of our own: buffer_pool_size, memory_limit,\n"
             "run_tokens, shutdown_timeout, log_file, log_format (text, json). `SHOW ALL` lists them.",
@@ -120,57 +119,13 @@ static void on_failure(void *arg)
     os_signal_raise();
 }
 
-/* Lets sessions end by themselves; then with a word. True: all are gone. */
-static bool wait_for_connections(Server *s, int64_t patience_us, bool heed_signals)
-{
-    int64_t until = os_monotonic_us() + patience_us;
-    while (server_connection_count(s) > 0 && os_monotonic_us() < until) {
-        OsSignal signal = os_signal_wait(LOOK_EVERY_US);
-        if (heed_signals && (signal == OS_SIGNAL_TERMINATE || signal == OS_SIGNAL_INTERRUPT)) {
-            break;
-        }
-    }
-    return server_connection_count(s) == 0;
-}
-
-/*
- * Statements end within milliseconds of an interrupt, but taking back what a transaction has changed can last. The next start does that as
- * well, from the log: nobody waits for a server longer than it was promised.
- */
-static void leave_behind(Engine *engine, Server *server, Log *log)
-{
-    Error err;
-    Ctx cx;
-    log_line(log, LOG_WARNING, "%u connections have not ended in time: leaving without them; the next start recovers",
-             server_connection_count(server));
-    err_clear(&err);
-    ctx_init(&cx, &err, engine_budget(engine), NULL);
-    if (wal_wait(&cx, engine_store(engine), wal_end(engine_store(engine))) != ST_OK) { /* commits nobody waited for */
-        log_error(log, LOG_ERROR, &err, "writing the log");
-    }
-    _exit(EXIT_FAILED);
-}
-
-static void stop(Engine *engine, Server *server, Log *log)
-{
-    log_line(log, LOG_NOTICE, "told to stop: waiting for running statements");
-    server_drain(server);
-    if (!wait_for_connections(server, engine_setting(engine, "shutdown_timeout"), true)) {
-        log_line(log, LOG_NOTICE, "ending %u connections", server_connection_count(server));
-        server_interrupt_all(server);
-        if (!wait_for_connections(server, CANCEL_TIME_US, false)) {
-            leave_behind(engine, server, log);
-        }
-    }
-}
-
 /* Until it is told to stop; false: the engine has failed. */
 static bool attend(Engine *engine, Server *server, ProgramLog *log)
 {
     for (;;) {
         switch (os_signal_wait(-1)) {
         case OS_SIGNAL_TERMINATE:
-        case OS_SIGNAL_INTERRUPT: stop(engine, server, &log->log); return true;
+        case OS_SIGNAL_INTERRUPT: return true;
         case OS_SIGNAL_RELOAD:
             log_line(&log->log, LOG_INFO, "reading the configuration again");
             engine_reload(engine);
@@ -312,9 +267,11 @@ static int serve(const EngineOptions *o, WaitingRoom *waiting, ProgramLog *log)
         return say_failed("serve", &err);
     }
     bool well = attend(engine, server, log);
-    Status state = engine_state(engine, &err); /* the reason, before it is closed */
-    server_free(server);
-    engine_close(engine, well && state == ST_OK);
+    Status state = well ? stop_server(engine, server, &log->log, &err) : engine_state(engine, &err);
+    if (!well) {
+        server_free(server);
+        engine_close(engine, false);
+    }
     if (!well || state != ST_OK) {
         /* The log has the reason already, from whoever met it: one line with file and cause. */
         log_line(&log->log, LOG_FATAL, "the engine has stopped; the next start recovers");

@@ -17,10 +17,7 @@
 #include "txn/purge.h"
 #include "txn/versions_spill.h"
 
-enum {
-    PURGE_BODY_BYTES = 8 + OBJECT_BODY_BYTES,
-    UNSURE_MAX = 65536 /* rows for which an index is read through at a time */
-};
+enum { PURGE_BODY_BYTES = 8 + OBJECT_BODY_BYTES, TURN_WAIT_US = 2000 };
 
 static Status purge_begin(Ctx *cx, TxnSystem *ts, Purge *p)
 {
@@ -55,8 +52,7 @@ typedef struct DeadRow {
     unsigned n_chains;
 } DeadRow;
 
-/* Is the slot a deleted row that nobody sees? The page is latched. */
-static bool is_dead(const BufFrame *f, const HeapPage *p, unsigned slot, UndoPtr ptr)
+bool is_dead(const BufFrame *f, const HeapPage *p, unsigned slot, UndoPtr ptr)
 {
     HeapRow row = heap_row(p, slot);
     UndoPtr head = versions_head(page_versions(f), slot);
@@ -278,7 +274,7 @@ static Status settle_table(Ctx *cx, Purge *pg)
     return st;
 }
 
-static Status settle_unsure(Ctx *cx, Purge *pg)
+Status settle_unsure(Ctx *cx, Purge *pg)
 {
     Status st = ST_OK;
     while (st == ST_OK && pg->ts->unsure.n > 0) {
@@ -298,8 +294,7 @@ static Status wait_for_sweep(Ctx *cx, Purge *pg, const DeadRow *d)
 
 /* ---- one deleted row ---- */
 
-/* `deleted_at` TS_NONE: not known. */
-static Status purge_deleted(Ctx *cx, Purge *pg, ObjectRef table, PageId page, unsigned slot, UndoPtr ptr, Ts deleted_at)
+Status purge_deleted(Ctx *cx, Purge *pg, ObjectRef table, PageId page, unsigned slot, UndoPtr ptr, Ts deleted_at)
 {
     TxnSystem *ts = pg->ts;
     const HeapShape *shape;
@@ -567,6 +562,7 @@ static Status free_pending(Ctx *cx, Purge *pg, const PendingFree *f)
             pending_pop(ts);
         }
         mutex_unlock(&ts->free_mutex);
+        st = st == ST_OK ? ctx_poll(cx) : st;
     }
     object_close(o);
     return st;
@@ -574,7 +570,7 @@ static Status free_pending(Ctx *cx, Purge *pg, const PendingFree *f)
 
 /* ---- passes ---- */
 
-static Status run_pass(Ctx *cx, Purge *pg)
+static Status run_pass(Ctx *cx, Purge *pg, SweepExtent sweep)
 {
     TxnSystem *ts = pg->ts;
     const bool prunes = prune_due(pg);
@@ -590,164 +586,40 @@ static Status run_pass(Ctx *cx, Purge *pg)
     for (PendingFree f; pending_due(ts, pg->census.horizon, pg->durable, &f);) {
         TRY(free_pending(cx, pg, &f));
     }
+    TRY(sweep_some(cx, pg, sweep)); /* after the frees: on a full disk it fails, and they make room */
     return prunes ? prune(cx, pg) : undo_trim_file(cx, &ts->undo);
 }
 
-Status purge_pass(Ctx *cx, TxnSystem *ts, uint64_t *out_left)
+/* The pass before may take minutes, so the wait answers to interrupts. */
+static Status wait_for_turn(Ctx *cx, TxnSystem *ts)
+{
+    while (!mutex_try_lock(&ts->purge_mutex)) {
+        TRY(ctx_poll(cx));
+        os_sleep_us(TURN_WAIT_US);
+    }
+    return ST_OK;
+}
+
+Status purge_pass(Ctx *cx, TxnSystem *ts, SweepExtent sweep, uint64_t *out_left)
 {
     Purge pg;
-    mutex_lock(&ts->purge_mutex);
+    *out_left = atomic_load_explicit(&ts->unpurged, memory_order_relaxed);
+    if (!atomic_load_explicit(&ts->purge_ready, memory_order_acquire)) {
+        return ST_OK;
+    }
+    TRY(wait_for_turn(cx, ts));
     Status st = purge_begin(cx, ts, &pg);
-    st = st == ST_OK ? run_pass(cx, &pg) : st;
+    st = st == ST_OK ? run_pass(cx, &pg, sweep) : st;
+    const size_t pages_left = sweep_pages_left(ts);
     horizon_enforce_limits(ts, &pg.census, st == ST_DISK_FULL);
     purge_end(&pg);
     mutex_unlock(&ts->purge_mutex);
     epoch_poll(ts->epoch);
-    *out_left = atomic_load_explicit(&ts->unpurged, memory_order_relaxed);
+    *out_left = atomic_load_explicit(&ts->unpurged, memory_order_relaxed) + pages_left;
     return st;
 }
 
 Status txn_purge(Ctx *cx, TxnSystem *ts, uint64_t *out_left)
 {
-    *out_left = atomic_load_explicit(&ts->unpurged, memory_order_relaxed);
-    return atomic_load_explicit(&ts->purge_ready, memory_order_acquire) ? purge_pass(cx, ts, out_left) : ST_OK;
-}
-
-/* Transactions that have ended so far. */
-static uint64_t count_ended(TxnSystem *ts)
-{
-    return atomic_load_explicit(&ts->commits, memory_order_relaxed) +
-           atomic_load_explicit(&ts->aborts, memory_order_relaxed);
-}
-
-void purge_main(void *arg)
-{
-    enum {
-        IDLE_TURNS = 50
-    }; /* an end is counted a moment before its undo may go, and frees wait for others: look again, seldom */
-    TxnSystem *ts = arg;
-    uint64_t seen = UINT64_MAX; /* ended before a pass that left nothing */
-    unsigned idle = 0;
-    Error err;
-    Ctx cx;
-    err_clear(&err);
-    ctx_init(&cx, &err, ts->budget, NULL);
-    mutex_lock(&ts->job_mutex);
-    while (!ts->stop) {
-        (void)cond_wait_for(&ts->job_cond, &ts->job_mutex, ts->config.purge_every_us);
-        uint64_t ended = count_ended(ts);
-        if (ended == seen && ++idle < IDLE_TURNS) {
-            continue;
-        }
-        mutex_unlock(&ts->job_mutex);
-        uint64_t left = 1;
-        Status st = store_state(ts->store, &err);
-        if (st == ST_OK) {
-            st = txn_purge(&cx, ts, &left);
-        }
-        seen = st == ST_OK && left == 0 ? ended : UINT64_MAX;
-        idle = 0;
-        if (st != ST_OK && st != ST_CRASH_SHUTDOWN) {
-            log_error(ts->log, LOG_WARNING, &err, "purging");
-        }
-        err_clear(&err);
-        mutex_lock(&ts->job_mutex);
-    }
-    mutex_unlock(&ts->job_mutex);
-}
-
-/* ---- after a crash ---- */
-
-void sweep_add(TxnSystem *ts, ObjectRef object, PageId page, bool *out_failed)
-{
-    uint64_t at;
-    if (u64map_get(&ts->sweep_index, page.v, &at)) {
-        ts->sweep.v[at].object = object;
-        return;
-    }
-    if (!VEC_RESERVE(&ts->sweep, 1) || !u64map_put(&ts->sweep_index, page.v, ts->sweep.n)) {
-        *out_failed = true;
-        return;
-    }
-    ts->sweep.v[ts->sweep.n++] = (SweepPage){object, page};
-}
-
-/* The slots of a page that are deleted and have no versions; ST_CORRUPTED is no error: the page may be another's by now. */
-static Status dead_slots(Ctx *cx, TxnSystem *ts, const SweepPage *sp, uint16_t *out_slots, unsigned *out_n)
-{
-    BufFrame *f;
-    HeapPage p;
-    *out_n = 0;
-    Status st = table_page_fix(cx, ts, sp->page, sp->object.id, LATCH_SHARED, &f);
-    if (st == ST_CORRUPTED) {
-        err_clear(cx->err);
-        return ST_OK;
-    }
-    if (st != ST_OK) {
-        return st;
-    }
-    if (page_header_const(buf_page(f))->type == PAGE_TABLE) {
-        st = heap_open(buf_page(f), NULL, cx->err, &p);
-        for (unsigned s = 0; st == ST_OK && s < p.n_slots; s++) {
-            if (is_dead(f, &p, s, 0)) {
-                out_slots[(*out_n)++] = (uint16_t)s;
-            }
-        }
-    }
-    buf_unfix(f);
-    return st;
-}
-
-/* One table must not keep all others from opening. Failures of the machine (classes 53, 57, 58) do. */
-static Status pass_over(Ctx *cx, TxnSystem *ts, Status st, bool *io_left)
-{
-    const char *state = status_sqlstate(st);
-    if (st == ST_OK || (state[0] == '5' && strchr("378", state[1]) != NULL)) {
-        return st;
-    }
-    if (!*io_left) {
-        log_error(ts->log, LOG_WARNING, cx->err, "some deleted rows stay until the next start");
-    }
-    *io_left = true;
-    err_clear(cx->err);
-    return ST_OK;
-}
-
-Status txn_sweep(Ctx *cx, TxnSystem *ts)
-{
-    Purge pg;
-    bool left = false;
-    Status st = ST_OK;
-    uint16_t *slots = mem_alloc(ts->budget, HEAP_SLOTS_MAX * sizeof *slots);
-    if (slots == NULL) {
-        return ctx_nomem(cx, HEAP_SLOTS_MAX * sizeof *slots);
-    }
-    mutex_lock(&ts->purge_mutex);
-    st = purge_begin(cx, ts, &pg);
-    for (size_t at = 0; st == ST_OK && at < ts->sweep.n; at++) {
-        unsigned n;
-        SweepPage sp = ts->sweep.v[at];
-        st = dead_slots(cx, ts, &sp, slots, &n);
-        for (unsigned i = 0; st == ST_OK && i < n; i++) {
-            st = purge_deleted(cx, &pg, sp.object, sp.page, slots[i], 0, TS_NONE);
-        }
-        st = pass_over(cx, ts, st, &left);
-    }
-    if (st == ST_OK) {
-        st = pass_over(cx, ts, settle_unsure(cx, &pg), &left);
-        ts->unsure.n = 0; /* if any are left, so are their pages */
-    }
-    if (st == ST_OK && !left) { /* only now: some rows may have waited for others */
-        mutex_lock(&ts->free_mutex);
-        ts->sweep.n = 0;
-        mutex_unlock(&ts->free_mutex);
-        u64map_clear(&ts->sweep_index);
-    }
-    purge_end(&pg);
-    if (st == ST_OK) {
-        atomic_store_explicit(&ts->purge_ready, true, memory_order_release);
-    }
-    mutex_unlock(&ts->purge_mutex);
-    mem_free(ts->budget, slots, HEAP_SLOTS_MAX * sizeof *slots);
-    return st;
+    return purge_pass(cx, ts, SWEEP_ALL, out_left);
 }

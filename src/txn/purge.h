@@ -1,10 +1,15 @@
 /*
- * txn/purge.h: what the files of a purge pass share: purge.c, prune.c and horizon.c. Private; all of it runs under purge_mutex.
+ * txn/purge.h: what the files of a purge pass share: purge.c, sweep.c, prune.c and horizon.c. Private; a pass runs under purge_mutex.
  */
 #ifndef RDB_TXN_PURGE_H
 #define RDB_TXN_PURGE_H
 
 #include "txn/txn_int.h"
+
+enum { UNSURE_MAX = 65536 }; /* rows for which an index is read through at a time */
+
+/* How much of the sweep list a pass works off. */
+typedef enum SweepExtent { SWEEP_SLICE, SWEEP_ALL } SweepExtent;
 
 /* The timestamps that anybody may still read at: those in `old`, and all from `young` on. */
 typedef struct Census {
@@ -35,12 +40,25 @@ void census_take(TxnSystem *ts, Census *out);
 void horizon_enforce_limits(TxnSystem *ts, const Census *census, bool disk_full);
 
 /* purge.c */
+/* Takes purge_mutex for one pass; does nothing before txn_sweep. *out_left as for txn_purge. */
+STATUS purge_pass(Ctx *cx, TxnSystem *ts, SweepExtent sweep, uint64_t *out_left);
+/* Is the slot a deleted row that nobody sees? `ptr`: the record of its delete, 0 in a sweep. The page is latched. */
+bool is_dead(const BufFrame *f, const HeapPage *p, unsigned slot, UndoPtr ptr);
+/* Frees such a row with its index entries, or puts it on ts->unsure. `deleted_at` TS_NONE: not known. */
+STATUS purge_deleted(Ctx *cx, Purge *pg, ObjectRef table, PageId page, unsigned slot, UndoPtr ptr, Ts deleted_at);
+/* Frees the rows on ts->unsure. */
+STATUS settle_unsure(Ctx *cx, Purge *pg);
 /* The first of all lanes; new ones are only ever put in front. */
 UndoLane *purge_lanes(TxnSystem *ts);
 /* Copies a record of a lane to pg->rec. */
 STATUS purge_read(Ctx *cx, Purge *pg, UndoPtr ptr);
 /* Takes from the start of the lane what is not above the horizon or unlinked_to. */
 STATUS purge_lane(Ctx *cx, Purge *pg, UndoLane *lane);
+
+/* sweep.c */
+/* ts->unsure is empty. Fails only for the machine's reasons (memory, disk) and for interrupts. */
+STATUS sweep_some(Ctx *cx, Purge *pg, SweepExtent extent);
+size_t sweep_pages_left(const TxnSystem *ts);
 
 /* prune.c */
 bool prune_due(const Purge *pg);

@@ -814,7 +814,7 @@ static Status copy_lists(Ctx *cx, TxnSystem *ts, PendingVec *pending, SweepVec *
             pending->v[pending->n++] = ts->pending.v[i];
         }
     }
-    for (size_t i = 0; ok && i < ts->sweep.n; i++) {
+    for (size_t i = ts->sweep_done; ok && i < ts->sweep.n; i++) {
         pages->v[pages->n++] = ts->sweep.v[i];
     }
     return ok ? ST_OK : ctx_nomem(cx, ts->pending.n * sizeof(PendingFree));

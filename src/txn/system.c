@@ -17,6 +17,7 @@ void txn_config_default(TxnConfig *c)
                      .max_prepared = 1000,
                      .deadlock_timeout_us = 1000000,
                      .purge_every_us = 20000,
+                     .last_purge_us = 250000,
                      .background = true};
 }
 
@@ -109,17 +110,6 @@ Status txn_open(Ctx *cx, Vfs *vfs, Budget *budget, Log *log, const StoreConfig *
     return ST_OK;
 }
 
-static void stop_purge(TxnSystem *ts)
-{
-    if (ts->purge_thread != NULL) {
-        mutex_lock(&ts->job_mutex);
-        ts->stop = true;
-        cond_broadcast(&ts->job_cond);
-        mutex_unlock(&ts->job_mutex);
-        os_thread_join(ts->purge_thread);
-    }
-}
-
 typedef struct Leaving {
     TxnSystem *ts;
     bool failed;
@@ -139,28 +129,13 @@ static void free_versions(void *arg, BufVersions *base)
     versions_free(l->ts, v);
 }
 
-/* A stop after a large commit takes a while: the log says why. */
-static void announce_last_purge(TxnSystem *ts)
+static void tell_rows_left(const TxnSystem *ts)
 {
-    enum { CHUNKS_WORTH_A_LINE = 16 };
-    mutex_lock(&ts->mutex);
-    uint64_t chunks = atomic_load_explicit(&ts->undo.live_chunks, memory_order_relaxed); /* relaxed: shown, no more */
-    for (const UndoLane *lane = ts->all_lanes; lane != NULL && chunks > 0; lane = lane->next_all) {
-        chunks--; /* A lane keeps its last chunk. */
+    const size_t pages = ts->sweep.n - ts->sweep_done;
+    if (pages > 0) {
+        log_line(ts->log, LOG_INFO, "stopping: deleted rows on %zu pages are left to purge after the next start",
+                 pages);
     }
-    mutex_unlock(&ts->mutex);
-    if (chunks >= CHUNKS_WORTH_A_LINE) {
-        log_line(ts->log, LOG_INFO, "stopping: waiting for the purge of old row versions, %llu KiB of undo are left",
-                 (unsigned long long)chunks * (UNDO_CHUNK_BYTES / 1024));
-    }
-}
-
-/* What committed last can be purged once it is durable. */
-static Status last_purge(Ctx *cx, TxnSystem *ts)
-{
-    uint64_t left;
-    Status st = wal_wait(cx, ts->store, wal_end(ts->store));
-    return st == ST_OK ? txn_purge(cx, ts, &left) : st;
 }
 
 static void free_replayed(TxnSystem *ts)
@@ -181,16 +156,9 @@ void txn_close(Ctx *cx, TxnSystem *ts, bool checkpoint)
     if (ts == NULL) {
         return;
     }
-    if (checkpoint) {
-        announce_last_purge(ts);
-    }
-    stop_purge(ts);
+    purge_stop(ts, checkpoint);
     if (ts->store != NULL) {
         Leaving l = {.ts = ts};
-        if (checkpoint && last_purge(cx, ts) != ST_OK) {
-            log_error(ts->log, LOG_WARNING, cx->err, "the last purge; the next start does it");
-            err_clear(cx->err);
-        }
         if (ts->hooks.closing != NULL) {
             ts->hooks.closing(ts->hooks.arg);
         }
@@ -201,6 +169,9 @@ void txn_close(Ctx *cx, TxnSystem *ts, bool checkpoint)
         }
         store_each_versions(ts->store, free_versions, &l);
         ts->marks = NULL;
+        if (checkpoint) {
+            tell_rows_left(ts);
+        }
         for (Txn *t = ts->running; t != NULL; t = t->next) {
             overflow_release_tables(t); /* A transaction that is left to the next start is freed after the store. */
         }

@@ -43,7 +43,8 @@ typedef struct TxnConfig {
     uint32_t max_prepared;     /* of those, so many may be prepared ones (prepared.h) */
     int64_t deadlock_timeout_us;
     int64_t purge_every_us;
-    bool background; /* run purge as a thread; false: tests call txn_purge */
+    int64_t last_purge_us; /* how long txn_close lets purge go on */
+    bool background;       /* run purge as a thread; false: tests call txn_purge */
 } TxnConfig;
 void txn_config_default(TxnConfig *c);
 
@@ -80,16 +81,17 @@ typedef struct TxnHooks {
  */
 STATUS txn_open(Ctx *cx, Vfs *vfs, Budget *budget, Log *log, const StoreConfig *store, const TxnConfig *config,
                 const TxnHooks *hooks, bool create, TxnSystem **out_system);
-/* All transactions must have ended or be prepared. With `checkpoint` a clean stop: purges what it can and checkpoints. */
+/* All transactions must have ended or be prepared. With `checkpoint` a clean stop: purges for last_purge_us at most, and checkpoints. */
 void txn_close(Ctx *cx, TxnSystem *ts, bool checkpoint);
 Store *txn_store(TxnSystem *ts);
 LockManager *txn_locks(TxnSystem *ts);
 /*
- * Called once by the layers above when TxnHooks can answer: removes delete marks that a crash left behind.
- * Those of a table that is damaged, or whose definition cannot be read, stay with a warning until the next start.
+ * Called once by the layers above when TxnHooks can answer: purge begins, also of the deleted rows that the last run left behind. Without
+ * `background` the call removes them itself. Those of a table that is damaged, or whose definition cannot be read, stay with
+ * a warning until the next start.
  */
 STATUS txn_sweep(Ctx *cx, TxnSystem *ts);
-/* One purge pass by the calling thread; *out_left: transactions still unpurged. */
+/* One purge pass by the calling thread; *out_left: transactions, and pages of the last run, that are still unpurged. */
 STATUS txn_purge(Ctx *cx, TxnSystem *ts, uint64_t *out_left);
 
 typedef struct TxnStats {

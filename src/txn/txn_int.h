@@ -505,8 +505,10 @@ struct TxnSystem {
     U64Map pending_chains;   /* during replay: place in `pending` */
     VEC(PendingFree) stated; /* during replay: what the records of a checkpoint's state have brought so far */
     VEC(UnsureRow) unsure;   /* purge_mutex */
-    VEC(SweepPage) sweep;
-    U64Map sweep_index; /* page -> place in sweep */
+    VEC(SweepPage) sweep;    /* pages with delete marks that no version table knows of (sweep.c) */
+    size_t sweep_done,
+        sweep_end;      /* those before the first are swept, those from the second on wait for the next start */
+    U64Map sweep_index; /* hash of a SweepPage -> its place in sweep, not below sweep_end */
     Mutex purge_mutex;  /* RANK_PURGE: one pass at a time */
     Pruning pruning;
     Cancelling cancelling;
@@ -524,6 +526,7 @@ struct TxnSystem {
     Mutex job_mutex;
     Cond job_cond;
     bool stop;
+    _Atomic int64_t purge_until_us; /* monotonic; 0 until txn_close */
     OsThread *purge_thread;
     _Atomic uint64_t commits, aborts, purged, stale_tids, version_tables, unpurged, missing_entries, index_sweeps;
 };
@@ -684,10 +687,15 @@ void pending_clear(TxnSystem *ts);
 STATUS pending_replay(Ctx *cx, TxnSystem *ts, PendingFree f);
 void pending_chain_gone(TxnSystem *ts, PageId chain);
 
-/* purge.c */
+/* purge_job.c */
 void purge_main(void *ts);
+/* For txn_close: ends the thread and, with `last_pass`, purges. Purge is interrupted after config.last_purge_us. */
+void purge_stop(TxnSystem *ts, bool last_pass);
+
+/* purge.c */
 STATUS drop_entry(Ctx *cx, TxnSystem *ts, ObjectRef table, PageId page, unsigned slot, UndoPtr ptr);
-STATUS purge_pass(Ctx *cx, TxnSystem *ts, uint64_t *out_left);
+
+/* sweep.c; under free_mutex, or with no other thread running */
 void sweep_add(TxnSystem *ts, ObjectRef object, PageId page, bool *out_failed);
 
 /* recover.c */

@@ -1,5 +1,6 @@
 # The program from outside. Each script gets the program's path and prints TAP.
 wire_scripts = [
+  'test_bounds',
   'test_index_kill',
   'test_interrupts',
   'test_large_transactions',

@@ -55,6 +55,7 @@ void stress_config(uint64_t seed, StressConfig *out)
         out->txn.version_table_bytes = rng_below(&r, 4) == 0 ? 1024 : out->txn.version_table_bytes;
     }
     out->prepare = rng_below(&r, 3) == 0 ? 400 : 80;
+    out->txn.last_purge_us = rng_below(&r, 2) == 0 ? 0 : out->txn.last_purge_us;
 }
 
 Stress *stress_new(const StressConfig *config, const StressSink *sink)

@@ -166,6 +166,56 @@ static void a_rollback_loads_version_tables_when_memory_is_used_up(void **state)
     free(tids);
 }
 
+static void count_line(void *count, const char *line, size_t len)
+{
+    char text[256];
+    (void)snprintf(text, sizeof text, "%.*s", (int)len, line);
+    *(unsigned *)count += strstr(text, "left to purge after the next start") != NULL;
+}
+
+static int64_t no_time(void *clock)
+{
+    (void)clock;
+    return 0;
+}
+
+static void a_stop_leaves_purge_to_the_next_start(void **state)
+{
+    enum { DELETED = 600 };
+    Fixture *f = *state;
+    Tid tids[DELETED];
+    unsigned lines = 0;
+    Log log = {.write_line = count_line, .sink = &lines, .now_us = no_time};
+    Txn *t = begin(f, TXN_READ_COMMITTED);
+    for (unsigned i = 0; i < DELETED; i++) {
+        tids[i] = insert(f, t, i, 1, "");
+    }
+    commit(f, t);
+    close_system(f, true);
+    f->log = &log;
+    open_system(f, false);
+    t = begin(f, TXN_READ_COMMITTED);
+    for (unsigned i = 0; i < DELETED; i++) {
+        TxnRowResult result;
+        OK(f, txn_delete(&f->cx, t, f->table, tids[i], (TxnSeen){TS_NONE}, &result, &tids[i]));
+    }
+    commit(f, t);
+    f->ts->config.last_purge_us = 0;
+    close_system(f, true);
+    assert_int_equal(lines, 1);
+
+    f->log = NULL;
+    open_system(f, false);
+    for (unsigned i = 0; i < DELETED; i++) {
+        uint8_t key[8];
+        BTreeBatch found = {.tids = tids, .max = 1};
+        bool more;
+        OK(f, btree_lookup(&f->cx, f->index, key_of(i, key), &found, &more));
+        assert_int_equal(found.n, 0);
+    }
+    assert_int_equal(committed_sum(f), 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -174,6 +224,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(spilled_version_tables_give_the_same_answers, setup, teardown),
         cmocka_unit_test_setup_teardown(a_rollback_finishes_on_a_full_disk, setup, teardown),
         cmocka_unit_test_setup_teardown(a_rollback_loads_version_tables_when_memory_is_used_up, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_stop_leaves_purge_to_the_next_start, setup, teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

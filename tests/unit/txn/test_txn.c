@@ -324,40 +324,6 @@ static void a_rollback_needs_no_memory(void **state)
     assert_int_equal(entries(f), 0);
 }
 
-static void count_purge_lines(void *count, const char *line, size_t len)
-{
-    char text[256];
-    (void)snprintf(text, sizeof text, "%.*s", (int)len, line);
-    *(unsigned *)count += strstr(text, "waiting for the purge") != NULL;
-}
-
-static int64_t no_time(void *clock)
-{
-    (void)clock;
-    return 0;
-}
-
-static void a_stop_tells_of_a_long_purge(void **state)
-{
-    Fixture *f = *state;
-    unsigned lines = 0;
-    Log log = {.write_line = count_purge_lines, .sink = &lines, .now_us = no_time};
-    close_system(f, true);
-    f->log = &log;
-    for (unsigned large = 0; large < 2; large++) {
-        open_system(f, false);
-        Txn *t = begin(f, TXN_READ_COMMITTED);
-        for (uint64_t id = large; id <= large * 6000; id++) {
-            (void)insert(f, t, id, 0, "");
-        }
-        commit(f, t);
-        close_system(f, true);
-        assert_int_equal(lines, large);
-    }
-    f->log = NULL;
-    open_system(f, false);
-}
-
 static void delete_some(Fixture *f, const Tid *tids, unsigned n)
 {
     Txn *t = begin(f, TXN_READ_COMMITTED);
@@ -670,7 +636,6 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_rollback_needs_no_memory, setup, teardown),
         cmocka_unit_test_setup_teardown(one_follows_another, setup, teardown),
         cmocka_unit_test_setup_teardown(purge_empties_everything, setup, teardown),
-        cmocka_unit_test_setup_teardown(a_stop_tells_of_a_long_purge, setup, teardown),
         cmocka_unit_test_setup_teardown(a_crash_keeps_commits_and_undoes_the_rest, setup, teardown),
         cmocka_unit_test_setup_teardown(checkpoints_leave_a_growing_transaction_alone, setup, teardown),
         cmocka_unit_test(a_checkpoint_cut_off_loses_no_undo),

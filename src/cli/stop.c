@@ -1,0 +1,146 @@
+/*
+ * cli/stop.c: stopping a server within shutdown_timeout.
+ *
+ * Running statements get most of the time. The rest is for rolling back what they leave unfinished and for the last checkpoint.
+ * Recovery can do both from the log, so at the deadline the process ends wherever it stands.
+ */
+#include "cli/stop.h"
+
+#include <unistd.h>
+
+#include "cli/cli_int.h"
+#include "os/signal.h"
+#include "os/thread.h"
+
+enum {
+    LOOK_EVERY_US = 20000,
+    SAY_EVERY_US = 2000000,
+    STOP_MIN_US = 1000000,   /* with a shutdown_timeout of 0, and after a second signal */
+    CLOSING_MIN_US = 500000, /* statements are ended a quarter of the time before the deadline, within these two */
+    CLOSING_MAX_US = 5000000,
+    LOG_WAIT_US = 1000000, /* for the last asynchronous commits, after the deadline */
+};
+
+typedef struct Stop {
+    Log *log;
+    int64_t statements_until_us, until_us, said_us; /* monotonic */
+    _Atomic bool closed;                            /* the engine is: the thread that keeps the deadline ends */
+} Stop;
+
+static void plan(Stop *stop, int64_t timeout_us)
+{
+    const int64_t now = os_monotonic_us();
+    int64_t closing_us = timeout_us / 4;
+    closing_us = closing_us < CLOSING_MIN_US ? CLOSING_MIN_US : closing_us;
+    closing_us = closing_us > CLOSING_MAX_US ? CLOSING_MAX_US : closing_us;
+    stop->statements_until_us = now + timeout_us - closing_us;
+    stop->until_us = now + (timeout_us > STOP_MIN_US ? timeout_us : STOP_MIN_US);
+    stop->said_us = now;
+}
+
+/* Waits a moment, in which a signal may bring the deadlines forward. Returns whether it is time for a line in the log. */
+static bool wait_a_moment(Stop *stop)
+{
+    const OsSignal signal = os_signal_wait(LOOK_EVERY_US);
+    const int64_t now = os_monotonic_us();
+    if ((signal == OS_SIGNAL_TERMINATE || signal == OS_SIGNAL_INTERRUPT) && now + STOP_MIN_US < stop->until_us) {
+        log_line(stop->log, LOG_NOTICE, "told again to stop: leaving within a second");
+        stop->statements_until_us = now;
+        stop->until_us = now + STOP_MIN_US;
+    }
+    if (now - stop->said_us < SAY_EVERY_US) {
+        return false;
+    }
+    stop->said_us = now;
+    return true;
+}
+
+static long long seconds_until(int64_t time_us)
+{
+    return (time_us - os_monotonic_us()) / 1000000;
+}
+
+/* Returns whether all connections have ended by *until_us, which a signal may change. */
+static bool wait_for_connections(Stop *stop, Server *server, const int64_t *until_us, const char *doing)
+{
+    while (server_connection_count(server) > 0 && os_monotonic_us() < *until_us) {
+        if (wait_a_moment(stop)) {
+            log_line(stop->log, LOG_INFO, "stopping: %u connections %s; %lld s are left",
+                     server_connection_count(server), doing, seconds_until(*until_us));
+        }
+    }
+    return server_connection_count(server) == 0;
+}
+
+/* Synchronous commits were durable before they were acknowledged; this is for the others. */
+static void flush_log(Stop *stop, Store *store)
+{
+    const Lsn end = wal_end(store);
+    const int64_t until_us = stop->until_us + LOG_WAIT_US;
+    wal_request(store, end);
+    while (!lsn_le(end, wal_durable(store)) && store_state(store, NULL) == ST_OK && os_monotonic_us() < until_us) {
+        os_sleep_us(LOOK_EVERY_US / 20);
+    }
+    if (!lsn_le(end, wal_durable(store)) && store_state(store, NULL) == ST_OK) {
+        log_line(stop->log, LOG_ERROR,
+                 "the log could not be written in time: the last asynchronous commits may be lost");
+        _exit(EXIT_FAILED);
+    }
+}
+
+static void end_connections(Stop *stop, Engine *engine, Server *server)
+{
+    server_drain(server);
+    if (!wait_for_connections(stop, server, &stop->statements_until_us, "run statements or roll back")) {
+        log_line(stop->log, LOG_NOTICE, "ending %u connections", server_connection_count(server));
+        server_interrupt_all(server);
+    }
+    const bool ended = wait_for_connections(stop, server, &stop->until_us, "roll back");
+    flush_log(stop, engine_store(engine));
+    if (!ended) {
+        log_line(stop->log, LOG_WARNING,
+                 "%u connections have not ended in time: stopped; the next start rolls them back",
+                 server_connection_count(server));
+        _exit(store_state(engine_store(engine), NULL) == ST_OK ? EXIT_WELL : EXIT_FAILED);
+    }
+}
+
+/* Runs beside the closing of the engine, which it does not touch. */
+static void keep_deadline(void *arg)
+{
+    Stop *stop = arg;
+    while (!atomic_load(&stop->closed)) {
+        if (os_monotonic_us() >= stop->until_us) {
+            log_line(stop->log, LOG_WARNING,
+                     "the last checkpoint has not ended in time: stopped; the next start recovers");
+            _exit(EXIT_WELL);
+        }
+        if (wait_a_moment(stop)) {
+            log_line(stop->log, LOG_INFO, "stopping: writing the last checkpoint; %lld s are left",
+                     seconds_until(stop->until_us));
+        }
+    }
+}
+
+Status stop_server(Engine *engine, Server *server, Log *log, Error *err)
+{
+    Stop stop = {.log = log};
+    OsThread *keeper = NULL;
+    Error thread_err;
+    plan(&stop, engine_setting(engine, "shutdown_timeout"));
+    log_line(log, LOG_NOTICE, "told to stop: waiting for running statements");
+    end_connections(&stop, engine, server);
+    const Status state = engine_state(engine, err);
+    err_clear(&thread_err);
+    if (state == ST_OK && os_thread_start("stop", keep_deadline, &stop, &thread_err, &keeper) != ST_OK) {
+        log_error(log, LOG_WARNING, &thread_err, "stopping without a time limit");
+    }
+    server_free(server);
+    engine_close(engine, state == ST_OK);
+    if (keeper != NULL) {
+        atomic_store(&stop.closed, true);
+        os_signal_raise();
+        os_thread_join(keeper);
+    }
+    return state;
+}
