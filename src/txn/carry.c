@@ -161,7 +161,7 @@ Status carried_add(Ctx *cx, TxnSystem *ts, BufFrame *f, ObjectRef table, Carried
     if (!VEC_RESERVE(locks, 1)) {
         spin_unlock(&v->carried->guard);
         free_if_empty(ts, v);
-        return ctx_nomem(cx, sizeof lock);
+        return txn_too_large(cx, sizeof lock);
     }
     size_t at = count_before(locks, tid_slot(lock.tid) + 1u);
     memmove(locks->v + at + 1, locks->v + at, (locks->n - at) * sizeof lock);

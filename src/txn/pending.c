@@ -25,7 +25,7 @@ static bool reserve(TxnSystem *ts, size_t n)
 
 Status pending_reserve(Ctx *cx, TxnSystem *ts, size_t n)
 {
-    return reserve(ts, n) ? ST_OK : ctx_nomem(cx, n * sizeof(PendingFree));
+    return reserve(ts, n) ? ST_OK : txn_too_large(cx, n * sizeof(PendingFree));
 }
 
 Status pending_promise(Ctx *cx, TxnSystem *ts, size_t n)
@@ -39,7 +39,7 @@ Status pending_promise(Ctx *cx, TxnSystem *ts, size_t n)
         ts->pending_promised += n;
     }
     mutex_unlock(&ts->pending_mutex);
-    return ok ? ST_OK : ctx_nomem(cx, n * sizeof(PendingFree));
+    return ok ? ST_OK : txn_too_large(cx, n * sizeof(PendingFree));
 }
 
 void pending_unpromise(TxnSystem *ts, size_t n)
@@ -113,7 +113,7 @@ void pending_clear(TxnSystem *ts)
 Status pending_replay(Ctx *cx, TxnSystem *ts, PendingFree f)
 {
     if (!reserve(ts, 1) || (f.chain.v != 0 && !u64map_put(&ts->pending_chains, f.chain.v, ts->pending.n))) {
-        return ctx_nomem(cx, sizeof f);
+        return txn_too_large(cx, sizeof f);
     }
     pending_put(ts, f);
     return ST_OK;

@@ -381,7 +381,7 @@ static Status note_old_chains(Ctx *cx, Txn *t, ObjectRef object, const uint8_t *
     Status st = heap_list_begin(&it, list, len, cx->err);
     while (st == ST_OK && (st = heap_list_next(&it, cx->err, &column, &width, &v)) == ST_OK) {
         if (v.state == HEAP_OVERFLOW && !VEC_PUSH(&t->pending, ((PendingFree){object, {v.view.ref}, 0, 0}))) {
-            return ctx_nomem(cx, sizeof(PendingFree));
+            return txn_too_large(cx, sizeof(PendingFree));
         }
     }
     return st == ST_END ? ST_OK : st;

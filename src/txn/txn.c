@@ -632,6 +632,13 @@ Status txn_rollback_to(Ctx *cx, Txn *t, const TxnSavepoint *sp)
 
 /* ---- small things ---- */
 
+Status txn_too_large(Ctx *cx, size_t bytes)
+{
+    Status st = ctx_nomem(cx, bytes);
+    err_hint(cx->err, "Raise memory_limit, or change fewer rows in one transaction.");
+    return st;
+}
+
 TxnId txn_id(const Txn *t)
 {
     return t->id;

@@ -541,6 +541,8 @@ struct TxnTable {
 };
 
 /* txn.c */
+/* ctx_nomem for what grows with the size of a transaction and cannot spill: the hint names memory_limit. */
+STATUS txn_too_large(Ctx *cx, size_t bytes);
 STATUS txn_new(Ctx *cx, TxnSystem *ts, int pid, Txn **out_txn);
 void txn_free(Txn *t);
 STATUS lane_new(Ctx *cx, TxnSystem *ts, UndoLane **out_lane);

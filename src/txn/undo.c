@@ -211,7 +211,7 @@ static Status alloc_data(Ctx *cx, UndoArena *u, uint8_t **out_data)
         data = data_alloc(u);
     }
     *out_data = data;
-    return data != NULL ? ST_OK : ctx_nomem(cx, UNDO_CHUNK_BYTES);
+    return data != NULL ? ST_OK : txn_too_large(cx, UNDO_CHUNK_BYTES);
 }
 
 static Status chunk_new(Ctx *cx, UndoArena *u, UndoPtr tag, UndoChunk **out_chunk)
@@ -224,7 +224,7 @@ static Status chunk_new(Ctx *cx, UndoArena *u, UndoPtr tag, UndoChunk **out_chun
     UndoChunk *c = mem_alloc0(u->parent, sizeof *c);
     if (c == NULL) {
         data_free(u, data);
-        return ctx_nomem(cx, sizeof *c);
+        return txn_too_large(cx, sizeof *c);
     }
     atomic_init(&c->data, data);
     atomic_init(&c->used, CHUNK_HEAD);

@@ -130,7 +130,7 @@ Status versions_reserve(Ctx *cx, TxnSystem *ts, BufFrame *f, ObjectRef object, u
     if (v == NULL) {
         v = mem_alloc0(&ts->versions_budget, sizeof *v);
         if (v == NULL) {
-            return ctx_nomem(cx, sizeof *v);
+            return txn_too_large(cx, sizeof *v);
         }
         v->object = object;
         buf_set_versions(f, &v->base);
@@ -142,7 +142,7 @@ Status versions_reserve(Ctx *cx, TxnSystem *ts, BufFrame *f, ObjectRef object, u
     }
     bool ok = v->n + n > SPARSE_MAX ? make_dense(ts, v) : sparse_grow(ts, v, sparse_capacity(v->n + n));
     versions_requeue(ts, v);
-    return ok ? ST_OK : ctx_nomem(cx, HEAP_SLOTS_MAX * sizeof(UndoPtr));
+    return ok ? ST_OK : txn_too_large(cx, HEAP_SLOTS_MAX * sizeof(UndoPtr));
 }
 
 static bool clear_shared(PageVersions *v, unsigned slot)

@@ -95,7 +95,7 @@ def a_stop_leaves_purge_to_the_background_of_the_next_run():
 
 
 def stop_during_a_long_rollback(timeout, answers):
-    """Undoing entries of an index that is larger than the pool is slow. The server is paused while its time runs out."""
+    """Undoing entries of an index larger than the pool is slow. The server is paused while its time runs out."""
     with Server(PROGRAM, "--set", "buffer_pool_size=4MB", "--set", f"shutdown_timeout={timeout}") as s:
         c, other = s.connect(), s.connect()
         c.query("CREATE TABLE t (v text PRIMARY KEY); CREATE INDEX ON t (reverse(v)); CREATE TABLE late (v int)")
