@@ -139,15 +139,17 @@ def long_values_go_in_and_out():
 def long_literals_mean_what_short_ones_do():
     with server.Server(PROGRAM) as s:
         c = s.connect()
-        for opening, piece, closing in (("'", "é''\\n$", "'"), ("E'", "é\\\\\\'''\\n\\t\\q", "'"), ("e'", "\\x41\\101", "'"),
-                                        ("$a$", "é'$$\\", "$a$"), ("$$", "x", "$$"), ("U&'", "\\0041", "'")):
+        forms = (("'", "é''\\n$", "'"), ("E'", "é\\\\\\'''\\n\\t\\q", "'"), ("e'", "\\x41\\101", "'"),
+                 ("$a$", "é'$$\\", "$a$"), ("$$", "x", "$$"), ("U&'", "\\0041", "'"))
+        for opening, piece, closing in forms:
             short = value(c, f"select {opening}{piece}{closing}")
             long = f"{opening}{piece * 70000}{closing}"
             first, second = c.query(f"select {long}, 1, {long}; select 2, {long}")
             assert first.rows + second.rows == [[(short * 70000).encode(), b"1", (short * 70000).encode()],
                                                 [b"2", (short * 70000).encode()]], opening
         long = "'" + "é" * 70000 + "'"
-        for before, after, state in ((f"select {long}, {long}, ", "nothing", "42703"), (f"select {long} ", "1", "42601"),
+        for before, after, state in ((f"select {long}, {long}, ", "nothing", "42703"),
+                                     (f"select {long} ", "1", "42601"),
                                      (f"select {long}; select 1 ", long, "42601"), (f"select {long} +", "", "42601")):
             error = error_of(c, before + after)
             assert (error.sqlstate, int(error.fields["P"])) == (state, len(before) + 1), error
