@@ -4,7 +4,7 @@
     tools/oracle.sh tools/gen_settings.py
 
 LIVE names the parameters of PostgreSQL that mean something here. All others are accepted and shown with their checks, but change
-nothing: they are marked inert. OWN are RustDB's. tools/settings_doc.py puts all of them into docs/SETTINGS.md.
+nothing: they are marked inert, and tools/setting_classes.py must account for them. OWN are RustDB's. tools/settings_doc.py puts all of them into docs/SETTINGS.md.
 """
 import json
 import os
@@ -13,6 +13,7 @@ import subprocess
 ROOT = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
 VERSION = '15.18'
 LIVE = set("""
+lc_monetary restrict_nonsystem_relation_kind session_replication_role
 application_name authentication_timeout autovacuum autovacuum_analyze_scale_factor autovacuum_analyze_threshold autovacuum_naptime
 bytea_output client_encoding client_min_messages cpu_index_tuple_cost cpu_operator_cost
 cpu_tuple_cost data_directory DateStyle deadlock_timeout default_statistics_target default_transaction_deferrable default_transaction_isolation
@@ -115,7 +116,7 @@ def main():
     rows = [(*r[:7], FIXED[r[0]], FIXED[r[0]], *r[9:]) if r[0] in ('server_version_num', 'block_size') else r for r in rows]
     rows.sort(key=lambda r: r[0].lower())
     contexts = {'superuser-backend': 'SU_BACKEND', 'superuser': 'SUSET'}
-    with open(os.path.join(ROOT, 'src', 'session', 'settings.def'), 'w', encoding='ascii') as out:
+    with open(os.path.join(ROOT, 'src', 'settings', 'settings.def'), 'w', encoding='ascii') as out:
         out.write(HEAD)
         for name, kind, context, unit, category, text, boot, low, high, words, report, inert, secret in rows:
             context = contexts.get(context, context.upper())

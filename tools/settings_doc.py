@@ -9,6 +9,7 @@ import re
 import sys
 
 import gen_settings
+import setting_classes
 
 ROOT = pathlib.Path(__file__).resolve().parents[1]
 DOC = ROOT / "docs/SETTINGS.md"
@@ -62,11 +63,11 @@ def lists():
     every = read()
     yield "own", "\n".join(table([s for s in every if s["name"] in own], True))
     yield "live", "\n".join(table([s for s in every if s["name"] not in own and not s["inert"]], False))
-    by_category = {}
-    for s in every:
-        if s["inert"]:
-            by_category.setdefault(s["category"].split(" / ")[0], []).append(f"`{s['name']}`")
-    yield "inert", "\n\n".join(f"**{name}**: {', '.join(names)}." for name, names in sorted(by_category.items()))
+    yield "limited", "\n".join(["| parameter | accepted | because |", "|---|---|---|"] + [
+        f"| `{name}` | {', '.join(f'`{value}`' for value in accepted) or 'empty'} | {reason} |"
+        for name, (accepted, reason) in setting_classes.limited().items()])
+    yield "inert", "\n\n".join(f"**{group}.** {reason}\n{', '.join(f'`{name}`' for name in names.split())}."
+                               for group, (reason, names) in setting_classes.HARMLESS.items())
 
 
 def main():
@@ -82,4 +83,5 @@ def main():
     return text != before and "--check" in sys.argv
 
 
-sys.exit(main())
+if __name__ == "__main__":
+    sys.exit(main())

@@ -253,6 +253,15 @@ typedef struct CatIndex {
     CatComputed *computed; /* NULL: all rows, by columns */
 } CatIndex;
 
+/* The triggers of a foreign key (trigger.h). */
+typedef enum CatFkTrigger {
+    CAT_FK_ON_DELETE,
+    CAT_FK_ON_UPDATE,
+    CAT_FK_CHECK_INSERT,
+    CAT_FK_CHECK_UPDATE,
+    CAT_FK_TRIGGERS
+} CatFkTrigger;
+
 typedef struct CatConstraint {
     Oid oid;
     char *name;
@@ -266,7 +275,8 @@ typedef struct CatConstraint {
     int16_t *ref_keys;
     /* Of a foreign key, PostgreSQL's letters: a NO ACTION, r RESTRICT, c CASCADE, n SET NULL, d SET DEFAULT; s MATCH SIMPLE, f FULL. */
     char on_update, on_delete, match;
-    uint16_t n_reset_keys; /* ON DELETE SET ... (columns); 0 = all */
+    char enabled[CAT_FK_TRIGGERS]; /* pg_trigger.tgenabled */
+    uint16_t n_reset_keys;         /* ON DELETE SET ... (columns); 0 = all */
     int16_t *reset_keys;
     char *text; /* CHECK's SQL expression */
 } CatConstraint;

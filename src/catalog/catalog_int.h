@@ -235,7 +235,15 @@ STATUS index_rename_column(Ctx *cx, CatView *v, const CatRelation *rel, int16_t 
 /* Orders the indexes of a table that has just been loaded, and sets their `copy_of`. */
 void indexes_arrange(CatRelation *table);
 
+/* ---- the triggers of foreign keys: trigger.c ---- */
+
+STATUS triggers_load(Ctx *cx, CatView *v, CatConstraint *foreign_key);
+STATUS triggers_follow_constraint(Ctx *cx, CatView *v, Oid constraint); /* after its row has changed */
+
 /* ---- ddl ---- */
+
+/* An array of n items with this lower bound, in cx->arena. */
+STATUS cat_vector(Ctx *cx, Oid elem, int32_t lower, const void *items, size_t item_bytes, unsigned n, HeapValue *out);
 
 #define VIEW_RULE "_RETURN" /* the rule that has a view's query */
 

@@ -192,7 +192,8 @@ STATUS catalog_set_constraint(Ctx *cx, CatView *v, Oid table, Oid constraint, un
     if (st == ST_OK) {
         st = cat_changed_relation(cx, v, table);
     }
-    return st == ST_OK ? cat_set(cx, v, CAT_pg_constraint, &row, &set, 1) : st;
+    st = st == ST_OK ? cat_set(cx, v, CAT_pg_constraint, &row, &set, 1) : st;
+    return st == ST_OK ? triggers_follow_constraint(cx, v, constraint) : st;
 }
 
 STATUS catalog_rename_constraint(Ctx *cx, CatView *v, Oid table, Oid constraint, Str name)

@@ -2,14 +2,14 @@
  * catalog/ddl_index.c: indexes and constraints.
  */
 #include "catalog/catalog_int.h"
+#include "catalog/trigger.h"
 #include "types/array/array.h"
 
 enum { OID_CLASS_CLASS = 1259, OID_CONSTRAINT_CLASS = 2606 };
 
 /* ---- vectors ---- */
 
-static STATUS put_vector(Ctx *cx, Oid elem, int32_t lower, const void *items, size_t item_bytes, unsigned n,
-                         HeapValue *out)
+STATUS cat_vector(Ctx *cx, Oid elem, int32_t lower, const void *items, size_t item_bytes, unsigned n, HeapValue *out)
 {
     ArrayBuilder b;
     StrView view;
@@ -82,14 +82,14 @@ static STATUS make_vectors(Ctx *cx, const CatRelation *rel, const CatIndexNew *x
             }
         }
     }
-    Status st = put_vector(cx, OID_INT2, 0, keys, sizeof keys[0], x->n_columns, &out->keys);
+    Status st = cat_vector(cx, OID_INT2, 0, keys, sizeof keys[0], x->n_columns, &out->keys);
     if (st == ST_OK) {
-        st = put_vector(cx, OID_INT2, 0, options, sizeof options[0], x->n_keys, &out->options);
+        st = cat_vector(cx, OID_INT2, 0, options, sizeof options[0], x->n_keys, &out->options);
     }
     if (st == ST_OK) {
-        st = put_vector(cx, OID_OID, 0, classes, sizeof classes[0], x->n_keys, &out->classes);
+        st = cat_vector(cx, OID_OID, 0, classes, sizeof classes[0], x->n_keys, &out->classes);
     }
-    return st == ST_OK ? put_vector(cx, OID_OID, 0, collations, sizeof collations[0], x->n_keys, &out->collations) : st;
+    return st == ST_OK ? cat_vector(cx, OID_OID, 0, collations, sizeof collations[0], x->n_keys, &out->collations) : st;
 }
 
 static STATUS index_row(Ctx *cx, CatView *v, Oid table, Oid oid, const CatIndexNew *x, const IndexVectors *vec)
@@ -259,7 +259,7 @@ static Status class_still_fits(Ctx *cx, const CatRelation *rel, const CatKeyColu
     char text[TYPE_NAME_BYTES];
     Oid type = rel->columns[k->attnum - 1].type;
     const OpclassRow *row = opclass_by_oid(k->opclass);
-    if (row->type == opclass_type(type)) {
+    if (opclass_orders(row, rel->columns[k->attnum - 1].value_type.oid)) {
         return ST_OK;
     }
     type_name_text(type, text);
@@ -414,12 +414,12 @@ static STATUS constraint_row(Ctx *cx, CatView *v, const CatRelation *rel, Oid oi
     r[pg_constraint_conislocal] = cat_bool(true);
     r[pg_constraint_connoinherit] = cat_bool(c->type != 'c' || c->no_inherit);
     r[pg_constraint_conbin] = text_or_null(c->text);
-    Status st = put_vector(cx, OID_INT2, 1, c->keys, sizeof *c->keys, c->n_keys, &r[pg_constraint_conkey]);
+    Status st = cat_vector(cx, OID_INT2, 1, c->keys, sizeof *c->keys, c->n_keys, &r[pg_constraint_conkey]);
     if (st == ST_OK && foreign) {
-        st = put_vector(cx, OID_INT2, 1, c->ref_keys, sizeof *c->ref_keys, c->n_keys, &r[pg_constraint_confkey]);
+        st = cat_vector(cx, OID_INT2, 1, c->ref_keys, sizeof *c->ref_keys, c->n_keys, &r[pg_constraint_confkey]);
     }
     if (st == ST_OK && c->n_reset_keys > 0) {
-        st = put_vector(cx, OID_INT2, 1, c->reset_keys, sizeof *c->reset_keys, c->n_reset_keys,
+        st = cat_vector(cx, OID_INT2, 1, c->reset_keys, sizeof *c->reset_keys, c->n_reset_keys,
                         &r[pg_constraint_confdelsetcols]);
     }
     return st == ST_OK ? cat_insert(cx, v, CAT_pg_constraint, r) : st;
@@ -473,6 +473,9 @@ static STATUS add_constraint(Ctx *cx, CatView *v, const CatRelation *rel, const 
     if (st == ST_OK) {
         st = constraint_depends(cx, v, rel->oid, *out_oid, c);
     }
+    if (st == ST_OK && c->type == 'f') {
+        st = catalog_add_triggers(cx, v, *out_oid);
+    }
     if (st == ST_OK && c->type == 'f') { /* where psql and pg_dump look before they ask for foreign keys */
         st = class_update(cx, v, rel->oid, pg_class_relhastriggers, cat_bool(true));
         if (st == ST_OK && c->ref_table != rel->oid) {
@@ -508,6 +511,9 @@ STATUS constraint_delete(Ctx *cx, CatView *v, const CatRow *row)
     Status st = cat_changed_relation(cx, v, table);
     if (st == ST_OK && referenced != 0) {
         st = cat_changed_relation(cx, v, referenced);
+    }
+    if (st == ST_OK && referenced != 0) {
+        st = delete_where(cx, v, pg_trigger_tgconstraint_index, &row->values[pg_constraint_oid], 1);
     }
     if (st == ST_OK) {
         st = depend_drop(cx, v, OID_CONSTRAINT_CLASS, oid);

@@ -29,6 +29,7 @@ catalog_sources = files(
   'storage_row.c',
   'table.c',
   'table_fill.c',
+  'trigger.c',
   'upgrade/reconcile.c',
   'upgrade/root.c',
   'upgrade/upgrade.c',

@@ -357,6 +357,7 @@ static STATUS load_constraint(Load *l, const HeapValue *r, CatConstraint *c)
     c->on_update = (char)r[pg_constraint_confupdtype].u8;
     c->on_delete = (char)r[pg_constraint_confdeltype].u8;
     c->match = (char)r[pg_constraint_confmatchtype].u8;
+    st = st == ST_OK ? triggers_load(l->cx, l->v, c) : st;
     return st == ST_OK ? keep_int2s(l, &r[pg_constraint_confdelsetcols], &c->n_reset_keys, &c->reset_keys) : st;
 }
 

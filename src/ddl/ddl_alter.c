@@ -437,14 +437,6 @@ static const char *feature_name(AstAlterKind kind)
     case AST_ALTER_ENABLE_ALWAYS_RULE:
     case AST_ALTER_ENABLE_REPLICA_RULE:
     case AST_ALTER_DISABLE_RULE: return "a rule";
-    case AST_ALTER_ENABLE_TRIG:
-    case AST_ALTER_ENABLE_ALWAYS_TRIG:
-    case AST_ALTER_ENABLE_REPLICA_TRIG:
-    case AST_ALTER_DISABLE_TRIG:
-    case AST_ALTER_ENABLE_TRIG_ALL:
-    case AST_ALTER_DISABLE_TRIG_ALL:
-    case AST_ALTER_ENABLE_TRIG_USER:
-    case AST_ALTER_DISABLE_TRIG_USER: return "a trigger";
     default: return "this form of ALTER TABLE";
     }
 }
@@ -493,9 +485,15 @@ static Status run_command(Alter *a, const AstAlterTableCmd *cmd)
     case AST_ALTER_DROP_CLUSTER: return catalog_flag_index(a->d->cx, a->d->v, rel, pg_index_indisclustered, 0);
     case AST_ALTER_REPLICA_IDENTITY:
         return ddl_replica_identity(a->d, rel, AST_CAST(cmd->def, ReplicaIdentity, REPLICA_IDENTITY));
+    case AST_ALTER_ENABLE_TRIG:
+    case AST_ALTER_ENABLE_ALWAYS_TRIG:
+    case AST_ALTER_ENABLE_REPLICA_TRIG:
+    case AST_ALTER_DISABLE_TRIG:
+    case AST_ALTER_ENABLE_TRIG_ALL:
+    case AST_ALTER_DISABLE_TRIG_ALL:
     case AST_ALTER_ENABLE_TRIG_USER:
-    case AST_ALTER_DISABLE_TRIG_USER: return ST_OK; /* there are none */
-    case AST_ALTER_DROP_OIDS: return ST_OK;         /* SET WITHOUT OIDS: there are none, in PostgreSQL 15 neither */
+    case AST_ALTER_DISABLE_TRIG_USER: return ddl_enable_triggers(a->d, rel, cmd);
+    case AST_ALTER_DROP_OIDS: return ST_OK; /* SET WITHOUT OIDS: there are none, in PostgreSQL 15 neither */
     default: return ddl_unsupported(a->d, -1, feature_name(cmd->kind));
     }
 }
@@ -596,6 +594,12 @@ static LockMode lock_of(const AstAlterTableCmd *cmd)
     case AST_ALTER_DROP_CLUSTER:
     case AST_ALTER_SET_STATISTICS:
     case AST_ALTER_VALIDATE_CONSTRAINT: return LOCK_SHARE_UPDATE_EXCLUSIVE;
+    case AST_ALTER_ENABLE_TRIG:
+    case AST_ALTER_ENABLE_ALWAYS_TRIG:
+    case AST_ALTER_ENABLE_REPLICA_TRIG:
+    case AST_ALTER_DISABLE_TRIG:
+    case AST_ALTER_ENABLE_TRIG_ALL:
+    case AST_ALTER_DISABLE_TRIG_ALL:
     case AST_ALTER_ENABLE_TRIG_USER:
     case AST_ALTER_DISABLE_TRIG_USER: return LOCK_SHARE_ROW_EXCLUSIVE;
     case AST_ALTER_ADD_CONSTRAINT:

@@ -85,11 +85,6 @@ static Status check_table(Ddl *d, const CatRelation *rel)
     return st;
 }
 
-static bool class_accepts(const OpclassRow *row, Oid type)
-{
-    return row->type == type || (row->type == OID_TEXT && type == OID_VARCHAR);
-}
-
 static Status element_class(Ddl *d, const AstIndexElem *e, Oid type, Oid *out)
 {
     *out = 0;
@@ -102,11 +97,16 @@ static Status element_class(Ddl *d, const AstIndexElem *e, Oid type, Oid *out)
         return ddl_fail(d, -1, ST_UNDEFINED_OBJECT, "operator class \"%s\" does not exist for access method \"btree\"",
                         name.p);
     }
-    if (!class_accepts(row, type)) {
+    if (!opclass_orders(row, type)) {
         char text[TYPE_NAME_BYTES];
+        const CastRow *cast = cast_find(type, row->type);
         type_name_text(type, text);
-        return ddl_fail(d, -1, ST_DATATYPE_MISMATCH, "operator class \"%s\" does not accept data type %s", name.p,
-                        text);
+        /* PostgreSQL then compares by the other type's rules. Keys are made by the column's type here. */
+        return cast != NULL && cast->method == 'b' && cast->context == 'i'
+                   ? ddl_fail(d, -1, ST_FEATURE_NOT_SUPPORTED,
+                              "operator class \"%s\" for data type %s is not supported", name.p, text)
+                   : ddl_fail(d, -1, ST_DATATYPE_MISMATCH, "operator class \"%s\" does not accept data type %s", name.p,
+                              text);
     }
     *out = row->oid;
     return ST_OK;

@@ -249,6 +249,7 @@ STATUS ddl_index_to_cluster(Ddl *d, const CatRelation *table, Str name, const Ca
 STATUS ddl_check_tablespace(Ddl *d, Str name);
 STATUS ddl_check_table_method(Ddl *d, Str name);
 STATUS ddl_tune_column(Ddl *d, const CatRelation *rel, const CatColumn *c, const AstAlterTableCmd *cmd);
+STATUS ddl_enable_triggers(Ddl *d, const CatRelation *rel, const AstAlterTableCmd *cmd); /* or disables them */
 STATUS ddl_replica_identity(Ddl *d, const CatRelation *rel, const AstReplicaIdentity *q);
 
 /* ddl_extension.c */

@@ -308,6 +308,8 @@ static const char *action_name(AstAlterKind kind)
     case AST_ALTER_COLUMN_DEFAULT: return "ALTER COLUMN ... SET DEFAULT";
     case AST_ALTER_SET_OPTIONS: return "ALTER COLUMN ... SET";
     case AST_ALTER_RESET_OPTIONS: return "ALTER COLUMN ... RESET";
+    case AST_ALTER_ENABLE_TRIG_ALL: return "ENABLE TRIGGER ALL";
+    case AST_ALTER_DISABLE_TRIG_ALL: return "DISABLE TRIGGER ALL";
     case AST_ALTER_SET_TABLE_SPACE: return "SET TABLESPACE";
     case AST_ALTER_SET_ACCESS_METHOD: return "SET ACCESS METHOD";
     default: return NULL;

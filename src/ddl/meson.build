@@ -23,6 +23,7 @@ ddl_sources = files(
   'ddl_schema.c',
   'ddl_sequence.c',
   'ddl_table.c',
+  'ddl_trigger.c',
   'ddl_tuning.c',
   'ddl_type.c',
   'ddl_view.c',

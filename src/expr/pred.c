@@ -142,12 +142,12 @@ static int comparison_strategy(const OperRow *op)
 
 /*
  * The column below changes of representation (comparisons do not depend on it) and relabelling that keeps the order:
- * varchar as text, but not int4 as oid, whose order has no sign.
+ * varchar as text or cidr as inet, but not int4 as oid, whose order has no sign.
  */
 static const Expr *plain_column(const Expr *e)
 {
     const Expr *column = expr_strip(e);
-    bool same_order = column->type.oid == e->type.oid || (column->type.oid == OID_VARCHAR && e->type.oid == OID_TEXT);
+    bool same_order = column->type.oid == e->type.oid || opclass_type(column->type.oid) == e->type.oid;
     return column->kind == EXPR_COLUMN && same_order ? column : NULL;
 }
 

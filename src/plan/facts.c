@@ -135,7 +135,7 @@ static bool known_as(const Planner *p, const ValueType *from, const void *v, Oid
         return true;
     }
     memcpy(out->value, v, phys_bytes((PhysType)from->phys));
-    return from->oid == column || (is_text(from->oid) && is_text(column));
+    return from->oid == column || from->oid == opclass_type(column) || (is_text(from->oid) && is_text(column));
 }
 
 static bool known_value(const Planner *p, const Expr *e, Oid column, Known *out)

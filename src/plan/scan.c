@@ -52,7 +52,8 @@ static bool is_text(Oid oid)
 /* Do values of both types make equal keys when they are equal? A char(n) is compared with text without its blanks. */
 static bool same_keys(Oid from, Oid column)
 {
-    return from == column || (is_text(from) && (is_text(column) || column == OID_BPCHAR));
+    return from == column || from == opclass_type(column) ||
+           (is_text(from) && (is_text(column) || column == OID_BPCHAR));
 }
 
 /*

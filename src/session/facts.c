@@ -88,6 +88,8 @@ void facts_from_settings(Session *s)
     f->interval_style =
         (uint8_t)setting_i64(v, SETTING_IntervalStyle); /* the words are in the order of INTERVALSTYLE_... */
     f->bytea_escape = setting_i64(v, SETTING_bytea_output) == 0;
+    const Str monetary = setting_str(v, SETTING_lc_monetary);
+    f->dollar_currency = monetary.len >= 5 && str_eq_ascii_nocase((Str){monetary.p, 5}, STR_LIT("en_US"));
     f->extra_float_digits = (int8_t)setting_i64(v, SETTING_extra_float_digits);
     own->statement_timeout_us = own->automatic ? 0 : ms(s, SETTING_statement_timeout); /* meant for clients */
     own->lock_timeout_us = ms(s, SETTING_lock_timeout);

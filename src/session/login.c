@@ -37,7 +37,7 @@ static Status connect_setting(Session *s, const char *name, const char *text)
     char buf[CANONICAL_BYTES];
     Str value = str_from(text);
     TRY(setting_canonical(s, str_from(name), &value, buf));
-    return setting_set(s->settings, str_from(name), value, SETTING_CONNECT, s->superuser, &s->error);
+    return session_set_at_login(s, str_from(name), value, SETTING_CONNECT, s->superuser);
 }
 
 /* "-c name=value --name=value", blanks in values escaped by a backslash. */
@@ -162,9 +162,11 @@ Status session_login(Session *s, const SessionOptions *o)
     TRY(st);
     catalog_view_done(&s->view);
     TRY(catalog_view_init(&s->cx, s->engine->catalog, database, s->role, &s->view));
-    TRY(connect_settings(s, o));
-    facts_from_settings(s);
-    st = enter_database(s);
+    st = connect_settings(s, o);
+    if (st == ST_OK) {
+        facts_from_settings(s);
+        st = enter_database(s);
+    }
     block_abort(s, NULL);
     return st;
 }

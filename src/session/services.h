@@ -130,6 +130,8 @@ STATUS set_arguments(Session *s, const AstVariableSetStmt *stmt, StrBuf *out);
 /* The value in the form that is kept, where that takes more than the settings know (time zones). `buf` may hold it. */
 enum { CANONICAL_BYTES = TZ_NAME_BYTES };
 STATUS setting_canonical(Session *s, Str name, Str *io_value, char buf[CANONICAL_BYTES]);
+/* setting_set while the session begins. For `role` it checks the login role's membership, and may begin a transaction. */
+STATUS session_set_at_login(Session *s, Str name, Str value, SettingHow how, bool superuser);
 
 /* ---- databases ---- */
 

@@ -56,14 +56,16 @@ Status setting_canonical(Session *s, Str name, Str *io_value, char buf[CANONICAL
 
 /* ---- roles ---- */
 
-static Status check_role(Session *s, Str name)
+static bool names_a_role(Str name)
+{
+    return name.p != NULL && !str_eq(name, STR_LIT("none"));
+}
+
+/* May the session user assume the role? In a transaction. */
+static Status check_role(Session *s, Str name, bool user_is_superuser)
 {
     CatObject role;
-    bool member = s->own->user_superuser;
-    if (name.p == NULL || str_eq(name, STR_LIT("none"))) {
-        return ST_OK;
-    }
-    TRY(session_prepare(s));
+    bool member = user_is_superuser;
     TRY(catalog_object_named(&s->cx, &s->view, CAT_ROLE, 0, name, &role));
     if (role.oid == 0) {
         return err_set(&s->error, ST_INVALID_PARAMETER_VALUE, "role \"%.*s\" does not exist", (int)name.len, name.p);
@@ -109,8 +111,9 @@ Status session_set(Session *s, Str name, Str value, bool is_local)
         return block_set_mode(s, str_from(setting_defs[id].name), value);
     }
     TRY(setting_canonical(s, name, &value, buf));
-    if (id == SETTING_role) {
-        TRY(check_role(s, value));
+    if (id == SETTING_role && names_a_role(value)) {
+        TRY(session_prepare(s));
+        TRY(check_role(s, value, s->own->user_superuser));
     }
     block_note_settings(s);
     if (id == SETTING_session_authorization) {
@@ -119,8 +122,21 @@ Status session_set(Session *s, Str name, Str value, bool is_local)
     }
     TRY(setting_set(s->settings, name, value, how, s->superuser, &s->error));
     facts_from_settings(s);
+    if (id == SETTING_seed && value.p != NULL) {
+        sysinfo_seed(&s->sys.random, setting_real(s->settings, SETTING_seed));
+    }
     /* What the client is told of at once must be true. */
     return id == SETTING_role || id == SETTING_session_authorization ? session_prepare(s) : ST_OK;
+}
+
+Status session_set_at_login(Session *s, Str name, Str value, SettingHow how, bool superuser)
+{
+    ASSERT(how >= SETTING_EVERYWHERE);
+    if (setting_find(name) == SETTING_role && names_a_role(value)) {
+        TRY(block_need(s));
+        TRY(check_role(s, value, s->own->login_superuser));
+    }
+    return setting_set(s->settings, name, value, how, superuser, &s->error);
 }
 
 Status session_may_see(Session *s, Str name)

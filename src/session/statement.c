@@ -2,6 +2,7 @@
  * session/statement.c: texts, their statements, and plans.
  */
 #include "session/core.h"
+#include "settings/value.h"
 
 #include "catalog/statistics.h"
 #include "parse/parse.h"
@@ -547,6 +548,17 @@ static Status check_populated(Session *s, const CatRelation *rel)
     return st;
 }
 
+/* pg_dump sets restrict_nonsystem_relation_kind, so that a view put in a table's place cannot run as the dumping role. */
+static Status check_restricted(Session *s, const CatRelation *rel)
+{
+    if (rel->kind != 'v' || rel->oid < OID_FIRST_NORMAL ||
+        !setting_list_has(setting_str(s->settings, SETTING_restrict_nonsystem_relation_kind), STR_LIT("view"))) {
+        return ST_OK;
+    }
+    return err_set(&s->error, ST_OBJECT_NOT_IN_PREREQUISITE_STATE, "access to non-system view \"%s\" is restricted",
+                   rel->name);
+}
+
 Status plan_may_run(Session *s, Plan *p)
 {
     const LogicalStatement *l = p->logical;
@@ -558,6 +570,7 @@ Status plan_may_run(Session *s, Plan *p)
         bool refreshed =
             l->relations[i]->oid == s->own->frame->options.refreshed && s->own->frame->options.refreshes_query;
         TRY(check_populated(s, l->relations[i]));
+        TRY(check_restricted(s, l->relations[i]));
         TRY(l->wanted[i] != 0 && !refreshed
                 ? catalog_may_use_columns(&s->cx, &s->view, l->relations[i], l->wanted[i], l->uses, l->n_uses, l->as[i])
                 : ST_OK);

@@ -218,10 +218,13 @@ static Status sweep(Session *s)
 
 static Status sweep_as_session(Ctx *cx, Engine *e, const char *admin, const char *database)
 {
-    static const char *const settings[] = {"lock_timeout", "1s"};
+    static const char *const settings[] = {"lock_timeout", "1s", "role", "none"};
     Session *s;
-    const SessionOptions o = {
-        .user = admin, .database = database, .pid = engine_new_pid(e), .settings = settings, .n_settings = 1};
+    const SessionOptions o = {.user = admin,
+                              .database = database,
+                              .pid = engine_new_pid(e),
+                              .settings = settings,
+                              .n_settings = ARRAY_LEN(settings) / 2};
     TRY(session_open(cx, e, &o, &s));
     Status st = sweep(s);
     if (st != ST_OK) {

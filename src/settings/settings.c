@@ -637,8 +637,7 @@ Status setting_set(SessionSettings *s, Str name, Str value, SettingHow how, bool
     SettingValue v = {0};
     SettingId id = setting_find(name);
     Status st = id != SETTING_COUNT ? may_change(&setting_defs[id], how, superuser, err) : custom_name(name, err);
-    if (st == ST_OK && how >= SETTING_EVERYWHERE && (id == SETTING_role || id == SETTING_session_authorization)) {
-        /* Nobody has checked yet whether this user may become that role. */
+    if (st == ST_OK && how >= SETTING_EVERYWHERE && id == SETTING_session_authorization) {
         st = err_set(err, ST_CANT_CHANGE_RUNTIME_PARAM, "parameter \"%s\" cannot be set at connection start",
                      setting_defs[id].name);
     }

@@ -116,7 +116,10 @@ typedef enum SettingHow {
     SETTING_ROLE_IN_DATABASE, /* ALTER ROLE IN DATABASE SET */
     SETTING_CONNECT,          /* the start-up packet */
 } SettingHow;
-/* `value` p NULL: back to the default. 42704 "unrecognized configuration parameter", 22023, 42501, 55P02 as PostgreSQL. */
+/*
+ * `value` p NULL: back to the default. 42704 "unrecognized configuration parameter", 22023, 42501, 55P02 as PostgreSQL.
+ * Whether the user may assume a `role` is for the caller to check.
+ */
 STATUS setting_set(SessionSettings *s, Str name, Str value, SettingHow how, bool superuser, Error *err);
 STATUS setting_reset_all(SessionSettings *s, Error *err);
 /* What the session itself finds out (is_superuser, session_authorization): without checks, not undone by a rollback. */

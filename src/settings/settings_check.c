@@ -122,24 +122,16 @@ static Status check_encoding(const SettingDef *d, Str *io, Error *err)
 
 /* ---- values that the server cannot do, wherever they come from ---- */
 
-static Status not_supported(const SettingDef *d, Str text, Error *err)
-{
-    return err_set(err, ST_FEATURE_NOT_SUPPORTED, "setting \"%s\" to \"%.*s\" is not supported", d->name, (int)text.len,
-                   text.p);
-}
-
 Status setting_check(const SettingDef *d, Str *io_text, StrBuf *canonical, Error *err)
 {
     switch ((SettingId)(d - setting_defs)) {
     case SETTING_DateStyle: return check_date_style(d, io_text, canonical, err);
     case SETTING_client_encoding: return check_encoding(d, io_text, err);
-    case SETTING_default_tablespace:
-        return io_text->len == 0 || word(*io_text, "pg_default") ? ST_OK : not_supported(d, *io_text, err);
     default: return ST_OK;
     }
 }
 
-Status setting_supported(const SettingDef *d, Str text, int64_t value, Error *err)
+Status setting_supported(const SettingDef *d, Str text, const SettingValue *value, Error *err)
 {
     SettingId id = (SettingId)(d - setting_defs);
 #ifdef RDB_SLOW_CHECKS
@@ -147,14 +139,8 @@ Status setting_supported(const SettingDef *d, Str text, int64_t value, Error *er
 #else
     const bool test_build = false;
 #endif
-    if (id == SETTING_debug_skip_validation && value != 0 && !test_build) {
+    if (id == SETTING_debug_skip_validation && value->i != 0 && !test_build) {
         return err_set(err, ST_FEATURE_NOT_SUPPORTED, "\"%s\" is supported only in builds for testing", d->name);
     }
-    switch (id) {
-    case SETTING_standard_conforming_strings:
-    case SETTING_array_nulls: return value != 0 ? ST_OK : not_supported(d, text, err);
-    case SETTING_transform_null_equals: return value == 0 ? ST_OK : not_supported(d, text, err);
-    case SETTING_password_encryption: return word(text, "scram-sha-256") ? ST_OK : not_supported(d, text, err);
-    default: return ST_OK;
-    }
+    return setting_within_limits(d, text, value, err);
 }

@@ -252,14 +252,18 @@ Status setting_read(const SettingDef *d, Str text, StrBuf *canonical, Error *err
             return err_set(err, ST_INVALID_PARAMETER_VALUE, "parameter \"%s\" requires a Boolean value", d->name);
         }
         out->i = on;
-        return setting_supported(d, text, out->i, err);
+        return setting_supported(d, text, out, err);
     case SETTING_INTEGER: return read_integer(d, text, err, out);
     case SETTING_REAL: return read_real(d, text, err, out);
     case SETTING_ENUM: {
         Status st = read_enum(d, text, err, out);
-        return st == ST_OK ? setting_supported(d, text, out->i, err) : st;
+        return st == ST_OK ? setting_supported(d, text, out, err) : st;
     }
-    case SETTING_STRING: out->s = text; return setting_check(d, &out->s, canonical, err);
+    case SETTING_STRING: {
+        out->s = text;
+        Status st = setting_check(d, &out->s, canonical, err);
+        return st == ST_OK ? setting_supported(d, text, out, err) : st;
+    }
     }
     UNREACHABLE();
 }

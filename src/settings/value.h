@@ -23,7 +23,10 @@ SettingId setting_find(Str name);
 Status setting_invalid(const SettingDef *d, Str text, Error *err);
 /* Checks of single STRING parameters (settings_check.c); *io_text becomes what is kept. */
 STATUS setting_check(const SettingDef *d, Str *io_text, StrBuf *canonical, Error *err);
-/* 0A000 for a BOOL or ENUM that means what the server cannot do. */
-STATUS setting_supported(const SettingDef *d, Str text, int64_t value, Error *err);
+/* 0A000 for a value that means what the server cannot do. The second is the part that limited.def lists. */
+STATUS setting_supported(const SettingDef *d, Str text, const SettingValue *value, Error *err);
+STATUS setting_within_limits(const SettingDef *d, Str text, const SettingValue *value, Error *err);
+/* Is the item in a list with commas, in any case? */
+bool setting_list_has(Str list, Str item);
 
 #endif

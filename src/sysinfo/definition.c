@@ -93,7 +93,7 @@ static void put_key_options(IndexText *t, unsigned i, StrBuf *sb)
         strbuf_puts(sb, " COLLATE ");
         catalog_quote(str_from(collation->name), sb);
     }
-    if (opclass != NULL && !opclass->is_default) {
+    if (opclass != NULL && opclass != opclass_default(opclass_type(c->type.oid), METHOD_BTREE)) {
         strbuf_printf(sb, " %s", opclass->name);
     }
     strbuf_puts(sb, c->desc ? " DESC" : "");
@@ -413,11 +413,6 @@ static Status absent(SysRow *r, CatIndexNo index)
                                         "function %s is not supported for this object", r->fx->call->fn->name);
 }
 
-SYS_FN(get_triggerdef)
-{
-    return absent(r, pg_trigger_oid_index);
-}
-
 SYS_FN(get_partkeydef)
 {
     return absent(r, pg_partitioned_table_partrelid_index);
@@ -559,8 +554,6 @@ static const KernelDef kernels[] = {
     SYS("pg_get_viewdef_name_ext", get_viewdef_named),
     SYS("pg_get_ruledef", get_ruledef),
     SYS("pg_get_ruledef_ext", get_ruledef),
-    SYS("pg_get_triggerdef", get_triggerdef),
-    SYS("pg_get_triggerdef_ext", get_triggerdef),
     SYS("pg_get_partkeydef", get_partkeydef),
     SYS("pg_get_partition_constraintdef", get_partition_constraintdef),
     SYS("pg_get_statisticsobjdef", get_statisticsobjdef),

@@ -16,6 +16,7 @@ sysinfo_sources = files(
   'size.c',
   'statistics.c',
   'transaction.c',
+  'trigger.c',
   'upgrade.c',
   'visible.c',
 )

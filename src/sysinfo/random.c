@@ -41,6 +41,13 @@ SYS_FN(random)
     return ST_OK;
 }
 
+void sysinfo_seed(SysRandom *random, double seed)
+{
+    uint64_t mixed = (uint64_t)(int64_t)((double)((UINT64_C(1) << 52) - 1) * seed);
+    random->state[0] = split_mix(&mixed);
+    random->state[1] = split_mix(&mixed);
+}
+
 SYS_FN(setseed)
 {
     double seed = *(const double *)r->args[0];
@@ -48,9 +55,7 @@ SYS_FN(setseed)
         return err_set(r->cx->err, ST_INVALID_PARAMETER_VALUE, "setseed parameter %g is out of allowed range [-1,1]",
                        seed);
     }
-    uint64_t mixed = (uint64_t)(int64_t)((double)((UINT64_C(1) << 52) - 1) * seed);
-    r->session->random.state[0] = split_mix(&mixed);
-    r->session->random.state[1] = split_mix(&mixed);
+    sysinfo_seed(&r->session->random, seed);
     return ST_OK;
 }
 

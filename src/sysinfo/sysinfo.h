@@ -96,6 +96,7 @@ typedef struct SysSequences {
 typedef struct SysRandom {
     uint64_t state[2];
 } SysRandom;
+void sysinfo_seed(SysRandom *random, double seed); /* -1 to 1 */
 
 typedef struct SysSession {
     CatView *view;

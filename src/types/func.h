@@ -75,6 +75,7 @@ typedef struct SessionFacts {
     uint8_t date_order;
     uint8_t interval_style;
     bool bytea_escape;         /* bytea_output = escape */
+    bool dollar_currency;      /* lc_monetary is en_US; otherwise C, whose symbol is a blank */
     int8_t extra_float_digits; /* -15..3 */
     int64_t transaction_us;    /* now(): microseconds since 2000-01-01 UTC */
     int64_t statement_us;

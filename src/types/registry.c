@@ -263,12 +263,28 @@ const CollationRow *collation_by_name(Str name)
     return NULL;
 }
 
+/* A type without classes of its own is served by the one that it is binary-coercible to. */
 Oid opclass_type(Oid type)
 {
-    if (type == OID_VARCHAR || type_is_enum(type)) {
-        return type == OID_VARCHAR ? OID_TEXT : OID_ANYENUM;
+    switch (type) {
+    case OID_VARCHAR:
+    case OID_PG_NODE_TREE: return OID_TEXT;
+    case OID_CIDR: return OID_INET;
+    case OID_OIDVECTOR:
+    case OID_XID:
+    case OID_CID: return type;
+    default: break;
     }
-    return type != OID_OIDVECTOR && type_element(type) != 0 ? OID_ANYARRAY : type;
+    if (type_is_unsigned_i32(type)) { /* oid and the reg* types */
+        return OID_OID;
+    }
+    return type_is_enum(type) ? OID_ANYENUM : type_element(type) != 0 ? OID_ANYARRAY : type;
+}
+
+bool opclass_orders(const OpclassRow *opclass, Oid type)
+{
+    const bool bits = type == OID_BIT || type == OID_VARBIT;
+    return opclass->type == opclass_type(type) || (bits && (opclass->type == OID_BIT || opclass->type == OID_VARBIT));
 }
 
 const OpclassRow *opclass_default(Oid type, Oid method)

@@ -169,6 +169,8 @@ const AggRow *agg_row(Oid fn);
 const OpclassRow *opclass_by_oid(Oid oid);
 Oid opclass_type(Oid type); /* the type whose operator classes serve it: text for varchar, anyarray for arrays */
 const OpclassRow *opclass_default(Oid type, Oid method); /* exact type only: see opclass_type */
+/* Does the class take the type, and compare its values as the type itself does? */
+bool opclass_orders(const OpclassRow *opclass, Oid type);
 const OpclassRow *opclass_by_name(Str name, Oid method);
 const CollationRow *collation_by_oid(Oid oid);
 const CollationRow *collation_by_name(Str name);

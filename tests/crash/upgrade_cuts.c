@@ -157,7 +157,7 @@ static Status age_row(void *arg, Ctx *cx, const CatRow *row)
 {
     const Scan *s = arg;
     const Oid oid = cat_get_oid(&row->values[s->table == CAT_pg_depend || s->table == CAT_pg_auth_members]);
-    if (s->table == CAT_sql_parts ||
+    if (s->table == CAT_sql_parts || s->table == CAT_pg_trigger ||
         (cat_table_defs[s->table].schema == OID_PG_CATALOG && is_added_later(s->table, oid))) {
         return cat_delete(cx, s->v, s->table, row);
     }
@@ -384,6 +384,26 @@ static void a_users_relation_keeps_its_name(void **state)
     sql_close(&q);
 }
 
+static void foreign_keys_get_their_triggers(void **state)
+{
+    Sql q;
+    (void)state;
+    sql_prepare(&q);
+    start(&q, NULL);
+    run(&q, "CREATE TABLE p (a int PRIMARY KEY); CREATE TABLE c (a int REFERENCES p);"
+            "CREATE TABLE locked (a int PRIMARY KEY, b int CONSTRAINT k REFERENCES locked)");
+    each_database(&q, age_database, NULL);
+    run(&q, "BEGIN; ALTER TABLE locked DROP CONSTRAINT k; PREPARE TRANSACTION 'x'");
+    leave_as_format_2(&q);
+    start(&q, NULL);
+    SQL(&q, "SELECT tgrelid::regclass::text, count(*) FROM pg_trigger GROUP BY 1 ORDER BY 1", "c|2\np|2\nSELECT 2\n");
+    run(&q, "ROLLBACK PREPARED 'x'");
+    assert_int_equal(sql_run(q.session, "INSERT INTO locked VALUES (1, 2)", &q.answer), ST_FOREIGN_KEY_VIOLATION);
+    run(&q, "ALTER TABLE locked DISABLE TRIGGER ALL; INSERT INTO locked VALUES (1, 2)");
+    assert_sound(&q);
+    sql_close(&q);
+}
+
 /* The rows of a table are written without its last column, as by a program that did not have that column. */
 static void a_catalog_column_may_be_appended(void **state)
 {
@@ -440,6 +460,7 @@ int main(void)
         cmocka_unit_test(an_upgrade_restores_the_builtins_and_runs_once),
         cmocka_unit_test(a_prepared_transaction_on_a_changed_row_postpones_its_database),
         cmocka_unit_test(a_users_relation_keeps_its_name),
+        cmocka_unit_test(foreign_keys_get_their_triggers),
         cmocka_unit_test(a_catalog_column_may_be_appended),
         cmocka_unit_test(a_newer_directory_is_refused_untouched),
         cmocka_unit_test(a_power_cut_at_any_io_loses_nothing),

@@ -12,6 +12,7 @@ wire_scripts = [
   'test_program',
   'test_purge',
   'test_row_locks',
+  'test_setting_classes',
   'test_settings',
   'test_snapshots',
   'test_storm',

@@ -39,6 +39,9 @@ def has_what_a_new_directory_has(server, new):
         assert builtins(connection) == new, database
         history = rows(connection, "SELECT min(format), max(format) = rustdb_format_version() FROM rustdb_upgrades")
         assert history == [["2", "t"]], history
+        without_triggers = rows(connection, "SELECT conname FROM pg_constraint c WHERE contype = 'f' "
+                                "AND (SELECT count(*) FROM pg_trigger WHERE tgconstraint = c.oid) <> 4")
+        assert not without_triggers, without_triggers
         connection.close()
 
 

@@ -5,11 +5,12 @@
  * reconciled, and the numbered steps run. Each is made of ordinary transactions that first look at what is there, so
  * after a crash the whole upgrade is run again and does what is left.
  *
- * U1  A step commits together with its row in rdb_upgrade, and runs only if there is no such row: exactly once.
+ * U1  Step.run commits together with its row in rdb_upgrade, and runs only if there is no such row: exactly once.
  * U2  No transaction of an upgrade waits for a lock. Only a prepared transaction could hold it, and nobody can end
  *     that before the engine is open.
  */
 #include "base/try.h"
+#include "catalog/trigger.h"
 #include "catalog/upgrade/upgrade_int.h"
 #include "types/datetime/datetime.h"
 
@@ -18,8 +19,10 @@
 typedef struct Step {
     int format; /* that the step leads to, from the one before */
     const char *description;
-    /* What new tables and built-in rows do not cover; may be NULL. `v` is a view of the shared tables. */
-    Status (*run)(Ctx *cx, CatView *v);
+    /* What new tables and built-in rows do not cover. Either may be NULL. */
+    Status (*run)(Ctx *cx, CatView *v); /* once, with a view of the shared tables */
+    Status (*run_in_database)(Ctx *cx,
+                              CatView *v); /* with each reconciliation of a database, so it must be repeatable */
 } Step;
 
 void history_row(int format, const char *description, HeapValue out_row[CAT_COLUMNS_MAX])
@@ -38,8 +41,31 @@ static Status begin_history(Ctx *cx, CatView *v)
     return cat_insert(cx, v, CAT_rdb_upgrade, row);
 }
 
+/* A prepared transaction that has locked the table may have dropped the key. ALTER TABLE adds the triggers then. */
+static Status add_triggers_of(void *arg, Ctx *cx, const CatRow *constraint)
+{
+    CatView *v = arg;
+    if (constraint->values[pg_constraint_contype].u8 != 'f') {
+        return ST_OK;
+    }
+    for (unsigned side = 0; side < 2; side++) {
+        const HeapValue *table = &constraint->values[side == 0 ? pg_constraint_conrelid : pg_constraint_confrelid];
+        const LockTag tag = lock_tag_table(v->database, cat_get_oid(table));
+        Status st = lock_acquire(cx, txn_lock_owner(v->txn), &tag, LOCK_ACCESS_SHARE, LOCK_TRY, -1);
+        if (st != ST_OK) {
+            return st == ST_WOULD_BLOCK ? ST_OK : st;
+        }
+    }
+    return catalog_add_triggers(cx, v, cat_get_oid(&constraint->values[pg_constraint_oid]));
+}
+
+static Status add_foreign_key_triggers(Ctx *cx, CatView *v)
+{
+    return cat_scan(cx, v, CAT_pg_constraint, add_triggers_of, v);
+}
+
 static const Step steps[] = {
-    {3, "keep a history of formats", begin_history},
+    {3, "history of formats, triggers of foreign keys", begin_history, add_foreign_key_triggers},
 };
 STATIC_ASSERT(ARRAY_LEN(steps) == CATALOG_FORMAT - CATALOG_FORMAT_OLDEST, "one step for each format");
 
@@ -136,15 +162,24 @@ static const char *remedy(Status st)
     }
 }
 
+static STATUS upgrade_database(Ctx *cx, CatView *v, int format, Reconciled *out_counts)
+{
+    TRY(reconcile_database(cx, v, out_counts));
+    for (size_t i = 0; v->database != 0 && i < ARRAY_LEN(steps); i++) {
+        TRY(steps[i].format > format && steps[i].run_in_database != NULL ? steps[i].run_in_database(cx, v) : ST_OK);
+    }
+    return ST_OK;
+}
+
 /* `what` names the database in the log. */
-static STATUS reconcile(Ctx *cx, Catalog *c, Oid database, const char *what, bool *io_complete)
+static STATUS reconcile(Ctx *cx, Catalog *c, int format, Oid database, const char *what, bool *io_complete)
 {
     CatView v;
     Reconciled counts = {0};
     ArenaMark mark = arena_mark(cx->arena);
     Status st = begin(cx, c, database, &v);
     if (st == ST_OK) {
-        st = internal_end(cx, &v, reconcile_database(cx, &v, &counts));
+        st = internal_end(cx, &v, upgrade_database(cx, &v, format, &counts));
     }
     arena_rewind(cx->arena, mark);
     if (st == ST_OK) {
@@ -161,11 +196,11 @@ static STATUS reconcile(Ctx *cx, Catalog *c, Oid database, const char *what, boo
     return st;
 }
 
-static STATUS reconcile_all(Ctx *cx, Catalog *c, bool *io_complete)
+static STATUS reconcile_all(Ctx *cx, Catalog *c, int format, bool *io_complete)
 {
     CatView v;
     CatRowSet databases = {0};
-    TRY(reconcile(cx, c, 0, "shared catalogs", io_complete));
+    TRY(reconcile(cx, c, format, 0, "shared catalogs", io_complete));
     TRY(begin(cx, c, 0, &v));
     TRY(internal_end(cx, &v, cat_find(cx, &v, pg_database_oid_index, NULL, 0, &databases)));
     for (uint32_t i = 0; i < databases.n; i++) {
@@ -173,7 +208,7 @@ static STATUS reconcile_all(Ctx *cx, Catalog *c, bool *io_complete)
         const Str name = cat_get_str(&row[pg_database_datname]);
         const char *what =
             arena_printf(cx->arena, "database \"%.*s\" (%u of %u)", (int)name.len, name.p, i + 1, databases.n);
-        TRY(what != NULL ? reconcile(cx, c, cat_get_oid(&row[pg_database_oid]), what, io_complete)
+        TRY(what != NULL ? reconcile(cx, c, format, cat_get_oid(&row[pg_database_oid]), what, io_complete)
                          : ctx_nomem(cx, name.len));
     }
     return ST_OK;
@@ -194,7 +229,7 @@ Status upgrade_catalog(Ctx *cx, Catalog *c, int format, bool *out_complete)
     ASSERT(format >= CATALOG_FORMAT_OLDEST && format <= CATALOG_FORMAT);
     TRY(begin(cx, c, 0, &v));
     TRY(internal_end(cx, &v, add_tables(cx, &v)));
-    TRY(reconcile_all(cx, c, &complete));
+    TRY(reconcile_all(cx, c, format, &complete));
     TRY(run_steps(cx, c, format));
     TRY(wal_wait(cx, store, wal_end(store)));
     log_line(c->log, LOG_INFO, "upgrade: the catalog has format %d", CATALOG_FORMAT);

@@ -2,26 +2,26 @@
  * ddl/maintain/maintain.c: VACUUM and ANALYZE.
  *
  * Deleted rows and old versions go by themselves; VACUUM makes one such pass now, and finds free space that a crash has made a table forget.
- * So its options have nothing to tune and are only
- * checked, as PostgreSQL does. What ANALYZE does with a table is in analyze.c.
+ * So its options but ANALYZE and SKIP_LOCKED have nothing to tune, and are
+ * only checked, as PostgreSQL does. What ANALYZE does with a table is in analyze.c.
  */
 #include "ddl/ddl_int.h"
 
 /* ---- options ---- */
 
 typedef struct MaintainOptions {
-    bool analyze;
+    bool analyze, skip_locked;
 } MaintainOptions;
 
 static Status read_vacuum_option(Ddl *d, const AstDefElem *e, bool is_vacuum, MaintainOptions *out)
 {
-    static const char *const both[] = {"verbose", "skip_locked"};
     static const char *const bools[] = {"freeze", "full", "disable_page_skipping", "process_toast", "truncate"};
     bool ignored;
-    for (unsigned i = 0; i < ARRAY_LEN(both); i++) {
-        if (str_eq(e->name, str_from(both[i]))) {
-            return ddl_option_bool(d, e, &ignored);
-        }
+    if (str_eq(e->name, STR_LIT("verbose"))) {
+        return ddl_option_bool(d, e, &ignored);
+    }
+    if (str_eq(e->name, STR_LIT("skip_locked"))) {
+        return ddl_option_bool(d, e, &out->skip_locked);
     }
     for (unsigned i = 0; is_vacuum && i < ARRAY_LEN(bools); i++) {
         if (str_eq(e->name, str_from(bools[i]))) {
@@ -107,8 +107,40 @@ static Status note_table(void *arg, Ctx *cx, const CatRow *row)
 
 typedef struct Maintenance {
     Ddl *d;
-    bool vacuum, analyze;
+    bool vacuum, analyze, skip_locked;
 } Maintenance;
+
+/* SKIP_LOCKED: takes the table's lock if that is free, and otherwise warns. */
+static Status try_lock(const Maintenance *m, Oid table, const char *name, LockMode mode, bool *out_skips)
+{
+    Ddl *d = m->d;
+    const LockTag tag = lock_tag_table(d->v->database, table);
+    Status st = m->skip_locked ? lock_acquire(d->cx, txn_lock_owner(d->v->txn), &tag, mode, LOCK_TRY, -1) : ST_OK;
+    *out_skips = st == ST_WOULD_BLOCK;
+    if (*out_skips) {
+        session_notice(d->s, "WARNING", ST_LOCK_NOT_AVAILABLE, NULL, "skipping %s of \"%s\" --- lock not available",
+                       m->vacuum ? "vacuum" : "analyze", name);
+    }
+    return *out_skips ? ST_OK : st;
+}
+
+/* What is not there or not ours is left to the caller, and is not locked. */
+static Status try_lock_named(const Maintenance *m, const AstRangeVar *rv, bool *out_skips)
+{
+    Ddl *d = m->d;
+    const CatRelation *rel = NULL;
+    Oid oid;
+    bool no_schema;
+    *out_skips = false;
+    TRY(ddl_lookup(d, rv->schema, rv->name, &oid, &no_schema));
+    Status st = oid != 0 ? ddl_again(d, oid, &rel) : ST_UNDEFINED_TABLE;
+    st = st == ST_OK ? session_must_own(d->s, rel->owner, "table", rel->name) : st;
+    if (st == ST_UNDEFINED_TABLE || st == ST_INSUFFICIENT_PRIVILEGE) {
+        err_clear(d->cx->err);
+        return ST_OK;
+    }
+    return st == ST_OK ? try_lock(m, oid, rel->name, LOCK_SHARE_UPDATE_EXCLUSIVE, out_skips) : st;
+}
 
 static Status maintain_table(const Maintenance *m, const CatRelation *rel, const AstNames *columns)
 {
@@ -128,7 +160,13 @@ static Status maintain_one(void *arg, Oid oid)
     if (st == ST_OK && !may_maintain(d, rel, m->vacuum ? "vacuum" : "analyze")) {
         return ST_OK;
     }
-    st = st == ST_OK ? ddl_open_oid(d, oid, m->analyze ? LOCK_SHARE_UPDATE_EXCLUSIVE : LOCK_ACCESS_SHARE, &rel) : st;
+    const LockMode mode = m->analyze ? LOCK_SHARE_UPDATE_EXCLUSIVE : LOCK_ACCESS_SHARE;
+    bool skips = false;
+    st = st == ST_OK ? try_lock(m, oid, rel->name, mode, &skips) : st;
+    if (skips) {
+        return ST_OK;
+    }
+    st = st == ST_OK ? ddl_open_oid(d, oid, mode, &rel) : st;
     if (st == ST_UNDEFINED_TABLE) {
         err_clear(d->cx->err);
         return ST_OK;
@@ -169,6 +207,11 @@ static Status run_listed(const Maintenance *m, const AstVacuumStmt *q)
             return ddl_fail(d, -1, ST_FEATURE_NOT_SUPPORTED,
                             "ANALYZE option must be specified when a column list is provided");
         }
+        bool skips = false;
+        TRY(m->skip_locked ? try_lock_named(m, r->relation, &skips) : ST_OK);
+        if (skips) {
+            continue;
+        }
         TRY(ddl_open_owned(d, r->relation, LOCK_SHARE_UPDATE_EXCLUSIVE, &rel));
         if (may_maintain(d, rel, q->is_vacuum ? "vacuum" : "analyze")) {
             TRY(maintain_table(m, rel, &r->columns));
@@ -189,6 +232,6 @@ Status maintain_vacuum(Ddl *d, const AstVacuumStmt *q)
     if (q->is_vacuum) {
         TRY(purge(d));
     }
-    Maintenance m = {d, q->is_vacuum, o.analyze};
+    Maintenance m = {d, q->is_vacuum, o.analyze, o.skip_locked};
     return q->relations.count > 0 ? run_listed(&m, q) : ddl_each_table(d, 0, maintain_one, &m);
 }

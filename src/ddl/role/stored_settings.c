@@ -165,7 +165,7 @@ static void apply(Session *s, Str entry, SettingHow how)
         return;
     }
     Str name = {entry.p, (size_t)(equals - entry.p)}, value = {equals + 1, entry.len - name.len - 1};
-    if (setting_set(s->settings, name, value, how, true, &s->error) != ST_OK) {
+    if (session_set_at_login(s, name, value, how, true) != ST_OK) {
         session_notice(s, "WARNING", s->error.status, NULL, "%s", s->error.message);
         err_clear(&s->error);
     }

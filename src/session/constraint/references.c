@@ -10,7 +10,10 @@
  * F1  A row that is referenced by a committed row exists: who writes the referencing one holds KEY SHARE on the referenced one until its end,
  *     which conflicts with deleting it and with changing its key.
  * F2  Events hold copies of keys, not addresses: what counts at the end is whether some row still has the key.
+ *
+ * F1 holds while the key's triggers fire. Whether they do is decided when the row is written, as in PostgreSQL.
  */
+#include "catalog/trigger.h"
 #include "os/thread.h"
 #include "session/core.h"
 #include "txn/serial/serial.h"
@@ -394,6 +397,12 @@ static Status parent_changed(Session *s, const CatRelation *rel, const CatRelati
     return may ? add_event(s, e.action == 'a' && references_are_deferred(s, c), e, rel, c->ref_keys) : ST_OK;
 }
 
+static bool fires(const Session *s, const CatConstraint *c, CatFkTrigger trigger)
+{
+    enum { REPLICA = 1 }; /* among origin, replica, local */
+    return trigger_fires(c->enabled[trigger], setting_i64(s->settings, SETTING_session_replication_role) == REPLICA);
+}
+
 /* Where a table references itself, a row's own reference may follow its key: so actions come before checks, as with PostgreSQL's triggers. */
 static Status changed(Session *s, const CatRelation *rel, const HeapValue *old_row, const HeapValue *new_row)
 {
@@ -405,13 +414,16 @@ static Status changed(Session *s, const CatRelation *rel, const HeapValue *old_r
         }
         TRY(st);
         const CatConstraint *c = constraint_of(child, rel->references[i].constraint);
-        st = c != NULL ? parent_changed(s, rel, child, c, old_row, new_row) : ST_OK;
+        if (c != NULL && fires(s, c, new_row != NULL ? CAT_FK_ON_UPDATE : CAT_FK_ON_DELETE)) {
+            st = parent_changed(s, rel, child, c, old_row, new_row);
+        }
         catalog_release(child);
         TRY(st);
     }
     for (uint16_t i = 0; new_row != NULL && i < rel->n_constraints; i++) {
-        if (rel->constraints[i].type == 'f') {
-            TRY(child_written(s, rel, &rel->constraints[i], old_row, new_row));
+        const CatConstraint *c = &rel->constraints[i];
+        if (c->type == 'f' && fires(s, c, old_row != NULL ? CAT_FK_CHECK_UPDATE : CAT_FK_CHECK_INSERT)) {
+            TRY(child_written(s, rel, c, old_row, new_row));
         }
     }
     return ST_OK;
@@ -637,8 +649,11 @@ static Status query(const RefWork *w, RefQuery q, bool *out_any)
     Source *source = NULL;
     Frame *frame;
     Plan *p;
-    const FrameOptions options = {
-        .snapshot = snapshot_of(q), .role = of_parent(q) ? w->parent->owner : w->child->owner, .catalog_path = true, .internal = true, .leaves_events = true};
+    const FrameOptions options = {.snapshot = snapshot_of(q),
+                                  .role = of_parent(q) ? w->parent->owner : w->child->owner,
+                                  .catalog_path = true,
+                                  .internal = true,
+                                  .leaves_events = true};
     *out_any = false;
     TRY(frame_push(s, &options, &frame));
     Status st = source_of(s, q, w->child, w->parent, w->c, w->e, &source);

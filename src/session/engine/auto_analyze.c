@@ -104,6 +104,8 @@ static Status open_session(Engine *e, Oid database, Error *err, Session **out)
                                            "1",
                                            "application_name",
                                            "autovacuum worker",
+                                           "role",
+                                           "none",
                                            "statement_timeout",
                                            "0",
                                            "default_transaction_read_only",

@@ -3,7 +3,7 @@
  *
  * A number is first written as plain digits, with as many behind the point as the template has places. Then the template is walked: each of
  * its places takes the next character of that text, or a blank or zero while the number has not begun. Signs float to the first digit.
- * The locale is C: D is a point, G a comma, L a blank.
+ * The locale is C: D is a point, G a comma, L a blank. Under an lc_monetary of en_US, L is a dollar sign.
  */
 #include <math.h>
 #include <stdio.h>
@@ -213,6 +213,7 @@ typedef struct Writer {
     const char
         *last; /* with FM: the last that is not a zero to be left out; the point itself when all are. NULL = all stay */
     char sign; /* + or -; zero for numerals */
+    char currency;
     bool sign_done;
     bool bracket;
     SignPlace sign_place; /* of S */
@@ -348,7 +349,7 @@ static Status put_item(FnCtx *fx, Writer *w, const NumItem *item)
             strbuf_putc(w->out, w->begun ? ',' : ' ');
         }
         break;
-    case NF_CURRENCY: strbuf_putc(w->out, ' '); break;
+    case NF_CURRENCY: strbuf_putc(w->out, w->currency); break;
     case NF_ROMAN: put_roman(w, item->lower); break;
     case NF_ORDINAL: return put_ordinal(fx, w, item->lower);
     case NF_MINUS:
@@ -407,6 +408,7 @@ static Status lay_out(FnCtx *fx, NumTemplate *t, char *number, StrBuf *out)
         digits[t->before + t->after + 1] = '\0';
     }
     Writer w = {.t = t, .out = out, .digits = digits, .at = digits, .blanks = blanks, .sign_place = t->sign};
+    w.currency = fx->facts->dollar_currency ? '$' : ' ';
     w.sign = t->roman ? '\0' : sign;
     w.last = last_to_show(t, digits, blanks);
     w.zero_start = t->zero_start > 0 ? t->zero_start - 1 : 0;

@@ -58,8 +58,22 @@ static void rows_are_expected_as_postgresql_does(void **state)
     assert_int_equal(wrong, 0);
 }
 
+static void conditions_on_coerced_types_bound_their_index(void **state)
+{
+    static const char *const conditions[] = {"net = '10.1/16'", "net > '10.250.0.1/16'::inet",
+                                             "name = 'pg_class'::regclass"};
+    char query[200];
+    (void)sql_answer(*state,
+                     "CREATE TABLE coerced (net cidr PRIMARY KEY, name regclass UNIQUE); SET enable_seqscan = off");
+    for (size_t i = 0; i < ARRAY_LEN(conditions); i++) {
+        (void)snprintf(query, sizeof query, "EXPLAIN SELECT * FROM coerced WHERE %s", conditions[i]);
+        assert_non_null(strstr(sql_answer(*state, query), "Index Cond"));
+    }
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(rows_are_expected_as_postgresql_does)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(rows_are_expected_as_postgresql_does),
+                                       cmocka_unit_test(conditions_on_coerced_types_bound_their_index)};
     return cmocka_run_group_tests(tests, setup, teardown);
 }

@@ -1,0 +1,99 @@
+"""The classes of the configuration parameters. Each parameter is in at least one:
+
+- It works: src/settings/settings.def does not mark it inert.
+- Values that cannot be honoured are refused: src/settings/limited.def has a row for it.
+- It is harmless: ignoring it changes no result and weakens neither security nor durability. HARMLESS says why.
+
+tools/settings_doc.py puts the classes into docs/SETTINGS.md, and tests/wire/test_setting_classes.py checks them.
+"""
+import pathlib
+import re
+
+ROOT = pathlib.Path(__file__).resolve().parents[1]
+
+HARMLESS = {
+    "Vacuum": ("Old row versions are purged continuously, and nothing needs freezing.", """
+        autovacuum_freeze_max_age autovacuum_max_workers autovacuum_multixact_freeze_max_age
+        autovacuum_vacuum_cost_delay autovacuum_vacuum_cost_limit autovacuum_vacuum_insert_scale_factor
+        autovacuum_vacuum_insert_threshold autovacuum_vacuum_scale_factor autovacuum_vacuum_threshold
+        autovacuum_work_mem old_snapshot_threshold vacuum_cost_delay vacuum_cost_limit vacuum_cost_page_dirty
+        vacuum_cost_page_hit vacuum_cost_page_miss vacuum_defer_cleanup_age vacuum_failsafe_age vacuum_freeze_min_age
+        vacuum_freeze_table_age vacuum_multixact_failsafe_age vacuum_multixact_freeze_min_age
+        vacuum_multixact_freeze_table_age"""),
+    "Planning and execution": ("They would choose another plan for the same result.", """
+        constraint_exclusion cursor_tuple_fraction effective_cache_size enable_async_append enable_bitmapscan
+        enable_gathermerge enable_incremental_sort enable_indexonlyscan enable_material enable_memoize
+        enable_parallel_append enable_parallel_hash enable_partition_pruning enable_partitionwise_aggregate
+        enable_partitionwise_join enable_tidscan force_parallel_mode from_collapse_limit geqo geqo_effort
+        geqo_generations geqo_pool_size geqo_seed geqo_selection_bias geqo_threshold jit jit_above_cost
+        jit_debugging_support jit_dump_bitcode jit_expressions jit_inline_above_cost jit_optimize_above_cost
+        jit_profiling_support jit_provider jit_tuple_deforming join_collapse_limit max_parallel_maintenance_workers
+        max_parallel_workers max_parallel_workers_per_gather min_parallel_index_scan_size min_parallel_table_scan_size
+        parallel_leader_participation parallel_setup_cost parallel_tuple_cost plan_cache_mode
+        recursive_worktable_factor synchronize_seqscans"""),
+    "Memory and I/O": ("`buffer_pool_size`, `memory_limit` and `work_mem` bound the memory; locks count there.", """
+        backend_flush_after bgwriter_delay bgwriter_flush_after bgwriter_lru_maxpages bgwriter_lru_multiplier
+        default_toast_compression dynamic_shared_memory_type effective_io_concurrency hash_mem_multiplier
+        huge_page_size huge_pages maintenance_io_concurrency maintenance_work_mem max_locks_per_transaction
+        max_pred_locks_per_page max_pred_locks_per_relation max_pred_locks_per_transaction max_stack_depth
+        max_worker_processes min_dynamic_shared_memory remove_temp_files_after_crash shared_buffers shared_memory_type
+        temp_buffers temp_tablespaces"""),
+    "Write-ahead log": ("The log is always synced and pages are always protected against torn writes, whatever these "
+                        "say. `synchronous_commit = off` is the way to faster commits.", """
+        checkpoint_completion_target checkpoint_flush_after checkpoint_warning commit_delay commit_siblings
+        data_sync_retry fsync full_page_writes ignore_invalid_pages min_wal_size recovery_init_sync_method
+        recovery_prefetch wal_buffers wal_compression wal_consistency_checking wal_decode_buffer_size wal_init_zero
+        wal_log_hints wal_recycle wal_skip_threshold wal_sync_method wal_writer_flush_after"""),
+    "Archiving and replication": ("They matter only with `archive_mode`, on a standby or to replication connections, "
+                                  "none of which can exist.", """
+        archive_cleanup_command archive_command archive_library archive_timeout hot_standby hot_standby_feedback
+        log_recovery_conflict_waits log_replication_commands logical_decoding_work_mem max_logical_replication_workers
+        max_replication_slots max_slot_wal_keep_size max_standby_archive_delay max_standby_streaming_delay
+        max_sync_workers_per_subscription max_wal_senders output_plugin_libraries primary_conninfo primary_slot_name
+        promote_trigger_file recovery_end_command recovery_min_apply_delay recovery_target recovery_target_action
+        recovery_target_inclusive recovery_target_lsn recovery_target_name recovery_target_time
+        recovery_target_timeline recovery_target_xid restore_command wal_keep_size wal_level
+        wal_receiver_create_temp_slot wal_receiver_status_interval wal_receiver_timeout wal_retrieve_retry_interval
+        wal_sender_timeout"""),
+    "Features that are not there": ("Whatever they would affect answers an error: functions, row-level security, text "
+                                    "search, GIN, XML, large objects, tablespaces, extensions, commit timestamps, "
+                                    "changes of catalogs, Kerberos, user name maps and encrypted keys.", """
+        allow_in_place_tablespaces allow_system_table_mods check_function_bodies default_text_search_config
+        dynamic_library_path extension_destdir gin_fuzzy_search_limit gin_pending_list_limit ident_file
+        krb_caseins_users krb_server_keyfile lo_compat_privileges row_security ssl_passphrase_command
+        ssl_passphrase_command_supports_reload track_commit_timestamp xmlbinary xmloption"""),
+    "The server log": ("`log_file` and `log_format` say where it goes and how it looks. Messages are in English.", """
+        debug_pretty_print debug_print_parse debug_print_plan debug_print_rewritten escape_string_warning event_source
+        lc_messages log_autovacuum_min_duration log_destination log_directory log_error_verbosity log_executor_stats
+        log_filename log_hostname log_line_prefix log_min_duration_sample log_parameter_max_length
+        log_parameter_max_length_on_error log_parser_stats log_planner_stats log_rotation_age log_rotation_size
+        log_startup_progress_interval log_statement_sample_rate log_statement_stats log_temp_files log_timezone
+        log_transaction_sample_rate log_truncate_on_rotation logging_collector syslog_facility syslog_ident
+        syslog_sequence_numbers syslog_split_messages"""),
+    "Statistics": ("What is counted is always counted, and shown as it is at that moment.", """
+        compute_query_id stats_fetch_consistency track_activities track_activity_query_size track_counts
+        track_functions track_io_timing track_wal_io_timing"""),
+    "The process": ("There is one process. It is not announced, and a service manager restarts it.", """
+        bonjour bonjour_name cluster_name external_pid_file restart_after_crash update_process_title"""),
+    "Quoting": ("Names are quoted only where they need it, which means the same in SQL. `pg_dump` sets this.", """
+        quote_all_identifiers"""),
+    "Debugging": ("They serve the developers of PostgreSQL.", """
+        backtrace_functions composite_type_mismatch debug_discard_caches ignore_system_indexes post_auth_delay
+        pre_auth_delay trace_notify trace_recovery_messages trace_sort"""),
+    "Damaged pages": ("A page with a wrong checksum is always an error.", """
+        ignore_checksum_failure"""),
+    "Read only": ("They show PostgreSQL's defaults and cannot be set. Pages always have checksums.", """
+        data_checksums data_directory_mode debug_assertions max_function_args segment_size shared_memory_size
+        shared_memory_size_in_huge_pages wal_block_size"""),
+}
+
+
+def harmless() -> list[str]:
+    return [name for _, names in HARMLESS.values() for name in names.split()]
+
+
+def limited() -> dict[str, tuple[list[str], str]]:
+    """The accepted values and the reason, by name."""
+    text = (ROOT / "src/settings/limited.def").read_text(encoding="ascii")
+    rows = re.findall(r'^LIMITED\((\w+), "([^"]*)", "([^"]*)"\)$', text, re.MULTILINE)
+    return {name: (accepted.split(",") if accepted else [], reason) for name, accepted, reason in rows}
