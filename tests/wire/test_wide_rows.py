@@ -131,6 +131,8 @@ def columns_are_added_dropped_and_retyped():
         t.verify()
         t.c.query("alter table w alter c1 type text; analyze w")
         t.verify()
+        fractions = "select attname, null_frac from pg_stats where tablename = 'w' and attname in ('c1498', 'c1499')"
+        assert sorted(rows_of(t.c, fractions)) == [["c1498", "0"], ["c1499", "0.5"]]
         check_offline(s)
 
 

@@ -1,8 +1,8 @@
 /*
  * ddl/maintain/analyze.c: ANALYZE of one table: a sample of its rows, and what each column's values in it say.
  *
- * Key idea: only the addresses of the sample are chosen first, then each column is read for itself. So the memory is that of one
- * column's values, however wide the table is, and long values are not kept. Rows that go meanwhile are left out.
+ * Key idea: only the addresses of the sample are chosen first, then each column is read for itself, or a few at a time. So the memory
+ * is that of a few columns' values, however wide the table is, and long values are not kept. Rows that go meanwhile are left out.
  *
  * As in PostgreSQL the sample has 300 rows for each entry that statistics may have (default_statistics_target), from as many pages at
  * most, each row with the same chance.
@@ -19,6 +19,7 @@
 #include "lock/give_way.h"
 
 enum { ROWS_PER_ENTRY = 300, LONG_BYTES = 1024, ARENA_BYTES = 64 * 1024, ROWS_BETWEEN_POLLS = 1024 };
+enum { PASS_COLUMNS_MAX = 64, PASS_BYTES = 16 * 1024 * 1024 };
 
 typedef struct Chosen {
     Tid *tids; /* ascending: in the order of the table */
@@ -144,15 +145,26 @@ static Status take_value(Ddl *d, const CatRelation *rel, HeapValue *v, Arena *ke
     return ST_OK;
 }
 
-static Status read_row(Ddl *d, const CatRelation *rel, const CatColumn *c, Tid tid, Arena *keep, Sample *s)
+/* Columns that are read in one pass over the sample. */
+typedef struct Pass {
+    uint32_t n;
+    const CatColumn *columns[PASS_COLUMNS_MAX];
+    uint16_t physical[PASS_COLUMNS_MAX]; /* ascending */
+    Sample samples[PASS_COLUMNS_MAX];
+} Pass;
+
+static Status read_row(Ddl *d, const CatRelation *rel, Tid tid, Arena *keep, Pass *pass)
 {
-    HeapValue value;
+    HeapValue values[PASS_COLUMNS_MAX];
     bool found;
-    TRY(txn_fetch(d->cx, d->v->txn, rel->table, &rel->shape, tid, &c->physical, 1, &value, &found));
-    return found ? take_value(d, rel, &value, keep, s) : ST_OK;
+    TRY(txn_fetch(d->cx, d->v->txn, rel->table, &rel->shape, tid, pass->physical, pass->n, values, &found));
+    for (uint32_t i = 0; found && i < pass->n; i++) {
+        TRY(take_value(d, rel, &values[i], keep, &pass->samples[i]));
+    }
+    return ST_OK;
 }
 
-static Status read_column(Ddl *d, const CatRelation *rel, const CatColumn *c, const Chosen *rows, Sample *s)
+static Status read_columns(Ddl *d, const CatRelation *rel, const Chosen *rows, Pass *pass)
 {
     Arena *keep = d->cx->arena;
     Status st = ST_OK;
@@ -161,31 +173,71 @@ static Status read_column(Ddl *d, const CatRelation *rel, const CatColumn *c, co
         arena_reset(rows->scratch);
         st = i % ROWS_BETWEEN_POLLS == 0 ? poll(d, rel) : ST_OK;
         if (st == ST_OK) {
-            st = read_row(d, rel, c, rows->tids[i], keep, s);
+            st = read_row(d, rel, rows->tids[i], keep, pass);
         }
     }
     d->cx->arena = keep;
     return st;
 }
 
-static Status describe(Ddl *d, const CatRelation *rel, const CatColumn *c, const Chosen *rows, uint32_t target)
+static Status describe_column(Ddl *d, const CatRelation *rel, const CatColumn *c, Sample *s)
 {
     CatStatistics found;
-    Sample s = {.type = &c->value_type, .table_rows = rows->table_rows, .target = target};
-    s.values = arena_alloc(d->cx->arena, rows->n * sizeof *s.values);
-    if (s.values == NULL) {
-        return ctx_nomem(d->cx, rows->n * sizeof *s.values);
-    }
-    TxnFresh fresh = txn_fresh_begin(d->v->txn);
-    Status st = read_column(d, rel, c, rows, &s);
-    txn_fresh_end(d->v->txn, fresh);
-    TRY(st);
-    if (s.rows == 0) {
+    if (s->rows == 0) {
         return ST_OK;
     }
-    TRY(analyze_column(d->cx, &s, &found));
+    TRY(analyze_column(d->cx, s, &found));
     TRY(ddl_column_distinct(d, rel->oid, c->attnum, &found.distinct));
     return catalog_set_column_statistics(d->cx, d->v, rel, c->attnum, &found);
+}
+
+static Status describe(Ddl *d, const CatRelation *rel, const Chosen *rows, Pass *pass)
+{
+    for (uint32_t i = 0; i < pass->n; i++) {
+        pass->samples[i].values = arena_alloc(d->cx->arena, rows->n * sizeof(SampleValue));
+        if (pass->samples[i].values == NULL) {
+            return ctx_nomem(d->cx, rows->n * sizeof(SampleValue));
+        }
+    }
+    TxnFresh fresh = txn_fresh_begin(d->v->txn);
+    Status st = read_columns(d, rel, rows, pass);
+    txn_fresh_end(d->v->txn, fresh);
+    for (uint32_t i = 0; i < pass->n && st == ST_OK; i++) {
+        st = describe_column(d, rel, pass->columns[i], &pass->samples[i]);
+    }
+    return st;
+}
+
+/* Reading one column of a packed row costs as much as reading all, so a wide table is read as many at a time as PASS_BYTES hold. */
+static uint32_t pass_width(const CatRelation *rel, const Chosen *rows)
+{
+    if (rel->n_columns <= PASS_COLUMNS_MAX) {
+        return 1;
+    }
+    const double table_bytes = (double)object_page_count(txn_table_object(rel->table)) * PAGE_BYTES;
+    const double per_value = (double)sizeof(SampleValue) + table_bytes / fmax(rows->table_rows, 1) / rel->n_columns;
+    return (uint32_t)fmin(PASS_COLUMNS_MAX, 1 + PASS_BYTES / (per_value * (rows->n + 1)));
+}
+
+/* Takes up to `width` columns that want statistics, from column *io_next on. */
+static void next_pass(const CatRelation *rel, const Chosen *rows, const uint32_t *targets, uint32_t width,
+                      uint32_t *io_next, Pass *out_pass)
+{
+    uint32_t n = 0;
+    for (; *io_next < rel->n_columns && n < width; ++*io_next) {
+        const CatColumn *c = &rel->columns[*io_next];
+        if (targets[*io_next] == 0) {
+            continue;
+        }
+        if (n > 0 && c->physical < out_pass->physical[n - 1]) {
+            break;
+        }
+        out_pass->columns[n] = c;
+        out_pass->physical[n] = c->physical;
+        out_pass->samples[n++] =
+            (Sample){.type = &c->value_type, .table_rows = rows->table_rows, .target = targets[*io_next]};
+    }
+    out_pass->n = n;
 }
 
 /* ---- the table ---- */
@@ -237,11 +289,12 @@ static Status describe_columns(Ddl *d, const CatRelation *rel, const Chosen *row
     Status st = ST_OK;
     arena_init(&values, d->cx->budget, ARENA_BYTES);
     d->cx->arena = &values;
-    for (uint32_t i = 0; st == ST_OK && i < rel->n_columns; i++) {
-        if (targets[i] > 0) {
-            arena_reset(&values);
-            st = describe(d, rel, &rel->columns[i], rows, targets[i]);
-        }
+    const uint32_t width = pass_width(rel, rows);
+    for (uint32_t next = 0; st == ST_OK && next < rel->n_columns;) {
+        Pass pass;
+        next_pass(rel, rows, targets, width, &next, &pass);
+        arena_reset(&values);
+        st = pass.n > 0 ? describe(d, rel, rows, &pass) : ST_OK;
     }
     d->cx->arena = outer;
     arena_done(&values);
