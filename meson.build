@@ -42,7 +42,7 @@ if arena_malloc
   args += '-DRDB_ARENA_MALLOC=1'
 endif
 
-# The baseline processor. Modules that gain from more use function multiversioning.
+# The baseline processor; os_check_processor tests for it. Modules that gain from more use function multiversioning.
 if host_machine.cpu_family() == 'x86_64'
   args += '-march=x86-64-v2'
 elif host_machine.cpu_family() == 'aarch64'
@@ -74,10 +74,13 @@ subdir('src')
 
 # The library: librustdb.so, librustdb.a, rustdb.h, rustdb.pc. Both libraries show the names of rustdb.h and no other.
 
+# Threads of the host run the library's destructors of thread-local data when they end, so dlclose must not unmap it.
+stay_loaded = '-Wl,-z,nodelete'
+
 rustdb_shared = shared_library('rustdb',
   link_whole: module_libraries['lib'],
   dependencies: module_deps['lib'],
-  link_args: '-Wl,--version-script,' + meson.current_source_dir() / 'src/lib/rustdb.map',
+  link_args: ['-Wl,--version-script,' + meson.current_source_dir() / 'src/lib/rustdb.map', stay_loaded],
   link_depends: files('src/lib/rustdb.map'),
   version: meson.project_version(),
   install: true,
@@ -116,7 +119,7 @@ install_headers('include/rustdb.h')
 import('pkgconfig').generate(rustdb_shared,
   description: 'SQL database in your process, with the dialect of PostgreSQL',
   requires_private: module_externals,
-  libraries_private: ['-lm', '-pthread'],
+  libraries_private: ['-lm', '-pthread', stay_loaded],
 )
 
 # The program: src/cli/meson.build sets cli_main to the file with main().

@@ -25,6 +25,7 @@ random_page_cost search_path seq_page_cost server_encoding server_version server
 standard_conforming_strings statement_timeout superuser_reserved_connections synchronous_commit tcp_keepalives_count
 tcp_keepalives_idle tcp_keepalives_interval tcp_user_timeout TimeZone transaction_deferrable transaction_isolation
 transaction_read_only unix_socket_directories wal_segment_size work_mem block_size lc_collate lc_ctype password_encryption
+log_file_mode max_files_per_process temp_file_limit unix_socket_group unix_socket_permissions
 role default_tablespace checkpoint_timeout max_wal_size ssl ssl_ca_file ssl_cert_file ssl_ciphers ssl_crl_dir ssl_crl_file ssl_dh_params_file
 ssl_ecdh_curve ssl_key_file ssl_library ssl_max_protocol_version ssl_min_protocol_version ssl_prefer_server_ciphers wal_writer_delay
 max_prepared_transactions
@@ -36,6 +37,7 @@ FIXED = {'server_version': VERSION, 'server_version_num': '1500%s' % VERSION[3:]
          'default_text_search_config': 'pg_catalog.english', 'port': '5432', 'client_encoding': 'UTF8', 'server_encoding': 'UTF8',
          'lc_collate': 'C', 'lc_ctype': 'C', 'DateStyle': 'ISO, MDY', 'log_min_messages': 'info', 'wal_segment_size': '16777216',
          'shared_memory_size': '0', 'shared_memory_size_in_huge_pages': '-1', 'data_directory_mode': '0700', 'is_superuser': 'off',
+         'log_file_mode': '0600', 'unix_socket_permissions': '0777',
          'dynamic_shared_memory_type': 'posix', 'max_stack_depth': '2048'}
 SECRET = {'log_file'}  # of our own: shown to superusers and members of pg_read_all_settings alone, as PostgreSQL's file names are
 REPORT = {'application_name', 'client_encoding', 'DateStyle', 'default_transaction_read_only', 'in_hot_standby', 'integer_datetimes',
@@ -64,6 +66,8 @@ OWN = [
     ('shutdown_timeout', 'integer', 'sighup', 's', 'Connections and Authentication / Connection Settings',
      'Sets how long running statements may go on when the server is told to stop.', '30', 0, 86400, None),
     ('direct_io', 'bool', 'postmaster', '', WRITE, 'Reads and writes data files past the page cache of the operating system, where it can.', 'on', 0, 0, None),
+    ('io_uring', 'bool', 'postmaster', '', WRITE,
+     'Writes batches of pages through io_uring where the kernel allows it, and otherwise through a pool of threads.', 'on', 0, 0, None),
     ('log_format', 'enum', 'postmaster', '', LOG, 'Sets the form of log lines.', 'text', 0, 0, 'text,json'),
     ('log_file', 'string', 'postmaster', '', LOG, 'Sets the file that the log is appended to; empty is the standard error output.', '', 0, 0, None),
     ('debug_execution', 'enum', 'suset', '', 'Developer Options',

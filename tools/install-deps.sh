@@ -1,6 +1,7 @@
 #!/bin/sh
 # Installs the Debian packages RustDB needs; does nothing, in milliseconds, when all are there.
 #   tools/install-deps.sh          what a build needs
+#   tools/install-deps.sh deb      and what building the Debian package needs
 #   tools/install-deps.sh test     and what the tests and development targets need
 #   tools/install-deps.sh bench    and what the benchmarks' report needs
 # Without root it names what is missing and the command that installs it.
@@ -9,22 +10,24 @@ set -eu
 build_packages='
 gcc binutils make meson ninja-build pkg-config python3
 libpg-query-dev postgresql-server-dev-15
-libcmocka-dev libedit-dev libgmp-dev libicu-dev libinih-dev libjemalloc-dev liblz4-dev libmpfr-dev
-libpcre2-dev libsodium-dev libssl-dev liburing-dev libxxhash-dev uthash-dev
+libcmocka-dev libedit-dev libgmp-dev libicu-dev libjemalloc-dev libmpfr-dev
+libpcre2-dev libssl-dev liburing-dev libxxhash-dev
 tzdata
 '
 test_packages='
 clang clang-format clang-tidy flake8 g++ libclang-rt-dev libsqlite3-dev llvm mypy
 openssl postgresql-15 postgresql-client-15 python3-psycopg2
-shellcheck sqlsmith util-linux zstd
+qemu-user shellcheck sqlsmith strace util-linux zstd
 '
+deb_packages='dpkg-dev'
 
 case "${1-}" in
 '') wanted=$build_packages ;;
-test) wanted="$build_packages $test_packages" ;;
+deb) wanted="$build_packages $deb_packages" ;;
+test) wanted="$build_packages $deb_packages $test_packages" ;;
 bench) wanted="$build_packages $test_packages python3-matplotlib" ;;
 *)
-    echo "usage: $0 [test | bench]" >&2
+    echo "usage: $0 [deb | test | bench]" >&2
     exit 2
     ;;
 esac

@@ -1,20 +1,42 @@
 #!/bin/sh
 # Starts the server on DATA; at a terminal, opens the shell on it and stops the server when the shell ends. Its log is then in a file beside PROGRAM.
 #   tools/run.sh PROGRAM DATA
+# PORT is the server's port. RUN_AS is the user that it becomes when root runs this script.
 set -eu
 program=$1
 data=$2
 port=${PORT:-5432}
 
+# Every user of the machine can be the database's administrator, so the server must not have root's rights.
+user_for_root() {
+    owner=$(stat -L -c %u "$data" 2>/dev/null) || owner=0
+    for user in "$owner" "${SUDO_UID:-0}" "$(id -u nobody 2>/dev/null || echo 65534)"; do
+        # A container may have no user but root.
+        if [ "$user" != 0 ] && setpriv --reuid="$user" --regid="$user" --clear-groups true 2>/dev/null; then
+            echo "$user"
+            return
+        fi
+    done
+    echo root
+}
+
+set -- serve --data "$data" --port "$port"
+user=
+if [ "$(id -u)" = 0 ]; then
+    user=${RUN_AS:-$(user_for_root)}
+    set -- "$@" --run-as "$user"
+fi
+
 if [ ! -t 0 ] || [ ! -t 1 ]; then
-    exec "$program" serve --data "$data" --port "$port"
+    exec "$program" "$@"
 fi
 
 # Over a Unix socket the shell comes in without a password also when the administrator has one.
-socket=$(mktemp -d)
+socket=$(mktemp -d ${user:+-p /tmp}) # root's TMPDIR may be closed to the user
+[ -z "$user" ] || chown "$user" "$socket"
 # A session of its own keeps the shell's Ctrl-C away from the server.
 log=$(dirname "$program")/server.log
-setsid "$program" serve --data "$data" --port "$port" --socket "$socket" >"$log" 2>&1 &
+setsid "$program" "$@" --socket "$socket" >"$log" 2>&1 &
 server=$!
 trap 'kill "$server" 2>/dev/null; wait "$server" || true; rm -rf "$socket"' EXIT
 trap 'exit 130' INT TERM HUP

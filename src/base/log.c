@@ -2,7 +2,8 @@
  * base/log.c: formats a log line into a buffer on the stack and hands it to the sink.
  *
  * Text: `2026-01-02 03:04:05.678901 UTC WARNING  message`. JSON: one object a line with "time", "level", "message". A session's lines name it.
- * Control characters of the message are escaped in both, so that one call is one line whatever a client sent.
+ * Control characters and bytes that are not UTF-8 are escaped in both, so that one call is one valid line whatever a client
+ * sent.
  */
 #include "base/log.h"
 
@@ -10,6 +11,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "base/scrub.h"
 #include "base/str.h"
 
 enum { LINE_BYTES = 8192, MESSAGE_BYTES = 4096 + 1024 };
@@ -55,8 +57,16 @@ static void put_escaped(Line *line, const char *text, LogFormat format)
             put(line, format == LOG_JSON ? "\\u%04x" : "\\x%02x", u);
         } else if (format == LOG_JSON && (u == '"' || u == '\\')) {
             put(line, "\\%c", u);
-        } else {
+        } else if (u < 0x80) {
             line->p[line->len++] = *c;
+        } else {
+            unsigned bytes = utf8_char_bytes(c, strnlen(c, 4));
+            if (bytes == 0) {
+                put(line, format == LOG_JSON ? "\\\\x%02x" : "\\x%02x", u);
+            } else {
+                put(line, "%.*s", (int)bytes, c);
+                c += bytes - 1;
+            }
         }
     }
 }

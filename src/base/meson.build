@@ -10,6 +10,7 @@ base_sources = files(
   'mem.c',
   'metrics.c',
   'rng.c',
+  'scrub.c',
   'sort.c',
   'status.c',
   'str.c',

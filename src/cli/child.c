@@ -21,6 +21,7 @@ static int spawn(pid_t *out_pid, const char *command, int from, int to)
     sigemptyset(&none);
     sigemptyset(&changed);
     sigaddset(&changed, SIGPIPE);
+    sigaddset(&changed, SIGXFSZ);
     posix_spawnattr_init(&attributes);
     posix_spawnattr_setsigmask(&attributes, &none);
     posix_spawnattr_setsigdefault(&attributes, &changed);

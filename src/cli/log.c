@@ -2,8 +2,11 @@
  * cli/log.c: where the program's log lines go, and the settings that are read before there is an engine.
  */
 #include <errno.h>
+#include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
 #include "cli/cli_int.h"
 #include "os/thread.h"
@@ -36,20 +39,37 @@ void program_log_init(ProgramLog *l, LogLevel level)
     l->log.sink = l;
 }
 
-static Status open_file(const char *path, Error *err, FILE **out)
+/* A new file gets log_file_mode whatever the umask, but is always writable by its owner. An existing one keeps its mode. */
+static int open_for_appending(const char *path, ServerSettings *s)
 {
-    FILE *f = fopen(path, "ae");
+    const int flags = O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC;
+    const mode_t mode = ((mode_t)server_setting(s, SETTING_log_file_mode).i | S_IWUSR) & DEFFILEMODE;
+    int fd = open(path, flags | O_EXCL, mode);
+    if (fd >= 0) {
+        (void)fchmod(fd, mode); /* If it fails, the file is only more private. */
+    }
+    return fd >= 0 ? fd : open(path, flags, mode);
+}
+
+static Status open_file(const char *path, ServerSettings *s, Error *err, FILE **out)
+{
+    int fd = open_for_appending(path, s);
+    FILE *f = fd >= 0 ? fdopen(fd, "a") : NULL;
     if (f == NULL) {
         char text[128];
-        return err_set(err, ST_IO_ERROR, "could not open log file \"%s\": %s", path,
-                       strerror_r(errno, text, sizeof text));
+        Status st =
+            err_set(err, ST_IO_ERROR, "could not open log file \"%s\": %s", path, strerror_r(errno, text, sizeof text));
+        if (fd >= 0) {
+            close(fd);
+        }
+        return st;
     }
     setvbuf(f, NULL, _IONBF, 0);
     *out = f;
     return ST_OK;
 }
 
-void program_log_reopen(ProgramLog *l)
+void program_log_reopen(ProgramLog *l, ServerSettings *s)
 {
     Error err;
     FILE *f;
@@ -57,7 +77,7 @@ void program_log_reopen(ProgramLog *l)
     if (l->path == NULL) {
         return;
     }
-    if (open_file(l->path, &err, &f) != ST_OK) {
+    if (open_file(l->path, s, &err, &f) != ST_OK) {
         log_error(&l->log, LOG_ERROR, &err, "opening the log file again; the old one stays in use");
         return;
     }
@@ -95,7 +115,7 @@ Status program_log_configure(ProgramLog *l, ServerSettings *s, Error *err)
     FILE *f = stderr;
     if (path.len > 0) {
         char *copy = strndup(path.p, path.len); /* for the life of the program */
-        Status st = copy != NULL ? open_file(copy, err, &f) : err_set(err, ST_OUT_OF_MEMORY, NULL);
+        Status st = copy != NULL ? open_file(copy, s, err, &f) : err_set(err, ST_OUT_OF_MEMORY, NULL);
         if (st != ST_OK) {
             free(copy);
             return st;

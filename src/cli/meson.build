@@ -17,6 +17,7 @@ cli_sources = files(
   'log.c',
   'options.c',
   'run.c',
+  'run_as.c',
   'serve.c',
   'shell.c',
   'split.c',

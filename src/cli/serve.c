@@ -5,12 +5,15 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/try.h"
 #include "boot/boot.h"
 #include "cli/cli_int.h"
+#include "cli/run_as.h"
 #include "cli/stop.h"
 #include "os/fatal.h"
 #include "pgwire/protocol.h"
 #include "tls/tls.h"
+#include "os/process.h"
 #include "os/signal.h"
 #include "os/thread.h"
 
@@ -19,16 +22,18 @@ enum {
     PASSWORD_FILE_BYTES = 8192,
 };
 
-static const char *data, *listen_to, *port, *socket_dir, *user, *password_file, *tls;
+static const char *data, *listen_to, *port, *socket_dir, *user, *password_file, *tls, *run_as;
 static OptionValues sets;
 static const Option options[] = {
     {"data", 0, "DIR", "data directory; an empty or missing one is initialised", &data, NULL, true},
     {"listen", 0, "ADDR", "addresses to listen on, separated by commas; * = all\n(127.0.0.1)", &listen_to, NULL, false},
     {"port", 0, "N", "TCP port, and number of the Unix socket (5432)", &port, NULL, false},
-    {"socket", 0, "DIR", "directory for a Unix socket (none)", &socket_dir, NULL, false},
+    {"socket", 0, "DIR", "directories for Unix sockets, separated by commas (none)", &socket_dir, NULL, false},
     {"tls", 0, NULL, "encrypts connections that ask for it (ssl = on); makes a\ncertificate when there is none", &tls,
      NULL, false},
     {"set", 0, "NAME=VALUE", "a setting, above rustdb.conf; any number of times", NULL, &sets, false},
+    {"run-as", 0, "USER", "when root starts it: the user that the server becomes\n(the owner of DIR)", &run_as, NULL,
+     false},
     {"user", 0, "NAME", "when initialising: the administrator (postgres)", &user, NULL, false},
     {"password-file", 0, "FILE", "when initialising: its first line is his password (none)", &password_file, NULL,
      false},
@@ -38,7 +43,7 @@ const Command serve_command = {
     .summary = "Runs the server until it gets SIGTERM or SIGINT.",
     .more = "Without a password everybody on this machine comes in as administrator; setting one ends that.\n"
             "SIGTERM stops it within shutdown_timeout (30 s), a second one within a second.\n"
-            "SIGHUP reads rustdb.conf and the host rules again and reopens the log file.\n"
+            "SIGHUP reads rustdb.conf and the host rules again and reopens the log file; SIGUSR1 only reopens it.\n"
             "Settings have PostgreSQL's names and units, and some of our own: buffer_pool_size, memory_limit,\n"
             "run_tokens, shutdown_timeout, log_file, log_format (text, json). `SHOW ALL` lists them.",
     .options = options,
@@ -131,8 +136,9 @@ static bool attend(Engine *engine, Server *server, ProgramLog *log)
             engine_reload(engine);
             server_reload(server);
             program_log_set_level(log, engine_setting(engine, "log_min_messages"));
-            program_log_reopen(log);
+            program_log_reopen(log, engine_settings(engine));
             break;
+        case OS_SIGNAL_ROTATE: program_log_reopen(log, engine_settings(engine)); break;
         case OS_SIGNAL_OWN: return false;
         case OS_SIGNAL_NONE: break;
         }
@@ -142,18 +148,11 @@ static bool attend(Engine *engine, Server *server, ProgramLog *log)
 /* ---- the whole ---- */
 
 /* The path that a setting names, from the data directory on. False: no memory. */
-static bool path_of(Engine *e, const char *setting, StrBuf *out)
+static bool path_of(Engine *e, SettingId setting, StrBuf *out)
 {
-    StrBuf name;
-    strbuf_init(&name, engine_budget(e));
-    bool read = engine_setting_text(e, setting, &name) == ST_OK;
-    if (name.len == 0 || name.p[0] != '/') {
-        read = read && engine_setting_text(e, "data_directory", out) == ST_OK;
-        strbuf_putc(out, '/');
-    }
-    strbuf_append(out, name.p, name.len);
-    strbuf_done(&name);
-    return read && !out->failed;
+    ServerSettings *s = engine_settings(e);
+    os_resolve_path(server_setting(s, SETTING_data_directory).s, server_setting(s, setting).s, out);
+    return !out->failed;
 }
 
 /* --tls is for people who have no certificate yet. One that is there is never touched. */
@@ -163,7 +162,7 @@ static Status have_certificate(Engine *e, Error *err)
     Status st = ST_OK;
     strbuf_init(&cert, engine_budget(e));
     strbuf_init(&key, engine_budget(e));
-    if (!path_of(e, "ssl_cert_file", &cert) || !path_of(e, "ssl_key_file", &key)) {
+    if (!path_of(e, SETTING_ssl_cert_file, &cert) || !path_of(e, SETTING_ssl_key_file, &key)) {
         st = err_set(err, ST_OUT_OF_MEMORY, NULL);
     } else if (access(cert.p, F_OK) != 0 && access(key.p, F_OK) != 0) {
         st = tls_make_certificate(cert.p, key.p, err);
@@ -253,7 +252,18 @@ static Status open_heeding_signals(const EngineOptions *o, WaitingRoom *waiting,
     return st;
 }
 
-static int serve(const EngineOptions *o, WaitingRoom *waiting, ProgramLog *log)
+static void tell_user(Log *log, const RunAs *who)
+{
+    if (who->changes) {
+        log_line(log, LOG_INFO, "running as user \"%s\"", who->name);
+    } else if (geteuid() == 0) {
+        log_line(log, LOG_WARNING,
+                 "running as root: a superuser of the database can read and write every file of this machine; "
+                 "use --run-as USER");
+    }
+}
+
+static int serve(const EngineOptions *o, const RunAs *who, WaitingRoom *waiting, ProgramLog *log)
 {
     Error err;
     Engine *engine = NULL;
@@ -266,6 +276,7 @@ static int serve(const EngineOptions *o, WaitingRoom *waiting, ProgramLog *log)
         engine_close(engine, true);
         return say_failed("serve", &err);
     }
+    tell_user(&log->log, who);
     bool well = attend(engine, server, log);
     Status state = well ? stop_server(engine, server, &log->log, &err) : engine_state(engine, &err);
     if (!well) {
@@ -287,8 +298,35 @@ static void append_setting(ServerSettings *s, SettingId id, StrBuf *out)
     strbuf_append(out, value.p, value.len);
 }
 
-/* The log, and our port: he who starts a second server learns it at once, not after a recovery. */
-static Status prepare(const Pairs *pairs, ProgramLog *log, Error *err, WaitingRoom **out_waiting)
+/* Root opens a log file that the user cannot, but only if root has named it: the user can write rustdb.conf. */
+static Status open_log(ProgramLog *log, ServerSettings *s, const RunAs *who, Error *err)
+{
+    Status st = program_log_configure(log, s, err);
+    if (st != ST_OK && server_setting_source(s, SETTING_log_file) == SETTING_FROM_COMMAND_LINE &&
+        run_as_root(who, true)) {
+        err_clear(err);
+        st = program_log_configure(log, s, err);
+        (void)run_as_root(who, false); /* run_as_finish fails if this does. */
+    }
+    return st;
+}
+
+/* Root opens a port below 1024, or a socket in a directory that the user cannot write. */
+static Status open_sockets(const ServerOptions *o, const RunAs *who, Error *err, WaitingRoom **out_waiting)
+{
+    if (o->socket_dir != NULL && strstr(o->socket_dir, data) != NULL) { /* It may lie in a new data directory. */
+        TRY(vfs_create_root(who->data, err));
+    }
+    Status st = waiting_open(o, err, out_waiting);
+    if (st == ST_SYSTEM_ERROR && run_as_root(who, true)) {
+        err_clear(err);
+        st = waiting_open(o, err, out_waiting);
+    }
+    return st;
+}
+
+/* The user, the log, and our port: he who starts a second server learns it at once, not after a recovery. */
+static Status prepare(const Pairs *pairs, RunAs *who, ProgramLog *log, Error *err, WaitingRoom **out_waiting)
 {
     Budget budget;
     ServerSettings *s = NULL;
@@ -298,10 +336,13 @@ static Status prepare(const Pairs *pairs, ProgramLog *log, Error *err, WaitingRo
     strbuf_init(&dirs, &budget);
     Status st = program_settings(data, pairs->v, pairs->n, &budget, err, &s);
     if (st == ST_OK) {
-        st = program_log_configure(log, s, err);
+        st = run_as_begin(who, run_as, data, err);
     }
     if (st == ST_OK) {
-        st = server_setting_set(s, STR_LIT("data_directory"), str_from(data), SETTING_FROM_COMMAND_LINE, err);
+        st = open_log(log, s, who, err);
+    }
+    if (st == ST_OK) {
+        st = server_setting_set(s, STR_LIT("data_directory"), str_from(who->data), SETTING_FROM_COMMAND_LINE, err);
     }
     if (st == ST_OK) {
         append_setting(s, SETTING_listen_addresses, &addresses);
@@ -310,8 +351,11 @@ static Status prepare(const Pairs *pairs, ProgramLog *log, Error *err, WaitingRo
                            .listen = addresses.p,
                            .port = (uint16_t)server_setting(s, SETTING_port).i,
                            .socket_dir = dirs.p};
-        st =
-            addresses.failed || dirs.failed ? err_set(err, ST_OUT_OF_MEMORY, NULL) : waiting_open(&o, err, out_waiting);
+        st = addresses.failed || dirs.failed ? err_set(err, ST_OUT_OF_MEMORY, NULL)
+                                             : open_sockets(&o, who, err, out_waiting);
+    }
+    if (st == ST_OK) {
+        st = run_as_finish(who, err);
     }
     server_settings_free(s);
     strbuf_done(&addresses);
@@ -324,6 +368,7 @@ int serve_main(int argc, char **argv)
 {
     static Pairs pairs;
     static char password[PASSWORD_FILE_BYTES];
+    static RunAs who;
     ProgramLog log;
     Error err;
     OptionsResult r = options_parse(&serve_command, argc, argv);
@@ -344,10 +389,12 @@ int serve_main(int argc, char **argv)
     err_clear(&err);
     program_log_init(&log, LOG_INFO);
     WaitingRoom *waiting = NULL;
-    if (prepare(&pairs, &log, &err, &waiting) != ST_OK) {
+    os_raise_descriptor_limit();
+    if (prepare(&pairs, &who, &log, &err, &waiting) != ST_OK) {
+        waiting_close(waiting);
         return say_failed("serve", &err);
     }
-    EngineOptions o = {.dir = data,
+    EngineOptions o = {.dir = who.data,
                        .log = &log.log,
                        .admin = user,
                        .password = password_file != NULL ? password : NULL,
@@ -355,7 +402,7 @@ int serve_main(int argc, char **argv)
                        .n_settings = pairs.n,
                        .reload_asked = os_signal_raise_reload};
     os_fatal_signals_take(&log.log);
-    int status = serve(&o, waiting, &log);
+    int status = serve(&o, &who, waiting, &log);
     os_fatal_signals_done();
     waiting_close(waiting);
     program_log_done(&log);

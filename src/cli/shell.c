@@ -145,6 +145,7 @@ static void signals_main(void *arg)
         case OS_SIGNAL_TERMINATE:
         case OS_SIGNAL_RELOAD: end_at_once(s, EXIT_FAILED); break;
         case OS_SIGNAL_NONE: clock_tick(s); break;
+        case OS_SIGNAL_ROTATE:
         case OS_SIGNAL_OWN: break;
         }
     }

@@ -101,7 +101,7 @@ static Status take_directory(Run *r)
     Names names;
     File *f;
     bool ours = false;
-    Status st = vfs_open_dir(&r->budget, dir, true, &r->err, &r->vfs);
+    Status st = vfs_open_data_dir(&r->budget, dir, true, &r->err, &r->vfs);
     if (st != ST_OK) {
         return st;
     }

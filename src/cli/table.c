@@ -6,6 +6,7 @@
 #include <string.h>
 #include <wchar.h>
 
+#include "base/scrub.h"
 #include "cli/shell.h"
 
 const Format format_default = {.border = 1, .field_separator = "|", .record_separator = "\n", .csv_separator = ','};
@@ -27,10 +28,18 @@ void table_done(Table *t)
     arena_done(&t->arena);
 }
 
+/* Bytes that are not UTF-8 are kept as \xNN, which has a width. */
 static Str keep(Table *t, Str s)
 {
+    StrBuf escaped;
+    strbuf_init(&escaped, t->budget);
+    if (s.p != NULL && !utf8_valid(s.p, s.len, NULL)) {
+        utf8_append_escaped(&escaped, s);
+        s = strbuf_str(&escaped);
+    }
     char *p = s.p != NULL ? arena_copy(&t->arena, s.p, s.len) : NULL;
-    t->failed |= s.p != NULL && p == NULL;
+    t->failed |= escaped.failed || (s.p != NULL && p == NULL);
+    strbuf_done(&escaped);
     return (Str){p, p != NULL ? s.len : 0};
 }
 
@@ -99,7 +108,7 @@ uint32_t screen_width(Str s)
     uint32_t width = 0;
     for (size_t at = 0; at < s.len;) {
         unsigned bytes = 1;
-        if ((unsigned char)s.p[at] < 0x80) {
+        if ((unsigned char)s.p[at] < 0x80 || utf8_char_bytes(s.p + at, s.len - at) == 0) {
             width++;
         } else {
             int w = wcwidth((wchar_t)utf8_decode(s.p + at, s.len - at, &bytes));

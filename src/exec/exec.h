@@ -56,7 +56,7 @@ typedef struct ExecEnv {
     uint32_t vector_size;                /* VECTOR_SIZE; 2 in hostile tests */
     bool all_hashes_equal, spill_always; /* hostile tests */
     Vfs *vfs;                            /* for spill files, in directory "temp", which exists */
-    _Atomic uint64_t *temp_number;       /* makes their names unique in the engine */
+    struct TempQuota *temp_quota;        /* what they are charged to (os/temp.h); NULL = no limit */
     const ExecReferences *references;    /* NULL: none are kept */
     /* Told of each INSERT, UPDATE and DELETE how many rows it has changed, when it is over; NULL = nobody counts. */
     void (*changed)(void *arg, const CatRelation *rel, LogicalModifyKind kind, uint64_t rows);

@@ -1,25 +1,20 @@
 /*
  * exec/spill.c: temporary files (see exec_int.h).
  *
- * A file is written from its start to its end through a buffer and read at any place. Its name goes as soon as it is open, where the
- * file system lets an open file live on without one, so that a crash leaves nothing; otherwise when it is closed (what a crash
- * leaves then is removed when the engine starts).
+ * A file is written from its start to its end through a buffer and read at any place. os/temp.h owns its name and its descriptor.
  *
  * A thread gives up its run token around the file's I/O, as around any other.
  */
 #include "exec/collect.h"
+#include "os/temp.h"
 #include "os/thread.h"
 
-#include <stdio.h>
-
-enum { SPILL_BUFFER_BYTES = 64 * 1024, SPILL_PATH_BYTES = 40 };
+enum { SPILL_BUFFER_BYTES = 64 * 1024 };
 
 struct SpillFile {
     Op *op;
-    File *file;
+    TempFile *file;
     uint32_t owners;
-    bool named; /* the name could not be removed yet */
-    char path[SPILL_PATH_BYTES];
     char *buffer; /* NULL: not being written */
     uint32_t buffered;
     uint64_t written; /* in the file; the buffer's bytes come behind */
@@ -35,15 +30,11 @@ Status spill_create(Op *op, SpillFile **out)
     }
     f->op = op;
     f->owners = 1;
-    /* Relaxed: only uniqueness matters. */
-    uint64_t number = atomic_fetch_add_explicit(env->temp_number, 1, memory_order_relaxed);
-    snprintf(f->path, sizeof f->path, "temp/%llu", (unsigned long long)number);
-    Status st = vfs_open(env->vfs, f->path, FILE_CREATE | FILE_EXCL, cx->err, &f->file);
+    Status st = temp_create(env->vfs, env->temp_quota, cx->err, &f->file);
     if (st != ST_OK) {
         spill_free(f);
         return st;
     }
-    f->named = vfs_unlink(env->vfs, f->path, NULL) != ST_OK;
     ctx_count(cx, COUNT_TEMP_FILES, 1);
     *out = f;
     return ST_OK;
@@ -66,13 +57,7 @@ void spill_free(SpillFile *f)
     if (f == NULL || --f->owners > 0) {
         return;
     }
-    if (f->file != NULL) {
-        file_close(f->file);
-    }
-    if (f->named) {
-        Status st = vfs_unlink(f->op->exec->env->vfs, f->path, NULL);
-        (void)st; /* the next start of the engine empties the directory */
-    }
+    temp_free(f->file);
     free_buffer(f);
     mem_free(&f->op->exec->budget, f, sizeof *f);
 }
@@ -86,7 +71,7 @@ static STATUS write_out(SpillFile *f, const void *p, size_t bytes)
         return st;
     }
     ctx_wait_begin(cx, WAIT_SPILL_WRITE);
-    st = file_write(f->file, p, bytes, f->written, cx->err);
+    st = temp_write(f->file, p, bytes, f->written, cx->err);
     ctx_wait_end(cx);
     if (st == ST_OK) {
         f->written += bytes;
@@ -147,7 +132,7 @@ Status spill_read(SpillFile *f, uint64_t at, void *p, size_t bytes)
         return st;
     }
     ctx_wait_begin(cx, WAIT_SPILL_READ);
-    st = file_read(f->file, p, bytes, at, cx->err);
+    st = temp_read(f->file, p, bytes, at, cx->err);
     ctx_wait_end(cx);
     f->op->exec->temp_read_bytes += bytes;
     return st;

@@ -6,6 +6,7 @@
 
 #include "boot/boot.h"
 #include "lib/lib_int.h"
+#include "os/process.h"
 #include "os/thread.h"
 #include "os/vmem.h"
 
@@ -119,6 +120,10 @@ rdb_engine *rdb_open(const char *directory, const rdb_options *options, rdb_erro
     static const rdb_options none;
     Error err;
     err_clear(&err);
+    if (os_check_processor(&err) != ST_OK) {
+        tell(&err, error);
+        return NULL;
+    }
     rdb_engine *e = calloc(1, sizeof *e); /* there is no budget yet to charge it to */
     Status st = e == NULL ? err_set(&err, ST_OUT_OF_MEMORY, NULL)
                           : open_engine(e, directory, options != NULL ? options : &none, &err);

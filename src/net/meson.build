@@ -2,6 +2,7 @@ net_sources = files(
   'admission.c',
   'choose.c',
   'connection.c',
+  'listen.c',
   'outq.c',
   'secure.c',
   'server.c',

@@ -8,6 +8,7 @@
  * secure_advance), and the time that a login may take runs from the first byte.
  */
 #include "net/server_int.h"
+#include "os/process.h"
 #include "settings/settings.h"
 
 /* ---- settings ---- */
@@ -21,12 +22,11 @@ static const SettingId TEXT_SETTINGS[TEXTS] = {SETTING_ssl_cert_file, SETTING_ss
 static Status read_text(ServerSettings *s, unsigned i, StrBuf *out, Error *err)
 {
     const Str value = server_setting(s, TEXT_SETTINGS[i]).s;
-    if (i <= FILE_DH && value.len > 0 && value.p[0] != '/') {
-        const Str dir = server_setting(s, SETTING_data_directory).s;
-        strbuf_append(out, dir.p, dir.len);
-        strbuf_putc(out, '/');
+    if (i <= FILE_DH) {
+        os_resolve_path(server_setting(s, SETTING_data_directory).s, value, out);
+    } else {
+        strbuf_append(out, value.p, value.len);
     }
-    strbuf_append(out, value.p, value.len);
     return out->failed ? err_set(err, ST_OUT_OF_MEMORY, NULL) : ST_OK;
 }
 

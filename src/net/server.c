@@ -5,16 +5,17 @@
  * connection, with no timer to arm for each statement, and a look at 10,000 connections takes a millisecond or two.
  * A deadline closer than the next look calls it earlier.
  */
-#include <stdio.h>
 #include <string.h>
 
 #include "net/server_int.h"
+#include "os/process.h"
+#include "settings/settings.h"
 
 enum {
     LOOK_EVERY_US = 1000 * 1000,
     LOOK_WHEN_EMPTY_US = 10 * 1000 * 1000,
-    BACKLOG = 4096,
-    FILES_SPARE = 512, /* descriptors for the engine and the rest */
+    OWN_DESCRIPTORS = 24, /* what the engine and the server keep open */
+    LOGIN_DESCRIPTORS = 8,
 };
 
 /* ---- host rules ---- */
@@ -59,19 +60,10 @@ static Status add_interface(void *arg, const NetInterface *i)
 /* The path of the host rules, relative to the data directory like PostgreSQL's; empty = none. */
 static Status rules_path(Server *s, StrBuf *out, Error *err)
 {
-    StrBuf name;
-    strbuf_init(&name, &s->budget);
-    Status st = engine_setting_text(s->engine, "hba_file", &name);
-    if (st == ST_OK && name.len > 0 && name.p[0] != '/') {
-        st = engine_setting_text(s->engine, "data_directory", out);
-        strbuf_putc(out, '/');
-    }
-    strbuf_append(out, name.p, name.len);
-    if (st == ST_OK && (out->failed || name.failed)) {
-        st = err_set(err, ST_OUT_OF_MEMORY, NULL);
-    }
-    strbuf_done(&name);
-    return st;
+    ServerSettings *settings = engine_settings(s->engine);
+    os_resolve_path(server_setting(settings, SETTING_data_directory).s, server_setting(settings, SETTING_hba_file).s,
+                    out);
+    return out->failed ? err_set(err, ST_OUT_OF_MEMORY, NULL) : ST_OK;
 }
 
 /* As PostgreSQL: no error, but most likely not what was meant. */
@@ -221,51 +213,21 @@ static void clock_main(void *arg)
 
 /* ---- start ---- */
 
-static Status listen_tcp(Listeners *l, const ServerOptions *o, Error *err)
+/*
+ * Lowers the number of sessions to what the limit of open files leaves for connections. Some descriptors stay for
+ * clients that log in, so that they are told why they are refused and a superuser still gets a reserved place.
+ */
+static void fit_descriptors(Server *s)
 {
-    const char *at = o->listen;
-    while (*at != '\0') {
-        char address[SOCKET_ADDR_TEXT_BYTES];
-        size_t n = strcspn(at, ",");
-        size_t blank = strspn(at, " ");
-        const char *from = at + (blank < n ? blank : n);
-        size_t len = n - (size_t)(from - at);
-        at += n + (at[n] == ',');
-        if (len == 0) {
-            continue;
-        }
-        if (len >= sizeof address || l->n == LISTENERS_MAX) {
-            return err_set(err, ST_INVALID_PARAMETER_VALUE, "invalid list of addresses to listen on: \"%s\"",
-                           o->listen);
-        }
-        snprintf(address, sizeof address, "%.*s", (int)len, from);
-        uint16_t port = l->port != 0 ? l->port : o->port; /* all on the one that the system gave */
-        Status st =
-            net_listen_tcp(strcmp(address, "localhost") == 0 ? "127.0.0.1" : address, port, BACKLOG, err, &l->v[l->n]);
-        if (st != ST_OK) {
-            return st;
-        }
-        l->port = l->v[l->n++].addr.port;
-    }
-    return ST_OK;
-}
-
-Status listeners_open(Listeners *l, const ServerOptions *o, Error *err)
-{
-    Status st = listen_tcp(l, o, err);
-    if (st != ST_OK || o->socket_dir == NULL || o->socket_dir[0] == '\0') {
-        return st;
-    }
-    l->port = l->port != 0 ? l->port : o->port;
-    st = net_listen_unix(o->socket_dir, l->port, BACKLOG, err, &l->v[l->n]);
-    l->n += st == ST_OK;
-    return st;
-}
-
-void listeners_close(Listeners *l)
-{
-    for (unsigned i = 0; i < l->n; i++) {
-        net_listener_close(&l->v[i]);
+    os_raise_descriptor_limit();
+    int64_t room = (int64_t)os_descriptor_limit(DESCRIPTOR_LASTING) - engine_temp_files_open_max(s->engine) -
+                   OWN_DESCRIPTORS - LOGIN_DESCRIPTORS;
+    room = room > s->reserved ? room : s->reserved + 1;
+    if (room < s->connections_max) {
+        log_line(s->log, LOG_WARNING,
+                 "only %d open files are allowed: the server takes %u connections instead of max_connections = %u",
+                 os_descriptor_limit(DESCRIPTOR_ENGINE), (uint32_t)room, s->connections_max);
+        s->connections_max = (uint32_t)room;
     }
 }
 
@@ -275,14 +237,10 @@ static Status size_up(Server *s, Error *err)
     s->seats = tokens > 0 ? (uint32_t)tokens : os_cpu_count();
     s->connections_max = (uint32_t)engine_setting(s->engine, "max_connections");
     s->reserved = (uint32_t)engine_setting(s->engine, "superuser_reserved_connections");
+    fit_descriptors(s);
     os_expect_parked(s->connections_max); /* each statement that waits for a lock keeps its thread */
     /* As many again may be logging in, as with PostgreSQL. */
     uint64_t slots = 2 * (uint64_t)s->connections_max + SLOTS_PER_BLOCK;
-    uint64_t files = net_raise_files_max(slots + FILES_SPARE);
-    if (files < s->connections_max + FILES_SPARE) {
-        log_line(s->log, LOG_WARNING, "only %llu open files are allowed: less than max_connections = %u needs",
-                 (unsigned long long)files, s->connections_max);
-    }
     s->blocks_max = (uint32_t)(slots / SLOTS_PER_BLOCK);
     s->blocks = mem_alloc0(&s->budget, s->blocks_max * sizeof *s->blocks);
     s->seated = mem_alloc0(&s->budget, s->seats * sizeof *s->seated);
@@ -345,6 +303,22 @@ Status server_start(const ServerOptions *o, Error *err, Server **out_server)
     }
     *out_server = s;
     return ST_OK;
+}
+
+bool server_may_trust_other_users(Server *s, bool by_host_rule)
+{
+    ServerSettings *settings = engine_settings(s->engine);
+    if (server_setting_source(settings, SETTING_unix_socket_permissions) != SETTING_FROM_DEFAULT) {
+        return true;
+    }
+    for (unsigned i = 0; !by_host_rule && i < s->listen.n; i++) {
+        const NetAddr *addr = &s->listen.v[i].addr;
+        const uint8_t any[sizeof addr->bytes] = {0};
+        if (addr->family != NET_UNIX && (net_addr_is_loopback(addr) || memcmp(addr->bytes, any, sizeof any) == 0)) {
+            return true;
+        }
+    }
+    return false;
 }
 
 uint16_t server_port(const Server *s)

@@ -27,10 +27,10 @@ typedef struct Listeners {
 
 typedef struct ServerOptions {
     Engine *engine;
-    struct ServerSettings *settings; /* for waiting_open, which has no engine to ask about TLS; NULL = it is off */
+    struct ServerSettings *settings; /* TLS of waiting_open, access to Unix sockets; NULL = the defaults */
     const char *listen;              /* numeric addresses, separated by commas; "*" = all, "" = no TCP */
     uint16_t port;                   /* 0 = one that is free, see server_port */
-    const char *socket_dir;          /* of the Unix socket; "" = none */
+    const char *socket_dir;          /* directories of Unix sockets, separated by commas; "" = none */
     /* Sockets that listen already, instead of the three above; NULL = none. server_start owns them, even if it fails. */
     Listeners *listeners;
     /* Ends with NULL, and outlives the server. A connection gets the first one that recognizes it. */

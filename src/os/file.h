@@ -12,8 +12,9 @@
  *  - A file opened FILE_DIRECT asks for direct I/O; where the file system refuses, the file silently is buffered
  *    (file_is_direct tells). With direct I/O buffer address, length and offset must be multiples of
  *    file_alignment(); with buffered I/O that is 1.
- *  - Errors name file, operation and errno in the Error; ENOSPC and EDQUOT are ST_DISK_FULL, everything else
- *    ST_IO_ERROR (opening a missing file: ST_FILE_NOT_FOUND; creating an existing one with FILE_EXCL: ST_FILE_EXISTS).
+ *  - Errors name file, operation and errno in the Error; ENOSPC, EDQUOT and EFBIG are ST_DISK_FULL, a lack of
+ *    descriptors ST_INSUFFICIENT_RESOURCES, everything else ST_IO_ERROR
+ *    (opening a missing file: ST_FILE_NOT_FOUND; creating an existing one with FILE_EXCL: ST_FILE_EXISTS).
  *  - All functions may be called from any thread; two writes to overlapping ranges must not run side by side.
  */
 #ifndef RDB_OS_FILE_H
@@ -23,6 +24,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "base/log.h"
 #include "base/mem.h"
 #include "base/status.h"
 
@@ -34,12 +36,24 @@ enum {
     FILE_EXCL = 1u << 1,   /* with FILE_CREATE: must not exist */
     FILE_DIRECT = 1u << 2,
     FILE_READONLY = 1u << 3,
+    FILE_OF_STATEMENT = 1u << 4, /* never takes one of the descriptors that are kept back for the engine */
 };
 
 enum { FILE_ALIGN_MAX = 4096 };
 
 /* Real files under `root` (created if missing when `create`). */
 STATUS vfs_open_dir(Budget *budget, const char *root, bool create, Error *err, Vfs **out_vfs);
+/* Creates the directory, with mode 0700, unless it exists. */
+STATUS vfs_create_root(const char *root, Error *err);
+/*
+ * Like vfs_open_dir, for a data directory. Its files may use the descriptors that are kept back for the engine
+ * (os/process.h). What root creates in a directory of another user belongs to that user.
+ */
+STATUS vfs_open_data_dir(Budget *budget, const char *root, bool create, Error *err, Vfs **out_vfs);
+/* Sets the mode of a root that is more open than 0750 to 0700, and logs that or why it failed. Real files only. */
+void vfs_make_private(Vfs *v, Log *log);
+/* Keeps queues that are made from now on from using io_uring. */
+void vfs_avoid_uring(Vfs *v);
 void vfs_free(Vfs *v); /* all files must be closed */
 const char *vfs_root(const Vfs *v);
 
@@ -99,7 +113,7 @@ typedef struct IoReq {
 } IoReq;
 
 /*
- * A queue of requests in flight, used by one thread at a time. Backend: io_uring where a probe at vfs open succeeds,
+ * A queue of requests in flight, used by one thread at a time. Backend: io_uring as long as it works,
  * otherwise a small thread pool of the Vfs (and inline execution on the simulated disk, which switches threads there).
  * `depth` bounds the requests in flight.
  */

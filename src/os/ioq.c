@@ -64,7 +64,7 @@ Status ioq_new(Vfs *v, unsigned depth, Error *err, IoQueue **out_queue)
     q->vfs = v;
     q->depth = depth;
     bool aside = v->has_fds && !sched_on();
-    if (!(aside && v->has_uring && ioq_use_uring(q)) && !(aside && ioq_use_pool(q))) {
+    if (!(aside && v->has_uring && uring_works() && ioq_use_uring(q)) && !(aside && ioq_use_pool(q))) {
         q->backend = &INLINE;
     }
     *out_queue = q;
@@ -83,11 +83,26 @@ void ioq_free(IoQueue *q)
     mem_free(q->vfs->budget, q, sizeof *q);
 }
 
+static void replace_failed_backend(IoQueue *q)
+{
+    while (q->in_flight > 0) {
+        q->backend->collect(q, true);
+    }
+    q->backend->free(q);
+    q->failed = false;
+    if (!ioq_use_pool(q)) {
+        q->backend = &INLINE;
+    }
+}
+
 void ioq_submit(IoQueue *q, IoReq *req)
 {
     ASSERT(req->file->vfs == q->vfs);
     ASSERT(req->op == IO_SYNC || ((uintptr_t)req->buf | req->len | req->offset) % req->file->alignment == 0);
     ASSERT(req->op != IO_WRITE || !req->file->is_readonly);
+    if (q->failed) {
+        replace_failed_backend(q);
+    }
     while (q->in_flight >= q->depth) {
         q->backend->collect(q, true);
     }

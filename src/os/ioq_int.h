@@ -21,6 +21,7 @@ struct IoQueue {
     const IoqBackend *backend;
     unsigned depth;
     unsigned in_flight;
+    bool failed;       /* the backend has stopped working: it is replaced when nothing is in flight */
     IoReq *done_first; /* finished, in order */
     IoReq *done_last;
     void *state; /* the backend's */

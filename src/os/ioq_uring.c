@@ -3,12 +3,26 @@
  *
  * Each request is submitted at once: a caller that computes between submit and next expects its read to run meanwhile.
  * Short transfers are continued, as file_read and file_write do.
+ *
+ * A system call filter or a lack of kernel memory can refuse io_uring_enter at any time. The queue is then marked as
+ * failed and never enters the ring again, because the refused entry is still in it: that request runs in place, those
+ * in flight are polled for, and ioq_submit changes to the thread pool once they have finished.
  */
 #include <errno.h>
 #include <liburing.h>
+#include <unistd.h>
 
 #include "base/check.h"
 #include "os/ioq_int.h"
+
+enum { SUBMIT_RETRIES_MAX = 100, POLL_US = 200 };
+
+static bool submits(struct io_uring *ring)
+{
+    struct io_uring_cqe *cqe;
+    io_uring_prep_nop(io_uring_get_sqe(ring));
+    return io_uring_submit(ring) == 1 && io_uring_wait_cqe(ring, &cqe) == 0;
+}
 
 bool uring_works(void)
 {
@@ -19,6 +33,7 @@ bool uring_works(void)
     struct io_uring_probe *probe = io_uring_get_probe_ring(&ring);
     bool works = probe != NULL && io_uring_opcode_supported(probe, IORING_OP_READ) &&
                  io_uring_opcode_supported(probe, IORING_OP_WRITE) && io_uring_opcode_supported(probe, IORING_OP_FSYNC);
+    works = works && submits(&ring);
     if (probe != NULL) {
         io_uring_free_probe(probe);
     }
@@ -33,7 +48,8 @@ static void finish(IoQueue *q, IoReq *req, Status status, int os_errno)
     ioq_finished(q, req);
 }
 
-static void uring_start(IoQueue *q, IoReq *req)
+/* False: the kernel has refused the request. A request's own failure comes as its completion. */
+static bool submit(IoQueue *q, IoReq *req)
 {
     struct io_uring *ring = q->state;
     struct io_uring_sqe *sqe = io_uring_get_sqe(ring);
@@ -46,12 +62,20 @@ static void uring_start(IoQueue *q, IoReq *req)
     case IO_SYNC: io_uring_prep_fsync(sqe, req->file->fd, IORING_FSYNC_DATASYNC); break;
     }
     io_uring_sqe_set_data(sqe, req);
-    int rc;
-    do {
+    int rc = io_uring_submit(ring);
+    for (unsigned i = 0; i < SUBMIT_RETRIES_MAX && (rc == -EINTR || rc == -EAGAIN || rc == -EBUSY); i++) {
         rc = io_uring_submit(ring);
-    } while (rc == -EINTR || rc == -EAGAIN || rc == -EBUSY);
-    /* What else can be wrong with the call itself is a bug here; a request's own failure comes as its completion. */
-    ASSERT(rc == 1);
+    }
+    return rc == 1;
+}
+
+static void uring_start(IoQueue *q, IoReq *req)
+{
+    if (q->failed || !submit(q, req)) {
+        q->failed = true;
+        ioq_execute(req);
+        ioq_finished(q, req);
+    }
 }
 
 /* Continues a short transfer or finishes the request. */
@@ -85,14 +109,18 @@ static void uring_collect(IoQueue *q, bool wait)
     struct io_uring_cqe *cqe;
     const IoReq *before = q->done_last;
     do {
-        int rc = wait ? io_uring_wait_cqe(ring, &cqe) : io_uring_peek_cqe(ring, &cqe);
+        int rc = wait && !q->failed ? io_uring_wait_cqe(ring, &cqe) : io_uring_peek_cqe(ring, &cqe);
         if (rc == -EINTR) {
             continue;
         }
-        if (rc == -EAGAIN && !wait) {
+        if (rc != 0 && !wait) {
             return;
         }
-        ASSERT(rc == 0);
+        if (rc != 0) {
+            q->failed = true;
+            os_sleep_us(POLL_US);
+            continue;
+        }
         do {
             IoReq *req = io_uring_cqe_get_data(cqe);
             int result = cqe->res;
@@ -116,7 +144,12 @@ bool ioq_use_uring(IoQueue *q)
     if (ring == NULL) {
         return false;
     }
-    if (io_uring_queue_init(q->depth, ring, 0) != 0) {
+    bool made = io_uring_queue_init(q->depth, ring, 0) == 0;
+    if (made && ring->ring_fd <= STDERR_FILENO) { /* The host program may yet reopen its standard streams. */
+        io_uring_queue_exit(ring);
+        made = false;
+    }
+    if (!made) {
         mem_free(q->vfs->budget, ring, sizeof *ring);
         return false;
     }

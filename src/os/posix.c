@@ -12,6 +12,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
+#include <sys/resource.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <sys/syscall.h>
@@ -19,15 +20,22 @@
 #include <unistd.h>
 
 #include "base/check.h"
+#include "base/try.h"
 #include "os/os_int.h"
+#include "os/process.h"
 #include "os/vfs_int.h"
 
 typedef struct PosixVfs {
     Vfs head;
     int root_fd;
+    DescriptorUse use; /* of files that are not FILE_OF_STATEMENT */
+    bool gives_away;   /* root works in a directory of this user and group: */
+    uid_t owner;
+    gid_t group;
+    uint64_t size_limit_bytes; /* RLIMIT_FSIZE when the Vfs was opened */
 } PosixVfs;
 
-enum { SECTOR = 512, ZEROS_BYTES = 64 * 1024 };
+enum { SECTOR = 512, ZEROS_BYTES = 64 * 1024, OPEN_RETRIES_MAX = 2000, OPEN_RETRY_US = 1000 };
 
 static int root_fd(const Vfs *v)
 {
@@ -75,13 +83,61 @@ static uint32_t direct_alignment(int fd)
     return sector_read_works(fd) ? SECTOR : FILE_ALIGN_MAX;
 }
 
+static uint64_t file_size_limit(void)
+{
+    struct rlimit limit;
+    return getrlimit(RLIMIT_FSIZE, &limit) == 0 ? limit.rlim_cur : UINT64_MAX;
+}
+
+/* A write beyond RLIMIT_FSIZE raises SIGXFSZ, which ends a host program that does not ignore it, so none is tried. */
+static bool is_beyond_size_limit(const File *f, uint64_t end)
+{
+    return end > ((const PosixVfs *)f->vfs)->size_limit_bytes && end > file_size_limit();
+}
+
+/*
+ * Waits a bounded time for a descriptor that this use may keep. The highest numbers are only ever held briefly, by
+ * other statements. openat fails for want of a descriptor before it creates the file.
+ */
+static int open_for(int dir, const char *path, int flags, DescriptorUse use)
+{
+    for (unsigned retries = 0;; retries++) {
+        int fd = os_descriptor_above_standard(openat(dir, path, flags | O_CLOEXEC, 0600));
+        if (fd >= 0 && use != DESCRIPTOR_ENGINE && fd >= os_descriptor_limit(use)) {
+            close(fd);
+            flags &= ~O_EXCL; /* The file exists now. */
+            fd = -1;
+            errno = EMFILE;
+        }
+        if (fd >= 0 || retries == OPEN_RETRIES_MAX || (errno != EINTR && errno != EMFILE && errno != ENFILE)) {
+            return fd;
+        }
+        os_sleep_us(OPEN_RETRY_US);
+    }
+}
+
 static int open_at(const Vfs *v, const char *path, int flags)
 {
-    int fd;
-    do {
-        fd = openat(root_fd(v), path, flags | O_CLOEXEC, 0600);
-    } while (fd < 0 && errno == EINTR);
-    return fd;
+    return open_for(root_fd(v), path, flags, ((const PosixVfs *)v)->use);
+}
+
+/*
+ * Gives a name that root has just created to the owner of the data directory, whose server could not open it otherwise.
+ * The name is checked through a descriptor, because the owner can replace it with a link at any time.
+ */
+static void give_to_owner(const Vfs *v, const char *path)
+{
+    const PosixVfs *p = (const PosixVfs *)v;
+    int fd = p->gives_away ? open_at(v, path, O_PATH | O_NOFOLLOW) : -1;
+    struct stat sb;
+    if (fd < 0) {
+        return;
+    }
+    if (fstat(fd, &sb) == 0 && (S_ISDIR(sb.st_mode) || (S_ISREG(sb.st_mode) && sb.st_nlink == 1 && sb.st_size == 0))) {
+        int rc = fchownat(fd, "", p->owner, p->group, AT_EMPTY_PATH);
+        (void)rc; /* A file system that refuses this decides the owner by itself. */
+    }
+    close(fd);
 }
 
 /* Opens direct if that works on this file, else buffered. *out_alignment 1 = buffered. */
@@ -152,11 +208,16 @@ static Status posix_open(Vfs *v, const char *path, uint32_t flags, Error *err, F
     int open_flags = (flags & FILE_READONLY ? O_RDONLY : O_RDWR) | (flags & FILE_CREATE ? O_CREAT : 0) |
                      (flags & FILE_EXCL ? O_EXCL : 0);
     f->is_readonly = (flags & FILE_READONLY) != 0;
-    f->fd = flags & FILE_DIRECT ? open_direct(v, path, open_flags, &f->alignment) : open_at(v, path, open_flags);
+    f->fd = flags & FILE_OF_STATEMENT ? open_for(root_fd(v), path, open_flags, DESCRIPTOR_STATEMENT)
+            : flags & FILE_DIRECT     ? open_direct(v, path, open_flags, &f->alignment)
+                                      : open_at(v, path, open_flags);
     if (f->fd < 0) {
         st = open_failed(err, v, path, errno);
         posix_close(f);
         return st;
+    }
+    if (flags & FILE_CREATE) {
+        give_to_owner(v, path);
     }
     f->is_direct = f->alignment > 1;
     *out_file = f;
@@ -167,6 +228,7 @@ static Status posix_mkdir(Vfs *v, const char *path, Error *err)
 {
     io_point("mkdir");
     if (mkdirat(root_fd(v), path, 0700) == 0) {
+        give_to_owner(v, path);
         return ST_OK;
     }
     int os_errno = errno;
@@ -371,6 +433,10 @@ static unsigned posix_read_pieces(File *f, void *const *bufs, unsigned n, size_t
 static Status posix_write(File *f, const void *buf, size_t len, uint64_t offset, Error *err, int *out_errno)
 {
     io_point("write");
+    if (is_beyond_size_limit(f, offset + len)) {
+        *out_errno = EFBIG;
+        return io_transfer_failed(err, f, "write file", *out_errno, offset, len);
+    }
     size_t done = 0;
     while (done < len) {
         ssize_t n = pwrite(f->fd, (const char *)buf + done, len - done, (off_t)(offset + done));
@@ -456,6 +522,9 @@ int io_fill_by_writing(int fd, uint64_t offset, uint64_t end)
 static Status posix_allocate(File *f, uint64_t offset, uint64_t len, Error *err)
 {
     io_point("allocate");
+    if (is_beyond_size_limit(f, offset + len)) {
+        return io_transfer_failed(err, f, "allocate space in file", EFBIG, offset, len);
+    }
     int rc;
     do {
         rc = fallocate(f->fd, 0, (off_t)offset, (off_t)len) == 0 ? 0 : errno;
@@ -526,30 +595,32 @@ static void sync_parent(const char *root)
     }
 }
 
-static int open_root(const char *root, bool create)
+static Status root_failed(const char *root, int os_errno, Error *err)
 {
-    if (create) {
-        if (mkdir(root, 0700) == 0) {
-            sync_parent(root);
-        } else if (errno != EEXIST) {
-            return -1;
-        }
+    char text[128];
+    return err_set(err, os_errno == ENOENT ? ST_FILE_NOT_FOUND : io_status(os_errno),
+                   "could not open directory \"%s\": %s", root, strerror_r(os_errno, text, sizeof text));
+}
+
+Status vfs_create_root(const char *root, Error *err)
+{
+    if (mkdir(root, 0700) == 0) {
+        sync_parent(root);
+        return ST_OK;
     }
-    return open(root, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    Status st = errno == EEXIST ? ST_OK : root_failed(root, errno, err);
+    if (st == ST_FILE_NOT_FOUND) {
+        err_hint(err, "The directory that it is to stand in must exist.");
+    }
+    return st;
 }
 
 Status vfs_open_dir(Budget *budget, const char *root, bool create, Error *err, Vfs **out_vfs)
 {
-    int fd = open_root(root, create);
+    TRY(create ? vfs_create_root(root, err) : ST_OK);
+    int fd = open_for(AT_FDCWD, root, O_RDONLY | O_DIRECTORY, DESCRIPTOR_STATEMENT);
     if (fd < 0) {
-        int os_errno = errno;
-        char text[128];
-        Status st = err_set(err, os_errno == ENOENT ? ST_FILE_NOT_FOUND : io_status(os_errno),
-                            "could not open directory \"%s\": %s", root, strerror_r(os_errno, text, sizeof text));
-        if (create && os_errno == ENOENT) {
-            err_hint(err, "The directory that it is to stand in must exist.");
-        }
-        return st;
+        return root_failed(root, errno, err);
     }
     PosixVfs *p = mem_alloc0(budget, sizeof *p);
     char *full = realpath(root, NULL); /* messages and settings name it: for people in other directories */
@@ -561,8 +632,43 @@ Status vfs_open_dir(Budget *budget, const char *root, bool create, Error *err, V
         return err_set(err, ST_OUT_OF_MEMORY, NULL);
     }
     p->root_fd = fd;
+    p->use = DESCRIPTOR_STATEMENT;
+    p->size_limit_bytes = file_size_limit();
     p->head.has_fds = true;
-    p->head.has_uring = uring_works();
+    p->head.has_uring = true;
     *out_vfs = &p->head;
     return ST_OK;
+}
+
+Status vfs_open_data_dir(Budget *budget, const char *root, bool create, Error *err, Vfs **out_vfs)
+{
+    struct stat sb;
+    TRY(vfs_open_dir(budget, root, create, err, out_vfs));
+    PosixVfs *p = (PosixVfs *)*out_vfs;
+    p->use = DESCRIPTOR_ENGINE;
+    if (geteuid() == 0 && fstat(p->root_fd, &sb) == 0 && sb.st_uid != 0) {
+        p->gives_away = true;
+        p->owner = sb.st_uid;
+        p->group = sb.st_gid;
+    }
+    return ST_OK;
+}
+
+void vfs_make_private(Vfs *v, Log *log)
+{
+    struct stat sb;
+    char text[128];
+    if (v->ops != &POSIX_OPS || fstat(root_fd(v), &sb) != 0 || (sb.st_mode & (S_IWGRP | S_IRWXO)) == 0) {
+        return;
+    }
+    unsigned mode = sb.st_mode & ACCESSPERMS;
+    if (fchmod(root_fd(v), (sb.st_mode & S_ISGID) | S_IRWXU) != 0) {
+        log_line(log, LOG_WARNING,
+                 "data directory \"%s\" is open to other users (mode %04o) and could not be closed: %s", v->root, mode,
+                 strerror_r(errno, text, sizeof text));
+    } else {
+        log_line(log, mode & S_IWOTH ? LOG_WARNING : LOG_NOTICE,
+                 "data directory \"%s\" was open to other users: its mode was changed from %04o to 0700", v->root,
+                 mode);
+    }
 }

@@ -2,10 +2,18 @@
  * os/signal.c: see signal.h.
  */
 #include <signal.h>
+#include <stdatomic.h>
+#include <stdbool.h>
 #include <time.h>
 #include <unistd.h>
 
 #include "os/signal.h"
+
+/*
+ * Tells the program's own SIGUSR1 from that of another process. The sender's id could not: two pending signals merge
+ * into one. It is process-wide, as signals are.
+ */
+static _Atomic bool raised;
 
 static sigset_t taken(void)
 {
@@ -15,6 +23,7 @@ static sigset_t taken(void)
     sigaddset(&set, SIGINT);
     sigaddset(&set, SIGHUP);
     sigaddset(&set, SIGUSR1);
+    sigaddset(&set, SIGUSR2);
     return set;
 }
 
@@ -23,6 +32,7 @@ void os_signals_take(void)
     sigset_t set = taken();
     pthread_sigmask(SIG_BLOCK, &set, NULL);
     signal(SIGPIPE, SIG_IGN);
+    signal(SIGXFSZ, SIG_IGN);
 }
 
 OsSignal os_signal_wait(int64_t timeout_us)
@@ -33,13 +43,14 @@ OsSignal os_signal_wait(int64_t timeout_us)
     case SIGTERM: return OS_SIGNAL_TERMINATE;
     case SIGINT: return OS_SIGNAL_INTERRUPT;
     case SIGHUP: return OS_SIGNAL_RELOAD;
-    case SIGUSR1: return OS_SIGNAL_OWN;
-    default: return OS_SIGNAL_NONE; /* time is up, or a signal that we did not take */
+    case SIGUSR1: return atomic_exchange(&raised, false) ? OS_SIGNAL_OWN : OS_SIGNAL_ROTATE;
+    default: return OS_SIGNAL_NONE; /* time is up, SIGUSR2, or a signal that we did not take */
     }
 }
 
 void os_signal_raise(void)
 {
+    atomic_store(&raised, true);
     kill(getpid(), SIGUSR1);
 }
 

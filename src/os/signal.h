@@ -11,10 +11,11 @@ typedef enum OsSignal {
     OS_SIGNAL_TERMINATE, /* SIGTERM */
     OS_SIGNAL_INTERRUPT, /* SIGINT: Ctrl-C */
     OS_SIGNAL_RELOAD,    /* SIGHUP */
+    OS_SIGNAL_ROTATE,    /* SIGUSR1 from another process: the log file was moved */
     OS_SIGNAL_OWN,       /* os_signal_raise */
 } OsSignal;
 
-/* The calling thread, and those it starts from now on, no longer receive them; SIGPIPE is ignored. To be called first in main. */
+/* The calling thread, and those it starts from now on, no longer receive them; SIGPIPE and SIGXFSZ are ignored. To be called first in main. */
 void os_signals_take(void);
 /* The next one; negative timeout: for ever. */
 OsSignal os_signal_wait(int64_t timeout_us);

@@ -4,23 +4,27 @@
 #include <arpa/inet.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <grp.h>
 #include <ifaddrs.h>
 #include <netdb.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <poll.h>
+#include <signal.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/epoll.h>
 #include <sys/eventfd.h>
 #include <sys/file.h>
-#include <sys/resource.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/un.h>
 #include <unistd.h>
 
 #include "base/check.h"
+#include "base/try.h"
+#include "os/process.h"
 #include "os/socket.h"
 
 typedef union SocketAddr {
@@ -180,6 +184,7 @@ Status net_listen_tcp(const char *addr, uint16_t port, int backlog, Error *err, 
     if (getsockname(l.fd, &sa.any, &len) == 0) {
         l.addr = from_sockaddr(&sa.any);
     }
+    l.fd_limit = os_descriptor_limit(DESCRIPTOR_LASTING);
     *out_listener = l;
     return ST_OK;
 }
@@ -234,38 +239,107 @@ static Status lock_socket(const char *socket_path, Error *err, int *out_fd)
     return err_set(err, ST_OBJECT_IN_USE, "lock file \"%s\" keeps changing", path);
 }
 
-/* The process id into the lock file, for people. */
+/* The second line of a lock file whose owner holds the lock for as long as it lives. */
+static const char LOCK_MARK[] = "\nRustDB\n";
+
+/* Returns the process that a lock file of another program names, if it lives, and otherwise 0. */
+static long live_foreign_owner(int lock_fd)
+{
+    char text[64] = "";
+    char *end = text;
+    long pid = pread(lock_fd, text, sizeof text - 1, 0) > 0 ? strtol(text, &end, 10) : 0;
+    bool is_foreign = pid > 0 && pid <= INT32_MAX && pid != getpid() && strcmp(end, LOCK_MARK) != 0;
+    return is_foreign && kill((pid_t)pid, 0) == 0 ? pid : 0;
+}
+
+static bool socket_answers(const SocketAddr *sa)
+{
+    int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+    bool answers = fd >= 0 && (connect(fd, &sa->any, sizeof sa->un) == 0 || errno == EAGAIN); /* EAGAIN: a full queue */
+    net_close(fd);
+    return answers;
+}
+
+/* On failure the other server's files stay as they are, and the lock is closed. */
+static Status check_unused(const SocketAddr *sa, int lock_fd, Error *err)
+{
+    char path[SOCKET_PATH_BYTES + 8];
+    struct stat sb;
+    long owner = live_foreign_owner(lock_fd);
+    if (owner == 0 && !socket_answers(sa)) {
+        return ST_OK;
+    }
+    lock_path(sa->un.sun_path, path);
+    if (fstat(lock_fd, &sb) == 0 && sb.st_size == 0) { /* lock_socket has just made it */
+        unlink(path);
+    }
+    close(lock_fd);
+    err_set(err, ST_OBJECT_IN_USE, "socket \"%s\" is in use by another server", sa->un.sun_path);
+    if (owner != 0) {
+        err_hint(err, "If process %ld is not a database server, remove \"%s\".", owner, path);
+    }
+    return ST_OBJECT_IN_USE;
+}
+
+static Status find_group(const char *name, Error *err, gid_t *out_group)
+{
+    char buffer[16 * 1024];
+    char *end;
+    struct group entry;
+    struct group *found = NULL;
+    unsigned long number = strtoul(name, &end, 10);
+    if (name[0] == '\0') {
+        *out_group = (gid_t)-1;
+    } else if (*end == '\0' && number < (gid_t)-1) {
+        *out_group = (gid_t)number;
+    } else if (getgrnam_r(name, &entry, buffer, sizeof buffer, &found) == 0 && found != NULL) {
+        *out_group = found->gr_gid;
+    } else {
+        return err_set(err, ST_INVALID_PARAMETER_VALUE, "unix_socket_group: group \"%s\" does not exist", name);
+    }
+    return ST_OK;
+}
+
+/* Does not follow a link that somebody has put in the socket's place. The C library needs /proc for that. */
+static bool set_access(const char *path, gid_t group, mode_t mode)
+{
+    int flags = access("/proc/self/fd", F_OK) == 0 ? AT_SYMLINK_NOFOLLOW : 0;
+    return (group == (gid_t)-1 || lchown(path, (uid_t)-1, group) == 0) && fchmodat(AT_FDCWD, path, mode, flags) == 0;
+}
+
+/* PostgreSQL reads the process id, and keeps away from the socket. */
 static void write_pid(int fd)
 {
     char text[32];
-    int n = snprintf(text, sizeof text, "%ld\n", (long)getpid());
+    int n = snprintf(text, sizeof text, "%ld%s", (long)getpid(), LOCK_MARK);
     if (ftruncate(fd, 0) == 0) {
         ssize_t written = write(fd, text, (size_t)n);
         (void)written; /* only a help to the reader */
     }
 }
 
-Status net_listen_unix(const char *dir, uint16_t port, int backlog, Error *err, NetListener *out_listener)
+Status net_listen_unix(const char *dir, uint16_t port, int backlog, const NetSocketAccess *access, Error *err,
+                       NetListener *out_listener)
 {
     NetListener l = {.fd = -1, .lock_fd = -1, .addr = {.family = NET_UNIX, .port = port}};
     char path[SOCKET_PATH_BYTES];
     SocketAddr sa = {.un = {.sun_family = AF_UNIX}};
-    Status st = unix_path(dir, port, err, path);
-    if (st == ST_OK) {
-        st = lock_socket(path, err, &l.lock_fd);
-    }
-    if (st != ST_OK) {
-        return st;
-    }
-    write_pid(l.lock_fd);
+    gid_t group = (gid_t)-1;
+    TRY(unix_path(dir, port, err, path));
     strcpy(l.path, path);
     strcpy(sa.un.sun_path, path);
+    TRY(find_group(access->group, err, &group));
+    TRY(lock_socket(path, err, &l.lock_fd));
+    TRY(check_unused(&sa, l.lock_fd, err));
+    write_pid(l.lock_fd);
+    l.fd_limit = os_descriptor_limit(DESCRIPTOR_LASTING);
     if (unlink(path) != 0 && errno != ENOENT) { /* left by a server that died: we hold its lock */
         return listen_failed(&l, err, path, errno);
     }
     l.fd = socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
     /* Nobody can connect before listen, so the mode is set in time. */
-    if (l.fd < 0 || bind(l.fd, &sa.any, sizeof sa.un) != 0 || chmod(path, 0700) != 0 || listen(l.fd, backlog) != 0) {
+    if (l.fd < 0 || bind(l.fd, &sa.any, sizeof sa.un) != 0 || !set_access(path, group, access->mode) ||
+        listen(l.fd, backlog) != 0) {
         return listen_failed(&l, err, path, errno);
     }
     *out_listener = l;
@@ -287,12 +361,24 @@ void net_listener_close(NetListener *l)
     l->fd = l->lock_fd = -1;
 }
 
+/* Asks which descriptor is next before a connection is taken out of the queue, where it can wait. */
+static int accept_below_limit(const NetListener *l, SocketAddr *out_peer)
+{
+    socklen_t len = sizeof *out_peer;
+    int next = fcntl(l->fd, F_DUPFD_CLOEXEC, 0);
+    net_close(next);
+    if (next >= l->fd_limit) {
+        errno = EMFILE;
+        return -1;
+    }
+    return accept4(l->fd, &out_peer->any, &len, SOCK_NONBLOCK | SOCK_CLOEXEC);
+}
+
 Status net_accept(const NetListener *l, Error *err, int *out_fd, NetAddr *out_peer)
 {
     for (;;) {
         SocketAddr sa = {0};
-        socklen_t len = sizeof sa;
-        int fd = accept4(l->fd, &sa.any, &len, SOCK_NONBLOCK | SOCK_CLOEXEC);
+        int fd = accept_below_limit(l, &sa);
         if (fd >= 0) {
             *out_peer = l->addr.family == NET_UNIX ? (NetAddr){.family = NET_UNIX} : from_sockaddr(&sa.any);
             if (l->addr.family != NET_UNIX) {
@@ -602,20 +688,4 @@ Status net_poller_wait(NetPoller *p, NetEvent *out_events, unsigned max, int tim
     }
     *out_count = n < 0 ? 0 : (unsigned)n;
     return ST_OK;
-}
-
-uint64_t net_raise_files_max(uint64_t wanted)
-{
-    struct rlimit limit;
-    if (getrlimit(RLIMIT_NOFILE, &limit) != 0) {
-        return 0;
-    }
-    rlim_t target = wanted < limit.rlim_max ? wanted : limit.rlim_max;
-    if (limit.rlim_cur < target) {
-        struct rlimit raised = {target, limit.rlim_max};
-        if (setrlimit(RLIMIT_NOFILE, &raised) == 0) {
-            limit.rlim_cur = target;
-        }
-    }
-    return limit.rlim_cur;
 }

@@ -7,7 +7,8 @@
  *
  * Unix sockets: as PostgreSQL, the socket <dir>/.s.PGSQL.<port> is guarded by a lock file beside it, <socket>.lock. Who
  * holds a lock on it (flock) owns the name, so a socket file left by a dead server is recognised and replaced, without
- * a race and without trusting process ids.
+ * a race and without trusting process ids. PostgreSQL takes no such lock, so a name is also in use if the socket answers,
+ * or if the lock file is another program's and names a live process.
  */
 #ifndef RDB_OS_SOCKET_H
 #define RDB_OS_SOCKET_H
@@ -61,19 +62,25 @@ STATUS net_interfaces(Status (*fn)(void *arg, const NetInterface *i), void *arg,
 typedef struct NetListener {
     int fd; /* -1 = closed */
     int lock_fd;
+    int fd_limit;                 /* connections get descriptors below it (os/process.h) */
     NetAddr addr;                 /* with the port that was given by the system, if 0 was asked for */
     char path[SOCKET_PATH_BYTES]; /* of a Unix socket */
 } NetListener;
 
 /* `addr` NULL or "*" for all addresses, or a numeric address. ST_OBJECT_IN_USE when the port is taken. */
 STATUS net_listen_tcp(const char *addr, uint16_t port, int backlog, Error *err, NetListener *out_listener);
-/* Socket in `dir` with mode 0700. ST_OBJECT_IN_USE when a live server holds it. */
-STATUS net_listen_unix(const char *dir, uint16_t port, int backlog, Error *err, NetListener *out_listener);
+typedef struct NetSocketAccess {
+    uint32_t mode;
+    const char *group; /* name or number; "" = the process's */
+} NetSocketAccess;
+/* Socket in `dir`. ST_OBJECT_IN_USE when a live server holds it. */
+STATUS net_listen_unix(const char *dir, uint16_t port, int backlog, const NetSocketAccess *access, Error *err,
+                       NetListener *out_listener);
 void net_listener_close(NetListener *l); /* removes a Unix socket's files */
 
 /*
  * The next connection, with TCP_NODELAY. ST_WOULD_BLOCK: none. ST_TOO_MANY_CONNECTIONS: the process has no descriptor
- * left; the connection stays in the queue. Connections that died there are passed over.
+ * left that a connection may keep; the connection stays in the queue. Connections that died there are passed over.
  */
 STATUS net_accept(const NetListener *l, Error *err, int *out_fd, NetAddr *out_peer);
 
@@ -143,8 +150,5 @@ void net_poller_wake(NetPoller *p);
 /* At most `max` events; negative timeout: for ever. A signal ends the wait with none. */
 STATUS net_poller_wait(NetPoller *p, NetEvent *out_events, unsigned max, int timeout_ms, Error *err,
                        unsigned *out_count);
-
-/* Raises RLIMIT_NOFILE as far as allowed, to `wanted` at most; returns what holds now. */
-uint64_t net_raise_files_max(uint64_t wanted);
 
 #endif

@@ -23,6 +23,7 @@ bool vfs_init_head(Vfs *v, const VfsOps *ops, Budget *budget, const char *root)
 {
     v->ops = ops;
     v->budget = budget;
+    v->temp_open_max = UINT32_MAX;
     v->root = copy_text(budget, root, &v->root_bytes);
     if (v->root == NULL) {
         return false;
@@ -59,7 +60,14 @@ void file_done_head(File *f)
 
 Status io_status(int os_errno)
 {
-    return os_errno == ENOSPC || os_errno == EDQUOT ? ST_DISK_FULL : ST_IO_ERROR;
+    switch (os_errno) {
+    case ENOSPC:
+    case EDQUOT:
+    case EFBIG: return ST_DISK_FULL;
+    case EMFILE:
+    case ENFILE: return ST_INSUFFICIENT_RESOURCES;
+    default: return ST_IO_ERROR;
+    }
 }
 
 Status io_failed(Error *err, const Vfs *v, const char *path, const char *doing, int os_errno)
@@ -100,6 +108,11 @@ void vfs_free(Vfs *v)
 const char *vfs_root(const Vfs *v)
 {
     return v->root;
+}
+
+void vfs_avoid_uring(Vfs *v)
+{
+    v->has_uring = false;
 }
 
 Status vfs_open(Vfs *v, const char *path, uint32_t flags, Error *err, File **out_file)

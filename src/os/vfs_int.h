@@ -43,9 +43,13 @@ struct Vfs {
     size_t root_bytes;
     _Atomic uint32_t open_files;
     bool has_fds;    /* files have descriptors: batches may run aside */
-    bool has_uring;  /* the probe at open succeeded */
+    bool has_uring;  /* queues may try io_uring */
     Mutex pool_lock; /* guards pool */
     IoPool *pool;    /* made at first need */
+    /* Temporary files (temp.c). */
+    _Atomic uint64_t temp_number; /* the next name */
+    _Atomic uint32_t temp_open;   /* those that keep a descriptor */
+    uint32_t temp_open_max;
 };
 
 struct File {
@@ -64,7 +68,7 @@ void vfs_done_head(Vfs *v);
 MUST_CHECK bool file_init_head(File *f, Vfs *v, const char *path);
 void file_done_head(File *f);
 
-/* What a failed call means: ENOSPC, EDQUOT -> ST_DISK_FULL, EINTR etc. -> ST_IO_ERROR. */
+/* What a failed call means: see the contracts in file.h. */
 Status io_status(int os_errno);
 /* Records `could not <doing> file "<root>/<path>": <errno's text>`; returns io_status(os_errno). */
 Status io_failed(Error *err, const Vfs *v, const char *path, const char *doing, int os_errno);

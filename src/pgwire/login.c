@@ -7,14 +7,18 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/try.h"
 #include "pgwire/pgwire_int.h"
 #include "pgwire/protocol.h"
+#include "settings/value.h"
 
 enum { SETTINGS_MAX = 128 }; /* in a start-up packet */
+enum { NAME_BYTES_MAX = 63 };
 
 struct Login {
     size_t body_bytes;
-    WireStart start; /* points into `body` */
+    WireStart start; /* points into `body`, and into these two: */
+    char user[NAME_BYTES_MAX + 1], database[NAME_BYTES_MAX + 1];
     HbaLine rule;    /* what decides about him: its method and what his certificate must say */
     bool has_scram;
     uint32_t binding_bytes; /* 0: SCRAM cannot be bound to the channel */
@@ -293,12 +297,21 @@ static bool is_member(void *arg, Str role, Str user)
     return engine_is_member(q->cx, server_engine(q->c->server), role, user);
 }
 
+/* The server's user or root on a Unix socket: either could read the data directory. */
 static bool is_own_user(Connection *c)
 {
     uint32_t uid = 0, pid = 0;
     Error err;
     err_clear(&err);
-    return c->peer.family == NET_UNIX && net_peer_credentials(c->fd, &err, &uid, &pid) == ST_OK && uid == net_own_uid();
+    return c->peer.family == NET_UNIX && net_peer_credentials(c->fd, &err, &uid, &pid) == ST_OK &&
+           (uid == net_own_uid() || uid == 0);
+}
+
+static HbaMethod limit_trust(Connection *c, HbaMethod method, bool by_host_rule)
+{
+    bool needs_password = method == HBA_TRUST && c->peer.family == NET_UNIX && !is_own_user(c) &&
+                          !server_may_trust_other_users(c->server, by_host_rule);
+    return needs_password ? HBA_SCRAM : method;
 }
 
 /* What the host rules ask of him, into Login.rule. */
@@ -316,7 +329,7 @@ static Status choose_method(Connection *c, Ctx *cx)
     Rules *r = rules_get(s);
     Status st = ST_OK;
     if (r == NULL) {
-        l->rule.method = hba_default(&peer, is_own_user(c), l->found.admin_has_password);
+        l->rule.method = limit_trust(c, hba_default(&peer, is_own_user(c), l->found.admin_has_password), false);
         return ST_OK;
     }
     peer.interfaces = r->interfaces.v;
@@ -325,7 +338,7 @@ static Status choose_method(Connection *c, Ctx *cx)
     if (line == NULL || line->method == HBA_REJECT) {
         st = hba_refuse(line, &peer, cx->err);
     } else {
-        l->rule.method = line->method;
+        l->rule.method = limit_trust(c, line->method, true);
         l->rule.client_cert = line->client_cert;
         l->rule.whole_name = line->whole_name;
     }
@@ -526,6 +539,35 @@ static void negotiate(Connection *c, const WireStart *start)
     connection_sent(c, reply_negotiate(&c->out, LSN_NONE, start->protocol, unknown, n, err));
 }
 
+/* Truncates the name as the parser truncates an identifier, into a copy that ends with a zero. */
+static Status take_name(const char *what, Str *io_name, char copy[NAME_BYTES_MAX + 1], Error *err)
+{
+    if (!utf8_valid(io_name->p, io_name->len, NULL)) {
+        return err_set(err, ST_CHARACTER_NOT_IN_REPERTOIRE,
+                       "invalid byte sequence for encoding \"UTF8\" in the %s name", what);
+    }
+    size_t len = utf8_clip(io_name->p, io_name->len, NAME_BYTES_MAX);
+    memcpy(copy, io_name->p, len);
+    copy[len] = '\0';
+    *io_name = (Str){copy, len};
+    return ST_OK;
+}
+
+static Status check_start(Login *l, Error *err)
+{
+    Str text = l->start.replication;
+    bool replication = str_eq(text, STR_LIT("database"));
+    TRY(take_name("user", &l->start.user, l->user, err));
+    TRY(take_name("database", &l->start.database, l->database, err));
+    if (text.len > 0 && !replication && !setting_read_bool(text, &replication)) {
+        Status st =
+            err_set(err, ST_INVALID_PARAMETER_VALUE, "invalid value for parameter \"replication\": \"%s\"", text.p);
+        err_hint(err, "Valid values are: \"false\", 0, \"true\", 1, \"database\".");
+        return st;
+    }
+    return replication ? err_set(err, ST_FEATURE_NOT_SUPPORTED, "replication connections are not supported") : ST_OK;
+}
+
 static void begin_session(Connection *c, Str body)
 {
     Error *err = &c->scratch->err;
@@ -548,8 +590,8 @@ static void begin_session(Connection *c, Str body)
     }
     if (server_is_draining(c->server)) {
         refuse(c, ST_CANNOT_CONNECT_NOW, "the database system is shutting down");
-    } else if (l->start.replication.len > 0 && !str_eq(l->start.replication, STR_LIT("false"))) {
-        refuse(c, ST_FEATURE_NOT_SUPPORTED, "replication connections are not supported");
+    } else if (check_start(l, err) != ST_OK) {
+        connection_end(c, err);
     } else {
         begin_proof(c);
     }

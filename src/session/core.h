@@ -545,6 +545,7 @@ typedef struct SessionPrivate {
     int64_t log_min_duration_us; /* -1 = none */
     bool log_duration;
     LogStatement log_statement;
+    TempQuota temp_quota;
     Isolation default_isolation;
     bool default_read_only, default_deferrable;
     size_t work_mem_bytes;
@@ -622,8 +623,8 @@ void session_running_prepared(Session *s, Statement *st);
 /* Does a text have the word PASSWORD? If so, what is shown of it goes through hide_passwords: in place, gives the new length. */
 bool text_has_password(Str text);
 size_t hide_passwords(char *text, size_t len);
-/* A syntax error of such a text does not quote what it stumbled over. */
-void hide_in_error(Error *err);
+/* A syntax error of such a text does not quote a literal, or a token that `shown` hides. */
+void hide_in_error(Error *err, Str shown);
 void session_idle(Session *s);
 /* It works, though its client has asked for nothing: a transaction that was left open is rolled back. */
 void session_busy(Session *s);

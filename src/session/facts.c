@@ -105,6 +105,7 @@ void facts_from_settings(Session *s)
     own->default_read_only = setting_on(v, SETTING_default_transaction_read_only);
     own->default_deferrable = setting_on(v, SETTING_default_transaction_deferrable);
     own->work_mem_bytes = (size_t)setting_i64(v, SETTING_work_mem) * 1024;
+    own->temp_quota.limit_bytes = setting_i64(v, SETTING_temp_file_limit) * 1024;
     own->debug_execution = (DebugExecution)setting_i64(v, SETTING_debug_execution);
     Str application = setting_str(v, SETTING_application_name);
     spin_lock(&own->activity_lock);

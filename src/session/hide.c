@@ -3,6 +3,9 @@
  *
  * A password is what follows the word PASSWORD as a literal. This works on characters, not on a parse tree, because texts that cannot be
  * parsed are shown and logged too. What it takes for a password by mistake costs a reader of the log a literal.
+ *
+ * Where a password is to be expected but no literal follows, as in a mistyped ALTER ROLE or a connection string, nobody knows where it ends,
+ * and the rest of the text is hidden.
  */
 #include <string.h>
 
@@ -45,18 +48,34 @@ bool text_has_password(Str text)
     return find_word(text, 0) < text.len;
 }
 
+static bool starts_with(Str t, size_t at, const char two[2])
+{
+    return at + 1 < t.len && t.p[at] == two[0] && t.p[at + 1] == two[1];
+}
+
+/* Behind the block comment that begins at `at`. Block comments nest. */
+static size_t skip_comment(Str t, size_t at)
+{
+    size_t depth = 0;
+    do {
+        int step = starts_with(t, at, "/*") - starts_with(t, at, "*/");
+        depth += (size_t)step;
+        at += step != 0 ? 2 : 1;
+    } while (depth > 0 && at < t.len);
+    return at;
+}
+
 static size_t skip_blanks(Str t, size_t at)
 {
     for (;;) {
         if (at < t.len && strchr(" \t\r\n\f\v", t.p[at]) != NULL) {
             at++;
-        } else if (at + 1 < t.len && t.p[at] == '-' && t.p[at + 1] == '-') {
-            const char *end = memchr(t.p + at, '\n', t.len - at);
-            at = end != NULL ? (size_t)(end - t.p) : t.len;
-        } else if (at + 1 < t.len && t.p[at] == '/' && t.p[at + 1] == '*') {
-            for (at += 2; at < t.len && !(t.p[at - 1] == '*' && t.p[at] == '/' && t.p[at - 2] != '/'); at++) {
+        } else if (starts_with(t, at, "--")) {
+            while (at < t.len && t.p[at] != '\n' && t.p[at] != '\r') {
+                at++;
             }
-            at += at < t.len;
+        } else if (starts_with(t, at, "/*")) {
+            at = skip_comment(t, at);
         } else {
             return at;
         }
@@ -124,16 +143,78 @@ static size_t skip_literal(Str t, size_t at)
     return end;
 }
 
+/* What the text before a PASSWORD says about it. */
+typedef struct Before {
+    bool defines;     /* the last word was CREATE or ALTER */
+    bool of_accounts; /* the last CREATE or ALTER was not of a relation, where the word would name a column */
+    bool sets;        /* the last word was SET */
+    bool quoted;      /* an odd number of single quotes */
+} Before;
+
+static bool is_among(Str word, const char *const *words)
+{
+    while (*words != NULL && !str_eq_ascii_nocase(word, str_from(*words))) {
+        words++;
+    }
+    return *words != NULL;
+}
+
+static Str word_from(Str t, size_t at)
+{
+    size_t end = at;
+    while (end < t.len && is_letter(t.p[end])) {
+        end++;
+    }
+    return (Str){t.p + at, end - at};
+}
+
+static void read_before(Before *b, Str t)
+{
+    static const char *const verbs[] = {"create", "alter", NULL};
+    static const char *const relations[] = {"table", "temp", "temporary", "unlogged", "index",        "unique",
+                                            "view",  "or",   "column",    "type",     "materialized", NULL};
+    for (size_t at = 0; at < t.len;) {
+        Str word = word_from(t, at);
+        b->quoted ^= t.p[at] == '\'';
+        if (word.len > 0) {
+            b->of_accounts = b->defines ? !is_among(word, relations) : b->of_accounts;
+            b->defines = is_among(word, verbs);
+            b->sets = str_eq_ascii_nocase(word, STR_LIT("set"));
+        }
+        at += word.len > 0 ? word.len : 1;
+    }
+}
+
+/* The word ends at `end`, and what stands at `next` is no literal. May a password follow all the same? */
+static bool is_in_doubt(const Before *b, Str t, size_t end, size_t next)
+{
+    if (end == t.len || is_letter(t.p[end])) {
+        return false;
+    }
+    bool assigns = next < t.len && t.p[next] == '=';
+    size_t value = assigns ? skip_blanks(t, next + 1) : next;
+    bool is_parameter = value + 1 < t.len && t.p[value] == '$' && t.p[value + 1] >= '0' && t.p[value + 1] <= '9';
+    if (is_parameter || str_eq_ascii_nocase(word_from(t, value), STR_LIT("null"))) {
+        return false;
+    }
+    return b->of_accounts || (assigns && (b->sets || b->quoted || next == end));
+}
+
 size_t hide_passwords(char *text, size_t len)
 {
     size_t in = 0, out = 0;
+    Before before = {0};
     while (in < len) {
         Str t = {text, len};
         size_t word = find_word(t, in);
         size_t end = word < len ? word + WORD_LEN : len;
         size_t literal = skip_blanks(t, end);
         size_t behind = skip_literal(t, literal);
-        if (behind == literal) {
+        read_before(&before, (Str){text + in, end - in - (word < len ? WORD_LEN : 0)});
+        if (behind == literal && is_in_doubt(&before, t, end, literal)) {
+            literal = end + (text[end] == ' ');
+            behind = len;
+        } else if (behind == literal) {
             literal = behind = end; /* another use of the word */
         }
         memmove(text + out, text + in, literal - in);
@@ -146,10 +227,19 @@ size_t hide_passwords(char *text, size_t len)
     return out;
 }
 
-void hide_in_error(Error *err)
+/* `token` ends with the closing quote of the message. */
+static bool may_be_secret(const char *token, Str shown)
+{
+    size_t len = strlen(token);
+    bool has_hidden = memmem(shown.p, shown.len, "*", 1) != NULL;
+    return token[0] == '"' || strpbrk(token, "'$") != NULL ||
+           (has_hidden && len > 1 && memmem(shown.p, shown.len, token, len - 1) == NULL);
+}
+
+void hide_in_error(Error *err, Str shown)
 {
     const char *near = err->message != NULL ? strstr(err->message, " at or near \"") : NULL;
-    if (near != NULL && (near[13] == '"' || strpbrk(near + 13, "'$") != NULL)) {
+    if (near != NULL && may_be_secret(near + 13, shown)) {
         Error told;
         err_clear(&told);
         (void)err_set(&told, err->status, "%.*s", (int)(near - err->message), err->message);

@@ -36,6 +36,15 @@ static Status connect_setting(Session *s, const char *name, const char *text)
 {
     char buf[CANONICAL_BYTES];
     Str value = str_from(text);
+    if (!utf8_valid(name, strlen(name), NULL)) {
+        return err_set(&s->error, ST_CHARACTER_NOT_IN_REPERTOIRE,
+                       "invalid byte sequence for encoding \"UTF8\" in the name of a parameter");
+    }
+    /* application_name is cleaned instead: its user often cannot choose it. */
+    if (!utf8_valid(value.p, value.len, NULL) && !str_eq_ascii_nocase(str_from(name), STR_LIT("application_name"))) {
+        return err_set(&s->error, ST_CHARACTER_NOT_IN_REPERTOIRE,
+                       "invalid byte sequence for encoding \"UTF8\" in the value of parameter \"%s\"", name);
+    }
     TRY(setting_canonical(s, str_from(name), &value, buf));
     return session_set_at_login(s, str_from(name), value, SETTING_CONNECT, s->superuser);
 }

@@ -28,7 +28,7 @@ ExecEnv session_exec_env(Session *s)
                      .all_hashes_equal = debug == DEBUG_EQUAL_HASHES || debug == DEBUG_ALL,
                      .spill_always = debug == DEBUG_FILES || debug == DEBUG_ALL,
                      .vfs = e->vfs,
-                     .temp_number = &e->temp_number,
+                     .temp_quota = &s->own->temp_quota,
                      .references = &s->own->references.hooks,
                      .changed = table_changes_note,
                      .changed_arg = s,

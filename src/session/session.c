@@ -42,7 +42,7 @@ Status session_leave(Session *s, Status st)
         (void)err_set(&s->error, st, NULL);
     }
     if (UNLIKELY(s->own->activity.has_hidden)) {
-        hide_in_error(&s->error);
+        hide_in_error(&s->error, (Str){s->own->activity.query, s->own->activity.query_len});
     }
     if (st == ST_QUERY_CANCELED) {
         s->error.position = 0; /* where in the text it happened to be says nothing */

@@ -3,6 +3,7 @@
  */
 #include <stdio.h>
 
+#include "base/scrub.h"
 #include "session/core.h"
 #include "session/notify_queue.h"
 #include "settings/value.h"
@@ -212,6 +213,9 @@ static void look_at(void *arg, Session *s)
     spin_lock(&own->activity_lock);
     seen.activity = own->activity;
     spin_unlock(&own->activity_lock);
+    /* The text was noted before it was checked, and may be cut within a character. */
+    seen.activity.query_len = (uint32_t)utf8_complete(seen.activity.query, seen.activity.query_len);
+    utf8_scrub(seen.activity.query, seen.activity.query_len);
     /* Relaxed: a moment's value. */
     seen.waits_for =
         seen.activity.active ? atomic_load_explicit(&own->tally.waits_for, memory_order_relaxed) : WAIT_CLIENT;

@@ -9,6 +9,7 @@
  *  G2  Strings of cells and of the undo list are owned by them.
  *  G3  Levels in the undo list never fall from its start to its end.
  */
+#include "base/scrub.h"
 #include "base/map.h"
 #include "base/rng.h"
 #include "os/thread.h"
@@ -119,6 +120,11 @@ static Status server_set(ServerSettings *s, Values *values, Str name, Str value,
     Status st = set_value(s, values, id, value, err);
     values->source[id] = st == ST_OK ? (uint8_t)source : values->source[id];
     return st;
+}
+
+SettingSource server_setting_source(ServerSettings *s, SettingId id)
+{
+    return (SettingSource)atomic_load(&s->values)->source[id];
 }
 
 Status server_setting_set(ServerSettings *s, Str name, Str value, SettingSource source, Error *err)
@@ -448,11 +454,21 @@ static uint32_t custom_find(const SessionSettings *s, Str name)
     return (uint32_t)at;
 }
 
+/* A value from rustdb.conf or the command line, such as a path, can hold any bytes, but SQL text must be UTF-8. */
+static void write_for_sql(SettingId id, const SettingValue *v, bool units, StrBuf *out)
+{
+    size_t start = out->len;
+    setting_write(&setting_defs[id], v, units, out);
+    if (out->len > start) {
+        utf8_scrub(out->p + start, out->len - start);
+    }
+}
+
 bool setting_show(const SessionSettings *s, Str name, StrBuf *out)
 {
     SettingId id = setting_find(name);
     if (id != SETTING_COUNT) {
-        setting_write(&setting_defs[id], value_of(s, id), true, out);
+        write_for_sql(id, value_of(s, id), true, out);
         return true;
     }
     uint32_t at = custom_find(s, name);
@@ -465,7 +481,7 @@ bool setting_show(const SessionSettings *s, Str name, StrBuf *out)
 
 void setting_text(const SessionSettings *s, SettingId id, StrBuf *out)
 {
-    setting_write(&setting_defs[id], value_of(s, id), false, out);
+    write_for_sql(id, value_of(s, id), false, out);
 }
 
 bool setting_is_boot(const SessionSettings *s, SettingId id, StrBuf *scratch)
@@ -479,7 +495,7 @@ bool setting_is_boot(const SessionSettings *s, SettingId id, StrBuf *scratch)
 void setting_reset_text(const SessionSettings *s, SettingId id, StrBuf *out)
 {
     const Cell *c = s->slot[id] != 0 ? &s->cells.v[s->slot[id] - 1] : NULL;
-    setting_write(&setting_defs[id], c != NULL && c->has_reset ? &c->reset : &s->base->v[id], false, out);
+    write_for_sql(id, c != NULL && c->has_reset ? &c->reset : &s->base->v[id], false, out);
 }
 
 bool setting_next_custom(const SessionSettings *s, uint32_t *io_at, Str *out_name, Str *out_value)

@@ -82,6 +82,7 @@ STATUS server_setting_set(ServerSettings *s, Str name, Str value, SettingSource 
 STATUS server_settings_parse(ServerSettings *s, const char *file, Str text, bool reload,
                              void (*skipped)(void *arg, const char *name), void *arg, Error *err);
 SettingValue server_setting(ServerSettings *s, SettingId id); /* strings are valid until the engine closes */
+SettingSource server_setting_source(ServerSettings *s, SettingId id);
 
 /* ---- a session's ---- */
 

@@ -120,11 +120,26 @@ static Status check_encoding(const SettingDef *d, Str *io, Error *err)
     return setting_invalid(d, *io, err);
 }
 
+/* ---- application_name: other sessions and the log show it, so it is printable ASCII of a name's length ---- */
+
+static Status clean_application_name(Str *io, StrBuf *canonical, Error *err)
+{
+    enum { BYTES_MAX = 63 };
+    size_t len = utf8_clip(io->p, io->len, BYTES_MAX);
+    strbuf_reset(canonical);
+    for (size_t i = 0; i < len; i++) {
+        strbuf_putc(canonical, io->p[i] >= ' ' && io->p[i] <= '~' ? io->p[i] : '?');
+    }
+    *io = strbuf_str(canonical);
+    return canonical->failed ? err_set(err, ST_OUT_OF_MEMORY, NULL) : ST_OK;
+}
+
 /* ---- values that the server cannot do, wherever they come from ---- */
 
 Status setting_check(const SettingDef *d, Str *io_text, StrBuf *canonical, Error *err)
 {
     switch ((SettingId)(d - setting_defs)) {
+    case SETTING_application_name: return clean_application_name(io_text, canonical, err);
     case SETTING_DateStyle: return check_date_style(d, io_text, canonical, err);
     case SETTING_client_encoding: return check_encoding(d, io_text, err);
     default: return ST_OK;

@@ -115,8 +115,7 @@ static bool begins(Str text, const char *word, size_t min)
     return text.len >= min && text.len <= strlen(word) && str_eq_ascii_nocase(text, (Str){word, text.len});
 }
 
-/* true, yes, on, 1 and their beginnings. */
-static bool read_bool(Str text, bool *out)
+bool setting_read_bool(Str text, bool *out)
 {
     *out = begins(text, "true", 1) || begins(text, "yes", 1) || begins(text, "on", 2) || begins(text, "1", 1);
     return *out || begins(text, "false", 1) || begins(text, "no", 1) || begins(text, "off", 2) || begins(text, "0", 1);
@@ -208,7 +207,7 @@ static Str enum_alias(const SettingDef *d, Str text)
 {
     bool on;
     bool has_on = strstr(d->enums, "on") == d->enums || strstr(d->enums, ",on") != NULL;
-    if (has_on && !str_eq_ascii_nocase(text, STR_LIT("on")) && read_bool(text, &on)) {
+    if (has_on && !str_eq_ascii_nocase(text, STR_LIT("on")) && setting_read_bool(text, &on)) {
         return on ? STR_LIT("on") : STR_LIT("off");
     }
     return str_eq_ascii_nocase(text, STR_LIT("debug")) ? STR_LIT("debug2") : text;
@@ -248,7 +247,7 @@ Status setting_read(const SettingDef *d, Str text, StrBuf *canonical, Error *err
     *out = (SettingValue){0};
     switch (d->type) {
     case SETTING_BOOL:
-        if (!read_bool(text, &on)) {
+        if (!setting_read_bool(text, &on)) {
             return err_set(err, ST_INVALID_PARAMETER_VALUE, "parameter \"%s\" requires a Boolean value", d->name);
         }
         out->i = on;
@@ -285,9 +284,19 @@ static void write_number(const SettingDef *d, double value, bool units, StrBuf *
     strbuf_printf(out, d->type == SETTING_REAL ? "%g" : "%.15g", value);
 }
 
+static bool is_file_mode(const SettingDef *d)
+{
+    SettingId id = (SettingId)(d - setting_defs);
+    return id == SETTING_data_directory_mode || id == SETTING_log_file_mode || id == SETTING_unix_socket_permissions;
+}
+
 void setting_write(const SettingDef *d, const SettingValue *v, bool units, StrBuf *out)
 {
     const char *at = d->enums;
+    if (is_file_mode(d)) {
+        strbuf_printf(out, "%04o", (unsigned)v->i);
+        return;
+    }
     switch (d->type) {
     case SETTING_BOOL: strbuf_puts(out, v->i ? "on" : "off"); return;
     case SETTING_INTEGER: write_number(d, (double)v->i, units, out); return;

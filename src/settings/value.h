@@ -14,6 +14,8 @@ enum { SETTING_TEXT_BYTES = 64 };
  * form that is kept (DateStyle). 22023 with PostgreSQL's texts.
  */
 STATUS setting_read(const SettingDef *d, Str text, StrBuf *canonical, Error *err, SettingValue *out);
+/* Reads true, yes, on, 1, their opposites and their unambiguous prefixes. False: the text is none of them. */
+bool setting_read_bool(Str text, bool *out);
 /* Appends the value; `units` as SHOW does ("4MB"), without as pg_settings does. */
 void setting_write(const SettingDef *d, const SettingValue *v, bool units, StrBuf *out);
 /* The subscript of a name, whatever its case; SETTING_COUNT = there is none. */

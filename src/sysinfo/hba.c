@@ -2,6 +2,7 @@
  * sysinfo/hba.c: pg_hba_file_rules: the host rules as the file has them now, errors included; the server may still go by an older one.
  */
 #include "auth/hba.h"
+#include "os/process.h"
 #include "sysinfo/sysinfo_int.h"
 #include "types/array/array.h"
 
@@ -13,17 +14,18 @@ static StrView view_of(const char *text)
 /* The file that the setting names, in the data directory unless it says where; empty = none. */
 static Status path_of(SysRow *r, StrBuf *out)
 {
-    StrBuf name;
+    StrBuf name, dir;
     bool found;
     strbuf_init(&name, r->cx->budget);
+    strbuf_init(&dir, r->cx->budget);
     Status st = r->session->setting(r->session->arg, r->cx, STR_LIT("hba_file"), &name, &found);
     if (st == ST_OK && name.len > 0 && name.p[0] != '/') {
-        st = r->session->setting(r->session->arg, r->cx, STR_LIT("data_directory"), out, &found);
-        strbuf_putc(out, '/');
+        st = r->session->setting(r->session->arg, r->cx, STR_LIT("data_directory"), &dir, &found);
     }
-    strbuf_append(out, name.p, name.len);
-    out->failed |= name.failed;
+    os_resolve_path(strbuf_str(&dir), strbuf_str(&name), out);
+    out->failed |= name.failed || dir.failed;
     strbuf_done(&name);
+    strbuf_done(&dir);
     return st == ST_OK && out->failed ? ctx_nomem(r->cx, out->len) : st;
 }
 

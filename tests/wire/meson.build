@@ -1,14 +1,17 @@
 # The program from outside. Each script gets the program's path and prints TAP.
 wire_scripts = [
   'test_bounds',
+  'test_descriptors',
   'test_index_kill',
   'test_interrupts',
   'test_large_transactions',
   'test_ledger',
   'test_limits',
   'test_locks',
+  'test_login',
   'test_memory',
   'test_notify',
+  'test_process',
   'test_program',
   'test_purge',
   'test_row_locks',

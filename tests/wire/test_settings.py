@@ -149,6 +149,10 @@ WITH_SECRETS = [
     "alter role a password 'a''b%s'", "explain alter role a password '%s'", "prepare p as alter role a password '%s'", "alter role a password'%s",
     "do $x$ begin alter role a password '%s'; end $x$", "do 'begin alter role a password ''%s''; end'", "alter role a password \"%s\"",
     "set password_encryption = md5; alter role a password '%s'", "alter role a password 'a\\', '%s'", "alter role a password '' '%s'",
+    "alter role a password /* a /* b */ c */ '%s'", "alter role a password --\r'%s'", "alter role a password /* '%s'",
+    "alter role a password = '%s'", "alter role a password %s", "create user c with password:%s valid until 'infinity'",
+    "alter rol a password ('%s')", "set password = '%s'", "select 'host=h password=%s'", "select 'host=h password = %s'",
+    "select $$password=%s$$", "create subscription s connection 'password=%s' publication p",
 ]
 
 
@@ -168,12 +172,14 @@ def passwords_stay_secret():
         c._send(b"E", b"\0\0\0\0\0")
         c._send(b"S", b"")
         other.query("select password from (values ('x')) as v (password) where password = 'shown'")
+        other.query("create table visible (password text, note text); select 1 from visible where password is null")
         c.close()
         s.stop()
         for path in pathlib.Path(s.folder).rglob("*"):
             assert not path.is_file() or SECRET.encode() not in path.read_bytes(), path
         log = s.log()
         assert "alter role a password ***" in log and "password = 'shown'" in log, log
+        assert "(password text, note text); select 1 from visible where password is null" in log, log
 
 
 def a_password_ends_trust():
@@ -181,7 +187,7 @@ def a_password_ends_trust():
         c = s.connect()
         c.query("create role joe login")
         s.connect(user="joe").close()
-        expect(os.stat(f"{s.folder}/.s.PGSQL.{s.port}").st_mode & 0o777, 0o700)
+        expect(os.stat(f"{s.folder}/.s.PGSQL.{s.port}").st_mode & 0o777, 0o777)
         expect(os.stat(s.data).st_mode & 0o777, 0o700)
         c.query("alter role postgres password 'secret'")
         expect_error("28P01", s.connect)
@@ -189,7 +195,6 @@ def a_password_ends_trust():
         s.connect(password="secret").close()
         if os.getuid() == 0:  # somebody else on the Unix socket, let in by the file system
             os.chmod(s.folder, 0o755)
-            os.chmod(f"{s.folder}/.s.PGSQL.{s.port}", 0o777)
             other = (f"import sys; sys.path.append({str(ROOT / 'tools')!r}); import pgwire, os; os.setuid(65534)\n"
                      f"for password in (None, 'secret'):\n"
                      f"  try: pgwire.Connection(host={s.folder!r}, port={s.port}, password=password); print('in')\n"

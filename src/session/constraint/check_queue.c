@@ -3,8 +3,6 @@
  *
  * An event is stored as a Head, the values of `key` and of `now`, the bytes of those that are long strings, and `entry`.
  */
-#include <stdio.h>
-
 #include "session/core.h"
 
 enum { WINDOW_BYTES = 64 * 1024, KEPT_BYTES = 1024, HOSTILE_TAIL_BYTES = 128 };
@@ -25,9 +23,7 @@ void check_queue_init(CheckQueue *q, Budget *budget)
 
 void check_queue_done(CheckQueue *q)
 {
-    if (q->file != NULL) {
-        file_close(q->file);
-    }
+    temp_free(q->file);
     VEC_DONE(&q->tail);
     VEC_DONE(&q->window);
     VEC_DONE(&q->current);
@@ -58,13 +54,8 @@ static uint32_t outside_bytes(const Head *h, unsigned i, const HeapValue *v)
 
 static Status open_file(Session *s, CheckQueue *q)
 {
-    Engine *e = s->engine;
-    char path[32];
-    (void)snprintf(path, sizeof path, "temp/%llu", (unsigned long long)atomic_fetch_add(&e->temp_number, 1));
-    TRY(vfs_open(e->vfs, path, FILE_CREATE | FILE_EXCL, &s->error, &q->file));
+    TRY(temp_create(s->engine->vfs, &s->own->temp_quota, &s->error, &q->file));
     ctx_count(&s->cx, COUNT_TEMP_FILES, 1);
-    Status st = vfs_unlink(e->vfs, path, NULL);
-    (void)st; /* otherwise the next start of the engine removes it */
     return ST_OK;
 }
 
@@ -72,7 +63,7 @@ static Status spill(Session *s, CheckQueue *q)
 {
     TRY(q->file == NULL ? open_file(s, q) : ST_OK);
     ctx_wait_begin(&s->cx, WAIT_SPILL_WRITE);
-    Status st = file_write(q->file, q->tail.v, q->tail.n, q->spilled, &s->error);
+    Status st = temp_write(q->file, q->tail.v, q->tail.n, q->spilled, &s->error);
     ctx_wait_end(&s->cx);
     TRY(st);
     ctx_count(&s->cx, COUNT_TEMP_BYTES, q->tail.n);
@@ -147,7 +138,7 @@ static Status move_window(Session *s, CheckQueue *q, uint64_t at, size_t bytes_m
         return ctx_nomem(&s->cx, bytes);
     }
     ctx_wait_begin(&s->cx, WAIT_SPILL_READ);
-    Status st = file_read(q->file, q->window.v, bytes, at, &s->error);
+    Status st = temp_read(q->file, q->window.v, bytes, at, &s->error);
     ctx_wait_end(&s->cx);
     q->window_at = at;
     q->window.n = st == ST_OK ? bytes : 0;

@@ -10,6 +10,7 @@
 #define RDB_SESSION_CHECK_QUEUE_H
 
 #include "base/map.h"
+#include "os/temp.h"
 #include "session/session.h"
 
 typedef struct RefEvent {
@@ -27,7 +28,7 @@ typedef VEC(char) CheckBytes;
 
 typedef struct CheckQueue {
     CheckBytes tail;
-    File *file; /* NULL until the tail has overflowed */
+    TempFile *file; /* NULL until the tail has overflowed */
     uint64_t spilled;
     CheckBytes window; /* a piece of the file, from `window_at` on */
     uint64_t window_at;

@@ -68,16 +68,22 @@ Status directory_write(Vfs *vfs, const char *name, Str text, Error *err)
 
 /* ---- the format ---- */
 
-static Status found_name(void *arg, const char *name)
+bool engine_tolerates_file(const char *name)
 {
     static const char *const harmless[] = {"lost+found", ".gitignore", ".gitkeep"};
-    if (strncmp(name, "rustdb.", 7) == 0) { /* configuration may have been put there beforehand */
-        return ST_OK;
-    }
     for (unsigned i = 0; i < ARRAY_LEN(harmless); i++) {
         if (strcmp(name, harmless[i]) == 0) {
-            return ST_OK;
+            return true;
         }
+    }
+    /* Configuration may have been put there beforehand, and the server listens before the engine opens. */
+    return strncmp(name, "rustdb.", 7) == 0 || strncmp(name, ".s.PGSQL.", 9) == 0;
+}
+
+static Status found_name(void *arg, const char *name)
+{
+    if (engine_tolerates_file(name)) {
+        return ST_OK;
     }
     *(bool *)arg = true;
     return ST_END; /* one is enough */

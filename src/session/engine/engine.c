@@ -358,6 +358,10 @@ static Status open_store(Ctx *cx, Engine *e, bool create)
     tc.deadlock_timeout_us = server_value(e, SETTING_deadlock_timeout);
     tc.max_prepared = (uint32_t)server_value(e, SETTING_max_prepared_transactions);
     tc.max_transactions = (uint32_t)server_value(e, SETTING_max_connections) + tc.max_prepared + INTERNAL_TRANSACTIONS;
+    temp_set_open_max(e->vfs, (uint32_t)server_value(e, SETTING_max_files_per_process));
+    if (server_value(e, SETTING_io_uring) == 0) {
+        vfs_avoid_uring(e->vfs);
+    }
     TxnHooks hooks = catalog_hooks(e->catalog);
     Status st = txn_open(cx, e->vfs, &e->budget, e->log, &sc, &tc, &hooks, create, &e->txns);
     if (st == ST_OK) {
@@ -374,6 +378,7 @@ static Status open_parts(Ctx *cx, Engine *e, const EngineOptions *o)
     bool complete = false;
     Status st = directory_open(e, o->must_exist, cx->err);
     if (st == ST_OK) {
+        vfs_make_private(e->vfs, e->log);
         st = load_settings(e, o, cx->err);
     }
     if (st == ST_OK) {
@@ -434,7 +439,7 @@ static Status open_vfs(Engine *e, const EngineOptions *o, Error *err)
         return ST_OK;
     }
     ASSERT(o->dir != NULL);
-    Status st = vfs_open_dir(&e->budget, o->dir, !o->must_exist, err, &e->vfs);
+    Status st = vfs_open_data_dir(&e->budget, o->dir, !o->must_exist, err, &e->vfs);
     e->owns_vfs = st == ST_OK;
     return st;
 }
@@ -524,6 +529,11 @@ bool engine_is_new(const Engine *e)
 Budget *engine_budget(Engine *e)
 {
     return &e->budget;
+}
+
+uint32_t engine_temp_files_open_max(Engine *e)
+{
+    return temp_open_max(e->vfs);
 }
 
 Log *engine_log(Engine *e)

@@ -32,6 +32,8 @@ typedef struct EngineOptions {
 
 /* engine_open is in boot/boot.h. */
 
+/* May a directory that is to be initialised hold a file of this name already? */
+bool engine_tolerates_file(const char *name);
 /* All sessions are closed. With `checkpoint` a clean stop. */
 void engine_close(Engine *e, bool checkpoint);
 /* ST_OK, or why the engine has stopped (failed log write): connections are to be closed without a reply. */
@@ -40,6 +42,8 @@ STATUS engine_state(Engine *e, Error *err);
 bool engine_is_new(const Engine *e); /* the directory was initialised when it was opened */
 Budget *engine_budget(Engine *e);    /* memory_limit: everything but the buffer pool */
 Log *engine_log(Engine *e);
+/* The most descriptors that temporary files keep: max_files_per_process, or less under a low limit of open files. */
+uint32_t engine_temp_files_open_max(Engine *e);
 Store *engine_store(Engine *e); /* wal_durable, wal_on_durable, wal_request: for gates */
 
 /* Server-wide values of settings, in their base unit (bytes, microseconds, numbers, 0 and 1); strings are copied to out. */

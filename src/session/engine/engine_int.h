@@ -64,7 +64,6 @@ struct Engine {
     uint8_t secret[ENGINE_SECRET_BYTES];
     int64_t start_us;             /* since 2000, as timestamps are */
     _Atomic int64_t load_us;      /* when rustdb.conf was read last */
-    _Atomic uint64_t temp_number; /* names of spill files */
     _Atomic uint64_t
         type_changes; /* rises when a transaction commits that changed what types mean: plans are out of date */
     _Atomic uint64_t definitions; /* rises when a transaction with definitions commits: names may mean something else */

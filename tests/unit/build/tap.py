@@ -4,6 +4,10 @@ import sys
 import traceback
 
 
+class Skip(Exception):
+    """Raised by a case that cannot run here; the text says why."""
+
+
 def run(*cases):
     print(f"1..{len(cases)}")
     failed = False
@@ -11,6 +15,8 @@ def run(*cases):
         try:
             case()
             print(f"ok {number} - {case.__name__}")
+        except Skip as why:
+            print(f"ok {number} - {case.__name__} # SKIP {why}")
         except Exception:
             failed = True
             print(f"not ok {number} - {case.__name__}")

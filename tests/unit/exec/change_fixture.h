@@ -52,7 +52,6 @@ static inline void second_open(Sql *a, Sql *b)
     b->plan = a->plan;
     b->vector_size = a->vector_size;
     b->work_mem_bytes = a->work_mem_bytes;
-    b->temp_number = 1000000;
     b->next = a->next;
 }
 

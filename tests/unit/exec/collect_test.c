@@ -19,7 +19,6 @@ void run_open(Run *r)
         .work_mem_bytes = 4 << 20,
         .vector_size = VECTOR_SIZE,
         .vfs = r->vfs,
-        .temp_number = &r->temp_number,
     };
     arena_init(&r->plan.arena, &r->b.budget, 4096);
     r->plan.references = 1;

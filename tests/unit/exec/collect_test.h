@@ -17,7 +17,6 @@ typedef struct Run {
     Budget disk_budget;
     SimDisk *disk;
     Vfs *vfs;
-    _Atomic uint64_t temp_number;
     ExecEnv env; /* vector_size, work_mem_bytes and the hostile switches are the test's to set */
     PhysicalPlan plan;
     ColumnId next_id;

@@ -37,7 +37,6 @@ typedef struct Sql {
     Status (*next)(Exec *e, Chunk **out_chunk, ExecAnswer *out_answer);
     uint32_t stop_after; /* chunks after which an execution is given up; 0 = never */
     bool in_transaction;
-    _Atomic uint64_t temp_number;
     uint64_t rows_changed; /* by the last statement */
 } Sql;
 
@@ -108,7 +107,6 @@ static inline Status sql_execute(Sql *s, PhysicalPlan *plan, SqlSink *sink, void
         .all_hashes_equal = s->all_hashes_equal,
         .spill_always = s->spill_always,
         .vfs = s->f.vfs,
-        .temp_number = &s->temp_number,
     };
     Exec *e = NULL;
     Status st = exec_start(&env, plan, &e);

@@ -109,7 +109,6 @@ static Status build(Sql *s, const char *name, int16_t attnum, bool unique)
         .vector_size = s->vector_size,
         .spill_always = s->spill_always,
         .vfs = s->f.vfs,
-        .temp_number = &s->temp_number,
     };
     Status st = ST_NOT_FOUND;
     for (uint32_t i = 0; i < r->n_indexes; i++) {

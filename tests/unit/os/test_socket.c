@@ -112,15 +112,16 @@ static void a_unix_socket_is_private_and_guarded(void **state)
     int server[2];
     uint32_t uid;
     uint32_t pid;
+    const NetSocketAccess access = {.mode = 0700, .group = ""};
     assert_non_null(mkdtemp(dir));
     snprintf(path, sizeof path, "%s/.s.PGSQL.5432", dir);
     FILE *stale = fopen(path, "w"); /* as a killed server leaves it: a file that nobody has locked */
     assert_non_null(stale);
     fclose(stale);
-    assert_int_equal(net_listen_unix(dir, 5432, 8, &err, &a), ST_OK);
+    assert_int_equal(net_listen_unix(dir, 5432, 8, &access, &err, &a), ST_OK);
     assert_int_equal(stat(path, &sb), 0);
     assert_int_equal(sb.st_mode & 0777, 0700);
-    assert_int_equal(net_listen_unix(dir, 5432, 8, &err, &b), ST_OBJECT_IN_USE);
+    assert_int_equal(net_listen_unix(dir, 5432, 8, &access, &err, &b), ST_OBJECT_IN_USE);
     connect_pair(&a, dir, &client, server);
     assert_int_equal(net_peer_credentials(server[0], &err, &uid, &pid), ST_OK);
     assert_int_equal(uid, net_own_uid());
@@ -128,7 +129,7 @@ static void a_unix_socket_is_private_and_guarded(void **state)
     net_close(client);
     net_close(server[0]);
     net_listener_close(&a);
-    assert_int_equal(net_listen_unix(dir, 5432, 8, NULL, &b), ST_OK);
+    assert_int_equal(net_listen_unix(dir, 5432, 8, &access, NULL, &b), ST_OK);
     net_listener_close(&b);
     assert_int_equal(rmdir(dir), 0); /* nothing is left */
 }
@@ -140,13 +141,12 @@ static Status count_one(void *arg, const NetInterface *i)
     return ST_OK;
 }
 
-static void the_machine_has_addresses_and_files(void **state)
+static void the_machine_has_addresses(void **state)
 {
     (void)state;
     int count = 0;
     assert_int_equal(net_interfaces(count_one, &count, NULL), ST_OK);
     assert_true(count > 0);
-    assert_true(net_raise_files_max(256) >= 256);
 }
 
 int main(void)
@@ -156,7 +156,7 @@ int main(void)
         cmocka_unit_test(events_come_once_until_armed_again),
         cmocka_unit_test(a_port_belongs_to_one),
         cmocka_unit_test(a_unix_socket_is_private_and_guarded),
-        cmocka_unit_test(the_machine_has_addresses_and_files),
+        cmocka_unit_test(the_machine_has_addresses),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

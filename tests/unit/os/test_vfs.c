@@ -404,7 +404,7 @@ static void exercise_queue(Fixture *fx, const char *backend)
 static void a_queue_transfers_all(void **state)
 {
     Fixture *fx = *state;
-    exercise_queue(fx, fx->disk != NULL ? "inline" : fx->vfs->has_uring ? "io_uring" : "threads");
+    exercise_queue(fx, fx->disk != NULL ? "inline" : uring_works() ? "io_uring" : "threads");
     if (fx->disk == NULL) {
         fx->vfs->has_uring = false;
         exercise_queue(fx, "threads");
