@@ -6,6 +6,12 @@ BUILD ?= build
 JOBS  ?= $(shell nproc)
 DATA  ?= data
 
+# Where `make install` installs. The system's prefixes get the directory for libraries that the dynamic linker searches.
+PREFIX ?= /usr/local
+absolute = $(shell realpath -ms "$(patsubst ~/%,$(HOME)/%,$(1))")
+LIBDIR ?= lib$(if $(filter /usr /usr/local,$(call absolute,$(PREFIX))),$(addprefix /,$(shell cc -print-multiarch 2>/dev/null)))
+RELEASE_SETUP = "-Dprefix=$(call absolute,$(PREFIX))" "-Dlibdir=$(LIBDIR)"
+
 NINJA     := ninja -j$(JOBS)
 MESON     := $(firstword $(wildcard /usr/bin/meson) meson)
 CONFIGURE := tools/configure.sh
@@ -21,16 +27,21 @@ TSAN_SETUP := -Doptimization=1 -Db_sanitize=thread
 FIXED_ADDRESSES := $(shell setarch -R true 2>/dev/null && echo setarch -R)
 
 .NOTPARALLEL:
-.PHONY: all install help deps deps-test run test ci-more asan tsan clang fuzz sqlsmith soak crash-pools kill history anomalies clients bench oracle coverage-of-sql corpus corpus-hostile long-reader format lint clean
+.PHONY: all install deb help deps deps-test run test ci-more asan tsan clang fuzz sqlsmith soak crash-pools kill history anomalies clients bench oracle coverage-of-sql corpus corpus-hostile long-reader format lint clean
 
 all: deps ## build the release: build/rustdb
-	$(CONFIGURE) $(BUILD)
+	$(CONFIGURE) $(BUILD) $(RELEASE_SETUP)
 	$(NINJA) -C $(BUILD) rustdb
 
-install: all ## build the library too and install everything below /usr/local
-	$(NINJA) -C $(BUILD) library
-	$(MESON) install -C $(BUILD) --no-rebuild
-	@test -n "$$DESTDIR" || ldconfig # so that programs find the library
+install: all ## install program, library, man page and completion below PREFIX (/usr/local), within DESTDIR
+	$(NINJA) -C $(BUILD) installed
+	$(MESON) install -C $(BUILD) --no-rebuild $(if $(DESTDIR),--destdir "$(call absolute,$(DESTDIR))")
+	@test -n "$(DESTDIR)" || test "$$(id -u)" != 0 || /sbin/ldconfig # so that programs find the library
+
+deb: all ## build a Debian package: build/rustdb_VERSION_ARCH.deb
+	@tools/install-deps.sh deb
+	$(NINJA) -C $(BUILD) installed
+	@tools/package/build-deb.sh $(BUILD) $(BUILD)
 
 help: ## list the targets
 	@sed -n 's/^\([a-z][a-z-]*\):.*## \(.*\)/  make \1\t\2/p' Makefile | expand -t 20
@@ -105,7 +116,6 @@ clients: all deps-test ## client libraries from Debian and npm against the serve
 
 bench: all deps-test ## beside PostgreSQL 15 and SQLite, in turns, 70 minutes: bench/REPORT.md; BENCH="--quick" or "--only TEXT" for less
 	@tools/install-deps.sh bench
-	$(CONFIGURE) $(BUILD)
 	$(NINJA) -C $(BUILD) bench/embedded bench/tpch_data
 	bench/bench.py $(BUILD) $(BENCH)
 

@@ -116,6 +116,7 @@ rustdb_static = custom_target('librustdb.a',
 alias_target('library', rustdb_shared, rustdb_static)
 
 install_headers('include/rustdb.h')
+install_data('LICENSE', install_dir: get_option('datadir') / 'doc/rustdb')
 import('pkgconfig').generate(rustdb_shared,
   description: 'SQL database in your process, with the dialect of PostgreSQL',
   requires_private: module_externals,
@@ -128,6 +129,9 @@ if is_variable('cli_main')
     dependencies: [engine_dep, jemalloc_dep],
     install: true,
   )
+  if not sanitized # The build runs the program, and a sanitizer can need a special environment for that.
+    subdir('tools/package')
+  endif
 endif
 
 subdir('tests')

@@ -154,6 +154,10 @@ static void print_option(const Option *o)
     } else {
         snprintf(left, sizeof left, "  --%s %s", o->name, o->value != NULL ? o->value : "");
     }
+    if (strlen(left) >= HELP_COLUMN) { /* tools/package/from_help.py relies on the column */
+        printf("%s\n", left);
+        left[0] = '\0';
+    }
     printf("%-*s", HELP_COLUMN, left);
     for (const char *line = o->help; line != NULL;) {
         const char *end = strchr(line, '\n');

@@ -12,3 +12,6 @@ foreach example : ['people', 'columns']
 endforeach
 test('lib/test_package', python, args: [files('test_package.py'), meson.project_build_root(), library_examples],
   suite: 'lib', protocol: 'tap', timeout: 600)
+if not sanitized
+  test('lib/test_deb', python, args: [files('test_deb.py'), meson.project_build_root()], suite: 'lib', protocol: 'tap', timeout: 600)
+endif

@@ -42,7 +42,9 @@ def declared():
 def libraries_show_what_the_header_declares():
     for flags, library in ((["-D"], "librustdb.so"), (["-g"], "librustdb.a")):
         lines = run("nm", *flags, "--defined-only", "-P", BUILD / library).splitlines()
-        shown = {line.split()[0] for line in lines if len(line.split()) > 1}
+        names = [line.split()[0] for line in lines if len(line.split()) > 1 and not line.startswith("RUSTDB_")]
+        assert library.endswith(".a") or all("@@RUSTDB_" in name for name in names), names
+        shown = {name.split("@")[0] for name in names}
         assert shown == declared(), f"{library}: too many {shown - declared()}, missing {declared() - shown}"
 
 
@@ -70,4 +72,19 @@ def package_is_enough_to_build_with():
             assert answer == ANSWERS["people"], answer
 
 
-tap.run(header_is_clean_c_and_cpp, libraries_show_what_the_header_declares, examples_run, package_is_enough_to_build_with)
+def a_program_linked_without_versions_runs():
+    with tempfile.TemporaryDirectory(prefix="rustdb-test-") as folder:
+        pathlib.Path(folder, "stub.c").write_text("".join(f"void {name}(void) {{}}\n" for name in declared()), encoding="ascii")
+        run("gcc", "-shared", "-fPIC", "-Wl,-soname,librustdb.so.0", f"{folder}/stub.c", "-o", f"{folder}/stub.so")
+        run("gcc", f"-I{HEADER.parent}", ROOT / "examples/people.c", f"{folder}/stub.so", "-o", f"{folder}/people")
+        assert run(f"{folder}/people", f"{folder}/data", env={"LD_LIBRARY_PATH": str(BUILD)}) == ANSWERS["people"]
+
+
+def an_unusual_host_is_safe():
+    with tempfile.TemporaryDirectory(prefix="rustdb-test-") as folder:
+        run("gcc", f"-I{HEADER.parent}", "-pthread", ROOT / "tests/lib/unusual_host.c", "-o", f"{folder}/host")
+        run(f"{folder}/host", BUILD / "librustdb.so", f"{folder}/data")
+
+
+tap.run(a_program_linked_without_versions_runs, an_unusual_host_is_safe,
+        header_is_clean_c_and_cpp, libraries_show_what_the_header_declares, examples_run, package_is_enough_to_build_with)

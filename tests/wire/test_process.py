@@ -189,7 +189,7 @@ def a_file_size_limit_is_a_full_disk():
         c = s.connect()
         c.query("create table t (v text); insert into t values ('kept')")
         before = resource.prlimit(s.process.pid, resource.RLIMIT_FSIZE)
-        resource.prlimit(s.process.pid, resource.RLIMIT_FSIZE, (18 << 20, before[1]))
+        resource.prlimit(s.process.pid, resource.RLIMIT_FSIZE, (40 << 20, before[1]))
         try:
             c.query("insert into t select repeat(g::text, 200000) from generate_series(100, 200) g")
             raise AssertionError("the limit did not bite")

@@ -14,9 +14,15 @@ pg_query_archive = run_command(cc.cmd_array(), '-print-file-name=libpg_query.a',
 if not fs.is_absolute(pg_query_archive)
   error('libpg_query.a not found: run tools/install-deps.sh')
 endif
-postgres_headers = run_command('pg_config', '--includedir-server', check: true).stdout().strip()
+
+# The headers must be of the parser's version. Debian's plain pg_config answers for the newest version installed.
+pg_config = find_program('/usr/lib/postgresql/15/bin/pg_config', 'pg_config')
+postgres_headers = run_command(pg_config, '--includedir-server', check: true).stdout().strip()
 if not fs.is_file(postgres_headers / 'nodes/parsenodes.h')
   error('PostgreSQL server headers not found in ' + postgres_headers + ': run tools/install-deps.sh')
+endif
+if not fs.read(postgres_headers / 'pg_config.h').contains('#define PG_MAJORVERSION "15"')
+  error('the headers in ' + postgres_headers + ' are not those of PostgreSQL 15: run tools/install-deps.sh')
 endif
 
 pg_query_all = custom_target('pg_query_all',
