@@ -4,6 +4,7 @@ base_sources = files(
   'backtrace.c',
   'check.c',
   'ctx.c',
+  'encoding_name.c',
   'guard.c',
   'log.c',
   'map.c',

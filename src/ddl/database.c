@@ -4,6 +4,7 @@
  * A database in use cannot be dropped, renamed or copied. Who connects takes ROW EXCLUSIVE on it (lock_tag_object of pg_database) before
  * he is listed as active (login.c); who changes it takes ACCESS EXCLUSIVE, who copies it SHARE, and then looks who is there.
  */
+#include "base/encoding_name.h"
 #include "os/thread.h"
 #include "ddl/ddl_int.h"
 #include "session/engine/table_counts.h"
@@ -23,9 +24,12 @@ typedef struct DatabaseOptions {
 
 static Status check_encoding(Ddl *d, Str name)
 {
-    if (str_eq_ascii_nocase(name, STR_LIT("utf8")) || str_eq_ascii_nocase(name, STR_LIT("utf-8")) ||
-        str_eq(name, STR_LIT("6"))) {
+    Encoding encoding = ENC_COUNT;
+    if (str_eq(name, STR_LIT("6")) || (encoding_find(name, &encoding) && encoding == ENC_UTF8)) {
         return ST_OK;
+    }
+    if (encoding == ENC_COUNT && !ascii_digit(name.p[0])) {
+        return ddl_fail(d, -1, ST_UNDEFINED_OBJECT, "%s is not a valid encoding name", name.p);
     }
     return ddl_fail(d, -1, ST_FEATURE_NOT_SUPPORTED, "encoding \"%s\" is not supported: databases are UTF8", name.p);
 }

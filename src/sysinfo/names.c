@@ -3,6 +3,7 @@
  */
 #include <stdio.h>
 
+#include "base/encoding_name.h"
 #include "sysinfo/sysinfo_int.h"
 
 /* ---- types ---- */
@@ -79,72 +80,28 @@ SYS_FN(name_with_oid)
 
 /* ---- encodings ---- */
 
-/* PostgreSQL's numbers. Only UTF8 can be a database's; all can stand in catalogs and be asked for. */
-static const char *const encodings[] = {
-    "SQL_ASCII",     "EUC_JP",  "EUC_CN",  "EUC_KR",  "EUC_TW",     "EUC_JIS_2004", "UTF8",
-    "MULE_INTERNAL", "LATIN1",  "LATIN2",  "LATIN3",  "LATIN4",     "LATIN5",       "LATIN6",
-    "LATIN7",        "LATIN8",  "LATIN9",  "LATIN10", "WIN1256",    "WIN1258",      "WIN866",
-    "WIN874",        "KOI8R",   "WIN1251", "WIN1252", "ISO_8859_5", "ISO_8859_6",   "ISO_8859_7",
-    "ISO_8859_8",    "WIN1250", "WIN1253", "WIN1254", "WIN1255",    "WIN1257",      "KOI8U",
-    "SJIS",          "BIG5",    "GBK",     "UHC",     "GB18030",    "JOHAB",        "SHIFT_JIS_2004",
-};
-static const struct Alias {
-    const char *name;
-    int32_t encoding;
-} aliases[] = {{"unicode", 6},      {"iso88591", 8},     {"iso88592", 9},     {"iso88593", 10},
-               {"iso88594", 11},    {"iso88599", 12},    {"iso885910", 13},   {"iso885913", 14},
-               {"iso885914", 15},   {"iso885915", 16},   {"iso885916", 17},   {"win", 23},
-               {"windows1251", 23}, {"windows1252", 24}, {"windows1250", 29}, {"koi8", 22}};
-
 SYS_FN(encoding_to_char)
 {
     int32_t e = sys_i32(r, 0);
-    strbuf_puts(&r->text, e >= 0 && e < (int32_t)ARRAY_LEN(encodings) ? encodings[e] : "");
+    strbuf_puts(&r->text, e >= 0 && e < ENC_COUNT ? encoding_name((Encoding)e) : "");
     return ST_OK;
-}
-
-/* Letters and digits only, in lower case. */
-static Str clean_name(Str name, char *buf, size_t cap)
-{
-    size_t n = 0;
-    for (size_t i = 0; i < name.len && n < cap; i++) {
-        char c = name.p[i];
-        if ((c >= '0' && c <= '9') || (c >= 'a' && c <= 'z')) {
-            buf[n++] = c;
-        } else if (c >= 'A' && c <= 'Z') {
-            buf[n++] = (char)(c + 'a' - 'A');
-        }
-    }
-    return (Str){buf, n};
 }
 
 SYS_FN(char_to_encoding)
 {
-    char wanted[CAT_NAME_MAX], have[CAT_NAME_MAX];
-    Str name = clean_name(sys_str(r, 0), wanted, sizeof wanted);
-    r->value.i32 = -1;
-    for (size_t i = 0; i < ARRAY_LEN(encodings); i++) {
-        if (str_eq(name, clean_name(str_from(encodings[i]), have, sizeof have))) {
-            r->value.i32 = (int32_t)i;
-        }
-    }
-    for (size_t i = 0; i < ARRAY_LEN(aliases); i++) {
-        if (str_eq(name, str_from(aliases[i].name))) {
-            r->value.i32 = aliases[i].encoding;
-        }
-    }
+    Encoding e;
+    r->value.i32 = encoding_find(sys_str(r, 0), &e) ? (int32_t)e : -1;
     return ST_OK;
 }
 
 /* Bytes of a character at most. */
 SYS_FN(encoding_max_length)
 {
-    static const uint8_t many[] = {1, 3, 3, 3, 4, 3, 4, 4}; /* those before LATIN1 */
     int32_t e = sys_i32(r, 0);
-    if (e < 0 || e >= (int32_t)ARRAY_LEN(encodings)) {
+    if (e < 0 || e >= ENC_COUNT) {
         return sys_null(r);
     }
-    r->value.i32 = e < (int32_t)ARRAY_LEN(many) ? many[e] : e < 35 ? 1 : e == 39 ? 4 : e == 40 ? 3 : 2;
+    r->value.i32 = (int32_t)encoding_char_bytes_max((Encoding)e);
     return ST_OK;
 }
 

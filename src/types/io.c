@@ -9,6 +9,7 @@
 #include "types/array/array.h"
 #include "types/enum.h"
 #include "types/array/record.h"
+#include "types/text/encoding.h"
 #include "types/text/text_format.h"
 #include "types/text/text_part.h"
 
@@ -633,6 +634,37 @@ static Status tid_recv(FnCtx *fx, Str bytes, uint64_t *out)
     return st;
 }
 
+/* The binary form of a character type or an enum is its text in the client's encoding. */
+static Status recv_text(FnCtx *fx, const ValueType *t, Str bytes, Arena *heap, void *out)
+{
+    Converter *converter = fx->facts->client_converter;
+    if (LIKELY(converter == NULL)) {
+        return type_in(fx, t, bytes, heap, out);
+    }
+    StrBuf text;
+    strbuf_init(&text, fx->cx->budget);
+    Status st = converter_to_utf8(converter, fx->cx, bytes, &text);
+    st = st != ST_OK ? st : type_in(fx, t, strbuf_str(&text), heap, out);
+    strbuf_done(&text);
+    return st;
+}
+
+static Status send_text(FnCtx *fx, const ValueType *t, const void *v, StrBuf *sb)
+{
+    Converter *converter = fx->facts->client_converter;
+    if (LIKELY(converter == NULL)) {
+        return type_out(fx, t, v, sb);
+    }
+    StrBuf text;
+    strbuf_init(&text, fx->cx->budget);
+    Status st = type_out(fx, t, v, &text);
+    if (st == ST_OK) {
+        st = text.failed ? ctx_nomem(fx->cx, text.len) : converter_from_utf8(converter, fx->cx, strbuf_str(&text), sb);
+    }
+    strbuf_done(&text);
+    return st;
+}
+
 Status type_recv(FnCtx *fx, const ValueType *t, Str bytes, Arena *heap, void *out)
 {
     switch (t->oid) {
@@ -644,7 +676,7 @@ Status type_recv(FnCtx *fx, const ValueType *t, Str bytes, Arena *heap, void *ou
     case OID_CSTRING:
     case OID_UNKNOWN:
     case OID_JSON:
-    case OID_REFCURSOR: return text_in(fx, t, bytes, heap, out);
+    case OID_REFCURSOR: return recv_text(fx, t, bytes, heap, out);
     case OID_RECORD: return record_recv(fx, t, bytes, heap, out);
     case OID_BIT:
     case OID_VARBIT: return bits_recv(fx, t, bytes, heap, out);
@@ -662,7 +694,7 @@ Status type_recv(FnCtx *fx, const ValueType *t, Str bytes, Arena *heap, void *ou
     default: break;
     }
     if (type_is_enum(t->oid)) {
-        return enum_in(fx, t, bytes, heap, out);
+        return recv_text(fx, t, bytes, heap, out);
     }
     if (type_element(t->oid) != 0) {
         return array_recv(fx, t, bytes, heap, out);
@@ -707,7 +739,7 @@ Status type_send(FnCtx *fx, const ValueType *t, const void *v, StrBuf *sb)
     case OID_UNKNOWN:
     case OID_REFCURSOR:
     case OID_JSON:
-    case OID_PG_NODE_TREE:
+    case OID_PG_NODE_TREE: return send_text(fx, t, v, sb);
     case OID_BIT:
     case OID_VARBIT:
     case OID_BYTEA: strbuf_append(sb, strview_ptr(v), ((const StrView *)v)->len); return ST_OK;
@@ -721,7 +753,7 @@ Status type_send(FnCtx *fx, const ValueType *t, const void *v, StrBuf *sb)
     default: break;
     }
     if (type_is_enum(t->oid)) {
-        return enum_out(fx, t, v, sb);
+        return send_text(fx, t, v, sb);
     }
     if (type_element(t->oid) != 0 || t->oid == OID_ANYARRAY) {
         return array_send(fx, t, v, sb);

@@ -11,6 +11,7 @@ extern const KernelList arith_kernel_list, float_kernel_list, num_kernel_list, c
     bytea_kernel_list, json_rows_kernel_list, json_make_kernel_list, enum_kernel_list, record_kernel_list,
     ident_kernel_list, bits_kernel_list, json_write_kernel_list, json_populate_kernel_list, normalize_kernel_list,
     ascii_kernel_list, ordered_kernel_list;
+extern const KernelList encoding_kernel_list;
 
 /* clang-format off */
 const KernelList *const kernel_lists[] = {
@@ -34,6 +35,7 @@ const KernelList *const kernel_lists[] = {
     &hashtext_kernel_list,
     &replace_kernel_list,
     &encode_kernel_list,
+    &encoding_kernel_list,
     &num_cast_kernel_list,
     &template_date_kernel_list,
     &template_number_kernel_list,

@@ -53,6 +53,8 @@ types_sources = files(
   'numeric/num_value.c',
   'numeric/template_number.c',
   'text/bytea.c',
+  'text/encoding.c',
+  'text/encoding_fn.c',
   'text/format.c',
   'text/hashtext.c',
   'text/like.c',
