@@ -215,6 +215,10 @@ static Status open(Copy *c, const AstCopyStmt *q, Str text)
     AstNode *tree = c->from ? (AstNode *)(uintptr_t)&q->node : q->query;
     TRY(copy_read_options(c->s, q, text, &c->o));
     TRY(may_use_files(c, q));
+    c->converts = c->o.format != COPY_BINARY && encoding_needs_conversion(c->o.encoding);
+    if (c->converts) {
+        converter_init(&c->converter, c->o.encoding, c->s->cx.budget);
+    }
     if (q->filename.p != NULL) {
         c->file = arena_strndup(c->s->cx.arena, q->filename.p, q->filename.len);
         if (c->file == NULL) {
@@ -232,7 +236,7 @@ static Status open(Copy *c, const AstCopyStmt *q, Str text)
     c->env = session_exec_env(c->s);
     plan_env(c->plan, &c->env);
     TRY(exec_start(&c->env, plan_physical(c->plan), &c->exec));
-    return c->from ? copy_from_open(c) : ST_OK;
+    return c->from ? copy_from_open(c) : copy_to_open(c);
 }
 
 Status copy_open(Session *s, const AstCopyStmt *stmt, Str text, Copy **out_copy)
@@ -246,6 +250,7 @@ Status copy_open(Session *s, const AstCopyStmt *stmt, Str text, Copy **out_copy)
     arena_init(&c->in.batch, s->cx.budget, 4096);
     strbuf_init(&c->to.out, s->cx.budget);
     strbuf_init(&c->to.value, s->cx.budget);
+    strbuf_init(&c->to.converted, s->cx.budget);
     Status st = open(c, stmt, text);
     if (st != ST_OK) {
         copy_free(c);
@@ -261,6 +266,7 @@ void copy_free(Copy *c)
         exec_free(c->exec);
         copy_from_done(c);
         copy_to_done(c);
+        converter_done(&c->converter);
         plan_drop(c->s, c->plan);
         c->exec = NULL;
         c->plan = NULL;

@@ -40,16 +40,6 @@ static Status line_error(Copy *c, Str line, Status st)
     return st;
 }
 
-/* The first field of `line` was refused. A byte order mark before it is data, as in PostgreSQL, but no message lets one see it. */
-static void hint_at_byte_order_mark(Copy *c, Str line)
-{
-    if (c->in.lines.number == 1 && line.len >= 3 && memcmp(line.p, "\xef\xbb\xbf", 3) == 0) {
-        err_hint(&c->s->error,
-                 "The input begins with an invisible byte order mark (bytes EF BB BF), which counts as data. "
-                 "Save the file as UTF-8 without BOM.");
-    }
-}
-
 /* ST_CHARACTER_NOT_IN_REPERTOIRE, in the words of the type text. */
 static Status check_utf8(Copy *c, Str text)
 {
@@ -136,15 +126,19 @@ static bool read_fast(const CopyColumn *col, Str text, Vector *v, uint32_t row)
     }
 }
 
+/* What FORCE_NULL and FORCE_NOT_NULL make of a field. */
+static Str forced(const Copy *c, const CopyColumn *col, Str text)
+{
+    if (text.p == NULL) {
+        return col->flags & COPY_FORCE_NOT_NULL ? c->o.null : text;
+    }
+    return col->flags & COPY_FORCE_NULL && str_eq(text, c->o.null) ? (Str){0} : text;
+}
+
 static Status read_value(Copy *c, uint32_t i, Str text, uint32_t row)
 {
     const CopyColumn *col = &c->columns[i];
     Vector *v = &c->in.rows.columns[i];
-    if (text.p == NULL && col->flags & COPY_FORCE_NOT_NULL) {
-        text = c->o.null;
-    } else if (text.p != NULL && col->flags & COPY_FORCE_NULL && str_eq(text, c->o.null)) {
-        text.p = NULL;
-    }
     if (text.p == NULL) {
         vec_set_null(v, row);
         return ST_OK;
@@ -153,11 +147,7 @@ static Status read_value(Copy *c, uint32_t i, Str text, uint32_t row)
         return ST_OK;
     }
     FnCtx fx = {.cx = &c->s->cx, .arena = &c->in.batch, .facts = c->env.facts};
-    Status st = type_in(&fx, &col->type, text, &v->heap, vec_at(v, row));
-    if (st != ST_OK) {
-        add_context(c, c->in.lines.number, col->name, &text);
-    }
-    return st;
+    return type_in(&fx, &col->type, text, &v->heap, vec_at(v, row));
 }
 
 /* ---- the plan ---- */
@@ -221,6 +211,25 @@ static Status row_done(Copy *c, size_t len)
     return in->rows.count == in->rows.capacity || in->at - in->row_at[0].at > CHUNK_BYTES ? feed(c) : ST_OK;
 }
 
+/* Takes back what was read of a skipped row. Its strings are freed with the chunk, so skipped lines fill a chunk too. */
+static Status row_skipped(Copy *c)
+{
+    CopyFrom *in = &c->in;
+    uint32_t row = in->rows.count;
+    if (row == 0) {
+        chunk_reset(&in->rows);
+        arena_reset(&in->batch);
+        return ctx_poll(&c->s->cx);
+    }
+    for (uint32_t i = 0; i < c->n_columns; i++) {
+        Vector *v = &in->rows.columns[i];
+        if (v->nulls != NULL) {
+            v->nulls[row / 64] &= ~(UINT64_C(1) << (row % 64));
+        }
+    }
+    return in->at - in->row_at[0].at > CHUNK_BYTES ? feed(c) : ST_OK;
+}
+
 /* ---- lines ---- */
 
 static Status fail_line(Copy *c, Str line, const char *fmt, ...) PRINTF_LIKE(3, 4);
@@ -230,6 +239,7 @@ static Status fail_line(Copy *c, Str line, const char *fmt, ...)
     va_start(ap, fmt);
     Status st = err_setv(&c->s->error, ST_BAD_COPY_FILE_FORMAT, fmt, ap);
     va_end(ap);
+    copy_hint_fields(c, line);
     return line_error(c, line, st);
 }
 
@@ -267,31 +277,37 @@ static Status match_header(Copy *c, Str line)
                              i + 1, c->o.null.p, name);
         }
         if (!str_eq(got, str_from(name))) {
-            Status st =
-                fail_line(c, line, "column name mismatch in header line field %u: got \"%.*s\", expected \"%s\"", i + 1,
-                          (int)got.len, got.p, name);
-            if (i == 0) {
-                hint_at_byte_order_mark(c, line);
-            }
-            return st;
+            return fail_line(c, line, "column name mismatch in header line field %u: got \"%.*s\", expected \"%s\"",
+                             i + 1, (int)got.len, got.p, name);
         }
     }
     return ST_OK;
 }
 
-static Status take_line(Copy *c, Str line)
+/* The line could not be decoded, or its end not found. Such a line is not shown. */
+static Status bytes_error(Copy *c, Status st)
+{
+    copy_hint_bytes(c, st);
+    add_context(c, c->in.lines.number, NULL, NULL);
+    return st;
+}
+
+/* A value of the line was refused: the COPY fails, or goes on without the row. */
+static Status value_error(Copy *c, Str line, uint32_t column, Str text, Status st)
+{
+    st = c->o.ignore_errors ? copy_skip_row(c, st, column, text) : st;
+    if (st == ST_OK) {
+        return row_skipped(c);
+    }
+    copy_hint_value(c, line, column, text);
+    add_context(c, c->in.lines.number, c->columns[column].name, &text);
+    return st;
+}
+
+static Status take_row(Copy *c, Str line)
 {
     CopyFrom *in = &c->in;
     uint32_t n;
-    Status st = check_utf8(c, line);
-    if (st != ST_OK) { /* such a line is not shown */
-        add_context(c, in->lines.number, NULL, NULL);
-        return st;
-    }
-    if (!in->header_seen && c->o.header != COPY_HEADER_NONE) {
-        in->header_seen = true;
-        return c->o.header == COPY_HEADER_MATCH ? match_header(c, line) : ST_OK;
-    }
     TRY(split(c, line, &n));
     if (n > c->n_columns && !(c->n_columns == 0 && line.len == 0)) {
         return fail_line(c, line, "extra data after last expected column");
@@ -304,13 +320,35 @@ static Status take_line(Copy *c, Str line)
         if (in->lines.scan.has_backslash && text.p != NULL) { /* escapes may make any byte */
             TRY(line_error(c, line, check_utf8(c, text)));
         }
-        st = read_value(c, i, text, in->rows.count);
-        if (st != ST_OK && i == 0) {
-            hint_at_byte_order_mark(c, line);
+        text = forced(c, &c->columns[i], text);
+        Status st = read_value(c, i, text, in->rows.count);
+        if (UNLIKELY(c->o.ignore_errors) && st == ST_OK) {
+            st = copy_skip_check_domain(c, i, in->rows.count);
         }
-        TRY(st);
+        if (UNLIKELY(st != ST_OK)) {
+            return value_error(c, line, i, text, st);
+        }
     }
     return row_done(c, line.len);
+}
+
+static Status take_line(Copy *c, Str line)
+{
+    CopyFrom *in = &c->in;
+    Status st = check_utf8(c, line);
+    if (st != ST_OK) {
+        return bytes_error(c, st);
+    }
+    bool is_header = in->headers_seen < c->o.header_lines;
+    if (UNLIKELY(is_header || in->lines.first == 1 || in->lines.first != in->lines.number)) {
+        copy_inspect_line(c, line);
+    }
+    if (LIKELY(!is_header)) {
+        return take_row(c, line);
+    }
+    TRY(c->o.header_match ? match_header(c, line) : ST_OK);
+    in->headers_seen++;
+    return ST_OK;
 }
 
 /* Takes all lines (tuples) that are there as a whole. */
@@ -326,15 +364,14 @@ static Status take_lines(Copy *c, bool last)
             return ST_OK;
         }
         if (st != ST_OK) {
-            add_context(c, l->number, NULL, NULL);
-            return st;
+            return bytes_error(c, st);
         }
         if (!l->ended || len > 0) {
             TRY(take_line(c, (Str){p, len}));
         }
         in->at += next;
         l->scan = (CopyScan){0};
-        l->number++;
+        l->first = ++l->number;
     }
     return ST_OK;
 }
@@ -378,16 +415,40 @@ static void compact(CopyFrom *in)
     }
 }
 
+/* The lines before a character that cannot be converted come first: one of them may fail, or end the data. */
+static Status conversion_error(Copy *c, Status st)
+{
+    Error held;
+    err_copy(&held, &c->s->error);
+    err_clear(&c->s->error);
+    TRY(take_lines(c, false));
+    if (c->in.lines.ended) {
+        return ST_OK;
+    }
+    err_copy(&c->s->error, &held);
+    return bytes_error(c, st);
+}
+
+/* Appends to the buffer, which holds UTF-8 unless the format is binary. */
+static Status take_portion(Copy *c, Str portion, bool last)
+{
+    CopyFrom *in = &c->in;
+    if (!c->converts) {
+        strbuf_append(&in->buffer, portion.p, portion.len);
+        return in->buffer.failed ? ctx_nomem(&c->s->cx, in->buffer.len + portion.len) : ST_OK;
+    }
+    Status st = converter_stream_to_utf8(&c->converter, &c->s->cx, portion, last, &in->partial, &in->buffer);
+    return st == ST_CHARACTER_NOT_IN_REPERTOIRE || st == ST_UNTRANSLATABLE_CHARACTER ? conversion_error(c, st) : st;
+}
+
 Status copy_write(Copy *c, const char *data, size_t len)
 {
     CopyFrom *in = &c->in;
     bool binary = c->o.format == COPY_BINARY;
     while (len > 0 && !in->lines.ended) {
         size_t n = len < PORTION_BYTES ? len : PORTION_BYTES;
-        strbuf_append(&in->buffer, data, n);
-        if (in->buffer.failed) {
-            return ctx_nomem(&c->s->cx, in->buffer.len + n);
-        }
+        copy_inspect_portion(c, (Str){data, n});
+        TRY(take_portion(c, (Str){data, n}, false));
         data += n;
         len -= n;
         TRY(binary ? take_tuples(c, false) : take_lines(c, false));
@@ -398,6 +459,7 @@ Status copy_write(Copy *c, const char *data, size_t len)
 
 Status copy_finish(Copy *c)
 {
+    TRY(c->converts && !c->in.lines.ended ? take_portion(c, STR_LIT(""), true) : ST_OK);
     TRY(c->o.format == COPY_BINARY ? take_tuples(c, true) : take_lines(c, true));
     TRY(feed(c));
     if (!c->in.asked) {
@@ -406,6 +468,8 @@ Status copy_finish(Copy *c)
     exec_feed(c->exec, NULL);
     TRY(run_plan(c, true));
     c->rows = exec_rows_changed(c->exec);
+    copy_inspect_end(c);
+    copy_skip_report(c);
     return ST_OK;
 }
 
@@ -438,7 +502,8 @@ Status copy_from_open(Copy *c)
         types[i] = c->columns[i].type;
         c->columns[i].reader = reader_of(&types[i]);
     }
-    in->lines = (CopyLines){.o = &c->o, .err = &c->s->error, .number = 1};
+    in->lines = (CopyLines){.o = &c->o, .err = &c->s->error, .number = 1, .first = 1};
+    TRY(c->o.ignore_errors ? copy_skip_open(c) : ST_OK);
     return chunk_init(&in->rows, types, c->n_columns, c->env.vector_size, cx->arena) ? ST_OK
                                                                                      : ctx_nomem(cx, c->n_columns);
 }
@@ -446,6 +511,7 @@ Status copy_from_open(Copy *c)
 void copy_from_done(Copy *c)
 {
     CopyFrom *in = &c->in;
+    copy_skip_done(c);
     chunk_done(&in->rows);
     strbuf_done(&in->buffer);
     mem_free(c->s->cx.budget, in->scratch, in->scratch_bytes);

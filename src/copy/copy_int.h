@@ -5,6 +5,8 @@
  *   copy_options.c  FORMAT, DELIMITER, ... with PostgreSQL's defaults and refusals
  *   copy_from.c     bytes in portions of any size -> lines -> chunks -> the plan of an INSERT
  *   copy_line.c     where lines end, and their fields: text and CSV
+ *   copy_skip.c     ON_ERROR ignore: rows that are left out
+ *   copy_hint.c     hints and warnings that name why a file does not load as meant
  *   copy_to.c       chunks of a query -> rows of text, CSV, binary
  */
 #ifndef RDB_SESSION_COPY_INT_H
@@ -13,13 +15,19 @@
 #include "base/map.h"
 #include "base/try.h"
 #include "copy/copy.h"
+#include "types/text/encoding.h"
 
 typedef enum CopyFormat { COPY_TEXT, COPY_CSV, COPY_BINARY } CopyFormat;
-typedef enum CopyHeader { COPY_HEADER_NONE, COPY_HEADER_SKIP, COPY_HEADER_MATCH } CopyHeader;
+typedef enum CopyVerbosity { COPY_LOG_DEFAULT, COPY_LOG_VERBOSE, COPY_LOG_SILENT } CopyVerbosity;
 
 typedef struct CopyOptions {
     CopyFormat format;
-    CopyHeader header;
+    uint64_t header_lines; /* skipped by COPY FROM; COPY TO writes at most one */
+    bool header_match;
+    Encoding encoding;
+    bool ignore_errors;    /* ON_ERROR ignore */
+    uint64_t reject_limit; /* 0: none */
+    CopyVerbosity verbosity;
     char delimiter, quote, escape;
     Str null;
     bool freeze; /* accepted: rows need no later freezing here */
@@ -60,6 +68,7 @@ typedef struct CopyLines {
     CopyEol eol;
     CopyScan scan;
     uint64_t number; /* of the current line, from 1 */
+    uint64_t first;  /* where it began; `number` grows with the line ends within its quotes */
     bool ended;      /* the marker \. was met: the rest is ignored */
 } CopyLines;
 
@@ -89,12 +98,30 @@ typedef struct CopyRowAt {
     size_t len;
 } CopyRowAt;
 
+typedef struct CopySkip {
+    uint64_t rows;
+    struct ExprState **domains; /* by column: checks the column's domain; NULL where there is none */
+} CopySkip;
+
+enum { COPY_HEAD_BYTES = 8 };
+
+typedef struct CopyHints {
+    char head[COPY_HEAD_BYTES]; /* the first bytes of the input, not converted */
+    size_t head_len;
+    bool encoding_judged;  /* the input has shown whether it looks like UTF-8 */
+    uint64_t stray_quotes; /* rows that a stray quote has made of several lines */
+} CopyHints;
+
 typedef struct CopyFrom {
     StrBuf buffer; /* bytes not yet taken, and before them those of the rows that were not fed yet: for errors */
     size_t at;     /* the first byte not taken */
     CopyLines lines;
-    bool header_seen;
-    bool trailer_seen; /* binary */
+    PartialChar partial;
+    uint64_t headers_seen; /* text and CSV */
+    bool header_seen;      /* binary */
+    bool trailer_seen;     /* binary */
+    CopySkip skip;
+    CopyHints hints;
     CopyField *fields;
     char *scratch;
     size_t scratch_bytes;
@@ -107,6 +134,7 @@ typedef struct CopyFrom {
 typedef struct CopyTo {
     StrBuf out;
     StrBuf value;
+    StrBuf converted; /* one field in the encoding of the output */
     const Chunk *chunk;
     uint32_t row;
     bool begun, ended;
@@ -118,6 +146,8 @@ struct Copy {
     const char *file;  /* NULL: the client */
     bool from;
     CopyOptions o;
+    bool converts; /* text and CSV: the data are not UTF-8, and `converter` is in use */
+    Converter converter;
     CopyColumn *columns;
     uint32_t n_columns;
     Plan *plan;
@@ -130,7 +160,33 @@ struct Copy {
 
 STATUS copy_from_open(Copy *c);
 void copy_from_done(Copy *c);
+STATUS copy_to_open(Copy *c);
 void copy_to_done(Copy *c);
+
+/* ---- copy_skip.c: only with ON_ERROR ignore ---- */
+
+STATUS copy_skip_open(Copy *c);
+void copy_skip_done(Copy *c);
+/* Checks the value just read into the chunk against its column's domain, so that the row can still be left out. */
+STATUS copy_skip_check_domain(Copy *c, uint32_t column, uint32_t row);
+/*
+ * Reading `text` for a column of the current line failed with `st`. If the value is to blame, counts the row as skipped,
+ * clears the error and returns ST_OK, or fails with 22P02 past REJECT_LIMIT. Any other failure is returned as it is.
+ */
+STATUS copy_skip_row(Copy *c, Status st, uint32_t column, Str text);
+void copy_skip_report(Copy *c); /* at the end of the data */
+
+/* ---- copy_hint.c: none of these changes a result ---- */
+
+/* These add a hint to the session's error. `line` is the current line and `text` the refused value. */
+void copy_hint_bytes(Copy *c, Status st); /* the line could not be decoded, or its end not found */
+void copy_hint_fields(Copy *c, Str line); /* it has the wrong fields */
+void copy_hint_value(Copy *c, Str line, uint32_t column, Str text);
+
+/* These warn of input that loads, but probably not as meant. */
+void copy_inspect_portion(Copy *c, Str portion); /* every portion of the input, before its conversion */
+void copy_inspect_line(Copy *c, Str line);       /* the first line, header lines, and lines that span several */
+void copy_inspect_end(Copy *c);
 
 /* copy_binary.c */
 extern const char copy_signature[11];

@@ -1,8 +1,10 @@
 /*
- * copy/copy_options.c: the options of COPY: PostgreSQL 15's ProcessCopyOptions, with its order of refusals.
+ * copy/copy_options.c: the options of COPY: PostgreSQL 15's ProcessCopyOptions, with its order of refusals, and
+ * ON_ERROR, LOG_VERBOSITY, REJECT_LIMIT and HEADER n of later versions.
  */
 #include "parse/parse.h"
 #include "copy/copy_int.h"
+#include "types/text/text_format.h"
 
 typedef struct Reader {
     Session *s;
@@ -10,6 +12,7 @@ typedef struct Reader {
     const AstCopyStmt *stmt;
     CopyOptions *o;
     Str delimiter, null, quote, escape; /* p NULL: not given */
+    Encoding client_encoding;
 } Reader;
 
 static Status fail(Reader *r, int32_t location, Status st, const char *fmt, ...) PRINTF_LIKE(4, 5);
@@ -72,16 +75,38 @@ static Status read_format(Reader *r, const AstDefElem *e)
                 w.p != NULL ? w.p : "");
 }
 
+/* An integer, written as a number or as a string. */
+static bool integer_of(const AstDefElem *e, int64_t *out)
+{
+    const AstConst *c = e->arg != NULL && e->arg->tag == AST_CONST ? (const AstConst *)e->arg : NULL;
+    if (c != NULL && c->kind == AST_CONST_INT) {
+        *out = c->ival;
+        return true;
+    }
+    Str w = word(e);
+    return w.p != NULL && int_parse(NULL, w, INT64_MIN, INT64_MAX, "bigint", out) == ST_OK;
+}
+
 static Status read_header(Reader *r, const AstDefElem *e)
 {
     Str w = word(e);
+    int64_t lines = is_yes(w);
     if (str_eq_ascii_nocase(w, STR_LIT("match"))) {
-        r->o->header = COPY_HEADER_MATCH;
+        r->o->header_match = true;
+        r->o->header_lines = 1;
         return r->stmt->is_from ? ST_OK
                                 : fail(r, -1, ST_FEATURE_NOT_SUPPORTED, "cannot use \"match\" with HEADER in COPY TO");
     }
-    r->o->header = is_yes(w) ? COPY_HEADER_SKIP : COPY_HEADER_NONE;
-    return is_yes(w) || is_no(w) ? ST_OK : fail(r, -1, ST_SYNTAX_ERROR, "header requires a Boolean value or \"match\"");
+    if (!is_yes(w) && !is_no(w) && !integer_of(e, &lines)) {
+        return fail(r, -1, ST_SYNTAX_ERROR, "header requires a Boolean value, a number of lines or \"match\"");
+    }
+    if (lines < 0) {
+        return fail(r, -1, ST_INVALID_PARAMETER_VALUE, "a negative integer value cannot be specified for header");
+    }
+    r->o->header_lines = (uint64_t)lines;
+    return lines <= 1 || r->stmt->is_from
+               ? ST_OK
+               : fail(r, -1, ST_FEATURE_NOT_SUPPORTED, "cannot use multi-line header in COPY TO");
 }
 
 static Status read_columns(Reader *r, const AstDefElem *e, const AstNames **out, bool *out_all)
@@ -98,31 +123,62 @@ static Status read_columns(Reader *r, const AstDefElem *e, const AstNames **out,
                 "argument to option \"%s\" must be a list of column names", e->name.p);
 }
 
-static Status read_encoding(Reader *r, const AstDefElem *e)
-{
-    static const char *const utf8[] = {"utf8", "utf-8", "unicode"};
-    static const char *const theirs[] = {"latin1", "latin9", "sql_ascii", "win1252", "iso_8859_1",
-                                         "euc_jp", "sjis",   "gbk",       "big5"};
-    Str w = word(e);
-    for (unsigned i = 0; i < ARRAY_LEN(utf8); i++) {
-        if (str_eq_ascii_nocase(w, str_from(utf8[i]))) {
-            return ST_OK;
-        }
-    }
-    for (unsigned i = 0; i < ARRAY_LEN(theirs); i++) {
-        if (str_eq_ascii_nocase(w, str_from(theirs[i]))) {
-            return fail(r, e->node.location, ST_FEATURE_NOT_SUPPORTED, "encoding \"%s\" is not supported", theirs[i]);
-        }
-    }
-    return fail(r, e->node.location, ST_INVALID_PARAMETER_VALUE,
-                "argument to option \"encoding\" must be a valid encoding name");
-}
-
 static Status read_string(Reader *r, const AstDefElem *e, Str *out)
 {
     Str w = word(e);
     *out = w.p != NULL ? w : STR_LIT("");
     return w.p != NULL ? ST_OK : fail(r, -1, ST_SYNTAX_ERROR, "%s requires a parameter", e->name.p);
+}
+
+static Status read_encoding(Reader *r, const AstDefElem *e)
+{
+    Str name;
+    TRY(read_string(r, e, &name));
+    return encoding_find(name, &r->o->encoding) ? encoding_check_supported(r->o->encoding, &r->s->error)
+                                                : fail(r, e->node.location, ST_INVALID_PARAMETER_VALUE,
+                                                       "argument to option \"encoding\" must be a valid encoding name");
+}
+
+static Status read_on_error(Reader *r, const AstDefElem *e)
+{
+    Str w;
+    TRY(read_string(r, e, &w));
+    if (!r->stmt->is_from) {
+        return fail(r, e->node.location, ST_INVALID_PARAMETER_VALUE, "COPY ON_ERROR cannot be used with COPY TO");
+    }
+    r->o->ignore_errors = str_eq_ascii_nocase(w, STR_LIT("ignore"));
+    return r->o->ignore_errors || str_eq_ascii_nocase(w, STR_LIT("stop"))
+               ? ST_OK
+               : fail(r, e->node.location, ST_INVALID_PARAMETER_VALUE, "COPY ON_ERROR \"%s\" not recognized", w.p);
+}
+
+static Status read_verbosity(Reader *r, const AstDefElem *e)
+{
+    static const char *const words[] = {
+        [COPY_LOG_DEFAULT] = "default", [COPY_LOG_VERBOSE] = "verbose", [COPY_LOG_SILENT] = "silent"};
+    Str w;
+    TRY(read_string(r, e, &w));
+    for (unsigned i = 0; i < ARRAY_LEN(words); i++) {
+        if (str_eq_ascii_nocase(w, str_from(words[i]))) {
+            r->o->verbosity = (CopyVerbosity)i;
+            return ST_OK;
+        }
+    }
+    return fail(r, e->node.location, ST_INVALID_PARAMETER_VALUE, "COPY LOG_VERBOSITY \"%s\" not recognized", w.p);
+}
+
+static Status read_reject_limit(Reader *r, const AstDefElem *e)
+{
+    int64_t limit;
+    if (!integer_of(e, &limit)) {
+        return fail(r, -1, ST_SYNTAX_ERROR, "reject_limit requires a numeric value");
+    }
+    if (limit <= 0) {
+        return fail(r, -1, ST_INVALID_PARAMETER_VALUE, "REJECT_LIMIT (%lld) must be greater than zero",
+                    (long long)limit);
+    }
+    r->o->reject_limit = (uint64_t)limit;
+    return ST_OK;
 }
 
 static Status read_option(Reader *r, const AstDefElem *e)
@@ -159,6 +215,15 @@ static Status read_option(Reader *r, const AstDefElem *e)
     }
     if (str_eq(name, STR_LIT("force_null"))) {
         return read_columns(r, e, &r->o->force_null, NULL);
+    }
+    if (str_eq(name, STR_LIT("on_error"))) {
+        return read_on_error(r, e);
+    }
+    if (str_eq(name, STR_LIT("log_verbosity"))) {
+        return read_verbosity(r, e);
+    }
+    if (str_eq(name, STR_LIT("reject_limit"))) {
+        return read_reject_limit(r, e);
     }
     return str_eq(name, STR_LIT("encoding"))
                ? read_encoding(r, e)
@@ -228,17 +293,35 @@ static Status check_forced(Reader *r)
     return ST_OK;
 }
 
+/* Texts in the binary format are in the client's encoding. PostgreSQL would ignore an option that says otherwise. */
+static Status check_binary(Reader *r)
+{
+    if (r->o->ignore_errors) {
+        return fail(r, -1, ST_SYNTAX_ERROR, "only ON_ERROR STOP is allowed in BINARY mode");
+    }
+    if ((encoding_needs_conversion(r->o->encoding) ? r->o->encoding : ENC_UTF8) != r->client_encoding) {
+        Status st =
+            fail(r, -1, ST_FEATURE_NOT_SUPPORTED, "cannot specify another ENCODING than the client's in BINARY mode");
+        err_hint(&r->s->error, "Set client_encoding instead.");
+        return st;
+    }
+    return ST_OK;
+}
+
 static Status check_options(Reader *r)
 {
     CopyOptions *o = r->o;
+    if (o->reject_limit > 0 && !o->ignore_errors) {
+        return fail(r, -1, ST_INVALID_PARAMETER_VALUE, "COPY REJECT_LIMIT requires ON_ERROR to be set to IGNORE");
+    }
     if (o->format == COPY_BINARY) {
+        TRY(check_binary(r));
         return r->delimiter.p != NULL ? fail(r, -1, ST_SYNTAX_ERROR, "cannot specify DELIMITER in BINARY mode")
                : r->null.p != NULL    ? fail(r, -1, ST_SYNTAX_ERROR, "cannot specify NULL in BINARY mode")
-               : o->header != COPY_HEADER_NONE
-                   ? fail(r, -1, ST_FEATURE_NOT_SUPPORTED, "cannot specify HEADER in BINARY mode")
-               : r->quote.p != NULL  ? fail(r, -1, ST_FEATURE_NOT_SUPPORTED, "COPY quote available only in CSV mode")
-               : r->escape.p != NULL ? fail(r, -1, ST_FEATURE_NOT_SUPPORTED, "COPY escape available only in CSV mode")
-                                     : check_forced(r);
+               : o->header_lines > 0  ? fail(r, -1, ST_FEATURE_NOT_SUPPORTED, "cannot specify HEADER in BINARY mode")
+               : r->quote.p != NULL   ? fail(r, -1, ST_FEATURE_NOT_SUPPORTED, "COPY quote available only in CSV mode")
+               : r->escape.p != NULL  ? fail(r, -1, ST_FEATURE_NOT_SUPPORTED, "COPY escape available only in CSV mode")
+                                      : check_forced(r);
     }
     bool csv = o->format == COPY_CSV;
     r->delimiter = r->delimiter.p != NULL ? r->delimiter : csv ? STR_LIT(",") : STR_LIT("\t");
@@ -262,7 +345,9 @@ static Status check_options(Reader *r)
 Status copy_read_options(Session *s, const AstCopyStmt *stmt, Str text, CopyOptions *out)
 {
     Reader r = {.s = s, .text = text, .stmt = stmt, .o = out};
-    *out = (CopyOptions){.format = COPY_TEXT};
+    const Converter *client = session_facts(s)->client_converter;
+    r.client_encoding = client != NULL ? client->encoding : ENC_UTF8;
+    *out = (CopyOptions){.format = COPY_TEXT, .encoding = r.client_encoding};
     for (uint32_t i = 0; i < stmt->options.count; i++) {
         const AstDefElem *e = AST_CAST(stmt->options.items[i], DefElem, DEF_ELEM);
         for (uint32_t k = 0; k < i; k++) {

@@ -41,12 +41,13 @@ static void put_text(StrBuf *out, const CopyOptions *o, Str text)
 
 /* ---- CSV ---- */
 
-static bool needs_quotes(const Copy *c, Str text)
+static bool is_special_value(const Copy *c, Str text)
 {
-    const CopyOptions *o = &c->o;
-    if (str_eq(text, o->null) || (c->n_columns == 1 && str_eq(text, STR_LIT("\\.")))) {
-        return true;
-    }
+    return str_eq(text, c->o.null) || (c->n_columns == 1 && str_eq(text, STR_LIT("\\.")));
+}
+
+static bool has_special_byte(const CopyOptions *o, Str text)
+{
     for (size_t i = 0; i < text.len; i++) {
         char b = text.p[i];
         if (b == o->delimiter || b == o->quote || b == '\n' || b == '\r') {
@@ -56,42 +57,110 @@ static bool needs_quotes(const Copy *c, Str text)
     return false;
 }
 
+static void put_within_quotes(StrBuf *out, const CopyOptions *o, Str text)
+{
+    for (size_t i = 0; i < text.len; i++) {
+        if (text.p[i] == o->quote || text.p[i] == o->escape) {
+            strbuf_putc(out, o->escape);
+        }
+        strbuf_putc(out, text.p[i]);
+    }
+}
+
 static void put_csv(const Copy *c, StrBuf *out, Str text, bool forced)
 {
-    if (!forced && !needs_quotes(c, text)) {
+    if (!forced && !is_special_value(c, text) && !has_special_byte(&c->o, text)) {
         strbuf_append(out, text.p, text.len);
         return;
     }
     strbuf_putc(out, c->o.quote);
-    for (size_t i = 0; i < text.len; i++) {
-        if (text.p[i] == c->o.quote || text.p[i] == c->o.escape) {
-            strbuf_putc(out, c->o.escape);
-        }
-        strbuf_putc(out, text.p[i]);
-    }
+    put_within_quotes(out, &c->o, text);
     strbuf_putc(out, c->o.quote);
+}
+
+/* ---- other encodings ----
+ *
+ * A field is converted first and escaped then, because SJIS writes the yen sign as a backslash. The second byte of a
+ * character in SJIS, GBK and BIG5 can be a backslash or a delimiter too, but that one must not be escaped.
+ */
+
+/* Takes a run of ASCII characters off a converted text, and the character that follows the run, if any. */
+static Str next_ascii_run(Encoding encoding, Str *io_text, Str *out_following)
+{
+    Str run = {io_text->p, ascii_prefix(*io_text)};
+    Str rest = {run.p + run.len, io_text->len - run.len};
+    *out_following = (Str){rest.p, rest.len > 0 ? encoding_char_bytes(encoding, rest) : 0};
+    *io_text = (Str){rest.p + out_following->len, rest.len - out_following->len};
+    return run;
+}
+
+static bool converted_needs_quotes(const Copy *c, Str text)
+{
+    bool needs = is_special_value(c, text);
+    for (Str unused; !needs && text.len > 0;) {
+        needs = has_special_byte(&c->o, next_ascii_run(c->o.encoding, &text, &unused));
+    }
+    return needs;
+}
+
+typedef void Escaper(StrBuf *out, const CopyOptions *o, Str text);
+
+static void escape_converted(Copy *c, Escaper *escape, Str text)
+{
+    for (Str following; text.len > 0;) {
+        escape(&c->to.out, &c->o, next_ascii_run(c->o.encoding, &text, &following));
+        strbuf_append(&c->to.out, following.p, following.len);
+    }
+}
+
+static Status convert_field(Copy *c, Str *io_text)
+{
+    strbuf_reset(&c->to.converted);
+    TRY(converter_from_utf8(&c->converter, &c->s->cx, *io_text, &c->to.converted));
+    *io_text = strbuf_str(&c->to.converted);
+    return ST_OK;
+}
+
+static Status put_converted(Copy *c, Str text, bool forced)
+{
+    TRY(convert_field(c, &text));
+    if (c->o.format == COPY_TEXT) {
+        escape_converted(c, put_text, text);
+    } else if (forced || converted_needs_quotes(c, text)) {
+        strbuf_putc(&c->to.out, c->o.quote);
+        escape_converted(c, put_within_quotes, text);
+        strbuf_putc(&c->to.out, c->o.quote);
+    } else {
+        strbuf_append(&c->to.out, text.p, text.len);
+    }
+    return ST_OK;
 }
 
 /* ---- rows ---- */
 
-static void put_field(Copy *c, Str text, bool forced)
+static Status put_field(Copy *c, Str text, bool forced)
 {
+    if (UNLIKELY(c->converts)) {
+        return put_converted(c, text, forced);
+    }
     if (c->o.format == COPY_CSV) {
         put_csv(c, &c->to.out, text, forced);
     } else {
         put_text(&c->to.out, &c->o, text);
     }
+    return ST_OK;
 }
 
-static void put_header(Copy *c)
+static Status put_header(Copy *c)
 {
     for (uint32_t i = 0; i < c->n_columns; i++) {
         if (i > 0) {
             strbuf_putc(&c->to.out, c->o.delimiter);
         }
-        put_field(c, str_from(c->columns[i].name), false);
+        TRY(put_field(c, str_from(c->columns[i].name), false));
     }
     strbuf_putc(&c->to.out, '\n');
+    return ST_OK;
 }
 
 enum { DIGITS_MAX = 20 };
@@ -122,12 +191,11 @@ static Status put_value(Copy *c, const CopyColumn *col, const void *value)
         int64_t v = col->type.oid == OID_INT4   ? *(const int32_t *)value
                     : col->type.oid == OID_INT8 ? *(const int64_t *)value
                                                 : *(const int16_t *)value;
-        put_field(c, integer_text(v, digits), col->flags & COPY_FORCE_QUOTE);
-        return ST_OK;
+        return put_field(c, integer_text(v, digits), col->flags & COPY_FORCE_QUOTE);
     }
     case OID_TEXT:
     case OID_VARCHAR:
-    case OID_BPCHAR: put_field(c, strview_str(value), col->flags & COPY_FORCE_QUOTE); return ST_OK;
+    case OID_BPCHAR: return put_field(c, strview_str(value), col->flags & COPY_FORCE_QUOTE);
     default: break;
     }
     FnCtx fx = {.cx = &c->s->cx, .arena = c->s->cx.arena, .facts = c->env.facts};
@@ -135,8 +203,8 @@ static Status put_value(Copy *c, const CopyColumn *col, const void *value)
     strbuf_reset(text);
     TRY(type_out(&fx, &col->type, value, text));
     arena_rewind(fx.arena, mark);
-    put_field(c, strbuf_str(text), col->flags & COPY_FORCE_QUOTE);
-    Status st = text->failed ? ctx_nomem(&c->s->cx, text->len) : ST_OK;
+    Status st = text->failed ? ctx_nomem(&c->s->cx, text->len)
+                             : put_field(c, strbuf_str(text), col->flags & COPY_FORCE_QUOTE);
     strbuf_reset(text); /* frees it after a long value */
     return st;
 }
@@ -192,8 +260,8 @@ Status copy_read(Copy *c, Str *out_data)
     }
     if (!to->begun && c->o.format != COPY_BINARY) {
         to->begun = true;
-        if (c->o.header != COPY_HEADER_NONE) {
-            put_header(c);
+        if (c->o.header_lines > 0) {
+            TRY(put_header(c));
             *out_data = strbuf_str(&to->out);
             return to->out.failed ? ctx_nomem(&c->s->cx, to->out.len) : ST_OK;
         }
@@ -211,8 +279,21 @@ Status copy_read(Copy *c, Str *out_data)
     return to->out.failed ? ctx_nomem(&c->s->cx, to->out.len) : ST_OK;
 }
 
+/* From here on the text of NULL is in the encoding of the output. */
+Status copy_to_open(Copy *c)
+{
+    Str null = c->o.null;
+    if (!c->converts) {
+        return ST_OK;
+    }
+    TRY(convert_field(c, &null));
+    c->o.null = (Str){arena_strndup(c->s->cx.arena, null.p, null.len), null.len};
+    return c->o.null.p != NULL ? ST_OK : ctx_nomem(&c->s->cx, null.len);
+}
+
 void copy_to_done(Copy *c)
 {
     strbuf_done(&c->to.out);
     strbuf_done(&c->to.value);
+    strbuf_done(&c->to.converted);
 }

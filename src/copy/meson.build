@@ -2,7 +2,9 @@ copy_sources = files(
   'copy.c',
   'copy_binary.c',
   'copy_from.c',
+  'copy_hint.c',
   'copy_line.c',
   'copy_options.c',
+  'copy_skip.c',
   'copy_to.c',
 )
