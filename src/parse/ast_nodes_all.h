@@ -35,6 +35,7 @@
 #define F_ENUM(E, f, theirs) FIELD_ENUM(E, f)
 #define F_MAP(E, f, theirs, fn) FIELD_ENUM(E, f)
 #define F_STORED(f) FIELD_BOOL(f)
+#define F_LATER(f) FIELD_BOOL(f)
 #define F_CHECK(fn)
 #include "parse/ast_nodes.def"
 #undef NODE_AT
@@ -53,6 +54,7 @@
 #undef F_ENUM
 #undef F_MAP
 #undef F_STORED
+#undef F_LATER
 #undef F_CHECK
 
 #ifdef OWN

@@ -248,6 +248,7 @@ enum {
 #define F_ENUM(E, ours, theirs) d->ours = (E)s->theirs;
 #define F_MAP(E, ours, theirs, fn) d->ours = fn(s->theirs);
 #define F_STORED(ours) d->ours = cv->stored;
+#define F_LATER(ours) d->ours = false;
 #define F_CHECK(fn) TRY(fn(cv, s));
 #define END(N)                                                                                                         \
     *out = (AstNode *)d;                                                                                               \
@@ -273,6 +274,7 @@ enum {
 #undef F_ENUM
 #undef F_MAP
 #undef F_STORED
+#undef F_LATER
 #undef F_CHECK
 #undef END
 

@@ -11,6 +11,7 @@ parse_sources = files(
   'fingerprint.c',
   'keywords.c',
   'long_literal.c',
+  'membership.c',
   'parse.c',
   'scan.c',
   'selftest.c',

@@ -206,6 +206,35 @@ static Status run_charged(const ParseEnv *env, Ctx *cx, BridgeMode mode, Str tex
     return st;
 }
 
+static Status run_measured(const ParseEnv *env, Ctx *cx, BridgeMode mode, Str text, const TextMeasure *m,
+                           AstStmtList **out)
+{
+    if (LIKELY(!m->has_long_token)) {
+        return run_charged(env, cx, mode, text, m, NULL, out);
+    }
+    ShortText shortened;
+    Status st = short_text_make(cx, text, &shortened);
+    st = st == ST_OK ? run_charged(env, cx, mode, text, m, &shortened, out) : st;
+    short_text_done(&shortened);
+    return st;
+}
+
+/* After a syntax error: the text may have options of role memberships, which the grammar does not know. */
+static Status run_with_memberships(const ParseEnv *env, Ctx *cx, Str text, const TextMeasure *m, AstStmtList **out)
+{
+    char *blanked = NULL;
+    Status st = membership_blank(cx, text.p, text.len, &blanked);
+    if (st != ST_OK || blanked == NULL) {
+        return ST_SYNTAX_ERROR;
+    }
+    err_clear(cx->err);
+    st = run_measured(env, cx, BRIDGE_STATEMENTS, (Str){blanked, text.len}, m, out);
+    if (st == ST_OK) {
+        membership_apply(text.p, text.len, *out);
+    }
+    return st;
+}
+
 static Status run(const ParseEnv *env, Ctx *cx, BridgeMode mode, const char *text, size_t len, AstStmtList **out)
 {
     Status st = check_text(cx, text, len);
@@ -216,13 +245,9 @@ static Status run(const ParseEnv *env, Ctx *cx, BridgeMode mode, const char *tex
     if (m.too_complex) {
         return err_set(cx->err, ST_STATEMENT_TOO_COMPLEX, NULL);
     }
-    if (UNLIKELY(m.has_long_token)) {
-        ShortText shortened;
-        st = short_text_make(cx, (Str){text, len}, &shortened);
-        st = st == ST_OK ? run_charged(env, cx, mode, (Str){text, len}, &m, &shortened, out) : st;
-        short_text_done(&shortened);
-    } else {
-        st = run_charged(env, cx, mode, (Str){text, len}, &m, NULL, out);
+    st = run_measured(env, cx, mode, (Str){text, len}, &m, out);
+    if (UNLIKELY(st == ST_SYNTAX_ERROR) && mode == BRIDGE_STATEMENTS) {
+        st = run_with_memberships(env, cx, (Str){text, len}, &m, out);
     }
     if (env != NULL && env->notice != NULL && may_have_long_ident(text, len)) {
         Status reported = report_truncated(env, cx, text, len, notices_until(cx, st, text, len));

@@ -93,6 +93,44 @@ static Status may_grant(Ddl *d, const CatObject *role)
                    : ddl_fail(d, -1, ST_INSUFFICIENT_PRIVILEGE, "must have admin option on role \"%s\"", role->name);
 }
 
+/* PostgreSQL 16 keeps INHERIT and SET for each membership. Here the member's INHERIT attribute holds for all of them. */
+static Status check_options(Ddl *d, const AstGrantRoleStmt *q, Oid member)
+{
+    CatObject m;
+    if (q->no_set) {
+        Status st = ddl_fail(d, -1, ST_FEATURE_NOT_SUPPORTED, "a membership without the SET option is not supported");
+        err_detail(d->cx->err, "Every member of a role may SET ROLE to it.");
+        return st;
+    }
+    TRY(catalog_object(d->cx, d->v, CAT_ROLE, member, &m));
+    if (m.inherit ? q->no_inherit : q->inherit) {
+        Status st = ddl_fail(d, -1, ST_FEATURE_NOT_SUPPORTED,
+                             "a membership with INHERIT %s is not supported for role \"%s\", which is %s",
+                             m.inherit ? "FALSE" : "TRUE", m.name, m.inherit ? "INHERIT" : "NOINHERIT");
+        err_hint(d->cx->err, "ALTER ROLE ... %s changes this for all memberships of the role.",
+                 m.inherit ? "NOINHERIT" : "INHERIT");
+        return st;
+    }
+    return ST_OK;
+}
+
+static Status change_membership(Ddl *d, const AstGrantRoleStmt *q, Oid role, Oid member, Oid grantor)
+{
+    TRY(check_options(d, q, member));
+    if (!q->is_grant) {
+        return q->no_inherit ? ST_OK : role_drop_member(d, role, member, q->admin_option);
+    }
+    if (q->no_admin) {
+        CatRow old;
+        HeapValue key[2] = {cat_oid(role), cat_oid(member)};
+        TRY(cat_find_one(d->cx, d->v, pg_auth_members_role_member_index, key, 2, &old));
+        if (old.values != NULL && old.values[pg_auth_members_admin_option].u8) {
+            return role_drop_member(d, role, member, true);
+        }
+    }
+    return role_add_member(d, role, member, q->admin_option, grantor);
+}
+
 Status role_grant(Ddl *d, const AstGrantRoleStmt *q)
 {
     Oid grantor = d->s->role;
@@ -112,8 +150,7 @@ Status role_grant(Ddl *d, const AstGrantRoleStmt *q)
         for (uint32_t k = 0; k < q->grantees.count; k++) {
             Oid member;
             TRY(ddl_role(d, AST_CAST(q->grantees.items[k], RoleSpec, ROLE_SPEC), &member));
-            TRY(q->is_grant ? role_add_member(d, role.oid, member, q->admin_option, grantor)
-                            : role_drop_member(d, role.oid, member, q->admin_option));
+            TRY(change_membership(d, q, role.oid, member, grantor));
         }
     }
     return ST_OK;
