@@ -5,6 +5,7 @@
 
 #include "auth/hba.h"
 #include "base/check.h"
+#include "base/text_file.h"
 #include "os/file.h"
 
 enum { RULES_BYTES_MAX = 16 << 20 };
@@ -38,6 +39,9 @@ Status hba_read(const char *path, Budget *budget, StrBuf *out, Error *err)
     if (st == ST_OK && bytes > 0) {
         st = file_read(f, out->p, bytes, 0, err);
         out->len = bytes;
+    }
+    if (st == ST_OK) {
+        st = text_file_decode(out, path, err);
     }
     if (f != NULL) {
         file_close(f);

@@ -15,5 +15,6 @@ base_sources = files(
   'sort.c',
   'status.c',
   'str.c',
+  'text_file.c',
   'work.c',
 )

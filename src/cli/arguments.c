@@ -39,14 +39,20 @@ static const char *take_escape(const char *p, StrBuf *out)
     return p;
 }
 
-static const char *take_quoted(const char *p, StrBuf *out)
+static const char *take_char(Encoding encoding, const char *p, StrBuf *out)
+{
+    size_t bytes = step_bytes(encoding, (Str){p, strnlen(p, 4)});
+    strbuf_append(out, p, bytes);
+    return p + bytes;
+}
+
+static const char *take_quoted(Encoding encoding, const char *p, StrBuf *out)
 {
     while (*p != '\0' && (*p != '\'' || p[1] == '\'')) {
         if (*p == '\\') {
             p = take_escape(p + 1, out);
         } else {
-            p += *p == '\'';
-            strbuf_putc(out, *p++);
+            p = take_char(encoding, p + (*p == '\''), out);
         }
     }
     return p + (*p != '\0');
@@ -104,7 +110,7 @@ static const char *take_command(Args *a, const char *p, StrBuf *out)
 static const char *take_part(Args *a, const char *p, Kind kind, StrBuf *out)
 {
     switch (*p) {
-    case '\'': return take_quoted(p + 1, out);
+    case '\'': return take_quoted(a->s->variables.encoding, p + 1, out);
     case '"': return take_identifier(p + 1, kind, out);
     case '`': return take_command(a, p + 1, out);
     case ':': {
@@ -115,6 +121,9 @@ static const char *take_part(Args *a, const char *p, Kind kind, StrBuf *out)
         break;
     }
     default: break;
+    }
+    if ((*p & 0x80) != 0) {
+        return take_char(a->s->variables.encoding, p, out);
     }
     strbuf_putc(out, kind == KIND_NAME ? (char)tolower((unsigned char)*p) : *p);
     return p + 1;

@@ -23,6 +23,9 @@ extern const Command serve_command, shell_command, check_command, stress_command
 /* "rustdb serve: message (detail)": one line on standard error. Returns EXIT_FAILED. */
 int say_failed(const char *command, const Error *err);
 
+/* Reads the first line of a file into a buffer of `bytes`, zero-terminated. Fails if the line is empty or too long. */
+STATUS password_file_read(const char *path, char *out_password, size_t bytes, Error *err);
+
 /* ---- the log of a program: standard error or a file ---- */
 
 typedef struct ProgramLog {

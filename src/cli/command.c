@@ -249,9 +249,15 @@ static void take_file(Shell *s, const char *path)
         strbuf_append(&text, part, n);
     }
     fclose(f);
-    strbuf_append(&s->typed, text.p, text.len);
-    splitter_clear(&s->input->splitter);
-    splitter_add(&s->input->splitter, strbuf_str(&text));
+    Error err;
+    err_clear(&err);
+    if (text_file_decode(&text, path, &err) != ST_OK) {
+        say_wrong(s, "%s", err.message);
+    } else {
+        strbuf_append(&s->typed, text.p, text.len);
+        splitter_clear(&s->input->splitter);
+        splitter_add(&s->input->splitter, strbuf_str(&text));
+    }
     strbuf_done(&text);
 }
 
@@ -612,6 +618,38 @@ static void do_errverbose(Shell *s, Args *a)
     tell_last_error(s);
 }
 
+/* pg_dump wraps its output in these two, so that a name from a hostile server cannot smuggle in a command such as \!. */
+static void do_restrict(Shell *s, Args *a)
+{
+    const char *key = next_raw(a);
+    if (key == NULL || key[0] == '\0') {
+        say_wrong(s, "\\restrict: missing required argument");
+    } else if ((s->restrict_key = strdup(key)) == NULL) {
+        say_wrong(s, "out of memory");
+        s->quit = true;
+    }
+}
+
+/* The key is taken as it stands: neither variables nor `commands` in it are evaluated. */
+static void do_unrestrict(Shell *s, Args *a)
+{
+    const char *rest = rest_of(a);
+    Str key = {rest, rest != NULL ? strlen(rest) : 0};
+    while (key.len > 0 && (key.p[key.len - 1] == ';' || ascii_space(key.p[key.len - 1]))) {
+        key.len--;
+    }
+    if (key.len == 0) {
+        say_wrong(s, "\\unrestrict: missing required argument");
+    } else if (s->restrict_key == NULL) {
+        say_wrong(s, "\\unrestrict: not currently in restricted mode");
+    } else if (!str_eq(key, str_from(s->restrict_key))) {
+        say_wrong(s, "\\unrestrict: wrong key");
+    } else {
+        free(s->restrict_key);
+        s->restrict_key = NULL;
+    }
+}
+
 static void do_q(Shell *s, Args *a)
 {
     (void)a;
@@ -655,6 +693,7 @@ static const ShellCommand COMMANDS[] = {
     {"c", do_c, "[DATABASE [USER [HOST [PORT]]]]", "connects anew; - leaves one as it is"},
     {"connect", do_c, "", NULL},
     {"conninfo", do_conninfo, "", "where the shell is connected to"},
+    {"encoding", encoding_command, "[ENCODING]", "shows or sets the client encoding"},
     {"password", do_password, "[USER]", "changes a password"},
     {"g", do_g, "[(OPTIONS)] [FILE or |COMMAND]",
      "runs the statement; its result goes to a file or command. Options are those of \\pset, for this\n"
@@ -730,6 +769,8 @@ static const ShellCommand COMMANDS[] = {
     {"endif", do_elsewhere, "", NULL},
     {"cd", do_cd, "[DIR]", "changes the directory"},
     {"setenv", do_setenv, "NAME [VALUE]", "sets an environment variable, or removes it"},
+    {"restrict", do_restrict, "KEY", "refuses every command but \\unrestrict KEY"},
+    {"unrestrict", do_unrestrict, "", NULL},
     {"!", do_system, "[COMMAND]", "runs a command of the system"},
 };
 
@@ -780,6 +821,11 @@ void run_command(Shell *s, Str line)
     }
     char *name = text != NULL ? arena_strndup(&arena, text, n) : NULL;
     Args args = {s, &arena, text != NULL ? text + n : ""};
+    if (s->restrict_key != NULL && (name == NULL || strcmp(name, "unrestrict") != 0)) {
+        say_wrong(s, "backslash commands are restricted; only \\unrestrict is allowed");
+        arena_done(&arena);
+        return;
+    }
     bool known = name == NULL || name[0] == '\0' || name[0] == '\\' || take_condition(s, name, &args) ||
                  !is_active(s) || describe(s, name, &args);
     for (size_t i = 0; !known && i < ARRAY_LEN(COMMANDS); i++) {

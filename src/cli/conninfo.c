@@ -20,6 +20,7 @@ static const Param params[CONN_PARAMS] = {
     [CONN_PASSWORD] = {"password", "PGPASSWORD", ""},
     [CONN_APPLICATION] = {"application_name", "PGAPPNAME", "rustdb shell"},
     [CONN_OPTIONS] = {"options", "PGOPTIONS", ""},
+    [CONN_ENCODING] = {"client_encoding", "PGCLIENTENCODING", "UTF8"},
     [CONN_SSLMODE] = {"sslmode", "PGSSLMODE", "prefer"},
     [CONN_SSLNEGOTIATION] = {"sslnegotiation", "PGSSLNEGOTIATION", "postgres"},
     [CONN_SSLROOTCERT] = {"sslrootcert", "PGSSLROOTCERT", "~/.postgresql/root.crt"},
@@ -285,7 +286,8 @@ static Status choose_word(const ConnInfo *c, ConnParam what, const char *const *
 
 static Status complete_value(ConnInfo *c, ConnParam what, bool environment, Error *err)
 {
-    const char *value = environment ? getenv(params[what].variable) : NULL;
+    /* The client encoding describes the terminal and scripts, not a server, so it counts for a directory too. */
+    const char *value = environment || what == CONN_ENCODING ? getenv(params[what].variable) : NULL;
     if (c->v[what] != NULL && c->v[what][0] != '\0') {
         return ST_OK;
     }

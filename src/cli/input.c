@@ -19,12 +19,11 @@ LineResult read_line(Shell *s, const char *prompt, Str *out)
     if (is_typed(s)) {
         return terminal_line(s->terminal, prompt, out);
     }
-    FILE *f = s->input != NULL ? s->input->file : stdin;
-    ssize_t n = f != NULL ? getline(&s->line, &s->line_bytes, f) : -1;
-    *out = (Str){s->line, n > 0 ? (size_t)n : 0};
     if (s->input != NULL) {
-        s->input->line += n > 0;
+        return script_line(s, s->input, out);
     }
+    ssize_t n = getline(&s->line, &s->line_bytes, stdin);
+    *out = (Str){s->line, n > 0 ? (size_t)n : 0};
     return n > 0 ? LINE_READ : LINE_END;
 }
 
@@ -59,6 +58,14 @@ static bool is_plain_word(Shell *s, Str line)
     return true;
 }
 
+/* Scripts that were joined by cat have their byte order marks between statements. */
+static Str without_mark(Shell *s, Str line)
+{
+    size_t bytes;
+    bool marked = text_form_of(line, &bytes) == TEXT_UTF8_MARKED && shell_converter(s) == NULL;
+    return marked ? (Str){line.p + bytes, line.len - bytes} : line;
+}
+
 static void run_line(Shell *s, Str line)
 {
     Splitter *splitter = &s->input->splitter;
@@ -66,6 +73,7 @@ static void run_line(Shell *s, Str line)
     SplitResult r;
     if (!splitter->something && splitter_prompt(splitter) == '=') {
         splitter_clear(splitter); /* an error's line number counts from the statement's first */
+        line = without_mark(s, line);
     }
     splitter_add(splitter, line);
     while (!s->quit && !s->stopped && (r = splitter_next(splitter, &text)) != SPLIT_MORE) {
@@ -111,6 +119,8 @@ void read_input(Shell *s, FILE *f, const char *name)
     Str line;
     LineResult r;
     splitter_init(&input.splitter, &s->budget);
+    strbuf_init(&input.raw, &s->budget);
+    strbuf_init(&input.text, &s->budget);
     input.splitter.variables = &s->variables;
     s->input = &input;
     bool typed = is_typed(s);
@@ -132,6 +142,8 @@ void read_input(Shell *s, FILE *f, const char *name)
         run_text(s, splitter_rest(&input.splitter), NULL);
     }
     splitter_done(&input.splitter);
+    strbuf_done(&input.raw);
+    strbuf_done(&input.text);
     s->input = input.before;
 }
 

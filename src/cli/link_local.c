@@ -3,9 +3,10 @@
  */
 #include "base/guard.h"
 #include "boot/boot.h"
+#include "base/try.h"
 #include "cli/cli_int.h"
 #include "cli/shell.h"
-#include "session/session.h"
+#include "session/client_text.h"
 
 typedef struct LocalLink {
     Link link; /* first */
@@ -13,6 +14,7 @@ typedef struct LocalLink {
     Session *session;
     ProgramLog log;
     Arena arena; /* of a chunk's texts */
+    const char *wanted_encoding;
 } LocalLink;
 
 /* Nothing is shown that a crash could take back. False: the log has failed, which `run` reports. */
@@ -25,11 +27,50 @@ static bool may_tell(LocalLink *l)
     return wal_force(&cx, engine_store(l->engine), session_gate(l->session)) == ST_OK;
 }
 
+/* NULL: the shell takes UTF-8. */
+static Converter *answer_converter(const LocalLink *l)
+{
+    return session_facts(l->session)->client_converter;
+}
+
+/* The result is in the link's arena. */
+static Status text_out(LocalLink *l, Str *io_text)
+{
+    Ctx cx;
+    ctx_init(&cx, session_ctx(l->session)->err, l->link.budget, &l->arena);
+    return answer_converter(l) == NULL ? ST_OK : client_text_out(answer_converter(l), &cx, io_text);
+}
+
+static void tell_problem(LocalLink *l, const char *severity, const Error *e, const ShellSink *sink)
+{
+    Error converted;
+    if (answer_converter(l) != NULL) {
+        client_error_out(answer_converter(l), e, &converted);
+        e = &converted;
+    }
+    sink->problem(sink->arg, severity, e);
+}
+
+static void tell_notification(LocalLink *l, const SessionNotification *n, const ShellSink *sink)
+{
+    if (answer_converter(l) == NULL) {
+        sink->notification(sink->arg, n->pid, str_from(n->channel), str_from(n->payload));
+        return;
+    }
+    StrBuf texts;
+    strbuf_init(&texts, l->link.budget);
+    converter_from_utf8_lossy(answer_converter(l), str_from(n->channel), &texts);
+    size_t split = texts.len;
+    converter_from_utf8_lossy(answer_converter(l), str_from(n->payload), &texts);
+    sink->notification(sink->arg, n->pid, (Str){texts.p, split}, (Str){texts.p + split, texts.len - split});
+    strbuf_done(&texts);
+}
+
 static void tell_notices(LocalLink *l, const ShellSink *sink)
 {
     SessionNotice notice;
     while (session_next_notice(l->session, &notice) && may_tell(l)) {
-        sink->problem(sink->arg, notice.severity, &notice.error);
+        tell_problem(l, notice.severity, &notice.error, sink);
     }
 }
 
@@ -37,7 +78,7 @@ static void tell_notifications(LocalLink *l, const ShellSink *sink)
 {
     SessionNotification n;
     while (session_next_notification(l->session, &n) && may_tell(l)) {
-        sink->notification(sink->arg, n.pid, str_from(n.channel), str_from(n.payload));
+        tell_notification(l, &n, sink);
     }
 }
 
@@ -58,6 +99,7 @@ static Status tell_columns(LocalLink *l, const LogicalColumns *columns, const Sh
     for (uint32_t i = 0; i < columns->n; i++) {
         out[i] = (ShellColumn){str_from(columns->v[i].name != NULL ? columns->v[i].name : "?column?"),
                                columns->v[i].type.oid};
+        TRY(text_out(l, &out[i].name));
     }
     sink->columns(sink->arg, out, columns->n);
     arena_reset(&l->arena);
@@ -81,7 +123,7 @@ static Status tell_row(LocalLink *l, const LogicalColumns *columns, const Chunk 
         st = GUARDED(fx.cx, type_out(&fx, &columns->v[i].type, vec_at(v, row), &text));
         if (st == ST_OK) {
             values[i] = (Str){arena_copy(&l->arena, text.p, text.len), text.len};
-            st = values[i].p != NULL && !text.failed ? ST_OK : ST_OUT_OF_MEMORY;
+            st = values[i].p != NULL && !text.failed ? text_out(l, &values[i]) : ST_OUT_OF_MEMORY;
         }
     }
     if (st == ST_OK) {
@@ -117,10 +159,19 @@ static Status copy_out(LocalLink *l, Portal *p, const ShellSink *sink)
     return st;
 }
 
+/* An error in what is shown, not in a call of the session, must fail the statement all the same. */
+static Status failed_here(LocalLink *l, Status st)
+{
+    if (st != ST_OK && session_ctx(l->session)->err->status != ST_OK) {
+        session_fail(l->session, session_ctx(l->session)->err);
+    }
+    return st;
+}
+
 static Status run_portal(LocalLink *l, Portal *p, const ShellSink *sink)
 {
     const LogicalColumns *columns = portal_columns(p);
-    Status st = columns != NULL ? tell_columns(l, columns, sink) : ST_OK;
+    Status st = columns != NULL ? failed_here(l, tell_columns(l, columns, sink)) : ST_OK;
     while (st == ST_OK) {
         Chunk *chunk;
         PortalState state;
@@ -134,6 +185,7 @@ static Status run_portal(LocalLink *l, Portal *p, const ShellSink *sink)
             for (uint32_t i = 0; st == ST_OK && i < chunk_rows(chunk); i++) {
                 st = tell_row(l, columns, chunk, sel_row(chunk->sel, i), sink);
             }
+            st = failed_here(l, st);
         } else if (state == PORTAL_WANTS_COPY) {
             st = copy_in(p, sink);
         } else if (state == PORTAL_HAS_COPY) {
@@ -156,16 +208,37 @@ static void tell_error(LocalLink *l, Status st, const ShellSink *sink)
         session_fail(l->session, &own);
         e = &own;
     }
+    tell_notices(l, sink);
     if (may_tell(l)) {
-        sink->problem(sink->arg, "ERROR", e);
+        tell_problem(l, "ERROR", e, sink);
     }
+}
+
+static Status submit(LocalLink *l, Str text)
+{
+    Converter *converter = session_converter(l->session);
+    if (converter == NULL) {
+        return session_submit(l->session, text.p, text.len);
+    }
+    Error err;
+    Ctx cx;
+    err_clear(&err);
+    ctx_init(&cx, &err, l->link.budget, &l->arena);
+    Status st = client_statement_in(l->session, converter, &cx, &text);
+    if (st == ST_OK) {
+        st = session_submit(l->session, text.p, text.len);
+    } else {
+        session_fail(l->session, &err);
+    }
+    arena_reset(&l->arena);
+    return st;
 }
 
 static Status run(Link *link, Str text, const ShellSink *sink, Error *err)
 {
     LocalLink *l = (LocalLink *)link;
     Portal *p;
-    Status st = session_submit(l->session, text.p, text.len);
+    Status st = submit(l, text);
     while (st == ST_OK && (st = session_next_statement(l->session, &p)) == ST_OK) {
         st = run_portal(l, p, sink);
     }
@@ -212,16 +285,25 @@ static void close_link(Link *link)
 
 static const LinkOps OPS = {run, cancel, status, close_link};
 
+void link_local_want_encoding(Link *link, const char *name)
+{
+    ((LocalLink *)link)->wanted_encoding = name;
+}
+
 Status link_local_again(Link *link, const char *user, const char *database, Error *err)
 {
     LocalLink *l = (LocalLink *)link;
     Session *before = l->session;
     Ctx cx;
+    const char *const settings[] = {"client_encoding", l->wanted_encoding != NULL ? l->wanted_encoding : "UTF8"};
     SessionOptions so = {.user = user,
                          .database = database,
                          .application_name = "rustdb shell",
                          .pid = engine_new_pid(l->engine),
-                         .client_address = ""};
+                         .settings = settings,
+                         .n_settings = 1,
+                         .client_address = "",
+                         .converts_text = true};
     ctx_init(&cx, err, engine_budget(l->engine), NULL);
     Status st = session_open(&cx, l->engine, &so, &l->session);
     if (st != ST_OK) {

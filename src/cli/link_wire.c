@@ -298,7 +298,7 @@ static Status login(WireLink *l, ScramClient *scram, Error *err)
                                  "application_name",
                                  l->target.info->v[CONN_APPLICATION],
                                  "client_encoding",
-                                 "UTF8",
+                                 l->target.encoding != NULL ? l->target.encoding : "UTF8",
                                  "options",
                                  options};
     for (unsigned i = 0; i < ARRAY_LEN(pairs) - (options[0] == '\0' ? 2 : 0); i++) {

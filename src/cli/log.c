@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/text_file.h"
 #include "cli/cli_int.h"
 #include "os/thread.h"
 
@@ -140,7 +141,10 @@ Status program_settings(const char *dir, const char *const *given, uint32_t n_gi
     ServerSettings *s = NULL;
     strbuf_init(&conf, budget);
     read_conf(dir, &conf);
-    Status st = server_settings_new(budget, err, &s);
+    Status st = text_file_decode(&conf, "rustdb.conf", err);
+    if (st == ST_OK) {
+        st = server_settings_new(budget, err, &s);
+    }
     if (st == ST_OK) {
         st = server_settings_parse(s, "rustdb.conf", strbuf_str(&conf), false, NULL, NULL, err);
     }

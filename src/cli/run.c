@@ -85,7 +85,7 @@ static void clock_end(Shell *s)
 /* ---- errors ---- */
 
 /* The line with the error and a caret under the place, as psql. `position` counts characters from 1. */
-static void print_place(Str text, int32_t position)
+static void print_place(FILE *out, Str text, int32_t position)
 {
     size_t at = utf8_prefix_bytes(text.p, text.len, (size_t)position - 1);
     size_t begin = at, end = at;
@@ -107,9 +107,33 @@ static void print_place(Str text, int32_t position)
         }
     }
     size_t shown = utf8_clip(text.p + begin, end - begin, ERROR_LINE_COLUMNS);
-    int head = fprintf(stderr, "LINE %u: %s", number, cut ? "..." : "");
-    fprintf(stderr, "%.*s%s\n", (int)shown, text.p + begin, begin + shown < end ? "..." : "");
-    fprintf(stderr, "%*s^\n", head + (int)screen_width((Str){text.p + begin, at - begin}), "");
+    int head = fprintf(out, "LINE %u: %s", number, cut ? "..." : "");
+    fprintf(out, "%.*s%s\n", (int)shown, text.p + begin, begin + shown < end ? "..." : "");
+    fprintf(out, "%*s^\n", head + (int)screen_width((Str){text.p + begin, at - begin}), "");
+}
+
+/* A position beyond the text is one in a statement that the shell has not seen. */
+static bool is_within(Shell *s, Str text, int32_t position)
+{
+    size_t chars = shell_converter(s) == NULL ? utf8_length(text.p, text.len) : 0;
+    for (size_t at = 0; shell_converter(s) != NULL && at < text.len; chars++) {
+        at += encoding_char_bytes(s->link->encoding, (Str){text.p + at, text.len - at});
+    }
+    return position > 0 && (size_t)position <= chars + 1;
+}
+
+static void show_place(Shell *s, Str text, int32_t position)
+{
+    EncodedOutput output;
+    if (shell_converter(s) == NULL) {
+        print_place(stderr, text, position);
+    } else if (encoded_output_begin(s, &output)) {
+        Arena arena;
+        arena_init(&arena, &s->budget, 1024);
+        print_place(output.utf8, shell_decoded(s, &arena, text), position);
+        arena_done(&arena);
+        encoded_output_end(s, &output, stderr);
+    }
 }
 
 static void note_error(Run *r, const Error *e)
@@ -143,10 +167,10 @@ static Verbosity verbosity(const Shell *s)
 }
 
 /* As PostgreSQL's clients show it; only the place in its source is not known here. */
-static void print_problem(const char *severity, const Error *e, Str text, Verbosity v)
+static void print_problem(Shell *s, const char *severity, const Error *e, Str text, Verbosity v)
 {
     const char *message = e->message != NULL ? e->message : "";
-    bool has_place = e->position > 0 && (size_t)e->position <= utf8_length(text.p, text.len) + 1;
+    bool has_place = is_within(s, text, e->position);
     if (v == VERBOSITY_SQLSTATE && e->sqlstate[0] != '\0') {
         fprintf(stderr, "%s:  %s\n", severity, e->sqlstate);
         return;
@@ -159,7 +183,7 @@ static void print_problem(const char *severity, const Error *e, Str text, Verbos
     }
     putc('\n', stderr);
     if (has_place) {
-        print_place(text, e->position);
+        show_place(s, text, e->position);
     }
     const char *const more[][2] = {{"DETAIL", e->detail}, {"HINT", e->hint}, {"CONTEXT", e->context}};
     for (unsigned i = 0; i < ARRAY_LEN(more); i++) {
@@ -174,7 +198,7 @@ void tell_last_error(Shell *s)
     if (s->last_error.status == ST_OK) {
         printf("There is no previous error.\n");
     } else {
-        print_problem("ERROR", &s->last_error, strbuf_str(&s->last_wrong), VERBOSITY_VERBOSE);
+        print_problem(s, "ERROR", &s->last_error, strbuf_str(&s->last_wrong), VERBOSITY_VERBOSE);
     }
 }
 
@@ -199,7 +223,7 @@ static void on_problem(void *arg, const char *severity, const Error *e)
     if (s->input != NULL && s->input->name != NULL) {
         fprintf(stderr, "%s:%zu: ", s->input->name, s->input->line);
     }
-    print_problem(severity, e, s->running, verbosity(s));
+    print_problem(s, severity, e, s->running, verbosity(s));
     if (is_error) {
         keep_error(s, e);
         note_error(r, e);
@@ -293,10 +317,10 @@ static void show_on(Shell *s, Table *t, const Format *format, FILE *out)
     }
     bool long_one = s->pager == SWITCH_AUTO || (screen.ws_row > 0 && lines > screen.ws_row);
     if (t->stream == NULL && long_one && may_page(s, out) && child_start(&pager, pager_command(), CHILD_WRITE)) {
-        table_print(t, &f, pager.stream);
+        shell_print_table(s, t, &f, pager.stream);
         child_end(&pager);
     } else {
-        table_print(t, &f, out);
+        shell_print_table(s, t, &f, out);
     }
 }
 
@@ -312,7 +336,7 @@ static void on_columns(void *arg, const ShellColumn *columns, uint32_t n)
     Run *r = arg;
     table_begin(r->table, columns, n);
     bool kept = r->fate->keep != NULL || r->fate->prefix != NULL || r->fate->execute;
-    if (!kept && table_can_stream(&r->format) && !may_page(r->s, r->out)) {
+    if (!kept && table_can_stream(&r->format) && !may_page(r->s, r->out) && shell_converter(r->s) == NULL) {
         clock_end(r->s);
         table_stream(r->table, &r->format, r->out);
     }
@@ -525,6 +549,9 @@ static bool run_alone(Shell *s, Str text, const Fate *fate)
     Status st = s->link->ops->run(s->link, text, &own, &err);
     statement_end(s);
     clock_end(s);
+    if (s->variables.encoding != s->link->encoding) {
+        shell_follow_encoding(s);
+    }
     const Target *target = r.fate->target != NULL ? r.fate->target : &s->target;
     r.failed |= target->child.pid == 0 && !output_arrived(s, r.out); /* a program may have read enough */
     after_run(&r, begin_us, is_own);

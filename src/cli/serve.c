@@ -103,14 +103,10 @@ static bool is_initialised(void)
 
 static bool read_password(char out[PASSWORD_FILE_BYTES])
 {
-    FILE *f = fopen(password_file, "re");
-    bool read = f != NULL && fgets(out, PASSWORD_FILE_BYTES, f) != NULL;
-    if (f != NULL) {
-        fclose(f);
-    }
-    out[read ? strcspn(out, "\r\n") : 0] = '\0';
-    if (out[0] == '\0') {
-        fprintf(stderr, "rustdb serve: no password can be read from \"%s\"\n", password_file);
+    Error err;
+    err_clear(&err);
+    if (password_file_read(password_file, out, PASSWORD_FILE_BYTES, &err) != ST_OK) {
+        (void)say_failed("serve", &err);
         return false;
     }
     return true;

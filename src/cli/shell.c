@@ -65,6 +65,8 @@ void link_report(Link *l, Str name, Str value)
 {
     if (str_eq(name, STR_LIT("is_superuser"))) {
         l->superuser = str_eq(value, STR_LIT("on"));
+    } else if (str_eq(name, STR_LIT("client_encoding")) && !encoding_find(value, &l->encoding)) {
+        l->encoding = ENC_SQL_ASCII;
     }
 }
 
@@ -174,6 +176,21 @@ static void tell_variables(Shell *s)
     }
 }
 
+/* A link to a directory opens with UTF8. On failure it is closed. */
+static Status use_local_encoding(const Shell *s, Link *link, Error *err)
+{
+    const char *wanted = shell_wanted_encoding(s);
+    if (strcmp(wanted, "UTF8") == 0) {
+        return ST_OK;
+    }
+    link_local_want_encoding(link, wanted);
+    Status st = link_local_again(link, s->user, s->database, err);
+    if (st != ST_OK) {
+        link->ops->close(link);
+    }
+    return st;
+}
+
 Status connect_shell(Shell *s, Error *err)
 {
     Link *before = s->link, *new = NULL;
@@ -183,8 +200,10 @@ Status connect_shell(Shell *s, Error *err)
         new = before;
     } else if (s->data != NULL) {
         st = link_open_local(s->data, s->user, s->database, &s->budget, err, &new);
+        st = st == ST_OK ? use_local_encoding(s, new, err) : st;
     } else {
-        const WireTarget target = {s->host, s->port, s->user, s->database, ask_password, &s->info};
+        const WireTarget target = {
+            s->host, s->port, s->user, s->database, ask_password, &s->info, shell_wanted_encoding(s)};
         st = link_open_wire(&target, &s->budget, err, &new);
     }
     if (st != ST_OK) {
@@ -196,6 +215,7 @@ Status connect_shell(Shell *s, Error *err)
     s->link = new;
     atomic_store(&s->connected, true);
     tell_variables(s);
+    shell_follow_encoding(s);
     return ST_OK;
 }
 
@@ -373,6 +393,8 @@ static void shell_done(Shell *s)
     free(s->user);
     free(s->database);
     free(s->title);
+    free(s->restrict_key);
+    converter_done(&s->converter);
     free(s->line);
     conninfo_done(&s->info);
     budget_done(&s->budget);

@@ -9,6 +9,7 @@
 
 #include <stdio.h>
 
+#include "base/encoding_name.h"
 #include "base/map.h"
 #include "base/mem.h"
 #include "base/status.h"
@@ -47,7 +48,8 @@ typedef struct LinkOps {
 struct Link {
     const LinkOps *ops;
     Budget *budget;
-    bool superuser; /* is_superuser, as last reported */
+    bool superuser;    /* is_superuser, as last reported */
+    Encoding encoding; /* client_encoding, likewise: that of all texts to and from the link */
     bool encrypted;
     NetTls tls; /* then */
 };
@@ -57,12 +59,15 @@ STATUS link_open_local(const char *dir, const char *user, const char *database, 
                        Link **out_link);
 /* Another session on the same directory in place of the link's; on failure that one stays. */
 STATUS link_local_again(Link *l, const char *user, const char *database, Error *err);
+/* The client_encoding of the sessions that link_local_again opens; the name must outlive the link. */
+void link_local_want_encoding(Link *l, const char *name);
 typedef struct WireTarget {
     const char *host; /* a name or address, or a directory with a Unix socket */
     uint16_t port;
     const char *user, *database;
     const char *(*password)(void); /* asked for when the server wants one; NULL = none */
     const ConnInfo *info;          /* everything else; outlives the link */
+    const char *encoding;          /* client_encoding; NULL = UTF8 */
 } WireTarget;
 STATUS link_open_wire(const WireTarget *target, Budget *budget, Error *err, Link **out_link);
 
@@ -122,6 +127,7 @@ typedef struct Variable {
 } Variable;
 typedef struct Variables {
     VEC(Variable) all;
+    Encoding encoding; /* of their values, and of the text that they are put into */
 } Variables;
 void variables_init(Variables *v, Budget *budget);
 void variables_done(Variables *v);
@@ -135,6 +141,12 @@ bool variable_name_valid(Str name);
  */
 size_t variable_read(const Variables *v, Str text, StrBuf *out);
 void append_quoted(StrBuf *b, Str s, char quote); /* ' a literal, " an identifier */
+/* Bytes to step over at the start of a text, so that no second byte of a character is taken for a backslash or quote. */
+static inline size_t step_bytes(Encoding encoding, Str text)
+{
+    size_t bytes = encoding_embeds_ascii(encoding) ? encoding_char_bytes(encoding, text) : 1;
+    return bytes <= text.len && (bytes == 1 || (uint8_t)text.p[1] >= '0') ? bytes : 1;
+}
 static inline bool is_word_byte(char c)
 {
     return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || ascii_digit(c) || c == '_' || (c & 0x80) != 0;

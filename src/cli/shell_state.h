@@ -9,9 +9,11 @@
 
 #include <termios.h>
 
+#include "base/text_file.h"
 #include "cli/child.h"
 #include "cli/shell.h"
 #include "os/thread.h"
+#include "types/text/encoding.h"
 
 /* Where results go: standard output, a file, a command. */
 typedef struct Target {
@@ -32,6 +34,8 @@ typedef struct Input {
     FILE *file;       /* NULL: there is none */
     const char *name; /* for errors; NULL = standard input */
     size_t line;
+    TextForm form;    /* as its first line shows */
+    StrBuf raw, text; /* the current line while it is converted */
     Splitter splitter;
     Condition conditions[CONDITIONS_MAX];
     unsigned n_conditions;
@@ -45,6 +49,8 @@ typedef struct Shell {
     char *host, *user, *database; /* \c changes these, not `info` */
     uint16_t port;
     ConnInfo info;
+    Converter converter; /* see shell_converter */
+    char *restrict_key;  /* of \restrict; NULL: commands are allowed */
 
     Variables variables;
     Format format;
@@ -124,6 +130,11 @@ bool is_typed(const Shell *s); /* the input underway */
 void read_input(Shell *s, FILE *f, const char *name);
 void read_file(Shell *s, const char *path); /* \i */
 
+/* ---- script.c ---- */
+
+/* The next line, in the client encoding. One that cannot be converted is reported, abandoned, and stops the script. */
+LineResult script_line(Shell *s, Input *input, Str *out_line);
+
 /* ---- command.c ---- */
 
 void run_command(Shell *s, Str line);                           /* from its backslash on */
@@ -151,6 +162,26 @@ char *rest_of(Args *a);   /* of the line, as it stands */
 
 bool is_active(const Shell *s);                              /* not in a part of an \\if that is passed over */
 bool take_condition(Shell *s, const char *command, Args *a); /* false: it is another command */
+
+/* ---- encoding.c ---- */
+
+const char *shell_wanted_encoding(const Shell *s); /* for a new connection */
+void shell_follow_encoding(Shell *s);              /* after the link may have reported another client_encoding */
+Converter *shell_converter(Shell *s);              /* for the client encoding; NULL if that needs none */
+void encoding_command(Shell *s, Args *a);          /* \encoding */
+/* table_print for a table in the client encoding. */
+void shell_print_table(Shell *s, Table *t, const Format *format, FILE *out);
+
+/* The rest is only for a shell that has a converter. A text as UTF-8, in the arena unless it is ASCII. */
+Str shell_decoded(Shell *s, Arena *arena, Str text);
+/* What is printed to `utf8` between begin and end goes to `to` in the client encoding. Failures are reported. */
+typedef struct EncodedOutput {
+    FILE *utf8;
+    char *text;
+    size_t len;
+} EncodedOutput;
+MUST_CHECK bool encoded_output_begin(Shell *s, EncodedOutput *out_output);
+void encoded_output_end(Shell *s, EncodedOutput *output, FILE *to);
 
 /* ---- the others ---- */
 

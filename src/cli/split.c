@@ -23,6 +23,12 @@ void splitter_done(Splitter *s)
     strbuf_done(&s->command);
 }
 
+static size_t step_at(const Splitter *s, const char *p)
+{
+    Str rest = {p, (size_t)(s->text.p + s->text.len - p)};
+    return (*p & 0x80) != 0 && s->variables != NULL ? step_bytes(s->variables->encoding, rest) : 1;
+}
+
 /* "$tag$" at `at`? */
 static size_t dollar_tag(const Splitter *s, size_t at)
 {
@@ -95,13 +101,20 @@ static size_t take_comment(Splitter *s)
 static size_t take(Splitter *s)
 {
     const char *p = s->text.p + s->at;
+    size_t step = step_at(s, p);
+    if (step > 1) {
+        s->something |= s->state == PLAIN;
+        return step;
+    }
     switch ((SplitState)s->state) {
     case PLAIN: return take_plain(s);
     case BLOCK_COMMENT: return take_comment(s);
     case LINE_COMMENT: s->state = *p == '\n' ? PLAIN : LINE_COMMENT; return 1;
     case IDENTIFIER: s->state = *p == '"' ? PLAIN : IDENTIFIER; return 1;
     case QUOTED: s->state = *p == '\'' ? PLAIN : QUOTED; return 1; /* a doubled quote opens again at once */
-    case ESCAPED: s->state = *p == '\'' ? PLAIN : ESCAPED; return *p == '\\' && s->at + 1 < s->text.len ? 2 : 1;
+    case ESCAPED:
+        s->state = *p == '\'' ? PLAIN : ESCAPED;
+        return *p == '\\' && s->at + 1 < s->text.len ? 1 + step_at(s, p + 1) : 1;
     case DOLLAR:
         if (*p == '$' && s->text.len - s->at >= s->tag_bytes && memcmp(p, s->text.p + s->tag, s->tag_bytes) == 0) {
             s->state = PLAIN;
@@ -136,13 +149,14 @@ void splitter_add(Splitter *s, Str text)
 }
 
 /* Bytes of the command at `p`: to the line's end, or to the next backslash outside of quotes but for those that take the whole line. */
-static size_t command_bytes(const char *p, size_t len)
+static size_t command_bytes(const Splitter *s, const char *p, size_t len)
 {
     const char *end = memchr(p, '\n', len);
     size_t line = end != NULL ? (size_t)(end - p) : len;
     bool whole = (line > 5 && memcmp(p, "\\copy", 5) == 0 && isspace((unsigned char)p[5])) || (line > 1 && p[1] == '!');
     char quote = '\0';
-    for (size_t i = 2; i < line && !whole; i++) { /* "\\\\" separates commands and is one itself, without effect */
+    for (size_t i = 2; i < line && !whole;
+         i += step_at(s, p + i)) { /* "\\\\" separates commands and is one itself, without effect */
         if (quote != '\0') {
             i += quote == '\'' && p[i] == '\\';
             quote = p[i] == quote ? '\0' : quote;
@@ -168,7 +182,7 @@ static void take_command(Splitter *s, Str *out)
 {
     char *p = s->text.p + s->at;
     size_t left = s->text.len - s->at;
-    size_t n = left > 1 && p[1] == '\\' ? 2 : command_bytes(p, left);
+    size_t n = left > 1 && p[1] == '\\' ? 2 : command_bytes(s, p, left);
     strbuf_reset(&s->command);
     strbuf_append(&s->command, p, n);
     memmove(p, p + n, left - n + 1);

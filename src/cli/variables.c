@@ -89,20 +89,26 @@ bool variable_name_valid(Str name)
     return name.len > 0;
 }
 
-/* As a literal or an identifier of SQL. */
-void append_quoted(StrBuf *b, Str s, char quote)
+static void append_quoted_in(Encoding encoding, StrBuf *b, Str s, char quote)
 {
     if (quote == '\'' && memchr(s.p, '\\', s.len) != NULL) {
         strbuf_puts(b, " E"); /* right whatever standard_conforming_strings says */
     }
     strbuf_putc(b, quote);
-    for (size_t i = 0; i < s.len; i++) {
+    for (size_t i = 0, step; i < s.len; i += step) {
+        step = step_bytes(encoding, (Str){s.p + i, s.len - i});
         if (s.p[i] == quote || (quote == '\'' && s.p[i] == '\\')) {
             strbuf_putc(b, s.p[i]);
         }
-        strbuf_putc(b, s.p[i]);
+        strbuf_append(b, s.p + i, step);
     }
     strbuf_putc(b, quote);
+}
+
+/* As a literal or an identifier of SQL. */
+void append_quoted(StrBuf *b, Str s, char quote)
+{
+    append_quoted_in(ENC_UTF8, b, s, quote);
 }
 
 size_t variable_read(const Variables *v, Str text, StrBuf *out)
@@ -124,7 +130,7 @@ size_t variable_read(const Variables *v, Str text, StrBuf *out)
     if (asks) {
         strbuf_puts(out, value != NULL ? "TRUE" : "FALSE");
     } else if (quote != '\0') {
-        append_quoted(out, str_from(value), quote);
+        append_quoted_in(v->encoding, out, str_from(value), quote);
     } else {
         strbuf_puts(out, value);
     }

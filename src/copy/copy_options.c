@@ -98,7 +98,7 @@ static Status read_header(Reader *r, const AstDefElem *e)
                                 : fail(r, -1, ST_FEATURE_NOT_SUPPORTED, "cannot use \"match\" with HEADER in COPY TO");
     }
     if (!is_yes(w) && !is_no(w) && !integer_of(e, &lines)) {
-        return fail(r, -1, ST_SYNTAX_ERROR, "header requires a Boolean value, a number of lines or \"match\"");
+        return fail(r, -1, ST_SYNTAX_ERROR, "header requires a Boolean value or \"match\"");
     }
     if (lines < 0) {
         return fail(r, -1, ST_INVALID_PARAMETER_VALUE, "a negative integer value cannot be specified for header");

@@ -172,9 +172,12 @@ rdb_conn *rdb_connect(rdb_engine *engine, const char *user, const char *database
     }
     if (st == ST_OK) {
         user = user != NULL ? user : "postgres";
+        static const char *const settings[] = {"client_encoding", "UTF8"}; /* whatever the role's default is */
         const SessionOptions o = {.user = user,
                                   .database = database != NULL ? database : user,
                                   .pid = engine_new_pid(engine->engine),
+                                  .settings = settings,
+                                  .n_settings = 1,
                                   .client_address = "",
                                   .owner = c,
                                   .interrupted = conn_interrupted,

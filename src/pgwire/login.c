@@ -197,6 +197,7 @@ static Status open_session(Connection *c)
         .interrupted = connection_interrupted,
         .notified = connection_notified,
         .reports_before_undo = true,
+        .converts_text = true,
     };
     if (c->tls != NULL) {
         tls_facts(c->tls, &tls);

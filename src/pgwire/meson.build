@@ -1,4 +1,5 @@
 pgwire_sources = files(
+  'convert.c',
   'login.c',
   'order.c',
   'pgwire_frame.c',

@@ -2,17 +2,18 @@
  * pgwire/pgwire_int.h: the state of a connection that speaks PostgreSQL's protocol. Private.
  *
  * Files: protocol.c (a turn: frames, deadlines, notifications, the end), login.c (from the first byte to ReadyForQuery),
- * query.c (messages to the session), rows.c (values to bytes).
+ * query.c (messages to the session), rows.c (values to bytes), convert.c (other client encodings).
  */
 #ifndef RDB_PGWIRE_PGWIRE_INT_H
 #define RDB_PGWIRE_PGWIRE_INT_H
 
 #include "auth/scram.h"
+#include "base/try.h"
 #include "net/protocol.h"
 #include "pgwire/order.h"
 #include "pgwire/pgwire.h"
 #include "pgwire/reply.h"
-#include "session/session.h"
+#include "session/client_text.h"
 
 enum { SECRET_BYTES = 32 }; /* of the cancel key of protocol 3.2; 3.0 uses the first 4 */
 
@@ -74,6 +75,23 @@ void query_abandon(Connection *c);
 bool query_notifications(Connection *c, uint64_t queued_bytes_max);
 /* Notices and changed settings. */
 void query_tell(Connection *c, bool settings);
+
+/* ---- convert.c ---- */
+
+/* For what is sent; NULL if the client takes UTF-8 or has not logged in. */
+static inline Converter *answer_converter(const Connection *c)
+{
+    return pg(c)->session != NULL ? session_facts(pg(c)->session)->client_converter : NULL;
+}
+
+/* These replace texts by conversions in the scratch arena. The first two put their error into the scratch error. */
+STATUS convert_request(Connection *c, Converter *converter, WireMsg *io_message); /* all but the values of Bind */
+STATUS convert_parameters(Connection *c, Converter *converter, SessionValue *io_values, uint32_t n);
+STATUS convert_column_names(Connection *c, Converter *converter, ReplyColumn *io_columns, uint32_t n, Error *err);
+/* These queue a message for a client of any encoding. A character that its encoding lacks is sent as '?'. */
+STATUS convert_problem(Connection *c, Lsn gate, ReplySeverity severity, const Error *problem, Error *err);
+STATUS convert_parameter_status(Connection *c, Str name, Str value);
+STATUS convert_notification(Connection *c, const SessionNotification *n);
 
 /* ---- rows.c ---- */
 

@@ -43,7 +43,7 @@ static void fail_connection(Connection *c, const Error *problem)
     Error err;
     err_clear(&err);
     order_event(&pg(c)->order, ORDER_CLOSE);
-    connection_sent(c, reply_problem(&c->out, LSN_NONE, REPLY_FATAL, problem, &err));
+    connection_sent(c, convert_problem(c, LSN_NONE, REPLY_FATAL, problem, &err));
     close_session(c);
 }
 

@@ -32,11 +32,11 @@ void query_tell(Connection *c, bool settings)
     const char *name, *value;
     while (session_next_notice(pg(c)->session, &notice)) {
         connection_sent(
-            c, reply_problem(&c->out, session_gate(pg(c)->session), severity_of(notice.severity), &notice.error, err));
+            c, convert_problem(c, session_gate(pg(c)->session), severity_of(notice.severity), &notice.error, err));
     }
     while (settings && session_next_report(pg(c)->session, &name, &value)) {
-        connection_sent(c,
-                        reply_parameter(&c->out, session_gate(pg(c)->session), str_from(name), str_from(value), err));
+        (void)session_converter(pg(c)->session); /* a rollback may have changed client_encoding */
+        connection_sent(c, convert_parameter_status(c, str_from(name), str_from(value)));
     }
 }
 
@@ -47,8 +47,7 @@ bool query_notifications(Connection *c, uint64_t queued_bytes_max)
         if (c->broken || !session_next_notification(pg(c)->session, &n)) {
             return false;
         }
-        connection_sent(c, reply_notification(&c->out, session_gate(pg(c)->session), (uint32_t)n.pid,
-                                              str_from(n.channel), str_from(n.payload), &c->scratch->err));
+        connection_sent(c, convert_notification(c, &n));
     }
     return true;
 }
@@ -104,7 +103,7 @@ static bool send_error(Connection *c)
         return false;
     }
     query_tell(c, false);
-    connection_sent(c, reply_problem(&c->out, session_gate(pg(c)->session), REPLY_ERROR, e, &c->scratch->err));
+    connection_sent(c, convert_problem(c, session_gate(pg(c)->session), REPLY_ERROR, e, &c->scratch->err));
     order_event(&pg(c)->order, ORDER_ERROR);
     if (session_undo_is_due(pg(c)->session)) { /* ReadyForQuery follows it: by then the locks are free */
         connection_flush(c, false);
@@ -372,6 +371,11 @@ static Status bind(Connection *c, const WireMsg *m)
         values[i] = (SessionValue){
             .p = null ? NULL : value.p, .len = (uint32_t)value.len, .binary = wire_format_at(m->bind.formats, i) == 1};
     }
+    Converter *converter = answer_converter(c);
+    if (UNLIKELY(converter != NULL) && convert_parameters(c, converter, values, n) != ST_OK) {
+        fail_session(c, err);
+        return err->status;
+    }
     Portal *portal = NULL;
     Status st = session_bind(pg(c)->session, m->bind.portal.p, m->bind.statement.p, values, n, &portal);
     if (st != ST_OK) {
@@ -530,7 +534,8 @@ void query_message(Connection *c, const WireFrame *frame)
     WireMsg m;
     worker_statement_begin(c->worker);
     err_reuse(err);
-    if (wire_decode(frame, err, &m) == ST_OK) {
+    Converter *converter = session_converter(pg(c)->session);
+    if (wire_decode(frame, err, &m) == ST_OK && (converter == NULL || convert_request(c, converter, &m) == ST_OK)) {
         handle(c, &m);
     } else {
         fail_session(c, err);
@@ -543,6 +548,9 @@ void query_message(Connection *c, const WireFrame *frame)
         } else {
             send_error(c);
         }
+    }
+    if (UNLIKELY(converter != NULL)) {
+        arena_reset(&c->scratch->arena);
     }
     worker_statement_end(c->worker);
 }

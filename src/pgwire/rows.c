@@ -20,9 +20,10 @@ typedef enum ColumnForm {
     FORM_16, /* binary, big-endian */
     FORM_32,
     FORM_64,
-    FORM_BYTES, /* as they are */
-    FORM_OUT,   /* type_out */
-    FORM_SEND,  /* type_send */
+    FORM_BYTES,     /* as they are */
+    FORM_OUT,       /* type_out */
+    FORM_SEND,      /* type_send */
+    FORM_CONVERTED, /* type_out, then into the client's encoding */
 } ColumnForm;
 
 static ColumnForm text_form(const ValueType *t)
@@ -56,6 +57,12 @@ static ColumnForm binary_form(const ValueType *t)
     }
 }
 
+/* For a client that does not take UTF-8. type_send converts by itself. */
+static ColumnForm converting_form(ColumnForm form, bool binary)
+{
+    return form != FORM_BYTES && form != FORM_OUT ? form : binary ? FORM_SEND : FORM_CONVERTED;
+}
+
 Status rows_describe(Connection *c, const LogicalColumns *columns, const RowFormats *formats, Error *err)
 {
     Arena *arena = &c->scratch->arena;
@@ -76,7 +83,11 @@ Status rows_describe(Connection *c, const LogicalColumns *columns, const RowForm
             .format = (uint16_t)row_format(formats, i),
         };
     }
-    Status st = reply_row_description(&c->out, session_gate(pg(c)->session), out, columns->n, err);
+    Converter *converter = answer_converter(c);
+    Status st = converter == NULL ? ST_OK : convert_column_names(c, converter, out, columns->n, err);
+    if (st == ST_OK) {
+        st = reply_row_description(&c->out, session_gate(pg(c)->session), out, columns->n, err);
+    }
     arena_reset(arena);
     return st;
 }
@@ -126,6 +137,25 @@ static Status put_other(Reply *r, FnCtx *fx, StrBuf *text, ColumnForm form, cons
     return st;
 }
 
+static Status put_converted(Reply *r, FnCtx *fx, StrBuf *text, const ValueType *t, const void *value)
+{
+    strbuf_reset(text);
+    TRY(type_out(fx, t, value, text));
+    TRY(text->failed ? ctx_nomem(fx->cx, text->len) : ST_OK);
+    if (ascii_prefix(strbuf_str(text)) == text->len) {
+        reply_value(r, text->p, text->len);
+        return ST_OK;
+    }
+    StrBuf converted;
+    strbuf_init(&converted, fx->cx->budget);
+    Status st = converter_from_utf8(fx->facts->client_converter, fx->cx, strbuf_str(text), &converted);
+    if (st == ST_OK) {
+        reply_value(r, converted.p, converted.len);
+    }
+    strbuf_done(&converted);
+    return st;
+}
+
 static Status put_value(Reply *r, FnCtx *fx, StrBuf *text, ColumnForm form, const ValueType *t, const void *value)
 {
     char wide[8];
@@ -150,6 +180,7 @@ static Status put_value(Reply *r, FnCtx *fx, StrBuf *text, ColumnForm form, cons
     case FORM_BYTES: reply_value(r, strview_ptr(value), ((const StrView *)value)->len); break;
     case FORM_OUT:
     case FORM_SEND: return put_other(r, fx, text, form, t, value);
+    case FORM_CONVERTED: return put_converted(r, fx, text, t, value);
     }
     return ST_OK;
 }
@@ -196,6 +227,9 @@ Status rows_send(Connection *c, const LogicalColumns *columns, const RowFormats 
     for (uint32_t i = 0; i < columns->n; i++) {
         const ValueType *t = &columns->v[i].type;
         forms[i] = (uint8_t)(row_format(formats, i) == 0 ? text_form(t) : binary_form(t));
+        if (UNLIKELY(fx.facts->client_converter != NULL)) {
+            forms[i] = (uint8_t)converting_form((ColumnForm)forms[i], row_format(formats, i) != 0);
+        }
     }
     Lsn gate = session_gate(pg(c)->session);
     Status st = ST_OK;

@@ -26,6 +26,7 @@
 #include "session/engine/engine_int.h"
 #include "session/frame.h"
 #include "txn/foreign_key.h"
+#include "types/text/encoding.h"
 
 /* ---- frames (frame.c) ---- */
 
@@ -512,6 +513,11 @@ typedef struct TempTables {
     VEC(TempEnd) ends;
 } TempTables;
 
+typedef struct ClientEncoding {
+    Converter converter;      /* in use while facts.client_converter points to it */
+    uint64_t settings_serial; /* that it was chosen by */
+} ClientEncoding;
+
 typedef struct SessionPrivate {
     SessionOptions options; /* its strings are in `arena` */
     Arena arena;            /* lives as long as the session */
@@ -531,6 +537,7 @@ typedef struct SessionPrivate {
     uint64_t rights_serial; /* rises whenever they are: since then the role may have lost or got privileges */
     NameHooks names;
     TimeZone timezone; /* s->facts.timezone points here */
+    ClientEncoding client;
     VEC(Oid) path;
     uint64_t path_serial;             /* rises when the path becomes another */
     char role_name[CAT_NAME_MAX + 1]; /* of s->role */
@@ -655,6 +662,10 @@ void facts_from_settings(Session *s);
 STATUS facts_find_path(Session *s); /* the search path alone */
 STATUS facts_from_catalog(Session *s);
 void sys_init(Session *s); /* SysSession's functions (sys.c) */
+
+/* client_text.c: brings facts.client_converter up to date; 0A000 for an encoding that the session's caller cannot use. */
+void client_encoding_from_settings(Session *s);
+STATUS client_encoding_may_set(Session *s, Str name);
 
 void notices_done(Session *s);
 

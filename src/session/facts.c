@@ -84,6 +84,7 @@ void facts_from_settings(Session *s)
         f->timezone = &own->timezone;
         source_cache_clear(s);
     }
+    client_encoding_from_settings(s);
     date_style(setting_str(v, SETTING_DateStyle), f);
     f->interval_style =
         (uint8_t)setting_i64(v, SETTING_IntervalStyle); /* the words are in the order of INTERVALSTYLE_... */

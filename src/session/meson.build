@@ -1,4 +1,5 @@
 session_sources = files(
+  'client_text.c',
   'command.c',
   'command_table.c',
   'create_as.c',

@@ -400,6 +400,7 @@ void session_close(Session *s)
     references_done(s);
     table_changes_done(s);
     notices_done(s);
+    converter_done(&own->client.converter);
     if (s->view.catalog != NULL) {
         catalog_view_done(&s->view);
     }

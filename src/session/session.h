@@ -47,6 +47,7 @@ typedef struct SessionOptions {
     /* Told, under the same rules, when a notification comes for a session that had none waiting. NULL = nothing. */
     void (*notified)(void *owner);
     bool reports_before_undo; /* see session_undo_is_due */
+    bool converts_text;       /* see client_text.h; without it, client_encoding cannot be set to need conversion */
 } SessionOptions;
 
 STATUS session_open(Ctx *cx, Engine *engine, const SessionOptions *options, Session **out_session);
@@ -103,7 +104,7 @@ void session_rest(Session *s);
 
 /*
  * After any failed call: the error is session_error; the session is in state 'E' if it was in a transaction block, else the implicit
- * transaction is rolled back. Texts are in the client's encoding (UTF8; others answer 0A000 when asked for).
+ * transaction is rolled back. Texts are in UTF-8; client_text.h converts them for other clients.
  */
 
 typedef enum PortalState {

@@ -115,6 +115,9 @@ Status session_set(Session *s, Str name, Str value, bool is_local)
         TRY(session_prepare(s));
         TRY(check_role(s, value, s->own->user_superuser));
     }
+    if (id == SETTING_client_encoding) {
+        TRY(client_encoding_may_set(s, value));
+    }
     block_note_settings(s);
     if (id == SETTING_session_authorization) {
         TRY(check_user(s, value));

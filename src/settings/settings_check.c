@@ -3,6 +3,7 @@
  *
  * Time zones are checked by who sets them: that takes the engine's cache of zones (set.c).
  */
+#include "base/encoding_name.h"
 #include "settings/value.h"
 
 /* ---- DateStyle: "style, order" in any sequence ---- */
@@ -88,36 +89,18 @@ static Status check_date_style(const SettingDef *d, Str *io, StrBuf *canonical, 
 
 static Status check_encoding(const SettingDef *d, Str *io, Error *err)
 {
-    static const char *const others[] = {"latin1",    "latin2", "latin9", "win1252", "win1251",
-                                         "eucjp",     "sjis",   "gbk",    "big5",    "iso88591",
-                                         "iso885915", "koi8r",  "euckr",  "gb18030", "windows1252"};
-    char name[24];
-    size_t n = 0;
-    for (size_t i = 0; i < io->len && n + 1 < sizeof name; i++) {
-        char c = io->p[i];
-        c = c >= 'A' && c <= 'Z' ? (char)(c + 32) : c;
-        if ((c >= 'a' && c <= 'z') || (c >= '0' && c <= '9')) {
-            name[n++] = c;
-        }
+    Encoding encoding;
+    if (!encoding_find(*io, &encoding)) {
+        return setting_invalid(d, *io, err);
     }
-    name[n] = '\0';
-    if (strcmp(name, "utf8") == 0 || strcmp(name, "unicode") == 0) {
-        *io = STR_LIT("UTF8");
-        return ST_OK;
+    if (!encoding_is_supported(encoding)) {
+        Status st = err_set(err, ST_FEATURE_NOT_SUPPORTED, "invalid value for parameter \"%s\": \"%.*s\"", d->name,
+                            (int)io->len, io->p);
+        err_detail(err, "Conversion between %s and UTF8 is not supported.", encoding_name(encoding));
+        return st;
     }
-    if (strcmp(name, "sqlascii") == 0) { /* no conversion: texts are checked and sent as UTF-8 all the same */
-        *io = STR_LIT("SQL_ASCII");
-        return ST_OK;
-    }
-    for (size_t i = 0; i < ARRAY_LEN(others); i++) {
-        if (strcmp(name, others[i]) == 0) {
-            Status st = err_set(err, ST_FEATURE_NOT_SUPPORTED, "client encoding \"%.*s\" is not supported",
-                                (int)io->len, io->p);
-            err_hint(err, "Use UTF8.");
-            return st;
-        }
-    }
-    return setting_invalid(d, *io, err);
+    *io = str_from(encoding_name(encoding));
+    return ST_OK;
 }
 
 /* ---- application_name: other sessions and the log show it, so it is printable ASCII of a name's length ---- */

@@ -1,7 +1,9 @@
 # The program from outside. Each script gets the program's path and prints TAP.
 wire_scripts = [
   'test_bounds',
+  'test_copy_files',
   'test_descriptors',
+  'test_encodings',
   'test_index_kill',
   'test_interrupts',
   'test_large_transactions',
@@ -15,6 +17,7 @@ wire_scripts = [
   'test_program',
   'test_purge',
   'test_row_locks',
+  'test_saved_files',
   'test_setting_classes',
   'test_settings',
   'test_snapshots',

@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "base/text_file.h"
 #include "session/core.h"
 
 #include "auth/password.h"
@@ -57,6 +58,9 @@ static Status read_conf(Engine *e, bool reload, Error *err)
     StrBuf sb;
     strbuf_init(&sb, &e->budget);
     Status st = directory_read(e->vfs, "rustdb.conf", &sb, err);
+    if (st == ST_OK) {
+        st = text_file_decode(&sb, "rustdb.conf", err);
+    }
     if (st == ST_OK) {
         st = server_settings_parse(e->settings, "rustdb.conf", strbuf_str(&sb), reload, log_skipped, e->log, err);
     }

@@ -1,0 +1,156 @@
+"""COPY of files that are not quite right: hints, warnings, HEADER n and ON_ERROR ignore.
+
+    tests/wire/test_copy_files.py PROGRAM
+"""
+import gzip
+import pathlib
+import sys
+
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+sys.path += [str(ROOT / "tests"), str(ROOT / "tests/unit/build")]
+import tap  # noqa: E402
+from server import Server  # noqa: E402
+from pgwire import PgError  # noqa: E402
+
+
+class Load:
+    """One COPY into a new table: its error, its notices and the rows afterwards."""
+
+    def __init__(self, options, data, columns="item text, price numeric", where=""):
+        self.notices, self.error = [], {}
+        db.on_notice = None
+        db.query(f"DROP TABLE IF EXISTS t; CREATE TEMPORARY TABLE t ({columns})")
+        db.on_notice = self.notices.append
+        try:
+            db.query(f"COPY t FROM STDIN ({options}) {where}", data.encode() if isinstance(data, str) else data)
+        except PgError as e:
+            self.error = e.fields
+        self.rows = [tuple(v and v.decode() for v in row) for row in db.query("SELECT * FROM t")[0].rows]
+        self.messages = [notice["M"] for notice in self.notices]
+
+
+def an_error_names_its_cause():
+    for options, data, sqlstate, cause in [
+            ("FORMAT csv", "tea,1\nrösti,2\n".encode("cp1252"), "22021", "ENCODING 'WIN1252'"),
+            ("FORMAT csv, ENCODING 'EUC_JP'", b"r\xf6sti,2\n", "22021", "does not seem to be in EUC_JP"),
+            ("FORMAT csv", "tea,1\r\n".encode("utf-16"), "22021", "UTF-16"),
+            ("FORMAT csv, ENCODING 'LATIN1'", "tea,1\n".encode("utf-16-be"), "22021", "UTF-16"),
+            ("FORMAT csv", gzip.compress(b"tea,1\n", mtime=0), "22021", "gzip"),
+            ("FORMAT csv", "tea,1\nt\0a,1\n", "22021", "zero byte"),
+            ("FORMAT csv, HEADER match", "\ufeffitem,price\n", "22P04", "byte order mark"),
+            ("FORMAT csv", 'tea,1\npipe 3",2\nrice,3\n', "22P04", "middle of a field on line 2"),
+            ("FORMAT csv", "tea,1\n\n", "22P04", "line is empty"),
+            ("FORMAT csv", "tea;1\n", "22P04", "DELIMITER ';'"),
+            ("FORMAT csv", "tea\t1\n", "22P04", "DELIMITER E'\\t'"),
+            ("FORMAT text", '"tea, green",1\n', "22P04", "FORMAT csv, DELIMITER ','"),
+            ("FORMAT csv, DELIMITER ';'", "tea;1,5\n", "22P02", "decimal comma"),
+            ("FORMAT csv", "tea,1,5\n", "22P04", "decimal comma"),
+            ("FORMAT csv", "tea,1,\n", "22P04", "ends with the delimiter"),
+            ("FORMAT csv, HEADER", "Prices\r\n\r\nof May\r\nItem,Price\r\ntea,1\r\n", "22P04", "HEADER 4 "),
+            ("FORMAT csv", "Prices,\n,\nitem,price\ntea,1\n", "22P02", "HEADER 3 "),
+            ("FORMAT csv", "Prices\n\ntea,1\n", "22P04", "skip them with HEADER 2,"),
+            ("FORMAT text", 'tea\t"1"\n', "22P02", "FORMAT csv"),
+            ("FORMAT text", "tea\t\n", "22P02", "NULL ''"),
+            ("FORMAT csv", 'tea,""\n', "22P02", "FORCE_NULL")]:
+        load = Load(options, data)
+        assert load.error.get("C") == sqlstate and cause in load.error.get("H", ""), (data, load.error)
+        assert load.rows == []
+
+
+def an_error_without_a_likely_cause_has_no_hint():
+    for data in "tea,x\n", "tea,1\nrice\n", "tea,1\nrice,x,y\n":
+        error = Load("FORMAT csv", data).error
+        assert error and "H" not in error, error
+
+
+def a_doubtful_load_keeps_its_result_and_warns():
+    load = Load("FORMAT csv", "\ufefftea,1\n")
+    assert load.rows == [("\ufefftea", "1")] and load.messages == ["the first value begins with a byte order mark"]
+    load = Load("FORMAT csv", 'a 1",1\nb 2",2\nc,3\nd 4",4\ne 5",5\n')
+    assert load.rows == [("a 1,1\nb 2", "2"), ("c", "3"), ("d 4,4\ne 5", "5")]
+    assert load.messages == ["a stray quote joins line 1 with the next", "stray quotes have joined lines in 2 rows"]
+    load = Load("FORMAT csv, HEADER", "item;price\ntea;1,25\n")
+    assert load.rows == [("tea;1", "25")] and "DELIMITER ';'" in load.notices[0]["D"]
+    load = Load("FORMAT csv, ENCODING 'WIN1252'", "rösti,1\n")
+    assert load.rows == [("rÃ¶sti", "1")] and load.messages == ["the input looks like UTF-8 but is read as WIN1252"]
+
+
+def a_clean_load_says_nothing():
+    for options, data in [("FORMAT csv, HEADER", '\ufeffitem,price\n"two\nlines, ""quoted""\nmore",1\n "a\nb",2\n'),
+                          ("FORMAT csv, ESCAPE '\\'", '"a\\"\nb",1\n'),
+                          ("FORMAT csv, ENCODING 'WIN1252'", b"r\xf6sti,1\n"),
+                          ("FORMAT csv, HEADER, ON_ERROR ignore", "Prices\ntea,1\n")]:
+        load = Load(options, data)
+        assert load.rows and not load.error and not load.notices, (data, load.error, load.notices)
+
+
+def header_skips_so_many_lines():
+    data = "Prices\n\nitem,price\ntea,1\n"
+    assert Load("FORMAT csv, HEADER 3", data).rows == Load("FORMAT csv, HEADER '3'", data).rows == [("tea", "1")]
+    assert Load("HEADER 0", "tea\t1\n").rows == [("tea", "1")]
+    load = Load("FORMAT csv, HEADER 9", data)
+    assert not load.rows and not load.error
+    assert Load("FORMAT csv, HEADER 3", data + "rice,x\n").error["W"].startswith("COPY t, line 5,")
+
+
+def on_error_ignore_leaves_out_rows_with_bad_values():
+    data = "a,1\n,x\nlong,2\nb,\nc,1e9\nd,4\n"
+    columns = "item varchar(2), price numeric(3)"
+    load = Load("FORMAT csv, ON_ERROR ignore", data, columns)
+    assert load.rows == [("a", "1"), ("b", None), ("d", "4")]
+    assert load.messages == ["3 rows were skipped due to data type incompatibility"]
+    load = Load("FORMAT csv, ON_ERROR ignore, LOG_VERBOSITY verbose", "a,1\nb,x\n")
+    assert load.messages == ['skipping row due to data type incompatibility at line 2 for column "price": "x"',
+                             "1 row was skipped due to data type incompatibility"]
+    assert Load("FORMAT csv, ON_ERROR ignore, LOG_VERBOSITY silent", data, columns).messages == []
+    assert len(Load("FORMAT csv, ON_ERROR ignore, REJECT_LIMIT 3", data, columns).rows) == 3
+    load = Load("FORMAT csv, ON_ERROR ignore, REJECT_LIMIT 2", data, columns)
+    assert not load.rows and load.error["M"] == (
+        "skipped more than REJECT_LIMIT (2) rows due to data type incompatibility")
+    assert Load("FORMAT csv, ON_ERROR stop", data, columns).error["C"] == "22P02"
+
+
+def on_error_ignore_covers_domains_but_not_constraints_or_the_format():
+    db.query("CREATE DOMAIN positive AS numeric(5, 1) NOT NULL CHECK (VALUE > 0 AND now() > '2000-01-01');"
+             "CREATE DOMAIN code AS varchar(3) CHECK (VALUE ~ '^[a-z]+$'); CREATE TYPE pair AS (c code, n int)")
+    for where in "", "WHERE price < 9":
+        load = Load("FORMAT csv, ON_ERROR ignore", "a,1,{x}\nb,-1,\nc,,\nD,2,\ne,3,{X}\nf,4,\n",
+                    "item code, price positive, more code[]", where)
+        assert load.rows == [("a", "1.0", "{x}"), ("f", "4.0", None)], (load.rows, load.error)
+    assert Load("ON_ERROR ignore", "(A,1)\n(b,2)\n", "p pair").rows == [("(b,2)",)]
+    assert Load("FORMAT csv, ON_ERROR ignore", "a,1\nb\n").error["C"] == "22P04"
+    error = Load("ON_ERROR ignore", "1\nx\n-1\n", "n int CHECK (n > 0)").error
+    assert (error["C"], error["W"]) == ("23514", 'COPY t, line 3: "-1"')
+
+
+def on_error_ignore_over_many_chunks():
+    data = "".join(f",{n}\n" if n % 3 == 0 else f",x{n}\n" if n % 3 == 1 else f"item {n:020},{n}\n"
+                   for n in range(9000))
+    load = Load("FORMAT csv, ON_ERROR ignore, LOG_VERBOSITY verbose", data)
+    assert load.rows == [(f"item {n:020}" if n % 3 else None, str(n)) for n in range(9000) if n % 3 != 1]
+    assert load.messages[-1].startswith("3000 rows were") and "Only the first" in load.notices[-1]["D"]
+
+
+def options_that_cannot_work_are_refused():
+    for statement, sqlstate in [("FROM STDIN (HEADER -1)", "22023"), ("FROM STDIN (HEADER 1.5)", "42601"),
+                                ("TO STDOUT (HEADER 2)", "0A000"), ("TO STDOUT (ON_ERROR ignore)", "22023"),
+                                ("FROM STDIN (ON_ERROR maybe)", "22023"), ("FROM STDIN (REJECT_LIMIT 1)", "22023"),
+                                ("FROM STDIN (ON_ERROR ignore, REJECT_LIMIT 0)", "22023"),
+                                ("FROM STDIN (LOG_VERBOSITY loud)", "22023"),
+                                ("FROM STDIN (FORMAT binary, ON_ERROR ignore)", "42601"),
+                                ("TO STDOUT (FORMAT binary, ENCODING 'LATIN1')", "0A000"),
+                                ("FROM STDIN (ENCODING 'UTF16')", "22023"), ("FROM STDIN (ENCODING johab)", "0A000")]:
+        try:
+            db.query(f"COPY t {statement}")
+            raise AssertionError(statement)
+        except PgError as e:
+            assert e.sqlstate == sqlstate, (statement, e)
+
+
+with Server(sys.argv[1]) as server:
+    db = server.connect()
+    tap.run(an_error_names_its_cause, an_error_without_a_likely_cause_has_no_hint,
+            a_doubtful_load_keeps_its_result_and_warns, a_clean_load_says_nothing, header_skips_so_many_lines,
+            on_error_ignore_leaves_out_rows_with_bad_values,
+            on_error_ignore_covers_domains_but_not_constraints_or_the_format, on_error_ignore_over_many_chunks,
+            options_that_cannot_work_are_refused)
