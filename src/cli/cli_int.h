@@ -40,7 +40,7 @@ STATUS program_log_configure(ProgramLog *l, ServerSettings *settings, Error *err
 /* Those of `dir`/rustdb.conf and the given ones (name, value, ...) above them: read and checked before anything is opened. */
 STATUS program_settings(const char *dir, const char *const *given, uint32_t n_given, Budget *budget, Error *err,
                         ServerSettings **out_settings);
-void program_log_set_level(ProgramLog *l, int64_t word); /* a value of log_min_messages */
+void program_log_set_level(ProgramLog *l, int64_t word);          /* a value of log_min_messages */
 void program_log_reopen(ProgramLog *l, ServerSettings *settings); /* after the file was moved away */
 void program_log_done(ProgramLog *l);
 

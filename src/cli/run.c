@@ -334,6 +334,7 @@ void show_table(Shell *s, Table *t, const Format *f)
 static void on_columns(void *arg, const ShellColumn *columns, uint32_t n)
 {
     Run *r = arg;
+    r->table->encoded = shell_converter(r->s) != NULL;
     table_begin(r->table, columns, n);
     bool kept = r->fate->keep != NULL || r->fate->prefix != NULL || r->fate->execute;
     if (!kept && table_can_stream(&r->format) && !may_page(r->s, r->out) && shell_converter(r->s) == NULL) {

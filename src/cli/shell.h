@@ -98,6 +98,7 @@ typedef struct Table {
     uint32_t n_columns;
     VEC(Str) values; /* row by row */
     size_t n_rows, n_lines;
+    bool encoded; /* its texts are in a client encoding other than UTF8, until shell_print_table decodes them */
     bool failed;  /* no memory: said at its end */
     Str title;    /* "" = none */
     StrBuf notes; /* lines in place of the number of rows */

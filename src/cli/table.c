@@ -33,7 +33,7 @@ static Str keep(Table *t, Str s)
 {
     StrBuf escaped;
     strbuf_init(&escaped, t->budget);
-    if (s.p != NULL && !utf8_valid(s.p, s.len, NULL)) {
+    if (s.p != NULL && !t->encoded && !utf8_valid(s.p, s.len, NULL)) {
         utf8_append_escaped(&escaped, s);
         s = strbuf_str(&escaped);
     }

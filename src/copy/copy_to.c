@@ -203,8 +203,8 @@ static Status put_value(Copy *c, const CopyColumn *col, const void *value)
     strbuf_reset(text);
     TRY(type_out(&fx, &col->type, value, text));
     arena_rewind(fx.arena, mark);
-    Status st = text->failed ? ctx_nomem(&c->s->cx, text->len)
-                             : put_field(c, strbuf_str(text), col->flags & COPY_FORCE_QUOTE);
+    Status st =
+        text->failed ? ctx_nomem(&c->s->cx, text->len) : put_field(c, strbuf_str(text), col->flags & COPY_FORCE_QUOTE);
     strbuf_reset(text); /* frees it after a long value */
     return st;
 }

@@ -19,7 +19,7 @@ struct Login {
     size_t body_bytes;
     WireStart start; /* points into `body`, and into these two: */
     char user[NAME_BYTES_MAX + 1], database[NAME_BYTES_MAX + 1];
-    HbaLine rule;    /* what decides about him: its method and what his certificate must say */
+    HbaLine rule; /* what decides about him: its method and what his certificate must say */
     bool has_scram;
     uint32_t binding_bytes; /* 0: SCRAM cannot be bound to the channel */
     uint8_t binding[TLS_BINDING_BYTES_MAX];

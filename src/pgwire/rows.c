@@ -139,20 +139,22 @@ static Status put_other(Reply *r, FnCtx *fx, StrBuf *text, ColumnForm form, cons
 
 static Status put_converted(Reply *r, FnCtx *fx, StrBuf *text, const ValueType *t, const void *value)
 {
-    strbuf_reset(text);
-    TRY(type_out(fx, t, value, text));
-    TRY(text->failed ? ctx_nomem(fx->cx, text->len) : ST_OK);
-    if (ascii_prefix(strbuf_str(text)) == text->len) {
-        reply_value(r, text->p, text->len);
-        return ST_OK;
-    }
     StrBuf converted;
     strbuf_init(&converted, fx->cx->budget);
-    Status st = converter_from_utf8(fx->facts->client_converter, fx->cx, strbuf_str(text), &converted);
+    Status st = type_out(fx, t, value, text);
+    if (st == ST_OK && text->failed) {
+        st = ctx_nomem(fx->cx, text->len);
+    }
+    Str out = strbuf_str(text);
+    if (st == ST_OK && ascii_prefix(out) < out.len) {
+        st = converter_from_utf8(fx->facts->client_converter, fx->cx, out, &converted);
+        out = strbuf_str(&converted);
+    }
     if (st == ST_OK) {
-        reply_value(r, converted.p, converted.len);
+        reply_value(r, out.p, out.len);
     }
     strbuf_done(&converted);
+    strbuf_reset(text); /* the next value expects it empty */
     return st;
 }
 

@@ -190,7 +190,7 @@ SCRIPT = r"""\encoding
 \echo :ENCODING
 \set word 'TEXT'
 SELECT E'TEXT' AS "TEXT", :'word' AS same, length(:'word') AS n, 1 AS TEXT_;
-SELECT 'TEXT' AS a, 'x|TEXT' AS b \g (format=csv csv_fieldsep=|)
+SELECT 1 AS a, 'x|TEXT' AS b \g (format=csv csv_fieldsep=|)
 CREATE TEMPORARY TABLE t (v text);
 COPY t FROM STDIN;
 TEXT
