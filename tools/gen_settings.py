@@ -28,7 +28,7 @@ transaction_read_only unix_socket_directories wal_segment_size work_mem block_si
 log_file_mode max_files_per_process temp_file_limit unix_socket_group unix_socket_permissions
 role default_tablespace checkpoint_timeout max_wal_size ssl ssl_ca_file ssl_cert_file ssl_ciphers ssl_crl_dir ssl_crl_file ssl_dh_params_file
 ssl_ecdh_curve ssl_key_file ssl_library ssl_max_protocol_version ssl_min_protocol_version ssl_prefer_server_ciphers wal_writer_delay
-max_prepared_transactions
+max_prepared_transactions zero_damaged_pages
 """.split())
 FIXED = {'server_version': VERSION, 'server_version_num': '1500%s' % VERSION[3:], 'block_size': '16384', 'max_connections': '1000',
          'max_prepared_transactions': '1000',

@@ -7,6 +7,7 @@
  * both ways a page that was given back is never mistaken for a node: nothing that is reached is still given.
  */
 #include "access/btree_int.h"
+#include "storage/damage.h"
 
 /* ---- errors ---- */
 
@@ -18,13 +19,22 @@ Status btree_damaged(Ctx *cx, const BTree *t, PageId page, const char *what)
 
 /* ---- under latches ---- */
 
+static Status fix_node(Ctx *cx, BTree *t, PageId page, LatchMode mode, BufFrame **out_frame)
+{
+    Status st = buf_fix(cx, t->store, page, t->ref.object.id, mode, out_frame);
+    if (UNLIKELY(st == ST_CORRUPTED)) {
+        atomic_store_explicit(&t->unreadable, page.v, memory_order_relaxed); /* relaxed: read by the same thread */
+    }
+    return st;
+}
+
 Status btree_latch(Ctx *cx, BTree *t, PageId page, unsigned level, LatchMode mode, LatchedNode *out)
 {
     LatchedNode l;
     if (page.v == 0 || page_space(page) != page_space(t->ref.root)) {
         return btree_damaged(cx, t, page, "a page of another space is named as a node");
     }
-    Status st = buf_fix(cx, t->store, page, t->ref.object.id, mode, &l.frame);
+    Status st = fix_node(cx, t, page, mode, &l.frame);
     if (st != ST_OK) {
         return st;
     }
@@ -39,7 +49,7 @@ Status btree_latch(Ctx *cx, BTree *t, PageId page, unsigned level, LatchMode mod
 static Status latch_root(Ctx *cx, BTree *t, LatchMode mode, LatchedNode *out)
 {
     LatchedNode l;
-    Status st = buf_fix(cx, t->store, t->ref.root, t->ref.object.id, mode, &l.frame);
+    Status st = fix_node(cx, t, t->ref.root, mode, &l.frame);
     if (st != ST_OK) {
         return st;
     }
@@ -184,9 +194,9 @@ static Status try_latch_leaf(Ctx *cx, BTree *t, NodeKey key, LatchedNode *out)
     Status st = buf_fix(cx, t->store, leaf, OBJ_NONE, LATCH_EXCLUSIVE, &out->frame);
     if (st != ST_OK) {
         /* A page given back meanwhile may have become anything, unreadable too: then it is not damaged but not ours. */
-        if (st == ST_CORRUPTED && clean && !buf_opt_valid(&parent)) {
+        if (st == ST_CORRUPTED && clean) {
             err_clear(cx->err);
-            return ST_RETRY;
+            return ST_WOULD_BLOCK; /* the descent under latches decides, and names the index */
         }
         return st;
     }
@@ -297,6 +307,36 @@ Status btree_create(Ctx *cx, Store *s, const BTreeCreate *how, BTreeRef *out_ref
     return st;
 }
 
+/* The log names only the root; the page says whose it is. ST_CORRUPTED: the page is unreadable or set aside. */
+static Status ref_of_root(Ctx *cx, Store *s, PageId root, BTreeRef *out_ref)
+{
+    BufFrame *frame;
+    Node n;
+    Status st = buf_fix(cx, s, root, OBJ_NONE, LATCH_SHARED, &frame);
+    if (st != ST_OK) {
+        return st;
+    }
+    bool ok = node_load(buf_page(frame), &n);
+    const PageHeader h = *page_header_const(buf_page(frame));
+    buf_unfix(frame);
+    if (!ok) {
+        return err_set(cx->err, h.type == PAGE_LOST ? ST_CORRUPTED : ST_INDEX_CORRUPTED,
+                       "page %llu is not the root of an index", (unsigned long long)root.v);
+    }
+    *out_ref = (BTreeRef){.object = {.id = {h.object}, .header = {n.h.object_header}}, .root = root};
+    return ST_OK;
+}
+
+static bool root_is_unreadable(const Ctx *cx, const BTree *t)
+{
+    Error err;
+    Ctx quiet;
+    BTreeRef ref;
+    err_clear(&err);
+    ctx_init(&quiet, &err, cx->budget, NULL);
+    return ref_of_root(&quiet, t->store, t->ref.root, &ref) == ST_CORRUPTED;
+}
+
 static Status check_root(Ctx *cx, BTree *t)
 {
     LatchedNode l;
@@ -323,32 +363,16 @@ Status btree_open(Ctx *cx, Store *s, BTreeRef ref, BTree **out_tree)
     Status st = object_open(cx, s, ref.object, &t->object);
     if (st == ST_OK) {
         st = check_root(cx, t);
+        if (status_is_damage(st) && (store_is_salvaged(s) || root_is_unreadable(cx, t))) {
+            err_clear(cx->err);
+            st = ST_OK;
+        }
     }
     if (st != ST_OK) {
         btree_close(t);
         return st;
     }
     *out_tree = t;
-    return ST_OK;
-}
-
-/* The log names only the root; the page says whose it is. */
-static Status ref_of_root(Ctx *cx, Store *s, PageId root, BTreeRef *out_ref)
-{
-    BufFrame *frame;
-    Node n;
-    Status st = buf_fix(cx, s, root, OBJ_NONE, LATCH_SHARED, &frame);
-    if (st != ST_OK) {
-        return st;
-    }
-    bool ok = node_load(buf_page(frame), &n);
-    ObjId object = {page_header_const(buf_page(frame))->object};
-    buf_unfix(frame);
-    if (!ok) {
-        return err_set(cx->err, ST_INDEX_CORRUPTED, "page %llu is not the root of an index",
-                       (unsigned long long)root.v);
-    }
-    *out_ref = (BTreeRef){.object = {.id = object, .header = {n.h.object_header}}, .root = root};
     return ST_OK;
 }
 
@@ -359,17 +383,29 @@ Status btree_open_root(Ctx *cx, Store *s, PageId root, BTree **out_tree)
     return st == ST_OK ? btree_open(cx, s, ref, out_tree) : st;
 }
 
+/* Nodes are reached from their parents only, so the entries below a node that is set aside are never found again. */
+static Status pass_over_damage(Ctx *cx, BTree *t, Status st)
+{
+    if (st != ST_CORRUPTED && !(st == ST_INDEX_CORRUPTED && store_is_salvaged(t->store))) {
+        return st;
+    }
+    return page_set_aside(cx, t->store, (PageId){atomic_load_explicit(&t->unreadable, memory_order_relaxed)});
+}
+
 Status btree_undo_insert(Ctx *cx, Store *s, BTreeRef ref, TxnId txn, BTreeBytes data, Lsn lsn)
 {
-    BTree t = {.store = s, .ref = ref};
+    BTree t = {.store = s, .ref = ref, .unreadable = ref.root.v};
     BTreeEntry e;
     Status st = ref.object.id.v == 0 ? ref_of_root(cx, s, ref.root, &t.ref) : ST_OK;
     st = st == ST_OK ? check_root(cx, &t) : st;
+    if (st != ST_OK) {
+        return pass_over_damage(cx, &t, st);
+    }
     while (st == ST_OK && btree_entry_next(&data, &e)) {
         BTreeWrite w;
         /* Only the last compensation ends the record. */
         BTreeDelete how = {.kind = BTREE_UNDO, .undoes = lsn, .more = data.len > 0};
-        st = btree_delete(cx, &t, txn, e.key, e.tid, &how, &w);
+        st = pass_over_damage(cx, &t, btree_delete(cx, &t, txn, e.key, e.tid, &how, &w));
     }
     object_close(t.object);
     return st == ST_OK && data.len > 0 ? err_set(cx->err, ST_CORRUPTED, "an undo record of index entries is damaged")

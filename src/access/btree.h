@@ -71,7 +71,10 @@ typedef struct BTreeCreate {
  * fails afterwards: root is then PAGE_NONE and the rollback of `txn` frees the object.
  */
 STATUS btree_create(Ctx *cx, Store *s, const BTreeCreate *how, BTreeRef *out_ref, Lsn *out_lsn);
-/* Opens a handle. ST_CORRUPTED when the root page is not a root of that object. */
+/*
+ * Opens a handle. ST_CORRUPTED when the root page is not a root of that object. A root that cannot be read is reported
+ * by each use of the tree instead, so that its table can be read and the index rebuilt.
+ */
 STATUS btree_open(Ctx *cx, Store *s, BTreeRef ref, BTree **out_tree);
 /* The same knowing only the root page (from a log record): the page names its object. */
 STATUS btree_open_root(Ctx *cx, Store *s, PageId root, BTree **out_tree);
@@ -152,6 +155,7 @@ STATUS btree_delete(Ctx *cx, BTree *t, TxnId txn, BTreeBytes key, Tid tid, const
 /*
  * Deletes the entries of one insert (its data), whose record ended at `lsn`. It takes no handle and succeeds without memory; pages are merged only
  * when there is some. `ref.object` may be zero when only the root is known. Cut short, it may be called again: entries that are gone are passed over.
+ * A node on the way that cannot be read is set aside (storage/damage.h).
  */
 STATUS btree_undo_insert(Ctx *cx, Store *s, BTreeRef ref, TxnId txn, BTreeBytes data, Lsn lsn);
 

@@ -144,6 +144,11 @@ static Status fix_candidate(Ctx *cx, HeapPlace *pl, uint32_t ordinal, BufFrame *
         return ST_NOT_FOUND;
     }
     Status st = buf_fix(cx, object_store(o), id, OBJ_NONE, LATCH_EXCLUSIVE, &frame);
+    if (st == ST_CORRUPTED) { /* new rows go elsewhere; whoever reads the page gets the error */
+        err_clear(cx->err);
+        object_note_space(cx, o, ordinal, 0);
+        return ST_NOT_FOUND;
+    }
     if (st != ST_OK) {
         return st;
     }

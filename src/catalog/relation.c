@@ -2,6 +2,7 @@
  * catalog/relation.c: a relation as one immutable object, made from its rows.
  */
 #include "catalog/catalog_int.h"
+#include "storage/damage.h"
 #include "types/array/array.h"
 
 enum { OID_CLASS_CLASS = 1259, OID_CONSTRAINT_CLASS = 2606 };
@@ -225,6 +226,8 @@ static STATUS load_storage(Load *l)
     st = st == ST_OK ? txn_table_open(l->cx, l->v->catalog->ts, rel->object, &rel->table) : st;
     if (st == ST_OK) {
         txn_table_set_relation(rel->table, rel->shared ? 0 : l->v->database, rel->oid, rel->name);
+    } else if (status_is_damage(st)) {
+        err_context(l->cx->err, "opening table \"%s\"", rel->name);
     }
     return st;
 }
@@ -302,6 +305,11 @@ static STATUS load_index(Load *l, const HeapValue *r, CatIndex *x)
         x->ref = (BTreeRef){s.storage.object, s.storage.root};
         x->valid_from = s.valid_from;
         st = btree_open(l->cx, txn_store(l->v->catalog->ts), x->ref, &x->tree);
+        if (st == ST_OK) {
+            object_set_name(btree_object(x->tree), "index", x->name);
+        } else if (status_is_damage(st)) {
+            err_context(l->cx->err, "opening index \"%s\" of table \"%s\"", x->name, l->rel->name);
+        }
     }
     return st == ST_OK ? index_load_computed(l->cx, l->v, l->arena, l->rel, x) : st;
 }

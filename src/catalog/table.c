@@ -6,6 +6,7 @@
  */
 #include "base/guard.h"
 #include "catalog/catalog_int.h"
+#include "storage/damage.h"
 #include "txn/snapshot.h"
 
 /* ---- definitions ---- */
@@ -79,6 +80,7 @@ STATUS table_handles(Ctx *cx, Catalog *c, CatDatabase *db, CatTableNo no, CatTab
         TxnTable *heap, *none = NULL;
         Status st = txn_table_open(cx, c->ts, tab->storage.object, &heap);
         if (st != ST_OK) {
+            err_context(cx->err, "opening catalog table \"%s\"", cat_table_defs[no].name);
             return st;
         }
         txn_table_set_relation(heap, db->oid, cat_table_defs[no].oid, cat_table_defs[no].name);
@@ -89,11 +91,14 @@ STATUS table_handles(Ctx *cx, Catalog *c, CatDatabase *db, CatTableNo no, CatTab
     for (unsigned x = 0; x < c->indexes[no].n; x++) {
         if (atomic_load_explicit(&tab->index[x], memory_order_acquire) == NULL) {
             BTree *tree, *none = NULL;
+            const char *name = cat_index_defs[c->indexes[no].first + x].name;
             Status st = btree_open(cx, txn_store(c->ts),
                                    (BTreeRef){tab->index_storage[x].object, tab->index_storage[x].root}, &tree);
             if (st != ST_OK) {
+                err_context(cx->err, "opening catalog index \"%s\"", name);
                 return st;
             }
+            object_set_name(btree_object(tree), "index", name);
             if (!atomic_compare_exchange_strong(&tab->index[x], &none, tree)) {
                 btree_close(tree);
             }

@@ -11,12 +11,16 @@
 #include "base/text_file.h"
 #include "cli/cli_int.h"
 #include "os/thread.h"
+#include "storage/damage.h"
 
 int say_failed(const char *command, const Error *err)
 {
     const char *more = err->context != NULL ? err->context : err->detail != NULL ? err->detail : err->hint;
     fprintf(stderr, "rustdb %s: %s%s%s%s\n", command, err->message != NULL ? err->message : status_text(err->status),
             more != NULL ? " (" : "", more != NULL ? more : "", more != NULL ? ")" : "");
+    if (err->hint != NULL && more != err->hint && status_is_damage(err->status)) {
+        fprintf(stderr, "%s\n", err->hint);
+    }
     return EXIT_FAILED;
 }
 

@@ -67,6 +67,12 @@ typedef struct ExecEnv {
      */
     Status (*cursor_row)(void *arg, const char *cursor, const CatRelation *rel, Tid *out_tid);
     void *cursor_arg;
+    /*
+     * Asked when a scan meets a damaged page of a table, with the error in cx. True: the error is cleared, and the page
+     * counts as empty. NULL: never.
+     */
+    bool (*skips_damaged)(void *arg, Ctx *cx);
+    void *damaged_arg;
 } ExecEnv;
 
 typedef struct Exec Exec;

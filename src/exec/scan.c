@@ -84,6 +84,14 @@ static void put(Vector *v, uint32_t row, const HeapValue *value)
     memcpy((char *)v->data + row * bytes, value->bytes, bytes);
 }
 
+Status scan_pass_damage(Op *op, Status st)
+{
+    const ExecEnv *env = op->exec->env;
+    return st == ST_CORRUPTED && env->skips_damaged != NULL && env->skips_damaged(env->damaged_arg, op->exec->cx)
+               ? ST_OK
+               : st;
+}
+
 static Status fetch(Op *op, const PhysicalScan *scan, ScanMap *m, Tid tid, uint32_t *out_stamp, bool *out_found)
 {
     Exec *e = op->exec;
@@ -97,8 +105,13 @@ static Status fetch(Op *op, const PhysicalScan *scan, ScanMap *m, Tid tid, uint3
                    ? txn_stamp_seen(e->cx, e->env->txn, r->table, tid, pinned->seen, out_stamp)
                    : st;
     }
-    return txn_fetch_stamped(e->cx, e->env->txn, r->table, &r->shape, tid, m->physical, m->n, m->values, out_stamp,
-                             out_found);
+    Status st = txn_fetch_stamped(e->cx, e->env->txn, r->table, &r->shape, tid, m->physical, m->n, m->values, out_stamp,
+                                  out_found);
+    if (st != ST_OK) {
+        *out_found = false;
+        return scan_pass_damage(op, st);
+    }
+    return ST_OK;
 }
 
 Status scan_fetch(Op *op, const PhysicalScan *scan, ScanMap *m, Tid tid, Arena *strings, Chunk *out, uint32_t row,

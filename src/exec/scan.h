@@ -70,4 +70,7 @@ static inline bool bit_at(const uint64_t *words, uint32_t i)
     return words[i / 64] >> (i % 64) & 1;
 }
 
+/* Reading a page of the table failed with `st`. ST_OK: the page is damaged, and the session wants such pages skipped. */
+STATUS scan_pass_damage(Op *op, Status st);
+
 #endif

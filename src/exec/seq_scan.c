@@ -218,7 +218,8 @@ static Status read_page(Op *op, SeqScan *s, uint32_t *io_strings, uint32_t *out_
                               s->map.n, &batch, s->tids != NULL ? s->tids + s->n_rows : NULL, s->page_marks, &more);
     cx->arena = outer;
     if (st != ST_OK) {
-        return st;
+        *out_rows = 0;
+        return scan_pass_damage(op, st);
     }
     *out_rows = batch.n_rows;
     *io_strings += batch.strings_used;

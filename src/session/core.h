@@ -376,6 +376,8 @@ STATUS cursor_find(Session *s, Str name, Portal **out); /* 34000 */
 STATUS declare_run(Session *s, const AstDeclareCursorStmt *stmt, Portal *from);
 STATUS fetch_run(Session *s, const AstFetchStmt *stmt, Portal *p);
 STATUS close_run(Session *s, const AstClosePortalStmt *stmt, char tag[TAG_BYTES]);
+/* damaged_pages.c: ExecEnv.skips_damaged; `arg` is the session. */
+bool skips_damaged_page(void *arg, Ctx *cx);
 /* current_of.c: ExecEnv.cursor_row; `arg` is the session. 34000, 24000. */
 Status cursor_row(void *arg, const char *cursor, const CatRelation *rel, Tid *out_tid);
 /* Notes where the row `row` of a chunk of the portal's stands. */

@@ -5,6 +5,7 @@ session_sources = files(
   'create_as.c',
   'current_of.c',
   'cursor.c',
+  'damaged_pages.c',
   'direct.c',
   'explain.c',
   'facts.c',

@@ -33,7 +33,9 @@ ExecEnv session_exec_env(Session *s)
                      .changed = table_changes_note,
                      .changed_arg = s,
                      .cursor_row = cursor_row,
-                     .cursor_arg = s};
+                     .cursor_arg = s,
+                     .skips_damaged = skips_damaged_page,
+                     .damaged_arg = s};
 }
 
 bool session_is_automatic(const Session *s)

@@ -355,18 +355,7 @@ void pool_filled(BufFrame *f, BufUse use)
 
 /* ---- reading ---- */
 
-static Status corrupted(Ctx *cx, PageId id, ObjId object, const char *what)
-{
-    Status st = err_set(cx->err, ST_CORRUPTED, "page %u:%llu is corrupted: %s", page_space(id),
-                        (unsigned long long)page_number(id), what);
-    if (object.v != 0) {
-        err_detail(cx->err, "The page belongs to object %llu.", (unsigned long long)object.v);
-    }
-    err_hint(cx->err, "Run \"rustdb check\" on the data directory and restore the object from a backup.");
-    return st;
-}
-
-static Status read_page(Ctx *cx, Store *s, BufFrame *f, PageId id)
+static Status read_page(Ctx *cx, Store *s, BufFrame *f, PageId id, ObjId object)
 {
     SYNC_POINT("buf.read");
     if (page_space(id) != SPACE_MAIN) {
@@ -377,21 +366,9 @@ static Status read_page(Ctx *cx, Store *s, BufFrame *f, PageId id)
     ctx_note_wait(cx, WAIT_NONE);
     if (st == ST_END) {
         err_clear(cx->err);
-        return corrupted(cx, id, OBJ_NONE, "it lies beyond the end of the file");
+        return page_damaged(cx, s, id, object, "it lies beyond the end of the file");
     }
     return st;
-}
-
-Status buf_verify(Ctx *cx, Store *s, const BufFrame *f, PageId id, ObjId object)
-{
-    if (!page_valid(f->page, id)) {
-        return corrupted(cx, id, object, page_all_zero(f->page) ? "it was never written" : "wrong checksum");
-    }
-    if (page_header_const(f->page)->lsn > wal_end(s).v) {
-        /* Data file and log are not of the same time. Writing such a page would wait for a log position far away. */
-        return corrupted(cx, id, object, "it is newer than the log");
-    }
-    return ST_OK;
 }
 
 typedef enum FixHow { FIX_READ, FIX_ZERO, FIX_REDO, FIX_VERSIONS } FixHow;
@@ -414,7 +391,7 @@ static Status fix_miss(Ctx *cx, Store *s, PageId id, ObjId object, FixHow how, B
     } else if (how != FIX_VERSIONS) {
         atomic_fetch_add_explicit(&s->pool.misses, 1, memory_order_relaxed);
         ctx_count(cx, COUNT_PAGES_READ, 1);
-        st = read_page(cx, s, f, id);
+        st = read_page(cx, s, f, id, object);
         if (how == FIX_REDO && (st == ST_OK || st == ST_CORRUPTED)) {
             if (st == ST_CORRUPTED) {
                 /* Beyond the end of the file: as if never written. */
@@ -441,7 +418,8 @@ static Status check_owner(Ctx *cx, BufFrame *f, PageId id, ObjId object)
     if (object.v == 0 || page_header_const(f->page)->object == object.v) {
         return ST_OK;
     }
-    return corrupted(cx, id, object, "it belongs to another object");
+    const bool lost = page_header_const(f->page)->type == PAGE_LOST;
+    return page_damaged(cx, f->pool->store, id, object, lost ? "it was set aside" : "it belongs to another object");
 }
 
 void buf_prefetch(const Store *s, const PageId *ids, unsigned n)

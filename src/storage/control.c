@@ -5,6 +5,7 @@
  * at most the newest checkpoint, never the store. A write that failed is repeated in its own slot: the other one may be
  * the only good one.
  */
+#include "storage/damage.h"
 #include "storage/storage_int.h"
 #include "storage/wal_format.h"
 
@@ -17,13 +18,20 @@ static bool slot_valid(const Control *c)
     return c->magic == CONTROL_MAGIC && c->checksum == wal_hash(c, offsetof(Control, checksum));
 }
 
+static Status control_damaged(Ctx *cx, const char *what)
+{
+    Status st = err_set(cx->err, ST_CORRUPTED, "the control file is corrupted: %s", what);
+    damage_hint(cx->err);
+    return st;
+}
+
 Status control_read(Ctx *cx, Store *s)
 {
     uint8_t slots[2 * CONTROL_SLOT_BYTES];
     Status st = file_read(s->control_file, slots, sizeof slots, 0, cx->err);
     if (st == ST_END) {
         err_clear(cx->err);
-        return err_set(cx->err, ST_CORRUPTED, "the control file is too short");
+        return control_damaged(cx, "it is too short");
     }
     if (st != ST_OK) {
         return st;
@@ -36,7 +44,7 @@ Status control_read(Ctx *cx, Store *s)
         }
     }
     if (best == NULL) {
-        return err_set(cx->err, ST_CORRUPTED, "the control file is corrupted: neither of its two copies is valid");
+        return control_damaged(cx, "neither of its two copies is valid");
     }
     if (best->format != STORE_FORMAT || best->page_bytes != PAGE_BYTES) {
         return err_set(cx->err, ST_FEATURE_NOT_SUPPORTED,

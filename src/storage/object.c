@@ -9,6 +9,9 @@
  * J2  n_free = pages owned and not busy.
  * J3  A reserved page (busy, not used) belongs to one operation.
  */
+#include <stdio.h>
+
+#include "storage/damage.h"
 #include "storage/storage_int.h"
 
 enum { ID_BATCH = 256, CLASS_UNKNOWN = 251 };
@@ -137,12 +140,35 @@ void object_close(StoreObject *o)
         while (*at != o) {
             at = &(*at)->next;
         }
+        spin_lock(&s->names_lock);
         *at = o->next;
+        spin_unlock(&s->names_lock);
     }
     mutex_unlock(&s->objects_mutex);
     if (last) {
         object_destroy(o);
     }
+}
+
+void object_set_name(StoreObject *o, const char *kind, const char *name)
+{
+    char text[OBJECT_NAME_BYTES] = {0};
+    (void)snprintf(text, sizeof text, "%s \"%s\"", kind, name);
+    spin_lock(&o->store->names_lock);
+    memcpy(o->name, text, sizeof text);
+    spin_unlock(&o->store->names_lock);
+}
+
+bool object_name(Store *s, ObjId id, char out[OBJECT_NAME_BYTES])
+{
+    out[0] = '\0';
+    spin_lock(&s->names_lock);
+    const StoreObject *o = registry_find(s, id);
+    if (o != NULL) {
+        memcpy(out, o->name, sizeof o->name);
+    }
+    spin_unlock(&s->names_lock);
+    return out[0] != '\0';
 }
 
 void objects_done(Store *s)
@@ -350,7 +376,9 @@ Status object_open(Ctx *cx, Store *s, ObjectRef ref, StoreObject **out_object)
         if (o != NULL) {
             StoreObject **head = bucket_of(s, ref.id);
             o->next = *head;
+            spin_lock(&s->names_lock);
             *head = o;
+            spin_unlock(&s->names_lock);
         }
     }
     mutex_unlock(&s->objects_mutex);

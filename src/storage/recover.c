@@ -208,14 +208,16 @@ Status store_recover(Ctx *cx, Store *s)
     u64map_init(&r.free_extents, s->budget);
     u64map_init(&r.free_pages, s->budget);
     u64map_init(&r.shared, s->budget);
-    Status st = dw_restore(cx, s);
+    Status st = marks_read(cx, s);
+    if (st == ST_OK) {
+        st = dw_restore(cx, s);
+    }
     if (st == ST_OK) {
         st = wal_scan(cx, s, r.from, analyse_record, &r, true, &r.end);
         prefault_end(&r.prefault);
     }
-    if (st == ST_OK && r.end.v < s->control.checkpoint_lsn) {
-        st = err_set(cx->err, ST_CORRUPTED, "the log ends at %llu, before the last checkpoint at %llu",
-                     (unsigned long long)r.end.v, (unsigned long long)s->control.checkpoint_lsn);
+    if (st == ST_OK) {
+        st = wal_verify_end(cx, s, r.end);
     }
     if (st == ST_OK) {
         wal_set_position(s, r.end);

@@ -9,7 +9,9 @@
  * A2  Nothing is appended to the log while batches are applied (R3), so threads only need frames, and pages written meanwhile are durable.
  * A3  A page that the log initialises is not read: all its later changes are in the log too, and making it again costs less than asking the disk.
  *     Should it be written half-way, the file has an older state than before, from which the next recovery goes on just as well (R3).
+ * A4  A page that a change does not fit is not the page that the log describes (the disk has lost a write). It is set aside, and redo goes on.
  */
+#include "storage/damage.h"
 #include "storage/storage_int.h"
 
 enum {
@@ -67,12 +69,17 @@ typedef struct Applied {
     uint64_t applied, no_image;
 } Applied;
 
-static Status change_failed(Ctx *cx, const Store *s, const Change *c, PageId page, Status st)
+/* A4. This needs no record: a recovery that is repeated comes to the same result. */
+static void set_aside(Ctx *cx, Store *s, const Change *c, const WalPage *ref, uint8_t *page)
 {
     const char *name = s->registry.type_name[c->type];
     err_detail(cx->err, "Log record %s at %llu, page %llu.", name != NULL ? name : "?", (unsigned long long)c->lsn.v,
-               (unsigned long long)page.v);
-    return st;
+               (unsigned long long)ref->id.v);
+    damage_hint(cx->err);
+    log_error(s->log, LOG_WARNING, cx->err, "setting aside a page that does not fit the log");
+    err_clear(cx->err);
+    page_save_original(s, ref->id, page);
+    (void)redo_page_lost(ref, page, NULL);
 }
 
 static Status apply_change(Ctx *cx, Store *s, const Batch *b, const Change *c, BufFrame *f)
@@ -83,9 +90,12 @@ static Status apply_change(Ctx *cx, Store *s, const Batch *b, const Change *c, B
         memset(f->page, 0, PAGE_BYTES);
     }
     buf_mark_dirty_at(f, c->lsn);
-    Status st = s->registry.redo[c->redo](&ref, f->page, cx->err);
-    if (st != ST_OK) {
-        return change_failed(cx, s, c, page, st);
+    const bool lost = page_header_const(f->page)->type == PAGE_LOST;
+    Status st = lost ? ST_OK : s->registry.redo[c->redo](&ref, f->page, cx->err);
+    if (status_is_damage(st)) {
+        set_aside(cx, s, c, &ref, f->page);
+    } else if (st != ST_OK) {
+        return st;
     }
     page_header(f->page)->lsn = c->end.v;
     return ST_OK;
@@ -99,6 +109,9 @@ static Status apply_page(Ctx *cx, Store *s, const Batch *b, const PageList *l, A
     Status st = begins ? buf_fix_new(cx, s, l->page, &f) : buf_fix_redo(cx, s, l->page, &f, &valid);
     if (st != ST_OK) {
         return st;
+    }
+    if (valid && page_header_const(f->page)->lsn > wal_end(s).v && !store_is_salvaged(s)) {
+        st = page_damaged(cx, s, l->page, (ObjId){page_header_const(f->page)->object}, "it is newer than the log");
     }
     for (int32_t i = l->first; i != NIL && st == ST_OK; i = b->changes[i].next) {
         const Change *c = &b->changes[i];

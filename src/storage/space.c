@@ -9,6 +9,8 @@
  *     has taken; taking clears it before the record that gives the extent an owner.
  * E2  An extent is handed out only with its blocks allocated on disk (file_allocate), so writing it cannot fail for space.
  */
+#include "base/try.h"
+#include "storage/damage.h"
 #include "storage/storage_int.h"
 
 /* ---- bitmaps ---- */
@@ -94,15 +96,6 @@ static Status reserve_maps(Ctx *cx, Store *s, uint32_t n)
 
 /* ---- loading ---- */
 
-static Status bad_extent_map(Ctx *cx, uint32_t first)
-{
-    Status st = err_set(cx->err, ST_CORRUPTED, "page %llu, the map of the extents from %u on, is corrupted",
-                        (unsigned long long)extent_map_page(first).v, first);
-    err_hint(cx->err,
-             "Restore the data directory from a backup: without this page it is not known which space is free.");
-    return st;
-}
-
 static void note_entry(Space *sp, uint32_t extent, ExtentEntry e)
 {
     if (e.state == EXTENT_FREE) {
@@ -112,30 +105,64 @@ static void note_entry(Space *sp, uint32_t extent, ExtentEntry e)
     }
 }
 
-/*
- * Reads the map of the n extents from `first` on. *out_there false: there is none, the file had grown but the map's first
- * record was lost. A damaged map must not be taken for that: all its extents would be given away.
- */
-static Status load_map(Ctx *cx, Store *s, uint32_t first, uint32_t n, bool *out_there)
+static void release_unverified(BufFrame *f, bool valid)
 {
-    BufFrame *f;
-    bool valid;
-    Status st = buf_fix_redo(cx, s, extent_map_page(first), &f, &valid);
-    if (st != ST_OK) {
-        return st;
-    }
-    const uint8_t *page = buf_page(f);
-    *out_there = valid;
-    if (valid ? page_header_const(page)->type != PAGE_EXTENT_MAP : !page_all_zero(page)) {
-        st = bad_extent_map(cx, first);
-    }
-    for (uint32_t i = 0; st == ST_OK && valid && i < n; i++) {
-        note_entry(&s->space, first + i, extent_entry(page, first + i));
-    }
     if (valid) {
         buf_unfix(f);
     } else {
         buf_drop(f);
+    }
+}
+
+/* Has any of the extents been used? Each is filled from its first page on. */
+static Status group_has_pages(Ctx *cx, Store *s, uint32_t first, uint32_t n, bool *out_has)
+{
+    *out_has = false;
+    for (uint32_t i = 1; i < n && !*out_has; i++) {
+        BufFrame *f;
+        TRY(buf_fix_redo(cx, s, extent_page(first + i, 0), &f, out_has));
+        release_unverified(f, *out_has);
+    }
+    return ST_OK;
+}
+
+/* The file's size is durable before its extents are given out, so one in use beyond the end has been cut off. */
+static Status note_entries(Ctx *cx, Store *s, const uint8_t *map, uint32_t first, uint32_t n)
+{
+    for (uint32_t i = 0; i < MAP_EXTENTS; i++) {
+        const ExtentEntry e = extent_entry(map, first + i);
+        if (i < n) {
+            note_entry(&s->space, first + i, e);
+        } else if (e.state != EXTENT_FREE) {
+            Status st = err_set(cx->err, ST_CORRUPTED,
+                                "file \"data\" is too short: it ends before extent %u, which is in use", first + i);
+            damage_hint(cx->err);
+            return st;
+        }
+    }
+    return ST_OK;
+}
+
+/*
+ * Reads the map of the n extents from `first` on. *out_there false: there is none, the file had grown but the map's first
+ * record was lost, which is possible for the last map only. The extents of a damaged map all count as in use.
+ */
+static Status load_map(Ctx *cx, Store *s, uint32_t first, uint32_t n, bool last, bool *out_there)
+{
+    BufFrame *f;
+    bool valid;
+    TRY(buf_fix_redo(cx, s, extent_map_page(first), &f, &valid));
+    const bool is_map = valid && page_header_const(buf_page(f))->type == PAGE_EXTENT_MAP;
+    *out_there = !last || !page_all_zero(buf_page(f));
+    Status st = is_map ? note_entries(cx, s, buf_page(f), first, n) : ST_OK;
+    release_unverified(f, valid);
+    if (st == ST_OK && !*out_there) {
+        st = group_has_pages(cx, s, first, n, out_there);
+    }
+    if (st == ST_OK && *out_there && !is_map) {
+        (void)page_damaged(cx, s, extent_map_page(first), OBJ_NONE, "it is not a valid map of the space in use");
+        log_error(s->log, LOG_WARNING, cx->err, "opening the data file; tables can be read, but may fail to grow");
+        err_clear(cx->err);
     }
     return st;
 }
@@ -154,10 +181,9 @@ Status space_load(Ctx *cx, Store *s)
     while (st == ST_OK && first < total) {
         uint32_t n = total - first < MAP_EXTENTS ? total - first : MAP_EXTENTS;
         bool there = true;
-        st = load_map(cx, s, first, n, &there);
+        st = load_map(cx, s, first, n, first + n == total, &there);
         if (st == ST_OK && !there) {
-            /* The file had grown but its new map was not logged: as if it had not. Possible for the last map only. */
-            st = n == MAP_EXTENTS && first + n < total ? bad_extent_map(cx, first) : ST_OK;
+            /* The file had grown but its new map was not logged: as if it had not. */
             break;
         }
         first += n;

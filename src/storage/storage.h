@@ -32,6 +32,7 @@
 #include "storage/page.h"
 
 typedef struct Store Store;
+typedef struct Salvage Salvage;
 
 /* ---- open, close ---- */
 
@@ -53,6 +54,7 @@ typedef struct StoreConfig {
     WriteStrategy write_strategy;
     int64_t write_behind_us; /* all dirty pages are written this often, except with WRITE_BACK */
     int64_t wal_soon_us;     /* the longest time from wal_request_soon to the start of a flush */
+    Salvage *salvage;        /* NULL, except while a copy of a damaged store is repaired (salvage.h) */
 } StoreConfig;
 void store_config_default(StoreConfig *c);
 

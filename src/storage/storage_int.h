@@ -21,12 +21,14 @@ enum {
     WAL_OBJECT_IDS = 3, /* body: u64, ids below it may be in use */
     WAL_SPACE = 4,      /* extents, object maps: no transaction */
     WAL_NOOP = 5,
+    WAL_PAGE_LOST = 6, /* a damaged page is set aside */
 };
 enum {
     REDO_EXTENT_MAP = 1,    /* space_redo.c */
     REDO_OBJECT_HEADER = 2, /* initialises a header page */
     REDO_OBJECT_MAP = 3,    /* changes a header, map or directory page */
     REDO_OBJECT_USER = 4,
+    REDO_PAGE_LOST = 5, /* damage.c */
 };
 
 /* ---- frames ---- */
@@ -147,6 +149,11 @@ typedef struct WalSegmentHeader {
     uint64_t checksum; /* XXH3-64 of the fields before */
 } WalSegmentHeader;
 STATIC_ASSERT(sizeof(WalSegmentHeader) == 64, "on-disk format");
+
+/* A place in the files of the log. */
+typedef struct WalPlace {
+    uint64_t segment, offset;
+} WalPlace;
 
 typedef struct WalLive {
     uint64_t number;
@@ -282,15 +289,18 @@ typedef struct Space {
     VEC(PendingExtent) pending; /* room for all extents is reserved: a push never fails */
 } Space;
 
+enum { OBJECT_NAME_BYTES = 80 };
+
 struct StoreObject {
     Store *store;
     ObjectRef ref;
-    StoreObject *next; /* in the registry's bucket */
-    uint32_t refs;     /* guarded by the registry's mutex */
-    bool loaded;       /* guarded by load_mutex */
-    Mutex load_mutex;  /* RANK_OBJECT_LOAD */
-    Mutex grow_mutex;  /* RANK_OBJECT_GROW: one growth at a time */
-    SpinLock lock;     /* RANK_OBJECT: all below */
+    StoreObject *next;            /* in the registry's bucket */
+    uint32_t refs;                /* guarded by the registry's mutex */
+    char name[OBJECT_NAME_BYTES]; /* for errors; guarded by the store's names_lock */
+    bool loaded;                  /* guarded by load_mutex */
+    Mutex load_mutex;             /* RANK_OBJECT_LOAD */
+    Mutex grow_mutex;             /* RANK_OBJECT_GROW: one growth at a time */
+    SpinLock lock;                /* RANK_OBJECT: all below */
     uint32_t n_singles;
     PageId singles[SINGLES_MAX];
     uint32_t singles_used, singles_busy; /* bitmaps; busy = used or reserved by an operation */
@@ -331,6 +341,15 @@ typedef struct Control {
     uint32_t wal_segment_bytes;
     uint64_t checksum;
 } Control;
+
+/* marks.c */
+typedef struct Marks {
+    WalPlace log_found;    /* the durable mark as it was when the store was opened */
+    Lsn log_reached;       /* the highest LSN of a page then, in the data file or the doublewrite area */
+    Lsn pages;             /* the highest LSN of a page written; guarded by writer.mutex */
+    _Atomic bool unsynced; /* the durable mark has changed since the control file was synced */
+    int64_t synced_us;     /* the page writer's own */
+} Marks;
 
 /* ---- page writer ---- */
 
@@ -392,7 +411,10 @@ struct Store {
     Wal wal;
     Space space;
     Writer writer;
-    Mutex objects_mutex; /* RANK_OBJECT_TABLE: buckets, reference counts */
+    Marks marks;
+    Lsn hidden_after, hidden_upto; /* salvage: pages with an LSN in between count as newer than the log */
+    SpinLock names_lock;           /* RANK_LEAF: names of objects; the buckets change under this and objects_mutex */
+    Mutex objects_mutex;           /* RANK_OBJECT_TABLE: buckets, reference counts */
     StoreObject *objects[OBJECT_BUCKETS];
     SpinLock id_lock;         /* RANK_LEAF: the three below */
     Mutex id_mutex;           /* RANK_ENGINE: extending the promised range */
@@ -454,8 +476,6 @@ MUST_CHECK bool pool_claim(BufFrame *f, PageId id);
 void pool_unclaim(BufFrame *f);
 void pool_filled(BufFrame *f, BufUse use);
 bool buf_resident(Store *s, PageId id); /* as far as can be seen without a lock */
-/* Is this the page as it was written? ST_CORRUPTED. */
-STATUS buf_verify(Ctx *cx, Store *s, const BufFrame *f, PageId id, ObjId object);
 /* Lets go of a clean page's frame, exclusively latched, so that whoever wants the page next reads it. */
 void buf_drop(BufFrame *f);
 /* As buf_fix, for recovery: a page that is not valid is given as it is, with *out_valid false: initialise or drop it. */
@@ -466,6 +486,22 @@ bool frame_try_shared(BufFrame *f);
 bool frame_try_exclusive(BufFrame *f);
 void frame_latch(BufFrame *f, LatchMode mode);
 void frame_unlatch(BufFrame *f);
+
+/* damage.c */
+/* Is this the page as it was written? ST_CORRUPTED. The frame is latched exclusively. */
+STATUS buf_verify(Ctx *cx, Store *s, BufFrame *f, PageId id, ObjId object);
+Status page_damaged(Ctx *cx, Store *s, PageId id, ObjId object, const char *what); /* sets the error */
+Status redo_page_lost(const WalPage *ref, uint8_t *page, Error *err);
+/* Copies the bytes of a page that is about to be replaced into the directory "damaged". A failure is only logged. */
+void page_save_original(Store *s, PageId id, const uint8_t *page);
+
+/* marks.c */
+STATUS marks_read(Ctx *cx, Store *s);
+STATUS marks_start(Ctx *cx, Store *s);  /* the log found is synced; the caller syncs the control file */
+void marks_note_flush_locked(Store *s); /* the log was just synced; the caller holds flush_mutex */
+STATUS marks_sync_if_due(Ctx *cx, Store *s);
+/* Between writing a batch to the doublewrite area and syncing the data file; the caller holds writer.mutex. */
+STATUS marks_note_pages_locked(Ctx *cx, Store *s, Lsn newest);
 
 /* evict.c */
 BufFrame *evict_victim(BufPool *p); /* the frame of a clean page, exclusively latched; NULL when there is none */
@@ -503,6 +539,14 @@ void wal_kick(Store *s);
  */
 typedef Status (*WalScanFn)(void *arg, Ctx *cx, const WalRecord *rec);
 STATUS wal_scan(Ctx *cx, Store *s, Lsn from, WalScanFn fn, void *arg, bool find_end, Lsn *out_end);
+/* After a scan with find_end, whose last record ended at `end`: ST_CORRUPTED if the log had been durable beyond. */
+STATUS wal_verify_end(Ctx *cx, Store *s, Lsn end);
+Status wal_damaged(Ctx *cx, Store *s, WalPlace at, const char *proof); /* sets the error */
+/* Where the next block goes. The caller holds flush_mutex, or is alone. */
+static inline WalPlace wal_place(const Store *s)
+{
+    return (WalPlace){atomic_load_explicit(&s->wal.segment, memory_order_relaxed), s->wal.file_pos};
+}
 STATUS wal_start_append(Ctx *cx, Store *s);
 STATUS wal_remove_all(Ctx *cx, Store *s);
 void wal_set_position(Store *s, Lsn at);
@@ -597,6 +641,8 @@ uint16_t map_op(uint8_t *at, MapOp op, uint8_t arg8, uint16_t arg16, uint64_t va
 /* object.c, object_grow.c, object_free.c */
 enum { CREATE_BODY_MAX = 256, OBJECT_DROP_UNDO_BYTES = OBJECT_CREATE_UNDO_BYTES };
 void objects_done(Store *s);
+/* What object_set_name was told; false: the object is not open or has no name. May be called under latches. */
+bool object_name(Store *s, ObjId id, char out[OBJECT_NAME_BYTES]);
 void object_ids_replay(Store *s, uint64_t below);
 uint64_t object_ids_promised(Store *s);
 /* Makes sure the object has `n` free pages reserved for an operation; called by op_begin. */

@@ -6,6 +6,7 @@
  * S2  read_only: the page file does not take writes; the log still does. Reads and rollbacks go on, new operations do not.
  * S3  A page is written only when its LSN is durable; assert in writer.c through wal_wait.
  */
+#include "storage/damage.h"
 #include "storage/storage_int.h"
 
 void store_config_default(StoreConfig *c)
@@ -144,7 +145,8 @@ static void register_own(StoreRegistry *r)
     static const char *const names[] = {[WAL_CHECKPOINT_BEGIN] = "CHECKPOINT_BEGIN",
                                         [WAL_CHECKPOINT_END] = "CHECKPOINT_END",
                                         [WAL_OBJECT_IDS] = "OBJECT_IDS",
-                                        [WAL_SPACE] = "SPACE"};
+                                        [WAL_SPACE] = "SPACE",
+                                        [WAL_PAGE_LOST] = "PAGE_LOST"};
     for (unsigned i = 1; i < ARRAY_LEN(names); i++) {
         r->type_name[i] = names[i];
         if (r->replay[i] == NULL) {
@@ -155,6 +157,7 @@ static void register_own(StoreRegistry *r)
     r->redo[REDO_OBJECT_HEADER] = redo_object_header;
     r->redo[REDO_OBJECT_MAP] = redo_object_map;
     r->redo[REDO_OBJECT_USER] = redo_object_user;
+    r->redo[REDO_PAGE_LOST] = redo_page_lost;
 }
 
 static void init_locks(Store *s)
@@ -162,6 +165,7 @@ static void init_locks(Store *s)
     mutex_init(&s->objects_mutex, RANK_OBJECT_TABLE);
     spin_init(&s->error_lock, RANK_LEAF);
     spin_init(&s->id_lock, RANK_LEAF);
+    spin_init(&s->names_lock, RANK_LEAF);
     mutex_init(&s->id_mutex, RANK_ENGINE);
     mutex_init(&s->checkpoint_mutex, RANK_CHECKPOINT);
     mutex_init(&s->job_mutex, RANK_TASK);
@@ -201,6 +205,9 @@ static Status create_files(Ctx *cx, Store *s)
         st = wal_create(cx, s);
     }
     if (st == ST_OK) {
+        st = marks_start(cx, s);
+    }
+    if (st == ST_OK) {
         st = space_load(cx, s);
     }
     return st;
@@ -211,8 +218,10 @@ static Status find_store(Ctx *cx, Store *s, bool create, bool *out_exists)
 {
     Status st = vfs_exists(s->vfs, "control", cx->err, out_exists);
     if (st == ST_OK && !*out_exists && !create) {
-        return err_set(cx->err, ST_FILE_NOT_FOUND, "\"%s\" is not a data directory: it has no control file",
-                       vfs_root(s->vfs));
+        st = err_set(cx->err, ST_FILE_NOT_FOUND, "the control file of data directory \"%s\" is missing",
+                     vfs_root(s->vfs));
+        damage_hint(cx->err);
+        return st;
     }
     if (st == ST_OK) {
         st = vfs_lock(s->vfs, "lock", cx->err, &s->lock_file);
@@ -245,6 +254,7 @@ static Status open_existing(Ctx *cx, Store *s)
         if (st == ST_FILE_NOT_FOUND) {
             err_clear(cx->err);
             st = err_set(cx->err, ST_CORRUPTED, "the data directory \"%s\" has lost its data file", vfs_root(s->vfs));
+            err_hint(cx->err, "Restore a backup: file \"data\" holds all tables.");
         }
     }
     return st == ST_OK ? sync_found(cx, s) : st;
@@ -338,6 +348,9 @@ static Status open_all(Ctx *cx, Store *s, bool create)
         st = store_recover(cx, s);
         if (st == ST_OK) {
             st = space_load(cx, s);
+        }
+        if (st == ST_OK) {
+            st = marks_start(cx, s);
         }
         if (st == ST_OK) {
             /* The incarnation below must be durable before any block that carries it. */

@@ -336,6 +336,7 @@ static Status flush_locked(Ctx *cx, Store *s, Lsn target)
     if (synced != ST_OK) {
         return synced;
     }
+    marks_note_flush_locked(s);
     /* Release: whoever sees durable may rely on the bytes. */
     atomic_store_explicit(&w->durable, at, memory_order_release);
     return st;

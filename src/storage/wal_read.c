@@ -2,16 +2,16 @@
  * storage/wal_read.c: reading the log back: finding its end, and its records in order.
  *
  * The end of the log is the first block that is not the valid successor of the one before: wrong magic, checksum or chain.
+ * Whether that is the true end or damage is decided in wal_end.c.
  * Behind valid checksums the content is ours, so what does not parse there is corruption, not the end.
  *
  * Only a block's successor tells how much of it counts: after a crash the log goes on where the last whole record ended,
  * which may lie before the end of the last block. So a block's records are delivered when the next block, or the end, is
  * seen. The position to start from may even lie in such a dead tail; the block that holds it is then the later one.
  */
-#include <stdlib.h>
-
-#include "storage/storage_int.h"
-#include "storage/wal_format.h"
+#include "base/try.h"
+#include "storage/damage.h"
+#include "storage/wal_segment.h"
 
 #define XXH_INLINE_ALL
 #pragma GCC diagnostic push
@@ -20,7 +20,7 @@
 #include <xxhash.h>
 #pragma GCC diagnostic pop
 
-enum { WINDOW_BYTES = 1024 * 1024, RECORD_HEADER_BYTES = 24 };
+enum { RECORD_HEADER_BYTES = 24 };
 
 uint64_t wal_hash(const void *p, size_t len)
 {
@@ -47,53 +47,12 @@ bool wal_segment_number(const char *name, uint64_t *out_number)
     return true;
 }
 
-/* ---- segments ---- */
-
-typedef VEC(uint64_t) NumberVec;
-typedef struct Listing {
-    NumberVec numbers;
-} Listing;
-
-static Status list_one(void *arg, const char *name)
-{
-    Listing *l = arg;
-    uint64_t n;
-    if (wal_segment_number(name, &n) && !VEC_PUSH(&l->numbers, n)) {
-        return ST_OUT_OF_MEMORY;
-    }
-    return ST_OK;
-}
-
-static int cmp_u64(const void *a, const void *b)
-{
-    uint64_t x = *(const uint64_t *)a;
-    uint64_t y = *(const uint64_t *)b;
-    return x < y ? -1 : x > y;
-}
-
-/* All segment files, ascending. */
-static Status list_segments(Ctx *cx, Store *s, Listing *l)
-{
-    Status st = vfs_list(s->vfs, "wal", list_one, l, cx->err);
-    if (st == ST_OUT_OF_MEMORY) {
-        return ctx_nomem(cx, l->numbers.n * sizeof(uint64_t));
-    }
-    if (st == ST_OK && l->numbers.n > 1) {
-        qsort(l->numbers.v, l->numbers.n, sizeof(uint64_t), cmp_u64);
-    }
-    return st;
-}
-
 /* ---- the reader ---- */
 
 typedef struct Reader {
     Store *s;
-    File *file;
-    uint64_t size;
-    uint64_t window_at; /* file offset of window[0] */
-    uint64_t window_len;
-    uint8_t *window; /* aligned */
-    uint64_t pos;    /* file offset of the next block */
+    SegmentReader file;
+    uint64_t pos; /* file offset of the next block */
     uint64_t chain;
     uint64_t segment;
     Lsn from;     /* first record wanted */
@@ -103,94 +62,44 @@ typedef struct Reader {
     StrBuf acc;   /* stream bytes from `parsed` on */
 } Reader;
 
-/* Makes [at, at+len) of the file addressable; NULL when it lies beyond the end of the file. */
-static Status window_get(Ctx *cx, Reader *r, uint64_t at, uint64_t len, const uint8_t **out)
+/* The next block of the current segment; *out_block NULL when there is no valid successor here. */
+static Status block_next(Ctx *cx, Reader *r, const WalBlockHeader **out_block)
 {
-    *out = NULL;
-    if (at + len > r->size) {
-        return ST_OK;
+    const WalBlockHeader *block;
+    TRY(segment_block(cx, &r->file, r->pos, &block));
+    *out_block = block != NULL && block->chain == r->chain ? block : NULL;
+    if (*out_block != NULL) {
+        r->chain = block->checksum;
+        r->pos += wal_block_bytes(block->payload_bytes);
     }
-    if (at < r->window_at || at + len > r->window_at + r->window_len) {
-        uint64_t n = r->size - at < WINDOW_BYTES ? r->size - at : WINDOW_BYTES;
-        Status st = file_read(r->file, r->window, n, at, cx->err);
-        if (st != ST_OK) {
-            return st;
-        }
-        r->window_at = at;
-        r->window_len = n;
-    }
-    *out = r->window + (at - r->window_at);
     return ST_OK;
 }
 
-static bool segment_header_valid(const Store *s, const WalSegmentHeader *h, uint64_t number)
+/*
+ * A segment is read from its start, but blocks that end before the wanted position are not needed. If one of them is
+ * damaged, reading goes on with a later block that still starts early enough.
+ */
+static Status pass_unneeded_damage(Ctx *cx, Reader *r, bool warn, bool *out_passed)
 {
-    return h->magic == WAL_SEGMENT_MAGIC && h->format == WAL_FORMAT && h->number == number &&
-           h->segment_bytes == s->config.wal_segment_bytes && memcmp(h->uuid, s->control.uuid, 16) == 0 &&
-           h->checksum == wal_hash(h, offsetof(WalSegmentHeader, checksum));
-}
-
-/* Opens a segment; *out_header is filled and *out_ok set when it is a started segment of this log. */
-static Status segment_open(Ctx *cx, Reader *r, uint64_t number, WalSegmentHeader *out_header, bool *out_ok)
-{
-    char path[WAL_PATH_BYTES];
-    *out_ok = false;
-    file_close(r->file);
-    r->file = NULL;
-    wal_segment_path(number, path);
-    /* Through the page cache: it reads ahead, and recovery reads the log twice. */
-    Status st = vfs_open(r->s->vfs, path, 0, cx->err, &r->file);
-    if (st == ST_FILE_NOT_FOUND) {
-        err_clear(cx->err);
+    const WalBlockHeader *block = NULL;
+    uint64_t offset = r->pos;
+    *out_passed = false;
+    if (r->entered || r->end >= r->from.v) {
         return ST_OK;
     }
-    if (st == ST_OK) {
-        st = file_size(r->file, cx->err, &r->size);
-    }
-    if (st != ST_OK || r->size != r->s->config.wal_segment_bytes) {
-        return st;
-    }
-    /* No more than the header: to find where to begin, that of many segments may be looked at. */
-    r->window_len = 0;
-    st = file_read(r->file, r->window, WAL_SEGMENT_HEADER_BYTES, 0, cx->err);
-    if (st == ST_OK) {
-        memcpy(out_header, r->window, sizeof *out_header);
-        *out_ok = segment_header_valid(r->s, out_header, number);
-        r->pos = WAL_SEGMENT_HEADER_BYTES;
-    }
-    return st;
-}
-
-/* The next block of the current segment; *out_block NULL when there is no valid successor here. */
-static Status block_next(Ctx *cx, Reader *r, const uint8_t **out_block)
-{
-    const uint8_t *p;
-    *out_block = NULL;
-    Status st = window_get(cx, r, r->pos, WAL_BLOCK_ALIGN, &p);
-    if (st != ST_OK || p == NULL) {
-        return st;
-    }
-    WalBlockHeader h;
-    memcpy(&h, p, sizeof h);
-    if (h.magic != WAL_BLOCK_MAGIC || h.chain != r->chain || h.payload_bytes == 0 ||
-        h.payload_bytes > WAL_BLOCK_MAX - WAL_BLOCK_HEADER_BYTES) {
+    TRY(segment_find_block(cx, &r->file, &offset, &block));
+    if (block == NULL || block->start_lsn <= r->end || block->start_lsn > r->from.v) {
         return ST_OK;
     }
-    uint64_t total = wal_block_bytes(h.payload_bytes);
-    st = window_get(cx, r, r->pos, total, &p);
-    if (st != ST_OK || p == NULL) {
-        return st;
+    if (warn) {
+        log_line(r->s->log, LOG_WARNING,
+                 "the log is damaged in file \"%s\" at offset %llu, in a part that recovery does not need",
+                 file_path(r->file.file), (unsigned long long)r->pos);
     }
-    uint8_t *block = r->window + (p - r->window);
-    uint64_t sum = h.checksum;
-    store_u64(block + offsetof(WalBlockHeader, checksum), 0);
-    bool ok = wal_hash(block, WAL_BLOCK_HEADER_BYTES + h.payload_bytes) == sum;
-    store_u64(block + offsetof(WalBlockHeader, checksum), sum);
-    if (ok) {
-        r->chain = sum;
-        r->pos += total;
-        *out_block = block;
-    }
+    r->pos = offset;
+    r->chain = block->chain;
+    r->end = block->start_lsn;
+    *out_passed = true;
     return ST_OK;
 }
 
@@ -203,7 +112,9 @@ static uint32_t padded(uint32_t n)
 
 static Status bad_record(Ctx *cx, Lsn at)
 {
-    return err_set(cx->err, ST_CORRUPTED, "the log record at %llu is corrupted", (unsigned long long)at.v);
+    Status st = err_set(cx->err, ST_CORRUPTED, "the log record at %llu is corrupted", (unsigned long long)at.v);
+    damage_hint(cx->err);
+    return st;
 }
 
 /* Takes a record apart; every length is checked. */
@@ -284,10 +195,9 @@ static Status stream_cut(Ctx *cx, Reader *r, uint64_t start, WalScanFn fn, void 
 }
 
 /* Adds a block's payload to the stream. */
-static Status stream_add(Ctx *cx, Reader *r, const uint8_t *block, WalScanFn fn, void *arg)
+static Status stream_add(Ctx *cx, Reader *r, const WalBlockHeader *block, WalScanFn fn, void *arg)
 {
-    WalBlockHeader h;
-    memcpy(&h, block, sizeof h);
+    const WalBlockHeader h = *block;
     if (h.start_lsn > r->end) {
         return bad_record(cx, (Lsn){r->end});
     }
@@ -299,27 +209,39 @@ static Status stream_add(Ctx *cx, Reader *r, const uint8_t *block, WalScanFn fn,
     /* Not entered yet: the block before ended at or before `from`, so this one starts there at the latest. */
     uint64_t skip = r->entered ? 0 : r->from.v - h.start_lsn;
     r->entered = true;
-    strbuf_append(&r->acc, block + WAL_BLOCK_HEADER_BYTES + skip, h.payload_bytes - skip);
+    strbuf_append(&r->acc, (const uint8_t *)(block + 1) + skip, h.payload_bytes - skip);
     return r->acc.failed ? ctx_nomem(cx, r->acc.len) : ST_OK;
 }
 
-/* Finds the segment in which `from` lies: the last started one whose first LSN is not above it. */
-static Status find_segment(Ctx *cx, Reader *r, const NumberVec *numbers, WalSegmentHeader *out_header, bool *out_found)
+/* Reading goes on at the first block of the segment that is open. */
+static void enter_segment(Reader *r)
 {
-    *out_found = false;
+    r->segment = r->file.number;
+    r->pos = WAL_SEGMENT_HEADER_BYTES;
+    r->chain = r->file.header.prev_chain;
+}
+
+/* Opens the segment in which `from` lies: the last started one whose first LSN is not above it. */
+static Status find_segment(Ctx *cx, Reader *r, const SegmentNumbers *numbers)
+{
+    /* If there is none, it is the one before the oldest started segment, or else the one that was written last. */
+    uint64_t lost = r->s->marks.log_found.segment;
     for (size_t i = numbers->n; i-- > 0;) {
-        bool ok;
-        Status st = segment_open(cx, r, numbers->v[i], out_header, &ok);
-        if (st != ST_OK) {
-            return st;
+        TRY(segment_open(cx, &r->file, numbers->v[i]));
+        if (r->file.state != SEGMENT_STARTED) {
+            continue;
         }
-        if (ok && out_header->first_lsn <= r->from.v) {
-            r->segment = numbers->v[i];
-            *out_found = true;
+        if (r->file.header.first_lsn <= r->from.v) {
+            enter_segment(r);
+            r->end = r->file.header.first_lsn;
             return ST_OK;
         }
+        lost = numbers->v[i] - 1;
     }
-    return ST_OK;
+    if (lost == 0) {
+        lost = numbers->n > 0 ? numbers->v[0] : 1;
+    }
+    return wal_damaged(cx, r->s, (WalPlace){lost, 0}, "No segment holds the position from which recovery starts.");
 }
 
 static Status note_live(Ctx *cx, Store *s, uint64_t number, uint64_t first_lsn)
@@ -330,42 +252,27 @@ static Status note_live(Ctx *cx, Store *s, uint64_t number, uint64_t first_lsn)
 /* Is the next segment the continuation of this one? */
 static Status segment_advance(Ctx *cx, Reader *r, bool note, bool *out_more)
 {
-    WalSegmentHeader h;
-    uint64_t pos = r->pos;
-    bool ok;
-    *out_more = false;
-    Status st = segment_open(cx, r, r->segment + 1, &h, &ok);
-    if (st != ST_OK) {
-        return st;
+    TRY(segment_open(cx, &r->file, r->segment + 1));
+    *out_more = r->file.state == SEGMENT_STARTED && r->file.header.prev_chain == r->chain;
+    if (!*out_more) {
+        return ST_OK;
     }
-    if (ok && h.first_lsn > r->end) {
-        /* It was started when all before it was durable (next_segment). Ending here would drop what was acknowledged. */
-        return err_set(cx->err, ST_CORRUPTED,
-                       "the log is damaged at %llu: segment %llu is not complete, but the next one goes on",
-                       (unsigned long long)r->end, (unsigned long long)r->segment);
-    }
-    if (ok && h.prev_chain == r->chain) {
-        r->segment++;
-        *out_more = true;
-        return note ? note_live(cx, r->s, r->segment, h.first_lsn) : ST_OK;
-    }
-    r->pos = pos;
-    return ST_OK;
+    enter_segment(r);
+    return note ? note_live(cx, r->s, r->segment, r->file.header.first_lsn) : ST_OK;
 }
 
 static Status scan_blocks(Ctx *cx, Reader *r, bool note, WalScanFn fn, void *arg)
 {
     bool more = true;
     while (more) {
-        const uint8_t *block;
-        Status st = block_next(cx, r, &block);
-        if (st != ST_OK) {
-            return st;
+        const WalBlockHeader *block;
+        TRY(block_next(cx, r, &block));
+        if (block != NULL) {
+            TRY(stream_add(cx, r, block, fn, arg));
+            continue;
         }
-        st = block == NULL ? segment_advance(cx, r, note, &more) : stream_add(cx, r, block, fn, arg);
-        if (st != ST_OK) {
-            return st;
-        }
+        TRY(pass_unneeded_damage(cx, r, note, &more));
+        TRY(more ? ST_OK : segment_advance(cx, r, note, &more));
     }
     return r->entered ? deliver(cx, r, fn, arg) : ST_OK;
 }
@@ -381,26 +288,20 @@ static void set_append_place(Store *s, const Reader *r)
 
 Status wal_scan(Ctx *cx, Store *s, Lsn from, WalScanFn fn, void *arg, bool find_end, Lsn *out_end)
 {
-    Listing l = {.numbers = {.budget = s->budget}};
+    SegmentNumbers numbers = {.budget = s->budget};
     Reader r = {.s = s, .from = from, .parsed = from};
-    WalSegmentHeader h;
-    bool found = false;
     strbuf_init(&r.acc, s->budget);
-    r.window = vmem_alloc(s->budget, WINDOW_BYTES);
-    Status st = r.window != NULL ? list_segments(cx, s, &l) : ctx_nomem(cx, WINDOW_BYTES);
+    Status st = segment_reader_init(cx, s, &r.file);
     if (st == ST_OK) {
-        st = find_segment(cx, &r, &l.numbers, &h, &found);
+        st = wal_list_segments(cx, s, &numbers);
     }
-    if (st == ST_OK && !found) {
-        st = err_set(cx->err, ST_CORRUPTED, "the log position %llu is in no segment of wal/",
-                     (unsigned long long)from.v);
+    if (st == ST_OK) {
+        st = find_segment(cx, &r, &numbers);
     }
     if (st == ST_OK && find_end) {
-        st = note_live(cx, s, r.segment, h.first_lsn);
+        st = note_live(cx, s, r.segment, r.end);
     }
     if (st == ST_OK) {
-        r.chain = h.prev_chain;
-        r.end = h.first_lsn;
         st = scan_blocks(cx, &r, find_end, fn, arg);
     }
     if (st == ST_OK) {
@@ -409,12 +310,9 @@ Status wal_scan(Ctx *cx, Store *s, Lsn from, WalScanFn fn, void *arg, bool find_
             set_append_place(s, &r);
         }
     }
-    file_close(r.file);
+    segment_reader_done(&r.file);
     strbuf_done(&r.acc);
-    VEC_DONE(&l.numbers);
-    if (r.window != NULL) {
-        vmem_free(s->budget, r.window, WINDOW_BYTES);
-    }
+    VEC_DONE(&numbers);
     return st;
 }
 
@@ -449,7 +347,7 @@ static Status keep_prepared(Ctx *cx, Store *s, const char *path, bool *out_keep)
 }
 
 /* Counts the segments prepared behind the current one; what does not fit the sequence is removed. */
-static Status sort_out_segments(Ctx *cx, Store *s, const NumberVec *numbers)
+static Status sort_out_segments(Ctx *cx, Store *s, const SegmentNumbers *numbers)
 {
     Wal *w = &s->wal;
     uint64_t current = atomic_load_explicit(&w->segment, memory_order_relaxed);
@@ -478,13 +376,13 @@ static Status sort_out_segments(Ctx *cx, Store *s, const NumberVec *numbers)
 Status wal_start_append(Ctx *cx, Store *s)
 {
     Wal *w = &s->wal;
-    Listing l = {.numbers = {.budget = s->budget}};
+    SegmentNumbers numbers = {.budget = s->budget};
     char path[WAL_PATH_BYTES];
-    Status st = list_segments(cx, s, &l);
+    Status st = wal_list_segments(cx, s, &numbers);
     if (st == ST_OK) {
-        st = sort_out_segments(cx, s, &l.numbers);
+        st = sort_out_segments(cx, s, &numbers);
     }
-    VEC_DONE(&l.numbers);
+    VEC_DONE(&numbers);
     uint64_t current = atomic_load_explicit(&w->segment, memory_order_relaxed);
     if (st == ST_OK) {
         wal_segment_path(current, path);
@@ -508,16 +406,16 @@ Status wal_start_append(Ctx *cx, Store *s)
 
 Status wal_remove_all(Ctx *cx, Store *s)
 {
-    Listing l = {.numbers = {.budget = s->budget}};
+    SegmentNumbers numbers = {.budget = s->budget};
     Status st = vfs_mkdir(s->vfs, "wal", cx->err);
     if (st == ST_OK) {
-        st = list_segments(cx, s, &l);
+        st = wal_list_segments(cx, s, &numbers);
     }
-    for (size_t i = 0; st == ST_OK && i < l.numbers.n; i++) {
+    for (size_t i = 0; st == ST_OK && i < numbers.n; i++) {
         char path[WAL_PATH_BYTES];
-        wal_segment_path(l.numbers.v[i], path);
+        wal_segment_path(numbers.v[i], path);
         st = vfs_unlink(s->vfs, path, cx->err);
     }
-    VEC_DONE(&l.numbers);
+    VEC_DONE(&numbers);
     return st;
 }

@@ -132,11 +132,15 @@ static Status write_in_place(Ctx *cx, Store *s)
 
 static Status write_batch(Ctx *cx, Store *s)
 {
-    Status st = wal_wait(cx, s, newest_lsn(s));
+    const Lsn newest = newest_lsn(s);
+    Status st = wal_wait(cx, s, newest);
     if (st != ST_OK) {
         return st;
     }
     st = write_doublewrite(cx, s);
+    if (st == ST_OK) {
+        st = marks_note_pages_locked(cx, s, newest);
+    }
     if (st == ST_OK) {
         st = write_in_place(cx, s);
     }
@@ -271,6 +275,7 @@ Status dw_restore(Ctx *cx, Store *s)
             at + PAGE_BYTES > data_bytes) {
             continue;
         }
+        s->marks.log_reached = lsn_max(s->marks.log_reached, (Lsn){page_header_const(copy)->lsn});
         st = file_read(s->data, page, PAGE_BYTES, at, cx->err);
         /* All zero is not torn: freed and punched since, or never in place, then its first record is still in the log. */
         if (st == ST_OK && !page_valid(page, id) && !page_all_zero(page)) {
@@ -404,6 +409,7 @@ void writer_main(void *store)
     while (!atomic_load_explicit(&s->stop, memory_order_acquire)) {
         mutex_unlock(&s->job_mutex);
         bool again = writer_round(&wr->cx, s);
+        (void)step_ok(&wr->cx, s, marks_sync_if_due(&wr->cx, s));
         epoch_poll(s->epoch);
         mutex_lock(&s->job_mutex);
         if (!again && !atomic_load_explicit(&s->stop, memory_order_acquire)) {

@@ -3,6 +3,7 @@
  */
 #include "access/heap_packed.h"
 #include "base/try.h"
+#include "storage/damage.h"
 #include "txn/txn_int.h"
 #include "txn/versions_spill.h"
 
@@ -475,6 +476,7 @@ void txn_table_set_relation(TxnTable *tb, uint32_t database, uint32_t oid, const
     tb->database = database;
     tb->relation = oid;
     tb->name = name;
+    object_set_name(tb->object, "table", name);
 }
 
 void txn_table_close(TxnTable *tb)

@@ -14,6 +14,7 @@
 #include "access/heap_packed.h"
 #include "base/try.h"
 #include "txn/carry.h"
+#include "txn/damaged.h"
 #include "txn/purge.h"
 #include "txn/versions_spill.h"
 
@@ -257,11 +258,15 @@ static Status settle_table(Ctx *cx, Purge *pg)
     if (st == ST_OK && !gone && ts->hooks.indexes != NULL) {
         st = ts->hooks.indexes(ts->hooks.arg, cx, sweep_index, &s);
     }
+    const Status swept = st;
+    st = status_is_damage(st) ? ST_OK : st;
     for (size_t i = 0; st == ST_OK && i < ts->unsure.n; i++) {
         const UnsureRow *u = &ts->unsure.v[i];
         if (u->table.id.v == table.id.v) {
-            st = gone ? drop_entry(cx, ts, table, tid_page(u->tid), tid_slot(u->tid), u->ptr)
-                      : free_unsure(cx, pg, shape, u);
+            st = swept != ST_OK ? swept
+                 : gone         ? drop_entry(cx, ts, table, tid_page(u->tid), tid_slot(u->tid), u->ptr)
+                                : free_unsure(cx, pg, shape, u);
+            st = status_is_damage(st) ? damaged_leave_row(cx, ts, u, &pg->damage_logged) : st;
         }
     }
     for (size_t i = 0; st == ST_OK && i < ts->unsure.n; i++) {
@@ -321,25 +326,20 @@ Status purge_deleted(Ctx *cx, Purge *pg, ObjectRef table, PageId page, unsigned 
     return st == ST_OK ? free_dead(cx, pg, page, slot, &d) : st;
 }
 
-/* A delete in a table that is dropped: only the version table lets go. */
+/* A delete whose row stays, in a table that is dropped or damaged: only the version table lets go. */
 Status drop_entry(Ctx *cx, TxnSystem *ts, ObjectRef table, PageId page, unsigned slot, UndoPtr ptr)
 {
     BufFrame *f;
-    Status st = table_page_fix(cx, ts, page, table.id, LATCH_EXCLUSIVE, &f);
-    if (st == ST_CORRUPTED) {
-        err_clear(cx->err); /* freed already */
-        return ST_OK;
+    TRY(table_page_fix_versions(cx, ts, page, &f));
+    PageVersions *v = page_versions(f);
+    /* No table, or another object's: the pages were freed already. */
+    if (ptr != 0 && v != NULL && v->object.id.v == table.id.v && versions_head(v, slot) == ptr) {
+        versions_remove(v, slot);
+        versions_sub_delete(ts, v);
+        versions_trim(ts, f);
     }
-    if (st == ST_OK) {
-        PageVersions *v = page_versions(f);
-        if (ptr != 0 && versions_head(v, slot) == ptr) {
-            versions_remove(v, slot);
-            versions_sub_delete(ts, v);
-            versions_trim(ts, f);
-        }
-        buf_unfix(f);
-    }
-    return st;
+    buf_unfix_versions(f);
+    return ST_OK;
 }
 
 /* ---- version table entries ---- */
@@ -402,7 +402,9 @@ static Status purge_record(Ctx *cx, Purge *pg, UndoPtr ptr, uint64_t commit_ts)
     Status st;
     switch (r->type) {
     case UNDO_DELETE: /* locks of running transactions below it have followed the row */
-        return purge_deleted(cx, pg, object, tid_page(tid), tid_slot(tid), ptr, (Ts){commit_ts});
+        st = purge_deleted(cx, pg, object, tid_page(tid), tid_slot(tid), ptr, (Ts){commit_ts});
+        return status_is_damage(st) ? damaged_leave_row(cx, pg->ts, &(UnsureRow){object, tid, ptr}, &pg->damage_logged)
+                                    : st;
     case UNDO_INSERT:
     case UNDO_UPDATE:
     case UNDO_LOCK:
@@ -558,6 +560,12 @@ static Status free_pending(Ctx *cx, Purge *pg, const PendingFree *f)
         mutex_lock(&ts->free_mutex);
         st = f->chain.v != 0 ? overflow_free_step(cx, o, f->chain, TXN_NONE, REC_PURGE, true, NULL, 0, &done)
                              : object_free_step(cx, ts->store, f->object, &done);
+        if (status_is_damage(st)) {
+            log_error(ts->log, LOG_WARNING, cx->err, "purging; some pages are not freed");
+            err_clear(cx->err);
+            st = ST_OK;
+            done = true;
+        }
         if (st == ST_OK && done) {
             pending_pop(ts);
         }

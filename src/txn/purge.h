@@ -31,6 +31,7 @@ typedef struct Purge {
     Lsn durable;
     uint64_t unlinked_to; /* pruning has taken the records of all commits up to here out of their chains */
     bool carried_purged;  /* on all pages, since the horizon was taken */
+    bool damage_logged;
 } Purge;
 
 /* horizon.c */

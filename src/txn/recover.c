@@ -12,6 +12,7 @@
  * Y1  After the pieces of a transaction were replayed its list equals what it was when they were written.
  * Y2  Every delete mark in a page is known to somebody: a running transaction, an unpurged one in a lane, or the sweep list.
  */
+#include "txn/damaged.h"
 #include "txn/prepared/prepared_int.h"
 #include "txn/txn_int.h"
 
@@ -404,6 +405,22 @@ static Status replay_create(void *arg, Ctx *cx, const WalRecord *rec)
     }
     UndoNew u = {.type = UNDO_CREATE, .object = get_object(rec->body), .lsn = rec->end};
     return push(cx, t, &u);
+}
+
+static Status replay_skipped(void *arg, Ctx *cx, const WalRecord *rec)
+{
+    Txn *t;
+    if (!of_loser(arg, rec)) {
+        return ST_OK;
+    }
+    if (rec->body_len != 8) {
+        return bad(cx, rec);
+    }
+    Status st = replay_txn(cx, arg, rec->txn, &t);
+    if (st != ST_OK) {
+        return st;
+    }
+    return (rec->flags & SKIPPED_CHAIN) != 0 ? pop_chain(cx, t, load_u64(rec->body)) : compensation(cx, t, rec);
 }
 
 /* ---- commit, abort ---- */
@@ -950,6 +967,7 @@ void recover_register(TxnSystem *ts, StoreRegistry *r)
         {WAL_TXN_PREPARE, replay_prepared, "TXN_PREPARE"},
         {WAL_TXN_REVOKE, replay_prepared, "TXN_REVOKE"},
         {WAL_TXN_CARRIED, replay_carried, "TXN_CARRIED"},
+        {WAL_TXN_SKIPPED, replay_skipped, "TXN_SKIPPED"},
     };
     for (size_t i = 0; i < ARRAY_LEN(replays); i++) {
         r->replay[replays[i].type] = replays[i].fn;

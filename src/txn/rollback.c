@@ -8,6 +8,7 @@
  *     them off in the same order.
  */
 #include "txn/carry.h"
+#include "txn/damaged.h"
 #include "txn/prepared/prepared_int.h"
 #include "txn/serial/read_set.h"
 #include "txn/versions_spill.h"
@@ -358,6 +359,7 @@ static Status undo_last(RollbackCtx *rc, Undoing *u, UndoPtr until)
     Status st = load(&rc->cx, u, t->last);
     if (st == ST_OK) {
         st = undo_one(&rc->cx, u);
+        st = status_is_damage(st) ? damaged_skip_undo(&rc->cx, t, &u->rec) : st;
     }
     if (st == ST_OK) {
         st = u->rec.type == UNDO_OVERFLOW ? pop_chain(&rc->cx, u, until) : pop(&rc->cx, u);

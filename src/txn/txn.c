@@ -5,6 +5,7 @@
  *     assigned and stored, then published; so a snapshot taken at timestamp s sees exactly the commits up to s.
  * T3  Once the commit record is reserved nothing fails.
  */
+#include "storage/damage.h"
 #include "txn/next.h"
 #include "txn/prepared/prepared_int.h"
 #include "txn/serial/read_set.h"
@@ -559,6 +560,19 @@ Status txn_commit(Ctx *cx, Txn *t, Lsn *out_gate)
     return st;
 }
 
+/* Damage that a rollback cannot pass over is met again by every start, which must report it as what it is. */
+static Status stop_after_rollback(Ctx *cx, TxnSystem *ts, Status st)
+{
+    if (!status_is_damage(st)) {
+        return store_stop(ts->store, "rolling back; the engine stops, restart recovers", cx->err);
+    }
+    Error cause;
+    damage_hint(cx->err);
+    err_copy(&cause, cx->err);
+    Status stopped = store_stop(ts->store, "rolling back; the engine stops", ts->recovering ? &cause : cx->err);
+    return ts->recovering ? st : stopped;
+}
+
 Status txn_abort(Ctx *cx, Txn *t)
 {
     TxnSystem *ts = t->ts;
@@ -582,7 +596,7 @@ Status txn_abort(Ctx *cx, Txn *t)
              * Its changes stand unfinished in the pages. A later checkpoint would not know of its undo records any more, so there must
              * be none: the log as it is undoes them at the next start.
              */
-            st = store_stop(ts->store, "rolling back; the engine stops, restart recovers", cx->err);
+            st = stop_after_rollback(cx, ts, st);
             txn_abandon(t);
         }
     }

@@ -25,6 +25,7 @@ enum {
     WAL_TXN_PREPARE = 55, /* PREPARE, checkpoint: a piece of the prepared state; flags UNDO_PIECE_* */
     WAL_TXN_REVOKE = 56,  /* a prepared transaction begins to roll back */
     WAL_TXN_CARRIED = 57, /* move, checkpoint: addresses to which row locks have followed their rows */
+    WAL_TXN_SKIPPED = 63, /* compensation for an undo record that damage made impossible (damaged.c) */
 };
 enum { UNDO_PIECE_FIRST = 1, UNDO_PIECE_LAST = 2 };
 /* Flags of heap, overflow and index records; those of heap records include UNDO_LOGGED_FLAGS. */

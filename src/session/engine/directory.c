@@ -99,7 +99,10 @@ static Status write_version(Engine *e, Error *err)
 static Status begin_fresh(Engine *e, bool must_exist, Error *err)
 {
     const char *root = vfs_root(e->vfs);
-    bool occupied = false;
+    bool occupied = false, has_catalog = false;
+    if (vfs_exists(e->vfs, "catalog.root", NULL, &has_catalog) == ST_OK && has_catalog) {
+        return err_set(err, ST_CORRUPTED, "file \"%s\" of data directory \"%s\" is missing", version_name, root);
+    }
     if (must_exist) {
         Status st = err_set(err, ST_FILE_NOT_FOUND, "\"%s\" is not a RustDB data directory", root);
         err_detail(err, "File \"%s\" is missing.", version_name);

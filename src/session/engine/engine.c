@@ -14,6 +14,7 @@
 #include "catalog/upgrade/upgrade.h"
 #include "session/engine/locks.h"
 #include "settings/value.h"
+#include "storage/damage.h"
 #include "sysinfo/sysinfo.h"
 
 static const char secret_name[] = "rustdb.secret";
@@ -319,6 +320,17 @@ static Status sweep_database(Ctx *cx, Engine *e, const char *admin, const Databa
     return st == ST_OK && any ? temp_sweep(cx, e, admin, d->name) : st;
 }
 
+/* A damaged catalog of one database does not keep the others from opening. */
+static Status pass_over_damage(Ctx *cx, Engine *e, Status st)
+{
+    if (!status_is_damage(st)) {
+        return st;
+    }
+    log_error(e->log, LOG_WARNING, cx->err, "looking for temporary tables that a crash has left");
+    err_clear(cx->err);
+    return ST_OK;
+}
+
 static Status sweep_temporary(Ctx *cx, Engine *e)
 {
     Task t;
@@ -329,10 +341,10 @@ static Status sweep_temporary(Ctx *cx, Engine *e)
         st = task_end(&t, list_databases(cx, &t.view, &all), &gate);
     }
     for (size_t i = 0; st == ST_OK && i < all.v.n; i++) {
-        st = sweep_database(cx, e, all.admin, &all.v.v[i]);
+        st = pass_over_damage(cx, e, sweep_database(cx, e, all.admin, &all.v.v[i]));
     }
     VEC_DONE(&all.v);
-    return st;
+    return pass_over_damage(cx, e, st);
 }
 
 /* ---- opening ---- */
@@ -379,7 +391,7 @@ static Status open_store(Ctx *cx, Engine *e, bool create)
 
 static Status open_parts(Ctx *cx, Engine *e, const EngineOptions *o)
 {
-    bool complete = false;
+    bool complete = false, has_catalog = false;
     Status st = directory_open(e, o->must_exist, cx->err);
     if (st == ST_OK) {
         vfs_make_private(e->vfs, e->log);
@@ -408,11 +420,14 @@ static Status open_parts(Ctx *cx, Engine *e, const EngineOptions *o)
         catalog_set_log(e->catalog, e->log);
         st = complete ? catalog_check_format(cx, e->catalog) : ST_OK;
     }
+    if (st == ST_OK) { /* with a catalog, a missing control file is damage: a new store would wipe the data */
+        st = catalog_exists(e->catalog, cx->err, &has_catalog);
+    }
     if (st == ST_OK) {
         st = directory_raise_version(e, cx->err);
     }
     if (st == ST_OK) {
-        st = open_store(cx, e, !complete);
+        st = open_store(cx, e, !complete && !has_catalog);
     }
     if (st == ST_OK && !complete) {
         st = initialise(cx, e, o);
@@ -476,6 +491,9 @@ Status engine_open_with(const EngineOptions *o, const SessionModules *modules, E
         st = open_parts(&cx, e, o);
     }
     arena_done(&arena);
+    if (status_is_damage(st) || (st == ST_FILE_NOT_FOUND && e->catalog != NULL)) {
+        damage_hint(err);
+    }
     if (st != ST_OK) {
         engine_close(e, false);
         return st;

@@ -8,6 +8,7 @@
 #include <stdlib.h>
 
 #include "base/try.h"
+#include "txn/damaged.h"
 #include "txn/prepared/prepared_int.h"
 #include "txn/versions_spill.h"
 
@@ -241,8 +242,11 @@ static Status carry(Ctx *cx, Txn *t, const UndoRec *r, UndoPtr ptr, Tid tid, boo
 {
     const ObjectRef table = {{r->object}, {r->object_header}};
     BufFrame *f;
-    TRY(table_page_fix(cx, t->ts, tid_page(tid), table.id, LATCH_EXCLUSIVE, &f));
-    Status st = carry_latched(cx, t, f, table, (CarriedLock){ptr, t->header, tid}, io_committed);
+    Status st = table_page_fix(cx, t->ts, tid_page(tid), table.id, LATCH_EXCLUSIVE, &f);
+    if (st != ST_OK) {
+        return status_is_damage(st) ? damaged_give_up_page(cx, t->ts, tid_page(tid), table.id) : st;
+    }
+    st = carry_latched(cx, t, f, table, (CarriedLock){ptr, t->header, tid}, io_committed);
     versions_trim(t->ts, f);
     buf_unfix(f);
     return st;

@@ -4,6 +4,7 @@
  * their entries in the pages' version tables again.
  */
 #include "base/try.h"
+#include "txn/damaged.h"
 #include "txn/prepared/prepared_int.h"
 #include "txn/versions_spill.h"
 
@@ -170,6 +171,9 @@ static Status link_layer(Ctx *cx, Txn *t, Layer layer)
     while (st == ST_OK && (st = undo_walk_next(cx, &walk, r)) == ST_OK) {
         if (layer_of(t->ts, r) == layer) {
             st = layer == LAYER_CARRIED ? places_restore(cx, t, r, walk.ptr) : link_record(cx, t, r, walk.ptr);
+        }
+        if (status_is_damage(st)) {
+            st = damaged_give_up_page(cx, t->ts, undo_page(r), (ObjId){r->object});
         }
     }
     mutex_unlock(&t->undo_mutex);

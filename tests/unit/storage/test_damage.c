@@ -72,14 +72,31 @@ static void a_page_of_another_object_is_refused(void **state)
     close_store(f, false);
 }
 
+static void expect_readable_but_full(Fixture *f, ObjectRef ref)
+{
+    open_store(f, false);
+    assert_true(f->store->space.n_extents > 0);
+    assert_int_equal(f->store->space.n_free, 0);
+    StoreObject *o = open_object(f, ref);
+    assert_int_equal(get_cell(f, o, 4, 0), 5);
+    object_close(o);
+    close_store(f, false);
+}
+
 /* Else every extent of the group would be given away again. */
 static void a_damaged_extent_map_is_not_taken_for_a_new_one(void **state)
 {
     Fixture *f = *state;
-    store_with_pages(f, 5);
+    ObjectRef ref = store_with_pages(f, 5);
     close_store(f, true);
     damage(f, page_id(SPACE_MAIN, 0), 100);
-    FAILS(f, ST_CORRUPTED, try_open(f, false));
+    expect_readable_but_full(f, ref);
+    File *data;
+    static const uint8_t zeros[PAGE_BYTES];
+    OK(f, vfs_open(f->vfs, "data", 0, &f->err, &data));
+    OK(f, file_write(data, zeros, sizeof zeros, 0, &f->err));
+    file_close(data);
+    expect_readable_but_full(f, ref);
 }
 
 /* A live page that was damaged, and has records in the log to be redone, must not be served as zeros. */

@@ -1,0 +1,148 @@
+/*
+ * storage/damage.c: errors for damaged pages, and setting such pages aside.
+ *
+ * G1  A page of type PAGE_LOST belongs to no object, so buf_fix refuses it to every owner at no extra cost.
+ * G2  A page that was found to be newer than the log has its checksum inverted in the file: it stays invalid when the
+ *     log has grown past its LSN.
+ */
+#include "storage/damage.h"
+
+#include <stdio.h>
+
+#include "base/try.h"
+#include "storage/storage_int.h"
+
+void damage_hint(Error *err)
+{
+    err_hint(err, "Restore a backup, or run \"rustdb repair\" on the data directory while the server is stopped.");
+}
+
+bool store_is_salvaged(const Store *s)
+{
+    return s->config.salvage != NULL;
+}
+
+/* ---- errors ---- */
+
+Status page_damaged(Ctx *cx, Store *s, PageId id, ObjId object, const char *what)
+{
+    char name[OBJECT_NAME_BYTES];
+    const bool named = object_name(s, object, name);
+    Status st = err_set(cx->err, ST_CORRUPTED, "page %u:%llu%s%s is corrupted: %s", page_space(id),
+                        (unsigned long long)page_number(id), named ? " of " : "", named ? name : "", what);
+    if (object.v != 0) {
+        err_detail(cx->err, "The page belongs to object %llu.", (unsigned long long)object.v);
+    }
+    damage_hint(cx->err);
+    return st;
+}
+
+static void invert_checksum(uint8_t *page)
+{
+    page_header(page)->checksum = ~page_header(page)->checksum;
+}
+
+static const char *why_invalid(uint8_t *page, PageId id)
+{
+    if (page_all_zero(page)) {
+        return "it is all zeros";
+    }
+    invert_checksum(page);
+    const bool was_newer = page_valid(page, id); /* G2 */
+    invert_checksum(page);
+    return was_newer ? "it is newer than the log" : "wrong checksum";
+}
+
+/* G2. The frame is latched exclusively and clean, so the page writer is not at this page. */
+static void invalidate_in_file(Store *s, uint8_t *page, PageId id)
+{
+    Error err;
+    err_clear(&err);
+    invert_checksum(page);
+    if (file_write(s->data, page, FILE_ALIGN_MAX, page_number(id) * PAGE_BYTES, &err) != ST_OK ||
+        file_sync(s->data, &err) != ST_OK) {
+        store_set_read_only(s, &err); /* then the log does not grow */
+    }
+}
+
+Status buf_verify(Ctx *cx, Store *s, BufFrame *f, PageId id, ObjId object)
+{
+    if (!page_valid(f->page, id)) {
+        return page_damaged(cx, s, id, object, why_invalid(f->page, id));
+    }
+    const uint64_t lsn = page_header_const(f->page)->lsn;
+    if (lsn > wal_end(s).v) {
+        invalidate_in_file(s, f->page, id);
+    } else if (lsn <= s->hidden_after.v || lsn > s->hidden_upto.v) {
+        return ST_OK;
+    }
+    return page_damaged(cx, s, id, object, "it is newer than the log");
+}
+
+/* ---- setting aside ---- */
+
+Status redo_page_lost(const WalPage *ref, uint8_t *page, Error *err)
+{
+    (void)err;
+    page_init(page, ref->id, OBJ_NONE, ORDINAL_NONE, PAGE_LOST, 1);
+    return ST_OK;
+}
+
+static Status write_copy(Store *s, const char *path, const uint8_t *page, Error *err)
+{
+    File *f;
+    TRY(vfs_mkdir(s->vfs, "damaged", err));
+    TRY(vfs_open(s->vfs, path, FILE_CREATE, err, &f));
+    Status st = file_write(f, page, PAGE_BYTES, 0, err);
+    if (st == ST_OK) {
+        st = file_sync(f, err);
+    }
+    file_close(f);
+    TRY(st);
+    TRY(vfs_sync_dir(s->vfs, "damaged", err));
+    return vfs_sync_dir(s->vfs, "", err);
+}
+
+void page_save_original(Store *s, PageId id, const uint8_t *page)
+{
+    char path[64];
+    Error err;
+    err_clear(&err);
+    (void)snprintf(path, sizeof path, "damaged/page-%llu-at-%llu", (unsigned long long)page_number(id),
+                   (unsigned long long)wal_end(s).v);
+    if (write_copy(s, path, page, &err) != ST_OK) {
+        log_error(s->log, LOG_WARNING, &err, "saving a damaged page");
+    }
+}
+
+static void replace_by_lost(StoreOp *op, BufFrame *f)
+{
+    const LogPage lost = {.frame = f, .redo = REDO_PAGE_LOST, .flags = WAL_PAGE_INIT};
+    (void)store_log(op, WAL_PAGE_LOST, 0, TXN_NONE, &lost, 1, NULL, 0);
+}
+
+Status page_set_aside(Ctx *cx, Store *s, PageId id)
+{
+    const OpNeed need = {.wal_bytes = wal_record_bytes(1, 0), .frames = 1, .is_undo = true};
+    StoreOp op;
+    BufFrame *f;
+    Error cause;
+    bool valid;
+    err_copy(&cause, cx->err);
+    err_clear(cx->err);
+    if (store_is_salvaged(s)) {
+        return ST_OK; /* the page's table or index is about to be rebuilt from whatever can be read */
+    }
+    TRY(op_begin(cx, s, &need, &op));
+    Status st = buf_fix_redo(cx, s, id, &f, &valid);
+    if (st == ST_OK) {
+        if (!valid || page_header_const(f->page)->type != PAGE_LOST) {
+            log_error(s->log, LOG_WARNING, &cause, "setting a damaged page aside");
+            page_save_original(s, id, f->page);
+            replace_by_lost(&op, f);
+        }
+        buf_unfix(f);
+    }
+    op_end(&op);
+    return st;
+}

@@ -1,0 +1,138 @@
+/*
+ * storage/wal_segment.c: reading the files of the log block by block.
+ *
+ * Reads go through the page cache: it reads ahead, and recovery reads the log twice.
+ */
+#include "storage/wal_segment.h"
+
+#include <stdlib.h>
+
+#include "base/try.h"
+
+enum { WINDOW_BYTES = 1024 * 1024 };
+
+static Status list_one(void *arg, const char *name)
+{
+    SegmentNumbers *numbers = arg;
+    uint64_t number;
+    return wal_segment_number(name, &number) && !VEC_PUSH(numbers, number) ? ST_OUT_OF_MEMORY : ST_OK;
+}
+
+static int by_number(const void *a, const void *b)
+{
+    uint64_t x = *(const uint64_t *)a;
+    uint64_t y = *(const uint64_t *)b;
+    return x < y ? -1 : x > y;
+}
+
+Status wal_list_segments(Ctx *cx, Store *s, SegmentNumbers *io_numbers)
+{
+    Status st = vfs_list(s->vfs, "wal", list_one, io_numbers, cx->err);
+    if (st == ST_OUT_OF_MEMORY) {
+        return ctx_nomem(cx, io_numbers->n * sizeof(uint64_t));
+    }
+    if (st == ST_OK && io_numbers->n > 1) {
+        qsort(io_numbers->v, io_numbers->n, sizeof(uint64_t), by_number);
+    }
+    return st;
+}
+
+Status segment_reader_init(Ctx *cx, Store *s, SegmentReader *r)
+{
+    *r = (SegmentReader){.store = s, .window = vmem_alloc(s->budget, WINDOW_BYTES)};
+    return r->window != NULL ? ST_OK : ctx_nomem(cx, WINDOW_BYTES);
+}
+
+void segment_reader_done(SegmentReader *r)
+{
+    file_close(r->file);
+    if (r->window != NULL) {
+        vmem_free(r->store->budget, r->window, WINDOW_BYTES);
+    }
+}
+
+static bool header_valid(const Store *s, const WalSegmentHeader *h, uint64_t number)
+{
+    return h->magic == WAL_SEGMENT_MAGIC && h->format == WAL_FORMAT && h->number == number &&
+           h->segment_bytes == s->config.wal_segment_bytes && memcmp(h->uuid, s->control.uuid, sizeof h->uuid) == 0 &&
+           h->checksum == wal_hash(h, offsetof(WalSegmentHeader, checksum));
+}
+
+Status segment_open(Ctx *cx, SegmentReader *r, uint64_t number)
+{
+    char path[WAL_PATH_BYTES];
+    file_close(r->file);
+    *r = (SegmentReader){.store = r->store, .window = r->window, .number = number, .state = SEGMENT_MISSING};
+    wal_segment_path(number, path);
+    Status st = vfs_open(r->store->vfs, path, 0, cx->err, &r->file);
+    if (st == ST_FILE_NOT_FOUND) {
+        err_clear(cx->err);
+        return ST_OK;
+    }
+    TRY(st);
+    TRY(file_size(r->file, cx->err, &r->size));
+    if (r->size >= sizeof r->header) {
+        TRY(file_read(r->file, &r->header, sizeof r->header, 0, cx->err));
+    }
+    if (r->size != r->store->config.wal_segment_bytes) {
+        r->state = SEGMENT_WRONG_SIZE;
+    } else {
+        r->state = header_valid(r->store, &r->header, number) ? SEGMENT_STARTED : SEGMENT_NO_HEADER;
+    }
+    return ST_OK;
+}
+
+/* Makes [at, at + len) of the file addressable; NULL when the file ends earlier. */
+static Status window_get(Ctx *cx, SegmentReader *r, uint64_t at, uint64_t len, uint8_t **out)
+{
+    *out = NULL;
+    if (at + len > r->size) {
+        return ST_OK;
+    }
+    if (at < r->window_at || at + len > r->window_at + r->window_len) {
+        uint64_t n = r->size - at < WINDOW_BYTES ? r->size - at : WINDOW_BYTES;
+        r->window_len = 0;
+        TRY(file_read(r->file, r->window, n, at, cx->err));
+        r->window_at = at;
+        r->window_len = n;
+    }
+    *out = r->window + (at - r->window_at);
+    return ST_OK;
+}
+
+Status segment_block(Ctx *cx, SegmentReader *r, uint64_t offset, const WalBlockHeader **out_block)
+{
+    uint8_t *p;
+    WalBlockHeader h;
+    *out_block = NULL;
+    TRY(window_get(cx, r, offset, WAL_BLOCK_ALIGN, &p));
+    if (p == NULL) {
+        return ST_OK;
+    }
+    memcpy(&h, p, sizeof h);
+    if (h.magic != WAL_BLOCK_MAGIC || h.payload_bytes == 0 || h.payload_bytes > WAL_BLOCK_MAX - sizeof h) {
+        return ST_OK;
+    }
+    TRY(window_get(cx, r, offset, wal_block_bytes(h.payload_bytes), &p));
+    if (p == NULL) {
+        return ST_OK;
+    }
+    store_u64(p + offsetof(WalBlockHeader, checksum), 0);
+    if (wal_hash(p, sizeof h + h.payload_bytes) == h.checksum) {
+        *out_block = (const WalBlockHeader *)(const void *)p;
+    }
+    store_u64(p + offsetof(WalBlockHeader, checksum), h.checksum);
+    return ST_OK;
+}
+
+Status segment_find_block(Ctx *cx, SegmentReader *r, uint64_t *io_offset, const WalBlockHeader **out_block)
+{
+    *out_block = NULL;
+    for (; *io_offset < r->size; *io_offset += WAL_BLOCK_ALIGN) {
+        TRY(segment_block(cx, r, *io_offset, out_block));
+        if (*out_block != NULL) {
+            break;
+        }
+    }
+    return ST_OK;
+}
