@@ -27,7 +27,7 @@ TSAN_SETUP := -Doptimization=1 -Db_sanitize=thread
 FIXED_ADDRESSES := $(shell setarch -R true 2>/dev/null && echo setarch -R)
 
 .NOTPARALLEL:
-.PHONY: all install deb help deps deps-test run test ci-more asan tsan clang fuzz sqlsmith soak crash-pools kill history anomalies clients bench oracle coverage-of-sql corpus corpus-hostile long-reader format lint clean
+.PHONY: all install deb help deps deps-test run test ci-more asan tsan clang fuzz sqlsmith soak crash-pools kill damage history anomalies clients bench oracle coverage-of-sql corpus corpus-hostile long-reader format lint clean
 
 all: deps ## build the release: build/rustdb
 	$(CONFIGURE) $(BUILD) $(RELEASE_SETUP)
@@ -100,6 +100,9 @@ crash-pools: deps-test ## the whole crash suite once for each combination of evi
 
 kill: all deps-test ## kill -9 under load, KILL_ROUNDS (50) times, and look for what is lost; resumes from kill.log
 	tests/crash/kill_loop.py $(BUILD)/rustdb --rounds $${KILL_ROUNDS:-50}
+
+damage: all deps-test ## damage a random sector, DAMAGE_ROUNDS (500) times from DAMAGE_SEED (1000) on; start, check, repair
+	tests/crash/damage_sectors.py $(BUILD)/rustdb --seed $${DAMAGE_SEED:-1000} --rounds $${DAMAGE_ROUNDS:-500}
 
 long-reader: all deps-test ## one snapshot held for READER_SECONDS (3600) under pgbench's full write load
 	tests/wire/long_reader.py $(BUILD)/rustdb --seconds $${READER_SECONDS:-3600}

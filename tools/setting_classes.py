@@ -80,8 +80,6 @@ HARMLESS = {
     "Debugging": ("They serve the developers of PostgreSQL.", """
         backtrace_functions composite_type_mismatch debug_discard_caches ignore_system_indexes post_auth_delay
         pre_auth_delay trace_notify trace_recovery_messages trace_sort"""),
-    "Damaged pages": ("A page with a wrong checksum is always an error.", """
-        ignore_checksum_failure"""),
     "Read only": ("They show PostgreSQL's defaults and cannot be set. Pages always have checksums.", """
         data_checksums data_directory_mode debug_assertions max_function_args segment_size shared_memory_size
         shared_memory_size_in_huge_pages wal_block_size"""),

@@ -153,6 +153,8 @@ uint64_t cache_seq(Catalog *c, uint64_t hash);
 bool cache_unchanged(Catalog *c, uint64_t hash, uint64_t seq);
 
 void catalog_close(Catalog *c);
+/* No OID up to `highest` is given from now on. Before the first call of catalog_new_oid. */
+STATUS catalog_skip_oids(Ctx *cx, CatView *v, Oid highest);
 
 /* ---- tables: table.c ---- */
 
@@ -240,6 +242,13 @@ void indexes_arrange(CatRelation *table);
 STATUS triggers_load(Ctx *cx, CatView *v, CatConstraint *foreign_key);
 STATUS triggers_follow_constraint(Ctx *cx, CatView *v, Oid constraint); /* after its row has changed */
 
+/* ---- verify.c ---- */
+
+/* Until no version and no dead row is left. Nobody else is at work. */
+STATUS catalog_purge_everything(Ctx *cx, TxnSystem *ts);
+/* catalog_check for one table with its indexes, after catalog_purge_everything. */
+STATUS catalog_check_relation(Ctx *cx, Catalog *c, Oid database, Oid relid, CatalogCheck *check);
+
 /* ---- ddl ---- */
 
 /* An array of n items with this lower bound, in cx->arena. */
@@ -294,6 +303,7 @@ STATUS class_add(Ctx *cx, CatView *v, Oid oid, Oid schema, Str name, Oid row_typ
 STATUS default_set(Ctx *cx, CatView *v, Oid rel, int16_t attnum, Str text);
 STATUS index_drop(Ctx *cx, CatView *v, Oid oid);
 STATUS constraint_delete(Ctx *cx, CatView *v, const CatRow *row);
+STATUS recount_checks(Ctx *cx, CatView *v, Oid table); /* pg_class.relchecks */
 STATUS class_drop(Ctx *cx, CatView *v, const CatRelation *rel);
 void cat_blank(const CatView *v, CatTableNo table, HeapValue *out_values);        /* NULL, or 0 where that may not be */
 STATUS index_set(Ctx *cx, CatView *v, Oid index, const CatSet *sets, unsigned n); /* columns of its pg_index row */

@@ -522,7 +522,7 @@ STATUS constraint_delete(Ctx *cx, CatView *v, const CatRow *row)
 }
 
 /* pg_dump trusts pg_class.relchecks: it fails, or crashes, when it finds another number of checks. */
-static STATUS recount_checks(Ctx *cx, CatView *v, Oid table)
+STATUS recount_checks(Ctx *cx, CatView *v, Oid table)
 {
     CatRowSet rows;
     HeapValue key = cat_oid(table);

@@ -415,6 +415,38 @@ static bool ends_all(Status st)
     return st != ST_OK && st != ST_CORRUPTED && st != ST_INDEX_CORRUPTED && st != ST_FEATURE_NOT_SUPPORTED;
 }
 
+static Status check_or_report(Ctx *cx, Catalog *c, CatView *v, const TableName *name, const PreparedFootprint *in_doubt,
+                              CatalogCheck *check)
+{
+    ArenaMark mark = arena_mark(cx->arena);
+    Status st = check_named(cx, c, v, name, in_doubt, check);
+    arena_rewind(cx->arena, mark);
+    if (st == ST_OK || ends_all(st)) {
+        return st;
+    }
+    const char *context = cx->err->context;
+    problem(check, "table %u of database %u cannot be checked: %s%s%s", name->relid, name->database,
+            context != NULL ? context : "", context != NULL ? ": " : "",
+            cx->err->message != NULL ? cx->err->message : status_text(st));
+    err_clear(cx->err);
+    return ST_OK;
+}
+
+Status catalog_check_relation(Ctx *cx, Catalog *c, Oid database, Oid relid, CatalogCheck *check)
+{
+    PreparedFootprint in_doubt;
+    CatView v;
+    Status st = footprint_take(cx, c->ts, &in_doubt);
+    if (st == ST_OK) {
+        st = internal_begin(cx, c, 0, &v);
+    }
+    if (st == ST_OK) {
+        st = internal_end(cx, &v, check_or_report(cx, c, &v, &(TableName){database, relid}, &in_doubt, check));
+    }
+    footprint_done(&in_doubt);
+    return st;
+}
+
 static Status check_tables(Ctx *cx, Catalog *c, const PreparedFootprint *in_doubt, CatalogCheck *check)
 {
     CatView v;
@@ -426,15 +458,7 @@ static Status check_tables(Ctx *cx, Catalog *c, const PreparedFootprint *in_doub
     st = cat_scan(cx, &v, CAT_rdb_storage, note_table, &names);
     TxnFresh fresh = txn_fresh_begin(v.txn);
     for (size_t i = 0; st == ST_OK && i < names.n; i++) {
-        ArenaMark mark = arena_mark(cx->arena);
-        st = check_named(cx, c, &v, &names.v[i], in_doubt, check);
-        arena_rewind(cx->arena, mark);
-        if (st != ST_OK && !ends_all(st)) {
-            problem(check, "table %u of database %u cannot be checked: %s", names.v[i].relid, names.v[i].database,
-                    cx->err->message != NULL ? cx->err->message : status_text(st));
-            err_clear(cx->err);
-            st = ST_OK;
-        }
+        st = check_or_report(cx, c, &v, &names.v[i], in_doubt, check);
     }
     txn_fresh_end(v.txn, fresh);
     VEC_DONE(&names);
@@ -445,7 +469,7 @@ static Status check_tables(Ctx *cx, Catalog *c, const PreparedFootprint *in_doub
  * Until every version and every dead row is gone, and what was dropped is freed. The last pass may have put overflow chains on the list of
  * what goes when that is durable: one more.
  */
-static Status purge_everything(Ctx *cx, TxnSystem *ts)
+Status catalog_purge_everything(Ctx *cx, TxnSystem *ts)
 {
     uint64_t left = 1;
     Status st = ST_OK;
@@ -495,13 +519,13 @@ Status catalog_check(Ctx *cx, Catalog *c, CatalogCheck *check)
     u64map_init(&known.objects, cx->budget);
     Status st = footprint_take(cx, c->ts, &known.in_doubt);
     if (st == ST_OK) {
-        st = purge_everything(cx, c->ts);
+        st = catalog_purge_everything(cx, c->ts);
     }
     if (st == ST_OK) {
         st = check_tables(cx, c, &known.in_doubt, check);
     }
     if (st == ST_OK) {
-        st = purge_everything(cx, c->ts);
+        st = catalog_purge_everything(cx, c->ts);
     }
     if (st == ST_OK) {
         st = catalog_known_objects(cx, c, &known.objects);

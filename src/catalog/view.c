@@ -284,6 +284,19 @@ STATUS catalog_commit_prepared(Ctx *cx, Catalog *c, Txn *t)
  * OIDs are reserved in batches by transactions of their own. They need not be durable before an OID is used: the user's
  * transaction commits later in the same log, so if it survives, so does the reservation.
  */
+STATUS catalog_skip_oids(Ctx *cx, CatView *v, Oid highest)
+{
+    CatRow row;
+    const HeapValue next[2] = {
+        [rdb_counter_id] = cat_int4(COUNTER_OID), [rdb_counter_value] = heap_i64((int64_t)highest + 1)};
+    Status st = cat_find_one(cx, v, rdb_counter_id_index, &next[rdb_counter_id], 1, &row);
+    if (st != ST_OK || highest < (row.values != NULL ? row.values[rdb_counter_value].u64 : OID_FIRST_NORMAL)) {
+        return st;
+    }
+    return row.values != NULL ? cat_update(cx, v, CAT_rdb_counter, &row, next)
+                              : cat_insert(cx, v, CAT_rdb_counter, next);
+}
+
 static STATUS reserve_oids(Ctx *cx, Catalog *c, CatView *v)
 {
     CatRow row;

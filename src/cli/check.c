@@ -45,6 +45,8 @@ static int check(Engine *engine)
            (unsigned long long)c.entries, (double)(os_monotonic_us() - begin_us) / 1e6);
     if (c.problems != 0) {
         printf("%llu problems\n", (unsigned long long)c.problems);
+        (void)fflush(stdout);
+        (void)fprintf(stderr, "Restore a backup, or run \"rustdb repair\" on the directory.\n");
         return EXIT_FAILED;
     }
     printf("all is well\n");

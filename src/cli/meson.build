@@ -18,6 +18,8 @@ cli_sources = files(
   'log.c',
   'options.c',
   'password_file.c',
+  'repair/repair.c',
+  'repair/workspace.c',
   'run.c',
   'run_as.c',
   'script.c',

@@ -22,6 +22,7 @@ os_sources = files(
   'sync.c',
   'temp.c',
   'thread.c',
+  'tree.c',
   'vfs.c',
   'vmem.c',
 )

@@ -7,6 +7,7 @@ session_sources = files(
   'cursor.c',
   'damaged_pages.c',
   'direct.c',
+  'engine/mend.c',
   'explain.c',
   'facts.c',
   'frame.c',

@@ -10,7 +10,7 @@
 #include <stdio.h>
 
 #include "base/try.h"
-#include "storage/storage_int.h"
+#include "storage/salvage_int.h"
 
 void damage_hint(Error *err)
 {
@@ -130,8 +130,8 @@ Status page_set_aside(Ctx *cx, Store *s, PageId id)
     bool valid;
     err_copy(&cause, cx->err);
     err_clear(cx->err);
-    if (store_is_salvaged(s)) {
-        return ST_OK; /* the page's table or index is about to be rebuilt from whatever can be read */
+    if (salvage_page_is_newer(s, id)) {
+        return ST_OK; /* it is not damaged, and the repair keeps its rows as they are */
     }
     TRY(op_begin(cx, s, &need, &op));
     Status st = buf_fix_redo(cx, s, id, &f, &valid);

@@ -390,10 +390,15 @@ Status object_open(Ctx *cx, Store *s, ObjectRef ref, StoreObject **out_object)
     mutex_lock(&o->load_mutex);
     if (!o->loaded) {
         st = object_load(cx, o);
-        o->loaded = st == ST_OK;
         if (st != ST_OK) {
             unload(o);
         }
+        if (st == ST_CORRUPTED && store_is_salvaged(s)) {
+            err_clear(cx->err);
+            o->mapless = true;
+            st = ST_OK;
+        }
+        o->loaded = st == ST_OK;
     }
     mutex_unlock(&o->load_mutex);
     if (st != ST_OK) {

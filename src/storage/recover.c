@@ -12,7 +12,8 @@
  *     So recovery may itself be cut off anywhere, and starts again from the same position.
  */
 #include "base/try.h"
-#include "storage/storage_int.h"
+#include "storage/damage.h"
+#include "storage/salvage_int.h"
 
 enum { PROGRESS_EVERY_US = 2000000, PREFAULT_FRAMES = 512 };
 
@@ -202,32 +203,34 @@ static Status redo_all(Ctx *cx, Redo *r)
     return st;
 }
 
+static Status recover(Ctx *cx, Redo *r)
+{
+    Store *s = r->s;
+    TRY(marks_read(cx, s));
+    TRY(dw_restore(cx, s));
+    Status st = wal_scan(cx, s, r->from, analyse_record, r, true, &r->end);
+    prefault_end(&r->prefault);
+    st = st == ST_OK ? wal_verify_end(cx, s, r->end) : st;
+    if (st == ST_CORRUPTED && store_is_salvaged(s)) {
+        salvage_cut_log(cx, s, r->end);
+        wal_set_position(s, lsn_max(r->from, r->end));
+        return lsn_lt(r->from, r->end) ? redo_all(cx, r) : ST_OK;
+    }
+    TRY(st);
+    wal_set_position(s, r->end);
+    TRY(wal_start_append(cx, s));
+    return redo_all(cx, r);
+}
+
 Status store_recover(Ctx *cx, Store *s)
 {
     Redo r = {.s = s, .from = {s->control.redo_lsn}, .said_us = os_monotonic_us(), .prefault.pool = &s->pool};
     u64map_init(&r.free_extents, s->budget);
     u64map_init(&r.free_pages, s->budget);
     u64map_init(&r.shared, s->budget);
-    Status st = marks_read(cx, s);
-    if (st == ST_OK) {
-        st = dw_restore(cx, s);
-    }
-    if (st == ST_OK) {
-        st = wal_scan(cx, s, r.from, analyse_record, &r, true, &r.end);
-        prefault_end(&r.prefault);
-    }
-    if (st == ST_OK) {
-        st = wal_verify_end(cx, s, r.end);
-    }
-    if (st == ST_OK) {
-        wal_set_position(s, r.end);
-        st = wal_start_append(cx, s);
-    }
-    if (st == ST_OK) {
-        st = redo_all(cx, &r);
-    }
+    Status st = recover(cx, &r);
     u64map_done(&r.free_extents);
     u64map_done(&r.free_pages);
     u64map_done(&r.shared);
-    return st;
+    return st == ST_OK && store_is_salvaged(s) ? salvage_after_redo(cx, s) : st;
 }

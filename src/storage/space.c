@@ -192,6 +192,12 @@ Status space_load(Ctx *cx, Store *s)
     return st;
 }
 
+Status space_load_as_full(Ctx *cx, Store *s, uint32_t n_extents)
+{
+    s->space.n_extents = n_extents;
+    return reserve_maps(cx, s, n_extents + 64);
+}
+
 void space_done(Store *s)
 {
     Space *sp = &s->space;

@@ -298,6 +298,7 @@ struct StoreObject {
     uint32_t refs;                /* guarded by the registry's mutex */
     char name[OBJECT_NAME_BYTES]; /* for errors; guarded by the store's names_lock */
     bool loaded;                  /* guarded by load_mutex */
+    bool mapless;                 /* salvage: its map could not be loaded; guarded by load_mutex */
     Mutex load_mutex;             /* RANK_OBJECT_LOAD */
     Mutex grow_mutex;             /* RANK_OBJECT_GROW: one growth at a time */
     SpinLock lock;                /* RANK_OBJECT: all below */
@@ -412,6 +413,7 @@ struct Store {
     Space space;
     Writer writer;
     Marks marks;
+    struct Survey *survey;         /* NULL, except in a salvage (salvage_int.h) */
     Lsn hidden_after, hidden_upto; /* salvage: pages with an LSN in between count as newer than the log */
     SpinLock names_lock;           /* RANK_LEAF: names of objects; the buckets change under this and objects_mutex */
     Mutex objects_mutex;           /* RANK_OBJECT_TABLE: buckets, reference counts */
@@ -521,7 +523,9 @@ void strategy_note_batch_locked(Store *s); /* a batch has succeeded; caller hold
 /* wal.c, wal_file.c, wal_read.c */
 STATUS wal_open(Ctx *cx, Store *s);
 void wal_close(Store *s);
-STATUS wal_create(Ctx *cx, Store *s);
+STATUS wal_create(Ctx *cx, Store *s, uint64_t segment, Lsn at); /* an empty log that starts there */
+/* Fills the WAL_SEGMENT_HEADER_BYTES at `block`. */
+void wal_segment_header(const Store *s, uint64_t number, uint64_t first_lsn, uint64_t chain, uint8_t *block);
 /* By the calling thread. ST_DISK_FULL, ST_OUT_OF_MEMORY: not now, nothing is lost; ST_CRASH_SHUTDOWN: never. */
 STATUS wal_flush(Ctx *cx, Store *s, Lsn target);
 void wal_give_up(Ctx *cx, Store *s); /* stops the engine for the error in cx */
@@ -596,6 +600,7 @@ void redo_close(RedoQueue *q);
 
 /* space.c: extents */
 STATUS space_load(Ctx *cx, Store *s);
+STATUS space_load_as_full(Ctx *cx, Store *s, uint32_t n_extents); /* no map is read, and no extent is free */
 void space_done(Store *s);
 Status redo_extent_map(const WalPage *ref, uint8_t *page, Error *err);
 Status redo_object_header(const WalPage *ref, uint8_t *page, Error *err);

@@ -7,7 +7,7 @@
  * S3  A page is written only when its LSN is durable; assert in writer.c through wal_wait.
  */
 #include "storage/damage.h"
-#include "storage/storage_int.h"
+#include "storage/salvage_int.h"
 
 void store_config_default(StoreConfig *c)
 {
@@ -202,7 +202,7 @@ static Status create_files(Ctx *cx, Store *s)
     object_ids_replay(s, 1);
     Status st = file_allocate(s->control_file, 0, 2 * CONTROL_SLOT_BYTES, cx->err);
     if (st == ST_OK) {
-        st = wal_create(cx, s);
+        st = wal_create(cx, s, 1, (Lsn){LSN_FIRST});
     }
     if (st == ST_OK) {
         st = marks_start(cx, s);
@@ -294,6 +294,9 @@ static Status open_files(Ctx *cx, Store *s, bool create, bool *out_new)
 {
     bool exists;
     Status st = check_config(cx, &s->config);
+    if (st == ST_OK && store_is_salvaged(s)) {
+        st = salvage_begin(cx, s);
+    }
     if (st == ST_OK) {
         st = find_store(cx, s, create, &exists);
     }
@@ -347,7 +350,7 @@ static Status open_all(Ctx *cx, Store *s, bool create)
         object_ids_replay(s, s->control.next_object);
         st = store_recover(cx, s);
         if (st == ST_OK) {
-            st = space_load(cx, s);
+            st = store_is_salvaged(s) ? salvage_clear_space(cx, s) : space_load(cx, s);
         }
         if (st == ST_OK) {
             st = marks_start(cx, s);
@@ -465,6 +468,7 @@ void store_close(Ctx *cx, Store *s, bool checkpoint)
         wal_run_waiters(s); /* what is not durable now never will be */
     }
     objects_done(s);
+    salvage_end(s);
     space_done(s);
     writer_close(s);
     wal_close(s);

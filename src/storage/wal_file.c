@@ -195,7 +195,7 @@ Status wal_recycle(Ctx *cx, Store *s, Lsn keep)
 
 /* ---- writing ---- */
 
-static void fill_segment_header(const Store *s, uint64_t number, uint64_t first_lsn, uint64_t chain, uint8_t *block)
+void wal_segment_header(const Store *s, uint64_t number, uint64_t first_lsn, uint64_t chain, uint8_t *block)
 {
     memset(block, 0, WAL_SEGMENT_HEADER_BYTES);
     WalSegmentHeader *h = (WalSegmentHeader *)(void *)block;
@@ -246,7 +246,7 @@ static Status next_segment(Ctx *cx, Store *s, uint64_t first_lsn)
         return ST_RETRY;
     }
     if (st == ST_OK) {
-        fill_segment_header(s, number, first_lsn, w->chain, w->block);
+        wal_segment_header(s, number, first_lsn, w->chain, w->block);
         st = file_write(f, w->block, WAL_SEGMENT_HEADER_BYTES, 0, cx->err);
     }
     if (st != ST_OK) {
@@ -417,17 +417,16 @@ void wal_set_position(Store *s, Lsn at)
     atomic_store_explicit(&w->requested_soon, at.v, memory_order_seq_cst);
 }
 
-/* The log of a new store: segment 1 with its header, empty. */
-Status wal_create(Ctx *cx, Store *s)
+Status wal_create(Ctx *cx, Store *s, uint64_t segment, Lsn at)
 {
     Wal *w = &s->wal;
-    atomic_store_explicit(&w->newest_segment, 0, memory_order_relaxed);
-    atomic_store_explicit(&w->segment, 0, memory_order_relaxed);
+    atomic_store_explicit(&w->newest_segment, segment - 1, memory_order_relaxed);
+    atomic_store_explicit(&w->segment, segment - 1, memory_order_relaxed);
     w->file_pos = s->config.wal_segment_bytes;
     w->chain = 0;
-    wal_set_position(s, (Lsn){LSN_FIRST});
-    w->opened_at = LSN_FIRST;
-    Status st = next_segment(cx, s, LSN_FIRST);
+    wal_set_position(s, at);
+    w->opened_at = at.v;
+    Status st = next_segment(cx, s, at.v);
     if (st == ST_RETRY) {
         st = cx->err->status;
     }

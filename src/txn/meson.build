@@ -14,6 +14,7 @@ txn_sources = files(
   'rollback.c',
   'row.c',
   'running.c',
+  'salvage.c',
   'snapshot.c',
   'snapshot_export.c',
   'sweep.c',

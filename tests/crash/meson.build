@@ -15,3 +15,6 @@ test('crash/kill_loop', python,
   suite: 'crash', protocol: 'tap', timeout: 600)
 
 test('crash/two_phase', python, args: [files('two_phase.py'), rustdb_program], suite: 'crash', protocol: 'tap', timeout: 600)
+
+# One random sector damaged; `make damage` runs many more seeds.
+test('crash/damage_sectors', python, args: [files('damage_sectors.py'), rustdb_program], suite: 'crash', protocol: 'tap', timeout: 600)

@@ -2,6 +2,7 @@
 wire_scripts = [
   'test_bounds',
   'test_copy_files',
+  'test_damage',
   'test_descriptors',
   'test_encodings',
   'test_index_kill',

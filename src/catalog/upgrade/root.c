@@ -58,12 +58,12 @@ static STATUS root_store(Ctx *cx, Catalog *c, const Root *root)
     return vfs_sync_dir(c->vfs, "", cx->err);
 }
 
-Status root_write(Ctx *cx, Catalog *c, const CatTable *rdb_storage)
+static Status write_with(Ctx *cx, Catalog *c, const CatTable *rdb_storage, int format, uint64_t digest)
 {
     Root root = {{0}};
     uint64_t *w = root.words;
     memcpy(&w[0], root_magic, sizeof root_magic);
-    w[ROOT_FORMAT] = CATALOG_FORMAT;
+    w[ROOT_FORMAT] = (uint64_t)format;
     w[ROOT_TABLE] = rdb_storage->storage.object.id.v;
     w[ROOT_TABLE + 1] = rdb_storage->storage.object.header.v;
     for (unsigned x = 0; x < ROOT_INDEX_COUNT; x++) {
@@ -72,10 +72,22 @@ Status root_write(Ctx *cx, Catalog *c, const CatTable *rdb_storage)
         index[1] = rdb_storage->index_storage[x].object.header.v;
         index[2] = rdb_storage->index_storage[x].root.v;
     }
-    TRY(builtin_digest(cx, c, &w[ROOT_DIGEST]));
+    w[ROOT_DIGEST] = digest;
     w[ROOT_COLUMNS] = column_count(c);
     w[ROOT_SUM] = root_sum(&root);
     return root_store(cx, c, &root);
+}
+
+Status root_write(Ctx *cx, Catalog *c, const CatTable *rdb_storage)
+{
+    uint64_t digest;
+    TRY(builtin_digest(cx, c, &digest));
+    return write_with(cx, c, rdb_storage, CATALOG_FORMAT, digest);
+}
+
+Status root_write_unreconciled(Ctx *cx, Catalog *c, const CatTable *rdb_storage, int format)
+{
+    return write_with(cx, c, rdb_storage, format, 0);
 }
 
 static STATUS root_check(Ctx *cx, const Catalog *c, const Root *root)
@@ -130,6 +142,15 @@ static void locate_rdb_storage(const Root *root, CatTable *out)
         const uint64_t *index = &w[ROOT_INDEXES + ROOT_INDEX_WORDS * x];
         out->index_storage[x] = (CatStorage){.object = {{index[0]}, {index[1]}}, .root = {index[2]}};
     }
+}
+
+Status root_locate(Ctx *cx, Catalog *c, CatTable *out_rdb_storage, int *out_format)
+{
+    Root root;
+    TRY(root_read(cx, c, &root));
+    locate_rdb_storage(&root, out_rdb_storage);
+    *out_format = (int)root.words[ROOT_FORMAT];
+    return ST_OK;
 }
 
 Status catalog_open(Ctx *cx, Catalog *c, TxnSystem *ts)

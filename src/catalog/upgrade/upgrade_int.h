@@ -11,6 +11,10 @@
 
 /* Replaces the root file durably. It then says that the catalog is exactly as this program would have it. */
 STATUS root_write(Ctx *cx, Catalog *c, const CatTable *rdb_storage);
+/* For a repair: a root file after which catalog_open upgrades from `format`, and so restores the built-in rows. */
+STATUS root_write_unreconciled(Ctx *cx, Catalog *c, const CatTable *rdb_storage, int format);
+/* What the root file says. ST_FILE_NOT_FOUND, ST_CORRUPTED, 0A000 for a later format. */
+STATUS root_locate(Ctx *cx, Catalog *c, CatTable *out_rdb_storage, int *out_format);
 
 /* ---- steps and their history: upgrade.c ---- */
 

@@ -11,8 +11,10 @@
 #include "session/core.h"
 
 #include "auth/password.h"
+#include "catalog/salvage/salvage.h"
 #include "catalog/upgrade/upgrade.h"
 #include "session/engine/locks.h"
+#include "session/engine/mend.h"
 #include "settings/value.h"
 #include "storage/damage.h"
 #include "sysinfo/sysinfo.h"
@@ -349,7 +351,7 @@ static Status sweep_temporary(Ctx *cx, Engine *e)
 
 /* ---- opening ---- */
 
-static Status open_store(Ctx *cx, Engine *e, bool create)
+static Status open_store(Ctx *cx, Engine *e, bool create, Salvage *salvage)
 {
     StoreConfig sc;
     TxnConfig tc;
@@ -363,6 +365,7 @@ static Status open_store(Ctx *cx, Engine *e, bool create)
     sc.checkpoint_wal_bytes = (uint64_t)server_value(e, SETTING_max_wal_size) / 2;
     sc.checkpoint_every_us = server_value(e, SETTING_checkpoint_timeout);
     sc.direct_io = server_setting(e->settings, SETTING_direct_io).i != 0;
+    sc.salvage = salvage;
     sc.background = tc.background = e->has_threads;
     /* More undo goes to its file; were it to fill the limit, one old snapshot would end all writing. */
     size_t most = (size_t)server_value(e, SETTING_memory_limit) / 4,
@@ -389,10 +392,25 @@ static Status open_store(Ctx *cx, Engine *e, bool create)
     return st;
 }
 
+static Status refuse_unfinished_repair(Engine *e, Error *err)
+{
+    bool unfinished = false;
+    Status st = vfs_exists(e->vfs, ENGINE_REPAIR_READY, err, &unfinished);
+    if (unfinished) {
+        st = err_set(err, ST_OBJECT_NOT_IN_PREREQUISITE_STATE, "a repair of data directory \"%s\" is not finished",
+                     vfs_root(e->vfs));
+        err_hint(err, "Run \"rustdb repair\" on it again.");
+    }
+    return st;
+}
+
 static Status open_parts(Ctx *cx, Engine *e, const EngineOptions *o)
 {
     bool complete = false, has_catalog = false;
-    Status st = directory_open(e, o->must_exist, cx->err);
+    Status st = refuse_unfinished_repair(e, cx->err);
+    if (st == ST_OK) {
+        st = directory_open(e, o->must_exist, cx->err);
+    }
     if (st == ST_OK) {
         vfs_make_private(e->vfs, e->log);
         st = load_settings(e, o, cx->err);
@@ -418,7 +436,7 @@ static Status open_parts(Ctx *cx, Engine *e, const EngineOptions *o)
         e->index_env = (BindIndexEnv){&e->registry, &e->index_facts};
         catalog_set_binder(e->catalog, bind_index_texts, &e->index_env, &e->index_facts);
         catalog_set_log(e->catalog, e->log);
-        st = complete ? catalog_check_format(cx, e->catalog) : ST_OK;
+        st = complete && o->salvage == NULL ? catalog_check_format(cx, e->catalog) : ST_OK;
     }
     if (st == ST_OK) { /* with a catalog, a missing control file is damage: a new store would wipe the data */
         st = catalog_exists(e->catalog, cx->err, &has_catalog);
@@ -427,7 +445,10 @@ static Status open_parts(Ctx *cx, Engine *e, const EngineOptions *o)
         st = directory_raise_version(e, cx->err);
     }
     if (st == ST_OK) {
-        st = open_store(cx, e, !complete && !has_catalog);
+        st = open_store(cx, e, !complete && !has_catalog, o->salvage);
+    }
+    if (st == ST_OK && o->salvage != NULL) {
+        return catalog_salvage(cx, e->catalog, e->txns);
     }
     if (st == ST_OK && !complete) {
         st = initialise(cx, e, o);
@@ -536,6 +557,13 @@ void engine_close(Engine *e, bool checkpoint)
     mutex_done(&e->reload_mutex);
     budget_done(&e->budget);
     free(e);
+}
+
+Status engine_checkpoint(Engine *e, Error *err)
+{
+    Ctx cx;
+    ctx_init(&cx, err, &e->budget, NULL);
+    return store_checkpoint(&cx, txn_store(e->txns));
 }
 
 Status engine_state(Engine *e, Error *err)

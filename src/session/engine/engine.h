@@ -28,6 +28,8 @@ typedef struct EngineOptions {
     bool no_threads; /* for tests: nothing runs in the background, timeouts neither */
     /* For a program that has more to read again than settings: pg_reload_conf() calls it after engine_reload, on the session's thread. May be NULL. */
     void (*reload_asked)(void);
+    /* Opens a copy of a damaged directory in order to repair it, with no_threads. The engine can only be closed afterwards. */
+    Salvage *salvage;
 } EngineOptions;
 
 /* engine_open is in boot/boot.h. */
@@ -36,6 +38,7 @@ typedef struct EngineOptions {
 bool engine_tolerates_file(const char *name);
 /* All sessions are closed. With `checkpoint` a clean stop. */
 void engine_close(Engine *e, bool checkpoint);
+STATUS engine_checkpoint(Engine *e, Error *err);
 /* ST_OK, or why the engine has stopped (failed log write): connections are to be closed without a reply. */
 STATUS engine_state(Engine *e, Error *err);
 

@@ -81,6 +81,7 @@ typedef struct PreparedFootprint {
 /* The engine must be at rest. footprint_done is needed after a failure too. */
 STATUS footprint_take(Ctx *cx, TxnSystem *ts, PreparedFootprint *out);
 void footprint_done(PreparedFootprint *f);
+U64Map *footprint_objects(PreparedFootprint *f); /* id -> header page; the caller may add to it */
 bool footprint_has_object(const PreparedFootprint *f, ObjectRef ref);
 bool footprint_has_row(const PreparedFootprint *f, Tid tid);
 /* Corrects what heap_check has counted in a table's pages to what is committed. */

@@ -86,6 +86,11 @@ void footprint_done(PreparedFootprint *f)
     u64map_done(&f->chain_pages);
 }
 
+U64Map *footprint_objects(PreparedFootprint *f)
+{
+    return &f->objects;
+}
+
 bool footprint_has_object(const PreparedFootprint *f, ObjectRef ref)
 {
     return value_of(&f->objects, ref.id.v) == ref.header.v;

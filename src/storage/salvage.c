@@ -1,0 +1,329 @@
+/*
+ * storage/salvage.c: the survey of a damaged store's pages, and the new log that goes on beyond them.
+ */
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "base/try.h"
+#include "storage/damage.h"
+#include "storage/salvage_int.h"
+#include "storage/wal_format.h"
+
+enum { EXTENT_BYTES = EXTENT_PAGES * PAGE_BYTES, FINDING_BYTES = 1024 };
+
+void salvage_report(const Salvage *salvage, Finding finding, const char *fmt, ...)
+{
+    char text[FINDING_BYTES];
+    va_list ap;
+    va_start(ap, fmt);
+    (void)vsnprintf(text, sizeof text, fmt, ap);
+    va_end(ap);
+    salvage->found(salvage->arg, finding, text);
+}
+
+const Salvage *store_salvage(const Store *s)
+{
+    return s->config.salvage;
+}
+
+Status salvage_begin(Ctx *cx, Store *s)
+{
+    Survey *v = mem_alloc0(s->budget, sizeof *v);
+    if (v == NULL) {
+        return ctx_nomem(cx, sizeof *v);
+    }
+    u64map_init(&v->newer_by_object, s->budget);
+    u64map_init(&v->headers, s->budget);
+    u64map_init(&v->first_pages, s->budget);
+    v->runs.budget = s->budget;
+    s->survey = v;
+    return salvage_files(cx, s);
+}
+
+static size_t newer_bytes(const Survey *v)
+{
+    return ((size_t)v->n_extents + 1) * sizeof *v->newer;
+}
+
+void salvage_end(Store *s)
+{
+    Survey *v = s->survey;
+    if (v == NULL) {
+        return;
+    }
+    mem_free(s->budget, v->newer, v->newer != NULL ? newer_bytes(v) : 0);
+    u64map_done(&v->newer_by_object);
+    u64map_done(&v->headers);
+    u64map_done(&v->first_pages);
+    VEC_DONE(&v->runs);
+    mem_free(s->budget, v, sizeof *v);
+}
+
+/* ---- the log ---- */
+
+void salvage_cut_log(Ctx *cx, Store *s, Lsn end)
+{
+    const Control *c = &s->control;
+    const bool stopped = c->clean && c->checkpoint_lsn != LSN_FIRST && end.v <= c->checkpoint_lsn;
+    s->survey->log = stopped ? SALVAGED_LOG_REPLACED : SALVAGED_LOG_CUT;
+    salvage_report(s->config.salvage, FINDING_LOSS, "%s: %s.%s",
+                   stopped ? "The log is replaced by an empty one" : "The log is cut off", cx->err->message,
+                   end.v >= c->checkpoint_lsn ? ""
+                   : stopped ? " The server had stopped cleanly, so no commit is lost. If transactions were prepared "
+                               "for two-phase commit, they may now count as committed."
+                             : " The last checkpoint is lost with it, so changes of transactions that never committed "
+                               "may stay.");
+    err_clear(cx->err);
+}
+
+SalvagedLog salvage_log_state(const Store *s)
+{
+    return s->survey->log;
+}
+
+static Status start_new_log(Ctx *cx, Store *s, Lsn at)
+{
+    Wal *w = &s->wal;
+    const uint64_t last = wal_place(s).segment;
+    file_close(w->file);
+    w->file = NULL;
+    w->live.n = 0;
+    atomic_store_explicit(&w->disk_bytes, 0, memory_order_relaxed); /* relaxed: there is one thread yet */
+    s->control.redo_lsn = s->control.begin_lsn = s->control.checkpoint_lsn = at.v;
+    TRY(wal_remove_all(cx, s));
+    return wal_create(cx, s, (last > s->marks.log_found.segment ? last : s->marks.log_found.segment) + 1, at);
+}
+
+/* ---- the survey ---- */
+
+Status salvage_write_all_pages(Ctx *cx, Store *s)
+{
+    uint32_t written = 1;
+    while (written > 0) {
+        TRY(writer_batch(cx, s, LSN_MAX, &written));
+    }
+    return ST_OK;
+}
+
+static bool note_table_page(Survey *v, const PageHeader *h, uint32_t extent, uint64_t bit)
+{
+    if (h->ordinal == 0 && !u64map_put(&v->first_pages, h->object, h->id)) {
+        return false;
+    }
+    for (size_t i = v->runs.n; i-- > 0 && v->runs.v[i].extent == extent;) { /* at most EXTENT_PAGES */
+        if (v->runs.v[i].object == h->object) {
+            v->runs.v[i].pages |= bit;
+            return true;
+        }
+    }
+    return VEC_PUSH(&v->runs, ((TableRun){h->object, bit, extent}));
+}
+
+static bool note_page(Survey *v, const PageHeader *h, Lsn log_end)
+{
+    const uint32_t extent = (uint32_t)(h->id / EXTENT_PAGES);
+    const uint64_t bit = UINT64_C(1) << (h->id % EXTENT_PAGES);
+    uint64_t newer = 0;
+    v->newest = lsn_max(v->newest, (Lsn){h->lsn});
+    v->highest_object = h->object > v->highest_object ? h->object : v->highest_object;
+    if (h->lsn > log_end.v) {
+        v->newer[extent] |= bit;
+        (void)u64map_get(&v->newer_by_object, h->object, &newer);
+        if (!u64map_put(&v->newer_by_object, h->object, newer + 1)) {
+            return false;
+        }
+    }
+    if (h->type == PAGE_OBJECT_HEADER) {
+        return u64map_put(&v->headers, h->object, h->id);
+    }
+    return h->type != PAGE_TABLE || note_table_page(v, h, extent, bit);
+}
+
+static Status survey_extent(Ctx *cx, Store *s, uint32_t extent, uint8_t *buffer)
+{
+    TRY(file_read(s->data, buffer, EXTENT_BYTES, (uint64_t)extent * EXTENT_BYTES, cx->err));
+    for (unsigned i = 0; i < EXTENT_PAGES; i++) {
+        const uint8_t *page = buffer + (size_t)i * PAGE_BYTES;
+        if (page_valid(page, extent_page(extent, i)) && !note_page(s->survey, page_header_const(page), wal_end(s))) {
+            return ctx_nomem(cx, sizeof(TableRun));
+        }
+    }
+    return ctx_poll(cx);
+}
+
+static int by_object(const void *a, const void *b)
+{
+    const TableRun *x = a, *y = b;
+    if (x->object != y->object) {
+        return x->object < y->object ? -1 : 1;
+    }
+    return (x->extent > y->extent) - (x->extent < y->extent);
+}
+
+static Status survey_pages(Ctx *cx, Store *s)
+{
+    Survey *v = s->survey;
+    uint64_t bytes;
+    TRY(file_size(s->data, cx->err, &bytes));
+    v->n_extents = (uint32_t)(bytes / EXTENT_BYTES);
+    v->newer = mem_alloc0(s->budget, newer_bytes(v));
+    uint8_t *buffer = v->newer != NULL ? vmem_alloc(s->budget, EXTENT_BYTES) : NULL;
+    if (buffer == NULL) {
+        return ctx_nomem(cx, EXTENT_BYTES);
+    }
+    Status st = ST_OK;
+    for (uint32_t extent = 0; st == ST_OK && extent < v->n_extents; extent++) {
+        st = survey_extent(cx, s, extent, buffer);
+    }
+    vmem_free(s->budget, buffer, EXTENT_BYTES);
+    if (v->runs.n > 1) {
+        qsort(v->runs.v, v->runs.n, sizeof *v->runs.v, by_object);
+    }
+    return st;
+}
+
+/* Redo has read pages without looking at their LSNs (V2). */
+static void empty_pool(Store *s)
+{
+    for (uint32_t i = 0; i < s->pool.n_frames; i++) {
+        const PageId id = buf_page_id(&s->pool.frames[i]);
+        if (id.v != FRAME_NO_PAGE) {
+            buf_discard(s, id);
+        }
+    }
+}
+
+Status salvage_after_redo(Ctx *cx, Store *s)
+{
+    Survey *v = s->survey;
+    const Lsn end = wal_end(s);
+    TRY(salvage_write_all_pages(cx, s));
+    empty_pool(s);
+    TRY(survey_pages(cx, s));
+    object_ids_replay(s, v->highest_object + 1);
+    if (lsn_lt(end, v->newest)) {
+        v->log = SALVAGED_LOG_CUT;
+    }
+    if (v->log == SALVAGED_LOG_WHOLE) {
+        return ST_OK;
+    }
+    s->hidden_after = end;
+    s->hidden_upto = v->newest;
+    const Lsn written = lsn_max(v->newest, s->marks.log_reached);
+    return start_new_log(cx, s, lsn_max(written, lsn_max(end, (Lsn){s->control.checkpoint_lsn})));
+}
+
+/* ---- what the survey has found ---- */
+
+void salvage_admit_newer(Store *s)
+{
+    s->hidden_after = s->hidden_upto = LSN_NONE;
+}
+
+bool salvage_page_is_newer(const Store *s, PageId id)
+{
+    const uint64_t extent = page_number(id) / EXTENT_PAGES;
+    return s->survey != NULL && extent < s->survey->n_extents &&
+           (s->survey->newer[extent] >> (page_number(id) % EXTENT_PAGES) & 1) != 0;
+}
+
+bool salvage_has_newer(const Store *s, ObjId object)
+{
+    uint64_t count;
+    return u64map_get(&s->survey->newer_by_object, object.v, &count);
+}
+
+const U64Map *salvage_first_pages(const Store *s)
+{
+    return &s->survey->first_pages;
+}
+
+PageId salvage_header_of(const Store *s, ObjId object)
+{
+    PageId header = PAGE_NONE;
+    (void)u64map_get(&s->survey->headers, object.v, &header.v);
+    return header;
+}
+
+static size_t first_run_of(const Survey *v, ObjId object)
+{
+    size_t low = 0, high = v->runs.n;
+    while (low < high) {
+        const size_t mid = low + (high - low) / 2;
+        if (v->runs.v[mid].object < object.v) {
+            low = mid + 1;
+        } else {
+            high = mid;
+        }
+    }
+    return low;
+}
+
+static Status each_table_page(Ctx *cx, const Survey *v, ObjId object, bool newer, SalvagePageFn *fn, void *arg)
+{
+    for (size_t i = first_run_of(v, object); i < v->runs.n && v->runs.v[i].object == object.v; i++) {
+        const TableRun *run = &v->runs.v[i];
+        uint64_t pages = run->pages & (newer ? v->newer[run->extent] : ~v->newer[run->extent]);
+        for (; pages != 0; pages &= pages - 1) {
+            TRY(fn(arg, cx, extent_page(run->extent, (unsigned)__builtin_ctzll(pages))));
+        }
+    }
+    return ST_OK;
+}
+
+Status salvage_table_pages(Ctx *cx, Store *s, ObjId object, SalvagePageFn *fn, void *arg)
+{
+    TRY(each_table_page(cx, s->survey, object, true, fn, arg));
+    return each_table_page(cx, s->survey, object, false, fn, arg);
+}
+
+static Status count_lost(Ctx *cx, StoreObject *o, uint64_t *io_lost)
+{
+    ReadAhead ahead = {0};
+    for (uint32_t ordinal = 0; ordinal < object_page_count(o); ordinal++) {
+        PageId id;
+        BufFrame *f;
+        if (!object_page_at(o, ordinal, &id)) {
+            continue;
+        }
+        object_read_ahead(cx, o, &ahead, ordinal);
+        Status st = buf_fix(cx, o->store, id, o->ref.id, LATCH_SHARED, &f);
+        if (st == ST_OK) {
+            buf_unfix(f);
+        } else if (st == ST_CORRUPTED) {
+            err_clear(cx->err);
+            ++*io_lost;
+        } else {
+            return st;
+        }
+    }
+    return ST_OK;
+}
+
+/* A file that was cut short may have lost extents that had no page in use yet. */
+static bool reaches_beyond_file(const StoreObject *o, uint32_t n_extents)
+{
+    bool beyond = false;
+    for (uint32_t i = 0; i < o->n_extents; i++) {
+        beyond |= o->extents[i].extent >= n_extents;
+    }
+    for (uint32_t i = 0; i < o->n_singles; i++) {
+        beyond |= page_number(o->singles[i]) / EXTENT_PAGES >= n_extents;
+    }
+    return beyond;
+}
+
+Status salvage_judge(Ctx *cx, Store *s, ObjectRef ref, ObjectDamage *out_damage)
+{
+    StoreObject *o;
+    TRY(object_open(cx, s, ref, &o));
+    ObjectDamage d = {.map = o->mapless};
+    (void)u64map_get(&s->survey->newer_by_object, ref.id.v, &d.newer);
+    Status st = count_lost(cx, o, &d.lost);
+    d.map |= d.lost == 0 && reaches_beyond_file(o, s->survey->n_extents);
+    object_close(o);
+    if (st == ST_OK) {
+        *out_damage = d;
+    }
+    return st;
+}

@@ -1,0 +1,242 @@
+#!/usr/bin/python3
+"""What an operator sees of damage, and what `rustdb repair` makes of it. Speaks TAP.
+
+    tests/wire/test_damage.py build/rustdb [PART OF A TEST'S NAME]
+"""
+import hashlib
+import os
+import pathlib
+import shutil
+import sys
+import traceback
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1]))
+from damage import EXTENT_MAP, INDEX, OBJECT_HEADER, OVERFLOW, TABLE, Directory  # noqa: E402
+from pgwire import PgError  # noqa: E402
+
+ROWS = 3000
+COUNT = "SELECT count(*) FROM item"
+
+
+def populate(directory):
+    directory.start().run(
+        "CREATE TABLE item (id serial PRIMARY KEY, item_label text UNIQUE, stock int DEFAULT 10, note text)",
+        f"INSERT INTO item (item_label) SELECT 'label number ' || i || '.' FROM generate_series(1, {ROWS}) i",
+        "UPDATE item SET note = repeat('a long note ', 3000) WHERE id = 7",
+        "CREATE TABLE other AS SELECT generate_series(1, 100) AS n")
+    directory.stop()
+
+
+def error_of(directory, *statements):
+    try:
+        directory.run(*statements)
+    except PgError as error:
+        assert error.sqlstate == "XX001", error
+        return str(error)
+    raise AssertionError(f"no error from {statements}")
+
+
+def break_row(directory, text=b"label number 1500."):
+    directory.break_pages(lambda page: page.kind == TABLE and text in page.content)
+
+
+def digest(directory):
+    files = sorted(path for path in pathlib.Path(directory.data).rglob("*") if path.is_file())
+    return {path: hashlib.md5(path.read_bytes()).digest() for path in files if path.name != "rustdb.lock"}
+
+
+def damaged_log_stops_the_start_until_it_is_cut(d):
+    d.start().run(*(f"INSERT INTO item (item_label) VALUES ('commit {n:02} of thirty')" for n in range(30)))
+    d.kill()
+    name, offset = d.find_in_log(b"commit 20 of thirty")
+    d.overwrite(name, offset, b"C")
+    assert f'"{name}" at offset {offset // 4096 * 4096}:' in d.refusal()
+    assert d.command("check")[0] == 1
+    assert "Transactions that committed after 20" in d.repair()
+    assert int(d.value(COUNT)) == ROWS + 20
+
+
+def pages_newer_than_a_cut_log_are_reported(d):
+    d.options += ("--set", "buffer_write_strategy=write_through")
+    d.start().run("CHECKPOINT", *(f"UPDATE item SET item_label = 'commit {n:02} of ten' WHERE id = {n * 200 + 1}"
+                                  for n in range(10)), "CREATE TABLE late AS SELECT 1 AS n")
+    d.kill()
+    d.overwrite(*d.find_in_log(b"commit 03 of ten"), b"C")
+    assert d.refusal()
+    assert '"public.item" in database "postgres" has' in d.repair().partition("Lost")[2]
+    assert int(d.value(COUNT)) == ROWS
+
+
+def missing_newest_segment_stops_the_start(d):
+    d.start().run(*(f"INSERT INTO item (note) VALUES ('part {n} ' || repeat('x', 4000000))" for n in range(4)))
+    d.kill()
+    name, _ = d.find_in_log(b"part 3 xxx")
+    for later in d.segments()[d.segments().index(name):]:
+        d.path(later).unlink()
+    assert f'"{name}" at offset 0: the file is missing' in d.refusal()
+
+
+def lost_small_files_are_restored(d):
+    for name in "rustdb.version", "control", "catalog.root":
+        kept = d.path(name).read_bytes()
+        d.path(name).unlink()
+        assert "rustdb repair" in d.refusal()
+        d.path(name).write_bytes(kept)
+    size = d.path("data").stat().st_size
+    for name in "control", "rustdb.secret":
+        d.path(name).unlink()
+    assert "control file" in d.refusal() and d.path("data").stat().st_size == size
+    for name in "rustdb.version", "catalog.root":
+        d.path(name).unlink()
+    assert "Nothing is lost" in d.repair()
+    assert int(d.value(COUNT)) == ROWS
+
+
+def lost_log_of_a_stopped_server_is_replaced(d):
+    shutil.rmtree(d.path("wal"))
+    assert "rustdb repair" in d.refusal()
+    assert "no commit is lost" in d.repair()
+    assert int(d.value("INSERT INTO item DEFAULT VALUES", COUNT)) == ROWS + 1
+
+
+def damaged_page_is_named_and_can_be_skipped(d):
+    break_row(d)
+    d.start()
+    assert 'of table "item"' in error_of(d, COUNT)
+    connection = d.connect()
+    saved = int(connection.query("SET zero_damaged_pages = on;" + COUNT)[-1].rows[0][0])
+    assert ROWS - 500 < saved < ROWS
+    assert connection.query("SELECT stock FROM item WHERE id = 1500")[-1].rows == []
+    try:
+        connection.query("SET ignore_checksum_failure = on")
+        raise AssertionError("ignore_checksum_failure is accepted")
+    except PgError as error:
+        assert error.sqlstate == "0A000"
+    connection.close()
+    assert 'of table "item"' in error_of(d, "INSERT INTO item DEFAULT VALUES", COUNT)
+    d.stop()
+    assert f"{saved + 1} of about {ROWS + 1} rows are kept" in d.repair()
+
+
+def rollback_at_start_passes_over_damaged_pages(d):
+    d.start().connect().query("BEGIN; UPDATE item SET stock = 0;"
+                              "INSERT INTO item (item_label, note) VALUES ('zz uncommitted', repeat('unfinished ', 4000))")
+    d.run("CHECKPOINT")
+    d.kill()
+    broken = d.break_pages(lambda page: (page.kind == TABLE and b"label number 1500." in page.content)
+                           or (page.kind == INDEX and b"zz uncommitted" in page.content)
+                           or (page.kind == OVERFLOW and b"unfinished " in page.content))
+    assert d.start().value("INSERT INTO other VALUES (0)", "SELECT count(*) FROM other") == "101"
+    d.kill()
+    for page in broken:  # the damage passes, and the uncommitted changes must not come back with the pages
+        d.overwrite("data", page.offset, page.content)
+    assert "set aside" in error_of(d.start(), COUNT)
+    assert d.value("SET zero_damaged_pages = on", COUNT + " WHERE stock = 0") == "0"
+    d.stop()
+    d.repair()
+    assert d.value(COUNT + " WHERE stock = 0 OR item_label LIKE 'zz%'") == "0"
+
+
+def prepared_transactions_outlive_damage_elsewhere(d):
+    d.start().run("BEGIN; UPDATE item SET stock = 0; PREPARE TRANSACTION 'on item'",
+                  "BEGIN; DELETE FROM other; PREPARE TRANSACTION 'on other'")
+    d.stop()
+    break_row(d)
+    assert d.start().value("SELECT count(*) FROM pg_prepared_xacts") == "2"
+    d.stop()
+    assert '"on item" is rolled back' in d.repair()
+    assert d.value(COUNT + " WHERE stock = 0") == "0"
+    assert d.value("COMMIT PREPARED 'on other'", "SELECT count(*) FROM other") == "0"
+
+
+def damaged_index_stops_neither_purge_nor_reindex(d):
+    owner = next(page.object for page in d.pages() if page.kind == INDEX and b"label number" in page.content)
+    d.break_pages(lambda page: page.kind == INDEX and page.object == owner)
+    d.start()
+    assert 'of index "item_item_label_key"' in error_of(d, "SELECT id FROM item WHERE item_label = 'label number 9.'")
+    assert int(d.value("DELETE FROM item WHERE id <= 100", "VACUUM other", COUNT)) == ROWS - 100
+    assert d.value("REINDEX TABLE item", "SELECT id FROM item WHERE item_label = 'label number 900.'") == "900"
+    d.stop()
+    assert "No damage" in d.repair()
+
+
+def maps_and_indexes_are_rebuilt_without_loss(d):
+    table = next(page.object for page in d.pages() if page.kind == TABLE and b"label number" in page.content)
+    d.break_pages(lambda page: page.kind == EXTENT_MAP or (page.kind == OBJECT_HEADER and page.object == table))
+    assert d.start().value("SELECT count(*) FROM other") == "100"
+    d.stop()
+    assert "Nothing is lost" in d.repair()
+    assert d.run("SELECT count(*), max(length(note)) FROM item WHERE id > 0") == [(str(ROWS), "36000")]
+
+
+def rows_outlive_their_catalog_rows(d):
+    d.break_pages(lambda page: page.kind == TABLE and b"item_label" in page.content)
+    report = d.repair()
+    name = d.value("SELECT relname FROM pg_class WHERE relname LIKE 'recovered%' AND relnatts = 4")
+    assert name in report and int(d.value(f"SELECT count(*) FROM {name}")) == ROWS
+    assert d.value("CREATE TABLE fresh (n int)", "SELECT count(*) > 300 FROM pg_class") == "t"
+
+
+def list_of_storage_is_rebuilt_from_its_indexes(d):
+    root = int.from_bytes(d.path("catalog.root").read_bytes()[16:24], "little")
+    d.break_pages(lambda page: page.kind == TABLE and page.object == root)
+    assert "rdb_storage" in d.refusal()
+    d.repair()
+    assert int(d.value("INSERT INTO item DEFAULT VALUES", COUNT)) == ROWS + 1
+
+
+def repair_asks_keeps_the_originals_and_can_be_resumed(d):
+    break_row(d)
+    before = digest(d)
+    for words, answer in (["--dry-run"], "yes\n"), ([], "no\n"):
+        status, output = d.command("repair", *words, answer=answer)
+        assert status == 1 and "rows are lost" in output and digest(d) == before, output
+    assert d.command("repair", answer="yes\n")[0] == 0
+    originals = d.path("before-repair-1")
+    assert hashlib.md5((originals / "data").read_bytes()).digest() == before[d.path("data")]
+    # As after an interruption between moving the old data file away and the new one in.
+    originals.rename(d.path("repair.ready"))
+    os.mkdir(d.path("repair.ready/new"))
+    for name in "data", "wal":
+        d.path(name).rename(d.path("repair.ready/new") / name)
+    d.path("repair.ready/wal").rename(d.path("wal"))
+    assert "not finished" in d.refusal()
+    assert "interrupted" in d.repair() and (originals / "wal").is_dir()
+    assert "in use" in d.command("repair", "--yes")[1]
+    assert ROWS - 500 < int(d.value(COUNT)) < ROWS
+
+
+TESTS = [
+    damaged_log_stops_the_start_until_it_is_cut,
+    pages_newer_than_a_cut_log_are_reported,
+    missing_newest_segment_stops_the_start,
+    lost_small_files_are_restored,
+    lost_log_of_a_stopped_server_is_replaced,
+    damaged_page_is_named_and_can_be_skipped,
+    rollback_at_start_passes_over_damaged_pages,
+    prepared_transactions_outlive_damage_elsewhere,
+    damaged_index_stops_neither_purge_nor_reindex,
+    maps_and_indexes_are_rebuilt_without_loss,
+    rows_outlive_their_catalog_rows,
+    list_of_storage_is_rebuilt_from_its_indexes,
+    repair_asks_keeps_the_originals_and_can_be_resumed,
+]
+
+
+def main():
+    tests = [test for test in TESTS if len(sys.argv) < 3 or any(part in test.__name__ for part in sys.argv[2:])]
+    print(f"1..{len(tests)}")
+    with Directory(sys.argv[1]) as source:
+        populate(source)
+        for number, test in enumerate(tests, 1):
+            title = f"{number} - {test.__name__.replace('_', ' ')}"
+            try:
+                with Directory(sys.argv[1], like=source) as directory:
+                    test(directory)
+                print("ok", title, flush=True)
+            except Exception:
+                print("not ok " + title, *traceback.format_exc().splitlines(), sep="\n# ", flush=True)
+
+
+if __name__ == "__main__":
+    main()
