@@ -16,7 +16,7 @@ project('rustdb', 'c',
 modules = [
   'base', 'os', 'lock', 'settings', 'tls', 'auth', 'storage', 'access', 'txn',
   'parse', 'types', 'expr', 'catalog', 'bind', 'plan', 'exec', 'sysinfo', 'session',
-  'ddl', 'copy', 'plpgsql', 'boot', 'net', 'pgwire', 'lib', 'cli',
+  'ddl', 'copy', 'plpgsql', 'import', 'boot', 'net', 'pgwire', 'lib', 'cli',
 ]
 
 fs = import('fs')

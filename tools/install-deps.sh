@@ -11,7 +11,7 @@ build_packages='
 gcc binutils make meson ninja-build pkg-config python3
 libpg-query-dev postgresql-server-dev-15
 libcmocka-dev libedit-dev libgmp-dev libicu-dev libjemalloc-dev libmpfr-dev
-libpcre2-dev libssl-dev liburing-dev libxxhash-dev
+libpcre2-dev libssl-dev liburing-dev libxxhash-dev libyajl-dev zlib1g-dev
 tzdata
 '
 test_packages='

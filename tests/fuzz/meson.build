@@ -1,6 +1,7 @@
 fuzzers = files(
   'btree_fuzz_redo.c',
   'heap_fuzz_page.c',
+  'import_fuzz_file.c',
   'lib_fuzz_copy.c',
   'lib_fuzz_sql.c',
   'net_fuzz_decode.c',

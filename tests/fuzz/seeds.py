@@ -1,5 +1,6 @@
 #!/usr/bin/python3
 """Writes what the fuzzers of tests/fuzz begin with: tests/fuzz/seeds.py FUZZER FOLDER. Those without seeds find their way alone."""
+import gzip
 import pathlib
 import re
 import sys
@@ -18,6 +19,9 @@ COPIES = [  # the copy of lib_fuzz_copy.c, the size of pieces, data
     (3, 9, "PGCOPY\n\xff\r\n\0" + "\0" * 8 + "\0\x12\0\0\0\4\0\0\0\1" + "\xff\xff\xff\xff" * 17 + "\xff\xff"),
     (4, 7, "c0,c1,c5,c7\r\n200,'it''s','{1,NULL}','(1,\"a b\")'\r\n201,x,x,x\r\n"), (5, 1, "1;\"a\\\"b\"\n2;\"\"\n3;\n"),
     (6, 4, "PGCOPY\n\xff\r\n\0" + "\0" * 8 + "\0\4\0\0\0\4\0\0\1\xf4" + "\xff\xff\xff\xff" * 3 + "\xff\xff"), (7, 9, "c0|c5|c6|c4\n1|{\"x\"}|[1]|2 hours\n60|\\N|\\N|\\N\n")]
+IMPORTS = [b'Title\n\nname;n;d\r\n"a""\n";1.234,5;31.01.2024\r\nZo\xeb 2";-7;1 Feb 2024 3:04 PM\nTotal;;\n', b"a,b,c\n'x, y',1.5e3,2024-01-02T03:04:05.6+01:00\n",
+           b'{"name":"\\ud83d\\ude00","n":1.5,"j":[{"a":null}]}\n{"d":"01/13/24"}\n', "name\tn\n\U0001f600\ttrue\n".encode("utf-16"),
+           gzip.compress(b"sep=|\nname|n\n\xcc\xee\xf1\xea\xe2\xe0|007\n", mtime=0)]
 
 
 def statements(path):
@@ -49,6 +53,8 @@ def main():
         seeds = (script.encode() for path in files for script in scripts(path) if len(script) < SCRIPT_BYTES)
     elif fuzzer == "lib_fuzz_copy":
         seeds = (bytes([which, size]) + data.encode("latin1") for which, size, data in COPIES)
+    elif fuzzer == "import_fuzz_file":
+        seeds = (bytes([variant, 0]) + data for variant in (0, 1) for data in IMPORTS)
     for number, seed in enumerate(seeds):
         (folder / f"seed-{number}").write_bytes(seed)
 

@@ -1,0 +1,372 @@
+/*
+ * import/header.c: the line on which a table begins below its titles, and whether that line is a header.
+ *
+ * Both mistakes lose or invent a row, so each decision needs evidence. Without it the user is asked for an option.
+ */
+#include "import/import_int.h"
+
+enum { LINES_MAX = 200, TITLE_LINES_MAX = 40, YEAR_MIN = 1800, YEAR_MAX = 2200 };
+
+/* Words that headings often are or end with, and values seldom. */
+static const char LABELS[] =
+    "id key code name firstname lastname surname username title label type kind category class group status state "
+    "description comment comments note notes text message value amount price cost quantity qty count number date time "
+    "year email mail phone url address street city country region zip language user customer product item question "
+    "answer source target word "
+    "nr vorname nachname ort stadt strasse plz datum betrag preis bezeichnung beschreibung "
+    "nom pr\u00e9nom ville pays adresse nombre apellido ciudad pa\u00eds fecha nome cognome cidade naam navn namn "
+    "nazwa ";
+
+typedef enum Verdict {
+    VERDICT_DATA,
+    VERDICT_UNCLEAR,
+    VERDICT_LIKELY_HEADER, /* its style differs from that of the lines below */
+    VERDICT_HEADER,        /* it has text above numbers or dates, or known names */
+} Verdict;
+
+typedef struct Line {
+    Record record;
+    uint32_t filled;
+} Line;
+
+typedef struct Lines {
+    Import *im;
+    Arena arena;
+    Line *v;
+    uint32_t n;
+    uint32_t width;
+    bool malformed; /* the record behind these is; the survey will fail there */
+    NameSet known;  /* the simplified column names of the table */
+} Lines;
+
+static Status keep_line(Lines *lines, const Record *record)
+{
+    if (record->n > IMPORT_COLUMNS_MAX) {
+        return err_set(lines->im->cx->err, ST_TOO_MANY_COLUMNS,
+                       "line %" PRIu64 " has %u fields, but a table can have at most %d columns", record->line,
+                       record->n, IMPORT_COLUMNS_MAX);
+    }
+    Line *line = &lines->v[lines->n++];
+    *line = (Line){*record, record_filled(record)};
+    line->record.fields = arena_copy(&lines->arena, record->fields, record->n * sizeof *record->fields);
+    return line->record.fields != NULL ? ST_OK : ctx_nomem(lines->im->cx, record->n * sizeof *record->fields);
+}
+
+/* Keeps the first records, and of a run of blank ones the first. Malformed ones are left for the survey to report. */
+static Status read_lines(Lines *lines, const Sample *sample)
+{
+    Record record = {.fields = lines->im->fields, .line = sample->line};
+    CsvSplit split;
+    lines->v = ARENA_ARRAY(&lines->arena, Line, LINES_MAX);
+    if (lines->v == NULL) {
+        return ctx_nomem(lines->im->cx, LINES_MAX * sizeof(Line));
+    }
+    for (size_t at = 0; at < sample->text.len && lines->n < LINES_MAX; at += split.bytes) {
+        Str rest = {sample->text.p + at, sample->text.len - at};
+        CsvResult result =
+            csv_split(&lines->im->shape.dialect, rest, sample->last, sample->scratch + at, &record, &split);
+        if (result != CSV_RECORD) {
+            lines->malformed = result != CSV_INCOMPLETE;
+            break;
+        }
+        if (!record_is_blank(&record) || (lines->n > 0 && lines->v[lines->n - 1].filled > 0)) {
+            TRY(keep_line(lines, &record));
+        }
+        record.line += split.lines;
+    }
+    return ST_OK;
+}
+
+static Status learn_names(Lines *lines)
+{
+    const ImportTable *table = lines->im->table;
+    for (uint32_t i = 0, unused; i < table->n_columns; i++) {
+        Name name = name_simplified(str_from(table->columns[i].name));
+        if (name.text[0] != '\0' && !nameset_find(&lines->known, str_from(name.text), &unused)) {
+            TRY(nameset_add(lines->im->cx, &lines->known, str_from(name.text)));
+        }
+    }
+    return ST_OK;
+}
+
+static Str cell(const Line *line, uint32_t column)
+{
+    return column < line->record.n ? str_trim(line->record.fields[column].text) : STR_LIT("");
+}
+
+/* ---- is a line a header? ---- */
+
+typedef struct Evidence {
+    uint32_t text_above_typed, typed_above_typed;
+    uint32_t years; /* 2023, 2024 above other numbers */
+    uint32_t labels, known;
+    uint32_t styled;  /* text in another style than the text below it */
+    uint32_t repeats; /* text that comes again below it, or that is an address */
+} Evidence;
+
+enum { STYLE_CAPITAL = 1, STYLE_DIGIT = 2, STYLE_SIGN = 4 };
+
+static unsigned style_of(Str text)
+{
+    unsigned style = text.p[0] >= 'A' && text.p[0] <= 'Z' ? STYLE_CAPITAL : 0;
+    for (size_t i = 0; i < text.len; i++) {
+        style |= ascii_digit(text.p[i]) ? STYLE_DIGIT : text.p[i] == '@' || text.p[i] == '/' ? STYLE_SIGN : 0;
+    }
+    return style;
+}
+
+static bool is_label(const Name *name)
+{
+    Str text = str_from(name->text);
+    text.len -= text.len > 0 && text.p[text.len - 1] == '_';
+    const char *gap = memrchr(text.p, '_', text.len);
+    Str last = gap != NULL ? (Str){gap + 1, (size_t)(text.p + text.len - gap - 1)} : text;
+    return gap != NULL ? is_one_of(last, "id name code date type number no nr ") : is_one_of(last, LABELS);
+}
+
+static bool is_year(Str text)
+{
+    int year = 0;
+    for (size_t i = 0; i < text.len && text.len == 4 && ascii_digit(text.p[i]); i++) {
+        year = year * 10 + (text.p[i] - '0');
+    }
+    return year >= YEAR_MIN && year <= YEAR_MAX;
+}
+
+/* The values of one column below a line. */
+typedef struct Below {
+    uint32_t values, typed, years, same_as_head;
+    unsigned common_style;
+} Below;
+
+static Below look_below(const Lines *lines, uint32_t head, uint32_t column)
+{
+    Below below = {.common_style = STYLE_CAPITAL | STYLE_DIGIT | STYLE_SIGN};
+    const Line *top = &lines->v[head];
+    for (uint32_t i = head + 1; i < lines->n; i++) {
+        const Line *line = &lines->v[i];
+        Traits traits = column < line->record.n ? field_traits(&line->record.fields[column], lines->im->options) : 0;
+        Str text = cell(line, column);
+        if (traits != 0 && !looks_missing(text) && !str_eq(without_mark(line->record.raw), top->record.raw)) {
+            below.values++;
+            below.typed += !(traits & HAS(TEXT));
+            below.years += is_year(text);
+            below.same_as_head += str_eq(text, cell(top, column));
+            below.common_style &= style_of(text);
+        }
+    }
+    return below;
+}
+
+static void weigh_column(const Lines *lines, uint32_t head, uint32_t column, Evidence *e)
+{
+    Str text = cell(&lines->v[head], column);
+    Traits traits = field_traits(&lines->v[head].record.fields[column], lines->im->options);
+    if (traits == 0 || looks_missing(text)) {
+        return;
+    }
+    Below below = look_below(lines, head, column);
+    bool typed_below = below.values > 0 && 2 * below.typed >= below.values;
+    if (!(traits & HAS(TEXT))) {
+        bool year = is_year(text) && 2 * below.years < below.values;
+        e->years += year;
+        e->typed_above_typed += !year && (typed_below || below.values == 0);
+        return;
+    }
+    Name name = name_simplified(text);
+    uint32_t unused;
+    e->known += nameset_find(&lines->known, str_from(name.text), &unused);
+    if (below.same_as_head > 0 || (style_of(text) & below.common_style & STYLE_SIGN) != 0) {
+        e->repeats++;
+    } else if (typed_below && 4 * below.typed >= 3 * below.values) {
+        /* "$5" above numbers is an irregular value rather than a heading. */
+        e->text_above_typed += !(style_of(text) & STYLE_DIGIT) || (text.p[0] & 0xc0) == 0x40;
+    } else {
+        e->styled += below.values >= 2 && (below.common_style & ~style_of(text)) != 0;
+    }
+    e->labels += below.same_as_head == 0 && is_label(&name);
+}
+
+static Verdict judge(const Lines *lines, uint32_t head)
+{
+    Evidence e = {0};
+    const Line *line = &lines->v[head];
+    for (uint32_t column = 0; column < line->record.n; column++) {
+        weigh_column(lines, head, column, &e);
+    }
+    if (e.known > 0 && 2 * e.known >= line->filled) {
+        return VERDICT_HEADER;
+    }
+    bool signs = e.text_above_typed + e.labels > 0 || e.years > 1;
+    if (e.typed_above_typed > 0) {
+        return e.text_above_typed > 0 && e.labels > 0 ? VERDICT_LIKELY_HEADER : signs ? VERDICT_UNCLEAR : VERDICT_DATA;
+    }
+    if (e.text_above_typed > 0 || (signs && e.repeats == 0)) {
+        return e.text_above_typed + e.labels > e.repeats || e.years > 1 ? VERDICT_HEADER : VERDICT_UNCLEAR;
+    }
+    if (e.repeats > 0) {
+        return signs || e.styled > 0 ? VERDICT_UNCLEAR : VERDICT_DATA;
+    }
+    return 2 * e.styled >= line->filled && e.years == 0 ? VERDICT_LIKELY_HEADER : VERDICT_UNCLEAR;
+}
+
+/* ---- where does the table begin? ---- */
+
+static bool last_column_is_empty(const Lines *lines, uint32_t from)
+{
+    uint32_t rows = 0;
+    for (uint32_t i = from; i < lines->n; i++) {
+        if (cell(&lines->v[i], lines->width - 1).len > 0) {
+            return false;
+        }
+        rows += lines->v[i].record.n == lines->width;
+    }
+    return rows > 1;
+}
+
+/* Some programs end only the header, or only the rows, with a separator. */
+static bool has_table_width(const Lines *lines, uint32_t i)
+{
+    const Line *line = &lines->v[i];
+    uint32_t n = line->record.n;
+    return line->filled > 0 && (n == lines->width || (n == lines->width + 1 && cell(line, n - 1).len == 0) ||
+                                (n > 1 && n == lines->width - 1 && last_column_is_empty(lines, i + 1)));
+}
+
+/* The first line of the table's width; or a fuller header below titles that a spreadsheet has padded to that width. */
+static uint32_t find_candidate(const Lines *lines)
+{
+    uint32_t first = 0, most_filled = 0;
+    while (first < lines->n && !has_table_width(lines, first)) {
+        first++;
+    }
+    for (uint32_t i = first; i < lines->n && i < first + TITLE_LINES_MAX; i++) {
+        const Line *line = &lines->v[i];
+        if (!has_table_width(lines, i)) {
+            continue;
+        }
+        if (line->filled > most_filled && judge(lines, i) == VERDICT_HEADER) {
+            first = i;
+        }
+        if (2 * line->filled > lines->width) {
+            break;
+        }
+        most_filled = line->filled > most_filled ? line->filled : most_filled;
+    }
+    return first < lines->n ? first : 0;
+}
+
+static bool are_titles(const Lines *lines, uint32_t start)
+{
+    bool comments = true, single = true;
+    for (uint32_t i = 0; i < start; i++) {
+        const Line *line = &lines->v[i];
+        comments &= line->filled == 0 || line->record.raw.p[0] == '#';
+        single &= line->filled <= 1;
+    }
+    bool apart = lines->v[start - 1].filled == 0;
+    if (comments || (single && (apart || lines->im->options->header == IMPORT_HEADER_YES))) {
+        return true;
+    }
+    return judge(lines, start) >= (apart ? VERDICT_UNCLEAR : single ? VERDICT_LIKELY_HEADER : VERDICT_HEADER);
+}
+
+/* Lines such as "Exported,2024-01-31" above a table of two columns look like a table themselves. */
+static Status check_second_header(const Lines *lines, uint32_t start)
+{
+    for (uint32_t i = start + 2; i < lines->n && i < start + TITLE_LINES_MAX; i++) {
+        if (lines->v[i - 1].filled == 0 && has_table_width(lines, i) &&
+            !str_eq(lines->v[i].record.raw, lines->v[start].record.raw) && judge(lines, i) == VERDICT_HEADER) {
+            const Record *first = &lines->v[start].record, *second = &lines->v[i].record;
+            Error *err = lines->im->cx->err;
+            (void)err_set(err, ST_BAD_COPY_FILE_FORMAT, "the table could begin at line %" PRIu64 " or at line %" PRIu64,
+                          first->line, second->line);
+            err_detail(err, "The lines are %s and %s.", import_show(first->raw).text, import_show(second->raw).text);
+            err_hint(err, "Use --skip %" PRIu64 " or --skip %" PRIu64 ".", first->line - 1, second->line - 1);
+            return ST_BAD_COPY_FILE_FORMAT;
+        }
+    }
+    return ST_OK;
+}
+
+static Status find_start(const Lines *lines, uint32_t *out_start)
+{
+    *out_start = 0;
+    if (lines->im->options->has_skip || lines->width == 1) {
+        return ST_OK;
+    }
+    uint32_t start = find_candidate(lines);
+    if (start == 0 || are_titles(lines, start)) {
+        *out_start = start;
+        return check_second_header(lines, start);
+    }
+    const Record *first = &lines->v[0].record, *wide = &lines->v[start].record;
+    if (first->n > 1) {
+        return ST_OK; /* the survey names the first line of another width */
+    }
+    Error *err = lines->im->cx->err;
+    (void)err_set(err, ST_BAD_COPY_FILE_FORMAT, "line %" PRIu64 " has one field, but line %" PRIu64 " has %u",
+                  first->line, wide->line, wide->n);
+    err_detail(err, "The lines are %s and %s.", import_show(first->raw).text, import_show(wide->raw).text);
+    err_hint(err,
+             "If the table begins at line %" PRIu64 ", use --skip %" PRIu64
+             ". If it has one column, use --separator none.",
+             wide->line, wide->line - 1);
+    return ST_BAD_COPY_FILE_FORMAT;
+}
+
+static Status decide_header(const Lines *lines, uint32_t start)
+{
+    Import *im = lines->im;
+    im->shape.has_header = im->options->header == IMPORT_HEADER_YES;
+    if (im->options->header != IMPORT_HEADER_DETECT) {
+        return ST_OK;
+    }
+    Verdict verdict = judge(lines, start);
+    if (verdict == VERDICT_UNCLEAR && !lines->malformed) {
+        const Record *record = &lines->v[start].record;
+        (void)err_set(im->cx->err, ST_BAD_COPY_FILE_FORMAT, "line %" PRIu64 " could be a header or a row of data",
+                      record->line);
+        err_detail(im->cx->err, "The line is %s.", import_show(record->raw).text);
+        err_hint(im->cx->err, "Use --header or --no-header.");
+        return ST_BAD_COPY_FILE_FORMAT;
+    }
+    im->shape.has_header = verdict != VERDICT_DATA;
+    return ST_OK;
+}
+
+static Status detect(Lines *lines, const Sample *sample)
+{
+    Import *im = lines->im;
+    uint32_t start;
+    TRY(read_lines(lines, sample));
+    if (lines->n == 0) {
+        return ST_OK;
+    }
+    TRY(learn_names(lines));
+    TRY(find_start(lines, &start));
+    const Line *first = &lines->v[start];
+    im->shape.skip = first->record.line - 1;
+    im->shape.header_line = first->record.line;
+    if (start > 0) {
+        im->shape.title = import_show(lines->v[0].filled == 1 ? cell(&lines->v[0], 0) : lines->v[0].record.raw);
+    }
+    TRY(decide_header(lines, start));
+    im->shape.width = im->shape.has_header && has_table_width(lines, start) ? lines->width : first->record.n;
+    for (uint32_t i = 0; i < im->shape.width; i++) {
+        TRY(survey_add_column(im, im->shape.has_header ? cell(first, i) : STR_LIT("")));
+    }
+    return ST_OK;
+}
+
+Status header_detect(Import *im, const Sample *sample)
+{
+    Lines lines = {.im = im, .width = im->shape.width};
+    arena_init(&lines.arena, im->cx->budget, 16384);
+    nameset_init(&lines.known, im->cx->budget);
+    im->shape.skip = sample->line - 1;
+    Status st = detect(&lines, sample);
+    nameset_done(&lines.known);
+    arena_done(&lines.arena);
+    return st;
+}

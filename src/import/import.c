@@ -1,0 +1,163 @@
+/*
+ * import/import.c: the steps of an import in their order, and its statements.
+ */
+#include <stdlib.h>
+
+#include "import/import_int.h"
+#include "parse/keywords.h"
+
+enum { DATA_BYTES = 64 * 1024 };
+
+static const size_t FIELDS_BYTES = (IMPORT_COLUMNS_MAX + 1) * sizeof(Field);
+
+static Status plan(Import *im)
+{
+    if (im->table->n_columns > IMPORT_COLUMNS_MAX) {
+        return err_set(im->cx->err, ST_TOO_MANY_COLUMNS, "the table has more than %d columns", IMPORT_COLUMNS_MAX);
+    }
+    im->fields = mem_alloc0(im->cx->budget, FIELDS_BYTES);
+    if (im->fields == NULL) {
+        return ctx_nomem(im->cx, FIELDS_BYTES);
+    }
+    TRY(survey_run(im));
+    TRY(report_file(im));
+    TRY(columns_bind(im));
+    TRY(infer_types(im));
+    TRY(report_columns(im));
+    rows_done(im);
+    return ST_OK;
+}
+
+Status import_open(Ctx *cx, const ImportSource *source, const ImportOptions *options, const ImportTable *table,
+                   Import **out_import)
+{
+    Import *im = mem_alloc0(cx->budget, sizeof *im);
+    if (im == NULL) {
+        return ctx_nomem(cx, sizeof *im);
+    }
+    *im = (Import){.cx = cx, .source = source, .options = options, .table = table};
+    im->columns.budget = im->findings.budget = cx->budget;
+    arena_init(&im->arena, cx->budget, 4096);
+    nameset_init(&im->keys, cx->budget);
+    strbuf_init(&im->data, cx->budget);
+    Status st = plan(im);
+    if (st != ST_OK) {
+        import_free(im);
+        return st;
+    }
+    *out_import = im;
+    return ST_OK;
+}
+
+void import_free(Import *im)
+{
+    if (im == NULL) {
+        return;
+    }
+    rows_done(im);
+    strbuf_done(&im->data);
+    VEC_DONE(&im->findings);
+    VEC_DONE(&im->columns);
+    nameset_done(&im->keys);
+    arena_done(&im->arena);
+    mem_free(im->cx->budget, im->fields, im->fields != NULL ? FIELDS_BYTES : 0);
+    mem_free(im->cx->budget, im, sizeof *im);
+}
+
+const ImportReport *import_report(const Import *im)
+{
+    return &im->report;
+}
+
+static void put_columns(const Import *im, bool with_types, StrBuf *out)
+{
+    import_put_table(im->table, out);
+    for (uint32_t i = 0; i < im->report.n_columns; i++) {
+        strbuf_puts(out, i == 0 ? " (" : ", ");
+        strbuf_put_ident(out, str_from(im->report.columns[i].name));
+        if (with_types) {
+            strbuf_printf(out, " %s", im->report.columns[i].type);
+        }
+    }
+    strbuf_putc(out, ')');
+}
+
+void import_put_create(const Import *im, StrBuf *out)
+{
+    ASSERT(!im->table->exists);
+    strbuf_puts(out, "CREATE TABLE ");
+    put_columns(im, true, out);
+}
+
+void import_put_copy(const Import *im, StrBuf *out)
+{
+    strbuf_puts(out, "COPY ");
+    put_columns(im, false, out);
+    strbuf_puts(out, " FROM STDIN (ENCODING 'UTF8')");
+}
+
+Status import_next(Import *im, Str *out_data)
+{
+    const Record *record;
+    Status st = im->rows.text.cx == NULL ? rows_open(im, im->report.rows) : ST_OK;
+    strbuf_reset(&im->data);
+    while (st == ST_OK && im->data.len < DATA_BYTES && (st = rows_next(im, &record)) == ST_OK) {
+        st = convert_row(im, record, &im->data);
+    }
+    if (st == ST_END && bytes_hash(im->rows.text.bytes) != im->hash) {
+        return err_set(im->cx->err, ST_DATA_EXCEPTION, "the file has changed while it was read");
+    }
+    if (st != ST_OK && (st != ST_END || im->data.len == 0)) {
+        return st;
+    }
+    *out_data = strbuf_str(&im->data);
+    return ST_OK;
+}
+
+/* Finds row number `row`, counted from 1. */
+static Status find_row(Import *im, uint64_t row, const Record **out_record)
+{
+    TRY(rows_open(im, im->report.rows));
+    do {
+        TRY(rows_next(im, out_record));
+    } while (im->rows.count < row);
+    return ST_OK;
+}
+
+/* The context of an error of COPY ends with "COPY table, line N", which ", column name: ..." may follow. */
+static uint64_t parse_context(const Import *im, const char *context, Str *out_column)
+{
+    const char *p = context != NULL ? strstr(context, "COPY ") : NULL;
+    size_t name_len = strlen(im->table->name);
+    char *end;
+    if (p == NULL || strncmp(p + 5, im->table->name, name_len) != 0 || strncmp(p + 5 + name_len, ", line ", 7) != 0) {
+        return 0;
+    }
+    uint64_t row = strtoull(p + 5 + name_len + 7, &end, 10);
+    *out_column = (Str){end, *end == ',' ? strcspn(end, ":") : 0};
+    return row;
+}
+
+void import_locate_error(Import *im, const Error *copy_error, Error *out_error)
+{
+    Str column;
+    const Record *record;
+    uint64_t row = parse_context(im, copy_error->context, &column);
+    if (row == 0 || strcmp(copy_error->sqlstate, status_sqlstate(ST_QUERY_CANCELED)) == 0 ||
+        find_row(im, row, &record) != ST_OK) {
+        err_copy(out_error, copy_error);
+        return;
+    }
+    err_clear(out_error);
+    (void)err_set(out_error, copy_error->status, "line %" PRIu64 "%.*s: %s", record->line, (int)column.len, column.p,
+                  copy_error->message);
+    memcpy(out_error->sqlstate, copy_error->sqlstate, sizeof out_error->sqlstate);
+    if (copy_error->detail != NULL) {
+        err_detail(out_error, "%s", copy_error->detail);
+    } else {
+        err_detail(out_error, "The line is %s.", import_show(record->raw).text);
+    }
+    if (copy_error->hint != NULL) {
+        err_hint(out_error, "%s", copy_error->hint);
+    }
+}

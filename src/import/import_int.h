@@ -1,0 +1,175 @@
+/*
+ * import/import_int.h: the state of an import, and its steps in the order in which they run.
+ */
+#ifndef RDB_IMPORT_IMPORT_INT_H
+#define RDB_IMPORT_IMPORT_INT_H
+
+#include <inttypes.h>
+
+#include "base/try.h"
+#include "import/value_int.h"
+
+/* Where the table of a delimited file is, and how it is written. */
+typedef struct Shape {
+    Dialect dialect;
+    uint32_t width;
+    uint64_t skip; /* lines above the table */
+    Shown title;   /* the first of them that is not blank; "" if there is none */
+    bool has_header;
+    uint64_t header_line;
+} Shape;
+
+/* Lines of one sort that a pass has met. */
+typedef struct Seen {
+    uint64_t count, first_line;
+} Seen;
+
+/* One pass over the data rows. */
+typedef struct Rows {
+    TextReader text;
+    JsonReader *json;
+    StrBuf scratch;
+    Record record;
+    uint64_t count;       /* rows delivered */
+    uint64_t limit;       /* rows after that many belong to the footer */
+    uint64_t held_blanks; /* in a file of one column: blank lines before `record`, which are rows with NULL */
+    bool held;            /* `record` is still to be delivered */
+    Field null_field;
+    Record null_row;
+    Seen blank, headers, padded, strays, multiline, footer;
+    uint64_t quoted_fields;
+} Rows;
+
+/* How a column's type takes a value, as far as the conversion has to know. */
+typedef enum TargetKind {
+    TARGET_TEXT,
+    TARGET_INTEGER,
+    TARGET_NUMERIC,
+    TARGET_REAL,
+    TARGET_DOUBLE,
+    TARGET_DATE,
+    TARGET_TIMESTAMP,
+    TARGET_TIMESTAMPTZ,
+    TARGET_TIME,
+    TARGET_JSON,
+    TARGET_OTHER, /* the server reads the text */
+} TargetKind;
+
+typedef struct Target {
+    TargetKind kind;
+    int32_t scale; /* the decimals, or those of seconds, that the type keeps */
+} Target;
+
+typedef struct Example {
+    uint64_t line;
+    uint8_t len;
+    char text[SHOWN_BYTES];
+} Example;
+
+typedef struct Column {
+    Str heading; /* as in the file; empty if there is none */
+    const char *name;
+    const char *type;
+    const char *remark;
+    bool ignored;
+    bool type_given; /* by --type */
+    Target target;
+    char decimal;
+    ImportDateOrder order;
+
+    /* What the survey has seen. */
+    Traits traits;
+    uint64_t n_text, n_typed;
+    Example examples[TRAIT_COUNT]; /* the first value with each trait */
+} Column;
+
+struct Import {
+    Ctx *cx;
+    const ImportSource *source;
+    const ImportOptions *options;
+    const ImportTable *table;
+    Arena arena;
+    Charset charset;
+    bool is_json;
+    Shape shape;
+    NameSet keys; /* of a JSON file */
+    VEC(Column) columns;
+    Field *fields; /* of the record being read */
+    Rows rows;
+    uint64_t hash; /* of the file as the survey has read it */
+    VEC(ImportFinding) findings;
+    ImportReport report;
+    StrBuf data; /* for COPY */
+};
+
+static inline Shown example_shown(const Column *c, Trait trait)
+{
+    return import_show((Str){c->examples[trait].text, c->examples[trait].len});
+}
+
+/* Each of several files that were joined may bring its byte order mark. */
+static inline Str without_mark(Str text)
+{
+    return text.len >= 3 && memcmp(text.p, "\xef\xbb\xbf", 3) == 0 ? (Str){text.p + 3, text.len - 3} : text;
+}
+
+/* ---- dialect.c, header.c: the start of a delimited file ---- */
+
+enum { SAMPLE_RECORDS_MAX = 500 };
+
+typedef struct Sample {
+    Str text;
+    bool last; /* it reaches the end of the file */
+    uint64_t line;
+    char *scratch; /* room for text.len bytes */
+} Sample;
+
+/* Sets im->shape.dialect and im->shape.width. */
+STATUS dialect_detect(Import *im, const Sample *sample, char declared_separator);
+/* Finds the line on which the table begins, and whether that is a header. Sets the rest of im->shape, and the columns. */
+STATUS header_detect(Import *im, const Sample *sample);
+
+/* ---- rows.c ---- */
+
+/* Starts a pass that delivers at most `limit` rows and reads over the rest. */
+STATUS rows_open(Import *im, uint64_t limit);
+/* The next data row, with at least one field for each column; ST_END after the last. */
+STATUS rows_next(Import *im, const Record **out_record);
+void rows_done(Import *im);
+
+/* ---- survey.c ---- */
+
+/* Reads the whole file. Sets the shape, the columns with their traits, the number of rows and the hash. */
+STATUS survey_run(Import *im);
+STATUS survey_add_column(Import *im, Str heading);
+
+/* ---- columns.c ---- */
+
+/* Names the columns, applies --columns, --ignore and --type, and matches the columns with those of an existing table. */
+STATUS columns_bind(Import *im);
+
+/* ---- infer.c ---- */
+
+/* Chooses a type for each column that has none, and the decimal mark and date order for each that needs them. */
+STATUS infer_types(Import *im);
+
+/* ---- convert.c ---- */
+
+Target target_of(const char *type);
+static inline bool target_is_number(Target t)
+{
+    return t.kind >= TARGET_INTEGER && t.kind <= TARGET_DOUBLE;
+}
+static inline bool target_is_date(Target t)
+{
+    return t.kind >= TARGET_DATE && t.kind <= TARGET_TIMESTAMPTZ;
+}
+STATUS convert_row(Import *im, const Record *record, StrBuf *out); /* appends a line of COPY's text format */
+
+/* ---- report.c ---- */
+
+STATUS report_add(Import *im, const char *topic, const char *fmt, ...) PRINTF_LIKE(3, 4);
+STATUS report_file(Import *im);    /* what the survey has found */
+STATUS report_columns(Import *im); /* completes im->report */
+
+#endif

@@ -1,0 +1,261 @@
+/*
+ * import/infer.c: from the traits of a column's values to its type, its decimal mark and its date order.
+ *
+ * A column gets a type other than text only if every value keeps its meaning in it. Where a column's own values allow
+ * two readings (1,234; 01/02/2024), the other columns of the file decide if they agree, and otherwise the user must.
+ */
+#include "import/import_int.h"
+
+#define POINT_TRAITS (HAS(DECIMAL_POINT) | HAS(COMMA_GROUPS))
+#define COMMA_TRAITS (HAS(DECIMAL_COMMA) | HAS(POINT_GROUPS))
+#define EITHER_MARK (HAS(EITHER_POINT) | HAS(EITHER_COMMA))
+#define DECIMALS (HAS(DECIMAL_POINT) | HAS(DECIMAL_COMMA) | HAS(EXPONENT) | EITHER_MARK)
+
+static Status add_remark(Import *im, Column *c, const char *fmt, ...) PRINTF_LIKE(3, 4);
+static Status add_remark(Import *im, Column *c, const char *fmt, ...)
+{
+    StrBuf text;
+    va_list ap;
+    strbuf_init(&text, im->cx->budget);
+    strbuf_printf(&text, "%s%s", c->remark, c->remark[0] != '\0' ? "; " : "");
+    va_start(ap, fmt);
+    strbuf_vprintf(&text, fmt, ap);
+    va_end(ap);
+    const char *remark = text.failed ? NULL : arena_strdup(&im->arena, text.p);
+    strbuf_done(&text);
+    c->remark = remark != NULL ? remark : "";
+    return remark != NULL ? ST_OK : ctx_nomem(im->cx, sizeof(Shown));
+}
+
+/* Of those among `traits` that the column has, the one that it showed first, or last. */
+static Trait seen_trait(const Column *c, Traits traits, bool last)
+{
+    ASSERT((c->traits & traits) != 0);
+    Trait best = (Trait)__builtin_ctz(c->traits & traits);
+    for (Traits rest = c->traits & traits; rest != 0; rest &= rest - 1) {
+        Trait t = (Trait)__builtin_ctz(rest);
+        best = (c->examples[t].line > c->examples[best].line) == last ? t : best;
+    }
+    return best;
+}
+
+/* ---- types ---- */
+
+static Status keep_as_text(Import *im, Column *c, Traits culprits, const char *why)
+{
+    Trait t = seen_trait(c, culprits, true);
+    c->type = "text";
+    return add_remark(im, c, "line %" PRIu64 " has %s%s", c->examples[t].line, example_shown(c, t).text, why);
+}
+
+static Status infer_number(Import *im, Column *c, Traits file)
+{
+    const Traits t = c->traits;
+    const bool whole = !(t & DECIMALS);
+    const bool mark_given = im->options->decimal != 0;
+    if ((t & POINT_TRAITS) && (t & COMMA_TRAITS)) {
+        return keep_as_text(im, c, POINT_TRAITS | COMMA_TRAITS, ", with another decimal mark than other lines");
+    }
+    if (t & HAS(LEADING_ZERO)) {
+        return keep_as_text(im, c, HAS(LEADING_ZERO), ", whose leading zero a number would lose");
+    }
+    if (whole && (t & HAS(PLUS))) {
+        return keep_as_text(im, c, HAS(PLUS), ", whose plus sign a number would lose");
+    }
+    if (whole && (t & HAS(BEYOND_BIGINT))) {
+        return keep_as_text(im, c, HAS(BEYOND_BIGINT), ", too long for bigint");
+    }
+    Traits codes = HAS(BARE_EXPONENT) | (mark_given ? 0 : HAS(SPACE_GROUPS));
+    codes |= mark_given || (file & HAS(DECIMAL_COMMA)) ? 0 : HAS(POINT_GROUPS);
+    if (!(t & DECIMALS & ~EITHER_MARK) && (t & codes)) {
+        return keep_as_text(im, c, codes, ", which may be a code rather than a number");
+    }
+    c->type = (t & ~EITHER_MARK & DECIMALS) || (t & HAS(NOT_FINITE)) ? "numeric" : "bigint"; /* see settle_decimal */
+    return ST_OK;
+}
+
+static Status infer_date(Import *im, Column *c)
+{
+    const Traits t = c->traits;
+    if ((t & HAS(SHORT_YEAR)) && im->options->date_order == IMPORT_ORDER_DETECT) {
+        return keep_as_text(im, c, HAS(SHORT_YEAR), "; --date-order reads dates with such a short year");
+    }
+    if ((t & HAS(DAY_FIRST)) && (t & HAS(MONTH_FIRST))) {
+        return keep_as_text(im, c, HAS(DAY_FIRST) | HAS(MONTH_FIRST),
+                            ", with day and month in another order than other lines");
+    }
+    if ((t & HAS(ZONE)) && (t & HAS(NO_ZONE))) {
+        return keep_as_text(im, c, HAS(ZONE) | HAS(NO_ZONE), ", and only some lines have a time zone");
+    }
+    if (t & HAS(NANOSECONDS)) {
+        return keep_as_text(im, c, HAS(NANOSECONDS), ", finer than a microsecond");
+    }
+    c->type = t & HAS(TIME) ? "time" : t & HAS(ZONE) ? "timestamptz" : t & HAS(CLOCK) ? "timestamp" : "date";
+    return ST_OK;
+}
+
+static Status infer_mixed(Import *im, Column *c)
+{
+    c->type = "text";
+    if (c->n_typed < c->n_text || (c->traits & CLASS_TRAITS) == HAS(NOT_FINITE)) {
+        return ST_OK;
+    }
+    if (!(c->traits & HAS(TEXT))) {
+        return keep_as_text(im, c, CLASS_TRAITS, ", unlike the lines before");
+    }
+    const Example *odd = &c->examples[TRAIT_TEXT];
+    TRY(keep_as_text(im, c, HAS(TEXT), ""));
+    return looks_missing((Str){odd->text, odd->len})
+               ? add_remark(im, c, "--null '%.*s' reads that as NULL", (int)odd->len, odd->text)
+               : ST_OK;
+}
+
+static Status infer_type(Import *im, Column *c, Traits file)
+{
+    const Traits classes = c->traits & CLASS_TRAITS;
+    if (im->options->all_text || classes == 0) {
+        c->type = "text";
+        return classes == 0 && im->report.rows > 0 ? add_remark(im, c, "no values") : ST_OK;
+    }
+    if ((classes & ~HAS(NOT_FINITE)) == HAS(NUMBER)) {
+        return infer_number(im, c, file);
+    }
+    if (classes == HAS(DATE) || classes == HAS(TIME)) {
+        return infer_date(im, c);
+    }
+    c->type = classes & HAS(NESTED)     ? "json"
+              : classes == HAS(BOOLEAN) ? "boolean"
+              : classes == HAS(UUID)    ? "uuid"
+                                        : NULL;
+    return c->type != NULL ? ST_OK : infer_mixed(im, c);
+}
+
+/* ---- conventions ---- */
+
+static Status fail_conflict(Import *im, const Column *c, Traits one, Traits other, const char *what)
+{
+    Trait a = seen_trait(c, one, false), b = seen_trait(c, other, false);
+    (void)err_set(im->cx->err, ST_INVALID_TEXT_REPRESENTATION,
+                  "column %s: line %" PRIu64 " has %s and line %" PRIu64 " has %s, which differ in %s", c->name,
+                  c->examples[a].line, example_shown(c, a).text, c->examples[b].line, example_shown(c, b).text, what);
+    return ST_INVALID_TEXT_REPRESENTATION;
+}
+
+static Status fail_ambiguous(Import *im, const Column *c, Traits traits, const char *doubt, const char *hint)
+{
+    Trait t = seen_trait(c, traits, false);
+    (void)err_set(im->cx->err, ST_INVALID_TEXT_REPRESENTATION, "line %" PRIu64 ", column %s: in %s %s",
+                  c->examples[t].line, c->name, example_shown(c, t).text, doubt);
+    err_detail(im->cx->err, "No other value in the file decides it.");
+    err_hint(im->cx->err, "%s", hint);
+    return ST_INVALID_TEXT_REPRESENTATION;
+}
+
+/* The mark that the traits prove, or 0. */
+static char proven_mark(Traits t)
+{
+    return !(t & POINT_TRAITS) == !(t & COMMA_TRAITS) ? '\0' : t & POINT_TRAITS ? '.' : ',';
+}
+
+static Status settle_decimal(Import *im, Column *c, Traits file, bool inferred)
+{
+    const Traits t = c->traits;
+    if ((t & POINT_TRAITS) && (t & COMMA_TRAITS)) {
+        return fail_conflict(im, c, POINT_TRAITS, COMMA_TRAITS, "the decimal mark");
+    }
+    c->decimal = (char)(im->options->decimal != 0 ? im->options->decimal : proven_mark(t));
+    if (c->decimal == 0 && (t & EITHER_MARK)) {
+        c->decimal = proven_mark(file);
+    }
+    /* A program that separates fields by commas does not use the comma for decimals. */
+    bool point_is_decimal = (im->is_json || im->shape.dialect.separator == ',') && !(t & HAS(EITHER_COMMA));
+    if (c->decimal == 0 && (t & EITHER_MARK) && !point_is_decimal) {
+        return fail_ambiguous(im, c, EITHER_MARK, "the mark could stand before decimals or between thousands",
+                              "Name the file's decimal mark: --decimal point or --decimal comma.");
+    }
+    c->decimal = (char)(c->decimal != 0 ? c->decimal : '.');
+    const bool comma = c->decimal == ',';
+    const Traits decimals = comma ? HAS(DECIMAL_COMMA) | HAS(EITHER_COMMA) : HAS(DECIMAL_POINT) | HAS(EITHER_POINT);
+    const Traits groups =
+        HAS(SPACE_GROUPS) | (comma ? HAS(POINT_GROUPS) | HAS(EITHER_POINT) : HAS(COMMA_GROUPS) | HAS(EITHER_COMMA));
+    if (inferred && (t & (decimals | HAS(BEYOND_BIGINT)))) {
+        c->type = "numeric";
+    }
+    if (comma && (t & decimals)) {
+        TRY(add_remark(im, c, "decimal comma"));
+    }
+    return t & groups
+               ? add_remark(im, c, "thousands separated, as in %s", example_shown(c, seen_trait(c, groups, false)).text)
+               : ST_OK;
+}
+
+static ImportDateOrder proven_order(Traits t)
+{
+    if (!(t & HAS(DAY_FIRST)) == !(t & HAS(MONTH_FIRST))) {
+        return IMPORT_ORDER_DETECT;
+    }
+    return t & HAS(DAY_FIRST) ? IMPORT_ORDER_DMY : IMPORT_ORDER_MDY;
+}
+
+static Status settle_order(Import *im, Column *c, Traits file)
+{
+    static const char hint[] = "Use --date-order dmy or --date-order mdy.";
+    const Traits t = c->traits;
+    c->order = im->options->date_order;
+    if (c->order == IMPORT_ORDER_DETECT && (t & HAS(SHORT_YEAR))) {
+        return fail_ambiguous(im, c, HAS(SHORT_YEAR), "the year could stand first or last",
+                              "Use --date-order dmy, mdy or ymd. Years are then taken to be from 1970 to 2069.");
+    }
+    if ((t & HAS(DAY_FIRST)) && (t & HAS(MONTH_FIRST))) {
+        return fail_conflict(im, c, HAS(DAY_FIRST), HAS(MONTH_FIRST), "the order of day and month");
+    }
+    c->order = c->order != IMPORT_ORDER_DETECT ? c->order : proven_order(t);
+    c->order = c->order != IMPORT_ORDER_DETECT ? c->order : proven_order(file);
+    if (c->order == IMPORT_ORDER_DETECT && (t & HAS(EITHER_ORDER))) {
+        return fail_ambiguous(im, c, HAS(EITHER_ORDER), "either the day or the month could stand first", hint);
+    }
+    /* Wherever dates are written with dots, the day stands first. */
+    c->order = c->order != IMPORT_ORDER_DETECT ? c->order : IMPORT_ORDER_DMY;
+    if (t & (HAS(DAY_FIRST) | HAS(MONTH_FIRST) | HAS(EITHER_ORDER) | HAS(EITHER_DOTTED))) {
+        TRY(add_remark(im, c, c->order == IMPORT_ORDER_MDY ? "month before day" : "day before month"));
+    }
+    return t & HAS(SHORT_YEAR) ? add_remark(im, c, "years from 1970 to 2069") : ST_OK;
+}
+
+/* What the columns that hold only numbers or only dates show of the file's conventions. */
+static Traits file_traits(const Import *im)
+{
+    Traits file = 0;
+    for (size_t i = 0; i < im->columns.n; i++) {
+        Traits t = im->columns.v[i].traits, classes = t & CLASS_TRAITS & ~HAS(NOT_FINITE);
+        if (classes == HAS(NUMBER) || (classes == HAS(DATE) && !(t & HAS(SHORT_YEAR)))) {
+            file |= t & ~HAS(POINT_GROUPS); /* alone, those may be addresses or codes */
+        }
+    }
+    return file;
+}
+
+Status infer_types(Import *im)
+{
+    const Traits file = file_traits(im);
+    for (size_t i = 0; i < im->columns.n; i++) {
+        Column *c = &im->columns.v[i];
+        bool inferred = c->type == NULL;
+        if (c->ignored) {
+            continue;
+        }
+        if (im->options->columns == NULL && c->heading.len > 0 && !str_eq_ascii_nocase(c->heading, str_from(c->name))) {
+            TRY(add_remark(im, c, "from %s", import_show(c->heading).text));
+        }
+        if (inferred) {
+            TRY(infer_type(im, c, file));
+        }
+        if (target_is_number(target_of(c->type))) {
+            TRY(settle_decimal(im, c, file, inferred));
+        } else if (target_is_date(target_of(c->type))) {
+            TRY(settle_order(im, c, file));
+        }
+        c->target = target_of(c->type);
+    }
+    return ST_OK;
+}

@@ -1,0 +1,104 @@
+/*
+ * import/input_int.h: a file as a stream of bytes (bytes.c) and as a stream of UTF-8 text (text.c), and the
+ * encoding between them (charset.c, legacy.c).
+ */
+#ifndef RDB_IMPORT_INPUT_INT_H
+#define RDB_IMPORT_INPUT_INT_H
+
+#include "base/text_file.h"
+#include "import/import.h"
+#include "types/text/encoding.h"
+
+/* ---- show.c ---- */
+
+enum { SHOWN_BYTES = 48 };
+
+/* A text of the file for a message: in double quotes, shortened, with control characters escaped. */
+typedef struct Shown {
+    char text[4 * SHOWN_BYTES + 8];
+} Shown;
+Shown import_show(Str text);
+
+static inline const char *plural(uint64_t n)
+{
+    return n == 1 ? "" : "s";
+}
+
+/* ---- bytes.c ---- */
+
+typedef struct ByteReader ByteReader;
+
+STATUS bytes_open(Ctx *cx, const ImportSource *source, ByteReader **out_reader);
+void bytes_free(ByteReader *r);
+/* The next block, decompressed and valid until the next call; empty at the end. */
+STATUS bytes_next(ByteReader *r, Str *out_block);
+bool bytes_gzipped(const ByteReader *r);
+uint64_t bytes_hash(const ByteReader *r); /* of the source as far as it was read */
+
+/* ---- charset.c ---- */
+
+typedef struct Charset {
+    TextForm form;
+    Encoding encoding; /* if the form is TEXT_UNMARKED; otherwise ENC_UTF8 */
+    size_t mark_bytes; /* of the byte order mark */
+    bool assumed;      /* UTF-8 for want of other evidence; charset_detect decides if that proves wrong */
+    uint64_t line;     /* after charset_detect: a line with characters beyond ASCII, and how they read */
+    Shown example;
+} Charset;
+
+/* Decides by the option, a byte order mark or the zero bytes of UTF-16. Refuses well-known binary formats by name. */
+STATUS charset_begin(Ctx *cx, const ImportSource *source, const char *option, Charset *out_charset);
+/* Finds the encoding of a file that is not UTF-8, from all its lines with bytes beyond ASCII. */
+STATUS charset_detect(Ctx *cx, const ImportSource *source, Charset *out_charset);
+
+const char *charset_name(const Charset *c);
+
+/* ---- legacy.c ---- */
+
+/*
+ * Chooses the encoding in which `sample`, lines that are not UTF-8, reads as a language. If it reads well in none or in
+ * several, fails with 22021 and shows how the sample's first line, number `line` of the file, would read.
+ */
+STATUS legacy_choose(Ctx *cx, Str sample, uint64_t line, Encoding *out_encoding, Shown *out_example);
+
+/* ---- text.c ---- */
+
+/* A window on the text. Readers of records look at text_window and move on with text_take. */
+typedef struct TextReader {
+    Ctx *cx;
+    const Charset *charset;
+    ByteReader *bytes;
+    Converter converter;
+    PartialChar partial; /* a character that the end of a block has cut */
+    StrBuf buffer;
+    size_t at, end;    /* the window: valid UTF-8 without zero bytes */
+    size_t mark_bytes; /* still to be dropped */
+    uint64_t line;     /* the number of the line at `at` */
+    bool last;         /* the window reaches the end of the file */
+    bool malformed;    /* the bytes behind the window are not text in this encoding */
+} TextReader;
+
+/* Call text_done even if this fails. */
+STATUS text_open(TextReader *r, Ctx *cx, const ImportSource *source, const Charset *charset);
+void text_done(TextReader *r);
+/*
+ * Widens the window, at least to twice its size where the file allows, and may move it in memory. Fails with 22021 if
+ * the next bytes are not of the encoding, and with 54000 if the window has reached IMPORT_RECORD_BYTES_MAX.
+ */
+STATUS text_more(TextReader *r);
+/* The next line without its end (LF, CRLF or CR); ST_END after the last. */
+STATUS text_line(TextReader *r, Str *out_line);
+uint64_t text_count_lines(Str text); /* line ends in it */
+
+static inline Str text_window(const TextReader *r)
+{
+    return (Str){r->buffer.p + r->at, r->end - r->at};
+}
+
+static inline void text_take(TextReader *r, size_t bytes, uint64_t lines)
+{
+    r->at += bytes;
+    r->line += lines;
+}
+
+#endif

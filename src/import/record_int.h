@@ -1,0 +1,73 @@
+/*
+ * import/record_int.h: text as records of fields: delimited (csv.c) or one JSON object on each line (jsonl.c).
+ */
+#ifndef RDB_IMPORT_RECORD_INT_H
+#define RDB_IMPORT_RECORD_INT_H
+
+#include "import/input_int.h"
+#include "import/names_int.h"
+
+typedef enum FieldKind {
+    FIELD_NULL, /* JSON's null, or a field that the record lacks */
+    FIELD_BARE,
+    FIELD_QUOTED,
+    FIELD_JSON_STRING,
+    FIELD_JSON_NUMBER,
+    FIELD_JSON_BOOLEAN,
+    FIELD_JSON_NESTED,
+} FieldKind;
+
+typedef struct Field {
+    FieldKind kind;
+    Str text; /* without quotes and escapes */
+    Str json; /* a JSON value as it stands in the file */
+} Field;
+
+/* Its texts are valid until the next record is read. */
+typedef struct Record {
+    Field *fields; /* room for IMPORT_COLUMNS_MAX + 1; further fields are counted and overwrite the last */
+    uint32_t n;
+    uint64_t line;
+    Str raw;
+} Record;
+
+/* ---- csv.c ---- */
+
+typedef struct Dialect {
+    char separator, quote, escape; /* each may be IMPORT_NONE */
+    bool spaced;                   /* a space follows each separator and is not part of the next field */
+} Dialect;
+
+typedef enum CsvResult {
+    CSV_RECORD,
+    CSV_INCOMPLETE,      /* the text ends within the record, and is not the end of the file */
+    CSV_UNCLOSED,        /* the file ends within quotes */
+    CSV_TEXT_AFTER_QUOTE /* behind a quoted field of several lines */
+} CsvResult;
+
+typedef struct CsvSplit {
+    size_t bytes;       /* of the record with its line end */
+    uint64_t lines;     /* line ends in those bytes; after a failure, those before the field */
+    uint32_t quoted;    /* fields in quotes */
+    uint32_t strays;    /* fields that begin with a quote but do not end with it; they are taken as they stand */
+    bool in_quotes;     /* CSV_INCOMPLETE: where the text ended */
+    bool escaped_quote; /* a backslash stood before the quote that ended a stray */
+} CsvSplit;
+
+/* Splits the first record of a text that is not empty. `scratch` has room for text.len bytes. */
+CsvResult csv_split(const Dialect *d, Str text, bool last, char *scratch, Record *out_record, CsvSplit *out_split);
+/* The next record of a reader; ST_END after the last. */
+STATUS csv_next(TextReader *text, const Dialect *d, StrBuf *scratch, Record *out_record, CsvSplit *out_split);
+uint32_t record_filled(const Record *r); /* fields with more than white space */
+bool record_is_blank(const Record *r);   /* none has */
+
+/* ---- jsonl.c ---- */
+
+typedef struct JsonReader JsonReader;
+
+/* Field i of each record is the value of key i in `keys`, to which the reader adds the keys that it meets. */
+STATUS jsonl_open(Ctx *cx, NameSet *keys, JsonReader **out_reader);
+void jsonl_free(JsonReader *j);
+STATUS jsonl_next(JsonReader *j, TextReader *text, Record *out_record); /* ST_END after the last */
+
+#endif

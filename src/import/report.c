@@ -1,0 +1,104 @@
+/*
+ * import/report.c: what the survey found, in words. Every line of the file that is not loaded is accounted for here.
+ */
+#include <stdio.h>
+
+#include "import/import_int.h"
+
+Status report_add(Import *im, const char *topic, const char *fmt, ...)
+{
+    StrBuf text;
+    va_list ap;
+    strbuf_init(&text, im->cx->budget);
+    va_start(ap, fmt);
+    strbuf_vprintf(&text, fmt, ap);
+    va_end(ap);
+    ImportFinding finding = {topic, text.failed ? NULL : arena_strdup(&im->arena, text.p)};
+    strbuf_done(&text);
+    return finding.text != NULL && VEC_PUSH(&im->findings, finding) ? ST_OK : ctx_nomem(im->cx, sizeof finding);
+}
+
+static Status report_encoding(Import *im)
+{
+    const Charset *c = &im->charset;
+    if (c->line > 0) {
+        return report_add(im, "encoding", "%s, in which line %" PRIu64 " has %s", charset_name(c), c->line,
+                          c->example.text);
+    }
+    return report_add(im, "encoding", "%s%s", charset_name(c), c->mark_bytes > 0 ? " with a byte order mark" : "");
+}
+
+static Status report_format(Import *im)
+{
+    const Dialect *d = &im->shape.dialect;
+    const char *gzip = bytes_gzipped(im->rows.text.bytes) ? ", compressed with gzip" : "";
+    char separated[40] = "one column", quoted[48] = "";
+    if (im->is_json) {
+        return report_add(im, "format", "JSON Lines%s", gzip);
+    }
+    if (d->separator == '\t') {
+        (void)snprintf(separated, sizeof separated, "separated by tabs");
+    } else if (d->separator != IMPORT_NONE) {
+        (void)snprintf(separated, sizeof separated, "separated by \"%c%s\"", d->separator, d->spaced ? " " : "");
+    }
+    if (im->rows.quoted_fields > 0) {
+        (void)snprintf(quoted, sizeof quoted, ", quoted with %c%s", d->quote,
+                       d->escape == '\\' ? ", escaped with \\" : "");
+    }
+    return report_add(im, "format", "%s%s%s", separated, quoted, gzip);
+}
+
+static Status report_start(Import *im)
+{
+    const Shape *shape = &im->shape;
+    if (shape->skip > 0) {
+        TRY(report_add(im, "left out", "%" PRIu64 " line%s above the table%s%s", shape->skip, plural(shape->skip),
+                       shape->title.text[0] != '\0' ? ": " : "", shape->title.text));
+    }
+    if (im->is_json) {
+        return ST_OK;
+    }
+    return shape->has_header ? report_add(im, "header", "line %" PRIu64, shape->header_line)
+                             : report_add(im, "header", "none");
+}
+
+static Status report_seen(Import *im, const char *topic, Seen seen, const char *noun, const char *rest)
+{
+    if (seen.count == 0) {
+        return ST_OK;
+    }
+    return report_add(im, topic, "%" PRIu64 " %s%s%s (%sline %" PRIu64 ")", seen.count, noun, plural(seen.count), rest,
+                      seen.count > 1 ? "first: " : "", seen.first_line);
+}
+
+Status report_file(Import *im)
+{
+    const Rows *r = &im->rows;
+    TRY(report_encoding(im));
+    TRY(report_format(im));
+    TRY(report_start(im));
+    TRY(report_seen(im, "left out", r->blank, "line", " without values"));
+    TRY(report_seen(im, "left out", r->headers, "repeated header", ""));
+    TRY(report_seen(im, "left out", r->footer, "row", " at the end"));
+    TRY(report_seen(im, "note", r->padded, "short row", " filled up with NULL"));
+    TRY(report_seen(im, "note", r->multiline, "row", " with a line break in quotes"));
+    return report_seen(im, "note", r->strays, "row", " with quotes around only a part of a value, which keeps them");
+}
+
+Status report_columns(Import *im)
+{
+    ImportColumn *columns = ARENA_ARRAY(&im->arena, ImportColumn, im->columns.n);
+    if (columns == NULL) {
+        return ctx_nomem(im->cx, im->columns.n * sizeof *columns);
+    }
+    for (size_t i = 0; i < im->columns.n; i++) {
+        const Column *c = &im->columns.v[i];
+        if (!c->ignored) {
+            columns[im->report.n_columns++] = (ImportColumn){c->name, c->type, c->remark};
+        }
+    }
+    im->report.columns = columns;
+    im->report.findings = im->findings.v;
+    im->report.n_findings = (uint32_t)im->findings.n;
+    return ST_OK;
+}

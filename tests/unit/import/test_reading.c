@@ -1,0 +1,172 @@
+/*
+ * How a file is split into rows: separators, quotes, titles, headers, footers, JSON Lines, and bounds on memory.
+ */
+#include "outcome.h"
+
+#define PARTS "part text, stock bigint: "
+
+static void separators(void **state)
+{
+    (void)state;
+    LOADS("part,stock\nbolt,4\nnut,7\n", PARTS "bolt|4/nut|7/", "separated by \",\"", NO_OPTIONS);
+    LOADS("part;stock\r\nbolt, M4;4\rnut;7", PARTS "bolt, M4|4/nut|7/", "separated by \";\"", NO_OPTIONS);
+    LOADS("part\tstock\nbolt;a\t4\n", PARTS "bolt;a|4/", "tabs", NO_OPTIONS);
+    LOADS("part|stock\nbolt|4\n", PARTS "bolt|4/", "\"|\"", NO_OPTIONS);
+    LOADS("sep=:\npart:stock\nbolt:4\n", PARTS "bolt|4/", "1 line above", NO_OPTIONS);
+    LOADS("stock, part\n4, bolt\n7, \"a, b\"\n", "stock bigint, part text: 4|bolt/7|a, b/", "\", \"", NO_OPTIONS);
+    LOADS("bolt;1,5\nnut;2,5\n", "column1 text, column2 numeric: bolt|1.5/nut|2.5/", "header: none", NO_OPTIONS);
+    LOADS("part,stock,\nbolt,4,\nnut,7,\n", PARTS "bolt|4/nut|7/", "1 column without heading", NO_OPTIONS);
+    LOADS("part,stock\nbolt,4,\nnut,7,\n", PARTS "bolt|4/nut|7/", "1 column without heading", NO_OPTIONS);
+    LOADS("name\nLee\nRoy, Kim\n\nMax\n\n", "name text: Lee/Roy, Kim/~/Max/", "one column", NO_OPTIONS);
+    REFUSES("a,b;c\nd,e;f\n", "could be the separator", "--separator ';'", NO_OPTIONS);
+    REFUSES("weight\n1,5\n2,5\n", "line 1 has one field", "--separator none", NO_OPTIONS);
+    LOADS("weight\n1,5\n2,5\n", "weight numeric: 1.5/2.5/", "", .options.separator = IMPORT_NONE);
+}
+
+static void quotes(void **state)
+{
+    (void)state;
+    LOADS("part,stock\npipe 3\",4\npipe 5\",7\n", PARTS "pipe 3\"|4/pipe 5\"|7/", "", NO_OPTIONS);
+    LOADS("part,stock\n\"a \"\"b\"\"\",4\n\"c\r\nd\\\",7\n", PARTS "a \"b\"|4/c\\r\\nd\\\\|7/",
+          "line break in quotes (line 3)", NO_OPTIONS);
+    LOADS("part,stock\n\"Big\" bolt,4\n", PARTS "\"Big\" bolt|4/", "only a part of a value", NO_OPTIONS);
+    LOADS("part,stock\n\"a \\\"b\\\", c\",4\n", PARTS "a \"b\", c|4/", "escaped with \\", NO_OPTIONS);
+    LOADS("'part','stock'\n'a, b','4'\n", PARTS "a, b|4/", "quoted with '", NO_OPTIONS);
+    LOADS("part,stock\n'tis,4\n'a',7\n", PARTS "'tis|4/'a'|7/", "", NO_OPTIONS);
+    REFUSES("part,stock\nbolt,4\n\"nut,7\npin,1\n", "line 3: a field begins with a quote that is never", "--quote none",
+            NO_OPTIONS);
+    REFUSES("part,stock\n\"nut,7\n\"pin\",1\n", "line 2: a field begins with a quote but", "--quote none", NO_OPTIONS);
+    LOADS("part,stock\n\"nut,7\n", PARTS "\"nut|7/", "", .options.quote = IMPORT_NONE);
+    Trial late = {.file = repeated("part,stock\n", "bolt,4\n", 1000, "\"a \\\"b\\\"\",7\n")};
+    expect_refused(late, "line 1002", "--escape", __FILE__, __LINE__);
+}
+
+static void empty_and_null(void **state)
+{
+    (void)state;
+    LOADS("part,stock\n,1\n\"\",\"2\"\nx,\"\"\n\\N, \n", PARTS "~|1/|2/x|~/\\\\N|~/", "", NO_OPTIONS);
+    LOADS("part,stock\n,1\nx,\n", PARTS "|1/x|~/", "", .options.keep_empty = true);
+    LOADS("part,stock\nNA,1\nx,NA\n", PARTS "~|1/x|~/", "", .options.nulls = LIST("NA"));
+}
+
+static void titles(void **state)
+{
+    (void)state;
+    LOADS("Stock list\n\npart,stock\nbolt,4\n", PARTS "bolt|4/", "2 lines above the table: \"Stock list\"", NO_OPTIONS);
+    LOADS("Stock list,\n,\npart,stock\nbolt,4\n", PARTS "bolt|4/", "header: line 3", NO_OPTIONS);
+    LOADS("By,Lee,2024\npart,stock\nbolt,4\nnut,7\n", PARTS "bolt|4/nut|7/", "header: line 2", NO_OPTIONS);
+    LOADS("# made by a script\n1,2\n3,4\n", "column1 bigint, column2 bigint: 1|2/3|4/", "1 line above", NO_OPTIONS);
+    LOADS("1,\n2,3\n", "column1 bigint, column2 bigint: 1|~/2|3/", "", NO_OPTIONS);
+    REFUSES("By,Lee\nFor,Kim\n\npart,stock\nbolt,4\n", "at line 1 or at line 4", "--skip 3", NO_OPTIONS);
+    LOADS("By,Lee\nFor,Kim\n\npart,stock\nbolt,4\n", PARTS "bolt|4/", "", .options = {.has_skip = true, .skip = 3});
+    REFUSES("part,stock\n1,2,3\n4,5,6\n", "line 2 has 3 fields, but the header (line 1) has 2", "quotes", NO_OPTIONS);
+}
+
+static void headers(void **state)
+{
+    (void)state;
+    LOADS("name,city\nLee,Oslo\n", "name text, city text: Lee|Oslo/", "header: line 1", NO_OPTIONS);
+    LOADS("who,whence\nLee,Oslo\nKim,Rome\n", "who text, whence text: Lee|Oslo/Kim|Rome/", "", NO_OPTIONS);
+    LOADS("Lee,Oslo\nKim,Oslo\n", "column1 text, column2 text: Lee|Oslo/Kim|Oslo/", "header: none", NO_OPTIONS);
+    LOADS("land,2023,2024\nPeru,5,6\n", "land text, _2023 bigint, _2024 bigint: Peru|5|6/", "", NO_OPTIONS);
+    LOADS("Lee,n/a\nKim,\n3,4\n", "column1 text, column2 text: Lee|n/a/Kim|~/3|4/", "",
+          .options.header = IMPORT_HEADER_NO);
+    REFUSES("Lee,Oslo\nKim,Rome\n", "line 1 could be a header", "--no-header", NO_OPTIONS);
+    REFUSES("Lee,unknown,3\nKim,1,4\n", "line 1 could be a header", "--header", NO_OPTIONS);
+    LOADS("Lee,Oslo\nKim,Rome\n", "lee text, oslo text: Kim|Rome/", "", .options.header = IMPORT_HEADER_YES);
+    LOADS("part,stock\nbolt,4\n\xef\xbb\xbfpart,stock\nnut,7\n", PARTS "bolt|4/nut|7/", "repeated header (line 3)",
+          NO_OPTIONS);
+    LOADS("part,stock\n", "part text, stock text: ", "", .options.header = IMPORT_HEADER_YES);
+    REFUSES("", "no data", "", NO_OPTIONS);
+    REFUSES("\n \n", "no data", "", NO_OPTIONS);
+}
+
+static void blank_short_and_last_lines(void **state)
+{
+    (void)state;
+    LOADS("part,stock\nbolt,4\n\n  \n,\nnut,7\n\n", PARTS "bolt|4/nut|7/", "4 lines without values (first: line 3)",
+          NO_OPTIONS);
+    REFUSES("part,stock\n\"a\nb\",4\n\nnut\npin,1\n", "line 5 has 1 field", "--pad", NO_OPTIONS);
+    LOADS("part,stock\nbolt,4\nnut\n", PARTS "bolt|4/nut|~/", "1 short row", .options.pad = true);
+    REFUSES("part,stock\nbolt,4\nnut,7\nTotal,11\n", "line 4, the last, looks like a total", "--footer 1", NO_OPTIONS);
+    LOADS("part,stock\nbolt,4\nTotal,4\n(1 row)\n\n", PARTS "bolt|4/", "2 rows at the end",
+          .options = {.has_footer = true, .footer = 2});
+    LOADS("part,stock\nbolt,4\nTotal,4\n", PARTS "bolt|4/Total|4/", "", .options.has_footer = true);
+}
+
+static void json_lines(void **state)
+{
+    (void)state;
+    LOADS("{\"a\":1,\"b\":\"x\\n\\ud83d\\ude00\"}\r\n\n {\"c\" : [1, "
+          "{\"d\":2}],\"a\":1.10,\"b\":\"\"}\n{\"c\":\"s\",\"b\":null}",
+          "a numeric, b text, c json: 1|x\\n\xf0\x9f\x98\x80|~/1.10||[1, {\"d\":2}]/~|~|\"s\"/", "JSON Lines",
+          NO_OPTIONS);
+    LOADS("{\"zip\":\"123\",\"n\":123456789012345678901234,\"on\":\"2024-02-29\",\"ok\":true}",
+          "zip text, n numeric, on_ date, ok boolean: 123|123456789012345678901234|2024-02-29|true/", "", NO_OPTIONS);
+    LOADS("{\"a\":1.234}\n", "a numeric: 1.234/", "", .options.decimal = ',');
+    REFUSES("{\"a\":1}\n{\"a\":1,}\n", "line 2 is not valid JSON", "", NO_OPTIONS);
+    REFUSES("{\"a\":1}\n{\"a\":\n2}\n", "line 2 is not one complete", "jq", NO_OPTIONS);
+    REFUSES("{\"a\":1} \"x\n", "line 1 is not one complete", "", NO_OPTIONS);
+    REFUSES("{\"a\":1}{\"a\":2}\n", "line 1 is not one complete", "", NO_OPTIONS);
+    REFUSES("[{\"a\":1}]\n", "line 1", "jq -c '.[]'", NO_OPTIONS);
+    REFUSES("{\"a\":null,\"a\":2}\n", "the key \"a\" twice", "", NO_OPTIONS);
+    REFUSES("{\"a\":\"\\ud800x\"}\n", "surrogate", "", NO_OPTIONS);
+    REFUSES("{\"a\":\"\\u0000\"}\n", "\\u0000", "", NO_OPTIONS);
+}
+
+static void a_file_that_changes_is_refused(void **state)
+{
+    (void)state;
+    REFUSES("part,stock\nbolt,4\n", "has changed", "", .changed = STR_LIT("part,stock\nbolt,5\n"));
+}
+
+/* The row's length is odd, so that the ends of blocks fall on each of its bytes. */
+static void memory_does_not_grow_with_the_file(void **state)
+{
+    (void)state;
+    static const char row[] = "\"a\"\"\r\n\xc3\xa9\",421\r\n";
+    Outcome small = outcome_of((Trial){.file = repeated("part,stock\n", row, 30000, "")});
+    Outcome large = outcome_of((Trial){.file = repeated("part,stock\n", row, 150000, "x\n")});
+    assert_int_equal(small.status, ST_OK);
+    assert_non_null(strstr(large.said, "line 300002 has 1 field"));
+    assert_true(large.peak_bytes <= small.peak_bytes);
+}
+
+static void every_allocation_may_fail(void **state)
+{
+    (void)state;
+    static const ImportColumn table[] = {{"part", "text", ""}, {"stock", "numeric", ""}, {"more", "date", ""}, {0}};
+    const Trial trials[] = {
+        {.file = STR_LIT("Title\n\nPart;Stock\n\"b\xfc\"\"gel\";1,5\n"), .table = table},
+        {.file = STR_LIT("{\"a\":\"\\n\",\"A\":1}\n")},
+    };
+    for (size_t i = 0; i < ARRAY_LEN(trials); i++) {
+        for (int64_t n = 1;; n++) {
+            MemFault fault = {.countdown = n};
+            Trial trial = trials[i];
+            trial.fault = &fault;
+            Status st = outcome_of(trial).status;
+            assert_int_equal(st, fault.fired > 0 ? ST_OUT_OF_MEMORY : ST_OK);
+            if (st == ST_OK) {
+                break;
+            }
+        }
+    }
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(separators),
+        cmocka_unit_test(quotes),
+        cmocka_unit_test(empty_and_null),
+        cmocka_unit_test(titles),
+        cmocka_unit_test(headers),
+        cmocka_unit_test(blank_short_and_last_lines),
+        cmocka_unit_test(json_lines),
+        cmocka_unit_test(a_file_that_changes_is_refused),
+        cmocka_unit_test(memory_does_not_grow_with_the_file),
+        cmocka_unit_test(every_allocation_may_fail),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
