@@ -16,10 +16,11 @@ enum { EXIT_WELL = 0, EXIT_FAILED = 1, EXIT_USAGE = 2 };
 
 int serve_main(int argc, char **argv);
 int shell_main(int argc, char **argv);
+int import_main(int argc, char **argv);
 int check_main(int argc, char **argv);
 int repair_main(int argc, char **argv);
 int stress_main(int argc, char **argv);
-extern const Command serve_command, shell_command, check_command, repair_command, stress_command;
+extern const Command serve_command, shell_command, import_command, check_command, repair_command, stress_command;
 
 /* "rustdb serve: message (detail)": one line on standard error. Returns EXIT_FAILED. */
 int say_failed(const char *command, const Error *err);

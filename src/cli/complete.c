@@ -273,6 +273,30 @@ static bool wants_file(const Typed *t)
            (str_eq_ascii_nocase(t->previous, STR_LIT("from")) || str_eq_ascii_nocase(t->previous, STR_LIT("to")));
 }
 
+/* An option, the table behind --table, or the file. */
+static void complete_import(Shell *s, const Typed *t, Completions *out)
+{
+    const Option *o;
+    bool is_value = false;
+    for (size_t i = 0; (o = import_option(i)) != NULL; i++) {
+        char *flag;
+        if (o->name == NULL || asprintf(&flag, "--%s", o->name) < 0) {
+            continue;
+        }
+        is_value |= o->value != NULL && str_eq(t->previous, str_from(flag));
+        if (t->word.len > 0 && strncmp(flag, t->word.p, t->word.len) == 0) {
+            offer(out, flag);
+        } else {
+            free(flag);
+        }
+    }
+    if (str_eq(t->previous, STR_LIT("--table")) || str_eq(t->previous, STR_LIT("-t"))) {
+        offer_tables(s, out, t->word);
+    } else if (!is_value && out->words.n == 0) {
+        offer_files(out, t->word);
+    }
+}
+
 /* Behind a command of the shell: its own name, a file, a format, a database and a role, a table. */
 static void complete_command(Shell *s, Str command, Completions *out)
 {
@@ -282,6 +306,8 @@ static void complete_command(Shell *s, Str command, Completions *out)
         offer_commands(out, t.word);
     } else if (wants_file(&t)) {
         offer_files(out, t.word);
+    } else if (str_eq(t.name, STR_LIT("\\import"))) {
+        complete_import(s, &t, out);
     } else if (str_eq(t.name, STR_LIT("\\pset"))) {
         if (t.position <= 2) {
             offer_format_words(out, t.position == 1 ? STR_LIT("") : t.previous, t.word);

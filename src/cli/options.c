@@ -10,9 +10,15 @@
 
 enum { HELP_COLUMN = 30 };
 
+/* A command of the shell is typed without the program's name. */
+static const char *program(const Command *c)
+{
+    return c->name[0] == '\\' ? "" : "rustdb ";
+}
+
 static OptionsResult wrong(const Command *c, const char *what, const char *which)
 {
-    fprintf(stderr, "rustdb %s: %s%s; see rustdb %s --help\n", c->name, what, which, c->name);
+    fprintf(stderr, "%s%s: %s%s; see %s%s --help\n", program(c), c->name, what, which, program(c), c->name);
     return OPTIONS_WRONG;
 }
 
@@ -171,7 +177,7 @@ static void print_option(const Option *o)
 
 void options_help(const Command *c)
 {
-    printf("Usage: rustdb %s", c->name);
+    printf("Usage: %s%s", program(c), c->name);
     for (unsigned i = 0; i < c->n_options; i++) {
         const Option *o = &c->options[i];
         if (o->required && o->name != NULL) {
@@ -203,7 +209,7 @@ bool option_number(const Command *c, const char *name, const char *text, uint64_
     errno = 0;
     unsigned long long v = strtoull(text, &end, 10);
     if (errno != 0 || end == text || *end != '\0' || text[0] == '-' || v < min || v > max) {
-        fprintf(stderr, "rustdb %s: --%s must be a number from %llu to %llu, not \"%s\"\n", c->name, name,
+        fprintf(stderr, "%s%s: --%s must be a number from %llu to %llu, not \"%s\"\n", program(c), c->name, name,
                 (unsigned long long)min, (unsigned long long)max, text);
         return false;
     }

@@ -215,7 +215,10 @@ static void on_problem(void *arg, const char *severity, const Error *e)
     Shell *s = r->s;
     bool is_error = strcmp(severity, "ERROR") == 0 || strcmp(severity, "FATAL") == 0 || strcmp(severity, "PANIC") == 0;
     clock_end(s);
-    if (r->fate->silent) {
+    if (is_error && r->fate->error != NULL && r->fate->error->status == ST_OK) {
+        err_copy(r->fate->error, e);
+    }
+    if (r->fate->silent || (is_error && r->fate->error != NULL)) {
         r->failed |= is_error;
         return;
     }
@@ -423,8 +426,12 @@ static void on_copy_out(void *arg, Str bytes)
 /* Data stand in the input behind the statement, up to a line with \. or the end; those of \copy in a file of their own. */
 static LineResult on_copy_in(void *arg, Str *out)
 {
+    const Fate *fate = ((Run *)arg)->fate;
     Shell *s = ((Run *)arg)->s;
     clock_end(s);
+    if (fate->copy_in != NULL) {
+        return fate->copy_in(fate->copy_arg, out);
+    }
     if (s->copy != NULL) {
         if (s->line_bytes < COPY_BYTES) {
             char *more = realloc(s->line, COPY_BYTES);
@@ -482,7 +489,7 @@ static void print_time(FILE *out, int64_t us)
 /* A server that has gone away may be back, now or at the next statement. What was not committed is lost in any case. */
 static void link_lost(Shell *s, Error *err)
 {
-    say_failed("shell", err);
+    say_failed(s->program, err);
     s->failed = true;
     if (s->terminal == NULL || s->data != NULL) {
         s->quit = true;
@@ -524,6 +531,20 @@ static void after_run(Run *r, int64_t begin_us, bool is_own)
     if (!is_own) {
         show_notifications(s);
     }
+}
+
+void end_as_statement(Shell *s, const Error *error, uint64_t rows, int64_t begin_us)
+{
+    Run r = {.s = s, .fate = &(Fate){0}, .out = s->target.out};
+    char count[24];
+    snprintf(count, sizeof count, "%llu", (unsigned long long)rows);
+    set_variable(s, "ROW_COUNT", str_from(count));
+    s->running = STR_LIT("");
+    if (error != NULL) {
+        on_problem(&r, "ERROR", error);
+    }
+    after_run(&r, begin_us, false);
+    fflush(r.out);
 }
 
 static bool run_alone(Shell *s, Str text, const Fate *fate)

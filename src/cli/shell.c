@@ -7,36 +7,19 @@
 #include <unistd.h>
 
 #include "cli/cli_int.h"
+#include "cli/connect_options.h"
 #include "cli/shell_state.h"
 #include "os/signal.h"
 
-enum { EXIT_STOPPED = 3, EXIT_INTERRUPTED = 130, CLOCK_US = 1000000 };
+enum { CLOCK_US = 1000000 };
 
-static const char *data, *host, *port, *user, *database, *script, *quiet, *tuples_only, *unaligned, *expanded, *csv;
-static const char *sslmode, *sslrootcert, *sslcert, *sslkey, *where;
+static ConnectOptions connect_to;
+static const char *script, *quiet, *tuples_only, *unaligned, *expanded, *csv;
 static const char *password; /* of the environment or a connection string; "" = ask */
 static OptionValues texts, variables, formats;
 
 static const Option options[] = {
-    {"data", 0, "DIR", "opens a data directory in this process, a new one when\nthere is none; no server may run on it",
-     &data, NULL, false},
-    {"host", 'h', "HOST",
-     "connects to a server: name, address, or directory of a\nUnix socket ($PGHOST, else 127.0.0.1)", &host, NULL,
-     false},
-    {"port", 'p', "N", "its port ($PGPORT, else 5432)", &port, NULL, false},
-    {"user", 'U', "NAME", "role ($PGUSER, else postgres)", &user, NULL, false},
-    {"database", 'd', "NAME", "database ($PGDATABASE, else the role's name)", &database, NULL, false},
-    {"sslmode", 0, "MODE",
-     "disable, prefer, require, verify-ca (its certificate), or\nverify-full (and its host name) ($PGSSLMODE, else "
-     "prefer)",
-     &sslmode, NULL, false},
-    {"sslrootcert", 0, "FILE",
-     "who has signed the server's certificate; system = whom\nthis machine trusts ($PGSSLROOTCERT, else\n"
-     "~/.postgresql/root.crt)",
-     &sslrootcert, NULL, false},
-    {"sslcert", 0, "FILE", "certificate to show ($PGSSLCERT, else\n~/.postgresql/postgresql.crt)", &sslcert, NULL,
-     false},
-    {"sslkey", 0, "FILE", "its key ($PGSSLKEY, else ~/.postgresql/postgresql.key)", &sslkey, NULL, false},
+    CONNECT_OPTIONS(connect_to),
     {"command", 'c', "SQL", "runs it and ends; any number of times", NULL, &texts, false},
     {"file", 'f', "FILE", "runs the statements of a file and ends; - = standard\ninput", &script, NULL, false},
     {"set", 'v', "NAME=VALUE", "sets a variable, as \\set", NULL, &variables, false},
@@ -46,8 +29,7 @@ static const Option options[] = {
     {"expanded", 'x', NULL, "a line for each value", &expanded, NULL, false},
     {"csv", 0, NULL, "results as CSV", &csv, NULL, false},
     {"quiet", 'q', NULL, "results alone, without what statements say they did", &quiet, NULL, false},
-    {NULL, 0, "[DATABASE or URI]", "postgresql://user@host:port/database?sslmode=require, or\n\"host=... user=...\"",
-     &where, NULL, false},
+    CONNECT_ARGUMENT(connect_to),
 };
 const Command shell_command = {
     .name = "shell",
@@ -222,16 +204,16 @@ Status connect_shell(Shell *s, Error *err)
 /* ---- the whole ---- */
 
 /* Where to, from all that can say so. False: one line was printed. */
-static bool take_target(Shell *s)
+static bool take_target(Shell *s, const Command *c, const ConnectOptions *o)
 {
     const char *const given[CONN_PARAMS] = {
-        [CONN_HOST] = host,
-        [CONN_PORT] = port,
-        [CONN_USER] = user,
-        [CONN_SSLMODE] = sslmode,
-        [CONN_SSLCERT] = sslcert,
-        [CONN_SSLKEY] = sslkey,
-        [CONN_SSLROOTCERT] = sslrootcert,
+        [CONN_HOST] = o->host,
+        [CONN_PORT] = o->port,
+        [CONN_USER] = o->user,
+        [CONN_SSLMODE] = o->sslmode,
+        [CONN_SSLCERT] = o->sslcert,
+        [CONN_SSLKEY] = o->sslkey,
+        [CONN_SSLROOTCERT] = o->sslrootcert,
     };
     ConnInfo *i = &s->info;
     uint64_t port_number = 0;
@@ -241,19 +223,19 @@ static bool take_target(Shell *s)
     for (unsigned n = 0; st == ST_OK && n < CONN_PARAMS; n++) {
         st = conninfo_set(i, (ConnParam)n, given[n], &err);
     }
-    const char *const names[] = {database, where};
+    const char *const names[] = {o->database, o->where};
     for (unsigned n = 0; st == ST_OK && n < ARRAY_LEN(names); n++) {
         bool whole = names[n] != NULL && conninfo_is_string(names[n]);
         st = whole ? conninfo_parse(i, names[n], &err) : conninfo_set(i, CONN_DATABASE, names[n], &err);
     }
     if (st == ST_OK) {
-        st = conninfo_complete(i, data == NULL, &err); /* the environment speaks of servers, not of directories */
+        st = conninfo_complete(i, o->data == NULL, &err); /* the environment speaks of servers, not of directories */
     }
     if (st != ST_OK) {
-        (void)say_failed("shell", &err);
+        (void)say_failed(c->name, &err);
         return false;
     }
-    if (!option_number(&shell_command, "port", i->v[CONN_PORT], 1, 65535, &port_number)) {
+    if (!option_number(c, "port", i->v[CONN_PORT], 1, 65535, &port_number)) {
         return false;
     }
     password = i->v[CONN_PASSWORD];
@@ -335,20 +317,20 @@ static void work(Shell *s)
     }
 }
 
-static int shell(Shell *s)
+static int shell(Shell *s, bool typed, void (*job)(Shell *s))
 {
     Error err;
     OsThread *signals = NULL;
     err_clear(&err);
     s->has_modes = tcgetattr(STDIN_FILENO, &s->modes) == 0;
-    if (texts.n == 0 && script == NULL && isatty(STDIN_FILENO)) {
+    if (typed) {
         s->terminal = terminal_open(&s->budget, complete, s);
     }
     Status st = os_thread_start("signals", signals_main, s, &err, &signals);
     if (st == ST_OK) {
         st = connect_shell(s, &err);
         if (st == ST_OK) {
-            work(s);
+            job(s);
         }
         atomic_store(&s->ended, true);
         os_signal_raise();
@@ -359,7 +341,7 @@ static int shell(Shell *s)
     }
     target_close(&s->target);
     terminal_close(s->terminal);
-    return st != ST_OK ? say_failed("shell", &err) : s->stopped ? EXIT_STOPPED : s->failed ? EXIT_FAILED : EXIT_WELL;
+    return st != ST_OK ? say_failed(s->program, &err) : s->stopped ? EXIT_STOPPED : s->failed ? EXIT_FAILED : EXIT_WELL;
 }
 
 static void shell_init(Shell *s)
@@ -400,21 +382,34 @@ static void shell_done(Shell *s)
     budget_done(&s->budget);
 }
 
-int shell_main(int argc, char **argv)
+/* `is_shell`: the shell's own options apply, and somebody may type. */
+static int run_connected(const Command *c, const ConnectOptions *o, bool is_shell, void (*job)(Shell *s))
 {
     static Shell s;
-    OptionsResult r = options_parse(&shell_command, argc, argv);
-    if (r != OPTIONS_OK) {
-        return r == OPTIONS_HELP ? EXIT_WELL : EXIT_USAGE;
-    }
-    if (data != NULL && (host != NULL || port != NULL)) {
-        fprintf(stderr, "rustdb shell: --data opens a directory, --host and --port a server: one of them\n");
+    if (o->data != NULL && (o->host != NULL || o->port != NULL)) {
+        fprintf(stderr, "rustdb %s: --data opens a directory, --host and --port a server: one of them\n", c->name);
         return EXIT_USAGE;
     }
     uselocale(newlocale(LC_CTYPE_MASK, "C.UTF-8", (locale_t)0)); /* how wide characters are */
     shell_init(&s);
-    s.data = data;
-    int status = !take_target(&s) || !take_options(&s) ? EXIT_USAGE : shell(&s);
+    s.data = o->data;
+    s.program = c->name;
+    bool typed = is_shell && texts.n == 0 && script == NULL && isatty(STDIN_FILENO);
+    int status = !take_target(&s, c, o) || (is_shell && !take_options(&s)) ? EXIT_USAGE : shell(&s, typed, job);
     shell_done(&s);
     return status;
+}
+
+int shell_run_job(const Command *command, const ConnectOptions *target, void (*job)(Shell *s))
+{
+    return run_connected(command, target, false, job);
+}
+
+int shell_main(int argc, char **argv)
+{
+    OptionsResult r = options_parse(&shell_command, argc, argv);
+    if (r != OPTIONS_OK) {
+        return r == OPTIONS_HELP ? EXIT_WELL : EXIT_USAGE;
+    }
+    return run_connected(&shell_command, &connect_to, true, work);
 }

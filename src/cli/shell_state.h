@@ -11,6 +11,7 @@
 
 #include "base/text_file.h"
 #include "cli/child.h"
+#include "cli/options.h"
 #include "cli/shell.h"
 #include "os/thread.h"
 #include "types/text/encoding.h"
@@ -45,6 +46,7 @@ typedef struct Input {
 typedef struct Shell {
     Budget budget;
     Link *link;
+    const char *program;          /* the command of rustdb that runs, for messages */
     const char *data;             /* the directory; NULL: a server */
     char *host, *user, *database; /* \c changes these, not `info` */
     uint16_t port;
@@ -97,17 +99,22 @@ typedef struct Shell {
 
 /* What becomes of a statement's rows. */
 typedef struct Fate {
-    Table *keep;        /* they are for the shell itself */
-    const char *prefix; /* \gset: values become variables with this before their names */
-    bool execute;       /* \gexec: values are statements */
-    Target *target;     /* \g file; NULL = the shell's */
-    bool expanded;      /* \gx */
-    bool silent;        /* errors are not shown */
+    Table *keep;                                     /* they are for the shell itself */
+    const char *prefix;                              /* \gset: values become variables with this before their names */
+    bool execute;                                    /* \gexec: values are statements */
+    Target *target;                                  /* \g file; NULL = the shell's */
+    bool expanded;                                   /* \gx */
+    bool silent;                                     /* errors are not shown */
+    Error *error;                                    /* the first error goes there instead of being shown */
+    LineResult (*copy_in)(void *arg, Str *out_data); /* supplies the data of a COPY FROM STDIN */
+    void *copy_arg;
 } Fate;
 /* Runs a text of SQL, shows what comes back, ends the shell when the link is lost. `fate` may be NULL. False: something failed. */
 bool run_text(Shell *s, Str text, const Fate *fate);
 /* Result of a query of the shell's own. The caller has made the table and frees it. */
 bool ask(Shell *s, Str sql, bool silent, Table *out);
+/* Ends a command that has run statements of its own as if it were one statement. `error` is NULL after success. */
+void end_as_statement(Shell *s, const Error *error, uint64_t rows, int64_t begin_us);
 void show_table(Shell *s, Table *t, const Format *f);             /* perhaps in a pager */
 void say_wrong(Shell *s, const char *fmt, ...) PRINTF_LIKE(2, 3); /* one line; the shell has failed */
 int verbosity_of(const char *name);                               /* a value of VERBOSITY; -1: it is none */
@@ -187,6 +194,8 @@ void encoded_output_end(Shell *s, EncodedOutput *output, FILE *to);
 
 bool describe(Shell *s, const char *command, Args *a); /* \d..., \l: false: there is no such command */
 void copy_command(Shell *s, const char *line);         /* \copy */
+void import_in_shell(Shell *s, Args *a);               /* \import */
+const Option *import_option(size_t i);                 /* of \import; NULL: no more */
 void complete(void *shell, Str before, Completions *out);
 STATUS connect_shell(Shell *s,
                      Error *err); /* to where its members say; an old link is closed when the new one stands */

@@ -5,6 +5,7 @@ wire_scripts = [
   'test_damage',
   'test_descriptors',
   'test_encodings',
+  'test_import',
   'test_index_kill',
   'test_interrupts',
   'test_large_transactions',
