@@ -341,7 +341,7 @@ def document(results):
              "*In part*: some argument types or some results. What is missing answers 0A000.", "",
              "| | works |", "|---|---|", *(f"| {kind} | {share(of(kind))} |" for kind in CATALOG), "", "## Types", "",
              "| | |", "|---|---|", *(f"| {kind} | {', '.join(f'`{t}`' for t in types)} |" for kind, types in KINDS.items()),
-             "", "and arrays of them. Meanings, limits and text forms are PostgreSQL's, but for [groups of regular expressions](DEFINITIONS.md#queries-and-the-protocol).", "", "## Functions", "",
+             "", "and arrays of them. Meanings, limits and text forms are PostgreSQL's, but for [groups of regular expressions](DIFFERENCES.md#queries-and-the-protocol).", "", "## Functions", "",
              "| | work | in part | missing |", "|---|---|---|---|"]
     chapters = {title: [] for title, _ in CHAPTERS}
     for _, name, types, result, documented, state, *_ in of("functions"):
