@@ -222,8 +222,8 @@ static bool same_value(const SettingValue *a, const SettingValue *b)
     return a->i == b->i && memcmp(&a->r, &b->r, sizeof a->r) == 0 && str_eq(a->s, b->s);
 }
 
-Status server_settings_parse(ServerSettings *s, const char *file, Str text, bool reload,
-                             void (*skipped)(void *arg, const char *name), void *arg, Error *err)
+Status server_settings_parse(ServerSettings *s, const char *file, Str text, bool reload, SettingSkipped *skipped,
+                             void *arg, Error *err)
 {
     StrBuf value;
     Values *values = mem_alloc0(s->budget, sizeof *values);
@@ -248,12 +248,19 @@ Status server_settings_parse(ServerSettings *s, const char *file, Str text, bool
             SettingId id = setting_find(name);
             bool fixed = reload && id != SETTING_COUNT && setting_defs[id].context == SETTING_POSTMASTER;
             st = server_set(s, values, name, strbuf_str(&value), SETTING_FROM_FILE, err);
-            if (st == ST_OK && fixed && !same_value(&values->v[id], &before->v[id])) {
+            if (st == ST_FEATURE_NOT_SUPPORTED) {
+                if (skipped != NULL) {
+                    err_context(err, "line %u of configuration file \"%s\"", line, file);
+                    skipped(arg, setting_defs[id].name, err);
+                }
+                err_clear(err);
+                st = ST_OK;
+            } else if (st == ST_OK && fixed && !same_value(&values->v[id], &before->v[id])) {
                 values->v[id] = before->v[id];
                 values->source[id] = before->source[id];
                 values->waits[id] = true;
                 if (skipped != NULL) {
-                    skipped(arg, setting_defs[id].name);
+                    skipped(arg, setting_defs[id].name, NULL);
                 }
             }
         }

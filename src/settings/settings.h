@@ -75,12 +75,15 @@ void server_settings_free(ServerSettings *s);
 typedef enum SettingSource { SETTING_FROM_DEFAULT, SETTING_FROM_FILE, SETTING_FROM_COMMAND_LINE } SettingSource;
 /* Only while no session reads them. 42704, 22023 with PostgreSQL's texts. */
 STATUS server_setting_set(ServerSettings *s, Str name, Str value, SettingSource source, Error *err);
+/* A line that was not applied. `refusal` NULL: the parameter changes only at the start. */
+typedef void SettingSkipped(void *arg, const char *name, const Error *refusal);
 /*
  * Applies the text of rustdb.conf ("name = value", # comments, 'quoted'): all or nothing; errors name file and line. With `reload` what
- * can only change at start is left alone and reported by `skipped` (may be NULL).
+ * can only change at start is left alone and reported by `skipped` (may be NULL). So is a value that the server cannot honour (limited.def):
+ * a directory whose file an earlier release accepted must still open.
  */
-STATUS server_settings_parse(ServerSettings *s, const char *file, Str text, bool reload,
-                             void (*skipped)(void *arg, const char *name), void *arg, Error *err);
+STATUS server_settings_parse(ServerSettings *s, const char *file, Str text, bool reload, SettingSkipped *skipped,
+                             void *arg, Error *err);
 SettingValue server_setting(ServerSettings *s, SettingId id); /* strings are valid until the engine closes */
 SettingSource server_setting_source(ServerSettings *s, SettingId id);
 

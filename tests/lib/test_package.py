@@ -82,7 +82,7 @@ def a_program_linked_without_versions_runs():
 
 def an_unusual_host_is_safe():
     with tempfile.TemporaryDirectory(prefix="rustdb-test-") as folder:
-        run("gcc", f"-I{HEADER.parent}", "-pthread", ROOT / "tests/lib/unusual_host.c", "-o", f"{folder}/host")
+        run("gcc", f"-I{HEADER.parent}", "-pthread", ROOT / "tests/lib/hosts/unusual_host.c", "-o", f"{folder}/host")
         run(f"{folder}/host", BUILD / "librustdb.so", f"{folder}/data")
 
 

@@ -553,7 +553,7 @@ def nobody_connects_as_another_role():
             shared.connect(user="plain", **{name: "postgres"}).close()
             raise AssertionError(f"{name} was taken from the start-up packet")
         except PgError as e:
-            assert e.sqlstate == "55P02", e
+            assert e.sqlstate == ("42501" if name == "role" else "55P02"), e
     admin.query("alter role plain set role = 'postgres'")
     c = shared.connect(user="plain")
     assert c.query("select current_user, current_setting('is_superuser')")[-1].rows == [[b"plain", b"off"]]

@@ -8,7 +8,6 @@ import pathlib
 import re
 import subprocess
 import sys
-import tempfile
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path += [str(ROOT / "tests"), str(ROOT / "tests/unit/build"), str(ROOT / "tools")]
@@ -58,8 +57,9 @@ def other_values(name):
 
 
 def values_that_cannot_be_honoured_are_refused():
-    with Server(PROGRAM) as server, tempfile.TemporaryDirectory() as folder:
+    with Server(PROGRAM) as server:
         connection = server.connect()
+        in_file = []
         for name, (accepted, _) in LIMITED.items():
             assert other_values(name), name
             if SETTINGS[name]["context"] in ("USER", "SUSET"):
@@ -69,10 +69,14 @@ def values_that_cannot_be_honoured_are_refused():
                     for command in "SET", "ALTER ROLE postgres SET":
                         assert sqlstate(lambda: connection.query(f"{command} {name} = '{value}'")) == "0A000", name
                 continue
-            pathlib.Path(folder, "rustdb.conf").write_text(f"{name} = '{other_values(name)[0]}'\n", encoding="ascii")
-            done = subprocess.run([PROGRAM, "shell", "--data", folder, "-c", "SELECT"], capture_output=True, text=True,
-                                  check=False)
-            assert done.returncode == 1 and f'"{name}" to' in done.stderr and "line 1" in done.stderr, done
+            in_file.append(name)
+        before = [one(connection, f"SHOW {name}") for name in in_file]
+        server.stop()
+        lines = "".join(f"{name} = '{other_values(name)[0]}'\n" for name in in_file)
+        pathlib.Path(server.data, "rustdb.conf").write_text(lines, encoding="ascii")
+        connection = server.start().connect()
+        assert in_file and before == [one(connection, f"SHOW {name}") for name in in_file]
+        assert all(f'setting "{name}" to' in server.log() for name in in_file), server.log()
         connection.query("SET session_preload_libraries = auto_explain, 'PLpgSQL'")
         assert sqlstate(lambda: connection.query("SET session_preload_libraries = auto_explain, audit")) == "0A000"
         assert one(connection, "SET lc_monetary = 'en_US.UTF-8'; SELECT to_char(12, 'FML99')") == "$12"

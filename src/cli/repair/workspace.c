@@ -37,7 +37,7 @@ static Status require_data_file(Workspace *w, Error *err)
 Status workspace_open(Workspace *w, Budget *budget, const char *path, Error *err)
 {
     *w = (Workspace){.budget = budget};
-    TRY(vfs_open_dir(budget, path, false, err, &w->directory));
+    TRY(vfs_open_data_dir(budget, path, false, err, &w->directory));
     TRY(require_data_file(w, err)); /* before the lock, which leaves a file */
     Status st = vfs_lock(w->directory, "rustdb.lock", err, &w->lock);
     if (st == ST_OBJECT_IN_USE) {
@@ -144,7 +144,7 @@ static Status copy_all(Copying *c)
     char path[PATH_MAX];
     TRY(vfs_mkdir(w->directory, WORK, c->err));
     (void)snprintf(path, sizeof path, "%s/" WORK "/new", vfs_root(w->directory));
-    TRY(vfs_open_dir(w->budget, path, true, c->err, &w->copy));
+    TRY(vfs_open_data_dir(w->budget, path, true, c->err, &w->copy));
     TRY(vfs_mkdir(w->copy, "wal", c->err));
     for (size_t i = 0; i < ARRAY_LEN(names); i++) {
         bool exists;

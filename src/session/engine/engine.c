@@ -51,9 +51,13 @@ Status engine_setting_text(Engine *e, const char *name, StrBuf *out)
     return out->failed ? ST_OUT_OF_MEMORY : ST_OK;
 }
 
-static void log_skipped(void *arg, const char *name)
+static void log_skipped(void *arg, const char *name, const Error *refusal)
 {
-    log_line(arg, LOG_WARNING, "parameter \"%s\" cannot be changed without restarting the server", name);
+    if (refusal != NULL) {
+        log_error(arg, LOG_WARNING, refusal, "this line of rustdb.conf is not applied");
+    } else {
+        log_line(arg, LOG_WARNING, "parameter \"%s\" cannot be changed without restarting the server", name);
+    }
 }
 
 static Status read_conf(Engine *e, bool reload, Error *err)

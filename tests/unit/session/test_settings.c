@@ -206,8 +206,9 @@ static void only_what_changed_is_reported(void **state)
     assert_string_equal(f->sb.p, "");
 }
 
-static void note(void *arg, const char *name)
+static void note(void *arg, const char *name, const Error *refusal)
 {
+    (void)refusal;
     *(const char **)arg = name;
 }
 
@@ -264,9 +265,12 @@ static void the_file_is_refused_what_set_is(void **state)
                                         "default_tablespace = fast"};
     Fixture *f = *state;
     for (size_t i = 0; i < ARRAY_LEN(lines); i++) {
-        assert_int_equal(server_settings_parse(f->server, "f", str_from(lines[i]), true, NULL, NULL, &f->err),
-                         ST_FEATURE_NOT_SUPPORTED);
-        err_clear(&f->err);
+        const char *skipped = NULL;
+        assert_int_equal(server_settings_parse(f->server, "f", str_from(lines[i]), true, note, &skipped, &f->err),
+                         ST_OK);
+        assert_non_null(skipped);
+        assert_memory_equal(skipped, lines[i], strlen(skipped));
+        assert_int_equal(server_setting(f->server, SETTING_array_nulls).i, 1);
     }
 }
 
