@@ -92,6 +92,13 @@ def lost_small_files_are_restored(d):
     assert int(d.value(COUNT)) == ROWS
 
 
+def damaged_line_of_the_configuration_is_commented_out(d):
+    d.path("rustdb.conf").write_bytes(b"# a \0\0 comment\nwork_mem = 5MB\nport = \xff\n")
+    assert "rustdb.conf" in d.refusal()
+    assert 'Line 3 of "rustdb.conf"' in d.repair()
+    assert d.value("SHOW work_mem") == "5MB"
+
+
 def lost_log_of_a_stopped_server_is_replaced(d):
     shutil.rmtree(d.path("wal"))
     assert "rustdb repair" in d.refusal()
@@ -119,8 +126,9 @@ def damaged_page_is_named_and_can_be_skipped(d):
 
 
 def rollback_at_start_passes_over_damaged_pages(d):
-    d.start().connect().query("BEGIN; UPDATE item SET stock = 0;"
-                              "INSERT INTO item (item_label, note) VALUES ('zz uncommitted', repeat('unfinished ', 4000))")
+    unfinished = d.start().connect()
+    unfinished.query("BEGIN; UPDATE item SET stock = 0;"
+                     "INSERT INTO item (item_label, note) VALUES ('zz uncommitted', repeat('unfinished ', 4000))")
     d.run("CHECKPOINT")
     d.kill()
     broken = d.break_pages(lambda page: (page.kind == TABLE and b"label number 1500." in page.content)
@@ -211,6 +219,7 @@ TESTS = [
     pages_newer_than_a_cut_log_are_reported,
     missing_newest_segment_stops_the_start,
     lost_small_files_are_restored,
+    damaged_line_of_the_configuration_is_commented_out,
     lost_log_of_a_stopped_server_is_replaced,
     damaged_page_is_named_and_can_be_skipped,
     rollback_at_start_passes_over_damaged_pages,

@@ -103,7 +103,10 @@ static Status mend_damaged_table(Ctx *cx, Table *t)
     bool any = false;
     uint64_t unused;
     ObjectDamage d;
-    TRY(chosen != NULL ? salvage_judge(cx, s->store, t->rel->object, &d) : ctx_nomem(cx, t->rel->n_indexes));
+    if (chosen == NULL) {
+        return ctx_nomem(cx, t->rel->n_indexes);
+    }
+    TRY(salvage_judge(cx, s->store, t->rel->object, &d));
     if (u64map_get(&s->guessed, relation_key(t->view.database, t->rel->oid), &unused)) {
         salvage_report(s->report, FINDING_LOSS,
                        "Table %s has lost the history of its columns. Where a column was added "

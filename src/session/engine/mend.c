@@ -8,6 +8,7 @@
 #include "base/try.h"
 #include "catalog/upgrade/upgrade.h"
 #include "session/engine/engine_int.h"
+#include "base/text_file.h"
 
 typedef struct Mending {
     Vfs *vfs;
@@ -64,7 +65,7 @@ static Status accepts(Mending *m, Str text, bool *out_accepts)
     TRY(server_settings_new(m->budget, m->err, &settings));
     Status st = server_settings_parse(settings, "rustdb.conf", text, false, NULL, NULL, &reason);
     server_settings_free(settings);
-    *out_accepts = st == ST_OK;
+    *out_accepts = st == ST_OK && memchr(text.p, '\0', text.len) == NULL;
     return st == ST_OUT_OF_MEMORY ? err_set(m->err, st, NULL) : ST_OK;
 }
 
@@ -102,9 +103,15 @@ static Status comment_out_refused(Mending *m, StrBuf *out)
 static Status mend_conf(Mending *m, bool *out_changed)
 {
     StrBuf mended;
-    bool accepted;
+    bool accepted = false;
     TRY(read_file(m, "rustdb.conf"));
-    TRY(accepts(m, strbuf_str(&m->content), &accepted));
+    const Status decoded = text_file_decode(&m->content, "rustdb.conf", NULL);
+    TRY(decoded == ST_OUT_OF_MEMORY ? err_set(m->err, decoded, NULL) : accepts(m, strbuf_str(&m->content), &accepted));
+    accepted &= decoded == ST_OK;
+    if (decoded != ST_OK) {
+        salvage_report(m->salvage, FINDING_LOSS,
+                       "File \"rustdb.conf\" is not all text. Settings may be missing from it.");
+    }
     *out_changed = !accepted;
     strbuf_init(&mended, m->budget);
     Status st = accepted ? ST_OK : comment_out_refused(m, &mended);
