@@ -423,7 +423,7 @@ def another_format_is_refused():
         expect(s.process.wait(30), 0)
         version = pathlib.Path(s.data, "rustdb.version")
         ours = version.read_text(encoding="ascii")
-        for other, wanted in (("99\n", "format version 99, this program reads versions 2 to "), ("", "names no format version\n")):
+        for other, wanted in (("99\n", "format version 99, this program reads versions 2 to "), ("", "names no format version (Restore")):
             version.write_text(other, encoding="ascii")
             for args in (["serve", "--data", s.data], ["check", s.data], ["shell", "--data", s.data, "-c", "select 1"]):
                 done = run(*args)
