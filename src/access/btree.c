@@ -389,7 +389,8 @@ static Status pass_over_damage(Ctx *cx, BTree *t, Status st)
     if (st != ST_CORRUPTED && !(st == ST_INDEX_CORRUPTED && store_is_salvaged(t->store))) {
         return st;
     }
-    return page_set_aside(cx, t->store, (PageId){atomic_load_explicit(&t->unreadable, memory_order_relaxed)});
+    return page_set_aside(cx, t->store, (PageId){atomic_load_explicit(&t->unreadable, memory_order_relaxed)},
+                          t->ref.object.id);
 }
 
 Status btree_undo_insert(Ctx *cx, Store *s, BTreeRef ref, TxnId txn, BTreeBytes data, Lsn lsn)

@@ -142,6 +142,9 @@ static Status checkpoint_locked(Ctx *cx, Store *s)
     s->control.clean = 0;
     st = control_write(cx, s);
     if (st == ST_OK) {
+        st = control_write(cx, s); /* the other copy too: the log that it names is about to go */
+    }
+    if (st == ST_OK) {
         st = wal_recycle(cx, s, redo);
     }
     return st == ST_OK ? wal_trim(cx, s) : st;

@@ -121,7 +121,7 @@ static void replace_by_lost(StoreOp *op, BufFrame *f)
     (void)store_log(op, WAL_PAGE_LOST, 0, TXN_NONE, &lost, 1, NULL, 0);
 }
 
-Status page_set_aside(Ctx *cx, Store *s, PageId id)
+Status page_set_aside(Ctx *cx, Store *s, PageId id, ObjId owner)
 {
     const OpNeed need = {.wal_bytes = wal_record_bytes(1, 0), .frames = 1, .is_undo = true};
     StoreOp op;
@@ -136,7 +136,10 @@ Status page_set_aside(Ctx *cx, Store *s, PageId id)
     TRY(op_begin(cx, s, &need, &op));
     Status st = buf_fix_redo(cx, s, id, &f, &valid);
     if (st == ST_OK) {
-        if (!valid || page_header_const(f->page)->type != PAGE_LOST) {
+        const PageHeader *header = page_header_const(f->page);
+        if (valid && header->type != PAGE_LOST && owner.v != 0 && header->object != owner.v) {
+            log_error(s->log, LOG_WARNING, &cause, "passing over a page of another table or index");
+        } else if (!valid || header->type != PAGE_LOST) {
             log_error(s->log, LOG_WARNING, &cause, "setting a damaged page aside");
             page_save_original(s, id, f->page);
             replace_by_lost(&op, f);

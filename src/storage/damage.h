@@ -30,8 +30,9 @@ void object_set_name(StoreObject *o, const char *kind, const char *name);
  * replaced by a logged page of type PAGE_LOST; what the file had is saved in the directory "damaged".
  *
  * cx->err holds the error that the page gave; it goes to the server log and is cleared. No latch may be held. Draws on
- * the log reserve of rollbacks. The page keeps its version table. Nothing is changed if the page is set aside already.
+ * the log reserve of rollbacks. The page keeps its version table. Nothing is changed if the page is set aside already,
+ * or if it is an intact page of another object than `owner` (0 = any): then the pointer to it is what is damaged.
  */
-STATUS page_set_aside(Ctx *cx, Store *s, PageId id);
+STATUS page_set_aside(Ctx *cx, Store *s, PageId id, ObjId owner);
 
 #endif

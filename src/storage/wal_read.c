@@ -352,18 +352,28 @@ static Status sort_out_segments(Ctx *cx, Store *s, const SegmentNumbers *numbers
     Wal *w = &s->wal;
     uint64_t current = atomic_load_explicit(&w->segment, memory_order_relaxed);
     uint64_t newest = current;
+    char path[WAL_PATH_BYTES];
     for (size_t i = 0; i < numbers->n; i++) {
-        uint64_t n = numbers->v[i];
-        char path[WAL_PATH_BYTES];
-        bool keep = n >= w->live.v[0].number && n <= current;
-        Status st = ST_OK;
-        wal_segment_path(n, path);
-        if (n == newest + 1) {
-            st = keep_prepared(cx, s, path, &keep);
+        if (numbers->v[i] == newest + 1) {
+            bool keep = false;
+            wal_segment_path(newest + 1, path);
+            Status st = keep_prepared(cx, s, path, &keep);
+            if (st != ST_OK) {
+                return st;
+            }
             newest += keep;
         }
-        if (st == ST_OK && !keep) {
-            st = vfs_unlink(s->vfs, path, cx->err);
+    }
+    /* From the highest down, each durably: a gap behind a full segment would look like damage to the next start. */
+    for (size_t i = numbers->n; i-- > 0;) {
+        const uint64_t n = numbers->v[i];
+        if (n >= w->live.v[0].number && n <= newest) {
+            continue;
+        }
+        wal_segment_path(n, path);
+        Status st = vfs_unlink(s->vfs, path, cx->err);
+        if (st == ST_OK && n > newest) {
+            st = vfs_sync_dir(s->vfs, "wal", cx->err);
         }
         if (st != ST_OK) {
             return st;

@@ -48,7 +48,7 @@ Status damaged_give_up_page(Ctx *cx, TxnSystem *ts, PageId page, ObjId table)
     if (!store_is_salvaged(ts->store) && is_readable(cx, ts, page, table)) {
         return cx->err->status;
     }
-    TRY(page_set_aside(cx, ts->store, page));
+    TRY(page_set_aside(cx, ts->store, page, (ObjId){0})); /* undo names the page, so it is the table's in any case */
     return drop_versions(cx, ts, page);
 }
 

@@ -110,6 +110,8 @@ Status txn_salvage_begin(Ctx *cx, TxnSystem *ts)
     const SalvagedLog log = salvage_log_state(ts->store);
     if (log == SALVAGED_LOG_CUT) {
         report_last_commit(ts);
+        salvage_report(store_salvage(ts->store), FINDING_LOSS,
+                       "Sequences may give numbers again that lost or kept rows had. Set them with setval().");
     }
     if (log != SALVAGED_LOG_WHOLE) {
         /* The counter may be lost. Each writer logs a record, so the length of the log bounds the ids that were given. */

@@ -76,6 +76,17 @@ def missing_newest_segment_stops_the_start(d):
     assert f'"{name}" at offset 0: the file is missing' in d.refusal()
 
 
+def either_copy_of_the_control_file_will_do(d):
+    for copy in 0, 1:
+        d.start().run("CHECKPOINT", "INSERT INTO other SELECT generate_series(1, 100)",
+                      *(f"UPDATE item SET note = repeat('{n}', 4000000) WHERE id = 7" for n in range(5)), "CHECKPOINT",
+                      "INSERT INTO other VALUES (0)")
+        d.kill()
+        d.overwrite("control", copy * d.path("control").stat().st_size // 2, b"damage")
+        assert int(d.start().value("SELECT count(*) FROM other")) == 100 + 101 * (copy + 1)
+        d.stop()
+
+
 def lost_small_files_are_restored(d):
     for name in "rustdb.version", "control", "catalog.root":
         kept = d.path(name).read_bytes()
@@ -218,6 +229,7 @@ TESTS = [
     damaged_log_stops_the_start_until_it_is_cut,
     pages_newer_than_a_cut_log_are_reported,
     missing_newest_segment_stops_the_start,
+    either_copy_of_the_control_file_will_do,
     lost_small_files_are_restored,
     damaged_line_of_the_configuration_is_commented_out,
     lost_log_of_a_stopped_server_is_replaced,

@@ -54,6 +54,10 @@ static Status report_losses(Ctx *cx, const Table *t, const ObjectDamage *d, cons
             report, FINDING_LOSS, "Table %s has %llu damaged pages, whose rows are lost. %llu%s rows are kept.%s",
             t->name, (unsigned long long)(d->lost > 0 ? d->lost : 1), (unsigned long long)done->kept,
             of != NULL ? of : "", t->rel->n_references > 0 ? " Foreign keys may refer to the lost rows." : "");
+    } else if (d->map && before == 0) {
+        salvage_report(report, FINDING_LOSS,
+                       "Table %s has lost its page map. %llu rows were found, and no index tells whether that is all.",
+                       t->name, (unsigned long long)done->kept);
     } else if (d->newer == 0) {
         salvage_report(report, FINDING_MENDED, "Table %s is rebuilt from its pages, with %llu rows.", t->name,
                        (unsigned long long)done->kept);

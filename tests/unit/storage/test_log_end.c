@@ -208,7 +208,7 @@ static void a_page_that_was_set_aside_does_not_come_back(void **state)
     buf_discard(f->store, id);
     OK(f, simdisk_corrupt(f->disk, "data", id.v * PAGE_BYTES + 5000, 3, &f->err));
     assert_int_equal(buf_fix(&f->cx, f->store, id, ref.id, LATCH_SHARED, &frame), ST_CORRUPTED);
-    OK(f, page_set_aside(&f->cx, f->store, id));
+    OK(f, page_set_aside(&f->cx, f->store, id, (ObjId){0}));
     cut_power(f, 0);
     open_store(f, false);
     assert_int_equal(buf_fix(&f->cx, f->store, id, ref.id, LATCH_SHARED, &frame), ST_CORRUPTED);
@@ -217,9 +217,25 @@ static void a_page_that_was_set_aside_does_not_come_back(void **state)
     close_store(f, false);
 }
 
+static void an_intact_page_of_another_object_is_not_set_aside(void **state)
+{
+    Fixture *f = *state;
+    ObjectRef ref;
+    BufFrame *frame;
+    open_store(f, true);
+    const PageId id = one_page(f, &ref);
+    const ObjId other = {ref.id.v + 1};
+    assert_int_equal(buf_fix(&f->cx, f->store, id, other, LATCH_SHARED, &frame), ST_CORRUPTED);
+    OK(f, page_set_aside(&f->cx, f->store, id, other));
+    OK(f, buf_fix(&f->cx, f->store, id, ref.id, LATCH_SHARED, &frame));
+    buf_unfix(frame);
+    close_store(f, false);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(an_intact_page_of_another_object_is_not_set_aside, setup_sim, teardown),
         cmocka_unit_test_setup_teardown(the_durable_mark_vouches_for_the_last_block, setup_sim, teardown),
         cmocka_unit_test_setup_teardown(later_flushes_vouch_for_a_block, setup_sim, teardown),
         cmocka_unit_test_setup_teardown(later_flushes_vouch_for_the_header_of_the_newest_segment, setup_sim, teardown),
