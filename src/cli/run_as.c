@@ -163,13 +163,23 @@ static Status enter(RunAs *r, int dir, Error *err)
 
 /* ---- the change ---- */
 
+/* Root's server has made this directory, so its keys, rules and links may be for root alone. */
+static bool was_made_by_root(const char *data)
+{
+    char path[PATH_MAX];
+    struct stat sb;
+    (void)snprintf(path, sizeof path, "%s/rustdb.version", data);
+    return lstat(path, &sb) == 0 && S_ISREG(sb.st_mode) && sb.st_uid == 0;
+}
+
 Status run_as_begin(RunAs *r, const char *name, const char *data, Error *err)
 {
     struct stat sb;
     *r = (RunAs){.data = data};
     if (name != NULL) {
         TRY(take_named_user(r, name, err));
-    } else if (geteuid() == 0 && stat(data, &sb) == 0) {
+    } else if (geteuid() == 0 && stat(data, &sb) == 0 && sb.st_uid != 0 && !was_made_by_root(data) &&
+               setgroups(0, NULL) == 0) { /* That call fails in a container whose root cannot change its user. */
         take_user(r, sb.st_uid, sb.st_gid);
     }
     r->changes = geteuid() == 0 && r->uid != 0;

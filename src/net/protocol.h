@@ -185,11 +185,10 @@ void connection_leave_throttle(Connection *c);
 /* ---- the server ---- */
 
 /*
- * May `trust` admit another user of the machine on a Unix socket? Yes if the administrator has set
- * unix_socket_permissions. Otherwise only if that user is trusted on the loopback interface anyway, so that the open
- * default mode of the socket gives nobody access without a password.
+ * May `trust` admit another user of the machine on a Unix socket? Only if the administrator has set
+ * unix_socket_permissions, so that the open default mode of the socket gives nobody access without a password.
  */
-bool server_may_trust_other_users(Server *s, bool by_host_rule);
+bool server_may_trust_other_users(Server *s);
 Engine *server_engine(const Server *s);
 Log *server_log(const Server *s);
 Budget *server_budget(Server *s); /* of all connections */

@@ -305,20 +305,9 @@ Status server_start(const ServerOptions *o, Error *err, Server **out_server)
     return ST_OK;
 }
 
-bool server_may_trust_other_users(Server *s, bool by_host_rule)
+bool server_may_trust_other_users(Server *s)
 {
-    ServerSettings *settings = engine_settings(s->engine);
-    if (server_setting_source(settings, SETTING_unix_socket_permissions) != SETTING_FROM_DEFAULT) {
-        return true;
-    }
-    for (unsigned i = 0; !by_host_rule && i < s->listen.n; i++) {
-        const NetAddr *addr = &s->listen.v[i].addr;
-        const uint8_t any[sizeof addr->bytes] = {0};
-        if (addr->family != NET_UNIX && (net_addr_is_loopback(addr) || memcmp(addr->bytes, any, sizeof any) == 0)) {
-            return true;
-        }
-    }
-    return false;
+    return server_setting_source(engine_settings(s->engine), SETTING_unix_socket_permissions) != SETTING_FROM_DEFAULT;
 }
 
 uint16_t server_port(const Server *s)

@@ -662,13 +662,18 @@ void vfs_make_private(Vfs *v, Log *log)
         return;
     }
     unsigned mode = sb.st_mode & ACCESSPERMS;
-    if (fchmod(root_fd(v), (sb.st_mode & S_ISGID) | S_IRWXU) != 0) {
+    /* In a directory of root's, the group may be the server's only way in. */
+    const unsigned closed = S_IRWXU | (sb.st_uid == 0 && sb.st_gid != 0 ? mode & S_IRWXG : 0);
+    if (closed == mode) {
+        return;
+    }
+    if (fchmod(root_fd(v), (sb.st_mode & S_ISGID) | closed) != 0) {
         log_line(log, LOG_WARNING,
                  "data directory \"%s\" is open to other users (mode %04o) and could not be closed: %s", v->root, mode,
                  strerror_r(errno, text, sizeof text));
     } else {
         log_line(log, mode & S_IWOTH ? LOG_WARNING : LOG_NOTICE,
-                 "data directory \"%s\" was open to other users: its mode was changed from %04o to 0700", v->root,
-                 mode);
+                 "data directory \"%s\" was open to other users: its mode was changed from %04o to %04o", v->root, mode,
+                 closed);
     }
 }

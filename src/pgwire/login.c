@@ -308,10 +308,10 @@ static bool is_own_user(Connection *c)
            (uid == net_own_uid() || uid == 0);
 }
 
-static HbaMethod limit_trust(Connection *c, HbaMethod method, bool by_host_rule)
+static HbaMethod limit_trust(Connection *c, HbaMethod method)
 {
     bool needs_password = method == HBA_TRUST && c->peer.family == NET_UNIX && !is_own_user(c) &&
-                          !server_may_trust_other_users(c->server, by_host_rule);
+                          !server_may_trust_other_users(c->server);
     return needs_password ? HBA_SCRAM : method;
 }
 
@@ -330,7 +330,7 @@ static Status choose_method(Connection *c, Ctx *cx)
     Rules *r = rules_get(s);
     Status st = ST_OK;
     if (r == NULL) {
-        l->rule.method = limit_trust(c, hba_default(&peer, is_own_user(c), l->found.admin_has_password), false);
+        l->rule.method = limit_trust(c, hba_default(&peer, is_own_user(c), l->found.admin_has_password));
         return ST_OK;
     }
     peer.interfaces = r->interfaces.v;
@@ -339,7 +339,7 @@ static Status choose_method(Connection *c, Ctx *cx)
     if (line == NULL || line->method == HBA_REJECT) {
         st = hba_refuse(line, &peer, cx->err);
     } else {
-        l->rule.method = limit_trust(c, line->method, true);
+        l->rule.method = limit_trust(c, line->method);
         l->rule.client_cert = line->client_cert;
         l->rule.whole_name = line->whole_name;
     }

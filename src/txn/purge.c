@@ -167,7 +167,7 @@ static Status free_dead(Ctx *cx, Purge *pg, PageId page, unsigned slot, const De
     TxnSystem *ts = pg->ts;
     OpNeed need = {.wal_bytes = wal_record_bytes(1, heap_slots_bytes(1) + PURGE_BODY_BYTES + 8 * d->n_chains),
                    .frames = 2,
-                   .is_undo = true};
+                   .is_undo = d->ptr != 0}; /* the sweep runs beside transactions and must not take their reserve */
     StoreOp op;
     BufFrame *f;
     HeapPage p;
@@ -594,8 +594,8 @@ static Status run_pass(Ctx *cx, Purge *pg, SweepExtent sweep)
     for (PendingFree f; pending_due(ts, pg->census.horizon, pg->durable, &f);) {
         TRY(free_pending(cx, pg, &f));
     }
-    TRY(sweep_some(cx, pg, sweep)); /* after the frees: on a full disk it fails, and they make room */
-    return prunes ? prune(cx, pg) : undo_trim_file(cx, &ts->undo);
+    TRY(prunes ? prune(cx, pg) : undo_trim_file(cx, &ts->undo));
+    return sweep_some(cx, pg, sweep); /* last: on a full disk it fails, and the other steps make room */
 }
 
 /* The pass before may take minutes, so the wait answers to interrupts. */

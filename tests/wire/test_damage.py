@@ -188,6 +188,20 @@ def maps_and_indexes_are_rebuilt_without_loss(d):
     assert d.run("SELECT count(*), max(length(note)) FROM item WHERE id > 0") == [(str(ROWS), "36000")]
 
 
+def packed_rows_survive_a_rebuild(d):
+    columns = ", ".join(f"c{n} text" for n in range(600))
+    values = ", ".join(f"'v{n}'" for n in range(599))
+    d.start().run(f"CREATE TABLE wide (label text PRIMARY KEY, {columns})",
+                  f"INSERT INTO wide SELECT 'wide key ' || i, {values}, repeat('z', 50000) "
+                  "FROM generate_series(1, 20) i", "ALTER TABLE wide DROP COLUMN c5")
+    rows = "SELECT md5(string_agg(wide::text, '' ORDER BY label)) FROM wide"
+    before = d.value(rows)
+    d.stop()
+    d.break_pages(lambda page: page.kind == INDEX and b"wide key" in page.content)
+    assert "Nothing is lost" in d.repair()
+    assert d.value(rows) == before
+
+
 def rows_outlive_their_catalog_rows(d):
     d.break_pages(lambda page: page.kind == TABLE and b"item_label" in page.content)
     report = d.repair()
@@ -238,6 +252,7 @@ TESTS = [
     prepared_transactions_outlive_damage_elsewhere,
     damaged_index_stops_neither_purge_nor_reindex,
     maps_and_indexes_are_rebuilt_without_loss,
+    packed_rows_survive_a_rebuild,
     rows_outlive_their_catalog_rows,
     list_of_storage_is_rebuilt_from_its_indexes,
     repair_asks_keeps_the_originals_and_can_be_resumed,

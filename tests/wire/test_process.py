@@ -130,6 +130,17 @@ def root_leaves_no_files_of_its_own():
         assert "Permission denied" in refusal("--data", s.data, "--port", s.port)
 
 
+def a_database_of_roots_stays_so():
+    need_root()
+    with server.Server(PROGRAM) as s:
+        s.stop()
+        os.chown(s.data, NOBODY, NOBODY)
+        assert uids(s.start()) == {0} and s.stop() == 0
+        os.chown(s.data, 0, NOBODY)
+        os.chmod(s.data, 0o770)
+        assert run(PROGRAM, "check", s.data).returncode == 0 and mode(s.data) == 0o770
+
+
 def only_a_known_user_can_be_named():
     with tempfile.TemporaryDirectory() as folder:
         assert "no user" in refusal("--data", f"{folder}/data", "--run-as", "no such user")
@@ -272,7 +283,7 @@ def the_default_mode_trusts_nobody_new():
         rules.write_text("local all all trust\n", encoding="ascii")
         with server_with_sockets(folder, folder) as s:
             s.connect().query("create role app login password 'secret'")
-            assert login_as_nobody(s) == "in"
+            assert login_as_nobody(s) == "28P01"
         for options in (["--listen", ""], ["--set", f"hba_file={rules}"]):
             with server_with_sockets(folder, folder, *options) as s:
                 assert login_as_nobody(s) == "28P01" and login_as_nobody(s, user="app", password="secret") == "in"
@@ -300,6 +311,7 @@ def the_socket_of_another_server_is_left_alone():
 
 
 tap.run(root_is_warned_and_can_hand_a_directory_over, root_leaves_no_files_of_its_own, only_a_known_user_can_be_named,
+        a_database_of_roots_stays_so,
         make_run_works_below_a_closed_directory, the_log_is_private_and_rotates, an_open_directory_is_closed,
         a_file_size_limit_is_a_full_disk, a_refused_io_uring_is_replaced, an_old_processor_is_named,
         sockets_follow_their_settings, the_default_mode_trusts_nobody_new, the_socket_of_another_server_is_left_alone)

@@ -1,6 +1,7 @@
 /*
  * catalog/salvage/rows.c: reading a table's rows from whichever pages say that they belong to it.
  */
+#include "access/heap_packed.h"
 #include "base/try.h"
 #include "catalog/salvage/salvage_int.h"
 
@@ -13,6 +14,27 @@ static Status read_long_value(Ctx *cx, StoreObject *table, HeapValue *io_value)
     }
     TRY(overflow_read(cx, table, (PageId){io_value->view.ref}, len, 0, len, bytes));
     *io_value = heap_string(bytes, len);
+    return ST_OK;
+}
+
+static Status read_packed_row(Ctx *cx, StoreObject *table, const HeapPage *page, unsigned slot, HeapValue *out_row)
+{
+    const uint16_t n = page->layout->n_columns;
+    uint16_t *columns = ARENA_ARRAY(cx->arena, uint16_t, n + 1U);
+    if (columns == NULL) {
+        return ctx_nomem(cx, n * sizeof *columns);
+    }
+    for (uint16_t c = 0; c < n; c++) {
+        columns[c] = c;
+    }
+    TRY(heap_packed_read(cx, object_store(table), page, slot, columns, n, out_row));
+    for (uint16_t c = 0; c < n; c++) {
+        if (page->layout->columns[c].dropped) {
+            out_row[c] = heap_null();
+        } else if (out_row[c].state == HEAP_OVERFLOW) {
+            TRY(read_long_value(cx, table, &out_row[c]));
+        }
+    }
     return ST_OK;
 }
 
@@ -50,7 +72,8 @@ static Status read_slots(Ctx *cx, RowReader *r, StoreObject *table, const HeapPa
             continue;
         }
         const ArenaMark mark = arena_mark(cx->arena);
-        Status st = read_row(cx, table, page, slot, strings, row);
+        Status st =
+            page->packed ? read_packed_row(cx, table, page, slot, row) : read_row(cx, table, page, slot, strings, row);
         if (st == ST_CORRUPTED) {
             err_clear(cx->err);
             r->unreadable++;
