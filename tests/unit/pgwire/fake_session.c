@@ -8,6 +8,7 @@
 #include "auth/password.h"
 #include "os/thread.h"
 #include "fake_session.h"
+#include "session/client_text.h"
 #include "settings/settings.h"
 
 enum { FAKE_SETTINGS = 32, FAKE_SESSIONS = 4096, FAKE_NAMES = 16 };
@@ -156,6 +157,40 @@ ServerSettings *engine_settings(Engine *e)
 SettingValue server_setting(ServerSettings *s, SettingId id)
 {
     return (void)s, (void)id, (SettingValue){.i = 0};
+}
+
+SettingSource server_setting_source(ServerSettings *s, SettingId id)
+{
+    return (void)s, (void)id, SETTING_FROM_DEFAULT;
+}
+
+uint32_t engine_temp_files_open_max(Engine *e)
+{
+    return (void)e, 0;
+}
+
+/* These sessions speak UTF-8, so the server has nothing to convert. */
+Converter *session_converter(Session *s)
+{
+    return (void)s, NULL;
+}
+Status client_text_in(Converter *c, Ctx *cx, Str *io_text)
+{
+    (void)c, (void)cx, (void)io_text;
+    UNREACHABLE();
+}
+Status client_text_out(Converter *c, Ctx *cx, Str *io_text)
+{
+    return client_text_in(c, cx, io_text);
+}
+Status client_statement_in(Session *s, Converter *c, Ctx *cx, Str *io_text)
+{
+    return (void)s, client_text_in(c, cx, io_text);
+}
+void client_error_out(Converter *c, const Error *e, Error *out_error)
+{
+    (void)c, (void)e, (void)out_error;
+    UNREACHABLE();
 }
 
 Budget *engine_budget(Engine *e)
