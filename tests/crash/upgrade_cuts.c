@@ -334,7 +334,7 @@ static void a_power_cut_at_any_io_loses_nothing(void **state)
         restart_after_cut(&q, old, io, mix64(io));
         restart_after_cut(&q, old, io, cuts % 2 == 0 ? 0 : UINT64_MAX);
     }
-    print_message("%u of %llu I/Os change the disk\n", cuts, (unsigned long long)simdisk_io_count(q.disk));
+    print_message("# %u of %llu I/Os change the disk\n", cuts, (unsigned long long)simdisk_io_count(q.disk));
     assert_true(cuts > 10);
     sql_close(&q);
 }
