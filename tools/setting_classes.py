@@ -38,6 +38,8 @@ HARMLESS = {
         max_pred_locks_per_page max_pred_locks_per_relation max_pred_locks_per_transaction max_stack_depth
         max_worker_processes min_dynamic_shared_memory remove_temp_files_after_crash shared_buffers shared_memory_type
         temp_buffers temp_tablespaces"""),
+    "Damaged pages": ("A page with a wrong checksum is an error all the same. `zero_damaged_pages` skips it.",
+                      "ignore_checksum_failure"),
     "Write-ahead log": ("The log is always synced and pages are always protected against torn writes, whatever these "
                         "say. `synchronous_commit = off` is the way to faster commits.", """
         checkpoint_completion_target checkpoint_flush_after checkpoint_warning commit_delay commit_siblings

@@ -125,11 +125,7 @@ def damaged_page_is_named_and_can_be_skipped(d):
     saved = int(connection.query("SET zero_damaged_pages = on;" + COUNT)[-1].rows[0][0])
     assert ROWS - 500 < saved < ROWS
     assert connection.query("SELECT stock FROM item WHERE id = 1500")[-1].rows == []
-    try:
-        connection.query("SET ignore_checksum_failure = on")
-        raise AssertionError("ignore_checksum_failure is accepted")
-    except PgError as error:
-        assert error.sqlstate == "0A000"
+    assert 'of table "item"' in error_of(d, "SET ignore_checksum_failure = on;" + COUNT)
     connection.close()
     assert 'of table "item"' in error_of(d, "INSERT INTO item DEFAULT VALUES", COUNT)
     d.stop()
