@@ -53,6 +53,10 @@ class Server:
     def log(self):
         return pathlib.Path(self.folder, "log").read_text(encoding="utf-8", errors="replace")
 
+    def has_warned(self):
+        """Does the log have a warning, other than the one that root gets for running the server?"""
+        return any("WARNING" in line and "running as root" not in line for line in self.log().splitlines())
+
     def sanitizer_report(self):
         """The lines of the log from the first report of a sanitizer on."""
         report = re.search(r"^.*(Sanitizer|runtime error):(?s:.*)", self.log(), re.MULTILINE)

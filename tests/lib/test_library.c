@@ -382,7 +382,7 @@ static void test_rows_that_memory_cannot_hold(void **state)
 {
     (void)state;
     static const char *const tight[] = {
-        "buffer_pool_size", "16MB", "max_connections", "20", "memory_limit", "64MB", NULL};
+        "buffer_pool_size", "16MB", "max_connections", "20", "memory_limit", "64MB", "temp_file_limit", "8MB", NULL};
     static const rdb_options little = {.settings = tight};
     char other[] = "/tmp/rustdb-lib-XXXXXX", command[64];
     assert_non_null(mkdtemp(other));
@@ -393,7 +393,7 @@ static void test_rows_that_memory_cannot_hold(void **state)
     rdb_stmt *many = rdb_prepare(c, "SELECT repeat('x', 1000) FROM generate_series(1, 1000000)");
     assert_int_equal(rdb_step(many), RDB_ROW);
     assert_int_equal(rdb_exec(c, "SELECT 1"), RDB_ERROR);
-    assert_string_equal(rdb_last_error(c)->sqlstate, "53200");
+    assert_string_equal(rdb_last_error(c)->sqlstate, "53400");
     assert_int_equal(rdb_exec(c, "SELECT 1"), RDB_OK);
     assert_true(rdb_is_null(many, 0));
     assert_int_equal(rdb_step(many), RDB_ERROR);

@@ -132,7 +132,7 @@ def check_stopped(rustdb):
     rustdb.stop()
     check = subprocess.run([rustdb.program, "check", rustdb.data], capture_output=True, text=True)
     rustdb.start()
-    if check.returncode != 0 or "WARNING" in rustdb.log():
+    if check.returncode != 0 or rustdb.has_warned():
         raise Differs(check.stdout + check.stderr)
 
 

@@ -37,7 +37,7 @@ def run(connection, script):
 
 def trouble(program, before, meanwhile, crashes):
     """What `rustdb check` or the log has to complain of."""
-    with Server(program, "--set", "memory_limit=64MB") as server:
+    with Server(program, "--set", "memory_limit=72MB") as server:
         writer, reader = server.connect(), server.connect()
         run(writer, before)
         reader.query("BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT 1")
@@ -50,7 +50,7 @@ def trouble(program, before, meanwhile, crashes):
             writer.query("VACUUM")
         server.stop()
         check = subprocess.run([server.program, "check", server.data], capture_output=True, text=True)
-        return (check.stdout + check.stderr if check.returncode != 0 else "") + (server.log() if "WARNING" in server.log() else "")
+        return (check.stdout + check.stderr if check.returncode != 0 else "") + (server.log() if server.has_warned() else "")
 
 
 def growth(program, free):

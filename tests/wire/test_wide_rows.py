@@ -66,7 +66,7 @@ def check_offline(s):
     assert s.stop() == 0
     check = subprocess.run([PROGRAM, "check", s.data], capture_output=True, text=True, check=False)
     assert check.returncode == 0, check.stdout + check.stderr
-    assert "WARNING" not in s.log(), s.log()
+    assert not s.has_warned(), s.log()
     s.start()
 
 
