@@ -129,7 +129,7 @@ static int find_column(JsonReader *j, Str key)
         return fail(j, "brings the number of different keys above 1600, the most columns that a table can have");
     }
     j->column = j->record->n++;
-    j->record->fields[j->column] = (Field){FIELD_NULL};
+    j->record->fields[j->column] = (Field){.kind = FIELD_NULL};
     j->status = nameset_add(j->cx, keys, key);
     return j->status == ST_OK;
 }

@@ -29,17 +29,17 @@ typedef struct Rule {
 } Rule;
 
 static const Rule rules[CAT_TABLE_COUNT] = {
-    [CAT_pg_auth_members] = {ATTACH},
-    [CAT_pg_authid] = {ADD_ONLY},
+    [CAT_pg_auth_members] = {.treatment = ATTACH},
+    [CAT_pg_authid] = {.treatment = ADD_ONLY},
     [CAT_pg_class] = {REPLACE, .kept = COLUMN(pg_class_relowner) | COLUMN(pg_class_relfilenode) |
                                        COLUMN(pg_class_relpages) | COLUMN(pg_class_reltuples) |
                                        COLUMN(pg_class_relallvisible)},
     [CAT_pg_depend] = {REPLACE, .object = pg_depend_objid},
-    [CAT_pg_description] = {ATTACH},
-    [CAT_pg_init_privs] = {ATTACH},
-    [CAT_pg_namespace] = {ADD_ONLY},
-    [CAT_pg_shdescription] = {ATTACH},
-    [CAT_pg_tablespace] = {ADD_ONLY},
+    [CAT_pg_description] = {.treatment = ATTACH},
+    [CAT_pg_init_privs] = {.treatment = ATTACH},
+    [CAT_pg_namespace] = {.treatment = ADD_ONLY},
+    [CAT_pg_shdescription] = {.treatment = ATTACH},
+    [CAT_pg_tablespace] = {.treatment = ADD_ONLY},
     [CAT_pg_type] = {REPLACE, .kept = COLUMN(pg_type_typowner)},
 };
 
