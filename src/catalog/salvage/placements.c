@@ -226,7 +226,8 @@ static Status take_row(void *arg, Ctx *cx, const HeapValue *row, Tid tid)
 
 Status placements_load(Ctx *cx, CatSalvage *s)
 {
-    CatTable table = {.storage = {0}};
+    CatTable table;
+    memset(&table, 0, sizeof table);
     ObjectDamage damage;
     TRY(locate(cx, s, &table));
     TRY(txn_salvage_release_table(cx, s->ts, table.storage.object.id));
