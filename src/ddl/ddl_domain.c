@@ -278,12 +278,18 @@ static Status try_users(Ddl *d, const Trial *t, Oid domain, Oid type, bool conta
     CatDependency *by;
     uint32_t n;
     TRY(ddl_type_holders(d, type, &by, &n));
+    /* The array type comes first, as in PostgreSQL. The order of the list depends on where purge has made room. */
+    for (uint32_t i = 0; i < n; i++) {
+        if (by[i].object.class_id == CLASS_TYPE && by[i].type == 'i') {
+            TRY(try_users(d, t, domain, by[i].object.oid, true));
+        }
+    }
     for (uint32_t i = 0; i < n; i++) {
         CatAddress a = by[i].object;
         if (a.class_id == CLASS_RELATION && a.sub > 0) {
             TRY(try_column(d, t, domain, a, container));
-        } else if (a.class_id == CLASS_TYPE) {
-            TRY(try_users(d, t, domain, a.oid, container || by[i].type == 'i'));
+        } else if (a.class_id == CLASS_TYPE && by[i].type != 'i') {
+            TRY(try_users(d, t, domain, a.oid, container));
         }
     }
     return ST_OK;

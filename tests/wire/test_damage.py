@@ -82,7 +82,7 @@ def either_copy_of_the_control_file_will_do(d):
                       *(f"UPDATE item SET note = repeat('{n}', 4000000) WHERE id = 7" for n in range(5)), "CHECKPOINT",
                       "INSERT INTO other VALUES (0)")
         d.kill()
-        d.overwrite("control", copy * d.path("control").stat().st_size // 2, b"damage")
+        d.overwrite("control", copy * 4096, b"damage")
         assert int(d.start().value("SELECT count(*) FROM other")) == 100 + 101 * (copy + 1)
         d.stop()
 
