@@ -2,6 +2,7 @@
 
     tests/failures/test_failures.py PROGRAM [slow_checks]      (PROGRAM is linked with faults_by_value.c)
 """
+import contextlib
 import json
 import os
 import pathlib
@@ -33,7 +34,8 @@ def ends_connection(connection, sql, data=None):
     except PgError as e:
         assert (e.fields["S"], e.sqlstate) == ("FATAL", "XX000"), e
         assert e.fields["D"] == 'Assertion "injected" failed at src/types/io.c:1 in fault.', e.fields
-        assert connection.buffer.read() == b""
+        with contextlib.suppress(ConnectionResetError):  # the server closes with COPY data unread
+            assert connection.buffer.read() == b""
         return
     raise AssertionError(f"no error: {sql}")
 
