@@ -65,6 +65,7 @@ typedef struct SessionModules {
     const CommandTable *const *commands; /* ends with NULL; no tag stands in two tables */
     const CopyOps *copy;
     const DdlOps *ddl;
+    const struct Language *const *languages; /* of routines (routine.h); ends with NULL, and may be NULL */
 } SessionModules;
 
 /* engine_open, with the modules named by the caller. They must outlive the engine. */
