@@ -2,7 +2,7 @@
  * ddl/commands.c: the table of this module's statements. A new statement is a function and a row.
  */
 #include "ddl/ddl.h"
-#include "ddl/ddl_int.h"
+#include "ddl/object_class.h"
 
 /* ---- names that depend on clauses ---- */
 
@@ -55,14 +55,14 @@ static const char *define_name(const AstNode *tree)
       "ALTER DEFAULT PRIVILEGES", NULL, 0) \
     X(ALTER_DOMAIN_STMT, AlterDomainStmt, ddl_alter_domain, "ALTER DOMAIN", NULL, 0) \
     X(ALTER_ENUM_STMT, AlterEnumStmt, ddl_alter_enum, "ALTER TYPE", NULL, 0) \
-    X(ALTER_OWNER_STMT, AlterOwnerStmt, ddl_alter_owner, "ALTER ... OWNER TO", NULL, 0) \
+    X(ALTER_OWNER_STMT, AlterOwnerStmt, object_alter_owner, "ALTER ... OWNER TO", NULL, 0) \
     X(ALTER_ROLE_SET_STMT, AlterRoleSetStmt, role_alter_set, "ALTER ROLE", NULL, 0) \
     X(ALTER_ROLE_STMT, AlterRoleStmt, role_alter, "ALTER ROLE", NULL, 0) \
-    X(ALTER_SCHEMA_STMT, AlterSchemaStmt, ddl_set_schema, "ALTER ... SET SCHEMA", NULL, 0) \
+    X(ALTER_SCHEMA_STMT, AlterSchemaStmt, object_alter_schema, "ALTER ... SET SCHEMA", NULL, 0) \
     X(ALTER_SEQ_STMT, AlterSeqStmt, ddl_alter_sequence, "ALTER SEQUENCE", NULL, 0) \
     X(ALTER_TABLE_STMT, AlterTableStmt, ddl_alter_table, "ALTER TABLE", alter_table_name, 0) \
     X(CLUSTER_STMT, ClusterStmt, ddl_cluster, "CLUSTER", NULL, COMMAND_READS) \
-    X(COMMENT_STMT, CommentStmt, ddl_comment, "COMMENT", NULL, 0) \
+    X(COMMENT_STMT, CommentStmt, object_comment_on, "COMMENT", NULL, 0) \
     X(COMPOSITE_TYPE_STMT, CompositeTypeStmt, ddl_create_composite, "CREATE TYPE", NULL, 0) \
     X(CREATE_DATABASE_STMT, CreateDatabaseStmt, database_create, "CREATE DATABASE", NULL, 0) \
     X(CREATE_DOMAIN_STMT, CreateDomainStmt, ddl_create_domain, "CREATE DOMAIN", NULL, 0) \
@@ -75,14 +75,14 @@ static const char *define_name(const AstNode *tree)
     X(DROP_DATABASE_STMT, DropDatabaseStmt, database_drop, "DROP DATABASE", NULL, 0) \
     X(DROP_OWNED_STMT, DropOwnedStmt, ddl_drop_owned, "DROP OWNED", NULL, 0) \
     X(DROP_ROLE_STMT, DropRoleStmt, role_drop_all, "DROP ROLE", NULL, 0) \
-    X(DROP_STMT, DropStmt, ddl_drop, "DROP", NULL, 0) \
+    X(DROP_STMT, DropStmt, object_drop, "DROP", NULL, 0) \
     X(GRANT_ROLE_STMT, GrantRoleStmt, role_grant, "GRANT ROLE", grant_role_name, 0) \
     X(GRANT_STMT, GrantStmt, ddl_grant, "GRANT", grant_name, 0) \
     X(INDEX_STMT, IndexStmt, ddl_create_index, "CREATE INDEX", NULL, 0) \
     X(REASSIGN_OWNED_STMT, ReassignOwnedStmt, ddl_reassign_owned, "REASSIGN OWNED", NULL, 0) \
     X(REFRESH_MATVIEW_STMT, RefreshMatViewStmt, ddl_refresh_matview, "REFRESH MATERIALIZED VIEW", NULL, 0) \
     X(REINDEX_STMT, ReindexStmt, ddl_reindex, "REINDEX", NULL, COMMAND_READS) \
-    X(RENAME_STMT, RenameStmt, ddl_rename, "ALTER ... RENAME", NULL, 0) \
+    X(RENAME_STMT, RenameStmt, object_rename, "ALTER ... RENAME", NULL, 0) \
     X(TRUNCATE_STMT, TruncateStmt, ddl_truncate, "TRUNCATE TABLE", NULL, 0) \
     X(VACUUM_STMT, VacuumStmt, maintain_vacuum, "VACUUM", vacuum_name, COMMAND_READS) \
     X(VIEW_STMT, ViewStmt, ddl_create_view, "CREATE VIEW", NULL, 0)

@@ -9,7 +9,7 @@
 #include <stdlib.h>
 
 #include "os/thread.h"
-#include "ddl/ddl_int.h"
+#include "ddl/object_class.h"
 #include "session/engine/table_counts.h"
 
 /* Why an object goes; several reasons may meet. */
@@ -80,6 +80,10 @@ static Status lock_object(const Drop *p, CatAddress a)
     Oid oid;
     if (p->check_only) {
         return ST_OK;
+    }
+    const ObjectClass *c = object_class_of_id(a.class_id);
+    if (c != NULL) {
+        return object_lock(d, c, a.oid, LOCK_ACCESS_EXCLUSIVE);
     }
     if (a.class_id == CLASS_TYPE) {
         return ddl_lock_object(d, CAT_TYPE, a.oid, LOCK_ACCESS_EXCLUSIVE);
@@ -442,6 +446,10 @@ static Status drop_one(Ddl *d, const Doomed *x)
 {
     if (goes_with_its_whole(x)) {
         return ST_OK;
+    }
+    const ObjectClass *c = object_class_of_id(x->object.class_id);
+    if (c != NULL) {
+        return object_remove(d, c, x->object.oid);
     }
     switch (x->object.class_id) {
     case CLASS_RELATION: return drop_relation(d, x);

@@ -363,6 +363,7 @@ STATUS ddl_alter_default_privileges(Ddl *d, const AstAlterDefaultPrivilegesStmt 
 /* Gives a new table ('r') or sequence ('S') of the current role the ACL that it begins with. */
 STATUS default_acl_of_relation(Ddl *d, char kind, Oid relation, Oid schema);
 STATUS default_acl_of_type(Ddl *d, Oid type, Oid schema);
+STATUS default_acl_of_routine(Ddl *d, Oid schema, HeapValue *out_acl);
 STATUS default_acl_of_schema(Ddl *d, Oid schema, Oid owner);
 /* With a schema that is dropped, or (DROP OWNED) with a role: what it set, and what others set for it. 0 = any. */
 STATUS default_acl_forget(Ddl *d, Oid schema, Oid role);

@@ -30,6 +30,7 @@ ddl_sources = files(
   'maintain/analyze.c',
   'maintain/analyze_column.c',
   'maintain/maintain.c',
+  'object_class.c',
   'role/default_acl.c',
   'role/grant.c',
   'role/grant_column.c',

@@ -196,6 +196,11 @@ STATUS default_acl_of_type(Ddl *d, Oid type, Oid schema)
     return acl.state == HEAP_PRESENT ? catalog_set_type(d->cx, d->v, type, pg_type_typacl, acl) : ST_OK;
 }
 
+STATUS default_acl_of_routine(Ddl *d, Oid schema, HeapValue *out_acl)
+{
+    return first_acl(d, kind_of_type('f'), d->s->role, schema, out_acl);
+}
+
 STATUS default_acl_of_schema(Ddl *d, Oid schema, Oid owner)
 {
     CatRow row;

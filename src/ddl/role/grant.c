@@ -4,8 +4,10 @@
  * Key idea: all objects are found and locked against other GRANTs first; then each gets a new ACL (acl_change.c). Nobody who uses the object has
  * to wait. A role that can change nothing of a relation takes no lock on it: it would wait, and make others wait, for a refusal.
  */
+#include <stdio.h>
+
 #include "catalog/role_rights.h"
-#include "ddl/ddl_int.h"
+#include "ddl/object_class.h"
 
 /* An object that has an ACL. */
 typedef struct Target {
@@ -36,13 +38,17 @@ typedef struct Grant {
     VEC(Target) targets;
 } Grant;
 
-static const Secured *secured_in(CatTableNo table)
+static Secured secured_in(CatTableNo table)
 {
+    const ObjectClass *c = object_class_of_table(table);
     const Secured *s = secured;
+    if (c != NULL) {
+        return (Secured){table, c->by_oid, c->name, c->owner, c->acl};
+    }
     while (s->table != table) {
         s++;
     }
-    return s;
+    return *s;
 }
 
 /* ---- objects ---- */
@@ -129,6 +135,23 @@ static Status find_type(Grant *g, const AstNames *names)
                : ddl_fail(d, -1, ST_WRONG_OBJECT_TYPE, "\"%s\" is not a domain", o.name);
 }
 
+static Status add_of_class(Grant *g, const ObjectClass *c, Oid oid)
+{
+    if (oid < OID_FIRST_NORMAL) {
+        return ddl_fail(g->d, -1, ST_FEATURE_NOT_SUPPORTED, "%s on a built-in %s is not supported",
+                        g->q->is_grant ? "GRANT" : "REVOKE", ast_object_name(g->q->object_kind));
+    }
+    TRY(object_lock(g->d, c, oid, LOCK_SHARE_UPDATE_EXCLUSIVE));
+    return add_target(g, c->acl_kind, c->table, oid);
+}
+
+static Status find_of_class(Grant *g, const ObjectClass *c, const AstNode *name)
+{
+    Oid oid = 0;
+    TRY(c->lookup(g->d, g->q->object_kind, name, false, &oid));
+    return add_of_class(g, c, oid);
+}
+
 typedef struct InSchema {
     Grant *g;
     Oid schema;
@@ -146,7 +169,30 @@ static Status note_relation(void *arg, Ctx *cx, const CatRow *row)
                : ST_OK;
 }
 
-/* ALL TABLES IN SCHEMA. There are no functions but those of pg_catalog and information_schema, which keep their rights. */
+/* ALL FUNCTIONS leaves out the procedures. */
+static Status find_routines_in(Grant *g, Oid schema)
+{
+    Ddl *d = g->d;
+    CatDependency *members;
+    uint32_t n;
+    const ObjectClass *c = object_class_of_table(CAT_pg_proc);
+    if (schema < OID_FIRST_NORMAL && schema != OID_PUBLIC) {
+        return ddl_unsupported(d, -1, "GRANT on functions of the system");
+    }
+    TRY(catalog_dependents(d->cx, d->v, (CatAddress){CLASS_NAMESPACE, schema, 0}, &members, &n));
+    for (uint32_t i = 0; i < n; i++) {
+        CatRow row = {0};
+        TRY(members[i].object.class_id == CLASS_FUNCTION ? object_row(d, c, members[i].object.oid, &row) : ST_OK);
+        if (row.values != NULL &&
+            (g->q->object_kind == AST_OBJECT_ROUTINE ||
+             (row.values[pg_proc_prokind].u8 == 'p') == (g->q->object_kind == AST_OBJECT_PROCEDURE))) {
+            TRY(add_of_class(g, c, members[i].object.oid));
+        }
+    }
+    return ST_OK;
+}
+
+/* ALL TABLES IN SCHEMA, and its like. */
 static Status find_all_in(Grant *g, Str name)
 {
     Ddl *d = g->d;
@@ -156,9 +202,7 @@ static Status find_all_in(Grant *g, Str name)
     bool relations = g->q->object_kind == AST_OBJECT_TABLE || g->q->object_kind == AST_OBJECT_SEQUENCE;
     TRY(catalog_schema(d->cx, d->v, name, &in.schema));
     if (!relations) {
-        return in.schema >= OID_FIRST_NORMAL || in.schema == OID_PUBLIC
-                   ? ST_OK
-                   : ddl_unsupported(d, -1, "GRANT on functions of the system");
+        return find_routines_in(g, in.schema);
     }
     TRY(cat_scan(d->cx, d->v, CAT_pg_class, note_relation, &in));
     for (size_t i = first; i < g->targets.n; i++) {
@@ -179,6 +223,7 @@ static Status find_all_in(Grant *g, Str name)
 static Status find_targets(Grant *g)
 {
     const AstGrantStmt *q = g->q;
+    const ObjectClass *c = object_class_of_kind(q->object_kind);
     for (uint32_t i = 0; i < q->objects.count; i++) {
         const AstNode *n = q->objects.items[i];
         if (n->tag == AST_RANGE_VAR) {
@@ -189,6 +234,8 @@ static Status find_targets(Grant *g)
             TRY(find_object(g, AST_CAST(n, Name, NAME)->names.items[0]));
         } else if (q->object_kind == AST_OBJECT_TYPE || q->object_kind == AST_OBJECT_DOMAIN) {
             TRY(find_type(g, &AST_CAST(n, Name, NAME)->names));
+        } else if (c != NULL && c->acl != 0) {
+            TRY(find_of_class(g, c, n));
         } else {
             return ddl_fail(g->d, -1, ST_FEATURE_NOT_SUPPORTED, "%s on a %s is not supported",
                             q->is_grant ? "GRANT" : "REVOKE", ast_object_name(q->object_kind));
@@ -240,6 +287,7 @@ static const char *mode_word(AclMode mode)
 /* A table may turn out to be a sequence. */
 static AclMode modes_of(const AstGrantStmt *q)
 {
+    const ObjectClass *c = object_class_of_kind(q->object_kind);
     switch (q->object_kind) {
     case AST_OBJECT_TABLE: return acl_default_owner('r') | acl_default_owner('s');
     case AST_OBJECT_SEQUENCE: return acl_default_owner('s');
@@ -247,7 +295,7 @@ static AclMode modes_of(const AstGrantStmt *q)
     case AST_OBJECT_DATABASE: return acl_default_owner('d');
     case AST_OBJECT_TYPE:
     case AST_OBJECT_DOMAIN: return acl_default_owner('T');
-    default: return acl_default_owner('f');
+    default: return c != NULL ? acl_default_owner(c->acl_kind) : 0;
     }
 }
 
@@ -316,6 +364,10 @@ static Status modes_for(const Grant *g, const Target *t, const char *name, AclMo
 
 static const char *kind_word(const Target *t, const HeapValue *row)
 {
+    const ObjectClass *c = object_class_of_table(t->table);
+    if (c != NULL) {
+        return ast_object_name(c->kinds[0]);
+    }
     switch (t->kind) {
     case 's': return "sequence";
     case 'n': return "schema";
@@ -334,9 +386,11 @@ static const char *kind_word(const Target *t, const HeapValue *row)
 static Status tell_missing(const Grant *g, const Target *t, const HeapValue *row, AclMode wanted, AclMode grantable)
 {
     Ddl *d = g->d;
-    const Secured *s = secured_in(t->table);
+    const Secured columns = secured_in(t->table), *s = &columns;
     AclMode all = acl_default_owner(t->kind), allowed, may_grant;
-    Str name = cat_get_str(&row[s->name]);
+    char number[16];
+    (void)snprintf(number, sizeof number, "%u", t->oid);
+    const Str name = s->name != 0 ? cat_get_str(&row[s->name]) : str_from(number);
     if (grantable == 0) {
         const CatSecured object = {t->kind, t->oid, cat_get_oid(&row[s->owner]), &row[s->acl]};
         TRY(catalog_rights(d->cx, d->v, &object, d->s->role, all, &allowed, &may_grant));
@@ -356,7 +410,11 @@ static Status tell_missing(const Grant *g, const Target *t, const HeapValue *row
 static Status write_acl(Ddl *d, const Secured *s, Oid oid, const CatRow *row, const Acl *acl)
 {
     CatSet set = {.column = s->acl};
+    const ObjectClass *c = object_class_of_table(s->table);
     TRY(acl_write(d->cx, acl, &set.value));
+    if (c != NULL) {
+        return object_set(d, c, row, &set, 1);
+    }
     return s->table == CAT_pg_class ? catalog_set_relation(d->cx, d->v, oid, pg_class_relacl, set.value)
                                     : cat_set(d->cx, d->v, s->table, row, &set, 1);
 }
@@ -364,7 +422,7 @@ static Status write_acl(Ddl *d, const Secured *s, Oid oid, const CatRow *row, co
 static Status change_target(const Grant *g, const Target *t)
 {
     Ddl *d = g->d;
-    const Secured *s = secured_in(t->table);
+    const Secured columns = secured_in(t->table), *s = &columns;
     CatRow row;
     Acl acl;
     Oid grantor;
@@ -379,7 +437,7 @@ static Status change_target(const Grant *g, const Target *t)
         return ddl_fail(d, -1, ST_INSUFFICIENT_PRIVILEGE, "permission denied for table %s",
                         cat_get_str(&row.values[s->name]).p);
     }
-    TRY(modes_for(g, t, cat_get_str(&row.values[s->name]).p, &wanted));
+    TRY(modes_for(g, t, s->name != 0 ? cat_get_str(&row.values[s->name]).p : "", &wanted));
     if (!g->terms.all && g->terms.modes == 0) {
         return grant_columns(d, &g->terms, t->oid, &row.values[s->acl], 0, t->powerless);
     }
@@ -440,7 +498,7 @@ STATUS grant_strip_acl(Ddl *d, Oid owner, Oid role, Acl *io, bool *out_changed)
 
 STATUS grant_forget_role(Ddl *d, CatTableNo table, Oid oid, Oid role)
 {
-    const Secured *s = secured_in(table);
+    const Secured columns = secured_in(table), *s = &columns;
     CatRow row;
     Acl acl;
     HeapValue key = cat_oid(oid);

@@ -1,6 +1,7 @@
 /*
  * ddl/role/role_drop.c: DROP ROLE: not while something is its own, in whatever database.
  */
+#include "ddl/object_class.h"
 #include "ddl/role/role_int.h"
 #include "ddl/role/role_password.h"
 
@@ -12,6 +13,7 @@ typedef struct Owned {
     StrBuf text;
     uint32_t n;
     CatTableNo table;
+    bool elsewhere; /* in another database, whose objects are only counted */
 } Owned;
 
 static Status note_column(Owned *o, Ctx *cx, const HeapValue *row)
@@ -67,6 +69,31 @@ static Status scan_owned(Owned *o, CatView *v, CatTableNo table)
     return cat_scan(o->d->cx, v, table, note_owned, o);
 }
 
+static Status note_object(void *arg, Ctx *cx, const CatRow *row)
+{
+    Owned *o = arg;
+    const ObjectClass *c = object_class_of_table(o->table);
+    const bool owned = cat_get_oid(&row->values[c->owner]) == o->role;
+    bool named = owned;
+    const char *words;
+    TRY(owned || c->acl == 0 ? ST_OK : acl_mentions(cx, o->d->v, &row->values[c->acl], o->role, &named));
+    if (!named || o->n++ >= OWNED_LISTED_MAX || o->elsewhere) {
+        return ST_OK;
+    }
+    TRY(ddl_in_words(o->d, (CatAddress){c->class_id, cat_get_oid(&row->values[0]), 0}, &words));
+    strbuf_printf(&o->text, "%s%s %s", o->text.len > 0 ? "\n" : "", owned ? "owner of" : "privileges for", words);
+    return o->text.failed ? ctx_nomem(cx, o->text.len) : ST_OK;
+}
+
+static Status scan_object_classes(Owned *o, CatView *v)
+{
+    for (const ObjectClass *const *c = object_classes; *c != NULL; c++) {
+        o->table = (*c)->table;
+        TRY((*c)->owner != 0 ? cat_scan(o->d->cx, v, o->table, note_object, o) : ST_OK);
+    }
+    return ST_OK;
+}
+
 /* The objects in another database are only counted. */
 static Status note_database(void *arg, Ctx *cx, const CatRow *row)
 {
@@ -77,7 +104,7 @@ static Status note_database(void *arg, Ctx *cx, const CatRow *row)
         return ST_OK;
     }
     Str name = cat_get_str(&row->values[pg_database_datname]);
-    Owned there = {.d = o->d, .role = o->role};
+    Owned there = {.d = o->d, .role = o->role, .elsewhere = true};
     TRY(catalog_view_init(cx, o->d->v->catalog, oid, o->role, &view));
     strbuf_init(&there.text, cx->budget);
     catalog_view_begin(&view, o->d->v->txn); /* the transaction ends through our own view */
@@ -85,6 +112,7 @@ static Status note_database(void *arg, Ctx *cx, const CatRow *row)
     st = st == ST_OK ? scan_owned(&there, &view, CAT_pg_attribute) : st;
     st = st == ST_OK ? scan_owned(&there, &view, CAT_pg_namespace) : st;
     st = st == ST_OK ? scan_owned(&there, &view, CAT_pg_type) : st;
+    st = st == ST_OK ? scan_object_classes(&there, &view) : st;
     Ddl in_it = *o->d;
     in_it.v = &view;
     st = st == ST_OK ? default_acl_mentions(&in_it, o->role, &there.text, &there.n) : st;
@@ -108,6 +136,7 @@ static Status refuse_owner(Ddl *d, const CatObject *role)
     st = st == ST_OK ? scan_owned(&o, d->v, CAT_pg_type) : st;
     st = st == ST_OK ? scan_owned(&o, d->v, CAT_pg_class) : st;
     st = st == ST_OK ? scan_owned(&o, d->v, CAT_pg_attribute) : st;
+    st = st == ST_OK ? scan_object_classes(&o, d->v) : st;
     st = st == ST_OK ? default_acl_mentions(d, role->oid, &o.text, &o.n) : st;
     st = st == ST_OK ? cat_scan(d->cx, d->v, CAT_pg_database, note_database, &o) : st;
     if (st == ST_OK && o.n > 0) {

@@ -2,6 +2,7 @@
  * ddl/role/role_owned.c: DROP OWNED, REASSIGN OWNED: what a role has in this database, and the databases it owns.
  */
 #include "catalog/role_rights.h"
+#include "ddl/object_class.h"
 #include "ddl/role/role_int.h"
 
 typedef struct Item {
@@ -17,6 +18,14 @@ typedef struct Items {
     VEC(Item) list;
 } Items;
 
+static Status note_object(Items *items, Ctx *cx, const ObjectClass *c, const HeapValue *row)
+{
+    const Item item = {c->table, cat_get_oid(&row[0]), cat_get_oid(&row[c->owner]) == items->role};
+    bool named = item.owned;
+    TRY(named || c->acl == 0 ? ST_OK : acl_mentions(cx, items->d->v, &row[c->acl], items->role, &named));
+    return !named || VEC_PUSH(&items->list, item) ? ST_OK : ctx_nomem(cx, sizeof item);
+}
+
 static Status note_item(void *arg, Ctx *cx, const CatRow *row)
 {
     static const struct {
@@ -28,6 +37,10 @@ static Status note_item(void *arg, Ctx *cx, const CatRow *row)
                  {CAT_pg_type, pg_type_typowner, pg_type_typacl}};
     Items *items = arg;
     unsigned k = 0;
+    const ObjectClass *c = object_class_of_table(items->table);
+    if (c != NULL) {
+        return note_object(items, cx, c, row->values);
+    }
     if (items->table == CAT_pg_attribute) {
         Item column = {.table = CAT_pg_attribute, .oid = cat_get_oid(&row->values[pg_attribute_attrelid])};
         bool is;
@@ -57,6 +70,10 @@ static Status find_items(Items *items)
         items->table = tables[i];
         TRY(cat_scan(items->d->cx, items->d->v, tables[i], note_item, items));
     }
+    for (const ObjectClass *const *c = object_classes; *c != NULL; c++) {
+        items->table = (*c)->table;
+        TRY((*c)->owner != 0 ? cat_scan(items->d->cx, items->d->v, items->table, note_item, items) : ST_OK);
+    }
     return ST_OK;
 }
 
@@ -64,7 +81,11 @@ static Status find_items(Items *items)
 static Status lock_item(Ddl *d, const Item *item, LockMode mode, bool *out_gone)
 {
     const CatRelation *rel = NULL;
+    const ObjectClass *c = object_class_of_table(item->table);
     *out_gone = false;
+    if (c != NULL) {
+        return object_lock(d, c, item->oid, mode);
+    }
     if (item->table != CAT_pg_class && item->table != CAT_pg_attribute) {
         CatKind kind = item->table == CAT_pg_namespace ? CAT_SCHEMA
                        : item->table == CAT_pg_type    ? CAT_TYPE
@@ -83,10 +104,7 @@ static Status lock_item(Ddl *d, const Item *item, LockMode mode, bool *out_gone)
 static Status address_of(Ddl *d, const Item *item, CatAddress *out)
 {
     const CatRelation *rel = NULL;
-    *out = (CatAddress){.class_id = item->table == CAT_pg_class  ? CLASS_RELATION
-                                    : item->table == CAT_pg_type ? CLASS_TYPE
-                                                                 : CLASS_NAMESPACE,
-                        .oid = item->oid};
+    *out = (CatAddress){.class_id = cat_table_defs[item->table].oid, .oid = item->oid};
     TRY(item->table == CAT_pg_class ? ddl_again(d, item->oid, &rel) : ST_OK);
     if (rel != NULL && rel->kind == 'c') { /* a part of its type */
         *out = (CatAddress){CLASS_TYPE, rel->row_type, 0};
@@ -204,6 +222,10 @@ static Status reassign(Ddl *d, const Item *item, Oid owner)
     TRY(lock_item(d, item, LOCK_ACCESS_EXCLUSIVE, &gone));
     if (gone) {
         return ST_OK;
+    }
+    const ObjectClass *c = object_class_of_table(item->table);
+    if (c != NULL) {
+        return object_set_owner(d, c, item->oid, owner);
     }
     switch (item->table) {
     case CAT_pg_class: return catalog_set_owner(d->cx, d->v, item->oid, owner);
