@@ -71,6 +71,7 @@ typedef struct BindEnv {
     Oid refreshed;            /* a materialized view that the statement may change; */
     bool refreshes_query;     /* its name in FROM stands for its query */
     bool is_cursor;           /* a SELECT also says where its rows stand (LogicalStatement.places) */
+    const struct BindVariables *variables; /* of a routine (variable.h); they take the place of $n. NULL = none */
 } BindEnv;
 
 /*

@@ -291,12 +291,24 @@ STATUS bind_query_of(Binder *b, Frame *frame, const Rows *rows, LogicalQuery **o
 /* scope.c */
 Scope *scope_new(Binder *b, Scope *parent); /* NULL: no memory */
 STATUS scope_add(Binder *b, Scope *s, RangeItem *item);
-STATUS scope_column_ref(Binder *b, Scope *s, const AstColumnRef *ref, const Expr **out, Target *out_target);
-STATUS scope_row(Binder *b, Scope *s, const AstColumnRef *ref, const Expr **out); /* t.* as one value */
-STATUS scope_star(Binder *b, Scope *s, const AstColumnRef *ref, Targets *out);
+STATUS scope_from_column(Binder *b, Scope *s, const AstColumnRef *ref, const Expr **out, Target *out_target);
+STATUS scope_from_row(Binder *b, Scope *s, const AstColumnRef *ref, const Expr **out); /* t.* as one value */
+STATUS scope_from_star(Binder *b, Scope *s, const AstColumnRef *ref, Targets *out);
 #define SYSTEM_ROW "" /* ATTRIBUTE_ROW: the one name that no SQL text can spell */
 STATUS scope_system_column(Binder *b, Scope *s, RangeItem *item, const char *name, int32_t location, const Expr **out,
                            bool *out_found);
+
+/* variable.c. The first three are scope_from_column and its kin for names that may also be variables. */
+STATUS scope_column_ref(Binder *b, Scope *s, const AstColumnRef *ref, const Expr **out, Target *out_target);
+STATUS scope_row(Binder *b, Scope *s, const AstColumnRef *ref, const Expr **out);
+STATUS scope_star(Binder *b, Scope *s, const AstColumnRef *ref, Targets *out);
+bool bind_sees_variables(const Binder *b);
+STATUS bind_numbered_variable(Binder *b, const AstParamRef *p, const Expr **out);
+/* Converts as PL/pgSQL assigns: by an assignment cast, or else through text. */
+STATUS bind_assigned(Binder *b, const Expr *e, const ValueType *to, const Expr **out);
+/* modify/assign.c: `whole`, a variable, with `value` at the place that part->path names. */
+STATUS modify_variable_part(Binder *b, Scope *s, const AstIndirection *part, const Expr *whole, const Expr *value,
+                            const Expr **out);
 
 /* domain.c */
 Status bind_domain(void *binder, const Expr *value, const ValueType *to, ExprForm form, int32_t location,

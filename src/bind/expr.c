@@ -163,6 +163,9 @@ static Status literal(Binder *b, const AstConst *c, const Expr **out)
 
 static Status parameter(Binder *b, const AstParamRef *p, const Expr **out)
 {
+    if (bind_sees_variables(b)) {
+        return bind_numbered_variable(b, p, out);
+    }
     if (p->number < 1 || p->number > UINT16_MAX) {
         return bind_error(b, p->node.location, ST_UNDEFINED_PARAMETER, "there is no parameter $%d", p->number);
     }

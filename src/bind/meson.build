@@ -27,6 +27,7 @@ bind_sources = files(
   'setop.c',
   'target.c',
   'typename.c',
+  'variable.c',
   'window.c',
   'modify/assign.c',
   'modify/conflict.c',

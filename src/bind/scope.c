@@ -284,7 +284,7 @@ static Status refuse_in_definition(Binder *b, const Scope *s, Str name, bool who
                       name.p);
 }
 
-Status scope_row(Binder *b, Scope *s, const AstColumnRef *ref, const Expr **out)
+Status scope_from_row(Binder *b, Scope *s, const AstColumnRef *ref, const Expr **out)
 {
     RangeItem *item;
     const AstNames *n = &ref->names;
@@ -354,7 +354,7 @@ static Status bare_column(Binder *b, Scope *s, const AstColumnRef *ref, const Ex
                         : scope_missing_column(b, s, NULL, name.p, location);
 }
 
-Status scope_column_ref(Binder *b, Scope *s, const AstColumnRef *ref, const Expr **out, Target *out_target)
+Status scope_from_column(Binder *b, Scope *s, const AstColumnRef *ref, const Expr **out, Target *out_target)
 {
     const AstNames *n = &ref->names;
     int32_t location = ref->node.location;
@@ -397,7 +397,7 @@ static Status item_targets(Binder *b, const RangeItem *item, int32_t location, T
     return ST_OK;
 }
 
-Status scope_star(Binder *b, Scope *s, const AstColumnRef *ref, Targets *out)
+Status scope_from_star(Binder *b, Scope *s, const AstColumnRef *ref, Targets *out)
 {
     const AstNames *n = &ref->names;
     int32_t location = ref->node.location;

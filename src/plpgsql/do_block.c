@@ -12,7 +12,7 @@
 #include "os/thread.h"
 #include "parse/scan.h"
 #include "plpgsql/plpgsql.h"
-#include "session/frame.h"
+#include "session/frame_statement.h"
 
 typedef struct Run {
     Session *s;
@@ -82,7 +82,7 @@ static Status run_statement(Run *r, Statement *st, bool discards, uint64_t *out_
         err_hint(&s->error, "If you want to discard the results of a SELECT, use PERFORM instead.");
         return bad;
     }
-    TRY(frame_run(r->frame, st, &counts));
+    TRY(frame_run(r->frame, st, &(FrameRun){0}, &counts));
     *out_rows = counts.rows;
     if (tree_is_planned(tree) && tree->tag != AST_SELECT_STMT) {
         r->found = counts.changed > 0;

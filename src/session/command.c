@@ -137,6 +137,10 @@ Status command_define(Session *s, Portal *p, AstNode *tree, const PlanShower *sh
     TRY(block_statement(s, p));
     const bool runs_query = tree->tag == AST_CREATE_TABLE_AS_STMT || tree->tag == AST_SELECT_STMT;
     TRY(frame_push(s, &(FrameOptions){.defines = !runs_query}, &frame));
+    if (runs_query) {
+        frame->variables = frame->parent->variables;
+        frame->tables = frame->parent->tables;
+    }
     Status st = frame_pop(frame, shower != NULL ? create_as_run(s, p, tree, shower) : c->run(s, p, tree));
     source_cache_clear(s);
     s->own->names_are_old = b->defined = true;

@@ -25,9 +25,10 @@
 #include "session/command.h"
 #include "session/constraint/check_queue.h"
 #include "session/engine/engine_int.h"
-#include "session/frame.h"
+#include "session/frame_statement.h"
 #include "session/resources/role_limits.h"
 #include "txn/foreign_key.h"
+#include "txn/snapshot.h"
 #include "types/text/encoding.h"
 
 /* ---- frames (frame.c) ---- */
@@ -48,6 +49,17 @@ struct Frame {
     bool restricted; /* functions must not change who we are and what names mean */
     bool defines;
     bool has_savepoint;
+    Oid user;        /* current_user, whatever the settings say; 0 = they decide */
+    bool in_routine; /* it, or one below it, runs a function, a procedure or a DO block */
+    bool read_only;  /* its statements read by outer_view */
+    bool keeps_view; /* it, or one below it, gives the transaction its view back (R5) */
+    TxnNested outer_view;
+    Portal *outer_live;
+    /* Of the statement that it runs now (frame_statement.c): */
+    Portal *portal;
+    const FrameVariables *variables;
+    bool opens_cursor;
+    const GivenRelations *tables; /* the transition tables of a trigger */
     uint64_t events_from; /* its first position in References.events */
     Arena arena;
     Arena *outer_arena;
@@ -56,6 +68,10 @@ struct Frame {
 void frames_init(Session *s);
 /* Frees the frames that an internal error has left on the stack. */
 void frames_abandon(Session *s);
+/* The portal of the innermost statement that is running; NULL = none. */
+const Portal *frames_portal(const Session *s);
+/* Sets p->params from the variables of the top frame. */
+STATUS frame_read_variables(Session *s, Portal *p);
 
 /* ---- names of statements and portals (names.c) ---- */
 
@@ -86,6 +102,7 @@ struct Plan {
     /* It was made under these. */
     Oid role;
     bool narrow_reads; /* of PlanSettings */
+    bool has_variables; /* its parameters are the variables of a routine */
     uint64_t path_serial;
     uint64_t type_changes; /* Engine.type_changes */
     uint64_t names_serial; /* SessionPrivate.rights_serial if literals name relations, as in nextval('s'); else 0 */
@@ -279,6 +296,8 @@ struct Portal {
     bool done;
     bool told;      /* ... and the caller knows */
     bool broken;    /* it failed */
+    bool active;    /* it is running inside another statement */
+    bool pinned;    /* a loop reads it, and will close it */
     bool modifies;  /* INSERT, UPDATE, DELETE or MERGE */
     bool is_measured; /* a client runs it, and it has not been counted yet (stats/) */
     bool copy_done; /* all data went through */
@@ -326,6 +345,9 @@ struct Portal {
     Portal *prev, *next; /* of the session */
 };
 
+/* Statements that it has caused must not close it. */
+bool portal_is_in_use(const Portal *p);
+
 static inline const CopyOps *portal_copy_ops(const Portal *p)
 {
     return p->session->engine->copy;
@@ -357,6 +379,10 @@ STATUS portal_start(Session *s, Portal *p);
 STATUS portal_collect(Portal *p);
 /* Moves the next n rows (0 = all) to the end of `to`; NULL: drops them. *out_n: how many there were. */
 STATUS portal_take(Session *s, Portal *p, uint64_t n, Portal *to, uint64_t *out_n);
+/* The next rows, at most n (0 = any number), valid until it runs again; NULL at the end. */
+STATUS portal_pull(Session *s, Portal *p, uint64_t n, const Chunk **out_chunk);
+/* Keeps the rows that it has left, so that it can outlive its transaction. */
+STATUS portal_hold(Portal *p);
 /* Copies rows of a chunk, from `skip` on, to the end of a portal's rows. */
 STATUS portal_keep(Portal *p, const ValueType *types, const Chunk *from, uint32_t skip, uint32_t n);
 /* At commit: collects what cursors WITH HOLD have left. */
@@ -396,6 +422,10 @@ bool setting_of_transaction(SettingId id);
 STATUS session_set(Session *s, Str name, Str value, bool is_local);
 
 STATUS cursor_find(Session *s, Str name, Portal **out); /* 34000 */
+/* portal_start; a cursor that scrolls reads all its rows. */
+STATUS cursor_start(Session *s, Portal *p);
+/* frame_fetch */
+STATUS cursor_fetch_row(Session *s, Portal *p, const AstFetchStmt *how, FrameCursorRow *out_row, uint64_t *out_n);
 STATUS declare_run(Session *s, const AstDeclareCursorStmt *stmt, Portal *from);
 STATUS fetch_run(Session *s, const AstFetchStmt *stmt, Portal *p);
 STATUS close_run(Session *s, const AstClosePortalStmt *stmt, char tag[TAG_BYTES]);
@@ -611,6 +641,8 @@ typedef struct SessionPrivate {
         uint64_t used;      /* by cache_clock */
     } cached[SOURCE_CACHE]; /* sets of SOURCE_WAYS, chosen by hash */
     uint64_t cache_clock;
+    uint64_t own_definitions; /* rises with source_cache_clear */
+    uint64_t unnamed_cursors;
     Str submitted;        /* the text as it came, when it has parameters; in `scratch` */
     SessionValue *values; /* literals of `text` that are parameters; in `scratch` */
     uint32_t n_values;

@@ -62,11 +62,26 @@ static Status may_lock(Session *s, const AstDeclareCursorStmt *stmt, const Logic
     return st;
 }
 
+Status cursor_start(Session *s, Portal *p)
+{
+    TRY(portal_start(s, p));
+    if (!p->scrolls || p->exec == NULL) {
+        return ST_OK;
+    }
+    TRY(portal_collect(p));
+    /* Rows that are moved can be followed as long as somebody may see them where they were. */
+    if (p->plan->physical->n_places > 0) {
+        p->view = txn_view_keep(s->txn);
+        p->aside = true;
+    }
+    return ST_OK;
+}
+
 Status declare_run(Session *s, const AstDeclareCursorStmt *stmt, Portal *from)
 {
     Portal *p = NULL;
     bool holds = (stmt->options & AST_CURSOR_HOLD) != 0;
-    if (!holds && s->own->block.state == BLOCK_NONE) {
+    if (!holds && s->own->block.state == BLOCK_NONE && !s->own->frame->in_routine) {
         return err_set(&s->error, ST_NO_ACTIVE_SQL_TRANSACTION,
                        "DECLARE CURSOR can only be used in transaction blocks");
     }
@@ -88,17 +103,7 @@ Status declare_run(Session *s, const AstDeclareCursorStmt *stmt, Portal *from)
     p->holds = holds;
     p->scrolls = (stmt->options & AST_CURSOR_SCROLL) != 0;
     p->binary = (stmt->options & AST_CURSOR_BINARY) != 0;
-    TRY(portal_start(s, p));
-    if (!p->scrolls || p->exec == NULL) {
-        return ST_OK;
-    }
-    TRY(portal_collect(p));
-    /* Rows that are moved can be followed as long as somebody may see them where they were. */
-    if (p->plan->physical->n_places > 0) {
-        p->view = txn_view_keep(s->txn);
-        p->aside = true;
-    }
-    return ST_OK;
+    return cursor_start(s, p);
 }
 
 /* ---- FETCH ---- */
@@ -187,6 +192,28 @@ static Status fetch_forward(Session *s, Portal *p, const AstFetchStmt *stmt, Por
     return portal_take(s, p, count == AST_FETCH_ALL ? 0 : (uint64_t)count, to, out_n);
 }
 
+Status cursor_fetch_row(Session *s, Portal *p, const AstFetchStmt *how, FrameCursorRow *out_row, uint64_t *out_n)
+{
+    if (out_row == NULL) {
+        return p->scrolls ? fetch_any(p, how, NULL, out_n) : fetch_forward(s, p, how, NULL, out_n);
+    }
+    *out_row = (FrameCursorRow){0};
+    if (p->scrolls) {
+        TRY(fetch_any(p, how, NULL, out_n));
+        return *out_n > 0 ? exec_kept_read(p->kept, p->position - 1, &out_row->chunk, &out_row->at) : ST_OK;
+    }
+    const int64_t ahead = how->direction == AST_FETCH_ABSOLUTE && how->count > 0 ? how->count - (int64_t)p->position
+                                                                                 : how->count;
+    if (ahead <= 0 || how->direction == AST_FETCH_BACKWARD) {
+        return forward_only(s);
+    }
+    TRY(ahead > 1 ? portal_take(s, p, (uint64_t)ahead - 1, NULL, out_n) : ST_OK);
+    TRY(portal_pull(s, p, 1, &out_row->chunk));
+    out_row->at = out_row->chunk != NULL ? sel_row(out_row->chunk->sel, 0) : 0;
+    *out_n = out_row->chunk != NULL;
+    return ST_OK;
+}
+
 Status fetch_run(Session *s, const AstFetchStmt *stmt, Portal *p)
 {
     Portal *cursor;
@@ -209,6 +236,5 @@ Status close_run(Session *s, const AstClosePortalStmt *stmt, char tag[TAG_BYTES]
         return ST_OK;
     }
     TRY(cursor_find(s, stmt->name, &cursor));
-    portal_close(s, cursor);
-    return ST_OK;
+    return frame_close_cursor(s, cursor);
 }

@@ -177,6 +177,7 @@ static Status find_role(Session *s)
     CatObject user, role;
     TRY(role_or(s, setting_str(s->settings, SETTING_session_authorization), own->login_role, &user));
     TRY(role_or(s, setting_str(s->settings, SETTING_role), user.oid, &role));
+    TRY(own->frame->user != 0 ? catalog_object(&s->cx, &s->view, CAT_ROLE, own->frame->user, &role) : ST_OK);
     if (role.oid == 0) {
         return err_set(&s->error, ST_INVALID_AUTHORIZATION_SPECIFICATION, "role with OID %u does not exist",
                        own->login_role);
@@ -186,7 +187,7 @@ static Status find_role(Session *s)
     s->superuser = role.superuser;
     own->user_superuser = user.superuser;
     (void)snprintf(own->role_name, sizeof own->role_name, "%s", role.name);
-    return setting_on(s->settings, SETTING_is_superuser) == s->superuser
+    return own->frame->user != 0 || setting_on(s->settings, SETTING_is_superuser) == s->superuser
                ? ST_OK
                : setting_put(s->settings, SETTING_is_superuser, s->superuser ? STR_LIT("on") : STR_LIT("off"),
                              &s->error);
@@ -314,7 +315,9 @@ Status facts_from_catalog(Session *s)
     /* Acquire: what was committed before the number rose is found by the look-ups below. */
     uint64_t definitions = atomic_load_explicit(&s->engine->definitions, memory_order_acquire);
     TRY(find_role(s));
+    const ArenaMark mark = arena_mark(&own->scratch); /* a function may come here for each of its calls */
     TRY(facts_find_path(s));
+    arena_rewind(&own->scratch, mark);
     own->definitions = definitions;
     own->settings_serial = settings_serial(s->settings); /* find_role may have put one */
     own->names_are_old = false;

@@ -31,19 +31,40 @@ static void set_user(Session *s, Oid user, bool superuser)
     s->superuser = superuser;
 }
 
-static Status assume_identity(Session *s, const FrameOptions *o)
+static bool runs_routine(const FrameOptions *o)
 {
+    return o->snapshot >= FRAME_AS_CLIENT && !o->savepoint;
+}
+
+static bool runs_function(const FrameOptions *o)
+{
+    return o->snapshot > FRAME_AS_CLIENT;
+}
+
+static Status assume_identity(Session *s, Frame *f)
+{
+    FrameOptions *o = &f->options;
     ASSERT(!o->becomes_user || o->role != 0);
+    if (runs_function(o) && o->role == 0 && s->view.role != s->role) { /* called by the action of a foreign key */
+        o->role = s->view.role;
+        o->becomes_user = true;
+    }
     if (o->becomes_user) {
+        f->user = o->role;
+    }
+    if (o->becomes_user && o->role != s->role) {
         CatObject role;
         TRY(catalog_object(&s->cx, &s->view, CAT_ROLE, o->role, &role));
         set_user(s, o->role, role.superuser);
+        s->own->names_are_old = true; /* "$user", and which schemas may be searched */
     }
     if (o->role != 0) {
         s->view.role = o->role;
     }
     if (o->catalog_path) {
         set_path(s, CATALOG_PATH, ARRAY_LEN(CATALOG_PATH));
+    } else if (runs_function(o)) {
+        set_path(s, s->own->path.v, (unsigned)s->own->path.n);
     }
     return ST_OK;
 }
@@ -51,15 +72,41 @@ static Status assume_identity(Session *s, const FrameOptions *o)
 /* Restores only what the frame has set: a SET ROLE or SET search_path in a DO block outlasts the block. */
 static void restore_identity(Session *s, const Frame *f)
 {
-    if (f->options.becomes_user) {
+    if (f->options.becomes_user && s->role != f->outer.user) {
         set_user(s, f->outer.user, f->outer.superuser);
+        s->own->names_are_old = true;
     }
     if (f->options.role != 0) {
         s->view.role = f->outer.role;
     }
-    if (f->options.catalog_path) {
-        set_path(s, f->outer.path, f->outer.n_path);
+    if (f->outer.path == CATALOG_PATH) {
+        set_path(s, CATALOG_PATH, ARRAY_LEN(CATALOG_PATH));
+    } else if (f->options.catalog_path) {
+        set_path(s, s->own->path.v, (unsigned)s->own->path.n); /* the array may have moved */
     }
+}
+
+/* ---- the view of the statement below (R5) ---- */
+
+static Status keep_view(Session *s, Frame *f)
+{
+    TRY(block_need(s));
+    if (txn_snapshot_ts(s->txn).v == 0) { /* as when a trigger fires at COMMIT */
+        txn_statement(s->txn);
+    }
+    f->read_only = f->options.snapshot == FRAME_READ_ONLY;
+    f->outer_view = txn_nested_begin(s->txn, f->read_only);
+    f->outer_live = s->own->live;
+    f->keeps_view = true;
+    s->own->live = NULL;
+    return ST_OK;
+}
+
+static void restore_view(Session *s, const Frame *f)
+{
+    portals_give_way(s, NULL); /* a cursor that the function has opened */
+    txn_nested_end(s->txn, f->outer_view);
+    s->own->live = f->outer_live;
 }
 
 /* ---- the stack ---- */
@@ -73,6 +120,9 @@ void frames_init(Session *s)
 static void free_top(Session *s)
 {
     Frame *f = s->own->frame;
+    if (runs_function(&f->options) && f->keeps_view) {
+        restore_view(s, f);
+    }
     restore_identity(s, f);
     s->own->frame = f->parent;
     s->cx.arena = f->outer_arena;
@@ -85,6 +135,36 @@ void frames_abandon(Session *s)
     while (s->own->frame->parent != NULL) {
         free_top(s);
         s->cx.arena = &s->own->scratch; /* the outer arena may have been on the stack that was left */
+    }
+    for (Portal *p = s->own->all_portals; p != NULL; p = p->next) {
+        p->active = p->pinned = false;
+    }
+}
+
+const Portal *frames_portal(const Session *s)
+{
+    const Frame *f = s->own->frame;
+    while (f->parent != NULL && f->portal == NULL) {
+        f = f->parent;
+    }
+    return f->portal != NULL ? f->portal : s->own->running;
+}
+
+static void inherit(Frame *f, const Frame *parent)
+{
+    const FrameOptions *o = &f->options;
+    f->user = parent->user;
+    f->in_routine = parent->in_routine || runs_routine(o);
+    f->tables = runs_routine(o) ? o->over : NULL;
+    if (runs_function(o)) {
+        f->restricted = false;
+        return;
+    }
+    f->keeps_view = parent->keeps_view;
+    if (o->snapshot == FRAME_AS_CLIENT && o->savepoint) {
+        f->read_only = parent->read_only;
+        f->outer_view = parent->outer_view;
+        f->tables = parent->tables;
     }
 }
 
@@ -110,7 +190,11 @@ Status frame_push(Session *s, const FrameOptions *options, Frame **out_frame)
     arena_init(&f->arena, &s->budget, FRAME_ARENA_BYTES);
     s->own->frame = f;
     s->cx.arena = &f->arena;
-    Status st = assume_identity(s, options);
+    inherit(f, parent);
+    Status st = runs_function(options) ? keep_view(s, f) : ST_OK;
+    if (st == ST_OK) {
+        st = assume_identity(s, f);
+    }
     if (st == ST_OK && options->savepoint) {
         st = block_inner_begin(s);
         f->has_savepoint = st == ST_OK;
@@ -119,8 +203,6 @@ Status frame_push(Session *s, const FrameOptions *options, Frame **out_frame)
         free_top(s);
         return st;
     }
-    /* A statement that must be alone in its transaction cannot be one of the frame's. */
-    s->own->block.statements += options->snapshot == FRAME_AS_CLIENT;
     *out_frame = f;
     return ST_OK;
 }
@@ -129,7 +211,12 @@ static Status end_savepoint(Frame *f, bool undo)
 {
     ASSERT(f->has_savepoint);
     f->has_savepoint = false;
-    return block_inner_end(f->session, undo, f->session->own->running);
+    Session *s = f->session;
+    TRY(block_inner_end(s, undo, s->own->running));
+    if (s->own->settings_serial != settings_serial(s->settings)) { /* a SET has been undone */
+        facts_from_settings(s);
+    }
+    return ST_OK;
 }
 
 Status frame_undo(Frame *f)
@@ -171,32 +258,6 @@ Status frame_pop(Frame *f, Status st)
 
 /* ---- statements ---- */
 
-Status frame_run(Frame *f, Statement *st, FrameCounts *out_counts)
-{
-    Session *s = f->session;
-    Portal *p = NULL;
-    uint64_t rows = 0;
-    ASSERT(f == s->own->frame && f->options.snapshot == FRAME_AS_CLIENT);
-    const bool is_tracked = s->own->stats.track == TRACK_ALL;
-    const StatsMark begin = is_tracked ? stats_mark(s) : (StatsMark){0};
-    Status status = portal_open(s, NULL, st, NULL, 0, &p);
-    s->cx.arena = &f->arena;
-    TRY(status);
-    status = portal_start(s, p);
-    if (status == ST_OK && p->kind == PORTAL_PLANNED) {
-        status = portal_take(s, p, 0, NULL, &rows);
-    }
-    if (status == ST_OK) {
-        *out_counts = (FrameCounts){.rows = rows, .changed = p->changed};
-    }
-    if (status == ST_OK && is_tracked) {
-        stats_nested_ended(s, p, &begin, p->columns != NULL ? rows : p->changed);
-    }
-    portal_close(s, p);
-    s->cx.arena = &f->arena;
-    return status;
-}
-
 /* A plan that depends on the frame's options is not kept with the statement. */
 static Status plan_once(Frame *f, Statement *st, Oid checked_role, Plan **out_plan)
 {
@@ -218,7 +279,7 @@ Status frame_plan(Frame *f, Statement *st, Plan **out_plan)
     Session *s = f->session;
     const FrameOptions *o = &f->options;
     const Identity running = identity_of(s);
-    ASSERT(f == s->own->frame && o->snapshot != FRAME_AS_CLIENT);
+    ASSERT(f == s->own->frame && o->snapshot < FRAME_AS_CLIENT);
     if (o->internal) {
         s->view.role = OID_ADMIN;
         set_path(s, CATALOG_PATH, ARRAY_LEN(CATALOG_PATH));

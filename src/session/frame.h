@@ -10,6 +10,9 @@
  *  R2  While a frame is on top, cx->arena is its arena. What is allocated there ends with the frame.
  *  R3  A frame settles only the constraint events that were queued since its push (references_settle).
  *  R4  A frame inside a restricted one is restricted, and one inside a definition is part of the definition.
+ *      A function's frame is not restricted.
+ *  R5  A FRAME_VOLATILE or FRAME_READ_ONLY frame may be pushed in the middle of any statement, even by a kernel. After its
+ *      pop that statement reads by the snapshot and command number that it had.
  */
 #ifndef RDB_SESSION_FRAME_H
 #define RDB_SESSION_FRAME_H
@@ -25,7 +28,10 @@ typedef enum FrameSnapshot {
     FRAME_SEES_NEWEST,   /* all committed rows and all own changes, at any isolation level */
     FRAME_SEES_SNAPSHOT, /* the transaction's snapshot and all own changes */
     FRAME_REFUSES_NEWER, /* the newest rows, but one that the transaction's snapshot does not have fails with 40001 */
-    FRAME_AS_CLIENT,     /* each statement takes its snapshot as if the client had sent it (frame_run) */
+    /* The others are for frame_statement.h. */
+    FRAME_AS_CLIENT, /* each statement takes its snapshot as if the client had sent it: for commands (DO, CALL) */
+    FRAME_VOLATILE,  /* the same for a function or a trigger (R5) */
+    FRAME_READ_ONLY, /* a STABLE or IMMUTABLE function sees what its caller sees, and changes nothing (R5) */
 } FrameSnapshot;
 
 typedef struct FrameOptions {
@@ -38,9 +44,11 @@ typedef struct FrameOptions {
      * needed, and functions in them cannot change settings.
      */
     bool internal;
-    bool defines;       /* a definition, which reads under its locks: SERIALIZABLE does not record the reads */
-    bool savepoint;     /* its changes can be undone alone */
-    bool leaves_events; /* the enclosing frame settles its constraint events, so a cascade needs no recursion */
+    bool defines; /* a definition, which reads under its locks: SERIALIZABLE does not record the reads */
+    /* Its changes can be undone alone. As FRAME_AS_CLIENT it is a part of its parent, and read-only if that is. */
+    bool savepoint;
+    bool ends_transactions; /* FRAME_AS_CLIENT: it may run COMMIT and ROLLBACK, if all frames below it may */
+    bool leaves_events;     /* the enclosing frame settles its constraint events, so a cascade needs no recursion */
     /* A materialized view that its statements may change; they need `role`'s privileges even if internal. */
     Oid refreshed;
     bool refreshes_query;       /* in FROM, the name of `refreshed` stands for its query */
@@ -71,10 +79,7 @@ STATUS frame_pop(Frame *f, Status st);
  */
 STATUS frame_undo(Frame *f);
 
-/* Runs any statement to its end in a FRAME_AS_CLIENT frame, and drops its rows. */
-STATUS frame_run(Frame *f, Statement *st, FrameCounts *out_counts);
-
-/* For the other frames: a plan of the statement that may be run. The caller releases it with plan_drop. */
+/* For the first three kinds of frames: a plan of the statement that may be run. The caller releases it with plan_drop. */
 STATUS frame_plan(Frame *f, Statement *st, Plan **out_plan);
 /* Runs a plan to its end. `sink` may be NULL. */
 STATUS frame_execute(Frame *f, Plan *p, const ExprParam *params, uint32_t n_params, const ChunkSink *sink,

@@ -16,6 +16,7 @@ session_sources = files(
   'facts.c',
   'frame.c',
   'frame_query.c',
+  'frame_statement.c',
   'hide.c',
   'interrupts.c',
   'lock_table.c',

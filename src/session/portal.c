@@ -104,11 +104,16 @@ void portal_close(Session *s, Portal *p)
     }
 }
 
+bool portal_is_in_use(const Portal *p)
+{
+    return p->active || p->pinned || p == p->session->own->running;
+}
+
 void portals_drop(Session *s, uint32_t level, const Portal *keep)
 {
     for (Portal *p = s->own->all_portals, *next; p != NULL && p->level >= level; p = next) { /* newest first */
         next = p->next;
-        if (p != keep && !p->held) {
+        if (p != keep && !p->held && !p->active && !p->pinned) {
             portal_close(s, p);
         }
     }
@@ -118,7 +123,7 @@ void portals_close_all(Session *s, const Portal *keep)
 {
     for (Portal *p = s->own->all_portals, *next; p != NULL; p = next) {
         next = p->next;
-        if (p != keep) {
+        if (p != keep && !p->active && !p->pinned) {
             portal_close(s, p);
         }
     }
@@ -139,6 +144,9 @@ static Status read_params(Session *s, Portal *p, const SessionValue *values, uin
 {
     const LogicalStatement *l = p->plan->logical;
     FnCtx fx = {.cx = &s->cx, .arena = &p->arena, .facts = &s->facts};
+    if (p->plan->has_variables) {
+        return frame_read_variables(s, p);
+    }
     TRY(count_params(s, p, n, l->n_params));
     p->params = ARENA_ARRAY(&p->arena, ExprParam, n);
     if (p->params == NULL) {
@@ -169,7 +177,7 @@ Status portal_plan(Session *s, Portal *p, Statement *st, const SessionValue *val
 {
     TRY(plan_get(s, st, &p->plan));
     TRY(read_params(s, p, values, n));
-    return p->plan->physical->wants_params && n > 0 ? plan_with_params(s, st, p->params, &p->plan) : ST_OK;
+    return p->plan->physical->wants_params && p->n_params > 0 ? plan_with_params(s, st, p->params, &p->plan) : ST_OK;
 }
 
 /* A command plans its query when it runs; by then the message that brought the values is gone. */
@@ -193,7 +201,7 @@ Status portal_plan_query_of(Session *s, Portal *p, const Statement *of, const Se
     ASSERT(p->plan == NULL);
     TRY(plan_new_over(s, query, of->source->text, of->params, of->n_params, over, &p->plan));
     TRY(plan_may_run(s, p->plan));
-    return of->n_params > 0 ? read_params(s, p, values, of->n_params) : ST_OK;
+    return of->n_params > 0 || p->plan->has_variables ? read_params(s, p, values, of->n_params) : ST_OK;
 }
 
 Status portal_plan_query(Session *s, Portal *p, AstNode *query, const GivenRelations *over)
@@ -366,7 +374,9 @@ Status portal_collect(Portal *p)
 {
     Session *s = p->session;
     Arena *outer = s->cx.arena;
+    const bool was_active = p->active;
     s->cx.arena = &p->arena;
+    p->active = true;
     Status st = p->chunk != NULL && p->given < chunk_rows(p->chunk) ? keep_rest(p, p->chunk, p->given) : ST_OK;
     exec_want(p->exec, UINT32_MAX);
     for (ExecAnswer answer = EXEC_OUTPUT; st == ST_OK && answer != EXEC_DONE;) {
@@ -379,6 +389,7 @@ Status portal_collect(Portal *p)
     st = st == ST_OK ? references_settle(s) : st;
     st = st == ST_OK ? portal_audit(s, p) : st;
     s->cx.arena = outer;
+    p->active = was_active;
     if (st != ST_OK) {
         return st; /* the transaction fails, and the portal with it */
     }
@@ -401,13 +412,15 @@ void portals_give_way(Session *s, const Portal *running)
 
 bool session_reads(const Session *s, Oid relation)
 {
+    const Portal *asking = frames_portal(s);
     for (const Portal *p = s->own->all_portals; p != NULL; p = p->next) {
         /* A cursor keeps its tables until it is closed. */
-        bool open = p->exec != NULL || (p->begun && p->named.name != NULL);
-        if (p == s->own->running || p->plan == NULL || !open || p->broken || p->held) {
+        bool open = p->exec != NULL || (p->begun && p->named.name != NULL) || portal_is_in_use(p);
+        const Plan *plan = p->copy != NULL ? portal_copy_ops(p)->plan(p->copy) : p->plan;
+        if (p == asking || plan == NULL || !open || p->broken || p->held) {
             continue;
         }
-        const LogicalStatement *l = p->plan->logical;
+        const LogicalStatement *l = plan->logical;
         for (uint32_t i = 0; i < l->n_relations; i++) {
             if (l->relations[i]->oid == relation) {
                 return true;
@@ -417,16 +430,22 @@ bool session_reads(const Session *s, Oid relation)
     return false;
 }
 
+Status portal_hold(Portal *p)
+{
+    if (p->exec != NULL) {
+        TRY(portal_collect(p));
+    }
+    end_execution(p); /* one that scrolls has kept its view */
+    p->held = true;
+    p->held_by = p->session->own->block.n_ended;
+    return ST_OK;
+}
+
 Status portals_hold(Session *s)
 {
     for (Portal *p = s->own->all_portals; p != NULL; p = p->next) {
         if (p->holds && !p->held && !p->broken) {
-            if (p->exec != NULL) {
-                TRY(portal_collect(p));
-            }
-            end_execution(p); /* one that scrolls has kept its view */
-            p->held = true;
-            p->held_by = s->own->block.n_ended;
+            TRY(portal_hold(p));
         }
     }
     return ST_OK;
@@ -482,7 +501,9 @@ static Status begin_copy(Session *s, Portal *p)
 static Status begin(Session *s, Portal *p)
 {
     p->begun = true;
-    session_log_statement(s, p->statement->tree);
+    if (!s->own->frame->in_routine) {
+        session_log_statement(s, p->statement->tree);
+    }
     audit_portal_begins(s, p);
     switch (p->kind) {
     case PORTAL_PLANNED:
@@ -538,10 +559,12 @@ static Status finish(Session *s, Portal *p)
     make_tag(p);
     end_copy(p);
     p->done = true;
-    if (s->txn != NULL && s->own->live == NULL) { /* a cursor may go on reading */
+    if (s->txn != NULL && s->own->live == NULL && !s->own->frame->keeps_view) { /* a cursor may go on reading */
         txn_statement_end(s->txn);
     }
-    session_log_duration(s);
+    if (!s->own->frame->in_routine) {
+        session_log_duration(s);
+    }
     if (p == s->own->running) { /* the end of a cursor is not that of the FETCH */
         role_turn_end(&s->own->role_share);
         timer_disarm(&s->own->timers, TIMER_STATEMENT);
@@ -696,7 +719,9 @@ Status portal_start(Session *s, Portal *p)
 {
     Arena *outer = s->cx.arena;
     s->cx.arena = &p->arena;
+    p->active = true;
     Status st = begin(s, p);
+    p->active = false;
     s->cx.arena = outer;
     if (st != ST_OK) {
         audit_statement_failed(s, p->statement, p);
@@ -704,31 +729,50 @@ Status portal_start(Session *s, Portal *p)
     return st;
 }
 
-Status portal_take(Session *s, Portal *p, uint64_t n, Portal *to, uint64_t *out_n)
+/* next, for a portal that runs inside another statement. */
+static Status step(Session *s, Portal *p, uint64_t max_rows, Chunk **out_chunk)
 {
     Arena *outer = s->cx.arena;
-    Chunk *c = NULL;
     PortalState state;
-    uint64_t got = 0;
-    Status st = ST_OK;
-    const ValueType *types = p->plan->physical->root->types;
-    do {
-        s->cx.arena = &p->arena;
-        st = next(s, p, n, &c, &state);
-        s->cx.arena = outer;
-        if (st == ST_OK && c != NULL) {
-            got += chunk_rows(c);
-            st = to != NULL ? portal_keep(to, types, c, 0, chunk_rows(c)) : ST_OK;
-        }
-    } while (st == ST_OK && c != NULL);
+    if (p->active || p == s->own->running) {
+        return err_set(&s->error, ST_OBJECT_NOT_IN_PREREQUISITE_STATE, "portal \"%s\" cannot be run",
+                       p->named.name != NULL ? p->named.name : "");
+    }
+    s->cx.arena = &p->arena;
+    p->active = true;
+    Status st = next(s, p, max_rows, out_chunk, &state);
+    p->active = false;
+    s->cx.arena = outer;
     if (st != ST_OK) { /* it stopped half-way: ROLLBACK TO does not make it go on */
         audit_statement_failed(s, p->statement, p);
         p->broken = true;
         end_execution(p);
     }
-    p->position += got;
-    *out_n = got;
+    p->position += st == ST_OK && *out_chunk != NULL ? chunk_rows(*out_chunk) : 0;
     return st;
+}
+
+Status portal_take(Session *s, Portal *p, uint64_t n, Portal *to, uint64_t *out_n)
+{
+    Chunk *c = NULL;
+    *out_n = 0;
+    do {
+        TRY(step(s, p, n, &c));
+        if (c != NULL) {
+            *out_n += chunk_rows(c);
+            TRY(to != NULL ? portal_keep(to, p->plan->physical->root->types, c, 0, chunk_rows(c)) : ST_OK);
+        }
+    } while (c != NULL);
+    return ST_OK;
+}
+
+Status portal_pull(Session *s, Portal *p, uint64_t n, const Chunk **out_chunk)
+{
+    Chunk *c = NULL;
+    TRY(step(s, p, n, &c));
+    p->run_rows = 0;
+    *out_chunk = c;
+    return ST_OK;
 }
 
 /* What ran and failed can never go on, also where a savepoint keeps the portal. */

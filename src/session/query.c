@@ -63,6 +63,9 @@ Status session_must_be_superuser(Session *s, const char *text)
 Status session_prevent_block(Session *s, const char *command)
 {
     const Block *b = &s->own->block;
+    if (b->state == BLOCK_NONE && s->own->frame->in_routine) {
+        return err_set(&s->error, ST_ACTIVE_SQL_TRANSACTION, "%s cannot be executed from a function", command);
+    }
     if (b->state != BLOCK_NONE) {
         return err_set(&s->error, ST_ACTIVE_SQL_TRANSACTION, "%s cannot run inside a transaction block", command);
     }

@@ -139,6 +139,10 @@ Status session_set(Session *s, Str name, Str value, bool is_local)
     if (setting_of_transaction(id)) {
         return block_set_mode(s, str_from(setting_defs[id].name), value);
     }
+    if (s->own->frame->user != 0 && (id == SETTING_role || id == SETTING_session_authorization)) {
+        return err_set(&s->error, ST_INSUFFICIENT_PRIVILEGE, "cannot set parameter \"%s\" within %s",
+                       setting_defs[id].name, "security-definer function");
+    }
     bool privileged;
     TRY(has_privilege(s, id, session_prepare, &privileged));
     TRY(setting_canonical(s, name, &value, buf));

@@ -375,14 +375,18 @@ typedef struct PlanFor {
     const GivenRelations *over; /* NULL = none */
     bool cursor;                /* rows may be changed through it */
     bool literals;              /* its parameters stand for literals (text_cache.c) */
+    bool prepared;              /* by PREPARE: it sees nothing of the routine that runs it */
 } PlanFor;
 
 static Status make_plan(Session *s, Plan *p, AstNode *tree, Str text, const Oid *given, uint32_t n_given,
                         const PlanFor *use)
 {
     BindCatalog catalog = bind_catalog(&s->view);
-    catalog.given = use->over != NULL ? use->over->v : NULL;
-    catalog.n_given = use->over != NULL ? use->over->n : 0;
+    const Frame *frame = s->own->frame;
+    const GivenRelations *over = use->over != NULL || use->prepared ? use->over : frame->tables;
+    catalog.given = over != NULL ? over->v : NULL;
+    catalog.n_given = over != NULL ? over->n : 0;
+    p->has_variables = frame->variables != NULL && !use->prepared;
     const BindEnv env = {.catalog = &catalog,
                          .registry = &s->engine->registry,
                          .facts = &s->facts,
@@ -393,7 +397,8 @@ static Status make_plan(Session *s, Plan *p, AstNode *tree, Str text, const Oid 
                          .params_are_literals = use->literals,
                          .refreshed = s->own->frame->options.refreshed,
                          .refreshes_query = s->own->frame->options.refreshes_query,
-                         .is_cursor = use->cursor};
+                         .is_cursor = use->cursor,
+                         .variables = p->has_variables ? &frame->variables->names : NULL};
     const AstCopyStmt *copy = (const AstCopyStmt *)tree; /* COPY FROM is planned as an INSERT */
     Status st = tree->tag == AST_COPY_STMT ? bind_copy_from(&s->cx, &env, copy, &p->logical)
                                            : bind_statement(&s->cx, &env, tree, &p->logical);
@@ -468,7 +473,7 @@ Status plan_with_params(Session *s, const Statement *st, const ExprParam *params
     for (uint32_t i = 0; i < l->n_params; i++) {
         types[i] = type_declared(&l->params[i]);
     }
-    const PlanFor use = {.params = params, .cursor = st->is_cursor};
+    const PlanFor use = {.params = params, .cursor = st->is_cursor, .prepared = !(*io_plan)->has_variables && st->analysed};
     TRY(new_plan(s, st->tree, st->source->text, types, l->n_params, &use, &p));
     plan_drop(s, *io_plan);
     *io_plan = p;
@@ -598,7 +603,8 @@ static Status refresh_plan(Session *s, Statement *st)
     if (!good) {
         Plan *p;
         const Oid *types = st->analysed ? st->params : st->given;
-        const PlanFor use = {.cursor = st->is_cursor, .literals = st->source->n_params > 0};
+        const PlanFor use = {
+            .cursor = st->is_cursor, .literals = st->source->n_params > 0, .prepared = st->from_sql || st->analysed};
         const bool is_timed = s->own->stats.tracks_planning;
         const StatsMark begin = is_timed ? stats_mark(s) : (StatsMark){0};
         TRY(new_plan(s, st->tree, st->source->text, types, st->analysed ? st->n_params : st->n_given, &use, &p));

@@ -208,6 +208,7 @@ static void forget(Session *s, struct CachedText *slot)
 void source_cache_clear(Session *s)
 {
     references_clear(s);
+    s->own->own_definitions++;
     for (int i = 0; i < SOURCE_CACHE; i++) {
         forget(s, &s->own->cached[i]);
     }

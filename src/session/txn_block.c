@@ -74,6 +74,11 @@ Status block_statement(Session *s, const Portal *running)
 {
     TRY(block_need(s));
     portals_give_way(s, running);
+    if (UNLIKELY(s->own->frame->read_only)) {
+        const TxnView before = txn_view_swap(s->txn, s->own->frame->outer_view.view);
+        (void)before;
+        return ST_OK;
+    }
     settle_validation(s);
     txn_statement(s->txn);
     s->own->block.statements++;

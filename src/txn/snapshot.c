@@ -204,3 +204,26 @@ void txn_view_drop(Txn *t)
         snapshot_drop(t);
     }
 }
+
+TxnNested txn_nested_begin(Txn *t, bool keeps_snapshot)
+{
+    const TxnNested outer = {txn_view_keep(t), t->crosscheck};
+    if (t->floor_uses != 0) { /* the outer statement may be looking at a newer version of a row */
+        t->floor_uses |= FLOOR_VIEWS;
+    }
+    t->crosscheck = 0;
+    if (!keeps_snapshot && t->isolation != TXN_READ_COMMITTED && t->first_snapshot != 0) {
+        t->snapshot = t->first_snapshot; /* the outer statement may be the action of a foreign key */
+    }
+    return outer;
+}
+
+void txn_nested_end(Txn *t, TxnNested outer)
+{
+    const bool had_floor = (t->floor_uses & FLOOR_VIEWS) != 0;
+    t->snapshot = outer.view.snapshot;
+    t->command = outer.view.command;
+    t->crosscheck = outer.crosscheck;
+    t->floor_uses |= had_floor ? FLOOR_STATEMENT : 0; /* the nested statements have given it up */
+    txn_view_drop(t);
+}

@@ -12,6 +12,17 @@
  */
 STATUS txn_snapshot_check(Ctx *cx, const Txn *t);
 
+/*
+ * Around statements that run in the middle of another, which has a snapshot. They may take snapshots and command numbers
+ * of their own; afterwards the outer statement reads as before.
+ */
+typedef struct TxnNested {
+    TxnView view;
+    uint64_t crosscheck;
+} TxnNested;
+MUST_CHECK TxnNested txn_nested_begin(Txn *t, bool keeps_snapshot);
+void txn_nested_end(Txn *t, TxnNested outer);
+
 /* The id of t; if it has none, the id that was next when it took its snapshot. Ages of ids count from here. */
 TxnId txn_id_or_next(Txn *t);
 

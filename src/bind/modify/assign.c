@@ -13,12 +13,16 @@ typedef struct Descent {
     const AstResTarget *to;
     const Expr *value;
     bool only_value; /* the value alone is wanted, as the part takes it */
+    bool of_variable; /* of PL/pgSQL, which converts any value */
 } Descent;
 
 static Status cast_value(const Descent *d, const char *name, bool element, const ValueType *type, const Expr **out)
 {
     Binder *b = d->m->b;
     const Expr *e = d->value;
+    if (d->of_variable) {
+        return bind_assigned(b, e, type, out);
+    }
     int32_t at = d->to->node.location;
     Oid given = type_declared(&e->type);
     Status st = coerce_expr(&b->c, e, type, COERCE_ASSIGNMENT, EXPR_FORM_CAST_IMPLICIT, at, out);
@@ -163,6 +167,15 @@ Status modify_put_part(Modify *m, const CatColumn *c, const AstResTarget *to, co
     TRY(modify_put(m, c, value));
     m->set.v[m->set.n - 1].part = true;
     return ST_OK;
+}
+
+Status modify_variable_part(Binder *b, Scope *s, const AstIndirection *part, const Expr *whole, const Expr *value,
+                            const Expr **out)
+{
+    Modify m = {.b = b, .s = s};
+    const AstResTarget to = {.node = {AST_RES_TARGET, part->arg->location}, .path = part->path};
+    const Descent d = {.m = &m, .to = &to, .value = value, .of_variable = true};
+    return descend(&d, 0, bind_output_name(part->arg), false, &whole->type, whole, out);
 }
 
 Status modify_no_default(Modify *m, const AstResTarget *to)
