@@ -26,6 +26,7 @@ typedef struct BindSqlFunction {
 typedef struct BindGiven {
     const char *name;
     const CatRelation *rel;
+    bool is_transition; /* a trigger's transition table: it has the columns of `rel`, but rows of its own */
 } BindGiven;
 
 /* What the binder asks of a catalog. All names are as written; an empty schema means the search path. */
@@ -72,6 +73,8 @@ typedef struct BindEnv {
     bool refreshes_query;     /* its name in FROM stands for its query */
     bool is_cursor;           /* a SELECT also says where its rows stand (LogicalStatement.places) */
     const struct BindVariables *variables; /* of a routine (variable.h); they take the place of $n. NULL = none */
+    CatView *policy_view;     /* row-level security applies, with the roles of this view; NULL: it does not */
+    Oid user;                 /* current_user, for row-level security */
 } BindEnv;
 
 /*

@@ -52,6 +52,8 @@ typedef enum BindPlace {
     PLACE_COPY_WHERE,
     PLACE_MERGE_WHEN,
     PLACE_EXECUTE,
+    PLACE_TRIGGER_WHEN,
+    PLACE_POLICY,
 } BindPlace;
 
 typedef struct RangeColumn {
@@ -249,6 +251,7 @@ typedef struct Binder {
     Notes *notes; /* NULL: the query is not to become text. Else it is not to be planned either */
     bool writes;  /* changes or locks rows */
     bool changes;
+    struct RowSecurity *row_security; /* NULL until a table with row-level security is met */
 } Binder;
 
 /* The result of a query: an operator and the first `n` of its columns. */

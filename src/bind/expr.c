@@ -35,6 +35,8 @@ const char *bind_place_name(BindPlace place)
         [PLACE_GENERATED] = "column generation expressions",
         [PLACE_TRANSFORM] = "transform expressions",
         [PLACE_EXECUTE] = "EXECUTE parameters",
+        [PLACE_TRIGGER_WHEN] = "trigger WHEN conditions",
+        [PLACE_POLICY] = "policy expressions",
         [PLACE_COPY_WHERE] = "COPY FROM WHERE conditions",
         [PLACE_MERGE_WHEN] = "MERGE WHEN conditions",
     };

@@ -470,6 +470,7 @@ static const char *place_without_subquery(BindPlace place)
     case PLACE_GENERATED: return "column generation expression";
     case PLACE_TRANSFORM: return "transform expression";
     case PLACE_EXECUTE: return "EXECUTE parameter";
+    case PLACE_TRIGGER_WHEN: return "trigger WHEN condition";
     case PLACE_COPY_WHERE: return "COPY FROM WHERE condition";
     default: return NULL;
     }

@@ -49,7 +49,7 @@ static void use_lists(Finish *f, const Logical *l)
     for (uint32_t i = 0; l->kind == LOGICAL_LOCK && i < l->u.lock.n; i++) {
         f->used[l->u.lock.rows[i]] = 1;
     }
-    if (l->kind == LOGICAL_MODIFY && l->u.modify.kind != LOGICAL_INSERT) {
+    if (l->kind == LOGICAL_MODIFY && logical_changes_by_address(l->u.modify.kind, l->u.modify.relation)) {
         f->used[l->u.modify.row] = 1;
     }
     use_lists(f, l->left);

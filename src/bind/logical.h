@@ -53,7 +53,7 @@ typedef enum LogicalKind {
     LOGICAL_SCAN,      /* rows of a relation */
     LOGICAL_VALUES,    /* constant or computed rows; one row of no columns is SELECT without FROM */
     LOGICAL_FUNCTIONS, /* ROWS FROM (...) [WITH ORDINALITY]; may name columns of the left side of a lateral join */
-    LOGICAL_INPUT,     /* rows handed in from outside: COPY FROM */
+    LOGICAL_INPUT,     /* rows handed in from outside: COPY FROM, a transition table */
     LOGICAL_CTE_SCAN,  /* rows of a WITH query that is computed once */
     LOGICAL_FILTER,
     LOGICAL_PROJECT,     /* computes new columns, passes none through but those it lists */
@@ -194,6 +194,11 @@ typedef struct LogicalModify {
         const char *name;
         const Expr *condition; /* NULL passes */
         bool view;             /* the CHECK OPTION of the view `name`; these come last */
+        /*
+         * Of row-level security: the privilege, ACL_INSERT or ACL_UPDATE, whose rows it judges; otherwise 0. These come
+         * first, and `name` is that of a restrictive policy, or NULL.
+         */
+        AclMode policy;
     } * checks;
     uint32_t n_checks;
     const ColumnId
@@ -203,6 +208,15 @@ typedef struct LogicalModify {
     const LogicalConflict *conflict; /* ON CONFLICT; NULL = none */
     const LogicalMerge *merge;       /* of LOGICAL_MERGE, which itself sets and checks nothing */
 } LogicalModify;
+
+/*
+ * Does the change go by the addresses of rows? Not if its relation is a view, which INSTEAD OF triggers change. For UPDATE
+ * and DELETE of a view, `set` begins with the old row: one entry for each column.
+ */
+static inline bool logical_changes_by_address(LogicalModifyKind kind, const CatRelation *relation)
+{
+    return kind != LOGICAL_INSERT && relation->kind != 'v';
+}
 
 /* How the rows of one table are locked. */
 typedef struct LogicalRowLock {
@@ -222,6 +236,7 @@ struct Logical {
             uint32_t n_rows;
         } values;
         LogicalFunctions functions;
+        const char *transition_table; /* INPUT: its name; NULL: the rows are those of COPY */
         struct {
             uint32_t number;            /* LogicalCte.number */
             const ColumnId *attributes; /* columns[i] is this column of the WITH query */
@@ -311,6 +326,8 @@ typedef struct LogicalStatement {
     uint32_t n_params;
     bool read_only; /* neither changes nor locks rows */
     bool changes;
+    bool depends_on_role;       /* row-level security has looked at the role's attributes and memberships */
+    const CatRelation *secured; /* the first table whose policies apply; NULL = none */
     const LogicalPlace *places; /* of a cursor's query, for WHERE CURRENT OF */
     uint32_t n_places;
     bool places_locked;   /* they are those of the tables that it locks; otherwise of the one that it reads */

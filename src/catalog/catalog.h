@@ -295,6 +295,12 @@ typedef struct CatSequence {
     struct SequenceState *state; /* private */
 } CatSequence;
 
+/* For which operations a relation has enabled triggers of users: each field is a set of TRIGGER_INSERT etc. (trigger.h). */
+typedef struct CatTriggerEvents {
+    uint8_t before_row, after_row, instead, before_statement, after_statement;
+    uint8_t transition; /* a trigger has transition tables */
+} CatTriggerEvents;
+
 typedef struct CatEntry CatEntry;
 typedef struct CatRelation {
     CatEntry *entry; /* private */
@@ -319,6 +325,12 @@ typedef struct CatRelation {
     uint16_t n_references;
     CatReference *references;
     bool has_foreign_key; /* one of the constraints is one */
+    uint16_t n_triggers;
+    const struct CatTrigger *triggers; /* of users, by name (trigger.h) */
+    CatTriggerEvents fires;
+    bool row_security, force_row_security;
+    uint16_t n_policies;
+    const struct CatPolicy *policies; /* by name (policy.h); loaded only with row_security */
     /* Tables: */
     ObjectRef object;
     TxnTable *table;
@@ -413,6 +425,7 @@ typedef struct CatObject {
     Oid schema; /* of a type */
     Oid owner;
     bool superuser, create_role, create_db, login, inherit; /* of a role */
+    bool bypass_rls;                                        /* likewise */
     Oid relation;                                           /* of a row type */
     Oid element, array;                                     /* of a type */
     char kind;                                              /* typtype: e, d, c, b, ... */

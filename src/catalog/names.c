@@ -146,6 +146,7 @@ static void fill_object(CatKind kind, const HeapValue *r, CatObject *o)
         o->create_role = r[pg_authid_rolcreaterole].u8 != 0;
         o->create_db = r[pg_authid_rolcreatedb].u8 != 0;
         o->login = r[pg_authid_rolcanlogin].u8 != 0;
+        o->bypass_rls = r[pg_authid_rolbypassrls].u8 != 0;
         copy_name(&r[pg_authid_rolname], o->name);
         break;
     case CAT_TYPE:

@@ -109,6 +109,8 @@ static const CommandDef commands[] = {
     {.tag = AST_CREATE_RANGE_STMT, .name = "CREATE TYPE", .flags = COMMAND_DEFINES},
     {.tag = AST_CREATE_TRIGGER_STMT, .name = "CREATE TRIGGER", .flags = COMMAND_DEFINES},
     {.tag = AST_DEFINE_STMT, .name = "CREATE", .flags = COMMAND_DEFINES, .name_of = define_name},
+    {.tag = AST_CREATE_POLICY_STMT, .name = "CREATE POLICY", .flags = COMMAND_DEFINES},
+    {.tag = AST_ALTER_POLICY_STMT, .name = "ALTER POLICY", .flags = COMMAND_DEFINES},
     {.tag = AST_RULE_STMT, .name = "CREATE RULE", .flags = COMMAND_DEFINES},
     STATEMENTS(ROW)};
 

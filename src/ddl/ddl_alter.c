@@ -90,7 +90,7 @@ static Status fill_by_update(Ddl *d, const CatRelation *rel, Str column)
     CatRelation unchecked;
     StrBuf name;
     TRY(without_checks(d, rel, &unchecked)); /* none reads the column, and old rows need not pass them */
-    const GivenRelations given = {&(BindGiven){"t", &unchecked}, 1};
+    const GivenRelations given = {&(BindGiven){.name = "t", .rel = &unchecked}, 1};
     strbuf_init(&name, d->cx->budget);
     catalog_quote(column, &name);
     const char *sql = name.failed ? NULL : ddl_text(d, "UPDATE t SET %s = DEFAULT", name.p);

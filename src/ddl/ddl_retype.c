@@ -304,6 +304,8 @@ static Status bare_table(Ddl *d, const CatRelation *rel, CatRelation *out)
     }
     out->n_indexes = out->n_constraints = out->n_references = 0;
     out->has_foreign_key = false;
+    out->n_triggers = 0;
+    out->fires = (CatTriggerEvents){0};
     return ST_OK;
 }
 
@@ -329,7 +331,7 @@ STATUS ddl_rewrite_rows(Ddl *d, const CatRelation *old, const char *values, cons
     TRY(catalog_renew_storage(d->cx, d->v, old->oid));
     TRY(ddl_again(d, old->oid, &now));
     TRY(bare_table(d, now, &bare));
-    const BindGiven given[] = {{"new", &bare}, {"old", old}};
+    const BindGiven given[] = {{.name = "new", .rel = &bare}, {.name = "old", .rel = old}};
     const char *sql = ddl_text(d, "INSERT INTO \"new\" SELECT %s FROM ONLY \"old\"%s", values, order);
     TRY(sql != NULL ? ST_OK : ST_OUT_OF_MEMORY);
     const GivenRelations over = {given, ARRAY_LEN(given)};

@@ -32,8 +32,11 @@ static const OpClass *const classes[PHYSICAL_KIND_COUNT] = {
 };
 /* clang-format on */
 
-const OpClass *op_class(PhysicalKind kind)
+const OpClass *op_class(const Physical *node)
 {
-    ASSERT(kind < PHYSICAL_KIND_COUNT);
-    return classes[kind];
+    ASSERT(node->kind < PHYSICAL_KIND_COUNT);
+    if (node->kind == PHYSICAL_MODIFY && node->u.modify.relation->kind == 'v') {
+        return &op_instead;
+    }
+    return node->kind == PHYSICAL_INPUT && node->u.transition_table != NULL ? &op_transition_scan : classes[node->kind];
 }

@@ -87,7 +87,7 @@ Status op_tree(Exec *e, const Physical *root, Op **out_op)
     if (st == ST_OK && root->right != NULL) {
         st = op_tree(e, root->right, &child[1]);
     }
-    return st == ST_OK ? make(e, root, op_class(root->kind), child, first, out_op) : st;
+    return st == ST_OK ? make(e, root, op_class(root), child, first, out_op) : st;
 }
 
 /* ---- driving them ---- */

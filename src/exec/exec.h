@@ -59,6 +59,7 @@ typedef struct ExecEnv {
     Vfs *vfs;                            /* for spill files, in directory "temp", which exists */
     struct TempQuota *temp_quota;        /* what they are charged to (os/temp.h); NULL = no limit */
     const ExecReferences *references;    /* NULL: none are kept */
+    const struct ExecTriggers *triggers; /* write/row_hooks.h; NULL: none fire */
     /* Told of each INSERT, UPDATE and DELETE how many rows it has changed, when it is over; NULL = nobody counts. */
     void (*changed)(void *arg, const CatRelation *rel, LogicalModifyKind kind, uint64_t rows);
     void *changed_arg;

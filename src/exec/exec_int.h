@@ -225,8 +225,8 @@ void exec_ctes_end(Exec *e);
 
 /* ---- the classes, by file ---- */
 
-/* The class of a kind (classes.c); NULL = not built. */
-const OpClass *op_class(PhysicalKind kind);
+/* The class that runs a node (classes.c); NULL = not built. */
+const OpClass *op_class(const Physical *node);
 extern const OpClass op_result, op_input;                        /* result.c */
 extern const OpClass op_seq_scan;                                /* seq_scan.c */
 extern const OpClass op_index_scan;                              /* index_scan.c */
@@ -243,5 +243,7 @@ extern const OpClass op_lock_rows;                               /* lock_rows.c 
 extern const OpClass op_partner;                                 /* again.c */
 extern const OpClass op_modify;                                  /* modify.c */
 extern const OpClass op_merge_into;                              /* merge_into.c */
+extern const OpClass op_instead;                                 /* instead.c */
+extern const OpClass op_transition_scan;                         /* transition_scan.c */
 
 #endif

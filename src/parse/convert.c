@@ -460,8 +460,6 @@ static const char *unsupported_feature(const Node *node)
     case T_AlterUserMappingStmt: return "ALTER USER MAPPING";
     case T_DropUserMappingStmt: return "DROP USER MAPPING";
     case T_ImportForeignSchemaStmt: return "IMPORT FOREIGN SCHEMA";
-    case T_CreatePolicyStmt: return "CREATE POLICY";
-    case T_AlterPolicyStmt: return "ALTER POLICY";
     case T_CreateAmStmt: return "CREATE ACCESS METHOD";
     case T_CreateEventTrigStmt: return "CREATE EVENT TRIGGER";
     case T_AlterEventTrigStmt: return "ALTER EVENT TRIGGER";

@@ -103,6 +103,7 @@ static Status build_checks(Planner *p, const LogicalModify *m, PhysicalModify *o
     }
     out->checks = (PhysicalExprs){.exprs = checks, .n = m->n_checks};
     out->check_names = names;
+    out->logical_checks = m->checks;
     return ST_OK;
 }
 
@@ -168,7 +169,7 @@ Status build_modify(Planner *p, const Rel *r, Physical **out)
     }
     x.system = m->system;
     TRY(place_exprs(p, m->returning.v, m->returning.n, &x.returning));
-    if (m->kind != LOGICAL_INSERT) {
+    if (logical_changes_by_address(m->kind, m->relation)) {
         const Expr *row;
         TRY(build_row_column(p, m->row, &row));
         x.row = row->u.column; /* layout.c makes it a position */

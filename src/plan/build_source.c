@@ -135,5 +135,6 @@ Status build_cte_scan(Planner *p, const Rel *r, Physical **out)
 Status build_input(Planner *p, const Rel *r, Physical **out)
 {
     TRY(build_node(p, PHYSICAL_INPUT, NULL, NULL, out));
+    (*out)->u.transition_table = r->l->u.transition_table;
     return build_delivers(p, *out, &r->l->columns, NULL);
 }

@@ -87,7 +87,8 @@ static void check_modify(const Physical *n)
     check_new_row(m);
     check_exprs(&m->returning);
     ASSERT(n->n_columns == m->returning.n);
-    ASSERT(m->kind == LOGICAL_INSERT || (m->row < n->left->n_columns && n->left->types[m->row].oid == OID_INT8));
+    ASSERT(!logical_changes_by_address(m->kind, m->relation) ||
+           (m->row < n->left->n_columns && n->left->types[m->row].oid == OID_INT8));
 }
 
 static void check_merge_into(const Physical *n)

@@ -535,12 +535,12 @@ static Status lay_modify(Planner *p, Physical *n)
     ExprLayout row, both;
     TRY(use_exprs(p, &m->values));
     TRY(use_exprs(p, &m->returning));
-    if (m->kind != LOGICAL_INSERT) {
+    if (logical_changes_by_address(m->kind, m->relation)) {
         TRY(use(p, m->row));
     }
     TRY(use_partners(p, &m->partners));
     TRY(layout(p, &n->left, (Wanted){0}));
-    if (m->kind != LOGICAL_INSERT) {
+    if (logical_changes_by_address(m->kind, m->relation)) {
         m->row = position(n->left, m->row);
     }
     position_partners(n->left, &m->partners);

@@ -29,7 +29,7 @@
 
 typedef enum PhysicalKind {
     PHYSICAL_RESULT,        /* rows of expressions: VALUES, SELECT without FROM */
-    PHYSICAL_INPUT,         /* rows handed in by exec_feed: COPY FROM */
+    PHYSICAL_INPUT,         /* rows handed in by exec_feed (COPY FROM), or those of a transition table */
     PHYSICAL_SEQ_SCAN,      /* pages of a table, with predicates evaluated under the latch */
     PHYSICAL_INDEX_SCAN,    /* TIDs out of an index range, then rows */
     PHYSICAL_FUNCTION_SCAN, /* functions in FROM */
@@ -293,6 +293,7 @@ typedef struct PhysicalModify {
     const ColumnId *row_ids; /* [relation->n_columns] by which checks and returning name the row */
     PhysicalExprs checks;    /* CHECK conditions over the row; check_names[i] */
     const char *const *check_names;
+    const struct LogicalCheck *logical_checks; /* what each of them is */
     uint32_t view_checks;    /* from this one on they are the CHECK OPTION of the views named */
     LogicalColumns system;   /* system columns of the row */
     PhysicalExprs returning; /* over [the row, the child's columns, `system`]; these are the node's output */
@@ -349,6 +350,7 @@ struct Physical {
         } result;
         PhysicalScan scan;
         PhysicalFunctions functions;
+        const char *transition_table; /* INPUT: its name; NULL: the rows are those of COPY */
         struct {
             uint32_t number;         /* PhysicalPlan.ctes[number]; of WORK_SCAN and RECURSIVE: their common name */
             const uint32_t *columns; /* scans: column i is this column of the rows there */

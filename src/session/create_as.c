@@ -185,7 +185,7 @@ static Status fill(const CreateAs *c, uint64_t *out_rows)
     Session *s = c->s;
     Portal *p = c->portal;
     AstRangeVar *target = NULL;
-    const BindGiven shadowed = {c->into->relation->name.p, c->shadowed};
+    const BindGiven shadowed = {.name = c->into->relation->name.p, .rel = c->shadowed};
     const GivenRelations given = {&shadowed, c->shadowed != NULL};
     AstInsertStmt *insert = ARENA_NEW(s->cx.arena, AstInsertStmt);
     if (insert == NULL) {

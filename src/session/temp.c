@@ -86,7 +86,7 @@ static Status note_row(void *arg, const Str *values, uint32_t n)
 static Status empty(Session *s, const CatRelation *rel)
 {
     bool any = false;
-    const BindGiven given[] = {{"t", rel}};
+    const BindGiven given[] = {{.name = "t", .rel = rel}};
     TRY(frame_query(s, &(FrameOptions){.over = &(GivenRelations){given, 1}}, "SELECT 1 FROM t LIMIT 1", note_row, &any,
                     NULL));
     return any ? catalog_truncate(&s->cx, &s->view, rel->oid) : ST_OK;

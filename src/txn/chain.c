@@ -105,6 +105,7 @@ static void own_record(const Txn *t, const UndoRec *r, ChainCheck *out)
     if (r->type != UNDO_LOCK && out->verdict == CHAIN_FREE) {
         if (r->command >= t->command) {
             out->verdict = CHAIN_SELF;
+            out->by_later = r->command > t->command;
         } else if (r->type == UNDO_DELETE) {
             out->verdict = CHAIN_GONE;
             out->moved_to.v = r->moved_to;

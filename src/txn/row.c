@@ -281,6 +281,7 @@ static Status change_row(Ctx *cx, RowChange *rc, const ChangePlan *plan, LockWai
         *out_result = TXN_ROW_GONE;
     } else if (c->verdict == CHAIN_SELF) {
         *out_result = TXN_ROW_SELF;
+        rc->t->met_later_command = c->by_later;
     } else if (rc->changed) {
         *out_result = TXN_ROW_CHANGED;
         *out_tid = rc->partial.record != 0 ? rc->partial.from : rc->tid;
@@ -553,4 +554,9 @@ Status txn_move(Ctx *cx, Txn *t, TxnTable *tb, const HeapShape *shape, Tid tid, 
         ctx_count(cx, COUNT_ROWS_UPDATED, 1);
     }
     return st;
+}
+
+bool txn_changed_by_later_command(const Txn *t)
+{
+    return t->met_later_command;
 }

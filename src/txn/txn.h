@@ -274,6 +274,8 @@ STATUS txn_update(Ctx *cx, Txn *t, TxnTable *tb, const HeapShape *shape, Tid tid
  */
 STATUS txn_move(Ctx *cx, Txn *t, TxnTable *tb, const HeapShape *shape, Tid tid, const HeapValue *row,
                 TxnRowLock strength, TxnSeen seen, TxnRowResult *out_result, Tid *out_tid);
+/* After TXN_ROW_SELF: was it a later command that changed the row, run by a trigger or a function of this one? */
+bool txn_changed_by_later_command(const Txn *t);
 
 /* Gives the error that ended a wait PostgreSQL's CONTEXT: while `doing` tuple (1,2) in relation "t". */
 void txn_wait_context(Ctx *cx, const char *doing, Tid tid, const char *relation);

@@ -382,6 +382,7 @@ struct Txn {
     bool changed;            /* it has done more than lock rows, even if that was rolled back since */
     uint32_t command;
     uint32_t last_command; /* the highest so far: an older statement may be underway (txn_view_swap) */
+    bool met_later_command; /* txn_changed_by_later_command */
     uint32_t kept_views;   /* while there are any the slot keeps its snapshot */
     uint8_t floor_uses;    /* who needs the slot's floor (snapshot.c) */
     uint32_t fresh_depth;
@@ -611,6 +612,7 @@ typedef struct ChainCheck {
     bool leaving;       /* a running transaction has moved the row to moved_to and kept its key */
     bool foreign_locks; /* running lock-only holders are in the chain */
     bool deleted_after; /* GONE: by a commit that the statement does not see */
+    bool by_later;      /* SELF: by a later command than the one underway */
     uint8_t held;       /* a bit for each strength in which this transaction has locked or changed the row */
     UndoPtr keep;       /* first entry worth keeping below a new one */
 } ChainCheck;

@@ -10,9 +10,40 @@ enum { BATCH_ARENA_BYTES = 16 * 1024 };
 
 /* ---- opening ---- */
 
-static uint16_t physical_of(const Writer *w, const PhysicalModifyColumn *c)
+void batch_set_put(const Writer *w, BatchSet *set, uint32_t attribute, uint32_t value)
 {
-    return w->rel->columns[c->attribute - 1].physical;
+    const uint16_t physical = w->rel->columns[attribute].physical;
+    uint32_t at = 0;
+    if (set->value_of[attribute] >= 0) {
+        while (set->attributes[at] != attribute) {
+            at++;
+        }
+    } else {
+        for (at = set->n++; at > 0 && set->physical[at - 1] > physical; at--) {
+            set->physical[at] = set->physical[at - 1];
+            set->attributes[at] = set->attributes[at - 1];
+            set->values[at] = set->values[at - 1];
+        }
+    }
+    set->physical[at] = physical;
+    set->attributes[at] = attribute;
+    set->values[at] = value;
+    set->value_of[attribute] = (int32_t)value;
+    set->keyed |= w->keyed[physical];
+    set->unique |= w->unique[physical];
+    set->linked |= w->linked[physical];
+}
+
+static STATUS note_updated(Op *op, const Writer *w, BatchSet *set)
+{
+    set->updated = ARENA_ARRAY(&op->exec->arena, bool, w->rel->n_columns + 1u);
+    if (set->updated == NULL) {
+        return ctx_nomem(op->exec->cx, w->rel->n_columns);
+    }
+    for (uint32_t k = 0; k < set->n; k++) {
+        set->updated[set->attributes[k]] = true;
+    }
+    return ST_OK;
 }
 
 STATUS batch_set_open(Op *op, const Writer *w, const PhysicalModifyColumn *set, uint32_t n, BatchSet *out)
@@ -20,7 +51,6 @@ STATUS batch_set_open(Op *op, const Writer *w, const PhysicalModifyColumn *set, 
     Arena *a = &op->exec->arena;
     uint32_t columns = w->rel->n_columns;
     *out = (BatchSet){
-        .n = n,
         .attributes = ARENA_ARRAY(a, uint32_t, n + 1),
         .values = ARENA_ARRAY(a, uint32_t, n + 1),
         .physical = ARENA_ARRAY(a, uint16_t, n + 1),
@@ -31,22 +61,9 @@ STATUS batch_set_open(Op *op, const Writer *w, const PhysicalModifyColumn *set, 
     }
     memset(out->value_of, -1, columns * sizeof *out->value_of);
     for (uint32_t i = 0; i < n; i++) {
-        uint32_t at = i;
-        uint16_t physical = physical_of(w, &set[i]);
-        for (; at > 0 && out->physical[at - 1] > physical; at--) {
-            out->physical[at] = out->physical[at - 1];
-            out->attributes[at] = out->attributes[at - 1];
-            out->values[at] = out->values[at - 1];
-        }
-        out->physical[at] = physical;
-        out->attributes[at] = (uint32_t)set[i].attribute - 1;
-        out->values[at] = set[i].value;
-        out->value_of[set[i].attribute - 1] = (int32_t)set[i].value;
-        out->keyed |= w->keyed[physical];
-        out->unique |= w->unique[physical];
-        out->linked |= w->linked[physical];
+        batch_set_put(w, out, (uint32_t)set[i].attribute - 1, set[i].value);
     }
-    return ST_OK;
+    return w->rel->n_triggers > 0 ? note_updated(op, w, out) : ST_OK;
 }
 
 /* Columns that no expression gives: the old row's, or NULL. */
@@ -101,17 +118,20 @@ STATUS batch_open(Op *op, const PhysicalModify *plan, Writer *w, LogicalModifyKi
                   const BatchSet *set, uint32_t rows, bool reads_old, bool shows_old, Batch *out)
 {
     Arena *a = &op->exec->arena;
+    const bool fires_before = (w->before_events & trigger_event_of(kind)) != 0;
+    shows_old |= kind != LOGICAL_INSERT && (fires_before || (w->after_events & trigger_event_of(kind)) != 0);
     *out = (Batch){.writer = w,
                    .plan = plan,
                    .kind = kind,
                    .n_values = values->n,
                    .set = set,
                    .reads_old = reads_old || shows_old,
-                   .shows_old = shows_old};
+                   .shows_old = shows_old,
+                   .fires_before = fires_before};
     arena_init(&out->arena, &op->exec->budget, BATCH_ARENA_BYTES);
     out->found = ARENA_ARRAY(a, uint16_t, rows);
     out->done = ARENA_ARRAY(a, uint16_t, rows);
-    out->new_values = ARENA_ARRAY(a, HeapValue, set->n + 1);
+    out->new_values = ARENA_ARRAY(a, HeapValue, (fires_before ? w->rel->n_columns : set->n) + 1);
     Status st = write_rows(w, a, 1, &out->new_row);
     if (st == ST_OK && (out->found == NULL || out->done == NULL || out->new_values == NULL)) {
         st = ctx_nomem(op->exec->cx, rows * sizeof(uint16_t));
@@ -130,6 +150,9 @@ STATUS batch_open(Op *op, const PhysicalModify *plan, Writer *w, LogicalModifyKi
     }
     if (st == ST_OK) {
         st = open_columns(op, out, rows);
+    }
+    if (st == ST_OK && fires_before) {
+        st = batch_before_open(op, out, rows);
     }
     return st == ST_OK ? open_view(op, out, rows) : st;
 }
@@ -159,6 +182,7 @@ void batch_end(Batch *b)
     for (uint32_t i = 0; b->system != NULL && i < b->plan->system.n; i++) {
         vec_done(&b->system[i]);
     }
+    batch_before_end(b);
     arena_done(&b->arena);
 }
 
@@ -173,6 +197,10 @@ void batch_begin(Batch *b, const Chunk *child, const uint16_t *sel, uint32_t n)
     b->n = b->limit = n;
     b->next = 0;
     b->old = NULL;
+    if (UNLIKELY(b->fires_before)) {
+        ASSERT(n == 1);
+        batch_before_reset(b);
+    }
     arena_reset(&b->arena);
     b->row->count = child->count;
     for (uint32_t i = own; i < b->row->ncolumns - b->plan->system.n; i++) {
@@ -227,15 +255,6 @@ STATUS batch_fetch(Batch *b, const Tid *tids)
 
 /* ---- new values and constraints ---- */
 
-static void note_violation(Batch *b, uint32_t at, int32_t attribute, uint32_t check)
-{
-    if (at < b->limit) {
-        b->limit = at;
-        b->null_attribute = attribute;
-        b->check = check;
-    }
-}
-
 static void check_not_null(Batch *b)
 {
     const CatRelation *rel = b->writer->rel;
@@ -247,7 +266,8 @@ static void check_not_null(Batch *b)
         }
         for (uint32_t i = 0; i < b->limit; i++) {
             if (vec_is_null(v, batch_number(b, i))) {
-                note_violation(b, i, (int32_t)a, 0);
+                b->limit = i;
+                b->null_attribute = (int32_t)a;
             }
         }
     }
@@ -261,28 +281,45 @@ static STATUS evaluate(Batch *b, OpExprs *x, const Chunk *in, uint32_t n)
 }
 
 /* NULL is no violation. */
+static bool violates(const Batch *b, uint32_t check, uint32_t i)
+{
+    const Vector *v = b->checks.values[check];
+    const uint32_t number = batch_number(b, i);
+    return !vec_is_null(v, number) && *(const uint8_t *)vec_at(v, number) == 0;
+}
+
+/* Policies judge a row before NOT NULL does, so they also see the row at `limit`. */
 static STATUS check_conditions(Batch *b)
 {
-    uint32_t n = b->limit;
-    if (b->plan->checks.n == 0 || n == 0) {
+    const PhysicalModify *plan = b->plan;
+    if (plan->checks.n == 0) {
         return ST_OK;
     }
-    Status st = evaluate(b, &b->checks, b->row, n);
-    for (uint32_t k = 0; k < b->plan->checks.n && st == ST_OK; k++) {
-        const Vector *v = b->checks.values[k];
-        for (uint32_t i = 0; i < b->limit; i++) {
-            uint32_t number = batch_number(b, i);
-            if (!vec_is_null(v, number) && *(const uint8_t *)vec_at(v, number) == 0) {
-                note_violation(b, i, -1, k);
+    const AclMode own = b->kind == LOGICAL_INSERT ? ACL_INSERT : ACL_UPDATE;
+    uint32_t n = b->limit + (b->limit < b->n && plan->logical_checks[0].policy != 0);
+    TRY(n > 0 ? evaluate(b, &b->checks, b->row, n) : ST_OK);
+    for (uint32_t k = 0; k < plan->checks.n; k++) {
+        const AclMode policy = plan->logical_checks[k].policy;
+        n = policy != 0 ? n : b->limit;
+        for (uint32_t i = 0; i < n && (policy == 0 || policy == own); i++) {
+            if (violates(b, k, i)) {
+                b->limit = n = i;
+                b->null_attribute = -1;
+                b->check = k;
             }
         }
     }
-    return st;
+    return ST_OK;
 }
 
 const Vector *batch_value(const Batch *b, uint32_t number)
 {
-    return number < b->n_values ? b->values.values[number] : b->generated.values[number - b->n_values];
+    if (number < b->n_values) {
+        return b->values.values[number];
+    }
+    number -= b->n_values;
+    return number < b->plan->generated.n ? b->generated.values[number]
+                                         : batch_before_value(b, number - b->plan->generated.n);
 }
 
 /* Generated columns are computed from the others' new values, and read no column that is generated. */
@@ -300,6 +337,27 @@ static STATUS compute_generated(Batch *b)
     return st;
 }
 
+static STATUS generate_and_check(Batch *b)
+{
+    if (b->kind == LOGICAL_DELETE) {
+        return ST_OK;
+    }
+    TRY(compute_generated(b));
+    check_not_null(b);
+    return check_conditions(b);
+}
+
+static STATUS fire_before_insert(Batch *b)
+{
+    bool skip = false;
+    TRY(batch_before_fire(b, &skip));
+    if (skip) {
+        b->n = b->limit = 0;
+        return ST_OK;
+    }
+    return generate_and_check(b);
+}
+
 STATUS batch_compute(Batch *b, const Chunk *in)
 {
     const CatRelation *rel = b->writer->rel;
@@ -315,14 +373,10 @@ STATUS batch_compute(Batch *b, const Chunk *in)
         bool computed = value >= 0 && (uint32_t)value < b->n_values;
         vec_ref(&b->row->columns[a], computed ? b->values.values[value] : &b->old_columns[a]);
     }
-    if (b->kind != LOGICAL_DELETE) {
-        st = compute_generated(b);
+    if (UNLIKELY(b->fires_before)) {
+        return b->kind == LOGICAL_INSERT ? fire_before_insert(b) : ST_OK;
     }
-    if (b->kind != LOGICAL_DELETE && st == ST_OK) {
-        check_not_null(b);
-        st = check_conditions(b);
-    }
-    return st;
+    return generate_and_check(b);
 }
 
 void batch_new_row(Batch *b, uint32_t i, HeapValue *out_row)
@@ -350,6 +404,9 @@ bool batch_refused_by_view(const Batch *b)
 STATUS batch_violation(Batch *b, Tid tid)
 {
     Writer *w = b->writer;
+    if (b->null_attribute < 0 && b->plan->logical_checks[b->check].policy != 0) {
+        return write_policy_error(w, b->plan->check_names[b->check]);
+    }
     if (b->kind == LOGICAL_UPDATE && b->old == NULL) {
         HeapValue *old;
         bool found;
@@ -449,17 +506,56 @@ static STATUS tell(Batch *b, uint32_t i)
             now[b->set->physical[k]] = b->new_values[k];
         }
     }
+    w->updated = b->set->updated;
     return write_tell(w, old, now);
+}
+
+/* Skipping the row would lose this statement's change, and changing it would lose the other's. */
+static STATUS refuse_if_changed_since(const Batch *b, TxnRowResult result)
+{
+    const ExecEnv *env = b->writer->env;
+    if (result != TXN_ROW_SELF || !txn_changed_by_later_command(env->txn)) {
+        return ST_OK;
+    }
+    Status st = err_set(env->cx->err, ST_TRIGGERED_DATA_CHANGE_VIOLATION,
+                        "tuple to be %s was already modified by an operation triggered by the current command",
+                        b->kind == LOGICAL_DELETE ? "deleted" : "updated");
+    err_hint(env->cx->err,
+             "Consider using an AFTER trigger instead of a BEFORE trigger to propagate changes to other rows.");
+    return st;
+}
+
+/* The triggers fire only for a row that is locked, in the version that will be changed. */
+static STATUS lock_and_fire(Batch *b, Tid tid, TxnRowResult *out_result, Tid *out_tid)
+{
+    Writer *w = b->writer;
+    const TxnRowLock strength = b->kind == LOGICAL_DELETE || b->set->unique ? TXN_UPDATE : TXN_NO_KEY_UPDATE;
+    TRY(txn_lock_row(&w->cx, w->env->txn, w->rel->table, tid, strength, LOCK_WAIT, b->seen, out_result, out_tid));
+    if (*out_result != TXN_ROW_OK) {
+        return refuse_if_changed_since(b, *out_result);
+    }
+    TRY(batch_before_fire(b, &b->skipped));
+    TRY(b->skipped ? ST_OK : generate_and_check(b));
+    return b->limit == 0 ? batch_violation(b, tid) : ST_OK;
 }
 
 STATUS batch_change(Batch *b, uint32_t i, Tid tid, TxnRowResult *out_result, Tid *out_tid)
 {
     Writer *w = b->writer;
+    if (UNLIKELY(b->fires_before)) {
+        TRY(lock_and_fire(b, tid, out_result, out_tid));
+        if (*out_result != TXN_ROW_OK || b->skipped) {
+            return ST_OK;
+        }
+    }
     ArenaMark mark = arena_mark(&w->scratch);
     Status st = b->kind == LOGICAL_DELETE
                     ? txn_delete(&w->cx, w->env->txn, w->rel->table, tid, b->seen, out_result, out_tid)
                     : update(b, i, tid, out_result, out_tid);
-    if (st == ST_OK && *out_result == TXN_ROW_OK && (b->kind == LOGICAL_DELETE ? w->tells_old : b->set->linked)) {
+    if (st == ST_OK && *out_result != TXN_ROW_OK) {
+        st = refuse_if_changed_since(b, *out_result);
+    } else if (st == ST_OK && ((b->kind == LOGICAL_DELETE ? w->tells_old : b->set->linked) ||
+                               (w->after_events & trigger_event_of(b->kind)) != 0)) {
         st = tell(b, i);
     }
     arena_rewind(&w->scratch, mark);

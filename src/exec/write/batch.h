@@ -9,6 +9,10 @@
  *
  * A batch of one row is used where a row takes a way of its own: it was changed by another transaction and looked at again, or it met a
  * row with its key and changes that.
+ *
+ * Where BEFORE row triggers fire (Batch.fires_before), every batch has one row. They fire between the new values and the
+ * generated columns: for INSERT in batch_compute, for UPDATE and DELETE in batch_change, once the row is locked. A row is
+ * routed to its partition before it enters a batch, which belongs to the partition's Writer.
  */
 #ifndef RDB_EXEC_BATCH_H
 #define RDB_EXEC_BATCH_H
@@ -25,6 +29,7 @@ typedef struct BatchSet {
     bool keyed;        /* one of them is in an index */
     bool unique;       /* ... in a key of Writer.unique */
     bool linked;       /* ... in a foreign key, or may be referenced by one */
+    bool *updated;     /* RowChange.updated; NULL unless the table has triggers */
 } BatchSet;
 
 typedef struct Batch {
@@ -39,6 +44,9 @@ typedef struct Batch {
     OpExprs returning;
     bool reads_old; /* old rows are fetched */
     bool shows_old; /* and their columns shown in `row` */
+    bool fires_before;
+    bool skipped;               /* batch_change has answered TXN_ROW_OK, but a trigger has left the row as it was */
+    struct BatchBefore *before; /* batch_before.c; NULL unless fires_before */
 
     /* The rows: their numbers in the chunk, NULL = 0 .. n - 1. */
     const Chunk *child; /* whose columns RETURNING sees behind the row's */
@@ -99,5 +107,28 @@ STATUS batch_change(Batch *b, uint32_t i, Tid tid, TxnRowResult *out_result, Tid
 void batch_note_done(Batch *b, uint32_t i, Tid tid);
 /* RETURNING's values of the rows done into `out`, a view of the node's types. */
 STATUS batch_return(Batch *b, Chunk *out);
+
+/* ---- batch_before.c ---- */
+
+/* Puts an attribute (from 0) into the set, or gives it another value. */
+void batch_set_put(const Writer *w, BatchSet *set, uint32_t attribute, uint32_t value);
+STATUS batch_before_open(Op *op, Batch *b, uint32_t rows);
+void batch_before_end(Batch *b);
+/* Forgets what the triggers changed in the last row. */
+void batch_before_reset(Batch *b);
+/* Fires the triggers for the one row of the batch. b->set and b->row then have what they changed. */
+STATUS batch_before_fire(Batch *b, bool *out_skip);
+const Vector *batch_before_value(const Batch *b, uint32_t attribute);
+
+/* ---- statement_hooks.c ---- */
+
+static inline bool write_has_statement_hooks(const ExecEnv *env, const CatRelation *rel)
+{
+    return (rel->fires.before_statement | rel->fires.after_statement | rel->fires.transition) != 0 &&
+           env->triggers != NULL;
+}
+/* For a PHYSICAL_MODIFY or PHYSICAL_MERGE_INTO with such hooks: before its child is first asked, and after its last row. */
+STATUS write_statement_begins(Op *op);
+STATUS write_statement_ends(Op *op);
 
 #endif

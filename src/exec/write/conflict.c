@@ -221,7 +221,7 @@ static STATUS update_there(Modify *m, Tid tid, TxnRowResult *out_result, bool *o
     if (st == ST_OK) {
         st = b->limit == 0 ? batch_violation(b, tid) : batch_change(b, 0, tid, out_result, &tid);
     }
-    if (st == ST_OK && *out_result == TXN_ROW_OK) {
+    if (st == ST_OK && *out_result == TXN_ROW_OK && !b->skipped) {
         batch_note_done(b, 0, tid);
         modify_note_changed(m, 1);
         *out_own_way = true;

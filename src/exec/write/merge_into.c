@@ -34,6 +34,7 @@ typedef struct MergeInto {
     uint32_t rows_max; /* of a round */
     Whens whens;
     Recheck *recheck;
+    bool begun;
 } MergeInto;
 
 /* ---- opening ---- */
@@ -55,7 +56,7 @@ static bool goes_row_by_row(const PhysicalMergeInto *plan)
     for (const PhysicalWhen *w = plan->whens; w < plan->whens + plan->n_whens; w++) {
         effects += count_effects(&w->condition) + (w->action != NULL ? count_effects(&w->action->values) : 0);
     }
-    return effects > 1;
+    return effects > 1 || plan->relation->fires.before_row != 0;
 }
 
 static Status merge_into_open(Op *op)
@@ -224,13 +225,16 @@ static STATUS write_round(MergeInto *m, const Chunk *in)
 static Status merge_into_step(Op *op, const Chunk *in, ExecAnswer *out_answer)
 {
     MergeInto *m = op->state;
+    const bool hooked = write_has_statement_hooks(op->exec->env, m->plan->relation);
+    TRY(hooked && !m->begun ? write_statement_begins(op) : ST_OK);
+    m->begun = true;
     for (uint32_t first = 0; in != NULL && first < chunk_rows(in); first += m->rows_max) {
         TRY(begin_round(m, in, first));
         TRY(write_round(m, in));
         TRY(ctx_poll(op->exec->cx));
     }
     *out_answer = op->ended[0] ? EXEC_DONE : EXEC_INPUT;
-    return ST_OK;
+    return hooked && op->ended[0] ? write_statement_ends(op) : ST_OK;
 }
 
 /* It is the top of its plan, which nothing restarts. */

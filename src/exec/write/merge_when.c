@@ -132,7 +132,7 @@ STATUS whens_write(Whens *w, uint32_t *io_at, TxnRowResult *out_result, Tid *out
     const uint32_t at = (*io_at)++;
     WhenClause *c = w->taken[at];
     *out_result = TXN_ROW_OK;
-    if (c == NULL || c->plan->action == NULL) {
+    if (c == NULL || c->plan->action == NULL || c->batch.n == 0) { /* the last: a trigger has skipped the row */
         return ST_OK;
     }
     Batch *b = &c->batch;
@@ -147,7 +147,7 @@ STATUS whens_write(Whens *w, uint32_t *io_at, TxnRowResult *out_result, Tid *out
     TRY(b->kind == LOGICAL_INSERT ? insert_next(b, n) : batch_change(b, b->next, w->tids[at], out_result, out_tid));
     b->next += n;
     *io_at = at + n;
-    if (*out_result == TXN_ROW_OK) {
+    if (*out_result == TXN_ROW_OK && !b->skipped) {
         w->op->stats.merged[b->kind] += n;
         w->op->exec->rows_changed += n;
     }

@@ -37,6 +37,9 @@ static Status modify_open(Op *op)
     op->capacity = m->rows;
     /* CHECK OPTION judges what is inserted, so after ON CONFLICT: row by row, because a row that it refuses ends a batch. */
     bool one_by_one = plan->values.in_turn || (plan->conflict != NULL && plan->checks.n > plan->view_checks);
+    /* A BEFORE row trigger sees the rows that were written before its own. */
+    one_by_one |= plan->relation->fires.before_row != 0;
+    m->hooked = write_has_statement_hooks(e->env, plan->relation);
     m->rows_max = one_by_one ? 1 : m->rows < BATCH_ROWS ? m->rows : BATCH_ROWS;
     Status st = write_open(&m->writer, e->env, &e->budget, &e->arena, plan->relation);
     if (st == ST_OK) {
@@ -135,7 +138,7 @@ static STATUS change_again(Modify *m, uint32_t i, Tid tid, bool *out_done)
     TRY(b->limit == 0 ? batch_violation(b, tid) : batch_change(b, 0, tid, &result, &tid));
     ASSERT(result != TXN_ROW_CHANGED);
     b->next = b->n;
-    *out_done = result == TXN_ROW_OK;
+    *out_done = result == TXN_ROW_OK && !b->skipped;
     if (*out_done) {
         batch_note_done(b, 0, tid);
     }
@@ -152,7 +155,7 @@ static STATUS change_row(Modify *m, uint32_t i, bool *out_own_way)
     if (st != ST_OK) {
         return st;
     }
-    if (result == TXN_ROW_OK) {
+    if (result == TXN_ROW_OK && !b->skipped) {
         batch_note_done(b, i, tid);
         modify_note_changed(m, 1);
     } else if (result == TXN_ROW_CHANGED) {
@@ -245,6 +248,10 @@ static Status modify_step(Op *op, const Chunk *in, ExecAnswer *out_answer)
     Modify *m = op->state;
     bool returns = op->node->u.modify.returning.n > 0;
     Status st = ST_OK;
+    if (UNLIKELY(m->hooked) && !m->begun) {
+        m->begun = true;
+        TRY(write_statement_begins(op));
+    }
     if (in != NULL) {
         m->in = in;
         m->at = 0;
@@ -270,15 +277,18 @@ static Status modify_step(Op *op, const Chunk *in, ExecAnswer *out_answer)
         }
     }
     *out_answer = op->ended[0] ? EXEC_DONE : EXEC_INPUT;
-    return st;
+    return UNLIKELY(m->hooked) && st == ST_OK && op->ended[0] ? write_statement_ends(op) : st;
 }
 
 uint64_t exec_row_fed(const Exec *e, uint64_t n)
 {
     ASSERT(e->root->node->kind == PHYSICAL_MODIFY);
     const Modify *m = e->root->state;
-    if (m->in == NULL || n >= chunk_rows(m->in)) {
+    if (e->root->class != &op_modify || m->in == NULL || n >= chunk_rows(m->in)) {
         return UINT64_MAX;
+    }
+    if (m->main.fires_before) { /* n lacks the rows that triggers have skipped */
+        return sel_row(m->in->sel, m->at - 1);
     }
     return m->main.failed != NULL ? expr_error_row(m->main.failed->state) : sel_row(m->in->sel, (uint32_t)n);
 }
@@ -296,6 +306,7 @@ static bool modify_renew(Op *op)
         return false;
     }
     m->in = NULL;
+    m->begun = false;
     tell_changed(m);
     batch_renew(&m->main);
     write_rest(&m->writer);

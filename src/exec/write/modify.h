@@ -21,6 +21,8 @@ typedef struct Modify {
     uint32_t rows;     /* most rows of a child's chunk */
     uint64_t changed;  /* rows, that env->changed has not been told of */
     Chunk *out;
+    bool hooked; /* write_has_statement_hooks, */
+    bool begun;  /* and write_statement_begins has been called */
     /* ON CONFLICT */
     BatchSet conflict_set;
     OpExprs views; /* whether they show the row there */

@@ -172,6 +172,16 @@ STATUS write_check_error(Writer *w, const char *constraint, bool view, HeapValue
     return st;
 }
 
+STATUS write_policy_error(Writer *w, const char *policy)
+{
+    Error *err = w->env->cx->err;
+    return policy != NULL
+               ? err_set(err, ST_INSUFFICIENT_PRIVILEGE,
+                         "new row violates row-level security policy \"%s\" for table \"%s\"", policy, w->target->name)
+               : err_set(err, ST_INSUFFICIENT_PRIVILEGE, "new row violates row-level security policy for table \"%s\"",
+                         w->target->name);
+}
+
 /* "(a, b)=(1, x)"; `row` has no overflow references in what keys are made from. */
 static STATUS key_text(Report *r, unsigned index, const HeapValue *row)
 {

@@ -25,9 +25,22 @@ static void note_references(Writer *w, bool *linked)
     }
 }
 
+void write_set_target(Writer *w, const CatRelation *target)
+{
+    w->target = target;
+    if (w->env->triggers != NULL) {
+        w->before_events = w->rel->fires.before_row;
+        w->after_events = w->rel->fires.after_row | target->fires.transition;
+    }
+}
+
 STATUS write_open(Writer *w, const ExecEnv *env, Budget *budget, Arena *arena, const CatRelation *rel)
 {
-    *w = (Writer){.env = env, .rel = rel, .cx = *env->cx, .n_physical = heap_newest(&rel->shape)->n_columns};
+    *w = (Writer){.env = env, .rel = rel, .cx = *env->cx, .n_physical = rel->n_columns};
+    if (rel->table != NULL) {
+        w->n_physical = heap_newest(&rel->shape)->n_columns;
+    }
+    write_set_target(w, rel);
     arena_init(&w->scratch, budget, SCRATCH_BYTES);
     strbuf_init(&w->key, budget);
     uint16_t *all = ARENA_ARRAY(arena, uint16_t, w->n_physical + 1u);
@@ -170,7 +183,7 @@ STATUS write_fill(Writer *w, bool keyed_only, Arena *arena, HeapValue *io_row)
     return st;
 }
 
-/* ---- foreign keys ---- */
+/* ---- foreign keys and AFTER triggers ---- */
 
 static Status fill_linked(Writer *w, HeapValue *row)
 {
@@ -183,7 +196,7 @@ static Status fill_linked(Writer *w, HeapValue *row)
     return st;
 }
 
-STATUS write_tell(Writer *w, HeapValue *old_row, HeapValue *new_row)
+static STATUS tell_references(Writer *w, HeapValue *old_row, HeapValue *new_row)
 {
     if (!(new_row != NULL && w->tells_new) && !(old_row != NULL && w->tells_old)) {
         return ST_OK;
@@ -191,6 +204,19 @@ STATUS write_tell(Writer *w, HeapValue *old_row, HeapValue *new_row)
     Status st = fill_linked(w, old_row);
     st = st == ST_OK ? fill_linked(w, new_row) : st;
     return st == ST_OK ? w->env->references->changed(w->env->references->arg, w->rel, old_row, new_row) : st;
+}
+
+static STATUS tell_triggers(Writer *w, uint8_t event, HeapValue *old_row, HeapValue *new_row)
+{
+    const RowChange change = {w->rel, w->target, event, event == TRIGGER_UPDATE ? w->updated : NULL, old_row, new_row};
+    return w->env->triggers->after_row(w->env->triggers->arg, &change);
+}
+
+STATUS write_tell(Writer *w, HeapValue *old_row, HeapValue *new_row)
+{
+    const uint8_t event = old_row == NULL ? TRIGGER_INSERT : new_row == NULL ? TRIGGER_DELETE : TRIGGER_UPDATE;
+    Status st = tell_references(w, old_row, new_row);
+    return st == ST_OK && (w->after_events & event) != 0 ? tell_triggers(w, event, old_row, new_row) : st;
 }
 
 /* ---- into table and indexes ---- */
@@ -276,7 +302,8 @@ STATUS write_insert(Writer *w, HeapValue *rows, uint32_t n, Tid *out_tids, uint3
         *out_done = i;
         st = add_entries(w, list[i], tids[i], others);
     }
-    for (uint32_t i = 0; i < n && st == ST_OK && w->tells_new; i++) {
+    const bool tells = w->tells_new || (w->after_events & TRIGGER_INSERT) != 0;
+    for (uint32_t i = 0; i < n && st == ST_OK && tells; i++) {
         *out_done = i;
         st = write_tell(w, NULL, write_row(w, rows, i));
     }

@@ -10,11 +10,16 @@
 #define RDB_EXEC_WRITER_H
 
 #include "exec/exec_int.h"
+#include "exec/write/row_hooks.h"
 #include "exec/write/write.h"
 
 typedef struct Writer {
     const ExecEnv *env;
     const CatRelation *rel;
+    const CatRelation *target; /* that the statement names: `rel`, unless write_set_target says otherwise */
+    uint8_t before_events;     /* TRIGGER_INSERT etc.: for which rows ExecTriggers.before_row is called, */
+    uint8_t after_events;      /* and after_row */
+    const bool *updated;       /* RowChange.updated of the row that is being written */
     Ctx cx; /* the execution's, with `scratch` as its arena */
     Arena scratch;
     uint16_t n_physical;
@@ -29,6 +34,8 @@ typedef struct Writer {
 } Writer;
 
 STATUS write_open(Writer *w, const ExecEnv *env, Budget *budget, Arena *arena, const CatRelation *rel);
+/* For a partition or a child table, before any batch is opened on it: the table that the statement names. */
+void write_set_target(Writer *w, const CatRelation *target);
 void write_rest(Writer *w); /* gives back what the next run gets anew */
 void write_done(Writer *w); /* also of a zeroed one */
 
@@ -49,7 +56,7 @@ STATUS write_fetch(Writer *w, Tid tid, TxnSeen *io_seen, Arena *arena, HeapValue
 /* Brings the bytes of overflow values, of all columns or of those that keys are made from. */
 STATUS write_fill(Writer *w, bool keyed_only, Arena *arena, HeapValue *io_row);
 
-/* Tells env->references, if foreign keys are concerned. */
+/* Tells env->references, if foreign keys are concerned, and then the AFTER row triggers. */
 STATUS write_tell(Writer *w, HeapValue *old_row, HeapValue *new_row);
 /* Inserts rows, then their index entries. out_tids[n] may be NULL. *out_done, set on failure too: the rows before the one that failed. */
 STATUS write_insert(Writer *w, HeapValue *rows, uint32_t n, Tid *out_tids, uint32_t *out_done);
@@ -70,6 +77,7 @@ STATUS write_key(Writer *w, unsigned index, const HeapValue *row, BTreeBytes *ou
 STATUS write_not_null_error(Writer *w, uint32_t attribute, HeapValue *row);
 /* view: `constraint` is the name of a view with CHECK OPTION. */
 STATUS write_check_error(Writer *w, const char *constraint, bool view, HeapValue *row);
+STATUS write_policy_error(Writer *w, const char *policy); /* NULL: none of the permissive ones */
 STATUS write_unique_error(Writer *w, unsigned index, const HeapValue *row);
 STATUS write_arbiter_error(Writer *w, unsigned index); /* ON CONFLICT meets a deferrable constraint */
 STATUS write_build_error(Writer *w, unsigned index, const HeapValue *row); /* of a new index; row NULL: gone */

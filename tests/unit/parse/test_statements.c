@@ -231,7 +231,6 @@ static void unsupported_statements_name_the_feature(void **state)
     static const char *const cases[][2] = {
         {"create publication p for all tables", "CREATE PUBLICATION"},
         {"create tablespace x location 'y'", "CREATE TABLESPACE"},
-        {"create policy p on t", "CREATE POLICY"},
         {"create foreign table t (a int) server s", "CREATE FOREIGN TABLE"},
         {"create statistics s on a, b from t", "CREATE STATISTICS"},
     };

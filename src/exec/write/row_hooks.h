@@ -1,0 +1,48 @@
+/*
+ * exec/write/row_hooks.h: how the executor's writes call triggers, which the session fires.
+ *
+ * The executor calls a hook only where CatRelation.fires says that the relation has a trigger for it. Whether a trigger
+ * fires for this row, in this session, is the hook's decision. A hook may run any number of other statements; the
+ * transaction's view is the same afterwards.
+ */
+#ifndef RDB_EXEC_ROW_HOOKS_H
+#define RDB_EXEC_ROW_HOOKS_H
+
+#include "catalog/trigger.h"
+#include "exec/exec.h"
+
+/* A change of one row, or what a statement does as a whole. */
+typedef struct RowChange {
+    const CatRelation *rel;    /* that has the row */
+    const CatRelation *target; /* that the statement names: `rel`, or an ancestor whose transition tables get the row */
+    uint8_t event;             /* TRIGGER_INSERT, ... */
+    const bool *updated;       /* UPDATE: by attnum - 1 of `rel`, whether the statement sets the column */
+    /* Physical rows (CatColumn.physical) without overflow references; NULL where the event has none. */
+    const HeapValue *old_row, *new_row;
+} RowChange;
+
+typedef struct ExecTriggers {
+    void *arg;
+    Status (*before_statement)(void *arg, const RowChange *change);
+    Status (*after_statement)(void *arg, const RowChange *change);
+    /*
+     * Fires the BEFORE row triggers of a table, or the INSTEAD OF triggers of a view. io_new_row is change->new_row,
+     * which they may change; new strings go to `arena`. *out_skip: a trigger has returned NULL.
+     */
+    Status (*before_row)(void *arg, const RowChange *change, Arena *arena, HeapValue *io_new_row, bool *out_skip);
+    /* The row is written and in all indexes. Queues its AFTER row triggers, and adds it to transition tables. */
+    Status (*after_row)(void *arg, const RowChange *change);
+    /*
+     * The rows of a transition table of the trigger that is running, NULL if there are none; valid until that trigger
+     * ends. *out_serial is different for each table of each call. 42P01 if the trigger has no table of this name and types.
+     */
+    Status (*transition_table)(void *arg, const char *name, const ValueType *types, uint32_t n_columns,
+                               ExecKept **out_rows, uint64_t *out_serial);
+} ExecTriggers;
+
+static inline uint8_t trigger_event_of(LogicalModifyKind kind)
+{
+    return kind == LOGICAL_INSERT ? TRIGGER_INSERT : kind == LOGICAL_UPDATE ? TRIGGER_UPDATE : TRIGGER_DELETE;
+}
+
+#endif
