@@ -248,6 +248,7 @@ typedef struct Binder {
         stored; /* depth of stored text (views, defaults, checks) that is being bound: its positions are not the statement's */
     Oid reader; /* who must be allowed to do what the text says: 0 = whose statement it is; READER_ANY: nobody is asked */
     const ViewChain *views;
+    struct Hierarchy *hierarchies; /* a list */
     Notes *notes; /* NULL: the query is not to become text. Else it is not to be planned either */
     bool writes;  /* changes or locks rows */
     bool changes;

@@ -113,6 +113,7 @@ typedef struct LogicalScan {
     const int16_t *attributes;
     uint32_t range;     /* number of the FROM item, for FOR UPDATE OF and EXPLAIN */
     const char *cursor; /* WHERE CURRENT OF: only the row that it stands on; NULL = all */
+    const struct Hierarchy *hierarchy; /* its descendants, which are read too (hierarchy.h); NULL = none */
 } LogicalScan;
 
 typedef struct LogicalFunctions {
@@ -207,6 +208,7 @@ typedef struct LogicalModify {
     LogicalColumns system;  /* the system columns of that row which RETURNING names */
     const LogicalConflict *conflict; /* ON CONFLICT; NULL = none */
     const LogicalMerge *merge;       /* of LOGICAL_MERGE, which itself sets and checks nothing */
+    const struct Hierarchy *hierarchy; /* its descendants, and its ancestors if it is a partition; NULL = none */
 } LogicalModify;
 
 /*
@@ -320,6 +322,7 @@ typedef struct LogicalStatement {
         *wanted;   /* what a role must be allowed to do with each; 0: a system view, which was asked for, reads it */
     const Oid *as; /* that role: the owner of the view that reads it; 0 = whose statement it is */
     uint32_t n_relations;
+    const struct Hierarchy *hierarchies; /* a list of all that scans and changes have */
     const CatColumnUse *uses; /* which columns it reads and changes; some stand there more than once */
     uint32_t n_uses;
     const ValueType *params;

@@ -225,6 +225,8 @@ typedef struct CatColumn {
     uint16_t physical;
     bool not_null;
     bool dropped;
+    bool is_local;     /* the table defines it itself, whether or not it also inherits it */
+    int16_t inherited; /* from so many parents */
     char identity;        /* '\0', 'a', 'd' */
     char generated;       /* '\0', 's' */
     char *default_text;   /* SQL expression, NULL = none */
@@ -242,6 +244,7 @@ typedef struct CatIndex {
     bool valid;  /* it has every row: readers may use it (index_state.h) */
     bool ready;  /* writers add entries to it */
     Oid copy_of; /* of an invalid index: a valid one with the same keys and uniqueness; 0 = none */
+    Oid parent;  /* of an index of a partition: the partitioned index that it is a part of; 0 = none */
     bool nulls_not_distinct;
     bool clustered;     /* CLUSTER sorts by it */
     uint16_t n_keys;    /* key columns */
@@ -267,6 +270,10 @@ typedef struct CatConstraint {
     char *name;
     char type; /* p, u, c, f */
     bool deferrable, deferred, validated, no_inherit;
+    bool is_local;     /* as of a column */
+    int16_t inherited;
+    Oid parent;                    /* of a key or foreign key: that of a partitioned table which it is a part of */
+    bool for_referenced_partition; /* that part of a foreign key which acts for one referenced partition; it checks nothing */
     Oid index;
     Oid ref_table;
     uint16_t n_keys;
@@ -325,6 +332,11 @@ typedef struct CatRelation {
     uint16_t n_references;
     CatReference *references;
     bool has_foreign_key; /* one of the constraints is one */
+    /* Inheritance and partitions (partition/partition.h): */
+    bool is_partition;
+    uint32_t n_parents, n_children;
+    Oid *parents, *children;
+    const struct CatPartitioning *partitioning; /* NULL: it is not partitioned */
     uint16_t n_triggers;
     const struct CatTrigger *triggers; /* of users, by name (trigger.h) */
     CatTriggerEvents fires;
@@ -344,6 +356,12 @@ typedef struct CatRelation {
     const char *view_text; /* of a view: its query (bind/stored/query_text.h), and what a sequence shows as a table */
     const CatSequence *sequence; /* of a sequence */
 } CatRelation;
+
+/* CatRelation.kind for a pg_class.relkind: partitioned tables and indexes are tables and indexes that stay empty. */
+static inline char cat_plain_kind(char relkind)
+{
+    return relkind == 'p' ? 'r' : relkind == 'I' ? 'i' : relkind;
+}
 
 /* Does it have rows of its own that a query may read? */
 static inline bool cat_is_table(const CatRelation *rel)

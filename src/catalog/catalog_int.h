@@ -232,6 +232,13 @@ bool index_computes_with(const CatIndex *x, int16_t attnum);
 /* Rewrites the texts of indexes for a column's new name. To be called before the column has it. */
 STATUS index_rename_column(Ctx *cx, CatView *v, const CatRelation *rel, int16_t attnum, Str name);
 
+/* ---- partition/ ---- */
+
+/* Parents, children and partitions of a table whose other parts are loaded; nothing for other relations. */
+STATUS inheritance_load(Ctx *cx, CatView *v, Arena *a, CatRelation *rel, const HeapValue *class_row);
+/* Deletes the links and the partition key of a table or index that is dropped. */
+STATUS inheritance_forget(Ctx *cx, CatView *v, Oid relation);
+
 /* ---- index_state.c ---- */
 
 /* Orders the indexes of a table that has just been loaded, and sets their `copy_of`. */

@@ -243,6 +243,9 @@ STATUS class_drop(Ctx *cx, CatView *v, const CatRelation *rel)
         st = storage_drop(cx, v, v->database, rel->oid);
     }
     if (st == ST_OK) {
+        st = inheritance_forget(cx, v, rel->oid);
+    }
+    if (st == ST_OK) {
         st = delete_where(cx, v, pg_attribute_relid_attnum_index, &key, 1);
     }
     if (st == ST_OK) {

@@ -104,6 +104,8 @@ static STATUS load_column(Load *l, const HeapValue *r)
     c->collation = cat_get_oid(&r[pg_attribute_attcollation]);
     c->not_null = r[pg_attribute_attnotnull].u8 != 0;
     c->dropped = r[pg_attribute_attisdropped].u8 != 0;
+    c->is_local = r[pg_attribute_attislocal].u8 != 0;
+    c->inherited = (int16_t)r[pg_attribute_attinhcount].u32;
     c->identity = (char)r[pg_attribute_attidentity].u8;
     c->generated = (char)r[pg_attribute_attgenerated].u8;
     Status st = column_type(l, c);
@@ -346,6 +348,9 @@ static STATUS load_constraint(Load *l, const HeapValue *r, CatConstraint *c)
     c->deferred = r[pg_constraint_condeferred].u8 != 0;
     c->validated = r[pg_constraint_convalidated].u8 != 0;
     c->no_inherit = r[pg_constraint_connoinherit].u8 != 0;
+    c->is_local = r[pg_constraint_conislocal].u8 != 0;
+    c->inherited = (int16_t)r[pg_constraint_coninhcount].u32;
+    c->parent = cat_get_oid(&r[pg_constraint_conparentid]);
     c->index = cat_get_oid(&r[pg_constraint_conindid]);
     c->ref_table = cat_get_oid(&r[pg_constraint_confrelid]);
     Status st = keep_text(l, &r[pg_constraint_conname], &c->name);
@@ -531,7 +536,7 @@ static Status load_relation(Ctx *cx, CatView *v, CatEntry *e)
     rel->schema = cat_get_oid(&r[pg_class_relnamespace]);
     rel->owner = cat_get_oid(&r[pg_class_relowner]);
     rel->row_type = cat_get_oid(&r[pg_class_reltype]);
-    rel->kind = (char)r[pg_class_relkind].u8;
+    rel->kind = cat_plain_kind((char)r[pg_class_relkind].u8);
     rel->persistence = (char)r[pg_class_relpersistence].u8;
     rel->stat_pages = r[pg_class_relpages].u32;
     rel->stat_rows = r[pg_class_reltuples].f32;
@@ -544,7 +549,8 @@ static Status load_relation(Ctx *cx, CatView *v, CatEntry *e)
     /* relaxed: only that two loads differ matters. */
     rel->version = atomic_fetch_add_explicit(&v->catalog->version, 1, memory_order_relaxed) + 1;
     st = keep_text(&l, &r[pg_class_relname], &rel->name);
-    return st == ST_OK ? load_parts(&l, r[pg_class_relnatts].u16) : st;
+    st = st == ST_OK ? load_parts(&l, r[pg_class_relnatts].u16) : st;
+    return st == ST_OK ? inheritance_load(cx, v, l.arena, rel, r) : st;
 }
 
 /* All the rows of one entry are read by one snapshot, so that they belong together. */

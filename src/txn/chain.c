@@ -108,7 +108,7 @@ static void own_record(const Txn *t, const UndoRec *r, ChainCheck *out)
             out->by_later = r->command > t->command;
         } else if (r->type == UNDO_DELETE) {
             out->verdict = CHAIN_GONE;
-            out->moved_to.v = r->moved_to;
+            out->moved_to.v = r->moved_to == MOVED_TO_OTHER_TABLE ? 0 : r->moved_to;
         }
     }
 }
@@ -118,8 +118,9 @@ static void committed_change(const UndoRec *r, uint64_t ts, TxnRowLock strength,
 {
     const bool matters = conflicts(strength_of(r), strength);
     if (r->type == UNDO_DELETE) {
-        out->verdict = r->moved_to == 0 || ts <= seen ? CHAIN_GONE : matters ? CHAIN_MOVED : CHAIN_PASSED;
-        out->moved_to.v = r->moved_to;
+        out->left_table = r->moved_to == MOVED_TO_OTHER_TABLE;
+        out->moved_to.v = out->left_table ? 0 : r->moved_to;
+        out->verdict = out->moved_to.v == 0 || ts <= seen ? CHAIN_GONE : matters ? CHAIN_MOVED : CHAIN_PASSED;
         out->deleted_after = ts > seen;
     } else if (ts > seen && matters && !is_for_all(r, ts)) {
         out->verdict = CHAIN_CHANGED;

@@ -289,6 +289,17 @@ Status txn_went_to(Ctx *cx, Txn *t, TxnTable *tb, Tid tid, Tid *out_tid)
     return st;
 }
 
+Status txn_object_of(Ctx *cx, Txn *t, Tid tid, ObjId *out_object)
+{
+    BufFrame *f;
+    Status st = buf_fix(cx, t->ts->store, tid_page(tid), OBJ_NONE, LATCH_SHARED, &f);
+    if (st == ST_OK) {
+        out_object->v = page_header_const(buf_page(f))->object;
+        buf_unfix(f);
+    }
+    return st;
+}
+
 /* ---- a page ---- */
 
 typedef struct PageScan {

@@ -274,7 +274,11 @@ static Status change_row(Ctx *cx, RowChange *rc, const ChangePlan *plan, LockWai
     TRY(st);
     const ChainCheck *c = &rc->check;
     if (c->deleted_after && rc->t->isolation != TXN_READ_COMMITTED) {
-        return not_serializable(cx, plan->only_locks ? "update" : "delete"); /* PostgreSQL's words for a lock */
+        return not_serializable(cx, plan->only_locks || c->left_table ? "update" : "delete"); /* PostgreSQL's words */
+    }
+    if (c->deleted_after && c->left_table) {
+        return err_set(cx->err, ST_SERIALIZATION_FAILURE,
+                       "tuple to be locked was already moved to another partition due to concurrent update");
     }
     /* An unfinished move that leads nowhere has been rolled back: the row is where the lock already is. */
     if (c->verdict == CHAIN_GONE && (rc->partial.record == 0 || c->deleted_after)) {
@@ -351,14 +355,25 @@ static ChangePlan delete_plan(DeleteArg *arg)
     return (ChangePlan){.need = {.wal_bytes = redo, .undo_wal_bytes = undo, .frames = 2}, .fn = do_delete, .arg = arg};
 }
 
-Status txn_delete(Ctx *cx, Txn *t, TxnTable *tb, Tid tid, TxnSeen seen, TxnRowResult *out_result, Tid *out_tid)
+static Status delete_row(Ctx *cx, Txn *t, TxnTable *tb, Tid tid, TxnSeen seen, Tid moved_to, TxnRowResult *out_result,
+                         Tid *out_tid)
 {
-    DeleteArg arg = {.moved_to = TID_NONE};
+    DeleteArg arg = {.moved_to = moved_to};
     RowChange rc = {.t = t, .tb = tb, .tid = tid, .strength = TXN_UPDATE, .seen = effective(t, seen), .deletes = true};
     ChangePlan plan = delete_plan(&arg);
     Status st = change_row(cx, &rc, &plan, LOCK_WAIT, out_result, out_tid);
     ctx_count(cx, COUNT_ROWS_DELETED, st == ST_OK && *out_result == TXN_ROW_OK);
     return st;
+}
+
+Status txn_delete(Ctx *cx, Txn *t, TxnTable *tb, Tid tid, TxnSeen seen, TxnRowResult *out_result, Tid *out_tid)
+{
+    return delete_row(cx, t, tb, tid, seen, TID_NONE, out_result, out_tid);
+}
+
+Status txn_delete_moved(Ctx *cx, Txn *t, TxnTable *tb, Tid tid, TxnSeen seen, TxnRowResult *out_result, Tid *out_tid)
+{
+    return delete_row(cx, t, tb, tid, seen, (Tid){MOVED_TO_OTHER_TABLE}, out_result, out_tid);
 }
 
 /* ---- update in place ---- */

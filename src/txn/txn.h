@@ -261,6 +261,8 @@ typedef struct TxnSeen {
 STATUS txn_lock_row(Ctx *cx, Txn *t, TxnTable *tb, Tid tid, TxnRowLock strength, LockWait wait, TxnSeen seen,
                     TxnRowResult *out_result, Tid *out_tid);
 STATUS txn_delete(Ctx *cx, Txn *t, TxnTable *tb, Tid tid, TxnSeen seen, TxnRowResult *out_result, Tid *out_tid);
+/* The same for a row that goes on in another partition: who meets the change at READ COMMITTED gets 40001, not TXN_ROW_GONE. */
+STATUS txn_delete_moved(Ctx *cx, Txn *t, TxnTable *tb, Tid tid, TxnSeen seen, TxnRowResult *out_result, Tid *out_tid);
 /*
  * Updates columns (ascending) that are in no index, in place. When the new values do not fit the page: *out_no_room, and the row has
  * only been locked: the caller uses txn_move with the whole new row.
@@ -310,6 +312,8 @@ STATUS txn_moved_to(Ctx *cx, Txn *t, TxnTable *tb, Tid tid, Tid *out_tid);
  * deleted. Known as long as an older snapshot, or the transaction that moved it, is there.
  */
 STATUS txn_went_to(Ctx *cx, Txn *t, TxnTable *tb, Tid tid, Tid *out_tid);
+/* The storage that holds a row which a snapshot of the transaction sees, or which it has locked. */
+STATUS txn_object_of(Ctx *cx, Txn *t, Tid tid, ObjId *out_object);
 /* Does the snapshot see the row? For index-only answers. */
 STATUS txn_visible(Ctx *cx, Txn *t, TxnTable *tb, Tid tid, bool *out_visible);
 

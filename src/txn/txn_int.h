@@ -45,7 +45,7 @@ typedef enum UndoType {
     UNDO_BEGIN = 1,    /* header of a transaction */
     UNDO_INSERT,       /* payload: n slots, u16 each */
     UNDO_UPDATE,       /* payload: before image (a list); aux = string bytes it reserves */
-    UNDO_DELETE,       /* moved_to: where the row went */
+    UNDO_DELETE,       /* moved_to: where the row went, or MOVED_TO_OTHER_TABLE */
     UNDO_LOCK,         /* aux = strength; logged for prepared transactions only, with moved_to = row_lock_name */
     UNDO_INDEX_INSERT, /* payload: entries (btree_entry_next); moved_to = root; aux = its reserve of log */
     UNDO_OVERFLOW,     /* page = head of the chain as it is; aux64 = chain number; aux = its reserve of log */
@@ -595,6 +595,7 @@ STATUS chain_writer(Ctx *cx, Txn *t, const UndoRec *rec, uint64_t snapshot, Seen
  * A commit that this returns is published (T4): it may wait for commit_lock.
  */
 STATUS chain_commit_ts(Ctx *cx, TxnSystem *ts, UndoReader *rd, UndoPtr header, uint64_t *out_ts, Lsn *out_lsn);
+enum { MOVED_TO_OTHER_TABLE = 1 }; /* no row has this address: page 0 belongs to no table */
 typedef enum ChainVerdict {
     CHAIN_FREE,
     CHAIN_WAIT,
@@ -612,6 +613,7 @@ typedef struct ChainCheck {
     bool leaving;       /* a running transaction has moved the row to moved_to and kept its key */
     bool foreign_locks; /* running lock-only holders are in the chain */
     bool deleted_after; /* GONE: by a commit that the statement does not see */
+    bool left_table;    /* and that change moved the row to another partition */
     bool by_later;      /* SELF: by a later command than the one underway */
     uint8_t held;       /* a bit for each strength in which this transaction has locked or changed the row */
     UndoPtr keep;       /* first entry worth keeping below a new one */

@@ -24,6 +24,7 @@ types_sources = files(
   'jsonb/value.c',
   'ops.c',
   'place.c',
+  'portable_hash.c',
   'range/access.c',
   'range/algebra.c',
   'range/io.c',

@@ -308,7 +308,7 @@ static Status mend_relation(void *arg, Ctx *cx, const CatRow *row)
 {
     Mending *m = arg;
     const Oid oid = cat_get_oid(&row->values[pg_class_oid]);
-    const char kind = (char)row->values[pg_class_relkind].u8;
+    const char kind = cat_plain_kind((char)row->values[pg_class_relkind].u8);
     StorageRow stored;
     bool loads;
     if (oid < OID_FIRST_NORMAL) {

@@ -96,7 +96,7 @@ static Status note_table(void *arg, Ctx *cx, const CatRow *row)
 {
     Tables *t = arg;
     Oid oid = cat_get_oid(&row->values[pg_class_oid]);
-    char kind = (char)row->values[pg_class_relkind].u8;
+    char kind = cat_plain_kind((char)row->values[pg_class_relkind].u8);
     bool wanted = (kind == 'r' || kind == 'm') && oid >= OID_FIRST_NORMAL &&
                   (t->schema == 0 || cat_get_oid(&row->values[pg_class_relnamespace]) == t->schema);
     if ((char)row->values[pg_class_relpersistence].u8 == 't') {

@@ -160,7 +160,7 @@ typedef struct InSchema {
 static Status note_relation(void *arg, Ctx *cx, const CatRow *row)
 {
     const InSchema *in = arg;
-    char kind = (char)row->values[pg_class_relkind].u8;
+    char kind = cat_plain_kind((char)row->values[pg_class_relkind].u8);
     bool wanted =
         in->g->q->object_kind == AST_OBJECT_SEQUENCE ? kind == 'S' : kind == 'r' || kind == 'v' || kind == 'm';
     (void)cx;

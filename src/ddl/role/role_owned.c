@@ -53,7 +53,7 @@ static Status note_item(void *arg, Ctx *cx, const CatRow *row)
     Item item = {.table = items->table, .oid = cat_get_oid(&row->values[0])};
     item.owned = cat_get_oid(&row->values[kinds[k].owner]) == items->role;
     bool named = item.owned;
-    if (items->table == CAT_pg_class && (char)row->values[pg_class_relkind].u8 == 'i') {
+    if (items->table == CAT_pg_class && cat_plain_kind((char)row->values[pg_class_relkind].u8) == 'i') {
         return ST_OK; /* goes with its table */
     }
     if (items->table == CAT_pg_type && !ddl_is_whole_type(row->values)) {

@@ -4,6 +4,7 @@
  * The values are those of PostgreSQL on little-endian machines, as applications store them: Bob Jenkins' lookup3 (2006), with other start
  * values, and with a last block that is never full.
  */
+#include "types/portable_hash.h"
 #include "types/text/text_part.h"
 
 enum { BLOCK_BYTES = 12 };
@@ -33,7 +34,7 @@ static uint64_t finish(uint32_t h[3])
     return (uint64_t)h[1] << 32 | h[2];
 }
 
-static Status lookup3(FnCtx *fx, Str s, uint64_t seed, uint64_t *out_hash)
+Status portable_hash_bytes(FnCtx *fx, Str s, uint64_t seed, uint64_t *out_hash)
 {
     const uint32_t start = 0x9e3779b9 + (uint32_t)s.len + 3923095;
     uint32_t h[3] = {start + (uint32_t)(seed >> 32), start + (uint32_t)seed, start};
@@ -56,10 +57,10 @@ static Status lookup3(FnCtx *fx, Str s, uint64_t seed, uint64_t *out_hash)
     return ST_OK;
 }
 
-KERNEL1(k_hashtext, StrView, int32_t, uint64_t hash = 0; FAIL_IF(lookup3(fx, strview_str(&a), 0, &hash));
+KERNEL1(k_hashtext, StrView, int32_t, uint64_t hash = 0; FAIL_IF(portable_hash_bytes(fx, strview_str(&a), 0, &hash));
         r = (int32_t)(uint32_t)hash;)
 KERNEL2(k_hashtext_seeded, StrView, int64_t, int64_t, uint64_t hash = 0;
-        FAIL_IF(lookup3(fx, strview_str(&a), (uint64_t)b, &hash)); r = (int64_t)hash;)
+        FAIL_IF(portable_hash_bytes(fx, strview_str(&a), (uint64_t)b, &hash)); r = (int64_t)hash;)
 
 KERNEL_LIST(hashtext_kernel_list, {.src = "hashtext", .kernel = k_hashtext},
             {.src = "hashtextextended", .kernel = k_hashtext_seeded}, K("hashmacaddr", k_hashtext),

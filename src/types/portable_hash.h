@@ -1,0 +1,16 @@
+/*
+ * types/portable_hash.h: PostgreSQL's hash of a partition key, bit for bit as on little-endian machines, so that the
+ * rows of a dump fit the hash partitions that they came from. Hash tables use type_hash instead.
+ */
+#ifndef RDB_TYPES_PORTABLE_HASH_H
+#define RDB_TYPES_PORTABLE_HASH_H
+
+#include "types/func.h"
+
+bool portable_hash_knows(Oid type);
+/* Mixes one value, which is not NULL, into the hash of a row, which begins as 0. Uses cx->arena and leaves it as it was. */
+STATUS portable_hash_add(Ctx *cx, const ValueType *t, const void *value, uint64_t *io_hash);
+/* hash_bytes_extended (text/hashtext.c). Fails only when it is interrupted. */
+STATUS portable_hash_bytes(FnCtx *fx, Str bytes, uint64_t seed, uint64_t *out_hash);
+
+#endif
