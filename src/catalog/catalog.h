@@ -254,6 +254,9 @@ typedef struct CatIndex {
     char *expressions;     /* SQL, separated by ", "; NULL = none */
     char *predicate;       /* SQL; NULL = not partial */
     CatComputed *computed; /* NULL: all rows, by columns */
+    Oid method;
+    const struct CatSections *sections; /* NULL under btree; otherwise keys are not the columns in order (method/method.h) */
+    const OperRow **exclusion;          /* [n_keys]: no two rows may satisfy all of these; NULL = no such constraint */
 } CatIndex;
 
 /* The triggers of a foreign key (trigger.h). */
@@ -758,6 +761,8 @@ STATUS catalog_drop_sequence(Ctx *cx, CatView *v, Oid oid);
 
 typedef struct CatIndexNew {
     Str name;
+    Oid method; /* 0 = btree */
+    bool exclusion;
     bool unique;
     bool primary;
     bool nulls_not_distinct;
@@ -791,10 +796,11 @@ STATUS catalog_reset_index(Ctx *cx, CatView *v, Oid oid);
 
 typedef struct CatConstraintNew {
     Str name;
-    char type; /* p, u, c, f */
+    char type; /* p, u, c, f, x */
     const int16_t *keys;
     unsigned n_keys;
-    Oid index;     /* of p, u; of f the referenced one */
+    const Oid *operators; /* x */
+    Oid index;     /* of p, u, x; of f the referenced one */
     Oid ref_table; /* f */
     const int16_t *ref_keys;
     Str text; /* c */

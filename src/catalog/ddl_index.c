@@ -1,7 +1,9 @@
 /*
  * catalog/ddl_index.c: indexes and constraints.
  */
+#include "base/try.h"
 #include "catalog/catalog_int.h"
+#include "catalog/method/method.h"
 #include "catalog/trigger.h"
 #include "types/array/array.h"
 
@@ -37,9 +39,49 @@ static HeapValue text_or_null(Str s)
 
 typedef struct IndexVectors {
     HeapValue keys, collations, classes, options;
+    Oid class_oids[CAT_INDEX_COLUMNS_MAX];
 } IndexVectors;
 
-static STATUS key_class(Ctx *cx, const CatRelation *rel, const CatKeyColumn *k, Oid *out_class, Oid *out_collation)
+static Oid method_of(const CatIndexNew *x)
+{
+    return x->method != 0 ? x->method : METHOD_BTREE;
+}
+
+static Status no_default_class(Ctx *cx, Oid method, Oid type)
+{
+    char text[TYPE_NAME_BYTES];
+    type_name_text(type, text);
+    Status st =
+        err_set(cx->err, ST_UNDEFINED_OBJECT, "data type %s has no default operator class for access method \"%s\"",
+                text, index_method(method)->name);
+    err_hint(cx->err,
+             "You must specify an operator class for the index or define a default operator class for the data type.");
+    return st;
+}
+
+/* *io_class 0: the default one. It stays 0 if there is none. */
+static STATUS method_class(Ctx *cx, CatView *v, Oid method, Oid type, Oid *io_class)
+{
+    char text[TYPE_NAME_BYTES];
+    CatOpclass opclass;
+    TRY(*io_class != 0 ? catalog_opclass(cx, v, *io_class, &opclass)
+                       : catalog_opclass_default(cx, v, method, type, &opclass));
+    *io_class = opclass.oid;
+    const IndexClass *code = opclass.oid != 0 ? opclass_code(&opclass, type) : NULL;
+    if (code == &INDEX_CLASS_ARRAY && !type_has_key(type_element(type))) {
+        type_name_text(type_element(type), text);
+        return err_set(cx->err, ST_UNDEFINED_FUNCTION, "could not identify a comparison function for type %s", text);
+    }
+    if (opclass.oid != 0 && code == NULL) {
+        type_name_text(type, text);
+        return err_set(cx->err, ST_FEATURE_NOT_SUPPORTED, "operator class \"%s\" for data type %s is not supported",
+                       opclass.name, text);
+    }
+    return ST_OK;
+}
+
+static STATUS key_class(Ctx *cx, CatView *v, const CatRelation *rel, Oid method, const CatKeyColumn *k, Oid *out_class,
+                        Oid *out_collation)
 {
     if (k->attnum < 0 || k->attnum > rel->n_columns || (k->attnum > 0 && rel->columns[k->attnum - 1].dropped)) {
         return err_set(cx->err, ST_UNDEFINED_COLUMN, "column %d of relation \"%s\" does not exist", k->attnum,
@@ -49,26 +91,20 @@ static STATUS key_class(Ctx *cx, const CatRelation *rel, const CatKeyColumn *k, 
     Oid type = c != NULL ? c->value_type.oid : k->type.oid;
     *out_class = k->opclass;
     *out_collation = k->type.collation != 0 || c == NULL ? k->type.collation : c->collation;
-    const OpclassRow *row =
-        *out_class != 0 ? opclass_by_oid(*out_class) : opclass_default(opclass_type(type), METHOD_BTREE);
-    if (row == NULL || !type_has_key(type)) {
-        char text[TYPE_NAME_BYTES];
-        type_name_text(c != NULL ? c->type : type, text);
-        Status st = err_set(cx->err, ST_UNDEFINED_OBJECT,
-                            "data type %s has no default operator class for access method \"btree\"", text);
-        err_hint(
-            cx->err,
-            "You must specify an operator class for the index or define a default operator class for the data type.");
-        return st;
+    if (method != METHOD_BTREE) {
+        TRY(method_class(cx, v, method, type, out_class));
+    } else {
+        const OpclassRow *row =
+            *out_class != 0 ? opclass_by_oid(*out_class) : opclass_default(opclass_type(type), METHOD_BTREE);
+        *out_class = row != NULL && type_has_key(type) ? row->oid : 0;
     }
-    *out_class = row->oid;
-    return ST_OK;
+    return *out_class != 0 ? ST_OK : no_default_class(cx, method, c != NULL ? c->type : type);
 }
 
-static STATUS make_vectors(Ctx *cx, const CatRelation *rel, const CatIndexNew *x, IndexVectors *out)
+static STATUS make_vectors(Ctx *cx, CatView *v, const CatRelation *rel, const CatIndexNew *x, IndexVectors *out)
 {
     int16_t keys[CAT_INDEX_COLUMNS_MAX], options[CAT_INDEX_COLUMNS_MAX];
-    Oid classes[CAT_INDEX_COLUMNS_MAX], collations[CAT_INDEX_COLUMNS_MAX];
+    Oid collations[CAT_INDEX_COLUMNS_MAX], *classes = out->class_oids;
     if (x->n_columns > CAT_INDEX_COLUMNS_MAX) {
         return err_set(cx->err, ST_TOO_MANY_COLUMNS, "cannot use more than 32 columns in an index");
     }
@@ -76,7 +112,7 @@ static STATUS make_vectors(Ctx *cx, const CatRelation *rel, const CatIndexNew *x
         keys[i] = x->columns[i].attnum;
         options[i] = (int16_t)((x->columns[i].desc ? 1 : 0) | (x->columns[i].nulls_first ? 2 : 0));
         if (i < x->n_keys) {
-            Status st = key_class(cx, rel, &x->columns[i], &classes[i], &collations[i]);
+            Status st = key_class(cx, v, rel, method_of(x), &x->columns[i], &classes[i], &collations[i]);
             if (st != ST_OK) {
                 return st;
             }
@@ -105,6 +141,7 @@ static STATUS index_row(Ctx *cx, CatView *v, Oid table, Oid oid, const CatIndexN
     r[pg_index_indisunique] = cat_bool(x->unique);
     r[pg_index_indisprimary] = cat_bool(x->primary);
     r[pg_index_indnullsnotdistinct] = cat_bool(x->nulls_not_distinct);
+    r[pg_index_indisexclusion] = cat_bool(x->exclusion);
     r[pg_index_indimmediate] = cat_bool(!x->deferrable);
     r[pg_index_indisvalid] = cat_bool(true);
     r[pg_index_indisready] = cat_bool(true);
@@ -156,6 +193,16 @@ static STATUS index_columns(Ctx *cx, CatView *v, const CatRelation *rel, Oid oid
     return st == ST_OK ? index_depends(cx, v, rel, oid, x) : st;
 }
 
+/* Classes of extensions can be dropped. */
+static STATUS depend_on_classes(Ctx *cx, CatView *v, Oid oid, const IndexVectors *vec, unsigned n_keys)
+{
+    for (unsigned i = 0; i < n_keys; i++) {
+        const CatAddress index = {OID_CLASS_CLASS, oid, 0}, opclass = {CLASS_OPERATOR_CLASS, vec->class_oids[i], 0};
+        TRY(opclass.oid >= OID_FIRST_NORMAL ? catalog_depend(cx, v, index, opclass, 'n') : ST_OK);
+    }
+    return ST_OK;
+}
+
 static STATUS index_storage(Ctx *cx, CatView *v, Oid oid)
 {
     BTreeRef ref;
@@ -182,7 +229,7 @@ static STATUS create_index(Ctx *cx, CatView *v, const CatRelation *rel, const Ca
         st = err_set(cx->err, ST_DUPLICATE_TABLE, "relation \"%.*s\" already exists", (int)x->name.len, x->name.p);
     }
     if (st == ST_OK) {
-        st = make_vectors(cx, rel, x, &vec);
+        st = make_vectors(cx, v, rel, x, &vec);
     }
     if (st == ST_OK) {
         st = catalog_new_oid(cx, v->catalog, &oid);
@@ -191,7 +238,7 @@ static STATUS create_index(Ctx *cx, CatView *v, const CatRelation *rel, const Ca
         st = cat_changed_relation(cx, v, rel->oid);
     }
     if (st == ST_OK) {
-        st = class_add(cx, v, oid, rel->schema, x->name, 0, METHOD_BTREE, 'i', x->n_columns);
+        st = class_add(cx, v, oid, rel->schema, x->name, 0, method_of(x), 'i', x->n_columns);
     }
     if (st == ST_OK && rel->owner != v->role) {
         st = class_update(cx, v, oid, pg_class_relowner, cat_oid(rel->owner));
@@ -204,6 +251,9 @@ static STATUS create_index(Ctx *cx, CatView *v, const CatRelation *rel, const Ca
     }
     if (st == ST_OK) {
         st = index_row(cx, v, rel->oid, oid, x, &vec);
+    }
+    if (st == ST_OK) {
+        st = depend_on_classes(cx, v, oid, &vec, x->n_keys);
     }
     if (st == ST_OK) {
         st = index_storage(cx, v, oid);
@@ -254,47 +304,53 @@ STATUS catalog_mark_index(Ctx *cx, CatView *v, Oid table, Oid oid, bool primary,
     return st == ST_OK ? index_set(cx, v, oid, sets, ARRAY_LEN(sets)) : st;
 }
 
-static Status class_still_fits(Ctx *cx, const CatRelation *rel, const CatKeyColumn *k)
+static Status class_still_fits(Ctx *cx, const CatOpclass *opclass, const CatColumn *column)
 {
     char text[TYPE_NAME_BYTES];
-    Oid type = rel->columns[k->attnum - 1].type;
-    const OpclassRow *row = opclass_by_oid(k->opclass);
-    if (opclass_orders(row, rel->columns[k->attnum - 1].value_type.oid)) {
+    const OpclassRow *order = opclass->method == METHOD_BTREE ? opclass_by_oid(opclass->oid) : NULL;
+    const Oid type = column->value_type.oid;
+    if (order != NULL ? opclass_orders(order, type) : opclass_accepts(opclass, type)) {
         return ST_OK;
     }
-    type_name_text(type, text);
-    return err_set(cx->err, ST_DATATYPE_MISMATCH, "operator class \"%s\" does not accept data type %s", row->name,
+    type_name_text(column->type, text);
+    return err_set(cx->err, ST_DATATYPE_MISMATCH, "operator class \"%s\" does not accept data type %s", opclass->name,
                    text);
 }
 
 /* A class that was the old type's default becomes the new one's; another must do for both. */
-static STATUS retyped_vectors(Ctx *cx, const CatRelation *rel, const CatIndex *x, bool *out_changed, IndexVectors *out)
+static STATUS retyped_vectors(Ctx *cx, CatView *v, const CatRelation *rel, const CatIndex *x, bool *out_changed,
+                              IndexVectors *out)
 {
     CatKeyColumn keys[CAT_INDEX_COLUMNS_MAX];
-    Status st = ST_OK;
     ASSERT(x->n_columns <= ARRAY_LEN(keys));
     memcpy(keys, x->columns, x->n_columns * sizeof *keys);
     *out_changed = false;
-    for (unsigned i = 0; st == ST_OK && i < x->n_keys; i++) {
-        const OpclassRow *row = keys[i].attnum > 0 ? opclass_by_oid(keys[i].opclass) : NULL;
+    for (unsigned i = 0; i < x->n_keys; i++) {
+        CatOpclass opclass = {0};
         Oid collation;
+        TRY(keys[i].attnum > 0 ? catalog_opclass(cx, v, keys[i].opclass, &opclass) : ST_OK);
         keys[i].type.collation = 0; /* the column's */
-        if (row != NULL && row->is_default) {
+        if (opclass.is_default) {
             keys[i].opclass = 0;
-            st = key_class(cx, rel, &keys[i], &keys[i].opclass, &collation);
+            TRY(key_class(cx, v, rel, x->method, &keys[i], &keys[i].opclass, &collation));
             *out_changed |= keys[i].opclass != x->columns[i].opclass;
-        } else if (row != NULL) {
-            st = class_still_fits(cx, rel, &keys[i]);
+        } else if (opclass.oid != 0) {
+            TRY(class_still_fits(cx, &opclass, &rel->columns[keys[i].attnum - 1]));
         }
     }
-    CatIndexNew as_new = {.columns = keys, .n_columns = x->n_columns, .n_keys = x->n_keys};
-    return st == ST_OK ? make_vectors(cx, rel, &as_new, out) : st;
+    CatIndexNew as_new = {.method = x->method, .columns = keys, .n_columns = x->n_columns, .n_keys = x->n_keys};
+    return make_vectors(cx, v, rel, &as_new, out);
 }
 
 static STATUS retype_index(Ctx *cx, CatView *v, const CatRelation *rel, const CatIndex *x, bool *out_changed)
 {
     IndexVectors vec;
-    Status st = retyped_vectors(cx, rel, x, out_changed, &vec);
+    Status st = retyped_vectors(cx, v, rel, x, out_changed, &vec);
+    for (unsigned i = 0; st == ST_OK && i < x->n_keys; i++) {
+        st = catalog_independent(cx, v, (CatAddress){OID_CLASS_CLASS, x->oid, 0},
+                                 (CatAddress){CLASS_OPERATOR_CLASS, x->columns[i].opclass, 0});
+    }
+    st = st == ST_OK ? depend_on_classes(cx, v, x->oid, &vec, x->n_keys) : st;
     for (unsigned i = 0; st == ST_OK && i < x->n_columns; i++) {
         if (x->columns[i].attnum > 0) {
             const CatColumn *c = &rel->columns[x->columns[i].attnum - 1];
@@ -418,11 +474,28 @@ static STATUS constraint_row(Ctx *cx, CatView *v, const CatRelation *rel, Oid oi
     if (st == ST_OK && foreign) {
         st = cat_vector(cx, OID_INT2, 1, c->ref_keys, sizeof *c->ref_keys, c->n_keys, &r[pg_constraint_confkey]);
     }
+    if (st == ST_OK && c->type == 'x') {
+        st = cat_vector(cx, OID_OID, 1, c->operators, sizeof *c->operators, c->n_keys, &r[pg_constraint_conexclop]);
+    }
     if (st == ST_OK && c->n_reset_keys > 0) {
         st = cat_vector(cx, OID_INT2, 1, c->reset_keys, sizeof *c->reset_keys, c->n_reset_keys,
                         &r[pg_constraint_confdelsetcols]);
     }
     return st == ST_OK ? cat_insert(cx, v, CAT_pg_constraint, r) : st;
+}
+
+/* An index of a constraint depends on the table's columns through the constraint. */
+static STATUS forget_columns(Ctx *cx, CatView *v, Oid index)
+{
+    CatRowSet set;
+    const HeapValue key[] = {cat_oid(OID_CLASS_CLASS), cat_oid(index)};
+    TRY(cat_find(cx, v, pg_depend_depender_index, key, ARRAY_LEN(key), &set));
+    for (uint32_t i = 0; i < set.n; i++) {
+        if (set.rows[i].values[pg_depend_deptype].u8 == 'a') {
+            TRY(cat_delete(cx, v, CAT_pg_depend, &set.rows[i]));
+        }
+    }
+    return ST_OK;
 }
 
 static STATUS constraint_depends(Ctx *cx, CatView *v, Oid table, Oid oid, const CatConstraintNew *c)
@@ -432,8 +505,7 @@ static STATUS constraint_depends(Ctx *cx, CatView *v, Oid table, Oid oid, const 
         st = depend_add(cx, v, OID_CONSTRAINT_CLASS, oid, 0, OID_CLASS_CLASS, table, c->keys[i], 'a');
     }
     if (st == ST_OK && c->index != 0 && c->type != 'f') { /* the index goes with its constraint, and only so */
-        HeapValue key[2] = {cat_oid(OID_CLASS_CLASS), cat_oid(c->index)};
-        st = delete_where(cx, v, pg_depend_depender_index, key, 2);
+        st = forget_columns(cx, v, c->index);
         if (st == ST_OK) {
             st = depend_add(cx, v, OID_CLASS_CLASS, c->index, 0, OID_CONSTRAINT_CLASS, oid, 0, 'i');
         }
@@ -551,5 +623,5 @@ STATUS catalog_drop_constraint(Ctx *cx, CatView *v, Oid table, Oid constraint)
     if (st == ST_OK && type == 'c') {
         st = recount_checks(cx, v, table);
     }
-    return st == ST_OK && (type == 'p' || type == 'u') && index != 0 ? index_drop(cx, v, index) : st;
+    return st == ST_OK && (type == 'p' || type == 'u' || type == 'x') && index != 0 ? index_drop(cx, v, index) : st;
 }

@@ -280,6 +280,7 @@ STATUS catalog_index_key(Ctx *cx, CatKeys *k, unsigned index, const HeapValue *r
 {
     const CatIndex *x = &k->rel->indexes[index];
     HeapValue values[CAT_INDEX_COLUMNS_MAX];
+    ASSERT(x->sections == NULL);
     strbuf_reset(out_key);
     Status st = catalog_index_values(cx, k, index, row, values, out_kind);
     for (unsigned i = 0; st == ST_OK && *out_kind != CAT_KEY_ABSENT && i < x->n_keys; i++) {

@@ -71,7 +71,7 @@ static bool same_text(const char *a, const char *b)
 
 static bool same_keys(const CatIndex *a, const CatIndex *b)
 {
-    bool same = a->n_keys == b->n_keys && a->unique == b->unique && a->immediate == b->immediate &&
+    bool same = a->method == b->method && a->n_keys == b->n_keys && a->unique == b->unique && a->immediate == b->immediate &&
                 a->nulls_not_distinct == b->nulls_not_distinct && same_text(a->expressions, b->expressions) &&
                 same_text(a->predicate, b->predicate);
     for (unsigned i = 0; same && i < a->n_keys; i++) {

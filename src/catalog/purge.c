@@ -6,6 +6,7 @@
  * the `purge_keys` that follows.
  */
 #include "catalog/catalog_int.h"
+#include "catalog/method/method.h"
 
 typedef struct Owner {
     Oid database;
@@ -173,7 +174,7 @@ static bool may_lack_row(const CatIndex *x, const TxnPurgeRow *row)
 }
 
 /* Where a key cannot be made, for whatever reason, the entry is looked for by the row's address: no row may stop purge for good. */
-static STATUS purge_user_row(Ctx *cx, Catalog *c, Txn *t, const TxnPurgeRow *row, StrBuf *key, TxnPurgeEntry *entry,
+static STATUS purge_user_row(Ctx *cx, Catalog *c, Txn *t, const TxnPurgeRow *row, CatEntries *keys, TxnPurgeEntry *entry,
                              void *entry_arg)
 {
     const CatRelation *rel = c->purge_rel;
@@ -185,12 +186,13 @@ static STATUS purge_user_row(Ctx *cx, Catalog *c, Txn *t, const TxnPurgeRow *row
     }
     for (unsigned i = 0; st == ST_OK && i < rel->n_indexes; i++) {
         const CatIndex *x = &rel->indexes[i];
-        CatKeyKind kind = CAT_KEY_SHARED;
-        bool computed = x->computed != NULL, optional = may_lack_row(x, row);
-        st = catalog_index_key(cx, &c->purge_keys, i, values, key, &kind);
-        if (st == ST_OK && kind != CAT_KEY_ABSENT) {
-            st = entry(entry_arg, cx, x->tree, bytes_of(key), computed && !optional);
-        } else if (st != ST_OK) {
+        bool computed = x->computed != NULL || x->sections != NULL, optional = may_lack_row(x, row);
+        st = catalog_index_entries(cx, &c->purge_keys, i, values, keys);
+        if (st == ST_OK) {
+            for (size_t k = 0; st == ST_OK && k < keys->sorted.n; k++) {
+                st = entry(entry_arg, cx, x->tree, keys->sorted.v[k], computed && !optional);
+            }
+        } else {
             bool never_had_key = optional && is_about_the_row(st);
             err_clear(cx->err);
             st = never_had_key ? ST_OK : entry(entry_arg, cx, x->tree, (BTreeBytes){NULL, 0}, true);
@@ -204,19 +206,19 @@ static Status hook_purge_keys(void *arg, Ctx *cx, const TxnPurgeRow *row, TxnPur
     Catalog *c = arg;
     CatView v;
     Arena arena;
-    StrBuf key;
+    CatEntries keys;
     Ctx sub = *cx;
     arena_init(&arena, c->budget, 4096);
     sub.arena = &arena;
-    strbuf_init(&key, c->budget);
+    cat_entries_init(&keys, c->budget);
     Status st = internal_begin(&sub, c, 0, &v);
     if (st == ST_OK) {
-        st = c->purge_rel != NULL ? purge_user_row(&sub, c, v.txn, row, &key, entry, entry_arg)
-                                  : purge_catalog_row(&sub, c, v.txn, row, &key, entry, entry_arg);
+        st = c->purge_rel != NULL ? purge_user_row(&sub, c, v.txn, row, &keys, entry, entry_arg)
+                                  : purge_catalog_row(&sub, c, v.txn, row, &keys.keys.bytes, entry, entry_arg);
         Status end = internal_end(&sub, &v, ST_OK);
         st = st != ST_OK ? st : end;
     }
-    strbuf_done(&key);
+    cat_entries_done(&keys);
     arena_done(&arena);
     return st;
 }

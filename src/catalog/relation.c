@@ -2,6 +2,7 @@
  * catalog/relation.c: a relation as one immutable object, made from its rows.
  */
 #include "catalog/catalog_int.h"
+#include "catalog/method/method.h"
 #include "storage/damage.h"
 #include "types/array/array.h"
 
@@ -297,6 +298,7 @@ static STATUS load_index(Load *l, const HeapValue *r, CatIndex *x)
         st = err_set(l->cx->err, ST_CORRUPTED, "index %u is in no pg_class", x->oid);
     }
     if (st == ST_OK) {
+        x->method = cat_get_oid(&class_row.values[pg_class_relam]);
         st = keep_text(l, &class_row.values[pg_class_relname], &x->name);
     }
     if (st == ST_OK) {
@@ -313,7 +315,8 @@ static STATUS load_index(Load *l, const HeapValue *r, CatIndex *x)
             err_context(l->cx->err, "opening index \"%s\" of table \"%s\"", x->name, l->rel->name);
         }
     }
-    return st == ST_OK ? index_load_computed(l->cx, l->v, l->arena, l->rel, x) : st;
+    st = st == ST_OK ? index_load_computed(l->cx, l->v, l->arena, l->rel, x) : st;
+    return st == ST_OK ? index_load_sections(l->cx, l->v, l->arena, x) : st;
 }
 
 static STATUS load_indexes(Load *l)
@@ -340,6 +343,26 @@ static STATUS load_indexes(Load *l)
 
 /* ---- constraints ---- */
 
+static STATUS load_exclusion(Load *l, const HeapValue *operators, Oid index)
+{
+    for (CatIndex *x = l->rel->indexes; x < l->rel->indexes + l->rel->n_indexes; x++) {
+        if (x->oid != index) {
+            continue;
+        }
+        x->exclusion = ARENA_ARRAY(l->arena, const OperRow *, x->n_keys);
+        if (x->exclusion == NULL) {
+            return ctx_nomem(l->cx, x->n_keys * sizeof(void *));
+        }
+        for (unsigned k = 0; k < x->n_keys; k++) {
+            x->exclusion[k] = operators->state == HEAP_PRESENT ? oper_by_oid(vector_oid(operators, k)) : NULL;
+            if (x->exclusion[k] == NULL) {
+                return err_set(l->cx->err, ST_CORRUPTED, "the constraint of index %u names no operator", index);
+            }
+        }
+    }
+    return ST_OK;
+}
+
 static STATUS load_constraint(Load *l, const HeapValue *r, CatConstraint *c)
 {
     c->oid = cat_get_oid(&r[pg_constraint_oid]);
@@ -364,7 +387,7 @@ static STATUS load_constraint(Load *l, const HeapValue *r, CatConstraint *c)
         st = keep_int2s(l, &r[pg_constraint_confkey], &c->n_ref_keys, &c->ref_keys);
     }
     if (c->type != 'f') {
-        return st;
+        return st == ST_OK && c->type == 'x' ? load_exclusion(l, &r[pg_constraint_conexclop], c->index) : st;
     }
     l->rel->has_foreign_key = true;
     c->on_update = (char)r[pg_constraint_confupdtype].u8;

@@ -11,6 +11,7 @@
 
 #include "base/rng.h"
 #include "catalog/catalog_int.h"
+#include "catalog/method/method.h"
 #include "txn/prepared/prepared.h"
 
 enum { PURGE_ROUNDS = 1000, BLAMED_MAX = 10 /* rows or entries named for one index */ };
@@ -44,7 +45,7 @@ typedef struct TableUnderCheck {
     HeapValue *row;         /* by physical number */
     const CatRelation *rel; /* NULL: a catalog */
     CatKeys keys;           /* of rel */
-    StrBuf key;
+    CatEntries entries; /* of one row in one index */
     IndexUnderCheck *index; /* the one whose entries are being read */
     bool blame;
     unsigned blamed;
@@ -98,21 +99,20 @@ static Status read_row(TableUnderCheck *t, Ctx *cx, Tid tid, bool *out_found)
     return st;
 }
 
-/* *out_in false: the row is not to be in the index. */
-static Status make_row_key(TableUnderCheck *t, Ctx *cx, const IndexUnderCheck *x, BTreeBytes *out_key, bool *out_in)
+/* Sets t->entries.sorted to the keys that the row is to have. */
+static Status make_row_keys(TableUnderCheck *t, Ctx *cx, const IndexUnderCheck *x)
 {
-    CatKeyKind kind = CAT_KEY_SHARED;
-    Status st = ST_OK;
-    strbuf_reset(&t->key);
+    StrBuf *key = &t->entries.keys.bytes;
     if (t->rel != NULL) {
-        st = catalog_index_key(cx, &t->keys, (unsigned)(x - t->indexes), t->row, &t->key, &kind);
+        return catalog_index_entries(cx, &t->keys, (unsigned)(x - t->indexes), t->row, &t->entries);
     }
-    for (unsigned k = 0; t->rel == NULL && k < x->n_keys; k++) {
-        cat_key_append(&x->columns[k], &t->row[x->columns[k].physical], &t->key);
+    strbuf_reset(key);
+    for (unsigned k = 0; k < x->n_keys; k++) {
+        cat_key_append(&x->columns[k], &t->row[x->columns[k].physical], key);
     }
-    *out_in = kind != CAT_KEY_ABSENT;
-    *out_key = (BTreeBytes){(const uint8_t *)t->key.p, (uint32_t)t->key.len};
-    return st == ST_OK && t->key.failed ? ctx_nomem(cx, t->key.len) : st;
+    const BTreeBytes bytes = {(const uint8_t *)key->p, (uint32_t)key->len};
+    t->entries.sorted.n = 0;
+    return !key->failed && VEC_PUSH(&t->entries.sorted, bytes) ? ST_OK : ctx_nomem(cx, key->len);
 }
 
 /* ---- rows ---- */
@@ -140,7 +140,6 @@ static Status look_for_entry(TableUnderCheck *t, Ctx *cx, IndexUnderCheck *x, BT
 static Status take_row(TableUnderCheck *t, Ctx *cx, Tid tid)
 {
     bool found = false;
-    BTreeBytes key;
     Status st = read_row(t, cx, tid, &found);
     if (st == ST_OK && !found) {
         pass_on(t, "a row that a scan finds cannot be fetched");
@@ -151,12 +150,13 @@ static Status take_row(TableUnderCheck *t, Ctx *cx, Tid tid)
         if (x->invalid || (t->blame && x != t->index)) {
             continue;
         }
-        bool in = false;
-        st = make_row_key(t, cx, x, &key, &in);
-        if (st == ST_OK && in && t->blame) {
-            st = look_for_entry(t, cx, x, key, tid);
-        } else if (st == ST_OK && in) {
-            sum_add(&x->rows, key, tid);
+        st = make_row_keys(t, cx, x);
+        for (size_t k = 0; st == ST_OK && k < t->entries.sorted.n; k++) {
+            if (t->blame) {
+                st = look_for_entry(t, cx, x, t->entries.sorted.v[k], tid);
+            } else {
+                sum_add(&x->rows, t->entries.sorted.v[k], tid);
+            }
         }
     }
     return st;
@@ -190,14 +190,12 @@ static Status scan_rows(TableUnderCheck *t, Ctx *cx, uint64_t *out_rows)
 static Status blame_entry(TableUnderCheck *t, Ctx *cx, const BTreeEntry *e)
 {
     bool found = false;
-    bool in = false;
-    BTreeBytes key = {0};
     ArenaMark mark = arena_mark(cx->arena);
     Status st = read_row(t, cx, e->tid, &found);
     if (st == ST_OK && found) {
-        st = make_row_key(t, cx, t->index, &key, &in);
+        st = make_row_keys(t, cx, t->index);
     }
-    bool same = in && key.len == e->key.len && memcmp(key.p, e->key.p, key.len) == 0;
+    const bool in = found && t->entries.sorted.n > 0, same = in && cat_entries_have(&t->entries, e->key);
     if (st == ST_OK && !same && t->blamed++ < BLAMED_MAX) {
         problem(t->check, "database \"%s\", table \"%s\": an entry of index \"%s\" names row (%llu,%u), which %s",
                 t->database, t->name, t->index->name, (unsigned long long)page_number(tid_page(e->tid)),
@@ -288,7 +286,7 @@ static Status check_table(TableUnderCheck *t, Ctx *cx)
     if (check->progress != NULL) {
         check->progress(check->arg, t->database, t->name);
     }
-    strbuf_init(&t->key, cx->budget);
+    cat_entries_init(&t->entries, cx->budget);
     Status st = plan_reads(t, cx);
     if (st == ST_OK) {
         st = heap_check(cx, txn_table_object(t->heap), t->shape, &hc);
@@ -309,7 +307,7 @@ static Status check_table(TableUnderCheck *t, Ctx *cx)
     check->tables++;
     check->indexes += t->n_indexes;
     check->rows += rows;
-    strbuf_done(&t->key);
+    cat_entries_done(&t->entries);
     return st;
 }
 

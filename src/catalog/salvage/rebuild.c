@@ -4,6 +4,7 @@
  * A salvage need not be atomic, so the work is committed and purged in batches and takes bounded memory.
  */
 #include "base/try.h"
+#include "catalog/method/method.h"
 #include "catalog/salvage/salvage_int.h"
 
 enum { BATCH_ROWS = 16384 };
@@ -23,7 +24,7 @@ typedef struct Builder {
     TxnTable *table; /* the new one, or the relation's own */
     NewIndex *indexes;
     CatKeys keys;
-    StrBuf key;
+    CatEntries entries;
 } Builder;
 
 static Status begin_batch(Ctx *cx, Builder *b)
@@ -48,16 +49,13 @@ static Status end_batch(Ctx *cx, Builder *b)
 static Status add_entries(Ctx *cx, Builder *b, const HeapValue *row, Tid tid)
 {
     for (unsigned i = 0; i < b->rel->n_indexes; i++) {
-        const CatIndex *x = &b->rel->indexes[i];
-        CatKeyKind kind = CAT_KEY_ABSENT;
-        if (b->indexes[i].tree != NULL && x->valid) {
-            strbuf_reset(&b->key);
-            TRY(catalog_index_key(cx, &b->keys, i, row, &b->key, &kind));
+        if (b->indexes[i].tree == NULL || !b->rel->indexes[i].valid) {
+            continue;
         }
-        if (kind != CAT_KEY_ABSENT) {
-            const BTreeBytes key = {(const uint8_t *)b->key.p, (uint32_t)b->key.len};
-            TRY(txn_index_insert(cx, b->txn, b->indexes[i].tree, b->table, key, tid, (BTreeBytes){NULL, 0},
-                                 kind == CAT_KEY_ALONE, NULL));
+        TRY(catalog_index_entries(cx, &b->keys, i, row, &b->entries));
+        for (size_t k = 0; k < b->entries.sorted.n; k++) {
+            TRY(txn_index_insert(cx, b->txn, b->indexes[i].tree, b->table, b->entries.sorted.v[k], tid,
+                                 (BTreeBytes){NULL, 0}, b->entries.kind == CAT_KEY_ALONE, NULL));
         }
     }
     return ST_OK;
@@ -141,7 +139,7 @@ static void builder_done(Ctx *cx, Builder *b)
     if (b->table != b->rel->table) {
         txn_table_close(b->table);
     }
-    strbuf_done(&b->key);
+    cat_entries_done(&b->entries);
     catalog_keys_close(&b->keys);
 }
 
@@ -153,7 +151,7 @@ Status rebuild_relation(Ctx *cx, CatView *v, const CatRelation *rel, Rebuild *io
         return ctx_nomem(cx, rel->n_indexes * sizeof *b.indexes);
     }
     TRY(catalog_keys_open(cx, rel, &b.keys));
-    strbuf_init(&b.key, cx->budget);
+    cat_entries_init(&b.entries, cx->budget);
     Status st = fill_storage(cx, &b);
     if (st == ST_OK && (io->rows || io->refused + io->unreadable == 0)) {
         st = put_in_place(cx, v, &b);

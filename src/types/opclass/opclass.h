@@ -6,7 +6,7 @@
  * condition passes. The rows that pass are tested against the condition again, unless the class says that the test is
  * exact. A class knows nothing of trees, rows or transactions, and serves gin, gist and spgist alike.
  *
- * A new class is a file with an IndexClass, and a row in catalog/index_classes.c for each pg_opclass row that it serves.
+ * A new class is a file with an IndexClass, and a row in catalog/method/classes.c for each pg_opclass row that it serves.
  *
  * O1  Keys are stored, so they are a function of the value alone, in every later release too.
  * O2  A row that satisfies the condition passes the test, and under an exact test no other row does.

@@ -1,0 +1,126 @@
+/*
+ * catalog/method/classes.c: operator classes: their rows in pg_opclass, and the code behind each.
+ */
+#include <stdio.h>
+
+#include "base/try.h"
+#include "catalog/method/method.h"
+
+/* ---- code ---- */
+
+typedef struct NamedClass {
+    const char *method, *name;
+    const IndexClass *class;
+} NamedClass;
+
+/* Every other class of a type with an order is INDEX_CLASS_SCALAR: those of hash, brin, btree_gin and btree_gist. */
+static const NamedClass classes[] = {
+    {"gin", "array_ops", &INDEX_CLASS_ARRAY},
+    {"gin", "jsonb_ops", &INDEX_CLASS_JSONB},
+    {"gin", "jsonb_path_ops", &INDEX_CLASS_JSONB_PATH},
+    {"gin", "tsvector_ops", &INDEX_CLASS_TSVECTOR},
+    {"gist", "box_ops", &INDEX_CLASS_BOX},
+    {"gist", "inet_ops", &INDEX_CLASS_INET},
+    {"gist", "multirange_ops", &INDEX_CLASS_RANGE},
+    {"gist", "point_ops", &INDEX_CLASS_POINT},
+    {"gist", "range_ops", &INDEX_CLASS_RANGE},
+    {"gist", "tsquery_ops", &INDEX_CLASS_TSQUERY},
+    {"gist", "tsvector_ops", &INDEX_CLASS_TSVECTOR},
+    {"spgist", "box_ops", &INDEX_CLASS_BOX},
+    {"spgist", "inet_ops", &INDEX_CLASS_INET},
+    {"spgist", "kd_point_ops", &INDEX_CLASS_POINT},
+    {"spgist", "quad_point_ops", &INDEX_CLASS_POINT},
+    {"spgist", "range_ops", &INDEX_CLASS_RANGE},
+    {"spgist", "text_ops", &INDEX_CLASS_TEXT},
+    {"brin", "box_inclusion_ops", &INDEX_CLASS_BOX},
+    {"brin", "inet_inclusion_ops", &INDEX_CLASS_INET},
+    {"brin", "range_inclusion_ops", &INDEX_CLASS_RANGE},
+};
+
+const IndexClass *opclass_code(const CatOpclass *opclass, Oid type)
+{
+    const IndexMethod *method = index_method(opclass->method);
+    ASSERT(opclass->method != METHOD_BTREE);
+    for (size_t i = 0; method != NULL && i < ARRAY_LEN(classes); i++) {
+        if (strcmp(classes[i].name, opclass->name) == 0 && strcmp(classes[i].method, method->name) == 0) {
+            return classes[i].class;
+        }
+    }
+    return method != NULL && type_has_key(type) ? &INDEX_CLASS_SCALAR : NULL;
+}
+
+/* The source of a user's function may read like the name of a kernel. */
+const IndexOperator *index_class_operator(const IndexClass *class, const FnRow *fn, unsigned column_arg)
+{
+    for (uint32_t i = 0; fn != NULL && fn == fn_by_oid(fn->oid) && i < class->n_operators; i++) {
+        if (class->operators[i].column_arg == column_arg && strcmp(class->operators[i].src, fn->src) == 0) {
+            return &class->operators[i];
+        }
+    }
+    return NULL;
+}
+
+/* ---- rows ---- */
+
+static CatOpclass opclass_of_row(const HeapValue *row)
+{
+    if (row == NULL) {
+        return (CatOpclass){0};
+    }
+    const Str name = cat_get_str(&row[pg_opclass_opcname]);
+    CatOpclass opclass = {.oid = cat_get_oid(&row[pg_opclass_oid]),
+                          .method = cat_get_oid(&row[pg_opclass_opcmethod]),
+                          .schema = cat_get_oid(&row[pg_opclass_opcnamespace]),
+                          .type = cat_get_oid(&row[pg_opclass_opcintype]),
+                          .is_default = row[pg_opclass_opcdefault].u8 != 0};
+    (void)snprintf(opclass.name, sizeof opclass.name, "%.*s", (int)name.len, name.p);
+    return opclass;
+}
+
+Status catalog_opclass(Ctx *cx, CatView *v, Oid oid, CatOpclass *out)
+{
+    CatRow row;
+    const HeapValue key = cat_oid(oid);
+    TRY(cat_find_one(cx, v, pg_opclass_oid_index, &key, 1, &row));
+    *out = opclass_of_row(row.values);
+    return ST_OK;
+}
+
+Status catalog_opclass_named(Ctx *cx, CatView *v, Oid method, Oid schema, Str name, CatOpclass *out)
+{
+    const Oid *schemas = schema != 0 ? &schema : v->path;
+    CatRow row = {0};
+    for (unsigned i = 0; row.values == NULL && i < (schema != 0 ? 1 : v->n_path); i++) {
+        const HeapValue key[] = {cat_oid(method), cat_str(name), cat_oid(schemas[i])};
+        TRY(cat_find_one(cx, v, pg_opclass_am_name_nsp_index, key, ARRAY_LEN(key), &row));
+    }
+    *out = opclass_of_row(row.values);
+    return ST_OK;
+}
+
+bool opclass_accepts(const CatOpclass *opclass, Oid type)
+{
+    const CastRow *cast = cast_find(type, opclass->type);
+    return opclass->type == type || opclass->type == opclass_type(type) ||
+           (cast != NULL && cast->method == 'b' && cast->context == 'i');
+}
+
+Status catalog_opclass_default(Ctx *cx, CatView *v, Oid method, Oid type, CatOpclass *out)
+{
+    CatRowSet set;
+    const HeapValue key = cat_oid(method);
+    int best = 0;
+    TRY(cat_find(cx, v, pg_opclass_am_name_nsp_index, &key, 1, &set));
+    *out = (CatOpclass){0};
+    for (uint32_t i = 0; i < set.n; i++) {
+        const CatOpclass opclass = opclass_of_row(set.rows[i].values);
+        const int fit = opclass.type == type                 ? 3
+                        : opclass.type == opclass_type(type) ? 2
+                                                             : opclass_accepts(&opclass, type);
+        if (opclass.is_default && fit > best) {
+            *out = opclass;
+            best = fit;
+        }
+    }
+    return ST_OK;
+}
