@@ -9,6 +9,7 @@ static const OpClass *const classes[PHYSICAL_KIND_COUNT] = {
     [PHYSICAL_INPUT] = &op_input,
     [PHYSICAL_SEQ_SCAN] = &op_seq_scan,
     [PHYSICAL_INDEX_SCAN] = &op_index_scan,
+    [PHYSICAL_BITMAP_SCAN] = &op_bitmap_scan,
     [PHYSICAL_FUNCTION_SCAN] = &op_function_scan,
     [PHYSICAL_CTE_SCAN] = &op_cte_scan,
     [PHYSICAL_WORK_SCAN] = &op_work_scan,

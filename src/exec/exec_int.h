@@ -230,6 +230,8 @@ const OpClass *op_class(const Physical *node);
 extern const OpClass op_result, op_input;                        /* result.c */
 extern const OpClass op_seq_scan;                                /* seq_scan.c */
 extern const OpClass op_index_scan;                              /* index_scan.c */
+extern const OpClass op_bitmap_scan;                             /* bitmap_scan.c */
+extern const OpClass op_merge_append;                            /* merge_append.c */
 extern const OpClass op_function_scan, op_set_project;           /* functions.c */
 extern const OpClass op_cte_scan, op_work_scan, op_recursive;    /* cte.c */
 extern const OpClass op_filter, op_project, op_limit, op_append; /* stream.c */

@@ -74,27 +74,29 @@ static TypePlace append_bound(IndexRanges *r, uint32_t column, int32_t number, T
     return append_value(r, column, t, vec_at(r->bounds.values[number], 0), side);
 }
 
-/* The columns that are equal to something; the same bytes begin every key. false: no row is. */
-static bool append_equal(IndexRanges *r)
+/* A column that equals one value, or is NULL. false: no row does. */
+static bool append_equal(IndexRanges *r, uint32_t column)
 {
-    for (uint32_t i = 0; i < r->scan->n_equal; i++) {
-        int32_t number = r->scan->equal[i];
-        if (number < 0) {
-            HeapValue null = heap_null();
-            cat_key_append(&r->index->columns[i], &null, &r->bytes);
-        } else if (bound_is_null(r, number) || append_bound(r, i, number, SIDE_BOTH) != PLACE_EQUAL) {
-            return false;
-        }
+    const int32_t number = r->scan->equal[column];
+    if (number < 0) {
+        HeapValue null = heap_null();
+        cat_key_append(&r->index->columns[column], &null, &r->bytes);
+        return true;
     }
-    return true;
+    return !bound_is_null(r, number) && append_bound(r, column, number, SIDE_BOTH) == PLACE_EQUAL;
 }
 
-/* Copies the first `len` bytes of the buffer behind it: the beginning of another key. */
-static uint32_t begin_key(IndexRanges *r, uint32_t len)
+/* The part of a key that the equal columns so far make: offsets into the buffer. */
+typedef struct Head {
+    uint32_t at, len;
+} Head;
+
+/* Copies the head behind the buffer: the beginning of another key. */
+static uint32_t begin_key(IndexRanges *r, Head head)
 {
     uint32_t at = (uint32_t)r->bytes.len;
-    if (strbuf_reserve(&r->bytes, len) && len > 0) {
-        strbuf_append(&r->bytes, r->bytes.p, len);
+    if (strbuf_reserve(&r->bytes, head.len) && head.len > 0) {
+        strbuf_append(&r->bytes, r->bytes.p + head.at, head.len);
     }
     return at;
 }
@@ -124,11 +126,26 @@ typedef struct Side {
     bool exclusive;
 } Side;
 
-/* `number` less than 0: the end is open. false: no value is beyond the bound. */
-static bool add_side(IndexRanges *r, uint32_t equal_len, int32_t number, bool inclusive, TypeSide side, Side *out)
+/* The further values of a row comparison, as far as the key columns can hold them exactly. */
+static void append_more(IndexRanges *r, int32_t first, uint32_t n, TypeSide side)
 {
+    for (uint32_t i = 1; i <= n && !bound_is_null(r, first + (int32_t)i); i++) {
+        const size_t len = r->bytes.len;
+        if (append_bound(r, r->scan->n_equal + i, first + (int32_t)i, side) != PLACE_EQUAL) {
+            r->bytes.len = len;
+            return;
+        }
+    }
+}
+
+/* false: no value is beyond the bound. */
+static bool add_side(IndexRanges *r, Head head, TypeSide side, Side *out)
+{
+    const PhysicalScan *p = r->scan;
+    const int32_t number = side == SIDE_LOWER ? p->low : p->high; /* less than 0: the end is open */
+    const bool inclusive = side == SIDE_LOWER ? p->low_inclusive : p->high_inclusive;
     TypePlace place = PLACE_ABOVE_ALL;
-    uint32_t at = begin_key(r, equal_len);
+    uint32_t at = begin_key(r, head);
     if (number >= 0) {
         place = bound_is_null(r, number) ? PLACE_ABOVE_ALL : append_bound(r, r->scan->n_equal, number, side);
         if (place == PLACE_ABOVE_ALL && (side == SIDE_LOWER || bound_is_null(r, number))) {
@@ -137,6 +154,8 @@ static bool add_side(IndexRanges *r, uint32_t equal_len, int32_t number, bool in
     }
     if (place == PLACE_ABOVE_ALL) {
         strbuf_putc(&r->bytes, 1); /* begins all values */
+    } else if (place == PLACE_EQUAL) {
+        append_more(r, number, side == SIDE_LOWER ? p->n_more_low : p->n_more_high, side);
     }
     /* Between two values: the upper one is beyond a lower bound, whatever the operator, and not within an upper one. */
     bool exclusive = place == PLACE_BELOW ? side == SIDE_UPPER : place == PLACE_EQUAL && !inclusive;
@@ -144,13 +163,12 @@ static bool add_side(IndexRanges *r, uint32_t equal_len, int32_t number, bool in
     return true;
 }
 
-static Status add_between(Op *op, IndexRanges *r, uint32_t equal_len)
+static Status add_between(Op *op, IndexRanges *r, Head head)
 {
     const PhysicalScan *p = r->scan;
     Side low;
     Side high;
-    if (!add_side(r, equal_len, p->low, p->low_inclusive, SIDE_LOWER, &low) ||
-        !add_side(r, equal_len, p->high, p->high_inclusive, SIDE_UPPER, &high)) {
+    if (!add_side(r, head, SIDE_LOWER, &low) || !add_side(r, head, SIDE_UPPER, &high)) {
         return ST_OK;
     }
     if (r->index->columns[p->n_equal].desc) {
@@ -171,35 +189,9 @@ static int compare_spans(const void *a, const void *b, void *bytes)
     return c != 0 ? c : (x->low_len > y->low_len) - (x->low_len < y->low_len);
 }
 
-static Status add_any(Op *op, IndexRanges *r, uint32_t equal_len)
+/* Lists may have their values in any order, and twice. */
+static Status sort_spans(Op *op, IndexRanges *r)
 {
-    int32_t number = r->scan->any;
-    if (bound_is_null(r, number)) {
-        return ST_OK;
-    }
-    ArrayView a;
-    array_view(vec_at(r->bounds.values[number], 0), &a);
-    ValueType t = value_type_of(a.elem);
-    t.collation = r->index->columns[r->scan->n_equal].type.collation;
-    for (uint32_t i = 0; i < a.n; i++) {
-        TRY(ctx_work(op->exec->cx, WORK_CACHE_MISS));
-        if (array_is_null(&a, i)) {
-            continue;
-        }
-        uint64_t value[2] VALUE_ALIGNED;
-        array_element(&a, i, value);
-        uint32_t at = begin_key(r, equal_len);
-        if (append_value(r, r->scan->n_equal, &t, value, SIDE_BOTH) != PLACE_EQUAL) {
-            continue;
-        }
-        Status st = add_prefix(op, r, at);
-        if (st != ST_OK) {
-            return st;
-        }
-    }
-    if (r->bytes.failed || r->n == 0) {
-        return ST_OK;
-    }
     TRY(sort_array(op->exec->cx, r->spans, r->n, sizeof *r->spans, compare_spans, r->bytes.p));
     uint32_t k = 1;
     for (uint32_t i = 1; i < r->n; i++) {
@@ -212,12 +204,11 @@ static Status add_any(Op *op, IndexRanges *r, uint32_t equal_len)
     return ST_OK;
 }
 
-static Status add_text_prefix(Op *op, IndexRanges *r, uint32_t equal_len)
+static Status add_text_prefix(Op *op, IndexRanges *r, uint32_t at)
 {
     if (bound_is_null(r, r->scan->prefix)) {
         return ST_OK;
     }
-    uint32_t at = begin_key(r, equal_len);
     (void)append_bound(r, r->scan->n_equal, r->scan->prefix, SIDE_BOTH); /* a text */
     if (!r->bytes.failed) {
         r->bytes.len--; /* the byte that ends a text */
@@ -225,27 +216,66 @@ static Status add_text_prefix(Op *op, IndexRanges *r, uint32_t equal_len)
     return add_prefix(op, r, at);
 }
 
-Status ranges_compute(Op *op, IndexRanges *r)
+static Status add_from(Op *op, IndexRanges *r, uint32_t column, uint32_t at);
+
+static Status add_list(Op *op, IndexRanges *r, uint32_t column, Head head)
+{
+    const int32_t number = r->scan->equal[column];
+    if (bound_is_null(r, number)) {
+        return ST_OK;
+    }
+    ArrayView a;
+    array_view(vec_at(r->bounds.values[number], 0), &a);
+    ValueType t = value_type_of(a.elem);
+    t.collation = r->index->columns[column].type.collation;
+    for (uint32_t i = 0; i < a.n; i++) {
+        TRY(ctx_work(op->exec->cx, WORK_CACHE_MISS));
+        if (array_is_null(&a, i)) {
+            continue;
+        }
+        uint64_t value[2] VALUE_ALIGNED;
+        array_element(&a, i, value);
+        const uint32_t at = begin_key(r, head);
+        if (append_value(r, column, &t, value, SIDE_BOTH) == PLACE_EQUAL) {
+            TRY(add_from(op, r, column + 1, at));
+        }
+    }
+    return ST_OK;
+}
+
+/* The ranges of all keys that begin as the buffer does from `at` to its end, with the columns before `column`. */
+static Status add_from(Op *op, IndexRanges *r, uint32_t column, uint32_t at)
 {
     const PhysicalScan *p = r->scan;
+    for (; column < p->n_equal && !(p->lists >> column & 1); column++) {
+        if (!append_equal(r, column)) {
+            return ST_OK;
+        }
+    }
+    if (r->bytes.failed || r->bytes.len > UINT32_MAX / 2) {
+        return ctx_nomem(op->exec->cx, r->bytes.len);
+    }
+    const Head head = {at, (uint32_t)r->bytes.len - at};
+    if (column < p->n_equal) {
+        return add_list(op, r, column, head);
+    }
+    if (p->prefix >= 0) {
+        return add_text_prefix(op, r, at);
+    }
+    return p->low >= 0 || p->high >= 0 || p->not_null ? add_between(op, r, head) : add_prefix(op, r, at);
+}
+
+Status ranges_compute(Op *op, IndexRanges *r)
+{
     r->n = 0;
-    r->whole_keys = p->n_equal + (p->any >= 0) == r->index->n_keys;
+    r->whole_keys = r->scan->n_equal == r->index->n_keys;
     strbuf_reset(&r->bytes);
-    Status st = op_exprs_eval(&r->bounds, NULL, NULL, 1);
-    if (st != ST_OK || !append_equal(r)) {
-        return st;
+    TRY(op_exprs_eval(&r->bounds, NULL, NULL, 1));
+    TRY(add_from(op, r, 0, 0));
+    if (r->bytes.failed) {
+        return ctx_nomem(op->exec->cx, r->bytes.len);
     }
-    uint32_t equal_len = (uint32_t)r->bytes.len;
-    if (p->any >= 0) {
-        st = add_any(op, r, equal_len);
-    } else if (p->prefix >= 0) {
-        st = add_text_prefix(op, r, equal_len);
-    } else if (p->low >= 0 || p->high >= 0) {
-        st = add_between(op, r, equal_len);
-    } else {
-        st = add_prefix(op, r, 0);
-    }
-    return st == ST_OK && r->bytes.failed ? ctx_nomem(op->exec->cx, r->bytes.len) : st;
+    return r->n > 1 ? sort_spans(op, r) : ST_OK;
 }
 
 /* ---- use ---- */

@@ -7,6 +7,7 @@
  *     a = 1                       [a1              a1]
  *     a = 1 AND b > 5             (a1 b5           a1 01]      01 begins all values: NULLs are not greater than 5
  *     a = ANY ('{3,1,1}')         [a1 a1] [a3 a3]              in the order of the key, each once
+ *     (a, b) > (1, 5)             [a1 b5           01]         the scan's filter decides at the edge
  *     a LIKE 'ab%'                [01 a b          01 a b]
  */
 #ifndef RDB_EXEC_INDEX_RANGE_H

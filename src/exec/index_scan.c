@@ -38,7 +38,7 @@ static Status index_open(Op *op)
     const PhysicalScan *scan = &op->node->u.scan;
     const CatIndex *index = &scan->relation->indexes[scan->index];
     arena_init(&s->strings, &e->budget, STRINGS_CHUNK_BYTES);
-    if (index->unique && scan->n_equal == index->n_keys) {
+    if (index->unique && scan->n_equal == index->n_keys && scan->lists == 0) {
         op->capacity = 1; /* or several chunks, when NULLs are looked for */
     }
     Status st = scan_map(op, scan, &s->map);
@@ -179,18 +179,6 @@ static Status fetch_rows(Op *op, IndexScan *s)
     return st;
 }
 
-/* Rows behind one that the last chunk had to end with (scan_filter). */
-static void select_rest(Op *op, const IndexScan *s)
-{
-    Chunk *out = op->out;
-    out->count = s->n;
-    out->sel = out->sel_words;
-    out->sel_count = s->n - s->given;
-    for (uint32_t i = 0; i < out->sel_count; i++) {
-        out->sel_words[i] = (uint16_t)(s->given + i);
-    }
-}
-
 static Status index_step(Op *op, const Chunk *in, ExecAnswer *out_answer)
 {
     static const uint64_t mark = 1;
@@ -198,7 +186,7 @@ static Status index_step(Op *op, const Chunk *in, ExecAnswer *out_answer)
     IndexScan *s = op->state;
     Status st = ST_OK;
     if (s->given < s->n) {
-        select_rest(op, s);
+        scan_select_rest(op->out, s->given, s->n);
     } else {
         st = fetch_rows(op, s);
     }

@@ -1,5 +1,6 @@
 exec_sources = files(
   'aggregate.c',
+  'bitmap_scan.c',
   'changes.c',
   'classes.c',
   'cte.c',
@@ -31,6 +32,8 @@ exec_sources = files(
   'spread.c',
   'stream.c',
   'subplan.c',
+  'tid_set.c',
+  'tid_source.c',
   'tuples.c',
   'window.c',
   'window_aggregate.c',

@@ -1,5 +1,5 @@
 /*
- * exec/scan.c: what both table scans share (see scan.h).
+ * exec/scan.c: what the table scans share (see scan.h).
  */
 #include "exec/scan.h"
 
@@ -166,8 +166,10 @@ void scan_filter_end(ScanFilter *f)
 /* Takes the marked rows that fail the recheck out of the selection. */
 static Status recheck(ScanFilter *f, const uint64_t *marks, uint32_t first, Chunk *c)
 {
+    const uint32_t n = chunk_rows(c);
     uint32_t n_marked = 0;
-    for (uint32_t i = 0; i < c->count; i++) {
+    for (uint32_t at = 0; at < n; at++) {
+        const uint32_t i = sel_row(c->sel, at);
         if (bit_at(marks, first + i)) {
             f->marked[n_marked++] = (uint16_t)i;
         }
@@ -182,7 +184,8 @@ static Status recheck(ScanFilter *f, const uint64_t *marks, uint32_t first, Chun
     }
     uint32_t k = 0;
     uint32_t passed = 0;
-    for (uint32_t i = 0; i < c->count; i++) {
+    for (uint32_t at = 0; at < n; at++) {
+        const uint32_t i = sel_row(c->sel, at);
         bool is_marked = bit_at(marks, first + i);
         if (!is_marked || (passed < n_passed && f->marked[passed] == i)) {
             c->sel_words[k++] = (uint16_t)i;
@@ -192,6 +195,16 @@ static Status recheck(ScanFilter *f, const uint64_t *marks, uint32_t first, Chun
     c->sel = c->sel_words;
     c->sel_count = k;
     return ST_OK;
+}
+
+void scan_select_rest(Chunk *c, uint32_t given, uint32_t n)
+{
+    c->count = n;
+    c->sel = c->sel_words;
+    c->sel_count = n - given;
+    for (uint32_t i = 0; i < c->sel_count; i++) {
+        c->sel_words[i] = (uint16_t)(given + i);
+    }
 }
 
 Status scan_filter(Op *op, ScanFilter *f, const uint64_t *marks, uint32_t first, Chunk *c)

@@ -1,5 +1,5 @@
 /*
- * exec/scan.h: what both table scans share: from columns of the table to columns of the chunk. Private.
+ * exec/scan.h: what the table scans share: from columns of the table to columns of the chunk. Private.
  *
  * A table's columns lie on pages as they lie in vectors (types/value.h), so a scan moves bytes and never looks at types. System
  * columns are made from what goes with a row: its address and its stamp.
@@ -54,6 +54,9 @@ void scan_filter_end(ScanFilter *f);
  * but the first, the chunk ends before it (io_chunk->count): that row and those behind it are to be given next.
  */
 STATUS scan_filter(Op *op, ScanFilter *f, const uint64_t *marks, uint32_t first, Chunk *io_chunk);
+
+/* Selects rows `given` to n - 1 again: those behind the one that scan_filter had to end the chunk with. */
+void scan_select_rest(Chunk *io_chunk, uint32_t given, uint32_t n);
 
 /* Is this scan to give one row only? */
 static inline ExecPinned *scan_pinned(const Op *op, const PhysicalScan *scan)

@@ -1,7 +1,7 @@
 /*
  * plan/check.c: the invariants of plans.
  */
-#include "plan/physical.h"
+#include "plan/tid_source.h"
 
 typedef struct Check {
     const PhysicalPlan *plan;
@@ -28,7 +28,29 @@ static void check_passes(const Physical *n)
     ASSERT(n->n_columns == n->left->n_columns);
 }
 
-static void check_scan(const Physical *n)
+static void check_ranges(const PhysicalScan *s)
+{
+    ASSERT(s->index < s->relation->n_indexes && s->n_page == 0);
+    const uint32_t kinds = (uint32_t)s->not_null + (s->prefix >= 0) + (s->low >= 0 || s->high >= 0);
+    const uint32_t more = s->n_more_low > s->n_more_high ? s->n_more_low : s->n_more_high;
+    ASSERT(kinds <= 1 && s->n_equal + kinds + more <= s->relation->indexes[s->index].n_keys);
+    ASSERT((s->n_more_low == 0 || s->low_inclusive) && (s->n_more_high == 0 || s->high_inclusive));
+}
+
+static void check_source(Check *c, const TidSource *s)
+{
+    ASSERT(s->id == c->nodes++ && s->condition != NULL); /* P3 */
+    ASSERT(s->kind == TID_SOURCE_AND || s->kind == TID_SOURCE_OR ? s->n_members > 1 : s->n_members == 0);
+    check_exprs(&s->scan.bounds);
+    if (s->kind == TID_SOURCE_RANGES) {
+        check_ranges(&s->scan);
+    }
+    for (uint32_t i = 0; i < s->n_members; i++) {
+        check_source(c, &s->members[i]);
+    }
+}
+
+static void check_scan(Check *c, const Physical *n)
 {
     const PhysicalScan *s = &n->u.scan;
     check_exprs(&s->bounds);
@@ -38,10 +60,10 @@ static void check_scan(const Physical *n)
         ASSERT(s->attributes[i] != 0 && s->attributes[i] <= (int)s->relation->n_columns);
     }
     if (n->kind == PHYSICAL_INDEX_SCAN) {
-        const CatIndex *x = &s->relation->indexes[s->index];
-        bool more = s->low >= 0 || s->high >= 0 || s->any >= 0 || s->prefix >= 0;
-        ASSERT(s->index < s->relation->n_indexes && s->n_equal + more <= x->n_keys && s->n_page == 0);
-        ASSERT((s->any >= 0) + (s->prefix >= 0) + (s->low >= 0 || s->high >= 0) <= 1);
+        check_ranges(s);
+    } else if (n->kind == PHYSICAL_BITMAP_SCAN) {
+        ASSERT(s->recheck.n == 1);
+        check_source(c, s->source);
     }
 }
 
@@ -140,7 +162,8 @@ static void check_node(Check *c, const Physical *n)
     switch (n->kind) {
     case PHYSICAL_RESULT: check_exprs(&n->u.result.computed); break;
     case PHYSICAL_SEQ_SCAN:
-    case PHYSICAL_INDEX_SCAN: check_scan(n); break;
+    case PHYSICAL_INDEX_SCAN:
+    case PHYSICAL_BITMAP_SCAN: check_scan(c, n); break;
     case PHYSICAL_FUNCTION_SCAN:
     case PHYSICAL_SET_PROJECT:
         check_exprs(&n->u.functions.args);
@@ -182,6 +205,7 @@ static void check_node(Check *c, const Physical *n)
         check_passes(n);
         break;
     case PHYSICAL_APPEND:
+    case PHYSICAL_MERGE_APPEND:
     case PHYSICAL_SET_OPERATION:
     case PHYSICAL_RECURSIVE: check_sides(n); break;
     case PHYSICAL_MODIFY: check_modify(n); break;

@@ -86,6 +86,19 @@ static double groups(const Planner *p, const PhysicalExprs *e, uint32_t keys, do
     return fmax(1, ceil(fmin(n, rows)));
 }
 
+/* Rows are sorted group by group, so a limit ends the source after the group that its last row is in. */
+double cost_in_order(const Planner *p, const PlanOrder *o, uint32_t n_sorted, const PhysicalCost *source)
+{
+    const double rows = fmax(1, source->rows);
+    if (n_sorted == 0 && o->n > 0) {
+        return source->total + cost_sort(p, rows, source->width);
+    }
+    const double group = n_sorted < o->n ? rows / groups(p, &(PhysicalExprs){.exprs = o->keys}, n_sorted, rows) : 0;
+    const double read = o->limit >= 0 ? fmin(rows, o->limit + group) : rows;
+    const double sorting = group > 0 ? read / group * cost_sort(p, group, source->width) : 0;
+    return source->startup + (source->total - source->startup) * read / rows + sorting;
+}
+
 static uint32_t operations(const PhysicalExprs *e)
 {
     uint32_t n = 0;
@@ -116,6 +129,12 @@ static void cost_sort_node(const Planner *p, Physical *n, const PhysicalCost *in
     n->cost = *in;
     n->cost.startup = in->total + cost_sort(p, in->rows, in->width);
     n->cost.total = n->cost.startup + op * in->rows;
+    if (n->u.sort.n_presorted > 0) {
+        PlanOrder o = {.keys = n->u.sort.keys.exprs, .n = n->u.sort.keys.n, .limit = 0};
+        n->cost.startup = cost_in_order(p, &o, n->u.sort.n_presorted, in);
+        o.limit = -1;
+        n->cost.total = cost_in_order(p, &o, n->u.sort.n_presorted, in) + op * in->rows;
+    }
 }
 
 void cost_node(const Planner *p, Physical *n)
@@ -179,6 +198,10 @@ void cost_node(const Planner *p, Physical *n)
     case PHYSICAL_SORT: cost_sort_node(p, n, l); break;
     case PHYSICAL_LIMIT: cost_limit(n, l); break;
     case PHYSICAL_APPEND: *out = (PhysicalCost){l->startup, l->total + r->total, l->rows + r->rows, 0}; break;
+    case PHYSICAL_MERGE_APPEND:
+        rows = l->rows + r->rows;
+        *out = (PhysicalCost){l->startup + r->startup, l->total + r->total + rows * c->cpu_operator_cost, rows, 0};
+        break;
     case PHYSICAL_SET_OPERATION:
         rows = n->u.set_operation.kind >= LOGICAL_EXCEPT ? l->rows : fmin(l->rows, r->rows);
         *out = (PhysicalCost){r->total, l->total + r->total + (l->rows + r->rows) * c->cpu_operator_cost, rows, 0};

@@ -282,6 +282,9 @@ static Status node_details(Explain *x, const Shown *s)
     case PHYSICAL_INDEX_SCAN:
         TRY(explain_condition(x, "Index Cond", n->u.scan.index_condition));
         return explain_condition(x, "Filter", n->u.scan.condition);
+    case PHYSICAL_BITMAP_SCAN:
+        TRY(explain_condition(x, is_tid_scan(n) ? "TID Cond" : "Recheck Cond", n->u.scan.index_condition));
+        return explain_condition(x, "Filter", n->u.scan.condition);
     case PHYSICAL_FILTER: return explain_first(x, "One-Time Filter", &n->u.filter.condition);
     case PHYSICAL_SEQ_SCAN:
         TRY(n->u.scan.cursor != NULL ? explain_current_of(x, n->u.scan.cursor) : ST_OK);
@@ -293,7 +296,10 @@ static Status node_details(Explain *x, const Shown *s)
     case PHYSICAL_NESTED_LOOP: return explain_first(x, "Join Filter", &n->u.join.condition);
     case PHYSICAL_MODIFY: return put_conflict(x, &n->u.modify);
     case PHYSICAL_MERGE_INTO: put_merged(x, n); return ST_OK;
-    case PHYSICAL_SORT: return explain_keys(x, "Sort Key", &n->u.sort.keys, n->u.sort.keys.n, n->u.sort.order, false);
+    case PHYSICAL_SORT:
+    case PHYSICAL_MERGE_APPEND:
+        TRY(explain_keys(x, "Sort Key", &n->u.sort.keys, n->u.sort.keys.n, n->u.sort.order, false));
+        return explain_keys(x, "Presorted Key", &n->u.sort.keys, n->u.sort.n_presorted, NULL, false);
     case PHYSICAL_AGGREGATE:
         return n->u.aggregate.grouping_sets != NULL
                    ? put_grouping_sets(x, &n->u.aggregate)
@@ -310,10 +316,13 @@ static Status put_conditions(Explain *x, const Shown *s)
 {
     ExplainActual a;
     TRY(node_details(x, s));
-    bool scan = s->node->kind == PHYSICAL_SEQ_SCAN || s->node->kind == PHYSICAL_INDEX_SCAN;
+    const bool scan = physical_is_scan(s->node);
     if (x->o->actual != NULL && scan && s->node->u.scan.condition != NULL) {
         own_actual(x, s->node, &a);
         put_removed(x, "Rows Removed by Filter", &a);
+    } else if (x->o->actual != NULL && s->node->kind == PHYSICAL_BITMAP_SCAN && !is_tid_scan(s->node)) {
+        own_actual(x, s->node, &a);
+        put_removed(x, "Rows Removed by Index Recheck", &a);
     }
     if (s->filter == NULL) {
         return ST_OK;
@@ -418,6 +427,7 @@ static Status find_subplans(Subplans *s, const Physical *n)
     case PHYSICAL_RESULT: return find_in(s, &n->u.result.computed);
     case PHYSICAL_SEQ_SCAN:
     case PHYSICAL_INDEX_SCAN: TRY(find_in(s, &n->u.scan.bounds)); return find_in(s, &n->u.scan.filter);
+    case PHYSICAL_BITMAP_SCAN: TRY(find_in(s, &n->u.scan.recheck)); return find_in(s, &n->u.scan.filter);
     case PHYSICAL_FUNCTION_SCAN:
     case PHYSICAL_SET_PROJECT: TRY(find_in(s, &n->u.functions.args)); return find_in(s, &n->u.functions.output);
     case PHYSICAL_CTE_SCAN: return find_in(s, &n->u.cte.inputs);
@@ -510,18 +520,86 @@ static Status put_hash(Explain *x, const Physical *n)
 /* Appends of appends are one, as written by a chain of UNION ALL. */
 static Status put_members(Explain *x, const Physical *n)
 {
-    const Physical *left = n->left;
+    const Physical *left = n->left, *right = n->right;
     if (!os_stack_ok(OS_STACK_RESERVE)) {
         return err_set(x->cx->err, ST_STATEMENT_TOO_COMPLEX, NULL);
     }
-    TRY(left->kind == PHYSICAL_APPEND ? put_members(x, left) : put_node(x, left, "Member", NULL));
-    return put_node(x, n->right, "Member", NULL);
+    TRY(left->kind == n->kind ? put_members(x, left) : put_node(x, left, "Member", NULL));
+    return right->kind == n->kind ? put_members(x, right) : put_node(x, right, "Member", NULL);
+}
+
+static void put_source_title(Explain *x, const TidSource *s, const char *relationship)
+{
+    static const char *const names[TID_SOURCE_KIND_COUNT] = {
+        [TID_SOURCE_RANGES] = "Bitmap Index Scan", [TID_SOURCE_METHOD] = "Bitmap Index Scan",
+        [TID_SOURCE_CTID] = "Tid Scan", [TID_SOURCE_AND] = "BitmapAnd", [TID_SOURCE_OR] = "BitmapOr"};
+    const char *index = tid_source_reads_index(s) ? s->scan.relation->indexes[s->scan.index].name : NULL;
+    if (!is_text(x)) {
+        explain_text(x, "Node Type", names[s->kind]);
+        explain_text(x, "Parent Relationship", relationship);
+        explain_bool(x, "Parallel Aware", false);
+        explain_bool(x, "Async Capable", false);
+        put_if(x, "Index Name", index);
+        return;
+    }
+    strbuf_puts(x->out, names[s->kind]);
+    if (index != NULL) {
+        strbuf_puts(x->out, " on ");
+        catalog_quote(str_from(index), x->out);
+    }
+}
+
+static Status put_source(Explain *x, const TidSource *s, const char *relationship)
+{
+    const Physical counted = {.id = s->id};
+    const uint32_t indent = x->indent;
+    const bool listed = !is_text(x) && s->n_members > 0;
+    if (!os_stack_ok(OS_STACK_RESERVE)) {
+        return err_set(x->cx->err, ST_STATEMENT_TOO_COMPLEX, NULL);
+    }
+    node_begin(x, NULL, false);
+    put_source_title(x, s, relationship);
+    put_cost(x, &s->cost);
+    if (x->o->actual != NULL) {
+        ExplainActual a;
+        own_actual(x, &counted, &a);
+        put_actual(x, &a);
+    }
+    if (is_text(x)) {
+        strbuf_putc(x->out, '\n');
+        x->indent++;
+    }
+    TRY(explain_condition(x, s->kind == TID_SOURCE_CTID ? "TID Cond" : "Index Cond",
+                          s->n_members == 0 && !expr_is_true(s->condition) ? s->condition : NULL));
+    put_usage(x, &counted);
+    if (listed) {
+        explain_open(x, "Plans", "Plans", '[');
+    }
+    for (uint32_t i = 0; i < s->n_members; i++) {
+        TRY(put_source(x, &s->members[i], "Member"));
+    }
+    if (listed) {
+        explain_close(x, "Plans", ']');
+    }
+    if (!is_text(x)) {
+        explain_close(x, "Plan", '}');
+    }
+    x->indent = indent;
+    return ST_OK;
+}
+
+static bool shows_source(const Physical *n)
+{
+    return n->kind == PHYSICAL_BITMAP_SCAN && !is_tid_scan(n);
 }
 
 static Status put_children(Explain *x, const Physical *n)
 {
-    if (n->kind == PHYSICAL_APPEND) {
+    if (n->kind == PHYSICAL_APPEND || n->kind == PHYSICAL_MERGE_APPEND) {
         return put_members(x, n);
+    }
+    if (shows_source(n)) {
+        return put_source(x, n->u.scan.source, "Outer");
     }
     if (n->left != NULL) {
         TRY(put_node(x, n->left, "Outer", NULL));
@@ -580,7 +658,7 @@ static Status put_node(Explain *x, const Physical *n, const char *relationship, 
             break;
         }
     }
-    bool plans = s.node->left != NULL || subplans.n > 0 || (first && x->plan->n_ctes > 0);
+    bool plans = s.node->left != NULL || shows_source(s.node) || subplans.n > 0 || (first && x->plan->n_ctes > 0);
     if (!is_text(x) && plans) {
         explain_open(x, "Plans", "Plans", '[');
     }

@@ -6,6 +6,7 @@
 
 #include "plan/explain.h"
 #include "plan/plan_int.h"
+#include "plan/tid_source.h"
 
 typedef struct Explain {
     Ctx *cx;
@@ -29,6 +30,12 @@ static inline bool is_text(const Explain *x)
 static inline bool is_init(const PhysicalSubplan *s)
 {
     return s->n_params == 0 && s->n_operands == 0;
+}
+
+/* PostgreSQL has a node of its own for a scan by ctid alone. */
+static inline bool is_tid_scan(const Physical *n)
+{
+    return n->kind == PHYSICAL_BITMAP_SCAN && n->u.scan.source->kind == TID_SOURCE_CTID;
 }
 
 /* ---- explain_format.c: all but text ---- */

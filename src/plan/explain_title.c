@@ -59,12 +59,15 @@ Title explain_title(const Physical *n)
         [PHYSICAL_SORT] = "Sort",
         [PHYSICAL_LIMIT] = "Limit",
         [PHYSICAL_APPEND] = "Append",
+        [PHYSICAL_MERGE_APPEND] = "Merge Append",
         [PHYSICAL_RECURSIVE] = "Recursive Union",
         [PHYSICAL_LOCK_ROWS] = "LockRows",
     };
     const char *name = names[n->kind];
     switch (n->kind) {
     case PHYSICAL_SEQ_SCAN: name = n->u.scan.cursor != NULL ? "Tid Scan" : name; break;
+    case PHYSICAL_BITMAP_SCAN: name = is_tid_scan(n) ? "Tid Scan" : "Bitmap Heap Scan"; break;
+    case PHYSICAL_SORT: name = n->u.sort.n_presorted > 0 ? "Incremental Sort" : name; break;
     case PHYSICAL_RESULT: name = n->u.result.n_rows == 1 ? "Result" : "Values Scan"; break;
     case PHYSICAL_NESTED_LOOP:
     case PHYSICAL_HASH_JOIN:
@@ -99,6 +102,7 @@ static void target_of(const Explain *x, const Physical *n, const char **out_key,
     switch (n->kind) {
     case PHYSICAL_SEQ_SCAN:
     case PHYSICAL_INDEX_SCAN:
+    case PHYSICAL_BITMAP_SCAN:
         *out_name = n->u.scan.relation->name;
         *out_alias = n->u.scan.alias;
         break;
@@ -125,7 +129,7 @@ static void target_of(const Explain *x, const Physical *n, const char **out_key,
 
 static const CatRelation *relation_of(const Physical *n)
 {
-    return n->kind == PHYSICAL_SEQ_SCAN || n->kind == PHYSICAL_INDEX_SCAN ? n->u.scan.relation
+    return physical_is_scan(n) ? n->u.scan.relation
            : n->kind == PHYSICAL_MODIFY                                   ? n->u.modify.relation
            : n->kind == PHYSICAL_MERGE_INTO                               ? n->u.merge_into.relation
                                                                           : NULL;

@@ -13,6 +13,8 @@
 #define SELECTIVITY_INEQUALITY (1.0 / 3)
 #define SELECTIVITY_MATCH 0.005
 
+enum { PROC_STARTS_WITH = 3696 }; /* pg_proc.oid */
+
 typedef struct Facts {
     const CatStatistics *s; /* NULL: nobody has looked */
     double distinct;        /* different values */

@@ -369,7 +369,7 @@ static void consider_hash(const Choice *c)
 }
 
 /* A side of a merge join: sorted, or read by an index that has the order. */
-static Status cost_in_order(const Choice *c, const JoinTree *side, PhysicalCost *out)
+static Status cost_merge_side(const Choice *c, const JoinTree *side, PhysicalCost *out)
 {
     Leaf *leaf = &c->g->v[join_first(side->leaves)];
     const Lookup *l = NULL;
@@ -392,8 +392,8 @@ static Status consider_merge(const Choice *c)
                 (cost_spill(p, a->rows, a->width) == 0 || cost_spill(p, b->rows, b->width) == 0);
     if (c->tie.n_keys > 0 && !fits) {
         PhysicalCost left, right;
-        TRY(cost_in_order(c, c->left, &left));
-        TRY(cost_in_order(c, c->right, &right));
+        TRY(cost_merge_side(c, c->left, &left));
+        TRY(cost_merge_side(c, c->right, &right));
         PhysicalCost cost = join_merge_cost(p, &left, &right, c->tie.n_keys);
         cost.total += p->settings->enable_mergejoin ? 0 : COST_DISABLED;
         consider(c, JOIN_MERGE, cost);

@@ -6,6 +6,7 @@
  */
 #include "expr/fold.h"
 #include "plan/plan_int.h"
+#include "plan/tid_source.h"
 
 /* What the parent makes of positions. */
 typedef enum Positions { BY_ID, FIRST, EXACT } Positions;
@@ -198,6 +199,15 @@ static void same_columns(Physical *n, const Physical *from)
 
 /* ---- by kind ---- */
 
+static Status lay_source(Planner *p, TidSource *source)
+{
+    TRY(plan_deeper(p));
+    for (uint32_t i = 0; i < source->n_members; i++) {
+        TRY(lay_source(p, &source->members[i]));
+    }
+    return compile(p, &source->scan.bounds, &nothing);
+}
+
 static Status lay_scan(Planner *p, Physical *n, Wanted w)
 {
     PhysicalScan *s = &n->u.scan;
@@ -215,7 +225,7 @@ static Status lay_scan(Planner *p, Physical *n, Wanted w)
     }
     s->attributes = attributes;
     ExprLayout own = layout_of(n);
-    TRY(compile(p, &s->bounds, &nothing));
+    TRY(s->source != NULL ? lay_source(p, s->source) : compile(p, &s->bounds, &nothing));
     TRY(compile(p, &s->recheck, &own));
     return compile(p, &s->filter, &own);
 }
@@ -485,6 +495,14 @@ static Status lay_append(Planner *p, Physical *n)
     return lay_sides(p, n);
 }
 
+static Status lay_merge_append(Planner *p, Physical *n)
+{
+    TRY(use_exprs(p, &n->u.sort.keys));
+    TRY(lay_append(p, n));
+    ExprLayout own = layout_of(n);
+    return compile(p, &n->u.sort.keys, &own);
+}
+
 static Status lay_conflict(Planner *p, const PhysicalModify *m, const ExprLayout *row)
 {
     PhysicalConflict *c = (PhysicalConflict *)(uintptr_t)m->conflict;
@@ -684,7 +702,8 @@ static Status lay_kind(Planner *p, Physical **io, Wanted w, uint32_t mark)
     case PHYSICAL_RESULT: return compile(p, &n->u.result.computed, &nothing);
     case PHYSICAL_INPUT: return ST_OK;
     case PHYSICAL_SEQ_SCAN:
-    case PHYSICAL_INDEX_SCAN: return lay_scan(p, n, w);
+    case PHYSICAL_INDEX_SCAN:
+    case PHYSICAL_BITMAP_SCAN: return lay_scan(p, n, w);
     case PHYSICAL_FUNCTION_SCAN: return compile(p, &n->u.functions.args, &nothing);
     case PHYSICAL_CTE_SCAN:
     case PHYSICAL_WORK_SCAN: return lay_cte_scan(p, n, w);
@@ -700,6 +719,7 @@ static Status lay_kind(Planner *p, Physical **io, Wanted w, uint32_t mark)
     case PHYSICAL_SORT: return lay_sort(p, n, w);
     case PHYSICAL_LIMIT: return lay_limit(p, n, w);
     case PHYSICAL_APPEND: return lay_append(p, n);
+    case PHYSICAL_MERGE_APPEND: return lay_merge_append(p, n);
     case PHYSICAL_SET_OPERATION:
     case PHYSICAL_RECURSIVE: return lay_sides(p, n);
     case PHYSICAL_LOCK_ROWS: return lay_lock(p, n, w);
@@ -724,11 +744,22 @@ static Status layout(Planner *p, Physical **io, Wanted w)
     return ST_OK;
 }
 
+static void number_source(Planner *p, TidSource *source)
+{
+    source->id = p->plan->n_nodes++;
+    for (uint32_t i = 0; i < source->n_members; i++) {
+        number_source(p, &source->members[i]);
+    }
+}
+
 /* Numbers are dense in the order of the tree, which has lost some projects on the way. */
 static void number(Planner *p, Physical *n)
 {
     if (n != NULL) {
         n->id = p->plan->n_nodes++;
+        if (n->kind == PHYSICAL_BITMAP_SCAN) {
+            number_source(p, n->u.scan.source);
+        }
         number(p, n->left);
         number(p, n->right);
     }

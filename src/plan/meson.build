@@ -26,6 +26,9 @@ plan_sources = files(
   'planner.c',
   'rel.c',
   'scan.c',
+  'scan_bitmap.c',
+  'scan_bound.c',
+  'scan_match.c',
   'selectivity.c',
   'subplan.c',
 )

@@ -20,11 +20,6 @@ typedef struct Marking {
 
 /* ---- nodes before their layout ---- */
 
-static bool is_scan(const Physical *n)
-{
-    return n->kind == PHYSICAL_SEQ_SCAN || n->kind == PHYSICAL_INDEX_SCAN;
-}
-
 static bool is_join(const Physical *n)
 {
     return n->kind == PHYSICAL_NESTED_LOOP || n->kind == PHYSICAL_HASH_JOIN || n->kind == PHYSICAL_MERGE_JOIN;
@@ -192,7 +187,7 @@ static Status find_target(const Marking *m, const Physical *n, bool *io_found)
         return ST_OK;
     }
     TRY(plan_deeper(m->p));
-    for (uint32_t i = 0; i < m->n_ranges && is_scan(n); i++) {
+    for (uint32_t i = 0; i < m->n_ranges && physical_is_scan(n); i++) {
         *io_found |= n->u.scan.range == m->ranges[i];
     }
     TRY(find_target(m, n->left, io_found));
@@ -241,7 +236,7 @@ static Status mark(Marking *m, Physical **io, bool nullable)
     TRY(plan_deeper(m->p));
     TRY(find_target(m, n, &runs_again));
     if (!runs_again) {
-        return is_scan(n) ? mark_table(m, n) : mark_source(m, io, nullable);
+        return physical_is_scan(n) ? mark_table(m, n) : mark_source(m, io, nullable);
     }
     if (n->is_partner) {
         return ST_OK; /* of a lock further down, which has settled its columns */

@@ -32,6 +32,7 @@ typedef enum PhysicalKind {
     PHYSICAL_INPUT,         /* rows handed in by exec_feed (COPY FROM), or those of a transition table */
     PHYSICAL_SEQ_SCAN,      /* pages of a table, with predicates evaluated under the latch */
     PHYSICAL_INDEX_SCAN,    /* TIDs out of an index range, then rows */
+    PHYSICAL_BITMAP_SCAN,   /* a set of TIDs (tid_source.h), then rows in the order of their pages */
     PHYSICAL_FUNCTION_SCAN, /* functions in FROM */
     PHYSICAL_CTE_SCAN,      /* rows of a WITH query that is computed once */
     PHYSICAL_WORK_SCAN,     /* within the step of a PHYSICAL_RECURSIVE: the rows of the last round */
@@ -47,6 +48,7 @@ typedef enum PhysicalKind {
     PHYSICAL_SORT,        /* with a limit: top-n */
     PHYSICAL_LIMIT,
     PHYSICAL_APPEND,        /* left, then right */
+    PHYSICAL_MERGE_APPEND,  /* left and right come in the order of u.sort, and so do its rows */
     PHYSICAL_SET_OPERATION, /* INTERSECT, EXCEPT; UNION is DISTINCT over APPEND */
     PHYSICAL_RECURSIVE,     /* left: base, right: step */
     PHYSICAL_LOCK_ROWS,
@@ -71,7 +73,7 @@ typedef struct PhysicalExprs {
 } PhysicalExprs;
 
 /*
- * SEQ_SCAN and INDEX_SCAN. The chunk has the columns `attributes` (system columns negative, see logical.h).
+ * SEQ_SCAN, INDEX_SCAN and BITMAP_SCAN. The chunk has the columns `attributes` (system columns negative, see logical.h).
  * Columns that a page predicate tests are among them, because of `recheck`.
  */
 typedef struct PhysicalScan {
@@ -92,21 +94,25 @@ typedef struct PhysicalScan {
     /* For EXPLAIN: what the bounds decide, and all the rest; NULL = nothing. */
     const Expr *index_condition;
     const Expr *condition;
+    struct TidSource *source; /* BITMAP_SCAN; its condition is `index_condition` and `recheck` */
     /* INDEX_SCAN: */
     uint32_t index; /* relation->indexes[index] */
     bool backward;
     /*
      * Bounds on a prefix of the key columns, computed at the start of a scan (they name parameters and constants only). Keys are
-     * made by type_key with the bound's own type (exprs[i]->type; of `any` its element type): it may be another than the column's that
+     * made by type_key with the bound's own type (exprs[i]->type; of a list its element type): it may be another than the column's that
      * has the same keys, text for varchar or name, numeric in another form. A NULL bound: no rows; NULL keys match only "IS NULL".
-     * Ranges of `any` are scanned in the order of the key, without duplicates. What the bounds say is not tested again by `filter`.
+     * Ranges of lists are scanned in the order of the key, without duplicates. What the bounds say is not tested again by `filter`.
      */
     PhysicalExprs bounds; /* the programs that the fields below number; -1 = none */
     const int32_t *equal; /* [n_equal] of the first key columns; less than -1 stands for "IS NULL" */
     uint32_t n_equal;
+    uint32_t lists;    /* bit i: equal[i] is an array, and the key column = ANY of it */
     int32_t low, high; /* of the next key column */
+    /* Of a row comparison: so many bounds behind `low` (`high`) are for the key columns that follow. They only narrow the range. */
+    uint32_t n_more_low, n_more_high;
     bool low_inclusive, high_inclusive;
-    int32_t any;    /* key column n_equal = ANY (this array); excludes low and high */
+    bool not_null;  /* key column n_equal IS NOT NULL; excludes low, high and prefix */
     int32_t prefix; /* key column n_equal begins with this text */
 } PhysicalScan;
 
@@ -141,6 +147,8 @@ typedef struct PhysicalJoin {
     /* HASH_JOIN, SEMI and ANTI: it is the right side's rows that are given, or not, for having a partner. */
     bool right_only;
     bool with_partner; /* SEMI: each row comes with the columns of its first partner (partners.c) */
+    /* LEFT, RIGHT: a row of the side that is kept has at most one partner. The join goes if nobody reads the other side (layout.c). */
+    bool at_most_one;
     const uint32_t *output;
     PhysicalExprs
         condition; /* one boolean over [left columns, right columns]; HASH_JOIN, MERGE_JOIN: beside the keys */
@@ -234,8 +242,9 @@ typedef struct PhysicalWindow {
 } PhysicalWindow;
 
 typedef struct PhysicalSort {
-    PhysicalExprs keys; /* over the child's chunk */
+    PhysicalExprs keys; /* over the child's chunk; MERGE_APPEND: over the node's own columns, which either child has too */
     const PhysicalSortKey *order;
+    uint32_t n_presorted; /* SORT: the rows come in the order of so many keys, and are sorted a few groups at a time */
     /* Only the first `limit + offset` rows are wanted (expressions of the LIMIT above, over nothing); n 0 = all. */
     PhysicalExprs top;
 } PhysicalSort;
@@ -391,6 +400,11 @@ struct Physical {
     } u;
 };
 
+static inline bool physical_is_scan(const Physical *n)
+{
+    return n->kind == PHYSICAL_SEQ_SCAN || n->kind == PHYSICAL_INDEX_SCAN || n->kind == PHYSICAL_BITMAP_SCAN;
+}
+
 /*
  * A subquery run on its own for EXPR_SUBPLAN nodes. The node's arguments are the values of exec parameters
  * `params` in this order, then the left operands of ANY, ALL and ROW, which are exec parameters `operands`.
@@ -429,7 +443,7 @@ typedef struct PhysicalPlan {
     uint32_t n_ctes;
     Ts newest_index; /* valid_from of the youngest index it uses; TS_NONE = always valid */
     Ts passed_index; /* of the oldest one it passes over because it was planned for an older snapshot; TS_NONE = none */
-    bool wants_params; /* with the values of parameters at hand a partial index might do */
+    bool wants_params; /* with the values of parameters at hand the plan might be much better */
     uint32_t n_nodes;
     uint32_t n_exec_params;
     const ValueType *exec_params; /* their types */
@@ -446,6 +460,8 @@ typedef struct PlanSettings {
     size_t work_mem_bytes;
     bool enable_seqscan, enable_indexscan, enable_hashjoin, enable_nestloop, enable_hashagg, enable_sort,
         enable_mergejoin;
+    bool enable_bitmapscan, enable_tidscan, enable_incremental_sort;
+    bool force_generic_plan, force_custom_plan; /* plan_cache_mode */
     bool narrow_reads; /* whatever is read can make the transaction fail (txn/serial/README.md) */
 } PlanSettings;
 extern const PlanSettings plan_settings_default;

@@ -71,7 +71,9 @@ typedef struct PlanOrder {
     uint32_t n;
     double limit;  /* rows that will be read; -1 = all */
     bool no_nulls; /* NULLs are filtered out: where they stand does not matter */
+    bool partial;  /* it helps if the rows come in the order of the first keys only */
     bool served;
+    uint32_t n_served; /* of so many keys they do; all if `served` */
 } PlanOrder;
 
 typedef struct PlanColumn {
@@ -273,6 +275,8 @@ const CatRelation *cost_table(const Planner *p, const Expr *e, int16_t *out_attr
 /* What a method costs more that a setting turns off, as in PostgreSQL: it is taken only when there is no other. */
 #define COST_DISABLED 1e10
 double cost_sort(const Planner *p, double rows, double width);
+/* What the rows that `o` wants cost in its order, of a source that gives them in the order of `n_sorted` of its keys. */
+double cost_in_order(const Planner *p, const PlanOrder *o, uint32_t n_sorted, const PhysicalCost *source);
 double cost_spill(const Planner *p, double rows, double width);
 void plan_table_size(const Planner *p, const CatRelation *r, double *out_pages, double *out_rows);
 void cost_node(const Planner *p, Physical *n);

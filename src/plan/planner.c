@@ -20,6 +20,9 @@ const PlanSettings plan_settings_default = {
     .enable_hashagg = true,
     .enable_sort = true,
     .enable_mergejoin = true,
+    .enable_bitmapscan = true,
+    .enable_tidscan = true,
+    .enable_incremental_sort = true,
 };
 
 enum { PLAN_CHUNK_BYTES = 8192 };
@@ -103,7 +106,7 @@ static bool is_plain(const Physical *n)
     while (n->kind == PHYSICAL_FILTER || n->kind == PHYSICAL_PROJECT || n->kind == PHYSICAL_LIMIT) {
         n = n->left;
     }
-    return n->kind == PHYSICAL_SEQ_SCAN || n->kind == PHYSICAL_INDEX_SCAN;
+    return physical_is_scan(n);
 }
 
 static Status run(Planner *p, const LogicalStatement *s)

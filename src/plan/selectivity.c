@@ -58,6 +58,9 @@ static double bound_selectivity(const Planner *p, const Expr *e, const ExprBound
 static double call_selectivity(const Planner *p, const Expr *e, double rows)
 {
     const OperRow *op = oper_by_oid(e->u.call->oper);
+    if (e->u.call->call.fn != NULL && e->u.call->call.fn->oid == PROC_STARTS_WITH) {
+        return SELECTIVITY_MATCH;
+    }
     if (op == NULL) {
         return e->nargs == 0 ? 0.5 : SELECTIVITY_INEQUALITY;
     }
@@ -98,6 +101,19 @@ static double list_selectivity(const Planner *p, const Expr *e, double rows)
         return facts_fraction(1 - f.nulls - facts_membership(p, &f, column, e->args[1]));
     }
     return e->op == 0 && !differs ? fmin(1, facts_elements(e->args[1], &a) / cost_distinct(p, e->args[0], rows)) : 0.5;
+}
+
+/* Rows are ordered by their first fields, but for the few in which those are equal. */
+static double row_selectivity(const Planner *p, const Expr *e, double rows)
+{
+    const bool turned = table_column(p, e->args[0]) == NULL;
+    const Expr *column = table_column(p, e->args[turned ? e->nargs / 2 : 0]);
+    const Expr *value = e->args[turned ? 0 : e->nargs / 2];
+    if (column == NULL || (value->facts & EXPR_HAS_COLUMN)) {
+        return SELECTIVITY_INEQUALITY;
+    }
+    const Facts f = facts_of(p, column, rows, true);
+    return facts_inequality(p, &f, column, value, (e->op == EXPR_ROW_GE || e->op == EXPR_ROW_GT) != turned, true);
 }
 
 /* A boolean column as a condition. */
@@ -144,6 +160,7 @@ double cost_selectivity(const Planner *p, const Expr *e, double rows)
     case EXPR_CALL: return call_selectivity(p, e, rows);
     case EXPR_FIELDS_TEST:
     case EXPR_NULL_TEST: return e->op ? 1 - unknown_default : unknown_default;
+    case EXPR_ROW_COMPARE: return row_selectivity(p, e, rows);
     case EXPR_ANY_ALL: return list_selectivity(p, e, rows);
     case EXPR_DISTINCT:
         s = 1 / fmax(cost_distinct(p, e->args[0], rows), cost_distinct(p, e->args[1], rows));

@@ -63,6 +63,9 @@ static void read_planning(const Session *s, PlanSettings *out)
     out->enable_hashagg = setting_on(v, SETTING_enable_hashagg);
     out->enable_sort = setting_on(v, SETTING_enable_sort);
     out->enable_mergejoin = setting_on(v, SETTING_enable_mergejoin);
+    out->enable_bitmapscan = setting_on(v, SETTING_enable_bitmapscan);
+    out->enable_tidscan = setting_on(v, SETTING_enable_tidscan);
+    out->enable_incremental_sort = setting_on(v, SETTING_enable_incremental_sort);
 }
 
 static bool read_alike(const SessionFacts *a, const SessionFacts *b)

@@ -9,6 +9,7 @@ storage_sources = files(
   'latch.c',
   'marks.c',
   'object.c',
+  'page_owner.c',
   'object_free.c',
   'object_grow.c',
   'op.c',
