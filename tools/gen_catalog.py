@@ -11,7 +11,7 @@ only this program writes it:
     rows.inc        the list of those
     views.def       the system views as SQL text
 
-The tables of information_schema have columns of domain types there; here they have the base types. What we leave out, because we do not have the thing: TOAST tables, ICU collations, statistics, and the parsed form of
+The tables of information_schema have columns of domain types there; here they have the base types. What we leave out, because we do not have the thing: TOAST tables, comments on ICU collations, statistics, and the parsed form of
 views (pg_rewrite.ev_action). Sizes and statistics of relations are those of empty ones.
 """
 import json
@@ -33,7 +33,6 @@ WHERE = {
     'pg_class': 't.relnamespace <> \'pg_toast\'::regnamespace',
     'pg_attribute': f't.attrelid not in {SKIPPED}',
     'pg_index': f't.indexrelid not in {SKIPPED}',
-    'pg_collation': "t.collprovider <> 'i'",
     'pg_description': f't.objoid not in {SKIPPED}',
     'pg_depend': f't.objid not in {SKIPPED} and t.refobjid not in {SKIPPED}',
     'pg_namespace': "t.nspname <> 'pg_toast'",

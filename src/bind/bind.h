@@ -53,6 +53,10 @@ typedef struct BindCatalog {
     Status (*schema)(void *arg, Ctx *cx, Str name, Oid *out_oid);
     /* Is this the name of the database? NULL: it has none. */
     Status (*is_database)(void *arg, Ctx *cx, Str name, bool *out);
+    /* catalog_collation_oid, catalog_collation_name, catalog_collator; NULL: there is only the locale C. */
+    Status (*collation)(void *arg, Ctx *cx, Str schema, Str name, Oid *out_oid);
+    Status (*collation_name)(void *arg, Ctx *cx, Oid oid, const char **out_name);
+    Status (*collator)(void *arg, Ctx *cx, Oid oid, const Collator **out_collator);
     const BindGiven *given; /* looked at before `relation`; one reference more is taken of each that is used */
     uint32_t n_given;
 } BindCatalog;

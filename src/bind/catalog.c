@@ -2,6 +2,7 @@
  * bind/catalog.c: BindCatalog over a view of the real catalog.
  */
 #include "bind/bind.h"
+#include "catalog/collation.h"
 #include "types/array/array.h"
 
 static Status relation(void *arg, Ctx *cx, Str schema, Str name, LockMode mode, const CatRelation **out_rel)
@@ -208,6 +209,21 @@ static Status schema_named(void *arg, Ctx *cx, Str name, Oid *out_oid)
     return st;
 }
 
+static Status collation(void *arg, Ctx *cx, Str schema, Str name, Oid *out_oid)
+{
+    return catalog_collation_oid(cx, arg, schema, name, out_oid);
+}
+
+static Status collation_name(void *arg, Ctx *cx, Oid oid, const char **out_name)
+{
+    return catalog_collation_name(cx, arg, oid, out_name);
+}
+
+static Status collator(void *arg, Ctx *cx, Oid oid, const Collator **out_collator)
+{
+    return catalog_collator(cx, arg, oid, out_collator);
+}
+
 BindCatalog bind_catalog(CatView *view)
 {
     return (BindCatalog){
@@ -224,5 +240,8 @@ BindCatalog bind_catalog(CatView *view)
         .sql_function = sql_function,
         .schema = schema_named,
         .is_database = is_database,
+        .collation = collation,
+        .collation_name = collation_name,
+        .collator = collator,
     };
 }

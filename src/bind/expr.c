@@ -3,6 +3,7 @@
  * in expr_op.c, calls in expr_call.c.
  */
 #include "bind/bind_int.h"
+#include "bind/collation.h"
 #include "types/geometry/geometry.h"
 
 const char *bind_place_name(BindPlace place)
@@ -438,19 +439,8 @@ static Status cast(Binder *b, Scope *s, const AstTypeCast *e, const Expr **out)
 static Status collate(Binder *b, Scope *s, const AstCollateClause *e, const Expr **out)
 {
     const Expr *arg;
-    Str name = e->name.items[e->name.count - 1];
-    const CollationRow *row = collation_by_name(name);
     TRY(bind_expr(b, s, e->arg, &arg));
-    if (type_by_oid(arg->type.oid)->collation == 0 && arg->type.oid != OID_UNKNOWN) {
-        return bind_error(b, e->node.location, ST_DATATYPE_MISMATCH, "collations are not supported by type %s",
-                          type_text(arg->type.oid).s);
-    }
-    if (row == NULL) {
-        return bind_error(b, e->node.location, ST_UNDEFINED_OBJECT,
-                          "collation \"%s\" for encoding \"UTF8\" does not exist", name.p);
-    }
-    TRY(coerce_known(&b->c, arg, &arg));
-    return expr_collate(&b->c.b, arg, row->oid, e->node.location, out);
+    return bind_collate(b, e, arg, out);
 }
 
 /* name[i], as pg_dump asks: the byte at i, from 0. */
@@ -633,7 +623,7 @@ static Status session_value(Binder *b, const AstSqlValueFunction *e, const Expr 
     return expr_session(&b->c.b, kinds[e->op].op, e->typmod, body, e->node.location, out);
 }
 
-Status bind_expr(Binder *b, Scope *s, AstNode *node, const Expr **out)
+static Status bind_node(Binder *b, Scope *s, AstNode *node, const Expr **out)
 {
     const Expr **v;
     TRY(bind_deeper(b));
@@ -671,4 +661,10 @@ Status bind_expr(Binder *b, Scope *s, AstNode *node, const Expr **out)
     case AST_UNSUPPORTED: return bind_unsupported(b, node->location, ((AstUnsupported *)node)->feature.p);
     default: return bind_unsupported(b, node->location, ast_tag_name((AstTag)node->tag));
     }
+}
+
+Status bind_expr(Binder *b, Scope *s, AstNode *node, const Expr **out)
+{
+    TRY(bind_node(b, s, node, out));
+    return bind_collations(b, *out);
 }

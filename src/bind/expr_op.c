@@ -2,6 +2,7 @@
  * bind/expr_op.c: operators and what is written like one (transformAExprOp and its kin), row comparisons, sublinks.
  */
 #include "base/work.h"
+#include "bind/collation.h"
 #include "bind/stored/query_text.h"
 
 static Status bind_operator_pair(Binder *b, const char *name, const Expr **l, const Expr **r, int32_t location,
@@ -384,6 +385,8 @@ static Status test_sublink(Binder *b, Scope *s, ExprSublinkKind kind, const char
         TRY(sublink_pair(b, name, ordered, &left[i], r, location, &choice));
         opers[i] = choice.oper;
         TRY(value_type(choice.right, -1, b->cx->err, &types[i]));
+        TRY(bind_common_collation(b, (const Expr *[]){left[i], r}, 2, true, &types[i]));
+        TRY(expr_order_as(&b->c.b, left[i], &types[i], &left[i]));
     }
     if (ordered && !expr_row_op(name, &order)) {
         return no_row_operator(b, name, location);
@@ -515,6 +518,7 @@ Status bind_sublink(Binder *b, Scope *s, AstSubLink *e, const Expr **out)
     const Expr *element;
     TRY(expr_column(&b->c.b, q->output.v[0].id, &type, -1, &element));
     type = value_type_of(array);
+    type_copy_collation(&type, &element->type);
     TRY(coerce_shared_composite(&b->c, &element, 1, array, &type.domain));
     return expr_sublink(&b->c.b, EXPR_SUBLINK_ARRAY, &link, NULL, 0, &type, e->node.location, out);
 }

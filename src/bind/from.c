@@ -4,6 +4,7 @@
  * While the list is being bound, what stands to the left is in scope->names as lateral_only: LATERAL items see it, others
  * do not. A join with USING gets an item of its own for its merged columns; its inputs then show only as t.a.
  */
+#include "bind/collation.h"
 #include "bind/stored/query_text.h"
 #include "types/srf.h"
 
@@ -519,6 +520,7 @@ static Status merge(Binder *b, AstJoinKind kind, const RangeColumn *l, const Ran
     TRY(bind_reads(b, l->table, l->attribute));
     TRY(bind_reads(b, r->table, r->attribute));
     TRY(bind_operator(&b->c, "=", l->expr, r->expr, -1, out_condition));
+    TRY(bind_collations(b, *out_condition));
     TRY(coerce_common_type(&b->c, pair, 2, "JOIN/USING", &type));
     TRY(coerce_all(&b->c, pair, 2, type, "JOIN/USING"));
     const bool same_typmod = l->expr->type.oid == r->expr->type.oid && l->expr->type.typmod == r->expr->type.typmod;

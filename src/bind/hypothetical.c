@@ -5,6 +5,7 @@
  * becomes count(*) FILTER (WHERE k comes before x), and what its name makes of the number.
  */
 #include "bind/bind_int.h"
+#include "bind/collation.h"
 
 typedef struct Counts {
     Binder *b;
@@ -33,7 +34,8 @@ static Status comes_before(Binder *b, const Expr *key, const Expr *x, unsigned f
     parts[4] = nulls[1];
     TRY(expr_const_bool(e, !nulls_first, &parts[5]));
     TRY(bind_operator(&b->c, descending ? ">" : "<", key, x, -1, &parts[6]));
-    return expr_case(e, false, parts, ARRAY_LEN(parts), -1, out);
+    TRY(expr_case(e, false, parts, ARRAY_LEN(parts), -1, out));
+    return bind_collations(b, *out);
 }
 
 /* The condition for rows before x, and its peers if `peers`. */

@@ -2,6 +2,7 @@ bind_sources = files(
   'binder.c',
   'catalog.c',
   'coerce.c',
+  'collation.c',
   'cte.c',
   'domain.c',
   'dump.c',

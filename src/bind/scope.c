@@ -1,6 +1,7 @@
 /*
  * bind/scope.c: what names mean (parse_relation.c, transformColumnRef). Errors are in scope_error.c's words.
  */
+#include "bind/collation.h"
 #include "bind/scope_error.h"
 
 Scope *scope_new(Binder *b, Scope *parent)
@@ -392,6 +393,7 @@ static Status item_targets(Binder *b, const RangeItem *item, int32_t location, T
         }
         Target t = {.name = item->columns[i].name};
         TRY(found_column(b, &item->columns[i], location, &t.expr, &t));
+        TRY(bind_collations(b, t.expr));
         TRY(PUSH(b, out, t));
     }
     return ST_OK;

@@ -4,6 +4,7 @@
  * The tree, bottom up: FROM, filter, aggregate, filter (HAVING), windows, project (with hidden sort keys behind), sort,
  * distinct, limit, lock.
  */
+#include "bind/collation.h"
 #include "bind/stored/query_text.h"
 
 /* ---- ORDER BY, GROUP BY, DISTINCT ON: what an item means ---- */
@@ -77,11 +78,19 @@ static Status find_target(Binder *b, Scope *s, AstNode *node, Targets *t, BindPl
     return PUSH(b, t, hidden);
 }
 
-/* The operators that order: all of the default operator classes go by these names. */
-static Status using_operator(Binder *b, const AstSortBy *sb, bool *out_descending)
+/* The operators that order: all of the default operator classes go by < and >, those of patterns order by bytes. */
+static Status using_operator(Binder *b, const AstSortBy *sb, const Expr **io_key, bool *out_descending)
 {
     Str name = sb->using_op.items[sb->using_op.count - 1];
-    *out_descending = str_eq(name, STR_LIT(">"));
+    *out_descending = str_eq(name, STR_LIT(">")) || str_eq(name, STR_LIT("~>~"));
+    if (str_eq(name, STR_LIT("~<~")) || str_eq(name, STR_LIT("~>~"))) {
+        const ValueType bytes = value_type_of(OID_NAME); /* whose collation is C */
+        OperChoice choice;
+        TRY(overload_operator(&b->c, name.p, *io_key, *io_key, sb->node.location, &choice));
+        return collator_order((*io_key)->type.collator) == NULL ? ST_OK
+               : b->notes != NULL ? bind_unsupported(b, sb->node.location, "this ordering operator in a view")
+                                  : expr_collate_as(&b->c.b, *io_key, &bytes, io_key);
+    }
     if (*out_descending || str_eq(name, STR_LIT("<"))) {
         return ST_OK;
     }
@@ -94,6 +103,7 @@ static Status using_operator(Binder *b, const AstSortBy *sb, bool *out_descendin
 Status bind_check_equality(Binder *b, const Expr *e, int32_t location)
 {
     Oid type;
+    TRY(bind_key_collation(b, e));
     TRY(bind_incomparable(b, e, &type));
     return type == 0 ? ST_OK
                      : bind_error(b, location, ST_UNDEFINED_FUNCTION,
@@ -111,8 +121,9 @@ static Status type_without_order(Binder *b, const Expr *e, Oid *out)
 Status bind_order_key(Binder *b, const AstSortBy *sb, const Expr *key, LogicalSort *out)
 {
     bool descending = sb->dir == AST_SORT_DESC;
+    TRY(bind_key_collation(b, key));
     if (sb->dir == AST_SORT_USING) {
-        TRY(using_operator(b, sb, &descending));
+        TRY(using_operator(b, sb, &key, &descending));
     }
     Oid unordered;
     TRY(type_without_order(b, key, &unordered));
@@ -172,6 +183,7 @@ static Status add_sort(Binder *b, const SortItems *items, Rows *io)
         const LogicalColumn *c = &io->columns[items->v[i].target];
         keys[i] = items->v[i].sort;
         TRY(expr_column(&b->c.b, c->id, &c->type, -1, &keys[i].key));
+        TRY(expr_order_as(&b->c.b, keys[i].key, &items->v[i].sort.key->type, &keys[i].key));
     }
     TRY(bind_logical(b, LOGICAL_SORT, io->root, NULL, &l));
     l->u.sort.keys = keys;

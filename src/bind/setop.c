@@ -1,6 +1,7 @@
 /*
  * bind/setop.c: UNION, INTERSECT, EXCEPT and VALUES: bringing columns to one type.
  */
+#include "bind/collation.h"
 #include "bind/stored/query_text.h"
 
 Status bind_take_column(Binder *b, const Rows *rows, uint32_t column, const Expr **out)
@@ -28,7 +29,8 @@ Status bind_rows_as(Binder *b, Rows *io, const ValueType *types, const char *wha
 {
     bool needed = false;
     for (uint32_t i = 0; i < io->n; i++) {
-        needed |= io->columns[i].type.oid != types[i].oid;
+        const ValueType *own = &io->columns[i].type;
+        needed |= own->oid != types[i].oid || collator_order(own->collator) != collator_order(types[i].collator);
     }
     if (!needed) {
         return ST_OK;
@@ -48,6 +50,7 @@ Status bind_rows_as(Binder *b, Rows *io, const ValueType *types, const char *wha
                               type_text(c->type.oid).s, type_text(type_declared(&types[i])).s);
         }
         TRY(st);
+        TRY(expr_order_as(&b->c.b, target.expr, &types[i], &target.expr));
         if (carried && io->note != NULL) {
             io->note->targets[i].expr = target.expr;
         }
@@ -81,7 +84,7 @@ static Status output_expr(Binder *b, const Rows *rows, uint32_t i, const Expr **
     return expr_column(&b->c.b, rows->columns[i].id, &rows->columns[i].type, -1, out);
 }
 
-static Status unite(Binder *b, const AstSelectStmt *q, Rows *l, Rows *r)
+static Status unite(Binder *b, const AstSelectStmt *q, Rows *l, Rows *r, const ValueType **out_types)
 {
     const char *name = op_name(q->op);
     if (l->n != r->n) {
@@ -103,10 +106,12 @@ static Status unite(Binder *b, const AstSelectStmt *q, Rows *l, Rows *r)
         TRY(output_expr(b, r, i, &pair[1]));
         TRY(coerce_common_type(&b->c, pair, 2, name, &type));
         types[i] = coerce_target(pair, 2, type);
+        TRY(bind_common_collation(b, pair, 2, op_kind(q) != LOGICAL_UNION_ALL, &types[i]));
         for (uint32_t k = 0; k < 2 && op_kind(q) != LOGICAL_UNION_ALL; k++) {
             TRY(pair[k]->type.oid != OID_UNKNOWN ? bind_check_equality(b, pair[k], expr_leftmost(pair[k])) : ST_OK);
         }
     }
+    *out_types = types;
     TRY(bind_rows_as(b, l, types, name));
     return bind_rows_as(b, r, types, name);
 }
@@ -249,7 +254,8 @@ Status bind_set_operation(Binder *b, Scope *s, AstSelectStmt *q, Rows *out)
     TRY(bind_set_unlocked(b, q));
     TRY(bind_select(b, s, &q->left->node, false, &l));
     TRY(bind_select(b, s, &q->right->node, false, &r));
-    TRY(unite(b, q, &l, &r));
+    const ValueType *types = NULL;
+    TRY(unite(b, q, &l, &r, &types));
     LogicalColumn *columns = ARENA_ARRAY(b->c.b.arena, LogicalColumn, l.n + 1u);
     if (columns == NULL) {
         return ctx_nomem(b->cx, l.n * sizeof *columns);
@@ -257,6 +263,7 @@ Status bind_set_operation(Binder *b, Scope *s, AstSelectStmt *q, Rows *out)
     for (uint32_t i = 0; i < l.n; i++) {
         columns[i] =
             (LogicalColumn){.type = expr_common_rep(&l.columns[i].type, &r.columns[i].type), .name = l.columns[i].name};
+        type_copy_collation(&columns[i].type, &types[i]);
         TRY(bind_new_column(b, NULL, NULL, columns[i].name, &columns[i].id));
     }
     TRY(bind_logical(b, LOGICAL_SET_OPERATION, l.root, r.root, &op));
@@ -287,7 +294,7 @@ static Status values_column(Binder *b, const Expr **cells, uint32_t n_rows, uint
         cells[i * n + at] = v[i];
         *out_type = expr_common_rep(out_type, &v[i]->type);
     }
-    return ST_OK;
+    return bind_common_collation(b, v, n_rows, false, out_type);
 }
 
 /* Row after row, *out_width cells each. */

@@ -8,12 +8,13 @@
 
 #include "catalog/builtin/rows_int.h"
 #include "catalog/upgrade/upgrade_int.h"
+#include "types/text/collator.h"
 
 typedef struct Boot {
     Ctx *cx;
     Catalog *c;
     Txn *t;
-    const char *admin;
+    const char *admin, *locale;
     CatDatabase *dbs[3]; /* shared, template1, postgres */
     TableFill *fills[3][CAT_TABLE_COUNT];
 } Boot;
@@ -118,12 +119,14 @@ static Status note_storage(void *arg, Oid relid, const CatStorage *s)
 
 static STATUS fill_all(Boot *b)
 {
-    static const char databases[] =
-        "1|template1|10|6|c|true|true|-1|3|1|1663|C|C|~|~|{=c/postgres,postgres=CTc/postgres}\n"
-        "5|postgres|10|6|c|false|true|-1|3|1|1663|C|C|~|~|~\n";
+    const char *databases =
+        arena_printf(b->cx->arena,
+                     "1|template1|10|6|c|true|true|-1|3|1|1663|%s|%s|~|~|{=c/postgres,postgres=CTc/postgres}\n"
+                     "5|postgres|10|6|c|false|true|-1|3|1|1663|%s|%s|~|~|~\n",
+                     b->locale, b->locale, b->locale, b->locale);
     static const char descriptions[] = "1|1262|default template for new databases\n"
                                        "5|1262|default administrative connection database\n";
-    Status st = ST_OK;
+    Status st = databases != NULL ? ST_OK : ctx_nomem(b->cx, strlen(b->locale));
     for (unsigned d = 0; st == ST_OK && d < 3; d++) {
         st = create_storage(b, b->dbs[d]);
     }
@@ -169,11 +172,14 @@ static STATUS check_admin(Ctx *cx, const char *admin)
                           "the administrator's name consists of letters, digits and underscores: \"%s\"", admin);
 }
 
-STATUS catalog_bootstrap(Ctx *cx, Catalog *c, TxnSystem *ts, const char *admin)
+STATUS catalog_bootstrap(Ctx *cx, Catalog *c, TxnSystem *ts, const char *admin, const char *locale)
 {
-    Boot b = {.cx = cx, .c = c, .admin = admin};
+    Boot b = {.cx = cx, .c = c, .admin = admin, .locale = locale};
     Lsn gate;
     Status st = check_admin(cx, admin);
+    if (st == ST_OK && !collator_serves_libc_locale(str_from(locale))) {
+        st = err_set(cx->err, ST_INVALID_PARAMETER_VALUE, "invalid locale name: \"%s\"", locale);
+    }
     if (st != ST_OK) {
         return st;
     }

@@ -56,9 +56,9 @@ STATUS catalog_exists(Catalog *c, Error *err, bool *out_exists);
 STATUS catalog_check_format(Ctx *cx, Catalog *c);
 /*
  * Creates all catalog tables, indexes and rows of databases template1 and postgres in one transaction, waits for its
- * durability and then writes the root file. `admin` is the name of the superuser (OID 10).
+ * durability and then writes the root file. `admin` is the name of the superuser (OID 10), `locale` that of the databases.
  */
-STATUS catalog_bootstrap(Ctx *cx, Catalog *c, TxnSystem *ts, const char *admin);
+STATUS catalog_bootstrap(Ctx *cx, Catalog *c, TxnSystem *ts, const char *admin, const char *locale);
 /*
  * Upgrades a catalog that an earlier version wrote (upgrade/upgrade.h). ST_FILE_NOT_FOUND: nothing was bootstrapped.
  * ST_CORRUPTED, ST_FEATURE_NOT_SUPPORTED (a later format).
@@ -245,6 +245,7 @@ typedef struct CatIndex {
     bool ready;  /* writers add entries to it */
     Oid copy_of; /* of an invalid index: a valid one with the same keys and uniqueness; 0 = none */
     Oid parent;  /* of an index of a partition: the partitioned index that it is a part of; 0 = none */
+    int32_t stale_icu; /* the other release of ICU that made its keys: it must be rebuilt (collation.h); 0 = none */
     bool nulls_not_distinct;
     bool clustered;     /* CLUSTER sorts by it */
     uint16_t n_keys;    /* key columns */
@@ -829,7 +830,7 @@ typedef struct CatRoleNew {
 STATUS catalog_create_role(Ctx *cx, CatView *v, const CatRoleNew *role, Oid *out_oid);
 STATUS catalog_drop_role(Ctx *cx, CatView *v,
                          Oid oid); /* 2BP01 when it owns something in this database or a database */
-/* A copy of the template's catalogs. The template must hold no tables of users: 0A000. */
+/* A copy of the template with all that is in it; nobody may be connected to it. template_db 0: only built-in objects. */
 STATUS catalog_create_database(Ctx *cx, CatView *v, Str name, Oid template_db, Oid owner, Oid *out_oid);
 STATUS catalog_drop_database(Ctx *cx, CatView *v, Oid oid);
 

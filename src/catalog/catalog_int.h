@@ -26,6 +26,7 @@ typedef struct CatTable {
 
 typedef struct CatDatabase {
     Oid oid; /* 0: the shared tables */
+    const Collator *collator; /* of its locale */
     CatTable tables[CAT_TABLE_COUNT];
 } CatDatabase;
 
@@ -96,8 +97,10 @@ struct Catalog {
     CatShape shapes[CAT_TABLE_COUNT];
     CatSpan columns[CAT_TABLE_COUNT];
     CatSpan indexes[CAT_TABLE_COUNT];
-    Mutex databases_mutex; /* RANK_LEAF: `databases`; nothing else happens under it */
+    Mutex databases_mutex; /* RANK_LEAF: `databases` and `collator_of`; nothing else happens under it */
     U64Map databases;      /* OID -> CatDatabase */
+    U64Map collator_of;    /* OID of a collation -> Collator */
+    struct CollatorSet *collators;
     CatDatabase *shared;
     CacheBucket buckets[CACHE_BUCKETS];
     _Atomic size_t cached_bytes; /* of the entries in the buckets */
@@ -207,6 +210,7 @@ typedef struct StorageRow {
     CatRow row;
     CatStorage storage;
     Ts valid_from;
+    int32_t icu_version; /* collator_library_version() when the storage was created; 0 = not known */
     Shape shape; /* empty for indexes */
 } StorageRow;
 STATUS storage_find(Ctx *cx, CatView *v, Oid database, Oid relid, StorageRow *out); /* ST_NOT_FOUND */

@@ -6,6 +6,7 @@
  */
 #include "catalog/catalog_int.h"
 
+#include "catalog/collation.h"
 #include "os/thread.h"
 
 enum { OID_TYPE_CLASS = 1247, OID_CONSTRAINT_CLASS = 2606, OID_NAMESPACE_CLASS = 2615 };
@@ -39,6 +40,7 @@ static STATUS array_value_type(Ctx *cx, CatView *v, Oid oid, Oid element, ValueT
     }
     st = value_type(type_array(e.oid), e.typmod, cx->err, out);
     out->domain = oid;
+    type_copy_collation(out, &e);
     return st;
 }
 
@@ -61,7 +63,7 @@ STATUS catalog_value_type(Ctx *cx, CatView *v, Oid oid, int32_t typmod, ValueTyp
         st = catalog_value_type(cx, v, cat_get_oid(&r[pg_type_typbasetype]), (int32_t)r[pg_type_typtypmod].u32, out);
         out->domain = oid;
         out->collation = collation != 0 ? collation : out->collation;
-        return st;
+        return st == ST_OK ? catalog_collator(cx, v, out->collation, &out->collator) : st;
     }
     Oid element = cat_get_oid(&r[pg_type_typelem]);
     if (element != 0) {
@@ -217,9 +219,7 @@ STATUS catalog_domain(Ctx *cx, CatView *v, Oid type, CatDomain *out)
     }
     out->value.domain = 0;  /* whatever it is over: this serves the conditions of all levels */
     if (out->of_elements) { /* as they lie in arrays */
-        Oid collation = out->value.collation;
-        out->value = value_type_of(out->value.oid);
-        out->value.collation = collation;
+        out->value = type_of_elements(&out->value, out->value.oid);
         out->default_text = NULL;
     }
     Demands d = {.cx = cx, .v = v, .out = out, .checks = {.budget = cx->budget}};

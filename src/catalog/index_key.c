@@ -131,10 +131,10 @@ STATUS index_load_computed(Ctx *cx, CatView *v, Arena *a, const CatRelation *rel
     Status st = v->catalog->bind_index(v->catalog->bind_arg, &sub, v, rel, x, bound, &c->predicate);
     for (unsigned k = 0; st == ST_OK && k < x->n_keys; k++) {
         if (x->columns[k].attnum == 0) {
-            Oid collation = x->columns[k].type.collation;
+            const ValueType declared = x->columns[k].type;
             keys[k] = bound[n++];
             x->columns[k].type = keys[k]->type;
-            x->columns[k].type.collation = collation;
+            type_copy_collation(&x->columns[k].type, &declared);
         }
     }
     st = st == ST_OK ? find_inputs(&sub, a, rel, x->n_keys, c) : st;

@@ -5,6 +5,7 @@ catalog_sources = files(
   'builtin/own.c',
   'builtin/rows.c',
   'cache.c',
+  'collation.c',
   'credentials.c',
   'ddl_alter.c',
   'ddl_index.c',

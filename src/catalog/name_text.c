@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "catalog/catalog_int.h"
+#include "catalog/collation.h"
 #include "parse/keywords.h"
 #include "parse/parse.h"
 #include "types/array/array.h"
@@ -271,14 +272,7 @@ static Status hook_reg_out(void *arg, FnCtx *fx, Oid reg_type, Oid object, StrBu
     case OID_REGOPERATOR: return put_operator(fx->cx, v, object, reg_type == OID_REGOPERATOR, sb, out_found);
     case OID_REGCONFIG:
     case OID_REGDICTIONARY: *out_found = ts_put_name(reg_type, object, sb); return ST_OK;
-    case OID_REGCOLLATION: {
-        const CollationRow *c = collation_by_oid(object);
-        *out_found = c != NULL;
-        if (c != NULL) {
-            catalog_quote(str_from(c->name), sb);
-        }
-        return ST_OK;
-    }
+    case OID_REGCOLLATION: return catalog_collation_text(fx->cx, v, object, sb, out_found);
     default: return ST_OK;
     }
 }
@@ -514,12 +508,20 @@ static STATUS find_search_object(Ctx *cx, CatView *v, Oid reg_type, StrBuf *part
     return st;
 }
 
+static STATUS find_collation(Ctx *cx, CatView *v, StrBuf *parts, unsigned n, Oid *out)
+{
+    const Str name = strbuf_str(&parts[n - 1]), schema = n > 1 ? strbuf_str(&parts[n - 2]) : (Str){0};
+    const Status st = catalog_collation_oid(cx, v, schema, name, out);
+    return st == ST_OK && *out == 0 ? catalog_missing_collation(cx, schema, name) : st;
+}
+
 static STATUS find_reg(Ctx *cx, CatView *v, Oid reg_type, StrBuf *parts, unsigned n, Oid *out)
 {
     switch (reg_type) {
     case OID_REGCLASS: return find_relation(cx, v, parts, n, out);
     case OID_REGNAMESPACE: return find_named(cx, v, CAT_SCHEMA, parts, n, out);
     case OID_REGROLE: return find_named(cx, v, CAT_ROLE, parts, n, out);
+    case OID_REGCOLLATION: return find_collation(cx, v, parts, n, out);
     case OID_REGCONFIG:
     case OID_REGDICTIONARY: return find_search_object(cx, v, reg_type, parts, n, out);
     default:

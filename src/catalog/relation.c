@@ -2,6 +2,7 @@
  * catalog/relation.c: a relation as one immutable object, made from its rows.
  */
 #include "catalog/catalog_int.h"
+#include "catalog/collation.h"
 #include "catalog/method/method.h"
 #include "storage/damage.h"
 #include "types/array/array.h"
@@ -114,7 +115,10 @@ static STATUS load_column(Load *l, const HeapValue *r)
         return st;
     }
     c->value_type.collation = c->collation;
-    return keep_text(l, &r[pg_attribute_attname], &c->name);
+    if (!c->dropped && c->value_type.phys == P_STR) {
+        st = catalog_collator(l->cx, l->v, c->collation, &c->value_type.collator);
+    }
+    return st == ST_OK ? keep_text(l, &r[pg_attribute_attname], &c->name) : st;
 }
 
 /* An identity column takes its values from the sequence that is a part of it; PostgreSQL has no pg_attrdef for it either. */
@@ -264,8 +268,9 @@ static STATUS load_key_columns(Load *l, const HeapValue *r, CatIndex *x)
             k->type = l->rel->columns[keys[i] - 1].value_type;
             k->physical = l->rel->columns[keys[i] - 1].physical;
         }
-        if (i < x->n_keys) {
+        if (st == ST_OK && i < x->n_keys) {
             k->type.collation = vector_oid(&r[pg_index_indcollation], i);
+            st = index_key_load_collator(l->cx, l->v, k);
         }
     }
     return st;

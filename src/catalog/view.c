@@ -2,6 +2,7 @@
  * catalog/view.c: the engine's Catalog and the views of transactions on it: open, databases, begin, commit, abort, OIDs.
  */
 #include "catalog/catalog_int.h"
+#include "catalog/collation.h"
 #include "catalog/prepared.h"
 
 enum { OID_BATCH = 256, COUNTER_OID = 1 };
@@ -21,7 +22,9 @@ STATUS catalog_new(Budget *budget, Vfs *vfs, Error *err, Catalog **out_catalog)
     u64map_init(&c->sequences, budget);
     c->sequences_trim_at = 1024;
     u64map_init(&c->databases, budget);
-    Status st = epoch_new(budget, err, &c->epoch);
+    u64map_init(&c->collator_of, budget);
+    c->collators = collator_set_new(budget);
+    Status st = c->collators != NULL ? epoch_new(budget, err, &c->epoch) : err_set(err, ST_OUT_OF_MEMORY, NULL);
     if (st == ST_OK) {
         st = shapes_init(c, err);
     }
@@ -64,6 +67,8 @@ void catalog_free(Catalog *c)
     if (c->epoch != NULL) {
         catalog_close(c); /* there was no txn_close */
     }
+    u64map_done(&c->collator_of);
+    collator_set_free(c->collators);
     mutex_done(&c->databases_mutex);
     mutex_done(&c->oid_mutex);
     mutex_done(&c->sequences_mutex);
@@ -146,7 +151,8 @@ STATUS database_get(Ctx *cx, Catalog *c, Oid oid, CatDatabase **out_db)
     db->oid = oid;
     Status st = internal_begin(cx, c, 0, &v);
     if (st == ST_OK) {
-        st = internal_end(cx, &v, database_fill(cx, c, &v, db));
+        st = database_fill(cx, c, &v, db);
+        st = internal_end(cx, &v, st == ST_OK ? database_load_locale(cx, &v, db) : st);
     }
     mutex_lock(&c->databases_mutex);
     uint64_t other;

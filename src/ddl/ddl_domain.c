@@ -4,6 +4,7 @@
  * A change that values must satisfy is tried on all columns of the domain, and of domains over it, before it is made; their tables are locked
  * against changes.
  */
+#include "ddl/collation.h"
 #include "parse/parse.h"
 #include "ddl/ddl_int.h"
 
@@ -133,22 +134,7 @@ static Status read_constraint(Ddl *d, const AstConstraint *c, bool *io_nullable,
 
 static Status domain_collation(Ddl *d, const AstCreateDomainStmt *q, const ValueType *base, Oid *out)
 {
-    if (q->collation == NULL) {
-        return ST_OK;
-    }
-    Str name = q->collation->name.items[q->collation->name.count - 1];
-    const CollationRow *row = collation_by_name(name);
-    if (row == NULL) {
-        return ddl_fail(d, q->collation->node.location, ST_UNDEFINED_OBJECT,
-                        "collation \"%s\" for encoding \"UTF8\" does not exist", name.p);
-    }
-    if (base->collation == 0) {
-        char text[TYPE_NAME_BYTES];
-        type_name_text(type_declared(base), text);
-        return ddl_fail(d, -1, ST_DATATYPE_MISMATCH, "collations are not supported by type %s", text);
-    }
-    *out = row->oid;
-    return ST_OK;
+    return q->collation != NULL ? ddl_collate_clause(d, &q->collation->name, base, -1, out) : ST_OK;
 }
 
 /* What a domain over a domain takes from it. */

@@ -7,6 +7,7 @@
 #include <stdio.h>
 
 #include "catalog/index_state.h"
+#include "ddl/collation.h"
 #include "parse/parse.h"
 #include "ddl/ddl_int.h"
 
@@ -109,26 +110,6 @@ static Status element_class(Ddl *d, const AstIndexElem *e, Oid type, Oid *out)
                               text);
     }
     *out = row->oid;
-    return ST_OK;
-}
-
-/* All collations that there are compare bytes: another one than the column's changes nothing but what is shown. */
-static Status element_collation(Ddl *d, const AstIndexElem *e, ValueType *io)
-{
-    if (e->collation.count == 0) {
-        return ST_OK;
-    }
-    Str name = e->collation.items[e->collation.count - 1];
-    const CollationRow *row = collation_by_name(name);
-    if (row == NULL) {
-        return ddl_fail(d, -1, ST_UNDEFINED_OBJECT, "collation \"%s\" for encoding \"UTF8\" does not exist", name.p);
-    }
-    if (io->collation == 0) {
-        char text[TYPE_NAME_BYTES];
-        type_name_text(io->oid, text);
-        return ddl_fail(d, -1, ST_DATATYPE_MISMATCH, "collations are not supported by type %s", text);
-    }
-    io->collation = row->oid;
     return ST_OK;
 }
 
@@ -235,8 +216,9 @@ static Status read_key(IndexParts *p, const AstIndexElem *e, CatKeyColumn *out)
         out->type = p->rel->columns[out->attnum - 1].value_type;
         out->type.collation = collation != 0 ? collation : out->type.collation;
     }
-    TRY(element_collation(d, e, &out->type));
-    return element_class(d, e, out->type.oid, &out->opclass);
+    TRY(e->collation.count > 0 ? ddl_collate_clause(d, &e->collation, &out->type, -1, &out->type.collation) : ST_OK);
+    TRY(element_class(d, e, out->type.oid, &out->opclass));
+    return ddl_check_key_collation(d, out);
 }
 
 static Status read_included(IndexParts *p, const AstIndexElem *e, CatKeyColumn *out)

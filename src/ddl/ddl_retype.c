@@ -7,6 +7,7 @@
  *
  * Rows stay where they are when each value is its own new value: a longer varchar, or text.
  */
+#include "ddl/collation.h"
 #include "parse/parse.h"
 #include "ddl/ddl_int.h"
 
@@ -383,6 +384,17 @@ static Status reads_changed(Retype *r, Oid index, bool *out)
     return ST_OK;
 }
 
+static bool has_own_collation(const CatRelation *table, const CatIndex *x)
+{
+    for (uint16_t k = 0; k < x->n_keys; k++) {
+        const CatKeyColumn *key = &x->columns[k];
+        if (key->attnum > 0 && key->type.collation != table->columns[key->attnum - 1].collation) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Before anything changes: their texts mean what they say under the old types. */
 static Status drop_computed_indexes(Retype *r)
 {
@@ -394,7 +406,7 @@ static Status drop_computed_indexes(Retype *r)
     for (uint16_t i = 0; i < r->old->n_indexes; i++) {
         const CatIndex *x = &r->old->indexes[i];
         bool reads = false;
-        if (x->expressions != NULL || x->predicate != NULL) {
+        if (x->expressions != NULL || x->predicate != NULL || has_own_collation(r->old, x)) {
             TRY(reads_changed(r, x->oid, &reads));
         }
         if (reads) {
@@ -429,15 +441,20 @@ static Status retype_indexes(Retype *r)
     Ddl *d = r->d;
     for (uint16_t i = 0; i < r->old->n_indexes; i++) {
         const CatIndex *x = &r->old->indexes[i];
-        bool uses = false, changed = false;
+        bool uses = false, changed = false, reordered = false;
         for (uint16_t k = 0; k < x->n_columns; k++) {
-            uses |= change_of(r, x->columns[k].attnum) != NULL;
+            const Change *c = change_of(r, x->columns[k].attnum);
+            uses |= c != NULL;
+            reordered |= c != NULL && c->now.collation != c->was->collation;
+            TRY(c != NULL ? ddl_check_key_collation(d, &(CatKeyColumn){.type.collation = c->now.collation,
+                                                                       .opclass = x->columns[k].opclass})
+                          : ST_OK);
         }
         if (!uses) {
             continue;
         }
         TRY(catalog_retype_index(d->cx, d->v, r->old->oid, x->oid, &changed));
-        if (changed && !r->rewrites) {
+        if ((changed || reordered) && !r->rewrites) {
             TRY(catalog_reset_index(d->cx, d->v, x->oid));
             TRY(ddl_fill_index(d, r->old->oid, x->oid));
         }

@@ -4,6 +4,7 @@
  * The table is made first, then its DEFAULT and CHECK expressions are bound to it, then come the indexes: so each step works on
  * what the catalog says, as ALTER TABLE does, and the two share their code.
  */
+#include "ddl/collation.h"
 #include "ddl/ddl_int.h"
 
 /* ---- column definitions ---- */
@@ -33,22 +34,7 @@ STATUS ddl_column_collation(Ddl *d, const AstColumnDef *def, const ValueType *t,
 {
     const AstCollateClause *c = def->collation;
     *out = 0;
-    if (c == NULL) {
-        return ST_OK;
-    }
-    Str name = c->name.items[c->name.count - 1];
-    const CollationRow *row = collation_by_name(name);
-    if (row == NULL) {
-        return ddl_fail(d, c->node.location, ST_UNDEFINED_OBJECT,
-                        "collation \"%s\" for encoding \"UTF8\" does not exist", name.p);
-    }
-    if (t->collation == 0) {
-        char text[TYPE_NAME_BYTES];
-        type_name_text(t->oid, text);
-        return ddl_fail(d, c->node.location, ST_DATATYPE_MISMATCH, "collations are not supported by type %s", text);
-    }
-    *out = row->oid;
-    return ST_OK;
+    return c != NULL ? ddl_collate_clause(d, &c->name, t, c->node.location, out) : ST_OK;
 }
 
 typedef struct NullWords {

@@ -6,6 +6,7 @@
  */
 #include <stdlib.h>
 
+#include "ddl/collation.h"
 #include "parse/parse.h"
 #include "ddl/ddl_int.h"
 
@@ -106,11 +107,13 @@ static Status check_column(Ddl *d, const CatColumn *old, const CatColumnNew *now
         return ddl_fail(d, -1, ST_INVALID_TABLE_DEFINITION,
                         "cannot change data type of view column \"%s\" from %s to %s", old->name, from, to);
     }
-    if (old->collation != now->collation) {
-        const CollationRow *a = collation_by_oid(old->collation), *b = collation_by_oid(now->collation);
+    if (old->collation != now->collation && now->collation != 0) {
+        const char *was = NULL;
+        const char *is = NULL;
+        TRY(catalog_collation_name(d->cx, d->v, old->collation, &was));
+        TRY(catalog_collation_name(d->cx, d->v, now->collation, &is));
         return ddl_fail(d, -1, ST_INVALID_TABLE_DEFINITION,
-                        "cannot change collation of view column \"%s\" from \"%s\" to \"%s\"", old->name,
-                        a != NULL ? a->name : "", b != NULL ? b->name : "");
+                        "cannot change collation of view column \"%s\" from \"%s\" to \"%s\"", old->name, was, is);
     }
     return ST_OK;
 }

@@ -1,4 +1,5 @@
 ddl_sources = files(
+  'collation.c',
   'commands.c',
   'database.c',
   'ddl.c',

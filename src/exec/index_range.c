@@ -60,6 +60,7 @@ static TypePlace append_value(IndexRanges *r, uint32_t column, const ValueType *
         place = type_place(r->timezone, t, value, c.type.oid, side, v.bytes);
     } else {
         c.type = *t;
+        type_copy_collation(&c.type, &r->index->columns[column].type);
         memcpy(v.bytes, value, phys_bytes((PhysType)t->phys));
     }
     if (place != PLACE_ABOVE_ALL) {
@@ -227,7 +228,6 @@ static Status add_list(Op *op, IndexRanges *r, uint32_t column, Head head)
     ArrayView a;
     array_view(vec_at(r->bounds.values[number], 0), &a);
     ValueType t = value_type_of(a.elem);
-    t.collation = r->index->columns[column].type.collation;
     for (uint32_t i = 0; i < a.n; i++) {
         TRY(ctx_work(op->exec->cx, WORK_CACHE_MISS));
         if (array_is_null(&a, i)) {

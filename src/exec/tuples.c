@@ -5,6 +5,7 @@
  * access in random order wants. Columns are laid out by falling alignment: no padding between them.
  */
 #include "exec/collect.h"
+#include "types/text/collator.h"
 
 #include <math.h>
 
@@ -25,7 +26,7 @@ static TupleEqual equality_of(const ValueType *t)
     case OID_TEXT:
     case OID_VARCHAR:
     case OID_NAME:
-    case OID_BYTEA: return TUPLE_EQ_STRING;
+    case OID_BYTEA: return collator_is_deterministic(t->collator) ? TUPLE_EQ_STRING : TUPLE_EQ_COMPARE;
     case OID_INTERVAL: return TUPLE_EQ_COMPARE; /* a month is 30 days */
     default: return t->phys == P_STR ? TUPLE_EQ_COMPARE : TUPLE_EQ_BITS;
     }

@@ -31,7 +31,8 @@ static Status put_key(Deparse *d, const Expr *e);
 
 static const Expr *shown(const Expr *e)
 {
-    while ((e->kind == EXPR_CALL && e->op == EXPR_FORM_REP) || (e->kind == EXPR_DOMAIN && e->u.domain->of_fields)) {
+    while ((e->kind == EXPR_CALL && e->op == EXPR_FORM_REP) || (e->kind == EXPR_DOMAIN && e->u.domain->of_fields) ||
+           (e->kind == EXPR_COLLATE && e->op != 0)) {
         e = e->args[0];
     }
     return e;
@@ -881,15 +882,31 @@ static Status put_call_form(Deparse *d, const Expr *e, bool show_implicit)
     }
 }
 
+/* With hooks that know it by its name of today; else by OID, as the catalog reads it (catalog/collation.h). */
+static Status put_collation(Deparse *d, Oid collation)
+{
+    const CollationRow *c = collation_by_oid(collation);
+    const NameHooks *hooks = d->names->hooks;
+    bool found = false;
+    if (c != NULL) {
+        strbuf_put_ident(d->out, str_from(c->name));
+        return ST_OK;
+    }
+    TRY(hooks != NULL ? hooks->reg_out(hooks->arg, &d->fx, OID_REGCOLLATION, collation, d->out, &found) : ST_OK);
+    if (!found) {
+        strbuf_printf(d->out, "pg_catalog.\"#%u\"", collation);
+    }
+    return ST_OK;
+}
+
 static Status put_collate(Deparse *d, const Expr *e)
 {
-    const CollationRow *c = collation_by_oid(e->type.collation);
     open_paren(d);
-    Status st = put_operand(d, e->args[0], e, false);
+    TRY(put_operand(d, e->args[0], e, false));
     strbuf_puts(d->out, " COLLATE ");
-    strbuf_put_ident(d->out, str_from(c != NULL ? c->name : "default"));
+    TRY(put_collation(d, e->type.collation));
     close_paren(d);
-    return st;
+    return ST_OK;
 }
 
 static Status put_not(Deparse *d, const Expr *e)

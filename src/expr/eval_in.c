@@ -7,6 +7,7 @@
 #include "expr/eval_int.h"
 #include "types/array/array.h"
 #include "types/ops.h"
+#include "types/text/collator.h"
 
 enum { HASHED_MIN = 9 }; /* PostgreSQL's MIN_ARRAY_SIZE_FOR_HASHED_SAOP; below it comparing is as fast */
 
@@ -15,7 +16,7 @@ static bool bytes_decide(const ValueType *t)
 {
     return t->oid != OID_FLOAT4 && t->oid != OID_FLOAT8 && t->oid != OID_NUMERIC && t->oid != OID_BPCHAR &&
            t->oid != OID_INTERVAL && t->oid != OID_TIMETZ && t->oid != OID_RECORD && type_element(t->oid) == 0 &&
-           type_ops(t->oid) == NULL;
+           type_ops(t->oid) == NULL && collator_is_deterministic(t->collator);
 }
 
 static inline bool equal_values(const ValueType *t, bool bytes, const void *a, const void *b)

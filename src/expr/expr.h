@@ -15,7 +15,8 @@
  * Memory: nodes, their arrays and constants live in the builder's arena and are never freed one by one.
  *
  * Invariants
- *  E1  A node is immutable once a constructor has returned it; trees may share subtrees.
+ *  E1  A node is immutable once a constructor has returned it, but for its collation, which the binder derives in
+ *      place before anybody else sees the node. Trees may share subtrees.
  *  E2  The type of every argument has the representation that the node's FnCall wants (asserted by expr_check).
  *  E3  facts and hash are functions of the subtree; locations and deparse facts do not enter hash and equality.
  *  E4  EXPR_CASE_VALUE stands only below the conditions of an EXPR_CASE with an argument, and means the nearest one's;
@@ -68,7 +69,7 @@ typedef enum ExprKind {
     EXPR_FIELD,   /* u.number, from 0; args: row */
     EXPR_SESSION, /* op ExprSessionOp, u.number the precision + 1 or 0; args: the expression that computes it */
     EXPR_ONCE,    /* u.number; args: value. See expr_once */
-    EXPR_COLLATE, /* the type carries the collation; args: value */
+    EXPR_COLLATE, /* op 0 written, 1 implied (expr_collate_as); the type carries the collation; args: value */
     EXPR_SUBLINK, /* op ExprSublinkKind, u.sublink; args: left operands of ANY, ALL, ROW */
     EXPR_AGGREGATE, /* u.aggregate; args: direct..., arguments..., order keys..., filter; also GROUPING() */
     EXPR_WINDOW,    /* u.aggregate; the same, with a window */
@@ -145,6 +146,15 @@ enum {
     EXPR_HAS_DOMAIN_VALUE = 1 << 11 /* one that belongs to a domain above */
 };
 
+/* How a node came by its collation; among operands the later one wins. Only the binder looks at it. */
+typedef enum ExprDerivation {
+    EXPR_NOT_DERIVED,
+    EXPR_DERIVED_NONE, /* the type takes none */
+    EXPR_DERIVED_IMPLICIT,
+    EXPR_DERIVED_CONFLICT, /* between implicit ones: it has none */
+    EXPR_DERIVED_EXPLICIT
+} ExprDerivation;
+
 typedef struct Expr Expr;
 
 typedef struct ExprCall {
@@ -211,6 +221,7 @@ struct Expr {
         const ExprDomain *domain;
         const char *const *names; /* of a row's fields; NULL: they have none, or its type knows them */
     } u;
+    uint8_t derivation; /* ExprDerivation */
 };
 
 static inline bool expr_is_const(const Expr *e)
@@ -359,6 +370,19 @@ STATUS expr_session(const ExprBuilder *b, ExprSessionOp op, int32_t precision, c
  */
 STATUS expr_once(const ExprBuilder *b, const Expr *arg, ColumnId id, const Expr **out);
 STATUS expr_collate(const ExprBuilder *b, const Expr *arg, Oid collation, int32_t location, const Expr **out);
+/* The same value under the collation of `as`, which no text shows. A constant stays a constant. */
+STATUS expr_collate_as(const ExprBuilder *b, const Expr *arg, const ValueType *as, const Expr **out);
+/* The same if `arg` is ordered otherwise than `as`; else `arg` itself. */
+STATUS expr_order_as(const ExprBuilder *b, const Expr *arg, const ValueType *as, const Expr **out);
+static inline const Expr *expr_without_collate(const Expr *e)
+{
+    while (e->kind == EXPR_COLLATE) {
+        e = e->args[0];
+    }
+    return e;
+}
+/* Computes facts and hash of a node whose children are complete. */
+const Expr *expr_seal(Expr *e);
 STATUS expr_sublink(const ExprBuilder *b, ExprSublinkKind kind, const ExprSublink *sublink, const Expr *const *left,
                     uint32_t n, const ValueType *type, int32_t location, const Expr **out);
 /* Evaluated through ExprEnv.subplan. */

@@ -9,7 +9,6 @@
 /* A node with its children copied; facts and hash are filled in by expr_seal. NULL: no memory (recorded). */
 Expr *expr_new(const ExprBuilder *b, ExprKind kind, unsigned op, const ValueType *type, const Expr *const *args,
                uint32_t nargs, int32_t location);
-const Expr *expr_seal(Expr *e);
 
 /* ---- making nodes (node.c) ---- */
 

@@ -24,13 +24,16 @@ typedef struct Constants {
     Str keys[LIST_MAX];
     uint32_t n;
     bool has_null; /* x = NULL is never true, and x <> NULL neither */
+    const Collator *collator; /* that the keys are made by */
 } Constants;
 
-static Status add_constant(const ExprBuilder *b, const ValueType *t, const void *value, Constants *io)
+static Status add_constant(const ExprBuilder *b, const ValueType *type, const void *value, Constants *io)
 {
     StrBuf sb;
+    ValueType t = *type;
+    t.collator = io->collator;
     strbuf_init(&sb, b->cx->budget);
-    type_key(t, value, &sb);
+    type_key(&t, value, &sb);
     char *copy = sb.failed ? NULL : arena_strndup(b->arena, sb.len > 0 ? sb.p : "", sb.len);
     io->keys[io->n++] = (Str){copy, sb.len};
     strbuf_done(&sb);
@@ -175,9 +178,10 @@ static Status atom_implies(const ExprBuilder *b, const Expr *cond, const Expr *p
         return ST_OK;
     }
     TRY(expr_index_bound(b, cond, s.id, NULL, NULL, &found, &known));
-    if (!found) {
+    if (!found || !expr_bound_fits(&known, wanted.collator)) {
         return ST_OK;
     }
+    k.collator = w.collator = wanted.collator;
     TRY(constants_of(b, &wanted, &w, &wanted_type));
     TRY(constants_of(b, &known, &k, &known_type));
     *out = wanted_type != 0 && wanted_type == known_type && !(differs && w.has_null) &&

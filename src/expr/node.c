@@ -316,7 +316,7 @@ Status expr_fn_node(const ExprBuilder *b, const FnRow *fn, Oid oper, unsigned fo
         return st;
     }
     ValueType type = call.call.result;
-    type.collation = as->collation;
+    type_copy_collation(&type, as);
     call.call.variadic = form == EXPR_FORM_VARIADIC && fn->variadic == OID_ANY;
     ExprKind kind = fn_gives_rows(fn) ? EXPR_SET : EXPR_CALL;
     return expr_call_node(b, kind, form, &call, &type, wanted, nargs, location, out);
@@ -389,7 +389,7 @@ Status expr_rep(const ExprBuilder *b, const Expr *arg, const ValueType *to, cons
     }
     ExprCall call = {0};
     ValueType type = *to;
-    type.collation = arg->type.collation;
+    type_copy_collation(&type, &arg->type);
     type.typmod = arg->type.typmod;
     type.domain = arg->type.domain;
     if (expr_is_null_const(arg)) {
@@ -430,6 +430,12 @@ Status expr_unify(const ExprBuilder *b, const Expr **args, uint32_t nargs)
 
 /* ---- casts ---- */
 
+/* A cast between types that take collations keeps that of its operand. */
+static const ValueType *cast_collation(const Expr *arg, const ValueType *to)
+{
+    return arg->type.collation != 0 && to->collation != 0 ? &arg->type : to;
+}
+
 Status expr_convert_node(const ExprBuilder *b, const Expr *arg, const ValueType *to, unsigned form, bool is_explicit,
                          int32_t location, const Expr **out)
 {
@@ -449,7 +455,7 @@ Status expr_convert_node(const ExprBuilder *b, const Expr *arg, const ValueType 
     const bool arrays = type_element(to->oid) == OID_BIT && type_element(arg->type.oid) != 0;
     const Oid from = arrays ? type_element(arg->type.oid) : arg->type.oid;
     type.typmod = (arrays || to->oid == OID_BIT) && type_by_oid(from)->category == 'N' ? to->typmod : -1;
-    type.collation = to->collation;
+    type_copy_collation(&type, cast_collation(arg, to));
     return expr_call_node(b, EXPR_CALL, form, &call, &type, &arg, 1, location, out);
 }
 
@@ -466,7 +472,7 @@ Status expr_typmod_node(const ExprBuilder *b, const Expr *arg, const ValueType *
     st = expr_rep(b, arg, &call.call.args[0], &arg);
     ValueType type = call.call.result;
     type.typmod = to->typmod;
-    type.collation = to->collation;
+    type_copy_collation(&type, cast_collation(arg, to));
     return st != ST_OK ? st : expr_call_node(b, EXPR_CALL, form, &call, &type, &arg, 1, location, out);
 }
 

@@ -32,6 +32,7 @@ static Status same_payload(const ExprBuilder *b, const Expr *e, const Expr *cons
         return ST_OUT_OF_MEMORY;
     }
     copy->u = e->u;
+    copy->derivation = e->derivation == EXPR_DERIVED_CONFLICT ? EXPR_NOT_DERIVED : e->derivation;
     *out = expr_seal(copy);
     return ST_OK;
 }
@@ -73,7 +74,6 @@ static Status rebuild(const ExprBuilder *b, const Expr *e, const Expr **a, const
         Status st = expr_rep(b, a[0], &e->type, &a[0]);
         return st == ST_OK ? same_payload(b, e, a, out) : st;
     }
-    case EXPR_COLLATE: return expr_collate(b, a[0], e->type.collation, e->location, out);
     case EXPR_ONCE: return expr_once(b, a[0], e->u.number, out);
     case EXPR_SESSION: return expr_session(b, (ExprSessionOp)e->op, (int32_t)e->u.number - 1, a[0], e->location, out);
     default: return same_payload(b, e, a, out);

@@ -6,6 +6,7 @@
 #include "types/jsonb/jsonb.h"
 #include "types/array/array.h"
 #include "types/geometry/geometry.h"
+#include "types/text/collator.h"
 
 /* ---- booleans ---- */
 
@@ -316,7 +317,7 @@ Status expr_subscript(const ExprBuilder *b, const Expr *array, bool slice, const
     }
     ValueType t = slice ? array->type : value_type_of(type_element(array->type.oid));
     t.typmod = array->type.typmod;
-    t.collation = array->type.collation;
+    type_copy_collation(&t, &array->type);
     t.domain = 0; /* what holds for the whole need not hold for a slice */
     return syntax_call(b, EXPR_SUBSCRIPT, slice, slice ? k_array_slice : k_array_get, &t, args, n + 1, location, out);
 }
@@ -358,6 +359,26 @@ Status expr_collate(const ExprBuilder *b, const Expr *arg, Oid collation, int32_
     ValueType t = arg->type;
     t.collation = collation;
     return expr_plain(b, EXPR_COLLATE, 0, &t, &arg, 1, location, out);
+}
+
+Status expr_collate_as(const ExprBuilder *b, const Expr *arg, const ValueType *as, const Expr **out)
+{
+    Expr *e = expr_is_const(arg) ? arena_copy(b->arena, arg, sizeof *arg)
+                                 : expr_new(b, EXPR_COLLATE, 1, &arg->type, &arg, 1, arg->location);
+    if (e == NULL) {
+        return expr_nomem(b);
+    }
+    type_copy_collation(&e->type, as);
+    e->derivation = EXPR_DERIVED_IMPLICIT;
+    *out = expr_seal(e);
+    return ST_OK;
+}
+
+Status expr_order_as(const ExprBuilder *b, const Expr *arg, const ValueType *as, const Expr **out)
+{
+    *out = arg;
+    return collator_order(arg->type.collator) == collator_order(as->collator) ? ST_OK
+                                                                              : expr_collate_as(b, arg, as, out);
 }
 
 Status expr_sublink(const ExprBuilder *b, ExprSublinkKind kind, const ExprSublink *sublink, const Expr *const *left,

@@ -9,6 +9,7 @@
 #include "types/array/array.h"
 #include "types/numeric/numeric.h"
 #include "types/place.h"
+#include "types/text/collator.h"
 
 /* ---- NULL rejection ---- */
 
@@ -129,6 +130,7 @@ typedef struct Comparison {
     const Expr *column;
     const Expr *value;
     int strategy; /* 1..5, NOT_EQUAL */
+    const Collator *collator;
 } Comparison;
 
 static int comparison_strategy(const OperRow *op)
@@ -184,6 +186,7 @@ static bool comparison(const Expr *e, bool swapped, const Expr *(*column)(const 
     out->column = column(e->args[swapped]);
     out->value = e->args[!swapped];
     out->strategy = comparison_strategy(op);
+    out->collator = e->args[swapped]->type.collator;
     return out->column != NULL && out->strategy != 0;
 }
 
@@ -375,6 +378,10 @@ static Status take_comparison(Extract *x, Comparison *c, HeapPredicate *p, Taken
     bool ok;
     Expr value;
     ExprValue date;
+    const bool is_equality = c->strategy == EXPR_BOUND_EQ || c->strategy == NOT_EQUAL;
+    if (is_equality ? !collator_is_deterministic(c->collator) : collator_order(c->collator) != NULL) {
+        return ST_OK; /* A page compares bytes. */
+    }
     (void)as_date(c, &value, &date);
     Status st = heap_value(x->b, &c->column->type, c->value, &p->value, &ok);
     if (st == ST_OK && ok) {
@@ -393,7 +400,8 @@ static Status take_in(Extract *x, const Expr *e, HeapPredicate *p, Taken *out)
     const Expr *array = e->args[1];
     ArrayView a;
     if (column == NULL || e->op != 0 || comparison_strategy(op) != 3 || !expr_is_const(array) ||
-        array->u.value == NULL || column->type.oid == OID_NUMERIC) {
+        array->u.value == NULL || column->type.oid == OID_NUMERIC ||
+        !collator_is_deterministic(e->args[0]->type.collator)) {
         return ST_OK;
     }
     array_view(&array->u.value->str, &a);
@@ -610,13 +618,24 @@ static Status comparison_bound(const ExprBuilder *b, const Expr *e, ColumnId id,
         if (!comparison(e, swapped, embedded_column, &c) || !is_column(c.column, id) || c.strategy == NOT_EQUAL) {
             continue;
         }
-        *out = (ExprBound){c.column, (ExprBoundKind)c.strategy, c.value, true};
+        *out = (ExprBound){c.column, (ExprBoundKind)c.strategy, c.value, true, c.collator};
         Status st = is_bound_value(b, c.value, o, out_found);
         if (st != ST_OK || *out_found) {
             return st;
         }
     }
     return ST_OK;
+}
+
+bool expr_bound_fits(const ExprBound *bound, const Collator *order)
+{
+    switch (bound->kind) {
+    case EXPR_BOUND_NULL:
+    case EXPR_BOUND_NOT_NULL: return true;
+    case EXPR_BOUND_EQ:
+    case EXPR_BOUND_IN: return collator_same_equality(bound->collator, order);
+    default: return collator_order(bound->collator) == collator_order(order);
+    }
 }
 
 Status expr_index_bound(const ExprBuilder *b, const Expr *conjunct, ColumnId id, bool (*outer)(void *arg, ColumnId id),
@@ -636,11 +655,11 @@ Status expr_index_bound(const ExprBuilder *b, const Expr *conjunct, ColumnId id,
     } else if (!is_column(scalar, id)) {
         found = false;
     } else if (conjunct->kind == EXPR_NULL_TEST) {
-        bound = (ExprBound){first, conjunct->op ? EXPR_BOUND_NOT_NULL : EXPR_BOUND_NULL, NULL, true};
+        bound = (ExprBound){first, conjunct->op ? EXPR_BOUND_NOT_NULL : EXPR_BOUND_NULL, NULL, true, NULL};
         found = true;
     } else if (conjunct->kind == EXPR_ANY_ALL && conjunct->op == 0 &&
                comparison_strategy(oper_by_oid(conjunct->u.call->oper)) == 3) {
-        bound = (ExprBound){scalar, EXPR_BOUND_IN, conjunct->args[1], true};
+        bound = (ExprBound){scalar, EXPR_BOUND_IN, conjunct->args[1], true, conjunct->args[0]->type.collator};
         st = is_bound_value(b, conjunct->args[1], &o, &found);
     } else if (is_like && !negated) {
         bound.column = first;

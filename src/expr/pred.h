@@ -11,6 +11,7 @@
  *   fixed numeric >, >= c, c >= 0     unsigned order: NaN and the negative numbers pass too                 no
  *   char(n) =, <>, IN                 the constant padded to n, as every stored value is                    yes
  *   char(n) <, >, LIKE                not taken: blanks at the end do not count, bytes do
+ *   text under an ICU collation       =, <>, IN and LIKE if it is deterministic                             yes
  *   variable numeric, interval, ...   not taken: equal values have different bytes
  *   text LIKE constant                compiled pattern                                                      yes
  *   column IN (...), IS [NOT] NULL, boolean column, NOT of it                                               yes
@@ -65,7 +66,11 @@ typedef struct ExprBound {
     ExprBoundKind kind;
     const Expr *value; /* NULL for the null tests; its type may differ from the column's within the operator family */
     bool exact;        /* the conjunct says no more than this */
+    const Collator *collator; /* under which it compares; see expr_bound_fits */
 } ExprBound;
+
+/* Does the bound select a range of values that are ordered by this collator, as the keys of an index are? */
+bool expr_bound_fits(const ExprBound *bound, const Collator *order);
 
 /*
  * The bound that one conjunct gives for column `id`; false = none. A value may name columns for which `outer` says

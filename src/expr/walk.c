@@ -67,7 +67,11 @@ Status expr_rewrite(const ExprBuilder *b, const Expr *e, ExprRewriteFn *fn, void
             return st;
         }
     }
-    return fn(arg, b, with, out);
+    TRY(fn(arg, b, with, out));
+    /* What takes the place of a text must sort and compare as that did. */
+    return (*out)->type.collator != e->type.collator && (*out)->type.oid == e->type.oid
+               ? expr_order_as(b, *out, &e->type, out)
+               : ST_OK;
 }
 
 /* ---- equality ---- */

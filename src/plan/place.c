@@ -179,5 +179,6 @@ Status place_one_type(Planner *p, const Expr **a, const Expr **b, bool *out_ok)
         TRY(expr_rep(&p->b, *a, &t, a));
         TRY(expr_rep(&p->b, *b, &t, b));
     }
-    return ST_OK;
+    /* An equality leaves deterministic collations as they differ, but a merge join needs one order. */
+    return oid != 0 ? expr_order_as(&p->b, *b, &(*a)->type, b) : ST_OK;
 }

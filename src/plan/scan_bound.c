@@ -33,6 +33,9 @@ static bool as_key(const ValueType *column, ExprBound *io)
     if (v == NULL) {
         return true;
     }
+    if (!expr_bound_fits(io, column->collator)) {
+        return false;
+    }
     Oid from = is_list ? type_element(v->type.oid) : v->type.oid;
     if (same_keys(from, column->oid)) {
         return true;
@@ -172,10 +175,11 @@ static Status row_step(const Scan *s, const Match *m, uint32_t k, const Expr *ro
     const bool turned = is_value(row->args[0]);
     const Expr *column = row->args[turned ? n + i : i], *value = row->args[turned ? i : n + i];
     const bool less = (row->op == EXPR_ROW_LT || row->op == EXPR_ROW_LE) != turned;
-    const bool same_collation = row->args[i]->type.collation == type->collation && value->kind != EXPR_COLLATE;
+    column = expr_without_collate(column);
     TRY(over_key(s, m, k, &column, &id));
     ExprBound b = {.column = column, .kind = less ? EXPR_BOUND_LE : EXPR_BOUND_GE, .value = value, .exact = true};
-    if (id != NO_COLUMN && is_column(column, id) && is_value(value) && same_collation && as_key(type, &b)) {
+    b.collator = value->type.collator;
+    if (id != NO_COLUMN && is_column(column, id) && is_value(value) && as_key(type, &b)) {
         *out = b;
     }
     return ST_OK;

@@ -7,6 +7,7 @@
 
 #include "plan/facts.h"
 #include "plan/scan.h"
+#include "types/text/collator.h"
 
 /* ---- bounds ---- */
 
@@ -133,6 +134,10 @@ static bool is_key(const Scan *s, const Match *m, uint32_t k, const Expr *e)
     const CatKeyColumn *key = &m->index->columns[k];
     Error ignored;
     bool same = false;
+    if (collator_order(e->type.collator) != collator_order(key->type.collator)) {
+        return false;
+    }
+    e = expr_without_collate(e);
     if (key->attnum > 0) {
         return e->kind == EXPR_COLUMN && s->ids[key->attnum] == e->u.column + 1;
     }

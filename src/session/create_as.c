@@ -39,19 +39,30 @@ static Status type_name(Session *s, const ValueType *t, AstTypeName **out)
     return st;
 }
 
-static Status collate_clause(Session *s, const ValueType *t, AstCollateClause **out)
+/* The clause names the collation by its OID (catalog/collation.h). */
+static Status collate_clause(Session *s, const LogicalColumn *column, AstCollateClause **out)
 {
-    const CollationRow *row = collation_by_oid(t->collation);
-    if (row == NULL || type_by_oid(t->oid)->collation == 0) {
+    const ValueType *t = &column->type;
+    if (type_by_oid(t->oid)->collation == 0) {
         return ST_OK;
     }
+    if (t->collation == 0) {
+        char type[TYPE_NAME_BYTES];
+        type_name_text(type_declared(t), type);
+        const Status st = err_set(s->cx.err, ST_INDETERMINATE_COLLATION,
+                                  "no collation was derived for column \"%s\" with collatable type %s", column->name, type);
+        err_hint(s->cx.err, "Use the COLLATE clause to set the collation explicitly.");
+        return st;
+    }
     AstCollateClause *clause = ARENA_NEW(s->cx.arena, AstCollateClause);
-    Str *name = ARENA_NEW(s->cx.arena, Str);
-    if (clause == NULL || name == NULL) {
+    Str *name = ARENA_ARRAY(s->cx.arena, Str, 2);
+    const char *number = arena_printf(s->cx.arena, "#%u", t->collation);
+    if (clause == NULL || name == NULL || number == NULL) {
         return ctx_nomem(&s->cx, sizeof *clause);
     }
-    *name = str_from(row->name);
-    *clause = (AstCollateClause){.node = {AST_COLLATE_CLAUSE, -1}, .name = {name, 1}};
+    name[0] = STR_LIT("pg_catalog");
+    name[1] = str_from(number);
+    *clause = (AstCollateClause){.node = {AST_COLLATE_CLAUSE, -1}, .name = {name, 2}};
     *out = clause;
     return ST_OK;
 }
@@ -67,7 +78,7 @@ static Status column_def(const CreateAs *c, const LogicalColumn *column, uint32_
     def->node = (AstNode){AST_COLUMN_DEF, -1};
     def->name = at < c->into->columns.count ? c->into->columns.items[at] : str_from(name);
     *out = &def->node;
-    TRY(collate_clause(s, &column->type, &def->collation));
+    TRY(collate_clause(s, column, &def->collation));
     return type_name(s, &column->type, &def->type);
 }
 

@@ -4,6 +4,7 @@
  * Catalogs keep expressions as SQL text (PostgreSQL: node trees), so pg_get_expr has little to do but for objects that stand there by OID.
  */
 #include "bind/bind.h"
+#include "catalog/collation.h"
 #include "sysinfo/sysinfo_int.h"
 
 static Status put_column(const CatRelation *rel, int attnum, StrBuf *sb)
@@ -83,15 +84,15 @@ static Status put_key(IndexText *t, unsigned i, StrBuf *sb)
     return catalog_index_key_text(t->r->cx, t->table, t->index, i, t->pretty, t->r->fx->facts->names, sb);
 }
 
-static void put_key_options(IndexText *t, unsigned i, StrBuf *sb)
+static Status put_key_options(IndexText *t, unsigned i, StrBuf *sb)
 {
     const CatKeyColumn *c = &t->index->columns[i];
     const OpclassRow *opclass = opclass_by_oid(c->opclass);
     Oid own = c->attnum > 0 ? t->table->columns[c->attnum - 1].collation : t->index->computed->keys[i]->type.collation;
-    const CollationRow *collation = c->type.collation != own ? collation_by_oid(c->type.collation) : NULL;
-    if (collation != NULL) {
+    if (c->type.collation != own && c->type.collation != 0) {
+        bool found = false;
         strbuf_puts(sb, " COLLATE ");
-        catalog_quote(str_from(collation->name), sb);
+        TRY(catalog_collation_text(t->r->cx, t->r->view, c->type.collation, sb, &found));
     }
     if (opclass != NULL && opclass != opclass_default(opclass_type(c->type.oid), METHOD_BTREE)) {
         strbuf_printf(sb, " %s", opclass->name);
@@ -100,6 +101,7 @@ static void put_key_options(IndexText *t, unsigned i, StrBuf *sb)
     if (c->nulls_first != c->desc) {
         strbuf_puts(sb, c->nulls_first ? " NULLS FIRST" : " NULLS LAST");
     }
+    return ST_OK;
 }
 
 /* "fillfactor=70" -> fillfactor='70' */

@@ -2,7 +2,7 @@
  * types/compare.c: comparison operators, and the order, equality, hash and memcmp key of every type.
  *
  * Key idea: what a type's values mean for order is told by an OrderKind; the comparison operators of all types are made
- * from six loops per kind. Signed and unsigned integers, floats (NaN greatest), byte strings (C collation), bpchar (without
+ * from six loops per kind. Signed and unsigned integers, floats (NaN greatest), strings (by bytes or by collator), bpchar (without
  * trailing blanks), numeric, interval, timetz, arrays.
  */
 #include <math.h>
@@ -14,6 +14,7 @@
 #include "types/ops.h"
 #include "types/numeric/num_kernels.h"
 #include "types/array/record.h"
+#include "types/text/collator.h"
 
 /* ---- scalar orders ---- */
 
@@ -90,6 +91,20 @@ static int cmp_blanks(const ValueType *t, const void *a, const void *b)
     (void)t;
     return bpchar_cmp(a, b);
 }
+/* Of the types that have a collation, those that are strings and not arrays. */
+static bool is_text(Oid oid)
+{
+    return oid == OID_TEXT || oid == OID_VARCHAR || oid == OID_NAME || oid == OID_BPCHAR;
+}
+/* What a collator is given. */
+static Str collated_text(const ValueType *t, const StrView *v)
+{
+    return (Str){strview_ptr(v), t->oid == OID_BPCHAR ? bpchar_len(v) : v->len};
+}
+static int cmp_collated(const ValueType *t, const void *a, const void *b)
+{
+    return collator_compare(t->collator, collated_text(t, a), collated_text(t, b));
+}
 static int cmp_uuid(const ValueType *t, const void *a, const void *b)
 {
     (void)t;
@@ -118,6 +133,9 @@ static int cmp_numeric(const ValueType *t, const void *a, const void *b)
 
 CompareFn *type_compare(const ValueType *t)
 {
+    if (collator_order(t->collator) != NULL && is_text(t->oid)) {
+        return cmp_collated;
+    }
     switch (t->oid) {
     case OID_BOOL:
     case OID_CHAR: return cmp_u8;
@@ -230,6 +248,9 @@ static uint64_t hash_numeric(const ValueType *t, const void *v)
 
 static uint64_t hash_value(const ValueType *t, const void *v)
 {
+    if (!collator_is_deterministic(t->collator) && is_text(t->oid)) {
+        return collator_hash(t->collator, collated_text(t, v));
+    }
     switch (t->oid) {
     case OID_FLOAT4: return hash_f64((double)*(const float *)v);
     case OID_FLOAT8: return hash_f64(*(const double *)v);
@@ -289,7 +310,8 @@ static bool hash_common(const ValueType *t, const Vector *v, const uint16_t *sel
 
 void type_hash(const ValueType *t, const Vector *v, const uint16_t *sel, uint32_t n, bool combine, uint64_t *out)
 {
-    if (v->nulls == NULL && v->kind == VEC_FLAT && hash_common(t, v, sel, n, combine, out)) {
+    if (v->nulls == NULL && v->kind == VEC_FLAT && collator_is_deterministic(t->collator) &&
+        hash_common(t, v, sel, n, combine, out)) {
         return;
     }
     uint64_t constant = HASH_NULL;
@@ -379,6 +401,10 @@ static void key_i128(StrBuf *out, Int128 v)
 void type_key(const ValueType *t, const void *v, StrBuf *out)
 {
     const TimeTz *tz = v;
+    if (collator_order(t->collator) != NULL && is_text(t->oid)) {
+        collator_key(t->collator, collated_text(t, v), out);
+        return;
+    }
     switch (t->oid) {
     case OID_FLOAT4: key_f64(out, (double)*(const float *)v); return;
     case OID_FLOAT8: key_f64(out, *(const double *)v); return;
@@ -501,21 +527,49 @@ FLOAT_CMP(float8, double, double)
 FLOAT_CMP(float48, float, double)
 FLOAT_CMP(float84, double, float)
 
-KERNEL2(k_texteq, StrView, StrView, uint8_t, r = strview_eq(&a, &b);)
-KERNEL2(k_textne, StrView, StrView, uint8_t, r = !strview_eq(&a, &b);)
-KERNEL2(k_text_lt, StrView, StrView, uint8_t, r = strview_cmp(&a, &b) < 0;)
-KERNEL2(k_text_le, StrView, StrView, uint8_t, r = strview_cmp(&a, &b) <= 0;)
-KERNEL2(k_text_gt, StrView, StrView, uint8_t, r = strview_cmp(&a, &b) > 0;)
-KERNEL2(k_text_ge, StrView, StrView, uint8_t, r = strview_cmp(&a, &b) >= 0;)
-KERNEL2(k_text_cmp, StrView, StrView, int32_t, int c = strview_cmp(&a, &b); r = THREE_WAY(c, 0);)
-KERNEL2(k_text_larger, StrView, StrView, StrView, r = strview_cmp(&a, &b) > 0 ? a : b;)
-KERNEL2(k_text_smaller, StrView, StrView, StrView, r = strview_cmp(&a, &b) < 0 ? a : b;)
+/*
+ * An operator on strings is two loops: name_bytes, and one for an ICU collator, in which `c` is the order of a and b. The
+ * collator is that of both operands (bind/collation.h).
+ */
+#define STRING_OP(name, is_bytewise, TR, of_bytes, of_order)                                                           \
+    KERNEL2(name##_bytes, StrView, StrView, TR, r = (of_bytes);)                                                       \
+    KERNEL2(name##_collated, StrView, StrView, TR, const int c = cmp_collated(&fx->call->args[0], &a, &b);             \
+            FAIL_IF(ctx_work(fx->cx, a.len + WORK_CACHE_MISS)); r = (of_order);)                                       \
+    KERNEL_FN(name)                                                                                                    \
+    {                                                                                                                  \
+        return is_bytewise(fx->call->args[0].collator) ? name##_bytes(fx, args, sel, n, out)                           \
+                                                       : name##_collated(fx, args, sel, n, out);                       \
+    }
+#define ORDERS_BYTES(collator) (collator_order(collator) == NULL)
+#define STRING_EQ(name, of_bytes, op) STRING_OP(name, collator_is_deterministic, uint8_t, of_bytes, c op 0)
+#define STRING_ORDER(name, cmp, op) STRING_OP(name, ORDERS_BYTES, uint8_t, cmp(&a, &b) op 0, c op 0)
+#define STRING_PICK(name, cmp, op) STRING_OP(name, ORDERS_BYTES, StrView, cmp(&a, &b) op 0 ? a : b, c op 0 ? a : b)
+
+static inline int sign_of(int c)
+{
+    return THREE_WAY(c, 0);
+}
+
+STRING_EQ(k_texteq, strview_eq(&a, &b), ==)
+STRING_EQ(k_textne, !strview_eq(&a, &b), !=)
+STRING_ORDER(k_text_lt, strview_cmp, <)
+STRING_ORDER(k_text_le, strview_cmp, <=)
+STRING_ORDER(k_text_gt, strview_cmp, >)
+STRING_ORDER(k_text_ge, strview_cmp, >=)
+STRING_OP(k_text_cmp, ORDERS_BYTES, int32_t, sign_of(strview_cmp(&a, &b)), sign_of(c))
+STRING_PICK(k_text_larger, strview_cmp, >)
+STRING_PICK(k_text_smaller, strview_cmp, <)
 KERNEL2(k_starts_with, StrView, StrView, uint8_t,
         r = a.len >= b.len && memcmp(strview_ptr(&a), strview_ptr(&b), b.len) == 0;)
-BY_SIGN(bpchar, StrView, StrView, bpchar_cmp(&a, &b))
-KERNEL2(k_bpchar_cmp, StrView, StrView, int32_t, int c = bpchar_cmp(&a, &b); r = THREE_WAY(c, 0);)
-KERNEL2(k_bpchar_larger, StrView, StrView, StrView, r = bpchar_cmp(&a, &b) >= 0 ? a : b;)
-KERNEL2(k_bpchar_smaller, StrView, StrView, StrView, r = bpchar_cmp(&a, &b) <= 0 ? a : b;)
+STRING_EQ(k_bpchareq, bpchar_cmp(&a, &b) == 0, ==)
+STRING_EQ(k_bpcharne, bpchar_cmp(&a, &b) != 0, !=)
+STRING_ORDER(k_bpcharlt, bpchar_cmp, <)
+STRING_ORDER(k_bpcharle, bpchar_cmp, <=)
+STRING_ORDER(k_bpchargt, bpchar_cmp, >)
+STRING_ORDER(k_bpcharge, bpchar_cmp, >=)
+STRING_OP(k_bpchar_cmp, ORDERS_BYTES, int32_t, sign_of(bpchar_cmp(&a, &b)), sign_of(c))
+STRING_PICK(k_bpchar_larger, bpchar_cmp, >=)
+STRING_PICK(k_bpchar_smaller, bpchar_cmp, <=)
 BY_SIGN(uuid_, Uuid, Uuid, memcmp(&a, &b, 16))
 KERNEL2(k_uuid_cmp, Uuid, Uuid, int32_t, int c = memcmp(&a, &b, 16); r = THREE_WAY(c, 0);)
 BY_SIGN(interval_, Interval, Interval, THREE_WAY(interval_span(&a), interval_span(&b)))
@@ -599,10 +653,10 @@ KERNEL_LIST(compare_kernel_list,
     K("texteq", k_texteq), K("textne", k_textne), K("text_lt", k_text_lt), K("text_le", k_text_le),
     K("text_gt", k_text_gt), K("text_ge", k_text_ge), K("bttextcmp", k_text_cmp), K("text_larger", k_text_larger),
     K("text_smaller", k_text_smaller), K("text_starts_with", k_starts_with),
-    K("text_pattern_lt", k_text_lt), K("text_pattern_le", k_text_le), K("text_pattern_gt", k_text_gt),
-    K("text_pattern_ge", k_text_ge), K("bttext_pattern_cmp", k_text_cmp),
-    K("bpchar_pattern_lt", k_bpcharlt), K("bpchar_pattern_le", k_bpcharle), K("bpchar_pattern_gt", k_bpchargt),
-    K("bpchar_pattern_ge", k_bpcharge), K("btbpchar_pattern_cmp", k_bpchar_cmp),
+    K("text_pattern_lt", k_text_lt_bytes), K("text_pattern_le", k_text_le_bytes), K("text_pattern_gt", k_text_gt_bytes),
+    K("text_pattern_ge", k_text_ge_bytes), K("bttext_pattern_cmp", k_text_cmp_bytes),
+    K("bpchar_pattern_lt", k_bpcharlt_bytes), K("bpchar_pattern_le", k_bpcharle_bytes), K("bpchar_pattern_gt", k_bpchargt_bytes),
+    K("bpchar_pattern_ge", k_bpcharge_bytes), K("btbpchar_pattern_cmp", k_bpchar_cmp_bytes),
     K("bpcharcmp", k_bpchar_cmp), K("bpchar_larger", k_bpchar_larger), K("bpchar_smaller", k_bpchar_smaller),
     K("nameeq", k_texteq), K("namene", k_textne), K("namelt", k_text_lt), K("namele", k_text_le),
     K("namegt", k_text_gt), K("namege", k_text_ge), K("btnamecmp", k_text_cmp), K("btnametextcmp", k_text_cmp),

@@ -127,7 +127,19 @@ struct FnCall {
     ValueType args[FN_CALL_ARGS]; /* wanted; args[FN_CALL_ARGS - 1] counts for all after it */
     ValueType result;
     int64_t aux[2]; /* of the kernel: factors, limits */
+    const Collator *locale; /* of the database, for what has no collation of its own, such as text search */
 };
+
+/* The locale of the database in which the call was bound; NULL = C. */
+static inline const Collator *fn_locale(const FnCtx *fx)
+{
+    return fx->call != NULL ? fx->call->locale : NULL;
+}
+/* The collator of a function whose first argument is a text. */
+static inline const Collator *fn_collator(const FnCtx *fx)
+{
+    return fx->call != NULL && fx->call->args[0].collation != 0 ? fx->call->args[0].collator : fn_locale(fx);
+}
 
 /*
  * `args` are the actual types (polymorphic ones resolved by the binder), nargs of them; `result` the actual result

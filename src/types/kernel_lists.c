@@ -14,7 +14,7 @@ extern const KernelList arith_kernel_list, float_kernel_list, num_kernel_list, c
 extern const KernelList geometry_kernel_list, macaddr_kernel_list, money_kernel_list;
 extern const KernelList search_config_kernel_list, search_document_kernel_list, search_headline_kernel_list,
     search_query_kernel_list, search_rank_kernel_list, search_vector_kernel_list;
-extern const KernelList encoding_kernel_list;
+extern const KernelList case_kernel_list, encoding_kernel_list;
 extern const KernelList jsonb_access_kernel_list, jsonb_change_kernel_list, jsonb_order_kernel_list,
     jsonb_path_kernel_list, jsonb_text_kernel_list;
 extern const KernelList range_access_kernel_list, range_algebra_kernel_list, range_order_kernel_list,
@@ -27,6 +27,7 @@ const KernelList *const kernel_lists[] = {
     &num_kernel_list,
     &compare_kernel_list,
     &text_kernel_list,
+    &case_kernel_list,
     &array_kernel_list,
     &datetime_kernel_list,
     &like_kernel_list,

@@ -99,6 +99,8 @@ types_sources = files(
   'search/vector.c',
   'search/vector_fn.c',
   'text/bytea.c',
+  'text/collator.c',
+  'text/collator_order.c',
   'text/encoding.c',
   'text/encoding_fn.c',
   'text/format.c',
@@ -111,6 +113,7 @@ types_sources = files(
   'text/similar.c',
   'text/text.c',
   'text/text_ascii.c',
+  'text/text_case.c',
   'text/text_encode.c',
   'text/text_format.c',
   'text/text_ident.c',
@@ -119,6 +122,7 @@ types_sources = files(
   'text/text_replace.c',
 )
 types_deps = [dependency('mpfr'), dependency('gmp'), dependency('libpcre2-8'), dependency('libcrypto'), dependency('icu-uc')]
+types_deps += dependency('icu-i18n')
 
 # libstemmer has no pkg-config file, so the top meson.build names it in rustdb.pc.
 types_deps += cc.find_library('stemmer', has_headers: 'libstemmer.h')

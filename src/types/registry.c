@@ -291,6 +291,12 @@ bool opclass_orders(const OpclassRow *opclass, Oid type)
     return opclass->type == opclass_type(type) || (bits && (opclass->type == OID_BIT || opclass->type == OID_VARBIT));
 }
 
+bool opclass_orders_bytes(Oid opclass)
+{
+    enum { TEXT_PATTERN_OPS = 4217, BPCHAR_PATTERN_OPS = 4219 };
+    return opclass >= TEXT_PATTERN_OPS && opclass <= BPCHAR_PATTERN_OPS;
+}
+
 const OpclassRow *opclass_default(Oid type, Oid method)
 {
     for (uint32_t i = 0; i < opclass_row_count; i++) {
@@ -531,6 +537,14 @@ Oid type_array(Oid element)
     }
     const TypeRow *row = type_by_oid(element);
     return row != NULL ? row->array : 0;
+}
+
+ValueType type_of_elements(const ValueType *array, Oid element)
+{
+    ValueType t = value_type_of(element);
+    t.collator = t.collation != 0 ? array->collator : NULL;
+    t.collation = t.collation != 0 && array->collation != 0 ? array->collation : t.collation;
+    return t;
 }
 
 Oid type_element(Oid oid)

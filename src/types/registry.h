@@ -171,6 +171,8 @@ Oid opclass_type(Oid type); /* the type whose operator classes serve it: text fo
 const OpclassRow *opclass_default(Oid type, Oid method); /* exact type only: see opclass_type */
 /* Does the class take the type, and compare its values as the type itself does? */
 bool opclass_orders(const OpclassRow *opclass, Oid type);
+/* Is it text_pattern_ops or its like, which order by bytes under any collation? */
+bool opclass_orders_bytes(Oid opclass);
 const OpclassRow *opclass_by_name(Str name, Oid method);
 const CollationRow *collation_by_oid(Oid oid);
 const CollationRow *collation_by_name(Str name);
@@ -213,6 +215,8 @@ STATUS value_type(Oid oid, int32_t typmod, Error *err, ValueType *out);
 ValueType value_type_of(Oid oid);
 /* For an array (also int2vector, oidvector): its element; 0 = not an array. */
 Oid type_element(Oid oid);
+/* The type of the elements as they lie in the array, with the array's collation. */
+ValueType type_of_elements(const ValueType *array, Oid element);
 Oid type_array(Oid element); /* the type of its arrays; 0 = there is none, as of arrays themselves */
 static inline bool type_is_unsigned_i32(Oid oid)
 {

@@ -123,6 +123,8 @@ typedef struct Uuid {
     uint8_t b[16];
 } __attribute__((aligned(16))) Uuid;
 
+typedef struct Collator Collator; /* text/collator.h */
+
 /*
  * What a planner knows of a value: its SQL type and how it lies in a vector. `precision` and `scale` are set for
  * numeric in fixed form (P_I64, P_I128): every value is an integer times 10^-scale with at most `precision` digits,
@@ -140,7 +142,14 @@ typedef struct ValueType {
      * so only who names the type, or checks values for a domain, looks at it.
      */
     Oid domain; /* of a record: the composite type whose fields it has */
+    const Collator *collator; /* what `collation` does, as the binder or the catalog has looked it up; NULL = locale C */
 } ValueType;
+
+static inline void type_copy_collation(ValueType *to, const ValueType *from)
+{
+    to->collation = from->collation;
+    to->collator = from->collator;
+}
 
 /* The type as SQL knows it. */
 static inline Oid type_declared(const ValueType *t)

@@ -4,6 +4,7 @@
  *
  * The row that is there goes by the table's name, the one that was to be inserted by "excluded".
  */
+#include "bind/collation.h"
 #include "bind/modify/modify_int.h"
 #include "expr/fold.h"
 #include "expr/pred.h"
@@ -41,22 +42,22 @@ static bool same_equality(const OpclassRow *x, const OpclassRow *y)
 }
 
 /* Collation and operator class matter only where the clause says them. */
-static bool class_fits(const AstIndexElem *e, const CatKeyColumn *key)
+static bool class_fits(const AstIndexElem *e, Oid collation, const CatKeyColumn *key)
 {
     const OpclassRow *c =
         e->opclass.count > 0 ? opclass_by_name(e->opclass.items[e->opclass.count - 1], METHOD_BTREE) : NULL;
-    const CollationRow *k =
-        e->collation.count > 0 ? collation_by_name(e->collation.items[e->collation.count - 1]) : NULL;
     return (e->opclass.count == 0 || same_equality(c, opclass_by_oid(key->opclass))) &&
-           (e->collation.count == 0 || (k != NULL && k->oid == key->type.collation));
+           (e->collation.count == 0 || collation == key->type.collation);
 }
 
 static Status is_element(const Inference *f, uint32_t i, const CatIndex *x, unsigned k, bool *out)
 {
     const CatKeyColumn *key = &x->columns[k];
     const Expr *e;
-    *out =
-        f->columns[i] == key->attnum && class_fits(AST_CAST(f->clause->elements.items[i], IndexElem, INDEX_ELEM), key);
+    const AstIndexElem *element = AST_CAST(f->clause->elements.items[i], IndexElem, INDEX_ELEM);
+    Oid collation = 0;
+    TRY(element->collation.count > 0 ? bind_collation_oid(f->m->b, &element->collation, &collation) : ST_OK);
+    *out = f->columns[i] == key->attnum && class_fits(element, collation, key);
     if (!*out || key->attnum > 0) {
         return ST_OK;
     }

@@ -272,7 +272,8 @@ static Status initialise(Ctx *cx, Engine *e, const EngineOptions *o)
     Status st = catalog_exists(e->catalog, cx->err, &exists);
     if (st == ST_OK && !exists) {
         log_line(e->log, LOG_INFO, "initialising data directory \"%s\"", vfs_root(e->vfs));
-        st = catalog_bootstrap(cx, e->catalog, e->txns, o->admin != NULL ? o->admin : "postgres");
+        st = catalog_bootstrap(cx, e->catalog, e->txns, o->admin != NULL ? o->admin : "postgres",
+                               o->locale != NULL ? o->locale : "C");
     }
     return st;
 }

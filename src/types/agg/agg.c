@@ -5,6 +5,7 @@
  */
 #include "types/agg/agg_int.h"
 #include "types/io.h"
+#include "types/text/collator.h"
 
 /* ---- count ---- */
 
@@ -77,7 +78,7 @@ static Status extreme_keep(FnCtx *fx, const AggCall *c, Arena *arena, Extreme *s
 static bool takes_equal(const ValueType *t)
 {
     return t->oid == OID_NUMERIC || t->oid == OID_INTERVAL || t->oid == OID_FLOAT4 || t->oid == OID_FLOAT8 ||
-           (t->phys == P_STR && type_element(t->oid) != 0);
+           !collator_is_deterministic(t->collator) || (t->phys == P_STR && type_element(t->oid) != 0);
 }
 
 static Status extreme_take(FnCtx *fx, const AggCall *c, Arena *arena, Extreme *s, const void *v)

@@ -221,7 +221,7 @@ int array_compare(const ValueType *t, const void *x, const void *y)
     ArrayView b;
     array_view(x, &a);
     array_view(y, &b);
-    ValueType elem = value_type_of(a.elem);
+    ValueType elem = type_of_elements(t, a.elem);
     CompareFn *cmp = type_compare(&elem);
     if (t->oid == OID_OIDVECTOR && a.n != b.n) {
         return a.n < b.n ? -1 : 1; /* oidvector orders by length first */
@@ -267,8 +267,7 @@ uint64_t array_hash(const ValueType *t, const void *value)
 {
     ArrayView a;
     array_view(value, &a);
-    (void)t;
-    ValueType elem = value_type_of(a.elem);
+    ValueType elem = type_of_elements(t, a.elem);
     Vector one = {.phys = elem.phys, .kind = VEC_FLAT, .capacity = 1};
     uint64_t h = mix64(a.n);
     for (uint32_t i = 0; i < a.n; i++) {
@@ -287,7 +286,7 @@ void array_key(const ValueType *t, const void *value, StrBuf *out)
 {
     ArrayView a;
     array_view(value, &a);
-    ValueType elem = value_type_of(a.elem);
+    ValueType elem = type_of_elements(t, a.elem);
     if (t->oid == OID_OIDVECTOR) {
         put_be32(out, a.n);
     }

@@ -183,7 +183,7 @@ static Status searchable(FnCtx *fx, const ArrayView *a, const char *what)
 
 static Status find_rows(FnCtx *fx, const Vector *const *args, const uint16_t *sel, uint32_t n, Vector *out, bool all)
 {
-    ValueType t = value_type_of(type_element(fx->call->args[0].oid));
+    ValueType t = type_of_elements(&fx->call->args[0], type_element(fx->call->args[0].oid));
     CompareFn *cmp = type_compare(&t);
     if (cmp == NULL) {
         return no_equality(fx, &t);
@@ -247,7 +247,7 @@ KERNEL_FN(k_array_positions)
 static Status replace_rows(FnCtx *fx, const Vector *const *args, const uint16_t *sel, uint32_t n, Vector *out,
                            bool remove)
 {
-    ValueType t = value_type_of(type_element(fx->call->args[0].oid));
+    ValueType t = type_of_elements(&fx->call->args[0], type_element(fx->call->args[0].oid));
     CompareFn *cmp = type_compare(&t);
     if (cmp == NULL) {
         return no_equality(fx, &t);
@@ -328,7 +328,7 @@ static Status contains(FnCtx *fx, const ValueType *t, CompareFn *cmp, const Arra
 static Status contain_rows(FnCtx *fx, const Vector *const *args, const uint16_t *sel, uint32_t n, Vector *out,
                            int inner, bool all)
 {
-    ValueType t = value_type_of(type_element(fx->call->args[0].oid));
+    ValueType t = type_of_elements(&fx->call->args[0], type_element(fx->call->args[0].oid));
     CompareFn *cmp = type_compare(&t);
     if (cmp == NULL) {
         return no_equality(fx, &t);
@@ -501,7 +501,7 @@ KERNEL_FN(k_array_fill)
 /* How many of the thresholds, which ascend, are not above the value. */
 KERNEL_FN(k_width_bucket)
 {
-    ValueType t = value_type_of(type_element(fx->call->args[1].oid));
+    ValueType t = type_of_elements(&fx->call->args[1], type_element(fx->call->args[1].oid));
     CompareFn *cmp = type_compare(&t);
     if (cmp == NULL) {
         return no_equality(fx, &t);

@@ -419,6 +419,7 @@ KERNEL_FN(k_array_any)
     if (st != ST_OK) {
         return st;
     }
+    inner.locale = outer->locale;
     if (args[1]->kind == VEC_CONSTANT && vec_is_null(args[1], 0)) {
         out->kind = VEC_CONSTANT;
         vec_set_null(out, 0);

@@ -2,7 +2,7 @@
  * types/search/config.c: the built-in configurations and dictionaries, which turn tokens into lexemes.
  *
  * Each language has one of both. Its dictionary drops stop words and stems the other words with Snowball. Tokens that
- * are no words are only put into lower case, which under the locale C changes only ASCII letters.
+ * are no words are only put into lower case, by the locale of the database.
  */
 #include "types/search/config.h"
 
@@ -12,6 +12,7 @@
 #include "types/array/array.h"
 #include "types/search/search.h"
 #include "types/stop_words.h"
+#include "types/text/collator.h"
 
 enum { STEMMED_BYTES_MAX = 1000 };
 
@@ -182,12 +183,14 @@ static int compare_words(const void *a, const void *b)
 
 static Status look_up(TsCall *c, const TsLanguage *language, Str word, Str *out)
 {
-    char *lower = NULL;
-    TRY(ts_alloc(c->fx, word.len, 1, (void *)&lower));
-    for (size_t i = 0; i < word.len; i++) {
-        lower[i] = (char)(word.p[i] >= 'A' && word.p[i] <= 'Z' ? word.p[i] + ('a' - 'A') : word.p[i]);
+    StrView lower;
+    TRY(collator_lower(c->fx->cx, fn_locale(c->fx), c->fx->arena, word, &lower));
+    *out = strview_str(&lower);
+    if (lower.len <= STRVIEW_INLINE) { /* The bytes are in the view. */
+        out->p = arena_copy(c->fx->arena, lower.inl, sizeof lower.inl);
+        TRY(out->p != NULL ? ST_OK : ctx_nomem(c->fx->cx, sizeof lower.inl));
     }
-    *out = (Str){lower, word.len};
+    out->len = utf8_clip(out->p, out->len, MAX(word.len, TS_LEXEME_BYTES_MAX));
     if (language->n_stop_words > 0 &&
         bsearch(out, language->stop_words, language->n_stop_words, sizeof(Str), compare_words) != NULL) {
         out->len = 0;

@@ -3,11 +3,15 @@
  *
  * It is an automaton that backtracks. A state takes the first of its rules that fits the next byte. If none fits, a
  * state that has a token type ends the token, and any other state returns to the last rule that was only an attempt.
- * As under the locale C, every character outside of ASCII is a letter.
+ * Under the locale C every character outside of ASCII is a letter. Other locales tell letters from spaces and signs.
  *
  * A URL and a hyphenated word are followed by their parts, so their text is read twice.
  */
+#include <unicode/uchar.h>
+#include <unicode/utf8.h>
+
 #include "types/search/search.h"
+#include "types/text/collator.h"
 
 /* clang-format off */
 typedef enum State {
@@ -193,10 +197,29 @@ static unsigned classes_of(char c)
     return c > ' ' && c <= '~' && strchr("\"<>\\^`{|}", c) == NULL ? OTHER | URL_BYTE : OTHER;
 }
 
-/* The first rule from here->rule on that fits; NULL = none. */
-static const Rule *find_rule(TsChoice *here, char c)
+/* All bytes of a character have its class. A combining mark is a part of its word. */
+static unsigned classes_at(const TsTokenizer *t, uint32_t at)
 {
-    const unsigned classes = classes_of(c);
+    const unsigned classes = at < t->text.len ? classes_of(t->text.p[at]) : END;
+    unsigned bytes = 0;
+    if (classes != FOREIGN || !collator_knows_unicode(fn_locale(t->fx))) {
+        return classes;
+    }
+    while (at > 0 && U8_IS_TRAIL(t->text.p[at])) {
+        at--;
+    }
+    const UChar32 code = (UChar32)utf8_decode(t->text.p + at, t->text.len - at, &bytes);
+    if (u_isUAlphabetic(code) || (U_GET_GC_MASK(code) & (U_GC_M_MASK | U_GC_ND_MASK)) != 0) {
+        return FOREIGN;
+    }
+    return u_isWhitespace(code) ? SPACE : OTHER;
+}
+
+/* The first rule from here->rule on that fits; NULL = none. */
+static const Rule *find_rule(const TsTokenizer *t, TsChoice *here)
+{
+    const char c = here->at < t->text.len ? t->text.p[here->at] : '\0';
+    const unsigned classes = classes_at(t, here->at);
     for (const Rule *rules = STATES[here->state].rules; rules[here->rule].verb != NO_RULE; here->rule++) {
         const Rule *r = &rules[here->rule];
         if ((r->classes & classes) != 0 || (c != '\0' && r->bytes[0] != '\0' && strchr(r->bytes, c) != NULL)) {
@@ -252,7 +275,7 @@ static TsToken finish(TsTokenizer *t, TsChoice here)
     case PART:
     case NUMBER_PART: t->start = PARTS; break;
     case BLANK_END:
-        if (was_in_parts && token.text.p[0] == '-' && token.text.len == 1 && (classes_of(t->text.p[here.at]) & ALNUM)) {
+        if (was_in_parts && token.text.p[0] == '-' && token.text.len == 1 && (classes_at(t, here.at) & ALNUM)) {
             t->start = PARTS;
         }
         break;
@@ -296,7 +319,7 @@ Status ts_next_token(TsTokenizer *t, TsToken *out)
     while (t->at < t->text.len) {
         TRY(here.rule == 0 ? enter(t, &here) : ST_OK);
         TRY(ctx_work(t->fx->cx, 4));
-        const Rule *rule = find_rule(&here, here.at < t->text.len ? t->text.p[here.at] : '\0');
+        const Rule *rule = find_rule(t, &here);
         if (rule != NULL && !(rule->next == HOST_SLASH && t->wants_host)) {
             if (rule->verb == ATTEMPT) {
                 TRY(TS_ADD(t->fx, &t->choices, (TsChoice){here.at, here.state, (uint8_t)(here.rule + 1)}));

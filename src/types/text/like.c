@@ -6,6 +6,7 @@
  * '%' need never take more (so the cost is at most pattern times text).
  */
 #include "types/kernels.h"
+#include "types/text/collator.h"
 
 #define STR(v) strview_str(&(v))
 
@@ -68,13 +69,30 @@ static Match like(Ctx *cx, Str t, Str p, bool utf8, bool nocase)
     }
 }
 
+/* ILIKE where letters beyond ASCII count: both sides are put into lower case, as in PostgreSQL. */
+static Match like_lowered(FnCtx *fx, Str text, Str pattern)
+{
+    StrView lower[2];
+    const ArenaMark mark = arena_mark(fx->arena);
+    Match m = MATCH_INTERRUPTED;
+    if (collator_lower(fx->cx, fn_collator(fx), fx->arena, text, &lower[0]) == ST_OK &&
+        collator_lower(fx->cx, fn_collator(fx), fx->arena, pattern, &lower[1]) == ST_OK) {
+        m = like(fx->cx, STR(lower[0]), STR(lower[1]), true, false);
+    }
+    arena_rewind(fx->arena, mark);
+    return m;
+}
+
 static Status like_rows(FnCtx *fx, const Vector *const *args, const uint16_t *sel, uint32_t n, Vector *out, bool utf8,
                         bool nocase, bool negate)
 {
+    const Collator *casing = nocase ? fn_collator(fx) : NULL;
     for (uint32_t i = 0; i < n; i++) {
         uint32_t row = sel_row(sel, i);
         Str text = strview_str(vec_at(args[0], row));
-        Match m = like(fx->cx, text, strview_str(vec_at(args[1], row)), utf8, nocase);
+        Str pattern = strview_str(vec_at(args[1], row));
+        bool plain = casing == NULL || (collator_folds_as_ascii(casing, text) && collator_folds_as_ascii(casing, pattern));
+        Match m = plain ? like(fx->cx, text, pattern, utf8, nocase) : like_lowered(fx, text, pattern);
         if (m != MATCH_INTERRUPTED && ctx_work(fx->cx, text.len) != ST_OK) {
             m = MATCH_INTERRUPTED;
         }

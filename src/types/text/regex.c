@@ -5,7 +5,7 @@
  * of the match matters, PostgreSQL takes the longest, or the shortest: it is found by pcre2_dfa_match, and pcre2_match fills the groups on that span.
  * What still differs: the groups of patterns that mix greedy and non-greedy quantifiers.
  *
- * Classes (\w, [[:alpha:]]) are ASCII, as PostgreSQL has them under the C collation; so PCRE2_UCP is not set.
+ * Classes (\w, [[:alpha:]]) and cases are those of ASCII under the locale C, and those of Unicode (PCRE2_UCP) under all others.
  *
  * A compiled pattern is kept at the call site while the pattern stays the same (almost always: it is a constant). Limits
  * on matching steps and heap turn runaway patterns into PostgreSQL's 2201B "regular expression failed".
@@ -16,6 +16,7 @@
 #include "types/text/regex.h"
 
 #include "base/try.h"
+#include "types/text/collator.h"
 
 enum { SHORT_SUBJECT = 4096, SHORT_MATCH_LIMIT = 5000 }; /* without callouts */
 enum { MATCH_LIMIT = 10000000, DEPTH_LIMIT = 100000, HEAP_LIMIT_KB = 65536, DFA_WORKSPACE = 4096 };
@@ -182,6 +183,9 @@ static Status watch(FnCtx *fx, Regex *re)
 static uint32_t options_of(const RegexFlags *f)
 {
     uint32_t options = PCRE2_UTF | PCRE2_NO_UTF_CHECK;
+    if (f->casing != CASING_ASCII) {
+        options |= PCRE2_UCP | (f->nocase ? PCRE2_CASELESS : 0);
+    }
     options |= f->stops ? 0 : PCRE2_DOTALL;
     return options | (f->anchors ? PCRE2_MULTILINE | PCRE2_ALT_CIRCUMFLEX : PCRE2_DOLLAR_ENDONLY);
 }
@@ -229,6 +233,7 @@ static bool same_pattern(const Regex *re, Str pattern, const RegexFlags *flags)
 Status regex_use(FnCtx *fx, Str pattern, RegexFlags flags, Regex **io_last)
 {
     Regex *re = *io_last;
+    flags.casing = fn_collator(fx) != NULL ? fn_collator(fx)->casing : CASING_ASCII;
     if (re != NULL && same_pattern(re, pattern, &flags)) {
         return ST_OK;
     }

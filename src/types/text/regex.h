@@ -19,6 +19,7 @@ typedef struct RegexFlags {
     bool extended;  /* x */
     bool literal;   /* q */
     uint8_t syntax; /* RegexSyntax */
+    uint8_t casing; /* CollatorCasing; regex_use sets it from the collation of the call */
 } RegexFlags;
 bool regex_option(char letter, RegexFlags *io); /* false: there is none of that letter */
 

@@ -5,10 +5,11 @@
  * beyond PostgreSQL (possessive quantifiers, verbs, its other groups) is refused. On the way it finds out whether the expression prefers the longest
  * match or the shortest (manual, 9.7.3.5).
  *
- * In the locale C only the letters of ASCII have two cases. PCRE2 knows those of Unicode, so it is not asked to ignore case: letters are written in both.
+ * In the locale C only the letters of ASCII have two cases. PCRE2 knows those of Unicode, so there it is not asked to ignore case: letters are written in both.
  */
 #include <ctype.h>
 
+#include "types/text/collator.h"
 #include "types/text/regex.h"
 
 /* What an expression prefers. */
@@ -102,7 +103,7 @@ static void put_both_cases(Translator *t, uint32_t letters)
 static bool fold_case(Translator *t, uint32_t code)
 {
     Bracket *b = &t->bracket;
-    if (!t->flags->nocase) {
+    if (!t->flags->nocase || t->flags->casing != CASING_ASCII) {
         return false;
     }
     const uint32_t letters = letters_in(b->in_range ? b->last : code, code);
@@ -207,6 +208,18 @@ static void back_reference(Translator *t)
     put_reference(t, from, (int)(t->p - from));
 }
 
+/* \d, \s, \w and their opposites. To libc only those of ASCII are digits, in any locale. */
+static void put_class(Translator *t, int letter)
+{
+    if (t->flags->casing == CASING_SIMPLE && letter == 'd') {
+        strbuf_puts(t->out, t->bracket.open ? "0-9" : "[0-9]");
+    } else if (t->flags->casing == CASING_SIMPLE && letter == 'D') {
+        strbuf_puts(t->out, t->bracket.open ? "\\x00-\\x2f\\x3a-\\x{10ffff}" : "[^0-9]");
+    } else {
+        strbuf_printf(t->out, "\\%c", letter);
+    }
+}
+
 static void escape(Translator *t)
 {
     static const char constraints[] = "mMyYAZ";
@@ -227,7 +240,7 @@ static void escape(Translator *t)
         back_reference(t);
     } else if (strchr("dDsSwW", c) != NULL) {
         begin_atom(t);
-        strbuf_printf(t->out, "\\%c", c);
+        put_class(t, c);
         t->p++;
     } else {
         begin_atom(t);
@@ -256,7 +269,13 @@ static void named_item(Translator *t)
         const bool one_case = str_eq((Str){name, n}, STR_LIT("lower")) || str_eq((Str){name, n}, STR_LIT("upper"));
         t->bracket.letters |= one_case && t->flags->nocase ? letters_in('a', 'z') : 0;
         t->bracket.last = -1;
-        strbuf_append(t->out, t->p, n + 4);
+        if (str_eq((Str){name, n}, STR_LIT("digit"))) {
+            put_class(t, 'd');
+        } else if (one_case && t->flags->nocase && t->flags->casing != CASING_ASCII) {
+            strbuf_puts(t->out, "[:alpha:]");
+        } else {
+            strbuf_append(t->out, t->p, n + 4);
+        }
         t->p = end + 2;
     } else if (n > 0 && utf8_length(name, n) == 1) {
         t->p = name;
@@ -308,7 +327,7 @@ static void bracket(Translator *t)
         if (c == '[' && (next == ':' || next == '.' || next == '=')) {
             named_item(t);
         } else if (c == '\\' && t->flags->syntax == REGEX_ARE && next >= 0 && strchr("dDsSwW", next) != NULL) {
-            strbuf_printf(t->out, "\\%c", next);
+            put_class(t, next);
             t->p += 2;
         } else if (c == '\\' && t->flags->syntax == REGEX_ARE) {
             t->p++;

@@ -1,8 +1,8 @@
 /*
- * types/text/text.c: functions on character strings and bytea: joining, parts, case, trimming and padding.
+ * types/text/text.c: functions on character strings and bytea: joining, parts, trimming and padding.
  *
- * Characters are Unicode code points of valid UTF-8 (V2 of value.h). Case mapping is that of PostgreSQL's C locale: ASCII
- * only. A result that is a part of its argument shares the argument's bytes (see vector.h on lifetimes).
+ * Characters are Unicode code points of valid UTF-8 (V2 of value.h). A result that is a part of its argument
+ * shares the argument's bytes (see vector.h on lifetimes).
  */
 #include "types/text/text_format.h"
 #include "types/text/text_part.h"
@@ -263,51 +263,6 @@ KERNEL4(k_bytea_overlay, StrView, StrView, int32_t, int32_t, StrView,
 KERNEL3(k_bytea_overlay3, StrView, StrView, int32_t, StrView,
         FAIL_IF(overlay(fx, &out->heap, &a, STR(b), c, (int32_t)b.len, true, &r));)
 
-/* ---- case ---- */
-
-static Status map_case(FnCtx *fx, Arena *heap, Str s, char low, char high, StrView *out)
-{
-    char *p = heap_bytes(heap, s.len);
-    if (p == NULL) {
-        return ctx_nomem(fx->cx, s.len);
-    }
-    char *w = p;
-    Status st = ST_OK;
-    for (Str rest = s; rest.len > 0 && st == ST_OK;) {
-        Str piece = next_piece(&rest);
-        for (size_t i = 0; i < piece.len; i++) {
-            char c = piece.p[i];
-            w[i] = c >= low && c <= high ? (char)(c ^ 0x20) : c;
-        }
-        w += piece.len;
-        st = ctx_work(fx->cx, piece.len / 2);
-    }
-    *out = strview_make(p, (uint32_t)s.len);
-    return st;
-}
-KERNEL1(k_lower, StrView, StrView, FAIL_IF(map_case(fx, &out->heap, STR(a), 'A', 'Z', &r));)
-KERNEL1(k_upper, StrView, StrView, FAIL_IF(map_case(fx, &out->heap, STR(a), 'a', 'z', &r));)
-
-static Status init_cap(FnCtx *fx, Arena *heap, Str s, StrView *out)
-{
-    char *p = heap_bytes(heap, s.len);
-    bool inside = false;
-    if (p == NULL) {
-        return ctx_nomem(fx->cx, s.len);
-    }
-    for (size_t i = 0; i < s.len; i++) {
-        char c = s.p[i];
-        bool upper = c >= 'A' && c <= 'Z';
-        bool lower = c >= 'a' && c <= 'z';
-        p[i] = (inside && upper) || (!inside && lower) ? (char)(c ^ 0x20) : c;
-        inside = upper || lower || (c >= '0' && c <= '9');
-        CHECK_EVERY_PIECE(i)
-    }
-    *out = strview_make(p, (uint32_t)s.len);
-    return ST_OK;
-}
-KERNEL1(k_initcap, StrView, StrView, FAIL_IF(init_cap(fx, &out->heap, STR(a), &r));)
-
 /* ---- trimming and padding ---- */
 
 /* Is the character of n bytes at p one of the set's? */
@@ -520,7 +475,7 @@ KERNEL_LIST(text_kernel_list, KN("pg_num_nulls", k_num_nulls), KN("pg_num_nonnul
     K("textpos", k_textpos), K("position(text, text)", k_textpos), K("byteapos", k_byteapos),
     K("text_substr", k_substr), K("text_substr_no_len", k_substr_rest), K("bytea_substr", k_bytea_substr),
     K("bytea_substr_no_len", k_bytea_substr_rest), K("text_left", k_left), K("text_right", k_right),
-    K("lower", k_lower), K("upper", k_upper), K("initcap", k_initcap), K("btrim", k_btrim), K("btrim1", k_btrim1),
+    K("btrim", k_btrim), K("btrim1", k_btrim1),
     K("ltrim", k_ltrim), K("ltrim1", k_ltrim1), K("rtrim", k_rtrim), K("rtrim1", k_rtrim1), K("byteatrim", k_byteatrim),
     K("bytealtrim", k_bytealtrim), K("byteartrim", k_byteartrim), K("lpad", k_lpad), K("rpad", k_rpad),
     K("lpad(text, integer)", k_lpad2), K("rpad(text, integer)", k_rpad2), K("repeat", k_repeat),

@@ -1,0 +1,37 @@
+/*
+ * ddl/collation.c: collations in definitions, and the statements that manage them (see collation.h).
+ */
+#include "ddl/collation.h"
+
+static Status find_collation(Ddl *d, const AstNames *name, int32_t location, Oid *out_oid)
+{
+    const Str last = name->items[name->count - 1];
+    const Str schema = name->count > 1 ? name->items[name->count - 2] : (Str){0};
+    TRY(catalog_collation_oid(d->cx, d->v, schema, last, out_oid));
+    return *out_oid != 0 ? ST_OK
+                         : ddl_fail(d, location, ST_UNDEFINED_OBJECT,
+                                    "collation \"%s%s%s\" for encoding \"UTF8\" does not exist",
+                                    schema.p != NULL ? schema.p : "", schema.p != NULL ? "." : "", last.p);
+}
+
+Status ddl_collate_clause(Ddl *d, const AstNames *name, const ValueType *type, int32_t location, Oid *out_oid)
+{
+    char text[TYPE_NAME_BYTES];
+    TRY(find_collation(d, name, location, out_oid));
+    if (type->collation != 0) {
+        return ST_OK;
+    }
+    type_name_text(type_declared(type), text);
+    return ddl_fail(d, location, ST_DATATYPE_MISMATCH, "collations are not supported by type %s", text);
+}
+
+Status ddl_check_key_collation(Ddl *d, const CatKeyColumn *key)
+{
+    const Collator *collator = NULL;
+    TRY(opclass_orders_bytes(key->opclass) ? catalog_collator(d->cx, d->v, key->type.collation, &collator) : ST_OK);
+    return collator_is_deterministic(collator)
+               ? ST_OK
+               : ddl_fail(d, -1, ST_FEATURE_NOT_SUPPORTED,
+                          "nondeterministic collations are not supported for operator class \"%s\"",
+                          opclass_by_oid(key->opclass)->name);
+}

@@ -1,0 +1,18 @@
+/*
+ * ddl/collation.h: collations in definitions, and the statements that manage them.
+ */
+#ifndef RDB_DDL_COLLATION_H
+#define RDB_DDL_COLLATION_H
+
+#include "catalog/collation.h"
+#include "ddl/ddl_int.h"
+
+/*
+ * What a COLLATE clause names for a value of `type`; nobody drops it until the transaction ends. Fails with 42704
+ * (undefined_object), and with 42804 (datatype_mismatch) if the type takes no collation. `location` is for errors.
+ */
+STATUS ddl_collate_clause(Ddl *d, const AstNames *name, const ValueType *type, int32_t location, Oid *out_oid);
+/* Fails with 0A000 for an operator class of patterns under a nondeterministic collation. */
+STATUS ddl_check_key_collation(Ddl *d, const CatKeyColumn *key);
+
+#endif

@@ -1,0 +1,274 @@
+/*
+ * types/text/collator.c: opens collators, and keeps one for each definition (see collator.h).
+ */
+#include "types/text/collator.h"
+
+#include <unicode/ucasemap.h>
+#include <unicode/ucol.h>
+#include <unicode/uloc.h>
+
+#include "base/map.h"
+#include "base/rng.h"
+#include "base/try.h"
+#include "os/thread.h"
+
+enum { NAME_BYTES = 256 }; /* of a locale's name, with its zero byte */
+
+/* A definition in ICU's terms. It has no padding, and unused bytes are zero. */
+typedef struct Definition {
+    char order_locale[NAME_BYTES];
+    char case_locale[NAME_BYTES];
+    bool has_order, deterministic;
+    uint8_t casing;
+} Definition;
+
+typedef struct Entry {
+    Collator collator;
+    Definition definition;
+    struct Entry *next; /* with the same hash */
+} Entry;
+
+struct CollatorSet {
+    Budget *budget;
+    Mutex mutex;    /* RANK_LEAF: guards the rest */
+    U64Map entries; /* by the hash of the definition */
+    uint32_t count;
+};
+
+/* ---- names of libc's locales ---- */
+
+static bool is_utf8_codeset(Str codeset)
+{
+    return str_eq_ascii_nocase(codeset, STR_LIT("UTF-8")) || str_eq_ascii_nocase(codeset, STR_LIT("utf8"));
+}
+
+static bool is_listed(const char *const *list, const char *code)
+{
+    while (*list != NULL && strcmp(*list, code) != 0) {
+        list++;
+    }
+    return *list != NULL;
+}
+
+/* "de" or "de_AT", with codes of ISO 639 and 3166. */
+static bool is_language(const char *name)
+{
+    char language[NAME_BYTES] = {0};
+    const size_t len = strcspn(name, "_");
+    memcpy(language, name, len);
+    return is_listed(uloc_getISOLanguages(), language) &&
+           (name[len] == '\0' || is_listed(uloc_getISOCountries(), name + len + 1));
+}
+
+typedef enum LibcLocale { LIBC_UNKNOWN, LIBC_C, LIBC_C_UTF8, LIBC_LANGUAGE } LibcLocale;
+
+/* Reads language[_TERRITORY][.codeset]. `out_icu` is zeroed, and gets ICU's name of a LIBC_LANGUAGE. */
+static LibcLocale read_libc_locale(Str name, char out_icu[NAME_BYTES])
+{
+    if (str_eq(name, STR_LIT("C")) || str_eq(name, STR_LIT("POSIX"))) {
+        return LIBC_C;
+    }
+    const char *dot = name.len > 0 ? memchr(name.p, '.', name.len) : NULL;
+    const Str head = {name.p, dot != NULL ? (size_t)(dot - name.p) : name.len};
+    if (head.len == 0 || head.len >= NAME_BYTES ||
+        (dot != NULL && !is_utf8_codeset((Str){dot + 1, name.len - head.len - 1}))) {
+        return LIBC_UNKNOWN;
+    }
+    if (str_eq(head, STR_LIT("C"))) {
+        return LIBC_C_UTF8;
+    }
+    memcpy(out_icu, head.p, head.len);
+    return is_language(out_icu) ? LIBC_LANGUAGE : LIBC_UNKNOWN;
+}
+
+bool collator_serves_libc_locale(Str name)
+{
+    char icu[NAME_BYTES] = {0};
+    return read_libc_locale(name, icu) != LIBC_UNKNOWN;
+}
+
+static Status unknown_locale(Ctx *cx, Str name)
+{
+    const Status st = err_set(cx->err, ST_INVALID_PARAMETER_VALUE, "could not create locale \"%.*s\"",
+                              (int)utf8_clip(name.p, name.len, NAME_BYTES), name.p);
+    err_hint(cx->err, "Locales are C, POSIX, C.UTF-8, and names such as en_US.UTF-8.");
+    return st;
+}
+
+static Status define(Ctx *cx, const CollatorSpec *spec, Definition *out)
+{
+    memset(out, 0, sizeof *out);
+    out->deterministic = spec->deterministic;
+    if (spec->provider == PROVIDER_ICU) {
+        if (spec->icu_locale.len >= NAME_BYTES) {
+            return err_set(cx->err, ST_INVALID_PARAMETER_VALUE, "the name of the ICU locale is too long");
+        }
+        for (size_t i = 0; i < spec->icu_locale.len; i++) {
+            out->order_locale[i] = out->case_locale[i] = spec->icu_locale.p[i];
+        }
+        out->has_order = true;
+        out->casing = CASING_FULL;
+        return ST_OK;
+    }
+    const LibcLocale order = read_libc_locale(spec->collate, out->order_locale);
+    const LibcLocale ctype = read_libc_locale(spec->ctype, out->case_locale);
+    if (order == LIBC_UNKNOWN || ctype == LIBC_UNKNOWN) {
+        return unknown_locale(cx, order == LIBC_UNKNOWN ? spec->collate : spec->ctype);
+    }
+    out->deterministic = true;
+    out->has_order = order == LIBC_LANGUAGE;
+    out->casing = ctype == LIBC_C ? CASING_ASCII : CASING_SIMPLE;
+    return ST_OK;
+}
+
+/* ---- entries ---- */
+
+static void entry_free(Budget *budget, Entry *e)
+{
+    if (e != NULL) {
+        ucol_close(e->collator.icu);
+        ucasemap_close(e->collator.case_map);
+        mem_free(budget, e, sizeof *e);
+    }
+}
+
+static bool is_turkic(const char *locale)
+{
+    char language[ULOC_LANG_CAPACITY] = {0};
+    UErrorCode code = U_ZERO_ERROR;
+    (void)uloc_getLanguage(locale, language, sizeof language - 1, &code);
+    return locale[0] != '\0' && (strcmp(language, "tr") == 0 || strcmp(language, "az") == 0);
+}
+
+static Status entry_new(Ctx *cx, Budget *budget, const Definition *definition, Entry **out_entry)
+{
+    UErrorCode code = U_ZERO_ERROR;
+    Entry *e = mem_alloc0(budget, sizeof *e);
+    if (e == NULL) {
+        return ctx_nomem(cx, sizeof *e);
+    }
+    e->definition = *definition;
+    const Definition *d = &e->definition;
+    e->collator = (Collator){
+        .icu = d->has_order ? ucol_open(d->order_locale, &code) : NULL,
+        .deterministic = d->deterministic,
+        .casing = d->casing,
+        .turkic = is_turkic(d->case_locale),
+        .case_locale = d->case_locale,
+    };
+    e->collator.case_map = d->casing == CASING_FULL ? ucasemap_open(d->case_locale, 0, &code) : NULL;
+    if (U_FAILURE(code)) {
+        entry_free(budget, e);
+        return err_set(cx->err, ST_INVALID_PARAMETER_VALUE, "could not open collator for locale \"%s\": %s",
+                       definition->order_locale, u_errorName(code));
+    }
+    *out_entry = e;
+    return ST_OK;
+}
+
+/* ---- the set ---- */
+
+CollatorSet *collator_set_new(Budget *budget)
+{
+    CollatorSet *set = mem_alloc0(budget, sizeof *set);
+    if (set != NULL) {
+        set->budget = budget;
+        mutex_init(&set->mutex, RANK_LEAF);
+        u64map_init(&set->entries, budget);
+    }
+    return set;
+}
+
+void collator_set_free(CollatorSet *set)
+{
+    size_t cursor = 0;
+    uint64_t hash = 0;
+    uint64_t first = 0;
+    if (set == NULL) {
+        return;
+    }
+    while (u64map_next(&set->entries, &cursor, &hash, &first)) {
+        for (Entry *e = (Entry *)(uintptr_t)first, *next = NULL; e != NULL; e = next) {
+            next = e->next;
+            entry_free(set->budget, e);
+        }
+    }
+    u64map_done(&set->entries);
+    mutex_done(&set->mutex);
+    mem_free(set->budget, set, sizeof *set);
+}
+
+static uint64_t definition_hash(const Definition *d)
+{
+    uint64_t hash = d->casing;
+    for (const char *p = d->order_locale; *p != '\0'; p++) {
+        hash = mix64(hash ^ (uint8_t)*p);
+    }
+    return hash >> 1; /* The map does not take UINT64_MAX. */
+}
+
+/* The entry of the definition. If there is none, `fresh` becomes it, unless that is NULL or there is no room. */
+static Entry *find_or_add(CollatorSet *set, const Definition *d, Entry *fresh, bool *out_full)
+{
+    const uint64_t hash = definition_hash(d);
+    uint64_t first = 0;
+    mutex_lock(&set->mutex);
+    (void)u64map_get(&set->entries, hash, &first);
+    Entry *e = (Entry *)(uintptr_t)first;
+    while (e != NULL && memcmp(&e->definition, d, sizeof *d) != 0) {
+        e = e->next;
+    }
+    *out_full = set->count == COLLATORS_MAX;
+    if (e == NULL && fresh != NULL && !*out_full && u64map_put(&set->entries, hash, (uintptr_t)fresh)) {
+        fresh->next = (Entry *)(uintptr_t)first;
+        set->count++;
+        e = fresh;
+    }
+    mutex_unlock(&set->mutex);
+    return e;
+}
+
+Status collator_open(Ctx *cx, CollatorSet *set, const CollatorSpec *spec, const Collator **out_collator)
+{
+    Definition d;
+    Entry *fresh = NULL;
+    bool full = false;
+    TRY(define(cx, spec, &d));
+    if (!d.has_order && d.casing == CASING_ASCII) {
+        *out_collator = NULL;
+        return ST_OK;
+    }
+    Entry *e = find_or_add(set, &d, NULL, &full);
+    if (e == NULL && !full) { /* ICU is not called under the mutex, so another thread may be faster. */
+        TRY(entry_new(cx, set->budget, &d, &fresh));
+        e = find_or_add(set, &d, fresh, &full);
+        entry_free(set->budget, e == fresh ? NULL : fresh);
+    }
+    if (e == NULL) {
+        return full ? err_set(cx->err, ST_PROGRAM_LIMIT_EXCEEDED,
+                              "more than %d different collations have been used since the server started", COLLATORS_MAX)
+                    : ctx_nomem(cx, sizeof *e);
+    }
+    *out_collator = &e->collator;
+    return ST_OK;
+}
+
+/* ---- versions ---- */
+
+void collator_version(const Collator *c, char out_text[COLLATOR_VERSION_BYTES])
+{
+    STATIC_ASSERT(COLLATOR_VERSION_BYTES >= U_MAX_VERSION_STRING_LENGTH, "room for ICU's text");
+    UVersionInfo version;
+    out_text[0] = '\0';
+    if (collator_order(c) != NULL) {
+        ucol_getVersion(c->icu, version);
+        u_versionToString(version, out_text);
+    }
+}
+
+int32_t collator_library_version(void)
+{
+    UVersionInfo version;
+    u_getVersion(version);
+    return version[0] << 8 | version[1];
+}

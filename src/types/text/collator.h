@@ -1,0 +1,100 @@
+/*
+ * types/text/collator.h: what a collation does: the order and equality of texts, and the case of their letters.
+ *
+ * Key idea: a ValueType points to its Collator, so sorts, hashes and index keys need no catalog. The NULL pointer is the
+ * locale C: texts are in the order of their bytes, and only the letters of ASCII have two cases. Code that relies on
+ * bytes asks collator_order() or collator_is_deterministic() first.
+ *
+ * Locales of the provider libc are served by ICU, whatever locales the operating system has.
+ *
+ * Invariants
+ *  L1  A Collator is immutable, and lives as long as its CollatorSet. Any thread may use it.
+ *  L2  A set has one Collator for each definition, so equal definitions have equal pointers.
+ *  L3  Under a deterministic collator, texts are equal only if their bytes are.
+ */
+#ifndef RDB_TYPES_TEXT_COLLATOR_H
+#define RDB_TYPES_TEXT_COLLATOR_H
+
+#include "base/ctx.h"
+#include "types/value.h"
+
+typedef enum CollatorCasing {
+    CASING_ASCII,
+    CASING_SIMPLE, /* one character for one, as libc's towupper */
+    CASING_FULL    /* ICU's rules for the language: "ß" becomes "SS" */
+} CollatorCasing;
+
+struct Collator {
+    struct UCollator *icu; /* NULL = the order of bytes */
+    bool deterministic;
+    uint8_t casing;            /* CollatorCasing */
+    bool turkic;               /* I and i are not each other's case */
+    struct UCaseMap *case_map; /* of CASING_FULL */
+    const char *case_locale;   /* likewise */
+};
+
+/* What decides the order: two collators order alike if this is the same for both. NULL = the bytes. */
+static inline const Collator *collator_order(const Collator *c)
+{
+    return c != NULL && c->icu != NULL ? c : NULL;
+}
+static inline bool collator_is_deterministic(const Collator *c)
+{
+    return c == NULL || c->deterministic;
+}
+/* Are the same texts equal under both? */
+static inline bool collator_same_equality(const Collator *a, const Collator *b)
+{
+    return a == b || (collator_is_deterministic(a) && collator_is_deterministic(b));
+}
+/* Do letters beyond ASCII have cases and classes? */
+static inline bool collator_knows_unicode(const Collator *c)
+{
+    return c != NULL && c->casing != CASING_ASCII;
+}
+
+/* ---- definitions (collator.c) ---- */
+
+enum { PROVIDER_DEFAULT = 'd', PROVIDER_LIBC = 'c', PROVIDER_ICU = 'i' };
+
+/* As a row of pg_collation or pg_database has it. */
+typedef struct CollatorSpec {
+    char provider;
+    bool deterministic;
+    Str collate, ctype; /* of libc */
+    Str icu_locale;
+} CollatorSpec;
+
+typedef struct CollatorSet CollatorSet;
+CollatorSet *collator_set_new(Budget *budget); /* NULL: no memory */
+void collator_set_free(CollatorSet *set);
+/*
+ * The collator of a definition; NULL for the locale C. Fails with 22023 (invalid_parameter_value) for a locale that is
+ * not known, and with 54000 (program_limit_exceeded) after COLLATORS_MAX different definitions.
+ */
+enum { COLLATORS_MAX = 4096 };
+STATUS collator_open(Ctx *cx, CollatorSet *set, const CollatorSpec *spec, const Collator **out_collator);
+/* Is this the name of a libc locale that is served, such as "C", "C.UTF-8" or "de_DE.utf8"? */
+bool collator_serves_libc_locale(Str name);
+
+/* The version of the order, as pg_collation.collversion has it; empty for the order of bytes. */
+enum { COLLATOR_VERSION_BYTES = 24 };
+void collator_version(const Collator *c, char out_text[COLLATOR_VERSION_BYTES]);
+/* The release of ICU as 256 * major + minor. Keys made by different releases cannot be compared. */
+int32_t collator_library_version(void);
+
+/* ---- order (collator_order.c); `c` has an order of its own, see collator_order() ---- */
+
+int collator_compare(const Collator *c, Str a, Str b); /* < 0, 0, > 0 */
+/* Appends the key as type_key does. */
+void collator_key(const Collator *c, Str text, StrBuf *out);
+uint64_t collator_hash(const Collator *c, Str text); /* of a nondeterministic collator */
+
+/* ---- case (text_case.c); `c` may be NULL ---- */
+
+/* The text in lower case, in `heap` or (out_text) inline. */
+STATUS collator_lower(Ctx *cx, const Collator *c, Arena *heap, Str text, StrView *out_text);
+/* Does it change only the case of ASCII letters in this text, each to its usual partner? */
+bool collator_folds_as_ascii(const Collator *c, Str text);
+
+#endif

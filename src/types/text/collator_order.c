@@ -1,0 +1,96 @@
+/*
+ * types/text/collator_order.c: the order, key and hash of a text under an ICU collator (see collator.h).
+ *
+ * A key is ICU's sort key, which ends with its only zero byte. Under a deterministic collator the text's own bytes and
+ * another zero byte follow, and decide between texts that ICU holds equal.
+ */
+#include <unicode/ucol.h>
+#include <unicode/uiter.h>
+#include <unicode/ustring.h>
+
+#include "base/rng.h"
+#include "types/text/collator.h"
+
+enum {
+    SHORT_UNITS = 512,     /* Texts up to this length become UTF-16 on the stack. */
+    HASHED_KEY_BYTES = 512 /* A hash covers this much of the sort key. */
+};
+
+int collator_compare(const Collator *c, Str a, Str b)
+{
+    UErrorCode code = U_ZERO_ERROR;
+    if (str_eq(a, b)) {
+        return 0;
+    }
+    const int order = ucol_strcollUTF8(c->icu, a.p, (int32_t)a.len, b.p, (int32_t)b.len, &code);
+    ASSERT(U_SUCCESS(code)); /* The texts are valid, so only malloc can have failed. */
+    return order != 0 || !c->deterministic ? order : str_cmp(a, b);
+}
+
+/* `units` has room for one for each byte. */
+static int32_t to_utf16(Str text, UChar *units)
+{
+    UErrorCode code = U_ZERO_ERROR;
+    int32_t count = (int32_t)text.len;
+    unsigned bits = 0;
+    for (size_t i = 0; i < text.len; i++) {
+        units[i] = (uint8_t)text.p[i];
+        bits |= (uint8_t)text.p[i];
+    }
+    if (bits > INT8_MAX) {
+        (void)u_strFromUTF8Lenient(units, count, &count, text.p, count, &code);
+    }
+    return count;
+}
+
+static void append_sort_key(const Collator *c, const UChar *units, int32_t count, StrBuf *out)
+{
+    size_t room = 2 * (size_t)count + 16;
+    for (int attempt = 0; attempt < 2 && room <= INT32_MAX && strbuf_reserve(out, room); attempt++) {
+        const int32_t bytes = ucol_getSortKey(c->icu, units, count, (uint8_t *)out->p + out->len, (int32_t)room);
+        if (bytes > 0 && (size_t)bytes <= room) {
+            out->len += (size_t)bytes;
+            out->p[out->len] = '\0';
+            return;
+        }
+        room = (size_t)bytes;
+    }
+    out->failed = true;
+}
+
+void collator_key(const Collator *c, Str text, StrBuf *out)
+{
+    UChar few[SHORT_UNITS];
+    const bool is_short = text.len <= SHORT_UNITS;
+    UChar *units = is_short ? few : mem_alloc(out->budget, text.len * sizeof *units);
+    if (units == NULL) {
+        out->failed = true;
+        return;
+    }
+    few[0] = 0;
+    append_sort_key(c, units, to_utf16(text, units), out);
+    if (!is_short) {
+        mem_free(out->budget, units, text.len * sizeof *units);
+    }
+    if (c->deterministic) {
+        strbuf_append(out, text.p, text.len);
+        strbuf_putc(out, '\0');
+    }
+}
+
+/* Equal texts have equal keys, and so equal beginnings of keys. These need no memory, whatever the length. */
+uint64_t collator_hash(const Collator *c, Str text)
+{
+    UErrorCode code = U_ZERO_ERROR;
+    UCharIterator characters;
+    uint32_t state[2] = {0, 0};
+    uint8_t key[HASHED_KEY_BYTES];
+    uiter_setUTF8(&characters, text.p, (int32_t)text.len);
+    const size_t bytes = (size_t)ucol_nextSortKeyPart(c->icu, &characters, state, key, sizeof key, &code);
+    ASSERT(U_SUCCESS(code));
+    uint64_t hash = mix64(bytes);
+    for (size_t at = 0; at < bytes; at += sizeof hash) {
+        hash = mix64(hash ^ load_few(key + at, MIN(bytes - at, sizeof hash)));
+    }
+    return hash;
+}

@@ -1,0 +1,187 @@
+/*
+ * types/text/text_case.c: lower, upper and initcap under a collation.
+ *
+ * Key idea: the ASCII letters of a text are mapped first, in a loop that the compiler vectorizes. Only if that loop has
+ * met another character does the collator's own mapping run.
+ */
+#include <unicode/ucasemap.h>
+#include <unicode/uchar.h>
+#include <unicode/ustring.h>
+
+#include "base/try.h"
+#include "types/text/collator.h"
+#include "types/text/text_part.h"
+
+typedef enum Case { LOWER, UPPER, TITLE } Case;
+
+enum { CAPITAL_DOTTED_I = 0x130, SMALL_DOTLESS_I = 0x131, CASE_BIT = 'a' - 'A' };
+
+static Status finish(Ctx *cx, const char *p, size_t len, StrView *out)
+{
+    if (len > VALUE_BYTES_MAX) {
+        return err_set(cx->err, ST_PROGRAM_LIMIT_EXCEEDED, "requested length too large");
+    }
+    *out = strview_make(p, (uint32_t)len);
+    return ST_OK;
+}
+
+/* ---- ASCII ---- */
+
+/* Writes text.len bytes. *out_all_ascii: there was no other character. */
+static Status map_ascii(Ctx *cx, Case to, Str text, char *restrict out, bool *out_all_ascii)
+{
+    const char first = to == LOWER ? 'A' : 'a';
+    const char last = to == LOWER ? 'Z' : 'z';
+    uint8_t bits = 0;
+    for (Str rest = text; rest.len > 0;) {
+        const Str piece = next_piece(&rest);
+        for (size_t i = 0; i < piece.len; i++) {
+            const char c = piece.p[i];
+            out[i] = (char)(c >= first && c <= last ? c ^ CASE_BIT : c);
+            bits |= (uint8_t)c;
+        }
+        out += piece.len;
+        TRY(ctx_work(cx, piece.len / 2));
+    }
+    *out_all_ascii = bits <= INT8_MAX;
+    return ST_OK;
+}
+
+bool collator_folds_as_ascii(const Collator *c, Str text)
+{
+    uint64_t bits = 0;
+    size_t at = 0;
+    if (!collator_knows_unicode(c)) {
+        return true;
+    }
+    for (; text.len - at >= sizeof bits; at += sizeof bits) {
+        bits |= load_u64(text.p + at);
+    }
+    bits |= load_few(text.p + at, text.len - at);
+    return !c->turkic && (bits & UINT64_C(0x8080808080808080)) == 0;
+}
+
+/* ---- character by character ---- */
+
+static UChar32 map_character(const Collator *c, bool upper, UChar32 code)
+{
+    if (code > INT8_MAX && !collator_knows_unicode(c)) {
+        return code;
+    }
+    if (c != NULL && c->turkic && code == (upper ? 'i' : 'I')) {
+        return upper ? CAPITAL_DOTTED_I : SMALL_DOTLESS_I;
+    }
+    return upper ? u_toupper(code) : u_tolower(code);
+}
+
+static bool is_in_word(const Collator *c, UChar32 code)
+{
+    return (code <= INT8_MAX || collator_knows_unicode(c)) && (u_isUAlphabetic(code) || u_isdigit(code));
+}
+
+static Status map_simple(Ctx *cx, const Collator *c, Case to, Arena *heap, Str text, StrView *out)
+{
+    const size_t room = 2 * text.len + 4; /* No character more than doubles its bytes. */
+    char *p = heap_bytes(heap, room);
+    size_t len = 0;
+    bool in_word = false;
+    if (p == NULL) {
+        return ctx_nomem(cx, room);
+    }
+    for (size_t at = 0; at < text.len;) {
+        unsigned bytes = 0;
+        const UChar32 code = (UChar32)utf8_decode(text.p + at, text.len - at, &bytes);
+        const bool upper = to == UPPER || (to == TITLE && !in_word);
+        len += utf8_encode((uint32_t)map_character(c, upper, code), p + len);
+        in_word = to == TITLE && is_in_word(c, code);
+        at += bytes;
+        TRY(ctx_work(cx, 4));
+    }
+    return finish(cx, p, len, out);
+}
+
+/* ---- by the rules of a language ---- */
+
+static Status conversion_failed(Ctx *cx, UErrorCode code)
+{
+    return code == U_INDEX_OUTOFBOUNDS_ERROR
+               ? err_set(cx->err, ST_PROGRAM_LIMIT_EXCEEDED, "requested length too large")
+               : err_set(cx->err, ST_INTERNAL, "case conversion failed: %s", u_errorName(code));
+}
+
+static Status map_full(Ctx *cx, const Collator *c, Case to, Arena *heap, Str text, StrView *out)
+{
+    UErrorCode code = U_BUFFER_OVERFLOW_ERROR;
+    int32_t len = (int32_t)text.len + 16;
+    char *p = NULL;
+    for (int attempt = 0; attempt < 2 && code == U_BUFFER_OVERFLOW_ERROR; attempt++) {
+        p = heap_bytes(heap, (size_t)len);
+        if (p == NULL) {
+            return ctx_nomem(cx, (size_t)len);
+        }
+        code = U_ZERO_ERROR;
+        len = to == LOWER ? ucasemap_utf8ToLower(c->case_map, p, len, text.p, (int32_t)text.len, &code)
+                          : ucasemap_utf8ToUpper(c->case_map, p, len, text.p, (int32_t)text.len, &code);
+    }
+    TRY(U_FAILURE(code) ? conversion_failed(cx, code) : ctx_work(cx, 4 * text.len));
+    return finish(cx, p, (size_t)len, out);
+}
+
+/* ucasemap_utf8ToTitle changes its map, which threads share; so this goes by way of UTF-16. */
+static Status title_full(Ctx *cx, const Collator *c, Arena *heap, Str text, StrView *out)
+{
+    enum { GROWTH_MAX = 3, BYTES_PER_UNIT = 3 };
+    const size_t units_max = GROWTH_MAX * text.len + 1;
+    UErrorCode code = U_ZERO_ERROR;
+    int32_t count = 0;
+    if (units_max > INT32_MAX / BYTES_PER_UNIT) {
+        return conversion_failed(cx, U_INDEX_OUTOFBOUNDS_ERROR);
+    }
+    const size_t bytes = (text.len + units_max) * sizeof(UChar);
+    UChar *units = mem_alloc(cx->budget, bytes);
+    if (units == NULL) {
+        return ctx_nomem(cx, bytes);
+    }
+    UChar *titled = units + text.len;
+    (void)u_strFromUTF8(units, (int32_t)text.len, &count, text.p, (int32_t)text.len, &code);
+    count = u_strToTitle(titled, (int32_t)units_max, units, count, NULL, c->case_locale, &code);
+    char *p = U_SUCCESS(code) ? heap_bytes(heap, BYTES_PER_UNIT * (size_t)count + 1) : NULL;
+    if (p != NULL) {
+        (void)u_strToUTF8(p, BYTES_PER_UNIT * count + 1, &count, titled, count, &code);
+    }
+    mem_free(cx->budget, units, bytes);
+    TRY(U_FAILURE(code) ? conversion_failed(cx, code) : p == NULL ? ctx_nomem(cx, text.len) : ST_OK);
+    TRY(ctx_work(cx, 32 * text.len + WORK_NODE));
+    return finish(cx, p, (size_t)count, out);
+}
+
+/* ---- the functions ---- */
+
+static Status map_case(Ctx *cx, const Collator *c, Case to, Arena *heap, Str text, StrView *out)
+{
+    const bool full = c != NULL && c->casing == CASING_FULL;
+    if (to == TITLE) {
+        return full ? title_full(cx, c, heap, text, out) : map_simple(cx, c, to, heap, text, out);
+    }
+    bool all_ascii = false;
+    char *p = heap_bytes(heap, text.len);
+    if (p == NULL) {
+        return ctx_nomem(cx, text.len);
+    }
+    TRY(map_ascii(cx, to, text, p, &all_ascii));
+    if (!collator_knows_unicode(c) || (all_ascii && !c->turkic)) {
+        return finish(cx, p, text.len, out);
+    }
+    return full ? map_full(cx, c, to, heap, text, out) : map_simple(cx, c, to, heap, text, out);
+}
+
+Status collator_lower(Ctx *cx, const Collator *c, Arena *heap, Str text, StrView *out_text)
+{
+    return map_case(cx, c, LOWER, heap, text, out_text);
+}
+
+KERNEL1(k_lower, StrView, StrView, FAIL_IF(map_case(fx->cx, fn_collator(fx), LOWER, &out->heap, STR(a), &r));)
+KERNEL1(k_upper, StrView, StrView, FAIL_IF(map_case(fx->cx, fn_collator(fx), UPPER, &out->heap, STR(a), &r));)
+KERNEL1(k_initcap, StrView, StrView, FAIL_IF(map_case(fx->cx, fn_collator(fx), TITLE, &out->heap, STR(a), &r));)
+
+KERNEL_LIST(case_kernel_list, K("lower", k_lower), K("upper", k_upper), K("initcap", k_initcap))
