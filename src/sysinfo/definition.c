@@ -144,7 +144,7 @@ static Status put_index(IndexText *t, StrBuf *sb)
         strbuf_puts(sb, i == 0 ? "" : i == x->n_keys ? ") INCLUDE (" : ", ");
         TRY(put_key(t, i, sb));
         if (i < x->n_keys) {
-            put_key_options(t, i, sb);
+            TRY(put_key_options(t, i, sb));
         }
     }
     strbuf_puts(sb, x->nulls_not_distinct ? ") NULLS NOT DISTINCT" : ")");
