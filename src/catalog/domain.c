@@ -218,8 +218,10 @@ STATUS catalog_domain(Ctx *cx, CatView *v, Oid type, CatDomain *out)
         return st;
     }
     out->value.domain = 0;  /* whatever it is over: this serves the conditions of all levels */
+    out->value.collation = value_type_of(out->value.oid).collation; /* VALUE does not have the domain's */
+    out->value.collator = NULL;
     if (out->of_elements) { /* as they lie in arrays */
-        out->value = type_of_elements(&out->value, out->value.oid);
+        out->value = value_type_of(out->value.oid);
         out->default_text = NULL;
     }
     Demands d = {.cx = cx, .v = v, .out = out, .checks = {.budget = cx->budget}};
