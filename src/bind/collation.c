@@ -54,8 +54,7 @@ static Status mismatch(Binder *b, const Expr *one, const Expr *other, bool is_ex
                                  "collation mismatch between %s collations \"%s\" and \"%s\"",
                                  is_explicit ? "explicit" : "implicit", names[0], names[1]);
     if (!is_explicit) {
-        err_hint(b->cx->err,
-                 "You can choose the collation by applying the COLLATE clause to one or both expressions.");
+        err_hint(b->cx->err, "You can choose the collation by applying the COLLATE clause to one or both expressions.");
     }
     return st;
 }
@@ -342,8 +341,8 @@ Status bind_common_collation(Binder *b, const Expr *const *values, uint32_t n, b
     if (common.how == EXPR_DERIVED_CONFLICT) {
         return needed ? refuse_conflict(b, common) : set_collation(b, 0, io_type);
     }
-    return set_collation(b, common.winner != NULL ? common.winner->type.collation : type_by_oid(io_type->oid)->collation,
-                         io_type);
+    return set_collation(
+        b, common.winner != NULL ? common.winner->type.collation : type_by_oid(io_type->oid)->collation, io_type);
 }
 
 /* ---- COLLATE ---- */

@@ -8,17 +8,18 @@ static Status find_collation(Ddl *d, const AstNames *name, int32_t location, Oid
     const Str last = name->items[name->count - 1];
     const Str schema = name->count > 1 ? name->items[name->count - 2] : (Str){0};
     TRY(catalog_collation_oid(d->cx, d->v, schema, last, out_oid));
-    return *out_oid != 0 ? ST_OK
-                         : ddl_fail(d, location, ST_UNDEFINED_OBJECT,
-                                    "collation \"%s%s%s\" for encoding \"UTF8\" does not exist",
-                                    schema.p != NULL ? schema.p : "", schema.p != NULL ? "." : "", last.p);
+    return *out_oid != 0
+               ? ST_OK
+               : ddl_fail(d, location, ST_UNDEFINED_OBJECT, "collation \"%s%s%s\" for encoding \"UTF8\" does not exist",
+                          schema.p != NULL ? schema.p : "", schema.p != NULL ? "." : "", last.p);
 }
 
 Status ddl_collate_clause(Ddl *d, const AstNames *name, const ValueType *type, int32_t location, Oid *out_oid)
 {
     char text[TYPE_NAME_BYTES];
+    const bool collatable = type->collation != 0; /* out_oid may point into the type. */
     TRY(find_collation(d, name, location, out_oid));
-    if (type->collation != 0) {
+    if (collatable) {
         return ST_OK;
     }
     type_name_text(type_declared(type), text);

@@ -179,12 +179,12 @@ static Status role_rows(const BuiltinRows *to)
 static Status libc_collation_rows(const BuiltinRows *to)
 {
     enum { FIRST_OID = 14500 };
-    static const char locales[][6] = {
-        "bg_BG", "ca_ES", "cs_CZ", "da_DK", "de_AT", "de_CH", "de_DE", "el_GR", "en_AU", "en_CA", "en_GB",
-        "en_IE", "en_IN", "en_NZ", "en_US", "es_AR", "es_ES", "es_MX", "et_EE", "fi_FI", "fr_BE", "fr_CA",
-        "fr_CH", "fr_FR", "he_IL", "hr_HR", "hu_HU", "id_ID", "is_IS", "it_IT", "ja_JP", "ko_KR", "lt_LT",
-        "lv_LV", "nb_NO", "nl_BE", "nl_NL", "pl_PL", "pt_BR", "pt_PT", "ro_RO", "ru_RU", "sk_SK", "sl_SI",
-        "sr_RS", "sv_SE", "th_TH", "tr_TR", "uk_UA", "vi_VN", "zh_CN", "zh_TW"};
+    static const char locales[][6] = {"bg_BG", "ca_ES", "cs_CZ", "da_DK", "de_AT", "de_CH", "de_DE", "el_GR", "en_AU",
+                                      "en_CA", "en_GB", "en_IE", "en_IN", "en_NZ", "en_US", "es_AR", "es_ES", "es_MX",
+                                      "et_EE", "fi_FI", "fr_BE", "fr_CA", "fr_CH", "fr_FR", "he_IL", "hr_HR", "hu_HU",
+                                      "id_ID", "is_IS", "it_IT", "ja_JP", "ko_KR", "lt_LT", "lv_LV", "nb_NO", "nl_BE",
+                                      "nl_NL", "pl_PL", "pt_BR", "pt_PT", "ro_RO", "ru_RU", "sk_SK", "sl_SI", "sr_RS",
+                                      "sv_SE", "th_TH", "tr_TR", "uk_UA", "vi_VN", "zh_CN", "zh_TW"};
     for (unsigned i = 0; i < 2 * ARRAY_LEN(locales); i++) {
         const char *name = locales[i / 2];
         TRY(row(to, CAT_pg_collation, "%u|%s%s|%d|%d|c|t|6|%s.utf8|%s.utf8|~|~", FIRST_OID + i, name,

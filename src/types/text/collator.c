@@ -245,9 +245,10 @@ Status collator_open(Ctx *cx, CollatorSet *set, const CollatorSpec *spec, const 
         entry_free(set->budget, e == fresh ? NULL : fresh);
     }
     if (e == NULL) {
-        return full ? err_set(cx->err, ST_PROGRAM_LIMIT_EXCEEDED,
-                              "more than %d different collations have been used since the server started", COLLATORS_MAX)
-                    : ctx_nomem(cx, sizeof *e);
+        return full
+                   ? err_set(cx->err, ST_PROGRAM_LIMIT_EXCEEDED,
+                             "more than %d different collations have been used since the server started", COLLATORS_MAX)
+                   : ctx_nomem(cx, sizeof *e);
     }
     *out_collator = &e->collator;
     return ST_OK;
