@@ -509,6 +509,15 @@ typedef struct OpenedRows {
 /* json_to_record and its like in FROM, with their column definitions. out->record is left alone when the call is something else. */
 STATUS bind_json_rows(Binder *b, Scope *s, const AstNode *node, const AstList *defs, OpenedRows *out);
 
+/* hierarchy.c */
+/*
+ * Holds the descendants of the relation that was held last, and the ancestors of a partition that is written to. *out
+ * NULL: it has none that matter. *io_rel may become a newer version with the same columns.
+ */
+STATUS bind_hierarchy(Binder *b, bool inherits, LockMode mode, AclMode want, const CatRelation **io_rel,
+                      const struct Hierarchy **out);
+void bind_lock_descendants(Binder *b, uint32_t held, LockMode mode); /* of the relation at this place */
+
 /* rows_below.c */
 typedef struct RowBelow {
     const CatRelation *rel;

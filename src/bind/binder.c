@@ -322,6 +322,7 @@ static Status bind_whole(Ctx *cx, const BindEnv *env, const Root *root, LogicalS
         return st;
     }
     s->relations = b.relations.v;
+    s->hierarchies = b.hierarchies;
     s->lock_modes = b.lock_modes.v;
     s->wanted = b.wanted.v;
     s->as = b.as.v;

@@ -5,6 +5,7 @@
  * do not. A join with USING gets an item of its own for its merged columns; its inputs then show only as t.a.
  */
 #include "bind/collation.h"
+#include "bind/hierarchy.h"
 #include "bind/stored/query_text.h"
 #include "types/srf.h"
 
@@ -165,6 +166,8 @@ Status bind_table(Binder *b, Scope *s, const AstRangeVar *rv, LockMode mode, Acl
         (*out_item)->held = held;
         return ST_OK;
     }
+    const Hierarchy *hierarchy;
+    TRY(bind_hierarchy(b, rv->inherit, mode, want, &rel, &hierarchy));
     uint32_t live = 0;
     for (uint32_t i = 0; i < rel->n_columns; i++) {
         live += !rel->columns[i].dropped;
@@ -203,6 +206,7 @@ Status bind_table(Binder *b, Scope *s, const AstRangeVar *rv, LockMode mode, Acl
     TRY(name_table(b, rv, item));
     l->u.scan = (LogicalScan){
         .relation = rel, .held = held, .alias = item->name, .attributes = attributes, .range = item->range};
+    l->u.scan.hierarchy = hierarchy != NULL && hierarchy->n_members > 1 && rv->inherit ? hierarchy : NULL;
     *out_item = item;
     *out = l;
     return scope_add(b, s, item);

@@ -571,6 +571,7 @@ static void note_lock(Binder *b, uint32_t held)
 {
     if (b->lock_modes.v[held] < LOCK_ROW_SHARE) {
         b->lock_modes.v[held] = LOCK_ROW_SHARE;
+        bind_lock_descendants(b, held, LOCK_ROW_SHARE);
     }
     if (b->wanted.v[held] != 0) {
         b->wanted.v[held] |= ACL_UPDATE; /* a lock keeps others from changing the row */

@@ -46,6 +46,11 @@ static Status may_use_files(Copy *c, const AstCopyStmt *q)
 static Status check_relation(Copy *c, const CatRelation *rel)
 {
     const char *way = c->from ? "to" : "from";
+    if (rel->partitioning != NULL && !c->from) {
+        Status st = fail(c, ST_WRONG_OBJECT_TYPE, "cannot copy from partitioned table \"%s\"", rel->name);
+        err_hint(&c->s->error, "Try the COPY (SELECT ...) TO variant.");
+        return st;
+    }
     if (rel->kind == 'r') {
         return ST_OK;
     }
@@ -98,7 +103,8 @@ static Status table_query(Copy *c, const AstCopyStmt *q, const CatRelation *rel,
     uint32_t n = 0, max = q->columns.count > 0 ? q->columns.count : rel->n_columns;
     AstSelectStmt *select = ARENA_NEW(a, AstSelectStmt);
     AstNode **targets = ARENA_ARRAY(a, AstNode *, max + 1u), **from = ARENA_ARRAY(a, AstNode *, 1);
-    if (select == NULL || targets == NULL || from == NULL) {
+    AstRangeVar *only = ARENA_NEW(a, AstRangeVar);
+    if (select == NULL || targets == NULL || from == NULL || only == NULL) {
         return ctx_nomem(&c->s->cx, max * sizeof *targets);
     }
     for (uint32_t i = 0; i < max; i++) {
@@ -116,7 +122,9 @@ static Status table_query(Copy *c, const AstCopyStmt *q, const CatRelation *rel,
         *target = (AstResTarget){.node = {AST_RES_TARGET, -1}, .value = &ref->node};
         targets[n++] = &target->node;
     }
-    from[0] = (AstNode *)(uintptr_t)&q->relation->node; /* trees are read, not changed */
+    *only = *q->relation;
+    only->inherit = false;
+    from[0] = &only->node;
     *select = (AstSelectStmt){.node = {AST_SELECT_STMT, -1}, .targets = {targets, n}, .from = {from, 1}};
     *out = &select->node;
     return ST_OK;

@@ -9,6 +9,7 @@ static const OpClass *const classes[PHYSICAL_KIND_COUNT] = {
     [PHYSICAL_INPUT] = &op_input,
     [PHYSICAL_SEQ_SCAN] = &op_seq_scan,
     [PHYSICAL_INDEX_SCAN] = &op_index_scan,
+    [PHYSICAL_MEMBER_SCAN] = &op_member_scan,
     [PHYSICAL_BITMAP_SCAN] = &op_bitmap_scan,
     [PHYSICAL_FUNCTION_SCAN] = &op_function_scan,
     [PHYSICAL_CTE_SCAN] = &op_cte_scan,
@@ -36,6 +37,9 @@ static const OpClass *const classes[PHYSICAL_KIND_COUNT] = {
 const OpClass *op_class(const Physical *node)
 {
     ASSERT(node->kind < PHYSICAL_KIND_COUNT);
+    if (physical_written_hierarchy(node) != NULL) {
+        return &op_route;
+    }
     if (node->kind == PHYSICAL_MODIFY && node->u.modify.relation->kind == 'v') {
         return &op_instead;
     }

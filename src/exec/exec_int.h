@@ -54,6 +54,7 @@ struct Op {
     Chunk *out;
     ExecNodeStats stats;
     struct ExecAgain *again; /* again.c */
+    struct WriteTarget *target; /* it writes to one partition or child for `parent` (route/route.h); NULL = no */
     /* The driver's own: */
     Op *parent;
     uint32_t number; /* in exec->order, where a subtree is a run that ends with its root: first..number */
@@ -130,6 +131,13 @@ STATUS op_restart(Op *op);
 bool op_renew_by_restart(Op *op);
 /* Makes the operators of a tree that exec_start does not make: subplans and WITH queries, when they are first needed. */
 STATUS op_tree(Exec *e, const Physical *root, Op **out_op);
+/*
+ * op_arena.c. op_tree_in makes a tree in `arena` (NULL: the execution's), also one that op_tree_free has freed before.
+ * That ends the operators of a tree of n_nodes nodes, after which their arena may be reset.
+ */
+STATUS op_tree_in(Exec *e, Arena *arena, const Physical *root, Op **out_op);
+STATUS op_tree_free(Op *root, uint32_t n_nodes);
+void exec_swap_arena(Exec *e, Arena *other);
 
 /* An output chunk of the node's types in the execution's arena, of op->capacity rows. `end` calls chunk_done (NULL: nothing). */
 STATUS op_new_chunk(Op *op, const ValueType *types, uint32_t n, Chunk **out_chunk);
@@ -230,6 +238,8 @@ const OpClass *op_class(const Physical *node);
 extern const OpClass op_result, op_input;                        /* result.c */
 extern const OpClass op_seq_scan;                                /* seq_scan.c */
 extern const OpClass op_index_scan;                              /* index_scan.c */
+extern const OpClass op_member_scan;                             /* member_scan.c */
+extern const OpClass op_route;                                   /* route/route.c */
 extern const OpClass op_bitmap_scan;                             /* bitmap_scan.c */
 extern const OpClass op_merge_append;                            /* merge_append.c */
 extern const OpClass op_function_scan, op_set_project;           /* functions.c */

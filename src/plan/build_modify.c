@@ -136,6 +136,7 @@ static Status build_merge_into(Planner *p, const Logical *l, Physical *join, Phy
     const LogicalModify *m = &l->u.modify;
     PhysicalMergeInto x = {.relation = m->relation,
                            .alias = m->merge->alias,
+                           .hierarchy = m->hierarchy,
                            .row = m->row,
                            .whens = ARENA_ARRAY(p->b.arena, PhysicalWhen, m->merge->n_whens),
                            .n_whens = m->merge->n_whens};
@@ -168,6 +169,7 @@ Status build_modify(Planner *p, const Rel *r, Physical **out)
         TRY(build_conflict(p, m, &x));
     }
     x.system = m->system;
+    x.hierarchy = m->hierarchy;
     TRY(place_exprs(p, m->returning.v, m->returning.n, &x.returning));
     if (logical_changes_by_address(m->kind, m->relation)) {
         const Expr *row;

@@ -1,6 +1,7 @@
 /*
  * plan/check.c: the invariants of plans.
  */
+#include "plan/member_scan.h"
 #include "plan/tid_source.h"
 
 typedef struct Check {
@@ -153,6 +154,9 @@ static void check_node(Check *c, const Physical *n)
 {
     ASSERT(n->id == c->nodes++ && n->kind < PHYSICAL_KIND_COUNT); /* P3 */
     ASSERT(n->cost.rows >= 0 && n->cost.total >= 0);
+    for (uint32_t i = 0; n->kind == PHYSICAL_MEMBER_SCAN && i < n->u.members->n_scans; i++) {
+        check_node(c, n->u.members->scans[i].node);
+    }
     if (n->left != NULL) {
         check_node(c, n->left);
     }

@@ -4,6 +4,7 @@
 #include <math.h>
 
 #include "os/thread.h"
+#include "plan/members.h"
 #include "plan/plan_int.h"
 #include "types/array/array.h"
 
@@ -11,7 +12,10 @@ void plan_table_size(const Planner *p, const CatRelation *r, double *out_pages, 
 {
     double pages = 0;
     double rows = 0;
-    if (p->statistics != NULL) {
+    const Hierarchy *h = p->planning_member ? NULL : hierarchy_of(p->plan->statement, r);
+    if (h != NULL) {
+        members_size(p, h, &pages, &rows);
+    } else if (p->statistics != NULL) {
         p->statistics->relation(p->statistics->arg, r, &pages, &rows);
     }
     *out_rows = fmax(1, rows);

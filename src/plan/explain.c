@@ -5,6 +5,7 @@
 
 #include "os/thread.h"
 #include "plan/explain_int.h"
+#include "plan/member_scan.h"
 
 /* ---- costs and what has happened ---- */
 
@@ -285,6 +286,9 @@ static Status node_details(Explain *x, const Shown *s)
     case PHYSICAL_BITMAP_SCAN:
         TRY(explain_condition(x, is_tid_scan(n) ? "TID Cond" : "Recheck Cond", n->u.scan.index_condition));
         return explain_condition(x, "Filter", n->u.scan.condition);
+    case PHYSICAL_MEMBER_SCAN:
+        return explain_keys(x, "Sort Key", &(PhysicalExprs){.exprs = n->u.members->keys, .n = n->u.members->n_keys},
+                            n->u.members->n_keys, n->u.members->order, false);
     case PHYSICAL_FILTER: return explain_first(x, "One-Time Filter", &n->u.filter.condition);
     case PHYSICAL_SEQ_SCAN:
         TRY(n->u.scan.cursor != NULL ? explain_current_of(x, n->u.scan.cursor) : ST_OK);
@@ -595,6 +599,10 @@ static bool shows_source(const Physical *n)
 
 static Status put_children(Explain *x, const Physical *n)
 {
+    for (uint32_t i = 0; n->kind == PHYSICAL_MEMBER_SCAN && i < n->u.members->n_scans; i++) {
+        const PhysicalMembers *m = n->u.members;
+        TRY(put_node(x, m->scans[m->backward ? m->n_scans - 1 - i : i].node, "Member", NULL));
+    }
     if (n->kind == PHYSICAL_APPEND || n->kind == PHYSICAL_MERGE_APPEND) {
         return put_members(x, n);
     }
@@ -658,7 +666,7 @@ static Status put_node(Explain *x, const Physical *n, const char *relationship, 
             break;
         }
     }
-    bool plans = s.node->left != NULL || shows_source(s.node) || subplans.n > 0 || (first && x->plan->n_ctes > 0);
+    bool plans = s.node->left != NULL || s.node->kind == PHYSICAL_MEMBER_SCAN || shows_source(s.node) || subplans.n > 0 || (first && x->plan->n_ctes > 0);
     if (!is_text(x) && plans) {
         explain_open(x, "Plans", "Plans", '[');
     }

@@ -2,6 +2,7 @@
  * plan/explain_title.c: what PostgreSQL calls our nodes.
  */
 #include "plan/explain_int.h"
+#include "plan/member_scan.h"
 
 static Title join_title(const Physical *n)
 {
@@ -68,6 +69,9 @@ Title explain_title(const Physical *n)
     case PHYSICAL_SEQ_SCAN: name = n->u.scan.cursor != NULL ? "Tid Scan" : name; break;
     case PHYSICAL_BITMAP_SCAN: name = is_tid_scan(n) ? "Tid Scan" : "Bitmap Heap Scan"; break;
     case PHYSICAL_SORT: name = n->u.sort.n_presorted > 0 ? "Incremental Sort" : name; break;
+    case PHYSICAL_MEMBER_SCAN:
+        name = n->u.members->n_scans == 0 ? "Result" : n->u.members->n_keys > 0 ? "Merge Append" : "Append";
+        break;
     case PHYSICAL_RESULT: name = n->u.result.n_rows == 1 ? "Result" : "Values Scan"; break;
     case PHYSICAL_NESTED_LOOP:
     case PHYSICAL_HASH_JOIN:

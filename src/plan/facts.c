@@ -7,6 +7,7 @@
 #include "plan/facts.h"
 
 #include "expr/fold.h"
+#include "plan/members.h"
 #include "types/numeric/numeric.h"
 #include "types/place.h"
 
@@ -17,12 +18,14 @@ static const double distinct_default = 200;
 static const CatStatistics *statistics_of(const Planner *p, const Expr *column, const CatRelation *r, int16_t attribute)
 {
     KnownColumn *k = &p->known[column->u.column];
-    if (attribute <= 0 || r->stat_rows < 0 || p->statistics == NULL || p->statistics->column == NULL) {
+    const Hierarchy *h = p->planning_member ? NULL : hierarchy_of(p->plan->statement, r);
+    if (attribute <= 0 || (r->stat_rows < 0 && h == NULL) || p->statistics == NULL || p->statistics->column == NULL) {
         return NULL;
     }
     if (!k->asked) {
         k->asked = true;
-        k->statistics = p->statistics->column(p->statistics->arg, r, attribute);
+        k->statistics = h != NULL ? members_statistics(p, h, attribute)
+                                  : p->statistics->column(p->statistics->arg, r, attribute);
     }
     return k->statistics;
 }

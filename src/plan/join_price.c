@@ -226,6 +226,9 @@ static bool may_use_index(const Planner *p, const Leaf *leaf, const Exprs *conds
     }
     const Exprs *own = leaf->rel == r ? NULL : &leaf->rel->conds;
     const CatRelation *t = r->l->u.scan.relation;
+    if (r->l->u.scan.hierarchy != NULL) {
+        return true; /* its members have indexes of their own */
+    }
     for (uint32_t i = 0; i < t->n_indexes; i++) {
         const CatIndex *x = &t->indexes[i];
         for (uint32_t k = 0; k < x->n_keys && scan_may_use(p, x); k++) {

@@ -5,6 +5,7 @@
  * project that only renames the first columns of its input vanishes: to make that so, the order it wants is handed down.
  */
 #include "expr/fold.h"
+#include "plan/member_scan.h"
 #include "plan/plan_int.h"
 #include "plan/tid_source.h"
 
@@ -228,6 +229,27 @@ static Status lay_scan(Planner *p, Physical *n, Wanted w)
     TRY(s->source != NULL ? lay_source(p, s->source) : compile(p, &s->bounds, &nothing));
     TRY(compile(p, &s->recheck, &own));
     return compile(p, &s->filter, &own);
+}
+
+/* The scans deliver what the node does, and what their own conditions read. */
+static Status lay_members(Planner *p, Physical *n, Wanted w)
+{
+    PhysicalMembers *m = n->u.members;
+    const ExprLayout all = layout_of(n);
+    uint32_t *from;
+    TRY(use_exprs(p, &(PhysicalExprs){.exprs = m->keys, .n = m->n_keys}));
+    TRY(keep_used(p, n, &all, w, &from));
+    for (uint32_t k = 0; k < m->n_keys; k++) {
+        m->key_columns[k] = position(n, m->keys[k]->u.column);
+    }
+    for (MemberScan *scan = m->scans; scan < m->scans + m->n_scans; scan++) {
+        scan->columns = ARENA_ARRAY(p->b.arena, uint32_t, n->n_columns);
+        TRY(scan->columns != NULL ? layout(p, &scan->node, (Wanted){0}) : plan_nomem(p));
+        for (uint32_t i = 0; i < n->n_columns; i++) {
+            scan->columns[i] = position(scan->node, n->ids[i]);
+        }
+    }
+    return compile(p, &m->values, &nothing);
 }
 
 static Status lay_cte_scan(Planner *p, Physical *n, Wanted w)
@@ -704,6 +726,7 @@ static Status lay_kind(Planner *p, Physical **io, Wanted w, uint32_t mark)
     case PHYSICAL_SEQ_SCAN:
     case PHYSICAL_INDEX_SCAN:
     case PHYSICAL_BITMAP_SCAN: return lay_scan(p, n, w);
+    case PHYSICAL_MEMBER_SCAN: return lay_members(p, n, w);
     case PHYSICAL_FUNCTION_SCAN: return compile(p, &n->u.functions.args, &nothing);
     case PHYSICAL_CTE_SCAN:
     case PHYSICAL_WORK_SCAN: return lay_cte_scan(p, n, w);
@@ -759,6 +782,11 @@ static void number(Planner *p, Physical *n)
         n->id = p->plan->n_nodes++;
         if (n->kind == PHYSICAL_BITMAP_SCAN) {
             number_source(p, n->u.scan.source);
+        }
+        for (uint32_t i = 0; n->kind == PHYSICAL_MEMBER_SCAN && i < n->u.members->n_scans; i++) {
+            MemberScan *scan = &n->u.members->scans[i];
+            number(p, scan->node);
+            scan->n_nodes = p->plan->n_nodes - scan->node->id;
         }
         number(p, n->left);
         number(p, n->right);

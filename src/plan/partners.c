@@ -9,6 +9,7 @@
  * This works on physical nodes before their layout, because only then is it known which subqueries have dissolved into joins.
  */
 #include "plan/build.h"
+#include "plan/member_scan.h"
 
 typedef struct Marking {
     Planner *p;
@@ -189,6 +190,9 @@ static Status find_target(const Marking *m, const Physical *n, bool *io_found)
     TRY(plan_deeper(m->p));
     for (uint32_t i = 0; i < m->n_ranges && physical_is_scan(n); i++) {
         *io_found |= n->u.scan.range == m->ranges[i];
+    }
+    for (uint32_t i = 0; i < m->n_ranges && n->kind == PHYSICAL_MEMBER_SCAN; i++) {
+        *io_found |= n->u.members->range == m->ranges[i];
     }
     TRY(find_target(m, n->left, io_found));
     return find_target(m, n->right, io_found);

@@ -33,6 +33,7 @@ typedef enum PhysicalKind {
     PHYSICAL_SEQ_SCAN,      /* pages of a table, with predicates evaluated under the latch */
     PHYSICAL_INDEX_SCAN,    /* TIDs out of an index range, then rows */
     PHYSICAL_BITMAP_SCAN,   /* a set of TIDs (tid_source.h), then rows in the order of their pages */
+    PHYSICAL_MEMBER_SCAN,   /* the scans of a table's partitions or children (member_scan.h) */
     PHYSICAL_FUNCTION_SCAN, /* functions in FROM */
     PHYSICAL_CTE_SCAN,      /* rows of a WITH query that is computed once */
     PHYSICAL_WORK_SCAN,     /* within the step of a PHYSICAL_RECURSIVE: the rows of the last round */
@@ -308,6 +309,7 @@ typedef struct PhysicalModify {
     PhysicalExprs returning; /* over [the row, the child's columns, `system`]; these are the node's output */
     bool old_row;            /* UPDATE, DELETE: something names columns of the row that are not set: fetch them */
     const PhysicalConflict *conflict; /* NULL = none */
+    const struct Hierarchy *hierarchy; /* the tables that get the rows; NULL = `relation` alone */
 } PhysicalModify;
 
 /* WHEN [NOT] MATCHED. An action's child is that of the MERGE; it has no row, range, partners, returning or conflict. */
@@ -327,6 +329,7 @@ typedef struct PhysicalMergeInto {
     /* For a target row that another transaction has changed: */
     const int16_t *attributes; /* by column of the child's chunk: the target's attribute; 0: it is the source's */
     PhysicalExprs on;          /* the join's condition, over the child's chunk; n 0: nothing is updated or deleted */
+    const struct Hierarchy *hierarchy; /* as in PhysicalModify */
 } PhysicalMergeInto;
 
 typedef struct PhysicalLockRows {
@@ -358,6 +361,7 @@ struct Physical {
             PhysicalExprs computed; /* over nothing */
         } result;
         PhysicalScan scan;
+        struct PhysicalMembers *members;
         PhysicalFunctions functions;
         const char *transition_table; /* INPUT: its name; NULL: the rows are those of COPY */
         struct {
@@ -399,6 +403,13 @@ struct Physical {
         PhysicalMergeInto merge_into;
     } u;
 };
+
+static inline const struct Hierarchy *physical_written_hierarchy(const Physical *n)
+{
+    return n->kind == PHYSICAL_MODIFY       ? n->u.modify.hierarchy
+           : n->kind == PHYSICAL_MERGE_INTO ? n->u.merge_into.hierarchy
+                                            : NULL;
+}
 
 static inline bool physical_is_scan(const Physical *n)
 {

@@ -128,6 +128,7 @@ typedef struct Planner {
     KnownColumn *known; /* by ColumnId, of those that the statement came with */
     uint32_t next_place;
     bool aliases; /* there are some */
+    bool planning_member; /* a table stands for its own rows, without those of its children */
     Outer *outer;
     uint32_t n_outers;
     PlanOrder *order; /* for the next build_rel only */

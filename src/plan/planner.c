@@ -4,6 +4,7 @@
 #include "base/guard.h"
 #include "base/work.h"
 #include "os/thread.h"
+#include "plan/member_scan.h"
 #include "plan/plan_int.h"
 
 const PlanSettings plan_settings_default = {
@@ -106,7 +107,7 @@ static bool is_plain(const Physical *n)
     while (n->kind == PHYSICAL_FILTER || n->kind == PHYSICAL_PROJECT || n->kind == PHYSICAL_LIMIT) {
         n = n->left;
     }
-    return physical_is_scan(n);
+    return physical_is_scan(n) || (n->kind == PHYSICAL_MEMBER_SCAN && n->u.members->n_keys == 0);
 }
 
 static Status run(Planner *p, const LogicalStatement *s)

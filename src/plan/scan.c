@@ -1,6 +1,7 @@
 /*
  * plan/scan.c: how a table is read: page by page, by an index, or by a set of TIDs; and which conditions are tested where.
  */
+#include "plan/members.h"
 #include "plan/scan.h"
 
 #include <math.h>
@@ -301,6 +302,9 @@ static Status plan_scan(Planner *p, const Rel *r, const Exprs *conds, PlanOrder 
 
 Status build_scan(Planner *p, const Rel *r, const Exprs *conds, PlanOrder *order, Physical **out)
 {
+    if (r->l->u.scan.hierarchy != NULL) {
+        return members_build_scan(p, r, conds, order, out);
+    }
     Exprs placed = {0};
     bool never = false;
     Match m = {0};
@@ -316,6 +320,9 @@ Status build_scan(Planner *p, const Rel *r, const Exprs *conds, PlanOrder *order
 
 Status scan_price(Planner *p, const Rel *r, const Exprs *conds, PlanOrder *order, PhysicalCost *out, bool *out_by_index)
 {
+    if (r->l->u.scan.hierarchy != NULL) {
+        return members_scan_price(p, r, conds, order, out, out_by_index);
+    }
     Exprs placed = {0};
     bool never = false;
     Match m = {0};

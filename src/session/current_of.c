@@ -5,6 +5,7 @@
  * from (PhysicalPlan.n_places). The portal remembers those of the row that it gave last; one that scrolls has them among the rows that it keeps.
  * The statement asks when it runs, not when it is planned.
  */
+#include "bind/hierarchy.h"
 #include "session/core.h"
 
 void cursor_wants_places(Session *s, Statement *st)
@@ -37,13 +38,23 @@ Status cursor_note_row(Portal *p, const Chunk *c, uint32_t row)
     return ST_OK;
 }
 
+static bool is_or_contains(const LogicalStatement *l, const CatRelation *read, const CatRelation *rel)
+{
+    const Hierarchy *h = hierarchy_of(l, read);
+    bool yes = read->oid == rel->oid;
+    for (uint32_t i = 1; h != NULL && i < h->n_members && !yes; i++) {
+        yes = h->members[i].rel->oid == rel->oid;
+    }
+    return yes;
+}
+
 /* Which of the places is the table's. */
 static Status place_of(Session *s, const Portal *p, const char *cursor, const CatRelation *rel, uint32_t *out)
 {
     const LogicalStatement *l = p->plan->logical;
     uint32_t found = 0;
     for (uint32_t i = 0; i < p->plan->physical->n_places; i++) {
-        if (l->places[i].relation->oid == rel->oid) {
+        if (is_or_contains(l, l->places[i].relation, rel)) {
             *out = i;
             found++;
         }
@@ -81,6 +92,9 @@ Status cursor_row(void *arg, const char *cursor, const CatRelation *rel, Tid *ou
     } else if (p->scrolls || p->places == NULL || p->done) {
         return err_set(&s->error, ST_INVALID_CURSOR_STATE, "cursor \"%s\" is not positioned on a row", cursor);
     }
-    *out_tid = p->places[place];
+    ObjId object = rel->object.id;
+    const Tid tid = p->places[place];
+    TRY(tid.v != 0 && p->plan->logical->hierarchies != NULL ? txn_object_of(&s->cx, s->txn, tid, &object) : ST_OK);
+    *out_tid = object.v == rel->object.id.v ? tid : TID_NONE; /* otherwise it stands on another partition's row */
     return ST_OK;
 }

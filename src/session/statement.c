@@ -512,10 +512,16 @@ static Status plan_lock(Session *s, Plan *p, bool *out_good)
         !plan_suits(p->physical, txn_snapshot_ts(s->txn))) {
         return ST_OK;
     }
-    for (uint32_t i = 0; p->locked_serial != s->own->block.serial && i < p->logical->n_relations; i++) {
+    const bool is_locked = p->locked_serial == s->own->block.serial;
+    for (uint32_t i = 0; (!is_locked || p->logical->hierarchies != NULL) && i < p->logical->n_relations; i++) {
         const CatRelation *used = p->logical->relations[i];
+        const LockMode mode = p->logical->lock_modes[i];
         CatRelation *now;
-        Status st = catalog_open_oid(&s->cx, &s->view, used->oid, p->logical->lock_modes[i], &now);
+        if (is_locked && used->partitioning == NULL && used->n_children == 0) {
+            continue; /* only children can be added without waiting for our lock */
+        }
+        Status st = mode != 0 && !is_locked ? catalog_open_oid(&s->cx, &s->view, used->oid, mode, &now)
+                                            : catalog_relation(&s->cx, &s->view, used->oid, &now);
         if (st == ST_UNDEFINED_TABLE) {
             err_clear(&s->error);
             return ST_OK;

@@ -51,6 +51,7 @@ Status modify_generated(Modify *m, RangeItem *row, bool all)
         set[m->set.v[i].attribute] = true;
     }
     modify_without_generated(m);
+    all |= rel->partitioning != NULL; /* the row may move to another partition, as a new one */
     for (uint32_t i = 0; i < rel->n_columns; i++) {
         const CatColumn *c = &rel->columns[i];
         const Expr *value;

@@ -104,6 +104,7 @@ static Status bind_whens(Modify *m, const AstMergeStmt *q, LogicalWhen *out)
     RangeItem *row;
     ASSERT(m->s->names.v[n_names - 1].item == m->target);
     TRY(modify_row(m, m->target->name, &m->l->u.modify.row_columns, &row));
+    TRY(modify_members(m));
     for (uint32_t i = 0; i < q->whens.count; i++) {
         const AstMergeWhen *w = when_at(q, i);
         m->s->names.n = w->matched ? n_names : n_names - 1;

@@ -260,6 +260,7 @@ static Status finish(Modify *m, const AstOnConflict *conflict, const AstList *re
     }
     m->l->u.modify.relation = m->rel;
     TRY(modify_row(m, m->target->name, &m->l->u.modify.row_columns, &row));
+    TRY(modify_members(m));
     if (m->l->u.modify.kind != LOGICAL_DELETE) {
         TRY(modify_generated(m, row, m->l->u.modify.kind == LOGICAL_INSERT));
     }

@@ -53,6 +53,9 @@ STATUS modify_checks(Modify *m, RangeItem *row, const Expr *const *conditions);
 /* INSERT (names) VALUES (cells) over the items of m->s, and the defaults of all other columns, into m->set. */
 STATUS modify_insert_row(Modify *m, const AstList *names, const AstList *cells, AstOverriding overriding);
 
+/* members.c: gives m->l the target's hierarchy, once it has its row_columns. */
+STATUS modify_members(Modify *m);
+
 /* updatable.c */
 /* Opens the target, and below views what they select from: m->table, m->views. 55000 when a view cannot be changed. */
 STATUS modify_open(Modify *m, const AstRangeVar *rv, AclMode want, LogicalModifyKind kind, Logical **out_scan);

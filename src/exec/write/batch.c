@@ -4,6 +4,7 @@
 #include "exec/write/batch.h"
 
 #include "base/try.h"
+#include "exec/route/route.h"
 #include "exec/scan.h"
 
 enum { BATCH_ARENA_BYTES = 16 * 1024 };
@@ -339,12 +340,18 @@ static STATUS compute_generated(Batch *b)
 
 static STATUS generate_and_check(Batch *b)
 {
-    if (b->kind == LOGICAL_DELETE) {
+    const bool placed = b->writer->placed != NULL;
+    if (b->kind == LOGICAL_DELETE || b->writer->routes) {
         return ST_OK;
     }
     TRY(compute_generated(b));
+    TRY(UNLIKELY(placed) && b->kind == LOGICAL_UPDATE ? target_place_updated(b) : ST_OK);
+    if (UNLIKELY(b->leaves)) {
+        return ST_OK;
+    }
     check_not_null(b);
-    return check_conditions(b);
+    TRY(check_conditions(b));
+    return UNLIKELY(placed) && b->kind == LOGICAL_INSERT ? target_place_inserted(b) : ST_OK;
 }
 
 static STATUS fire_before_insert(Batch *b)
@@ -397,13 +404,18 @@ void batch_new_row(Batch *b, uint32_t i, HeapValue *out_row)
 
 bool batch_refused_by_view(const Batch *b)
 {
-    return b->limit < b->n && b->null_attribute < 0 && b->check >= b->plan->view_checks;
+    return b->limit < b->n && b->null_attribute < 0 && b->check >= b->plan->view_checks &&
+           b->check != BATCH_CHECK_PARTITION;
 }
 
 /* What is shown of a row is all of it: an UPDATE that had no need of the old one reads it now. */
 STATUS batch_violation(Batch *b, Tid tid)
 {
     Writer *w = b->writer;
+    if (b->null_attribute < 0 && b->check == BATCH_CHECK_PARTITION) {
+        batch_new_row(b, b->limit, b->new_row);
+        return write_check_error(w, NULL, false, b->new_row);
+    }
     if (b->null_attribute < 0 && b->plan->logical_checks[b->check].policy != 0) {
         return write_policy_error(w, b->plan->check_names[b->check]);
     }
@@ -547,6 +559,10 @@ STATUS batch_change(Batch *b, uint32_t i, Tid tid, TxnRowResult *out_result, Tid
         if (*out_result != TXN_ROW_OK || b->skipped) {
             return ST_OK;
         }
+    }
+    if (UNLIKELY(b->leaves)) {
+        TRY(target_move(b, tid, out_result, out_tid));
+        return refuse_if_changed_since(b, *out_result);
     }
     ArenaMark mark = arena_mark(&w->scratch);
     Status st = b->kind == LOGICAL_DELETE

@@ -32,6 +32,8 @@ typedef struct BatchSet {
     bool *updated;     /* RowChange.updated; NULL unless the table has triggers */
 } BatchSet;
 
+#define BATCH_CHECK_PARTITION UINT32_MAX /* Batch.check: the partition constraint */
+
 typedef struct Batch {
     Writer *writer;
     const PhysicalModify *plan;
@@ -45,6 +47,7 @@ typedef struct Batch {
     bool reads_old; /* old rows are fetched */
     bool shows_old; /* and their columns shown in `row` */
     bool fires_before;
+    bool leaves;                /* the one row of an UPDATE belongs into another partition now */
     bool skipped;               /* batch_change has answered TXN_ROW_OK, but a trigger has left the row as it was */
     struct BatchBefore *before; /* batch_before.c; NULL unless fires_before */
 

@@ -8,6 +8,7 @@
  * No more rows are locked than are wanted above: the others of a job queue's table are for other sessions.
  */
 #include "base/try.h"
+#include "bind/hierarchy.h"
 #include "exec/exec_int.h"
 
 typedef struct LockRows {
@@ -45,6 +46,14 @@ static STATUS lock_one(Op *op, uint32_t i, ExecPinned *pin, Outcome *out)
     const LogicalRowLock *mode = &plan->modes[i];
     Exec *e = op->exec;
     TxnRowResult result;
+    const Hierarchy *h = hierarchy_of(e->plan->statement, rel);
+    if (h != NULL) {
+        uint32_t member;
+        TRY(hierarchy_member_at(e->cx, e->env->txn, h, pin->tid, &member));
+        ASSERT(member != MEMBER_NONE);
+        rel = h->members[member].rel;
+        pin->table = rel->table;
+    }
     /* LOCK_TRY for NOWAIT as well: the text names the table. */
     LockWait wait = mode->wait == LOCK_WAIT ? LOCK_WAIT : LOCK_TRY;
     Status st = txn_lock_row(e->cx, e->env->txn, rel->table, pin->tid, mode->strength, wait, (TxnSeen){TS_NONE},

@@ -12,6 +12,7 @@
  *  M2  A row is looked at again once at most: it is locked by then.
  */
 #include "base/try.h"
+#include "exec/route/route.h"
 #include "exec/write/merge_when.h"
 #include "exec/scan.h"
 
@@ -67,8 +68,12 @@ static Status merge_into_open(Op *op)
     m->op = op;
     m->plan = &op->node->u.merge_into;
     op->capacity = op->child[0]->capacity;
-    m->rows_max = goes_row_by_row(m->plan) ? 1 : op->capacity < WHEN_ROWS ? op->capacity : WHEN_ROWS;
+    const bool one_by_one = goes_row_by_row(m->plan) || target_goes_row_by_row(op->target);
+    m->rows_max = one_by_one ? 1 : op->capacity < WHEN_ROWS ? op->capacity : WHEN_ROWS;
     TRY(write_open(&m->writer, e->env, &e->budget, &e->arena, m->plan->relation));
+    if (op->target != NULL) {
+        target_adopt_writer(op->target, &m->writer);
+    }
     return whens_open(op, &m->writer, m->rows_max, &m->whens);
 }
 
@@ -115,7 +120,7 @@ static void merge_into_end(Op *op)
     MergeInto *m = op->state;
     const ExecEnv *env = op->exec->env;
     for (LogicalModifyKind kind = LOGICAL_INSERT; kind <= LOGICAL_DELETE && env->changed != NULL; kind++) {
-        if (op->stats.merged[kind] > 0) {
+        if (op->stats.merged[kind] > 0 && (op->target == NULL || kind != LOGICAL_INSERT)) { /* those are routed */
             env->changed(env->changed_arg, m->plan->relation, kind, op->stats.merged[kind]);
         }
     }
@@ -225,7 +230,7 @@ static STATUS write_round(MergeInto *m, const Chunk *in)
 static Status merge_into_step(Op *op, const Chunk *in, ExecAnswer *out_answer)
 {
     MergeInto *m = op->state;
-    const bool hooked = write_has_statement_hooks(op->exec->env, m->plan->relation);
+    const bool hooked = op->target == NULL && write_has_statement_hooks(op->exec->env, m->plan->relation);
     TRY(hooked && !m->begun ? write_statement_begins(op) : ST_OK);
     m->begun = true;
     for (uint32_t first = 0; in != NULL && first < chunk_rows(in); first += m->rows_max) {

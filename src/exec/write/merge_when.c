@@ -4,6 +4,7 @@
 #include "exec/write/merge_when.h"
 
 #include "base/try.h"
+#include "exec/route/route.h"
 
 struct WhenClause {
     const PhysicalWhen *plan;
@@ -43,10 +44,11 @@ STATUS whens_open(Op *op, Writer *writer, uint32_t rows_max, Whens *out)
 static STATUS open_batch(Whens *w, WhenClause *c)
 {
     const PhysicalModify *a = c->plan->action;
-    TRY(batch_set_open(w->op, w->writer, a->set, a->n_set, &c->set));
+    Writer *writer = a->kind == LOGICAL_INSERT && w->op->target != NULL ? &w->op->target->routing->writer : w->writer;
+    TRY(batch_set_open(w->op, writer, a->set, a->n_set, &c->set));
     bool reads_old = (a->kind == LOGICAL_UPDATE && (c->set.keyed || c->set.linked)) ||
                      (a->kind == LOGICAL_DELETE && w->writer->tells_old);
-    return batch_open(w->op, a, w->writer, a->kind, &a->values, &c->set, w->op->capacity, reads_old, a->old_row,
+    return batch_open(w->op, a, writer, a->kind, &a->values, &c->set, w->op->capacity, reads_old, a->old_row,
                       &c->batch);
 }
 
@@ -144,12 +146,14 @@ STATUS whens_write(Whens *w, uint32_t *io_at, TxnRowResult *out_result, Tid *out
     while (b->kind == LOGICAL_INSERT && b->next + n < b->limit && w->taken[at + n] == c) {
         n++;
     }
-    TRY(b->kind == LOGICAL_INSERT ? insert_next(b, n) : batch_change(b, b->next, w->tids[at], out_result, out_tid));
+    TRY(b->writer->routes           ? target_insert(w->op->target, b, n)
+        : b->kind == LOGICAL_INSERT ? insert_next(b, n)
+                                    : batch_change(b, b->next, w->tids[at], out_result, out_tid));
     b->next += n;
     *io_at = at + n;
     if (*out_result == TXN_ROW_OK && !b->skipped) {
         w->op->stats.merged[b->kind] += n;
-        w->op->exec->rows_changed += n;
+        w->op->exec->rows_changed += b->writer->routes ? 0 : n; /* the partitions count theirs */
     }
     return ST_OK;
 }

@@ -12,6 +12,7 @@
 #include "exec/write/modify.h"
 
 #include "base/try.h"
+#include "exec/route/route.h"
 
 enum { BATCH_ROWS = 256 }; /* physical rows of a batch are all in memory */
 
@@ -39,9 +40,13 @@ static Status modify_open(Op *op)
     bool one_by_one = plan->values.in_turn || (plan->conflict != NULL && plan->checks.n > plan->view_checks);
     /* A BEFORE row trigger sees the rows that were written before its own. */
     one_by_one |= plan->relation->fires.before_row != 0;
-    m->hooked = write_has_statement_hooks(e->env, plan->relation);
+    one_by_one |= target_goes_row_by_row(op->target);
+    m->hooked = op->target == NULL && write_has_statement_hooks(e->env, plan->relation);
     m->rows_max = one_by_one ? 1 : m->rows < BATCH_ROWS ? m->rows : BATCH_ROWS;
     Status st = write_open(&m->writer, e->env, &e->budget, &e->arena, plan->relation);
+    if (op->target != NULL) {
+        target_adopt_writer(op->target, &m->writer);
+    }
     if (st == ST_OK) {
         st = batch_set_open(op, &m->writer, plan->set, plan->kind == LOGICAL_DELETE ? 0 : plan->n_set, &m->set);
     }
@@ -109,7 +114,7 @@ static STATUS prepare(Modify *m, Batch *b, const Chunk *child, const uint16_t *s
 void modify_note_changed(Modify *m, uint32_t n)
 {
     m->changed += n;
-    if (m->op == m->op->exec->root) {
+    if ((m->op->target != NULL ? m->op->parent : m->op) == m->op->exec->root) {
         m->op->exec->rows_changed += n;
     }
 }
@@ -283,6 +288,9 @@ static Status modify_step(Op *op, const Chunk *in, ExecAnswer *out_answer)
 uint64_t exec_row_fed(const Exec *e, uint64_t n)
 {
     ASSERT(e->root->node->kind == PHYSICAL_MODIFY);
+    if (e->root->class == &op_route) {
+        return routing_row_fed(e->root);
+    }
     const Modify *m = e->root->state;
     if (e->root->class != &op_modify || m->in == NULL || n >= chunk_rows(m->in)) {
         return UINT64_MAX;

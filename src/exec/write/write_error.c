@@ -164,8 +164,12 @@ STATUS write_check_error(Writer *w, const char *constraint, bool view, HeapValue
         report_end(&r);
         return violated;
     }
-    Status st = err_set(w->env->cx->err, ST_CHECK_VIOLATION,
-                        "new row for relation \"%s\" violates check constraint \"%s\"", w->rel->name, constraint);
+    Error *err = w->env->cx->err;
+    Status st = constraint != NULL
+                    ? err_set(err, ST_CHECK_VIOLATION, "new row for relation \"%s\" violates check constraint \"%s\"",
+                              w->rel->name, constraint)
+                    : err_set(err, ST_CHECK_VIOLATION, "new row for relation \"%s\" violates partition constraint",
+                              w->rel->name);
     add_row(&r, row);
     err_object(w->env->cx->err, schema_name(&r), w->rel->name, NULL, constraint);
     report_end(&r);

@@ -208,7 +208,8 @@ static STATUS tell_references(Writer *w, HeapValue *old_row, HeapValue *new_row)
 
 static STATUS tell_triggers(Writer *w, uint8_t event, HeapValue *old_row, HeapValue *new_row)
 {
-    const RowChange change = {w->rel, w->target, event, event == TRIGGER_UPDATE ? w->updated : NULL, old_row, new_row};
+    const bool *updated = event == TRIGGER_UPDATE ? w->updated : NULL;
+    const RowChange change = {w->rel, w->target, event, updated, old_row, new_row, w->adopts};
     return w->env->triggers->after_row(w->env->triggers->arg, &change);
 }
 

@@ -20,6 +20,9 @@ typedef struct Writer {
     uint8_t before_events;     /* TRIGGER_INSERT etc.: for which rows ExecTriggers.before_row is called, */
     uint8_t after_events;      /* and after_row */
     const bool *updated;       /* RowChange.updated of the row that is being written */
+    bool routes;                /* its rows are only computed here, and written to partitions (route/route.h) */
+    bool adopts;                /* RowChange.moves */
+    struct WriteTarget *placed; /* not NULL: its rows must be checked against the partition constraint */
     Ctx cx; /* the execution's, with `scratch` as its arena */
     Arena scratch;
     uint16_t n_physical;
@@ -75,7 +78,7 @@ STATUS write_key(Writer *w, unsigned index, const HeapValue *row, BTreeBytes *ou
 
 /* The errors, with DETAIL and object fields; `row` may have overflow references. */
 STATUS write_not_null_error(Writer *w, uint32_t attribute, HeapValue *row);
-/* view: `constraint` is the name of a view with CHECK OPTION. */
+/* view: `constraint` is the name of a view with CHECK OPTION. NULL is the partition constraint. */
 STATUS write_check_error(Writer *w, const char *constraint, bool view, HeapValue *row);
 STATUS write_policy_error(Writer *w, const char *policy); /* NULL: none of the permissive ones */
 STATUS write_unique_error(Writer *w, unsigned index, const HeapValue *row);

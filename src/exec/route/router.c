@@ -1,0 +1,210 @@
+/*
+ * exec/route/router.c: from a row to its partition, level by level.
+ */
+#include "base/try.h"
+#include "exec/route/route.h"
+
+/* One partitioned table. */
+struct RouteLevel {
+    const CatRelation *rel;
+    uint16_t columns[PARTITION_KEYS_MAX]; /* of plain keys: their columns in the named table's row */
+    uint16_t *inputs;                     /* the same of what computed keys read */
+    Chunk *view;                          /* of those */
+    ExprState *state;
+    BoundValue key[PARTITION_KEYS_MAX]; /* of the last row */
+};
+
+Status router_open(Op *op, const Hierarchy *h, Router *out)
+{
+    *out = (Router){op, h, ARENA_ARRAY(&op->exec->arena, RouteLevel *, h->n_members + h->n_ancestors), {0}};
+    strbuf_init(&out->key, &op->exec->budget);
+    return out->levels != NULL ? ST_OK : ctx_nomem(op->exec->cx, h->n_members * sizeof *out->levels);
+}
+
+void router_end(Router *r)
+{
+    if (r->levels == NULL) {
+        return;
+    }
+    for (uint32_t i = 0; i < r->h->n_members + r->h->n_ancestors; i++) {
+        expr_state_free(r->levels[i] != NULL ? r->levels[i]->state : NULL);
+    }
+    strbuf_done(&r->key);
+}
+
+static uint16_t named_column(const Hierarchy *h, const Member *m, int attnum)
+{
+    const int16_t named = hierarchy_named_attribute(h, m, (int16_t)attnum);
+    ASSERT(named > 0); /* partitions have exactly their parent's columns */
+    return (uint16_t)(named - 1);
+}
+
+static Status open_computed(Router *r, const Member *m, RouteLevel *level)
+{
+    Exec *e = r->op->exec;
+    const CatComputed *c = m->rel->partitioning->key.computed;
+    ValueType *types = ARENA_ARRAY(&e->arena, ValueType, c->n_inputs);
+    level->inputs = ARENA_ARRAY(&e->arena, uint16_t, c->n_inputs);
+    if (types == NULL || level->inputs == NULL) {
+        return ctx_nomem(e->cx, c->n_inputs * sizeof *types);
+    }
+    for (uint16_t i = 0; i < c->n_inputs; i++) {
+        types[i] = m->rel->columns[c->inputs[i]].value_type;
+        level->inputs[i] = named_column(r->h, m, c->inputs[i] + 1);
+    }
+    TRY(op_new_view(r->op, types, c->n_inputs, &level->view));
+    return expr_state_new(e->cx, c->key_program, &e->expr, r->op->capacity, &e->arena, &level->state);
+}
+
+static Status open_level(Router *r, uint32_t number, const Member *m)
+{
+    const CatIndex *key = &m->rel->partitioning->key;
+    RouteLevel *level = r->levels[number] = ARENA_NEW(&r->op->exec->arena, RouteLevel);
+    if (level == NULL) {
+        return ctx_nomem(r->op->exec->cx, sizeof *level);
+    }
+    level->rel = m->rel;
+    for (uint16_t k = 0; k < key->n_keys; k++) {
+        level->columns[k] = key->columns[k].attnum > 0 ? named_column(r->h, m, key->columns[k].attnum) : 0;
+    }
+    return key->computed != NULL ? open_computed(r, m, level) : ST_OK;
+}
+
+static Status read_key(RouteLevel *level, const Chunk *rows, uint16_t row)
+{
+    const CatIndex *key = &level->rel->partitioning->key;
+    const Vector *computed[PARTITION_KEYS_MAX];
+    if (level->state != NULL) {
+        for (uint32_t i = 0; i < level->view->ncolumns; i++) {
+            vec_ref(&level->view->columns[i], &rows->columns[level->inputs[i]]);
+        }
+        level->view->count = rows->count;
+        TRY(expr_project(level->state, level->view, &row, 1, computed));
+    }
+    for (uint16_t k = 0, n = 0; k < key->n_keys; k++) {
+        const bool is_plain = key->columns[k].attnum > 0;
+        ASSERT(is_plain || level->state != NULL);
+        const Vector *v = is_plain ? &rows->columns[level->columns[k]] : computed[n++];
+        level->key[k].kind = vec_is_null(v, row) ? BOUND_NULL : BOUND_VALUE;
+        memcpy(&level->key[k].value, vec_at(v, row), phys_bytes((PhysType)v->phys));
+    }
+    return ST_OK;
+}
+
+static Status partition_at(Router *r, uint32_t number, const Member *m, const Chunk *rows, uint16_t row, uint32_t *out)
+{
+    TRY(r->levels[number] == NULL ? open_level(r, number, m) : ST_OK);
+    TRY(read_key(r->levels[number], rows, row));
+    return partition_find(r->op->exec->cx, m->rel->partitioning, r->levels[number]->key, &r->key, out);
+}
+
+/* ---- no partition ---- */
+
+static bool may_read_key(Router *r, const CatRelation *rel)
+{
+    const ExecEnv *env = r->op->exec->env;
+    const CatIndex *key = &rel->partitioning->key;
+    CatColumnUse uses[PARTITION_KEYS_MAX];
+    for (uint16_t k = 0; k < key->n_keys; k++) {
+        uses[k] = (CatColumnUse){rel->oid, key->columns[k].attnum, ACL_SELECT, 0};
+    }
+    const bool may =
+        env->view == NULL || catalog_may_use_columns(env->cx, env->view, rel, ACL_SELECT, uses, key->n_keys, 0) == ST_OK;
+    err_clear(env->cx->err);
+    return may;
+}
+
+static Status put_key(Router *r, const RouteLevel *level, StrBuf *out)
+{
+    Ctx *cx = r->op->exec->cx;
+    const CatIndex *key = &level->rel->partitioning->key;
+    FnCtx fx = {.cx = cx, .arena = cx->arena, .facts = r->op->exec->env->facts};
+    for (uint16_t k = 0; k < key->n_keys; k++) {
+        strbuf_puts(out, k == 0 ? "(" : ", ");
+        TRY(catalog_index_key_text(cx, level->rel, key, k, true, fx.facts->names, out));
+    }
+    for (uint16_t k = 0; k < key->n_keys; k++) {
+        strbuf_puts(out, k == 0 ? ") = (" : ", ");
+        if (level->key[k].kind == BOUND_NULL) {
+            strbuf_puts(out, "null");
+        } else {
+            TRY(type_out(&fx, &key->columns[k].type, &level->key[k].value, out));
+        }
+    }
+    return out->failed ? ctx_nomem(cx, out->len) : ST_OK;
+}
+
+static Status no_partition(Router *r, const RouteLevel *level)
+{
+    const ExecEnv *env = r->op->exec->env;
+    CatObject schema = {0};
+    const bool shows = may_read_key(r, level->rel);
+    strbuf_reset(&r->key);
+    TRY(shows ? put_key(r, level, &r->key) : ST_OK);
+    TRY(env->view != NULL ? catalog_object(env->cx, env->view, CAT_SCHEMA, level->rel->schema, &schema) : ST_OK);
+    const Status st =
+        err_set(env->cx->err, ST_CHECK_VIOLATION, "no partition of relation \"%s\" found for row", level->rel->name);
+    if (shows && level->rel->n_children > 0) {
+        err_detail(env->cx->err, "Partition key of the failing row contains %s).", r->key.p);
+    }
+    err_object(env->cx->err, schema.name, level->rel->name, NULL, NULL);
+    return st;
+}
+
+/* ---- rows ---- */
+
+Status router_fits_named(Router *r, const Chunk *rows, uint16_t row, bool *out_fits)
+{
+    *out_fits = true;
+    for (uint32_t i = 0; i < r->h->n_ancestors && *out_fits; i++) {
+        uint32_t partition;
+        TRY(partition_at(r, r->h->n_members + i, &r->h->ancestors[i].table, rows, row, &partition));
+        *out_fits = partition == r->h->ancestors[i].partition;
+    }
+    return ST_OK;
+}
+
+Status router_find(Router *r, const Chunk *rows, uint16_t row, bool reports, uint32_t *out_member)
+{
+    uint32_t at = 0;
+    while (at != MEMBER_NONE && r->h->members[at].rel->partitioning != NULL) {
+        const Member *m = &r->h->members[at];
+        uint32_t partition;
+        TRY(partition_at(r, at, m, rows, row, &partition));
+        const uint32_t next = partition != PARTITION_NONE ? m->partitions[partition] : MEMBER_NONE;
+        if (next == MEMBER_NONE && reports) {
+            return no_partition(r, r->levels[at]);
+        }
+        at = next;
+    }
+    *out_member = at;
+    return ST_OK;
+}
+
+static bool key_reads(const Member *m, const PhysicalModifyColumn *set, uint32_t n_set)
+{
+    const CatIndex *key = m->rel->partitioning != NULL ? &m->rel->partitioning->key : NULL;
+    bool reads = false;
+    for (uint32_t i = 0; key != NULL && i < n_set; i++) {
+        const int16_t attnum = m->attributes[set[i].attribute - 1];
+        for (uint16_t k = 0; k < key->n_keys; k++) {
+            reads |= key->columns[k].attnum == attnum;
+        }
+        for (uint16_t k = 0; key->computed != NULL && k < key->computed->n_inputs; k++) {
+            reads |= key->computed->inputs[k] + 1 == attnum;
+        }
+    }
+    return reads;
+}
+
+bool router_reads(const Hierarchy *h, uint32_t member, const PhysicalModifyColumn *set, uint32_t n_set)
+{
+    bool reads = false;
+    for (uint32_t at = h->members[member].parent; at != MEMBER_NONE; at = h->members[at].parent) {
+        reads |= key_reads(&h->members[at], set, n_set);
+    }
+    for (uint32_t i = 0; i < h->n_ancestors; i++) {
+        reads |= key_reads(&h->ancestors[i].table, set, n_set);
+    }
+    return reads;
+}
