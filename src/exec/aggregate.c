@@ -514,8 +514,8 @@ static STATUS run_sorted_call(Op *op, CallState *c)
     return st;
 }
 
-/* All rows of this pass have been seen. */
-static STATUS finish_pass(Op *op)
+/* The groups have all of their rows. */
+static STATUS finish_calls(Op *op)
 {
     AggregateState *s = op->state;
     Status st = ST_OK;
@@ -524,6 +524,14 @@ static STATUS finish_pass(Op *op)
     }
     s->collected = true;
     s->at = 0;
+    return st;
+}
+
+/* All rows of this pass have been seen. */
+static STATUS finish_pass(Op *op)
+{
+    AggregateState *s = op->state;
+    Status st = finish_calls(op);
     return st != ST_OK || s->plain ? st : spread_close(&s->spread);
 }
 
@@ -635,8 +643,7 @@ static Status aggregate_step(Op *op, const Chunk *in, ExecAnswer *out_answer)
         if (st != ST_OK || s->n_rest == 0) {
             return st;
         }
-        s->collected = true; /* but for what follows in order */
-        s->at = 0;
+        st = finish_calls(op); /* all is collected but for what follows in order */
     }
     if (!s->collected) {
         st = s->any_row ? ST_OK : add_empty_groups(op);

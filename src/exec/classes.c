@@ -26,6 +26,7 @@ static const OpClass *const classes[PHYSICAL_KIND_COUNT] = {
     [PHYSICAL_SORT] = &op_sort,
     [PHYSICAL_LIMIT] = &op_limit,
     [PHYSICAL_APPEND] = &op_append,
+    [PHYSICAL_MERGE_APPEND] = &op_merge_append,
     [PHYSICAL_SET_OPERATION] = &op_set_operation,
     [PHYSICAL_RECURSIVE] = &op_recursive,
     [PHYSICAL_LOCK_ROWS] = &op_lock_rows,

@@ -22,6 +22,7 @@ exec_sources = files(
   'route/route.c',
   'route/router.c',
   'route/target_plan.c',
+  'merge_append.c',
   'nested_loop.c',
   'result.c',
   'rows.c',

@@ -256,21 +256,21 @@ Status build_all_columns(Planner *p, const LogicalColumns *columns, PhysicalExpr
 /* ---- everything ---- */
 
 /* `conds` are left with what is still to be tested on the node's rows. */
-static Status build_kind(Planner *p, const Rel *r, Exprs *conds, Physical **out)
+static Status build_kind(Planner *p, const Rel *r, Exprs *conds, PlanOrder *order, Physical **out)
 {
     switch (r->kind) {
     case LOGICAL_VALUES: return build_values(p, r, out);
     case LOGICAL_FUNCTIONS: return build_functions(p, r, out);
     case LOGICAL_INPUT: return build_input(p, r, out);
     case LOGICAL_CTE_SCAN: return build_cte_scan(p, r, out);
-    case LOGICAL_PROJECT: return build_project(p, r, conds, out);
+    case LOGICAL_PROJECT: return build_project(p, r, conds, order, out);
     case LOGICAL_SET_PROJECT: return build_set_project(p, r, out);
-    case LOGICAL_AGGREGATE: return build_aggregate(p, r, conds, out);
-    case LOGICAL_DISTINCT: return build_distinct(p, r, conds, out);
-    case LOGICAL_SORT: return build_sort(p, r, conds, out);
+    case LOGICAL_AGGREGATE: return build_aggregate(p, r, conds, order, out);
+    case LOGICAL_DISTINCT: return build_distinct(p, r, conds, order, out);
+    case LOGICAL_SORT: return build_sort(p, r, conds, order, out);
     case LOGICAL_LIMIT: return build_limit(p, r, out);
-    case LOGICAL_LOCK: return build_lock(p, r, conds, out);
-    case LOGICAL_SET_OPERATION: return build_set_operation(p, r, conds, out);
+    case LOGICAL_LOCK: return build_lock(p, r, conds, order, out);
+    case LOGICAL_SET_OPERATION: return build_set_operation(p, r, conds, order, out);
     case LOGICAL_RECURSIVE: return build_recursive(p, r, out);
     case LOGICAL_MODIFY: return build_modify(p, r, out);
     case LOGICAL_WINDOW:
@@ -377,10 +377,9 @@ Status build_rel(Planner *p, const Rel *r, Exprs conds, Physical **out)
         return build_scan(p, r, &conds, order, out);
     }
     if (r->kind == LOGICAL_JOIN) {
-        return build_join(p, r, &conds, out);
+        return build_join(p, r, &conds, order, out);
     }
-    TRY(r->kind == LOGICAL_WINDOW ? build_window(p, r, &conds, order, out) : build_kind(p, r, &conds, out));
-    p->limit = -1;
+    TRY(r->kind == LOGICAL_WINDOW ? build_window(p, r, &conds, order, out) : build_kind(p, r, &conds, order, out));
     cost_node(p, *out);
     TRY(build_filter(p, &conds, out));
     return r->kind == LOGICAL_WINDOW && conds.n > 0 ? build_window_end(p, r, &conds, *out) : ST_OK;
@@ -475,6 +474,8 @@ Status build_query(Planner *p, const LogicalQuery *q, Outer *outer, const Logica
     if (outer != NULL) {
         place_begin(p, outer, r->first, r->end, true);
     }
+    PlanOrder one_row = {.limit = 1};
+    p->order = output == NULL ? &one_row : NULL;
     Status st = build_rel(p, output != NULL ? r : rel_without_trimmings(r), (Exprs){0}, out);
     st = st != ST_OK ? st : build_columns(p, output != NULL ? output : &(LogicalColumns){0}, NULL, out);
     if (outer != NULL) {

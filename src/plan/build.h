@@ -2,7 +2,7 @@
  * plan/build.h: what the files of the second pass share. Private.
  *
  * A builder makes the node of one Rel. Those that are given `conds`, what the rows must satisfy, take out what they have passed on or
- * tested; build.c tests the rest on the node's rows.
+ * tested; build.c tests the rest on the node's rows. `order` is what those above wish (order.h), or NULL.
  */
 #ifndef RDB_PLAN_BUILD_H
 #define RDB_PLAN_BUILD_H
@@ -38,19 +38,17 @@ STATUS build_cte_scan(Planner *p, const Rel *r, Physical **out);
 STATUS build_input(Planner *p, const Rel *r, Physical **out);
 
 /* build_select.c */
-STATUS build_project(Planner *p, const Rel *r, Exprs *conds, Physical **out);
+STATUS build_project(Planner *p, const Rel *r, Exprs *conds, PlanOrder *order, Physical **out);
 STATUS build_set_project(Planner *p, const Rel *r, Physical **out);
-STATUS build_aggregate(Planner *p, const Rel *r, Exprs *conds, Physical **out);
-STATUS build_distinct(Planner *p, const Rel *r, Exprs *conds, Physical **out);
-STATUS build_sort(Planner *p, const Rel *r, Exprs *conds, Physical **out);
+STATUS build_aggregate(Planner *p, const Rel *r, Exprs *conds, PlanOrder *order, Physical **out);
+STATUS build_distinct(Planner *p, const Rel *r, Exprs *conds, PlanOrder *order, Physical **out);
+STATUS build_sort(Planner *p, const Rel *r, Exprs *conds, PlanOrder *order, Physical **out);
 /* An expression that a node evaluates over its child's rows: placed, and in the representation of `to` (NULL: any). */
 STATUS build_input_expr(Planner *p, const Expr *e, const ValueType *to, Exprs *inputs);
 /* An EXPR_AGGREGATE or EXPR_WINDOW of an aggregate function, and its inputs. */
 STATUS build_aggregate_call(Planner *p, const Expr *e, Exprs *inputs, PhysicalAggregateCall *out);
-/* Is it a relation that may deliver its rows in the order that is wanted? */
-bool build_gives_order(const Rel *r);
 STATUS build_limit(Planner *p, const Rel *r, Physical **out);
-STATUS build_lock(Planner *p, const Rel *r, Exprs *conds, Physical **out);
+STATUS build_lock(Planner *p, const Rel *r, Exprs *conds, PlanOrder *order, Physical **out);
 
 /* build_window.c */
 /* An upper bound on the numbers of a window's rows ends the scan below it: `io` is the filter with all of the conditions. */
@@ -58,7 +56,7 @@ STATUS build_window_end(Planner *p, const Rel *r, const Exprs *conds, Physical *
 STATUS build_window(Planner *p, const Rel *r, Exprs *conds, PlanOrder *order, Physical **out);
 
 /* build_set.c */
-STATUS build_set_operation(Planner *p, const Rel *r, Exprs *conds, Physical **out);
+STATUS build_set_operation(Planner *p, const Rel *r, Exprs *conds, PlanOrder *order, Physical **out);
 STATUS build_recursive(Planner *p, const Rel *r, Physical **out);
 
 /* build_modify.c */

@@ -1,7 +1,10 @@
 /*
  * plan/build_select.c: select lists, grouping, and the operators behind them: DISTINCT, ORDER BY, LIMIT, FOR UPDATE.
  */
+#include <math.h>
+
 #include "plan/build.h"
+#include "plan/order.h"
 
 /* ---- select lists ---- */
 
@@ -15,7 +18,7 @@ static bool is_copy_with_effects(const Logical *project)
     return (facts & EXPR_HAS_VOLATILE) != 0;
 }
 
-Status build_project(Planner *p, const Rel *r, Exprs *conds, Physical **out)
+Status build_project(Planner *p, const Rel *r, Exprs *conds, PlanOrder *order, Physical **out)
 {
     const Logical *l = r->l;
     const Rel *from = r->left;
@@ -30,7 +33,18 @@ Status build_project(Planner *p, const Rel *r, Exprs *conds, Physical **out)
         Rel one = {.kind = LOGICAL_VALUES, .l = &row};
         return build_values(p, &one, out);
     }
+    PlanOrder through = {0};
+    for (uint32_t i = 0; i < l->u.project.n; i++) { /* the order of rows decides what a volatile function gives for each */
+        order = l->u.project.v[i]->facts & EXPR_HAS_VOLATILE && order != NULL && order->n > 0 ? NULL : order;
+    }
+    if (order_is_limited(order)) {
+        TRY(order_through(p, l, l->u.project.v, l->u.project.n, order, &through));
+        p->order = &through;
+    }
     TRY(build_rel(p, from, below, &n));
+    if (order_is_limited(order)) {
+        order_report(order, order_served_keys(&through));
+    }
     TRY(place_exprs(p, l->u.project.v, l->u.project.n, &exprs));
     TRY(build_node(p, PHYSICAL_PROJECT, n, NULL, out));
     (*out)->u.project = exprs;
@@ -210,97 +224,9 @@ Status build_aggregate_call(Planner *p, const Expr *e, Exprs *inputs, PhysicalAg
     return ST_OK;
 }
 
-static bool is_table(const Rel *r)
+Status build_aggregate(Planner *p, const Rel *r, Exprs *conds, PlanOrder *order, Physical **out)
 {
-    while (r->kind == LOGICAL_FILTER || (r->kind == LOGICAL_LIMIT && r->l->u.limit.barrier)) {
-        r = r->left;
-    }
-    return r->kind == LOGICAL_SCAN;
-}
-
-/*
- * min(column) or max(column) of a whole table: the first row in the order of an index will do, NULLs aside. *out_order has no keys when it
- * is something else.
- */
-static Status extreme(Planner *p, const Rel *r, PlanOrder *out_order, Exprs *conds)
-{
-    const LogicalAggregate *a = &r->l->u.aggregate;
-    const Expr *e = a->keys.n == 0 && a->aggregates.n == 1 ? a->aggregates.v[0] : NULL;
-    const ExprAggregate *x = e != NULL ? e->u.aggregate : NULL;
-    if (x == NULL || x->agg == NULL || x->agg->sort_operator == 0 || x->has_filter || !is_table(r->left)) {
-        return ST_OK;
-    }
-    const Expr **key = ARENA_ARRAY(p->b.arena, const Expr *, 1);
-    PhysicalSortKey *order = ARENA_ARRAY(p->b.arena, PhysicalSortKey, 1);
-    const Expr *is_not_null;
-    if (key == NULL || order == NULL) {
-        return plan_nomem(p);
-    }
-    TRY(place_aliases(p, e->args[0], key));
-    if (key[0]->kind != EXPR_COLUMN) {
-        return ST_OK;
-    }
-    order[0].descending = strcmp(oper_by_oid(x->agg->sort_operator)->name, ">") == 0;
-    *out_order = (PlanOrder){.keys = key, .order = order, .n = 1, .limit = 1, .no_nulls = true};
-    TRY(expr_null_test(&p->b, key[0], true, &is_not_null));
-    return PUSH(p, conds, is_not_null);
-}
-
-/* ---- groups side by side ---- */
-
-/* Would a hash table of the groups go to files, or is it switched off? Calls that want rows in an order of their own need all of them. */
-static Status wants_order(const Planner *p, const LogicalAggregate *a, bool *out)
-{
-    double rows = 1;
-    double width = 0;
-    *out = a->grouping_sets == NULL && a->keys.n > 0;
-    for (uint32_t i = 0; i < a->aggregates.n; i++) {
-        const ExprAggregate *x = a->aggregates.v[i]->u.aggregate;
-        *out &= !x->distinct && x->norder == 0;
-        width += cost_type_width(&a->aggregates.v[i]->type);
-    }
-    for (uint32_t i = 0; i < a->keys.n && *out; i++) {
-        const Expr *key;
-        TRY(place_aliases(p, a->keys.v[i], &key));
-        rows = rows < 1e15 ? rows * cost_distinct(p, key, 1000) : rows;
-        width += cost_type_width(&key->type);
-        *out = !(key->facts & (EXPR_HAS_SUBLINK | EXPR_HAS_VOLATILE)); /* evaluated by the sort, and above it */
-    }
-    *out &= !p->settings->enable_hashagg || cost_spill(p, rows, width) > 0;
-    return ST_OK;
-}
-
-static Status key_order(const Planner *p, const LogicalAggregate *a, PlanOrder *out)
-{
-    const Expr **keys = ARENA_ARRAY(p->b.arena, const Expr *, a->keys.n);
-    PhysicalSortKey *order = ARENA_ARRAY(p->b.arena, PhysicalSortKey, a->keys.n);
-    if (keys == NULL || order == NULL) {
-        return plan_nomem(p);
-    }
-    for (uint32_t i = 0; i < a->keys.n; i++) {
-        TRY(place_aliases(p, a->keys.v[i], &keys[i]));
-    }
-    *out = (PlanOrder){.keys = keys, .order = order, .n = a->keys.n, .limit = -1};
-    return ST_OK;
-}
-
-/* Sorts the input of a group aggregate that did not come in order, when there may be no hash table. */
-static Status sort_groups(Planner *p, const PlanOrder *o, Physical **io)
-{
-    Physical *n;
-    TRY(build_node(p, PHYSICAL_SORT, *io, NULL, &n));
-    n->u.sort.order = o->order;
-    TRY(place_exprs(p, o->keys, o->n, &n->u.sort.keys));
-    cost_node(p, n);
-    *io = n;
-    return ST_OK;
-}
-
-Status build_aggregate(Planner *p, const Rel *r, Exprs *conds, Physical **out)
-{
-    PlanOrder grouped = {0};
     bool sorted;
-    PlanOrder first = {0};
     const Logical *l = r->l;
     const LogicalAggregate *a = &l->u.aggregate;
     PhysicalAggregateCall *calls = ARENA_ARRAY(p->b.arena, PhysicalAggregateCall, a->aggregates.n);
@@ -315,21 +241,7 @@ Status build_aggregate(Planner *p, const Rel *r, Exprs *conds, Physical **out)
     if (a->grouping_sets == NULL && a->keys.n > 0) {
         TRY(build_push_through(p, l, a->keys.v, a->keys.n, conds, &below));
     }
-    TRY(extreme(p, r, &first, &below));
-    p->order = first.n > 0 ? &first : NULL;
-    TRY(wants_order(p, a, &sorted));
-    if (sorted) {
-        TRY(key_order(p, a, &grouped));
-        p->order = is_table(r->left) ? &grouped : NULL;
-    }
-    TRY(build_rel(p, r->left, below, &n));
-    if (first.served) {
-        TRY(build_first(p, 1, &n));
-    }
-    if (sorted && !grouped.served && !p->settings->enable_hashagg) {
-        TRY(sort_groups(p, &grouped, &n));
-        grouped.served = true;
-    }
+    TRY(build_groups_input(p, r, below, order, &n, &sorted));
     for (uint32_t i = 0; i < a->keys.n; i++) {
         TRY(build_input_expr(p, a->keys.v[i], NULL, &inputs));
         types[i] = inputs.v[i]->type;
@@ -351,20 +263,15 @@ Status build_aggregate(Planner *p, const Rel *r, Exprs *conds, Physical **out)
         .n_calls = a->aggregates.n,
         .grouping_values = a->grouping_values,
         .n_groupings = a->groupings.n,
-        .sorted = grouped.served,
+        .sorted = sorted,
     };
     return build_delivers(p, *out, &l->columns, types);
 }
 
 /* ---- operators that pass rows on ---- */
 
-bool build_gives_order(const Rel *r)
-{
-    return is_table(r) || r->kind == LOGICAL_WINDOW || (r->kind == LOGICAL_FILTER && r->left->kind == LOGICAL_WINDOW);
-}
-
 /* Conditions that may be tested before duplicates are dropped: any, as equal rows pass or fail together, unless only some columns count. */
-Status build_distinct(Planner *p, const Rel *r, Exprs *conds, Physical **out)
+Status build_distinct(Planner *p, const Rel *r, Exprs *conds, PlanOrder *order, Physical **out)
 {
     const LogicalExprs *on = &r->l->u.distinct.on;
     Exprs below = {0};
@@ -375,20 +282,28 @@ Status build_distinct(Planner *p, const Rel *r, Exprs *conds, Physical **out)
         TRY(stays ? PUSH(p, &rest, conds->v[i]) : PUSH(p, &below, conds->v[i]));
     }
     *conds = rest;
+    /* The rows that stay keep their order. With ON it matters which ones those are, so the order below stands. */
+    const bool hands_on = order_is_limited(order) && (on->n == 0 || order->n == 0);
+    PlanOrder through = hands_on ? order_prefix(order, order->n) : (PlanOrder){0};
+    if (hands_on) {
+        const Expr *key = on->n > 0 ? on->v[0] : order->n > 0 ? order->keys[0] : NULL;
+        TRY(key != NULL ? place_aliases(p, key, &key) : ST_OK);
+        through.limit *= on->n > 1 || (on->n == 0 && r->l->columns.n > 1) ? 2 : cost_group_rows(p, &key, key != NULL);
+        p->order = &through;
+    }
     TRY(build_rel(p, r->left, below, &n));
+    order_report(hands_on ? order : NULL, order_served_keys(&through));
     TRY(build_node(p, PHYSICAL_DISTINCT, n, NULL, out));
     return on->n > 0 ? place_exprs(p, on->v, on->n, &(*out)->u.distinct.keys)
                      : build_all_columns(p, &r->l->columns, &(*out)->u.distinct.keys);
 }
 
-Status build_sort(Planner *p, const Rel *r, Exprs *conds, Physical **out)
+Status build_sort(Planner *p, const Rel *r, Exprs *conds, PlanOrder *above, Physical **out)
 {
     const Logical *l = r->l;
     uint32_t n_keys = l->u.sort.n;
     PhysicalSortKey *order = ARENA_ARRAY(p->b.arena, PhysicalSortKey, n_keys);
     const Expr **keys = ARENA_ARRAY(p->b.arena, const Expr *, n_keys);
-    double limit = p->limit;
-    Physical *n;
     if (order == NULL || keys == NULL) {
         return plan_nomem(p);
     }
@@ -396,31 +311,27 @@ Status build_sort(Planner *p, const Rel *r, Exprs *conds, Physical **out)
         order[i] = (PhysicalSortKey){l->u.sort.keys[i].descending, l->u.sort.keys[i].nulls_first};
         TRY(place_aliases(p, l->u.sort.keys[i].key, &keys[i]));
     }
-    PlanOrder wanted = {.keys = keys, .order = order, .n = n_keys, .limit = limit};
-    p->order = build_gives_order(r->left) ? &wanted : NULL;
-    TRY(build_rel(p, r->left, *conds, &n));
+    PlanOrder wanted = {.keys = keys, .order = order, .n = n_keys};
+    wanted.limit = above != NULL && above->n == 0 ? above->limit : -1;
+    wanted.partial = wanted.limit >= 0 && p->settings->enable_incremental_sort;
+    p->order = &wanted;
+    TRY(build_rel(p, r->left, *conds, out));
     *conds = (Exprs){0};
-    if (wanted.served) {
-        *out = n;
-        return ST_OK;
-    }
-    TRY(build_node(p, PHYSICAL_SORT, n, NULL, out));
-    (*out)->u.sort.order = order;
-    return place_exprs(p, keys, n_keys, &(*out)->u.sort.keys);
+    return order_complete(p, &wanted, out);
 }
 
-/* Rows that will be read of a sort below; a limit that is not known yet is taken for a tenth, as in PostgreSQL. */
+/* Rows that will be read below a LIMIT; -1: all. A count or offset that is not known yet is taken for that of a page of results. */
 static double limit_rows(const Rel *r)
 {
+    enum { PAGE_ROWS = 50 };
     double rows = 0;
     const Expr *both[2] = {r->count, r->offset};
     for (uint32_t i = 0; i < 2; i++) {
-        if (both[i] != NULL && (!expr_is_const(both[i]) || both[i]->u.value == NULL)) {
-            return -1;
+        if (both[i] != NULL && !expr_is_null_const(both[i])) {
+            rows += expr_is_const(both[i]) ? fmax(0, (double)both[i]->u.value->i64) : PAGE_ROWS;
         }
-        rows += both[i] != NULL ? (double)both[i]->u.value->i64 : 0;
     }
-    return r->count != NULL ? rows : -1;
+    return r->count != NULL && !expr_is_null_const(r->count) ? rows : -1;
 }
 
 /* The keys of ORDER BY, for WITH TIES: between it and LIMIT are only DISTINCT ON and row locks. */
@@ -444,8 +355,8 @@ Status build_limit(Planner *p, const Rel *r, Physical **out)
 {
     Physical *n;
     bool with_ties = r->l->u.limit.with_ties;
-    const Rel *sort = r->left->kind == LOGICAL_PROJECT ? r->left->left : r->left; /* sort_first of rel.c */
-    p->limit = sort->kind == LOGICAL_SORT ? limit_rows(r) : -1;
+    PlanOrder first = {.limit = limit_rows(r)};
+    p->order = &first;
     TRY(build_rel(p, r->left, (Exprs){0}, &n));
     TRY(build_node(p, PHYSICAL_LIMIT, n, NULL, out));
     if (r->count != NULL) {
@@ -458,13 +369,15 @@ Status build_limit(Planner *p, const Rel *r, Physical **out)
         return build_ties(p, r->l->left, &(*out)->u.limit.ties);
     }
     unsigned facts = (r->count != NULL ? r->count->facts : 0u) | (r->offset != NULL ? r->offset->facts : 0u);
-    Physical *top = n->kind == PHYSICAL_PROJECT ? n->left : n;
-    if (top->kind == PHYSICAL_SORT && r->count != NULL && !(facts & EXPR_HAS_VOLATILE)) { /* evaluated twice */
-        const Expr *both[2] = {r->count, r->offset};
-        TRY(place_exprs(p, both, r->offset != NULL ? 2 : 1, &top->u.sort.top));
-        cost_node(p, top);
+    const Physical *top = n->kind == PHYSICAL_PROJECT ? n->left : n;
+    if ((top->kind != PHYSICAL_SORT && top->kind != PHYSICAL_MERGE_APPEND) || r->count == NULL ||
+        (facts & EXPR_HAS_VOLATILE)) { /* they are evaluated again */
+        return ST_OK;
     }
-    return ST_OK;
+    const Expr *both[2] = {r->count, r->offset};
+    PhysicalExprs enough;
+    TRY(place_exprs(p, both, r->offset != NULL ? 2 : 1, &enough));
+    return order_bound_sorts(p, n, &enough);
 }
 
 /* The FROM item whose scan produces the column, which projects hand up, whether they were dropped or not. */
@@ -502,7 +415,7 @@ static Status build_row_columns(Planner *p, const ColumnId *ids, uint32_t n, uin
 }
 
 /* Rows that fail a condition are not locked; a volatile one may depend on the lock. */
-Status build_lock(Planner *p, const Rel *r, Exprs *conds, Physical **out)
+Status build_lock(Planner *p, const Rel *r, Exprs *conds, PlanOrder *order, Physical **out)
 {
     Exprs below = {0};
     Exprs above = {0};
@@ -518,6 +431,7 @@ Status build_lock(Planner *p, const Rel *r, Exprs *conds, Physical **out)
         TRY(PUSH(p, conds->v[i]->facts & EXPR_HAS_VOLATILE ? &above : &below, conds->v[i]));
     }
     *conds = above;
+    p->order = order != NULL && order->n == 0 ? order : NULL; /* a row that was waited for may have left its place in an order */
     TRY(build_rel(p, r->left, below, &from));
     TRY(build_row_columns(p, l->u.lock.rows, n, rows, ranges));
     TRY(build_node(p, PHYSICAL_LOCK_ROWS, from, NULL, out));

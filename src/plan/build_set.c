@@ -2,6 +2,7 @@
  * plan/build_set.c: UNION, INTERSECT, EXCEPT and WITH RECURSIVE: two inputs with equal columns by position.
  */
 #include "plan/build.h"
+#include "plan/order.h"
 
 /* What columns of a set operation are on one side. */
 static Status side_columns(Planner *p, const Logical *l, const Logical *side, const Expr *const **out)
@@ -17,31 +18,57 @@ static Status side_columns(Planner *p, const Logical *l, const Logical *side, co
     return ST_OK;
 }
 
-static Status build_side(Planner *p, const Rel *r, const Rel *from, const Logical *side, Exprs *conds, Physical **out)
+typedef struct Side {
+    const Logical *l;
+    PlanOrder order; /* in its own terms */
+    Physical *node;
+} Side;
+
+/* `order` NULL: any, and all rows. */
+static Status build_side(Planner *p, const Rel *r, const Rel *from, Exprs *conds, const PlanOrder *order, Side *io)
 {
-    const LogicalColumns columns = {side->columns.v, r->l->columns.n};
     const Expr *const *v;
     Exprs below = {0};
-    TRY(side_columns(p, r->l, side, &v));
-    TRY(build_push_through(p, r->l, v, columns.n, conds, &below));
-    TRY(build_rel(p, from, below, out));
-    return build_columns(p, &columns, &r->l->columns, out);
+    TRY(side_columns(p, r->l, io->l, &v));
+    TRY(build_push_through(p, r->l, v, r->l->columns.n, conds, &below));
+    if (order != NULL) {
+        TRY(order_through(p, r->l, v, r->l->columns.n, order, &io->order));
+        p->order = &io->order;
+    }
+    return build_rel(p, from, below, &io->node);
 }
 
-static Status build_both_sides(Planner *p, const Rel *r, Exprs *conds, Physical **out)
+/* For how many keys the sides are merged. If one has the order, the other is sorted. */
+static uint32_t merged_keys(const Side sides[2])
+{
+    const bool helps = order_served_keys(&sides[0].order) > 0 || order_served_keys(&sides[1].order) > 0;
+    return helps && sides[0].order.n == sides[1].order.n ? sides[0].order.n : 0;
+}
+
+static Status build_both_sides(Planner *p, const Rel *r, Exprs *conds, PlanOrder *order, Physical **out)
 {
     const Logical *l = r->l;
     LogicalSetKind kind = l->u.set_operation.kind;
     bool is_union = kind == LOGICAL_UNION || kind == LOGICAL_UNION_ALL;
     Exprs again = *conds;
-    Physical *left;
-    Physical *right;
-    TRY(build_side(p, r, r->left, l->left, &again, &left));
-    TRY(build_side(p, r, r->right, l->right, conds, &right));
-    TRY(build_node(p, is_union ? PHYSICAL_APPEND : PHYSICAL_SET_OPERATION, left, right, out));
+    Side sides[2] = {{.l = l->left}, {.l = l->right}};
+    order = is_union && order_is_limited(order) ? order : NULL;
+    TRY(build_side(p, r, r->left, &again, order, &sides[0]));
+    TRY(build_side(p, r, r->right, conds, order, &sides[1]));
+    const uint32_t n_keys = merged_keys(sides);
+    for (Side *s = sides; s < sides + 2; s++) {
+        TRY(n_keys > 0 ? order_complete(p, &s->order, &s->node) : ST_OK);
+        TRY(build_columns(p, &(LogicalColumns){s->l->columns.v, l->columns.n}, &l->columns, &s->node));
+    }
+    const PhysicalKind both = !is_union ? PHYSICAL_SET_OPERATION : n_keys > 0 ? PHYSICAL_MERGE_APPEND : PHYSICAL_APPEND;
+    TRY(build_node(p, both, sides[0].node, sides[1].node, out));
     TRY(build_delivers(p, *out, &l->columns, NULL));
     if (!is_union) {
         (*out)->u.set_operation.kind = kind;
+    } else if (order != NULL && n_keys > 0) {
+        (*out)->u.sort.order = order->order;
+        TRY(place_exprs(p, order->keys, n_keys, &(*out)->u.sort.keys));
+        order_report(order, n_keys);
     }
     if (kind == LOGICAL_UNION) {
         cost_node(p, *out);
@@ -55,15 +82,15 @@ static Status build_both_sides(Planner *p, const Rel *r, Exprs *conds, Physical 
  * The rows that EXCEPT removes must not be shown to a condition that may fail, or that tells equal values apart: x::text = '1.0' would take
  * 1.00 from the right side, and so let 1.0 of the left one through. Leakproof functions do neither.
  */
-Status build_set_operation(Planner *p, const Rel *r, Exprs *conds, Physical **out)
+Status build_set_operation(Planner *p, const Rel *r, Exprs *conds, PlanOrder *order, Physical **out)
 {
     LogicalSetKind kind = r->l->u.set_operation.kind;
     if (kind != LOGICAL_EXCEPT && kind != LOGICAL_EXCEPT_ALL) {
-        return build_both_sides(p, r, conds, out);
+        return build_both_sides(p, r, conds, order, out);
     }
     Exprs leakproof = {0};
     TRY(build_take_leakproof(p, conds, &leakproof));
-    TRY(build_both_sides(p, r, &leakproof, out));
+    TRY(build_both_sides(p, r, &leakproof, NULL, out));
     return plan_append(p, conds, &leakproof);
 }
 

@@ -8,6 +8,7 @@
 
 #include "expr/pred.h"
 #include "parse/ast.h"
+#include "plan/order.h"
 
 /* ---- order ---- */
 
@@ -45,10 +46,9 @@ static Status is_prefix(const Planner *p, const PlanOrder *wanted, const PlanOrd
 static Status build_sorted(Planner *p, const Rel *r, const LogicalWindow *w, Exprs conds, Physical **out)
 {
     PlanOrder mine;
-    Physical *n;
     TRY(window_order(p, w, &mine));
     p->given = (PlanOrder){0};
-    p->order = mine.n > 0 && build_gives_order(r->left) ? &mine : NULL;
+    p->order = mine.n > 0 ? &mine : NULL;
     TRY(build_rel(p, r->left, conds, out));
     bool is_window =
         r->left->kind == LOGICAL_WINDOW || (r->left->kind == LOGICAL_FILTER && r->left->left->kind == LOGICAL_WINDOW);
@@ -56,11 +56,7 @@ static Status build_sorted(Planner *p, const Rel *r, const LogicalWindow *w, Exp
         p->given = is_window ? p->given : mine;
         return ST_OK;
     }
-    TRY(build_node(p, PHYSICAL_SORT, *out, NULL, &n));
-    n->u.sort.order = mine.order;
-    TRY(place_exprs(p, mine.keys, mine.n, &n->u.sort.keys));
-    cost_node(p, n);
-    *out = n;
+    TRY(order_complete(p, &mine, out));
     p->given = mine;
     return ST_OK;
 }

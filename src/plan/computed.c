@@ -50,36 +50,6 @@ Status index_condition(Planner *p, const Expr *cond, const Expr *key, const Expr
 
 /* ---- predicates ---- */
 
-static Status put_param(void *arg, const ExprBuilder *b, const Expr *e, const Expr **out)
-{
-    const ExprParam *params = arg;
-    *out = e;
-    if (e->kind != EXPR_PARAM || e->op != EXPR_PARAM_EXTERN) {
-        return ST_OK;
-    }
-    const ExprParam *p = &params[e->u.number - 1];
-    return expr_const(b, &e->type, p->is_null ? NULL : &p->value, -1, out);
-}
-
-/* The conditions as they are for the one execution that the plan is for. */
-static Status with_params(Planner *p, const Exprs *conds, Exprs *out)
-{
-    const ExprParam *params = p->statistics != NULL ? p->statistics->params : NULL;
-    if (params == NULL) {
-        *out = *conds;
-        return ST_OK;
-    }
-    for (uint32_t i = 0; i < conds->n; i++) {
-        const Expr *e = conds->v[i];
-        if (e->facts & EXPR_HAS_PARAM) {
-            TRY(expr_rewrite(&p->b, e, put_param, (void *)(uintptr_t)params, &e));
-            TRY(expr_fold(&p->b, NULL, e, &e));
-        }
-        TRY(PUSH(p, out, e));
-    }
-    return ST_OK;
-}
-
 typedef struct Parts {
     Planner *p;
     const CatRelation *rel;
@@ -137,8 +107,7 @@ static Status depends_on_params(Planner *p, const ColumnId *ids, const Exprs *co
 Status index_implied(Planner *p, const CatRelation *rel, const ColumnId *ids, const Exprs *conds, const CatComputed *c,
                      bool *out, bool *out_wants_params)
 {
-    Parts x = {.p = p, .rel = rel, .ids = ids, .implied = true};
-    TRY(with_params(p, conds, &x.conds));
+    Parts x = {.p = p, .rel = rel, .ids = ids, .conds = *conds, .implied = true};
     TRY(expr_conjuncts(c->predicate, check_part, &x, p->cx->err));
     *out = x.implied;
     *out_wants_params = false;

@@ -65,15 +65,15 @@ double cost_sort(const Planner *p, double rows, double width)
  * Combinations of the keys' values. Those of several keys are not all there: a tenth of the rows at most. And a part of a table's rows has
  * a part of its values only (Yao's formula, as estimate_num_groups has it).
  */
-static double groups(const Planner *p, const PhysicalExprs *e, uint32_t keys, double rows)
+double cost_groups(const Planner *p, const Expr *const *e, uint32_t keys, double rows)
 {
     double n = 1;
     double most = 1;
     double all = rows;
     for (uint32_t i = 0; i < keys; i++) {
         int16_t attribute;
-        const CatRelation *r = cost_table(p, e->exprs[i], &attribute);
-        double distinct = cost_distinct(p, e->exprs[i], rows);
+        const CatRelation *r = cost_table(p, e[i], &attribute);
+        double distinct = cost_distinct(p, e[i], rows);
         double pages;
         if (r != NULL && i == 0) {
             plan_table_size(p, r, &pages, &all);
@@ -90,14 +90,28 @@ static double groups(const Planner *p, const PhysicalExprs *e, uint32_t keys, do
     return fmax(1, ceil(fmin(n, rows)));
 }
 
+double cost_group_rows(const Planner *p, const Expr *const *keys, uint32_t n)
+{
+    enum { GUESS = 10 };
+    int16_t attribute;
+    const CatRelation *r = n > 0 ? cost_table(p, keys[0], &attribute) : NULL;
+    double pages, rows;
+    if (r == NULL) {
+        return GUESS;
+    }
+    plan_table_size(p, r, &pages, &rows);
+    return rows / cost_groups(p, keys, n, rows);
+}
+
 /* Rows are sorted group by group, so a limit ends the source after the group that its last row is in. */
 double cost_in_order(const Planner *p, const PlanOrder *o, uint32_t n_sorted, const PhysicalCost *source)
 {
     const double rows = fmax(1, source->rows);
     if (n_sorted == 0 && o->n > 0) {
-        return source->total + cost_sort(p, rows, source->width);
+        const double kept = o->limit >= 0 ? fmin(rows, 2 * o->limit + 2) : rows;
+        return source->total + cost_sort(p, kept, source->width) * rows / kept;
     }
-    const double group = n_sorted < o->n ? rows / groups(p, &(PhysicalExprs){.exprs = o->keys}, n_sorted, rows) : 0;
+    const double group = n_sorted < o->n ? rows / cost_groups(p, o->keys, n_sorted, rows) : 0;
     const double read = o->limit >= 0 ? fmin(rows, o->limit + group) : rows;
     const double sorting = group > 0 ? read / group * cost_sort(p, group, source->width) : 0;
     return source->startup + (source->total - source->startup) * read / rows + sorting;
@@ -181,12 +195,13 @@ void cost_node(const Planner *p, Physical *n)
         out->total += out->rows * c->cpu_tuple_cost;
         break;
     case PHYSICAL_AGGREGATE:
-        rows = groups(p, &n->u.aggregate.inputs, n->u.aggregate.n_keys, l->rows);
+        rows = cost_groups(p, n->u.aggregate.inputs.exprs, n->u.aggregate.n_keys, l->rows);
         out->startup = l->total + l->rows * (n->u.aggregate.n_keys + n->u.aggregate.n_calls) * c->cpu_operator_cost;
         if (n->u.aggregate.n_keys > 0 && !n->u.aggregate.sorted) {
             out->startup += cost_spill(p, rows, l->width) + (c->enable_hashagg ? 0 : COST_DISABLED);
         }
         *out = (PhysicalCost){out->startup, out->startup + rows * c->cpu_tuple_cost, rows, l->width};
+        out->startup = n->u.aggregate.sorted ? l->startup : out->startup;
         break;
     case PHYSICAL_WINDOW:
         *out = *l;
@@ -196,7 +211,7 @@ void cost_node(const Planner *p, Physical *n)
         break;
     case PHYSICAL_DISTINCT:
         *out = *l;
-        out->rows = groups(p, &n->u.distinct.keys, n->u.distinct.keys.n, l->rows);
+        out->rows = cost_groups(p, n->u.distinct.keys.exprs, n->u.distinct.keys.n, l->rows);
         out->total += l->rows * n->u.distinct.keys.n * c->cpu_operator_cost;
         break;
     case PHYSICAL_SORT: cost_sort_node(p, n, l); break;

@@ -323,7 +323,7 @@ static Status join_full(Group *g, const Rel *r, Physical **out)
     return build_filter(g->p, &g->conds, out);
 }
 
-static Status join_group(Group *g, const Rel *r, Physical **out)
+static Status join_group(Group *g, const Rel *r, PlanOrder *order, Physical **out)
 {
     const JoinTree *tree;
     TRY(collect(g, r, false, 0));
@@ -331,22 +331,23 @@ static Status join_group(Group *g, const Rel *r, Physical **out)
     TRY(join_imply(g));
     TRY(build_leaves(g));
     TRY(join_order(g, &tree));
+    TRY(join_for_first_rows(g, order, &tree));
     join_place_late(g, tree);
     TRY(join_make(g, tree, out));
     return build_filter(g->p, &g->conds, out);
 }
 
-Status build_join(Planner *p, const Rel *r, const Exprs *conds, Physical **out)
+Status build_join(Planner *p, const Rel *r, const Exprs *conds, PlanOrder *order, Physical **out)
 {
     Arena scratch;
-    Group g = {.p = p, .v = ARENA_ARRAY(p->b.arena, Leaf, LEAVES_MAX), .scratch = &scratch};
+    Group g = {.p = p, .v = ARENA_ARRAY(p->b.arena, Leaf, LEAVES_MAX), .scratch = &scratch, .first_part = 1};
     if (g.v == NULL) {
         return plan_nomem(p);
     }
     arena_init(&scratch, p->cx->budget, SCRATCH_BYTES);
     Status st = add_conds(p, conds, &g.conds);
     if (st == ST_OK) {
-        st = reduced(p, r, &g.conds) == LOGICAL_FULL ? join_full(&g, r, out) : join_group(&g, r, out);
+        st = reduced(p, r, &g.conds) == LOGICAL_FULL ? join_full(&g, r, out) : join_group(&g, r, order, out);
     }
     arena_done(&scratch);
     return st;

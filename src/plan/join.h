@@ -4,8 +4,10 @@
  *   join.c         joins that hang together are one *group*: its leaves, and the conditions on them
  *   join_equal.c   what equalities say beside what is written
  *   join_order.c   in which order the leaves are joined: by estimates, nothing is built
+ *   join_first.c   another order, when only the first rows are wanted
  *   join_price.c   those estimates
  *   join_method.c  making the nodes
+ *   join_unique.c  left joins that may be dropped
  *   join_merge.c   merge joins: inputs in order
  *
  * Sets of leaves are masks. A leaf of kind INNER goes where it is cheapest. The right side of an outer, semi or anti join is one leaf too,
@@ -65,6 +67,8 @@ typedef struct Group {
     PLAN_VEC(Edge) edges;
     Exprs conds;    /* not yet given to leaves or edges; then: to be computed for each row of the result */
     Arena *scratch; /* for estimates */
+    double first_part; /* of the rows, that will be read; 1 but in join_first.c, */
+    bool keeps_order;  /* which may also allow only methods that keep the order of their left side */
 } Group;
 
 typedef enum JoinMethod {
@@ -151,6 +155,18 @@ STATUS join_imply(Group *g);
 /* ---- join_order.c ---- */
 
 STATUS join_order(Group *g, const JoinTree **out);
+/* After join_order: a greedy order that begins with this leaf, which needs no other and has this cost. */
+STATUS join_order_from(Group *g, uint32_t first, const PhysicalCost *cost, const JoinTree **out);
+
+/* ---- join_first.c ---- */
+
+/* Replaces the order that join_order has chosen, and the plan of its first leaf, if that suits the wish `o` (or NULL) better. */
+STATUS join_for_first_rows(Group *g, PlanOrder *o, const JoinTree **io);
+
+/* ---- join_unique.c ---- */
+
+/* Is the leaf the right side of a left join with these conditions, in which each row has one partner at most? */
+STATUS join_has_one_partner(const Group *g, uint64_t leaf, const Exprs *conds, bool *out);
 
 /* ---- join_price.c ---- */
 

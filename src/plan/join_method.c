@@ -243,6 +243,7 @@ Status join_make(Group *g, const JoinTree *t, Physical **out)
     TRY(plan_deeper(g->p));
     TRY(join_conditions(g, t->left->leaves, t->right->leaves, &conds, &above));
     TRY(make_join(g, t, needy != NULL ? needy->kind : LOGICAL_INNER, &conds, out));
+    TRY(needy != NULL ? join_has_one_partner(g, t->right->leaves, &conds, &(*out)->u.join.at_most_one) : ST_OK);
     (*out)->cost = t->cost;
     TRY(build_filter(g->p, &above, out));
     (*out)->cost = t->cost;

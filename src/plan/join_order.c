@@ -145,16 +145,17 @@ static Status best_next(Group *g, const JoinTree *have, const JoinTree *leaves, 
     return ST_OK;
 }
 
-static Status leaf_by_leaf(Group *g, const JoinTree **out)
+Status join_order_from(Group *g, uint32_t first, const PhysicalCost *cost, const JoinTree **out)
 {
-    JoinTree *leaves = ARENA_ARRAY(g->scratch, JoinTree, 2 * LEAVES_MAX);
+    JoinTree *leaves = ARENA_ARRAY(g->scratch, JoinTree, 2 * (size_t)g->n);
     if (leaves == NULL) {
         return plan_nomem(g->p);
     }
     for (uint32_t i = 0; i < g->n; i++) {
         leaves[i] = leaf_tree(g, i);
     }
-    const JoinTree *have = &leaves[choose_first(g)];
+    leaves[first].cost = *cost;
+    const JoinTree *have = &leaves[first];
     for (uint32_t i = 1; i < g->n; i++) {
         JoinTree *next = &leaves[g->n + i];
         TRY(best_next(g, have, leaves, true, next));
@@ -176,5 +177,9 @@ Status join_order(Group *g, const JoinTree **out)
     if (g->n <= LEAVES_EXACT) {
         TRY(all_orders(g, out));
     }
-    return *out != NULL && (*out)->leaves != 0 ? ST_OK : leaf_by_leaf(g, out);
+    if (*out != NULL && (*out)->leaves != 0) {
+        return ST_OK;
+    }
+    const uint32_t first = choose_first(g);
+    return join_order_from(g, first, &g->v[first].plan->cost, out);
 }

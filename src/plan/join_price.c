@@ -5,6 +5,7 @@
 #include <math.h>
 
 #include "plan/join.h"
+#include "plan/order.h"
 
 /* ---- rows ---- */
 
@@ -177,7 +178,7 @@ PhysicalCost join_loop_cost(const Planner *p, const PhysicalCost *left, const Ph
     const PlanSettings *c = p->settings;
     double each = again ? right->total : right->rows * c->cpu_operator_cost;
     return (PhysicalCost){
-        .startup = left->startup + right->startup,
+        .startup = left->startup + (again ? right->startup : right->total),
         .total = left->total + (again ? 0 : right->total) +
                  left->rows * (each + right->rows * (c->cpu_tuple_cost + n_conds * c->cpu_operator_cost)),
         .width = left->width + right->width,
@@ -195,20 +196,29 @@ typedef struct Choice {
 
 /* ---- look-ups by index ---- */
 
-/* Does one of the conditions name this column of the table on one side, as it is or under a cast? */
+typedef struct Naming {
+    const Planner *p;
+    const Rel *scan;
+    int16_t attribute;
+} Naming;
+
+static bool is_attribute(void *arg, ColumnId id)
+{
+    const Naming *n = arg;
+    const Column *c = plan_column(n->p, id);
+    return c->producer == n->scan->l && n->scan->l->u.scan.attributes[c->index] == n->attribute;
+}
+
+/* Does one of the conditions name this column of the table? */
 static bool is_named(const Planner *p, const Rel *scan, const Exprs *conds, int16_t attribute)
 {
+    Naming naming = {p, scan, attribute};
+    Error ignored; /* too deep a condition names nothing */
+    err_clear(&ignored);
     for (uint32_t i = 0; i < conds->n; i++) {
-        for (uint32_t k = 0; k < conds->v[i]->nargs; k++) {
-            const Expr *e = conds->v[i]->args[k];
-            int16_t named = 0;
-            while (e->kind == EXPR_CALL && e->nargs == 1) {
-                e = e->args[0];
-            }
-            if (e->kind == EXPR_COLUMN && rel_has(scan, plan_column(p, e->u.column)->place) &&
-                cost_table(p, e, &named) != NULL && named == attribute) {
-                return true;
-            }
+        bool named = false;
+        if (expr_uses_columns(conds->v[i], is_attribute, &naming, &ignored, &named) == ST_OK && named) {
+            return true;
         }
     }
     return false;
@@ -223,6 +233,9 @@ static bool may_use_index(const Planner *p, const Leaf *leaf, const Exprs *conds
     const Rel *r = leaf->rel->kind == LOGICAL_FILTER ? leaf->rel->left : leaf->rel;
     if (r->kind != LOGICAL_SCAN || !p->settings->enable_indexscan) {
         return false;
+    }
+    if (is_named(p, r, conds, ATTRIBUTE_CTID)) {
+        return true;
     }
     const Exprs *own = leaf->rel == r ? NULL : &leaf->rel->conds;
     const CatRelation *t = r->l->u.scan.relation;
@@ -287,6 +300,27 @@ static Status price_in_order(Group *g, const Leaf *leaf, const Exprs *conds, uin
     return order.n > 0 ? price_scan(p, leaf, &(Exprs){0}, &order, out) : ST_OK;
 }
 
+/*
+ * A view or subquery that takes the join's conditions down to its indexes, planned for one row of the other side at a time. Not where rows are
+ * changed or locked: a second look at one takes a subquery's row as it was, and would not test those conditions again (partners.c).
+ */
+static Status price_subquery(Planner *p, const Leaf *leaf, const Exprs *conds, Lookup *out)
+{
+    enum { LOOKUP_COST_MIN = 4 };
+    const Rel *r = leaf->rel->kind == LOGICAL_FILTER ? leaf->rel->left : leaf->rel;
+    const double whole = leaf->plan->cost.total;
+    Exprs all = {0};
+    if (r->kind == LOGICAL_SCAN || out->in_order || p->in_trial || !p->plan->statement->read_only ||
+        LOOKUP_COST_MIN * out->loops > whole || !trial_is_repeatable(leaf->rel)) {
+        return ST_OK;
+    }
+    TRY(add_plain(p, &leaf->conds, &all));
+    TRY(add_plain(p, conds, &all));
+    TRY(trial_price(p, leaf->rel, &all, NULL, &out->cost));
+    out->found = out->cost.total < whole / 2;
+    return ST_OK;
+}
+
 /* As if the leaf were read as `out` says. What that makes, expressions and parameters, is forgotten at once. */
 static Status new_lookup(Group *g, const Leaf *leaf, uint64_t left, uint64_t right, Lookup *out)
 {
@@ -304,6 +338,8 @@ static Status new_lookup(Group *g, const Leaf *leaf, uint64_t left, uint64_t rig
     if (st == ST_OK && may_use_index(p, leaf, &conds)) {
         st =
             out->in_order ? price_in_order(g, leaf, &conds, left | right, out) : price_scan(p, leaf, &conds, NULL, out);
+    } else if (st == ST_OK) {
+        st = price_subquery(p, leaf, &conds, out);
     }
     p->b.arena = before.b.arena;
     p->outer = before.outer;
@@ -339,11 +375,17 @@ static Status lookup(const Choice *c, Leaf *leaf, double loops, bool in_order, c
 
 /* ---- the choice ---- */
 
+/* What the rows cost that will be read. */
+static double price(const Group *g, const PhysicalCost *cost)
+{
+    return g->first_part < 1 ? cost->startup + (cost->total - cost->startup) * g->first_part : cost->total;
+}
+
 static void consider(const Choice *c, JoinMethod method, PhysicalCost cost)
 {
     cost.rows = c->rows;
     cost.total += c->rows * c->g->p->settings->cpu_tuple_cost;
-    if (c->io->leaves == 0 || cost.total < c->io->cost.total) {
+    if (c->io->leaves == 0 || price(c->g, &cost) < price(c->g, &c->io->cost)) {
         *c->io = (JoinTree){.leaves = c->left->leaves | c->right->leaves,
                             .near = c->left->near | c->right->near,
                             .method = method,
@@ -408,7 +450,7 @@ static Status consider_merge(const Choice *c)
 static bool may_pay(const Choice *c, double left_total, double loops)
 {
     const PlanSettings *s = c->g->p->settings;
-    return c->io->leaves == 0 || left_total + loops * 100 * s->cpu_operator_cost < c->io->cost.total;
+    return c->io->leaves == 0 || c->g->first_part < 1 || left_total + loops * 100 * s->cpu_operator_cost < c->io->cost.total;
 }
 
 static Status consider_lookups(const Choice *c)
@@ -418,13 +460,13 @@ static Status consider_lookups(const Choice *c)
     const JoinTree *b = c->right;
     const Lookup *l;
     if (b->method == JOIN_LEAF && may_pay(c, a->cost.total, a->cost.rows)) {
-        TRY(lookup(c, &g->v[join_first(b->leaves)], a->cost.rows, false, &l));
+        TRY(lookup(c, &g->v[join_first(b->leaves)], fmax(1, a->cost.rows * g->first_part), false, &l));
         if (l->found) {
             consider(c, JOIN_LOOKUP, join_loop_cost(g->p, &a->cost, &l->cost, true, 0));
         }
     }
     if (c->tie.kind == LOGICAL_SEMI && a->method == JOIN_LEAF && c->tie.n_keys > 0 && c->tie.n_others == 0 &&
-        may_pay(c, b->cost.total, b->cost.rows)) {
+        !g->keeps_order && may_pay(c, b->cost.total, b->cost.rows)) {
         PhysicalCost values = b->cost;
         values.total += b->cost.rows * c->tie.n_keys * g->p->settings->cpu_operator_cost;
         TRY(lookup(c, &g->v[join_first(a->leaves)], b->cost.rows, false, &l));
@@ -444,11 +486,11 @@ Status join_price(Group *g, const JoinTree *left, const JoinTree *right, JoinTre
     if (io->leaves != 0) { /* the same rows, whatever the order: who knows of a unique key knows best */
         c.rows = io->cost.rows = fmax(c.rows, io->cost.rows);
     }
-    if (!again) {
+    if (!again && !g->keeps_order) { /* a hash join that goes to files loses the order */
         consider_hash(&c);
         TRY(consider_merge(&c));
-        TRY(p->settings->enable_nestloop ? consider_lookups(&c) : ST_OK);
     }
+    TRY(!again && p->settings->enable_nestloop ? consider_lookups(&c) : ST_OK);
     PhysicalCost loop = join_loop_cost(p, &left->cost, &right->cost, again, c.tie.n_keys + c.tie.n_others);
     loop.total += p->settings->enable_nestloop || again ? 0 : COST_DISABLED;
     consider(&c, JOIN_LOOP, loop);

@@ -497,6 +497,25 @@ static Status lay_join(Planner *p, Physical *n, Wanted w, uint32_t mark)
     return ST_OK;
 }
 
+/* The side of a join that alone matters, because each of its rows stays, once, and nobody names a column of the other; NULL: both do. */
+static Physical *side_that_matters(const Planner *p, const Physical *join)
+{
+    const bool turned = join->u.join.kind == LOGICAL_RIGHT;
+    if (!join->u.join.at_most_one) {
+        return NULL;
+    }
+    const Physical *other = turned ? join->left : join->right;
+    while (other->kind == PHYSICAL_FILTER || other->kind == PHYSICAL_SORT || other->kind == PHYSICAL_LIMIT) {
+        other = other->left;
+    }
+    for (uint32_t i = 0; i < other->n_columns; i++) {
+        if (plan_column(p, other->ids[i])->uses > 0) {
+            return NULL;
+        }
+    }
+    return turned ? join->right : join->left;
+}
+
 static Status lay_sides(Planner *p, Physical *n)
 {
     TRY(use_columns(p, n->left));
@@ -735,7 +754,12 @@ static Status lay_kind(Planner *p, Physical **io, Wanted w, uint32_t mark)
     case PHYSICAL_SET_PROJECT: return lay_set_project(p, n);
     case PHYSICAL_NESTED_LOOP:
     case PHYSICAL_HASH_JOIN:
-    case PHYSICAL_MERGE_JOIN: return lay_join(p, n, w, mark);
+    case PHYSICAL_MERGE_JOIN:
+        if (side_that_matters(p, n) == NULL) {
+            return lay_join(p, n, w, mark);
+        }
+        *io = side_that_matters(p, n);
+        return layout(p, io, w);
     case PHYSICAL_AGGREGATE: return lay_aggregate(p, n);
     case PHYSICAL_WINDOW: return lay_window(p, n, w, mark);
     case PHYSICAL_DISTINCT: return lay_passing(p, n, &n->u.distinct.keys, w);

@@ -64,9 +64,9 @@ struct Outer {
     PLAN_VEC(OuterParam) params;
 };
 
-/* The order that a sort wants; who can give it without sorting says `served`. */
+/* The order that a sort wants, and how many rows; who can give it without sorting says `served` (order.h). It may have no keys. */
 typedef struct PlanOrder {
-    const Expr *const *keys; /* placed */
+    const Expr *const *keys; /* without aliases */
     const PhysicalSortKey *order;
     uint32_t n;
     double limit;  /* rows that will be read; -1 = all */
@@ -132,7 +132,7 @@ typedef struct Planner {
     Outer *outer;
     uint32_t n_outers;
     PlanOrder *order; /* for the next build_rel only */
-    double limit;     /* likewise, for a sort */
+    bool in_trial;    /* what is built will be thrown away (trial.c) */
     PlanOrder given;  /* that the last window planned leaves its rows in */
     double loops;     /* how often what is planned will be run */
     Ts snapshot;      /* the oldest one that the plan is for */
@@ -258,7 +258,13 @@ STATUS index_implied(Planner *p, const CatRelation *rel, const ColumnId *ids, co
                      bool *out, bool *out_wants_params);
 
 /* ---- join.c ---- */
-STATUS build_join(Planner *p, const Rel *r, const Exprs *conds, Physical **out);
+STATUS build_join(Planner *p, const Rel *r, const Exprs *conds, PlanOrder *order, Physical **out);
+
+/* ---- params.c ---- */
+/* The expression with the values of $1.. in it, if the plan is for one execution. */
+STATUS params_put(const Planner *p, const Expr *e, const Expr **out);
+/* Settles wants_params, when all nodes are built and none is laid out. */
+STATUS params_decide(Planner *p);
 
 /* ---- selectivity.c ---- */
 /* Of `rows` rows the part for which the condition is true. */
@@ -278,6 +284,9 @@ const CatRelation *cost_table(const Planner *p, const Expr *e, int16_t *out_attr
 double cost_sort(const Planner *p, double rows, double width);
 /* What the rows that `o` wants cost in its order, of a source that gives them in the order of `n_sorted` of its keys. */
 double cost_in_order(const Planner *p, const PlanOrder *o, uint32_t n_sorted, const PhysicalCost *source);
+/* How many combinations of values the keys have in `rows` rows; and how many rows of the first key's table have one of them. */
+double cost_groups(const Planner *p, const Expr *const *keys, uint32_t n, double rows);
+double cost_group_rows(const Planner *p, const Expr *const *keys, uint32_t n);
 double cost_spill(const Planner *p, double rows, double width);
 void plan_table_size(const Planner *p, const CatRelation *r, double *out_pages, double *out_rows);
 void cost_node(const Planner *p, Physical *n);

@@ -116,6 +116,7 @@ static Status run(Planner *p, const LogicalStatement *s)
     LogicalColumns wanted;
     TRY(wanted_columns(p, s, &wanted));
     TRY(build_query(p, s->query, NULL, &wanted, &plan->root));
+    TRY(params_decide(p));
     for (uint32_t i = 0; i < p->ctes.n; i++) {
         TRY(layout_tree(p, &p->ctes.v[i].root, false));
     }
@@ -157,7 +158,6 @@ Status plan_statement(Ctx *cx, const LogicalStatement *s, const PlanSettings *se
         .settings = settings,
         .statistics = statistics,
         .next_place = 1,
-        .limit = -1,
         .loops = 1,
         .snapshot = {UINT64_MAX},
         .known = ARENA_ARRAY(&plan->arena, KnownColumn, s->next_column + 1u),

@@ -121,6 +121,7 @@ static Status take_apart(Planner *p, const Expr *condition, Exprs *to)
     if (condition == NULL) {
         return ST_OK;
     }
+    TRY(params_put(p, condition, &condition));
     TRY(expr_fold(&p->b, NULL, condition, &condition));
     return expr_conjuncts(condition, add_conjunct, &c, p->cx->err);
 }
@@ -340,6 +341,7 @@ static Status make_filter(Planner *p, const Logical *l, Rel *left, Rel **out)
 static Status fold_optional(const Planner *p, const Expr *e, const Expr **out)
 {
     *out = NULL;
+    TRY(e != NULL ? params_put(p, e, &e) : ST_OK);
     return e != NULL ? expr_fold(&p->b, NULL, e, out) : ST_OK;
 }
 

@@ -1,0 +1,218 @@
+/*
+ * plan/build_groups.c: the input of an aggregate, where an order helps: the first rows of indexes for min and max, and groups one after
+ * the other for a LIMIT or in place of a hash table that would go to files.
+ */
+#include <math.h>
+
+#include "plan/build.h"
+#include "plan/order.h"
+
+static const Rel *table_of(const Rel *r)
+{
+    while (r->kind == LOGICAL_FILTER || (r->kind == LOGICAL_LIMIT && r->l->u.limit.barrier)) {
+        r = r->left;
+    }
+    return r->kind == LOGICAL_SCAN ? r : NULL;
+}
+
+/* ---- min and max ---- */
+
+/* The row that decides one call: the first in this order, among those whose key is not NULL. */
+typedef struct Extreme {
+    const Expr *key, *not_null;
+    PhysicalSortKey direction;
+    PlanOrder order;
+} Extreme;
+
+/* *out is NULL unless all calls are min or max, and there is one group. */
+static Status find_extremes(Planner *p, const LogicalAggregate *a, Extreme **out)
+{
+    *out = NULL;
+    bool all = a->keys.n == 0 && a->aggregates.n > 0;
+    for (uint32_t i = 0; i < a->aggregates.n && all; i++) {
+        const ExprAggregate *x = a->aggregates.v[i]->u.aggregate;
+        all = x->agg != NULL && x->agg->sort_operator != 0 && x->nargs == 1 && a->aggregates.v[i]->nargs == 1 &&
+              oper_by_oid(x->agg->sort_operator) != NULL;
+    }
+    if (!all) {
+        return ST_OK;
+    }
+    Extreme *v = ARENA_ARRAY(p->b.arena, Extreme, a->aggregates.n);
+    if (v == NULL) {
+        return plan_nomem(p);
+    }
+    for (uint32_t i = 0; i < a->aggregates.n; i++) {
+        const Expr *call = a->aggregates.v[i];
+        TRY(place_aliases(p, call->args[0], &v[i].key));
+        if (v[i].key->facts & (EXPR_HAS_VOLATILE | EXPR_HAS_SUBLINK)) {
+            return ST_OK;
+        }
+        TRY(expr_null_test(&p->b, v[i].key, true, &v[i].not_null));
+        v[i].direction.descending = strcmp(oper_by_oid(call->u.aggregate->agg->sort_operator)->name, ">") == 0;
+        v[i].order = (PlanOrder){.keys = &v[i].key, .order = &v[i].direction, .n = 1, .limit = 1, .no_nulls = true};
+    }
+    *out = v;
+    return ST_OK;
+}
+
+/* The rows that the call needs: one if the order is served, otherwise all. */
+static Status build_extreme(Planner *p, const Rel *r, Extreme *x, Physical **out)
+{
+    Exprs conds = {0};
+    TRY(PUSH(p, &conds, x->not_null));
+    p->order = &x->order;
+    TRY(build_rel(p, r, conds, out));
+    return x->order.served ? build_first(p, 1, out) : ST_OK;
+}
+
+static Status are_served(Planner *p, const Rel *r, const Extreme *v, uint32_t n, bool *out)
+{
+    *out = !p->in_trial && trial_is_repeatable(r);
+    for (uint32_t i = 0; i < n && *out; i++) {
+        const Expr *not_null = v[i].not_null;
+        PlanOrder order = v[i].order;
+        PhysicalCost cost;
+        TRY(trial_price(p, r, &(Exprs){&not_null, 1, 1}, &order, &cost));
+        *out = order.served;
+    }
+    return ST_OK;
+}
+
+typedef struct KeyColumns {
+    Planner *p;
+    const Rel *r;
+    PLAN_VEC(LogicalColumn) v;
+    Status status;
+} KeyColumns;
+
+static void add_key_column(void *arg, const Expr *column)
+{
+    KeyColumns *k = arg;
+    bool is_new = k->status == ST_OK && rel_has(k->r, plan_column(k->p, column->u.column)->place);
+    for (uint32_t i = 0; i < k->v.n; i++) {
+        is_new &= k->v.v[i].id != column->u.column;
+    }
+    if (is_new) {
+        k->status = PUSH(k->p, &k->v, ((LogicalColumn){.id = column->u.column, .type = column->type}));
+    }
+}
+
+/* The deciding rows of all calls, one after the other. They are rows of the input, so the calls give over them what they give over all. */
+static Status build_extremes(Planner *p, const Rel *r, Extreme *v, uint32_t n, Physical **out)
+{
+    KeyColumns k = {.p = p, .r = r};
+    for (uint32_t i = 0; i < n; i++) {
+        TRY(expr_columns(v[i].key, add_key_column, &k, p->cx->err));
+        TRY(k.status);
+    }
+    const LogicalColumns columns = {k.v.v, k.v.n};
+    TRY(build_extreme(p, r, &v[0], out));
+    for (uint32_t i = 1; i < n; i++) {
+        Physical *next;
+        TRY(build_extreme(p, r, &v[i], &next));
+        TRY(build_columns(p, &columns, NULL, out));
+        TRY(build_columns(p, &columns, NULL, &next));
+        TRY(build_node(p, PHYSICAL_APPEND, *out, next, out));
+        (*out)->ids = next->ids;
+        (*out)->types = next->types;
+        (*out)->n_columns = next->n_columns;
+        cost_node(p, *out);
+    }
+    return ST_OK;
+}
+
+/* ---- groups one after the other ---- */
+
+/*
+ * An order in which equal keys are side by side: the keys that `wanted` (or NULL) begins with, *out_matched many, then the others. It has no
+ * keys if there is none.
+ */
+static Status key_order(Planner *p, const Logical *l, const PlanOrder *wanted, PlanOrder *out, uint32_t *out_matched)
+{
+    const LogicalAggregate *a = &l->u.aggregate;
+    const uint32_t n_wanted = wanted != NULL ? wanted->n : 0;
+    const Expr **keys = ARENA_ARRAY(p->b.arena, const Expr *, a->keys.n);
+    PhysicalSortKey *order = ARENA_ARRAY(p->b.arena, PhysicalSortKey, a->keys.n);
+    bool *taken = ARENA_ARRAY(p->b.arena, bool, a->keys.n);
+    uint32_t n = 0;
+    if (keys == NULL || order == NULL || taken == NULL) {
+        return plan_nomem(p);
+    }
+    for (; n < n_wanted && wanted->keys[n]->kind == EXPR_COLUMN; n++) {
+        const Column *c = plan_column(p, wanted->keys[n]->u.column);
+        if (c->producer != l || c->index >= a->keys.n || taken[c->index] ||
+            a->keys.v[c->index]->type.collation != wanted->keys[n]->type.collation) {
+            break;
+        }
+        taken[c->index] = true;
+        keys[n] = a->keys.v[c->index];
+        order[n] = wanted->order[n];
+    }
+    *out_matched = n;
+    for (uint32_t i = 0; i < a->keys.n; i++) {
+        if (!taken[i]) {
+            order[n] = n > 0 ? order[n - 1] : order[n]; /* an index is read in one direction */
+            keys[n++] = a->keys.v[i];
+        }
+    }
+    bool sortable = a->grouping_sets == NULL;
+    for (uint32_t i = 0; i < n; i++) { /* a sort evaluates them, and the aggregate again */
+        TRY(place_aliases(p, keys[i], &keys[i]));
+        sortable &= !(keys[i]->facts & (EXPR_HAS_SUBLINK | EXPR_HAS_VOLATILE)) && type_compare(&keys[i]->type) != NULL;
+    }
+    *out = (PlanOrder){.keys = keys, .order = order, .n = sortable ? n : 0, .limit = -1};
+    return ST_OK;
+}
+
+/* Would a hash table of the groups go to files? */
+static bool groups_spill(const Planner *p, const Rel *r, const PlanOrder *keys)
+{
+    const LogicalAggregate *a = &r->l->u.aggregate;
+    const Rel *table = table_of(r->left);
+    double pages, rows, width = 0;
+    if (table == NULL) {
+        return false;
+    }
+    for (uint32_t i = 0; i < keys->n + a->aggregates.n; i++) {
+        width += cost_type_width(i < keys->n ? &keys->keys[i]->type : &a->aggregates.v[i - keys->n]->type);
+    }
+    plan_table_size(p, table->l->u.scan.relation, &pages, &rows);
+    return cost_spill(p, cost_groups(p, keys->keys, keys->n, rows), width) > 0;
+}
+
+static Status build_grouped(Planner *p, const Rel *r, Exprs conds, PlanOrder *order, Physical **out, bool *out_sorted)
+{
+    const bool hashes = p->settings->enable_hashagg;
+    PlanOrder keys;
+    uint32_t matched;
+    TRY(key_order(p, r->l, order_is_limited(order) ? order : NULL, &keys, &matched));
+    /* Groups that differ in no key are one: behind all keys, whatever else is wanted is in order too. */
+    const uint32_t served = order != NULL && matched == keys.n ? order->n : matched;
+    const bool first_only =
+        keys.n > 0 && order_is_limited(order) && (served == order->n || (served > 0 && order->partial));
+    if (first_only) {
+        keys.limit = (order->limit + 1) * cost_group_rows(p, keys.keys, keys.n);
+        keys.partial = p->settings->enable_incremental_sort;
+    }
+    p->order = keys.n > 0 && (first_only || !hashes || groups_spill(p, r, &keys)) ? &keys : NULL;
+    TRY(build_rel(p, r->left, conds, out));
+    *out_sorted = keys.n > 0 && (order_served_keys(&keys) > 0 || !hashes);
+    order_report(*out_sorted && first_only ? order : NULL, served);
+    return *out_sorted ? order_complete(p, &keys, out) : ST_OK;
+}
+
+Status build_groups_input(Planner *p, const Rel *r, Exprs conds, PlanOrder *order, Physical **out, bool *out_sorted)
+{
+    const LogicalAggregate *a = &r->l->u.aggregate;
+    Extreme *v;
+    *out_sorted = false;
+    if (a->keys.n > 0) {
+        return build_grouped(p, r, conds, order, out, out_sorted);
+    }
+    ASSERT(conds.n == 0);
+    TRY(find_extremes(p, a, &v));
+    /* One column of one table needs no trial: if no index serves it, the test for NULL costs next to nothing. */
+    bool served = v != NULL && a->aggregates.n == 1 && v->key->kind == EXPR_COLUMN && table_of(r->left) != NULL;
+    TRY(v != NULL && !served ? are_served(p, r->left, v, a->aggregates.n, &served) : ST_OK);
+    return served ? build_extremes(p, r->left, v, a->aggregates.n, out) : build_rel(p, r->left, conds, out);
+}

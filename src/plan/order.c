@@ -1,0 +1,68 @@
+/*
+ * plan/order.c: wishes for an order (see order.h).
+ */
+#include "plan/order.h"
+
+#include "plan/build.h"
+
+PlanOrder order_prefix(const PlanOrder *o, uint32_t n)
+{
+    PlanOrder prefix = *o;
+    ASSERT(n <= o->n);
+    prefix.n = o->partial || n == o->n ? n : 0;
+    prefix.limit = prefix.n > 0 || o->n == 0 ? o->limit : -1; /* all rows are sorted */
+    prefix.served = false;
+    prefix.n_served = 0;
+    return prefix;
+}
+
+void order_report(PlanOrder *o, uint32_t n)
+{
+    if (o != NULL) {
+        o->served = n == o->n;
+        o->n_served = n;
+    }
+}
+
+Status order_through(Planner *p, const Logical *l, const Expr *const *v, uint32_t n, const PlanOrder *o, PlanOrder *out)
+{
+    Exprs keys = {0};
+    for (uint32_t i = 0; i < o->n && keys.n == i; i++) {
+        const Expr *key = o->keys[i];
+        Exprs one = {&key, 1, 1}, below = {0};
+        TRY(build_push_through(p, l, v, n, &one, &below));
+        TRY(below.n > 0 ? place_aliases(p, below.v[0], &key) : ST_OK);
+        const bool same = below.n > 0 && key->type.collation == o->keys[i]->type.collation &&
+                          !(key->facts & (EXPR_HAS_VOLATILE | EXPR_HAS_SUBLINK));
+        TRY(same ? PUSH(p, &keys, key) : ST_OK);
+    }
+    *out = order_prefix(o, keys.n);
+    out->keys = keys.v;
+    return ST_OK;
+}
+
+Status order_complete(Planner *p, const PlanOrder *o, Physical **io)
+{
+    if (order_served_keys(o) == o->n) {
+        return ST_OK;
+    }
+    TRY(build_node(p, PHYSICAL_SORT, *io, NULL, io));
+    PhysicalSort *sort = &(*io)->u.sort;
+    sort->order = o->order;
+    sort->n_presorted = order_served_keys(o);
+    TRY(place_exprs(p, o->keys, o->n, &sort->keys));
+    cost_node(p, *io);
+    return ST_OK;
+}
+
+Status order_bound_sorts(Planner *p, Physical *n, const PhysicalExprs *top)
+{
+    TRY(plan_deeper(p));
+    if (n->kind == PHYSICAL_SORT) {
+        n->u.sort.top = *top;
+    } else if (n->kind == PHYSICAL_PROJECT || n->kind == PHYSICAL_MERGE_APPEND) {
+        TRY(order_bound_sorts(p, n->left, top));
+        TRY(n->right != NULL ? order_bound_sorts(p, n->right, top) : ST_OK);
+    }
+    return ST_OK;
+}

@@ -1,0 +1,111 @@
+/*
+ * plan/params.c: plans for the actual values of parameters.
+ *
+ * Key idea: a statement is planned once, for any values. That plan asks to be made anew for each execution only where it can gain much: where
+ * it reads many rows of a table, and tests them against a parameter in a column that an index has. A pattern may then turn out to have a
+ * prefix, an optional filter ($1 IS NULL OR a = $1) to be one, a range to be short or a value to be rare.
+ */
+#include "plan/plan_int.h"
+
+/* Planning anew costs about a tenth of a scan of this cost. */
+enum { WORTH_COST = 500 };
+
+/* ---- putting values in ---- */
+
+static Status put_param(void *arg, const ExprBuilder *b, const Expr *e, const Expr **out)
+{
+    const ExprParam *params = arg;
+    *out = e;
+    if (e->kind != EXPR_PARAM || e->op != EXPR_PARAM_EXTERN || e->type.oid == OID_UNKNOWN) {
+        return ST_OK;
+    }
+    const ExprParam *p = &params[e->u.number - 1];
+    return expr_const(b, &e->type, p->is_null ? NULL : &p->value, e->location, out);
+}
+
+Status params_put(const Planner *p, const Expr *e, const Expr **out)
+{
+    const ExprParam *params = p->statistics != NULL ? p->statistics->params : NULL;
+    *out = e;
+    return params != NULL && (e->facts & EXPR_HAS_PARAM)
+               ? expr_rewrite(&p->b, e, put_param, (void *)(uintptr_t)params, out)
+               : ST_OK;
+}
+
+/* ---- whether they matter ---- */
+
+static bool index_reads(const CatIndex *x, int16_t attribute)
+{
+    bool reads = false;
+    for (uint32_t k = 0; k < x->n_keys; k++) {
+        reads |= x->columns[k].attnum == attribute;
+    }
+    for (uint32_t i = 0; x->computed != NULL && i < x->computed->n_inputs; i++) {
+        reads |= x->computed->inputs[i] + 1 == attribute;
+    }
+    return reads;
+}
+
+typedef struct Look {
+    const Planner *p;
+    const Physical *scan;
+    bool matters;
+} Look;
+
+static bool is_indexed(void *arg, ColumnId id)
+{
+    const Physical *n = ((const Look *)arg)->scan;
+    const CatRelation *rel = n->u.scan.relation;
+    for (uint32_t i = 0; i < n->n_columns; i++) {
+        for (uint32_t k = 0; n->ids[i] == id && k < rel->n_indexes; k++) {
+            if (index_reads(&rel->indexes[k], n->u.scan.attributes[i])) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+static Status look_at_condition(void *arg, const Expr *e)
+{
+    Look *l = arg;
+    return !l->matters && (e->facts & EXPR_HAS_PARAM) ? expr_uses_columns(e, is_indexed, l, l->p->cx->err, &l->matters)
+                                                      : ST_OK;
+}
+
+/* Below a join even a bound matters, because the number of rows decides how they are joined. */
+static Status look_at(Look *l, const Physical *n, bool joined)
+{
+    if (n == NULL || l->matters) {
+        return ST_OK;
+    }
+    TRY(plan_deeper(l->p));
+    if (physical_is_scan(n) && n->cost.total > WORTH_COST) {
+        const PhysicalScan *s = &n->u.scan;
+        l->scan = n;
+        TRY(s->condition != NULL ? expr_conjuncts(s->condition, look_at_condition, l, l->p->cx->err) : ST_OK);
+        return joined && s->index_condition != NULL ? look_at_condition(l, s->index_condition) : ST_OK;
+    }
+    joined |= n->kind == PHYSICAL_NESTED_LOOP || n->kind == PHYSICAL_HASH_JOIN || n->kind == PHYSICAL_MERGE_JOIN;
+    TRY(look_at(l, n->left, joined));
+    return look_at(l, n->right, joined);
+}
+
+Status params_decide(Planner *p)
+{
+    PhysicalPlan *plan = p->plan;
+    Look l = {.p = p, .matters = plan->wants_params || p->settings->force_custom_plan};
+    if (plan->statement->n_params == 0 || p->statistics == NULL || p->settings->force_generic_plan) {
+        plan->wants_params = false;
+        return ST_OK;
+    }
+    TRY(look_at(&l, plan->root, false));
+    for (uint32_t i = 0; i < p->subplans.n; i++) {
+        TRY(look_at(&l, p->subplans.v[i].root, false));
+    }
+    for (uint32_t i = 0; i < p->ctes.n; i++) {
+        TRY(look_at(&l, p->ctes.v[i].root, false));
+    }
+    plan->wants_params = l.matters;
+    return ST_OK;
+}

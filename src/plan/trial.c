@@ -1,0 +1,79 @@
+/*
+ * plan/trial.c: what a subtree would cost with other conditions or in an order.
+ *
+ * Key idea: the subtree is built by a copy of the planner that has memory and columns of its own, and is thrown away. So the price is
+ * that of the real plan, whatever operators it has.
+ */
+#include "os/thread.h"
+#include "plan/order.h"
+
+enum { SCRATCH_BYTES = 8192 };
+
+static bool any_volatile(const Expr *const *v, uint32_t n)
+{
+    unsigned facts = 0;
+    for (uint32_t i = 0; i < n; i++) {
+        facts |= v[i]->facts;
+    }
+    return (facts & EXPR_HAS_VOLATILE) != 0;
+}
+
+static bool node_is_repeatable(const Rel *r)
+{
+    switch (r->kind) {
+    case LOGICAL_SCAN: return r->l->u.scan.cursor == NULL;
+    case LOGICAL_FILTER:
+    case LOGICAL_JOIN: return !any_volatile(r->conds.v, r->conds.n);
+    case LOGICAL_PROJECT: return !any_volatile(r->l->u.project.v, r->l->u.project.n);
+    case LOGICAL_AGGREGATE:
+        return !any_volatile(r->l->u.aggregate.keys.v, r->l->u.aggregate.keys.n) &&
+               !any_volatile(r->l->u.aggregate.aggregates.v, r->l->u.aggregate.aggregates.n);
+    case LOGICAL_DISTINCT: return r->l->u.distinct.on.n == 0;
+    case LOGICAL_LIMIT: return r->l->u.limit.barrier;
+    case LOGICAL_SET_OPERATION: return true;
+    default: return false;
+    }
+}
+
+bool trial_is_repeatable(const Rel *r)
+{
+    return r == NULL || (os_stack_ok(OS_STACK_RESERVE) && node_is_repeatable(r) && trial_is_repeatable(r->left) &&
+                         trial_is_repeatable(r->right));
+}
+
+static Status build_copy(Planner *p, const Rel *r, const Exprs *conds, PhysicalCost *out)
+{
+    Exprs own = {0};
+    Outer outer;
+    Physical *n;
+    p->columns = arena_copy(p->b.arena, p->columns, p->n_columns * sizeof *p->columns);
+    p->columns_cap = p->n_columns;
+    p->cte_names.v = arena_copy(p->b.arena, p->cte_names.v, p->cte_names.n * sizeof *p->cte_names.v);
+    p->cte_names.cap = p->cte_names.n;
+    if (p->columns == NULL || p->cte_names.v == NULL) {
+        return plan_nomem(p);
+    }
+    TRY(plan_append(p, &own, conds));
+    p->outer = NULL;
+    place_begin(p, &outer, r->first, r->end, true);
+    TRY(build_rel(p, r, own, &n));
+    *out = n->cost;
+    return ST_OK;
+}
+
+/* The copy appends to the planner's other arrays behind their ends, or to copies of them. */
+Status trial_price(Planner *p, const Rel *r, const Exprs *conds, PlanOrder *order, PhysicalCost *out)
+{
+    ASSERT(!p->in_trial);
+    Arena scratch;
+    PhysicalPlan plan = {.statement = p->plan->statement};
+    Planner copy = *p;
+    arena_init(&scratch, p->cx->budget, SCRATCH_BYTES);
+    copy.b.arena = &scratch;
+    copy.plan = &plan;
+    copy.order = order;
+    copy.in_trial = true;
+    const Status st = build_copy(&copy, r, conds, out);
+    arena_done(&scratch);
+    return st;
+}
