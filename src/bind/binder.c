@@ -8,6 +8,7 @@
 
 #include "base/guard.h"
 #include "base/work.h"
+#include "bind/row_security.h"
 #include "bind/stored/query_text.h"
 #include "os/thread.h"
 
@@ -92,7 +93,7 @@ Status bind_logical(Binder *b, LogicalKind kind, Logical *left, Logical *right, 
 static Status find_given(const BindCatalog *c, Str schema, Str name, const CatRelation **out)
 {
     for (uint32_t i = 0; i < c->n_given && schema.p == NULL; i++) {
-        if (str_eq(name, str_from(c->given[i].name))) {
+        if (!c->given[i].is_transition && str_eq(name, str_from(c->given[i].name))) {
             *out = catalog_hold((CatRelation *)(uintptr_t)c->given[i].rel); /* only the reference count changes */
             return ST_OK;
         }
@@ -299,6 +300,7 @@ static Status bind_root(Binder *b, const Root *root, LogicalStatement *out)
     if (b->env->is_cursor && root->stmt != NULL && root->stmt->tag == AST_SELECT_STMT) {
         TRY(bind_places(b, q->root, out));
     }
+    TRY(row_security_finish(b, out));
     TRY(bind_finish(b, out));
     out->next_column = b->owners.n;
     return ST_OK;

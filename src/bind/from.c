@@ -6,7 +6,10 @@
  */
 #include "bind/collation.h"
 #include "bind/hierarchy.h"
+#include "bind/modify/modify_int.h"
+#include "bind/row_security.h"
 #include "bind/stored/query_text.h"
+#include "bind/transition.h"
 #include "types/srf.h"
 
 static Status new_item(Binder *b, const char *name, uint32_t n, RangeItem **out)
@@ -114,8 +117,8 @@ static Status view_query(Binder *b, const AstRangeVar *rv, const CatRelation *re
 }
 
 /* A view is its query, with the names of the view's columns. */
-static Status view(Binder *b, Scope *s, const AstRangeVar *rv, const CatRelation *rel, RangeItem **out_item,
-                   Logical **out)
+Status bind_view_item(Binder *b, Scope *s, const AstRangeVar *rv, const CatRelation *rel, RangeItem **out_item,
+                      Logical **out)
 {
     Rows rows;
     TRY(view_query(b, rv, rel, &rows));
@@ -162,7 +165,7 @@ Status bind_table(Binder *b, Scope *s, const AstRangeVar *rv, LockMode mode, Acl
     /* For the text of a query it is enough what the catalog says of a view; system views have columns of types that only their queries tell. */
     bool bound = b->notes == NULL || rel->oid < OID_FIRST_NORMAL;
     if ((is_view || refreshed) && mode == LOCK_ACCESS_SHARE && bound) {
-        TRY(view(b, s, rv, rel, out_item, out));
+        TRY(bind_view_item(b, s, rv, rel, out_item, out));
         (*out_item)->held = held;
         return ST_OK;
     }
@@ -210,6 +213,16 @@ Status bind_table(Binder *b, Scope *s, const AstRangeVar *rv, LockMode mode, Acl
     *out_item = item;
     *out = l;
     return scope_add(b, s, item);
+}
+
+/* A name in FROM that is no WITH query's. */
+static Status named_relation(Binder *b, Scope *s, const AstRangeVar *rv, RangeItem **out_item, Logical **out)
+{
+    if (bind_find_transition(b, rv) != NULL) {
+        return bind_transition(b, s, rv, out_item, out);
+    }
+    TRY(bind_table(b, s, rv, LOCK_ACCESS_SHARE, ACL_SELECT, out_item, out));
+    return row_security_filter(b, *out_item, ACL_SELECT | ACL_UPDATE, out);
 }
 
 /* ---- subqueries ---- */
@@ -738,7 +751,7 @@ static Status from_item(Binder *b, Scope *s, AstNode *node, ScopeEntries *io, Lo
     case AST_RANGE_VAR: {
         CteEntry *cte = bind_find_cte(s, (AstRangeVar *)node);
         TRY(cte != NULL ? bind_cte_scan(b, s, cte, (AstRangeVar *)node, &item, out)
-                        : bind_table(b, s, (AstRangeVar *)node, LOCK_ACCESS_SHARE, ACL_SELECT, &item, out));
+                        : named_relation(b, s, (AstRangeVar *)node, &item, out));
         break;
     }
     case AST_RANGE_SUBSELECT:

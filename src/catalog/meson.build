@@ -30,6 +30,7 @@ catalog_sources = files(
   'partition/constraint.c',
   'partition/load.c',
   'partition/search.c',
+  'policy.c',
   'purge.c',
   'relation.c',
   'rewrite.c',
@@ -51,6 +52,7 @@ catalog_sources = files(
   'upgrade/reconcile.c',
   'upgrade/root.c',
   'upgrade/upgrade.c',
+  'user_trigger.c',
   'verify.c',
   'view.c',
 )

@@ -3,6 +3,8 @@
  */
 #include "catalog/catalog_int.h"
 #include "catalog/collation.h"
+#include "catalog/policy.h"
+#include "catalog/user_trigger.h"
 #include "catalog/method/method.h"
 #include "storage/damage.h"
 #include "types/array/array.h"

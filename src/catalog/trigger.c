@@ -146,6 +146,8 @@ Status triggers_load(Ctx *cx, CatView *v, CatConstraint *foreign_key)
 Status catalog_enable_trigger(Ctx *cx, CatView *v, const CatRow *trigger, char enabled)
 {
     TRY(cat_changed_relation(cx, v, cat_get_oid(&trigger->values[pg_trigger_tgrelid])));
-    TRY(cat_changed_relation(cx, v, cat_get_oid(&trigger->values[pg_trigger_tgconstrrelid])));
+    if (trigger->values[pg_trigger_tgisinternal].u8 != 0) {
+        TRY(cat_changed_relation(cx, v, cat_get_oid(&trigger->values[pg_trigger_tgconstrrelid])));
+    }
     return cat_set(cx, v, CAT_pg_trigger, trigger, &(CatSet){pg_trigger_tgenabled, cat_char(enabled)}, 1);
 }

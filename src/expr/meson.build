@@ -13,5 +13,6 @@ expr_sources = files(
   'node_again.c',
   'node_syntax.c',
   'pred.c',
+  'require.c',
   'walk.c',
 )

@@ -27,6 +27,7 @@
 #include "session/engine/engine_int.h"
 #include "session/frame_statement.h"
 #include "session/resources/role_limits.h"
+#include "session/trigger/triggers.h"
 #include "txn/foreign_key.h"
 #include "txn/snapshot.h"
 #include "types/text/encoding.h"
@@ -174,6 +175,7 @@ typedef struct Deferred {
     VEC(DeferredState) states; /* current ones, and those that savepoints may return to */
     U64Map current;            /* constraint -> index in `states` */
     uint64_t clock;            /* counts the modes that were set */
+    uint32_t n_firing;         /* loops over `events` that are under way: a trigger may run SET CONSTRAINTS */
 } Deferred;
 typedef struct DeferredMark {
     uint64_t events_end;
@@ -189,6 +191,7 @@ void references_init(Session *s);
 void references_done(Session *s);
 void references_clear(Session *s); /* forgets its statements: names may mean other things now */
 Status references_changed(void *arg, const CatRelation *rel, const HeapValue *old_row, const HeapValue *new_row);
+bool session_is_replica(const Session *s); /* by session_replication_role */
 /* Is the constraint due at COMMIT, as things are set in this transaction? */
 bool references_are_deferred(Session *s, const CatConstraint *c);
 /* unique_keys.c */
@@ -650,6 +653,7 @@ typedef struct SessionPrivate {
 
     References references;
     Deferred deferred;
+    Triggers triggers;
     Frame root_frame, *frame; /* `frame` is the top of the stack */
     TableChanges changes;
     SessionAudit audit;

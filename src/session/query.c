@@ -32,6 +32,7 @@ ExecEnv session_exec_env(Session *s)
                      .vfs = e->vfs,
                      .temp_quota = &s->own->temp_quota,
                      .references = &s->own->references.hooks,
+                     .triggers = &s->own->triggers.hooks,
                      .changed = table_changes_note,
                      .changed_arg = s,
                      .cursor_row = cursor_row,

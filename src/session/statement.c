@@ -378,6 +378,13 @@ typedef struct PlanFor {
     bool prepared;              /* by PREPARE: it sees nothing of the routine that runs it */
 } PlanFor;
 
+/* The checks and actions of constraints see all rows; a materialized view gets those that its owner sees. */
+static bool obeys_policies(const Session *s)
+{
+    const FrameOptions *o = &s->own->frame->options;
+    return !o->internal || o->refreshed != 0;
+}
+
 static Status make_plan(Session *s, Plan *p, AstNode *tree, Str text, const Oid *given, uint32_t n_given,
                         const PlanFor *use)
 {
@@ -395,6 +402,8 @@ static Status make_plan(Session *s, Plan *p, AstNode *tree, Str text, const Oid 
                          .param_types = given,
                          .n_params = n_given,
                          .params_are_literals = use->literals,
+                         .policy_view = obeys_policies(s) ? &s->view : NULL,
+                         .user = s->role,
                          .refreshed = s->own->frame->options.refreshed,
                          .refreshes_query = s->own->frame->options.refreshes_query,
                          .is_cursor = use->cursor,
@@ -441,7 +450,8 @@ static Status new_plan(Session *s, AstNode *tree, Str text, const Oid *given, ui
     s->cx.arena = &p->arena;
     const uint64_t regclass_reads = s->view.regclass_reads;
     Status st = make_plan(s, p, tree, text, given, n_given, use);
-    p->names_serial = s->view.regclass_reads != regclass_reads ? s->own->rights_serial : 0;
+    const bool by_role = st == ST_OK && p->logical->depends_on_role;
+    p->names_serial = s->view.regclass_reads != regclass_reads || by_role ? s->own->rights_serial : 0;
     s->cx.arena = outer;
     if (st != ST_OK) {
         plan_drop(s, p);
@@ -579,9 +589,23 @@ static Status check_restricted(Session *s, const CatRelation *rel)
                    rel->name);
 }
 
+/* With row_security = off a statement gets all rows or none: pg_dump relies on that. */
+static Status refuse_policies(Session *s, const CatRelation *rel)
+{
+    const Status st = err_set(&s->error, ST_INSUFFICIENT_PRIVILEGE,
+                              "query would be affected by row-level security policy for table \"%s\"", rel->name);
+    if (rel->force_row_security && rel->owner == s->role) {
+        err_hint(&s->error, "To disable the policy for the table's owner, use ALTER TABLE NO FORCE ROW LEVEL SECURITY.");
+    }
+    return st;
+}
+
 Status plan_may_run(Session *s, Plan *p)
 {
     const LogicalStatement *l = p->logical;
+    if (UNLIKELY(l->secured != NULL) && !setting_on(s->settings, SETTING_row_security)) {
+        return refuse_policies(s, l->secured);
+    }
     if (LIKELY(p->rights_serial == s->own->rights_serial)) {
         return ST_OK;
     }

@@ -113,6 +113,7 @@ typedef struct SysSession {
     Oid session_role, role;
     int32_t pid;
     int64_t engine_start_us, config_load_us;
+    int32_t trigger_depth;
     SysSequences sequences;
     SysRandom random;
     const bool *read_only; /* the transaction */

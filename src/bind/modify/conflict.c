@@ -6,6 +6,7 @@
  */
 #include "bind/collation.h"
 #include "bind/modify/modify_int.h"
+#include "bind/row_security.h"
 #include "expr/fold.h"
 #include "expr/pred.h"
 
@@ -281,6 +282,7 @@ Status bind_conflict(const Modify *m, const AstOnConflict *c, RangeItem *row, co
     if (c->action == AST_CONFLICT_UPDATE) {
         TRY(seen_by_views(m, shown, k));
         TRY(do_update(m, c, s, row, seen, k));
+        TRY(row_security_guard(b, (SecuredRow){m->table, existing}, ACL_UPDATE | ACL_SELECT, "new", &k->condition));
     }
     *out = k;
     return ST_OK;

@@ -5,6 +5,7 @@
  * volatile defaults are evaluated once, and no generated column can read another.
  */
 #include "bind/modify/modify_int.h"
+#include "catalog/trigger.h"
 
 typedef struct Reads {
     const ColumnId *row;
@@ -50,6 +51,7 @@ Status modify_generated(Modify *m, RangeItem *row, bool all)
     for (uint32_t i = 0; i < m->set.n; i++) {
         set[m->set.v[i].attribute] = true;
     }
+    all |= (rel->fires.before_row & TRIGGER_UPDATE) != 0; /* a trigger may change any column */
     modify_without_generated(m);
     all |= rel->partitioning != NULL; /* the row may move to another partition, as a new one */
     for (uint32_t i = 0; i < rel->n_columns; i++) {

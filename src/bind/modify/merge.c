@@ -7,6 +7,7 @@
  * The target is the last of the scope's names, so that the source and WHEN NOT MATCHED, which must not see it, have just one name less.
  */
 #include "bind/modify/modify_int.h"
+#include "bind/row_security.h"
 
 static const AstMergeWhen *when_at(const AstMergeStmt *q, uint32_t i)
 {
@@ -91,6 +92,7 @@ static Status bind_action(const Modify *merge, const AstMergeWhen *w, RangeItem 
         TRY(inserts ? modify_insert_row(&m, &w->targets, &w->values, w->overriding) : modify_set(&m, &w->targets));
         TRY(modify_generated(&m, row, inserts));
         TRY(modify_checks(&m, row, NULL));
+        TRY(row_security_check(m.b, (SecuredRow){m.table, row}, inserts ? ACL_INSERT : ACL_UPDATE, !inserts, action));
         action->set = m.set.v;
         action->n_set = m.set.n;
     }
@@ -111,6 +113,10 @@ static Status bind_whens(Modify *m, const AstMergeStmt *q, LogicalWhen *out)
         out[i].matched = w->matched;
         TRY(bind_condition(m->b, m->s, w->condition, PLACE_MERGE_WHEN, "WHEN", &out[i].condition));
         TRY(w->command != AST_CMD_NOTHING ? bind_action(m, w, row, &out[i].action) : ST_OK);
+        if (w->command == AST_CMD_UPDATE || w->command == AST_CMD_DELETE) {
+            const AclMode mode = w->command == AST_CMD_UPDATE ? ACL_UPDATE : ACL_DELETE;
+            TRY(row_security_guard(m->b, (SecuredRow){m->table, m->table}, mode, "target", &out[i].condition));
+        }
     }
     return ST_OK;
 }

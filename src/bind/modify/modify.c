@@ -4,6 +4,7 @@
  * LOGICAL_MODIFY itself produces `row_columns`: the new row (DELETE: the old), which CHECK and RETURNING name.
  */
 #include "bind/modify/modify_int.h"
+#include "bind/row_security.h"
 
 const CatColumn *modify_column(const Modify *m, Str name)
 {
@@ -213,6 +214,9 @@ Status modify_checks(Modify *m, RangeItem *row, const Expr *const *conditions)
 
 static void show_system_columns(Modify *m, RangeItem *row)
 {
+    if (m->rel->kind == 'v') {
+        return;
+    }
     row->returned = &m->l->u.modify.system;
     row->scan = m->l->u.modify.kind == LOGICAL_DELETE ? m->table->scan : NULL;
 }
@@ -251,6 +255,20 @@ static Status bind_returning(Modify *m, RangeItem *row, const AstList *list, Row
     return ST_OK;
 }
 
+/* Once all else is bound: the policies of SELECT judge a new row only if the statement reads its target. */
+static Status check_policies(Modify *m, const RangeItem *row, bool returns)
+{
+    LogicalModify *change = &m->l->u.modify;
+    const SecuredRow secured = {m->table, row};
+    const bool inserts = change->kind == LOGICAL_INSERT;
+    const bool reads = (m->b->wanted.v[m->table->held] & ACL_SELECT) != 0 &&
+                       (!inserts || returns || change->conflict != NULL);
+    if (!inserts || (change->conflict != NULL && change->conflict->update)) {
+        TRY(row_security_check(m->b, secured, ACL_UPDATE, reads, change));
+    }
+    return inserts ? row_security_check(m->b, secured, ACL_INSERT, reads, change) : ST_OK;
+}
+
 static Status finish(Modify *m, const AstOnConflict *conflict, const AstList *returning, Rows *out)
 {
     RangeItem *row = NULL, *seen = NULL;
@@ -266,17 +284,22 @@ static Status finish(Modify *m, const AstOnConflict *conflict, const AstList *re
     }
     m->l->u.modify.set = m->set.v;
     m->l->u.modify.n_set = m->set.n;
+    TRY(m->rel->kind == 'v' && m->l->u.modify.kind != LOGICAL_INSERT ? modify_put_old_row(m) : ST_OK);
     if (m->views != NULL) {
         show_system_columns(m, row);
     }
     TRY(modify_over_views(m, row, m->target->name, &seen, conditions));
-    if (conflict != NULL) {
+    if (conflict != NULL && m->rel->kind == 'v') { /* a view has no index: only DO NOTHING without a target passes */
+        const LogicalConflict *unused = NULL;
+        TRY(bind_conflict(m, conflict, seen, &unused));
+    } else if (conflict != NULL) {
         TRY(bind_conflict(m, conflict, seen, &m->l->u.modify.conflict));
     }
     if (m->l->u.modify.kind != LOGICAL_DELETE) {
         TRY(modify_checks(m, row, conditions));
     }
-    return bind_returning(m, seen, returning, out);
+    TRY(bind_returning(m, seen, returning, out));
+    return m->l->u.modify.kind != LOGICAL_DELETE ? check_policies(m, row, returning->count > 0) : ST_OK;
 }
 
 /* A view shows the statement the rows that its condition lets through; what the statement asks itself comes behind it. */
@@ -320,9 +343,12 @@ Status modify_start(Modify *m, Binder *b, Scope *parent, const AstWithClause *wi
     m->rel = m->table->rel;
     m->columns = m->rel->columns;
     m->n_columns = m->rel->n_columns;
-    if (m->rel->kind != 'r' && m->rel->oid != b->env->refreshed) {
+    if (m->rel->kind != 'r' && m->rel->kind != 'v' && m->rel->oid != b->env->refreshed) {
         return bind_error(b, -1, ST_WRONG_OBJECT_TYPE, "cannot change %s \"%s\"",
                           m->rel->kind == 'S' ? "sequence" : "materialized view", m->rel->name);
+    }
+    if (kind != LOGICAL_INSERT) { /* MERGE does not skip the rows that it may not change: row_security_guard */
+        TRY(row_security_filter(b, m->table, kind == LOGICAL_MERGE ? ACL_SELECT : want | ACL_SELECT, out_scan));
     }
     TRY(m->views != NULL ? through_views(m, rv, out_scan) : ST_OK);
     Changed changed = {named, modify_views(m) + 1};
@@ -698,12 +724,25 @@ static Status copy_where(Modify *m, AstNode *where)
     return ST_OK;
 }
 
+static Status check_copy_target(Modify *m)
+{
+    bool secured = false;
+    TRY(row_security_applies(m->b, m->table, &secured));
+    if (!secured) {
+        return ST_OK;
+    }
+    const Status st = bind_error(m->b, -1, ST_FEATURE_NOT_SUPPORTED, "COPY FROM not supported with row-level security");
+    err_hint(m->b->cx->err, "Use INSERT statements instead.");
+    return st;
+}
+
 Status bind_copy_rows(Binder *b, const AstCopyStmt *copy, Rows *out)
 {
     Modify m;
     Logical *unused_scan = NULL;
     ColumnList columns = {0};
     TRY(modify_start(&m, b, NULL, NULL, copy->relation, ACL_INSERT, LOGICAL_INSERT, &unused_scan));
+    TRY(check_copy_target(&m));
     TRY(copy_columns(&m, &copy->columns, &columns));
     TRY(bind_logical(b, LOGICAL_INPUT, NULL, NULL, &m.l->left));
     TRY(columns_of_child(&m, &columns, NULL));
@@ -715,9 +754,10 @@ Status bind_copy_rows(Binder *b, const AstCopyStmt *copy, Rows *out)
 /* ---- UPDATE and DELETE ---- */
 
 /* The scan of the target reads that row alone. */
-static Status current_of(Modify *m, Logical *scan, const AstCurrentOf *c)
+static Status current_of(Modify *m, const AstCurrentOf *c)
 {
-    if (modify_views(m) > 0) {
+    Logical *scan = m->table->scan;
+    if (modify_views(m) > 0 || m->rel->kind == 'v') {
         return bind_error(m->b, -1, ST_FEATURE_NOT_SUPPORTED, "WHERE CURRENT OF on a view is not implemented");
     }
     if (c->cursor.p == NULL) {
@@ -744,7 +784,7 @@ static Status rows_to_change(Modify *m, Logical *scan, const AstList *from, AstN
         l->u.join.kind = LOGICAL_INNER;
     }
     if (where != NULL && where->tag == AST_CURRENT_OF) { /* it is all that WHERE can say then */
-        TRY(current_of(m, scan, (const AstCurrentOf *)where));
+        TRY(current_of(m, (const AstCurrentOf *)where));
         where = NULL;
     }
     TRY(bind_condition(b, m->s, where, PLACE_WHERE, "WHERE", &condition));
@@ -752,9 +792,12 @@ static Status rows_to_change(Modify *m, Logical *scan, const AstList *from, AstN
         TRY(bind_logical(b, LOGICAL_FILTER, l, NULL, &l));
         l->u.filter.condition = condition;
     }
+    m->l->left = l;
+    if (m->rel->kind == 'v') {
+        return ST_OK;
+    }
     TRY(scope_system_column(b, m->s, m->table, SYSTEM_ROW, -1, &tid, &found));
     m->l->u.modify.row = tid->u.column;
-    m->l->left = l;
     return ST_OK;
 }
 

@@ -73,6 +73,15 @@ STATUS modify_set(Modify *m, const AstList *targets);
 /* Takes generated columns out of m->set: they can be set to DEFAULT alone, and are computed whatever the statement says. */
 void modify_without_generated(Modify *m);
 
+/* instead.c */
+bool modify_is_instead(const CatRelation *rel, LogicalModifyKind kind);
+/* m->table is such a view, just opened: for UPDATE and DELETE it becomes the item of the view's query. */
+STATUS modify_open_instead(Modify *m, const AstRangeVar *rv, LogicalModifyKind kind, Logical **out_rows);
+STATUS modify_put_old_row(Modify *m); /* before what the statement sets */
+/* from.c: the item of a view that is held already. */
+STATUS bind_view_item(Binder *b, Scope *s, const AstRangeVar *rv, const CatRelation *rel, RangeItem **out_item,
+                      Logical **out);
+
 /* ON CONFLICT; `row` is what was proposed for insertion. */
 STATUS bind_conflict(const Modify *m, const AstOnConflict *c, RangeItem *row, const LogicalConflict **out);
 

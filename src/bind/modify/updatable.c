@@ -7,6 +7,7 @@
  */
 #include "bind/modify/modify_int.h"
 #include "bind/stored/query_text.h"
+#include "bind/transition.h"
 
 /* ---- which views can be changed ---- */
 
@@ -219,6 +220,10 @@ static Status open_below(Modify *m, const CatRelation *rel, AclMode want, Logica
 
 Status modify_open(Modify *m, const AstRangeVar *rv, AclMode want, LogicalModifyKind kind, Logical **out_scan)
 {
+    if (bind_find_transition(m->b, rv) != NULL) {
+        return bind_error(m->b, -1, ST_FEATURE_NOT_SUPPORTED,
+                          "relation \"%s\" cannot be the target of a modifying statement", rv->name.p);
+    }
     TRY(bind_table(m->b, m->s, rv, LOCK_ROW_EXCLUSIVE, want, &m->table, out_scan));
     const CatRelation *rel = m->table->rel;
     if (kind == LOGICAL_MERGE && rel->kind != 'r') {
@@ -226,6 +231,9 @@ Status modify_open(Modify *m, const AstRangeVar *rv, AclMode want, LogicalModify
     }
     if (rel->kind == 'm' && m->views != NULL) {
         return refuse(m, m->views->rel, kind, no_single_table);
+    }
+    if (modify_is_instead(rel, kind)) {
+        return modify_open_instead(m, rv, kind, out_scan);
     }
     return rel->kind == 'v' ? open_below(m, rel, want, kind, out_scan) : ST_OK;
 }

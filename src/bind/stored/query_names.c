@@ -280,6 +280,9 @@ static const char *column_text(const RangeItem *item, ColumnId id)
 const char *text_qualifier(const Text *t, const ColumnOwner *o)
 {
     const struct ItemText *x = o->item->text;
+    if (t->unqualified != NULL && t->query == t->unqualified) {
+        return NULL;
+    }
     return x->name == NULL && t->form->stored && o->merged != NULL ? x->using_alias : x->name;
 }
 

@@ -30,6 +30,7 @@ typedef struct Text {
     int indent;             /* ruleutils.c's indentLevel */
     bool unnamed;           /* nobody can see the names of the columns */
     const QueryNote *query; /* the one that is being written */
+    const QueryNote *unqualified; /* a query whose columns stand without their table; NULL = none */
     U64Map names;           /* hash -> 0; a collision only costs a suffix */
 } Text;
 

@@ -5,6 +5,7 @@
  * (for want of memory, say) costs the DETAIL and not the error.
  */
 #include "catalog/index_state.h"
+#include "catalog/policy.h"
 #include "exec/write/writer.h"
 
 enum { FIELD_BYTES_MAX = 64 }; /* of each value in "Failing row contains", as PostgreSQL cuts them */
@@ -63,6 +64,16 @@ static const char *schema_name(Report *r)
     }
     p[n] = '\0';
     return p;
+}
+
+/* Under row-level security no values are shown: they may be those of a row that the role may not see. */
+static bool is_secured(Report *r)
+{
+    CatView *v = r->w->env->view;
+    bool secured = false;
+    const Status st = v != NULL ? catalog_row_security(&r->cx, v, r->w->target, v->role, &secured) : ST_OK;
+    err_clear(&r->err);
+    return secured || st != ST_OK;
 }
 
 /* Who may change a table need not be allowed to read it. attribute 0: all of it. */
@@ -134,7 +145,7 @@ static STATUS row_text(Report *r, HeapValue *row)
 
 static void add_row(Report *r, HeapValue *row)
 {
-    if (row_text(r, row) == ST_OK && r->text.len > 0) {
+    if (!is_secured(r) && row_text(r, row) == ST_OK && r->text.len > 0) {
         err_detail(r->w->env->cx->err, "Failing row contains %s.", r->text.p);
     }
 }
@@ -212,6 +223,9 @@ static STATUS key_text(Report *r, unsigned index, const HeapValue *row)
 static bool may_read_key(Report *r, unsigned index)
 {
     const CatIndex *x = &r->w->rel->indexes[index];
+    if (is_secured(r)) {
+        return false;
+    }
     bool may = may_read(r, 0);
     for (uint16_t k = 0; !may && k < x->n_keys; k++) {
         if (x->columns[k].attnum <= 0 || !may_read(r, x->columns[k].attnum)) {

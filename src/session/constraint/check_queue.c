@@ -18,7 +18,7 @@ typedef struct Head {
 
 void check_queue_init(CheckQueue *q, Budget *budget)
 {
-    *q = (CheckQueue){.tail.budget = budget, .window.budget = budget, .current.budget = budget};
+    *q = (CheckQueue){.tail.budget = budget, .window.budget = budget};
 }
 
 void check_queue_done(CheckQueue *q)
@@ -26,7 +26,6 @@ void check_queue_done(CheckQueue *q)
     temp_free(q->file);
     VEC_DONE(&q->tail);
     VEC_DONE(&q->window);
-    VEC_DONE(&q->current);
     check_queue_init(q, q->tail.budget);
 }
 
@@ -145,20 +144,21 @@ static Status move_window(Session *s, CheckQueue *q, uint64_t at, size_t bytes_m
     return st;
 }
 
-/* Copies so many bytes of the stream to q->current. */
-static Status fetch(Session *s, CheckQueue *q, uint64_t at, uint64_t bytes)
+/* Copies so many bytes of the stream to cx->arena. */
+static Status fetch(Session *s, CheckQueue *q, uint64_t at, uint64_t bytes, char **out)
 {
     bool in_file = at < q->spilled;
     if (bytes == 0 || bytes > (in_file ? q->spilled : check_queue_end(q)) - at) {
         return damaged(s);
     }
-    if (!VEC_RESERVE(&q->current, bytes)) {
+    *out = arena_alloc(s->cx.arena, bytes);
+    if (*out == NULL) {
         return ctx_nomem(&s->cx, bytes);
     }
     if (in_file && (at < q->window_at || at + bytes > q->window_at + q->window.n)) {
         TRY(move_window(s, q, at, bytes));
     }
-    memcpy(q->current.v, in_file ? q->window.v + (at - q->window_at) : q->tail.v + (at - q->spilled), bytes);
+    memcpy(*out, in_file ? q->window.v + (at - q->window_at) : q->tail.v + (at - q->spilled), bytes);
     return ST_OK;
 }
 
@@ -196,12 +196,13 @@ static bool decode(const Head *h, char *body, RefEvent *out)
 Status check_queue_read(Session *s, CheckQueue *q, uint64_t *io_at, RefEvent *out_event)
 {
     Head h;
+    char *bytes = NULL;
     ASSERT(*io_at < check_queue_end(q));
     TRY(ctx_poll(&s->cx));
-    TRY(fetch(s, q, *io_at, sizeof h));
-    memcpy(&h, q->current.v, sizeof h);
-    TRY(fetch(s, q, *io_at + sizeof h, h.body_bytes));
-    if (!decode(&h, q->current.v, out_event)) {
+    TRY(fetch(s, q, *io_at, sizeof h, &bytes));
+    memcpy(&h, bytes, sizeof h);
+    TRY(fetch(s, q, *io_at + sizeof h, h.body_bytes, &bytes));
+    if (!decode(&h, bytes, out_event)) {
         return damaged(s);
     }
     *io_at += sizeof h + h.body_bytes;

@@ -1,5 +1,5 @@
 /*
- * session/constraint/check_queue.h: checks of constraints that wait for the end of a statement or of the transaction. Private to session.
+ * session/constraint/check_queue.h: checks of constraints and AFTER triggers that wait for the end of a statement or of the transaction. Private to session.
  *
  * Key idea: the queue is a stream of bytes, and an event's position in it is its age. Only the tail, at most work_mem, is in memory; the
  * rest is in a temporary file. So a transaction may leave any number of checks pending.
@@ -12,6 +12,8 @@
 #include "base/map.h"
 #include "os/temp.h"
 #include "session/session.h"
+
+enum { REF_TRIGGER = 't' }; /* RefEvent.action: `entry` is an event of a trigger of `child` (trigger/after_trigger.c) */
 
 typedef struct RefEvent {
     Oid constraint, child, parent;
@@ -32,7 +34,6 @@ typedef struct CheckQueue {
     uint64_t spilled;
     CheckBytes window; /* a piece of the file, from `window_at` on */
     uint64_t window_at;
-    CheckBytes current; /* what the event that was read last points to */
 } CheckQueue;
 
 void check_queue_init(CheckQueue *q, Budget *budget); /* allocates nothing */
@@ -43,7 +44,7 @@ static inline uint64_t check_queue_end(const CheckQueue *q)
 }
 /* Copies the event and all that it points to. 53200, and errors of the file. */
 STATUS check_queue_add(Session *s, CheckQueue *q, const RefEvent *e);
-/* Reads the event at *io_at and moves on. What it points to is valid until the next read or cut; events may be added meanwhile. */
+/* Reads the event at *io_at and moves on. What it points to lives in cx->arena. */
 STATUS check_queue_read(Session *s, CheckQueue *q, uint64_t *io_at, RefEvent *out_event);
 /* Forgets the events from this position on. */
 void check_queue_cut(CheckQueue *q, uint64_t end);

@@ -129,7 +129,7 @@ Status deferred_add(Session *s, const RefEvent *e)
 {
     Deferred *d = &s->own->deferred;
     DeferredState state = state_of(d, e->constraint);
-    bool by_child = e->action == '\0' || e->action == 'u';
+    bool by_child = e->action == '\0' || e->action == 'u' || e->action == REF_TRIGGER;
     Oid *side = by_child ? &state.child : &state.parent;
     ASSERT_SLOW(is_deferred(d, e->constraint, true)); /* D2 */
     if (*side == 0) {
@@ -148,7 +148,7 @@ bool references_wait(Session *s, Oid table)
             return true;
         }
     }
-    return false;
+    return triggers_wait(s, table);
 }
 
 static bool is_due(const Deferred *d, const DeferredState *state, bool at_commit)
@@ -156,26 +156,42 @@ static bool is_due(const Deferred *d, const DeferredState *state, bool at_commit
     return is_pending(state) && (at_commit || !is_deferred(d, state->constraint, true));
 }
 
-/* In the order in which they came. Only checks are deferred, never actions, so no new events arise. */
+/* A trigger's event stops being pending before it fires, so that a SET CONSTRAINTS in the trigger passes over it. */
+static Status check_next(Session *s, bool at_commit, uint64_t *io_at)
+{
+    Deferred *d = &s->own->deferred;
+    const uint64_t position = *io_at;
+    RefEvent e;
+    TRY(check_queue_read(s, &d->events, io_at, &e));
+    DeferredState state = state_of(d, e.constraint);
+    if (!is_due(d, &state, at_commit) || position < state.first) { /* D1 */
+        return ST_OK;
+    }
+    if (e.action == REF_TRIGGER) {
+        state.first = *io_at;
+        TRY(state_put(s, state));
+    }
+    return references_settle_event(s, &e);
+}
+
+/* In the order in which they came, including those that triggers add meanwhile. */
 static Status check_due(Session *s, bool at_commit)
 {
     Deferred *d = &s->own->deferred;
     DeferredState state;
-    uint64_t end = check_queue_end(&d->events), at = end;
+    Status st = ST_OK;
+    uint64_t at = check_queue_end(&d->events);
     for (size_t cursor = 0; next_pending(d, &cursor, &state);) {
         at = is_due(d, &state, at_commit) && state.first < at ? state.first : at;
     }
-    while (at < end) {
-        RefEvent e;
-        uint64_t position = at;
-        TRY(check_queue_read(s, &d->events, &at, &e));
-        state = state_of(d, e.constraint);
-        if (is_due(d, &state, at_commit) && position >= state.first) { /* D1 */
-            TRY(references_settle_event(s, &e));
-        }
+    d->n_firing++;
+    while (st == ST_OK && at < check_queue_end(&d->events)) {
+        const ArenaMark mark = arena_mark(s->cx.arena);
+        st = check_next(s, at_commit, &at);
+        arena_rewind(s->cx.arena, mark); /* there may be millions */
     }
-    ASSERT(end == check_queue_end(&d->events));
-    return ST_OK;
+    d->n_firing--;
+    return st;
 }
 
 Status references_settle_deferred(Session *s)
@@ -200,7 +216,7 @@ static Status check_immediate(Session *s)
             any_left = true;
         }
     }
-    if (!any_left) {
+    if (!any_left && d->n_firing == 0) {
         check_queue_cut(&d->events, protected_part(s).events_end);
     }
     return ST_OK;

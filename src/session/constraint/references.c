@@ -13,6 +13,7 @@
  *
  * F1 holds while the key's triggers fire. Whether they do is decided when the row is written, as in PostgreSQL.
  */
+#include "catalog/policy.h"
 #include "catalog/trigger.h"
 #include "os/thread.h"
 #include "session/core.h"
@@ -46,6 +47,7 @@ void references_init(Session *s)
     check_queue_init(&r->events, &s->budget);
     u64map_init(&r->constraints, &s->budget);
     deferred_init(s);
+    triggers_init(s);
 }
 
 static void release_sources(Session *s, struct RefConstraint *c)
@@ -76,6 +78,7 @@ void references_done(Session *s)
     u64map_done(&r->constraints);
     check_queue_done(&r->events);
     deferred_done(s);
+    triggers_done(s);
 }
 
 /* Those of enclosing statements stay (R3). */
@@ -85,6 +88,7 @@ static void forget_events(Session *s)
     if (check_queue_end(events) >= s->own->frame->events_from) {
         check_queue_cut(events, s->own->frame->events_from);
     }
+    triggers_forget(s, s->own->frame->depth);
 }
 
 void references_back_to(Session *s, DeferredMark mark)
@@ -96,6 +100,7 @@ void references_back_to(Session *s, DeferredMark mark)
 void references_end(Session *s)
 {
     check_queue_cut(&s->own->references.events, 0);
+    triggers_forget(s, 0);
     deferred_back_to(s, (DeferredMark){0});
 }
 
@@ -199,11 +204,13 @@ static Status put_key(Session *s, const CatRelation *rel, const int16_t *attnums
 static Status may_read_key(Session *s, const CatRelation *rel, const int16_t *attnums, uint16_t n, bool *out)
 {
     CatColumnUse uses[CAT_INDEX_COLUMNS_MAX];
+    bool secured = false;
+    TRY(catalog_row_security(&s->cx, &s->view, rel, s->role, &secured));
     for (uint16_t i = 0; i < n; i++) {
         uses[i] = (CatColumnUse){rel->oid, attnums[i], ACL_SELECT, 0};
     }
     Status st = catalog_may_use_columns(&s->cx, &s->view, rel, ACL_SELECT, uses, n, 0);
-    *out = st == ST_OK;
+    *out = st == ST_OK && !secured;
     if (st == ST_INSUFFICIENT_PRIVILEGE) {
         err_clear(&s->error);
         return ST_OK;
@@ -384,7 +391,9 @@ static Status parent_changed(Session *s, const CatRelation *rel, const CatRelati
     }
     /* An action also applies to references that this UPDATE has yet to write. */
     const bool more_to_come = child->oid == rel->oid && new_row != NULL && c->on_update != 'a';
-    if (!more_to_come && !must_record_children(s)) {
+    /* An action fires the child's statement triggers even if it finds no row. */
+    const bool observed = (child->fires.before_statement | child->fires.after_statement) != 0;
+    if (!more_to_come && !observed && !must_record_children(s)) {
         TRY(may_have_children(s, rel, child, c, key, &may));
     }
     const RefEvent e = {.constraint = c->oid,
@@ -397,10 +406,15 @@ static Status parent_changed(Session *s, const CatRelation *rel, const CatRelati
     return may ? add_event(s, e.action == 'a' && references_are_deferred(s, c), e, rel, c->ref_keys) : ST_OK;
 }
 
-static bool fires(const Session *s, const CatConstraint *c, CatFkTrigger trigger)
+bool session_is_replica(const Session *s)
 {
     enum { REPLICA = 1 }; /* among origin, replica, local */
-    return trigger_fires(c->enabled[trigger], setting_i64(s->settings, SETTING_session_replication_role) == REPLICA);
+    return setting_i64(s->settings, SETTING_session_replication_role) == REPLICA;
+}
+
+static bool fires(const Session *s, const CatConstraint *c, CatFkTrigger trigger)
+{
+    return trigger_fires(c->enabled[trigger], session_is_replica(s));
 }
 
 /* Where a table references itself, a row's own reference may follow its key: so actions come before checks, as with PostgreSQL's triggers. */
@@ -739,10 +753,7 @@ static Status settle_event(Session *s, const RefEvent *e)
 
 Status references_settle_event(Session *s, const RefEvent *e)
 {
-    ArenaMark mark = arena_mark(s->cx.arena);
-    Status st = settle_event(s, e);
-    arena_rewind(s->cx.arena, mark); /* there may be millions */
-    return st;
+    return e->action == REF_TRIGGER ? triggers_fire_event(s, e) : settle_event(s, e);
 }
 
 /* Events that come from events are at the end of the list. */
@@ -751,8 +762,11 @@ static Status settle_all(Session *s)
     References *r = &s->own->references;
     for (uint64_t at = s->own->frame->events_from; at < check_queue_end(&r->events);) {
         RefEvent e;
-        TRY(check_queue_read(s, &r->events, &at, &e));
-        TRY(references_settle_event(s, &e));
+        const ArenaMark mark = arena_mark(s->cx.arena);
+        Status st = check_queue_read(s, &r->events, &at, &e);
+        st = st == ST_OK ? references_settle_event(s, &e) : st;
+        arena_rewind(s->cx.arena, mark); /* there may be millions */
+        TRY(st);
     }
     forget_events(s);
     return ST_OK;
@@ -761,5 +775,6 @@ static Status settle_all(Session *s)
 Status references_settle(Session *s)
 {
     References *r = &s->own->references;
-    return check_queue_end(&r->events) <= s->own->frame->events_from ? ST_OK : settle_all(s);
+    const bool idle = check_queue_end(&r->events) <= s->own->frame->events_from && s->own->triggers.targets.n == 0;
+    return idle ? ST_OK : settle_all(s);
 }

@@ -1,0 +1,30 @@
+/*
+ * bind/stored/row_condition.h: the conditions of policies and triggers, as they are stored, shown and bound again.
+ *
+ * Key idea: such a condition is stored as the query SELECT FROM t WHERE condition, in the form of a view's query
+ * (query_text.h). So it may have subqueries, and outlives every renaming. A trigger's query names its table twice, for OLD
+ * and for NEW.
+ */
+#ifndef RDB_BIND_ROW_CONDITION_H
+#define RDB_BIND_ROW_CONDITION_H
+
+#include "bind/bind.h"
+
+/* The USING or WITH CHECK of a policy, or the WHEN of a trigger, on the locked relation that `table` names. */
+STATUS bind_policy_definition(Ctx *cx, const BindEnv *env, const AstRangeVar *table, AstNode *condition, BindView *out);
+STATUS bind_when_definition(Ctx *cx, const BindEnv *env, const AstRangeVar *table, AstNode *condition, BindView *out);
+
+/* Is this stored text a condition of this kind, and no bare expression? */
+bool bind_is_row_condition(Str text);
+/* Appends the condition as pg_get_expr and pg_get_triggerdef show it. */
+STATUS bind_row_condition_shown(Ctx *cx, const BindEnv *env, Str text, bool pretty, StrBuf *out);
+
+/*
+ * A trigger's stored WHEN, in cx->arena. With n = rel->n_columns, attribute a of OLD is parameter a, and that of NEW is
+ * parameter n + a; each has its column's value_type.
+ */
+STATUS bind_trigger_when(Ctx *cx, const BindEnv *env, const CatRelation *rel, const char *text, const Expr **out);
+/* The same for an expression that the engine has written, over old and new by today's column names. */
+STATUS bind_trigger_value(Ctx *cx, const BindEnv *env, const CatRelation *rel, const char *sql, const Expr **out);
+
+#endif

@@ -1,0 +1,12 @@
+/*
+ * expr/require.h: a condition that must hold.
+ */
+#ifndef RDB_EXPR_REQUIRE_H
+#define RDB_EXPR_REQUIRE_H
+
+#include "expr/expr.h"
+
+/* A boolean that is true where `condition` is. For any other row it fails with 42501 and the message, which is copied. */
+STATUS expr_require(const ExprBuilder *b, const Expr *condition, const char *message, const Expr **out);
+
+#endif

@@ -1,0 +1,244 @@
+/*
+ * session/trigger/after_trigger.c: AFTER triggers, as events in the queue that foreign keys use (check_queue.h).
+ *
+ * Key idea: an event carries copies of OLD and NEW, so firing it reads no table, and the queue's file bounds its memory.
+ * Whether a trigger fires (its state, UPDATE OF, WHEN) is decided when the event is queued.
+ *
+ * RefEvent.entry is an EventHead and then the rows: for each column a byte that is 0 for NULL, and otherwise the value, a
+ * string as its u32 length and its bytes. The table cannot be altered while it has events (references_wait).
+ */
+#include "session/core.h"
+
+enum { NO_TARGET = -1 };
+
+typedef struct EventHead {
+    Oid trigger;
+    int32_t target;  /* its place in Triggers.targets, or NO_TARGET where the trigger needs none */
+    uint32_t ending; /* of a statement trigger: TriggerTarget.n_endings */
+    uint16_t n_columns;
+    uint8_t event;
+} EventHead;
+
+/* ---- packing ---- */
+
+static size_t packed_bytes(const CatRelation *rel, const ExprParam *row)
+{
+    size_t bytes = 0;
+    for (uint32_t i = 0; row != NULL && i < rel->n_columns; i++) {
+        const PhysType phys = (PhysType)rel->columns[i].value_type.phys;
+        bytes += 1 + (row[i].is_null ? 0 : phys == P_STR ? sizeof(uint32_t) + row[i].value.str.len : phys_bytes(phys));
+    }
+    return bytes;
+}
+
+static uint8_t *put(uint8_t *to, const void *from, size_t bytes)
+{
+    memcpy(to, from, bytes);
+    return to + bytes;
+}
+
+static uint8_t *pack_row(const CatRelation *rel, const ExprParam *row, uint8_t *to)
+{
+    for (uint32_t i = 0; row != NULL && i < rel->n_columns; i++) {
+        const PhysType phys = (PhysType)rel->columns[i].value_type.phys;
+        *to++ = !row[i].is_null;
+        if (row[i].is_null) {
+            continue;
+        }
+        if (phys == P_STR) {
+            const StrView *text = &row[i].value.str;
+            to = put(put(to, &text->len, sizeof(uint32_t)), strview_ptr(text), text->len);
+        } else {
+            to = put(to, &row[i].value, phys_bytes(phys));
+        }
+    }
+    return to;
+}
+
+/* Leaves room for the head. */
+static Status pack(Session *s, const CatRelation *rel, const TriggerRows *rows, uint8_t **out_bytes, uint32_t *out_len)
+{
+    const size_t len = sizeof(EventHead) + packed_bytes(rel, rows->old_row) + packed_bytes(rel, rows->new_row);
+    if (len > UINT32_MAX) {
+        return err_set(&s->error, ST_PROGRAM_LIMIT_EXCEEDED, "row is too big for an AFTER trigger");
+    }
+    uint8_t *bytes = arena_alloc(s->cx.arena, len);
+    if (bytes == NULL) {
+        return ctx_nomem(&s->cx, len);
+    }
+    (void)pack_row(rel, rows->new_row, pack_row(rel, rows->old_row, bytes + sizeof(EventHead)));
+    *out_bytes = bytes;
+    *out_len = (uint32_t)len;
+    return ST_OK;
+}
+
+/* NULL: fewer bytes are left. */
+static const uint8_t *take(BTreeBytes *io, size_t bytes)
+{
+    if (io->len < bytes) {
+        return NULL;
+    }
+    io->p += bytes;
+    io->len -= (uint32_t)bytes;
+    return io->p - bytes;
+}
+
+static bool unpack_value(PhysType phys, BTreeBytes *io, ExprParam *out)
+{
+    uint32_t len = 0;
+    const uint8_t *p = take(io, phys == P_STR ? sizeof len : phys_bytes(phys));
+    out->is_null = false;
+    if (p == NULL) {
+        return false;
+    }
+    if (phys != P_STR) {
+        memcpy(&out->value, p, phys_bytes(phys));
+        return true;
+    }
+    memcpy(&len, p, sizeof len);
+    p = take(io, len);
+    if (p != NULL) {
+        out->value.str = strview_make((const char *)p, len);
+    }
+    return p != NULL;
+}
+
+/* Strings point into the bytes. False: those are no row of the relation. */
+static bool unpack_row(const CatRelation *rel, BTreeBytes *io, ExprParam *out)
+{
+    for (uint32_t i = 0; i < rel->n_columns; i++) {
+        const uint8_t *present = take(io, 1);
+        if (present == NULL || (*present != 0 && !unpack_value((PhysType)rel->columns[i].value_type.phys, io, &out[i]))) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* ---- queueing ---- */
+
+static bool has_tables(const CatTrigger *t)
+{
+    return t->old_table != NULL || t->new_table != NULL;
+}
+
+static Status queue_event(Session *s, const CatRelation *rel, const CatTrigger *t, BTreeBytes entry)
+{
+    const CatConstraint constraint = {.oid = t->constraint, .deferrable = t->deferrable, .deferred = t->deferred};
+    const RefEvent e = {.constraint = t->constraint, .child = rel->oid, .action = REF_TRIGGER, .entry = entry};
+    return references_add_event(s, references_are_deferred(s, &constraint), &e);
+}
+
+static Status queue_row(Session *s, const RowChange *change, uint32_t target)
+{
+    const CatRelation *rel = change->rel;
+    TriggerRows rows;
+    uint8_t *bytes = NULL;
+    uint32_t len = 0;
+    TRY(trigger_rows_of(s, change, &rows));
+    for (const CatTrigger *t = rel->triggers; t < rel->triggers + rel->n_triggers; t++) {
+        bool due = false;
+        TRY(trigger_is_due(s, t, TRIGGER_ROW, change, &rows, &due));
+        if (!due) {
+            continue;
+        }
+        EventHead head;
+        memset(&head, 0, sizeof head); /* its padding may go to a file */
+        head.trigger = t->oid;
+        head.target = has_tables(t) ? (int32_t)target : NO_TARGET;
+        head.n_columns = rel->n_columns;
+        head.event = change->event;
+        TRY(bytes == NULL ? pack(s, rel, &rows, &bytes, &len) : ST_OK);
+        memcpy(bytes, &head, sizeof head);
+        TRY(queue_event(s, rel, t, (BTreeBytes){bytes, len}));
+    }
+    return ST_OK;
+}
+
+Status triggers_after_row(void *arg, const RowChange *change)
+{
+    Session *s = arg;
+    uint32_t target = 0;
+    TRY(trigger_target(s, change->target, change->event, &target));
+    if ((change->target->fires.transition & change->event) != 0) {
+        TRY(trigger_target_add(s, s->own->triggers.targets.v[target], change));
+    }
+    if ((change->rel->fires.after_row & change->event) == 0) {
+        return ST_OK;
+    }
+    const ArenaMark mark = arena_mark(s->cx.arena);
+    const Status st = queue_row(s, change, target);
+    arena_rewind(s->cx.arena, mark);
+    return st;
+}
+
+Status triggers_after_statement(void *arg, const RowChange *change)
+{
+    Session *s = arg;
+    const CatRelation *rel = change->rel;
+    const TriggerRows none = {0};
+    uint32_t target = 0;
+    TRY(trigger_target(s, rel, change->event, &target));
+    EventHead head;
+    memset(&head, 0, sizeof head);
+    head.target = (int32_t)target;
+    head.ending = ++s->own->triggers.targets.v[target]->n_endings;
+    head.event = change->event;
+    for (const CatTrigger *t = rel->triggers; t < rel->triggers + rel->n_triggers; t++) {
+        bool due = false;
+        head.trigger = t->oid;
+        TRY(trigger_is_due(s, t, 0, change, &none, &due));
+        TRY(due ? queue_event(s, rel, t, (BTreeBytes){(const uint8_t *)&head, sizeof head}) : ST_OK);
+    }
+    return ST_OK;
+}
+
+/* ---- firing ---- */
+
+static Status unpack(Session *s, const CatRelation *rel, const EventHead *head, BTreeBytes rest, TriggerRows *out)
+{
+    TRY(trigger_rows_new(s, rel, head->event != TRIGGER_INSERT, head->event != TRIGGER_DELETE, out));
+    const bool fits = head->n_columns == rel->n_columns &&
+                      (out->old_row == NULL || unpack_row(rel, &rest, out->values)) &&
+                      (out->new_row == NULL || unpack_row(rel, &rest, out->values + rel->n_columns)) && rest.len == 0;
+    return fits ? ST_OK
+                : err_set(&s->error, ST_OBJECT_IN_USE, "relation \"%s\" was altered while it had pending trigger events",
+                          rel->name);
+}
+
+static Status fire(Session *s, const CatRelation *rel, const EventHead *head, BTreeBytes rest)
+{
+    const Triggers *all = &s->own->triggers;
+    const CatTrigger *t = rel->triggers, *end = t + rel->n_triggers;
+    TriggerRows rows = {0};
+    while (t < end && t->oid != head->trigger) {
+        t++;
+    }
+    ASSERT(head->target == NO_TARGET || (size_t)head->target < all->targets.n);
+    TriggerTarget *target = head->target != NO_TARGET ? all->targets.v[head->target] : NULL;
+    if (t == end || (head->ending != 0 && head->ending != target->n_endings)) {
+        return ST_OK; /* the trigger has been dropped, or a later event stands for this one */
+    }
+    TRY(head->ending == 0 ? unpack(s, rel, head, rest, &rows) : ST_OK);
+    TriggerCall call = trigger_call_of(s, rel, t, head->event, &rows);
+    return has_tables(t) && target != NULL ? trigger_invoke_with_tables(s, t, target, &rows, &call)
+                                           : trigger_invoke(s, t, &rows, &call);
+}
+
+/* The transaction has held a lock on the table since it changed the row. */
+Status triggers_fire_event(Session *s, const RefEvent *e)
+{
+    BTreeBytes rest = e->entry;
+    const uint8_t *first = take(&rest, sizeof(EventHead));
+    EventHead head;
+    CatRelation *rel = NULL;
+    ASSERT(first != NULL);
+    memcpy(&head, first, sizeof head);
+    Status st = catalog_relation(&s->cx, &s->view, e->child, &rel);
+    if (st != ST_OK) {
+        return st == ST_UNDEFINED_TABLE ? ST_OK : st;
+    }
+    st = fire(s, rel, &head, rest);
+    catalog_release(rel);
+    return st;
+}

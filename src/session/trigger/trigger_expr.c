@@ -1,0 +1,169 @@
+/*
+ * session/trigger/trigger_expr.c: expressions over OLD and NEW, compiled once for a trigger: its WHEN, and what a
+ * built-in trigger function computes.
+ *
+ * An expression is out of the session's map while it runs. So a function in it may fire the same trigger, or empty the map.
+ */
+#include "bind/stored/row_condition.h"
+#include "session/core.h"
+
+enum { EXPRESSION_ARENA_BYTES = 2048, EXPRESSIONS_MAX = 1024 };
+
+typedef struct TriggerExpr {
+    Arena arena;
+    /* It was bound under these. */
+    uint64_t version; /* of the relation */
+    uint64_t definitions, own_definitions;
+    ExprEnv env;
+    ExprState *state;
+} TriggerExpr;
+
+/* Where an expression comes from. */
+typedef struct ExprSource {
+    const CatRelation *rel;
+    Oid trigger;
+    const char *when; /* NULL: `sql` writes it for `call` */
+    TriggerSql *sql;
+    const TriggerCall *call;
+} ExprSource;
+
+static void expression_free(Session *s, TriggerExpr *x)
+{
+    if (x != NULL) {
+        expr_state_free(x->state);
+        arena_done(&x->arena);
+        mem_free(&s->budget, x, sizeof *x);
+    }
+}
+
+void trigger_expressions_clear(Session *s)
+{
+    U64Map *map = &s->own->triggers.expressions;
+    uint64_t key, value;
+    for (size_t cursor = 0; u64map_next(map, &cursor, &key, &value);) {
+        expression_free(s, (TriggerExpr *)(uintptr_t)value);
+    }
+    u64map_clear(map);
+}
+
+/* ---- compiling ---- */
+
+static Status bind_source(Session *s, const ExprSource *from, const Expr **out)
+{
+    BindCatalog catalog;
+    const BindEnv env = frame_bind_env(s, &catalog, (Str){0});
+    if (from->when != NULL) {
+        return bind_trigger_when(&s->cx, &env, from->rel, from->when, out);
+    }
+    StrBuf sql;
+    strbuf_init(&sql, &s->budget);
+    Status st = from->sql(s, from->call, &sql);
+    st = st == ST_OK && sql.failed ? ctx_nomem(&s->cx, sql.len) : st;
+    st = st == ST_OK ? bind_trigger_value(&s->cx, &env, from->rel, sql.p, out) : st;
+    strbuf_done(&sql);
+    return st;
+}
+
+static Status compile(Session *s, const ExprSource *from, TriggerExpr *x)
+{
+    const Expr **expr = ARENA_ARRAY(&x->arena, const Expr *, 1);
+    const ExprProgram *program = NULL;
+    TRY(expr != NULL ? bind_source(s, from, expr) : ctx_nomem(&s->cx, sizeof *expr));
+    TRY(expr_compile(&s->cx, &x->arena, expr, 1, &(ExprLayout){0}, &program));
+    x->env = (ExprEnv){.facts = &s->facts, .nparams = 2U * from->rel->n_columns};
+    return expr_state_new(&s->cx, program, &x->env, 1, &x->arena, &x->state);
+}
+
+static uint64_t key_of(const ExprSource *from)
+{
+    return (uint64_t)from->trigger << 1 | (from->when != NULL);
+}
+
+/* *out is the caller's, also after a failure. */
+static Status take(Session *s, const ExprSource *from, TriggerExpr **out)
+{
+    const SessionPrivate *own = s->own;
+    uint64_t value = 0;
+    TriggerExpr *x =
+        u64map_remove(&s->own->triggers.expressions, key_of(from), &value) ? (TriggerExpr *)(uintptr_t)value : NULL;
+    if (x != NULL && x->version == from->rel->version && x->definitions == own->definitions &&
+        x->own_definitions == own->own_definitions) {
+        *out = x;
+        return ST_OK;
+    }
+    expression_free(s, x);
+    *out = x = mem_alloc0(&s->budget, sizeof *x);
+    if (x == NULL) {
+        return ctx_nomem(&s->cx, sizeof *x);
+    }
+    x->version = from->rel->version;
+    x->definitions = own->definitions;
+    x->own_definitions = own->own_definitions;
+    arena_init(&x->arena, &s->budget, EXPRESSION_ARENA_BYTES);
+    Arena *outer = s->cx.arena;
+    s->cx.arena = &x->arena;
+    const Status st = compile(s, from, x);
+    s->cx.arena = outer;
+    return st;
+}
+
+static void put_back(Session *s, const ExprSource *from, TriggerExpr *x)
+{
+    U64Map *map = &s->own->triggers.expressions;
+    uint64_t other = 0;
+    if (map->n >= EXPRESSIONS_MAX) {
+        trigger_expressions_clear(s);
+    }
+    if (u64map_get(map, key_of(from), &other) || !u64map_put(map, key_of(from), (uintptr_t)x)) {
+        expression_free(s, x);
+    }
+}
+
+/* ---- evaluating ---- */
+
+static Status run(Session *s, TriggerExpr *x, const TriggerRows *rows, Arena *arena, ExprParam *out)
+{
+    const Chunk nothing = {.count = 1};
+    const Vector *v = NULL;
+    x->env.params = rows->values;
+    expr_params_changed(x->state);
+    TRY(expr_eval(x->state, &nothing, NULL, 1, &v));
+    *out = (ExprParam){.is_null = vec_is_null(v, 0)};
+    if (out->is_null) {
+        return ST_OK;
+    }
+    if (v->phys != P_STR) {
+        memcpy(&out->value, vec_at(v, 0), phys_bytes((PhysType)v->phys));
+        return ST_OK;
+    }
+    const Str text = strview_str(vec_at(v, 0));
+    return heap_str(arena, text.p, text.len, &out->value.str) ? ST_OK : ctx_nomem(&s->cx, text.len);
+}
+
+static Status evaluate(Session *s, const ExprSource *from, const TriggerRows *rows, Arena *arena, ExprParam *out)
+{
+    TriggerExpr *x = NULL;
+    Status st = take(s, from, &x);
+    st = st == ST_OK ? run(s, x, rows, arena, out) : st;
+    if (st == ST_OK) {
+        put_back(s, from, x);
+    } else {
+        expression_free(s, x);
+    }
+    return st;
+}
+
+Status trigger_when_holds(Session *s, const CatRelation *rel, const CatTrigger *t, const TriggerRows *rows,
+                          bool *out_holds)
+{
+    ExprParam value = {.is_null = true};
+    TRY(evaluate(s, &(ExprSource){.rel = rel, .trigger = t->oid, .when = t->when}, rows, s->cx.arena, &value));
+    *out_holds = !value.is_null && value.value.b != 0;
+    return ST_OK;
+}
+
+Status trigger_compute(Session *s, const TriggerCall *call, TriggerSql *sql, const TriggerRows *rows, ExprParam *out)
+{
+    const ExprSource from = {.rel = call->relation, .trigger = call->trigger, .sql = sql, .call = call};
+    return evaluate(s, &from, rows, call->arena, out);
+}
