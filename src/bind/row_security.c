@@ -256,7 +256,8 @@ static Status then(Binder *b, const Expr *next, const Expr **io_condition)
     return expr_case(&b->c.b, false, args, ARRAY_LEN(args), -1, io_condition);
 }
 
-Status row_security_guard(Binder *b, SecuredRow old_row, AclMode modes, const char *noun, const Expr **io_condition)
+/* `noun` begins the message. */
+static Status guard(Binder *b, SecuredRow old_row, AclMode modes, const char *noun, const Expr **io_condition)
 {
     Demands demands = {0};
     bool applies = false;
@@ -273,4 +274,17 @@ Status row_security_guard(Binder *b, SecuredRow old_row, AclMode modes, const ch
         TRY(then(b, required, io_condition));
     }
     return ST_OK;
+}
+
+Status row_security_guard_conflict(Binder *b, SecuredRow old_row, const Expr **io_condition)
+{
+    const Expr *own = *io_condition;
+    *io_condition = NULL;
+    TRY(guard(b, old_row, ACL_UPDATE | ACL_SELECT, "new", io_condition));
+    return own != NULL ? then(b, own, io_condition) : ST_OK;
+}
+
+Status row_security_guard_merge(Binder *b, SecuredRow old_row, AclMode change, const Expr **io_condition)
+{
+    return guard(b, old_row, change, "target", io_condition);
 }

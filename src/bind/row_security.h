@@ -27,10 +27,11 @@ typedef struct SecuredRow {
 /* Puts before the checks of `io` what the policies ask of a row that `change` (ACL_INSERT, ACL_UPDATE) writes. */
 STATUS row_security_check(Binder *b, SecuredRow new_row, AclMode change, bool with_select, LogicalModify *io);
 /*
- * For ON CONFLICT and MERGE, which do not skip a row that they may not change: where *io_condition (NULL = true) holds, the
- * row must pass the USING of the policies for `modes`, or the statement fails. `noun` begins the message.
+ * ON CONFLICT and MERGE do not skip a row that they may not change, but fail. These add that to the condition of the
+ * clause (NULL = true): for ON CONFLICT before it, and for MERGE where it holds. `change` is ACL_UPDATE or ACL_DELETE.
  */
-STATUS row_security_guard(Binder *b, SecuredRow old_row, AclMode modes, const char *noun, const Expr **io_condition);
+STATUS row_security_guard_conflict(Binder *b, SecuredRow old_row, const Expr **io_condition);
+STATUS row_security_guard_merge(Binder *b, SecuredRow old_row, AclMode change, const Expr **io_condition);
 
 /* stored/row_condition.c: a policy's stored condition over a row. */
 STATUS bind_policy_over(Binder *b, const char *text, const RangeItem *row, const Expr **out);

@@ -580,6 +580,12 @@ static Status load_relation(Ctx *cx, CatView *v, CatEntry *e)
     rel->version = atomic_fetch_add_explicit(&v->catalog->version, 1, memory_order_relaxed) + 1;
     st = keep_text(&l, &r[pg_class_relname], &rel->name);
     st = st == ST_OK ? load_parts(&l, r[pg_class_relnatts].u16) : st;
+    if (st == ST_OK && r[pg_class_relhastriggers].u8 != 0) {
+        st = user_triggers_load(cx, v, l.arena, rel);
+    }
+    rel->row_security = r[pg_class_relrowsecurity].u8 != 0;
+    rel->force_row_security = r[pg_class_relforcerowsecurity].u8 != 0;
+    st = st == ST_OK && rel->row_security ? policies_load(cx, v, l.arena, rel) : st;
     return st == ST_OK ? inheritance_load(cx, v, l.arena, rel, r) : st;
 }
 

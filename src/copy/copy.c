@@ -6,6 +6,7 @@
 #include <stdio.h>
 
 #include "parse/parse.h"
+#include "catalog/trigger.h"
 #include "copy/copy_int.h"
 
 enum { FILE_PORTION_BYTES = 256 * 1024 };
@@ -51,7 +52,7 @@ static Status check_relation(Copy *c, const CatRelation *rel)
         err_hint(&c->s->error, "Try the COPY (SELECT ...) TO variant.");
         return st;
     }
-    if (rel->kind == 'r') {
+    if (rel->kind == 'r' || (c->from && (rel->fires.instead & TRIGGER_INSERT) != 0)) {
         return ST_OK;
     }
     if (rel->kind == 'i') {

@@ -8,6 +8,7 @@
 #include "expr/fold.h"
 #include "parse/parse.h"
 #include "ddl/ddl_int.h"
+#include "ddl/trigger/table_part.h"
 
 typedef enum Pass {
     PASS_DROP,
@@ -429,10 +430,6 @@ static const char *feature_name(AstAlterKind kind)
     case AST_ALTER_ATTACH_PARTITION:
     case AST_ALTER_DETACH_PARTITION:
     case AST_ALTER_DETACH_PARTITION_FINALIZE: return "a partition";
-    case AST_ALTER_ENABLE_ROW_SECURITY:
-    case AST_ALTER_DISABLE_ROW_SECURITY:
-    case AST_ALTER_FORCE_ROW_SECURITY:
-    case AST_ALTER_NO_FORCE_ROW_SECURITY: return "ROW LEVEL SECURITY";
     case AST_ALTER_ENABLE_RULE:
     case AST_ALTER_ENABLE_ALWAYS_RULE:
     case AST_ALTER_ENABLE_REPLICA_RULE:
@@ -492,7 +489,11 @@ static Status run_command(Alter *a, const AstAlterTableCmd *cmd)
     case AST_ALTER_ENABLE_TRIG_ALL:
     case AST_ALTER_DISABLE_TRIG_ALL:
     case AST_ALTER_ENABLE_TRIG_USER:
-    case AST_ALTER_DISABLE_TRIG_USER: return ddl_enable_triggers(a->d, rel, cmd);
+    case AST_ALTER_DISABLE_TRIG_USER: return ddl_enable_triggers(a->d, rel, cmd, true);
+    case AST_ALTER_ENABLE_ROW_SECURITY:
+    case AST_ALTER_DISABLE_ROW_SECURITY:
+    case AST_ALTER_FORCE_ROW_SECURITY:
+    case AST_ALTER_NO_FORCE_ROW_SECURITY: return ddl_set_row_security(a->d, rel, cmd->kind);
     case AST_ALTER_DROP_OIDS: return ST_OK; /* SET WITHOUT OIDS: there are none, in PostgreSQL 15 neither */
     default: return ddl_unsupported(a->d, -1, feature_name(cmd->kind));
     }

@@ -2,6 +2,7 @@
  * ddl/ddl_drop.c: DROP TABLE, INDEX, SCHEMA, TYPE; TRUNCATE.
  */
 #include "ddl/ddl_int.h"
+#include "session/trigger/truncate.h"
 
 typedef struct ObjectName {
     Str schema, name;
@@ -340,11 +341,12 @@ static Status truncate(Ddl *d, const AstTruncateStmt *q, Emptied *e)
         TRY(add_emptied(d, e, rel));
     }
     TRY(add_referencing(d, e, q->behavior == AST_DROP_CASCADE));
+    TRY(triggers_truncate(d->s, e->v, e->n, true));
     for (size_t i = 0; i < e->n; i++) {
         TRY(q->restart_identity ? ddl_restart_sequences(d, e->v[i]->oid) : ST_OK);
         TRY(catalog_truncate(d->cx, d->v, e->v[i]->oid));
     }
-    return ST_OK;
+    return triggers_truncate(d->s, e->v, e->n, false);
 }
 
 STATUS ddl_truncate(Ddl *d, const AstTruncateStmt *q)

@@ -210,6 +210,8 @@ STATUS ddl_view_query(Ddl *d, AstNode *query, BindView *out); /* bound */
 STATUS ddl_view_columns(Ddl *d, const BindView *def, const AstNames *names, CatColumnNew **out);
 STATUS ddl_view_reads_temporary(Ddl *d, const BindView *def, bool *out);
 STATUS ddl_view_depends(Ddl *d, Oid view, const BindView *def);
+/* What a stored query of another object names; `owner` is a relation on which, as a whole, it does not depend by that. */
+STATUS ddl_depends_on_query(Ddl *d, CatAddress by, Oid owner, const BindView *def);
 /* Refuses a view that nobody could read: 0A000 for what we cannot do. */
 STATUS ddl_view_check(Ddl *d, Oid view);
 /* 0A000 when the options say CHECK OPTION and rows do not come in through a view with this query. */
@@ -249,7 +251,8 @@ STATUS ddl_index_to_cluster(Ddl *d, const CatRelation *table, Str name, const Ca
 STATUS ddl_check_tablespace(Ddl *d, Str name);
 STATUS ddl_check_table_method(Ddl *d, Str name);
 STATUS ddl_tune_column(Ddl *d, const CatRelation *rel, const CatColumn *c, const AstAlterTableCmd *cmd);
-STATUS ddl_enable_triggers(Ddl *d, const CatRelation *rel, const AstAlterTableCmd *cmd); /* or disables them */
+/* Or disables them; with `recurse` also their clones in partitions. */
+STATUS ddl_enable_triggers(Ddl *d, const CatRelation *rel, const AstAlterTableCmd *cmd, bool recurse);
 STATUS ddl_replica_identity(Ddl *d, const CatRelation *rel, const AstReplicaIdentity *q);
 
 /* ddl_extension.c */

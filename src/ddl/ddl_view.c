@@ -19,9 +19,8 @@ static int by_object(const void *a, const void *b)
 }
 
 /* Each column once; the relation itself only where no column is named. */
-STATUS ddl_view_depends(Ddl *d, Oid view, const BindView *def)
+STATUS ddl_depends_on_query(Ddl *d, CatAddress by, Oid owner, const BindView *def)
 {
-    Oid rule;
     uint32_t n = 0;
     uint32_t n_max = def->n_relations + def->n_uses + def->n_types + def->n_keys + 1u;
     CatAddress *on = ARENA_ARRAY(d->cx->arena, CatAddress, n_max);
@@ -43,16 +42,21 @@ STATUS ddl_view_depends(Ddl *d, Oid view, const BindView *def)
         }
     }
     qsort(on, n, sizeof *on, by_object);
-    TRY(catalog_view_rule(d->cx, d->v, view, &rule));
     for (uint32_t i = 0; i < n; i++) {
         bool again = i > 0 && on[i].oid == on[i - 1].oid && (on[i].sub == 0 || on[i].sub == on[i - 1].sub);
-        if (!again && on[i].oid != view) {
-            const CatAddress by = {CLASS_REWRITE, rule, 0};
+        if (!again && (on[i].oid != owner || (on[i].sub != 0 && by.class_id != CLASS_REWRITE))) {
             TRY(on[i].class_id == CLASS_TYPE ? ddl_depends_on_type(d, by, on[i].oid)
                                              : catalog_depend(d->cx, d->v, by, on[i], 'n'));
         }
     }
-    return ddl_depends_on_fields(d, (CatAddress){CLASS_REWRITE, rule, 0}, def->fields, def->n_fields);
+    return ddl_depends_on_fields(d, by, def->fields, def->n_fields);
+}
+
+STATUS ddl_view_depends(Ddl *d, Oid view, const BindView *def)
+{
+    Oid rule = 0;
+    TRY(catalog_view_rule(d->cx, d->v, view, &rule));
+    return ddl_depends_on_query(d, (CatAddress){CLASS_REWRITE, rule, 0}, view, def);
 }
 
 /* ---- columns ---- */
@@ -314,6 +318,10 @@ static const char *action_name(AstAlterKind kind)
     case AST_ALTER_RESET_OPTIONS: return "ALTER COLUMN ... RESET";
     case AST_ALTER_ENABLE_TRIG_ALL: return "ENABLE TRIGGER ALL";
     case AST_ALTER_DISABLE_TRIG_ALL: return "DISABLE TRIGGER ALL";
+    case AST_ALTER_ENABLE_TRIG: return "ENABLE TRIGGER";
+    case AST_ALTER_DISABLE_TRIG: return "DISABLE TRIGGER";
+    case AST_ALTER_ENABLE_ROW_SECURITY: return "ENABLE ROW SECURITY";
+    case AST_ALTER_DISABLE_ROW_SECURITY: return "DISABLE ROW SECURITY";
     case AST_ALTER_SET_TABLE_SPACE: return "SET TABLESPACE";
     case AST_ALTER_SET_ACCESS_METHOD: return "SET ACCESS METHOD";
     default: return NULL;

@@ -24,7 +24,6 @@ ddl_sources = files(
   'ddl_schema.c',
   'ddl_sequence.c',
   'ddl_table.c',
-  'ddl_trigger.c',
   'ddl_tuning.c',
   'ddl_type.c',
   'ddl_view.c',
@@ -42,4 +41,9 @@ ddl_sources = files(
   'role/role_member.c',
   'role/role_owned.c',
   'role/stored_settings.c',
+  'trigger/check_trigger.c',
+  'trigger/create_trigger.c',
+  'trigger/policy.c',
+  'trigger/table_part.c',
+  'trigger/trigger_class.c',
 )

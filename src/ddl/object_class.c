@@ -5,7 +5,11 @@
 
 #include <stdio.h>
 
+#include "ddl/trigger/table_part.h"
+
 const ObjectClass *const object_classes[] = {
+    &POLICY_CLASS,
+    &TRIGGER_CLASS,
     NULL,
 };
 
@@ -235,6 +239,7 @@ Status object_drop(Ddl *d, const AstDropStmt *q)
         CatRow row;
         TRY(open_object(d, &o, &row));
         if (row.values != NULL) {
+            TRY(c->may_drop != NULL ? c->may_drop(d, row.values) : ST_OK);
             found[n++] = (CatAddress){c->class_id, oid_of(row.values), 0};
         }
     }

@@ -33,6 +33,8 @@ typedef struct ObjectClass {
     Status (*lock)(Ddl *d, Oid oid, LockMode mode);
     /* 42501 unless the current role may change the object. NULL: the column `owner` decides. */
     Status (*must_own)(Ddl *d, const HeapValue *row);
+    /* Refuses a DROP that names the object, which may still go with another. May be NULL. */
+    Status (*may_drop)(Ddl *d, const HeapValue *row);
     /* Fails if another object has the name in the schema (0 for a class without schemas). NULL: only the catalog's index checks. */
     Status (*check_name)(Ddl *d, const HeapValue *row, Str name, Oid schema);
     /* Invalidates what is cached of the object, before its row is changed or deleted. May be NULL. */

@@ -106,6 +106,7 @@ struct Plan {
     bool has_variables; /* its parameters are the variables of a routine */
     uint64_t path_serial;
     uint64_t type_changes; /* Engine.type_changes */
+    uint64_t definitions;  /* for LogicalStatement.depends_on_role */
     uint64_t names_serial; /* SessionPrivate.rights_serial if literals name relations, as in nextval('s'); else 0 */
     /* Its relations were locked and found unchanged in this state of this transaction: nothing to ask again. */
     uint64_t locked_serial;

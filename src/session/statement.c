@@ -432,6 +432,12 @@ static Status make_plan(Session *s, Plan *p, AstNode *tree, Str text, const Oid 
     return st == ST_OK ? asked.failed : st;
 }
 
+/* Rises with every definition, the session's own or another's. */
+static uint64_t definitions_seen(const Session *s)
+{
+    return s->own->definitions + s->own->own_definitions;
+}
+
 static Status new_plan(Session *s, AstNode *tree, Str text, const Oid *given, uint32_t n_given, const PlanFor *use,
                        Plan **out_plan)
 {
@@ -450,8 +456,8 @@ static Status new_plan(Session *s, AstNode *tree, Str text, const Oid *given, ui
     s->cx.arena = &p->arena;
     const uint64_t regclass_reads = s->view.regclass_reads;
     Status st = make_plan(s, p, tree, text, given, n_given, use);
-    const bool by_role = st == ST_OK && p->logical->depends_on_role;
-    p->names_serial = s->view.regclass_reads != regclass_reads || by_role ? s->own->rights_serial : 0;
+    p->names_serial = s->view.regclass_reads != regclass_reads ? s->own->rights_serial : 0;
+    p->definitions = definitions_seen(s);
     s->cx.arena = outer;
     if (st != ST_OK) {
         plan_drop(s, p);
@@ -508,6 +514,12 @@ static bool names_are_same(const Session *s, const Plan *p)
     return p->path_serial == s->own->path_serial && (p->names_serial == 0 || p->names_serial == s->own->rights_serial);
 }
 
+/* Which policies apply depends on the attributes and memberships of roles, which no relation's version follows. */
+static bool role_is_same(const Session *s, const Plan *p)
+{
+    return p->role == s->role && (!p->logical->depends_on_role || p->definitions == definitions_seen(s));
+}
+
 /* A plan for SERIALIZABLE serves the other levels too, so a session that alternates does not plan each time. */
 static bool suits_isolation(const Session *s, const Plan *p)
 {
@@ -518,7 +530,7 @@ static bool suits_isolation(const Session *s, const Plan *p)
 static Status plan_lock(Session *s, Plan *p, bool *out_good)
 {
     *out_good = false;
-    if (p->role != s->role || !names_are_same(s, p) || !types_are_same(s, p) || !suits_isolation(s, p) ||
+    if (!role_is_same(s, p) || !names_are_same(s, p) || !types_are_same(s, p) || !suits_isolation(s, p) ||
         !plan_suits(p->physical, txn_snapshot_ts(s->txn))) {
         return ST_OK;
     }

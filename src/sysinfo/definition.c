@@ -4,6 +4,7 @@
  * Catalogs keep expressions as SQL text (PostgreSQL: node trees), so pg_get_expr has little to do but for objects that stand there by OID.
  */
 #include "bind/bind.h"
+#include "bind/stored/row_condition.h"
 #include "catalog/collation.h"
 #include "sysinfo/sysinfo_int.h"
 
@@ -41,6 +42,9 @@ static Status put_expression(SysRow *r, const CatRelation *rel, Str text, bool p
                    .facts = r->fx->facts,
                    .text = text.p,
                    .text_len = text.len};
+    if (bind_is_row_condition(text)) {
+        return bind_row_condition_shown(r->cx, &env, text, pretty, sb);
+    }
     if (pretty || has_object(text)) {
         TRY(bind_shown(r->cx, &env, rel, text, pretty, &text));
     }
@@ -56,6 +60,10 @@ SYS_FN(get_expr)
     Status st = oid != 0 ? catalog_relation(r->cx, r->view, oid, &rel) : ST_OK;
     if (st != ST_OK) {
         return st == ST_UNDEFINED_TABLE ? sys_null(r) : st;
+    }
+    if (bind_is_row_condition(text)) {
+        catalog_release(rel);
+        return put_expression(r, NULL, text, r->n_args > 2 && sys_bool(r, 2), &r->text);
     }
     while (st == ST_OK && text.len > 0) { /* an index may have several */
         Str one = sys_next_expression(&text);
@@ -273,6 +281,8 @@ static Status put_constraint(SysRow *r, const CatRelation *rel, const CatConstra
 {
     if (k->type == 'f') {
         TRY(put_foreign_key(r, rel, k, row, sb));
+    } else if (k->type == 't') {
+        strbuf_puts(sb, "TRIGGER");
     } else if (k->type == 'c') {
         strbuf_puts(sb, "CHECK (");
         TRY(put_expression(r, rel, str_from(k->text), r->n_args > 1 && sys_bool(r, 1), sb));

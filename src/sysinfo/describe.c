@@ -171,16 +171,18 @@ static Status describe_default(SysRow *r, Oid oid)
                              (int16_t)row.values[pg_attrdef_adnum].u16);
 }
 
-static Status describe_rule(SysRow *r, Oid oid)
+/* An object that has a name within its relation. */
+static Status describe_part(SysRow *r, const char *word, CatIndexNo by_oid, unsigned name_column, unsigned table_column,
+                            Oid oid)
 {
     CatRow row;
-    TRY(sys_find(r, pg_rewrite_oid_index, oid, &row));
+    TRY(sys_find(r, by_oid, oid, &row));
     if (row.values == NULL) {
         return sys_null(r);
     }
-    Str name = cat_get_str(&row.values[pg_rewrite_rulename]);
-    strbuf_printf(&r->text, "rule %.*s on ", (int)name.len, name.p);
-    return describe_relation(r, cat_get_oid(&row.values[pg_rewrite_ev_class]), 0);
+    Str name = cat_get_str(&row.values[name_column]);
+    strbuf_printf(&r->text, "%s %.*s on ", word, (int)name.len, name.p);
+    return describe_relation(r, cat_get_oid(&row.values[table_column]), 0);
 }
 
 static Status describe(SysRow *r, Oid class_id, Oid oid, int32_t sub)
@@ -196,7 +198,12 @@ static Status describe(SysRow *r, Oid class_id, Oid oid, int32_t sub)
     case CAT_pg_type: strbuf_puts(&r->text, "type "); return sys_put_type(r, oid, &r->text);
     case CAT_pg_constraint: return describe_constraint(r, oid);
     case CAT_pg_attrdef: return describe_default(r, oid);
-    case CAT_pg_rewrite: return describe_rule(r, oid);
+    case CAT_pg_rewrite:
+        return describe_part(r, "rule", pg_rewrite_oid_index, pg_rewrite_rulename, pg_rewrite_ev_class, oid);
+    case CAT_pg_trigger:
+        return describe_part(r, "trigger", pg_trigger_oid_index, pg_trigger_tgname, pg_trigger_tgrelid, oid);
+    case CAT_pg_policy:
+        return describe_part(r, "policy", pg_policy_oid_index, pg_policy_polname, pg_policy_polrelid, oid);
     default: break;
     }
     for (size_t i = 0; i < ARRAY_LEN(wordings); i++) {

@@ -1,47 +1,176 @@
 /*
- * sysinfo/trigger.c: pg_get_triggerdef. The only triggers are those of foreign keys (catalog/trigger.h).
+ * sysinfo/trigger.c: pg_get_triggerdef, pg_trigger_depth, row_security_active.
  */
-#include "catalog/trigger.h"
-
+#include "bind/stored/row_condition.h"
+#include "catalog/policy.h"
+#include "catalog/user_trigger.h"
 #include "sysinfo/sysinfo_int.h"
 
+/* ---- pg_get_triggerdef ---- */
+
 /* With its schema, unless `pretty` and the search path finds it. */
-static Status put_table(SysRow *r, Oid table, bool pretty)
+static Status put_table(SysRow *r, const CatRelation *rel, bool pretty)
 {
-    CatRow row;
-    bool found;
-    if (pretty) {
-        return catalog_relation_text(r->cx, r->view, table, &r->text, &found);
+    bool found = false;
+    return pretty ? catalog_relation_text(r->cx, r->view, rel->oid, &r->text, &found)
+                  : sys_put_qualified(r, rel->schema, str_from(rel->name), &r->text);
+}
+
+static void put_events(const CatRelation *rel, const CatTrigger *t, StrBuf *out)
+{
+    static const struct {
+        uint8_t event;
+        const char *word;
+    } events[] = {{TRIGGER_INSERT, "INSERT"},
+                  {TRIGGER_DELETE, "DELETE"},
+                  {TRIGGER_UPDATE, "UPDATE"},
+                  {TRIGGER_TRUNCATE, "TRUNCATE"}};
+    const char *before = (t->type & TRIGGER_BEFORE) != 0    ? " BEFORE "
+                         : (t->type & TRIGGER_INSTEAD) != 0 ? " INSTEAD OF "
+                                                            : " AFTER ";
+    for (size_t i = 0; i < ARRAY_LEN(events); i++) {
+        if ((t->type & events[i].event) == 0) {
+            continue;
+        }
+        strbuf_printf(out, "%s%s", before, events[i].word);
+        before = " OR ";
+        for (uint16_t k = 0; events[i].event == TRIGGER_UPDATE && k < t->n_columns; k++) {
+            strbuf_puts(out, k == 0 ? " OF " : ", ");
+            catalog_quote(str_from(rel->columns[t->columns[k] - 1].name), out);
+        }
     }
-    TRY(sys_find(r, pg_class_oid_index, table, &row));
-    return row.values == NULL ? sys_null(r)
-                              : sys_put_qualified(r, cat_get_oid(&row.values[pg_class_relnamespace]),
-                                                  cat_get_str(&row.values[pg_class_relname]), &r->text);
+}
+
+static Status put_deferral(SysRow *r, const CatTrigger *t)
+{
+    bool found = false;
+    if (t->from_table != 0) {
+        strbuf_puts(&r->text, " FROM ");
+        TRY(catalog_relation_text(r->cx, r->view, t->from_table, &r->text, &found));
+    }
+    strbuf_printf(&r->text, " %sDEFERRABLE INITIALLY %s", t->deferrable ? "" : "NOT ",
+                  t->deferred ? "DEFERRED" : "IMMEDIATE");
+    return ST_OK;
+}
+
+static void put_transitions(const CatTrigger *t, StrBuf *out)
+{
+    strbuf_puts(out, t->old_table != NULL || t->new_table != NULL ? " REFERENCING" : "");
+    if (t->old_table != NULL) {
+        strbuf_puts(out, " OLD TABLE AS ");
+        catalog_quote(str_from(t->old_table), out);
+    }
+    if (t->new_table != NULL) {
+        strbuf_puts(out, " NEW TABLE AS ");
+        catalog_quote(str_from(t->new_table), out);
+    }
+}
+
+static Status put_when(SysRow *r, const char *when, bool pretty)
+{
+    const BindCatalog catalog = bind_catalog(r->view);
+    const BindEnv env = {.catalog = &catalog, .registry = r->fx->call->registry, .facts = r->fx->facts};
+    strbuf_puts(&r->text, " WHEN (");
+    TRY(bind_row_condition_shown(r->cx, &env, str_from(when), pretty, &r->text));
+    strbuf_putc(&r->text, ')');
+    return ST_OK;
+}
+
+/* A trigger function has no parameters, so its regprocedure is its name and "()". */
+static Status put_call(SysRow *r, const CatTrigger *t)
+{
+    const NameHooks *names = r->fx->facts->names;
+    bool found = false;
+    strbuf_puts(&r->text, " EXECUTE FUNCTION ");
+    TRY(names->reg_out(names->arg, r->fx, OID_REGPROCEDURE, t->function, &r->text, &found));
+    if (!found || r->text.failed) {
+        return found ? ctx_nomem(r->cx, r->text.len) : sys_null(r);
+    }
+    r->text.len--;
+    for (uint16_t i = 0; i < t->n_args; i++) {
+        strbuf_puts(&r->text, i > 0 ? ", '" : "'");
+        for (const char *c = t->args[i]; *c != '\0'; c++) {
+            strbuf_puts(&r->text, *c == '\'' ? "'" : "");
+            strbuf_putc(&r->text, *c);
+        }
+        strbuf_putc(&r->text, '\'');
+    }
+    strbuf_putc(&r->text, ')');
+    return ST_OK;
+}
+
+static Status put_trigger(SysRow *r, const CatRelation *rel, const CatTrigger *t, bool pretty)
+{
+    strbuf_puts(&r->text, t->constraint != 0 ? "CREATE CONSTRAINT TRIGGER " : "CREATE TRIGGER ");
+    catalog_quote(str_from(t->name), &r->text);
+    put_events(rel, t, &r->text);
+    strbuf_puts(&r->text, " ON ");
+    TRY(put_table(r, rel, pretty));
+    TRY(t->constraint != 0 ? put_deferral(r, t) : ST_OK);
+    put_transitions(t, &r->text);
+    strbuf_puts(&r->text, (t->type & TRIGGER_ROW) != 0 ? " FOR EACH ROW" : " FOR EACH STATEMENT");
+    TRY(t->when != NULL ? put_when(r, t->when, pretty) : ST_OK);
+    return put_call(r, t);
 }
 
 SYS_FN(get_triggerdef)
 {
     CatRow row;
+    CatTrigger trigger;
+    CatRelation *rel = NULL;
     TRY(sys_find(r, pg_trigger_oid_index, sys_oid(r, 0), &row));
-    const HeapValue *t = row.values;
-    const FnRow *fn = t != NULL ? fn_by_oid(cat_get_oid(&t[pg_trigger_tgfoid])) : NULL;
-    if (fn == NULL) {
+    if (row.values == NULL) {
         return sys_null(r);
     }
-    const unsigned type = t[pg_trigger_tgtype].u16;
-    const char *event = (type & TRIGGER_INSERT) != 0 ? "INSERT" : (type & TRIGGER_DELETE) != 0 ? "DELETE" : "UPDATE";
-    strbuf_puts(&r->text, "CREATE CONSTRAINT TRIGGER ");
-    catalog_quote(cat_get_str(&t[pg_trigger_tgname]), &r->text);
-    strbuf_printf(&r->text, " AFTER %s ON ", event);
-    TRY(put_table(r, cat_get_oid(&t[pg_trigger_tgrelid]), r->n_args > 1 && sys_bool(r, 1)));
-    strbuf_puts(&r->text, " FROM ");
-    TRY(put_table(r, cat_get_oid(&t[pg_trigger_tgconstrrelid]), true));
-    strbuf_printf(&r->text, " %sDEFERRABLE INITIALLY %s FOR EACH ROW EXECUTE FUNCTION \"%s\"()",
-                  t[pg_trigger_tgdeferrable].u8 != 0 ? "" : "NOT ",
-                  t[pg_trigger_tginitdeferred].u8 != 0 ? "DEFERRED" : "IMMEDIATE", fn->name);
+    TRY(catalog_read_trigger(r->cx, r->cx->arena, row.values, &trigger));
+    Status st = catalog_relation(r->cx, r->view, cat_get_oid(&row.values[pg_trigger_tgrelid]), &rel);
+    if (st != ST_OK) {
+        return st == ST_UNDEFINED_TABLE ? sys_null(r) : st;
+    }
+    st = put_trigger(r, rel, &trigger, r->n_args > 1 && sys_bool(r, 1));
+    catalog_release(rel);
+    return st;
+}
+
+SYS_FN(trigger_depth)
+{
+    r->value.i32 = r->session->trigger_depth;
     return ST_OK;
 }
 
-static const KernelDef kernels[] = {SYS("pg_get_triggerdef", get_triggerdef),
-                                    SYS("pg_get_triggerdef_ext", get_triggerdef)};
+/* ---- row-level security ---- */
+
+static Status is_secured(SysRow *r, Oid table)
+{
+    CatRelation *rel = NULL;
+    bool applies = false;
+    Status st = catalog_relation(r->cx, r->view, table, &rel);
+    if (st == ST_OK) {
+        st = catalog_row_security(r->cx, r->view, rel, r->session->role, &applies);
+        catalog_release(rel);
+    }
+    r->value.b = applies;
+    return st == ST_UNDEFINED_TABLE ? ST_OK : st;
+}
+
+SYS_FN(row_security_active)
+{
+    return is_secured(r, sys_oid(r, 0));
+}
+
+SYS_FN(row_security_active_name)
+{
+    const NameHooks *names = r->fx->facts->names;
+    Oid table = 0;
+    TRY(names->reg_in(names->arg, r->fx, OID_REGCLASS, sys_str(r, 0), &table));
+    return is_secured(r, table);
+}
+
+static const KernelDef kernels[] = {
+    SYS("pg_get_triggerdef", get_triggerdef),
+    SYS("pg_get_triggerdef_ext", get_triggerdef),
+    SYS("pg_trigger_depth", trigger_depth),
+    SYS("row_security_active", row_security_active),
+    SYS("row_security_active_name", row_security_active_name),
+};
 const SysList sys_trigger_list = {.kernels = kernels, .n_kernels = ARRAY_LEN(kernels)};

@@ -282,7 +282,7 @@ Status bind_conflict(const Modify *m, const AstOnConflict *c, RangeItem *row, co
     if (c->action == AST_CONFLICT_UPDATE) {
         TRY(seen_by_views(m, shown, k));
         TRY(do_update(m, c, s, row, seen, k));
-        TRY(row_security_guard(b, (SecuredRow){m->table, existing}, ACL_UPDATE | ACL_SELECT, "new", &k->condition));
+        TRY(row_security_guard_conflict(b, (SecuredRow){m->table, existing}, &k->condition));
     }
     *out = k;
     return ST_OK;

@@ -51,7 +51,8 @@ Status modify_generated(Modify *m, RangeItem *row, bool all)
     for (uint32_t i = 0; i < m->set.n; i++) {
         set[m->set.v[i].attribute] = true;
     }
-    all |= (rel->fires.before_row & TRIGGER_UPDATE) != 0; /* a trigger may change any column */
+    /* A trigger, also one of a child, may change any column. */
+    all |= (rel->fires.before_row & TRIGGER_UPDATE) != 0 || rel->n_children > 0;
     modify_without_generated(m);
     all |= rel->partitioning != NULL; /* the row may move to another partition, as a new one */
     for (uint32_t i = 0; i < rel->n_columns; i++) {

@@ -115,7 +115,7 @@ static Status bind_whens(Modify *m, const AstMergeStmt *q, LogicalWhen *out)
         TRY(w->command != AST_CMD_NOTHING ? bind_action(m, w, row, &out[i].action) : ST_OK);
         if (w->command == AST_CMD_UPDATE || w->command == AST_CMD_DELETE) {
             const AclMode mode = w->command == AST_CMD_UPDATE ? ACL_UPDATE : ACL_DELETE;
-            TRY(row_security_guard(m->b, (SecuredRow){m->table, m->table}, mode, "target", &out[i].condition));
+            TRY(row_security_guard_merge(m->b, (SecuredRow){m->table, m->table}, mode, &out[i].condition));
         }
     }
     return ST_OK;

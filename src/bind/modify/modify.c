@@ -347,7 +347,7 @@ Status modify_start(Modify *m, Binder *b, Scope *parent, const AstWithClause *wi
         return bind_error(b, -1, ST_WRONG_OBJECT_TYPE, "cannot change %s \"%s\"",
                           m->rel->kind == 'S' ? "sequence" : "materialized view", m->rel->name);
     }
-    if (kind != LOGICAL_INSERT) { /* MERGE does not skip the rows that it may not change: row_security_guard */
+    if (kind != LOGICAL_INSERT) { /* MERGE does not skip the rows that it may not change */
         TRY(row_security_filter(b, m->table, kind == LOGICAL_MERGE ? ACL_SELECT : want | ACL_SELECT, out_scan));
     }
     TRY(m->views != NULL ? through_views(m, rv, out_scan) : ST_OK);

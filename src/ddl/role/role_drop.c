@@ -4,6 +4,7 @@
 #include "ddl/object_class.h"
 #include "ddl/role/role_int.h"
 #include "ddl/role/role_password.h"
+#include "ddl/trigger/table_part.h"
 
 enum { OWNED_LISTED_MAX = 100 };
 
@@ -116,6 +117,7 @@ static Status note_database(void *arg, Ctx *cx, const CatRow *row)
     Ddl in_it = *o->d;
     in_it.v = &view;
     st = st == ST_OK ? default_acl_mentions(&in_it, o->role, &there.text, &there.n) : st;
+    st = st == ST_OK ? policies_of_role(&in_it, o->role, NULL, &there.n) : st;
     view.txn = NULL;
     catalog_view_done(&view);
     strbuf_done(&there.text);
@@ -138,6 +140,7 @@ static Status refuse_owner(Ddl *d, const CatObject *role)
     st = st == ST_OK ? scan_owned(&o, d->v, CAT_pg_attribute) : st;
     st = st == ST_OK ? scan_object_classes(&o, d->v) : st;
     st = st == ST_OK ? default_acl_mentions(d, role->oid, &o.text, &o.n) : st;
+    st = st == ST_OK ? policies_of_role(d, role->oid, &o.text, &o.n) : st;
     st = st == ST_OK ? cat_scan(d->cx, d->v, CAT_pg_database, note_database, &o) : st;
     if (st == ST_OK && o.n > 0) {
         st = ddl_fail(d, -1, ST_DEPENDENT_OBJECTS_STILL_EXIST,

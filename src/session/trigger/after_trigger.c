@@ -159,8 +159,9 @@ Status triggers_after_row(void *arg, const RowChange *change)
 {
     Session *s = arg;
     uint32_t target = 0;
-    TRY(trigger_target(s, change->target, change->event, &target));
-    if ((change->target->fires.transition & change->event) != 0) {
+    const uint8_t event = change->moves ? TRIGGER_UPDATE : change->event;
+    TRY(trigger_target(s, change->target, event, &target));
+    if ((change->target->fires.transition & event) != 0) {
         TRY(trigger_target_add(s, s->own->triggers.targets.v[target], change));
     }
     if ((change->rel->fires.after_row & change->event) == 0) {

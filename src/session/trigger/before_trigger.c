@@ -103,8 +103,7 @@ TriggerCall trigger_call_of(Session *s, const CatRelation *rel, const CatTrigger
 Status trigger_invoke(Session *s, const CatTrigger *t, const TriggerRows *rows, TriggerCall *call)
 {
     s->sys.trigger_depth++;
-    const Status st = t->function < OID_FIRST_NORMAL ? trigger_call_builtin(s, t->function, rows, call)
-                                                     : routine_call_trigger(s, t->function, call->relation->oid, call);
+    const Status st = trigger_call_builtin(s, t->function, rows, call);
     s->sys.trigger_depth--;
     return st;
 }
@@ -192,6 +191,7 @@ static Status before_statement(void *arg, const RowChange *change)
 /* The targets keep the triggers from altering or dropping any of the tables (triggers_wait). */
 Status triggers_truncate(Session *s, const CatRelation *const *tables, size_t n, bool before)
 {
+    bool held = false;
     for (size_t i = 0; i < n; i++) {
         const RowChange change = {.rel = tables[i], .target = tables[i], .event = TRIGGER_TRUNCATE};
         const CatTriggerEvents *fires = &tables[i]->fires;
@@ -199,9 +199,10 @@ Status triggers_truncate(Session *s, const CatRelation *const *tables, size_t n,
             continue;
         }
         uint32_t unused = 0;
-        for (size_t k = 0; k < n && !triggers_wait(s, tables[n - 1]->oid); k++) {
+        for (size_t k = 0; k < n && !held; k++) {
             TRY(trigger_target(s, tables[k], TRIGGER_TRUNCATE, &unused));
         }
+        held = true;
         TRY(fire_statement(s, &change, before ? TRIGGER_BEFORE : 0));
     }
     return references_settle(s);

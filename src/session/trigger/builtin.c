@@ -2,6 +2,7 @@
  * session/trigger/builtin.c: the trigger functions of pg_catalog that users name in CREATE TRIGGER.
  */
 #include "session/core.h"
+#include "types/search/search.h"
 
 typedef Status BuiltinTrigger(Session *s, const TriggerRows *rows, TriggerCall *call);
 

@@ -111,7 +111,7 @@ static void put_back(Session *s, const ExprSource *from, TriggerExpr *x)
 {
     U64Map *map = &s->own->triggers.expressions;
     uint64_t other = 0;
-    if (map->n >= EXPRESSIONS_MAX) {
+    if (map->count >= EXPRESSIONS_MAX) {
         trigger_expressions_clear(s);
     }
     if (u64map_get(map, key_of(from), &other) || !u64map_put(map, key_of(from), (uintptr_t)x)) {

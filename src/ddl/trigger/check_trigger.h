@@ -1,0 +1,18 @@
+/*
+ * ddl/trigger/check_trigger.h: what CREATE TRIGGER may say. Private to ddl.
+ */
+#ifndef RDB_DDL_CHECK_TRIGGER_H
+#define RDB_DDL_CHECK_TRIGGER_H
+
+#include "ddl/trigger/table_part.h"
+
+/* 42809 unless a relation of this kind can have a trigger of this type (tgtype). */
+STATUS trigger_check_relation(Ddl *d, const CatRelation *rel, uint8_t type);
+/* Refuses what an INSTEAD OF or TRUNCATE trigger cannot have. */
+STATUS trigger_check_form(Ddl *d, const AstCreateTriggerStmt *q, uint8_t type);
+/* REFERENCING, into io->old_table and io->new_table. */
+STATUS trigger_read_transitions(Ddl *d, const AstCreateTriggerStmt *q, const CatRelation *rel, CatTrigger *io);
+/* Refuses rows and columns that WHEN cannot name; marks in io_named[attnum - 1] the columns that it names one by one. */
+STATUS trigger_check_when(Ddl *d, const CatRelation *rel, uint8_t type, AstNode *when, bool *io_named);
+
+#endif

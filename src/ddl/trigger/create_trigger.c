@@ -1,0 +1,273 @@
+/*
+ * ddl/trigger/create_trigger.c: CREATE TRIGGER.
+ *
+ * A row trigger of a partitioned table is cloned to each partition, where it fires. The clone has the same name, and
+ * columns and WHEN by the partition's own attribute numbers.
+ */
+#include "bind/stored/row_condition.h"
+#include "catalog/user_trigger.h"
+#include "ddl/trigger/check_trigger.h"
+#include "os/thread.h"
+
+/* A trigger as a statement says it, which holds for any partition. */
+typedef struct TriggerDef {
+    CatTrigger trigger; /* without oid, constraint, columns and when */
+    AstNames columns;
+    AstNode *when;
+    bool is_constraint;
+    bool replace;
+} TriggerDef;
+
+/* ---- the function ---- */
+
+static Status function_in(Ddl *d, Oid schema, Str name, CatRow *out_row)
+{
+    CatRowSet set;
+    const HeapValue key = cat_str(name);
+    TRY(cat_find(d->cx, d->v, pg_proc_proname_args_nsp_index, &key, 1, &set));
+    for (uint32_t i = 0; i < set.n; i++) {
+        const HeapValue *row = set.rows[i].values;
+        if (row[pg_proc_pronargs].u16 == 0 && cat_get_oid(&row[pg_proc_pronamespace]) == schema) {
+            *out_row = set.rows[i];
+        }
+    }
+    return ST_OK;
+}
+
+/* The search path does not find functions in the temporary schema. */
+static Status find_function(Ddl *d, const AstNames *names, Oid *out_oid)
+{
+    const Str name = names->items[names->count - 1];
+    const char *written = names->count > 1 ? ddl_text(d, "%s.%s", names->items[names->count - 2].p, name.p) : name.p;
+    CatRow row = {0};
+    Oid schema = 0;
+    TRY(written != NULL ? ST_OK : ST_OUT_OF_MEMORY);
+    if (names->count > 1) {
+        TRY(catalog_schema(d->cx, d->v, names->items[names->count - 2], &schema));
+        TRY(catalog_may_use_object(d->cx, d->v, CAT_SCHEMA, schema, ACL_USAGE));
+        TRY(function_in(d, schema, name, &row));
+    }
+    for (unsigned i = 0; names->count == 1 && i < d->v->n_path && row.values == NULL; i++) {
+        TRY(d->v->path[i] != d->v->temp ? function_in(d, d->v->path[i], name, &row) : ST_OK);
+    }
+    if (row.values == NULL) {
+        return ddl_fail(d, -1, ST_UNDEFINED_FUNCTION, "function %s() does not exist", written);
+    }
+    AclMode allowed = 0;
+    TRY(catalog_acl(d->cx, d->v, 'f', cat_get_oid(&row.values[pg_proc_proowner]), &row.values[pg_proc_proacl],
+                    d->v->role, ACL_EXECUTE, &allowed, NULL));
+    if (allowed == 0) {
+        return ddl_fail(d, -1, ST_INSUFFICIENT_PRIVILEGE, "permission denied for function %s", written);
+    }
+    *out_oid = cat_get_oid(&row.values[pg_proc_oid]);
+    return cat_get_oid(&row.values[pg_proc_prorettype]) == OID_TRIGGER
+               ? ST_OK
+               : ddl_fail(d, -1, ST_INVALID_OBJECT_DEFINITION, "function %s must return type trigger", written);
+}
+
+/* ---- one relation's trigger ---- */
+
+static Status read_columns(Ddl *d, const CatRelation *rel, const AstNames *names, bool *io_named, CatTrigger *io)
+{
+    int16_t *columns = ARENA_ARRAY(d->cx->arena, int16_t, names->count + 1U);
+    if (columns == NULL) {
+        return ctx_nomem(d->cx, names->count * sizeof *columns);
+    }
+    for (uint32_t i = 0; i < names->count; i++) {
+        const CatColumn *c = ddl_column(rel, names->items[i]);
+        if (c == NULL) {
+            return ddl_fail(d, -1, ST_UNDEFINED_COLUMN, "column \"%s\" of relation \"%s\" does not exist",
+                            names->items[i].p, rel->name);
+        }
+        if (io_named[c->attnum - 1]) {
+            return ddl_fail(d, -1, ST_DUPLICATE_COLUMN, "column \"%s\" specified more than once", c->name);
+        }
+        io_named[c->attnum - 1] = true;
+        columns[i] = c->attnum;
+    }
+    io->columns = columns;
+    io->n_columns = (uint16_t)names->count;
+    return ST_OK;
+}
+
+/* A whole row in WHEN depends on none of its columns, so `out` has no uses: io_named has those that count. */
+static Status read_when(Ddl *d, const CatRelation *rel, AstNode *when, bool *io_named, CatTrigger *io, BindView *out)
+{
+    AstRangeVar table;
+    TRY(table_part_range(d, rel, &table));
+    TRY(bind_when_definition(d->cx, &d->bind, &table, when, out));
+    io->when = out->text.p;
+    out->n_uses = 0;
+    return trigger_check_when(d, rel, io->type, when, io_named);
+}
+
+static Status may_replace(Ddl *d, const CatRelation *rel, const TriggerDef *def, const HeapValue *old)
+{
+    const bool clone = cat_get_oid(&old[pg_trigger_tgparentid]) != 0 && def->trigger.parent == 0;
+    const char *why = !def->replace                                     ? "already exists"
+                      : old[pg_trigger_tgisinternal].u8 != 0 || clone   ? "is an internal or a child trigger"
+                      : cat_get_oid(&old[pg_trigger_tgconstraint]) != 0 ? "is a constraint trigger"
+                                                                        : NULL;
+    return why == NULL ? ST_OK
+                       : ddl_fail(d, -1, ST_DUPLICATE_OBJECT, "trigger \"%s\" for relation \"%s\" %s",
+                                  def->trigger.name, rel->name, why);
+}
+
+/* Takes the OID of the trigger that it replaces, or a new one. */
+static Status take_oid(Ddl *d, const CatRelation *rel, const TriggerDef *def, CatRow *out_old, Oid *out_oid)
+{
+    TRY(table_part_find(d, &TRIGGER_PART, rel->oid, str_from(def->trigger.name), out_old));
+    if (out_old->values == NULL) {
+        return rel->n_triggers < TRIGGERS_MAX
+                   ? catalog_new_oid(d->cx, d->v->catalog, out_oid)
+                   : ddl_fail(d, -1, ST_PROGRAM_LIMIT_EXCEEDED, "relation \"%s\" has too many triggers", rel->name);
+    }
+    TRY(may_replace(d, rel, def, out_old->values));
+    *out_oid = cat_get_oid(&out_old->values[pg_trigger_oid]);
+    return object_forget_dependencies(d, (CatAddress){CLASS_TRIGGER, *out_oid, 0});
+}
+
+static Status add_constraint(Ddl *d, const CatRelation *rel, CatTrigger *io)
+{
+    const CatConstraintNew c = {
+        .name = str_from(io->name), .type = 't', .deferrable = io->deferrable, .deferred = io->deferred};
+    TRY(catalog_add_constraint(d->cx, d->v, rel->oid, &c, &io->constraint));
+    return catalog_depend(d->cx, d->v, (CatAddress){CLASS_CONSTRAINT, io->constraint, 0},
+                          (CatAddress){CLASS_TRIGGER, io->oid, 0}, 'i');
+}
+
+static Status add_dependencies(Ddl *d, const CatRelation *rel, const CatTrigger *t, const bool *named)
+{
+    const CatAddress self = {CLASS_TRIGGER, t->oid, 0};
+    TRY(t->function >= OID_FIRST_NORMAL ? object_depend(d, self, (CatAddress){CLASS_FUNCTION, t->function, 0}) : ST_OK);
+    TRY(catalog_depend(d->cx, d->v, self, (CatAddress){CLASS_RELATION, rel->oid, 0}, 'a'));
+    if (t->from_table != 0) {
+        TRY(catalog_depend(d->cx, d->v, self, (CatAddress){CLASS_RELATION, t->from_table, 0}, 'a'));
+    }
+    if (t->parent != 0) {
+        TRY(catalog_depend(d->cx, d->v, self, (CatAddress){CLASS_TRIGGER, t->parent, 0}, 'a'));
+    }
+    for (int32_t i = 0; i < rel->n_columns; i++) {
+        TRY(named[i] ? catalog_depend(d->cx, d->v, self, (CatAddress){CLASS_RELATION, rel->oid, i + 1}, 'n') : ST_OK);
+    }
+    return ST_OK;
+}
+
+static Status define_on(Ddl *d, const CatRelation *rel, const TriggerDef *def);
+
+static Status clone_to_partitions(Ddl *d, const CatRelation *rel, const TriggerDef *def, Oid parent)
+{
+    TriggerDef clone = *def;
+    clone.trigger.parent = parent;
+    if (!os_stack_ok(OS_STACK_RESERVE)) {
+        return err_set(d->cx->err, ST_STATEMENT_TOO_COMPLEX, NULL);
+    }
+    for (uint32_t i = 0; i < rel->n_children; i++) {
+        const CatRelation *partition = NULL;
+        TRY(ddl_open_oid(d, rel->children[i], LOCK_SHARE_ROW_EXCLUSIVE, &partition));
+        TRY(define_on(d, partition, &clone));
+    }
+    return ST_OK;
+}
+
+static Status define_on(Ddl *d, const CatRelation *rel, const TriggerDef *def)
+{
+    CatTrigger t = def->trigger;
+    BindView when = {0};
+    CatRow old;
+    bool *named = ARENA_ARRAY(d->cx->arena, bool, rel->n_columns + 1U);
+    TRY(named != NULL ? ctx_poll(d->cx) : ctx_nomem(d->cx, rel->n_columns));
+    TRY(read_columns(d, rel, &def->columns, named, &t));
+    TRY(def->when != NULL ? read_when(d, rel, def->when, named, &t, &when) : ST_OK);
+    TRY(take_oid(d, rel, def, &old, &t.oid));
+    TRY(def->is_constraint ? add_constraint(d, rel, &t) : ST_OK);
+    TRY(catalog_put_trigger(d->cx, d->v, rel->oid, &t, old.values != NULL ? &old : NULL));
+    TRY(add_dependencies(d, rel, &t, named));
+    TRY(ddl_depends_on_query(d, (CatAddress){CLASS_TRIGGER, t.oid, 0}, rel->oid, &when));
+    return rel->partitioning != NULL && (t.type & TRIGGER_ROW) != 0 ? clone_to_partitions(d, rel, def, t.oid) : ST_OK;
+}
+
+/* ---- the statement ---- */
+
+static Status read_args(Ddl *d, const AstList *list, CatTrigger *io)
+{
+    const char **args = ARENA_ARRAY(d->cx->arena, const char *, list->count + 1U);
+    if (args == NULL) {
+        return ctx_nomem(d->cx, list->count * sizeof *args);
+    }
+    if (list->count > INT16_MAX) {
+        return ddl_fail(d, -1, ST_TOO_MANY_ARGUMENTS, "triggers cannot have more than %d arguments", INT16_MAX);
+    }
+    for (uint32_t i = 0; i < list->count; i++) {
+        args[i] = AST_CAST(list->items[i], String, STRING)->text.p;
+    }
+    io->args = args;
+    io->n_args = (uint16_t)list->count;
+    return ST_OK;
+}
+
+static Status open_for_trigger(Ddl *d, const AstRangeVar *rv, LockMode mode, uint8_t type, const CatRelation **out)
+{
+    TRY(ddl_open(d, rv, LOCK_ACCESS_SHARE, out)); /* so that nobody waits for one who lacks the privilege */
+    TRY(type != 0 ? trigger_check_relation(d, *out, type) : ST_OK);
+    TRY(catalog_may_use(d->cx, d->v, *out, ACL_TRIGGER));
+    return ddl_open_oid(d, (*out)->oid, mode, out);
+}
+
+Status ddl_create_trigger(Ddl *d, const AstCreateTriggerStmt *q)
+{
+    const CatRelation *rel = NULL, *from = NULL;
+    TriggerDef def = {.trigger = {.name = q->name.p,
+                                  .type = (uint8_t)((q->row ? TRIGGER_ROW : 0) | q->timing | q->events),
+                                  .enabled = TRIGGER_ON_ORIGIN,
+                                  .deferrable = q->deferrable,
+                                  .deferred = q->init_deferred},
+                      .columns = q->columns,
+                      .when = q->when,
+                      .is_constraint = q->is_constraint,
+                      .replace = q->replace};
+    if (q->replace && q->is_constraint) {
+        return ddl_unsupported(d, -1, "CREATE OR REPLACE CONSTRAINT TRIGGER");
+    }
+    TRY(open_for_trigger(d, q->relation, LOCK_SHARE_ROW_EXCLUSIVE, def.trigger.type, &rel));
+    if (q->constraint_relation != NULL) {
+        TRY(open_for_trigger(d, q->constraint_relation, LOCK_ACCESS_SHARE, 0, &from));
+        def.trigger.from_table = from->oid;
+    }
+    TRY(trigger_check_form(d, q, def.trigger.type));
+    TRY(trigger_read_transitions(d, q, rel, &def.trigger));
+    TRY(read_args(d, &q->args, &def.trigger));
+    TRY(find_function(d, &q->function, &def.trigger.function));
+    return define_on(d, rel, &def);
+}
+
+/* ---- new partitions ---- */
+
+static Status definition_of(Ddl *d, const CatRelation *rel, const CatTrigger *t, TriggerDef *out)
+{
+    Str *names = ARENA_ARRAY(d->cx->arena, Str, t->n_columns + 1U);
+    if (names == NULL) {
+        return ctx_nomem(d->cx, t->n_columns * sizeof *names);
+    }
+    for (uint16_t i = 0; i < t->n_columns; i++) {
+        names[i] = str_from(rel->columns[t->columns[i] - 1].name);
+    }
+    *out = (TriggerDef){.trigger = *t, .columns = {names, t->n_columns}, .is_constraint = t->constraint != 0};
+    out->trigger.parent = t->oid;
+    return t->when != NULL ? table_part_condition(d, t->when, &out->when) : ST_OK;
+}
+
+Status ddl_clone_triggers(Ddl *d, Oid parent, Oid partition)
+{
+    const CatRelation *from = NULL, *to = NULL;
+    TRY(ddl_again(d, parent, &from));
+    TRY(ddl_again(d, partition, &to));
+    for (uint16_t i = 0; i < from->n_triggers; i++) {
+        TriggerDef def;
+        if ((from->triggers[i].type & TRIGGER_ROW) != 0) {
+            TRY(definition_of(d, from, &from->triggers[i], &def));
+            TRY(define_on(d, to, &def));
+        }
+    }
+    return ST_OK;
+}
