@@ -5,10 +5,10 @@
 
 With --only, the cases whose function names contain the text are printed, and the report stays as it is.
 """
-import argparse
 import concurrent.futures
 import contextlib
 import json
+import math
 import os
 import pathlib
 import re
@@ -19,27 +19,20 @@ import subprocess
 import sys
 import tempfile
 import time
-from collections.abc import Callable, Iterator, Sequence
-from dataclasses import dataclass
+from collections.abc import Callable, Iterator
 
 import tpch
-from systems import RustDB, pgbench, timed_query
+from figures import Figure, main, medians
+from systems import RustDB, pgbench, thread_seconds, timed_query
 
 HERE = pathlib.Path(__file__).resolve().parent
 sys.path.insert(0, str(HERE.parent / "tests"))
 from web import websocket  # type: ignore[attr-defined]  # noqa: E402
 
-TURNS, SECONDS, CLIENTS = 5, 2, 8
+SECONDS, CLIENTS = 2, 8
+PAIRS = 150  # of short turns, where a difference of a percent matters
 POINT = "select abalance from pgbench_accounts where aid = "
 BASIC = "authorization: Basic cG9zdGdyZXM6"
-
-
-@dataclass
-class Figure:
-    work: str
-    result: str
-    aim: str = ""
-    met: bool = True
 
 
 class Server(RustDB):
@@ -85,12 +78,6 @@ def cpu_us(db: Server, load: Callable[[], int]) -> float:
     before = db.cpu_seconds()
     done = load()
     return float(db.cpu_seconds() - before) * 1e6 / done
-
-
-def medians(runs: Sequence[Callable[[], float]], turns: int = TURNS) -> list[float]:
-    """They take turns, after one turn that is not counted."""
-    taken = [[run() for run in runs] for _ in range(turns + 1)][1:]
-    return [statistics.median(figures) for figures in zip(*taken)]
 
 
 # ---- the cases ----
@@ -146,18 +133,40 @@ def arrow_stream(build: pathlib.Path) -> Iterator[Figure]:
                  f"{speed:.0f} MB/s", "at least 500", speed >= 500)
 
 
+def median_with_interval(ratios: list[float]) -> tuple[float, float, float]:
+    """The median, and its 95 % confidence interval from order statistics."""
+    ordered = sorted(ratios)
+    low = max(0, math.floor(len(ordered) / 2 - 0.98 * math.sqrt(len(ordered))) - 1)
+    return statistics.median(ordered), ordered[low], ordered[-1 - low]
+
+
 def monitoring_cost(build: pathlib.Path) -> Iterator[Figure]:
-    """Both servers are under load at the same time, so that they meet the same disturbances."""
-    bare = {"pg_stat_statements.track": "none", "audit": ""}
-    with with_accounts(build, CLIENTS, {}) as on, with_accounts(build, CLIENTS, bare) as off:
-        for name, script in (("select-only", "select-only"), ("TPC-B", "tpcb-like")):
-            def cost(db: Server) -> float:
-                return cpu_us(db, lambda: transact(db, "-M", "prepared", "-b", script))
-            with concurrent.futures.ThreadPoolExecutor() as pool:
-                pairs = [list(pool.map(cost, (on, off))) for _ in range(2 * TURNS + 1)]
-            percent = 100 * (statistics.median(a / b for a, b in pairs) - 1)
+    """A few percent are less than two equal servers differ, or one server from minute to minute. So one server is
+    switched back and forth, in many short turns of a fixed number of transactions, and neighbouring turns are compared.
+    """
+    turn_off = ("alter system set pg_stat_statements.track = 'none'", "alter system set audit = ''")
+    counted = "select coalesce(sum(calls), 0) from pg_stat_statements"
+    with with_accounts(build, CLIENTS, {}) as db:
+        def cost(script: str, transactions: int, monitored: bool) -> float:
+            db.do(*(("alter system reset all",) if monitored else turn_off), "select pg_reload_conf()")
+            applied = "select count(*) from pg_settings where name = 'audit' and setting <> ''"
+            while db.number(applied) != monitored:
+                time.sleep(0.01)
+            calls, before = db.number(counted), thread_seconds(db.process.pid)
+            pgbench(db, "-n", "-c", str(CLIENTS), "-t", str(transactions), "-M", "prepared", "-b", script)
+            seconds = float(thread_seconds(db.process.pid) - before)
+            if (db.number(counted) - calls >= CLIENTS * transactions) != monitored:
+                raise RuntimeError("pg_stat_statements.track had no effect")
+            return seconds
+
+        for name, script, transactions in (("select-only", "select-only", 1000), ("TPC-B", "tpcb-like", 100)):
+            ratios = []
+            for pair in range(PAIRS):
+                costs = {on: cost(script, transactions, on) for on in (pair % 2 == 0, pair % 2 == 1)}
+                ratios.append(costs[True] / costs[False])
+            percent, low, high = (100 * (ratio - 1) for ratio in median_with_interval(ratios))
             yield Figure(f"pgbench {name}: server CPU with the default statistics and audit, beside both turned off",
-                         f"{percent:+.1f} %", "under 3 %", percent < 3)
+                         f"{percent:+.1f} % (95 % interval: {low:+.1f} to {high:+.1f})", "under 3 %", percent < 3)
 
 
 def idle_websockets(build: pathlib.Path) -> Iterator[Figure]:
@@ -217,25 +226,6 @@ def untuned_tpch(build: pathlib.Path) -> Iterator[Figure]:
 CASES = (point_selects, arrow_stream, monitoring_cost, idle_websockets, resized_pool, untuned_tpch)
 
 
-def main() -> None:
-    parser = argparse.ArgumentParser(description="Measures the server's protocols, monitoring and resources.")
-    parser.add_argument("build", type=pathlib.Path)
-    parser.add_argument("--only", default="")
-    options = parser.parse_args()
-    os.sched_setaffinity(0, sorted(os.sched_getaffinity(0))[:2])
-    rows = []
-    for case in CASES:
-        for f in case(options.build.resolve()) if options.only in case.__name__ else ():
-            rows.append(f"| {f.work} | {f.aim} | {f.result} | {'yes' if f.met else '**no**'} |")
-            print(rows[-1], flush=True)
-    if not options.only:
-        (HERE / "SERVING.md").write_text("\n".join([
-            "# Protocols, monitoring and resources", "",
-            f"Written by `make bench-serving` on {time.strftime('%F')}. Server and clients share two processors.",
-            f"Loads have {CLIENTS} clients, and figures are medians of turns of {SECONDS} s;",
-            "[serving.py](serving.py) has the method of each.", "",
-            "| work | aim | result | met |", "| --- | ---: | ---: | --- |", *rows, ""]), encoding="utf-8")
-
-
 if __name__ == "__main__":
-    main()
+    main(CASES, "Protocols, monitoring and resources", "serving",
+         f"Loads have {CLIENTS} clients, and figures are medians of turns of {SECONDS} s;")

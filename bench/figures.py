@@ -1,0 +1,47 @@
+"""What the benchmarks that compare single figures with aims share: turns, the command line and the report."""
+import argparse
+import os
+import pathlib
+import statistics
+import time
+from collections.abc import Callable, Iterator, Sequence
+from dataclasses import dataclass
+
+TURNS = 5
+
+
+@dataclass
+class Figure:
+    work: str
+    result: str
+    aim: str = ""
+    met: bool = True
+
+
+Case = Callable[[pathlib.Path], Iterator[Figure]]
+
+
+def medians(runs: Sequence[Callable[[], float]], turns: int = TURNS) -> list[float]:
+    """They take turns, after one turn that is not counted."""
+    taken = [[run() for run in runs] for _ in range(turns + 1)][1:]
+    return [statistics.median(figures) for figures in zip(*taken)]
+
+
+def main(cases: Sequence[Case], title: str, report: str, method: str) -> None:
+    """Runs the cases on the build folder that the command line names, and writes the report of that name."""
+    parser = argparse.ArgumentParser(description=title)
+    parser.add_argument("build", type=pathlib.Path)
+    parser.add_argument("--only", default="", help="print the cases whose names contain this; write no report")
+    options = parser.parse_args()
+    os.sched_setaffinity(0, sorted(os.sched_getaffinity(0))[:2])
+    rows = []
+    for case in cases:
+        for f in case(options.build.resolve()) if options.only in case.__name__ else ():
+            rows.append(f"| {f.work} | {f.aim} | {f.result} | {'yes' if f.met else '**no**'} |")
+            print(rows[-1], flush=True)
+    if not options.only:
+        pathlib.Path(__file__).with_name(f"{report.upper()}.md").write_text("\n".join([
+            f"# {title}", "",
+            f"Written by `make bench-{report}` on {time.strftime('%F')}. Server and clients share two processors.",
+            method, f"[{report}.py]({report}.py) has the method of each.", "",
+            "| work | aim | result | met |", "| --- | ---: | ---: | --- |", *rows, ""]), encoding="utf-8")
