@@ -73,7 +73,7 @@ static void start(void)
     static const HttpOptions http = {
         .tunneled = &PGWIRE_PROTOCOL, .grpc_route = &GRPC_ROUTE, .grpc_service = &GRPC_SERVICE};
     static const char make_role[] =
-        "POST /query HTTP/1.1\r\nHost: localhost\r\nAuthorization: Basic YWRtaW4tN2YzYTo=\r\n"
+        "POST /query HTTP/1.1\r\nHost: localhost\r\nAuthorization: Basic YWRtaW5fN2YzYTo=\r\n"
         "Content-Length: 22\r\n\r\ncreate role fuzz login";
     const char *base = getenv("TMPDIR");
     Error err;
@@ -81,8 +81,9 @@ static void start(void)
     (void)snprintf(folder, sizeof folder, "%s/fuzz-XXXXXX", base != NULL ? base : "/tmp");
     check(mkdtemp(folder) != NULL, folder);
     const EngineOptions options = {
-        .dir = folder, .admin = "admin-7f3a", .settings = settings, .n_settings = ARRAY_LEN(settings) / 2};
-    check(engine_open(&options, &err, &engine) == ST_OK, "open");
+        .dir = folder, .admin = "admin_7f3a", .settings = settings, .n_settings = ARRAY_LEN(settings) / 2};
+    const Status st = engine_open(&options, &err, &engine);
+    check(st == ST_OK, err.message);
     const ServerOptions serving = {.engine = engine,
                                    .listen = "",
                                    .port = PORT,

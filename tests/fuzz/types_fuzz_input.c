@@ -45,11 +45,18 @@ static void check_again(FnCtx *fx, const ValueType *t, const void *value, bool b
         }
         bool exact =
             t->oid != OID_CHAR && t->oid != OID_NAME && t->oid != OID_ACLITEM; /* whose #OID is shown as a name */
+        exact &= binary || t->oid != OID_TSQUERY; /* a | (b | c) is written without parentheses */
         if (st == ST_OK && exact && type_compare(t) != NULL && type_cmp(t, value, again) != 0) {
             fail(t, &sb, "it is another value");
         }
     }
     strbuf_done(&sb);
+}
+
+/* As in PostgreSQL, a zone such as UTC+155 gives a timetz an offset that no input of a number accepts. */
+static bool can_be_read_back(Oid oid, const void *value)
+{
+    return oid != OID_TIMETZ || abs(((const TimeTz *)value)->zone_s) < 16 * 3600;
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
@@ -75,7 +82,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     if (value_type(oid, oid == OID_INTERVAL ? -1 : typmod, &err, &t) == ST_OK) {
         Str in = {(const char *)data + 2, size - 2};
         Status st = binary ? type_recv(&fx, &t, in, &arena, value) : type_in(&fx, &t, in, &arena, value);
-        if (st == ST_OK) {
+        if (st == ST_OK && can_be_read_back(oid, value)) {
             check_again(&fx, &t, value, binary, &arena);
         }
     }
