@@ -17,7 +17,7 @@
  *   reserved    string bytes that unfinished versions have freed; known to txn alone, passed in, never given away
  *
  * Latches: every function on a page wants it latched by the caller: shared to read or build, exclusive to log. Nothing
- * here latches but heap_place*, heap_check and overflow.h.
+ * here latches but heap_place*, heap_check, overflow.h and long_value.h.
  *
  * Writing goes in two halves (the recipe of storage.h): *build* looks at the page, decides whether the change fits and
  * encodes it into the caller's buffer, changing nothing; *log* hands that to store_log, which applies it by the redo
@@ -42,7 +42,7 @@ enum {
     HEAP_SLOTS_MAX = 2048,
     HEAP_WORDS_MAX = HEAP_SLOTS_MAX / 64,
     HEAP_COLUMNS_MAX = 1600,
-    HEAP_INLINE_MAX = 2048, /* longer strings go to overflow chains before they come here */
+    HEAP_INLINE_MAX = 2048, /* longer strings go to overflow pages before they come here */
     HEAP_FILLS_MAX = 2048,  /* bytes of all long fills of a layout: a page has each beside the column's array */
     HEAP_DATA_MAX = 32768,  /* bytes of a build buffer: no change needs more */
     HEAP_FORMAT = 1,
@@ -60,6 +60,9 @@ enum {
     HEAP_REDO_RELAYOUT = 22,
     HEAP_REDO_OVERFLOW_INIT = 23,
     HEAP_REDO_OVERFLOW_TRIM = 24,
+    HEAP_REDO_PIECE_INIT = 25, /* a new shared page and its first piece */
+    HEAP_REDO_PIECE_ADD = 26,
+    HEAP_REDO_PIECE_REMOVE = 27,
 };
 
 /*
@@ -88,7 +91,7 @@ typedef enum HeapWidth { HEAP_W1 = 1, HEAP_W2, HEAP_W4, HEAP_W8, HEAP_W16, HEAP_
 /*
  * A string: bit for bit the StrView of types/value.h. Up to 12 bytes are inline, zero padded; of a longer one the first
  * 4 are in `prefix`. In a page the pointer is an offset or an overflow reference; outside it is a pointer (or, in an
- * overflow value, the PageId of the chain's first page).
+ * overflow value, the reference of long_value.h).
  */
 enum { HEAP_VIEW_INLINE = 12 };
 typedef struct HeapView {
@@ -111,7 +114,7 @@ typedef enum HeapState { HEAP_PRESENT, HEAP_NULL, HEAP_OVERFLOW } HeapState;
 
 /*
  * One value. Fixed widths: the first 1..16 of `bytes`, little-endian. STRING: `view`, whose pointer the owner of the
- * bytes keeps alive. HEAP_OVERFLOW: view.len is the whole length, view.prefix its first bytes, view.ref the PageId.
+ * bytes keeps alive. HEAP_OVERFLOW: view.len is the whole length, view.prefix its first bytes, view.ref the reference.
  */
 typedef struct HeapValue {
     union {
@@ -508,7 +511,7 @@ typedef struct HeapColumnOut {
     uint16_t column;
     void *data;
     uint64_t *nulls;    /* bit set: NULL. Written for the rows copied (whole words) */
-    uint64_t *overflow; /* STRING: bit set: view.ref is a PageId. Written only when any_overflow; */
+    uint64_t *overflow; /* STRING: bit set: view.ref is a reference. Written only when any_overflow; */
     bool any_null;      /* results */
     bool any_overflow;
     bool constant; /* all rows have the same value (the column is absent); the data are written all the same */
@@ -534,6 +537,7 @@ enum { HEAP_INSERT_PAGES = 8 };
 typedef struct HeapTable {
     StoreObject *object;
     _Atomic uint32_t insert_ordinal[HEAP_INSERT_PAGES];
+    _Atomic uint32_t piece_ordinal[HEAP_INSERT_PAGES]; /* the same for the shared pages of long values */
     _Atomic uint32_t string_bytes; /* running mean of out-of-line string bytes per row, times 16; 0 = unknown */
     _Atomic uint32_t fixed_bytes;  /* the same for array bytes per row (width of columns that have arrays) */
 } HeapTable;
@@ -596,7 +600,8 @@ typedef struct HeapCheck {
     void *arg;
     void (*report)(void *arg, const char *text);
     Status (*row)(void *arg, Ctx *cx, const HeapPage *p, unsigned slot);
-    uint64_t problems, pages, rows, deleted, chains, overflow_pages, chain_pages; /* results */
+    uint64_t problems, pages, rows, deleted, chains; /* results */
+    uint64_t overflow_pages, chain_pages; /* pages of chains and pieces of shared pages: all, and those that rows name */
 } HeapCheck;
 STATUS heap_check(Ctx *cx, StoreObject *o, const HeapShape *shape, HeapCheck *check);
 

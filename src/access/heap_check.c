@@ -4,7 +4,8 @@
  */
 #include "access/heap_int.h"
 #include "access/heap_packed.h"
-#include "access/overflow.h"
+#include "access/long_value.h"
+#include "access/piece.h"
 #include "base/map.h"
 #include "base/try.h"
 
@@ -108,7 +109,7 @@ static Status check_table_page(Walk *w, const uint8_t *page)
 static Status follow_chains(Walk *w)
 {
     for (size_t i = 0; i < w->chains.n; i++) {
-        Status st = overflow_check(w->cx, w->object, w->chains.v[i].head, w->chains.v[i].len, &w->check->chain_pages);
+        Status st = long_value_check(w->cx, w->object, w->chains.v[i].head, w->chains.v[i].len, &w->check->chain_pages);
         w->check->chains++;
         if (fatal(st)) {
             return st;
@@ -130,6 +131,8 @@ static Status check_page(Walk *w, PageId id)
         const uint8_t *page = buf_page(frame);
         if (page_header_const(page)->type == PAGE_TABLE) {
             st = check_table_page(w, page);
+        } else if (piece_page_is(page)) {
+            st = piece_page_check(page, w->cx->err, &w->check->overflow_pages);
         } else if (page_header_const(page)->type == PAGE_OVERFLOW) {
             w->check->overflow_pages++;
         } else {

@@ -16,7 +16,7 @@
  *   strings_start         string bytes, not aligned, in no order, up to PAGE_BODY_END
  *
  * A string view in a page: up to 12 bytes inline; longer: `ref` is the offset of its bytes, or HEAP_REF_SHARED | offset
- * of the column's one copy of its fill string (not freed with the row), or HEAP_REF_OVERFLOW | page id.
+ * of the column's one copy of its fill string (not freed with the row), or HEAP_REF_OVERFLOW | a reference of long_value.h.
  */
 #ifndef RDB_ACCESS_HEAP_INT_H
 #define RDB_ACCESS_HEAP_INT_H
@@ -58,6 +58,7 @@ enum { HEAP_DIR_AT = PAGE_HEADER_BYTES + sizeof(HeapHead) };
 
 #define HEAP_REF_OVERFLOW (UINT64_C(1) << 63)
 #define HEAP_REF_SHARED (UINT64_C(1) << 62)
+enum { HEAP_REF_PAGE_BITS = 40, HEAP_REF_BITS = 62 }; /* of an overflow reference: the page id, and all of it */
 
 /* Page bytes are seen as several types (a float column is copied as integers). */
 typedef uint8_t __attribute__((may_alias)) PageU8;
@@ -233,7 +234,7 @@ MUST_CHECK bool heap_compact(uint8_t *page);
 
 /* Tags: 0, the width codes 1..6, and: */
 enum { HEAP_TAG_NULL = 0, HEAP_TAG_OVERFLOW = 7, HEAP_TAG_FILL = 8, HEAP_TAG_END = 9 };
-enum { HEAP_OVERFLOW_BYTES = 16 }; /* len 4, prefix 4, page id 8 */
+enum { HEAP_OVERFLOW_BYTES = 16 }; /* len 4, prefix 4, reference 8 */
 
 /* One value as it stands in an encoding. */
 typedef struct HeapField {
@@ -275,8 +276,8 @@ static inline bool heap_field_read(const uint8_t **io_at, const uint8_t *end, un
     out->len = len;
     out->p = at;
     *io_at = at + len;
-    /* A reference to a value that would be inline is not one; nor is a page id of more than 40 bits. */
-    return tag != HEAP_TAG_OVERFLOW || (load_u32(at) > HEAP_VIEW_INLINE && load_u64(at + 8) >> 40 == 0);
+    /* A reference to a value that would be inline is not one; nor is one with too many bits. */
+    return tag != HEAP_TAG_OVERFLOW || (load_u32(at) > HEAP_VIEW_INLINE && load_u64(at + 8) >> HEAP_REF_BITS == 0);
 }
 /* Does a field with this tag go into an array of the width? */
 static inline bool heap_tag_fits(unsigned tag, unsigned width)
@@ -394,6 +395,9 @@ void heap_selection_clip(const HeapPage *p, HeapSelection *s);
 /* The redo functions of overflow pages (overflow.c), for heap_register. */
 Status heap_redo_overflow_init(const WalPage *ref, uint8_t *page, Error *err);
 Status heap_redo_overflow_trim(const WalPage *ref, uint8_t *page, Error *err);
+
+/* Latches the table's page with this ordinal exclusively, whatever its type. ST_NOT_FOUND when the hint was out of date. */
+STATUS heap_fix_ordinal(Ctx *cx, StoreObject *o, uint32_t ordinal, BufFrame **out_frame);
 
 /* The redo functions of table pages (heap_redo.c). */
 Status heap_redo_init(const WalPage *ref, uint8_t *page, Error *err);

@@ -7,7 +7,7 @@
 #include "access/heap_packed.h"
 
 #include "access/heap_int.h"
-#include "access/overflow.h"
+#include "access/long_value.h"
 #include "base/try.h"
 
 enum { IMAGE_BYTES_MAX = 2 + HEAP_COLUMNS_MAX / 2 + HEAP_COLUMNS_MAX * (2 + HEAP_INLINE_MAX) };
@@ -118,7 +118,7 @@ static Status join_pieces(Ctx *cx, Store *store, const HeapPage *p, const HeapVa
     for (unsigned i = 0; i < HEAP_PACKED_PIECES; i++) {
         const HeapView *view = &pieces[i].view;
         if (pieces[i].state == HEAP_OVERFLOW) {
-            TRY(overflow_read_of(&latched, owner, (PageId){view->ref}, view->len, 0, view->len, out));
+            TRY(long_value_read(&latched, owner, (PageId){view->ref}, view->len, out));
         } else {
             memcpy(out, heap_view_ptr(view), view->len);
         }

@@ -34,7 +34,7 @@ STATUS heap_pack(Ctx *cx, const HeapLayout *layout, const HeapValue *row, HeapVa
 
 /*
  * Reads columns of a row in use of a packed page, as heap_read does for other pages. Strings are copied to cx->arena.
- * ST_CORRUPTED, ST_OUT_OF_MEMORY, and the statuses of overflow_read.
+ * ST_CORRUPTED, ST_OUT_OF_MEMORY, and the statuses of long_value_read.
  */
 STATUS heap_packed_read(Ctx *cx, Store *store, const HeapPage *p, unsigned slot, const uint16_t *columns, unsigned n,
                         HeapValue *out_values);

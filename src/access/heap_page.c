@@ -260,7 +260,7 @@ static const char *check_view(const uint8_t *page, const HeapDir *d, const PageV
         return NULL;
     }
     if ((v->ref & HEAP_REF_OVERFLOW) != 0) {
-        return (v->ref & ~HEAP_REF_OVERFLOW) >> 40 != 0 ? "an overflow reference is malformed" : NULL;
+        return (v->ref & ~HEAP_REF_OVERFLOW) >> HEAP_REF_BITS != 0 ? "an overflow reference is malformed" : NULL;
     }
     if (!heap_view_ok(page, v)) {
         return "a string lies outside its place";

@@ -4,6 +4,7 @@
  * is taken, with as many slots as rows of the table's usual size fit. Purge and rollback tell the map of the slots that they free.
  */
 #include "access/heap_int.h"
+#include "access/piece.h"
 
 enum {
     PLACE_TRIES = 3,  /* pages tried before a new one is taken */
@@ -20,6 +21,7 @@ void heap_table_init(HeapTable *t, StoreObject *object)
     atomic_init(&t->fixed_bytes, 0);
     for (unsigned i = 0; i < HEAP_INSERT_PAGES; i++) {
         atomic_init(&t->insert_ordinal[i], ORDINAL_NONE);
+        atomic_init(&t->piece_ordinal[i], ORDINAL_NONE);
     }
 }
 
@@ -134,10 +136,8 @@ static Status candidate(Ctx *cx, HeapPlace *pl, uint32_t *out_ordinal)
     return object_find_space(cx, pl->table->object, &want, out_ordinal);
 }
 
-/* Latches the page if it is one of the table's; ST_NOT_FOUND when the hint was out of date. */
-static Status fix_candidate(Ctx *cx, HeapPlace *pl, uint32_t ordinal, BufFrame **out_frame)
+Status heap_fix_ordinal(Ctx *cx, StoreObject *o, uint32_t ordinal, BufFrame **out_frame)
 {
-    StoreObject *o = pl->table->object;
     PageId id;
     BufFrame *frame;
     if (!object_page_at(o, ordinal, &id)) {
@@ -153,12 +153,23 @@ static Status fix_candidate(Ctx *cx, HeapPlace *pl, uint32_t ordinal, BufFrame *
         return st;
     }
     const PageHeader *h = page_header_const(buf_page(frame));
-    if (h->type != PAGE_TABLE || h->object != object_ref(o).id.v || h->ordinal != ordinal) {
+    if (h->object != object_ref(o).id.v || h->ordinal != ordinal) {
         buf_unfix(frame);
         return ST_NOT_FOUND;
     }
     *out_frame = frame;
     return ST_OK;
+}
+
+/* Latches the page if it is one for the table's rows; ST_NOT_FOUND when the hint was out of date. */
+static Status fix_candidate(Ctx *cx, HeapPlace *pl, uint32_t ordinal, BufFrame **out_frame)
+{
+    Status st = heap_fix_ordinal(cx, pl->table->object, ordinal, out_frame);
+    if (st == ST_OK && page_header_const(buf_page(*out_frame))->type != PAGE_TABLE) {
+        buf_unfix(*out_frame);
+        return ST_NOT_FOUND;
+    }
+    return st;
 }
 
 Status heap_place_next(Ctx *cx, StoreOp *op, HeapPlace *pl, BufFrame **out_frame)
@@ -242,6 +253,8 @@ static Status offer_page(Ctx *cx, StoreObject *o, PageId id)
     if (h->type == PAGE_TABLE && h->object == object_ref(o).id.v) {
         st = heap_open(buf_page(f), NULL, cx->err, &p);
         space = st == ST_OK ? heap_free_space(&p, 0) : space;
+    } else if (piece_page_ok(buf_page(f)) && h->object == object_ref(o).id.v) {
+        space = piece_space(buf_page(f));
     }
     buf_unfix(f);
     heap_offer_space(cx, o, space);

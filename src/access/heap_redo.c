@@ -18,6 +18,7 @@
  *                 0x80][dropped columns, 2 each]
  */
 #include "access/heap_put.h"
+#include "access/piece.h"
 
 static Status bad(Error *err, const uint8_t *page, const char *what)
 {
@@ -461,6 +462,9 @@ void heap_register(StoreRegistry *r)
         {HEAP_REDO_RELAYOUT, heap_redo_relayout},
         {HEAP_REDO_OVERFLOW_INIT, heap_redo_overflow_init},
         {HEAP_REDO_OVERFLOW_TRIM, heap_redo_overflow_trim},
+        {HEAP_REDO_PIECE_INIT, piece_redo_init},
+        {HEAP_REDO_PIECE_ADD, piece_redo_add},
+        {HEAP_REDO_PIECE_REMOVE, piece_redo_remove},
     };
     static const char *const names[] = {"heap insert", "heap update",   "heap delete",    "heap undelete",
                                         "heap free",   "heap relayout", "overflow write", "overflow free"};

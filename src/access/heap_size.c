@@ -105,7 +105,7 @@ static unsigned longest_string(const HeapLayout *l, const HeapValue *row, const 
 
 bool heap_row_plan(const HeapLayout *l, const HeapValue *row, bool *out_push)
 {
-    enum { SHORT_CHAINS_MAX = 32 }; /* each takes a whole page, however short its string is */
+    enum { SHORT_CHAINS_MAX = 32 }; /* each takes a log record, however short its string is */
     push_long_strings(l, row, out_push);
     for (unsigned chains = 0; first_row_room(l, row, out_push, 1) > PAGE_BODY_END; chains++) {
         unsigned longest = longest_string(l, row, out_push);

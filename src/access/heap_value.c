@@ -5,7 +5,7 @@
  *   image  [n_columns 2][a tag nibble per column, low first][payloads in column order]; columns beyond read as the fill
  *
  * Tags: 0 NULL; 1..5 fixed width 1, 2, 4, 8, 16; 6 a string [length: 1 byte below 128, else 2][bytes]; 7 an overflow
- * reference [length 4][prefix 4][page id 8]; 8 (images only) the layout's fill.
+ * reference [length 4][prefix 4][reference 8]; 8 (images only) the layout's fill.
  */
 #include "access/heap_int.h"
 

@@ -22,5 +22,9 @@ access_sources = files(
   'heap_size.c',
   'heap_value.c',
   'heap_write.c',
+  'long_compress.c',
+  'long_value.c',
   'overflow.c',
+  'piece.c',
 )
+access_deps = [dependency('liblz4')]

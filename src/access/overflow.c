@@ -16,8 +16,10 @@
 #include "access/overflow.h"
 
 #include "access/heap_int.h"
+#include "access/overflow_int.h"
+#include "base/try.h"
 
-enum { AHEAD = 8, STEP_PAGES = 8, FREE_PAGES = 6, RECORD_BODY = 25 };
+enum { AHEAD = 8, STEP_PAGES = 8, FREE_PAGES = OVERFLOW_FREE_PAGES, RECORD_BODY = OVERFLOW_RECORD_BYTES };
 static const uint32_t distance[AHEAD] = {1, 2, 4, 8, 64, 512, 4096, 32768};
 
 typedef struct OverflowHead {
@@ -30,6 +32,7 @@ typedef struct OverflowHead {
 STATIC_ASSERT(sizeof(OverflowHead) == 80, "on-disk format");
 
 enum { DATA_AT = PAGE_HEADER_BYTES + sizeof(OverflowHead), DATA_BYTES = PAGE_BODY_END - DATA_AT };
+STATIC_ASSERT((int)DATA_BYTES == (int)OVERFLOW_PAGE_BYTES, "on-disk format");
 enum { INIT_BYTES = 24 + 8 * AHEAD, OVERFLOW_FORMAT = 1 };
 
 static uint32_t pages_of(uint32_t value_bytes)
@@ -75,7 +78,7 @@ Status heap_redo_overflow_trim(const WalPage *ref, uint8_t *page, Error *err)
 
 /* ---- records ---- */
 
-static void body_head(uint8_t *out, StoreObject *o, PageId page, bool gone)
+void overflow_body_head(uint8_t *out, StoreObject *o, PageId page, bool gone)
 {
     ObjectRef ref = object_ref(o);
     store_u64(out, ref.id.v);
@@ -108,18 +111,24 @@ uint32_t overflow_write_wal_bytes(uint32_t body_len)
 
 uint32_t overflow_free_wal_bytes(uint32_t body_len)
 {
-    return wal_record_bytes(5, RECORD_BODY + body_len + 4 + 256);
+    return wal_record_bytes(6, RECORD_BODY + body_len + 8 + 256);
 }
 
 /* ---- write ---- */
 
-Status overflow_write_begin(Ctx *cx, OverflowWriter *w, StoreObject *o, const char *value, size_t len)
+Status overflow_may_store(Ctx *cx, size_t len)
 {
-    ASSERT(len > HEAP_VIEW_INLINE);
     if (len > OVERFLOW_VALUE_MAX) {
         return err_set(cx->err, ST_PROGRAM_LIMIT_EXCEEDED, "value of %zu bytes is too long, at most %u are possible",
                        len, OVERFLOW_VALUE_MAX);
     }
+    return ST_OK;
+}
+
+Status overflow_write_begin(Ctx *cx, OverflowWriter *w, StoreObject *o, const char *value, size_t len)
+{
+    ASSERT(len > HEAP_VIEW_INLINE);
+    TRY(overflow_may_store(cx, len));
     uint32_t n = pages_of((uint32_t)len);
     PageId *ids = mem_alloc(cx->budget, n * sizeof *ids);
     if (ids == NULL) {
@@ -169,7 +178,7 @@ static Status write_page(Ctx *cx, OverflowWriter *w, StoreOp *op, uint32_t index
     memcpy(data + INIT_BYTES, w->value + at, bytes);
     w->ids[index] = buf_page_id(frame);
     w->head = buf_page_id(frame);
-    body_head(body, w->object, w->head, false);
+    overflow_body_head(body, w->object, w->head, false);
     LogPage page = {.frame = frame,
                     .redo = HEAP_REDO_OVERFLOW_INIT,
                     .flags = WAL_PAGE_INIT,
@@ -180,8 +189,7 @@ static Status write_page(Ctx *cx, OverflowWriter *w, StoreOp *op, uint32_t index
     return ST_OK;
 }
 
-/* The record's own part of a body, then the caller's. */
-static void body_make(const void *body, uint32_t body_len, uint8_t out[static OVERFLOW_BODY_MAX + RECORD_BODY])
+void overflow_body_make(const void *body, uint32_t body_len, uint8_t out[static OVERFLOW_FULL_BODY_MAX])
 {
     ASSERT(body_len <= OVERFLOW_BODY_MAX);
     if (body_len != 0) {
@@ -192,7 +200,7 @@ static void body_make(const void *body, uint32_t body_len, uint8_t out[static OV
 Status overflow_write_step(Ctx *cx, OverflowWriter *w, TxnId txn, const void *body, uint32_t body_len, bool *out_done)
 {
     uint8_t full_body[OVERFLOW_BODY_MAX + RECORD_BODY];
-    body_make(body, body_len, full_body);
+    overflow_body_make(body, body_len, full_body);
     uint32_t n = w->left < STEP_PAGES ? w->left : STEP_PAGES;
     StoreOp op;
     OpNeed need = {.wal_bytes = n * overflow_write_wal_bytes(body_len),
@@ -230,7 +238,7 @@ HeapValue overflow_value(const OverflowWriter *w)
 
 /* ---- read ---- */
 
-static OverflowOwner owner_of(StoreObject *o)
+OverflowOwner overflow_owner(StoreObject *o)
 {
     return (OverflowOwner){object_store(o), object_ref(o).id};
 }
@@ -247,7 +255,7 @@ static Status broken(Ctx *cx, OverflowOwner o, PageId page)
 static Status fix_part(Ctx *cx, OverflowOwner o, PageId page, uint32_t index, LatchMode mode, BufFrame **out_frame)
 {
     BufFrame *frame;
-    if (page_eq(page, PAGE_NONE) || page.v >> 40 != 0) {
+    if (page_eq(page, PAGE_NONE) || page.v >> HEAP_REF_PAGE_BITS != 0) {
         return broken(cx, o, page);
     }
     Status st = buf_fix(cx, o.store, page, o.id, mode, &frame);
@@ -268,7 +276,7 @@ static Status fix_part(Ctx *cx, OverflowOwner o, PageId page, uint32_t index, La
 Status overflow_length(Ctx *cx, StoreObject *o, PageId head, uint32_t *out_len)
 {
     BufFrame *frame;
-    Status st = fix_part(cx, owner_of(o), head, 0, LATCH_SHARED, &frame);
+    Status st = fix_part(cx, overflow_owner(o), head, 0, LATCH_SHARED, &frame);
     if (st == ST_OK) {
         *out_len = head_of(buf_page(frame))->value_bytes;
         buf_unfix(frame);
@@ -354,23 +362,17 @@ Status overflow_read_of(Ctx *cx, OverflowOwner o, PageId head, uint32_t value_le
 
 Status overflow_read(Ctx *cx, StoreObject *o, PageId head, uint32_t value_len, uint32_t offset, uint32_t len, char *out)
 {
-    return overflow_read_of(cx, owner_of(o), head, value_len, offset, len, out);
+    return overflow_read_of(cx, overflow_owner(o), head, value_len, offset, len, out);
 }
 
 /* ---- free ---- */
 
-typedef struct FreeStep {
-    StoreOp op;
-    BufFrame *frames[1 + FREE_PAGES]; /* the head, then the pages to free */
-    unsigned n;
-    LogPage log[1 + FREE_PAGES];
-} FreeStep;
-
-static void unfix_all(FreeStep *f)
+void overflow_free_end(FreeStep *f)
 {
     while (f->n > 0) {
         buf_unfix(f->frames[--f->n]);
     }
+    op_end(&f->op);
 }
 
 /* Latches the last pages of the chain behind its head (frames[0], exclusive): those with index >= first. */
@@ -382,13 +384,13 @@ static Status fix_tail(Ctx *cx, StoreObject *o, FreeStep *f, uint32_t first, uin
     Status st = ST_OK;
     if (first > index + 1) {
         PageId next = leap(h, first - 1);
-        st = fix_part(cx, owner_of(o), next, ANY_INDEX, LATCH_SHARED, &at);
+        st = fix_part(cx, overflow_owner(o), next, ANY_INDEX, LATCH_SHARED, &at);
         if (st == ST_OK && (head_of(buf_page(at))->index <= index || head_of(buf_page(at))->index >= first)) {
             buf_unfix(at);
-            st = broken(cx, owner_of(o), next);
+            st = broken(cx, overflow_owner(o), next);
         }
         if (st == ST_OK) {
-            st = seek(cx, owner_of(o), at, first - 1, &at);
+            st = seek(cx, overflow_owner(o), at, first - 1, &at);
         }
     }
     for (uint32_t i = first; i < end && st == ST_OK; i++) {
@@ -396,7 +398,7 @@ static Status fix_tail(Ctx *cx, StoreObject *o, FreeStep *f, uint32_t first, uin
         if (at != f->frames[0] && i == first) {
             buf_unfix(at);
         }
-        st = fix_part(cx, owner_of(o), next, i, LATCH_EXCLUSIVE, &at);
+        st = fix_part(cx, overflow_owner(o), next, i, LATCH_EXCLUSIVE, &at);
         if (st == ST_OK) {
             f->frames[f->n++] = at;
         }
@@ -404,11 +406,10 @@ static Status fix_tail(Ctx *cx, StoreObject *o, FreeStep *f, uint32_t first, uin
     return st;
 }
 
-/* With the head latched: the step's pages, as one record. */
-static Status free_locked(Ctx *cx, StoreObject *o, FreeStep *f, TxnId txn, uint8_t flags, uint8_t *body,
-                          uint32_t body_len, bool *out_done)
+Status overflow_free_prepare(Ctx *cx, StoreObject *o, FreeStep *f, PageId head, bool *out_done)
 {
-    static const uint8_t nothing[4];
+    TRY(fix_part(cx, overflow_owner(o), head, ANY_INDEX, LATCH_EXCLUSIVE, &f->frames[0]));
+    f->n = 1;
     const OverflowHead *h = head_of(buf_page(f->frames[0]));
     if (h->value_bytes == 0) { /* a repeated call after the chain was freed */
         *out_done = true;
@@ -417,8 +418,7 @@ static Status free_locked(Ctx *cx, StoreObject *o, FreeStep *f, TxnId txn, uint8
     uint32_t n = pages_of(h->value_bytes);
     uint32_t keep = n - 1 <= FREE_PAGES ? 1 : n - FREE_PAGES;
     bool gone = n - 1 <= FREE_PAGES;
-    uint8_t left[4];
-    store_u32(left, keep * DATA_BYTES);
+    store_u32(f->left, gone ? 0 : keep * DATA_BYTES);
     Status st = fix_tail(cx, o, f, h->index + keep, h->index + n);
     for (unsigned i = gone ? 0 : 1; i < f->n && st == ST_OK; i++) {
         st = op_give_page(cx, &f->op, f->frames[i]);
@@ -427,21 +427,19 @@ static Status free_locked(Ctx *cx, StoreObject *o, FreeStep *f, TxnId txn, uint8
         op_abandon(&f->op, NULL, 0);
         return st;
     }
-    f->log[0] = (LogPage){
-        .frame = f->frames[0], .redo = HEAP_REDO_OVERFLOW_TRIM, .data = gone ? nothing : left, .len = sizeof left};
-    body_head(body, o, buf_page_id(f->frames[0]), gone);
-    store_log(&f->op, HEAP_WAL_OVERFLOW_FREE, flags, txn, f->log, 1, body, body_len);
+    f->log[f->n_log++] =
+        (LogPage){.frame = f->frames[0], .redo = HEAP_REDO_OVERFLOW_TRIM, .data = f->left, .len = sizeof f->left};
     *out_done = gone;
     return ST_OK;
 }
 
-static Status free_begin(Ctx *cx, StoreObject *o, bool is_undo, uint32_t body_len, FreeStep *f)
+Status overflow_free_begin(Ctx *cx, StoreObject *o, bool is_undo, uint32_t body_len, FreeStep *f)
 {
     OpNeed need = {.wal_bytes = overflow_free_wal_bytes(body_len),
-                   .frames = 1 + FREE_PAGES + 4 + 1,
+                   .frames = 2 + FREE_PAGES + 4 + 1,
                    .object = o,
                    .is_undo = is_undo};
-    f->n = 0;
+    f->n = f->n_log = 0;
     return op_begin(cx, object_store(o), &need, &f->op);
 }
 
@@ -449,19 +447,18 @@ Status overflow_free_step(Ctx *cx, StoreObject *o, PageId head, TxnId txn, uint8
                           const void *body, uint32_t body_len, bool *out_done)
 {
     uint8_t full_body[OVERFLOW_BODY_MAX + RECORD_BODY];
-    body_make(body, body_len, full_body);
+    overflow_body_make(body, body_len, full_body);
     FreeStep f;
-    Status st = free_begin(cx, o, is_undo, body_len, &f);
+    Status st = overflow_free_begin(cx, o, is_undo, body_len, &f);
     if (st != ST_OK) {
         return st;
     }
-    st = fix_part(cx, owner_of(o), head, ANY_INDEX, LATCH_EXCLUSIVE, &f.frames[0]);
-    if (st == ST_OK) {
-        f.n = 1;
-        st = free_locked(cx, o, &f, txn, flags, full_body, RECORD_BODY + body_len, out_done);
+    st = overflow_free_prepare(cx, o, &f, head, out_done);
+    if (st == ST_OK && f.n_log > 0) {
+        overflow_body_head(full_body, o, head, *out_done);
+        store_log(&f.op, HEAP_WAL_OVERFLOW_FREE, flags, txn, f.log, f.n_log, full_body, RECORD_BODY + body_len);
     }
-    unfix_all(&f);
-    op_end(&f.op);
+    overflow_free_end(&f);
     return st;
 }
 
@@ -470,9 +467,9 @@ Status overflow_undo_step(Ctx *cx, StoreObject *o, PageId page, Lsn written, Txn
 {
     static const uint8_t nothing[4];
     uint8_t full_body[OVERFLOW_BODY_MAX + RECORD_BODY];
-    body_make(body, body_len, full_body);
+    overflow_body_make(body, body_len, full_body);
     FreeStep f;
-    Status st = free_begin(cx, o, true, body_len, &f);
+    Status st = overflow_free_begin(cx, o, true, body_len, &f);
     if (st != ST_OK) {
         return st;
     }
@@ -491,7 +488,7 @@ Status overflow_undo_step(Ctx *cx, StoreObject *o, PageId page, Lsn written, Txn
         st = op_give_page(cx, &f.op, frame);
         if (st == ST_OK) {
             LogPage log = {.frame = frame, .redo = HEAP_REDO_OVERFLOW_TRIM, .data = nothing, .len = sizeof nothing};
-            body_head(full_body, o, page, true);
+            overflow_body_head(full_body, o, page, true);
             store_log(&f.op, HEAP_WAL_OVERFLOW_FREE, flags, txn, &log, 1, full_body, RECORD_BODY + body_len);
         }
     }
@@ -513,7 +510,7 @@ Status overflow_check(Ctx *cx, StoreObject *o, PageId head, uint32_t value_len, 
     for (uint32_t i = 0; i < n; i++) {
         Status st = ctx_poll(cx);
         if (st == ST_OK) {
-            st = fix_part(cx, owner_of(o), page, i, LATCH_SHARED, &frame);
+            st = fix_part(cx, overflow_owner(o), page, i, LATCH_SHARED, &frame);
         }
         if (st != ST_OK) {
             return st;
@@ -525,7 +522,7 @@ Status overflow_check(Ctx *cx, StoreObject *o, PageId head, uint32_t value_len, 
         PageId next = {h->ahead[0]};
         buf_unfix(frame);
         if (!ok) {
-            return broken(cx, owner_of(o), page);
+            return broken(cx, overflow_owner(o), page);
         }
         page = next;
         (*io_pages)++;

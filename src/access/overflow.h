@@ -1,5 +1,5 @@
 /*
- * access/overflow.h: values too long for a table page, as chains of pages.
+ * access/overflow.h: chains of pages, which hold the part of a long value that fills whole pages (long_value.h).
  *
  * Key idea: a chain is written from its last page to its first, each page with one record that is complete in itself:
  * it needs no fix-up, and what exists at any time is a valid chain of the value's tail. It is freed from its end, the
@@ -18,6 +18,7 @@
 
 #define OVERFLOW_VALUE_MAX ((UINT32_C(1) << 30) - 1) /* 1 GiB - 1: more is 54000 */
 enum { OVERFLOW_BODY_MAX = 256 };                    /* most bytes of caller's body in a record */
+enum { OVERFLOW_PAGE_BYTES = 16224 };                /* of a value in each page but the last */
 
 /*
  * Writing: overflow_write_begin, then steps until done; each step writes some pages under one operation of its own,
@@ -38,6 +39,8 @@ typedef struct OverflowWriter {
     uint64_t undo_reserved;
     Budget *budget;
 } OverflowWriter;
+/* ST_PROGRAM_LIMIT_EXCEEDED beyond OVERFLOW_VALUE_MAX. */
+STATUS overflow_may_store(Ctx *cx, size_t len);
 STATUS overflow_write_begin(Ctx *cx, OverflowWriter *w, StoreObject *o, const char *value, size_t len);
 STATUS overflow_write_step(Ctx *cx, OverflowWriter *w, TxnId txn, const void *body, uint32_t body_len, bool *out_done);
 void overflow_write_done(OverflowWriter *w); /* frees the ids; w->head, w->undo_reserved stay */
@@ -57,6 +60,7 @@ typedef struct OverflowOwner {
     Store *store;
     ObjId id;
 } OverflowOwner;
+OverflowOwner overflow_owner(StoreObject *o);
 STATUS overflow_read_of(Ctx *cx, OverflowOwner o, PageId head, uint32_t value_len, uint32_t offset, uint32_t len,
                         char *out);
 

@@ -2,7 +2,7 @@
  * ddl/ddl_tuning.c: subcommands of ALTER TABLE that change no row: what ANALYZE keeps of a column, how values are stored, by what a changed
  * row is known to replicas.
  *
- * The first counts here (analyze.c). Storage and compression are kept and shown: long values always go to pages of their own, and none is compressed.
+ * The first counts here (analyze.c). Storage EXTERNAL and PLAIN turn compression off. The compression method is kept and shown: it is always LZ4.
  */
 #include "ddl/ddl_int.h"
 

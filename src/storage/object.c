@@ -14,7 +14,7 @@
 #include "storage/damage.h"
 #include "storage/storage_int.h"
 
-enum { ID_BATCH = 256, CLASS_UNKNOWN = 251 };
+enum { ID_BATCH = 256 };
 
 /* ---- ids ---- */
 
@@ -180,14 +180,20 @@ void objects_done(Store *s)
 
 /* ---- loading ---- */
 
-static void load_extent(StoreObject *o, uint32_t extent, const uint8_t *classes, uint8_t *io_max)
+static void raise_max(UnitMax *max, unsigned space_class)
+{
+    uint8_t *of_kind = &max->of_kind[space_class >= SPACE_SECOND_MIN];
+    *of_kind = space_class > *of_kind ? (uint8_t)space_class : *of_kind;
+}
+
+static void load_extent(StoreObject *o, uint32_t extent, const uint8_t *classes, UnitMax *io_max)
 {
     struct ObjectExtent *e = &o->extents[o->n_extents++];
     *e = (struct ObjectExtent){.extent = extent};
     for (unsigned i = 0; i < EXTENT_PAGES; i++) {
         if (classes[i] != CLASS_FREE) {
             e->used |= UINT64_C(1) << i;
-            *io_max = classes[i] > *io_max ? classes[i] : *io_max;
+            raise_max(io_max, classes[i]);
         } else {
             o->n_free++;
         }
@@ -231,19 +237,19 @@ Status object_note_map_room(Ctx *cx, StoreObject *o)
     size_t old_maps = o->maps.cap;
     size_t old_max = o->unit_max.cap;
     PageId *maps = mem_alloc(b, cap * sizeof *maps);
-    uint8_t *max = maps != NULL ? mem_alloc(b, cap + 1) : NULL;
+    UnitMax *max = maps != NULL ? mem_alloc(b, (cap + 1) * sizeof *max) : NULL;
     if (max == NULL) {
         mem_free(b, maps, maps != NULL ? cap * sizeof *maps : 0);
         return ctx_nomem(cx, cap * sizeof *maps);
     }
     spin_lock(&o->lock);
     PageId *drop_maps = o->maps.v;
-    uint8_t *drop_max = o->unit_max.v;
+    UnitMax *drop_max = o->unit_max.v;
     if (o->maps.n > 0) {
         memcpy(maps, drop_maps, o->maps.n * sizeof *maps);
     }
     if (o->unit_max.n > 0) {
-        memcpy(max, drop_max, o->unit_max.n);
+        memcpy(max, drop_max, o->unit_max.n * sizeof *max);
     }
     o->maps.v = maps;
     o->maps.cap = cap;
@@ -251,7 +257,7 @@ Status object_note_map_room(Ctx *cx, StoreObject *o)
     o->unit_max.cap = cap + 1;
     spin_unlock(&o->lock);
     mem_free(b, drop_maps, old_maps * sizeof *maps);
-    mem_free(b, drop_max, old_max);
+    mem_free(b, drop_max, old_max * sizeof *max);
     return ST_OK;
 }
 
@@ -261,7 +267,7 @@ static Status bad_map(Ctx *cx, const StoreObject *o)
 }
 
 static Status load_unit(Ctx *cx, StoreObject *o, const uint32_t *extents, const uint8_t *classes, uint32_t n,
-                        uint8_t max)
+                        UnitMax max)
 {
     Status st = ST_OK;
     for (uint32_t i = 0; i < n && st == ST_OK; i++) {
@@ -270,7 +276,7 @@ static Status load_unit(Ctx *cx, StoreObject *o, const uint32_t *extents, const 
             load_extent(o, extents[i], classes + (size_t)i * EXTENT_PAGES, &max);
         }
     }
-    return st == ST_OK && !VEC_PUSH(&o->unit_max, max) ? ctx_nomem(cx, 1) : st;
+    return st == ST_OK && !VEC_PUSH(&o->unit_max, max) ? ctx_nomem(cx, sizeof max) : st;
 }
 
 static Status load_header(Ctx *cx, StoreObject *o, const ObjectHeaderPage *h)
@@ -279,13 +285,13 @@ static Status load_header(Ctx *cx, StoreObject *o, const ObjectHeaderPage *h)
         h->n_maps > DIRS_MAX * DIR_MAPS) {
         return bad_map(cx, o);
     }
-    uint8_t max = 0;
+    UnitMax max = {0};
     o->n_singles = h->n_singles;
     for (uint32_t i = 0; i < h->n_singles; i++) {
         o->singles[i].v = h->singles[i];
         if (h->single_class[i] != CLASS_FREE) {
             o->singles_used |= 1u << i;
-            max = h->single_class[i] > max ? h->single_class[i] : max;
+            raise_max(&max, h->single_class[i]);
         } else {
             o->n_free++;
         }
@@ -307,7 +313,7 @@ static Status load_map(Ctx *cx, StoreObject *o, PageId page)
     } else if (!VEC_PUSH(&o->maps, page)) {
         st = ctx_nomem(cx, sizeof page);
     } else {
-        st = load_unit(cx, o, m->extents, m->classes, m->n_extents, 0);
+        st = load_unit(cx, o, m->extents, m->classes, m->n_extents, (UnitMax){0});
     }
     buf_unfix(f);
     return st;
@@ -612,18 +618,24 @@ static uint8_t *class_array(uint8_t *page, uint32_t unit, uint32_t *out_n, uint3
     return h->classes;
 }
 
-static bool class_fits(uint8_t c, unsigned min_class)
+/* The highest class of the kind that min_class belongs to. */
+static uint8_t top_class(unsigned min_class)
 {
-    return c != CLASS_FREE && c >= min_class;
+    return min_class < SPACE_SECOND_MIN ? SPACE_CLASS_MAX : SPACE_SECOND_MAX;
 }
 
-/* One more than the highest class of some pages, 0 when all are free. Without a branch, so that it takes many bytes at a time. */
-static uint8_t above_classes(const uint8_t *classes, uint32_t n)
+static bool class_fits(uint8_t c, unsigned min_class)
 {
-    STATIC_ASSERT(CLASS_FREE == UINT8_MAX, "a free page's class wraps to 0");
+    return c >= min_class && c <= top_class(min_class);
+}
+
+/* One more than the highest class up to `top` of some pages, or 0. Without a branch, so that it takes many bytes at a time. */
+static uint8_t above_classes(const uint8_t *classes, uint32_t n, uint8_t top)
+{
+    STATIC_ASSERT((int)SPACE_SECOND_MAX < (int)CLASS_FREE, "a free page has no class");
     uint8_t max = 0;
     for (uint32_t i = 0; i < n; i++) {
-        uint8_t c = (uint8_t)(classes[i] + 1);
+        uint8_t c = classes[i] <= top ? (uint8_t)(classes[i] + 1) : 0;
         max = c > max ? c : max;
     }
     return max;
@@ -635,7 +647,7 @@ static uint32_t search_classes(const uint8_t *classes, uint32_t from, uint32_t t
     enum { STEP = 256 };
     for (uint32_t at = from; at < to; at += STEP) {
         uint32_t n = to - at < STEP ? to - at : STEP;
-        uint8_t above = above_classes(classes + at, n);
+        uint8_t above = above_classes(classes + at, n, top_class(min_class));
         if (above > min_class) {
             while (!class_fits(classes[at], min_class)) {
                 at++;
@@ -701,7 +713,7 @@ static uint32_t promising_unit(StoreObject *o, uint32_t from, unsigned min_class
 {
     spin_lock(&o->lock);
     uint32_t u = from;
-    while (u < o->unit_max.n && o->unit_max.v[u] < min_class) {
+    while (u < o->unit_max.n && o->unit_max.v[u].of_kind[min_class >= SPACE_SECOND_MIN] < min_class) {
         u++;
     }
     bool found = u < o->unit_max.n;
@@ -712,7 +724,7 @@ static uint32_t promising_unit(StoreObject *o, uint32_t from, unsigned min_class
 Status object_find_space(Ctx *cx, StoreObject *o, const SpaceWanted *want, uint32_t *out_ordinal)
 {
     const unsigned min_class = want->min_class;
-    ASSERT(min_class <= SPACE_CLASS_MAX);
+    ASSERT(min_class <= SPACE_SECOND_MAX);
     for (uint32_t u = promising_unit(o, 0, min_class); u != UINT32_MAX; u = promising_unit(o, u + 1, min_class)) {
         uint16_t ignored;
         BufFrame *f;
@@ -725,7 +737,7 @@ Status object_find_space(Ctx *cx, StoreObject *o, const SpaceWanted *want, uint3
         bool found = search_unit(buf_page(f), u, want, &index, &max);
         if (!found) {
             spin_lock(&o->lock);
-            o->unit_max.v[u] = max;
+            o->unit_max.v[u].of_kind[min_class >= SPACE_SECOND_MIN] = max;
             spin_unlock(&o->lock);
         }
         buf_unfix(f);
@@ -739,7 +751,7 @@ Status object_find_space(Ctx *cx, StoreObject *o, const SpaceWanted *want, uint3
 
 static void note_class(Ctx *cx, StoreObject *o, uint32_t ordinal, unsigned space_class, bool waits)
 {
-    ASSERT(space_class <= SPACE_CLASS_MAX);
+    ASSERT(space_class <= SPACE_SECOND_MAX);
     uint16_t index;
     BufFrame *f;
     PageId ignored;
@@ -764,9 +776,7 @@ static void note_class(Ctx *cx, StoreObject *o, uint32_t ordinal, unsigned space
         buf_hint_dirty(f);
         *c = (uint8_t)space_class;
         spin_lock(&o->lock);
-        if (o->unit_max.v[unit] < space_class) {
-            o->unit_max.v[unit] = (uint8_t)space_class;
-        }
+        raise_max(&o->unit_max.v[unit], space_class);
         spin_unlock(&o->lock);
     }
     buf_unfix(f);

@@ -218,7 +218,7 @@ static Status add_map_page(Ctx *cx, StoreObject *o, bool is_dir)
     shared_page_logged(s, &sp);
     if (!is_dir) {
         spin_lock(&o->lock);
-        bool ok = VEC_PUSH(&o->maps, sp.page) && VEC_PUSH(&o->unit_max, 0);
+        bool ok = VEC_PUSH(&o->maps, sp.page) && VEC_PUSH(&o->unit_max, (UnitMax){0});
         spin_unlock(&o->lock);
         ASSERT(ok); /* room was reserved by ensure_map */
     }

@@ -408,8 +408,11 @@ typedef struct ReadAhead {
     uint32_t pages; /* of the last step */
 } ReadAhead;
 void object_read_ahead(Ctx *cx, StoreObject *o, ReadAhead *ra, uint32_t ordinal);
-/* Free-space classes are hints, 0 (full) .. 250 (empty). */
-enum { SPACE_CLASS_MAX = 250 };
+/*
+ * Free-space classes are hints, 0 (full) .. 250 (empty). The four classes above those grade a second kind of page in the same
+ * object. A search finds only pages of the kind that its min_class belongs to.
+ */
+enum { SPACE_CLASS_MAX = 250, SPACE_SECOND_MIN = 251, SPACE_SECOND_MAX = 254 };
 typedef struct SpaceWanted {
     unsigned min_class;
     uint32_t hint;         /* spreads the places where callers begin to look */
@@ -421,7 +424,7 @@ STATUS object_find_space(Ctx *cx, StoreObject *o, const SpaceWanted *want, uint3
 /* Notes a page's class; no latch on table or index pages needed, may be called while holding them. Never waits for I/O
  * of its own if the map page is resident; failure is ignored (a hint). */
 void object_note_space(Ctx *cx, StoreObject *o, uint32_t ordinal, unsigned space_class);
-/* The same for who holds no latch, and waits for the map's: nobody else may ever tell of this page. */
+/* The same, but waits for the map's latch, which is last in the latch order: nobody else may ever tell of this page. */
 void object_note_freed(Ctx *cx, StoreObject *o, uint32_t ordinal, unsigned space_class);
 /* The header's user area (access methods keep roots there); changed by a record of redo kind REDO_OBJECT_USER. */
 STATUS object_read_user(Ctx *cx, StoreObject *o, void *out_user);

@@ -308,6 +308,11 @@ typedef struct Space {
 
 enum { OBJECT_NAME_BYTES = 80 };
 
+/* No page of a unit has a higher space class. Indexed by `class >= SPACE_SECOND_MIN`. */
+typedef struct UnitMax {
+    uint8_t of_kind[2];
+} UnitMax;
+
 struct StoreObject {
     Store *store;
     ObjectRef ref;
@@ -333,7 +338,7 @@ struct StoreObject {
     uint32_t extent_hint;  /* no extent below has a free page */
     uint32_t dirs_made;    /* directory pages that exist; guarded by grow_mutex */
     VEC(PageId) maps;      /* map pages in order */
-    VEC(uint8_t) unit_max; /* highest space class per unit (header first), 251 = not known */
+    VEC(UnitMax) unit_max; /* per unit, the header first */
 };
 
 enum { OBJECT_BUCKETS = 1024 };

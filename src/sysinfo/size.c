@@ -99,7 +99,7 @@ SYS_FN(column_size)
     return ST_OK;
 }
 
-/* Values are stored as they are. */
+/* A function sees a value after it has been decompressed. */
 SYS_FN(column_compression)
 {
     r->is_null = true;

@@ -11,7 +11,7 @@
 
 enum { CHAIN_BODY_BYTES = 8 };
 
-static Status push_chain(Ctx *cx, Txn *t, TxnTable *tb, OverflowWriter *w, uint64_t number, bool *out_done)
+static Status push_chain(Ctx *cx, Txn *t, TxnTable *tb, LongValueWriter *w, uint64_t number, bool *out_done)
 {
     uint8_t body[CHAIN_BODY_BYTES];
     store_u64(body, number);
@@ -20,7 +20,7 @@ static Status push_chain(Ctx *cx, Txn *t, TxnTable *tb, OverflowWriter *w, uint6
     if (st == ST_OK) {
         PageId before = w->head;
         uint64_t reserved_before = w->undo_reserved;
-        st = overflow_write_step(cx, w, t->id, body, sizeof body, out_done);
+        st = long_value_write_step(cx, w, t->id, body, sizeof body, out_done);
         if (w->head.v != before.v) {
             /* Also after a failure: what was written must be undone. */
             UndoNew n = {.type = UNDO_OVERFLOW, .tid = w->head.v, .moved_to = number, .object = tb->ref};
@@ -58,16 +58,13 @@ void overflow_release_tables(Txn *t)
     u64map_done(&t->retained);
 }
 
-Status overflow_store(Ctx *cx, Txn *t, TxnTable *tb, HeapValue *io_value)
+Status overflow_store(Ctx *cx, Txn *t, TxnTable *tb, unsigned column, HeapValue *io_value)
 {
-    OverflowWriter w;
-    Status st = retain_table(cx, t, tb);
-    if (st == ST_OK) {
-        st = overflow_write_begin(cx, &w, tb->object, heap_view_ptr(&io_value->view), io_value->view.len);
-    }
-    if (st != ST_OK) {
-        return st;
-    }
+    LongValueWriter w;
+    TRY(retain_table(cx, t, tb));
+    const Str value = {heap_view_ptr(&io_value->view), io_value->view.len};
+    const bool compresses = (tb->uncompressed[column / 64] >> column % 64 & 1) == 0;
+    Status st = long_value_write_begin(cx, &w, &tb->heap, t->slot, value, compresses);
     uint64_t number = ++t->next_chain;
     bool done = false;
     while (st == ST_OK && !done) {
@@ -75,9 +72,9 @@ Status overflow_store(Ctx *cx, Txn *t, TxnTable *tb, HeapValue *io_value)
     }
     t->undo_wal += w.undo_reserved;
     if (st == ST_OK) {
-        *io_value = overflow_value(&w);
+        *io_value = long_value_written(&w);
     }
-    overflow_write_done(&w);
+    long_value_write_done(&w);
     return st;
 }
 
@@ -90,7 +87,7 @@ Status txn_fetch_overflow(Ctx *cx, Txn *t, TxnTable *tb, HeapValue *io_value, Ar
     }
     epoch_enter(t->ts->epoch); /* only the snapshot keeps the chain from being freed (O1) */
     Status st = snapshot_valid(cx, t->ts, t->snapshot);
-    st = st == ST_OK ? overflow_read(cx, tb->object, (PageId){io_value->view.ref}, len, 0, len, p) : st;
+    st = st == ST_OK ? long_value_read(cx, overflow_owner(tb->object), (PageId){io_value->view.ref}, len, p) : st;
     epoch_leave(t->ts->epoch);
     if (st == ST_OK) {
         *io_value = heap_string(p, len);
@@ -111,7 +108,7 @@ static Status push_values(Ctx *cx, Txn *t, TxnTable *tb, const HeapLayout *l, co
         if (copy == NULL) {
             copy = arena_copy(cx->arena, row, l->n_columns * sizeof *row);
         }
-        st = copy != NULL ? overflow_store(cx, t, tb, &copy[i]) : ctx_nomem(cx, l->n_columns * sizeof *row);
+        st = copy != NULL ? overflow_store(cx, t, tb, i, &copy[i]) : ctx_nomem(cx, l->n_columns * sizeof *row);
     }
     *out_row = copy != NULL ? copy : row;
     return st;
@@ -123,7 +120,8 @@ static Status pack_row(Ctx *cx, Txn *t, TxnTable *tb, const HeapLayout *l, const
     TRY(heap_pack(cx, l, *io_row, &pieces));
     *io_row = pieces;
     HeapValue *tail = &pieces[HEAP_PACKED_TAIL];
-    return tail->state == HEAP_PRESENT && tail->view.len > HEAP_VIEW_INLINE ? overflow_store(cx, t, tb, tail) : ST_OK;
+    const bool is_long = tail->state == HEAP_PRESENT && tail->view.len > HEAP_VIEW_INLINE;
+    return is_long ? overflow_store(cx, t, tb, HEAP_COLUMNS_MAX, tail) : ST_OK;
 }
 
 /* The row as it goes into a page, with its long values moved out. *io_shape becomes heap_packed_shape if it is packed. */
@@ -477,6 +475,12 @@ void txn_table_set_relation(TxnTable *tb, uint32_t database, uint32_t oid, const
     tb->relation = oid;
     tb->name = name;
     object_set_name(tb->object, "table", name);
+}
+
+void txn_table_skip_compression(TxnTable *tb, unsigned column)
+{
+    ASSERT(column < HEAP_COLUMNS_MAX);
+    tb->uncompressed[column / 64] |= UINT64_C(1) << column % 64;
 }
 
 void txn_table_close(TxnTable *tb)

@@ -558,7 +558,7 @@ static Status free_pending(Ctx *cx, Purge *pg, const PendingFree *f)
     }
     while (st == ST_OK && !done) {
         mutex_lock(&ts->free_mutex);
-        st = f->chain.v != 0 ? overflow_free_step(cx, o, f->chain, TXN_NONE, REC_PURGE, true, NULL, 0, &done)
+        st = f->chain.v != 0 ? long_value_free_step(cx, o, f->chain, TXN_NONE, REC_PURGE, true, NULL, 0, &done)
                              : object_free_step(cx, ts->store, f->object, &done);
         if (status_is_damage(st)) {
             log_error(ts->log, LOG_WARNING, cx->err, "purging; some pages are not freed");

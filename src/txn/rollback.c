@@ -276,7 +276,7 @@ static Status undo_overflow(Ctx *cx, Undoing *u)
         return st;
     }
     while (st == ST_OK && !done) {
-        st = overflow_free_step(cx, o, (PageId){u->rec.tid}, u->t->id, REC_CLR, true, body, sizeof body, &done);
+        st = long_value_free_step(cx, o, (PageId){u->rec.tid}, u->t->id, REC_CLR, true, body, sizeof body, &done);
     }
     object_close(o);
     return st;

@@ -447,8 +447,8 @@ static Status do_update(Ctx *cx, RowChange *rc, StoreOp *op, void *arg)
 }
 
 /* Values too long for the page go to chains first; *out_values is the array to use, in the arena if it had to change. */
-static Status spill_values(Ctx *cx, Txn *t, TxnTable *tb, const HeapValue *values, const bool *push, unsigned n,
-                           const HeapValue **out_values)
+static Status spill_values(Ctx *cx, Txn *t, TxnTable *tb, const uint16_t *columns, const HeapValue *values,
+                           const bool *push, unsigned n, const HeapValue **out_values)
 {
     *out_values = values;
     HeapValue *copy = NULL;
@@ -462,7 +462,7 @@ static Status spill_values(Ctx *cx, Txn *t, TxnTable *tb, const HeapValue *value
                 return ctx_nomem(cx, n * sizeof *values);
             }
         }
-        Status st = overflow_store(cx, t, tb, &copy[i]);
+        Status st = overflow_store(cx, t, tb, columns[i], &copy[i]);
         if (st != ST_OK) {
             return st;
         }
@@ -501,7 +501,7 @@ Status txn_update(Ctx *cx, Txn *t, TxnTable *tb, const HeapShape *shape, Tid tid
             return ST_OK;
         }
         before_chains = t->last;
-        TRY(spill_values(cx, t, tb, values, push, n, &values));
+        TRY(spill_values(cx, t, tb, columns, values, push, n, &values));
     }
     UpdateArg arg = {.columns = columns, .values = values, .n = n};
     ChangePlan plan = {

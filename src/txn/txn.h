@@ -20,7 +20,7 @@
 
 #include "access/btree.h"
 #include "access/heap.h"
-#include "access/overflow.h"
+#include "access/long_value.h"
 #include "base/ctx.h"
 #include "base/ids.h"
 #include "storage/storage.h"
@@ -222,6 +222,8 @@ STATUS txn_table_open(Ctx *cx, TxnSystem *ts, ObjectRef ref, TxnTable **out_tabl
  * numbers for all handles of one table, as they name the queues of its rows.
  */
 void txn_table_set_relation(TxnTable *tb, uint32_t database, uint32_t oid, const char *name);
+/* Long values of this physical column are stored as they are. Before the handle's first use. */
+void txn_table_skip_compression(TxnTable *tb, unsigned column);
 void txn_table_close(TxnTable *tb);
 StoreObject *txn_table_object(TxnTable *tb);
 

@@ -541,6 +541,7 @@ struct TxnTable {
     HeapTable heap;
     uint64_t database, relation; /* in lock tags */
     const char *name;            /* NULL = it has none */
+    uint64_t uncompressed[HEAP_COLUMNS_MAX / 64 + 1]; /* a bit for each physical column */
 };
 
 /* txn.c */
@@ -634,8 +635,8 @@ STATUS chain_unlink(Ctx *cx, TxnSystem *ts, UndoReader *rd, BufFrame *f, unsigne
 /* insert.c */
 /* txn_insert, but for the counting: also of a row that moves. */
 STATUS insert_version(Ctx *cx, Txn *t, TxnTable *tb, const HeapShape *shape, const HeapValue *row, Tid *out_tid);
-/* Writes a value into an overflow chain of the transaction and makes it a reference. */
-STATUS overflow_store(Ctx *cx, Txn *t, TxnTable *tb, HeapValue *io_value);
+/* Stores a long value of a physical column (HEAP_COLUMNS_MAX: of none) and makes it a reference. */
+STATUS overflow_store(Ctx *cx, Txn *t, TxnTable *tb, unsigned column, HeapValue *io_value);
 void overflow_release_tables(Txn *t); /* those that overflow_store kept open for a rollback */
 /* Of a latched table page. */
 HeapSpace space_after_free(BufFrame *f);

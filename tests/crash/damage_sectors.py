@@ -41,8 +41,11 @@ def populate(directory, killed):
         "CREATE INDEX ON account (lower(owner))",
         "CREATE TABLE transfer (id serial PRIMARY KEY, source int REFERENCES account, target int)",
         "CREATE TABLE document (id int, body text)",
+        "ALTER TABLE document ALTER body SET STORAGE EXTERNAL",
         "INSERT INTO account SELECT i, 100, md5(i::text) FROM generate_series(1, 2500) i",
-        "INSERT INTO document SELECT i, repeat(md5(i::text), 900) FROM generate_series(1, 5) i")
+        "INSERT INTO document SELECT i, repeat(md5(i::text), 900) FROM generate_series(1, 4) i",
+        "ALTER TABLE document ALTER body SET STORAGE EXTENDED",
+        "INSERT INTO document VALUES (5, repeat(md5('5'), 900))")
     transfers(directory, range(1, 20))
     unfinished = directory.connect()
     unfinished.query("BEGIN; UPDATE account SET owner = 'nobody' || id WHERE id BETWEEN 2300 AND 2400;"

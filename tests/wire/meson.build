@@ -19,6 +19,7 @@ wire_scripts = [
   'test_limits',
   'test_locks',
   'test_login',
+  'test_long_values',
   'test_memory',
   'test_metrics',
   'test_notify',

@@ -21,6 +21,7 @@ COUNT = "SELECT count(*) FROM item"
 def populate(directory):
     directory.start().run(
         "CREATE TABLE item (id serial PRIMARY KEY, item_label text UNIQUE, stock int DEFAULT 10, note text)",
+        "ALTER TABLE item ALTER note SET STORAGE EXTERNAL",
         f"INSERT INTO item (item_label) SELECT 'label number ' || i || '.' FROM generate_series(1, {ROWS}) i",
         "UPDATE item SET note = repeat('a long note ', 3000) WHERE id = 7",
         "CREATE TABLE other AS SELECT generate_series(1, 100) AS n")

@@ -54,7 +54,8 @@ def limited_server():
 
 def engine_has_descriptors(c):
     """Fills more than a log segment, spills, and reads a time zone."""
-    c.query("create table big as select repeat(g::text, 100000) v from generate_series(10, 99) g")
+    c.query("create table big (v text); alter table big alter v set storage external")
+    c.query("insert into big select repeat(g::text, 100000) from generate_series(10, 99) g")
     c.query("checkpoint")
     assert one(c, SORT) == "200010000"
     assert one(c, "select timestamptz '2020-01-01 00:00+0' at time zone 'Asia/Tokyo'") == "2020-01-01 09:00:00"

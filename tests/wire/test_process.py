@@ -214,7 +214,7 @@ def an_open_directory_is_closed():
 def a_file_size_limit_is_a_full_disk():
     with server.Server(PROGRAM) as s:
         c = s.connect()
-        c.query("create table t (v text); insert into t values ('kept')")
+        c.query("create table t (v text); alter table t alter v set storage external; insert into t values ('kept')")
         before = resource.prlimit(s.process.pid, resource.RLIMIT_FSIZE)
         resource.prlimit(s.process.pid, resource.RLIMIT_FSIZE, (40 << 20, before[1]))
         try:

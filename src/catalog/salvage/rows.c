@@ -12,7 +12,7 @@ static Status read_long_value(Ctx *cx, StoreObject *table, HeapValue *io_value)
     if (bytes == NULL) {
         return ctx_nomem(cx, len);
     }
-    TRY(overflow_read(cx, table, (PageId){io_value->view.ref}, len, 0, len, bytes));
+    TRY(long_value_read(cx, overflow_owner(table), (PageId){io_value->view.ref}, len, bytes));
     *io_value = heap_string(bytes, len);
     return ST_OK;
 }

@@ -41,9 +41,9 @@ static Status take_chain(Ctx *cx, TxnSystem *ts, PreparedFootprint *f, const Pen
     uint32_t len;
     uint64_t pages = 0;
     TRY(object_open(cx, ts->store, replaced->object, &o));
-    Status st = overflow_length(cx, o, replaced->chain, &len);
+    Status st = long_value_length(cx, o, replaced->chain, &len);
     if (st == ST_OK) {
-        st = overflow_check(cx, o, replaced->chain, len, &pages);
+        st = long_value_check(cx, o, replaced->chain, len, &pages);
     }
     object_close(o);
     return st == ST_OK ? add(cx, &f->chain_pages, replaced->object.id.v, pages) : st;

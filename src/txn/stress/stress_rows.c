@@ -33,6 +33,12 @@ const HeapLayout *stress_layout(unsigned n_layouts)
 
 /* ---- strings ---- */
 
+/* Half of the seeds give strings that can be compressed to about a half. */
+static char string_byte(uint32_t seed, uint32_t i, uint64_t x)
+{
+    return seed % 2 == 0 && i % 128 < 64 ? 'x' : (char)(x >> 56);
+}
+
 /* The seed stands in the first four bytes; shorter strings have none. */
 static void string_fill(char *p, uint32_t len, uint32_t seed)
 {
@@ -44,7 +50,7 @@ static void string_fill(char *p, uint32_t len, uint32_t seed)
     store_u32(p, seed);
     for (uint32_t i = 4; i < len; i++) {
         x = x * UINT64_C(6364136223846793005) + UINT64_C(1442695040888963407);
-        p[i] = (char)(x >> 56);
+        p[i] = string_byte(seed, i, x);
     }
 }
 
@@ -58,7 +64,7 @@ bool string_seed(const char *p, uint32_t len, uint32_t *out_seed)
     uint64_t x = mix64(*out_seed);
     for (uint32_t i = 4; i < len; i++) {
         x = x * UINT64_C(6364136223846793005) + UINT64_C(1442695040888963407);
-        if (p[i] != (char)(x >> 56)) {
+        if (p[i] != string_byte(*out_seed, i, x)) {
             return false;
         }
     }

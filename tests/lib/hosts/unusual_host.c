@@ -37,7 +37,8 @@ static void *use_library(void *arg)
     for (int fd = STDIN_FILENO; fd <= STDERR_FILENO; fd++) {
         require(fcntl(fd, F_GETFD) < 0, STREAM_TAKEN);
     }
-    const char *too_much = "insert into t select repeat(g::text, 200000) from generate_series(100, 200) g";
+    const char *too_much = "alter table t alter v set storage external;"
+                           "insert into t select repeat(g::text, 200000) from generate_series(100, 200) g";
     require(CALL(rdb_exec)(conn, too_much) < 0, LIMIT_IGNORED);
     CALL(rdb_disconnect)(conn);
     CALL(rdb_close)(engine);

@@ -4,7 +4,8 @@
  */
 #include "heap_model.h"
 
-#include "access/overflow.h"
+#include "access/long_value.h"
+#include "access/piece.h"
 #include "os/simdisk.h"
 #include "os/thread.h"
 
@@ -505,6 +506,144 @@ static void chains_are_undone(void **state)
     world_free(w);
 }
 
+/* ---- long values ---- */
+
+typedef struct Stored {
+    PageId ref;
+    uint32_t seed, len;
+} Stored;
+
+/* By the seed: random bytes, half of them zero, or blocks of both kinds. */
+static void bytes_of(const Stored *s, char *out)
+{
+    for (uint32_t i = 0; i < s->len; i++) {
+        const bool zero = s->seed % 3 == 1 ? i % 64 < 32 : s->seed % 3 == 2 && i / LONG_BLOCK_BYTES % 2 == 0;
+        out[i] = zero ? 0 : (char)mix64((uint64_t)s->seed << 32 | i);
+    }
+}
+
+static void store_value(World *w, Stored *s, char *scratch)
+{
+    LongValueWriter writer;
+    bytes_of(s, scratch);
+    OK(w, long_value_write_begin(&w->cx, &writer, &w->table, s->seed % 2, (Str){scratch, s->len}, true));
+    for (bool done = false; !done;) {
+        OK(w, long_value_write_step(&w->cx, &writer, (TxnId){9}, "more", 4, &done));
+        OK(w, store_tick(&w->cx, w->store));
+    }
+    s->ref.v = long_value_written(&writer).view.ref;
+    op_release_undo(w->store, writer.undo_reserved);
+    long_value_write_done(&writer);
+}
+
+static void free_value(World *w, PageId ref)
+{
+    for (bool done = false; !done;) {
+        OK(w, long_value_free_step(&w->cx, w->object, ref, TXN_NONE, 0, false, NULL, 0, &done));
+        OK(w, store_tick(&w->cx, w->store));
+    }
+}
+
+static void long_values_share_pages_and_leave_none(void **state)
+{
+    (void)state;
+    enum { VALUES = 120, LONGEST = 1200000 };
+    static const uint32_t edges[] = {13, 127, 16223, 16224, 16225, 32448, 65536, 65537, 131072, 200000, LONGEST};
+    Stored values[VALUES];
+    char *expected = malloc(LONGEST), *back = malloc(LONGEST);
+    World *w = world_new();
+    OK(w, world_open(w, true));
+    create_table(w);
+    for (uint32_t n = 0; n < 3 * VALUES; n++) {
+        const uint32_t i = n < VALUES ? n : 40 + (uint32_t)(mix64(n) % (VALUES - 40));
+        if (n >= VALUES) {
+            free_value(w, values[i].ref);
+            free_value(w, values[i].ref); /* repeated: harmless */
+            assert_int_equal(long_value_read(&w->cx, overflow_owner(w->object), values[i].ref, values[i].len, back),
+                             ST_CORRUPTED);
+            err_clear(&w->err);
+        }
+        values[i] = (Stored){.seed = n, .len = i / 3 < ARRAY_LEN(edges) ? edges[i / 3] : 13 + (uint32_t)(mix64(~n) % 20000)};
+        store_value(w, &values[i], expected);
+    }
+    OK(w, wal_wait(&w->cx, w->store, wal_end(w->store)));
+    world_close(w, false);
+    OK(w, world_open(w, false));
+    OK(w, open_table(w));
+    uint64_t parts = 0;
+    for (const Stored *s = values; s < values + VALUES; s++) {
+        bytes_of(s, expected);
+        OK(w, long_value_read(&w->cx, overflow_owner(w->object), s->ref, s->len, back));
+        assert_memory_equal(back, expected, s->len);
+        OK(w, long_value_check(&w->cx, w->object, s->ref, s->len, &parts));
+        assert_int_equal(long_value_read(&w->cx, overflow_owner(w->object), s->ref, s->len - 1, back), ST_CORRUPTED);
+        err_clear(&w->err);
+    }
+    assert_int_equal(check_table(w).overflow_pages, parts);
+    for (const Stored *s = values; s < values + VALUES; s++) {
+        free_value(w, s->ref);
+    }
+    assert_int_equal(check_table(w).pages, 0);
+    free(expected);
+    free(back);
+    world_free(w);
+}
+
+static void plain_chains_are_long_values(void **state)
+{
+    (void)state;
+    const Stored s = {.seed = 1, .len = 40000};
+    char value[40000], back[40000];
+    OverflowWriter writer = {0};
+    uint64_t parts = 0;
+    World *w = world_new();
+    OK(w, world_open(w, true));
+    create_table(w);
+    bytes_of(&s, value);
+    OK(w, write_chain(w, &w->cx, value, s.len, &writer));
+    OK(w, long_value_read(&w->cx, overflow_owner(w->object), writer.head, s.len, back));
+    assert_memory_equal(back, value, s.len);
+    OK(w, long_value_check(&w->cx, w->object, writer.head, s.len, &parts));
+    assert_int_equal(parts, 3);
+    free_value(w, writer.head);
+    assert_int_equal(check_table(w).pages, 0);
+    world_free(w);
+}
+
+/* A record is refused with the page as it was, or taken; nothing is touched outside the page. */
+static void damaged_shared_pages_do_no_harm(void **state)
+{
+    (void)state;
+    uint8_t *page = malloc(PAGE_BYTES), *before = malloc(PAGE_BYTES), data[PIECE_INIT_BYTES + 900] = {0};
+    unsigned refused = 0, taken = 0;
+    Error err;
+    Rng rng;
+    rng_seed(&rng, 7);
+    for (unsigned round = 0; round < 2000; round++) {
+        store_u32(data + 12, 1);
+        assert_int_equal(piece_redo_init(&(WalPage){.id = {7}, .data = data, .len = sizeof data}, page, &err), ST_OK);
+        for (unsigned step = 0; step < 30; step++) {
+            const bool adds = rng_below(&rng, 3) != 0;
+            const uint32_t len = adds ? PIECE_ADD_BYTES + (uint32_t)rng_below(&rng, 900) : 4;
+            if (rng_below(&rng, 10) == 0) {
+                page[PAGE_HEADER_BYTES + rng_below(&rng, 60)] = (uint8_t)rng_next(&rng);
+            }
+            store_u32(data, adds ? load_u32(page + PAGE_HEADER_BYTES) + 1 : (uint32_t)rng_below(&rng, 20));
+            memcpy(before, page, PAGE_BYTES);
+            err_clear(&err);
+            if ((adds ? piece_redo_add : piece_redo_remove)(&(WalPage){.data = data, .len = len}, page, &err) == ST_OK) {
+                taken++;
+            } else {
+                refused++;
+                assert_int_equal(memcmp(before, page, PAGE_BYTES), 0);
+            }
+        }
+    }
+    assert_true(taken > 1000 && refused > 1000);
+    free(page);
+    free(before);
+}
+
 /* ---- failures ---- */
 
 /* Some work of every kind; returns the first failure. `io_durable` rows are known to be durable. */
@@ -748,6 +887,9 @@ int main(void)
         cmocka_unit_test(chains_hold_what_was_written),  cmocka_unit_test(chains_are_undone),
         cmocka_unit_test(power_cuts_leave_sound_pages),  cmocka_unit_test(failing_memory_is_survived),
         cmocka_unit_test(failing_reads_are_survived),    cmocka_unit_test(writers_work_side_by_side),
+        cmocka_unit_test(long_values_share_pages_and_leave_none),
+        cmocka_unit_test(plain_chains_are_long_values),
+        cmocka_unit_test(damaged_shared_pages_do_no_harm),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

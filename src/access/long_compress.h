@@ -1,0 +1,39 @@
+/*
+ * access/long_compress.h: the compressed form of a long value.
+ *
+ * The value is cut into blocks of LONG_BLOCK_BYTES, each compressed by itself with LZ4, so a reader needs memory for one
+ * block and can be cancelled between two. A block is stored as [length 4][bytes]; a block whose stored length equals its
+ * own length is not compressed.
+ */
+#ifndef RDB_ACCESS_LONG_COMPRESS_H
+#define RDB_ACCESS_LONG_COMPRESS_H
+
+#include "base/ctx.h"
+#include "base/str.h"
+
+enum { LONG_BLOCK_BYTES = 64 * 1024 };
+
+typedef struct LongCompressed {
+    char *bytes; /* NULL: the value is to be stored as it is */
+    uint32_t len;
+    size_t capacity;
+    Budget *budget;
+} LongCompressed;
+
+/*
+ * Compresses a value if that saves an eighth of it, and if there is memory for the result. Fails
+ * only for an interrupt. The caller calls long_compressed_done in any case.
+ */
+STATUS long_compress(Ctx *cx, Str value, LongCompressed *out);
+void long_compressed_done(LongCompressed *c);
+
+/* Gives `len` stored bytes from `offset` on, which are valid until the next call. len <= LONG_BLOCK_BYTES. */
+typedef Status LongSource(Ctx *cx, void *arg, uint32_t offset, uint32_t len, const char **out_bytes);
+
+/*
+ * Restores a value of `value_len` bytes from `stored_len` stored ones. ST_NOT_FOUND, without an error message, if they are
+ * not such a value; otherwise the statuses of `source`.
+ */
+STATUS long_decompress(Ctx *cx, LongSource *source, void *arg, uint32_t stored_len, uint32_t value_len, char *out);
+
+#endif

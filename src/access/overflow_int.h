@@ -1,0 +1,40 @@
+/*
+ * access/overflow_int.h: the parts of overflow.c from which long_value.c makes records that change a chain and a shared
+ * page together.
+ */
+#ifndef RDB_ACCESS_OVERFLOW_INT_H
+#define RDB_ACCESS_OVERFLOW_INT_H
+
+#include "access/overflow.h"
+
+enum {
+    OVERFLOW_RECORD_BYTES = 25, /* of a record's body, before the caller's part */
+    OVERFLOW_FULL_BODY_MAX = OVERFLOW_RECORD_BYTES + OVERFLOW_BODY_MAX,
+    OVERFLOW_FREE_PAGES = 6, /* that one step frees, beside the head */
+};
+
+/* Copies the caller's part of a record's body to its place in `out`. */
+void overflow_body_make(const void *body, uint32_t body_len, uint8_t out[static OVERFLOW_FULL_BODY_MAX]);
+/* Fills in the first OVERFLOW_RECORD_BYTES of a body, which overflow_record reads. */
+void overflow_body_head(uint8_t *out, StoreObject *o, PageId page, bool gone);
+
+/* One record HEAP_WAL_OVERFLOW_FREE in the making. */
+typedef struct FreeStep {
+    StoreOp op;
+    BufFrame *frames[1 + OVERFLOW_FREE_PAGES]; /* the head, then the pages to free */
+    unsigned n;
+    LogPage log[2];
+    unsigned n_log;
+    uint8_t left[4];
+} FreeStep;
+
+/* Admits the operation, with room for one page of the caller's, which the caller latches before the chain's pages. */
+STATUS overflow_free_begin(Ctx *cx, StoreObject *o, bool is_undo, uint32_t body_len, FreeStep *f);
+/*
+ * Latches the head and the last pages of the chain, gives those back, and adds the head's change to f->log. The caller
+ * logs the record. *out_done: the record frees the head too, or the chain was gone and nothing was added.
+ */
+STATUS overflow_free_prepare(Ctx *cx, StoreObject *o, FreeStep *f, PageId head, bool *out_done);
+void overflow_free_end(FreeStep *f);
+
+#endif

@@ -1,0 +1,101 @@
+#!/usr/bin/python3
+"""Long values are compressed and share pages, and their space is used again. Speaks TAP.
+
+    tests/wire/test_long_values.py PROGRAM
+"""
+import pathlib
+import subprocess
+import sys
+
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+sys.path += [str(ROOT / "tests"), str(ROOT / "tests/unit/build")]
+import server  # noqa: E402
+import tap  # noqa: E402
+
+PROGRAM = sys.argv[1]
+DIGEST = "select md5(string_agg(md5(v), '' order by id)) from t"
+
+
+def value(c, sql):
+    return c.query(sql)[-1].rows[0][0]
+
+
+def noise(size, salt):
+    """SQL for about so many bytes that cannot be compressed."""
+    return f"(select string_agg(sha512(({salt} || '/' || g)::bytea), '') from generate_series(1, {size} / 64) g)"
+
+
+def share(c):
+    """The table's size beside that of its values."""
+    return float(value(c, "select pg_relation_size('t')::float8 / sum(length(v)) from t"))
+
+
+def assert_sound(s):
+    s.stop()
+    check = subprocess.run([s.program, "check", s.data], capture_output=True, text=True)
+    assert check.returncode == 0 and not s.has_warned(), check.stdout + check.stderr + s.log()
+
+
+def values_are_compressed_unless_storage_is_external():
+    with server.Server(PROGRAM) as s:
+        c = s.connect()
+        fill = "insert into t select i, repeat(md5(i::text), 100) from generate_series(1, 5000) i"
+        c.query("create table t (dropped int, id int, v text); alter table t drop dropped")
+        c.query(fill)
+        digest = value(c, DIGEST)
+        assert share(c) < 0.1
+        c.query("truncate t; alter table t alter v set storage external")
+        c.query(fill)
+        assert 1 < share(c) < 1.15 and value(c, DIGEST) == digest
+        c.query("alter table t alter v set storage extended; update t set v = v || ''")
+        c.query("vacuum full t")
+        assert share(c) < 0.1 and value(c, DIGEST) == digest
+
+
+def values_and_tails_share_pages():
+    with server.Server(PROGRAM) as s:
+        c = s.connect()
+        for size in 2200, 17000:
+            c.query(f"create table t as select i as id, {noise(size, 'i')} as v "
+                    f"from generate_series(1, 12000000 / {size}) i")
+            assert share(c) < 1.15, (size, share(c))
+            c.query("drop table t")
+
+
+def holes_are_filled_also_after_a_crash():
+    with server.Server(PROGRAM) as s:
+        c = s.connect()
+        c.query(f"create table t as select i as id, {noise(2200, 'i')} as v from generate_series(1, 4000) i")
+        for turn in range(6):
+            c.query(f"update t set v = {noise(2200, f'id + {turn}')} where hashtext(id || '/{turn}') % 5 = 0")
+            c.query("vacuum t")
+            if turn == 3:
+                s.kill()
+                c = s.start().connect()
+                c.query("vacuum t")
+        assert share(c) < 1.45, share(c)
+        assert_sound(s)
+
+
+def unfinished_changes_leave_nothing():
+    with server.Server(PROGRAM, "--set", "max_prepared_transactions=2") as s:
+        c = s.connect()
+        mixed = f"repeat('x', i * 3000)::bytea || {noise('i * 3000', 'i')}"
+        c.query(f"create table t as select i as id, {mixed} as v from generate_series(1, 30) i")
+        digest = value(c, DIGEST)
+        change = "begin; update t set v = v || v where id % 3 = {}; insert into t select -id, v from t where id % 5 = 0"
+        c.query(change.format(0) + "; rollback")
+        c.query(change.format(1) + "; prepare transaction 'p'")
+        s.connect().query(change.format(2))
+        c.query("create table durable ()")
+        s.kill()
+        s.start()
+        assert_sound(s)
+        c = s.start().connect()
+        c.query("rollback prepared 'p'")
+        assert value(c, DIGEST) == digest
+        assert_sound(s)
+
+
+tap.run(values_are_compressed_unless_storage_is_external, values_and_tails_share_pages,
+        holes_are_filled_also_after_a_crash, unfinished_changes_leave_nothing)
