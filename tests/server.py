@@ -21,10 +21,13 @@ def free_port():
 
 
 class Server:
-    """with Server("build/rustdb", "--set", "work_mem=64kB") as s: s.connect().query("select 1")"""
+    """with Server("build/rustdb", "--set", "work_mem=64kB") as s: s.connect().query("select 1")
 
-    def __init__(self, program, *options, data=None):
+    The locale is C, as that of the PostgreSQL that tests compare with; None leaves it to the program."""
+
+    def __init__(self, program, *options, data=None, locale="C"):
         self.program, self.options = os.path.abspath(program), options
+        self.locale = ["--locale", locale] if locale else []
         self.own = data is None
         self.folder = tempfile.mkdtemp(prefix="rustdb-test-") if self.own else data
         self.data = os.path.join(self.folder, "data")
@@ -34,7 +37,7 @@ class Server:
     def start(self, seconds=60):
         log = open(os.path.join(self.folder, "log"), "ab")
         self.process = subprocess.Popen(
-            [self.program, "serve", "--data", self.data, "--port", str(self.port), "--socket", self.folder, *self.options],
+            [self.program, "serve", "--data", self.data, "--port", str(self.port), "--socket", self.folder, *self.locale, *self.options],
             stdin=subprocess.DEVNULL, stdout=log, stderr=log)
         log.close()
         for _ in range(seconds * 50):

@@ -125,7 +125,7 @@ class Runner:
         self.engines = {"postgresql", "rustdb"} if ours else {"postgresql"}
         name = f"slt_{os.getpid()}"
         self.watcher.query(f"DROP DATABASE IF EXISTS {name}")
-        self.watcher.query(f"CREATE DATABASE {name}")
+        self.watcher.query(f"CREATE DATABASE {name} LOCALE 'C'")
         self.connections, self.waiting = {"": self.connect(name)}, {}
         self.database, self.labels, self.shown = name, {}, 0
         before = self.failed

@@ -113,6 +113,7 @@ static Status note_storage(void *arg, Oid relid, const CatStorage *s)
                        heap_i64((int64_t)s->object.header.v),
                        heap_i64((int64_t)s->root.v),
                        heap_i64(0),
+                       heap_null(),
                        heap_null()};
     return insert_row(n->b, CAT_rdb_storage, row);
 }

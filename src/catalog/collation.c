@@ -95,6 +95,59 @@ Status index_key_load_collator(Ctx *cx, CatView *v, CatKeyColumn *key)
                                               : catalog_collator(cx, v, key->type.collation, &key->type.collator);
 }
 
+/* ---- stale indexes ---- */
+
+/* Does the node compare texts by ICU? Equality under a deterministic collation is that of bytes, and so is not meant. */
+static ExprVisit note_icu_comparison(void *found, const Expr *e)
+{
+    const bool has_call =
+        e->kind == EXPR_CALL || e->kind == EXPR_ANY_ALL || e->kind == EXPR_DISTINCT || e->kind == EXPR_NULLIF;
+    const OperRow *op = has_call ? oper_by_oid(e->u.call->oper) : NULL;
+    const bool orders = e->kind == EXPR_MIN_MAX || e->kind == EXPR_ROW_COMPARE ||
+                        (op != NULL && strchr("<>", op->name[0]) != NULL && strcmp(op->name, "<>") != 0);
+    for (uint32_t i = 0; i < e->nargs; i++) {
+        const Collator *order = collator_order(e->args[i]->type.collator);
+        *(bool *)found |= order != NULL && (orders || (op != NULL && !order->deterministic));
+    }
+    return EXPR_DESCEND;
+}
+
+Status index_load_version(Ctx *cx, CatIndex *index, int32_t made_by)
+{
+    const CatComputed *computed = index->computed;
+    bool depends = false;
+    if (made_by == collator_library_version()) {
+        return ST_OK;
+    }
+    for (uint16_t k = 0; k < index->n_keys; k++) {
+        depends |= collator_order(index->columns[k].type.collator) != NULL;
+        if (computed != NULL && computed->keys[k] != NULL) {
+            TRY(expr_walk(computed->keys[k], note_icu_comparison, &depends, cx->err));
+        }
+    }
+    if (computed != NULL && computed->predicate != NULL) {
+        TRY(expr_walk(computed->predicate, note_icu_comparison, &depends, cx->err));
+    }
+    index->stale_icu = !depends ? 0 : made_by != 0 ? made_by : -1;
+    return ST_OK;
+}
+
+Status catalog_check_index_version(Ctx *cx, const CatIndex *index)
+{
+    const int32_t now = collator_library_version();
+    if (index->stale_icu == 0) {
+        return ST_OK;
+    }
+    const Status st = err_set(cx->err, ST_OBJECT_NOT_IN_PREREQUISITE_STATE,
+                              "index \"%s\" was built with another version of ICU", index->name);
+    if (index->stale_icu > 0) {
+        err_detail(cx->err, "The index was built with ICU %d.%d, and this server has ICU %d.%d.", index->stale_icu >> 8,
+                   index->stale_icu & UINT8_MAX, now >> 8, now & UINT8_MAX);
+    }
+    err_hint(cx->err, "Rebuild the index with REINDEX.");
+    return st;
+}
+
 /* ---- names ---- */
 
 /* The OID in "#123"; 0 for any other name. */

@@ -3,6 +3,10 @@
  *
  * What a collation does never changes after it was created, and its OID is not given again. So the engine keeps the
  * Collator of each OID that was asked for, and needs no invalidation.
+ *
+ * Another release of ICU may order texts otherwise, and its sort keys cannot be compared with stored ones. So rdb_storage
+ * has the release that made each index. An index that depends on ICU's order and was made by another release is stale:
+ * the planner passes it over, and what needs one of its keys fails, until it is rebuilt.
  */
 #ifndef RDB_CATALOG_COLLATION_H
 #define RDB_CATALOG_COLLATION_H
@@ -35,6 +39,9 @@ STATUS catalog_collation_text(Ctx *cx, CatView *v, Oid collation, StrBuf *out, b
 /* The bare name, in cx->arena; empty if there is no such collation. */
 STATUS catalog_collation_name(Ctx *cx, CatView *v, Oid collation, const char **out_name);
 
+/* Fails with 55000 (object_not_in_prerequisite_state) if the index is stale. */
+STATUS catalog_check_index_version(Ctx *cx, const CatIndex *index);
+
 /* ---- for this folder ---- */
 
 struct CatDatabase;
@@ -42,5 +49,7 @@ struct CatDatabase;
 STATUS database_load_locale(Ctx *cx, CatView *shared, struct CatDatabase *db);
 /* Sets the collator of a key from its collation and operator class. */
 STATUS index_key_load_collator(Ctx *cx, CatView *v, CatKeyColumn *key);
+/* Sets index->stale_icu, once its keys and expressions are loaded. `made_by` is StorageRow.icu_version. */
+STATUS index_load_version(Ctx *cx, CatIndex *index, int32_t made_by);
 
 #endif

@@ -2,6 +2,7 @@
  * catalog/ddl_schema.c: schemas, roles, databases.
  */
 #include "catalog/catalog_int.h"
+#include "catalog/database_copy.h"
 #include "types/datetime/datetime.h"
 
 enum { OID_NAMESPACE_CLASS = 2615 };
@@ -138,70 +139,6 @@ STATUS catalog_drop_role(Ctx *cx, CatView *v, Oid oid)
 
 /* ---- databases ---- */
 
-typedef struct Copy {
-    CatView *v;
-    CatView *from;
-    CatDatabase *to;
-    CatTableNo no;
-    TableFill *fill;
-} Copy;
-
-static Status copy_row(void *arg, Ctx *cx, const CatRow *row)
-{
-    Copy *c = arg;
-    if (c->no == CAT_pg_class && cat_get_oid(&row->values[pg_class_oid]) >= OID_FIRST_NORMAL &&
-        strchr("vc", (char)row->values[pg_class_relkind].u8) == NULL) {
-        return err_set(cx->err, ST_FEATURE_NOT_SUPPORTED, "a template database with tables of users cannot be copied");
-    }
-    return fill_add(cx, c->fill, row->values);
-}
-
-static STATUS copy_table(Ctx *cx, Copy *c)
-{
-    Catalog *cat = c->v->catalog;
-    CatTable *table;
-    Status st = database_create_table(cx, cat, c->v->txn, c->to, c->no);
-    c->fill = NULL;
-    if (st == ST_OK) {
-        st = table_handles(cx, cat, c->to, c->no, &table);
-    }
-    if (st == ST_OK) {
-        st = fill_new(cx, cat, c->v->txn, table, c->no, &c->fill);
-    }
-    if (st == ST_OK) {
-        st = cat_scan(cx, c->from, c->no, copy_row, c);
-    }
-    if (st == ST_OK) {
-        st = fill_finish(cx, c->fill);
-    }
-    fill_free(cx, c->fill);
-    return st;
-}
-
-static STATUS copy_tables(Ctx *cx, Copy *c)
-{
-    Status st = ST_OK;
-    for (unsigned t = 0; st == ST_OK && t < CAT_TABLE_COUNT; t++) {
-        if (!cat_table_defs[t].shared) {
-            c->no = (CatTableNo)t;
-            st = copy_table(cx, c);
-        }
-    }
-    return st;
-}
-
-typedef struct NoteStorage {
-    Ctx *cx;
-    CatView *v;
-    Oid database;
-} NoteStorage;
-
-static Status note_storage(void *arg, Oid relid, const CatStorage *s)
-{
-    NoteStorage *n = arg;
-    return storage_add(n->cx, n->v, n->database, relid, s, TS_NONE, NULL);
-}
-
 static STATUS database_row(Ctx *cx, CatView *v, Oid oid, Str name, Oid owner)
 {
     HeapValue r[CAT_COLUMNS_MAX];
@@ -224,30 +161,6 @@ static STATUS database_row(Ctx *cx, CatView *v, Oid oid, Str name, Oid owner)
     return cat_insert(cx, v, CAT_pg_database, r);
 }
 
-static STATUS copy_database(Ctx *cx, CatView *v, Oid template_db, Oid oid)
-{
-    CatView from;
-    CatDatabase *to = mem_alloc0(v->catalog->budget, sizeof *to);
-    if (to == NULL) {
-        return ctx_nomem(cx, sizeof *to);
-    }
-    to->oid = oid;
-    Status st = catalog_view_init(cx, v->catalog, template_db, v->role, &from);
-    if (st == ST_OK) {
-        catalog_view_begin(&from, v->txn); /* the same transaction; it ends through `v` */
-        Copy c = {.v = v, .from = &from, .to = to};
-        st = copy_tables(cx, &c);
-        from.txn = NULL;
-        catalog_view_done(&from);
-    }
-    if (st == ST_OK) {
-        NoteStorage n = {cx, v, oid};
-        st = database_each_storage(v->catalog, to, note_storage, &n);
-    }
-    database_free(v->catalog, to);
-    return st;
-}
-
 STATUS catalog_create_database(Ctx *cx, CatView *v, Str name, Oid template_db, Oid owner, Oid *out_oid)
 {
     CatObject o;
@@ -264,7 +177,7 @@ STATUS catalog_create_database(Ctx *cx, CatView *v, Str name, Oid template_db, O
     if (st == ST_OK) {
         st = database_row(cx, v, *out_oid, name, owner);
     }
-    return st == ST_OK ? copy_database(cx, v, template_db, *out_oid) : st;
+    return st == ST_OK ? database_copy(cx, v, template_db, *out_oid) : st;
 }
 
 STATUS catalog_drop_database(Ctx *cx, CatView *v, Oid oid)

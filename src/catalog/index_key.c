@@ -11,6 +11,7 @@
  *     entry and looks for the row's address instead: txn/purge.c.
  */
 #include "catalog/catalog_int.h"
+#include "catalog/collation.h"
 #include "expr/deparse.h"
 
 struct CatKeyMaker {
@@ -258,6 +259,10 @@ STATUS catalog_index_values(Ctx *cx, CatKeys *k, unsigned index, const HeapValue
     bool in = true;
     bool has_null = false;
     unsigned n = 0;
+    if (UNLIKELY(x->stale_icu != 0)) {
+        *out_kind = CAT_KEY_ABSENT;
+        return catalog_check_index_version(cx, x);
+    }
     if (m != NULL) {
         k->cx = *cx;
         Status st = compute(k, x, m, row, &in);

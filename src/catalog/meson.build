@@ -7,6 +7,7 @@ catalog_sources = files(
   'cache.c',
   'collation.c',
   'credentials.c',
+  'database_copy.c',
   'ddl_alter.c',
   'ddl_index.c',
   'ddl_rows.c',

@@ -323,6 +323,7 @@ static STATUS load_index(Load *l, const HeapValue *r, CatIndex *x)
         }
     }
     st = st == ST_OK ? index_load_computed(l->cx, l->v, l->arena, l->rel, x) : st;
+    st = st == ST_OK ? index_load_version(l->cx, x, s.icu_version) : st;
     return st == ST_OK ? index_load_sections(l->cx, l->v, l->arena, x) : st;
 }
 

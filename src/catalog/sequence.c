@@ -10,6 +10,7 @@
  * Q2  There is one SequenceState of an object in memory; it is dropped only when nobody can hold it, and then the header is exact.
  */
 #include "catalog/catalog_int.h"
+#include "catalog/database_copy.h"
 
 enum { OID_CLASS_CLASS = 1259, OID_NAMESPACE_CLASS = 2615 };
 enum { RESERVE = 32, TRIM_AT_LEAST = 1024 };
@@ -270,8 +271,7 @@ static STATUS sequence_row(Ctx *cx, CatView *v, Oid oid, const CatSequence *q, c
     return old != NULL ? cat_update(cx, v, CAT_pg_sequence, old, row) : cat_insert(cx, v, CAT_pg_sequence, row);
 }
 
-/* A storage object for the sequence, whose next number is `value`, or the one after it. */
-static STATUS new_storage(Ctx *cx, CatView *v, int64_t value, bool called, CatStorage *out)
+STATUS sequence_new_storage(Ctx *cx, CatView *v, int64_t value, bool called, CatStorage *out)
 {
     *out = (CatStorage){.root = PAGE_NONE};
     Status st = txn_create_table(cx, v->txn, &out->object);
@@ -316,7 +316,7 @@ STATUS catalog_create_sequence(Ctx *cx, CatView *v, Oid schema, Str name, const 
         st = depend_add(cx, v, OID_CLASS_CLASS, oid, 0, OID_NAMESPACE_CLASS, schema, 0, 'n');
     }
     if (st == ST_OK) {
-        st = new_storage(cx, v, sequence->start, false, &storage);
+        st = sequence_new_storage(cx, v, sequence->start, false, &storage);
     }
     if (st == ST_OK) {
         st = storage_add(cx, v, v->database, oid, &storage, TS_NONE, NULL);
@@ -350,7 +350,7 @@ STATUS catalog_restart_sequence(Ctx *cx, CatView *v, Oid oid, int64_t value, boo
         st = storage_find(cx, v, v->database, oid, &old);
     }
     if (st == ST_OK) {
-        st = new_storage(cx, v, value, called, &storage);
+        st = sequence_new_storage(cx, v, value, called, &storage);
     }
     if (st == ST_OK) {
         st = storage_replace(cx, v, &old, &storage, TS_NONE, NULL);

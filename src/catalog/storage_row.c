@@ -2,6 +2,7 @@
  * catalog/storage_row.c: rows of rdb_storage: where a relation has its pages.
  */
 #include "catalog/catalog_int.h"
+#include "types/text/collator.h"
 
 STATUS storage_find(Ctx *cx, CatView *v, Oid database, Oid relid, StorageRow *out)
 {
@@ -17,6 +18,7 @@ STATUS storage_find(Ctx *cx, CatView *v, Oid database, Oid relid, StorageRow *ou
     out->storage = (CatStorage){.object = {{r[rdb_storage_object].u64}, {r[rdb_storage_header].u64}},
                                 .root = {r[rdb_storage_root].u64}};
     out->valid_from = (Ts){r[rdb_storage_valid_from].u64};
+    out->icu_version = r[rdb_storage_icu_version].state == HEAP_NULL ? 0 : (int32_t)r[rdb_storage_icu_version].u32;
     return shape_decode(cx, cx->arena, &r[rdb_storage_layouts], &out->shape);
 }
 
@@ -30,6 +32,7 @@ static STATUS make_row(Ctx *cx, Oid database, Oid relid, const CatStorage *s, Ts
     row[rdb_storage_root] = heap_i64((int64_t)s->root.v);
     row[rdb_storage_valid_from] = heap_i64((int64_t)valid_from.v);
     row[rdb_storage_layouts] = heap_null();
+    row[rdb_storage_icu_version] = cat_int4(collator_library_version());
     return shape == NULL ? ST_OK : shape_encode(cx, cx->arena, shape, &row[rdb_storage_layouts]);
 }
 
@@ -47,6 +50,9 @@ STATUS storage_replace(Ctx *cx, CatView *v, const StorageRow *old, const CatStor
     const HeapValue *r = old->row.values;
     Status st =
         make_row(cx, cat_get_oid(&r[rdb_storage_dbid]), cat_get_oid(&r[rdb_storage_relid]), s, valid_from, shape, row);
+    if (s->object.id.v == old->storage.object.id.v) {
+        row[rdb_storage_icu_version] = r[rdb_storage_icu_version];
+    }
     return st == ST_OK ? cat_update(cx, v, CAT_rdb_storage, &old->row, row) : st;
 }
 

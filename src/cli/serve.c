@@ -24,7 +24,7 @@ enum {
     PASSWORD_FILE_BYTES = 8192,
 };
 
-static const char *data, *listen_to, *port, *socket_dir, *user, *password_file, *tls, *run_as;
+static const char *data, *listen_to, *port, *socket_dir, *user, *locale, *password_file, *tls, *run_as;
 static OptionValues sets;
 static const Option options[] = {
     {"data", 0, "DIR", "data directory; an empty or missing one is initialised", &data, NULL, true},
@@ -37,6 +37,8 @@ static const Option options[] = {
     {"run-as", 0, "USER", "when root starts it: the user that the server becomes\n(the owner of DIR)", &run_as, NULL,
      false},
     {"user", 0, "NAME", "when initialising: the administrator (postgres)", &user, NULL, false},
+    {"locale", 0, "NAME", "when initialising: the locale of the databases,\nsuch as C or en_US.UTF-8 (C.UTF-8)", &locale,
+     NULL, false},
     {"password-file", 0, "FILE", "when initialising: its first line is his password (none)", &password_file, NULL,
      false},
 };
@@ -426,6 +428,7 @@ int serve_main(int argc, char **argv)
                        .log = &log.log,
                        .serves = true,
                        .admin = user,
+                       .locale = locale,
                        .password = password_file != NULL ? password : NULL,
                        .settings = pairs.v,
                        .n_settings = pairs.n,

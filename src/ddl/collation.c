@@ -36,3 +36,22 @@ Status ddl_check_key_collation(Ddl *d, const CatKeyColumn *key)
                           "nondeterministic collations are not supported for operator class \"%s\"",
                           opclass_by_oid(key->opclass)->name);
 }
+
+bool ddl_locale_provider(Str name, char *out_provider)
+{
+    const bool icu = str_eq_ascii_nocase(name, STR_LIT("icu"));
+    *out_provider = icu ? PROVIDER_ICU : PROVIDER_LIBC;
+    return icu || str_eq_ascii_nocase(name, STR_LIT("libc"));
+}
+
+Status ddl_collator_version(Ddl *d, const Collator *collator, HeapValue *out_version)
+{
+    char version[COLLATOR_VERSION_BYTES];
+    collator_version(collator, version);
+    const char *kept = ddl_text(d, "%s", version);
+    if (kept == NULL) {
+        return ST_OUT_OF_MEMORY;
+    }
+    *out_version = kept[0] != '\0' ? cat_text(kept) : heap_null();
+    return ST_OK;
+}

@@ -15,4 +15,9 @@ STATUS ddl_collate_clause(Ddl *d, const AstNames *name, const ValueType *type, i
 /* Fails with 0A000 for an operator class of patterns under a nondeterministic collation. */
 STATUS ddl_check_key_collation(Ddl *d, const CatKeyColumn *key);
 
+/* Reads "libc" or "icu"; false for any other name. */
+bool ddl_locale_provider(Str name, char *out_provider);
+/* The collator's version as the catalogs have it: a text in the statement's arena, or NULL. */
+STATUS ddl_collator_version(Ddl *d, const Collator *collator, HeapValue *out_version);
+
 #endif

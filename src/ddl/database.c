@@ -5,6 +5,7 @@
  * he is listed as active (login.c); who changes it takes ACCESS EXCLUSIVE, who copies it SHARE, and then looks who is there.
  */
 #include "base/encoding_name.h"
+#include "ddl/database_locale.h"
 #include "os/thread.h"
 #include "ddl/ddl_int.h"
 #include "session/engine/table_counts.h"
@@ -13,7 +14,8 @@
 enum { WAIT_STEP_US = 20 * 1000, WAIT_STEPS = 250 }; /* for sessions that are about to end, as PostgreSQL: 5 s */
 
 typedef struct DatabaseOptions {
-    Str template_name, encoding, locale, tablespace;
+    Str template_name;
+    LocaleOptions locale;
     Oid owner;
     bool allow_given, template_given, limit_given;
     bool allow_connections, is_template;
@@ -32,24 +34,6 @@ static Status check_encoding(Ddl *d, Str name)
         return ddl_fail(d, -1, ST_UNDEFINED_OBJECT, "%s is not a valid encoding name", name.p);
     }
     return ddl_fail(d, -1, ST_FEATURE_NOT_SUPPORTED, "encoding \"%s\" is not supported: databases are UTF8", name.p);
-}
-
-static Status check_locale(Ddl *d, Str name)
-{
-    return str_eq(name, STR_LIT("C")) || str_eq(name, STR_LIT("POSIX"))
-               ? ST_OK
-               : ddl_fail(d, -1, ST_FEATURE_NOT_SUPPORTED, "locale \"%s\" is not supported: databases use C", name.p);
-}
-
-static Status check_locale_provider(Ddl *d, Str name)
-{
-    if (str_eq_ascii_nocase(name, STR_LIT("libc"))) {
-        return ST_OK;
-    }
-    return str_eq_ascii_nocase(name, STR_LIT("icu"))
-               ? ddl_fail(d, -1, ST_FEATURE_NOT_SUPPORTED,
-                          "locale provider \"icu\" is not supported: databases use libc")
-               : ddl_fail(d, -1, ST_INVALID_OBJECT_DEFINITION, "unrecognized locale provider: %s", name.p);
 }
 
 static Status read_owner(Ddl *d, Str name, Oid *out)
@@ -105,11 +89,9 @@ static Status read_option(Ddl *d, const AstDefElem *e, bool create, DatabaseOpti
     if (str_eq(name, STR_LIT("encoding"))) {
         return is_default ? ST_OK : check_encoding(d, text);
     }
-    if (str_eq(name, STR_LIT("locale")) || str_eq(name, STR_LIT("lc_collate")) || str_eq(name, STR_LIT("lc_ctype"))) {
-        return is_default ? ST_OK : check_locale(d, text);
-    }
-    if (str_eq(name, STR_LIT("locale_provider"))) {
-        return is_default ? ST_OK : check_locale_provider(d, text);
+    if (locale_option(&out->locale, name) != NULL) {
+        *locale_option(&out->locale, name) = is_default ? (Str){0} : text;
+        return ST_OK;
     }
     if (str_eq(name, STR_LIT("tablespace"))) {
         return is_default || str_eq(text, STR_LIT("pg_default"))
@@ -121,11 +103,8 @@ static Status read_option(Ddl *d, const AstDefElem *e, bool create, DatabaseOpti
                    ? ST_OK
                    : ddl_fail(d, -1, ST_INVALID_PARAMETER_VALUE, "invalid create database strategy \"%s\"", text.p);
     }
-    static const char *const theirs[] = {"icu_locale", "collation_version", "oid"};
-    for (unsigned i = 0; i < ARRAY_LEN(theirs); i++) {
-        if (str_eq(name, str_from(theirs[i]))) {
-            return ddl_unsupported(d, e->node.location, theirs[i]);
-        }
+    if (str_eq(name, STR_LIT("oid"))) {
+        return ddl_unsupported(d, e->node.location, "oid");
     }
     return ddl_fail(d, e->node.location, ST_SYNTAX_ERROR, "option \"%s\" not recognized", name.p);
 }
@@ -278,7 +257,7 @@ static Status may_create_databases(Ddl *d, const char *refusal)
     return develops || me.create_db ? ST_OK : ddl_fail(d, -1, ST_INSUFFICIENT_PRIVILEGE, "%s", refusal);
 }
 
-/* template0 is what dumps name for "nothing of mine in it"; template1 serves, as long as that is true of it. */
+/* template0 is no database here, but a name for the built-in objects: *out is 0 then. */
 static Status find_template(Ddl *d, Str name, Oid *out)
 {
     CatObject o;
@@ -287,7 +266,7 @@ static Status find_template(Ddl *d, Str name, Oid *out)
     }
     TRY(catalog_object_named(d->cx, d->v, CAT_DATABASE, 0, name, &o));
     if (o.oid == 0 && str_eq(name, STR_LIT("template0"))) {
-        *out = OID_TEMPLATE1;
+        *out = 0;
         return ST_OK;
     }
     *out = o.oid;
@@ -311,21 +290,39 @@ static Status may_copy(Ddl *d, Oid from)
                           (int)name.len, name.p);
 }
 
+/* Nobody is in it, or comes in until the transaction ends. */
+static Status keep_template(Ddl *d, Oid from)
+{
+    CatObject template;
+    TRY(may_copy(d, from));
+    TRY(ddl_lock_object(d, CAT_DATABASE, from, LOCK_SHARE));
+    TRY(catalog_object(d->cx, d->v, CAT_DATABASE, from, &template));
+    return refuse_others(d, &template, false, "source database");
+}
+
+static Status set_columns(Ddl *d, Oid database, const CatSet *sets, unsigned n)
+{
+    CatRow row;
+    const HeapValue key = cat_oid(database);
+    TRY(cat_find_one(d->cx, d->v, pg_database_oid_index, &key, 1, &row));
+    ASSERT(row.values != NULL);
+    return cat_set(d->cx, d->v, CAT_pg_database, &row, sets, n);
+}
+
 Status database_create(Ddl *d, const AstCreateDatabaseStmt *q)
 {
     DatabaseOptions o = {.owner = d->s->role};
-    CatObject other;
+    CatSet locale[LOCALE_COLUMNS];
     Oid from, oid;
     TRY(session_prevent_block(d->s, "CREATE DATABASE"));
     TRY(read_options(d, &q->options, true, &o));
     TRY(may_create_databases(d, "permission denied to create database"));
     TRY(ddl_may_give_to(d, o.owner));
     TRY(find_template(d, o.template_name, &from));
-    TRY(may_copy(d, from));
-    TRY(ddl_lock_object(d, CAT_DATABASE, from, LOCK_SHARE));
-    TRY(catalog_object(d->cx, d->v, CAT_DATABASE, from, &other));
-    TRY(refuse_others(d, &other, false, "source database"));
+    TRY(from != 0 ? keep_template(d, from) : ST_OK);
+    TRY(database_choose_locale(d, &o.locale, from != 0 ? from : OID_TEMPLATE1, from == 0, locale));
     TRY(catalog_create_database(d->cx, d->v, q->name, from, o.owner, &oid));
+    TRY(set_columns(d, oid, locale, LOCALE_COLUMNS));
     return o.limit_given || o.allow_given || o.template_given ? update_row(d, oid, &o, (Str){0}, 0) : ST_OK;
 }
 

@@ -2,6 +2,7 @@ ddl_sources = files(
   'collation.c',
   'commands.c',
   'database.c',
+  'database_locale.c',
   'ddl.c',
   'ddl_alter.c',
   'ddl_attribute.c',

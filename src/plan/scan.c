@@ -32,7 +32,7 @@ static double price(const Scan *s, const Match *m)
 
 bool scan_may_use(const Planner *p, const CatIndex *x)
 {
-    return x->valid && x->n_keys <= KEYS_MAX && x->valid_from.v <= p->snapshot.v;
+    return x->valid && x->stale_icu == 0 && x->n_keys <= KEYS_MAX && x->valid_from.v <= p->snapshot.v;
 }
 
 /* So that a later snapshot may have a better plan. */

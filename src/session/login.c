@@ -104,6 +104,20 @@ static Status connect_settings(Session *s, const SessionOptions *o)
 
 /* ---- the database ---- */
 
+static Status show_locale(Session *s)
+{
+    CatRow row;
+    HeapValue key = cat_oid(s->view.database);
+    TRY(cat_find_one(&s->cx, &s->view, pg_database_oid_index, &key, 1, &row));
+    if (row.values == NULL) {
+        return ST_OK;
+    }
+    const Str collate = cat_get_str(&row.values[pg_database_datcollate]);
+    const Str ctype = cat_get_str(&row.values[pg_database_datctype]);
+    TRY(str_eq(collate, STR_LIT("C")) ? ST_OK : setting_put(s->settings, SETTING_lc_collate, collate, &s->error));
+    return str_eq(ctype, STR_LIT("C")) ? ST_OK : setting_put(s->settings, SETTING_lc_ctype, ctype, &s->error);
+}
+
 static Status read_role_limit(Session *s, int32_t *out)
 {
     CatRow row;
@@ -153,6 +167,7 @@ static Status enter_database(Session *s)
         s->own->lock_timeout_us != 0 ? s->own->lock_timeout_us : engine_setting(s->engine, "authentication_timeout");
     TRY(lock_acquire(&s->cx, txn_lock_owner(s->txn), &tag, LOCK_ROW_EXCLUSIVE, LOCK_WAIT, patience_us));
     TRY(may_enter(s, &limits));
+    TRY(show_locale(s));
     session_idle(s); /* what others see of it is complete */
     TRY(sessions_add(s->engine, s, &limits, &s->error));
     if (s->own->automatic) {

@@ -96,6 +96,7 @@ static Status write_placements(Ctx *cx, Copy *copy)
                 [rdb_storage_root] = heap_i64((int64_t)p->storage.root.v),
                 [rdb_storage_valid_from] = heap_i64((int64_t)p->valid_from.v),
                 [rdb_storage_layouts] = p->layouts,
+                [rdb_storage_icu_version] = p->icu_version,
             };
             note_oid(s, p->database);
             note_oid(s, p->relid);
@@ -210,7 +211,7 @@ static Status place_new_storage(Ctx *cx, const Copy *copy)
 {
     CatSalvage *s = copy->salvage;
     const CatTable *table = &copy->db->tables[copy->no];
-    Placement p = {copy->db->oid, cat_table_defs[copy->no].oid, table->storage, TS_NONE, heap_null()};
+    Placement p = {copy->db->oid, cat_table_defs[copy->no].oid, table->storage, TS_NONE, heap_null(), heap_null()};
     TRY(placement_put(cx, s, p));
     for (unsigned x = 0; x < s->catalog->indexes[copy->no].n; x++) {
         p.relid = index_oid(s->catalog, copy->no, x);

@@ -39,6 +39,7 @@ static Placement placement_of(const HeapValue *row)
         .storage = {{{row[rdb_storage_object].u64}, {row[rdb_storage_header].u64}}, {row[rdb_storage_root].u64}},
         .valid_from = {row[rdb_storage_valid_from].u64},
         .layouts = row[rdb_storage_layouts],
+        .icu_version = row[rdb_storage_icu_version],
     };
 }
 

@@ -13,6 +13,7 @@ typedef struct Placement {
     CatStorage storage;
     Ts valid_from;
     HeapValue layouts;
+    HeapValue icu_version;
 } Placement;
 
 typedef struct CatSalvage {

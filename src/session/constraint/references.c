@@ -18,6 +18,7 @@
 #include "os/thread.h"
 #include "session/core.h"
 #include "txn/serial/serial.h"
+#include "types/text/collator.h"
 
 typedef enum RefQuery {
     REF_PARENT_OF_CHILD, /* is there a row with this key? Asked with the child's values, and with those that the parent had */
@@ -141,7 +142,8 @@ static bool same_key(const CatRelation *rel, const int16_t *attnums, uint16_t n,
 
 static bool same_type(const ValueType *a, const ValueType *b)
 {
-    return a->oid == b->oid && a->phys == b->phys && (a->oid != OID_NUMERIC || a->typmod == b->typmod);
+    return a->oid == b->oid && a->phys == b->phys && (a->oid != OID_NUMERIC || a->typmod == b->typmod) &&
+           collator_same_equality(a->collator, b->collator);
 }
 
 /*
@@ -151,7 +153,7 @@ static bool same_type(const ValueType *a, const ValueType *b)
 static Status index_key(Session *s, const CatIndex *x, const int16_t *attnums, uint16_t n, const CatRelation *from,
                         const int16_t *from_attnums, const HeapValue *key, StrBuf *out, bool *out_usable)
 {
-    *out_usable = x->n_keys >= n && x->valid && x->expressions == NULL && x->predicate == NULL;
+    *out_usable = x->n_keys >= n && x->valid && x->stale_icu == 0 && x->expressions == NULL && x->predicate == NULL;
     strbuf_reset(out);
     for (uint16_t k = 0; k < n && *out_usable; k++) {
         uint16_t i = 0;

@@ -273,7 +273,7 @@ static Status initialise(Ctx *cx, Engine *e, const EngineOptions *o)
     if (st == ST_OK && !exists) {
         log_line(e->log, LOG_INFO, "initialising data directory \"%s\"", vfs_root(e->vfs));
         st = catalog_bootstrap(cx, e->catalog, e->txns, o->admin != NULL ? o->admin : "postgres",
-                               o->locale != NULL ? o->locale : "C");
+                               o->locale != NULL ? o->locale : "C.UTF-8");
     }
     return st;
 }

@@ -20,7 +20,7 @@ typedef struct EngineOptions {
     Vfs *vfs;                    /* instead of dir, for tests: a simulated disk */
     Log *log;                    /* NULL = nothing is logged */
     const char *admin;           /* when initialising: name of the superuser; NULL = "postgres" */
-    const char *locale;          /* when initialising: that of the databases; NULL = "C" */
+    const char *locale;          /* when initialising: that of the databases; NULL = "C.UTF-8" */
     const char *password;        /* when initialising: his password; NULL = none */
     const char *const *settings; /* name, value, ...: above rustdb.conf */
     uint32_t n_settings;         /* pairs */
