@@ -429,6 +429,7 @@ static Status orphans_query(Ddl *d, const CatRelation *child, const CatRelation 
         strbuf_puts(sb, " = ");
         put_column("fk", child, c->keys[i], sb);
         strbuf_puts(sb, references_cast(child, parent, c, i));
+        references_put_collate(child, parent, c, i, sb);
     }
     strbuf_puts(sb, " WHERE ");
     put_column("pk", parent, c->ref_keys[0], sb);

@@ -145,5 +145,8 @@ void sessions_forget_counts(Engine *e, Oid database); /* it has been dropped */
 STATUS references_settle(Session *s);
 /* What SQL must say behind a referencing value of the foreign key's column i so that "=" compares as the referenced index does. */
 const char *references_cast(const CatRelation *child, const CatRelation *parent, const CatConstraint *c, uint16_t i);
+/* Appends the COLLATE clause that does the same for the collation, if one is needed. */
+void references_put_collate(const CatRelation *child, const CatRelation *parent, const CatConstraint *c, uint16_t i,
+                            StrBuf *sb);
 
 #endif

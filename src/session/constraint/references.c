@@ -483,6 +483,16 @@ const char *references_cast(const CatRelation *child, const CatRelation *parent,
     return from_padded == to_padded ? "" : to_padded ? "::pg_catalog.bpchar" : "::pg_catalog.text";
 }
 
+void references_put_collate(const CatRelation *child, const CatRelation *parent, const CatConstraint *c, uint16_t i,
+                            StrBuf *sb)
+{
+    const CatColumn *from = &child->columns[c->keys[i] - 1];
+    const CatColumn *to = &parent->columns[c->ref_keys[i] - 1];
+    if (from->collation != to->collation && from->collation != 0 && to->collation != 0) {
+        strbuf_printf(sb, " COLLATE pg_catalog.\"#%u\"", to->collation);
+    }
+}
+
 static void put_condition(RefQuery q, const CatRelation *child, const CatRelation *parent, const CatConstraint *c,
                           uint32_t nulls, StrBuf *sb)
 {
@@ -497,6 +507,9 @@ static void put_condition(RefQuery q, const CatRelation *child, const CatRelatio
             strbuf_printf(sb, " = $%u%s", i + 1u, cast);
         } else {
             strbuf_printf(sb, "%s = $%u", cast, i + 1u);
+            if (q != REF_CHILD_OWN) {
+                references_put_collate(child, parent, c, i, sb);
+            }
         }
     }
 }
