@@ -30,6 +30,7 @@ void ctx_init(Ctx *cx, Error *err, Budget *budget, Arena *arena)
     atomic_init(&cx->intr_masked, 0);
     cx->tally = NULL;
     cx->guard = NULL;
+    cx->session = NULL;
     cx->owner = NULL;
     cx->wait_begin = NULL;
     cx->wait_end = NULL;

@@ -34,6 +34,7 @@ typedef struct Ctx {
     _Atomic uint32_t intr_masked;    /* bits ignored for now (after the commit record was appended: all) */
     Tally *tally;                    /* of the session; only this thread writes it; NULL = nobody looks */
     struct GuardOwner *guard;        /* the session that a failed assertion ends (base/guard.h); NULL = the process */
+    struct Session *session;         /* runs the routines of users; NULL = none may run here */
     void *owner;                     /* of the hooks below; the session or worker */
     void (*wait_begin)(void *owner); /* called before a blocking wait with no latch held; NULL = nothing */
     void (*wait_end)(void *owner);

@@ -59,6 +59,7 @@ typedef struct BindCatalog {
     Status (*collator)(void *arg, Ctx *cx, Oid oid, const Collator **out_collator);
     const BindGiven *given; /* looked at before `relation`; one reference more is taken of each that is used */
     uint32_t n_given;
+    CatView *view; /* has the functions, operators and casts of users; NULL = there are none */
 } BindCatalog;
 
 /* `view` must outlive what it returns. */
@@ -115,6 +116,8 @@ typedef struct BindDefinition {
     uint32_t n_types;
     const BindField *fields; /* that it reads of composite values */
     uint32_t n_fields;
+    const CatAddress *routines; /* functions and operators of users that it calls; some stand there more than once */
+    uint32_t n_routines;
     Oid collation;  /* of an index's key: what a COLLATE around it says, which is not part of `expr` */
     bool immutable; /* bind_row_value: whether what folding leaves of `expr` is */
 } BindDefinition;
@@ -159,6 +162,8 @@ typedef struct BindView {
     uint32_t n_types;
     const BindField *fields; /* that it reads of composite values */
     uint32_t n_fields;
+    const CatAddress *routines; /* as in BindDefinition */
+    uint32_t n_routines;
     const Oid *keys; /* primary keys without which its GROUP BY would not do; some stand there more than once */
     uint32_t n_keys;
     const CatColumnUse *uses; /* columns that it names; some stand there more than once */

@@ -52,6 +52,7 @@ typedef enum BindPlace {
     PLACE_COPY_WHERE,
     PLACE_MERGE_WHEN,
     PLACE_EXECUTE,
+    PLACE_CALL,
     PLACE_TRIGGER_WHEN,
     PLACE_POLICY,
 } BindPlace;
@@ -128,6 +129,8 @@ typedef struct InlinedArgs {
     const Expr *const *v;
     uint32_t n;
     uint32_t first;
+    Oid function; /* of a user; 0 = a built-in one */
+    const struct InlinedArgs *outer;
 } InlinedArgs;
 
 typedef struct WindowClause {
@@ -205,6 +208,7 @@ typedef struct ColumnOwner {
     RangeItem *item;
     const char *name;
     const char *merged; /* the name by which USING takes it in the text of the query */
+    const RecordFields *fields; /* of a record that a routine has returned; NULL = not known */
 } ColumnOwner;
 
 #define READER_ANY ACL_NOBODY
@@ -252,6 +256,12 @@ typedef struct Binder {
     Notes *notes; /* NULL: the query is not to become text. Else it is not to be planned either */
     bool writes;  /* changes or locks rows */
     bool changes;
+    bool inlines;            /* what it binds is to be run, not stored: functions in SQL may give way to their bodies */
+    uint32_t volatile_calls; /* of routines, that may be made more than once */
+    const LogicalCall *call;
+    const CastRow *casts; /* of users, once `knows_casts` */
+    uint32_t n_casts;
+    bool knows_casts;
     struct RowSecurity *row_security; /* NULL until a table with row-level security is met */
 } Binder;
 
@@ -373,6 +383,8 @@ STATUS bind_sublink_columns(Binder *b, Scope *s, const AstSubLink *e, uint32_t n
 /* Sets *io_yes if it matters how often the query runs, and how far. */
 STATUS bind_is_volatile(Binder *b, const LogicalQuery *q, bool *io_yes);
 STATUS bind_func_call(Binder *b, Scope *s, AstFuncCall *e, const Expr **out);
+/* Binds the arguments of a CALL and finds the procedure. 42883, 42809. */
+STATUS bind_choose_procedure(Binder *b, Scope *s, const AstFuncCall *e, CallArgs *out_call, Overload *out);
 STATUS bind_sets_on_top(Binder *b, const Expr *e); /* a set-returning function in FROM is the whole expression */
 STATUS bind_call(Binder *b, const char *name, const Expr *const *args, uint32_t n, int32_t location, const Expr **out);
 const char *bind_place_name(BindPlace place);

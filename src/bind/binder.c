@@ -9,6 +9,7 @@
 #include "base/guard.h"
 #include "base/work.h"
 #include "bind/row_security.h"
+#include "bind/routine/routine_int.h"
 #include "bind/stored/query_text.h"
 #include "os/thread.h"
 
@@ -229,7 +230,8 @@ Coercer bind_coercer(Binder *b)
                      .domain = bind_domain,
                      .composite = bind_composite,
                      .counterpart = bind_counterpart,
-                     .param_arg = b};
+                     .param_arg = b,
+                     .view = b->env->catalog != NULL ? b->env->catalog->view : NULL};
 }
 
 static Status given_params(Binder *b)
@@ -281,6 +283,7 @@ static Status bind_rows(Binder *b, const Root *root, Rows *out)
     case AST_UPDATE_STMT:
     case AST_DELETE_STMT: return bind_modify(b, NULL, stmt, out);
     case AST_MERGE_STMT: return bind_merge(b, (const AstMergeStmt *)stmt, out);
+    case AST_CALL_STMT: return routine_bind_call_statement(b, (const AstCallStmt *)stmt, out);
     default: return bind_unsupported(b, stmt->location, statement_name(stmt));
     }
 }
@@ -297,6 +300,8 @@ static Status bind_root(Binder *b, const Root *root, LogicalStatement *out)
     TRY(bind_query_of(b, &frame, &rows, &q));
     *out = (LogicalStatement){
         .query = q, .params = b->params.v, .n_params = b->params.n, .read_only = !b->writes, .changes = b->changes};
+    out->row_by_row = b->volatile_calls + b->changes > 1;
+    out->call = b->call;
     if (b->env->is_cursor && root->stmt != NULL && root->stmt->tag == AST_SELECT_STMT) {
         TRY(bind_places(b, q->root, out));
     }
@@ -308,7 +313,7 @@ static Status bind_root(Binder *b, const Root *root, LogicalStatement *out)
 
 static Status bind_whole(Ctx *cx, const BindEnv *env, const Root *root, LogicalStatement **out)
 {
-    Binder b = {.cx = cx, .env = env, .next_range = 1};
+    Binder b = {.cx = cx, .env = env, .next_range = 1, .inlines = true};
     b.c = bind_coercer(&b);
     b.c.params_are_literals = env->params_are_literals;
     b.c.param_type = param_type;

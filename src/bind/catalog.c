@@ -228,6 +228,7 @@ BindCatalog bind_catalog(CatView *view)
 {
     return (BindCatalog){
         .arg = view,
+        .view = view,
         .relation = relation,
         .relation_by_oid = relation_by_oid,
         .release = release,

@@ -263,6 +263,11 @@ static Status to_domain(const Coercer *c, const Expr *e, const ValueType *to, Co
 Status coerce_expr(const Coercer *c, const Expr *e, const ValueType *to, CoerceContext context, ExprForm form,
                    int32_t location, const Expr **out)
 {
+    const CastRow *of_user = NULL;
+    TRY(!type_has_domain(to) ? coerce_find_user_cast(c, &e->type, to, context, &of_user) : ST_OK);
+    if (of_user != NULL) {
+        return coerce_by_user_cast(c, of_user, e, to, context, form, location, out);
+    }
     if (type_is_composite_or_array(to)) {
         return to_composite(c, e, to, context, form, location, out);
     }

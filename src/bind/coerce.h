@@ -28,6 +28,10 @@ typedef struct Coercer {
     /* What t->domain is for the other of the two: a composite type and the type of its arrays. */
     Status (*counterpart)(void *arg, const ValueType *t, Oid *out_type);
     void *param_arg; /* of all */
+    struct CatView *view; /* BindCatalog.view. Unless it is NULL, param_arg is the Binder */
+    /* Of the operator that is being bound: the schema that the text names (p NULL = none), and whether it is stored text. */
+    Str operator_schema;
+    bool in_stored_node;
 } Coercer;
 
 /* Where the expression begins in the text, as PostgreSQL's exprLocation; -1 = unknown. */
@@ -42,6 +46,11 @@ bool coerce_possible(Oid from, Oid to, CoerceContext context);
  */
 STATUS coerce_expr(const Coercer *c, const Expr *e, const ValueType *to, CoerceContext context, ExprForm form,
                    int32_t location, const Expr **out);
+/* routine/lookup.c: a cast of a user's that the context allows, or NULL; and `e` converted by it. */
+STATUS coerce_find_user_cast(const Coercer *c, const ValueType *from, const ValueType *to, CoerceContext context,
+                             const CastRow **out_cast);
+STATUS coerce_by_user_cast(const Coercer *c, const CastRow *cast, const Expr *e, const ValueType *to,
+                           CoerceContext context, ExprForm form, int32_t location, const Expr **out);
 /* As coerce_expr, with PostgreSQL's error: 42846 "cannot cast type x to y". */
 STATUS coerce_cast(const Coercer *c, const Expr *e, const ValueType *to, int32_t location, const Expr **out);
 /* To boolean for `what` ("WHERE"): 42804 "argument of WHERE must be type boolean, not type integer". */

@@ -35,6 +35,7 @@ const char *bind_place_name(BindPlace place)
         [PLACE_INDEX_WHERE] = "index predicates",
         [PLACE_GENERATED] = "column generation expressions",
         [PLACE_TRANSFORM] = "transform expressions",
+        [PLACE_CALL] = "CALL arguments",
         [PLACE_EXECUTE] = "EXECUTE parameters",
         [PLACE_TRIGGER_WHEN] = "trigger WHEN conditions",
         [PLACE_POLICY] = "policy expressions",

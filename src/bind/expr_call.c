@@ -4,7 +4,7 @@
  * An aggregate belongs to the innermost level whose columns its arguments name, or to its own when they name none; that
  * level's grouping (group.c) replaces it by a column.
  */
-#include "bind/bind_int.h"
+#include "bind/routine/routine_int.h"
 #include "types/srf.h"
 
 /* ---- arguments ---- */
@@ -84,6 +84,9 @@ static Status as_printed(Binder *b, const Expr **io)
 /* Brings the arguments to the chosen parameter types, defaults among them; what a variadic parameter takes becomes one array. */
 static Status coerce_args(Binder *b, const CallArgs *call, Overload *o, const Expr **args, uint32_t *out_n)
 {
+    if (user_fn(o->fn) != NULL) {
+        return routine_arguments(b, call, o, args, out_n);
+    }
     memcpy(args, call->args, call->n * sizeof *args);
     bool gap = false;
     for (uint32_t i = 0; i < call->n; i++) {
@@ -143,6 +146,12 @@ static Status gather(Binder *b, Scope *s, const AstFuncCall *e, CallArgs *call)
         AstNode *arg = e->args.items[i];
         if (arg->tag == AST_NAMED_ARG) {
             call->names[i] = ((AstNamedArg *)arg)->name.p;
+            for (uint32_t k = 0; k < i; k++) {
+                if (call->names[k] != NULL && strcmp(call->names[k], call->names[i]) == 0) {
+                    return bind_error(b, arg->location, ST_SYNTAX_ERROR, "argument name \"%s\" used more than once",
+                                      call->names[i]);
+                }
+            }
             arg = ((AstNamedArg *)arg)->arg;
         } else if (i > 0 && call->names[i - 1] != NULL) {
             return bind_error(b, arg->location, ST_SYNTAX_ERROR, "positional argument cannot follow named argument");
@@ -401,7 +410,8 @@ static Status aggregate(Binder *b, Scope *s, const AstFuncCall *e, const Overloa
     const Expr **all = ARENA_ARRAY(b->c.b.arena, const Expr *, n + norder + 2u);
     uint8_t *flags = ARENA_ARRAY(b->c.b.arena, uint8_t, norder + 1u);
     const Expr *filter;
-    const AggRow *row = agg_row(o->fn->oid);
+    static const AggRow of_user = {.kind = 'n'};
+    const AggRow *row = user_fn(o->fn) != NULL ? &of_user : agg_row(o->fn->oid);
     if (all == NULL || flags == NULL) {
         return ctx_nomem(b->cx, n * sizeof *all);
     }
@@ -437,7 +447,9 @@ static Status aggregate(Binder *b, Scope *s, const AstFuncCall *e, const Overloa
     TRY(value_type(o->result, -1, b->cx->err, &type));
     TRY(coerce_shared_composite(&b->c, all + agg.ndirect, agg.nargs, type.oid, &type.domain));
     const bool picks = o->fn->rettype == OID_ANYELEMENT || o->fn->rettype == OID_ANYCOMPATIBLE; /* one of the values */
-    if (picks && type_has_domain(&all[agg.ndirect]->type)) {
+    if (user_fn(o->fn) != NULL) {
+        type = user_fn(o->fn)->result;
+    } else if (picks && type_has_domain(&all[agg.ndirect]->type)) {
         const ValueType *of = &all[agg.ndirect]->type;
         const bool other_default = agg.nargs == 3 && all[2]->type.domain != of->domain; /* of lag or lead */
         type.domain = other_default ? 0 : of->domain;
@@ -479,16 +491,28 @@ Status bind_grouping_call(Binder *b, Scope *s, const AstGroupingFunc *e, const E
 
 /* ---- the call ---- */
 
-static Status misuse(Binder *b, const AstFuncCall *e, const char *name, const FnRow *fn)
+/* 42809 "f(integer) is a procedure" */
+static Status wrong_kind(Binder *b, const char *name, const CallArgs *call, const char *what, const char *hint)
+{
+    const char *types = "";
+    for (uint32_t i = 0; i < call->n && types != NULL; i++) {
+        const Oid type = call->args[i] != NULL ? type_declared(&call->args[i]->type) : OID_UNKNOWN;
+        types = arena_printf(b->c.b.arena, "%s%s%s", types, i > 0 ? ", " : "", type_text(type).s);
+    }
+    const Status st =
+        bind_error(b, call->location, ST_WRONG_OBJECT_TYPE, "%s(%s) %s", name, types != NULL ? types : "", what);
+    err_hint(b->cx->err, "%s", hint);
+    return st;
+}
+
+static Status misuse(Binder *b, const AstFuncCall *e, const char *name, const CallArgs *call, const FnRow *fn)
 {
     int32_t at = e->node.location;
     if (fn->kind == 'w' && e->over == NULL) {
         return bind_error(b, at, ST_WRONG_OBJECT_TYPE, "window function %s requires an OVER clause", name);
     }
     if (fn->kind == 'p') {
-        Status st = bind_error(b, at, ST_WRONG_OBJECT_TYPE, "%s(%s) is a procedure", name, "");
-        err_hint(b->cx->err, "To call a procedure, use CALL.");
-        return st;
+        return wrong_kind(b, name, call, "is a procedure", "To call a procedure, use CALL.");
     }
     if (fn->kind != 'f') {
         return ST_OK;
@@ -540,7 +564,7 @@ static Status plain_call(Binder *b, Scope *s, ExprForm form, CallArgs *call, Ove
     if (o->spread && o->fn->variadic != OID_ANY) {
         form = EXPR_FORM_VARIADIC; /* the last ones have become an array */
     }
-    if (stays_written(b, o->fn, args, n)) {
+    if (user_fn(o->fn) == NULL && stays_written(b, o->fn, args, n)) {
         TRY(expr_written(&b->c.b, o->fn, form, args, n, o->result, call->location, out));
         return o->fn->rettype != OID_RECORD ? coerce_keep_composite(&b->c, args, n, out) : ST_OK;
     }
@@ -558,6 +582,11 @@ static Status plain_call(Binder *b, Scope *s, ExprForm form, CallArgs *call, Ove
         if (s != NULL) {
             s->has_set |= s->place != PLACE_FROM_FUNCTION && !(o->result == OID_RECORD && o->fn->all_args != NULL);
         }
+    }
+    if (user_fn(o->fn) != NULL) {
+        TRY(routine_call(b, s, user_fn(o->fn), form, args, call->location, out));
+        const bool in_columns = o->fn->all_args != NULL && o->result == OID_RECORD; /* of LANGUAGE internal */
+        return in_columns && s != NULL && s->place != PLACE_FROM_FUNCTION ? bind_record_set(b, s, *out, out) : ST_OK;
     }
     const BindCatalog *c = b->env->catalog;
     if (o->fn->language == 's' && !(o->fn->flags & FN_RETSET) && registry_kernel(b->c.b.registry, o->fn) == NULL &&
@@ -600,6 +629,27 @@ static const char *call_name(Binder *b, const AstFuncCall *e)
     return arena_printf(b->c.b.arena, "%s.%s", e->name.items[e->name.count - 2].p, last.p);
 }
 
+static Status choose_function(Binder *b, const AstFuncCall *e, const char *name, CallArgs *call, Overload *out)
+{
+    const Status st = routine_visible_functions(b, &e->name, e->stored, &call->visible);
+    if (st != ST_OK) {
+        err_position(b->cx->err, e->node.location + 1);
+        return st;
+    }
+    return overload_function(&b->c, name, call, out);
+}
+
+Status bind_choose_procedure(Binder *b, Scope *s, const AstFuncCall *e, CallArgs *out_call, Overload *out)
+{
+    const char *name = call_name(b, e);
+    TRY(name != NULL ? gather(b, s, e, out_call) : ctx_nomem(b->cx, 0));
+    out_call->is_procedure = true;
+    TRY(choose_function(b, e, name, out_call, out));
+    return out->fn != NULL && out->fn->kind == 'p'
+               ? ST_OK
+               : wrong_kind(b, name, out_call, "is not a procedure", "To call a function, use SELECT.");
+}
+
 Status bind_func_call(Binder *b, Scope *s, AstFuncCall *e, const Expr **out)
 {
     CallArgs call;
@@ -617,7 +667,7 @@ Status bind_func_call(Binder *b, Scope *s, AstFuncCall *e, const Expr **out)
             return ST_OK;
         }
     }
-    TRY(overload_function(&b->c, name, &call, &o));
+    TRY(choose_function(b, e, name, &call, &o));
     if (o.cast_to != 0) {
         ValueType to;
         Status st = value_type(o.cast_to, -1, b->cx->err, &to);
@@ -627,7 +677,7 @@ Status bind_func_call(Binder *b, Scope *s, AstFuncCall *e, const Expr **out)
         }
         return coerce_cast(&b->c, call.args[0], &to, e->node.location, out);
     }
-    TRY(misuse(b, e, name, o.fn));
+    TRY(misuse(b, e, name, &call, o.fn));
     Status st;
     if (o.fn->kind == 'f') {
         ExprForm form = e->variadic                        ? EXPR_FORM_VARIADIC

@@ -3,6 +3,7 @@
  */
 #include "base/work.h"
 #include "bind/collation.h"
+#include "bind/routine/routine_int.h"
 #include "bind/stored/query_text.h"
 
 static Status bind_operator_pair(Binder *b, const char *name, const Expr **l, const Expr **r, int32_t location,
@@ -16,6 +17,11 @@ static Status bind_operator_pair(Binder *b, const char *name, const Expr **l, co
     return coerce_expr(&b->c, *r, &rt, COERCE_IMPLICIT, EXPR_FORM_CAST_IMPLICIT, (*r)->location, r);
 }
 
+static Str schema_of(const AstNames *operator_name)
+{
+    return operator_name->count > 1 ? operator_name->items[operator_name->count - 2] : (Str){0};
+}
+
 /* ---- rows ---- */
 
 typedef Status PairFn(Binder *b, const char *name, const Expr *l, const Expr *r, int32_t location, const Expr **out);
@@ -26,12 +32,29 @@ static Status compare_pair(Binder *b, const char *name, const Expr *l, const Exp
     return bind_operator(&b->c, name, l, r, location, out);
 }
 
+/* With an operator of a user's: CASE WHEN l IS NULL OR r IS NULL THEN NOT (both are) ELSE NOT (l = r) END. */
+static Status distinct_of(Binder *b, const OperRow *eq, const Expr *l, const Expr *r, bool is_not, int32_t location,
+                          const Expr **out)
+{
+    const Expr *nulls[2], *parts[3];
+    if (user_operator(eq) == NULL) {
+        return expr_distinct(&b->c.b, eq, l, r, is_not, location, out);
+    }
+    TRY(expr_null_test(&b->c.b, l, false, &nulls[0]));
+    TRY(expr_null_test(&b->c.b, r, false, &nulls[1]));
+    TRY(expr_or(&b->c.b, nulls, 2, &parts[0]));
+    TRY(expr_and(&b->c.b, nulls, 2, &parts[1]));
+    TRY(overload_call_user_operator(&b->c, eq, l, r, location, &parts[2]));
+    TRY(expr_case(&b->c.b, false, parts, ARRAY_LEN(parts), location, out));
+    return is_not ? ST_OK : expr_not(&b->c.b, *out, out);
+}
+
 static Status distinct_pair(Binder *b, const char *name, const Expr *l, const Expr *r, int32_t location,
                             const Expr **out)
 {
     OperChoice choice;
     TRY(bind_operator_pair(b, name, &l, &r, location, &choice));
-    return expr_distinct(&b->c.b, choice.oper, l, r, false, location, out);
+    return distinct_of(b, choice.oper, l, r, false, location, out);
 }
 
 static Status same_length(Binder *b, const Expr *l, const Expr *r, int32_t location)
@@ -150,6 +173,9 @@ static Status any_all(Binder *b, const char *name, bool all, const Expr *scalar,
     TRY(value_type(type_array(choice.right) != 0 ? type_array(choice.right) : array->type.oid, -1, b->cx->err, &rt));
     TRY(coerce_expr(&b->c, scalar, &lt, COERCE_IMPLICIT, EXPR_FORM_CAST_IMPLICIT, location, &scalar));
     TRY(coerce_expr(&b->c, array, &rt, COERCE_IMPLICIT, EXPR_FORM_CAST_IMPLICIT, location, &array));
+    if (user_operator(choice.oper) != NULL) {
+        return routine_any_all(b, choice.oper, all, scalar, array, location, out);
+    }
     return expr_any_all(&b->c.b, choice.oper, all, scalar, array, location, out);
 }
 
@@ -275,13 +301,20 @@ static Status distinct(Binder *b, const AstOpExpr *e, const Expr *l, const Expr 
         return bind_error(b, e->node.location, ST_DATATYPE_MISMATCH,
                           "IS DISTINCT FROM requires = operator to yield boolean");
     }
-    return expr_distinct(&b->c.b, choice.oper, l, r, is_not, e->node.location, out);
+    return distinct_of(b, choice.oper, l, r, is_not, e->node.location, out);
 }
 
 static Status nullif(Binder *b, const AstOpExpr *e, const Expr *l, const Expr *r, const Expr **out)
 {
     OperChoice choice;
     TRY(bind_operator_pair(b, "=", &l, &r, e->node.location, &choice));
+    if (user_operator(choice.oper) != NULL) {
+        const Expr *parts[3] = {NULL, NULL, l};
+        TRY(overload_call_user_operator(&b->c, choice.oper, l, r, e->node.location, &parts[0]));
+        TRY(coerce_boolean(&b->c, parts[0], "NULLIF", &parts[0]));
+        TRY(expr_const_null(&b->c.b, &l->type, &parts[1]));
+        return expr_case(&b->c.b, false, parts, ARRAY_LEN(parts), e->node.location, out);
+    }
     return expr_nullif(&b->c.b, choice.oper, l, r, e->node.location, out); /* NULLIF(1, 2.5) is numeric */
 }
 
@@ -377,6 +410,11 @@ static Status test_sublink(Binder *b, Scope *s, ExprSublinkKind kind, const char
     if (opers == NULL || left == NULL || types == NULL) {
         return ctx_nomem(b->cx, n * sizeof *left);
     }
+    const Coercer outer = b->c;
+    if (text->tag == AST_SUB_LINK) {
+        b->c.operator_schema = schema_of(&((const AstSubLink *)text)->op_name);
+        b->c.in_stored_node = ((const AstSubLink *)text)->stored;
+    }
     for (uint32_t i = 0; i < n; i++) {
         OperChoice choice;
         const Expr *r;
@@ -388,6 +426,7 @@ static Status test_sublink(Binder *b, Scope *s, ExprSublinkKind kind, const char
         TRY(bind_common_collation(b, (const Expr *[]){left[i], r}, 2, true, &types[i]));
         TRY(expr_order_as(&b->c.b, left[i], &types[i], &left[i]));
     }
+    b->c = outer;
     if (ordered && !expr_row_op(name, &order)) {
         return no_row_operator(b, name, location);
     }
@@ -472,6 +511,7 @@ static const char *place_without_subquery(BindPlace place)
     case PLACE_INDEX_WHERE: return "index predicate";
     case PLACE_GENERATED: return "column generation expression";
     case PLACE_TRANSFORM: return "transform expression";
+    case PLACE_CALL: return "CALL argument";
     case PLACE_EXECUTE: return "EXECUTE parameter";
     case PLACE_TRIGGER_WHEN: return "trigger WHEN condition";
     case PLACE_COPY_WHERE: return "COPY FROM WHERE condition";
@@ -525,7 +565,7 @@ Status bind_sublink(Binder *b, Scope *s, AstSubLink *e, const Expr **out)
 
 /* ---- all of them ---- */
 
-Status bind_op_expr(Binder *b, Scope *s, AstOpExpr *e, const Expr **out)
+static Status op_expr(Binder *b, Scope *s, AstOpExpr *e, const Expr **out)
 {
     const Expr *l = NULL;
     const Expr *r;
@@ -545,6 +585,7 @@ Status bind_op_expr(Binder *b, Scope *s, AstOpExpr *e, const Expr **out)
         TRY(bind_expr(b, s, e->left, &l));
     }
     TRY(bind_expr(b, s, e->right, &r));
+    b->c.operator_schema = schema_of(&e->name);
     switch (e->kind) {
     case AST_OP_ANY:
     case AST_OP_ALL: return any_all(b, name, e->kind == AST_OP_ALL, l, r, e->node.location, out);
@@ -553,4 +594,14 @@ Status bind_op_expr(Binder *b, Scope *s, AstOpExpr *e, const Expr **out)
     case AST_OP_NULLIF: return nullif(b, e, l, r, out);
     default: return compare(b, name, l, r, e->node.location, out);
     }
+}
+
+Status bind_op_expr(Binder *b, Scope *s, AstOpExpr *e, const Expr **out)
+{
+    const bool was_stored = b->c.in_stored_node;
+    b->c.in_stored_node = e->stored;
+    const Status st = op_expr(b, s, e, out);
+    b->c.in_stored_node = was_stored;
+    b->c.operator_schema = (Str){0};
+    return st;
 }

@@ -8,6 +8,7 @@
 #include "bind/hierarchy.h"
 #include "bind/modify/modify_int.h"
 #include "bind/row_security.h"
+#include "bind/routine/routine_int.h"
 #include "bind/stored/query_text.h"
 #include "bind/transition.h"
 #include "types/srf.h"
@@ -57,7 +58,7 @@ static Status item_of_rows(Binder *b, Scope *s, const Rows *rows, const char *na
     TRY(new_item(b, name, rows->n, &item));
     for (uint32_t i = 0; i < rows->n; i++) {
         const LogicalColumn *c = &rows->columns[i];
-        b->owners.v[c->id] = (ColumnOwner){.scope = s, .item = item, .name = c->name};
+        b->owners.v[c->id] = (ColumnOwner){.scope = s, .item = item, .name = c->name, .fields = b->owners.v[c->id].fields};
         item->columns[i] = (RangeColumn){.name = c->name, .table = c->table, .attribute = c->attribute};
         TRY(expr_column(&b->c.b, c->id, &c->type, -1, &item->columns[i].expr));
         if (c->type.oid == OID_RECORD) {
@@ -292,17 +293,33 @@ static Status opened_member(Binder *b, Functions *f, const OpenedRows *rows)
     return PUSH(b, &f->calls, rows->call);
 }
 
+/* For the text of a query, which is not planned: the fields are columns of the item itself. */
+static Status noted_member(Binder *b, Scope *s, Functions *f, const Expr *e)
+{
+    const Expr *record = e;
+    TRY(bind_open_record(b, &record));
+    for (uint32_t i = 0; i < record->nargs; i++) {
+        const LogicalColumn c = {.type = record->args[i]->type, .name = bind_record_names(b, record)[i]};
+        TRY(type_is_composite(&e->type) ? bind_note_field(b, record->args[i]) : ST_OK);
+        TRY(function_column(b, s, f, c));
+    }
+    f->item->row_type = e->type.domain;
+    TRY(PUSH(b, &f->widths, record->nargs));
+    return PUSH(b, &f->calls, e->kind == EXPR_DOMAIN && e->u.domain->of_fields ? e->args[0] : e);
+}
+
 /* Values of a composite type give a column for each field. The function's own result is judged by their domains only when it has been made. */
 static Status composite_member(Binder *b, Scope *s, Functions *f, const Expr *e)
 {
     const bool unchecked = e->kind == EXPR_DOMAIN && e->u.domain->of_fields;
     OpenedRows rows = {.call = unchecked ? e->args[0] : e, .value = {.type = e->type, .name = "value"}};
     if (b->notes != NULL) {
-        return bind_unsupported(b, e->location, "a function of a composite type in the FROM clause of a view");
+        return noted_member(b, s, f, e);
     }
     TRY(bind_sets_on_top(b, rows.call));
     TRY(bind_new_column(b, s, NULL, rows.value.name, &rows.value.id));
     TRY(expr_column(&b->c.b, rows.value.id, &e->type, e->location, &rows.record));
+    b->owners.v[rows.value.id].fields = routine_columns_of(b, e);
     TRY(unchecked ? bind_domain(b, rows.record, &e->type, EXPR_FORM_CAST_IMPLICIT, e->location, &rows.record) : ST_OK);
     TRY(bind_open_record(b, &rows.record));
     f->item->row_type = e->type.domain;
@@ -365,7 +382,14 @@ static Status member(Binder *b, Scope *s, Functions *f, const AstNodeList *pair)
     }
     TRY(bind_expr_at(b, s, node, PLACE_FROM_FUNCTION, &e));
     TRY(coerce_known(&b->c, e, &e));
-    if (type_is_composite(&e->type) && defs->count == 0) {
+    const UserFn *routine = e->kind == EXPR_SET || e->kind == EXPR_CALL ? user_fn(e->u.call->call.fn) : NULL;
+    const bool takes_list = routine != NULL && user_fn_has_body(routine) && routine->columns.n == 0 &&
+                            e->type.oid == OID_RECORD && e->type.domain == 0;
+    if (takes_list && defs->count > 0) {
+        TRY(routine_define_columns(b, defs, &e));
+        return composite_member(b, s, f, e);
+    }
+    if ((type_is_composite(&e->type) || routine_columns_of(b, e) != NULL) && defs->count == 0) {
         return composite_member(b, s, f, e);
     }
     TRY(bind_sets_on_top(b, e));
@@ -373,7 +397,12 @@ static Status member(Binder *b, Scope *s, Functions *f, const AstNodeList *pair)
     if ((e->kind == EXPR_SET || e->kind == EXPR_CALL) && e->op <= EXPR_FORM_SQL) {
         n = srf_columns(&e->u.call->call, types, names, SRF_COLUMNS_MAX);
     }
+    for (uint32_t i = 0; routine != NULL && n == 1 && i < routine->n_params; i++) {
+        const RoutineParam *p = &routine->params[i];
+        names[0] = routine_mode_is_output(p->mode) && p->name != NULL ? str_from(p->name) : names[0];
+    }
     if (defs->count > 0) {
+        n = routine != NULL && routine->columns.n > n ? routine->columns.n : n;
         return refuse_definitions(b, n == 1 ? &e->type : &types[0], n, defs->items[0]->location);
     }
     if (n == 1 && types[0].oid == OID_RECORD) {
@@ -429,6 +458,18 @@ static Status project_fields(Binder *b, Scope *s, RangeItem *item, Logical **io)
     return ST_OK;
 }
 
+/* The item gets the columns of an inlined function's query, under the names that it has. */
+static Status inlined_function(Binder *b, Scope *s, const Rows *rows, RangeItem *item)
+{
+    ASSERT(rows->n == item->n_columns);
+    for (uint32_t i = 0; i < rows->n; i++) {
+        const LogicalColumn *c = &rows->columns[i];
+        b->owners.v[c->id] = (ColumnOwner){.scope = s, .item = item, .name = item->columns[i].name};
+        TRY(expr_column(&b->c.b, c->id, &c->type, -1, &item->columns[i].expr));
+    }
+    return scope_add(b, s, item);
+}
+
 static Status function(Binder *b, Scope *s, const AstRangeFunction *r, RangeItem **out_item, Logical **out)
 {
     const AstNodeList *first = AST_CAST(r->functions.items[0], NodeList, NODE_LIST);
@@ -456,6 +497,13 @@ static Status function(Binder *b, Scope *s, const AstRangeFunction *r, RangeItem
     item->scalar = f.shown.n == 1 && !f.has_fields;
     item->row_type = f.calls.n == 1 && !r->ordinality ? item->row_type : 0;
     TRY(bind_alias(b, item, r->alias, -1));
+    Rows inlined = {0};
+    TRY(f.calls.n == 1 && !r->ordinality ? routine_inline_set(b, f.calls.v[0], &inlined) : ST_OK);
+    if (inlined.root != NULL) {
+        *out_item = item;
+        *out = inlined.root;
+        return inlined_function(b, s, &inlined, item);
+    }
     l->columns = (LogicalColumns){f.columns.v, f.columns.n};
     l->u.functions = (LogicalFunctions){
         .calls = {f.calls.v, f.calls.n}, .widths = f.widths.v, .ordinality = r->ordinality, .alias = item->name};

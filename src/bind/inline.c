@@ -49,8 +49,8 @@ static Status argument_scope(Binder *b, const BindSqlFunction *f, const Expr *co
 Status bind_inline(Binder *b, const BindSqlFunction *f, const Expr *const *args, uint32_t n, int32_t location,
                    const Expr **out)
 {
-    InlinedArgs inlined = {args, n, 0};
     const InlinedArgs *outer = b->inlined;
+    InlinedArgs inlined = {.v = args, .n = n, .outer = outer};
     AstNode *node = NULL;
     Scope *s = NULL;
     ValueType to;
@@ -71,7 +71,7 @@ Status bind_schema_function(Binder *b, Str schema, Str name, CallArgs *call, con
     const BindCatalog *c = b->env->catalog;
     BindSqlFunction f = {.body = {0}};
     *out_found = false;
-    if (c->sql_function == NULL) {
+    if (c->sql_function == NULL || !str_eq(schema, STR_LIT("information_schema"))) {
         return ST_OK;
     }
     TRY(c->sql_function(c->arg, b->cx, 0, schema, name, call->n, &f));

@@ -310,6 +310,12 @@ typedef struct LogicalPlace {
     ColumnId row;
 } LogicalPlace;
 
+/* CALL. The statement's query has one row, with the values of the procedure's input parameters. */
+typedef struct LogicalCall {
+    const struct UserFn *procedure;
+    LogicalColumns columns; /* its output parameters */
+} LogicalCall;
+
 /*
  * A bound statement. `relations` are held (reference-counted) until logical_release: the statement cache asks whether each
  * is still the current version. `params`: types of $1.. as given or inferred.
@@ -329,6 +335,9 @@ typedef struct LogicalStatement {
     uint32_t n_params;
     bool read_only; /* neither changes nor locks rows */
     bool changes;
+    /* Its volatile routines can tell in which order rows are changed or other calls are made: a batch is one row. */
+    bool row_by_row;
+    const LogicalCall *call; /* NULL unless it is a CALL */
     bool depends_on_role;       /* row-level security has looked at the role's attributes and memberships */
     const CatRelation *secured; /* the first table whose policies apply; NULL = none */
     const LogicalPlace *places; /* of a cursor's query, for WHERE CURRENT OF */

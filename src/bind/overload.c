@@ -6,19 +6,58 @@
  */
 #include "bind/overload.h"
 
+#include "base/try.h"
+
 typedef struct Candidate {
     const FnRow *fn;     /* or */
     const OperRow *oper; /* this */
     Oid types[OVERLOAD_ARGS_MAX];
+    const Oid *declared; /* of a user's: the same with domains and composite types; NULL = as `types` */
     uint32_t n_fixed;
+    uint32_t place; /* on the search path */
     bool spread;
+    bool is_ambiguous; /* another function of its schema takes the same arguments, through defaults */
 } Candidate;
 
 typedef struct Candidates {
     Candidate *v;
     uint32_t n;
     uint32_t n_args;
+    const Coercer *coercer;
+    const Expr *const *args; /* [n_args] */
 } Candidates;
+
+static Oid declared_type(const Candidate *x, uint32_t i)
+{
+    return x->declared != NULL ? x->declared[i] : x->types[i];
+}
+
+static bool takes_the_same(const Candidate *a, const Candidate *b, uint32_t n)
+{
+    uint32_t i = 0;
+    while (i < n && declared_type(a, i) == declared_type(b, i)) {
+        i++;
+    }
+    return i == n;
+}
+
+/* Keeps v[n], unless it is hidden: by one earlier on the search path, or by one that takes the arguments one by one. */
+static void add_candidate(Candidates *c)
+{
+    const Candidate *x = &c->v[c->n];
+    for (Candidate *other = c->v; other < x; other++) {
+        if (!takes_the_same(other, x, c->n_args)) {
+            continue;
+        }
+        if (x->place < other->place || (x->place == other->place && other->spread && !x->spread)) {
+            *other = *x;
+        } else {
+            other->is_ambiguous |= x->place == other->place && x->spread == other->spread;
+        }
+        return;
+    }
+    c->n++;
+}
 
 static bool preferred(char cat, Oid type)
 {
@@ -41,15 +80,35 @@ static bool all_coerce(const Oid *from, const Oid *to, uint32_t n)
     return overload_polymorphic(from, params, n, OID_BOOL, &ignored);
 }
 
-static void keep_coercible(Candidates *c, const Oid *from)
+/* `types` says record for all composite types. *io_from becomes the parameter's type where a user's cast leads there. */
+static Status fits_parameter(const Candidates *c, const Candidate *x, uint32_t i, Oid *io_from, bool *out_fits)
+{
+    const ValueType *given = &c->args[i]->type;
+    const bool is_composite = type_holds_records(x->types[i]) && declared_type(x, i) != x->types[i];
+    const ValueType wanted = {.oid = x->types[i], .domain = is_composite ? declared_type(x, i) : 0};
+    const CastRow *cast = NULL;
+    TRY(coerce_find_user_cast(c->coercer, given, &wanted, COERCE_IMPLICIT, &cast));
+    *io_from = cast != NULL ? x->types[i] : *io_from;
+    *out_fits = cast != NULL || !is_composite || !type_is_composite_or_array(given) || given->domain == wanted.domain;
+    return ST_OK;
+}
+
+static Status keep_coercible(Candidates *c, const Oid *from)
 {
     uint32_t n = 0;
     for (uint32_t i = 0; i < c->n; i++) {
-        if (all_coerce(from, c->v[i].types, c->n_args)) {
+        Oid converted[OVERLOAD_ARGS_MAX];
+        bool fits = true;
+        for (uint32_t k = 0; k < c->n_args && fits; k++) {
+            converted[k] = from[k];
+            TRY(fits_parameter(c, &c->v[i], k, &converted[k], &fits));
+        }
+        if (fits && all_coerce(converted, c->v[i].types, c->n_args)) {
             c->v[n++] = c->v[i];
         }
     }
     c->n = n;
+    return ST_OK;
 }
 
 /* Keeps the candidates with the highest score. */
@@ -196,43 +255,90 @@ static void select_candidate(Candidates *c, const Oid *from)
     }
 }
 
+/* One that is declared for the arguments' domains comes before one for their base types, which `from` has. */
 static const Candidate *exact_candidate(const Candidates *c, const Oid *from)
 {
-    for (uint32_t i = 0; i < c->n; i++) {
-        if (memcmp(c->v[i].types, from, c->n_args * sizeof *from) == 0) {
-            return &c->v[i];
+    const Candidate *of_base = NULL;
+    for (const Candidate *x = c->v; x < c->v + c->n; x++) {
+        if (memcmp(x->types, from, c->n_args * sizeof *from) != 0) {
+            continue;
         }
+        bool is_exact = true, fits = true;
+        for (uint32_t i = 0; i < c->n_args; i++) {
+            const ValueType *given = &c->args[i]->type;
+            const bool same = declared_type(x, i) == (given->oid == from[i] ? type_declared(given) : from[i]);
+            is_exact &= same;
+            fits &= same || declared_type(x, i) == from[i];
+        }
+        if (is_exact) {
+            return x;
+        }
+        of_base = of_base == NULL && fits ? x : of_base;
     }
-    return NULL;
+    return of_base;
 }
 
 /* ---- operators ---- */
 
-static void gather_operators(const char *name, bool prefix, Candidates *c, Candidate *room, uint32_t max)
+enum { OPERATORS_MAX = 128 }; /* built-in ones of one name */
+
+static Status add_operator(Candidates *c, const OperRow *o, uint32_t place)
 {
-    uint32_t first;
-    uint32_t n = oper_by_name(str_from(name), &first);
-    *c = (Candidates){.v = room, .n_args = prefix ? 1 : 2};
-    for (uint32_t i = 0; i < n && c->n < max; i++) {
-        const OperRow *o = &oper_rows[oper_name_index[first + i]];
-        if ((o->left == 0) != prefix) {
-            continue;
-        }
-        Candidate *x = &c->v[c->n++];
-        *x = (Candidate){.oper = o};
-        x->types[0] = prefix ? o->right : o->left;
-        x->types[1] = o->right;
+    const bool prefix = c->n_args == 1;
+    const UserOperator *u = user_operator(o);
+    if ((o->left == 0) != prefix) {
+        return ST_OK;
     }
+    Candidate *x = &c->v[c->n];
+    x->fn = NULL;
+    x->oper = o;
+    x->declared = NULL;
+    x->place = place;
+    x->spread = x->is_ambiguous = false;
+    x->types[0] = prefix ? o->right : o->left;
+    x->types[1] = o->right;
+    if (u != NULL) {
+        const Oid declared[] = {type_declared(prefix ? &u->right : &u->left), type_declared(&u->right)};
+        x->declared = arena_copy(c->coercer->b.arena, declared, sizeof declared);
+        TRY(x->declared != NULL ? ST_OK : ctx_nomem(c->coercer->b.cx, sizeof declared));
+    }
+    if (o->oid >= OID_FIRST_NORMAL) {
+        add_candidate(c);
+    } else {
+        c->n++;
+    }
+    return ST_OK;
 }
 
-enum { OPERATORS_MAX = 128 };
-
-static Status overload_operator_types(const char *name, Oid left, Oid right, Error *err, OperChoice *out)
+/* c->v has room for the built-in ones. */
+static Status gather_operators(const char *name, Oid left, Oid right, Candidates *c)
 {
-    bool prefix = left == 0;
+    Visible visible;
+    uint32_t first = 0;
+    TRY(overload_visible_operators(c->coercer, name, left, right, &visible));
+    const uint32_t n = visible.built_in_place != PLACE_NOWHERE ? oper_by_name(str_from(name), &first) : 0;
+    if (n + visible.n > OPERATORS_MAX) {
+        c->v = arena_alloc(c->coercer->b.arena, (n + visible.n) * sizeof *c->v);
+        TRY(c->v != NULL ? ST_OK : ctx_nomem(c->coercer->b.cx, n * sizeof *c->v));
+    }
+    for (uint32_t i = 0; i < n; i++) {
+        TRY(add_operator(c, &oper_rows[oper_name_index[first + i]], visible.built_in_place));
+    }
+    for (uint32_t i = 0; i < visible.n; i++) {
+        TRY(add_operator(c, visible.rows[i].oper, visible.rows[i].place));
+    }
+    return ST_OK;
+}
+
+/* ST_NOT_FOUND if there is none. */
+static Status choose_operator(const Coercer *coercer, const char *name, const Expr *const *operands, OperChoice *out)
+{
+    const bool prefix = operands[0] == NULL;
+    const Oid left = prefix ? 0 : operands[0]->type.oid, right = operands[1]->type.oid;
+    Error *err = coercer->b.cx->err;
     Candidate room[OPERATORS_MAX];
-    Candidates c;
-    gather_operators(name, prefix, &c, room, OPERATORS_MAX);
+    Candidates c = {.v = room, .n_args = prefix ? 1 : 2, .coercer = coercer, .args = operands + prefix};
+    TRY(gather_operators(name, left, right, &c));
     Oid from[2] = {prefix ? right : left, right};
     /* A literal beside a known type: first try it as of that type (binary_oper_exact). */
     Oid exact[2] = {from[0], from[1]};
@@ -243,7 +349,7 @@ static Status overload_operator_types(const char *name, Oid left, Oid right, Err
     }
     const Candidate *x = exact_candidate(&c, exact);
     if (x == NULL) {
-        keep_coercible(&c, from);
+        TRY(keep_coercible(&c, from));
         if (c.n > 1) {
             select_candidate(&c, from);
         }
@@ -286,9 +392,13 @@ static Status no_operator(const Coercer *c, Status st, const char *name, Oid lef
 Status overload_operator(const Coercer *c, const char *name, const Expr *left, const Expr *right, int32_t location,
                          OperChoice *out)
 {
-    Oid l = left != NULL ? left->type.oid : 0;
-    Status st = overload_operator_types(name, l, right->type.oid, c->b.cx->err, out);
-    return st == ST_OK ? st
+    const Expr *const operands[] = {left, right};
+    const Status st = choose_operator(c, name, operands, out);
+    if (st == ST_OK && user_operator(out->oper) != NULL) {
+        return overload_user_operator(c, left, right, out);
+    }
+    return st != ST_NOT_FOUND && st != ST_AMBIGUOUS_FUNCTION
+ ? st
                        : no_operator(c, st, name, left != NULL ? type_declared(&left->type) : 0,
                                      type_declared(&right->type), location);
 }
@@ -305,6 +415,9 @@ Status bind_operator(const Coercer *c, const char *name, const Expr *left, const
 {
     OperChoice choice;
     Status st = overload_operator(c, name, left, right, location, &choice);
+    if (st == ST_OK && user_operator(choice.oper) != NULL) {
+        return overload_call_user_operator(c, choice.oper, left, right, location, out);
+    }
     const Expr *args[2] = {left, right};
     for (unsigned i = left == NULL; i < 2 && st == ST_OK; i++) {
         ValueType to;
@@ -382,12 +495,17 @@ static bool function_candidate(const FnRow *fn, const CallArgs *call, Candidate 
     return true;
 }
 
-/* Position of a named parameter, or -1. */
-static int param_position(const FnRow *fn, const char *name)
+int overload_parameter_named(const FnRow *fn, const char *name)
 {
+    const UserFn *u = user_fn(fn);
+    for (int i = 0; u != NULL && i < fn->nargs; i++) {
+        if (u->args[i].name != NULL && strcmp(u->args[i].name, name) == 0) {
+            return i;
+        }
+    }
     size_t len = strlen(name);
     int at = 0;
-    for (const char *p = fn->arg_names; p != NULL && *p != 0; at++) {
+    for (const char *p = u == NULL ? fn->arg_names : NULL; p != NULL && *p != 0; at++) {
         const char *end = strchr(p, ',');
         size_t n = end != NULL ? (size_t)(end - p) : strlen(p);
         if (n == len && memcmp(p, name, n) == 0) {
@@ -405,7 +523,7 @@ static bool order_named(const FnRow *fn, const CallArgs *call, CallArgs *out)
     uint32_t n = 0;
     *out = *call;
     for (uint32_t i = 0; i < call->n; i++) {
-        int at = call->names[i] != NULL ? param_position(fn, call->names[i]) : (int)i;
+        int at = call->names[i] != NULL ? overload_parameter_named(fn, call->names[i]) : (int)i;
         if (at < 0 || (uint32_t)at >= fn->nargs || set[at]) {
             return false;
         }
@@ -434,6 +552,52 @@ static bool has_names(const CallArgs *call)
     return false;
 }
 
+/* The candidate's types are in the order of the call. */
+static bool named_candidate(const FnRow *fn, const CallArgs *call, Candidate *out)
+{
+    CallArgs ordered;
+    *out = (Candidate){.fn = fn, .n_fixed = call->n};
+    if (!order_named(fn, call, &ordered) || ordered.n + fn->ndefaults < fn->nargs ||
+        (fn->variadic != 0 && !call->variadic && ordered.n == fn->nargs)) {
+        return false;
+    }
+    for (uint32_t i = 0; i < call->n; i++) {
+        out->types[i] = fn->args[call->names[i] != NULL ? overload_parameter_named(fn, call->names[i]) : (int)i];
+    }
+    return true;
+}
+
+static Status note_declared(const Coercer *c, const CallArgs *call, Candidate *io)
+{
+    const UserFn *u = user_fn(io->fn);
+    Oid *declared = ARENA_ARRAY(c->b.arena, Oid, call->n + 1U);
+    if (declared == NULL) {
+        return ctx_nomem(c->b.cx, call->n * sizeof *declared);
+    }
+    for (uint32_t i = 0; i < call->n; i++) {
+        const int at = call->names[i] != NULL ? overload_parameter_named(io->fn, call->names[i]) : (int)i;
+        declared[i] = i < io->n_fixed ? type_declared(&u->args[at].type) : io->types[i];
+    }
+    io->declared = declared;
+    return ST_OK;
+}
+
+static Status add_function(Candidates *c, const FnRow *fn, uint32_t place, const CallArgs *call)
+{
+    Candidate *x = &c->v[c->n];
+    if (!(has_names(call) ? named_candidate : function_candidate)(fn, call, x)) {
+        return ST_OK;
+    }
+    x->place = place;
+    TRY(user_fn(fn) != NULL ? note_declared(c->coercer, call, x) : ST_OK);
+    if (fn->oid >= OID_FIRST_NORMAL) {
+        add_candidate(c);
+    } else {
+        c->n++;
+    }
+    return ST_OK;
+}
+
 static Status no_function(const Coercer *c, bool ambiguous, const char *name, const CallArgs *call)
 {
     StrBuf sb;
@@ -447,13 +611,13 @@ static Status no_function(const Coercer *c, bool ambiguous, const char *name, co
         }
         strbuf_printf(&sb, "%s%s", type_text(type_declared(&call->args[i]->type)).s, i + 1 < call->n ? ", " : "");
     }
+    const char *what = call->is_procedure ? "procedure" : "function";
     Status st = ambiguous ? ST_AMBIGUOUS_FUNCTION : ST_UNDEFINED_FUNCTION;
-    st = err_set(c->b.cx->err, st, ambiguous ? "function %s(%s) is not unique" : "function %s(%s) does not exist", name,
-                 sb.p);
+    st = err_set(c->b.cx->err, st, "%s %s(%s) %s", what, name, sb.p, ambiguous ? "is not unique" : "does not exist");
     err_hint(c->b.cx->err,
-             ambiguous
-                 ? "Could not choose a best candidate function. You might need to add explicit type casts."
-                 : "No function matches the given name and argument types. You might need to add explicit type casts.");
+             ambiguous ? "Could not choose a best candidate %s. You might need to add explicit type casts."
+                       : "No %s matches the given name and argument types. You might need to add explicit type casts.",
+             what);
     err_position(c->b.cx->err, call->location + 1);
     strbuf_done(&sb);
     return st;
@@ -494,23 +658,22 @@ static Status choose(const Coercer *c, const char *name, CallArgs *call, Candida
 {
     Oid from[OVERLOAD_ARGS_MAX];
     given_types(call, from);
-    cand->n_args = call->n;
     *out_cast = false;
     const Candidate *exact = exact_candidate(cand, from);
     if (exact != NULL) {
         *out_best = *exact;
-        return ST_OK;
+        return exact->is_ambiguous ? no_function(c, true, name, call) : ST_OK;
     }
     if (is_cast_call(c, name, call, out_type)) {
         *out_cast = true;
         return ST_OK;
     }
-    keep_coercible(cand, from);
+    TRY(keep_coercible(cand, from));
     if (cand->n > 1) {
         select_candidate(cand, from);
     }
-    if (cand->n != 1) {
-        return no_function(c, cand->n > 1, name, call);
+    if (cand->n != 1 || cand->v[0].is_ambiguous) {
+        return no_function(c, cand->n > 0, name, call);
     }
     *out_best = cand->v[0];
     return ST_OK;
@@ -540,44 +703,38 @@ static Status finish(const Coercer *c, const char *name, const CallArgs *call, c
 
 Status overload_function(const Coercer *c, const char *name, CallArgs *call, Overload *out)
 {
-    uint32_t first;
-    uint32_t n = fn_by_name(str_from(name), &first);
-    Candidates cand = {.v = arena_alloc(c->b.arena, (n + 1u) * sizeof *cand.v)};
-    bool named = has_names(call);
-    CallArgs ordered = {.n = 0};
+    const Visible *visible = &call->visible;
+    uint32_t first = 0;
+    const uint32_t n = visible->built_in_place != PLACE_NOWHERE ? fn_by_name(str_from(name), &first) : 0;
+    Candidates cand = {.v = arena_alloc(c->b.arena, (n + visible->n + 1u) * sizeof *cand.v),
+                       .n_args = call->n,
+                       .coercer = c,
+                       .args = call->args};
     if (cand.v == NULL) {
         return ctx_nomem(c->b.cx, n * sizeof *cand.v);
     }
     for (uint32_t i = 0; i < n; i++) {
-        const FnRow *fn = &fn_rows[fn_name_index[first + i]];
-        CallArgs tmp;
-        const CallArgs *use = call;
-        if (named) {
-            if (!order_named(fn, call, &tmp) || (cand.n > 0 && tmp.n != ordered.n)) {
-                continue;
-            }
-            use = &tmp;
-        }
-        if (function_candidate(fn, use, &cand.v[cand.n])) {
-            cand.n++;
-            if (named) {
-                ordered = tmp; /* built-in overloads that are called by name differ in no order */
-            }
-        }
+        TRY(add_function(&cand, &fn_rows[fn_name_index[first + i]], visible->built_in_place, call));
     }
-    if (named && cand.n > 0) {
-        *call = ordered;
+    for (uint32_t i = 0; i < visible->n; i++) {
+        TRY(add_function(&cand, visible->rows[i].fn, visible->rows[i].place, call));
     }
-    Candidate best;
-    bool cast;
-    Oid type;
-    Status st = choose(c, name, call, &cand, &best, &cast, &type);
-    if (st != ST_OK) {
-        return st;
-    }
+    Candidate best = {0};
+    bool cast = false;
+    Oid type = 0;
+    TRY(choose(c, name, call, &cand, &best, &cast, &type));
     if (cast) {
         *out = (Overload){.cast_to = type, .result = type, .n = 1, .n_given = 1};
         return ST_OK;
+    }
+    if (user_fn(best.fn) != NULL) {
+        *out = (Overload){.fn = best.fn, .spread = best.spread};
+        return ST_OK;
+    }
+    if (has_names(call)) {
+        const CallArgs written = *call;
+        const bool fits = order_named(best.fn, &written, call) && function_candidate(best.fn, call, &best);
+        ASSERT(fits);
     }
     return finish(c, name, call, &best, out);
 }

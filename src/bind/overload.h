@@ -2,15 +2,32 @@
  * bind/overload.h: which function or operator a call means (PostgreSQL 15 documentation 10.2 and 10.3; parse_func.c and
  * parse_oper.c are the behaviour that counts).
  *
- * Candidates are rows of types' registry (user functions will join them here). Arguments of type unknown fit every type; polymorphic
+ * Candidates are the rows of types' registry, and those of users that routine/lookup.c finds. Arguments of type unknown fit every type; polymorphic
  * parameters take their type from the arguments.
  */
 #ifndef RDB_BIND_OVERLOAD_H
 #define RDB_BIND_OVERLOAD_H
 
 #include "bind/coerce.h"
+#include "catalog/routine.h"
 
 enum { OVERLOAD_ARGS_MAX = 100 };
+
+#define PLACE_NOWHERE UINT32_MAX
+
+/* A function or operator of a user's. Of two for the same types, the one with the lower place hides the other. */
+typedef struct VisibleRow {
+    const FnRow *fn;
+    const OperRow *oper;
+    uint32_t place;
+} VisibleRow;
+
+/* What a name may mean. All zero: the built-in objects alone. */
+typedef struct Visible {
+    const VisibleRow *rows;
+    uint32_t n;
+    uint32_t built_in_place; /* PLACE_NOWHERE: the name cannot mean one of them */
+} Visible;
 
 /* A call as it stands in the text. */
 typedef struct CallArgs {
@@ -19,6 +36,8 @@ typedef struct CallArgs {
     uint32_t n;
     bool variadic; /* VARIADIC before the last argument */
     int32_t location;
+    Visible visible;
+    bool is_procedure; /* of a CALL: for messages */
 } CallArgs;
 
 /* What was chosen. */
@@ -35,9 +54,12 @@ typedef struct Overload {
 
 /*
  * 42883 "function f(integer) does not exist" with PostgreSQL's hint, 42725 "function f(unknown) is not unique". With named
- * arguments `call` is put into parameter order.
+ * arguments `call` is put into parameter order, unless the function is a UserFn: of that, only `fn` and `spread` are set.
  */
 STATUS overload_function(const Coercer *c, const char *name, CallArgs *call, Overload *out);
+
+/* The place of the parameter among those that a call gives; -1 if there is none of this name. */
+int overload_parameter_named(const FnRow *fn, const char *name);
 
 /* left NULL: prefix. 42883 "operator does not exist: integer + text", 42725. */
 typedef struct OperChoice {
@@ -47,6 +69,12 @@ typedef struct OperChoice {
 } OperChoice;
 STATUS overload_operator(const Coercer *c, const char *name, const Expr *left, const Expr *right, int32_t location,
                          OperChoice *out);
+
+/* routine/lookup.c and routine/call.c: the operators of users; making a chosen one that of this call; calling it. */
+STATUS overload_visible_operators(const Coercer *c, const char *name, Oid left, Oid right, Visible *out);
+STATUS overload_user_operator(const Coercer *c, const Expr *left, const Expr *right, OperChoice *io);
+STATUS overload_call_user_operator(const Coercer *c, const OperRow *oper, const Expr *left, const Expr *right,
+                                   int32_t location, const Expr **out);
 
 /* Builds the call: operands coerced, operator applied. */
 STATUS bind_operator(const Coercer *c, const char *name, const Expr *left, const Expr *right, int32_t location,

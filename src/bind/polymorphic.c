@@ -2,6 +2,7 @@
  * bind/polymorphic.c: what anyelement, anyarray and their kin stand for in one call. PostgreSQL's rules: enforce_generic_type_consistency.
  */
 #include "bind/overload.h"
+#include "bind/routine/routine.h"
 #include "types/range/range.h"
 
 typedef struct PolyFamily {
@@ -107,6 +108,11 @@ static bool is_compatible_poly(Oid t)
 {
     return t == OID_ANYCOMPATIBLE || t == OID_ANYCOMPATIBLEARRAY || t == OID_ANYCOMPATIBLENONARRAY ||
            t == OID_ANYCOMPATIBLERANGE || t == OID_ANYCOMPATIBLEMULTIRANGE;
+}
+
+bool bind_is_polymorphic(Oid type)
+{
+    return is_poly(type) || is_compatible_poly(type);
 }
 
 /* The common type of the arguments of "anycompatible" parameters, by the rule of UNION. */

@@ -7,7 +7,7 @@
  */
 #include <stdio.h>
 
-#include "bind/bind_int.h"
+#include "bind/routine/routine_int.h"
 #include "types/srf.h"
 
 Status bind_record(Binder *b, const Expr *const *fields, const char *const *names, uint32_t n, int32_t location,
@@ -305,6 +305,9 @@ Status bind_open_record(Binder *b, const Expr **io)
     *io = bind_record_unguarded(b, *io);
     const Expr *x = *io;
     CatComposite type;
+    if (routine_columns_of(b, x) != NULL) {
+        return routine_open_columns(b, routine_columns_of(b, x), io);
+    }
     /* (ROW(...)::t).a stays that until it is folded: a view shows it, and grouping looks at all of it. */
     const bool written = x->kind == EXPR_ROW && bind_record_item(b, x) == NULL;
     if (x->kind == EXPR_ROW && !type_is_composite(&x->type) && bind_record_names(b, x) == NULL) {
@@ -331,6 +334,11 @@ Status bind_field_text(const Binder *b, const Expr *field, bool stored, StrBuf *
 {
     const BindCatalog *c = b->env->catalog;
     CatComposite type;
+    const RecordFields *of_routine = routine_columns_of(b, field->args[0]);
+    if (of_routine != NULL) {
+        catalog_quote(str_from(of_routine->names[field->u.number]), out);
+        return ST_OK;
+    }
     TRY(c->composite(c->arg, b->cx, field->args[0]->type.domain, &type));
     if (stored) {
         strbuf_printf(out, "\"" STORED_FIELD "\"", type.attnums[field->u.number]);

@@ -1,7 +1,7 @@
 /*
  * bind/target.c: select lists: expressions, output names (FigureColname), stars, and the project that computes them.
  */
-#include "bind/bind_int.h"
+#include "bind/routine/routine_int.h"
 
 /* How good a name is: 2 beats a cast's type name, 1 does not. */
 static int figure(const AstNode *node, const char **out);
@@ -198,6 +198,7 @@ Status bind_project(Binder *b, Logical *child, const Targets *targets, Rows *out
         columns[i] =
             (LogicalColumn){.type = t->expr->type, .name = t->name, .table = t->table, .attribute = t->attribute};
         TRY(bind_new_column(b, NULL, NULL, t->name, &columns[i].id));
+        b->owners.v[columns[i].id].fields = routine_columns_of(b, t->expr);
     }
     TRY(bind_logical(b, sets ? LOGICAL_SET_PROJECT : LOGICAL_PROJECT, child, NULL, &l));
     l->columns = (LogicalColumns){columns, targets->n};

@@ -275,7 +275,7 @@ static Status simple_expr(Binder *b, AstNode *node, const BindDestination *to, c
 Status bind_simple_expr(Ctx *cx, const BindEnv *env, AstNode *node, const BindDestination *to, const Expr **out)
 {
     Frame frame = {0};
-    Binder b = {.cx = cx, .env = env, .next_range = 1, .frame = &frame};
+    Binder b = {.cx = cx, .env = env, .next_range = 1, .frame = &frame, .inlines = true};
     b.c = bind_coercer(&b);
     *out = NULL;
     const Status st = GUARDED(cx, simple_expr(&b, node, to, out));

@@ -650,9 +650,6 @@ STATUS catalog_format_type(Ctx *cx, CatView *v, Oid type, int32_t typmod, StrBuf
 NameHooks catalog_name_hooks(CatView *v);
 /* Puts the names of types into an error that was made where only their OIDs are known (type_name_text); "???" when they cannot be found. */
 void catalog_name_types(Ctx *cx, CatView *v, Error *err);
-/* Candidates for overload resolution: rows fn_rows[fn_name_index[*out_first + i]]. Built-ins only so far. */
-uint32_t catalog_functions_named(CatView *v, Str name, uint32_t *out_first);
-uint32_t catalog_operators_named(CatView *v, Str name, uint32_t *out_first);
 
 /* ---- changes (ddl) ---- */
 

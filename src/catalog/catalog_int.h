@@ -48,7 +48,8 @@ typedef enum CatEntryKind {
     ENTRY_NAME = 2,
     ENTRY_ENUM = 3,
     ENTRY_OBJECT = 8,
-    ENTRY_OBJECT_NAME = 16
+    ENTRY_OBJECT_NAME = 16,
+    ENTRY_USER_ROWS = 32 /* routine.c: by the catalog's OID and a name */
 } CatEntryKind;
 
 /* The key: a relation by OID, a relation's name in a schema; the labels of an enum type by its OID; another object by OID, or by name and (types) schema. */
@@ -76,6 +77,7 @@ struct CatEntry {
     Arena arena;        /* ENTRY_RELATION, ENTRY_ENUM: all that rel and labels point to */
     CatRelation rel;
     EnumLabels labels; /* ENTRY_ENUM */
+    CatRowSet rows;    /* ENTRY_USER_ROWS */
     uint16_t name_len;
     char name[]; /* ENTRY_NAME */
 };
@@ -252,6 +254,11 @@ void indexes_arrange(CatRelation *table);
 
 STATUS triggers_load(Ctx *cx, CatView *v, CatConstraint *foreign_key);
 STATUS triggers_follow_constraint(Ctx *cx, CatView *v, Oid constraint); /* after its row has changed */
+
+/* ---- routine.c ---- */
+
+/* A row of pg_proc, pg_operator or pg_cast is about to be written or deleted. */
+STATUS routine_note_change(Ctx *cx, CatView *v, CatTableNo table, const HeapValue *row);
 
 /* ---- verify.c ---- */
 

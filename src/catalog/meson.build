@@ -43,6 +43,7 @@ catalog_sources = files(
   'salvage/rows.c',
   'salvage/salvage.c',
   'salvage/tables.c',
+  'routine.c',
   'sequence.c',
   'shape.c',
   'statistics.c',

@@ -227,17 +227,3 @@ STATUS catalog_schema(Ctx *cx, CatView *v, Str name, Oid *out_oid)
     }
     return st;
 }
-
-/* ---- functions and operators ---- */
-
-uint32_t catalog_functions_named(CatView *v, Str name, uint32_t *out_first)
-{
-    (void)v;
-    return fn_by_name(name, out_first);
-}
-
-uint32_t catalog_operators_named(CatView *v, Str name, uint32_t *out_first)
-{
-    (void)v;
-    return oper_by_name(name, out_first);
-}

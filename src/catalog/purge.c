@@ -210,6 +210,7 @@ static Status hook_purge_keys(void *arg, Ctx *cx, const TxnPurgeRow *row, TxnPur
     Ctx sub = *cx;
     arena_init(&arena, c->budget, 4096);
     sub.arena = &arena;
+    sub.session = NULL; /* no routine runs here, even in VACUUM: entries whose keys need one are found by address */
     cat_entries_init(&keys, c->budget);
     Status st = internal_begin(&sub, c, 0, &v);
     if (st == ST_OK) {

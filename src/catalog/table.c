@@ -428,6 +428,9 @@ static STATUS note_object(Ctx *cx, CatView *v, CatTableNo no, const HeapValue *v
                    {CAT_pg_authid, CAT_ROLE, pg_authid_rolname},
                    {CAT_pg_database, CAT_DATABASE, pg_database_datname},
                    {CAT_pg_type, CAT_TYPE, pg_type_typname}};
+    if (no == CAT_pg_proc || no == CAT_pg_operator || no == CAT_pg_cast) {
+        return routine_note_change(cx, v, no, values);
+    }
     for (unsigned i = 0; i < ARRAY_LEN(objects); i++) {
         if (objects[i].table == no) {
             CatKind kind = (CatKind)objects[i].kind;

@@ -4,6 +4,7 @@
 #include "ddl/ddl.h"
 #include "ddl/object_class.h"
 #include "ddl/trigger/table_part.h"
+#include "ddl/routine/routine_ddl.h"
 
 /* ---- names that depend on clauses ---- */
 
@@ -17,6 +18,19 @@ static const char *alter_table_name(const AstNode *tree)
     case AST_OBJECT_MATVIEW: return "ALTER MATERIALIZED VIEW";
     default: return "ALTER TABLE";
     }
+}
+
+static const char *create_function_name(const AstNode *tree)
+{
+    return ((const AstCreateFunctionStmt *)tree)->is_procedure ? "CREATE PROCEDURE" : "CREATE FUNCTION";
+}
+
+static const char *alter_function_name(const AstNode *tree)
+{
+    const AstObjectKind kind = ((const AstAlterFunctionStmt *)tree)->kind;
+    return kind == AST_OBJECT_PROCEDURE ? "ALTER PROCEDURE"
+           : kind == AST_OBJECT_ROUTINE ? "ALTER ROUTINE"
+                                        : "ALTER FUNCTION";
 }
 
 static const char *grant_name(const AstNode *tree)
@@ -56,6 +70,7 @@ static const char *define_name(const AstNode *tree)
       "ALTER DEFAULT PRIVILEGES", NULL, 0) \
     X(ALTER_DOMAIN_STMT, AlterDomainStmt, ddl_alter_domain, "ALTER DOMAIN", NULL, 0) \
     X(ALTER_ENUM_STMT, AlterEnumStmt, ddl_alter_enum, "ALTER TYPE", NULL, 0) \
+    X(ALTER_FUNCTION_STMT, AlterFunctionStmt, ddl_alter_function, "ALTER FUNCTION", alter_function_name, 0) \
     X(ALTER_OWNER_STMT, AlterOwnerStmt, object_alter_owner, "ALTER ... OWNER TO", NULL, 0) \
     X(ALTER_POLICY_STMT, AlterPolicyStmt, ddl_alter_policy, "ALTER POLICY", NULL, 0) \
     X(ALTER_ROLE_SET_STMT, AlterRoleSetStmt, role_alter_set, "ALTER ROLE", NULL, 0) \
@@ -71,6 +86,7 @@ static const char *define_name(const AstNode *tree)
     X(CREATE_ENUM_STMT, CreateEnumStmt, ddl_create_enum, "CREATE TYPE", NULL, 0) \
     X(CREATE_EXTENSION_STMT, CreateExtensionStmt, ddl_create_extension, "CREATE EXTENSION", NULL, 0) \
     X(CREATE_POLICY_STMT, CreatePolicyStmt, ddl_create_policy, "CREATE POLICY", NULL, 0) \
+    X(CREATE_FUNCTION_STMT, CreateFunctionStmt, ddl_create_function, "CREATE FUNCTION", create_function_name, 0) \
     X(CREATE_ROLE_STMT, CreateRoleStmt, role_create, "CREATE ROLE", NULL, 0) \
     X(CREATE_SCHEMA_STMT, CreateSchemaStmt, ddl_create_schema, "CREATE SCHEMA", NULL, 0) \
     X(CREATE_SEQ_STMT, CreateSeqStmt, ddl_create_sequence, "CREATE SEQUENCE", NULL, 0) \
@@ -107,9 +123,8 @@ STATEMENTS(RUNNER)
 
 static const CommandDef commands[] = {
     /* These are not built: they answer 0A000 under their names. */
-    {.tag = AST_ALTER_FUNCTION_STMT, .name = "ALTER FUNCTION", .flags = COMMAND_DEFINES},
     {.tag = AST_ALTER_TYPE_STMT, .name = "ALTER TYPE", .flags = COMMAND_DEFINES},
-    {.tag = AST_CREATE_FUNCTION_STMT, .name = "CREATE FUNCTION", .flags = COMMAND_DEFINES},
+    {.tag = AST_CREATE_CAST_STMT, .name = "CREATE CAST", .flags = COMMAND_DEFINES},
     {.tag = AST_CREATE_RANGE_STMT, .name = "CREATE TYPE", .flags = COMMAND_DEFINES},
     {.tag = AST_DEFINE_STMT, .name = "CREATE", .flags = COMMAND_DEFINES, .name_of = define_name},
     {.tag = AST_RULE_STMT, .name = "CREATE RULE", .flags = COMMAND_DEFINES},

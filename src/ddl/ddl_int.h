@@ -146,6 +146,7 @@ STATUS ddl_set_default(Ddl *d, Oid table, int16_t attnum, const BindDefinition *
 STATUS ddl_default_depends(Ddl *d, Oid table, int16_t attnum,
                            const BindDefinition *def);                             /* of one that was set otherwise */
 STATUS ddl_depends_on_named(Ddl *d, CatAddress object, const BindDefinition *def); /* the relations and types in it */
+STATUS ddl_depends_on_routines(Ddl *d, CatAddress object, const CatAddress *routines, uint32_t n); /* routine/store.c */
 STATUS ddl_column_sequence(Ddl *d, Oid table, int16_t attnum, const DdlColumn *column);
 STATUS ddl_column_definition(Ddl *d, const char *table, const AstColumnDef *def, DdlColumn *out);
 /* What COLLATE says, 0 = nothing. */

@@ -238,7 +238,7 @@ STATUS ddl_default_depends(Ddl *d, Oid table, int16_t attnum, const BindDefiniti
 {
     CatRow row;
     HeapValue key[2] = {cat_oid(table), cat_int2(attnum)};
-    if (def->n_relations + def->n_types == 0) {
+    if (def->n_relations + def->n_types + def->n_routines == 0) {
         return ST_OK;
     }
     TRY(cat_find_one(d->cx, d->v, pg_attrdef_adrelid_adnum_index, key, 2, &row));
@@ -257,6 +257,7 @@ STATUS ddl_depends_on_named(Ddl *d, CatAddress object, const BindDefinition *def
     for (uint32_t i = 0; i < def->n_types; i++) {
         TRY(ddl_depends_on_type(d, object, def->types[i]));
     }
+    TRY(ddl_depends_on_routines(d, object, def->routines, def->n_routines));
     return ddl_depends_on_fields(d, object, def->fields, def->n_fields);
 }
 

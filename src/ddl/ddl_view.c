@@ -49,6 +49,7 @@ STATUS ddl_depends_on_query(Ddl *d, CatAddress by, Oid owner, const BindView *de
                                              : catalog_depend(d->cx, d->v, by, on[i], 'n'));
         }
     }
+    TRY(ddl_depends_on_routines(d, by, def->routines, def->n_routines));
     return ddl_depends_on_fields(d, by, def->fields, def->n_fields);
 }
 

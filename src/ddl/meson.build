@@ -47,4 +47,10 @@ ddl_sources = files(
   'trigger/policy.c',
   'trigger/table_part.c',
   'trigger/trigger_class.c',
+  'routine/function.c',
+  'routine/names.c',
+  'routine/options.c',
+  'routine/signature.c',
+  'routine/sql_body.c',
+  'routine/store.c',
 )

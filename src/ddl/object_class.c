@@ -5,11 +5,13 @@
 
 #include <stdio.h>
 
+#include "ddl/routine/routine_ddl.h"
 #include "ddl/trigger/table_part.h"
 
 const ObjectClass *const object_classes[] = {
     &POLICY_CLASS,
     &TRIGGER_CLASS,
+    &ROUTINE_CLASS,
     NULL,
 };
 

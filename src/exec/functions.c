@@ -90,6 +90,7 @@ static void lockstep_end(Lockstep *l)
     for (uint32_t i = 0; l->calls != NULL && i < l->functions->n; i++) {
         SetCall *c = &l->calls[i];
         if (c->f != NULL) {
+            srf_end(c->state);
             arena_done(&c->arena);
         }
         if (c->buffer != NULL) {
@@ -123,6 +124,8 @@ static Status lockstep_start(Op *op, Lockstep *l, uint32_t row)
         c->at = c->n = 0;
         c->ended = false;
         c->value = NULL;
+        srf_end(c->state);
+        c->state = NULL;
         arena_reset(&c->arena);
         if (f->def == NULL) {
             c->value = l->args.values[f->first_arg];

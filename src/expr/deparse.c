@@ -11,6 +11,7 @@
 #include "parse/keywords.h"
 #include "types/array/array.h"
 #include "types/array/record.h"
+#include "types/user_fn.h"
 
 typedef struct Deparse {
     Ctx *cx;
@@ -222,6 +223,17 @@ static Status put_type(Deparse *d, const ValueType *t, bool literal)
     return ST_OK;
 }
 
+Status expr_deparse_type(Ctx *cx, const ValueType *t, const NameHooks *hooks, StrBuf *out)
+{
+    const ExprNames names = {.hooks = hooks};
+    Deparse d = {.cx = cx, .names = &names, .out = out, .fx = {.cx = cx, .arena = cx->arena}};
+    if (type_declared(t) >= OID_FIRST_NORMAL) {
+        return put_user_type(&d, t, false);
+    }
+    expr_put_type(t, out);
+    return ST_OK;
+}
+
 /* Does the lexer give the text this type by itself? */
 static bool types_itself(const ValueType *t, Str text)
 {
@@ -339,6 +351,63 @@ static Status put_const(Deparse *d, const Expr *e, bool label)
 
 /* ---- calls ---- */
 
+/* The hooks write a signature, of which the name is wanted: what stands before the first parenthesis outside quotes. */
+static Status put_user_name(Deparse *d, Oid reg_type, Oid oid, bool *out_found)
+{
+    const NameHooks *hooks = d->names->hooks;
+    size_t end = d->out->len;
+    *out_found = false;
+    TRY(hooks != NULL ? hooks->reg_out(hooks->arg, &d->fx, reg_type, oid, d->out, out_found) : ST_OK);
+    for (bool quoted = false; end < d->out->len && (quoted || d->out->p[end] != '('); end++) {
+        quoted ^= d->out->p[end] == '"';
+    }
+    d->out->len = end;
+    return ST_OK;
+}
+
+/* A user's function has its name of today, or in stored text its OID (bind/routine/lookup.c). */
+static Status put_function_name(Deparse *d, const FnRow *fn)
+{
+    bool found = false;
+    if (fn->oid < OID_FIRST_NORMAL) {
+        strbuf_put_ident(d->out, str_from(fn->name));
+        return ST_OK;
+    }
+    TRY(put_user_name(d, OID_REGPROCEDURE, fn->oid, &found));
+    if (!found) {
+        strbuf_printf(d->out, "pg_catalog.\"#%u\"", fn->oid);
+    }
+    return ST_OK;
+}
+
+static Status put_operator_name(Deparse *d, Oid oid, const char *name)
+{
+    static const char word[] = "OPERATOR(";
+    const size_t mark = d->out->len;
+    bool found = false;
+    if (oid >= OID_FIRST_NORMAL) {
+        strbuf_puts(d->out, word);
+        TRY(put_user_name(d, OID_REGOPERATOR, oid, &found));
+        if (!found) {
+            strbuf_printf(d->out, "\"#%u\".%s", oid, name);
+        }
+        if (d->out->len - mark != strlen(word) + strlen(name)) { /* it has a schema */
+            strbuf_putc(d->out, ')');
+            return ST_OK;
+        }
+        d->out->len = mark;
+    }
+    strbuf_puts(d->out, name);
+    return ST_OK;
+}
+
+static Status put_operator_of(Deparse *d, const ExprCall *call)
+{
+    const UserFn *u = user_fn(call->call.fn);
+    return u != NULL ? put_operator_name(d, u->oper, u->oper_name)
+                     : put_operator_name(d, call->oper, oper_by_oid(call->oper)->name);
+}
+
 static Status put_cast(Deparse *d, const Expr *e)
 {
     const Expr *arg = shown(e->args[0]);
@@ -366,14 +435,14 @@ static Status put_domain(Deparse *d, const Expr *e, bool show_implicit)
 
 static Status put_operator(Deparse *d, const Expr *e)
 {
-    const OperRow *o = oper_by_oid(e->u.call->oper);
     Status st = ST_OK;
     open_paren(d);
     if (e->nargs == 2) {
         st = put_operand(d, e->args[0], e, true);
         strbuf_putc(d->out, ' ');
     }
-    strbuf_printf(d->out, "%s ", o->name);
+    st = st == ST_OK ? put_operator_of(d, e->u.call) : st;
+    strbuf_putc(d->out, ' ');
     const Expr *last = e->args[e->nargs - 1];
     if (st == ST_OK) {
         bool literal = e->nargs == 1 && d->names->exact && shown(last)->kind == EXPR_CONST;
@@ -484,19 +553,36 @@ static Status put_sql_syntax(Deparse *d, const Expr *e, bool *out_done)
     return ST_OK;
 }
 
+/* As they were written: without defaults, and with their names. */
+static Status put_routine_arguments(Deparse *d, const Expr *e, const UserFn *u)
+{
+    const uint32_t n = u->written != NULL ? u->n_written : e->nargs;
+    for (uint32_t i = 0; i < n; i++) {
+        const uint32_t at = u->written != NULL ? u->written[i] : i;
+        strbuf_puts(d->out, i > 0 ? ", " : "");
+        strbuf_puts(d->out, i + 1 == n && u->row.variadic != 0 && at + 1 == u->row.nargs ? "VARIADIC " : "");
+        if (u->written != NULL && i >= u->n_positional) {
+            strbuf_put_ident(d->out, str_from(u->args[at].name));
+            strbuf_puts(d->out, " => ");
+        }
+        TRY(put_value(d, e->args[at], u->args[at].type.domain == 0));
+    }
+    return ST_OK;
+}
+
 static Status put_call(Deparse *d, const Expr *e)
 {
     const FnRow *fn = e->u.call->call.fn;
     bool done = false;
-    if (e->op == EXPR_FORM_SQL) {
+    if (e->op == EXPR_FORM_SQL && fn->oid < OID_FIRST_NORMAL) {
         Status st = put_sql_syntax(d, e, &done);
         if (st != ST_OK || done) {
             return st;
         }
     }
-    strbuf_put_ident(d->out, str_from(fn->name));
+    TRY(put_function_name(d, fn));
     strbuf_putc(d->out, '(');
-    Status st = put_list(d, e->args, e->nargs, takes_base(fn), e->op == EXPR_FORM_VARIADIC ? "VARIADIC " : "");
+    Status st = user_fn(fn) != NULL ? put_routine_arguments(d, e, user_fn(fn)) : put_list(d, e->args, e->nargs, takes_base(fn), e->op == EXPR_FORM_VARIADIC ? "VARIADIC " : "");
     strbuf_putc(d->out, ')');
     return st;
 }
@@ -527,7 +613,7 @@ static void put_line(Deparse *d, const char *word, int before, int after)
 static const Expr *when_value(const Expr *condition)
 {
     const Expr *e = shown(condition);
-    if (e->kind != EXPR_CALL || e->nargs != 2 || e->u.call->oper == 0) {
+    if (e->kind != EXPR_CALL || e->nargs != 2 || (e->u.call->oper == 0 && !is_operator(e))) {
         return NULL;
     }
     const Expr *left = shown(e->args[0]);
@@ -619,7 +705,10 @@ static Status put_any_all(Deparse *d, const Expr *e)
 {
     open_paren(d);
     Status st = put_operand(d, e->args[0], e, true);
-    strbuf_printf(d->out, " %s %s (", oper_by_oid(e->u.call->oper)->name, e->op ? "ALL" : "ANY");
+    const bool all = e->kind == EXPR_ANY_ALL ? e->op != 0 : user_fn(e->u.call->call.fn)->is_for_all;
+    strbuf_putc(d->out, ' ');
+    st = st == ST_OK ? put_operator_of(d, e->u.call) : st;
+    strbuf_puts(d->out, all ? " ALL (" : " ANY (");
     if (st == ST_OK) {
         st = put_operand(d, e->args[1], e, true);
     }
@@ -749,13 +838,14 @@ static Status put_aggregate(Deparse *d, const Expr *e)
     if (a->fn == &expr_grouping) {
         strbuf_puts(d->out, a->fn->name); /* a word of the grammar */
     } else {
-        strbuf_put_ident(d->out, str_from(a->fn->name));
+        TRY(put_function_name(d, a->fn));
     }
     strbuf_puts(d->out, a->distinct ? "(DISTINCT " : "(");
     strbuf_puts(d->out, a->star ? "*" : "");
     bool ordered_set = a->agg != NULL && a->agg->kind != 'n';
     uint32_t n = a->star ? 0 : a->ndirect + (ordered_set ? 0 : a->nargs);
-    Status st = put_list(d, e->args, n, takes_base(a->fn), "");
+    Status st = user_fn(a->fn) != NULL ? put_routine_arguments(d, e, user_fn(a->fn))
+ : put_list(d, e->args, n, takes_base(a->fn), "");
     strbuf_puts(d->out, ordered_set ? ") WITHIN GROUP (" : a->norder > 0 ? " " : "");
     if (st == ST_OK) {
         st = put_order(d, e, a);
@@ -815,10 +905,13 @@ static bool sublink_tests(const Expr *e)
     return e->op == EXPR_SUBLINK_ANY || e->op == EXPR_SUBLINK_ALL || e->op == EXPR_SUBLINK_ROW;
 }
 
-static void put_sublink_operator(const Deparse *d, const Expr *e)
+static Status put_sublink_operator(Deparse *d, const Expr *e)
 {
     const char *how = e->op == EXPR_SUBLINK_ANY ? "ANY " : e->op == EXPR_SUBLINK_ALL ? "ALL " : "";
-    strbuf_printf(d->out, " %s %s(", e->u.sublink->opers[0]->name, how);
+    strbuf_putc(d->out, ' ');
+    TRY(put_operator_name(d, e->u.sublink->opers[0]->oid, e->u.sublink->opers[0]->name));
+    strbuf_printf(d->out, " %s(", how);
+    return ST_OK;
 }
 
 /* x IN ( SELECT ...): the whole query, as SQL writes it. */
@@ -834,7 +927,7 @@ static Status put_subquery(Deparse *d, const Expr *e)
         if (e->op == EXPR_SUBLINK_ANY && strcmp(e->u.sublink->opers[0]->name, "=") == 0) {
             strbuf_puts(d->out, " IN (");
         } else {
-            put_sublink_operator(d, e);
+            st = st == ST_OK ? put_sublink_operator(d, e) : st;
         }
     }
     st = st == ST_OK ? d->names->query(d->names->arg, e, d->indent, d->out) : st;
@@ -855,7 +948,7 @@ static Status put_sublink(Deparse *d, const Expr *e)
     if (sublink_tests(e)) {
         strbuf_putc(d->out, '(');
         st = put_function_like(d, row ? "ROW(" : "", e->args, e->nargs, row ? ")" : "");
-        put_sublink_operator(d, e);
+        st = st == ST_OK ? put_sublink_operator(d, e) : st;
     } else {
         strbuf_puts(d->out, e->op == EXPR_SUBLINK_EXISTS ? "(EXISTS (" : e->op == EXPR_SUBLINK_ARRAY ? "ARRAY(" : "(");
     }
@@ -874,8 +967,9 @@ static Status put_array(Deparse *d, const Expr *e)
 
 static Status put_call_form(Deparse *d, const Expr *e, bool show_implicit)
 {
+    const UserFn *u = user_fn(e->u.call->call.fn);
     switch ((ExprForm)e->op) {
-    case EXPR_FORM_OPERATOR: return put_operator(d, e);
+    case EXPR_FORM_OPERATOR: return u != NULL && u->quantified != NULL ? put_any_all(d, e) : put_operator(d, e);
     case EXPR_FORM_CAST_IMPLICIT: return show_implicit ? put_cast(d, e) : put_operand(d, e->args[0], e, false);
     case EXPR_FORM_CAST_EXPLICIT: return put_cast(d, e);
     default: return put_call(d, e);

@@ -7,6 +7,7 @@
 #include "base/rng.h"
 #include "expr/expr_int.h"
 #include "types/srf.h"
+#include "types/user_fn.h"
 
 /* ---- facts and hash ---- */
 
@@ -268,7 +269,9 @@ Status expr_wanted_args(const ExprBuilder *b, const FnCall *call, const Expr *co
         return expr_nomem(b);
     }
     for (uint32_t i = 0; i < nargs; i++) {
-        Status st = expr_rep(b, args[i], fn_arg_type(call, i), &wanted[i]);
+        const UserFn *u = user_fn(call->fn);
+        const bool own_type = u != NULL && i >= FN_CALL_ARGS && i < u->row.nargs;
+        Status st = expr_rep(b, args[i], own_type ? &u->args[i].type : fn_arg_type(call, i), &wanted[i]);
         if (st != ST_OK) {
             return st;
         }
@@ -293,7 +296,7 @@ Status expr_resolve(const ExprBuilder *b, const FnRow *fn, const Expr *const *ar
         types[i] = args[i]->type;
     }
     if (fn_gives_rows(fn)) {
-        const SrfDef *def = srf_find(b->registry, fn->oid);
+        const SrfDef *def = srf_of(b->registry, fn);
         if (def == NULL) {
             return err_set(b->cx->err, ST_FEATURE_NOT_SUPPORTED, "function %s is not supported", fn->name);
         }
@@ -343,8 +346,8 @@ Status expr_operator(const ExprBuilder *b, const OperRow *op, const Expr *left, 
 {
     const Expr *args[2] = {left, right};
     ValueType as = {.oid = result, .collation = collation};
-    return expr_fn_node(b, fn_by_oid(op->fn), op->oid, EXPR_FORM_OPERATOR, left != NULL ? args : args + 1,
-                        left != NULL ? 2 : 1, &as, location, out);
+    return expr_fn_node(b, oper_function(op), user_operator(op) != NULL ? 0 : op->oid, EXPR_FORM_OPERATOR,
+                        left != NULL ? args : args + 1, left != NULL ? 2 : 1, &as, location, out);
 }
 
 /* ---- representations ---- */

@@ -5,6 +5,7 @@
 #include "base/work.h"
 #include "expr/expr_int.h"
 #include "os/thread.h"
+#include "types/user_fn.h"
 
 static Status too_deep(Error *err)
 {
@@ -86,13 +87,13 @@ static bool same_value(const ValueType *t, const ExprValue *a, const ExprValue *
 
 static bool same_call(const ExprCall *a, const ExprCall *b)
 {
-    return a->call.fn == b->call.fn && a->call.kernel == b->call.kernel && a->call.aux[0] == b->call.aux[0] &&
+    return fn_is_same(a->call.fn, b->call.fn) && a->call.kernel == b->call.kernel && a->call.aux[0] == b->call.aux[0] &&
            a->call.aux[1] == b->call.aux[1] && a->oper == b->oper;
 }
 
 static bool same_aggregate(const ExprAggregate *a, const ExprAggregate *b)
 {
-    return a->fn == b->fn && a->ndirect == b->ndirect && a->nargs == b->nargs && a->norder == b->norder &&
+    return fn_is_same(a->fn, b->fn) && a->ndirect == b->ndirect && a->nargs == b->nargs && a->norder == b->norder &&
            a->distinct == b->distinct && a->star == b->star && a->has_filter == b->has_filter &&
            a->window == b->window && (a->norder == 0 || memcmp(a->order_flags, b->order_flags, a->norder) == 0);
 }
@@ -122,7 +123,7 @@ static bool same_payload(const Expr *a, const Expr *b)
     case EXPR_CALL: {
         const ExprCall *x = a->u.call;
         const ExprCall *y = b->u.call;
-        return x->call.fn == y->call.fn && x->call.kernel == y->call.kernel && x->call.aux[0] == y->call.aux[0] &&
+        return fn_is_same(x->call.fn, y->call.fn) && x->call.kernel == y->call.kernel && x->call.aux[0] == y->call.aux[0] &&
                x->call.aux[1] == y->call.aux[1] && /* written as an operator or not: the same function */
                x->call.variadic == y->call.variadic &&
                type_declared(&x->call.args[0]) == type_declared(&y->call.args[0]); /* pg_typeof */

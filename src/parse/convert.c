@@ -468,7 +468,6 @@ static const char *unsupported_feature(const Node *node)
     case T_CreateOpFamilyStmt: return "CREATE OPERATOR FAMILY";
     case T_AlterOpFamilyStmt: return "ALTER OPERATOR FAMILY";
     case T_CreateConversionStmt: return "CREATE CONVERSION";
-    case T_CreateCastStmt: return "CREATE CAST";
     case T_CreateTransformStmt: return "CREATE TRANSFORM";
     case T_AlterTSDictionaryStmt: return "ALTER TEXT SEARCH DICTIONARY";
     case T_AlterTSConfigurationStmt: return "ALTER TEXT SEARCH CONFIGURATION";

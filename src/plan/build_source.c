@@ -40,7 +40,7 @@ Status build_function(Planner *p, const Expr *call, uint32_t n_columns, Exprs *a
         return PUSH(p, args, call);
     }
     out->fn = call->u.call->call;
-    out->def = srf_find(p->b.registry, out->fn.fn->oid);
+    out->def = srf_of(p->b.registry, out->fn.fn);
     if (out->def == NULL) {
         return err_set(p->cx->err, ST_FEATURE_NOT_SUPPORTED, "function %s is not supported", out->fn.fn->name);
     }

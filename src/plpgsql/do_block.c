@@ -475,7 +475,6 @@ static Status do_run(Session *s, Portal *p, AstNode *tree)
 
 static const CommandDef commands[] = {
     {.tag = AST_DO_STMT, .name = "DO", .flags = COMMAND_READS, .run = do_run},
-    {.tag = AST_CALL_STMT, .name = "CALL", .flags = COMMAND_READS},
 };
 
 const CommandTable PLPGSQL_COMMANDS = {commands, ARRAY_LEN(commands)};

@@ -143,7 +143,7 @@ Status command_define(Session *s, Portal *p, AstNode *tree, const PlanShower *sh
     }
     Status st = frame_pop(frame, shower != NULL ? create_as_run(s, p, tree, shower) : c->run(s, p, tree));
     source_cache_clear(s);
-    s->own->names_are_old = b->defined = true;
+    s->own->routines.is_stale = s->own->names_are_old = b->defined = true;
     b->serial++;
     return st;
 }

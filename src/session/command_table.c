@@ -186,6 +186,7 @@ static Status run_create_as(Session *s, Portal *p, AstNode *tree)
 /* ---- the table ---- */
 
 static const CommandDef commands[] = {
+    {.tag = AST_CALL_STMT, .name = "CALL", .flags = COMMAND_READS, .run = call_run},
     /* Portals run these. A SELECT comes here only with INTO. */
     {.tag = AST_SELECT_STMT, .name = "SELECT", .flags = COMMAND_DEFINES, .run = run_create_as, .name_of = select_name},
     {.tag = AST_INSERT_STMT, .name = "INSERT"},
@@ -233,4 +234,5 @@ void commands_init(Engine *e, const SessionModules *modules)
     }
     e->copy = modules->copy;
     e->ddl = modules->ddl;
+    e->languages = modules->languages;
 }

@@ -207,6 +207,17 @@ void references_back_to(Session *s, DeferredMark mark);
 void references_end(Session *s);
 STATUS references_set_mode(Session *s, const AstConstraintsSetStmt *stmt);
 
+/* ---- routines (routine/) ---- */
+
+typedef struct RoutineCache {
+    U64Map cached;        /* by a hash of OID and actual types */
+    uint64_t definitions; /* Engine.definitions when it was last emptied */
+    bool is_stale;        /* this session has defined something since, or rolled a definition back */
+} RoutineCache;
+void routines_done(Session *s);
+/* Runs CALL; the portal has the plan of its arguments. */
+STATUS call_run(Session *s, Portal *p, AstNode *tree);
+
 /* ---- temporary tables (temp.c) ---- */
 
 STATUS temp_find(Session *s);          /* view.temp, as the catalog has it now */
@@ -263,6 +274,7 @@ bool tree_is_harmless(const Session *s, const AstNode *tree);
  */
 STATUS plan_get(Session *s, Statement *st, Plan **out_plan);
 Plan *plan_keep(Plan *p);
+const LogicalColumns *plan_columns(const Plan *p); /* that its statement returns */
 /* Begins an execution of the plan: the one that rests, or a new one. */
 STATUS plan_start(Session *s, Plan *p, ExecEnv *env, Exec **out);
 /* Ends one; unless it `failed` it may rest for the next time. NULL is allowed. */
@@ -600,7 +612,7 @@ typedef struct SessionPrivate {
     TimeZone timezone; /* s->facts.timezone points here */
     ClientEncoding client;
     VEC(Oid) path;
-    uint64_t path_serial;             /* rises when the path becomes another */
+    uint64_t path_serial;             /* a hash of the path, plus the number of times that types have changed */
     char role_name[CAT_NAME_MAX + 1]; /* of s->role */
     Oid login_role;                   /* who connected */
     NameTable known_roles;            /* which role a name in `role` and `session_authorization` was when it was set */
@@ -652,6 +664,7 @@ typedef struct SessionPrivate {
     uint32_t n_values;
     uint64_t cached_definitions; /* Engine.definitions when the first of them was made */
 
+    RoutineCache routines;
     References references;
     Deferred deferred;
     Triggers triggers;

@@ -5,6 +5,7 @@
  */
 #include <stdio.h>
 
+#include "base/rng.h"
 #include "session/core.h"
 #include "session/resources/sizing.h"
 #include "types/search/config.h"
@@ -290,6 +291,16 @@ static uint32_t count_names(Str list)
     return n;
 }
 
+/* Plans are good again when the path comes back, as it does around each call of a function with SET search_path. */
+static uint64_t path_hash(const Oid *path, size_t n)
+{
+    uint64_t hash = 0;
+    for (size_t i = 0; i < n; i++) {
+        hash = mix64(hash + path[i]);
+    }
+    return hash;
+}
+
 Status facts_find_path(Session *s)
 {
     SessionPrivate *own = s->own;
@@ -302,13 +313,12 @@ Status facts_find_path(Session *s)
     if (n == own->path.n && own->path_serial != 0 && memcmp(path, own->path.v, n * sizeof *path) == 0) {
         return ST_OK;
     }
-    own->path.n = 0;
-    if (!VEC_RESERVE(&own->path, n)) {
+    if (n > own->path.n && !VEC_RESERVE(&own->path, n - own->path.n)) {
         return ctx_nomem(&s->cx, n * sizeof *path);
     }
+    own->path_serial += path_hash(path, n) - path_hash(own->path.v, own->path.n);
     memcpy(own->path.v, path, n * sizeof *path);
     own->path.n = n;
-    own->path_serial++;
     s->view.path = own->path.v;
     s->view.n_path = n;
     return ST_OK;

@@ -213,13 +213,14 @@ Status portal_plan_query(Session *s, Portal *p, AstNode *query, const GivenRelat
 
 static Status open_planned(Session *s, Portal *p, const SessionValue *values, uint32_t n_values)
 {
-    p->kind = PORTAL_PLANNED;
+    const bool calls = p->statement->tree->tag == AST_CALL_STMT; /* a command, whose arguments are planned */
+    p->kind = calls ? PORTAL_COMMAND : PORTAL_PLANNED;
     TRY(session_prepare(s));
     TRY(portal_plan(s, p, p->statement, values, n_values));
-    const LogicalColumns *output = &p->plan->physical->output;
+    const LogicalColumns *output = plan_columns(p->plan);
     bool selects = p->statement->tree->tag == AST_SELECT_STMT;
     p->columns = selects || output->n > 0 ? output : NULL;
-    p->modifies = !selects;
+    p->modifies = !selects && !calls;
     return ST_OK;
 }
 
@@ -241,7 +242,7 @@ static Status open_portal(Session *s, Portal *p, const SessionValue *values, uin
         p->kind = PORTAL_EMPTY;
         return ST_OK;
     }
-    if (tree_is_planned(tree)) {
+    if (tree_is_planned(tree) || tree->tag == AST_CALL_STMT) {
         return open_planned(s, p, values, n_values);
     }
     TRY(keep_values(s, p, values, n_values));

@@ -17,26 +17,9 @@
 #define RDB_SESSION_ROUTINE_H
 
 #include "session/services.h"
-
-enum { OID_LANGUAGE_INTERNAL = 12, OID_LANGUAGE_C = 13, OID_LANGUAGE_SQL = 14 };
+#include "types/user_fn.h"
 
 struct TriggerCall;
-
-typedef struct RoutineParam {
-    const char *name; /* NULL = unnamed */
-    char mode;        /* as in pg_proc.proargmodes: i IN, o OUT, b INOUT, v VARIADIC, t TABLE */
-    ValueType type;   /* actual; of a variadic parameter, the array */
-} RoutineParam;
-
-static inline bool routine_mode_is_input(char mode)
-{
-    return mode == 'i' || mode == 'b' || mode == 'v';
-}
-
-static inline bool routine_mode_is_output(char mode)
-{
-    return mode == 'o' || mode == 'b' || mode == 't';
-}
 
 typedef struct Routine {
     Oid oid;
@@ -113,6 +96,12 @@ typedef struct Language {
     /* Releases what `compiled` holds outside routine->arena; `compiled` may be NULL. There may be no transaction. */
     void (*free)(Session *s, Routine *routine);
 } Language;
+
+/* Of a CALL that is running: what it writes for output parameter `column` (from 0); NULL if that is left to its default. */
+AstNode *routine_output_argument(const Statement *call, uint32_t column);
+
+/* For CREATE FUNCTION: compiles the routine to find its errors. Their positions are in its source. */
+STATUS routine_validate(Session *s, Oid oid);
 
 /*
  * Calls a function that RETURNS trigger, compiled for `table`. EXECUTE is not asked for: CREATE TRIGGER has done that.

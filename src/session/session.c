@@ -321,7 +321,8 @@ static Session *session_new(Engine *e)
                               .statement_len = &own->activity.query_len,
                               .contains = guard_is_enabled()};
     s->cx.guard = &own->guard;
-    s->cx.owner = s;
+    s->cx.owner = s->cx.session = s;
+    u64map_init(&own->routines.cached, &s->budget);
     s->cx.wait_begin = wait_begin;
     s->cx.wait_end = wait_end;
     own->block.savepoints.budget = own->path.budget = own->temp.ends.budget = &s->budget;
@@ -420,6 +421,7 @@ void session_close(Session *s)
     session_close_statement(s, "");
     statements_drop_all(s);
     source_cache_clear(s);
+    routines_done(s);
     free_pools(s);
     u64map_done(&own->statements.map);
     u64map_done(&own->portals.map);

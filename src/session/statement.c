@@ -229,6 +229,11 @@ PhysicalPlan *plan_physical(const Plan *p)
     return p->physical;
 }
 
+const LogicalColumns *plan_columns(const Plan *p)
+{
+    return p->logical->call != NULL ? &p->logical->call->columns : &p->physical->output;
+}
+
 Plan *plan_keep(Plan *p)
 {
     p->references++;
@@ -251,6 +256,7 @@ void plan_env(const Plan *p, ExecEnv *env)
 {
     env->uses = p->logical->uses;
     env->n_uses = p->logical->n_uses;
+    env->vector_size = p->logical->row_by_row ? 1 : env->vector_size;
 }
 
 Status plan_start(Session *s, Plan *p, ExecEnv *env, Exec **out)
@@ -653,7 +659,7 @@ static Status refresh_plan(Session *s, Statement *st)
         if (is_timed) {
             stats_planned(s, st, &begin);
         }
-        if (st->analysed && st->columns != NULL && !same_columns(st->columns, &p->physical->output)) {
+        if (st->analysed && st->columns != NULL && !same_columns(st->columns, plan_columns(p))) {
             plan_drop(s, p);
             Status failed = err_set(&s->error, ST_FEATURE_NOT_SUPPORTED, "cached plan must not change result type");
             err_routine(&s->error, "RevalidateCachedQuery");
@@ -713,7 +719,7 @@ static Status analyse_planned(Session *s, Statement *st)
     TRY(session_prepare(s));
     TRY(refresh_plan(s, st));
     TRY(note_params(s, st, st->plan->logical));
-    const LogicalColumns *output = &st->plan->physical->output;
+    const LogicalColumns *output = plan_columns(st->plan);
     return output->n > 0 ? columns_copy(&s->cx, &st->source->arena, output, &st->columns) : ST_OK;
 }
 
@@ -744,7 +750,7 @@ Status statement_analyse(Session *s, Statement *st)
     if (st->analysed || st->tree == NULL) {
         return ST_OK;
     }
-    TRY(tree_is_planned(st->tree) ? analyse_planned(s, st) : analyse_command(s, st));
+    TRY(tree_is_planned(st->tree) || st->tree->tag == AST_CALL_STMT ? analyse_planned(s, st) : analyse_command(s, st));
     st->analysed = true;
     return ST_OK;
 }

@@ -164,7 +164,7 @@ static void roll_back(Session *s)
     s->own->path_serial += b->types_changed; /* plans may have been made with them */
     if (b->defined) {
         source_cache_clear(s);
-        s->own->names_are_old = true; /* schemas of the path may be back, or gone */
+        s->own->routines.is_stale = s->own->names_are_old = true; /* schemas of the path may be back, or gone */
     }
     ended(s, false);
 }
@@ -512,7 +512,7 @@ static Status rollback_to(Session *s, Str name, const Portal *p)
     s->own->path_serial += b->types_changed;
     if (b->defined) {
         source_cache_clear(s);
-        s->own->names_are_old = true; /* schemas of the path may be back, or gone */
+        s->own->routines.is_stale = s->own->names_are_old = true; /* schemas of the path may be back, or gone */
     }
     b->read_only = b->savepoints.v[at].read_only;
     forget_savepoints(s, at + 1);

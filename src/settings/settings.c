@@ -748,6 +748,27 @@ void settings_rollback_to(SessionSettings *s, uint32_t level)
     s->level = level;
 }
 
+size_t settings_mark(const SessionSettings *s)
+{
+    return s->undo.n;
+}
+
+void setting_end_local(SessionSettings *s, Str name, size_t mark)
+{
+    const SettingId id = setting_find(name);
+    const uint32_t cell = id != SETTING_COUNT ? s->slot[id] - 1u : custom_find(s, name);
+    for (size_t i = s->undo.n; i-- > mark;) {
+        Undo *u = &s->undo.v[i];
+        if (u->cell == cell && !u->is_local) {
+            return;
+        }
+        if (u->cell == cell) {
+            restore(s, u);
+            memmove(u, u + 1, (--s->undo.n - i) * sizeof *u);
+        }
+    }
+}
+
 void settings_commit(SessionSettings *s)
 {
     /* From the newest on: local values go; the first that is not local is what stays, and whatever it replaced is forgotten. */

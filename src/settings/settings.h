@@ -157,6 +157,12 @@ void settings_begin_level(SessionSettings *s, uint32_t level); /* entering `leve
 void settings_rollback_to(SessionSettings *s, uint32_t level); /* undoes what was done at levels above `level` */
 void settings_commit(SessionSettings *s);                      /* SET LOCAL ends; level 0 */
 /* (ROLLBACK is settings_rollback_to(s, 0).) */
+/*
+ * For a function's SET clause: takes back the SET LOCALs of one parameter since the mark, in the same transaction. After a
+ * plain SET of it since the mark, its value stays.
+ */
+size_t settings_mark(const SessionSettings *s);
+void setting_end_local(SessionSettings *s, Str name, size_t mark);
 
 /* Reported parameters whose value differs from the last one told; false: no more. At first all of them are told. */
 bool settings_next_report(SessionSettings *s, const char **out_name, StrBuf *out_value); /* appends the value */

@@ -8,6 +8,7 @@
 #include "types/kernels.h"
 #include "types/numeric/num_kernels.h"
 #include "types/numeric/numeric.h"
+#include "types/user_fn.h"
 
 const SessionFacts session_facts_default = {
     .date_style = DATESTYLE_ISO, .date_order = DATEORDER_MDY, .extra_float_digits = 1};
@@ -48,6 +49,12 @@ static void resolve_default(FnCall *call)
 Status fn_resolve(const Registry *r, const FnRow *fn, const ValueType *args, unsigned nargs, Oid result_oid, Error *err,
                   FnCall *out_call)
 {
+    const UserFn *u = user_fn(fn);
+    if (u != NULL && u->quantified != NULL) {
+        const Status st = array_any_resolve(r, u->quantified, &args[0], &args[1], u->is_for_all, err, out_call);
+        out_call->fn = fn;
+        return st;
+    }
     const KernelDef *def = registry_kernel(r, fn);
     if (def == NULL) {
         return not_implemented(err, fn);
@@ -63,6 +70,9 @@ Status fn_resolve(const Registry *r, const FnRow *fn, const ValueType *args, uns
         st = def->resolve(&call, err);
     } else {
         resolve_default(&call);
+    }
+    if (u != NULL) {
+        call.result.domain = u->result.domain;
     }
     if (st == ST_OK) {
         *out_call = call;

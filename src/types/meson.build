@@ -51,6 +51,7 @@ types_sources = files(
   'agg/agg_pair.c',
   'agg/agg_range.c',
   'agg/agg_sum.c',
+  'agg/agg_user.c',
   'array/array.c',
   'array/array_fn.c',
   'array/array_io.c',

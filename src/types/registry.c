@@ -389,42 +389,60 @@ static uint64_t src_hash(const char *src)
     return h ^ h >> 32;
 }
 
-/* An open-addressing table from prosrc to the definition, needed only while joining. */
-typedef struct SrcTable {
-    const KernelDef **slots;
-    size_t capacity; /* power of two */
-} SrcTable;
-
-static const KernelDef **src_slot(const SrcTable *t, const char *src)
+static const KernelDef **src_slot(const Registry *r, const char *src)
 {
-    size_t i = src_hash(src) & (t->capacity - 1);
-    while (t->slots[i] != NULL && strcmp(t->slots[i]->src, src) != 0) {
-        i = (i + 1) & (t->capacity - 1);
+    size_t i = src_hash(src) & (r->src_capacity - 1);
+    while (r->by_src[i] != NULL && strcmp(r->by_src[i]->src, src) != 0) {
+        i = (i + 1) & (r->src_capacity - 1);
     }
-    return &t->slots[i];
+    return &r->by_src[i];
+}
+
+/* The table stays at most half full. */
+static bool reserve_kernels(Registry *r, size_t count)
+{
+    const Registry old = *r;
+    size_t capacity = 4096;
+    while (capacity < 2 * count) {
+        capacity *= 2;
+    }
+    if (capacity <= old.src_capacity) {
+        return true;
+    }
+    const KernelDef **slots = mem_alloc0(r->budget, capacity * sizeof *slots);
+    if (slots == NULL) {
+        return false;
+    }
+    r->by_src = slots;
+    r->src_capacity = capacity;
+    for (size_t i = 0; i < old.src_capacity; i++) {
+        if (old.by_src[i] != NULL) {
+            *src_slot(r, old.by_src[i]->src) = old.by_src[i];
+        }
+    }
+    mem_free(r->budget, old.by_src, old.src_capacity * sizeof *slots);
+    return true;
 }
 
 STATUS registry_add_kernels(Registry *r, const KernelDef *defs, uint32_t n, Error *err)
 {
-    SrcTable t = {.capacity = 16};
-    while (t.capacity < 2 * (size_t)n) {
-        t.capacity *= 2;
-    }
-    t.slots = mem_alloc0(r->budget, t.capacity * sizeof *t.slots);
-    if (t.slots == NULL) {
+    if (!reserve_kernels(r, r->src_count + n)) {
         return err_set(err, ST_OUT_OF_MEMORY, NULL);
     }
     for (uint32_t i = 0; i < n; i++) {
-        *src_slot(&t, defs[i].src) = &defs[i];
+        const KernelDef **slot = src_slot(r, defs[i].src);
+        r->src_count += *slot == NULL;
+        *slot = &defs[i];
     }
     for (uint32_t i = 0; i < fn_row_count; i++) {
-        const KernelDef *def = *src_slot(&t, fn_rows[i].src);
-        if (def != NULL) {
-            r->fn_kernels[i] = def;
-        }
+        r->fn_kernels[i] = *src_slot(r, fn_rows[i].src);
     }
-    mem_free(r->budget, t.slots, t.capacity * sizeof *t.slots);
     return ST_OK;
+}
+
+const KernelDef *registry_kernel_named(const Registry *r, const char *src)
+{
+    return *src_slot(r, src);
 }
 
 Status registry_init(Registry *r, Budget *budget, Error *err)
@@ -459,6 +477,9 @@ void registry_done(Registry *r)
         mem_free(r->budget, r->fn_srfs, fn_row_count * sizeof *r->fn_srfs);
         r->fn_srfs = NULL;
     }
+    mem_free(r->budget, r->by_src, r->src_capacity * sizeof *r->by_src);
+    r->by_src = NULL;
+    r->src_capacity = r->src_count = 0;
 }
 
 void registry_add_srfs(Registry *r, const SrfDef *defs, uint32_t n)
@@ -472,6 +493,9 @@ void registry_add_srfs(Registry *r, const SrfDef *defs, uint32_t n)
 
 const KernelDef *registry_kernel(const Registry *r, const FnRow *row)
 {
+    if (row->oid >= OID_FIRST_NORMAL) {
+        return registry_kernel_named(r, row->src);
+    }
     ASSERT(row >= fn_rows && row < fn_rows + fn_row_count);
     return r->fn_kernels[row - fn_rows];
 }

@@ -44,7 +44,7 @@ typedef struct TypeRow {
     const char *subscript;
 } TypeRow;
 
-enum { FN_STRICT = 1, FN_RETSET = 2, FN_LEAKPROOF = 4 };
+enum { FN_STRICT = 1, FN_RETSET = 2, FN_LEAKPROOF = 4, FN_USER = 8 /* it is a UserFn (user_fn.h) */ };
 enum { FN_ARGS_MAX = 100 };
 enum { OID_FIRST_OWN = 15000 }; /* built-in objects that PostgreSQL does not have start here */
 
@@ -196,6 +196,9 @@ typedef struct Registry {
     Budget *budget;
     const KernelDef **fn_kernels; /* by row number of fn_rows; NULL = not implemented */
     const SrfDef **fn_srfs;       /* likewise */
+    const KernelDef **by_src;     /* all kernels, in an open-addressing table by their `src` */
+    size_t src_capacity, src_count;
+    const SrfDef *routine_srf; /* of users' routines that return sets; NULL = they cannot run */
 } Registry;
 
 /* Joins facts with the kernels of this module. */
@@ -206,6 +209,7 @@ STATUS registry_add_kernels(Registry *r, const KernelDef *defs, uint32_t n, Erro
 /* Set-returning functions of modules above, as registry_add_kernels. */
 void registry_add_srfs(Registry *r, const SrfDef *defs, uint32_t n);
 const KernelDef *registry_kernel(const Registry *r, const FnRow *row); /* NULL = not implemented */
+const KernelDef *registry_kernel_named(const Registry *r, const char *src);
 
 /* ---- types ---- */
 

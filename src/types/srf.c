@@ -8,6 +8,7 @@
 #include "types/kernels.h"
 #include "types/numeric/num_kernels.h"
 #include "types/srf_rows.h"
+#include "types/user_fn.h"
 
 typedef struct SrfCell {
     uint8_t bytes[16] VALUE_ALIGNED;
@@ -442,6 +443,27 @@ const SrfDef *srf_find(const Registry *r, Oid fn)
     return NULL;
 }
 
+const SrfDef *srf_of(const Registry *r, const FnRow *fn)
+{
+    const UserFn *u = user_fn(fn);
+    if (u != NULL && user_fn_has_body(u)) {
+        return r->routine_srf;
+    }
+    for (uint32_t i = 0; u != NULL && i < fn_row_count; i++) { /* LANGUAGE internal: a fixed number, while binding */
+        if (strcmp(fn_rows[i].src, fn->src) == 0) {
+            return srf_find(r, fn_rows[i].oid);
+        }
+    }
+    return srf_find(r, fn->oid);
+}
+
+void srf_end(SrfState *s)
+{
+    if (s != NULL && s->def->end != NULL) {
+        s->def->end(s);
+    }
+}
+
 void srf_call(const SrfDef *def, const FnRow *fn, const ValueType *args, unsigned nargs, Oid result_oid, FnCall *out)
 {
     (void)def;
@@ -449,6 +471,7 @@ void srf_call(const SrfDef *def, const FnRow *fn, const ValueType *args, unsigne
                     .nargs = (uint16_t)nargs,
                     .strict = (fn->flags & FN_STRICT) != 0,
                     .result = value_type_of(result_oid)};
+    out->result.domain = user_fn(fn) != NULL ? user_fn(fn)->result.domain : 0;
     for (unsigned i = 0; i < nargs && i < FN_CALL_ARGS; i++) {
         out->args[i] = value_type_of(args[i].oid);
         out->args[i].typmod = args[i].typmod;

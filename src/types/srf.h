@@ -30,6 +30,8 @@ struct SrfDef {
     Status (*rows)(FnCtx *fx, SrfState *state, const void *const *values); /* instead of the two above */
     /* Instead of `next`, for rows of several columns: *out_values as for srf_add, until the next call. ST_END after the last. */
     Status (*next_row)(FnCtx *fx, SrfState *state, const void *const **out_values);
+    /* Releases what `start` has acquired outside the arena; srf_end calls it. May be NULL. */
+    void (*end)(SrfState *state);
 };
 
 /* Is it called as a set-returning function: one that returns a set, or a single row of several columns? */
@@ -38,6 +40,7 @@ static inline bool fn_gives_rows(const FnRow *fn)
     return (fn->flags & FN_RETSET) != 0 || (fn->rettype == OID_RECORD && fn->all_args != NULL);
 }
 const SrfDef *srf_find(const Registry *r, Oid fn); /* NULL = not implemented */
+const SrfDef *srf_of(const Registry *r, const FnRow *fn); /* the same, also for the functions of users */
 /*
  * The columns that a call (of fn_resolve or srf_call) delivers: its OUT arguments, or one. Fills up to `max` types and names
  * (pieces of fn->arg_names; empty = the function's own name); returns how many there are.
@@ -51,5 +54,7 @@ STATUS srf_start(FnCtx *fx, const FnCall *call, const SrfDef *def, const void *c
                  SrfState **out_state);
 /* Fills rows 0..*out_n-1 of out[0..columns-1] (vec_reset by the caller); *out_n == 0 at the end. capacity > 0. */
 STATUS srf_next(FnCtx *fx, SrfState *state, Vector *const *out, uint32_t capacity, uint32_t *out_n);
+/* Before the state's arena is reset. NULL is allowed. */
+void srf_end(SrfState *state);
 
 #endif

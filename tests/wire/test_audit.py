@@ -243,8 +243,8 @@ def values_and_passwords_stay_out():
 def a_body_in_another_language_stays_out():
     new = Since(shared)
     sql = 'create function f() returns text as $$ return "key" # comment $$ language plpython3u'
-    assert state(shared.connect(), sql) == "0A000"
-    assert new()[-1] == ("ddl", "create function f() returns text as $1", "0A000")
+    assert state(shared.connect(), sql) == "42704"
+    assert new()[-1] == ("ddl", "create function f() returns text as $1", "42704")
 
 
 def names_stay_text():

@@ -5,7 +5,7 @@
  * implicit casts are not in it, so binding the text again (modify.c) gives the same tree. Objects that are values of it ('s'::regclass) are
  * stored by OID: they may be renamed.
  */
-#include "bind/bind_int.h"
+#include "bind/routine/routine_int.h"
 #include "expr/deparse.h"
 #include "expr/fold.h"
 
@@ -185,6 +185,7 @@ static Status column_name(void *arg, const Expr *column, StrBuf *out)
 typedef struct Objects {
     BIND_VEC(Oid) relations;
     BIND_VEC(Oid) types;
+    BIND_VEC(CatAddress) routines;
     Binder *b;
     Status status;
 } Objects;
@@ -201,6 +202,16 @@ static void note_type(Objects *o, Oid type)
     }
 }
 
+static void note_routine(Objects *o, const ExprCall *call)
+{
+    const UserFn *u = user_fn(call->call.fn);
+    const Oid oper = u != NULL ? u->oper : call->oper, fn = call->call.fn != NULL ? call->call.fn->oid : 0;
+    const CatAddress routine = {cat_table_defs[oper != 0 ? CAT_pg_operator : CAT_pg_proc].oid, oper != 0 ? oper : fn, 0};
+    if (routine.oid >= OID_FIRST_NORMAL && o->status == ST_OK) {
+        o->status = PUSH(o->b, &o->routines, routine);
+    }
+}
+
 static ExprVisit note_objects(void *arg, const Expr *e)
 {
     Objects *o = arg;
@@ -211,6 +222,9 @@ static ExprVisit note_objects(void *arg, const Expr *e)
     }
     if (type >= OID_FIRST_NORMAL && e->kind != EXPR_COLUMN) { /* columns depend on their types themselves */
         note_type(o, type);
+    }
+    if (e->kind == EXPR_CALL || e->kind == EXPR_ANY_ALL || e->kind == EXPR_DISTINCT || e->kind == EXPR_NULLIF) {
+        note_routine(o, e->u.call);
     }
     return EXPR_DESCEND;
 }
@@ -223,6 +237,8 @@ static Status used_objects(Binder *b, const Expr *e, BindDefinition *out)
     out->n_relations = o.relations.n;
     out->types = o.types.v;
     out->n_types = o.types.n;
+    out->routines = o.routines.v;
+    out->n_routines = o.routines.n;
     return o.status;
 }
 
@@ -230,7 +246,7 @@ static Status field_text(const Binder *b, const Expr *field, bool stored, StrBuf
 {
     const BindCatalog *c = b->env->catalog;
     const ValueType *row = &field->args[0]->type;
-    if (c->composite == NULL || !type_is_composite(row)) {
+    if ((c->composite == NULL || !type_is_composite(row)) && routine_columns_of(b, field->args[0]) == NULL) {
         return err_set(b->cx->err, ST_FEATURE_NOT_SUPPORTED, "a field of a row has no text");
     }
     return bind_field_text(b, field, stored, out);
@@ -387,6 +403,36 @@ Status bind_domain_definition(Ctx *cx, const BindEnv *env, const ValueType *base
     binder_init(&b, cx, env, &frame);
     *out = (BindDefinition){0};
     return in_characters(cx, env, domain_definition(&b, base, name, is_default, node, out));
+}
+
+/* ---- defaults of parameters ---- */
+
+static Status parameter_default(Binder *b, const ValueType *type, AstNode *node, BindDefinition *out)
+{
+    Scope *none = scope_new(b, NULL);
+    const Expr *e = NULL;
+    TRY(none != NULL ? bind_expr_at(b, none, node, PLACE_DEFAULT, &e) : ST_OUT_OF_MEMORY);
+    out->expr = e;
+    const bool stays = bind_is_polymorphic(type->oid) && coerce_possible(e->type.oid, type->oid, COERCE_ASSIGNMENT);
+    const Status st =
+        stays ? ST_OK : coerce_expr(&b->c, e, type, COERCE_ASSIGNMENT, EXPR_FORM_CAST_IMPLICIT, -1, &out->expr);
+    if (st == ST_NOT_FOUND) {
+        return bind_error(b, expr_leftmost(e), ST_DATATYPE_MISMATCH,
+                          "argument of DEFAULT must be type %s, not type %s", type_text(type_declared(type)).s,
+                          type_text(type_declared(&e->type)).s);
+    }
+    TRY(st);
+    TRY(used_objects(b, out->expr, out));
+    return stored_text(b, out);
+}
+
+Status bind_parameter_default(Ctx *cx, const BindEnv *env, const ValueType *type, AstNode *node, BindDefinition *out)
+{
+    Binder b;
+    Frame frame = {0};
+    binder_init(&b, cx, env, &frame);
+    *out = (BindDefinition){0};
+    return in_characters(cx, env, parameter_default(&b, type, node, out));
 }
 
 /* ---- arguments of EXECUTE ---- */

@@ -121,6 +121,19 @@ static bool all_unnest(const FromNote *n)
     return all;
 }
 
+/* A column definition list. */
+static Status put_definitions(Text *t, const RangeItem *item, const RecordFields *columns)
+{
+    for (uint32_t i = 0; i < columns->n; i++) {
+        strbuf_puts(t->out, i == 0 ? "(" : ", ");
+        text_ident(t, item->text->columns[i]);
+        strbuf_putc(t->out, ' ');
+        TRY(expr_deparse_type(t->b->cx, &columns->types[i], t->form->hooks, t->out));
+    }
+    strbuf_putc(t->out, ')');
+    return ST_OK;
+}
+
 static Status put_function(Text *t, const AstRangeFunction *r, const FromNote *n)
 {
     bool lateral = r->lateral;
@@ -136,8 +149,12 @@ static Status put_function(Text *t, const AstRangeFunction *r, const FromNote *n
     }
     strbuf_puts(t->out, unnest || rows ? ")" : "");
     strbuf_puts(t->out, r->ordinality ? " WITH ORDINALITY" : "");
-    put_alias(t, n->item, true);
-    return ST_OK;
+    if (r->column_defs.count == 0) {
+        put_alias(t, n->item, true);
+        return ST_OK;
+    }
+    put_alias(t, n->item, false);
+    return put_definitions(t, n->item, &user_fn(n->calls[0]->u.call->call.fn)->columns);
 }
 
 static Status put_join(Text *t, const AstJoinExpr *j, const FromNote *n)

@@ -3,6 +3,7 @@
  */
 #include <stdio.h>
 
+#include "bind/routine/routine_int.h"
 #include "bind/stored/query_text_int.h"
 #include "parse/deparse.h"
 
@@ -104,7 +105,7 @@ static Status put_field_name(void *arg, const Expr *field, StrBuf *out)
     const Text *t = arg;
     const BindCatalog *c = t->b->env->catalog;
     const ValueType *row = &field->args[0]->type;
-    if (c->composite == NULL || !type_is_composite(row)) {
+    if ((c->composite == NULL || !type_is_composite(row)) && routine_columns_of(t->b, field->args[0]) == NULL) {
         return bind_unsupported(t->b, field->location, "a field of this record in a view");
     }
     TRY(bind_note_field(t->b, field));

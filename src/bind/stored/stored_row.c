@@ -24,6 +24,9 @@ Status bind_note_field(Binder *b, const Expr *field)
 {
     ExprAttributes a;
     const Oid composite = field->args[0]->type.domain;
+    if (composite == 0) { /* a routine's output parameter */
+        return ST_OK;
+    }
     TRY(bind_attributes(b, composite, &a));
     const BindField read = {composite, a.numbers[field->u.number]};
     for (uint32_t i = 0; i < b->fields.n; i++) {

@@ -9,6 +9,7 @@ typedef struct Relations {
     Binder *b;
     BIND_VEC(Oid) oids;
     BIND_VEC(Oid) types; /* of users */
+    BIND_VEC(CatAddress) routines;
 } Relations;
 
 /*
@@ -23,6 +24,10 @@ static Status note_value(void *arg, FnCtx *fx, Oid reg_type, Oid object, StrBuf 
     *out_found = false;
     if (reg_type == OID_REGTYPE && object >= OID_FIRST_NORMAL) {
         return PUSH(r->b, &r->types, object);
+    }
+    if ((reg_type == OID_REGPROCEDURE || reg_type == OID_REGOPERATOR) && object >= OID_FIRST_NORMAL) {
+        const CatAddress routine = {cat_table_defs[reg_type == OID_REGOPERATOR ? CAT_pg_operator : CAT_pg_proc].oid, object, 0};
+        return PUSH(r->b, &r->routines, routine);
     }
     return reg_type == OID_REGCLASS ? PUSH(r->b, &r->oids, object) : ST_OK;
 }
@@ -80,6 +85,8 @@ static Status define(Binder *b, AstNode *query, BindView *out)
                       .n_types = used.types.n,
                       .fields = b->fields.v,
                       .n_fields = b->fields.n,
+                      .routines = used.routines.v,
+                      .n_routines = used.routines.n,
                       .keys = b->keys.v,
                       .n_keys = b->keys.n,
                       .uses = b->uses.v,

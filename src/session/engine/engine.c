@@ -462,6 +462,9 @@ static Status open_parts(Ctx *cx, Engine *e, const EngineOptions *o)
         st = sysinfo_register(&e->registry, cx->err);
     }
     if (st == ST_OK) {
+        st = routines_register(&e->registry, cx->err);
+    }
+    if (st == ST_OK) {
         st = tz_cache_new(&e->budget, NULL, cx->err, &e->zones);
     }
     if (st == ST_OK) {

@@ -49,6 +49,9 @@ void notify_hub_init(NotifyHub *hub, Budget *budget);
 void notify_hub_start(NotifyHub *hub, TxnSystem *txns, size_t limit_bytes); /* before the first session */
 void notify_hub_done(NotifyHub *hub);
 
+/* routine/invoke.c: the kernels that call users' routines. */
+STATUS routines_register(Registry *registry, Error *err);
+
 struct Engine {
     Budget budget; /* memory_limit and, beside it, the buffer pool */
     Log *log;
@@ -63,6 +66,7 @@ struct Engine {
     const CommandDef *commands[AST_TAG_COUNT]; /* by tag; NULL = not known */
     const CopyOps *copy;
     const DdlOps *ddl;
+    const struct Language *const *languages;
     Registry registry;
     TzCache *zones;
     SessionFacts index_facts; /* under which indexes compute their keys */

@@ -4,6 +4,7 @@
  * Families share a state. Sums and what is made of them stand in agg_sum.c, functions that keep every row in agg_list.c.
  */
 #include "types/agg/agg_int.h"
+#include "types/user_fn.h"
 #include "types/io.h"
 #include "types/text/collator.h"
 
@@ -260,7 +261,9 @@ Status agg_resolve(const FnRow *fn, const ValueType *args, unsigned nargs, Oid r
     }
     const AggRow *row = agg_row(fn->oid);
     const AggDef *def = row != NULL && row->kind == 'n' ? AGG_FIND(count_defs, fn->name) : NULL;
-    if (row != NULL && row->kind == 'o' && nargs >= 1) {
+    if (user_fn(fn) != NULL) {
+        def = agg_user_find(&c);
+    } else if (row != NULL && row->kind == 'o' && nargs >= 1) {
         def = agg_ordered_find(fn->name, &c);
     } else if (def == NULL && nargs >= 1 && row != NULL && row->kind == 'n') {
         def = agg_sum_find(fn->name, &c);

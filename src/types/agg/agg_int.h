@@ -76,6 +76,7 @@ Status agg_bytes_load(FnCtx *fx, const AggCall *c, Arena *arena, Str bytes, void
 const AggDef *agg_sum_find(const char *name, AggCall *c);     /* sums, averages, variances: agg_sum.c */
 const AggDef *agg_list_find(const char *name, AggCall *c);    /* string_agg, array_agg: agg_list.c */
 const AggDef *agg_ordered_find(const char *name, AggCall *c); /* of ordered sets: agg_ordered.c */
+const AggDef *agg_user_find(AggCall *c);                      /* of a UserFn: agg_user.c */
 const AggDef *agg_json_find(const char *name);                /* agg_json.c */
 const AggDef *agg_range_find(const char *name);               /* agg_range.c */
 const AggDef *agg_pair_find(const char *name);                /* of two numbers: agg_pair.c */

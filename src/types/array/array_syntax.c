@@ -3,6 +3,7 @@
  */
 #include "types/array/array.h"
 #include "types/kernels.h"
+#include "types/user_fn.h"
 
 /* ---- casts ---- */
 
@@ -415,7 +416,8 @@ KERNEL_FN(k_array_any)
     ValueType elem = value_type_of(type_element(outer->args[1].oid));
     ValueType pair[2] = {outer->args[0], elem};
     bool all = outer->aux[1] != 0;
-    Status st = fn_resolve(outer->registry, fn_by_oid((Oid)outer->aux[0]), pair, 2, OID_BOOL, fx->cx->err, &inner);
+    const FnRow *fn = outer->fn != NULL ? user_fn(outer->fn)->quantified : fn_by_oid((Oid)outer->aux[0]);
+    Status st = fn_resolve(outer->registry, fn, pair, 2, OID_BOOL, fx->cx->err, &inner);
     if (st != ST_OK) {
         return st;
     }

@@ -40,7 +40,7 @@ static void texts(void **state)
     SQL(q, "SELECT 'é', nosuch", "ERROR 42703: column \"nosuch\" does not exist at 13\n");
     SQL(q, "SELECT 1/0", "ERROR 22012: division by zero\n");
     SQL(q, "SELECT * FROM nosuch.t", "ERROR 42P01: relation \"nosuch.t\" does not exist at 15\n");
-    SQL(q, "CALL x()", "ERROR 0A000: CALL is not supported\n");
+    SQL(q, "CALL x()", "ERROR 42883: procedure x() does not exist at 6\n");
     /* What asyncpg sends before it reuses a connection. */
     SQL(q, "CLOSE ALL; UNLISTEN *; RESET ALL;", "CLOSE CURSOR ALL\nUNLISTEN\nRESET\n");
 }

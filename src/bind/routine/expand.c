@@ -1,0 +1,363 @@
+/*
+ * bind/routine/expand.c: the body of a function in SQL in place of its call (inline_function,
+ * inline_set_returning_function), so that the planner sees through it.
+ *
+ * Only a statement that is to be planned inlines, and only where nobody can tell: each argument is evaluated as often as
+ * before or is cheap, NULL arguments give what STRICT says, and the body is no more volatile than declared. A function that
+ * an index uses is never inlined, because queries must look like the index's key.
+ */
+#include "bind/routine/routine_int.h"
+#include "os/thread.h"
+
+enum { CHEAP_NODES = 10 };
+
+typedef struct Body {
+    const UserFn *fn;
+    AstSelectStmt *query;
+    bool is_stored; /* a RETURN or BEGIN ATOMIC body */
+} Body;
+
+/* ---- finding the body ---- */
+
+static Status is_indexed(Binder *b, Oid function, bool *out)
+{
+    CatDependency *users = NULL;
+    uint32_t n = 0;
+    const Oid class_id = cat_table_defs[CAT_pg_proc].oid;
+    TRY(catalog_dependents(b->cx, b->c.view, (CatAddress){class_id, function, 0}, &users, &n));
+    *out = false;
+    for (uint32_t i = 0; i < n; i++) {
+        *out |= users[i].object.class_id == cat_table_defs[CAT_pg_class].oid && users[i].object.sub == 0;
+    }
+    return ST_OK;
+}
+
+/* A call that may not run stays a call, which fails if it is reached. */
+static Status may_execute(Binder *b, const HeapValue *row, bool *out)
+{
+    const Status st = catalog_may_execute(b->cx, b->c.view, row);
+    *out = st == ST_OK;
+    if (st == ST_INSUFFICIENT_PRIVILEGE) {
+        err_clear(b->cx->err);
+        return ST_OK;
+    }
+    return st;
+}
+
+static bool is_being_inlined(const Binder *b, Oid function)
+{
+    const InlinedArgs *outer = b->inlined;
+    while (outer != NULL && outer->function != function) {
+        outer = outer->outer;
+    }
+    return outer != NULL;
+}
+
+static Status parse_body(Binder *b, const HeapValue *row, Body *io)
+{
+    AstStmtList *list = NULL;
+    io->is_stored = row[pg_proc_prosqlbody].state == HEAP_PRESENT;
+    const Str source = cat_get_str(&row[io->is_stored ? pg_proc_prosqlbody : pg_proc_prosrc]);
+    const Str text = {arena_strndup(b->c.b.arena, source.p, source.len), source.len};
+    if (text.p == NULL) {
+        return ctx_nomem(b->cx, source.len);
+    }
+    const Status st = parse_sql(io->is_stored ? &parse_stored : NULL, b->cx, text.p, text.len, &list);
+    if (st == ST_SYNTAX_ERROR) { /* the call reports it, with its context */
+        err_clear(b->cx->err);
+        return ST_OK;
+    }
+    TRY(st);
+    if (list->count == 1 && list->items[0].stmt->tag == AST_SELECT_STMT) {
+        io->query = (AstSelectStmt *)list->items[0].stmt;
+    }
+    return ST_OK;
+}
+
+/* out->query stays NULL unless the body is one SELECT that may be inlined. */
+static Status find_body(Binder *b, const UserFn *u, Body *out)
+{
+    const HeapValue key = cat_oid(u->row.oid);
+    CatRow row;
+    bool allowed = false, indexed = false;
+    *out = (Body){.fn = u};
+    if (!b->inlines || u->language != OID_LANGUAGE_SQL || u->switches_context || u->result.oid == OID_VOID ||
+        is_being_inlined(b, u->row.oid)) {
+        return ST_OK;
+    }
+    TRY(cat_find_one(b->cx, b->c.view, pg_proc_oid_index, &key, 1, &row));
+    TRY(row.values != NULL ? may_execute(b, row.values, &allowed) : ST_OK);
+    TRY(allowed ? is_indexed(b, u->row.oid, &indexed) : ST_OK);
+    return allowed && !indexed ? parse_body(b, row.values, out) : ST_OK;
+}
+
+/* ---- binding it ---- */
+
+static Status add_item(Binder *b, Scope *s, const char *name, const char *const *names, const Expr *const *values,
+                       uint32_t n, bool columns_visible)
+{
+    RangeItem *item = ARENA_NEW(b->c.b.arena, RangeItem);
+    RangeColumn *columns = ARENA_ARRAY(b->c.b.arena, RangeColumn, n + 1U);
+    if (item == NULL || columns == NULL) {
+        return ctx_nomem(b->cx, sizeof *item);
+    }
+    for (uint32_t i = 0; i < n; i++) {
+        columns[i] = (RangeColumn){.name = names[i] != NULL ? names[i] : "", .expr = values[i]};
+    }
+    *item = (RangeItem){.name = name, .columns = columns, .n_columns = n};
+    const ScopeEntry entry = {.item = item, .table_visible = true, .columns_visible = columns_visible};
+    return PUSH(b, &s->names, entry);
+}
+
+Status routine_argument_scope(Binder *b, const UserFn *u, const Expr *const *args, Scope **out)
+{
+    const char *names[FN_ARGS_MAX];
+    Scope *s = scope_new(b, NULL);
+    uint32_t n = 0;
+    if (s == NULL) {
+        return ST_OUT_OF_MEMORY;
+    }
+    for (uint32_t i = 0; i < u->n_params; i++) {
+        if (routine_mode_is_input(u->params[i].mode)) {
+            names[n++] = u->params[i].name;
+        }
+    }
+    TRY(add_item(b, s, u->row.name, names, args, n, true));
+    for (uint32_t i = 0; i < n; i++) {
+        const Expr *row = args[i];
+        if (names[i] != NULL && strcmp(names[i], u->row.name) != 0 && type_is_composite(&row->type)) {
+            TRY(bind_open_record(b, &row));
+            TRY(add_item(b, s, names[i], bind_record_names(b, row), row->args, row->nargs, false));
+        }
+    }
+    *out = s;
+    return ST_OK;
+}
+
+/* What the binder was doing outside the body. */
+typedef struct Outside {
+    const InlinedArgs *inlined;
+    uint32_t stored;
+    Oid reader;
+    Coercer c;
+} Outside;
+
+/* A body in a string means what the search path says, and reads with the caller's rights, even inside a view. */
+static Outside enter_body(Binder *b, const Body *body, InlinedArgs *args)
+{
+    const Outside outside = {b->inlined, b->stored, b->reader, b->c};
+    args->function = body->fn->row.oid;
+    args->outer = b->inlined;
+    b->inlined = args;
+    b->stored = body->is_stored;
+    b->reader = 0;
+    b->c.in_stored_node = b->c.params_are_literals = false;
+    b->c.operator_schema = (Str){0};
+    return outside;
+}
+
+static Status leave_body(Binder *b, const Body *body, const Outside *outside, Status st)
+{
+    b->inlined = outside->inlined;
+    b->stored = outside->stored;
+    b->reader = outside->reader;
+    b->c = outside->c;
+    if (st != ST_OK) {
+        b->cx->err->position = 0;
+        err_context(b->cx->err, "SQL function \"%s\" during inlining", body->fn->row.name);
+    }
+    return st;
+}
+
+/* ---- a value ---- */
+
+static Status refuse_subquery(void *arg, AstNode *node)
+{
+    if (node->tag == AST_SUB_LINK || !os_stack_ok(OS_STACK_RESERVE)) {
+        return ST_NOT_FOUND;
+    }
+    return ast_each_child(node, refuse_subquery, arg);
+}
+
+/* The expression of SELECT expression; NULL for any other query. */
+static AstNode *only_expression(const AstSelectStmt *q)
+{
+    const bool is_bare = q->targets.count == 1 && q->from.count == 0 && q->where == NULL && q->with == NULL &&
+                         q->into == NULL && q->distinct.count == 0 && q->group_by.count == 0 && q->having == NULL &&
+                         q->windows.count == 0 && q->order_by.count == 0 && q->limit == NULL && q->offset == NULL &&
+                         q->locking.count == 0;
+    AstNode *value = is_bare ? AST_CAST(q->targets.items[0], ResTarget, RES_TARGET)->value : NULL;
+    if (value == NULL || (value->tag == AST_COLUMN_REF && ((const AstColumnRef *)value)->star)) {
+        return NULL;
+    }
+    const AstList *path = value->tag == AST_INDIRECTION ? &((const AstIndirection *)value)->path : NULL;
+    const bool expands = path != NULL && path->items[path->count - 1]->tag != AST_INDICES &&
+                         path->items[path->count - 1]->tag != AST_STRING;
+    return !expands && refuse_subquery(NULL, value) == ST_OK ? value : NULL;
+}
+
+/* While the body is judged, argument i is the column first + i. */
+typedef struct Uses {
+    const Expr *const *args;
+    ColumnId first;
+    uint32_t n;
+    uint32_t counts[FN_ARGS_MAX];
+    bool is_strict; /* any NULL in it makes it NULL */
+} Uses;
+
+static ExprVisit note_use(void *arg, const Expr *e)
+{
+    Uses *u = arg;
+    if (e->kind == EXPR_COLUMN && e->u.column - u->first < u->n) {
+        u->counts[e->u.column - u->first]++;
+    }
+    const bool passes_null = e->kind == EXPR_COLUMN || e->kind == EXPR_NOT || e->kind == EXPR_COLLATE ||
+                             e->kind == EXPR_FIELD || (e->kind == EXPR_CALL && e->u.call->call.strict);
+    u->is_strict &= passes_null || (e->facts & EXPR_HAS_COLUMN) == 0;
+    return EXPR_DESCEND;
+}
+
+static ExprVisit count_node(void *arg, const Expr *e)
+{
+    uint32_t *n = arg;
+    *n += e->kind == EXPR_CALL && user_fn(e->u.call->call.fn) != NULL ? CHEAP_NODES + 1 : e->nargs > 0;
+    return *n > CHEAP_NODES ? EXPR_STOP : EXPR_DESCEND;
+}
+
+static Status may_be_used(Binder *b, const Expr *arg, uint32_t times, bool *out)
+{
+    uint32_t nodes = 0;
+    TRY(times > 1 ? expr_walk(arg, count_node, &nodes, b->cx->err) : ST_OK);
+    *out = times == 1 || ((arg->facts & (EXPR_HAS_VOLATILE | EXPR_HAS_SUBLINK)) == 0 && nodes <= CHEAP_NODES);
+    return ST_OK;
+}
+
+static Status is_equivalent(Binder *b, const UserFn *u, const Expr *body, Uses *uses, bool *out)
+{
+    const bool is_strict = (u->row.flags & FN_STRICT) != 0;
+    const char volatility = expr_volatility(body);
+    TRY(expr_walk(body, note_use, uses, b->cx->err));
+    *out = (body->facts & (EXPR_HAS_AGGREGATE | EXPR_HAS_WINDOW | EXPR_HAS_SET | EXPR_HAS_SUBLINK)) == 0 &&
+           volatility <= u->row.volatility && (!is_strict || uses->is_strict); /* i < s < v */
+    for (uint32_t i = 0; *out && i < uses->n; i++) {
+        TRY(may_be_used(b, uses->args[i], uses->counts[i], out));
+        *out &= !is_strict || uses->counts[i] > 0;
+    }
+    return ST_OK;
+}
+
+static const Expr *argument_of(void *arg, const Expr *column)
+{
+    const Uses *u = arg;
+    return column->u.column - u->first < u->n ? u->args[column->u.column - u->first] : NULL;
+}
+
+/* *out stays NULL if the expression has joined a function to its query level. */
+static Status bind_value(Binder *b, const UserFn *u, AstNode *node, const Expr *const *stand_ins, const Expr **out)
+{
+    Scope *s = NULL;
+    BindReturn result;
+    const Expr *e = NULL;
+    TRY(routine_argument_scope(b, u, stand_ins, &s));
+    TRY(bind_expr_at(b, s, node, PLACE_SELECT, &e));
+    TRY(coerce_known(&b->c, e, &e));
+    if (s->record_sets.n > 0) {
+        return ST_OK;
+    }
+    TRY(routine_result_of(b, u, &result));
+    return routine_result(b, &result, &e, 1, out);
+}
+
+Status routine_inline(Binder *b, const UserFn *u, const Expr *const *args, int32_t location, const Expr **out)
+{
+    const uint16_t bound_outside = EXPR_HAS_SET | EXPR_HAS_CASE_VALUE | EXPR_HAS_DOMAIN_VALUE;
+    const Expr *stand_ins[FN_ARGS_MAX], *e = NULL;
+    Uses uses = {.args = args, .first = b->owners.n, .n = u->row.nargs, .is_strict = true};
+    bool may = (u->row.flags & FN_RETSET) == 0 && u->result.oid != OID_RECORD;
+    Body body = {0};
+    for (uint32_t i = 0; i < uses.n; i++) {
+        may &= (args[i]->facts & bound_outside) == 0;
+    }
+    TRY(may ? find_body(b, u, &body) : ST_OK);
+    AstNode *node = body.query != NULL ? only_expression(body.query) : NULL;
+    if (node == NULL) {
+        return ST_OK;
+    }
+    for (uint32_t i = 0; i < uses.n; i++) {
+        ColumnId id = 0;
+        TRY(bind_new_column(b, NULL, NULL, "argument", &id));
+        TRY(expr_column(&b->c.b, id, &u->args[i].type, -1, &stand_ins[i]));
+    }
+    InlinedArgs inlined = {.v = stand_ins, .n = uses.n};
+    const Outside outside = enter_body(b, &body, &inlined);
+    TRY(leave_body(b, &body, &outside, bind_value(b, u, node, stand_ins, &e)));
+    may = false;
+    TRY(e != NULL ? is_equivalent(b, u, e, &uses, &may) : ST_OK);
+    if (!may) {
+        return ST_OK;
+    }
+    TRY(expr_substitute(&b->c.b, e, argument_of, &uses, &e));
+    const bool keeps_modifier = u->result.domain == 0 && (e->type.typmod != -1 || e->type.domain != 0);
+    *out = e;
+    return keeps_modifier ? expr_relabel(&b->c.b, e, -1, location, out) : ST_OK;
+}
+
+/* ---- a set ---- */
+
+static Status bind_query(Binder *b, const Body *body, const Expr *const *args, Rows *out)
+{
+    Scope *s = NULL;
+    Targets targets = {0};
+    BindReturn result;
+    Rows rows;
+    bool whole = false;
+    TRY(routine_argument_scope(b, body->fn, args, &s));
+    TRY(bind_select(b, s, &body->query->node, true, &rows));
+    const Expr **values = ARENA_ARRAY(b->c.b.arena, const Expr *, rows.n + 1U);
+    if (values == NULL) {
+        return ctx_nomem(b->cx, rows.n * sizeof *values);
+    }
+    for (uint32_t i = 0; i < rows.n; i++) {
+        TRY(expr_column(&b->c.b, rows.columns[i].id, &rows.columns[i].type, -1, &values[i]));
+    }
+    TRY(routine_result_of(b, body->fn, &result));
+    TRY(routine_result_values(b, &result, values, rows.n, &whole));
+    const bool in_fields = whole && result.type.oid == OID_RECORD;
+    TRY(in_fields ? routine_open_columns(b, &result.columns, &values[0]) : ST_OK);
+    for (uint32_t i = 0; i < (in_fields ? result.columns.n : rows.n); i++) {
+        const Target t = {.expr = in_fields ? values[0]->args[i] : values[i],
+                          .name = result.type.oid == OID_RECORD ? result.columns.names[i] : body->fn->row.name};
+        TRY(PUSH(b, &targets, t));
+    }
+    return bind_project(b, rows.root, &targets, out);
+}
+
+/* A query that changes or locks rows fails in a function that is not volatile, so it must stay in one. */
+static Status refuse_changes(void *arg, AstNode *node)
+{
+    const bool changes = node->tag == AST_INSERT_STMT || node->tag == AST_UPDATE_STMT || node->tag == AST_DELETE_STMT ||
+                         node->tag == AST_LOCKING_CLAUSE || node->tag == AST_INTO_CLAUSE;
+    /* A WITH query is computed once for its statement, whatever the arguments. */
+    if (changes || (node->tag == AST_WITH_CLAUSE && *(const bool *)arg) || !os_stack_ok(OS_STACK_RESERVE)) {
+        return ST_NOT_FOUND;
+    }
+    return ast_each_child(node, refuse_changes, arg);
+}
+
+Status routine_inline_set(Binder *b, const Expr *call, Rows *out)
+{
+    const UserFn *u = call->kind == EXPR_SET ? user_fn(call->u.call->call.fn) : NULL;
+    bool is_correlated = (call->facts & EXPR_HAS_COLUMN) != 0;
+    Body body = {0};
+    if (u == NULL || (u->row.flags & FN_STRICT) != 0 || (call->facts & (EXPR_HAS_VOLATILE | EXPR_HAS_SUBLINK)) != 0 ||
+        (u->result.oid == OID_RECORD && u->result.domain == 0 && u->columns.n == 0)) {
+        return ST_OK;
+    }
+    TRY(find_body(b, u, &body));
+    if (body.query == NULL || refuse_changes(&is_correlated, &body.query->node) != ST_OK) {
+        return ST_OK;
+    }
+    InlinedArgs inlined = {.v = call->args, .n = call->nargs};
+    const Outside outside = enter_body(b, &body, &inlined);
+    return leave_body(b, &body, &outside, bind_query(b, &body, call->args, out));
+}

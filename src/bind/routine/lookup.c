@@ -1,0 +1,192 @@
+/*
+ * bind/routine/lookup.c: which functions, operators and casts of users a name may mean.
+ *
+ * Stored text must mean the same under any search path, and after any renaming. So it names a user's function as
+ * pg_catalog."#OID" and a user's operator as OPERATOR("#OID".+), and its other names are those of built-in objects.
+ * Syntax that has no place for an operator's name (NULLIF, CASE x, USING) finds those on users' types in all schemas.
+ */
+#include <stdlib.h>
+
+#include "bind/routine/routine_int.h"
+
+static bool is_stored(const Coercer *c)
+{
+    return c->in_stored_node || ((const Binder *)c->param_arg)->stored > 0;
+}
+
+/* 0 unless the name is "#" and a number. */
+static Oid stored_oid(Str name)
+{
+    char *end = NULL;
+    const unsigned long oid = name.len > 1 && name.p[0] == '#' ? strtoul(name.p + 1, &end, 10) : 0;
+    return end == name.p + name.len && oid <= UINT32_MAX ? (Oid)oid : 0;
+}
+
+/* The temporary schema is not searched for functions and operators. */
+static uint32_t place_of(const CatView *v, Oid schema)
+{
+    for (uint32_t i = 0; i < v->n_path && schema != v->temp; i++) {
+        if (v->path[i] == schema) {
+            return i;
+        }
+    }
+    return PLACE_NOWHERE;
+}
+
+enum { ANY_SCHEMA = UINT32_MAX };
+
+/* Keeps those in `schema`, or with 0 those on the search path. */
+static Status keep_visible(const Coercer *c, const CatCandidates *all, Oid schema, Visible *io)
+{
+    if (all->n == 0) {
+        return ST_OK;
+    }
+    VisibleRow *rows = ARENA_ARRAY(c->b.arena, VisibleRow, all->n);
+    if (rows == NULL) {
+        return ctx_nomem(c->b.cx, all->n * sizeof *rows);
+    }
+    for (uint32_t i = 0; i < all->n; i++) {
+        const CatCandidate *x = &all->v[i];
+        const uint32_t place = schema == 0                                   ? place_of(c->view, x->schema)
+                               : schema == x->schema || schema == ANY_SCHEMA ? 1
+                                                                             : PLACE_NOWHERE;
+        if (place != PLACE_NOWHERE) {
+            rows[io->n++] = (VisibleRow){x->fn, x->oper, place};
+        }
+    }
+    io->rows = rows;
+    if (schema == 0 && place_of(c->view, OID_PG_CATALOG) != PLACE_NOWHERE) {
+        io->built_in_place = place_of(c->view, OID_PG_CATALOG);
+    }
+    return ST_OK;
+}
+
+static Status only_row(const Coercer *c, const FnRow *fn, const OperRow *oper, Oid oid, Visible *out)
+{
+    const VisibleRow row = {fn, oper, 0};
+    if (fn == NULL && oper == NULL) {
+        return err_set(c->b.cx->err, ST_UNDEFINED_FUNCTION, "function or operator with OID %u does not exist", oid);
+    }
+    *out = (Visible){arena_copy(c->b.arena, &row, sizeof row), 1, PLACE_NOWHERE};
+    return out->rows != NULL ? ST_OK : ctx_nomem(c->b.cx, sizeof row);
+}
+
+Status routine_visible_functions(Binder *b, const AstNames *name, bool stored, Visible *out)
+{
+    const Coercer *c = &b->c;
+    const Str last = name->items[name->count - 1], schema = name->count > 1 ? name->items[name->count - 2] : (Str){0};
+    const bool in_catalog = schema.p != NULL && str_eq(schema, STR_LIT("pg_catalog"));
+    const Oid oid = stored && in_catalog ? stored_oid(last) : 0;
+    CatCandidates all;
+    Oid in = in_catalog ? OID_PG_CATALOG : 0;
+    *out = (Visible){.built_in_place = schema.p == NULL || in_catalog ? 0 : PLACE_NOWHERE};
+    if (oid != 0) {
+        const FnRow *fn = NULL;
+        TRY(catalog_routine(b->cx, c->view, oid, &fn));
+        return only_row(c, fn, NULL, oid, out);
+    }
+    if (c->view == NULL || (schema.p == NULL && (stored || b->stored > 0))) {
+        return ST_OK;
+    }
+    TRY(schema.p != NULL && !in_catalog ? catalog_schema(b->cx, c->view, schema, &in) : ST_OK);
+    TRY(catalog_routines_named(b->cx, c->view, last, &all));
+    return keep_visible(c, &all, in, out);
+}
+
+Status overload_visible_operators(const Coercer *c, const char *name, Oid left, Oid right, Visible *out)
+{
+    const Str schema = c->operator_schema;
+    CatCandidates all;
+    Oid in = 0;
+    *out = (Visible){0};
+    if (c->view == NULL) {
+        return ST_OK;
+    }
+    const Oid oid = is_stored(c) && schema.p != NULL ? stored_oid(schema) : 0;
+    if (oid != 0) {
+        const OperRow *oper = NULL;
+        TRY(catalog_operator(c->b.cx, c->view, oid, &oper));
+        return only_row(c, NULL, oper, oid, out);
+    }
+    if (schema.p != NULL && str_eq(schema, STR_LIT("pg_catalog"))) {
+        in = OID_PG_CATALOG;
+    } else if (schema.p != NULL) {
+        TRY(catalog_schema(c->b.cx, c->view, schema, &in));
+        out->built_in_place = PLACE_NOWHERE;
+    } else if (is_stored(c)) {
+        const bool of_users = (left >= OID_FIRST_NORMAL && left < OID_ENUM_FIRST) ||
+                              (right >= OID_FIRST_NORMAL && right < OID_ENUM_FIRST);
+        if (!of_users) {
+            return ST_OK;
+        }
+        in = ANY_SCHEMA;
+    }
+    TRY(catalog_operators_named(c->b.cx, c->view, str_from(name), &all));
+    return keep_visible(c, &all, in, out);
+}
+
+/* ---- casts ---- */
+
+static int by_types(const void *key, const void *item)
+{
+    const CastRow *a = key, *b = item;
+    return a->source != b->source ? (a->source > b->source) - (a->source < b->source)
+                                  : (a->target > b->target) - (a->target < b->target);
+}
+
+/* As in PostgreSQL, a domain has the casts of its base type. */
+static Oid cast_type(const ValueType *t)
+{
+    return type_is_composite_or_array(t) ? t->domain : t->oid;
+}
+
+Status coerce_find_user_cast(const Coercer *c, const ValueType *from, const ValueType *to, CoerceContext context,
+                             const CastRow **out_cast)
+{
+    Binder *b = c->param_arg;
+    const CastRow key = {.source = cast_type(from), .target = cast_type(to)};
+    *out_cast = NULL;
+    if (c->view == NULL || key.source == key.target || key.source == OID_UNKNOWN) {
+        return ST_OK;
+    }
+    if (!b->knows_casts) {
+        TRY(catalog_casts(b->cx, c->view, &b->casts, &b->n_casts));
+        b->knows_casts = true;
+    }
+    const CastRow *cast = b->n_casts > 0 ? bsearch(&key, b->casts, b->n_casts, sizeof key, by_types) : NULL;
+    if (cast != NULL && (cast->context == 'i' || context == COERCE_EXPLICIT ||
+                         (cast->context == 'a' && context == COERCE_ASSIGNMENT))) {
+        *out_cast = cast;
+    }
+    return ST_OK;
+}
+
+/* A function that also takes the modifier and the explicitness gets -1: the modifier is applied to its result. */
+static Status cast_by_function(Binder *b, const CastRow *cast, const Expr *e, bool is_explicit, int32_t location,
+                               const Expr **out)
+{
+    const ValueType int4 = value_type_of(OID_INT4);
+    const int32_t no_modifier = -1;
+    const Expr *args[3] = {e};
+    const FnRow *fn = NULL;
+    TRY(catalog_routine(b->cx, b->c.view, cast->fn, &fn));
+    if (fn == NULL) {
+        return bind_error(b, location, ST_UNDEFINED_FUNCTION, "function with OID %u does not exist", cast->fn);
+    }
+    TRY(expr_const(&b->c.b, &int4, &no_modifier, -1, &args[1]));
+    TRY(expr_const_bool(&b->c.b, is_explicit, &args[2]));
+    return routine_plain_call(b, fn, args, fn->nargs, location, out);
+}
+
+Status coerce_by_user_cast(const Coercer *c, const CastRow *cast, const Expr *e, const ValueType *to,
+                           CoerceContext context, ExprForm form, int32_t location, const Expr **out)
+{
+    const ValueType text = value_type_of(OID_TEXT);
+    if (cast->method == 'f') {
+        TRY(cast_by_function(c->param_arg, cast, e, context == COERCE_EXPLICIT, location, &e));
+        return coerce_expr(c, e, to, context, form, location, out);
+    }
+    TRY(type_category(e->type.oid) != 'S' ? expr_cast(&c->b, e, &text, form, true, location, &e) : ST_OK);
+    TRY(expr_cast(&c->b, e, to, form, context == COERCE_EXPLICIT, location, out));
+    return type_is_composite(to) ? c->domain(c->param_arg, *out, to, EXPR_FORM_CAST_IMPLICIT, location, out) : ST_OK;
+}

@@ -1,0 +1,55 @@
+/*
+ * bind/routine/routine_int.h: calls of users' functions, operators and casts. Private to the binder.
+ */
+#ifndef RDB_BIND_ROUTINE_INT_H
+#define RDB_BIND_ROUTINE_INT_H
+
+#include "bind/bind_int.h"
+#include "bind/routine/routine.h"
+
+/* lookup.c */
+/* The functions of users that the name of a call may mean. */
+STATUS routine_visible_functions(Binder *b, const AstNames *name, bool stored, Visible *out);
+
+/* call.c */
+/* A copy of `declared` for arguments of these types, one for each of its `args`, with its polymorphic types resolved. */
+STATUS routine_instance(Binder *b, const UserFn *declared, const Expr *const *args, UserFn **out);
+/* The arguments in the order of the parameters, with defaults, converted. o->fn and o->result become the call's own. */
+STATUS routine_arguments(Binder *b, const CallArgs *call, Overload *o, const Expr **out_args, uint32_t *out_n);
+/* The call of o->fn after routine_arguments; `s` may be NULL. */
+STATUS routine_call(Binder *b, const Scope *s, const UserFn *u, ExprForm form, const Expr *const *args,
+                    int32_t location, const Expr **out);
+/* A call of any function with one value for each parameter, none of them variadic. */
+STATUS routine_plain_call(Binder *b, const FnRow *fn, const Expr *const *args, uint32_t n, int32_t location,
+                          const Expr **out);
+/* scalar op ANY (array) with an operator of a user's: a call whose row says so (UserFn.quantified). */
+STATUS routine_any_all(Binder *b, const OperRow *oper, bool all, const Expr *scalar, const Expr *array,
+                       int32_t location, const Expr **out);
+/* The columns of a value of type record that a routine has returned; NULL if they are not known. */
+const RecordFields *routine_columns_of(const Binder *b, const Expr *e);
+/* Such a value as an EXPR_ROW of its fields, whose names are known. */
+STATUS routine_open_columns(Binder *b, const RecordFields *columns, const Expr **io);
+/* Gives the call of a routine that returns record the columns of a definition list. */
+STATUS routine_define_columns(Binder *b, const AstList *definitions, const Expr **io_call);
+/* CALL: one row with the arguments of the procedure. */
+STATUS routine_bind_call_statement(Binder *b, const AstCallStmt *stmt, Rows *out);
+
+/* expand.c */
+/* A scope in which the names of the routine's input parameters stand for `args`. */
+STATUS routine_argument_scope(Binder *b, const UserFn *u, const Expr *const *args, Scope **out);
+/* The body of a function in SQL in place of its call. *out stays NULL where PostgreSQL would not inline it. */
+STATUS routine_inline(Binder *b, const UserFn *u, const Expr *const *args, int32_t location, const Expr **out);
+/* The same for a set-returning function in FROM: its query, with the columns of its result. out->root may stay NULL. */
+STATUS routine_inline_set(Binder *b, const Expr *call, Rows *out);
+
+/* result.c */
+/* The result from the `n` values of a row of the last statement: one value, or one for each column of a record. */
+STATUS routine_result_values(Binder *b, const BindReturn *result, const Expr **io_values, uint32_t n, bool *out_whole);
+STATUS routine_result(Binder *b, const BindReturn *result, const Expr **values, uint32_t n, const Expr **out);
+STATUS routine_result_of(Binder *b, const UserFn *u, BindReturn *out);
+
+/* aggregate.c */
+/* Sets io->aggregate for a call with the argument types that `io` has. */
+STATUS routine_aggregate(Binder *b, UserFn *io);
+
+#endif

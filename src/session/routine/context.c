@@ -1,0 +1,62 @@
+/*
+ * session/routine/context.c: SECURITY DEFINER and SET clauses, for the time of a call.
+ */
+#include "session/routine/routine_int.h"
+
+static Str name_of(const char *setting)
+{
+    return (Str){setting, strcspn(setting, "=")};
+}
+
+static Status apply_settings(Session *s, const CachedRoutine *r)
+{
+    for (uint32_t i = 0; i < r->n_settings; i++) {
+        const Str name = name_of(r->settings[i]);
+        TRY(session_set(s, name, str_from(name.p + name.len + 1), true));
+    }
+    return ST_OK;
+}
+
+static void restore_settings(Session *s, const CachedRoutine *r, size_t mark)
+{
+    for (uint32_t i = 0; i < r->n_settings; i++) {
+        setting_end_local(s->settings, name_of(r->settings[i]), mark);
+    }
+    if (r->n_settings > 0) {
+        facts_from_settings(s);
+    }
+}
+
+/* The calling statement goes on at once, with its own role and search path. A frame below may have replaced either. */
+static Status restore_names(Session *s, const CatView *before, bool had_own_path)
+{
+    TRY(session_prepare(s));
+    s->view.role = before->role;
+    if (!had_own_path) {
+        s->view.path = before->path;
+        s->view.n_path = before->n_path;
+    }
+    return ST_OK;
+}
+
+Status routine_in_context(Session *s, const CachedRoutine *r, RoutineWork *work, void *arg)
+{
+    const Routine *routine = &r->routine;
+    if (LIKELY(!r->is_definer && r->n_settings == 0)) {
+        return work(s, r, arg);
+    }
+    const CatView before = s->view;
+    const bool had_own_path = before.path == s->own->path.v;
+    const FrameOptions options = {.snapshot = routine->volatility == 'v' ? FRAME_VOLATILE : FRAME_READ_ONLY,
+                                  .role = r->is_definer ? routine->owner : 0,
+                                  .becomes_user = r->is_definer};
+    const size_t mark = settings_mark(s->settings);
+    Frame *frame = NULL;
+    TRY(frame_push(s, &options, &frame));
+    Status st = apply_settings(s, r);
+    st = st == ST_OK ? session_prepare(s) : st;
+    st = st == ST_OK ? work(s, r, arg) : st;
+    restore_settings(s, r, mark);
+    TRY(frame_pop(frame, st));
+    return restore_names(s, &before, had_own_path);
+}

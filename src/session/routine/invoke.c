@@ -1,0 +1,239 @@
+/*
+ * session/routine/invoke.c: calling routines: from expressions, as sets, as triggers; and what they return.
+ *
+ * A routine runs in the session that Ctx.session names. Purge, constant folding and `rustdb check` have none: there the
+ * call fails, and they do without its value.
+ */
+#include "os/thread.h"
+#include "session/routine/routine_int.h"
+#include "types/array/record.h"
+#include "types/srf.h"
+
+enum { SET_CHUNK_ROWS = 64, SET_CHUNK_BYTES = 256 * 1024 };
+
+/* ---- results ---- */
+
+static Status keep_rows(Session *s, const ValueType *type, RoutineResults *r)
+{
+    if (r->kept == NULL) {
+        const ExecEnv env = session_exec_env(s);
+        TRY(exec_kept_new(&env, type, 1, &r->kept));
+    }
+    TRY(exec_kept_add(r->kept, &r->rows, 0, r->rows.count));
+    chunk_reset(&r->rows);
+    return ST_OK;
+}
+
+static Status copy_value(Session *s, const ValueType *type, const ExprValue *from, Arena *heap, void *to)
+{
+    if (type->phys != P_STR) {
+        memcpy(to, from, phys_bytes((PhysType)type->phys));
+        return ST_OK;
+    }
+    return heap_str(heap, strview_ptr(&from->str), from->str.len, to) ? ST_OK : ctx_nomem(&s->cx, from->str.len);
+}
+
+Status routine_return_value(Session *s, RoutineCall *call, const ExprParam *value)
+{
+    const ValueType *type = &call->routine->result;
+    RoutineResults *r = call->results;
+    if (!call->routine->returns_set) {
+        r->value.is_null = value->is_null;
+        return value->is_null ? ST_OK : copy_value(s, type, &value->value, r->arena, &r->value.value);
+    }
+    Vector *column = &r->rows.columns[0];
+    if (r->rows.count == r->rows.capacity || column->heap.total_bytes > SET_CHUNK_BYTES) {
+        TRY(keep_rows(s, type, r));
+    }
+    if (value->is_null) {
+        vec_set_null(column, r->rows.count++);
+        return ST_OK;
+    }
+    return copy_value(s, type, &value->value, &column->heap, vec_at(column, r->rows.count++));
+}
+
+Status routine_return_row(Session *s, RoutineCall *call, const ExprParam *values)
+{
+    const Routine *routine = call->routine;
+    const bool named = !type_is_composite(&routine->result);
+    StrBuf *record = &call->results->record;
+    strbuf_reset(record);
+    record_begin(routine->n_columns, named, record);
+    for (uint32_t i = 0; i < routine->n_columns; i++) {
+        record_put(&routine->column_types[i], named ? routine->column_names[i] : NULL,
+                   values[i].is_null ? NULL : &values[i].value, record);
+    }
+    if (record->failed || record->len > VALUE_BYTES_MAX) {
+        return ctx_nomem(&s->cx, record->len);
+    }
+    const ExprParam row = {.value.str = strview_make(record->p, (uint32_t)record->len)};
+    return routine_return_value(s, call, &row);
+}
+
+/* ---- calls ---- */
+
+static Status run_body(Session *s, const CachedRoutine *r, void *call)
+{
+    return r->language->call(s, call);
+}
+
+static Status run(Session *s, const CachedRoutine *r, RoutineCall *call)
+{
+    if (!os_stack_ok(OS_STACK_RESERVE)) {
+        return err_set(&s->error, ST_STATEMENT_TOO_COMPLEX, NULL);
+    }
+    TRY(ctx_poll(&s->cx));
+    call->routine = &r->routine;
+    call->may_end_transaction &= !r->is_definer && r->n_settings == 0;
+    strbuf_init(&call->results->record, &s->budget);
+    const Status st = routine_in_context(s, r, run_body, call);
+    strbuf_done(&call->results->record);
+    return st;
+}
+
+Status routine_invoke(Session *s, CachedRoutine *r, const ExprParam *args, bool may_end_transaction, Arena *arena,
+                      ExprParam *out_value)
+{
+    RoutineResults results = {.arena = arena, .value.is_null = true};
+    ASSERT(!r->routine.returns_set);
+    TRY(run(s, r, &(RoutineCall){.args = args, .may_end_transaction = may_end_transaction, .results = &results}));
+    *out_value = results.value;
+    return ST_OK;
+}
+
+Status routine_call_trigger(Session *s, Oid function, Oid table, struct TriggerCall *trigger)
+{
+    RoutineResults results = {.arena = s->cx.arena, .value.is_null = true};
+    CachedRoutine *r = NULL;
+    TRY(routine_get(s, function, NULL, table, &r));
+    const Status st = run(s, r, &(RoutineCall){.trigger = trigger, .results = &results});
+    routine_release(s, r);
+    return st;
+}
+
+/* The caller releases *out, also after a failure. */
+static Status routine_of_call(FnCtx *fx, CachedRoutine **out)
+{
+    const UserFn *u = user_fn(fx->call->fn);
+    Session *s = fx->cx->session;
+    if (s == NULL) {
+        return err_set(fx->cx->err, ST_EXTERNAL_ROUTINE_INVOCATION_EXCEPTION,
+                       "function %s cannot run outside a session", u->row.name);
+    }
+    TRY(routine_get(s, u->row.oid, u, 0, out));
+    return routine_may_execute(s, *out);
+}
+
+static ExprParam argument(const void *value, PhysType phys)
+{
+    ExprParam p = {.is_null = value == NULL};
+    if (value != NULL) {
+        memcpy(&p.value, value, phys_bytes(phys));
+    }
+    return p;
+}
+
+/* ---- in expressions ---- */
+
+static Status call_for_row(Session *s, CachedRoutine *r, const Vector *const *args, uint32_t row, ExprParam *room,
+                           Vector *out)
+{
+    ExprParam result;
+    for (uint32_t i = 0; i < r->routine.n_inputs; i++) {
+        room[i] = argument(vec_is_null(args[i], row) ? NULL : vec_at(args[i], row), (PhysType)args[i]->phys);
+    }
+    TRY(routine_invoke(s, r, room, false, &out->heap, &result));
+    if (result.is_null) {
+        vec_set_null(out, row);
+    } else {
+        memcpy(vec_at(out, row), &result.value, phys_bytes((PhysType)out->phys));
+    }
+    return ST_OK;
+}
+
+static Status k_routine(FnCtx *fx, const Vector *const *args, const uint16_t *sel, uint32_t n, Vector *out)
+{
+    ExprParam room[FN_ARGS_MAX];
+    CachedRoutine *r = NULL;
+    Status st = n > 0 ? routine_of_call(fx, &r) : ST_OK;
+    for (uint32_t i = 0; st == ST_OK && i < n; i++) {
+        fx->error_row = sel_row(sel, i);
+        st = call_for_row(fx->cx->session, r, args, sel_row(sel, i), room, out);
+    }
+    routine_release(fx->cx->session, r);
+    return st;
+}
+
+/* ---- as sets: the routine runs to its end first ---- */
+
+typedef struct RoutineSet {
+    RoutineResults results;
+    const void *value;
+} RoutineSet;
+
+static void set_end(SrfState *state)
+{
+    RoutineSet *set = *srf_own(state);
+    if (set != NULL) {
+        exec_kept_free(set->results.kept);
+        chunk_done(&set->results.rows);
+        *srf_own(state) = NULL;
+    }
+}
+
+static Status collect_set(Session *s, const CachedRoutine *r, const UserFn *u, const void *const *values,
+                          SrfState *state)
+{
+    ExprParam args[FN_ARGS_MAX];
+    const ValueType *type = &r->routine.result;
+    const uint32_t vector_size = session_exec_env(s).vector_size;
+    RoutineSet *set = ARENA_NEW(srf_arena(state), RoutineSet);
+    if (set == NULL || !chunk_init(&set->results.rows, type, 1,
+                                   vector_size < SET_CHUNK_ROWS ? vector_size : SET_CHUNK_ROWS, srf_arena(state))) {
+        return ctx_nomem(&s->cx, sizeof *set);
+    }
+    *srf_own(state) = set;
+    for (uint32_t i = 0; i < u->row.nargs; i++) {
+        args[i] = argument(values[i], (PhysType)u->args[i].type.phys);
+    }
+    TRY(run(s, r, &(RoutineCall){.args = args, .results = &set->results}));
+    return set->results.kept != NULL && set->results.rows.count > 0 ? keep_rows(s, type, &set->results) : ST_OK;
+}
+
+static Status set_start(FnCtx *fx, SrfState *state, const void *const *values)
+{
+    CachedRoutine *r = NULL;
+    Status st = routine_of_call(fx, &r);
+    st = st == ST_OK ? collect_set(fx->cx->session, r, user_fn(fx->call->fn), values, state) : st;
+    routine_release(fx->cx->session, r);
+    if (st != ST_OK) {
+        set_end(state);
+    }
+    return st;
+}
+
+static Status set_next(FnCtx *fx, SrfState *state, const void *const **out_values)
+{
+    RoutineSet *set = *srf_own(state);
+    RoutineResults *r = &set->results;
+    const Chunk *chunk = &r->rows;
+    uint32_t at = (uint32_t)r->next;
+    (void)fx;
+    if (r->next == (r->kept != NULL ? exec_kept_count(r->kept) : r->rows.count)) {
+        set_end(state);
+        return ST_END;
+    }
+    TRY(r->kept != NULL ? exec_kept_read(r->kept, r->next, &chunk, &at) : ST_OK);
+    r->next++;
+    set->value = vec_is_null(&chunk->columns[0], at) ? NULL : vec_at(&chunk->columns[0], at);
+    *out_values = &set->value;
+    return ST_OK;
+}
+
+Status routines_register(Registry *registry, Error *err)
+{
+    static const KernelDef kernel = {.src = ROUTINE_KERNEL, .kernel = k_routine};
+    static const SrfDef set = {.start = set_start, .next_row = set_next, .end = set_end};
+    registry->routine_srf = &set;
+    return registry_add_kernels(registry, &kernel, 1, err);
+}

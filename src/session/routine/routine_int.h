@@ -1,0 +1,55 @@
+/*
+ * session/routine/routine_int.h: the session's cache of routines, and what a call collects. Private to session.
+ */
+#ifndef RDB_SESSION_ROUTINE_INT_H
+#define RDB_SESSION_ROUTINE_INT_H
+
+#include "session/core.h"
+#include "session/routine.h"
+
+typedef struct CachedRoutine {
+    Routine routine;
+    Arena arena;
+    uint32_t references; /* the cache, and each call that is under way */
+    const Language *language;
+    bool is_definer;       /* SECURITY DEFINER */
+    const char **settings; /* "name=value" */
+    uint32_t n_settings;
+    Oid allowed_role; /* the last one that was found to have EXECUTE */
+} CachedRoutine;
+
+/* ---- cache.c ---- */
+
+/* The routine for a call's actual types, or with `call` NULL the trigger function for `table`. The caller releases it. */
+STATUS routine_get(Session *s, Oid oid, const UserFn *call, Oid table, CachedRoutine **out);
+void routine_release(Session *s, CachedRoutine *r); /* NULL is allowed */
+STATUS routine_may_execute(Session *s, CachedRoutine *r);
+
+/* ---- context.c ---- */
+
+/* Runs `work` as the routine's owner if it is SECURITY DEFINER, and under its SET clauses. */
+typedef Status RoutineWork(Session *s, const CachedRoutine *r, void *arg);
+STATUS routine_in_context(Session *s, const CachedRoutine *r, RoutineWork *work, void *arg);
+
+/* ---- invoke.c ---- */
+
+/* Where the results of a call go: one value, or a set. */
+typedef struct RoutineResults {
+    Arena *arena;    /* of the value's bytes; of a set, of `rows` */
+    ExprParam value; /* starts as NULL */
+    /* A set is first in `rows`, and moves to `kept` whenever that chunk is full. */
+    Chunk rows;
+    ExecKept *kept;
+    uint64_t next; /* the member that is read next */
+    StrBuf record;
+} RoutineResults;
+
+/* Runs a routine that returns no set; `arena` gets the bytes of the value. */
+STATUS routine_invoke(Session *s, CachedRoutine *r, const ExprParam *args, bool may_end_transaction, Arena *arena,
+                      ExprParam *out_value);
+
+/* ---- sql.c ---- */
+
+extern const Language SQL_LANGUAGE;
+
+#endif

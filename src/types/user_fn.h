@@ -1,0 +1,106 @@
+/*
+ * types/user_fn.h: functions, aggregates and operators that users define, as expressions see them.
+ *
+ * Key idea: a UserFn begins with an FnRow, so calls of it are ordinary calls. The row's `src` names its kernel: that of
+ * LANGUAGE internal, or ROUTINE_KERNEL, which the session registers and which runs the body. The catalog gives a UserFn
+ * with the declared types; the binder makes a copy for each call, with the actual types and how the call was written.
+ * Both live in the arena of whoever asked, so a plan holds nothing of the catalog.
+ *
+ * A user's operator is a call of its function. The planner knows nothing else about it.
+ */
+#ifndef RDB_TYPES_USER_FN_H
+#define RDB_TYPES_USER_FN_H
+
+#include "types/func.h"
+
+#define ROUTINE_KERNEL "rustdb_call_routine"
+
+enum { OID_LANGUAGE_INTERNAL = 12, OID_LANGUAGE_C = 13, OID_LANGUAGE_SQL = 14 };
+
+typedef struct RoutineParam {
+    const char *name; /* NULL = unnamed */
+    char mode;        /* as in pg_proc.proargmodes: i IN, o OUT, b INOUT, v VARIADIC, t TABLE */
+    ValueType type;   /* of a variadic parameter, the array; P_NONE for a type that has no values here */
+} RoutineParam;
+
+static inline bool routine_mode_is_input(char mode)
+{
+    return mode == 'i' || mode == 'b' || mode == 'v';
+}
+
+static inline bool routine_mode_is_output(char mode)
+{
+    return mode == 'o' || mode == 'b' || mode == 't';
+}
+
+/* How an aggregate computes, in the actual types of a call. */
+typedef struct UserAggregate {
+    FnCall transition; /* of the state and the arguments */
+    FnCall final;      /* kernel NULL: the state is the result */
+    ValueType state;
+    const void *initial; /* a value of `state`; NULL = NULL */
+} UserAggregate;
+
+typedef struct UserFn {
+    /*
+     * FN_USER is among its flags. `args` are the base types of the input parameters; of a procedure, of all parameters,
+     * because CALL names them all. `all_args` is set only for LANGUAGE internal.
+     */
+    FnRow row;
+    Oid schema, owner, language;
+    bool switches_context;      /* it is SECURITY DEFINER, or has SET clauses */
+    const RoutineParam *params; /* all of them, in the order of the declaration */
+    uint32_t n_params;
+    const RoutineParam *args; /* [row.nargs] those that a call gives */
+    ValueType result;
+
+    /* Only of a call. */
+    RecordFields columns; /* of a result of type record: the output parameters, or the column definition list */
+    Oid oper;             /* the operator that it was written as; 0 = none */
+    const char *oper_name;
+    const FnRow *quantified; /* of `op ANY (array)` and `op ALL (array)`: the function for each element */
+    bool is_for_all;
+    const uint8_t *written; /* [n_written] the place in `args` of each argument in the text; NULL: all, in order */
+    uint32_t n_written;
+    uint32_t n_positional;          /* the written arguments behind these are named */
+    const UserAggregate *aggregate; /* of row.kind 'a' */
+} UserFn;
+
+/* NULL for a built-in function, and for NULL. */
+static inline const UserFn *user_fn(const FnRow *fn)
+{
+    return fn != NULL && (fn->flags & FN_USER) != 0 ? (const UserFn *)(const void *)fn : NULL;
+}
+
+/* Does a language run its body? Otherwise it is a kernel of ours. */
+static inline bool user_fn_has_body(const UserFn *u)
+{
+    return u->language != OID_LANGUAGE_INTERNAL && u->language != OID_LANGUAGE_C;
+}
+
+/* Two rows of one function. Each call of a user's function has a row of its own. */
+static inline bool fn_is_same(const FnRow *a, const FnRow *b)
+{
+    return a == b ||
+           (user_fn(a) != NULL && user_fn(b) != NULL && a->oid == b->oid &&
+            user_fn(a)->columns.n == user_fn(b)->columns.n && user_fn(a)->is_for_all == user_fn(b)->is_for_all);
+}
+
+typedef struct UserOperator {
+    OperRow row; /* with base types; `fn` is 0, which tells it from a built-in one */
+    ValueType left, right;
+    const FnRow *function; /* the binder replaces it by that of the call */
+} UserOperator;
+
+static inline const UserOperator *user_operator(const OperRow *op)
+{
+    return op->fn == 0 ? (const UserOperator *)(const void *)op : NULL;
+}
+
+/* The function behind any operator. */
+static inline const FnRow *oper_function(const OperRow *op)
+{
+    return user_operator(op) != NULL ? user_operator(op)->function : fn_by_oid(op->fn);
+}
+
+#endif
