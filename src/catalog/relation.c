@@ -17,6 +17,7 @@ typedef struct Load {
     Arena *arena; /* the entry's: what lives */
     CatRelation *rel;
     StorageRow storage;
+    bool uncompressed[HEAP_COLUMNS_MAX]; /* by attnum - 1: STORAGE is PLAIN or EXTERNAL */
 } Load;
 
 static STATUS keep_text(Load *l, const HeapValue *v, char **out)
@@ -96,11 +97,12 @@ static STATUS load_column(Load *l, const HeapValue *r)
     if (attnum <= 0) {
         return ST_OK;
     }
-    if (attnum > l->rel->n_columns) {
+    if (attnum > l->rel->n_columns || attnum > HEAP_COLUMNS_MAX) {
         return err_set(l->cx->err, ST_CORRUPTED, "relation %u has a column %d but only %u", l->rel->oid, attnum,
                        l->rel->n_columns);
     }
     CatColumn *c = &l->rel->columns[attnum - 1];
+    l->uncompressed[attnum - 1] = r[pg_attribute_attstorage].u8 == 'p' || r[pg_attribute_attstorage].u8 == 'e';
     c->attnum = attnum;
     c->physical = (uint16_t)(attnum - 1);
     c->type = cat_get_oid(&r[pg_attribute_atttypid]);
@@ -235,6 +237,11 @@ static STATUS load_storage(Load *l)
     st = st == ST_OK ? txn_table_open(l->cx, l->v->catalog->ts, rel->object, &rel->table) : st;
     if (st == ST_OK) {
         txn_table_set_relation(rel->table, rel->shared ? 0 : l->v->database, rel->oid, rel->name);
+        for (unsigned i = 0; i < s.n_columns; i++) {
+            if (s.columns[i].attnum > 0 && l->uncompressed[s.columns[i].attnum - 1]) {
+                txn_table_skip_compression(rel->table, i);
+            }
+        }
     } else if (status_is_damage(st)) {
         err_context(l->cx->err, "opening table \"%s\"", rel->name);
     }

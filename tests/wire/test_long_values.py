@@ -47,8 +47,8 @@ def values_are_compressed_unless_storage_is_external():
         c.query("truncate t; alter table t alter v set storage external")
         c.query(fill)
         assert 1 < share(c) < 1.15 and value(c, DIGEST) == digest
-        c.query("alter table t alter v set storage extended; update t set v = v || ''")
-        c.query("vacuum full t")
+        c.query("truncate t; alter table t alter v set storage extended")
+        c.query(fill)
         assert share(c) < 0.1 and value(c, DIGEST) == digest
 
 
