@@ -220,6 +220,9 @@ static inline BTreeEntry btree_batch_entry(const BTreeBatch *b, uint32_t i)
 /* All entries with exactly this key, in TID order; *out_more: the batch was too small (go on with a cursor). */
 STATUS btree_lookup(Ctx *cx, BTree *t, BTreeBytes key, BTreeBatch *io_batch, bool *out_more);
 
+/* The same from a TID on. */
+STATUS btree_lookup_from(Ctx *cx, BTree *t, BTreeBytes key, Tid from, BTreeBatch *io_batch, bool *out_more);
+
 typedef enum BTreeEdge { BTREE_UNBOUNDED = 0, BTREE_INCLUSIVE, BTREE_EXCLUSIVE } BTreeEdge;
 
 /* With `prefix` the bound stands for all keys that begin with its bytes; otherwise for exactly that key. */

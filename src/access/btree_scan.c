@@ -286,9 +286,14 @@ static void batch_start(BTreeBatch *b)
 
 Status btree_lookup(Ctx *cx, BTree *t, BTreeBytes key, BTreeBatch *io_batch, bool *out_more)
 {
+    return btree_lookup_from(cx, t, key, TID_NONE, io_batch, out_more);
+}
+
+Status btree_lookup_from(Ctx *cx, BTree *t, BTreeBytes key, Tid from, BTreeBatch *io_batch, bool *out_more)
+{
     KeyBuf rest;
     LeafEnd end = LEAF_LAST;
-    Span s = {.start = {key.p, key.len, 0}, .end = {key.p, key.len, UINT64_MAX}};
+    Span s = {.start = {key.p, key.len, from.v}, .end = {key.p, key.len, UINT64_MAX}};
     batch_start(io_batch);
     if (key.len > BTREE_ENTRY_MAX) {
         *out_more = false;

@@ -8,6 +8,7 @@
 #include "base/try.h"
 #include "txn/foreign_key.h"
 #include "txn/index_merge.h"
+#include "txn/rival.h"
 #include "txn/serial/read_set.h"
 #include "txn/snapshot.h"
 #include "txn/versions_spill.h"
@@ -272,6 +273,35 @@ Status txn_index_repeated(Ctx *cx, Txn *t, BTree *index, TxnTable *tb, BTreeByte
         *out_repeated = !tid_eq(other, TID_NONE);
     }
     return st;
+}
+
+/* ---- exclusion constraints ---- */
+
+Status txn_judge_rival(Ctx *cx, Txn *t, TxnTable *tb, Tid tid, TxnRival *out_rival)
+{
+    UniqueCheck u = {.t = t, .tb = tb, .unlatched = true};
+    BTreeVerdict verdict = BTREE_IGNORE;
+    TRY(versions_make_room(cx, t->ts));
+    TRY(check_tid(&u, cx, tid, &verdict));
+    *out_rival = (TxnRival){tid, verdict, u.own, u.wait_for, u.wait_record};
+    return ST_OK;
+}
+
+Status txn_await_rival(Ctx *cx, Txn *t, const TxnRival *rival)
+{
+    ASSERT(rival->verdict == BTREE_WAIT);
+    TRY(wait_for_writer(cx, t, rival->writer, rival->record));
+    return ctx_poll(cx);
+}
+
+Status txn_met_rival(Ctx *cx, Txn *t, TxnTable *tb, const TxnRival *rival, bool refuses)
+{
+    if (t->reads == NULL) {
+        return ST_OK;
+    }
+    txn_read_row(t, tb, rival->tid, 0);
+    const Status st = refuses ? validate_duplicate(cx, t, tb, rival->tid) : ST_OK;
+    return st == ST_UNIQUE_VIOLATION ? ST_OK : st;
 }
 
 /* ---- foreign keys ---- */

@@ -8,6 +8,7 @@
  * While a page is latched: no waiting but for undo records that were spilled to the file, and for the tails of packed rows.
  */
 #include "access/heap_packed.h"
+#include "txn/rival.h"
 #include "txn/txn_int.h"
 #include "txn/versions_spill.h"
 
@@ -243,6 +244,26 @@ Status txn_fetch_newest(Ctx *cx, Txn *t, TxnTable *tb, const HeapShape *shape, T
     if (st == ST_OK) {
         out_seen->ts.v = now;
     }
+    return st;
+}
+
+Status txn_fetch_rival(Ctx *cx, Txn *t, TxnTable *tb, const HeapShape *shape, Tid tid, const uint16_t *columns,
+                       unsigned n, HeapValue *out_values, bool *out_found)
+{
+    BufFrame *f;
+    HeapPage p;
+    unsigned slot = 0;
+    Status st = table_page_fix(cx, t->ts, tid_page(tid), tb->ref.id, LATCH_SHARED, &f);
+    if (st != ST_OK) {
+        return st;
+    }
+    st = heap_open(buf_page(f), shape, cx->err, &p);
+    *out_found = st == ST_OK && heap_find(&p, tid, &slot);
+    if (*out_found && n > 0) {
+        st = p.packed ? heap_packed_read(cx, t->ts->store, &p, slot, columns, n, out_values)
+                      : read_values(cx, &p, slot, &(Version){.exists = true}, columns, n, out_values);
+    }
+    buf_unfix(f);
     return st;
 }
 

@@ -165,7 +165,7 @@ static Status by_columns(const Modify *m, const AstInferClause *c, Scope *row, c
                                    "there is no unique or exclusion constraint matching the ON CONFLICT specification");
 }
 
-static Status by_constraint(const Modify *m, Str name, OidVec *out)
+static Status by_constraint(const Modify *m, Str name, bool updates, OidVec *out)
 {
     Binder *b = m->b;
     for (unsigned i = 0; i < m->rel->n_constraints; i++) {
@@ -173,11 +173,15 @@ static Status by_constraint(const Modify *m, Str name, OidVec *out)
         if (!str_eq(str_from(k->name), name)) {
             continue;
         }
-        if (k->type != 'p' && k->type != 'u') {
+        if (k->type == 'x' && updates) {
+            return bind_error(b, -1, ST_WRONG_OBJECT_TYPE,
+                              "ON CONFLICT DO UPDATE not supported with exclusion constraints");
+        }
+        if (k->type != 'p' && k->type != 'u' && k->type != 'x') {
             return bind_error(b, -1, ST_WRONG_OBJECT_TYPE, "constraint in ON CONFLICT clause has no associated index");
         }
         for (uint32_t c = 0; c < k->n_keys; c++) {
-            TRY(bind_reads(b, m->rel->oid, k->keys[c]));
+            TRY(k->keys[c] != 0 ? bind_reads(b, m->rel->oid, k->keys[c]) : ST_OK);
         }
         return PUSH(b, out, k->index);
     }
@@ -274,7 +278,7 @@ Status bind_conflict(const Modify *m, const AstOnConflict *c, RangeItem *row, co
     TRY(modify_over_views(&names, existing, m->target->name, &seen, shown));
     TRY(add_item(b, s, seen));
     if (c->infer != NULL) {
-        TRY(c->infer->constraint.p != NULL ? by_constraint(m, c->infer->constraint, &indexes)
+        TRY(c->infer->constraint.p != NULL ? by_constraint(m, c->infer->constraint, c->action == AST_CONFLICT_UPDATE, &indexes)
                                            : by_columns(m, c->infer, s, k->existing, &indexes));
     }
     k->indexes = indexes.v;

@@ -9,9 +9,12 @@
  *
  * Keys are sorted as bytes, and rows of one key by their TIDs, which is the order of the tree; equal neighbours are what a unique index
  * refuses. Numbers that were given out as rows came need no sorting: a first look finds out, and ends at the first key that is out of order.
+ *
+ * The entries of other methods than btree are sorted by exec/method/postings.c. An exclusion constraint is checked when the index is full.
  */
 #include "base/guard.h"
 #include "base/try.h"
+#include "exec/method/postings.h"
 #include "exec/sorter.h"
 #include "exec/write/writer.h"
 #include "txn/index_merge.h"
@@ -28,6 +31,7 @@ typedef struct Build {
     Exec *exec;
     Writer writer;
     Sorter sorter;              /* not open: the table has the keys in order */
+    Postings *postings;         /* in its place, where a row has many keys */
     Chunk rows;                 /* BUILD_COLUMNS */
     Arena keys;                 /* bytes of one chunk's */
     const uint32_t *attributes; /* of the scan's columns, the last of which is the TID */
@@ -133,10 +137,12 @@ static void end_scan(Build *b)
 {
     if (b->exec != NULL) {
         sorter_end(&b->sorter);
+        postings_end(b->postings);
         chunk_done(&b->rows);
         exec_free(b->exec);
     }
     b->exec = NULL;
+    b->postings = NULL;
     b->rows = (Chunk){0};
 }
 
@@ -194,19 +200,21 @@ static STATUS make_keys(Build *b, const Chunk *in, HeapValue *rows, uint32_t n, 
     return ST_OK;
 }
 
+static STATUS rows_of(Build *b, const Chunk *in, HeapValue **out_rows)
+{
+    arena_reset(&b->keys);
+    TRY(write_rows(&b->writer, &b->keys, chunk_rows(in), out_rows));
+    for (uint32_t k = 0; k < b->n_attributes; k++) {
+        write_put(&b->writer, b->attributes[k], &in->columns[k], in->sel, chunk_rows(in), *out_rows);
+    }
+    return ST_OK;
+}
+
 static STATUS keys_of(Build *b, const Chunk *in)
 {
-    HeapValue *rows;
-    uint32_t n = chunk_rows(in);
-    arena_reset(&b->keys);
-    Status st = write_rows(&b->writer, &b->keys, n, &rows);
-    if (st != ST_OK) {
-        return st;
-    }
-    for (uint32_t k = 0; k < b->n_attributes; k++) {
-        write_put(&b->writer, b->attributes[k], &in->columns[k], in->sel, n, rows);
-    }
-    return make_keys(b, in, rows, n, &b->rows.count);
+    HeapValue *rows = NULL;
+    TRY(rows_of(b, in, &rows));
+    return make_keys(b, in, rows, chunk_rows(in), &b->rows.count);
 }
 
 /* The next rows that are in the index, to b->rows; none at the end. */
@@ -275,6 +283,57 @@ static STATUS sort_table(Build *b)
     return st == ST_OK ? sorter_finish(&b->sorter) : st;
 }
 
+/* Calls `fn` for each row of the table, with the columns that the index reads. */
+static STATUS each_row(Build *b, Status (*fn)(Build *b, const HeapValue *row, Tid tid))
+{
+    for (ExecAnswer answer = EXEC_OUTPUT; answer != EXEC_DONE;) {
+        Chunk *in = NULL;
+        HeapValue *rows = NULL;
+        TRY(exec_next(b->exec, &in, &answer));
+        if (answer != EXEC_OUTPUT) {
+            continue;
+        }
+        TRY(rows_of(b, in, &rows));
+        for (uint32_t i = 0; i < chunk_rows(in); i++) {
+            const Tid tid = *(const Tid *)vec_at(&in->columns[b->n_attributes], sel_row(in->sel, i));
+            TRY(fn(b, write_row(&b->writer, rows, i), tid));
+        }
+        if (b->progress.step == BUILD_SCANNING) {
+            count_scanned(b, in);
+        }
+    }
+    return ST_OK;
+}
+
+static Status add_postings(Build *b, const HeapValue *row, Tid tid)
+{
+    Writer *w = &b->writer;
+    TRY(catalog_index_collect(&w->cx, &w->keys, b->number, row, &w->entries));
+    return postings_add(b->postings, &w->entries.keys, tid, &b->progress.entries_total);
+}
+
+static STATUS sort_postings(Build *b)
+{
+    begin_counting(b);
+    TRY(begin_scan(b));
+    TRY(postings_open(b->exec->root, &b->postings));
+    TRY(each_row(b, add_postings));
+    report(b, BUILD_SORTING);
+    memset(b->rows.columns[COLUMN_ALONE].data, 0, b->rows.capacity);
+    return postings_finish(b->postings);
+}
+
+static Status check_row(Build *b, const HeapValue *row, Tid tid)
+{
+    return write_exclusion(&b->writer, b->number, row, tid, EXCLUSION_BUILD, NULL, NULL);
+}
+
+static STATUS check_exclusion(Build *b)
+{
+    TRY(begin_scan(b));
+    return each_row(b, check_row);
+}
+
 static STATUS open(Build *b)
 {
     const ExecEnv *env = b->env;
@@ -282,6 +341,9 @@ static STATUS open(Build *b)
     Status st = write_open(&b->writer, env, env->cx->budget, env->cx->arena, b->rel);
     if (st == ST_OK) {
         st = plan_scan(b, env->cx->arena);
+    }
+    if (st == ST_OK && b->index->sections != NULL) {
+        return sort_postings(b);
     }
     if (st == ST_OK) {
         st = look_at_order(b, &in_order);
@@ -318,7 +380,9 @@ static STATUS next_page(Build *b)
     if (b->sorter.op != NULL) {
         TRY(sorter_read(&b->sorter, &page));
     } else {
-        TRY(read_keys(b));
+        TRY(b->postings == NULL ? read_keys(b)
+                                : postings_read(b->postings, b->rows.capacity, b->rows.columns[COLUMN_KEY].data,
+                                                b->rows.columns[COLUMN_TID].data, &b->rows.count));
         page = b->rows.count > 0 ? &b->rows : NULL;
     }
     b->page = page;
@@ -409,6 +473,7 @@ static STATUS fill(const ExecEnv *env, const CatRelation *table, uint32_t index,
     SYNC_POINT("index.snapshot_taken");
     Status st = GUARDED(env->cx, open(b));
     st = st == ST_OK ? GUARDED(env->cx, load(b)) : st;
+    st = st == ST_OK && b->index->exclusion != NULL ? GUARDED(env->cx, check_exclusion(b)) : st;
     if (st == ST_OK) {
         *out_snapshot = txn_snapshot_ts(env->txn);
     }

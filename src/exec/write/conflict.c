@@ -19,7 +19,7 @@ static bool is_arbiter(const PhysicalConflict *c, const CatIndex *x)
     for (uint32_t i = 0; i < c->n_indexes; i++) {
         named |= c->indexes[i] == x->oid || c->indexes[i] == x->copy_of;
     }
-    return named && x->unique && x->ready;
+    return named && (x->unique || x->exclusion != NULL) && x->ready;
 }
 
 static STATUS open_arbiters(Modify *m)
@@ -33,6 +33,7 @@ static STATUS open_arbiters(Modify *m)
     for (uint16_t x = 0; x < rel->n_indexes; x++) {
         m->arbiters[x] = is_arbiter(plan->conflict, &rel->indexes[x]);
     }
+    m->writer.arbiters = m->arbiters;
     return ST_OK;
 }
 
@@ -93,6 +94,10 @@ static STATUS find(Modify *m, Tid *out_tid, bool *out_own)
         CatKeyKind kind = CAT_KEY_ABSENT;
         if (m->arbiters[x] && !w->rel->indexes[x].immediate) {
             return write_arbiter_error(w, x);
+        }
+        if (m->arbiters[x] && w->rel->indexes[x].exclusion != NULL) {
+            st = write_exclusion(w, x, m->new_row, TID_NONE, EXCLUSION_FIND, out_tid, out_own);
+            continue;
         }
         st = m->arbiters[x] ? write_key(w, x, m->new_row, &key, &kind) : ST_OK;
         if (st == ST_OK && kind == CAT_KEY_ALONE) {

@@ -33,7 +33,10 @@ STATUS exec_build_index(const ExecEnv *env, const CatRelation *table, uint32_t i
 STATUS exec_merge_index(const ExecEnv *env, const CatRelation *table, uint32_t index, const BuildObserver *observer,
                         Ts *out_snapshot);
 
-/* 23505 if the own row at `tid` is still there and another, committed or own, has its key; waits for transactions that decide. */
+/*
+ * 23505 if the own row at `tid` is still there and another, committed or own, has its key; 23P01 if another conflicts with it under the
+ * index's exclusion constraint. Waits for transactions that decide.
+ */
 STATUS exec_check_repeated(const ExecEnv *env, const CatRelation *table, uint32_t index, BTreeBytes key, Tid tid);
 
 #endif

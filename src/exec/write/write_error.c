@@ -263,6 +263,25 @@ STATUS write_build_error(Writer *w, unsigned index, const HeapValue *row)
     return unique_error(w, index, row, "could not create unique index", "is duplicated");
 }
 
+STATUS write_exclusion_error(Writer *w, unsigned index, const HeapValue *row, const HeapValue *other, bool is_new)
+{
+    Report r;
+    report_begin(&r, w);
+    const char *name = w->rel->indexes[index].name, *existing = is_new ? "" : "existing ";
+    Status st = err_set(w->env->cx->err, ST_EXCLUSION_VIOLATION, "%s exclusion constraint \"%s\"",
+                        is_new ? "could not create" : "conflicting key value violates", name);
+    bool shown = may_read_key(&r, index) && key_text(&r, index, row) == ST_OK;
+    strbuf_printf(&r.text, " conflicts with %skey ", existing);
+    if (shown && key_text(&r, index, other) == ST_OK) {
+        err_detail(w->env->cx->err, "Key %s.", r.text.p);
+    } else {
+        err_detail(w->env->cx->err, is_new ? "Key conflicts exist." : "Key conflicts with existing key.");
+    }
+    err_object(w->env->cx->err, schema_name(&r), w->rel->name, NULL, name);
+    report_end(&r);
+    return st;
+}
+
 STATUS write_arbiter_error(Writer *w, unsigned index)
 {
     Report r;

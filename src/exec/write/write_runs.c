@@ -10,11 +10,13 @@
  */
 #include <stdlib.h>
 
+#include "base/sort.h"
+#include "base/try.h"
 #include "exec/write/writer.h"
 
 bool write_by_runs(const CatIndex *x)
 {
-    return x->ready && x->computed == NULL && (x->immediate || !x->unique);
+    return x->ready && x->computed == NULL && x->exclusion == NULL && (x->immediate || !x->unique);
 }
 
 typedef struct Entries {
@@ -73,13 +75,60 @@ static STATUS fill_index(Writer *w, unsigned index, const HeapValue *const *rows
     return st == ST_OK ? insert_entries(w, &w->rel->indexes[index], &shared, false) : st;
 }
 
+static int compare_entries(const void *a, const void *b, void *arg)
+{
+    (void)arg;
+    return by_key(a, b);
+}
+
+typedef VEC(BTreeEntry) EntryList;
+
+/* `in_place`: the keys are used before those of another row are made. */
+static STATUS list_keys(Writer *w, unsigned index, const HeapValue *row, Tid tid, bool in_place, EntryList *list)
+{
+    const CatEntries *e = &w->entries;
+    TRY(catalog_index_entries(&w->cx, &w->keys, index, row, &w->entries));
+    const uint8_t *from = (const uint8_t *)e->keys.bytes.p;
+    const uint8_t *to = in_place ? from : arena_copy(&w->scratch, from, e->keys.bytes.len);
+    if (to == NULL || !VEC_RESERVE(list, e->sorted.n)) {
+        return ctx_nomem(&w->cx, e->keys.bytes.len);
+    }
+    for (size_t k = 0; k < e->sorted.n; k++) {
+        list->v[list->n++] = (BTreeEntry){.key = {to + (e->sorted.v[k].p - from), e->sorted.v[k].len}, .tid = tid};
+    }
+    return ST_OK;
+}
+
+STATUS write_keys_of_rows(Writer *w, unsigned index, const HeapValue *const *rows, const Tid *tids, uint32_t n)
+{
+    enum { ENTRIES_AT_A_TIME = 32 * 1024 };
+    const ArenaMark mark = arena_mark(&w->scratch);
+    EntryList list = {.budget = w->cx.budget};
+    Status st = ST_OK;
+    for (uint32_t i = 0; st == ST_OK && i < n; i++) {
+        st = list_keys(w, index, rows[i], tids[i], n == 1, &list);
+        if (st == ST_OK && list.n > 0 && (list.n >= ENTRIES_AT_A_TIME || i + 1 == n)) {
+            st = n > 1 ? sort_array(&w->cx, list.v, list.n, sizeof *list.v, compare_entries, NULL) : ST_OK;
+            st = st == ST_OK ? txn_index_insert_many(&w->cx, w->env->txn, w->rel->indexes[index].tree, w->rel->table,
+                                                     list.v, (uint32_t)list.n, false)
+                             : st;
+            list.n = 0;
+            arena_rewind(&w->scratch, mark);
+        }
+    }
+    VEC_DONE(&list);
+    return st;
+}
+
 STATUS write_runs(Writer *w, const HeapValue *const *rows, const Tid *tids, uint32_t n, bool *out_done)
 {
     ArenaMark mark = arena_mark(&w->scratch);
     Status st = ST_OK;
     *out_done = true;
     for (uint16_t x = 0; x < w->rel->n_indexes && st == ST_OK; x++) {
-        if (write_by_runs(&w->rel->indexes[x])) {
+        if (write_by_runs(&w->rel->indexes[x]) && w->rel->indexes[x].sections != NULL) {
+            st = write_keys_of_rows(w, x, rows, tids, n);
+        } else if (write_by_runs(&w->rel->indexes[x])) {
             Entries alone = {.v = ARENA_ARRAY(&w->scratch, BTreeEntry, n)};
             Entries shared = {.v = ARENA_ARRAY(&w->scratch, BTreeEntry, n)};
             st = alone.v != NULL && shared.v != NULL ? fill_index(w, x, rows, tids, n, alone, shared)

@@ -3,7 +3,10 @@
  */
 #include "exec/write/writer.h"
 
+#include "base/try.h"
+
 enum { SCRATCH_BYTES = 4096 }; /* enough for one row that is inserted; it grows */
+enum { SEARCH_BYTES = 128 * 1024 };
 
 /* ---- a table to write to ---- */
 
@@ -43,6 +46,8 @@ STATUS write_open(Writer *w, const ExecEnv *env, Budget *budget, Arena *arena, c
     write_set_target(w, rel);
     arena_init(&w->scratch, budget, SCRATCH_BYTES);
     strbuf_init(&w->key, budget);
+    cat_entries_init(&w->entries, budget);
+    arena_init(&w->search, budget, SEARCH_BYTES);
     uint16_t *all = ARENA_ARRAY(arena, uint16_t, w->n_physical + 1u);
     bool *keyed = ARENA_ARRAY(arena, bool, w->n_physical + 1u);
     bool *linked = ARENA_ARRAY(arena, bool, w->n_physical + 1u);
@@ -78,6 +83,8 @@ void write_done(Writer *w)
     if (w->env != NULL) {
         catalog_keys_close(&w->keys);
         strbuf_done(&w->key);
+        cat_entries_done(&w->entries);
+        arena_done(&w->search);
         arena_done(&w->scratch);
     }
 }
@@ -239,15 +246,12 @@ static STATUS look_for_others(Writer *w, unsigned index, BTreeBytes key, Tid tid
     return st == ST_OK && contested ? r->repeated(r->arg, w->rel, index, key, tid) : st;
 }
 
-STATUS write_entry(Writer *w, unsigned index, const HeapValue *row, Tid tid)
+static STATUS add_btree_entry(Writer *w, unsigned index, const HeapValue *row, Tid tid)
 {
     const CatIndex *x = &w->rel->indexes[index];
     BTreeBytes key;
     CatKeyKind kind;
     Tid other;
-    if (!x->ready) {
-        return ST_OK;
-    }
     Status st = write_key(w, index, row, &key, &kind);
     if (st != ST_OK || kind == CAT_KEY_ABSENT) {
         return st;
@@ -259,6 +263,33 @@ STATUS write_entry(Writer *w, unsigned index, const HeapValue *row, Tid tid)
         txn_wait_context(&w->cx, "inserting index", tid, x->name);
     }
     return st == ST_OK && later ? look_for_others(w, index, key, tid) : st;
+}
+
+/* An arbiter does not wait with its own row in place: two of them would wait for each other. */
+static STATUS check_exclusion(Writer *w, unsigned index, const HeapValue *row, Tid tid)
+{
+    const ExecReferences *r = w->env->references;
+    const bool arbitrates = w->arbiters != NULL && w->arbiters[index];
+    Tid other = TID_NONE;
+    bool own = false;
+    if (!arbitrates && (w->rel->indexes[index].immediate || r == NULL)) {
+        return write_exclusion(w, index, row, tid, EXCLUSION_CHECK, NULL, NULL);
+    }
+    TRY(write_exclusion(w, index, row, tid, EXCLUSION_GLANCE, &other, &own));
+    if (other.v == 0) {
+        return ST_OK;
+    }
+    return arbitrates ? ST_UNIQUE_VIOLATION : r->repeated(r->arg, w->rel, index, (BTreeBytes){(const uint8_t *)"", 0}, tid);
+}
+
+STATUS write_entry(Writer *w, unsigned index, const HeapValue *row, Tid tid)
+{
+    const CatIndex *x = &w->rel->indexes[index];
+    if (!x->ready) {
+        return ST_OK;
+    }
+    TRY(x->sections != NULL ? write_keys_of_rows(w, index, &row, &tid, 1) : add_btree_entry(w, index, row, tid));
+    return x->exclusion != NULL ? check_exclusion(w, index, row, tid) : ST_OK;
 }
 
 /* With `others` only in the indexes that write_runs leaves. */
@@ -327,14 +358,18 @@ static STATUS refuse_repeated(Writer *w, uint32_t index, Tid tid)
     if (st == ST_OK && found) {
         st = write_fill(w, true, w->env->cx->arena, row);
     }
+    if (st == ST_OK && w->rel->indexes[index].exclusion != NULL) {
+        return found ? write_exclusion(w, index, row, tid, EXCLUSION_CHECK, NULL, NULL) : ST_OK;
+    }
     return st == ST_OK ? write_unique_error(w, index, found ? row : NULL) : st;
 }
 
 STATUS exec_check_repeated(const ExecEnv *env, const CatRelation *table, uint32_t index, BTreeBytes key, Tid tid)
 {
-    bool repeated = false;
+    const CatIndex *x = &table->indexes[index];
+    bool repeated = x->exclusion != NULL;
     Writer w;
-    Status st = txn_index_repeated(env->cx, env->txn, table->indexes[index].tree, table->table, key, tid, &repeated);
+    Status st = repeated ? ST_OK : txn_index_repeated(env->cx, env->txn, x->tree, table->table, key, tid, &repeated);
     if (st != ST_OK || !repeated) {
         return st;
     }

@@ -9,6 +9,7 @@
 #ifndef RDB_EXEC_WRITER_H
 #define RDB_EXEC_WRITER_H
 
+#include "catalog/method/method.h"
 #include "exec/exec_int.h"
 #include "exec/write/row_hooks.h"
 #include "exec/write/write.h"
@@ -34,6 +35,9 @@ typedef struct Writer {
         tells_old; /* what becomes of rows concerns foreign keys: when they are written, and when they change or go */
     CatKeys keys;
     StrBuf key;
+    CatEntries entries;
+    Arena search;         /* of one search for an exclusion constraint */
+    const bool *arbiters; /* by index, under ON CONFLICT; otherwise NULL */
 } Writer;
 
 STATUS write_open(Writer *w, const ExecEnv *env, Budget *budget, Arena *arena, const CatRelation *rel);
@@ -63,7 +67,7 @@ STATUS write_fill(Writer *w, bool keyed_only, Arena *arena, HeapValue *io_row);
 STATUS write_tell(Writer *w, HeapValue *old_row, HeapValue *new_row);
 /* Inserts rows, then their index entries. out_tids[n] may be NULL. *out_done, set on failure too: the rows before the one that failed. */
 STATUS write_insert(Writer *w, HeapValue *rows, uint32_t n, Tid *out_tids, uint32_t *out_done);
-/* The entry in one index, if the row is in it. ST_UNIQUE_VIOLATION without a text. */
+/* The row's entries in one index. 23P01; ST_UNIQUE_VIOLATION without a text, also when an exclusion constraint arbitrates. */
 STATUS write_entry(Writer *w, unsigned index, const HeapValue *row, Tid tid);
 /* All index entries of a row that this transaction has inserted. 23505. */
 STATUS write_entries(Writer *w, const HeapValue *row, Tid tid);
@@ -73,8 +77,23 @@ STATUS write_entries(Writer *w, const HeapValue *row, Tid tid);
  */
 STATUS write_runs(Writer *w, const HeapValue *const *rows, const Tid *tids, uint32_t n, bool *out_done);
 bool write_by_runs(const CatIndex *x);
-/* The key of a row in rel->indexes[index], in w->key. */
+/* The entries of n rows in an index whose method is not btree. */
+STATUS write_keys_of_rows(Writer *w, unsigned index, const HeapValue *const *rows, const Tid *tids, uint32_t n);
+/* The key of a row in rel->indexes[index], a btree, in w->key. */
 STATUS write_key(Writer *w, unsigned index, const HeapValue *row, BTreeBytes *out_key, CatKeyKind *out_kind);
+
+typedef enum ExclusionMode {
+    EXCLUSION_CHECK,  /* waits for the transactions that decide; a conflict is 23P01 */
+    EXCLUSION_BUILD,  /* the same, in the words for a new constraint */
+    EXCLUSION_FIND,   /* waits likewise, and returns the row that conflicts */
+    EXCLUSION_GLANCE, /* does not wait, and returns a row that conflicts or may come to */
+} ExclusionMode;
+/*
+ * Looks for a row other than `tid` that conflicts with `row` under the index's exclusion constraint: committed or own, whatever the
+ * snapshot. *out_other is TID_NONE if there is none; *out_own: this transaction has inserted it. Both may be NULL.
+ */
+STATUS write_exclusion(Writer *w, unsigned index, const HeapValue *row, Tid tid, ExclusionMode mode, Tid *out_other,
+                       bool *out_own);
 
 /* The errors, with DETAIL and object fields; `row` may have overflow references. */
 STATUS write_not_null_error(Writer *w, uint32_t attribute, HeapValue *row);
@@ -82,6 +101,7 @@ STATUS write_not_null_error(Writer *w, uint32_t attribute, HeapValue *row);
 STATUS write_check_error(Writer *w, const char *constraint, bool view, HeapValue *row);
 STATUS write_policy_error(Writer *w, const char *policy); /* NULL: none of the permissive ones */
 STATUS write_unique_error(Writer *w, unsigned index, const HeapValue *row);
+STATUS write_exclusion_error(Writer *w, unsigned index, const HeapValue *row, const HeapValue *other, bool is_new);
 STATUS write_arbiter_error(Writer *w, unsigned index); /* ON CONFLICT meets a deferrable constraint */
 STATUS write_build_error(Writer *w, unsigned index, const HeapValue *row); /* of a new index; row NULL: gone */
 

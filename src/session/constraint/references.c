@@ -153,7 +153,8 @@ static bool same_type(const ValueType *a, const ValueType *b)
 static Status index_key(Session *s, const CatIndex *x, const int16_t *attnums, uint16_t n, const CatRelation *from,
                         const int16_t *from_attnums, const HeapValue *key, StrBuf *out, bool *out_usable)
 {
-    *out_usable = x->n_keys >= n && x->valid && x->stale_icu == 0 && x->expressions == NULL && x->predicate == NULL;
+    *out_usable = x->sections == NULL && x->n_keys >= n && x->valid && x->stale_icu == 0 &&
+                  x->expressions == NULL && x->predicate == NULL;
     strbuf_reset(out);
     for (uint16_t k = 0; k < n && *out_usable; k++) {
         uint16_t i = 0;
