@@ -2,7 +2,7 @@
  * ddl/ddl_cluster.c: CLUSTER: writes the rows of a table anew in the order of an index.
  */
 #include "catalog/index_state.h"
-#include "ddl/ddl_int.h"
+#include "ddl/index/index.h"
 
 STATUS ddl_index_of(Ddl *d, const CatRelation *table, Str name, const CatIndex **out)
 {
@@ -27,6 +27,10 @@ STATUS ddl_index_of(Ddl *d, const CatRelation *table, Str name, const CatIndex *
 STATUS ddl_index_to_cluster(Ddl *d, const CatRelation *table, Str name, const CatIndex **out)
 {
     TRY(ddl_index_of(d, table, name, out));
+    if (!index_method((*out)->method)->clusterable) {
+        return ddl_fail(d, -1, ST_FEATURE_NOT_SUPPORTED,
+                        "cannot cluster on index \"%s\" because access method does not support clustering", name.p);
+    }
     if (!(*out)->valid) {
         return ddl_fail(d, -1, ST_FEATURE_NOT_SUPPORTED, "cannot cluster on invalid index \"%s\"", name.p);
     }
@@ -35,10 +39,10 @@ STATUS ddl_index_to_cluster(Ddl *d, const CatRelation *table, Str name, const Ca
                : ddl_fail(d, -1, ST_FEATURE_NOT_SUPPORTED, "cannot cluster on partial index \"%s\"", name.p);
 }
 
-/* The index's order as SQL says it. */
+/* The index's order as SQL says it, up to the first key of a type without one. */
 static Status put_order(Ddl *d, const CatRelation *table, const CatIndex *x, StrBuf *sb)
 {
-    for (uint16_t i = 0; i < x->n_keys; i++) {
+    for (uint16_t i = 0; i < x->n_keys && type_has_key(x->columns[i].type.oid); i++) {
         strbuf_puts(sb, i == 0 ? " ORDER BY " : ", ");
         TRY(catalog_index_key_text(d->cx, table, x, i, false, NULL, sb));
         strbuf_puts(sb, x->columns[i].desc ? " DESC" : "");

@@ -239,7 +239,8 @@ static Status create_copy(const Job *j, Oid original, Oid *out_copy)
     for (unsigned i = 0; i < x->n_columns; i++) {
         names[i] = index->columns[i].name;
     }
-    CatIndexNew copy = {.unique = x->unique,
+    CatIndexNew copy = {.method = x->method,
+                        .unique = x->unique,
                         .nulls_not_distinct = x->nulls_not_distinct,
                         .deferrable = !x->immediate,
                         .columns = x->columns,

@@ -3,7 +3,7 @@
  */
 #include <stdio.h>
 
-#include "ddl/ddl_int.h"
+#include "ddl/index/index.h"
 
 /* ---- NOT NULL ---- */
 
@@ -150,7 +150,7 @@ static Status key_name(Ddl *d, const CatRelation *rel, const AstConstraint *c, c
 
 static Status refuse_features(Ddl *d, const AstConstraint *c)
 {
-    bool is_key = c->kind == AST_CONSTRAINT_PRIMARY || c->kind == AST_CONSTRAINT_UNIQUE;
+    bool is_key = c->kind == AST_CONSTRAINT_PRIMARY || c->kind == AST_CONSTRAINT_UNIQUE || c->kind == AST_CONSTRAINT_EXCLUSION;
     const char *what = !is_key && (c->deferrable || c->init_deferred) ? "a deferrable constraint" : NULL;
     return what != NULL ? ddl_unsupported(d, c->node.location, what) : ST_OK;
 }
@@ -670,7 +670,7 @@ STATUS ddl_add_constraint(Ddl *d, Oid table, const AstConstraint *c, Str column,
     case AST_CONSTRAINT_UNIQUE:
         return c->index_name.p != NULL ? adopt_index(d, rel, c) : add_key(d, rel, c, column, rows);
     case AST_CONSTRAINT_FOREIGN: return add_foreign(d, rel, c, column, rows);
-    case AST_CONSTRAINT_EXCLUSION: return ddl_unsupported(d, c->node.location, "EXCLUDE");
+    case AST_CONSTRAINT_EXCLUSION: return ddl_add_exclusion(d, rel, c, rows);
     default: return ddl_unsupported(d, c->node.location, "this constraint");
     }
 }

@@ -9,7 +9,7 @@
 #include "catalog/index_state.h"
 #include "ddl/collation.h"
 #include "parse/parse.h"
-#include "ddl/ddl_int.h"
+#include "ddl/index/index.h"
 
 /* ---- progress ---- */
 
@@ -62,20 +62,6 @@ STATUS ddl_make_index(Ddl *d, Oid table, const CatIndexNew *x, const AstList *op
 
 /* ---- what the statement says ---- */
 
-static Status refuse_features(Ddl *d, const AstIndexStmt *q)
-{
-    TRY(ddl_check_tablespace(d, q->tablespace));
-    static const char *const theirs[] = {"hash", "gist", "gin", "spgist", "brin"};
-    for (unsigned i = 0; q->access_method.p != NULL && i < ARRAY_LEN(theirs); i++) {
-        if (str_eq(q->access_method, str_from(theirs[i]))) {
-            return ddl_fail(d, -1, ST_FEATURE_NOT_SUPPORTED, "access method \"%s\" is not supported", theirs[i]);
-        }
-    }
-    return q->access_method.p == NULL || str_eq(q->access_method, STR_LIT("btree"))
-               ? ST_OK
-               : ddl_fail(d, -1, ST_UNDEFINED_OBJECT, "access method \"%s\" does not exist", q->access_method.p);
-}
-
 static Status check_table(Ddl *d, const CatRelation *rel)
 {
     if (cat_is_table(rel)) {
@@ -86,37 +72,12 @@ static Status check_table(Ddl *d, const CatRelation *rel)
     return st;
 }
 
-static Status element_class(Ddl *d, const AstIndexElem *e, Oid type, Oid *out)
-{
-    *out = 0;
-    if (e->opclass.count == 0) {
-        return ST_OK;
-    }
-    Str name = e->opclass.items[e->opclass.count - 1];
-    const OpclassRow *row = opclass_by_name(name, METHOD_BTREE);
-    if (row == NULL) {
-        return ddl_fail(d, -1, ST_UNDEFINED_OBJECT, "operator class \"%s\" does not exist for access method \"btree\"",
-                        name.p);
-    }
-    if (!opclass_orders(row, type)) {
-        char text[TYPE_NAME_BYTES];
-        const CastRow *cast = cast_find(type, row->type);
-        type_name_text(type, text);
-        /* PostgreSQL then compares by the other type's rules. Keys are made by the column's type here. */
-        return cast != NULL && cast->method == 'b' && cast->context == 'i'
-                   ? ddl_fail(d, -1, ST_FEATURE_NOT_SUPPORTED,
-                              "operator class \"%s\" for data type %s is not supported", name.p, text)
-                   : ddl_fail(d, -1, ST_DATATYPE_MISMATCH, "operator class \"%s\" does not accept data type %s", name.p,
-                              text);
-    }
-    *out = row->oid;
-    return ST_OK;
-}
-
 /* What an index statement says, as it is read. */
 typedef struct IndexParts {
     Ddl *d;
     const CatRelation *rel;
+    const IndexMethod *method;
+    bool exclusion, deferrable; /* it is for such a constraint */
     CatKeyColumn keys[CAT_INDEX_COLUMNS_MAX];
     const char *names[CAT_INDEX_COLUMNS_MAX];
     StrBuf expressions;
@@ -208,16 +169,13 @@ static Status read_key(IndexParts *p, const AstIndexElem *e, CatKeyColumn *out)
         }
         out->attnum = c->attnum;
     }
-    if (e->opclass_options.count > 0) {
-        return ddl_unsupported(d, -1, "options of an operator class");
-    }
     if (out->attnum > 0) {
         Oid collation = out->type.collation;
         out->type = p->rel->columns[out->attnum - 1].value_type;
         out->type.collation = collation != 0 ? collation : out->type.collation;
     }
     TRY(e->collation.count > 0 ? ddl_collate_clause(d, &e->collation, &out->type, -1, &out->type.collation) : ST_OK);
-    TRY(element_class(d, e, out->type.oid, &out->opclass));
+    TRY(ddl_key_class(d, p->method, e, out->type.oid, &out->opclass));
     return ddl_check_key_collation(d, out);
 }
 
@@ -294,7 +252,8 @@ static Status index_name(IndexParts *p, const AstIndexStmt *q, Str *out)
         return ST_OK;
     }
     ddl_join_names(p->names, q->params.count + q->including.count, joined);
-    return ddl_choose_name(p->d, p->rel->schema, p->rel->name, joined, "idx", DDL_NAME_RELATION, out);
+    return ddl_choose_name(p->d, p->rel->schema, p->rel->name, joined, p->exclusion ? "excl" : "idx",
+                           p->exclusion ? DDL_NAME_INDEX_OF_CONSTRAINT : DDL_NAME_RELATION, out);
 }
 
 static Status exists_already(Ddl *d, const CatRelation *rel, const AstIndexStmt *q, bool *out)
@@ -311,7 +270,7 @@ static Status exists_already(Ddl *d, const CatRelation *rel, const AstIndexStmt 
     return *out ? ddl_fail(d, -1, ST_DUPLICATE_TABLE, "relation \"%s\" already exists", q->name.p) : ST_OK;
 }
 
-static Status make_index(IndexParts *p, const AstIndexStmt *q)
+static Status make_index(IndexParts *p, const AstIndexStmt *q, Oid *out_oid)
 {
     Ddl *d = p->d;
     bool exists;
@@ -321,7 +280,10 @@ static Status make_index(IndexParts *p, const AstIndexStmt *q)
     if (exists) {
         return ST_OK;
     }
-    CatIndexNew x = {.unique = q->unique,
+    CatIndexNew x = {.method = p->method->oid,
+                     .exclusion = p->exclusion,
+                     .deferrable = p->deferrable,
+                     .unique = q->unique,
                      .nulls_not_distinct = q->nulls_not_distinct,
                      .columns = p->keys,
                      .names = p->names,
@@ -333,31 +295,47 @@ static Status make_index(IndexParts *p, const AstIndexStmt *q)
                      .n_reads = p->n_reads};
     TRY(index_name(p, q, &x.name));
     bool concurrent = q->concurrent && p->rel->persistence != 't'; /* nobody else writes a temporary table */
-    TRY(ddl_make_index(d, p->rel->oid, &x, &q->options, !concurrent, &oid));
+    TRY(ddl_make_index(d, p->rel->oid, &x, &q->options, !concurrent && !p->exclusion, &oid));
+    TRY(ddl_set_class_options(d, p->rel->oid, oid, &q->params));
+    *out_oid = oid;
     for (unsigned i = 0; i < p->n_definitions; i++) {
         TRY(ddl_depends_on_named(d, (CatAddress){CLASS_RELATION, oid, 0}, &p->definitions[i]));
     }
     return concurrent ? ddl_build_concurrently(d, p->rel->oid, oid) : ST_OK;
 }
 
+static Status define_index(IndexParts *p, const AstIndexStmt *q, Oid *out_oid)
+{
+    Ddl *d = p->d;
+    TRY(ddl_check_tablespace(d, q->tablespace));
+    if (q->params.count + q->including.count > CAT_INDEX_COLUMNS_MAX) {
+        return ddl_fail(d, -1, ST_TOO_MANY_COLUMNS, "cannot use more than %d columns in an index",
+                        CAT_INDEX_COLUMNS_MAX);
+    }
+    TRY(ddl_index_method(d, q, p->exclusion, &p->method));
+    strbuf_init(&p->expressions, d->cx->budget);
+    Status st = make_index(p, q, out_oid);
+    strbuf_done(&p->expressions);
+    return st;
+}
+
+STATUS ddl_exclusion_index(Ddl *d, const CatRelation *rel, const AstIndexStmt *q, bool deferrable, Oid *out_index)
+{
+    IndexParts p = {.d = d, .rel = rel, .exclusion = true, .deferrable = deferrable};
+    return define_index(&p, q, out_index);
+}
+
 STATUS ddl_create_index(Ddl *d, const AstIndexStmt *q)
 {
     IndexParts p = {.d = d};
+    Oid oid = 0;
     if (q->concurrent) {
         TRY(session_prevent_block(d->s, "CREATE INDEX CONCURRENTLY"));
     }
     TRY(ddl_open_owned(d, q->relation, q->concurrent ? LOCK_SHARE_UPDATE_EXCLUSIVE : LOCK_SHARE, &p.rel));
     TRY(check_table(d, p.rel));
     TRY(ddl_not_in_use(d, p.rel, "CREATE INDEX"));
-    TRY(refuse_features(d, q));
-    if (q->params.count + q->including.count > CAT_INDEX_COLUMNS_MAX) {
-        return ddl_fail(d, -1, ST_TOO_MANY_COLUMNS, "cannot use more than %d columns in an index",
-                        CAT_INDEX_COLUMNS_MAX);
-    }
-    strbuf_init(&p.expressions, d->cx->budget);
-    Status st = make_index(&p, q);
-    strbuf_done(&p.expressions);
-    return st;
+    return define_index(&p, q, &oid);
 }
 
 /* ---- the statement that would make an index ---- */
@@ -370,11 +348,10 @@ static Status keep_text(void *arg, const Str *values, uint32_t n)
     return ST_OK;
 }
 
-STATUS ddl_index_definition(Ddl *d, Oid index, AstIndexStmt **out)
+STATUS ddl_parse_answer(Ddl *d, const char *query, AstNode **out_statement)
 {
     StrBuf sb;
     AstStmtList *list = NULL;
-    const char *query = ddl_text(d, "SELECT pg_get_indexdef('%u'::oid)", index);
     TRY(query != NULL ? ST_OK : ST_OUT_OF_MEMORY);
     strbuf_init(&sb, d->cx->budget);
     Status st = frame_query(d->s, NULL, query, keep_text, &sb, NULL);
@@ -383,6 +360,14 @@ STATUS ddl_index_definition(Ddl *d, Oid index, AstIndexStmt **out)
     strbuf_done(&sb);
     TRY(st);
     TRY(parse_sql(NULL, d->cx, text, strlen(text), &list));
-    *out = AST_CAST(list->items[0].stmt, IndexStmt, INDEX_STMT);
+    *out_statement = list->items[0].stmt;
+    return ST_OK;
+}
+
+STATUS ddl_index_definition(Ddl *d, Oid index, AstIndexStmt **out)
+{
+    AstNode *statement = NULL;
+    TRY(ddl_parse_answer(d, ddl_text(d, "SELECT pg_get_indexdef('%u'::oid)", index), &statement));
+    *out = AST_CAST(statement, IndexStmt, INDEX_STMT);
     return ST_OK;
 }

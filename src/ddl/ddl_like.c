@@ -5,7 +5,7 @@
  * is there, from the definitions that the catalog has of it, by the ways that statements take.
  */
 #include "parse/parse.h"
-#include "ddl/ddl_int.h"
+#include "ddl/index/index.h"
 
 STATUS ddl_like_open(Ddl *d, const AstTableLike *like, DdlLike *out)
 {
@@ -171,7 +171,11 @@ static Status copy_index(Ddl *d, const DdlLike *like, const CatIndex *x)
     AstIndexStmt *stmt = NULL;
     const CatConstraint *k = constraint_of_index(like->from, x->oid);
     TRY(ddl_again(d, like->table, &before));
-    if (k != NULL) {
+    if (k != NULL && k->type == 'x') {
+        AstConstraint *clause = NULL;
+        TRY(ddl_exclusion_definition(d, k->oid, &clause));
+        TRY(ddl_add_constraint(d, like->table, clause, (Str){0}, false));
+    } else if (k != NULL) {
         TRY(copy_key(d, like, k, x));
     } else {
         TRY(index_statement(d, like, x, &stmt));

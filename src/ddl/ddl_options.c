@@ -9,7 +9,7 @@
 #include <math.h>
 #include <stdlib.h>
 
-#include "ddl/ddl_int.h"
+#include "ddl/index/index.h"
 #include "types/array/array.h"
 
 typedef enum OptionType { OPTION_BOOL, OPTION_INT, OPTION_REAL, OPTION_CLEANUP, OPTION_CHECK } OptionType;
@@ -18,12 +18,21 @@ typedef struct OptionDef {
     const char *name;
     OptionType type;
     double min, max;
-    const char *kinds; /* of relations that have it; 't': TOAST tables, 'a': columns */
+    const char *kinds; /* of relations that have it; 't': TOAST tables, 'a': columns; capitals: other index methods than btree, and their classes */
 } OptionDef;
 
 static const OptionDef option_defs[] = {
-    {"fillfactor", OPTION_INT, 10, 100, "ri"},
+    {"fillfactor", OPTION_INT, 10, 100, "riHGP"},
     {"deduplicate_items", OPTION_BOOL, 0, 1, "i"},
+    {"fastupdate", OPTION_BOOL, 0, 1, "N"},
+    {"gin_pending_list_limit", OPTION_INT, 64, INT32_MAX, "N"},
+    {"buffering", OPTION_CLEANUP, 0, 0, "G"},
+    {"pages_per_range", OPTION_INT, 1, 131072, "B"},
+    {"autosummarize", OPTION_BOOL, 0, 1, "B"},
+    {"siglen", OPTION_INT, 1, 2024, "S"},
+    {"n_distinct_per_range", OPTION_REAL, -1, INT32_MAX, "L"},
+    {"false_positive_rate", OPTION_REAL, 0.0001, 0.25, "L"},
+    {"values_per_range", OPTION_INT, 8, 256, "M"},
     {"autovacuum_enabled", OPTION_BOOL, 0, 1, "rt"},
     {"user_catalog_table", OPTION_BOOL, 0, 1, "r"},
     {"vacuum_truncate", OPTION_BOOL, 0, 1, "rt"},
@@ -156,7 +165,7 @@ static Status check_value(Ddl *d, const OptionDef *o, Str text)
 static Status check_option(Ddl *d, const AstDefElem *e, char kind, bool reset, Str *out_value)
 {
     if (e->name_space.p != NULL) {
-        if (!str_eq(e->name_space, STR_LIT("toast")) || kind == 'i' || kind == 'a') {
+        if (!str_eq(e->name_space, STR_LIT("toast")) || kind == 'i' || kind == 'a' || kind <= 'Z') {
             return ddl_fail(d, -1, ST_INVALID_PARAMETER_VALUE, "unrecognized parameter namespace \"%s\"",
                             e->name_space.p);
         }
@@ -262,6 +271,9 @@ STATUS ddl_set_options(Ddl *d, Oid relation, char kind, const AstList *options, 
         return ST_OK;
     }
     TRY(cat_find_one(d->cx, d->v, pg_class_oid_index, &key, 1, &row));
+    if ((kind == 'i' || kind == 'I') && row.values != NULL) {
+        kind = index_method(cat_get_oid(&row.values[pg_class_relam]))->options;
+    }
     TRY(changed_options(d, &row, pg_class_reloptions, kind, options, reset, &value));
     return catalog_set_relation(d->cx, d->v, relation, pg_class_reloptions, value);
 }
@@ -281,6 +293,13 @@ STATUS ddl_set_column_options(Ddl *d, Oid relation, int16_t attnum, const AstLis
     TRY(find_attribute(d, relation, attnum, &row));
     TRY(changed_options(d, &row, pg_attribute_attoptions, 'a', options, reset, &value));
     return catalog_set_attribute(d->cx, d->v, relation, attnum, pg_attribute_attoptions, value);
+}
+
+STATUS ddl_set_key_options(Ddl *d, Oid index, int16_t attnum, char kind, const AstList *options)
+{
+    HeapValue value = heap_null();
+    TRY(changed_options(d, &(CatRow){0}, pg_attribute_attoptions, kind, options, false, &value));
+    return catalog_set_attribute(d->cx, d->v, index, attnum, pg_attribute_attoptions, value);
 }
 
 STATUS ddl_column_distinct(Ddl *d, Oid relation, int16_t attnum, float *io_distinct)

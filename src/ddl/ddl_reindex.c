@@ -86,11 +86,12 @@ static Status rebuild_all(const Reindex *r, const CatRelation *table, bool tells
     TRY(ddl_schema_text(d, table->schema, &schema));
     for (unsigned i = 0; i < table->n_indexes; i++) {
         const CatIndex *x = &table->indexes[i];
-        if (x->valid || !is_concurrent(r, table)) {
+        if ((x->valid && x->exclusion == NULL) || !is_concurrent(r, table)) {
             indexes[n++] = x->oid;
         } else {
             session_notice(d->s, "WARNING", ST_FEATURE_NOT_SUPPORTED, NULL,
-                           "cannot reindex invalid index \"%s.%s\" concurrently, skipping", schema.p, x->name);
+                           "cannot reindex %s index \"%s.%s\" concurrently, skipping",
+                           x->valid ? "exclusion constraint" : "invalid", schema.p, x->name);
         }
     }
     TRY(n > 0 ? rebuild(r, table, indexes, n) : ST_OK);
@@ -130,6 +131,10 @@ static Status reindex_index(const Reindex *r, const AstRangeVar *rv)
     }
     TRY(st);
     TRY(may_reindex(r, table));
+    if (is_concurrent(r, table) && catalog_index_of(table, index)->exclusion != NULL) {
+        return ddl_fail(r->d, -1, ST_FEATURE_NOT_SUPPORTED,
+                        "concurrent index creation for exclusion constraints is not supported");
+    }
     return rebuild(r, table, &index, 1);
 }
 

@@ -9,7 +9,7 @@
  */
 #include "ddl/collation.h"
 #include "parse/parse.h"
-#include "ddl/ddl_int.h"
+#include "ddl/index/index.h"
 
 typedef struct Change {
     const AstColumnDef *def;
@@ -24,7 +24,8 @@ typedef struct Change {
 /* An index with expressions or conditions over the columns: it is dropped, and made again from its definition. */
 typedef struct Remade {
     AstIndexStmt *stmt;
-    Str comment;
+    AstConstraint *exclusion; /* in its place, if the index is that of an exclusion constraint */
+    Str comment, constraint_comment;
     bool clustered;
 } Remade;
 
@@ -371,12 +372,12 @@ static Status rewrite(Retype *r)
 
 /* ---- what hangs on the columns ---- */
 
-static Status reads_changed(Retype *r, Oid index, bool *out)
+static Status reads_changed(Retype *r, CatAddress object, bool *out)
 {
     CatDependency *on;
     uint32_t n;
     *out = false;
-    TRY(catalog_dependencies(r->d->cx, r->d->v, (CatAddress){CLASS_RELATION, index, 0}, &on, &n));
+    TRY(catalog_dependencies(r->d->cx, r->d->v, object, &on, &n));
     for (uint32_t i = 0; i < n; i++) {
         *out |= on[i].object.class_id == CLASS_RELATION && on[i].object.oid == r->old->oid && on[i].object.sub != 0 &&
                 change_of(r, (int16_t)on[i].object.sub) != NULL;
@@ -395,6 +396,15 @@ static bool has_own_collation(const CatRelation *table, const CatIndex *x)
     return false;
 }
 
+static Status drop_exclusion(Retype *r, const CatConstraint *k, Remade *m)
+{
+    Ddl *d = r->d;
+    TRY(ddl_exclusion_definition(d, k->oid, &m->exclusion));
+    m->exclusion->name = m->stmt->name;
+    TRY(ddl_comment_of(d, (CatAddress){CLASS_CONSTRAINT, k->oid, 0}, &m->constraint_comment));
+    return catalog_drop_constraint(d->cx, d->v, r->old->oid, k->oid);
+}
+
 /* Before anything changes: their texts mean what they say under the old types. */
 static Status drop_computed_indexes(Retype *r)
 {
@@ -405,16 +415,19 @@ static Status drop_computed_indexes(Retype *r)
     }
     for (uint16_t i = 0; i < r->old->n_indexes; i++) {
         const CatIndex *x = &r->old->indexes[i];
+        const CatConstraint *k = ddl_exclusion_of(r->old, x);
         bool reads = false;
-        if (x->expressions != NULL || x->predicate != NULL || has_own_collation(r->old, x)) {
-            TRY(reads_changed(r, x->oid, &reads));
+        if (k != NULL) {
+            TRY(reads_changed(r, (CatAddress){CLASS_CONSTRAINT, k->oid, 0}, &reads));
+        } else if (x->expressions != NULL || x->predicate != NULL || has_own_collation(r->old, x)) {
+            TRY(reads_changed(r, (CatAddress){CLASS_RELATION, x->oid, 0}, &reads));
         }
         if (reads) {
             Remade *m = &r->remade[r->n_remade++];
             m->clustered = x->clustered;
             TRY(ddl_index_definition(d, x->oid, &m->stmt));
             TRY(ddl_comment_of(d, (CatAddress){CLASS_RELATION, x->oid, 0}, &m->comment));
-            TRY(catalog_drop_index(d->cx, d->v, x->oid));
+            TRY(k != NULL ? drop_exclusion(r, k, m) : catalog_drop_index(d->cx, d->v, x->oid));
         }
     }
     return r->n_remade > 0 ? ddl_again(d, r->old->oid, &r->old) : ST_OK;
@@ -424,11 +437,16 @@ static Status make_again(Retype *r, const Remade *m)
 {
     Ddl *d = r->d;
     const CatRelation *now = NULL;
-    TRY(ddl_create_index(d, m->stmt));
+    TRY(m->exclusion != NULL ? ddl_add_constraint(d, r->old->oid, m->exclusion, (Str){0}, true)
+                             : ddl_create_index(d, m->stmt));
     TRY(ddl_again(d, r->old->oid, &now));
     for (uint16_t i = 0; i < now->n_indexes; i++) {
         const CatIndex *x = &now->indexes[i];
         if (str_eq(str_from(x->name), m->stmt->name)) {
+            if (m->constraint_comment.len > 0) {
+                const CatAddress constraint = {CLASS_CONSTRAINT, ddl_exclusion_of(now, x)->oid, 0};
+                TRY(ddl_set_comment(d, constraint, m->constraint_comment));
+            }
             TRY(m->clustered ? catalog_flag_index(d->cx, d->v, now, pg_index_indisclustered, x->oid) : ST_OK);
             return m->comment.len > 0 ? ddl_set_comment(d, (CatAddress){CLASS_RELATION, x->oid, 0}, m->comment) : ST_OK;
         }

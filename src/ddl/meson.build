@@ -28,6 +28,8 @@ ddl_sources = files(
   'ddl_tuning.c',
   'ddl_type.c',
   'ddl_view.c',
+  'index/exclusion.c',
+  'index/method.c',
   'maintain/analyze.c',
   'maintain/analyze_column.c',
   'maintain/maintain.c',

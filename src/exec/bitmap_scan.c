@@ -59,6 +59,7 @@ static Status start(Op *op, BitmapScan *s)
         return tid_set_add(&s->set, &pinned->tid, pinned->tid.v != 0);
     }
     TRY(tid_run_collect(op, &s->source, &s->set));
+    s->exact = s->exact && !s->set.inexact;
     return tid_set_sort(&s->set);
 }
 

@@ -26,6 +26,7 @@ exec_sources = files(
   'method/key_cursor.c',
   'method/key_search.c',
   'method/postings.c',
+  'method/source.c',
   'nested_loop.c',
   'result.c',
   'rows.c',

@@ -17,6 +17,7 @@ typedef struct TidSet {
     size_t limit;   /* of n */
     uint64_t added; /* repeats included */
     bool sorted;    /* ascending, each once, and no TID beside the entry of its whole page */
+    bool inexact;   /* a source that was planned as exact has added rows that need a recheck */
 } TidSet;
 
 /* No row has this slot. */

@@ -5,6 +5,7 @@
 
 #include "base/try.h"
 #include "exec/index_range.h"
+#include "exec/method/source.h"
 #include "os/thread.h"
 #include "storage/page_owner.h"
 #include "txn/page_tids.h"
@@ -138,8 +139,10 @@ static Status collect_and(Op *op, const TidSource *source, void *state, TidSet *
     for (uint32_t i = 1; i < source->n_members && st == ST_OK && all.n > 0; i++) {
         st = tid_run_collect(op, &m->v[i], &next);
         st = st == ST_OK ? tid_set_intersect(&all, &next) : st;
+        all.inexact |= next.inexact;
         tid_set_done(&next);
     }
+    io_set->inexact |= all.inexact;
     st = st == ST_OK ? tid_set_add(io_set, all.v, all.n) : st;
     tid_set_done(&all);
     return st;
@@ -157,6 +160,7 @@ static void end_members(void *state)
 
 static const TidSourceClass *const classes[TID_SOURCE_KIND_COUNT] = {
     [TID_SOURCE_RANGES] = &(const TidSourceClass){sizeof(IndexRanges), open_ranges, collect_ranges, end_ranges},
+    [TID_SOURCE_METHOD] = &METHOD_SOURCE,
     [TID_SOURCE_CTID] = &(const TidSourceClass){sizeof(OpExprs), open_ctid, collect_ctid, end_ctid},
     [TID_SOURCE_AND] = &(const TidSourceClass){sizeof(Members), open_members, collect_and, end_members},
     [TID_SOURCE_OR] = &(const TidSourceClass){sizeof(Members), open_members, collect_or, end_members},

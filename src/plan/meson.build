@@ -37,6 +37,7 @@ plan_sources = files(
   'scan_bitmap.c',
   'scan_bound.c',
   'scan_match.c',
+  'scan_method.c',
   'selectivity.c',
   'subplan.c',
   'trial.c',

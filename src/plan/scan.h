@@ -89,6 +89,8 @@ double scan_unbounded_cost(const Scan *s);
  */
 typedef Status TidOffer(Scan *s, uint32_t number, TidSource *out, bool *out_covered, bool *out_found);
 
+TidOffer scan_offer_method; /* scan_method.c */
+
 /* The cheapest bitmap scan; out->source NULL: there is none. */
 STATUS scan_bitmap(Scan *s, Match *out);
 /* Notes that the plan depends on the indexes that the source reads (P4 of physical.h). */

@@ -60,8 +60,7 @@ static Status offer_ranges(Scan *s, uint32_t number, TidSource *out, bool *out_c
 /* Who finds TIDs by this index. */
 static TidOffer *offer_of(const CatIndex *x)
 {
-    (void)x;
-    return offer_ranges;
+    return x->sections != NULL ? scan_offer_method : offer_ranges;
 }
 
 /* ---- ctid ---- */

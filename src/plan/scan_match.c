@@ -327,7 +327,8 @@ Status scan_match_computed(Scan *s, uint32_t number, Match *m, bool *out_usable)
 
 Status scan_match(Scan *s, uint32_t number, Match *m, bool *out_useful)
 {
-    TRY(scan_match_computed(s, number, m, out_useful));
+    *out_useful = s->relation->indexes[number].sections == NULL; /* other methods have no order */
+    TRY(*out_useful ? scan_match_computed(s, number, m, out_useful) : ST_OK);
     if (!*out_useful) {
         return ST_OK;
     }

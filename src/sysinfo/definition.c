@@ -6,6 +6,8 @@
 #include "bind/bind.h"
 #include "bind/stored/row_condition.h"
 #include "catalog/collation.h"
+#include "catalog/index_state.h"
+#include "catalog/method/method.h"
 #include "sysinfo/sysinfo_int.h"
 
 static Status put_column(const CatRelation *rel, int attnum, StrBuf *sb)
@@ -92,19 +94,70 @@ static Status put_key(IndexText *t, unsigned i, StrBuf *sb)
     return catalog_index_key_text(t->r->cx, t->table, t->index, i, t->pretty, t->r->fx->facts->names, sb);
 }
 
+/* "fillfactor=70" -> fillfactor='70', in parentheses behind `opening`. */
+static void put_settings(const ArrayView *options, const char *opening, StrBuf *sb)
+{
+    for (uint32_t i = 0; i < options->n; i++) {
+        StrView item;
+        array_element(options, i, &item);
+        Str s = strview_str(&item);
+        const char *eq = memchr(s.p, '=', s.len);
+        const Str name = {s.p, eq != NULL ? (size_t)(eq - s.p) : s.len};
+        const Str value = eq != NULL ? (Str){eq + 1, s.len - name.len - 1} : STR_LIT("");
+        strbuf_printf(sb, "%s%.*s=", i == 0 ? opening : ", ", (int)name.len, name.p);
+        const size_t at = sb->len;
+        catalog_quote(value, sb);
+        if (!sb->failed && sb->p[at] == '"') { /* what is no plain identifier is written as a string */
+            sb->len = at;
+            strbuf_printf(sb, "'%.*s'", (int)value.len, value.p);
+        }
+    }
+    strbuf_puts(sb, options->n > 0 ? ")" : "");
+}
+
+/* The operator class, unless it is the type's default one and has no options. */
+static Status put_class(IndexText *t, unsigned i, StrBuf *sb)
+{
+    SysRow *r = t->r;
+    const CatKeyColumn *c = &t->index->columns[i];
+    const HeapValue key[] = {cat_oid(t->index->oid), cat_int2((int16_t)(i + 1))};
+    const OpclassRow *order = opclass_default(opclass_type(c->type.oid), METHOD_BTREE);
+    CatOpclass opclass, other;
+    CatRow attribute;
+    ArrayView options = {0};
+    if (order != NULL && order->oid == c->opclass) {
+        return ST_OK;
+    }
+    TRY(catalog_opclass(r->cx, r->view, c->opclass, &opclass));
+    TRY(catalog_opclass_default(r->cx, r->view, opclass.method, c->type.oid, &other));
+    TRY(cat_find_one(r->cx, r->view, pg_attribute_relid_attnum_index, key, ARRAY_LEN(key), &attribute));
+    if (attribute.values != NULL) {
+        sys_array_of(&attribute.values[pg_attribute_attoptions], &options);
+    }
+    if (other.oid == opclass.oid && options.n == 0) {
+        return ST_OK;
+    }
+    TRY(catalog_opclass_named(r->cx, r->view, opclass.method, 0, str_from(opclass.name), &other));
+    strbuf_putc(sb, ' ');
+    if (other.oid == opclass.oid) {
+        catalog_quote(str_from(opclass.name), sb);
+    } else {
+        TRY(sys_put_qualified(r, opclass.schema, str_from(opclass.name), sb));
+    }
+    put_settings(&options, " (", sb);
+    return ST_OK;
+}
+
 static Status put_key_options(IndexText *t, unsigned i, StrBuf *sb)
 {
     const CatKeyColumn *c = &t->index->columns[i];
-    const OpclassRow *opclass = opclass_by_oid(c->opclass);
     Oid own = c->attnum > 0 ? t->table->columns[c->attnum - 1].collation : t->index->computed->keys[i]->type.collation;
     if (c->type.collation != own && c->type.collation != 0) {
         bool found = false;
         strbuf_puts(sb, " COLLATE ");
         TRY(catalog_collation_text(t->r->cx, t->r->view, c->type.collation, sb, &found));
     }
-    if (opclass != NULL && opclass != opclass_default(opclass_type(c->type.oid), METHOD_BTREE)) {
-        strbuf_printf(sb, " %s", opclass->name);
-    }
+    TRY(put_class(t, i, sb));
     strbuf_puts(sb, c->desc ? " DESC" : "");
     if (c->nulls_first != c->desc) {
         strbuf_puts(sb, c->nulls_first ? " NULLS FIRST" : " NULLS LAST");
@@ -112,26 +165,55 @@ static Status put_key_options(IndexText *t, unsigned i, StrBuf *sb)
     return ST_OK;
 }
 
-/* "fillfactor=70" -> fillfactor='70' */
 static Status put_options(SysRow *r, Oid index, StrBuf *sb)
 {
     CatRow row;
     ArrayView options;
     TRY(sys_find(r, pg_class_oid_index, index, &row));
-    if (row.values == NULL) {
-        return ST_OK;
+    if (row.values != NULL) {
+        sys_array_of(&row.values[pg_class_reloptions], &options);
+        put_settings(&options, " WITH (", sb);
     }
-    sys_array_of(&row.values[pg_class_reloptions], &options);
-    for (uint32_t i = 0; i < options.n; i++) {
-        StrView item;
-        array_element(&options, i, &item);
-        Str s = strview_str(&item);
-        const char *eq = memchr(s.p, '=', s.len);
-        size_t name = eq != NULL ? (size_t)(eq - s.p) : s.len;
-        strbuf_printf(sb, "%s%.*s='%.*s'", i == 0 ? " WITH (" : ", ", (int)name, s.p,
-                      (int)(s.len - name - (eq != NULL)), s.p + name + (eq != NULL));
+    return ST_OK;
+}
+
+static Status put_operator(SysRow *r, const OperRow *oper, StrBuf *sb)
+{
+    CatRow row;
+    CatObject schema = {0};
+    bool visible = false;
+    TRY(sys_find(r, pg_operator_oid_index, oper->oid, &row));
+    const Oid schema_oid = row.values != NULL ? cat_get_oid(&row.values[pg_operator_oprnamespace]) : OID_PG_CATALOG;
+    for (unsigned i = 0; i < r->view->n_path; i++) {
+        visible = visible || r->view->path[i] == schema_oid;
     }
-    strbuf_puts(sb, options.n > 0 ? ")" : "");
+    TRY(visible ? ST_OK : catalog_object(r->cx, r->view, CAT_SCHEMA, schema_oid, &schema));
+    strbuf_puts(sb, visible ? " WITH " : " WITH OPERATOR(");
+    if (!visible) {
+        catalog_quote(str_from(schema.name), sb);
+    }
+    strbuf_printf(sb, visible ? "%s" : ".%s)", oper->name);
+    return ST_OK;
+}
+
+/* All from USING on; with `operators` as in an exclusion constraint. */
+static Status put_method(IndexText *t, const OperRow *const *operators, StrBuf *sb)
+{
+    const CatIndex *x = t->index;
+    strbuf_printf(sb, " USING %s (", index_method(x->method)->name);
+    for (unsigned i = 0; i < x->n_columns; i++) {
+        strbuf_puts(sb, i == 0 ? "" : i == x->n_keys ? ") INCLUDE (" : ", ");
+        TRY(put_key(t, i, sb));
+        TRY(i < x->n_keys ? put_key_options(t, i, sb) : ST_OK);
+        TRY(i < x->n_keys && operators != NULL ? put_operator(t->r, operators[i], sb) : ST_OK);
+    }
+    strbuf_puts(sb, x->nulls_not_distinct ? ") NULLS NOT DISTINCT" : ")");
+    TRY(put_options(t->r, x->oid, sb));
+    if (x->predicate != NULL) {
+        strbuf_puts(sb, operators != NULL ? " WHERE (" : " WHERE ");
+        TRY(put_expression(t->r, t->table, str_from(x->predicate), t->pretty, sb));
+        strbuf_puts(sb, operators != NULL ? ")" : "");
+    }
     return ST_OK;
 }
 
@@ -147,21 +229,7 @@ static Status put_index(IndexText *t, StrBuf *sb)
     } else {
         TRY(catalog_relation_text(t->r->cx, t->r->view, t->table->oid, sb, &found));
     }
-    strbuf_puts(sb, " USING btree (");
-    for (unsigned i = 0; i < x->n_columns; i++) {
-        strbuf_puts(sb, i == 0 ? "" : i == x->n_keys ? ") INCLUDE (" : ", ");
-        TRY(put_key(t, i, sb));
-        if (i < x->n_keys) {
-            TRY(put_key_options(t, i, sb));
-        }
-    }
-    strbuf_puts(sb, x->nulls_not_distinct ? ") NULLS NOT DISTINCT" : ")");
-    TRY(put_options(t->r, x->oid, sb));
-    if (x->predicate != NULL) {
-        strbuf_puts(sb, " WHERE ");
-        return put_expression(t->r, t->table, str_from(x->predicate), t->pretty, sb);
-    }
-    return ST_OK;
+    return put_method(t, NULL, sb);
 }
 
 /* The table of an index, held, and the index in it; NULL: there is no such index. */
@@ -287,6 +355,10 @@ static Status put_constraint(SysRow *r, const CatRelation *rel, const CatConstra
         strbuf_puts(sb, "CHECK (");
         TRY(put_expression(r, rel, str_from(k->text), r->n_args > 1 && sys_bool(r, 1), sb));
         strbuf_puts(sb, row[pg_constraint_connoinherit].u8 ? ") NO INHERIT" : ")");
+    } else if (k->type == 'x') {
+        IndexText t = {r, rel, catalog_index_of(rel, k->index), r->n_args > 1 && sys_bool(r, 1)};
+        strbuf_puts(sb, "EXCLUDE");
+        TRY(put_method(&t, t.index->exclusion, sb));
     } else {
         put_unique(rel, k, sb);
     }

@@ -10,7 +10,7 @@ static const IndexMethod methods[] = {
      .returnable = true},
     {"hash", METHOD_HASH, 'H', .can_exclude = true, .index_scan = true, .backward_scan = true},
     {"gist", 783, 'G', .can_multi_col = true, .can_exclude = true, .can_include = true, .clusterable = true,
-     .index_scan = true, .search_nulls = true, .joint = true},
+     .index_scan = true, .search_nulls = true, .returnable = true, .joint = true},
     {"gin", 2742, 'N', .can_multi_col = true},
     {"brin", 3580, 'B', .can_multi_col = true, .search_nulls = true},
     {"spgist", 4000, 'P', .can_exclude = true, .can_include = true, .index_scan = true, .search_nulls = true,

@@ -42,8 +42,7 @@ static Status add_elements(KeySearch *s, const IndexClass *class, const StrView 
     ArrayView array;
     KeyTest *any = key_test(&s->class_search, KEY_OR);
     array_view(value, &array);
-    ValueType type = value_type_of(array.elem);
-    type.collation = type.collation != 0 ? s->class_search.column->collation : 0;
+    const ValueType type = type_of_elements(s->class_search.column, array.elem);
     for (uint32_t i = 0; i < array.n; i++) {
         ExprValue *element = ARENA_NEW(s->cx.arena, ExprValue);
         TRY(element != NULL ? ctx_work(&s->cx, WORK_NODE) : ctx_nomem(&s->cx, sizeof *element));

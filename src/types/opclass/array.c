@@ -6,23 +6,23 @@
 #include "base/try.h"
 #include "base/work.h"
 #include "types/opclass/opclass.h"
+#include "types/text/collator.h"
 
 enum { ARRAY_OVERLAPS, ARRAY_CONTAINS, ARRAY_CONTAINED, ARRAY_EQUALS };
 
-/* Only equality matters, and the bytes of a text decide that. */
-static ValueType element_type(const ArrayView *array)
+/* Only equality matters, and under a deterministic collation the bytes of a text decide that. */
+static ValueType element_type(const ValueType *column, const ArrayView *array)
 {
-    ValueType t = value_type_of(array->elem);
-    t.collation = t.collation != 0 ? COLLATION_C : 0;
+    ValueType t = type_of_elements(column, array->elem);
+    t.collator = collator_is_deterministic(t.collator) ? NULL : t.collator;
     return t;
 }
 
 static Status array_keys(FnCtx *fx, const ValueType *t, const void *value, IndexKeys *out_keys)
 {
     ArrayView array;
-    (void)t;
     array_view(value, &array);
-    const ValueType type = element_type(&array);
+    const ValueType type = element_type(t, &array);
     for (uint32_t i = 0; i < array.n; i++) {
         uint64_t element[2] VALUE_ALIGNED;
         TRY(ctx_work(fx->cx, WORK_CACHE_MISS));
@@ -39,7 +39,7 @@ static Status array_search(IndexSearch *s, KeyTest **out_test)
     ArrayView array;
     bool any = false;
     array_view(s->query, &array);
-    const ValueType type = element_type(&array);
+    const ValueType type = element_type(s->column, &array);
     KeyTest *test = key_test(s, s->strategy == ARRAY_CONTAINS || s->strategy == ARRAY_EQUALS ? KEY_AND : KEY_OR);
     for (uint32_t i = 0; i < array.n; i++) {
         uint64_t element[2] VALUE_ALIGNED;

@@ -3,6 +3,7 @@
  */
 #include "types/opclass/opclass.h"
 #include "types/place.h"
+#include "types/text/collator.h"
 
 /* ---- any type with an order ---- */
 
@@ -59,7 +60,7 @@ Status scalar_class_search(IndexSearch *s, KeyTest **out_test)
         *out_test = compare_across_types(s, s->strategy);
     } else {
         ValueType t = *s->query_type;
-        t.collation = s->column->collation;
+        type_copy_collation(&t, s->column);
         *out_test = compare_with_value(s, s->strategy, &t, s->query);
     }
     return ST_OK;
@@ -132,24 +133,21 @@ const IndexClass INDEX_CLASS_INET = {.keys = scalar_class_keys,
 
 enum { TEXT_LT, TEXT_LE, TEXT_EQ, TEXT_GE, TEXT_GT, TEXT_STARTS_WITH, TEXT_LIKE };
 
-static ValueType bytewise_text(void)
-{
-    ValueType t = value_type_of(OID_TEXT);
-    t.collation = COLLATION_C;
-    return t;
-}
-
 static Status text_keys(FnCtx *fx, const ValueType *t, const void *value, IndexKeys *out_keys)
 {
-    const ValueType text = bytewise_text();
+    const ValueType text = value_type_of(OID_TEXT);
     (void)t;
     return scalar_class_keys(fx, &text, value, out_keys);
 }
 
 static Status text_search(IndexSearch *s, KeyTest **out_test)
 {
-    const ValueType text = bytewise_text();
+    const ValueType text = value_type_of(OID_TEXT);
     Str prefix = strview_str(s->query);
+    if (!collator_is_deterministic(s->column->collator)) {
+        *out_test = key_test(s, KEY_ALL);
+        return ST_OK;
+    }
     if (s->strategy <= TEXT_GT) {
         *out_test = compare_with_value(s, INDEX_LT + s->strategy, &text, s->query);
         return ST_OK;

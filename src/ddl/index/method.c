@@ -1,0 +1,126 @@
+/*
+ * ddl/index/method.c: the method and the operator classes that an index definition names.
+ */
+#include "catalog/index_state.h"
+#include "ddl/index/index.h"
+
+/* ---- methods ---- */
+
+static const char *lacking_feature(const IndexMethod *method, const AstIndexStmt *q, bool for_exclusion)
+{
+    if (q->unique && !method->can_unique) {
+        return "unique indexes";
+    }
+    if (q->including.count > 0 && !method->can_include) {
+        return "included columns";
+    }
+    if (q->params.count > 1 && !method->can_multi_col) {
+        return "multicolumn indexes";
+    }
+    if (for_exclusion && !method->can_exclude) {
+        return "exclusion constraints";
+    }
+    for (uint32_t i = 0; !method->can_order && i < q->params.count; i++) {
+        const AstIndexElem *key = AST_CAST(q->params.items[i], IndexElem, INDEX_ELEM);
+        if (key->dir != AST_SORT_DEFAULT || key->nulls != AST_NULLS_DEFAULT) {
+            return key->dir != AST_SORT_DEFAULT ? "ASC/DESC options" : "NULLS FIRST/LAST options";
+        }
+    }
+    return NULL;
+}
+
+Status ddl_index_method(Ddl *d, const AstIndexStmt *q, bool for_exclusion, const IndexMethod **out_method)
+{
+    Str name = q->access_method.p != NULL ? q->access_method : STR_LIT("btree");
+    if (str_eq(name, STR_LIT("rtree"))) {
+        session_notice(d->s, "NOTICE", ST_OK, NULL,
+                       "substituting access method \"gist\" for obsolete method \"rtree\"");
+        name = STR_LIT("gist");
+    }
+    const IndexMethod *method = index_method_named(name);
+    if (method == NULL) {
+        return ddl_fail(d, -1, ST_UNDEFINED_OBJECT, "access method \"%s\" does not exist", name.p);
+    }
+    const char *lacking = lacking_feature(method, q, for_exclusion);
+    *out_method = method;
+    return lacking == NULL ? ST_OK
+                           : ddl_fail(d, -1, ST_FEATURE_NOT_SUPPORTED, "access method \"%s\" does not support %s",
+                                      name.p, lacking);
+}
+
+/* ---- operator classes ---- */
+
+static Status find_class(Ddl *d, const IndexMethod *method, const AstNames *names, CatOpclass *out)
+{
+    const Str name = names->items[names->count - 1];
+    const Str schema_name = names->count > 1 ? names->items[names->count - 2] : STR_LIT("");
+    Oid schema = 0;
+    TRY(names->count > 1 ? catalog_schema(d->cx, d->v, schema_name, &schema) : ST_OK);
+    TRY(schema != 0 ? catalog_may_use_object(d->cx, d->v, CAT_SCHEMA, schema, ACL_USAGE) : ST_OK);
+    TRY(catalog_opclass_named(d->cx, d->v, method->oid, schema, name, out));
+    return out->oid != 0 ? ST_OK
+                         : ddl_fail(d, -1, ST_UNDEFINED_OBJECT,
+                                    "operator class \"%s%s%s\" does not exist for access method \"%s\"", schema_name.p,
+                                    names->count > 1 ? "." : "", name.p, method->name);
+}
+
+Status ddl_key_class(Ddl *d, const IndexMethod *method, const AstIndexElem *key, Oid type, Oid *out_class)
+{
+    char text[TYPE_NAME_BYTES];
+    CatOpclass opclass = {0};
+    *out_class = 0;
+    if (key->opclass.count == 0) {
+        return ST_OK;
+    }
+    TRY(find_class(d, method, &key->opclass, &opclass));
+    const OpclassRow *order = method->oid == METHOD_BTREE ? opclass_by_oid(opclass.oid) : NULL;
+    if (order != NULL ? opclass_orders(order, type) : method->oid != METHOD_BTREE && opclass_accepts(&opclass, type)) {
+        *out_class = opclass.oid;
+        return ST_OK;
+    }
+    type_name_text(type, text);
+    /* PostgreSQL then orders by the other type's rules. The keys of a B-tree are made by the column's type here. */
+    return opclass_accepts(&opclass, type)
+               ? ddl_fail(d, -1, ST_FEATURE_NOT_SUPPORTED, "operator class \"%s\" for data type %s is not supported",
+                          opclass.name, text)
+               : ddl_fail(d, -1, ST_DATATYPE_MISMATCH, "operator class \"%s\" does not accept data type %s",
+                          opclass.name, text);
+}
+
+/* The kind of its options in ddl_options.c; '\0': it has none. */
+static char options_of_class(const CatOpclass *opclass)
+{
+    static const struct {
+        const char *method, *ending;
+        char kind;
+    } kinds[] = {{"gist", "tsvector_ops", 'S'}, {"gist", "_trgm_ops", 'S'},  {"gist", "_hstore_ops", 'S'},
+                 {"gist", "_ltree_ops", 'S'},   {"brin", "_bloom_ops", 'L'}, {"brin", "_minmax_multi_ops", 'M'}};
+    const size_t len = strlen(opclass->name);
+    for (size_t i = 0; i < ARRAY_LEN(kinds); i++) {
+        const size_t ending = strlen(kinds[i].ending);
+        if (strcmp(index_method(opclass->method)->name, kinds[i].method) == 0 && len >= ending &&
+            strcmp(opclass->name + len - ending, kinds[i].ending) == 0) {
+            return kinds[i].kind;
+        }
+    }
+    return '\0';
+}
+
+Status ddl_set_class_options(Ddl *d, Oid table, Oid index, const AstList *keys)
+{
+    for (uint32_t i = 0; i < keys->count; i++) {
+        const AstList *options = &AST_CAST(keys->items[i], IndexElem, INDEX_ELEM)->opclass_options;
+        const CatRelation *rel = NULL;
+        CatOpclass opclass;
+        if (options->count == 0) {
+            continue;
+        }
+        TRY(ddl_again(d, table, &rel));
+        TRY(catalog_opclass(d->cx, d->v, catalog_index_of(rel, index)->columns[i].opclass, &opclass));
+        const char kind = options_of_class(&opclass);
+        TRY(kind != '\0'
+                ? ddl_set_key_options(d, index, (int16_t)(i + 1), kind, options)
+                : ddl_fail(d, -1, ST_INVALID_PARAMETER_VALUE, "operator class %s has no options", opclass.name));
+    }
+    return ST_OK;
+}
