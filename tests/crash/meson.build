@@ -14,6 +14,8 @@ test('crash/kill_loop', python,
   args: [files('kill_loop.py'), rustdb_program, '--rounds', '3', '--scale', '1', '--clients', '8', '--seconds', '4', '--tap'],
   suite: 'crash', protocol: 'tap', timeout: 600)
 
+test('crash/kill_indexes', python, args: [files('kill_indexes.py'), rustdb_program], suite: 'crash', protocol: 'tap', timeout: 300)
+
 test('crash/two_phase', python, args: [files('two_phase.py'), rustdb_program], suite: 'crash', protocol: 'tap', timeout: 600)
 
 # One random sector damaged; `make damage` runs many more seeds.

@@ -201,7 +201,7 @@ Status check_queue_read(Session *s, CheckQueue *q, uint64_t *io_at, RefEvent *ou
     TRY(ctx_poll(&s->cx));
     TRY(fetch(s, q, *io_at, sizeof h, &bytes));
     memcpy(&h, bytes, sizeof h);
-    TRY(fetch(s, q, *io_at + sizeof h, h.body_bytes, &bytes));
+    TRY(h.body_bytes > 0 ? fetch(s, q, *io_at + sizeof h, h.body_bytes, &bytes) : ST_OK);
     if (!decode(&h, bytes, out_event)) {
         return damaged(s);
     }
