@@ -53,6 +53,9 @@ typedef struct FrameOptions {
     Oid refreshed;
     bool refreshes_query;       /* in FROM, the name of `refreshed` stands for its query */
     const GivenRelations *over; /* relations that the statements know by names of their own; NULL = none */
+    /* Appends where the routine stands, as lines of an error's CONTEXT (frame_call_stack); may be NULL. */
+    void (*describe)(void *arg, StrBuf *out);
+    void *describe_arg;
 } FrameOptions;
 
 /* Takes the rows of a statement, a chunk at a time; the chunk is valid during the call. */

@@ -77,6 +77,11 @@ Status frame_read_variables(Session *s, Portal *p)
     return ST_OK;
 }
 
+Statement *source_statement(Source *source, uint32_t i)
+{
+    return i < source->n ? &source->statements[i] : NULL;
+}
+
 void statement_forget_plan(Session *s, Statement *st)
 {
     plan_drop(s, st->plan);
@@ -380,6 +385,28 @@ Status frame_end_transaction(Frame *f, bool commit, bool chain)
 }
 
 /* ---- errors ---- */
+
+void frame_call_stack(const Session *s, unsigned skipped, StrBuf *out)
+{
+    for (const Frame *f = s->own->frame; f != NULL; f = f->parent) {
+        if (f->options.describe == NULL) {
+            continue;
+        }
+        if (skipped > 0) {
+            skipped--;
+            continue;
+        }
+        strbuf_puts(out, out->len > 0 ? "\n" : "");
+        f->options.describe(f->options.describe_arg, out);
+    }
+}
+
+void frame_name_types(Session *s)
+{
+    const uint32_t masked = atomic_exchange_explicit(&s->cx.intr_masked, UINT32_MAX, memory_order_relaxed);
+    catalog_name_types(&s->cx, &s->view, &s->error);
+    atomic_store_explicit(&s->cx.intr_masked, masked, memory_order_relaxed); /* relaxed: its own thread reads it */
+}
 
 void frame_error_context(Error *err, const char *fmt, ...)
 {

@@ -51,6 +51,8 @@ typedef struct FrameRun {
  * control, for COPY from or to the client, and in a read-only frame for all but a SELECT that locks nothing.
  */
 STATUS frame_run(Frame *f, Statement *st, const FrameRun *how, FrameCounts *out_counts);
+/* Statement number i of a text, from 0; NULL behind the last. */
+Statement *source_statement(Source *source, uint32_t i);
 /* The types of the statement's variables have changed. */
 void statement_forget_plan(Session *s, Statement *st);
 
@@ -113,6 +115,12 @@ bool frame_may_end_transaction(const Session *s);
 /* COMMIT or ROLLBACK in a procedure; a new transaction follows. Fails with 2D000 unless `f` and all below it allow that. */
 STATUS frame_end_transaction(Frame *f, bool commit, bool chain);
 
+/* Appends a line or more for each routine that is running, innermost first, but for the first `skipped`. */
+void frame_call_stack(const Session *s, unsigned skipped, StrBuf *out);
+/* Sends a notice with the call stack as its CONTEXT, and logs it, as client_min_messages and log_min_messages allow. */
+void frame_notice(Session *s, const char *severity, Error *notice);
+/* Before s->error is caught: replaces the OIDs of types in it by their names. */
+void frame_name_types(Session *s);
 /* Appends a line to the CONTEXT of the error. */
 void frame_error_context(Error *err, const char *fmt, ...) PRINTF_LIKE(2, 3);
 

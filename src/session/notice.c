@@ -3,7 +3,8 @@
  */
 #include "session/core.h"
 
-enum { NOTICES_MAX = 1000 }; /* more at a time are dropped: a client that gets a thousand has got the message */
+/* More at a time are dropped. The engine's own repeat themselves; those of routines may be all that a client wants. */
+enum { NOTICES_MAX = 1000, ROUTINE_NOTICES_MAX = 100000 };
 
 /* Places in client_min_messages: debug5 ... debug1, log, notice, warning, error. INFO is always told. */
 static int64_t rank_of(const char *severity)
@@ -20,32 +21,73 @@ static int64_t rank_of(const char *severity)
     return INT64_MAX;
 }
 
-void session_notice(Session *s, const char *severity, Status code, const char *detail, const char *fmt, ...)
+static bool is_wanted(const Session *s, const char *severity, uint32_t max)
+{
+    return s->own->n_notices < max && rank_of(severity) >= setting_i64(s->settings, SETTING_client_min_messages);
+}
+
+/* A notice is allocated without the part of its text that it does not use. */
+static size_t notice_bytes(const Error *error)
+{
+    return sizeof(Notice) - (sizeof error->text - error->used);
+}
+
+static void queue(Session *s, const char *severity, const Error *error)
 {
     SessionPrivate *own = s->own;
-    va_list ap;
-    if (own->n_notices >= NOTICES_MAX || rank_of(severity) < setting_i64(s->settings, SETTING_client_min_messages)) {
-        return;
-    }
-    Notice *n = mem_alloc(&s->budget, sizeof *n);
+    Notice *n = mem_alloc(&s->budget, notice_bytes(error));
     if (n == NULL) {
         return; /* a notice is not worth an error */
     }
     n->next = NULL;
     n->notice.severity = severity;
-    err_clear(&n->notice.error);
-    va_start(ap, fmt);
-    (void)err_setv(&n->notice.error, code == ST_OK ? ST_WARNING : code, fmt, ap);
-    va_end(ap);
-    if (code == ST_OK) {
-        memcpy(n->notice.error.sqlstate, "00000", 6);
-    }
-    if (detail != NULL) {
-        err_detail(&n->notice.error, "%s", detail);
-    }
+    err_copy(&n->notice.error, error);
     *(own->last_notice != NULL ? own->last_notice : &own->notices) = n;
     own->last_notice = &n->next;
     own->n_notices++;
+}
+
+void session_notice(Session *s, const char *severity, Status code, const char *detail, const char *fmt, ...)
+{
+    Error notice;
+    va_list ap;
+    if (!is_wanted(s, severity, NOTICES_MAX)) {
+        return;
+    }
+    err_clear(&notice);
+    va_start(ap, fmt);
+    (void)err_setv(&notice, code == ST_OK ? ST_WARNING : code, fmt, ap);
+    va_end(ap);
+    if (code == ST_OK) {
+        memcpy(notice.sqlstate, "00000", 6);
+    }
+    if (detail != NULL) {
+        err_detail(&notice, "%s", detail);
+    }
+    queue(s, severity, &notice);
+}
+
+void frame_notice(Session *s, const char *severity, Error *notice)
+{
+    static const struct {
+        const char *severity;
+        LogLevel level;
+    } levels[] = {
+        {"DEBUG", LOG_DEBUG}, {"INFO", LOG_INFO}, {"NOTICE", LOG_NOTICE}, {"WARNING", LOG_WARNING}, {"LOG", LOG_ASKED}};
+    for (size_t i = 0; i < ARRAY_LEN(levels); i++) {
+        if (strcmp(levels[i].severity, severity) == 0) {
+            log_line(s->engine->log != NULL ? &s->own->log : NULL, levels[i].level, "%s", notice->message);
+        }
+    }
+    if (!is_wanted(s, severity, ROUTINE_NOTICES_MAX)) {
+        return;
+    }
+    StrBuf stack;
+    strbuf_init(&stack, &s->budget);
+    frame_call_stack(s, 0, &stack);
+    err_context(notice, "%s", stack.p);
+    strbuf_done(&stack);
+    queue(s, severity, notice);
 }
 
 bool session_next_notice(Session *s, SessionNotice *out_notice)
@@ -60,7 +102,7 @@ bool session_next_notice(Session *s, SessionNotice *out_notice)
     own->n_notices--;
     out_notice->severity = n->notice.severity;
     err_copy(&out_notice->error, &n->notice.error);
-    mem_free(&s->budget, n, sizeof *n);
+    mem_free(&s->budget, n, notice_bytes(&n->notice.error));
     return true;
 }
 
@@ -68,7 +110,7 @@ void notices_done(Session *s)
 {
     for (Notice *n = s->own->notices, *next; n != NULL; n = next) {
         next = n->next;
-        mem_free(&s->budget, n, sizeof *n);
+        mem_free(&s->budget, n, notice_bytes(&n->notice.error));
     }
     s->own->notices = NULL;
     s->own->last_notice = NULL;

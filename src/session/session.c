@@ -25,14 +25,6 @@ void session_enter(Session *s)
     }
 }
 
-/* While the transaction can still be asked. */
-static void name_types(Session *s)
-{
-    uint32_t masked = atomic_exchange_explicit(&s->cx.intr_masked, UINT32_MAX, memory_order_relaxed);
-    catalog_name_types(&s->cx, &s->view, &s->error);
-    atomic_store_explicit(&s->cx.intr_masked, masked, memory_order_relaxed);
-}
-
 Status session_leave(Session *s, Status st)
 {
     if (LIKELY(st == ST_OK || st == ST_END)) {
@@ -49,7 +41,7 @@ Status session_leave(Session *s, Status st)
         s->error.position = 0; /* where in the text it happened to be says nothing */
     }
     stats_failed(s);
-    name_types(s);
+    frame_name_types(s); /* while the transaction can still be asked */
     s->own->audit.error_recorded = false;
     timer_disarm(&s->own->timers, TIMER_STATEMENT);
     s->own->undo_is_due = true;

@@ -11,6 +11,7 @@ fuzzers = files(
   'net_fuzz_decode.c',
   'net_fuzz_login.c',
   'parse_fuzz_sql.c',
+  'plpgsql_fuzz_body.c',
   'session_fuzz_statements.c',
   'settings_fuzz_conf.c',
   'types_fuzz_input.c',

@@ -76,6 +76,9 @@ def main():
         seeds = (sql.encode() for path in files for sql, _ in statements(path))
     elif fuzzer == "lib_fuzz_sql":
         seeds = (script.encode() for path in files for script in scripts(path) if len(script) < SCRIPT_BYTES)
+    elif fuzzer == "plpgsql_fuzz_body":
+        texts = (sql for path in files for sql, _ in statements(path) if "plpgsql" in sql or sql.startswith("do "))
+        seeds = (re.sub(r"\b(item|account)\b", "t0", body).encode() for sql in texts for body in sql.split("$$")[1::2])
     elif fuzzer == "lib_fuzz_copy":
         seeds = (bytes([which, size]) + data.encode("latin1") for which, size, data in COPIES)
     elif fuzzer == "grpc_fuzz_request":

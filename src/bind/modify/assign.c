@@ -48,11 +48,12 @@ static Status into_array(const Descent *d, uint32_t at, const char *name, const 
     ValueType part = *type;
     const Expr *inner = old, *value;
     TRY(bind_subscripts(b, d->m->s, old, path, &at, &place));
-    part.domain = 0;
+    part.domain = type_is_composite_or_array(type) ? type->domain : 0;
     if (geometry_part(type->oid) != 0) {
         part = value_type_of(geometry_part(type->oid));
     } else if (!place.slice && type->oid != OID_JSONB) {
         TRY(bind_value_type(b, type_element(type->oid), type->typmod, &part));
+        TRY(type_is_composite_or_array(type) ? bind_counterpart(b, type, &part.domain) : ST_OK);
     }
     if (at < path->count) {
         for (uint32_t i = 0; i < place.n; i++) {
@@ -61,13 +62,15 @@ static Status into_array(const Descent *d, uint32_t at, const char *name, const 
             }
         }
         TRY(expr_subscript(&b->c.b, old, place.slice, place.v, place.n, -1, &inner));
+        TRY(type_is_composite_or_array(&part) ? expr_of_composite(&b->c.b, inner, part.domain, &inner) : ST_OK);
     }
     TRY(descend(d, at, name, true, &part, inner, &value));
     if (d->only_value) {
         *out = value;
         return ST_OK;
     }
-    return expr_store(&b->c.b, old, value, place.slice, place.v, place.n, -1, out);
+    TRY(expr_store(&b->c.b, old, value, place.slice, place.v, place.n, -1, out));
+    return type_is_composite_or_array(type) ? expr_of_composite(&b->c.b, *out, type->domain, out) : ST_OK;
 }
 
 static Status into_record(const Descent *d, uint32_t at, const char *column, const ValueType *type, const Expr *old,
