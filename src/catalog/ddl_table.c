@@ -60,11 +60,6 @@ STATUS column_value_type(Ctx *cx, CatView *v, const CatColumnNew *c, ValueType *
             return err_set(cx->err, ST_INVALID_TABLE_DEFINITION, "column \"%.*s\" has pseudo-type %s", (int)c->name.len,
                            c->name.p, row->name);
         }
-        if (out->oid == OID_RECORD_ARRAY) {
-            return err_set(cx->err, ST_FEATURE_NOT_SUPPORTED,
-                           "column \"%.*s\": storing arrays of composite values is not supported", (int)c->name.len,
-                           c->name.p);
-        }
     }
     return st;
 }

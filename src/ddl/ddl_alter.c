@@ -147,7 +147,9 @@ static Status add_column(Alter *a, const AstAlterTableCmd *cmd)
     bool not_null = c.as_new.not_null;
     c.as_new.not_null = not_null && filled;
     c.as_new.fill = filled ? &fill : NULL;
+    const Oid row_type = rel->row_type;
     TRY(catalog_add_column(d->cx, d->v, a->oid, &c.as_new, &attnum));
+    TRY(ddl_row_type_grew(d, row_type, &c.as_new));
     TRY(ddl_default_depends(d, a->oid, attnum, &value));
     TRY(ddl_column_sequence(d, a->oid, attnum, &c));
     if (c.generated != NULL) {

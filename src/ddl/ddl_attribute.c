@@ -67,6 +67,9 @@ static Status holds(Ddl *d, Oid type, Oid whole, bool *io_yes)
     }
     *io_yes |= type == whole;
     TRY(catalog_object(d->cx, d->v, CAT_TYPE, type, &o));
+    if (!*io_yes && o.element != 0 && o.array == 0) {
+        return holds(d, o.element, whole, io_yes);
+    }
     if (*io_yes || o.relation == 0) {
         return ST_OK;
     }
@@ -81,51 +84,74 @@ static Status holds(Ddl *d, Oid type, Oid whole, bool *io_yes)
 static Status fill(Ddl *d, Oid type, CatAddress column, Str attribute)
 {
     const CatRelation *rel = NULL;
-    const char *table;
     StrBuf sql;
     TRY(ddl_again(d, column.oid, &rel));
     const CatColumn *c = &rel->columns[column.sub - 1];
     if (rel->kind != 'r' || c->value_type.domain != type) {
         return ddl_unsupported(d, -1, "adding an attribute to a type whose values are parts of stored ones");
     }
-    TRY(ddl_full_name(d, rel, &table));
+    CatRelation quiet = *rel; /* no value changes, so no trigger fires */
+    quiet.n_triggers = 0;
+    quiet.fires = (CatTriggerEvents){0};
+    TRY(ddl_open_oid(d, column.oid, LOCK_ROW_EXCLUSIVE, &rel));
+    const FrameOptions options = {.over = &(GivenRelations){&(BindGiven){.name = "t", .rel = &quiet}, 1}};
     strbuf_init(&sql, d->cx->budget);
-    strbuf_printf(&sql, "UPDATE %s SET ", table);
+    strbuf_puts(&sql, "UPDATE ONLY t SET ");
     catalog_quote(str_from(c->name), &sql);
     strbuf_putc(&sql, '.');
     catalog_quote(attribute, &sql);
     strbuf_puts(&sql, " = NULL WHERE num_nonnulls(");
     catalog_quote(str_from(c->name), &sql);
     strbuf_puts(&sql, ") = 1"); /* IS NOT NULL asks for the fields */
-    Status st = sql.failed ? ctx_nomem(d->cx, sql.len) : frame_query(d->s, NULL, sql.p, NULL, NULL, NULL);
+    Status st = sql.failed ? ctx_nomem(d->cx, sql.len) : frame_query(d->s, &options, sql.p, NULL, NULL, NULL);
     strbuf_done(&sql);
     return st;
+}
+
+Status ddl_refuse_recursion(Ddl *d, Oid member, Oid type)
+{
+    char name[TYPE_NAME_BYTES];
+    bool itself = false;
+    TRY(member >= OID_FIRST_NORMAL ? holds(d, member, type, &itself) : ST_OK);
+    type_name_text(type, name);
+    return itself ? ddl_fail(d, -1, ST_INVALID_TABLE_DEFINITION, "composite type %s cannot be made a member of itself",
+                             name)
+                  : ST_OK;
+}
+
+static Status fill_users(Ddl *d, Oid type, Str attribute, const Users *users)
+{
+    TRY(touch_users(d, users));
+    for (uint32_t i = 0; i < users->n; i++) {
+        TRY(fill(d, type, users->v[i], attribute));
+    }
+    return ST_OK;
+}
+
+Status ddl_row_type_grew(Ddl *d, Oid type, const CatColumnNew *added)
+{
+    Users users;
+    TRY(ddl_refuse_recursion(d, added->type, type));
+    TRY(find_users(d, type, &users));
+    if (users.n > 0) {
+        session_types_changed(d->s);
+    }
+    return fill_users(d, type, added->name, &users);
 }
 
 static Status add(Ddl *d, const CatRelation *rel, const AstColumnDef *def, const Users *users)
 {
     DdlColumn c;
     int16_t attnum;
-    char name[TYPE_NAME_BYTES];
-    bool itself = false;
     const Oid type = rel->row_type, relation = rel->oid;
     if (ddl_column(rel, def->name) != NULL) {
         return ddl_fail(d, -1, ST_DUPLICATE_COLUMN, "column \"%s\" of relation \"%s\" already exists", def->name.p,
                         rel->name);
     }
     TRY(ddl_column_definition(d, rel->name, def, &c));
-    TRY(holds(d, c.as_new.type, type, &itself));
-    if (itself) {
-        type_name_text(type, name);
-        return ddl_fail(d, -1, ST_INVALID_TABLE_DEFINITION, "composite type %s cannot be made a member of itself",
-                        name);
-    }
+    TRY(ddl_refuse_recursion(d, c.as_new.type, type));
     TRY(catalog_add_column(d->cx, d->v, relation, &c.as_new, &attnum));
-    TRY(touch_users(d, users));
-    for (uint32_t i = 0; i < users->n; i++) {
-        TRY(fill(d, type, users->v[i], def->name));
-    }
-    return ST_OK;
+    return fill_users(d, type, def->name, users);
 }
 
 /* ---- DROP, ALTER, RENAME ---- */
@@ -159,6 +185,7 @@ static Status change_type(Ddl *d, const CatRelation *rel, const CatColumn *was, 
     TRY(ddl_may_retype(d, rel, was));
     named.name = str_from(was->name);
     TRY(ddl_column_definition(d, rel->name, &named, &c));
+    TRY(ddl_refuse_recursion(d, c.as_new.type, rel->row_type));
     TRY(catalog_set_column_type(d->cx, d->v, column.oid, (int16_t)column.sub, &c.as_new));
     TRY(catalog_independent(d->cx, d->v, column, (CatAddress){CLASS_TYPE, old, 0}));
     return catalog_depend(d->cx, d->v, column, (CatAddress){CLASS_TYPE, c.as_new.type, 0}, 'n');

@@ -352,7 +352,7 @@ static Status keep_attribute(Drop *p, CatAddress a)
         return ST_OK;
     }
     TRY(ddl_again(p->d, a.oid, &rel));
-    if (rel->kind != 'c') {
+    if (rel->row_type == 0) {
         return ST_OK;
     }
     Oid type = rel->row_type;

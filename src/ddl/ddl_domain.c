@@ -230,9 +230,10 @@ static Status try_column(Ddl *d, const Trial *t, Oid domain, CatAddress column, 
     Str schema;
     bool any = false;
     TRY(ddl_open_oid(d, column.oid, LOCK_SHARE, &rel));
-    if (rel->kind == 'c') {
-        TRY(ddl_stored_column(d, rel->row_type, NULL, NULL, &column));
-        return column.oid != 0 ? in_a_container(d, domain, column) : ST_OK;
+    CatAddress outer = {0};
+    TRY(rel->row_type != 0 ? ddl_stored_column(d, rel->row_type, NULL, NULL, &outer) : ST_OK);
+    if (outer.oid != 0) {
+        return in_a_container(d, domain, outer);
     }
     if (rel->kind != 'r' && (rel->kind != 'm' || !rel->populated)) {
         return ST_OK;

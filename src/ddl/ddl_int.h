@@ -263,6 +263,10 @@ STATUS ddl_drop_extensions(Ddl *d, const AstDropStmt *q);
 
 /* ddl_attribute.c */
 STATUS ddl_alter_attributes(Ddl *d, const AstAlterTableStmt *q);
+/* 42P16 if a value of `member` holds one of the composite `type`. */
+STATUS ddl_refuse_recursion(Ddl *d, Oid member, Oid type);
+/* A table has got a column: stored values of its row type get the field, as NULL. */
+STATUS ddl_row_type_grew(Ddl *d, Oid type, const CatColumnNew *added);
 STATUS ddl_rename_attribute(Ddl *d, const AstRenameStmt *q);
 
 /* ddl_move.c */
@@ -311,7 +315,7 @@ STATUS ddl_open_type(Ddl *d, const AstNames *names, CatObject *out); /* ... lock
  */
 typedef bool DdlSkipColumn(void *arg, CatAddress column);
 STATUS ddl_stored_column(Ddl *d, Oid type, DdlSkipColumn *skip, void *arg, CatAddress *out);
-/* A view, default, check or index whose text has a value of the type, or of one that holds it; out->oid 0: there is none. */
+/* A column of a table, or a view, default, check or index whose text has a value of the type, or of one that holds it; out->oid 0: there is none. */
 STATUS ddl_stored_value(Ddl *d, Oid type, CatAddress *out);
 STATUS ddl_depends_on_fields(Ddl *d, CatAddress object, const BindField *fields, uint32_t n);
 /* The dependents that hold values of the type: columns, domains over it, its array type. Not a domain whose default only names it. */

@@ -209,6 +209,7 @@ static Status read_change(Retype *r, const AstAlterTableCmd *cmd)
     ValueType t = {0};
     TRY(without_position(d, bind_type(d->cx, &d->expressions, c->def->type, &t)));
     TRY(ddl_keep_type(d, type_declared(&t)));
+    TRY(ddl_refuse_recursion(d, type_declared(&t), r->old->row_type));
     c->as_new =
         (CatColumnNew){.name = str_from(was->name), .type = type_declared(&t), .typmod = t.domain != 0 ? -1 : t.typmod};
     TRY(without_position(d, ddl_column_collation(d, c->def, &t, &c->as_new.collation)));

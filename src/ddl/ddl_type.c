@@ -42,7 +42,7 @@ STATUS ddl_keep_type(Ddl *d, Oid type)
     const CatRelation *row;
     TRY(keep(d, type, &row));
     TRY(may_use(d, type));
-    return row == NULL || row->kind == 'c' ? ST_OK : ddl_unsupported(d, -1, "a column of a table's row type");
+    return row == NULL || row->kind != 'v' ? ST_OK : ddl_unsupported(d, -1, "a column of a view's row type");
 }
 
 STATUS ddl_depends_on_type(Ddl *d, CatAddress object, Oid type)
@@ -144,7 +144,8 @@ STATUS ddl_stored_value(Ddl *d, Oid type, CatAddress *out)
         } else if (a.class_id == CLASS_RELATION && a.sub != 0) {
             TRY(ddl_again(d, a.oid, &rel));
             TRY(rel->kind == 'c' ? ddl_stored_value(d, rel->row_type, out) : ST_OK);
-        } else if (by[i].type == 'n') { /* not the type's own relation */
+            *out = cat_is_table(rel) ? a : *out;
+        } else if (by[i].type == 'n' && a.class_id != CLASS_FUNCTION) { /* not the type's own relation */
             *out = a;
         }
     }

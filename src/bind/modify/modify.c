@@ -427,10 +427,10 @@ static Status columns_of_child(Modify *m, const ColumnList *columns, const Expr 
         produced[i] = (LogicalColumn){.type = to->part != NULL ? cells[i]->type : c->value_type, .name = c->name};
         ValueType read =
             produced[i].type; /* who reads the input wants to know the domain, but it has judged nothing yet */
-        read.domain = checked || type_is_composite(&read) ? read.domain : 0;
+        read.domain = checked || type_is_composite_or_array(&read) ? read.domain : 0;
         TRY(bind_new_column(b, NULL, NULL, produced[i].name, &produced[i].id));
         TRY(expr_column(&b->c.b, produced[i].id, &read, -1, &e));
-        if (!checked && type_is_composite(&produced[i].type)) {
+        if (!checked && type_is_composite_or_array(&produced[i].type)) {
             TRY(bind_domain(b, e, &produced[i].type, EXPR_FORM_CAST_IMPLICIT, -1, &e));
         } else {
             TRY(checked ? ST_OK : modify_assign(m, c, e, &e));
