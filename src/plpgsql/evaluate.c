@@ -8,6 +8,7 @@
 #include "expr/fold.h"
 #include "plpgsql/run.h"
 #include "session/access/firewall.h"
+#include "types/array/array_edit.h"
 
 /* ---- binding ---- */
 
@@ -16,6 +17,15 @@ static Status input_as_column(void *arg, const ExprBuilder *b, const Expr *e, co
     (void)arg;
     *out = e;
     return e->kind == EXPR_PARAM ? expr_column(b, e->u.number, &e->type, -1, out) : ST_OK;
+}
+
+static bool edits_array(const Expr *e)
+{
+    const bool puts = e->kind == EXPR_STORE && e->nargs == 3 && e->u.call->call.kernel == k_array_put;
+    const KernelDef *def = e->kind == EXPR_CALL ? e->u.call->call.def : NULL;
+    const bool appends = def != NULL && def->src != NULL && strcmp(def->src, "array_append") == 0;
+    return (puts || appends) && e->args[0]->kind == EXPR_COLUMN &&
+           e->args[1]->type.phys == value_type_of(type_element(e->type.oid)).phys;
 }
 
 static Status compile(PlSite *site, const Registry *registry, const Expr *e)
@@ -42,7 +52,13 @@ static Status compile(PlSite *site, const Registry *registry, const Expr *e)
     TRY(expr_rewrite(&builder, e, input_as_column, NULL, &e));
     TRY(expr_fold(&builder, NULL, e, &e));
     TRY(expr_rep(&builder, e, &type, &e));
-    TRY(expr_compile(&s->cx, &site->arena, &e, 1, &(ExprLayout){ids, types, n}, &program));
+    const bool edits = edits_array(e);
+    TRY(expr_compile(&s->cx, &site->arena, edits ? e->args : &e, edits ? e->nargs : 1, &(ExprLayout){ids, types, n},
+                     &program));
+    if (edits && !vec_init(&site->edited, P_STR, 1, &site->arena)) {
+        return ctx_nomem(&s->cx, sizeof(StrView));
+    }
+    site->edit = edits ? e : NULL;
     site->type = type;
     site->facts = e->facts;
     site->scalar = pl_scalar_compile(&site->arena, e, site->inputs.v);
@@ -108,7 +124,39 @@ static AstNode *only_expression(const PlSite *site)
 
 /* ---- without a statement ---- */
 
-static Status evaluate(PlRun *run, PlSite *site, PlValue *out_value)
+/* Without this, a loop that fills an array would copy it for each element. */
+static bool edit_in_place(const PlSite *site, const Vector *const *operands, PlCell *target)
+{
+    const Expr *e = site->edit;
+    const bool is_put = e->kind == EXPR_STORE;
+    if (target != pl_input_cell(&site->inputs.v[e->args[0]->u.column - 1]) || target->v.is_null ||
+        strview_ptr(&target->v.value.str) != target->bytes || vec_is_null(operands[1], 0) ||
+        (is_put && vec_is_null(operands[2], 0))) {
+        return false;
+    }
+    ArrayBuffer array = {target->bytes, target->v.value.str.len, target->capacity};
+    const bool is_done = is_put ? array_edit_put(&array, *(const int32_t *)operands[2]->data, operands[1]->data)
+                                : array_edit_append(&array, operands[1]->data);
+    target->v.value.str = strview_make(array.bytes, array.len);
+    return is_done;
+}
+
+static Status edit_array(PlSite *site, PlCell *target, const Vector **out_result)
+{
+    Session *s = site->run->s;
+    const Vector *operands[3] = {NULL};
+    FnCtx fx = {.cx = &s->cx, .arena = s->cx.arena, .facts = &s->facts};
+    TRY(expr_project(site->state, &site->chunk, NULL, 1, operands));
+    if (edit_in_place(site, operands, target)) {
+        *out_result = operands[0];
+        return ST_OK;
+    }
+    vec_reset(&site->edited);
+    *out_result = &site->edited;
+    return fn_invoke(&fx, &site->edit->u.call->call, operands, NULL, 1, &site->edited);
+}
+
+static Status evaluate(PlRun *run, PlSite *site, PlCell *target, PlValue *out_value)
 {
     const Vector *result = NULL;
     const bool is_mutable = (site->facts & (EXPR_HAS_STABLE | EXPR_HAS_VOLATILE)) != 0;
@@ -126,7 +174,7 @@ static Status evaluate(PlRun *run, PlSite *site, PlValue *out_value)
         TRY(frame_see_changes(run->frame));
         expr_params_changed(site->state);
     }
-    TRY(expr_eval(site->state, &site->chunk, NULL, 1, &result));
+    TRY(site->edit != NULL ? edit_array(site, target, &result) : expr_eval(site->state, &site->chunk, NULL, 1, &result));
     out_value->v.is_null = vec_is_null(result, 0);
     memcpy(&out_value->v.value, result->data, phys_bytes((PhysType)result->phys));
     return (site->facts & EXPR_HAS_VOLATILE) != 0 ? pl_check_names(run) : ST_OK;
@@ -187,7 +235,7 @@ static Status convert(PlRun *run, const PlValue *value, const BindDestination *t
     const BindDestination kept = {&c->to, c->part};
     TRY(is_bound_for(run, c->site, &kept) ? ST_OK : bind_operand(c->site, &kept));
     c->site->operand.cell.v = value->v;
-    TRY(evaluate(run, c->site, &result));
+    TRY(evaluate(run, c->site, NULL, &result));
     *out = result.v;
     return ST_OK;
 }
@@ -243,7 +291,7 @@ static Status select_value(PlRun *run, PlSite *site, const BindDestination *to, 
 
 /* ---- expressions ---- */
 
-Status pl_eval_to(PlRun *run, const PlExpr *expr, const BindDestination *to, PlValue *out_value)
+Status pl_eval_to(PlRun *run, const PlExpr *expr, const BindDestination *to, PlCell *target, PlValue *out_value)
 {
     PlSite *site = run->sites[expr->number];
     if (UNLIKELY(site == NULL || !is_bound_for(run, site, to))) {
@@ -252,7 +300,7 @@ Status pl_eval_to(PlRun *run, const PlExpr *expr, const BindDestination *to, PlV
         TRY(run->call == NULL ? statement_firewall_admit(run->s, source_only_statement(site->source)) : ST_OK);
         TRY(bind(site, only_expression(site), to));
     }
-    return site->state != NULL ? evaluate(run, site, out_value) : select_value(run, site, to, out_value);
+    return site->state != NULL ? evaluate(run, site, target, out_value) : select_value(run, site, to, out_value);
 }
 
 Status pl_eval_condition(PlRun *run, const PlExpr *expr, bool *out_true)

@@ -83,6 +83,8 @@ typedef struct PlSite {
     PlScalar *scalar; /* NULL = none */
     ExprEnv env;
     Chunk chunk; /* one row: the inputs */
+    const Expr *edit; /* a[i] := v or a || v of a variable: `state` then computes its operands. NULL = none */
+    Vector edited;    /* its result, where the array cannot be changed in place */
     uint16_t facts;
     ValueType type; /* of its value */
 
@@ -207,11 +209,14 @@ STATUS pl_site(PlRun *run, const PlExpr *expr, PlSite **out_site);
 bool pl_shapes_are_same(const PlSite *site);
 
 /* evaluate.c */
-/* `to->type` must stay where it is as long as the instance. */
-STATUS pl_eval_to(PlRun *run, const PlExpr *expr, const BindDestination *to, PlValue *out_value);
+/*
+ * `to->type` must stay where it is as long as the instance. `target` is the cell that the value is for, or NULL; an array
+ * in it may be changed in place.
+ */
+STATUS pl_eval_to(PlRun *run, const PlExpr *expr, const BindDestination *to, PlCell *target, PlValue *out_value);
 static inline Status pl_eval(PlRun *run, const PlExpr *expr, const ValueType *type, PlValue *out_value)
 {
-    return pl_eval_to(run, expr, &(BindDestination){.type = type}, out_value);
+    return pl_eval_to(run, expr, &(BindDestination){.type = type}, NULL, out_value);
 }
 STATUS pl_eval_condition(PlRun *run, const PlExpr *expr, bool *out_true);
 STATUS pl_eval_text(PlRun *run, const PlExpr *expr, Str *out_text);

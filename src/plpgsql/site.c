@@ -143,7 +143,9 @@ void pl_site_unbind(PlSite *site)
         statement_forget_plan(site->run->s, statement);
     }
     expr_state_free(site->state);
+    vec_done(site->edit != NULL ? &site->edited : NULL);
     arena_reset(&site->arena);
+    site->edit = NULL;
     site->cursor_name = NULL;
     site->state = NULL;
     site->scalar = NULL;
@@ -155,6 +157,7 @@ void pl_site_unbind(PlSite *site)
 void pl_site_done(PlSite *site)
 {
     expr_state_free(site->state);
+    vec_done(site->edit != NULL ? &site->edited : NULL);
     arena_done(&site->arena);
     VEC_DONE(&site->inputs);
     source_release(site->run->s, site->source);

@@ -9,7 +9,7 @@ Status pl_cell_copy(PlRun *run, PlCell *cell, const StrView *text)
 {
     const uint32_t len = text->len;
     if (len <= cell->capacity) {
-        memmove(cell->bytes, text->ptr, len);
+        memmove(cell->bytes, text->ptr, text->ptr == cell->bytes ? 0 : len);
     } else {
         const size_t capacity = (size_t)len + len / 2;
         char *bytes = mem_alloc(&run->s->budget, capacity);
@@ -251,7 +251,7 @@ Status pl_assign_expr(PlRun *run, const PlTarget *target, const AstIndirection *
     PlVariable *variable = pl_variable(run, var);
     PlValue value;
     if (!pl_is_record(var)) {
-        TRY(pl_eval_to(run, expr, &(BindDestination){&var->type, part}, &value));
+        TRY(pl_eval_to(run, expr, &(BindDestination){&var->type, part}, &variable->cell, &value));
         TRY(check_not_null(run, var, value.v.is_null));
         return pl_cell_set(run, &variable->cell, &var->type, &value.v);
     }
@@ -259,7 +259,7 @@ Status pl_assign_expr(PlRun *run, const PlTarget *target, const AstIndirection *
         uint32_t field = 0;
         TRY(pl_find_field(run, var, target->field, &field));
         const ValueType *type = &variable->shape->types[field];
-        TRY(pl_eval_to(run, expr, &(BindDestination){type, part}, &value));
+        TRY(pl_eval_to(run, expr, &(BindDestination){type, part}, &variable->fields[field], &value));
         note_assigned(variable);
         return pl_cell_set(run, &variable->fields[field], type, &value.v);
     }

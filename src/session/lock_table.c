@@ -147,7 +147,7 @@ static Status lock_by_name(Locking *l, const AstRangeVar *rv)
 
 Status lock_tables(Session *s, const AstLockStmt *stmt)
 {
-    if (s->own->block.state == BLOCK_NONE) {
+    if (s->own->block.state == BLOCK_NONE && !s->own->frame->in_routine) {
         return err_set(&s->error, ST_NO_ACTIVE_SQL_TRANSACTION, "LOCK TABLE can only be used in transaction blocks");
     }
     TRY(session_prepare(s));

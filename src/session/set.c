@@ -260,7 +260,7 @@ Status set_arguments(Session *s, const AstVariableSetStmt *stmt, StrBuf *out)
 
 static void warn_outside(Session *s, const char *command)
 {
-    if (s->own->block.state == BLOCK_NONE) {
+    if (s->own->block.state == BLOCK_NONE && !s->own->frame->in_routine) {
         session_notice(s, "WARNING", ST_NO_ACTIVE_SQL_TRANSACTION, NULL, "%s can only be used in transaction blocks",
                        command);
     }

@@ -53,6 +53,7 @@ types_sources = files(
   'agg/agg_sum.c',
   'agg/agg_user.c',
   'array/array.c',
+  'array/array_edit.c',
   'array/array_fn.c',
   'array/array_io.c',
   'array/array_store.c',
