@@ -10,6 +10,8 @@
 Status engine_open(const EngineOptions *o, Error *err, Engine **out_engine)
 {
     static const CommandTable *const commands[] = {&DDL_COMMANDS, &PLPGSQL_COMMANDS, NULL};
-    static const SessionModules modules = {.commands = commands, .copy = &COPY_OPS, .ddl = &DDL_OPS};
+    static const Language *const languages[] = {&PLPGSQL_LANGUAGE, NULL};
+    static const SessionModules modules = {
+        .commands = commands, .copy = &COPY_OPS, .ddl = &DDL_OPS, .languages = languages};
     return engine_open_with(o, &modules, err, out_engine);
 }

@@ -111,7 +111,8 @@ static AstNode *only_expression(const PlSite *site)
     const AstSelectStmt *q = statement != NULL ? (const AstSelectStmt *)statement_tree(statement) : NULL;
     if (q == NULL || q->node.tag != AST_SELECT_STMT || q->targets.count != 1 || q->into != NULL || q->where != NULL ||
         q->having != NULL || q->offset != NULL || q->limit != NULL ||
-        q->distinct.count + q->from.count + q->group_by.count + q->windows.count + q->order_by.count + q->locking.count >
+        q->distinct.count + q->from.count + q->group_by.count + q->windows.count + q->order_by.count +
+                q->locking.count >
             0) {
         return NULL;
     }
@@ -174,7 +175,8 @@ static Status evaluate(PlRun *run, PlSite *site, PlCell *target, PlValue *out_va
         TRY(frame_see_changes(run->frame));
         expr_params_changed(site->state);
     }
-    TRY(site->edit != NULL ? edit_array(site, target, &result) : expr_eval(site->state, &site->chunk, NULL, 1, &result));
+    TRY(site->edit != NULL ? edit_array(site, target, &result)
+                           : expr_eval(site->state, &site->chunk, NULL, 1, &result));
     out_value->v.is_null = vec_is_null(result, 0);
     memcpy(&out_value->v.value, result->data, phys_bytes((PhysType)result->phys));
     return (site->facts & EXPR_HAS_VOLATILE) != 0 ? pl_check_names(run) : ST_OK;

@@ -258,7 +258,6 @@ static Status run_do(Session *s, Portal *p, AstNode *tree)
 
 static const CommandDef commands[] = {
     {.tag = AST_DO_STMT, .name = "DO", .flags = COMMAND_READS, .run = run_do},
-    {.tag = AST_CALL_STMT, .name = "CALL", .flags = COMMAND_READS},
 };
 
 const CommandTable PLPGSQL_COMMANDS = {commands, ARRAY_LEN(commands)};

@@ -99,7 +99,8 @@ Status pl_relation_shape(PlParser *p, const CatRelation *rel, PlVar *io_var)
     if (names == NULL || types == NULL) {
         return ctx_nomem(&p->s->cx, rel->n_columns * sizeof *types);
     }
-    *shape = (PlShape){.composite = rel->row_type >= OID_FIRST_NORMAL ? rel->row_type : 0, .names = names, .types = types};
+    *shape =
+        (PlShape){.composite = rel->row_type >= OID_FIRST_NORMAL ? rel->row_type : 0, .names = names, .types = types};
     for (uint16_t i = 0; i < rel->n_columns; i++) {
         if (rel->columns[i].dropped) {
             continue;
@@ -316,9 +317,10 @@ static Status take_variable(PlParser *p, PlVar *var)
     if (pl_accept(p, ":=") || pl_accept(p, "=") || pl_accept(p, "default")) {
         return pl_take_expression(p, PL_WORDS(";"), &var->initial);
     }
-    return !var->not_null ? ST_OK
-                          : err_set(&p->s->error, ST_NULL_VALUE_NOT_ALLOWED,
-                                    "variable \"%s\" must have a default value, since it's declared NOT NULL", var->name);
+    return !var->not_null
+               ? ST_OK
+               : err_set(&p->s->error, ST_NULL_VALUE_NOT_ALLOWED,
+                         "variable \"%s\" must have a default value, since it's declared NOT NULL", var->name);
 }
 
 Status pl_take_declarations(PlParser *p, const PlVar **out_first)

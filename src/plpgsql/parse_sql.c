@@ -297,7 +297,8 @@ Status pl_take_cursor_arguments(PlParser *p, PlStmt *st)
     const PlVar *cursor = st->var;
     const uint32_t n = cursor->n_parameters;
     if (pl_at(&p->at, "(") != (n > 0)) {
-        return err_set(&p->s->error, ST_SYNTAX_ERROR, "cursor \"%s\" has %sarguments", cursor->name, n > 0 ? "" : "no ");
+        return err_set(&p->s->error, ST_SYNTAX_ERROR, "cursor \"%s\" has %sarguments", cursor->name,
+                       n > 0 ? "" : "no ");
     }
     const PlExpr **arguments = ARENA_ARRAY(p->arena, const PlExpr *, n + 1u);
     if (arguments == NULL) {
@@ -342,8 +343,8 @@ static Status take_direction(PlParser *p, PlStmt *st, bool *out_many)
         const char *word;
         AstFetchDirection direction;
         int count; /* 0: it follows */
-    } directions[] = {{"next", AST_FETCH_FORWARD, 1},     {"prior", AST_FETCH_BACKWARD, 1},
-                      {"first", AST_FETCH_ABSOLUTE, 1},   {"last", AST_FETCH_ABSOLUTE, -1},
+    } directions[] = {{"next", AST_FETCH_FORWARD, 1},      {"prior", AST_FETCH_BACKWARD, 1},
+                      {"first", AST_FETCH_ABSOLUTE, 1},    {"last", AST_FETCH_ABSOLUTE, -1},
                       {"absolute", AST_FETCH_ABSOLUTE, 0}, {"relative", AST_FETCH_RELATIVE, 0}};
     const char *const *ends = PL_WORDS("from", "in");
     AstFetchStmt *how = &st->u.fetch;
@@ -386,7 +387,8 @@ Status pl_parse_fetch(PlParser *p, PlStmt *st)
     }
     TRY(pl_expect(p, "into"));
     TRY(pl_take_targets(p, &st->targets));
-    return many ? err_set(&p->s->error, ST_FEATURE_NOT_SUPPORTED, "FETCH statement cannot return multiple rows") : ST_OK;
+    return many ? err_set(&p->s->error, ST_FEATURE_NOT_SUPPORTED, "FETCH statement cannot return multiple rows")
+                : ST_OK;
 }
 
 Status pl_parse_close(PlParser *p, PlStmt *st)

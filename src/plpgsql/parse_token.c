@@ -48,9 +48,9 @@ bool pl_next_is(const PlCursor *at, const char *word)
 
 bool pl_at_name(const PlCursor *at)
 {
-    static const char *const reserved[] = {"all", "begin",   "by",     "case", "declare", "else",  "end",  "execute", "for",
-                                           "foreach", "from", "if",   "in",      "into",  "loop", "not",     "null",
-                                           "or",  "strict",  "then",   "to",   "using",   "when",  "while", NULL};
+    static const char *const reserved[] = {
+        "all",  "begin", "by",  "case", "declare", "else",   "end",  "execute", "for",   "foreach", "from",  "if", "in",
+        "into", "loop",  "not", "null", "or",      "strict", "then", "to",      "using", "when",    "while", NULL};
     return at->token.kind == SCAN_QUOTED_IDENT || at->token.kind == SCAN_PARAM ||
            (at->token.kind == SCAN_IDENT && !pl_at_any(at, reserved));
 }

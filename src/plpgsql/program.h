@@ -238,7 +238,7 @@ typedef struct PlProgram {
     const PlVar **parameters; /* [routine->n_params] */
     const PlExpr **outputs;   /* [routine->n_outputs] the output parameters, as expressions */
     const PlVar *found;
-    const PlVar *result; /* $0 of a polymorphic function; NULL = none */
+    const PlVar *result;                        /* $0 of a polymorphic function; NULL = none */
     const PlVar *trigger[PL_TRIGGER_VAR_COUNT]; /* NULL: the body does not name it */
     BindConflict conflict;
     bool prints_strict_params;

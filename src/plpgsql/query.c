@@ -1,7 +1,10 @@
 /*
  * plpgsql/query.c: statements of SQL that run to their end: written out or by EXECUTE, with or without INTO.
  */
+#include <stdio.h>
+
 #include "plpgsql/run.h"
+#include "types/user_fn.h"
 
 /* ---- preparing ---- */
 
@@ -242,16 +245,92 @@ Status pl_exec_perform(PlRun *run, const PlStmt *st)
 
 /* ---- procedures ---- */
 
+/* The outputs of a CALL go to the variables that stand as its arguments. */
+typedef struct CallOutputs {
+    FirstRow first; /* first, for take_first_row; its `targets` are an array */
+    const PlExpr *sql;
+    const Statement *statement;
+} CallOutputs;
+
+/* NULL: the parameter takes its default. */
+static const AstNode *written_argument(const AstFuncCall *call, const UserFn *procedure, uint32_t parameter)
+{
+    for (uint32_t i = 0; i < call->args.count; i++) {
+        const AstNode *node = call->args.items[i];
+        if ((procedure->written != NULL && i < procedure->n_written ? procedure->written[i] : i) == parameter) {
+            return node->tag == AST_NAMED_ARG ? ((const AstNamedArg *)node)->arg : node;
+        }
+    }
+    return NULL;
+}
+
+/* out->var stays NULL unless the argument is a variable or a field of one. */
+static void find_target(const PlName *scope, const AstNode *argument, PlTarget *out)
+{
+    const AstColumnRef *ref = (const AstColumnRef *)argument;
+    uint32_t used = 0;
+    if (argument != NULL && argument->tag == AST_PARAM_REF) {
+        char name[16];
+        const Str text = {name, (size_t)snprintf(name, sizeof name, "$%d", ((const AstParamRef *)argument)->number)};
+        out->var = pl_find_variable(scope, &text, 1, &used);
+    } else if (argument != NULL && argument->tag == AST_COLUMN_REF && !ref->star) {
+        const PlVar *var = pl_find_variable(scope, ref->names.items, ref->names.count, &used);
+        out->var = used + 1 >= ref->names.count ? var : NULL;
+        out->field = used < ref->names.count ? ref->names.items[used].p : NULL;
+    }
+}
+
+static Status check_writable(PlRun *run, const RoutineParam *parameter, uint32_t number, const PlVar *var)
+{
+    static const char not_writable[] = "is an output parameter but corresponding argument is not writable";
+    Error *err = &run->s->error;
+    if (var != NULL) {
+        return var->is_constant
+                   ? err_set(err, ST_ERROR_IN_ASSIGNMENT, "variable \"%s\" is declared CONSTANT", var->name)
+                   : ST_OK;
+    }
+    return parameter->name != NULL
+               ? err_set(err, ST_SYNTAX_ERROR, "procedure parameter \"%s\" %s", parameter->name, not_writable)
+               : err_set(err, ST_SYNTAX_ERROR, "procedure parameter %u %s", number, not_writable);
+}
+
+static Status begin_outputs(void *arg, const LogicalColumns *columns)
+{
+    CallOutputs *outputs = arg;
+    PlRun *run = outputs->first.run;
+    PlTarget *targets;
+    if (columns == NULL) {
+        return ST_OK;
+    }
+    const AstFuncCall *call = AST_CAST(statement_tree(outputs->statement), CallStmt, CALL_STMT)->call;
+    const UserFn *procedure = statement_procedure(outputs->statement);
+    PL_SCRATCH_OR_RETURN(run, targets, columns->n);
+    TRY(begin_first_row(&outputs->first, columns));
+    outputs->first.targets = targets;
+    for (uint32_t i = 0; i < procedure->n_params; i++) {
+        if (routine_mode_is_output(procedure->params[i].mode)) {
+            find_target(outputs->sql->scope, written_argument(call, procedure, i), targets);
+            TRY(check_writable(run, &procedure->params[i], i + 1, targets++->var));
+        }
+    }
+    return ST_OK;
+}
+
 Status pl_exec_call(PlRun *run, const PlStmt *st)
 {
     PlPrepared prepared;
     Statement *statement = NULL;
     FrameCounts counts = {0};
-    FirstRow first = {.run = run};
-    const RowSink sink = {take_first_row, begin_first_row, &first};
     TRY(pl_prepare(run, &st->query, &prepared));
     TRY(pl_only_statement(run, &prepared, &statement));
-    return pl_run_sql(run, statement, prepared.text, &(FrameRun){prepared.variables, &sink, 0}, &counts);
+    CallOutputs outputs = {{.run = run}, st->query.sql, statement};
+    const RowSink sink = {take_first_row, begin_outputs, &outputs};
+    TRY(pl_run_sql(run, statement, prepared.text, &(FrameRun){prepared.variables, &sink, 0}, &counts));
+    const PlRow *row = &outputs.first.row;
+    for (uint32_t i = 0; i < row->n; i++) {
+        TRY(pl_assign(run, &outputs.first.targets[i], &(PlValue){row->values[i], &row->types[i]}));
+    }
+    return ST_OK;
 }
 
 Status pl_exec_end_transaction(PlRun *run, const PlStmt *st)

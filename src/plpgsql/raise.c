@@ -58,8 +58,8 @@ static Status evaluate_options(PlRun *run, const PlStmt *st, const char *io_part
 static Status sqlstate_of(PlRun *run, const PlStmt *st, const char *condition, char out_sqlstate[6])
 {
     const char *severity = st->u.raise.severity;
-    const char *known = condition != NULL                 ? (st->u.raise.condition != NULL ? st->u.raise.sqlstate : condition)
-                        : severity == NULL                ? status_sqlstate(ST_RAISE_EXCEPTION)
+    const char *known = condition != NULL  ? (st->u.raise.condition != NULL ? st->u.raise.sqlstate : condition)
+                        : severity == NULL ? status_sqlstate(ST_RAISE_EXCEPTION)
                         : strcmp(severity, "WARNING") == 0 ? status_sqlstate(ST_WARNING)
                                                            : status_sqlstate(ST_OK);
     if (pl_is_sqlstate(str_from(known))) {
@@ -157,9 +157,11 @@ static Status assign_context(PlRun *run, const PlTarget *target, const Error *er
 static const char *part_of(const Error *err, PlItem item)
 {
     const char *const parts[PL_OPTION_COUNT] = {
-        [PL_ERRCODE] = err->sqlstate,       [PL_MESSAGE] = err->message,    [PL_DETAIL] = err->detail,
-        [PL_HINT] = err->hint,              [PL_COLUMN] = err->column_name, [PL_CONSTRAINT] = err->constraint_name,
-        [PL_DATATYPE] = err->datatype_name, [PL_TABLE] = err->table_name,   [PL_SCHEMA] = err->schema_name,
+        [PL_ERRCODE] = err->sqlstate,       [PL_MESSAGE] = err->message,
+        [PL_DETAIL] = err->detail,          [PL_HINT] = err->hint,
+        [PL_COLUMN] = err->column_name,     [PL_CONSTRAINT] = err->constraint_name,
+        [PL_DATATYPE] = err->datatype_name, [PL_TABLE] = err->table_name,
+        [PL_SCHEMA] = err->schema_name,
     };
     return parts[item] != NULL ? parts[item] : "";
 }

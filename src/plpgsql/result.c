@@ -222,7 +222,8 @@ static Status begin_query_rows(void *arg, const LogicalColumns *columns)
                        "materialize mode required, but it is not allowed in this context");
     }
     return check_structure(run, &result->row, r->n_columns > 0 ? r->column_types : &r->result,
-                           r->n_columns > 0 ? r->n_columns : 1, "structure of query does not match function result type");
+                           r->n_columns > 0 ? r->n_columns : 1,
+                           "structure of query does not match function result type");
 }
 
 static Status take_query_rows(void *arg, const LogicalColumns *columns, const Chunk *chunk)

@@ -82,7 +82,7 @@ typedef struct PlSite {
     ExprState *state; /* NULL: it needs a statement */
     PlScalar *scalar; /* NULL = none */
     ExprEnv env;
-    Chunk chunk; /* one row: the inputs */
+    Chunk chunk;      /* one row: the inputs */
     const Expr *edit; /* a[i] := v or a || v of a variable: `state` then computes its operands. NULL = none */
     Vector edited;    /* its result, where the array cannot be changed in place */
     uint16_t facts;
@@ -106,8 +106,8 @@ struct PlRun {
     U64Map conversions, shapes; /* by hash */
     U64Map composites;          /* type -> shape, in this epoch */
     FrameNames names;
-    uint64_t epoch; /* rises when `names` change */
-    Oid trigger;    /* whose transition tables its plans may name; 0 = none */
+    uint64_t epoch;       /* rises when `names` change */
+    Oid trigger;          /* whose transition tables its plans may name; 0 = none */
     size_t longest_value; /* bytes, since pl_instance_rest */
     PlRun *next_idle;
 
@@ -119,10 +119,10 @@ struct PlRun {
     uint64_t row_count;
     const Error *handled; /* in an exception handler: its error */
     /* For the CONTEXT of errors: */
-    int line;          /* 0: it is outside the body */
-    const char *what;  /* the kind of statement, or a phrase that begins with "during" */
-    Str sql;           /* the statement that is running; p NULL = none */
-    bool has_context;  /* the error has this call's line already */
+    int line;         /* 0: it is outside the body */
+    const char *what; /* the kind of statement, or a phrase that begins with "during" */
+    Str sql;          /* the statement that is running; p NULL = none */
+    bool has_context; /* the error has this call's line already */
 };
 
 static inline PlVariable *pl_variable(const PlRun *run, const PlVar *var)

@@ -33,7 +33,8 @@ typedef enum ScalarOp {
     OP_INPUT,
 } ScalarOp;
 
-static const char *const SUFFIXES[] = {"pl", "mi", "mul", "div", "mod", "eq", "ne", "lt", "le", "gt", "ge", "and", "or"};
+static const char *const SUFFIXES[] = {"pl", "mi", "mul", "div", "mod", "eq", "ne",
+                                       "lt", "le", "gt",  "ge",  "and", "or"};
 
 typedef union Word {
     int64_t i;

@@ -36,7 +36,7 @@ static Status whole_record(PlSite *site, const PlVar *var, BindVariable *out)
     const PlVariable *record = pl_variable(site->run, var);
     const PlShape *shape = record->shape;
     const size_t known = site->inputs.n;
-    const PlInput whole = {record, PL_WHOLE, true, shape, shape != NULL ? &site->run->program->boolean : &var->type,
+    const PlInput whole = {record,   PL_WHOLE, true, shape, shape != NULL ? &site->run->program->boolean : &var->type,
                            var->name};
     out->type = var->type;
     TRY(number_of(site, &whole, &out->number));

@@ -198,7 +198,8 @@ static Status store_record(PlRun *run, const PlVar *var, const PlValue *value, c
         return store_row(run, var, row);
     }
     if (var->type.domain == 0) {
-        return err_set(&run->s->error, ST_FEATURE_NOT_SUPPORTED, "input of anonymous composite types is not implemented");
+        return err_set(&run->s->error, ST_FEATURE_NOT_SUPPORTED,
+                       "input of anonymous composite types is not implemented");
     }
     PlValue record = {.type = &var->type};
     PlRow fields = {0};

@@ -82,6 +82,12 @@ Statement *source_statement(Source *source, uint32_t i)
     return i < source->n ? &source->statements[i] : NULL;
 }
 
+const struct UserFn *statement_procedure(const Statement *st)
+{
+    ASSERT(st->plan != NULL && st->plan->logical->call != NULL);
+    return st->plan->logical->call->procedure;
+}
+
 void statement_forget_plan(Session *s, Statement *st)
 {
     plan_drop(s, st->plan);

@@ -53,6 +53,8 @@ typedef struct FrameRun {
 STATUS frame_run(Frame *f, Statement *st, const FrameRun *how, FrameCounts *out_counts);
 /* Statement number i of a text, from 0; NULL behind the last. */
 Statement *source_statement(Source *source, uint32_t i);
+/* The procedure of a CALL that has been planned. */
+const struct UserFn *statement_procedure(const Statement *st);
 /* The types of the statement's variables have changed. */
 void statement_forget_plan(Session *s, Statement *st);
 
