@@ -633,6 +633,7 @@ static Status aggregate_step(Op *op, const Chunk *in, ExecAnswer *out_answer)
 {
     AggregateState *s = op->state;
     Status st = ST_OK;
+    op->child[0]->wanted = s->node->sorted ? op->wanted : UINT32_MAX;
     if (!s->collected && !op->ended[0]) {
         st = in != NULL ? add_chunk(op, in) : ST_OK;
     } else if (s->n_rest > 0 && s->at == s->groups.tuples.count) {

@@ -14,7 +14,7 @@
 #include "storage/prefetch.h"
 #include "txn/page_tids.h"
 
-enum { ROWS_FIRST = 8, PREFETCH_TIDS = 64, STRINGS_CHUNK_BYTES = 64 * 1024, CHUNK_STRINGS_BYTES = 4 << 20 };
+enum { PREFETCH_TIDS = 64, STRINGS_CHUNK_BYTES = 64 * 1024, CHUNK_STRINGS_BYTES = 4 << 20 };
 
 typedef struct BitmapScan {
     ScanMap map;
@@ -25,7 +25,7 @@ typedef struct BitmapScan {
     Tid *page_tids; /* [HEAP_SLOTS_MAX] of the whole page being read; NULL until there is one */
     uint32_t page_at, n_page_tids;
     uint64_t marks[VECTOR_SIZE / 64]; /* rows of op->out to be rechecked */
-    uint32_t rows;                    /* of the next chunk, at most */
+    uint64_t fetched;                 /* rows since the start */
     uint32_t given, n;                /* rows of op->out: those that were given, all */
     bool started;
     bool exact;    /* the set's TIDs need no recheck */
@@ -53,7 +53,7 @@ static Status start(Op *op, BitmapScan *s)
     s->started = true;
     s->at = 0;
     s->page_at = s->n_page_tids = 0;
-    s->rows = ROWS_FIRST;
+    s->fetched = 0;
     s->exact = scan->source->exact && pinned == NULL;
     if (pinned != NULL) {
         return tid_set_add(&s->set, &pinned->tid, pinned->tid.v != 0);
@@ -116,8 +116,7 @@ static Status fetch_rows(Op *op, BitmapScan *s)
 {
     Chunk *out = op->out;
     TRY(s->started ? ST_OK : start(op, s));
-    const uint32_t rows = scan_filter_rows(op, &s->filter, s->rows < op->capacity ? s->rows : op->capacity);
-    s->rows = s->rows < VECTOR_SIZE ? s->rows * 4 : VECTOR_SIZE;
+    const uint32_t rows = scan_fetch_rows(op, &s->filter, s->fetched);
     s->given = s->n = 0;
     arena_reset(&s->strings);
     chunk_reset(out);
@@ -134,6 +133,7 @@ static Status fetch_rows(Op *op, BitmapScan *s)
         s->n += found;
     }
     out->count = s->n;
+    s->fetched += s->n;
     return ST_OK;
 }
 

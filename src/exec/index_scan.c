@@ -5,7 +5,7 @@
  * columns of an address never change, and an address whose slot has been used again is not found (access/README.md).
  *
  * A point look-up copies addresses out of one leaf and opens no cursor. A scan remembers its place as a key (btree.h), so between two
- * steps nothing is latched. Chunks are small at first: who reads in the order of an index often wants the first rows only.
+ * steps nothing is latched.
  *
  * A pinned scan does not go by the tree: the address is given, and the planner's `recheck` repeats the conditions.
  */
@@ -14,7 +14,7 @@
 #include "storage/prefetch.h"
 #include "txn/snapshot.h"
 
-enum { TIDS = 64, ROWS_FIRST = 8, STRINGS_CHUNK_BYTES = 64 * 1024 };
+enum { TIDS = 64, STRINGS_CHUNK_BYTES = 64 * 1024 };
 
 typedef struct IndexScan {
     ScanMap map;
@@ -24,7 +24,8 @@ typedef struct IndexScan {
     Tid tids[TIDS]; /* at..n_tids are to be fetched */
     uint32_t at, n_tids;
     uint32_t next_range; /* ranges done or begun */
-    uint32_t rows;       /* of the next chunk, at most */
+    uint32_t rows;       /* of this chunk, at most */
+    uint64_t fetched, addresses; /* rows and TIDs since the start */
     uint32_t given, n;   /* rows of op->out: those that were given, all */
     bool started;
     bool pinned;   /* one address, given from outside */
@@ -109,7 +110,8 @@ static Status more_tids(Op *op, IndexScan *s)
         return ST_OK;
     }
     while (s->n_tids == 0 && st == ST_OK) {
-        BTreeBatch b = {.tids = s->tids, .max = s->rows < TIDS ? s->rows : TIDS};
+        const uint64_t batch = s->rows > s->addresses ? s->rows : s->addresses; /* many may lead to no row */
+        BTreeBatch b = {.tids = s->tids, .max = batch < TIDS ? (uint32_t)batch : TIDS};
         if (s->cursor != NULL) {
             st = btree_cursor_next(op->exec->cx, s->cursor, &b);
             if (st == ST_OK) {
@@ -127,6 +129,7 @@ static Status more_tids(Op *op, IndexScan *s)
         }
         st = st == ST_OK ? txn_snapshot_check(op->exec->cx, op->exec->env->txn) : st;
         s->n_tids = st == ST_OK ? b.n : 0;
+        s->addresses += s->n_tids;
     }
     if (s->n_tids > 1) {
         prefetch_pages(op, s);
@@ -142,7 +145,7 @@ static Status start(Op *op, IndexScan *s)
     Status st = ranges_compute(op, &s->ranges);
     s->started = true;
     s->at = s->n_tids = s->next_range = 0;
-    s->rows = ROWS_FIRST;
+    s->fetched = s->addresses = 0;
     s->pinned = pinned != NULL;
     ASSERT(s->ranges.index->valid_from.v <= txn_snapshot_ts(op->exec->env->txn).v); /* P4 of physical.h */
     if (st == ST_OK && s->pinned && s->ranges.n > 0 && pinned->tid.v != 0) {
@@ -156,11 +159,10 @@ static Status fetch_rows(Op *op, IndexScan *s)
     Chunk *out = op->out;
     uint32_t n = 0;
     Status st = s->started ? ST_OK : start(op, s);
-    uint32_t rows = scan_filter_rows(op, &s->filter, s->rows < op->capacity ? s->rows : op->capacity);
-    s->rows = s->rows < VECTOR_SIZE ? s->rows * 4 : VECTOR_SIZE;
+    s->rows = scan_fetch_rows(op, &s->filter, s->fetched);
     arena_reset(&s->strings);
     chunk_reset(out);
-    while (n < rows && st == ST_OK) {
+    while (n < s->rows && st == ST_OK) {
         if (s->at == s->n_tids) {
             st = ctx_poll(op->exec->cx);
             if (st == ST_OK) {
@@ -175,6 +177,7 @@ static Status fetch_rows(Op *op, IndexScan *s)
         n += st == ST_OK && found;
     }
     s->n = n;
+    s->fetched += n;
     out->count = n;
     return st;
 }

@@ -47,6 +47,16 @@ static inline uint32_t scan_filter_rows(const Op *op, const ScanFilter *f, uint3
 {
     return f->filter.is_volatile && op->wanted < n ? op->wanted : n;
 }
+/*
+ * How many rows to fetch by their addresses for the next chunk, when `fetched` have been since the start. Chunks grow, because who reads by an
+ * index often wants the first rows only; if it is known how many, no more than twice as many are fetched.
+ */
+static inline uint32_t scan_fetch_rows(const Op *op, const ScanFilter *f, uint64_t fetched)
+{
+    enum { ROWS_FIRST = 8 };
+    const uint64_t rows = op->wanted == UINT32_MAX ? ROWS_FIRST + 3 * fetched : op->wanted > fetched ? op->wanted : fetched;
+    return scan_filter_rows(op, f, rows < 1 ? 1 : rows < op->capacity ? (uint32_t)rows : op->capacity);
+}
 void scan_filter_restart(ScanFilter *f);
 void scan_filter_end(ScanFilter *f);
 /*

@@ -512,7 +512,7 @@ static Status hashed_any(Exec *e, ExecSubplan *s, const Vector *const *inputs, c
         k += complete;
         m += complete && !found;
         result[row] = found;
-        if (found || s->n_rows == 0 || (complete && !s->any_null)) {
+        if (found || p->null_is_false || s->n_rows == 0 || (complete && !s->any_null)) {
             continue;
         }
         Answer a = {.is_null = true};

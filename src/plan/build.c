@@ -140,6 +140,7 @@ Status build_filter(Planner *p, const Exprs *conds, Physical **io)
 {
     Exprs placed = {0};
     Physical *n;
+    p->calls = (*io)->cost.rows;
     for (uint32_t i = 0; i < conds->n; i++) {
         const Expr *e;
         TRY(place_expr(p, conds->v[i], &e));
@@ -222,6 +223,7 @@ Status build_columns(Planner *p, const LogicalColumns *columns, const LogicalCol
     if (v == NULL || ids == NULL || own == NULL) {
         return plan_nomem(p);
     }
+    p->calls = (*io)->cost.rows;
     for (uint32_t i = 0; i < columns->n; i++) {
         TRY(place_column(p, &columns->v[i], &v[i]));
         if (types != NULL) {
@@ -366,6 +368,7 @@ Status build_rel(Planner *p, const Rel *r, Exprs conds, Physical **out)
 {
     PlanOrder *order = p->order;
     TRY(plan_deeper(p));
+    p->calls = 1;
     if (r->kind == LOGICAL_FILTER) {
         return build_filtered(p, r, &conds, out);
     }

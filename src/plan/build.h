@@ -51,6 +51,8 @@ STATUS build_limit(Planner *p, const Rel *r, Physical **out);
 STATUS build_lock(Planner *p, const Rel *r, Exprs *conds, PlanOrder *order, Physical **out);
 
 /* build_window.c */
+/* Moves the conditions that say the same of all rows of `r` with equal keys `by` from `conds` to `below`. */
+STATUS build_push_by_keys(Planner *p, const Rel *r, const LogicalExprs *by, Exprs *conds, Exprs *below);
 /* An upper bound on the numbers of a window's rows ends the scan below it: `io` is the filter with all of the conditions. */
 STATUS build_window_end(Planner *p, const Rel *r, const Exprs *conds, Physical *io);
 STATUS build_window(Planner *p, const Rel *r, Exprs *conds, PlanOrder *order, Physical **out);

@@ -45,6 +45,7 @@ Status build_project(Planner *p, const Rel *r, Exprs *conds, PlanOrder *order, P
     if (order_is_limited(order)) {
         order_report(order, order_served_keys(&through));
     }
+    p->calls = order_is_limited(order) ? fmin(order->limit, n->cost.rows) : n->cost.rows;
     TRY(place_exprs(p, l->u.project.v, l->u.project.n, &exprs));
     TRY(build_node(p, PHYSICAL_PROJECT, n, NULL, out));
     (*out)->u.project = exprs;
@@ -242,6 +243,7 @@ Status build_aggregate(Planner *p, const Rel *r, Exprs *conds, PlanOrder *order,
         TRY(build_push_through(p, l, a->keys.v, a->keys.n, conds, &below));
     }
     TRY(build_groups_input(p, r, below, order, &n, &sorted));
+    p->calls = n->cost.rows;
     for (uint32_t i = 0; i < a->keys.n; i++) {
         TRY(build_input_expr(p, a->keys.v[i], NULL, &inputs));
         types[i] = inputs.v[i]->type;
@@ -270,7 +272,7 @@ Status build_aggregate(Planner *p, const Rel *r, Exprs *conds, PlanOrder *order,
 
 /* ---- operators that pass rows on ---- */
 
-/* Conditions that may be tested before duplicates are dropped: any, as equal rows pass or fail together, unless only some columns count. */
+/* Conditions that may be tested before duplicates are dropped: any, as equal rows pass or fail together, or those on the keys of ON. */
 Status build_distinct(Planner *p, const Rel *r, Exprs *conds, PlanOrder *order, Physical **out)
 {
     const LogicalExprs *on = &r->l->u.distinct.on;
@@ -282,6 +284,7 @@ Status build_distinct(Planner *p, const Rel *r, Exprs *conds, PlanOrder *order, 
         TRY(stays ? PUSH(p, &rest, conds->v[i]) : PUSH(p, &below, conds->v[i]));
     }
     *conds = rest;
+    TRY(build_push_by_keys(p, r, on, conds, &below));
     /* The rows that stay keep their order. With ON it matters which ones those are, so the order below stands. */
     const bool hands_on = order_is_limited(order) && (on->n == 0 || order->n == 0);
     PlanOrder through = hands_on ? order_prefix(order, order->n) : (PlanOrder){0};
@@ -312,7 +315,10 @@ Status build_sort(Planner *p, const Rel *r, Exprs *conds, PlanOrder *above, Phys
         TRY(place_aliases(p, l->u.sort.keys[i].key, &keys[i]));
     }
     PlanOrder wanted = {.keys = keys, .order = order, .n = n_keys};
-    wanted.limit = above != NULL && above->n == 0 ? above->limit : -1;
+    bool serves = false; /* the order of a subquery, asked for once more */
+    TRY(above != NULL ? order_is_prefix(p, above, &wanted, &serves) : ST_OK);
+    wanted.limit = above != NULL && serves ? above->limit : -1;
+    order_report(serves ? above : NULL, above != NULL ? above->n : 0);
     wanted.partial = wanted.limit >= 0 && p->settings->enable_incremental_sort;
     p->order = &wanted;
     TRY(build_rel(p, r->left, *conds, out));

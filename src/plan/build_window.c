@@ -29,19 +29,6 @@ static Status window_order(Planner *p, const LogicalWindow *w, PlanOrder *out)
     return ST_OK;
 }
 
-/* Are rows in the order `given` also in the order `wanted`? */
-static Status is_prefix(const Planner *p, const PlanOrder *wanted, const PlanOrder *given, bool *out)
-{
-    *out = wanted->n <= given->n;
-    for (uint32_t i = 0; i < wanted->n && *out; i++) {
-        const PhysicalSortKey *a = &wanted->order[i];
-        const PhysicalSortKey *b = &given->order[i];
-        TRY(expr_equal(wanted->keys[i], given->keys[i], p->cx->err, out));
-        *out &= a->descending == b->descending && a->nulls_first == b->nulls_first;
-    }
-    return ST_OK;
-}
-
 /* The input of the window in its order; p->given says which one that is. */
 static Status build_sorted(Planner *p, const Rel *r, const LogicalWindow *w, Exprs conds, Physical **out)
 {
@@ -66,8 +53,7 @@ static Status build_sorted(Planner *p, const Rel *r, const LogicalWindow *w, Exp
 typedef struct OfPartition {
     const Planner *p;
     const Rel *r;
-    const PlanOrder *keys; /* the first n_partition ones */
-    uint32_t n_partition;
+    const Exprs *keys;
     bool yes;
     Status failed;
 } OfPartition;
@@ -75,9 +61,9 @@ typedef struct OfPartition {
 static ExprVisit visit_condition(void *arg, const Expr *e)
 {
     OfPartition *o = arg;
-    for (uint32_t i = 0; i < o->n_partition; i++) {
+    for (uint32_t i = 0; i < o->keys->n; i++) {
         bool same = false;
-        o->failed = expr_equal(o->keys->keys[i], e, o->p->cx->err, &same);
+        o->failed = expr_equal(o->keys->v[i], e, o->p->cx->err, &same);
         if (o->failed != ST_OK || same) {
             return same ? EXPR_SKIP : EXPR_STOP;
         }
@@ -86,15 +72,19 @@ static ExprVisit visit_condition(void *arg, const Expr *e)
     return o->yes ? EXPR_DESCEND : EXPR_STOP;
 }
 
-static Status push_conditions(Planner *p, const Rel *r, const LogicalWindow *w, Exprs *conds, Exprs *below)
+Status build_push_by_keys(Planner *p, const Rel *r, const LogicalExprs *by, Exprs *conds, Exprs *below)
 {
-    PlanOrder keys;
+    Exprs keys = {0};
     Exprs rest = {0};
-    TRY(window_order(p, w, &keys));
+    for (uint32_t i = 0; i < by->n && conds->n > 0; i++) {
+        const Expr *key;
+        TRY(place_aliases(p, by->v[i], &key));
+        TRY(PUSH(p, &keys, key));
+    }
     for (uint32_t i = 0; i < conds->n; i++) {
         const Expr *e = conds->v[i];
-        OfPartition o = {.p = p, .r = r, .keys = &keys, .n_partition = w->partition.n};
-        o.yes = w->partition.n > 0 && !(e->facts & (EXPR_HAS_SUBLINK | EXPR_HAS_VOLATILE));
+        OfPartition o = {.p = p, .r = r, .keys = &keys};
+        o.yes = keys.n > 0 && !(e->facts & (EXPR_HAS_SUBLINK | EXPR_HAS_VOLATILE));
         if (o.yes) {
             TRY(place_aliases(p, e, &e));
             TRY(expr_walk(e, visit_condition, &o, p->cx->err));
@@ -284,11 +274,11 @@ Status build_window(Planner *p, const Rel *r, Exprs *conds, PlanOrder *order, Ph
     if (calls == NULL || types == NULL) {
         return plan_nomem(p);
     }
-    TRY(push_conditions(p, r, w, conds, &below));
+    TRY(build_push_by_keys(p, r, &w->partition, conds, &below));
     TRY(build_sorted(p, r, w, below, &from));
     const PlanOrder given = p->given;
     if (order != NULL) {
-        TRY(is_prefix(p, order, &given, &order->served));
+        TRY(order_is_prefix(p, order, &given, &order->served));
     }
     TRY(build_node(p, PHYSICAL_WINDOW, from, NULL, out));
     PhysicalWindow *x = &(*out)->u.window;

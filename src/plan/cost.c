@@ -4,6 +4,7 @@
 #include <math.h>
 
 #include "os/thread.h"
+#include "plan/facts.h"
 #include "plan/members.h"
 #include "plan/plan_int.h"
 #include "types/array/array.h"
@@ -126,6 +127,28 @@ static uint32_t operations(const PhysicalExprs *e)
     return n;
 }
 
+static bool as_integer(const Expr *e, double *out)
+{
+    const bool known = expr_is_const(e) && e->u.value != NULL && (e->type.oid == OID_INT4 || e->type.oid == OID_INT8);
+    *out = !known ? 0 : e->type.oid == OID_INT4 ? e->u.value->i32 : (double)e->u.value->i64;
+    return known;
+}
+
+/* The arguments of unnest and generate_series tell more than the catalog. */
+static double function_rows(const Planner *p, const PhysicalFunction *f)
+{
+    const Expr *const *args = f->call->args;
+    double first, last;
+    if (f->call->nargs == 1 && strcmp(f->fn.fn->name, "unnest") == 0) {
+        return facts_length(p, args[0]);
+    }
+    if (f->call->nargs == 2 && strcmp(f->fn.fn->name, "generate_series") == 0 && as_integer(args[0], &first) &&
+        as_integer(args[1], &last)) {
+        return fmax(1, last - first + 1);
+    }
+    return f->fn.fn->rows;
+}
+
 static void cost_limit(Physical *n, const PhysicalCost *in)
 {
     const PhysicalExprs *count = &n->u.limit.count;
@@ -172,7 +195,7 @@ void cost_node(const Planner *p, Physical *n)
         rows = 1;
         for (uint32_t i = 0; i < n->u.functions.n; i++) {
             const PhysicalFunction *f = &n->u.functions.v[i];
-            rows = fmax(rows, f->def != NULL ? f->fn.fn->rows : 1);
+            rows = fmax(rows, f->def != NULL ? function_rows(p, f) : 1);
         }
         *out = (PhysicalCost){0, rows * c->cpu_tuple_cost, rows, 0};
         break;
@@ -190,7 +213,7 @@ void cost_node(const Planner *p, Physical *n)
     case PHYSICAL_SET_PROJECT:
         *out = *l;
         for (uint32_t i = 0; i < n->u.functions.n; i++) {
-            out->rows = fmax(out->rows, l->rows * n->u.functions.v[i].fn.fn->rows);
+            out->rows = fmax(out->rows, l->rows * function_rows(p, &n->u.functions.v[i]));
         }
         out->total += out->rows * c->cpu_tuple_cost;
         break;

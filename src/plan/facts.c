@@ -59,15 +59,33 @@ static double distinct_values(const Facts *f, const ValueType *t, double rows)
     return t->oid == OID_BOOL ? 2 : fmin(rows, distinct_default);
 }
 
+/* What has about as many different values as `e`: the argument of a cast that changes no value, or of a change of case. */
+static const Expr *as_varied(const Expr *e)
+{
+    enum { PROC_LOWER = 870, PROC_UPPER = 871 };
+    while (e->nargs == 1 && (e->kind == EXPR_CALL || e->kind == EXPR_COLLATE)) {
+        const Oid fn = e->kind == EXPR_CALL && e->u.call->call.fn != NULL ? e->u.call->call.fn->oid : 0;
+        if (e->kind == EXPR_CALL && !e->u.call->relabel && e->op < EXPR_FORM_CAST_IMPLICIT && fn != PROC_LOWER &&
+            fn != PROC_UPPER) {
+            break;
+        }
+        e = e->args[0];
+    }
+    return e;
+}
+
 Facts facts_of(const Planner *p, const Expr *e, double rows, bool values)
 {
+    if (as_varied(e) != e) {
+        return (Facts){.distinct = facts_of(p, as_varied(e), rows, false).distinct};
+    }
     Facts f = {0};
     int16_t attribute = 0;
     const CatRelation *r = cost_table(p, e, &attribute);
     if (r != NULL) {
         double pages;
         plan_table_size(p, r, &pages, &rows);
-        f.unique = is_unique(r, attribute);
+        f.unique = attribute == ATTRIBUTE_CTID || is_unique(r, attribute);
         f.s = f.unique && !values ? NULL : statistics_of(p, e, r, attribute);
     }
     if (f.s != NULL) {
@@ -209,12 +227,20 @@ uint32_t facts_elements(const Expr *array, ArrayView *out)
     return array->kind == EXPR_ARRAY ? array->nargs : 10;
 }
 
+double facts_length(const Planner *p, const Expr *array)
+{
+    const PhysicalSubplan *s = array->kind == EXPR_SUBPLAN ? &p->subplans.v[array->u.number] : NULL;
+    ArrayView a;
+    return fmax(1, s != NULL && s->kind == EXPR_SUBLINK_ARRAY ? s->root->cost.rows : facts_elements(array, &a));
+}
+
 /* = ANY (array): the elements are taken to be different. Of a long array the first ones speak for all. */
 double facts_membership(const Planner *p, const Facts *f, const Expr *column, const Expr *array)
 {
     enum { LOOKED_AT = 200 };
     ArrayView a;
     uint32_t n = facts_elements(array, &a);
+    n = expr_is_const(array) ? n : (uint32_t)fmin(facts_length(p, array), INT32_MAX);
     uint32_t looked_at = a.n < LOOKED_AT ? a.n : LOOKED_AT;
     double sum = 0;
     ValueType elem = value_type_of(a.n > 0 ? a.elem : column->type.oid);

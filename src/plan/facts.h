@@ -36,6 +36,8 @@ double facts_similarity(const Planner *p, const Facts *f, Str pattern); /* LIKE 
 
 /* How many an array has, as far as that is known; those of a constant in *out. */
 uint32_t facts_elements(const Expr *array, ArrayView *out);
+/* The same estimate, also for ARRAY(SELECT ...); at least 1. */
+double facts_length(const Planner *p, const Expr *array);
 
 static inline double facts_fraction(double s)
 {

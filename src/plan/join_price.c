@@ -17,6 +17,12 @@ double join_selectivity(const Planner *p, const Expr *e, double left, double rig
     return cost_join_equality(p, e->args[0], left, e->args[1], right);
 }
 
+/* The part of the left rows without a partner. Partners are rarely spread evenly, and who asks for such rows expects some. */
+static double unmatched(double left, double right, double selectivity)
+{
+    return fmax(0.1, 1 - fmax(1, left * right * selectivity) / fmax(1, left));
+}
+
 static double joined_rows(LogicalJoinKind kind, double left, double right, double selectivity)
 {
     double inner = fmax(1, left * right * selectivity);
@@ -26,7 +32,7 @@ static double joined_rows(LogicalJoinKind kind, double left, double right, doubl
     case LOGICAL_RIGHT: return fmax(right, inner);
     case LOGICAL_FULL: return fmax(inner, fmax(left, right));
     case LOGICAL_SEMI: return fmax(1, fmin(left, inner));
-    case LOGICAL_ANTI: return fmax(1, left - fmin(left, inner));
+    case LOGICAL_ANTI: return fmax(1, left * unmatched(left, right, selectivity));
     }
     return inner;
 }
@@ -118,6 +124,7 @@ typedef struct Tie {
     uint32_t n_keys, n_others; /* conditions of the join: equalities to be hashed, and others */
     double selectivity;        /* of them */
     double above;              /* of conditions on the rows of an outer join, which are tested behind it */
+    bool wants_unmatched;      /* one of those is: a column of the right side IS NULL */
     uint64_t conds;            /* names the join's conditions; equal columns may stand for each other */
 } Tie;
 
@@ -138,6 +145,10 @@ static Tie tie(Group *g, uint64_t left, uint64_t right)
     Bound bound = {.n = 0};
     uint32_t next = 0;
     for (Edge *e; (e = join_next_edge(g, left, right, outer, &next, &classes)) != NULL;) {
+        if (join_is_above(e, outer) && e->leaves == right && e->cond->kind == EXPR_NULL_TEST && e->cond->op == 0) {
+            t.wants_unmatched = true;
+            continue;
+        }
         if (join_is_above(e, outer)) {
             t.above *= edge_selectivity(g, e);
             continue;
@@ -482,7 +493,8 @@ Status join_price(Group *g, const JoinTree *left, const JoinTree *right, JoinTre
     const Planner *p = g->p;
     Choice c = {.g = g, .left = left, .right = right, .tie = tie(g, left->leaves, right->leaves), .io = io};
     const bool again = right->method == JOIN_LEAF && g->v[join_first(right->leaves)].outer.params.n > 0;
-    c.rows = fmax(1, c.tie.above * joined_rows(c.tie.kind, left->cost.rows, right->cost.rows, c.tie.selectivity));
+    const LogicalJoinKind like = c.tie.wants_unmatched ? LOGICAL_ANTI : c.tie.kind;
+    c.rows = fmax(1, c.tie.above * joined_rows(like, left->cost.rows, right->cost.rows, c.tie.selectivity));
     if (io->leaves != 0) { /* the same rows, whatever the order: who knows of a unique key knows best */
         c.rows = io->cost.rows = fmax(c.rows, io->cost.rows);
     }

@@ -40,5 +40,6 @@ plan_sources = files(
   'scan_method.c',
   'selectivity.c',
   'subplan.c',
+  'subplan_forms.c',
   'trial.c',
 )

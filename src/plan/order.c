@@ -24,6 +24,18 @@ void order_report(PlanOrder *o, uint32_t n)
     }
 }
 
+Status order_is_prefix(const Planner *p, const PlanOrder *wanted, const PlanOrder *given, bool *out)
+{
+    *out = wanted->n <= given->n;
+    for (uint32_t i = 0; i < wanted->n && *out; i++) {
+        const PhysicalSortKey *a = &wanted->order[i];
+        const PhysicalSortKey *b = &given->order[i];
+        TRY(expr_equal(wanted->keys[i], given->keys[i], p->cx->err, out));
+        *out &= a->descending == b->descending && a->nulls_first == b->nulls_first;
+    }
+    return ST_OK;
+}
+
 Status order_through(Planner *p, const Logical *l, const Expr *const *v, uint32_t n, const PlanOrder *o, PlanOrder *out)
 {
     Exprs keys = {0};

@@ -25,6 +25,8 @@ static inline uint32_t order_served_keys(const PlanOrder *o)
 PlanOrder order_prefix(const PlanOrder *o, uint32_t n);
 /* Tells `o` that the rows come in the order of `n` of its keys. */
 void order_report(PlanOrder *o, uint32_t n);
+/* Are rows in the order `given` also in the order `wanted`? */
+STATUS order_is_prefix(const Planner *p, const PlanOrder *wanted, const PlanOrder *given, bool *out);
 /* The wish for the input of `l`, whose first n columns are defined by v, as far as its keys can be said in those terms. */
 STATUS order_through(Planner *p, const Logical *l, const Expr *const *v, uint32_t n, const PlanOrder *o,
                      PlanOrder *out);

@@ -5,10 +5,11 @@
  * it reads many rows of a table, and tests them against a parameter in a column that an index has. A pattern may then turn out to have a
  * prefix, an optional filter ($1 IS NULL OR a = $1) to be one, a range to be short or a value to be rare.
  */
+#include "plan/member_scan.h"
 #include "plan/plan_int.h"
 
-/* Planning anew costs about a tenth of a scan of this cost. */
-enum { WORTH_COST = 500 };
+/* Scans of these costs take a few times as long as planning anew. That of an index scan is mostly for pages that are in memory. */
+enum { WORTH_PAGES_COST = 100, WORTH_INDEX_COST = 1000 };
 
 /* ---- putting values in ---- */
 
@@ -80,11 +81,14 @@ static Status look_at(Look *l, const Physical *n, bool joined)
         return ST_OK;
     }
     TRY(plan_deeper(l->p));
-    if (physical_is_scan(n) && n->cost.total > WORTH_COST) {
+    if (physical_is_scan(n) && n->cost.total > (n->kind == PHYSICAL_SEQ_SCAN ? WORTH_PAGES_COST : WORTH_INDEX_COST)) {
         const PhysicalScan *s = &n->u.scan;
         l->scan = n;
         TRY(s->condition != NULL ? expr_conjuncts(s->condition, look_at_condition, l, l->p->cx->err) : ST_OK);
         return joined && s->index_condition != NULL ? look_at_condition(l, s->index_condition) : ST_OK;
+    }
+    for (uint32_t i = 0; n->kind == PHYSICAL_MEMBER_SCAN && i < n->u.members->n_scans; i++) {
+        TRY(look_at(l, n->u.members->scans[i].node, joined));
     }
     joined |= n->kind == PHYSICAL_NESTED_LOOP || n->kind == PHYSICAL_HASH_JOIN || n->kind == PHYSICAL_MERGE_JOIN;
     TRY(look_at(l, n->left, joined));

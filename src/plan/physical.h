@@ -432,6 +432,7 @@ typedef struct PhysicalSubplan {
     PhysicalExprs test; /* ANY, ALL, ROW: one boolean over root's chunk and `operands` */
     /* Uncorrelated ANY whose test is equality: root's rows are hashed by all their columns, operands probe. */
     bool hashed;
+    bool null_is_false;  /* `hashed`, in the place of EXISTS: the answer is never NULL */
     PhysicalExprs probe; /* `hashed`: the operands, which are of the columns' types then */
 } PhysicalSubplan;
 

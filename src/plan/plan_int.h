@@ -135,6 +135,7 @@ typedef struct Planner {
     bool in_trial;    /* what is built will be thrown away (trial.c) */
     PlanOrder given;  /* that the last window planned leaves its rows in */
     double loops;     /* how often what is planned will be run */
+    double calls;     /* for how many rows, roughly, the expressions being placed are evaluated in one run */
     Ts snapshot;      /* the oldest one that the plan is for */
     PLAN_VEC(PhysicalSubplan) subplans;
     PLAN_VEC(PlacedQuery) placed;
@@ -177,6 +178,8 @@ typedef enum RelMode { REL_COLUMNS, REL_ANY, REL_OUTPUT } RelMode;
 STATUS rel_make(Planner *p, const Logical *l, RelMode mode, Rel **out);
 /* For EXISTS: without whatever neither adds the first row nor takes the last one away. */
 Rel *rel_without_trimmings(Rel *r);
+/* Moves the conditions of a filter `r` that name columns from outside of it to `to`. */
+STATUS rel_lift_conditions(Planner *p, Rel *r, Exprs *to);
 /* Calls fn for every column that e names, sublinks' outer ones included, aliases replaced. */
 STATUS rel_columns(const Planner *p, const Expr *e, void (*fn)(void *arg, const Column *c), void *arg);
 

@@ -226,8 +226,7 @@ Rel *rel_without_trimmings(Rel *r)
     }
 }
 
-/* Conditions that name columns from outside `r` belong to the join. */
-static Status lift_conditions(Planner *p, Rel *r, Exprs *to)
+Status rel_lift_conditions(Planner *p, Rel *r, Exprs *to)
 {
     Exprs rest = {0};
     if (r->kind != LOGICAL_FILTER) {
@@ -303,7 +302,7 @@ static Status make_semi_join(Planner *p, const Expr *e, const Expr *link, Rel **
     r->first = (*io)->first;
     r->end = p->next_place;
     *io = r;
-    TRY(lift_conditions(p, right, &r->conds));
+    TRY(rel_lift_conditions(p, right, &r->conds));
     return exists ? ST_OK : pair_conditions(p, link, q, &r->conds);
 }
 

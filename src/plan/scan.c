@@ -6,6 +6,8 @@
 
 #include <math.h>
 
+#include "plan/subplan.h"
+
 /* ---- costs ---- */
 
 static void cost_pages(const Scan *s, Match *m)
@@ -76,7 +78,28 @@ static Status choose_index(Scan *s, Match *io, double *io_best)
     return ST_OK;
 }
 
-static Status choose(Scan *s, Match *out)
+/* An OR with IN (SELECT ...) is offered once more, in a form that indexes serve. It follows from the other, which the filter still tests. */
+static Status choose_bitmap(Scan *s, const Exprs *written, double best, Match *io)
+{
+    enum { LISTS_FROM_COST = 20 };
+    Exprs conds = *s->conds;
+    Scan wider = *s;
+    Match m;
+    for (uint32_t i = 0; i < written->n && best > LISTS_FROM_COST && s->relation->n_indexes > 0; i++) {
+        const Expr *listed;
+        TRY(subplan_as_lists(s->p, written->v[i], &listed));
+        TRY(listed != NULL ? PUSH(s->p, &conds, listed) : ST_OK);
+    }
+    wider.conds = &conds;
+    TRY(scan_bitmap(&wider, &m));
+    s->wants_params = wider.wants_params;
+    if (m.source != NULL && price(s, &m) < best) {
+        *io = m;
+    }
+    return ST_OK;
+}
+
+static Status choose(Scan *s, const Exprs *written, Match *out)
 {
     const PlanSettings *c = s->p->settings;
     *out = (Match){.one_row = s->r->l->u.scan.cursor != NULL};
@@ -87,13 +110,7 @@ static Status choose(Scan *s, Match *out)
     cost_pages(s, out);
     double best = price(s, out) + (c->enable_seqscan ? 0 : COST_DISABLED);
     TRY(choose_index(s, out, &best));
-    if (best > 0) {
-        Match m;
-        TRY(scan_bitmap(s, &m));
-        if (m.source != NULL && price(s, &m) < best) {
-            *out = m;
-        }
-    }
+    TRY(best > 0 ? choose_bitmap(s, written, best, out) : ST_OK);
     s->p->plan->wants_params |= s->wants_params && !out->one_row && s->p->statistics != NULL;
     return ST_OK;
 }
@@ -275,21 +292,50 @@ static bool is_never_null(const Planner *p, const Rel *r, const Expr *e)
     return t != NULL && attribute > 0 && t->columns[attribute - 1].not_null;
 }
 
+/* Placing may turn one condition into several. */
+static Status place_condition(Planner *p, const Rel *r, const Expr *cond, Exprs *placed, bool *io_never)
+{
+    const Expr *all;
+    TRY(place_expr(p, cond, &all));
+    for (uint32_t i = 0; i < (all->kind == EXPR_AND ? all->nargs : 1); i++) {
+        const Expr *e = all->kind == EXPR_AND ? all->args[i] : all;
+        *io_never |= expr_is_false(e) || expr_is_null_const(e);
+        TRY(is_never_null(p, r, e) ? ST_OK : PUSH(p, placed, e));
+    }
+    return ST_OK;
+}
+
+/* How many rows come to the conditions with subqueries, which are tested last. */
+static Status count_calls(const Scan *s, const Exprs *conds, const PlanOrder *order)
+{
+    enum { ROWS_FOR_ONE_WANTED = 10 };
+    Planner *p = s->p;
+    Exprs plain = {0};
+    unsigned facts = 0;
+    for (uint32_t i = 0; i < conds->n; i++) {
+        facts |= conds->v[i]->facts;
+    }
+    for (uint32_t i = 0; i < conds->n && (facts & EXPR_HAS_SUBLINK); i++) {
+        const Expr *e;
+        TRY(place_aliases(p, conds->v[i], &e));
+        TRY(e->facts & EXPR_HAS_SUBLINK ? ST_OK : PUSH(p, &plain, e));
+    }
+    p->calls = s->rows * cost_conditions(p, &plain, s->rows);
+    p->calls = order != NULL && order->limit >= 0 ? fmin(p->calls, ROWS_FOR_ONE_WANTED * order->limit) : p->calls;
+    return ST_OK;
+}
+
 /* Places the conditions and chooses. *out_never: one of them is never true. */
 static Status plan_scan(Planner *p, const Rel *r, const Exprs *conds, PlanOrder *order, Exprs *placed, Scan *out,
                         Match *out_match, bool *out_never)
 {
-    for (uint32_t i = 0; i < conds->n; i++) {
-        const Expr *e;
-        TRY(place_expr(p, conds->v[i], &e));
-        *out_never |= expr_is_false(e) || expr_is_null_const(e);
-        if (!is_never_null(p, r, e)) {
-            TRY(PUSH(p, placed, e));
-        }
-    }
     *out = (Scan){.p = p, .r = r, .relation = r->l->u.scan.relation, .conds = placed};
     out->order = order != NULL && order->n > 0 ? order : NULL;
     plan_table_size(p, out->relation, &out->pages, &out->rows);
+    TRY(count_calls(out, conds, order));
+    for (uint32_t i = 0; i < conds->n; i++) {
+        TRY(place_condition(p, r, conds->v[i], placed, out_never));
+    }
     out->rows_out = fmax(1, out->rows * cost_conditions(p, placed, out->rows));
     for (uint32_t i = 0; i < r->l->columns.n; i++) {
         out->width += cost_type_width(&r->l->columns.v[i].type);
@@ -297,7 +343,7 @@ static Status plan_scan(Planner *p, const Rel *r, const Exprs *conds, PlanOrder 
     if (out->relation->n_indexes > 0 && r->l->u.scan.cursor == NULL) {
         TRY(find_ids(out));
     }
-    return choose(out, out_match);
+    return choose(out, conds, out_match);
 }
 
 Status build_scan(Planner *p, const Rel *r, const Exprs *conds, PlanOrder *order, Physical **out)

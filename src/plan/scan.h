@@ -75,6 +75,8 @@ STATUS scan_match(Scan *s, uint32_t number, Match *out, bool *out_useful);
 STATUS scan_make_bounds(Planner *p, const Match *m, PhysicalScan *io);
 /* Pages read for each of `loops` scans that fetch `n` of `pages` at random. */
 double scan_page_fetches(double pages, double n, double loops);
+/* Of a page of the table or an index that is read at random. */
+double scan_page_cost(const Scan *s);
 /* What it costs to take `entries` TIDs out of a B+tree of about as many entries as the table has rows. */
 PhysicalCost scan_tree_cost(const Scan *s, double entries);
 /* What a scan costs more under SERIALIZABLE when no key bounds it. */

@@ -26,7 +26,7 @@ static double fetch_cost(const Scan *s, double rows)
     const PlanSettings *c = s->p->settings;
     const double pages = scan_page_fetches(s->pages, rows, fmax(1, s->p->loops));
     const double near = pages < 2 ? 0 : sqrt(pages / s->pages);
-    return pages * (c->random_page_cost - (c->random_page_cost - c->seq_page_cost) * near) +
+    return pages * (scan_page_cost(s) - (scan_page_cost(s) - c->seq_page_cost) * near) +
            rows * (FETCH_TUPLES * c->cpu_tuple_cost + s->conds->n * c->cpu_operator_cost);
 }
 
@@ -88,7 +88,6 @@ static Status offer_ctid(Scan *s, const Expr *cond, TidSource *out, bool *out_fo
         return ST_OK;
     }
     const Expr **value = ARENA_ARRAY(s->p->b.arena, const Expr *, 1);
-    ArrayView a;
     if (value == NULL) {
         return plan_nomem(s->p);
     }
@@ -97,7 +96,7 @@ static Status offer_ctid(Scan *s, const Expr *cond, TidSource *out, bool *out_fo
     out->condition = cond;
     out->exact = true;
     out->scan.bounds = (PhysicalExprs){.exprs = value, .n = 1};
-    out->cost.rows = b.kind == EXPR_BOUND_IN ? fmax(1, facts_elements(b.value, &a)) : 1;
+    out->cost.rows = b.kind == EXPR_BOUND_IN ? facts_length(s->p, b.value) : 1;
     out->cost.total = out->cost.rows * s->p->settings->cpu_index_tuple_cost;
     return ST_OK;
 }

@@ -234,14 +234,23 @@ double scan_page_fetches(double pages, double n, double loops)
     return fmin(pages, 2 * pages * all / (2 * pages + all)) / loops;
 }
 
+/* A small table in which a join looks up rows again and again is taken to be in memory, where the order of pages does not matter. */
+double scan_page_cost(const Scan *s)
+{
+    enum { CACHED_PAGES = 4096 };
+    const PlanSettings *c = s->p->settings;
+    return s->p->loops > 1 && s->pages <= CACHED_PAGES ? fmin(c->seq_page_cost, c->random_page_cost)
+                                                       : c->random_page_cost;
+}
+
 /* Reading the pages of an index's rows: at random, one after the other, or in between, as the order of keys is that of the rows. */
 static double cost_rows_pages(const Scan *s, const Match *m, double rows, double loops)
 {
     const PlanSettings *c = s->p->settings;
     ColumnId first = m->keys[0] == NULL ? s->ids[m->index->columns[0].attnum] : 0;
-    double at_random = scan_page_fetches(s->pages, rows, loops) * c->random_page_cost;
+    double at_random = scan_page_fetches(s->pages, rows, loops) * scan_page_cost(s);
     double pages = ceil(m->part * s->pages);
-    double in_order = loops > 1 ? scan_page_fetches(s->pages, pages, loops) * c->random_page_cost
+    double in_order = loops > 1 ? scan_page_fetches(s->pages, pages, loops) * scan_page_cost(s)
                                 : c->random_page_cost + (pages - 1) * c->seq_page_cost;
     double correlation = m->one_row || first == 0 ? 0 : cost_correlation(s->p, first - 1);
     correlation *= m->index->n_keys > 1 ? 0.75 : 1;
@@ -278,8 +287,7 @@ PhysicalCost scan_tree_cost(const Scan *s, double entries)
     const double pages =
         scan_page_fetches(ceil(s->rows / LEAF_ENTRIES), ceil(entries / LEAF_ENTRIES), fmax(1, s->p->loops));
     const double startup = (ceil(log2(s->rows + 1)) + 100) * c->cpu_operator_cost;
-    return (PhysicalCost){startup, startup + pages * c->random_page_cost + entries * c->cpu_index_tuple_cost, entries,
-                          0};
+    return (PhysicalCost){startup, startup + pages * scan_page_cost(s) + entries * c->cpu_index_tuple_cost, entries, 0};
 }
 
 static void cost_index(const Scan *s, Match *m)

@@ -95,12 +95,11 @@ static double list_selectivity(const Planner *p, const Expr *e, double rows)
     const OperRow *op = oper_by_oid(e->u.call->oper);
     const Expr *column = table_column(p, e->args[0]);
     const bool differs = op != NULL && strcmp(op->restrict_fn, "neqsel") == 0;
-    ArrayView a;
     if (e->op == 1 && differs && column != NULL) { /* NOT IN */
         Facts f = facts_of(p, column, rows, false);
         return facts_fraction(1 - f.nulls - facts_membership(p, &f, column, e->args[1]));
     }
-    return e->op == 0 && !differs ? fmin(1, facts_elements(e->args[1], &a) / cost_distinct(p, e->args[0], rows)) : 0.5;
+    return e->op == 0 && !differs ? fmin(1, facts_length(p, e->args[1]) / cost_distinct(p, e->args[0], rows)) : 0.5;
 }
 
 /* Rows are ordered by their first fields, but for the few in which those are equal. */
@@ -114,6 +113,14 @@ static double row_selectivity(const Planner *p, const Expr *e, double rows)
     }
     const Facts f = facts_of(p, column, rows, true);
     return facts_inequality(p, &f, column, value, (e->op == EXPR_ROW_GE || e->op == EXPR_ROW_GT) != turned, true);
+}
+
+/* column IN (SELECT ...) is true for no more values than the subquery has rows. */
+static double subplan_selectivity(const Planner *p, const Expr *e, double rows)
+{
+    const PhysicalSubplan *s = &p->subplans.v[e->u.number];
+    const Expr *column = s->hashed ? table_column(p, e->args[0]) : NULL;
+    return column != NULL ? fmin(0.5, s->root->cost.rows / cost_distinct(p, column, rows)) : 0.5;
 }
 
 /* A boolean column as a condition. */
@@ -160,6 +167,7 @@ double cost_selectivity(const Planner *p, const Expr *e, double rows)
     case EXPR_CALL: return call_selectivity(p, e, rows);
     case EXPR_FIELDS_TEST:
     case EXPR_NULL_TEST: return e->op ? 1 - unknown_default : unknown_default;
+    case EXPR_SUBPLAN: return subplan_selectivity(p, e, rows);
     case EXPR_ROW_COMPARE: return row_selectivity(p, e, rows);
     case EXPR_ANY_ALL: return list_selectivity(p, e, rows);
     case EXPR_DISTINCT:

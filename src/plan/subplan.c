@@ -1,10 +1,9 @@
 /*
  * plan/subplan.c: subqueries that stay what they are: plans of their own, run for EXPR_SUBPLAN nodes.
  */
-#include "plan/plan_int.h"
+#include "plan/subplan.h"
 
-/* Can equality of all pairs be looked up by hash? */
-static bool may_hash(const Physical *root, const Expr *link)
+bool subplan_may_hash(const Physical *root, const Expr *link)
 {
     for (uint32_t i = 0; i < link->nargs; i++) {
         const OperRow *op = link->u.sublink->opers[i];
@@ -37,7 +36,7 @@ static Status make_hashed(Planner *p, uint32_t n, const Expr **args, const uint3
     for (uint32_t i = 0; i < n; i++) {
         bool ok;
         TRY(place_one_type(p, &args[i], &columns[i], &ok));
-        ASSERT(ok); /* may_hash */
+        ASSERT(ok); /* subplan_may_hash */
         types[i] = columns[i]->type;
         p->params.v[operands[i]] = args[i]->type;
         TRY(expr_param(&p->b, EXPR_PARAM_EXEC, operands[i], &args[i]->type, -1, &probe[i]));
@@ -56,6 +55,18 @@ static Status test_of_row(Planner *p, const char *name, const Expr *const *left,
         return expr_row_compare(&p->b, order, left, right, n, -1, out);
     }
     return n > 1 && strcmp(name, "<>") == 0 ? expr_or(&p->b, pairs, n, out) : expr_and(&p->b, pairs, n, out);
+}
+
+Status subplan_row_test(Planner *p, const Expr *link, const Expr *const *right, const Expr **out)
+{
+    const Expr **pairs = ARENA_ARRAY(p->b.arena, const Expr *, link->nargs);
+    if (pairs == NULL) {
+        return plan_nomem(p);
+    }
+    for (uint32_t i = 0; i < link->nargs; i++) {
+        TRY(expr_operator(&p->b, link->u.sublink->opers[i], link->args[i], right[i], OID_BOOL, 0, -1, &pairs[i]));
+    }
+    return test_of_row(p, link->u.sublink->opers[0]->name, link->args, right, pairs, link->nargs, out);
 }
 
 /* operand op column, for all pairs: one boolean over the rows of the subquery. */
@@ -85,11 +96,9 @@ static Status make_test(Planner *p, const Expr *link, const PhysicalSubplan *s, 
     return ST_OK;
 }
 
-static Status make_subplan(Planner *p, const Expr *e, const Expr **out)
+Status subplan_of(Planner *p, const Expr *e, Physical *root, const Outer *outer, const Expr **out)
 {
-    const LogicalQuery *q = e->u.sublink->query;
-    Outer outer = {0};
-    PhysicalSubplan s = {.kind = (ExprSublinkKind)e->op, .n_operands = e->nargs};
+    PhysicalSubplan s = {.root = root, .kind = (ExprSublinkKind)e->op, .n_operands = e->nargs};
     uint32_t *operands = ARENA_ARRAY(p->b.arena, uint32_t, e->nargs);
     if (operands == NULL) {
         return plan_nomem(p);
@@ -97,8 +106,7 @@ static Status make_subplan(Planner *p, const Expr *e, const Expr **out)
     for (uint32_t i = 0; i < e->nargs; i++) {
         TRY(place_param(p, &e->args[i]->type, NO_COLUMN, &operands[i]));
     }
-    TRY(build_query(p, q, &outer, s.kind == EXPR_SUBLINK_EXISTS ? NULL : &q->output, &s.root));
-    uint32_t n = outer.params.n;
+    uint32_t n = outer->params.n;
     uint32_t *params = ARENA_ARRAY(p->b.arena, uint32_t, n);
     const Expr **inputs = ARENA_ARRAY(p->b.arena, const Expr *, n + e->nargs);
     if (params == NULL || inputs == NULL) {
@@ -106,13 +114,13 @@ static Status make_subplan(Planner *p, const Expr *e, const Expr **out)
     }
     s.varies = n > 0 && e->u.sublink->is_volatile;
     for (uint32_t i = 0; i < n; i++) {
-        params[i] = outer.params.v[i].number;
-        TRY(place_outer(p, p->outer, outer.params.v[i].expr, &inputs[i]));
+        params[i] = outer->params.v[i].number;
+        TRY(place_outer(p, p->outer, outer->params.v[i].expr, &inputs[i]));
         s.each_row |= s.varies && inputs[i]->kind == EXPR_COLUMN;
     }
     if (e->nargs > 0) {
         memcpy(inputs + n, e->args, e->nargs * sizeof *inputs);
-        if (s.kind == EXPR_SUBLINK_ANY && n == 0 && may_hash(s.root, e)) {
+        if (s.kind == EXPR_SUBLINK_ANY && n == 0 && subplan_may_hash(s.root, e)) {
             TRY(make_hashed(p, e->nargs, inputs + n, operands, &s));
         }
         TRY(make_test(p, e, &s, operands, &s.test));
@@ -127,6 +135,23 @@ static Status make_subplan(Planner *p, const Expr *e, const Expr **out)
     bool repeats = n + e->nargs > 0; /* otherwise it is computed once, whoever asks */
     return expr_subplan(&p->b, repeats && e->u.sublink->is_volatile, number, inputs, n + e->nargs, type, e->location,
                         out);
+}
+
+static Status make_subplan(Planner *p, const Expr *e, const Expr **out)
+{
+    const LogicalQuery *q = e->u.sublink->query;
+    const double calls = p->calls;
+    Outer outer = {0};
+    Physical *root;
+    TRY(subplan_by_fields(p, e, out));
+    if (*out == NULL) {
+        TRY(build_query(p, q, &outer, e->op == EXPR_SUBLINK_EXISTS ? NULL : &q->output, &root));
+        p->calls = calls;
+        TRY(subplan_hashed_exists(p, e, &root->cost, out));
+        TRY(*out == NULL ? subplan_of(p, e, root, &outer, out) : ST_OK);
+    }
+    p->calls = calls;
+    return ST_OK;
 }
 
 /* Without inputs a volatile subquery has one value, even if it is placed twice, as the ON of MERGE is. */

@@ -28,8 +28,10 @@ static bool node_is_repeatable(const Rel *r)
     case LOGICAL_AGGREGATE:
         return !any_volatile(r->l->u.aggregate.keys.v, r->l->u.aggregate.keys.n) &&
                !any_volatile(r->l->u.aggregate.aggregates.v, r->l->u.aggregate.aggregates.n);
-    case LOGICAL_DISTINCT: return r->l->u.distinct.on.n == 0;
+    case LOGICAL_WINDOW: return !any_volatile(r->l->u.window.calls.v, r->l->u.window.calls.n);
     case LOGICAL_LIMIT: return r->l->u.limit.barrier;
+    case LOGICAL_DISTINCT: /* their keys are columns of a project */
+    case LOGICAL_SORT:
     case LOGICAL_SET_OPERATION: return true;
     default: return false;
     }

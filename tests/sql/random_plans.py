@@ -80,6 +80,10 @@ class Plans:
         forms = [f"{c} = {v}", f"{c} = {v}", f"{c} {r.choice(['<', '<=', '>', '>='])} {v}",
                  f"{c} in ({v}, {self.value(column)}, {self.value(column)})", f"{c} is {self.maybe(.4, 'not ')}null",
                  f"{c} between {v} and {self.value(column)}", f"{c} = (select {column} from u where id = 77)"]
+        if self.rng.random() < .3:
+            forms += [f"{c} in (select {column} from u where id between 70 and {r.randrange(65, 80)})",
+                      f"{self.maybe(.3, 'not ')}exists (select from u where u.{column} = {c} and u.id % 7 = 0"
+                      f"{self.maybe(.4, f' and {x}.a = u.b')})"] * 3
         if column == "c":
             k = r.randrange(20)
             forms += [f"{c} like «'k{k}%'::text»", f"{c} like 'k{k}_'", f"{c} ^@ «'k{k}'::text»",
@@ -91,6 +95,9 @@ class Plans:
         r = self.rng
         columns, values = [f"{x}.{k}" for k in keys], [self.value(k) for k in keys]
         sign = r.choice("<>")
+        if r.random() < .15 and len(keys) > 1:
+            row = f"(select {', '.join(keys)} from u where id = {r.choice([5, 77, 200, -1])})"
+            return f"({', '.join(columns)}) {r.choice([sign, sign + '=', '=', '<>'])} {row}"
         if r.random() < .5:
             sides = r.sample([", ".join(columns), ", ".join(values)], 2)
             return f"({sides[0]}) {sign}{self.maybe(.4, '=')} ({sides[1]})"
@@ -131,6 +138,9 @@ class Plans:
             f"(select * from t {r.choice(['union all', 'union all', 'union'])} select * from u) x",
             "(select * from t union all select * from u where a > 5 union all select * from t where e) x",
             f"(select * from t where {self.maybe(.5, 'not ')}exists (select from u where u.id = t.b)) x",
+            f"(select distinct on (a) * from t order by a, id{self.maybe(.5, ' desc')}) x",
+            f"(select * from t order by {self.order(self.keys('t'))}) x",
+            f"t x {kind} (select distinct on (a) * from u order by a, id) y on y.a = x.a and y.b > 100",
             f"t x {kind} (select a, count(*) from u group by a) y on y.a = x.a",
             f"t x {kind} (select id from u union all select id from t) y on y.id = x.b"])
 
