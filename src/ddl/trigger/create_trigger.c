@@ -5,7 +5,9 @@
  * columns and WHEN by the partition's own attribute numbers.
  */
 #include "bind/stored/row_condition.h"
+#include "catalog/routine.h"
 #include "catalog/user_trigger.h"
+#include "ddl/routine/routine_ddl.h"
 #include "ddl/trigger/check_trigger.h"
 #include "os/thread.h"
 
@@ -20,49 +22,19 @@ typedef struct TriggerDef {
 
 /* ---- the function ---- */
 
-static Status function_in(Ddl *d, Oid schema, Str name, CatRow *out_row)
+Status trigger_find_function(Ddl *d, const AstNames *names, Oid result_type, Oid *out_oid)
 {
-    CatRowSet set;
-    const HeapValue key = cat_str(name);
-    TRY(cat_find(d->cx, d->v, pg_proc_proname_args_nsp_index, &key, 1, &set));
-    for (uint32_t i = 0; i < set.n; i++) {
-        const HeapValue *row = set.rows[i].values;
-        if (row[pg_proc_pronargs].u16 == 0 && cat_get_oid(&row[pg_proc_pronamespace]) == schema) {
-            *out_row = set.rows[i];
-        }
-    }
-    return ST_OK;
-}
-
-/* The search path does not find functions in the temporary schema. */
-static Status find_function(Ddl *d, const AstNames *names, Oid *out_oid)
-{
-    const Str name = names->items[names->count - 1];
-    const char *written = names->count > 1 ? ddl_text(d, "%s.%s", names->items[names->count - 2].p, name.p) : name.p;
     CatRow row = {0};
-    Oid schema = 0;
-    TRY(written != NULL ? ST_OK : ST_OUT_OF_MEMORY);
-    if (names->count > 1) {
-        TRY(catalog_schema(d->cx, d->v, names->items[names->count - 2], &schema));
-        TRY(catalog_may_use_object(d->cx, d->v, CAT_SCHEMA, schema, ACL_USAGE));
-        TRY(function_in(d, schema, name, &row));
-    }
-    for (unsigned i = 0; names->count == 1 && i < d->v->n_path && row.values == NULL; i++) {
-        TRY(d->v->path[i] != d->v->temp ? function_in(d, d->v->path[i], name, &row) : ST_OK);
-    }
-    if (row.values == NULL) {
-        return ddl_fail(d, -1, ST_UNDEFINED_FUNCTION, "function %s() does not exist", written);
-    }
-    AclMode allowed = 0;
-    TRY(catalog_acl(d->cx, d->v, 'f', cat_get_oid(&row.values[pg_proc_proowner]), &row.values[pg_proc_proacl],
-                    d->v->role, ACL_EXECUTE, &allowed, NULL));
-    if (allowed == 0) {
-        return ddl_fail(d, -1, ST_INSUFFICIENT_PRIVILEGE, "permission denied for function %s", written);
-    }
+    TRY(routine_find_named(d, names, NULL, 0, &row));
+    TRY(catalog_may_execute(d->cx, d->v, row.values));
     *out_oid = cat_get_oid(&row.values[pg_proc_oid]);
-    return cat_get_oid(&row.values[pg_proc_prorettype]) == OID_TRIGGER
-               ? ST_OK
-               : ddl_fail(d, -1, ST_INVALID_OBJECT_DEFINITION, "function %s must return type trigger", written);
+    if (cat_get_oid(&row.values[pg_proc_prorettype]) == result_type) {
+        return ST_OK;
+    }
+    const char *written = routine_name_text(d, names);
+    return written != NULL ? ddl_fail(d, -1, ST_INVALID_OBJECT_DEFINITION, "function %s must return type %s", written,
+                                      result_type == OID_TRIGGER ? "trigger" : "event_trigger")
+                           : ST_OUT_OF_MEMORY;
 }
 
 /* ---- one relation's trigger ---- */
@@ -237,7 +209,7 @@ Status ddl_create_trigger(Ddl *d, const AstCreateTriggerStmt *q)
     TRY(trigger_check_form(d, q, def.trigger.type));
     TRY(trigger_read_transitions(d, q, rel, &def.trigger));
     TRY(read_args(d, &q->args, &def.trigger));
-    TRY(find_function(d, &q->function, &def.trigger.function));
+    TRY(trigger_find_function(d, &q->function, OID_TRIGGER, &def.trigger.function));
     return define_on(d, rel, &def);
 }
 

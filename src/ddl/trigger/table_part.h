@@ -32,6 +32,8 @@ STATUS table_part_condition(Ddl *d, const char *stored, AstNode **out);
 
 /* ---- create_trigger.c ---- */
 
+/* The function of this name without arguments. The current role must be allowed to execute it. */
+STATUS trigger_find_function(Ddl *d, const AstNames *names, Oid result_type, Oid *out_oid);
 STATUS ddl_create_trigger(Ddl *d, const AstCreateTriggerStmt *q);
 /* For a new or attached partition, which is locked: gives it and its own partitions the row triggers of `parent`. */
 STATUS ddl_clone_triggers(Ddl *d, Oid parent, Oid partition);

@@ -103,7 +103,8 @@ TriggerCall trigger_call_of(Session *s, const CatRelation *rel, const CatTrigger
 Status trigger_invoke(Session *s, const CatTrigger *t, const TriggerRows *rows, TriggerCall *call)
 {
     s->sys.trigger_depth++;
-    const Status st = trigger_call_builtin(s, t->function, rows, call);
+    const Status st = t->function < OID_FIRST_NORMAL ? trigger_call_builtin(s, t->function, rows, call)
+                                                     : routine_call_trigger(s, t->function, call->relation->oid, call);
     s->sys.trigger_depth--;
     return st;
 }
