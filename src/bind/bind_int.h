@@ -262,6 +262,7 @@ typedef struct Binder {
     const CastRow *casts; /* of users, once `knows_casts` */
     uint32_t n_casts;
     bool knows_casts;
+    Oid index_owner; /* see UserFn */
     struct RowSecurity *row_security; /* NULL until a table with row-level security is met */
 } Binder;
 

@@ -10,6 +10,7 @@
 #include "base/work.h"
 #include "bind/row_security.h"
 #include "bind/routine/routine_int.h"
+#include "bind/variable.h"
 #include "bind/stored/query_text.h"
 #include "os/thread.h"
 
@@ -315,6 +316,7 @@ static Status bind_whole(Ctx *cx, const BindEnv *env, const Root *root, LogicalS
 {
     Binder b = {.cx = cx, .env = env, .next_range = 1, .inlines = true};
     b.c = bind_coercer(&b);
+    b.stored = env->variables != NULL && env->variables->conflict == BIND_STORED_QUERY;
     b.c.params_are_literals = env->params_are_literals;
     b.c.param_type = param_type;
     LogicalStatement *s = ARENA_NEW(cx->arena, LogicalStatement);

@@ -2,6 +2,7 @@
  * bind/scope.c: what names mean (parse_relation.c, transformColumnRef). Errors are in scope_error.c's words.
  */
 #include "bind/collation.h"
+#include "bind/routine/routine_int.h"
 #include "bind/scope_error.h"
 
 Scope *scope_new(Binder *b, Scope *parent)
@@ -355,6 +356,25 @@ static Status bare_column(Binder *b, Scope *s, const AstColumnRef *ref, const Ex
                         : scope_missing_column(b, s, NULL, name.p, location);
 }
 
+/* t.f stands for f(t.*) if a function of users takes a row. ST_NOT_FOUND: there is none. */
+static Status computed_column(Binder *b, Scope *s, const AstColumnRef *ref, const Expr **out)
+{
+    AstColumnRef row = {.node = ref->node, .names = {ref->names.items, ref->names.count - 1}, .star = true};
+    AstNode *arg = &row.node;
+    AstFuncCall call = {.node = {AST_FUNC_CALL, ref->node.location},
+                        .name = {&ref->names.items[ref->names.count - 1], 1},
+                        .args = {&arg, 1}};
+    Visible visible;
+    TRY(routine_visible_functions(b, &call.name, false, &visible));
+    for (uint32_t i = 0; i < visible.n; i++) {
+        const FnRow *fn = visible.rows[i].fn;
+        if (fn->kind == 'f' && fn->nargs > 0 && fn->nargs - fn->ndefaults <= 1 && fn->args[0] == OID_RECORD) {
+            return bind_expr(b, s, &call.node, out);
+        }
+    }
+    return ST_NOT_FOUND;
+}
+
 Status scope_from_column(Binder *b, Scope *s, const AstColumnRef *ref, const Expr **out, Target *out_target)
 {
     const AstNames *n = &ref->names;
@@ -381,8 +401,8 @@ Status scope_from_column(Binder *b, Scope *s, const AstColumnRef *ref, const Exp
         return found_column(b, c, location, out, out_target);
     }
     TRY(scope_system_column(b, level_of(s, item), item, column.p, location, out, &is_system));
-    return is_system ? check_system_column(b, s, column, location)
-                     : scope_missing_column(b, s, table.p, column.p, location);
+    const Status st = is_system ? check_system_column(b, s, column, location) : computed_column(b, s, ref, out);
+    return st != ST_NOT_FOUND ? st : scope_missing_column(b, s, table.p, column.p, location);
 }
 
 static Status item_targets(Binder *b, const RangeItem *item, int32_t location, Targets *out)

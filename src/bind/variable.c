@@ -10,7 +10,8 @@
 
 bool bind_sees_variables(const Binder *b)
 {
-    return b->env->variables != NULL && b->stored == 0 && b->inlined == NULL;
+    const BindVariables *variables = b->env->variables;
+    return variables != NULL && b->stored == (variables->conflict == BIND_STORED_QUERY) && b->inlined == NULL;
 }
 
 /* ---- variables as expressions ---- */

@@ -24,7 +24,12 @@ typedef struct BindVariable {
 } BindVariable;
 
 /* What a name means that is both a column and a variable. */
-typedef enum BindConflict { BIND_CONFLICT_ERROR, BIND_USE_VARIABLE, BIND_USE_COLUMN } BindConflict;
+typedef enum BindConflict {
+    BIND_CONFLICT_ERROR,
+    BIND_USE_VARIABLE,
+    BIND_USE_COLUMN,
+    BIND_STORED_QUERY, /* it was decided before: the statement is stored text, in which variables are $n */
+} BindConflict;
 
 typedef struct BindVariables {
     /*

@@ -4,6 +4,7 @@
 #include <ctype.h>
 #include <stdlib.h>
 
+#include "base/try.h"
 #include "catalog/catalog_int.h"
 #include "catalog/collation.h"
 #include "parse/keywords.h"
@@ -116,15 +117,6 @@ static void put_qualified_if(Ctx *cx, CatView *v, bool qualify, Oid schema, Stat
     }
 }
 
-/* Is there another row with this name? `index` begins with the name. */
-static Status name_is_shared(Ctx *cx, CatView *v, CatIndexNo index, const HeapValue *name, bool *out)
-{
-    CatRowSet set;
-    Status st = cat_find(cx, v, index, name, 1, &set);
-    *out = st == ST_OK && set.n > 1;
-    return st;
-}
-
 static Status put_types(Ctx *cx, CatView *v, const Oid *types, unsigned n, StrBuf *sb)
 {
     Status st = ST_OK;
@@ -228,11 +220,42 @@ static Status put_function(Ctx *cx, CatView *v, Oid oid, bool arguments, StrBuf 
     return st;
 }
 
+/* As functions_named; `operands` is NULL, or the left and the right type. */
+static Status operators_named(Ctx *cx, CatView *v, Oid schema, Str name, const Oid *operands, Oid *out_oid,
+                              uint32_t *out_n)
+{
+    const HeapValue key = cat_str(name);
+    CatRowSet set;
+    unsigned best = 0;
+    Oid last[2] = {0};
+    *out_n = 0;
+    TRY(cat_find(cx, v, pg_operator_oprname_l_r_n_index, &key, 1, &set));
+    for (uint32_t i = 0; i < set.n; i++) {
+        const HeapValue *r = set.rows[i].values;
+        const Oid in = cat_get_oid(&r[pg_operator_oprnamespace]);
+        const Oid types[2] = {cat_get_oid(&r[pg_operator_oprleft]), cat_get_oid(&r[pg_operator_oprright])};
+        const unsigned place = schema == 0 ? place_in_path(v, in) : 0;
+        if ((schema == 0 ? place == v->n_path : in != schema) ||
+            (operands != NULL && memcmp(operands, types, sizeof types) != 0)) {
+            continue;
+        }
+        const bool again = memcmp(last, types, sizeof types) == 0;
+        if (!again || place < best) {
+            *out_oid = cat_get_oid(&r[pg_operator_oid]);
+            best = place;
+        }
+        *out_n += !again;
+        memcpy(last, types, sizeof types);
+    }
+    return ST_OK;
+}
+
 /* regoper: the name; regoperator: with the types of the operands. */
 static Status put_operator(Ctx *cx, CatView *v, Oid oid, bool operands, StrBuf *sb, bool *out_found)
 {
     CatRow row;
-    bool shared = false;
+    Oid found = 0;
+    uint32_t n = 0;
     HeapValue key = cat_oid(oid);
     ArenaMark mark = arena_mark(cx->arena);
     Status st = cat_find_one(cx, v, pg_operator_oid_index, &key, 1, &row);
@@ -241,10 +264,8 @@ static Status put_operator(Ctx *cx, CatView *v, Oid oid, bool operands, StrBuf *
         const HeapValue *r = row.values;
         Str name = cat_get_str(&r[pg_operator_oprname]);
         const Oid types[2] = {cat_get_oid(&r[pg_operator_oprleft]), cat_get_oid(&r[pg_operator_oprright])};
-        if (!operands) {
-            st = name_is_shared(cx, v, pg_operator_oprname_l_r_n_index, &r[pg_operator_oprname], &shared);
-        }
-        put_qualified_if(cx, v, shared, cat_get_oid(&r[pg_operator_oprnamespace]), &st, sb);
+        st = operators_named(cx, v, 0, name, operands ? types : NULL, &found, &n);
+        put_qualified_if(cx, v, n != 1 || found != oid, cat_get_oid(&r[pg_operator_oprnamespace]), &st, sb);
         strbuf_append(sb, name.p, name.len);
         st = st == ST_OK && operands ? put_types(cx, v, types, 2, sb) : st;
     }
@@ -426,7 +447,7 @@ static bool next_type(Str *io_list, Str *out_type)
     return comma;
 }
 
-static Status read_arguments(Ctx *cx, CatView *v, Str list, Arguments *out)
+static Status read_arguments(Ctx *cx, CatView *v, Str list, bool of_operator, Arguments *out)
 {
     Str type;
     out->n = 0;
@@ -439,17 +460,38 @@ static Status read_arguments(Ctx *cx, CatView *v, Str list, Arguments *out)
         if (out->n == FN_ARGS_MAX) {
             return err_set(cx->err, ST_TOO_MANY_ARGUMENTS, "too many arguments");
         }
-        Status st = find_type(cx, v, type, &out->types[out->n++]);
-        if (st != ST_OK) {
-            return st;
+        out->types[out->n] = 0;
+        if (!of_operator || type.len != 4 || strncasecmp(type.p, "none", 4) != 0) {
+            TRY(find_type(cx, v, type, &out->types[out->n]));
         }
+        out->n++;
+    }
+    if (of_operator && out->n != 2) {
+        const Status st = out->n < 2 ? err_set(cx->err, ST_UNDEFINED_PARAMETER, "missing argument")
+                                     : err_set(cx->err, ST_TOO_MANY_ARGUMENTS, "too many arguments");
+        err_hint(cx->err, out->n < 2 ? "Use NONE to denote the missing argument of a unary operator."
+                                     : "Provide two argument types for operator.");
+        return st;
     }
     return ST_OK;
 }
 
-/* regprocedure names the arguments' types, regproc must do without. */
-static Status function_in(Ctx *cx, CatView *v, Str text, bool arguments, Oid *out)
+static Status not_one(Ctx *cx, bool is_operator, uint32_t found, Str text)
 {
+    const int len = (int)text.len;
+    if (is_operator) {
+        return found > 1 ? err_set(cx->err, ST_AMBIGUOUS_FUNCTION, "more than one operator named %.*s", len, text.p)
+                         : err_set(cx->err, ST_UNDEFINED_FUNCTION, "operator does not exist: %.*s", len, text.p);
+    }
+    return found > 1 ? err_set(cx->err, ST_AMBIGUOUS_FUNCTION, "more than one function named \"%.*s\"", len, text.p)
+                     : err_set(cx->err, ST_UNDEFINED_FUNCTION, "function \"%.*s\" does not exist", len, text.p);
+}
+
+/* regprocedure and regoperator name the arguments' types; regproc and regoper must do without. */
+static Status function_in(Ctx *cx, CatView *v, Str text, Oid reg_type, Oid *out)
+{
+    const bool arguments = reg_type == OID_REGPROCEDURE || reg_type == OID_REGOPERATOR;
+    const bool is_operator = reg_type == OID_REGOPER || reg_type == OID_REGOPERATOR;
     StrBuf parts[NAME_PARTS];
     Arguments args;
     Str name = str_trim(text);
@@ -464,7 +506,7 @@ static Status function_in(Ctx *cx, CatView *v, Str text, bool arguments, Oid *ou
                            open == NULL ? "expected a left parenthesis" : "expected a right parenthesis");
         }
         size_t len = (size_t)(open - name.p);
-        Status st = read_arguments(cx, v, (Str){open + 1, name.len - len - 2}, &args);
+        Status st = read_arguments(cx, v, (Str){open + 1, name.len - len - 2}, is_operator, &args);
         if (st != ST_OK) {
             return st;
         }
@@ -478,13 +520,12 @@ static Status function_in(Ctx *cx, CatView *v, Str text, bool arguments, Oid *ou
         st = catalog_schema(cx, v, strbuf_str(&parts[n - 2]), &schema);
     }
     if (st == ST_OK) {
-        st = functions_named(cx, v, schema, strbuf_str(&parts[n - 1]), arguments ? &args : NULL, out, &found);
+        const Str own = strbuf_str(&parts[n - 1]);
+        st = is_operator ? operators_named(cx, v, schema, own, arguments ? args.types : NULL, out, &found)
+                         : functions_named(cx, v, schema, own, arguments ? &args : NULL, out, &found);
     }
     if (st == ST_OK && found != 1) {
-        st = found > 1
-                 ? err_set(cx->err, ST_AMBIGUOUS_FUNCTION, "more than one function named \"%.*s\"", (int)text.len,
-                           text.p)
-                 : err_set(cx->err, ST_UNDEFINED_FUNCTION, "function \"%.*s\" does not exist", (int)text.len, text.p);
+        st = not_one(cx, is_operator, found, text);
     }
     for (unsigned i = 0; i < NAME_PARTS; i++) {
         strbuf_done(&parts[i]);
@@ -538,7 +579,9 @@ static Status hook_reg_in(void *arg, FnCtx *fx, Oid reg_type, Str text, Oid *out
     switch (reg_type) {
     case OID_REGTYPE: return find_type(fx->cx, v, text, out_object);
     case OID_REGPROC:
-    case OID_REGPROCEDURE: return function_in(fx->cx, v, text, reg_type == OID_REGPROCEDURE, out_object);
+    case OID_REGPROCEDURE:
+    case OID_REGOPER:
+    case OID_REGOPERATOR: return function_in(fx->cx, v, text, reg_type, out_object);
     default: break;
     }
     for (unsigned i = 0; i < NAME_PARTS; i++) {

@@ -156,12 +156,23 @@ static Status is_user_relation(Ctx *cx, CatView *v, Oid role, const CatRow *row,
     return ST_OK;
 }
 
+/* Whoever could grant or take over a SECURITY DEFINER routine of a protected role would gain what it does. */
+static Status is_user_routine(Ctx *cx, CatView *v, const CatRow *row, bool *out_is)
+{
+    RoleStanding owner = {0};
+    if (row->values[pg_proc_prosecdef].u8 != 0) {
+        TRY(catalog_role_standing(cx, v, cat_get_oid(&row->values[pg_proc_proowner]), &owner));
+    }
+    *out_is = !owner.is_protected;
+    return ST_OK;
+}
+
 /* Users' objects of all kinds take their OIDs from one counter, so the OID alone tells which is meant. */
 static Status is_user_object(Ctx *cx, CatView *v, Oid role, Oid object, bool *out_is)
 {
     const HeapValue key = cat_oid(object);
     CatObject schema;
-    CatRow relation;
+    CatRow relation, routine;
     if (object < OID_FIRST_NORMAL) {
         *out_is = object == OID_PUBLIC || object == OID_POSTGRES_DB;
         return ST_OK;
@@ -169,6 +180,10 @@ static Status is_user_object(Ctx *cx, CatView *v, Oid role, Oid object, bool *ou
     TRY(cat_find_one(cx, v, pg_class_oid_index, &key, 1, &relation));
     if (relation.values != NULL) {
         return is_user_relation(cx, v, role, &relation, out_is);
+    }
+    TRY(cat_find_one(cx, v, pg_proc_oid_index, &key, 1, &routine));
+    if (routine.values != NULL) {
+        return is_user_routine(cx, v, &routine, out_is);
     }
     TRY(catalog_object(cx, v, CAT_SCHEMA, object, &schema));
     *out_is = schema.oid == 0 || strncmp(schema.name, "pg_", 3) != 0;

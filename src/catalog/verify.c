@@ -26,6 +26,7 @@ typedef struct IndexUnderCheck {
     const CatKeyColumn *columns;
     unsigned n_keys;
     bool invalid;
+    bool keyless; /* its keys call a routine, which needs a session: entries are only checked for their rows */
     Sum rows, entries;
 } IndexUnderCheck;
 
@@ -100,11 +101,18 @@ static Status read_row(TableUnderCheck *t, Ctx *cx, Tid tid, bool *out_found)
 }
 
 /* Sets t->entries.sorted to the keys that the row is to have. */
-static Status make_row_keys(TableUnderCheck *t, Ctx *cx, const IndexUnderCheck *x)
+static Status make_row_keys(TableUnderCheck *t, Ctx *cx, IndexUnderCheck *x)
 {
     StrBuf *key = &t->entries.keys.bytes;
     if (t->rel != NULL) {
-        return catalog_index_entries(cx, &t->keys, (unsigned)(x - t->indexes), t->row, &t->entries);
+        const Status st = catalog_index_entries(cx, &t->keys, (unsigned)(x - t->indexes), t->row, &t->entries);
+        if (st != ST_EXTERNAL_ROUTINE_INVOCATION_EXCEPTION) {
+            return st;
+        }
+        err_clear(cx->err);
+        x->keyless = true;
+        t->entries.sorted.n = 0;
+        return ST_OK;
     }
     strbuf_reset(key);
     for (unsigned k = 0; k < x->n_keys; k++) {
@@ -147,7 +155,7 @@ static Status take_row(TableUnderCheck *t, Ctx *cx, Tid tid)
     }
     for (unsigned i = 0; st == ST_OK && i < t->n_indexes; i++) {
         IndexUnderCheck *x = &t->indexes[i];
-        if (x->invalid || (t->blame && x != t->index)) {
+        if (x->invalid || x->keyless || (t->blame && x != t->index)) {
             continue;
         }
         st = make_row_keys(t, cx, x);
@@ -195,7 +203,7 @@ static Status blame_entry(TableUnderCheck *t, Ctx *cx, const BTreeEntry *e)
     if (st == ST_OK && found) {
         st = make_row_keys(t, cx, t->index);
     }
-    const bool in = found && t->entries.sorted.n > 0, same = in && cat_entries_have(&t->entries, e->key);
+    const bool in = found && t->entries.sorted.n > 0, same = (found && t->index->keyless) || (in && cat_entries_have(&t->entries, e->key));
     if (st == ST_OK && !same && t->blamed++ < BLAMED_MAX) {
         problem(t->check, "database \"%s\", table \"%s\": an entry of index \"%s\" names row (%llu,%u), which %s",
                 t->database, t->name, t->index->name, (unsigned long long)page_number(tid_page(e->tid)),
@@ -218,7 +226,7 @@ static Status take_entry(void *arg, Ctx *cx, const BTreeEntry *e)
         return blame_entry(t, cx, e);
     }
     sum_add(&t->index->entries, e->key, e->tid);
-    return t->index->invalid ? blame_entry(t, cx, e) : ST_OK;
+    return t->index->invalid || t->index->keyless ? blame_entry(t, cx, e) : ST_OK;
 }
 
 static Status read_index(TableUnderCheck *t, Ctx *cx)
@@ -234,7 +242,8 @@ static Status check_index(TableUnderCheck *t, Ctx *cx, IndexUnderCheck *x)
     t->blamed = 0;
     Status st = read_index(t, cx);
     t->check->entries += x->entries.count;
-    if (st == ST_OK && !x->invalid && (x->rows.count != x->entries.count || x->rows.hash != x->entries.hash)) {
+    if (st == ST_OK && !x->invalid && !x->keyless &&
+        (x->rows.count != x->entries.count || x->rows.hash != x->entries.hash)) {
         problem(t->check,
                 "database \"%s\", table \"%s\": index \"%s\" does not agree with the table: %llu entries for %llu rows",
                 t->database, t->name, x->name, (unsigned long long)x->entries.count, (unsigned long long)x->rows.count);

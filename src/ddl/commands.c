@@ -59,6 +59,15 @@ static const char *define_name(const AstNode *tree)
     }
 }
 
+static Status define(Ddl *d, const AstDefineStmt *q)
+{
+    switch (q->kind) {
+    case AST_OBJECT_AGGREGATE: return ddl_create_aggregate(d, q);
+    case AST_OBJECT_OPERATOR: return ddl_create_operator(d, q);
+    default: return ddl_unsupported(d, -1, define_name(&q->node));
+    }
+}
+
 /* ---- the table ---- */
 
 /* X(tag, node type, function, name, CommandDef.name_of, flags beside COMMAND_DEFINES) */
@@ -81,6 +90,7 @@ static const char *define_name(const AstNode *tree)
     X(CLUSTER_STMT, ClusterStmt, ddl_cluster, "CLUSTER", NULL, COMMAND_READS) \
     X(COMMENT_STMT, CommentStmt, object_comment_on, "COMMENT", NULL, 0) \
     X(COMPOSITE_TYPE_STMT, CompositeTypeStmt, ddl_create_composite, "CREATE TYPE", NULL, 0) \
+    X(CREATE_CAST_STMT, CreateCastStmt, ddl_create_cast, "CREATE CAST", NULL, 0) \
     X(CREATE_DATABASE_STMT, CreateDatabaseStmt, database_create, "CREATE DATABASE", NULL, 0) \
     X(CREATE_DOMAIN_STMT, CreateDomainStmt, ddl_create_domain, "CREATE DOMAIN", NULL, 0) \
     X(CREATE_ENUM_STMT, CreateEnumStmt, ddl_create_enum, "CREATE TYPE", NULL, 0) \
@@ -92,6 +102,7 @@ static const char *define_name(const AstNode *tree)
     X(CREATE_SEQ_STMT, CreateSeqStmt, ddl_create_sequence, "CREATE SEQUENCE", NULL, 0) \
     X(CREATE_STMT, CreateStmt, ddl_create_table, "CREATE TABLE", NULL, 0) \
     X(CREATE_TRIGGER_STMT, CreateTriggerStmt, ddl_create_trigger, "CREATE TRIGGER", NULL, 0) \
+    X(DEFINE_STMT, DefineStmt, define, "CREATE", define_name, 0) \
     X(DROP_DATABASE_STMT, DropDatabaseStmt, database_drop, "DROP DATABASE", NULL, 0) \
     X(DROP_OWNED_STMT, DropOwnedStmt, ddl_drop_owned, "DROP OWNED", NULL, 0) \
     X(DROP_ROLE_STMT, DropRoleStmt, role_drop_all, "DROP ROLE", NULL, 0) \
@@ -124,9 +135,7 @@ STATEMENTS(RUNNER)
 static const CommandDef commands[] = {
     /* These are not built: they answer 0A000 under their names. */
     {.tag = AST_ALTER_TYPE_STMT, .name = "ALTER TYPE", .flags = COMMAND_DEFINES},
-    {.tag = AST_CREATE_CAST_STMT, .name = "CREATE CAST", .flags = COMMAND_DEFINES},
     {.tag = AST_CREATE_RANGE_STMT, .name = "CREATE TYPE", .flags = COMMAND_DEFINES},
-    {.tag = AST_DEFINE_STMT, .name = "CREATE", .flags = COMMAND_DEFINES, .name_of = define_name},
     {.tag = AST_RULE_STMT, .name = "CREATE RULE", .flags = COMMAND_DEFINES},
     STATEMENTS(ROW)};
 

@@ -12,6 +12,8 @@ const ObjectClass *const object_classes[] = {
     &POLICY_CLASS,
     &TRIGGER_CLASS,
     &ROUTINE_CLASS,
+    &OPERATOR_CLASS,
+    &CAST_CLASS,
     NULL,
 };
 

@@ -1029,7 +1029,11 @@ static Status put(Deparse *d, const Expr *e, bool show_implicit)
             return d->names->param != NULL ? d->names->param(d->names->arg, e, d->out)
                                            : no_text(d, "an executor parameter");
         }
-        strbuf_printf(d->out, "$%u", e->u.number);
+        if (d->names->argument != NULL) {
+            d->names->argument(d->names->arg, e->u.number, d->out);
+        } else {
+            strbuf_printf(d->out, "$%u", e->u.number);
+        }
         return ST_OK;
     case EXPR_CASE_VALUE: strbuf_puts(d->out, "CASE_TEST_EXPR"); return ST_OK;
     case EXPR_CALL:

@@ -34,6 +34,8 @@ typedef struct ExprNames {
     Status (*sublink)(void *arg, const Expr *sublink, StrBuf *out);
     /* Appends what an executor parameter or a subplan is to be called; NULL: 0A000. */
     Status (*param)(void *arg, const Expr *param, StrBuf *out);
+    /* Appends what $n is called in the body of a routine; NULL: $n. */
+    void (*argument)(void *arg, uint32_t number, StrBuf *out);
     /* For whole queries as SQL, instead of `sublink`: appends the subquery, whose lines begin at `indent`. */
     Status (*query)(void *arg, const Expr *sublink, int indent, StrBuf *out);
     /* Appends what stands behind OVER; NULL: 0A000. */

@@ -23,7 +23,7 @@ static Status put_column(const CatRelation *rel, int attnum, StrBuf *sb)
 /* Does the text have a value like '16400'::regclass, a type of users (bind/typename.c) or a field (bind/record.c)? */
 static bool has_object(Str text)
 {
-    static const char marks[][13] = {"'::reg", "pg_catalog.\"", ".\"#"};
+    static const char marks[][13] = {"'::reg", "pg_catalog.\"", ".\"#", "OPERATOR(\"#"};
     for (size_t i = 0; i < text.len; i++) {
         for (unsigned k = 0; k < ARRAY_LEN(marks); k++) {
             size_t len = strlen(marks[k]);
@@ -52,6 +52,11 @@ static Status put_expression(SysRow *r, const CatRelation *rel, Str text, bool p
     }
     strbuf_append(sb, text.p, text.len);
     return ST_OK;
+}
+
+Status sys_put_expression(SysRow *r, Str text, StrBuf *sb)
+{
+    return put_expression(r, NULL, text, false, sb);
 }
 
 SYS_FN(get_expr)

@@ -185,16 +185,35 @@ static Status describe_part(SysRow *r, const char *word, CatIndexNo by_oid, unsi
     return describe_relation(r, cat_get_oid(&row.values[table_column]), 0);
 }
 
+static Status describe_as(SysRow *r, const char *word, Oid reg_type, Oid oid)
+{
+    const NameHooks hooks = catalog_name_hooks(r->view);
+    FnCtx fx = {.cx = r->cx, .arena = r->cx->arena};
+    bool found = false;
+    strbuf_puts(&r->text, word);
+    TRY(hooks.reg_out(hooks.arg, &fx, reg_type, oid, &r->text, &found));
+    return found ? ST_OK : sys_null(r);
+}
+
+static Status describe_cast(SysRow *r, Oid oid)
+{
+    CatRow row;
+    TRY(sys_find(r, pg_cast_oid_index, oid, &row));
+    if (row.values == NULL) {
+        return sys_null(r);
+    }
+    TRY(describe_as(r, "cast from ", OID_REGTYPE, cat_get_oid(&row.values[pg_cast_castsource])));
+    return describe_as(r, " to ", OID_REGTYPE, cat_get_oid(&row.values[pg_cast_casttarget]));
+}
+
 static Status describe(SysRow *r, Oid class_id, Oid oid, int32_t sub)
 {
     CatTableNo table = cat_table_number(class_id);
-    bool found;
     switch (table) {
     case CAT_pg_class: return describe_relation(r, oid, sub);
-    case CAT_pg_proc:
-        strbuf_puts(&r->text, "function ");
-        TRY(sys_put_signature(r, oid, &r->text, &found));
-        return found ? ST_OK : sys_null(r);
+    case CAT_pg_proc: return describe_as(r, "function ", OID_REGPROCEDURE, oid);
+    case CAT_pg_operator: return describe_as(r, "operator ", OID_REGOPERATOR, oid);
+    case CAT_pg_cast: return describe_cast(r, oid);
     case CAT_pg_type: strbuf_puts(&r->text, "type "); return sys_put_type(r, oid, &r->text);
     case CAT_pg_constraint: return describe_constraint(r, oid);
     case CAT_pg_attrdef: return describe_default(r, oid);

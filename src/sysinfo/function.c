@@ -3,6 +3,8 @@
  */
 #include <stdio.h>
 
+#include "bind/routine/routine.h"
+#include "catalog/routine.h"
 #include "sysinfo/sysinfo_int.h"
 
 /* What pg_proc says of the arguments. */
@@ -75,6 +77,7 @@ static Status put_argument(SysRow *r, const Arguments *a, uint32_t i, StrBuf *sb
     StrView keep;
     Str name = name_at(a, i, &keep);
     char mode = mode_at(a, i);
+    strbuf_puts(sb, mode == 'i' && a->row[pg_proc_prokind].u8 == 'p' ? "IN " : "");
     strbuf_puts(sb, mode == 'o' ? "OUT " : mode == 'b' ? "INOUT " : mode == 'v' ? "VARIADIC " : "");
     if (name.len > 0) {
         catalog_quote(name, sb);
@@ -113,7 +116,7 @@ static Status put_arguments(SysRow *r, const Arguments *a, Wanted w, StrBuf *sb)
         TRY(put_argument(r, a, i, sb));
         if (w.defaults && value.len > 0) {
             strbuf_puts(sb, " DEFAULT ");
-            strbuf_append(sb, value.p, value.len);
+            TRY(sys_put_expression(r, value, sb));
         }
         printed++;
         /* A hypothetical-set aggregate over "any" shows its variadic argument on both sides. */
@@ -180,33 +183,7 @@ SYS_FN(show_default)
     for (uint32_t i = a.inputs.n - a.n_defaults; i < inputs; i++) {
         value = sys_next_expression(&a.defaults);
     }
-    strbuf_append(&r->text, value.p, value.len);
-    return ST_OK;
-}
-
-Status sys_put_signature(SysRow *r, Oid fn, StrBuf *sb, bool *out_found)
-{
-    Arguments a;
-    TRY(arguments(r, fn, &a));
-    *out_found = a.row != NULL;
-    if (a.row == NULL) {
-        return ST_OK;
-    }
-    Oid schema = cat_get_oid(&a.row[pg_proc_pronamespace]);
-    if (schema == OID_PG_CATALOG) {
-        catalog_quote(cat_get_str(&a.row[pg_proc_proname]), sb);
-    } else {
-        TRY(sys_put_qualified(r, schema, cat_get_str(&a.row[pg_proc_proname]), sb));
-    }
-    strbuf_putc(sb, '(');
-    for (uint32_t i = 0; i < a.inputs.n; i++) {
-        Oid type;
-        array_element(&a.inputs, i, &type);
-        strbuf_puts(sb, i > 0 ? "," : "");
-        TRY(sys_put_type(r, type, sb));
-    }
-    strbuf_putc(sb, ')');
-    return ST_OK;
+    return sys_put_expression(r, value, &r->text);
 }
 
 /* ---- the whole definition ---- */
@@ -237,6 +214,71 @@ static Status put_properties(SysRow *r, const HeapValue *row, StrBuf *sb)
     }
     strbuf_puts(sb, sb->len > before ? "\n" : "");
     return ST_OK;
+}
+
+static void put_literal(Str text, StrBuf *sb)
+{
+    strbuf_putc(sb, '\'');
+    for (size_t i = 0; i < text.len; i++) {
+        strbuf_puts(sb, text.p[i] == '\'' ? "'" : "");
+        strbuf_putc(sb, text.p[i]);
+    }
+    strbuf_putc(sb, '\'');
+}
+
+/* A list of names, as search_path has it, becomes a literal for each. */
+static void put_name_list(const char *list, StrBuf *sb)
+{
+    bool quoted = false;
+    strbuf_putc(sb, '\'');
+    for (const char *c = list; *c != '\0'; c++) {
+        if (*c == '"' && !(quoted && c[1] == '"')) {
+            quoted = !quoted;
+        } else if (*c == ',' && !quoted) {
+            strbuf_puts(sb, "', '");
+        } else if (*c != ' ' || quoted) {
+            c += *c == '"';
+            strbuf_puts(sb, *c == '\'' ? "'" : "");
+            strbuf_putc(sb, *c);
+        }
+    }
+    strbuf_putc(sb, '\'');
+}
+
+static Status put_settings(SysRow *r, const HeapValue *row, StrBuf *sb)
+{
+    const char **settings = NULL;
+    uint32_t n = 0;
+    TRY(catalog_text_array(r->cx, &row[pg_proc_proconfig], &settings, &n));
+    for (uint32_t i = 0; i < n; i++) {
+        const Str name = {settings[i], strcspn(settings[i], "=")};
+        const char *value = name.p + name.len + (name.p[name.len] != '\0');
+        strbuf_puts(sb, " SET ");
+        catalog_quote(name, sb);
+        strbuf_puts(sb, " TO ");
+        if (str_eq(name, STR_LIT("search_path")) || str_eq(name, STR_LIT("temp_tablespaces"))) {
+            put_name_list(value, sb);
+        } else {
+            put_literal(str_from(value), sb);
+        }
+        strbuf_putc(sb, '\n');
+    }
+    return ST_OK;
+}
+
+/* Those of built-in functions are stored as they are shown. */
+static Status put_sql_body(SysRow *r, const HeapValue *row, StrBuf *sb)
+{
+    const Str body = cat_get_str(&row[pg_proc_prosqlbody]);
+    const BindCatalog catalog = bind_catalog(r->view);
+    const BindEnv env = {.catalog = &catalog, .registry = r->fx->call->registry, .facts = r->fx->facts};
+    const UserFn *u = NULL;
+    if (cat_get_oid(&row[pg_proc_oid]) < OID_FIRST_NORMAL) {
+        strbuf_append(sb, body.p, body.len);
+        return ST_OK;
+    }
+    TRY(catalog_routine_of_row(r->cx, r->view, row, &u));
+    return bind_body_shown(r->cx, &env, u, body, sb);
 }
 
 /* The body between dollar quotes that it does not contain. */
@@ -283,9 +325,9 @@ SYS_FN(show_definition)
     }
     strbuf_putc(&r->text, '\n');
     TRY(put_properties(r, a.row, &r->text));
+    TRY(put_settings(r, a.row, &r->text));
     if (a.row[pg_proc_prosqlbody].state == HEAP_PRESENT) {
-        Str body = cat_get_str(&a.row[pg_proc_prosqlbody]);
-        strbuf_append(&r->text, body.p, body.len);
+        TRY(put_sql_body(r, a.row, &r->text));
         strbuf_putc(&r->text, '\n');
         return ST_OK;
     }
@@ -293,7 +335,6 @@ SYS_FN(show_definition)
     return ST_OK;
 }
 
-/* Bodies written as BEGIN ATOMIC are kept as text in prosqlbody. */
 SYS_FN(show_sql_body)
 {
     CatRow row;
@@ -301,9 +342,7 @@ SYS_FN(show_sql_body)
     if (row.values == NULL || row.values[pg_proc_prosqlbody].state != HEAP_PRESENT) {
         return sys_null(r);
     }
-    Str body = cat_get_str(&row.values[pg_proc_prosqlbody]);
-    strbuf_append(&r->text, body.p, body.len);
-    return ST_OK;
+    return put_sql_body(r, row.values, &r->text);
 }
 
 static const KernelDef kernels[] = {

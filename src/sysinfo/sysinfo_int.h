@@ -121,8 +121,8 @@ STATUS sys_put_type(SysRow *r, Oid type, StrBuf *sb);
 /* "schema.name" with quotes. */
 STATUS sys_put_qualified(SysRow *r, Oid schema, Str name, StrBuf *sb);
 STATUS sys_put_role(SysRow *r, Oid role, StrBuf *sb);
-/* name(argument types) of a function; *out_found false: there is none. */
-STATUS sys_put_signature(SysRow *r, Oid fn, StrBuf *sb, bool *out_found);
+/* A stored expression that names no columns. */
+STATUS sys_put_expression(SysRow *r, Str text, StrBuf *sb);
 /* Takes the next of a list of SQL expressions: up to a comma that stands in no parentheses and no quotes. */
 Str sys_next_expression(Str *io);
 

@@ -496,6 +496,7 @@ const KernelDef *registry_kernel(const Registry *r, const FnRow *row)
     if (row->oid >= OID_FIRST_NORMAL) {
         return registry_kernel_named(r, row->src);
     }
+    row = (row->flags & FN_USER) != 0 ? fn_by_oid(row->oid) : row; /* a copy, under a user's operator */
     ASSERT(row >= fn_rows && row < fn_rows + fn_row_count);
     return r->fn_kernels[row - fn_rows];
 }

@@ -63,6 +63,7 @@ typedef struct UserFn {
     const uint8_t *written; /* [n_written] the place in `args` of each argument in the text; NULL: all, in order */
     uint32_t n_written;
     uint32_t n_positional;          /* the written arguments behind these are named */
+    Oid index_owner;                /* in an index: the owner of the table; else 0 */
     const UserAggregate *aggregate; /* of row.kind 'a' */
 } UserFn;
 

@@ -192,6 +192,19 @@ def maps_and_indexes_are_rebuilt_without_loss(d):
     assert d.run("SELECT count(*), max(length(note)) FROM item WHERE id > 0") == [(str(ROWS), "36000")]
 
 
+def an_index_that_calls_a_function_is_left_to_reindex(d):
+    valid = "SELECT indisvalid FROM pg_index WHERE indexrelid = 'loud'::regclass"
+    d.start().run("CREATE FUNCTION shout(s text) RETURNS text IMMUTABLE RETURN upper(s)",
+                  "CREATE UNIQUE INDEX loud ON item (shout(item_label))", "DELETE FROM item WHERE id <= 100")
+    d.stop()
+    assert "No damage" in d.repair()
+    d.stop()
+    d.break_pages(lambda page: page.kind == INDEX and b"LABEL NUMBER" in page.content)
+    assert "invalid until REINDEX" in d.repair()
+    assert (int(d.value(COUNT)), d.value(valid)) == (ROWS - 100, "f")
+    assert d.value("REINDEX TABLE item", valid) == "t"
+
+
 def rows_lost_with_the_map_of_a_catalog_table_are_reported(d):
     d.start().run("COMMENT ON TABLE item IS 'a remark of the owner'")
     d.stop()
@@ -273,6 +286,7 @@ TESTS = [
     prepared_transactions_outlive_damage_elsewhere,
     damaged_index_stops_neither_purge_nor_reindex,
     maps_and_indexes_are_rebuilt_without_loss,
+    an_index_that_calls_a_function_is_left_to_reindex,
     rows_lost_with_the_map_of_a_catalog_table_are_reported,
     packed_rows_survive_a_rebuild,
     rows_outlive_their_catalog_rows,

@@ -6,12 +6,14 @@
  * them in the same way (modify_over_views), and neither planner nor executor know of it.
  */
 #include "bind/modify/modify_int.h"
+#include "bind/routine/routine_int.h"
 #include "bind/stored/query_text.h"
 #include "bind/transition.h"
 
 /* ---- which views can be changed ---- */
 
 typedef struct Calls {
+    Binder *b;
     Str table;      /* the name of the view's FROM item: in stored text no other has it, and columns are qualified */
     uint32_t depth; /* of subqueries */
     uint32_t own_columns, other_columns;
@@ -32,6 +34,12 @@ static Status note_function(Calls *c, AstFuncCall *f)
         const FnRow *fn = &fn_rows[fn_name_index[first + i]];
         c->aggregate |= own && fn->kind == 'a' && f->over == NULL;
         c->set |= c->depth == 0 && (fn->flags & FN_RETSET);
+    }
+    Visible of_users;
+    TRY(routine_visible_functions(c->b, &f->name, true, &of_users));
+    for (uint32_t i = 0; i < of_users.n; i++) {
+        c->aggregate |= own && of_users.rows[i].fn->kind == 'a' && f->over == NULL;
+        c->set |= c->depth == 0 && (of_users.rows[i].fn->flags & FN_RETSET);
     }
     return ST_OK;
 }
@@ -59,7 +67,7 @@ static Status why_not(Binder *b, const AstSelectStmt *q, const char **out)
 {
     const AstNode *from = q->from.count == 1 ? q->from.items[0] : NULL;
     const AstAlias *alias = from != NULL && from->tag == AST_RANGE_VAR ? ((const AstRangeVar *)from)->alias : NULL;
-    Calls calls = {.table = alias != NULL ? alias->name : STR_LIT("")};
+    Calls calls = {.b = b, .table = alias != NULL ? alias->name : STR_LIT("")};
     TRY(bind_deeper(b));
     for (uint32_t i = 0; i < q->targets.count; i++) {
         TRY(note_call(&calls, q->targets.items[i]));

@@ -89,6 +89,7 @@ static Status instance(Binder *b, const UserFn *declared, const Polymorphs *p, U
     TRY(refuse_valueless(b, &u->result));
     u->params = params;
     u->args = args;
+    u->index_owner = b->index_owner;
     *out = u;
     return list_columns(b, u);
 }

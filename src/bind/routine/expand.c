@@ -332,6 +332,22 @@ static Status bind_query(Binder *b, const Body *body, const Expr *const *args, R
     return bind_project(b, rows.root, &targets, out);
 }
 
+static Status refuse_modification(void *arg, AstNode *node)
+{
+    const bool modifies = node->tag == AST_INSERT_STMT || node->tag == AST_UPDATE_STMT ||
+                          node->tag == AST_DELETE_STMT || node->tag == AST_MERGE_STMT;
+    const AstWithClause *with = node->tag == AST_SELECT_STMT ? ((const AstSelectStmt *)node)->with : NULL;
+    for (uint32_t i = 0; with != NULL && arg == NULL && i < with->ctes.count; i++) { /* only the outermost WITH may */
+        TRY(refuse_modification(node, AST_CAST(with->ctes.items[i], CommonTableExpr, COMMON_TABLE_EXPR)->query));
+    }
+    return modifies ? ST_NOT_FOUND : ST_OK;
+}
+
+bool bind_changes_rows(AstNode *statement)
+{
+    return refuse_modification(NULL, statement) != ST_OK;
+}
+
 /* A query that changes or locks rows fails in a function that is not volatile, so it must stay in one. */
 static Status refuse_changes(void *arg, AstNode *node)
 {
@@ -349,7 +365,8 @@ Status routine_inline_set(Binder *b, const Expr *call, Rows *out)
     const UserFn *u = call->kind == EXPR_SET ? user_fn(call->u.call->call.fn) : NULL;
     bool is_correlated = (call->facts & EXPR_HAS_COLUMN) != 0;
     Body body = {0};
-    if (u == NULL || (u->row.flags & FN_STRICT) != 0 || (call->facts & (EXPR_HAS_VOLATILE | EXPR_HAS_SUBLINK)) != 0 ||
+    if (u == NULL || u->row.volatility == 'v' || (u->row.flags & FN_STRICT) != 0 ||
+        (call->facts & (EXPR_HAS_VOLATILE | EXPR_HAS_SUBLINK)) != 0 ||
         (u->result.oid == OID_RECORD && u->result.domain == 0 && u->columns.n == 0)) {
         return ST_OK;
     }

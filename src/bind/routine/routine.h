@@ -31,6 +31,17 @@ STATUS bind_parameter_default(Ctx *cx, const BindEnv *env, const ValueType *type
 STATUS bind_function_for(Ctx *cx, const BindEnv *env, const AstNames *name, const ValueType *args, uint32_t n,
                          const FnRow **out_fn, ValueType *out_result);
 
+/*
+ * A RETURN or BEGIN ATOMIC body is stored as statements that parse_stored reads, behind BODY_ATOMIC_MARK if it is a block.
+ * RETURN is a SELECT whose column has BODY_RETURN_NAME. A query is in the stored form of views, with $n for arguments
+ * (BIND_STORED_QUERY); a statement for which bind_changes_rows holds is plain SQL.
+ */
+#define BODY_ATOMIC_MARK "/* ATOMIC */\n"
+#define BODY_RETURN_NAME "#return"
+bool bind_changes_rows(AstNode *statement);
+/* Appends such a body as pg_get_function_sqlbody shows it. */
+STATUS bind_body_shown(Ctx *cx, const BindEnv *env, const UserFn *u, Str body, StrBuf *out);
+
 /* Is it anyelement, anycompatible, or one of their kin? */
 bool bind_is_polymorphic(Oid type);
 

@@ -549,6 +549,7 @@ Status bind_index_texts(void *arg, Ctx *cx, CatView *v, const CatRelation *rel, 
     BindCatalog catalog = bind_catalog(v);
     BindEnv env = {.catalog = &catalog, .registry = e->registry, .facts = e->facts};
     binder_init(&b, cx, &env, &frame);
+    b.index_owner = rel->owner;
     Oid reader = bind_stored_begin(&b, READER_ANY);
     return bind_stored_end(&b, reader, stored_parts(&b, rel, index, out_keys, out_predicate), -1);
 }

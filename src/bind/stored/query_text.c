@@ -118,12 +118,37 @@ static Status attributes_of(void *arg, Oid composite, ExprAttributes *out)
     return bind_attributes(t->b, composite, out);
 }
 
+/* Where columns are in sight, the routine's name keeps an argument from being read as one of them. */
+static void put_argument(void *arg, uint32_t number, StrBuf *out)
+{
+    const Text *t = arg;
+    const UserFn *u = t->form->routine;
+    const RoutineParam *p = u->params;
+    const Scope *s = t->query->scope;
+    for (uint32_t left = number; !routine_mode_is_input(p->mode) || --left > 0;) {
+        p++;
+    }
+    while (s != NULL && s->all.n == 0) {
+        s = s->parent;
+    }
+    if (p->name == NULL) {
+        strbuf_printf(out, "$%u", number);
+        return;
+    }
+    if (s != NULL) {
+        catalog_quote(str_from(u->row.name), out);
+        strbuf_putc(out, '.');
+    }
+    catalog_quote(str_from(p->name), out);
+}
+
 static Status put_window(void *arg, const Expr *call, StrBuf *out);
 
 Status text_expr(Text *t, const Expr *e, ExprPlace place)
 {
     const ExprNames names = {.arg = t,
                              .column = put_column,
+                             .argument = t->form->routine != NULL ? put_argument : NULL,
                              .query = put_subquery,
                              .window = put_window,
                              .field = put_field_name,
@@ -696,7 +721,7 @@ static Status take_rule_names(Text *t)
 
 Status query_text(Binder *b, const AstNode *query, const QueryForm *form, StrBuf *out)
 {
-    Text t = {.b = b, .form = form, .out = out};
+    Text t = {.b = b, .form = form, .out = out, .indent = form->indent};
     u64map_init(&t.names, b->cx->budget);
     Status st = take_rule_names(&t);
     st = st == ST_OK ? text_query(&t, AST_CAST(query, SelectStmt, SELECT_STMT), form->view, false) : st;

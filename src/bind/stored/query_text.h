@@ -65,6 +65,8 @@ typedef struct QueryForm {
     const NameHooks *hooks;
     const SessionFacts *facts; /* NULL: stored */
     const CatRelation *view;   /* whose columns name those of the query; may be NULL */
+    const UserFn *routine;     /* whose parameters name $n; may be NULL */
+    int indent;                /* of the lines after the first */
 } QueryForm;
 /* Appends the text of a query of which b->notes tell. ST_FEATURE_NOT_SUPPORTED names what has none. */
 STATUS query_text(Binder *b, const AstNode *query, const QueryForm *form, StrBuf *out);

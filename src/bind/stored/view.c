@@ -1,7 +1,9 @@
 /*
  * bind/stored/view.c: the query of a view: what is stored of it, and how it is shown (query_text.h).
  */
+#include "bind/routine/routine.h"
 #include "bind/stored/query_text.h"
+#include "parse/deparse.h"
 
 /* ---- what it depends on ---- */
 
@@ -66,7 +68,7 @@ static Status define(Binder *b, AstNode *query, BindView *out)
     const NameHooks hooks = {.arg = &used, .reg_out = note_value};
     const QueryForm form = {.stored = true, .hooks = &hooks};
     TRY(bind_select(b, NULL, query, true, &rows));
-    if (b->params.n > 0) {
+    if (b->params.n > 0 && b->env->variables == NULL) {
         return bind_error(b, -1, ST_UNDEFINED_PARAMETER, "there is no parameter $1");
     }
     for (uint32_t i = 0; i < b->relations.n; i++) {
@@ -132,6 +134,67 @@ Status bind_view_shown(Ctx *cx, const BindEnv *env, const CatRelation *view, boo
     }
     work_end(&w);
     return st;
+}
+
+/* ---- the body of a routine ---- */
+
+static Status show_body_query(Binder *b, const UserFn *u, AstNode *query, int indent, StrBuf *out)
+{
+    const QueryForm form = {.hooks = b->env->facts->names, .facts = b->env->facts, .routine = u, .indent = indent};
+    const Expr *params[FN_ARGS_MAX];
+    InlinedArgs args = {.v = params};
+    Rows rows;
+    for (const RoutineParam *p = u->params; p < u->params + u->n_params; p++) {
+        if (routine_mode_is_input(p->mode)) {
+            TRY(expr_param(&b->c.b, EXPR_PARAM_EXTERN, args.n + 1, &p->type, -1, &params[args.n]));
+            args.n++;
+        }
+    }
+    b->inlined = &args;
+    (void)bind_stored_begin(b, READER_ANY);
+    const Status st = bind_select(b, NULL, query, true, &rows);
+    b->inlined = NULL;
+    return st == ST_OK ? query_text(b, query, &form, out) : st;
+}
+
+/* Turns ` SELECT x AS "#return"`, from `start` on, into `RETURN x`. */
+static void restore_return(StrBuf *sb, size_t start)
+{
+    static const char select[] = " SELECT", name[] = " AS \"" BODY_RETURN_NAME "\"";
+    const size_t n = sizeof name - 1, head = sizeof select - 1;
+    if (!sb->failed && sb->len - start > head + n && memcmp(sb->p + sb->len - n, name, n) == 0) {
+        memmove(sb->p + start, sb->p + start + 1, sb->len - start - 1);
+        memcpy(sb->p + start, "RETURN", head - 1);
+        sb->len -= n + 1;
+        sb->p[sb->len] = '\0';
+    }
+}
+
+Status bind_body_shown(Ctx *cx, const BindEnv *env, const UserFn *u, Str body, StrBuf *out)
+{
+    AstStmtList *list = NULL;
+    const char *text = arena_strndup(cx->arena, body.p, body.len);
+    TRY(text != NULL ? parse_sql(&parse_stored, cx, text, body.len, &list) : ctx_nomem(cx, body.len));
+    const bool is_block = strncmp(text, BODY_ATOMIC_MARK, sizeof BODY_ATOMIC_MARK - 1) == 0;
+    strbuf_puts(out, is_block ? "BEGIN ATOMIC\n" : "");
+    for (const AstRawStmt *s = list->items; s < list->items + list->count; s++) {
+        const size_t start = out->len;
+        Work w;
+        if (bind_changes_rows(s->stmt)) {
+            strbuf_putc(out, ' ');
+            TRY(ast_deparse(s->stmt, cx->err, out));
+        } else {
+            work_begin(&w, cx, env);
+            const Status st = show_body_query(&w.b, u, s->stmt, is_block ? 1 : 0, out);
+            work_end(&w);
+            cx->err->position = 0; /* in a text that the client has not seen */
+            TRY(st);
+            restore_return(out, start);
+        }
+        strbuf_puts(out, is_block ? ";\n" : "");
+    }
+    strbuf_puts(out, is_block ? "END" : "");
+    return ST_OK;
 }
 
 /* ---- what it reads ---- */

@@ -5,6 +5,7 @@
  */
 #include "base/try.h"
 #include "catalog/method/method.h"
+#include "catalog/index_state.h"
 #include "catalog/salvage/salvage_int.h"
 
 enum { BATCH_ROWS = 16384 };
@@ -12,6 +13,7 @@ enum { BATCH_ROWS = 16384 };
 typedef struct NewIndex {
     BTreeRef ref;
     BTree *tree; /* NULL: this index stays */
+    bool unfilled; /* its keys call a routine, which cannot run without a session */
 } NewIndex;
 
 typedef struct Builder {
@@ -49,10 +51,17 @@ static Status end_batch(Ctx *cx, Builder *b)
 static Status add_entries(Ctx *cx, Builder *b, const HeapValue *row, Tid tid)
 {
     for (unsigned i = 0; i < b->rel->n_indexes; i++) {
-        if (b->indexes[i].tree == NULL || !b->rel->indexes[i].valid) {
+        if (b->indexes[i].tree == NULL || !b->rel->indexes[i].valid || b->indexes[i].unfilled) {
             continue;
         }
-        TRY(catalog_index_entries(cx, &b->keys, i, row, &b->entries));
+        const Status st = catalog_index_entries(cx, &b->keys, i, row, &b->entries);
+        if (st == ST_EXTERNAL_ROUTINE_INVOCATION_EXCEPTION) {
+            err_clear(cx->err);
+            b->indexes[i].unfilled = true;
+            b->result->unfilled++;
+            continue;
+        }
+        TRY(st);
         for (size_t k = 0; k < b->entries.sorted.n; k++) {
             TRY(txn_index_insert(cx, b->txn, b->indexes[i].tree, b->table, b->entries.sorted.v[k], tid,
                                  (BTreeBytes){NULL, 0}, b->entries.kind == CAT_KEY_ALONE, NULL));
@@ -124,6 +133,7 @@ static Status put_in_place(Ctx *cx, CatView *v, const Builder *b)
         const NewIndex *x = &b->indexes[i];
         TRY(x->tree != NULL ? replace(cx, v, b->rel->indexes[i].oid, &(CatStorage){x->ref.object, x->ref.root})
                             : ST_OK);
+        TRY(x->unfilled ? catalog_set_index_state(cx, v, b->rel->oid, b->rel->indexes[i].oid, CAT_INDEX_LIVE) : ST_OK);
     }
     return ST_OK;
 }

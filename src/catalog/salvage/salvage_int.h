@@ -84,6 +84,7 @@ typedef struct Rebuild {
     /* results, in rows */
     uint64_t kept, unreadable;
     uint64_t refused; /* by an index */
+    uint32_t unfilled; /* indexes that are left invalid, because their keys call a routine */
 } Rebuild;
 /*
  * Fills new storage in transactions of its own, and puts it in place in the view's. New indexes of rows that stay where

@@ -15,7 +15,13 @@ typedef struct Table {
 static Status rebuild(Ctx *cx, Table *t, Rebuild *io)
 {
     TRY(txn_salvage_release_table(cx, t->salvage->ts, t->rel->object.id));
-    return rebuild_relation(cx, &t->view, t->rel, io);
+    TRY(rebuild_relation(cx, &t->view, t->rel, io));
+    if (io->unfilled > 0) {
+        salvage_report(t->salvage->report, FINDING_MENDED,
+                       "Table %s has %u indexes that call functions. They are invalid until REINDEX TABLE is run.",
+                       t->name, io->unfilled);
+    }
+    return ST_OK;
 }
 
 /* ---- tables ---- */

@@ -321,11 +321,22 @@ static Status check_routine_name(Ddl *d, const HeapValue *row, Str name, Oid sch
                : ST_OUT_OF_MEMORY;
 }
 
-static Status invalidate_routine(Ddl *d, const HeapValue *row)
+Status routine_invalidate(Ddl *d, const HeapValue *row)
 {
     (void)row;
     session_types_changed(d->s);
     return ST_OK;
+}
+
+static Status may_drop_routine(Ddl *d, const HeapValue *row)
+{
+    const Str name = cat_get_str(&row[pg_proc_proname]);
+    if (row[pg_proc_prokind].u8 != 'a' || strcmp(d->tag, "DROP FUNCTION") != 0) {
+        return ST_OK;
+    }
+    const Status st = ddl_fail(d, -1, ST_WRONG_OBJECT_TYPE, "\"%.*s\" is an aggregate function", (int)name.len, name.p);
+    err_hint(d->cx->err, "Use DROP AGGREGATE to drop aggregate functions.");
+    return st;
 }
 
 static Status drop_routine(Ddl *d, const HeapValue *row)
@@ -347,7 +358,8 @@ const ObjectClass ROUTINE_CLASS = {
     .acl = pg_proc_proacl,
     .acl_kind = 'f',
     .lookup = lookup_routine,
+    .may_drop = may_drop_routine,
     .check_name = check_routine_name,
-    .invalidate = invalidate_routine,
+    .invalidate = routine_invalidate,
     .drop = drop_routine,
 };

@@ -37,6 +37,29 @@ STATUS routine_find(Ddl *d, Oid schema, Str name, const Oid *types, uint32_t n, 
 /* The same by a name as written; 42883 if there is none. */
 STATUS routine_find_named(Ddl *d, const AstNames *name, const Oid *types, uint32_t n, CatRow *out_row);
 
+/* ObjectClass.invalidate of all three classes. */
+STATUS routine_invalidate(Ddl *d, const HeapValue *row);
+
+/* ---- operator.c ---- */
+
+STATUS operator_find_named(Ddl *d, const AstNames *name, Oid left, Oid right, Oid *out_oid); /* 42883 */
+
+/* ---- definition.c ---- */
+
+typedef struct RoutineAttribute {
+    const char *name; /* NULL ends a list */
+    uint8_t slot;
+} RoutineAttribute;
+/* Puts each attribute of the statement into its slot of `out_given`; an unknown one draws a warning. */
+void routine_sort_attributes(Ddl *d, const AstDefineStmt *q, const RoutineAttribute *known,
+                             const AstDefElem **out_given);
+STATUS routine_attribute_name(Ddl *d, const AstDefElem *e, AstNames *out);
+STATUS routine_attribute_type(Ddl *d, const AstDefElem *e, AstTypeName *out);
+/* Which of three words the attribute says; *io_choice stays if `e` is NULL. */
+STATUS routine_attribute_choice(Ddl *d, const AstDefElem *e, const char *const words[3], uint32_t *io_choice);
+/* 42501 unless the current role may execute the function. */
+STATUS routine_may_use(Ddl *d, Oid function);
+
 /* ---- signature.c ---- */
 
 /* A row of pg_proc in the making, and what it will depend on. */

@@ -27,8 +27,7 @@ static void restore_settings(Session *s, const CachedRoutine *r, size_t mark)
     }
 }
 
-/* The calling statement goes on at once, with its own role and search path. A frame below may have replaced either. */
-static Status restore_names(Session *s, const CatView *before, bool had_own_path)
+Status routine_restore_names(Session *s, const CatView *before, bool had_own_path)
 {
     TRY(session_prepare(s));
     s->view.role = before->role;
@@ -58,5 +57,5 @@ Status routine_in_context(Session *s, const CachedRoutine *r, RoutineWork *work,
     st = st == ST_OK ? work(s, r, arg) : st;
     restore_settings(s, r, mark);
     TRY(frame_pop(frame, st));
-    return restore_names(s, &before, had_own_path);
+    return routine_restore_names(s, &before, had_own_path);
 }

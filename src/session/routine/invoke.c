@@ -151,7 +151,7 @@ static Status call_for_row(Session *s, CachedRoutine *r, const Vector *const *ar
     return ST_OK;
 }
 
-static Status k_routine(FnCtx *fx, const Vector *const *args, const uint16_t *sel, uint32_t n, Vector *out)
+static Status call_for_rows(FnCtx *fx, const Vector *const *args, const uint16_t *sel, uint32_t n, Vector *out)
 {
     ExprParam room[FN_ARGS_MAX];
     CachedRoutine *r = NULL;
@@ -162,6 +162,25 @@ static Status k_routine(FnCtx *fx, const Vector *const *args, const uint16_t *se
     }
     routine_release(fx->cx->session, r);
     return st;
+}
+
+/* Whoever maintains another's table, as a superuser does, must not lend rights to the functions of its indexes. */
+static Status k_routine(FnCtx *fx, const Vector *const *args, const uint16_t *sel, uint32_t n, Vector *out)
+{
+    const Oid owner = user_fn(fx->call->fn)->index_owner;
+    Session *s = fx->cx->session;
+    bool steps_down = false;
+    TRY(owner != 0 && s != NULL && s->role != owner ? session_has_role(s, owner, &steps_down) : ST_OK);
+    if (LIKELY(!steps_down)) {
+        return call_for_rows(fx, args, sel, n, out);
+    }
+    const CatView before = s->view;
+    const bool had_own_path = before.path == s->own->path.v;
+    Frame *frame = NULL;
+    TRY(frame_push(s, &(FrameOptions){.snapshot = FRAME_READ_ONLY, .role = owner, .becomes_user = true}, &frame));
+    const Status st = session_prepare(s);
+    TRY(frame_pop(frame, st == ST_OK ? call_for_rows(fx, args, sel, n, out) : st));
+    return routine_restore_names(s, &before, had_own_path);
 }
 
 /* ---- as sets: the routine runs to its end first ---- */

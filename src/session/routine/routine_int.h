@@ -51,5 +51,7 @@ STATUS routine_invoke(Session *s, CachedRoutine *r, const ExprParam *args, bool 
 /* ---- sql.c ---- */
 
 extern const Language SQL_LANGUAGE;
+/* The calling statement goes on at once, with its own role and search path. A frame below may have replaced either. */
+STATUS routine_restore_names(Session *s, const CatView *before, bool had_own_path);
 
 #endif

@@ -48,11 +48,20 @@ static Status list_arguments(Session *s, const Routine *r, FrameArguments *out)
     return ST_OK;
 }
 
+static FrameVariables variables_of(const Routine *r, FrameArguments *arguments, AstNode *tree)
+{
+    FrameVariables variables = frame_arguments(arguments);
+    if (r->has_sql_body && tree != NULL && !bind_changes_rows(tree)) {
+        variables.names.conflict = BIND_STORED_QUERY;
+    }
+    return variables;
+}
+
 /* Binds a statement, and with `is_last` checks what it returns. */
 static Status check_statement(Session *s, const Routine *r, AstNode *tree, bool is_last)
 {
     SqlBody *body = r->compiled;
-    const FrameVariables variables = frame_arguments(&body->arguments);
+    const FrameVariables variables = variables_of(r, &body->arguments, tree);
     const BindReturn result = result_of(r);
     BindCatalog catalog;
     BindEnv env = frame_bind_env(s, &catalog, body->source->text);
@@ -100,7 +109,7 @@ static Status compile_body(Session *s, Routine *r)
 static Status sql_compile(Session *s, Routine *r)
 {
     const Status st = compile_body(s, r);
-    if (st != ST_OK && (!r->is_validation || s->error.position == 0)) {
+    if (st != ST_OK && (!r->is_validation || r->has_sql_body || s->error.position == 0)) {
         s->error.position = 0;
         frame_error_context(&s->error, "SQL function \"%s\"%s", r->name, r->is_validation ? "" : " during startup");
     }
@@ -225,8 +234,8 @@ static Status run_statement(Session *s, Frame *f, RoutineCall *call, uint32_t nu
     const SqlBody *body = r->compiled;
     FrameArguments arguments = body->arguments;
     arguments.values = call->args;
-    const FrameVariables variables = frame_arguments(&arguments);
     Statement *statement = &body->source->statements[number];
+    const FrameVariables variables = variables_of(r, &arguments, statement->tree);
     Run run = {.s = s, .call = call, .gives_result = number + 1 == body->source->n && has_result(r)};
     const RowSink sink = {.take = take_rows, .begin = begin_statement, .arg = &run};
     const FrameRun how = {.variables = &variables, .sink = &sink, .max_rows = run.gives_result && !r->returns_set};
