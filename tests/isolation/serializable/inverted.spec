@@ -1,6 +1,5 @@
 # Write skew through indexes of other methods than btree: each session looks for what the other then adds.
 levels: repeatable read, serializable
-differs at serializable: PostgreSQL records pages and whole indexes, RustDB keys; its failure always comes at COMMIT.
 setup: CREATE TABLE t (tags int[], doc jsonb, words tsvector, during int4range, spot point, n int);
     INSERT INTO t SELECT ARRAY[0, i], jsonb_build_object('k', i), ('all w' || i)::tsvector, int4range(i, i + 1), point(i, i), i
     FROM generate_series(1, 50) i;
@@ -37,3 +36,4 @@ permutation: inside a_write insert a_commit
 permutation: equal a_write insert a_commit
 permutation: old a_write delete a_commit
 permutation: elements contained prefix overlap inside equal a_write elsewhere a_commit
+differs at serializable: PostgreSQL records index pages, so it also aborts for keys that are only near those that were read.
