@@ -18,6 +18,7 @@ enum { PREFETCH_TIDS = 64, STRINGS_CHUNK_BYTES = 64 * 1024, CHUNK_STRINGS_BYTES 
 
 typedef struct BitmapScan {
     ScanMap map;
+    ScanMap lean; /* for rows that are not rechecked: without the columns that only the recheck reads */
     ScanFilter filter;
     TidRun source;
     TidSet set;
@@ -32,6 +33,21 @@ typedef struct BitmapScan {
     Arena strings; /* of this chunk */
 } BitmapScan;
 
+static Status open_lean_map(Op *op, BitmapScan *s)
+{
+    const bool *recheck_only = op->node->u.scan.source->recheck_only;
+    ScanMap *lean = &s->lean;
+    TRY(scan_map(op, &op->node->u.scan, lean));
+    lean->n = 0;
+    for (uint32_t i = 0; i < s->map.n; i++) {
+        if (!recheck_only[s->map.column[i]]) {
+            lean->physical[lean->n] = s->map.physical[i];
+            lean->column[lean->n++] = s->map.column[i];
+        }
+    }
+    return ST_OK;
+}
+
 static Status bitmap_open(Op *op)
 {
     BitmapScan *s = op->state;
@@ -39,6 +55,7 @@ static Status bitmap_open(Op *op)
     arena_init(&s->strings, &op->exec->budget, STRINGS_CHUNK_BYTES);
     tid_set_init(&s->set, op);
     TRY(scan_map(op, scan, &s->map));
+    TRY(open_lean_map(op, s));
     TRY(tid_run_open(op, scan->source, &s->source));
     TRY(scan_filter_open(op, scan, &s->filter));
     return op_new_chunk(op, op->node->types, op->node->n_columns, &op->out);
@@ -112,6 +129,17 @@ static Status next_tid(Op *op, BitmapScan *s, Tid *out_tid, bool *out_recheck)
 
 /* ---- rows ---- */
 
+static Status fetch_row(Op *op, BitmapScan *s, Tid tid, bool recheck, bool *out_found)
+{
+    const PhysicalScan *scan = &op->node->u.scan;
+    for (uint32_t i = 0; !recheck && s->lean.n < s->map.n && i < s->map.n; i++) {
+        if (scan->source->recheck_only[s->map.column[i]]) {
+            vec_set_null(&op->out->columns[s->map.column[i]], s->n);
+        }
+    }
+    return scan_fetch(op, scan, recheck ? &s->map : &s->lean, tid, &s->strings, op->out, s->n, out_found);
+}
+
 static Status fetch_rows(Op *op, BitmapScan *s)
 {
     Chunk *out = op->out;
@@ -128,7 +156,7 @@ static Status fetch_rows(Op *op, BitmapScan *s)
         if (tid.v == 0) {
             break;
         }
-        TRY(scan_fetch(op, &op->node->u.scan, &s->map, tid, &s->strings, out, s->n, &found));
+        TRY(fetch_row(op, s, tid, recheck, &found));
         s->marks[s->n / 64] |= (uint64_t)(found && recheck) << (s->n % 64);
         s->n += found;
     }

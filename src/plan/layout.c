@@ -209,13 +209,35 @@ static Status lay_source(Planner *p, TidSource *source)
     return compile(p, &source->scan.bounds, &nothing);
 }
 
+static Status find_unused(Planner *p, const ExprLayout *columns, bool **out_unused)
+{
+    bool *unused = ARENA_ARRAY(p->b.arena, bool, columns->n);
+    for (uint32_t i = 0; unused != NULL && i < columns->n; i++) {
+        unused[i] = plan_column(p, columns->ids[i])->uses == 0;
+    }
+    *out_unused = unused;
+    return unused != NULL ? ST_OK : plan_nomem(p);
+}
+
+static Status note_recheck_only(Planner *p, const bool *unused, const uint32_t *from, uint32_t n, TidSource *source)
+{
+    bool *only = ARENA_ARRAY(p->b.arena, bool, n);
+    for (uint32_t i = 0; only != NULL && unused != NULL && i < n; i++) {
+        only[i] = unused[from[i]];
+    }
+    source->recheck_only = only;
+    return only != NULL ? ST_OK : plan_nomem(p);
+}
+
 static Status lay_scan(Planner *p, Physical *n, Wanted w)
 {
     PhysicalScan *s = &n->u.scan;
     ExprLayout all = layout_of(n);
     uint32_t *from;
-    TRY(use_exprs(p, &s->recheck));
+    bool *unused = NULL;
     TRY(use_exprs(p, &s->filter));
+    TRY(s->source != NULL ? find_unused(p, &all, &unused) : ST_OK);
+    TRY(use_exprs(p, &s->recheck));
     TRY(keep_used(p, n, &all, w, &from));
     int16_t *attributes = ARENA_ARRAY(p->b.arena, int16_t, n->n_columns);
     if (attributes == NULL) {
@@ -224,6 +246,7 @@ static Status lay_scan(Planner *p, Physical *n, Wanted w)
     for (uint32_t i = 0; i < n->n_columns; i++) {
         attributes[i] = s->attributes[from[i]];
     }
+    TRY(s->source != NULL ? note_recheck_only(p, unused, from, n->n_columns, s->source) : ST_OK);
     s->attributes = attributes;
     ExprLayout own = layout_of(n);
     TRY(s->source != NULL ? lay_source(p, s->source) : compile(p, &s->bounds, &nothing));

@@ -107,6 +107,7 @@ static Status choose(Scan *s, const Exprs *written, Match *out)
         out->cost = (PhysicalCost){.total = c->random_page_cost + c->cpu_tuple_cost, .rows = 1, .width = s->width};
         return ST_OK;
     }
+    TRY(scan_find_rare(s));
     cost_pages(s, out);
     double best = price(s, out) + (c->enable_seqscan ? 0 : COST_DISABLED);
     TRY(choose_index(s, out, &best));

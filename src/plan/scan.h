@@ -25,6 +25,8 @@ typedef struct Scan {
     double width;
     ColumnId *ids;      /* by attribute: its ColumnId + 1; 0 = not read */
     uint32_t n_bounded; /* B+tree indexes whose keys the conditions bound */
+    const Expr *rare; /* one of the conditions; an index has shown that no more than rare_rows satisfy it */
+    double rare_rows;
     bool wants_params;
 } Scan;
 
@@ -91,7 +93,9 @@ double scan_unbounded_cost(const Scan *s);
  */
 typedef Status TidOffer(Scan *s, uint32_t number, TidSource *out, bool *out_covered, bool *out_found);
 
-TidOffer scan_offer_method; /* scan_method.c */
+/* scan_method.c: the offer of other methods than btree, and a look into their indexes that may lower s->rows_out. */
+TidOffer scan_offer_method;
+STATUS scan_find_rare(Scan *s);
 
 /* The cheapest bitmap scan; out->source NULL: there is none. */
 STATUS scan_bitmap(Scan *s, Match *out);

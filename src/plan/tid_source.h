@@ -33,6 +33,7 @@ struct TidSource {
     const void *search; /* METHOD: what the method's planning tells its execution; in the plan's arena */
     TidSource *members; /* AND, OR: at least two */
     uint32_t n_members;
+    const bool *recheck_only; /* of the scan's own source, by the scan's columns: nothing but `condition` reads it */
 };
 
 static inline bool tid_source_reads_index(const TidSource *s)

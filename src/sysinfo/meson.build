@@ -9,6 +9,7 @@ sysinfo_sources = files(
   'function.c',
   'hba.c',
   'index_property.c',
+  'index_upkeep.c',
   'names.c',
   'notify.c',
   'privilege.c',

@@ -74,7 +74,7 @@ extern const SysList sys_statements_list, sys_extensions_list;
 extern const SysList sys_resources_list;
 extern const SysList sys_credentials_list;
 extern const SysList sys_roles_list;
-extern const SysList sys_index_property_list;
+extern const SysList sys_index_property_list, sys_index_upkeep_list;
 
 /* ---- arguments and results ---- */
 
