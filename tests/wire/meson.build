@@ -24,6 +24,7 @@ wire_scripts = [
   'test_memory',
   'test_metrics',
   'test_notify',
+  'test_plans',
   'test_process',
   'test_program',
   'test_prometheus',

@@ -1,0 +1,157 @@
+"""Queries that an index can answer in a few rows read few rows, by the nodes that PostgreSQL would name.
+
+    tests/wire/test_plans.py PROGRAM
+"""
+import json
+import pathlib
+import sys
+from collections.abc import Iterator
+from typing import Any
+
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+sys.path += [str(ROOT / "tests"), str(ROOT / "tests/unit/build")]
+import server  # noqa: E402
+import tap  # noqa: E402
+
+SCHEMA = """
+create table t (id int primary key, a int, b int, c text, owner int, rare bool, code varchar(20));
+insert into t select i, i / 20, i * 7919 % 10000, 'c' || i, i * 31 % 2000, i % 4000 = 0, case when i % 5000 = 0 then 'x' end
+  from generate_series(1, 20000) i;
+create index on t (a, id); create index on t (b); create index on t (c); create index on t (owner);
+create index on t (rare); create index on t (code); create index on t (upper(c));
+create table u (id int primary key, name text);
+insert into u select i, 'u' || i from generate_series(0, 9999) i;
+create table old as select -id as id, b, owner from t;
+create unique index on old (id); create index on old (owner);
+create view whole as select id, b, owner from t union all select * from old;
+create view totals as select owner, count(*) as n from t group by owner;
+analyze"""
+SCANS = {"Seq Scan", "Index Scan", "Bitmap Heap Scan", "Tid Scan"}
+NO_INDEXES = "set local enable_indexscan = off; set local enable_bitmapscan = off; set local enable_tidscan = off"
+
+
+def rows_of(sql: str) -> Any:
+    try:
+        return c.query(f"begin; {sql}")[-1].rows
+    finally:
+        c.query("rollback")
+
+
+def nodes_of(node: dict[str, Any]) -> Iterator[dict[str, Any]]:
+    yield node
+    for child in node.get("Plans", []):
+        yield from nodes_of(child)
+
+
+def plan_of(sql: str, settings: str = "") -> list[dict[str, Any]]:
+    text = rows_of(f"{settings}; explain (analyze, timing off, format json) {sql}")[0][0]
+    return list(nodes_of(json.loads(text)[0]["Plan"]))
+
+
+def rows_read(nodes: list[dict[str, Any]]) -> int:
+    return sum((n["Actual Rows"] + n.get("Rows Removed by Filter", 0) + n.get("Rows Removed by Index Recheck", 0)) *
+               n["Actual Loops"] for n in nodes if n["Node Type"] in SCANS)
+
+
+def reads(most: int, sql: str, node: str = "Index Scan", plain: str = "") -> None:
+    """The plan has that node and reads at most so many rows, and gives what `plain` does without indexes."""
+    nodes = plan_of(sql)
+    names = [n["Node Type"] for n in nodes]
+    assert node in names and rows_read(nodes) <= most, f"{sql}: {rows_read(nodes)} rows by {names}"
+    got, wanted = rows_of(sql), rows_of(f"{NO_INDEXES}; {plain or sql}")
+    assert got and sorted(got, key=repr) == sorted(wanted, key=repr), f"{sql}: {got}, not {wanted}"
+
+
+def ors_and_lists_use_indexes() -> None:
+    reads(3, "select id from t where b = 17 or c = 'c17'", "BitmapOr")
+    reads(2, "select id from t where (a, id) in ((0, 5), (7, 150), (7, 5))", "BitmapOr")
+    reads(2, "select id from t where a in (0, 7) and id + 0 > 0 and id in (5, 150)")
+    reads(20, "select t.id from u join t on t.b = u.id or t.owner = u.id where u.id in (5, 6000)", "BitmapOr")
+    reads(20, "select id from t where b in (select id from u where id < 3) or c = 'c9'", "BitmapOr")
+    reads(3, "update t set b = b + 1 where b = 17 or c = 'c17' returning id", "BitmapOr")
+    reads(30, "select id from t where b < 200 and owner < 40", "BitmapAnd")
+
+
+def a_set_of_tids_keeps_to_work_mem() -> None:
+    sql = "select count(*), sum(id) from t where b < 4000 or owner = 1"
+    small = "set local enable_seqscan = off; set local work_mem = '64kB'"
+    scan = next(n for n in plan_of(sql, small) if n["Node Type"] == "Bitmap Heap Scan")
+    assert scan["Rows Removed by Index Recheck"] > 0, scan
+    assert rows_of(f"{small}; {sql}") == rows_of(f"{NO_INDEXES}; {sql}")
+
+
+def rows_are_found_by_ctid() -> None:
+    reads(10, "delete from t where ctid = any (array(select ctid from t where id < 6)) returning id", "Tid Scan")
+    reads(10, "delete from t where ctid in (select ctid from t where id < 6) returning id", "Tid Scan")
+    assert rows_of("select * from t where ctid = any (array(select ctid from u where id % 50 = 0))") == []
+    assert rows_of("select count(*) from u, generate_series(0, 1500) p where ctid = format('(%s,1)', p)::tid and "
+                   "name is distinct from 'u' || id") == [[b"0"]]
+
+
+def a_page_behind_a_key_reads_that_page() -> None:
+    reads(8, "select id from t where (a, id) > (900, 18015) order by a, id limit 3")
+    reads(8, "select id from t where (a, id) < (9::bigint, 182) order by a desc, id desc limit 3")
+    reads(8, "select id from t where a > 900 or (a = 900 and id > 18015) order by a, id limit 3")
+    reads(10, "select id from t where (a, id) > (select a, id from t where id = 18015) order by a, id limit 3")
+    reads(12, "select id from t where id > (select max(id) - 5 from t)")
+
+
+def other_conditions_bound_indexes() -> None:
+    reads(5, "select id from t where rare")
+    reads(4, "select id from t where code is not null")
+    reads(11, "select id from t where c ~ '^c1234[0-4]'")
+    reads(11, "select id from t where starts_with(c, 'c1234')")
+    reads(2, "select t.id from u join t on upper(t.c) = 'C' || u.id where u.id = 77")
+
+
+def a_limit_ends_joins_unions_and_groups() -> None:
+    reads(10, "select t.id, name from t join u on u.id = t.b order by t.id desc limit 3", "Nested Loop")
+    reads(10, "select t.id, name from t left join u on u.id = t.b order by t.id limit 3 for update of t")
+    reads(40, "select u.id from u left join t on t.id = u.id * 3 where t.id is null order by u.id desc limit 3")
+    reads(40, "select id from t order by b desc, id desc limit 3", "Incremental Sort")
+    reads(10, "select * from whole order by id desc limit 3", "Merge Append")
+    reads(100, "select * from totals order by owner limit 3")
+    reads(60, "select u.*, count(distinct t.a) from u left join t on t.b = u.id group by u.id order by u.id limit 3")
+    reads(40, "select distinct u.* from u join t on t.b = u.id order by u.id limit 3")
+    reads(5, "select id from (select * from t order by a, id) s order by a, id limit 3")
+
+
+def min_and_max_read_the_ends() -> None:
+    reads(4, "select min(c), max(c), max(b), min(upper(c)) from t")
+    reads(4, "select min(id), max(id) from whole", "Merge Append")
+
+
+def joins_look_into_views() -> None:
+    reads(50, "select w.* from u join whole w on w.owner = u.id where u.id in (5, 6)", "Append")
+    reads(25, "select n from u join totals on owner = u.id where u.id in (5, 6)")
+    reads(10, "select * from (select distinct on (owner) * from t order by owner, id) s where owner = 5")
+    reads(1, "select t.c from t left join u on u.id = t.b left join totals using (owner) where t.id = 5")
+
+
+def exists_without_an_index_reads_its_table_once() -> None:
+    sql = "select count(*) from u where id = 1 or exists (select from old where old.b = u.id and old.id > -50)"
+    assert rows_read(plan_of(sql.replace("old.id", "old.id + 0"))) <= 30000
+    assert rows_of(sql.replace("old.id", "old.id + 0")) == [[b"50"]]
+
+
+def parameters_are_planned_for_where_they_matter() -> None:
+    c.query("prepare pattern(text) as select id from t where c like $1;"
+            "prepare optional(int) as select id from t where $1 is null or b = $1;"
+            "prepare recent(int) as select id from t where b > $1;"
+            "prepare point(int) as select c from t where id = $1")
+    reads(11, "execute pattern('c1234%')", plain="select id from t where c like 'c1234%'")
+    reads(2, "execute optional(17)", plain="select id from t where b = 17")
+    reads(8, "execute recent(9995)", plain="select id from t where b > 9995")
+    assert len(rows_of("execute optional(null)")) == 20000
+    assert plan_of("execute point(5)")[0]["Index Cond"] == "(id = $1)"
+    assert plan_of("execute point(5)", "set local plan_cache_mode = force_custom_plan")[0]["Index Cond"] == "(id = 5)"
+    assert rows_read(plan_of("execute optional(17)", "set local plan_cache_mode = force_generic_plan")) == 20000
+
+
+with server.Server(sys.argv[1]) as s:
+    c = s.connect()
+    c.query(SCHEMA)
+    tap.run(ors_and_lists_use_indexes, a_set_of_tids_keeps_to_work_mem, rows_are_found_by_ctid,
+            a_page_behind_a_key_reads_that_page, other_conditions_bound_indexes, a_limit_ends_joins_unions_and_groups,
+            min_and_max_read_the_ends, joins_look_into_views, exists_without_an_index_reads_its_table_once,
+            parameters_are_planned_for_where_they_matter)
