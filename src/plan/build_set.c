@@ -38,6 +38,16 @@ static Status build_side(Planner *p, const Rel *r, const Rel *from, Exprs *conds
     return build_rel(p, from, below, &io->node);
 }
 
+/* A merge evaluates its keys for rows that a join or filter above may yet remove, so they must neither fail nor tell their arguments. */
+static PlanOrder leakproof_prefix(const PlanOrder *o)
+{
+    uint32_t n = 0;
+    while (n < o->n && expr_is_leakproof(o->keys[n])) {
+        n++;
+    }
+    return order_prefix(o, n);
+}
+
 /* For how many keys the sides are merged. If one has the order, the other is sorted. */
 static uint32_t merged_keys(const Side sides[2])
 {
@@ -53,8 +63,9 @@ static Status build_both_sides(Planner *p, const Rel *r, Exprs *conds, PlanOrder
     Exprs again = *conds;
     Side sides[2] = {{.l = l->left}, {.l = l->right}};
     order = is_union && order_is_limited(order) ? order : NULL;
-    TRY(build_side(p, r, r->left, &again, order, &sides[0]));
-    TRY(build_side(p, r, r->right, conds, order, &sides[1]));
+    const PlanOrder safe = order != NULL ? leakproof_prefix(order) : (PlanOrder){0};
+    TRY(build_side(p, r, r->left, &again, order != NULL ? &safe : NULL, &sides[0]));
+    TRY(build_side(p, r, r->right, conds, order != NULL ? &safe : NULL, &sides[1]));
     const uint32_t n_keys = merged_keys(sides);
     for (Side *s = sides; s < sides + 2; s++) {
         TRY(n_keys > 0 ? order_complete(p, &s->order, &s->node) : ST_OK);

@@ -98,8 +98,8 @@ static Status look_at(Look *l, const Physical *n, bool joined)
 Status params_decide(Planner *p)
 {
     PhysicalPlan *plan = p->plan;
-    Look l = {.p = p, .matters = plan->wants_params || p->settings->force_custom_plan};
-    if (plan->statement->n_params == 0 || p->statistics == NULL || p->settings->force_generic_plan) {
+    Look l = {.p = p, .matters = plan->wants_params};
+    if (plan->statement->n_params == 0 || p->statistics == NULL) {
         plan->wants_params = false;
         return ST_OK;
     }

@@ -177,7 +177,9 @@ Status portal_plan(Session *s, Portal *p, Statement *st, const SessionValue *val
 {
     TRY(plan_get(s, st, &p->plan));
     TRY(read_params(s, p, values, n));
-    return p->plan->physical->wants_params && p->n_params > 0 ? plan_with_params(s, st, p->params, &p->plan) : ST_OK;
+    const PlanSettings *planning = &s->own->planning;
+    const bool anew = planning->force_custom_plan || (p->plan->physical->wants_params && !planning->force_generic_plan);
+    return anew && p->n_params > 0 ? plan_with_params(s, st, p->params, &p->plan) : ST_OK;
 }
 
 /* A command plans its query when it runs; by then the message that brought the values is gone. */

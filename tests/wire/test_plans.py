@@ -129,9 +129,9 @@ def joins_look_into_views() -> None:
 
 
 def exists_without_an_index_reads_its_table_once() -> None:
-    sql = "select count(*) from u where id = 1 or exists (select from old where old.b = u.id and old.id > -50)"
-    assert rows_read(plan_of(sql.replace("old.id", "old.id + 0"))) <= 30000
-    assert rows_of(sql.replace("old.id", "old.id + 0")) == [[b"50"]]
+    sql = "select count(*) from u where id = 1 or exists (select from old where old.b = u.id and old.id + 0 > -50)"
+    assert rows_read(plan_of(sql)) <= 30000
+    assert rows_of(sql) == [[b"50"]]
 
 
 def parameters_are_planned_for_where_they_matter() -> None:
