@@ -34,8 +34,12 @@ static Status visible(SysRow *r, const Named *n)
         return sys_null(r);
     }
     Oid schema = cat_get_oid(&row.values[n->schema]);
+    const bool skips_temporary = n->by_oid == pg_proc_oid_index || n->by_oid == pg_operator_oid_index;
     for (unsigned i = 0; i < r->view->n_path; i++) {
         bool hidden;
+        if (skips_temporary && r->view->path[i] == r->view->temp) {
+            continue;
+        }
         if (r->view->path[i] == schema) {
             r->value.b = true;
             return ST_OK;

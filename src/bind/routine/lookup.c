@@ -79,7 +79,9 @@ Status routine_visible_functions(Binder *b, const AstNames *name, bool stored, V
     const Oid oid = stored && in_catalog ? stored_oid(last) : 0;
     CatCandidates all;
     Oid in = in_catalog ? OID_PG_CATALOG : 0;
-    *out = (Visible){.built_in_place = schema.p == NULL || in_catalog ? 0 : PLACE_NOWHERE};
+    /* The one function of information_schema that has a kernel stands among those of pg_catalog. */
+    const bool has_kernel = str_eq(last, STR_LIT("_pg_expandarray")) && str_eq(schema, STR_LIT("information_schema"));
+    *out = (Visible){.built_in_place = schema.p == NULL || in_catalog || has_kernel ? 0 : PLACE_NOWHERE};
     if (oid != 0) {
         const FnRow *fn = NULL;
         TRY(catalog_routine(b->cx, c->view, oid, &fn));
