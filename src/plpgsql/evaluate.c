@@ -233,7 +233,8 @@ static Status convert(PlRun *run, const PlValue *value, const BindDestination *t
 {
     const Conversion *c = NULL;
     PlValue result;
-    TRY(find_conversion(run, value->type, to, expr, &c));
+    /* A literal in ROW(...) has no type. */
+    TRY(find_conversion(run, value->type->oid == OID_UNKNOWN ? &run->program->text : value->type, to, expr, &c));
     const BindDestination kept = {&c->to, c->part};
     TRY(is_bound_for(run, c->site, &kept) ? ST_OK : bind_operand(c->site, &kept));
     c->site->operand.cell.v = value->v;

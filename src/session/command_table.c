@@ -77,7 +77,7 @@ static Status checkpoint(Session *s)
 
 static Status set_constraints(Session *s, const AstConstraintsSetStmt *stmt)
 {
-    if (s->own->block.state == BLOCK_NONE) {
+    if (s->own->block.state == BLOCK_NONE && !s->own->frame->in_routine) {
         session_notice(s, "WARNING", ST_NO_ACTIVE_SQL_TRANSACTION, NULL,
                        "SET CONSTRAINTS can only be used in transaction blocks");
     }

@@ -151,6 +151,13 @@ static void each_allocation_fails(void **state)
          "(1); "
          "SAVEPOINT s; DELETE FROM d; SET CONSTRAINTS d_k_key IMMEDIATE; ROLLBACK TO s; DELETE FROM d; COMMIT",
          "ROLLBACK"},
+        {"CREATE FUNCTION f(x t, OUT n numeric, OUT s text) RETURNS SETOF record LANGUAGE plpgsql AS $$ "
+         "DECLARE r record; l text[]; c CURSOR FOR SELECT * FROM t; BEGIN "
+         "FOR q IN c LOOP l := l || repeat(q.b, 20); r := q; n := r.a; s := x; RETURN NEXT; END LOOP; "
+         "BEGIN EXECUTE 'SELECT 1 / $1' INTO r USING 0; EXCEPTION WHEN division_by_zero THEN RAISE DEBUG '%', l; END; "
+         "RETURN QUERY SELECT 1.5, l[1]; END $$",
+         "DROP FUNCTION IF EXISTS f"},
+        {"DO $$ DECLARE k int; BEGIN FOR k IN SELECT n FROM t, f(t) LIMIT 2 LOOP COMMIT; END LOOP; END $$", NULL},
         {"SHOW ALL", NULL},
     };
     Sql q = {0};
