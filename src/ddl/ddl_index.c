@@ -142,7 +142,7 @@ static Status read_expression(IndexParts *p, const AstIndexElem *e, CatKeyColumn
     if (e->expr->tag == AST_COLUMN_REF) {
         return ddl_unsupported(p->d, -1, "an index on whole rows");
     }
-    const TypeRow *type = type_by_oid(def.expr->type.oid);
+    const TypeRow *type = type_by_oid(type_declared(&def.expr->type));
     if (type != NULL && type->kind == 'p') {
         return ddl_fail(p->d, -1, ST_INVALID_TABLE_DEFINITION, "column \"%s\" has pseudo-type %s",
                         bind_index_column_name(e->expr), type->name);

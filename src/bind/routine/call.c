@@ -90,6 +90,9 @@ static Status instance(Binder *b, const UserFn *declared, const Polymorphs *p, U
     u->params = params;
     u->args = args;
     u->index_owner = b->index_owner;
+    if (b->index_owner != 0) { /* whatever has been declared since: it must not write in the middle of a change */
+        u->row.volatility = 'i';
+    }
     *out = u;
     return list_columns(b, u);
 }
@@ -234,6 +237,7 @@ Status routine_call(Binder *b, const Scope *s, const UserFn *u, ExprForm form, c
     if (*out != NULL) {
         return ST_OK;
     }
+    TRY(!in_from ? routine_judge_volatility(b, s, args, &u) : ST_OK);
     for (uint32_t i = 0; i < n; i++) {
         runs_once &= expr_is_row_free(args[i]);
     }

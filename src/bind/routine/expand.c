@@ -75,20 +75,20 @@ static Status parse_body(Binder *b, const HeapValue *row, Body *io)
 }
 
 /* out->query stays NULL unless the body is one SELECT that may be inlined. */
-static Status find_body(Binder *b, const UserFn *u, Body *out)
+static Status find_body(Binder *b, const UserFn *u, bool to_judge, Body *out)
 {
     const HeapValue key = cat_oid(u->row.oid);
     CatRow row;
     bool allowed = false, indexed = false;
     *out = (Body){.fn = u};
-    if (!b->inlines || u->language != OID_LANGUAGE_SQL || u->switches_context || u->result.oid == OID_VOID ||
+    if (!(b->inlines || to_judge) || u->language != OID_LANGUAGE_SQL || u->switches_context || u->result.oid == OID_VOID ||
         is_being_inlined(b, u->row.oid)) {
         return ST_OK;
     }
     TRY(cat_find_one(b->cx, b->c.view, pg_proc_oid_index, &key, 1, &row));
     TRY(row.values != NULL ? may_execute(b, row.values, &allowed) : ST_OK);
-    TRY(allowed ? is_indexed(b, u->row.oid, &indexed) : ST_OK);
-    return allowed && !indexed ? parse_body(b, row.values, out) : ST_OK;
+    TRY(allowed && b->inlines ? is_indexed(b, u->row.oid, &indexed) : ST_OK);
+    return allowed && (!b->inlines || indexed == to_judge) ? parse_body(b, row.values, out) : ST_OK;
 }
 
 /* ---- binding it ---- */
@@ -268,7 +268,7 @@ static Status bind_value(Binder *b, const UserFn *u, AstNode *node, const Expr *
     return routine_result(b, &result, &e, 1, out);
 }
 
-Status routine_inline(Binder *b, const UserFn *u, const Expr *const *args, int32_t location, const Expr **out)
+static Status expand(Binder *b, const UserFn *u, const Expr *const *args, bool to_judge, const Expr **out)
 {
     const uint16_t bound_outside = EXPR_HAS_SET | EXPR_HAS_CASE_VALUE | EXPR_HAS_DOMAIN_VALUE;
     const Expr *stand_ins[FN_ARGS_MAX], *e = NULL;
@@ -278,7 +278,7 @@ Status routine_inline(Binder *b, const UserFn *u, const Expr *const *args, int32
     for (uint32_t i = 0; i < uses.n; i++) {
         may &= (args[i]->facts & bound_outside) == 0;
     }
-    TRY(may ? find_body(b, u, &body) : ST_OK);
+    TRY(may ? find_body(b, u, to_judge, &body) : ST_OK);
     AstNode *node = body.query != NULL ? only_expression(body.query) : NULL;
     if (node == NULL) {
         return ST_OK;
@@ -296,10 +296,37 @@ Status routine_inline(Binder *b, const UserFn *u, const Expr *const *args, int32
     if (!may) {
         return ST_OK;
     }
-    TRY(expr_substitute(&b->c.b, e, argument_of, &uses, &e));
-    const bool keeps_modifier = u->result.domain == 0 && (e->type.typmod != -1 || e->type.domain != 0);
     *out = e;
+    return to_judge ? ST_OK : expr_substitute(&b->c.b, e, argument_of, &uses, out);
+}
+
+Status routine_inline(Binder *b, const UserFn *u, const Expr *const *args, int32_t location, const Expr **out)
+{
+    TRY(expand(b, u, args, false, out));
+    const Expr *e = *out;
+    const bool keeps_modifier = e != NULL && u->result.domain == 0 && (e->type.typmod != -1 || e->type.domain != 0);
     return keeps_modifier ? expr_relabel(&b->c.b, e, -1, location, out) : ST_OK;
+}
+
+Status routine_judge_volatility(Binder *b, const Scope *s, const Expr *const *args, const UserFn **io)
+{
+    const bool must_be_immutable =
+        s != NULL && (s->place == PLACE_INDEX || s->place == PLACE_INDEX_WHERE || s->place == PLACE_GENERATED);
+    const Expr *body = NULL;
+    if ((*io)->row.volatility == 'i' || !(b->inlines || must_be_immutable || b->inlined != NULL)) {
+        return ST_OK;
+    }
+    TRY(expand(b, *io, args, true, &body));
+    if (body == NULL || expr_volatility(body) != 'i') {
+        return ST_OK;
+    }
+    UserFn *u = arena_copy(b->c.b.arena, *io, sizeof **io);
+    if (u == NULL) {
+        return ctx_nomem(b->cx, sizeof *u);
+    }
+    u->row.volatility = 'i';
+    *io = u;
+    return ST_OK;
 }
 
 /* ---- a set ---- */
@@ -370,7 +397,7 @@ Status routine_inline_set(Binder *b, const Expr *call, Rows *out)
         (u->result.oid == OID_RECORD && u->result.domain == 0 && u->columns.n == 0)) {
         return ST_OK;
     }
-    TRY(find_body(b, u, &body));
+    TRY(find_body(b, u, false, &body));
     if (body.query == NULL || refuse_changes(&is_correlated, &body.query->node) != ST_OK) {
         return ST_OK;
     }

@@ -39,6 +39,11 @@ STATUS routine_bind_call_statement(Binder *b, const AstCallStmt *stmt, Rows *out
 STATUS routine_argument_scope(Binder *b, const UserFn *u, const Expr *const *args, Scope **out);
 /* The body of a function in SQL in place of its call. *out stays NULL where PostgreSQL would not inline it. */
 STATUS routine_inline(Binder *b, const UserFn *u, const Expr *const *args, int32_t location, const Expr **out);
+/*
+ * PostgreSQL asks whether an index or a generated column is immutable after inlining. So there, and in queries that are to
+ * match such an index, a call becomes immutable if the body that could take its place is.
+ */
+STATUS routine_judge_volatility(Binder *b, const Scope *s, const Expr *const *args, const UserFn **io);
 /* The same for a set-returning function in FROM: its query, with the columns of its result. out->root may stay NULL. */
 STATUS routine_inline_set(Binder *b, const Expr *call, Rows *out);
 

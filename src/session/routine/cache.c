@@ -206,7 +206,7 @@ static Status load(Session *s, const UserFn *call, CachedRoutine *r)
     to->owner = declared->owner;
     to->name = declared->row.name;
     to->kind = declared->row.kind;
-    to->volatility = declared->row.volatility;
+    to->volatility = (call != NULL ? call : declared)->row.volatility;
     to->returns_set = (declared->row.flags & FN_RETSET) != 0;
     to->is_trigger = declared->result.phys == P_NONE;
     to->has_sql_body = row.values[pg_proc_prosqlbody].state == HEAP_PRESENT;
@@ -260,6 +260,7 @@ Status routine_validate(Session *s, Oid oid)
 static uint64_t key_of(Oid oid, const UserFn *call, Oid table)
 {
     uint64_t key = (uint64_t)oid << 32 | table;
+    key += call != NULL ? (uint8_t)call->row.volatility : 0;
     for (uint32_t i = 0; call != NULL && i < call->n_params + call->columns.n; i++) {
         key = key * 1000003 +
               type_declared(i < call->n_params ? &call->params[i].type : &call->columns.types[i - call->n_params]);
@@ -278,6 +279,7 @@ static bool is_for(const Routine *r, Oid oid, const UserFn *call, Oid table)
     if (!same || call == NULL) {
         return same;
     }
+    same = r->volatility == call->row.volatility;
     for (uint32_t i = 0; same && i < call->n_params; i++) {
         same = is_same_type(&r->params[i].type, &call->params[i].type);
     }
