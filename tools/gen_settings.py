@@ -88,6 +88,11 @@ OWN = [
     ('pg_stat_statements.track_utility', 'bool', 'suset', '', STATISTICS,
      'Counts statements other than SELECT, INSERT, UPDATE, DELETE and MERGE in pg_stat_statements.', 'on', 0, 0, None),
 
+    ('pg_trgm.similarity_threshold', 'real', 'user', '', CLIENT, 'Sets the threshold of the operator %.', '0.3', 0, 1, None),
+    ('pg_trgm.word_similarity_threshold', 'real', 'user', '', CLIENT, 'Sets the threshold of the operators <% and %>.', '0.6', 0, 1, None),
+    ('pg_trgm.strict_word_similarity_threshold', 'real', 'user', '', CLIENT, 'Sets the threshold of the operators <<% and %>>.',
+     '0.5', 0, 1, None),
+
     ('role_memory_limit', 'integer', 'suset', 'kB', MEMORY, 'Sets how much memory all sessions of a role may use together; 0 is no limit.',
      '0', 0, 2**40, None),
     ('role_max_statements', 'integer', 'suset', '', 'Resource Usage / Asynchronous Behavior',

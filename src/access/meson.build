@@ -26,5 +26,6 @@ access_sources = files(
   'long_value.c',
   'overflow.c',
   'piece.c',
+  'usage.c',
 )
 access_deps = [dependency('liblz4')]

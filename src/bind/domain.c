@@ -7,6 +7,7 @@
  * put the fields into theirs.
  */
 #include "bind/modify/modify_int.h"
+#include "types/extensions/extension.h"
 
 struct BoundDomain {
     Oid oid;
@@ -170,7 +171,7 @@ Status bind_domain_default(Binder *b, Oid domain, const char **out_text)
 Status bind_value_type(Binder *b, Oid oid, int32_t typmod, ValueType *out)
 {
     const BindCatalog *c = b->env->catalog;
-    return oid < OID_FIRST_NORMAL || oid >= OID_ENUM_FIRST || c->value_type == NULL
+    return oid < OID_FIRST_NORMAL || oid >= OID_EXTENSION_FIRST || c->value_type == NULL
                ? value_type(oid, typmod, b->cx->err, out)
                : c->value_type(c->arg, b->cx, oid, typmod, out);
 }

@@ -4,6 +4,7 @@
  */
 #include "bind/bind_int.h"
 #include "bind/collation.h"
+#include "types/extensions/extension.h"
 #include "types/geometry/geometry.h"
 
 const char *bind_place_name(BindPlace place)
@@ -496,12 +497,30 @@ static Status bind_json_subscript(Binder *b, Scope *s, const AstIndices *x, cons
     return coerce_expr(&b->c, *out, &type, COERCE_IMPLICIT, EXPR_FORM_CAST_IMPLICIT, at, out);
 }
 
+/* `n` subscripts follow the value. */
+static Status bind_hstore_subscript(Binder *b, Scope *s, const AstIndices *x, uint32_t n, const Expr **out)
+{
+    const ValueType text = value_type_of(OID_TEXT);
+    if (x->is_slice || n > 1) {
+        return bind_error(b, -1, ST_FEATURE_NOT_SUPPORTED, "hstore allows only one subscript");
+    }
+    TRY(bind_expr(b, s, x->upper, out));
+    const int32_t at = expr_leftmost(*out);
+    const Status st = coerce_expr(&b->c, *out, &text, COERCE_ASSIGNMENT, EXPR_FORM_CAST_IMPLICIT, at, out);
+    return st == ST_NOT_FOUND ? bind_error(b, at, ST_DATATYPE_MISMATCH, "hstore subscript must have type text") : st;
+}
+
 Status bind_subscripts(Binder *b, Scope *s, const Expr *base, const AstList *path, uint32_t *io_at, Subscripts *out)
 {
     uint32_t end = *io_at;
     *out = (Subscripts){0};
     for (; end < path->count && path->items[end]->tag == AST_INDICES; end++) {
         out->slice |= ((const AstIndices *)path->items[end])->is_slice;
+    }
+    if (base->type.oid == OID_HSTORE) {
+        const uint32_t first = *io_at;
+        *io_at = end;
+        return bind_hstore_subscript(b, s, (const AstIndices *)path->items[first], end - first, &out->v[out->n++]);
     }
     const bool is_geometric = geometry_part(base->type.oid) != 0;
     if (is_geometric && out->slice) {

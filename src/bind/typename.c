@@ -5,6 +5,7 @@
 
 #include "bind/bind_int.h"
 #include "types/enum.h"
+#include "types/extensions/extension.h"
 
 static void name_text(const AstNames *n, char out[256])
 {
@@ -237,7 +238,7 @@ Status bind_type_name(Binder *b, const AstTypeName *t, ValueType *out)
         }
     }
     TRY(find_type(b, t, &oid));
-    if (oid >= OID_FIRST_NORMAL && oid < OID_ENUM_FIRST) {
+    if (oid >= OID_FIRST_NORMAL && oid < OID_EXTENSION_FIRST) {
         return type_of_users(b, t, oid, out);
     }
     const TypeRow *row = type_by_oid(oid);

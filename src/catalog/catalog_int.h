@@ -294,6 +294,7 @@ typedef struct TypeNew {
     const char *functions[4]; /* input, output, receive, send */
     const CatDomainNew *domain;
 } TypeNew;
+Oid cat_function_named(const char *name); /* a built-in one, or else that of an extension; 0 = none */
 STATUS type_add(Ctx *cx, CatView *v, const TypeNew *t);
 /* The type of arrays of `of`, with the OID of->array, and its dependency. */
 STATUS type_add_array(Ctx *cx, CatView *v, const TypeNew *of);

@@ -2,6 +2,7 @@
  * catalog/ddl_rows.c: rows that several changes write: pg_class, pg_attribute, pg_type, pg_attrdef.
  */
 #include "catalog/catalog_int.h"
+#include "types/extensions/extension.h"
 
 enum { OID_TYPE_CLASS = 1247, OID_CLASS_CLASS = 1259, OID_ATTRDEF_CLASS = 2604 };
 
@@ -184,10 +185,10 @@ STATUS catalog_reword_default(Ctx *cx, CatView *v, Oid table, int16_t attnum, St
 
 /* ---- pg_type: a type and that of its arrays ---- */
 
-static Oid function_named(const char *name)
+Oid cat_function_named(const char *name)
 {
     uint32_t first;
-    return fn_by_name(str_from(name), &first) > 0 ? fn_rows[fn_name_index[first]].oid : 0;
+    return fn_by_name(str_from(name), &first) > 0 ? fn_rows[fn_name_index[first]].oid : extension_function_named(name);
 }
 
 STATUS type_add(Ctx *cx, CatView *v, const TypeNew *t)
@@ -208,12 +209,12 @@ STATUS type_add(Ctx *cx, CatView *v, const TypeNew *t)
     r[pg_type_typrelid] = cat_oid(t->relation);
     r[pg_type_typelem] = cat_oid(t->element);
     r[pg_type_typarray] = cat_oid(t->array);
-    r[pg_type_typsubscript] = cat_oid(is_array ? function_named("array_subscript_handler") : 0);
-    r[pg_type_typinput] = cat_oid(function_named(t->functions[0]));
-    r[pg_type_typoutput] = cat_oid(function_named(t->functions[1]));
-    r[pg_type_typreceive] = cat_oid(function_named(t->functions[2]));
-    r[pg_type_typsend] = cat_oid(function_named(t->functions[3]));
-    r[pg_type_typanalyze] = cat_oid(is_array ? function_named("array_typanalyze") : 0);
+    r[pg_type_typsubscript] = cat_oid(is_array ? cat_function_named("array_subscript_handler") : 0);
+    r[pg_type_typinput] = cat_oid(cat_function_named(t->functions[0]));
+    r[pg_type_typoutput] = cat_oid(cat_function_named(t->functions[1]));
+    r[pg_type_typreceive] = cat_oid(cat_function_named(t->functions[2]));
+    r[pg_type_typsend] = cat_oid(cat_function_named(t->functions[3]));
+    r[pg_type_typanalyze] = cat_oid(is_array ? cat_function_named("array_typanalyze") : 0);
     r[pg_type_typalign] = cat_char(t->align);
     r[pg_type_typstorage] = cat_char(t->storage);
     r[pg_type_typtypmod] = cat_int4(-1);

@@ -8,6 +8,7 @@
 
 #include "catalog/collation.h"
 #include "os/thread.h"
+#include "types/extensions/extension.h"
 
 enum { OID_TYPE_CLASS = 1247, OID_CONSTRAINT_CLASS = 2606, OID_NAMESPACE_CLASS = 2615 };
 
@@ -47,7 +48,7 @@ static STATUS array_value_type(Ctx *cx, CatView *v, Oid oid, Oid element, ValueT
 STATUS catalog_value_type(Ctx *cx, CatView *v, Oid oid, int32_t typmod, ValueType *out)
 {
     CatRow row;
-    if (oid < OID_FIRST_NORMAL || oid >= OID_ENUM_FIRST) {
+    if (oid < OID_FIRST_NORMAL || oid >= OID_EXTENSION_FIRST) {
         return value_type(oid, typmod, cx->err, out);
     }
     if (!os_stack_ok(OS_STACK_RESERVE)) {
@@ -175,7 +176,7 @@ static STATUS take_checks(Demands *d)
 static STATUS take_levels(Demands *d, Oid domain)
 {
     Status st = ST_OK;
-    while (st == ST_OK && domain >= OID_FIRST_NORMAL && domain < OID_ENUM_FIRST) {
+    while (st == ST_OK && domain >= OID_FIRST_NORMAL && domain < OID_EXTENSION_FIRST) {
         CatRow row;
         st = type_row(d->cx, d->v, domain, &row);
         if (st != ST_OK || row.values[pg_type_typtype].u8 != 'd') {

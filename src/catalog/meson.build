@@ -18,6 +18,7 @@ catalog_sources = files(
   'depend.c',
   'domain.c',
   'enum.c',
+  'extension.c',
   'facts.c',
   'index_key.c',
   'index_state.c',

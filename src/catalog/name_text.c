@@ -7,9 +7,11 @@
 #include "base/try.h"
 #include "catalog/catalog_int.h"
 #include "catalog/collation.h"
+#include "catalog/extension.h"
 #include "parse/keywords.h"
 #include "parse/parse.h"
 #include "types/array/array.h"
+#include "types/extensions/extension.h"
 #include "types/search/config.h"
 
 void catalog_quote(Str name, StrBuf *sb)
@@ -273,6 +275,23 @@ static Status put_operator(Ctx *cx, CatView *v, Oid oid, bool operands, StrBuf *
     return st;
 }
 
+static Status put_dictionary(Ctx *cx, CatView *v, Oid oid, StrBuf *sb, bool *out_found)
+{
+    const HeapValue key = cat_oid(oid);
+    CatRow row = {0};
+    Oid visible = 0;
+    *out_found = ts_put_name(OID_REGDICTIONARY, oid, sb);
+    Status st = *out_found ? ST_OK : cat_find_one(cx, v, pg_ts_dict_oid_index, &key, 1, &row);
+    if (st == ST_OK && row.values != NULL) {
+        const Str name = cat_get_str(&row.values[pg_ts_dict_dictname]);
+        st = catalog_dictionary_oid(cx, v, 0, name, &visible);
+        put_qualified_if(cx, v, visible != oid, cat_get_oid(&row.values[pg_ts_dict_dictnamespace]), &st, sb);
+        catalog_quote(name, sb);
+        *out_found = true;
+    }
+    return st;
+}
+
 static Status hook_reg_out(void *arg, FnCtx *fx, Oid reg_type, Oid object, StrBuf *sb, bool *out_found)
 {
     CatView *v = arg;
@@ -291,8 +310,8 @@ static Status hook_reg_out(void *arg, FnCtx *fx, Oid reg_type, Oid object, StrBu
     }
     case OID_REGOPER:
     case OID_REGOPERATOR: return put_operator(fx->cx, v, object, reg_type == OID_REGOPERATOR, sb, out_found);
-    case OID_REGCONFIG:
-    case OID_REGDICTIONARY: *out_found = ts_put_name(reg_type, object, sb); return ST_OK;
+    case OID_REGCONFIG: *out_found = ts_put_name(reg_type, object, sb); return ST_OK;
+    case OID_REGDICTIONARY: return put_dictionary(fx->cx, v, object, sb, out_found);
     case OID_REGCOLLATION: return catalog_collation_text(fx->cx, v, object, sb, out_found);
     default: return ST_OK;
     }
@@ -534,13 +553,16 @@ static Status function_in(Ctx *cx, CatView *v, Str text, Oid reg_type, Oid *out)
     return st;
 }
 
-/* All configurations and dictionaries of text search are in pg_catalog. */
+/* All configurations of text search are in pg_catalog, and all dictionaries but those of extensions. */
 static STATUS find_search_object(Ctx *cx, CatView *v, Oid reg_type, StrBuf *parts, unsigned n, Oid *out)
 {
     const Str name = strbuf_str(&parts[n - 1]), schema = n > 1 ? strbuf_str(&parts[n - 2]) : STR_LIT("");
-    Oid ignored = 0;
-    const Status st = n > 1 ? catalog_schema(cx, v, schema, &ignored) : ST_OK;
-    const Oid found = n == 1 || str_eq(schema, STR_LIT("pg_catalog")) ? ts_find_name(reg_type, name) : 0;
+    Oid in = 0;
+    Status st = n > 1 ? catalog_schema(cx, v, schema, &in) : ST_OK;
+    Oid found = n == 1 || in == OID_PG_CATALOG ? ts_find_name(reg_type, name) : 0;
+    if (st == ST_OK && found == 0 && reg_type == OID_REGDICTIONARY) {
+        st = catalog_dictionary_oid(cx, v, in, name, &found);
+    }
     if (st == ST_OK && found == 0) {
         return err_set(cx->err, ST_UNDEFINED_OBJECT, "text search %s \"%s%s%s\" does not exist",
                        reg_type == OID_REGCONFIG ? "configuration" : "dictionary", schema.p, n > 1 ? "." : "", name.p);
@@ -606,7 +628,7 @@ static Status hook_enum_labels(void *arg, FnCtx *fx, Oid type, const EnumLabels 
 static Status element_type(Ctx *cx, CatView *v, Oid type, ValueType *out)
 {
     out->oid = 0;
-    while (type >= OID_FIRST_NORMAL && type < OID_ENUM_FIRST) {
+    while (type >= OID_FIRST_NORMAL && type < OID_EXTENSION_FIRST) {
         CatRow row;
         HeapValue key = cat_oid(type);
         Status st = cat_find_one(cx, v, pg_type_oid_index, &key, 1, &row);

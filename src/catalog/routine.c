@@ -175,10 +175,17 @@ Status catalog_routine_of_row(Ctx *cx, CatView *v, const HeapValue *row, const U
     return ST_OK;
 }
 
+/* An extension's function has privileges and can be altered, so its row of pg_proc counts. Its aggregates have kernels. */
+static const FnRow *fixed_function(Oid oid)
+{
+    const FnRow *fn = fn_by_oid(oid);
+    return fn != NULL && (oid < OID_FIRST_NORMAL || fn->kind == 'a') ? fn : NULL;
+}
+
 static Status function_of_row(Ctx *cx, CatView *v, const HeapValue *row, const FnRow **out_fn)
 {
     const UserFn *u = NULL;
-    *out_fn = fn_by_oid(cat_get_oid(&row[pg_proc_oid]));
+    *out_fn = fixed_function(cat_get_oid(&row[pg_proc_oid]));
     if (*out_fn == NULL) {
         TRY(catalog_routine_of_row(cx, v, row, &u));
         *out_fn = &u->row;
@@ -190,7 +197,7 @@ Status catalog_routine(Ctx *cx, CatView *v, Oid oid, const FnRow **out_fn)
 {
     const HeapValue key = cat_oid(oid);
     CatRow row = {0};
-    *out_fn = fn_by_oid(oid);
+    *out_fn = fixed_function(oid);
     TRY(*out_fn == NULL ? cat_find_one(cx, v, pg_proc_oid_index, &key, 1, &row) : ST_OK);
     return row.values != NULL ? function_of_row(cx, v, row.values, out_fn) : ST_OK;
 }

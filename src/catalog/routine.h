@@ -2,7 +2,7 @@
  * catalog/routine.h: the functions, operators and casts that users have defined, by name and by OID.
  *
  * Look-ups by name are cached, also when they find nothing, because the binder asks for every call and operator. All
- * results are copies in cx->arena. The objects of built-in extensions come as their static rows (types/registry.h).
+ * results are copies in cx->arena. The operators and aggregates of extensions come as their static rows (types/registry.h).
  */
 #ifndef RDB_CATALOG_ROUTINE_H
 #define RDB_CATALOG_ROUTINE_H

@@ -4,6 +4,7 @@
 #include "catalog/catalog_int.h"
 #include "catalog/collation.h"
 #include "catalog/prepared.h"
+#include "types/extensions/extension.h"
 
 enum { OID_BATCH = 256, COUNTER_OID = 1 };
 
@@ -312,7 +313,7 @@ static STATUS reserve_oids(Ctx *cx, Catalog *c, CatView *v)
         return st;
     }
     uint64_t from = row.values != NULL ? row.values[rdb_counter_value].u64 : OID_FIRST_NORMAL;
-    if (from > OID_ENUM_FIRST - OID_BATCH) {
+    if (from > OID_EXTENSION_FIRST - OID_BATCH) {
         return err_set(cx->err, ST_PROGRAM_LIMIT_EXCEEDED, "no object identifiers are left");
     }
     next[rdb_counter_id] = key;

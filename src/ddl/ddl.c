@@ -306,6 +306,16 @@ static Status keep_schema(Ddl *d, Oid schema)
     return o.oid != 0 ? ST_OK : ddl_fail(d, -1, ST_INVALID_SCHEMA_NAME, "schema with OID %u does not exist", schema);
 }
 
+STATUS ddl_extension_schema(Ddl *d, Str name, Oid *out_schema)
+{
+    CatObject schema;
+    TRY(name.p != NULL ? catalog_schema(d->cx, d->v, name, out_schema) : schema_of_path(d, -1, out_schema));
+    TRY(catalog_object(d->cx, d->v, CAT_SCHEMA, *out_schema, &schema));
+    return strncmp(schema.name, "pg_temp", strlen("pg_temp")) != 0
+               ? keep_schema(d, *out_schema)
+               : ddl_unsupported(d, -1, "an extension in a temporary schema");
+}
+
 /* Do the words or the schema make it temporary? Both must then say so. */
 static Status is_temporary(Ddl *d, const AstRangeVar *rv, bool *out)
 {

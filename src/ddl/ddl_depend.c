@@ -197,7 +197,7 @@ static Status find_whole(Drop *p, CatAddress a, unsigned reason, CatAddress beca
     TRY(catalog_dependencies(p->d->cx, p->d->v, a, &on, &n));
     for (uint32_t i = 0; i < n; i++) {
         bool same = same_object(on[i].object, because) && (because.sub == 0 || because.sub == on[i].object.sub);
-        if (on[i].type != 'i' || same) {
+        if ((on[i].type != 'i' && on[i].type != 'e') || same) {
             continue;
         }
         if (reason == FOR_ITSELF && !was_asked(p, on[i].object)) {
@@ -217,7 +217,8 @@ static Status collect_dependents(Drop *p, CatAddress object)
     uint32_t n;
     TRY(lock_dependents(p, object, &by, &n));
     for (uint32_t i = 0; i < n; i++) {
-        unsigned reason = by[i].type == 'i' ? FOR_INTERNAL : by[i].type == 'a' ? FOR_AUTO : FOR_NORMAL;
+        const bool belongs = by[i].type == 'a' || by[i].type == 'e'; /* to a table, or to an extension */
+        unsigned reason = by[i].type == 'i' ? FOR_INTERNAL : belongs ? FOR_AUTO : FOR_NORMAL;
         if (!same_object(by[i].object, object) || by[i].object.sub != object.sub) {
             TRY(collect(p, by[i].object, reason, object));
         }

@@ -251,7 +251,6 @@ STATUS ddl_drop(Ddl *d, const AstDropStmt *q)
     case AST_OBJECT_SCHEMA: ddl_tag(d->tag, "DROP SCHEMA"); return find_all_and_drop(d, q, drop_schema);
     case AST_OBJECT_TYPE: ddl_tag(d->tag, "DROP TYPE"); return drop_types(d, q);
     case AST_OBJECT_DOMAIN: ddl_tag(d->tag, "DROP DOMAIN"); return drop_types(d, q);
-    case AST_OBJECT_EXTENSION: ddl_tag(d->tag, "DROP EXTENSION"); return ddl_drop_extensions(d, q);
     default:
         return ddl_fail(d, -1, ST_FEATURE_NOT_SUPPORTED, "dropping a %s is not supported", ast_object_name(q->kind));
     }

@@ -85,6 +85,8 @@ STATUS ddl_schema_text(Ddl *d, Oid schema, Str *out);
 /* Where a new relation goes, with a lock that keeps the schema. */
 STATUS ddl_creation_schema(Ddl *d, const AstRangeVar *rv, Oid *out_schema);
 STATUS ddl_view_schema(Ddl *d, const AstRangeVar *rv, Oid *out_schema); /* ... of a view */
+/* Likewise for the members of an extension, without a check of privileges. name.p NULL: the first of the search path. */
+STATUS ddl_extension_schema(Ddl *d, Str name, Oid *out_schema);
 /* 42501 "permission denied for schema x". */
 STATUS ddl_may_create_in(Ddl *d, Oid schema);
 STATUS ddl_role(Ddl *d, const AstRoleSpec *spec, Oid *out_role); /* kept */
@@ -257,9 +259,9 @@ STATUS ddl_enable_triggers(Ddl *d, const CatRelation *rel, const AstAlterTableCm
 STATUS ddl_replica_identity(Ddl *d, const CatRelation *rel, const AstReplicaIdentity *q);
 
 /* ddl_extension.c */
-STATUS ddl_find_extension(Ddl *d, Str name, Oid *out); /* 0: there is none */
 STATUS ddl_create_extension(Ddl *d, const AstCreateExtensionStmt *q);
-STATUS ddl_drop_extensions(Ddl *d, const AstDropStmt *q);
+STATUS ddl_update_extension(Ddl *d, const AstAlterExtensionStmt *q);
+STATUS ddl_move_extension(Ddl *d, const AstAlterSchemaStmt *q);
 
 /* ddl_attribute.c */
 STATUS ddl_alter_attributes(Ddl *d, const AstAlterTableStmt *q);

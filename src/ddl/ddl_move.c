@@ -46,6 +46,9 @@ STATUS ddl_set_schema(Ddl *d, const AstAlterSchemaStmt *q)
 {
     const CatRelation *rel = NULL;
     Oid schema;
+    if (q->kind == AST_OBJECT_EXTENSION) {
+        return ddl_move_extension(d, q);
+    }
     if (q->kind == AST_OBJECT_TYPE || q->kind == AST_OBJECT_DOMAIN) {
         bool domain = q->kind == AST_OBJECT_DOMAIN;
         ddl_tag(d->tag, domain ? "ALTER DOMAIN" : "ALTER TYPE");

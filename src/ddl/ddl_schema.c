@@ -246,13 +246,6 @@ static Status object_comment(Ddl *d, const AstCommentStmt *q, Commented *out)
         *out = (Commented){.shared = kinds[i].cat != CAT_SCHEMA, .class_id = kinds[i].class_id, .oid = o.oid};
         return kinds[i].cat == CAT_ROLE ? role_may_comment(d, &o) : ddl_must_own(d, o.oid, o.owner, what, o.name);
     }
-    if (q->kind == AST_OBJECT_EXTENSION) {
-        Str name = AST_CAST(q->object, Name, NAME)->names.items[0];
-        *out = (Commented){.class_id = CLASS_EXTENSION};
-        TRY(ddl_find_extension(d, name, &out->oid));
-        TRY(out->oid != 0 ? ST_OK : ddl_fail(d, -1, ST_UNDEFINED_OBJECT, "extension \"%s\" does not exist", name.p));
-        return ddl_must_own(d, out->oid, OID_ADMIN, "extension", name.p);
-    }
     return ddl_fail(d, -1, ST_FEATURE_NOT_SUPPORTED, "a comment on a %s is not supported", ast_object_name(q->kind));
 }
 

@@ -14,6 +14,7 @@ const ObjectClass *const object_classes[] = {
     &ROUTINE_CLASS,
     &OPERATOR_CLASS,
     &CAST_CLASS,
+    &EXTENSION_CLASS,
     NULL,
 };
 
@@ -37,7 +38,7 @@ const ObjectClass *object_class_of_id(Oid class_id)
     while (*c != NULL && (*c)->class_id != class_id) {
         c++;
     }
-    return *c;
+    return *c != NULL ? *c : extension_member_class(class_id);
 }
 
 const ObjectClass *object_class_of_table(CatTableNo table)

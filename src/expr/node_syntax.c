@@ -5,6 +5,7 @@
 #include "expr/expr_int.h"
 #include "types/jsonb/jsonb.h"
 #include "types/array/array.h"
+#include "types/extensions/hstore/hstore.h"
 #include "types/geometry/geometry.h"
 #include "types/text/collator.h"
 
@@ -311,6 +312,10 @@ Status expr_subscript(const ExprBuilder *b, const Expr *array, bool slice, const
         const ValueType jsonb = value_type_of(OID_JSONB);
         return syntax_call(b, EXPR_SUBSCRIPT, false, k_jsonb_get, &jsonb, args, n + 1, location, out);
     }
+    if (array->type.oid == OID_HSTORE) {
+        const ValueType text = value_type_of(OID_TEXT);
+        return syntax_call(b, EXPR_SUBSCRIPT, false, k_hstore_get, &text, args, n + 1, location, out);
+    }
     if (geometry_part(array->type.oid) != 0) {
         const ValueType part = value_type_of(geometry_part(array->type.oid));
         return syntax_call(b, EXPR_SUBSCRIPT, false, k_geometry_get, &part, args, n + 1, location, out);
@@ -331,6 +336,8 @@ Status expr_store(const ExprBuilder *b, const Expr *array, const Expr *value, bo
     FnKernel *kernel = array->type.oid == OID_JSONB ? k_jsonb_put : slice ? k_array_put_slice : k_array_put;
     if (geometry_part(array->type.oid) != 0) {
         kernel = k_geometry_put;
+    } else if (array->type.oid == OID_HSTORE) {
+        kernel = k_hstore_put;
     }
     return syntax_call(b, EXPR_STORE, slice, kernel, &array->type, args, n + 2, location, out);
 }

@@ -8,6 +8,7 @@
 #include "base/rng.h"
 #include "session/core.h"
 #include "session/resources/sizing.h"
+#include "types/extensions/trigram/trigram.h"
 #include "types/search/config.h"
 
 enum { PATH_NAME_BYTES = 256 };
@@ -103,6 +104,9 @@ void facts_from_settings(Session *s)
     const Str monetary = setting_str(v, SETTING_lc_monetary);
     f->dollar_currency = monetary.len >= 5 && str_eq_ascii_nocase((Str){monetary.p, 5}, STR_LIT("en_US"));
     f->text_search_config = ts_config_of_setting(setting_str(v, SETTING_default_text_search_config));
+    f->trigram_thresholds[TRIGRAM_WHOLE] = setting_real(v, SETTING_pg_trgm_similarity_threshold);
+    f->trigram_thresholds[TRIGRAM_WORD] = setting_real(v, SETTING_pg_trgm_word_similarity_threshold);
+    f->trigram_thresholds[TRIGRAM_STRICT_WORD] = setting_real(v, SETTING_pg_trgm_strict_word_similarity_threshold);
     f->extra_float_digits = (int8_t)setting_i64(v, SETTING_extra_float_digits);
     own->statement_timeout_us = own->automatic ? 0 : ms(s, SETTING_statement_timeout); /* meant for clients */
     own->lock_timeout_us = ms(s, SETTING_lock_timeout);

@@ -206,6 +206,21 @@ static Status describe_cast(SysRow *r, Oid oid)
     return describe_as(r, " to ", OID_REGTYPE, cat_get_oid(&row.values[pg_cast_casttarget]));
 }
 
+/* The rows of pg_opclass and pg_opfamily begin alike. */
+static Status describe_of_method(SysRow *r, const char *word, CatIndexNo by_oid, Oid oid)
+{
+    CatRow row, method;
+    TRY(sys_find(r, by_oid, oid, &row));
+    if (row.values == NULL) {
+        return sys_null(r);
+    }
+    TRY(describe_worded(r, &(Wording){.by_oid = by_oid, pg_opclass_opcname, pg_opclass_opcnamespace, word}, oid));
+    TRY(sys_find(r, pg_am_oid_index, cat_get_oid(&row.values[pg_opclass_opcmethod]), &method));
+    const Str name = method.values != NULL ? cat_get_str(&method.values[pg_am_amname]) : STR_LIT("???");
+    strbuf_printf(&r->text, " for access method %.*s", (int)name.len, name.p);
+    return ST_OK;
+}
+
 static Status describe(SysRow *r, Oid class_id, Oid oid, int32_t sub)
 {
     CatTableNo table = cat_table_number(class_id);
@@ -214,6 +229,8 @@ static Status describe(SysRow *r, Oid class_id, Oid oid, int32_t sub)
     case CAT_pg_proc: return describe_as(r, "function ", OID_REGPROCEDURE, oid);
     case CAT_pg_operator: return describe_as(r, "operator ", OID_REGOPERATOR, oid);
     case CAT_pg_cast: return describe_cast(r, oid);
+    case CAT_pg_opclass: return describe_of_method(r, "operator class", pg_opclass_oid_index, oid);
+    case CAT_pg_opfamily: return describe_of_method(r, "operator family", pg_opfamily_oid_index, oid);
     case CAT_pg_type: strbuf_puts(&r->text, "type "); return sys_put_type(r, oid, &r->text);
     case CAT_pg_constraint: return describe_constraint(r, oid);
     case CAT_pg_attrdef: return describe_default(r, oid);

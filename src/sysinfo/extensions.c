@@ -1,24 +1,8 @@
 /*
- * sysinfo/extensions.c: the list of extensions, and the rows of pg_available_extensions and its versions.
+ * sysinfo/extensions.c: the rows of pg_available_extensions and its versions.
  */
-#include "sysinfo/extensions.h"
-
 #include "sysinfo/sysinfo_int.h"
-
-static const SysExtension extensions[] = {
-    {"pg_stat_statements", "1.10", "statistics of the planning and execution of statements", false},
-    {"plpgsql", "1.0", "PL/pgSQL procedural language", true},
-};
-
-const SysExtension *sysinfo_extension(Str name)
-{
-    for (size_t i = 0; i < ARRAY_LEN(extensions); i++) {
-        if (str_eq(name, str_from(extensions[i].name))) {
-            return &extensions[i];
-        }
-    }
-    return NULL;
-}
+#include "types/extensions/extension.h"
 
 static StrView view_of(const char *text)
 {
@@ -28,7 +12,8 @@ static StrView view_of(const char *text)
 static Status available(FnCtx *fx, SrfState *state, const void *const *values)
 {
     (void)values;
-    for (const SysExtension *x = extensions; x < extensions + ARRAY_LEN(extensions); x++) {
+    for (size_t i = 0; i < EXTENSION_COUNT; i++) {
+        const Extension *x = extensions[i];
         const StrView name = view_of(x->name), version = view_of(x->version), comment = view_of(x->comment);
         TRY(srf_add(fx, state, (const void *[]){&name, &version, &comment}));
     }
@@ -37,15 +22,16 @@ static Status available(FnCtx *fx, SrfState *state, const void *const *values)
 
 static Status available_versions(FnCtx *fx, SrfState *state, const void *const *values)
 {
-    const uint8_t needs_superuser = 1, is_relocatable = 0;
+    const uint8_t needs_superuser = 1;
     const StrView schema = view_of("pg_catalog");
     (void)values;
-    for (const SysExtension *x = extensions; x < extensions + ARRAY_LEN(extensions); x++) {
+    for (size_t i = 0; i < EXTENSION_COUNT; i++) {
+        const Extension *x = extensions[i];
         const StrView name = view_of(x->name), version = view_of(x->version), comment = view_of(x->comment);
-        const uint8_t is_trusted = x->is_trusted;
+        const uint8_t is_trusted = x->is_trusted, is_relocatable = !x->is_resident;
         TRY(srf_add(fx, state,
-                    (const void *[]){&name, &version, &needs_superuser, &is_trusted, &is_relocatable, &schema, NULL,
-                                     &comment}));
+                    (const void *[]){&name, &version, &needs_superuser, &is_trusted, &is_relocatable,
+                                     x->is_resident ? &schema : NULL, NULL, &comment}));
     }
     return ST_OK;
 }

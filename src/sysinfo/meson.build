@@ -12,6 +12,7 @@ sysinfo_sources = files(
   'index_upkeep.c',
   'names.c',
   'notify.c',
+  'page_statistics.c',
   'privilege.c',
   'random.c',
   'register.c',

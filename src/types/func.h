@@ -78,6 +78,7 @@ typedef struct SessionFacts {
     bool dollar_currency;      /* lc_monetary is en_US; otherwise C, whose symbol is a blank */
     int8_t extra_float_digits; /* -15..3 */
     Oid text_search_config;    /* default_text_search_config; 0 = it names none */
+    double trigram_thresholds[3]; /* the settings of pg_trgm, by TrigramMeasure */
     int64_t transaction_us;    /* now(): microseconds since 2000-01-01 UTC */
     int64_t statement_us;
     const NameHooks *names;

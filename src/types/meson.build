@@ -132,3 +132,9 @@ types_sources += custom_target(
   output: 'stop_words.h',
   command: [python, files('../../tools/gen_stop_words.py'), '/usr/share/postgresql/15/tsearch_data', '@OUTPUT@'],
 )
+
+subdir('extensions')
+types_sources += custom_target(
+  output: 'unaccent_rules.h',
+  command: [python, files('../../tools/gen_unaccent.py'), '/usr/share/postgresql/15/tsearch_data/unaccent.rules', '@OUTPUT@'],
+)

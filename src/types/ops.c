@@ -3,6 +3,7 @@
  */
 #include "types/ops.h"
 
+#include "types/extensions/extension.h"
 #include "types/geometry/geometry.h"
 #include "types/jsonb/path.h"
 #include "types/macaddr.h"
@@ -34,6 +35,6 @@ const TypeOps *type_ops(Oid oid)
     case OID_TSTZMULTIRANGE: return &MULTIRANGE_OPS;
     case OID_TSVECTOR: return &TSVECTOR_OPS;
     case OID_TSQUERY: return &TSQUERY_OPS;
-    default: return NULL;
+    default: return oid_is_of_extension(oid) ? extension_type_ops(oid) : NULL;
     }
 }

@@ -5,6 +5,7 @@
 
 #include <stdio.h>
 
+#include "types/extensions/extension.h"
 #include "types/func.h"
 #include "types/kernels.h"
 #include "types/range/range.h"
@@ -119,6 +120,12 @@ static const void *row_by_oid(const void *rows, uint32_t count, size_t bytes, Oi
     return NULL;
 }
 
+/* In the table of built-in rows, or in the list of the extension whose block has the OID. */
+#define ROW_BY_OID(table, list, oid)                                                                                   \
+    (LIKELY((oid) < OID_EXTENSION_FIRST)                                                                               \
+         ? row_by_oid(table##_rows, table##_row_count, sizeof *table##_rows, oid)                                      \
+         : row_by_oid(extension_of(oid)->list, extension_of(oid)->n_##list, sizeof *table##_rows, oid))
+
 /* What all enums have in common, and all their arrays. */
 static const TypeRow enum_row = {.name = "enum",
                                  .phys = P_STR,
@@ -157,24 +164,26 @@ const TypeRow *type_by_oid(Oid oid)
     if (oid >= OID_ENUM_FIRST) {
         return type_is_enum(oid) ? &enum_row : &enum_array_row;
     }
-    return row_by_oid(type_rows, type_row_count, sizeof(TypeRow), oid);
+    return ROW_BY_OID(type, types, oid);
 }
 const FnRow *fn_by_oid(Oid oid)
 {
-    return row_by_oid(fn_rows, fn_row_count, sizeof(FnRow), oid);
+    const FnRow *row = ROW_BY_OID(fn, functions, oid);
+    return row == NULL || !oid_is_of_extension(oid) || row->language == 'i' ? row : NULL;
 }
 const OperRow *oper_by_oid(Oid oid)
 {
-    return row_by_oid(oper_rows, oper_row_count, sizeof(OperRow), oid);
+    const OperRow *row = ROW_BY_OID(oper, operators, oid);
+    return row == NULL || !oid_is_of_extension(oid) || fn_by_oid(row->fn) != NULL ? row : NULL;
 }
 const AggRow *agg_row(Oid fn)
 {
-    return row_by_oid(agg_rows, agg_row_count, sizeof(AggRow), fn);
+    return ROW_BY_OID(agg, aggregates, fn);
 }
 
 const OpclassRow *opclass_by_oid(Oid oid)
 {
-    return row_by_oid(opclass_rows, opclass_row_count, sizeof(OpclassRow), oid);
+    return ROW_BY_OID(opclass, classes, oid);
 }
 
 const CollationRow *collation_by_oid(Oid oid)
@@ -294,13 +303,15 @@ bool opclass_orders(const OpclassRow *opclass, Oid type)
 bool opclass_orders_bytes(Oid opclass)
 {
     enum { TEXT_PATTERN_OPS = 4217, BPCHAR_PATTERN_OPS = 4219 };
-    return opclass >= TEXT_PATTERN_OPS && opclass <= BPCHAR_PATTERN_OPS;
+    return (opclass >= TEXT_PATTERN_OPS && opclass <= BPCHAR_PATTERN_OPS) || opclass == OID_CITEXT_PATTERN_OPS;
 }
 
 const OpclassRow *opclass_default(Oid type, Oid method)
 {
-    for (uint32_t i = 0; i < opclass_row_count; i++) {
-        const OpclassRow *row = &opclass_rows[i];
+    const Extension *x = extension_of(type);
+    const OpclassRow *rows = x->n_types > 0 ? x->classes : opclass_rows;
+    for (uint32_t i = 0; i < (x->n_types > 0 ? x->n_classes : opclass_row_count); i++) {
+        const OpclassRow *row = &rows[i];
         if (row->type == type && row->method == method && row->is_default) {
             return row;
         }
@@ -332,13 +343,15 @@ static int amop_cmp(const AmopRow *row, Oid family, Oid left, Oid right, int str
 
 Oid amop_operator(Oid family, Oid left, Oid right, int strategy)
 {
+    const bool is_built_in = !oid_is_of_extension(family);
+    const AmopRow *rows = is_built_in ? amop_rows : extension_of(family)->amops;
     uint32_t low = 0;
-    uint32_t high = amop_row_count;
+    uint32_t high = is_built_in ? amop_row_count : extension_of(family)->n_amops;
     while (low < high) {
         uint32_t mid = low + (high - low) / 2;
-        int c = amop_cmp(&amop_rows[mid], family, left, right, strategy);
+        int c = amop_cmp(&rows[mid], family, left, right, strategy);
         if (c == 0) {
-            return amop_rows[mid].operator;
+            return rows[mid].operator;
         }
         low = c < 0 ? mid + 1 : low;
         high = c < 0 ? high : mid;
@@ -373,6 +386,12 @@ const CastRow *cast_find(Oid source, Oid target)
     for (uint32_t i = 0; i < n; i++) {
         if (cast_rows[first + i].target == target) {
             return &cast_rows[first + i];
+        }
+    }
+    const Extension *x = extension_of(oid_is_of_extension(source) ? source : target);
+    for (uint32_t i = 0; i < x->n_casts; i++) {
+        if (x->casts[i].source == source && x->casts[i].target == target) {
+            return &x->casts[i];
         }
     }
     return NULL;
@@ -485,6 +504,11 @@ void registry_done(Registry *r)
 void registry_add_srfs(Registry *r, const SrfDef *defs, uint32_t n)
 {
     for (uint32_t i = 0; i < n; i++) {
+        if (oid_is_of_extension(defs[i].fn)) {
+            ASSERT(r->n_extension_srfs < ARRAY_LEN(r->extension_srfs));
+            r->extension_srfs[r->n_extension_srfs++] = &defs[i];
+            continue;
+        }
         const FnRow *row = fn_by_oid(defs[i].fn);
         ASSERT(row != NULL);
         r->fn_srfs[row - fn_rows] = &defs[i];

@@ -158,7 +158,7 @@ extern const uint32_t collation_row_count;
 
 /*
  * NULL = there is none, or only the catalog knows it. All enums share a row and so do their arrays: its oid, elem and array are 0, see type_element
- * and type_array.
+ * and type_array. The objects of extensions are found too (extensions/extension.h), but for functions in SQL and their operators.
  */
 const TypeRow *type_by_oid(Oid oid);
 const TypeRow *type_by_name(Str name); /* pg_catalog's own names ("int4", "_int4"), not SQL's ("integer") */
@@ -199,6 +199,8 @@ typedef struct Registry {
     const KernelDef **by_src;     /* all kernels, in an open-addressing table by their `src` */
     size_t src_capacity, src_count;
     const SrfDef *routine_srf; /* of users' routines that return sets; NULL = they cannot run */
+    const SrfDef *extension_srfs[8]; /* those that modules above have for functions of extensions */
+    uint32_t n_extension_srfs;
 } Registry;
 
 /* Joins facts with the kernels of this module. */

@@ -5,6 +5,7 @@
 
 #include "types/array/array.h"
 #include "types/datetime/datetime.h"
+#include "types/extensions/extension.h"
 #include "types/kernels.h"
 #include "types/numeric/num_kernels.h"
 #include "types/srf_rows.h"
@@ -431,6 +432,14 @@ uint32_t srf_columns(const FnCall *call, ValueType *out_types, Str *out_names, u
 
 const SrfDef *srf_find(const Registry *r, Oid fn)
 {
+    if (oid_is_of_extension(fn)) {
+        for (uint32_t i = 0; i < r->n_extension_srfs; i++) {
+            if (r->extension_srfs[i]->fn == fn) {
+                return r->extension_srfs[i];
+            }
+        }
+        return extension_srf(fn);
+    }
     const FnRow *row = fn_by_oid(fn);
     if (row != NULL && r->fn_srfs[row - fn_rows] != NULL) {
         return r->fn_srfs[row - fn_rows];

@@ -14,5 +14,6 @@ fuzzers = files(
   'plpgsql_fuzz_body.c',
   'session_fuzz_statements.c',
   'settings_fuzz_conf.c',
+  'types_fuzz_extensions.c',
   'types_fuzz_input.c',
 )

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "types/extensions/extension.h"
 #include "types/func.h"
 #include "types/jsonb/path.h"
 #include "types/geometry/geometry.h"
@@ -21,7 +22,8 @@ static const Oid types[] = {
     OID_TIMESTAMPTZ, OID_INTERVAL,  OID_INT4_ARRAY,     OID_TEXT_ARRAY,   OID_NUMERIC_ARRAY, OID_REGCLASS,
     OID_ACLITEM,     OID_JSON,      OID_INET,           OID_CIDR,         OID_FLOAT8_ARRAY,  OID_NAME_ARRAY,
     OID_BIT,         OID_VARBIT,    OID_JSONB,          OID_JSONPATH,     OID_INT4RANGE,     OID_NUMRANGE,
-    OID_DATERANGE,   OID_TSTZRANGE, OID_INT8MULTIRANGE, OID_NUMMULTIRANGE, OID_TSVECTOR,      OID_TSQUERY};
+    OID_DATERANGE,   OID_TSTZRANGE, OID_INT8MULTIRANGE, OID_NUMMULTIRANGE, OID_TSVECTOR,      OID_TSQUERY,
+    OID_CITEXT,      OID_HSTORE,    OID_LTREE,          OID_LQUERY,       OID_LTXTQUERY};
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -5,6 +5,7 @@
  * the first ones made. An INSERT begins with NULL.
  */
 #include "bind/modify/modify_int.h"
+#include "types/extensions/extension.h"
 #include "types/geometry/geometry.h"
 
 /* One assignment, from the column down to the part. */
@@ -51,6 +52,8 @@ static Status into_array(const Descent *d, uint32_t at, const char *name, const 
     part.domain = type_is_composite_or_array(type) ? type->domain : 0;
     if (geometry_part(type->oid) != 0) {
         part = value_type_of(geometry_part(type->oid));
+    } else if (type->oid == OID_HSTORE) {
+        part = value_type_of(OID_TEXT);
     } else if (!place.slice && type->oid != OID_JSONB) {
         TRY(bind_value_type(b, type_element(type->oid), type->typmod, &part));
         TRY(type_is_composite_or_array(type) ? bind_counterpart(b, type, &part.domain) : ST_OK);

@@ -5,6 +5,7 @@
 
 #include "base/try.h"
 #include "catalog/method/method.h"
+#include "types/extensions/index_classes.h"
 
 /* ---- code ---- */
 
@@ -16,10 +17,16 @@ typedef struct NamedClass {
 /* Every other class of a type with an order is INDEX_CLASS_SCALAR: those of hash, brin, btree_gin and btree_gist. */
 static const NamedClass classes[] = {
     {"gin", "array_ops", &INDEX_CLASS_ARRAY},
+    {"gin", "gin_hstore_ops", &INDEX_CLASS_JSONB},
+    {"gin", "gin_trgm_ops", &INDEX_CLASS_TRIGRAM},
     {"gin", "jsonb_ops", &INDEX_CLASS_JSONB},
     {"gin", "jsonb_path_ops", &INDEX_CLASS_JSONB_PATH},
     {"gin", "tsvector_ops", &INDEX_CLASS_TSVECTOR},
     {"gist", "box_ops", &INDEX_CLASS_BOX},
+    {"gist", "gist__ltree_ops", &INDEX_CLASS_LTREE_ARRAY},
+    {"gist", "gist_hstore_ops", &INDEX_CLASS_JSONB},
+    {"gist", "gist_ltree_ops", &INDEX_CLASS_LTREE},
+    {"gist", "gist_trgm_ops", &INDEX_CLASS_TRIGRAM},
     {"gist", "inet_ops", &INDEX_CLASS_INET},
     {"gist", "multirange_ops", &INDEX_CLASS_RANGE},
     {"gist", "point_ops", &INDEX_CLASS_POINT},

@@ -9,6 +9,7 @@
 #include "catalog/salvage/salvage_int.h"
 #include "catalog/upgrade/upgrade_int.h"
 #include "txn/salvage.h"
+#include "types/extensions/extension.h"
 
 typedef struct Copy {
     CatSalvage *salvage;
@@ -50,7 +51,7 @@ static Status is_duplicate(Ctx *cx, Copy *copy, const HeapValue *row, bool *out_
 
 static void note_oid(CatSalvage *s, Oid oid)
 {
-    oid = oid >= OID_ENUM_FIRST ? oid - OID_ENUM_FIRST : oid;
+    oid = oid >= OID_ENUM_FIRST ? oid - OID_ENUM_FIRST : oid_is_of_extension(oid) ? 0 : oid;
     s->highest_oid = oid > s->highest_oid ? oid : s->highest_oid;
 }
 

@@ -4,6 +4,7 @@
 #include "ddl/routine/routine_ddl.h"
 #include "parse/parse.h"
 #include "session/routine.h"
+#include "types/extensions/extension.h"
 #include "types/srf.h"
 
 enum { OID_EVENT_TRIGGER_TYPE = 3838, DEFAULT_ROWS = 1000, COST_OF_KERNEL = 1, COST_OF_BODY = 100 };
@@ -127,13 +128,19 @@ static bool fits_kernel(const UserFn *u, const FnRow *built_in)
     return fits;
 }
 
-/* A kernel trusts its arguments, so the function must be declared like one of those that have it. */
+/*
+ * A kernel trusts its arguments, so the function must be declared like one of those that have it: the built-in ones, or
+ * those of the extension that it belongs to.
+ */
 static Status check_internal(Ddl *d, const HeapValue *row)
 {
+    const Extension *x = extension_of(cat_get_oid(&row[pg_proc_oid]));
+    const FnRow *known = x->n_functions > 0 ? x->functions : fn_rows;
+    const uint32_t n_known = x->n_functions > 0 ? x->n_functions : fn_row_count;
     const UserFn *u = NULL;
     bool is_known = false;
     TRY(catalog_routine_of_row(d->cx, d->v, row, &u));
-    for (const FnRow *fn = fn_rows; fn < fn_rows + fn_row_count; fn++) {
+    for (const FnRow *fn = known; fn < known + n_known; fn++) {
         const bool has_it = strcmp(fn->src, u->row.src) == 0;
         if (has_it && fits_kernel(u, fn) && !u->switches_context && u->row.kind == 'f') {
             return ST_OK;
@@ -218,9 +225,6 @@ Status ddl_alter_function(Ddl *d, const AstAlterFunctionStmt *q)
         const char *name = routine_name_text(d, &q->function->name);
         return name != NULL ? ddl_fail(d, -1, ST_WRONG_OBJECT_TYPE, "\"%s\" is an aggregate function", name)
                             : ST_OUT_OF_MEMORY;
-    }
-    if (fn_by_oid(oid) != NULL) {
-        return ddl_unsupported(d, -1, "changing the options of an extension's function");
     }
     TRY(routine_may_redefine(d, row.values));
     memcpy(now, row.values, (pg_proc_proacl + 1) * sizeof *now);

@@ -8,6 +8,7 @@
 #include "types/io.h"
 #include "types/json/json.h"
 #include "types/array/record.h"
+#include "types/extensions/hstore/hstore.h"
 
 #include <stdio.h>
 
@@ -107,6 +108,9 @@ Status json_put_value(FnCtx *fx, const ValueType *t, const void *v, bool pretty,
         return err_set(fx->cx->err, ST_STATEMENT_TOO_COMPLEX, NULL);
     }
     TRY(ctx_work(fx->cx, 64));
+    if (t->oid == OID_HSTORE) {
+        return hstore_put_json(fx->cx, strview_str(v), false, out);
+    }
     if (t->oid == OID_BOOL) {
         strbuf_puts(out, *(const uint8_t *)v ? "true" : "false");
         return ST_OK;

@@ -1,0 +1,119 @@
+/*
+ * sysinfo/page_statistics.c: the functions of the extension pgstattuple, over the figures of access/usage.h.
+ */
+#include <math.h>
+
+#include "access/usage.h"
+#include "storage/page.h"
+#include "sysinfo/sysinfo_int.h"
+#include "types/extensions/extension.h"
+
+/* The table that has the relation's storage, locked, and that storage. The caller releases *out_table. */
+static Status open_storage(const SysRow *r, const void *argument, bool needs_index, CatRelation **out_table,
+                           StoreObject **out_object)
+{
+    const ValueType regclass = value_type_of(OID_REGCLASS);
+    CatRelation *rel = NULL;
+    Oid oid = 0;
+    if (r->fx->call->args[0].oid == OID_TEXT) {
+        TRY(type_in(r->fx, &regclass, strview_str(argument), r->fx->arena, &oid));
+    } else {
+        oid = *(const Oid *)argument;
+    }
+    Status st = catalog_relation(r->cx, r->view, oid, &rel);
+    if (st == ST_OK) {
+        const Oid table = rel->index_of != 0 ? rel->index_of : oid;
+        catalog_release(rel);
+        st = catalog_open_oid(r->cx, r->view, table, LOCK_ACCESS_SHARE, &rel);
+    }
+    if (st != ST_OK) {
+        return st == ST_UNDEFINED_TABLE ? err_set(r->cx->err, st, "could not open relation with OID %u", oid) : st;
+    }
+    *out_table = rel;
+    *out_object = rel->oid == oid && rel->table != NULL && !needs_index ? txn_table_object(rel->table) : NULL;
+    for (unsigned i = 0; i < rel->n_indexes; i++) {
+        if (rel->indexes[i].oid == oid && rel->indexes[i].tree != NULL) {
+            *out_object = btree_object(rel->indexes[i].tree);
+        }
+    }
+    return *out_object != NULL ? ST_OK
+                               : err_set(r->cx->err, ST_WRONG_OBJECT_TYPE, "relation \"%s\" %s", rel->name,
+                                         needs_index ? "is not a btree index" : "has no storage");
+}
+
+static Status usage_of(FnCtx *fx, const void *argument, bool needs_index, PageUsage *out)
+{
+    SysRow r;
+    CatRelation *table = NULL;
+    StoreObject *object = NULL;
+    *out = (PageUsage){0};
+    TRY(sys_begin(fx, &r));
+    Status st = open_storage(&r, argument, needs_index, &table, &object);
+    st = st == ST_OK ? page_usage(fx->cx, object, out) : st;
+    catalog_release(table);
+    return st;
+}
+
+/* To two decimals. */
+static double percent(uint64_t part, uint64_t whole, double of_nothing)
+{
+    return whole > 0 ? round(1e4 * (double)part / (double)whole) / 100 : of_nothing;
+}
+
+static Status add_table_row(FnCtx *fx, SrfState *state, const void *argument, bool tells_scanned)
+{
+    PageUsage u;
+    TRY(usage_of(fx, argument, false, &u));
+    const uint64_t bytes = u.pages * PAGE_BYTES;
+    const double scanned = percent(bytes, bytes, 0), live = percent(u.live_bytes, bytes, 0);
+    const double dead = percent(u.dead_bytes, bytes, 0), unused = percent(u.free_bytes, bytes, 0);
+    const void *row[] = {&bytes,  &scanned,      &u.live, &u.live_bytes, &live,
+                         &u.dead, &u.dead_bytes, &dead,   &u.free_bytes, &unused};
+    row[1] = tells_scanned ? &scanned : (const void *)&bytes;
+    return srf_add(fx, state, row + !tells_scanned);
+}
+
+static Status table_rows(FnCtx *fx, SrfState *state, const void *const *values)
+{
+    return add_table_row(fx, state, values[0], false);
+}
+
+/* It reads all pages too. */
+static Status approximate_rows(FnCtx *fx, SrfState *state, const void *const *values)
+{
+    return add_table_row(fx, state, values[0], true);
+}
+
+static Status index_rows(FnCtx *fx, SrfState *state, const void *const *values)
+{
+    const int32_t version = 4; /* of PostgreSQL's B-trees, which tools may test for */
+    PageUsage u;
+    TRY(usage_of(fx, values[0], true, &u));
+    const uint64_t bytes = u.pages * PAGE_BYTES, root = u.root_ordinal;
+    const double density = percent(u.leaf_bytes - u.leaf_free_bytes, u.leaf_bytes, (double)NAN);
+    const double fragmentation = percent(u.scattered_leaves, u.leaf_pages, (double)NAN);
+    return srf_add(fx, state,
+                   (const void *[]){&version, &u.root_level, &bytes, &root, &u.inner_pages, &u.leaf_pages,
+                                    &u.empty_leaves, &u.free_pages, &density, &fragmentation});
+}
+
+SYS_FN(relation_pages)
+{
+    CatRelation *table = NULL;
+    StoreObject *object = NULL;
+    const Status st = open_storage(r, r->args[0], false, &table, &object);
+    r->value.i64 = st == ST_OK ? object_page_count(object) : 0;
+    catalog_release(table);
+    return st;
+}
+
+#define FUNCTION_OID(n) EXTENSION_OID(EXTENSION_PGSTATTUPLE, BLOCK_FUNCTIONS + (n))
+
+static const KernelDef kernels[] = {SYS("pg_relpages", relation_pages)};
+static const SrfDef srfs[] = {
+    {.fn = FUNCTION_OID(0), .rows = table_rows},       {.fn = FUNCTION_OID(1), .rows = table_rows},
+    {.fn = FUNCTION_OID(2), .rows = approximate_rows}, {.fn = FUNCTION_OID(3), .rows = index_rows},
+    {.fn = FUNCTION_OID(4), .rows = index_rows},
+};
+const SysList sys_page_statistics_list = {
+    .kernels = kernels, .n_kernels = ARRAY_LEN(kernels), .srfs = srfs, .n_srfs = ARRAY_LEN(srfs)};

@@ -1,0 +1,35 @@
+/*
+ * types/extensions/hstore/hstore.h: hstore: a set of keys with a text or NULL for each.
+ *
+ * Key idea: a value is stored as a jsonb object (jsonb.h) whose members are strings or null. jsonb sorts keys as hstore
+ * shows them, by length and then by bytes, and its kernels serve for look-up, containment, merging and deletion.
+ */
+#ifndef RDB_TYPES_EXTENSIONS_HSTORE_H
+#define RDB_TYPES_EXTENSIONS_HSTORE_H
+
+#include "types/extensions/extension.h"
+#include "types/jsonb/jsonb.h"
+
+extern const TypeOps HSTORE_OPS;
+
+/* The text of a member's value; p is NULL for NULL, and for a member that is missing. */
+static inline Str hstore_text(Str member)
+{
+    return member.p != NULL && jsonb_form(member) == JSONB_STRING ? jsonb_string(member) : (Str){NULL, 0};
+}
+
+/* Adds a pair; value.p NULL is NULL. A key whose p is NULL fails with 22004. */
+STATUS hstore_add(FnCtx *fx, JsonbMembers *m, Str key, Str value);
+/* The hstore of the pairs, in fx->arena. Of equal keys the first counts. */
+STATUS hstore_make(FnCtx *fx, JsonbMembers *m, Str *out);
+/* Appends it as a json object. `is_loose`: t, f and what looks like a number lose their quotes. */
+STATUS hstore_put_json(Ctx *cx, Str value, bool is_loose, StrBuf *out);
+
+/* For syntax: h[key], and the hstore that an assignment to it makes, from the hstore, the value and the key. */
+FnKernel k_hstore_get;
+FnKernel k_hstore_put;
+
+Status hstore_values_rows(FnCtx *fx, SrfState *state, const void *const *values);
+Status hstore_each_rows(FnCtx *fx, SrfState *state, const void *const *values);
+
+#endif

@@ -1,0 +1,156 @@
+/*
+ * types/extensions/ltree/ltxtquery.c: ltxtquery: words joined by &, | and !, which may stand anywhere in a path.
+ *
+ * Neither parentheses nor operators nest deeper than LTXTQUERY_DEPTH_MAX, which bounds every recursion here.
+ */
+#include "os/thread.h"
+#include "types/extensions/ltree/ltree.h"
+#include "types/text/text_format.h"
+
+static Status check_depth(Ctx *cx, unsigned depth)
+{
+    return depth <= LTXTQUERY_DEPTH_MAX && os_stack_ok(OS_STACK_RESERVE)
+               ? ST_OK
+               : err_set(cx->err, ST_STATEMENT_TOO_COMPLEX, NULL);
+}
+
+/* ---- text ---- */
+
+typedef struct Parser {
+    LtreeScanner s;
+    StrBuf out;
+    unsigned nesting;
+} Parser;
+
+static bool accept(Parser *p, char c)
+{
+    while (p->s.rest.len > 0 && ascii_space(p->s.rest.p[0])) {
+        p->s.rest = (Str){p->s.rest.p + 1, p->s.rest.len - 1};
+    }
+    return ltree_accept(&p->s, c);
+}
+
+static Status parse_chain(Parser *p, char op, unsigned *out_height);
+
+static Status parse_operand(Parser *p, unsigned *out_height)
+{
+    TRY(check_depth(p->s.cx, ++p->nesting));
+    if (accept(p, '!')) {
+        strbuf_puts(&p->out, "! ");
+        TRY(parse_operand(p, out_height));
+        ++*out_height;
+    } else if (accept(p, '(')) {
+        TRY(parse_chain(p, '|', out_height));
+        TRY(accept(p, ')') ? ST_OK : ltree_syntax_error(&p->s));
+    } else {
+        TRY(ltree_scan_word(&p->s, &p->out));
+        strbuf_putc(&p->out, ' ');
+        *out_height = 0;
+    }
+    p->nesting--;
+    return check_depth(p->s.cx, *out_height);
+}
+
+/* Operands joined by `op`, which groups to the left: so all of its occurrences go before the first operand. */
+static Status parse_chain(Parser *p, char op, unsigned *out_height)
+{
+    const size_t start = p->out.len;
+    size_t n = 0;
+    *out_height = 0;
+    do {
+        unsigned height = 0;
+        TRY(op == '|' ? parse_chain(p, '&', &height) : parse_operand(p, &height));
+        *out_height = (height > *out_height ? height : *out_height) + (n++ > 0);
+        TRY(check_depth(p->s.cx, *out_height));
+    } while (accept(p, op));
+    const size_t len = p->out.len - start, room = 2 * (n - 1);
+    for (size_t i = 0; i < room; i++) {
+        strbuf_putc(&p->out, ' ');
+    }
+    if (room == 0 || p->out.failed) {
+        return ST_OK;
+    }
+    memmove(p->out.p + start + room, p->out.p + start, len);
+    for (size_t i = 0; i < room; i++) {
+        p->out.p[start + i] = i % 2 == 0 ? op : (char)' ';
+    }
+    return ctx_work(p->s.cx, len);
+}
+
+static Status input(FnCtx *fx, const ValueType *t, Str text, Arena *heap, void *out)
+{
+    (void)t;
+    Parser p = {.s = {fx->cx, "ltxtquery", text, text}};
+    unsigned height = 0;
+    TRY(check_utf8(fx->cx->err, text));
+    strbuf_init(&p.out, fx->cx->budget);
+    Status st = parse_chain(&p, '|', &height);
+    st = st == ST_OK && p.s.rest.len > 0 ? ltree_syntax_error(&p.s) : st;
+    if (st == ST_OK && (p.out.failed || !heap_str(heap, p.out.p, p.out.len, out))) {
+        st = ctx_nomem(fx->cx, p.out.len);
+    }
+    strbuf_done(&p.out);
+    return st;
+}
+
+static bool is_operator(char c)
+{
+    return c == '&' || c == '|' || c == '!';
+}
+
+/* Takes one operand off the stored text. An OR inside another operator gets parentheses, unless it `stands_alone`. */
+static Status put_operand(Ctx *cx, Str *io, bool stands_alone, StrBuf *out)
+{
+    const Str token = ltree_take(io, ' ');
+    const char op = token.p[0];
+    if (!is_operator(op)) {
+        strbuf_append(out, token.p, token.len);
+        return ctx_work(cx, token.len);
+    }
+    const bool is_enclosed = op == '!' ? is_operator(io->p[0]) : op == '|' && !stands_alone;
+    TRY(check_depth(cx, 0));
+    strbuf_puts(out, op == '!' ? "!" : "");
+    strbuf_puts(out, is_enclosed ? "( " : "");
+    TRY(put_operand(cx, io, op == '!', out));
+    if (op != '!') {
+        strbuf_printf(out, " %c ", op);
+        TRY(put_operand(cx, io, false, out));
+    }
+    strbuf_puts(out, is_enclosed ? " )" : "");
+    return ST_OK;
+}
+
+static Status output(FnCtx *fx, const ValueType *t, const void *value, StrBuf *sb)
+{
+    (void)t;
+    Str rest = strview_str(value);
+    return put_operand(fx->cx, &rest, true, sb);
+}
+
+const TypeOps LTXTQUERY_OPS = {.in = input, .recv = versioned_text_recv, .out = output, .send = versioned_text_send};
+
+/* ---- matching ---- */
+
+static Status evaluate(Ctx *cx, Str *io, Str path, bool *out)
+{
+    const Str token = ltree_take(io, ' ');
+    bool left = false, right = false;
+    if (!is_operator(token.p[0])) {
+        for (*out = false; !*out && path.len > 0;) {
+            const Str label = ltree_take(&path, '.');
+            *out = ltree_word_matches(token, label);
+            TRY(ctx_work(cx, token.len + label.len));
+        }
+        return ST_OK;
+    }
+    TRY(check_depth(cx, 0));
+    TRY(evaluate(cx, io, path, &left));
+    TRY(token.p[0] != '!' ? evaluate(cx, io, path, &right) : ST_OK);
+    *out = token.p[0] == '!' ? !left : token.p[0] == '&' ? left && right : left || right;
+    return ST_OK;
+}
+
+Status ltxtquery_matches(RowCall *r, Str query, Str path, bool *out)
+{
+    return evaluate(r->cx, &query, path, out);
+}

@@ -1,0 +1,39 @@
+/*
+ * types/extensions/pgcrypto/pgcrypto.h: hashes and ciphers for the files of pgcrypto and for uuid-ossp. Private.
+ *
+ * OpenSSL does the work. Long inputs go to it in pieces, with a poll after each. Every failure clears OpenSSL's queue of
+ * errors, which the thread shares with TLS.
+ */
+#ifndef RDB_TYPES_EXTENSIONS_PGCRYPTO_H
+#define RDB_TYPES_EXTENSIONS_PGCRYPTO_H
+
+#include "types/extensions/row.h"
+#include "types/srf.h"
+
+enum { DIGEST_BYTES_MAX = 64, CIPHER_KEY_BYTES_MAX = 56, CIPHER_BLOCK_BYTES_MAX = 16 };
+
+typedef struct Digest {
+    char bytes[DIGEST_BYTES_MAX];
+    unsigned len;
+} Digest;
+
+/* The hash of the parts, one after the other. Fails with 22023 if OpenSSL lacks the algorithm. */
+STATUS digest_of(Ctx *cx, const char *algorithm, const Str *parts, size_t n, Digest *out);
+
+typedef struct CipherRun {
+    const char *name; /* OpenSSL's, such as "AES-128-CBC" */
+    bool encrypts;
+    bool pads; /* as PKCS #7 */
+    Str key;   /* of a length that the cipher takes */
+    Str iv;    /* cut or filled with zeros to the length of a block */
+} CipherRun;
+/* The result is in r->arena. Fails with 39000 for a cipher that cannot be loaded, or for bad padding. */
+STATUS cipher_run(RowCall *r, const CipherRun *run, Str data, Str *out);
+
+/* 39000 (external_routine_invocation_exception), which pgcrypto uses for nearly all failures. */
+Status crypto_fail(Ctx *cx, const char *message);
+
+/* armor.c */
+Status armor_headers_rows(FnCtx *fx, SrfState *state, const void *const *values);
+
+#endif

@@ -1,0 +1,90 @@
+/*
+ * types/extensions/table.c: the table of extensions.
+ */
+#include "types/extensions/extension.h"
+
+extern const Extension pgcrypto_extension, uuid_ossp_extension, pg_trgm_extension, citext_extension, hstore_extension,
+    ltree_extension, unaccent_extension, fuzzystrmatch_extension, btree_gin_extension, btree_gist_extension,
+    pgstattuple_extension;
+
+static const Extension plpgsql = {.name = "plpgsql",
+                                  .version = "1.0",
+                                  .comment = "PL/pgSQL procedural language",
+                                  .is_trusted = true,
+                                  .is_resident = true};
+static const Extension pg_stat_statements = {.name = "pg_stat_statements",
+                                             .version = "1.10",
+                                             .comment = "statistics of the planning and execution of statements",
+                                             .is_resident = true};
+
+const Extension *const extensions[EXTENSION_COUNT] = {
+    [EXTENSION_PLPGSQL] = &plpgsql,
+    [EXTENSION_PG_STAT_STATEMENTS] = &pg_stat_statements,
+    [EXTENSION_PGCRYPTO] = &pgcrypto_extension,
+    [EXTENSION_UUID_OSSP] = &uuid_ossp_extension,
+    [EXTENSION_PG_TRGM] = &pg_trgm_extension,
+    [EXTENSION_CITEXT] = &citext_extension,
+    [EXTENSION_HSTORE] = &hstore_extension,
+    [EXTENSION_LTREE] = &ltree_extension,
+    [EXTENSION_UNACCENT] = &unaccent_extension,
+    [EXTENSION_FUZZYSTRMATCH] = &fuzzystrmatch_extension,
+    [EXTENSION_BTREE_GIN] = &btree_gin_extension,
+    [EXTENSION_BTREE_GIST] = &btree_gist_extension,
+    [EXTENSION_PGSTATTUPLE] = &pgstattuple_extension,
+};
+
+const Extension *extension_named(Str name)
+{
+    for (size_t i = 0; i < EXTENSION_COUNT; i++) {
+        if (str_eq(name, str_from(extensions[i]->name))) {
+            return extensions[i];
+        }
+    }
+    return NULL;
+}
+
+const Extension *extension_of(Oid oid)
+{
+    static const Extension none = {.name = ""};
+    const Oid block = (oid - OID_EXTENSION_FIRST) / EXTENSION_OIDS; /* a smaller OID wraps around */
+    return block < EXTENSION_COUNT ? extensions[block] : &none;
+}
+
+Oid extension_first_oid(const Extension *x)
+{
+    Oid block = 0;
+    while (extensions[block] != x) {
+        block++;
+    }
+    return EXTENSION_OID(block, 0);
+}
+
+Oid extension_function_named(const char *name)
+{
+    for (size_t i = 0; i < EXTENSION_COUNT; i++) {
+        for (uint32_t k = 0; k < extensions[i]->n_functions; k++) {
+            if (strcmp(extensions[i]->functions[k].name, name) == 0) {
+                return extensions[i]->functions[k].oid;
+            }
+        }
+    }
+    return 0;
+}
+
+const TypeOps *extension_type_ops(Oid type)
+{
+    const Extension *x = extension_of(type);
+    const Oid at = type % EXTENSION_OIDS - BLOCK_TYPES;
+    return at < x->n_types && at % 2 == 0 ? x->type_ops[at / 2] : NULL;
+}
+
+const SrfDef *extension_srf(Oid function)
+{
+    const Extension *x = extension_of(function);
+    for (uint32_t i = 0; i < x->n_srfs; i++) {
+        if (x->srfs[i].fn == function) {
+            return &x->srfs[i];
+        }
+    }
+    return NULL;
+}
