@@ -67,12 +67,12 @@ static Status build_extreme(Planner *p, const Rel *r, Extreme *x, Physical **out
 
 static Status are_served(Planner *p, const Rel *r, const Extreme *v, uint32_t n, bool *out)
 {
-    *out = !p->in_trial && trial_is_repeatable(r);
+    *out = trial_is_repeatable(r);
     for (uint32_t i = 0; i < n && *out; i++) {
         const Expr *not_null = v[i].not_null;
         PlanOrder order = v[i].order;
         PhysicalCost cost;
-        TRY(trial_price(p, r, &(Exprs){&not_null, 1, 1}, &order, &cost));
+        TRY(trial_is_allowed(p) ? trial_price(p, r, &(Exprs){&not_null, 1, 1}, &order, &cost) : ST_OK);
         *out = order.served;
     }
     return ST_OK;

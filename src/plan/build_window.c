@@ -6,6 +6,8 @@
  */
 #include "plan/build.h"
 
+#include <math.h>
+
 #include "expr/pred.h"
 #include "parse/ast.h"
 #include "plan/order.h"
@@ -29,11 +31,13 @@ static Status window_order(Planner *p, const LogicalWindow *w, PlanOrder *out)
     return ST_OK;
 }
 
-/* The input of the window in its order; p->given says which one that is. */
-static Status build_sorted(Planner *p, const Rel *r, const LogicalWindow *w, Exprs conds, Physical **out)
+/* The input of the window in its order, of which `limit` rows will be read (-1: all); p->given says which order that is. */
+static Status build_sorted(Planner *p, const Rel *r, Exprs conds, double limit, Physical **out)
 {
     PlanOrder mine;
-    TRY(window_order(p, w, &mine));
+    TRY(window_order(p, &r->l->u.window, &mine));
+    mine.limit = limit;
+    mine.partial = limit >= 0 && p->settings->enable_incremental_sort;
     p->given = (PlanOrder){0};
     p->order = mine.n > 0 ? &mine : NULL;
     TRY(build_rel(p, r->left, conds, out));
@@ -261,6 +265,44 @@ Status build_window_end(Planner *p, const Rel *r, const Exprs *conds, Physical *
     return ST_OK;
 }
 
+/* Is a row given out before its partition has been read to the end? */
+static bool gives_rows_early(const LogicalWindow *w)
+{
+    bool early = w->n_order > 0 && !(w->frame & AST_FRAME_END_UNBOUNDED_FOLLOWING);
+    for (uint32_t i = 0; i < w->calls.n; i++) {
+        const PhysicalWindowFn fn = function_of(w->calls.v[i]->u.aggregate->fn);
+        early &= fn != WINDOW_PERCENT_RANK && fn != WINDOW_CUME_DIST && fn != WINDOW_NTILE;
+    }
+    return early;
+}
+
+/* How many rows of its input the window will read, given the conditions on its rows and the wish of those above; -1: all. */
+static Status rows_wanted(Planner *p, const Rel *r, const Exprs *conds, const PlanOrder *above, double *out)
+{
+    enum { PAGE_ROWS = 50 }; /* for a bound that is not known yet */
+    const LogicalWindow *w = &r->l->u.window;
+    bool found = false;
+    *out = -1;
+    if (!gives_rows_early(w)) {
+        return ST_OK;
+    }
+    for (uint32_t i = 0; i < conds->n && w->partition.n == 0 && !found; i++) {
+        PhysicalWindowFn fn;
+        ExprBound bound;
+        TRY(find_end(p, r, conds->v[i], &fn, &bound, &found));
+        if (found) {
+            *out = cost_integer(bound.value, out) ? fmax(0, *out) : PAGE_ROWS;
+        }
+    }
+    if (conds->n == 0 && order_is_limited(above)) {
+        PlanOrder mine;
+        TRY(window_order(p, w, &mine));
+        TRY(order_is_prefix(p, above, &mine, &found));
+        *out = found ? above->limit : -1;
+    }
+    return ST_OK;
+}
+
 Status build_window(Planner *p, const Rel *r, Exprs *conds, PlanOrder *order, Physical **out)
 {
     const Logical *l = r->l;
@@ -275,7 +317,9 @@ Status build_window(Planner *p, const Rel *r, Exprs *conds, PlanOrder *order, Ph
         return plan_nomem(p);
     }
     TRY(build_push_by_keys(p, r, &w->partition, conds, &below));
-    TRY(build_sorted(p, r, w, below, &from));
+    double limit;
+    TRY(rows_wanted(p, r, conds, order, &limit));
+    TRY(build_sorted(p, r, below, limit, &from));
     const PlanOrder given = p->given;
     if (order != NULL) {
         TRY(order_is_prefix(p, order, &given, &order->served));

@@ -127,7 +127,7 @@ static uint32_t operations(const PhysicalExprs *e)
     return n;
 }
 
-static bool as_integer(const Expr *e, double *out)
+bool cost_integer(const Expr *e, double *out)
 {
     const bool known = expr_is_const(e) && e->u.value != NULL && (e->type.oid == OID_INT4 || e->type.oid == OID_INT8);
     *out = !known ? 0 : e->type.oid == OID_INT4 ? e->u.value->i32 : (double)e->u.value->i64;
@@ -142,8 +142,8 @@ static double function_rows(const Planner *p, const PhysicalFunction *f)
     if (f->call->nargs == 1 && strcmp(f->fn.fn->name, "unnest") == 0) {
         return facts_length(p, args[0]);
     }
-    if (f->call->nargs == 2 && strcmp(f->fn.fn->name, "generate_series") == 0 && as_integer(args[0], &first) &&
-        as_integer(args[1], &last)) {
+    if (f->call->nargs == 2 && strcmp(f->fn.fn->name, "generate_series") == 0 && cost_integer(args[0], &first) &&
+        cost_integer(args[1], &last)) {
         return fmax(1, last - first + 1);
     }
     return f->fn.fn->rows;

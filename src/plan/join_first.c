@@ -51,7 +51,7 @@ static Status try_lead(Group *g, const PlanOrder *o, const JoinTree *all, uint32
     g->first_part = fmin(1, CAUTION * o->limit / all->cost.rows);
     out->order.limit = fmax(1, g->first_part * cost.rows);
     if (o->n > 0) {
-        if (!trial_is_repeatable(l->rel)) {
+        if (!trial_is_allowed(g->p) || !trial_is_repeatable(l->rel)) {
             return ST_OK;
         }
         TRY(trial_price(g->p, l->rel, &l->conds, &out->order, &cost));

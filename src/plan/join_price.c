@@ -321,7 +321,7 @@ static Status price_subquery(Planner *p, const Leaf *leaf, const Exprs *conds, L
     const Rel *r = leaf->rel->kind == LOGICAL_FILTER ? leaf->rel->left : leaf->rel;
     const double whole = leaf->plan->cost.total;
     Exprs all = {0};
-    if (r->kind == LOGICAL_SCAN || out->in_order || p->in_trial || !p->plan->statement->read_only ||
+    if (r->kind == LOGICAL_SCAN || out->in_order || !trial_is_allowed(p) || !p->plan->statement->read_only ||
         LOOKUP_COST_MIN * out->loops > whole || !trial_is_repeatable(leaf->rel)) {
         return ST_OK;
     }

@@ -37,11 +37,17 @@ STATUS order_bound_sorts(Planner *p, Physical *n, const PhysicalExprs *top);
 
 /* ---- trial.c ---- */
 
+/* A subtree that wins a trial is built again. So that nested views do not multiply the work, trials do not nest and their number is bounded. */
+static inline bool trial_is_allowed(const Planner *p)
+{
+    enum { TRIALS_MAX = 200 };
+    return !p->in_trial && p->n_trials < TRIALS_MAX;
+}
 /* Can it be run any number of times, in part or whole, with the same rows and no effects? */
 bool trial_is_repeatable(const Rel *r);
 /*
  * What build_rel would make of a repeatable `r` costs, and how it would serve `order` (NULL: none). Columns from outside count as parameters.
- * Nothing is kept. Not to be called while p->in_trial, which keeps the work from growing exponentially with the depth of subqueries.
+ * Nothing is kept. Only if trial_is_allowed.
  */
 STATUS trial_price(Planner *p, const Rel *r, const Exprs *conds, PlanOrder *order, PhysicalCost *out);
 

@@ -132,6 +132,7 @@ typedef struct Planner {
     Outer *outer;
     uint32_t n_outers;
     PlanOrder *order; /* for the next build_rel only */
+    uint32_t n_trials; /* so far */
     bool in_trial;    /* what is built will be thrown away (trial.c) */
     PlanOrder given;  /* that the last window planned leaves its rows in */
     double loops;     /* how often what is planned will be run */
@@ -293,6 +294,7 @@ double cost_group_rows(const Planner *p, const Expr *const *keys, uint32_t n);
 double cost_spill(const Planner *p, double rows, double width);
 void plan_table_size(const Planner *p, const CatRelation *r, double *out_pages, double *out_rows);
 void cost_node(const Planner *p, Physical *n);
+bool cost_integer(const Expr *e, double *out); /* false: it is no constant of int4 or int8 */
 double cost_type_width(const ValueType *t);
 
 /* ---- layout.c ---- */

@@ -24,10 +24,22 @@ static void cost_pages(const Scan *s, Match *m)
 /* What the rows cost that are wanted, sorted where that is asked for. */
 static double price(const Scan *s, const Match *m)
 {
+    enum { CAUTION = 2 }; /* the rows that pass a filter are rarely spread evenly over an order */
     PhysicalCost cost = m->cost;
     cost.rows = s->rows_out;
     cost.width = s->width;
-    return s->order == NULL ? cost.total : cost_in_order(s->p, s->order, m->n_sorted, &cost);
+    if (s->order == NULL) {
+        return cost.total;
+    }
+    PlanOrder order = *s->order;
+    order.limit *= order.limit > 0 && m->part * s->rows > 2 * s->rows_out ? CAUTION : 1;
+    return cost_in_order(s->p, &order, m->n_sorted, &cost);
+}
+
+/* Of two indexes that have the order, the one with far narrower bounds reads no more rows up to a LIMIT, wherever those lie. */
+static bool is_safer(const Scan *s, const Match *a, const Match *b)
+{
+    return a->ordered && b->ordered && s->order->limit >= 0 && 2 * a->part < b->part;
 }
 
 /* ---- choice ---- */
@@ -56,7 +68,7 @@ void scan_index_taken(Planner *p, const CatIndex *x)
 static Status choose_index(Scan *s, Match *io, double *io_best)
 {
     const PlanSettings *c = s->p->settings;
-    for (uint32_t i = 0; i < s->relation->n_indexes; i++) {
+    for (uint32_t i = 0; i < s->relation->n_indexes && !io->one_row; i++) {
         Match m;
         bool useful;
         if (!scan_may_use(s->p, &s->relation->indexes[i])) {
@@ -70,9 +82,10 @@ static Status choose_index(Scan *s, Match *io, double *io_best)
         s->n_bounded += m.n_used > 0;
         /* A plan may be kept while the table grows: one row by a unique index is never the wrong choice. */
         double its = m.one_row && c->enable_indexscan ? 0 : price(s, &m) + (c->enable_indexscan ? 0 : COST_DISABLED);
-        if (its < *io_best || (its == *io_best && m.n_equal > io->n_equal)) {
+        const bool cheaper = its < *io_best || (its == *io_best && m.n_equal > io->n_equal);
+        if (m.one_row ? cheaper : is_safer(s, &m, io) || (cheaper && !is_safer(s, io, &m))) {
             *io = m;
-            *io_best = its;
+            *io_best = fmin(its, *io_best);
         }
     }
     return ST_OK;

@@ -84,17 +84,21 @@ static Str regex_prefix(Str pattern)
     if (pattern.len == 0 || pattern.p[0] != '^' || memchr(pattern.p, '|', pattern.len) != NULL) {
         return (Str){pattern.p, 0};
     }
-    size_t end = 1;
+    /* SIMILAR TO and psql put the whole pattern into one group. */
+    const bool grouped = pattern.len > 3 && pattern.p[1] == '(' && pattern.p[pattern.len - 1] == '$' &&
+                         memchr(pattern.p, ')', pattern.len) == pattern.p + pattern.len - 2;
+    const size_t first = !grouped ? 1 : memcmp(pattern.p, "^(?:", 4) == 0 ? 4 : 2;
+    size_t end = first;
     while (end < pattern.len && strchr("\\^$.[]()*+?{}", pattern.p[end]) == NULL) {
         end++;
     }
-    if (end > 1 && end < pattern.len &&
+    if (end > first && end < pattern.len &&
         strchr("*?{(", pattern.p[end]) != NULL) { /* the last character may be optional */
         do {
             end--;
-        } while (end > 1 && ((uint8_t)pattern.p[end] & 0xc0) == 0x80);
+        } while (end > first && ((uint8_t)pattern.p[end] & 0xc0) == 0x80);
     }
-    return (Str){pattern.p + 1, end - 1};
+    return (Str){pattern.p + first, end - first};
 }
 
 /* starts_with(column, value), column ^@ value, column ~ '^text'. */

@@ -66,7 +66,8 @@ static Status build_copy(Planner *p, const Rel *r, const Exprs *conds, PhysicalC
 /* The copy appends to the planner's other arrays behind their ends, or to copies of them. */
 Status trial_price(Planner *p, const Rel *r, const Exprs *conds, PlanOrder *order, PhysicalCost *out)
 {
-    ASSERT(!p->in_trial);
+    ASSERT(trial_is_allowed(p));
+    p->n_trials++;
     Arena scratch;
     PhysicalPlan plan = {.statement = p->plan->statement};
     Planner copy = *p;

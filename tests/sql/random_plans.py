@@ -87,6 +87,7 @@ class Plans:
         if column == "c":
             k = r.randrange(20)
             forms += [f"{c} like «'k{k}%'::text»", f"{c} like 'k{k}_'", f"{c} ^@ «'k{k}'::text»",
+                      f"{c} similar to 'k{k}{r.choice(['%', '?', '*_', '|k3', '(1|2)'])}'", f"{c} ~ '^(k{k})?k?$'",
                       f"{c} ~ '^k{k}{r.choice(['', '?', '*', '+', '[0-3]', '$', '|k3', '{0}'])}'"]
         return r.choice(forms + [c, f"not {c}", f"{c} is false"] * (column == "e"))
 
@@ -161,6 +162,10 @@ class Plans:
             f"{self.maybe(.2, 'having count(*) > 1')} order by {order} {self.limit()}",
             f"select {keys[0]}, count(*) from {source}{where} group by {listed} "
             f"order by {self.order(keys[:1])}, 2 {self.limit()}",
+            f"select {listed}, {r.choice(['rank()', 'count(*)', 'cume_dist()'])} over (order by {order}) "
+            f"from {source}{where} order by {order} {self.limit()}",
+            f"select * from (select {listed}, row_number() over (order by {order}) as n from {source}{where}) s "
+            "where n between 3 and «9» order by n",
             f"select count(*) from (select 1 from {source}{where} {self.limit()}) s",
             f"select {calls or 'count(*)'} from {source}{where}"])
 

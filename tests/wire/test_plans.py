@@ -100,6 +100,7 @@ def other_conditions_bound_indexes() -> None:
     reads(5, "select id from t where rare")
     reads(4, "select id from t where code is not null")
     reads(11, "select id from t where c ~ '^c1234[0-4]'")
+    reads(11, "select id from t where c similar to 'c1234%'")
     reads(11, "select id from t where starts_with(c, 'c1234')")
     reads(2, "select t.id from u join t on upper(t.c) = 'C' || u.id where u.id = 77")
 
@@ -114,10 +115,14 @@ def a_limit_ends_joins_unions_and_groups() -> None:
     reads(60, "select u.*, count(distinct t.a) from u left join t on t.b = u.id group by u.id order by u.id limit 3")
     reads(40, "select distinct u.* from u join t on t.b = u.id order by u.id limit 3")
     reads(5, "select id from (select * from t order by a, id) s order by a, id limit 3")
+    reads(80, "select t.id, lag(name) over (order by t.id) from t join u on u.id = t.b order by t.id limit 3")
+    reads(80, "select * from (select t.id, row_number() over (order by t.id) as n from t join u on u.id = t.b) s "
+              "where n between 3 and 5")
 
 
 def min_and_max_read_the_ends() -> None:
     reads(4, "select min(c), max(c), max(b), min(upper(c)) from t")
+    reads(1, "select max(id) from t where a = 3")
     reads(4, "select min(id), max(id) from whole", "Merge Append")
 
 
