@@ -363,6 +363,7 @@ static Status keep_attribute(Drop *p, CatAddress a)
         return ctx_nomem(p->d->cx, CAT_NAME_MAX);
     }
     TRY(ddl_lock_object(p->d, CAT_TYPE, type, LOCK_EXCLUSIVE));
+    TRY(ddl_refuse_computed_keys(p->d, type, goes_too, p));
     TRY(ddl_stored_column(p->d, type, goes_too, p, &user));
     if (user.oid == 0) {
         return ST_OK;

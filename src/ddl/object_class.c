@@ -9,13 +9,7 @@
 #include "ddl/trigger/table_part.h"
 
 const ObjectClass *const object_classes[] = {
-    &POLICY_CLASS,
-    &TRIGGER_CLASS,
-    &ROUTINE_CLASS,
-    &OPERATOR_CLASS,
-    &CAST_CLASS,
-    &EXTENSION_CLASS,
-    NULL,
+    &POLICY_CLASS, &TRIGGER_CLASS, &ROUTINE_CLASS, &OPERATOR_CLASS, &CAST_CLASS, &EXTENSION_CLASS, NULL,
 };
 
 /* ---- classes ---- */

@@ -98,3 +98,14 @@ create unique index on sales.daily (placed);
 create materialized view sales.later as select 1 as one with no data;
 comment on view sales.free is 'gifts';
 grant select on customer to "Night Audit";
+create function sales.gross(net numeric, rate numeric default 0.19) returns numeric immutable return round(net * (1 + rate), 2);
+create function sales.items(who int, out id int, out cost numeric) returns setof record language sql stable security definer
+    set search_path = sales, public as 'select id::int, cost::numeric from item where customer = who';
+create function sales.spent(who int) returns numeric stable begin atomic select sum(sales.gross(cost)) from sales.items(who); end;
+create procedure sales.forget(inout n int) language plpgsql as $$begin n := 0; end$$;
+create aggregate sales.product(numeric) (sfunc = numeric_mul, stype = numeric, initcond = 1, parallel = safe);
+create operator sales.%+ (leftarg = numeric, rightarg = numeric, function = sales.gross);
+create index on sales.item (sales.gross(cost));
+comment on function sales.gross is 'with tax';
+revoke execute on function sales.items from public;
+alter procedure sales.forget owner to app;

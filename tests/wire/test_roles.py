@@ -219,6 +219,23 @@ def a_foreign_key_action_lends_no_rights_to_a_planted_call():
     root.query("drop table child, parent")
 
 
+def routines_lend_an_administrator_no_rights():
+    root.query("create table parent (id int primary key); insert into parent values (1);"
+               "create table child (id int references parent on update cascade); insert into child values (1);"
+               "create function secret() returns bigint security definer return (select count(*) from pg_authid);"
+               "revoke execute on function secret from public; create function plain() returns int return 1")
+    admin = server.connect("admin")
+    admin.query("create function peek(int) returns bool language sql immutable as 'select count(*) > 0 from pg_authid'")
+    for sql in ["select secret()", "grant execute on function secret to admin", "alter function secret owner to admin",
+                "create or replace function plain() returns int return 2", "alter function plain security definer",
+                "create function len(text) returns int language internal strict as 'textlen'",
+                "create index on child (peek(id))",
+                "alter table child add check (peek(id)) not valid; update parent set id = 2",
+                "alter table child add check (secret() > 0) not valid; update parent set id = 2"]:
+        assert sqlstate(admin, sql) == "42501", sql
+    root.query("drop table child, parent; drop function secret, plain, peek")
+
+
 def temporary_objects_stay_with_their_session():
     owner, admin = server.connect("dev2"), server.connect("admin")
     owner.query("create temp table mine ()")
@@ -319,7 +336,8 @@ with Server(sys.argv[1]) as server:
     root = server.connect()
     root.query(SETUP)
     tap.run(*map(role_against_action, protocols.NAMES), no_role_gains_more_than_an_administrator_has,
-            a_foreign_key_action_lends_no_rights_to_a_planted_call, temporary_objects_stay_with_their_session,
+            a_foreign_key_action_lends_no_rights_to_a_planted_call, routines_lend_an_administrator_no_rights,
+            temporary_objects_stay_with_their_session,
             an_administrator_manages_the_life_of_a_user, only_an_owner_or_administrator_grants,
             a_revoked_role_ends_at_once, a_role_keeps_its_own_limits, a_dump_restores_memberships_and_grants,
             rustdb_users_shows_roles_and_times_across_a_restart, the_examples_of_the_manual_run)

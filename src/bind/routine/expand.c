@@ -81,8 +81,8 @@ static Status find_body(Binder *b, const UserFn *u, bool to_judge, Body *out)
     CatRow row;
     bool allowed = false, indexed = false;
     *out = (Body){.fn = u};
-    if (!(b->inlines || to_judge) || u->language != OID_LANGUAGE_SQL || u->switches_context || u->result.oid == OID_VOID ||
-        is_being_inlined(b, u->row.oid)) {
+    if (!(b->inlines || to_judge) || u->language != OID_LANGUAGE_SQL || u->switches_context ||
+        u->result.oid == OID_VOID || is_being_inlined(b, u->row.oid)) {
         return ST_OK;
     }
     TRY(cat_find_one(b->cx, b->c.view, pg_proc_oid_index, &key, 1, &row));

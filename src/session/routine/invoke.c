@@ -4,6 +4,7 @@
  * A routine runs in the session that Ctx.session names. Purge, constant folding and `rustdb check` have none: there the
  * call fails, and they do without its value.
  */
+#include "catalog/role_rights.h"
 #include "os/thread.h"
 #include "session/routine/routine_int.h"
 #include "types/array/record.h"
@@ -77,17 +78,45 @@ static Status run_body(Session *s, const CachedRoutine *r, void *call)
     return r->language->call(s, call);
 }
 
+/*
+ * The action of a foreign key lends the rights of the table's owner to the routines that it calls. An administrator can put
+ * any call into a protected role's table, so those rights go only to routines of protected roles.
+ */
+static Status role_to_run_as(Session *s, const CachedRoutine *r, Oid *out_role)
+{
+    RoleStanding lender = {0}, owner = {0};
+    TRY(catalog_role_standing(&s->cx, &s->view, s->view.role, &lender));
+    TRY(catalog_role_standing(&s->cx, &s->view, r->routine.owner, &owner));
+    *out_role = lender.is_protected && !owner.is_protected ? s->role : s->view.role;
+    return ST_OK;
+}
+
+/* For the same reason a protected role does not lend its right to execute. */
+static Status may_call(Session *s, CachedRoutine *r)
+{
+    const Oid outer = s->view.role;
+    RoleStanding lender = {0};
+    TRY(outer != s->role ? catalog_role_standing(&s->cx, &s->view, outer, &lender) : ST_OK);
+    s->view.role = lender.is_protected ? s->role : outer;
+    const Status st = routine_may_execute(s, r);
+    s->view.role = outer;
+    return st;
+}
+
 static Status run(Session *s, const CachedRoutine *r, RoutineCall *call)
 {
+    const Oid lender = s->view.role != s->role ? s->view.role : 0;
     if (!os_stack_ok(OS_STACK_RESERVE)) {
         return err_set(&s->error, ST_STATEMENT_TOO_COMPLEX, NULL);
     }
     TRY(ctx_poll(&s->cx));
+    TRY(lender != 0 ? role_to_run_as(s, r, &s->view.role) : ST_OK);
     call->routine = &r->routine;
     call->may_end_transaction &= !r->is_definer && r->n_settings == 0;
     strbuf_init(&call->results->record, &s->budget);
     const Status st = routine_in_context(s, r, run_body, call);
     strbuf_done(&call->results->record);
+    s->view.role = lender != 0 ? lender : s->view.role;
     return st;
 }
 
@@ -121,7 +150,7 @@ static Status routine_of_call(FnCtx *fx, CachedRoutine **out)
                        "function %s cannot run outside a session", u->row.name);
     }
     TRY(routine_get(s, u->row.oid, u, 0, out));
-    return routine_may_execute(s, *out);
+    return may_call(s, *out);
 }
 
 static ExprParam argument(const void *value, PhysType phys)
