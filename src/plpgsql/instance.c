@@ -78,7 +78,9 @@ static void describe(void *arg, StrBuf *out)
     const PlRun *run = arg;
     char place[CONTEXT_LINE_BYTES];
     if (run->sql.p != NULL) {
-        strbuf_printf(out, "SQL statement \"%.*s\"\n", (int)run->sql.len, run->sql.p);
+        char line[FRAME_SQL_LINE_BYTES];
+        frame_sql_line(run->sql, line);
+        strbuf_printf(out, "%s\n", line);
     }
     write_place(run, place);
     strbuf_puts(out, place);

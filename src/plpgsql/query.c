@@ -61,14 +61,18 @@ Status pl_only_statement(PlRun *run, const PlPrepared *prepared, Statement **out
 
 /* ---- running ---- */
 
+static void add_sql_line(Error *err, Str text)
+{
+    char line[FRAME_SQL_LINE_BYTES];
+    frame_sql_line(text, line);
+    frame_error_context(err, "%s", line);
+}
+
 Status pl_sql_ended(PlRun *run, Str text, Status st)
 {
-    enum { SHOWN_BYTES = 600 };
     run->sql = (Str){0};
     if (st != ST_OK) {
-        const size_t shown = utf8_clip(text.p, text.len, SHOWN_BYTES);
-        frame_error_context(&run->s->error, "SQL statement \"%.*s%s\"", (int)shown, text.p,
-                            shown < text.len ? "..." : "");
+        add_sql_line(&run->s->error, text);
     }
     return st;
 }

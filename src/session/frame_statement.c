@@ -414,6 +414,16 @@ void frame_name_types(Session *s)
     atomic_store_explicit(&s->cx.intr_masked, masked, memory_order_relaxed); /* relaxed: its own thread reads it */
 }
 
+void frame_sql_line(Str text, char out_line[FRAME_SQL_LINE_BYTES])
+{
+    char shown[FRAME_SQL_LINE_BYTES - sizeof "SQL statement \"...\""];
+    const size_t len = utf8_clip(text.p, text.len, sizeof shown);
+    memcpy(shown, text.p, len);
+    const size_t hidden_len = text_has_password((Str){shown, len}) ? hide_passwords(shown, len) : len;
+    (void)snprintf(out_line, FRAME_SQL_LINE_BYTES, "SQL statement \"%.*s%s\"", (int)hidden_len, shown,
+                   len < text.len ? "..." : "");
+}
+
 void frame_error_context(Error *err, const char *fmt, ...)
 {
     char lines[ERROR_TEXT_BYTES];

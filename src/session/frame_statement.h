@@ -123,6 +123,9 @@ void frame_call_stack(const Session *s, unsigned skipped, StrBuf *out);
 void frame_notice(Session *s, const char *severity, Error *notice);
 /* Before s->error is caught: replaces the OIDs of types in it by their names. */
 void frame_name_types(Session *s);
+/* Writes the CONTEXT line of a statement: the start of its text, without passwords. */
+enum { FRAME_SQL_LINE_BYTES = 640 };
+void frame_sql_line(Str text, char out_line[FRAME_SQL_LINE_BYTES]);
 /* Appends a line to the CONTEXT of the error. */
 void frame_error_context(Error *err, const char *fmt, ...) PRINTF_LIKE(2, 3);
 
