@@ -56,6 +56,7 @@ struct Frame {
     bool keeps_view; /* it, or one below it, gives the transaction its view back (R5) */
     TxnNested outer_view;
     Portal *outer_live;
+    uint64_t written; /* for txn_expression */
     /* Of the statement that it runs now (frame_statement.c): */
     Portal *portal;
     const FrameVariables *variables;

@@ -154,6 +154,7 @@ static void inherit(Frame *f, const Frame *parent)
 {
     const FrameOptions *o = &f->options;
     f->user = parent->user;
+    f->written = UINT64_MAX;
     f->in_routine = parent->in_routine || runs_routine(o);
     f->tables = runs_routine(o) ? o->over : NULL;
     if (runs_function(o)) {

@@ -303,7 +303,14 @@ Status frame_close_cursor(Session *s, Portal *cursor)
 
 Status frame_see_changes(Frame *f)
 {
-    return block_statement(f->session, NULL);
+    Session *s = f->session;
+    if (f->read_only || s->own->block.statements == 0) {
+        return block_statement(s, NULL);
+    }
+    TRY(txn_check_commands(&s->cx, s->txn));
+    portals_give_way(s, NULL);
+    txn_expression(s->txn, &f->written);
+    return ST_OK;
 }
 
 Status frame_names(Session *s, FrameNames *out_names)

@@ -73,6 +73,7 @@ static void settle_validation(Session *s)
 Status block_statement(Session *s, const Portal *running)
 {
     TRY(block_need(s));
+    TRY(txn_check_commands(&s->cx, s->txn));
     portals_give_way(s, running);
     if (UNLIKELY(s->own->frame->read_only)) {
         const TxnView before = txn_view_swap(s->txn, s->own->frame->outer_view.view);

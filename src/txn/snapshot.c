@@ -120,6 +120,25 @@ void txn_statement(Txn *t)
     txn_next_command(t);
 }
 
+void txn_expression(Txn *t, uint64_t *io_written)
+{
+    const bool sees_all = t->last == *io_written && t->command == t->last_command && t->command != 0;
+    txn_statement(t);
+    if (sees_all) {
+        t->command = --t->last_command;
+    }
+    *io_written = t->last;
+}
+
+Status txn_check_commands(Ctx *cx, const Txn *t)
+{
+    enum { RESERVE = 1 << 28 }; /* for the checks and catalog changes of the statement that begins */
+    return t->last_command < UINT32_MAX - RESERVE
+               ? ST_OK
+               : err_set(cx->err, ST_PROGRAM_LIMIT_EXCEEDED, "cannot have more than %u commands in a transaction",
+                         UINT32_MAX - RESERVE);
+}
+
 void txn_statement_end(Txn *t)
 {
     if (t->isolation == TXN_READ_COMMITTED) {

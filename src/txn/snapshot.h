@@ -23,6 +23,14 @@ typedef struct TxnNested {
 MUST_CHECK TxnNested txn_nested_begin(Txn *t, bool keeps_snapshot);
 void txn_nested_end(Txn *t, TxnNested outer);
 
+/*
+ * txn_statement for an expression that may read tables. It takes a command number only if the transaction has written
+ * since *io_written was set here (at first: UINT64_MAX), so that a long loop does not use them up.
+ */
+void txn_expression(Txn *t, uint64_t *io_written);
+/* 54000 when the transaction has used nearly all of its 2^32 command numbers. */
+STATUS txn_check_commands(Ctx *cx, const Txn *t);
+
 /* The id of t; if it has none, the id that was next when it took its snapshot. Ages of ids count from here. */
 TxnId txn_id_or_next(Txn *t);
 
