@@ -237,7 +237,8 @@ static Status finish(const Expansion *x, uint32_t first_held, const Hierarchy **
         storage[i] = (MemberStorage){x->members.v[i].rel->object.id, i};
     }
     TRY(sort_array(b->cx, storage, x->members.n, sizeof *storage, by_object, NULL));
-    *h = (Hierarchy){b->hierarchies, x->members.v, x->members.n, storage, x->ancestors.v, x->ancestors.n, first_held, NULL};
+    *h = (Hierarchy){b->hierarchies, x->members.v,   x->members.n, storage,
+                     x->ancestors.v, x->ancestors.n, first_held,   NULL};
     *out = b->hierarchies = h;
     return ST_OK;
 }

@@ -35,7 +35,8 @@ typedef struct MemberStorage {
 
 /* The checks and generated columns of a member, where they are not the named table's. */
 typedef struct MemberRules {
-    const ColumnId *row_ids; /* [its n_columns]: LogicalModify.row_columns where it has those; NULL = no rules of its own */
+    const ColumnId
+        *row_ids; /* [its n_columns]: LogicalModify.row_columns where it has those; NULL = no rules of its own */
     const struct LogicalCheck *checks;
     uint32_t n_checks;
     const LogicalModifyColumn *generated; /* in its own attribute numbers */
@@ -49,7 +50,7 @@ typedef struct Hierarchy {
     const MemberStorage *storage; /* [n_members] ascending by object */
     const Ancestor *ancestors;    /* the parent first; only where rows are written to a partition */
     uint32_t n_ancestors;
-    uint32_t first_held; /* the descendants stand in LogicalStatement.relations from here on */
+    uint32_t first_held;      /* the descendants stand in LogicalStatement.relations from here on */
     const MemberRules *rules; /* [n_members], if the statement changes the table */
 } Hierarchy;
 

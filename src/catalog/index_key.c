@@ -11,6 +11,7 @@
  *     entry and looks for the row's address instead: txn/purge.c.
  */
 #include "catalog/catalog_int.h"
+#include "catalog/partition/partition.h"
 #include "catalog/collation.h"
 #include "expr/deparse.h"
 
@@ -385,10 +386,25 @@ static STATUS rename_in(Ctx *cx, CatView *v, Naming *n, const CatIndex *x)
     return st;
 }
 
+static STATUS rename_in_partition_key(Ctx *cx, CatView *v, Naming *n, const CatIndex *key)
+{
+    StrBuf keys, predicate;
+    strbuf_init(&keys, cx->budget);
+    strbuf_init(&predicate, cx->budget);
+    Status st = renamed_texts(cx, n, key, &keys, &predicate);
+    st = st == ST_OK ? catalog_reword_partitioning(cx, v, n->rel->oid, strbuf_str(&keys)) : st;
+    strbuf_done(&keys);
+    strbuf_done(&predicate);
+    return st;
+}
+
 STATUS index_rename_column(Ctx *cx, CatView *v, const CatRelation *rel, int16_t attnum, Str name)
 {
     Naming n = {rel, attnum, name};
     Status st = cat_changed_relation(cx, v, rel->oid);
+    if (st == ST_OK && rel->partitioning != NULL && index_computes_with(&rel->partitioning->key, attnum)) {
+        st = rename_in_partition_key(cx, v, &n, &rel->partitioning->key);
+    }
     for (unsigned i = 0; st == ST_OK && i < rel->n_indexes; i++) {
         st = index_computes_with(&rel->indexes[i], attnum) ? rename_in(cx, v, &n, &rel->indexes[i]) : ST_OK;
     }

@@ -412,6 +412,18 @@ static STATUS load_constraint(Load *l, const HeapValue *r, CatConstraint *c)
     return st == ST_OK ? keep_int2s(l, &r[pg_constraint_confdelsetcols], &c->n_reset_keys, &c->reset_keys) : st;
 }
 
+/* Is the foreign key a partition's copy of its parent's? Then only the parent's acts on referencing rows. */
+static STATUS is_partitions_copy(Load *l, const HeapValue *row, bool *out)
+{
+    CatRow whole = {0};
+    Status st = cat_get_oid(&row[pg_constraint_conparentid]) != 0
+                    ? cat_find_one(l->cx, l->v, pg_constraint_oid_index, &row[pg_constraint_conparentid], 1, &whole)
+                    : ST_OK;
+    *out = st == ST_OK && whole.values != NULL &&
+           cat_get_oid(&whole.values[pg_constraint_conrelid]) != cat_get_oid(&row[pg_constraint_conrelid]);
+    return st;
+}
+
 /* Foreign keys depend on the columns that they reference, so pg_depend leads to them. */
 static STATUS load_references(Load *l)
 {
@@ -431,6 +443,11 @@ static STATUS load_references(Load *l)
         }
         st = cat_find_one(l->cx, l->v, pg_constraint_oid_index, &key, 1, &row);
         if (st != ST_OK || row.values == NULL || cat_get_oid(&row.values[pg_constraint_confrelid]) != rel->oid) {
+            continue;
+        }
+        bool is_copy = false;
+        st = is_partitions_copy(l, row.values, &is_copy);
+        if (st != ST_OK || is_copy) {
             continue;
         }
         if (rel->references == NULL) {

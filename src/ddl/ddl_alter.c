@@ -9,6 +9,7 @@
 #include "parse/parse.h"
 #include "ddl/ddl_int.h"
 #include "ddl/trigger/table_part.h"
+#include "ddl/partition/hierarchy.h"
 
 typedef enum Pass {
     PASS_DROP,
@@ -113,30 +114,17 @@ static Status domain_has_a_say(Ddl *d, const CatColumn *c, bool *out)
     return ST_OK;
 }
 
-static Status add_column(Alter *a, const AstAlterTableCmd *cmd)
+STATUS ddl_add_column(Ddl *d, const CatRelation *rel, const DdlColumn *definition)
 {
-    Ddl *d = a->d;
-    const AstColumnDef *def = AST_CAST(cmd->def, ColumnDef, COLUMN_DEF);
-    const CatRelation *rel = NULL;
-    DdlColumn c;
+    const Oid table = rel->oid;
+    DdlColumn c = *definition;
     BindDefinition value = {0};
     HeapValue fill;
     bool filled = false;
     int16_t attnum;
-    TRY(ddl_again(d, a->oid, &rel));
-    if (ddl_column(rel, def->name) != NULL) {
-        if (cmd->missing_ok) {
-            session_notice(d->s, "NOTICE", ST_DUPLICATE_COLUMN, NULL,
-                           "column \"%s\" of relation \"%s\" already exists, skipping", def->name.p, rel->name);
-            return ST_OK;
-        }
-        return ddl_fail(d, -1, ST_DUPLICATE_COLUMN, "column \"%s\" of relation \"%s\" already exists", def->name.p,
-                        rel->name);
-    }
-    TRY(ddl_column_definition(d, rel->name, def, &c));
     bool computed = c.serial || c.identity != NULL || c.generated != NULL;
     if (c.default_value != NULL) {
-        CatColumn column = {.name = (char *)(uintptr_t)def->name.p, .type = c.as_new.type, .typmod = c.as_new.typmod};
+        CatColumn column = {.name = (char *)(uintptr_t)c.as_new.name.p, .type = c.as_new.type, .typmod = c.as_new.typmod};
         TRY(catalog_value_type(d->cx, d->v, column.type, column.typmod, &column.value_type));
         TRY(bind_definition(d->cx, &d->expressions, NULL, &column, c.default_value->expr, &value));
         if (!expr_is_null_const(value.expr)) {
@@ -148,26 +136,43 @@ static Status add_column(Alter *a, const AstAlterTableCmd *cmd)
     c.as_new.not_null = not_null && filled;
     c.as_new.fill = filled ? &fill : NULL;
     const Oid row_type = rel->row_type;
-    TRY(catalog_add_column(d->cx, d->v, a->oid, &c.as_new, &attnum));
+    TRY(catalog_add_column(d->cx, d->v, table, &c.as_new, &attnum));
+    TRY(c.inherited > 0 ? ddl_set_column_origin(d, table, attnum, c.inherited, false) : ST_OK);
     TRY(ddl_row_type_grew(d, row_type, &c.as_new));
-    TRY(ddl_default_depends(d, a->oid, attnum, &value));
-    TRY(ddl_column_sequence(d, a->oid, attnum, &c));
+    TRY(ddl_default_depends(d, table, attnum, &value));
+    TRY(ddl_column_sequence(d, table, attnum, &c));
     if (c.generated != NULL) {
-        TRY(catalog_set_generated(d->cx, d->v, a->oid, attnum, 's'));
-        TRY(ddl_set_generated(d, a->oid, attnum, c.generated->expr));
+        TRY(catalog_set_generated(d->cx, d->v, table, attnum, 's'));
+        TRY(ddl_set_generated(d, table, attnum, c.generated->expr));
     }
-    TRY(ddl_again(d, a->oid, &rel));
+    TRY(ddl_again(d, table, &rel));
     bool demands = false;
     TRY(domain_has_a_say(d, &rel->columns[attnum - 1], &demands));
     if ((c.as_new.default_text.len != 0 || computed || demands) && !filled) {
-        TRY(fill_by_update(d, rel, def->name));
+        TRY(fill_by_update(d, rel, c.as_new.name));
     }
     if (not_null) {
         TRY(ddl_set_not_null(d, rel, &rel->columns[attnum - 1], true));
     }
-    c.as_new.fill = NULL;
-    a->added[a->n_added++] = c;
     return ST_OK;
+}
+
+static Status add_column(Alter *a, const CatRelation *rel, const AstAlterTableCmd *cmd)
+{
+    Ddl *d = a->d;
+    const AstColumnDef *def = AST_CAST(cmd->def, ColumnDef, COLUMN_DEF);
+    if (ddl_column(rel, def->name) != NULL) {
+        if (cmd->missing_ok) {
+            session_notice(d->s, "NOTICE", ST_DUPLICATE_COLUMN, NULL,
+                           "column \"%s\" of relation \"%s\" already exists, skipping", def->name.p, rel->name);
+            return ST_OK;
+        }
+        return ddl_fail(d, -1, ST_DUPLICATE_COLUMN, "column \"%s\" of relation \"%s\" already exists", def->name.p,
+                        rel->name);
+    }
+    DdlColumn *c = &a->added[a->n_added++];
+    TRY(ddl_column_definition(d, rel->name, def, c));
+    return ddl_add_column(d, rel, c);
 }
 
 static Pass pass_of_constraint(const AstConstraint *c)
@@ -328,19 +333,9 @@ static Status change_column(Alter *a, const CatRelation *rel, const AstAlterTabl
     }
 }
 
-static const CatConstraint *find_constraint(const CatRelation *rel, Str name)
-{
-    for (uint32_t i = 0; i < rel->n_constraints; i++) {
-        if (str_eq(str_from(rel->constraints[i].name), name)) {
-            return &rel->constraints[i];
-        }
-    }
-    return NULL;
-}
-
 static Status drop_constraint(Alter *a, const CatRelation *rel, const AstAlterTableCmd *cmd)
 {
-    const CatConstraint *c = find_constraint(rel, cmd->name);
+    const CatConstraint *c = ddl_constraint_named(rel, cmd->name);
     if (c != NULL && c->type == 'f') { /* checks may be pending on the referenced side */
         const CatRelation *parent;
         TRY(ddl_again(a->d, c->ref_table, &parent));
@@ -361,7 +356,7 @@ static Status drop_constraint(Alter *a, const CatRelation *rel, const AstAlterTa
 
 static Status validate_constraint(Alter *a, const CatRelation *rel, const AstAlterTableCmd *cmd)
 {
-    const CatConstraint *c = find_constraint(rel, cmd->name);
+    const CatConstraint *c = ddl_constraint_named(rel, cmd->name);
     if (c == NULL) {
         return ddl_fail(a->d, -1, ST_UNDEFINED_OBJECT, "constraint \"%s\" of relation \"%s\" does not exist",
                         cmd->name.p, rel->name);
@@ -376,7 +371,7 @@ static Status validate_constraint(Alter *a, const CatRelation *rel, const AstAlt
 /* When it is checked, which only a foreign key can change. */
 static Status alter_constraint(Alter *a, const CatRelation *rel, const AstConstraint *def)
 {
-    const CatConstraint *c = find_constraint(rel, def->name);
+    const CatConstraint *c = ddl_constraint_named(rel, def->name);
     Ddl *d = a->d;
     if (c == NULL) {
         return ddl_fail(d, -1, ST_UNDEFINED_OBJECT, "constraint \"%s\" of relation \"%s\" does not exist", def->name.p,
@@ -427,11 +422,6 @@ static Pass pass_of(const AstAlterTableCmd *cmd)
 static const char *feature_name(AstAlterKind kind)
 {
     switch (kind) {
-    case AST_ALTER_ADD_INHERIT:
-    case AST_ALTER_DROP_INHERIT: return "INHERIT";
-    case AST_ALTER_ATTACH_PARTITION:
-    case AST_ALTER_DETACH_PARTITION:
-    case AST_ALTER_DETACH_PARTITION_FINALIZE: return "a partition";
     case AST_ALTER_ENABLE_RULE:
     case AST_ALTER_ENABLE_ALWAYS_RULE:
     case AST_ALTER_ENABLE_REPLICA_RULE:
@@ -452,7 +442,7 @@ static Status run_command(Alter *a, const AstAlterTableCmd *cmd)
     const CatRelation *rel = NULL;
     TRY(ddl_again(a->d, a->oid, &rel));
     switch (cmd->kind) {
-    case AST_ALTER_ADD_COLUMN: return add_column(a, cmd);
+    case AST_ALTER_ADD_COLUMN: return add_column(a, rel, cmd);
     case AST_ALTER_DROP_COLUMN:
     case AST_ALTER_COLUMN_DEFAULT:
     case AST_ALTER_DROP_NOT_NULL:
@@ -491,7 +481,7 @@ static Status run_command(Alter *a, const AstAlterTableCmd *cmd)
     case AST_ALTER_ENABLE_TRIG_ALL:
     case AST_ALTER_DISABLE_TRIG_ALL:
     case AST_ALTER_ENABLE_TRIG_USER:
-    case AST_ALTER_DISABLE_TRIG_USER: return ddl_enable_triggers(a->d, rel, cmd, true);
+    case AST_ALTER_DISABLE_TRIG_USER: return ddl_enable_triggers(a->d, rel, cmd, !a->d->only);
     case AST_ALTER_ENABLE_ROW_SECURITY:
     case AST_ALTER_DISABLE_ROW_SECURITY:
     case AST_ALTER_FORCE_ROW_SECURITY:
@@ -499,6 +489,42 @@ static Status run_command(Alter *a, const AstAlterTableCmd *cmd)
     case AST_ALTER_DROP_OIDS: return ST_OK; /* SET WITHOUT OIDS: there are none, in PostgreSQL 15 neither */
     default: return ddl_unsupported(a->d, -1, feature_name(cmd->kind));
     }
+}
+
+STATUS ddl_alter_one(Ddl *d, Oid table, const AstAlterTableCmd *cmd)
+{
+    ASSERT(cmd->kind != AST_ALTER_ADD_COLUMN);
+    return run_command(&(Alter){.d = d, .oid = table}, cmd);
+}
+
+static Status run_with_children(Alter *a, const DdlTables *tables, const AstAlterTableCmd *cmd)
+{
+    const CatRelation *rel = NULL;
+    bool done = false;
+    TRY(ddl_again(a->d, a->oid, &rel));
+    TRY(ddl_before_subcommand(a->d, tables, rel, cmd, &done));
+    TRY(done ? ST_OK : run_command(a, cmd));
+    return ddl_after_subcommand(a->d, tables, rel, cmd);
+}
+
+static Status run_passes(Ddl *d, const CatRelation *rel, const AstAlterTableStmt *q, LockMode mode)
+{
+    DdlTables tables;
+    Alter a = {.d = d, .oid = rel->oid, .added = ARENA_ARRAY(d->cx->arena, DdlColumn, q->commands.count + 1u)};
+    if (a.added == NULL) {
+        return ctx_nomem(d->cx, q->commands.count * sizeof *a.added);
+    }
+    d->expressions.text = NULL;
+    d->only = !q->relation->inherit;
+    TRY(ddl_altered_tables(d, rel, &q->commands, mode, &tables));
+    for (unsigned pass = 0; pass < PASS_COUNT; pass++) {
+        TRY(pass == PASS_TYPE ? ddl_alter_types_of_all(d, &tables, &q->commands) : constrain_added(&a, (Pass)pass));
+        for (uint32_t i = 0; i < q->commands.count && pass != PASS_TYPE; i++) {
+            const AstAlterTableCmd *cmd = AST_CAST(q->commands.items[i], AlterTableCmd, ALTER_TABLE_CMD);
+            TRY(pass_of(cmd) == pass ? run_with_children(&a, &tables, cmd) : ST_OK);
+        }
+    }
+    return ST_OK;
 }
 
 /* ---- the statement ---- */
@@ -596,7 +622,12 @@ static LockMode lock_of(const AstAlterTableCmd *cmd)
     case AST_ALTER_CLUSTER_ON:
     case AST_ALTER_DROP_CLUSTER:
     case AST_ALTER_SET_STATISTICS:
+    case AST_ALTER_ATTACH_PARTITION:
+    case AST_ALTER_DETACH_PARTITION_FINALIZE:
     case AST_ALTER_VALIDATE_CONSTRAINT: return LOCK_SHARE_UPDATE_EXCLUSIVE;
+    case AST_ALTER_DETACH_PARTITION:
+        return AST_CAST(cmd->def, PartitionCmd, PARTITION_CMD)->concurrent ? LOCK_SHARE_UPDATE_EXCLUSIVE
+                                                                           : LOCK_ACCESS_EXCLUSIVE;
     case AST_ALTER_ENABLE_TRIG:
     case AST_ALTER_ENABLE_ALWAYS_TRIG:
     case AST_ALTER_ENABLE_REPLICA_TRIG:
@@ -635,7 +666,10 @@ STATUS ddl_alter_table(Ddl *d, const AstAlterTableStmt *q)
         return ST_OK;
     }
     if (rel->kind == 'i' && !for_index) {
-        return ddl_unsupported(d, -1, "this form of ALTER INDEX");
+        const AstAlterTableCmd *cmd = AST_CAST(q->commands.items[0], AlterTableCmd, ALTER_TABLE_CMD);
+        return cmd->kind == AST_ALTER_ATTACH_PARTITION && index
+                   ? ddl_attach_index(d, rel, AST_CAST(cmd->def, PartitionCmd, PARTITION_CMD)->name)
+                   : ddl_unsupported(d, -1, "this form of ALTER INDEX");
     }
     if (rel->kind == 'S') {
         return alter_sequence(d, rel, &q->commands);
@@ -649,21 +683,7 @@ STATUS ddl_alter_table(Ddl *d, const AstAlterTableStmt *q)
     TRY(rel->kind == 'i' || index ? own_index(d, rel) : own_altered(d, rel, &q->commands));
     TRY(ddl_not_in_use(d, rel, "ALTER TABLE"));
     TRY(ddl_persistence_once(d, &q->commands));
-    Alter a = {.d = d, .oid = rel->oid, .added = ARENA_ARRAY(d->cx->arena, DdlColumn, q->commands.count + 1u)};
-    if (a.added == NULL) {
-        return ctx_nomem(d->cx, q->commands.count * sizeof *a.added);
-    }
-    d->expressions.text = NULL;
-    for (unsigned pass = 0; pass < PASS_COUNT; pass++) {
-        TRY(pass == PASS_TYPE ? ddl_alter_types(d, rel, &q->commands) : constrain_added(&a, (Pass)pass));
-        for (uint32_t i = 0; i < q->commands.count && pass != PASS_TYPE; i++) {
-            const AstAlterTableCmd *cmd = AST_CAST(q->commands.items[i], AlterTableCmd, ALTER_TABLE_CMD);
-            if (pass_of(cmd) == pass) {
-                TRY(run_command(&a, cmd));
-            }
-        }
-    }
-    return ST_OK;
+    return run_passes(d, rel, q, mode);
 }
 
 /* ---- RENAME ---- */
@@ -755,10 +775,20 @@ static Status rename_constraint(Ddl *d, const CatRelation *rel, const CatConstra
 
 static Status rename_table_constraint(Ddl *d, const CatRelation *rel, const AstRenameStmt *q)
 {
-    const CatConstraint *c = find_constraint(rel, q->old_name);
+    const CatConstraint *c = ddl_constraint_named(rel, q->old_name);
     return c != NULL ? rename_constraint(d, rel, c, q->new_name)
                      : ddl_fail(d, -1, ST_UNDEFINED_OBJECT, "constraint \"%s\" for table \"%s\" does not exist",
                                 q->old_name.p, rel->name);
+}
+
+static Status rename_part(Ddl *d, const CatRelation *rel, const AstRenameStmt *q)
+{
+    DdlTables tables;
+    TRY(ddl_renamed_tables(d, rel, q, &tables));
+    for (uint32_t i = 0; i < tables.n; i++) {
+        TRY(q->kind == AST_OBJECT_COLUMN ? rename_column(d, tables.v[i], q) : rename_table_constraint(d, tables.v[i], q));
+    }
+    return ST_OK;
 }
 
 /* Whoever gives a relation another name must be able to make one in its schema. */
@@ -809,9 +839,7 @@ static Status rename_relation(Ddl *d, const AstRenameStmt *q)
     }
     TRY(view && q->kind != AST_OBJECT_TABCONSTRAINT ? ddl_own_relation(d, rel) : ddl_own_table(d, rel));
     bool whole = q->kind == AST_OBJECT_TABLE || q->kind == AST_OBJECT_VIEW || q->kind == AST_OBJECT_MATVIEW;
-    return whole                          ? rename_whole(d, rel, q->new_name)
-           : q->kind == AST_OBJECT_COLUMN ? rename_column(d, rel, q)
-                                          : rename_table_constraint(d, rel, q);
+    return whole ? rename_whole(d, rel, q->new_name) : rename_part(d, rel, q);
 }
 
 static Status rename_schema(Ddl *d, Str old_name, Str new_name)

@@ -26,6 +26,9 @@ STATUS ddl_index_of(Ddl *d, const CatRelation *table, Str name, const CatIndex *
 
 STATUS ddl_index_to_cluster(Ddl *d, const CatRelation *table, Str name, const CatIndex **out)
 {
+    if (table->partitioning != NULL) {
+        return ddl_unsupported(d, -1, "clustering a partitioned table");
+    }
     TRY(ddl_index_of(d, table, name, out));
     if (!index_method((*out)->method)->clusterable) {
         return ddl_fail(d, -1, ST_FEATURE_NOT_SUPPORTED,

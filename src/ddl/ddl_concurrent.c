@@ -220,7 +220,7 @@ static Status copy_dependencies(Ddl *d, Oid original, Oid copy)
     const CatAddress address = {CLASS_RELATION, copy, 0};
     TRY(catalog_dependencies(d->cx, d->v, (CatAddress){CLASS_RELATION, original, 0}, &on, &n));
     for (uint32_t i = 0; i < n; i++) {
-        if (on[i].type != 'i') {
+        if (on[i].type != 'i' && on[i].type != 'P') {
             TRY(catalog_independent(d->cx, d->v, address, on[i].object)); /* its key columns are recorded already */
             TRY(catalog_depend(d->cx, d->v, address, on[i].object, on[i].type));
         }

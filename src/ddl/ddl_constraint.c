@@ -4,12 +4,14 @@
 #include <stdio.h>
 
 #include "ddl/index/index.h"
+#include "ddl/partition/hierarchy.h"
 
 /* ---- NOT NULL ---- */
 
 STATUS ddl_set_not_null(Ddl *d, const CatRelation *rel, const CatColumn *c, bool rows)
 {
     bool any = false;
+    TRY(ddl_pass_on_not_null(d, rel, c, rows));
     if (c->not_null) {
         return ST_OK;
     }
@@ -22,7 +24,7 @@ STATUS ddl_set_not_null(Ddl *d, const CatRelation *rel, const CatColumn *c, bool
         /* A record whose fields are all null IS NULL, but no null. */
         bool composite = type_is_composite(&c->value_type);
         const char *sql = name.failed ? NULL
-                                      : ddl_text(d, "SELECT 1 FROM %s WHERE %s%s LIMIT 1", table,
+                                      : ddl_text(d, "SELECT 1 FROM ONLY %s WHERE %s%s LIMIT 1", table,
                                                  composite ? "0 < pg_catalog.num_nulls(" : "",
                                                  ddl_text(d, "%s%s", name.p, composite ? ")" : " IS NULL"));
         Status st = name.failed ? ctx_nomem(d->cx, name.len) : ddl_any_row(d, sql, &any);
@@ -50,7 +52,7 @@ static Status check_rows(Ddl *d, const CatRelation *rel, Str name, Str condition
     Str schema;
     bool any;
     TRY(ddl_full_name(d, rel, &table));
-    TRY(ddl_any_row(d, ddl_text(d, "SELECT 1 FROM %s WHERE NOT (%s) LIMIT 1", table, condition.p), &any));
+    TRY(ddl_any_row(d, ddl_text(d, "SELECT 1 FROM ONLY %s WHERE NOT (%s) LIMIT 1", table, condition.p), &any));
     if (!any) {
         return ST_OK;
     }
@@ -422,7 +424,8 @@ static Status orphans_query(Ddl *d, const CatRelation *child, const CatRelation 
         strbuf_puts(sb, i == 0 ? "SELECT " : ", ");
         put_column("fk", child, c->keys[i], sb);
     }
-    strbuf_printf(sb, " FROM ONLY %s fk LEFT JOIN ONLY %s pk ON ", child_name, parent_name);
+    strbuf_printf(sb, " FROM %s%s fk LEFT JOIN %s%s pk ON ", child->partitioning != NULL ? "" : "ONLY ", child_name,
+                  parent->partitioning != NULL ? "" : "ONLY ", parent_name);
     for (uint16_t i = 0; i < c->n_keys; i++) {
         strbuf_puts(sb, i == 0 ? "" : " AND ");
         put_column("pk", parent, c->ref_keys[i], sb);
@@ -574,6 +577,7 @@ static Status check_generated_keys(Ddl *d, const AstConstraint *c, const Foreign
 static Status add_foreign(Ddl *d, const CatRelation *rel, const AstConstraint *c, Str column, bool rows)
 {
     ForeignKey f = {.child = rel};
+    DdlTables partitions;
     Str name;
     Oid oid;
     const Str *names = column.len != 0 ? &column : c->fk_columns.items;
@@ -589,6 +593,7 @@ static Status add_foreign(Ddl *d, const CatRelation *rel, const AstConstraint *c
         return ddl_fail(d, -1, ST_INSUFFICIENT_PRIVILEGE, "permission denied: \"%s\" is a system catalog",
                         f.parent->name);
     }
+    TRY(f.parent->partitioning != NULL ? ddl_subtree(d, f.parent, LOCK_SHARE_ROW_EXCLUSIVE, &partitions) : ST_OK);
     TRY(ddl_again(d, rel->oid, &f.child));
     TRY(check_persistence(d, &f));
     TRY(named_keys(d, f.child, names, f.n, f.keys));
@@ -659,10 +664,8 @@ STATUS ddl_validate_constraint(Ddl *d, Oid table, const CatConstraint *c)
     return catalog_set_constraint(d->cx, d->v, table, c->oid, pg_constraint_convalidated, cat_bool(true));
 }
 
-STATUS ddl_add_constraint(Ddl *d, Oid table, const AstConstraint *c, Str column, bool rows)
+static Status add_constraint(Ddl *d, const CatRelation *rel, const AstConstraint *c, Str column, bool rows)
 {
-    const CatRelation *rel = NULL;
-    TRY(ddl_again(d, table, &rel));
     TRY(c->kind != AST_CONSTRAINT_FOREIGN ? refuse_features(d, c) : ST_OK);
     switch (c->kind) {
     case AST_CONSTRAINT_CHECK: return add_check(d, rel, c, rows);
@@ -673,4 +676,14 @@ STATUS ddl_add_constraint(Ddl *d, Oid table, const AstConstraint *c, Str column,
     case AST_CONSTRAINT_EXCLUSION: return ddl_add_exclusion(d, rel, c, rows);
     default: return ddl_unsupported(d, c->node.location, "this constraint");
     }
+}
+
+STATUS ddl_add_constraint(Ddl *d, Oid table, const AstConstraint *c, Str column, bool rows)
+{
+    const CatRelation *rel = NULL;
+    bool merged = false;
+    TRY(ddl_again(d, table, &rel));
+    TRY(ddl_prepare_constraint(d, rel, c, rows, &merged));
+    TRY(merged ? ST_OK : add_constraint(d, rel, c, column, rows));
+    return ddl_pass_on_constraint(d, rel, rows);
 }

@@ -10,6 +10,7 @@
 
 #include "os/thread.h"
 #include "ddl/object_class.h"
+#include "ddl/partition/hierarchy.h"
 #include "session/engine/table_counts.h"
 
 /* Why an object goes; several reasons may meet. */
@@ -96,6 +97,7 @@ static Status lock_object(const Drop *p, CatAddress a)
     if (st == ST_OK && rel->index_of != 0) {
         st = ddl_open_oid(d, rel->index_of, LOCK_ACCESS_EXCLUSIVE, &rel);
     }
+    st = st == ST_OK && a.class_id == CLASS_RELATION && a.sub == 0 ? ddl_lock_parent(d, oid) : st;
     st = st == ST_OK ? ddl_open_oid(d, oid, LOCK_ACCESS_EXCLUSIVE, &rel) : st;
     if (st == ST_UNDEFINED_TABLE) {
         err_clear(d->cx->err);
@@ -197,7 +199,10 @@ static Status find_whole(Drop *p, CatAddress a, unsigned reason, CatAddress beca
     TRY(catalog_dependencies(p->d->cx, p->d->v, a, &on, &n));
     for (uint32_t i = 0; i < n; i++) {
         bool same = same_object(on[i].object, because) && (because.sub == 0 || because.sub == on[i].object.sub);
-        if ((on[i].type != 'i' && on[i].type != 'e') || same) {
+        if (on[i].type == 'P' && reason == FOR_ITSELF && !was_asked(p, on[i].object)) { /* of a partitioned index */
+            return refuse_part(p, a, on[i].object);
+        }
+        if ((on[i].type != 'i' && on[i].type != 'e') || same || (a.sub == 0 && same_object(on[i].object, a))) {
             continue;
         }
         if (reason == FOR_ITSELF && !was_asked(p, on[i].object)) {
@@ -217,7 +222,7 @@ static Status collect_dependents(Drop *p, CatAddress object)
     uint32_t n;
     TRY(lock_dependents(p, object, &by, &n));
     for (uint32_t i = 0; i < n; i++) {
-        const bool belongs = by[i].type == 'a' || by[i].type == 'e'; /* to a table, or to an extension */
+        const bool belongs = by[i].type == 'a' || by[i].type == 'e' || by[i].type == 'P'; /* to a table, extension or parent */
         unsigned reason = by[i].type == 'i' ? FOR_INTERNAL : belongs ? FOR_AUTO : FOR_NORMAL;
         if (!same_object(by[i].object, object) || by[i].object.sub != object.sub) {
             TRY(collect(p, by[i].object, reason, object));
@@ -412,7 +417,10 @@ static Status drop_relation(Ddl *d, const Doomed *x)
     case 'c': return catalog_drop_composite(d->cx, d->v, rel->oid);
     case 'v': return catalog_drop_view(d->cx, d->v, rel->oid);
     case 'm': TRY(ddl_not_in_use(d, rel, "DROP MATERIALIZED VIEW")); return catalog_drop_view(d->cx, d->v, rel->oid);
-    default: TRY(ddl_not_in_use(d, rel, "DROP TABLE")); return catalog_drop_table(d->cx, d->v, rel->oid);
+    default:
+        TRY(ddl_not_in_use(d, rel, "DROP TABLE"));
+        TRY(rel->is_partition ? ddl_leave_parent(d, rel) : ST_OK);
+        return catalog_drop_table(d->cx, d->v, rel->oid);
     }
 }
 
@@ -441,7 +449,7 @@ static bool goes_with_its_whole(const Doomed *x)
 {
     return (x->reasons & FOR_INTERNAL) != 0 &&
            (x->object.class_id == CLASS_TYPE || x->object.class_id == CLASS_REWRITE ||
-            x->because.class_id == CLASS_CONSTRAINT);
+            (x->because.class_id == CLASS_CONSTRAINT && x->object.class_id != CLASS_CONSTRAINT));
 }
 
 static Status drop_one(Ddl *d, const Doomed *x)

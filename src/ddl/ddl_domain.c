@@ -246,7 +246,7 @@ static Status try_column(Ddl *d, const Trial *t, Oid domain, CatAddress column, 
     strbuf_init(&sb, d->cx->budget);
     strbuf_puts(&sb, "SELECT 1 FROM (SELECT ");
     catalog_quote(str_from(c->name), &sb);
-    strbuf_printf(&sb, " AS value FROM %s) AS x WHERE NOT (%s) LIMIT 1", table, t->condition);
+    strbuf_printf(&sb, " AS value FROM ONLY %s) AS x WHERE NOT (%s) LIMIT 1", table, t->condition);
     Status st = sb.failed ? ctx_nomem(d->cx, sb.len) : ddl_any_row(d, sb.p, &any);
     strbuf_done(&sb);
     TRY(st);

@@ -2,6 +2,7 @@
  * ddl/ddl_drop.c: DROP TABLE, INDEX, SCHEMA, TYPE; TRUNCATE.
  */
 #include "ddl/ddl_int.h"
+#include "ddl/partition/hierarchy.h"
 #include "session/trigger/truncate.h"
 
 typedef struct ObjectName {
@@ -103,6 +104,7 @@ static Status find_relation(Ddl *d, const AstDropStmt *q, const ObjectName *n, c
         return wrong_kind(d, *out_rel, k->with_article);
     }
     TRY(may_drop_relation(d, *out_rel)); /* before anybody has to wait for us */
+    TRY((*out_rel)->is_partition ? ddl_lock_parent(d, oid) : ST_OK);
     AstRangeVar rv = {.schema = n->schema, .name = n->name};
     TRY(ddl_open(d, &rv, LOCK_ACCESS_EXCLUSIVE, out_rel));
     return (*out_rel)->kind == k->kind
@@ -178,6 +180,9 @@ static Status drop_index(Ddl *d, const AstDropStmt *q, const ObjectName *n, CatA
         return ddl_fail(d, -1, ST_INSUFFICIENT_PRIVILEGE, "permission denied: \"%s\" is a system catalog", index->name);
     }
     TRY(ddl_may_drop(d, table->schema, table->oid, table->owner, "index", index->name));
+    if (concurrent && table->partitioning != NULL) {
+        return ddl_fail(d, -1, ST_FEATURE_NOT_SUPPORTED, "cannot drop partitioned index \"%s\" concurrently", index->name);
+    }
     if (concurrent) { /* leaves nothing for the caller to drop */
         return ddl_drop_concurrently(d, table->oid, index->oid);
     }
@@ -303,6 +308,23 @@ static Status add_emptied(Ddl *d, Emptied *e, const CatRelation *rel)
     return is_emptied(e, rel->oid) || VEC_PUSH(e, rel) ? ST_OK : ctx_nomem(d->cx, sizeof rel);
 }
 
+/* Partitions and children go with the privileges on the table that was named. */
+static Status add_with_children(Ddl *d, Emptied *e, const CatRelation *rel, bool recurse)
+{
+    DdlTables tables = {&rel, 1};
+    if (!recurse && rel->partitioning != NULL) {
+        const Status st = ddl_fail(d, -1, ST_WRONG_OBJECT_TYPE, "cannot truncate only a partitioned table");
+        err_hint(d->cx->err, "Do not specify the ONLY keyword, or use TRUNCATE ONLY on the partitions directly.");
+        return st;
+    }
+    TRY(recurse ? ddl_subtree(d, rel, LOCK_ACCESS_EXCLUSIVE, &tables) : ST_OK);
+    for (uint32_t i = 0; i < tables.n; i++) {
+        const bool is_others = tables.v[i]->persistence == 't' && tables.v[i]->schema != d->v->temp;
+        TRY(i > 0 && is_others ? ST_OK : add_emptied(d, e, tables.v[i]));
+    }
+    return ST_OK;
+}
+
 /* Tables that reference one of them must be emptied with them. */
 static Status add_referencing(Ddl *d, Emptied *e, bool cascade)
 {
@@ -317,7 +339,7 @@ static Status add_referencing(Ddl *d, Emptied *e, bool cascade)
                 TRY(ddl_open_oid(d, rel->references[k].table, LOCK_ACCESS_EXCLUSIVE, &child));
                 session_notice(d->s, "NOTICE", ST_OK, NULL, "truncate cascades to table \"%s\"", child->name);
                 TRY(may_truncate(d, child));
-                TRY(add_emptied(d, e, child));
+                TRY(add_with_children(d, e, child, child->partitioning != NULL));
                 continue;
             }
             TRY(ddl_again(d, rel->references[k].table, &child));
@@ -336,14 +358,15 @@ static Status truncate(Ddl *d, const AstTruncateStmt *q, Emptied *e)
 {
     for (uint32_t i = 0; i < q->relations.count; i++) {
         const CatRelation *rel = NULL;
-        TRY(open_to_truncate(d, AST_CAST(q->relations.items[i], RangeVar, RANGE_VAR), &rel));
-        TRY(add_emptied(d, e, rel));
+        const AstRangeVar *rv = AST_CAST(q->relations.items[i], RangeVar, RANGE_VAR);
+        TRY(open_to_truncate(d, rv, &rel));
+        TRY(add_with_children(d, e, rel, rv->inherit));
     }
     TRY(add_referencing(d, e, q->behavior == AST_DROP_CASCADE));
     TRY(triggers_truncate(d->s, e->v, e->n, true));
     for (size_t i = 0; i < e->n; i++) {
         TRY(q->restart_identity ? ddl_restart_sequences(d, e->v[i]->oid) : ST_OK);
-        TRY(catalog_truncate(d->cx, d->v, e->v[i]->oid));
+        TRY(e->v[i]->partitioning == NULL ? catalog_truncate(d->cx, d->v, e->v[i]->oid) : ST_OK);
     }
     return triggers_truncate(d->s, e->v, e->n, false);
 }

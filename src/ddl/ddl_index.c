@@ -10,6 +10,7 @@
 #include "ddl/collation.h"
 #include "parse/parse.h"
 #include "ddl/index/index.h"
+#include "ddl/partition/hierarchy.h"
 
 /* ---- progress ---- */
 
@@ -301,6 +302,7 @@ static Status make_index(IndexParts *p, const AstIndexStmt *q, Oid *out_oid)
     for (unsigned i = 0; i < p->n_definitions; i++) {
         TRY(ddl_depends_on_named(d, (CatAddress){CLASS_RELATION, oid, 0}, &p->definitions[i]));
     }
+    TRY(ddl_pass_on_indexes(d, p->rel, q->relation->inherit));
     return concurrent ? ddl_build_concurrently(d, p->rel->oid, oid) : ST_OK;
 }
 
@@ -335,6 +337,10 @@ STATUS ddl_create_index(Ddl *d, const AstIndexStmt *q)
     TRY(ddl_open_owned(d, q->relation, q->concurrent ? LOCK_SHARE_UPDATE_EXCLUSIVE : LOCK_SHARE, &p.rel));
     TRY(check_table(d, p.rel));
     TRY(ddl_not_in_use(d, p.rel, "CREATE INDEX"));
+    if (q->concurrent && p.rel->partitioning != NULL) {
+        return ddl_fail(d, -1, ST_FEATURE_NOT_SUPPORTED, "cannot create index on partitioned table \"%s\" concurrently",
+                        p.rel->name);
+    }
     return define_index(&p, q, &oid);
 }
 

@@ -42,6 +42,7 @@ typedef struct Ddl {
     BindEnv bind;        /* for types */
     BindEnv expressions; /* for DEFAULT and CHECK: those of ALTER TABLE have no positions, as in PostgreSQL */
     DdlHeld *held;
+    bool only;                 /* ALTER TABLE ONLY */
     bool quiet;                /* DROP tells nobody what goes with it */
     SysIndexProgress progress; /* of the index at hand */
 } Ddl;
@@ -143,6 +144,8 @@ typedef struct DdlColumn {
     bool serial;
     const AstConstraint *keys_and_checks[8];
     unsigned n_keys_and_checks;
+    int16_t inherited; /* from so many parents; */
+    bool also_local;   /* and the statement defines it too */
 } DdlColumn;
 STATUS ddl_set_default(Ddl *d, Oid table, int16_t attnum, const BindDefinition *def);
 STATUS ddl_default_depends(Ddl *d, Oid table, int16_t attnum,
@@ -159,9 +162,12 @@ typedef struct DdlLike {
     const CatRelation *from;
     int32_t options; /* AST_LIKE_... */
     Oid table;       /* the new one, once it is there */
+    bool rows;       /* it may have some */
 } DdlLike;
 STATUS ddl_like_open(Ddl *d, const AstTableLike *like, DdlLike *out);
 STATUS ddl_like_expand(Ddl *d, const DdlLike *like);
+/* Makes an index like `x` of `from` on another table, with its constraint if it has one. */
+STATUS ddl_copy_index(Ddl *d, const CatRelation *from, const CatIndex *x, Oid table);
 
 /* ddl_constraint.c. `rows`: the table may have some, which must be checked. */
 STATUS ddl_add_constraint(Ddl *d, Oid table, const AstConstraint *c, Str column, bool rows);
@@ -201,6 +207,9 @@ STATUS ddl_each_table(Ddl *d, Oid schema, Status (*fn)(void *arg, Oid table), vo
 
 /* ddl_alter.c */
 STATUS ddl_alter_table(Ddl *d, const AstAlterTableStmt *stmt);
+/* For one table, which is locked, and not for its children. */
+STATUS ddl_alter_one(Ddl *d, Oid table, const AstAlterTableCmd *cmd);
+STATUS ddl_add_column(Ddl *d, const CatRelation *rel, const DdlColumn *column); /* without its keys and checks */
 STATUS ddl_rename(Ddl *d, const AstRenameStmt *stmt);
 /* *out_rel NULL: IF EXISTS, and it does not. */
 STATUS ddl_open_or_skip(Ddl *d, const AstRangeVar *rv, bool missing_ok, LockMode mode, const CatRelation **out_rel);

@@ -6,6 +6,7 @@
  */
 #include "parse/parse.h"
 #include "ddl/index/index.h"
+#include "ddl/partition/hierarchy.h"
 
 STATUS ddl_like_open(Ddl *d, const AstTableLike *like, DdlLike *out)
 {
@@ -121,16 +122,6 @@ static Status copy_check(Ddl *d, const DdlLike *like, const CatConstraint *k)
     return ST_OK;
 }
 
-static const CatConstraint *constraint_of_index(const CatRelation *rel, Oid index)
-{
-    for (uint16_t i = 0; i < rel->n_constraints; i++) {
-        if (rel->constraints[i].index == index && rel->constraints[i].type != 'f') {
-            return &rel->constraints[i];
-        }
-    }
-    return NULL;
-}
-
 /* The statement that would make the index, for the new table and without its name. */
 static Status index_statement(Ddl *d, const DdlLike *like, const CatIndex *x, AstIndexStmt **out)
 {
@@ -140,7 +131,7 @@ static Status index_statement(Ddl *d, const DdlLike *like, const CatIndex *x, As
     TRY(rv != NULL ? ddl_index_definition(d, x->oid, out) : ctx_nomem(d->cx, sizeof *rv));
     TRY(ddl_again(d, like->table, &now));
     TRY(ddl_schema_text(d, now->schema, &schema));
-    *rv = (AstRangeVar){.node = {AST_RANGE_VAR, -1}, .schema = schema, .name = str_from(now->name)};
+    *rv = (AstRangeVar){.node = {AST_RANGE_VAR, -1}, .schema = schema, .name = str_from(now->name), .inherit = true};
     (*out)->relation = rv;
     (*out)->name = (Str){0};
     return ST_OK;
@@ -162,14 +153,14 @@ static Status copy_key(Ddl *d, const DdlLike *like, const CatConstraint *k, cons
                          .nulls_not_distinct = x->nulls_not_distinct,
                          .deferrable = k->deferrable,
                          .init_deferred = k->deferred};
-    return ddl_add_constraint(d, like->table, &key, (Str){0}, false);
+    return ddl_add_constraint(d, like->table, &key, (Str){0}, like->rows);
 }
 
 static Status copy_index(Ddl *d, const DdlLike *like, const CatIndex *x)
 {
     const CatRelation *before = NULL, *now = NULL;
     AstIndexStmt *stmt = NULL;
-    const CatConstraint *k = constraint_of_index(like->from, x->oid);
+    const CatConstraint *k = ddl_constraint_of_index(like->from, x->oid);
     TRY(ddl_again(d, like->table, &before));
     if (k != NULL && k->type == 'x') {
         AstConstraint *clause = NULL;
@@ -196,6 +187,11 @@ static Status copy_index(Ddl *d, const DdlLike *like, const CatIndex *x)
         }
     }
     return ST_OK;
+}
+
+STATUS ddl_copy_index(Ddl *d, const CatRelation *from, const CatIndex *x, Oid table)
+{
+    return copy_index(d, &(DdlLike){.from = from, .table = table, .rows = true}, x);
 }
 
 STATUS ddl_like_expand(Ddl *d, const DdlLike *like)

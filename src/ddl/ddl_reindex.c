@@ -84,7 +84,7 @@ static Status rebuild_all(const Reindex *r, const CatRelation *table, bool tells
         return ctx_nomem(d->cx, table->n_indexes * sizeof *indexes);
     }
     TRY(ddl_schema_text(d, table->schema, &schema));
-    for (unsigned i = 0; i < table->n_indexes; i++) {
+    for (unsigned i = 0; i < table->n_indexes && table->partitioning == NULL; i++) {
         const CatIndex *x = &table->indexes[i];
         if ((x->valid && x->exclusion == NULL) || !is_concurrent(r, table)) {
             indexes[n++] = x->oid;
@@ -99,6 +99,32 @@ static Status rebuild_all(const Reindex *r, const CatRelation *table, bool tells
         session_notice(d->s, "INFO", ST_OK, NULL, "table \"%s.%s\" was reindexed", schema.p, table->name);
     }
     *out_any = n > 0;
+    return ST_OK;
+}
+
+/* Each partition in a transaction of its own. `index` is one of the table's, or 0 for all. */
+static Status rebuild_partitions(const Reindex *r, const CatRelation *table, Oid index)
+{
+    for (uint32_t i = 0; i < table->n_children; i++) {
+        const CatRelation *child = NULL;
+        Oid own = 0;
+        bool any = false;
+        const Status st = ddl_open_oid(r->d, table->children[i], table_lock(r), &child);
+        if (st == ST_UNDEFINED_TABLE) {
+            err_clear(r->d->cx->err);
+            continue;
+        }
+        TRY(st);
+        for (uint16_t k = 0; k < child->n_indexes && index != 0; k++) {
+            own = child->indexes[k].parent == index ? child->indexes[k].oid : own;
+        }
+        if (index == 0 || own != 0) {
+            TRY(child->partitioning != NULL ? rebuild_partitions(r, child, own)
+                : own != 0                  ? rebuild(r, child, &own, 1)
+                                            : rebuild_all(r, child, false, &any));
+        }
+        TRY(ddl_commit(r->d));
+    }
     return ST_OK;
 }
 
@@ -135,6 +161,10 @@ static Status reindex_index(const Reindex *r, const AstRangeVar *rv)
         return ddl_fail(r->d, -1, ST_FEATURE_NOT_SUPPORTED,
                         "concurrent index creation for exclusion constraints is not supported");
     }
+    if (table->partitioning != NULL) {
+        TRY(session_prevent_block(r->d->s, "REINDEX INDEX"));
+        return rebuild_partitions(r, table, index);
+    }
     return rebuild(r, table, &index, 1);
 }
 
@@ -156,6 +186,10 @@ static Status reindex_table(const Reindex *r, const AstRangeVar *rv)
     bool any = false;
     TRY(ddl_open_owned(r->d, rv, table_lock(r), &table));
     TRY(may_reindex(r, table));
+    if (table->partitioning != NULL) {
+        TRY(session_prevent_block(r->d->s, "REINDEX TABLE"));
+        return rebuild_partitions(r, table, 0);
+    }
     TRY(rebuild_all(r, table, is_concurrent(r, table), &any));
     if (!any && !has_variable_width(table)) {
         session_notice(r->d->s, "NOTICE", ST_OK, NULL, "table \"%s\" has no indexes %s", table->name,

@@ -438,6 +438,7 @@ static Status make_again(Retype *r, const Remade *m)
 {
     Ddl *d = r->d;
     const CatRelation *now = NULL;
+    m->stmt->relation->inherit = true; /* the partitions have theirs already, to be attached */
     TRY(m->exclusion != NULL ? ddl_add_constraint(d, r->old->oid, m->exclusion, (Str){0}, true)
                              : ddl_create_index(d, m->stmt));
     TRY(ddl_again(d, r->old->oid, &now));
@@ -488,7 +489,7 @@ static Status retype_reference(Retype *r, const CatReference *reference)
     TRY(ddl_again(r->d, reference->table, &child));
     for (uint16_t i = 0; i < child->n_constraints; i++) {
         const CatConstraint *k = &child->constraints[i];
-        uses |= k->oid == reference->constraint && changes_any(r, k->ref_keys, k->n_ref_keys);
+        uses |= k->oid == reference->constraint && k->parent == 0 && changes_any(r, k->ref_keys, k->n_ref_keys);
     }
     return uses ? ddl_check_foreign_key(r->d, reference->table, reference->constraint) : ST_OK;
 }
@@ -504,7 +505,7 @@ static Status retype_constraints(Retype *r)
         if (k->type == 'c' && changes_any(r, k->keys, k->n_keys)) {
             TRY(parse_expr(&parse_stored, d->cx, k->text, strlen(k->text), &n));
             TRY(ddl_store_check(d, now, k, n, true));
-        } else if (k->type == 'f' && r->rewrites && changes_any(r, k->keys, k->n_keys)) {
+        } else if (k->type == 'f' && k->parent == 0 && r->rewrites && changes_any(r, k->keys, k->n_keys)) {
             TRY(ddl_check_foreign_key(d, now->oid, k->oid));
         }
     }

@@ -6,6 +6,7 @@
  */
 #include "ddl/collation.h"
 #include "ddl/ddl_int.h"
+#include "ddl/partition/hierarchy.h"
 
 /* ---- column definitions ---- */
 
@@ -189,23 +190,25 @@ static Status column_constraint(Ddl *d, const char *table, const AstConstraint *
     return ST_OK;
 }
 
-STATUS ddl_column_definition(Ddl *d, const char *table, const AstColumnDef *def, DdlColumn *out)
+static Status column_type(Ddl *d, const AstColumnDef *def, DdlColumn *out)
 {
     ValueType t = {0};
-    NullWords seen = {0};
-    *out = (DdlColumn){.as_new = {.name = def->name}};
-    if (def->type == NULL) {
-        return ddl_unsupported(d, def->node.location, "a column without a type");
-    }
-    if (def->compression.p != NULL) {
-        return ddl_unsupported(d, def->node.location, "COMPRESSION");
-    }
     TRY(serial_type(d, def, &t, &out->serial));
     TRY(out->serial ? ST_OK : bind_type(d->cx, &d->bind, def->type, &t));
     TRY(ddl_keep_type(d, type_declared(&t)));
     out->as_new.type = type_declared(&t);
     out->as_new.typmod = t.domain != 0 ? -1 : t.typmod;
-    TRY(ddl_column_collation(d, def, &t, &out->as_new.collation));
+    return ddl_column_collation(d, def, &t, &out->as_new.collation);
+}
+
+STATUS ddl_column_definition(Ddl *d, const char *table, const AstColumnDef *def, DdlColumn *out)
+{
+    NullWords seen = {0};
+    *out = (DdlColumn){.as_new = {.name = def->name}};
+    if (def->compression.p != NULL) {
+        return ddl_unsupported(d, def->node.location, "COMPRESSION");
+    }
+    TRY(def->type != NULL ? column_type(d, def, out) : ST_OK); /* a partition takes it from its parent */
     TRY(check_timing_clauses(d, &def->constraints));
     for (uint32_t i = 0; i < def->constraints.count; i++) {
         TRY(column_constraint(d, table, AST_CAST(def->constraints.items[i], Constraint, CONSTRAINT), &seen, out));
@@ -307,13 +310,8 @@ typedef struct Create {
 
 static Status refuse_features(Ddl *d, const AstCreateStmt *q)
 {
-    const char *what = q->inherits.count > 0        ? "INHERITS"
-                       : q->partition_spec != NULL  ? "PARTITION BY"
-                       : q->partition_bound != NULL ? "PARTITION OF"
-                       : q->of_type != NULL         ? "CREATE TABLE OF"
-                                                    : NULL;
-    if (what != NULL) {
-        return ddl_unsupported(d, -1, what);
+    if (q->of_type != NULL) {
+        return ddl_unsupported(d, -1, "CREATE TABLE OF");
     }
     TRY(ddl_check_tablespace(d, q->tablespace));
     return ddl_check_table_method(d, q->access_method);
@@ -388,6 +386,27 @@ static Status read_element(Create *c, AstNode *n)
     TRY(take_column(c));
     for (unsigned i = 0; i < column->n_keys_and_checks; i++) {
         c->constraints[c->n_constraints++] = (NewConstraint){column->keys_and_checks[i], def->name};
+    }
+    return ST_OK;
+}
+
+static Status inherit_columns(Create *c, const AstCreateStmt *q, const DdlTables *parents)
+{
+    TRY(ddl_merge_columns(c->d, q, parents, &c->columns, &c->n_columns));
+    c->as_new = ARENA_ARRAY(c->d->cx->arena, CatColumnNew, c->n_columns + 1u);
+    if (c->as_new == NULL) {
+        return ctx_nomem(c->d->cx, c->n_columns * sizeof *c->as_new);
+    }
+    for (uint32_t i = 0; i < c->n_columns; i++) {
+        c->as_new[i] = c->columns[i].as_new;
+    }
+    return ST_OK;
+}
+
+static Status mark_inherited(Create *c)
+{
+    for (uint32_t i = 0; i < c->n_columns && c->columns[i].inherited > 0; i++) {
+        TRY(ddl_set_column_origin(c->d, c->oid, (int16_t)(i + 1), c->columns[i].inherited, c->columns[i].also_local));
     }
     return ST_OK;
 }
@@ -521,6 +540,7 @@ static Status set_persistence(Ddl *d, const AstCreateStmt *q, Oid table, Oid sch
 STATUS ddl_create_table(Ddl *d, const AstCreateStmt *q)
 {
     Create c = {.d = d, .table = q->relation->name.p};
+    DdlTables parents;
     Oid schema;
     bool exists;
     TRY(refuse_features(d, q));
@@ -531,10 +551,12 @@ STATUS ddl_create_table(Ddl *d, const AstCreateStmt *q)
             return ST_OK;
         }
     }
+    TRY(ddl_open_parents(d, q, schema, &parents));
     TRY(allocate(&c, &q->elements));
     for (uint32_t i = 0; i < q->elements.count; i++) {
         TRY(read_element(&c, q->elements.items[i]));
     }
+    TRY(parents.n > 0 ? inherit_columns(&c, q, &parents) : ST_OK);
     TRY(one_primary_key(&c));
     TRY(exists_already(d, q, schema, &exists));
     TRY(catalog_create_table(d->cx, d->v, schema, q->relation->name, c.as_new, c.n_columns, &c.oid));
@@ -543,5 +565,7 @@ STATUS ddl_create_table(Ddl *d, const AstCreateStmt *q)
     TRY(ddl_set_options(d, c.oid, 'r', &q->options, false));
     TRY(add_defaults(&c));
     TRY(add_generated(&c));
+    TRY(mark_inherited(&c));
+    TRY(ddl_join_parents(d, q, &parents, c.oid));
     return add_constraints(&c);
 }

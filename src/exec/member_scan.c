@@ -225,7 +225,8 @@ static Status take_least(Op *op, Members *s)
     Head *head = &s->heap[0];
     const uint16_t row = (uint16_t)sel_row(head->rows->sel, head->at++);
     for (uint32_t i = 0; i < s->merged->ncolumns; i++) {
-        if (!vec_copy(&s->merged->columns[i], s->merged->count, &head->rows->columns[head->scan->columns[i]], &row, 1)) {
+        if (!vec_copy(&s->merged->columns[i], s->merged->count, &head->rows->columns[head->scan->columns[i]], &row,
+                      1)) {
             return ctx_nomem(op->exec->cx, sizeof(Vector));
         }
     }
@@ -242,7 +243,8 @@ static Status merge_step(Op *op, Members *s, ExecAnswer *out_answer)
 {
     TRY(s->next < s->n_chosen ? begin_merge(op, s) : ST_OK);
     chunk_reset(s->merged);
-    while (s->n_heap > 0 && s->merged->count < op->capacity && (s->merged->count == 0 || s->merged->count < op->wanted)) {
+    while (s->n_heap > 0 && s->merged->count < op->capacity &&
+           (s->merged->count == 0 || s->merged->count < op->wanted)) {
         TRY(take_least(op, s));
     }
     op->out = s->merged;

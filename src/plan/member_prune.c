@@ -89,6 +89,7 @@ static Placed place(const Search *s, const PruneTerm *t, const ValueType *from, 
             type_place(s->x->facts != NULL ? s->x->facts->timezone : NULL, from, value, to->oid, side, &placed.value);
     }
     placed.type.collation = to->collation;
+    placed.type.collator = to->collator;
     return placed;
 }
 
@@ -156,7 +157,8 @@ static Status narrow(Search *s, const PruneTerm *t, Str prefix, KeyInterval *io)
         io->empty |= is_lower && !loose;
         return ST_OK;
     }
-    const bool behind = loose ? !is_lower : v.place == PLACE_EQUAL && (t->kind == EXPR_BOUND_GT || t->kind == EXPR_BOUND_LE);
+    const bool behind =
+        loose ? !is_lower : v.place == PLACE_EQUAL && (t->kind == EXPR_BOUND_GT || t->kind == EXPR_BOUND_LE);
     const int at = is_lower && s->p->strategy == PARTITION_RANGE ? BOUND_VALUE : -1; /* passes (value, MINVALUE) */
     TRY(make_key(s, prefix, &v, behind ? BOUND_MAXVALUE : at, &key));
     if (is_lower ? str_cmp(key, io->low) > 0 : str_cmp(key, io->high) < 0) {

@@ -35,13 +35,6 @@ static bool fits_key(const ValueType *column, const ExprBound *b)
     return type_has_place(from, column->oid) && !(is_list && type_place_is_loose(from, column->oid));
 }
 
-/* Bounds are ordered under the key's collation and no other. */
-static bool compares_as_key(const Expr *cond, const ValueType *key)
-{
-    const bool calls = cond->kind == EXPR_CALL || cond->kind == EXPR_ANY_ALL;
-    return key->collation == 0 || !calls || cond->u.call->call.args[0].collation == key->collation;
-}
-
 static Status add_value(Reading *r, const Expr *value, uint32_t *out_number)
 {
     enum { LOOK_BACK = 16 }; /* the tables of one level mostly have the same key */
@@ -91,7 +84,7 @@ static Status read_comparison(Reading *r, const Expr *cond, uint32_t k, Terms *i
     TRY(key->attnum == 0 ? index_condition(r->p, cond, r->keys[k], &cond) : ST_OK);
     TRY(boolean_bound(r->p, cond, id - 1, &found, &b));
     TRY(found ? ST_OK : expr_index_bound(&r->p->b, cond, id - 1, NULL, NULL, &found, &b));
-    const bool usable = found && b.kind != EXPR_BOUND_PREFIX && compares_as_key(cond, &key->type) &&
+    const bool usable = found && b.kind != EXPR_BOUND_PREFIX && expr_bound_fits(&b, key->type.collator) &&
                         (b.value == NULL || fits_key(&key->type, &b));
     return usable ? add_term(r, k, &b, io) : ST_OK;
 }

@@ -59,6 +59,25 @@ static Status name_refusal(const Locking *l, Status st, Str schema, const char *
                            : err_set(&l->s->error, st, "could not obtain lock on relation \"%s.%s\"", schema.p, name);
 }
 
+/* Partitions and children are locked with the privileges on the table that was named. */
+static Status lock_children(Locking *l, const CatRelation *rel)
+{
+    Session *s = l->s;
+    for (uint32_t i = 0; i < rel->n_children; i++) {
+        CatRelation *child = NULL;
+        Status st = catalog_open_oid_wait(&s->cx, &s->view, rel->children[i], l->mode, l->wait, &child);
+        if (st == ST_UNDEFINED_TABLE) { /* dropped during the wait */
+            err_clear(&s->error);
+            continue;
+        }
+        TRY(st);
+        st = lock_children(l, child);
+        catalog_release(child);
+        TRY(st);
+    }
+    return ST_OK;
+}
+
 /* ---- what a view reads ---- */
 
 static Status lock_view_part(void *arg, Oid oid);
@@ -90,6 +109,7 @@ static Status lock_by_oid(Locking *l, const CatRelation *unlocked)
         return name_refusal(l, st, (Str){0}, unlocked->name);
     }
     st = follow_view(l, rel);
+    st = st == ST_OK ? lock_children(l, rel) : st;
     catalog_release(rel);
     return st;
 }
@@ -141,6 +161,7 @@ static Status lock_by_name(Locking *l, const AstRangeVar *rv)
     }
     st = check(l, rel); /* the name may be another relation's by now */
     st = st == ST_OK ? follow_view(l, rel) : st;
+    st = st == ST_OK && rv->inherit ? lock_children(l, rel) : st;
     catalog_release(rel);
     return st;
 }

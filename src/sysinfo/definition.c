@@ -8,6 +8,7 @@
 #include "catalog/collation.h"
 #include "catalog/index_state.h"
 #include "catalog/method/method.h"
+#include "catalog/partition/partition.h"
 #include "sysinfo/sysinfo_int.h"
 
 static Status put_column(const CatRelation *rel, int attnum, StrBuf *sb)
@@ -64,6 +65,9 @@ SYS_FN(get_expr)
     CatRelation *rel = NULL;
     Str text = sys_str(r, 0);
     Oid oid = sys_oid(r, 1);
+    if (partition_bound_is_encoded(text)) {
+        return sys_put_partition_bound(r, oid);
+    }
     Status st = oid != 0 ? catalog_relation(r->cx, r->view, oid, &rel) : ST_OK;
     if (st != ST_OK) {
         return st == ST_UNDEFINED_TABLE ? sys_null(r) : st;
@@ -228,7 +232,7 @@ static Status put_index(IndexText *t, StrBuf *sb)
     bool found;
     strbuf_printf(sb, "CREATE %sINDEX ", x->unique ? "UNIQUE " : "");
     catalog_quote(str_from(x->name), sb);
-    strbuf_puts(sb, " ON ");
+    strbuf_puts(sb, t->table->partitioning != NULL ? " ON ONLY " : " ON ");
     if (!t->pretty) {
         TRY(sys_put_qualified(t->r, t->table->schema, str_from(t->table->name), sb));
     } else {
@@ -502,19 +506,9 @@ static Status absent(SysRow *r, CatIndexNo index)
                                         "function %s is not supported for this object", r->fx->call->fn->name);
 }
 
-SYS_FN(get_partkeydef)
-{
-    return absent(r, pg_partitioned_table_partrelid_index);
-}
-
 SYS_FN(get_statisticsobjdef)
 {
     return absent(r, pg_statistic_ext_oid_index);
-}
-
-SYS_FN(get_partition_constraintdef)
-{
-    return absent(r, pg_inherits_relid_seqno_index);
 }
 
 /* ---- sequences of columns ---- */
@@ -643,8 +637,6 @@ static const KernelDef kernels[] = {
     SYS("pg_get_viewdef_name_ext", get_viewdef_named),
     SYS("pg_get_ruledef", get_ruledef),
     SYS("pg_get_ruledef_ext", get_ruledef),
-    SYS("pg_get_partkeydef", get_partkeydef),
-    SYS("pg_get_partition_constraintdef", get_partition_constraintdef),
     SYS("pg_get_statisticsobjdef", get_statisticsobjdef),
     SYS("pg_get_statisticsobjdef_columns", get_statisticsobjdef),
     SYS("pg_get_statisticsobjdef_expressions", get_statisticsobjdef),

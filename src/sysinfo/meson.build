@@ -13,6 +13,7 @@ sysinfo_sources = files(
   'names.c',
   'notify.c',
   'page_statistics.c',
+  'partition.c',
   'privilege.c',
   'random.c',
   'register.c',

@@ -519,8 +519,6 @@ static const SrfDef srfs[] = {
     {.fn = 3781, .rows = nothing},                                          /* pg_get_replication_slots */
     {.fn = 6119, .rows = nothing},                                          /* pg_get_publication_tables */
     {.fn = 6014, .rows = nothing},                                          /* pg_show_replication_origin_status */
-    {.fn = 3425, .rows = nothing},                                          /* pg_partition_ancestors */
-    {.fn = 3423, .rows = nothing},                                          /* pg_partition_tree */
     {.fn = 2856, .rows = all_zones},                                        /* pg_timezone_names */
     {.fn = 3427, .rows = nothing},                                          /* pg_mcv_list_items */
     {.fn = 3035, .rows = nothing},                                          /* pg_listening_channels */

@@ -41,6 +41,9 @@ static Status sizes_of(SysRow *r, Oid oid, Sizes *out, bool *out_found)
             out->table = bytes;
         }
     }
+    if (rel->partitioning != NULL) { /* its rows are those of its partitions */
+        *out = (Sizes){0};
+    }
     catalog_release(rel);
     return ST_OK;
 }

@@ -71,6 +71,8 @@ extern const SysList sys_visible_list, sys_describe_list, sys_names_list, sys_de
     sys_privilege_list, sys_session_list, sys_size_list, sys_statistics_list, sys_transaction_list, sys_rows_list,
     sys_random_list, sys_notify_list, sys_sequence_list, sys_advisory_list, sys_trigger_list, sys_upgrade_list;
 extern const SysList sys_statements_list, sys_extensions_list, sys_page_statistics_list;
+extern const SysList sys_statements_list, sys_extensions_list;
+extern const SysList sys_partition_list;
 extern const SysList sys_resources_list;
 extern const SysList sys_credentials_list;
 extern const SysList sys_roles_list;
@@ -120,6 +122,8 @@ STATUS sys_set_array(SysRow *r, ArrayBuilder *b);
 STATUS sys_put_type(SysRow *r, Oid type, StrBuf *sb);
 /* "schema.name" with quotes. */
 STATUS sys_put_qualified(SysRow *r, Oid schema, Str name, StrBuf *sb);
+/* FOR VALUES ... of a partition, as the result. */
+STATUS sys_put_partition_bound(SysRow *r, Oid table);
 STATUS sys_put_role(SysRow *r, Oid role, StrBuf *sb);
 /* A stored expression that names no columns. */
 STATUS sys_put_expression(SysRow *r, Str text, StrBuf *sb);

@@ -1,8 +1,7 @@
 /*
  * types/portable_hash.c: the extended hash functions of PostgreSQL's default hash operator classes.
  *
- * PostgreSQL hashes an enum by the OID of its label, which no dump preserves; here its key is hashed. The same goes for
- * text under a nondeterministic collation.
+ * PostgreSQL hashes an enum by the OID of its label, which no dump preserves; here its key is hashed.
  */
 #include "types/portable_hash.h"
 
@@ -10,6 +9,7 @@
 
 #include "base/try.h"
 #include "types/array/array.h"
+#include "types/text/collator.h"
 
 #define PARTITION_SEED UINT64_C(0x7A5B22367996DCFD)
 
@@ -157,17 +157,17 @@ static Status hash_value(FnCtx *fx, const ValueType *t, const void *value, uint6
                                                            : hash_text(fx, t, strview_str(value), out);
 }
 
-bool portable_hash_knows(Oid type)
+bool portable_hash_knows(const ValueType *t)
 {
-    static const Oid known[] = {OID_BOOL,     OID_CHAR,   OID_INT2,    OID_INT4,      OID_INT8,        OID_OID,
-                                OID_FLOAT4,   OID_FLOAT8, OID_NUMERIC, OID_TEXT,      OID_VARCHAR,     OID_BPCHAR,
-                                OID_NAME,     OID_BYTEA,  OID_UUID,    OID_DATE,      OID_TIME,        OID_TIMETZ,
-                                OID_INTERVAL, OID_INET,   OID_CIDR,    OID_TIMESTAMP, OID_TIMESTAMPTZ, OID_MACADDR_6,
+    static const Oid known[] = {OID_BOOL,      OID_CHAR,   OID_INT2,    OID_INT4,      OID_INT8,        OID_OID,
+                                OID_FLOAT4,    OID_FLOAT8, OID_NUMERIC, OID_TEXT,      OID_VARCHAR,     OID_BPCHAR,
+                                OID_NAME,      OID_BYTEA,  OID_UUID,    OID_DATE,      OID_TIME,        OID_TIMETZ,
+                                OID_INTERVAL,  OID_INET,   OID_CIDR,    OID_TIMESTAMP, OID_TIMESTAMPTZ, OID_MACADDR_6,
                                 OID_MACADDR_8, OID_PG_LSN, OID_XID8};
-    const Oid element = type != OID_NAME && type_element(type) != 0 ? type_element(type) : type;
+    const Oid element = t->oid != OID_NAME && type_element(t->oid) != 0 ? type_element(t->oid) : t->oid;
     for (size_t i = 0; i < ARRAY_LEN(known); i++) {
         if (known[i] == element) {
-            return true;
+            return collator_is_deterministic(t->collator);
         }
     }
     return type_is_enum(element);

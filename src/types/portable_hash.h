@@ -7,7 +7,8 @@
 
 #include "types/func.h"
 
-bool portable_hash_knows(Oid type);
+/* Not texts under a nondeterministic collation: PostgreSQL hashes their sort keys. */
+bool portable_hash_knows(const ValueType *t);
 /* Mixes one value, which is not NULL, into the hash of a row, which begins as 0. Uses cx->arena and leaves it as it was. */
 STATUS portable_hash_add(Ctx *cx, const ValueType *t, const void *value, uint64_t *io_hash);
 /* hash_bytes_extended (text/hashtext.c). Fails only when it is interrupted. */

@@ -148,7 +148,8 @@ Status modify_members(Modify *m)
     h->rules = rules;
     for (uint32_t i = 1; i < h->n_members && l->kind != LOGICAL_DELETE; i++) {
         const Member *member = &h->members[i];
-        if (member->rel->partitioning == NULL && !(same_checks(m->rel, member->rel) && same_generated(m->rel, member))) {
+        if (member->rel->partitioning == NULL &&
+            !(same_checks(m->rel, member->rel) && same_generated(m->rel, member))) {
             TRY(bind_rules(m, member, &rules[i]));
         }
     }

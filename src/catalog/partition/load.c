@@ -4,6 +4,7 @@
 #include "base/sort.h"
 #include "base/try.h"
 #include "catalog/catalog_int.h"
+#include "catalog/collation.h"
 #include "catalog/partition/partition.h"
 #include "types/array/array.h"
 
@@ -57,6 +58,9 @@ static Status load_key(Ctx *cx, CatView *v, Arena *a, const CatRelation *rel, Ca
         return ctx_nomem(cx, n * sizeof *p->key.columns);
     }
     TRY(load_key_columns(cx, rel, row.values, &p->key));
+    for (uint16_t i = 0; i < n; i++) {
+        TRY(index_key_load_collator(cx, v, &p->key.columns[i]));
+    }
     return index_load_computed(cx, v, a, rel, &p->key);
 }
 

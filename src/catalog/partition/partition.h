@@ -107,7 +107,7 @@ STATUS partition_condition(Ctx *cx, CatView *v, const CatRelation *table, StrBuf
 
 /* ---- change.c: primitives of DDL; locks and checks are the caller's ---- */
 
-/* Makes a new, empty table a partitioned one. Of `key` the columns, expressions and reads count. 42704 as for indexes. */
+/* Makes a new, empty table a partitioned one. Of `key` the columns with their operator classes, and the expressions count. */
 STATUS catalog_set_partitioning(Ctx *cx, CatView *v, Oid table, char strategy, const CatIndexNew *key);
 /* Replaces the text of the key's expressions, after a column was renamed. */
 STATUS catalog_reword_partitioning(Ctx *cx, CatView *v, Oid table, Str expressions);

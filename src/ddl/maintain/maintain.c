@@ -6,6 +6,7 @@
  * only checked, as PostgreSQL does. What ANALYZE does with a table is in analyze.c.
  */
 #include "ddl/ddl_int.h"
+#include "ddl/partition/hierarchy.h"
 
 /* ---- options ---- */
 
@@ -149,6 +150,28 @@ static Status maintain_table(const Maintenance *m, const CatRelation *rel, const
     return m->analyze ? analyze_table(m->d, rel, columns) : ST_OK;
 }
 
+/* A partitioned table gets the sum of the rows that ANALYZE found in its partitions. */
+static Status maintain_partitioned(const Maintenance *m, const CatRelation *rel, const AstNames *columns, bool recurse)
+{
+    Ddl *d = m->d;
+    DdlTables tables;
+    float rows = 0;
+    TRY(m->analyze ? check_columns(d, rel, columns) : ST_OK);
+    TRY(ddl_subtree(d, rel, LOCK_ACCESS_SHARE, &tables));
+    for (uint32_t i = 1; i < tables.n; i++) {
+        const CatRelation *leaf = tables.v[i];
+        bool skips = !recurse || leaf->partitioning != NULL;
+        TRY(skips ? ST_OK : try_lock(m, leaf->oid, leaf->name, LOCK_SHARE_UPDATE_EXCLUSIVE, &skips));
+        if (!skips) {
+            TRY(ddl_open_oid(d, leaf->oid, LOCK_SHARE_UPDATE_EXCLUSIVE, &leaf));
+            TRY(may_maintain(d, leaf, m->vacuum ? "vacuum" : "analyze") ? maintain_table(m, leaf, columns) : ST_OK);
+            TRY(ddl_again(d, leaf->oid, &leaf));
+        }
+        rows += leaf->partitioning == NULL && leaf->stat_rows > 0 ? leaf->stat_rows : 0;
+    }
+    return m->analyze ? catalog_set_statistics(d->cx, d->v, rel->oid, 0, rows) : ST_OK;
+}
+
 /* Tables may be dropped while we come to them. */
 static Status maintain_one(void *arg, Oid oid)
 {
@@ -171,7 +194,9 @@ static Status maintain_one(void *arg, Oid oid)
         err_clear(d->cx->err);
         return ST_OK;
     }
-    return st == ST_OK ? maintain_table(m, rel, &all_columns) : st;
+    TRY(st);
+    return rel->partitioning != NULL ? maintain_partitioned(m, rel, &all_columns, false)
+                                     : maintain_table(m, rel, &all_columns);
 }
 
 STATUS ddl_each_table(Ddl *d, Oid schema, Status (*fn)(void *arg, Oid table), void *arg)
@@ -214,7 +239,8 @@ static Status run_listed(const Maintenance *m, const AstVacuumStmt *q)
         }
         TRY(ddl_open_owned(d, r->relation, LOCK_SHARE_UPDATE_EXCLUSIVE, &rel));
         if (may_maintain(d, rel, q->is_vacuum ? "vacuum" : "analyze")) {
-            TRY(maintain_table(m, rel, &r->columns));
+            TRY(rel->partitioning != NULL ? maintain_partitioned(m, rel, &r->columns, true)
+                                          : maintain_table(m, rel, &r->columns));
         }
     }
     return ST_OK;

@@ -242,7 +242,8 @@ static Status deal_new_rows(Routing *r)
 static Status deal_old_rows(Routing *r)
 {
     const Physical *node = r->op->node;
-    const Vector *tids = &r->in->columns[node->kind == PHYSICAL_MERGE_INTO ? node->u.merge_into.row : node->u.modify.row];
+    const Vector *tids =
+        &r->in->columns[node->kind == PHYSICAL_MERGE_INTO ? node->u.merge_into.row : node->u.modify.row];
     PageId page = PAGE_NONE;
     uint32_t member = 0;
     r->rows = r->in;

@@ -33,7 +33,7 @@ typedef struct WriteTarget {
     Op op;
     Arena arena;
     uint64_t merged[LOGICAL_DELETE + 1]; /* of op.stats, what the top operator has been told */
-    struct WriteTarget *next; /* that is open */
+    struct WriteTarget *next;            /* that is open */
 } WriteTarget;
 
 typedef struct RouteLevel RouteLevel;
@@ -73,9 +73,9 @@ struct Routing {
     uint64_t *sorted; /* member << 16 | row */
     uint16_t *numbers;
     uint32_t n_rows, at;
-    bool has_stray;           /* a row behind these has no partition: */
+    bool has_stray; /* a row behind these has no partition: */
     uint16_t stray;
-    uint64_t changed_before;  /* exec->rows_changed when `current` was fed */
+    uint64_t changed_before; /* exec->rows_changed when `current` was fed */
     bool begun;
 };
 

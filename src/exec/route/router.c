@@ -108,8 +108,8 @@ static bool may_read_key(Router *r, const CatRelation *rel)
     for (uint16_t k = 0; k < key->n_keys; k++) {
         uses[k] = (CatColumnUse){rel->oid, key->columns[k].attnum, ACL_SELECT, 0};
     }
-    const bool may =
-        env->view == NULL || catalog_may_use_columns(env->cx, env->view, rel, ACL_SELECT, uses, key->n_keys, 0) == ST_OK;
+    const bool may = env->view == NULL ||
+                     catalog_may_use_columns(env->cx, env->view, rel, ACL_SELECT, uses, key->n_keys, 0) == ST_OK;
     err_clear(env->cx->err);
     return may;
 }

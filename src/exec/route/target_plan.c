@@ -242,8 +242,8 @@ static Status translate_change(const Translation *x, const PhysicalModify *from,
 {
     *out = *from;
     if (from->kind == LOGICAL_UPDATE) {
-        const bool may_leave = router_reads(x->h, x->t->member, from->set, from->n_set) ||
-                               has_before_trigger(x, TRIGGER_UPDATE);
+        const bool may_leave =
+            router_reads(x->h, x->t->member, from->set, from->n_set) || has_before_trigger(x, TRIGGER_UPDATE);
         x->t->checks_place |= may_leave;
         out->old_row |= may_leave || x->rules != NULL;
     }
@@ -320,8 +320,9 @@ static Status translate_insert(const Translation *x, const PhysicalModify *from,
     out->kind = LOGICAL_INSERT;
     out->old_row = false;
     out->values = (PhysicalExprs){.exprs = values, .n = n, .in_turn = from->values.in_turn};
-    x->t->checks_place = (x->t->member == 0 && x->h->n_ancestors > 0) ||
-                         has_before_trigger(x, from->conflict != NULL ? TRIGGER_INSERT | TRIGGER_UPDATE : TRIGGER_INSERT);
+    x->t->checks_place =
+        (x->t->member == 0 && x->h->n_ancestors > 0) ||
+        has_before_trigger(x, from->conflict != NULL ? TRIGGER_INSERT | TRIGGER_UPDATE : TRIGGER_INSERT);
     TRY(compile(x, &(ExprLayout){x->child->ids, x->child->types, x->child->n_columns}, &out->values));
     return translate(x, from, given, out);
 }
@@ -333,9 +334,9 @@ Status target_plan(WriteTarget *t)
     const MemberRules *rules = &r->h->rules[t->member];
     t->node = *top;
     t->node.left = t->role == TARGET_CHANGES ? top->left : &r->row_source;
-    const Translation x = {
-        t,           r->op->exec->cx, &t->arena, r->h, &r->h->members[t->member], rules->row_ids != NULL ? rules : NULL,
-        t->node.left};
+    const Translation x = {t,           r->op->exec->cx,           &t->arena,
+                           r->h,        &r->h->members[t->member], rules->row_ids != NULL ? rules : NULL,
+                           t->node.left};
     if (t->role != TARGET_CHANGES) {
         t->node.kind = PHYSICAL_MODIFY;
         return translate_insert(&x, origin(top, t->role == TARGET_INSERTS ? LOGICAL_INSERT : LOGICAL_UPDATE),

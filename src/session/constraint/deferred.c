@@ -231,6 +231,18 @@ static Status set_mode(Session *s, Oid constraint, bool deferred)
     return state_put(s, state);
 }
 
+/* A constraint of a partitioned table, or to one, has a part for each partition. */
+static Status set_mode_with_parts(Session *s, const HeapValue *oid, bool deferred)
+{
+    CatRowSet parts;
+    TRY(set_mode(s, cat_get_oid(oid), deferred));
+    TRY(cat_find(&s->cx, &s->view, pg_constraint_conparentid_index, oid, 1, &parts));
+    for (uint32_t i = 0; i < parts.n; i++) {
+        TRY(set_mode_with_parts(s, &parts.rows[i].values[pg_constraint_oid], deferred));
+    }
+    return ST_OK;
+}
+
 /* Those of this name in the schema. */
 static Status set_mode_in(Session *s, Oid schema, Str name, bool deferred, bool *out_found)
 {
@@ -243,7 +255,7 @@ static Status set_mode_in(Session *s, Oid schema, Str name, bool deferred, bool 
         if (r[pg_constraint_condeferrable].u8 == 0 && deferred) {
             return err_set(&s->error, ST_WRONG_OBJECT_TYPE, "constraint \"%s\" is not deferrable", name.p);
         }
-        TRY(set_mode(s, cat_get_oid(&r[pg_constraint_oid]), deferred));
+        TRY(set_mode_with_parts(s, &r[pg_constraint_oid], deferred));
     }
     return ST_OK;
 }

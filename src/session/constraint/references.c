@@ -266,7 +266,7 @@ static Status find_parent(Session *s, const CatRelation *child, const CatConstra
     TRY(catalog_open_oid(&s->cx, &s->view, c->ref_table, LOCK_ROW_SHARE, &parent));
     strbuf_init(&bytes, &s->budget);
     Status st = ST_OK;
-    for (uint16_t i = 0; i < parent->n_indexes && st == ST_OK; i++) {
+    for (uint16_t i = 0; i < parent->n_indexes && st == ST_OK && parent->partitioning == NULL; i++) {
         const CatIndex *x = &parent->indexes[i];
         if (x->oid == c->index) {
             st = index_key(s, x, c->ref_keys, c->n_keys, child, c->keys, key, &bytes, &usable);
@@ -396,7 +396,7 @@ static Status parent_changed(Session *s, const CatRelation *rel, const CatRelati
     const bool more_to_come = child->oid == rel->oid && new_row != NULL && c->on_update != 'a';
     /* An action fires the child's statement triggers even if it finds no row. */
     const bool observed = (child->fires.before_statement | child->fires.after_statement) != 0;
-    if (!more_to_come && !observed && !must_record_children(s)) {
+    if (!more_to_come && !observed && child->partitioning == NULL && !must_record_children(s)) {
         TRY(may_have_children(s, rel, child, c, key, &may));
     }
     const RefEvent e = {.constraint = c->oid,
@@ -439,7 +439,8 @@ static Status changed(Session *s, const CatRelation *rel, const HeapValue *old_r
     }
     for (uint16_t i = 0; new_row != NULL && i < rel->n_constraints; i++) {
         const CatConstraint *c = &rel->constraints[i];
-        if (c->type == 'f' && fires(s, c, old_row != NULL ? CAT_FK_CHECK_UPDATE : CAT_FK_CHECK_INSERT)) {
+        if (c->type == 'f' && !c->for_referenced_partition &&
+            fires(s, c, old_row != NULL ? CAT_FK_CHECK_UPDATE : CAT_FK_CHECK_INSERT)) {
             TRY(child_written(s, rel, c, old_row, new_row));
         }
     }
@@ -537,7 +538,8 @@ static Status put_query(Session *s, RefQuery q, const CatRelation *child, const 
 {
     bool reads = of_parent(q) || q == REF_CHILD || q == REF_CHILD_OWN;
     const CatRelation *rel = of_parent(q) ? parent : child;
-    strbuf_puts(sb, reads ? "SELECT 1 FROM ONLY " : q == REF_DELETE ? "DELETE FROM ONLY " : "UPDATE ONLY ");
+    strbuf_puts(sb, reads ? "SELECT 1 FROM " : q == REF_DELETE ? "DELETE FROM " : "UPDATE ");
+    strbuf_puts(sb, rel->partitioning != NULL ? "" : "ONLY ");
     TRY(put_relation(s, rel, sb));
     strbuf_puts(sb, " x");
     if (!reads && q != REF_DELETE) {

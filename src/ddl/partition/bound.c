@@ -1,0 +1,276 @@
+/*
+ * ddl/partition/bound.c: FOR VALUES: evaluates a bound, and checks it against the other partitions and against rows.
+ */
+#include "ddl/partition/hierarchy.h"
+#include "expr/fold.h"
+
+/* ---- values ---- */
+
+static Status refuse_columns(void *ddl, AstNode *n)
+{
+    if (n->tag == AST_COLUMN_REF) {
+        return ddl_fail(ddl, n->location, ST_FEATURE_NOT_SUPPORTED,
+                        "cannot use column reference in partition bound expression");
+    }
+    if (n->tag == AST_SUB_LINK) {
+        return ddl_fail(ddl, n->location, ST_FEATURE_NOT_SUPPORTED, "cannot use subquery in partition bound");
+    }
+    return ast_each_child(n, refuse_columns, ddl);
+}
+
+static Status read_value(Ddl *d, const CatRelation *parent, unsigned key, AstNode *node, BoundValue *out)
+{
+    const CatKeyColumn *k = &parent->partitioning->key.columns[key];
+    const CatColumn computed = {
+        .name = parent->name, .type = type_declared(&k->type), .typmod = k->type.typmod, .value_type = k->type};
+    const CatColumn *column = k->attnum > 0 ? &parent->columns[k->attnum - 1] : &computed;
+    const ExprBuilder b = {d->cx, d->cx->arena, d->exec.registry};
+    BindDefinition def = {0};
+    const Expr *value = NULL;
+    TRY(refuse_columns(d, node));
+    const Status st = bind_definition(d->cx, &d->bind, NULL, column, node, &def);
+    if (st == ST_DATATYPE_MISMATCH) {
+        char type[TYPE_NAME_BYTES];
+        type_name_text(column->type, type);
+        err_clear(d->cx->err);
+        return ddl_fail(d, node->location, st, "specified value cannot be cast to type %s for column \"%s\"", type,
+                        k->attnum > 0 ? column->name : "?column?");
+    }
+    TRY(st);
+    TRY(expr_fold_now(&b, d->exec.facts, def.expr, &value));
+    if (!expr_is_const(value)) {
+        return ddl_unsupported(d, node->location, "a volatile partition bound");
+    }
+    *out = expr_is_null_const(value) ? (BoundValue){.kind = BOUND_NULL} : (BoundValue){*value->u.value, BOUND_VALUE};
+    return ST_OK;
+}
+
+static Status allocate_values(Ddl *d, uint32_t n, PartitionBound *out)
+{
+    out->values = ARENA_ARRAY(d->cx->arena, BoundValue, n);
+    return out->values != NULL ? ST_OK : ctx_nomem(d->cx, n * sizeof *out->values);
+}
+
+/* ---- LIST ---- */
+
+/* A value that is written twice counts once. */
+static Status read_list(Ddl *d, const CatRelation *parent, const AstList *list, PartitionBound *out)
+{
+    Str *keys = ARENA_ARRAY(d->cx->arena, Str, list->count);
+    TRY(keys != NULL ? allocate_values(d, list->count, out) : ctx_nomem(d->cx, list->count * sizeof *keys));
+    for (uint32_t i = 0; i < list->count; i++) {
+        BoundValue *v = &out->values[out->n_values];
+        Str *key = &keys[out->n_values];
+        bool repeated = false;
+        *key = STR_LIT("");
+        TRY(ctx_poll(d->cx));
+        TRY(read_value(d, parent, 0, list->items[i], v));
+        TRY(v->kind == BOUND_VALUE ? partition_key_of(d->cx, d->cx->arena, parent->partitioning, v, 1, key) : ST_OK);
+        for (uint32_t k = 0; k < out->n_values && !repeated; k++) {
+            repeated = str_eq(keys[k], *key);
+        }
+        out->n_values += !repeated;
+    }
+    return ST_OK;
+}
+
+/* ---- RANGE ---- */
+
+static BoundKind kind_of(const AstNode *n)
+{
+    const AstNames *names = n->tag == AST_COLUMN_REF ? &((const AstColumnRef *)n)->names : NULL;
+    return names == NULL || names->count != 1             ? BOUND_VALUE
+           : str_eq(names->items[0], STR_LIT("minvalue")) ? BOUND_MINVALUE
+           : str_eq(names->items[0], STR_LIT("maxvalue")) ? BOUND_MAXVALUE
+                                                          : BOUND_VALUE;
+}
+
+static Status read_edge(Ddl *d, const CatRelation *parent, const AstList *list, BoundValue *out)
+{
+    for (uint32_t i = 0; i < list->count; i++) {
+        out[i] = (BoundValue){.kind = kind_of(list->items[i])};
+        TRY(out[i].kind == BOUND_VALUE ? read_value(d, parent, i, list->items[i], &out[i]) : ST_OK);
+        if (out[i].kind == BOUND_NULL) {
+            return ddl_fail(d, -1, ST_INVALID_OBJECT_DEFINITION, "cannot specify NULL in range bound");
+        }
+        if (i > 0 && out[i - 1].kind != BOUND_VALUE && out[i].kind != out[i - 1].kind) {
+            const char *word = out[i - 1].kind == BOUND_MINVALUE ? "MINVALUE" : "MAXVALUE";
+            return ddl_fail(d, list->items[i]->location, ST_DATATYPE_MISMATCH,
+                            "every bound following %s must also be %s", word, word);
+        }
+    }
+    return ST_OK;
+}
+
+static Status read_range(Ddl *d, const CatRelation *parent, const char *name, const AstPartitionBound *spec,
+                         PartitionBound *out)
+{
+    const CatPartitioning *p = parent->partitioning;
+    const unsigned n = p->key.n_keys;
+    Str lower = {0}, upper = {0};
+    if (spec->lower.count != n || spec->upper.count != n) {
+        return ddl_fail(d, -1, ST_INVALID_TABLE_DEFINITION, "%s must specify exactly one value per partitioning column",
+                        spec->lower.count != n ? "FROM" : "TO");
+    }
+    out->n_values = 2 * n;
+    TRY(allocate_values(d, out->n_values, out));
+    TRY(read_edge(d, parent, &spec->lower, out->values));
+    TRY(read_edge(d, parent, &spec->upper, out->values + n));
+    TRY(partition_key_of(d->cx, d->cx->arena, p, out->values, n, &lower));
+    TRY(partition_key_of(d->cx, d->cx->arena, p, out->values + n, n, &upper));
+    return str_cmp(lower, upper) < 0 ? ST_OK
+                                     : ddl_fail(d, spec->lower.items[0]->location, ST_INVALID_OBJECT_DEFINITION,
+                                                "empty range bound specified for partition \"%s\"", name);
+}
+
+/* ---- HASH ---- */
+
+static Status read_hash(Ddl *d, const CatPartitioning *p, const AstPartitionBound *spec, PartitionBound *out)
+{
+    if (spec->modulus <= 0) {
+        return ddl_fail(d, -1, ST_INVALID_TABLE_DEFINITION,
+                        "modulus for hash partition must be an integer value greater than zero");
+    }
+    if (spec->remainder >= spec->modulus) {
+        return ddl_fail(d, -1, ST_INVALID_TABLE_DEFINITION, "remainder for hash partition must be less than modulus");
+    }
+    out->modulus = (uint32_t)spec->modulus;
+    out->remainder = (uint32_t)spec->remainder;
+    for (uint32_t i = 0; i < p->n_partitions; i++) {
+        const uint32_t other = p->partitions[i].bound.modulus;
+        const CatRelation *sibling = NULL;
+        if (other % out->modulus != 0 && out->modulus % other != 0) {
+            TRY(ddl_again(d, p->partitions[i].oid, &sibling));
+            const Status st = ddl_fail(d, -1, ST_INVALID_OBJECT_DEFINITION,
+                                       "every hash partition modulus must be a factor of the next larger modulus");
+            err_detail(d->cx->err, "The new modulus %u is not %s %u, the modulus of existing partition \"%s\".",
+                       out->modulus, other < out->modulus ? "divisible by" : "a factor of", other, sibling->name);
+            return st;
+        }
+    }
+    return ST_OK;
+}
+
+/* ---- the bound among its siblings ---- */
+
+static Status check_overlap(Ddl *d, const CatPartitioning *p, const char *name, int32_t location,
+                            const PartitionBound *bound)
+{
+    const bool is_default = bound->strategy == PARTITION_DEFAULT;
+    const CatRelation *sibling = NULL;
+    uint32_t other = p->fallback;
+    TRY(is_default ? ST_OK : partition_overlap(d->cx, p, bound, &other));
+    if (other == PARTITION_NONE) {
+        return ST_OK;
+    }
+    TRY(ddl_again(d, p->partitions[other].oid, &sibling));
+    return ddl_fail(d, location, ST_INVALID_OBJECT_DEFINITION, "partition \"%s\" %s partition \"%s\"", name,
+                    is_default ? "conflicts with existing default" : "would overlap", sibling->name);
+}
+
+STATUS ddl_read_bound(Ddl *d, const CatRelation *parent, const char *name, const AstPartitionBound *spec,
+                      PartitionBound *out)
+{
+    const CatPartitioning *p = parent->partitioning;
+    *out = (PartitionBound){.strategy = spec->is_default ? PARTITION_DEFAULT : p->strategy};
+    if (spec->is_default && p->strategy == PARTITION_HASH) {
+        return ddl_fail(d, -1, ST_INVALID_TABLE_DEFINITION,
+                        "a hash-partitioned table may not have a default partition");
+    }
+    if (!spec->is_default && spec->strategy != p->strategy) {
+        return ddl_fail(d, spec->node.location, ST_INVALID_TABLE_DEFINITION,
+                        "invalid bound specification for a %s partition",
+                        p->strategy == PARTITION_HASH   ? "hash"
+                        : p->strategy == PARTITION_LIST ? "list"
+                                                        : "range");
+    }
+    switch (out->strategy) {
+    case PARTITION_RANGE: TRY(read_range(d, parent, name, spec, out)); break;
+    case PARTITION_LIST: TRY(read_list(d, parent, &spec->list, out)); break;
+    case PARTITION_HASH: TRY(read_hash(d, p, spec, out)); break;
+    default: break;
+    }
+    return check_overlap(d, p, name, spec->node.location, out);
+}
+
+/* ---- rows ---- */
+
+/* That of the bound, if there is one, and with `ancestors` the partition constraint of `rel`. NULL: all rows pass. */
+static Status condition_text(Ddl *d, const CatRelation *rel, const PartitionBound *bound, bool ancestors,
+                             const char **out)
+{
+    StrBuf sb;
+    bool any = false;
+    *out = NULL;
+    strbuf_init(&sb, d->cx->budget);
+    Status st = ancestors && rel->is_partition ? partition_condition(d->cx, d->v, rel, &sb, &any) : ST_OK;
+    st = st == ST_OK && bound != NULL ? partition_bound_condition(d->cx, d->v, rel, bound, &sb, &any) : st;
+    if (st == ST_OK && any) {
+        *out = sb.failed ? NULL : arena_strndup(d->cx->arena, sb.p, sb.len);
+        st = *out != NULL ? ST_OK : ctx_nomem(d->cx, sb.len);
+    }
+    strbuf_done(&sb);
+    return st;
+}
+
+STATUS ddl_partition_condition(Ddl *d, const CatRelation *partition, const char **out)
+{
+    return condition_text(d, partition, NULL, true, out);
+}
+
+/* The first of the tables with a row for which the condition is `wanted`; NULL: none has one. */
+static Status find_rows(Ddl *d, const DdlTables *tables, const char *condition, bool wanted, const CatRelation **out)
+{
+    *out = NULL;
+    for (uint32_t i = 0; i < tables->n && *out == NULL; i++) {
+        const char *name = NULL;
+        bool any = false;
+        if (tables->v[i]->partitioning == NULL) {
+            TRY(ddl_full_name(d, tables->v[i], &name));
+            TRY(ddl_any_row(
+                d, ddl_text(d, "SELECT 1 FROM ONLY %s WHERE %s(%s) LIMIT 1", name, wanted ? "" : "NOT ", condition),
+                &any));
+        }
+        *out = any ? tables->v[i] : NULL;
+    }
+    return ST_OK;
+}
+
+static Status violated(Ddl *d, const CatRelation *table, bool is_default)
+{
+    Str schema;
+    TRY(ddl_schema_text(d, table->schema, &schema));
+    const Status st =
+        is_default ? ddl_fail(d, -1, ST_CHECK_VIOLATION,
+                              "updated partition constraint for default partition \"%s\" would be violated by some row",
+                              table->name)
+                   : ddl_fail(d, -1, ST_CHECK_VIOLATION,
+                              "partition constraint of relation \"%s\" is violated by some row", table->name);
+    err_object(d->cx->err, schema.p, table->name, NULL, NULL);
+    return st;
+}
+
+STATUS ddl_check_default_rows(Ddl *d, const CatRelation *parent, const PartitionBound *bound)
+{
+    const uint32_t at = parent->partitioning->fallback;
+    const CatRelation *fallback = NULL, *found = NULL;
+    const char *condition = NULL;
+    DdlTables tables;
+    if (at == PARTITION_NONE) {
+        return ST_OK;
+    }
+    TRY(ddl_open_oid(d, parent->children[at], LOCK_ACCESS_EXCLUSIVE, &fallback));
+    TRY(ddl_subtree(d, fallback, LOCK_ACCESS_EXCLUSIVE, &tables));
+    TRY(condition_text(d, parent, bound, false, &condition));
+    TRY(find_rows(d, &tables, condition != NULL ? condition : "true", true, &found));
+    return found != NULL ? violated(d, found, true) : ST_OK;
+}
+
+STATUS ddl_check_partition_rows(Ddl *d, const CatRelation *parent, const PartitionBound *bound, const DdlTables *tables)
+{
+    const CatRelation *found = NULL;
+    const char *condition = NULL;
+    TRY(condition_text(d, parent, bound, true, &condition));
+    TRY(condition != NULL ? find_rows(d, tables, condition, false, &found) : ST_OK);
+    return found != NULL ? violated(d, found, false) : ST_OK;
+}

@@ -1,0 +1,203 @@
+/*
+ * ddl/partition/key.c: PARTITION BY.
+ *
+ * A column that the key reads is recorded as an internal part of its table, so that dropping the column's type drops
+ * the table.
+ */
+#include "catalog/collation.h"
+#include "ddl/collation.h"
+#include "ddl/partition/hierarchy.h"
+#include "types/portable_hash.h"
+
+enum { HASH_KEYS_MAX = FN_CALL_ARGS - 3 }; /* what satisfies_hash_partition takes after its first arguments */
+
+typedef struct Key {
+    Ddl *d;
+    const CatRelation *rel;
+    char strategy;
+    CatKeyColumn columns[PARTITION_KEYS_MAX];
+    const char *expressions;
+} Key;
+
+static bool is_system_column(Str name)
+{
+    static const char *const names[] = {"ctid", "xmin", "xmax", "cmin", "cmax", "tableoid"};
+    for (unsigned i = 0; i < ARRAY_LEN(names); i++) {
+        if (str_eq(name, str_from(names[i]))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static Status refuse_system_columns(void *ddl, AstNode *n)
+{
+    if (n->tag != AST_COLUMN_REF) {
+        return ast_each_child(n, refuse_system_columns, ddl);
+    }
+    const AstNames *names = &((const AstColumnRef *)n)->names;
+    return names->count > 0 && is_system_column(names->items[names->count - 1])
+               ? ddl_fail(ddl, -1, ST_INVALID_OBJECT_DEFINITION,
+                          "partition key expressions cannot contain system column references")
+               : ST_OK;
+}
+
+static Status use_column(Key *k, int16_t attnum, int32_t location)
+{
+    Ddl *d = k->d;
+    const CatColumn *c = &k->rel->columns[attnum - 1];
+    if (c->generated != '\0') {
+        const Status st =
+            ddl_fail(d, location, ST_INVALID_OBJECT_DEFINITION, "cannot use generated column in partition key");
+        err_detail(d->cx->err, "Column \"%s\" is a generated column.", c->name);
+        return st;
+    }
+    const CatAddress table = {CLASS_RELATION, k->rel->oid, 0}, column = {CLASS_RELATION, k->rel->oid, attnum};
+    TRY(catalog_independent(d->cx, d->v, column, table)); /* the key may read it twice */
+    return catalog_depend(d->cx, d->v, column, table, 'i');
+}
+
+static Status read_column(Key *k, const AstPartitionElem *e, CatKeyColumn *out)
+{
+    const CatColumn *c = ddl_column(k->rel, e->name);
+    if (c == NULL) {
+        return is_system_column(e->name) ? ddl_fail(k->d, e->node.location, ST_INVALID_OBJECT_DEFINITION,
+                                                    "cannot use system column \"%s\" in partition key", e->name.p)
+                                         : ddl_fail(k->d, e->node.location, ST_UNDEFINED_COLUMN,
+                                                    "column \"%s\" named in partition key does not exist", e->name.p);
+    }
+    *out = (CatKeyColumn){.attnum = c->attnum, .type = c->value_type};
+    return use_column(k, c->attnum, e->node.location);
+}
+
+static Status bind_key_expression(Key *k, AstNode *node, BindDefinition *out)
+{
+    Ddl *d = k->d;
+    TRY(refuse_system_columns(d, node));
+    const Status st = bind_index_part(d->cx, &d->expressions, k->rel, node, false, out);
+    if (st == ST_INVALID_OBJECT_DEFINITION) {
+        err_clear(d->cx->err);
+        return ddl_fail(d, -1, st, "functions in partition key expression must be marked IMMUTABLE");
+    }
+    return st;
+}
+
+static Status read_expression(Key *k, const AstPartitionElem *e, CatKeyColumn *out)
+{
+    Ddl *d = k->d;
+    BindDefinition def = {0};
+    TRY(bind_key_expression(k, e->expr, &def));
+    *out = (CatKeyColumn){.type = def.expr->type};
+    out->type.collation = def.collation != 0 ? def.collation : out->type.collation;
+    if (def.expr->kind == EXPR_COLUMN) {
+        out->attnum = (int16_t)(def.expr->u.column + 1);
+        return use_column(k, out->attnum, e->node.location);
+    }
+    if (def.n_attributes == 0) {
+        return ddl_fail(d, -1, ST_INVALID_OBJECT_DEFINITION, "cannot use constant expression as partition key");
+    }
+    const TypeRow *type = type_by_oid(out->type.oid);
+    if (type != NULL && type->kind == 'p') {
+        return ddl_fail(d, -1, ST_INVALID_TABLE_DEFINITION, "partition key column %u has pseudo-type %s",
+                        (unsigned)(out - k->columns) + 1, type->name);
+    }
+    for (uint32_t i = 0; i < def.n_attributes; i++) {
+        TRY(use_column(k, def.attributes[i], e->node.location));
+    }
+    k->expressions = ddl_text(d, "%s%s%s", k->expressions, k->expressions[0] != '\0' ? ", " : "", def.text.p);
+    TRY(k->expressions != NULL ? ST_OK : ST_OUT_OF_MEMORY);
+    return ddl_depends_on_named(d, (CatAddress){CLASS_RELATION, k->rel->oid, 0}, &def);
+}
+
+/* Bounds are compared and rows are hashed by the rules of the type, so only its default operator class will do. */
+static Status choose_class(Key *k, const AstPartitionElem *e, CatKeyColumn *io)
+{
+    Ddl *d = k->d;
+    char type[TYPE_NAME_BYTES];
+    const bool hashes = k->strategy == PARTITION_HASH;
+    const Oid method = hashes ? METHOD_HASH : METHOD_BTREE;
+    const char *method_name = hashes ? "hash" : "btree";
+    const OpclassRow *standard = opclass_default(opclass_type(io->type.oid), method), *named = standard;
+    type_name_text(io->type.oid, type);
+    if (e->opclass.count > 0) {
+        const Str name = e->opclass.items[e->opclass.count - 1];
+        named = opclass_by_name(name, method);
+        if (named == NULL) {
+            return ddl_fail(d, -1, ST_UNDEFINED_OBJECT, "operator class \"%s\" does not exist for access method \"%s\"",
+                            name.p, method_name);
+        }
+    } else if (standard == NULL) {
+        return ddl_fail(d, -1, ST_UNDEFINED_OBJECT,
+                        "data type %s has no default operator class for access method \"%s\"", type, method_name);
+    }
+    if (named != standard) {
+        return ddl_unsupported(d, e->node.location, "a partition key with an operator class other than the default");
+    }
+    if (type_is_composite(&io->type) || (hashes && !portable_hash_knows(&io->type))) {
+        return ddl_fail(d, e->node.location, ST_FEATURE_NOT_SUPPORTED, "a %spartition key of type %s is not supported",
+                        hashes ? "hash " : "", type);
+    }
+    io->opclass = standard->oid;
+    return ST_OK;
+}
+
+static Status read_strategy(Ddl *d, const AstPartitionSpec *spec, char *out)
+{
+    *out = str_eq_ascii_nocase(spec->strategy, STR_LIT("range"))  ? PARTITION_RANGE
+           : str_eq_ascii_nocase(spec->strategy, STR_LIT("list")) ? PARTITION_LIST
+           : str_eq_ascii_nocase(spec->strategy, STR_LIT("hash")) ? PARTITION_HASH
+                                                                  : '\0';
+    if (spec->params.count > PARTITION_KEYS_MAX) {
+        return ddl_fail(d, -1, ST_TOO_MANY_COLUMNS, "cannot partition using more than %d columns", PARTITION_KEYS_MAX);
+    }
+    if (*out == PARTITION_HASH && spec->params.count > HASH_KEYS_MAX) {
+        return ddl_fail(d, -1, ST_FEATURE_NOT_SUPPORTED,
+                        "a hash partition key of more than %d columns is not supported", HASH_KEYS_MAX);
+    }
+    if (*out == '\0') {
+        return ddl_fail(d, -1, ST_INVALID_PARAMETER_VALUE, "unrecognized partitioning strategy \"%s\"",
+                        spec->strategy.p);
+    }
+    return *out == PARTITION_LIST && spec->params.count != 1
+               ? ddl_fail(d, -1, ST_INVALID_OBJECT_DEFINITION,
+                          "cannot use \"list\" partition strategy with more than one column")
+               : ST_OK;
+}
+
+STATUS ddl_partition_by(Ddl *d, Oid table, const AstPartitionSpec *spec)
+{
+    Key k = {.d = d, .expressions = ""};
+    TRY(read_strategy(d, spec, &k.strategy));
+    TRY(ddl_again(d, table, &k.rel));
+    for (uint32_t i = 0; i < spec->params.count; i++) {
+        const AstPartitionElem *e = AST_CAST(spec->params.items[i], PartitionElem, PARTITION_ELEM);
+        CatKeyColumn *c = &k.columns[i];
+        TRY(e->name.p != NULL ? read_column(&k, e, c) : read_expression(&k, e, c));
+        TRY(e->collation.count > 0 ? ddl_collate_clause(d, &e->collation, &c->type, -1, &c->type.collation) : ST_OK);
+        TRY(c->type.collation != 0 ? catalog_collator(d->cx, d->v, c->type.collation, &c->type.collator) : ST_OK);
+        TRY(choose_class(&k, e, c));
+        if (c->type.collation >= OID_FIRST_NORMAL) {
+            const CatAddress collation = {cat_table_defs[CAT_pg_collation].oid, c->type.collation, 0};
+            TRY(catalog_depend(d->cx, d->v, (CatAddress){CLASS_RELATION, table, 0}, collation, 'n'));
+        }
+    }
+    const CatIndexNew key = {
+        .columns = k.columns, .n_keys = spec->params.count, .expressions = str_from(k.expressions)};
+    return catalog_set_partitioning(d->cx, d->v, table, k.strategy, &key);
+}
+
+bool ddl_in_partition_key(const CatRelation *rel, int16_t attnum)
+{
+    if (rel->partitioning == NULL) {
+        return false;
+    }
+    const CatIndex *key = &rel->partitioning->key;
+    bool found = false;
+    for (unsigned i = 0; i < key->n_keys; i++) {
+        found |= key->columns[i].attnum == attnum;
+    }
+    for (unsigned i = 0; key->computed != NULL && i < key->computed->n_inputs; i++) {
+        found |= key->computed->inputs[i] + 1 == attnum;
+    }
+    return found;
+}

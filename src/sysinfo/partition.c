@@ -1,0 +1,270 @@
+/*
+ * sysinfo/partition.c: partition keys, bounds and constraints as SQL, and the functions that walk a partition tree.
+ */
+#include <stdlib.h>
+
+#include "bind/bind.h"
+#include "catalog/collation.h"
+#include "catalog/partition/partition.h"
+#include "sysinfo/sysinfo_int.h"
+#include "types/portable_hash.h"
+
+/* *out NULL: there is no such relation. */
+static Status find_relation(SysRow *r, Oid oid, CatRelation **out)
+{
+    *out = NULL;
+    const Status st = catalog_relation(r->cx, r->view, oid, out);
+    if (st == ST_UNDEFINED_TABLE) {
+        err_clear(r->cx->err);
+        *out = NULL;
+        return ST_OK;
+    }
+    return st;
+}
+
+/* The first parent of a table or an index; 0: it has none. */
+static Status parent_of(SysRow *r, Oid oid, Oid *out)
+{
+    CatRow row;
+    TRY(sys_find2(r, pg_inherits_relid_seqno_index, cat_oid(oid), cat_int4(1), &row));
+    *out = row.values != NULL ? cat_get_oid(&row.values[pg_inherits_inhparent]) : 0;
+    return ST_OK;
+}
+
+/* ---- definitions ---- */
+
+static Status put_key(SysRow *r, const CatRelation *rel)
+{
+    const CatPartitioning *p = rel->partitioning;
+    strbuf_puts(&r->text, p->strategy == PARTITION_RANGE  ? "RANGE ("
+                          : p->strategy == PARTITION_LIST ? "LIST ("
+                                                          : "HASH (");
+    for (unsigned i = 0; i < p->key.n_keys; i++) {
+        const CatKeyColumn *k = &p->key.columns[i];
+        const Oid own =
+            k->attnum > 0 ? rel->columns[k->attnum - 1].collation : p->key.computed->keys[i]->type.collation;
+        bool found = false;
+        strbuf_puts(&r->text, i > 0 ? ", " : "");
+        TRY(catalog_index_key_text(r->cx, rel, &p->key, i, false, r->fx->facts->names, &r->text));
+        if (k->type.collation != own && k->type.collation != 0) {
+            strbuf_puts(&r->text, " COLLATE ");
+            TRY(catalog_collation_text(r->cx, r->view, k->type.collation, &r->text, &found));
+        }
+    }
+    strbuf_putc(&r->text, ')');
+    return ST_OK;
+}
+
+SYS_FN(get_partkeydef)
+{
+    CatRelation *rel = NULL;
+    TRY(find_relation(r, sys_oid(r, 0), &rel));
+    const Status st = rel != NULL && rel->partitioning != NULL ? put_key(r, rel) : sys_null(r);
+    catalog_release(rel);
+    return st;
+}
+
+Status sys_put_partition_bound(SysRow *r, Oid table)
+{
+    CatRelation *parent = NULL;
+    Oid oid = 0;
+    TRY(parent_of(r, table, &oid));
+    TRY(oid != 0 ? find_relation(r, oid, &parent) : ST_OK);
+    const CatPartitioning *p = parent != NULL ? parent->partitioning : NULL;
+    const uint32_t at = p != NULL ? partition_number(p, table) : PARTITION_NONE;
+    const Status st =
+        at != PARTITION_NONE ? partition_bound_text(r->fx, p, &p->partitions[at].bound, &r->text) : sys_null(r);
+    catalog_release(parent);
+    return st;
+}
+
+static Status put_condition(SysRow *r, const CatRelation *rel, StrBuf *stored)
+{
+    bool any = false;
+    Str shown = {0};
+    TRY(partition_condition(r->cx, r->view, rel, stored, &any));
+    if (!any) {
+        return sys_null(r);
+    }
+    BindCatalog catalog = bind_catalog(r->view);
+    const BindEnv env = {.catalog = &catalog, .registry = r->fx->call->registry, .facts = r->fx->facts};
+    TRY(bind_shown(r->cx, &env, rel, strbuf_str(stored), false, &shown));
+    strbuf_append(&r->text, shown.p, shown.len);
+    return ST_OK;
+}
+
+SYS_FN(get_partition_constraintdef)
+{
+    CatRelation *rel = NULL;
+    StrBuf stored;
+    TRY(find_relation(r, sys_oid(r, 0), &rel));
+    strbuf_init(&stored, r->cx->budget);
+    const Status st =
+        rel != NULL && rel->kind == 'r' && rel->is_partition ? put_condition(r, rel, &stored) : sys_null(r);
+    strbuf_done(&stored);
+    catalog_release(rel);
+    return st;
+}
+
+/* ---- satisfies_hash_partition(parent, modulus, remainder, values) ---- */
+
+enum { FIRST_KEY_ARGUMENT = 3 };
+
+static Status hash_arguments(SysRow *r, const CatRelation *rel, uint64_t *io_hash)
+{
+    const CatPartitioning *p = rel->partitioning;
+    if (p == NULL || p->strategy != PARTITION_HASH) {
+        return err_set(r->cx->err, ST_INVALID_PARAMETER_VALUE, "\"%s\" is not a hash partitioned table", rel->name);
+    }
+    if (r->n_args - FIRST_KEY_ARGUMENT != p->key.n_keys) {
+        return err_set(r->cx->err, ST_INVALID_PARAMETER_VALUE,
+                       "number of partitioning columns (%u) does not match number of partition keys provided (%u)",
+                       p->key.n_keys, r->n_args - FIRST_KEY_ARGUMENT);
+    }
+    for (unsigned i = 0; i < p->key.n_keys; i++) {
+        const ValueType *given = &r->fx->call->args[FIRST_KEY_ARGUMENT + i];
+        const void *value = r->args[FIRST_KEY_ARGUMENT + i];
+        if (opclass_type(given->oid) != opclass_type(p->key.columns[i].type.oid) || !portable_hash_knows(given)) {
+            return err_set(r->cx->err, ST_INVALID_PARAMETER_VALUE,
+                           "column %u of the partition key has another type than the supplied value", i + 1);
+        }
+        TRY(value != NULL ? portable_hash_add(r->cx, given, value, io_hash) : ST_OK);
+    }
+    return ST_OK;
+}
+
+static Status satisfies_row(SysRow *r)
+{
+    CatRelation *rel = NULL;
+    uint64_t hash = 0;
+    r->value.b = false;
+    if (r->args[0] == NULL || r->args[1] == NULL || r->args[2] == NULL) {
+        return ST_OK;
+    }
+    const int32_t modulus = sys_i32(r, 1), remainder = sys_i32(r, 2);
+    if (modulus <= 0) {
+        return sys_fail(r, ST_INVALID_PARAMETER_VALUE,
+                        "modulus for hash partition must be an integer value greater than zero");
+    }
+    if (remainder < 0 || remainder >= modulus) {
+        return sys_fail(r, ST_INVALID_PARAMETER_VALUE,
+                        remainder < 0
+                            ? "remainder for hash partition must be an integer value greater than or equal to zero"
+                            : "remainder for hash partition must be less than modulus");
+    }
+    TRY(catalog_relation(r->cx, r->view, sys_oid(r, 0), &rel));
+    const Status st = hash_arguments(r, rel, &hash);
+    catalog_release(rel);
+    r->value.b = hash % (uint32_t)modulus == (uint32_t)remainder;
+    return st;
+}
+
+static Status satisfies_hash_partition(FnCtx *fx, const Vector *const *args, const uint16_t *sel, uint32_t n,
+                                       Vector *out)
+{
+    if (fx->call->nargs > FN_CALL_ARGS) {
+        return fn_fail(fx, sel_row(sel, 0),
+                       err_set(fx->cx->err, ST_INVALID_PARAMETER_VALUE, "too many partition keys provided"));
+    }
+    return sys_run_as_owner(satisfies_row, fx, args, sel, n, out);
+}
+
+/* ---- trees of tables or of indexes ---- */
+
+typedef struct Node {
+    Oid oid, parent; /* oid 0: it is neither partitioned nor a partition */
+    uint8_t is_leaf;
+    int32_t level;
+} Node;
+
+static Status read_node(SysRow *r, Oid oid, int32_t level, Node *out)
+{
+    CatRow row;
+    *out = (Node){.level = level};
+    TRY(sys_find(r, pg_class_oid_index, oid, &row));
+    if (row.values == NULL) {
+        return ST_OK;
+    }
+    const char kind = (char)row.values[pg_class_relkind].u8;
+    const bool is_partition = row.values[pg_class_relispartition].u8 != 0;
+    out->is_leaf = kind == cat_plain_kind(kind);
+    out->oid = is_partition || !out->is_leaf ? oid : 0;
+    return is_partition ? parent_of(r, oid, &out->parent) : ST_OK;
+}
+
+SYS_FN(partition_root)
+{
+    Node n = {.parent = sys_oid(r, 0)};
+    while (n.parent != 0) {
+        TRY(read_node(r, n.parent, 0, &n));
+    }
+    r->value.oid = n.oid;
+    return n.oid != 0 ? ST_OK : sys_null(r);
+}
+
+static Status partition_ancestors(FnCtx *fx, SrfState *state, const void *const *values)
+{
+    SysRow r;
+    Node n = {.parent = *(const Oid *)values[0]};
+    TRY(sys_begin(fx, &r));
+    while (n.parent != 0) {
+        TRY(read_node(&r, n.parent, 0, &n));
+        TRY(n.oid != 0 ? srf_add(fx, state, (const void *[]){&n.oid}) : ST_OK);
+    }
+    return ST_OK;
+}
+
+typedef VEC(Node) Nodes;
+
+static Status push_node(SysRow *r, Nodes *queue, Oid oid, int32_t level)
+{
+    Node n;
+    TRY(read_node(r, oid, level, &n));
+    return n.oid == 0 || VEC_PUSH(queue, n) ? ST_OK : ctx_nomem(r->cx, sizeof n);
+}
+
+static int compare_oids(const void *a, const void *b)
+{
+    const Oid x = *(const Oid *)a, y = *(const Oid *)b;
+    return (x > y) - (x < y);
+}
+
+static Status list_tree(SysRow *r, SrfState *state, Oid root, Nodes *queue)
+{
+    TRY(push_node(r, queue, root, 0));
+    for (size_t i = 0; i < queue->n; i++) {
+        const Node n = queue->v[i];
+        Oid *children = NULL;
+        uint32_t n_children = 0;
+        TRY(srf_add(r->fx, state, (const void *[]){&n.oid, n.parent != 0 ? &n.parent : NULL, &n.is_leaf, &n.level}));
+        TRY(n.is_leaf ? ST_OK : catalog_children(r->cx, r->view, n.oid, &children, &n_children));
+        if (n_children > 1) {
+            qsort(children, n_children, sizeof *children, compare_oids);
+        }
+        for (uint32_t k = 0; k < n_children; k++) {
+            TRY(push_node(r, queue, children[k], n.level + 1));
+        }
+    }
+    return ST_OK;
+}
+
+static Status partition_tree(FnCtx *fx, SrfState *state, const void *const *values)
+{
+    SysRow r;
+    Nodes queue = {.budget = fx->cx->budget};
+    TRY(sys_begin(fx, &r));
+    const Status st = list_tree(&r, state, *(const Oid *)values[0], &queue);
+    VEC_DONE(&queue);
+    return st;
+}
+
+static const KernelDef kernels[] = {
+    SYS("pg_get_partkeydef", get_partkeydef),
+    SYS("pg_get_partition_constraintdef", get_partition_constraintdef),
+    SYS("satisfies_hash_partition", satisfies_hash_partition),
+    SYS("pg_partition_root", partition_root),
+};
+
+static const SrfDef srfs[] = {{.fn = 3423, .rows = partition_tree}, {.fn = 3425, .rows = partition_ancestors}};
+
+const SysList sys_partition_list = {kernels, ARRAY_LEN(kernels), srfs, ARRAY_LEN(srfs)};
