@@ -290,7 +290,7 @@ static void put_body(Str source, const char *tag, StrBuf *sb)
         quote[n] = 'x';
         quote[n + 1] = '\0';
     }
-    strbuf_printf(sb, "AS %s$", quote);
+    strbuf_printf(sb, "%s$", quote);
     strbuf_append(sb, source.p, source.len);
     strbuf_printf(sb, "%s$\n", quote);
 }
@@ -330,6 +330,11 @@ SYS_FN(show_definition)
         TRY(put_sql_body(r, a.row, &r->text));
         strbuf_putc(&r->text, '\n');
         return ST_OK;
+    }
+    strbuf_puts(&r->text, "AS ");
+    if (a.row[pg_proc_probin].state == HEAP_PRESENT) { /* the name of an extension, which has no quote in it */
+        const Str library = cat_get_str(&a.row[pg_proc_probin]);
+        strbuf_printf(&r->text, "'%.*s', ", (int)library.len, library.p);
     }
     put_body(cat_get_str(&a.row[pg_proc_prosrc]), procedure ? "procedure" : "function", &r->text);
     return ST_OK;

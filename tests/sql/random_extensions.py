@@ -32,7 +32,10 @@ SCHEMA = """create table t (id uuid default uuid_generate_v4(), email citext uni
             create index on t using gin (email gin_trgm_ops, tags); create index on t using gist (path);
             create index on t (digest(email, 'md5')) where path <@ 'a';
             insert into t values (uuid_nil(), 'A@b', 'k=>v,n=>null', 'a.b', '[1,2)');
-            create view v as select email, tags -> 'k' as k, tags['n'], nullif(email, 'a@B') from t where email in ('a@B', 'c')"""
+            create function plain(regdictionary, text) returns text language c immutable strict
+                as '$libdir/unaccent', 'unaccent_dict';
+            create index on t (plain('unaccent', email));
+            create view v as select email, tags -> 'k' as k, tags['n'] from t where email in ('a@B', 'c')"""
 LABELS = ["a", "b", "A", "ab", "a_b", "b_ab", "c"]
 SOUNDS = [*"aeiouybcdfghjklmnpqrstvwxz aeiou-", *"ch sch gh gn cc th ll wicz sia tio jose ier ough dg mb ph cz ach".split()]
 PGP_OPTIONS = """cipher-algo=aes256 cipher-algo=3des compress-algo=1 compress-algo=2 disable-mdc=1 sess-key=1

@@ -33,7 +33,7 @@ static Status read_language(Ddl *d, const AstCreateFunctionStmt *q, const AstDef
         return ddl_fail(d, -1, ST_INSUFFICIENT_PRIVILEGE, "permission denied for language %s", name.p);
     }
     *out_language = cat_get_oid(&row.values[pg_language_oid]);
-    return *out_language != OID_LANGUAGE_C ? ST_OK : ddl_unsupported(d, -1, "LANGUAGE C");
+    return ST_OK;
 }
 
 static Status read_result(Ddl *d, const AstCreateFunctionStmt *q, RoutineNew *io)
@@ -53,10 +53,15 @@ static Status read_result(Ddl *d, const AstCreateFunctionStmt *q, RoutineNew *io
     return routine_check_polymorphic(d, io, type, "result");
 }
 
+static bool is_kernel_language(Oid language)
+{
+    return language == OID_LANGUAGE_INTERNAL || language == OID_LANGUAGE_C;
+}
+
 static bool takes_pseudo_type(Oid language, Oid type, bool is_result)
 {
     const TypeRow *row = type_by_oid(type);
-    if (language == OID_LANGUAGE_INTERNAL || row == NULL || row->kind != 'p' || bind_is_polymorphic(type)) {
+    if (is_kernel_language(language) || row == NULL || row->kind != 'p' || bind_is_polymorphic(type)) {
         return true;
     }
     if (language == OID_LANGUAGE_SQL) {
@@ -91,6 +96,25 @@ static Status check_pseudo_types(Ddl *d, const RoutineNew *r, Oid language)
 
 /* ---- the body ---- */
 
+/* The extension that a library's name stands for, with or without "$libdir/"; NULL = none. */
+static const Extension *extension_of_library(Str name)
+{
+    const Str folder = STR_LIT("$libdir/");
+    const size_t skipped = name.len > folder.len && memcmp(name.p, folder.p, folder.len) == 0 ? folder.len : 0;
+    return extension_named((Str){name.p + skipped, name.len - skipped});
+}
+
+/* No library is loaded: LANGUAGE C declares a kernel of a built-in extension once more, such as unaccent as IMMUTABLE. */
+static Status read_library(Ddl *d, const AstNames *parts, RoutineNew *io)
+{
+    if (extension_of_library(parts->items[0]) == NULL) {
+        return ddl_unsupported(d, -1, "LANGUAGE C");
+    }
+    io->row[pg_proc_probin] = cat_str(parts->items[0]);
+    io->row[pg_proc_prosrc] = parts->count > 1 ? cat_str(parts->items[1]) : io->row[pg_proc_proname];
+    return ST_OK;
+}
+
 static Status read_source(Ddl *d, const AstCreateFunctionStmt *q, const AstDefElem *as, RoutineNew *io)
 {
     const Oid language = cat_get_oid(&io->row[pg_proc_prolang]);
@@ -102,6 +126,9 @@ static Status read_source(Ddl *d, const AstCreateFunctionStmt *q, const AstDefEl
                                             : invalid(d, "inline SQL function body only valid for language SQL");
     }
     const AstNames *parts = &AST_CAST(as->arg, Name, NAME)->names;
+    if (language == OID_LANGUAGE_C) {
+        return read_library(d, parts, io);
+    }
     if (parts->count != 1) {
         return ddl_fail(d, -1, ST_INVALID_FUNCTION_DEFINITION, "only one AS item needed for language \"%s\"",
                         language == OID_LANGUAGE_SQL        ? "sql"
@@ -123,24 +150,29 @@ static bool fits_kernel(const UserFn *u, const FnRow *built_in)
                 u->row.all_args == NULL && built_in->kind == 'f';
     for (uint32_t i = 0; fits && i < built_in->nargs; i++) {
         const CastRow *cast = cast_find(u->row.args[i], built_in->args[i]);
-        fits = u->row.args[i] == built_in->args[i] || (cast != NULL && cast->method == 'b');
+        fits = u->row.args[i] == built_in->args[i] || (cast != NULL && cast->method == 'b' && !oid_is_of_extension(cast->target));
     }
     return fits;
 }
 
 /*
  * A kernel trusts its arguments, so the function must be declared like one of those that have it: the built-in ones, or
- * those of the extension that it belongs to.
+ * those of the extension that it belongs to or names as its library.
  */
 static Status check_internal(Ddl *d, const HeapValue *row)
 {
-    const Extension *x = extension_of(cat_get_oid(&row[pg_proc_oid]));
-    const FnRow *known = x->n_functions > 0 ? x->functions : fn_rows;
-    const uint32_t n_known = x->n_functions > 0 ? x->n_functions : fn_row_count;
+    const Oid oid = cat_get_oid(&row[pg_proc_oid]);
+    const bool has_library = cat_get_oid(&row[pg_proc_prolang]) == OID_LANGUAGE_C;
+    const Extension *x = has_library                ? extension_of_library(cat_get_str(&row[pg_proc_probin]))
+                         : oid_is_of_extension(oid) ? extension_of(oid)
+                                                    : NULL;
+    const FnRow *known = x != NULL ? x->functions : fn_rows;
+    const uint32_t n_known = x != NULL ? x->n_functions : fn_row_count;
     const UserFn *u = NULL;
     bool is_known = false;
     TRY(catalog_routine_of_row(d->cx, d->v, row, &u));
-    for (const FnRow *fn = known; fn < known + n_known; fn++) {
+    for (uint32_t i = 0; i < n_known; i++) {
+        const FnRow *fn = &known[i];
         const bool has_it = strcmp(fn->src, u->row.src) == 0;
         if (has_it && fits_kernel(u, fn) && !u->switches_context && u->row.kind == 'f') {
             return ST_OK;
@@ -170,7 +202,7 @@ static void move_position(Ddl *d, Str body)
 static Status validate(Ddl *d, const RoutineNew *r, Oid oid)
 {
     const bool has_sql_body = r->row[pg_proc_prosqlbody].state == HEAP_PRESENT;
-    if (cat_get_oid(&r->row[pg_proc_prolang]) == OID_LANGUAGE_INTERNAL) {
+    if (is_kernel_language(cat_get_oid(&r->row[pg_proc_prolang]))) {
         return check_internal(d, r->row);
     }
     if (!has_sql_body && !setting_on(d->s->settings, SETTING_check_function_bodies)) {
@@ -188,7 +220,7 @@ static Status validate(Ddl *d, const RoutineNew *r, Oid oid)
 static void set_estimates(Oid language, HeapValue *row)
 {
     if (row[pg_proc_procost].f32 == 0) {
-        row[pg_proc_procost] = cat_float4(language == OID_LANGUAGE_INTERNAL ? COST_OF_KERNEL : COST_OF_BODY);
+        row[pg_proc_procost] = cat_float4(is_kernel_language(language) ? COST_OF_KERNEL : COST_OF_BODY);
     }
     if (row[pg_proc_prorows].f32 == 0 && row[pg_proc_proretset].u8 != 0) {
         row[pg_proc_prorows] = cat_float4(DEFAULT_ROWS);
@@ -229,7 +261,7 @@ Status ddl_alter_function(Ddl *d, const AstAlterFunctionStmt *q)
     TRY(routine_may_redefine(d, row.values));
     memcpy(now, row.values, (pg_proc_proacl + 1) * sizeof *now);
     TRY(routine_read_options(d, &q->actions, now, NULL));
-    TRY(cat_get_oid(&now[pg_proc_prolang]) == OID_LANGUAGE_INTERNAL ? check_internal(d, now) : ST_OK);
+    TRY(is_kernel_language(cat_get_oid(&now[pg_proc_prolang])) ? check_internal(d, now) : ST_OK);
     session_types_changed(d->s);
     TRY(cat_update(d->cx, d->v, CAT_pg_proc, &row, now));
     return routine_touch_indexes(d, oid);

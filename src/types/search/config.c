@@ -10,6 +10,7 @@
 #include <stdlib.h>
 
 #include "types/array/array.h"
+#include "types/extensions/extension.h"
 #include "types/search/search.h"
 #include "types/stop_words.h"
 #include "types/text/collator.h"
@@ -233,14 +234,11 @@ Status ts_add_text(TsCall *c, const TsLanguage *language, Str text, uint32_t *io
     return ST_OK;
 }
 
-TS_FUNCTION(lexize)
+/* The result is an array of the lexeme, or an empty one. */
+static Status give_lexeme(TsCall *c, Str lexeme)
 {
-    const TsLanguage *language = NULL;
-    ArrayBuilder lexemes;
-    Str lexeme = {0};
-    TRY(find_language(c->fx, OID_REGDICTIONARY, (Oid)ts_int_arg(c, 0), &language));
-    TRY(look_up(c, language, ts_arg(c, 1), &lexeme));
     const StrView view = strview_make(lexeme.p, (uint32_t)lexeme.len);
+    ArrayBuilder lexemes;
     array_builder_init(&lexemes, c->fx->arena, OID_TEXT);
     if (lexeme.len > 0 && !array_builder_add(&lexemes, &view, false)) {
         return ctx_nomem(c->fx->cx, 0);
@@ -248,6 +246,31 @@ TS_FUNCTION(lexize)
     TRY(array_builder_finish(&lexemes, c->fx->cx, c->fx->arena, &c->view));
     c->result = strview_str(&c->view);
     return ST_OK;
+}
+
+/* The dictionary of the extension unaccent does not know a word without accents. */
+static Status lexize_unaccent(TsCall *c)
+{
+    StrBuf plain;
+    strbuf_init(&plain, c->fx->cx->budget);
+    Status st = unaccent_text(c->fx->cx, ts_arg(c, 1), &plain);
+    st = st == ST_OK && plain.failed ? ctx_nomem(c->fx->cx, plain.len) : st;
+    c->result = (Str){NULL, 0};
+    st = st == ST_OK && !str_eq(strbuf_str(&plain), ts_arg(c, 1)) ? give_lexeme(c, strbuf_str(&plain)) : st;
+    strbuf_done(&plain);
+    return st;
+}
+
+TS_FUNCTION(lexize)
+{
+    const TsLanguage *language = NULL;
+    Str lexeme = {0};
+    if ((Oid)ts_int_arg(c, 0) == OID_UNACCENT_DICTIONARY) {
+        return lexize_unaccent(c);
+    }
+    TRY(find_language(c->fx, OID_REGDICTIONARY, (Oid)ts_int_arg(c, 0), &language));
+    TRY(look_up(c, language, ts_arg(c, 1), &lexeme));
+    return give_lexeme(c, lexeme);
 }
 
 TS_FUNCTION(current_config)

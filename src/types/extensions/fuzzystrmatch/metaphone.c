@@ -25,7 +25,10 @@ static Sound first_sound(const Word *w)
     case 'U': return (Sound){"U", 1};
     case 'X': return (Sound){"S", 1};
     case 'W':
-        return letter(w, 1) == 'R' ? (Sound){"R", 2} : letter_in(w, 1, "H" VOWELS) ? (Sound){"W", 2} : (Sound){"", 0};
+        if (letter(w, 1) == 'H') {
+            return (Sound){"H", 2};
+        }
+        return letter(w, 1) == 'R' ? (Sound){"R", 2} : letter_in(w, 1, VOWELS) ? (Sound){"W", 2} : (Sound){"", 0};
     default: return spells(w, 0, "GN|KN|PN") ? (Sound){"N", 2} : (Sound){"", 0};
     }
 }
@@ -33,7 +36,7 @@ static Sound first_sound(const Word *w)
 static Sound sound_of_c(const Word *w)
 {
     if (letter_in(w, 1, SOFTENERS)) {
-        return (Sound){spells(w, 1, "IA") ? "X" : letter(w, -1) == 'S' ? "" : "S", 2};
+        return (Sound){spells(w, 1, "IA") ? "X" : letter(w, -1) == 'S' ? "" : "S", 1};
     }
     if (letter(w, 1) == 'H') {
         return (Sound){letter(w, 2) == 'R' || letter(w, -1) == 'S' ? "K" : "X", 2};
