@@ -56,12 +56,13 @@ each() {
 
 c_flags=(-std=gnu17 -D_GNU_SOURCE '-DRDB_VERSION="0"' -Isrc -Iinclude -Itests -isystem /usr/share/include)
 
-# The sources of gRPC and of text search include headers that the build generates.
+# The sources of gRPC, text search and unaccent include headers that the build generates.
 generated=$(mktemp -d)
 trap 'rm -rf "$generated"' EXIT
 tools/gen_protos.py proto "$generated/grpc"
 mkdir "$generated/types"
 tools/gen_stop_words.py /usr/share/postgresql/15/tsearch_data "$generated/types/stop_words.h"
+tools/gen_unaccent.py /usr/share/postgresql/15/tsearch_data/unaccent.rules "$generated/types/unaccent_rules.h"
 c_flags+=(-isystem "$generated")
 
 # Headers are checked as sources of their own, which also shows that each includes what it uses.
