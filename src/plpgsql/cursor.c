@@ -59,7 +59,9 @@ static Status open_variable(PlRun *run, const PlStmt *st, Portal **out_cursor, b
         return err_set(&run->s->error, ST_DUPLICATE_CURSOR, "cursor \"%s\" already in use", name);
     }
     TRY(set_arguments_of(run, st));
-    TRY(open_query(run, &st->query, (FrameCursor){.name = name, .scrolls = st->u.open.scrolls}, out_cursor));
+    const bool may_scroll = st->u.open.scroll == FRAME_SCROLL || run->program->moves_backward;
+    const FrameCursor how = {.name = name, .scroll = may_scroll ? st->u.open.scroll : FRAME_NO_SCROLL};
+    TRY(open_query(run, &st->query, how, out_cursor));
     return *out_is_new ? pl_assign_text(run, &(PlTarget){.var = st->var}, name) : ST_OK;
 }
 

@@ -290,13 +290,22 @@ static Status take_cursor_parameters(PlParser *p, PlVar *cursor)
     return pl_expect(p, ")");
 }
 
+Status pl_take_scroll(PlParser *p, FrameScroll *out_scroll)
+{
+    if (pl_accept(p, "no")) {
+        *out_scroll = FRAME_NO_SCROLL;
+        return pl_expect(p, "scroll");
+    }
+    *out_scroll = pl_accept(p, "scroll") ? FRAME_SCROLL : FRAME_SCROLL_IF_READ_ONLY;
+    return ST_OK;
+}
+
 /* [[NO] SCROLL] CURSOR [(parameters)] FOR query */
 static Status take_cursor(PlParser *p, PlVar *cursor)
 {
     const PlName *outer = p->scope;
     cursor->type = value_type_of(OID_REFCURSOR);
-    TRY(pl_accept(p, "no") ? pl_expect(p, "scroll") : ST_OK);
-    cursor->scrolls = pl_accept(p, "scroll");
+    TRY(pl_take_scroll(p, &cursor->scroll));
     TRY(pl_expect(p, "cursor"));
     TRY(pl_open_level(p, cursor->name));
     TRY(pl_accept(p, "(") ? take_cursor_parameters(p, cursor) : ST_OK);

@@ -320,7 +320,7 @@ Status pl_take_cursor_arguments(PlParser *p, PlStmt *st)
         }
     }
     st->u.open.arguments = arguments;
-    st->u.open.scrolls = cursor->scrolls;
+    st->u.open.scroll = cursor->scroll;
     st->query.sql = cursor->query;
     return n > 0 ? pl_expect(p, ")") : ST_OK;
 }
@@ -331,8 +331,7 @@ Status pl_parse_open(PlParser *p, PlStmt *st)
     if (st->var->query != NULL) {
         return pl_take_cursor_arguments(p, st);
     }
-    TRY(pl_accept(p, "no") ? pl_expect(p, "scroll") : ST_OK);
-    st->u.open.scrolls = pl_accept(p, "scroll");
+    TRY(pl_take_scroll(p, &st->u.open.scroll));
     TRY(pl_accept(p, "for") ? ST_OK : pl_error_here(p, "syntax error, expected \"FOR\""));
     return pl_take_query(p, ";", &st->query);
 }
@@ -380,6 +379,7 @@ Status pl_parse_fetch(PlParser *p, PlStmt *st)
     bool many = false;
     st->u.fetch = (AstFetchStmt){.direction = AST_FETCH_FORWARD, .count = 1, .is_move = strcmp(st->what, "MOVE") == 0};
     TRY(at_last_name(p->at) ? ST_OK : take_direction(p, st, &many));
+    p->program->moves_backward |= st->u.fetch.direction != AST_FETCH_FORWARD;
     (void)(pl_accept(p, "from") || pl_accept(p, "in"));
     TRY(take_cursor_variable(p, st));
     if (st->u.fetch.is_move) {

@@ -82,6 +82,8 @@ STATUS pl_add_name(PlParser *p, const char *name, const PlVar *var);
 STATUS pl_declare(PlParser *p, const char *name, const ValueType *type, PlVar **out_var);
 /* What follows DECLARE, up to BEGIN. */
 STATUS pl_take_declarations(PlParser *p, const PlVar **out_first);
+/* [[NO] SCROLL] */
+STATUS pl_take_scroll(PlParser *p, FrameScroll *out_scroll);
 STATUS pl_relation_shape(PlParser *p, const CatRelation *rel, PlVar *io_var);
 STATUS pl_check_assignable(PlParser *p, const PlVar *var);
 /* A variable or a field of one. It stops before the names of deeper fields. */

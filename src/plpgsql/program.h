@@ -38,7 +38,7 @@ typedef struct PlVar {
     const PlExpr *query;
     const struct PlVar *parameters; /* a list */
     uint32_t n_parameters;
-    bool scrolls;
+    FrameScroll scroll;
     const struct PlVar *next;  /* in its block or parameter list */
     const struct PlVar *older; /* in the program */
 } PlVar;
@@ -204,7 +204,7 @@ struct PlStmt {
         } diagnostics;
         struct {
             const PlExpr *const *arguments; /* one for each parameter of a bound cursor */
-            bool scrolls;
+            FrameScroll scroll;
         } open;             /* also PL_FOR_CURSOR */
         AstFetchStmt fetch; /* its count is `expr`, if there is one */
         struct {
@@ -242,6 +242,7 @@ typedef struct PlProgram {
     const PlVar *trigger[PL_TRIGGER_VAR_COUNT]; /* NULL: the body does not name it */
     BindConflict conflict;
     bool prints_strict_params;
+    bool moves_backward; /* a FETCH or MOVE may; otherwise only SCROLL cursors keep their rows */
     ValueType boolean, integer, bigint, text;
 } PlProgram;
 

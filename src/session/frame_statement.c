@@ -190,7 +190,7 @@ Status frame_run(Frame *f, Statement *st, const FrameRun *how, FrameCounts *out_
 
 /* ---- cursors ---- */
 
-static Status start_cursor(Session *s, Portal *p, bool scrolls)
+static Status start_cursor(Session *s, Portal *p, FrameScroll scroll)
 {
     if (p->columns == NULL) {
         return err_set(&s->error, ST_INVALID_CURSOR_DEFINITION, "cannot open %s query as cursor",
@@ -200,13 +200,13 @@ static Status start_cursor(Session *s, Portal *p, bool scrolls)
         return portal_start(s, p);
     }
     const LogicalStatement *l = p->plan->logical;
-    if (scrolls && !l->read_only && !l->changes) {
+    if (scroll == FRAME_SCROLL && !l->read_only && !l->changes) {
         const Status st =
             err_set(&s->error, ST_FEATURE_NOT_SUPPORTED, "DECLARE SCROLL CURSOR ... FOR UPDATE/SHARE is not supported");
         err_detail(&s->error, "Scrollable cursors must be READ ONLY.");
         return st;
     }
-    p->scrolls = scrolls;
+    p->scrolls = scroll == FRAME_SCROLL || (scroll == FRAME_SCROLL_IF_READ_ONLY && l->read_only);
     TRY(cursor_start(s, p));
     return p->exec != NULL && p->plan->logical->changes ? portal_collect(p) : ST_OK;
 }
@@ -227,7 +227,7 @@ Status frame_open(Frame *f, Statement *st, const FrameCursor *how, Portal **out_
     f->opens_cursor = true;
     Status status = enter_statement(f, st, how->variables, how->name, &p);
     if (status == ST_OK) {
-        status = start_cursor(s, p, how->scrolls);
+        status = start_cursor(s, p, how->scroll);
     }
     leave_statement(f);
     if (status == ST_OK) {

@@ -60,10 +60,16 @@ void statement_forget_plan(Session *s, Statement *st);
 
 /* ---- cursors ---- */
 
+typedef enum FrameScroll {
+    FRAME_NO_SCROLL,
+    FRAME_SCROLL,
+    FRAME_SCROLL_IF_READ_ONLY, /* it scrolls unless its query locks rows */
+} FrameScroll;
+
 typedef struct FrameCursor {
     const FrameVariables *variables; /* NULL = none; their values are copied */
     const char *name;                /* by which SQL finds it; NULL = none */
-    bool scrolls;
+    FrameScroll scroll;
 } FrameCursor;
 
 /*
