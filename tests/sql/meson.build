@@ -46,3 +46,7 @@ test('sql/random_json', files('../../tools/oracle.sh'),
 test('sql/random_extensions', files('../../tools/oracle.sh'),
   args: [python.full_path(), files('random_extensions.py'), rustdb_program],
   suite: 'sql', protocol: 'tap', timeout: 900)
+
+test('sql/random_plans', files('../../tools/oracle.sh'),
+  args: [python.full_path(), files('random_plans.py'), rustdb_program, '--rounds', '1'],
+  suite: 'sql', protocol: 'tap', timeout: 900)

@@ -21,6 +21,9 @@ static const char *const statements[] = {
     "from t where "
     "a < 60 window w as (partition by a % 2 order by a)",
     "select b, grouping(b) from t where a < 9 group by rollup (b) order by grouping(b), b fetch first 4 rows with ties",
+    "/* by index */ select b from t where a = 5 or a between 100 and 400 or ctid = (select ctid from t where a = 9)",
+    "/* by index */ select a, b from t union all select a, b from t where a > 3 order by a desc limit 9",
+    "/* by index */ select x.a, y.b from t x join t y on y.a in (x.a, x.a + 1) order by x.a, y.b limit 40",
 };
 
 static void fill(Sql *s)
@@ -58,6 +61,7 @@ static Status run_with_fault(Sql *s, const char *sql, int64_t n, bool persistent
     txn_statement(s->view.txn);
     OK(&s->f, parse_sql(NULL, cx, sql, strlen(sql), &list));
     OK(&s->f, bind_statement(cx, &env, list->items[0].stmt, &l));
+    s->plan.enable_seqscan = s->plan.enable_sort = strstr(sql, "by index") == NULL;
     OK(&s->f, plan_statement(cx, l, &s->plan, &statistics, &s->registry, &plan));
     strbuf_init(out, &s->f.disk_budget); /* not under the fault */
     s->f.root.fault = &fault;
