@@ -105,6 +105,7 @@ static Status open_object(Ddl *d, const Opening *o, CatRow *out_row)
         Oid oid = 0;
         *out_row = (CatRow){0};
         TRY(c->lookup(d, o->kind, o->name, o->missing_ok, &oid));
+        ASSERT(oid != 0 || o->missing_ok);
         if (oid == 0) {
             return ST_OK;
         }

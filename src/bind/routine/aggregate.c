@@ -68,7 +68,7 @@ Status routine_aggregate(Binder *b, UserFn *io)
     UserAggregate *a = ARENA_NEW(b->c.b.arena, UserAggregate);
     ValueType types[FN_CALL_ARGS];
     const uint32_t n = io->row.nargs + 1U;
-    CatRow row;
+    CatRow row = {0};
     ASSERT(n <= FN_CALL_ARGS);
     TRY(a != NULL ? cat_find_one(b->cx, b->c.view, pg_aggregate_fnoid_index, &key, 1, &row)
                   : ctx_nomem(b->cx, sizeof *a));

@@ -124,7 +124,10 @@ static Status bind_defaults(Binder *b, const UserFn *u, Scope *none, const Expr 
 {
     const char *text = arena_printf(b->c.b.arena, "ROW(%s)", u->row.defaults);
     AstNode *node = NULL;
-    TRY(text != NULL ? parse_expr(&parse_stored, b->cx, text, strlen(text), &node) : ctx_nomem(b->cx, 64));
+    if (text == NULL) {
+        return ctx_nomem(b->cx, strlen(u->row.defaults));
+    }
+    TRY(parse_expr(&parse_stored, b->cx, text, strlen(text), &node));
     const AstList *defaults = &AST_CAST(node, RowExpr, ROW_EXPR)->args;
     for (uint32_t i = u->row.nargs - defaults->count; i < u->row.nargs; i++) {
         const ValueType *to = &u->args[i].type;
@@ -205,6 +208,7 @@ Status routine_arguments(Binder *b, const CallArgs *call, Overload *o, const Exp
     if (o->spread && written.row.variadic == OID_ANY) {
         return bind_unsupported(b, call->location, "VARIADIC \"any\" in a function of a user");
     }
+    memset(out_args, 0, n * sizeof *out_args);
     TRY(place_arguments(b, call, o->spread ? n : call->n, &written, out_args));
     TRY(written.n_written < n ? fill_defaults(b, &written, call->location, out_args) : ST_OK);
     for (uint32_t i = 0; i < (o->spread ? call->n : n); i++) {
@@ -212,6 +216,7 @@ Status routine_arguments(Binder *b, const CallArgs *call, Overload *o, const Exp
                        i < n_fixed ? out_args[i] : call->args[i]);
     }
     TRY(instance(b, &written, &p, &u));
+    ASSERT(u != NULL);
     TRY(o->spread ? gather_variadic(b, u, call, n_fixed, &out_args[n_fixed]) : ST_OK);
     for (uint32_t i = 0; i < n; i++) {
         TRY(convert(b, &u->args[i].type, &out_args[i]));
@@ -249,7 +254,7 @@ Status routine_call(Binder *b, const Scope *s, const UserFn *u, ExprForm form, c
 Status routine_plain_call(Binder *b, const FnRow *fn, const Expr *const *args, uint32_t n, int32_t location,
                           const Expr **out)
 {
-    const Expr *converted[OVERLOAD_ARGS_MAX];
+    const Expr *converted[OVERLOAD_ARGS_MAX] = {0};
     Oid given[OVERLOAD_ARGS_MAX], params[OVERLOAD_ARGS_MAX], result = fn->rettype;
     UserFn *u = NULL;
     bool conflict = false;
@@ -259,8 +264,11 @@ Status routine_plain_call(Binder *b, const FnRow *fn, const Expr *const *args, u
         given[i] = args[i]->type.oid;
         params[i] = fn->args[i];
     }
-    if (user_fn(fn) != NULL) {
-        TRY(routine_instance(b, user_fn(fn), args, &u));
+    const UserFn *declared = user_fn(fn);
+    if (declared != NULL) {
+        ASSERT(declared->row.nargs == n);
+        TRY(routine_instance(b, declared, converted, &u));
+        ASSERT(u != NULL);
         TRY(may_execute(b, u));
     } else if (!overload_polymorphic(given, params, n, fn->rettype, &result)) {
         return bind_error(b, location, ST_DATATYPE_MISMATCH, "arguments of function %s do not agree", fn->name);
@@ -311,12 +319,14 @@ Status overload_user_operator(const Coercer *c, const Expr *left, const Expr *ri
     Binder *b = c->param_arg;
     const Expr *args[] = {left != NULL ? left : right, right};
     UserOperator *op = arena_copy(c->b.arena, user_operator(io->oper), sizeof *op);
-    UserFn declared, *u = NULL;
+    UserFn declared = {0}, *u = NULL;
     if (op == NULL) {
         return ctx_nomem(b->cx, sizeof *op);
     }
     TRY(operator_function(b, op, &declared));
+    ASSERT(declared.row.nargs <= ARRAY_LEN(args));
     TRY(routine_instance(b, &declared, args, &u));
+    ASSERT(u != NULL);
     TRY(may_execute(b, u));
     op->function = &u->row;
     io->oper = &op->row;
@@ -329,6 +339,7 @@ Status overload_call_user_operator(const Coercer *c, const OperRow *oper, const 
 {
     const Expr *args[] = {left != NULL ? left : right, right};
     const FnRow *fn = oper_function(oper);
+    ASSERT(fn->nargs <= ARRAY_LEN(args));
     if ((fn->flags & FN_RETSET) != 0) {
         return bind_unsupported(c->param_arg, location, "an operator that returns a set");
     }

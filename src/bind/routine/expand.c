@@ -111,7 +111,7 @@ static Status add_item(Binder *b, Scope *s, const char *name, const char *const 
 
 Status routine_argument_scope(Binder *b, const UserFn *u, const Expr *const *args, Scope **out)
 {
-    const char *names[FN_ARGS_MAX];
+    const char *names[FN_ARGS_MAX] = {0};
     Scope *s = scope_new(b, NULL);
     uint32_t n = 0;
     if (s == NULL) {

@@ -115,7 +115,7 @@ static Status store(Ddl *d, HeapValue *row)
 Status ddl_create_cast(Ddl *d, const AstCreateCastStmt *q)
 {
     HeapValue row[CAT_COLUMNS_MAX];
-    ValueType source, target;
+    ValueType source = {0}, target = {0};
     Oid function = 0;
     TRY(read_type(d, q->source, "source", &source));
     TRY(read_type(d, q->target, "target", &target));

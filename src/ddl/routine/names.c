@@ -265,7 +265,7 @@ static bool may_list_outputs(AstObjectKind kind, const AstObjectWithArgs *o)
 static Status lookup_routine(Ddl *d, AstObjectKind kind, const AstNode *name, bool missing_ok, Oid *out_oid)
 {
     const AstObjectWithArgs *o = AST_CAST(name, ObjectWithArgs, OBJECT_WITH_ARGS);
-    Oid types[FN_ARGS_MAX];
+    Oid types[FN_ARGS_MAX] = {0};
     Sought s = {.name = o->name.items[o->name.count - 1],
                 .types = o->args_unspecified ? NULL : types,
                 .n = o->args.count,

@@ -140,7 +140,7 @@ static Status relink(Ddl *d, Oid oper, uint8_t column, Oid from, Oid to)
 
 static Status link_partner(Ddl *d, const AstDefElem *e, uint8_t column, Oid self, Oid left, Oid right)
 {
-    HeapValue shell[CAT_COLUMNS_MAX];
+    HeapValue shell[CAT_COLUMNS_MAX] = {0};
     AstNames name;
     CatRow row;
     Oid other = 0;
@@ -249,7 +249,7 @@ static Status read_operands(Ddl *d, const AstDefElem *const *given, Oid out_type
 Status ddl_create_operator(Ddl *d, const AstDefineStmt *q)
 {
     const AstDefElem *given[A_COUNT] = {0};
-    HeapValue row[CAT_COLUMNS_MAX];
+    HeapValue row[CAT_COLUMNS_MAX] = {0};
     Oid types[2] = {0};
     CatRow fn, old;
     routine_sort_attributes(d, q, ATTRIBUTES, given);

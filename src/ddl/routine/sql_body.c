@@ -187,7 +187,9 @@ Status routine_read_sql_body(Ddl *d, AstNode *body, RoutineNew *io)
     const size_t len = text.len;
     const char *kept = st == ST_OK && !text.failed ? arena_strndup(d->cx->arena, text.p, len) : NULL;
     strbuf_done(&text);
-    TRY(st == ST_OK && kept == NULL ? ctx_nomem(d->cx, len) : st);
+    if (kept == NULL) {
+        return st != ST_OK ? st : ctx_nomem(d->cx, len);
+    }
     io->row[pg_proc_prosqlbody] = cat_str((Str){kept, len});
     return ST_OK;
 }

@@ -307,6 +307,7 @@ Status routine_get(Session *s, Oid oid, const UserFn *call, Oid table, CachedRou
         return ST_OK;
     }
     TRY(routine_new(s, &(Routine){.oid = oid, .trigger_table = table}, call, &r));
+    ASSERT(r != NULL);
     if (u64map_remove(cached, key, &found)) {
         routine_release(s, (CachedRoutine *)(uintptr_t)found);
     }

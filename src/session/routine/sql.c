@@ -68,7 +68,7 @@ static Status check_statement(Session *s, const Routine *r, AstNode *tree, bool 
     LogicalStatement *bound = NULL;
     const Expr *value = NULL;
     env.variables = &variables.names;
-    if (tree_is_planned(tree) || (tree != NULL && tree->tag == AST_CALL_STMT)) {
+    if (tree != NULL && (tree_is_planned(tree) || tree->tag == AST_CALL_STMT)) {
         TRY(bind_statement(&s->cx, &env, tree, &bound));
     }
     const bool has_rows =
