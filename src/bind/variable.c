@@ -52,6 +52,7 @@ static Status record_of_parts(Binder *b, const BindVariable *v, int32_t location
 
 static Status select_field(Binder *b, Str name, int32_t location, const Expr **io)
 {
+    ASSERT(*io != NULL);
     const Oid type = type_declared(&(*io)->type);
     if ((*io)->type.oid != OID_RECORD) {
         return bind_error(b, location, ST_WRONG_OBJECT_TYPE,

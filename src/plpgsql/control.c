@@ -131,7 +131,7 @@ static Status exec_if(PlRun *run, const PlStmt *st)
 static Status set_case_value(PlRun *run, const PlStmt *st)
 {
     static const char *const names[] = {"value"};
-    PlValue value;
+    PlValue value = {0};
     TRY(pl_eval(run, st->expr, NULL, &value));
     PlRow row = {.n = 1, .types = value.type, .values = &value.v};
     TRY(pl_shape(run, &(PlShape){.n = 1, .names = names, .types = value.type}, &row.shape));
@@ -180,7 +180,7 @@ static Status exec_loop(PlRun *run, const PlStmt *st)
 
 static Status eval_bound(PlRun *run, const PlExpr *expr, const char *what, int64_t *out)
 {
-    PlValue value;
+    PlValue value = {0};
     TRY(pl_eval(run, expr, &run->program->integer, &value));
     if (value.v.is_null) {
         return err_set(&run->s->error, ST_NULL_VALUE_NOT_ALLOWED, "%s of FOR loop cannot be null", what);
@@ -272,7 +272,7 @@ static Status assign_element(PlRun *run, const PlTarget *targets, const PlValue 
 
 static Status exec_foreach(PlRun *run, const PlStmt *st)
 {
-    PlValue array;
+    PlValue array = {0};
     ArrayView view = {0};
     TRY(pl_eval(run, st->expr, NULL, &array));
     TRY(pl_keep(run, array.type, &array.v));

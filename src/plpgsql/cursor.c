@@ -135,7 +135,7 @@ static Status find_cursor(PlRun *run, const PlVar *var, Portal **out_cursor)
 
 static Status eval_count(PlRun *run, const PlExpr *expr, int64_t *out_count)
 {
-    PlValue count;
+    PlValue count = {0};
     TRY(pl_eval(run, expr, &run->program->integer, &count));
     if (count.v.is_null) {
         return err_set(&run->s->error, ST_NULL_VALUE_NOT_ALLOWED, "relative or absolute cursor position is null");

@@ -130,7 +130,7 @@ static bool edit_in_place(const PlSite *site, const Vector *const *operands, PlC
 {
     const Expr *e = site->edit;
     const bool is_put = e->kind == EXPR_STORE;
-    if (target != pl_input_cell(&site->inputs.v[e->args[0]->u.column - 1]) || target->v.is_null ||
+    if (target == NULL || target != pl_input_cell(&site->inputs.v[e->args[0]->u.column - 1]) || target->v.is_null ||
         strview_ptr(&target->v.value.str) != target->bytes || vec_is_null(operands[1], 0) ||
         (is_put && vec_is_null(operands[2], 0))) {
         return false;
@@ -232,7 +232,8 @@ static Status find_conversion(PlRun *run, const ValueType *from, const BindDesti
 static Status convert(PlRun *run, const PlValue *value, const BindDestination *to, const PlExpr *expr, ExprParam *out)
 {
     const Conversion *c = NULL;
-    PlValue result;
+    ASSERT(to->type != NULL);
+    PlValue result = {0};
     /* A literal in ROW(...) has no type. */
     TRY(find_conversion(run, value->type->oid == OID_UNKNOWN ? &run->program->text : value->type, to, expr, &c));
     const BindDestination kept = {&c->to, c->part};
@@ -308,7 +309,7 @@ Status pl_eval_to(PlRun *run, const PlExpr *expr, const BindDestination *to, PlC
 
 Status pl_eval_condition(PlRun *run, const PlExpr *expr, bool *out_true)
 {
-    PlValue value;
+    PlValue value = {0};
     TRY(pl_eval(run, expr, &run->program->boolean, &value));
     *out_true = !value.v.is_null && value.v.value.b != 0;
     return ST_OK;
@@ -316,7 +317,7 @@ Status pl_eval_condition(PlRun *run, const PlExpr *expr, bool *out_true)
 
 Status pl_eval_text(PlRun *run, const PlExpr *expr, Str *out_text)
 {
-    PlValue value;
+    PlValue value = {0};
     TRY(pl_eval(run, expr, NULL, &value));
     return pl_value_text(run, &value, out_text);
 }

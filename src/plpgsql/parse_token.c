@@ -108,6 +108,7 @@ Status pl_take_name(PlParser *p, const char **out_name)
     if (p->at.token.kind == SCAN_QUOTED_IDENT) {
         AstNode *node = NULL;
         TRY(parse_token(p, &node));
+        ASSERT(node != NULL);
         *out_name = AST_CAST(node, ColumnRef, COLUMN_REF)->names.items[0].p;
     } else {
         char *name = arena_strndup(p->arena, token.p, utf8_clip(token.p, token.len, PARSE_IDENT_BYTES_MAX));

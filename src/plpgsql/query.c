@@ -16,7 +16,7 @@ static Status evaluate_using(PlRun *run, const PlQuery *query, FrameArguments *o
     PL_SCRATCH_OR_RETURN(run, values, query->n_using);
     *out = (FrameArguments){.types = types, .values = values};
     for (const PlExprList *item = query->using; item != NULL; item = item->next) {
-        PlValue value;
+        PlValue value = {0};
         TRY(pl_eval(run, item->expr, NULL, &value));
         types[out->n] = *value.type;
         values[out->n++] = value.v;
@@ -141,7 +141,7 @@ static Status append_parameter(PlRun *run, const PlValue *value, StrBuf *out)
     Str text = {0};
     TRY(pl_value_text(run, value, &text));
     strbuf_puts(out, text.p != NULL ? " = '" : " = NULL");
-    for (size_t i = 0; i < text.len; i++) {
+    for (size_t i = 0; text.p != NULL && i < text.len; i++) {
         strbuf_append(out, text.p[i] == '\'' ? "''" : &text.p[i], text.p[i] == '\'' ? 2 : 1);
     }
     strbuf_puts(out, text.p != NULL ? "'" : "");

@@ -101,8 +101,8 @@ static Status return_from_trigger(PlRun *run, const PlExpr *expr)
     TriggerCall *trigger = run->call->trigger;
     const PlVar *var = expr->variable;
     const bool is_new = var == run->program->trigger[PL_NEW];
-    PlValue value;
-    PlRow row;
+    PlValue value = {0};
+    PlRow row = {0};
     if ((is_new || var == run->program->trigger[PL_OLD]) && !pl_variable(run, var)->is_changed) {
         trigger->result = is_new ? trigger->new_row : trigger->old_row;
         return ST_OK;
@@ -123,7 +123,7 @@ static Status return_from_trigger(PlRun *run, const PlExpr *expr)
 static Status return_record(PlRun *run, const PlExpr *expr)
 {
     const Routine *r = run->call->routine;
-    PlValue value;
+    PlValue value = {0};
     PlRow row = {0};
     TRY(r->n_columns > 0 ? pl_eval_row(run, expr, &value, &row) : pl_eval(run, expr, NULL, &value));
     TRY(value.v.is_null || value.type->oid == OID_RECORD ? ST_OK : not_composite(run));
@@ -139,7 +139,7 @@ static Status return_record(PlRun *run, const PlExpr *expr)
 static Status return_expression(PlRun *run, const PlExpr *expr)
 {
     const Routine *r = run->call->routine;
-    PlValue value;
+    PlValue value = {0};
     if (r->result.oid == OID_RECORD) {
         return return_record(run, expr);
     }
@@ -158,7 +158,7 @@ static Status return_outputs(PlRun *run)
     ASSERT(r->n_columns == r->n_outputs);
     PL_SCRATCH_OR_RETURN(run, values, r->n_outputs);
     for (uint32_t i = 0; i < r->n_outputs; i++) {
-        PlValue value;
+        PlValue value = {0};
         TRY(pl_eval(run, outputs[i], NULL, &value));
         values[i] = value.v;
     }

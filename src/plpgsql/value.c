@@ -250,7 +250,7 @@ Status pl_assign_expr(PlRun *run, const PlTarget *target, const AstIndirection *
 {
     const PlVar *var = target->var;
     PlVariable *variable = pl_variable(run, var);
-    PlValue value;
+    PlValue value = {0};
     if (!pl_is_record(var)) {
         TRY(pl_eval_to(run, expr, &(BindDestination){&var->type, part}, &variable->cell, &value));
         TRY(check_not_null(run, var, value.v.is_null));
