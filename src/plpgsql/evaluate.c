@@ -9,6 +9,7 @@
 #include "plpgsql/run.h"
 #include "session/access/firewall.h"
 #include "types/array/array_edit.h"
+#include "session/trigger/trigger_call.h"
 
 /* ---- binding ---- */
 
@@ -66,6 +67,15 @@ static Status compile(PlSite *site, const Registry *registry, const Expr *e)
     return expr_state_new(&s->cx, program, &site->env, 1, &site->arena, &site->state);
 }
 
+static void show_transition_tables(const PlRun *run, BindCatalog *catalog)
+{
+    const TriggerCall *trigger = run->call != NULL ? run->call->trigger : NULL;
+    if (trigger != NULL && trigger->tables != NULL) {
+        catalog->given = trigger->tables->v;
+        catalog->n_given = trigger->tables->n;
+    }
+}
+
 /* `node` NULL: the expression needs a statement. */
 static Status bind(PlSite *site, AstNode *node, const BindDestination *to)
 {
@@ -76,6 +86,7 @@ static Status bind(PlSite *site, AstNode *node, const BindDestination *to)
     BindCatalog catalog;
     BindEnv env = frame_bind_env(s, &catalog, site->expr != NULL ? site->expr->text : STR_LIT(""));
     env.variables = &site->variables.names;
+    show_transition_tables(site->run, &catalog);
     pl_site_unbind(site);
     s->cx.arena = &site->arena;
     Status st = node != NULL ? bind_simple_expr(&s->cx, &env, node, to, &e) : ST_OK;

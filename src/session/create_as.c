@@ -206,7 +206,7 @@ static Status fill(const CreateAs *c, uint64_t *out_rows)
     TRY(full_target(c, &target));
     insert->relation = target;
     insert->source = c->query;
-    TRY(portal_plan_query_of(s, p, c->of, c->values, &insert->node, &given));
+    TRY(portal_plan_query_of(s, p, c->of, c->values, &insert->node, given.n > 0 ? &given : NULL));
     Status st = c->shower != NULL ? c->shower->show(c->shower->arg, s, p, true) : run_insert(s, p, out_rows);
     drop_plan(c);
     return st == ST_OK ? references_settle(s) : st;

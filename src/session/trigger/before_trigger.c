@@ -111,6 +111,14 @@ Status trigger_invoke(Session *s, const CatTrigger *t, const TriggerRows *rows, 
 
 /* ---- row triggers ---- */
 
+/* They have not been computed yet, and will be after the last trigger. */
+static void clear_generated(const CatRelation *rel, ExprParam *io_row)
+{
+    for (uint32_t i = 0; i < rel->n_columns; i++) {
+        io_row[i].is_null |= rel->columns[i].generated != '\0';
+    }
+}
+
 /* Each trigger gets as NEW what the one before it has returned. */
 static Status fire_row(Session *s, const RowChange *change, HeapValue *io_new_row, bool *out_skip)
 {
@@ -127,6 +135,9 @@ static Status fire_row(Session *s, const RowChange *change, HeapValue *io_new_ro
         }
         TriggerCall call = trigger_call_of(s, rel, t, change->event, &rows);
         call.updated = change->updated;
+        if (change->event == TRIGGER_UPDATE && t->function >= OID_FIRST_NORMAL) {
+            clear_generated(rel, rows.values + rel->n_columns);
+        }
         TRY(trigger_invoke(s, t, &rows, &call));
         *out_skip = call.result == NULL;
         if (call.result != NULL && rows.new_row != NULL && call.result != rows.new_row) {
