@@ -255,6 +255,8 @@ static inline bool expr_is_leakproof(const Expr *e)
 {
     return !(e->facts & EXPR_HAS_LEAK);
 }
+/* Also true if the functions that are not leakproof get nothing from a row, as in `id = current_setting(...)::int`. */
+bool expr_leaks_no_column(const Expr *e);
 
 /* ---- construction ---- */
 

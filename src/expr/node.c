@@ -73,6 +73,25 @@ static uint16_t own_facts(const Expr *e)
     }
 }
 
+static bool leaks_no_column(const Expr *e, unsigned levels_left)
+{
+    if (expr_is_leakproof(e) || !(e->facts & (EXPR_HAS_COLUMN | EXPR_HAS_EXEC_PARAM | EXPR_HAS_SUBLINK |
+                                              EXPR_HAS_CASE_VALUE | EXPR_HAS_DOMAIN_VALUE))) {
+        return true;
+    }
+    bool safe = levels_left > 0 && !(own_facts(e) & EXPR_HAS_LEAK);
+    for (uint32_t i = 0; safe && i < e->nargs; i++) {
+        safe = leaks_no_column(e->args[i], levels_left - 1);
+    }
+    return safe;
+}
+
+bool expr_leaks_no_column(const Expr *e)
+{
+    enum { LEVELS_MAX = 8 };
+    return leaks_no_column(e, LEVELS_MAX);
+}
+
 /* The conditions of a simple CASE bind the case values below them, those of a domain its values (E4). */
 static uint16_t child_facts(const Expr *e, uint32_t i)
 {

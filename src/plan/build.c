@@ -289,7 +289,7 @@ Status build_take_leakproof(Planner *p, Exprs *conds, Exprs *taken)
     for (uint32_t i = 0; i < conds->n; i++) {
         const Expr *e;
         TRY(place_aliases(p, conds->v[i], &e)); /* columns may stand for functions, too */
-        bool safe = expr_is_leakproof(e) && !(e->facts & (EXPR_HAS_VOLATILE | EXPR_HAS_SUBLINK));
+        bool safe = expr_leaks_no_column(e) && !(e->facts & (EXPR_HAS_VOLATILE | EXPR_HAS_SUBLINK));
         TRY(PUSH(p, safe ? taken : &rest, conds->v[i]));
     }
     *conds = rest;
