@@ -68,6 +68,11 @@ TxnSystem *catalog_txns(Catalog *c);
 
 /* ---- views ---- */
 
+/* Is told of each row of a catalog before a view inserts, updates or deletes it. */
+typedef struct CatObserver {
+    Status (*written)(struct CatObserver *self, Ctx *cx, CatTableNo table, const HeapValue *row, bool inserted);
+} CatObserver;
+
 /*
  * The state of one transaction towards the catalogs. A session keeps one for its database and begins it with each transaction.
  * Every transaction that had a view ends through catalog_commit or catalog_abort.
@@ -91,6 +96,7 @@ struct CatView {
     bool temp_named, temp_default; /* the search path names it; it does so first: what is made goes there */
     bool used_temp; /* the transaction has opened a temporary relation, or changed a temporary type or the schema */
     uint64_t regclass_reads; /* counts the names that were read as values of regclass */
+    CatObserver *observer;   /* NULL = none */
 };
 
 /* ST_INVALID_CATALOG_NAME when there is no such database. */

@@ -420,7 +420,7 @@ static STATUS table_insert(Ctx *cx, Catalog *c, Txn *t, CatTable *tab, CatTableN
 }
 
 /* Rows that are objects of the cache are noted here, whoever changes them; relations have parts in many tables: ddl_*.c. */
-static STATUS note_object(Ctx *cx, CatView *v, CatTableNo no, const HeapValue *values)
+static STATUS note_object(Ctx *cx, CatView *v, CatTableNo no, const HeapValue *values, bool inserted)
 {
     static const struct {
         uint8_t table, kind, name;
@@ -428,6 +428,10 @@ static STATUS note_object(Ctx *cx, CatView *v, CatTableNo no, const HeapValue *v
                    {CAT_pg_authid, CAT_ROLE, pg_authid_rolname},
                    {CAT_pg_database, CAT_DATABASE, pg_database_datname},
                    {CAT_pg_type, CAT_TYPE, pg_type_typname}};
+    const Status told = v->observer != NULL ? v->observer->written(v->observer, cx, no, values, inserted) : ST_OK;
+    if (told != ST_OK) {
+        return told;
+    }
     if (no == CAT_pg_proc || no == CAT_pg_operator || no == CAT_pg_cast) {
         return routine_note_change(cx, v, no, values);
     }
@@ -448,7 +452,7 @@ static STATUS note_object(Ctx *cx, CatView *v, CatTableNo no, const HeapValue *v
 STATUS cat_insert(Ctx *cx, CatView *v, CatTableNo no, const HeapValue *values)
 {
     CatTable *tab;
-    Status st = note_object(cx, v, no, values);
+    Status st = note_object(cx, v, no, values, true);
     if (st == ST_OK) {
         st = view_table(cx, v, no, &tab);
     }
@@ -527,9 +531,9 @@ static STATUS update_row(Ctx *cx, CatView *v, CatTable *tab, CatTableNo no, cons
 STATUS cat_update(Ctx *cx, CatView *v, CatTableNo no, const CatRow *row, const HeapValue *values)
 {
     CatTable *tab;
-    Status st = note_object(cx, v, no, row->values);
+    Status st = note_object(cx, v, no, row->values, false);
     if (st == ST_OK) {
-        st = note_object(cx, v, no, values);
+        st = note_object(cx, v, no, values, false);
     }
     if (st == ST_OK) {
         st = view_table(cx, v, no, &tab);
@@ -566,7 +570,7 @@ STATUS cat_delete(Ctx *cx, CatView *v, CatTableNo no, const CatRow *row)
     CatTable *tab;
     TxnRowResult r;
     Tid tid;
-    Status st = note_object(cx, v, no, row->values);
+    Status st = note_object(cx, v, no, row->values, false);
     if (st == ST_OK) {
         st = view_table(cx, v, no, &tab);
     }

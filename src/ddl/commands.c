@@ -82,6 +82,7 @@ static Status define(Ddl *d, const AstDefineStmt *q)
     X(ALTER_FUNCTION_STMT, AlterFunctionStmt, ddl_alter_function, "ALTER FUNCTION", alter_function_name, 0) \
     X(ALTER_EXTENSION_STMT, AlterExtensionStmt, ddl_update_extension, "ALTER EXTENSION", NULL, 0) \
     X(ALTER_OWNER_STMT, AlterOwnerStmt, object_alter_owner, "ALTER ... OWNER TO", NULL, 0) \
+    X(ALTER_EVENT_TRIGGER_STMT, AlterEventTriggerStmt, ddl_alter_event_trigger, "ALTER EVENT TRIGGER", NULL, 0) \
     X(ALTER_POLICY_STMT, AlterPolicyStmt, ddl_alter_policy, "ALTER POLICY", NULL, 0) \
     X(ALTER_ROLE_SET_STMT, AlterRoleSetStmt, role_alter_set, "ALTER ROLE", NULL, 0) \
     X(ALTER_ROLE_STMT, AlterRoleStmt, role_alter, "ALTER ROLE", NULL, 0) \
@@ -95,6 +96,7 @@ static Status define(Ddl *d, const AstDefineStmt *q)
     X(CREATE_DATABASE_STMT, CreateDatabaseStmt, database_create, "CREATE DATABASE", NULL, 0) \
     X(CREATE_DOMAIN_STMT, CreateDomainStmt, ddl_create_domain, "CREATE DOMAIN", NULL, 0) \
     X(CREATE_ENUM_STMT, CreateEnumStmt, ddl_create_enum, "CREATE TYPE", NULL, 0) \
+    X(CREATE_EVENT_TRIGGER_STMT, CreateEventTriggerStmt, ddl_create_event_trigger, "CREATE EVENT TRIGGER", NULL, 0) \
     X(CREATE_EXTENSION_STMT, CreateExtensionStmt, ddl_create_extension, "CREATE EXTENSION", NULL, 0) \
     X(CREATE_POLICY_STMT, CreatePolicyStmt, ddl_create_policy, "CREATE POLICY", NULL, 0) \
     X(CREATE_FUNCTION_STMT, CreateFunctionStmt, ddl_create_function, "CREATE FUNCTION", create_function_name, 0) \

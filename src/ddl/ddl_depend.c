@@ -12,6 +12,7 @@
 #include "ddl/object_class.h"
 #include "ddl/partition/hierarchy.h"
 #include "session/engine/table_counts.h"
+#include "session/trigger/event_trigger.h"
 
 /* Why an object goes; several reasons may meet. */
 enum {
@@ -486,6 +487,11 @@ static Status run(Drop *p, bool cascade)
     }
     TRY(keep_attributes(p));
     TRY(judge(p, cascade));
+    for (size_t i = 0; i < p->order.n && !p->check_only; i++) {
+        const Doomed *x = &p->doomed.v[p->order.v[i]];
+        const bool named = (x->reasons & FOR_ITSELF) != 0;
+        TRY(event_triggers_note_dropped(p->d->s, x->object, named, !named && (x->reasons & FOR_NORMAL) != 0));
+    }
     for (size_t i = 0; i < p->order.n && !p->check_only; i++) {
         TRY(drop_one(p->d, &p->doomed.v[p->order.v[i]]));
     }

@@ -24,6 +24,7 @@ enum {
     CLASS_REWRITE = 2618,
     CLASS_TRIGGER = 2620,
     CLASS_POLICY = 3256,
+    CLASS_EVENT_TRIGGER = 3466,
 };
 
 typedef struct DdlHeld {

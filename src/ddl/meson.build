@@ -56,6 +56,7 @@ ddl_sources = files(
   'role/stored_settings.c',
   'trigger/check_trigger.c',
   'trigger/create_trigger.c',
+  'trigger/event_trigger.c',
   'trigger/policy.c',
   'trigger/table_part.c',
   'trigger/trigger_class.c',

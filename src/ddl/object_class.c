@@ -9,7 +9,14 @@
 #include "ddl/trigger/table_part.h"
 
 const ObjectClass *const object_classes[] = {
-    &POLICY_CLASS, &TRIGGER_CLASS, &ROUTINE_CLASS, &OPERATOR_CLASS, &CAST_CLASS, &EXTENSION_CLASS, NULL,
+    &POLICY_CLASS,
+    &EVENT_TRIGGER_CLASS,
+    &TRIGGER_CLASS,
+    &ROUTINE_CLASS,
+    &OPERATOR_CLASS,
+    &CAST_CLASS,
+    &EXTENSION_CLASS,
+    NULL,
 };
 
 /* ---- classes ---- */
@@ -144,6 +151,7 @@ Status object_set_owner(Ddl *d, const ObjectClass *c, Oid oid, Oid owner)
     if (row.values == NULL) {
         return ST_OK;
     }
+    TRY(c->check_owner != NULL ? c->check_owner(d, row.values, owner) : ST_OK);
     CatSet sets[] = {{c->owner, cat_oid(owner)}, {c->acl, row.values[c->acl]}};
     TRY(c->acl != 0 ? acl_change_owner(d->cx, d->v, cat_get_oid(&row.values[c->owner]), owner, &sets[1].value) : ST_OK);
     return object_set(d, c, &row, sets, c->acl != 0 ? 2 : 1);

@@ -37,6 +37,8 @@ typedef struct ObjectClass {
     Status (*may_drop)(Ddl *d, const HeapValue *row);
     /* Fails if another object has the name in the schema (0 for a class without schemas). NULL: only the catalog's index checks. */
     Status (*check_name)(Ddl *d, const HeapValue *row, Str name, Oid schema);
+    /* Fails if the role cannot own the object. May be NULL. */
+    Status (*check_owner)(Ddl *d, const HeapValue *row, Oid owner);
     /* Invalidates what is cached of the object, before its row is changed or deleted. May be NULL. */
     Status (*invalidate)(Ddl *d, const HeapValue *row);
     /* Removes what the object has beside its row, comment and dependencies, before those go. May be NULL. */

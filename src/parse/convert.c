@@ -460,8 +460,6 @@ static const char *unsupported_feature(const Node *node)
     case T_DropUserMappingStmt: return "DROP USER MAPPING";
     case T_ImportForeignSchemaStmt: return "IMPORT FOREIGN SCHEMA";
     case T_CreateAmStmt: return "CREATE ACCESS METHOD";
-    case T_CreateEventTrigStmt: return "CREATE EVENT TRIGGER";
-    case T_AlterEventTrigStmt: return "ALTER EVENT TRIGGER";
     case T_CreatePLangStmt: return "CREATE LANGUAGE";
     case T_CreateOpClassStmt: return "CREATE OPERATOR CLASS";
     case T_CreateOpFamilyStmt: return "CREATE OPERATOR FAMILY";

@@ -131,10 +131,15 @@ static Status declare_trigger_variables(PlParser *p, const CatRelation *table)
         [PL_TG_TABLE_SCHEMA] = {"tg_table_schema", OID_NAME},
         [PL_TG_NARGS] = {"tg_nargs", OID_INT4},
         [PL_TG_ARGV] = {"tg_argv", OID_TEXT_ARRAY},
+        [PL_TG_EVENT] = {"tg_event", OID_TEXT},
+        [PL_TG_TAG] = {"tg_tag", OID_TEXT},
     };
     for (size_t i = 0; i < ARRAY_LEN(variables); i++) {
         const ValueType type = value_type_of(variables[i].type);
         PlVar *var = NULL;
+        if ((i >= PL_TG_EVENT) != p->program->routine->is_event_trigger) {
+            continue;
+        }
         if (type.oid != OID_RECORD && !mentions(p->program->routine->source, variables[i].name)) {
             continue; /* so no call spends time on its value */
         }
@@ -148,6 +153,10 @@ static Status declare_trigger_variables(PlParser *p, const CatRelation *table)
 static Status declare_trigger(PlParser *p, const CatRelation *table)
 {
     const Routine *r = p->program->routine;
+    if (r->n_params > 0 && r->is_event_trigger) {
+        return err_set(&p->s->error, ST_INVALID_FUNCTION_DEFINITION,
+                       "event trigger functions cannot have declared arguments");
+    }
     if (r->n_params > 0) {
         const Status st =
             err_set(&p->s->error, ST_INVALID_FUNCTION_DEFINITION, "trigger functions cannot have declared arguments");

@@ -25,7 +25,7 @@ static Status compile(Session *s, Routine *routine)
         return ctx_nomem(&s->cx, sizeof *compiled);
     }
     routine->compiled = compiled;
-    if (routine->is_trigger && !routine->is_validation) {
+    if (routine->is_trigger && !routine->is_event_trigger && !routine->is_validation) {
         return ST_OK;
     }
     return pl_compile(s, routine, routine->source, NULL, &compiled->program);
@@ -67,7 +67,8 @@ static Status take_instance(Session *s, const RoutineCall *call, PlRun **out_run
     Compiled *compiled = call->routine->compiled;
     const TriggerCall *trigger = call->trigger;
     const Oid key = trigger != NULL && trigger->tables != NULL ? trigger->trigger : 0;
-    if (trigger != NULL && (compiled->program == NULL || trigger->relation->version != compiled->table_version)) {
+    if (trigger != NULL && trigger->relation != NULL &&
+        (compiled->program == NULL || trigger->relation->version != compiled->table_version)) {
         TRY(compile_for_table(s, call->routine, trigger->relation));
     }
     for (PlRun **link = &compiled->idle; *link != NULL; link = &(*link)->next_idle) {
@@ -154,6 +155,8 @@ static Status trigger_value(Session *s, const TriggerCall *trigger, PlTriggerVar
     case PL_TG_NARGS: out->value.i32 = (int32_t)trigger->n_args; break;
     case PL_TG_TABLE_SCHEMA: return schema_value(s, trigger->relation->schema, out);
     case PL_TG_ARGV: return arguments_value(&s->cx, trigger, out);
+    case PL_TG_EVENT: *out = text_value(trigger->event); break;
+    case PL_TG_TAG: *out = text_value(trigger->tag); break;
     default: *out = text_value(trigger->relation->name);
     }
     return ST_OK;
@@ -163,8 +166,10 @@ static Status set_trigger_variables(PlRun *run)
 {
     const TriggerCall *trigger = run->call->trigger;
     const PlVar *const *variables = run->program->trigger;
-    TRY(pl_borrow_row(run, variables[PL_NEW], trigger->relation, trigger->new_row));
-    TRY(pl_borrow_row(run, variables[PL_OLD], trigger->relation, trigger->old_row));
+    if (trigger->relation != NULL) {
+        TRY(pl_borrow_row(run, variables[PL_NEW], trigger->relation, trigger->new_row));
+        TRY(pl_borrow_row(run, variables[PL_OLD], trigger->relation, trigger->old_row));
+    }
     for (PlTriggerVar i = PL_TG_NAME; i < PL_TRIGGER_VAR_COUNT; i++) {
         TRY(variables[i] != NULL ? trigger_value(run->s, trigger, i, &pl_variable(run, variables[i])->cell.v) : ST_OK);
     }

@@ -226,6 +226,8 @@ typedef enum PlTriggerVar {
     PL_TG_TABLE_SCHEMA,
     PL_TG_NARGS,
     PL_TG_ARGV,
+    PL_TG_EVENT, /* this and the rest are of event triggers */
+    PL_TG_TAG,
     PL_TRIGGER_VAR_COUNT
 } PlTriggerVar;
 

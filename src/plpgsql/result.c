@@ -184,7 +184,7 @@ Status pl_finish_result(PlRun *run)
     const Routine *r = run->call->routine;
     run->line = 0;
     run->what = "during function exit";
-    if (r->returns_set) {
+    if (r->returns_set || r->is_event_trigger) {
         return ST_OK;
     }
     if (r->n_outputs > 0) {

@@ -4,6 +4,7 @@
 #include <stdio.h>
 
 #include "session/core.h"
+#include "session/trigger/event_trigger.h"
 
 /* ---- names ---- */
 
@@ -106,35 +107,26 @@ static bool object_kind_of(const AstNode *tree, AstObjectKind *out)
     }
 }
 
-/* 25006 in a read-only transaction, with the tag that the statement would have had. */
-static Status may_define(Session *s, const AstNode *tree)
+/* What a definition is called before it has run. */
+static const char *definition_name(Session *s, const AstNode *tree, char tag[static TAG_BYTES])
 {
     AstObjectKind kind;
-    char tag[TAG_BYTES];
     if (!object_kind_of(tree, &kind)) {
-        return block_may_write(s, tree_command(s, tree));
+        return tree_command(s, tree);
     }
-    (void)snprintf(tag, sizeof tag, "%s %s", tree->tag == AST_DROP_STMT ? "DROP" : "ALTER", ast_object_name(kind));
+    (void)snprintf(tag, TAG_BYTES, "%s %s", tree->tag == AST_DROP_STMT ? "DROP" : "ALTER", ast_object_name(kind));
     for (char *c = tag; *c != '\0'; c++) {
         *c = *c >= 'a' && *c <= 'z' ? (char)(*c - 'a' + 'A') : *c;
     }
-    return block_may_write(s, tag);
+    return tag;
 }
 
 /* Whatever ran may have changed what names mean, for this session now, for others when it commits. */
-Status command_define(Session *s, Portal *p, AstNode *tree, const PlanShower *shower)
+static Status define(Session *s, Portal *p, AstNode *tree, const PlanShower *shower)
 {
     const CommandDef *c = command_of(s, tree);
     Block *b = &s->own->block;
     Frame *frame;
-    if ((c->flags & COMMAND_READS) == 0) {
-        TRY(may_define(s, tree));
-    }
-    if (c->run == NULL) {
-        return not_supported(s, tree);
-    }
-    TRY(session_prepare(s));
-    TRY(block_statement(s, p));
     const bool runs_query = tree->tag == AST_CREATE_TABLE_AS_STMT || tree->tag == AST_SELECT_STMT;
     TRY(frame_push(s, &(FrameOptions){.defines = !runs_query}, &frame));
     if (runs_query) {
@@ -146,6 +138,25 @@ Status command_define(Session *s, Portal *p, AstNode *tree, const PlanShower *sh
     s->own->routines.is_stale = s->own->names_are_old = b->defined = true;
     b->serial++;
     return st;
+}
+
+Status command_define(Session *s, Portal *p, AstNode *tree, const PlanShower *shower)
+{
+    const CommandDef *c = command_of(s, tree);
+    EventRun *events = NULL;
+    char room[TAG_BYTES];
+    const char *name = definition_name(s, tree, room);
+    if ((c->flags & COMMAND_READS) == 0) {
+        TRY(block_may_write(s, name));
+    }
+    if (c->run == NULL) {
+        return not_supported(s, tree);
+    }
+    TRY(session_prepare(s));
+    TRY(block_statement(s, p));
+    Status st = event_triggers_begin(s, tree, name, &events);
+    st = st == ST_OK ? define(s, p, tree, shower) : st;
+    return events != NULL ? event_triggers_end(events, st) : st;
 }
 
 Status command_run(Session *s, Portal *p)

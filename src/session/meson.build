@@ -43,6 +43,8 @@ session_sources = files(
   'trigger/after_trigger.c',
   'trigger/before_trigger.c',
   'trigger/builtin.c',
+  'trigger/event_tags.c',
+  'trigger/event_trigger.c',
   'trigger/transition.c',
   'trigger/trigger_expr.c',
   'two_phase.c',

@@ -81,6 +81,7 @@ static const Wording wordings[] = {
     {CAT_pg_database, pg_database_oid_index, pg_database_datname, -1, "database"},
     {CAT_pg_tablespace, pg_tablespace_oid_index, pg_tablespace_spcname, -1, "tablespace"},
     {CAT_pg_am, pg_am_oid_index, pg_am_amname, -1, "access method"},
+    {CAT_pg_event_trigger, pg_event_trigger_oid_index, pg_event_trigger_evtname, -1, "event trigger"},
     {CAT_pg_collation, pg_collation_oid_index, pg_collation_collname, pg_collation_collnamespace, "collation"},
     {CAT_pg_conversion, pg_conversion_oid_index, pg_conversion_conname, pg_conversion_connamespace, "conversion"},
     {CAT_pg_ts_parser, pg_ts_parser_oid_index, pg_ts_parser_prsname, pg_ts_parser_prsnamespace, "text search parser"},

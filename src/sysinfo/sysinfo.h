@@ -114,6 +114,7 @@ typedef struct SysSession {
     int32_t pid;
     int64_t engine_start_us, config_load_us;
     int32_t trigger_depth;
+    const struct DdlEvent *ddl_event; /* NULL unless an event trigger runs */
     SysSequences sequences;
     SysRandom random;
     const bool *read_only; /* the transaction */

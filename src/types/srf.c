@@ -403,7 +403,8 @@ static ValueType column_type(const FnCall *call, Oid declared)
             return value_type_of(type_array(actual));
         }
     }
-    return value_type_of(declared);
+    /* A value that only C can read, as of type pg_ddl_command, shows as a NULL text. */
+    return value_type_of(type_by_oid(declared)->phys != P_NONE ? declared : OID_TEXT);
 }
 
 uint32_t srf_columns(const FnCall *call, ValueType *out_types, Str *out_names, uint32_t max)

@@ -64,7 +64,7 @@ static Status list_columns(Binder *b, UserFn *u)
 static Status refuse_valueless(Binder *b, const ValueType *t)
 {
     return t->phys != P_NONE ? ST_OK
-           : t->oid == OID_TRIGGER
+           : t->oid == OID_TRIGGER || t->oid == OID_EVENT_TRIGGER
                ? err_set(b->cx->err, ST_FEATURE_NOT_SUPPORTED, "trigger functions can only be called as triggers")
                : err_set(b->cx->err, ST_FEATURE_NOT_SUPPORTED, "type %s is not supported", type_text(t->oid).s);
 }

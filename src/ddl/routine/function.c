@@ -7,7 +7,7 @@
 #include "types/extensions/extension.h"
 #include "types/srf.h"
 
-enum { OID_EVENT_TRIGGER_TYPE = 3838, DEFAULT_ROWS = 1000, COST_OF_KERNEL = 1, COST_OF_BODY = 100 };
+enum { DEFAULT_ROWS = 1000, COST_OF_KERNEL = 1, COST_OF_BODY = 100 };
 
 static Status invalid(Ddl *d, const char *message)
 {
@@ -68,7 +68,7 @@ static bool takes_pseudo_type(Oid language, Oid type, bool is_result)
         return is_result && (type == OID_RECORD || type == OID_VOID);
     }
     return type == OID_RECORD ||
-           (is_result && (type == OID_VOID || type == OID_TRIGGER || type == OID_EVENT_TRIGGER_TYPE));
+           (is_result && (type == OID_VOID || type == OID_TRIGGER || type == OID_EVENT_TRIGGER));
 }
 
 static Status check_pseudo_type(Ddl *d, Oid language, Oid type, bool is_result)

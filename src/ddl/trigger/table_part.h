@@ -45,6 +45,12 @@ extern const TablePart TRIGGER_PART;
 /* For a partition that is detached. */
 STATUS ddl_drop_cloned_triggers(Ddl *d, Oid partition);
 
+/* ---- event_trigger.c ---- */
+
+extern const ObjectClass EVENT_TRIGGER_CLASS;
+STATUS ddl_create_event_trigger(Ddl *d, const AstCreateEventTriggerStmt *q);
+STATUS ddl_alter_event_trigger(Ddl *d, const AstAlterEventTriggerStmt *q);
+
 /* ---- policy.c ---- */
 
 extern const ObjectClass POLICY_CLASS;

@@ -116,7 +116,7 @@ static Status take_params(Session *s, const UserFn *declared, const UserFn *call
     }
     io->params = params;
     io->n_params = declared->n_params;
-    io->result = io->is_trigger ? value_type_of(OID_RECORD) : call != NULL ? call->result : stand_in(&declared->result);
+    io->result = io->is_trigger ? value_type_of(io->is_event_trigger ? OID_VOID : OID_RECORD) : call != NULL ? call->result : stand_in(&declared->result);
     return ST_OK;
 }
 
@@ -209,6 +209,7 @@ static Status load(Session *s, const UserFn *call, CachedRoutine *r)
     to->volatility = (call != NULL ? call : declared)->row.volatility;
     to->returns_set = (declared->row.flags & FN_RETSET) != 0;
     to->is_trigger = declared->result.phys == P_NONE;
+    to->is_event_trigger = declared->result.oid == OID_EVENT_TRIGGER;
     to->has_sql_body = row.values[pg_proc_prosqlbody].state == HEAP_PRESENT;
     const Str source = cat_get_str(&row.values[to->has_sql_body ? pg_proc_prosqlbody : pg_proc_prosrc]);
     to->source = (Str){arena_strndup(to->arena, source.p, source.len), source.len};

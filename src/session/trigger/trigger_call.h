@@ -38,6 +38,8 @@ typedef struct TriggerCall {
      * them is good for every call of the same trigger: it reads the rows of the call that is under way.
      */
     const GivenRelations *tables;
+    /* TG_EVENT and TG_TAG of an event trigger, for which nothing else is set but `trigger` and `arena`. Otherwise NULL. */
+    const char *event, *tag;
 
     /*
      * Set by the function: the row that it returns, NULL for NULL. It is old_row, new_row, or an array that lives, with
