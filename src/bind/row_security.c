@@ -40,10 +40,8 @@ typedef BIND_VEC(Demand) Demands;
 static const struct {
     AclMode mode;
     char command;
-} COMMANDS[] = {{ACL_INSERT, POLICY_INSERT},
-                {ACL_UPDATE, POLICY_UPDATE},
-                {ACL_DELETE, POLICY_DELETE},
-                {ACL_SELECT, POLICY_SELECT}};
+} COMMANDS[] = {
+    {ACL_INSERT, POLICY_INSERT}, {ACL_UPDATE, POLICY_UPDATE}, {ACL_DELETE, POLICY_DELETE}, {ACL_SELECT, POLICY_SELECT}};
 
 /* ---- to whom ---- */
 

@@ -14,7 +14,7 @@ typedef struct CatPolicy {
     char command;
     bool permissive;
     uint32_t n_roles;
-    const Oid *roles;              /* 0 = PUBLIC */
+    const Oid *roles;               /* 0 = PUBLIC */
     const char *using, *with_check; /* stored texts (bind/stored/row_condition.h); NULL = none */
 } CatPolicy;
 

@@ -62,9 +62,9 @@ static Status put_named(Naming *n, Oid schema, Str name)
 /* A type that SQL spells with keywords has no schema. */
 static bool has_keyword_name(Oid type)
 {
-    static const Oid types[] = {OID_BOOL,   OID_INT2,     OID_INT4,      OID_INT8,        OID_FLOAT4, OID_FLOAT8,
-                                OID_NUMERIC, OID_BPCHAR,  OID_VARCHAR,   OID_BIT,         OID_VARBIT, OID_TIME,
-                                OID_TIMETZ, OID_INTERVAL, OID_TIMESTAMP, OID_TIMESTAMPTZ};
+    static const Oid types[] = {OID_BOOL,    OID_INT2,     OID_INT4,      OID_INT8,       OID_FLOAT4, OID_FLOAT8,
+                                OID_NUMERIC, OID_BPCHAR,   OID_VARCHAR,   OID_BIT,        OID_VARBIT, OID_TIME,
+                                OID_TIMETZ,  OID_INTERVAL, OID_TIMESTAMP, OID_TIMESTAMPTZ};
     const TypeRow *row = type_by_oid(type);
     for (size_t i = 0; i < ARRAY_LEN(types); i++) {
         if (type == types[i] || (row->category == 'A' && row->elem == types[i])) {
@@ -79,7 +79,8 @@ static Status qualified_type(Naming *n, Oid type, const char **out)
     const unsigned n_path = n->v->n_path;
     StrBuf text;
     strbuf_init(&text, n->cx->budget);
-    strbuf_puts(&text, type_by_oid(type) != NULL && type < OID_FIRST_NORMAL && !has_keyword_name(type) ? "pg_catalog." : "");
+    strbuf_puts(&text,
+                type_by_oid(type) != NULL && type < OID_FIRST_NORMAL && !has_keyword_name(type) ? "pg_catalog." : "");
     n->v->n_path = 0;
     Status st = catalog_format_type(n->cx, n->v, type, -1, &text);
     n->v->n_path = n_path;
@@ -249,8 +250,9 @@ static Status identify_constraint(Naming *n, Oid oid)
     }
     const Str name = cat_get_str(&row[pg_constraint_conname]);
     const CatAddress domain = {cat_table_defs[CAT_pg_type].oid, cat_get_oid(&row[pg_constraint_contypid]), 0};
-    return domain.oid != 0 ? identify_part(n, "domain constraint", name, domain)
-                           : identify_part(n, "table constraint", name, relation_address(&row[pg_constraint_conrelid], 0));
+    return domain.oid != 0
+               ? identify_part(n, "domain constraint", name, domain)
+               : identify_part(n, "table constraint", name, relation_address(&row[pg_constraint_conrelid], 0));
 }
 
 static Status identify_default(Naming *n, Oid oid)
@@ -258,7 +260,8 @@ static Status identify_default(Naming *n, Oid oid)
     const HeapValue *row = NULL;
     TRY(find(n, pg_attrdef_oid_index, oid, &row));
     strbuf_puts(&n->text, "for ");
-    TRY(row != NULL ? identify(n, relation_address(&row[pg_attrdef_adrelid], (int16_t)row[pg_attrdef_adnum].u16)) : ST_OK);
+    TRY(row != NULL ? identify(n, relation_address(&row[pg_attrdef_adrelid], (int16_t)row[pg_attrdef_adnum].u16))
+                    : ST_OK);
     n->out->type = "default value";
     return ST_OK;
 }

@@ -39,9 +39,9 @@ Status trigger_check_relation(Ddl *d, const CatRelation *rel, uint8_t type)
     if (rel->kind == 'v' && (type & TRIGGER_TRUNCATE) != 0) {
         return wrong_relation(d, rel, "view", "Views cannot have TRUNCATE triggers.");
     }
-    return rel->oid >= OID_FIRST_NORMAL ? ST_OK
-                                        : ddl_fail(d, -1, ST_INSUFFICIENT_PRIVILEGE,
-                                                   "permission denied: \"%s\" is a system catalog", rel->name);
+    return rel->oid >= OID_FIRST_NORMAL
+               ? ST_OK
+               : ddl_fail(d, -1, ST_INSUFFICIENT_PRIVILEGE, "permission denied: \"%s\" is a system catalog", rel->name);
 }
 
 static Status refuse(Ddl *d, Status st, const char *message)
@@ -75,7 +75,8 @@ static Status may_have_transitions(Ddl *d, const AstCreateTriggerStmt *q, const 
                         rel->is_partition ? "partitions" : "inheritance children");
     }
     if ((type & TRIGGER_BEFORE) != 0) {
-        return refuse(d, ST_INVALID_OBJECT_DEFINITION, "transition table name can only be specified for an AFTER trigger");
+        return refuse(d, ST_INVALID_OBJECT_DEFINITION,
+                      "transition table name can only be specified for an AFTER trigger");
     }
     return refuse(d, ST_FEATURE_NOT_SUPPORTED,
                   (events & TRIGGER_TRUNCATE) != 0 ? "TRUNCATE triggers with transition tables are not supported"
@@ -119,7 +120,8 @@ Status trigger_read_transitions(Ddl *d, const AstCreateTriggerStmt *q, const Cat
         TRY(read_transition(d, t, io));
     }
     const bool same = io->old_table != NULL && io->new_table != NULL && strcmp(io->old_table, io->new_table) == 0;
-    return refuse(d, ST_INVALID_OBJECT_DEFINITION, same ? "OLD TABLE name and NEW TABLE name cannot be the same" : NULL);
+    return refuse(d, ST_INVALID_OBJECT_DEFINITION,
+                  same ? "OLD TABLE name and NEW TABLE name cannot be the same" : NULL);
 }
 
 /* ---- WHEN ---- */
@@ -163,8 +165,9 @@ static Status check_reference(const WhenWalk *w, const AstColumnRef *ref)
                         "statement trigger's WHEN condition cannot reference column values");
     }
     if ((w->type & (is_new ? TRIGGER_DELETE : TRIGGER_INSERT)) != 0) {
-        return ddl_fail(w->d, at, ST_INVALID_OBJECT_DEFINITION, "%s trigger's WHEN condition cannot reference %s values",
-                        is_new ? "DELETE" : "INSERT", is_new ? "NEW" : "OLD");
+        return ddl_fail(w->d, at, ST_INVALID_OBJECT_DEFINITION,
+                        "%s trigger's WHEN condition cannot reference %s values", is_new ? "DELETE" : "INSERT",
+                        is_new ? "NEW" : "OLD");
     }
     if (ref->names.count > 1 && column == NULL) {
         return before_new ? ddl_fail(w->d, at, ST_FEATURE_NOT_SUPPORTED,
@@ -192,7 +195,8 @@ static Status visit(void *arg, AstNode *node)
             w->named[column->attnum - 1] = true;
         }
     }
-    return node->tag == AST_COLUMN_REF ? check_reference(w, (const AstColumnRef *)node) : ast_each_child(node, visit, arg);
+    return node->tag == AST_COLUMN_REF ? check_reference(w, (const AstColumnRef *)node)
+                                       : ast_each_child(node, visit, arg);
 }
 
 Status trigger_check_when(Ddl *d, const CatRelation *rel, uint8_t type, AstNode *when, bool *io_named)

@@ -38,7 +38,8 @@ static Status must_own(Ddl *d, const HeapValue *row)
     bool owns = false;
     TRY(session_has_role(d->s, cat_get_oid(&row[pg_event_trigger_evtowner]), &owns));
     return owns ? ST_OK
-                : ddl_fail(d, -1, ST_INSUFFICIENT_PRIVILEGE, "must be owner of event trigger %.*s", (int)name.len, name.p);
+                : ddl_fail(d, -1, ST_INSUFFICIENT_PRIVILEGE, "must be owner of event trigger %.*s", (int)name.len,
+                           name.p);
 }
 
 static Status check_name(Ddl *d, const HeapValue *row, Str name, Oid schema)

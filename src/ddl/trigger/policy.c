@@ -101,8 +101,7 @@ static Status bind_conditions(Ddl *d, const CatRelation *rel, AstNode *using, As
     *out = (Conditions){0};
     TRY(table_part_range(d, rel, &table));
     TRY(using != NULL ? bind_policy_definition(d->cx, &env, &table, using, &out->using) : ST_OK);
-    return with_check != NULL ? bind_policy_definition(d->cx, &env, &table, with_check, &out->with_check)
-                              : ST_OK;
+    return with_check != NULL ? bind_policy_definition(d->cx, &env, &table, with_check, &out->with_check) : ST_OK;
 }
 
 static Status add_dependencies(Ddl *d, Oid policy, Oid table, const Conditions *c)

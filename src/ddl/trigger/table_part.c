@@ -51,8 +51,8 @@ Status table_part_lookup(Ddl *d, const TablePart *kind, const AstNode *name, boo
         return ST_OK;
     }
     if (missing_ok) {
-        session_notice(d->s, "NOTICE", ST_OK, NULL, "%s \"%s\" for relation \"%s\" does not exist, skipping", kind->word,
-                       own.p, written);
+        session_notice(d->s, "NOTICE", ST_OK, NULL, "%s \"%s\" for relation \"%s\" does not exist, skipping",
+                       kind->word, own.p, written);
         return ST_OK;
     }
     return ddl_fail(d, -1, ST_UNDEFINED_OBJECT, "%s \"%s\" for table \"%s\" does not exist", kind->word, own.p,

@@ -19,7 +19,8 @@ typedef struct RowChange {
     const bool *updated;       /* UPDATE: by attnum - 1 of `rel`, whether the statement sets the column */
     /* Physical rows (CatColumn.physical) without overflow references; NULL where the event has none. */
     const HeapValue *old_row, *new_row;
-    bool moves; /* a DELETE or INSERT that is one half of an UPDATE across partitions, for the target's transition tables */
+    bool
+        moves; /* a DELETE or INSERT that is one half of an UPDATE across partitions, for the target's transition tables */
 } RowChange;
 
 typedef struct ExecTriggers {

@@ -108,7 +108,8 @@ static bool unpack_row(const CatRelation *rel, BTreeBytes *io, ExprParam *out)
 {
     for (uint32_t i = 0; i < rel->n_columns; i++) {
         const uint8_t *present = take(io, 1);
-        if (present == NULL || (*present != 0 && !unpack_value((PhysType)rel->columns[i].value_type.phys, io, &out[i]))) {
+        if (present == NULL ||
+            (*present != 0 && !unpack_value((PhysType)rel->columns[i].value_type.phys, io, &out[i]))) {
             return false;
         }
     }
@@ -203,8 +204,8 @@ static Status unpack(Session *s, const CatRelation *rel, const EventHead *head, 
                       (out->old_row == NULL || unpack_row(rel, &rest, out->values)) &&
                       (out->new_row == NULL || unpack_row(rel, &rest, out->values + rel->n_columns)) && rest.len == 0;
     return fits ? ST_OK
-                : err_set(&s->error, ST_OBJECT_IN_USE, "relation \"%s\" was altered while it had pending trigger events",
-                          rel->name);
+                : err_set(&s->error, ST_OBJECT_IN_USE,
+                          "relation \"%s\" was altered while it had pending trigger events", rel->name);
 }
 
 static Status fire(Session *s, const CatRelation *rel, const EventHead *head, BTreeBytes rest)

@@ -29,7 +29,8 @@ static Status suppress_redundant_updates(Session *s, const TriggerRows *rows, Tr
     }
     call->result = NULL;
     for (uint32_t i = 0; i < call->relation->n_columns && call->result == NULL; i++) {
-        call->result = same_bytes(&call->relation->columns[i], &rows->old_row[i], &rows->new_row[i]) ? NULL : rows->new_row;
+        call->result =
+            same_bytes(&call->relation->columns[i], &rows->old_row[i], &rows->new_row[i]) ? NULL : rows->new_row;
     }
     return ST_OK;
 }

@@ -4,20 +4,51 @@
 #include "session/trigger/event_trigger.h"
 
 /* What CREATE, ALTER and DROP may name. */
-static const char *const LOCAL_OBJECTS[] = {
-    "ACCESS METHOD", "AGGREGATE", "CAST", "COLLATION", "CONVERSION", "DOMAIN", "EXTENSION", "FOREIGN DATA WRAPPER",
-    "FOREIGN TABLE", "FUNCTION", "INDEX", "LANGUAGE", "MATERIALIZED VIEW", "OPERATOR", "OPERATOR CLASS", "OPERATOR FAMILY",
-    "POLICY", "PROCEDURE", "PUBLICATION", "ROUTINE", "RULE", "SCHEMA", "SEQUENCE", "SERVER", "STATISTICS", "SUBSCRIPTION",
-    "TABLE", "TEXT SEARCH CONFIGURATION", "TEXT SEARCH DICTIONARY", "TEXT SEARCH PARSER", "TEXT SEARCH TEMPLATE",
-    "TRANSFORM", "TRIGGER", "TYPE", "USER MAPPING", "VIEW", NULL};
+static const char *const LOCAL_OBJECTS[] = {"ACCESS METHOD",
+                                            "AGGREGATE",
+                                            "CAST",
+                                            "COLLATION",
+                                            "CONVERSION",
+                                            "DOMAIN",
+                                            "EXTENSION",
+                                            "FOREIGN DATA WRAPPER",
+                                            "FOREIGN TABLE",
+                                            "FUNCTION",
+                                            "INDEX",
+                                            "LANGUAGE",
+                                            "MATERIALIZED VIEW",
+                                            "OPERATOR",
+                                            "OPERATOR CLASS",
+                                            "OPERATOR FAMILY",
+                                            "POLICY",
+                                            "PROCEDURE",
+                                            "PUBLICATION",
+                                            "ROUTINE",
+                                            "RULE",
+                                            "SCHEMA",
+                                            "SEQUENCE",
+                                            "SERVER",
+                                            "STATISTICS",
+                                            "SUBSCRIPTION",
+                                            "TABLE",
+                                            "TEXT SEARCH CONFIGURATION",
+                                            "TEXT SEARCH DICTIONARY",
+                                            "TEXT SEARCH PARSER",
+                                            "TEXT SEARCH TEMPLATE",
+                                            "TRANSFORM",
+                                            "TRIGGER",
+                                            "TYPE",
+                                            "USER MAPPING",
+                                            "VIEW",
+                                            NULL};
 static const char *const OTHER_OBJECTS[] = {"DATABASE", "EVENT TRIGGER", "ROLE", "TABLESPACE", NULL};
 
 static const char *const FIRING_COMMANDS[] = {
-    "ALTER DEFAULT PRIVILEGES", "ALTER LARGE OBJECT", "COMMENT", "CREATE TABLE AS", "DROP OWNED", "GRANT",
-    "IMPORT FOREIGN SCHEMA", "REFRESH MATERIALIZED VIEW", "REVOKE", "SECURITY LABEL", "SELECT INTO", NULL};
-static const char *const SILENT_COMMANDS[] = {"ALTER SYSTEM", "ANALYZE", "CLUSTER", "COPY", "DELETE", "GRANT ROLE", "INSERT",
-                                              "MERGE", "REASSIGN OWNED", "REINDEX", "REVOKE ROLE", "SELECT",
-                                              "TRUNCATE TABLE", "UPDATE", "VACUUM", NULL};
+    "ALTER DEFAULT PRIVILEGES", "ALTER LARGE OBJECT",        "COMMENT", "CREATE TABLE AS", "DROP OWNED",  "GRANT",
+    "IMPORT FOREIGN SCHEMA",    "REFRESH MATERIALIZED VIEW", "REVOKE",  "SECURITY LABEL",  "SELECT INTO", NULL};
+static const char *const SILENT_COMMANDS[] = {
+    "ALTER SYSTEM",   "ANALYZE", "CLUSTER",     "COPY",   "DELETE",         "GRANT ROLE", "INSERT", "MERGE",
+    "REASSIGN OWNED", "REINDEX", "REVOKE ROLE", "SELECT", "TRUNCATE TABLE", "UPDATE",     "VACUUM", NULL};
 
 static bool is_among(const char *text, const char *const *list)
 {

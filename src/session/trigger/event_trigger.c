@@ -114,21 +114,11 @@ static Oid class_of_tag(const char *tag)
     static const struct {
         const char *start; /* of the words behind the verb */
         CatTableNo table;
-    } classes[] = {{"TABLE", CAT_pg_class},
-                   {"INTO", CAT_pg_class},
-                   {"VIEW", CAT_pg_class},
-                   {"MATERIALIZED", CAT_pg_class},
-                   {"INDEX", CAT_pg_class},
-                   {"SEQUENCE", CAT_pg_class},
-                   {"TYPE", CAT_pg_type},
-                   {"DOMAIN", CAT_pg_type},
-                   {"FUNCTION", CAT_pg_proc},
-                   {"PROCEDURE", CAT_pg_proc},
-                   {"AGGREGATE", CAT_pg_proc},
-                   {"TRIGGER", CAT_pg_trigger},
-                   {"POLICY", CAT_pg_policy},
-                   {"EXTENSION", CAT_pg_extension},
-                   {"SCHEMA", CAT_pg_namespace}};
+    } classes[] = {{"TABLE", CAT_pg_class},        {"INTO", CAT_pg_class},          {"VIEW", CAT_pg_class},
+                   {"MATERIALIZED", CAT_pg_class}, {"INDEX", CAT_pg_class},         {"SEQUENCE", CAT_pg_class},
+                   {"TYPE", CAT_pg_type},          {"DOMAIN", CAT_pg_type},         {"FUNCTION", CAT_pg_proc},
+                   {"PROCEDURE", CAT_pg_proc},     {"AGGREGATE", CAT_pg_proc},      {"TRIGGER", CAT_pg_trigger},
+                   {"POLICY", CAT_pg_policy},      {"EXTENSION", CAT_pg_extension}, {"SCHEMA", CAT_pg_namespace}};
     const char *words = strchr(tag, ' ');
     for (size_t i = 0; words != NULL && i < ARRAY_LEN(classes); i++) {
         if (starts_with(words + 1, classes[i].start)) {
@@ -170,7 +160,8 @@ static Status is_by_product(EventRun *run, CatAddress object, bool *out)
         return ST_OK;
     }
     TRY(catalog_object(&s->cx, &s->view, CAT_TYPE, object.oid, &type));
-    TRY(type.oid != 0 && type.element != 0 ? catalog_object(&s->cx, &s->view, CAT_TYPE, type.element, &element) : ST_OK);
+    TRY(type.oid != 0 && type.element != 0 ? catalog_object(&s->cx, &s->view, CAT_TYPE, type.element, &element)
+                                           : ST_OK);
     *out = element.oid != 0 && element.array == object.oid;
     return ST_OK;
 }

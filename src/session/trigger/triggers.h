@@ -29,10 +29,10 @@ typedef struct TriggerTarget {
 
 typedef struct Triggers {
     ExecTriggers hooks;
-    VEC(TriggerTarget *) targets;    /* of the statements that are under way, the outermost first */
-    U64Map expressions;              /* by trigger (trigger_expr.c) */
+    VEC(TriggerTarget *) targets;     /* of the statements that are under way, the outermost first */
+    U64Map expressions;               /* by trigger (trigger_expr.c) */
     const struct TriggerRun *running; /* the innermost trigger that has transition tables; NULL = none */
-    uint64_t n_runs;                 /* of such triggers so far */
+    uint64_t n_runs;                  /* of such triggers so far */
 } Triggers;
 
 /* ---- before_trigger.c ---- */
