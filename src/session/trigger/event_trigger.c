@@ -71,7 +71,11 @@ static CatAddress object_of(CatTableNo table, const HeapValue *row)
 static Status note_written(CatObserver *observer, Ctx *cx, CatTableNo table, const HeapValue *row, bool inserted)
 {
     EventRun *run = (EventRun *)observer;
-    const Written w = {object_of(table, row), inserted && table == CAT_pg_class};
+    Written w = {object_of(table, row), inserted && table == CAT_pg_class};
+    if (table == CAT_pg_attribute && run->tree->tag == AST_RENAME_STMT &&
+        ((const AstRenameStmt *)run->tree)->kind == AST_OBJECT_COLUMN) {
+        w.object.sub = (int16_t)row[pg_attribute_attnum].u16;
+    }
     return w.object.oid == 0 || VEC_PUSH(&run->written, w) ? ST_OK : ctx_nomem(cx, sizeof w);
 }
 
