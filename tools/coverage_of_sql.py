@@ -37,6 +37,7 @@ KINDS = {
     "JSON": ["json", "jsonb", "jsonpath"],
     "Text search": ["tsvector", "tsquery"],
     "UUID": ["uuid"],
+    "XML": ["xml"],
     "Ranges": ["int4range", "int8range", "numrange", "daterange", "tsrange", "tstzrange"],
     "Multiranges": ["int4multirange", "int8multirange", "nummultirange", "datemultirange", "tsmultirange", "tstzmultirange"],
 }
@@ -49,7 +50,8 @@ JSONS = ['{"a":1,"b":{"c":[1,2,{"d":null}]}}', '[1,"two",null,{"a":"x"}]', '"tex
          '[{"a":1,"b":"x"},{"a":2}]', '{"a": null, "c": true}', "[[1,2],[3]]", ' {"a" : "\\u00e9\\ud83d\\ude00\\n" } ', "1e400", "-0.10", ' "b" ', "\\t[ ]",
          '{"é":"日本","":[{}]}', "[1e2,-5,true,false]", '{"a":{"a":{"a":[]}}}', "0.0000001"]
 PATHS = ["$", "$.a", "strict $.b.c[*]", "$[*] ? (@ > 1)", "$.a == 1", "$.**.size()"]
-SAMPLES = {"tsvector": ["", "a b", "a:1 fat:2B,4 cat:3A", "cat:1 rat:2", "'x y':7C é"],
+SAMPLES = {"xml": ["<a/>", "text", '<a b="1"><c>é</c></a>'],
+           "tsvector": ["", "a b", "a:1 fat:2B,4 cat:3A", "cat:1 rat:2", "'x y':7C é"],
            "tsquery": ["", "a", "fat <-> cat", "ca:* & !rat", "(a | b) <2> cat:A"],
            "money": ["0", "1", "-2.50", "$1,200.50", "0.07"],
            "macaddr": ["08:00:2b:01:02:03", "ff-00-00-00-00-80", "000000000000"],

@@ -22,7 +22,7 @@ PHYS = {
     **{of + kind: 'P_STR' for of in ('int4', 'int8', 'num', 'date', 'ts', 'tstz') for kind in ('range', 'multirange')},
     **{name: 'P_STR' for name in '''text varchar bpchar name cstring unknown bytea int2vector oidvector aclitem
        refcursor json jsonb jsonpath tsvector tsquery pg_node_tree inet cidr bit varbit pg_ndistinct pg_dependencies pg_mcv_list record any anyarray anyelement anynonarray anycompatible anycompatiblearray
-       anycompatiblenonarray'''.split()},
+       anycompatiblenonarray xml pg_snapshot txid_snapshot'''.split()},
 }
 # Functions of later versions that PostgreSQL 15 has no substitute for, as write_functions reads them.
 LATER = [

@@ -116,7 +116,7 @@ typedef struct BindDefinition {
     uint32_t n_types;
     const BindField *fields; /* that it reads of composite values */
     uint32_t n_fields;
-    const CatAddress *routines; /* functions and operators of users that it calls; some stand there more than once */
+    const CatAddress *routines; /* functions, operators and collations of users in it; some stand there more than once */
     uint32_t n_routines;
     Oid collation;  /* of an index's key: what a COLLATE around it says, which is not part of `expr` */
     bool immutable; /* bind_row_value: whether what folding leaves of `expr` is */

@@ -5,6 +5,7 @@
 #include "bind/bind_int.h"
 #include "bind/collation.h"
 #include "types/extensions/extension.h"
+#include "bind/xml.h"
 #include "types/geometry/geometry.h"
 
 const char *bind_place_name(BindPlace place)
@@ -672,6 +673,8 @@ static Status bind_node(Binder *b, Scope *s, AstNode *node, const Expr **out)
     case AST_INDIRECTION: return indirection(b, s, (AstIndirection *)node, out);
     case AST_TYPE_CAST: return cast(b, s, (AstTypeCast *)node, out);
     case AST_COLLATE_CLAUSE: return collate(b, s, (AstCollateClause *)node, out);
+    case AST_XML_EXPR: return bind_xml_expr(b, s, (AstXmlExpr *)node, out);
+    case AST_XML_SERIALIZE: return bind_xml_serialize(b, s, (AstXmlSerialize *)node, out);
     case AST_FUNC_CALL: return bind_func_call(b, s, (AstFuncCall *)node, out);
     case AST_SQL_VALUE_FUNCTION: return session_value(b, (AstSqlValueFunction *)node, out);
     case AST_SET_TO_DEFAULT:

@@ -54,4 +54,5 @@ bind_sources = files(
   'stored/query_text.c',
   'stored/stored_row.c',
   'stored/view.c',
+  'xml.c',
 )

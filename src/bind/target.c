@@ -2,6 +2,7 @@
  * bind/target.c: select lists: expressions, output names (FigureColname), stars, and the project that computes them.
  */
 #include "bind/routine/routine_int.h"
+#include "bind/xml.h"
 
 /* How good a name is: 2 beats a cast's type name, 1 does not. */
 static int figure(const AstNode *node, const char **out);
@@ -91,6 +92,11 @@ static int figure(const AstNode *node, const char **out)
         return strength;
     case AST_ARRAY_EXPR: return named("array", out);
     case AST_ROW_EXPR: return named("row", out);
+    case AST_XML_SERIALIZE: return named("xmlserialize", out);
+    case AST_XML_EXPR: {
+        const char *name = bind_xml_name((const AstXmlExpr *)node);
+        return name != NULL ? named(name, out) : 0;
+    }
     case AST_COALESCE_EXPR: return named("coalesce", out);
     case AST_MIN_MAX_EXPR: return named(((const AstMinMaxExpr *)node)->op == AST_LEAST ? "least" : "greatest", out);
     case AST_SQL_VALUE_FUNCTION: return named(session[((const AstSqlValueFunction *)node)->op], out);

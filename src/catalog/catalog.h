@@ -95,6 +95,7 @@ struct CatView {
     Oid temp;                      /* the session's schema of temporary objects, also known as pg_temp; 0 = none yet */
     bool temp_named, temp_default; /* the search path names it; it does so first: what is made goes there */
     bool used_temp; /* the transaction has opened a temporary relation, or changed a temporary type or the schema */
+    struct LargeObjects *large_objects; /* private: the descriptors that this transaction has opened */
     uint64_t regclass_reads; /* counts the names that were read as values of regclass */
     CatObserver *observer;   /* NULL = none */
 };
@@ -130,6 +131,9 @@ typedef struct CatRowSet {
 
 /* Rows whose first n_keys index columns equal `keys`, in index order; all rows of the index with 0. */
 STATUS cat_find(Ctx *cx, CatView *v, CatIndexNo index, const HeapValue *keys, unsigned n_keys, CatRowSet *out_rows);
+/* Backward from `keys`, up to `limit` rows that have the first of the keys. With a limit of 0 it is cat_find. */
+STATUS cat_find_last(Ctx *cx, CatView *v, CatIndexNo index, const HeapValue *keys, unsigned n_keys, uint32_t limit,
+                     CatRowSet *out_rows);
 /* The only such row; *out_row.values NULL when there is none. */
 STATUS cat_find_one(Ctx *cx, CatView *v, CatIndexNo index, const HeapValue *keys, unsigned n_keys, CatRow *out_row);
 /* Every row, in no order; what fn allocates from cx->arena is freed after it. fn may change the table. */

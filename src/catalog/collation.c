@@ -95,6 +95,12 @@ Status index_key_load_collator(Ctx *cx, CatView *v, CatKeyColumn *key)
                                               : catalog_collator(cx, v, key->type.collation, &key->type.collator);
 }
 
+Status catalog_depend_on_collation(Ctx *cx, CatView *v, CatAddress object, Oid collation)
+{
+    const CatAddress on = {CLASS_COLLATION, collation, 0};
+    return collation >= OID_FIRST_NORMAL ? catalog_depend(cx, v, object, on, 'n') : ST_OK;
+}
+
 /* ---- stale indexes ---- */
 
 /* Does the node compare texts by ICU? Equality under a deterministic collation is that of bytes, and so is not meant. */

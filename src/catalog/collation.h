@@ -39,6 +39,9 @@ STATUS catalog_collation_text(Ctx *cx, CatView *v, Oid collation, StrBuf *out, b
 /* The bare name, in cx->arena; empty if there is no such collation. */
 STATUS catalog_collation_name(Ctx *cx, CatView *v, Oid collation, const char **out_name);
 
+/* Records that the object needs the collation, unless that is built in. */
+STATUS catalog_depend_on_collation(Ctx *cx, CatView *v, CatAddress object, Oid collation);
+
 /* Fails with 55000 (object_not_in_prerequisite_state) if the index is stale. */
 STATUS catalog_check_index_version(Ctx *cx, const CatIndex *index);
 

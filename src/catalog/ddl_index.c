@@ -3,6 +3,7 @@
  */
 #include "base/try.h"
 #include "catalog/catalog_int.h"
+#include "catalog/collation.h"
 #include "catalog/method/method.h"
 #include "catalog/trigger.h"
 #include "types/array/array.h"
@@ -39,7 +40,7 @@ static HeapValue text_or_null(Str s)
 
 typedef struct IndexVectors {
     HeapValue keys, collations, classes, options;
-    Oid class_oids[CAT_INDEX_COLUMNS_MAX];
+    Oid class_oids[CAT_INDEX_COLUMNS_MAX], collation_oids[CAT_INDEX_COLUMNS_MAX];
 } IndexVectors;
 
 static Oid method_of(const CatIndexNew *x)
@@ -104,7 +105,7 @@ static STATUS key_class(Ctx *cx, CatView *v, const CatRelation *rel, Oid method,
 static STATUS make_vectors(Ctx *cx, CatView *v, const CatRelation *rel, const CatIndexNew *x, IndexVectors *out)
 {
     int16_t keys[CAT_INDEX_COLUMNS_MAX], options[CAT_INDEX_COLUMNS_MAX];
-    Oid collations[CAT_INDEX_COLUMNS_MAX], *classes = out->class_oids;
+    Oid *collations = out->collation_oids, *classes = out->class_oids;
     if (x->n_columns > CAT_INDEX_COLUMNS_MAX) {
         return err_set(cx->err, ST_TOO_MANY_COLUMNS, "cannot use more than 32 columns in an index");
     }
@@ -199,6 +200,7 @@ static STATUS depend_on_classes(Ctx *cx, CatView *v, Oid oid, const IndexVectors
     for (unsigned i = 0; i < n_keys; i++) {
         const CatAddress index = {OID_CLASS_CLASS, oid, 0}, opclass = {CLASS_OPERATOR_CLASS, vec->class_oids[i], 0};
         TRY(opclass.oid >= OID_FIRST_NORMAL ? catalog_depend(cx, v, index, opclass, 'n') : ST_OK);
+        TRY(catalog_depend_on_collation(cx, v, index, vec->collation_oids[i]));
     }
     return ST_OK;
 }

@@ -9,6 +9,7 @@
 #include <stdio.h>
 
 #include "catalog/catalog_int.h"
+#include "catalog/collation.h"
 
 enum { OID_CLASS_CLASS = 1259, OID_TYPE_CLASS = 1247, OID_NAMESPACE_CLASS = 2615, OID_CONSTRAINT_CLASS = 2606 };
 enum { COUNTS_AT = 64 };
@@ -106,6 +107,9 @@ static STATUS add_column_rows(Ctx *cx, CatView *v, Oid table, int16_t attnum, co
     }
     if (st == ST_OK) {
         st = depend_add(cx, v, OID_CLASS_CLASS, table, attnum, OID_TYPE_CLASS, c->type, 0, 'n');
+    }
+    if (st == ST_OK) {
+        st = catalog_depend_on_collation(cx, v, (CatAddress){OID_CLASS_CLASS, table, attnum}, t->collation);
     }
     return st == ST_OK && c->default_text.len != 0 ? default_set(cx, v, table, attnum, c->default_text) : st;
 }

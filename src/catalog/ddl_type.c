@@ -2,6 +2,7 @@
  * catalog/ddl_type.c: types that users define.
  */
 #include "catalog/catalog_int.h"
+#include "catalog/collation.h"
 
 enum { OID_TYPE_CLASS = 1247, OID_CLASS_CLASS = 1259, OID_NAMESPACE_CLASS = 2615 };
 
@@ -74,6 +75,7 @@ STATUS catalog_create_domain(Ctx *cx, CatView *v, Oid schema, Str name, const Ca
     st = st == ST_OK ? catalog_new_oid(cx, v->catalog, &t.array) : st;
     st = st == ST_OK ? add_with_array(cx, v, &t) : st;
     st = st == ST_OK ? depend_add(cx, v, OID_TYPE_CLASS, t.oid, 0, OID_TYPE_CLASS, domain->type, 0, 'n') : st;
+    st = st == ST_OK ? catalog_depend_on_collation(cx, v, (CatAddress){OID_TYPE_CLASS, t.oid, 0}, with.collation) : st;
     if (st == ST_OK) {
         *out_oid = t.oid;
     }

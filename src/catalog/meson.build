@@ -25,6 +25,7 @@ catalog_sources = files(
   'method/classes.c',
   'method/entries.c',
   'method/methods.c',
+  'large_object.c',
   'name_text.c',
   'names.c',
   'partition/bound.c',

@@ -227,6 +227,8 @@ static AclMode modes_of_level(Oid level, char kind)
         {'n', ROLE_READONLY, ACL_USAGE},
         {'r', ROLE_READONLY, ACL_SELECT},
         {'s', ROLE_READONLY, ACL_SELECT},
+        {'L', ROLE_READONLY, ACL_SELECT},
+        {'L', ROLE_REGULAR, ACL_UPDATE},
         {'r', ROLE_REGULAR, ACL_INSERT | ACL_UPDATE | ACL_DELETE},
         {'s', ROLE_REGULAR, ACL_USAGE | ACL_UPDATE},
         {'n', ROLE_DEVELOPER, ACL_CREATE},

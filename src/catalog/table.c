@@ -183,6 +183,7 @@ static BTreeBytes bytes_of(const StrBuf *sb)
 typedef struct RowList {
     VEC(CatRow) rows;
     Arena tmp; /* what one fetch needs: a page of room for strings */
+    uint32_t last; /* of cat_find_last; 0 = all rows, forward */
 } RowList;
 
 /* Copies the strings of a row read with the scratch arena to where they are to live. */
@@ -255,7 +256,7 @@ static STATUS collect(Ctx *cx, CatView *v, CatTable *tab, const CatShape *s, BTr
             if (st == ST_OK && found && !VEC_PUSH(&list->rows, row)) {
                 st = ctx_nomem(cx, sizeof row);
             }
-            if (st != ST_OK) {
+            if (st != ST_OK || (list->last > 0 && list->rows.n == list->last)) {
                 return st;
             }
         }
@@ -280,13 +281,20 @@ static STATUS find_rows(Ctx *cx, CatView *v, CatIndexNo index, const HeapValue *
         parts[k] = &keys[k];
     }
     Status st = view_table(cx, v, (CatTableNo)d->table, &tab);
+    if (st == ST_OK && list->last > 0) {
+        st = make_key(cx, s->keys[x], parts, 1, &key);
+    }
+    const size_t first_key_bytes = key.len;
     if (st == ST_OK) {
+        strbuf_reset(&key);
         st = make_key(cx, s->keys[x], parts, n_keys, &key);
     }
     if (st == ST_OK) {
         /* A key is no prefix of another one's, so all entries that begin with these bytes have these columns. */
         BTreeBound b = {.edge = n_keys > 0 ? BTREE_INCLUSIVE : BTREE_UNBOUNDED, .prefix = true, .key = bytes_of(&key)};
-        st = btree_cursor_open(cx, tab->index[x], &(BTreeRange){.lower = b, .upper = b}, &cur);
+        BTreeRange range = {.lower = b, .upper = b, .backward = list->last > 0};
+        range.lower.key.len = (uint32_t)(range.backward ? first_key_bytes : key.len);
+        st = btree_cursor_open(cx, tab->index[x], &range, &cur);
     }
     if (st == ST_OK) {
         st = collect(cx, v, tab, s, cur, list);
@@ -298,7 +306,13 @@ static STATUS find_rows(Ctx *cx, CatView *v, CatIndexNo index, const HeapValue *
 
 STATUS cat_find(Ctx *cx, CatView *v, CatIndexNo index, const HeapValue *keys, unsigned n_keys, CatRowSet *out_rows)
 {
-    RowList list = {.rows = {.budget = cx->budget}};
+    return cat_find_last(cx, v, index, keys, n_keys, 0, out_rows);
+}
+
+STATUS cat_find_last(Ctx *cx, CatView *v, CatIndexNo index, const HeapValue *keys, unsigned n_keys, uint32_t limit,
+                     CatRowSet *out_rows)
+{
+    RowList list = {.rows = {.budget = cx->budget}, .last = limit};
     arena_init(&list.tmp, cx->budget, 4 * PAGE_BYTES);
     TxnFresh fresh = view_fresh(v);
     Status st = find_rows(cx, v, index, keys, n_keys, &list);

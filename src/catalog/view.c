@@ -3,6 +3,7 @@
  */
 #include "catalog/catalog_int.h"
 #include "catalog/collation.h"
+#include "catalog/large_object.h"
 #include "catalog/prepared.h"
 #include "types/extensions/extension.h"
 
@@ -214,6 +215,7 @@ static void view_ended(CatView *v)
     u64map_clear(&v->changed);
     u64map_clear(&v->new_labels);
     u64map_clear(&v->dropped_columns);
+    large_objects_forget(v);
     v->txn = NULL;
 }
 

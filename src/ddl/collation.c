@@ -3,7 +3,7 @@
  */
 #include "ddl/collation.h"
 
-static Status find_collation(Ddl *d, const AstNames *name, int32_t location, Oid *out_oid)
+Status ddl_find_collation(Ddl *d, const AstNames *name, int32_t location, Oid *out_oid)
 {
     const Str last = name->items[name->count - 1];
     const Str schema = name->count > 1 ? name->items[name->count - 2] : (Str){0};
@@ -14,13 +14,23 @@ static Status find_collation(Ddl *d, const AstNames *name, int32_t location, Oid
                           schema.p != NULL ? schema.p : "", schema.p != NULL ? "." : "", last.p);
 }
 
+Status ddl_keep_collation(Ddl *d, Oid collation, CatRow *out_row)
+{
+    TRY(collation >= OID_FIRST_NORMAL ? object_lock(d, &COLLATION_CLASS, collation, LOCK_ACCESS_SHARE) : ST_OK);
+    TRY(object_row(d, &COLLATION_CLASS, collation, out_row));
+    return out_row->values != NULL
+               ? ST_OK
+               : ddl_fail(d, -1, ST_UNDEFINED_OBJECT, "collation %u was concurrently dropped", collation);
+}
+
 Status ddl_collate_clause(Ddl *d, const AstNames *name, const ValueType *type, int32_t location, Oid *out_oid)
 {
     char text[TYPE_NAME_BYTES];
     const bool collatable = type->collation != 0; /* out_oid may point into the type. */
-    TRY(find_collation(d, name, location, out_oid));
+    TRY(ddl_find_collation(d, name, location, out_oid));
     if (collatable) {
-        return ST_OK;
+        CatRow row;
+        return ddl_keep_collation(d, *out_oid, &row);
     }
     type_name_text(type_declared(type), text);
     return ddl_fail(d, location, ST_DATATYPE_MISMATCH, "collations are not supported by type %s", text);

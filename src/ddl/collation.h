@@ -5,8 +5,12 @@
 #define RDB_DDL_COLLATION_H
 
 #include "catalog/collation.h"
-#include "ddl/ddl_int.h"
+#include "ddl/object_class.h"
 
+/* Fails with 42704 (undefined_object). `location` is for errors. */
+STATUS ddl_find_collation(Ddl *d, const AstNames *name, int32_t location, Oid *out_oid);
+/* Keeps others from dropping the collation until the transaction ends. Fails with 42704 if it has been dropped. */
+STATUS ddl_keep_collation(Ddl *d, Oid collation, CatRow *out_row);
 /*
  * What a COLLATE clause names for a value of `type`; nobody drops it until the transaction ends. Fails with 42704
  * (undefined_object), and with 42804 (datatype_mismatch) if the type takes no collation. `location` is for errors.
@@ -19,5 +23,13 @@ STATUS ddl_check_key_collation(Ddl *d, const CatKeyColumn *key);
 bool ddl_locale_provider(Str name, char *out_provider);
 /* The collator's version as the catalogs have it: a text in the statement's arena, or NULL. */
 STATUS ddl_collator_version(Ddl *d, const Collator *collator, HeapValue *out_version);
+
+/* ---- statements (collation_define.c) ---- */
+
+extern const ObjectClass COLLATION_CLASS;
+STATUS ddl_create_collation(Ddl *d, const AstDefineStmt *q);
+STATUS ddl_alter_collation(Ddl *d, const AstAlterCollationStmt *q);
+/* The version to store in place of `recorded`; a notice tells the client. */
+STATUS ddl_refresh_version(Ddl *d, const CollatorSpec *spec, const HeapValue *recorded, HeapValue *out_version);
 
 #endif

@@ -1,6 +1,8 @@
 /*
  * ddl/commands.c: the table of this module's statements. A new statement is a function and a row.
  */
+#include "ddl/collation.h"
+#include "ddl/database_locale.h"
 #include "ddl/ddl.h"
 #include "ddl/object_class.h"
 #include "ddl/trigger/table_part.h"
@@ -64,15 +66,19 @@ static Status define(Ddl *d, const AstDefineStmt *q)
     switch (q->kind) {
     case AST_OBJECT_AGGREGATE: return ddl_create_aggregate(d, q);
     case AST_OBJECT_OPERATOR: return ddl_create_operator(d, q);
+    case AST_OBJECT_COLLATION: return ddl_create_collation(d, q);
     default: return ddl_unsupported(d, -1, define_name(&q->node));
     }
 }
 
 /* ---- the table ---- */
 
+
 /* X(tag, node type, function, name, CommandDef.name_of, flags beside COMMAND_DEFINES) */
 /* clang-format off */
 #define STATEMENTS(X) \
+    X(ALTER_COLLATION_STMT, AlterCollationStmt, ddl_alter_collation, "ALTER COLLATION", NULL, 0) \
+    X(ALTER_DATABASE_REFRESH_STMT, AlterDatabaseRefreshStmt, database_refresh_version, "ALTER DATABASE", NULL, 0) \
     X(ALTER_DATABASE_SET_STMT, AlterDatabaseSetStmt, database_alter_set, "ALTER DATABASE", NULL, 0) \
     X(ALTER_DATABASE_STMT, AlterDatabaseStmt, database_alter, "ALTER DATABASE", NULL, 0) \
     X(ALTER_DEFAULT_PRIVILEGES_STMT, AlterDefaultPrivilegesStmt, ddl_alter_default_privileges, \

@@ -5,6 +5,7 @@
  * he is listed as active (login.c); who changes it takes ACCESS EXCLUSIVE, who copies it SHARE, and then looks who is there.
  */
 #include "base/encoding_name.h"
+#include "ddl/collation.h"
 #include "ddl/database_locale.h"
 #include "os/thread.h"
 #include "ddl/ddl_int.h"
@@ -383,6 +384,23 @@ Status database_alter(Ddl *d, const AstAlterDatabaseStmt *q)
         return ddl_fail(d, -1, ST_INVALID_PARAMETER_VALUE, "cannot disallow connections for current database");
     }
     return update_row(d, db.oid, &o, (Str){0}, 0);
+}
+
+Status database_refresh_version(Ddl *d, const AstAlterDatabaseRefreshStmt *q)
+{
+    CatObject db;
+    CatRow row;
+    CatSet set = {.column = pg_database_datcollversion};
+    ddl_tag(d->tag, "ALTER DATABASE");
+    TRY(find_owned(d, q->name, &db));
+    const HeapValue key = cat_oid(db.oid);
+    TRY(cat_find_one(d->cx, d->v, pg_database_oid_index, &key, 1, &row));
+    if (row.values == NULL) {
+        return ddl_fail(d, -1, ST_INVALID_CATALOG_NAME, "database \"%s\" does not exist", q->name.p);
+    }
+    const CollatorSpec spec = catalog_database_spec(row.values);
+    TRY(ddl_refresh_version(d, &spec, &row.values[pg_database_datcollversion], &set.value));
+    return cat_set(d->cx, d->v, CAT_pg_database, &row, &set, 1);
 }
 
 STATUS database_rename(Ddl *d, Str old_name, Str new_name)

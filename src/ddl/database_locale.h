@@ -23,4 +23,7 @@ enum { LOCALE_COLUMNS = 5 };
 STATUS database_choose_locale(Ddl *d, const LocaleOptions *options, Oid template_db, bool is_empty,
                               CatSet out_columns[LOCALE_COLUMNS]);
 
+/* ALTER DATABASE ... REFRESH COLLATION VERSION (database.c) */
+STATUS database_refresh_version(Ddl *d, const AstAlterDatabaseRefreshStmt *q);
+
 #endif

@@ -7,6 +7,7 @@
  *
  * Rows stay where they are when each value is its own new value: a longer varchar, or text.
  */
+#include "catalog/collation.h"
 #include "ddl/collation.h"
 #include "parse/parse.h"
 #include "ddl/index/index.h"
@@ -528,6 +529,8 @@ static Status change_catalog(Retype *r)
         CatAddress column = {CLASS_RELATION, r->old->oid, c->was->attnum};
         TRY(catalog_independent(d->cx, d->v, column, (CatAddress){CLASS_TYPE, c->was->type, 0}));
         TRY(catalog_depend(d->cx, d->v, column, (CatAddress){CLASS_TYPE, c->now.type, 0}, 'n'));
+        TRY(catalog_independent(d->cx, d->v, column, (CatAddress){CLASS_COLLATION, c->was->collation, 0}));
+        TRY(catalog_depend_on_collation(d->cx, d->v, column, c->now.collation));
         if (c->default_value.text.len != 0) {
             TRY(c->was->generated != '\0' ? ddl_store_generated(d, r->old, c->was, &c->default_value)
                                           : ddl_set_default(d, r->old->oid, c->was->attnum, &c->default_value));

@@ -1,5 +1,6 @@
 ddl_sources = files(
   'collation.c',
+  'collation_define.c',
   'commands.c',
   'database.c',
   'database_locale.c',
@@ -33,6 +34,7 @@ ddl_sources = files(
   'maintain/analyze.c',
   'maintain/analyze_column.c',
   'maintain/maintain.c',
+  'large_object.c',
   'object_class.c',
   'partition/attach.c',
   'partition/bound.c',

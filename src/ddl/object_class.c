@@ -6,11 +6,14 @@
 #include <stdio.h>
 
 #include "ddl/routine/routine_ddl.h"
+#include "ddl/collation.h"
 #include "ddl/trigger/table_part.h"
 
 const ObjectClass *const object_classes[] = {
     &POLICY_CLASS,
     &EVENT_TRIGGER_CLASS,
+    &COLLATION_CLASS,
+    &LARGE_OBJECT_CLASS,
     &TRIGGER_CLASS,
     &ROUTINE_CLASS,
     &OPERATOR_CLASS,
@@ -44,7 +47,11 @@ const ObjectClass *object_class_of_id(Oid class_id)
 
 const ObjectClass *object_class_of_table(CatTableNo table)
 {
-    return object_class_of_id(cat_table_defs[table].oid);
+    const ObjectClass *const *c = object_classes;
+    while (*c != NULL && (*c)->table != table) {
+        c++;
+    }
+    return *c;
 }
 
 /* ---- one object ---- */
@@ -119,7 +126,7 @@ static Status open_object(Ddl *d, const Opening *o, CatRow *out_row)
         TRY(object_row(d, c, oid, out_row));
         if (out_row->values != NULL) {
             TRY(must_own(d, c, o->kind, out_row->values, o->to_drop));
-            if (oid < OID_FIRST_NORMAL && !o->to_comment) {
+            if (oid < OID_FIRST_NORMAL && !c->any_oid && !o->to_comment) {
                 return refuse_built_in(d, c, oid, o->to_drop);
             }
             if (oid == locked) {

@@ -23,6 +23,7 @@ typedef struct ObjectClass {
     uint8_t n_kinds;
     uint8_t name, schema, owner, acl; /* columns; 0 = it has none */
     char acl_kind;                    /* as in acl_default_owner */
+    bool any_oid;                     /* clients choose the OIDs, so a low one is not that of a built-in object */
 
     /*
      * Finds the object that `name` stands for, without a lock. `name` is as DROP has it, also for ALTER ... ON table RENAME.
@@ -46,6 +47,7 @@ typedef struct ObjectClass {
 } ObjectClass;
 
 extern const ObjectClass *const object_classes[]; /* ends with NULL */
+extern const ObjectClass LARGE_OBJECT_CLASS;
 
 /* ddl_extension.c. The second is for catalogs in which only extensions make objects; NULL for the others. */
 extern const ObjectClass EXTENSION_CLASS;

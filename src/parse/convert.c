@@ -424,26 +424,9 @@ static Status conv_List(Conv *cv, const List *s, AstNode **out)
 
 /* What is parsed but has no node of ours. */
 
-static const char *xml_feature(XmlExprOp op)
-{
-    switch (op) {
-    case IS_XMLCONCAT: return "xmlconcat";
-    case IS_XMLELEMENT: return "xmlelement";
-    case IS_XMLFOREST: return "xmlforest";
-    case IS_XMLPARSE: return "xmlparse";
-    case IS_XMLPI: return "xmlpi";
-    case IS_XMLROOT: return "xmlroot";
-    case IS_XMLSERIALIZE: return "xmlserialize";
-    case IS_DOCUMENT: return "IS DOCUMENT";
-    }
-    return "XML";
-}
-
 static const char *unsupported_feature(const Node *node)
 {
     switch (nodeTag(node)) {
-    case T_XmlExpr: return xml_feature(((const XmlExpr *)node)->op);
-    case T_XmlSerialize: return "xmlserialize";
     case T_RangeTableFunc: return "XMLTABLE";
     case T_CreateTableSpaceStmt: return "CREATE TABLESPACE";
     case T_DropTableSpaceStmt: return "DROP TABLESPACE";
@@ -478,9 +461,7 @@ static const char *unsupported_feature(const Node *node)
     case T_SecLabelStmt: return "SECURITY LABEL";
     case T_LoadStmt: return "LOAD";
     case T_AlterOperatorStmt: return "ALTER OPERATOR";
-    case T_AlterCollationStmt: return "ALTER COLLATION";
     case T_AlterObjectDependsStmt: return "ALTER ... DEPENDS ON EXTENSION";
-    case T_AlterDatabaseRefreshCollStmt: return "ALTER DATABASE ... REFRESH COLLATION VERSION";
     default: return NULL;
     }
 }
@@ -488,8 +469,6 @@ static const char *unsupported_feature(const Node *node)
 static int unsupported_location(const Node *node)
 {
     switch (nodeTag(node)) {
-    case T_XmlExpr: return ((const XmlExpr *)node)->location;
-    case T_XmlSerialize: return ((const XmlSerialize *)node)->location;
     case T_RangeTableFunc: return ((const RangeTableFunc *)node)->location;
     default: return -1;
     }

@@ -1,4 +1,5 @@
 pgwire_sources = files(
+  'call.c',
   'convert.c',
   'login.c',
   'order.c',

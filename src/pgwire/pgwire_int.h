@@ -110,4 +110,7 @@ STATUS rows_describe(Connection *c, const LogicalColumns *columns, const RowForm
 /* All rows of a chunk as DataRow messages. On an error the rows before it are in the queue. */
 STATUS rows_send(Connection *c, const LogicalColumns *columns, const RowFormats *formats, const Chunk *chunk);
 
+/* Runs a FunctionCall, ends its implicit transaction and sends the result (call.c). An error is the session's. */
+STATUS call_function(Connection *c, const WireMsg *m);
+
 #endif

@@ -487,13 +487,14 @@ static void begin_query(Connection *c, const WireMsg *m)
     }
 }
 
-static void refuse_call(Connection *c)
+static void function_call(Connection *c, const WireMsg *m)
 {
-    Error *err = &c->scratch->err;
-    err_set(err, ST_FEATURE_NOT_SUPPORTED, "function calls by message are not supported");
-    err_hint(err, "Call the function in a SELECT.");
-    fail_session(c, err);
-    fail_query(c);
+    if (call_function(c, m) == ST_OK) {
+        send_ready(c);
+    } else {
+        fail_query(c);
+    }
+    arena_reset(&c->scratch->arena);
 }
 
 static Status extended(Connection *c, const WireMsg *m)
@@ -512,7 +513,7 @@ static void handle(Connection *c, const WireMsg *m)
 {
     switch (m->type) {
     case WIRE_QUERY: begin_query(c, m); break;
-    case WIRE_FUNCTION_CALL: refuse_call(c); break;
+    case WIRE_FUNCTION_CALL: function_call(c, m); break;
     case WIRE_SYNC: sync(c); break;
     case WIRE_COPY_DATA:
     case WIRE_COPY_DONE:

@@ -100,6 +100,8 @@ void facts_from_settings(Session *s)
     date_style(setting_str(v, SETTING_DateStyle), f);
     f->interval_style =
         (uint8_t)setting_i64(v, SETTING_IntervalStyle); /* the words are in the order of INTERVALSTYLE_... */
+    f->xml_document = setting_i64(v, SETTING_xmloption) == 1;
+    f->xml_hex = setting_i64(v, SETTING_xmlbinary) == 1;
     f->bytea_escape = setting_i64(v, SETTING_bytea_output) == 0;
     const Str monetary = setting_str(v, SETTING_lc_monetary);
     f->dollar_currency = monetary.len >= 5 && str_eq_ascii_nocase((Str){monetary.p, 5}, STR_LIT("en_US"));

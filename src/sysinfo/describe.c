@@ -233,6 +233,7 @@ static Status describe(SysRow *r, Oid class_id, Oid oid, int32_t sub)
     case CAT_pg_opclass: return describe_of_method(r, "operator class", pg_opclass_oid_index, oid);
     case CAT_pg_opfamily: return describe_of_method(r, "operator family", pg_opfamily_oid_index, oid);
     case CAT_pg_type: strbuf_puts(&r->text, "type "); return sys_put_type(r, oid, &r->text);
+    case CAT_pg_largeobject: strbuf_printf(&r->text, "large object %u", oid); return ST_OK;
     case CAT_pg_constraint: return describe_constraint(r, oid);
     case CAT_pg_attrdef: return describe_default(r, oid);
     case CAT_pg_rewrite:

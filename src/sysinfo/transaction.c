@@ -2,8 +2,10 @@
  * sysinfo/transaction.c: transaction numbers, log positions, locks.
  */
 #include "sysinfo/sysinfo_int.h"
+#include "txn/outcome.h"
 #include "txn/snapshot.h"
 #include "types/numeric/numeric.h"
+#include "types/snapshot.h"
 
 /* A transaction gets its number with its first write, or here. */
 SYS_FN(current_xact_id)
@@ -17,6 +19,28 @@ SYS_FN(current_xact_id_if_assigned)
 {
     r->value.i64 = (int64_t)txn_id(r->view->txn).v;
     return r->value.i64 == 0 ? sys_null(r) : ST_OK;
+}
+
+SYS_FN(current_snapshot)
+{
+    SnapshotIds ids;
+    TRY(txn_snapshot_ids(r->cx, r->view->txn, &ids));
+    r->is_view = true;
+    return snapshot_value(r->cx, ids.xmin, ids.xmax, ids.running, ids.n_running, r->heap, &r->value.str);
+}
+
+SYS_FN(xact_status)
+{
+    const TxnId id = {(uint64_t)sys_i64(r, 0)};
+    const TxnOutcome outcome = id.v != 0 ? txn_outcome(r->view->txn, id) : OUTCOME_FORGOTTEN;
+    if (outcome == OUTCOME_FUTURE) {
+        return err_set(r->cx->err, ST_INVALID_PARAMETER_VALUE, "transaction ID %llu is in the future",
+                       (unsigned long long)id.v);
+    }
+    strbuf_puts(&r->text, outcome == OUTCOME_RUNNING   ? "in progress"
+                          : outcome == OUTCOME_ABORTED ? "aborted"
+                                                       : "committed");
+    return outcome == OUTCOME_FORGOTTEN ? sys_null(r) : ST_OK;
 }
 
 /* As in PostgreSQL, the ids below 3 are older than all others, and the rest compare modulo 2^32. */
@@ -108,6 +132,8 @@ static const KernelDef kernels[] = {
     SYS("pg_last_wal_replay_lsn", no_replay),
     SYS("pg_last_xact_replay_timestamp", no_replay),
     SYS("pg_export_snapshot", export_snapshot),
+    SYS("pg_current_snapshot", current_snapshot),
+    SYS("pg_xact_status", xact_status),
     SYS("xid_age", xid_age),
     SYS("mxid_age", multixact_age),
 };

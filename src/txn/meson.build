@@ -5,6 +5,7 @@ txn_sources = files(
   'horizon.c',
   'index.c',
   'insert.c',
+  'outcome.c',
   'page_tids.c',
   'pending.c',
   'prune.c',

@@ -127,6 +127,7 @@ Status txn_open(Ctx *cx, Vfs *vfs, Budget *budget, Log *log, const StoreConfig *
     }
     init_fields(ts, vfs, budget, log, config, hooks);
     Status st = open_parts(cx, ts, store, create);
+    ts->outcomes.known_from = atomic_load_explicit(&ts->next_txn, memory_order_relaxed);
     if (st == ST_OK && config->background) {
         st = os_thread_start("purge", purge_main, ts, cx->err, &ts->purge_thread);
     }

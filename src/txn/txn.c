@@ -251,9 +251,14 @@ Status txn_start_writing(Ctx *cx, Txn *t, TxnId id)
         t->lane = NULL;
         return st;
     }
-    if (id.v == 0) {
-        id.v = atomic_fetch_add_explicit(&ts->next_txn, 1, memory_order_relaxed);
+    _Atomic bool *numbering = id.v == 0 && t->slot != NO_SLOT ? &ts->slots[t->slot].numbering : NULL;
+    if (numbering != NULL) {
+        atomic_store_explicit(numbering, true, memory_order_relaxed); /* Relaxed: published with the id. */
     }
+    if (id.v == 0) {
+        id.v = atomic_fetch_add_explicit(&ts->next_txn, 1, memory_order_release);
+    }
+    atomic_store_explicit(&t->committed_at, 0, memory_order_relaxed); /* Relaxed: published by the list's mutex. */
     t->id = id;
     t->undo_bytes = 0;
     t->header = t->last = undo_append_header(t->lane, id, 0);
@@ -269,6 +274,9 @@ Status txn_start_writing(Ctx *cx, Txn *t, TxnId id)
     ts->running = t;
     t->listed = true;
     mutex_unlock(&ts->mutex);
+    if (numbering != NULL) {
+        atomic_store_explicit(numbering, false, memory_order_release);
+    }
     lock_owner_set_txn(&t->locks, t->id);
     return ST_OK;
 }
@@ -494,6 +502,7 @@ static uint64_t commit_point(Txn *t, WalSpace *out_space)
     if (t->note != NULL) {
         ts->commit_hook(t->note, mine, out_space->end);
     }
+    outcome_note_commit(t, mine);
     atomic_store_explicit(&ts->published, mine, memory_order_seq_cst);
     spin_unlock(&ts->commit_lock);
     if (validation_due(t)) {
@@ -595,6 +604,7 @@ Status txn_abort(Ctx *cx, Txn *t)
         st = rollback_all(cx, t);
         atomic_fetch_add_explicit(&ts->aborts, 1, memory_order_relaxed);
         if (st == ST_OK) {
+            outcome_note_abort(t);
             txn_end_writing(t, COMMIT_ABORTED, LSN_NONE);
         } else {
             /*

@@ -10,6 +10,7 @@
 #include "base/str.h"
 #include "os/thread.h"
 #include "os/vmem.h"
+#include "txn/outcome.h"
 #include "txn/txn.h"
 
 /* ---- log records of this module (types 48..63) ---- */
@@ -374,6 +375,7 @@ struct Txn {
     TxnState state;
     TxnIsolation isolation;
     bool read_only;
+    _Atomic uint64_t committed_at; /* 0 until its commit point; for outcome.c */
     bool listed;
     bool ended;              /* its end is published; guarded by undo_mutex */
     uint64_t snapshot;       /* 0 = none taken */
@@ -431,6 +433,7 @@ typedef struct SnapshotSlot {
     _Alignas(64) _Atomic uint64_t ts;
     _Atomic uint64_t floor;
     _Atomic bool validates;    /* it will look at every commit since `ts` */
+    _Atomic bool numbering;    /* it is taking an id, and is not yet in the list of running writers */
     _Atomic uint64_t next_txn; /* of the system when the snapshot was taken */
     int32_t pid;               /* guarded by ts->mutex, as next_free */
     uint32_t next_free;
@@ -532,6 +535,7 @@ struct TxnSystem {
     _Atomic int64_t purge_until_us; /* monotonic; 0 until txn_close */
     OsThread *purge_thread;
     _Atomic uint64_t commits, aborts, purged, stale_tids, version_tables, unpurged, missing_entries, index_sweeps;
+    Outcomes outcomes;
 };
 
 struct TxnTable {

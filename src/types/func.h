@@ -74,6 +74,8 @@ typedef struct SessionFacts {
     uint8_t date_style;
     uint8_t date_order;
     uint8_t interval_style;
+    bool xml_document;         /* xmloption = document */
+    bool xml_hex;              /* xmlbinary = hex */
     bool bytea_escape;         /* bytea_output = escape */
     bool dollar_currency;      /* lc_monetary is en_US; otherwise C, whose symbol is a blank */
     int8_t extra_float_digits; /* -15..3 */

@@ -14,6 +14,7 @@ extern const KernelList arith_kernel_list, float_kernel_list, num_kernel_list, c
 extern const KernelList geometry_kernel_list, macaddr_kernel_list, money_kernel_list;
 extern const KernelList search_config_kernel_list, search_document_kernel_list, search_headline_kernel_list,
     search_query_kernel_list, search_rank_kernel_list, search_vector_kernel_list;
+extern const KernelList snapshot_kernel_list, xml_make_kernel_list, xml_parse_kernel_list, xml_path_kernel_list;
 extern const KernelList case_kernel_list, encoding_kernel_list;
 extern const KernelList jsonb_access_kernel_list, jsonb_change_kernel_list, jsonb_order_kernel_list,
     jsonb_path_kernel_list, jsonb_text_kernel_list;
@@ -44,6 +45,10 @@ const KernelList *const kernel_lists[] = {
     &inet_kernel_list,
     &macaddr_kernel_list,
     &money_kernel_list,
+    &snapshot_kernel_list,
+    &xml_make_kernel_list,
+    &xml_parse_kernel_list,
+    &xml_path_kernel_list,
     &geometry_kernel_list,
     &format_kernel_list,
     &similar_kernel_list,

@@ -41,6 +41,7 @@ types_sources = files(
   'range/text.c',
   'range/value.c',
   'registry.c',
+  'snapshot.c',
   'srf.c',
   'vector.c',
   'agg/agg.c',
@@ -122,9 +123,12 @@ types_sources = files(
   'text/text_normalize.c',
   'text/text_part.c',
   'text/text_replace.c',
+  'xml/make.c',
+  'xml/parse.c',
+  'xml/xpath.c',
 )
 types_deps = [dependency('mpfr'), dependency('gmp'), dependency('libpcre2-8'), dependency('libcrypto'), dependency('icu-uc')]
-types_deps += dependency('icu-i18n')
+types_deps += [dependency('icu-i18n'), dependency('libxml-2.0', version: '>= 2.9.11', include_type: 'system')]
 
 # libstemmer has no pkg-config file, so the top meson.build names it in rustdb.pc.
 types_deps += cc.find_library('stemmer', has_headers: 'libstemmer.h')

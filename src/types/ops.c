@@ -10,6 +10,8 @@
 #include "types/money.h"
 #include "types/range/range.h"
 #include "types/search/search.h"
+#include "types/snapshot.h"
+#include "types/xml/xml.h"
 
 const TypeOps *type_ops(Oid oid)
 {
@@ -33,6 +35,9 @@ const TypeOps *type_ops(Oid oid)
     case OID_DATEMULTIRANGE:
     case OID_TSMULTIRANGE:
     case OID_TSTZMULTIRANGE: return &MULTIRANGE_OPS;
+    case OID_PG_SNAPSHOT:
+    case OID_TXID_SNAPSHOT: return &SNAPSHOT_OPS;
+    case OID_XML: return &XML_OPS;
     case OID_TSVECTOR: return &TSVECTOR_OPS;
     case OID_TSQUERY: return &TSQUERY_OPS;
     default: return oid_is_of_extension(oid) ? extension_type_ops(oid) : NULL;

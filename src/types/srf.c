@@ -266,6 +266,8 @@ static const SrfDef srf_defs[] = {
     {.fn = 3955, .rows = json_elements_rows},
     {.fn = 3969, .rows = json_elements_rows},
     {.fn = 3961, .rows = json_populate_rows},
+    {.fn = 2947, .rows = snapshot_running_rows},
+    {.fn = 5064, .rows = snapshot_running_rows},
     {.fn = 3322, .rows = ts_unnest_rows},
     {.fn = 3715, .rows = ts_parse_rows},
     {.fn = 3716, .rows = ts_parse_rows},

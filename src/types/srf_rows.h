@@ -17,6 +17,9 @@ Status multirange_unnest_rows(FnCtx *fx, SrfState *state, const void *const *val
 Status ts_parse_rows(FnCtx *fx, SrfState *state, const void *const *values);
 Status ts_unnest_rows(FnCtx *fx, SrfState *state, const void *const *values);
 
+/* snapshot.c */
+Status snapshot_running_rows(FnCtx *fx, SrfState *state, const void *const *values);
+
 /* json_rows.c */
 Status json_elements_rows(FnCtx *fx, SrfState *state, const void *const *values);
 Status json_keys_rows(FnCtx *fx, SrfState *state, const void *const *values);

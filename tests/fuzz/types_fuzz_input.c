@@ -12,6 +12,7 @@
 #include "types/macaddr.h"
 #include "types/range/range.h"
 #include "types/search/search.h"
+#include "types/snapshot.h"
 
 static const Oid types[] = {
     OID_MONEY,       OID_MACADDR,   OID_MACADDR8,       OID_POINT,        OID_BOX,           OID_BOOL,
@@ -21,6 +22,7 @@ static const Oid types[] = {
     OID_INT2VECTOR,  OID_OIDVECTOR, OID_DATE,           OID_TIME,         OID_TIMETZ,        OID_TIMESTAMP,
     OID_TIMESTAMPTZ, OID_INTERVAL,  OID_INT4_ARRAY,     OID_TEXT_ARRAY,   OID_NUMERIC_ARRAY, OID_REGCLASS,
     OID_ACLITEM,     OID_JSON,      OID_INET,           OID_CIDR,         OID_FLOAT8_ARRAY,  OID_NAME_ARRAY,
+    OID_XML,         OID_PG_SNAPSHOT,
     OID_BIT,         OID_VARBIT,    OID_JSONB,          OID_JSONPATH,     OID_INT4RANGE,     OID_NUMRANGE,
     OID_DATERANGE,   OID_TSTZRANGE, OID_INT8MULTIRANGE, OID_NUMMULTIRANGE, OID_TSVECTOR,      OID_TSQUERY,
     OID_CITEXT,      OID_HSTORE,    OID_LTREE,          OID_LQUERY,       OID_LTXTQUERY};

@@ -17,6 +17,7 @@ wire_scripts = [
   'test_large_transactions',
   'test_ledger',
   'test_limits',
+  'test_large_objects',
   'test_locales',
   'test_locks',
   'test_login',

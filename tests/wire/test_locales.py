@@ -94,7 +94,7 @@ def a_copy_has_all_that_its_template_has() -> None:
         insert into item (name, body, tags, mood)
             select 'N' || i % 7, case when i % 500 = 0 then (select string_agg(md5(k::text), '') from generate_series(1, i) k) end,
                    array[i % 10, i % 3], 'ok' from generate_series(1, 2000) i;
-        create index on item (lower(name)); create index on item (tags);
+        create index on item (lower(name)); create index on item using gin (tags);
         alter table item drop gone, add added int default 2;
         create table part (item int references item);
         create materialized view totals as select name, count(*) n from item group by 1;

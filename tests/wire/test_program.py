@@ -124,7 +124,7 @@ def extended_queries():
     expect(c.sqlstate, "42703")
     c.send(b"F", b"\0\0\0\1\0\0\0\0\0\0")
     expect(c.reply(), "EZ")
-    expect(c.sqlstate, "0A000")
+    expect(c.sqlstate, "42883")
     c.close()
 
 

@@ -226,6 +226,10 @@ static ExprVisit note_objects(void *arg, const Expr *e)
     if (e->kind == EXPR_CALL || e->kind == EXPR_ANY_ALL || e->kind == EXPR_DISTINCT || e->kind == EXPR_NULLIF) {
         note_routine(o, e->u.call);
     }
+    if (e->kind == EXPR_COLLATE && e->type.collation >= OID_FIRST_NORMAL && o->status == ST_OK) {
+        const CatAddress collation = {cat_table_defs[CAT_pg_collation].oid, e->type.collation, 0};
+        o->status = PUSH(o->b, &o->routines, collation);
+    }
     return EXPR_DESCEND;
 }
 

@@ -31,6 +31,10 @@ static Status note_value(void *arg, FnCtx *fx, Oid reg_type, Oid object, StrBuf 
         const CatAddress routine = {cat_table_defs[reg_type == OID_REGOPERATOR ? CAT_pg_operator : CAT_pg_proc].oid, object, 0};
         return PUSH(r->b, &r->routines, routine);
     }
+    if (reg_type == OID_REGCOLLATION && object >= OID_FIRST_NORMAL) {
+        const CatAddress collation = {cat_table_defs[CAT_pg_collation].oid, object, 0};
+        return PUSH(r->b, &r->routines, collation);
+    }
     return reg_type == OID_REGCLASS ? PUSH(r->b, &r->oids, object) : ST_OK;
 }
 

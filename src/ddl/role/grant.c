@@ -137,7 +137,7 @@ static Status find_type(Grant *g, const AstNames *names)
 
 static Status add_of_class(Grant *g, const ObjectClass *c, Oid oid)
 {
-    if (oid < OID_FIRST_NORMAL) {
+    if (oid < OID_FIRST_NORMAL && !c->any_oid) {
         return ddl_fail(g->d, -1, ST_FEATURE_NOT_SUPPORTED, "%s on a built-in %s is not supported",
                         g->q->is_grant ? "GRANT" : "REVOKE", ast_object_name(g->q->object_kind));
     }

@@ -105,7 +105,8 @@ static Status lock_item(Ddl *d, const Item *item, LockMode mode, bool *out_gone)
 static Status address_of(Ddl *d, const Item *item, CatAddress *out)
 {
     const CatRelation *rel = NULL;
-    *out = (CatAddress){.class_id = cat_table_defs[item->table].oid, .oid = item->oid};
+    const ObjectClass *c = object_class_of_table(item->table);
+    *out = (CatAddress){.class_id = c != NULL ? c->class_id : cat_table_defs[item->table].oid, .oid = item->oid};
     TRY(item->table == CAT_pg_class ? ddl_again(d, item->oid, &rel) : ST_OK);
     if (rel != NULL && rel->kind == 'c') { /* a part of its type */
         *out = (CatAddress){CLASS_TYPE, rel->row_type, 0};

@@ -1,9 +1,10 @@
 /*
- * types/agg/agg_list.c: aggregates that keep every row: string_agg, array_agg.
+ * types/agg/agg_list.c: aggregates that keep every row: string_agg, xmlagg, array_agg.
  */
 #include "types/agg/agg_int.h"
 #include "types/array/array.h"
 #include "types/text/text_part.h"
+#include "types/xml/xml.h"
 
 /* ---- string_agg ---- */
 
@@ -103,6 +104,22 @@ Status agg_bytes_load(FnCtx *fx, const AggCall *c, Arena *arena, Str bytes, void
     s->len = s->cap = 0;
     ASSERT(bytes.len == sizeof *s + len);
     return agg_bytes_append(fx, arena, s, bytes.p + sizeof *s, len);
+}
+
+/* ---- xmlagg ---- */
+
+/* The result has no XML declaration. */
+static Status xml_update(FnCtx *fx, const AggCall *c, Arena *arena, void *state, const Vector *const *args, uint32_t row)
+{
+    (void)c;
+    AggBytes *s = state;
+    XmlParts parts;
+    if (vec_is_null(args[0], row)) {
+        return ST_OK;
+    }
+    xml_split(strview_str(vec_at(args[0], row)), &parts);
+    s->any = true;
+    return agg_bytes_append(fx, arena, s, parts.body.p, (uint32_t)parts.body.len);
 }
 
 /* ---- array_agg ---- */
@@ -279,6 +296,8 @@ static Status items_load(FnCtx *fx, const AggCall *c, Arena *arena, Str bytes, v
 
 static const AggDef list_defs[] = {{"string_agg", W_SUM, ROUND16(sizeof(AggBytes)), true, bytes_update,
                                     agg_bytes_combine, bytes_final, agg_bytes_save, agg_bytes_load, NULL, false},
+                                   {"xmlagg", W_SUM, ROUND16(sizeof(AggBytes)), true, xml_update, agg_bytes_combine,
+                                    bytes_final, agg_bytes_save, agg_bytes_load, NULL, false},
                                    {"array_agg", W_SUM, ROUND16(sizeof(Items)), true, items_update, items_combine,
                                     items_final, items_save, items_load, NULL, false}};
 

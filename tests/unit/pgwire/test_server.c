@@ -243,7 +243,7 @@ static void queries_are_answered(void **state)
     EXPECT(&c, 'Z', "TDCEZ");
     send_message(&c, 'F', "\0\0\0\1\0\0\0\0\0\0", 10);
     EXPECT(&c, 'Z', "EZ");
-    assert_string_equal(c.sqlstate, "0A000");
+    assert_string_equal(c.sqlstate, "42883");
     send_query(&c, "rows 100000"); /* more than the queue holds, and the client reads late */
     os_sleep_us(50 * 1000);
     reply(&c, 'Z', PATIENCE_MS);

@@ -1,0 +1,54 @@
+/*
+ * sysinfo/collation.c: the collation of an expression, and the versions of collations.
+ */
+#include "catalog/collation.h"
+
+#include "sysinfo/sysinfo_int.h"
+
+SYS_FN(collation_for)
+{
+    const ValueType *t = &r->fx->call->args[0];
+    char name[TYPE_NAME_BYTES];
+    bool found = false;
+    if (t->oid != OID_UNKNOWN && value_type_of(t->oid).collation == 0) {
+        type_name_text(type_declared(t), name);
+        return err_set(r->cx->err, ST_DATATYPE_MISMATCH, "collations are not supported by type %s", name);
+    }
+    TRY(catalog_collation_text(r->cx, r->view, t->collation, &r->text, &found));
+    return found ? ST_OK : sys_null(r);
+}
+
+static Status give_version(SysRow *r, CollatorSpec spec)
+{
+    const Collator *collator = NULL;
+    char version[COLLATOR_VERSION_BYTES];
+    TRY(spec.provider != PROVIDER_DEFAULT ? catalog_open_collator(r->cx, r->view->catalog, &spec, &collator) : ST_OK);
+    collator_version(collator, version);
+    strbuf_puts(&r->text, version);
+    return version[0] != '\0' ? ST_OK : sys_null(r);
+}
+
+SYS_FN(collation_version)
+{
+    CatRow row;
+    TRY(sys_find(r, pg_collation_oid_index, sys_oid(r, 0), &row));
+    return row.values != NULL
+               ? give_version(r, catalog_collation_spec(row.values))
+               : err_set(r->cx->err, ST_UNDEFINED_OBJECT, "collation with OID %u does not exist", sys_oid(r, 0));
+}
+
+SYS_FN(database_version)
+{
+    CatRow row;
+    TRY(sys_find(r, pg_database_oid_index, sys_oid(r, 0), &row));
+    return row.values != NULL
+               ? give_version(r, catalog_database_spec(row.values))
+               : err_set(r->cx->err, ST_UNDEFINED_OBJECT, "database with OID %u does not exist", sys_oid(r, 0));
+}
+
+static const KernelDef kernels[] = {
+    SYS("pg_collation_for", collation_for),
+    SYS("pg_collation_actual_version", collation_version),
+    SYS("pg_database_collation_actual_version", database_version),
+};
+const SysList sys_collation_list = {.kernels = kernels, .n_kernels = ARRAY_LEN(kernels)};

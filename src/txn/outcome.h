@@ -1,0 +1,54 @@
+/*
+ * txn/outcome.h: what became of recent transactions, by id, for pg_current_snapshot and pg_xact_status.
+ *
+ * Visibility goes by commit timestamps and needs none of this. The history is in memory and of a fixed size: the last
+ * commits in their order, and the last rollbacks.
+ */
+#ifndef RDB_TXN_OUTCOME_H
+#define RDB_TXN_OUTCOME_H
+
+#include "txn/txn.h"
+
+typedef enum TxnOutcome {
+    OUTCOME_FORGOTTEN,
+    OUTCOME_RUNNING,
+    OUTCOME_COMMITTED,
+    OUTCOME_ABORTED,
+    OUTCOME_FUTURE
+} TxnOutcome;
+
+/* For a committed transaction it raises the gate of `t`, so that the answer leaves once the commit is durable. */
+TxnOutcome txn_outcome(Txn *t, TxnId id);
+
+/* A snapshot as ids: it sees the commits of all ids below `xmax` but those in `running`. */
+typedef struct SnapshotIds {
+    uint64_t xmin, xmax;
+    uint64_t *running; /* ascending; without the transaction's own id */
+    uint32_t n_running;
+} SnapshotIds;
+
+/*
+ * The transaction's current snapshot, in cx->arena. Fails with 72000 (snapshot_too_old) if more than OUTCOME_COMMITS
+ * transactions have committed since it was taken.
+ */
+STATUS txn_snapshot_ids(Ctx *cx, Txn *t, SnapshotIds *out_ids);
+
+/* ---- for this folder ---- */
+
+enum { OUTCOME_COMMITS = 8192, OUTCOME_ABORTS = 4096 };
+
+typedef struct Outcomes {
+    /* Guarded by commit_lock. */
+    uint64_t n_commits;
+    struct {
+        uint64_t id, ts;
+    } commits[OUTCOME_COMMITS]; /* a ring */
+    /* Guarded by the system's mutex. */
+    uint64_t known_from;              /* of lower ids it is not known whether they were rolled back */
+    uint64_t aborted[OUTCOME_ABORTS]; /* by id modulo the size */
+} Outcomes;
+
+void outcome_note_commit(Txn *t, uint64_t commit_ts); /* Caller holds commit_lock, and has not yet published. */
+void outcome_note_abort(Txn *t);                      /* Before the transaction leaves the list of running ones. */
+
+#endif

@@ -1,0 +1,332 @@
+/*
+ * types/xml/parse.c: declarations, well-formedness, and the text and binary forms of xml (see xml.h).
+ */
+#include <libxml/SAX2.h>
+#include <libxml/parser.h>
+#include <stdio.h>
+
+#include "base/try.h"
+#include "types/kernels.h"
+#include "types/xml/xml.h"
+
+/* ---- declarations ---- */
+
+static bool is_space(char c)
+{
+    return c == ' ' || c == '\t' || c == '\n' || c == '\r';
+}
+
+static bool take(Str *io_text, const char *word)
+{
+    const size_t n = strlen(word);
+    if (io_text->len < n || memcmp(io_text->p, word, n) != 0) {
+        return false;
+    }
+    *io_text = (Str){io_text->p + n, io_text->len - n};
+    return true;
+}
+
+static bool take_spaces(Str *io_text)
+{
+    const size_t before = io_text->len;
+    while (io_text->len > 0 && is_space(io_text->p[0])) {
+        *io_text = (Str){io_text->p + 1, io_text->len - 1};
+    }
+    return io_text->len < before;
+}
+
+/* Takes ` name="value"`, or nothing. */
+static bool take_attribute(Str *io_text, const char *name, Str *out_value)
+{
+    Str s = *io_text;
+    if (!take_spaces(&s) || !take(&s, name)) {
+        return false;
+    }
+    take_spaces(&s);
+    const bool assigned = take(&s, "=");
+    take_spaces(&s);
+    const bool quoted = assigned && s.len > 0 && (s.p[0] == '"' || s.p[0] == '\'');
+    const char *end = quoted ? memchr(s.p + 1, s.p[0], s.len - 1) : NULL;
+    if (end == NULL) {
+        return false;
+    }
+    *out_value = (Str){s.p + 1, (size_t)(end - s.p) - 1};
+    *io_text = (Str){end + 1, s.len - out_value->len - 2};
+    return true;
+}
+
+bool xml_split(Str text, XmlParts *out_parts)
+{
+    XmlParts parts = *out_parts = (XmlParts){.standalone = STANDALONE_ABSENT, .body = text};
+    Str value;
+    if (!take(&parts.body, "<?xml") || (parts.body.len > 0 && !is_space(parts.body.p[0]) && parts.body.p[0] != '?')) {
+        return true;
+    }
+    if (!take_attribute(&parts.body, "version", &parts.version)) {
+        return false;
+    }
+    take_attribute(&parts.body, "encoding", &value); /* The text is in UTF-8, whatever this says. */
+    if (take_attribute(&parts.body, "standalone", &value)) {
+        parts.standalone = str_eq(value, STR_LIT("yes")) ? STANDALONE_YES : STANDALONE_NO;
+        if (parts.standalone == STANDALONE_NO && !str_eq(value, STR_LIT("no"))) {
+            return false;
+        }
+    }
+    take_spaces(&parts.body);
+    if (!take(&parts.body, "?>")) {
+        return false;
+    }
+    *out_parts = parts;
+    return true;
+}
+
+bool xml_put_declaration(Str version, XmlStandalone standalone, StrBuf *out)
+{
+    if (standalone == STANDALONE_ABSENT && (version.p == NULL || str_eq(version, STR_LIT("1.0")))) {
+        return false;
+    }
+    version = version.p != NULL ? version : STR_LIT("1.0");
+    strbuf_puts(out, "<?xml version=\"");
+    strbuf_append(out, version.p, version.len);
+    strbuf_puts(out, standalone == STANDALONE_YES  ? "\" standalone=\"yes\"?>"
+                     : standalone == STANDALONE_NO ? "\" standalone=\"no\"?>"
+                                                   : "\"?>");
+    return true;
+}
+
+/* Content that begins with a DOCTYPE, after comments and processing instructions, can only be a document. */
+static bool has_doctype(Str s)
+{
+    for (;;) {
+        take_spaces(&s);
+        const char *end = take(&s, "<!--") ? "-->" : take(&s, "<?") ? "?>" : NULL;
+        if (end == NULL) {
+            return take(&s, "<!DOCTYPE");
+        }
+        while (s.len > 0 && !take(&s, end)) {
+            s = (Str){s.p + 1, s.len - 1};
+        }
+    }
+}
+
+/* ---- the parser ---- */
+
+enum { MESSAGE_BYTES = 200, TREE_BYTES_PER_BYTE = 4, TREE_BYTES_PER_NODE = 160 };
+
+typedef struct FirstError {
+    char text[MESSAGE_BYTES];
+    bool no_memory;
+} FirstError;
+
+#if LIBXML_VERSION >= 21200
+static void note_error(void *parser, const xmlError *error)
+#else
+static void note_error(void *parser, xmlError *error)
+#endif
+{
+    FirstError *first = ((xmlParserCtxt *)parser)->_private;
+    if (first == NULL) {
+        return;
+    }
+    first->no_memory |= error->code == XML_ERR_NO_MEMORY;
+    if (first->text[0] == '\0' && error->level == XML_ERR_FATAL && error->message != NULL) {
+        (void)snprintf(first->text, sizeof first->text, "line %d: %s", error->line, error->message);
+        for (char *c = first->text; *c != '\0'; c++) { /* The message may quote a part of a character. */
+            *c = *c == '\n' ? '\0' : (unsigned char)*c >= 0x80 ? '?' : *c;
+        }
+    }
+}
+
+/* External entities are declared as empty internal ones, so that nothing is ever loaded. */
+static void declare_entity(void *parser, const xmlChar *name, int type, const xmlChar *public_id,
+                           const xmlChar *system_id, xmlChar *content)
+{
+    (void)public_id;
+    (void)system_id;
+    xmlChar empty[1] = {0};
+    const bool parameter = type == XML_INTERNAL_PARAMETER_ENTITY || type == XML_EXTERNAL_PARAMETER_ENTITY;
+    const bool internal = type == XML_INTERNAL_PARAMETER_ENTITY || type == XML_INTERNAL_GENERAL_ENTITY;
+    xmlSAX2EntityDecl(parser, name, parameter ? XML_INTERNAL_PARAMETER_ENTITY : XML_INTERNAL_GENERAL_ENTITY, NULL, NULL,
+                      internal ? content : empty);
+}
+
+static void say_nothing(void *arg, const char *format, ...)
+{
+    (void)arg;
+    (void)format;
+}
+
+/* NULL if the text is not well formed. */
+static xmlDoc *read_document(Str text, FirstError *out_error)
+{
+    xmlInitParser();
+    xmlSetGenericErrorFunc(NULL, say_nothing); /* Of this thread; the default writes to stderr. */
+    xmlParserCtxt *parser = xmlNewParserCtxt();
+    if (parser == NULL) {
+        out_error->no_memory = true;
+        return NULL;
+    }
+    parser->_private = out_error;
+    parser->sax->serror = note_error;
+    parser->sax->entityDecl = declare_entity;
+    parser->sax->externalSubset = NULL;
+    parser->sax->resolveEntity = NULL;
+    xmlDoc *doc = xmlCtxtReadMemory(parser, text.p, (int)text.len, NULL, "UTF-8",
+                                    XML_PARSE_NONET | XML_PARSE_NOENT | XML_PARSE_DTDATTR | XML_PARSE_IGNORE_ENC);
+    xmlFreeParserCtxt(parser);
+    return doc;
+}
+
+/* A tag makes a node and perhaps a text; an attribute makes two nodes. */
+static size_t tree_bytes(Str text)
+{
+    size_t marks = 0;
+    for (size_t i = 0; i < text.len; i++) {
+        marks += text.p[i] == '<' || text.p[i] == '=';
+    }
+    return text.len * TREE_BYTES_PER_BYTE + marks * 2 * TREE_BYTES_PER_NODE;
+}
+
+/* out_tree->doc is NULL if the text is not well formed. */
+static Status try_parse(Ctx *cx, Str text, bool as_document, XmlTree *out_tree, FirstError *out_error)
+{
+    XmlParts parts;
+    StrBuf whole;
+    *out_tree = (XmlTree){0};
+    *out_error = (FirstError){0};
+    TRY(ctx_poll(cx));
+    if (!xml_split(text, &parts)) {
+        (void)snprintf(out_error->text, sizeof out_error->text, "Malformed XML declaration.");
+        return ST_OK;
+    }
+    const size_t bytes = tree_bytes(text);
+    if (!budget_charge(cx->budget, bytes)) {
+        return ctx_nomem(cx, bytes);
+    }
+    const bool wrapped = !as_document && !has_doctype(parts.body);
+    strbuf_init(&whole, cx->budget);
+    strbuf_puts(&whole, wrapped ? "<content>" : parts.version.p != NULL ? "<?xml version=\"1.0\"?>" : "");
+    strbuf_append(&whole, parts.body.p, parts.body.len);
+    strbuf_puts(&whole, wrapped ? "</content>" : "\n");
+    out_error->no_memory = whole.failed;
+    *out_tree = (XmlTree){whole.failed ? NULL : read_document((Str){whole.p, whole.len}, out_error), bytes};
+    strbuf_done(&whole);
+    if (out_tree->doc == NULL || out_error->no_memory) {
+        xml_tree_free(cx, out_tree);
+    }
+    return out_error->no_memory ? ctx_nomem(cx, bytes) : ST_OK;
+}
+
+void xml_tree_free(Ctx *cx, XmlTree *tree)
+{
+    xmlFreeDoc(tree->doc);
+    budget_release(cx->budget, tree->charged);
+    *tree = (XmlTree){0};
+}
+
+Status xml_parse(Ctx *cx, Str text, bool as_document, XmlTree *out_tree)
+{
+    FirstError error;
+    TRY(try_parse(cx, text, as_document, out_tree, &error));
+    if (out_tree->doc != NULL) {
+        return ST_OK;
+    }
+    const Status st = as_document ? err_set(cx->err, ST_INVALID_XML_DOCUMENT, "invalid XML document")
+                                  : err_set(cx->err, ST_INVALID_XML_CONTENT, "invalid XML content");
+    if (error.text[0] != '\0') {
+        err_detail(cx->err, "%s", error.text);
+    }
+    return st;
+}
+
+Status xml_check(Ctx *cx, Str text, bool as_document)
+{
+    XmlTree tree;
+    TRY(xml_parse(cx, text, as_document, &tree));
+    xml_tree_free(cx, &tree);
+    return ST_OK;
+}
+
+Status xml_is_well_formed(Ctx *cx, Str text, bool as_document, bool *out_is)
+{
+    FirstError error;
+    XmlTree tree;
+    TRY(try_parse(cx, text, as_document, &tree, &error));
+    *out_is = tree.doc != NULL;
+    xml_tree_free(cx, &tree);
+    return ST_OK;
+}
+
+/* ---- input and output ---- */
+
+static Status xml_in(FnCtx *fx, const ValueType *t, Str text, Arena *heap, void *out_value)
+{
+    (void)t;
+    TRY(xml_check(fx->cx, text, fx->facts->xml_document));
+    return heap_str(heap, text.p, text.len, out_value) ? ST_OK : ctx_nomem(fx->cx, text.len);
+}
+
+static Status xml_out(FnCtx *fx, const ValueType *t, const void *value, StrBuf *sb)
+{
+    (void)fx;
+    (void)t;
+    XmlParts parts;
+    if (xml_split(strview_str(value), &parts) && !xml_put_declaration(parts.version, parts.standalone, sb)) {
+        take(&parts.body, "\n");
+    }
+    strbuf_append(sb, parts.body.p, parts.body.len);
+    return ST_OK;
+}
+
+static Status xml_recv(FnCtx *fx, const ValueType *t, Str bytes, Arena *heap, void *out_value)
+{
+    (void)t;
+    const ValueType text = value_type_of(OID_TEXT);
+    TRY(type_recv(fx, &text, bytes, heap, out_value));
+    return xml_check(fx->cx, strview_str(out_value), fx->facts->xml_document);
+}
+
+static Status xml_send(FnCtx *fx, const ValueType *t, const void *value, StrBuf *sb)
+{
+    const ValueType text = value_type_of(OID_TEXT);
+    StrBuf shown;
+    strbuf_init(&shown, fx->cx->budget);
+    Status st = xml_out(fx, t, value, &shown);
+    const StrView view = strview_make(shown.len > 0 ? shown.p : "", (uint32_t)shown.len);
+    if (st == ST_OK) {
+        st = shown.failed ? ctx_nomem(fx->cx, shown.len) : type_send(fx, &text, &view, sb);
+    }
+    strbuf_done(&shown);
+    return st;
+}
+
+const TypeOps XML_OPS = {.in = xml_in, .recv = xml_recv, .out = xml_out, .send = xml_send};
+
+/* ---- functions ---- */
+
+#define WELL_FORMED(name, as_document)                                                                                 \
+    KERNEL1(name, StrView, uint8_t, bool is = false;                                                                   \
+            FAIL_IF(xml_is_well_formed(fx->cx, strview_str(&a), as_document, &is)); r = is;)
+WELL_FORMED(k_well_formed, fx->facts->xml_document)
+WELL_FORMED(k_well_formed_document, true)
+WELL_FORMED(k_well_formed_content, false)
+
+KERNEL1(k_from_text, StrView, StrView, FAIL_IF(xml_in(fx, NULL, strview_str(&a), &out->heap, &r));)
+KERNEL1(k_to_text, StrView, StrView, RESULT_STR(strview_ptr(&a), a.len);)
+KERNEL2(k_parse, StrView, uint8_t, StrView, FAIL_IF(xml_check(fx->cx, strview_str(&a), b != 0));
+        RESULT_STR(strview_ptr(&a), a.len);)
+
+static Status require_document(Ctx *cx, Str text)
+{
+    bool is = false;
+    TRY(xml_is_well_formed(cx, text, true, &is));
+    return is ? ST_OK : err_set(cx->err, ST_NOT_AN_XML_DOCUMENT, "not an XML document");
+}
+KERNEL2(k_serialize, StrView, uint8_t, StrView, FAIL_IF(b != 0 ? require_document(fx->cx, strview_str(&a)) : ST_OK);
+        RESULT_STR(strview_ptr(&a), a.len);)
+
+KERNEL_LIST(xml_parse_kernel_list, K("xml_is_well_formed", k_well_formed),
+            K("xml_is_well_formed_document", k_well_formed_document),
+            K("xml_is_well_formed_content", k_well_formed_content), K("rustdb_xml_is_document", k_well_formed_document),
+            K("texttoxml", k_from_text), K("xmltotext", k_to_text), K("rustdb_xmlparse", k_parse),
+            K("rustdb_xmlserialize", k_serialize))

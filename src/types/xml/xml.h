@@ -1,0 +1,58 @@
+/*
+ * types/xml/xml.h: the type xml. A value is the text as it was given; libxml2 checks it and evaluates XPath.
+ *
+ * The parser reads nothing but the value: external entities are empty, and an external DTD is not loaded. libxml2's
+ * default limits stand, among them 256 levels of elements and a bound on the expansion of entities.
+ */
+#ifndef RDB_TYPES_XML_H
+#define RDB_TYPES_XML_H
+
+#include "types/ops.h"
+
+extern const TypeOps XML_OPS;
+
+/* AstXmlExpr.op, with PostgreSQL's values. */
+typedef enum XmlForm {
+    XML_FORM_CONCAT,
+    XML_FORM_ELEMENT,
+    XML_FORM_FOREST,
+    XML_FORM_PARSE,
+    XML_FORM_PI,
+    XML_FORM_ROOT,
+    XML_FORM_SERIALIZE,
+    XML_FORM_IS_DOCUMENT
+} XmlForm;
+
+/* As the grammar numbers the clause STANDALONE of XMLROOT. */
+typedef enum XmlStandalone { STANDALONE_YES, STANDALONE_NO, STANDALONE_ABSENT, STANDALONE_UNCHANGED } XmlStandalone;
+
+/* A value, split after its XML declaration. */
+typedef struct XmlParts {
+    Str version; /* p NULL: there is no declaration */
+    XmlStandalone standalone;
+    Str body;
+} XmlParts;
+
+/* False if the declaration is malformed; the body is then the whole text. */
+bool xml_split(Str text, XmlParts *out_parts);
+/* Appends a declaration, unless it would say only what is the default. Returns whether it did. */
+bool xml_put_declaration(Str version, XmlStandalone standalone, StrBuf *out);
+/* Appends a text as character data. */
+void xml_put_escaped(Str text, StrBuf *out);
+/* Appends the XML name of an SQL identifier. `fully` is for names that were taken from a column. */
+void xml_put_name(Str identifier, bool fully, StrBuf *out);
+
+/* A parsed value. Its tree is charged to cx->budget by estimate. */
+typedef struct XmlTree {
+    struct _xmlDoc *doc;
+    size_t charged;
+} XmlTree;
+
+/* Fails with 2200M (invalid_xml_document) or 2200N (invalid_xml_content). Content gets a root element around it. */
+STATUS xml_parse(Ctx *cx, Str text, bool as_document, XmlTree *out_tree);
+void xml_tree_free(Ctx *cx, XmlTree *tree);
+STATUS xml_check(Ctx *cx, Str text, bool as_document);
+/* Fails only for lack of memory. */
+STATUS xml_is_well_formed(Ctx *cx, Str text, bool as_document, bool *out_is);
+
+#endif
