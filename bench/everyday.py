@@ -15,12 +15,13 @@ import sys
 from dataclasses import dataclass
 from typing import Any
 
-from systems import PostgreSQL, RustDB, System, thread_seconds
+from systems import PostgreSQL, RustDB, thread_seconds
 from pgwire import Connection
 
 HERE = pathlib.Path(__file__).resolve().parent
 SLOW = 3  # times PostgreSQL's figure
 TABLE_SCANS = {"Seq Scan", "Index Scan", "Index Only Scan", "Bitmap Heap Scan", "Tid Scan"}
+System = RustDB | PostgreSQL
 
 
 @dataclass
@@ -56,9 +57,9 @@ def load(connection: Connection, users: int) -> None:
 
 
 def rows_read(node: dict[str, Any]) -> float:
-    own = node["Actual Rows"] + node.get("Rows Removed by Filter", 0) + node.get("Rows Removed by Index Recheck", 0)
-    below: float = sum(rows_read(child) for child in node.get("Plans", []))
-    return below + (own * node["Actual Loops"] if node["Node Type"] in TABLE_SCANS else 0)
+    rows = node["Actual Rows"] + node.get("Rows Removed by Filter", 0) + node.get("Rows Removed by Index Recheck", 0)
+    own = rows * node["Actual Loops"] if node["Node Type"] in TABLE_SCANS else 0
+    return float(own + sum(rows_read(child) for child in node.get("Plans", [])))
 
 
 def undone(connection: Connection, sql: str) -> Any:
@@ -109,12 +110,13 @@ def main() -> int:
     if not chosen:
         p.error(f"no statement has {options.only!r} in its name")
     with contextlib.ExitStack() as stack:
-        systems = [stack.enter_context(RustDB(options.program)), stack.enter_context(PostgreSQL())]
+        systems: list[System] = [stack.enter_context(RustDB(options.program)), stack.enter_context(PostgreSQL())]
         sessions = [(db, db.session()) for db in systems]
         for db, connection in sessions:
             load(connection, options.users)
             db.settle()
-        return int(compare(sessions, chosen, options.rounds) > 0)
+        wrong = compare(sessions, chosen, options.rounds)
+    return int(wrong > 0)
 
 
 if __name__ == "__main__":

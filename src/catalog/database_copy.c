@@ -341,7 +341,8 @@ static Status copy_relations(Ctx *cx, const Copy *c)
     for (uint32_t i = 0; i < stored.n; i++) {
         const HeapValue *row = stored.rows[i].values;
         listed += is_of_user(&stored.rows[i]);
-        if (is_of_user(&stored.rows[i]) && row[rdb_storage_root].u64 == PAGE_NONE.v) { /* An index goes with its table. */
+        if (is_of_user(&stored.rows[i]) &&
+            row[rdb_storage_root].u64 == PAGE_NONE.v) { /* An index goes with its table. */
             TRY(copy_relation(cx, c, cat_get_oid(&row[rdb_storage_relid]), &copied));
         }
     }

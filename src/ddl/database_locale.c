@@ -67,7 +67,10 @@ static Status incompatible(Ddl *d, const CollatorSpec *own, const CollatorSpec *
     Str names[2];
     for (size_t i = 0; i < ARRAY_LEN(specs); i++) {
         const Str of_provider = specs[i]->provider == PROVIDER_ICU ? STR_LIT("icu") : STR_LIT("libc");
-        names[i] = collate ? specs[i]->collate : ctype ? specs[i]->ctype : provider ? of_provider : specs[i]->icu_locale;
+        names[i] = collate    ? specs[i]->collate
+                   : ctype    ? specs[i]->ctype
+                   : provider ? of_provider
+                              : specs[i]->icu_locale;
     }
     const Status st = ddl_fail(d, -1, ST_INVALID_PARAMETER_VALUE,
                                "new %s (%.*s) is incompatible with the %s of the template database (%.*s)", what,

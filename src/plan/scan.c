@@ -6,6 +6,7 @@
 
 #include <math.h>
 
+#include "plan/order.h"
 #include "plan/subplan.h"
 
 /* ---- costs ---- */
@@ -360,10 +361,34 @@ static Status plan_scan(Planner *p, const Rel *r, const Exprs *conds, PlanOrder 
     return choose(out, conds, out_match);
 }
 
+/* Partitions are merged by all keys that they are asked for. So they are asked for the longest beginning of the order that their indexes have. */
+static Status build_members(Planner *p, const Rel *r, const Exprs *conds, PlanOrder *order, Physical **out)
+{
+    enum { PREFIXES_MAX = 3 };
+    unsigned facts = 0;
+    for (uint32_t i = 0; i < conds->n; i++) {
+        facts |= conds->v[i]->facts;
+    }
+    const bool tries = order_is_limited(order) && order->partial && order->n > 1 && !(facts & EXPR_HAS_SUBLINK);
+    for (uint32_t n = tries ? order->n : 0; n > 0; n = n > PREFIXES_MAX ? PREFIXES_MAX : n - 1) {
+        PlanOrder prefix = order_prefix(order, n);
+        PhysicalCost cost;
+        bool served;
+        prefix.limit += n < order->n ? cost_group_rows(p, order->keys, n) : 0;
+        TRY(members_scan_price(p, r, conds, &prefix, &cost, &served));
+        if (served) {
+            TRY(members_build_scan(p, r, conds, &prefix, out));
+            order_report(order, order_served_keys(&prefix));
+            return ST_OK;
+        }
+    }
+    return members_build_scan(p, r, conds, order, out);
+}
+
 Status build_scan(Planner *p, const Rel *r, const Exprs *conds, PlanOrder *order, Physical **out)
 {
     if (r->l->u.scan.hierarchy != NULL) {
-        return members_build_scan(p, r, conds, order, out);
+        return build_members(p, r, conds, order, out);
     }
     Exprs placed = {0};
     bool never = false;

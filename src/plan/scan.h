@@ -25,7 +25,7 @@ typedef struct Scan {
     double width;
     ColumnId *ids;      /* by attribute: its ColumnId + 1; 0 = not read */
     uint32_t n_bounded; /* B+tree indexes whose keys the conditions bound */
-    const Expr *rare; /* one of the conditions; an index has shown that no more than rare_rows satisfy it */
+    const Expr *rare;   /* one of the conditions; an index has shown that no more than rare_rows satisfy it */
     double rare_rows;
     bool wants_params;
 } Scan;

@@ -15,14 +15,18 @@ import tap  # noqa: E402
 
 SCHEMA = """
 create table t (id int primary key, a int, b int, c text, owner int, rare bool, code varchar(20));
-insert into t select i, i / 20, i * 7919 % 10000, 'c' || i, i * 31 % 2000, i % 4000 = 0, case when i % 5000 = 0 then 'x' end
-  from generate_series(1, 20000) i;
+insert into t select i, i / 20, i * 7919 % 10000, 'c' || i, i * 31 % 2000, i % 4000 = 0,
+  case when i % 5000 = 0 then 'x' end from generate_series(1, 20000) i;
 create index on t (a, id); create index on t (b); create index on t (c); create index on t (owner);
 create index on t (rare); create index on t (code); create index on t (upper(c));
 create table u (id int primary key, name text);
 insert into u select i, 'u' || i from generate_series(0, 9999) i;
 create table old as select -id as id, b, owner from t;
 create unique index on old (id); create index on old (owner);
+create table parts (id int, b int) partition by hash (id); create index on parts (b);
+create table part0 partition of parts for values with (modulus 2, remainder 0);
+create table part1 partition of parts for values with (modulus 2, remainder 1);
+insert into parts select id, b from t where id <= 8000;
 create view whole as select id, b, owner from t union all select * from old;
 create view totals as select owner, count(*) as n from t group by owner;
 analyze"""
@@ -110,6 +114,7 @@ def a_limit_ends_joins_unions_and_groups() -> None:
     reads(10, "select t.id, name from t left join u on u.id = t.b order by t.id limit 3 for update of t")
     reads(40, "select u.id from u left join t on t.id = u.id * 3 where t.id is null order by u.id desc limit 3")
     reads(40, "select id from t order by b desc, id desc limit 3", "Incremental Sort")
+    reads(80, "select id from parts order by b desc, id limit 3", "Incremental Sort")
     reads(10, "select * from whole order by id desc limit 3", "Merge Append")
     reads(100, "select * from totals order by owner limit 3")
     reads(60, "select u.*, count(distinct t.a) from u left join t on t.b = u.id group by u.id order by u.id limit 3")

@@ -12,7 +12,7 @@ enum { BATCH_ROWS = 16384 };
 
 typedef struct NewIndex {
     BTreeRef ref;
-    BTree *tree; /* NULL: this index stays */
+    BTree *tree;   /* NULL: this index stays */
     bool unfilled; /* its keys call a routine, which cannot run without a session */
 } NewIndex;
 

@@ -83,7 +83,7 @@ typedef struct Rebuild {
     const bool *indexes; /* otherwise these, by their place in the relation; NULL = all */
     /* results, in rows */
     uint64_t kept, unreadable;
-    uint64_t refused; /* by an index */
+    uint64_t refused;  /* by an index */
     uint32_t unfilled; /* indexes that are left invalid, because their keys call a routine */
 } Rebuild;
 /*

@@ -43,9 +43,9 @@ Status ddl_index_method(Ddl *d, const AstIndexStmt *q, bool for_exclusion, const
     }
     const char *lacking = lacking_feature(method, q, for_exclusion);
     *out_method = method;
-    return lacking == NULL ? ST_OK
-                           : ddl_fail(d, -1, ST_FEATURE_NOT_SUPPORTED, "access method \"%s\" does not support %s",
-                                      name.p, lacking);
+    return lacking == NULL
+               ? ST_OK
+               : ddl_fail(d, -1, ST_FEATURE_NOT_SUPPORTED, "access method \"%s\" does not support %s", name.p, lacking);
 }
 
 /* ---- operator classes ---- */

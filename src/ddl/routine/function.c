@@ -150,7 +150,8 @@ static bool fits_kernel(const UserFn *u, const FnRow *built_in)
                 u->row.all_args == NULL && built_in->kind == 'f';
     for (uint32_t i = 0; fits && i < built_in->nargs; i++) {
         const CastRow *cast = cast_find(u->row.args[i], built_in->args[i]);
-        fits = u->row.args[i] == built_in->args[i] || (cast != NULL && cast->method == 'b' && !oid_is_of_extension(cast->target));
+        fits = u->row.args[i] == built_in->args[i] ||
+               (cast != NULL && cast->method == 'b' && !oid_is_of_extension(cast->target));
     }
     return fits;
 }

@@ -146,8 +146,8 @@ static Status test_of_predicate(IndexSearch *s, const PathNode *node, Place curr
 /* Adds the conditions of the chain's filters to `all`. */
 static Status follow_chain(IndexSearch *s, const PathNode *chain, Place current, KeyTest *all, Place *out_place)
 {
-    Place place = chain->op == PATH_CURRENT ? current
-                                            : (Place){.kind = chain->op == PATH_ROOT ? PLACE_KNOWN : PLACE_COMPUTED};
+    Place place =
+        chain->op == PATH_CURRENT ? current : (Place){.kind = chain->op == PATH_ROOT ? PLACE_KNOWN : PLACE_COMPUTED};
     for (const PathNode *node = chain->next; node != NULL && place.kind != PLACE_COMPUTED; node = node->next) {
         KeyTest *filter = NULL;
         switch (node->op) {

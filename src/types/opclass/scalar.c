@@ -162,8 +162,9 @@ static Status text_search(IndexSearch *s, KeyTest **out_test)
 }
 
 static const IndexOperator text_operators[] = {
-    {"texteq", 0, TEXT_EQ},          {"texteq", 1, TEXT_EQ},          {"text_pattern_lt", 0, TEXT_LT},
-    {"text_pattern_le", 0, TEXT_LE}, {"text_pattern_ge", 0, TEXT_GE}, {"text_pattern_gt", 0, TEXT_GT},
+    {"texteq", 0, TEXT_EQ},          {"texteq", 1, TEXT_EQ},
+    {"text_pattern_lt", 0, TEXT_LT}, {"text_pattern_le", 0, TEXT_LE},
+    {"text_pattern_ge", 0, TEXT_GE}, {"text_pattern_gt", 0, TEXT_GT},
     {"textlike", 0, TEXT_LIKE},      {"text_starts_with", 0, TEXT_STARTS_WITH},
 };
 
