@@ -104,13 +104,20 @@ typedef struct Texts {
     StrBuf object, statement;
 } Texts;
 
+static bool may_be_in_another_language(const AstNode *tree, Str sqlstate)
+{
+    const bool has_body = tree != NULL && (tree->tag == AST_CREATE_FUNCTION_STMT || tree->tag == AST_DO_STMT);
+    return str_eq(sqlstate, str_from(status_sqlstate(ST_FEATURE_NOT_SUPPORTED))) ||
+           (has_body && str_eq(sqlstate, str_from(status_sqlstate(ST_UNDEFINED_OBJECT))));
+}
+
 static void describe(Session *s, const Statement *st, const Plan *plan, Texts *out_texts, AuditRecord *record)
 {
     strbuf_init(&out_texts->object, &s->budget);
     strbuf_init(&out_texts->statement, &s->budget);
     audit_name_objects(s, st->tree, plan, &out_texts->object);
-    if (str_eq(record->sqlstate, str_from(status_sqlstate(ST_FEATURE_NOT_SUPPORTED)))) {
-        normalize_unparsed_text(st->text, &out_texts->statement); /* a body may be in a language with other quotes */
+    if (may_be_in_another_language(st->tree, record->sqlstate)) {
+        normalize_unparsed_text(st->text, &out_texts->statement); /* its quotes may not be SQL's */
     } else {
         normalize_text(st->text, &out_texts->statement);
     }
