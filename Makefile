@@ -36,7 +36,7 @@ TSAN_SETUP := -Doptimization=1 -Db_sanitize=thread
 FIXED_ADDRESSES := $(shell setarch -R true 2>/dev/null && echo setarch -R)
 
 .NOTPARALLEL:
-.PHONY: all console install deb help deps deps-test run test hostile ci-more asan tsan clang fuzz sqlsmith soak crash-pools kill damage history anomalies clients bench bench-serving oracle coverage-of-sql corpus corpus-hostile long-reader format lint clean
+.PHONY: all console install deb help deps deps-test run test hostile ci-more asan tsan clang fuzz sqlsmith soak crash-pools kill damage history anomalies clients bench bench-serving bench-features oracle coverage-of-sql corpus corpus-hostile long-reader format lint clean
 
 all: deps $(WITH_CONSOLE) ## build the release: build/rustdb
 	$(CONFIGURE) $(BUILD) $(RELEASE_SETUP)
@@ -137,19 +137,24 @@ history: all deps-test ## check histories of random transactions, HISTORY_ROUNDS
 anomalies: all deps-test ## which anomalies each isolation level allows, beside PostgreSQL 15
 	@tests/isolation/anomaly_table.py $(BUILD)/rustdb
 
-clients: all deps-test ## client libraries from Debian and npm against the server
+clients: all deps-test ## client libraries and applications from Debian and npm against the server
 	tests/clients/run.py $(BUILD)/rustdb --node $(BUILD)/node
+	@tools/install-deps.sh applications
+	tests/clients/applications/run.py $(BUILD)/rustdb $(BUILD)/applications
 
 bench: all deps-test ## beside PostgreSQL 15 and SQLite, in turns, 70 minutes: bench/REPORT.md; BENCH="--quick" or "--only TEXT" for less
 	@tools/install-deps.sh bench
 	$(NINJA) -C $(BUILD) bench/embedded bench/tpch_data
 	bench/bench.py $(BUILD) $(BENCH)
-	$(if $(BENCH),,bench/serving.py $(BUILD))
+	$(if $(BENCH),,bench/serving.py $(BUILD) && bench/features.py $(BUILD))
 
-bench-serving: all deps-test ## only the protocols, monitoring and resources of it, 7 minutes: bench/SERVING.md
+bench-serving: all deps-test ## only the protocols, monitoring and resources of it, 9 minutes: bench/SERVING.md
 	@tools/install-deps.sh bench
 	$(NINJA) -C $(BUILD) bench/tpch_data
 	bench/serving.py $(BUILD) $(BENCH)
+
+bench-features: all deps-test ## only PL/pgSQL, triggers, jsonb, GIN, ICU and long values of it, 4 minutes: bench/FEATURES.md
+	bench/features.py $(BUILD) $(BENCH)
 
 oracle: deps-test ## the SQL and isolation tests against PostgreSQL 15: it must agree with every answer
 	tools/oracle.sh sh -c 'tools/slt.py --host "$$PGHOST" --port "$$PGPORT" --quiet tests/sql'

@@ -152,9 +152,9 @@ def monitoring_cost(build: pathlib.Path) -> Iterator[Figure]:
             applied = "select count(*) from pg_settings where name = 'audit' and setting <> ''"
             while db.number(applied) != monitored:
                 time.sleep(0.01)
-            calls, before = db.number(counted), thread_seconds(db.process.pid)
+            calls, before = db.number(counted), thread_seconds(db.statement_process(None))
             pgbench(db, "-n", "-c", str(CLIENTS), "-t", str(transactions), "-M", "prepared", "-b", script)
-            seconds = float(thread_seconds(db.process.pid) - before)
+            seconds = float(thread_seconds(db.statement_process(None)) - before)
             if (db.number(counted) - calls >= CLIENTS * transactions) != monitored:
                 raise RuntimeError("pg_stat_statements.track had no effect")
             return seconds

@@ -5,6 +5,7 @@
 #   tools/install-deps.sh deb      and what building the Debian package needs
 #   tools/install-deps.sh test     and what the tests and development targets need
 #   tools/install-deps.sh bench    and what the benchmarks' report needs
+#   tools/install-deps.sh applications  and what the applications of `make clients` need
 # Without root it names what is missing and the command that installs it.
 set -eu
 
@@ -25,6 +26,11 @@ python3-grpcio python3-protobuf
 chromium qemu-user shellcheck sqlsmith strace util-linux zstd
 prometheus prometheus-postgres-exporter
 '
+application_packages='
+default-jdk-headless libpostgresql-jdbc-java ruby ruby-activerecord ruby-pg
+python3-django python3-pytest python3-sqlalchemy php-cli php-intl php-mbstring php-pgsql php-xml
+libcurl3-gnutls libevent-2.1-7 libodbc2 libopenipmi0 libsnmp40 libssh2-1
+'
 deb_packages='dpkg-dev'
 # A Node from elsewhere brings its own npm, and Debian's would conflict with it.
 console_packages=$(command -v npm >/dev/null || echo ca-certificates nodejs npm)
@@ -35,8 +41,9 @@ console) wanted="$build_packages $console_packages" ;;
 deb) wanted="$build_packages $deb_packages" ;;
 test) wanted="$build_packages $deb_packages $test_packages" ;;
 bench) wanted="$build_packages $test_packages nghttp2-client python3-matplotlib" ;;
+applications) wanted="$build_packages $console_packages $application_packages" ;;
 *)
-    echo "usage: $0 [console | deb | test | bench]" >&2
+    echo "usage: $0 [console | deb | test | bench | applications]" >&2
     exit 2
     ;;
 esac

@@ -1,0 +1,21 @@
+"""Which of the optional tests of SQLAlchemy's dialect suite apply to PostgreSQL."""
+from sqlalchemy.testing import exclusions
+from sqlalchemy.testing.requirements import SuiteRequirements
+
+APPLY = """
+table_ddl_if_exists index_ddl_if_exists table_value_constructor deferrable_fks boolean_col_expressions nullsordering
+standalone_binds intersect except_ window_functions ctes ctes_with_update_delete ctes_on_dml tuple_in views
+cross_schema_fk_reflection foreign_key_constraint_name_reflection comment_reflection reflects_pk_names
+foreign_key_constraint_option_reflection_ondelete foreign_key_constraint_option_reflection_onupdate
+has_temp_table index_reflects_included_columns check_constraint_reflection unicode_ddl datetime_timezone
+time_timezone timestamp_microseconds datetime_historic date_historic json_type infinity_floats savepoints
+precision_numerics_many_significant_digits update_from delete_from computed_columns computed_columns_stored
+computed_columns_default_persisted computed_columns_reflect_persisted supports_distinct_on identity_columns
+identity_columns_standard regexp_match regexp_replace fetch_first fetch_ties fetch_no_order_by fetch_offset_with_options
+fetch_expression duplicate_key_raises_integrity_error reflect_tables_no_columns
+"""
+DO_NOT_APPLY = "dbapi_lastrowid order_by_collation"
+
+Requirements = type("Requirements", (SuiteRequirements,), {
+    **{name: property(lambda _: exclusions.open()) for name in APPLY.split()},
+    **{name: property(lambda _: exclusions.closed()) for name in DO_NOT_APPLY.split()}})
