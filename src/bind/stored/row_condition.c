@@ -50,6 +50,7 @@ static Status parse_stored_condition(Binder *b, Str text, AstSelectStmt **out)
     AstStmtList *list = NULL;
     const char *copy = arena_strndup(b->c.b.arena, text.p, text.len);
     TRY(copy != NULL ? parse_sql(&parse_stored, b->cx, copy, text.len, &list) : ctx_nomem(b->cx, text.len));
+    ASSERT(list != NULL);
     *out = AST_CAST(list->items[0].stmt, SelectStmt, SELECT_STMT);
     return ST_OK;
 }

@@ -235,7 +235,7 @@ Status ddl_clone_triggers(Ddl *d, Oid parent, Oid partition)
     TRY(ddl_again(d, parent, &from));
     TRY(ddl_again(d, partition, &to));
     for (uint16_t i = 0; i < from->n_triggers; i++) {
-        TriggerDef def;
+        TriggerDef def = {0};
         if ((from->triggers[i].type & TRIGGER_ROW) != 0) {
             TRY(definition_of(d, from, &from->triggers[i], &def));
             TRY(define_on(d, to, &def));

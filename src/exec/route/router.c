@@ -2,6 +2,7 @@
  * exec/route/router.c: from a row to its partition, level by level.
  */
 #include "base/try.h"
+#include "catalog/policy.h"
 #include "exec/route/route.h"
 
 /* One partitioned table. */
@@ -108,8 +109,10 @@ static bool may_read_key(Router *r, const CatRelation *rel)
     for (uint16_t k = 0; k < key->n_keys; k++) {
         uses[k] = (CatColumnUse){rel->oid, key->columns[k].attnum, ACL_SELECT, 0};
     }
+    bool secured = false;
     const bool may = env->view == NULL ||
-                     catalog_may_use_columns(env->cx, env->view, rel, ACL_SELECT, uses, key->n_keys, 0) == ST_OK;
+                     (catalog_row_security(env->cx, env->view, rel, env->view->role, &secured) == ST_OK && !secured &&
+                      catalog_may_use_columns(env->cx, env->view, rel, ACL_SELECT, uses, key->n_keys, 0) == ST_OK);
     err_clear(env->cx->err);
     return may;
 }

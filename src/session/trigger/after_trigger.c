@@ -150,6 +150,7 @@ static Status queue_row(Session *s, const RowChange *change, uint32_t target)
         head.n_columns = rel->n_columns;
         head.event = change->event;
         TRY(bytes == NULL ? pack(s, rel, &rows, &bytes, &len) : ST_OK);
+        ASSERT(bytes != NULL);
         memcpy(bytes, &head, sizeof head);
         TRY(queue_event(s, rel, t, (BTreeBytes){bytes, len}));
     }
@@ -218,6 +219,7 @@ static Status fire(Session *s, const CatRelation *rel, const EventHead *head, BT
     }
     ASSERT(head->target == NO_TARGET || (size_t)head->target < all->targets.n);
     TriggerTarget *target = head->target != NO_TARGET ? all->targets.v[head->target] : NULL;
+    ASSERT(head->ending == 0 || target != NULL);
     if (t == end || (head->ending != 0 && head->ending != target->n_endings)) {
         return ST_OK; /* the trigger has been dropped, or a later event stands for this one */
     }

@@ -14,7 +14,8 @@ Status trigger_rows_new(Session *s, const CatRelation *rel, bool has_old, bool h
     const size_t n = rel->n_columns;
     ExprParam *values = arena_alloc(s->cx.arena, (2 * n + 1) * sizeof *values);
     if (values == NULL) {
-        return ctx_nomem(&s->cx, 2 * n * sizeof *values);
+        (void)ctx_nomem(&s->cx, 2 * n * sizeof *values);
+        return ST_OUT_OF_MEMORY;
     }
     for (size_t i = 0; i < 2 * n; i++) {
         values[i] = (ExprParam){.is_null = true};

@@ -115,6 +115,7 @@ static Status check_configuration_column(Session *s, const TriggerCall *call)
 {
     const CatColumn *c = NULL;
     TRY(find_column(s, call, CONFIGURATION_ARG, "configuration ", OID_REGCONFIG, &c));
+    ASSERT(c != NULL);
     return call->new_row[c->attnum - 1].is_null
                ? err_set(&s->error, ST_NULL_VALUE_NOT_ALLOWED, "configuration column \"%s\" must not be null", c->name)
                : ST_OK;
@@ -130,6 +131,7 @@ static Status update_tsvector(Session *s, const TriggerRows *rows, TriggerCall *
     TRY(sql == sql_by_column ? check_configuration_column(s, call) : ST_OK);
     for (uint32_t i = FIRST_TEXT_ARG; i < call->n_args; i++) {
         TRY(find_column(s, call, i, "", 0, &text));
+        ASSERT(text != NULL);
         needed = needed || call->updated[text->attnum - 1];
     }
     call->result = rows->new_row;

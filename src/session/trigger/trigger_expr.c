@@ -55,6 +55,7 @@ static Status bind_source(Session *s, const ExprSource *from, const Expr **out)
     if (from->when != NULL) {
         return bind_trigger_when(&s->cx, &env, from->rel, from->when, out);
     }
+    ASSERT(from->sql != NULL);
     StrBuf sql;
     strbuf_init(&sql, &s->budget);
     Status st = from->sql(s, from->call, &sql);
