@@ -57,12 +57,12 @@ HARMLESS = {
         recovery_target_timeline recovery_target_xid restore_command wal_keep_size wal_level
         wal_receiver_create_temp_slot wal_receiver_status_interval wal_receiver_timeout wal_retrieve_retry_interval
         wal_sender_timeout"""),
-    "Features that are not there": ("Whatever they would affect answers an error: functions, row-level security, "
+    "Features that are not there": ("Whatever they would affect answers an error: functions, "
                                     "GIN, tablespaces, extensions, commit timestamps, "
                                     "changes of catalogs, Kerberos, user name maps and encrypted keys.", """
         allow_in_place_tablespaces allow_system_table_mods check_function_bodies
         dynamic_library_path extension_destdir gin_fuzzy_search_limit gin_pending_list_limit ident_file
-        krb_caseins_users krb_server_keyfile row_security ssl_passphrase_command
+        krb_caseins_users krb_server_keyfile ssl_passphrase_command
         ssl_passphrase_command_supports_reload track_commit_timestamp"""),
     "The server log": ("`log_file` and `log_format` say where it goes and how it looks. Messages are in English.", """
         debug_pretty_print debug_print_parse debug_print_plan debug_print_rewritten escape_string_warning event_source
