@@ -302,7 +302,7 @@ static Status make_index(IndexParts *p, const AstIndexStmt *q, Oid *out_oid)
     for (unsigned i = 0; i < p->n_definitions; i++) {
         TRY(ddl_depends_on_named(d, (CatAddress){CLASS_RELATION, oid, 0}, &p->definitions[i]));
     }
-    TRY(ddl_pass_on_indexes(d, p->rel, q->relation->inherit));
+    TRY(ddl_pass_on_indexes(d, p->rel, q->relation == NULL || q->relation->inherit));
     return concurrent ? ddl_build_concurrently(d, p->rel->oid, oid) : ST_OK;
 }
 
