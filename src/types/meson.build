@@ -137,7 +137,40 @@ types_sources += custom_target(
   command: [python, files('../../tools/gen_stop_words.py'), '/usr/share/postgresql/15/tsearch_data', '@OUTPUT@'],
 )
 
-subdir('extensions')
+types_sources += files(
+  'extensions/btree_gin.c',
+  'extensions/btree_gist.c',
+  'extensions/citext.c',
+  'extensions/fuzzystrmatch/double_metaphone.c',
+  'extensions/fuzzystrmatch/fuzzystrmatch.c',
+  'extensions/fuzzystrmatch/metaphone.c',
+  'extensions/hstore/functions.c',
+  'extensions/hstore/hstore.c',
+  'extensions/hstore/value.c',
+  'extensions/ltree/index.c',
+  'extensions/ltree/lquery.c',
+  'extensions/ltree/ltree.c',
+  'extensions/ltree/ltxtquery.c',
+  'extensions/ltree/path.c',
+  'extensions/pgcrypto/armor.c',
+  'extensions/pgcrypto/cipher.c',
+  'extensions/pgcrypto/password.c',
+  'extensions/pgcrypto/pgcrypto.c',
+  'extensions/pgcrypto/pgp.c',
+  'extensions/pgcrypto/pgp_key.c',
+  'extensions/pgcrypto/pgp_packet.c',
+  'extensions/pgcrypto/pgp_read.c',
+  'extensions/pgcrypto/pgp_write.c',
+  'extensions/pgstattuple.c',
+  'extensions/row.c',
+  'extensions/table.c',
+  'extensions/trigram/index.c',
+  'extensions/trigram/similarity.c',
+  'extensions/trigram/trigram.c',
+  'extensions/unaccent.c',
+  'extensions/uuid_ossp.c',
+)
+types_deps += [dependency('libcrypt'), dependency('zlib')]
 types_sources += custom_target(
   output: 'unaccent_rules.h',
   command: [python, files('../../tools/gen_unaccent.py'), '/usr/share/postgresql/15/tsearch_data/unaccent.rules', '@OUTPUT@'],

@@ -26,6 +26,9 @@ IMPORTS = [b'Title\n\nname;n;d\r\n"a""\n";1.234,5;31.01.2024\r\nZo\xeb 2";-7;1 F
            gzip.compress(b"sep=|\nname|n\n\xcc\xee\xf1\xea\xe2\xe0|007\n", mtime=0)]
 REQUESTS = [b"\n\1q\x12\3\x1a\1a\x12\2\x08\0\x12\t\x11\0\0\0\0\0\0\xf0?", b"\x12\x11\x32\x0f\n\r\x2a\x0b\n\t\n\1k\x12\4\x20\1\x20\0",
             b"\n\1h\x2a\5\n\1t\x10\7", b"rustdb.v1.Column.name", b"100m"]
+PGP_MESSAGE = bytes.fromhex("c30404070002c922a1dd7e12cfff6919cfe51ab85841c4ac0e43e90a4568032885552f93b2f8c24f1956")
+EXTENSION_CALLS = [b"\2\x13" + bytes([len(PGP_MESSAGE)]) + PGP_MESSAGE + b"p",  # pgp_sym_decrypt_bytea, then dearmor
+                   b"\2\x22-----BEGIN PGP MESSAGE-----\nk: v\n\nYWJj\n=uhx7\n-----END PGP MESSAGE-----\n"]
 
 SELECT = b'{"query":"select $1::int[], $2::text, repeat(\'x\', 9000)","params":[[1,null],"\\u00e9"]}'
 STARTUP = b"\0\0\0\x25\0\3\0\0user\0fuzz\0database\0postgres\0\0Q\0\0\0\x0dselect 1\0"
@@ -89,6 +92,8 @@ def main():
         seeds = [audit_chain()]
     elif fuzzer == "http_fuzz_connection":
         seeds = REQUESTS
+    elif fuzzer == "types_fuzz_extensions":
+        seeds = EXTENSION_CALLS
     for number, seed in enumerate(seeds):
         (folder / f"seed-{number}").write_bytes(seed)
 

@@ -16,19 +16,21 @@ from random_json import answer, quoted  # noqa: E402
 from server import Server  # noqa: E402
 from pgwire import Connection  # noqa: E402
 
-EXTENSIONS = "btree_gin btree_gist citext fuzzystrmatch hstore ltree pg_trgm pgcrypto pgstattuple unaccent uuid-ossp".split()
+EXTENSIONS = """btree_gin btree_gist citext fuzzystrmatch hstore ltree pg_trgm pgcrypto pgstattuple unaccent
+    uuid-ossp""".split()
 # Each row of these queries on RustDB must be among PostgreSQL's, which also has the functions behind its indexes.
 DECLARATIONS = [
     """select proname, pg_get_function_arguments(oid), pg_get_function_result(oid), provolatile, proisstrict, prokind
        from pg_proc where oid > 16384 and proname !~ '(recv|send)$'""",
     """select oid::regoperator, oprresult::regtype, oprcode::regprocedure, oprcom::regoperator, oprnegate::regoperator
        from pg_operator where oid > 16384""",
-    "select castsource::regtype, casttarget::regtype, castfunc::regprocedure, castcontext from pg_cast where oid > 16384",
+    """select castsource::regtype, casttarget::regtype, castfunc::regprocedure, castcontext
+       from pg_cast where oid > 16384""",
     "select opcname, opcmethod, opcintype::regtype, opcdefault from pg_opclass where oid > 16384",
     "select typname, typcategory, typlen, typcollation, typinput, typoutput, typreceive from pg_type where oid > 16384",
 ]
-SCHEMA = """create table t (id uuid default uuid_generate_v4(), email citext unique check (email ~ '@'), tags hstore default '',
-                path ltree, during int4range, exclude using gist (id with =, during with &&));
+SCHEMA = """create table t (id uuid default uuid_generate_v4(), email citext unique check (email ~ '@'),
+                tags hstore default '', path ltree, during int4range, exclude using gist (id with =, during with &&));
             create index on t using gin (email gin_trgm_ops, tags); create index on t using gist (path);
             create index on t (digest(email, 'md5')) where path <@ 'a';
             insert into t values (uuid_nil(), 'A@b', 'k=>v,n=>null', 'a.b', '[1,2)');
@@ -37,7 +39,8 @@ SCHEMA = """create table t (id uuid default uuid_generate_v4(), email citext uni
             create index on t (plain('unaccent', email));
             create view v as select email, tags -> 'k' as k, tags['n'] from t where email in ('a@B', 'c')"""
 LABELS = ["a", "b", "A", "ab", "a_b", "b_ab", "c"]
-SOUNDS = [*"aeiouybcdfghjklmnpqrstvwxz aeiou-", *"ch sch gh gn cc th ll wicz sia tio jose ier ough dg mb ph cz ach".split()]
+SOUNDS = [*"aeiouybcdfghjklmnpqrstvwxz aeiou-",
+          *"ch sch gh gn cc th ll wicz sia tio jose ier ough dg mb ph cz ach".split()]
 PGP_OPTIONS = """cipher-algo=aes256 cipher-algo=3des compress-algo=1 compress-algo=2 disable-mdc=1 sess-key=1
     s2k-mode=0 s2k-mode=1 s2k-digest-algo=md5 convert-crlf=1 unicode-mode=1""".split()
 rng = random.Random()
@@ -64,7 +67,8 @@ def words(depth: int = 3) -> str:
 
 def hstore() -> str:
     keys = rng.sample(["a", "b", "aa", '""', '"a b"', "c"], rng.randrange(4))
-    return quoted(",".join(f"{k}=>{rng.choice(['1', 'a', 'null', 't', '-0.5', '01', chr(34) * 2])}" for k in keys)) + "::hstore"
+    values = ["1", "a", "null", "t", "-0.5", "01", '""']
+    return quoted(",".join(f"{k}=>{rng.choice(values)}" for k in keys)) + "::hstore"
 
 
 def query() -> str:
@@ -87,6 +91,10 @@ def query() -> str:
     ])
 
 
+def row_set(connection: Connection, sql: str) -> set[str]:
+    return set(map(str, connection.query(sql)[0].rows))
+
+
 def messages_differ(writer: Connection, reader: Connection) -> Iterator[str]:
     for _ in range(20):
         options, text = quoted(", ".join(rng.sample(PGP_OPTIONS, 2))), f"repeat(e'é\\n', {rng.choice([1, 70, 30000])})"
@@ -107,7 +115,8 @@ def dumps_differ(server: Server, ours: Connection, theirs: Connection) -> Iterat
     theirs.query(SCHEMA)
     ours.query("create database copy template template0")
     expected = dump("extensions")
-    subprocess.run(["psql", *address, "-v", "ON_ERROR_STOP=1", "copy"], input=expected, check=True, capture_output=True, text=True)
+    subprocess.run(["psql", *address, "-v", "ON_ERROR_STOP=1", "copy"], input=expected,
+                   check=True, capture_output=True, text=True)
     for database in ("postgres", "copy"):
         yield from set(dump(*address, database).splitlines()) ^ set(expected.splitlines())
 
@@ -127,8 +136,7 @@ def main() -> int:
         for connection in (ours, theirs):
             connection.query(";".join(f'create extension "{name}"' for name in EXTENSIONS))
         differences = {
-            "declarations": [str(row) for sql in DECLARATIONS
-                             for row in set(map(tuple, ours.query(sql)[0].rows)) - set(map(tuple, theirs.query(sql)[0].rows))],
+            "declarations": [row for sql in DECLARATIONS for row in row_set(ours, sql) - row_set(theirs, sql)],
             "calls": [f"{sql}: {answer(ours, sql)}, not {answer(theirs, sql)}"
                       for sql in (query() for _ in range(args.queries)) if answer(ours, sql) != answer(theirs, sql)],
             "OpenPGP messages": [*messages_differ(ours, theirs), *messages_differ(theirs, ours)],

@@ -270,8 +270,9 @@ static Status encode(RowCall *r, bool wants_other)
     for (n.w.at = has(&n, 0, "GN|KN|PN|WR|PS"); n.w.at <= n.last && len < CODE_BYTES;) {
         const Sound sound = next_sound(&n);
         const char *part = wants_other ? sound.other : sound.usual;
-        memcpy(code + len, part, strlen(part));
-        len += strlen(part);
+        while (*part != '\0') {
+            code[len++] = *part++;
+        }
         n.w.at += sound.letters;
         TRY(ctx_work(r->cx, 8));
     }

@@ -76,7 +76,7 @@ Status cipher_run(RowCall *r, const CipherRun *run, Str data, Str *out)
     const Status st = cipher_open(&c, run) ? transform(r, &c, run->encrypts, data, out)
                                            : crypto_fail(r->cx, "Cipher cannot be initialized");
     cipher_close(&c);
-    return st;
+    return st == ST_OK ? ctx_poll(r->cx) : st; /* Loading the legacy provider takes milliseconds. */
 }
 
 /* ---- the SQL functions ---- */

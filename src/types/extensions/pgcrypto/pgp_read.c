@@ -54,6 +54,7 @@ static Status read_session_key(RowCall *r, Str body, PgpSessionKey *out)
 
 static Status decrypt(RowCall *r, const PgpSessionKey *k, const PgpPacket *packet, Str *out)
 {
+    ASSERT(k->cipher != NULL);
     const bool is_protected = packet->tag == PGP_PROTECTED;
     const size_t block = k->cipher->block_bytes, trailer = is_protected ? 2 + PGP_SHA1_BYTES : 0;
     Str data = packet->body;

@@ -7,6 +7,7 @@
 #include "base/work.h"
 #include "types/extensions/index_classes.h"
 #include "types/extensions/trigram/trigram.h"
+#include "types/text/collator.h"
 
 enum { KEY_BYTES = 3 };
 /* The strategies; a measure of similarity is its own. */
@@ -42,6 +43,11 @@ static Status search(IndexSearch *s, KeyTest **out_test)
     const Str query = strview_str(s->query);
     Trigrams set = {NULL, 0};
     char room[sizeof(uint32_t)];
+    if (s->strategy == BY_EQUALITY &&
+        !(collator_is_deterministic(s->column->collator) && collator_is_deterministic(s->query_type->collator))) {
+        *out_test = key_test(s, KEY_ALL); /* Equal texts may then have different trigrams. */
+        return ST_OK;
+    }
     TRY(s->strategy == BY_LIKE    ? trigram_set_of_like(s->fx, query, &set)
         : s->strategy == BY_REGEX ? trigram_set_of_regex(s->fx, query, &set)
                                   : trigram_set(s->fx, query, &set));
