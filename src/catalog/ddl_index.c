@@ -5,6 +5,7 @@
 #include "catalog/catalog_int.h"
 #include "catalog/collation.h"
 #include "catalog/method/method.h"
+#include "catalog/partition/partition.h"
 #include "catalog/trigger.h"
 #include "types/array/array.h"
 
@@ -564,6 +565,12 @@ static STATUS add_constraint(Ctx *cx, CatView *v, const CatRelation *rel, const 
         st = class_update(cx, v, rel->oid, pg_class_relchecks, cat_int2((int16_t)checks));
     }
     return st;
+}
+
+STATUS catalog_add_foreign_key(Ctx *cx, CatView *v, const CatRelation *table, const CatConstraintNew *key, Oid *out_oid)
+{
+    ASSERT(key->type == 'f');
+    return add_constraint(cx, v, table, key, out_oid);
 }
 
 STATUS catalog_add_constraint(Ctx *cx, CatView *v, Oid table, const CatConstraintNew *constraint, Oid *out_oid)

@@ -92,6 +92,8 @@ static Status fill_by_update(Ddl *d, const CatRelation *rel, Str column)
     CatRelation unchecked;
     StrBuf name;
     TRY(without_checks(d, rel, &unchecked)); /* none reads the column, and old rows need not pass them */
+    unchecked.n_triggers = 0; /* for users no row changes */
+    unchecked.fires = (CatTriggerEvents){0};
     const GivenRelations given = {&(BindGiven){.name = "t", .rel = &unchecked}, 1};
     strbuf_init(&name, d->cx->budget);
     catalog_quote(column, &name);

@@ -118,6 +118,9 @@ typedef enum DdlNameUse { DDL_NAME_RELATION, DDL_NAME_INDEX_OF_CONSTRAINT, DDL_N
 STATUS ddl_choose_name(Ddl *d, Oid schema, const char *name1, const char *name2, const char *label, DdlNameUse use,
                        Str *out);
 
+/* For a series of names: begins with *io_number, and leaves there the number after the one it chose. */
+STATUS ddl_choose_next_name(Ddl *d, Oid schema, const char *name1, const char *name2, const char *label, DdlNameUse use,
+                            unsigned *io_number, Str *out);
 /* "a_b_c", the part of such a name that stands for columns; no longer than it can matter. */
 enum { DDL_JOINED_BYTES = 2 * (CAT_NAME_MAX + 1) };
 void ddl_join_names(const char *const *names, unsigned n, char out[DDL_JOINED_BYTES]);

@@ -58,10 +58,18 @@ static Status is_taken(Ddl *d, Oid schema, Str name, DdlNameUse use, bool *out)
 STATUS ddl_choose_name(Ddl *d, Oid schema, const char *name1, const char *name2, const char *label, DdlNameUse use,
                        Str *out)
 {
+    unsigned number = 0;
+    return ddl_choose_next_name(d, schema, name1, name2, label, use, &number, out);
+}
+
+STATUS ddl_choose_next_name(Ddl *d, Oid schema, const char *name1, const char *name2, const char *label, DdlNameUse use,
+                            unsigned *io_number, Str *out)
+{
     char numbered[CAT_NAME_MAX + 1], name[CAT_NAME_MAX + 1];
     ASSERT(label != NULL && strlen(label) < 16);
     /* Ends: there are fewer names than numbers; each round is an index lookup, and can be interrupted. */
-    for (unsigned number = 0;; number++) {
+    for (;;) {
+        const unsigned number = (*io_number)++;
         bool taken;
         (void)snprintf(numbered, sizeof numbered, number == 0 ? "%s" : "%s%u", label, number);
         *out = make_name(name1, name2, numbered, name);

@@ -32,6 +32,8 @@ typedef enum ExecAnswer { EXEC_OUTPUT, EXEC_INPUT, EXEC_BLOCKED, EXEC_DONE } Exe
 typedef struct ExecReferences {
     void *arg;
     Status (*changed)(void *arg, const CatRelation *rel, const HeapValue *old_row, const HeapValue *new_row);
+    /* The row leaves the partition `rel` for another one, whose writer tells of it as an INSERT. */
+    Status (*moved)(void *arg, const CatRelation *rel, const HeapValue *old_row, const HeapValue *new_row);
     /*
      * In a unique index that is not immediate, another row than the new one at `tid` may have its key: exec_check_repeated decides when its
      * constraint is due.

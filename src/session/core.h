@@ -193,6 +193,7 @@ void references_init(Session *s);
 void references_done(Session *s);
 void references_clear(Session *s); /* forgets its statements: names may mean other things now */
 Status references_changed(void *arg, const CatRelation *rel, const HeapValue *old_row, const HeapValue *new_row);
+Status references_moved(void *arg, const CatRelation *rel, const HeapValue *old_row, const HeapValue *new_row);
 bool session_is_replica(const Session *s); /* by session_replication_role */
 /* Is the constraint due at COMMIT, as things are set in this transaction? */
 bool references_are_deferred(Session *s, const CatConstraint *c);

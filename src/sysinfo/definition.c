@@ -66,7 +66,7 @@ SYS_FN(get_expr)
     Str text = sys_str(r, 0);
     Oid oid = sys_oid(r, 1);
     if (partition_bound_is_encoded(text)) {
-        return sys_put_partition_bound(r, oid);
+        return sys_put_partition_bound(r, text, oid);
     }
     Status st = oid != 0 ? catalog_relation(r->cx, r->view, oid, &rel) : ST_OK;
     if (st != ST_OK) {

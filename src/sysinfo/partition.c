@@ -64,10 +64,39 @@ SYS_FN(get_partkeydef)
     return st;
 }
 
-Status sys_put_partition_bound(SysRow *r, Oid table)
+typedef struct BoundOwner {
+    Str bound;
+    Oid table; /* 0: none has been found */
+} BoundOwner;
+
+static Status note_owner(void *arg, Ctx *cx, const CatRow *row)
+{
+    BoundOwner *o = arg;
+    const HeapValue *bound = &row->values[pg_class_relpartbound];
+    (void)cx;
+    if (o->table == 0 && bound->state != HEAP_NULL && str_eq(cat_get_str(bound), o->bound)) {
+        o->table = cat_get_oid(&row->values[pg_class_oid]);
+    }
+    return ST_OK;
+}
+
+/* A stored bound does not name its types, and callers may pass 0 or the parent in place of the partition. */
+static Status find_owner(SysRow *r, Str bound, Oid *io_table)
+{
+    BoundOwner o = {.bound = bound};
+    CatRow row;
+    TRY(sys_find(r, pg_class_oid_index, *io_table, &row));
+    TRY(row.values != NULL ? note_owner(&o, r->cx, &row) : ST_OK);
+    TRY(o.table == 0 ? cat_scan(r->cx, r->view, CAT_pg_class, note_owner, &o) : ST_OK);
+    *io_table = o.table;
+    return ST_OK;
+}
+
+Status sys_put_partition_bound(SysRow *r, Str bound, Oid table)
 {
     CatRelation *parent = NULL;
     Oid oid = 0;
+    TRY(find_owner(r, bound, &table));
     TRY(parent_of(r, table, &oid));
     TRY(oid != 0 ? find_relation(r, oid, &parent) : ST_OK);
     const CatPartitioning *p = parent != NULL ? parent->partitioning : NULL;

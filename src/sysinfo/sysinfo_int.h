@@ -124,7 +124,7 @@ STATUS sys_put_type(SysRow *r, Oid type, StrBuf *sb);
 /* "schema.name" with quotes. */
 STATUS sys_put_qualified(SysRow *r, Oid schema, Str name, StrBuf *sb);
 /* FOR VALUES ... of a partition, as the result. */
-STATUS sys_put_partition_bound(SysRow *r, Oid table);
+STATUS sys_put_partition_bound(SysRow *r, Str bound, Oid table);
 STATUS sys_put_role(SysRow *r, Oid role, StrBuf *sb);
 /* A stored expression that names no columns. */
 STATUS sys_put_expression(SysRow *r, Str text, StrBuf *sb);

@@ -120,6 +120,9 @@ STATUS catalog_remove_parent(Ctx *cx, CatView *v, Oid child, Oid parent);
 STATUS catalog_set_index_parent(Ctx *cx, CatView *v, Oid table, const CatIndex *index, Oid parent);
 /* The same for a key or foreign key. */
 STATUS catalog_set_constraint_parent(Ctx *cx, CatView *v, Oid table, const CatConstraint *constraint, Oid parent);
+/* catalog_add_constraint without loading the table again, which gets such a key for each referenced partition. */
+STATUS catalog_add_foreign_key(Ctx *cx, CatView *v, const CatRelation *table, const CatConstraintNew *key,
+                               Oid *out_oid);
 /* The tables or indexes that pg_inherits names as children, in cx->arena. */
 STATUS catalog_children(Ctx *cx, CatView *v, Oid parent, Oid **out, uint32_t *out_n);
 

@@ -48,7 +48,7 @@ static CatConstraintNew copy_of(const CatConstraint *c)
                               .n_reset_keys = c->n_reset_keys};
 }
 
-static Status choose_name(Ddl *d, const CatRelation *table, CatConstraintNew *io)
+static Status choose_name(Ddl *d, const CatRelation *table, unsigned *io_number, CatConstraintNew *io)
 {
     char joined[DDL_JOINED_BYTES];
     const char *names[KEYS_MAX];
@@ -56,7 +56,8 @@ static Status choose_name(Ddl *d, const CatRelation *table, CatConstraintNew *io
         names[i] = table->columns[io->keys[i] - 1].name;
     }
     ddl_join_names(names, io->n_keys, joined);
-    return ddl_choose_name(d, table->schema, table->name, joined, "fkey", DDL_NAME_CONSTRAINT, &io->name);
+    return ddl_choose_next_name(d, table->schema, table->name, joined, "fkey", DDL_NAME_CONSTRAINT, io_number,
+                                &io->name);
 }
 
 /* The parts directly below a constraint. */
@@ -68,11 +69,11 @@ static Status parts_of(Ddl *d, Oid constraint, CatRowSet *out)
 
 /* ---- the referenced side ---- */
 
-static Status reference_partitions(Ddl *d, const CatRelation *table, const CatConstraint *c);
+static Status reference_partitions(Ddl *d, const CatRelation *table, const CatConstraint *c, unsigned *io_number);
 
-/* `c`, a constraint of `table`, references `parent`. */
+/* `c`, a constraint of `table`, references `parent`. *io_number numbers the names of the parts. */
 static Status reference_partition(Ddl *d, const CatRelation *table, const CatConstraint *c, const CatRelation *parent,
-                                  const CatRelation *partition)
+                                  const CatRelation *partition, unsigned *io_number)
 {
     int16_t ref_keys[KEYS_MAX];
     CatConstraint part = *c;
@@ -90,20 +91,20 @@ static Status reference_partition(Ddl *d, const CatRelation *table, const CatCon
                         partition->name);
     }
     CatConstraintNew row = copy_of(&part);
-    TRY(choose_name(d, table, &row));
-    TRY(catalog_add_constraint(d->cx, d->v, table->oid, &row, &part.oid));
+    TRY(choose_name(d, table, io_number, &row));
+    TRY(catalog_add_foreign_key(d->cx, d->v, table, &row, &part.oid));
     TRY(catalog_set_constraint_parent(d->cx, d->v, table->oid, &part, c->oid));
-    return reference_partitions(d, table, &part);
+    return reference_partitions(d, table, &part, io_number);
 }
 
-static Status reference_partitions(Ddl *d, const CatRelation *table, const CatConstraint *c)
+static Status reference_partitions(Ddl *d, const CatRelation *table, const CatConstraint *c, unsigned *io_number)
 {
     const CatRelation *parent = NULL;
     DdlTables partitions = {0};
     TRY(ddl_open_oid(d, c->ref_table, LOCK_SHARE_ROW_EXCLUSIVE, &parent));
     TRY(parent->partitioning != NULL ? ddl_children(d, parent, LOCK_SHARE_ROW_EXCLUSIVE, &partitions) : ST_OK);
     for (uint32_t i = 0; i < partitions.n; i++) {
-        TRY(reference_partition(d, table, c, parent, partitions.v[i]));
+        TRY(reference_partition(d, table, c, parent, partitions.v[i], io_number));
     }
     return ST_OK;
 }
@@ -168,7 +169,7 @@ static Status copy_to_partition(Ddl *d, const CatRelation *parent, const CatCons
         return adopt(d, partition, own, c->oid);
     }
     CatConstraintNew row = copy_of(&copy);
-    TRY(ddl_constraint_named(partition, row.name) != NULL ? choose_name(d, partition, &row) : ST_OK);
+    TRY(ddl_constraint_named(partition, row.name) != NULL ? choose_name(d, partition, &(unsigned){0}, &row) : ST_OK);
     TRY(catalog_add_constraint(d->cx, d->v, oid, &row, &copy.oid));
     TRY(catalog_set_constraint_parent(d->cx, d->v, oid, &copy, c->oid));
     *out_made = copy.oid;
@@ -190,7 +191,7 @@ static Status copy_to_partitions(Ddl *d, const CatRelation *table, const CatCons
 
 STATUS ddl_pass_on_foreign_key(Ddl *d, const CatRelation *table, const CatConstraint *c)
 {
-    TRY(reference_partitions(d, table, c));
+    TRY(reference_partitions(d, table, c, &(unsigned){0}));
     return copy_to_partitions(d, table, c);
 }
 
@@ -201,7 +202,7 @@ STATUS ddl_inherit_foreign_keys(Ddl *d, const CatRelation *parent, Oid partition
         TRY(ddl_open_oid(d, parent->references[i].table, LOCK_SHARE_ROW_EXCLUSIVE, &other));
         TRY(ddl_again(d, partition, &rel));
         const CatConstraint *c = constraint_by_oid(other, parent->references[i].constraint);
-        TRY(c != NULL ? reference_partition(d, other, c, parent, rel) : ST_OK);
+        TRY(c != NULL ? reference_partition(d, other, c, parent, rel, &(unsigned){0}) : ST_OK);
     }
     for (uint16_t i = 0; i < parent->n_constraints; i++) {
         const CatConstraint *c = &parent->constraints[i];
@@ -294,7 +295,7 @@ STATUS ddl_own_foreign_keys(Ddl *d, Oid oid)
         const CatConstraint *c = &table->constraints[i];
         if (c->type == 'f' && c->parent != 0 && !c->for_referenced_partition) {
             TRY(catalog_set_constraint_parent(d->cx, d->v, oid, c, 0));
-            TRY(reference_partitions(d, table, c));
+            TRY(reference_partitions(d, table, c, &(unsigned){0}));
         }
     }
     return ST_OK;

@@ -239,12 +239,17 @@ static Status check_attachable(Ddl *d, const CatRelation *parent, const CatIndex
 static Status open_with_table(Ddl *d, const CatRelation *index, const CatRelation **out_table, const CatIndex **out)
 {
     if (index->kind != 'i') {
-        return ddl_fail(d, -1, ST_INVALID_OBJECT_DEFINITION, "\"%s\" is not an index", index->name);
+        (void)ddl_fail(d, -1, ST_INVALID_OBJECT_DEFINITION, "\"%s\" is not an index", index->name);
+        return ST_INVALID_OBJECT_DEFINITION;
     }
     TRY(ddl_own_relation(d, index));
     TRY(ddl_open_oid(d, index->index_of, LOCK_SHARE_UPDATE_EXCLUSIVE, out_table));
     *out = catalog_index_of(*out_table, index->oid);
-    return *out != NULL ? ST_OK : ddl_fail(d, -1, ST_UNDEFINED_TABLE, "relation \"%s\" does not exist", index->name);
+    if (*out == NULL) { /* dropped during the wait */
+        (void)ddl_fail(d, -1, ST_UNDEFINED_TABLE, "relation \"%s\" does not exist", index->name);
+        return ST_UNDEFINED_TABLE;
+    }
+    return ST_OK;
 }
 
 STATUS ddl_attach_index(Ddl *d, const CatRelation *parent_index, const AstRangeVar *name)

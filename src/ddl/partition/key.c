@@ -97,7 +97,7 @@ static Status read_expression(Key *k, const AstPartitionElem *e, CatKeyColumn *o
         return ddl_fail(d, -1, ST_INVALID_OBJECT_DEFINITION, "cannot use constant expression as partition key");
     }
     const TypeRow *type = type_by_oid(out->type.oid);
-    if (type != NULL && type->kind == 'p') {
+    if (type != NULL && type->kind == 'p' && out->type.domain == 0) {
         return ddl_fail(d, -1, ST_INVALID_TABLE_DEFINITION, "partition key column %u has pseudo-type %s",
                         (unsigned)(out - k->columns) + 1, type->name);
     }

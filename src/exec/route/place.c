@@ -105,7 +105,7 @@ static Status tell_moved(Batch *b)
     const RowChange change = {
         .rel = w->rel, .target = w->target, .event = TRIGGER_DELETE, .old_row = b->old, .moves = true};
     batch_new_row(b, 0, b->new_row);
-    TRY(w->tells_old ? env->references->changed(env->references->arg, w->rel, b->old, b->new_row) : ST_OK);
+    TRY(w->tells_old ? env->references->moved(env->references->arg, w->rel, b->old, b->new_row) : ST_OK);
     return (w->after_events & (TRIGGER_DELETE | TRIGGER_UPDATE)) != 0
                ? env->triggers->after_row(env->triggers->arg, &change)
                : ST_OK;

@@ -44,7 +44,8 @@ struct RefConstraint {
 void references_init(Session *s)
 {
     References *r = &s->own->references;
-    r->hooks = (ExecReferences){.arg = s, .changed = references_changed, .repeated = references_repeated};
+    r->hooks = (ExecReferences){
+        .arg = s, .changed = references_changed, .moved = references_moved, .repeated = references_repeated};
     check_queue_init(&r->events, &s->budget);
     u64map_init(&r->constraints, &s->budget);
     deferred_init(s);
@@ -420,10 +421,24 @@ static bool fires(const Session *s, const CatConstraint *c, CatFkTrigger trigger
     return trigger_fires(c->enabled[trigger], session_is_replica(s));
 }
 
-/* Where a table references itself, a row's own reference may follow its key: so actions come before checks, as with PostgreSQL's triggers. */
-static Status changed(Session *s, const CatRelation *rel, const HeapValue *old_row, const HeapValue *new_row)
+/*
+ * A row that moves is updated for a key that references a partitioned table, and deleted for one that references its
+ * partition. The referenced columns include the partition key, so if they stay the same the row leaves that table.
+ */
+static bool stays_referenced(const CatRelation *rel, const CatConstraint *c, const HeapValue *old_row,
+                             const HeapValue *new_row)
 {
-    for (uint16_t i = 0; old_row != NULL && i < rel->n_references; i++) {
+    HeapValue key[32], now[32];
+    uint16_t nulls;
+    (void)take_key(rel, c->ref_keys, c->n_keys, old_row, key, &nulls);
+    (void)take_key(rel, c->ref_keys, c->n_keys, new_row, now, &nulls);
+    return c->for_referenced_partition && !same_key(rel, c->ref_keys, c->n_keys, key, now);
+}
+
+static Status act_on_references(Session *s, const CatRelation *rel, const HeapValue *old_row, const HeapValue *new_row,
+                                bool moves)
+{
+    for (uint16_t i = 0; i < rel->n_references; i++) {
         CatRelation *child;
         Status st = catalog_relation(&s->cx, &s->view, rel->references[i].table, &child);
         if (st == ST_UNDEFINED_TABLE) { /* dropped, which needs no lock on this table */
@@ -431,12 +446,20 @@ static Status changed(Session *s, const CatRelation *rel, const HeapValue *old_r
         }
         TRY(st);
         const CatConstraint *c = constraint_of(child, rel->references[i].constraint);
-        if (c != NULL && fires(s, c, new_row != NULL ? CAT_FK_ON_UPDATE : CAT_FK_ON_DELETE)) {
-            st = parent_changed(s, rel, child, c, old_row, new_row);
+        const HeapValue *now = c != NULL && moves && !stays_referenced(rel, c, old_row, new_row) ? NULL : new_row;
+        if (c != NULL && fires(s, c, now != NULL ? CAT_FK_ON_UPDATE : CAT_FK_ON_DELETE)) {
+            st = parent_changed(s, rel, child, c, old_row, now);
         }
         catalog_release(child);
         TRY(st);
     }
+    return ST_OK;
+}
+
+/* Where a table references itself, a row's own reference may follow its key: so actions come before checks, as with PostgreSQL's triggers. */
+static Status changed(Session *s, const CatRelation *rel, const HeapValue *old_row, const HeapValue *new_row)
+{
+    TRY(old_row != NULL ? act_on_references(s, rel, old_row, new_row, false) : ST_OK);
     for (uint16_t i = 0; new_row != NULL && i < rel->n_constraints; i++) {
         const CatConstraint *c = &rel->constraints[i];
         if (c->type == 'f' && !c->for_referenced_partition &&
@@ -453,6 +476,15 @@ Status references_changed(void *arg, const CatRelation *rel, const HeapValue *ol
     ArenaMark mark = arena_mark(s->cx.arena);
     Status st = changed(s, rel, old_row, new_row);
     arena_rewind(s->cx.arena, mark); /* events are copied */
+    return st;
+}
+
+Status references_moved(void *arg, const CatRelation *rel, const HeapValue *old_row, const HeapValue *new_row)
+{
+    Session *s = arg;
+    const ArenaMark mark = arena_mark(s->cx.arena);
+    const Status st = act_on_references(s, rel, old_row, new_row, true);
+    arena_rewind(s->cx.arena, mark);
     return st;
 }
 
