@@ -8,7 +8,7 @@
 typedef struct PolyFamily {
     Oid element; /* 0 = not known yet */
     Oid array;
-    const RangeKind *range; /* only an argument tells it: a subtype does not */
+    Oid range; /* only an argument tells it: a subtype does not */
     bool needs_nonarray, needs_enum;
 } PolyFamily;
 
@@ -26,10 +26,10 @@ static bool takes_multirange(Oid declared)
 static bool range_note(PolyFamily *f, Oid declared, Oid actual)
 {
     const bool fits = takes_range(declared) ? type_is_range(actual) : type_is_multirange(actual);
-    if (!fits || (f->range != NULL && f->range != range_kind(actual))) {
+    if (!fits || (f->range != 0 && f->range != range_type_of(actual))) {
         return false;
     }
-    f->range = range_kind(actual);
+    f->range = range_type_of(actual);
     return true;
 }
 
@@ -68,11 +68,11 @@ static bool poly_complete(PolyFamily *f)
         }
         f->element = e;
     }
-    if (f->range != NULL) {
-        if (f->element != 0 && f->element != f->range->subtype) {
+    if (f->range != 0) {
+        if (f->element != 0 && f->element != range_kind(f->range)->subtype) {
             return false;
         }
-        f->element = f->range->subtype;
+        f->element = range_kind(f->range)->subtype;
     }
     if (f->element == 0) {
         f->element = OID_TEXT;
@@ -126,7 +126,7 @@ static bool compatible_note(PolyFamily *f, Oid declared, Oid actual)
         if (!range_note(f, declared, actual)) {
             return false;
         }
-        element = f->range->subtype;
+        element = range_kind(f->range)->subtype;
     }
     if (declared == OID_ANYCOMPATIBLEARRAY) {
         element = type_element(actual);
@@ -153,10 +153,10 @@ static bool compatible_note(PolyFamily *f, Oid declared, Oid actual)
 /* A range type that no argument tells stays as declared: the candidate stands, and overload_undetermined refuses it if it is chosen. */
 static Oid range_actual(Oid declared, const PolyFamily *f)
 {
-    if (f->range == NULL) {
+    if (f->range == 0) {
         return declared;
     }
-    return takes_range(declared) ? f->range->range : f->range->multirange;
+    return takes_range(declared) ? f->range : multirange_type_of(f->range);
 }
 
 static Oid poly_actual(Oid declared, const PolyFamily *any, const PolyFamily *compatible)

@@ -123,6 +123,8 @@ STATUS catalog_set_type(Ctx *cx, CatView *v, Oid type, unsigned column, HeapValu
 STATUS catalog_drop_type(Ctx *cx, CatView *v, Oid type)
 {
     Status st = type_is_enum(type) ? enum_drop_labels(cx, v, type) : ST_OK;
+    const HeapValue key = cat_oid(type);
+    st = st == ST_OK ? delete_where(cx, v, pg_range_rngtypid_index, &key, 1) : st;
     return st == ST_OK ? type_drop(cx, v, type) : st;
 }
 

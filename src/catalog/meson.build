@@ -35,6 +35,7 @@ catalog_sources = files(
   'partition/search.c',
   'policy.c',
   'purge.c',
+  'range_type.c',
   'relation.c',
   'rewrite.c',
   'role_rights.c',

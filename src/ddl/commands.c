@@ -6,6 +6,7 @@
 #include "ddl/ddl.h"
 #include "ddl/object_class.h"
 #include "ddl/trigger/table_part.h"
+#include "ddl/range_type.h"
 #include "ddl/routine/routine_ddl.h"
 
 /* ---- names that depend on clauses ---- */
@@ -106,6 +107,7 @@ static Status define(Ddl *d, const AstDefineStmt *q)
     X(CREATE_EXTENSION_STMT, CreateExtensionStmt, ddl_create_extension, "CREATE EXTENSION", NULL, 0) \
     X(CREATE_POLICY_STMT, CreatePolicyStmt, ddl_create_policy, "CREATE POLICY", NULL, 0) \
     X(CREATE_FUNCTION_STMT, CreateFunctionStmt, ddl_create_function, "CREATE FUNCTION", create_function_name, 0) \
+    X(CREATE_RANGE_STMT, CreateRangeStmt, ddl_create_range, "CREATE TYPE", NULL, 0) \
     X(CREATE_ROLE_STMT, CreateRoleStmt, role_create, "CREATE ROLE", NULL, 0) \
     X(CREATE_SCHEMA_STMT, CreateSchemaStmt, ddl_create_schema, "CREATE SCHEMA", NULL, 0) \
     X(CREATE_SEQ_STMT, CreateSeqStmt, ddl_create_sequence, "CREATE SEQUENCE", NULL, 0) \
@@ -144,7 +146,6 @@ STATEMENTS(RUNNER)
 static const CommandDef commands[] = {
     /* These are not built: they answer 0A000 under their names. */
     {.tag = AST_ALTER_TYPE_STMT, .name = "ALTER TYPE", .flags = COMMAND_DEFINES},
-    {.tag = AST_CREATE_RANGE_STMT, .name = "CREATE TYPE", .flags = COMMAND_DEFINES},
     {.tag = AST_RULE_STMT, .name = "CREATE RULE", .flags = COMMAND_DEFINES},
     STATEMENTS(ROW)};
 

@@ -274,7 +274,7 @@ static LockTag tag_of(const Ddl *d, CatKind kind, Oid oid)
     case CAT_ROLE: return lock_tag_object(0, CLASS_ROLE, oid);
     case CAT_DATABASE: return lock_tag_object(0, CLASS_DATABASE, oid);
     case CAT_TYPE:
-        return lock_tag_object(d->v->database, CLASS_TYPE, type_is_enum_array(oid) ? type_element(oid) : oid);
+        return lock_tag_object(d->v->database, CLASS_TYPE, oid >= OID_ENUM_FIRST && type_element(oid) != 0 ? type_element(oid) : oid);
     }
     UNREACHABLE();
 }

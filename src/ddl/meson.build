@@ -31,6 +31,7 @@ ddl_sources = files(
   'ddl_view.c',
   'index/exclusion.c',
   'index/method.c',
+  'range_type.c',
   'maintain/analyze.c',
   'maintain/analyze_column.c',
   'maintain/maintain.c',

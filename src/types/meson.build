@@ -36,6 +36,7 @@ types_sources = files(
   'range/access.c',
   'range/algebra.c',
   'range/io.c',
+  'range/kinds.c',
   'range/order.c',
   'range/predicate.c',
   'range/text.c',

@@ -15,6 +15,9 @@
 
 const TypeOps *type_ops(Oid oid)
 {
+    if (oid >= OID_USER_RANGE_FIRST && range_kind(oid) != NULL) {
+        return type_is_range(oid) ? &RANGE_OPS : &MULTIRANGE_OPS;
+    }
     switch (oid) {
     case OID_BOX: return &BOX_OPS;
     case OID_POINT: return &POINT_OPS;

@@ -126,7 +126,16 @@ static const void *row_by_oid(const void *rows, uint32_t count, size_t bytes, Oi
          ? row_by_oid(table##_rows, table##_row_count, sizeof *table##_rows, oid)                                      \
          : row_by_oid(extension_of(oid)->list, extension_of(oid)->n_##list, sizeof *table##_rows, oid))
 
-/* What all enums have in common, and all their arrays. */
+/* What all of users' ranges have in common, and their multiranges. */
+#define RANGE_ROW(prefix, type_kind)                                                                                   \
+    {                                                                                                                  \
+        .name = (prefix), .phys = P_STR, .len = -1, .kind = (type_kind), .category = 'R', .align = 'i',                \
+        .storage = 'x', .delim = ',', .input = prefix "_in", .output = prefix "_out", .receive = prefix "_recv",       \
+        .send = prefix "_send", .modin = "-", .modout = "-", .subscript = "-"                                          \
+    }
+static const TypeRow range_row = RANGE_ROW("range", 'r'), multirange_row = RANGE_ROW("multirange", 'm');
+
+/* What all enums have in common, and the arrays of enums and of users' ranges. */
 static const TypeRow enum_row = {.name = "enum",
                                  .phys = P_STR,
                                  .len = 4,
@@ -162,7 +171,10 @@ static const TypeRow enum_array_row = {.name = "_enum",
 const TypeRow *type_by_oid(Oid oid)
 {
     if (oid >= OID_ENUM_FIRST) {
-        return type_is_enum(oid) ? &enum_row : &enum_array_row;
+        return type_is_enum(oid)    ? &enum_row
+               : oid % 2 == 1       ? &enum_array_row
+               : type_is_range(oid) ? &range_row
+                                    : &multirange_row;
     }
     return ROW_BY_OID(type, types, oid);
 }
@@ -582,7 +594,7 @@ ValueType value_type_of(Oid oid)
 Oid type_array(Oid element)
 {
     if (element >= OID_ENUM_FIRST) {
-        return type_is_enum(element) ? element + 1 : 0;
+        return element % 2 == 0 ? element + 1 : 0;
     }
     const TypeRow *row = type_by_oid(element);
     return row != NULL ? row->array : 0;
@@ -599,7 +611,7 @@ ValueType type_of_elements(const ValueType *array, Oid element)
 Oid type_element(Oid oid)
 {
     if (oid >= OID_ENUM_FIRST) {
-        return type_is_enum_array(oid) ? oid - 1 : 0;
+        return oid % 2 == 1 ? oid - 1 : 0;
     }
     const TypeRow *row = type_by_oid(oid);
     bool is_array = row != NULL && row->elem != 0 && strcmp(row->subscript, "array_subscript_handler") == 0;

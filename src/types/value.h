@@ -164,13 +164,15 @@ enum { OID_FIRST_NORMAL = 16384 }; /* objects of users start here */
  * the next one. Nothing else gets an OID from there on (catalog_new_oid). What a value is: types/enum.h.
  */
 enum { OID_ENUM_FIRST = 1 << 30 };
+/* The first of these OIDs, which no enum gets, are those of users' range types and their arrays, in the same way (range/kinds.c). */
+enum { OID_USER_RANGE_FIRST = OID_ENUM_FIRST, OID_USER_RANGE_END = OID_ENUM_FIRST + 2 * OID_FIRST_NORMAL };
 static inline bool type_is_enum(Oid oid)
 {
-    return oid >= OID_ENUM_FIRST && (oid & 1) == 0;
+    return oid >= OID_USER_RANGE_END && (oid & 1) == 0;
 }
 static inline bool type_is_enum_array(Oid oid)
 {
-    return oid >= OID_ENUM_FIRST && (oid & 1) == 1;
+    return oid >= OID_USER_RANGE_END && (oid & 1) == 1;
 }
 
 /* OIDs of the types that code names. All of them stand in the type table (registry.h). */

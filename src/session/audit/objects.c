@@ -96,6 +96,7 @@ static void put_objects(StrBuf *out, AstNode *tree)
     case AST_ALTER_DATABASE_SET_STMT: put_name(out, ((AstAlterDatabaseSetStmt *)tree)->name); break;
     case AST_DROP_DATABASE_STMT: put_name(out, ((AstDropDatabaseStmt *)tree)->name); break;
     case AST_ALTER_SYSTEM_STMT: put_name(out, ((AstAlterSystemStmt *)tree)->set->name); break;
+    case AST_CREATE_RANGE_STMT: put_names(out, ((AstCreateRangeStmt *)tree)->name); break;
     case AST_CREATE_ENUM_STMT: put_names(out, ((AstCreateEnumStmt *)tree)->name); break;
     case AST_ALTER_ENUM_STMT: put_names(out, ((AstAlterEnumStmt *)tree)->name); break;
     case AST_CREATE_DOMAIN_STMT: put_names(out, ((AstCreateDomainStmt *)tree)->name); break;

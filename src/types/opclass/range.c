@@ -33,6 +33,37 @@ static uint64_t coordinate_of_number(const Num *x)
     return x->kind == NUM_NEG ? middle - distance : middle + distance;
 }
 
+/* In seconds, with the 30-day months that intervals are ordered by. */
+static uint64_t coordinate_of_interval(const Interval *interval)
+{
+    enum { MONTH_DAYS = 30, DAY_SECONDS = 86400, SECOND_US = 1000000 };
+    const Int128 days = (Int128)interval->months * MONTH_DAYS + interval->days;
+    const int64_t seconds = (int64_t)((days * DAY_SECONDS * SECOND_US + interval->time_us) / SECOND_US);
+    return (uint64_t)seconds ^ UINT64_C(1) << 63;
+}
+
+/* The first eight bytes of the value's key. */
+static Status coordinate_of_key(FnCtx *fx, Oid subtype, const void *value, uint64_t *out)
+{
+    const ValueType type = value_type_of(subtype);
+    const uint64_t padding = 0;
+    StrBuf key;
+    strbuf_init(&key, fx->cx->budget);
+    type_key(&type, value, &key);
+    strbuf_append(&key, &padding, sizeof padding);
+    const bool failed = key.failed;
+    *out = failed ? 0 : load_be64(key.p);
+    strbuf_done(&key);
+    return failed ? ctx_nomem(fx->cx, sizeof padding) : ST_OK;
+}
+
+typedef union BoundValue {
+    float f32;
+    double f64;
+    Interval interval;
+    StrView view;
+} BoundValue;
+
 static Status coordinate_of_bound(FnCtx *fx, const RangeKind *kind, const RangeBound *bound, uint64_t *out)
 {
     if (bound->infinite) {
@@ -43,9 +74,17 @@ static Status coordinate_of_bound(FnCtx *fx, const RangeKind *kind, const RangeB
         *out = (uint64_t)bound->integer ^ UINT64_C(1) << 63;
         return ST_OK;
     }
+    BoundValue value;
     Num number;
-    const StrView view = strview_make(bound->numeric.p, (uint32_t)bound->numeric.len);
-    TRY(num_from_view(fx->cx, fx->arena, &view, &number));
+    range_bound_value(kind, bound, &value);
+    switch (kind->subtype) {
+    case OID_FLOAT4: *out = coordinate_of_double((double)value.f32); return ST_OK;
+    case OID_FLOAT8: *out = coordinate_of_double(value.f64); return ST_OK;
+    case OID_INTERVAL: *out = coordinate_of_interval(&value.interval); return ST_OK;
+    case OID_NUMERIC: break;
+    default: return coordinate_of_key(fx, kind->subtype, &value, out);
+    }
+    TRY(num_from_view(fx->cx, fx->arena, &value.view, &number));
     *out = coordinate_of_number(&number);
     return ST_OK;
 }

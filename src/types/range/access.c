@@ -75,7 +75,7 @@ static Status construct_multirange(FnCtx *fx, const Vector *const *args, uint32_
     RangeList list;
     Status st = ST_OK;
     range_list_init(&list, fx->cx, range_kind(fx->call->result.oid));
-    if (fx->call->nargs > 0 && fx->call->args[0].oid == list.kind->range) {
+    if (fx->call->nargs > 0 && type_is_range(fx->call->args[0].oid)) {
         const RangeSet set = range_argument(fx, 0, vec_at(args[0], row));
         st = range_list_add_set(&list, &set);
     } else if (fx->call->nargs > 0) {
@@ -105,9 +105,9 @@ static Status give_bounds(FnCtx *fx, const Vector *arg, const uint16_t *sel, uin
         const RangeBound *bound = is_upper ? &hull.upper : &hull.lower;
         if (hull.empty || bound->infinite) {
             vec_set_null(out, row);
-        } else if (kind->bound_bytes != 0) {
+        } else if (kind->bound_bytes != 0 || kind->fixed_bytes != 0) {
             range_bound_value(kind, bound, vec_at(out, row));
-        } else if (!heap_str(&out->heap, bound->numeric.p, bound->numeric.len, vec_at(out, row))) {
+        } else if (!heap_str(&out->heap, bound->bytes.p, bound->bytes.len, vec_at(out, row))) {
             NOMEM(); /* The copy aligns the limbs. */
         }
     }

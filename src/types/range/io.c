@@ -18,7 +18,7 @@ Status range_bound_read(FnCtx *fx, const RangeKind *kind, TypeInFn *read, Str in
         return ST_OK;
     }
     const ValueType subtype = value_type_of(kind->subtype);
-    StrView fixed; /* room for an integer; a numeric may lie inside its view, which must then outlive this call */
+    StrView fixed; /* room for an integer; other bounds may point to the value, which must then outlive this call */
     StrView *value = kind->bound_bytes != 0 ? &fixed : ARENA_NEW(scratch, StrView);
     if (value == NULL) {
         return ctx_nomem(fx->cx, sizeof *value);
@@ -34,19 +34,19 @@ Status range_bound_write(FnCtx *fx, const RangeKind *kind, TypeOutFn *write, con
 {
     const ValueType subtype = value_type_of(kind->subtype);
     const size_t start = sb->len;
-    StrView value;
+    StrView value VALUE_ALIGNED;
     char *aligned = NULL;
     range_bound_value(kind, bound, &value);
-    if (bound->numeric.len > STRVIEW_INLINE) {
-        aligned = mem_alloc(fx->cx->budget, bound->numeric.len);
+    if (kind->subtype == OID_NUMERIC && bound->bytes.len > STRVIEW_INLINE) {
+        aligned = mem_alloc(fx->cx->budget, bound->bytes.len);
         if (aligned == NULL) {
-            return ctx_nomem(fx->cx, bound->numeric.len);
+            return ctx_nomem(fx->cx, bound->bytes.len);
         }
-        value.ptr = memcpy(aligned, bound->numeric.p, bound->numeric.len);
+        value.ptr = memcpy(aligned, bound->bytes.p, bound->bytes.len);
     }
     const Status st = write(fx, &subtype, &value, sb);
     if (aligned != NULL) {
-        mem_free(fx->cx->budget, aligned, bound->numeric.len);
+        mem_free(fx->cx->budget, aligned, bound->bytes.len);
     }
     return st == ST_OK ? ctx_work(fx->cx, sb->len - start) : st;
 }

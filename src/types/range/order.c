@@ -31,8 +31,16 @@ static uint64_t hash_bound(const RangeKind *kind, const RangeBound *bound)
     if (bound->infinite || kind->bound_bytes != 0) {
         return (uint64_t)bound->integer;
     }
-    const size_t len = bound->numeric.len < STACK_NUMERIC_BYTES ? bound->numeric.len : STACK_NUMERIC_BYTES;
-    const StrView leading = strview_make(bound->numeric.p, (uint32_t)len);
+    if (kind->subtype != OID_NUMERIC) {
+        const ValueType subtype = value_type_of(kind->subtype);
+        uint64_t value[2] VALUE_ALIGNED, hash = 0;
+        range_bound_value(kind, bound, value);
+        type_hash(&subtype, &(Vector){.phys = subtype.phys, .kind = VEC_FLAT, .capacity = 1, .data = value}, NULL, 1,
+                  false, &hash);
+        return hash;
+    }
+    const size_t len = bound->bytes.len < STACK_NUMERIC_BYTES ? bound->bytes.len : STACK_NUMERIC_BYTES;
+    const StrView leading = strview_make(bound->bytes.p, (uint32_t)len);
     uint32_t limbs[STACK_LIMBS];
     Num number;
     num_peek(&leading, &number, limbs, STACK_LIMBS);
@@ -56,20 +64,20 @@ static void key_of_value(const RangeKind *kind, const RangeBound *bound, StrBuf 
 {
     const ValueType subtype = value_type_of(kind->subtype);
     uint64_t value[2] VALUE_ALIGNED;
-    if (bound->numeric.len <= STACK_NUMERIC_BYTES) {
+    if (bound->bytes.len <= STACK_NUMERIC_BYTES) {
         range_bound_value(kind, bound, value);
         type_key(&subtype, value, out);
         return;
     }
-    char *aligned = mem_alloc(out->budget, bound->numeric.len);
+    char *aligned = mem_alloc(out->budget, bound->bytes.len);
     if (aligned == NULL) {
         out->failed = true;
         return;
     }
-    memcpy(aligned, bound->numeric.p, bound->numeric.len);
-    store_view(value, aligned, (uint32_t)bound->numeric.len);
+    memcpy(aligned, bound->bytes.p, bound->bytes.len);
+    store_view(value, aligned, (uint32_t)bound->bytes.len);
     type_key(&subtype, value, out);
-    mem_free(out->budget, aligned, bound->numeric.len);
+    mem_free(out->budget, aligned, bound->bytes.len);
 }
 
 /*

@@ -1,5 +1,5 @@
 /*
- * types/range/range.h: the six built-in range types and their multiranges.
+ * types/range/range.h: range types, the six built-in ones and those of users, and their multiranges.
  *
  * Key idea: a value of either type is read as a RangeSet, an ascending list of ranges that are not empty. A range is
  * a set of at most one, so order, hash, key and every predicate are written once for all pairs of operands.
@@ -9,18 +9,18 @@
  *   range       u8   flags (RANGE_EMPTY and so on; the bits of PostgreSQL's binary form)
  *                    the lower bound, unless the range is empty or has none
  *                    the upper bound, likewise
- *   bound            i32 (integer, date), i64 (bigint, timestamps), or a u32 length and a numeric in variable form
+ *   bound            i32 (integer, date), i64 (bigint, time, timestamps), or a u32 length and the bytes of any other value
  *   multirange  u32  number of ranges
  *               u32  for each range the offset of its end, counted from the first range
  *                    the ranges
  *
  * Invariants
  *  G1  A range that holds no value is the byte RANGE_EMPTY. A missing bound is not inclusive. range_make.
- *  G2  A range of integers or dates includes its lower bound and excludes its upper bound, except where the bound is
+ *  G2  A built-in range of integers or dates includes its lower bound and excludes its upper bound, except where the bound is
  *      an infinite date. range_make.
  *  G3  The ranges of a multirange are not empty, ascend, and neither overlap nor touch. range_list_store.
  *
- * So equal values have equal bytes, except for the display scales of numeric bounds.
+ * So equal values have equal bytes, if equal bounds have.
  */
 #ifndef RDB_TYPES_RANGE_RANGE_H
 #define RDB_TYPES_RANGE_RANGE_H
@@ -45,25 +45,31 @@ enum {
     OID_ANYCOMPATIBLERANGE = 5080,
 };
 
-/* A range type with its multirange type and the type of its bounds. */
+/* The bounds of a range type. */
 typedef struct RangeKind {
-    Oid range, multirange, subtype;
-    uint8_t bound_bytes; /* 0 = numeric */
+    Oid subtype;
+    uint8_t bound_bytes; /* of a bound that is a signed integer; 0 = it is stored with its length */
+    uint8_t fixed_bytes; /* of the latter: the width of the subtype; 0 = it is a P_STR */
     bool discrete;
 } RangeKind;
 
-const RangeKind *range_kind(Oid type); /* of a range or multirange type; NULL for any other */
+/* These three take a range or a multirange type, and give NULL or 0 for any other. */
+const RangeKind *range_kind(Oid type);
+Oid range_type_of(Oid type);
+Oid multirange_type_of(Oid type);
+
+/* The OID of a user's range type; 0 if there are no ranges of the subtype. */
+enum { USER_RANGES_MAX = 512 }; /* of one subtype */
+Oid user_range_type(Oid subtype, uint32_t number);
 
 static inline bool type_is_range(Oid type)
 {
-    const RangeKind *kind = range_kind(type);
-    return kind != NULL && kind->range == type;
+    return type != 0 && range_type_of(type) == type;
 }
 
 static inline bool type_is_multirange(Oid type)
 {
-    const RangeKind *kind = range_kind(type);
-    return kind != NULL && kind->multirange == type;
+    return type != 0 && multirange_type_of(type) == type;
 }
 
 extern const TypeOps RANGE_OPS, MULTIRANGE_OPS;

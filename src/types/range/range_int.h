@@ -15,8 +15,8 @@ enum {
 };
 
 typedef struct RangeBound {
-    int64_t integer; /* the value, of every subtype but numeric */
-    Str numeric;     /* not owned: the view that the bound was read from must outlive it */
+    int64_t integer; /* the value, where the kind has bound_bytes */
+    Str bytes;       /* of any other; not owned: the value that the bound was read from must outlive it */
     bool is_upper;
     bool inclusive;
     bool infinite; /* there is no bound; an infinite date or number is an ordinary value */
@@ -31,7 +31,7 @@ typedef struct Range {
 
 /* An inclusive bound at a physical value of the subtype, or an infinite one for NULL. */
 RangeBound range_bound_at(const RangeKind *kind, const void *value, bool is_upper);
-/* The physical value of a finite bound. A long numeric points into the range. */
+/* The physical value of a finite bound. A long string points into the range. */
 void range_bound_value(const RangeKind *kind, const RangeBound *bound, void *out_value);
 /* Orders any two bounds by where they cut the line of values: -1, 0, 1. */
 int range_bound_compare(const RangeKind *kind, const RangeBound *a, const RangeBound *b);
@@ -62,7 +62,7 @@ Range range_set_hull(const RangeSet *set); /* the smallest range that contains t
 
 /* ---- making multiranges: value.c ---- */
 
-/* Ranges in any order. Their numeric bounds must stay where they are until the list is stored. */
+/* Ranges in any order. The bytes of their bounds must stay where they are until the list is stored. */
 typedef struct RangeList {
     Ctx *cx;
     const RangeKind *kind;
@@ -84,7 +84,7 @@ STATUS range_set_intersect(Ctx *cx, const RangeSet *a, const RangeSet *b, Arena 
 
 /* ---- input and output: io.c, text.c ---- */
 
-/* Gives a finite bound its value, through type_in or type_recv. A numeric is put on `scratch`. */
+/* Gives a finite bound its value, through type_in or type_recv. Its bytes are put on `scratch`. */
 STATUS range_bound_read(FnCtx *fx, const RangeKind *kind, TypeInFn *read, Str input, Arena *scratch, RangeBound *bound);
 /* Appends the value of a finite bound, through type_out or type_send. */
 STATUS range_bound_write(FnCtx *fx, const RangeKind *kind, TypeOutFn *write, const RangeBound *bound, StrBuf *sb);

@@ -9,25 +9,6 @@
 
 enum { WORD = sizeof(uint32_t) }; /* a count, offset or length in a stored form */
 
-static const RangeKind KINDS[] = {
-    {OID_INT4RANGE, OID_INT4MULTIRANGE, OID_INT4, sizeof(int32_t), true},
-    {OID_INT8RANGE, OID_INT8MULTIRANGE, OID_INT8, sizeof(int64_t), true},
-    {OID_NUMRANGE, OID_NUMMULTIRANGE, OID_NUMERIC, 0, false},
-    {OID_DATERANGE, OID_DATEMULTIRANGE, OID_DATE, sizeof(int32_t), true},
-    {OID_TSRANGE, OID_TSMULTIRANGE, OID_TIMESTAMP, sizeof(int64_t), false},
-    {OID_TSTZRANGE, OID_TSTZMULTIRANGE, OID_TIMESTAMPTZ, sizeof(int64_t), false},
-};
-
-const RangeKind *range_kind(Oid type)
-{
-    for (size_t i = 0; i < ARRAY_LEN(KINDS); i++) {
-        if (KINDS[i].range == type || KINDS[i].multirange == type) {
-            return &KINDS[i];
-        }
-    }
-    return NULL;
-}
-
 /* ---- bounds ---- */
 
 static int64_t load_integer(const RangeKind *kind, const void *p)
@@ -39,7 +20,7 @@ RangeBound range_bound_at(const RangeKind *kind, const void *value, bool is_uppe
 {
     RangeBound bound = {.is_upper = is_upper, .inclusive = value != NULL, .infinite = value == NULL};
     if (value != NULL && kind->bound_bytes == 0) {
-        bound.numeric = strview_str(value);
+        bound.bytes = kind->fixed_bytes != 0 ? (Str){value, kind->fixed_bytes} : strview_str(value);
     } else if (value != NULL) {
         bound.integer = load_integer(kind, value);
     }
@@ -49,8 +30,10 @@ RangeBound range_bound_at(const RangeKind *kind, const void *value, bool is_uppe
 void range_bound_value(const RangeKind *kind, const RangeBound *bound, void *out_value)
 {
     ASSERT(!bound->infinite);
-    if (kind->bound_bytes == 0) {
-        store_view(out_value, bound->numeric.p, (uint32_t)bound->numeric.len);
+    if (kind->fixed_bytes != 0) {
+        memcpy(out_value, bound->bytes.p, kind->fixed_bytes);
+    } else if (kind->bound_bytes == 0) {
+        store_view(out_value, bound->bytes.p, (uint32_t)bound->bytes.len);
     } else {
         memcpy(out_value, &bound->integer, kind->bound_bytes);
     }
@@ -83,10 +66,14 @@ static int compare_values(const RangeKind *kind, const RangeBound *a, const Rang
     if (kind->bound_bytes != 0) {
         return three_way(a->integer, b->integer);
     }
-    StrView x, y;
+    StrView x VALUE_ALIGNED, y VALUE_ALIGNED;
     range_bound_value(kind, a, &x);
     range_bound_value(kind, b, &y);
-    return three_way(num_view_cmp(&x, &y), 0);
+    if (kind->subtype == OID_NUMERIC) {
+        return three_way(num_view_cmp(&x, &y), 0);
+    }
+    const ValueType subtype = value_type_of(kind->subtype);
+    return three_way(type_cmp(&subtype, &x, &y), 0);
 }
 
 int range_bound_compare(const RangeKind *kind, const RangeBound *a, const RangeBound *b)
@@ -166,8 +153,8 @@ static const char *read_bound(const RangeKind *kind, const char *p, RangeBound *
         bound->integer = load_integer(kind, p);
         return p + kind->bound_bytes;
     }
-    bound->numeric = (Str){p + WORD, load_u32(p)};
-    return p + WORD + bound->numeric.len;
+    bound->bytes = (Str){p + WORD, load_u32(p)};
+    return p + WORD + bound->bytes.len;
 }
 
 Range range_of_flags(uint8_t flags)
@@ -195,7 +182,7 @@ static size_t bound_bytes(const RangeKind *kind, const RangeBound *bound)
     if (bound->infinite) {
         return 0;
     }
-    return kind->bound_bytes != 0 ? kind->bound_bytes : WORD + bound->numeric.len;
+    return kind->bound_bytes != 0 ? kind->bound_bytes : WORD + bound->bytes.len;
 }
 
 static size_t range_bytes(const RangeKind *kind, const Range *range)
@@ -208,8 +195,8 @@ static char *write_bound(const RangeKind *kind, const RangeBound *bound, char *p
     if (!bound->infinite && kind->bound_bytes != 0) {
         range_bound_value(kind, bound, p);
     } else if (!bound->infinite) {
-        store_u32(p, (uint32_t)bound->numeric.len);
-        memcpy(p + WORD, bound->numeric.p, bound->numeric.len);
+        store_u32(p, (uint32_t)bound->bytes.len);
+        memcpy(p + WORD, bound->bytes.p, bound->bytes.len);
     }
     return p + bound_bytes(kind, bound);
 }
@@ -240,7 +227,7 @@ RangeSet range_set(Oid type, Str stored)
 {
     const RangeKind *kind = range_kind(type);
     ASSERT(kind != NULL && stored.len > 0);
-    if (type == kind->range) {
+    if (type_is_range(type)) {
         return (RangeSet){.kind = kind, .count = stored.p[0] == RANGE_EMPTY ? 0 : 1, .ranges = stored};
     }
     const uint32_t count = load_u32(stored.p);
