@@ -139,7 +139,7 @@ static double function_rows(const Planner *p, const PhysicalFunction *f)
 {
     const Expr *const *args = f->call->args;
     double first, last;
-    if (f->call->nargs == 1 && strcmp(f->fn.fn->name, "unnest") == 0) {
+    if (f->call->nargs == 1 && strcmp(f->fn.fn->name, "unnest") == 0 && type_element(args[0]->type.oid) != 0) {
         return facts_length(p, args[0]);
     }
     if (f->call->nargs == 2 && strcmp(f->fn.fn->name, "generate_series") == 0 && cost_integer(args[0], &first) &&
