@@ -3,6 +3,7 @@
  */
 #include "catalog/catalog_int.h"
 #include "catalog/collation.h"
+#include "types/range/range.h"
 
 enum { OID_TYPE_CLASS = 1247, OID_CLASS_CLASS = 1259, OID_NAMESPACE_CLASS = 2615 };
 
@@ -124,7 +125,10 @@ STATUS catalog_drop_type(Ctx *cx, CatView *v, Oid type)
 {
     Status st = type_is_enum(type) ? enum_drop_labels(cx, v, type) : ST_OK;
     const HeapValue key = cat_oid(type);
-    st = st == ST_OK ? delete_where(cx, v, pg_range_rngtypid_index, &key, 1) : st;
+    if (st == ST_OK && type_is_range(type)) {
+        st = delete_where(cx, v, pg_range_rngtypid_index, &key, 1);
+        st = st == ST_OK ? type_drop(cx, v, multirange_type_of(type)) : st;
+    }
     return st == ST_OK ? type_drop(cx, v, type) : st;
 }
 

@@ -8,6 +8,7 @@
 #include "expr/fold.h"
 #include "parse/parse.h"
 #include "ddl/ddl_int.h"
+#include "ddl/index/index.h"
 #include "ddl/trigger/table_part.h"
 #include "ddl/partition/hierarchy.h"
 
@@ -308,6 +309,12 @@ static Status drop_not_null(Alter *a, const CatRelation *rel, const CatColumn *c
 
 static Status change_column(Alter *a, const CatRelation *rel, const AstAlterTableCmd *cmd)
 {
+    if (rel->index_of != 0) {
+        return ddl_set_key_statistics(a->d, rel, cmd);
+    }
+    if (cmd->name.p == NULL) {
+        return ddl_fail(a->d, -1, ST_FEATURE_NOT_SUPPORTED, "cannot refer to non-index column by number");
+    }
     const CatColumn *c = ddl_column(rel, cmd->name);
     if (c == NULL) {
         return no_column(a, rel, cmd->name, cmd->kind == AST_ALTER_DROP_COLUMN && cmd->missing_ok);
@@ -535,7 +542,7 @@ static bool index_takes(const AstNode *n)
 {
     const AstAlterTableCmd *cmd = AST_CAST(n, AlterTableCmd, ALTER_TABLE_CMD);
     return cmd->kind == AST_ALTER_SET_REL_OPTIONS || cmd->kind == AST_ALTER_RESET_REL_OPTIONS ||
-           cmd->kind == AST_ALTER_SET_TABLE_SPACE;
+           cmd->kind == AST_ALTER_SET_TABLE_SPACE || cmd->kind == AST_ALTER_SET_STATISTICS;
 }
 
 STATUS ddl_open_or_skip(Ddl *d, const AstRangeVar *rv, bool missing_ok, LockMode mode, const CatRelation **out_rel)

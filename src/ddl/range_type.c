@@ -181,10 +181,8 @@ static Status add_cast(Ddl *d, Oid range, Oid function)
 static Status add_functions(Ddl *d, const AstNames *name, const AstNames *multirange_name, Oid range, Oid subtype)
 {
     const Constructor constructors[] = {
-        {"range_constructor2", {subtype, subtype}, 2, 0},
-        {"range_constructor3", {subtype, subtype, OID_TEXT}, 3, 0},
-        {"multirange_constructor0", {0}, 0, 0},
-        {"multirange_constructor2", {type_array(range)}, 1, range},
+        {"range_constructor2", {subtype, subtype}, 2, 0}, {"range_constructor3", {subtype, subtype, OID_TEXT}, 3, 0},
+        {"multirange_constructor0", {0}, 0, 0},           {"multirange_constructor2", {type_array(range)}, 1, range},
         {"multirange_constructor1", {range}, 1, 0}, /* last: it is the cast */
     };
     Oid function = 0;

@@ -16,6 +16,9 @@ STATUS ddl_key_class(Ddl *d, const IndexMethod *method, const AstIndexElem *key,
 /* Checks and stores the options of the operator classes of a new index. */
 STATUS ddl_set_class_options(Ddl *d, Oid table, Oid index, const AstList *keys);
 
+/* ALTER INDEX ... ALTER COLUMN ... SET STATISTICS. The target is kept and dumped; ANALYZE looks at no expression. */
+STATUS ddl_set_key_statistics(Ddl *d, const CatRelation *index, const AstAlterTableCmd *cmd);
+
 /* ---- ddl_options.c ---- */
 
 /* For a key of an index; `kind` names the options that its operator class has. */

@@ -1,5 +1,5 @@
 /*
- * ddl/index/method.c: the method and the operator classes that an index definition names.
+ * ddl/index/method.c: the method and the operator classes that an index definition names, and what tunes its keys.
  */
 #include "catalog/index_state.h"
 #include "ddl/index/index.h"
@@ -123,4 +123,34 @@ Status ddl_set_class_options(Ddl *d, Oid table, Oid index, const AstList *keys)
                 : ddl_fail(d, -1, ST_INVALID_PARAMETER_VALUE, "operator class %s has no options", opclass.name));
     }
     return ST_OK;
+}
+
+/* ---- statistics targets ---- */
+
+Status ddl_set_key_statistics(Ddl *d, const CatRelation *index, const AstAlterTableCmd *cmd)
+{
+    const CatRelation *table = NULL;
+    const bool is_numbered = cmd->number > 0 && cmd->number <= index->n_columns;
+    const CatColumn *c = cmd->name.p != NULL ? ddl_column(index, cmd->name)
+                         : is_numbered       ? &index->columns[cmd->number - 1]
+                                             : NULL;
+    if (c == NULL) {
+        return cmd->name.p != NULL
+                   ? ddl_fail(d, -1, ST_UNDEFINED_COLUMN, "column \"%s\" of relation \"%s\" does not exist",
+                              cmd->name.p, index->name)
+                   : ddl_fail(d, -1, ST_UNDEFINED_COLUMN, "column number %d of relation \"%s\" does not exist",
+                              cmd->number, index->name);
+    }
+    TRY(ddl_again(d, index->index_of, &table));
+    const CatIndex *x = catalog_index_of(table, index->oid);
+    if (x == NULL || x->columns[c->attnum - 1].attnum == 0) {
+        return ddl_tune_column(d, index, c, cmd);
+    }
+    const bool is_included = c->attnum > x->n_keys;
+    Status st = ddl_fail(d, -1, ST_FEATURE_NOT_SUPPORTED, "cannot alter statistics on %s column \"%s\" of index \"%s\"",
+                         is_included ? "included" : "non-expression", c->name, index->name);
+    if (!is_included) {
+        err_hint(d->cx->err, "Alter statistics on table column instead.");
+    }
+    return st;
 }

@@ -39,7 +39,7 @@ static const RangeKind USER_KINDS[KINDS_MAX] = {
     {OID_INET, .bound_bytes = 0},
     {OID_UUID, .fixed_bytes = sizeof(Uuid)},
 };
-STATIC_ASSERT(USER_RANGES_MAX * KINDS_MAX << KIND_SHIFT == OID_USER_RANGE_END - OID_USER_RANGE_FIRST,
+STATIC_ASSERT(USER_RANGES_MAX *KINDS_MAX << KIND_SHIFT == OID_USER_RANGE_END - OID_USER_RANGE_FIRST,
               "the OIDs fill their block");
 
 static bool is_users(Oid type)
