@@ -54,7 +54,8 @@ each() {
     [ $# -eq 0 ] || "${command[@]}" "$@" || failed=1
 }
 
-c_flags=(-std=gnu17 -D_GNU_SOURCE '-DRDB_VERSION="0"' -Isrc -Iinclude -Itests -isystem /usr/share/include)
+c_flags=(-std=gnu17 -D_GNU_SOURCE '-DRDB_VERSION="0"' -Isrc -Iinclude -Itests -isystem /usr/share/include
+    -isystem /usr/include/libxml2)
 
 # The sources of gRPC, text search and unaccent include headers that the build generates.
 generated=$(mktemp -d)

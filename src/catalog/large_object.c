@@ -24,6 +24,12 @@ static LargeObject *slot(CatView *v, int32_t i)
 
 /* ---- rows ---- */
 
+static void read_by(CatView *v, TxnView view)
+{
+    const TxnView left = txn_view_swap(v->txn, view);
+    (void)left;
+}
+
 /* Rows of the object's index, by its view if it has one. Own changes are always seen. Backward if `last` > 0. */
 static Status find(Ctx *cx, CatView *v, const LargeObject *o, CatIndexNo index, int32_t page, uint32_t last,
                    CatRowSet *out_rows)
@@ -32,13 +38,12 @@ static Status find(Ctx *cx, CatView *v, const LargeObject *o, CatIndexNo index, 
     const TxnFresh fresh = txn_fresh_begin(v->txn);
     const TxnView now = txn_view_swap(v->txn, o->view);
     const TxnView by = {o->has_view ? o->view.snapshot : now.snapshot, now.command};
-    TxnView left = txn_view_swap(v->txn, by);
+    read_by(v, by);
     v->fresh++;
     const Status st = last > 0 ? cat_find_last(cx, v, index, key, ARRAY_LEN(key), last, out_rows)
                                : cat_find(cx, v, index, key, cat_index_defs[index].n_keys, out_rows);
     v->fresh--;
-    left = txn_view_swap(v->txn, now);
-    (void)left;
+    read_by(v, now);
     txn_fresh_end(v->txn, fresh);
     return st;
 }
@@ -72,7 +77,7 @@ static Status read_page(Ctx *cx, CatView *v, const LargeObject *o, int32_t page,
 /* Puts `bytes` at `at` of a page. With `cut` the page ends after them. */
 static Status change_page(Ctx *cx, CatView *v, Oid oid, int32_t page, size_t at, Str bytes, bool cut)
 {
-    char data[LARGE_PAGE_BYTES];
+    char data[LARGE_PAGE_BYTES] = {0};
     size_t len = 0;
     CatRow row;
     const ArenaMark mark = arena_mark(cx->arena);

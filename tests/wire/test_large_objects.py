@@ -80,4 +80,5 @@ def a_snapshot_lists_who_was_running() -> None:
 
 
 with server.Server(sys.argv[1]) as s:
-    tap.run(a_reader_keeps_its_snapshot, libpq_imports_and_exports_and_a_dump_restores, a_snapshot_lists_who_was_running)
+    tap.run(a_reader_keeps_its_snapshot, libpq_imports_and_exports_and_a_dump_restores,
+            a_snapshot_lists_who_was_running)

@@ -38,11 +38,14 @@ def created(name: str, options: str) -> Connection:
 def a_new_directory_has_byte_order_and_unicode_case() -> None:
     expect(admin, "select current_setting('lc_collate'), datctype from pg_database where oid = 1", "C.UTF-8|C.UTF-8")
     expect(admin, SORTED, "Bob Zoe adam Émile")
-    expect(admin, "select 'Ä' ilike 'ä', upper('café'), lower('ÖL'), initcap('élan vital'), 'Ж' ~* '^ж$', 'é' ~ '\\w'",
+    expect(admin, "select 'Ä' ilike 'ä', upper('café'), lower('ÖL'), initcap('élan vital'), "
+           "'Ж' ~* '^ж$', 'é' ~ '\\w'",
            "t|CAFÉ|öl|Élan Vital|t|t")
-    expect(admin, "select lower('Ä'::name), lower('Ä' collate \"C\"), jsonb_path_match('\"Ä\"', '$ like_regex \"ä\" flag \"i\"')",
+    expect(admin, "select lower('Ä'::name), lower('Ä' collate \"C\"), "
+           "jsonb_path_match('\"Ä\"', '$ like_regex \"ä\" flag \"i\"')",
            "Ä|Ä|t")
-    expect(admin, "select to_tsvector('simple', 'École—Größe «Жанна»'), to_tsvector('french', '[\"Écoles\"]'::jsonb) @@ "
+    expect(admin, "select to_tsvector('simple', 'École—Größe «Жанна»'), "
+           "to_tsvector('french', '[\"Écoles\"]'::jsonb) @@ "
            "plainto_tsquery('french', 'ÉCOLE')", "'größe':2 'école':1 'жанна':3|t")
     admin.query("create table account (name text); create unique index on account (lower(name))")
     expect(admin, "insert into account values ('Émile'), ('émile')", "23505")
@@ -52,21 +55,24 @@ def a_new_directory_has_byte_order_and_unicode_case() -> None:
 
 
 def a_database_sorts_by_its_locale() -> None:
-    for name, options in (("libc", "locale 'en_US.UTF-8'"), ("icu", "template template0 locale_provider icu icu_locale 'en'")):
+    for name, options in (("libc", "locale 'en_US.UTF-8'"),
+                          ("icu", "template template0 locale_provider icu icu_locale 'en'")):
         c = created(name, options)
         expect(c, SORTED, "adam Bob Émile Zoe")
         expect(c, "select 'a' union select 'B' order by 1", "a\nB")
         expect(c, "select distinct * from (values ('B'), ('a')) v order by 1", "a\nB")
         expect(c, "select * from regexp_split_to_table('B a', ' ') order by 1", "a\nB")
         expect(c, "select 'a' < 'B', 'a'::name < 'B', 1::text || 'a' < '1B', greatest('a', 'B')", "t|f|t|B")
-        c.query(f"create table t (n varchar(9) primary key); insert into t select * from {NAMES}; set enable_seqscan = off")
+        c.query(f"create table t (n varchar(9) primary key); insert into t select * from {NAMES}")
+        c.query("set enable_seqscan = off")
         expect(c, "select n from t where n > 'b' order by n", "Bob\nÉmile\nZoe")
         expect(c, "select n from t where n like 'a%'", "adam")
         c.query("set enable_hashjoin = off; set enable_nestloop = off")
         expect(c, f"select count(*) from t join {NAMES} using (n)", "4")
         expect(c, f"select count(*) from t join (select n::name from {NAMES}) x on x.n = t.n", "4")
         c.close()
-    expect(admin, "select datcollate, daticulocale, datcollversion is not null from pg_database where datname in ('icu', 'libc') order by 1",
+    expect(admin, "select datcollate, daticulocale, datcollversion is not null from pg_database "
+           "where datname in ('icu', 'libc') order by 1",
            "C.UTF-8|en|t\nen_US.UTF-8||t")
     c = created("plain", "encoding 'unicode' lc_collate 'C' lc_ctype 'C'")
     expect(c, "select upper('é'), current_setting('lc_ctype')", "é|C")
@@ -74,10 +80,12 @@ def a_database_sorts_by_its_locale() -> None:
 
 
 def bad_locales_are_refused() -> None:
-    for options, state in (("locale 'xx_YY'", "42809"), ("locale 'de_DE.ISO-8859-1'", "42809"), ("icu_locale 'en'", "42P17"),
+    for options, state in (("locale 'xx_YY'", "42809"), ("locale 'de_DE.ISO-8859-1'", "42809"),
+                           ("icu_locale 'en'", "42P17"),
                            ("locale_provider icu", "22023"), ("template libc locale 'C'", "22023")):
         expect(admin, f"create database refused {options}", state)
-    done = subprocess.run([sys.argv[1], "serve", "--data", s.folder + "/other", "--locale", "nowhere"], capture_output=True,
+    done = subprocess.run([sys.argv[1], "serve", "--data", s.folder + "/other", "--locale", "nowhere"],
+                          capture_output=True,
                           text=True, timeout=60, check=False)
     assert done.returncode != 0 and "invalid locale name" in done.stderr, done.stderr
 
@@ -90,16 +98,19 @@ CONTENTS = """select count(*), sum(id), sum(length(body)), sum(added), count(*) 
 def a_copy_has_all_that_its_template_has() -> None:
     c = created("seed", "")
     c.query("""create type mood as enum ('ok', 'sad');
-        create table item (id serial primary key, gone int, name text collate "en-x-icu", body text, tags int[], mood mood);
+        create table item (id serial primary key, gone int, name text collate "en-x-icu",
+                           body text, tags int[], mood mood);
         insert into item (name, body, tags, mood)
-            select 'N' || i % 7, case when i % 500 = 0 then (select string_agg(md5(k::text), '') from generate_series(1, i) k) end,
+            select 'N' || i % 7,
+                   case when i % 500 = 0 then (select string_agg(md5(k::text), '') from generate_series(1, i) k) end,
                    array[i % 10, i % 3], 'ok' from generate_series(1, 2000) i;
         create index on item (lower(name)); create index on item using gin (tags);
         alter table item drop gone, add added int default 2;
         create table part (item int references item);
         create materialized view totals as select name, count(*) n from item group by 1;
         create view names as select name from item""")
-    c.query("delete from item where id % 11 = 0; update item set name = 'N3' where id % 13 = 0; analyze; set enable_seqscan = off")
+    c.query("delete from item where id % 11 = 0; update item set name = 'N3' where id % 13 = 0")
+    c.query("analyze; set enable_seqscan = off")
     contents = answer(c, CONTENTS)
     c.close()
     created("copy", "template seed").close()

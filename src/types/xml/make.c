@@ -189,9 +189,14 @@ static Status make_rows(Maker *make, FnCtx *fx, const Vector *const *args, const
     }                                                                                                                  \
     static Status name(FnCtx *fx, const void *const *args, StrBuf *out)
 
+static Str text_of(const void *value)
+{
+    return value != NULL ? strview_str(value) : STR_LIT("");
+}
+
 static void put_text(const void *value, StrBuf *out)
 {
-    const Str text = value != NULL ? strview_str(value) : STR_LIT("");
+    const Str text = text_of(value);
     strbuf_append(out, text.p, text.len);
 }
 
@@ -207,7 +212,7 @@ static bool contains(Str text, const char pair[2])
 
 MAKER(content)
 {
-    return put_value(fx, &fx->call->args[0], args[0], true, out);
+    return args[0] != NULL ? put_value(fx, &fx->call->args[0], args[0], true, out) : ST_END;
 }
 
 /* (attributes so far, name, value) */
@@ -264,7 +269,7 @@ MAKER(forest)
 
 MAKER(comment)
 {
-    const Str text = strview_str(args[0]);
+    const Str text = text_of(args[0]);
     if (contains(text, "--") || (text.len > 0 && text.p[text.len - 1] == '-')) {
         return err_set(fx->cx->err, ST_INVALID_XML_COMMENT, "invalid XML comment");
     }

@@ -44,7 +44,7 @@ void xml_put_name(Str identifier, bool fully, StrBuf *out);
 
 /* A parsed value. Its tree is charged to cx->budget by estimate. */
 typedef struct XmlTree {
-    struct _xmlDoc *doc;
+    void *doc; /* libxml2's xmlDoc */
     size_t charged;
 } XmlTree;
 
