@@ -134,6 +134,12 @@ static Status coerce_args(Binder *b, const CallArgs *call, Overload *o, const Ex
     return ST_OK;
 }
 
+/* pgjdbc sends the output parameters of {? = call f(?)} as arguments of type void, which PostgreSQL leaves out. */
+static bool is_void_parameter(const AstFuncCall *e, const AstNode *arg, const Expr *bound)
+{
+    return arg->tag == AST_PARAM_REF && bound->type.oid == OID_VOID && !e->within_group;
+}
+
 static Status gather(Binder *b, Scope *s, const AstFuncCall *e, CallArgs *call)
 {
     *call = (CallArgs){.variadic = e->variadic, .location = e->node.location};
@@ -144,20 +150,21 @@ static Status gather(Binder *b, Scope *s, const AstFuncCall *e, CallArgs *call)
     }
     for (uint32_t i = 0; i < e->args.count; i++) {
         AstNode *arg = e->args.items[i];
+        const uint32_t at = call->n;
         if (arg->tag == AST_NAMED_ARG) {
-            call->names[i] = ((AstNamedArg *)arg)->name.p;
-            for (uint32_t k = 0; k < i; k++) {
-                if (call->names[k] != NULL && strcmp(call->names[k], call->names[i]) == 0) {
+            call->names[at] = ((AstNamedArg *)arg)->name.p;
+            for (uint32_t k = 0; k < at; k++) {
+                if (call->names[k] != NULL && strcmp(call->names[k], call->names[at]) == 0) {
                     return bind_error(b, arg->location, ST_SYNTAX_ERROR, "argument name \"%s\" used more than once",
-                                      call->names[i]);
+                                      call->names[at]);
                 }
             }
             arg = ((AstNamedArg *)arg)->arg;
-        } else if (i > 0 && call->names[i - 1] != NULL) {
+        } else if (at > 0 && call->names[at - 1] != NULL) {
             return bind_error(b, arg->location, ST_SYNTAX_ERROR, "positional argument cannot follow named argument");
         }
-        TRY(bind_row_or_expr(b, s, arg, &call->args[i]));
-        call->n++;
+        TRY(bind_row_or_expr(b, s, arg, &call->args[at]));
+        call->n += !is_void_parameter(e, e->args.items[i], call->args[at]);
     }
     for (uint32_t i = 0; i < extra; i++) {
         TRY(bind_expr(b, s, ((AstSortBy *)e->order_by.items[i])->expr, &call->args[call->n++]));

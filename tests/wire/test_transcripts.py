@@ -43,8 +43,8 @@ class Messages:
     def query(self, sql):
         return b"Q", sql + b"\0"
 
-    def parse(self, sql, name=b""):
-        return b"P", name + b"\0" + sql + b"\0\0\0"
+    def parse(self, sql, name=b"", *types):
+        return b"P", name + b"\0" + sql + b"\0" + struct.pack(f"!h{len(types)}i", len(types), *map(int, types))
 
     def bind(self, statement=b"", portal=b"", form=b"text", *values):
         forms = struct.pack("!hh", 1, form == b"binary")
