@@ -567,6 +567,13 @@ Status session_submit(Session *s, const char *text, size_t len)
     return ST_OK;
 }
 
+Status session_submit_with(Session *s, const char *text, size_t len, SessionValue *values, uint32_t n_values)
+{
+    (void)values;
+    (void)n_values;
+    return session_submit(s, text, len);
+}
+
 Status session_next_statement(Session *s, Portal **out)
 {
     free_portal(s->simple);
