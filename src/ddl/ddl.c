@@ -6,6 +6,7 @@
 #include "catalog/role_rights.h"
 #include "parse/parse.h"
 #include "ddl/ddl_int.h"
+#include "session/in_use.h"
 
 /* ---- errors and texts ---- */
 
@@ -95,6 +96,11 @@ static Status hold(Ddl *d, CatRelation *rel, const CatRelation **out)
     if (h == NULL) {
         catalog_release(rel);
         return ctx_nomem(d->cx, sizeof *h);
+    }
+    const Status st = in_use_open(d->s, rel);
+    if (st != ST_OK) {
+        catalog_release(rel);
+        return st;
     }
     *h = (DdlHeld){rel, d->held};
     d->held = h;
@@ -467,6 +473,7 @@ Status ddl_end(Ddl *d, Status st)
     }
     for (DdlHeld *h = d->held; h != NULL; h = h->next) {
         catalog_release(h->rel);
+        in_use_close(d->s);
     }
     return st;
 }

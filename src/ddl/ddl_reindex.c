@@ -6,6 +6,7 @@
  */
 #include "catalog/index_state.h"
 #include "ddl/ddl_int.h"
+#include "session/in_use.h"
 
 typedef struct Reindex {
     Ddl *d;
@@ -45,6 +46,10 @@ static Status rebuild_exclusively(const Reindex *r, const CatRelation *table, Oi
     Ddl *d = r->d;
     const CatRelation *rel = NULL;
     TRY(ddl_open_oid(d, index, LOCK_ACCESS_EXCLUSIVE, &rel));
+    if (in_use_by_writer(d->s, table->oid)) { /* it would go on writing to the old tree */
+        return ddl_fail(d, -1, ST_OBJECT_IN_USE,
+                        "cannot REINDEX INDEX \"%s\" because it is being used by active queries in this session", rel->name);
+    }
     ddl_begin_progress(d, SYS_REINDEX, table->oid, index);
     TRY(catalog_reset_index(d->cx, d->v, index));
     TRY(catalog_set_index_state(d->cx, d->v, table->oid, index, CAT_INDEX_VALID));

@@ -49,6 +49,10 @@ struct Frame {
     FrameOptions options;
     bool restricted; /* functions must not change who we are and what names mean */
     bool defines;
+    bool confined;         /* see frame_confine */
+    size_t settings_mark;  /* of the frame that confines */
+    size_t n_defined;      /* its statements keep off the first so many of SessionPrivate.defined */
+    const Plan *plan;      /* that frame_execute runs */
     bool has_savepoint;
     Oid user;        /* current_user, whatever the settings say; 0 = they decide */
     bool in_routine; /* it, or one below it, runs a function, a procedure or a DO block */
@@ -68,6 +72,14 @@ struct Frame {
     Identity outer;
 };
 void frames_init(Session *s);
+/*
+ * The top frame runs an owner's code for another role. So nothing in it may leave behind what would later run with that
+ * role's rights: settings end with the frame, and deferred triggers, held cursors, prepared statements and temporary
+ * objects are refused.
+ */
+void frame_confine(Frame *f);
+/* 42501 in a confined frame: "cannot <action> within security-restricted operation". */
+STATUS frame_refuse_if_confined(Session *s, const char *action);
 /* Frees the frames that an internal error has left on the stack. */
 void frames_abandon(Session *s);
 /* The portal of the innermost statement that is running; NULL = none. */
@@ -670,6 +682,7 @@ typedef struct SessionPrivate {
     References references;
     Deferred deferred;
     Triggers triggers;
+    VEC(Oid) defined; /* the relations that running definitions have open (in_use.c) */
     Frame root_frame, *frame; /* `frame` is the top of the stack */
     TableChanges changes;
     SessionAudit audit;

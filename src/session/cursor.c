@@ -132,6 +132,10 @@ static Status fetch_any(Portal *p, const AstFetchStmt *stmt, Portal *to, uint64_
     int64_t last = (int64_t)exec_kept_count(p->kept), at = (int64_t)p->position, count = stmt->count;
     bool backward = stmt->direction == AST_FETCH_BACKWARD;
     int64_t first, n;
+    if (p->active) { /* a function in its own query asks */
+        return err_set(&p->session->error, ST_OBJECT_NOT_IN_PREREQUISITE_STATE, "portal \"%s\" cannot be run",
+                       p->named.name != NULL ? p->named.name : "");
+    }
     if (stmt->direction == AST_FETCH_ABSOLUTE || stmt->direction == AST_FETCH_RELATIVE) {
         int64_t target = stmt->direction == AST_FETCH_RELATIVE ? at + count : count < 0 ? last + 1 + count : count;
         at = target < 0 ? 0 : target > last ? last + 1 : target;

@@ -3,6 +3,7 @@
  */
 #include "os/thread.h"
 #include "session/core.h"
+#include "settings/undo.h"
 
 enum { FRAME_ARENA_BYTES = 4096 };
 
@@ -109,12 +110,36 @@ static void restore_view(Session *s, const Frame *f)
     s->own->live = f->outer_live;
 }
 
+/* ---- an owner's code, run for another role ---- */
+
+void frame_confine(Frame *f)
+{
+    f->confined = true;
+    f->settings_mark = settings_mark(f->session->settings);
+}
+
+Status frame_refuse_if_confined(Session *s, const char *action)
+{
+    return s->own->frame->confined
+               ? err_set(&s->error, ST_INSUFFICIENT_PRIVILEGE, "cannot %s within security-restricted operation", action)
+               : ST_OK;
+}
+
+static void end_confinement(Session *s, const Frame *f)
+{
+    if (f->confined && !f->parent->confined && settings_mark(s->settings) > f->settings_mark) {
+        settings_undo_to(s->settings, f->settings_mark);
+        facts_from_settings(s);
+    }
+}
+
 /* ---- the stack ---- */
 
 void frames_init(Session *s)
 {
     s->own->root_frame = (Frame){.session = s};
     s->own->frame = &s->own->root_frame;
+    s->own->defined.budget = &s->budget;
 }
 
 static void free_top(Session *s)
@@ -123,6 +148,7 @@ static void free_top(Session *s)
     if (runs_function(&f->options) && f->keeps_view) {
         restore_view(s, f);
     }
+    end_confinement(s, f);
     restore_identity(s, f);
     s->own->frame = f->parent;
     s->cx.arena = f->outer_arena;
@@ -136,6 +162,7 @@ void frames_abandon(Session *s)
         free_top(s);
         s->cx.arena = &s->own->scratch; /* the outer arena may have been on the stack that was left */
     }
+    s->own->defined.n = 0;
     for (Portal *p = s->own->all_portals; p != NULL; p = p->next) {
         p->active = p->pinned = false;
     }
@@ -154,6 +181,11 @@ static void inherit(Frame *f, const Frame *parent)
 {
     const FrameOptions *o = &f->options;
     f->user = parent->user;
+    f->confined = parent->confined;
+    f->n_defined = runs_function(o) ? f->session->own->defined.n : parent->n_defined;
+    if (o->refreshed != 0) {
+        frame_confine(f);
+    }
     f->written = UINT64_MAX;
     f->in_routine = parent->in_routine || runs_routine(o);
     f->tables = runs_routine(o) ? o->over : NULL;
@@ -325,7 +357,9 @@ Status frame_execute(Frame *f, Plan *p, const ExprParam *params, uint32_t n_para
     plan_env(p, &env);
     Status st = exec_start(&env, p->physical, &exec);
     if (st == ST_OK) {
+        f->plan = p;
         st = drain(exec, p->physical, sink, out_counts);
+        f->plan = NULL;
         exec_free(exec);
     }
     txn_fresh_end(s->txn, saved);

@@ -96,6 +96,22 @@ void statement_forget_plan(Session *s, Statement *st)
 
 /* ---- starting ---- */
 
+static Status admit_if_confined(Session *s, const AstNode *tree)
+{
+    switch (tree->tag) {
+    case AST_PREPARE_STMT: return frame_refuse_if_confined(s, "execute PREPARE");
+    case AST_DEALLOCATE_STMT: return frame_refuse_if_confined(s, "execute DEALLOCATE");
+    case AST_DISCARD_STMT: return frame_refuse_if_confined(s, "execute DISCARD");
+    case AST_LISTEN_STMT: return frame_refuse_if_confined(s, "execute LISTEN");
+    case AST_CLOSE_PORTAL_STMT: return frame_refuse_if_confined(s, "execute CLOSE");
+    case AST_DECLARE_CURSOR_STMT:
+        return (((const AstDeclareCursorStmt *)tree)->options & AST_CURSOR_HOLD) != 0
+                   ? frame_refuse_if_confined(s, "create a cursor WITH HOLD")
+                   : ST_OK;
+    default: return ST_OK;
+    }
+}
+
 static Status admit(const Frame *f, const Portal *p)
 {
     Session *s = f->session;
@@ -113,7 +129,7 @@ static Status admit(const Frame *f, const Portal *p)
         return err_set(&s->error, ST_FEATURE_NOT_SUPPORTED, "%s is not allowed in a non-volatile function",
                        tree_command(s, tree));
     }
-    return ST_OK;
+    return admit_if_confined(s, tree);
 }
 
 /* Until leave_statement, what the frame plans sees the variables. */

@@ -18,6 +18,7 @@ session_sources = files(
   'frame_query.c',
   'frame_statement.c',
   'hide.c',
+  'in_use.c',
   'interrupts.c',
   'lock_table.c',
   'login.c',

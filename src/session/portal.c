@@ -413,26 +413,6 @@ void portals_give_way(Session *s, const Portal *running)
     }
 }
 
-bool session_reads(const Session *s, Oid relation)
-{
-    const Portal *asking = frames_portal(s);
-    for (const Portal *p = s->own->all_portals; p != NULL; p = p->next) {
-        /* A cursor keeps its tables until it is closed. */
-        bool open = p->exec != NULL || (p->begun && p->named.name != NULL) || portal_is_in_use(p);
-        const Plan *plan = p->copy != NULL ? portal_copy_ops(p)->plan(p->copy) : p->plan;
-        if (p == asking || plan == NULL || !open || p->broken || p->held) {
-            continue;
-        }
-        const LogicalStatement *l = plan->logical;
-        for (uint32_t i = 0; i < l->n_relations; i++) {
-            if (l->relations[i]->oid == relation) {
-                return true;
-            }
-        }
-    }
-    return false;
-}
-
 Status portal_hold(Portal *p)
 {
     if (p->exec != NULL) {

@@ -414,6 +414,7 @@ void session_close(Session *s)
     statements_drop_all(s);
     source_cache_clear(s);
     routines_done(s);
+    VEC_DONE(&own->defined);
     free_pools(s);
     u64map_done(&own->statements.map);
     u64map_done(&own->portals.map);

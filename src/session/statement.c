@@ -2,6 +2,7 @@
  * session/statement.c: texts, their statements, and plans.
  */
 #include "session/core.h"
+#include "session/in_use.h"
 #include "settings/value.h"
 
 #include "catalog/statistics.h"
@@ -624,6 +625,7 @@ Status plan_may_run(Session *s, Plan *p)
     if (UNLIKELY(l->secured != NULL) && !setting_on(s->settings, SETTING_row_security)) {
         return refuse_policies(s, l->secured);
     }
+    TRY(UNLIKELY(s->own->frame->n_defined > 0) ? in_use_admit(s, l) : ST_OK);
     if (LIKELY(p->rights_serial == s->own->rights_serial)) {
         return ST_OK;
     }

@@ -51,6 +51,7 @@ Status session_temp_schema(Session *s, Oid *out)
 {
     char name[CAT_NAME_MAX + 1];
     CatObject left;
+    TRY(frame_refuse_if_confined(s, "create temporary table"));
     TRY(may_make(s));
     if (s->view.temp == 0) {
         schema_name(s, name);

@@ -14,6 +14,7 @@
 #include "base/rng.h"
 #include "os/thread.h"
 #include "settings/conf_file.h"
+#include "settings/undo.h"
 #include "settings/value.h"
 
 /* ---- the server's ---- */
@@ -751,6 +752,13 @@ void settings_rollback_to(SessionSettings *s, uint32_t level)
 size_t settings_mark(const SessionSettings *s)
 {
     return s->undo.n;
+}
+
+void settings_undo_to(SessionSettings *s, size_t mark)
+{
+    while (s->undo.n > mark) {
+        restore(s, &s->undo.v[--s->undo.n]);
+    }
 }
 
 void setting_end_local(SessionSettings *s, Str name, size_t mark)

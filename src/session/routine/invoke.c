@@ -207,6 +207,7 @@ static Status k_routine(FnCtx *fx, const Vector *const *args, const uint16_t *se
     const bool had_own_path = before.path == s->own->path.v;
     Frame *frame = NULL;
     TRY(frame_push(s, &(FrameOptions){.snapshot = FRAME_READ_ONLY, .role = owner, .becomes_user = true}, &frame));
+    frame_confine(frame);
     const Status st = session_prepare(s);
     TRY(frame_pop(frame, st == ST_OK ? call_for_rows(fx, args, sel, n, out) : st));
     return routine_restore_names(s, &before, had_own_path);

@@ -127,7 +127,9 @@ static Status queue_event(Session *s, const CatRelation *rel, const CatTrigger *
 {
     const CatConstraint constraint = {.oid = t->constraint, .deferrable = t->deferrable, .deferred = t->deferred};
     const RefEvent e = {.constraint = t->constraint, .child = rel->oid, .action = REF_TRIGGER, .entry = entry};
-    return references_add_event(s, references_are_deferred(s, &constraint), &e);
+    const bool deferred = references_are_deferred(s, &constraint);
+    TRY(deferred ? frame_refuse_if_confined(s, "fire deferred trigger") : ST_OK);
+    return references_add_event(s, deferred, &e);
 }
 
 static Status queue_row(Session *s, const RowChange *change, uint32_t target)

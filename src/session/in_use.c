@@ -1,0 +1,84 @@
+/*
+ * session/in_use.c: which relations the session's other statements and definitions have open (in_use.h).
+ */
+#include "session/in_use.h"
+
+#include "session/core.h"
+
+/* ---- definitions ---- */
+
+static Status check_not_defined(Session *s, const CatRelation *rel)
+{
+    for (size_t i = 0; i < s->own->frame->n_defined; i++) {
+        if (s->own->defined.v[i] == rel->oid) {
+            return err_set(&s->error, ST_OBJECT_IN_USE,
+                           "cannot change \"%s\" because it is being used by active queries in this session",
+                           rel->name);
+        }
+    }
+    return ST_OK;
+}
+
+Status in_use_open(Session *s, const CatRelation *rel)
+{
+    TRY(check_not_defined(s, rel));
+    return VEC_PUSH(&s->own->defined, rel->oid) ? ST_OK : ctx_nomem(&s->cx, sizeof rel->oid);
+}
+
+void in_use_close(Session *s)
+{
+    ASSERT(s->own->defined.n > s->own->frame->n_defined);
+    s->own->defined.n--;
+}
+
+Status in_use_admit(Session *s, const LogicalStatement *l)
+{
+    for (uint32_t i = 0; l->changes && i < l->n_relations; i++) {
+        TRY(check_not_defined(s, l->relations[i]));
+    }
+    return ST_OK;
+}
+
+/* ---- executions ---- */
+
+static bool names(const Plan *plan, Oid relation, bool only_writers)
+{
+    if (plan == NULL || (only_writers && !plan->logical->changes)) {
+        return false;
+    }
+    for (uint32_t i = 0; i < plan->logical->n_relations; i++) {
+        if (plan->logical->relations[i]->oid == relation) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool is_in_use(const Session *s, Oid relation, bool only_writers)
+{
+    const Portal *asking = frames_portal(s);
+    for (const Portal *p = s->own->all_portals; p != NULL; p = p->next) {
+        /* A cursor keeps its tables until it is closed. */
+        const bool open = p->exec != NULL || (p->begun && p->named.name != NULL) || portal_is_in_use(p);
+        const Plan *plan = p->copy != NULL ? portal_copy_ops(p)->plan(p->copy) : p->plan;
+        if (p != asking && open && !p->broken && !p->held && names(plan, relation, only_writers)) {
+            return true;
+        }
+    }
+    for (const Frame *f = s->own->frame; f != NULL; f = f->parent) {
+        if (names(f->plan, relation, only_writers)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool session_reads(const Session *s, Oid relation)
+{
+    return is_in_use(s, relation, false);
+}
+
+bool in_use_by_writer(const Session *s, Oid relation)
+{
+    return is_in_use(s, relation, true);
+}

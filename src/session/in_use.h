@@ -1,0 +1,18 @@
+/*
+ * session/in_use.h: keeps functions off the relations that the statements below them are working on.
+ */
+#ifndef RDB_SESSION_IN_USE_H
+#define RDB_SESSION_IN_USE_H
+
+#include "session/services.h"
+
+/* A definition opens the relation. Fails with 55006 in a function that was called by a definition which has it open. */
+STATUS in_use_open(Session *s, const CatRelation *rel);
+/* Ends the last in_use_open. */
+void in_use_close(Session *s);
+/* Fails with 55006 for a statement that changes rows and names such a relation. */
+STATUS in_use_admit(Session *s, const LogicalStatement *l);
+/* session_reads, of the statements that change rows. */
+bool in_use_by_writer(const Session *s, Oid relation);
+
+#endif
