@@ -137,7 +137,7 @@ def main():
     print(f"1..{len(names)}")
     failed = 0
     for number, name in enumerate(names, 1):
-        with server.Server(sys.argv[1]) as s, tempfile.TemporaryDirectory() as scratch:
+        with server.Server(sys.argv[1], locale=None) as s, tempfile.TemporaryDirectory() as scratch:
             with contextlib.closing(s.connect()) as c:
                 c.query("create database application")
             os.environ.update(PGHOST=s.host, PGPORT=str(s.port), PGUSER="postgres", PGDATABASE="application")
