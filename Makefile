@@ -28,9 +28,9 @@ RUN_TESTS := tools/run_tests.py
 TEST_ARGS  = --num-processes $(JOBS)
 SANITIZED_TEST_ARGS = $(TEST_ARGS) --suite unit --timeout-multiplier 5
 
-# Both are -O1: enough to be fast, little enough for exact stack traces.
-ASAN_SETUP := -Doptimization=1 -Db_sanitize=address,undefined
-TSAN_SETUP := -Doptimization=1 -Db_sanitize=thread
+# Both are -O1: enough to be fast, little enough for exact stack traces, which need no more than the line tables of -g1.
+ASAN_SETUP := -Doptimization=1 -Dc_args=-g1 -Db_sanitize=address,undefined
+TSAN_SETUP := -Doptimization=1 -Dc_args=-g1 -Db_sanitize=thread
 
 # The sanitizers of these compilers cannot place their shadow in a very random address space (vm.mmap_rnd_bits 32).
 FIXED_ADDRESSES := $(shell setarch -R true 2>/dev/null && echo setarch -R)
@@ -96,8 +96,8 @@ tsan: deps-test ## unit and isolation tests under the thread sanitizer
 	$(NINJA) -C $(BUILD)-tsan
 	@$(FIXED_ADDRESSES) $(RUN_TESTS) $(BUILD)-tsan $(SANITIZED_TEST_ARGS) --suite isolation
 
-clang: deps-test $(WITH_CONSOLE) ## build with clang, which warns about other things than gcc
-	CC=clang $(CONFIGURE) $(BUILD)-clang $(CONSOLE_SETUP)
+clang: deps-test $(WITH_CONSOLE) ## build with clang, which warns about other things than gcc, and needs no optimisation for that
+	CC=clang $(CONFIGURE) $(BUILD)-clang -Doptimization=0 -Ddebug=false $(CONSOLE_SETUP)
 	$(NINJA) -C $(BUILD)-clang
 
 fuzz: deps-test ## run each fuzzer for FUZZ_SECONDS (60)

@@ -14,6 +14,7 @@ ROOT = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
 VERSION = '15.18'
 LIVE = set("""
 default_text_search_config row_security lc_monetary restrict_nonsystem_relation_kind session_replication_role
+check_function_bodies
 application_name authentication_timeout autovacuum autovacuum_analyze_scale_factor autovacuum_analyze_threshold autovacuum_naptime
 lo_compat_privileges xmlbinary xmloption bytea_output client_encoding client_min_messages cpu_index_tuple_cost cpu_operator_cost
 cpu_tuple_cost data_directory DateStyle deadlock_timeout default_statistics_target default_transaction_deferrable default_transaction_isolation
