@@ -31,7 +31,7 @@ static void take(Match *m, const Found *f, ExprBound *to)
     if (m->n_used == 0 || m->used[m->n_used - 1] != f->cond) { /* one may bound both sides */
         m->used[m->n_used++] = f->cond;
     }
-    if (f->bound.exact) {
+    if (f->bound.exact && (m->n_done == 0 || m->done[m->n_done - 1] != f->cond)) { /* counted as in `used` */
         m->done[m->n_done++] = f->cond;
     }
 }
