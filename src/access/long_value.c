@@ -385,10 +385,8 @@ static Status prepare_free(Ctx *cx, StoreObject *o, FreeStep *f, BufFrame *frame
     if (!*out_done) {
         return ST_OK;
     }
-    const Status st = piece_count(buf_page(frame)) == 1 ? op_give_page(cx, &f->op, frame) : ST_OK;
-    if (st != ST_OK) {
-        op_abandon(&f->op, NULL, 0);
-        return st;
+    if (piece_count(buf_page(frame)) == 1) {
+        f->freed[f->n_freed++] = frame;
     }
     store_u32(number, number_of(ref));
     f->log[f->n_log++] = (LogPage){.frame = frame, .redo = HEAP_REDO_PIECE_REMOVE, .data = number, .len = 4};
@@ -412,6 +410,7 @@ Status long_value_free_step(Ctx *cx, StoreObject *o, PageId ref, TxnId txn, uint
     Status st = fix_shared_page(cx, overflow_owner(o), ref, LATCH_EXCLUSIVE, &frame);
     if (st == ST_OK) {
         st = prepare_free(cx, o, &f, frame, ref, number, &done);
+        st = st == ST_OK ? overflow_free_give(cx, &f) : st;
         if (st == ST_OK && f.n_log > 0) {
             overflow_body_head(full_body, o, ref, done);
             store_log(&f.op, HEAP_WAL_OVERFLOW_FREE, flags, txn, f.log, f.n_log, full_body,

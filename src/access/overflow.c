@@ -15,6 +15,8 @@
  */
 #include "access/overflow.h"
 
+#include <stdlib.h>
+
 #include "access/heap_int.h"
 #include "access/overflow_int.h"
 #include "base/try.h"
@@ -419,18 +421,35 @@ Status overflow_free_prepare(Ctx *cx, StoreObject *o, FreeStep *f, PageId head, 
     uint32_t keep = n - 1 <= FREE_PAGES ? 1 : n - FREE_PAGES;
     bool gone = n - 1 <= FREE_PAGES;
     store_u32(f->left, gone ? 0 : keep * DATA_BYTES);
-    Status st = fix_tail(cx, o, f, h->index + keep, h->index + n);
-    for (unsigned i = gone ? 0 : 1; i < f->n && st == ST_OK; i++) {
-        st = op_give_page(cx, &f->op, f->frames[i]);
-    }
-    if (st != ST_OK) {
-        op_abandon(&f->op, NULL, 0);
-        return st;
+    TRY(fix_tail(cx, o, f, h->index + keep, h->index + n));
+    for (unsigned i = gone ? 0 : 1; i < f->n; i++) {
+        f->freed[f->n_freed++] = f->frames[i];
     }
     f->log[f->n_log++] =
         (LogPage){.frame = f->frames[0], .redo = HEAP_REDO_OVERFLOW_TRIM, .data = f->left, .len = sizeof f->left};
     *out_done = gone;
     return ST_OK;
+}
+
+static int by_ordinal(const void *a, const void *b)
+{
+    const uint32_t x = page_header_const(buf_page(*(BufFrame *const *)a))->ordinal;
+    const uint32_t y = page_header_const(buf_page(*(BufFrame *const *)b))->ordinal;
+    return (x > y) - (x < y);
+}
+
+/* The pages of a large table belong to several space maps. Purge and a rollback must latch those in the same order. */
+Status overflow_free_give(Ctx *cx, FreeStep *f)
+{
+    Status st = ST_OK;
+    qsort(f->freed, f->n_freed, sizeof(BufFrame *), by_ordinal);
+    for (unsigned i = 0; i < f->n_freed && st == ST_OK; i++) {
+        st = op_give_page(cx, &f->op, f->freed[i]);
+    }
+    if (st != ST_OK) {
+        op_abandon(&f->op, NULL, 0);
+    }
+    return st;
 }
 
 Status overflow_free_begin(Ctx *cx, StoreObject *o, bool is_undo, uint32_t body_len, FreeStep *f)
@@ -439,7 +458,7 @@ Status overflow_free_begin(Ctx *cx, StoreObject *o, bool is_undo, uint32_t body_
                    .frames = 2 + FREE_PAGES + 4 + 1,
                    .object = o,
                    .is_undo = is_undo};
-    f->n = f->n_log = 0;
+    f->n = f->n_freed = f->n_log = 0;
     return op_begin(cx, object_store(o), &need, &f->op);
 }
 
@@ -454,6 +473,7 @@ Status overflow_free_step(Ctx *cx, StoreObject *o, PageId head, TxnId txn, uint8
         return st;
     }
     st = overflow_free_prepare(cx, o, &f, head, out_done);
+    st = st == ST_OK ? overflow_free_give(cx, &f) : st;
     if (st == ST_OK && f.n_log > 0) {
         overflow_body_head(full_body, o, head, *out_done);
         store_log(&f.op, HEAP_WAL_OVERFLOW_FREE, flags, txn, f.log, f.n_log, full_body, RECORD_BODY + body_len);

@@ -23,6 +23,8 @@ typedef struct FreeStep {
     StoreOp op;
     BufFrame *frames[1 + OVERFLOW_FREE_PAGES]; /* the head, then the pages to free */
     unsigned n;
+    BufFrame *freed[2 + OVERFLOW_FREE_PAGES]; /* those that the record frees, and one of the caller's */
+    unsigned n_freed;
     LogPage log[2];
     unsigned n_log;
     uint8_t left[4];
@@ -31,10 +33,12 @@ typedef struct FreeStep {
 /* Admits the operation, with room for one page of the caller's, which the caller latches before the chain's pages. */
 STATUS overflow_free_begin(Ctx *cx, StoreObject *o, bool is_undo, uint32_t body_len, FreeStep *f);
 /*
- * Latches the head and the last pages of the chain, gives those back, and adds the head's change to f->log. The caller
- * logs the record. *out_done: the record frees the head too, or the chain was gone and nothing was added.
+ * Latches the head and the last pages of the chain, adds those to f->freed, and the head's change to f->log.
+ * *out_done: the record frees the head too, or the chain was gone and nothing was added.
  */
 STATUS overflow_free_prepare(Ctx *cx, StoreObject *o, FreeStep *f, PageId head, bool *out_done);
+/* Gives back the pages of f->freed. The caller then logs the record. */
+STATUS overflow_free_give(Ctx *cx, FreeStep *f);
 void overflow_free_end(FreeStep *f);
 
 #endif

@@ -5,6 +5,7 @@
 #include "heap_model.h"
 
 #include "access/long_value.h"
+#include "access/overflow_int.h"
 #include "access/piece.h"
 #include "os/simdisk.h"
 #include "os/thread.h"
@@ -610,6 +611,35 @@ static void plain_chains_are_long_values(void **state)
     world_free(w);
 }
 
+/* The order of the ordinals is that of the space maps' latches. */
+static void pages_go_back_in_the_order_of_their_ordinals(void **state)
+{
+    (void)state;
+    enum { PAGES = 5 };
+    static const char value[PAGES * OVERFLOW_PAGE_BYTES];
+    World *w = world_new();
+    OK(w, world_open(w, true));
+    create_table(w);
+    OverflowWriter writer = {0};
+    FreeStep f;
+    bool done = false;
+    OK(w, write_chain(w, &w->cx, value, sizeof value, &writer));
+    OK(w, overflow_free_begin(&w->cx, w->object, false, 0, &f));
+    OK(w, overflow_free_prepare(&w->cx, w->object, &f, writer.head, &done));
+    assert_int_equal(f.n_freed, PAGES);
+    BufFrame *first = f.freed[0]; /* whichever way the chain runs, it is in no order then */
+    f.freed[0] = f.freed[2];
+    f.freed[2] = first;
+    OK(w, overflow_free_give(&w->cx, &f));
+    assert_int_equal(f.op.n_changes, PAGES);
+    for (unsigned i = 1; i < PAGES; i++) {
+        assert_true(f.op.changes[i - 1].ordinal < f.op.changes[i].ordinal);
+    }
+    op_abandon(&f.op, NULL, 0);
+    overflow_free_end(&f);
+    world_free(w);
+}
+
 /* A record is refused with the page as it was, or taken; nothing is touched outside the page. */
 static void damaged_shared_pages_do_no_harm(void **state)
 {
@@ -889,6 +919,7 @@ int main(void)
         cmocka_unit_test(failing_reads_are_survived),    cmocka_unit_test(writers_work_side_by_side),
         cmocka_unit_test(long_values_share_pages_and_leave_none),
         cmocka_unit_test(plain_chains_are_long_values),
+        cmocka_unit_test(pages_go_back_in_the_order_of_their_ordinals),
         cmocka_unit_test(damaged_shared_pages_do_no_harm),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
