@@ -410,7 +410,7 @@ static Status make_plan(Session *s, Plan *p, AstNode *tree, Str text, const Oid 
                          .n_params = n_given,
                          .params_are_literals = use->literals,
                          .policy_view = obeys_policies(s) ? &s->view : NULL,
-                         .user = s->role,
+                         .user = frame->options.role != 0 ? frame->options.role : s->role,
                          .refreshed = s->own->frame->options.refreshed,
                          .refreshes_query = s->own->frame->options.refreshes_query,
                          .is_cursor = use->cursor,

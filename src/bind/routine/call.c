@@ -189,6 +189,16 @@ static Status place_arguments(Binder *b, const CallArgs *call, uint32_t n, UserF
     return ST_OK;
 }
 
+Status routine_user_may_execute(Binder *b, const HeapValue *row)
+{
+    CatView *view = b->c.view;
+    const Oid binding = view->role;
+    view->role = b->env->user != 0 ? b->env->user : binding;
+    const Status st = catalog_may_execute(b->cx, view, row);
+    view->role = binding;
+    return st;
+}
+
 /* A function with a body is asked at each call. Text to be stored asks nothing. */
 static Status may_execute(Binder *b, const UserFn *u)
 {
@@ -197,7 +207,7 @@ static Status may_execute(Binder *b, const UserFn *u)
     if (b->inlines && !user_fn_has_body(u)) {
         TRY(cat_find_one(b->cx, b->c.view, pg_proc_oid_index, &key, 1, &row));
     }
-    return row.values != NULL ? catalog_may_execute(b->cx, b->c.view, row.values) : ST_OK;
+    return row.values != NULL ? routine_user_may_execute(b, row.values) : ST_OK;
 }
 
 Status routine_arguments(Binder *b, const CallArgs *call, Overload *o, const Expr **out_args, uint32_t *out_n)

@@ -35,7 +35,7 @@ static Status is_indexed(Binder *b, Oid function, bool *out)
 /* A call that may not run stays a call, which fails if it is reached. */
 static Status may_execute(Binder *b, const HeapValue *row, bool *out)
 {
-    const Status st = catalog_may_execute(b->cx, b->c.view, row);
+    const Status st = routine_user_may_execute(b, row);
     *out = st == ST_OK;
     if (st == ST_INSUFFICIENT_PRIVILEGE) {
         err_clear(b->cx->err);

@@ -57,4 +57,7 @@ STATUS routine_result_of(Binder *b, const UserFn *u, BindReturn *out);
 /* Sets io->aggregate for a call with the argument types that `io` has. */
 STATUS routine_aggregate(Binder *b, UserFn *io);
 
+/* call.c: EXECUTE on a row of pg_proc for BindEnv.user, since the engine's own statements are bound as a superuser. */
+STATUS routine_user_may_execute(Binder *b, const HeapValue *row);
+
 #endif
