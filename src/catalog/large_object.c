@@ -261,6 +261,24 @@ LargeObject *large_object_of(CatView *v, int32_t descriptor)
     return o != NULL && o->oid != 0 ? o : NULL;
 }
 
+void large_objects_savepoint(CatView *v, uint32_t savepoint)
+{
+    for (int32_t i = 0; slot(v, i) != NULL; i++) {
+        LargeObject *o = slot(v, i);
+        o->savepoint = o->savepoint == 0 ? savepoint : o->savepoint;
+    }
+}
+
+void large_objects_back_to(CatView *v, uint32_t savepoint)
+{
+    for (int32_t i = 0; slot(v, i) != NULL; i++) {
+        LargeObject *o = slot(v, i);
+        if (o->savepoint == 0 || o->savepoint > savepoint) {
+            large_object_close(v, o);
+        }
+    }
+}
+
 void large_objects_forget(CatView *v)
 {
     if (v->large_objects != NULL) {

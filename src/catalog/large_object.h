@@ -19,6 +19,7 @@ typedef struct LargeObject {
     bool has_view; /* it reads by `view`, as the statement that opened it does; otherwise the newest state */
     TxnView view;
     int64_t offset;
+    uint32_t savepoint; /* the first that was made after it was opened; 0 = none yet */
 } LargeObject;
 
 /* Makes an empty object of the view's role. *io_oid 0: chooses one. Fails with 23505 if the OID is taken. */
@@ -47,6 +48,12 @@ STATUS large_object_truncate(Ctx *cx, CatView *v, Oid oid, int64_t size);
 STATUS large_object_keep(Ctx *cx, CatView *v, const LargeObject *o, int32_t *out_descriptor);
 /* NULL if there is no such descriptor. Valid until the next large_object_keep. */
 LargeObject *large_object_of(CatView *v, int32_t descriptor);
+/*
+ * A rollback to a savepoint closes the descriptors opened since: their locks are gone, and their OIDs may come to name
+ * other objects. The numbers of savepoints are above 0 and grow.
+ */
+void large_objects_savepoint(CatView *v, uint32_t savepoint);
+void large_objects_back_to(CatView *v, uint32_t savepoint);
 void large_objects_forget(CatView *v); /* at the end of the transaction */
 
 #endif

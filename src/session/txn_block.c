@@ -3,6 +3,7 @@
  */
 #include <stdio.h>
 
+#include "catalog/large_object.h"
 #include "session/core.h"
 #include "settings/value.h"
 #include "session/two_phase.h"
@@ -265,6 +266,7 @@ void block_failed(Session *s)
         err_copy(&s->error, &kept);
         catalog_rolled_back(&s->view);
         table_changes_back(s);
+        large_objects_back_to(&s->view, b->savepoints.v[n - 1].number);
         references_back_to(s, b->savepoints.v[n - 1].deferred);
         settings_back_to(s, b->savepoints.v[n - 1].number);
         b->read_only = b->savepoints.v[n - 1].read_only;
@@ -464,6 +466,7 @@ static Status savepoint(Session *s, Str name)
     Status st = block_need(s);
     if (st == ST_OK) {
         txn_savepoint(s->txn, &sp.txn);
+        large_objects_savepoint(&s->view, sp.number);
         sp.read_only = b->read_only;
         sp.notify = notify_mark(s);
         sp.deferred = deferred_mark(s);
@@ -508,6 +511,7 @@ static Status rollback_to(Session *s, Str name, const Portal *p)
     TRY(txn_rollback_to(&s->cx, s->txn, &b->savepoints.v[at].txn));
     catalog_rolled_back(&s->view);
     table_changes_back(s);
+    large_objects_back_to(&s->view, b->savepoints.v[at].number);
     references_back_to(s, b->savepoints.v[at].deferred);
     notify_back_to(s, b->savepoints.v[at].notify);
     s->own->path_serial += b->types_changed;
