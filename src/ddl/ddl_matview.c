@@ -121,7 +121,7 @@ static void put_name(const CatColumn *c, const char *table, StrBuf *sb)
     catalog_quote(str_from(c->name), sb);
 }
 
-/* Same key, and all columns look the same: 1.0 is not 1.00 here. */
+/* Same key, and all columns look the same: 1.0 is not 1.00 here, nor 'a' 'A' under any collation. */
 static void put_same(const CatRelation *rel, const CatIndex *x, StrBuf *sb)
 {
     for (unsigned i = 0; i < x->n_keys; i++) {
@@ -136,7 +136,7 @@ static void put_same(const CatRelation *rel, const CatIndex *x, StrBuf *sb)
         put_name(&rel->columns[i], "a", sb);
         strbuf_puts(sb, "::text IS NOT DISTINCT FROM ");
         put_name(&rel->columns[i], "b", sb);
-        strbuf_puts(sb, "::text");
+        strbuf_puts(sb, "::text COLLATE pg_catalog.\"C\"");
     }
 }
 
@@ -156,7 +156,7 @@ static Status check_unique(Ddl *d, const CatRelation *rel, const char *fresh)
     bool twice = false;
     strbuf_init(&all, d->cx->budget);
     strbuf_init(&given, d->cx->budget);
-    put_columns(rel, ", ", "::text", &all);
+    put_columns(rel, ", ", "::text COLLATE pg_catalog.\"C\"", &all);
     put_columns(rel, " AND ", " IS NOT NULL", &given);
     const char *sql = NULL;
     if (!all.failed && !given.failed) {
