@@ -234,6 +234,7 @@ static Status put_join(Ddl *d, const CatRelation *table, const CatConstraint *c,
         strbuf_puts(sql, " = fk.");
         catalog_quote(str_from(table->columns[c->keys[i] - 1].name), sql);
         strbuf_puts(sql, references_cast(table, partition, c, i));
+        references_put_collate(table, partition, c, i, sql);
     }
     strbuf_puts(sql, " LIMIT 1");
     return sql->failed ? ctx_nomem(d->cx, sql->len) : ST_OK;
@@ -274,6 +275,17 @@ STATUS ddl_check_unreferenced(Ddl *d, const CatRelation *partition)
     return ST_OK;
 }
 
+/* A deferred check for a row that was deleted from the partition would be dropped with its part of the key. */
+static Status check_nothing_pending(Ddl *d, const CatRelation *partition)
+{
+    DdlTables tables;
+    TRY(ddl_subtree(d, partition, LOCK_ACCESS_EXCLUSIVE, &tables));
+    for (uint32_t i = 0; i < tables.n; i++) {
+        TRY(ddl_not_in_use(d, tables.v[i], "ALTER TABLE"));
+    }
+    return ST_OK;
+}
+
 STATUS ddl_detach_foreign_keys(Ddl *d, Oid oid)
 {
     const CatRelation *partition = NULL, *table = NULL;
@@ -282,6 +294,7 @@ STATUS ddl_detach_foreign_keys(Ddl *d, Oid oid)
         const CatConstraint *c = NULL;
         TRY(open_part(d, &partition->references[i], LOCK_SHARE, &table, &c));
         TRY(c != NULL ? ddl_not_in_use(d, table, "ALTER TABLE") : ST_OK);
+        TRY(c != NULL ? check_nothing_pending(d, partition) : ST_OK);
         TRY(c != NULL ? drop_part(d, c->oid, c->parent) : ST_OK);
     }
     return ST_OK;
