@@ -203,8 +203,16 @@ static Status condition_text(Ddl *d, const CatRelation *rel, const PartitionBoun
     bool any = false;
     *out = NULL;
     strbuf_init(&sb, d->cx->budget);
+    /* ddl_any_row searches pg_catalog alone, so all other names need their schemas. */
+    static const Oid CATALOG_PATH[] = {OID_PG_CATALOG};
+    const Oid *path = d->v->path;
+    const unsigned n_path = d->v->n_path;
+    d->v->path = CATALOG_PATH;
+    d->v->n_path = ARRAY_LEN(CATALOG_PATH);
     Status st = ancestors && rel->is_partition ? partition_condition(d->cx, d->v, rel, &sb, &any) : ST_OK;
     st = st == ST_OK && bound != NULL ? partition_bound_condition(d->cx, d->v, rel, bound, &sb, &any) : st;
+    d->v->path = path;
+    d->v->n_path = n_path;
     if (st == ST_OK && any) {
         *out = sb.failed ? NULL : arena_strndup(d->cx->arena, sb.p, sb.len);
         st = *out != NULL ? ST_OK : ctx_nomem(d->cx, sb.len);
