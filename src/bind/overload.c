@@ -656,7 +656,7 @@ static void given_types(const CallArgs *call, Oid *out)
 static Status choose(const Coercer *c, const char *name, CallArgs *call, Candidates *cand, Candidate *out_best,
                      bool *out_cast, Oid *out_type)
 {
-    Oid from[OVERLOAD_ARGS_MAX];
+    Oid from[OVERLOAD_ARGS_MAX] = {0};
     given_types(call, from);
     *out_cast = false;
     const Candidate *exact = exact_candidate(cand, from);
