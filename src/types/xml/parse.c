@@ -112,10 +112,14 @@ static bool has_doctype(Str s)
 /* ---- the parser ---- */
 
 enum { MESSAGE_BYTES = 200, TREE_BYTES_PER_BYTE = 4, TREE_BYTES_PER_NODE = 160 };
+/* Defaults of a DTD may add this many bytes to a tree, and this multiple of its own size. */
+enum { DEFAULTS_BYTES = 10 * 1000 * 1000, DEFAULTS_FACTOR = 4 };
 
 typedef struct FirstError {
     char text[MESSAGE_BYTES];
     bool no_memory;
+    bool too_many_defaults;
+    size_t room_for_defaults;
 } FirstError;
 
 #if LIBXML_VERSION >= 21200
@@ -150,6 +154,37 @@ static void declare_entity(void *parser, const xmlChar *name, int type, const xm
                       internal ? content : empty);
 }
 
+/*
+ * libxml2 copies a default into every element, without a bound. The elements of an entity are copied again for each
+ * reference, unseen by this function, so they may have no defaults. A namespace may be a default too.
+ */
+static void start_element(void *arg, const xmlChar *name, const xmlChar *prefix, const xmlChar *uri, int n_namespaces,
+                          const xmlChar **namespaces, int n_attributes, int n_defaulted, const xmlChar **attributes)
+{
+    enum { VALUE = 3, VALUE_END = 4, ATTRIBUTE_PARTS = 5 };
+    xmlParserCtxt *parser = arg;
+    FirstError *first = parser->_private;
+    size_t bytes = 0;
+    for (int i = n_attributes - n_defaulted; i < n_attributes; i++) {
+        const xmlChar **attribute = attributes + (size_t)i * ATTRIBUTE_PARTS;
+        bytes += (size_t)(attribute[VALUE_END] - attribute[VALUE]) + 2 * (size_t)TREE_BYTES_PER_NODE;
+    }
+    for (int i = 0; i < n_namespaces && parser->attsDefault != NULL; i++) {
+        bytes += (size_t)xmlStrlen(namespaces[2 * (size_t)i]) + (size_t)xmlStrlen(namespaces[2 * (size_t)i + 1]) +
+                 TREE_BYTES_PER_NODE;
+    }
+    if (first != NULL && bytes > 0) {
+        if (bytes > first->room_for_defaults || parser->depth > 0) {
+            first->too_many_defaults = true;
+            (void)snprintf(first->text, sizeof first->text, "Too many default attributes.");
+            xmlStopParser(parser);
+            return;
+        }
+        first->room_for_defaults -= bytes;
+    }
+    xmlSAX2StartElementNs(arg, name, prefix, uri, n_namespaces, namespaces, n_attributes, n_defaulted, attributes);
+}
+
 static void say_nothing(void *arg, const char *format, ...)
 {
     (void)arg;
@@ -169,6 +204,7 @@ static xmlDoc *read_document(Str text, FirstError *out_error)
     parser->_private = out_error;
     parser->sax->serror = note_error;
     parser->sax->entityDecl = declare_entity;
+    parser->sax->startElementNs = start_element;
     parser->sax->externalSubset = NULL;
     parser->sax->resolveEntity = NULL;
     xmlDoc *doc = xmlCtxtReadMemory(parser, text.p, (int)text.len, NULL, "UTF-8",
@@ -209,9 +245,10 @@ static Status try_parse(Ctx *cx, Str text, bool as_document, XmlTree *out_tree, 
     strbuf_append(&whole, parts.body.p, parts.body.len);
     strbuf_puts(&whole, wrapped ? "</content>" : "\n");
     out_error->no_memory = whole.failed;
+    out_error->room_for_defaults = DEFAULTS_BYTES + DEFAULTS_FACTOR * bytes;
     *out_tree = (XmlTree){whole.failed ? NULL : read_document((Str){whole.p, whole.len}, out_error), bytes};
     strbuf_done(&whole);
-    if (out_tree->doc == NULL || out_error->no_memory) {
+    if (out_tree->doc == NULL || out_error->no_memory || out_error->too_many_defaults) {
         xml_tree_free(cx, out_tree);
     }
     return out_error->no_memory ? ctx_nomem(cx, bytes) : ST_OK;
