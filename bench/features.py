@@ -23,7 +23,7 @@ alter table word add primary key (i)"""
 
 def prose(count: int, salt: str) -> str:
     """SQL for a text of so many words, of which a few are frequent and most are rare."""
-    chosen = f"floor(power(5000, (hashint4({salt} * 1000 + n) & 65535) / 65536.0::float8))::int"
+    chosen = f"floor(power(5000, (hashtext(({salt} * 1000 + n)::text) & 65535) / 65536.0::float8))::int"
     return f"(select string_agg(w, ' ' order by n) from generate_series(1, {count}) n join word on i = {chosen})"
 
 

@@ -10,6 +10,7 @@
 /* ---- overflow ---- */
 
 enum { CHAIN_BODY_BYTES = 8 };
+enum { COMPRESSED_BYTES_MIN = 1280 }; /* a document of 2 kB in PostgreSQL, which compresses it, has this many here */
 
 static Status push_chain(Ctx *cx, Txn *t, TxnTable *tb, LongValueWriter *w, uint64_t number, bool *out_done)
 {
@@ -58,13 +59,40 @@ void overflow_release_tables(Txn *t)
     u64map_done(&t->retained);
 }
 
+static bool may_compress(const TxnTable *tb, unsigned column)
+{
+    return (tb->uncompressed[column / 64] >> column % 64 & 1) == 0;
+}
+
+static __attribute__((noinline)) bool shrinks_to_half(Ctx *cx, const HeapView *view)
+{
+    LongCompressed tried;
+    const Status st = long_compress(cx, (Str){heap_view_ptr(view), view->len}, &tried);
+    ASSERT(st == ST_OK); /* one block is not interrupted */
+    const bool shrinks = tried.bytes != NULL && tried.len <= view->len / 2;
+    long_compressed_done(&tried);
+    return shrinks;
+}
+
+static inline bool pays(Ctx *cx, const TxnTable *tb, const HeapLayout *l, unsigned column, const HeapValue *value)
+{
+    const HeapColumn *c = &l->columns[column];
+    return c->width == HEAP_STRING && !c->dropped && value->state == HEAP_PRESENT &&
+           UNLIKELY(value->view.len > COMPRESSED_BYTES_MIN) && value->view.len <= HEAP_INLINE_MAX &&
+           may_compress(tb, column) && !heap_value_eq(HEAP_STRING, value, &c->fill) && shrinks_to_half(cx, &value->view);
+}
+
+bool overflow_pays(Ctx *cx, const TxnTable *tb, const HeapLayout *l, unsigned column, const HeapValue *value)
+{
+    return pays(cx, tb, l, column, value);
+}
+
 Status overflow_store(Ctx *cx, Txn *t, TxnTable *tb, unsigned column, HeapValue *io_value)
 {
     LongValueWriter w;
     TRY(retain_table(cx, t, tb));
     const Str value = {heap_view_ptr(&io_value->view), io_value->view.len};
-    const bool compresses = (tb->uncompressed[column / 64] >> column % 64 & 1) == 0;
-    Status st = long_value_write_begin(cx, &w, &tb->heap, t->slot, value, compresses);
+    Status st = long_value_write_begin(cx, &w, &tb->heap, t->slot, value, may_compress(tb, column));
     uint64_t number = ++t->next_chain;
     bool done = false;
     while (st == ST_OK && !done) {
@@ -124,11 +152,29 @@ static Status pack_row(Ctx *cx, Txn *t, TxnTable *tb, const HeapLayout *l, const
     return is_long ? overflow_store(cx, t, tb, HEAP_COLUMNS_MAX, tail) : ST_OK;
 }
 
+/* Moves out the values that would fit the row but are worth compressing. *io_row becomes a copy if there are any. */
+static Status push_compressible(Ctx *cx, Txn *t, TxnTable *tb, const HeapLayout *l, const HeapValue **io_row)
+{
+    HeapValue *copy = NULL;
+    for (unsigned i = 0; i < l->n_columns; i++) {
+        if (LIKELY(!pays(cx, tb, l, i, &(*io_row)[i]))) {
+            continue;
+        }
+        if (copy == NULL && (copy = arena_copy(cx->arena, *io_row, l->n_columns * sizeof *copy)) == NULL) {
+            return ctx_nomem(cx, l->n_columns * sizeof *copy);
+        }
+        *io_row = copy;
+        TRY(overflow_store(cx, t, tb, i, &copy[i]));
+    }
+    return ST_OK;
+}
+
 /* The row as it goes into a page, with its long values moved out. *io_shape becomes heap_packed_shape if it is packed. */
 static Status plan_row(Ctx *cx, Txn *t, TxnTable *tb, const HeapShape **io_shape, const HeapValue *row,
                        const HeapValue **out_row)
 {
     const HeapLayout *l = heap_newest(*io_shape);
+    TRY(push_compressible(cx, t, tb, l, &row));
     *out_row = row;
     if (heap_row_is_small(l, row)) {
         return ST_OK;

@@ -483,7 +483,7 @@ Status txn_update(Ctx *cx, Txn *t, TxnTable *tb, const HeapShape *shape, Tid tid
     bool spills = false;
     for (unsigned i = 0; i < n; i++) {
         push[i] = l->columns[columns[i]].width == HEAP_STRING && values[i].state == HEAP_PRESENT &&
-                  values[i].view.len > HEAP_INLINE_MAX;
+                  (values[i].view.len > HEAP_INLINE_MAX || overflow_pays(cx, tb, l, columns[i], &values[i]));
         spills |= push[i];
     }
     UndoPtr before_chains = 0;

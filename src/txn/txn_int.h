@@ -639,6 +639,8 @@ STATUS chain_unlink(Ctx *cx, TxnSystem *ts, UndoReader *rd, BufFrame *f, unsigne
 /* insert.c */
 /* txn_insert, but for the counting: also of a row that moves. */
 STATUS insert_version(Ctx *cx, Txn *t, TxnTable *tb, const HeapShape *shape, const HeapValue *row, Tid *out_tid);
+/* Is the value a string that would fit its row, but is long and shrinks so well that it should be stored compressed? */
+bool overflow_pays(Ctx *cx, const TxnTable *tb, const HeapLayout *l, unsigned column, const HeapValue *value);
 /* Stores a long value of a physical column (HEAP_COLUMNS_MAX: of none) and makes it a reference. */
 STATUS overflow_store(Ctx *cx, Txn *t, TxnTable *tb, unsigned column, HeapValue *io_value);
 void overflow_release_tables(Txn *t); /* those that overflow_store kept open for a rollback */

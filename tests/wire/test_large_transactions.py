@@ -54,7 +54,7 @@ def pending_checks_may_exceed_the_memory_limit():
         c = s.connect()
         keys = ", ".join(["FOREIGN KEY (k) REFERENCES p INITIALLY DEFERRED"] * 10)
         c.query(f"CREATE TABLE p (k text PRIMARY KEY); CREATE TABLE t (k text, {keys})")
-        c.query("INSERT INTO t SELECT repeat('k', 1500) FROM generate_series(1, 5000); INSERT INTO p TABLE t LIMIT 1")
+        c.query("INSERT INTO t SELECT repeat('k', 1250) FROM generate_series(1, 6000); INSERT INTO p TABLE t LIMIT 1")
         assert numbers_of(c, "SELECT sum(temp_bytes) FROM pg_stat_database")[0] > 64 << 20
 
 

@@ -52,6 +52,16 @@ def values_are_compressed_unless_storage_is_external():
         assert share(c) < 0.1 and value(c, DIGEST) == digest
 
 
+def shorter_values_are_compressed_if_they_shrink_to_half():
+    with server.Server(PROGRAM) as s:
+        c = s.connect()
+        c.query("create table t as select i as id, repeat(md5(i::text), 45) as v from generate_series(1, 10000) i")
+        c.query("update t set v = repeat(md5(id::text), 60)")
+        assert share(c) < 0.2, share(c)
+        assert value(c, "select count(*) from t where v like '%' || repeat(md5(id::text), 60)") == "10000"
+        assert_sound(s)
+
+
 def values_and_tails_share_pages():
     with server.Server(PROGRAM) as s:
         c = s.connect()
@@ -97,5 +107,5 @@ def unfinished_changes_leave_nothing():
         assert_sound(s)
 
 
-tap.run(values_are_compressed_unless_storage_is_external, values_and_tails_share_pages,
-        holes_are_filled_also_after_a_crash, unfinished_changes_leave_nothing)
+tap.run(values_are_compressed_unless_storage_is_external, shorter_values_are_compressed_if_they_shrink_to_half,
+        values_and_tails_share_pages, holes_are_filled_also_after_a_crash, unfinished_changes_leave_nothing)

@@ -122,7 +122,7 @@ class Statements:
         clauses = [KEEP_OLD, f"value = CASE WHEN items.id % 2 = 0 THEN items.value || ' {element}' ELSE '{element}' END",
                    *(f"{column} = {value}" for column, value in columns.items())]
         if self.random.random() < 0.1:
-            clauses.append(f"padding = repeat('x', {self.random.choice((0, 300, 1500))})")
+            clauses.append(f"padding = repeat('x', {self.random.choice((0, 300, 1280))})")
         return ", ".join(clauses), lambda old: old._replace(value=f"{old.value} {element}" if is_list(old.id) else str(element), **columns)
 
     def update(self):

@@ -23,7 +23,7 @@ setup: BEGIN; SELECT count(*) FROM child
 step b_child: INSERT INTO child VALUES (1)
 step b_new: INSERT INTO parent VALUES (0, 0)
 step b_move: UPDATE parent SET i = i + 10 WHERE k = 1
-step b_grow: UPDATE parent SET v = repeat('y', 1500) WHERE k <= 20
+step b_grow: UPDATE parent SET v = repeat('y', 1280) WHERE k <= 20
 step b_lock: SELECT k FROM parent WHERE k = 1 FOR UPDATE
 step b_rekey: UPDATE parent SET k = -1 WHERE k = 1
 step b_delete: DELETE FROM parent WHERE k = 1

@@ -95,7 +95,7 @@ static const State states[] = {
     {"spill.read", .before = SMALL_MEMORY, .text = "SELECT max(b) OVER () FROM t OFFSET 5000"},
     {"btree.build", .text = "CREATE INDEX ON t (a)"},
     {"analyze.sort", "analyze.sorted", .text = "ANALYZE t"},
-    {"op.no_room", .text = "INSERT INTO written SELECT repeat('x', 1500) FROM generate_series(1, 100000)",
+    {"op.no_room", .text = "INSERT INTO written SELECT repeat('x', 1280) FROM generate_series(1, 100000)",
      .slow_disk = true},
 };
 
