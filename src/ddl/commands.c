@@ -74,7 +74,6 @@ static Status define(Ddl *d, const AstDefineStmt *q)
 
 /* ---- the table ---- */
 
-
 /* X(tag, node type, function, name, CommandDef.name_of, flags beside COMMAND_DEFINES) */
 /* clang-format off */
 #define STATEMENTS(X) \

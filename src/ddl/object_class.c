@@ -10,16 +10,8 @@
 #include "ddl/trigger/table_part.h"
 
 const ObjectClass *const object_classes[] = {
-    &POLICY_CLASS,
-    &EVENT_TRIGGER_CLASS,
-    &COLLATION_CLASS,
-    &LARGE_OBJECT_CLASS,
-    &TRIGGER_CLASS,
-    &ROUTINE_CLASS,
-    &OPERATOR_CLASS,
-    &CAST_CLASS,
-    &EXTENSION_CLASS,
-    NULL,
+    &POLICY_CLASS,  &EVENT_TRIGGER_CLASS, &COLLATION_CLASS, &LARGE_OBJECT_CLASS, &TRIGGER_CLASS,
+    &ROUTINE_CLASS, &OPERATOR_CLASS,      &CAST_CLASS,      &EXTENSION_CLASS,    NULL,
 };
 
 /* ---- classes ---- */

@@ -30,11 +30,11 @@ typedef struct Routine {
     char kind;             /* f function, p procedure */
     char volatility;       /* i, s, v; the statements of all but a volatile routine are read-only */
     bool returns_set;
-    bool is_trigger;     /* declared RETURNS trigger; `result` is then of type record */
+    bool is_trigger;       /* declared RETURNS trigger; `result` is then of type record */
     bool is_event_trigger; /* declared RETURNS event_trigger; is_trigger is set too, and `result` is void */
-    bool is_polymorphic; /* its declaration has polymorphic types */
-    Str source;          /* with a zero byte behind it */
-    bool has_sql_body;   /* `source` is the stored text of a RETURN or BEGIN ATOMIC body */
+    bool is_polymorphic;   /* its declaration has polymorphic types */
+    Str source;            /* with a zero byte behind it */
+    bool has_sql_body;     /* `source` is the stored text of a RETURN or BEGIN ATOMIC body */
 
     const RoutineParam *params; /* all of them, in the order of the declaration */
     uint32_t n_params;

@@ -58,7 +58,7 @@ def shorter_values_are_compressed_if_they_shrink_to_half():
         c.query("create table t as select i as id, repeat(md5(i::text), 45) as v from generate_series(1, 10000) i")
         c.query("update t set v = repeat(md5(id::text), 60)")
         assert share(c) < 0.2, share(c)
-        assert value(c, "select count(*) from t where v like '%' || repeat(md5(id::text), 60)") == "10000"
+        assert value(c, "select count(*) from t where v like '%' || repeat(md5(id::text), 60)") == b"10000"
         assert_sound(s)
 
 

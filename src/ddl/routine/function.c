@@ -67,8 +67,7 @@ static bool takes_pseudo_type(Oid language, Oid type, bool is_result)
     if (language == OID_LANGUAGE_SQL) {
         return is_result && (type == OID_RECORD || type == OID_VOID);
     }
-    return type == OID_RECORD ||
-           (is_result && (type == OID_VOID || type == OID_TRIGGER || type == OID_EVENT_TRIGGER));
+    return type == OID_RECORD || (is_result && (type == OID_VOID || type == OID_TRIGGER || type == OID_EVENT_TRIGGER));
 }
 
 static Status check_pseudo_type(Ddl *d, Oid language, Oid type, bool is_result)

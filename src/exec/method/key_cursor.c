@@ -67,7 +67,8 @@ static Status new_cursor(KeyReader *r, CursorKind kind, uint32_t n_parts, KeyCur
     KeyCursor *c = ARENA_NEW(r->cx->arena, KeyCursor);
     KeyCursor **parts = ARENA_ARRAY(r->cx->arena, KeyCursor *, 2 * (size_t)n_parts);
     if (c == NULL || parts == NULL) {
-        return ctx_nomem(r->cx, sizeof *c);
+        (void)ctx_nomem(r->cx, sizeof *c);
+        return ST_OUT_OF_MEMORY;
     }
     *c = (KeyCursor){.kind = kind, .parts = parts, .negated = parts + n_parts, .least = 1};
     *out_cursor = c;

@@ -116,7 +116,9 @@ static Status take_params(Session *s, const UserFn *declared, const UserFn *call
     }
     io->params = params;
     io->n_params = declared->n_params;
-    io->result = io->is_trigger ? value_type_of(io->is_event_trigger ? OID_VOID : OID_RECORD) : call != NULL ? call->result : stand_in(&declared->result);
+    io->result = io->is_trigger ? value_type_of(io->is_event_trigger ? OID_VOID : OID_RECORD)
+                 : call != NULL ? call->result
+                                : stand_in(&declared->result);
     return ST_OK;
 }
 
