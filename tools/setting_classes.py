@@ -57,8 +57,8 @@ HARMLESS = {
         recovery_target_timeline recovery_target_xid restore_command wal_keep_size wal_level
         wal_receiver_create_temp_slot wal_receiver_status_interval wal_receiver_timeout wal_retrieve_retry_interval
         wal_sender_timeout"""),
-    "Features that are not there": ("Whatever they would affect answers an error, or does not exist: GIN's pending list "
-                                    "and partial answers, tablespaces, loaded libraries, commit timestamps, "
+    "Features that are not there": ("Whatever they would affect answers an error, or does not exist: GIN's pending "
+                                    "list and partial answers, tablespaces, loaded libraries, commit timestamps, "
                                     "changes of catalogs, Kerberos, user name maps and encrypted keys.", """
         allow_in_place_tablespaces allow_system_table_mods
         dynamic_library_path extension_destdir gin_fuzzy_search_limit gin_pending_list_limit ident_file

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""kill -9 while writers and a concurrent build work on indexes of every method, and on an exclusion constraint. Speaks TAP.
+"""kill -9 while writers and a concurrent build work on all index methods and an exclusion constraint. Speaks TAP.
 
     tests/crash/kill_indexes.py build/rustdb [SEED]
 
@@ -21,11 +21,13 @@ from pgwire import Connection, PgError  # noqa: E402
 ROUNDS, WRITERS, COMMITS = 3, 3, 150
 EXPECTED_ERRORS = {"23P01", "40P01"}
 SCHEMA = """
-    CREATE TABLE t (n int, tags int[], doc jsonb, words tsvector, during int4range, EXCLUDE USING gist (during WITH &&));
+    CREATE TABLE t (n int, tags int[], doc jsonb, words tsvector, during int4range,
+                    EXCLUDE USING gist (during WITH &&));
     CREATE INDEX ON t USING gin (tags, words);
     CREATE INDEX documents ON t USING gin (doc);
     CREATE INDEX ON t USING hash (n)"""
-CONDITIONS = ["tags @> '{1}'", "tags && '{3,30,90}'", "doc ? 'k2'", "doc @> '{\"n\": 4}'", "words @@ 'w1:* & !w1'", "n = 5",
+CONDITIONS = ["tags @> '{1}'", "tags && '{3,30,90}'", "doc ? 'k2'", "doc @> '{\"n\": 4}'",
+              "words @@ 'w1:* & !w1'", "n = 5",
               "during && '[100,400)'"]
 
 
@@ -37,7 +39,8 @@ def random_change(rng: random.Random) -> str:
     near = f"during && '[{start},{start + 10})'"
     return rng.choice([f"INSERT INTO t VALUES {row}", f"INSERT INTO t VALUES {row} ON CONFLICT DO NOTHING",
                        f"INSERT INTO t VALUES {row} ON CONFLICT DO NOTHING", f"DELETE FROM t WHERE {near}",
-                       f"UPDATE t SET tags = ARRAY{tags}, during = int4range(lower(during) + 1, upper(during) + 1) WHERE {near}"])
+                       f"UPDATE t SET tags = ARRAY{tags}, "
+                       f"during = int4range(lower(during) + 1, upper(during) + 1) WHERE {near}"])
 
 
 def write(connection: Connection, rng: random.Random, committed: Callable[[], None]) -> None:
@@ -67,7 +70,8 @@ def work_until_killed(server: Server, seed: int) -> list[str]:
             enough.set()
 
     with concurrent.futures.ThreadPoolExecutor(WRITERS + 1) as pool:
-        jobs = [pool.submit(write, server.connect(), random.Random(seed * WRITERS + i), committed) for i in range(WRITERS)]
+        jobs = [pool.submit(write, server.connect(), random.Random(seed * WRITERS + i), committed)
+                for i in range(WRITERS)]
         jobs.append(pool.submit(rebuild, server.connect()))
         for job in jobs:
             job.add_done_callback(lambda _: enough.set())
@@ -79,7 +83,8 @@ def work_until_killed(server: Server, seed: int) -> list[str]:
 
 def wrong_answers(connection: Connection) -> list[str]:
     connection.query("SET enable_seqscan = off")
-    checks = [f"SELECT (SELECT count(*) FROM t WHERE {c}) = (SELECT count(*) FILTER (WHERE {c}) FROM t)" for c in CONDITIONS]
+    checks = [f"SELECT (SELECT count(*) FROM t WHERE {c}) = (SELECT count(*) FILTER (WHERE {c}) FROM t)"
+              for c in CONDITIONS]
     checks.append("SELECT count(*) > 0 AND NOT bool_or(upper(before) > lower(during)) "
                   "FROM (SELECT during, lag(during) OVER (ORDER BY during) AS before FROM t) pairs")
     return [check for check in checks if connection.query(check)[-1].rows[0][0] != b"t"]

@@ -48,7 +48,8 @@ def every_row_is_in_its_partition():
         server.connect().query(SCHEMA)
         for number in range(ROUNDS):
             clients = [server.connect() for _ in range(3)]
-            for job in [pool.submit(work_and_kill, server, c, random.Random(3 * number + i)) for i, c in enumerate(clients)]:
+            for job in [pool.submit(work_and_kill, server, c, random.Random(3 * number + i))
+                        for i, c in enumerate(clients)]:
                 job.result()
             c = server.start().connect()
             pruned = " UNION ALL ".join(f"SELECT id FROM t WHERE k = {k}" for k in range(4))
