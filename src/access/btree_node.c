@@ -105,6 +105,23 @@ static PageId child_read(const uint8_t *p)
     return (PageId){load_u32(p) | (uint64_t)p[4] << 32};
 }
 
+bool node_tids(const Node *n, uint32_t from, uint32_t to, Tid *out)
+{
+    const uint8_t *page = n->page;
+    const uint32_t first = n->h.heap_at, end = n->cells_end;
+    if (to > n->h.count || n->h.level != 0) {
+        return false;
+    }
+    for (uint32_t slot = from; slot < to; slot++) {
+        const uint32_t at = slot_read(page, slot).at;
+        if (at < first || at + NODE_TID_BYTES > end) {
+            return false;
+        }
+        out++->v = load_be64(page + at);
+    }
+    return true;
+}
+
 bool node_cell(const Node *n, uint32_t slot, NodeCell *out)
 {
     if (slot >= n->h.count) {

@@ -153,6 +153,8 @@ typedef struct NodeCell {
 MUST_CHECK bool node_load(const uint8_t *page, Node *out);
 /* False when slot or cell lies outside. */
 MUST_CHECK bool node_cell(const Node *n, uint32_t slot, NodeCell *out);
+/* The TIDs of a leaf's slots from..to-1. False when one of them lies outside. */
+MUST_CHECK bool node_tids(const Node *n, uint32_t from, uint32_t to, Tid *out);
 /* First slot from `first` on whose entry is >= key; count if none. False when the node is damaged. */
 MUST_CHECK bool node_find(const Node *n, uint32_t first, NodeKey key, uint32_t *out_slot, bool *out_exact);
 /* Sign of entry minus key; both have the node's prefix. False when the entry lies outside. */

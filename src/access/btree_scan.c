@@ -130,6 +130,14 @@ static LeafEnd leaf_collect(const Node *n, const Span *s, BTreeBatch *b, KeyBuf 
     if (!span_slots(n, s, &from, &to, &starts, &ends)) {
         return LEAF_DAMAGED;
     }
+    if (b->items == NULL && !s->backward && s->only_tid.v == 0 && from + 1 < to) { /* a run of TIDs needs no decoding */
+        const uint32_t run = to - from < b->max - b->n ? to - from : b->max - b->n;
+        if (!node_tids(n, from, from + run, b->tids + b->n)) {
+            return LEAF_DAMAGED;
+        }
+        b->n += run;
+        from += run;
+    }
     for (uint32_t i = from; i < to; i++) {
         NodeCell c;
         uint32_t slot = s->backward ? to - 1 - (i - from) : i;

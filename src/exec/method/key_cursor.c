@@ -11,7 +11,7 @@
 
 #define PAST_END UINT64_MAX
 
-enum { BATCH_MIN = 8, BATCH_MAX = 512, MERGED_PARTS_MAX = 32 };
+enum { BATCH_MIN = 32, BATCH_MAX = 512, MERGED_PARTS_MAX = 32 };
 
 typedef struct KeyBatch {
     Tid tids[BATCH_MAX];
