@@ -1,6 +1,7 @@
 /*
  * What a large transaction takes of disk and memory, and that it gives it back.
  */
+#include "base/rng.h"
 #include "test_txn_fixture.h"
 #include "txn/txn_int.h"
 
@@ -9,8 +10,11 @@ enum { ROWS = 4000, MEGABYTE = 1 << 20, ENTRIES_LIMIT = 40000, LONG_NOTE = 1900 
 /* Rows without index entries, each with the amount 1. The caller frees the result. */
 static Tid *fill(Fixture *f, uint32_t note_bytes)
 {
-    static const char zeros[LONG_NOTE];
-    const HeapValue row[3] = {heap_i64(0), heap_i64(1), heap_string(zeros, note_bytes)};
+    char noise[LONG_NOTE]; /* cannot be compressed, so it stays in its row */
+    for (unsigned i = 0; i < LONG_NOTE; i++) {
+        noise[i] = (char)mix64(i);
+    }
+    const HeapValue row[3] = {heap_i64(0), heap_i64(1), heap_string(noise, note_bytes)};
     const HeapValue **rows = arena_alloc(&f->arena, ROWS * sizeof(const HeapValue *));
     Tid *tids = calloc(ROWS, sizeof *tids);
     uint64_t left;
