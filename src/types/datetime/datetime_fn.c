@@ -493,8 +493,7 @@ static Status zone_interval(FnCtx *fx, const Interval *v, int64_t *out_us)
 KERNEL2(
     k_timestamp_izone, Interval, int64_t, int64_t, int64_t z = 0; if (!timestamp_is_finite(b)) { r = b; } else {
         FAIL_IF(zone_interval(fx, &a, &z));
-        r = b - z;
-        if (!timestamp_in_range(r)) {
+        if (__builtin_sub_overflow(b, z, &r) || !timestamp_in_range(r)) {
             RANGE_FAIL();
         }
     })
@@ -517,8 +516,7 @@ KERNEL2(k_timetz_izone, Interval, TimeTz, TimeTz, FAIL_IF(timetz_at_offset(fx, &
 KERNEL2(
     k_timestamptz_izone, Interval, int64_t, int64_t, int64_t z = 0; if (!timestamp_is_finite(b)) { r = b; } else {
         FAIL_IF(zone_interval(fx, &a, &z));
-        r = b + z;
-        if (!timestamp_in_range(r)) {
+        if (__builtin_add_overflow(b, z, &r) || !timestamp_in_range(r)) {
             RANGE_FAIL();
         }
     })
