@@ -23,6 +23,7 @@ consoleTest('rows of a table with odd names are edited, added and deleted', 'Tab
 
   await page.getByRole('gridcell', { name: '{1,2}' }).dblclick();
   assert.equal(await field.inputValue(), ODD.text);
+  assert.equal(await page.locator('dialog :focus').getAttribute('aria-label'), 'tags');
   await field.fill(`${ODD.text}!`);
   await save(page);
   await button(page, 'Add row').click();

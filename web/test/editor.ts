@@ -91,7 +91,11 @@ editorTest('completion knows new tables and their columns', '', async (page) => 
       await page.keyboard.press('Control+Space');
       return page.getByRole('option', { name: option }).isVisible();
     }, true);
-    await page.getByRole('option', { name: option }).click();
+    // The list ignores clicks while it is computed again.
+    await page
+      .locator('.cm-tooltip:not(.cm-tooltip-autocomplete-disabled)')
+      .getByRole('option', { name: option })
+      .click();
   };
   await write(page, 'select * from ');
   await complete('ord', 'Order Lines');

@@ -1,5 +1,5 @@
 // The dialogs that add, change and delete a row.
-import { useEffect, useRef, useState } from 'preact/hooks';
+import { useRef, useState } from 'preact/hooks';
 import { execute } from '../api/client';
 import type { Cell } from '../api/result';
 import { oneLine } from '../lib/format';
@@ -35,9 +35,6 @@ interface ValueProps {
 
 function ValueField({ attribute, value, isFocused, fallback, onChange }: ValueProps) {
   const area = useRef<HTMLTextAreaElement>(null);
-  useEffect(() => {
-    if (isFocused) area.current?.focus();
-  }, []);
   const onKeyDown = (event: KeyboardEvent) => {
     if (event.key !== 'Enter' || event.shiftKey || event.isComposing) return;
     event.preventDefault();
@@ -53,6 +50,7 @@ function ValueField({ attribute, value, isFocused, fallback, onChange }: ValuePr
       <textarea
         ref={area}
         aria-label={name}
+        autofocus={isFocused}
         rows={Math.min(8, value?.split('\n').length ?? 1)}
         spellcheck={false}
         disabled={isGenerated}

@@ -1,5 +1,5 @@
 // The form that trades a password for a token.
-import { useEffect, useRef, useState } from 'preact/hooks';
+import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { loginEnd, signIn } from '../api/client';
 import { useAction } from '../api/hooks';
 import { load, save, useStore } from '../lib/store';
@@ -13,7 +13,8 @@ export function SignIn() {
   const [password, setPassword] = useState('');
   const { busy, problem, start } = useAction();
   const ended = useStore(loginEnd);
-  useEffect(() => {
+  // Before the form is painted: later it would take the focus from a field that the user types in.
+  useLayoutEffect(() => {
     document.title = 'Sign in · RustDB';
     form.current?.querySelector<HTMLElement>('[type=password]')?.focus();
   }, []);

@@ -16,7 +16,8 @@ export function Modal({ title, onClose, children, kind }: ModalProps & { kind?: 
   useLayoutEffect(() => {
     const dialog = ref.current;
     dialog?.showModal();
-    dialog?.querySelector<HTMLElement>('input:enabled, textarea:enabled, select')?.focus();
+    const find = (selector: string) => dialog?.querySelector<HTMLElement>(selector);
+    (find('[autofocus]:enabled') ?? find('input:enabled, textarea:enabled, select'))?.focus();
     return () => dialog?.close(); // gives the focus back
   }, []);
   return (
