@@ -5,7 +5,8 @@
 
 Meson runs the programs and keeps their TAP output; this adds up the cases in it. The last line is
 `N passed, N failed[, N skipped]`. Exit status 1 when a case or a program failed, or when nothing ran.
-With RDB_TEST_TALLY in the environment the three numbers are also appended to that file.
+With RDB_TEST_TALLY in the environment the three numbers are also appended to that file, and with RDB_TEST_FAILURES
+the failed cases and their reasons to that one.
 """
 
 import json
@@ -48,6 +49,15 @@ def count_program(output, result, returncode):
     return passed, failed, skipped
 
 
+def failed_cases(output: str, most: int = 5, lines_each: int = 8) -> list[str]:
+    """The lines of the first cases that failed, each with the start and the end of the diagnostics that follow it."""
+    found = []
+    for case in re.findall(r"^not ok\b[^#\n]*(?:\n#.*)*$", output, re.MULTILINE)[:most]:
+        lines = [line[:300] for line in case.splitlines()]
+        found += lines[:lines_each] + lines[lines_each:][-lines_each:]
+    return found
+
+
 def summary(passed, failed, skipped):
     return f"{passed} passed, {failed} failed" + (f", {skipped} skipped" if skipped else "")
 
@@ -68,7 +78,12 @@ def main(build_dir, meson_args):
                 counts = count_program(run.get("stdout", ""), run["result"], run["returncode"])
                 totals = [total + count for total, count in zip(totals, counts)]
                 if counts[1]:
-                    print(f"FAILED {run['name']}: {summary(*counts)} ({run['result']})")
+                    reasons = failed_cases(run.get("stdout", "")) or run.get("stderr", "").splitlines()[-8:]
+                    report = "\n".join([f"FAILED {run['name']}: {summary(*counts)} ({run['result']})", *reasons])
+                    print(report)
+                    if failures := os.environ.get("RDB_TEST_FAILURES"):
+                        with open(failures, "a", encoding="utf-8") as out:
+                            print(report, file=out)
                 elif run["result"] == "FAIL":
                     explained = True
                     print(f"Not a failure, only skipped cases: {run['name']}: {summary(*counts)}")

@@ -6,7 +6,7 @@ import sys
 import tap
 
 sys.path.insert(0, os.path.join(os.path.dirname(__file__), "../../../tools"))
-from run_tests import count_program, summary  # noqa: E402
+from run_tests import count_program, failed_cases, summary  # noqa: E402
 
 
 def check(expected, output, result, returncode=0):
@@ -39,6 +39,11 @@ def ignores_other_output():
     check((1, 0, 0), "okay\nnothing\n1..1\nok 1 - a # not a directive\n", "OK")
 
 
+def names_the_failed_cases():
+    output = "1..4\nok 1 - a\n# a figure\nnot ok 2 - b\n# why\nnot ok 3 # SKIP c\nnot ok 4 - d\n" + "".join(f"# {n}\n" for n in range(9))
+    assert failed_cases(output, lines_each=2) == ["not ok 2 - b", "# why", "not ok 4 - d", "# 0", "# 7", "# 8"]
+
+
 def writes_the_plain_line():
     assert summary(3, 0, 0) == "3 passed, 0 failed"
     assert summary(3, 1, 2) == "3 passed, 1 failed, 2 skipped"
@@ -50,5 +55,6 @@ tap.run(
     counts_cases_lost_in_a_crash,
     counts_failure_after_the_last_case,
     ignores_other_output,
+    names_the_failed_cases,
     writes_the_plain_line,
 )
