@@ -1,4 +1,4 @@
-os_deps = [dependency('liburing')]
+os_deps = [dependency('liburing'), dependency('libcrypto')]
 os_sources = files(
   'cidr.c',
   'clock.c',
@@ -24,6 +24,7 @@ os_sources = files(
   'socket.c',
   'sync.c',
   'temp.c',
+  'temp_seal.c',
   'thread.c',
   'tree.c',
   'usage.c',

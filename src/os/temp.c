@@ -1,28 +1,15 @@
 /*
  * os/temp.c: see temp.h.
  */
-#include "os/temp.h"
-
+#include <openssl/crypto.h>
 #include <stdio.h>
 
 #include "base/check.h"
 #include "base/try.h"
 #include "os/process.h"
-#include "os/vfs_int.h"
+#include "os/temp_int.h"
 
-enum {
-    PATH_BYTES = 32,
-    SHARE_OF_LIMIT = 16, /* Open temporary files get this fraction of the descriptors, connections the rest. */
-};
-
-struct TempFile {
-    Vfs *vfs;
-    TempQuota *quota;
-    File *kept; /* counted in Vfs.temp_open; NULL = opened for each transfer */
-    bool named;
-    uint64_t size_bytes;
-    char path[PATH_BYTES];
-};
+enum { SHARE_OF_LIMIT = 16 }; /* Open temporary files get this fraction of the descriptors, connections the rest. */
 
 void temp_set_open_max(Vfs *v, uint32_t files_max)
 {
@@ -48,13 +35,94 @@ static bool may_keep_open(Vfs *v, const File *f)
     return false;
 }
 
-Status temp_create(Vfs *v, TempQuota *quota, Error *err, TempFile **out_file)
+/* ---- the gate ---- */
+
+void temp_enter_locked(TempFile *t, bool exclusive)
+{
+    Vfs *v = t->vfs;
+    t->n_waiting++;
+    t->n_waiting_exclusive += exclusive;
+    while (t->is_exclusive || (exclusive ? t->n_inside > 0 : t->n_waiting_exclusive > 0)) {
+        cond_wait(&v->temp_gate_opened, &v->temp_lock);
+    }
+    t->n_waiting--;
+    t->n_waiting_exclusive -= exclusive;
+    t->n_inside++;
+    t->is_exclusive = exclusive;
+}
+
+void temp_leave_locked(TempFile *t)
+{
+    ASSERT(t->n_inside > 0);
+    t->is_exclusive = false;
+    if (--t->n_inside == 0 && t->n_waiting > 0) {
+        cond_broadcast(&t->vfs->temp_gate_opened);
+    }
+}
+
+static void enter(TempFile *t, bool exclusive)
+{
+    mutex_lock(&t->vfs->temp_lock);
+    temp_enter_locked(t, exclusive);
+    mutex_unlock(&t->vfs->temp_lock);
+}
+
+static void leave(TempFile *t)
+{
+    mutex_lock(&t->vfs->temp_lock);
+    temp_leave_locked(t);
+    mutex_unlock(&t->vfs->temp_lock);
+}
+
+/* ---- making and removing ---- */
+
+static TempFile *temp_new(Vfs *v)
 {
     TempFile *t = mem_alloc0(v->budget, sizeof *t);
+    if (t != NULL) {
+        t->vfs = v;
+    }
+    return t;
+}
+
+/* The last step of making a file: from here on temp_seal_older finds it. */
+static void seal_or_list(TempFile *t)
+{
+    Vfs *v = t->vfs;
+    mutex_lock(&v->temp_lock);
+    const bool sealed = v->temp_sealing;
+    if (!sealed) {
+        t->clear_bytes = TEMP_ALL_CLEAR;
+        t->next = v->temp_clear;
+        t->link = &v->temp_clear;
+        if (t->next != NULL) {
+            t->next->link = &t->next;
+        }
+        v->temp_clear = t;
+    }
+    mutex_unlock(&v->temp_lock);
+    if (sealed) {
+        os_random_bytes(t->key, sizeof t->key);
+    }
+}
+
+void temp_unlist_locked(TempFile *t)
+{
+    if (t->link != NULL) {
+        *t->link = t->next;
+        if (t->next != NULL) {
+            t->next->link = t->link;
+        }
+        t->link = NULL;
+    }
+}
+
+Status temp_create(Vfs *v, TempQuota *quota, Error *err, TempFile **out_file)
+{
+    TempFile *t = temp_new(v);
     if (t == NULL) {
         return err_set(err, ST_OUT_OF_MEMORY, NULL);
     }
-    t->vfs = v;
     t->quota = quota;
     uint64_t number = atomic_fetch_add_explicit(&v->temp_number, 1, memory_order_relaxed);
     (void)snprintf(t->path, sizeof t->path, "temp/%llu", (unsigned long long)number);
@@ -71,11 +139,70 @@ Status temp_create(Vfs *v, TempQuota *quota, Error *err, TempFile **out_file)
         file_close(f);
         t->named = true;
     }
+    seal_or_list(t);
     *out_file = t;
     return ST_OK;
 }
 
-static Status begin_transfer(const TempFile *t, Error *err, File **out_file)
+Status temp_open_fixed(Vfs *v, const char *path, Error *err, TempFile **out_file)
+{
+    TempFile *t = temp_new(v);
+    if (t == NULL) {
+        return err_set(err, ST_OUT_OF_MEMORY, NULL);
+    }
+    t->is_fixed = true;
+    Status st = vfs_open(v, path, FILE_CREATE, err, &t->kept);
+    st = st == ST_OK ? file_truncate(t->kept, 0, err) : st;
+    /* A power cut must not bring back the clear bytes of an earlier run. */
+    st = st == ST_OK && temp_is_sealing(v) ? file_sync(t->kept, err) : st;
+    if (st != ST_OK) {
+        temp_free(t);
+        return st;
+    }
+    seal_or_list(t);
+    *out_file = t;
+    return ST_OK;
+}
+
+void temp_free(TempFile *t)
+{
+    if (t == NULL) {
+        return;
+    }
+    Vfs *v = t->vfs;
+    enter(t, true); /* waits for a step of temp_seal_older */
+    if (t->kept != NULL && !t->is_fixed) {
+        atomic_fetch_sub_explicit(&v->temp_open, 1, memory_order_relaxed);
+    }
+    file_close(t->kept);
+    if (t->named) {
+        Status st = vfs_unlink(v, t->path, NULL);
+        (void)st; /* The next start of the engine empties the directory. */
+    }
+    /* Only now that its bytes are gone may the file leave the list of those that hold clear ones. */
+    mutex_lock(&v->temp_lock);
+    temp_unlist_locked(t);
+    t->is_gone = true;
+    temp_leave_locked(t);
+    if (t->n_waiting > 0) { /* temp_seal_older has found it meanwhile, and must pass first */
+        t->n_waiting++;
+        while (t->n_waiting > 1 || t->n_inside > 0) {
+            cond_wait(&v->temp_gate_opened, &v->temp_lock);
+        }
+    }
+    mutex_unlock(&v->temp_lock);
+    if (t->quota != NULL) {
+        ASSERT(t->quota->used_bytes >= t->charged_bytes);
+        t->quota->used_bytes -= t->charged_bytes;
+    }
+    mem_free(v->budget, t->unwritten, t->unwritten_bytes);
+    OPENSSL_cleanse(t->key, sizeof t->key);
+    mem_free(v->budget, t, sizeof *t);
+}
+
+/* ---- transfers ---- */
+
+Status temp_descriptor(const TempFile *t, Error *err, File **out_file)
 {
     if (t->kept == NULL) {
         return vfs_open(t->vfs, t->path, FILE_OF_STATEMENT, err, out_file);
@@ -84,7 +211,7 @@ static Status begin_transfer(const TempFile *t, Error *err, File **out_file)
     return ST_OK;
 }
 
-static void end_transfer(const TempFile *t, File *f)
+void temp_descriptor_done(const TempFile *t, File *f)
 {
     if (f != t->kept) {
         file_close(f);
@@ -94,16 +221,34 @@ static void end_transfer(const TempFile *t, File *f)
 static Status grow(TempFile *t, uint64_t end, Error *err)
 {
     TempQuota *q = t->quota;
-    if (q == NULL || end <= t->size_bytes) {
+    if (q == NULL || end <= t->charged_bytes) {
         return ST_OK;
     }
-    uint64_t used_bytes = q->used_bytes + (end - t->size_bytes);
+    uint64_t used_bytes = q->used_bytes + (end - t->charged_bytes);
     if (q->limit_bytes >= 0 && used_bytes > (uint64_t)q->limit_bytes) {
         return err_set(err, ST_CONFIGURATION_LIMIT, "temporary file size exceeds temp_file_limit (%lldkB)",
                        (long long)(q->limit_bytes / 1024));
     }
     q->used_bytes = used_bytes;
-    t->size_bytes = end;
+    t->charged_bytes = end;
+    return ST_OK;
+}
+
+/* How many bytes at the start of a transfer lie in the clear part of the file. */
+static size_t clear_part(const TempFile *t, size_t len, uint64_t offset)
+{
+    const uint64_t left = offset < t->clear_bytes ? t->clear_bytes - offset : 0;
+    return left < len ? (size_t)left : len;
+}
+
+static Status write_parts(TempFile *t, File *f, const uint8_t *bytes, size_t len, uint64_t offset, Error *err)
+{
+    const size_t clear = clear_part(t, len, offset);
+    TRY(clear > 0 ? file_write(f, bytes, clear, offset, err) : ST_OK);
+    TRY(clear < len ? temp_write_sealed(t, f, bytes + clear, len - clear, offset + clear, err) : ST_OK);
+    if (len > 0 && offset + len > t->size_bytes) {
+        t->size_bytes = offset + len;
+    }
     return ST_OK;
 }
 
@@ -111,37 +256,44 @@ Status temp_write(TempFile *t, const void *buf, size_t len, uint64_t offset, Err
 {
     File *f = NULL;
     TRY(grow(t, offset + len, err));
-    TRY(begin_transfer(t, err, &f));
-    Status st = file_write(f, buf, len, offset, err);
-    end_transfer(t, f);
+    TRY(temp_descriptor(t, err, &f));
+    enter(t, true);
+    const Status st = write_parts(t, f, buf, len, offset, err);
+    leave(t);
+    temp_descriptor_done(t, f);
     return st;
+}
+
+static Status read_parts(const TempFile *t, File *f, uint8_t *bytes, size_t len, uint64_t offset, Error *err)
+{
+    const size_t clear = clear_part(t, len, offset);
+    TRY(clear > 0 ? file_read(f, bytes, clear, offset, err) : ST_OK);
+    return clear < len ? temp_read_sealed(t, f, bytes + clear, len - clear, offset + clear, err) : ST_OK;
 }
 
 Status temp_read(TempFile *t, void *buf, size_t len, uint64_t offset, Error *err)
 {
     File *f = NULL;
-    TRY(begin_transfer(t, err, &f));
-    Status st = file_read(f, buf, len, offset, err);
-    end_transfer(t, f);
+    TRY(temp_descriptor(t, err, &f));
+    enter(t, false);
+    const Status st = read_parts(t, f, buf, len, offset, err);
+    leave(t);
+    temp_descriptor_done(t, f);
     return st;
 }
 
-void temp_free(TempFile *t)
+Status temp_empty(TempFile *t, Error *err)
 {
-    if (t == NULL) {
-        return;
+    ASSERT(t->is_fixed);
+    enter(t, true);
+    const Status st = file_truncate(t->kept, 0, err);
+    if (st == ST_OK) {
+        mem_free(t->vfs->budget, t->unwritten, t->unwritten_bytes);
+        t->unwritten = NULL;
+        t->unwritten_bytes = 0;
+        t->size_bytes = 0;
+        t->clear_bytes = t->clear_bytes == TEMP_ALL_CLEAR ? TEMP_ALL_CLEAR : 0;
     }
-    if (t->kept != NULL) {
-        file_close(t->kept);
-        atomic_fetch_sub_explicit(&t->vfs->temp_open, 1, memory_order_relaxed);
-    }
-    if (t->named) {
-        Status st = vfs_unlink(t->vfs, t->path, NULL);
-        (void)st; /* The next start of the engine empties the directory. */
-    }
-    if (t->quota != NULL) {
-        ASSERT(t->quota->used_bytes >= t->size_bytes);
-        t->quota->used_bytes -= t->size_bytes;
-    }
-    mem_free(t->vfs->budget, t, sizeof *t);
+    leave(t);
+    return st;
 }

@@ -29,6 +29,8 @@ bool vfs_init_head(Vfs *v, const VfsOps *ops, Budget *budget, const char *root)
         return false;
     }
     mutex_init(&v->pool_lock, RANK_IO);
+    mutex_init(&v->temp_lock, RANK_LEAF);
+    cond_init(&v->temp_gate_opened);
     return true;
 }
 
@@ -36,6 +38,8 @@ void vfs_done_head(Vfs *v)
 {
     io_pool_free(v->pool);
     mutex_done(&v->pool_lock);
+    cond_done(&v->temp_gate_opened);
+    mutex_done(&v->temp_lock);
     mem_free(v->budget, v->root, v->root_bytes);
 }
 

@@ -8,6 +8,7 @@
 
 #include "base/map.h"
 #include "base/str.h"
+#include "os/temp.h"
 #include "os/thread.h"
 #include "os/vmem.h"
 #include "txn/outcome.h"
@@ -150,7 +151,7 @@ typedef struct UndoChunk {
 typedef struct UndoArena {
     Budget budget;
     Budget *parent;
-    File *file;
+    TempFile *file;
     Epoch *epoch;
     size_t memory;            /* limit of resident bytes */
     _Atomic uint32_t retired; /* chunks whose memory waits for readers to leave */
@@ -292,7 +293,7 @@ enum { VERSIONS_SIZE_CLASSES = 7 };
 typedef struct VersionSpill {
     size_t limit_bytes;
     uint32_t min_bytes; /* smaller arrays stay in memory; tests lower it */
-    File *file;
+    TempFile *file;
     Mutex mutex;         /* RANK_VERSION_TABLE: all below, and the loading of a table */
     PageVersions *queue; /* a ring of the tables that can be spilled, oldest first */
     size_t queued_bytes;

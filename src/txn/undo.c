@@ -123,7 +123,7 @@ static Status spill_one(Ctx *cx, UndoArena *u)
     }
     uint8_t *data = atomic_load_explicit(&c->data, memory_order_relaxed);
     if (!c->filed) {
-        st = file_write(u->file, data, UNDO_CHUNK_BYTES, c->file_slot * UNDO_CHUNK_BYTES, cx->err);
+        st = temp_write(u->file, data, UNDO_CHUNK_BYTES, c->file_slot * UNDO_CHUNK_BYTES, cx->err);
         atomic_fetch_add_explicit(&c->patches, 1, memory_order_relaxed); /* visible with `data` */
     }
     if (st == ST_OK) {
@@ -151,7 +151,7 @@ Status undo_trim_file(Ctx *cx, UndoArena *u)
     mutex_lock(&u->mutex);
     if (u->file_slots * UNDO_CHUNK_BYTES > u->memory && u->free_slots.n == u->file_slots) {
         u->file_slots = u->free_slots.n = 0;
-        st = file_truncate(u->file, 0, cx->err);
+        st = temp_empty(u->file, cx->err);
     }
     mutex_unlock(&u->mutex);
     return st;
@@ -394,7 +394,7 @@ static Status read_whole(Ctx *cx, UndoArena *u, UndoReader *rd, const UndoChunk 
         return ST_OK;
     }
     rd->times = 0; /* buf is overwritten */
-    Status st = file_read(u->file, rd->buf, UNDO_CHUNK_BYTES, c->file_slot * UNDO_CHUNK_BYTES, cx->err);
+    Status st = temp_read(u->file, rd->buf, UNDO_CHUNK_BYTES, c->file_slot * UNDO_CHUNK_BYTES, cx->err);
     if (st == ST_OK) {
         rd->times = WHOLE_AFTER + 1;
         rd->patches = patches;
@@ -417,7 +417,7 @@ static Status read_spilled(Ctx *cx, UndoArena *u, UndoReader *rd, const UndoChun
     bool whole = rd->times >= WHOLE_AFTER;
     uint64_t base = c->file_slot * UNDO_CHUNK_BYTES;
     uint32_t n = whole || UNDO_CHUNK_BYTES - at < 512 ? UNDO_CHUNK_BYTES - at : 512;
-    Status st = whole ? read_whole(cx, u, rd, c) : file_read(u->file, rd->buf, n, base + at, cx->err);
+    Status st = whole ? read_whole(cx, u, rd, c) : temp_read(u->file, rd->buf, n, base + at, cx->err);
     if (st != ST_OK) {
         return st;
     }
@@ -427,7 +427,7 @@ static Status read_spilled(Ctx *cx, UndoArena *u, UndoReader *rd, const UndoChun
         return err_set(cx->err, ST_CORRUPTED, "the undo file is corrupted");
     }
     if (r->len > n) {
-        st = file_read(u->file, rd->buf, r->len, base + at, cx->err);
+        st = temp_read(u->file, rd->buf, r->len, base + at, cx->err);
     }
     *out = r;
     return st;
@@ -437,7 +437,7 @@ static Status read_head(Ctx *cx, UndoArena *u, UndoReader *rd, const UndoChunk *
 {
     uint32_t n = UNDO_CHUNK_BYTES - at < sizeof rd->head ? UNDO_CHUNK_BYTES - at : (uint32_t)sizeof rd->head;
     *out = &rd->head.rec;
-    return file_read(u->file, (void *)&rd->head, n, c->file_slot * UNDO_CHUNK_BYTES + at, cx->err);
+    return temp_read(u->file, (void *)&rd->head, n, c->file_slot * UNDO_CHUNK_BYTES + at, cx->err);
 }
 
 static Status get(Ctx *cx, UndoArena *u, UndoReader *rd, UndoPtr ptr, bool whole, const UndoRec **out_rec)
@@ -479,7 +479,7 @@ Status undo_head(Ctx *cx, UndoArena *u, UndoReader *rd, UndoPtr ptr, const UndoR
 
 static Status load_locked(Ctx *cx, UndoArena *u, UndoChunk *c, uint8_t *data)
 {
-    Status st = file_read(u->file, data, UNDO_CHUNK_BYTES, c->file_slot * UNDO_CHUNK_BYTES, cx->err);
+    Status st = temp_read(u->file, data, UNDO_CHUNK_BYTES, c->file_slot * UNDO_CHUNK_BYTES, cx->err);
     if (st == ST_OK) {
         /* Release: who finds the data finds them filled. */
         atomic_store_explicit(&c->data, data, memory_order_release);
@@ -553,7 +553,7 @@ static Status patch(Ctx *cx, UndoArena *u, UndoPtr ptr, size_t field, const void
         size_t at = (size_t)(ptr & 0xffff);
         c->filed &= data == NULL;
         if (data == NULL) {
-            st = file_write(u->file, value, len, c->file_slot * UNDO_CHUNK_BYTES + at + field, cx->err);
+            st = temp_write(u->file, value, len, c->file_slot * UNDO_CHUNK_BYTES + at + field, cx->err);
             /* Release: who sees the count reads the new bytes. */
             atomic_fetch_add_explicit(&c->patches, 1, memory_order_release);
         } else if (len == 8) {
@@ -611,8 +611,7 @@ Status undo_open(Ctx *cx, UndoArena *u, Vfs *vfs, Budget *parent, Epoch *epoch, 
     u->free_slots.budget = parent;
     budget_init(&u->budget, "undo", parent, memory, 0);
     mutex_init(&u->mutex, RANK_UNDO);
-    Status st = vfs_open(vfs, "undo", FILE_CREATE, cx->err, &u->file);
-    return st == ST_OK ? file_truncate(u->file, 0, cx->err) : st;
+    return temp_open_fixed(vfs, "undo", cx->err, &u->file);
 }
 
 void undo_close(UndoArena *u)
@@ -633,7 +632,7 @@ void undo_close(UndoArena *u)
         }
     }
     VEC_DONE(&u->free_slots);
-    file_close(u->file);
+    temp_free(u->file);
     mutex_done(&u->mutex);
     budget_done(&u->budget);
 }

@@ -145,7 +145,7 @@ void versions_drop_copy(TxnSystem *ts, PageVersions *v)
     sp->used_units -= units_of(v->copy.size_class);
     if (sp->used_units == 0) {
         forget_slots(sp);
-        Status st = file_truncate(sp->file, 0, NULL);
+        Status st = temp_empty(sp->file, NULL);
         (void)st; /* the next spills overwrite what stays */
     } else {
         bool listed = VEC_PUSH(&sp->free_slots[v->copy.size_class - 1], v->copy.unit);
@@ -199,8 +199,8 @@ static Status write_copy(Ctx *cx, TxnSystem *ts, PageVersions *v)
         TRY(take_slot(cx, &ts->spill, head_bytes + slot_bytes, &v->copy));
     }
     const uint64_t at = (uint64_t)v->copy.unit * UNIT_BYTES;
-    TRY(file_write(ts->spill.file, a.heads, head_bytes, at, cx->err));
-    TRY(slot_bytes > 0 ? file_write(ts->spill.file, a.slots, slot_bytes, at + head_bytes, cx->err) : ST_OK);
+    TRY(temp_write(ts->spill.file, a.heads, head_bytes, at, cx->err));
+    TRY(slot_bytes > 0 ? temp_write(ts->spill.file, a.slots, slot_bytes, at + head_bytes, cx->err) : ST_OK);
     v->copy.n_dense = n_dense;
     v->copy.checksum = checksum_of(v, &a);
     v->copy.current = true;
@@ -212,9 +212,9 @@ static Status read_copy(Ctx *cx, const VersionSpill *sp, const PageVersions *v)
     const Arrays a = arrays_of(v, v->copy.n_dense);
     const size_t head_bytes = a.n_heads * sizeof *a.heads, slot_bytes = a.n_slots * sizeof *a.slots;
     const uint64_t at = (uint64_t)v->copy.unit * UNIT_BYTES;
-    Status st = file_read(sp->file, a.heads, head_bytes, at, cx->err);
+    Status st = temp_read(sp->file, a.heads, head_bytes, at, cx->err);
     if (st == ST_OK && slot_bytes > 0) {
-        st = file_read(sp->file, a.slots, slot_bytes, at + head_bytes, cx->err);
+        st = temp_read(sp->file, a.slots, slot_bytes, at + head_bytes, cx->err);
     }
     if (st == ST_END || (st == ST_OK && checksum_of(v, &a) != v->copy.checksum)) {
         err_clear(cx->err);
@@ -338,8 +338,7 @@ Status versions_spill_open(Ctx *cx, TxnSystem *ts)
     }
     mutex_init(&sp->mutex, RANK_VERSION_TABLE);
     budget_init(&sp->overdraft, "version tables beyond the limit", NULL, 0, 0);
-    TRY(vfs_open(ts->vfs, "versions", FILE_CREATE, cx->err, &sp->file));
-    return file_truncate(sp->file, 0, cx->err);
+    return temp_open_fixed(ts->vfs, "versions", cx->err, &sp->file);
 }
 
 void versions_spill_close(TxnSystem *ts)
@@ -347,7 +346,7 @@ void versions_spill_close(TxnSystem *ts)
     VersionSpill *sp = &ts->spill;
     ASSERT(sp->queue == NULL && sp->used_units == 0);
     forget_slots(sp);
-    file_close(sp->file);
+    temp_free(sp->file);
     budget_done(&sp->overdraft);
     mutex_done(&sp->mutex);
 }

@@ -1,6 +1,7 @@
 /*
  * session/stats/metrics.c: the life of an engine's statistics, and the events that it counts itself.
  */
+#include "os/temp.h"
 #include "session/core.h"
 
 static const char STATEMENTS_FILE[] = "rustdb.statements";
@@ -82,7 +83,8 @@ Status stats_open(Engine *e, Error *err)
 
 void stats_done(Engine *e, bool is_clean_stop)
 {
-    if (is_clean_stop && e->stats.durations != NULL && saves_statements(e)) {
+    /* The text of a statement can hold user data, and the file is not encrypted. */
+    if (is_clean_stop && e->stats.durations != NULL && saves_statements(e) && !temp_is_sealing(e->vfs)) {
         save_statements(e);
     }
     statement_table_done(&e->stats.statements);

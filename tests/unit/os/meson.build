@@ -4,6 +4,7 @@ os_tests = files(
   'test_sched.c',
   'test_simdisk.c',
   'test_socket.c',
+  'test_temp.c',
   'test_thread.c',
   'test_vfs.c',
 )
