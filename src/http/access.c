@@ -135,10 +135,9 @@ static Status read_basic(HttpExchange *x, Str encoded, Credentials *out)
     return ST_OK;
 }
 
-Status http_credentials(HttpExchange *x, Credentials *out_credentials)
+static Status read_credentials(HttpExchange *x, Str field, Credentials *out_credentials)
 {
     Credentials found = {.kind = CREDENTIAL_NONE, .user = STR_LIT(""), .secret = STR_LIT("")};
-    Str field = http_header(x, "authorization");
     if (strip_prefix(&field, STR_LIT("Basic "))) {
         TRY(read_basic(x, str_trim(field), &found));
     } else if (strip_prefix(&field, STR_LIT("Bearer "))) {
@@ -155,31 +154,40 @@ Status http_credentials(HttpExchange *x, Credentials *out_credentials)
     return ST_OK;
 }
 
+Status http_credentials(HttpExchange *x, Credentials *out_credentials)
+{
+    return read_credentials(x, http_header(x, "authorization"), out_credentials);
+}
+
 Status http_login_as(HttpExchange *x, const Credentials *credentials)
 {
     if (x->has_principal) {
         return ST_OK;
     }
-    const LoginRequest request = {.protocol = is_grpc(x) ? CLIENT_GRPC : CLIENT_HTTP,
+    const int64_t asked_us = x->is_upgraded ? os_monotonic_us() : x->task->since_us; /* credentials may come late */
+    const ClientProtocol plain = x->is_upgraded ? CLIENT_WEBSOCKET : CLIENT_HTTP;
+    const LoginRequest request = {.protocol = is_grpc(x) ? CLIENT_GRPC : plain,
                                   .client = &x->client,
                                   .credentials = *credentials,
                                   .may_trust = http_may_trust(x)};
     const Status st = login_check(x->task, &request, &x->error, &x->principal);
     x->has_principal = st == ST_OK;
     if (st != ST_OK) {
-        x->not_before_us = x->task->since_us + LOGIN_REFUSAL_US;
+        x->not_before_us = asked_us + LOGIN_REFUSAL_US;
     }
     return st;
 }
 
-Status http_login(HttpExchange *x)
+Status http_login_by(HttpExchange *x, Str field)
 {
     Credentials credentials;
-    if (x->has_principal) {
-        return ST_OK;
-    }
-    TRY(http_credentials(x, &credentials));
+    TRY(read_credentials(x, field, &credentials));
     return http_login_as(x, &credentials);
+}
+
+Status http_login(HttpExchange *x)
+{
+    return x->has_principal ? ST_OK : http_login_by(x, http_header(x, "authorization"));
 }
 
 const Principal *http_principal(const HttpExchange *x)

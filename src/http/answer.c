@@ -10,7 +10,7 @@
 
 void http_set_status(HttpExchange *x, unsigned status)
 {
-    ASSERT(status >= 200 && status < 600);
+    ASSERT((status >= 200 && status < 600) || (status == 101 && x->is_upgraded));
     if (!x->has_begun) {
         x->status = status;
     }

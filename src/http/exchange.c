@@ -78,6 +78,12 @@ void http_set_deadline(HttpExchange *x, int64_t after_us)
     set_alarm(x);
 }
 
+void http_clear_deadline(HttpExchange *x)
+{
+    x->deadline_us = 0;
+    set_alarm(x);
+}
+
 Status exchange_await(HttpExchange *x, Awaited what)
 {
     if (x->awaited != what) {

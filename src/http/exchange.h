@@ -28,6 +28,7 @@ typedef struct HttpExchange HttpExchange;
 enum {
     ROUTE_STREAMS = 1u << 0, /* its answer leaves in pieces from the start, instead of after the first MiB */
     ROUTE_GRPC = 1u << 1,    /* no default headers; `database` is metadata; an empty answer is its trailers alone */
+    ROUTE_ENDLESS = 1u << 2, /* it answers until the client leaves, and may do so as a WebSocket (http_is_upgraded) */
 };
 
 struct HttpRoute {
@@ -53,6 +54,7 @@ Connection *http_task(const HttpExchange *x); /* a signal for it causes a step *
 void *http_grpc_state(const HttpExchange *x);
 /* After so long from now the exchange fails with 57014, also in the middle of a statement. */
 void http_set_deadline(HttpExchange *x, int64_t after_us);
+void http_clear_deadline(HttpExchange *x);
 
 /* ---- the request ---- */
 
@@ -73,6 +75,13 @@ STATUS http_unescape(HttpExchange *x, Str text, bool is_query, Str *out_text);
 STATUS http_body(HttpExchange *x, Str *out_body);
 /* The next bytes of a body of any size, valid until the next call. Empty: the end. */
 STATUS http_body_next(HttpExchange *x, Str *out_data);
+/* The same without a time limit. Empty: there are none now, and a step follows when some arrive. */
+STATUS http_body_poll(HttpExchange *x, Str *out_data);
+/*
+ * Does the request ask a ROUTE_ENDLESS route for a WebSocket? Its body is then all that the client sends after the head,
+ * and the body of an answer with the status 101 leaves as it is.
+ */
+bool http_is_upgraded(const HttpExchange *x);
 
 /* ---- login and session ---- */
 
@@ -84,6 +93,7 @@ STATUS http_credentials(HttpExchange *x, Credentials *out_credentials);
 /* The answer to a refusal waits until LOGIN_REFUSAL_US have passed. */
 STATUS http_login_as(HttpExchange *x, const Credentials *credentials);
 STATUS http_login(HttpExchange *x);                     /* with http_credentials */
+STATUS http_login_by(HttpExchange *x, Str field);       /* with this value in place of `Authorization` */
 const Principal *http_principal(const HttpExchange *x); /* NULL before the login */
 
 /*

@@ -14,6 +14,7 @@ typedef enum Phase {
     PHASE_HEAD,   /* the head of a request is being read, or none has begun */
     PHASE_BODY,   /* its body is */
     PHASE_ANSWER, /* the request is complete */
+    PHASE_RAW,    /* it was the handshake of a WebSocket, and all further input goes to its route */
     PHASE_LAST,   /* the last answer is being sent, and nothing more is parsed */
     PHASE_LINGER, /* it has left. Input is dropped until the client closes: a reset could overtake the answer */
 } Phase;
@@ -28,6 +29,7 @@ typedef struct Http1 {
     char head_last;    /* the last of them */
     bool is_clean;     /* the last request was read to its end */
     bool close_resets; /* a body that only the close ends is incomplete, so an orderly close would mislead */
+    bool is_endless;   /* the request's route is ROUTE_ENDLESS */
     bool keeps_alive, has_chunks, drops_body;
 } Http1;
 
@@ -75,6 +77,11 @@ static int on_text_end(llhttp_t *parser)
     return 0;
 }
 
+static bool has_body(const llhttp_t *parser)
+{
+    return parser->content_length > 0 || (parser->flags & F_TRANSFER_ENCODING) != 0;
+}
+
 static int on_head_end(llhttp_t *parser)
 {
     Http1 *h = state_of(parser);
@@ -84,6 +91,8 @@ static int on_head_end(llhttp_t *parser)
     h->keeps_alive = llhttp_should_keep_alive(parser) != 0;
     h->has_chunks = parser->http_major == 1 && parser->http_minor >= 1;
     h->drops_body = parser->method == HTTP_HEAD;
+    h->is_endless = parser->method == HTTP_GET && route_is_endless(h->x);
+    h->x->is_upgraded = h->is_endless && h->has_chunks && !has_body(parser) && websocket_is_offered(h->x);
     h->x->link.has_request = true;
     return HPE_PAUSED;
 }
@@ -97,8 +106,10 @@ static int on_body(llhttp_t *parser, const char *at, size_t len)
 static int on_end(llhttp_t *parser)
 {
     Http1 *h = state_of(parser);
-    link_end_body(h->x);
-    h->phase = PHASE_ANSWER;
+    if (!h->x->is_upgraded) {
+        link_end_body(h->x);
+    }
+    h->phase = h->x->is_upgraded ? PHASE_RAW : PHASE_ANSWER;
     return HPE_PAUSED;
 }
 
@@ -188,6 +199,10 @@ static Str parse(Connection *c, Str data)
         }
         data = (Str){data.p + used, data.len - used};
     }
+    if (h->phase == PHASE_RAW) {
+        link_give_body(h->x, data);
+        return (Str){0};
+    }
     return data;
 }
 
@@ -196,7 +211,8 @@ static bool wants_input(Connection *c)
     Http1 *h = c->state;
     switch (h->phase) {
     case PHASE_HEAD: return outq_queued_bytes(&c->out) == 0;
-    case PHASE_BODY: return link_has_room(h->x);
+    case PHASE_BODY:
+    case PHASE_RAW: return link_has_room(h->x);
     case PHASE_LINGER: return true;
     default: return false;
     }
@@ -264,6 +280,12 @@ static void put_head(Connection *c, HttpExchange *x)
         put(c, ": ");
         put(c, value.p);
     }
+    x->link.head_sent = true;
+    if (x->status == 101) {
+        h->has_chunks = false;
+        put(c, "\r\nconnection: upgrade\r\n\r\n");
+        return;
+    }
     if (!x->link.is_whole) {
         h->keeps_alive &= h->has_chunks; /* otherwise the end of the connection ends the body */
         set_close_resets(c, !h->has_chunks);
@@ -276,7 +298,6 @@ static void put_head(Connection *c, HttpExchange *x)
         h->phase != PHASE_LAST && (h->phase == PHASE_ANSWER || !x->link.task_is_done) && !server_is_draining(c->server);
     put(c, !h->keeps_alive ? "\r\nconnection: close" : h->has_chunks ? "" : "\r\nconnection: keep-alive");
     put(c, "\r\n\r\n");
-    x->link.head_sent = true;
 }
 
 /* False: there is nothing to send. */
@@ -352,12 +373,12 @@ static bool start_request(Connection *c)
     return true;
 }
 
-/* A client that has only closed its sending side, as netcat does, still gets the answer to a GET. */
+/* A client that has only closed its sending side, as netcat does, still gets the answer to a GET, if that has an end. */
 static bool client_has_left(const Connection *c)
 {
     const Http1 *h = c->state;
     return c->hung_up && h->x != NULL && h->x->link.started && !h->x->link.task_is_done &&
-           h->parser.method != HTTP_GET && h->parser.method != HTTP_HEAD;
+           (h->is_endless || (h->parser.method != HTTP_GET && h->parser.method != HTTP_HEAD));
 }
 
 static void end_when_sent(Connection *c)

@@ -104,6 +104,7 @@ struct HttpExchange {
     ConnectionKey connection, task_key;
     Client client;
     bool is_http2;
+    bool is_upgraded;
     StrBuf head; /* name, value, name, value ..., each with a zero byte behind it; also ":method" and ":path" */
     bool has_index;
     uint32_t first_field[FIELD_BUCKETS]; /* by the hash of a name: 1 + the offset in `head` of the first; 0 = none */
@@ -193,10 +194,14 @@ const char *status_phrase(unsigned status);
 STATUS access_check(HttpExchange *x, ClientProtocol protocol);
 
 STATUS route_choose(HttpExchange *x);
+bool route_is_endless(const HttpExchange *x); /* for the connection, once the head is complete */
 
 /* ---- websocket.c ---- */
 
-bool websocket_is_asked(const HttpExchange *x);
+bool websocket_is_offered(const HttpExchange *x); /* the request is a handshake, for any path */
+bool websocket_is_asked(const HttpExchange *x);   /* for the tunnel */
+/* The value of Sec-WebSocket-Accept, in the exchange's arena. 08P01 for a malformed key. */
+STATUS websocket_accept_key(HttpExchange *x, Str *out_value);
 /* Makes the connection a tunnel, which frees the caller's state and `x`. After a failure nothing has changed. */
 STATUS websocket_accept(Connection *c, HttpExchange *x);
 

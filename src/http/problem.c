@@ -7,6 +7,7 @@
 const char *status_phrase(unsigned status)
 {
     switch (status) {
+    case 101: return "Switching Protocols";
     case 200: return "OK";
     case 204: return "No Content";
     case 304: return "Not Modified";
@@ -18,6 +19,7 @@ const char *status_phrase(unsigned status)
     case 406: return "Not Acceptable";
     case 408: return "Request Timeout";
     case 409: return "Conflict";
+    case 410: return "Gone";
     case 413: return "Content Too Large";
     case 415: return "Unsupported Media Type";
     case 426: return "Upgrade Required";
@@ -45,8 +47,8 @@ unsigned http_error_status(const HttpExchange *x)
     static const struct {
         const char *prefix;
         unsigned status;
-    } by_sqlstate[] = {{"08004", 429}, {"23", 409}, {"28", 401},   {"40", 409},
-                       {"42501", 403}, {"53", 503}, {"57P03", 503}};
+    } by_sqlstate[] = {{"08004", 429}, {"23", 409}, {"28", 401},    {"40", 409},
+                       {"42501", 403}, {"53", 503}, {"57P03", 503}, {"72", 410}};
     if (x->error_status != 0) {
         return x->error_status;
     }

@@ -204,7 +204,13 @@ Status http_parameter(HttpExchange *x, const char *name, Str *out_value)
 
 /* ---- the body ---- */
 
-Status http_body_next(HttpExchange *x, Str *out_data)
+bool http_is_upgraded(const HttpExchange *x)
+{
+    return x->is_upgraded;
+}
+
+/* Makes what has arrived the exchange's `piece`. */
+static Status take_piece(HttpExchange *x, bool *out_ended)
 {
     Mailbox *m = &x->mailbox;
     StrBuf empty = x->piece;
@@ -222,9 +228,22 @@ Status http_body_next(HttpExchange *x, Str *out_data)
         atomic_store(&x->has_news, true);
         connection_wake(x->server, x->connection, SIGNAL_WAKE);
     }
-    if (x->piece.failed) {
-        return ctx_nomem(&x->cx, x->piece.len);
-    }
+    *out_ended = ended;
+    return x->piece.failed ? ctx_nomem(&x->cx, x->piece.len) : ST_OK;
+}
+
+Status http_body_poll(HttpExchange *x, Str *out_data)
+{
+    bool ended = false;
+    TRY(take_piece(x, &ended));
+    *out_data = strbuf_str(&x->piece);
+    return ST_OK;
+}
+
+Status http_body_next(HttpExchange *x, Str *out_data)
+{
+    bool ended = false;
+    TRY(take_piece(x, &ended));
     if (x->piece.len == 0 && !ended) {
         return exchange_await(x, AWAITS_BODY);
     }

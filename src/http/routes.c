@@ -28,6 +28,12 @@ static const HttpRoute *route_of(Str path)
     return NULL;
 }
 
+bool route_is_endless(const HttpExchange *x)
+{
+    const HttpRoute *route = x->head.failed ? NULL : route_of(http_path(x));
+    return route != NULL && (route->flags & ROUTE_ENDLESS) != 0;
+}
+
 /* CORS: access_check has accepted the origin. */
 static Status answer_preflight(HttpExchange *x)
 {
@@ -85,7 +91,7 @@ Status route_choose(HttpExchange *x)
         TRY(adopt(x, route)); /* first, so that a refusal has the form of gRPC */
         return access_check(x, CLIENT_GRPC);
     }
-    TRY(access_check(x, CLIENT_HTTP));
+    TRY(access_check(x, x->is_upgraded ? CLIENT_WEBSOCKET : CLIENT_HTTP));
     TRY(find_route(x, &route));
     return adopt(x, route);
 }

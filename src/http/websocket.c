@@ -235,21 +235,23 @@ static WebSocket *new_websocket(Budget *budget)
 }
 
 /* RFC 6455, section 4.2.2. */
-static bool put_acceptance(HttpExchange *x, Str key, StrBuf *out)
+Status websocket_accept_key(HttpExchange *x, Str *out_value)
 {
-    uint8_t digest[EVP_MAX_MD_SIZE];
-    char text[2 * EVP_MAX_MD_SIZE];
-    size_t digest_bytes = 0;
+    const Str key = http_header(x, "sec-websocket-key");
+    uint8_t nonce[KEY_BYTES], digest[EVP_MAX_MD_SIZE];
+    size_t nonce_bytes = 0, digest_bytes = 0;
+    if (key.len == 0 || !base64_decode(key, true, nonce, sizeof nonce, &nonce_bytes) || nonce_bytes != KEY_BYTES) {
+        return err_set(&x->error, ST_PROTOCOL_VIOLATION, "Sec-WebSocket-Key is not 16 bytes in base64");
+    }
     const char *salted = arena_printf(&x->arena, "%.*s258EAFA5-E914-47DA-95CA-C5AB0DC85B11", (int)key.len, key.p);
-    if (salted == NULL || !EVP_Q_digest(NULL, "SHA1", NULL, salted, strlen(salted), digest, &digest_bytes)) {
-        return false;
+    char *text = arena_alloc(&x->arena, 2 * sizeof digest);
+    if (salted == NULL || text == NULL ||
+        !EVP_Q_digest(NULL, "SHA1", NULL, salted, strlen(salted), digest, &digest_bytes)) {
+        return ctx_nomem(&x->cx, key.len);
     }
     base64_encode(digest, digest_bytes, text);
-    strbuf_printf(out,
-                  "HTTP/1.1 101 Switching Protocols\r\nupgrade: websocket\r\nconnection: upgrade\r\n"
-                  "sec-websocket-accept: %.*s\r\n\r\n",
-                  (int)base64_text_bytes(digest_bytes), text);
-    return !out->failed;
+    *out_value = (Str){text, base64_text_bytes(digest_bytes)};
+    return ST_OK;
 }
 
 static Status ask_for_upgrade(HttpExchange *x)
@@ -263,30 +265,34 @@ static Status ask_for_upgrade(HttpExchange *x)
 
 const HttpRoute ROUTE_WEBSOCKET = {.method = "GET", .path = "/v2", .step = ask_for_upgrade};
 
-bool websocket_is_asked(const HttpExchange *x)
+bool websocket_is_offered(const HttpExchange *x)
 {
-    return !x->head.failed && str_eq(http_path(x), str_from(ROUTE_WEBSOCKET.path)) &&
-           str_eq(http_method(x), STR_LIT("GET")) && header_has_item(x, "upgrade", STR_LIT("websocket")) &&
+    return str_eq(http_method(x), STR_LIT("GET")) && header_has_item(x, "upgrade", STR_LIT("websocket")) &&
            header_has_item(x, "connection", STR_LIT("upgrade")) &&
            header_has_item(x, "sec-websocket-version", STR_LIT("13"));
 }
 
+bool websocket_is_asked(const HttpExchange *x)
+{
+    return !x->head.failed && str_eq(http_path(x), str_from(ROUTE_WEBSOCKET.path)) && websocket_is_offered(x);
+}
+
 Status websocket_accept(Connection *c, HttpExchange *x)
 {
-    const Str key = http_header(x, "sec-websocket-key");
-    uint8_t nonce[KEY_BYTES];
-    size_t nonce_bytes = 0;
+    Str accepted = {0};
     TRY(access_check(x, CLIENT_WEBSOCKET));
-    if (key.len == 0 || !base64_decode(key, true, nonce, sizeof nonce, &nonce_bytes) || nonce_bytes != KEY_BYTES) {
-        return err_set(&x->error, ST_PROTOCOL_VIOLATION, "Sec-WebSocket-Key is not 16 bytes in base64");
-    }
+    TRY(websocket_accept_key(x, &accepted));
     WebSocket *w = new_websocket(x->cx.budget);
     if (w == NULL) {
         return ctx_nomem(&x->cx, WSLAY_BYTES);
     }
-    if (!put_acceptance(x, key, &w->out)) {
+    strbuf_printf(&w->out,
+                  "HTTP/1.1 101 Switching Protocols\r\nupgrade: websocket\r\nconnection: upgrade\r\n"
+                  "sec-websocket-accept: %.*s\r\n\r\n",
+                  (int)accepted.len, accepted.p);
+    if (w->out.failed) {
         free_websocket(x->cx.budget, w);
-        return ctx_nomem(&x->cx, key.len);
+        return ctx_nomem(&x->cx, accepted.len);
     }
     w->may_trust = http_may_trust(x);
     connection_enter_tunnel(c, service_of(c->server)->options.tunneled, &TUNNEL, w);

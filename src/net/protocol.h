@@ -67,6 +67,7 @@ typedef struct Connection {
     _Atomic uint64_t signals;
     /* Read by the clock thread, which then sends a signal; a late or early look does no harm. */
     _Atomic int64_t deadline_us; /* 0 = none */
+    _Atomic int64_t wake_us;     /* task_wake_at; 0 = none */
     _Atomic uint32_t turns;      /* rises each time it is worked on */
     uint32_t turns_seen;         /* these two are the clock's */
     int64_t turns_us;            /* when it saw them rise */

@@ -149,10 +149,22 @@ typedef struct Look {
     int64_t now, next; /* next: when to look again */
 } Look;
 
+static void wake_if_due(Look *look, Connection *c)
+{
+    int64_t at = atomic_load(&c->wake_us);
+    if (at > look->now) {
+        look->next = at < look->next ? at : look->next;
+    } else if (at != 0) {
+        (void)atomic_compare_exchange_strong(&c->wake_us, &at, 0); /* unless the task has set another time */
+        connection_poke(c, SIGNAL_WAKE);
+    }
+}
+
 static void look_at(void *arg, Connection *c)
 {
     Look *look = arg;
     int64_t now = look->now;
+    wake_if_due(look, c);
     int64_t deadline = atomic_load_explicit(&c->deadline_us, memory_order_relaxed);
     if (deadline != 0 && deadline <= now) {
         uint32_t generation;

@@ -3,6 +3,9 @@
  */
 #include "net/server_int.h"
 
+/* The clock looks at all connections each time, so times of waking are rounded up to bound how often it does. */
+enum { WAKE_GRAIN_US = 10 * 1000 };
+
 bool task_start(Server *s, Connection *parent, Turn (*run)(Connection *task, uint32_t signals), void *state,
                 ConnectionKey *out_key)
 {
@@ -29,7 +32,21 @@ void task_end(Connection *task)
     ASSERT(task->run != NULL && task->pid == 0);
     task_leave_queue(task);
     connection_set_deadline(task, DEADLINE_NONE, 0);
+    task_wake_at(task, 0);
     task->run = NULL;
+}
+
+void task_wake_at(Connection *task, int64_t at_us)
+{
+    const int64_t rounded_us = (at_us + WAKE_GRAIN_US - 1) / WAKE_GRAIN_US * WAKE_GRAIN_US;
+    /* Relaxed: only the clock clears it besides the owner, and it then sends a signal. */
+    if (atomic_load_explicit(&task->wake_us, memory_order_relaxed) == rounded_us) {
+        return;
+    }
+    atomic_store(&task->wake_us, rounded_us);
+    if (rounded_us != 0) {
+        clock_look(task->server, rounded_us);
+    }
 }
 
 /* Returns the connection if the caller owns it now. */

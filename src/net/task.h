@@ -34,6 +34,12 @@ void connection_wake_after(Connection *from, ConnectionKey key, uint32_t signals
 /* Sends SIGNAL_HANGUP and terminates the task's registered session. The task's deadline does the latter too. */
 void task_abandon(Server *s, ConnectionKey key);
 
+/*
+ * Sends the task SIGNAL_WAKE at this monotonic time, or a few milliseconds later. Unlike a deadline, it leaves the task's
+ * session alone. It replaces the time of an earlier call; 0 = never.
+ */
+void task_wake_at(Connection *task, int64_t at_us);
+
 /* True if the log is durable up to `gate`. Otherwise the task gets SIGNAL_DURABLE, and asks again. */
 MUST_CHECK bool task_is_durable(Connection *task, Lsn gate);
 
