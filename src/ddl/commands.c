@@ -145,6 +145,8 @@ STATEMENTS(RUNNER)
 static const CommandDef commands[] = {
     /* These are not built: they answer 0A000 under their names. */
     {.tag = AST_ALTER_TYPE_STMT, .name = "ALTER TYPE", .flags = COMMAND_DEFINES},
+    {.tag = AST_CREATE_STATS_STMT, .name = "CREATE STATISTICS", .flags = COMMAND_DEFINES},
+    {.tag = AST_ALTER_STATS_STMT, .name = "ALTER STATISTICS", .flags = COMMAND_DEFINES},
     {.tag = AST_RULE_STMT, .name = "CREATE RULE", .flags = COMMAND_DEFINES},
     STATEMENTS(ROW)};
 

@@ -24,6 +24,7 @@ enum {
     CLASS_REWRITE = 2618,
     CLASS_TRIGGER = 2620,
     CLASS_POLICY = 3256,
+    CLASS_STATISTICS = 3381,
     CLASS_EVENT_TRIGGER = 3466,
 };
 
@@ -110,10 +111,15 @@ STATUS ddl_any_row(Ddl *d, const char *sql, bool *out_any);
 
 /* ---- ddl_name.c ---- */
 
-typedef enum DdlNameUse { DDL_NAME_RELATION, DDL_NAME_INDEX_OF_CONSTRAINT, DDL_NAME_CONSTRAINT } DdlNameUse;
+typedef enum DdlNameUse {
+    DDL_NAME_RELATION,
+    DDL_NAME_INDEX_OF_CONSTRAINT,
+    DDL_NAME_CONSTRAINT,
+    DDL_NAME_STATISTICS
+} DdlNameUse;
 /*
  * "name1_name2_label" cut to 63 bytes, with the first number behind it that makes it free in the schema among relations,
- * relations and constraints, or constraints. name2 and label may be NULL. (ChooseRelationName, ChooseConstraintName.)
+ * relations and constraints, constraints, or statistics objects. name2 and label may be NULL. (ChooseRelationName, ChooseConstraintName.)
  */
 STATUS ddl_choose_name(Ddl *d, Oid schema, const char *name1, const char *name2, const char *label, DdlNameUse use,
                        Str *out);

@@ -456,8 +456,6 @@ static const char *unsupported_feature(const Node *node)
     case T_CreateSubscriptionStmt: return "CREATE SUBSCRIPTION";
     case T_AlterSubscriptionStmt: return "ALTER SUBSCRIPTION";
     case T_DropSubscriptionStmt: return "DROP SUBSCRIPTION";
-    case T_CreateStatsStmt: return "CREATE STATISTICS";
-    case T_AlterStatsStmt: return "ALTER STATISTICS";
     case T_SecLabelStmt: return "SECURITY LABEL";
     case T_LoadStmt: return "LOAD";
     case T_AlterOperatorStmt: return "ALTER OPERATOR";

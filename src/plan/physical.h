@@ -484,6 +484,8 @@ typedef struct PlanStatistics {
     void (*relation)(void *arg, const CatRelation *r, double *out_pages, double *out_rows);
     /* What ANALYZE found about a column, valid until the plan is made. NULL = nothing, or no such function. */
     const struct CatStatistics *(*column)(void *arg, const CatRelation *r, int16_t attnum);
+    /* The same about its columns together (CREATE STATISTICS). */
+    const struct CatJointStatistics *(*joint)(void *arg, const CatRelation *r);
     const SessionFacts *facts; /* to guess what stable functions like now() will give; NULL = not at all */
     Ts snapshot;               /* by which the plan will run; TS_NONE: by one that is yet to be taken */
     const ExprParam *params;   /* $1.. of the one execution that the plan is for; NULL = it is for any */

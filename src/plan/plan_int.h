@@ -91,6 +91,8 @@ typedef struct PlanColumn {
 typedef struct KnownColumn {
     bool asked;
     const CatStatistics *statistics; /* NULL = nothing */
+    bool asked_joint;
+    const struct CatJointStatistics *joint; /* of the column's table; NULL = nothing */
 } KnownColumn;
 
 /* A WITH query by its number in the statement. */

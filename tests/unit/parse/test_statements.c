@@ -232,7 +232,6 @@ static void unsupported_statements_name_the_feature(void **state)
         {"create publication p for all tables", "CREATE PUBLICATION"},
         {"create tablespace x location 'y'", "CREATE TABLESPACE"},
         {"create foreign table t (a int) server s", "CREATE FOREIGN TABLE"},
-        {"create statistics s on a, b from t", "CREATE STATISTICS"},
     };
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         const AstUnsupported *u = AS(must_parse_one(*state, cases[i][0]), Unsupported, UNSUPPORTED);
