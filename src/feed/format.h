@@ -1,0 +1,38 @@
+/*
+ * feed/format.h: a changed row in the forms that consumers need.
+ *
+ * `fx` is that of the reading session, so its time zone and styles apply; fx->cx->arena is used.
+ */
+#ifndef RDB_FEED_FORMAT_H
+#define RDB_FEED_FORMAT_H
+
+#include "feed/feed.h"
+
+/* "insert", "update", "delete", "truncate", "schema", "message". */
+const char *feed_op_name(FeedOp op);
+
+/* Appends the text form of a value whose state is HEAP_PRESENT. It works also after the value's type was dropped. */
+STATUS feed_value_text(FnCtx *fx, const FeedTable *table, const FeedRow *row, unsigned column, StrBuf *out);
+/* The same in the binary form of type_send. That of a user's type needs the type to exist. */
+STATUS feed_value_binary(FnCtx *fx, const FeedTable *table, const FeedRow *row, unsigned column, StrBuf *out);
+
+/* Appends the row as the text of a JSON object, with values as to_json gives them. Values that were left out are absent. */
+STATUS feed_row_json(FnCtx *fx, const FeedTable *table, const FeedRow *row, StrBuf *out);
+/*
+ * Appends the `new` member of a change as JSON text, or its `old` member. It appends nothing if the change has none.
+ * The `new` of FEED_SCHEMA is {"columns": [{"name", "type"}], "key": [names], "rewritten": bool}, and a dropped table has
+ * that as its `old`.
+ */
+STATUS feed_change_json(FnCtx *fx, const FeedChange *change, bool is_new, StrBuf *out);
+/* The same as a value of type jsonb in `arena`; HEAP_NULL if the change has none. */
+STATUS feed_change_jsonb(FnCtx *fx, const FeedChange *change, bool is_new, Arena *arena, HeapValue *out_value);
+
+/*
+ * The row in the present columns of `rel`, which is the changed table or one of its ancestors: out_values[attnum - 1]
+ * for rel->n_columns columns. Strings are not copied. A column that was added since has the value that ADD COLUMN gave
+ * to existing rows, and a dropped one is NULL. Fails with 72000 if a column has another physical form by now.
+ */
+STATUS feed_row_in(Ctx *cx, CatView *v, const FeedTable *table, const FeedRow *row, const CatRelation *rel,
+                   HeapValue *out_values);
+
+#endif
