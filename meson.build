@@ -17,7 +17,7 @@ modules = [
   'base', 'os', 'lock', 'audit', 'settings', 'tls', 'auth', 'storage', 'access', 'txn',
   'parse', 'types', 'expr', 'catalog', 'bind', 'plan', 'exec', 'sysinfo', 'session',
   'ddl', 'copy', 'plpgsql', 'import', 'boot', 'lib',
-  'arrow', 'net', 'pgwire', 'http', 'grpc', 'cli',
+  'arrow', 'replication', 'net', 'pgwire', 'http', 'grpc', 'cli',
 ]
 
 fs = import('fs')

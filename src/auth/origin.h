@@ -23,6 +23,9 @@ static inline const char *client_protocol_name(ClientProtocol protocol)
     return names[protocol];
 }
 
+/* The start-up parameter `replication`: false, true or `database`. */
+typedef enum ReplicationMode { REPLICATION_NONE, REPLICATION_PHYSICAL, REPLICATION_LOGICAL } ReplicationMode;
+
 enum { TOKEN_ID_BYTES = 16 };
 
 /* It has no padding, and unused bytes are zero: two origins compare as memory. */
@@ -30,6 +33,7 @@ typedef struct SessionOrigin {
     uint8_t protocol; /* ClientProtocol */
     bool by_trust;    /* the client has proved nothing, or has shown a token that was obtained so */
     bool by_token;
+    uint8_t replication; /* ReplicationMode */
     uint8_t token[TOKEN_ID_BYTES];
 } SessionOrigin;
 

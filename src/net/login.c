@@ -70,6 +70,7 @@ static Status choose_rule(Server *s, Ctx *cx, const LoginRequest *request, Login
     HbaPeer peer = {.addr = a->client->peer,
                     .tls = a->client->encrypted,
                     .protocol = request->protocol,
+                    .replication = request->replication == REPLICATION_PHYSICAL,
                     .database = str_from(a->who.database),
                     .user = str_from(a->who.user),
                     .is_member = is_member,
@@ -189,6 +190,7 @@ Status login_begin(Connection *c, const LoginRequest *request, Error *err, Login
     memset(a, 0, sizeof *a);
     a->client = request->client;
     a->who.origin.protocol = (uint8_t)request->protocol;
+    a->who.origin.replication = (uint8_t)request->replication;
     a->until_us = os_wall_us() + LOGIN_REMEMBERED_US;
     TRY(take_name("database", credentials->database, a->who.database, err));
     TRY(is_bearer ? read_bearer(s, &cx, credentials, a, &token)
@@ -230,6 +232,9 @@ Status login_finish(Connection *c, const LoginAttempt *attempt, Error *err)
     if (!found->may_login) {
         return err_set(err, ST_INVALID_AUTHORIZATION_SPECIFICATION, "role \"%s\" is not permitted to log in",
                        who->user);
+    }
+    if (who->origin.replication == REPLICATION_PHYSICAL) {
+        return ST_OK; /* it enters no database */
     }
     if (!found->database_exists) {
         return err_set(err, ST_INVALID_CATALOG_NAME, "database \"%s\" does not exist", who->database);

@@ -36,6 +36,7 @@ typedef struct Credentials {
 
 typedef struct LoginRequest {
     ClientProtocol protocol;
+    ReplicationMode replication; /* only for login_begin */
     const Client *client;
     Credentials credentials;
     bool may_trust; /* false if a web page or a proxy may have sent the request: `trust` then asks for a password */

@@ -44,7 +44,7 @@ enum {
 };
 
 /* Why the deadline was set. */
-typedef enum Deadline { DEADLINE_NONE, DEADLINE_LOGIN, DEADLINE_IDLE, DEADLINE_GOODBYE } Deadline;
+typedef enum Deadline { DEADLINE_NONE, DEADLINE_LOGIN, DEADLINE_IDLE, DEADLINE_STEP, DEADLINE_GOODBYE } Deadline;
 
 typedef struct Worker Worker;
 typedef struct Tunnel Tunnel;

@@ -20,6 +20,7 @@ struct Login {
     Client client;
     LoginAttempt attempt;
     int64_t heard_us; /* when the client's last message came */
+    ReplicationMode replication;
     bool has_scram;
     uint32_t binding_bytes; /* 0: SCRAM cannot be bound to the channel */
     uint8_t binding[TLS_BINDING_BYTES_MAX];
@@ -212,6 +213,7 @@ static Status open_session(Connection *c)
         return st;
     }
     c->cx = session_ctx(pg(c)->session);
+    TRY(l->replication != REPLICATION_NONE ? walsender_open(c, err) : ST_OK);
     os_random_bytes(pg(c)->secret, sizeof pg(c)->secret);
     pg(c)->secret_bytes = pg(c)->login->start.protocol == WIRE_PROTOCOL_3_2 ? SECRET_BYTES : 4;
     return connection_register(c, o.pid) ? ST_OK : err_set(err, ST_OUT_OF_MEMORY, NULL);
@@ -286,6 +288,7 @@ static void begin_proof(Connection *c)
     Login *l = pg(c)->login;
     Error *err = &c->scratch->err;
     const LoginRequest request = {.protocol = c->tunnel != NULL ? c->tunnel->protocol : CLIENT_POSTGRES,
+                                  .replication = l->replication,
                                   .client = &l->client,
                                   .credentials = {.user = l->start.user, .database = l->start.database},
                                   .may_trust = c->tunnel == NULL || c->tunnel->may_trust(c)};
@@ -438,16 +441,18 @@ static Status check_name(const char *what, Str name, Error *err)
 static Status check_start(Login *l, Error *err)
 {
     Str text = l->start.replication;
-    bool replication = str_eq(text, STR_LIT("database"));
+    const bool is_logical = str_eq(text, STR_LIT("database"));
+    bool is_physical = false;
     TRY(check_name("user", l->start.user, err));
     TRY(check_name("database", l->start.database, err));
-    if (text.len > 0 && !replication && !setting_read_bool(text, &replication)) {
+    if (text.len > 0 && !is_logical && !setting_read_bool(text, &is_physical)) {
         Status st =
             err_set(err, ST_INVALID_PARAMETER_VALUE, "invalid value for parameter \"replication\": \"%s\"", text.p);
         err_hint(err, "Valid values are: \"false\", 0, \"true\", 1, \"database\".");
         return st;
     }
-    return replication ? err_set(err, ST_FEATURE_NOT_SUPPORTED, "replication connections are not supported") : ST_OK;
+    l->replication = is_logical ? REPLICATION_LOGICAL : is_physical ? REPLICATION_PHYSICAL : REPLICATION_NONE;
+    return ST_OK;
 }
 
 static void begin_session(Connection *c, Str body)

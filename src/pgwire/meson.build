@@ -13,4 +13,5 @@ pgwire_sources = files(
   'rows.c',
   'waiting.c',
   'waiting_http.c',
+  'walsender.c',
 )

@@ -13,6 +13,7 @@
 #include "pgwire/order.h"
 #include "pgwire/pgwire.h"
 #include "pgwire/reply.h"
+#include "replication/replication.h"
 #include "session/client_text.h"
 
 enum { SECRET_BYTES = 32 }; /* of the cancel key of protocol 3.2; 3.0 uses the first 4 */
@@ -22,8 +23,9 @@ typedef struct Login Login; /* login.c */
 /* What a connection does for its client at the moment. */
 typedef enum Work {
     WORK_NONE,
-    WORK_QUERY,   /* statements of a Query message */
-    WORK_EXECUTE, /* of an Execute message */
+    WORK_QUERY,       /* statements of a Query message */
+    WORK_EXECUTE,     /* of an Execute message */
+    WORK_REPLICATION, /* the replication command of a Query message */
 } Work;
 
 typedef enum CopyState { COPY_NONE, COPY_IN, COPY_OUT } CopyState;
@@ -31,10 +33,11 @@ typedef enum CopyState { COPY_NONE, COPY_IN, COPY_OUT } CopyState;
 typedef struct PgState {
     Order order;
     WireIn in;
-    Login *login;           /* until ReadyForQuery */
-    Error *refusal;         /* of the login; it is sent when the deadline has passed */
-    Session *session;       /* after ReadyForQuery */
-    uint64_t settings_seen; /* see session_keepalive */
+    Login *login;             /* until ReadyForQuery */
+    Error *refusal;           /* of the login; it is sent when the deadline has passed */
+    Session *session;         /* after ReadyForQuery */
+    Replication *replication; /* NULL unless it is a replication connection */
+    uint64_t settings_seen;   /* see session_keepalive */
     uint8_t secret[SECRET_BYTES];
     uint8_t secret_bytes; /* of it, as the client was told: 4 before protocol 3.2 */
     uint8_t encryption_asked;
@@ -71,12 +74,24 @@ void query_message(Connection *c, const WireFrame *frame);
 bool query_advance(Connection *c);
 /* SIGNAL_INTERRUPT: ends the statement or the session, if the interrupt still counts. */
 void query_interrupted(Connection *c);
+/* Ends a Query with ReadyForQuery, after the session's error if it has `failed`. */
+void query_end(Connection *c, bool failed);
 /* Ends what may be running, for a connection that closes. */
 void query_abandon(Connection *c);
 /* Queues notifications while less than so much output is unsent. True: there may be more. */
 bool query_notifications(Connection *c, uint64_t queued_bytes_max);
 /* Notices and changed settings. */
 void query_tell(Connection *c, bool settings);
+
+/* ---- walsender.c ---- */
+
+STATUS walsender_open(Connection *c, Error *err);
+/* 08P01 for a message that a replication connection does not take. */
+STATUS walsender_check(const WireMsg *m, Error *err);
+/* Takes a replication command, or a message for the one that runs. False: the message is for SQL. */
+bool walsender_message(Connection *c, const WireMsg *m);
+/* One step of the running command. False: it waits. */
+bool walsender_advance(Connection *c);
 
 /* ---- convert.c ---- */
 

@@ -28,6 +28,8 @@ static void close_session(Connection *c)
     if (pg(c)->session != NULL) {
         query_abandon(c);
         worker_statement_begin(c->worker);
+        replication_close(pg(c)->replication);
+        pg(c)->replication = NULL;
         session_close(pg(c)->session);
         worker_statement_end(c->worker);
         pg(c)->session = NULL;
@@ -158,6 +160,47 @@ static void discard_input(Connection *c)
     }
 }
 
+/* Gives a command in CopyBoth mode what its client has sent. True: there may be more. */
+static bool listen_to_standby(Connection *c)
+{
+    Error *err = &c->scratch->err;
+    unsigned n = 0;
+    while (n < MESSAGES_PER_TURN && c->fd >= 0 && pg(c)->order.state == ORDER_COPY_QUERY) {
+        WireFrame frame;
+        err_reuse(err);
+        const Status st = wire_next(&pg(c)->in, err, &frame);
+        if (st == ST_OK) {
+            take_message(c, &frame);
+            n++;
+        } else if (st != ST_WOULD_BLOCK) {
+            connection_end(c, err);
+        } else if (!read_more(c)) {
+            break;
+        }
+    }
+    return n == MESSAGES_PER_TURN;
+}
+
+/* Runs a replication command for a while. True: it has ended, or should go on in another turn. */
+static bool serve_replication(Connection *c)
+{
+    enum { STEPS_PER_TURN = 16 };
+    for (unsigned n = 0; n < STEPS_PER_TURN && (n == 0 || !worker_is_wanted(c->worker)); n++) {
+        /* A stream that has no end of its own would keep the server from stopping. */
+        if (c->terminated || (c->draining && pg(c)->order.state == ORDER_COPY_QUERY)) {
+            end_with(c, ST_ADMIN_SHUTDOWN, "terminating connection due to administrator command");
+        }
+        const bool has_more_input = listen_to_standby(c);
+        if (c->fd < 0 || c->ending || c->broken || pg(c)->work != WORK_REPLICATION) {
+            return c->fd >= 0 && !c->ending && !c->broken;
+        }
+        if (!walsender_advance(c)) {
+            return has_more_input;
+        }
+    }
+    return true;
+}
+
 /* Works until the client, the socket or the log must do something first. True: others wait, and it should go on later. */
 static bool serve(Connection *c)
 {
@@ -166,6 +209,9 @@ static bool serve(Connection *c)
         if (UNLIKELY(pg(c)->refusal != NULL)) {
             discard_input(c);
             return false;
+        }
+        if (UNLIKELY(pg(c)->work == WORK_REPLICATION)) {
+            return serve_replication(c);
         }
         if (outq_queued_bytes(&c->out) >= SEND_BYTES && connection_flush(c, false)) {
             return false;

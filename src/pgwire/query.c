@@ -142,6 +142,15 @@ static void fail_query(Connection *c)
     }
 }
 
+void query_end(Connection *c, bool failed)
+{
+    if (failed) {
+        fail_query(c);
+    } else {
+        end_query(c, false);
+    }
+}
+
 /* Of a Query, which names no formats. */
 static Status describe_rows(Connection *c)
 {
@@ -300,6 +309,9 @@ bool query_advance(Connection *c)
 
 void query_interrupted(Connection *c)
 {
+    if (pg(c)->work == WORK_REPLICATION) {
+        return; /* each step looks for interrupts */
+    }
     worker_statement_begin(c->worker);
     if (session_poll(pg(c)->session) != ST_OK) {
         send_held_tag(c); /* between two statements of a Query the error is the second one's */
@@ -511,6 +523,9 @@ static Status extended(Connection *c, const WireMsg *m)
 
 static void handle(Connection *c, const WireMsg *m)
 {
+    if (UNLIKELY(pg(c)->replication != NULL) && walsender_message(c, m)) {
+        return;
+    }
     switch (m->type) {
     case WIRE_QUERY: begin_query(c, m); break;
     case WIRE_FUNCTION_CALL: function_call(c, m); break;
@@ -536,8 +551,11 @@ void query_message(Connection *c, const WireFrame *frame)
     worker_statement_begin(c->worker);
     err_reuse(err);
     Converter *converter = session_converter(pg(c)->session);
-    if (wire_decode(frame, err, &m) == ST_OK && (converter == NULL || convert_request(c, converter, &m) == ST_OK)) {
+    if (wire_decode(frame, err, &m) == ST_OK && (converter == NULL || convert_request(c, converter, &m) == ST_OK) &&
+        (LIKELY(pg(c)->replication == NULL) || walsender_check(&m, err) == ST_OK)) {
         handle(c, &m);
+    } else if (pg(c)->work == WORK_REPLICATION) {
+        connection_end(c, err);
     } else {
         fail_session(c, err);
         if (pg(c)->copy != COPY_NONE) {

@@ -337,7 +337,7 @@ Status facts_from_catalog(Session *s)
     uint64_t definitions = atomic_load_explicit(&s->engine->definitions, memory_order_acquire);
     TRY(find_role(s));
     const ArenaMark mark = arena_mark(&own->scratch); /* a function may come here for each of its calls */
-    TRY(facts_find_path(s));
+    TRY(s->view.database != 0 ? facts_find_path(s) : ST_OK); /* physical replication has no schemas */
     arena_rewind(&own->scratch, mark);
     own->definitions = definitions;
     own->settings_serial = settings_serial(s->settings); /* find_role may have put one */

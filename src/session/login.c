@@ -10,6 +10,17 @@
 #include "catalog/role_rights.h"
 #include "session/core.h"
 
+static Status may_replicate(Session *s, const CatObject *role)
+{
+    CatRow row;
+    HeapValue key = cat_oid(role->oid);
+    TRY(cat_find_one(&s->cx, &s->view, pg_authid_oid_index, &key, 1, &row));
+    return role->superuser || (row.values != NULL && row.values[pg_authid_rolreplication].u8 != 0)
+               ? ST_OK
+               : err_set(&s->error, ST_INSUFFICIENT_PRIVILEGE,
+                         "must be superuser or replication role to start walsender");
+}
+
 /* Who and where, read through a view of the shared catalogs. */
 static Status find_login(Session *s, const SessionOptions *o, Oid *out_database)
 {
@@ -20,7 +31,10 @@ static Status find_login(Session *s, const SessionOptions *o, Oid *out_database)
     if (role.oid == 0) {
         return err_set(&s->error, ST_INVALID_AUTHORIZATION_SPECIFICATION, "role \"%s\" does not exist", o->user);
     }
-    if (database.oid == 0) {
+    TRY(o->origin.replication != REPLICATION_NONE ? may_replicate(s, &role) : ST_OK);
+    if (o->origin.replication == REPLICATION_PHYSICAL) {
+        database.oid = 0; /* it sees only the shared catalogs */
+    } else if (database.oid == 0) {
         return err_set(&s->error, ST_INVALID_CATALOG_NAME, "database \"%s\" does not exist", o->database);
     }
     s->session_role = s->role = s->own->login_role = role.oid;
@@ -159,14 +173,14 @@ static Status may_enter(Session *s, SessionLimits *out)
 /* The lock lasts until the caller ends the transaction. */
 static Status enter_database(Session *s)
 {
-    SessionLimits limits;
+    SessionLimits limits = {-1, -1};
     LockTag tag = lock_tag_object(0, 1262 /* pg_database */, s->view.database);
     TRY(block_need(s));
     /* Nobody can interrupt who is not listed yet: so this wait has an end of its own. */
     int64_t patience_us =
         s->own->lock_timeout_us != 0 ? s->own->lock_timeout_us : engine_setting(s->engine, "authentication_timeout");
     TRY(lock_acquire(&s->cx, txn_lock_owner(s->txn), &tag, LOCK_ROW_EXCLUSIVE, LOCK_WAIT, patience_us));
-    TRY(may_enter(s, &limits));
+    TRY(s->view.database != 0 ? may_enter(s, &limits) : ST_OK);
     TRY(show_locale(s));
     session_idle(s); /* what others see of it is complete */
     TRY(sessions_add(s->engine, s, &limits, &s->error));

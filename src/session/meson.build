@@ -14,6 +14,7 @@ session_sources = files(
   'engine/mend.c',
   'explain.c',
   'facts.c',
+  'foreign_command.c',
   'frame.c',
   'frame_query.c',
   'frame_statement.c',

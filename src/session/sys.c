@@ -200,7 +200,7 @@ typedef struct Seen {
     uint64_t query_id;
     TxnInfo txn;
     char address[64];
-    bool encrypted;
+    bool encrypted, is_walsender;
     NetTls tls;
 } Seen;
 typedef struct Snapshot {
@@ -214,6 +214,7 @@ static void look_at(void *arg, Session *s)
     Snapshot *all = arg;
     SessionPrivate *own = s->own;
     Seen seen = {.pid = s->pid, .database = s->view.database, .client_port = own->options.client_port};
+    seen.is_walsender = own->options.origin.replication != REPLICATION_NONE;
     spin_lock(&own->activity_lock);
     seen.activity = own->activity;
     spin_unlock(&own->activity_lock);
@@ -267,6 +268,7 @@ static Status sys_activity(void *arg, Ctx *cx, Status (*fn)(void *fn_arg, const 
             .wait_event = wait_names[seen->waits_for].event,
             .client_address = str_from(seen->address),
             .client_port = seen->client_port,
+            .is_walsender = seen->is_walsender,
             .tls = seen->encrypted ? &seen->tls : NULL,
             .backend_start_us = a->backend_start_us,
             .xact_start_us = a->xact_start_us,

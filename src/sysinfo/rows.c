@@ -124,9 +124,9 @@ static Status add_activity(void *arg, const SysActivity *a)
     if (rows->only_pid != 0 && a->pid != rows->only_pid) {
         return ST_OK;
     }
-    const void *cells[ACTIVITY_COLUMNS] = {&a->database, &a->pid, &a->role};
+    const void *cells[ACTIVITY_COLUMNS] = {a->database != 0 ? &a->database : NULL, &a->pid, &a->role};
     StrView application = strview_make(a->application.p, (uint32_t)a->application.len),
-            type = view_of_text("client backend");
+            type = view_of_text(a->is_walsender ? "walsender" : "client backend");
     bool may_see;
     TRY(may_watch(r, a, &may_see));
     Str shown = may_see ? a->query : STR_LIT("<insufficient privilege>");

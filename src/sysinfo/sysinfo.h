@@ -48,6 +48,7 @@ typedef struct SysActivity {
     const char *wait_event_type, *wait_event; /* NULL = none */
     Str client_address;                       /* "" = Unix socket */
     int32_t client_port;
+    bool is_walsender;
     const NetTls *tls;                                                        /* NULL: not encrypted */
     int64_t backend_start_us, xact_start_us, query_start_us, state_change_us; /* 0 = none */
     uint64_t transaction;                                                     /* 0 = none */

@@ -12,6 +12,7 @@ fuzzers = files(
   'net_fuzz_login.c',
   'parse_fuzz_sql.c',
   'plpgsql_fuzz_body.c',
+  'replication_fuzz_command.c',
   'session_fuzz_statements.c',
   'settings_fuzz_conf.c',
   'types_fuzz_extensions.c',

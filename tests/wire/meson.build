@@ -30,6 +30,7 @@ wire_scripts = [
   'test_program',
   'test_prometheus',
   'test_purge',
+  'test_replication_login',
   'test_resources',
   'test_roles',
   'test_row_locks',

@@ -86,8 +86,8 @@ def the_shell_shows_bad_bytes():
 
 
 def replication_is_a_boolean():
-    for value, answer in ((b"off", ""), (b"no", ""), (b"0", ""), (b"FALSE", ""), (b"on", "0A000"),
-                          (b"database", "0A000"), (b"perhaps", "22023")):
+    for value, answer in ((b"off", ""), (b"no", ""), (b"0", ""), (b"FALSE", ""), (b"on", ""),
+                          (b"database", ""), (b"perhaps", "22023")):
         assert login(shared, replication=value) == answer, value
 
 

@@ -8,6 +8,7 @@
 #include "auth/password.h"
 #include "os/thread.h"
 #include "fake_session.h"
+#include "replication/replication.h"
 #include "session/audit/audit.h"
 #include "session/auth/credentials.h"
 #include "session/client_text.h"
@@ -877,4 +878,40 @@ Status portal_copy_next(Portal *p, Str *out)
     *out = p->copy_ended ? (Str){"", 0} : str_from(p->s->piece);
     p->copied += !p->copy_ended;
     return ST_OK;
+}
+
+/* ---- no test here opens a replication connection ---- */
+
+Replication *replication_open(Session *s, const ReplOutput *output, void *owner)
+{
+    return (void)s, (void)output, (void)owner, NULL;
+}
+void replication_close(Replication *r)
+{
+    ASSERT(r == NULL);
+}
+Status replication_submit(Replication *r, Str text, bool *out_is_sql)
+{
+    (void)r, (void)text, (void)out_is_sql;
+    UNREACHABLE();
+}
+Status replication_step(Replication *r, bool has_room, ReplNext *out_next)
+{
+    (void)r, (void)has_room, (void)out_next;
+    UNREACHABLE();
+}
+Status replication_receive(Replication *r, Str piece, bool more)
+{
+    (void)r, (void)piece, (void)more;
+    UNREACHABLE();
+}
+void replication_client_done(Replication *r)
+{
+    (void)r;
+    UNREACHABLE();
+}
+void replication_abandon(Replication *r)
+{
+    (void)r;
+    UNREACHABLE();
 }

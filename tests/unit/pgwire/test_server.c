@@ -600,7 +600,7 @@ static void strangers_are_refused(void **state)
     refused(f, "postgres", "nonsense\0x", 11, "42704");
     refused(f, "postgres", "options\0-c nonsense=x", 22, "42704");
     refused(f, "postgres", "options\0-z", 11, "42601");
-    refused(f, "postgres", "replication\0true", 17, "0A000");
+    refused(f, "postgres", "replication\0maybe", 18, "22023");
     dial(f, &c);
     send_message(&c, 0, "\4\322\26/", 4); /* SSLRequest */
     assert_true(receive(&c, PATIENCE_MS));

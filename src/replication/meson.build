@@ -1,0 +1,5 @@
+replication_sources = files(
+  'commands.c',
+  'parse.c',
+  'run.c',
+)
