@@ -15,6 +15,7 @@ VERSION = '15.18'
 LIVE = set("""
 default_text_search_config row_security lc_monetary restrict_nonsystem_relation_kind session_replication_role
 check_function_bodies
+archive_command archive_timeout max_slot_wal_keep_size
 application_name authentication_timeout autovacuum autovacuum_analyze_scale_factor autovacuum_analyze_threshold autovacuum_naptime
 lo_compat_privileges xmlbinary xmloption bytea_output client_encoding client_min_messages cpu_index_tuple_cost cpu_operator_cost
 cpu_tuple_cost data_directory DateStyle deadlock_timeout default_statistics_target default_transaction_deferrable default_transaction_isolation
@@ -34,6 +35,7 @@ max_prepared_transactions zero_damaged_pages compute_query_id
 """.split())
 FIXED = {'server_version': VERSION, 'server_version_num': '1500%s' % VERSION[3:], 'block_size': '16384', 'max_connections': '1000',
          'max_prepared_transactions': '1000',
+         'archive_timeout': '10', 'max_slot_wal_keep_size': '8192',
          'data_directory': None, 'config_file': None, 'hba_file': None, 'unix_socket_directories': '', 'listen_addresses': '127.0.0.1',
          'TimeZone': 'UTC', 'log_timezone': 'UTC', 'lc_messages': 'C', 'lc_monetary': 'C', 'lc_numeric': 'C', 'lc_time': 'C',
          'default_text_search_config': 'pg_catalog.english', 'port': '5432', 'client_encoding': 'UTF8', 'server_encoding': 'UTF8',
@@ -42,7 +44,7 @@ FIXED = {'server_version': VERSION, 'server_version_num': '1500%s' % VERSION[3:]
          'log_file_mode': '0600', 'unix_socket_permissions': '0777',
          'dynamic_shared_memory_type': 'posix', 'max_stack_depth': '2048'}
 CONTEXTS = {'max_connections': 'sighup'}  # where ours differs from PostgreSQL's
-SECRET = {'debug_machine_root', 'log_file'}  # of our own: shown to superusers and members of pg_read_all_settings alone, as PostgreSQL's file names are
+SECRET = {'archive_directory', 'debug_machine_root', 'log_file'}  # of our own: shown to superusers and members of pg_read_all_settings alone, as PostgreSQL's file names are
 REPORT = {'application_name', 'client_encoding', 'DateStyle', 'default_transaction_read_only', 'in_hot_standby', 'integer_datetimes',
           'IntervalStyle', 'is_superuser', 'server_encoding', 'server_version', 'session_authorization',
           'standard_conforming_strings', 'TimeZone'}
@@ -118,6 +120,8 @@ OWN = [
      'Sets how many statements compute at the same time; 0 is one for each processor.', '0', 0, 1024, None),
     ('shutdown_timeout', 'integer', 'sighup', 's', 'Connections and Authentication / Connection Settings',
      'Sets how long running statements may go on when the server is told to stop.', '30', 0, 86400, None),
+    ('archive_directory', 'string', 'sighup', '', 'Write-Ahead Log / Archiving',
+     'Sets the directory that receives the write-ahead log; empty turns archiving off.', '', 0, 0, None),
     ('direct_io', 'bool', 'postmaster', '', WRITE, 'Reads and writes data files past the page cache of the operating system, where it can.', 'on', 0, 0, None),
     ('io_uring', 'bool', 'postmaster', '', WRITE,
      'Writes batches of pages through io_uring where the kernel allows it, and otherwise through a pool of threads.', 'on', 0, 0, None),

@@ -48,9 +48,9 @@ HARMLESS = {
         wal_log_hints wal_recycle wal_skip_threshold wal_sync_method wal_writer_flush_after"""),
     "Archiving and replication": ("They matter only with `archive_mode`, on a standby or to replication connections, "
                                   "none of which can exist.", """
-        archive_cleanup_command archive_command archive_library archive_timeout hot_standby hot_standby_feedback
+        archive_cleanup_command archive_library hot_standby hot_standby_feedback
         log_recovery_conflict_waits log_replication_commands logical_decoding_work_mem max_logical_replication_workers
-        max_replication_slots max_slot_wal_keep_size max_standby_archive_delay max_standby_streaming_delay
+        max_replication_slots max_standby_archive_delay max_standby_streaming_delay
         max_sync_workers_per_subscription max_wal_senders output_plugin_libraries primary_conninfo primary_slot_name
         promote_trigger_file recovery_end_command recovery_min_apply_delay recovery_target recovery_target_action
         recovery_target_inclusive recovery_target_lsn recovery_target_name recovery_target_time

@@ -56,6 +56,7 @@ typedef struct StoreConfig {
     int64_t write_behind_us; /* all dirty pages are written this often, except with WRITE_BACK */
     int64_t wal_soon_us;     /* the longest time from wal_request_soon to the start of a flush */
     Salvage *salvage;        /* NULL, except while a copy of a damaged store is repaired (salvage.h) */
+    struct Restore *restore;   /* NULL, except while a copy of a backup is restored (archive/restore.h) */
 } StoreConfig;
 void store_config_default(StoreConfig *c);
 

@@ -32,6 +32,9 @@ typedef struct EngineOptions {
     void (*reload_asked)(void);
     /* Opens a copy of a damaged directory in order to repair it, with no_threads. The engine can only be closed afterwards. */
     Salvage *salvage;
+    /* Opens the copy of a backup that `rustdb restore` has made, and recovers it to a target. */
+    struct Restore *restore;
+    bool leaves_archive; /* for tools: the log is not archived, and what waits for the archive stays */
 } EngineOptions;
 
 /* engine_open is in boot/boot.h. */

@@ -80,6 +80,8 @@ struct Engine {
         type_changes; /* rises when a transaction commits that changed what types mean: plans are out of date */
     _Atomic uint64_t definitions; /* rises when a transaction with definitions commits: names may mean something else */
 
+    struct Archiver *archiver; /* archiving.c; NULL without threads or with leaves_archive */
+
     struct AuditLog *audit;
     _Atomic AuditClasses audit_classes; /* of the setting `audit` */
 
