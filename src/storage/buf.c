@@ -645,7 +645,7 @@ void buf_mark_dirty(BufFrame *f)
 {
     ASSERT(buf_latch_mode(f) == LATCH_EXCLUSIVE);
     if (atomic_load_explicit(&f->rec_lsn, memory_order_relaxed) == 0) {
-        buf_mark_dirty_at(f, (Lsn){atomic_load_explicit(&f->pool->store->wal.reserved, memory_order_seq_cst)});
+        buf_mark_dirty_at(f, (Lsn){atomic_load_explicit(&f->pool->store->wal->reserved, memory_order_seq_cst)});
     }
 }
 

@@ -15,12 +15,12 @@ enum { PACE_US = 2000 };
 /* Has the log filled so much disk, or is space wanted and a checkpoint likely to free some? */
 static bool due_by_space(Store *s)
 {
-    uint64_t segments = atomic_load_explicit(&s->wal.segment, memory_order_acquire) -
+    uint64_t segments = atomic_load_explicit(&s->wal->segment, memory_order_acquire) -
                         atomic_load_explicit(&s->last_checkpoint_segment, memory_order_relaxed);
-    if (atomic_load_explicit(&s->wal.space_wanted, memory_order_acquire) && segments > 0) {
+    if (atomic_load_explicit(&s->wal->space_wanted, memory_order_acquire) && segments > 0) {
         return true;
     }
-    if (atomic_load_explicit(&s->wal.kept_released, memory_order_relaxed)) {
+    if (atomic_load_explicit(&s->wal->kept_released, memory_order_relaxed)) {
         return true;
     }
     /* Small commits fill blocks badly: bytes on disk may be many times those of the log. */
@@ -32,6 +32,7 @@ void store_set_checkpoints(Store *s, uint64_t wal_bytes, int64_t every_us, bool 
 {
     /* Relaxed: the page writer looks at them again and again. */
     atomic_store_explicit(&s->checkpoint_wal_bytes, wal_bytes, memory_order_relaxed);
+    atomic_store_explicit(&s->wal->cycle_bytes, wal_bytes, memory_order_relaxed);
     atomic_store_explicit(&s->checkpoint_every_us, every_us, memory_order_relaxed);
     atomic_store_explicit(&s->log_checkpoints, log, memory_order_relaxed);
 }
@@ -145,9 +146,9 @@ static Status checkpoint_locked(Ctx *cx, Store *s)
         st = control_write(cx, s); /* the other copy too: the log that it names is about to go */
     }
     if (st == ST_OK) {
-        st = wal_recycle(cx, s, redo);
+        st = wal_recycle(cx, s->wal, redo);
     }
-    return st == ST_OK ? wal_trim(cx, s) : st;
+    return st == ST_OK ? wal_trim(cx, s->wal) : st;
 }
 
 Status checkpoint_run(Ctx *cx, Store *s)
@@ -156,13 +157,13 @@ Status checkpoint_run(Ctx *cx, Store *s)
     uint64_t wanted = atomic_load_explicit(&s->checkpoint_wanted, memory_order_acquire);
     atomic_store_explicit(&s->checkpoint_begun, wanted, memory_order_release);
     uint64_t begin = wal_end(s).v;
-    uint64_t segment = atomic_load_explicit(&s->wal.segment, memory_order_acquire);
+    uint64_t segment = atomic_load_explicit(&s->wal->segment, memory_order_acquire);
     uint64_t last = atomic_load_explicit(&s->last_checkpoint_lsn, memory_order_relaxed);
     int64_t start_us = os_monotonic_us();
     bool asked = wanted > atomic_load_explicit(&s->checkpoint_done, memory_order_relaxed) || due_by_space(s) ||
                  begin - last >= atomic_load_explicit(&s->checkpoint_wal_bytes, memory_order_relaxed);
-    atomic_store_explicit(&s->wal.space_wanted, false, memory_order_release);
-    atomic_store_explicit(&s->wal.kept_released, false, memory_order_relaxed);
+    atomic_store_explicit(&s->wal->space_wanted, false, memory_order_release);
+    atomic_store_explicit(&s->wal->kept_released, false, memory_order_relaxed);
     Status st = checkpoint_locked(cx, s);
     count_own(asked ? &s->checkpoints_asked : &s->checkpoints_timed, 1);
     count_own(&s->checkpoint_us, (uint64_t)(os_monotonic_us() - start_us));
@@ -224,7 +225,7 @@ Status store_checkpoint(Ctx *cx, Store *s)
 
 void store_stats(Store *s, StoreStats *out)
 {
-    Wal *w = &s->wal;
+    Wal *w = s->wal;
     *out = (StoreStats){
         .log_bytes = wal_end(s).v - w->opened_at,
         .log_writes = count_read(&w->writes),

@@ -46,10 +46,10 @@ Status control_read(Ctx *cx, Store *s)
     if (best == NULL) {
         return control_damaged(cx, "neither of its two copies is valid");
     }
-    if (best->format != STORE_FORMAT || best->page_bytes != PAGE_BYTES) {
+    if (best->format < STORE_FORMAT_OLDEST || best->format > STORE_FORMAT || best->page_bytes != PAGE_BYTES) {
         return err_set(cx->err, ST_FEATURE_NOT_SUPPORTED,
-                       "the data directory has format version %u, this program supports version %u", best->format,
-                       (unsigned)STORE_FORMAT);
+                       "the data directory has format version %u, this program supports versions %d to %d",
+                       best->format, STORE_FORMAT_OLDEST, STORE_FORMAT);
     }
     s->control = *best;
     return ST_OK;

@@ -13,7 +13,7 @@
  */
 #include "base/try.h"
 #include "os/mapped.h"
-#include "storage/wal_format.h"
+#include "storage/storage_int.h"
 
 enum {
     LOG_MARK_OFFSET = 2 * CONTROL_SLOT_BYTES,
@@ -61,7 +61,7 @@ Status marks_read(Ctx *cx, Store *s)
 {
     Mark m;
     TRY(mark_read(cx, s, s->control_file, LOG_MARK_OFFSET, s->writer.buffer, &m));
-    s->marks.log_found = (WalPlace){m.value[0], m.value[1]};
+    s->wal->marked = (WalPlace){m.value[0], m.value[1]};
     TRY(mark_read(cx, s, s->data, PAGE_MARK_OFFSET, s->writer.buffer, &m));
     s->marks.pages = s->marks.log_reached = (Lsn){m.value[0]};
     return ST_OK;
@@ -69,7 +69,7 @@ Status marks_read(Ctx *cx, Store *s)
 
 static Status write_log_mark(Store *s, Error *err)
 {
-    const WalPlace end = wal_place(s);
+    const WalPlace end = wal_place(s->wal);
     const Mark m = mark_make(s, end.segment, end.offset);
     if (s->marks.control != NULL) {
         memcpy(s->marks.control + LOG_MARK_OFFSET, &m, sizeof m);

@@ -30,34 +30,25 @@ static bool ring_admit(Wal *w, uint32_t bytes)
     return true;
 }
 
-/*
- * Padding of blocks, the switch of segments and checkpoints cost space that no operation reserves: a quarter segment and some
- * blocks are kept for them.
- */
-uint64_t wal_disk_needed(const Store *s, uint64_t bytes)
-{
-    return bytes + bytes / 8 + s->config.wal_segment_bytes / 4 + UINT64_C(16) * WAL_BLOCK_ALIGN;
-}
-
 /* Is there disk for what is in the ring, what is admitted, what rollbacks were promised, and `bytes` more? */
 static bool disk_covers(Store *s, uint64_t bytes)
 {
-    Wal *w = &s->wal;
+    Wal *w = s->wal;
     /* In this order: a flush in between makes us count its bytes twice, never not at all. */
     uint64_t written = atomic_load_explicit(&w->written, memory_order_acquire);
     uint64_t all = atomic_load_explicit(&w->admitted, memory_order_acquire) - written + bytes +
                    atomic_load_explicit(&w->undo_reserved, memory_order_acquire);
-    return wal_disk_needed(s, all) <= atomic_load_explicit(&w->disk_bytes, memory_order_acquire);
+    return wal_disk_needed(s->wal, all) <= atomic_load_explicit(&w->disk_bytes, memory_order_acquire);
 }
 
 /* Prepares segments until there is disk for the operation. */
 static Status admit_disk(Ctx *cx, Store *s, uint64_t bytes)
 {
     for (unsigned ahead = 1; !disk_covers(s, bytes); ahead++) {
-        Status st = wal_prepare_segments(cx, s, ahead);
+        Status st = wal_prepare_segments(cx, s->wal, ahead);
         if (st != ST_OK) {
             if (st == ST_DISK_FULL) {
-                atomic_store_explicit(&s->wal.space_wanted, true, memory_order_release);
+                atomic_store_explicit(&s->wal->space_wanted, true, memory_order_release);
                 writer_kick(s);
                 err_hint(cx->err, "Free disk space; running transactions can still be rolled back.");
             }
@@ -102,24 +93,24 @@ static Status admission_wait(Ctx *cx, Store *s)
     }
     if (writer_is_caller(cx, s)) {
         uint32_t written;
-        st = wal_wait(cx, s, wal_complete(s));
+        st = wal_wait(cx, s, wal_complete(s->wal));
         if (st == ST_OK && !pool_admits(s)) {
             st = writer_batch(cx, s, LSN_MAX, &written);
         }
         os_yield();
         return st;
     }
-    wal_request(s, wal_complete(s));
+    wal_request(s, wal_complete(s->wal));
     if (!pool_admits(s)) {
         writer_kick(s);
     }
     SYNC_POINT("op.no_room");
     ctx_wait_begin(cx, WAIT_ROOM);
-    mutex_lock(&s->wal.wait_mutex);
-    atomic_fetch_add_explicit(&s->wal.room_waiters, 1, memory_order_relaxed);
-    (void)cond_wait_for(&s->wal.room_cond, &s->wal.wait_mutex, ADMIT_WAIT_US);
-    atomic_fetch_sub_explicit(&s->wal.room_waiters, 1, memory_order_relaxed);
-    mutex_unlock(&s->wal.wait_mutex);
+    mutex_lock(&s->wal->wait_mutex);
+    atomic_fetch_add_explicit(&s->wal->room_waiters, 1, memory_order_relaxed);
+    (void)cond_wait_for(&s->wal->room_cond, &s->wal->wait_mutex, ADMIT_WAIT_US);
+    atomic_fetch_sub_explicit(&s->wal->room_waiters, 1, memory_order_relaxed);
+    mutex_unlock(&s->wal->wait_mutex);
     ctx_wait_end(cx);
     return ST_OK;
 }
@@ -129,7 +120,7 @@ typedef enum Admitted { ADMITTED, NO_DISK, NO_ROOM } Admitted;
 /* Takes all or nothing: two operations that each hold half would wait for each other. */
 static Admitted try_admit(Store *s, const OpNeed *need, uint32_t wal_bytes)
 {
-    Wal *w = &s->wal;
+    Wal *w = s->wal;
     BufPool *p = &s->pool;
     Admitted how = NO_ROOM;
     if (!frames_admit(p, need->frames)) {
@@ -171,7 +162,7 @@ Status op_begin(Ctx *cx, Store *s, const OpNeed *need, StoreOp *op)
 {
     uint32_t wal_bytes = need->wal_bytes + (need->object != NULL ? (uint32_t)SPACE_PAGES_BYTES : 0);
     uint32_t ready[OP_PAGES_MAX];
-    ASSERT(wal_bytes <= s->wal.ring_bytes / 2 && need->new_pages <= OP_PAGES_MAX);
+    ASSERT(wal_bytes <= s->wal->ring_bytes / 2 && need->new_pages <= OP_PAGES_MAX);
     ASSERT(need->frames <= pool_frames(&s->pool) / 2);
     SYNC_POINT("op.begin");
     Status st = store_state(s, cx->err);
@@ -215,13 +206,13 @@ void op_end(StoreOp *op)
     if (op->n_ready > 0) {
         object_unreserve(op->object, op->ready, op->n_ready);
     }
-    atomic_fetch_sub_explicit(&s->wal.admitted, op->wal_left, memory_order_acq_rel);
+    atomic_fetch_sub_explicit(&s->wal->admitted, op->wal_left, memory_order_acq_rel);
     atomic_fetch_add_explicit(&s->pool.permits, op->frames, memory_order_release);
-    if (UNLIKELY(atomic_load_explicit(&s->wal.room_waiters, memory_order_relaxed) > 0)) {
+    if (UNLIKELY(atomic_load_explicit(&s->wal->room_waiters, memory_order_relaxed) > 0)) {
         /* One that starts waiting just now may miss it: it looks again by itself after ADMIT_WAIT_US. */
-        mutex_lock(&s->wal.wait_mutex);
-        cond_broadcast(&s->wal.room_cond);
-        mutex_unlock(&s->wal.wait_mutex);
+        mutex_lock(&s->wal->wait_mutex);
+        cond_broadcast(&s->wal->room_cond);
+        mutex_unlock(&s->wal->wait_mutex);
     }
     op->store = NULL;
     guard_release();
@@ -230,18 +221,18 @@ void op_end(StoreOp *op)
 
 void op_reserve_undo(Store *s, uint64_t bytes)
 {
-    atomic_fetch_add_explicit(&s->wal.undo_reserved, bytes, memory_order_acq_rel); /* as in try_admit */
+    atomic_fetch_add_explicit(&s->wal->undo_reserved, bytes, memory_order_acq_rel); /* as in try_admit */
 }
 
 void op_release_undo(Store *s, uint64_t bytes)
 {
-    uint64_t before = atomic_fetch_sub_explicit(&s->wal.undo_reserved, bytes, memory_order_relaxed);
+    uint64_t before = atomic_fetch_sub_explicit(&s->wal->undo_reserved, bytes, memory_order_relaxed);
     ASSERT(before >= bytes);
 }
 
 uint64_t op_undo_reserved(Store *s)
 {
-    return atomic_load_explicit(&s->wal.undo_reserved, memory_order_relaxed);
+    return atomic_load_explicit(&s->wal->undo_reserved, memory_order_relaxed);
 }
 
 /* ---- new pages and freed pages ---- */
@@ -418,7 +409,7 @@ Lsn store_log(StoreOp *op, uint8_t type, uint8_t flags, TxnId txn, const LogPage
         apply(&s->registry, &all[i]);
     }
     WalSpace space = wal_take(op, total);
-    RecordWriter r = {&s->wal, space.start.v};
+    RecordWriter r = {s->wal, space.start.v};
     put_word(&r, total | (uint64_t)type << 32 | (uint64_t)flags << 40 | (uint64_t)n << 48);
     put_word(&r, txn.v);
     put_word(&r, body_len);
@@ -432,7 +423,7 @@ Lsn store_log(StoreOp *op, uint8_t type, uint8_t flags, TxnId txn, const LogPage
     }
     put(&r, body, body_len);
     ASSERT(r.at == space.end.v);
-    wal_done(s, &space);
+    wal_done(s->wal, &space);
     if (op->tally != NULL) {
         count_own(&op->tally->counts[COUNT_WAL_RECORDS], 1);
         count_own(&op->tally->counts[COUNT_WAL_BYTES], total);

@@ -186,7 +186,7 @@ static Status redo_all(Ctx *cx, Redo *r)
     }
     Status st = redo_open(cx, s, &r->queue);
     if (st == ST_OK) {
-        st = wal_scan(cx, s, r->from, redo_record, r, false, &end);
+        st = wal_scan(cx, s->wal, r->from, redo_record, r, false, &end);
     }
     if (st == ST_OK) {
         st = redo_finish(cx, r->queue, &applied, &no_image);
@@ -208,17 +208,17 @@ static Status recover(Ctx *cx, Redo *r)
     Store *s = r->s;
     TRY(marks_read(cx, s));
     TRY(dw_restore(cx, s));
-    Status st = wal_scan(cx, s, r->from, analyse_record, r, true, &r->end);
+    Status st = wal_scan(cx, s->wal, r->from, analyse_record, r, true, &r->end);
     prefault_end(&r->prefault);
     st = st == ST_OK ? wal_verify_end(cx, s, r->end) : st;
     if (st == ST_CORRUPTED && store_is_salvaged(s)) {
         salvage_cut_log(cx, s, r->end);
-        wal_set_position(s, lsn_max(r->from, r->end));
+        wal_set_position(s->wal, lsn_max(r->from, r->end));
         return lsn_lt(r->from, r->end) ? redo_all(cx, r) : ST_OK;
     }
     TRY(st);
-    wal_set_position(s, r->end);
-    TRY(wal_start_append(cx, s));
+    wal_set_position(s->wal, r->end);
+    TRY(wal_start_append(cx, s->wal));
     return redo_all(cx, r);
 }
 

@@ -83,15 +83,15 @@ SalvagedLog salvage_log_state(const Store *s)
 
 static Status start_new_log(Ctx *cx, Store *s, Lsn at)
 {
-    Wal *w = &s->wal;
-    const uint64_t last = wal_place(s).segment;
+    Wal *w = s->wal;
+    const uint64_t last = wal_place(s->wal).segment;
     file_close(w->file);
     w->file = NULL;
     w->live.n = 0;
     atomic_store_explicit(&w->disk_bytes, 0, memory_order_relaxed); /* relaxed: there is one thread yet */
     s->control.redo_lsn = s->control.begin_lsn = s->control.checkpoint_lsn = at.v;
-    TRY(wal_remove_all(cx, s));
-    return wal_create(cx, s, (last > s->marks.log_found.segment ? last : s->marks.log_found.segment) + 1, at);
+    TRY(wal_remove_all(cx, &s->wal->files));
+    return wal_create(cx, s->wal, (last > s->wal->marked.segment ? last : s->wal->marked.segment) + 1, at);
 }
 
 /* ---- the survey ---- */

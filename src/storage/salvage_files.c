@@ -66,7 +66,7 @@ static Status mend_header(Ctx *cx, Mending *m, uint64_t previous_lsn)
     if (block == NULL || block->start_lsn <= previous_lsn) {
         return ST_OK;
     }
-    wal_segment_header(m->store, r->number, block->start_lsn, block->chain, header);
+    wal_segment_header(&m->store->wal->files, r->number, block->start_lsn, block->chain, header);
     TRY(file_write(r->file, header, sizeof header, 0, cx->err));
     salvage_report(store_salvage(m->store), FINDING_MENDED,
                    "The header of log segment \"%s\" is damaged. It is rebuilt.", file_path(r->file));
@@ -109,7 +109,7 @@ static Status note_checkpoint(void *arg, Ctx *cx, const WalRecord *rec)
 static Status search_checkpoint_from(Ctx *cx, Store *s, Lsn from)
 {
     Lsn end;
-    Status st = wal_scan(cx, s, from, note_checkpoint, &s->control, false, &end);
+    Status st = wal_scan(cx, s->wal, from, note_checkpoint, &s->control, false, &end);
     if (st == ST_CORRUPTED) {
         err_clear(cx->err);
         return ST_OK;
@@ -129,7 +129,7 @@ static Status search_checkpoint_in(Ctx *cx, Mending *m)
         if (block == NULL) {
             break;
         }
-        if (sizeof *block + block->payload_bytes < WAL_BLOCK_MAX) {
+        if (wal_block_used_bytes(block) < WAL_BLOCK_MAX) {
             return search_checkpoint_from(cx, s, (Lsn){block->start_lsn + block->payload_bytes});
         }
         offset += WAL_BLOCK_MAX;
@@ -158,14 +158,14 @@ static Status mend(Ctx *cx, Mending *m)
     Store *s = m->store;
     TRY(round_up_data_file(cx, s));
     TRY(vfs_mkdir(s->vfs, "wal", cx->err));
-    TRY(wal_list_segments(cx, s, &m->numbers));
+    TRY(wal_list_segments(cx, &s->wal->files, &m->numbers));
     TRY(vfs_open(s->vfs, "control", FILE_CREATE, cx->err, &s->control_file));
     const Status read = control_read(cx, s);
     if (read == ST_CORRUPTED) {
         err_clear(cx->err);
     }
     TRY(read == ST_CORRUPTED ? take_identity_from_log(cx, m) : read);
-    s->config.wal_segment_bytes = s->control.wal_segment_bytes;
+    store_wal_identify(s);
     TRY(mend_segments(cx, m));
     return read == ST_CORRUPTED ? rebuild_control(cx, m) : ST_OK;
 }
@@ -173,7 +173,7 @@ static Status mend(Ctx *cx, Mending *m)
 Status salvage_files(Ctx *cx, Store *s)
 {
     Mending m = {.store = s, .numbers = {.budget = s->budget}};
-    Status st = segment_reader_init(cx, s, &m.reader);
+    Status st = segment_reader_init(cx, &s->wal->files, &m.reader);
     if (st == ST_OK) {
         st = mend(cx, &m);
     }

@@ -33,6 +33,7 @@
 
 typedef struct Store Store;
 typedef struct Salvage Salvage;
+typedef struct MasterKeys MasterKeys;
 
 /* ---- open, close ---- */
 
@@ -57,6 +58,7 @@ typedef struct StoreConfig {
     int64_t wal_soon_us;     /* the longest time from wal_request_soon to the start of a flush */
     Salvage *salvage;        /* NULL, except while a copy of a damaged store is repaired (salvage.h) */
     struct Restore *restore;   /* NULL, except while a copy of a backup is restored (archive/restore.h) */
+    const MasterKeys *master_keys; /* NULL, or those that open the keyring; a new store is then encrypted. Not kept. */
 } StoreConfig;
 void store_config_default(StoreConfig *c);
 

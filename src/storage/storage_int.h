@@ -12,6 +12,7 @@
 #include "os/sched.h"
 #include "os/vmem.h"
 #include "storage/storage.h"
+#include "storage/wal.h"
 
 /* ---- record types and redo kinds of storage itself (1..15) ---- */
 
@@ -131,103 +132,6 @@ static inline uint32_t pool_frames_made(const BufPool *p)
     return atomic_load_explicit(&p->n_made, memory_order_acquire);
 }
 
-/* ---- the log ---- */
-
-enum { WAL_SLOTS = 32, WAL_BLOCK_HEADER_BYTES = 64, WAL_SEGMENT_HEADER_BYTES = 4096, WAL_BLOCK_MAX = 256 * 1024 };
-#define WAL_SLOT_IDLE UINT64_MAX
-#define LSN_FIRST 8u
-
-/*
- * Header of one block. The chain makes a block valid only as successor of exactly one other: a stale block behind the
- * end of the log can never be taken for its continuation. The incarnation, another number at every opening of the store,
- * makes that true also when after a crash the very same bytes are logged again where a block was lost.
- */
-typedef struct WalBlockHeader {
-    uint32_t magic;
-    uint32_t payload_bytes;
-    uint64_t start_lsn;
-    uint64_t chain;    /* checksum of the block before; of the segment header's prev_chain for a first one */
-    uint64_t checksum; /* XXH3-64 of header (this field zero) and payload */
-    uint64_t term;
-    uint64_t index;
-    uint64_t group;
-    uint64_t incarnation;
-} WalBlockHeader;
-STATIC_ASSERT(sizeof(WalBlockHeader) == WAL_BLOCK_HEADER_BYTES, "on-disk format");
-
-typedef struct WalSegmentHeader {
-    uint32_t magic;
-    uint32_t format;
-    uint64_t number;
-    uint64_t first_lsn;
-    uint64_t prev_chain;
-    uint64_t segment_bytes;
-    uint8_t uuid[16];
-    uint64_t checksum; /* XXH3-64 of the fields before */
-} WalSegmentHeader;
-STATIC_ASSERT(sizeof(WalSegmentHeader) == 64, "on-disk format");
-
-/* A place in the files of the log. */
-typedef struct WalPlace {
-    uint64_t segment, offset;
-} WalPlace;
-
-typedef struct WalLive {
-    uint64_t number;
-    Lsn first_lsn;
-} WalLive;
-
-typedef struct Wal {
-    uint8_t *ring;
-    uint64_t ring_bytes;       /* power of two */
-    _Atomic uint64_t reserved; /* end of what has been handed out */
-    _Atomic uint64_t admitted; /* reserved + what open operations may still reserve */
-    _Atomic uint64_t written;  /* everything below left the ring */
-    _Atomic uint64_t durable;
-    _Atomic uint64_t requested;      /* somebody waits for this */
-    _Atomic uint64_t requested_soon; /* nobody waits, but it is not to stay in memory */
-    _Atomic bool flusher_rests;      /* without a time to wake up: tell it of requested_soon */
-    _Atomic bool forcing;            /* somebody is in wal_force; a hint, flush_mutex is what excludes */
-    _Atomic uint64_t undo_reserved;  /* bytes promised to rollbacks */
-    struct WalSlot {
-        _Alignas(64) _Atomic uint64_t start;
-        _Atomic uint64_t records; /* written by whose slot it is */
-    } slots[WAL_SLOTS];
-
-    Mutex flush_mutex;        /* RANK_WAL_FLUSH: one flush at a time; file position, chain, buffer */
-    File *file;               /* current segment */
-    _Atomic uint64_t segment; /* its number */
-    uint64_t file_pos;        /* next block goes here */
-    uint64_t chain;
-    uint64_t incarnation;
-    uint8_t *block;                 /* aligned buffer */
-    _Atomic uint64_t writes, syncs; /* changed under flush_mutex */
-    uint64_t opened_at;             /* where the log ended when the store was opened */
-
-    Mutex wait_mutex; /* RANK_WAL_WAIT: waiters, stop_flusher */
-    Cond durable_cond;
-    Cond flusher_cond;
-    Cond room_cond; /* ring space or frames came free */
-    _Atomic uint32_t room_waiters;
-    WalWaiter *waiters; /* ascending by lsn */
-    WalWaiter *waiters_tail;
-    bool stop_flusher;
-    bool closing; /* nothing more becomes durable */
-    bool opened;
-    uint64_t ring_bytes_max;     /* no record of any configuration is longer */
-    VEC(WalLive) live;           /* segments with log in use, ascending; guarded by segment_mutex */
-    Mutex segment_mutex;         /* RANK_WAL_SEGMENT: held for a few instructions */
-    _Atomic uint64_t disk_bytes; /* free in the current and the prepared segments */
-    _Atomic bool space_wanted;   /* an operation was refused for lack of log space */
-    _Atomic bool kept_released;  /* wal_release_kept asks for a checkpoint */
-    _Atomic bool trims;          /* wal_start_trimming was called */
-    /* RANK_WAL_PREPARE: one prepares or recycles segments at a time, which takes a while. */
-    Mutex prepare_mutex;
-    uint8_t *zeros;                  /* what new segments are filled with; never written, so never resident */
-    _Atomic uint64_t newest_segment; /* highest number that exists on disk, prepared; changes under prepare_mutex */
-    int64_t full_until_us;           /* the disk was full: not tried again before; guarded by prepare_mutex */
-} Wal;
-
 /* ---- space ---- */
 
 enum {
@@ -345,7 +249,7 @@ enum { OBJECT_BUCKETS = 1024 };
 
 /* ---- control file ---- */
 
-enum { CONTROL_SLOT_BYTES = 4096, STORE_FORMAT = 1 };
+enum { CONTROL_SLOT_BYTES = 4096, STORE_FORMAT = 2, STORE_FORMAT_OLDEST = 1 };
 
 typedef struct Control {
     uint64_t magic;
@@ -367,8 +271,7 @@ typedef struct Control {
 
 /* marks.c */
 typedef struct Marks {
-    WalPlace log_found;    /* the durable mark as it was when the store was opened */
-    Lsn log_reached;       /* the highest LSN of a page then, in the data file or the doublewrite area */
+    Lsn log_reached;       /* the highest LSN of a page at opening, in the data file or the doublewrite area */
     Lsn pages;             /* the highest LSN of a page written; guarded by writer.mutex */
     _Atomic bool unsynced; /* the durable mark has changed since the control file was synced */
     int64_t synced_us;     /* the page writer's own */
@@ -428,11 +331,12 @@ struct Store {
     Epoch *epoch;
     _Atomic int status;        /* StoreStatus */
     _Atomic bool read_only;    /* the data file failed */
-    _Atomic bool failure_told; /* the hook was called */
     SpinLock error_lock;       /* RANK_LEAF */
     Error error;               /* of the failure; guarded by error_lock */
     BufPool pool;
-    Wal wal;
+    Wal *wal;
+    Keyring *keyring;
+    struct Conversion *conversion; /* seal/convert.c */
     Space space;
     Writer writer;
     Marks marks;
@@ -457,7 +361,7 @@ struct Store {
     _Atomic uint64_t checkpoint_wal_bytes; /* store_set_checkpoints */
     _Atomic int64_t checkpoint_every_us;
     _Atomic bool log_checkpoints;
-    _Atomic int64_t write_behind_us, wal_soon_us; /* store_set_delays */
+    _Atomic int64_t write_behind_us; /* store_set_delays */
     _Atomic bool stop;                            /* set under job_mutex */
     _Atomic bool threads_running;                 /* changes only while one thread uses the store */
     _Atomic uint64_t last_checkpoint_lsn;
@@ -465,18 +369,12 @@ struct Store {
     _Atomic int64_t last_checkpoint_us;
     /* Change under checkpoint_mutex: */
     _Atomic uint64_t checkpoints_timed, checkpoints_asked, checkpoint_pages, checkpoint_us;
-    OsThread *flusher_thread;
     OsThread *writer_thread;
     Budget job_budget;
 };
 
 /* page.c, store.c */
-/*
- * Records the first failure and stops the engine; rewrites err for the caller; returns ST_CRASH_SHUTDOWN. Who called it then
- * calls store_tell_failed, holding no lock, and wal_run_waiters.
- */
-Status store_fail(Store *s, Error *err);
-void store_tell_failed(Store *s);
+void store_note_failure(Store *s, const Error *err); /* the log has stopped (S1) */
 void store_set_read_only(Store *s, const Error *err);
 static inline bool store_failed(const Store *s)
 {
@@ -554,50 +452,14 @@ Lsn dirty_oldest_locked(const BufPool *p, Lsn at_most);
 Lsn strategy_due(Store *s); /* the page writer is to write what has been dirty since before this; LSN_NONE: nothing */
 void strategy_note_batch_locked(Store *s); /* a batch has succeeded; caller holds writer.mutex */
 
-/* wal.c, wal_file.c, wal_read.c */
-STATUS wal_open(Ctx *cx, Store *s);
-void wal_close(Store *s);
-STATUS wal_create(Ctx *cx, Store *s, uint64_t segment, Lsn at); /* an empty log that starts there */
-/* Fills the WAL_SEGMENT_HEADER_BYTES at `block`. */
-void wal_segment_header(const Store *s, uint64_t number, uint64_t first_lsn, uint64_t chain, uint8_t *block);
-/* By the calling thread. ST_DISK_FULL, ST_OUT_OF_MEMORY: not now, nothing is lost; ST_CRASH_SHUTDOWN: never. */
-STATUS wal_flush(Ctx *cx, Store *s, Lsn target);
-void wal_give_up(Ctx *cx, Store *s); /* stops the engine for the error in cx */
-Lsn wal_complete(Store *s);
-WalSpace wal_take(StoreOp *op, uint32_t bytes);
-void wal_done(Store *s, const WalSpace *space);
-void wal_run_waiters(Store *s);
-void wal_flusher_main(void *store);
-STATUS wal_prepare_segments(Ctx *cx, Store *s, unsigned ahead);
-STATUS wal_recycle(Ctx *cx, Store *s, Lsn keep);
-void wal_kick(Store *s);
-/*
- * Calls fn for each record from `from` on, in order. With find_end also notes the segments and sets the place in the file
- * where the log goes on. *out_end below `from`: the log ends before it.
- */
-typedef Status (*WalScanFn)(void *arg, Ctx *cx, const WalRecord *rec);
-STATUS wal_scan(Ctx *cx, Store *s, Lsn from, WalScanFn fn, void *arg, bool find_end, Lsn *out_end);
+/* store_wal.c: the store as the owner of its log */
+STATUS store_wal_new(Ctx *cx, Store *s);
+void store_wal_identify(Store *s); /* tells the log what the control file says about it */
+WalSpace wal_take(StoreOp *op, uint32_t bytes); /* from the operation's admission */
+
+/* wal_end.c */
 /* After a scan with find_end, whose last record ended at `end`: ST_CORRUPTED if the log had been durable beyond. */
 STATUS wal_verify_end(Ctx *cx, Store *s, Lsn end);
-Status wal_damaged(Ctx *cx, Store *s, WalPlace at, const char *proof); /* sets the error */
-/* Where the next block goes. The caller holds flush_mutex, or is alone. */
-static inline WalPlace wal_place(const Store *s)
-{
-    return (WalPlace){atomic_load_explicit(&s->wal.segment, memory_order_relaxed), s->wal.file_pos};
-}
-STATUS wal_start_append(Ctx *cx, Store *s);
-STATUS wal_remove_all(Ctx *cx, Store *s);
-void wal_set_position(Store *s, Lsn at);
-void wal_copy_in(Wal *w, uint64_t at, const void *p, size_t len);
-
-/* The free disk space that the log needs for `bytes` of records. */
-uint64_t wal_disk_needed(const Store *s, uint64_t bytes);
-
-/* wal_trim.c */
-/* Is there a spare segment fewer than the next checkpoint cycle and the reserve for rollbacks can use? */
-bool wal_wants_spare(Store *s);
-/* Removes surplus spare segments. The caller holds no lock of the log. */
-STATUS wal_trim(Ctx *cx, Store *s);
 
 /* writer.c */
 STATUS writer_open(Ctx *cx, Store *s);

@@ -8,6 +8,7 @@
  */
 #include "storage/damage.h"
 #include "storage/salvage_int.h"
+#include "storage/seal/encryption_int.h"
 
 void store_config_default(StoreConfig *c)
 {
@@ -29,7 +30,7 @@ void store_set_delays(Store *s, int64_t write_behind_us, int64_t wal_soon_us)
 {
     /* Relaxed: the threads look at them again and again. */
     atomic_store_explicit(&s->write_behind_us, write_behind_us, memory_order_relaxed);
-    atomic_store_explicit(&s->wal_soon_us, wal_soon_us, memory_order_relaxed);
+    atomic_store_explicit(&s->wal->soon_us, wal_soon_us, memory_order_relaxed);
 }
 
 /* ---- state ---- */
@@ -77,44 +78,21 @@ void store_set_read_only(Store *s, const Error *err)
     }
 }
 
-/* Those who wait are told by the caller, once he holds no lock: store_tell_failed, wal_run_waiters. */
-static Status set_failed(Store *s, const char *doing, Error *err)
+void store_note_failure(Store *s, const Error *err)
 {
     keep_error(s, err);
-    int was = atomic_exchange_explicit(&s->status, STORE_FAILED, memory_order_acq_rel);
-    if (was != STORE_FAILED) {
-        log_error(s->log, LOG_PANIC, err, doing);
-    }
-    err_clear(err);
-    return store_failed_error(s, err);
-}
-
-Status store_fail(Store *s, Error *err)
-{
-    return set_failed(s, "writing the log; the engine stops, restart recovers", err);
+    atomic_store_explicit(&s->status, STORE_FAILED, memory_order_release);
 }
 
 Status store_stop(Store *s, const char *doing, Error *err)
 {
-    mutex_lock(&s->wal.flush_mutex);
-    Status st = set_failed(s, doing, err);
-    mutex_unlock(&s->wal.flush_mutex);
-    store_tell_failed(s);
-    wal_run_waiters(s);
-    return st;
+    return wal_fail(s->wal, doing, err);
 }
 
-void store_tell_failed(Store *s)
+Keyring *store_keyring(Store *s)
 {
-    if (store_failed(s) && s->registry.hooks.failed != NULL &&
-        !atomic_exchange_explicit(&s->failure_told, true, memory_order_acq_rel)) {
-        Error err;
-        err_clear(&err);
-        (void)store_failed_error(s, &err);
-        s->registry.hooks.failed(s->registry.hooks.arg, &err);
-    }
+    return s->keyring;
 }
-
 Budget *store_budget(Store *s)
 {
     return s->budget;
@@ -185,7 +163,7 @@ static Status start_threads(Ctx *cx, Store *s)
         return ST_OK;
     }
     s->threads_running = true;
-    Status st = os_thread_start("wal-flusher", wal_flusher_main, s, cx->err, &s->flusher_thread);
+    Status st = wal_start_flusher(cx, s->wal);
     if (st == ST_OK) {
         st = os_thread_start("page-writer", writer_main, s, cx->err, &s->writer_thread);
     }
@@ -200,9 +178,13 @@ static Status create_files(Ctx *cx, Store *s)
     s->control.redo_lsn = s->control.checkpoint_lsn = s->control.begin_lsn = LSN_FIRST;
     s->control.clean = 1;
     object_ids_replay(s, 1);
+    store_wal_identify(s);
     Status st = file_allocate(s->control_file, 0, 2 * CONTROL_SLOT_BYTES, cx->err);
     if (st == ST_OK) {
-        st = wal_create(cx, s, 1, (Lsn){LSN_FIRST});
+        st = encryption_create(cx, s);
+    }
+    if (st == ST_OK) {
+        st = wal_create(cx, s->wal, 1, (Lsn){LSN_FIRST});
     }
     if (st == ST_OK) {
         st = marks_start(cx, s);
@@ -249,7 +231,10 @@ static Status open_existing(Ctx *cx, Store *s)
         st = control_read(cx, s);
     }
     if (st == ST_OK) {
-        s->config.wal_segment_bytes = s->control.wal_segment_bytes;
+        store_wal_identify(s);
+        st = keyring_bind(cx, s->keyring, s->control.uuid);
+    }
+    if (st == ST_OK) {
         st = vfs_open(s->vfs, "data", s->config.direct_io ? FILE_DIRECT : 0, cx->err, &s->data);
         if (st == ST_FILE_NOT_FOUND) {
             err_clear(cx->err);
@@ -292,13 +277,17 @@ static Status check_config(Ctx *cx, const StoreConfig *c)
 
 static Status open_files(Ctx *cx, Store *s, bool create, bool *out_new)
 {
-    bool exists;
+    bool exists = false;
     Status st = check_config(cx, &s->config);
     if (st == ST_OK && store_is_salvaged(s)) {
-        st = salvage_begin(cx, s);
+        st = encryption_open(cx, s, false);
+        st = st == ST_OK ? salvage_begin(cx, s) : st;
     }
     if (st == ST_OK) {
         st = find_store(cx, s, create, &exists);
+    }
+    if (st == ST_OK && !store_is_salvaged(s)) {
+        st = encryption_open(cx, s, !exists);
     }
     if (st == ST_OK) {
         *out_new = !exists;
@@ -320,19 +309,27 @@ static Status publish_control(Ctx *cx, Store *s)
     return st == ST_OK ? vfs_sync_dir(s->vfs, "", cx->err) : st;
 }
 
+/* An earlier version must find no copy of the control file that it accepts: it would take a sealed block for the log's end. */
+static Status write_control_as_opened(Ctx *cx, Store *s)
+{
+    const bool raises_format = s->control.format < STORE_FORMAT;
+    const Status st = control_write(cx, s);
+    return st == ST_OK && raises_format ? control_write(cx, s) : st;
+}
+
 static Status open_all(Ctx *cx, Store *s, bool create)
 {
     bool is_new = false;
     Status st = open_files(cx, s, create, &is_new);
     if (st == ST_OK && is_new) {
         /* Segments of a creation that was cut short must not be taken for prepared ones. */
-        st = wal_remove_all(cx, s);
+        st = wal_remove_all(cx, &s->wal->files);
     }
     if (st == ST_OK) {
         st = pool_open(cx, s);
     }
     if (st == ST_OK) {
-        st = wal_open(cx, s);
+        st = wal_open(cx, s->wal, s->config.wal_ring_bytes);
     }
     if (st == ST_OK) {
         st = writer_open(cx, s);
@@ -358,13 +355,13 @@ static Status open_all(Ctx *cx, Store *s, bool create)
         if (st == ST_OK) {
             /* The incarnation below must be durable before any block that carries it. */
             s->control.clean = 0;
-            st = control_write(cx, s);
+            st = write_control_as_opened(cx, s);
         }
     }
-    s->wal.incarnation = s->control.sequence;
+    s->wal->incarnation = (uint32_t)s->control.sequence;
     /* Counted from the last one's begin: what was just replayed need not be replayed again and again. */
     atomic_store_explicit(&s->last_checkpoint_lsn, s->control.begin_lsn, memory_order_relaxed);
-    atomic_store_explicit(&s->last_checkpoint_segment, s->wal.live.n > 0 ? s->wal.live.v[0].number : 0,
+    atomic_store_explicit(&s->last_checkpoint_segment, s->wal->live.n > 0 ? s->wal->live.v[0].number : 0,
                           memory_order_relaxed);
     atomic_store_explicit(&s->last_checkpoint_us, os_monotonic_us(), memory_order_relaxed);
     if (st == ST_OK) {
@@ -396,14 +393,16 @@ Status store_open(Ctx *cx, Vfs *vfs, Budget *budget, Log *log, const StoreConfig
     s->log = log;
     s->vfs = vfs;
     s->config = *config;
-    store_set_checkpoints(s, config->checkpoint_wal_bytes, config->checkpoint_every_us, false);
-    store_set_delays(s, config->write_behind_us, config->wal_soon_us);
     s->registry = *registry;
-    s->wal.ring_bytes_max = UINT64_C(1) << 30;
     register_own(&s->registry);
     init_locks(s);
     Status st = epoch_new(budget, cx->err, &s->epoch);
     if (st == ST_OK) {
+        st = store_wal_new(cx, s);
+    }
+    if (st == ST_OK) {
+        store_set_checkpoints(s, config->checkpoint_wal_bytes, config->checkpoint_every_us, false);
+        store_set_delays(s, config->write_behind_us, config->wal_soon_us);
         *out_store = s;
         st = open_all(cx, s, create);
     }
@@ -419,24 +418,19 @@ Status store_open(Ctx *cx, Vfs *vfs, Budget *budget, Log *log, const StoreConfig
 
 void store_stop_threads(Store *s)
 {
-    if (s->flusher_thread != NULL || s->writer_thread != NULL) {
+    if (s->threads_running) {
+        s->wal->impatient = true; /* the page writer may be waiting for the flusher */
         mutex_lock(&s->job_mutex);
         atomic_store_explicit(&s->stop, true, memory_order_release);
         cond_broadcast(&s->writer_cond);
         mutex_unlock(&s->job_mutex);
-    }
-    if (s->writer_thread != NULL) {
-        os_thread_join(s->writer_thread);
-    }
-    if (s->flusher_thread != NULL) {
-        mutex_lock(&s->wal.wait_mutex);
-        s->wal.stop_flusher = true;
-        cond_broadcast(&s->wal.flusher_cond);
-        mutex_unlock(&s->wal.wait_mutex);
-        os_thread_join(s->flusher_thread);
+        if (s->writer_thread != NULL) {
+            os_thread_join(s->writer_thread);
+        }
+        wal_stop_flusher(s->wal);
     }
     s->threads_running = false;
-    s->flusher_thread = s->writer_thread = NULL;
+    s->writer_thread = NULL;
 }
 
 static void clean_stop(Ctx *cx, Store *s)
@@ -463,15 +457,15 @@ void store_close(Ctx *cx, Store *s, bool checkpoint)
     if (checkpoint && running && !store_failed(s)) {
         clean_stop(cx, s);
     }
-    if (s->wal.opened) {
-        s->wal.closing = true;
-        wal_run_waiters(s); /* what is not durable now never will be */
+    if (s->wal != NULL) {
+        wal_end_waits(s->wal);
     }
     objects_done(s);
     salvage_end(s);
     space_done(s);
     writer_close(s);
-    wal_close(s);
+    wal_free(s->wal);
+    encryption_close(s);
     pool_close(s);
     marks_done(s);
     file_close(s->data);

@@ -10,7 +10,7 @@
  * W3  A slot's start is not above the start of the record being copied. It may be far below it, even below `written`: its
  *     owner was held up between reading the bound and announcing it. wal_complete never goes back behind `written`.
  */
-#include "storage/storage_int.h"
+#include "storage/wal.h"
 
 enum { NO_ROOM_US = 30000000, NO_ROOM_PAUSE_US = 20000 };
 
@@ -41,9 +41,8 @@ static void slot_release(Wal *w, unsigned slot)
     atomic_store_explicit(&w->slots[slot].start, WAL_SLOT_IDLE, memory_order_release);
 }
 
-Lsn wal_complete(Store *s)
+Lsn wal_complete(Wal *w)
 {
-    Wal *w = &s->wal;
     uint64_t end = atomic_load_explicit(&w->reserved, memory_order_seq_cst);
     for (unsigned i = 0; i < WAL_SLOTS; i++) {
         uint64_t start = atomic_load_explicit(&w->slots[i].start, memory_order_seq_cst);
@@ -69,26 +68,8 @@ void wal_copy_in(Wal *w, uint64_t at, const void *p, size_t len)
     }
 }
 
-/* ---- records without pages ---- */
-
-enum { RECORD_HEADER_BYTES = 24 };
-
-static uint32_t align8(uint32_t n)
+WalSpace wal_claim(Wal *w, uint32_t bytes)
 {
-    return (n + 7u) & ~7u;
-}
-
-uint32_t wal_record_bytes(unsigned n_pages, uint32_t data_bytes)
-{
-    return align8(RECORD_HEADER_BYTES + 16 * n_pages + data_bytes + 8 * (n_pages + 1));
-}
-
-/* Takes `bytes` from the operation's admission and the log. */
-WalSpace wal_take(StoreOp *op, uint32_t bytes)
-{
-    Wal *w = &op->store->wal;
-    ASSERT(bytes <= op->wal_left);
-    op->wal_left -= bytes;
     WalSpace space = {.slot = slot_take(w)};
     count_own(&w->slots[space.slot].records, 1);
     SYNC_POINT("wal.before_reserve");
@@ -98,53 +79,17 @@ WalSpace wal_take(StoreOp *op, uint32_t bytes)
     return space;
 }
 
-WalSpace wal_reserve(StoreOp *op, uint32_t body_len)
+void wal_done(Wal *w, const WalSpace *space)
 {
-    return wal_take(op, align8(RECORD_HEADER_BYTES + body_len));
-}
-
-void wal_fill(StoreOp *op, const WalSpace *space, uint8_t type, uint8_t flags, TxnId txn, const void *body,
-              uint32_t body_len)
-{
-    static const uint8_t zeros[8] = {0};
-    Wal *w = &op->store->wal;
-    uint8_t head[RECORD_HEADER_BYTES] = {0};
-    uint32_t total = (uint32_t)(space->end.v - space->start.v);
-    ASSERT(total == align8(RECORD_HEADER_BYTES + body_len));
-    store_u32(head, total);
-    head[4] = type;
-    head[5] = flags;
-    store_u64(head + 8, txn.v);
-    store_u32(head + 16, body_len);
-    SYNC_POINT("wal.before_copy");
-    wal_copy_in(w, space->start.v, head, sizeof head);
-    wal_copy_in(w, space->start.v + sizeof head, body, body_len);
-    wal_copy_in(w, space->start.v + sizeof head + body_len, zeros, total - RECORD_HEADER_BYTES - body_len);
-    wal_done(op->store, space);
-}
-
-void wal_done(Store *s, const WalSpace *space)
-{
-    Wal *w = &s->wal;
     slot_release(w, space->slot);
     /* Half of the ring is waiting to be written: start without being asked. */
     uint64_t written = atomic_load_explicit(&w->written, memory_order_relaxed);
     if (space->end.v - written > w->ring_bytes / 2 && written < space->end.v) {
-        wal_request(s, space->end);
+        wal_ask(w, space->end);
     }
 }
 
 /* ---- waiting ---- */
-
-Lsn wal_durable(Store *s)
-{
-    return (Lsn){atomic_load_explicit(&s->wal.durable, memory_order_acquire)};
-}
-
-Lsn wal_end(Store *s)
-{
-    return (Lsn){atomic_load_explicit(&s->wal.reserved, memory_order_seq_cst)};
-}
 
 /* false: it is there already. */
 static bool raise_to(_Atomic uint64_t *request, uint64_t lsn)
@@ -156,80 +101,76 @@ static bool raise_to(_Atomic uint64_t *request, uint64_t lsn)
     return seen < lsn;
 }
 
-void wal_request(Store *s, Lsn lsn)
+void wal_ask(Wal *w, Lsn lsn)
 {
-    ASSERT(lsn.v <= wal_end(s).v); /* else it might never come */
-    if (raise_to(&s->wal.requested, lsn.v)) {
-        wal_kick(s);
+    ASSERT(lsn.v <= wal_reserved_lsn(w).v); /* else it might never come */
+    if (raise_to(&w->requested, lsn.v)) {
+        wal_kick(w);
     }
 }
 
-void wal_request_soon(Store *s, Lsn lsn)
+void wal_ask_soon(Wal *w, Lsn lsn)
 {
-    Wal *w = &s->wal;
-    ASSERT(lsn.v <= wal_end(s).v);
+    ASSERT(lsn.v <= wal_reserved_lsn(w).v);
     /* seq_cst: either we see that the flusher rests, or it sees the request before it does. */
     if (raise_to(&w->requested_soon, lsn.v) && atomic_load_explicit(&w->flusher_rests, memory_order_seq_cst)) {
-        wal_kick(s);
+        wal_kick(w);
     }
 }
 
-void wal_kick(Store *s)
+void wal_kick(Wal *w)
 {
-    mutex_lock(&s->wal.wait_mutex);
-    cond_signal(&s->wal.flusher_cond);
-    mutex_unlock(&s->wal.wait_mutex);
+    mutex_lock(&w->wait_mutex);
+    cond_signal(&w->flusher_cond);
+    mutex_unlock(&w->wait_mutex);
 }
 
-Status wal_wait(Ctx *cx, Store *s, Lsn lsn)
+Status wal_await(Ctx *cx, Wal *w, Lsn lsn)
 {
-    Wal *w = &s->wal;
-    if (lsn_le(lsn, wal_durable(s))) {
+    if (lsn_le(lsn, wal_durable_lsn(w))) {
         return ST_OK;
     }
-    if (!s->threads_running) {
-        return wal_flush(cx, s, lsn);
+    if (!w->has_flusher) {
+        return wal_flush(cx, w, lsn);
     }
-    wal_request(s, lsn);
+    wal_ask(w, lsn);
     ctx_wait_begin(cx, WAIT_LOG);
     mutex_lock(&w->wait_mutex);
-    while (atomic_load_explicit(&w->durable, memory_order_acquire) < lsn.v && !store_failed(s)) {
+    while (atomic_load_explicit(&w->durable, memory_order_acquire) < lsn.v && !wal_has_failed(w)) {
         cond_wait(&w->durable_cond, &w->wait_mutex);
     }
     mutex_unlock(&w->wait_mutex);
     ctx_wait_end(cx);
-    return lsn_le(lsn, wal_durable(s)) ? ST_OK : store_failed_error(s, cx->err);
+    return lsn_le(lsn, wal_durable_lsn(w)) ? ST_OK : wal_state(w, cx->err);
 }
 
-Status wal_force(Ctx *cx, Store *s, Lsn lsn)
+Status wal_await_flushing(Ctx *cx, Wal *w, Lsn lsn)
 {
-    Wal *w = &s->wal;
-    uint64_t durable = wal_durable(s).v;
+    uint64_t durable = wal_durable_lsn(w).v;
     if (lsn.v <= durable) {
         return ST_OK;
     }
     /* Where others commit too the flusher gathers them. Relaxed, all: either way is right. */
-    if (s->threads_running && atomic_load_explicit(&w->requested, memory_order_relaxed) <= durable &&
+    if (w->has_flusher && atomic_load_explicit(&w->requested, memory_order_relaxed) <= durable &&
         !atomic_exchange_explicit(&w->forcing, true, memory_order_relaxed)) {
         ctx_wait_begin(cx, WAIT_LOG);
-        if (wal_flush(cx, s, lsn) != ST_OK) {
-            err_clear(cx->err); /* the flusher waits for room; of a stopped engine wal_wait tells */
+        if (wal_flush(cx, w, lsn) != ST_OK) {
+            err_clear(cx->err); /* the flusher waits for room; of a stopped engine wal_await tells */
         }
         ctx_wait_end(cx);
         atomic_store_explicit(&w->forcing, false, memory_order_relaxed);
     }
-    return wal_wait(cx, s, lsn);
+    return wal_await(cx, w, lsn);
 }
 
-void wal_on_durable(Store *s, Lsn lsn, WalWaiter *waiter, void (*fn)(WalWaiter *w, bool durable))
+void wal_add_waiter(Wal *w, Lsn lsn, WalWaiter *waiter, void (*fn)(WalWaiter *w, bool durable))
 {
-    Wal *w = &s->wal;
     waiter->lsn = lsn;
     waiter->fn = fn;
     waiter->next = NULL;
     mutex_lock(&w->wait_mutex);
     bool durable = lsn.v <= atomic_load_explicit(&w->durable, memory_order_acquire);
-    bool failed = store_failed(s);
+    bool failed = wal_has_failed(w);
     if (!durable && !failed) {
         /* Callers arrive nearly in LSN order: the place is close to the end. */
         WalWaiter **at =
@@ -248,16 +189,15 @@ void wal_on_durable(Store *s, Lsn lsn, WalWaiter *waiter, void (*fn)(WalWaiter *
         fn(waiter, durable);
         return;
     }
-    wal_request(s, lsn);
+    wal_ask(w, lsn);
 }
 
 /* Takes the waiters that are satisfied (all, after a failure) and calls them outside the lock. */
-void wal_run_waiters(Store *s)
+void wal_run_waiters(Wal *w)
 {
-    Wal *w = &s->wal;
     mutex_lock(&w->wait_mutex);
     uint64_t durable = atomic_load_explicit(&w->durable, memory_order_acquire);
-    bool failed = store_failed(s) || w->closing;
+    bool failed = wal_has_failed(w) || w->closing;
     WalWaiter *list = w->waiters;
     WalWaiter *last = NULL;
     WalWaiter *n = list;
@@ -291,15 +231,15 @@ void wal_run_waiters(Store *s)
  * small flushes while the disk is full) leads here. Nothing is lost while we wait, so those who wait for their commit
  * wait on; but not for ever, and not when the store is to be closed.
  */
-static void flusher_no_room(Ctx *cx, Store *s, int64_t *io_since_us)
+static void flusher_no_room(Ctx *cx, Wal *w, int64_t *io_since_us)
 {
     int64_t now = os_monotonic_us();
     if (*io_since_us == 0) {
         *io_since_us = now;
-        log_error(s->log, LOG_ERROR, cx->err, "writing the log; commits wait");
+        log_error(w->log, LOG_ERROR, cx->err, "writing the log; commits wait");
     }
-    if (now - *io_since_us >= NO_ROOM_US || atomic_load_explicit(&s->stop, memory_order_acquire)) {
-        wal_give_up(cx, s);
+    if (now - *io_since_us >= NO_ROOM_US || atomic_load_explicit(&w->impatient, memory_order_acquire)) {
+        (void)wal_fail(w, WAL_WRITE_FAILED, cx->err);
     } else {
         os_sleep_us(NO_ROOM_PAUSE_US);
     }
@@ -313,19 +253,18 @@ static bool flush_is_requested(const Wal *w)
 }
 
 /* Until somebody asks, with wait_mutex. What is only wanted soon is asked for when it has waited long enough. */
-static void flusher_rest(Store *s)
+static void flusher_rest(Wal *w)
 {
-    Wal *w = &s->wal;
     uint64_t soon = atomic_load_explicit(&w->requested_soon, memory_order_seq_cst);
-    if (soon > atomic_load_explicit(&w->durable, memory_order_acquire) && !store_failed(s)) {
+    if (soon > atomic_load_explicit(&w->durable, memory_order_acquire) && !wal_has_failed(w)) {
         /* Against a fixed time: a wake-up that brings no flush must not put it off. Relaxed: a setting. */
-        int64_t left_us = atomic_load_explicit(&s->wal_soon_us, memory_order_relaxed);
+        int64_t left_us = atomic_load_explicit(&w->soon_us, memory_order_relaxed);
         int64_t until_us = os_monotonic_us() + left_us;
         while (left_us > 0 && !w->stop_flusher && !flush_is_requested(w)) {
             (void)cond_wait_for(&w->flusher_cond, &w->wait_mutex, left_us);
             left_us = until_us - os_monotonic_us();
         }
-        /* Read anew: wal_force may have served the first request, and those after it have been waiting too. */
+        /* Read anew: wal_await_flushing may have served the first request, and those after it have been waiting too. */
         (void)raise_to(&w->requested, atomic_load_explicit(&w->requested_soon, memory_order_seq_cst));
         return;
     }
@@ -336,31 +275,30 @@ static void flusher_rest(Store *s)
     atomic_store_explicit(&w->flusher_rests, false, memory_order_relaxed);
 }
 
-void wal_flusher_main(void *store)
+void wal_flusher_main(void *wal)
 {
-    Store *s = store;
-    Wal *w = &s->wal;
+    Wal *w = wal;
     Error err;
     Ctx cx;
     int64_t no_room_since_us = 0;
     err_clear(&err);
-    ctx_init(&cx, &err, &s->job_budget, NULL);
+    ctx_init(&cx, &err, w->files.budget, NULL);
     mutex_lock(&w->wait_mutex);
     while (!w->stop_flusher) {
         uint64_t wanted = atomic_load_explicit(&w->requested, memory_order_seq_cst);
-        if (wanted <= atomic_load_explicit(&w->durable, memory_order_acquire) || store_failed(s)) {
-            flusher_rest(s);
+        if (wanted <= atomic_load_explicit(&w->durable, memory_order_acquire) || wal_has_failed(w)) {
+            flusher_rest(w);
             continue;
         }
         mutex_unlock(&w->wait_mutex);
-        Status st = wal_flush(&cx, s, (Lsn){wanted});
+        Status st = wal_flush(&cx, w, (Lsn){wanted});
         if (st == ST_DISK_FULL || st == ST_OUT_OF_MEMORY) {
-            flusher_no_room(&cx, s, &no_room_since_us);
+            flusher_no_room(&cx, w, &no_room_since_us);
         } else {
             no_room_since_us = 0;
             err_clear(&err);
         }
-        if (st == ST_OK && wal_durable(s).v < wanted) {
+        if (st == ST_OK && wal_durable_lsn(w).v < wanted) {
             /* Somebody is between reserving and copying: it takes microseconds. */
             os_yield();
         }

@@ -15,7 +15,7 @@
 #include <stdio.h>
 
 #include "base/try.h"
-#include "storage/damage.h"
+#include "storage/storage_int.h"
 #include "storage/wal_segment.h"
 
 enum { PROOF_BYTES = 160 };
@@ -37,7 +37,7 @@ static bool segment_is_full(const EndCheck *c)
 static void look_at_marks(EndCheck *c)
 {
     const Store *s = c->store;
-    const WalPlace mark = s->marks.log_found;
+    const WalPlace mark = s->wal->marked;
     char path[WAL_PATH_BYTES];
     if (mark.segment > c->stop.segment || (mark.segment == c->stop.segment && mark.offset > c->stop.offset)) {
         wal_segment_path(mark.segment, path);
@@ -76,7 +76,7 @@ static Status look_at_later_segments(Ctx *cx, EndCheck *c)
 /* A flush fills each block but its last, as far as the segment has room. */
 static bool ends_flush(const EndCheck *c, const WalBlockHeader *block, uint64_t offset)
 {
-    const uint64_t bytes = sizeof *block + block->payload_bytes;
+    const uint64_t bytes = wal_block_used_bytes(block);
     return bytes < WAL_BLOCK_MAX && offset + bytes < c->store->config.wal_segment_bytes;
 }
 
@@ -95,7 +95,7 @@ static Status look_for_later_flush(Ctx *cx, EndCheck *c, WalPlace from)
     while (block != NULL) {
         const bool candidate = ends_flush(c, block, offset) && is_beyond_end(c, block, offset - from.offset);
         const uint64_t checksum = block->checksum;
-        offset += wal_block_bytes(block->payload_bytes);
+        offset += wal_block_disk_bytes(block);
         TRY(segment_find_block(cx, &c->reader, &offset, &block));
         if (candidate && block != NULL && block->chain == checksum) {
             (void)snprintf(c->proof, sizeof c->proof,
@@ -111,7 +111,7 @@ static Status find_proof(Ctx *cx, EndCheck *c)
 {
     const Control *control = &c->store->control;
     look_at_marks(c);
-    TRY(wal_list_segments(cx, c->store, &c->numbers));
+    TRY(wal_list_segments(cx, &c->store->wal->files, &c->numbers));
     TRY(look_at_later_segments(cx, c));
     /* Nothing was written after a clean stop. A new store counts as clean too, until its first checkpoint. */
     const bool stopped_here = control->clean && c->end.v == control->checkpoint_lsn && c->end.v != LSN_FIRST;
@@ -121,33 +121,10 @@ static Status find_proof(Ctx *cx, EndCheck *c)
     return look_for_later_flush(cx, c, segment_is_full(c) ? (WalPlace){c->stop.segment + 1, 0} : c->stop);
 }
 
-Status wal_damaged(Ctx *cx, Store *s, WalPlace at, const char *proof)
-{
-    SegmentReader r;
-    char path[WAL_PATH_BYTES];
-    wal_segment_path(at.segment, path);
-    Status st = segment_reader_init(cx, s, &r);
-    if (st == ST_OK) {
-        st = segment_open(cx, &r, at.segment);
-    }
-    if (st == ST_OK) {
-        const char *what = r.state == SEGMENT_MISSING      ? "the file is missing"
-                           : r.state == SEGMENT_WRONG_SIZE ? "the file has the wrong size"
-                           : at.offset == 0                ? "the segment header is not valid"
-                                                           : "the block is not valid";
-        st = err_set(cx->err, ST_CORRUPTED, "the log is damaged in file \"%s\" at offset %llu: %s", path,
-                     (unsigned long long)at.offset, what);
-        err_detail(cx->err, "%s", proof);
-        damage_hint(cx->err);
-    }
-    segment_reader_done(&r);
-    return st;
-}
-
 Status wal_verify_end(Ctx *cx, Store *s, Lsn end)
 {
-    EndCheck c = {.store = s, .numbers = {.budget = s->budget}, .stop = wal_place(s), .end = end};
-    Status st = segment_reader_init(cx, s, &c.reader);
+    EndCheck c = {.store = s, .numbers = {.budget = s->budget}, .stop = wal_place(s->wal), .end = end};
+    Status st = segment_reader_init(cx, &s->wal->files, &c.reader);
     if (st == ST_OK) {
         st = find_proof(cx, &c);
     }
@@ -156,5 +133,5 @@ Status wal_verify_end(Ctx *cx, Store *s, Lsn end)
     if (st != ST_OK || c.proof[0] == '\0') {
         return st;
     }
-    return wal_damaged(cx, s, segment_is_full(&c) ? (WalPlace){c.stop.segment + 1, 0} : c.stop, c.proof);
+    return wal_damaged(cx, &s->wal->files, segment_is_full(&c) ? (WalPlace){c.stop.segment + 1, 0} : c.stop, c.proof);
 }

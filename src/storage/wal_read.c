@@ -13,44 +13,12 @@
 #include "storage/damage.h"
 #include "storage/wal_segment.h"
 
-#define XXH_INLINE_ALL
-#pragma GCC diagnostic push
-#pragma GCC diagnostic ignored "-Wconversion"
-#pragma GCC diagnostic ignored "-Wshadow"
-#include <xxhash.h>
-#pragma GCC diagnostic pop
-
-enum { RECORD_HEADER_BYTES = 24 };
-
-uint64_t wal_hash(const void *p, size_t len)
-{
-    return XXH3_64bits(p, len);
-}
-
-bool wal_segment_number(const char *name, uint64_t *out_number)
-{
-    uint64_t n = 0;
-    if (strlen(name) != 20 || strcmp(name + 16, ".wal") != 0) {
-        return false;
-    }
-    for (int i = 0; i < 16; i++) {
-        char c = name[i];
-        if (c >= '0' && c <= '9') {
-            n = n << 4 | (uint64_t)(c - '0');
-        } else if (c >= 'a' && c <= 'f') {
-            n = n << 4 | (uint64_t)(c - 'a' + 10);
-        } else {
-            return false;
-        }
-    }
-    *out_number = n;
-    return true;
-}
+enum { RECORD_HEADER_BYTES = 24, RECORD_BYTES_MAX = 1 << 30 /* with any size of the ring */ };
 
 /* ---- the reader ---- */
 
 typedef struct Reader {
-    Store *s;
+    Wal *wal;
     SegmentReader file;
     uint64_t pos; /* file offset of the next block */
     uint64_t chain;
@@ -70,7 +38,7 @@ static Status block_next(Ctx *cx, Reader *r, const WalBlockHeader **out_block)
     *out_block = block != NULL && block->chain == r->chain ? block : NULL;
     if (*out_block != NULL) {
         r->chain = block->checksum;
-        r->pos += wal_block_bytes(block->payload_bytes);
+        r->pos += wal_block_disk_bytes(block);
     }
     return ST_OK;
 }
@@ -92,7 +60,7 @@ static Status pass_unneeded_damage(Ctx *cx, Reader *r, bool warn, bool *out_pass
         return ST_OK;
     }
     if (warn) {
-        log_line(r->s->log, LOG_WARNING,
+        log_line(r->wal->log, LOG_WARNING,
                  "the log is damaged in file \"%s\" at offset %llu, in a part that recovery does not need",
                  file_path(r->file.file), (unsigned long long)r->pos);
     }
@@ -158,7 +126,7 @@ static Status deliver(Ctx *cx, Reader *r, WalScanFn fn, void *arg)
     while (st == ST_OK && r->acc.len - at >= RECORD_HEADER_BYTES) {
         const uint8_t *p = (const uint8_t *)r->acc.p + at;
         uint32_t total = load_u32(p);
-        if (total < RECORD_HEADER_BYTES || (total & 7) != 0 || total > r->s->wal.ring_bytes_max) {
+        if (total < RECORD_HEADER_BYTES || (total & 7) != 0 || total > RECORD_BYTES_MAX) {
             return bad_record(cx, r->parsed);
         }
         if (r->acc.len - at < total) {
@@ -194,6 +162,27 @@ static Status stream_cut(Ctx *cx, Reader *r, uint64_t start, WalScanFn fn, void 
     return deliver(cx, r, fn, arg);
 }
 
+/* The block has just been read. If it cannot be opened, that is an error and never the end of the log. */
+static Status append_payload(Ctx *cx, Reader *r, const WalBlockHeader *block, uint64_t skip)
+{
+    if (!strbuf_reserve(&r->acc, block->payload_bytes)) {
+        return ctx_nomem(cx, r->acc.len);
+    }
+    uint8_t *to = (uint8_t *)r->acc.p + r->acc.len;
+    const Status st = wal_block_open(block, r->wal->keyring, to, cx->err);
+    if (st == ST_CORRUPTED) {
+        err_detail(cx->err, "The block is in file \"%s\" at offset %llu.", file_path(r->file.file),
+                   (unsigned long long)(r->pos - wal_block_disk_bytes(block)));
+        damage_hint(cx->err);
+    }
+    TRY(st);
+    if (skip > 0) {
+        memmove(to, to + skip, block->payload_bytes - skip);
+    }
+    r->acc.len += block->payload_bytes - skip;
+    return ST_OK;
+}
+
 /* Adds a block's payload to the stream. */
 static Status stream_add(Ctx *cx, Reader *r, const WalBlockHeader *block, WalScanFn fn, void *arg)
 {
@@ -209,8 +198,7 @@ static Status stream_add(Ctx *cx, Reader *r, const WalBlockHeader *block, WalSca
     /* Not entered yet: the block before ended at or before `from`, so this one starts there at the latest. */
     uint64_t skip = r->entered ? 0 : r->from.v - h.start_lsn;
     r->entered = true;
-    strbuf_append(&r->acc, (const uint8_t *)(block + 1) + skip, h.payload_bytes - skip);
-    return r->acc.failed ? ctx_nomem(cx, r->acc.len) : ST_OK;
+    return append_payload(cx, r, block, skip);
 }
 
 /* Reading goes on at the first block of the segment that is open. */
@@ -225,7 +213,7 @@ static void enter_segment(Reader *r)
 static Status find_segment(Ctx *cx, Reader *r, const SegmentNumbers *numbers)
 {
     /* If there is none, it is the one before the oldest started segment, or else the one that was written last. */
-    uint64_t lost = r->s->marks.log_found.segment;
+    uint64_t lost = r->wal->marked.segment;
     for (size_t i = numbers->n; i-- > 0;) {
         TRY(segment_open(cx, &r->file, numbers->v[i]));
         if (r->file.state != SEGMENT_STARTED) {
@@ -241,12 +229,12 @@ static Status find_segment(Ctx *cx, Reader *r, const SegmentNumbers *numbers)
     if (lost == 0) {
         lost = numbers->n > 0 ? numbers->v[0] : 1;
     }
-    return wal_damaged(cx, r->s, (WalPlace){lost, 0}, "No segment holds the position from which recovery starts.");
+    return wal_damaged(cx, &r->wal->files, (WalPlace){lost, 0}, "No segment holds the position from which recovery starts.");
 }
 
-static Status note_live(Ctx *cx, Store *s, uint64_t number, uint64_t first_lsn)
+static Status note_live(Ctx *cx, Wal *w, uint64_t number, uint64_t first_lsn)
 {
-    return VEC_PUSH(&s->wal.live, ((WalLive){number, {first_lsn}})) ? ST_OK : ctx_nomem(cx, sizeof(WalLive));
+    return VEC_PUSH(&w->live, ((WalLive){number, {first_lsn}})) ? ST_OK : ctx_nomem(cx, sizeof(WalLive));
 }
 
 /* Is the next segment the continuation of this one? */
@@ -258,7 +246,7 @@ static Status segment_advance(Ctx *cx, Reader *r, bool note, bool *out_more)
         return ST_OK;
     }
     enter_segment(r);
-    return note ? note_live(cx, r->s, r->segment, r->file.header.first_lsn) : ST_OK;
+    return note ? note_live(cx, r->wal, r->segment, r->file.header.first_lsn) : ST_OK;
 }
 
 static Status scan_blocks(Ctx *cx, Reader *r, bool note, WalScanFn fn, void *arg)
@@ -278,28 +266,27 @@ static Status scan_blocks(Ctx *cx, Reader *r, bool note, WalScanFn fn, void *arg
 }
 
 /* The scan ended behind the last block: there the log goes on. */
-static void set_append_place(Store *s, const Reader *r)
+static void set_append_place(Wal *w, const Reader *r)
 {
-    Wal *w = &s->wal;
     atomic_store_explicit(&w->segment, r->segment, memory_order_release);
     w->chain = r->chain;
     w->file_pos = r->pos;
 }
 
-Status wal_scan(Ctx *cx, Store *s, Lsn from, WalScanFn fn, void *arg, bool find_end, Lsn *out_end)
+Status wal_scan(Ctx *cx, Wal *w, Lsn from, WalScanFn fn, void *arg, bool find_end, Lsn *out_end)
 {
-    SegmentNumbers numbers = {.budget = s->budget};
-    Reader r = {.s = s, .from = from, .parsed = from};
-    strbuf_init(&r.acc, s->budget);
-    Status st = segment_reader_init(cx, s, &r.file);
+    SegmentNumbers numbers = {.budget = w->files.budget};
+    Reader r = {.wal = w, .from = from, .parsed = from};
+    strbuf_init(&r.acc, w->files.budget);
+    Status st = segment_reader_init(cx, &w->files, &r.file);
     if (st == ST_OK) {
-        st = wal_list_segments(cx, s, &numbers);
+        st = wal_list_segments(cx, &w->files, &numbers);
     }
     if (st == ST_OK) {
         st = find_segment(cx, &r, &numbers);
     }
     if (st == ST_OK && find_end) {
-        st = note_live(cx, s, r.segment, r.end);
+        st = note_live(cx, w, r.segment, r.end);
     }
     if (st == ST_OK) {
         st = scan_blocks(cx, &r, find_end, fn, arg);
@@ -307,7 +294,7 @@ Status wal_scan(Ctx *cx, Store *s, Lsn from, WalScanFn fn, void *arg, bool find_
     if (st == ST_OK) {
         *out_end = r.entered || r.end > from.v ? r.parsed : (Lsn){r.end};
         if (find_end) {
-            set_append_place(s, &r);
+            set_append_place(w, &r);
         }
     }
     segment_reader_done(&r.file);
@@ -322,17 +309,17 @@ Status wal_scan(Ctx *cx, Store *s, Lsn from, WalScanFn fn, void *arg, bool find_
  * Is the file a whole prepared segment? Its size is not enough: a crash may have kept that and lost the allocation, so it is
  * allocated again, which is cheap where nothing is missing. A disk too full for that makes it a segment no more.
  */
-static Status keep_prepared(Ctx *cx, Store *s, const char *path, bool *out_keep)
+static Status keep_prepared(Ctx *cx, Wal *w, const char *path, bool *out_keep)
 {
     uint64_t size = 0;
     File *f;
     *out_keep = false;
-    Status st = vfs_open(s->vfs, path, 0, cx->err, &f);
+    Status st = vfs_open(w->files.vfs, path, 0, cx->err, &f);
     if (st != ST_OK) {
         return st;
     }
     st = file_size(f, cx->err, &size);
-    if (st == ST_OK && size == s->config.wal_segment_bytes) {
+    if (st == ST_OK && size == w->files.segment_bytes) {
         st = file_allocate(f, 0, size, cx->err);
         if (st == ST_OK) {
             st = file_sync(f, cx->err);
@@ -347,9 +334,8 @@ static Status keep_prepared(Ctx *cx, Store *s, const char *path, bool *out_keep)
 }
 
 /* Counts the segments prepared behind the current one; what does not fit the sequence is removed. */
-static Status sort_out_segments(Ctx *cx, Store *s, const SegmentNumbers *numbers)
+static Status sort_out_segments(Ctx *cx, Wal *w, const SegmentNumbers *numbers)
 {
-    Wal *w = &s->wal;
     uint64_t current = atomic_load_explicit(&w->segment, memory_order_relaxed);
     uint64_t newest = current;
     char path[WAL_PATH_BYTES];
@@ -357,7 +343,7 @@ static Status sort_out_segments(Ctx *cx, Store *s, const SegmentNumbers *numbers
         if (numbers->v[i] == newest + 1) {
             bool keep = false;
             wal_segment_path(newest + 1, path);
-            Status st = keep_prepared(cx, s, path, &keep);
+            Status st = keep_prepared(cx, w, path, &keep);
             if (st != ST_OK) {
                 return st;
             }
@@ -371,32 +357,31 @@ static Status sort_out_segments(Ctx *cx, Store *s, const SegmentNumbers *numbers
             continue;
         }
         wal_segment_path(n, path);
-        Status st = vfs_unlink(s->vfs, path, cx->err);
+        Status st = vfs_unlink(w->files.vfs, path, cx->err);
         if (st == ST_OK && n > newest) {
-            st = vfs_sync_dir(s->vfs, "wal", cx->err);
+            st = vfs_sync_dir(w->files.vfs, "wal", cx->err);
         }
         if (st != ST_OK) {
             return st;
         }
     }
     atomic_store_explicit(&w->newest_segment, newest, memory_order_relaxed); /* relaxed: there is one thread yet */
-    return vfs_sync_dir(s->vfs, "wal", cx->err);
+    return vfs_sync_dir(w->files.vfs, "wal", cx->err);
 }
 
-Status wal_start_append(Ctx *cx, Store *s)
+Status wal_start_append(Ctx *cx, Wal *w)
 {
-    Wal *w = &s->wal;
-    SegmentNumbers numbers = {.budget = s->budget};
+    SegmentNumbers numbers = {.budget = w->files.budget};
     char path[WAL_PATH_BYTES];
-    Status st = wal_list_segments(cx, s, &numbers);
+    Status st = wal_list_segments(cx, &w->files, &numbers);
     if (st == ST_OK) {
-        st = sort_out_segments(cx, s, &numbers);
+        st = sort_out_segments(cx, w, &numbers);
     }
     VEC_DONE(&numbers);
     uint64_t current = atomic_load_explicit(&w->segment, memory_order_relaxed);
     if (st == ST_OK) {
         wal_segment_path(current, path);
-        st = vfs_open(s->vfs, path, s->config.direct_io ? FILE_DIRECT : 0, cx->err, &w->file);
+        st = vfs_open(w->files.vfs, path, w->direct_io ? FILE_DIRECT : 0, cx->err, &w->file);
     }
     if (st == ST_OK) {
         /* A process that died may have written the end and not synced it: from here on it counts as durable. The segments before are (W5). */
@@ -405,26 +390,26 @@ Status wal_start_append(Ctx *cx, Store *s)
     if (st != ST_OK) {
         return st;
     }
-    w->opened_at = wal_end(s).v;
+    w->opened_at = wal_reserved_lsn(w).v;
     uint64_t prepared = atomic_load_explicit(&w->newest_segment, memory_order_relaxed) - current;
     atomic_store_explicit(&w->disk_bytes,
-                          s->config.wal_segment_bytes - w->file_pos +
-                              prepared * (s->config.wal_segment_bytes - WAL_SEGMENT_HEADER_BYTES),
+                          w->files.segment_bytes - w->file_pos +
+                              prepared * (w->files.segment_bytes - WAL_SEGMENT_HEADER_BYTES),
                           memory_order_release);
     return ST_OK;
 }
 
-Status wal_remove_all(Ctx *cx, Store *s)
+Status wal_remove_all(Ctx *cx, const WalFiles *files)
 {
-    SegmentNumbers numbers = {.budget = s->budget};
-    Status st = vfs_mkdir(s->vfs, "wal", cx->err);
+    SegmentNumbers numbers = {.budget = files->budget};
+    Status st = vfs_mkdir(files->vfs, "wal", cx->err);
     if (st == ST_OK) {
-        st = wal_list_segments(cx, s, &numbers);
+        st = wal_list_segments(cx, files, &numbers);
     }
     for (size_t i = 0; st == ST_OK && i < numbers.n; i++) {
         char path[WAL_PATH_BYTES];
         wal_segment_path(numbers.v[i], path);
-        st = vfs_unlink(s->vfs, path, cx->err);
+        st = vfs_unlink(files->vfs, path, cx->err);
     }
     VEC_DONE(&numbers);
     return st;

@@ -8,6 +8,8 @@
 #include <stdlib.h>
 
 #include "base/try.h"
+#include "os/vmem.h"
+#include "storage/damage.h"
 
 enum { WINDOW_BYTES = 1024 * 1024 };
 
@@ -25,9 +27,9 @@ static int by_number(const void *a, const void *b)
     return x < y ? -1 : x > y;
 }
 
-Status wal_list_segments(Ctx *cx, Store *s, SegmentNumbers *io_numbers)
+Status wal_list_segments(Ctx *cx, const WalFiles *files, SegmentNumbers *io_numbers)
 {
-    Status st = vfs_list(s->vfs, "wal", list_one, io_numbers, cx->err);
+    Status st = vfs_list(files->vfs, "wal", list_one, io_numbers, cx->err);
     if (st == ST_OUT_OF_MEMORY) {
         return ctx_nomem(cx, io_numbers->n * sizeof(uint64_t));
     }
@@ -37,9 +39,9 @@ Status wal_list_segments(Ctx *cx, Store *s, SegmentNumbers *io_numbers)
     return st;
 }
 
-Status segment_reader_init(Ctx *cx, Store *s, SegmentReader *r)
+Status segment_reader_init(Ctx *cx, const WalFiles *files, SegmentReader *r)
 {
-    *r = (SegmentReader){.store = s, .window = vmem_alloc(s->budget, WINDOW_BYTES)};
+    *r = (SegmentReader){.files = files, .window = vmem_alloc(files->budget, WINDOW_BYTES)};
     return r->window != NULL ? ST_OK : ctx_nomem(cx, WINDOW_BYTES);
 }
 
@@ -47,14 +49,29 @@ void segment_reader_done(SegmentReader *r)
 {
     file_close(r->file);
     if (r->window != NULL) {
-        vmem_free(r->store->budget, r->window, WINDOW_BYTES);
+        vmem_free(r->files->budget, r->window, WINDOW_BYTES);
     }
 }
 
-static bool header_valid(const Store *s, const WalSegmentHeader *h, uint64_t number)
+void wal_segment_header(const WalFiles *files, uint64_t number, uint64_t first_lsn, uint64_t chain, uint8_t *block)
 {
-    return h->magic == WAL_SEGMENT_MAGIC && h->format == WAL_FORMAT && h->number == number &&
-           h->segment_bytes == s->config.wal_segment_bytes && memcmp(h->uuid, s->control.uuid, sizeof h->uuid) == 0 &&
+    WalSegmentHeader h = {.magic = WAL_SEGMENT_MAGIC,
+                          .format = WAL_FORMAT,
+                          .number = number,
+                          .first_lsn = first_lsn,
+                          .prev_chain = chain,
+                          .segment_bytes = files->segment_bytes};
+    memcpy(h.uuid, files->uuid, sizeof h.uuid);
+    h.checksum = wal_hash(&h, offsetof(WalSegmentHeader, checksum));
+    memset(block, 0, WAL_SEGMENT_HEADER_BYTES);
+    memcpy(block, &h, sizeof h);
+}
+
+static bool header_valid(const WalFiles *files, const WalSegmentHeader *h, uint64_t number)
+{
+    return h->magic == WAL_SEGMENT_MAGIC && h->format >= WAL_FORMAT_OLDEST && h->format <= WAL_FORMAT &&
+           h->number == number && h->segment_bytes == files->segment_bytes &&
+           memcmp(h->uuid, files->uuid, sizeof h->uuid) == 0 &&
            h->checksum == wal_hash(h, offsetof(WalSegmentHeader, checksum));
 }
 
@@ -62,9 +79,9 @@ Status segment_open(Ctx *cx, SegmentReader *r, uint64_t number)
 {
     char path[WAL_PATH_BYTES];
     file_close(r->file);
-    *r = (SegmentReader){.store = r->store, .window = r->window, .number = number, .state = SEGMENT_MISSING};
+    *r = (SegmentReader){.files = r->files, .window = r->window, .number = number, .state = SEGMENT_MISSING};
     wal_segment_path(number, path);
-    Status st = vfs_open(r->store->vfs, path, 0, cx->err, &r->file);
+    Status st = vfs_open(r->files->vfs, path, 0, cx->err, &r->file);
     if (st == ST_FILE_NOT_FOUND) {
         err_clear(cx->err);
         return ST_OK;
@@ -74,10 +91,10 @@ Status segment_open(Ctx *cx, SegmentReader *r, uint64_t number)
     if (r->size >= sizeof r->header) {
         TRY(file_read(r->file, &r->header, sizeof r->header, 0, cx->err));
     }
-    if (r->size != r->store->config.wal_segment_bytes) {
+    if (r->size != r->files->segment_bytes) {
         r->state = SEGMENT_WRONG_SIZE;
     } else {
-        r->state = header_valid(r->store, &r->header, number) ? SEGMENT_STARTED : SEGMENT_NO_HEADER;
+        r->state = header_valid(r->files, &r->header, number) ? SEGMENT_STARTED : SEGMENT_NO_HEADER;
     }
     return ST_OK;
 }
@@ -110,18 +127,12 @@ Status segment_block(Ctx *cx, SegmentReader *r, uint64_t offset, const WalBlockH
         return ST_OK;
     }
     memcpy(&h, p, sizeof h);
-    if (h.magic != WAL_BLOCK_MAGIC || h.payload_bytes == 0 || h.payload_bytes > WAL_BLOCK_MAX - sizeof h) {
+    if (!wal_block_is_plausible(&h)) {
         return ST_OK;
     }
-    TRY(window_get(cx, r, offset, wal_block_bytes(h.payload_bytes), &p));
-    if (p == NULL) {
-        return ST_OK;
-    }
-    store_u64(p + offsetof(WalBlockHeader, checksum), 0);
-    if (wal_hash(p, sizeof h + h.payload_bytes) == h.checksum) {
-        *out_block = (const WalBlockHeader *)(const void *)p;
-    }
-    store_u64(p + offsetof(WalBlockHeader, checksum), h.checksum);
+    TRY(window_get(cx, r, offset, wal_block_disk_bytes(&h), &p));
+    WalBlockHeader *block = (WalBlockHeader *)(void *)p;
+    *out_block = block != NULL && wal_block_verify(block) ? block : NULL;
     return ST_OK;
 }
 
@@ -135,4 +146,27 @@ Status segment_find_block(Ctx *cx, SegmentReader *r, uint64_t *io_offset, const 
         }
     }
     return ST_OK;
+}
+
+Status wal_damaged(Ctx *cx, const WalFiles *files, WalPlace at, const char *proof)
+{
+    SegmentReader r;
+    char path[WAL_PATH_BYTES];
+    wal_segment_path(at.segment, path);
+    Status st = segment_reader_init(cx, files, &r);
+    if (st == ST_OK) {
+        st = segment_open(cx, &r, at.segment);
+    }
+    if (st == ST_OK) {
+        const char *what = r.state == SEGMENT_MISSING      ? "the file is missing"
+                           : r.state == SEGMENT_WRONG_SIZE ? "the file has the wrong size"
+                           : at.offset == 0                ? "the segment header is not valid"
+                                                           : "the block is not valid";
+        st = err_set(cx->err, ST_CORRUPTED, "the log is damaged in file \"%s\" at offset %llu: %s", path,
+                     (unsigned long long)at.offset, what);
+        err_detail(cx->err, "%s", proof);
+        damage_hint(cx->err);
+    }
+    segment_reader_done(&r);
+    return st;
 }

@@ -8,25 +8,20 @@
  *     has started. It removes the highest number first and durably, so a crash leaves no gap in the numbers.
  */
 #include "base/try.h"
-#include "storage/storage_int.h"
-#include "storage/wal_format.h"
+#include "storage/wal.h"
 
-void wal_start_trimming(Store *s)
+/*
+ * Padding of blocks, the switch of segments and checkpoints cost space that no operation reserves: a quarter segment and some
+ * blocks are kept for them.
+ */
+uint64_t wal_disk_needed(const Wal *w, uint64_t bytes)
 {
-    atomic_store_explicit(&s->wal.trims, true, memory_order_release); /* release: with the reserves made before */
+    return bytes + bytes / 8 + w->files.segment_bytes / 4 + UINT64_C(16) * WAL_BLOCK_ALIGN;
 }
 
-void wal_release_kept(Store *s, uint64_t bytes)
+static uint64_t usable_bytes(const Wal *w)
 {
-    /* Relaxed, both: a setting, and a request that publishes nothing. */
-    if (bytes >= atomic_load_explicit(&s->checkpoint_wal_bytes, memory_order_relaxed)) {
-        atomic_store_explicit(&s->wal.kept_released, true, memory_order_relaxed);
-    }
-}
-
-static uint64_t usable_bytes(const Store *s)
-{
-    return s->config.wal_segment_bytes - WAL_SEGMENT_HEADER_BYTES;
+    return w->files.segment_bytes - WAL_SEGMENT_HEADER_BYTES;
 }
 
 static uint64_t spare_count(const Wal *w)
@@ -37,10 +32,10 @@ static uint64_t spare_count(const Wal *w)
 }
 
 /* The log up to the next checkpoint, and the two segments that the page writer prepares ahead. */
-static uint64_t spares_of_cycle(const Store *s)
+static uint64_t spares_of_cycle(const Wal *w)
 {
-    uint64_t cycle_bytes = atomic_load_explicit(&s->checkpoint_wal_bytes, memory_order_relaxed); /* a setting */
-    return cycle_bytes / s->config.wal_segment_bytes + 2;
+    uint64_t cycle_bytes = atomic_load_explicit(&w->cycle_bytes, memory_order_relaxed); /* a setting */
+    return cycle_bytes / w->files.segment_bytes + 2;
 }
 
 /*
@@ -48,36 +43,34 @@ static uint64_t spares_of_cycle(const Store *s)
  * reads disk_bytes. They are read here by read-modify-write, so either this function sees the admission, or the admission sees what
  * the caller has taken from disk_bytes.
  */
-static bool promises_leave(Store *s, uint64_t bytes)
+static bool promises_leave(Wal *w, uint64_t bytes)
 {
-    Wal *w = &s->wal;
     uint64_t written = atomic_load_explicit(&w->written, memory_order_acquire);
     uint64_t promised = atomic_fetch_add_explicit(&w->undo_reserved, 0, memory_order_acq_rel);
     promised += atomic_fetch_add_explicit(&w->admitted, 0, memory_order_acq_rel) - written;
-    return wal_disk_needed(s, promised) + bytes <= atomic_load_explicit(&w->disk_bytes, memory_order_acquire);
+    return wal_disk_needed(w, promised) + bytes <= atomic_load_explicit(&w->disk_bytes, memory_order_acquire);
 }
 
-bool wal_wants_spare(Store *s)
+bool wal_wants_spare(Wal *w)
 {
-    return spare_count(&s->wal) < spares_of_cycle(s) || !promises_leave(s, usable_bytes(s));
+    return spare_count(w) < spares_of_cycle(w) || !promises_leave(w, usable_bytes(w));
 }
 
 /* Two segments stay beyond the promises, so that a growing transaction does not prepare what was just removed. */
-static bool has_surplus(Store *s)
+static bool has_surplus(Wal *w)
 {
-    return spare_count(&s->wal) > spares_of_cycle(s) && promises_leave(s, 3 * usable_bytes(s));
+    return spare_count(w) > spares_of_cycle(w) && promises_leave(w, 3 * usable_bytes(w));
 }
 
 /* Hides the newest segment from admission and the flusher. The caller holds flush_mutex and prepare_mutex. */
-static bool withdraw_newest_locked(Store *s)
+static bool withdraw_newest_locked(Wal *w)
 {
-    Wal *w = &s->wal;
-    if (!has_surplus(s)) {
+    if (!has_surplus(w)) {
         return false;
     }
-    atomic_fetch_sub_explicit(&w->disk_bytes, usable_bytes(s), memory_order_acq_rel);
-    if (!promises_leave(s, 0)) {
-        atomic_fetch_add_explicit(&w->disk_bytes, usable_bytes(s), memory_order_acq_rel);
+    atomic_fetch_sub_explicit(&w->disk_bytes, usable_bytes(w), memory_order_acq_rel);
+    if (!promises_leave(w, 0)) {
+        atomic_fetch_add_explicit(&w->disk_bytes, usable_bytes(w), memory_order_acq_rel);
         return false;
     }
     atomic_fetch_sub_explicit(&w->newest_segment, 1, memory_order_acq_rel);
@@ -85,40 +78,38 @@ static bool withdraw_newest_locked(Store *s)
 }
 
 /* The caller holds prepare_mutex. A file that cannot be removed is a spare segment again. */
-static Status remove_withdrawn_locked(Ctx *cx, Store *s)
+static Status remove_withdrawn_locked(Ctx *cx, Wal *w)
 {
-    Wal *w = &s->wal;
     char path[WAL_PATH_BYTES];
     wal_segment_path(atomic_load_explicit(&w->newest_segment, memory_order_acquire) + 1, path);
-    Status st = vfs_unlink(s->vfs, path, cx->err);
+    Status st = vfs_unlink(w->files.vfs, path, cx->err);
     if (st != ST_OK && st != ST_FILE_NOT_FOUND) {
-        atomic_fetch_add_explicit(&w->disk_bytes, usable_bytes(s), memory_order_acq_rel);
+        atomic_fetch_add_explicit(&w->disk_bytes, usable_bytes(w), memory_order_acq_rel);
         atomic_fetch_add_explicit(&w->newest_segment, 1, memory_order_acq_rel);
     }
-    return st == ST_OK ? vfs_sync_dir(s->vfs, "wal", cx->err) : st;
+    return st == ST_OK ? vfs_sync_dir(w->files.vfs, "wal", cx->err) : st;
 }
 
 /* Commits wait for flush_mutex, so it is held neither while waiting for prepare_mutex nor while the file is removed. */
-static Status trim_one(Ctx *cx, Store *s, bool *out_removed)
+static Status trim_one(Ctx *cx, Wal *w, bool *out_removed)
 {
-    Wal *w = &s->wal;
     mutex_lock(&w->flush_mutex);
     const bool locked = mutex_try_lock(&w->prepare_mutex);
-    *out_removed = locked && withdraw_newest_locked(s);
+    *out_removed = locked && withdraw_newest_locked(w);
     mutex_unlock(&w->flush_mutex);
-    Status st = *out_removed ? remove_withdrawn_locked(cx, s) : ST_OK;
+    Status st = *out_removed ? remove_withdrawn_locked(cx, w) : ST_OK;
     if (locked) {
         mutex_unlock(&w->prepare_mutex);
     }
     return st;
 }
 
-Status wal_trim(Ctx *cx, Store *s)
+Status wal_trim(Ctx *cx, Wal *w)
 {
     enum { SEGMENTS_MAX = 32 }; /* in one call: the page writer has pages to clean too */
-    bool go_on = atomic_load_explicit(&s->wal.trims, memory_order_acquire);
-    for (unsigned i = 0; go_on && i < SEGMENTS_MAX && has_surplus(s); i++) {
-        TRY(trim_one(cx, s, &go_on));
+    bool go_on = atomic_load_explicit(&w->trims, memory_order_acquire);
+    for (unsigned i = 0; go_on && i < SEGMENTS_MAX && has_surplus(w); i++) {
+        TRY(trim_one(cx, w, &go_on));
     }
     return ST_OK;
 }

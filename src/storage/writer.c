@@ -391,8 +391,8 @@ static bool writer_round(Ctx *cx, Store *s)
     while (ok && written > 0 && needs_cleaning(s)) {
         ok = step_ok(cx, s, writer_batch(cx, s, LSN_MAX, &written));
     }
-    ok = step_ok(cx, s, wal_prepare_segments(cx, s, 2)) && ok;
-    ok = step_ok(cx, s, wal_trim(cx, s)) && ok;
+    ok = step_ok(cx, s, wal_prepare_segments(cx, s->wal, 2)) && ok;
+    ok = step_ok(cx, s, wal_trim(cx, s->wal)) && ok;
     ok = step_ok(cx, s, write_what_is_due(cx, s)) && ok;
     ok = step_ok(cx, s, space_reclaim(cx, s, false)) && ok;
     if (checkpoint_due(s)) {
@@ -421,7 +421,7 @@ void writer_main(void *store)
 
 Status store_tick(Ctx *cx, Store *s)
 {
-    Status st = wal_flush(cx, s, wal_end(s));
+    Status st = wal_flush(cx, s->wal, wal_end(s));
     if (st == ST_OK) {
         (void)writer_round(cx, s);
         epoch_poll(s->epoch);

@@ -73,11 +73,11 @@ static void commits_that_nobody_waits_for(void **state)
     SQL(q, "SET synchronous_commit = off", "SET\n");
     Lsn before = wal_end(store);
     SQL(q, "INSERT INTO t VALUES (1)", "INSERT 0 1\n");
-    mutex_lock(&store->wal.wait_mutex);
+    mutex_lock(&store->wal->wait_mutex);
     while (lsn_le(wal_durable(store), before)) {
-        cond_wait(&store->wal.durable_cond, &store->wal.wait_mutex);
+        cond_wait(&store->wal->durable_cond, &store->wal->wait_mutex);
     }
-    mutex_unlock(&store->wal.wait_mutex);
+    mutex_unlock(&store->wal->wait_mutex);
     SQL(q, "RESET synchronous_commit", "RESET\n");
 }
 

@@ -36,14 +36,14 @@ static void a_late_announcement_does_not_pull_the_end_back(void **state)
 {
     Fixture *f = *state;
     open_store(f, true);
-    Wal *w = &f->store->wal;
+    Wal *w = f->store->wal;
     uint64_t bound = atomic_load(&w->reserved);
     append(f, 100);
     flush(f);
     atomic_store(&w->slots[WAL_SLOTS - 1].start, bound);
-    assert_int_equal(wal_complete(f->store).v, wal_end(f->store).v);
+    assert_int_equal(wal_complete(f->store->wal).v, wal_end(f->store).v);
     append(f, 100);
-    assert_true(wal_complete(f->store).v < wal_end(f->store).v); /* the late one may be about to reserve */
+    assert_true(wal_complete(f->store->wal).v < wal_end(f->store).v); /* the late one may be about to reserve */
     atomic_store(&w->slots[WAL_SLOTS - 1].start, WAL_SLOT_IDLE);
     flush(f);
     close_store(f, false);
@@ -58,10 +58,10 @@ static void a_reserved_place_holds_the_end_until_it_is_filled(void **state)
     OK(f, op_begin(&f->cx, f->store, &need, &op));
     WalSpace space = wal_reserve(&op, 8);
     Lsn later = append(f, 50);
-    assert_int_equal(wal_complete(f->store).v, space.start.v);
+    assert_int_equal(wal_complete(f->store->wal).v, space.start.v);
     wal_fill(&op, &space, TEST_WAL, 0, TXN_NONE, "12345678", 8);
     op_end(&op);
-    assert_int_equal(wal_complete(f->store).v, later.v);
+    assert_int_equal(wal_complete(f->store->wal).v, later.v);
     flush(f);
     close_store(f, false);
 }
@@ -72,7 +72,7 @@ static void what_nobody_waits_for_is_written_soon(void **state)
     f->config.background = true;
     open_store(f, true);
     for (int i = 0; i < 3; i++) {
-        Wal *w = &f->store->wal;
+        Wal *w = f->store->wal;
         Lsn lsn = append(f, 8);
         wal_request_soon(f->store, lsn);
         mutex_lock(&w->wait_mutex);
@@ -129,7 +129,7 @@ static void a_redo_position_inside_a_dead_tail_is_found(void **state)
     }
     assert_true(last_whole.v + 200 < block_end && wal_durable(f->store).v == LSN_FIRST);
     simdisk_fail_at(f->disk, SIM_WRITES, 2, true, ST_IO_ERROR);
-    FAILS(f, ST_CRASH_SHUTDOWN, wal_flush(&f->cx, f->store, wal_end(f->store)));
+    FAILS(f, ST_CRASH_SHUTDOWN, wal_flush(&f->cx, f->store->wal, wal_end(f->store)));
     simdisk_heal(f->disk);
     close_store(f, false);
     for (int round = 0; round < 3; round++) {
@@ -153,8 +153,8 @@ static void every_opening_is_another_incarnation(void **state)
     uint64_t last = 0;
     open_store(f, true);
     for (int i = 0; i < 4; i++) {
-        assert_true(f->store->wal.incarnation > last);
-        last = f->store->wal.incarnation;
+        assert_true(f->store->wal->incarnation > last);
+        last = f->store->wal->incarnation;
         append(f, 8);
         cut_power(f, 0);
         open_store(f, false);
@@ -166,7 +166,7 @@ static void damage_before_a_started_segment_is_not_the_end(void **state)
 {
     Fixture *f = *state;
     open_store(f, true);
-    while (atomic_load(&f->store->wal.segment) < 3) {
+    while (atomic_load(&f->store->wal->segment) < 3) {
         append(f, 3000);
         flush(f);
     }
@@ -184,8 +184,8 @@ static void segments_are_recycled(void **state)
         flush(f);
         OK(f, store_tick(&f->cx, f->store));
     }
-    assert_true(atomic_load(&f->store->wal.segment) > 20);
-    assert_true(f->store->wal.live.n < 10);
+    assert_true(atomic_load(&f->store->wal->segment) > 20);
+    assert_true(f->store->wal->live.n < 10);
     cut_power(f, 0);
     open_store(f, false);
     check_clean(f, 0);
@@ -199,12 +199,12 @@ static void segments_are_recycled(void **state)
 static void commit_on(void *arg)
 {
     Fixture *f = arg;
-    uint64_t before = atomic_load(&f->store->wal.segment);
+    uint64_t before = atomic_load(&f->store->wal->segment);
     for (unsigned i = 0; i < 8; i++) {
         append(f, 8000);
         flush(f);
     }
-    assert_true(atomic_load(&f->store->wal.segment) > before);
+    assert_true(atomic_load(&f->store->wal->segment) > before);
 }
 
 static void preparation_stands_still(void *arg)
@@ -221,10 +221,10 @@ static void prepare_another(void *arg)
     Fixture *f = arg;
     SyncHooks *hooks = sync_hooks_new();
     open_store(f, true);
-    OK(f, wal_prepare_segments(&f->cx, f->store, 4));
+    OK(f, wal_prepare_segments(&f->cx, f->store->wal, 4));
     sync_hooks_set(hooks, "wal.preparing", preparation_stands_still, f);
     sync_hooks_enter(hooks);
-    OK(f, wal_prepare_segments(&f->cx, f->store, 5));
+    OK(f, wal_prepare_segments(&f->cx, f->store->wal, 5));
     sync_hooks_enter(NULL);
     sync_hooks_free(hooks);
     close_store(f, true);
@@ -419,7 +419,7 @@ static void who_commits_alone_flushes_the_log_himself(void **state)
     Lsn lsn = append(f, 8);
     OK(f, wal_force(&f->cx, f->store, lsn));
     assert_true(lsn_le(lsn, wal_durable(f->store)));
-    assert_true(atomic_load(&f->store->wal.requested) < lsn.v); /* the flusher was not asked */
+    assert_true(atomic_load(&f->store->wal->requested) < lsn.v); /* the flusher was not asked */
     lsn = append(f, 8);
     simdisk_fail_at(f->disk, SIM_SYNCS, 1, true, ST_IO_ERROR);
     FAILS(f, ST_CRASH_SHUTDOWN, wal_force(&f->cx, f->store, lsn));

@@ -23,8 +23,8 @@ static WalPlace commit(Fixture *f)
     OK(f, op_begin(&f->cx, f->store, &(OpNeed){.wal_bytes = wal_record_bytes(0, sizeof body)}, &op));
     (void)store_log(&op, WAL_NOOP, 0, TXN_NONE, NULL, 0, body, sizeof body);
     op_end(&op);
-    OK(f, wal_flush(&f->cx, f->store, wal_end(f->store)));
-    const WalPlace end = wal_place(f->store);
+    OK(f, wal_flush(&f->cx, f->store->wal, wal_end(f->store)));
+    const WalPlace end = wal_place(f->store->wal);
     return (WalPlace){end.segment, end.offset - BLOCK};
 }
 
@@ -96,7 +96,7 @@ static void a_gap_after_a_full_segment_is_refused(void **state)
     open_store(f, true);
     while (commit(f).segment < 2) {
     }
-    OK(f, wal_prepare_segments(&f->cx, f->store, 1));
+    OK(f, wal_prepare_segments(&f->cx, f->store->wal, 1));
     cut_power(f, 0);
     remove_segment(f, 2);
     expect_refusal(f, (WalPlace){2, 0}, "is full");
@@ -107,7 +107,7 @@ static void written_pages_vouch_for_the_log(void **state)
     Fixture *f = *state;
     uint32_t written;
     open_store(f, true);
-    const WalPlace only = wal_place(f->store);
+    const WalPlace only = wal_place(f->store->wal);
     (void)make_object(f);
     OK(f, writer_batch(&f->cx, f->store, LSN_MAX, &written));
     cut_power(f, 0);
@@ -125,7 +125,7 @@ static void a_torn_flush_is_the_end(void **state)
     open_store(f, true);
     commit(f);
     const Lsn end = wal_end(f->store);
-    const WalPlace torn = wal_place(f->store);
+    const WalPlace torn = wal_place(f->store->wal);
     while (wal_end(f->store).v - end.v < WAL_BLOCK_MAX + sizeof body) {
         StoreOp op;
         OK(f, op_begin(&f->cx, f->store, &(OpNeed){.wal_bytes = wal_record_bytes(0, sizeof body)}, &op));

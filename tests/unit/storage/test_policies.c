@@ -355,7 +355,7 @@ static void request_and_watch(void *arg)
         ends[i] = wal_end(s);
         wal_request_soon(s, ends[i]);
         os_sleep_us(1000);
-        wal_kick(s);
+        wal_kick(s->wal);
         if (i == 2) {
             OK(t->f, wal_force(&t->f->cx, s, ends[i]));
         }

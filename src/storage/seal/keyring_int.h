@@ -1,0 +1,58 @@
+/*
+ * storage/seal/keyring_int.h: the content of a keyring, its file format, and the changes that only the store makes.
+ */
+#ifndef RDB_STORAGE_SEAL_KEYRING_INT_H
+#define RDB_STORAGE_SEAL_KEYRING_INT_H
+
+#include "storage/seal/keyring.h"
+
+typedef enum KeyUse { KEY_DATA = 1, KEY_WRAPPING = 2 } KeyUse;
+
+/* The id of a key is its place in the keyring, counted from 1. */
+typedef struct KeyEntry {
+    uint32_t use;    /* KeyUse */
+    uint32_t cipher; /* SealCipher */
+    int64_t made_us;
+    uint8_t bytes[SEAL_KEY_BYTES];
+} KeyEntry;
+STATIC_ASSERT(sizeof(KeyEntry) == 48, "on-disk format");
+
+/* The sealed part of the file begins with this; the entries follow. */
+typedef struct KeyringFacts {
+    uint32_t current;           /* id of the data key for writes, or 0 */
+    uint32_t wrapping;          /* id of the key for keyring_wrap, or 0 if none was made under this master key */
+    uint32_t converted;         /* 1: the state is "on" */
+    uint32_t extents_converted; /* where a conversion goes on after a restart */
+} KeyringFacts;
+STATIC_ASSERT(sizeof(KeyringFacts) == 16, "on-disk format");
+
+/* Everything that the file says, and the master key that seals it. */
+typedef struct KeyringContent {
+    KeyringLabel label;
+    KeyringFacts facts;
+    MasterRecipe recipe;
+    SealKey master;
+    bool has_master;
+    uint32_t n_keys;
+    KeyEntry *keys; /* n_keys of them, from the keyring's budget */
+} KeyringContent;
+
+/* keyring_file.c */
+STATUS keyring_encode(Ctx *cx, const KeyringContent *content, StrBuf *out);
+STATUS keyring_decode(Ctx *cx, Str bytes, Budget *budget, const MasterKeys *masters, KeyringContent *out_content);
+void keyring_content_done(KeyringContent *content, Budget *budget);
+/* Appends the file; nothing if there is none. */
+STATUS keyring_file_read(Ctx *cx, Vfs *vfs, StrBuf *out, bool *out_exists);
+/* Replaces the file `path` atomically and durably. `directory` is the one that holds it, "" for the root. */
+STATUS seal_replace_file(Ctx *cx, Vfs *vfs, const char *directory, const char *path, Str bytes);
+Status keyring_needs_master(Error *err, const MasterKeys *masters); /* sets the error for a missing or wrong key */
+
+/* keyring.c */
+/* Says whose keyring this is, before the first change. Fails with F0000 if its file names another store. */
+STATUS keyring_bind(Ctx *cx, Keyring *ring, const uint8_t uuid[16]);
+/* Makes a new current data key. `converted`: nothing has been written yet, so the state is "on" at once. */
+STATUS keyring_add_data_key(Ctx *cx, Keyring *ring, SealCipher cipher, bool converted, uint32_t *out_key_id);
+/* Records how far the conversion to `key_id` has come. Does nothing if that key is no longer the current one. */
+STATUS keyring_note_progress(Ctx *cx, Keyring *ring, uint32_t key_id, uint32_t extents, bool converted);
+
+#endif

@@ -1,0 +1,151 @@
+/*
+ * storage/store_wal.c: the store as the owner of its log, and the log's functions as the layers above call them.
+ */
+#include "base/try.h"
+#include "storage/storage_int.h"
+
+/* ---- what the log reports ---- */
+
+static void on_synced_locked(void *store)
+{
+    marks_note_flush_locked(store);
+}
+
+static void on_failing_locked(void *store, const Error *err)
+{
+    store_note_failure(store, err);
+}
+
+static void on_failed(void *store)
+{
+    Store *s = store;
+    Error err;
+    if (s->registry.hooks.failed != NULL) {
+        err_clear(&err);
+        (void)store_failed_error(s, &err);
+        s->registry.hooks.failed(s->registry.hooks.arg, &err);
+    }
+}
+
+static void on_segment_started(void *store)
+{
+    Store *s = store;
+    if (s->threads_running) {
+        writer_kick(s); /* it prepares the next but one */
+    }
+}
+
+Status store_wal_new(Ctx *cx, Store *s)
+{
+    TRY(wal_new(cx, s->vfs, s->budget, s->log, &s->wal));
+    s->wal->owner = (WalOwner){s, on_synced_locked, on_failing_locked, on_failed, on_segment_started};
+    s->wal->direct_io = s->config.direct_io;
+    s->wal->files.segment_bytes = s->config.wal_segment_bytes;
+    return ST_OK;
+}
+
+void store_wal_identify(Store *s)
+{
+    s->config.wal_segment_bytes = s->control.wal_segment_bytes;
+    s->wal->files.segment_bytes = s->control.wal_segment_bytes;
+    memcpy(s->wal->files.uuid, s->control.uuid, sizeof s->control.uuid);
+    s->wal->term = s->control.term;
+}
+
+/* ---- records without pages ---- */
+
+enum { RECORD_HEADER_BYTES = 24 };
+
+static uint32_t align8(uint32_t n)
+{
+    return (n + 7u) & ~7u;
+}
+
+uint32_t wal_record_bytes(unsigned n_pages, uint32_t data_bytes)
+{
+    return align8(RECORD_HEADER_BYTES + 16 * n_pages + data_bytes + 8 * (n_pages + 1));
+}
+
+WalSpace wal_take(StoreOp *op, uint32_t bytes)
+{
+    ASSERT(bytes <= op->wal_left);
+    op->wal_left -= bytes;
+    return wal_claim(op->store->wal, bytes);
+}
+
+WalSpace wal_reserve(StoreOp *op, uint32_t body_len)
+{
+    return wal_take(op, align8(RECORD_HEADER_BYTES + body_len));
+}
+
+void wal_fill(StoreOp *op, const WalSpace *space, uint8_t type, uint8_t flags, TxnId txn, const void *body,
+              uint32_t body_len)
+{
+    static const uint8_t zeros[8] = {0};
+    Wal *w = op->store->wal;
+    uint8_t head[RECORD_HEADER_BYTES] = {0};
+    uint32_t total = (uint32_t)(space->end.v - space->start.v);
+    ASSERT(total == align8(RECORD_HEADER_BYTES + body_len));
+    store_u32(head, total);
+    head[4] = type;
+    head[5] = flags;
+    store_u64(head + 8, txn.v);
+    store_u32(head + 16, body_len);
+    SYNC_POINT("wal.before_copy");
+    wal_copy_in(w, space->start.v, head, sizeof head);
+    wal_copy_in(w, space->start.v + sizeof head, body, body_len);
+    wal_copy_in(w, space->start.v + sizeof head + body_len, zeros, total - RECORD_HEADER_BYTES - body_len);
+    wal_done(w, space);
+}
+
+/* ---- durability ---- */
+
+Lsn wal_durable(Store *s)
+{
+    return wal_durable_lsn(s->wal);
+}
+
+Lsn wal_end(Store *s)
+{
+    return wal_reserved_lsn(s->wal);
+}
+
+void wal_request(Store *s, Lsn lsn)
+{
+    wal_ask(s->wal, lsn);
+}
+
+void wal_request_soon(Store *s, Lsn lsn)
+{
+    wal_ask_soon(s->wal, lsn);
+}
+
+Status wal_wait(Ctx *cx, Store *s, Lsn lsn)
+{
+    return wal_await(cx, s->wal, lsn);
+}
+
+Status wal_force(Ctx *cx, Store *s, Lsn lsn)
+{
+    return wal_await_flushing(cx, s->wal, lsn);
+}
+
+void wal_on_durable(Store *s, Lsn lsn, WalWaiter *waiter, void (*fn)(WalWaiter *w, bool durable))
+{
+    wal_add_waiter(s->wal, lsn, waiter, fn);
+}
+
+/* ---- spare segments ---- */
+
+void wal_start_trimming(Store *s)
+{
+    atomic_store_explicit(&s->wal->trims, true, memory_order_release); /* release: with the reserves made before */
+}
+
+void wal_release_kept(Store *s, uint64_t bytes)
+{
+    /* Relaxed, both: a setting, and a request that publishes nothing. */
+    if (bytes >= atomic_load_explicit(&s->checkpoint_wal_bytes, memory_order_relaxed)) {
+        atomic_store_explicit(&s->wal->kept_released, true, memory_order_relaxed);
+    }
+}
