@@ -13,6 +13,7 @@ os_sources = files(
   'posix.c',
   'process.c',
   'sched.c',
+  'shell.c',
   'signal.c',
   'sim_dir.c',
   'sim_file.c',

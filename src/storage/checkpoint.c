@@ -3,12 +3,13 @@
  *
  * Begin at B = the log's end; the layers above append what they must find again; every page dirtied before B is written; the end
  * record names the position from which redo must start: the oldest first-dirty LSN still unwritten (pages dirtied since B), and
- * not after B. Only then the control file points to it, and the log before it is recycled.
+ * not after B. Only then the control file points to it, and the log before it is recycled, unless it is held
+ * (archive/hold.h).
  *
  * C1  control.redo_lsn <= first-dirty LSN of every page whose newest content is not in place, for all time after the
  *     control file was written: recovery from it finds every change.
  */
-#include "storage/storage_int.h"
+#include "storage/archive/archive_int.h"
 
 enum { PACE_US = 2000 };
 
@@ -126,7 +127,7 @@ static Status checkpoint_locked(Ctx *cx, Store *s)
     if (st != ST_OK) {
         return st;
     }
-    Lsn redo = lsn_min(needed, oldest_dirty(s, begin));
+    Lsn redo = holds_lower_redo(s, lsn_min(needed, oldest_dirty(s, begin)));
     uint64_t body[2] = {begin.v, redo.v};
     st = log_plain(cx, s, WAL_CHECKPOINT_END, body, sizeof body, &end);
     if (st == ST_OK) {
@@ -146,7 +147,7 @@ static Status checkpoint_locked(Ctx *cx, Store *s)
         st = control_write(cx, s); /* the other copy too: the log that it names is about to go */
     }
     if (st == ST_OK) {
-        st = wal_recycle(cx, s->wal, redo);
+        st = wal_recycle(cx, s->wal, holds_keep_from(s, redo));
     }
     return st == ST_OK ? wal_trim(cx, s->wal) : st;
 }

@@ -1,5 +1,17 @@
-storage_deps = [dependency('libcrypto'), dependency('libsodium')]
+storage_deps = [dependency('libcrypto'), dependency('libsodium'), dependency('libzstd')]
 storage_sources = files(
+  'archive/archive_file.c',
+  'archive/archive_state.c',
+  'archive/archiver.c',
+  'archive/backup_label.c',
+  'archive/blocks.c',
+  'archive/fetch.c',
+  'archive/history.c',
+  'archive/hold.c',
+  'archive/restore.c',
+  'archive/shipper.c',
+  'archive/side_file.c',
+  'archive/text.c',
   'buf.c',
   'check.c',
   'checkpoint.c',

@@ -7,7 +7,7 @@
  * O3  Disk space for the log of every admitted operation and of the undoing of every running transaction is allocated.
  */
 #include "base/guard.h"
-#include "storage/storage_int.h"
+#include "storage/archive/archive_int.h"
 #include "storage/wal_format.h"
 
 enum { ADMIT_WAIT_US = 20000, RECORD_HEADER_BYTES = 24 };
@@ -50,6 +50,7 @@ static Status admit_disk(Ctx *cx, Store *s, uint64_t bytes)
             if (st == ST_DISK_FULL) {
                 atomic_store_explicit(&s->wal->space_wanted, true, memory_order_release);
                 writer_kick(s);
+                archive_hint_if_stuck(s, cx->err);
                 err_hint(cx->err, "Free disk space; running transactions can still be rolled back.");
             }
             return st;

@@ -12,6 +12,7 @@
  *     So recovery may itself be cut off anywhere, and starts again from the same position.
  */
 #include "base/try.h"
+#include "storage/archive/archive_int.h"
 #include "storage/damage.h"
 #include "storage/salvage_int.h"
 
@@ -31,6 +32,7 @@ typedef struct Prefault {
 typedef struct Redo {
     Store *s;
     Lsn from, end;
+    Lsn cut; /* of a backup: the records beyond it, which its last block may have, do not count */
     int64_t said_us;
     uint64_t records;
     RedoQueue *queue;
@@ -108,6 +110,9 @@ static bool note_change(Redo *r, PageId map_page, const uint8_t *change, Lsn lsn
 static Status analyse_record(void *arg, Ctx *cx, const WalRecord *rec)
 {
     Redo *r = arg;
+    if (lsn_lt(r->cut, rec->end)) {
+        return ST_OK;
+    }
     for (unsigned i = 0; i < rec->n_pages; i++) {
         const WalPage *p = &rec->pages[i];
         if ((p->flags & WAL_PAGE_INIT) != 0 && r->s->config.background) {
@@ -153,6 +158,9 @@ static Status redo_record(void *arg, Ctx *cx, const WalRecord *rec)
 {
     Redo *r = arg;
     StoreRegistry *reg = &r->s->registry;
+    if (lsn_lt(r->cut, rec->end)) {
+        return ST_OK;
+    }
     if (rec->type == WAL_OBJECT_IDS && rec->body_len == sizeof(uint64_t)) {
         object_ids_replay(r->s, load_u64(rec->body));
     }
@@ -180,7 +188,7 @@ static Status redo_all(Ctx *cx, Redo *r)
     Store *s = r->s;
     Lsn end;
     uint64_t applied = 0, no_image = 0;
-    if (!s->control.clean || r->end.v != s->control.checkpoint_lsn) {
+    if (r->cut.v == LSN_MAX.v && (!s->control.clean || r->end.v != s->control.checkpoint_lsn)) {
         log_line(s->log, LOG_INFO, "recovery: the store was not stopped cleanly; redo from %llu to %llu",
                  (unsigned long long)r->from.v, (unsigned long long)r->end.v);
     }
@@ -192,7 +200,7 @@ static Status redo_all(Ctx *cx, Redo *r)
         st = redo_finish(cx, r->queue, &applied, &no_image);
     }
     redo_close(r->queue);
-    if (st == ST_OK && end.v != r->end.v) {
+    if (st == ST_OK && lsn_min(end, r->cut).v != r->end.v) {
         st = err_set(cx->err, ST_IO_ERROR, "the log was read twice and ended at %llu and %llu",
                      (unsigned long long)r->end.v, (unsigned long long)end.v);
     }
@@ -207,9 +215,11 @@ static Status recover(Ctx *cx, Redo *r)
 {
     Store *s = r->s;
     TRY(marks_read(cx, s));
+    TRY(store_is_salvaged(s) ? ST_OK : restore_prepare(cx, s, &r->cut));
     TRY(dw_restore(cx, s));
     Status st = wal_scan(cx, s->wal, r->from, analyse_record, r, true, &r->end);
     prefault_end(&r->prefault);
+    r->end = lsn_min(r->end, r->cut);
     st = st == ST_OK ? wal_verify_end(cx, s, r->end) : st;
     if (st == ST_CORRUPTED && store_is_salvaged(s)) {
         salvage_cut_log(cx, s, r->end);
@@ -218,13 +228,18 @@ static Status recover(Ctx *cx, Redo *r)
     }
     TRY(st);
     wal_set_position(s->wal, r->end);
+    TRY(archive_state_load(cx, s));
     TRY(wal_start_append(cx, s->wal));
     return redo_all(cx, r);
 }
 
 Status store_recover(Ctx *cx, Store *s)
 {
-    Redo r = {.s = s, .from = {s->control.redo_lsn}, .said_us = os_monotonic_us(), .prefault.pool = &s->pool};
+    Redo r = {.s = s,
+              .from = {s->control.redo_lsn},
+              .cut = LSN_MAX,
+              .said_us = os_monotonic_us(),
+              .prefault.pool = &s->pool};
     u64map_init(&r.free_extents, s->budget);
     u64map_init(&r.free_pages, s->budget);
     u64map_init(&r.shared, s->budget);

@@ -336,6 +336,7 @@ struct Store {
     BufPool pool;
     Wal *wal;
     Keyring *keyring;
+    struct Retention *retention;   /* archive/archive_int.h */
     struct Conversion *conversion; /* seal/convert.c */
     Space space;
     Writer writer;

@@ -6,6 +6,7 @@
  * S2  read_only: the page file does not take writes; the log still does. Reads and rollbacks go on, new operations do not.
  * S3  A page is written only when its LSN is durable; assert in writer.c through wal_wait.
  */
+#include "storage/archive/archive_int.h"
 #include "storage/damage.h"
 #include "storage/salvage_int.h"
 #include "storage/seal/encryption_int.h"
@@ -340,12 +341,14 @@ static Status open_all(Ctx *cx, Store *s, bool create)
     atomic_store_explicit(&s->status, STORE_RECOVERING, memory_order_release);
     if (is_new) {
         st = create_files(cx, s);
+        st = st == ST_OK ? retention_open(cx, s) : st;
         if (st == ST_OK) {
             st = publish_control(cx, s);
         }
     } else {
         object_ids_replay(s, s->control.next_object);
-        st = store_recover(cx, s);
+        st = retention_open(cx, s);
+        st = st == ST_OK ? store_recover(cx, s) : st;
         if (st == ST_OK) {
             st = store_is_salvaged(s) ? salvage_clear_space(cx, s) : space_load(cx, s);
         }
@@ -359,6 +362,7 @@ static Status open_all(Ctx *cx, Store *s, bool create)
         }
     }
     s->wal->incarnation = (uint32_t)s->control.sequence;
+    st = st == ST_OK ? restore_finish(cx, s) : st;
     /* Counted from the last one's begin: what was just replayed need not be replayed again and again. */
     atomic_store_explicit(&s->last_checkpoint_lsn, s->control.begin_lsn, memory_order_relaxed);
     atomic_store_explicit(&s->last_checkpoint_segment, s->wal->live.n > 0 ? s->wal->live.v[0].number : 0,
@@ -462,6 +466,7 @@ void store_close(Ctx *cx, Store *s, bool checkpoint)
     }
     objects_done(s);
     salvage_end(s);
+    retention_close(s);
     space_done(s);
     writer_close(s);
     wal_free(s->wal);

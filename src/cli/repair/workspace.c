@@ -21,6 +21,7 @@ enum { CHUNK_BYTES = 1 << 20, SECTOR_BYTES = 4096, NAME_BYTES = 320 };
 static const char *const names[] = {
     "catalog.root", "control",       "data",           "doublewrite", AUTO_CONF_NAME,
     CONF_NAME,      "rustdb.secret", "rustdb.version", "wal",
+    "history",
 };
 
 static Status require_data_file(Workspace *w, Error *err)

@@ -1,0 +1,15 @@
+/*
+ * os/shell.h: running a command of the operator's in the background of a server.
+ */
+#ifndef RDB_OS_SHELL_H
+#define RDB_OS_SHELL_H
+
+#include "base/ctx.h"
+
+/*
+ * Runs `command` by sh in `directory`, without input, and waits for it. *out_status is its exit status, or 128 plus the
+ * signal that has ended it. An interrupt kills it with all its children.
+ */
+STATUS shell_run(Ctx *cx, const char *directory, const char *command, int *out_status);
+
+#endif

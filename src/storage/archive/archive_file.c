@@ -1,0 +1,220 @@
+/*
+ * storage/archive/archive_file.c: naming, listing, encoding and verifying the files of an archive.
+ */
+#include "storage/archive/archive_file.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <zstd.h>
+
+#include "base/try.h"
+#include "storage/archive/text.h"
+
+#define ARCHIVE_MAGIC UINT64_C(0x3148435241424452) /* "RDBARCH1" */
+
+enum { COMPRESSION_LEVEL = 1, NAME_NUMBERS = 4 };
+
+/* ---- names ---- */
+
+ArchiveName archive_name(const ArchiveEntry *e)
+{
+    ArchiveName name;
+    const unsigned long long history = e->history.v, segment = e->place.segment, offset = e->place.offset,
+                             last = e->last;
+    if (e->kind == ARCHIVE_LOG) {
+        (void)snprintf(name.text, sizeof name.text, "%016llx-%016llx-%08llx-%08llx.wal", history, segment, offset,
+                       last);
+    } else if (e->kind == ARCHIVE_MARK) {
+        (void)snprintf(name.text, sizeof name.text, "%016llx-%016llx-%08llx-%016llx.complete", history, segment, offset,
+                       last);
+    } else if (e->kind == ARCHIVE_KEYRING) {
+        (void)snprintf(name.text, sizeof name.text, "%016llx-%016llx.keyring", history, last);
+    } else {
+        (void)snprintf(name.text, sizeof name.text, "%016llx.history", history);
+    }
+    return name;
+}
+
+bool archive_name_parse(const char *name, ArchiveEntry *out_entry)
+{
+    uint64_t numbers[NAME_NUMBERS] = {0};
+    const char *at = name;
+    for (unsigned i = 0; i < NAME_NUMBERS && (i == 0 || *at++ == '-'); i++) {
+        const size_t len = strcspn(at, "-.");
+        if (!hex_parse((Str){at, len}, &numbers[i])) {
+            return false;
+        }
+        at += len;
+    }
+    for (ArchiveKind kind = ARCHIVE_LOG; kind <= ARCHIVE_KEYRING; kind++) {
+        const ArchiveEntry entry = kind == ARCHIVE_KEYRING
+                                       ? (ArchiveEntry){kind, {numbers[0]}, {0}, numbers[1]}
+                                       : (ArchiveEntry){kind, {numbers[0]}, {numbers[1], numbers[2]}, numbers[3]};
+        if (strcmp(archive_name(&entry).text, name) == 0) {
+            *out_entry = entry;
+            return true;
+        }
+    }
+    return false;
+}
+
+static Status list_one(void *arg, const char *name)
+{
+    ArchiveEntries *entries = arg;
+    ArchiveEntry entry;
+    return archive_name_parse(name, &entry) && !VEC_PUSH(entries, entry) ? ST_OUT_OF_MEMORY : ST_OK;
+}
+
+static int by_place(const void *a, const void *b)
+{
+    const ArchiveEntry *x = a, *y = b;
+    const int order = place_before(y->place, x->place) - place_before(x->place, y->place);
+    return order != 0 ? order : (x->last > y->last) - (x->last < y->last);
+}
+
+Status archive_list(Ctx *cx, Vfs *archive, ArchiveEntries *io_entries)
+{
+    const Status st = vfs_list(archive, "", list_one, io_entries, cx->err);
+    if (st == ST_OUT_OF_MEMORY) {
+        return ctx_nomem(cx, io_entries->n * sizeof(ArchiveEntry));
+    }
+    if (st == ST_OK && io_entries->n > 1) {
+        qsort(io_entries->v, io_entries->n, sizeof(ArchiveEntry), by_place);
+    }
+    return st;
+}
+
+/* ---- writing ---- */
+
+Status archive_file_encode(Ctx *cx, ArchiveHeader *io_header, Str blocks, StrBuf *out)
+{
+    ArchiveHeader *h = io_header;
+    const size_t bound = ZSTD_compressBound(blocks.len);
+    ASSERT(blocks.len > 0 && blocks.len <= ARCHIVE_BLOCKS_BYTES_MAX);
+    out->len = 0;
+    if (!strbuf_reserve(out, sizeof *h + bound)) {
+        return ctx_nomem(cx, bound);
+    }
+    char *stored = out->p + sizeof *h;
+    size_t len = blocks.len;
+    if (h->compressed) {
+        len = ZSTD_compress(stored, bound, blocks.p, blocks.len, COMPRESSION_LEVEL);
+    } else {
+        memcpy(stored, blocks.p, blocks.len);
+    }
+    if (ZSTD_isError(len)) {
+        return err_set(cx->err, ST_OUT_OF_MEMORY, "could not compress the log: %s", ZSTD_getErrorName(len));
+    }
+    h->magic = ARCHIVE_MAGIC;
+    h->format = ARCHIVE_FORMAT;
+    h->blocks_bytes = (uint32_t)blocks.len;
+    h->stored_bytes = (uint32_t)len;
+    h->stored_checksum = wal_hash(stored, len);
+    h->checksum = wal_hash(h, offsetof(ArchiveHeader, checksum));
+    memcpy(out->p, h, sizeof *h);
+    out->len = sizeof *h + len;
+    out->p[out->len] = '\0';
+    return ST_OK;
+}
+
+/* ---- reading ---- */
+
+static Status damaged(Ctx *cx, const ArchiveEntry *entry, const char *what)
+{
+    return err_set(cx->err, ST_CORRUPTED, "archive file \"%s\" is damaged: %s", archive_name(entry).text, what);
+}
+
+static Status header_decode(Ctx *cx, const ArchiveEntry *entry, Str content, ArchiveHeader *h)
+{
+    if (content.len < sizeof *h) {
+        return damaged(cx, entry, "it is too short");
+    }
+    memcpy(h, content.p, sizeof *h);
+    if (h->magic != ARCHIVE_MAGIC || h->checksum != wal_hash(h, offsetof(ArchiveHeader, checksum))) {
+        return damaged(cx, entry, "its header is not valid");
+    }
+    if (h->format != ARCHIVE_FORMAT) {
+        return err_set(cx->err, ST_FEATURE_NOT_SUPPORTED,
+                       "archive file \"%s\" has format version %u, this program reads version %d",
+                       archive_name(entry).text, h->format, ARCHIVE_FORMAT);
+    }
+    if (h->history.v != entry->history.v || h->place.segment != entry->place.segment ||
+        h->place.offset != entry->place.offset || h->end_offset != entry->last) {
+        return damaged(cx, entry, "it has the content of another file");
+    }
+    const bool aligned = h->place.offset % WAL_BLOCK_ALIGN == 0 && h->last_offset % WAL_BLOCK_ALIGN == 0;
+    if (!aligned || h->place.offset < WAL_SEGMENT_HEADER_BYTES || h->place.offset >= h->end_offset ||
+        h->blocks_bytes == 0 || h->blocks_bytes > ARCHIVE_BLOCKS_BYTES_MAX) {
+        return damaged(cx, entry, "its header is not valid");
+    }
+    return ST_OK;
+}
+
+static bool blocks_match(const ArchiveHeader *h, uint8_t *blocks)
+{
+    Block block = {0};
+    uint64_t offset = h->place.offset;
+    for (size_t at = 0; at < h->blocks_bytes; at += block.len, offset += block.padded_len) {
+        const uint64_t chain = block.checksum;
+        block = block_parse(blocks + at, h->blocks_bytes - at);
+        if (block.bytes == NULL || (at > 0 && block.chain != chain)) {
+            return false;
+        }
+    }
+    return offset == h->end_offset && offset - block.padded_len == h->last_offset && block.checksum == h->last_checksum;
+}
+
+Status archive_file_decode(Ctx *cx, const ArchiveEntry *entry, Str content, ArchiveHeader *out_header,
+                           StrBuf *out_blocks)
+{
+    ArchiveHeader h = {0};
+    TRY(header_decode(cx, entry, content, &h));
+    const Str stored = {content.p + sizeof h, content.len - sizeof h};
+    if (stored.len != h.stored_bytes) {
+        return damaged(cx, entry, stored.len < h.stored_bytes ? "it is too short" : "it is too long");
+    }
+    if (wal_hash(stored.p, stored.len) != h.stored_checksum) {
+        return damaged(cx, entry, "its checksum is wrong");
+    }
+    out_blocks->len = 0;
+    if (!strbuf_reserve(out_blocks, h.blocks_bytes)) {
+        return ctx_nomem(cx, h.blocks_bytes);
+    }
+    size_t len = stored.len;
+    if (h.compressed) {
+        len = ZSTD_decompress(out_blocks->p, h.blocks_bytes, stored.p, stored.len);
+    } else if (len == h.blocks_bytes) {
+        memcpy(out_blocks->p, stored.p, len);
+    }
+    if (len != h.blocks_bytes || !blocks_match(&h, (uint8_t *)out_blocks->p)) {
+        return damaged(cx, entry, "its blocks are not valid");
+    }
+    out_blocks->len = len;
+    out_blocks->p[len] = '\0';
+    *out_header = h;
+    return ST_OK;
+}
+
+Status archive_file_read(Ctx *cx, Vfs *archive, const ArchiveEntry *entry, ArchiveHeader *out_header,
+                         StrBuf *out_blocks)
+{
+    StrBuf content;
+    strbuf_init(&content, cx->budget);
+    Status st = side_file_read(cx, archive, archive_name(entry).text, &content);
+    st = st == ST_OK ? archive_file_decode(cx, entry, strbuf_str(&content), out_header, out_blocks) : st;
+    strbuf_done(&content);
+    return st;
+}
+
+Status archive_header_read(Ctx *cx, Vfs *archive, const ArchiveEntry *entry, ArchiveHeader *out_header)
+{
+    char bytes[sizeof *out_header];
+    uint64_t size = 0;
+    File *file;
+    TRY(vfs_open(archive, archive_name(entry).text, FILE_READONLY, cx->err, &file));
+    Status st = file_size(file, cx->err, &size);
+    const size_t len = size < sizeof bytes ? 0 : sizeof bytes;
+    st = st == ST_OK && len > 0 ? file_read(file, bytes, len, 0, cx->err) : st;
+    file_close(file);
+    return st == ST_OK ? header_decode(cx, entry, (Str){bytes, len}, out_header) : st;
+}

@@ -1,0 +1,137 @@
+/*
+ * storage/archive/archive_state.c: how far the log is archived: the one hold on the log that outlasts a restart.
+ *
+ * The store obeys the file whoever opens it, so that a tool which does not archive leaves no gap. The file is smaller
+ * than a sector and is rewritten in place, which needs no free space: a stuck archive may have filled the disk.
+ */
+#include "base/try.h"
+#include "storage/archive/archive_int.h"
+#include "storage/archive/side_file.h"
+
+static uint64_t checksum_of(const ArchiveState *state)
+{
+    return wal_hash(state, offsetof(ArchiveState, checksum));
+}
+
+static void adopt(Store *s, const ArchiveState *state)
+{
+    s->retention->archive = *state;
+    atomic_store(&s->retention->archive_segment, state->next.segment);
+}
+
+static Status rewrite(Ctx *cx, Store *s, const ArchiveState *state)
+{
+    File *file;
+    TRY(vfs_open(s->vfs, ARCHIVE_STATE_FILE, 0, cx->err, &file));
+    Status st = file_write(file, state, sizeof *state, 0, cx->err);
+    st = st == ST_OK ? file_sync(file, cx->err) : st;
+    file_close(file);
+    return st;
+}
+
+Status archive_state_save(Ctx *cx, Store *s, ArchiveState state)
+{
+    bool exists = false;
+    state.history = store_history(s);
+    state.checksum = checksum_of(&state);
+    TRY(s->retention->archive.history.v != 0 ? vfs_exists(s->vfs, ARCHIVE_STATE_FILE, cx->err, &exists) : ST_OK);
+    TRY(exists ? rewrite(cx, s, &state)
+               : side_file_write(cx, s->vfs, ARCHIVE_STATE_FILE, (Str){(const char *)&state, sizeof state}));
+    adopt(s, &state);
+    return ST_OK;
+}
+
+Status archive_state_begin(Ctx *cx, Store *s)
+{
+    Wal *w = s->wal;
+    mutex_lock(&s->checkpoint_mutex); /* no segment is being recycled */
+    mutex_lock(&w->segment_mutex);
+    const uint64_t oldest = w->live.v[0].number;
+    mutex_unlock(&w->segment_mutex);
+    atomic_store(&s->retention->archive_segment, oldest);
+    mutex_unlock(&s->checkpoint_mutex);
+    return archive_state_save(cx, s, (ArchiveState){.next = {oldest, 0}});
+}
+
+Status archive_state_remove(Ctx *cx, Store *s)
+{
+    TRY(side_file_remove(cx, s->vfs, ARCHIVE_STATE_FILE));
+    adopt(s, &(ArchiveState){0});
+    wal_release_kept(s, UINT64_MAX);
+    return ST_OK;
+}
+
+void archive_hint_if_stuck(Store *s, Error *err)
+{
+    if (s->retention != NULL && atomic_load(&s->retention->archive_fails)) {
+        err_hint(err, "The log is kept because archiving fails. The server's log says why.");
+    }
+}
+
+/* ---- at the start ---- */
+
+/* A state that is damaged holds all the log that there is. That of another history holds nothing. */
+static Status read_state(Ctx *cx, Store *s, ArchiveState *out_state)
+{
+    StrBuf bytes;
+    strbuf_init(&bytes, s->budget);
+    const Status st = side_file_read(cx, s->vfs, ARCHIVE_STATE_FILE, &bytes);
+    if (st == ST_OK && bytes.len == sizeof *out_state) {
+        memcpy(out_state, bytes.p, sizeof *out_state);
+    }
+    strbuf_done(&bytes);
+    if (st == ST_OK && out_state->checksum != checksum_of(out_state)) {
+        log_line(s->log, LOG_WARNING, "file \"" ARCHIVE_STATE_FILE "\" is damaged; all log is archived again");
+        *out_state = (ArchiveState){.next = {1, 0}};
+    } else if (out_state->history.v != store_history(s).v) {
+        *out_state = (ArchiveState){0};
+    }
+    return st;
+}
+
+/* Recovery has listed the segments from its redo position on. Those before, back to `oldest`, are put in front. */
+static Status list_older_segments(Ctx *cx, BlockReader *r, uint64_t oldest)
+{
+    Wal *w = r->store->wal;
+    const size_t n_replayed = w->live.n;
+    bool started = true;
+    for (uint64_t number = w->live.v[0].number; started && number-- > oldest;) {
+        TRY(block_reader_open(cx, r, number, &started));
+        if (started && !VEC_PUSH(&w->live, ((WalLive){number, {r->header.first_lsn}}))) {
+            return ctx_nomem(cx, sizeof(WalLive));
+        }
+    }
+    const uint64_t first = w->live.v[0].number - (w->live.n - n_replayed);
+    for (size_t i = 0; i < w->live.n; i++) { /* the numbers have no gaps, so each says where it belongs */
+        while (w->live.v[i].number != first + i) {
+            WalLive *home = &w->live.v[w->live.v[i].number - first];
+            const WalLive displaced = *home;
+            *home = w->live.v[i];
+            w->live.v[i] = displaced;
+        }
+    }
+    return ST_OK;
+}
+
+Status archive_state_load(Ctx *cx, Store *s)
+{
+    ArchiveState state = {0};
+    BlockReader reader;
+    bool exists = false;
+    TRY(vfs_exists(s->vfs, ARCHIVE_STATE_FILE, cx->err, &exists));
+    TRY(exists ? read_state(cx, s, &state) : ST_OK);
+    if (state.next.segment == 0) {
+        return ST_OK;
+    }
+    Status st = block_reader_init(cx, s, &reader);
+    st = st == ST_OK ? list_older_segments(cx, &reader, state.next.segment) : st;
+    block_reader_done(&reader);
+    if (st == ST_OK && state.next.segment < s->wal->live.v[0].number) {
+        if (state.history.v != 0) {
+            log_line(s->log, LOG_WARNING, "log that was not archived is missing; take a new backup");
+        }
+        state.next = (WalPlace){s->wal->live.v[0].number, 0};
+    }
+    adopt(s, &state);
+    return st;
+}

@@ -1,0 +1,342 @@
+/*
+ * storage/archive/archiver.c: when rounds of archiving run, and what is counted of them.
+ */
+#include "storage/archive/archiver.h"
+
+#include <stdio.h>
+
+#include "base/try.h"
+#include "os/shell.h"
+#include "storage/archive/shipper.h"
+
+enum {
+    LOOK_US = 200000,
+    RETRY_US = 1000000,
+    COMPLAIN_EVERY_US = 60000000,
+    FLUSH_WAIT_US = 30000000,
+    INTERRUPT_LOOK_US = 20000,
+    STOP_WAIT_US = 5000000,
+};
+
+typedef struct Settings {
+    StrBuf directory, command;
+    int64_t timeout_us;
+    bool may_give_up;
+} Settings;
+
+struct Archiver {
+    Store *store;
+    OsThread *thread;
+    _Atomic uint32_t interrupt;
+
+    Mutex mutex; /* RANK_TASK: down to `stats` */
+    Cond wake, done;
+    Settings wanted;
+    bool has_new_settings, has_directory, stop, stopped;
+    uint64_t requests, served;
+    ArchiverStats stats;
+
+    /* The thread's own. */
+    Settings settings;
+    Shipper shipper;
+    int64_t due_us, complained_us;
+};
+
+/* ---- settings ---- */
+
+static void settings_done(Settings *settings)
+{
+    strbuf_done(&settings->directory);
+    strbuf_done(&settings->command);
+}
+
+static void settings_init(Settings *settings, Budget *budget)
+{
+    *settings = (Settings){0};
+    strbuf_init(&settings->directory, budget);
+    strbuf_init(&settings->command, budget);
+}
+
+static void settings_swap(Settings *a, Settings *b)
+{
+    const Settings other = *a;
+    *a = *b;
+    *b = other;
+}
+
+/* Takes or gives up the hold on the log. */
+static Status follow_settings(Ctx *cx, Archiver *a, const Settings *settings)
+{
+    Store *s = a->store;
+    const ArchiveState *state = &s->retention->archive;
+    if (settings->directory.len > 0) {
+        const bool has_state = state->history.v != 0;
+        return has_state ? ST_OK : archive_state_begin(cx, s);
+    }
+    if (state->next.segment == 0) {
+        return ST_OK;
+    }
+    if (state->directory != 0 && !settings->may_give_up) {
+        log_line(s->log, LOG_WARNING, "archive_directory is not set, so the log is kept until a server archives it");
+        return ST_OK;
+    }
+    if (state->directory != 0) {
+        log_line(s->log, LOG_WARNING, "archive_directory is not set any more; the archive ends here");
+    }
+    a->shipper.attached = 0;
+    a->shipper.has_pending = false;
+    return archive_state_remove(cx, s);
+}
+
+/* ---- the command ---- */
+
+/* It runs in the archive, so %p is made of the same harmless characters as %f, whatever the directory is called. */
+static void expand_command(const char *command, const char *name, StrBuf *out)
+{
+    for (const char *at = command; *at != '\0'; at++) {
+        if (at[0] == '%' && (at[1] == 'p' || at[1] == 'f')) {
+            strbuf_printf(out, "%s%s", *++at == 'p' ? "./" : "", name);
+        } else {
+            at += at[0] == '%' && at[1] == '%';
+            strbuf_putc(out, *at);
+        }
+    }
+}
+
+static Status run_command(Ctx *cx, const Settings *settings, const char *name)
+{
+    StrBuf command;
+    int status = 0;
+    strbuf_init(&command, cx->budget);
+    expand_command(settings->command.p, name, &command);
+    const Status st =
+        command.failed ? ctx_nomem(cx, command.len) : shell_run(cx, settings->directory.p, command.p, &status);
+    strbuf_done(&command);
+    if (st == ST_OK && status != 0) {
+        return err_set(cx->err, ST_SYSTEM_ERROR, "archive_command failed for file \"%s\" with exit code %d", name,
+                       status);
+    }
+    return st;
+}
+
+/* Shipper.finished */
+static Status file_finished(void *arg, Ctx *cx, const ArchiveEntry *file)
+{
+    Archiver *a = arg;
+    const ArchiveName name = archive_name(file);
+    TRY(a->settings.command.len > 0 ? run_command(cx, &a->settings, name.text) : ST_OK);
+    mutex_lock(&a->mutex);
+    a->stats.archived++;
+    a->stats.last_archived_us = os_wall_us();
+    memcpy(a->stats.last_archived, name.text, sizeof name.text);
+    mutex_unlock(&a->mutex);
+    return ST_OK;
+}
+
+/* ---- rounds ---- */
+
+static Status attempt(Ctx *cx, Archiver *a)
+{
+    const StrBuf *path = &a->settings.directory;
+    const uint64_t directory = wal_hash(path->p, path->len) | 1;
+    Vfs *archive;
+    /* An archive that has been used and is gone, such as one that is not mounted, is not made anew. */
+    const bool is_new = a->store->retention->archive.directory != directory;
+    TRY(vfs_open_data_dir(cx->budget, path->p, is_new, cx->err, &archive));
+    a->shipper.files_may_leave = a->settings.command.len > 0;
+    const Status st = shipper_round(cx, &a->shipper, archive, directory);
+    vfs_free(archive);
+    return st;
+}
+
+static void note_outcome(Ctx *cx, Archiver *a, Status st)
+{
+    const int64_t now_us = os_monotonic_us();
+    mutex_lock(&a->mutex);
+    const bool was_failing = a->stats.failing_since_us != 0;
+    if (st != ST_OK) {
+        a->stats.failed++;
+        a->stats.last_failed_us = os_wall_us();
+        (void)snprintf(a->stats.last_failed, sizeof a->stats.last_failed, "%s",
+                       a->shipper.current.history.v != 0 ? archive_name(&a->shipper.current).text : "");
+    }
+    a->stats.failing_since_us = st == ST_OK ? 0 : was_failing ? a->stats.failing_since_us : a->stats.last_failed_us;
+    mutex_unlock(&a->mutex);
+    atomic_store(&a->store->retention->archive_fails, st != ST_OK);
+    if (st != ST_OK && (!was_failing || now_us - a->complained_us >= COMPLAIN_EVERY_US)) {
+        a->complained_us = now_us;
+        log_error(a->store->log, LOG_WARNING, cx->err, "archiving the log; it is kept until that succeeds");
+    } else if (st == ST_OK && was_failing) {
+        log_line(a->store->log, LOG_INFO, "archiving the log works again");
+        wal_release_kept(a->store, UINT64_MAX);
+    }
+    err_clear(cx->err);
+}
+
+static void take_turn(Ctx *cx, Archiver *a, bool asked)
+{
+    const bool failing = atomic_load(&a->store->retention->archive_fails);
+    const bool due = asked || os_monotonic_us() >= a->due_us;
+    const bool archives = a->settings.directory.len > 0;
+    if (store_failed(a->store) || !(due || (archives && !failing && shipper_has_news(&a->shipper)))) {
+        return;
+    }
+    const int64_t begin_us = os_monotonic_us();
+    Status st = follow_settings(cx, a, &a->settings);
+    st = st == ST_OK && archives ? attempt(cx, a) : st;
+    note_outcome(cx, a, st);
+    if (st != ST_OK) {
+        a->due_us = os_monotonic_us() + RETRY_US;
+    } else {
+        a->due_us = archives && a->settings.timeout_us > 0 ? begin_us + a->settings.timeout_us : INT64_MAX;
+    }
+}
+
+static void archiver_main(void *arg)
+{
+    Archiver *a = arg;
+    Error err;
+    Ctx cx;
+    err_clear(&err);
+    ctx_init(&cx, &err, a->store->budget, NULL);
+    cx.intr = &a->interrupt;
+    mutex_lock(&a->mutex);
+    while (!a->stop || a->served < a->requests) {
+        const uint64_t requests = a->requests;
+        const bool asked = a->served < requests || a->has_new_settings;
+        if (a->has_new_settings) {
+            settings_swap(&a->settings, &a->wanted);
+            a->has_new_settings = false;
+        }
+        mutex_unlock(&a->mutex);
+        take_turn(&cx, a, asked);
+        mutex_lock(&a->mutex);
+        a->served = requests;
+        cond_broadcast(&a->done);
+        if (!a->stop && a->served == a->requests && !a->has_new_settings) {
+            (void)cond_wait_for(&a->wake, &a->mutex, LOOK_US);
+        }
+    }
+    a->stopped = true;
+    cond_broadcast(&a->done);
+    mutex_unlock(&a->mutex);
+}
+
+/* ---- for other threads ---- */
+
+static Status take_settings(Ctx *cx, Archiver *a, Settings *io_settings)
+{
+    if (a->thread == NULL) {
+        const Status st = follow_settings(cx, a, io_settings);
+        if (io_settings->directory.len == 0) {
+            return st;
+        }
+        err_clear(cx->err); /* the thread tries again */
+    }
+    mutex_lock(&a->mutex);
+    a->has_directory = io_settings->directory.len > 0;
+    settings_swap(&a->wanted, io_settings);
+    a->has_new_settings = true;
+    cond_signal(&a->wake);
+    mutex_unlock(&a->mutex);
+    return a->thread == NULL ? os_thread_start("archiver", archiver_main, a, cx->err, &a->thread) : ST_OK;
+}
+
+Status archiver_configure(Ctx *cx, Archiver *a, const ArchiverConfig *config)
+{
+    Settings settings;
+    settings_init(&settings, a->store->budget);
+    strbuf_puts(&settings.directory, config->directory);
+    strbuf_puts(&settings.command, config->command);
+    settings.timeout_us = config->timeout_us;
+    settings.may_give_up = config->may_give_up;
+    const Status st = settings.directory.failed || settings.command.failed ? ctx_nomem(cx, strlen(config->command))
+                                                                           : take_settings(cx, a, &settings);
+    settings_done(&settings);
+    return st;
+}
+
+Status archiver_new(Ctx *cx, Store *s, const ArchiverConfig *config, Archiver **out_archiver)
+{
+    Archiver *a = mem_alloc0(s->budget, sizeof *a);
+    if (a == NULL) {
+        return ctx_nomem(cx, sizeof *a);
+    }
+    a->store = s;
+    a->shipper = (Shipper){.store = s, .finished = file_finished, .arg = a};
+    mutex_init(&a->mutex, RANK_TASK);
+    cond_init(&a->wake);
+    cond_init(&a->done);
+    settings_init(&a->wanted, s->budget);
+    settings_init(&a->settings, s->budget);
+    const Status st = archiver_configure(cx, a, config);
+    if (st != ST_OK) {
+        archiver_free(a, false);
+        return st;
+    }
+    *out_archiver = a;
+    return ST_OK;
+}
+
+static void stop_thread(Archiver *a, bool last_round)
+{
+    const int64_t until_us = os_monotonic_us() + STOP_WAIT_US;
+    mutex_lock(&a->mutex);
+    a->stop = true;
+    a->requests += last_round;
+    cond_signal(&a->wake);
+    while (last_round && !a->stopped && os_monotonic_us() < until_us) {
+        (void)cond_wait_for(&a->done, &a->mutex, LOOK_US);
+    }
+    mutex_unlock(&a->mutex);
+    atomic_store(&a->interrupt, INTR_TERMINATE);
+    os_thread_join(a->thread);
+}
+
+void archiver_free(Archiver *a, bool last_round)
+{
+    if (a == NULL) {
+        return;
+    }
+    if (a->thread != NULL) {
+        stop_thread(a, last_round);
+    }
+    settings_done(&a->wanted);
+    settings_done(&a->settings);
+    cond_done(&a->wake);
+    cond_done(&a->done);
+    mutex_done(&a->mutex);
+    mem_free(a->store->budget, a, sizeof *a);
+}
+
+Status archiver_flush(Ctx *cx, Archiver *a, bool *out_done)
+{
+    const int64_t until_us = os_monotonic_us() + FLUSH_WAIT_US;
+    Status st = ST_OK;
+    ctx_wait_begin(cx, WAIT_LOG);
+    mutex_lock(&a->mutex);
+    const uint64_t mine = a->has_directory ? ++a->requests : 0;
+    cond_signal(&a->wake);
+    while (st == ST_OK && a->served < mine && os_monotonic_us() < until_us) {
+        (void)cond_wait_for(&a->done, &a->mutex, INTERRUPT_LOOK_US);
+        st = ctx_interrupted(cx);
+    }
+    *out_done = mine == 0 || (a->served >= mine && a->stats.failing_since_us == 0);
+    mutex_unlock(&a->mutex);
+    ctx_wait_end(cx);
+    return st;
+}
+
+void archiver_stats(Archiver *a, ArchiverStats *out_stats)
+{
+    *out_stats = (ArchiverStats){0};
+    if (a == NULL) {
+        return;
+    }
+    mutex_lock(&a->mutex);
+    *out_stats = a->stats;
+    mutex_unlock(&a->mutex);
+    const uint64_t oldest = atomic_load(&a->store->retention->archive_segment);
+    const uint64_t current = atomic_load(&a->store->wal->segment);
+    out_stats->held_bytes = oldest != 0 ? (current - oldest) * a->store->config.wal_segment_bytes : 0;
+}

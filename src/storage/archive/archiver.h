@@ -1,0 +1,45 @@
+/*
+ * storage/archive/archiver.h: the thread that copies the log into a directory, and runs a command for each file.
+ */
+#ifndef RDB_STORAGE_ARCHIVE_ARCHIVER_H
+#define RDB_STORAGE_ARCHIVE_ARCHIVER_H
+
+#include "storage/archive/side_file.h"
+#include "storage/storage.h"
+
+typedef struct Archiver Archiver;
+
+/* The texts are copied. */
+typedef struct ArchiverConfig {
+    const char *directory; /* absolute; "" = nothing is archived */
+    const char *command;   /* for sh, run in that directory; "" = none */
+    int64_t timeout_us;    /* 0 = only full segments, and on request */
+    /* Without a directory, may log that waits for an archive go? If not, it stays for a server that archives. */
+    bool may_give_up;
+} ArchiverConfig;
+
+/* Starts no thread until there is a directory. */
+STATUS archiver_new(Ctx *cx, Store *s, const ArchiverConfig *config, Archiver **out_archiver);
+/* One caller at a time. */
+STATUS archiver_configure(Ctx *cx, Archiver *a, const ArchiverConfig *config);
+/* With `last_round` archives what is left first; a command that takes more than a few seconds is killed. Takes NULL. */
+void archiver_free(Archiver *a, bool last_round);
+
+/*
+ * Has all commits so far archived, and waits for that. *out_done is false if the attempt has failed or takes long; the
+ * archiver goes on trying. It is true without a directory. Fails only when it is interrupted.
+ */
+STATUS archiver_flush(Ctx *cx, Archiver *a, bool *out_done);
+
+/* Since the store was opened. Times are microseconds since 1970, 0 = never. */
+typedef struct ArchiverStats {
+    uint64_t archived, failed;
+    char last_archived[SIDE_FILE_NAME_BYTES], last_failed[SIDE_FILE_NAME_BYTES];
+    int64_t last_archived_us, last_failed_us;
+    int64_t failing_since_us; /* 0 = the last attempt has succeeded */
+    uint64_t held_bytes;      /* of full segments that wait for the archive */
+} ArchiverStats;
+/* Takes NULL. */
+void archiver_stats(Archiver *a, ArchiverStats *out_stats);
+
+#endif

@@ -1,0 +1,43 @@
+/*
+ * storage/archive/restore.h: recovering the copy of a backup, with the log of an archive, to a target.
+ *
+ * With StoreConfig.restore, store_open appends the archive's blocks to the backup's log, finds the target, cuts the log
+ * there and recovers as after a crash. It reaches the target or fails, and after a failure the copy is of no use.
+ */
+#ifndef RDB_STORAGE_ARCHIVE_RESTORE_H
+#define RDB_STORAGE_ARCHIVE_RESTORE_H
+
+#include "storage/archive/history.h"
+
+/* While this file exists, the directory is a restore that has not reached its target, and no server opens it. */
+#define RESTORE_UNFINISHED_FILE "restore.unfinished"
+
+typedef enum RestoreTarget {
+    RESTORE_TO_END,     /* of the archive, or of the backup if there is no archive */
+    RESTORE_TO_TIME,    /* the commits up to and including `time_us` */
+    RESTORE_TO_LSN,     /* the records that end at `lsn` or before */
+    RESTORE_BEFORE_XID, /* all before the commit of `xid` */
+} RestoreTarget;
+
+typedef struct RestoreCommit {
+    TxnId xid; /* TXN_NONE = there is none */
+    int64_t time_us;
+} RestoreCommit;
+
+typedef struct Restore {
+    Vfs *archive;      /* NULL = none */
+    HistoryId history; /* to follow; 0 = the backup's own */
+    RestoreTarget target;
+    int64_t time_us; /* since 1970 */
+    Lsn lsn;
+    TxnId xid;
+    /* Is the record a commit, and when was it made? Storage does not know the records of transactions. */
+    bool (*commit_time)(const WalRecord *record, int64_t *out_us);
+
+    /* Results. */
+    Lsn reached;
+    RestoreCommit last_restored; /* among those that were replayed */
+    RestoreCommit first_left_out;
+} Restore;
+
+#endif

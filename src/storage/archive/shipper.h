@@ -1,0 +1,40 @@
+/*
+ * storage/archive/shipper.h: copying the durable log into an archive, one round at a time. archiver.h says when.
+ *
+ * A1  The state, and with it the hold on the log, moves past a block only when its file is durable in the archive and
+ *     `finished` has succeeded for it.
+ * A2  The archive has a keyring with the key of each block before it has the block.
+ * A3  No file gets other content. A keyring or a mark is removed when a newer one is there.
+ */
+#ifndef RDB_STORAGE_ARCHIVE_SHIPPER_H
+#define RDB_STORAGE_ARCHIVE_SHIPPER_H
+
+#include "storage/archive/archive_file.h"
+#include "storage/archive/archive_int.h"
+
+typedef struct Shipper {
+    Store *store;
+    /* Called for each file but the marks once it is durable. After a failure the next round calls it for the same file. */
+    Status (*finished)(void *arg, Ctx *cx, const ArchiveEntry *file);
+    void *arg;
+    bool files_may_leave; /* `finished` may move them elsewhere, so what is missing is not written again */
+
+    ArchiveEntry current; /* the file at work, for reports of a failure */
+
+    /* Private; zero at first. */
+    uint64_t seen_segment;
+    uint64_t attached; /* the archive that the following is known of */
+    ArchiveEntry mark, keyring;
+    bool has_pending; /* `current` is written; `finished` is due, and then the state is `pending` */
+    ArchiveState pending;
+} Shipper;
+
+/* Has a segment been filled since the last round, or the keyring changed? */
+bool shipper_has_news(const Shipper *sh);
+/*
+ * Afterwards the archive has all commits that were made before the call, and says so. `directory` tells archives apart,
+ * and is not 0. The store has a state (archive_state_begin).
+ */
+STATUS shipper_round(Ctx *cx, Shipper *sh, Vfs *archive, uint64_t directory);
+
+#endif

@@ -1,0 +1,27 @@
+/*
+ * storage/archive/text.h: positions and times as labels, messages and commands show them.
+ */
+#ifndef RDB_STORAGE_ARCHIVE_TEXT_H
+#define RDB_STORAGE_ARCHIVE_TEXT_H
+
+#include "base/ids.h"
+#include "base/str.h"
+
+/* Returned by value, so that it can stand among the arguments of a message. */
+typedef struct ShortText {
+    char text[48];
+} ShortText;
+
+/* As type pg_lsn: "1/4A0". */
+ShortText position_text(Lsn lsn);
+MUST_CHECK bool position_parse(Str text, Lsn *out_lsn);
+
+/* Microseconds since 1970 as "2027-01-05 10:00:00.000000+00". */
+ShortText moment_text(int64_t us);
+/* Reads that form alone. */
+MUST_CHECK bool moment_parse(Str text, int64_t *out_us);
+
+/* One to sixteen hexadecimal digits. */
+MUST_CHECK bool hex_parse(Str text, uint64_t *out_value);
+
+#endif
