@@ -15,7 +15,7 @@
  * B6  A frame's descriptor and page stay mapped until the pool closes, whatever its size becomes (pool_size.c).
  */
 #include "storage/prefetch.h"
-#include "storage/storage_int.h"
+#include "storage/seal/encryption_int.h"
 
 enum { CHAIN_LIMIT = 64, CLEAN_WAIT_US = 10000 };
 
@@ -393,6 +393,45 @@ static Status read_page(Ctx *cx, Store *s, BufFrame *f, PageId id, ObjId object)
     return st;
 }
 
+static Status load_verified(Ctx *cx, Store *s, BufFrame *f, PageId id, ObjId object)
+{
+    for (;;) { /* again only while a conversion rewrites this very extent (X2) */
+        const uint64_t mark = rewrite_mark(s);
+        Status st = read_page(cx, s, f, id, object);
+        st = st == ST_OK ? buf_verify(cx, s, f, id, object) : st;
+        if (LIKELY(st != ST_CORRUPTED) || !rewrite_overlapped(s, mark, id)) {
+            return st;
+        }
+        err_clear(cx->err);
+    }
+}
+
+/* Damage is no error here. A page that fails its authentication was not torn, though, so that is reported. */
+static Status load_for_redo(Ctx *cx, Store *s, BufFrame *f, PageId id, bool *out_valid)
+{
+    Status st;
+    uint64_t mark;
+    bool whole;
+    do {
+        mark = rewrite_mark(s);
+        st = read_page(cx, s, f, id, OBJ_NONE);
+        if (st == ST_CORRUPTED) { /* Beyond the end of the file: as if never written. */
+            memset(f->page, 0, PAGE_BYTES);
+        }
+        whole = st == ST_OK && page_valid(f->page, id);
+        st = whole ? page_open(cx, s, f->page, id, (ObjId){page_header_const(f->page)->object}) : st;
+        if (st != ST_OK && st != ST_CORRUPTED) {
+            return st;
+        }
+        *out_valid = whole && st == ST_OK;
+        if (whole && st == ST_CORRUPTED && !rewrite_overlapped(s, mark, id)) {
+            log_error(s->log, LOG_WARNING, cx->err, "reading a page; it stays unreadable");
+        }
+        err_clear(cx->err);
+    } while (!*out_valid && rewrite_overlapped(s, mark, id));
+    return ST_OK;
+}
+
 typedef enum FixHow { FIX_READ, FIX_ZERO, FIX_REDO, FIX_VERSIONS } FixHow;
 
 /* The page is not resident as far as we saw: makes it so. ST_RETRY when somebody else did. Frame exclusively latched. */
@@ -413,18 +452,7 @@ static Status fix_miss(Ctx *cx, Store *s, PageId id, ObjId object, FixHow how, B
     } else if (how != FIX_VERSIONS) {
         atomic_fetch_add_explicit(&s->pool.misses, 1, memory_order_relaxed);
         ctx_count(cx, COUNT_PAGES_READ, 1);
-        st = read_page(cx, s, f, id, object);
-        if (how == FIX_REDO && (st == ST_OK || st == ST_CORRUPTED)) {
-            if (st == ST_CORRUPTED) {
-                /* Beyond the end of the file: as if never written. */
-                err_clear(cx->err);
-                memset(f->page, 0, PAGE_BYTES);
-            }
-            *out_valid = st == ST_OK && page_valid(f->page, id);
-            st = ST_OK;
-        } else if (st == ST_OK) {
-            st = buf_verify(cx, s, f, id, object);
-        }
+        st = how == FIX_REDO ? load_for_redo(cx, s, f, id, out_valid) : load_verified(cx, s, f, id, object);
     }
     if (st != ST_OK) {
         pool_unclaim(f);

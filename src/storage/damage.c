@@ -11,6 +11,7 @@
 
 #include "base/try.h"
 #include "storage/salvage_int.h"
+#include "storage/seal/encryption_int.h"
 
 void damage_hint(Error *err)
 {
@@ -65,6 +66,16 @@ static void invalidate_in_file(Store *s, uint8_t *page, PageId id)
     }
 }
 
+Status page_open(Ctx *cx, Store *s, uint8_t *page, PageId id, ObjId object)
+{
+    switch (page_unseal(s->keyring, page)) {
+    case UNSEALED_OK: return ST_OK;
+    case UNSEALED_CLEAR: return page_damaged(cx, s, id, object, "it is not encrypted");
+    case UNSEALED_NO_KEY: return keyring_lacks_key(s->keyring, page_key_id(page), cx->err);
+    default: return page_damaged(cx, s, id, object, "wrong authentication tag");
+    }
+}
+
 Status buf_verify(Ctx *cx, Store *s, BufFrame *f, PageId id, ObjId object)
 {
     if (!page_valid(f->page, id)) {
@@ -74,7 +85,7 @@ Status buf_verify(Ctx *cx, Store *s, BufFrame *f, PageId id, ObjId object)
     if (lsn > wal_end(s).v) {
         invalidate_in_file(s, f->page, id);
     } else if (lsn <= s->hidden_after.v || lsn > s->hidden_upto.v) {
-        return ST_OK;
+        return page_open(cx, s, f->page, id, object);
     }
     return page_damaged(cx, s, id, object, "it is newer than the log");
 }
@@ -88,29 +99,29 @@ Status redo_page_lost(const WalPage *ref, uint8_t *page, Error *err)
     return ST_OK;
 }
 
-static Status write_copy(Store *s, const char *path, const uint8_t *page, Error *err)
+Status page_save_copy(Ctx *cx, Store *s, PageId id, const uint8_t *page)
 {
-    File *f;
-    TRY(vfs_mkdir(s->vfs, "damaged", err));
-    TRY(vfs_open(s->vfs, path, FILE_CREATE, err, &f));
-    Status st = file_write(f, page, PAGE_BYTES, 0, err);
-    if (st == ST_OK) {
-        st = file_sync(f, err);
-    }
-    file_close(f);
-    TRY(st);
-    TRY(vfs_sync_dir(s->vfs, "damaged", err));
-    return vfs_sync_dir(s->vfs, "", err);
+    char path[sizeof SAVED_PAGES "/" + SAVED_PAGE_NAME_BYTES];
+    StrBuf copy;
+    (void)snprintf(path, sizeof path, SAVED_PAGES "/page-%llu-at-%llu", (unsigned long long)page_number(id),
+                   (unsigned long long)wal_end(s).v);
+    TRY(vfs_mkdir(s->vfs, SAVED_PAGES, cx->err));
+    strbuf_init(&copy, s->budget);
+    strbuf_append(&copy, page, PAGE_BYTES);
+    side_seal(s->keyring, &copy);
+    const Status st =
+        copy.failed ? ctx_nomem(cx, PAGE_BYTES) : seal_replace_file(cx, s->vfs, SAVED_PAGES, path, strbuf_str(&copy));
+    strbuf_done(&copy);
+    return st == ST_OK ? vfs_sync_dir(s->vfs, "", cx->err) : st;
 }
 
 void page_save_original(Store *s, PageId id, const uint8_t *page)
 {
-    char path[64];
     Error err;
+    Ctx cx;
     err_clear(&err);
-    (void)snprintf(path, sizeof path, "damaged/page-%llu-at-%llu", (unsigned long long)page_number(id),
-                   (unsigned long long)wal_end(s).v);
-    if (write_copy(s, path, page, &err) != ST_OK) {
+    ctx_init(&cx, &err, s->budget, NULL);
+    if (page_save_copy(&cx, s, id, page) != ST_OK) {
         log_error(s->log, LOG_WARNING, &err, "saving a damaged page");
     }
 }

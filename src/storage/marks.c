@@ -18,7 +18,7 @@
 enum {
     LOG_MARK_OFFSET = 2 * CONTROL_SLOT_BYTES,
     CONTROL_FILE_BYTES = LOG_MARK_OFFSET + FILE_ALIGN_MAX,
-    PAGE_MARK_OFFSET = PAGE_BYTES, /* the extent that holds the first extent map has no other use for this page */
+    PAGE_MARK_OFFSET = PAGE_OF_MARK * PAGE_BYTES,
     SYNC_EVERY_US = 1000000,
 };
 

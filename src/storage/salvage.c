@@ -7,7 +7,7 @@
 #include "base/try.h"
 #include "storage/damage.h"
 #include "storage/salvage_int.h"
-#include "storage/wal_format.h"
+#include "storage/seal/page_seal.h"
 
 enum { EXTENT_BYTES = EXTENT_PAGES * PAGE_BYTES, FINDING_BYTES = 1024 };
 
@@ -143,8 +143,9 @@ static Status survey_extent(Ctx *cx, Store *s, uint32_t extent, uint8_t *buffer)
 {
     TRY(file_read(s->data, buffer, EXTENT_BYTES, (uint64_t)extent * EXTENT_BYTES, cx->err));
     for (unsigned i = 0; i < EXTENT_PAGES; i++) {
-        const uint8_t *page = buffer + (size_t)i * PAGE_BYTES;
-        if (page_valid(page, extent_page(extent, i)) && !note_page(s->survey, page_header_const(page), wal_end(s))) {
+        uint8_t *page = buffer + (size_t)i * PAGE_BYTES;
+        const bool readable = page_valid(page, extent_page(extent, i)) && page_unseal(s->keyring, page) == UNSEALED_OK;
+        if (readable && !note_page(s->survey, page_header_const(page), wal_end(s))) {
             return ctx_nomem(cx, sizeof(TableRun));
         }
     }

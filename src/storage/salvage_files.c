@@ -5,6 +5,7 @@
 #include "base/try.h"
 #include "storage/damage.h"
 #include "storage/salvage_int.h"
+#include "storage/seal/keyring_int.h"
 #include "storage/wal_segment.h"
 
 enum { EXTENT_BYTES = EXTENT_PAGES * PAGE_BYTES };
@@ -41,6 +42,7 @@ static Status take_identity_from_log(Ctx *cx, Mending *m)
     Store *s = m->store;
     const WalSegmentHeader *h = &m->reader.header;
     os_random_bytes(s->control.uuid, sizeof s->control.uuid);
+    keyring_tell_uuid(s->keyring, s->control.uuid);
     s->control.wal_segment_bytes = (uint32_t)s->config.wal_segment_bytes;
     for (size_t i = 0; i < m->numbers.n; i++) {
         TRY(segment_open(cx, &m->reader, m->numbers.v[i]));

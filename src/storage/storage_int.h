@@ -270,6 +270,7 @@ typedef struct Control {
 } Control;
 
 /* marks.c */
+enum { PAGE_OF_MARK = 1 }; /* the extent that holds the first extent map has no other use for this page */
 typedef struct Marks {
     Lsn log_reached;       /* the highest LSN of a page at opening, in the data file or the doublewrite area */
     Lsn pages;             /* the highest LSN of a page written; guarded by writer.mutex */
@@ -422,12 +423,17 @@ void frame_latch(BufFrame *f, LatchMode mode);
 void frame_unlatch(BufFrame *f);
 
 /* damage.c */
-/* Is this the page as it was written? ST_CORRUPTED. The frame is latched exclusively. */
+/* Is this the page as it was written? Then it is opened; else ST_CORRUPTED. The frame is latched exclusively. */
 STATUS buf_verify(Ctx *cx, Store *s, BufFrame *f, PageId id, ObjId object);
 Status page_damaged(Ctx *cx, Store *s, PageId id, ObjId object, const char *what); /* sets the error */
 Status redo_page_lost(const WalPage *ref, uint8_t *page, Error *err);
-/* Copies the bytes of a page that is about to be replaced into the directory "damaged". A failure is only logged. */
-void page_save_original(Store *s, PageId id, const uint8_t *page);
+/* Opens a page with a valid checksum in place. ST_CORRUPTED; 55000 if the keyring lacks its key. */
+STATUS page_open(Ctx *cx, Store *s, uint8_t *page, PageId id, ObjId object);
+#define SAVED_PAGES "damaged"
+enum { SAVED_PAGE_NAME_BYTES = 64 };
+/* Copies the bytes of a page that is about to be replaced into that directory, sealed if the store is encrypted. */
+STATUS page_save_copy(Ctx *cx, Store *s, PageId id, const uint8_t *page);
+void page_save_original(Store *s, PageId id, const uint8_t *page); /* the same; a failure is only logged */
 
 /* marks.c */
 STATUS marks_read(Ctx *cx, Store *s);
@@ -474,7 +480,11 @@ STATUS writer_batch_and_unlock(Ctx *cx, Store *s, Lsn below, uint32_t *out_writt
 STATUS writer_try_batch(Ctx *cx, Store *s, uint32_t *out_written);
 /* Must the caller do the page writer's work itself: there is no thread for it, or the caller is that thread? */
 bool writer_is_caller(const Ctx *cx, const Store *s);
+/* For a conversion, under writer.mutex: where the pages of a batch go, and writing writer.n of them that were read from the file. */
+uint8_t *writer_copies(Store *s);
+STATUS writer_rewrite_locked(Ctx *cx, Store *s);
 STATUS dw_restore(Ctx *cx, Store *s);
+STATUS dw_wipe(Ctx *cx, Store *s); /* fills the doublewrite area with zeros, durably */
 void writer_kick(Store *s);
 
 /* checkpoint.c */

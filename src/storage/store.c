@@ -369,6 +369,9 @@ static Status open_all(Ctx *cx, Store *s, bool create)
                           memory_order_relaxed);
     atomic_store_explicit(&s->last_checkpoint_us, os_monotonic_us(), memory_order_relaxed);
     if (st == ST_OK) {
+        st = encryption_start(cx, s);
+    }
+    if (st == ST_OK) {
         st = start_threads(cx, s);
     }
     if (st == ST_OK && s->registry.hooks.redo_done != NULL) {

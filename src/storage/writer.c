@@ -1,8 +1,8 @@
 /*
  * storage/writer.c: the page writer: cleans frames, batch by batch, through the doublewrite area.
  *
- * A batch: copy up to 240 dirty pages under their shared latches; make the log durable up to the newest of their LSNs; write the
- * copies to the doublewrite file and sync; write them in place and sync. Until the last sync the frames are marked
+ * A batch: copy up to 240 dirty pages under their shared latches; make the log durable up to the newest of their LSNs; seal the
+ * copies; write them to the doublewrite file and sync; write them in place and sync. Until the last sync the frames are marked
  * `writing` (not evictable) and the batch remembers their first-dirty LSNs, so that a checkpoint cannot pass them.
  *
  * P1  A page is in place only after its log is durable (S3) and its copy is durable in the doublewrite area: a torn
@@ -12,11 +12,12 @@
  * P4  A batch waits for the log and the disk, never for a latch: whoever holds one may be waiting for a clean frame, or,
  *     throwing a page away, for the batch to end.
  */
-#include "storage/storage_int.h"
-#include "storage/wal_format.h"
+#include "base/try.h"
+#include "storage/seal/encryption_int.h"
 
 #define DW_MAGIC UINT64_C(0x3257444254535552)
 enum { DW_HEAD_BYTES = 4096, WRITER_IDLE_US = 100000, REPEAT_US = 10000000 };
+STATIC_ASSERT((int)DW_PAGES <= (int)PAGES_SEAL_MAX, "a batch is sealed by one call");
 
 static size_t buffer_bytes(const Writer *wr)
 {
@@ -97,8 +98,8 @@ static Status write_doublewrite(Ctx *cx, Store *s)
     h->magic = DW_MAGIC;
     h->n = wr->n;
     h->sequence = ++wr->sequence;
+    pages_seal(s->keyring, copy_of(s, 0), wr->n);
     for (uint32_t i = 0; i < wr->n; i++) {
-        page_set_checksum(copy_of(s, i));
         h->ids[i] = wr->ids[i].v;
         h->checksums[i] = page_header_const(copy_of(s, i))->checksum;
     }
@@ -130,9 +131,8 @@ static Status write_in_place(Ctx *cx, Store *s)
     return st == ST_OK ? file_sync(s->data, cx->err) : st;
 }
 
-static Status write_batch(Ctx *cx, Store *s)
+static Status write_batch(Ctx *cx, Store *s, Lsn newest)
 {
-    const Lsn newest = newest_lsn(s);
     Status st = wal_wait(cx, s, newest);
     if (st != ST_OK) {
         return st;
@@ -148,6 +148,41 @@ static Status write_batch(Ctx *cx, Store *s)
         /* The files do not take our pages: nothing new is admitted. */
         store_set_read_only(s, cx->err);
     }
+    return st;
+}
+
+uint8_t *writer_copies(Store *s)
+{
+    return copy_of(s, 0);
+}
+
+Status writer_rewrite_locked(Ctx *cx, Store *s)
+{
+    TRY(store_state(s, cx->err));
+    return write_batch(cx, s, LSN_NONE); /* the file has had these LSNs before */
+}
+
+/* The file may be longer than the buffer: an earlier start may have had a larger pool. */
+static Status wipe_locked(Ctx *cx, Store *s)
+{
+    Writer *wr = &s->writer;
+    uint64_t size = 0;
+    if (store_failed(s) || atomic_load_explicit(&s->read_only, memory_order_acquire)) {
+        return store_failed_error(s, cx->err); /* the last batch may be torn (P2) */
+    }
+    TRY(file_size(wr->dw, cx->err, &size));
+    memset(wr->buffer, 0, buffer_bytes(wr));
+    for (uint64_t at = 0; at < size; at += buffer_bytes(wr)) {
+        TRY(file_write(wr->dw, wr->buffer, size - at < buffer_bytes(wr) ? size - at : buffer_bytes(wr), at, cx->err));
+    }
+    return file_sync(wr->dw, cx->err);
+}
+
+Status dw_wipe(Ctx *cx, Store *s)
+{
+    mutex_lock(&s->writer.mutex);
+    const Status st = wipe_locked(cx, s);
+    mutex_unlock(&s->writer.mutex);
     return st;
 }
 
@@ -177,7 +212,7 @@ Status writer_batch_and_unlock(Ctx *cx, Store *s, Lsn below, uint32_t *out_writt
         st = store_failed_error(s, cx->err);
     } else {
         collect(s, below);
-        st = wr->n > 0 ? write_batch(cx, s) : ST_OK;
+        st = wr->n > 0 ? write_batch(cx, s, newest_lsn(s)) : ST_OK;
     }
     if (st == ST_OK) {
         strategy_note_batch_locked(s);
@@ -383,7 +418,7 @@ static bool step_ok(Ctx *cx, Store *s, Status st)
  */
 static bool writer_round(Ctx *cx, Store *s)
 {
-    bool ok = true;
+    bool ok = true, converts = false;
     uint32_t written = 1;
     if (store_failed(s) || atomic_load_explicit(&s->read_only, memory_order_acquire)) {
         return false;
@@ -395,10 +430,11 @@ static bool writer_round(Ctx *cx, Store *s)
     ok = step_ok(cx, s, wal_trim(cx, s->wal)) && ok;
     ok = step_ok(cx, s, write_what_is_due(cx, s)) && ok;
     ok = step_ok(cx, s, space_reclaim(cx, s, false)) && ok;
+    (void)step_ok(cx, s, encryption_work(cx, s, &converts));
     if (checkpoint_due(s)) {
         ok = step_ok(cx, s, checkpoint_run(cx, s)) && ok;
     }
-    return ok && written > 0 && (needs_cleaning(s) || checkpoint_due(s));
+    return ok && (converts || (written > 0 && (needs_cleaning(s) || checkpoint_due(s))));
 }
 
 void writer_main(void *store)

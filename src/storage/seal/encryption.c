@@ -1,16 +1,28 @@
 /*
- * storage/seal/encryption.c: a store's keyring, from opening to closing.
+ * storage/seal/encryption.c: a store's keyring from opening to closing, and new data keys.
  */
 #include "base/try.h"
+#include "os/temp.h"
+#include "storage/damage.h"
 #include "storage/seal/encryption_int.h"
+
+/* ---- opening and closing ---- */
 
 Status encryption_open(Ctx *cx, Store *s, bool is_new)
 {
     bool left_over = false;
+    s->conversion = mem_alloc0(s->budget, sizeof *s->conversion);
+    if (s->conversion == NULL) {
+        return ctx_nomem(cx, sizeof *s->conversion);
+    }
+    mutex_init(&s->conversion->watch_mutex, RANK_SERVER);
     TRY(is_new ? vfs_exists(s->vfs, KEYRING_FILE, cx->err, &left_over) : ST_OK);
     TRY(left_over ? vfs_unlink(s->vfs, KEYRING_FILE, cx->err) : ST_OK);
     TRY(keyring_open(cx, s->vfs, s->budget, s->config.master_keys, &s->keyring));
     s->wal->keyring = s->keyring;
+    if (keyring_current(s->keyring) != 0) {
+        temp_begin_sealing(s->vfs);
+    }
     return ST_OK;
 }
 
@@ -18,11 +30,112 @@ Status encryption_create(Ctx *cx, Store *s)
 {
     uint32_t key_id;
     TRY(keyring_bind(cx, s->keyring, s->control.uuid));
-    return s->config.master_keys != NULL ? keyring_add_data_key(cx, s->keyring, SEAL_AES_256_GCM, true, &key_id)
-                                         : ST_OK;
+    if (s->config.master_keys == NULL) {
+        return ST_OK;
+    }
+    temp_begin_sealing(s->vfs);
+    return keyring_add_data_key(cx, s->keyring, SEAL_AES_256_GCM, true, &key_id);
+}
+
+Status encryption_start(Ctx *cx, Store *s)
+{
+    const MasterKeys *masters = s->config.master_keys;
+    bool rotated = false;
+    s->config.master_keys = NULL;
+    if (masters == NULL || master_keys_count(masters) == 1 || store_is_salvaged(s)) {
+        return ST_OK;
+    }
+    TRY(keyring_set_masters(cx, s->keyring, masters, &rotated));
+    if (rotated) {
+        log_line(s->log, LOG_INFO, "the keyring is now sealed with the first key of %s", master_keys_source(masters));
+    }
+    return ST_OK;
 }
 
 void encryption_close(Store *s)
 {
     keyring_free(s->keyring);
+    if (s->conversion != NULL) {
+        mutex_done(&s->conversion->watch_mutex);
+        mem_free(s->budget, s->conversion, sizeof *s->conversion);
+    }
+}
+
+/* ---- new data keys ---- */
+
+Status store_encrypt(Ctx *cx, Store *s, SealCipher cipher, uint32_t *out_key_id)
+{
+    if (store_failed(s) || atomic_load_explicit(&s->read_only, memory_order_acquire)) {
+        return store_failed_error(s, cx->err);
+    }
+    TRY(keyring_add_data_key(cx, s->keyring, cipher, false, out_key_id));
+    temp_begin_sealing(s->vfs);
+    writer_kick(s);
+    return ST_OK;
+}
+
+void store_set_key_rotation(Store *s, int64_t interval_us)
+{
+    atomic_store_explicit(&s->conversion->rotation_us, interval_us, memory_order_relaxed); /* relaxed: a setting */
+}
+
+void store_on_key_rotation(Store *s, KeyRotated *fn, void *arg)
+{
+    Conversion *c = s->conversion;
+    mutex_lock(&c->watch_mutex);
+    c->on_rotation = fn;
+    c->on_rotation_arg = arg;
+    mutex_unlock(&c->watch_mutex);
+}
+
+static Status rotate_if_due(Ctx *cx, Store *s, const KeyringStatus *keys)
+{
+    Conversion *c = s->conversion;
+    const int64_t interval_us = atomic_load_explicit(&c->rotation_us, memory_order_relaxed); /* relaxed: a setting */
+    uint32_t key_id = 0;
+    if (interval_us == 0 || os_wall_us() - keys->key_made_us < interval_us) {
+        return ST_OK;
+    }
+    mutex_lock(&c->watch_mutex);
+    const Status st = store_encrypt(cx, s, keys->cipher, &key_id);
+    if (st == ST_OK && c->on_rotation != NULL) {
+        c->on_rotation(c->on_rotation_arg, key_id);
+    }
+    mutex_unlock(&c->watch_mutex);
+    return st;
+}
+
+Status encryption_work(Ctx *cx, Store *s, bool *out_more)
+{
+    *out_more = false;
+    if (keyring_current(s->keyring) == 0 || store_is_salvaged(s) ||
+        atomic_load_explicit(&s->status, memory_order_acquire) != STORE_RUNNING) {
+        return ST_OK;
+    }
+    const KeyringStatus keys = keyring_status(s->keyring);
+    return keys.state == ENCRYPTION_ON ? rotate_if_due(cx, s, &keys) : conversion_step(cx, s, &keys, out_more);
+}
+
+/* ---- progress ---- */
+
+static uint32_t extents_left(Store *s, const KeyringStatus *keys)
+{
+    const uint64_t progress = atomic_load_explicit(&s->conversion->progress, memory_order_relaxed); /* only shown */
+    if (progress >> 32 == keys->key_id) {
+        return (uint32_t)progress;
+    }
+    spin_lock(&s->space.lock); /* the page writer has not begun yet */
+    const uint32_t n_extents = s->space.n_extents;
+    spin_unlock(&s->space.lock);
+    return n_extents > keys->extents_converted ? n_extents - keys->extents_converted : 0;
+}
+
+EncryptionStatus store_encryption(Store *s)
+{
+    EncryptionStatus status = {.keys = keyring_status(s->keyring),
+                               .pages_rewritten = count_read(&s->conversion->pages_rewritten)};
+    if (status.keys.state == ENCRYPTION_CONVERTING) {
+        status.pages_left = (uint64_t)extents_left(s, &status.keys) * EXTENT_PAGES;
+    }
+    return status;
 }

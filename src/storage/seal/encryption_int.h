@@ -1,16 +1,72 @@
 /*
- * storage/seal/encryption_int.h: what the rest of storage calls for encryption.
+ * storage/seal/encryption_int.h: what the rest of storage calls for encryption, and the state of a conversion.
  */
 #ifndef RDB_STORAGE_SEAL_ENCRYPTION_INT_H
 #define RDB_STORAGE_SEAL_ENCRYPTION_INT_H
 
+#include "storage/seal/encryption.h"
 #include "storage/seal/keyring_int.h"
+#include "storage/seal/page_seal.h"
 #include "storage/storage_int.h"
+
+/* In the order in which they are done. convert.c has the table. */
+typedef enum ConversionPhase {
+    CONVERT_TEMP_FILES,
+    CONVERT_PAGES,
+    CONVERT_DOUBLEWRITE,
+    CONVERT_SAVED_PAGES,
+    CONVERT_STOP_RECYCLING,
+    CONVERT_WIPE_SPARES,
+    CONVERT_SWITCH_SEGMENT,
+    CONVERT_AWAIT_OLD_SEGMENTS,
+    CONVERT_FINISH,
+    CONVERSION_PHASES,
+} ConversionPhase;
+
+/* The fields that are not atomic belong to the page writer, except those behind `watch_mutex`. */
+typedef struct Conversion {
+    uint32_t key_id; /* that it converts to; another current key makes it begin again */
+    ConversionPhase phase;
+    uint32_t extent, n_extents; /* the next to convert; the size of the file at the beginning */
+    uint64_t spare, last_spare; /* the next segment to wipe; the last that may hold old bytes */
+    uint64_t first_new_segment;
+    int64_t checkpoint_due_us, checkpoint_pause_us; /* while old segments are awaited */
+    int64_t worked_us, rests_until_us;              /* pacing */
+    Lsn log_seen;
+    _Atomic uint64_t progress; /* key_id in the upper half, the extents left in the lower */
+    _Atomic uint64_t pages_rewritten;
+    _Atomic uint64_t rewriting; /* convert_pages.c */
+    _Atomic int64_t rotation_us;
+    Mutex watch_mutex; /* RANK_SERVER: the two below */
+    KeyRotated *on_rotation;
+    void *on_rotation_arg;
+} Conversion;
 
 /* encryption.c: steps of store_open and store_close */
 /* Opens the keyring, before any file of an existing store is changed. A new store discards the one that it finds. */
 STATUS encryption_open(Ctx *cx, Store *s, bool is_new);
 STATUS encryption_create(Ctx *cx, Store *s); /* a new store has its uuid, and has written nothing yet */
-void encryption_close(Store *s);             /* also if it was never opened */
+/* The store is recovered. Changes the master key if the one that opened the keyring is not the first. */
+STATUS encryption_start(Ctx *cx, Store *s);
+void encryption_close(Store *s); /* also if it was never opened */
+/* The page writer's turn: a step of a conversion, or a rotation that is due. *out_more: another step can follow at once. */
+STATUS encryption_work(Ctx *cx, Store *s, bool *out_more);
+
+/* convert.c */
+STATUS conversion_step(Ctx *cx, Store *s, const KeyringStatus *keys, bool *out_more);
+
+/* convert_pages.c */
+STATUS convert_pages_begin(Ctx *cx, Store *s, uint32_t first_extent);
+STATUS convert_extent(Ctx *cx, Store *s, uint32_t extent);
+STATUS convert_saved_pages(Ctx *cx, Store *s);
+/*
+ * A conversion rewrites pages that are not in the pool, so a read can meet a write. The reader takes a mark before it
+ * reads. If the page then is not valid and rewrite_overlapped says so, it reads again. That function may sleep briefly.
+ */
+static inline uint64_t rewrite_mark(const Store *s)
+{
+    return atomic_load_explicit(&s->conversion->rewriting, memory_order_seq_cst);
+}
+bool rewrite_overlapped(const Store *s, uint64_t mark, PageId id);
 
 #endif

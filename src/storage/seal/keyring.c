@@ -144,6 +144,14 @@ Status keyring_bind(Ctx *cx, Keyring *ring, const uint8_t uuid[16])
     return ST_OK;
 }
 
+void keyring_tell_uuid(const Keyring *ring, uint8_t io_uuid[16])
+{
+    const KeyringLabel *label = &ring->content.label;
+    if (label->generation > 0) {
+        memcpy(io_uuid, label->uuid, sizeof label->uuid);
+    }
+}
+
 /* ---- state and copies ---- */
 
 KeyringStatus keyring_status(Keyring *ring)

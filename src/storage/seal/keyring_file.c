@@ -95,28 +95,33 @@ static Status damaged(Error *err)
     return st;
 }
 
-Status keyring_file_read(Ctx *cx, Vfs *vfs, StrBuf *out, bool *out_exists)
+Status seal_read_file(Ctx *cx, Vfs *vfs, const char *path, size_t bytes_max, StrBuf *out, bool *out_exists)
 {
     File *f;
     uint64_t size = 0;
-    TRY(vfs_exists(vfs, KEYRING_FILE, cx->err, out_exists));
+    TRY(vfs_exists(vfs, path, cx->err, out_exists));
     if (!*out_exists) {
         return ST_OK;
     }
-    TRY(vfs_open(vfs, KEYRING_FILE, FILE_READONLY, cx->err, &f));
+    TRY(vfs_open(vfs, path, FILE_READONLY, cx->err, &f));
     Status st = file_size(f, cx->err, &size);
-    if (st == ST_OK && (size == 0 || size > file_bytes(KEYRING_KEYS_MAX))) {
-        st = damaged(cx->err);
+    if (st == ST_OK && size > bytes_max) {
+        st = err_set(cx->err, ST_PROGRAM_LIMIT_EXCEEDED, "file \"%s\" is too large", path);
     }
-    if (st == ST_OK) {
+    if (st == ST_OK && size > 0) {
         st = strbuf_reserve(out, size) ? file_read(f, out->p + out->len, size, 0, cx->err) : ctx_nomem(cx, size);
     }
-    if (st == ST_OK) {
+    if (st == ST_OK && size > 0) {
         out->len += size;
         out->p[out->len] = '\0';
     }
     file_close(f);
     return st;
+}
+
+Status keyring_file_read(Ctx *cx, Vfs *vfs, StrBuf *out, bool *out_exists)
+{
+    return seal_read_file(cx, vfs, KEYRING_FILE, file_bytes(KEYRING_KEYS_MAX), out, out_exists);
 }
 
 static Status read_header(Str bytes, Error *err, KeyringHeader *out)

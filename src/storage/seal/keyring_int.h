@@ -41,7 +41,8 @@ typedef struct KeyringContent {
 STATUS keyring_encode(Ctx *cx, const KeyringContent *content, StrBuf *out);
 STATUS keyring_decode(Ctx *cx, Str bytes, Budget *budget, const MasterKeys *masters, KeyringContent *out_content);
 void keyring_content_done(KeyringContent *content, Budget *budget);
-/* Appends the file; nothing if there is none. */
+/* Both append the content of a file, or nothing if there is none. */
+STATUS seal_read_file(Ctx *cx, Vfs *vfs, const char *path, size_t bytes_max, StrBuf *out, bool *out_exists);
 STATUS keyring_file_read(Ctx *cx, Vfs *vfs, StrBuf *out, bool *out_exists);
 /* Replaces the file `path` atomically and durably. `directory` is the one that holds it, "" for the root. */
 STATUS seal_replace_file(Ctx *cx, Vfs *vfs, const char *directory, const char *path, Str bytes);
@@ -50,6 +51,8 @@ Status keyring_needs_master(Error *err, const MasterKeys *masters); /* sets the 
 /* keyring.c */
 /* Says whose keyring this is, before the first change. Fails with F0000 if its file names another store. */
 STATUS keyring_bind(Ctx *cx, Keyring *ring, const uint8_t uuid[16]);
+/* Overwrites io_uuid with that of the store which the file names, if there is a file. */
+void keyring_tell_uuid(const Keyring *ring, uint8_t io_uuid[16]);
 /* Makes a new current data key. `converted`: nothing has been written yet, so the state is "on" at once. */
 STATUS keyring_add_data_key(Ctx *cx, Keyring *ring, SealCipher cipher, bool converted, uint32_t *out_key_id);
 /* Records how far the conversion to `key_id` has come. Does nothing if that key is no longer the current one. */

@@ -24,12 +24,12 @@ STATUS seal_cipher_parse(Str name, Error *err, SealCipher *out_cipher);
 
 /* Keeps the nonces of different kinds of data apart. The numbers are part of the formats. */
 typedef enum SealPurpose {
-    SEAL_PAGE = 1,         /* position: the page id */
-    SEAL_LOG_BLOCK = 2,    /* position: the start LSN */
-    SEAL_KEYRING = 3,      /* position: the generation */
-    SEAL_WRAPPED_KEY = 4,  /* position: 0 */
-    SEAL_DAMAGED_PAGE = 5, /* position: 0 */
-    SEAL_VALUE = 6,        /* position: the caller's choice */
+    SEAL_PAGE = 1,        /* position: the page id */
+    SEAL_LOG_BLOCK = 2,   /* position: the start LSN */
+    SEAL_KEYRING = 3,     /* position: the generation */
+    SEAL_WRAPPED_KEY = 4, /* position: 0 */
+    SEAL_SIDE_FILE = 5,   /* position: 0 */
+    SEAL_VALUE = 6,       /* position: the caller's choice */
 } SealPurpose;
 
 typedef struct SealKey {
