@@ -15,7 +15,7 @@ project('rustdb', 'c',
 # A folder without a meson.build is not built yet and left out. How to write one: "Adding a module" in README.md.
 modules = [
   'base', 'os', 'lock', 'audit', 'settings', 'tls', 'auth', 'storage', 'access', 'txn',
-  'parse', 'types', 'expr', 'catalog', 'bind', 'plan', 'exec', 'sysinfo', 'session',
+  'parse', 'types', 'expr', 'catalog', 'bind', 'plan', 'exec', 'sysinfo', 'feed', 'session',
   'ddl', 'copy', 'plpgsql', 'import', 'boot', 'lib',
   'arrow', 'replication', 'net', 'pgwire', 'http', 'grpc', 'cli',
 ]

@@ -27,6 +27,7 @@ typedef struct BindGiven {
     const char *name;
     const CatRelation *rel;
     bool is_transition; /* a trigger's transition table: it has the columns of `rel`, but rows of its own */
+    bool is_row;        /* it has one row, if the policies of `rel` let that pass: attribute n is parameter n */
 } BindGiven;
 
 /* What the binder asks of a catalog. All names are as written; an empty schema means the search path. */

@@ -5,6 +5,7 @@
  * do not. A join with USING gets an item of its own for its merged columns; its inputs then show only as t.a.
  */
 #include "bind/collation.h"
+#include "bind/given_row.h"
 #include "bind/hierarchy.h"
 #include "bind/modify/modify_int.h"
 #include "bind/row_security.h"
@@ -223,6 +224,7 @@ static Status named_relation(Binder *b, Scope *s, const AstRangeVar *rv, RangeIt
         return bind_transition(b, s, rv, out_item, out);
     }
     TRY(bind_table(b, s, rv, LOCK_ACCESS_SHARE, ACL_SELECT, out_item, out));
+    TRY(bind_given_row(b, rv, *out_item, out));
     return row_security_filter(b, *out_item, ACL_SELECT | ACL_UPDATE, out);
 }
 

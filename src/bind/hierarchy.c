@@ -274,7 +274,7 @@ static Status add_descendants(Expansion *x, bool descends)
 static bool is_given(const BindCatalog *c, const CatRelation *rel)
 {
     for (uint32_t i = 0; i < c->n_given; i++) {
-        if (!c->given[i].is_transition && c->given[i].rel->oid == rel->oid) {
+        if (!c->given[i].is_transition && !c->given[i].is_row && c->given[i].rel->oid == rel->oid) {
             return true;
         }
     }

@@ -11,6 +11,7 @@ bind_sources = files(
   'expr_op.c',
   'finish.c',
   'from.c',
+  'given_row.c',
   'group.c',
   'hierarchy.c',
   'hypothetical.c',

@@ -22,6 +22,7 @@ catalog_sources = files(
   'facts.c',
   'index_key.c',
   'index_state.c',
+  'keyed_rows.c',
   'method/classes.c',
   'method/entries.c',
   'method/methods.c',

@@ -11,6 +11,8 @@
 #include "ddl/ddl_int.h"
 #include "session/engine/table_counts.h"
 #include "txn/prepared/prepared.h"
+#include "feed/store.h"
+#include "session/feed/feeds.h"
 
 enum { WAIT_STEP_US = 20 * 1000, WAIT_STEPS = 250 }; /* for sessions that are about to end, as PostgreSQL: 5 s */
 
@@ -323,6 +325,7 @@ Status database_create(Ddl *d, const AstCreateDatabaseStmt *q)
     TRY(from != 0 ? keep_template(d, from) : ST_OK);
     TRY(database_choose_locale(d, &o.locale, from != 0 ? from : OID_TEMPLATE1, from == 0, locale));
     TRY(catalog_create_database(d->cx, d->v, q->name, from, o.owner, &oid));
+    TRY(from != 0 ? feed_copy_database(d->cx, engine_feed(d->s->engine), d->v, from, oid) : ST_OK);
     TRY(set_columns(d, oid, locale, LOCALE_COLUMNS));
     return o.limit_given || o.allow_given || o.template_given ? update_row(d, oid, &o, (Str){0}, 0) : ST_OK;
 }
@@ -368,6 +371,7 @@ Status database_drop(Ddl *d, const AstDropDatabaseStmt *q)
     TRY(refuse_others(d, &o, force, "database"));
     TRY(ddl_drop_comment(d, CLASS_DATABASE, o.oid));
     TRY(stored_settings_drop(d, o.oid, 0));
+    TRY(feed_drop_database(d->cx, d->v, o.oid));
     TRY(catalog_drop_database(d->cx, d->v, o.oid));
     table_counts_forget_database(d->s->engine, o.oid);
     sessions_forget_counts(d->s->engine, o.oid);

@@ -8,6 +8,7 @@
 #include "expr/fold.h"
 #include "parse/parse.h"
 #include "ddl/ddl_int.h"
+#include "ddl/history.h"
 #include "ddl/index/index.h"
 #include "ddl/trigger/table_part.h"
 #include "ddl/partition/hierarchy.h"
@@ -92,6 +93,7 @@ static Status fill_by_update(Ddl *d, const CatRelation *rel, Str column)
 {
     CatRelation unchecked;
     StrBuf name;
+    TRY(capture_alter(d->s, rel, FEED_REWRITTEN | CAPTURE_SILENT));
     TRY(without_checks(d, rel, &unchecked)); /* none reads the column, and old rows need not pass them */
     unchecked.n_triggers = 0; /* for users no row changes */
     unchecked.fires = (CatTriggerEvents){0};
@@ -139,6 +141,7 @@ STATUS ddl_add_column(Ddl *d, const CatRelation *rel, const DdlColumn *definitio
     c.as_new.not_null = not_null && filled;
     c.as_new.fill = filled ? &fill : NULL;
     const Oid row_type = rel->row_type;
+    TRY(capture_alter(d->s, rel, 0));
     TRY(catalog_add_column(d->cx, d->v, table, &c.as_new, &attnum));
     TRY(c.inherited > 0 ? ddl_set_column_origin(d, table, attnum, c.inherited, false) : ST_OK);
     TRY(ddl_row_type_grew(d, row_type, &c.as_new));
@@ -450,6 +453,7 @@ static Status run_command(Alter *a, const AstAlterTableCmd *cmd)
 {
     const CatRelation *rel = NULL;
     TRY(ddl_again(a->d, a->oid, &rel));
+    TRY(capture_alter(a->d->s, rel, 0));
     switch (cmd->kind) {
     case AST_ALTER_ADD_COLUMN: return add_column(a, rel, cmd);
     case AST_ALTER_DROP_COLUMN:
@@ -609,7 +613,8 @@ static Status own_altered(Ddl *d, const CatRelation *rel, const AstList *command
 /* Options that change what statements may do wait for those that run. */
 static LockMode lock_of_options(const AstList *options)
 {
-    static const char *const strong[] = {"security_barrier", "security_invoker", "check_option", "user_catalog_table"};
+    static const char *const strong[] = {"security_barrier", "security_invoker", "check_option", "user_catalog_table",
+                                         "history"};
     for (uint32_t i = 0; i < options->count; i++) {
         for (unsigned k = 0; k < ARRAY_LEN(strong); k++) {
             if (str_eq(AST_CAST(options->items[i], DefElem, DEF_ELEM)->name, str_from(strong[k]))) {
@@ -768,6 +773,7 @@ static Status rename_column(Ddl *d, const CatRelation *rel, const AstRenameStmt 
         return ddl_fail(d, -1, ST_DUPLICATE_COLUMN, "column \"%s\" of relation \"%s\" already exists", q->new_name.p,
                         rel->name);
     }
+    TRY(capture_alter(d->s, rel, 0));
     TRY(catalog_rename_column(d->cx, d->v, rel->oid, c->attnum, q->new_name));
     TRY(rename_in_checks(d, rel, c, q->new_name));
     return rename_in_generated(d, rel, c, q->new_name);
@@ -804,6 +810,7 @@ static Status rename_part(Ddl *d, const CatRelation *rel, const AstRenameStmt *q
 static Status rename_whole(Ddl *d, const CatRelation *rel, Str name)
 {
     TRY(ddl_may_create_in(d, rel->schema));
+    TRY(capture_alter(d->s, rel, 0));
     return catalog_rename_relation(d->cx, d->v, rel->oid, name);
 }
 

@@ -10,6 +10,7 @@
 
 #include "os/thread.h"
 #include "ddl/object_class.h"
+#include "ddl/history.h"
 #include "ddl/partition/hierarchy.h"
 #include "session/engine/table_counts.h"
 #include "session/trigger/event_trigger.h"
@@ -405,11 +406,13 @@ static Status drop_default(Ddl *d, Oid oid)
 static Status drop_relation(Ddl *d, const Doomed *x)
 {
     const CatRelation *rel = NULL;
+    TRY(ddl_again(d, x->object.oid, &rel));
     if (x->object.sub != 0) {
+        TRY(capture_alter(d->s, rel, 0));
         return catalog_drop_column(d->cx, d->v, x->object.oid, (int16_t)x->object.sub);
     }
-    TRY(ddl_again(d, x->object.oid, &rel));
     if (rel->kind == 'r' || rel->kind == 'm') {
+        TRY(capture_dropping(d->s, rel));
         table_changes_dropped(d->s, rel->oid);
     }
     switch (rel->kind) {

@@ -2,6 +2,7 @@
  * ddl/ddl_drop.c: DROP TABLE, INDEX, SCHEMA, TYPE; TRUNCATE.
  */
 #include "ddl/ddl_int.h"
+#include "ddl/history.h"
 #include "ddl/partition/hierarchy.h"
 #include "session/trigger/truncate.h"
 
@@ -364,6 +365,9 @@ static Status truncate(Ddl *d, const AstTruncateStmt *q, Emptied *e)
     }
     TRY(add_referencing(d, e, q->behavior == AST_DROP_CASCADE));
     TRY(triggers_truncate(d->s, e->v, e->n, true));
+    TRY(capture_truncating(d->s, e->v, e->n,
+                           (q->behavior == AST_DROP_CASCADE ? FEED_CASCADE : 0u) |
+                               (q->restart_identity ? FEED_RESTART_IDENTITY : 0u)));
     for (size_t i = 0; i < e->n; i++) {
         TRY(q->restart_identity ? ddl_restart_sequences(d, e->v[i]->oid) : ST_OK);
         TRY(e->v[i]->partitioning == NULL ? catalog_truncate(d->cx, d->v, e->v[i]->oid) : ST_OK);

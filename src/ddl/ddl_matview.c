@@ -10,6 +10,7 @@
 #include <stdio.h>
 
 #include "ddl/ddl_int.h"
+#include "ddl/history.h"
 
 /* ---- filling ---- */
 
@@ -258,6 +259,7 @@ STATUS ddl_refresh_matview(Ddl *d, const AstRefreshMatViewStmt *q)
     if (q->concurrent) {
         return refresh_concurrently(d, rel);
     }
+    TRY(capture_alter(d->s, rel, FEED_REWRITTEN | CAPTURE_SILENT));
     TRY(catalog_truncate(d->cx, d->v, rel->oid));
     return q->skip_data ? catalog_set_relation(d->cx, d->v, rel->oid, pg_class_relispopulated, cat_bool(false))
                         : fill_view(d, rel->oid, true, &rows);

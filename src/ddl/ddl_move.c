@@ -2,6 +2,7 @@
  * ddl/ddl_move.c: where a table is: ALTER ... SET SCHEMA, SET LOGGED and UNLOGGED. What belongs to it moves with it.
  */
 #include "ddl/ddl_int.h"
+#include "ddl/history.h"
 
 /* ---- SET SCHEMA ---- */
 
@@ -78,6 +79,7 @@ STATUS ddl_set_schema(Ddl *d, const AstAlterSchemaStmt *q)
         return ddl_fail(d, -1, ST_FEATURE_NOT_SUPPORTED, "cannot move objects into or out of temporary schemas");
     }
     TRY(ddl_not_in_use(d, rel, "ALTER TABLE"));
+    TRY(capture_alter(d->s, rel, 0));
     TRY(catalog_set_schema(d->cx, d->v, rel->oid, schema));
     return ddl_each_sequence(d, rel->oid, 0, move_sequence, &schema);
 }

@@ -9,6 +9,7 @@
  */
 #include "catalog/collation.h"
 #include "ddl/collation.h"
+#include "ddl/history.h"
 #include "parse/parse.h"
 #include "ddl/index/index.h"
 
@@ -332,6 +333,7 @@ STATUS ddl_rewrite_rows(Ddl *d, const CatRelation *old, const char *values, cons
 {
     const CatRelation *now = NULL;
     CatRelation bare;
+    TRY(capture_alter(d->s, old, FEED_REWRITTEN | CAPTURE_SILENT));
     TRY(catalog_renew_storage(d->cx, d->v, old->oid));
     TRY(ddl_again(d, old->oid, &now));
     TRY(bare_table(d, now, &bare));
@@ -521,6 +523,7 @@ static Status retype_constraints(Retype *r)
 static Status change_catalog(Retype *r)
 {
     Ddl *d = r->d;
+    TRY(capture_alter(d->s, r->old, 0));
     for (uint32_t i = 0; i < r->n; i++) {
         const Change *c = &r->changes[i];
         TRY(ddl_may_retype(d, r->old, c->was));

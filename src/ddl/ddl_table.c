@@ -5,6 +5,7 @@
  * what the catalog says, as ALTER TABLE does, and the two share their code.
  */
 #include "ddl/collation.h"
+#include "ddl/history.h"
 #include "ddl/ddl_int.h"
 #include "ddl/partition/hierarchy.h"
 
@@ -567,5 +568,6 @@ STATUS ddl_create_table(Ddl *d, const AstCreateStmt *q)
     TRY(add_generated(&c));
     TRY(mark_inherited(&c));
     TRY(ddl_join_parents(d, q, &parents, c.oid));
-    return add_constraints(&c);
+    TRY(add_constraints(&c));
+    return capture_created(d->s, c.oid);
 }

@@ -29,6 +29,7 @@ ddl_sources = files(
   'ddl_tuning.c',
   'ddl_type.c',
   'ddl_view.c',
+  'history.c',
   'index/exclusion.c',
   'index/method.c',
   'range_type.c',

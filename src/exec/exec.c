@@ -516,7 +516,8 @@ bool exec_again(Exec *e, const ExecEnv *env)
 {
     const ExecEnv *old = &e->own_env;
     if (old->vector_size != env->vector_size || old->work_mem_bytes != env->work_mem_bytes ||
-        old->all_hashes_equal != env->all_hashes_equal || old->spill_always != env->spill_always) {
+        old->all_hashes_equal != env->all_hashes_equal || old->spill_always != env->spill_always ||
+        old->capture_serial != env->capture_serial) {
         return false;
     }
     take_env(e, env);

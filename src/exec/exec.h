@@ -62,6 +62,8 @@ typedef struct ExecEnv {
     struct TempQuota *temp_quota;        /* what they are charged to (os/temp.h); NULL = no limit */
     const ExecReferences *references;    /* NULL: none are kept */
     const struct ExecTriggers *triggers; /* write/row_hooks.h; NULL: none fire */
+    const struct ExecCapture *capture;   /* write/capture_hooks.h; NULL: no change is recorded */
+    uint64_t capture_serial;             /* differs when other tables may be captured; read after they were locked */
     /* Told of each INSERT, UPDATE and DELETE how many rows it has changed, when it is over; NULL = nobody counts. */
     void (*changed)(void *arg, const CatRelation *rel, LogicalModifyKind kind, uint64_t rows);
     void *changed_arg;

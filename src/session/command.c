@@ -133,7 +133,9 @@ static Status define(Session *s, Portal *p, AstNode *tree, const PlanShower *sho
         frame->variables = frame->parent->variables;
         frame->tables = frame->parent->tables;
     }
-    Status st = frame_pop(frame, shower != NULL ? create_as_run(s, p, tree, shower) : c->run(s, p, tree));
+    const size_t unsettled = capture_before_definition(s);
+    Status st = shower != NULL ? create_as_run(s, p, tree, shower) : c->run(s, p, tree);
+    st = frame_pop(frame, capture_after_definition(s, unsettled, st));
     source_cache_clear(s);
     s->own->routines.is_stale = s->own->names_are_old = b->defined = true;
     b->serial++;

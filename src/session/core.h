@@ -25,6 +25,7 @@
 #include "session/command.h"
 #include "session/constraint/check_queue.h"
 #include "session/engine/engine_int.h"
+#include "session/feed/capture.h"
 #include "session/frame_statement.h"
 #include "session/resources/role_limits.h"
 #include "session/trigger/triggers.h"
@@ -526,6 +527,7 @@ typedef struct Savepoint {
     NotifyMark notify;
     bool read_only; /* the mode then: READ ONLY that is set later ends with the savepoint, however that ends */
     DeferredMark deferred;
+    CaptureMark capture;
     uint64_t audit_seq; /* SessionAudit.last_seq */
 } Savepoint;
 
@@ -685,6 +687,7 @@ typedef struct SessionPrivate {
     VEC(Oid) defined; /* the relations that running definitions have open (in_use.c) */
     Frame root_frame, *frame; /* `frame` is the top of the stack */
     TableChanges changes;
+    SessionCapture capture;
     SessionAudit audit;
     bool automatic; /* it analyses tables by itself, and is in nobody's way */
     TempTables temp;

@@ -33,6 +33,8 @@ ExecEnv session_exec_env(Session *s)
                      .temp_quota = &s->own->temp_quota,
                      .references = &s->own->references.hooks,
                      .triggers = &s->own->triggers.hooks,
+                     .capture = &s->own->capture.hooks,
+                     .capture_serial = feed_capture_serial(e->feed),
                      .changed = table_changes_note,
                      .changed_arg = s,
                      .cursor_row = cursor_row,

@@ -340,6 +340,7 @@ static Status open_session(Session *s, const SessionOptions *o)
     u64map_init(&s->own->firewall.allowed, &s->budget);
     references_init(s);
     table_changes_init(s);
+    capture_init(s);
     session_running(s, STR_LIT(""));
     s->own->activity.backend_start_us = s->facts.statement_us;
     return GUARDED(&s->cx, session_login(s, o));
@@ -422,6 +423,7 @@ void session_close(Session *s)
     u64map_done(&own->known_roles.map);
     references_done(s);
     table_changes_done(s);
+    capture_done(s);
     notices_done(s);
     converter_done(&own->client.converter);
     if (s->view.catalog != NULL) {

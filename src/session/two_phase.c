@@ -10,6 +10,7 @@
 #include "session/two_phase.h"
 
 #include "catalog/prepared.h"
+#include "feed/store.h"
 #include "txn/snapshot.h"
 
 enum { DID_DEFINE = 1, DID_CHANGE_TYPES = 2 }; /* the first byte of PREPARED_SESSION */
@@ -75,7 +76,8 @@ Status two_phase_prepare(Session *s, Str gid, const Portal *keep)
     portals_drop(s, 0, keep);
     strbuf_init(&sections, &s->budget);
     put_sections(s, &sections);
-    Status st = catalog_prepare(&s->cx, &s->view, gid, s->role, &sections);
+    Status st = capture_before_prepare(s, &sections);
+    st = st == ST_OK ? catalog_prepare(&s->cx, &s->view, gid, s->role, &sections) : st;
     strbuf_done(&sections);
     s->txn = s->view.txn; /* S1 */
     gate_answer(s);
@@ -116,6 +118,7 @@ static Status commit(Session *s, Txn *t)
     const int did = section.len > 0 ? section.p[0] : 0;
     table_changes_restore(s, prepared_section(t, PREPARED_COUNTS));
     announce(&s->engine->type_changes, (did & DID_CHANGE_TYPES) != 0);
+    const bool has_events = capture_mark_prepared(t);
     Status st = catalog_commit_prepared(&s->cx, s->engine->catalog, t);
     table_changes_end(s, st == ST_OK);
     if (st != ST_OK) {
@@ -124,6 +127,9 @@ static Status commit(Session *s, Txn *t)
     }
     announce(&s->engine->type_changes, (did & DID_CHANGE_TYPES) != 0);
     announce(&s->engine->definitions, (did & DID_DEFINE) != 0);
+    if (has_events) {
+        feed_committed(s->engine->feed);
+    }
     store_after_commit(&s->cx, engine_store(s->engine));
     return ST_OK;
 }

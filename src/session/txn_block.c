@@ -128,6 +128,7 @@ static void ended(Session *s, bool committed)
     Block *b = &s->own->block;
     forget_savepoints(s, 0);
     references_end(s);
+    capture_end(s, committed);
     s->own->audit = (SessionAudit){0};
     if (UNLIKELY(s->own->notify != NULL)) {
         notify_end(s, committed);
@@ -190,6 +191,7 @@ Status block_commit(Session *s, const Portal *keep)
         portals_drop(s, 0, keep); /* first: ON COMMIT drops and empties tables that they may read */
         held = temp_before_commit(s);
     }
+    held = held == ST_OK ? capture_before_commit(s) : held;
     held = held == ST_OK ? audit_before_commit(s) : held;
     held = held == ST_OK && UNLIKELY(own->notify != NULL) ? notify_before_commit(s) : held;
     held = UNLIKELY(own->guard.failed) ? guard_error(&s->cx) : held; /* of a destructor, which cannot report it */
@@ -266,6 +268,7 @@ void block_failed(Session *s)
         err_copy(&s->error, &kept);
         catalog_rolled_back(&s->view);
         table_changes_back(s);
+        capture_back_to(s, &b->savepoints.v[n - 1].capture);
         large_objects_back_to(&s->view, b->savepoints.v[n - 1].number);
         references_back_to(s, b->savepoints.v[n - 1].deferred);
         settings_back_to(s, b->savepoints.v[n - 1].number);
@@ -464,6 +467,7 @@ static Status savepoint(Session *s, Str name)
     memcpy(sp.name, name.p, name.len);
     sp.name[name.len] = '\0';
     Status st = block_need(s);
+    st = st == ST_OK ? capture_mark(s, &sp.capture) : st;
     if (st == ST_OK) {
         txn_savepoint(s->txn, &sp.txn);
         large_objects_savepoint(&s->view, sp.number);
@@ -511,6 +515,7 @@ static Status rollback_to(Session *s, Str name, const Portal *p)
     TRY(txn_rollback_to(&s->cx, s->txn, &b->savepoints.v[at].txn));
     catalog_rolled_back(&s->view);
     table_changes_back(s);
+    capture_back_to(s, &b->savepoints.v[at].capture);
     large_objects_back_to(&s->view, b->savepoints.v[at].number);
     references_back_to(s, b->savepoints.v[at].deferred);
     notify_back_to(s, b->savepoints.v[at].notify);

@@ -202,6 +202,7 @@ typedef struct InsertJob {
     uint32_t n;
     uint32_t done;
     Tid *tids;
+    Lsn *lsns; /* NULL = not wanted */
 } InsertJob;
 
 static void fill_builder(InsertJob *j, HeapInsert *b)
@@ -236,6 +237,9 @@ static Status log_rows(Ctx *cx, InsertJob *j, StoreOp *op, BufFrame *f, HeapInse
     UndoPtr ptr = undo_push(t, &n);
     for (unsigned i = 0; i < b->n_rows; i++) {
         versions_set(page_versions(f), b->slots[i], ptr);
+    }
+    for (unsigned back = b->n_rows; j->lsns != NULL && back > 0; back--) {
+        j->lsns[j->done - back] = (Lsn){lsn.v - back}; /* each row takes at least its slot's two bytes of the record */
     }
     return ST_OK;
 }
@@ -360,12 +364,18 @@ static Status insert_until(Ctx *cx, InsertJob *j, uint32_t end)
 Status txn_insert_many(Ctx *cx, Txn *t, TxnTable *tb, const HeapShape *shape, const HeapValue *const *rows, uint32_t n,
                        Tid *out_tids)
 {
+    return txn_insert_many_at(cx, t, tb, shape, rows, n, out_tids, NULL);
+}
+
+Status txn_insert_many_at(Ctx *cx, Txn *t, TxnTable *tb, const HeapShape *shape, const HeapValue *const *rows,
+                          uint32_t n, Tid *out_tids, Lsn *out_lsns)
+{
     Status st = insert_ready(cx, t);
     const HeapValue **planned = st == ST_OK ? arena_alloc(cx->arena, n * sizeof *planned) : NULL;
     if (st == ST_OK && planned == NULL) {
         st = ctx_nomem(cx, n * sizeof *planned);
     }
-    InsertJob j = {.t = t, .tb = tb, .shape = shape, .rows = planned, .tids = out_tids};
+    InsertJob j = {.t = t, .tb = tb, .shape = shape, .rows = planned, .tids = out_tids, .lsns = out_lsns};
     for (uint32_t i = 0; st == ST_OK && i < n; i++) {
         const HeapShape *stored = shape;
         st = plan_row(cx, t, tb, &stored, rows[i], &planned[i]);

@@ -1,6 +1,7 @@
 txn_sources = files(
   'carry.c',
   'chain.c',
+  'commit_queue.c',
   'damaged.c',
   'horizon.c',
   'index.c',

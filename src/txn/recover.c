@@ -445,11 +445,12 @@ static Status replay_end(void *arg, Ctx *cx, const WalRecord *rec)
     if (rec->txn.v >= atomic_load_explicit(&ts->next_txn, memory_order_relaxed)) {
         atomic_store_explicit(&ts->next_txn, rec->txn.v + 1, memory_order_relaxed);
     }
-    if (!u64map_remove(&ts->replay, rec->txn.v, &p)) {
-        return ST_OK;
+    const QueuedCommit queued = {.at = {rec->end, {commit_ts}}, .xid = rec->txn};
+    Status st = commit && (rec->flags & COMMIT_HAS_EVENTS) != 0 ? commit_queue_replay(cx, ts, &queued) : ST_OK;
+    if (st != ST_OK || !u64map_remove(&ts->replay, rec->txn.v, &p)) {
+        return st;
     }
     Txn *t = (Txn *)(uintptr_t)p;
-    Status st = ST_OK;
     for (size_t i = 0; commit && st == ST_OK && i < t->pending.n; i++) {
         PendingFree f = t->pending.v[i];
         f.ts = commit_ts;
@@ -875,7 +876,7 @@ Status recover_checkpoint(void *arg, Ctx *cx, Lsn begin, Lsn *out_needed)
     PendingVec pending = {.budget = ts->budget};
     SweepVec pages = {.budget = ts->budget};
     (void)begin;
-    *out_needed = LSN_MAX;
+    *out_needed = commit_queue_needs(ts);
     uint8_t *body = mem_alloc(ts->budget, PIECE_MAX);
     if (body == NULL) {
         return ctx_nomem(cx, PIECE_MAX);

@@ -208,6 +208,7 @@ void txn_close(Ctx *cx, TxnSystem *ts, bool checkpoint)
         store_close(cx, ts->store, checkpoint && !ts->abandoned && !l.failed);
     }
     free_replayed(ts);
+    commit_queue_done(ts);
     prepared_table_done(ts);
     while (ts->all_lanes != NULL) {
         UndoLane *next = ts->all_lanes->next_all;

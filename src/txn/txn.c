@@ -10,7 +10,7 @@
 #include "txn/prepared/prepared_int.h"
 #include "txn/serial/read_set.h"
 
-enum { COMMIT_BODY_BYTES = 8, PENDING_PER_RECORD = 64, PENDING_BYTES = 24, NO_SLOT = UINT32_MAX };
+enum { PENDING_PER_RECORD = 64, PENDING_BYTES = 24, NO_SLOT = UINT32_MAX };
 
 /* ---- begin ---- */
 
@@ -454,6 +454,20 @@ static Status admit_commit(Ctx *cx, Txn *t)
     return st;
 }
 
+/* A transaction with events also needs a place in the commit queue. */
+static Status admit_queued(Ctx *cx, Txn *t)
+{
+    Status st = commit_queue_promise(cx, t->ts);
+    if (st != ST_OK) {
+        return st;
+    }
+    st = admit_commit(cx, t);
+    if (st != ST_OK) {
+        commit_queue_unpromise(t->ts);
+    }
+    return st;
+}
+
 Status txn_commit_begin(Ctx *cx, Txn *t)
 {
     ASSERT(t->state == TXN_ACTIVE);
@@ -468,7 +482,7 @@ Status txn_commit_begin(Ctx *cx, Txn *t)
         st = pending_promise(cx, t->ts, t->pending.n);
     }
     if (st == ST_OK) {
-        st = admit_commit(cx, t);
+        st = t->has_events ? admit_queued(cx, t) : admit_commit(cx, t);
         if (st != ST_OK) {
             pending_unpromise(t->ts, t->pending.n);
         }
@@ -501,6 +515,9 @@ static uint64_t commit_point(Txn *t, WalSpace *out_space)
     SYNC_POINT("txn.before_publication");
     if (t->note != NULL) {
         ts->commit_hook(t->note, mine, out_space->end);
+    }
+    if (t->has_events) {
+        commit_queue_push_locked(ts, &(QueuedCommit){{out_space->end, {mine}}, t->id, t->events});
     }
     outcome_note_commit(t, mine);
     atomic_store_explicit(&ts->published, mine, memory_order_seq_cst);
@@ -544,7 +561,7 @@ Lsn txn_commit_finish(Ctx *cx, Txn *t)
         t->ended = true;
         mutex_unlock(&t->undo_mutex);
         store_u64(body, commit_ts);
-        wal_fill(&t->commit_op, &space, WAL_TXN_COMMIT, 0, t->id, body, sizeof body);
+        wal_fill(&t->commit_op, &space, WAL_TXN_COMMIT, t->has_events ? COMMIT_HAS_EVENTS : 0, t->id, body, sizeof body);
         op_end(&t->commit_op);
         if (frees) {
             pend_frees(t, commit_ts, space.end);
@@ -597,6 +614,9 @@ Status txn_abort(Ctx *cx, Txn *t)
         }
         op_end(&t->commit_op);
         pending_unpromise(ts, t->pending.n);
+        if (t->has_events) {
+            commit_queue_unpromise(ts);
+        }
     }
     t->state = TXN_ENDED;
     if (t->id.v != 0) {
@@ -747,5 +767,6 @@ UndoPtr undo_push(Txn *t, const UndoNew *n)
     count_own(&t->lane->running_bytes, r->len);
     count_own(&t->lane->running_rows, n->n + 1u);
     t->last = ptr;
+    t->last_lsn = lsn_max(t->last_lsn, n->lsn);
     return ptr;
 }

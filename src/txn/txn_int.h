@@ -11,13 +11,14 @@
 #include "os/temp.h"
 #include "os/thread.h"
 #include "os/vmem.h"
+#include "txn/commit_queue.h"
 #include "txn/outcome.h"
 #include "txn/txn.h"
 
 /* ---- log records of this module (types 48..63) ---- */
 
 enum {
-    WAL_TXN_COMMIT = 48,  /* body: CommitBody */
+    WAL_TXN_COMMIT = 48,  /* body: the commit timestamp; flag COMMIT_HAS_EVENTS */
     WAL_TXN_ABORT = 49,   /* rollback complete */
     WAL_TXN_UNDO = 50,    /* checkpoint: undo records of a running transaction, in order; flags UNDO_PIECE_* */
     WAL_TXN_STATE = 51,   /* checkpoint: counters, pending frees, pages with delete marks */
@@ -29,6 +30,7 @@ enum {
     WAL_TXN_CARRIED = 57, /* move, checkpoint: addresses to which row locks have followed their rows */
     WAL_TXN_SKIPPED = 63, /* compensation for an undo record that damage made impossible (damaged.c) */
 };
+enum { COMMIT_BODY_BYTES = 8, COMMIT_HAS_EVENTS = 1 };
 enum { UNDO_PIECE_FIRST = 1, UNDO_PIECE_LAST = 2 };
 /* Flags of heap, overflow and index records; those of heap records include UNDO_LOGGED_FLAGS. */
 enum { REC_CLR = 1, REC_PURGE = 2 };
@@ -417,6 +419,9 @@ struct Txn {
     HeapInsert *insert;
     ObjId for_all; /* the table of txn_insert_for_all, 0 = none */
     void *note;    /* for commit_hook */
+    Lsn last_lsn;  /* the end of its newest record that has undo */
+    bool has_events; /* txn_mark_events */
+    CommitNote events;
     /* From here on not zeroed at the begin. These stay from one transaction of a session to the next (txn_begin_next): */
     Txn **home;    /* where it goes when it has ended; NULL = it is freed */
     uint32_t slot; /* of the snapshot array */
@@ -499,6 +504,7 @@ struct TxnSystem {
     _Atomic(UndoPtr) newest_serial; /* header of the newest commit that was validated */
     ReadSet *prepared_reads;
     TxnCommitHook *commit_hook;
+    CommitQueue commit_queue;
     SpinLock marks_lock; /* RANK_VERSION_TABLE: the two lists below */
     PageVersions *marks;
     struct PageCarried *carried; /* a ring of the pages with carried locks */

@@ -6,6 +6,7 @@
  * mark stays until DETACH ... FINALIZE.
  */
 #include "ddl/partition/hierarchy.h"
+#include "ddl/history.h"
 #include "ddl/trigger/table_part.h"
 #include "lock/lock_holders.h"
 #include "parse/parse.h"
@@ -81,6 +82,7 @@ STATUS ddl_attach_partition(Ddl *d, const CatRelation *parent, const AstPartitio
     TRY(ddl_adopt_definitions(d, parent, child));
     TRY(ddl_check_partition_rows(d, parent, &bound, &tables));
     TRY(ddl_check_default_rows(d, parent, &bound));
+    TRY(ddl_note_reparenting(d, parent, child));
     return ddl_link_partition(d, parent, child->oid, &bound);
 }
 
@@ -164,6 +166,7 @@ static Status detach_concurrently(Ddl *d, const CatRelation *parent, const CatRe
 {
     TRY(check_may_begin_detach(d, parent));
     TRY(ddl_check_unreferenced(d, child));
+    TRY(ddl_note_reparenting(d, parent, child));
     TRY(catalog_begin_detach(d->cx, d->v, child->oid, parent->oid));
     TRY(ddl_commit(d));
     return finish_detach(d, parent->oid, child->oid);

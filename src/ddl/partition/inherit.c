@@ -3,6 +3,7 @@
  */
 #include "catalog/trigger.h"
 #include "ddl/partition/hierarchy.h"
+#include "ddl/history.h"
 
 static Status adopt_column(Ddl *d, const CatColumn *c, const CatRelation *child, bool is_partition)
 {
@@ -81,6 +82,7 @@ STATUS ddl_release_child(Ddl *d, const CatRelation *parent, const CatRelation *c
             TRY(ddl_set_check_origin(d, child->oid, k->oid, k->inherited - 1, k->is_local || k->inherited == 1));
         }
     }
+    TRY(ddl_note_reparenting(d, parent, child));
     return catalog_remove_parent(d->cx, d->v, child->oid, parent->oid);
 }
 
@@ -121,6 +123,7 @@ STATUS ddl_add_inherit(Ddl *d, const CatRelation *child, const AstRangeVar *name
                         parent->name);
     }
     TRY(ddl_adopt_definitions(d, parent, child));
+    TRY(ddl_note_reparenting(d, parent, child));
     return catalog_add_parent(d->cx, d->v, child->oid, parent->oid);
 }
 

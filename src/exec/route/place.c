@@ -145,6 +145,7 @@ Status target_move(Batch *b, Tid tid, TxnRowResult *out_result, Tid *out_tid)
         return ST_OK;
     }
     b->skipped = true; /* the adopter counts and returns the row */
+    TRY(write_capture(w, b->old, NULL));
     TRY(tell_moved(b));
     TRY(routing_find(r, named_rows(b), row, &member));
     return hand_over(r, member, row);

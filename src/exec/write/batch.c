@@ -126,7 +126,7 @@ STATUS batch_open(Op *op, const PhysicalModify *plan, Writer *w, LogicalModifyKi
                    .kind = kind,
                    .n_values = values->n,
                    .set = set,
-                   .reads_old = reads_old || shows_old,
+                   .reads_old = reads_old || shows_old || (w->captures && kind != LOGICAL_INSERT),
                    .shows_old = shows_old,
                    .fires_before = fires_before};
     arena_init(&out->arena, &op->exec->budget, BATCH_ARENA_BYTES);
@@ -506,10 +506,15 @@ static STATUS update(Batch *b, uint32_t i, Tid tid, TxnRowResult *out_result, Ti
     return move(b, tid, b->new_row, strength, out_result, out_tid);
 }
 
-/* The old row was read: modify_open saw to it. */
+/* Whoever is told needs the old row, so batch_open has seen to it that it was read. */
 static STATUS tell(Batch *b, uint32_t i)
 {
     Writer *w = b->writer;
+    const bool tells = (b->kind == LOGICAL_DELETE ? w->tells_old : b->set->linked) ||
+                       (w->after_events & trigger_event_of(b->kind)) != 0;
+    if (!tells && !w->captures) {
+        return write_capture(w, NULL, NULL);
+    }
     HeapValue *old = write_row(w, b->old, i), *now = NULL;
     if (b->kind != LOGICAL_DELETE) {
         now = b->new_row;
@@ -519,7 +524,8 @@ static STATUS tell(Batch *b, uint32_t i)
         }
     }
     w->updated = b->set->updated;
-    return write_tell(w, old, now);
+    TRY(write_capture(w, old, now));
+    return tells ? write_tell(w, old, now) : ST_OK;
 }
 
 /* Skipping the row would lose this statement's change, and changing it would lose the other's. */
@@ -570,8 +576,7 @@ STATUS batch_change(Batch *b, uint32_t i, Tid tid, TxnRowResult *out_result, Tid
                     : update(b, i, tid, out_result, out_tid);
     if (st == ST_OK && *out_result != TXN_ROW_OK) {
         st = refuse_if_changed_since(b, *out_result);
-    } else if (st == ST_OK && ((b->kind == LOGICAL_DELETE ? w->tells_old : b->set->linked) ||
-                               (w->after_events & trigger_event_of(b->kind)) != 0)) {
+    } else if (st == ST_OK) {
         st = tell(b, i);
     }
     arena_rewind(&w->scratch, mark);

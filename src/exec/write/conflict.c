@@ -139,7 +139,8 @@ static STATUS insert(Modify *m, Tid *out_tid, bool *out_met)
     }
     if (st == ST_OK && !*out_met) {
         *out_tid = tid;
-        return write_tell(w, NULL, m->new_row);
+        st = write_capture(w, NULL, m->new_row);
+        return st == ST_OK ? write_tell(w, NULL, m->new_row) : st;
     }
     return st == ST_OK ? txn_rollback_to(&w->cx, w->env->txn, &before) : st;
 }

@@ -4,6 +4,7 @@
 #include "exec/write/writer.h"
 
 #include "base/try.h"
+#include "txn/commit_queue.h"
 
 enum { SCRATCH_BYTES = 4096 }; /* enough for one row that is inserted; it grows */
 enum { SEARCH_BYTES = 128 * 1024 };
@@ -70,6 +71,10 @@ STATUS write_open(Writer *w, const ExecEnv *env, Budget *budget, Arena *arena, c
         }
     }
     w->cx.arena = &w->scratch;
+    if (env->capture != NULL && rel->table != NULL && rel->persistence != 't') {
+        w->wrote_uncaptured = env->capture->wrote_uncaptured;
+        TRY(env->capture->wants(env->capture->arg, rel, &w->captures));
+    }
     return catalog_keys_open(&w->cx, rel, &w->keys);
 }
 
@@ -188,6 +193,32 @@ STATUS write_fill(Writer *w, bool keyed_only, Arena *arena, HeapValue *io_row)
         }
     }
     return st;
+}
+
+/* ---- events ---- */
+
+static STATUS capture_at(Writer *w, const HeapValue *old_row, const HeapValue *new_row, Lsn lsn)
+{
+    return w->env->capture->row(w->env->capture->arg, w->rel, old_row, new_row, lsn);
+}
+
+STATUS write_capture(Writer *w, const HeapValue *old_row, const HeapValue *new_row)
+{
+    if (w->captures) {
+        return capture_at(w, old_row, new_row, txn_last_change(w->env->txn));
+    }
+    if (w->wrote_uncaptured != NULL) {
+        *w->wrote_uncaptured = true;
+    }
+    return ST_OK;
+}
+
+static STATUS capture_inserted(Writer *w, const HeapValue *const *rows, const Lsn *lsns, uint32_t n)
+{
+    for (uint32_t i = 0; i < n && w->captures; i++) {
+        TRY(capture_at(w, NULL, rows[i], lsns[i]));
+    }
+    return w->captures || n == 0 ? ST_OK : write_capture(w, NULL, NULL);
 }
 
 /* ---- foreign keys and AFTER triggers ---- */
@@ -319,13 +350,14 @@ STATUS write_insert(Writer *w, HeapValue *rows, uint32_t n, Tid *out_tids, uint3
     *out_done = 0;
     const HeapValue **list = arena_alloc(&w->scratch, n * sizeof *list);
     Tid *tids = out_tids != NULL ? out_tids : arena_alloc(&w->scratch, n * sizeof *tids);
-    if (list == NULL || tids == NULL) {
+    Lsn *lsns = w->captures ? arena_alloc(&w->scratch, n * sizeof *lsns) : NULL;
+    if (list == NULL || tids == NULL || (w->captures && lsns == NULL)) {
         return ctx_nomem(w->env->cx, n * sizeof *tids);
     }
     for (uint32_t i = 0; i < n; i++) {
         list[i] = write_row(w, rows, i);
     }
-    Status st = txn_insert_many(&w->cx, w->env->txn, r->table, &r->shape, list, n, tids);
+    Status st = txn_insert_many_at(&w->cx, w->env->txn, r->table, &r->shape, list, n, tids, lsns);
     bool others = false;
     if (st == ST_OK && n > 1) {
         st = write_runs(w, list, tids, n, &others);
@@ -334,6 +366,7 @@ STATUS write_insert(Writer *w, HeapValue *rows, uint32_t n, Tid *out_tids, uint3
         *out_done = i;
         st = add_entries(w, list[i], tids[i], others);
     }
+    st = st == ST_OK ? capture_inserted(w, list, lsns, n) : st;
     const bool tells = w->tells_new || (w->after_events & TRIGGER_INSERT) != 0;
     for (uint32_t i = 0; i < n && st == ST_OK && tells; i++) {
         *out_done = i;

@@ -11,6 +11,7 @@
 
 #include "catalog/method/method.h"
 #include "exec/exec_int.h"
+#include "exec/write/capture_hooks.h"
 #include "exec/write/row_hooks.h"
 #include "exec/write/write.h"
 
@@ -33,6 +34,8 @@ typedef struct Writer {
     const bool *linked;  /* ... in a foreign key of this table, or referenced by one? */
     bool tells_new,
         tells_old; /* what becomes of rows concerns foreign keys: when they are written, and when they change or go */
+    bool captures;          /* every changed row goes to env->capture */
+    bool *wrote_uncaptured; /* otherwise it sets this; NULL: nobody cares */
     CatKeys keys;
     StrBuf key;
     CatEntries entries;
@@ -63,6 +66,8 @@ STATUS write_fetch(Writer *w, Tid tid, TxnSeen *io_seen, Arena *arena, HeapValue
 /* Brings the bytes of overflow values, of all columns or of those that keys are made from. */
 STATUS write_fill(Writer *w, bool keyed_only, Arena *arena, HeapValue *io_row);
 
+/* To be called for each row right after its change, before write_tell. The rows are needed only if w->captures. */
+STATUS write_capture(Writer *w, const HeapValue *old_row, const HeapValue *new_row);
 /* Tells env->references, if foreign keys are concerned, and then the AFTER row triggers. */
 STATUS write_tell(Writer *w, HeapValue *old_row, HeapValue *new_row);
 /* Inserts rows, then their index entries. out_tids[n] may be NULL. *out_done, set on failure too: the rows before the one that failed. */

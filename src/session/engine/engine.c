@@ -16,6 +16,7 @@
 #include "catalog/upgrade/upgrade.h"
 #include "session/engine/locks.h"
 #include "session/engine/mend.h"
+#include "session/feed/engine_feed.h"
 #include "settings/conf_file.h"
 #include "settings/value.h"
 #include "storage/damage.h"
@@ -124,6 +125,7 @@ void engine_reload(Engine *e)
         follow_max_connections(e);
         apply_settings(e);
         engine_audit_reload(e);
+        engine_feed_reload(e);
         log_line(e->log, LOG_INFO, "settings were read again");
     } else {
         log_error(e->log, LOG_ERROR, &err, "reading rustdb.conf again; nothing was changed");
@@ -462,6 +464,7 @@ static Status open_parts(Ctx *cx, Engine *e, const EngineOptions *o)
         st = sysinfo_register(&e->registry, cx->err);
     }
     if (st == ST_OK) {
+        feed_functions_register(&e->registry);
         st = routines_register(&e->registry, cx->err);
     }
     if (st == ST_OK) {
@@ -501,6 +504,9 @@ static Status open_parts(Ctx *cx, Engine *e, const EngineOptions *o)
     }
     if (st == ST_OK) {
         st = txn_sweep(cx, e->txns);
+    }
+    if (st == ST_OK) {
+        st = engine_feed_open(cx, e);
     }
     if (st == ST_OK && !complete) {
         st = finish_initialising(cx, e, o);
@@ -601,7 +607,9 @@ void engine_close(Engine *e, bool checkpoint)
     governor_free(e->governor);
     audit_log_free(e->audit);
     stats_done(e, checkpoint);
+    feed_stop(e->feed, checkpoint);
     txn_close(&cx, e->txns, checkpoint);
+    feed_free(e->feed);
     catalog_free(e->catalog);
     arena_done(&arena);
     tz_cache_free(e->zones);

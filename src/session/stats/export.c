@@ -6,6 +6,7 @@
 #include "os/process.h"
 #include "os/usage.h"
 #include "session/core.h"
+#include "session/feed/engine_feed.h"
 #include "txn/prepared/prepared.h"
 
 static double seconds(int64_t us)
@@ -207,6 +208,7 @@ Status engine_write_metrics(Ctx *cx, Engine *e, StrBuf *out)
     write_log(engine_store(e), out);
     write_memory(e, out);
     write_disk(e, out);
+    engine_feed_metrics(e, out);
     write_process(e, out);
     return out->failed ? ctx_nomem(cx, out->len) : ST_OK;
 }

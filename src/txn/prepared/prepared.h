@@ -25,6 +25,7 @@ typedef enum PreparedTag {
     PREPARED_CATALOG = 16, /* catalog: the cache keys that its commit invalidates */
     PREPARED_SESSION = 17, /* session: whether it changed definitions and types */
     PREPARED_COUNTS = 18,  /* session: how many rows it changed in which table */
+    PREPARED_EVENTS = 19,  /* session: its CommitNote, if it wrote events */
 } PreparedTag;
 
 /* What is appended to `state` between the two calls is the section's content. Lack of memory shows in txn_prepare. */

@@ -1,0 +1,78 @@
+/*
+ * feed/capture.h: the writing side of the event store: what one session's transactions record.
+ *
+ * Key idea: changes gather in a buffer, which becomes a row of rdb_event when it is full, before a savepoint and before
+ * the commit. So a batch never spans a savepoint, and a rollback to one only has to empty the buffer.
+ *
+ * After a failure the transaction must be rolled back, at least to a savepoint.
+ */
+#ifndef RDB_FEED_CAPTURE_H
+#define RDB_FEED_CAPTURE_H
+
+#include "feed/feed.h"
+#include "txn/commit_queue.h"
+
+typedef struct FeedCapture FeedCapture;
+
+/* 0 while no table has been captured since the store was opened. It changes when other tables may be captured. */
+uint64_t feed_capture_serial(Feed *f);
+
+/* All that it points to outlives the capture. */
+typedef struct CaptureEnv {
+    Feed *feed;
+    Ctx *cx;
+    CatView *view;
+    const _Atomic uint64_t *definitions; /* changes when any session has committed DDL */
+    bool *wrote_uncaptured;              /* the transaction has changed rows without events */
+    Oid (*role)(void *arg);              /* FeedCommit.role */
+    void *arg;
+} CaptureEnv;
+
+STATUS feed_capture_new(const CaptureEnv *env, FeedCapture **out_capture);
+void feed_capture_free(FeedCapture *c);
+
+/* ---- changes; the caller holds a lock for writing the table ---- */
+
+STATUS feed_capture_wants(FeedCapture *c, const CatRelation *rel, bool *out_wants);
+/* Physical rows (CatColumn.physical), NULL where there is none; they may have overflow references. */
+STATUS feed_capture_row(FeedCapture *c, const CatRelation *rel, const HeapValue *old_row, const HeapValue *new_row,
+                        Lsn lsn);
+/* Before the tables are emptied. `flags`: FEED_CASCADE, FEED_RESTART_IDENTITY. */
+STATUS feed_capture_truncate(FeedCapture *c, const CatRelation *const *tables, size_t n, unsigned flags);
+STATUS feed_capture_message(FeedCapture *c, bool transactional, Str prefix, Str content, Lsn *out_lsn);
+
+/* ---- DDL ---- */
+
+/* Beside the flags of FEED_SCHEMA. */
+enum {
+    CAPTURE_ALWAYS = 0x100, /* an event also if the description stays the same */
+    CAPTURE_SILENT = 0x200, /* statements that begin before the event is written record no rows of the table */
+};
+/* To be called before the table is altered. The event waits for feed_capture_settle, and is one for all such calls. */
+STATUS feed_capture_alter(FeedCapture *c, const CatRelation *rel, unsigned flags);
+/* Writes the events of the tables that were noted since there were `from` of them. */
+STATUS feed_capture_settle(FeedCapture *c, size_t from);
+size_t feed_capture_unsettled(const FeedCapture *c);
+/* Writes the event of a table that has just been created, or is about to be dropped. */
+STATUS feed_capture_schema(FeedCapture *c, const CatRelation *rel, unsigned flags);
+/* The transaction has run DDL, or rolled DDL back: what is known of tables is looked up again. */
+void feed_capture_forget(FeedCapture *c);
+
+/* ---- savepoints and the end ---- */
+
+/* Zeroed: the beginning of the transaction. */
+typedef struct FeedMark {
+    CommitNote note;
+    size_t n_unsettled;
+    bool said_uncaptured;
+} FeedMark;
+/* Before txn_savepoint. */
+STATUS feed_capture_mark(FeedCapture *c, FeedMark *out_mark);
+/* After txn_rollback_to. */
+void feed_capture_back_to(FeedCapture *c, const FeedMark *mark);
+/* Before the commit or PREPARE: writes what is left. out_note->n_batches is 0 if the transaction has no events. */
+STATUS feed_capture_finish(FeedCapture *c, CommitNote *out_note);
+/* After the transaction has ended, or has been prepared. */
+void feed_capture_end(FeedCapture *c);
+
+#endif

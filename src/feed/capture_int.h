@@ -1,0 +1,63 @@
+/*
+ * feed/capture_int.h: a session's capture from inside. Private.
+ */
+#ifndef RDB_FEED_CAPTURE_INT_H
+#define RDB_FEED_CAPTURE_INT_H
+
+#include "feed/capture.h"
+#include "feed/feed_int.h"
+
+typedef struct CapturedColumn {
+    uint16_t physical;
+    uint8_t bytes; /* 0: a string */
+    bool has_text;
+    bool may_omit; /* a long value that stays or goes is left out */
+    ValueType type;
+} CapturedColumn;
+
+/* What a session knows of a table. It lives at least until the transaction ends. */
+typedef struct CapturedTable {
+    struct CapturedTable *next_stale;
+    /* It was made under these. */
+    uint64_t version, serial, definitions, generation;
+    Description *description; /* NULL: the table is not captured */
+    bool has_history;
+    uint64_t bits; /* its own and its ancestors' */
+    unsigned n_columns;
+    CapturedColumn columns[];
+} CapturedTable;
+
+typedef struct Unsettled {
+    Oid table;
+    unsigned flags;
+    const Description *before; /* NULL: it was not captured */
+} Unsettled;
+
+struct FeedCapture {
+    CaptureEnv env;
+    Arena scratch;
+    uint64_t generation;
+    U64Map tables; /* OID -> CapturedTable */
+    CapturedTable *stale;
+    /* The transaction. */
+    StrBuf batch; /* empty, or a head and changes */
+    StrBuf text;
+    CommitNote note;
+    Oid role;
+    Lsn lsn; /* of its last change */
+    bool said_uncaptured;
+    VEC(Unsettled) unsettled;
+};
+
+/* ---- captured_table.c ---- */
+
+/* With `always` it has a description even if it is not captured. */
+STATUS captured_table(FeedCapture *c, const CatRelation *rel, bool always, const CapturedTable **out_table);
+void captured_tables_release(FeedCapture *c, bool all);
+
+/* ---- capture.c ---- */
+
+/* Appends a change without rows. */
+STATUS capture_event(FeedCapture *c, const CapturedTable *t, FeedOp op, unsigned flags);
+
+#endif

@@ -1,0 +1,115 @@
+/*
+ * feed/codec.h: the bytes of batches, descriptions and consumers. README.md has the formats. Private.
+ */
+#ifndef RDB_FEED_CODEC_H
+#define RDB_FEED_CODEC_H
+
+#include "feed/feed.h"
+
+enum { VARINT_BYTES_MAX = 10 };
+
+/* The head of a batch. */
+enum { BATCH_DATABASE = 0, BATCH_ROLE = 4, BATCH_LSN = 8, BATCH_FLAGS = 16, BATCH_HEAD_BYTES = 17 };
+enum { BATCH_WROTE_UNCAPTURED = 1 };
+
+/* The byte before each value of a row. */
+enum { VALUE_NULL, VALUE_PRESENT, VALUE_OMITTED, VALUE_AS_OLD };
+
+static inline char *varint_store(char *at, uint64_t n)
+{
+    for (; n >= 0x80; n >>= 7) {
+        *at++ = (char)(uint8_t)(n | 0x80);
+    }
+    *at++ = (char)(uint8_t)n;
+    return at;
+}
+
+static inline void put_number(StrBuf *out, uint64_t n)
+{
+    char bytes[VARINT_BYTES_MAX];
+    strbuf_append(out, bytes, (size_t)(varint_store(bytes, n) - bytes));
+}
+
+static inline void put_bytes(StrBuf *out, Str s)
+{
+    put_number(out, s.len);
+    if (s.len > 0) {
+        strbuf_append(out, s.p, s.len);
+    }
+}
+
+/* With its terminating zero, so that a reader can point at it. NULL has no bytes. */
+static inline void put_name(StrBuf *out, const char *name)
+{
+    put_bytes(out, (Str){name, name != NULL ? strlen(name) + 1 : 0});
+}
+
+/* Bytes that are being decoded. After a read beyond the end `failed` stays set, and all reads give zeros. */
+typedef struct Input {
+    const char *at, *end;
+    bool failed;
+} Input;
+
+static inline Input input_of(Str s)
+{
+    return (Input){s.p, s.p + s.len, false};
+}
+
+static inline Str take_exactly(Input *in, uint64_t len)
+{
+    if (UNLIKELY(len > (size_t)(in->end - in->at))) {
+        in->at = in->end;
+        in->failed = true;
+        return (Str){"", 0};
+    }
+    in->at += len;
+    return (Str){in->at - len, len};
+}
+
+static inline uint8_t take_byte(Input *in)
+{
+    return (uint8_t)take_exactly(in, 1).p[0];
+}
+
+static inline uint64_t take_number(Input *in)
+{
+    uint64_t n = 0;
+    for (unsigned shift = 0; shift < 64; shift += 7) {
+        const uint8_t byte = take_byte(in);
+        n |= (uint64_t)(byte & 0x7f) << shift;
+        if (byte < 0x80) {
+            return n;
+        }
+    }
+    in->failed = true;
+    return 0;
+}
+
+/* A number of items, each of which takes at least one of the bytes that are left. */
+static inline uint32_t take_count(Input *in)
+{
+    const uint64_t n = take_number(in);
+    in->failed |= n > (size_t)(in->end - in->at);
+    return in->failed ? 0 : (uint32_t)n;
+}
+
+static inline Str take_bytes(Input *in)
+{
+    return take_exactly(in, take_number(in));
+}
+
+static inline const char *take_optional_name(Input *in)
+{
+    const Str s = take_bytes(in);
+    in->failed |= s.len > 0 && s.p[s.len - 1] != '\0';
+    return s.len > 0 && !in->failed ? s.p : NULL;
+}
+
+static inline const char *take_name(Input *in)
+{
+    const char *name = take_optional_name(in);
+    in->failed |= name == NULL;
+    return name != NULL ? name : "";
+}
+
+#endif

@@ -1,0 +1,198 @@
+/*
+ * feed/feed_int.h: what the files of the event store share. Invariants F1.. are in README.md. Private.
+ */
+#ifndef RDB_FEED_INT_H
+#define RDB_FEED_INT_H
+
+#include "base/try.h"
+#include "catalog/keyed_rows.h"
+#include "feed/codec.h"
+#include "feed/consumer.h"
+#include "feed/store.h"
+#include "txn/commit_queue.h"
+
+/* Above every commit. */
+#define COMMIT_POINT_MAX ((CommitPoint){{UINT64_MAX}, {UINT64_MAX}})
+
+/* Commit timestamps count from 1970 and have a counter in their low bits. */
+#define TS_EPOCH_US INT64_C(946684800000000)
+enum { TS_COUNTER_BITS = 12 };
+
+/* The rows of rdb_horizon that belong to no table, by their `relid`. */
+typedef enum HorizonKey { HORIZON_KEPT = 1, HORIZON_KEPT_TS, HORIZON_HELD, HORIZON_BYTES } HorizonKey;
+
+/* A stored description that writers use. */
+typedef struct Description {
+    uint64_t id, hash;
+    uint32_t references; /* guarded by Feed.mutex, as `is_idle` */
+    bool is_idle;        /* nobody has used it since the last housekeeping */
+    size_t len;
+    char bytes[];
+} Description;
+
+struct FeedConsumer {
+    Feed *feed;
+    FeedConsumerDef def; /* points into `arena` */
+    Arena arena;
+    uint64_t id;
+    _Atomic uint64_t position;
+    _Atomic bool lost;
+    Lsn saved; /* the position in its row; LSN_NONE: it has no row. Guarded by Feed.write_mutex */
+    /* Guarded by Feed.mutex. */
+    uint32_t references; /* being durable and listed is one */
+    bool listed;
+    FeedConsumer *same_hash;
+};
+
+struct Feed {
+    Budget *budget;
+    Log *log;
+    Catalog *catalog;
+    TxnSystem *txns;
+    bool background;
+    FeedDescriber *describe;
+    _Atomic uint64_t capture_serial; /* 0: nothing has been captured since the store was opened */
+    _Atomic uint64_t max_bytes, bytes;
+    _Atomic uint64_t commits, written_bytes, consumers_lost;
+
+    /* One round of keeper.c at a time; guards the next three. */
+    Mutex round_mutex;
+    unsigned rounds;
+    bool has_warned;
+    Lsn unswept_to; /* commits up to here may have been captured for consumers alone */
+
+    /* RANK_SESSION: the transactions that write rdb_consumer and rdb_horizon. */
+    Mutex write_mutex;
+
+    /* RANK_ENGINE: all below. */
+    Mutex mutex;
+    CommitPoint kept;            /* commits up to here are gone, or going */
+    Lsn held;                    /* consumers' events are whole after it */
+    uint64_t next_id;            /* of descriptions and consumers */
+    U64Map descriptions;         /* id -> Description; owns them */
+    U64Map descriptions_by_hash; /* those whose row is committed */
+    U64Map consumers;            /* id -> FeedConsumer */
+    U64Map consumers_by_name;    /* hash -> list */
+    U64Map wanted;               /* database and table (0 = all) -> how many consumers */
+    FeedWatch *watches;
+    _Atomic uint32_t n_watches;
+    _Atomic bool is_armed; /* `waiter` is with the log */
+    WalWaiter waiter;
+    OsThread *thread;
+    _Atomic uint32_t stop;
+};
+
+static inline Store *feed_store(const Feed *f)
+{
+    return txn_store(f->txns);
+}
+
+static inline uint64_t table_key(Oid database, Oid table)
+{
+    return (uint64_t)database << 32 | table;
+}
+
+/* The table's bit in CommitNote.tables. The multiplier spreads OIDs that are close to each other. */
+static inline uint64_t table_bit(Oid table)
+{
+    return UINT64_C(1) << (table * UINT64_C(0x9e3779b97f4a7c15) >> 58);
+}
+
+/* The newest timestamp of this moment. */
+Ts ts_of_time(int64_t time_us);
+
+/* ---- store.c ---- */
+
+/* Runs `work` in a transaction of its own on the shared catalogs, and commits it asynchronously unless `work` fails. */
+typedef Status FeedWork(void *arg, Ctx *cx, CatView *v);
+STATUS feed_transact(Ctx *cx, Feed *f, FeedWork *work, void *arg);
+void feed_wanted_changed(Feed *f);
+uint64_t feed_new_id(Feed *f);
+CommitPoint feed_kept(Feed *f);
+STATUS feed_damaged(Ctx *cx, const char *what);
+/* 72000, for events after `after` that are gone. */
+STATUS feed_gone(Ctx *cx, Lsn after);
+
+/* ---- history.c ---- */
+
+STATUS horizon_get(Ctx *cx, CatView *v, Oid database, Oid table, uint64_t *out_value); /* 0 if it has no row */
+STATUS horizon_set(Ctx *cx, CatView *v, Oid database, Oid table, uint64_t value);
+/* The ancestors of a relation, nearest first, each once; in cx->arena. */
+STATUS table_ancestors(Ctx *cx, CatView *v, const CatRelation *rel, Oid **out_oids, uint32_t *out_n);
+
+/* ---- commits.c ---- */
+
+enum { COMMITS_PER_ROW = 256 };
+
+/* Consecutive commits. */
+typedef struct Commits {
+    QueuedCommit v[COMMITS_PER_ROW];
+    uint32_t n;
+    CommitPoint before; /* of a row: the commit before its first */
+} Commits;
+
+/* The next commits above `after`, stored or queued; none at the end. 72000 if some are gone. */
+STATUS commits_after(Ctx *cx, Feed *f, CatView *v, Lsn after, Commits *out);
+/* The first row of rdb_commit that reaches beyond `after`, whole. out_row->found is false if there is none. */
+STATUS commits_row(Ctx *cx, CatView *v, Lsn after, KeyedRow *out_row, Commits *out);
+/* The newest commit up to this timestamp. *out_known is false if that is no longer known. */
+STATUS commits_at(Ctx *cx, Feed *f, CatView *v, Ts ts, Lsn *out_position, bool *out_known);
+/* Moves the queue's durable commits into rdb_commit. The caller holds round_mutex. */
+STATUS commits_store(Ctx *cx, Feed *f);
+/* The commit that was stored last. */
+CommitPoint commits_stored(Feed *f);
+STATUS batch_get(Ctx *cx, CatView *v, TxnId xid, uint32_t number, KeyedRead how, KeyedRow *out_row);
+
+/* ---- describe.c ---- */
+
+/* A decoded description. */
+typedef struct Described {
+    FeedTable table;
+    bool is_permanent; /* a table that slots see */
+} Described;
+
+/* Do consumers of the whole database capture it? */
+static inline bool is_permanent_table(const CatRelation *rel)
+{
+    return rel->kind == 'r' && rel->persistence == 'p' && rel->oid >= OID_FIRST_NORMAL;
+}
+STATUS description_encode(Ctx *cx, Feed *f, CatView *v, const CatRelation *rel, StrBuf *out);
+/* The result is in `arena`, with a copy of the bytes. */
+STATUS description_decode(Ctx *cx, Arena *arena, uint64_t id, Str bytes, const Described **out);
+
+/* ---- descriptions.c ---- */
+
+/* A reference to the stored description with these bytes, which is written if need be. */
+STATUS description_hold(Ctx *cx, Feed *f, Str bytes, Description **out);
+void description_release(Feed *f, Description *d);
+STATUS descriptions_load(Ctx *cx, Feed *f, CatView *v);
+STATUS descriptions_tidy(Ctx *cx, Feed *f);
+void descriptions_done(Feed *f);
+
+/* ---- consumer.c ---- */
+
+bool consumers_want(Feed *f, Oid database, Oid table); /* table 0: the whole database */
+STATUS consumers_load(Ctx *cx, Feed *f, CatView *v);
+/* Saves the positions that have passed a stored commit; with `all`, every one that has moved. */
+STATUS consumers_save(Ctx *cx, Feed *f, bool all);
+/* The lowest position that a consumer would have after a restart; LSN_MAX if there is none. The caller holds write_mutex. */
+Lsn consumers_hold_locked(Feed *f);
+/* Those below Feed.held are lost. The caller holds write_mutex. */
+void consumers_lose_locked(Feed *f);
+/* Drops those whose database or relation is gone. */
+STATUS consumers_tidy(Ctx *cx, Feed *f);
+void consumers_done(Feed *f);
+
+/* ---- watch.c, retention.c, keeper.c ---- */
+
+void watches_poke(Feed *f);
+void watches_wake_all(Feed *f);
+
+/* Removes what nobody needs, and what is beyond the limit. *out_more: it has stopped early. The caller holds round_mutex. */
+STATUS retention_run(Ctx *cx, Feed *f, bool *out_more);
+
+void keeper_main(void *arg);
+/* feed_tidy or, at a clean stop, only the saving. A failure goes to the log. */
+void keeper_round_alone(Feed *f, bool is_last);
+
+#endif

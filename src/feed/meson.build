@@ -1,0 +1,17 @@
+feed_sources = files(
+  'capture.c',
+  'captured_table.c',
+  'commits.c',
+  'consumer.c',
+  'describe.c',
+  'descriptions.c',
+  'format.c',
+  'history.c',
+  'keeper.c',
+  'reader.c',
+  'retention.c',
+  'schema_event.c',
+  'store.c',
+  'watch.c',
+  'writers.c',
+)

@@ -1,0 +1,234 @@
+/*
+ * feed/store.c: the life of the event store, and its own short transactions.
+ */
+#include "base/guard.h"
+#include "feed/feed_int.h"
+
+enum { TRANSACTION_ARENA_BYTES = 64 * 1024 };
+enum { QUEUE_WITHOUT_THREAD = 256 };
+
+/* ---- small things ---- */
+
+Status feed_transact(Ctx *cx, Feed *f, FeedWork *work, void *arg)
+{
+    CatView view;
+    Txn *txn = NULL;
+    Arena arena, *outer = cx->arena;
+    Lsn gate;
+    TRY(catalog_view_init(cx, f->catalog, 0, OID_ADMIN, &view));
+    Status st = txn_begin(cx, f->txns, TXN_READ_COMMITTED, false, 0, &txn);
+    if (st != ST_OK) {
+        catalog_view_done(&view);
+        return st;
+    }
+    guard_hold(); /* no session would roll this transaction back */
+    arena_init(&arena, f->budget, TRANSACTION_ARENA_BYTES);
+    cx->arena = &arena;
+    txn_statement(txn);
+    txn_set_async_commit(txn, true);
+    catalog_view_begin(&view, txn);
+    st = work(arg, cx, &view);
+    st = st == ST_OK ? catalog_commit(cx, &view, &gate) : st;
+    if (st != ST_OK) {
+        /* Relaxed, both: only this thread reads it. */
+        const uint32_t masked = atomic_exchange_explicit(&cx->intr_masked, UINT32_MAX, memory_order_relaxed);
+        (void)catalog_abort(cx, &view); /* st says what failed first */
+        atomic_store_explicit(&cx->intr_masked, masked, memory_order_relaxed);
+    }
+    catalog_view_done(&view);
+    cx->arena = outer;
+    arena_done(&arena);
+    guard_release();
+    return st;
+}
+
+Status feed_damaged(Ctx *cx, const char *what)
+{
+    return err_set(cx->err, ST_CORRUPTED, "%s in the event store is corrupted", what);
+}
+
+Status feed_gone(Ctx *cx, Lsn after)
+{
+    const Status st = err_set(cx->err, ST_SNAPSHOT_TOO_OLD, "the changes after position %X/%X are no longer kept",
+                              (unsigned)(after.v >> 32), (unsigned)after.v);
+    err_hint(cx->err, "Read the tables again. A longer history, or a larger max_event_store_size, keeps more.");
+    return st;
+}
+
+uint64_t feed_new_id(Feed *f)
+{
+    mutex_lock(&f->mutex);
+    const uint64_t id = f->next_id++;
+    mutex_unlock(&f->mutex);
+    return id;
+}
+
+CommitPoint feed_kept(Feed *f)
+{
+    mutex_lock(&f->mutex);
+    const CommitPoint kept = f->kept;
+    mutex_unlock(&f->mutex);
+    return kept;
+}
+
+void feed_set_describer(Feed *f, FeedDescriber *describe)
+{
+    f->describe = describe;
+}
+
+void feed_set_max_bytes(Feed *f, uint64_t max_bytes)
+{
+    atomic_store(&f->max_bytes, max_bytes);
+}
+
+FeedStats feed_stats(Feed *f)
+{
+    FeedStats stats = {.bytes = atomic_load(&f->bytes),
+                       .max_bytes = atomic_load(&f->max_bytes),
+                       .queued = commit_queue_length(f->txns),
+                       .commits = atomic_load(&f->commits),
+                       .written_bytes = atomic_load(&f->written_bytes),
+                       .consumers_lost = atomic_load(&f->consumers_lost)};
+    mutex_lock(&f->mutex);
+    stats.kept_after = f->kept.position;
+    stats.consumers = f->consumers.count;
+    mutex_unlock(&f->mutex);
+    stats.last = feed_last_position(f);
+    return stats;
+}
+
+void feed_wanted_changed(Feed *f)
+{
+    atomic_fetch_add(&f->capture_serial, 1);
+}
+
+Status feed_activate(Ctx *cx, Feed *f)
+{
+    mutex_lock(&f->mutex);
+    const bool starts = f->background && f->thread == NULL;
+    const Status st = starts ? os_thread_start("events", keeper_main, f, cx->err, &f->thread) : ST_OK;
+    mutex_unlock(&f->mutex);
+    if (st == ST_OK) {
+        feed_wanted_changed(f);
+    }
+    return st;
+}
+
+void feed_committed(Feed *f)
+{
+    if (atomic_load(&f->n_watches) > 0 && !atomic_load(&f->is_armed)) {
+        watches_poke(f);
+    }
+    if (!f->background && commit_queue_length(f->txns) >= QUEUE_WITHOUT_THREAD) {
+        keeper_round_alone(f, false);
+    }
+}
+
+/* ---- opening and closing ---- */
+
+typedef struct Opening {
+    Feed *feed;
+    bool is_in_use;
+} Opening;
+
+/* The queue forgets what replay has brought although it was stored. */
+static Status find_last_stored(Ctx *cx, Feed *f, CatView *v)
+{
+    CommitPoint stored = f->kept;
+    Commits *commits = ARENA_NEW(cx->arena, Commits);
+    uint64_t low = stored.position.v, high = wal_end(feed_store(f)).v;
+    TRY(commits != NULL ? ST_OK : ctx_nomem(cx, sizeof *commits));
+    while (low < high) { /* a bisection of positions, because the index is only read forward */
+        const uint64_t middle = low + (high - low) / 2;
+        const ArenaMark mark = arena_mark(cx->arena);
+        KeyedRow row;
+        TRY(commits_row(cx, v, (Lsn){middle}, &row, commits));
+        arena_rewind(cx->arena, mark);
+        if (row.found) {
+            stored = commits->v[commits->n - 1].at;
+            low = stored.position.v;
+        } else {
+            high = middle;
+        }
+    }
+    commit_queue_trim(f->txns, stored);
+    return ST_OK;
+}
+
+static Status load(void *arg, Ctx *cx, CatView *v)
+{
+    Opening *o = arg;
+    Feed *f = o->feed;
+    CatRowSet windows;
+    uint64_t bytes = 0;
+    TRY(horizon_get(cx, v, 0, HORIZON_KEPT, &f->kept.position.v));
+    TRY(horizon_get(cx, v, 0, HORIZON_KEPT_TS, &f->kept.ts.v));
+    TRY(horizon_get(cx, v, 0, HORIZON_HELD, &f->held.v));
+    TRY(horizon_get(cx, v, 0, HORIZON_BYTES, &bytes));
+    atomic_store(&f->bytes, bytes);
+    f->kept.position = lsn_max(f->kept.position, (Lsn){1}); /* LSN_NONE is no position */
+    TRY(find_last_stored(cx, f, v));
+    TRY(descriptions_load(cx, f, v));
+    TRY(consumers_load(cx, f, v));
+    TRY(cat_find(cx, v, rdb_history_relation_index, NULL, 0, &windows));
+    /* A prepared transaction that sets a table's first `history` has left a description. */
+    o->is_in_use = windows.n > 0 || f->consumers.count > 0 || f->next_id > 1 || commit_queue_length(f->txns) > 0;
+    return ST_OK;
+}
+
+Status feed_open(Ctx *cx, const FeedConfig *config, Feed **out_feed)
+{
+    Feed *f = mem_alloc0(config->budget, sizeof *f);
+    if (f == NULL) {
+        return ctx_nomem(cx, sizeof *f);
+    }
+    f->budget = config->budget;
+    f->log = config->log;
+    f->catalog = config->catalog;
+    f->txns = catalog_txns(config->catalog);
+    f->background = config->background;
+    f->next_id = 1;
+    feed_set_max_bytes(f, config->max_bytes);
+    mutex_init(&f->round_mutex, RANK_SERVER);
+    mutex_init(&f->write_mutex, RANK_SESSION);
+    mutex_init(&f->mutex, RANK_ENGINE);
+    u64map_init(&f->descriptions, f->budget);
+    u64map_init(&f->descriptions_by_hash, f->budget);
+    u64map_init(&f->consumers, f->budget);
+    u64map_init(&f->consumers_by_name, f->budget);
+    u64map_init(&f->wanted, f->budget);
+    *out_feed = f;
+    Opening o = {.feed = f};
+    TRY(feed_transact(cx, f, load, &o));
+    f->unswept_to = feed_last_position(f);
+    return o.is_in_use ? feed_activate(cx, f) : ST_OK;
+}
+
+void feed_stop(Feed *f, bool clean)
+{
+    if (f == NULL) {
+        return;
+    }
+    atomic_store(&f->stop, 1);
+    if (f->thread != NULL) {
+        os_unpark(&f->stop, 1);
+        os_thread_join(f->thread);
+        f->thread = NULL;
+    }
+    if (clean && atomic_load(&f->capture_serial) != 0) {
+        keeper_round_alone(f, true);
+    }
+}
+
+void feed_free(Feed *f)
+{
+    if (f == NULL) {
+        return;
+    }
+    consumers_done(f);
+    descriptions_done(f);
+    mutex_done(&f->round_mutex);
+    mutex_done(&f->write_mutex);
+    mutex_done(&f->mutex);
+    mem_free(f->budget, f, sizeof *f);
+}
