@@ -17,6 +17,8 @@ enum { EXIT_WELL = 0, EXIT_FAILED = 1, EXIT_USAGE = 2 };
 int serve_main(int argc, char **argv);
 int shell_main(int argc, char **argv);
 int import_main(int argc, char **argv);
+int backup_main(int argc, char **argv);
+extern const Command backup_command;
 int check_main(int argc, char **argv);
 int repair_main(int argc, char **argv);
 int audit_main(int argc, char **argv);

@@ -12,6 +12,7 @@ enum { EXIT_STOPPED = 3, EXIT_INTERRUPTED = 130 };
 typedef struct ConnectOptions {
     const char *data, *host, *port, *user, *database, *where;
     const char *sslmode, *sslrootcert, *sslcert, *sslkey;
+    bool replicates; /* a physical replication connection */
 } ConnectOptions;
 
 /* Rows of a table of options, which store into the ConnectOptions `o`. CONNECT_ARGUMENT follows other arguments. */
@@ -19,11 +20,13 @@ typedef struct ConnectOptions {
 #define CONNECT_OPTIONS(o)                                                                                             \
     {"data", 0, "DIR", "opens a data directory in this process, a new one when\n"                                      \
      "there is none; no server may run on it", &(o).data, NULL, false},                                                \
+    {"database", 'd', "NAME", "database ($PGDATABASE, else the role's name)", &(o).database, NULL, false},             \
+    SERVER_OPTIONS(o)
+#define SERVER_OPTIONS(o)                                                                                              \
     {"host", 'h', "HOST", "connects to a server: name, address, or directory of a\n"                                   \
      "Unix socket ($PGHOST, else 127.0.0.1)", &(o).host, NULL, false},                                                 \
     {"port", 'p', "N", "its port ($PGPORT, else 5432)", &(o).port, NULL, false},                                       \
     {"user", 'U', "NAME", "role ($PGUSER, else postgres)", &(o).user, NULL, false},                                    \
-    {"database", 'd', "NAME", "database ($PGDATABASE, else the role's name)", &(o).database, NULL, false},             \
     {"sslmode", 0, "MODE", "disable, prefer, require, verify-ca (its certificate), or\n"                               \
      "verify-full (and its host name) ($PGSSLMODE, else prefer)", &(o).sslmode, NULL, false},                          \
     {"sslrootcert", 0, "FILE", "who has signed the server's certificate; system = whom\n"                              \

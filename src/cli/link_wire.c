@@ -330,6 +330,9 @@ static Status login(WireLink *l, ScramClient *scram, Error *err)
     for (unsigned i = 0; i < ARRAY_LEN(pairs) - (options[0] == '\0' ? 2 : 0); i++) {
         strbuf_append(&start, pairs[i], strlen(pairs[i]) + 1);
     }
+    if (l->target.replicates) {
+        strbuf_append(&start, "replication\0true", sizeof "replication\0true");
+    }
     strbuf_putc(&start, '\0');
     Status st = start.failed ? err_set(err, ST_OUT_OF_MEMORY, NULL) : send_message(l, 0, start.p, start.len, err);
     strbuf_done(&start);

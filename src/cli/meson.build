@@ -1,6 +1,8 @@
 cli_sources = files(
   'arguments.c',
   'audit.c',
+  'backup/backup.c',
+  'backup/receive.c',
   'check.c',
   'child.c',
   'cli.c',

@@ -185,7 +185,7 @@ Status connect_shell(Shell *s, Error *err)
         st = st == ST_OK ? use_local_encoding(s, new, err) : st;
     } else {
         const WireTarget target = {
-            s->host, s->port, s->user, s->database, ask_password, &s->info, shell_wanted_encoding(s)};
+            s->host, s->port, s->user, s->database, ask_password, &s->info, shell_wanted_encoding(s), s->replicates};
         st = link_open_wire(&target, &s->budget, err, &new);
     }
     if (st != ST_OK) {
@@ -393,6 +393,7 @@ static int run_connected(const Command *c, const ConnectOptions *o, bool is_shel
     uselocale(newlocale(LC_CTYPE_MASK, "C.UTF-8", (locale_t)0)); /* how wide characters are */
     shell_init(&s);
     s.data = o->data;
+    s.replicates = o->replicates;
     s.program = c->name;
     bool typed = is_shell && texts.n == 0 && script == NULL && isatty(STDIN_FILENO);
     int status = !take_target(&s, c, o) || (is_shell && !take_options(&s)) ? EXIT_USAGE : shell(&s, typed, job);

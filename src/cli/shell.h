@@ -68,6 +68,7 @@ typedef struct WireTarget {
     const char *(*password)(void); /* asked for when the server wants one; NULL = none */
     const ConnInfo *info;          /* everything else; outlives the link */
     const char *encoding;          /* client_encoding; NULL = UTF8 */
+    bool replicates;               /* a physical replication connection */
 } WireTarget;
 STATUS link_open_wire(const WireTarget *target, Budget *budget, Error *err, Link **out_link);
 

@@ -50,6 +50,7 @@ typedef struct Shell {
     const char *data;             /* the directory; NULL: a server */
     char *host, *user, *database; /* \c changes these, not `info` */
     uint16_t port;
+    bool replicates; /* ConnectOptions */
     ConnInfo info;
     Converter converter; /* see shell_converter */
     char *restrict_key;  /* of \restrict; NULL: commands are allowed */

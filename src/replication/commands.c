@@ -4,7 +4,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-#include "replication/run.h"
+#include "replication/backup.h"
 #include "session/foreign_command.h"
 
 static Status identify_system(Replication *r)
@@ -23,10 +23,15 @@ static const ReplCommandDef IDENTIFY_SYSTEM = {.tag = "IDENTIFY_SYSTEM", .begin 
 
 static const ReplCommandDef *const COMMANDS[REPL_KINDS] = {
     [REPL_IDENTIFY_SYSTEM] = &IDENTIFY_SYSTEM,
+    [REPL_BASE_BACKUP] = &REPL_BASE_BACKUP_DEF,
+    [REPL_CREATE_PHYSICAL_SLOT] = &REPL_CREATE_PHYSICAL_SLOT_DEF,
+    [REPL_START_PHYSICAL] = &REPL_START_PHYSICAL_DEF,
 };
 
 const ReplCommandDef *repl_command_def(const Replication *r, const ReplCommand *command)
 {
-    (void)r;
+    if (command->kind == REPL_DROP_SLOT && command->name[0] != '\0' && strcmp(command->name, r->physical_slot) == 0) {
+        return &REPL_DROP_PHYSICAL_SLOT_DEF;
+    }
     return COMMANDS[command->kind];
 }

@@ -45,3 +45,13 @@ const char *session_database_name(const Session *s)
 {
     return s->own->options.database;
 }
+
+const SessionOptions *session_options(const Session *s)
+{
+    return &s->own->options;
+}
+
+Vfs *session_directory(const Session *s)
+{
+    return s->engine->vfs;
+}

@@ -17,5 +17,7 @@ STATUS session_foreign_admit(Session *s);
 /* Calls SessionOptions.notified. Any thread, while the session is open. */
 void session_wake(Session *s);
 const char *session_database_name(const Session *s);
+const SessionOptions *session_options(const Session *s); /* without the settings */
+Vfs *session_directory(const Session *s);                /* the data directory */
 
 #endif

@@ -391,6 +391,7 @@ void sys_init(Session *s)
                           .n_savepoints = &s->own->block.savepoints.n,
                           .origin = &s->own->options.origin,
                           .bans = engine_bans(s->engine),
+                          .backups = s->engine->backups,
                           .arg = s,
                           .revoked = sys_revoked,
                           .warn = sys_warn,

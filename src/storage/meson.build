@@ -16,6 +16,8 @@ storage_sources = files(
   'check.c',
   'checkpoint.c',
   'control.c',
+  'copy/log.c',
+  'copy/pages.c',
   'damage.c',
   'dirty.c',
   'evict.c',

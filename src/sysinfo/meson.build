@@ -1,6 +1,7 @@
 sysinfo_sources = files(
   'advisory.c',
   'audit.c',
+  'backups.c',
   'call.c',
   'collation.c',
   'credentials.c',

@@ -198,10 +198,13 @@ static Status add_index_progress(void *arg, const SysActivity *a)
     return srf_add(rows->r.fx, rows->state, cells);
 }
 
-/* No other command reports its progress. */
+/* Only CREATE INDEX and backups report their progress. */
 static Status all_progress(FnCtx *fx, SrfState *state, const void *const *values)
 {
     Rows rows = {.state = state};
+    if (str_eq_ascii_nocase(strview_str(values[0]), STR_LIT("BASEBACKUP"))) {
+        return sys_backup_progress(fx, state);
+    }
     if (!str_eq_ascii_nocase(strview_str(values[0]), STR_LIT("CREATE INDEX"))) {
         return ST_OK;
     }

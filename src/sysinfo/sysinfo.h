@@ -122,6 +122,7 @@ typedef struct SysSession {
     const size_t *n_savepoints;
     const SessionOrigin *origin;
     struct Bans *bans;
+    struct BackupRecord *backups;
     void *arg;                  /* of the functions below */
     void (*revoked)(void *arg); /* session_note_revocation */
     /* Sends the client a WARNING. */

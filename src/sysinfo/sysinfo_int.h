@@ -43,6 +43,7 @@ STATUS sys_run_as_owner(SysFn *fn, FnCtx *fx, const Vector *const *args, const u
 /* Fills what does not depend on a row; 0A000 outside of a session. Also for set-returning functions, which have no results in r. */
 STATUS sys_begin(FnCtx *fx, SysRow *r);
 STATUS sys_hba_rules(FnCtx *fx, SrfState *state, const void *const *values); /* rows of pg_hba_file_rules (hba.c) */
+STATUS sys_backup_progress(FnCtx *fx, SrfState *state); /* for pg_stat_progress_basebackup (backups.c) */
 
 /* Begins the definition of name_row(SysRow *r), and makes the kernel `name` of it. */
 #define SYS_FN(name) SYS_KERNEL(name, sys_run)
@@ -75,6 +76,7 @@ extern const SysList sys_statements_list, sys_extensions_list, sys_page_statisti
 extern const SysList sys_partition_list;
 extern const SysList sys_collation_list, sys_large_object_list;
 extern const SysList sys_resources_list;
+extern const SysList sys_backups_list;
 extern const SysList sys_credentials_list;
 extern const SysList sys_roles_list;
 extern const SysList sys_index_property_list, sys_index_upkeep_list;

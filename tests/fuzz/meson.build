@@ -1,6 +1,7 @@
 fuzzers = files(
   'arrow_fuzz_reader.c',
   'audit_fuzz_file.c',
+  'backup_fuzz_archive.c',
   'btree_fuzz_redo.c',
   'grpc_fuzz_request.c',
   'heap_fuzz_page.c',

@@ -2,6 +2,7 @@
 wire_scripts = [
   'test_access',
   'test_audit',
+  'test_backup',
   'test_bounds',
   'test_copy_files',
   'test_damage',

@@ -89,7 +89,7 @@ def completion(commands: list[Command]) -> str:
                 patterns = " | ".join(shlex.quote(f"{command.name} {flag}") for flag in option.flags)
                 values.append(f"    {patterns}) value={shlex.quote(option.value)} ;;")
         names = " ".join(option.flags[-1] for option in command.options if option.flags)
-        arguments = [option.value for option in command.options if not option.flags]
+        arguments = [option.value.strip("[]") for option in command.options if not option.flags]
         argument = next((value for value in arguments if not value.islower()), "")
         values += [f"    '{command.name} {command.name}') action={value} ;;" for value in arguments if value.islower()]
         flags.append(f"    {command.name}) words={shlex.quote(names)} value={shlex.quote(argument)} ;;")

@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "backup/record.h"
 #include "base/text_file.h"
 #include "session/core.h"
 
@@ -519,6 +520,9 @@ static Status open_parts(Ctx *cx, Engine *e, const EngineOptions *o)
         st = stats_open(e, cx->err);
     }
     if (st == ST_OK) {
+        st = backup_record_open(cx, e->vfs, e->log, &e->backups);
+    }
+    if (st == ST_OK) {
         st = governor_start(e->governor, o->serves, cx->err);
     }
     if (st == ST_OK && e->has_threads) {
@@ -608,6 +612,7 @@ void engine_close(Engine *e, bool checkpoint)
     audit_log_free(e->audit);
     stats_done(e, checkpoint);
     feed_stop(e->feed, checkpoint);
+    backup_record_free(e->backups);
     txn_close(&cx, e->txns, checkpoint);
     feed_free(e->feed);
     catalog_free(e->catalog);

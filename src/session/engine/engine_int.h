@@ -111,6 +111,7 @@ struct Engine {
     NotifyHub notify;
     EngineStats stats;
     LastLogins last_logins;
+    struct BackupRecord *backups;
     StatementFirewall firewall;
 
     /* auto_analyze.c */

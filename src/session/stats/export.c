@@ -2,6 +2,7 @@
  * session/stats/export.c: the metrics of an engine as text. Most are counters that other modules keep anyway, read
  * here when somebody asks. docs/MONITORING.md lists them.
  */
+#include "backup/record.h"
 #include "base/metrics_text.h"
 #include "os/process.h"
 #include "os/usage.h"
@@ -206,6 +207,7 @@ Status engine_write_metrics(Ctx *cx, Engine *e, StrBuf *out)
     write_sessions(e, out);
     TRY(write_transactions(cx, e, out));
     write_log(engine_store(e), out);
+    backup_record_write_metrics(e->backups, out);
     write_memory(e, out);
     write_disk(e, out);
     engine_feed_metrics(e, out);

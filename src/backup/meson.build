@@ -1,0 +1,9 @@
+backup_sources = files(
+  'checksum.c',
+  'manifest.c',
+  'record.c',
+  'tar.c',
+  'unpack.c',
+  'verify.c',
+)
+backup_deps = [dependency('libcrypto'), cc.find_library('yajl')]

@@ -1,0 +1,34 @@
+/*
+ * replication/backup.h: BASE_BACKUP, and the physical commands that pg_basebackup sends beside it.
+ */
+#ifndef RDB_REPLICATION_BACKUP_H
+#define RDB_REPLICATION_BACKUP_H
+
+#include "backup/checksum.h"
+#include "replication/run.h"
+
+extern const ReplCommandDef REPL_BASE_BACKUP_DEF;
+extern const ReplCommandDef REPL_CREATE_PHYSICAL_SLOT_DEF, REPL_DROP_PHYSICAL_SLOT_DEF, REPL_START_PHYSICAL_DEF;
+
+/* ---- backup_options.c ---- */
+
+typedef struct BackupOptions {
+    const char *label;
+    bool uses_last_checkpoint, reports_progress, verifies, is_discarded;
+    bool has_manifest, encodes_paths;
+    ChecksumKind checksum;
+    uint32_t max_bytes_per_s; /* 0 = no limit */
+} BackupOptions;
+
+STATUS backup_options_read(const ReplCommand *command, Error *err, BackupOptions *out_options);
+
+/* ---- physical.c ---- */
+
+/*
+ * The log that pg_basebackup is told to stream for a backup that starts at `start`: PLACEHOLDER_BYTES from the result on. The
+ * real log is among the backup's files.
+ */
+enum { PLACEHOLDER_BYTES = 8 };
+Lsn placeholder_position(Lsn start);
+
+#endif

@@ -1,0 +1,381 @@
+/*
+ * replication/base_backup.c: BASE_BACKUP sends a copy of the data directory as one tar archive, and then its manifest.
+ *
+ *     checkpoint --> "data" --> segments of the log --> small files, label, control file, version --> manifest
+ *
+ * The keyring is taken after the end of the log is fixed, so it has every key that a page or a block can need. The version file
+ * is the last, so no server opens a directory that was unpacked in part. The other small files are listed here by name: a master
+ * key, a log or an export that lies in the data directory must not get into a backup.
+ */
+#include <inttypes.h>
+#include <stdio.h>
+
+#include "backup/record.h"
+#include "backup/tar.h"
+#include "base/try.h"
+#include "replication/backup.h"
+#include "session/foreign_command.h"
+#include "settings/conf_file.h"
+#include "storage/archive/backup_label.h"
+#include "storage/archive/side_file.h"
+#include "storage/copy/store_copy.h"
+#include "storage/seal/keyring.h"
+
+enum { TORN_PAGE_WAIT_US = 1000, PROGRESS_EVERY_US = 250 * 1000, SLICES_PER_S = 8 };
+
+typedef struct Backup {
+    Replication *r;
+    Ctx *cx;
+    Store *store;
+    BackupOptions options;
+    BackupEntry entry;
+    StoreCopy *copy;
+    BackupLabel label;
+    Manifest manifest; /* the last of its files is being sent while `is_in_file` */
+    Checksum checksum;
+    bool is_in_file;
+    Str unsent;     /* of the piece that was read last */
+    StrBuf content; /* of a small file */
+    int64_t due_us; /* under MAX_RATE nothing is sent before */
+    int64_t reported_us;
+} Backup;
+
+/* ---- messages ---- */
+
+static Status send_position(Backup *b, Lsn lsn)
+{
+    static const ReplColumn columns[] = {{"recptr", OID_TEXT}, {"tli", OID_INT8}};
+    char text[REPL_LSN_TEXT_BYTES];
+    TRY(repl_send_result(b->r, columns, (const Str[]){repl_lsn_text(lsn, text), STR_LIT("1")}, ARRAY_LEN(columns)));
+    return repl_send_complete(b->r, "SELECT");
+}
+
+static Status send_tablespaces(Backup *b)
+{
+    static const ReplColumn columns[] = {{"spcoid", OID_OID}, {"spclocation", OID_TEXT}, {"size", OID_INT8}};
+    char kb[24];
+    (void)snprintf(kb, sizeof kb, "%" PRIu64, b->entry.total_bytes / 1024);
+    const Str values[] = {{NULL, 0}, {NULL, 0}, b->options.reports_progress ? str_from(kb) : (Str){NULL, 0}};
+    TRY(repl_send_result(b->r, columns, values, ARRAY_LEN(columns)));
+    return repl_send_complete(b->r, "SELECT");
+}
+
+static Status send_progress(Backup *b)
+{
+    char message[1 + sizeof(uint64_t)] = {'p'};
+    store_be64(message + 1, b->entry.sent_bytes);
+    b->reported_us = os_monotonic_us();
+    return repl_send_data(b->r, (Str){message, sizeof message}, STR_LIT(""));
+}
+
+static Status send_bytes(Backup *b, Str bytes)
+{
+    return bytes.len == 0 || b->options.is_discarded ? ST_OK : repl_send_data(b->r, STR_LIT("d"), bytes);
+}
+
+/* ---- the archive ---- */
+
+static Status archive_bytes(Backup *b, Str bytes)
+{
+    b->entry.sent_bytes += bytes.len;
+    b->entry.total_bytes = b->entry.sent_bytes > b->entry.total_bytes ? b->entry.sent_bytes : b->entry.total_bytes;
+    return send_bytes(b, bytes);
+}
+
+static Status archive_zeros(Backup *b, size_t len)
+{
+    static const char zeros[2 * TAR_BLOCK_BYTES];
+    ASSERT(len <= sizeof zeros);
+    return archive_bytes(b, (Str){zeros, len});
+}
+
+static Status archive_header(Backup *b, Str path, uint64_t bytes, bool is_folder)
+{
+    TarEntry entry = {.bytes = bytes, .is_folder = is_folder};
+    char block[TAR_BLOCK_BYTES];
+    ASSERT(backup_path_is_safe(path));
+    memcpy(entry.path, path.p, path.len);
+    tar_write_header(&entry, b->label.start_us, block);
+    return archive_bytes(b, (Str){block, sizeof block});
+}
+
+static bool has_path_beginning(const Manifest *m, const char *path, size_t len)
+{
+    for (size_t i = m->files.n; i-- > 0;) {
+        if (strncmp(m->files.v[i].path, path, len) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static Status begin_file(Backup *b, const char *path, uint64_t bytes)
+{
+    ManifestFile file = {.bytes = bytes, .kind = b->options.checksum};
+    for (const char *slash = strchr(path, '/'); slash != NULL; slash = strchr(slash + 1, '/')) {
+        const Str folder = {path, (size_t)(slash - path)};
+        TRY(has_path_beginning(&b->manifest, path, folder.len + 1) ? ST_OK : archive_header(b, folder, 0, true));
+    }
+    TRY(archive_header(b, str_from(path), bytes, false));
+    memcpy(file.path, path, strlen(path));
+    TRY(VEC_PUSH(&b->manifest.files, file) ? ST_OK : ctx_nomem(b->cx, sizeof file));
+    b->is_in_file = true;
+    return checksum_begin(&b->checksum, file.kind, b->cx->err);
+}
+
+static Status add_to_file(Backup *b, Str bytes)
+{
+    checksum_add(&b->checksum, bytes);
+    return archive_bytes(b, bytes);
+}
+
+static Status end_file(Backup *b)
+{
+    ManifestFile *file = &b->manifest.files.v[b->manifest.files.n - 1];
+    b->is_in_file = false;
+    TRY(checksum_end(&b->checksum, b->cx->err, file->checksum));
+    return archive_zeros(b, tar_padding(file->bytes));
+}
+
+/* ---- small files ---- */
+
+static Status send_file(Backup *b, const char *path, Str content)
+{
+    TRY(begin_file(b, path, content.len));
+    TRY(add_to_file(b, content));
+    return end_file(b);
+}
+
+static Status send_content(Backup *b, const char *path)
+{
+    return b->content.failed ? ctx_nomem(b->cx, b->content.len) : send_file(b, path, strbuf_str(&b->content));
+}
+
+static Status copy_file(Backup *b, const char *path, bool is_needed)
+{
+    const Status st = side_file_read(b->cx, session_directory(b->r->session), path, &b->content);
+    if (st == ST_FILE_NOT_FOUND && !is_needed) {
+        err_clear(b->cx->err);
+        return ST_OK;
+    }
+    return st == ST_OK ? send_content(b, path) : st;
+}
+
+/* Host rules and certificates are copied if their setting names a file inside the data directory by a relative path. */
+static Status copy_configured_files(Backup *b)
+{
+    static const SettingId ids[] = {SETTING_hba_file,    SETTING_ssl_cert_file, SETTING_ssl_key_file,
+                                    SETTING_ssl_ca_file, SETTING_ssl_crl_file,  SETTING_ssl_dh_params_file};
+    for (size_t i = 0; i < ARRAY_LEN(ids); i++) {
+        char path[BACKUP_PATH_BYTES] = "";
+        Str name = server_setting(engine_settings(b->r->session->engine), ids[i]).s;
+        name = name.len > 2 && memcmp(name.p, "./", 2) == 0 ? (Str){name.p + 2, name.len - 2} : name;
+        if (name.len > 0 && backup_path_is_safe(name)) {
+            memcpy(path, name.p, name.len);
+            TRY(has_path_beginning(&b->manifest, path, name.len + 1) ? ST_OK : copy_file(b, path, false));
+        }
+    }
+    return ST_OK;
+}
+
+static Status send_keyring(Backup *b)
+{
+    uint64_t generation = 0;
+    strbuf_reset(&b->content);
+    TRY(keyring_export(b->cx, store_keyring(b->store), &b->content, &generation));
+    return generation != 0 ? send_content(b, KEYRING_FILE) : ST_OK;
+}
+
+static Status send_small_files(Backup *b)
+{
+    TRY(send_keyring(b));
+    TRY(copy_file(b, "catalog.root", true));
+    TRY(copy_file(b, "rustdb.secret", true));
+    TRY(copy_file(b, HISTORY_FILE, false));
+    TRY(copy_file(b, CONF_NAME, false));
+    TRY(copy_file(b, AUTO_CONF_NAME, false));
+    TRY(copy_configured_files(b));
+    strbuf_reset(&b->content);
+    backup_label_write(&b->label, str_from(b->options.label), &b->content);
+    TRY(send_content(b, BACKUP_LABEL_FILE));
+    TRY(send_file(b, "control", store_copy_control(b->copy)));
+    return copy_file(b, "rustdb.version", true);
+}
+
+static Status send_manifest(Backup *b)
+{
+    b->manifest.start = b->label.start;
+    b->manifest.stop = b->label.stop;
+    strbuf_reset(&b->content);
+    TRY(manifest_write(&b->manifest, b->label.start_us, b->options.encodes_paths, &b->content, b->cx->err));
+    TRY(repl_send_data(b->r, STR_LIT("m"), STR_LIT("")));
+    return send_bytes(b, strbuf_str(&b->content));
+}
+
+/* ---- phases ---- */
+
+static Status start_pages(Backup *b)
+{
+    TRY(b->options.uses_last_checkpoint ? ST_OK : store_checkpoint(b->cx, b->store));
+    TRY(store_copy_open(b->cx, b->store, b->options.verifies, &b->copy));
+    b->label.start = b->entry.start = store_copy_start(b->copy);
+    b->entry.total_bytes = store_copy_data_bytes(b->copy) + store_copy_log_bytes(b->copy);
+    b->entry.phase = BACKUP_PAGES;
+    TRY(send_position(b, placeholder_position(b->label.start)));
+    TRY(send_tablespaces(b));
+    TRY(repl_begin_copy(b->r, REPL_COPY_OUT));
+    TRY(repl_send_data(b->r, STR_LIT("n"), STR_LIT("base.tar\0\0")));
+    TRY(archive_header(b, STR_LIT("pg_wal"), 0, true));
+    TRY(archive_header(b, STR_LIT("pg_tblspc"), 0, true));
+    return begin_file(b, "data", store_copy_data_bytes(b->copy));
+}
+
+static Status start_log(Backup *b)
+{
+    TRY(store_copy_stop(b->cx, b->copy, &b->label.stop));
+    b->label.stop_us = os_wall_us();
+    b->entry.stop = b->label.stop;
+    b->entry.total_bytes = b->entry.sent_bytes + store_copy_log_bytes(b->copy);
+    b->entry.phase = BACKUP_LOG;
+    return ST_OK;
+}
+
+static Status finish(Backup *b)
+{
+    TRY(send_small_files(b));
+    TRY(archive_zeros(b, (size_t)2 * TAR_BLOCK_BYTES));
+    TRY(send_progress(b));
+    TRY(b->options.has_manifest ? send_manifest(b) : ST_OK);
+    TRY(repl_end_copy(b->r));
+    return send_position(b, (Lsn){placeholder_position(b->label.start).v + PLACEHOLDER_BYTES});
+}
+
+static Status begin_next_file(Backup *b, ReplNext *out_next)
+{
+    CopiedSegment segment;
+    TRY(b->entry.phase == BACKUP_PAGES ? start_log(b) : ST_OK);
+    const Status st = store_copy_segment(b->cx, b->copy, &segment);
+    if (st == ST_END) {
+        out_next->step = REPL_DONE;
+        return finish(b);
+    }
+    return st == ST_OK ? begin_file(b, segment.path, segment.bytes) : st;
+}
+
+/* Time in which the client did not read is no credit for a burst. */
+static Status send_slice(Backup *b, int64_t now_us)
+{
+    const uint32_t rate = b->options.max_bytes_per_s;
+    Str slice = b->unsent;
+    if (rate != 0) {
+        const int64_t earliest_us = now_us - 1000000 / SLICES_PER_S;
+        slice.len = slice.len < rate / SLICES_PER_S ? slice.len : rate / SLICES_PER_S;
+        b->due_us = (b->due_us > earliest_us ? b->due_us : earliest_us) + (int64_t)(slice.len * 1000000 / rate);
+    }
+    b->unsent = (Str){b->unsent.p + slice.len, b->unsent.len - slice.len};
+    TRY(add_to_file(b, slice));
+    return now_us - b->reported_us >= PROGRESS_EVERY_US ? send_progress(b) : ST_OK;
+}
+
+static Status continue_file(Backup *b, ReplNext *out_next)
+{
+    const int64_t now_us = os_monotonic_us();
+    if (now_us < b->due_us) {
+        *out_next = (ReplNext){REPL_WAIT, b->due_us - now_us};
+        return store_copy_check(b->copy, b->cx->err);
+    }
+    if (b->unsent.len == 0) {
+        const Status st = b->entry.phase == BACKUP_PAGES ? store_copy_pages(b->cx, b->copy, &b->unsent)
+                                                         : store_copy_log(b->cx, b->copy, &b->unsent);
+        if (st == ST_WOULD_BLOCK) {
+            *out_next = (ReplNext){REPL_WAIT, TORN_PAGE_WAIT_US};
+            return ST_OK;
+        }
+        TRY(st);
+    }
+    return b->unsent.len > 0 ? send_slice(b, now_us) : end_file(b);
+}
+
+/* ---- the command ---- */
+
+static void keep_text(char *out, size_t out_bytes, const char *text)
+{
+    const size_t len = utf8_clip(text, strlen(text), out_bytes - 1);
+    memcpy(out, text, len);
+    out[len] = '\0';
+}
+
+static Status begin_backup(Replication *r)
+{
+    Session *s = r->session;
+    const SessionOptions *client = session_options(s);
+    Backup *b = r->state;
+    *b = (Backup){.r = r, .cx = &s->cx, .store = engine_store(s->engine)};
+    manifest_init(&b->manifest, &s->budget);
+    strbuf_init(&b->content, &s->budget);
+    TRY(backup_options_read(r->command, &s->error, &b->options));
+    b->label = (BackupLabel){.history = store_history(b->store), .start_us = os_wall_us()};
+    b->entry = (BackupEntry){.phase = BACKUP_CHECKPOINT,
+                             .pid = s->pid,
+                             .role = s->session_role,
+                             .is_discarded = b->options.is_discarded,
+                             .start_us = b->label.start_us};
+    keep_text(b->entry.role_name, sizeof b->entry.role_name, client->user);
+    keep_text(b->entry.client, sizeof b->entry.client, client->client_address);
+    keep_text(b->entry.label, sizeof b->entry.label, b->options.label);
+    return backup_record_begin(b->cx, s->sys.backups, &b->entry);
+}
+
+static Status step_backup(Replication *r, ReplNext *out_next)
+{
+    Backup *b = r->state;
+    TRY(b->entry.phase == BACKUP_CHECKPOINT ? start_pages(b)
+        : b->is_in_file                     ? continue_file(b, out_next)
+                                            : begin_next_file(b, out_next));
+    backup_record_update(r->session->sys.backups, &b->entry);
+    return ST_OK;
+}
+
+static Status watch_backup(Replication *r)
+{
+    const Backup *b = r->state;
+    return b->copy != NULL ? store_copy_check(b->copy, b->cx->err) : ST_OK;
+}
+
+static void record_end(Backup *b, Status outcome)
+{
+    Session *s = b->r->session;
+    BackupEntry *entry = &b->entry;
+    entry->phase = outcome == ST_OK ? BACKUP_DONE : BACKUP_FAILED;
+    entry->stop_us = os_wall_us();
+    if (outcome == ST_OK) {
+        entry->total_bytes = entry->sent_bytes;
+        log_line(engine_log(s->engine), LOG_INFO, "backup %" PRIu64 " sent: %" PRIu64 " MiB in %.1f s", entry->id,
+                 entry->sent_bytes >> 20, (double)(entry->stop_us - entry->start_us) / 1e6);
+    } else {
+        const bool has_message = s->error.status == outcome && s->error.message != NULL;
+        keep_text(entry->error, sizeof entry->error, has_message ? s->error.message : "the connection has ended");
+        log_line(engine_log(s->engine), LOG_NOTICE, "backup %" PRIu64 " failed: %s", entry->id, entry->error);
+    }
+    backup_record_update(s->sys.backups, entry);
+}
+
+static void end_backup(Replication *r, Status outcome)
+{
+    Backup *b = r->state;
+    store_copy_close(b->copy);
+    if (b->entry.id != 0) {
+        record_end(b, outcome);
+    }
+    checksum_done(&b->checksum);
+    strbuf_done(&b->content);
+    manifest_done(&b->manifest);
+}
+
+const ReplCommandDef REPL_BASE_BACKUP_DEF = {.tag = "BASE_BACKUP",
+                                             .is_audited = true,
+                                             .state_bytes = sizeof(Backup),
+                                             .begin = begin_backup,
+                                             .step = step_backup,
+                                             .watch = watch_backup,
+                                             .end = end_backup};

@@ -1,0 +1,46 @@
+/*
+ * storage/copy/copy_int.h: the state of a StoreCopy. Private to this folder.
+ */
+#ifndef RDB_STORAGE_COPY_COPY_INT_H
+#define RDB_STORAGE_COPY_COPY_INT_H
+
+#include "storage/archive/hold.h"
+#include "storage/copy/store_copy.h"
+#include "storage/storage_int.h"
+#include "storage/wal_segment.h"
+
+enum { COPY_PIECE_BYTES = 1 << 20 };
+
+/* A page that has failed its check, and is read again. */
+typedef struct SuspectPage {
+    bool is_set;
+    uint64_t hash;    /* of the bytes that were read */
+    uint64_t batches; /* Writer.batches after that read */
+} SuspectPage;
+
+struct StoreCopy {
+    Store *store;
+    bool verifies;
+    WalHold hold;
+    _Alignas(8) char control[2 * CONTROL_SLOT_BYTES];
+    Lsn start;
+    uint8_t *piece; /* COPY_PIECE_BYTES, aligned for direct I/O */
+
+    /* pages.c */
+    uint64_t data_bytes, data_at;
+    size_t read_bytes, checked_bytes; /* of the piece at data_at */
+    SuspectPage suspect;
+
+    /* log.c */
+    WalPlace end; /* behind the last block of the copy; zero before store_copy_stop */
+    uint64_t next_segment;
+    uint64_t chain; /* of the last block that was verified */
+    bool has_chain;
+    SegmentReader reader;
+    uint64_t valid_bytes, segment_at; /* of the segment that `reader` has open */
+};
+
+/* A read beyond the end of the file is an I/O error. */
+STATUS store_copy_read(Ctx *cx, File *file, void *out_bytes, size_t len, uint64_t offset);
+
+#endif

@@ -1,0 +1,1 @@
+backup_tests = files('test_unpack.c')

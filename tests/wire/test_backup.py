@@ -1,0 +1,315 @@
+"""Base backups: by `rustdb backup`, by pg_basebackup and by hand; what they hold, and what is refused.
+
+    tests/wire/test_backup.py PROGRAM [ROUNDS]
+
+ROUNDS is the number of backups that are taken under load.
+"""
+import contextlib
+import io
+import os
+import pathlib
+import subprocess
+import sys
+import tarfile
+import threading
+import time
+from typing import Any, Callable, Iterator
+
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+sys.path += [str(ROOT / "tests"), str(ROOT / "tests/unit/build")]
+import manual  # noqa: E402
+import tap  # noqa: E402
+from damage import PAGE, Directory  # noqa: E402
+from pgwire import PgError  # noqa: E402
+
+PROGRAM = os.path.abspath(sys.argv[1])
+ROUNDS = int(sys.argv[2]) if len(sys.argv) > 2 else 1
+POSTGRES = pathlib.Path("/usr/lib/postgresql/15/bin")
+DIGEST = "select count(*), sum(hashtext(t::text)) from t"
+
+
+def run(*words: Any) -> tuple[int, str]:
+    done = subprocess.run([str(word) for word in words], stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,
+                          timeout=300, check=False)
+    return done.returncode, done.stdout
+
+
+def succeeds(*words: Any) -> str:
+    status, output = run(*words)
+    assert status == 0, (words, output)
+    return output
+
+
+def fails(*words: Any) -> str:
+    status, output = run(*words)
+    assert status == 1, (words, status, output)
+    return output
+
+
+def backup_words(s: Directory, to: Any, *more: str) -> list[str]:
+    return [PROGRAM, "backup", "--host", s.host, "--port", str(s.port), "-U", "postgres", "--to", str(to), *more]
+
+
+def until(condition: Callable[[], Any]) -> None:
+    deadline = time.monotonic() + 60
+    while not condition():
+        assert time.monotonic() < deadline, "waited for a minute"
+        time.sleep(0.02)
+
+
+def fill(s: Directory, table: str, rows: int) -> None:
+    s.run(f"create table {table} as select i, md5(i::text) || repeat(' ', 400) as v from generate_series(1, {rows}) i")
+
+
+@contextlib.contextmanager
+def started(copy: Directory) -> Iterator[Directory]:
+    """Runs a server on a backup, which must pass `rustdb check` afterwards."""
+    yield copy.start()
+    assert copy.stop() == 0 and not copy.has_warned(), copy.log()
+    status, output = copy.command("check")
+    assert status == 0, output
+
+
+class Stalled:
+    """A backup whose client reads nothing after the first pages, so the server stops in the middle."""
+
+    def __init__(self, s: Directory, options: str = "MANIFEST 'yes'") -> None:
+        self.connection = s.connect(replication="true")
+        self.connection.send_query(f"BASE_BACKUP ({options})")
+        while self.connection._receive()[0] != b"H":
+            pass
+
+    def finish(self, to: str) -> None:
+        parts = {b"n": io.BytesIO(), b"m": io.BytesIO()}
+        part = parts[b"n"]
+        for message in self.messages():
+            part = parts.get(message[:1], part)
+            part.write(message[1:] if message[:1] == b"d" else b"")
+        parts[b"n"].seek(0)
+        with tarfile.open(fileobj=parts[b"n"]) as archive:
+            archive.extractall(to)
+        pathlib.Path(to, "backup_manifest").write_bytes(parts[b"m"].getvalue())
+
+    def messages(self) -> Iterator[bytes]:
+        while (message := self.connection._receive())[0] != b"c":
+            if message[0] == b"E":
+                raise PgError(self.connection._fields(message[1]))
+            yield message[1]
+        assert self.connection.read_results()[-1].tag == "BASE_BACKUP"
+
+
+def a_backup_starts_as_it_is() -> None:
+    pathlib.Path(origin.data, "secret.csv").write_text("not part of the database")
+    origin.run("alter system set work_mem = '7MB'")
+    with Directory(PROGRAM) as copy:
+        assert "the backup is complete" in succeeds(*backup_words(origin, copy.data, "--label", "it's\nnightly"))
+        assert "the backup is intact" in succeeds(PROGRAM, "backup", "verify", copy.data)
+        assert "LABEL: it's nightly\n" in copy.path("backup_label").read_text()
+        assert not copy.path("secret.csv").exists() and os.stat(copy.data).st_mode & 0o077 == 0
+        assert "not empty" in fails(*backup_words(origin, copy.data))
+        with started(copy):
+            assert copy.run(DIGEST) == origin.run(DIGEST) and copy.value("show work_mem") == "7MB"
+        assert "no longer a backup" in fails(PROGRAM, "backup", "verify", copy.data)
+
+
+def the_file_may_grow_and_tables_may_go_meanwhile() -> None:
+    fill(origin, "doomed", 5000)
+    stalled = Stalled(origin, "MANIFEST 'force-encode', MANIFEST_CHECKSUMS 'sha256', LABEL 'slow'")
+    progress = "select phase, backup_streamed < backup_total from pg_stat_progress_basebackup"
+    until(lambda: origin.run(progress) == [("streaming database files", "t")])
+    size = origin.path("data").stat().st_size
+    origin.run("drop table doomed", "update t set v = 'changed' where i % 100 = 0")
+    origin.run("create table grown (v text)", "alter table grown alter v set storage plain")
+    while origin.path("data").stat().st_size == size:
+        origin.run("insert into grown select repeat('x', 5000) from generate_series(1, 1000)", "checkpoint")
+    origin.run("insert into grown select repeat('x', 5000) from generate_series(1, 1000)", "checkpoint", "checkpoint")
+    unfinished = origin.connect()
+    unfinished.query("begin; delete from t where i < 1000")
+    with Directory(PROGRAM) as copy:
+        stalled.finish(copy.data)
+        unfinished.query("rollback")
+        assert copy.path("data").stat().st_size == size
+        succeeds(PROGRAM, "backup", "verify", copy.data)
+        with started(copy):
+            for query in (DIGEST, "select count(*), sum(length(v)) from grown", "select to_regclass('doomed')"):
+                assert copy.run(query) == origin.run(query), query
+    assert origin.run(progress) == []
+    origin.run("drop table grown")
+
+
+def backups_under_load_hold_a_committed_state() -> None:
+    origin.run("create table ledger (n int primary key)", "create table total as select 0 as n")
+    acknowledged, stop, failures = [0], threading.Event(), []
+
+    def work() -> None:
+        try:
+            c = origin.connect()
+            while not stop.is_set():
+                n = acknowledged[0] + 1
+                c.query(f"insert into ledger values ({n}); update total set n = {n}; drop table if exists side; "
+                        f"create table side as select {n} as n, repeat('x', 500) from generate_series(1, {n % 7 * 300});"
+                        f"update t set i = i where i % 997 = {n % 997}")
+                acknowledged[0] = n
+                if n % 5 == 0:
+                    c.query("checkpoint")
+        except (PgError, OSError) as e:
+            failures.append(e)
+
+    worker = threading.Thread(target=work)
+    worker.start()
+    try:
+        until(lambda: acknowledged[0] > 0 or failures)
+        for number in range(ROUNDS):
+            with Directory(PROGRAM) as copy:
+                before = acknowledged[0]
+                succeeds(*backup_words(origin, copy.data, "--max-rate", "64", "--checkpoint", ("last", "new")[number % 2]))
+                after = acknowledged[0]
+                with started(copy):
+                    n = int(copy.value("select n from total"))
+                    assert before <= n <= after + 1
+                    assert copy.run("select count(*), max(n) from ledger") == [(str(n), str(n))]
+                    assert copy.value(f"select count(*) from side where n = {n}") == str(n % 7 * 300)
+    finally:
+        stop.set()
+        worker.join()
+    assert not failures, failures
+
+
+def pg_basebackup_and_pg_verifybackup_work() -> None:
+    words = [POSTGRES / "pg_basebackup", "-h", origin.host, "-p", origin.port, "-U", "postgres", "--no-sync"]
+    for more in (["-P", "-v"], ["-X", "fetch", "--manifest-checksums=sha224"], ["-Ft", "-c", "fast"]):
+        with Directory(PROGRAM) as copy:
+            succeeds(*words, "-D", copy.data, *more)
+            if "-Ft" in more:
+                succeeds("tar", "-xf", copy.path("base.tar"), "-C", copy.data)
+                copy.path("base.tar").unlink()
+                copy.path("pg_wal.tar").unlink()
+            succeeds(POSTGRES / "pg_verifybackup", "-n", copy.data)
+            succeeds(PROGRAM, "backup", "verify", copy.data)
+            assert copy.start().run(DIGEST) == origin.run(DIGEST)
+            copy.kill()
+    succeeds(*words, "--target", "blackhole", "-X", "none")
+    assert origin.value("select state from rustdb_backups order by id desc") == "discarded"
+
+
+def damage_is_refused_by_name() -> None:
+    with Directory(PROGRAM) as copy:
+        succeeds(*backup_words(origin, copy.data))
+        segment = "wal/" + os.listdir(copy.path("wal"))[0]
+        for name, offset in (("data", 70 * PAGE + 9), (segment, 5000), ("control", 20), ("backup_manifest", 90)):
+            with copy.path(name).open("r+b", buffering=0) as file:
+                byte = os.pread(file.fileno(), 1, offset)
+                os.pwrite(file.fileno(), bytes([byte[0] ^ 1]), offset)
+                assert f'file "{name}" of the backup is damaged' in fails(PROGRAM, "backup", "verify", copy.data)
+                os.pwrite(file.fileno(), byte, offset)
+        for name in (segment, "catalog.root", "backup_manifest"):
+            copy.path(name).rename(f"{copy.folder}/away")
+            output = fails(PROGRAM, "backup", "verify", copy.data)
+            assert f'"{name}"' in output and "is missing" in output, output
+            os.rename(f"{copy.folder}/away", copy.path(name))
+        copy.path("wal/stray").touch()
+        assert '"wal/stray" is in the backup, but not' in fails(PROGRAM, "backup", "verify", copy.data)
+        copy.path("wal/stray").unlink()
+        os.truncate(copy.path("data"), PAGE)
+        assert f'"data" of the backup has {PAGE} bytes' in fails(PROGRAM, "backup", "verify", copy.data)
+
+
+def an_interrupted_backup_does_not_look_whole() -> None:
+    running = "from pg_stat_progress_basebackup where backup_streamed > 100000"
+    for how in ("cancel", "terminate", "kill"):
+        with Directory(PROGRAM) as copy, \
+                subprocess.Popen(backup_words(origin, copy.data, "--max-rate", "1"), stderr=subprocess.PIPE) as client:
+            until(lambda: origin.run(f"select 1 {running}") and copy.path("data").exists())
+            if how == "kill":
+                client.kill()
+                client.wait()
+                assert "is not a complete backup" in fails(PROGRAM, "backup", "verify", copy.data)
+                assert copy.refusal() is not None
+            else:
+                origin.run(f"select pg_{how}_backend(pid) {running}")
+                assert client.wait(60) == 1 and not os.path.exists(copy.data)
+            until(lambda: origin.value("select state from rustdb_backups order by id desc") == "failed")
+
+
+def options_are_checked() -> None:
+    c = origin.connect(replication="true")
+    for text, sqlstate in (("BASE_BACKUP (LABEL)", "42601"), ("BASE_BACKUP (WAL, WAL)", "42601"),
+                           ("BASE_BACKUP (FAST)", "42601"), ("BASE_BACKUP (CHECKPOINT 'soon')", "42601"),
+                           ("BASE_BACKUP (MAX_RATE 1)", "22003"), ("BASE_BACKUP (MANIFEST_CHECKSUMS 'sha256')", "42601"),
+                           ("BASE_BACKUP (COMPRESSION 'gzip')", "0A000"), ("BASE_BACKUP (TARGET 'server')", "0A000"),
+                           ("CREATE_REPLICATION_SLOT s PHYSICAL", "0A000"), ("START_REPLICATION 7/0", "0A000")):
+        try:
+            c.query(text)
+            raise AssertionError(text)
+        except PgError as e:
+            assert e.sqlstate == sqlstate, (text, e)
+    for words in (["backup"], ["backup", "verify"], ["backup", "--to", "x", "--checkpoint", "soon"]):
+        assert run(PROGRAM, *words)[0] == 2
+
+
+def a_client_that_does_not_read_loses_its_backup() -> None:
+    origin.run("alter system set max_slot_wal_keep_size = '16MB'", "select pg_reload_conf()")
+    stalled = Stalled(origin)
+    origin.run("create table churn (v text)", "alter table churn alter v set storage plain")
+    failed = "select state = 'failed' and error ~ 'max_slot_wal_keep_size' from rustdb_backups order by id desc"
+    for _ in range(4):
+        origin.run("insert into churn select repeat('x', 5000) from generate_series(1, 2500)", "truncate churn")
+    until(lambda: origin.value("checkpoint", failed) == "t")
+    try:
+        stalled.finish(origin.folder)
+        raise AssertionError("the backup has ended well")
+    except PgError as e:
+        assert e.sqlstate == "53400", e
+    origin.run("alter system reset max_slot_wal_keep_size", "select pg_reload_conf()", "drop table churn")
+
+
+def backups_are_on_record() -> None:
+    listed = origin.run("select * from rustdb_backups order by id")
+    first = "select state, label, role, stop_lsn >= start_lsn, sent_bytes = total_bytes from rustdb_backups order by id"
+    assert origin.run(first)[0] == ("done", "it's\nnightly", "postgres", "t", "t")
+    assert int(origin.value("select count(*) from rustdb_audit where class = 'admin' and statement ~* 'base_backup'")) > 5
+    metrics = succeeds("curl", "-sf", "-u", "postgres:", f"http://{origin.host}:{origin.port}/metrics")
+    assert f'rustdb_backups_total{{outcome="failed"}} {sum(row[1] == "failed" for row in listed)}\n' in metrics
+    origin.run("create role stranger login")
+    assert origin.run("set role stranger", "select * from rustdb_backups") == []
+    origin.kill()
+    assert origin.start().run("select * from rustdb_backups order by id") == listed
+
+
+def the_manual_is_right() -> None:
+    manual.run("BACKUP.md", origin)
+
+
+def a_damaged_page_fails_the_backup() -> None:
+    origin.run("create table victim as select 'planted' || 'marker' as v", "checkpoint")
+    with origin.path("data").open("r+b", buffering=0) as file:
+        os.pwrite(file.fileno(), b"P", file.readall().index(b"plantedmarker"))
+    with Directory(PROGRAM) as copy:
+        output = fails(*backup_words(origin, copy.data))
+        assert "page 0:" in output and "cannot be backed up" in output and not os.path.exists(copy.data), output
+        succeeds(*backup_words(origin, copy.data, "--no-verify-checksums"))
+
+
+def a_directory_of_an_earlier_release_is_backed_up() -> None:
+    for archive in sorted((ROOT.parent / "shared/compat").glob("*/killed.tar.zst")):
+        with Directory(PROGRAM) as old, Directory(PROGRAM, "--set", "buffer_pool_size=32MB") as copy:
+            succeeds("tar", "--zstd", "--no-same-owner", "-xf", archive, "-C", old.folder)
+            with old.path("hba.conf").open("a") as rules:
+                rules.write("host replication postgres 127.0.0.1/32 trust\n")
+            succeeds(*backup_words(old.start(), copy.data, "--checkpoint", "last"))
+            old.kill()
+            with started(copy):
+                answers = subprocess.run(["psql", "-X", "-q", "-A", "-h", copy.host, "-p", str(copy.port), "-U", "postgres", "-f", "-"],
+                                         input=(archive.parent / "queries.sql").read_bytes(), stdout=subprocess.PIPE,
+                                         stderr=subprocess.STDOUT, timeout=300, check=False).stdout
+                expected = (archive.parent / "killed.expected").read_bytes()
+                assert answers == expected, set(answers.splitlines()) ^ set(expected.splitlines())
+
+
+with Directory(PROGRAM) as origin:
+    fill(origin.start(), "t", 40000)
+    tap.run(a_backup_starts_as_it_is, the_file_may_grow_and_tables_may_go_meanwhile,
+            backups_under_load_hold_a_committed_state, pg_basebackup_and_pg_verifybackup_work, damage_is_refused_by_name,
+            an_interrupted_backup_does_not_look_whole, options_are_checked,
+            backups_are_on_record, the_manual_is_right, a_damaged_page_fails_the_backup,
+            a_directory_of_an_earlier_release_is_backed_up)
