@@ -8,7 +8,7 @@
 #include "storage/copy/copy_int.h"
 #include "storage/damage.h"
 
-enum { CONTROL_READS_MAX = 100, PAGE_OF_MARK = 1 };
+enum { CONTROL_READS_MAX = 100 };
 
 Status store_copy_read(Ctx *cx, File *file, void *out_bytes, size_t len, uint64_t offset)
 {
