@@ -24,7 +24,7 @@ cd /
 as "$bin/initdb" -D "$dir/data" -U postgres --locale=C --encoding=UTF8 --no-sync >"$dir/initdb.log" 2>&1 ||
     { cat "$dir/initdb.log" >&2; exit 1; }
 as "$bin/pg_ctl" -D "$dir/data" -w -l "$dir/server.log" \
-    -o "-c listen_addresses='' -k $dir -p 54315 -c max_prepared_transactions=20 -c fsync=off -c full_page_writes=off -c max_prepared_transactions=64" start >"$dir/start.log" 2>&1 ||
+    -o "-c listen_addresses='' -k $dir -p 54315 -c max_prepared_transactions=20 -c wal_level=logical -c fsync=off -c full_page_writes=off -c max_prepared_transactions=64" start >"$dir/start.log" 2>&1 ||
     { cat "$dir/start.log" "$dir/server.log" >&2; exit 1; }
 export PGHOST="$dir" PGPORT=54315 PGUSER=postgres
 cd "$OLDPWD"

@@ -16,10 +16,14 @@
  *     deleted by, not by what else its loader had read. (load_entry, cat_entry)
  */
 #include "catalog/catalog_int.h"
+#include "catalog/publication.h"
 
 #include "base/rng.h"
 
 /* Part of the log's format: prepared transactions keep these values across restarts. */
+/* In CatView.changed it stands for all relations. */
+#define HASH_OF_ALL (UINT64_MAX - 1)
+
 uint64_t cache_hash(const CatKey *k)
 {
     uint64_t h = mix64((uint64_t)k->kind << 56 ^ (uint64_t)k->database << 32 ^ k->oid);
@@ -28,7 +32,7 @@ uint64_t cache_hash(const CatKey *k)
         memcpy(&w, k->name.p + i, k->name.len - i < 8 ? k->name.len - i : 8);
         h = mix64(h ^ w) + k->name.len;
     }
-    return h == UINT64_MAX ? 0 : h; /* not a key of U64Map */
+    return h >= HASH_OF_ALL ? 0 : h; /* UINT64_MAX is not a key of U64Map */
 }
 
 static CacheBucket *bucket_of(Catalog *c, uint64_t hash)
@@ -117,7 +121,7 @@ static EpochNode *unlink_entries(CacheBucket *b, uint64_t hash, bool oldest)
     CatEntry *e;
     while ((e = atomic_load_explicit(at, memory_order_relaxed)) != NULL) {
         CatEntry *next = atomic_load_explicit(&e->next, memory_order_relaxed);
-        if (oldest ? next == NULL : e->hash == hash) {
+        if (oldest ? next == NULL : e->hash == hash || (hash == HASH_OF_ALL && e->kind == ENTRY_RELATION)) {
             atomic_store_explicit(at, next, memory_order_release);
             e->node.next = out;
             out = &e->node;
@@ -211,9 +215,8 @@ void cache_put(Catalog *c, CatEntry *e, uint64_t seq)
     make_room(c);
 }
 
-void cache_block(Catalog *c, uint64_t hash)
+static void block_bucket(Catalog *c, CacheBucket *b, uint64_t hash)
 {
-    CacheBucket *b = bucket_of(c, hash);
     spin_lock(&b->lock);
     atomic_fetch_add_explicit(&b->blocked, 1, memory_order_seq_cst);
     atomic_fetch_add_explicit(&b->seq, 1, memory_order_seq_cst);
@@ -222,14 +225,32 @@ void cache_block(Catalog *c, uint64_t hash)
     retire_list(c, old);
 }
 
-void cache_unblock(Catalog *c, uint64_t hash)
+static void unblock_bucket(CacheBucket *b)
 {
-    CacheBucket *b = bucket_of(c, hash);
     spin_lock(&b->lock);
     ASSERT(atomic_load_explicit(&b->blocked, memory_order_relaxed) > 0);
     atomic_fetch_add_explicit(&b->seq, 1, memory_order_seq_cst);
     atomic_fetch_sub_explicit(&b->blocked, 1, memory_order_seq_cst);
     spin_unlock(&b->lock);
+}
+
+static unsigned buckets_of(uint64_t hash)
+{
+    return hash == HASH_OF_ALL ? CACHE_BUCKETS : 1;
+}
+
+void cache_block(Catalog *c, uint64_t hash)
+{
+    for (unsigned i = 0; i < buckets_of(hash); i++) {
+        block_bucket(c, bucket_of(c, hash - i), hash);
+    }
+}
+
+void cache_unblock(Catalog *c, uint64_t hash)
+{
+    for (unsigned i = 0; i < buckets_of(hash); i++) {
+        unblock_bucket(bucket_of(c, hash - i));
+    }
 }
 
 void cache_init(Catalog *c)
@@ -275,6 +296,12 @@ STATUS cat_changed(Ctx *cx, CatView *v, const CatKey *k)
 STATUS cat_changed_relation(Ctx *cx, CatView *v, Oid oid)
 {
     return cat_changed(cx, v, &(CatKey){.kind = ENTRY_RELATION, .database = v->database, .oid = oid});
+}
+
+Status catalog_touch_all_relations(Ctx *cx, CatView *v)
+{
+    view_forget(v);
+    return changed_hash(cx, v, HASH_OF_ALL);
 }
 
 STATUS cat_changed_name(Ctx *cx, CatView *v, Oid schema, Str name)
@@ -351,7 +378,8 @@ static STATUS local_entry(Ctx *cx, CatView *v, const CatKey *k, uint64_t hash, C
 STATUS cat_entry(Ctx *cx, CatView *v, const CatKey *k, CatLoad *load, CatEntry **out_entry)
 {
     uint64_t hash = cache_hash(k), seq, ignored;
-    if (u64map_get(&v->changed, hash, &ignored)) {
+    if (u64map_get(&v->changed, hash, &ignored) ||
+        (k->kind == ENTRY_RELATION && v->changed.count > 0 && u64map_get(&v->changed, HASH_OF_ALL, &ignored))) {
         return local_entry(cx, v, k, hash, load, out_entry);
     }
     *out_entry = cache_get(v->catalog, k, hash, &seq);

@@ -258,6 +258,7 @@ typedef struct CatIndex {
     int32_t stale_icu; /* the other release of ICU that made its keys: it must be rebuilt (collation.h); 0 = none */
     bool nulls_not_distinct;
     bool clustered;     /* CLUSTER sorts by it */
+    bool replica_identity; /* REPLICA IDENTITY USING INDEX names it */
     uint16_t n_keys;    /* key columns */
     uint16_t n_columns; /* with INCLUDE ones */
     CatKeyColumn *columns;
@@ -357,6 +358,8 @@ typedef struct CatRelation {
     bool row_security, force_row_security;
     uint16_t n_policies;
     const struct CatPolicy *policies; /* by name (policy.h); loaded only with row_security */
+    char replica_identity;            /* IDENTITY_... (publication.h) */
+    const struct CatPublishing *publishing; /* NULL: no publication has it */
     /* Tables: */
     ObjectRef object;
     TxnTable *table;

@@ -35,6 +35,7 @@ catalog_sources = files(
   'partition/load.c',
   'partition/search.c',
   'policy.c',
+  'publication.c',
   'purge.c',
   'range_type.c',
   'relation.c',

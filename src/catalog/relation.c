@@ -4,6 +4,7 @@
 #include "catalog/catalog_int.h"
 #include "catalog/collation.h"
 #include "catalog/policy.h"
+#include "catalog/publication.h"
 #include "catalog/user_trigger.h"
 #include "catalog/method/method.h"
 #include "storage/damage.h"
@@ -297,6 +298,7 @@ static STATUS load_index(Load *l, const HeapValue *r, CatIndex *x)
     x->nulls_not_distinct = r[pg_index_indnullsnotdistinct].u8 != 0;
     x->immediate = r[pg_index_indimmediate].u8 != 0;
     x->clustered = r[pg_index_indisclustered].u8 != 0;
+    x->replica_identity = r[pg_index_indisreplident].u8 != 0;
     HeapValue key = cat_oid(x->oid);
     Status st = load_key_columns(l, r, x);
     if (st == ST_OK) {
@@ -611,7 +613,9 @@ static Status load_relation(Ctx *cx, CatView *v, CatEntry *e)
     rel->row_security = r[pg_class_relrowsecurity].u8 != 0;
     rel->force_row_security = r[pg_class_relforcerowsecurity].u8 != 0;
     st = st == ST_OK && rel->row_security ? policies_load(cx, v, l.arena, rel) : st;
-    return st == ST_OK ? inheritance_load(cx, v, l.arena, rel, r) : st;
+    rel->replica_identity = (char)r[pg_class_relreplident].u8;
+    st = st == ST_OK ? inheritance_load(cx, v, l.arena, rel, r) : st;
+    return st == ST_OK ? publishing_load(cx, v, l.arena, rel) : st;
 }
 
 /* All the rows of one entry are read by one snapshot, so that they belong together. */

@@ -5,6 +5,7 @@
 #include "ddl/database_locale.h"
 #include "ddl/ddl.h"
 #include "ddl/object_class.h"
+#include "ddl/publication/publication.h"
 #include "ddl/trigger/table_part.h"
 #include "ddl/range_type.h"
 #include "ddl/routine/routine_ddl.h"
@@ -90,6 +91,7 @@ static Status define(Ddl *d, const AstDefineStmt *q)
     X(ALTER_OWNER_STMT, AlterOwnerStmt, object_alter_owner, "ALTER ... OWNER TO", NULL, 0) \
     X(ALTER_EVENT_TRIGGER_STMT, AlterEventTriggerStmt, ddl_alter_event_trigger, "ALTER EVENT TRIGGER", NULL, 0) \
     X(ALTER_POLICY_STMT, AlterPolicyStmt, ddl_alter_policy, "ALTER POLICY", NULL, 0) \
+    X(ALTER_PUBLICATION_STMT, AlterPublicationStmt, ddl_alter_publication, "ALTER PUBLICATION", NULL, 0) \
     X(ALTER_ROLE_SET_STMT, AlterRoleSetStmt, role_alter_set, "ALTER ROLE", NULL, 0) \
     X(ALTER_ROLE_STMT, AlterRoleStmt, role_alter, "ALTER ROLE", NULL, 0) \
     X(ALTER_SCHEMA_STMT, AlterSchemaStmt, object_alter_schema, "ALTER ... SET SCHEMA", NULL, 0) \
@@ -106,6 +108,7 @@ static Status define(Ddl *d, const AstDefineStmt *q)
     X(CREATE_EXTENSION_STMT, CreateExtensionStmt, ddl_create_extension, "CREATE EXTENSION", NULL, 0) \
     X(CREATE_POLICY_STMT, CreatePolicyStmt, ddl_create_policy, "CREATE POLICY", NULL, 0) \
     X(CREATE_FUNCTION_STMT, CreateFunctionStmt, ddl_create_function, "CREATE FUNCTION", create_function_name, 0) \
+    X(CREATE_PUBLICATION_STMT, CreatePublicationStmt, ddl_create_publication, "CREATE PUBLICATION", NULL, 0) \
     X(CREATE_RANGE_STMT, CreateRangeStmt, ddl_create_range, "CREATE TYPE", NULL, 0) \
     X(CREATE_ROLE_STMT, CreateRoleStmt, role_create, "CREATE ROLE", NULL, 0) \
     X(CREATE_SCHEMA_STMT, CreateSchemaStmt, ddl_create_schema, "CREATE SCHEMA", NULL, 0) \

@@ -4,6 +4,7 @@
  * Subcommands run in passes, as in PostgreSQL: what is dropped first, then new columns, then what needs them. Each pass takes the
  * subcommands that belong to it in the order written.
  */
+#include "catalog/publication.h"
 #include "expr/eval.h"
 #include "expr/fold.h"
 #include "parse/parse.h"
@@ -97,6 +98,7 @@ static Status fill_by_update(Ddl *d, const CatRelation *rel, Str column)
     TRY(without_checks(d, rel, &unchecked)); /* none reads the column, and old rows need not pass them */
     unchecked.n_triggers = 0; /* for users no row changes */
     unchecked.fires = (CatTriggerEvents){0};
+    unchecked.publishing = NULL;
     const GivenRelations given = {&(BindGiven){.name = "t", .rel = &unchecked}, 1};
     strbuf_init(&name, d->cx->budget);
     catalog_quote(column, &name);
@@ -306,6 +308,10 @@ static Status drop_not_null(Alter *a, const CatRelation *rel, const CatColumn *c
                 return ddl_fail(a->d, -1, ST_INVALID_TABLE_DEFINITION, "column \"%s\" is in a primary key", c->name);
             }
         }
+    }
+    if (rel->replica_identity == IDENTITY_INDEX && cat_in_identity(rel, c->attnum)) {
+        return ddl_fail(a->d, -1, ST_INVALID_TABLE_DEFINITION, "column \"%s\" is in index used as replica identity",
+                        c->name);
     }
     return catalog_set_not_null(a->d->cx, a->d->v, a->oid, c->attnum, false);
 }

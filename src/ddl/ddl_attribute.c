@@ -93,6 +93,7 @@ static Status fill(Ddl *d, Oid type, CatAddress column, Str attribute)
     CatRelation quiet = *rel; /* no value changes, so no trigger fires */
     quiet.n_triggers = 0;
     quiet.fires = (CatTriggerEvents){0};
+    quiet.publishing = NULL;
     TRY(ddl_open_oid(d, column.oid, LOCK_ROW_EXCLUSIVE, &rel));
     const FrameOptions options = {.over = &(GivenRelations){&(BindGiven){.name = "t", .rel = &quiet}, 1}};
     strbuf_init(&sql, d->cx->budget);

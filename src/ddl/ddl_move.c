@@ -3,6 +3,7 @@
  */
 #include "ddl/ddl_int.h"
 #include "ddl/history.h"
+#include "ddl/publication/publication.h"
 
 /* ---- SET SCHEMA ---- */
 
@@ -129,6 +130,7 @@ STATUS ddl_set_persistence(Ddl *d, const CatRelation *rel, char persistence)
     if (rel->persistence == persistence) {
         return ST_OK;
     }
+    TRY(persistence == 'u' ? ddl_refuse_published(d, rel) : ST_OK);
     for (uint16_t i = 0; i < rel->n_constraints && persistence == 'p'; i++) {
         const CatConstraint *c = &rel->constraints[i];
         TRY(c->type == 'f' ? check_linked(d, rel, c->ref_table, c->oid, persistence) : ST_OK);

@@ -284,6 +284,7 @@ STATUS ddl_may_retype(Ddl *d, const CatRelation *of, const CatColumn *c)
         case CLASS_REWRITE: return depends(d, by[i].object, c, "by a view or rule");
         case CLASS_TRIGGER: return depends(d, by[i].object, c, "in a trigger definition");
         case CLASS_POLICY: return depends(d, by[i].object, c, "in a policy definition");
+        case CLASS_PUBLISHED_TABLE: return depends(d, by[i].object, c, "by a publication WHERE clause");
         case CLASS_FUNCTION: return depends(d, by[i].object, c, "by a function or procedure");
         default: return depends(d, by[i].object, c, "elsewhere");
         }

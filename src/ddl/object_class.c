@@ -7,11 +7,23 @@
 
 #include "ddl/routine/routine_ddl.h"
 #include "ddl/collation.h"
+#include "ddl/publication/publication.h"
 #include "ddl/trigger/table_part.h"
 
 const ObjectClass *const object_classes[] = {
-    &POLICY_CLASS,  &EVENT_TRIGGER_CLASS, &COLLATION_CLASS, &LARGE_OBJECT_CLASS, &TRIGGER_CLASS,
-    &ROUTINE_CLASS, &OPERATOR_CLASS,      &CAST_CLASS,      &EXTENSION_CLASS,    NULL,
+    &PUBLICATION_CLASS,
+    &PUBLISHED_TABLE_CLASS,
+    &PUBLISHED_SCHEMA_CLASS,
+    &POLICY_CLASS,
+    &EVENT_TRIGGER_CLASS,
+    &COLLATION_CLASS,
+    &LARGE_OBJECT_CLASS,
+    &TRIGGER_CLASS,
+    &ROUTINE_CLASS,
+    &OPERATOR_CLASS,
+    &CAST_CLASS,
+    &EXTENSION_CLASS,
+    NULL,
 };
 
 /* ---- classes ---- */

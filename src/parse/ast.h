@@ -277,6 +277,7 @@ enum {
     AST_LIKE_STORAGE = 1 << 8,
     AST_LIKE_ALL = 0x7fffffff
 };
+typedef enum AstPublicationAction { AST_PUBLICATION_ADD, AST_PUBLICATION_DROP, AST_PUBLICATION_SET } AstPublicationAction;
 typedef enum AstDropBehavior { AST_DROP_RESTRICT, AST_DROP_CASCADE } AstDropBehavior;
 typedef enum AstCheckOption { AST_CHECK_OPTION_NONE, AST_CHECK_OPTION_LOCAL, AST_CHECK_OPTION_CASCADED } AstCheckOption;
 typedef enum AstRoleStmtKind { AST_ROLESTMT_ROLE, AST_ROLESTMT_USER, AST_ROLESTMT_GROUP } AstRoleStmtKind;

@@ -451,8 +451,6 @@ static const char *unsupported_feature(const Node *node)
     case T_CreateTransformStmt: return "CREATE TRANSFORM";
     case T_AlterTSDictionaryStmt: return "ALTER TEXT SEARCH DICTIONARY";
     case T_AlterTSConfigurationStmt: return "ALTER TEXT SEARCH CONFIGURATION";
-    case T_CreatePublicationStmt: return "CREATE PUBLICATION";
-    case T_AlterPublicationStmt: return "ALTER PUBLICATION";
     case T_CreateSubscriptionStmt: return "CREATE SUBSCRIPTION";
     case T_AlterSubscriptionStmt: return "ALTER SUBSCRIPTION";
     case T_DropSubscriptionStmt: return "DROP SUBSCRIPTION";

@@ -82,6 +82,7 @@ static const Wording wordings[] = {
     {CAT_pg_tablespace, pg_tablespace_oid_index, pg_tablespace_spcname, -1, "tablespace"},
     {CAT_pg_am, pg_am_oid_index, pg_am_amname, -1, "access method"},
     {CAT_pg_event_trigger, pg_event_trigger_oid_index, pg_event_trigger_evtname, -1, "event trigger"},
+    {CAT_pg_publication, pg_publication_oid_index, pg_publication_pubname, -1, "publication"},
     {CAT_pg_collation, pg_collation_oid_index, pg_collation_collname, pg_collation_collnamespace, "collation"},
     {CAT_pg_conversion, pg_conversion_oid_index, pg_conversion_conname, pg_conversion_connamespace, "conversion"},
     {CAT_pg_ts_parser, pg_ts_parser_oid_index, pg_ts_parser_prsname, pg_ts_parser_prsnamespace, "text search parser"},
@@ -222,6 +223,23 @@ static Status describe_of_method(SysRow *r, const char *word, CatIndexNo by_oid,
     return ST_OK;
 }
 
+static Status describe(SysRow *r, Oid class_id, Oid oid, int32_t sub);
+
+/* The rows of pg_publication_rel and pg_publication_namespace begin alike. */
+static Status describe_published(SysRow *r, CatIndexNo by_oid, CatTableNo member, Oid oid)
+{
+    CatRow row;
+    TRY(sys_find(r, by_oid, oid, &row));
+    if (row.values == NULL) {
+        return sys_null(r);
+    }
+    const Oid publication = cat_get_oid(&row.values[pg_publication_rel_prpubid]);
+    strbuf_puts(&r->text, "publication of ");
+    TRY(describe(r, cat_table_defs[member].oid, cat_get_oid(&row.values[pg_publication_rel_prrelid]), 0));
+    strbuf_puts(&r->text, " in ");
+    return describe(r, cat_table_defs[CAT_pg_publication].oid, publication, 0);
+}
+
 static Status describe(SysRow *r, Oid class_id, Oid oid, int32_t sub)
 {
     CatTableNo table = cat_table_number(class_id);
@@ -240,6 +258,9 @@ static Status describe(SysRow *r, Oid class_id, Oid oid, int32_t sub)
         return describe_part(r, "rule", pg_rewrite_oid_index, pg_rewrite_rulename, pg_rewrite_ev_class, oid);
     case CAT_pg_trigger:
         return describe_part(r, "trigger", pg_trigger_oid_index, pg_trigger_tgname, pg_trigger_tgrelid, oid);
+    case CAT_pg_publication_rel: return describe_published(r, pg_publication_rel_oid_index, CAT_pg_class, oid);
+    case CAT_pg_publication_namespace:
+        return describe_published(r, pg_publication_namespace_oid_index, CAT_pg_namespace, oid);
     case CAT_pg_policy:
         return describe_part(r, "policy", pg_policy_oid_index, pg_policy_polname, pg_policy_polrelid, oid);
     default: break;

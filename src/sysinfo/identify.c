@@ -266,6 +266,23 @@ static Status identify_default(Naming *n, Oid oid)
     return ST_OK;
 }
 
+/* The rows of pg_publication_rel and pg_publication_namespace begin alike. */
+static Status identify_published(Naming *n, const char *type, CatIndexNo by_oid, CatTableNo member, Oid oid)
+{
+    const HeapValue *row = NULL, *publication = NULL;
+    TRY(find(n, by_oid, oid, &row));
+    if (row != NULL) {
+        TRY(identify(n, (CatAddress){cat_table_defs[member].oid, cat_get_oid(&row[pg_publication_rel_prrelid]), 0}));
+        TRY(find(n, pg_publication_oid_index, cat_get_oid(&row[pg_publication_rel_prpubid]), &publication));
+    }
+    if (publication != NULL) {
+        const Str name = cat_get_str(&publication[pg_publication_pubname]);
+        strbuf_printf(&n->text, " in publication %.*s", (int)name.len, name.p);
+    }
+    n->out->type = type;
+    return ST_OK;
+}
+
 /* Classes whose objects have a name alone, in a schema, or within a relation. */
 static const struct NamedClass {
     const char *type;
@@ -280,6 +297,7 @@ static const struct NamedClass {
     {"database", CAT_pg_database, pg_database_oid_index, pg_database_datname, 0, 0},
     {"access method", CAT_pg_am, pg_am_oid_index, pg_am_amname, 0, 0},
     {"event trigger", CAT_pg_event_trigger, pg_event_trigger_oid_index, pg_event_trigger_evtname, 0, 0},
+    {"publication", CAT_pg_publication, pg_publication_oid_index, pg_publication_pubname, 0, 0},
     {"collation", CAT_pg_collation, pg_collation_oid_index, pg_collation_collname, pg_collation_collnamespace, 0},
     {"operator class", CAT_pg_opclass, pg_opclass_oid_index, pg_opclass_opcname, pg_opclass_opcnamespace, 0},
     {"operator family", CAT_pg_opfamily, pg_opfamily_oid_index, pg_opfamily_opfname, pg_opfamily_opfnamespace, 0},
@@ -320,6 +338,11 @@ static Status identify(Naming *n, CatAddress object)
     case CAT_pg_cast: return identify_cast(n, object.oid);
     case CAT_pg_constraint: return identify_constraint(n, object.oid);
     case CAT_pg_attrdef: return identify_default(n, object.oid);
+    case CAT_pg_publication_rel:
+        return identify_published(n, "publication relation", pg_publication_rel_oid_index, CAT_pg_class, object.oid);
+    case CAT_pg_publication_namespace:
+        return identify_published(n, "publication namespace", pg_publication_namespace_oid_index, CAT_pg_namespace,
+                                  object.oid);
     default: break;
     }
     for (size_t i = 0; i < ARRAY_LEN(NAMED_CLASSES); i++) {

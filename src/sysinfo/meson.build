@@ -19,6 +19,7 @@ sysinfo_sources = files(
   'notify.c',
   'page_statistics.c',
   'partition.c',
+  'publication.c',
   'privilege.c',
   'random.c',
   'register.c',

@@ -520,7 +520,6 @@ static const SrfDef srfs[] = {
     {.fn = 2282, .rows = nothing},                                          /* pg_get_backend_memory_contexts */
     {.fn = 5052, .rows = nothing},                                          /* pg_get_shmem_allocations */
     {.fn = 3781, .rows = nothing},                                          /* pg_get_replication_slots */
-    {.fn = 6119, .rows = nothing},                                          /* pg_get_publication_tables */
     {.fn = 6014, .rows = nothing},                                          /* pg_show_replication_origin_status */
     {.fn = 2856, .rows = all_zones},                                        /* pg_timezone_names */
     {.fn = 3427, .rows = nothing},                                          /* pg_mcv_list_items */

@@ -211,6 +211,47 @@ Status bind_trigger_value(Ctx *cx, const BindEnv *env, const CatRelation *rel, c
     return work_end(&w, value(&w.b, rel, sql, out));
 }
 
+/* ---- a publication's filter ---- */
+
+static Status filter(Binder *b, const CatRelation *rel, const char *text, const Expr **out)
+{
+    AstSelectStmt *q = NULL;
+    RangeItem *item = NULL;
+    Scope *s = scope_new(b, NULL);
+    (void)bind_stored_begin(b, READER_ANY);
+    TRY(s != NULL ? parse_stored_condition(b, str_from(text), &q) : ST_OUT_OF_MEMORY);
+    TRY(row_of_params(b, rel, 0, &item));
+    query_text_names(AST_CAST(q->from.items[0], RangeVar, RANGE_VAR), item);
+    TRY(show_item(b, s, item));
+    return bind_condition(b, s, q->where, PLACE_WHERE, "PUBLICATION WHERE", out);
+}
+
+Status bind_row_filter(Ctx *cx, const BindEnv *env, const CatRelation *rel, const char *text, const Expr **out)
+{
+    Work w;
+    work_begin(&w, cx, env, false);
+    return work_end(&w, filter(&w.b, rel, text, out));
+}
+
+static Status written_filter(Binder *b, const AstRangeVar *table, AstNode *condition, const Expr **out)
+{
+    AstRangeVar copy = *table;
+    AstNode *from = &copy.node;
+    Logical *rows = NULL;
+    Scope *s = scope_new(b, NULL);
+    TRY(s != NULL ? bind_from(b, s, &(AstList){&from, 1}, &rows) : ST_OUT_OF_MEMORY);
+    return bind_condition(b, s, condition, PLACE_WHERE, "PUBLICATION WHERE", out);
+}
+
+Status bind_filter_definition(Ctx *cx, const BindEnv *env, const AstRangeVar *table, AstNode *condition,
+                              const Expr **out_expr, BindView *out)
+{
+    Work w;
+    work_begin(&w, cx, env, true);
+    TRY(work_end(&w, written_filter(&w.b, table, condition, out_expr)));
+    return define(cx, env, table, condition, false, out);
+}
+
 /* ---- a policy over a row of a statement ---- */
 
 /* The policy may read columns that the statement's role may not, so its columns belong to no table. */

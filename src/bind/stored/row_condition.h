@@ -27,4 +27,10 @@ STATUS bind_trigger_when(Ctx *cx, const BindEnv *env, const CatRelation *rel, co
 /* The same for an expression that the engine has written, over old and new by today's column names. */
 STATUS bind_trigger_value(Ctx *cx, const BindEnv *env, const CatRelation *rel, const char *sql, const Expr **out);
 
+/* The WHERE of a table in a publication. *out_expr is for judging what it consists of. */
+STATUS bind_filter_definition(Ctx *cx, const BindEnv *env, const AstRangeVar *table, AstNode *condition,
+                              const Expr **out_expr, BindView *out);
+/* Such a stored filter, in cx->arena; attribute a is parameter a. Only the columns of `rel` are read. */
+STATUS bind_row_filter(Ctx *cx, const BindEnv *env, const CatRelation *rel, const char *text, const Expr **out);
+
 #endif

@@ -4,6 +4,7 @@
 #include "exec/write/batch.h"
 
 #include "base/try.h"
+#include "catalog/publication.h"
 #include "exec/route/route.h"
 #include "exec/scan.h"
 
@@ -130,6 +131,9 @@ STATUS batch_open(Op *op, const PhysicalModify *plan, Writer *w, LogicalModifyKi
                    .shows_old = shows_old,
                    .fires_before = fires_before};
     arena_init(&out->arena, &op->exec->budget, BATCH_ARENA_BYTES);
+    if (w->rel->publishing != NULL && kind != LOGICAL_INSERT) {
+        TRY(catalog_may_publish(op->exec->cx, w->rel, kind == LOGICAL_UPDATE ? PUBLISH_UPDATE : PUBLISH_DELETE));
+    }
     out->found = ARENA_ARRAY(a, uint16_t, rows);
     out->done = ARENA_ARRAY(a, uint16_t, rows);
     out->new_values = ARENA_ARRAY(a, HeapValue, (fires_before ? w->rel->n_columns : set->n) + 1);
