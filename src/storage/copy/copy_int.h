@@ -30,6 +30,8 @@ struct StoreCopy {
     uint64_t data_bytes, data_at;
     size_t read_bytes, checked_bytes; /* of the piece at data_at */
     SuspectPage suspect;
+    IoQueue *io;
+    IoReq ahead; /* the read of the next piece, into a second buffer */
 
     /* log.c */
     WalPlace end; /* behind the last block of the copy; zero before store_copy_stop */

@@ -64,8 +64,10 @@ Status store_copy_open(Ctx *cx, Store *s, bool verifies, StoreCopy **out_copy)
     copy->store = s;
     copy->verifies = verifies;
     copy->piece = vmem_alloc(s->budget, COPY_PIECE_BYTES);
+    copy->ahead.buf = copy->piece != NULL ? vmem_alloc(s->budget, COPY_PIECE_BYTES) : NULL;
     const Lsn held = wal_hold_take(s, &copy->hold, "a backup", WAL_HOLD_LIMITED);
-    Status st = copy->piece != NULL ? read_control(cx, copy, held) : ctx_nomem(cx, COPY_PIECE_BYTES);
+    Status st = copy->ahead.buf != NULL ? read_control(cx, copy, held) : ctx_nomem(cx, COPY_PIECE_BYTES);
+    st = st == ST_OK ? ioq_new(s->vfs, 1, cx->err, &copy->io) : st;
     st = st == ST_OK ? file_size(s->data, cx->err, &copy->data_bytes) : st; /* Y3 */
     if (st != ST_OK) {
         store_copy_close(copy);
@@ -84,6 +86,10 @@ void store_copy_close(StoreCopy *copy)
     Budget *budget = copy->store->budget;
     segment_reader_done(&copy->reader);
     wal_hold_release(&copy->hold);
+    ioq_free(copy->io);
+    if (copy->ahead.buf != NULL) {
+        vmem_free(budget, copy->ahead.buf, COPY_PIECE_BYTES);
+    }
     if (copy->piece != NULL) {
         vmem_free(budget, copy->piece, COPY_PIECE_BYTES);
     }
@@ -181,13 +187,42 @@ static Status settle_page(Ctx *cx, StoreCopy *copy, uint8_t *page, PageId id)
     return is_final ? take_damaged(cx, copy, page, id) : ST_WOULD_BLOCK;
 }
 
+static size_t piece_bytes(const StoreCopy *copy, uint64_t at)
+{
+    return copy->data_bytes - at < COPY_PIECE_BYTES ? (size_t)(copy->data_bytes - at) : COPY_PIECE_BYTES;
+}
+
+/*
+ * The disk reads the next piece while this one is sent. A read ahead that has failed is repeated: the kernel may cancel it when
+ * the thread that began it ends.
+ */
+static Status read_piece(Ctx *cx, StoreCopy *copy, size_t len)
+{
+    const IoReq *done = ioq_next(copy->io, true);
+    uint8_t *spare = copy->piece;
+    copy->piece = copy->ahead.buf;
+    copy->ahead.buf = spare;
+    if (done == NULL || done->status != ST_OK) {
+        TRY(store_copy_read(cx, copy->store->data, copy->piece, len, copy->data_at));
+    }
+    const uint64_t next_at = copy->data_at + len;
+    if (next_at < copy->data_bytes) {
+        copy->ahead = (IoReq){.op = IO_READ,
+                              .file = copy->store->data,
+                              .buf = spare,
+                              .len = (uint32_t)piece_bytes(copy, next_at),
+                              .offset = next_at};
+        ioq_submit(copy->io, &copy->ahead);
+    }
+    return ST_OK;
+}
+
 Status store_copy_pages(Ctx *cx, StoreCopy *copy, Str *out_piece)
 {
-    const uint64_t left = copy->data_bytes - copy->data_at;
-    const size_t len = left < COPY_PIECE_BYTES ? (size_t)left : COPY_PIECE_BYTES;
+    const size_t len = piece_bytes(copy, copy->data_at);
     TRY(store_copy_check(copy, cx->err));
     if (copy->read_bytes < len) {
-        TRY(store_copy_read(cx, copy->store->data, copy->piece, len, copy->data_at));
+        TRY(read_piece(cx, copy, len));
         copy->read_bytes = len;
     }
     for (; copy->checked_bytes < len; copy->checked_bytes += PAGE_BYTES) {
