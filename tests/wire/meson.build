@@ -4,6 +4,7 @@ wire_scripts = [
   'test_audit',
   'test_backup',
   'test_bounds',
+  'test_changes',
   'test_copy_files',
   'test_damage',
   'test_descriptors',

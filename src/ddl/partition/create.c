@@ -43,7 +43,7 @@ static Status check_partitioned(Ddl *d, const AstCreateStmt *q)
     }
     for (uint32_t i = 0; i < q->options.count; i++) {
         const Str name = AST_CAST(q->options.items[i], DefElem, DEF_ELEM)->name;
-        if (!str_eq(name, STR_LIT("oids"))) {
+        if (!str_eq(name, STR_LIT("oids")) && !str_eq(name, STR_LIT("history"))) {
             return ddl_fail(d, -1, ST_INVALID_PARAMETER_VALUE, "unrecognized parameter \"%s\"", name.p);
         }
     }

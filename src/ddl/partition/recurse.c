@@ -293,9 +293,14 @@ static Status change_links(Ddl *d, const CatRelation *rel, const AstAlterTableCm
 
 static Status refuse_storage_options(Ddl *d, const AstAlterTableCmd *cmd)
 {
-    const AstNode *first = AST_CAST(cmd->def, NodeList, NODE_LIST)->items.items[0];
-    return ddl_fail(d, -1, ST_INVALID_PARAMETER_VALUE, "unrecognized parameter \"%s\"",
-                    AST_CAST(first, DefElem, DEF_ELEM)->name.p);
+    const AstList *options = &AST_CAST(cmd->def, NodeList, NODE_LIST)->items;
+    for (uint32_t i = 0; i < options->count; i++) {
+        const Str name = AST_CAST(options->items[i], DefElem, DEF_ELEM)->name;
+        if (!str_eq(name, STR_LIT("history"))) {
+            return ddl_fail(d, -1, ST_INVALID_PARAMETER_VALUE, "unrecognized parameter \"%s\"", name.p);
+        }
+    }
+    return ST_OK;
 }
 
 STATUS ddl_before_subcommand(Ddl *d, const DdlTables *tables, const CatRelation *rel, const AstAlterTableCmd *cmd,

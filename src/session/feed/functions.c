@@ -69,7 +69,7 @@ static Status read_tables(FnCtx *fx, Arena *arena, const void *array, Oid **out_
 }
 
 /* It ends at the commit that is the newest now, so that it ends beside writers too. */
-static Status changes_start(FnCtx *fx, SrfState *state, const void *const *values)
+static Status changes_open(FnCtx *fx, SrfState *state, const void *const *values)
 {
     Changes *c = ARENA_NEW(srf_arena(state), Changes);
     Oid *tables = NULL;
@@ -102,6 +102,16 @@ static void changes_end(SrfState *state)
         strbuf_done(&c->table_name);
         arena_done(&c->arena);
     }
+    *srf_own(state) = NULL;
+}
+
+static Status changes_start(FnCtx *fx, SrfState *state, const void *const *values)
+{
+    const Status st = changes_open(fx, state, values);
+    if (st != ST_OK) {
+        changes_end(state);
+    }
+    return st;
 }
 
 /* Leaves the next visible change in c->shown. ST_END after the last. */
