@@ -44,7 +44,7 @@ FIXED = {'server_version': VERSION, 'server_version_num': '1500%s' % VERSION[3:]
          'log_file_mode': '0600', 'unix_socket_permissions': '0777',
          'dynamic_shared_memory_type': 'posix', 'max_stack_depth': '2048'}
 CONTEXTS = {'max_connections': 'sighup'}  # where ours differs from PostgreSQL's
-SECRET = {'archive_directory', 'debug_machine_root', 'log_file'}  # of our own: shown to superusers and members of pg_read_all_settings alone, as PostgreSQL's file names are
+SECRET = {'archive_directory', 'debug_machine_root', 'encryption_key_command', 'encryption_key_file', 'log_file'}  # of our own: shown to superusers and members of pg_read_all_settings alone, as PostgreSQL's file names are
 REPORT = {'application_name', 'client_encoding', 'DateStyle', 'default_transaction_read_only', 'in_hot_standby', 'integer_datetimes',
           'IntervalStyle', 'is_superuser', 'server_encoding', 'server_version', 'session_authorization',
           'standard_conforming_strings', 'TimeZone'}
@@ -67,6 +67,12 @@ OWN = [
     ('password_verifiers', 'enum', 'suset', '', SECURITY, 'Selects the verifiers that are stored for a new password.',
      'both', 0, 0, 'both,argon2id,scram-sha-256'),
     ('token_lifetime', 'integer', 'sighup', 's', SECURITY, 'Sets how long the token of a login is valid.', '3600', 1, 2147483647, None),
+
+    ('encryption_key_file', 'string', 'sighup', '', SECURITY, 'Sets the file with the master keys of encryption, one a line.', '', 0, 0, None),
+    ('encryption_key_command', 'string', 'sighup', '', SECURITY,
+     'Sets the shell command that prints the master keys of encryption.', '', 0, 0, None),
+    ('key_rotation_interval', 'integer', 'sighup', 's', SECURITY,
+     'Sets the age at which the data key of encryption is replaced; 0 is never.', '0', 0, 2147483647, None),
 
     ('firewall_allow', 'string', 'sighup', '', SECURITY, 'Lists the networks that may connect; empty allows all.', '', 0, 0, None),
     ('firewall_deny', 'string', 'sighup', '', SECURITY, 'Lists the networks that may not connect.', '', 0, 0, None),

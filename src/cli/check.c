@@ -4,12 +4,14 @@
 #include "boot/boot.h"
 #include "catalog/catalog.h"
 #include "cli/cli_int.h"
+#include "cli/key_option.h"
 #include "os/thread.h"
 
-static const char *dir, *verbose;
+static const char *dir, *verbose, *key_file;
 static const Option options[] = {
     {NULL, 0, "DIR", "data directory; no server may run on it", &dir, NULL, true},
     {"verbose", 'v', NULL, "names each table", &verbose, NULL, false},
+    KEY_FILE_OPTION(key_file),
 };
 const Command check_command = {
     .name = "check",
@@ -58,14 +60,16 @@ int check_main(int argc, char **argv)
     Error err;
     ProgramLog log;
     Engine *engine;
+    char key_path[PATH_MAX];
     OptionsResult r = options_parse(&check_command, argc, argv);
     if (r != OPTIONS_OK) {
         return r == OPTIONS_HELP ? EXIT_WELL : EXIT_USAGE;
     }
     err_clear(&err);
     program_log_init(&log, LOG_WARNING);
-    static const char *const settings[] = {"audit", "none"}; /* so that no old records are removed */
-    EngineOptions o = {.dir = dir, .log = &log.log, .settings = settings, .n_settings = 1, .must_exist = true};
+    /* No old audit records are removed, and no key is made. */
+    const char *const settings[] = {"audit", "none", "key_rotation_interval", "0", "encryption_key_file", key_file_setting(key_file, key_path)};
+    EngineOptions o = {.dir = dir, .log = &log.log, .settings = settings, .n_settings = key_file != NULL ? 3 : 2, .must_exist = true};
     if (engine_open(&o, &err, &engine) != ST_OK) {
         return say_failed("check", &err);
     }

@@ -4,13 +4,14 @@
 #ifndef RDB_CLI_CONNECT_OPTIONS_H
 #define RDB_CLI_CONNECT_OPTIONS_H
 
+#include "cli/key_option.h"
 #include "cli/options.h"
 #include "cli/shell_state.h"
 
 enum { EXIT_STOPPED = 3, EXIT_INTERRUPTED = 130 };
 
 typedef struct ConnectOptions {
-    const char *data, *host, *port, *user, *database, *where;
+    const char *data, *host, *port, *user, *database, *where, *key_file;
     const char *sslmode, *sslrootcert, *sslcert, *sslkey;
     bool replicates; /* a physical replication connection */
 } ConnectOptions;
@@ -23,6 +24,7 @@ typedef struct ConnectOptions {
     {"database", 'd', "NAME", "database ($PGDATABASE, else the role's name)", &(o).database, NULL, false},             \
     SERVER_OPTIONS(o)
 #define SERVER_OPTIONS(o)                                                                                              \
+    KEY_FILE_OPTION((o).key_file),                                                                                     \
     {"host", 'h', "HOST", "connects to a server: name, address, or directory of a\n"                                   \
      "Unix socket ($PGHOST, else 127.0.0.1)", &(o).host, NULL, false},                                                 \
     {"port", 'p', "N", "its port ($PGPORT, else 5432)", &(o).port, NULL, false},                                       \

@@ -5,6 +5,7 @@
 #include "boot/boot.h"
 #include "base/try.h"
 #include "cli/cli_int.h"
+#include "cli/key_option.h"
 #include "cli/shell.h"
 #include "session/client_text.h"
 
@@ -317,9 +318,11 @@ Status link_local_again(Link *link, const char *user, const char *database, Erro
     return ST_OK;
 }
 
-Status link_open_local(const char *dir, const char *user, const char *database, Budget *budget, Error *err,
-                       Link **out_link)
+Status link_open_local(const char *dir, const char *key_file, const char *user, const char *database, Budget *budget,
+                       Error *err, Link **out_link)
 {
+    char key_path[PATH_MAX];
+    const char *const settings[] = {"encryption_key_file", key_file_setting(key_file, key_path)};
     LocalLink *l = mem_alloc0(budget, sizeof *l);
     if (l == NULL) {
         return err_set(err, ST_OUT_OF_MEMORY, NULL);
@@ -327,7 +330,7 @@ Status link_open_local(const char *dir, const char *user, const char *database, 
     l->link = (Link){.ops = &OPS, .budget = budget};
     arena_init(&l->arena, budget, 16 * 1024);
     program_log_init(&l->log, LOG_WARNING);
-    EngineOptions o = {.dir = dir, .log = &l->log.log};
+    EngineOptions o = {.dir = dir, .log = &l->log.log, .settings = settings, .n_settings = key_file != NULL};
     Status st = engine_open(&o, err, &l->engine);
     if (st == ST_OK &&
         engine_is_new(l->engine)) { /* nobody should wonder where his tables are when he has mistyped its name */

@@ -19,6 +19,7 @@ cli_sources = files(
   'import_load.c',
   'input.c',
   'layout.c',
+  'key_option.c',
   'link_local.c',
   'link_wire.c',
   'log.c',

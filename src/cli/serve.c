@@ -8,6 +8,7 @@
 #include "base/try.h"
 #include "boot/boot.h"
 #include "cli/cli_int.h"
+#include "cli/key_option.h"
 #include "cli/run_as.h"
 #include "cli/stop.h"
 #include "grpc/service.h"
@@ -25,6 +26,7 @@ enum {
 };
 
 static const char *data, *listen_to, *port, *socket_dir, *user, *locale, *password_file, *tls, *run_as;
+static const char *key_file;
 static OptionValues sets;
 static const Option options[] = {
     {"data", 0, "DIR", "data directory; an empty or missing one is initialised", &data, NULL, true},
@@ -33,6 +35,7 @@ static const Option options[] = {
     {"socket", 0, "DIR", "directories for Unix sockets, separated by commas (none)", &socket_dir, NULL, false},
     {"tls", 0, NULL, "encrypts connections that ask for it (ssl = on); makes a\ncertificate when there is none", &tls,
      NULL, false},
+    KEY_FILE_OPTION(key_file),
     {"set", 0, "NAME=VALUE", "a setting, above rustdb.conf; any number of times", NULL, &sets, false},
     {"run-as", 0, "USER", "when root starts it: the user that the server becomes\n(the owner of DIR)", &run_as, NULL,
      false},
@@ -73,6 +76,7 @@ static void add_pair(Pairs *p, const char *name, const char *value)
 
 static bool collect_settings(Pairs *out)
 {
+    static char key_path[PATH_MAX];
     for (unsigned i = 0; i < sets.n; i++) {
         char *copy = strdup(sets.v[i]); /* for the life of the program */
         char *equals = copy != NULL ? strchr(copy, '=') : NULL;
@@ -86,6 +90,7 @@ static bool collect_settings(Pairs *out)
     }
     add_pair(out, "listen_addresses", listen_to);
     add_pair(out, "port", port);
+    add_pair(out, "encryption_key_file", key_file_setting(key_file, key_path));
     add_pair(out, "unix_socket_directories", socket_dir);
     add_pair(out, "ssl", tls != NULL ? "on" : NULL);
     return true;

@@ -181,7 +181,7 @@ Status connect_shell(Shell *s, Error *err)
         st = link_local_again(before, s->user, s->database, err); /* a directory is open once */
         new = before;
     } else if (s->data != NULL) {
-        st = link_open_local(s->data, s->user, s->database, &s->budget, err, &new);
+        st = link_open_local(s->data, s->key_file, s->user, s->database, &s->budget, err, &new);
         st = st == ST_OK ? use_local_encoding(s, new, err) : st;
     } else {
         const WireTarget target = {
@@ -390,9 +390,14 @@ static int run_connected(const Command *c, const ConnectOptions *o, bool is_shel
         fprintf(stderr, "rustdb %s: --data opens a directory, --host and --port a server: one of them\n", c->name);
         return EXIT_USAGE;
     }
+    if (o->data == NULL && o->key_file != NULL) {
+        fprintf(stderr, "rustdb %s: --key-file needs --data\n", c->name);
+        return EXIT_USAGE;
+    }
     uselocale(newlocale(LC_CTYPE_MASK, "C.UTF-8", (locale_t)0)); /* how wide characters are */
     shell_init(&s);
     s.data = o->data;
+    s.key_file = o->key_file;
     s.replicates = o->replicates;
     s.program = c->name;
     bool typed = is_shell && texts.n == 0 && script == NULL && isatty(STDIN_FILENO);

@@ -55,8 +55,8 @@ struct Link {
 };
 void link_report(Link *l, Str name, Str value); /* a setting that the session tells its client of */
 
-STATUS link_open_local(const char *dir, const char *user, const char *database, Budget *budget, Error *err,
-                       Link **out_link);
+STATUS link_open_local(const char *dir, const char *key_file, const char *user, const char *database, Budget *budget,
+                       Error *err, Link **out_link);
 /* Another session on the same directory in place of the link's; on failure that one stays. */
 STATUS link_local_again(Link *l, const char *user, const char *database, Error *err);
 /* The client_encoding of the sessions that link_local_again opens; the name must outlive the link. */

@@ -48,6 +48,7 @@ typedef struct Shell {
     Link *link;
     const char *program;          /* the command of rustdb that runs, for messages */
     const char *data;             /* the directory; NULL: a server */
+    const char *key_file;         /* --key-file, or NULL */
     char *host, *user, *database; /* \c changes these, not `info` */
     uint16_t port;
     bool replicates; /* ConnectOptions */

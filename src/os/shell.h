@@ -12,4 +12,14 @@
  */
 STATUS shell_run(Ctx *cx, const char *directory, const char *command, int *out_status);
 
+typedef struct ShellOutput {
+    char *buffer;
+    size_t capacity;
+    int64_t timeout_us;
+    size_t len;     /* result */
+    bool timed_out; /* result */
+} ShellOutput;
+/* The same, reading its standard output. The command is killed when that fills the buffer, or when the time is up. */
+STATUS shell_read(Ctx *cx, const char *directory, const char *command, ShellOutput *io_output, int *out_status);
+
 #endif

@@ -68,6 +68,7 @@ session_sources = files(
   'engine/auto_analyze.c',
   'engine/check.c',
   'engine/directory.c',
+  'engine/encryption.c',
   'engine/engine.c',
   'engine/last_login.c',
   'engine/locks.c',

@@ -413,6 +413,7 @@ void sys_init(Session *s)
                           .audit_log = s->engine->audit,
                           .signal = sys_signal,
                           .resources = sys_resources,
+                          .encrypt = session_encrypt,
                           .reload = sys_reload};
     u64map_init(&s->sys.sequences.values, &s->budget);
 }

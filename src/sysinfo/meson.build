@@ -8,6 +8,7 @@ sysinfo_sources = files(
   'ddl_event.c',
   'definition.c',
   'describe.c',
+  'encryption.c',
   'extensions.c',
   'function.c',
   'hba.c',

@@ -10,7 +10,7 @@ Status sysinfo_register(Registry *r, Error *err)
         &sys_audit_list,       &sys_visible_list,   &sys_describe_list, &sys_names_list,          &sys_definition_list,
         &sys_function_list,    &sys_privilege_list, &sys_session_list,  &sys_size_list,           &sys_statistics_list,
         &sys_transaction_list, &sys_rows_list,      &sys_sequence_list, &sys_random_list,         &sys_advisory_list,
-        &sys_ddl_event_list,
+        &sys_ddl_event_list,   &sys_encryption_list,
         &sys_backups_list,
         &sys_notify_list,      &sys_trigger_list,   &sys_upgrade_list,  &sys_credentials_list,    &sys_statements_list,
         &sys_extensions_list,  &sys_resources_list, &sys_roles_list,    &sys_index_property_list, &sys_index_upkeep_list,

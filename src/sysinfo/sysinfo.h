@@ -150,6 +150,7 @@ typedef struct SysSession {
     /* pg_cancel_backend (false), pg_terminate_backend (true). 42501 unless allowed. With wait_ms > 0 it is done once the session has ended. */
     Status (*signal)(void *arg, Ctx *cx, int32_t pid, bool terminate, int64_t wait_ms, bool *out_done);
     Status (*reload)(void *arg, Ctx *cx);
+    Status (*encrypt)(void *arg, Ctx *cx, Str cipher, uint32_t *out_key_id); /* rustdb_encrypt */
     unsigned (*resources)(void *arg, SysResource out[SYS_RESOURCES_MAX]); /* returns how many */
     /* A timestamp, or NULL if the role has never logged in. */
     Status (*last_login)(void *arg, Ctx *cx, Oid role, HeapValue *out_time);

@@ -13,15 +13,17 @@
 #include "boot/boot.h"
 #include "catalog/catalog.h"
 #include "cli/cli_int.h"
+#include "cli/key_option.h"
 #include "cli/repair/workspace.h"
 #include "session/engine/mend.h"
 #include "storage/damage.h"
 
-static const char *dir, *dry_run, *yes;
+static const char *dir, *dry_run, *yes, *key_file;
 static const Option options[] = {
     {NULL, 0, "DIR", "data directory; no server may run on it", &dir, NULL, true},
     {"dry-run", 'n', NULL, "says what would be done and lost, and changes nothing", &dry_run, NULL, false},
     {"yes", 'y', NULL, "does not ask", &yes, NULL, false},
+    KEY_FILE_OPTION(key_file),
 };
 const Command repair_command = {
     .name = "repair",
@@ -59,6 +61,20 @@ static void note_first_problem(void *arg, const char *text)
     (void)err_set(arg, ST_CORRUPTED, "%s", text);
 }
 
+static Status open_copy(Repair *r, Salvage *salvage, Error *err, Engine **out_engine)
+{
+    char key_path[PATH_MAX];
+    const char *const settings[] = {"encryption_key_file", key_file_setting(key_file, key_path)};
+    const EngineOptions o = {.vfs = r->workspace.copy,
+                             .settings = settings,
+                             .n_settings = key_file != NULL,
+                             .must_exist = true,
+                             .no_threads = true,
+                             .salvage = salvage,
+                             .key_home = dir};
+    return engine_open(&o, err, out_engine);
+}
+
 /* As `rustdb check`; the first problem is the error. */
 static Status verify_copy(Repair *r, Error *err)
 {
@@ -66,7 +82,7 @@ static Status verify_copy(Repair *r, Error *err)
     Error problem;
     CatalogCheck check = {.arg = &problem, .report = note_first_problem};
     err_clear(&problem);
-    TRY(engine_open(&(EngineOptions){.vfs = r->workspace.copy, .must_exist = true, .no_threads = true}, err, &engine));
+    TRY(open_copy(r, NULL, err, &engine));
     Status st = engine_check(engine, &check, err);
     engine_close(engine, true);
     if (st == ST_OK && check.problems > 0) {
@@ -79,8 +95,7 @@ static Status verify_copy(Repair *r, Error *err)
 static Status salvage_copy(Repair *r, Error *err)
 {
     Engine *engine;
-    const EngineOptions o = {.vfs = r->workspace.copy, .must_exist = true, .no_threads = true, .salvage = &r->salvage};
-    TRY(engine_open(&o, err, &engine));
+    TRY(open_copy(r, &r->salvage, err, &engine));
     Status st = engine_checkpoint(engine, err); /* engine_close would not tell of a failure */
     engine_close(engine, st == ST_OK);
     salvage_report(&r->salvage, FINDING_MENDED, "The map of free space is rebuilt.");

@@ -11,6 +11,7 @@
 #include "os/tree.h"
 #include "session/engine/mend.h"
 #include "settings/conf_file.h"
+#include "storage/seal/keyring.h"
 
 #define WORK "repair.work"
 #define READY ENGINE_REPAIR_READY
@@ -19,9 +20,8 @@ enum { CHUNK_BYTES = 1 << 20, SECTOR_BYTES = 4096, NAME_BYTES = 320 };
 
 /* What a repair copies and replaces. */
 static const char *const names[] = {
-    "catalog.root", "control",       "data",           "doublewrite", AUTO_CONF_NAME,
-    CONF_NAME,      "rustdb.secret", "rustdb.version", "wal",
-    "history",
+    "catalog.root", "control",       "data",           "doublewrite", KEYRING_FILE, AUTO_CONF_NAME,
+    CONF_NAME,      "rustdb.secret", "rustdb.version", "wal",         "history",
 };
 
 static Status require_data_file(Workspace *w, Error *err)

@@ -126,6 +126,7 @@ void engine_reload(Engine *e)
         follow_max_connections(e);
         apply_settings(e);
         engine_audit_reload(e);
+        engine_encryption_reload(e);
         engine_feed_reload(e);
         log_line(e->log, LOG_INFO, "settings were read again");
     } else {
@@ -408,6 +409,7 @@ static Status open_store(Ctx *cx, Engine *e, bool create, Salvage *salvage)
     sc.checkpoint_wal_bytes = (uint64_t)server_value(e, SETTING_max_wal_size) / 2;
     sc.checkpoint_every_us = server_value(e, SETTING_checkpoint_timeout);
     sc.direct_io = server_setting(e->settings, SETTING_direct_io).i != 0;
+    sc.master_keys = e->encryption.master_keys;
     sc.salvage = salvage;
     sc.background = tc.background = e->has_threads;
     /* More undo goes to its file; were it to fill the limit, one old snapshot would end all writing. */
@@ -447,16 +449,28 @@ static Status refuse_unfinished_repair(Engine *e, Error *err)
     return st;
 }
 
+/* Taking the lock writes its file, and a directory whose master key is missing stays as it is. */
+static Status open_directory(Ctx *cx, Engine *e, const EngineOptions *o)
+{
+    const bool needs_key = engine_has_keyring(e);
+    e->encryption.home = o->key_home;
+    if (needs_key) {
+        TRY(load_settings(e, o, cx->err));
+        TRY(engine_read_master_keys(e, cx->err));
+        TRY(engine_try_master_keys(cx, e));
+    }
+    TRY(directory_open(e, o->must_exist, cx->err));
+    vfs_make_private(e->vfs, e->log);
+    TRY(needs_key ? ST_OK : load_settings(e, o, cx->err));
+    return engine_read_master_keys(e, cx->err);
+}
+
 static Status open_parts(Ctx *cx, Engine *e, const EngineOptions *o)
 {
     bool complete = false, has_catalog = false;
     Status st = refuse_unfinished_repair(e, cx->err);
     if (st == ST_OK) {
-        st = directory_open(e, o->must_exist, cx->err);
-    }
-    if (st == ST_OK) {
-        vfs_make_private(e->vfs, e->log);
-        st = load_settings(e, o, cx->err);
+        st = open_directory(cx, e, o);
     }
     if (st == ST_OK) {
         st = registry_init(&e->registry, &e->budget, cx->err);
@@ -517,6 +531,7 @@ static Status open_parts(Ctx *cx, Engine *e, const EngineOptions *o)
         st = engine_audit_open(e, cx->err);
     }
     if (st == ST_OK) {
+        engine_encryption_start(e);
         st = stats_open(e, cx->err);
     }
     if (st == ST_OK) {
@@ -609,6 +624,7 @@ void engine_close(Engine *e, bool checkpoint)
     last_logins_save(e);
     timers_stop(e);
     governor_free(e->governor);
+    engine_encryption_stop(e);
     audit_log_free(e->audit);
     stats_done(e, checkpoint);
     feed_stop(e->feed, checkpoint);

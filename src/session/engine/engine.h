@@ -34,6 +34,7 @@ typedef struct EngineOptions {
     Salvage *salvage;
     /* Opens the copy of a backup that `rustdb restore` has made, and recovers it to a target. */
     struct Restore *restore;
+    const char *key_home; /* for a copy: the directory that the settings for master keys refer to; NULL = its own */
     bool leaves_archive; /* for tools: the log is not archived, and what waits for the archive stays */
 } EngineOptions;
 

@@ -18,6 +18,7 @@
 #include "session/auth/credentials_int.h"
 #include "session/access/firewall.h"
 #include "session/command.h"
+#include "session/engine/encryption.h"
 #include "session/engine/engine.h"
 #include "session/engine/last_login.h"
 #include "session/resources/governor.h"
@@ -81,6 +82,7 @@ struct Engine {
         type_changes; /* rises when a transaction commits that changed what types mean: plans are out of date */
     _Atomic uint64_t definitions; /* rises when a transaction with definitions commits: names may mean something else */
 
+    EngineEncryption encryption;
     struct Archiver *archiver; /* archiving.c; NULL without threads or with leaves_archive */
 
     struct AuditLog *audit;

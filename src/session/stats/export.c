@@ -208,6 +208,7 @@ Status engine_write_metrics(Ctx *cx, Engine *e, StrBuf *out)
     TRY(write_transactions(cx, e, out));
     write_log(engine_store(e), out);
     backup_record_write_metrics(e->backups, out);
+    engine_encryption_metrics(e, out);
     write_memory(e, out);
     write_disk(e, out);
     engine_feed_metrics(e, out);

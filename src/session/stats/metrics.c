@@ -1,8 +1,8 @@
 /*
  * session/stats/metrics.c: the life of an engine's statistics, and the events that it counts itself.
  */
-#include "os/temp.h"
 #include "session/core.h"
+#include "storage/seal/encryption.h"
 
 static const char STATEMENTS_FILE[] = "rustdb.statements";
 
@@ -21,7 +21,10 @@ static bool saves_statements(Engine *e)
     return server_setting(e->settings, SETTING_pg_stat_statements_save).i != 0;
 }
 
-/* The file is removed, so that a crash does not bring back what was reset since. */
+/*
+ * The file is removed, so that a crash does not bring back what was reset since, and no statement text outlasts a change of
+ * the data key.
+ */
 static void load_statements(Engine *e)
 {
     Error err;
@@ -31,7 +34,8 @@ static void load_statements(Engine *e)
     Status st = directory_read(e->vfs, STATEMENTS_FILE, &bytes, &err);
     if (st == ST_OK) {
         const size_t entries_max = (size_t)server_setting(e->settings, SETTING_pg_stat_statements_max).i;
-        if (!statement_table_decode(&e->stats.statements, strbuf_str(&bytes), entries_max)) {
+        if (saves_statements(e) && (side_unseal(store_keyring(engine_store(e)), &bytes) != UNSEALED_OK ||
+                                    !statement_table_decode(&e->stats.statements, strbuf_str(&bytes), entries_max))) {
             log_line(e->log, LOG_WARNING, "ignoring invalid data in file \"%s\"", STATEMENTS_FILE);
         }
         st = vfs_unlink(e->vfs, STATEMENTS_FILE, &err);
@@ -52,8 +56,13 @@ static void save_statements(Engine *e)
     arena_init(&arena, &e->budget, SAVE_ARENA_BYTES);
     ctx_init(&cx, &err, &e->budget, &arena);
     strbuf_init(&bytes, &e->budget);
-    if (statement_table_encode(&cx, &e->stats.statements, &bytes) != ST_OK ||
-        directory_write(e->vfs, STATEMENTS_FILE, strbuf_str(&bytes), &err) != ST_OK) {
+    Status st = statement_table_encode(&cx, &e->stats.statements, &bytes);
+    if (st == ST_OK) {
+        side_seal(store_keyring(engine_store(e)), &bytes);
+        st = bytes.failed ? ctx_nomem(&cx, bytes.len)
+                          : directory_write(e->vfs, STATEMENTS_FILE, strbuf_str(&bytes), &err);
+    }
+    if (st != ST_OK) {
         log_error(e->log, LOG_WARNING, &err, "saving the statistics of statements");
     }
     strbuf_done(&bytes);
@@ -75,16 +84,15 @@ Status stats_open(Engine *e, Error *err)
     if (e->stats.durations == NULL) {
         return err_set(err, ST_OUT_OF_MEMORY, NULL);
     }
-    if (saves_statements(e)) {
-        load_statements(e);
-    }
+    load_statements(e);
+    const Status removed = vfs_unlink(e->vfs, "rustdb.statements.new", NULL);
+    (void)removed; /* only a stop that was cut short leaves it */
     return ST_OK;
 }
 
 void stats_done(Engine *e, bool is_clean_stop)
 {
-    /* The text of a statement can hold user data, and the file is not encrypted. */
-    if (is_clean_stop && e->stats.durations != NULL && saves_statements(e) && !temp_is_sealing(e->vfs)) {
+    if (is_clean_stop && e->stats.durations != NULL && saves_statements(e)) {
         save_statements(e);
     }
     statement_table_done(&e->stats.statements);

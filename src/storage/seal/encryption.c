@@ -46,6 +46,7 @@ Status encryption_start(Ctx *cx, Store *s)
         return ST_OK;
     }
     TRY(keyring_set_masters(cx, s->keyring, masters, &rotated));
+    s->conversion->master_changed_at_start = rotated;
     if (rotated) {
         log_line(s->log, LOG_INFO, "the keyring is now sealed with the first key of %s", master_keys_source(masters));
     }
@@ -130,9 +131,15 @@ static uint32_t extents_left(Store *s, const KeyringStatus *keys)
     return n_extents > keys->extents_converted ? n_extents - keys->extents_converted : 0;
 }
 
+const char *encryption_state_name(EncryptionState state)
+{
+    return state == ENCRYPTION_OFF ? "off" : state == ENCRYPTION_CONVERTING ? "converting" : "on";
+}
+
 EncryptionStatus store_encryption(Store *s)
 {
     EncryptionStatus status = {.keys = keyring_status(s->keyring),
+                               .master_changed_at_start = s->conversion->master_changed_at_start,
                                .pages_rewritten = count_read(&s->conversion->pages_rewritten)};
     if (status.keys.state == ENCRYPTION_CONVERTING) {
         status.pages_left = (uint64_t)extents_left(s, &status.keys) * EXTENT_PAGES;

@@ -20,10 +20,12 @@ void store_on_key_rotation(Store *s, KeyRotated *fn, void *arg);
 
 typedef struct EncryptionStatus {
     KeyringStatus keys;
+    bool master_changed_at_start;
     uint64_t pages_left;      /* that the conversion has yet to look at; 0 while it deals with the log */
     uint64_t pages_rewritten; /* since the store was opened */
 } EncryptionStatus;
 EncryptionStatus store_encryption(Store *s);
+const char *encryption_state_name(EncryptionState state); /* "off", "converting" or "on" */
 
 /* ---- side files: small files of the directory that are written and read whole ---- */
 

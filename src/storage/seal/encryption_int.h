@@ -37,7 +37,8 @@ typedef struct Conversion {
     _Atomic uint64_t pages_rewritten;
     _Atomic uint64_t rewriting; /* convert_pages.c */
     _Atomic int64_t rotation_us;
-    Mutex watch_mutex; /* RANK_SERVER: the two below */
+    bool master_changed_at_start; /* fixed when the store is open */
+    Mutex watch_mutex;            /* RANK_SERVER: the two below */
     KeyRotated *on_rotation;
     void *on_rotation_arg;
 } Conversion;
