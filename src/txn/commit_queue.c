@@ -7,6 +7,7 @@
 #include "txn/txn_int.h"
 
 enum { FIRST_CAPACITY = 256 };
+enum { COMMIT_RECORD_BYTES = 32 }; /* exactly, whereas wal_record_bytes is a bound; the commit asserts it */
 
 void txn_mark_events(Txn *t, const CommitNote *note)
 {
@@ -17,7 +18,7 @@ void txn_mark_events(Txn *t, const CommitNote *note)
 
 Lsn commit_record_start(Lsn position)
 {
-    return (Lsn){position.v - wal_record_bytes(0, COMMIT_BODY_BYTES)};
+    return (Lsn){position.v - COMMIT_RECORD_BYTES};
 }
 
 Lsn txn_last_change(const Txn *t)

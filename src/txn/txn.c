@@ -517,6 +517,7 @@ static uint64_t commit_point(Txn *t, WalSpace *out_space)
         ts->commit_hook(t->note, mine, out_space->end);
     }
     if (t->has_events) {
+        ASSERT(commit_record_start(out_space->end).v == out_space->start.v);
         commit_queue_push_locked(ts, &(QueuedCommit){{out_space->end, {mine}}, t->id, t->events});
     }
     outcome_note_commit(t, mine);
