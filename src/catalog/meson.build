@@ -26,6 +26,7 @@ catalog_sources = files(
   'method/classes.c',
   'method/entries.c',
   'method/methods.c',
+  'joint_statistics.c',
   'large_object.c',
   'name_text.c',
   'names.c',

@@ -6,6 +6,7 @@
  */
 #include "catalog/catalog_int.h"
 #include "catalog/index_state.h"
+#include "catalog/joint_statistics.h"
 
 /* ---- storage ---- */
 
@@ -125,6 +126,9 @@ STATUS catalog_set_column_type(Ctx *cx, CatView *v, Oid table, int16_t attnum, c
     Status st = column_value_type(cx, v, c, &t);
     if (st == ST_OK) {
         st = attribute_retype(cx, v, table, attnum, &t);
+    }
+    if (st == ST_OK) {
+        st = catalog_forget_joint_column(cx, v, table, attnum);
     }
     return st == ST_OK ? delete_where(cx, v, pg_statistic_relid_att_inh_index, key, ARRAY_LEN(key)) : st;
 }

@@ -4,6 +4,7 @@
 #include "ddl/collation.h"
 #include "ddl/database_locale.h"
 #include "ddl/ddl.h"
+#include "ddl/maintain/statistics_define.h"
 #include "ddl/object_class.h"
 #include "ddl/publication/publication.h"
 #include "ddl/trigger/table_part.h"
@@ -96,6 +97,7 @@ static Status define(Ddl *d, const AstDefineStmt *q)
     X(ALTER_ROLE_STMT, AlterRoleStmt, role_alter, "ALTER ROLE", NULL, 0) \
     X(ALTER_SCHEMA_STMT, AlterSchemaStmt, object_alter_schema, "ALTER ... SET SCHEMA", NULL, 0) \
     X(ALTER_SEQ_STMT, AlterSeqStmt, ddl_alter_sequence, "ALTER SEQUENCE", NULL, 0) \
+    X(ALTER_STATS_STMT, AlterStatsStmt, ddl_alter_statistics, "ALTER STATISTICS", NULL, 0) \
     X(ALTER_TABLE_STMT, AlterTableStmt, ddl_alter_table, "ALTER TABLE", alter_table_name, 0) \
     X(CLUSTER_STMT, ClusterStmt, ddl_cluster, "CLUSTER", NULL, COMMAND_READS) \
     X(COMMENT_STMT, CommentStmt, object_comment_on, "COMMENT", NULL, 0) \
@@ -113,6 +115,7 @@ static Status define(Ddl *d, const AstDefineStmt *q)
     X(CREATE_ROLE_STMT, CreateRoleStmt, role_create, "CREATE ROLE", NULL, 0) \
     X(CREATE_SCHEMA_STMT, CreateSchemaStmt, ddl_create_schema, "CREATE SCHEMA", NULL, 0) \
     X(CREATE_SEQ_STMT, CreateSeqStmt, ddl_create_sequence, "CREATE SEQUENCE", NULL, 0) \
+    X(CREATE_STATS_STMT, CreateStatsStmt, ddl_create_statistics, "CREATE STATISTICS", NULL, 0) \
     X(CREATE_STMT, CreateStmt, ddl_create_table, "CREATE TABLE", NULL, 0) \
     X(CREATE_TRIGGER_STMT, CreateTriggerStmt, ddl_create_trigger, "CREATE TRIGGER", NULL, 0) \
     X(DEFINE_STMT, DefineStmt, define, "CREATE", define_name, 0) \
@@ -148,8 +151,6 @@ STATEMENTS(RUNNER)
 static const CommandDef commands[] = {
     /* These are not built: they answer 0A000 under their names. */
     {.tag = AST_ALTER_TYPE_STMT, .name = "ALTER TYPE", .flags = COMMAND_DEFINES},
-    {.tag = AST_CREATE_STATS_STMT, .name = "CREATE STATISTICS", .flags = COMMAND_DEFINES},
-    {.tag = AST_ALTER_STATS_STMT, .name = "ALTER STATISTICS", .flags = COMMAND_DEFINES},
     {.tag = AST_RULE_STMT, .name = "CREATE RULE", .flags = COMMAND_DEFINES},
     STATEMENTS(ROW)};
 

@@ -4,6 +4,7 @@
  * Names, types and NOT NULL of the columns are copied as if they had been written there. All else that INCLUDING names is added once the table
  * is there, from the definitions that the catalog has of it, by the ways that statements take.
  */
+#include "ddl/maintain/statistics_define.h"
 #include "parse/parse.h"
 #include "ddl/index/index.h"
 #include "ddl/partition/hierarchy.h"
@@ -204,5 +205,5 @@ STATUS ddl_like_expand(Ddl *d, const DdlLike *like)
     for (uint16_t i = 0; i < from->n_indexes && like->options & AST_LIKE_INDEXES; i++) {
         TRY(copy_index(d, like, &from->indexes[i]));
     }
-    return ST_OK;
+    return like->options & AST_LIKE_STATISTICS ? ddl_copy_statistics(d, like) : ST_OK;
 }

@@ -44,6 +44,11 @@ static Status is_taken(Ddl *d, Oid schema, Str name, DdlNameUse use, bool *out)
     CatRowSet rows;
     Oid oid = 0;
     HeapValue key[2] = {cat_str(name), cat_oid(schema)};
+    if (use == DDL_NAME_STATISTICS) {
+        TRY(cat_find(d->cx, d->v, pg_statistic_ext_name_index, key, 2, &rows));
+        *out = rows.n > 0;
+        return ST_OK;
+    }
     if (use != DDL_NAME_CONSTRAINT) {
         TRY(catalog_relation_oid(d->cx, d->v, schema, name, &oid));
     }

@@ -279,7 +279,8 @@ STATUS ddl_may_retype(Ddl *d, const CatRelation *of, const CatColumn *c)
             TRY(ddl_again(d, by[i].object.oid, &rel));
             TRY(rel->kind == 'v' ? depends(d, by[i].object, c, "by a view or rule") : ST_OK);
             break;
-        case CLASS_CONSTRAINT: break;
+        case CLASS_CONSTRAINT:
+        case CLASS_STATISTICS: break;
         case CLASS_DEFAULT: TRY(check_default(d, of, c, by[i].object.oid)); break;
         case CLASS_REWRITE: return depends(d, by[i].object, c, "by a view or rule");
         case CLASS_TRIGGER: return depends(d, by[i].object, c, "in a trigger definition");

@@ -5,6 +5,7 @@
 
 #include <stdio.h>
 
+#include "ddl/maintain/statistics_define.h"
 #include "ddl/routine/routine_ddl.h"
 #include "ddl/collation.h"
 #include "ddl/publication/publication.h"
@@ -23,6 +24,7 @@ const ObjectClass *const object_classes[] = {
     &OPERATOR_CLASS,
     &CAST_CLASS,
     &EXTENSION_CLASS,
+    &STATISTICS_CLASS,
     NULL,
 };
 

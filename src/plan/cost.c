@@ -5,6 +5,7 @@
 
 #include "os/thread.h"
 #include "plan/facts.h"
+#include "plan/joint.h"
 #include "plan/members.h"
 #include "plan/plan_int.h"
 #include "types/array/array.h"
@@ -71,10 +72,15 @@ double cost_groups(const Planner *p, const Expr *const *e, uint32_t keys, double
     double n = 1;
     double most = 1;
     double all = rows;
+    uint64_t covered = 0;
+    for (double together; (together = joint_groups(p, e, keys, &covered)) > 0;) {
+        most = fmax(most, together);
+        n = fmin(n * together, 1e30);
+    }
     for (uint32_t i = 0; i < keys; i++) {
         int16_t attribute;
         const CatRelation *r = cost_table(p, e[i], &attribute);
-        double distinct = cost_distinct(p, e[i], rows);
+        double distinct = joint_has(covered, i) ? 1 : cost_distinct(p, e[i], rows);
         double pages;
         if (r != NULL && i == 0) {
             plan_table_size(p, r, &pages, &all);

@@ -253,6 +253,61 @@ double facts_membership(const Planner *p, const Facts *f, const Expr *column, co
     return facts_fraction(a.n > 0 ? sum * n / looked_at : n * equal_to_something(f));
 }
 
+/* ---- values one by one ---- */
+
+static bool satisfies(ExprBoundKind kind, int order)
+{
+    switch (kind) {
+    case EXPR_BOUND_LT: return order < 0;
+    case EXPR_BOUND_LE: return order <= 0;
+    case EXPR_BOUND_GE: return order >= 0;
+    case EXPR_BOUND_GT: return order > 0;
+    default: return order == 0;
+    }
+}
+
+/* Sets hits[i] where values[i] satisfies the comparison with `value`. */
+static bool mark(const Planner *p, const ExprBound *b, const Expr *value, const ArrayView *values, bool *hits)
+{
+    Known k;
+    if (expr_is_null_const(value)) {
+        return true;
+    }
+    if (!known_value(p, value, b->column->type.oid, &k)) {
+        return false;
+    }
+    for (uint32_t i = 0; i < values->n; i++) {
+        hits[i] |= !array_is_null(values, i) && satisfies(b->kind, compare(values, i, &k));
+    }
+    return true;
+}
+
+bool facts_filter(const Planner *p, const ExprBound *b, const ArrayView *values, bool *passes)
+{
+    enum { COMPARISONS_MAX = 100000 };
+    ArrayView list = {0};
+    bool *hits = values->elem == b->column->type.oid ? ARENA_ARRAY(p->b.arena, bool, values->n) : NULL;
+    if (hits == NULL) {
+        return false;
+    }
+    for (uint32_t i = 0; i < values->n; i++) {
+        hits[i] = b->value == NULL && array_is_null(values, i) == (b->kind == EXPR_BOUND_NULL);
+    }
+    bool known = b->kind == EXPR_BOUND_IN ? (uint64_t)facts_elements(b->value, &list) * values->n <= COMPARISONS_MAX
+                                          : b->value == NULL || mark(p, b, b->value, values, hits);
+    for (uint32_t i = 0; known && i < list.n; i++) {
+        ExprValue v;
+        array_element(&list, i, &v);
+        const Expr e = {
+            .kind = EXPR_CONST, .type = value_type_of(list.elem), .u.value = array_is_null(&list, i) ? NULL : &v};
+        known = mark(p, b, &e, values, hits);
+    }
+    for (uint32_t i = 0; i < values->n; i++) {
+        passes[i] &= hits[i];
+    }
+    return known;
+}
+
 /* ---- joins ---- */
 
 enum { JOIN_COMMON = 100 }; /* most common values that are compared with each other */

@@ -34,6 +34,9 @@ double facts_inequality(const Planner *p, const Facts *f, const Expr *column, co
                         bool equal);
 double facts_similarity(const Planner *p, const Facts *f, Str pattern); /* LIKE */
 
+/* Clears passes[i] where values[i], of the bound's column, fails the bound; false: that cannot be told. Not for a prefix. */
+bool facts_filter(const Planner *p, const ExprBound *bound, const ArrayView *values, bool *passes);
+
 /* How many an array has, as far as that is known; those of a constant in *out. */
 uint32_t facts_elements(const Expr *array, ArrayView *out);
 /* The same estimate, also for ARRAY(SELECT ...); at least 1. */

@@ -23,6 +23,7 @@ plan_sources = files(
   'join_order.c',
   'join_price.c',
   'join_unique.c',
+  'joint.c',
   'layout.c',
   'member_prune.c',
   'member_scan.c',

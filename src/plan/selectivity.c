@@ -5,7 +5,7 @@
  * column (facts.c) answers how many rows are like that. Where nobody has looked, PostgreSQL's guesses do.
  */
 #include "os/thread.h"
-#include "plan/facts.h"
+#include "plan/joint.h"
 
 static const double range_default = 0.005;
 static const double unknown_default = 0.005; /* IS NULL */
@@ -21,8 +21,13 @@ static const Expr *table_column(const Planner *p, const Expr *e)
     return cost_table(p, e, &attribute) != NULL ? e : NULL;
 }
 
-/* What the condition says about a column of a table; false: nothing. */
-static bool find_bound(const Planner *p, const Expr *e, ExprBound *out)
+const Expr *cost_compared_column(const Planner *p, const Expr *e)
+{
+    const Expr *column = e->nargs > 0 ? table_column(p, e->args[0]) : NULL;
+    return column == NULL && e->nargs > 1 ? table_column(p, e->args[1]) : column;
+}
+
+bool cost_find_bound(const Planner *p, const Expr *e, ExprBound *out)
 {
     for (uint32_t i = 0; i < e->nargs && i < 2; i++) {
         const Expr *column = table_column(p, e->args[i]);
@@ -160,7 +165,7 @@ double cost_selectivity(const Planner *p, const Expr *e, double rows)
         return e->op == EXPR_IS_TRUE || e->op == EXPR_IS_NOT_FALSE || e->op == EXPR_IS_NOT_UNKNOWN ? s : 1 - s;
     default: break;
     }
-    if (find_bound(p, e, &b)) {
+    if (cost_find_bound(p, e, &b)) {
         return bound_selectivity(p, e, &b, rows);
     }
     switch (e->kind) {
@@ -209,13 +214,16 @@ static double range_selectivity(const Range *r)
 }
 
 /* Conditions are taken to be independent of each other, but for the two sides of a range. */
-double cost_conditions(const Planner *p, const Exprs *conds, double rows)
+double cost_independent(const Planner *p, const Exprs *conds, uint64_t left_out, double rows)
 {
     enum { RANGES_MAX = 16 };
     Range ranges[RANGES_MAX];
     uint32_t n = 0;
     double s = 1;
     for (uint32_t i = 0; i < conds->n; i++) {
+        if (joint_has(left_out, i)) {
+            continue;
+        }
         const Expr *subject = NULL;
         int side = range_side(conds->v[i], &subject);
         double one = cost_selectivity(p, conds->v[i], rows);
@@ -237,4 +245,11 @@ double cost_conditions(const Planner *p, const Exprs *conds, double rows)
         s *= range_selectivity(&ranges[k]);
     }
     return s;
+}
+
+double cost_conditions(const Planner *p, const Exprs *conds, double rows)
+{
+    uint64_t covered;
+    const double together = joint_conditions(p, conds, rows, &covered);
+    return together * cost_independent(p, conds, covered, rows);
 }

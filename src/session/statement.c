@@ -5,6 +5,7 @@
 #include "session/in_use.h"
 #include "settings/value.h"
 
+#include "catalog/joint_statistics.h"
 #include "catalog/statistics.h"
 #include "parse/normalize.h"
 #include "parse/parse.h"
@@ -366,6 +367,18 @@ static const CatStatistics *column_statistics(void *arg, const CatRelation *r, i
     return found ? out : NULL;
 }
 
+static const CatJointStatistics *joint_statistics(void *arg, const CatRelation *r)
+{
+    Asked *a = arg;
+    Ctx *cx = &a->s->cx;
+    const CatJointStatistics *found = NULL;
+    Arena *outer = cx->arena;
+    cx->arena = &a->arena;
+    a->failed = a->failed == ST_OK ? catalog_joint_statistics(cx, &a->s->view, r->oid, &found) : a->failed;
+    cx->arena = outer;
+    return found;
+}
+
 static uint64_t pages_of(const LogicalStatement *l)
 {
     uint64_t pages = 0;
@@ -426,6 +439,7 @@ static Status make_plan(Session *s, Plan *p, AstNode *tree, Str text, const Oid 
         .arg = &asked,
         .relation = relation_size,
         .column = column_statistics,
+        .joint = joint_statistics,
         .facts = &s->facts,
         .snapshot = txn_snapshot_ts(s->txn),
         .params = use->params,

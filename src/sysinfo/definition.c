@@ -495,22 +495,6 @@ SYS_FN(get_ruledef)
     return st;
 }
 
-/* ---- what cannot be created yet: asked for an object that is not there, PostgreSQL answers NULL ---- */
-
-static Status absent(SysRow *r, CatIndexNo index)
-{
-    CatRow row;
-    TRY(sys_find(r, index, sys_oid(r, 0), &row));
-    return row.values == NULL ? sys_null(r)
-                              : err_set(r->cx->err, ST_FEATURE_NOT_SUPPORTED,
-                                        "function %s is not supported for this object", r->fx->call->fn->name);
-}
-
-SYS_FN(get_statisticsobjdef)
-{
-    return absent(r, pg_statistic_ext_oid_index);
-}
-
 /* ---- sequences of columns ---- */
 
 static Status find_owned(SysRow *r, Oid table, int32_t attnum, Oid *out_sequence)
@@ -637,9 +621,6 @@ static const KernelDef kernels[] = {
     SYS("pg_get_viewdef_name_ext", get_viewdef_named),
     SYS("pg_get_ruledef", get_ruledef),
     SYS("pg_get_ruledef_ext", get_ruledef),
-    SYS("pg_get_statisticsobjdef", get_statisticsobjdef),
-    SYS("pg_get_statisticsobjdef_columns", get_statisticsobjdef),
-    SYS("pg_get_statisticsobjdef_expressions", get_statisticsobjdef),
     SYS("pg_get_serial_sequence", get_serial_sequence),
     SYS("pg_relation_is_publishable", is_publishable),
     SYS("pg_relation_is_updatable", relation_updatable),

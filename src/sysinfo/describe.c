@@ -85,6 +85,8 @@ static const Wording wordings[] = {
     {CAT_pg_publication, pg_publication_oid_index, pg_publication_pubname, -1, "publication"},
     {CAT_pg_collation, pg_collation_oid_index, pg_collation_collname, pg_collation_collnamespace, "collation"},
     {CAT_pg_conversion, pg_conversion_oid_index, pg_conversion_conname, pg_conversion_connamespace, "conversion"},
+    {CAT_pg_statistic_ext, pg_statistic_ext_oid_index, pg_statistic_ext_stxname, pg_statistic_ext_stxnamespace,
+     "statistics object"},
     {CAT_pg_ts_parser, pg_ts_parser_oid_index, pg_ts_parser_prsname, pg_ts_parser_prsnamespace, "text search parser"},
     {CAT_pg_ts_dict, pg_ts_dict_oid_index, pg_ts_dict_dictname, pg_ts_dict_dictnamespace, "text search dictionary"},
     {CAT_pg_ts_template, pg_ts_template_oid_index, pg_ts_template_tmplname, pg_ts_template_tmplnamespace,

@@ -15,6 +15,7 @@ sysinfo_sources = files(
   'identify.c',
   'index_property.c',
   'index_upkeep.c',
+  'joint_statistics.c',
   'large_object.c',
   'names.c',
   'notify.c',

@@ -522,7 +522,6 @@ static const SrfDef srfs[] = {
     {.fn = 3781, .rows = nothing},                                          /* pg_get_replication_slots */
     {.fn = 6014, .rows = nothing},                                          /* pg_show_replication_origin_status */
     {.fn = 2856, .rows = all_zones},                                        /* pg_timezone_names */
-    {.fn = 3427, .rows = nothing},                                          /* pg_mcv_list_items */
     {.fn = 3035, .rows = nothing},                                          /* pg_listening_channels */
     {.fn = 3195, .rows = one_row_of_zeros},                                 /* pg_stat_get_archiver */
     {.fn = 1136, .rows = log_counts},                                       /* pg_stat_get_wal */

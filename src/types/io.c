@@ -14,6 +14,9 @@
 #include "types/text/text_format.h"
 #include "types/text/text_part.h"
 
+/* Only ANALYZE makes values of these (catalog/joint_statistics.h). */
+enum { OID_PG_NDISTINCT = 3361, OID_PG_DEPENDENCIES = 3402, OID_PG_MCV_LIST = 5017 };
+
 Status recv_size(Error *err, Str bytes, size_t want)
 {
     if (bytes.len < want) {
@@ -569,8 +572,11 @@ Status type_out(FnCtx *fx, const ValueType *t, const void *v, StrBuf *sb)
     case OID_UNKNOWN:
     case OID_REFCURSOR:
     case OID_JSON:
+    case OID_PG_NDISTINCT:
+    case OID_PG_DEPENDENCIES:
     case OID_PG_NODE_TREE: strbuf_append(sb, strview_ptr(v), ((const StrView *)v)->len); return ST_OK;
     case OID_ACLITEM: return aclitem_out(fx, strview_str(v), sb);
+    case OID_PG_MCV_LIST:
     case OID_BYTEA: return bytea_out(fx, t, v, sb);
     case OID_OID:
     case OID_XID:
@@ -767,9 +773,12 @@ Status type_send(FnCtx *fx, const ValueType *t, const void *v, StrBuf *sb)
     case OID_UNKNOWN:
     case OID_REFCURSOR:
     case OID_JSON:
+    case OID_PG_NDISTINCT:
+    case OID_PG_DEPENDENCIES:
     case OID_PG_NODE_TREE: return send_text(fx, t, v, sb);
     case OID_BIT:
     case OID_VARBIT:
+    case OID_PG_MCV_LIST:
     case OID_BYTEA: strbuf_append(sb, strview_ptr(v), ((const StrView *)v)->len); return ST_OK;
     case OID_INET:
     case OID_CIDR: inet_send(t, v, sb); return ST_OK;

@@ -197,13 +197,10 @@ static Status mend_all_stored(Ctx *cx, Mending *m)
 static Status delete_rows_of(Ctx *cx, Mending *m, Oid oid)
 {
     static const CatIndexNo by_relation[] = {
-        pg_attribute_relid_attnum_index,
-        pg_attrdef_adrelid_adnum_index,
-        pg_statistic_relid_att_inh_index,
-        pg_index_indexrelid_index,
-        pg_rewrite_rel_rulename_index,
-        pg_sequence_seqrelid_index,
-        pg_class_oid_index,
+        pg_attribute_relid_attnum_index,  pg_attrdef_adrelid_adnum_index,
+        pg_statistic_relid_att_inh_index, pg_statistic_ext_relid_index,
+        pg_index_indexrelid_index,        pg_rewrite_rel_rulename_index,
+        pg_sequence_seqrelid_index,       pg_class_oid_index,
     };
     const HeapValue key = cat_oid(oid), stored[] = {cat_oid(m->view.database), key};
     const HeapValue address[] = {cat_oid(OID_CLASS_CLASS), key};

@@ -126,6 +126,9 @@ static Status take_value(Ddl *d, const CatRelation *rel, HeapValue *v, Arena *ke
     }
     s->bytes += value_bytes(s->type, v);
     if (is_string && v->view.len > LONG_BYTES) {
+        if (s->long_rows != NULL) {
+            s->long_rows[s->too_long] = s->rows - 1;
+        }
         s->too_long++;
         return ST_OK;
     }
@@ -140,7 +143,7 @@ static Status take_value(Ddl *d, const CatRelation *rel, HeapValue *v, Arena *ke
         v->view = heap_view(copy, v->view.len);
     }
     SampleValue *to = &s->values[s->n];
-    *to = (SampleValue){.number = s->n++};
+    *to = (SampleValue){.number = s->n++, .row = s->rows - 1};
     memcpy(to->value, v->bytes, phys_bytes((PhysType)s->type->phys));
     return ST_OK;
 }
@@ -191,7 +194,7 @@ static Status describe_column(Ddl *d, const CatRelation *rel, const CatColumn *c
     return catalog_set_column_statistics(d->cx, d->v, rel, c->attnum, &found);
 }
 
-static Status describe(Ddl *d, const CatRelation *rel, const Chosen *rows, Pass *pass)
+static Status read_samples(Ddl *d, const CatRelation *rel, const Chosen *rows, Pass *pass)
 {
     for (uint32_t i = 0; i < pass->n; i++) {
         pass->samples[i].values = arena_alloc(d->cx->arena, rows->n * sizeof(SampleValue));
@@ -202,6 +205,12 @@ static Status describe(Ddl *d, const CatRelation *rel, const Chosen *rows, Pass 
     TxnFresh fresh = txn_fresh_begin(d->v->txn);
     Status st = read_columns(d, rel, rows, pass);
     txn_fresh_end(d->v->txn, fresh);
+    return st;
+}
+
+static Status describe(Ddl *d, const CatRelation *rel, const Chosen *rows, Pass *pass)
+{
+    Status st = read_samples(d, rel, rows, pass);
     for (uint32_t i = 0; i < pass->n && st == ST_OK; i++) {
         st = describe_column(d, rel, pass->columns[i], &pass->samples[i]);
     }
@@ -238,6 +247,49 @@ static void next_pass(const CatRelation *rel, const Chosen *rows, const uint32_t
             (Sample){.type = &c->value_type, .table_rows = rows->table_rows, .target = targets[*io_next]};
     }
     out_pass->n = n;
+}
+
+/* ---- columns together ---- */
+
+typedef struct Joints {
+    CatJointDefinition *objects;
+    uint32_t n;
+} Joints;
+
+/* 0: the object is left out, as when one of its columns is. */
+static uint32_t joint_target(const CatRelation *rel, const CatJointDefinition *of, const uint32_t *targets)
+{
+    uint32_t most = 0;
+    for (unsigned i = 0; i < of->n_columns; i++) {
+        const uint32_t own = targets[of->attnums[i] - 1];
+        if (own == 0 || type_compare(&rel->columns[of->attnums[i] - 1].value_type) == NULL) {
+            return 0;
+        }
+        most = own > most ? own : most;
+    }
+    return of->target >= 0 ? (uint32_t)of->target : most;
+}
+
+static Status describe_joint(Ddl *d, const CatRelation *rel, const Chosen *rows, const CatJointDefinition *of,
+                             uint32_t target)
+{
+    Pass pass = {.n = of->n_columns};
+    Sample *samples[JOINT_COLUMNS_MAX];
+    for (unsigned i = 0; i < of->n_columns; i++) {
+        const CatColumn *c = &rel->columns[of->attnums[i] - 1];
+        unsigned at = 0; /* in the order of the stored row */
+        for (unsigned k = 0; k < of->n_columns; k++) {
+            at += rel->columns[of->attnums[k] - 1].physical < c->physical;
+        }
+        pass.physical[at] = c->physical;
+        samples[i] = &pass.samples[at];
+        *samples[i] = (Sample){.type = &c->value_type,
+                               .table_rows = rows->table_rows,
+                               .long_rows = ARENA_ARRAY(d->cx->arena, uint32_t, rows->n + 1u)};
+        TRY(samples[i]->long_rows != NULL ? ST_OK : ctx_nomem(d->cx, rows->n * sizeof(uint32_t)));
+    }
+    TRY(read_samples(d, rel, rows, &pass));
+    return pass.samples[0].rows > 0 ? analyze_joint(d->cx, d->v, of, samples, target) : ST_OK;
 }
 
 /* ---- the table ---- */
@@ -282,7 +334,8 @@ static Status read_targets(Ddl *d, const CatRelation *rel, const AstNames *colum
     return ST_OK;
 }
 
-static Status describe_columns(Ddl *d, const CatRelation *rel, const Chosen *rows, const uint32_t *targets)
+static Status describe_columns(Ddl *d, const CatRelation *rel, const Chosen *rows, const uint32_t *targets,
+                               const Joints *joints)
 {
     Arena values;
     Arena *outer = d->cx->arena;
@@ -296,6 +349,11 @@ static Status describe_columns(Ddl *d, const CatRelation *rel, const Chosen *row
         arena_reset(&values);
         st = pass.n > 0 ? describe(d, rel, rows, &pass) : ST_OK;
     }
+    for (uint32_t i = 0; st == ST_OK && i < joints->n; i++) {
+        const uint32_t target = joint_target(rel, &joints->objects[i], targets);
+        arena_reset(&values);
+        st = target > 0 ? describe_joint(d, rel, rows, &joints->objects[i], target) : ST_OK;
+    }
     d->cx->arena = outer;
     arena_done(&values);
     return st;
@@ -304,16 +362,22 @@ static Status describe_columns(Ddl *d, const CatRelation *rel, const Chosen *row
 static Status describe_table(Ddl *d, const CatRelation *rel, const AstNames *columns, Arena *scratch, double *out_rows)
 {
     Chosen rows;
+    Joints joints = {0};
     uint32_t most = 1;
     uint32_t *targets = ARENA_ARRAY(d->cx->arena, uint32_t, rel->n_columns + 1u); /* scratch is emptied for each page */
     uint32_t pages = object_page_count(txn_table_object(rel->table));
     TRY(targets != NULL ? read_targets(d, rel, columns, targets, &most) : ctx_nomem(d->cx, rel->n_columns));
+    TRY(catalog_joint_definitions(d->cx, d->v, rel->oid, &joints.objects, &joints.n));
+    for (uint32_t i = 0; i < joints.n; i++) {
+        const uint32_t target = joint_target(rel, &joints.objects[i], targets);
+        most = target > most ? target : most;
+    }
     TxnFresh fresh = txn_fresh_begin(d->v->txn);
     Status st = choose_rows(d, rel, pages, most * ROWS_PER_ENTRY, scratch, &rows);
     txn_fresh_end(d->v->txn, fresh);
     TRY(st);
     *out_rows = rows.table_rows;
-    TRY(describe_columns(d, rel, &rows, targets));
+    TRY(describe_columns(d, rel, &rows, targets, &joints));
     TRY(catalog_set_statistics(d->cx, d->v, rel->oid, pages, (float)rows.table_rows));
     for (uint32_t i = 0; i < rel->n_indexes; i++) {
         TRY(index_pages(d, &rel->indexes[i], &pages));

@@ -4,12 +4,14 @@
 #ifndef RDB_SESSION_ANALYZE_H
 #define RDB_SESSION_ANALYZE_H
 
+#include "catalog/joint_statistics.h"
 #include "catalog/statistics.h"
 
 /* A value that is not NULL and not too long to be kept. */
 typedef struct SampleValue {
     uint64_t value[2] VALUE_ALIGNED;
     uint32_t number; /* in the order of the table's rows */
+    uint32_t row;    /* the same, with the rows that have no kept value */
 } SampleValue;
 
 typedef struct Sample {
@@ -19,6 +21,7 @@ typedef struct Sample {
     uint32_t rows;     /* all that were looked at, */
     uint32_t nulls;    /* with NULL, */
     uint32_t too_long; /* with a value that was not kept: taken to be different from all others */
+    uint32_t *long_rows; /* which those are; NULL: nobody asks */
     double bytes;      /* of all values */
     double table_rows; /* estimated */
     uint32_t target;   /* most common values to keep, and parts of the histogram */
@@ -26,5 +29,9 @@ typedef struct Sample {
 
 /* Sorts the values. Results are in cx->arena. */
 STATUS analyze_column(Ctx *cx, Sample *s, CatStatistics *out);
+/* Adds a value of a sample, or NULL, to an array of statistics. */
+STATUS analyze_add_value(Ctx *cx, const ValueType *t, ArrayBuilder *b, const uint64_t value[2]);
+/* Stores what the samples say together: one for each column of the object, all of the same rows and not empty. Sorts the values. */
+STATUS analyze_joint(Ctx *cx, CatView *v, const CatJointDefinition *of, Sample *const *samples, uint32_t target);
 
 #endif

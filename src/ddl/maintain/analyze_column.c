@@ -116,11 +116,11 @@ static uint32_t significant(const Sample *s, const Runs *t, const CatStatistics 
 /* ---- arrays ---- */
 
 /* Numbers in fixed form become what arrays hold. */
-static Status add_value(Ctx *cx, const ValueType *t, ArrayBuilder *b, const uint64_t value[2])
+Status analyze_add_value(Ctx *cx, const ValueType *t, ArrayBuilder *b, const uint64_t value[2])
 {
     const void *v = value;
     StrView view;
-    if (t->oid == OID_NUMERIC && t->phys != P_STR) {
+    if (v != NULL && t->oid == OID_NUMERIC && t->phys != P_STR) {
         Int128 coefficient = t->phys == P_I64 ? (Int128)(int64_t)value[0] : *(const Int128 *)v;
         Num n = {.kind = NUM_NAN};
         if (coefficient != (t->phys == P_I64 ? (Int128)NUM_NAN_I64 : NUM_NAN_I128)) {
@@ -140,7 +140,7 @@ static Status put_common(Ctx *cx, const Sample *s, const Runs *t, CatStatistics 
     array_builder_init(&fractions, cx->arena, OID_FLOAT4);
     for (uint32_t i = 0; i < t->n_common; i++) {
         float fraction = (float)((double)t->common[i].n / s->rows);
-        TRY(add_value(cx, s->type, &values, s->values[t->common[i].first].value));
+        TRY(analyze_add_value(cx, s->type, &values, s->values[t->common[i].first].value));
         if (!array_builder_add(&fractions, &fraction, true)) {
             return ctx_nomem(cx, sizeof fraction);
         }
@@ -184,7 +184,7 @@ static Status put_histogram(Ctx *cx, const Sample *s, const Runs *t, CatStatisti
     array_builder_init(&b, cx->arena, s->type->oid);
     for (uint32_t i = 0; i < bounds; i++) {
         uint32_t at = (uint32_t)((uint64_t)i * (n - 1) / (bounds - 1));
-        TRY(add_value(cx, s->type, &b, uncommon(s, t, &common, &skipped, at)->value));
+        TRY(analyze_add_value(cx, s->type, &b, uncommon(s, t, &common, &skipped, at)->value));
     }
     return array_builder_finish(&b, cx, cx->arena, &out->histogram);
 }
