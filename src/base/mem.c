@@ -130,6 +130,16 @@ static size_t room(const Budget *b)
     return less(load(&b->limit), load(&b->drawn));
 }
 
+/* The part of the parent's reserve that b may not take with a draw of `bytes`. */
+static size_t left_to_others(const Budget *b, size_t bytes)
+{
+    const size_t reserve = load(&b->parent->reserve);
+    if (b->share == BUDGET_OF_CLIENTS && bytes <= BUDGET_QUANTUM) {
+        return reserve / 8; /* so a connection can be told that there is no memory for its session */
+    }
+    return is_modest(b, bytes) ? reserve / 4 : reserve;
+}
+
 /* Charges the parent for `bytes` that b->drawn includes already, and leaves it what b may not take of its reserve. */
 static bool charge_parent(Budget *b, size_t bytes)
 {
@@ -137,7 +147,7 @@ static bool charge_parent(Budget *b, size_t bytes)
     if (b->share == BUDGET_ESSENTIAL) {
         return budget_charge(parent, bytes);
     }
-    const size_t leave = is_modest(b, bytes) ? load(&parent->reserve) / 4 : load(&parent->reserve);
+    const size_t leave = left_to_others(b, bytes);
     if (less(room(parent), leave) < bytes || !budget_charge(parent, bytes)) {
         return false;
     }

@@ -12,8 +12,9 @@
  * sibling holds part of a quantum; it is never granted wrongly.
  *
  * Sharing: a budget may have a reserve, the top of its limit. A child that serves clients (BudgetShare) draws on the
- * reserve only while it is modest, and never on the last quarter of it, which is left to the other children. So a
- * session that takes all it can get fails neither small statements nor the engine's own work.
+ * reserve only while it is modest, and not on the last quarter of it, which is left to the other children. So a
+ * session that takes all it can get fails neither small statements nor the engine's own work. BUDGET_OF_CLIENTS may
+ * take half of that quarter in draws of at most BUDGET_QUANTUM.
  *
  * Groups: budgets that are not parent and child may be limited together, as the sessions of one role are. Each member
  * adds what it draws to the group's counter, and compares the sum with the limit that it was given. The top sixteenth of

@@ -73,9 +73,14 @@ static void the_reserve_is_kept_from_greedy_clients(void **state)
     assert_true(budget_charge(&modest, BUDGET_MODEST_BYTES));
     assert_false(budget_charge(&modest, 1));
     assert_true(budget_charge(&shared, MIB));
+    assert_false(budget_charge(&shared, BUDGET_QUANTUM + 1));
+    for (unsigned i = 0; i < MIB / 2 / BUDGET_QUANTUM; i++) {
+        assert_true(budget_charge(&shared, BUDGET_QUANTUM));
+    }
     assert_false(budget_charge(&shared, 1));
-    assert_true(budget_charge(&root, MIB));
-    budget_release(&root, MIB);
+    assert_true(budget_charge(&root, MIB / 2));
+    budget_release(&root, MIB / 2);
+    budget_release(&shared, MIB / 2);
     budget_release(&shared, 11 * MIB);
     budget_release(&modest, BUDGET_MODEST_BYTES);
     budget_release(&greedy, 50 * MIB);
