@@ -5,10 +5,13 @@
 
 #include <lz4.h>
 #include <string.h>
+#include <zstd.h>
+#include <zstd_errors.h>
 
 #include "base/try.h"
 
-enum { LENGTH_BYTES = 4, VALUE_BYTES_MIN = 128 };
+enum { LENGTH_BYTES = 4, VALUE_BYTES_MIN = 128, ENTROPY_BYTES_MIN = 4096 };
+static const uint32_t BY_ZSTD = UINT32_C(1) << 31;
 
 static uint32_t block_len(size_t value_len, size_t at)
 {
@@ -18,6 +21,22 @@ static uint32_t block_len(size_t value_len, size_t at)
 static size_t worth_storing(size_t len)
 {
     return len - len / 8;
+}
+
+/* Compresses a block that LZ4 has left at `stored` bytes again. Returns its length word; `to` changes only if it is a quarter smaller. */
+static uint32_t compress_harder(Budget *budget, const char *block, uint32_t len, char *to, uint32_t stored)
+{
+    const size_t capacity = stored - stored / 4;
+    char *other = mem_alloc(budget, capacity);
+    if (other == NULL) {
+        return stored;
+    }
+    const size_t n = ZSTD_compress(other, capacity, block, len, 1);
+    if (!ZSTD_isError(n)) {
+        memcpy(to, other, n);
+    }
+    mem_free(budget, other, capacity);
+    return ZSTD_isError(n) ? stored : (uint32_t)n | BY_ZSTD;
 }
 
 /* False if the block does not fit the capacity. */
@@ -35,9 +54,11 @@ static bool append_block(LongCompressed *c, const char *block, uint32_t len)
     if (stored == 0) {
         memcpy(to, block, len);
         stored = len;
+    } else if (len >= ENTROPY_BYTES_MIN && stored > len / 2) {
+        stored = compress_harder(c->budget, block, len, to, stored);
     }
     store_u32(c->bytes + c->len, stored);
-    c->len += LENGTH_BYTES + stored;
+    c->len += LENGTH_BYTES + (stored & ~BY_ZSTD);
     return true;
 }
 
@@ -81,6 +102,22 @@ void long_compressed_done(LongCompressed *c)
     *c = (LongCompressed){.budget = c->budget};
 }
 
+static Status restore_block(Ctx *cx, const char *bytes, uint32_t stored, bool by_zstd, uint32_t len, char *out)
+{
+    if (by_zstd) {
+        const size_t n = ZSTD_decompress(out, len, bytes, stored);
+        if (ZSTD_getErrorCode(n) == ZSTD_error_memory_allocation) {
+            return ctx_nomem(cx, len);
+        }
+        return n == len ? ST_OK : ST_NOT_FOUND;
+    }
+    if (stored == len) {
+        memcpy(out, bytes, len);
+        return ST_OK;
+    }
+    return LZ4_decompress_safe(bytes, out, (int)stored, (int)len) == (int)len ? ST_OK : ST_NOT_FOUND;
+}
+
 Status long_decompress(Ctx *cx, LongSource *source, void *arg, uint32_t stored_len, uint32_t value_len, char *out)
 {
     uint32_t offset = 0;
@@ -91,18 +128,15 @@ Status long_decompress(Ctx *cx, LongSource *source, void *arg, uint32_t stored_l
             return ST_NOT_FOUND;
         }
         TRY(source(cx, arg, offset, LENGTH_BYTES, &bytes));
-        const uint32_t stored = load_u32(bytes);
+        const bool by_zstd = (load_u32(bytes) & BY_ZSTD) != 0;
+        const uint32_t stored = load_u32(bytes) & ~BY_ZSTD;
         offset += LENGTH_BYTES;
         if (stored == 0 || stored > len || stored > stored_len - offset) {
             return ST_NOT_FOUND;
         }
         TRY(source(cx, arg, offset, stored, &bytes));
         offset += stored;
-        if (stored == len) {
-            memcpy(out + at, bytes, len);
-        } else if (LZ4_decompress_safe(bytes, out + at, (int)stored, (int)len) != (int)len) {
-            return ST_NOT_FOUND;
-        }
+        TRY(restore_block(cx, bytes, stored, by_zstd, len, out + at));
     }
     return offset == stored_len ? ST_OK : ST_NOT_FOUND;
 }

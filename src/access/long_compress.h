@@ -1,9 +1,10 @@
 /*
  * access/long_compress.h: the compressed form of a long value.
  *
- * The value is cut into blocks of LONG_BLOCK_BYTES, each compressed by itself with LZ4, so a reader needs memory for one
- * block and can be cancelled between two. A block is stored as [length 4][bytes]; a block whose stored length equals its
- * own length is not compressed.
+ * The value is cut into blocks of LONG_BLOCK_BYTES, each compressed by itself, so a reader needs memory for one block and can
+ * be cancelled between two. A block is stored as [length 4][bytes]; a block whose stored length equals its own length is
+ * not compressed. The method is LZ4, or zstd if the length has its top bit set: prose has few long repeats, and shrinks
+ * by coding its letters, which LZ4 does not do.
  */
 #ifndef RDB_ACCESS_LONG_COMPRESS_H
 #define RDB_ACCESS_LONG_COMPRESS_H
@@ -32,7 +33,7 @@ typedef Status LongSource(Ctx *cx, void *arg, uint32_t offset, uint32_t len, con
 
 /*
  * Restores a value of `value_len` bytes from `stored_len` stored ones. ST_NOT_FOUND, without an error message, if they are
- * not such a value; otherwise the statuses of `source`.
+ * not such a value; otherwise ST_OUT_OF_MEMORY and the statuses of `source`.
  */
 STATUS long_decompress(Ctx *cx, LongSource *source, void *arg, uint32_t stored_len, uint32_t value_len, char *out);
 

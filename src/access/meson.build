@@ -28,4 +28,4 @@ access_sources = files(
   'piece.c',
   'usage.c',
 )
-access_deps = [dependency('liblz4')]
+access_deps = [dependency('liblz4'), dependency('libzstd')]

@@ -62,6 +62,20 @@ def shorter_values_are_compressed_if_they_shrink_to_half():
         assert_sound(s)
 
 
+def prose_shrinks_more_than_by_its_repeats():
+    """LZ4 alone leaves more than half of these texts. The second size has several blocks and a chain."""
+    word = "left(md5(floor(power(5000, (hashtext(g::text) & 65535) / 65536.0::float8))::text), 6)"
+    with server.Server(PROGRAM) as s:
+        c = s.connect()
+        c.query(f"create table book as select string_agg({word}, ' ')::bytea as b from generate_series(1, 30000) g")
+        for rows, size in (2000, 6000), (80, 150000):
+            texts = f"select i as id, substr(b, i * 20, {size}) as v from book, generate_series(1, {rows}) i"
+            c.query(f"drop table if exists t; create table t as {texts}")
+            assert share(c) < 0.55, share(c)
+            assert value(c, DIGEST) == value(c, f"with t as ({texts}) {DIGEST}")
+        assert_sound(s)
+
+
 def values_and_tails_share_pages():
     with server.Server(PROGRAM) as s:
         c = s.connect()
@@ -108,4 +122,5 @@ def unfinished_changes_leave_nothing():
 
 
 tap.run(values_are_compressed_unless_storage_is_external, shorter_values_are_compressed_if_they_shrink_to_half,
-        values_and_tails_share_pages, holes_are_filled_also_after_a_crash, unfinished_changes_leave_nothing)
+        prose_shrinks_more_than_by_its_repeats, values_and_tails_share_pages, holes_are_filled_also_after_a_crash,
+        unfinished_changes_leave_nothing)
