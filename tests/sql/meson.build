@@ -47,6 +47,14 @@ test('sql/random_extensions', files('../../tools/oracle.sh'),
   args: [python.full_path(), files('random_extensions.py'), rustdb_program],
   suite: 'sql', protocol: 'tap', timeout: 900)
 
+test('sql/random_routines', files('../../tools/oracle.sh'),
+  args: [python.full_path(), files('random_routines.py'), rustdb_program, '--rounds', '30'],
+  suite: 'sql', protocol: 'tap', timeout: 900)
+
+test('sql/random_partitions', files('../../tools/oracle.sh'),
+  args: [python.full_path(), files('random_partitions.py'), rustdb_program, '--rounds', '12'],
+  suite: 'sql', protocol: 'tap', timeout: 900)
+
 test('sql/random_plans', files('../../tools/oracle.sh'),
   args: [python.full_path(), files('random_plans.py'), rustdb_program, '--rounds', '1'],
   suite: 'sql', protocol: 'tap', timeout: 900)
