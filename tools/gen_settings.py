@@ -14,7 +14,7 @@ ROOT = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
 VERSION = '15.18'
 LIVE = set("""
 default_text_search_config row_security lc_monetary restrict_nonsystem_relation_kind session_replication_role
-check_function_bodies
+check_function_bodies max_replication_slots wal_sender_timeout
 archive_command archive_timeout max_slot_wal_keep_size
 application_name authentication_timeout autovacuum autovacuum_analyze_scale_factor autovacuum_analyze_threshold autovacuum_naptime
 lo_compat_privileges xmlbinary xmloption bytea_output client_encoding client_min_messages cpu_index_tuple_cost cpu_operator_cost
@@ -34,7 +34,7 @@ ssl_ecdh_curve ssl_key_file ssl_library ssl_max_protocol_version ssl_min_protoco
 max_prepared_transactions zero_damaged_pages compute_query_id
 """.split())
 FIXED = {'server_version': VERSION, 'server_version_num': '1500%s' % VERSION[3:], 'block_size': '16384', 'max_connections': '1000',
-         'max_prepared_transactions': '1000',
+         'max_prepared_transactions': '1000', 'wal_level': 'logical',
          'archive_timeout': '10', 'max_slot_wal_keep_size': '8192',
          'data_directory': None, 'config_file': None, 'hba_file': None, 'unix_socket_directories': '', 'listen_addresses': '127.0.0.1',
          'TimeZone': 'UTC', 'log_timezone': 'UTC', 'lc_messages': 'C', 'lc_monetary': 'C', 'lc_numeric': 'C', 'lc_time': 'C',
@@ -43,7 +43,7 @@ FIXED = {'server_version': VERSION, 'server_version_num': '1500%s' % VERSION[3:]
          'shared_memory_size': '0', 'shared_memory_size_in_huge_pages': '-1', 'data_directory_mode': '0700', 'is_superuser': 'off',
          'log_file_mode': '0600', 'unix_socket_permissions': '0777',
          'dynamic_shared_memory_type': 'posix', 'max_stack_depth': '2048'}
-CONTEXTS = {'max_connections': 'sighup'}  # where ours differs from PostgreSQL's
+CONTEXTS = {'max_connections': 'sighup', 'max_replication_slots': 'sighup'}  # where ours differs from PostgreSQL's
 SECRET = {'archive_directory', 'debug_machine_root', 'encryption_key_command', 'encryption_key_file', 'log_file'}  # of our own: shown to superusers and members of pg_read_all_settings alone, as PostgreSQL's file names are
 REPORT = {'application_name', 'client_encoding', 'DateStyle', 'default_transaction_read_only', 'in_hot_standby', 'integer_datetimes',
           'IntervalStyle', 'is_superuser', 'server_encoding', 'server_version', 'session_authorization',

@@ -34,6 +34,16 @@ bool cat_in_identity(const CatRelation *rel, int16_t attnum)
     return rel->replica_identity == IDENTITY_FULL;
 }
 
+bool cat_is_filtered(const CatRelation *rel)
+{
+    for (uint32_t i = 0; rel->publishing != NULL && i < rel->publishing->n; i++) {
+        if (rel->publishing->v[i].filter != NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
 Status catalog_may_publish(Ctx *cx, const CatRelation *rel, uint8_t action)
 {
     const CatPublishing *p = rel->publishing;

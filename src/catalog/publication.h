@@ -47,6 +47,9 @@ const CatIndex *cat_identity_index(const CatRelation *rel);
 /* Is the column a part of the replica identity? Under FULL all are. */
 bool cat_in_identity(const CatRelation *rel, int16_t attnum);
 
+/* Does a publication have a row filter for it? */
+bool cat_is_filtered(const CatRelation *rel);
+
 /* 55000 or 42P10 if the table's publications forbid the action, PUBLISH_UPDATE or PUBLISH_DELETE. */
 STATUS catalog_may_publish(Ctx *cx, const CatRelation *rel, uint8_t action);
 

@@ -1,6 +1,7 @@
 /*
  * feed/captured_table.c: whether a table is captured, and how its rows are encoded; remembered by each session.
  */
+#include "catalog/publication.h"
 #include "feed/capture_int.h"
 
 enum { TABLES_REMEMBERED = 1024 };
@@ -55,6 +56,8 @@ static Status table_new(const FeedCapture *c, const CatRelation *rel, const Feed
     t->has_history = reasons->history;
     t->bits = reasons->bits;
     t->n_columns = n;
+    /* A policy or a row filter may turn an update into an insert, which needs all values. */
+    const bool needs_all = reasons->history || reasons->named || rel->row_security || cat_is_filtered(rel);
     for (unsigned i = 0; i < n; i++) {
         const FeedColumn *column = &described->columns[i];
         const CatColumn *own = &rel->columns[column->attnum - 1];
@@ -62,7 +65,7 @@ static Status table_new(const FeedCapture *c, const CatRelation *rel, const Feed
         t->columns[i] = (CapturedColumn){.physical = own->physical,
                                          .bytes = phys == P_STR ? 0 : (uint8_t)phys_bytes(phys),
                                          .has_text = column->has_text,
-                                         .may_omit = !reasons->history && !reasons->named && !column->in_identity,
+                                         .may_omit = !needs_all && !column->in_identity,
                                          .type = own->value_type};
     }
     *out = t;

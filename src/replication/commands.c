@@ -4,6 +4,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "replication/logical.h"
 #include "replication/backup.h"
 #include "session/foreign_command.h"
 
@@ -23,6 +24,9 @@ static const ReplCommandDef IDENTIFY_SYSTEM = {.tag = "IDENTIFY_SYSTEM", .begin 
 
 static const ReplCommandDef *const COMMANDS[REPL_KINDS] = {
     [REPL_IDENTIFY_SYSTEM] = &IDENTIFY_SYSTEM,
+    [REPL_CREATE_LOGICAL_SLOT] = &CREATE_LOGICAL_SLOT,
+    [REPL_DROP_SLOT] = &DROP_SLOT,
+    [REPL_START_LOGICAL] = &START_LOGICAL,
     [REPL_BASE_BACKUP] = &REPL_BASE_BACKUP_DEF,
     [REPL_CREATE_PHYSICAL_SLOT] = &REPL_CREATE_PHYSICAL_SLOT_DEF,
     [REPL_START_PHYSICAL] = &REPL_START_PHYSICAL_DEF,

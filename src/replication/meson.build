@@ -2,6 +2,8 @@ replication_sources = files(
   'backup_options.c',
   'base_backup.c',
   'commands.c',
+  'logical_slot.c',
+  'logical_stream.c',
   'parse.c',
   'physical.c',
   'run.c',

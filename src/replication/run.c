@@ -6,6 +6,7 @@
 #include <stdio.h>
 
 #include "base/try.h"
+#include "replication/logical.h"
 #include "session/audit/audit.h"
 #include "session/foreign_command.h"
 
@@ -164,6 +165,7 @@ static bool is_show(Str text)
 Status replication_submit(Replication *r, Str text, bool *out_is_sql)
 {
     ASSERT(r->def == NULL);
+    repl_end_export(r);
     if (r->has_database && (!repl_is_command(text) || is_show(text))) {
         *out_is_sql = true;
         return ST_OK;
@@ -264,6 +266,7 @@ void replication_close(Replication *r)
 {
     if (r != NULL) {
         end_command(r, ST_CONNECTION_FAILURE);
+        repl_end_export(r);
         strbuf_done(&r->message);
         arena_done(&r->arena);
         mem_free(&r->session->budget, r, sizeof *r);

@@ -40,6 +40,7 @@ struct Replication {
     Session *session;
     bool has_database;                   /* replication=database */
     char physical_slot[REPL_NAME_BYTES]; /* the temporary one that it has created; "" = none */
+    struct SlotExport *export;           /* the snapshot that its last command has exported; NULL = none */
 
     /* Of the running command. */
     const ReplCommand *command;

@@ -4,6 +4,7 @@
 #include <stdio.h>
 
 #include "session/core.h"
+#include "session/logical/slots.h"
 #include "txn/next.h"
 
 enum { SESSION_QUANTUM = 16 * 1024, SESSION_ARENA_BYTES = 1024, SCRATCH_BYTES = 4096 };
@@ -405,6 +406,7 @@ void session_close(Session *s)
     block_abort(s, NULL);
     own->guard.failed = false; /* its temporary tables are dropped all the same */
     temp_end(s);
+    slots_session_ends(s);
     txn_forget_home(&own->last_txn); /* its advisory locks are free before it is seen to have gone */
     notify_done(s);
     stats_session_rest(s);

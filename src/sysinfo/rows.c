@@ -509,7 +509,6 @@ static const SrfDef srfs[] = {
     {.fn = 1371, .rows = all_locks},         {.fn = 1686, .rows = all_keywords},
     {.fn = 2599, .rows = all_abbreviations}, {.fn = 2289, .rows = options_to_table},
     {.fn = 13208, .rows = expand_array},     {.fn = 2306, .rows = nothing}, /* pg_stat_get_slru */
-    {.fn = 3099, .rows = nothing},                                          /* pg_stat_get_wal_senders */
     {.fn = 3318, .rows = all_progress},                                     /* pg_stat_get_progress_info */
     {.fn = 6118, .rows = nothing},                                          /* pg_stat_get_subscription */
     {.fn = 6248, .rows = nothing},                                          /* pg_stat_get_recovery_prefetch */
@@ -519,14 +518,12 @@ static const SrfDef srfs[] = {
     {.fn = 3401, .rows = sys_hba_rules},     {.fn = 6250, .rows = nothing}, /* pg_ident_file_mappings */
     {.fn = 2282, .rows = nothing},                                          /* pg_get_backend_memory_contexts */
     {.fn = 5052, .rows = nothing},                                          /* pg_get_shmem_allocations */
-    {.fn = 3781, .rows = nothing},                                          /* pg_get_replication_slots */
     {.fn = 6014, .rows = nothing},                                          /* pg_show_replication_origin_status */
     {.fn = 2856, .rows = all_zones},                                        /* pg_timezone_names */
     {.fn = 3035, .rows = nothing},                                          /* pg_listening_channels */
     {.fn = 3195, .rows = one_row_of_zeros},                                 /* pg_stat_get_archiver */
     {.fn = 1136, .rows = log_counts},                                       /* pg_stat_get_wal */
     {.fn = 3317, .rows = one_row_of_nulls},                                 /* pg_stat_get_wal_receiver */
-    {.fn = 6169, .rows = one_row_of_nulls},                                 /* pg_stat_get_replication_slot */
     {.fn = 6231, .rows = one_row_of_nulls},                                 /* pg_stat_get_subscription_stats */
 };
 const SysList sys_rows_list = {.srfs = srfs, .n_srfs = ARRAY_LEN(srfs)};

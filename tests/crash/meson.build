@@ -23,3 +23,7 @@ test('crash/two_phase', python, args: [files('two_phase.py'), rustdb_program], s
 
 # One random sector damaged; `make damage` runs many more seeds.
 test('crash/damage_sectors', python, args: [files('damage_sectors.py'), rustdb_program], suite: 'crash', protocol: 'tap', timeout: 600)
+
+# PostgreSQL subscribes while either side is killed; `make subscriber` runs many more rounds.
+test('crash/kill_subscriber', files('../../tools/oracle.sh'),
+  args: [python.full_path(), files('kill_subscriber.py'), rustdb_program], suite: 'crash', protocol: 'tap', timeout: 600)

@@ -22,6 +22,7 @@ wire_scripts = [
   'test_large_objects',
   'test_locales',
   'test_locks',
+  'test_logical',
   'test_login',
   'test_long_values',
   'test_memory',
@@ -64,3 +65,6 @@ if has_console
   test('wire/test_console_browser', python, args: [files('test_console_browser.py'), rustdb_program],
     suite: 'wire', protocol: 'tap', timeout: 900)
 endif
+
+test('wire/test_logical_postgres', files('../../tools/oracle.sh'),
+  args: [python.full_path(), files('test_logical_postgres.py'), rustdb_program], suite: 'wire', protocol: 'tap', timeout: 600)

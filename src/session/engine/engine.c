@@ -18,6 +18,7 @@
 #include "session/engine/locks.h"
 #include "session/engine/mend.h"
 #include "session/feed/engine_feed.h"
+#include "session/logical/slots.h"
 #include "settings/conf_file.h"
 #include "settings/value.h"
 #include "storage/damage.h"
@@ -480,6 +481,9 @@ static Status open_parts(Ctx *cx, Engine *e, const EngineOptions *o)
     }
     if (st == ST_OK) {
         feed_functions_register(&e->registry);
+        st = logical_register(&e->registry, cx->err);
+    }
+    if (st == ST_OK) {
         st = routines_register(&e->registry, cx->err);
     }
     if (st == ST_OK) {
@@ -522,6 +526,7 @@ static Status open_parts(Ctx *cx, Engine *e, const EngineOptions *o)
     }
     if (st == ST_OK) {
         st = engine_feed_open(cx, e);
+        st = st == ST_OK ? slots_open(cx, e, &e->slots) : st;
     }
     if (st == ST_OK && !complete) {
         st = finish_initialising(cx, e, o);
@@ -627,6 +632,7 @@ void engine_close(Engine *e, bool checkpoint)
     engine_encryption_stop(e);
     audit_log_free(e->audit);
     stats_done(e, checkpoint);
+    slots_free(e->slots);
     feed_stop(e->feed, checkpoint);
     backup_record_free(e->backups);
     txn_close(&cx, e->txns, checkpoint);

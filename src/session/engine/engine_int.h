@@ -75,6 +75,7 @@ struct Engine {
     Catalog *catalog;
     TxnSystem *txns;
     struct Feed *feed;
+    struct Slots *slots;
     uint8_t secret[ENGINE_SECRET_BYTES];
     int64_t start_us;        /* since 2000, as timestamps are */
     _Atomic int64_t load_us; /* when rustdb.conf was read last */

@@ -8,6 +8,7 @@
 #include "os/usage.h"
 #include "session/core.h"
 #include "session/feed/engine_feed.h"
+#include "session/logical/slots.h"
 #include "txn/prepared/prepared.h"
 
 static double seconds(int64_t us)
@@ -212,6 +213,7 @@ Status engine_write_metrics(Ctx *cx, Engine *e, StrBuf *out)
     write_memory(e, out);
     write_disk(e, out);
     engine_feed_metrics(e, out);
+    TRY(slots_write_metrics(cx, e, out));
     write_process(e, out);
     return out->failed ? ctx_nomem(cx, out->len) : ST_OK;
 }

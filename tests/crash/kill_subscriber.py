@@ -1,0 +1,208 @@
+#!/usr/bin/python3
+"""PostgreSQL 15 subscribes to busy tables, and equals them in the end, whichever side is killed meanwhile. Speaks TAP.
+
+    tools/oracle.sh tests/crash/kill_subscriber.py PROGRAM [--kills N] [--seed N]
+
+The table `journal` has no key, so a lost or repeated transaction shows as a difference, and not as a conflict.
+"""
+import argparse
+import contextlib
+import os
+import pathlib
+import random
+import signal
+import sys
+import threading
+from collections.abc import Iterator
+from typing import Any
+
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+sys.path += [str(ROOT / "tests"), str(ROOT / "tests/unit/build")]
+import server  # noqa: E402
+import tap  # noqa: E402
+from pgwire import Connection, PgError  # noqa: E402
+from streams import rows, value, wait_until  # noqa: E402
+
+SCHEMA = """
+create type mood as enum ('sad', 'fine');
+create table account (id int primary key, balance numeric(12, 2), feel mood, note text, at timestamptz);
+create table journal (writer int, n int, details jsonb);
+create table whole (a int, b text);
+create table even (id int primary key, note text, secret text);
+"""
+PUBLISHER = """
+alter table whole replica identity full;
+create table root (k int primary key, v int) partition by hash (k);
+create table half0 partition of root for values with (modulus 2, remainder 0);
+create table half1 partition of root for values with (modulus 2, remainder 1);
+insert into account select i, 0, 'fine', 'note ' || i from generate_series(1, 300) i;
+create publication changing for table account, whole, root, even (id, note) where (id % 2 = 0)
+    with (publish_via_partition_root);
+create publication growing with (publish = 'insert, truncate');
+"""
+# What must be equal; the subscriber has no row that the filter leaves out.
+TABLES = {"account": "select * from account", "journal": "select * from journal", "whole": "select * from whole",
+          "root": "select k, v from root", "even": "select id, note from even"}
+KILLS_PER_COMPARISON = 20
+
+
+def statement(r: random.Random) -> str:
+    a, b = r.randrange(400), r.randrange(400)
+    long = f"(select string_agg(md5({a} || '-' || i), '') from generate_series(1, 600) i)"
+    return r.choice([
+        f"update account set balance = balance + {b / 7:.2f}, at = now() where id between {a} and {a + r.randrange(20)}",
+        f"insert into account values ({a}, {b}, 'sad') on conflict (id) do update set note = {long}",
+        f"update account set id = {b} where id = {a}",
+        f"delete from account where id = {a}",
+        f"insert into whole values ({a % 30}, {r.choice(['null', repr(str(b % 3))])})",
+        f"update whole set b = '{b % 3}' where a = {a % 30}",
+        f"delete from whole where a = {a % 30}" if b > 8 else "truncate whole",
+        f"insert into root values ({a}, {b}) on conflict (k) do update set v = {b}",
+        f"update root set k = {b} where k = {a}",
+        f"insert into even values ({a % 40}, {long}, 'secret') on conflict (id) do update set secret = 'still'",
+        f"update even set id = {b % 50} where id = {a % 50}",
+        f"savepoint s; delete from account where id < {a}; rollback to s"])
+
+
+class Writer(threading.Thread):
+    def __init__(self, number: int, stop: threading.Event) -> None:
+        super().__init__()
+        self.number, self.stop, self.random, self.commits = number, stop, random.Random(chance.random()), 0
+
+    def run(self) -> None:
+        while not self.stop.wait(0.02):
+            with contextlib.suppress(OSError, PgError), contextlib.closing(ours.connect(deadlock_timeout="20ms")) as c:
+                c.query(f"set synchronous_commit = {'on' if self.number % 2 else 'off'}")
+                while not self.stop.wait(0.005):
+                    self.transaction(c)
+
+    def transaction(self, c: Connection) -> None:
+        body = [statement(self.random) for _ in range(self.random.randrange(1, 5))]
+        entry = f"insert into journal values ({self.number}, {self.commits}, '{{\"statements\": {len(body)}}}')"
+        try:
+            c.query("; ".join(["begin", *body, entry, "commit" if self.random.random() < 0.9 else "rollback"]))
+            self.commits += 1
+        except PgError as e:
+            if e.sqlstate not in ("23505", "40P01", "40001"):
+                raise
+            c.query("rollback")
+
+
+@contextlib.contextmanager
+def load() -> Iterator[list[Writer]]:
+    stop = threading.Event()
+    writers = [Writer(n, stop) for n in range(3)]
+    for w in writers:
+        w.start()
+    try:
+        yield writers
+    finally:
+        stop.set()
+        for w in writers:
+            w.join()
+
+
+def subscriber() -> Connection:
+    connections = []
+
+    def connected() -> bool:
+        with contextlib.suppress(OSError):
+            connections.append(Connection(host=os.environ["PGHOST"], port=int(os.environ["PGPORT"]), TimeZone="UTC"))
+        return bool(connections)
+
+    wait_until(connected, "PostgreSQL takes connections")
+    return connections[0]
+
+
+def ask(sql: str) -> Any:
+    with contextlib.closing(subscriber()) as c:
+        results = c.query(sql)[-1].rows
+    return results[0][0].decode() if results else None
+
+
+def kill_subscriber() -> None:
+    """When one backend is killed, the postmaster ends all others and recovers."""
+    with contextlib.closing(subscriber()) as victim, contextlib.closing(subscriber()) as witness:
+        os.kill(victim.pid, signal.SIGKILL)
+        with contextlib.suppress(OSError, PgError):
+            witness.query("select pg_sleep(60)")
+
+
+def kill_publisher() -> None:
+    ours.kill()
+    ours.start()
+
+
+def progress(writers: list[Writer]) -> None:
+    goal = sum(w.commits for w in writers) + chance.randrange(5, 40)
+    wait_until(lambda: sum(w.commits for w in writers) >= goal, "the writers commit")
+    with contextlib.closing(ours.connect()) as c:
+        wait_until(lambda: value(c, "select count(*) from pg_stat_replication") != "0", "the subscriber connects")
+
+
+def differences() -> list[str]:
+    with contextlib.closing(ours.connect()) as here, contextlib.closing(subscriber()) as there:
+        digest = "select count(*), md5(string_agg(t::text, ',' order by t::text)) from ({}) t"
+        return [name for name, sql in TABLES.items()
+                if rows(here, digest.format(sql + (" where id % 2 = 0" if name == "even" else "")))
+                != rows(there, digest.format(sql))]
+
+
+def compare() -> None:
+    with contextlib.closing(ours.connect()) as c:
+        c.query("insert into journal values (-1, pg_backend_pid())")  # when it has arrived, so has all before it
+        entries = value(c, "select count(*) from journal")
+    ready = "select bool_and(srsubstate = 'r') from pg_subscription_rel"
+    log = pathlib.Path(os.environ["PGHOST"], "server.log")
+    try:
+        wait_until(lambda: int(ask("select count(*) from journal")) >= int(entries) and ask(ready) == "t", "all has arrived", 180)
+        wait_until(lambda: not differences(), "both sides are equal", 10)
+    except AssertionError as e:
+        raise AssertionError(f"seed {options.seed}: {differences()}\n{log.read_text()[-3000:]}\n{ours.log()[-2000:]}") from e
+
+
+def the_initial_copy_meets_the_stream() -> None:
+    ours.connect().query(SCHEMA + PUBLISHER)
+    ask(SCHEMA + "alter table whole replica identity full; create table root (v int, k int primary key)")
+    ask("alter system set wal_retrieve_retry_interval = '50ms'")
+    ask("select pg_reload_conf()")
+    with load() as writers:
+        ask(f"create subscription s connection 'host={ours.host} port={ours.port} user=postgres dbname=postgres' "
+            "publication changing, growing")
+        progress(writers)
+        ours.connect().query("alter publication growing add table journal")
+        ask("alter subscription s refresh publication")
+        progress(writers)
+    compare()
+    assert ask("select count(secret) from even") == "0"
+
+
+def both_sides_stay_equal_when_either_is_killed() -> None:
+    for first in range(0, options.kills, KILLS_PER_COMPARISON):
+        with load() as writers:
+            for n in range(first, min(first + KILLS_PER_COMPARISON, options.kills)):
+                progress(writers)
+                (kill_publisher if n % 2 == 0 else kill_subscriber)()
+            progress(writers)
+        compare()
+        ours.connect().query("truncate journal")
+        wait_until(lambda: ask("select count(*) from journal") == "0", "the journal is emptied")
+        ask(f"alter subscription s set (binary = {chance.random() < 0.5}, streaming = {chance.random() < 0.5})")
+
+
+def dropping_the_subscription_drops_its_slot() -> None:
+    ask("drop subscription s")
+    assert rows(ours.connect(), "select slot_name from pg_replication_slots") == []
+
+
+parser = argparse.ArgumentParser(description=__doc__.split("\n", maxsplit=1)[0])
+parser.add_argument("program")
+parser.add_argument("--kills", type=int, default=4)
+parser.add_argument("--seed", type=int, default=1)
+options = parser.parse_args()
+chance = random.Random(options.seed)
+if "rustdb-oracle" not in os.environ.get("PGHOST", ""):
+    sys.exit("This crashes PostgreSQL, so it runs only under tools/oracle.sh.")
+with server.Server(options.program) as ours:
+    tap.run(the_initial_copy_meets_the_stream, both_sides_stay_equal_when_either_is_killed,
+            dropping_the_subscription_drops_its_slot)
