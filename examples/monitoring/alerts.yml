@@ -106,6 +106,23 @@ groups:
           summary: A transaction has been open for over an hour
           description: "It can keep old row versions and locks. See pg_stat_activity on {{ $labels.instance }}."
 
+      - alert: RustDBSlotLost
+        expr: rustdb_replication_slots{state="lost"} > 0
+        labels:
+          severity: critical
+        annotations:
+          summary: A replication slot has lost its place
+          description: "Its subscriber must copy the tables anew. See pg_replication_slots on {{ $labels.instance }}."
+
+      - alert: RustDBSlotInactive
+        expr: rustdb_replication_slots{state="inactive"} > 0 and ignoring (state) rustdb_replication_lag_bytes > 1e9
+        for: 30m
+        labels:
+          severity: warning
+        annotations:
+          summary: Nobody reads a replication slot, and changes pile up
+          description: "See pg_replication_slots on {{ $labels.instance }}."
+
       - alert: RustDBLockWaits
         expr: rustdb_lock_waiting_sessions > 5
         for: 5m

@@ -31,6 +31,7 @@ struct Slots {
     Mutex mutex; /* RANK_SESSION */
     Slot *first;
     uint32_t n; /* with those that are being registered */
+    SlotCounts total;
 };
 
 /* ---- the list ---- */
@@ -442,13 +443,27 @@ void slot_show_progress(Slot *slot, const SenderProgress *progress)
     mutex_unlock(&slot->slots->mutex);
 }
 
+static void add_counts(SlotCounts *to, const SlotCounts *more)
+{
+    to->transactions += more->transactions;
+    to->changes += more->changes;
+    to->bytes += more->bytes;
+}
+
 void slot_count(Slot *slot, const SlotCounts *more)
 {
     mutex_lock(&slot->slots->mutex);
-    slot->info.counts.transactions += more->transactions;
-    slot->info.counts.changes += more->changes;
-    slot->info.counts.bytes += more->bytes;
+    add_counts(&slot->info.counts, more);
+    add_counts(&slot->slots->total, more);
     mutex_unlock(&slot->slots->mutex);
+}
+
+SlotCounts slots_total_counts(Engine *e)
+{
+    mutex_lock(&e->slots->mutex);
+    const SlotCounts total = e->slots->total;
+    mutex_unlock(&e->slots->mutex);
+    return total;
 }
 
 bool slots_reset_counts(Engine *e, Str name)

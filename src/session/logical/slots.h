@@ -72,6 +72,7 @@ typedef struct SlotCounts {
 
 void slot_show_progress(Slot *slot, const SenderProgress *progress);
 void slot_count(Slot *slot, const SlotCounts *more);
+SlotCounts slots_total_counts(Engine *e); /* since the engine was opened */
 /* name.p NULL: of all slots. False if there is no such slot. */
 MUST_CHECK bool slots_reset_counts(Engine *e, Str name);
 

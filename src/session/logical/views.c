@@ -120,19 +120,20 @@ static void write_states(const SlotInfo *slots, uint32_t n, StrBuf *out)
     metrics_write_sample(out, "rustdb_replication_slots", "state", "lost", lost);
 }
 
-/* The name of a slot needs no escaping. */
-static void write_slots(const SlotInfo *slots, uint32_t n, Lsn newest, StrBuf *out)
+static void write_progress(Engine *e, const SlotInfo *slots, uint32_t n, StrBuf *out)
 {
-    static const char lag[] = "rustdb_replication_slot_lag_bytes", changes[] = "rustdb_replication_slot_changes_total";
-    metrics_write_family(out, METRIC_GAUGE, lag, "Bytes of log from a slot's position to the newest captured commit.");
+    const Lsn newest = feed_last_position(engine_feed(e));
+    const SlotCounts total = slots_total_counts(e);
+    Lsn oldest = newest;
     for (const SlotInfo *slot = slots; slot < slots + n; slot++) {
-        const bool lags = slot->position.v != 0 && lsn_lt(slot->position, newest);
-        metrics_write_sample(out, lag, "slot", slot->name, lags ? (double)(newest.v - slot->position.v) : 0);
+        oldest = slot->position.v != 0 && !slot->lost ? lsn_min(oldest, slot->position) : oldest;
     }
-    metrics_write_family(out, METRIC_COUNTER, changes, "Changes that were decoded for a slot.");
-    for (const SlotInfo *slot = slots; slot < slots + n; slot++) {
-        metrics_write_sample(out, changes, "slot", slot->name, (double)slot->counts.changes);
-    }
+    metrics_write_gauge(out, "rustdb_replication_lag_bytes",
+                        "Log between the oldest slot and the newest captured commit.", (double)(newest.v - oldest.v));
+    metrics_write_counter(out, "rustdb_replication_changes_total", "Changes that were decoded for slots.",
+                          (double)total.changes);
+    metrics_write_counter(out, "rustdb_replication_bytes_total", "Bytes of the messages that they became.",
+                          (double)total.bytes);
 }
 
 Status slots_write_metrics(Ctx *cx, Engine *e, StrBuf *out)
@@ -146,7 +147,7 @@ Status slots_write_metrics(Ctx *cx, Engine *e, StrBuf *out)
     const Status st = slots_list(cx, e, &slots, &n);
     if (st == ST_OK) {
         write_states(slots, n, out);
-        write_slots(slots, n, feed_last_position(engine_feed(e)), out);
+        write_progress(e, slots, n, out);
     }
     cx->arena = outer;
     arena_done(&arena);
