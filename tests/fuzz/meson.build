@@ -14,6 +14,7 @@ fuzzers = files(
   'parse_fuzz_sql.c',
   'plpgsql_fuzz_body.c',
   'replication_fuzz_command.c',
+  'session_fuzz_published.c',
   'session_fuzz_statements.c',
   'settings_fuzz_conf.c',
   'types_fuzz_extensions.c',

@@ -15,6 +15,7 @@ from typing import Any
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path += [str(ROOT / "tests"), str(ROOT / "tests/unit/build")]
+import manual  # noqa: E402
 import server  # noqa: E402
 import tap  # noqa: E402
 from pgwire import Connection  # noqa: E402
@@ -298,6 +299,7 @@ def a_stream_follows_its_publication_as_it_was() -> None:
 
 def rights_and_policies_hold_for_each_transaction() -> None:
     c = fresh()
+    c.query("drop publication if exists shop; drop table if exists orders; drop role if exists follower")
     c.query("create role nobody login; create role follower login replication")
     for sql in ("pg_create_logical_replication_slot('x', 'pgoutput')", "pg_drop_replication_slot('s')",
                 "pg_logical_slot_peek_changes('s', null, null)", "pg_replication_slot_advance('s', 'F/0')"):
@@ -376,8 +378,12 @@ def a_slot_that_nobody_reads_is_lost_and_says_so() -> None:
         c.query("select pg_drop_replication_slot('s')")
 
 
+def the_manual_works() -> None:
+    manual.run("LOGICAL_REPLICATION.md", shared)
+
+
 with server.Server(PROGRAM) as shared:
-    tap.run(functions_peek_get_and_advance, bad_requests_name_their_cause, slots_are_limited_and_temporary_ones_end,
+    tap.run(the_manual_works, functions_peek_get_and_advance, bad_requests_name_their_cause, slots_are_limited_and_temporary_ones_end,
             a_snapshot_and_its_stream_have_each_row_once, creation_waits_for_writers_and_can_be_cancelled,
             each_change_has_its_own_position_and_a_stream_resumes_at_any,
             acknowledgements_move_the_slot_only_over_what_was_sent, acknowledging_keepalives_writes_nothing,

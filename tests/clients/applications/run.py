@@ -56,6 +56,7 @@ def from_npm(name):
 
 def pgjdbc(_):
     run("java", "-cp", "/usr/share/java/postgresql.jar", HERE / "Jdbc.java")
+    run("java", "-cp", "/usr/share/java/postgresql.jar", HERE / "JdbcReplication.java")
 
 
 def rails(_):
