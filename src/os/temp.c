@@ -241,8 +241,20 @@ static size_t clear_part(const TempFile *t, size_t len, uint64_t offset)
     return left < len ? (size_t)left : len;
 }
 
+/* The engine opens its own files before it has read the keyring. They are still empty then, and need no conversion. */
+static Status seal_if_empty(TempFile *t, File *f, Error *err)
+{
+    if (t->size_bytes == 0 && t->clear_bytes == TEMP_ALL_CLEAR && temp_is_sealing(t->vfs)) {
+        TRY(file_truncate(f, 0, err)); /* A failed write may have left bytes. */
+        os_random_bytes(t->key, sizeof t->key);
+        t->clear_bytes = 0;
+    }
+    return ST_OK;
+}
+
 static Status write_parts(TempFile *t, File *f, const uint8_t *bytes, size_t len, uint64_t offset, Error *err)
 {
+    TRY(seal_if_empty(t, f, err));
     const size_t clear = clear_part(t, len, offset);
     TRY(clear > 0 ? file_write(f, bytes, clear, offset, err) : ST_OK);
     TRY(clear < len ? temp_write_sealed(t, f, bytes + clear, len - clear, offset + clear, err) : ST_OK);

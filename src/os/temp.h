@@ -44,13 +44,13 @@ void temp_free(TempFile *t);
 /* ---- encryption ---- */
 
 /*
- * Files that are made from now on are sealed. Call it when the data directory is encrypted or begins to convert; at the
- * start of an engine, before the transaction system opens. Calling it again has no effect.
+ * Files that are empty now, or made later, are sealed. Call it when the data directory is encrypted or begins to
+ * convert; at the start of an engine, before recovery. Calling it again has no effect.
  */
 void temp_begin_sealing(Vfs *v);
 bool temp_is_sealing(Vfs *v);
 /*
- * Encrypts, in place, up to 1 MB of the files that were made before temp_begin_sealing; their users go on meanwhile.
+ * Encrypts, in place, up to 1 MB of the files that were written before temp_begin_sealing; their users go on meanwhile.
  * *out_done: no temporary file holds a clear byte, on disk too, and none will. Call it until then, from one thread at a
  * time, holding no lock. After a failure it can be called again.
  */

@@ -126,9 +126,9 @@ static void a_sealed_file_hides_what_it_reads_back(void **state)
 {
     Fixture *fx = *state;
     TempFile *fixed = NULL, *named = NULL;
+    OK(temp_open_fixed(fx->vfs, "undo", &fx->err, &fixed)); /* first, as at the start of an engine */
     temp_begin_sealing(fx->vfs);
     temp_set_open_max(fx->vfs, 0);
-    OK(temp_open_fixed(fx->vfs, "undo", &fx->err, &fixed));
     OK(temp_create(fx->vfs, NULL, &fx->err, &named));
     Modelled a = modelled(fixed, 1, 1), b = modelled(named, 2, 5000);
     exercise(&a, 200);
