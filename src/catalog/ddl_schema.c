@@ -134,6 +134,7 @@ STATUS catalog_drop_role(Ctx *cx, CatView *v, Oid oid)
     }
     st = st == ST_OK ? delete_where(cx, v, rdb_role_role_index, &key, 1) : st;
     st = st == ST_OK ? delete_where(cx, v, rdb_allowed_role_index, &key, 1) : st;
+    st = st == ST_OK ? delete_where(cx, v, rdb_key_grant_role_index, &key, 1) : st;
     return st == ST_OK ? delete_where(cx, v, pg_authid_oid_index, &key, 1) : st;
 }
 

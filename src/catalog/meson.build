@@ -29,6 +29,7 @@ catalog_sources = files(
   'joint_statistics.c',
   'large_object.c',
   'name_text.c',
+  'named_key.c',
   'names.c',
   'partition/bound.c',
   'partition/change.c',

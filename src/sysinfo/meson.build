@@ -17,6 +17,8 @@ sysinfo_sources = files(
   'index_upkeep.c',
   'joint_statistics.c',
   'large_object.c',
+  'keys/manage.c',
+  'keys/values.c',
   'names.c',
   'notify.c',
   'page_statistics.c',
