@@ -36,7 +36,7 @@ TSAN_SETUP := -Doptimization=1 -Dc_args=-g1 -Db_sanitize=thread
 FIXED_ADDRESSES := $(shell setarch -R true 2>/dev/null && echo setarch -R)
 
 .NOTPARALLEL:
-.PHONY: all console install deb help deps deps-test run test hostile ci-more asan tsan clang fuzz sqlsmith soak crash-pools kill kill-changes subscriber damage history anomalies clients bench bench-serving bench-features oracle coverage-of-sql corpus corpus-hostile long-reader format lint clean
+.PHONY: all console install deb help deps deps-test run test hostile ci-more asan tsan clang fuzz sqlsmith soak crash-pools kill kill-changes subscriber damage history past anomalies clients bench bench-serving bench-features oracle coverage-of-sql corpus corpus-hostile long-reader format lint clean
 
 all: deps $(WITH_CONSOLE) ## build the release: build/rustdb
 	$(CONFIGURE) $(BUILD) $(RELEASE_SETUP)
@@ -139,6 +139,9 @@ long-reader: all deps-test ## one snapshot held for READER_SECONDS (3600) under 
 history: all deps-test ## check histories of random transactions, HISTORY_ROUNDS (90) of 20 s and a kill -9 at each of two levels; resumes from history.log
 	for level in serializable "repeatable read"; do \
 	    tests/isolation/history/run.py $(BUILD)/rustdb --level "$$level" --two-phase --rounds $${HISTORY_ROUNDS:-90} --log history.log || exit 1; done
+
+past: all deps-test ## as_of and rustdb_undo against a model: PAST_ROUNDS (50) random histories of 200 transactions, with kills
+	tests/wire/test_past_histories.py $(BUILD)/rustdb --seed $${PAST_SEED:-1000} --rounds $${PAST_ROUNDS:-50} --transactions 200
 
 anomalies: all deps-test ## which anomalies each isolation level allows, beside PostgreSQL 15
 	@tests/isolation/anomaly_table.py $(BUILD)/rustdb

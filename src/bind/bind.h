@@ -81,6 +81,7 @@ typedef struct BindEnv {
     const struct BindVariables *variables; /* of a routine (variable.h); they take the place of $n. NULL = none */
     CatView *policy_view;     /* row-level security applies, with the roles of this view; NULL: it does not */
     Oid user;                 /* current_user, for row-level security */
+    bool reads_past;          /* the setting as_of applies (LogicalScan.past) */
 } BindEnv;
 
 /*

@@ -212,6 +212,8 @@ Status bind_table(Binder *b, Scope *s, const AstRangeVar *rv, LockMode mode, Acl
     l->u.scan = (LogicalScan){
         .relation = rel, .held = held, .alias = item->name, .attributes = attributes, .range = item->range};
     l->u.scan.hierarchy = hierarchy != NULL && hierarchy->n_members > 1 && rv->inherit ? hierarchy : NULL;
+    l->u.scan.past = b->env->reads_past && cat_is_table(rel) && rel->oid >= OID_FIRST_NORMAL &&
+                     rel->persistence != 't' && !row_security_in_policy(b);
     *out_item = item;
     *out = l;
     return scope_add(b, s, item);

@@ -56,6 +56,11 @@ static Oid role_of(const Binder *b, const RangeItem *item)
     return reader_of(b, item) != 0 ? reader_of(b, item) : b->env->user;
 }
 
+bool row_security_in_policy(const Binder *b)
+{
+    return b->row_security != NULL && b->row_security->chain != NULL;
+}
+
 Status row_security_applies(Binder *b, const RangeItem *item, bool *out_applies)
 {
     *out_applies = false;

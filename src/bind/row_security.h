@@ -10,6 +10,8 @@
 
 #include "bind/bind_int.h"
 
+/* Is the condition of a policy being bound? */
+bool row_security_in_policy(const Binder *b);
 /* Do policies restrict whoever reads the table by `item`? */
 STATUS row_security_applies(Binder *b, const RangeItem *item, bool *out_applies);
 /*

@@ -14,6 +14,7 @@ static const OpClass *const classes[PHYSICAL_KIND_COUNT] = {
     [PHYSICAL_FUNCTION_SCAN] = &op_function_scan,
     [PHYSICAL_CTE_SCAN] = &op_cte_scan,
     [PHYSICAL_WORK_SCAN] = &op_work_scan,
+    [PHYSICAL_PAST_SCAN] = &op_past_scan,
     [PHYSICAL_FILTER] = &op_filter,
     [PHYSICAL_PROJECT] = &op_project,
     [PHYSICAL_HASH_JOIN] = &op_hash_join,

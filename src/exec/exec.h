@@ -41,6 +41,12 @@ typedef struct ExecReferences {
     Status (*repeated)(void *arg, const CatRelation *rel, unsigned index, BTreeBytes key, Tid tid);
 } ExecReferences;
 
+/* The moment at which scans of the past read their tables (past.h). */
+typedef struct ExecMoment {
+    enum { MOMENT_NONE, MOMENT_TIME, MOMENT_POSITION } kind;
+    int64_t value; /* a timestamptz, or an LSN */
+} ExecMoment;
+
 /* What an execution is given; copied. What it points to lives as long as the run. */
 typedef struct ExecEnv {
     Ctx *cx;
@@ -79,6 +85,8 @@ typedef struct ExecEnv {
      */
     bool (*skips_damaged)(void *arg, Ctx *cx);
     void *damaged_arg;
+    ExecMoment as_of;
+    const struct ExecPast *past; /* NULL: no plan scans the past */
 } ExecEnv;
 
 typedef struct Exec Exec;

@@ -28,6 +28,7 @@ exec_sources = files(
   'method/postings.c',
   'method/source.c',
   'nested_loop.c',
+  'past_scan.c',
   'result.c',
   'rows.c',
   'scan.c',

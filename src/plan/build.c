@@ -377,7 +377,7 @@ Status build_rel(Planner *p, const Rel *r, Exprs conds, Physical **out)
     }
     p->order = NULL;
     if (r->kind == LOGICAL_SCAN) {
-        return build_scan(p, r, &conds, order, out);
+        return (r->l->u.scan.past ? build_past_scan : build_scan)(p, r, &conds, order, out);
     }
     if (r->kind == LOGICAL_JOIN) {
         return build_join(p, r, &conds, order, out);

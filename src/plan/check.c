@@ -2,6 +2,7 @@
  * plan/check.c: the invariants of plans.
  */
 #include "plan/member_scan.h"
+#include "plan/past_scan.h"
 #include "plan/tid_source.h"
 
 typedef struct Check {
@@ -176,6 +177,10 @@ static void check_node(Check *c, const Physical *n)
     case PHYSICAL_CTE_SCAN:
         ASSERT(n->u.cte.number < c->plan->n_ctes);
         check_exprs(&n->u.cte.inputs);
+        break;
+    case PHYSICAL_PAST_SCAN:
+        check_condition(&n->u.past->filter);
+        check_exprs(&n->u.past->key);
         break;
     case PHYSICAL_FILTER:
         check_condition(&n->u.filter.condition);

@@ -3,6 +3,7 @@
  */
 #include "plan/explain_int.h"
 #include "plan/member_scan.h"
+#include "plan/past_scan.h"
 
 static Title join_title(const Physical *n)
 {
@@ -54,6 +55,7 @@ Title explain_title(const Physical *n)
         [PHYSICAL_FUNCTION_SCAN] = "Function Scan",
         [PHYSICAL_CTE_SCAN] = "CTE Scan",
         [PHYSICAL_WORK_SCAN] = "WorkTable Scan",
+        [PHYSICAL_PAST_SCAN] = "Past Scan",
         [PHYSICAL_SET_PROJECT] = "ProjectSet",
         [PHYSICAL_FILTER] = "Result", /* the only ones that are shown as nodes are tested once */
         [PHYSICAL_WINDOW] = "WindowAgg",
@@ -110,6 +112,10 @@ static void target_of(const Explain *x, const Physical *n, const char **out_key,
         *out_name = n->u.scan.relation->name;
         *out_alias = n->u.scan.alias;
         break;
+    case PHYSICAL_PAST_SCAN:
+        *out_name = n->u.past->table->relation->name;
+        *out_alias = n->u.past->table->alias;
+        break;
     case PHYSICAL_MODIFY: *out_name = n->u.modify.relation->name; break;
     case PHYSICAL_MERGE_INTO:
         *out_name = n->u.merge_into.relation->name;
@@ -134,6 +140,7 @@ static void target_of(const Explain *x, const Physical *n, const char **out_key,
 static const CatRelation *relation_of(const Physical *n)
 {
     return physical_is_scan(n) ? n->u.scan.relation
+           : n->kind == PHYSICAL_PAST_SCAN                                ? n->u.past->table->relation
            : n->kind == PHYSICAL_MODIFY                                   ? n->u.modify.relation
            : n->kind == PHYSICAL_MERGE_INTO                               ? n->u.merge_into.relation
                                                                           : NULL;

@@ -289,7 +289,7 @@ static Status price_scan(Planner *p, const Leaf *leaf, const Exprs *conds, PlanO
     TRY(leaf->rel != r ? add_plain(p, &leaf->rel->conds, &all) : ST_OK);
     TRY(add_plain(p, conds, &all));
     place_begin(p, &o, leaf->rel->first, leaf->rel->end, false);
-    Status st = scan_price(p, r, &all, order, &out->cost, &out->found);
+    Status st = (r->l->u.scan.past ? past_scan_price : scan_price)(p, r, &all, order, &out->cost, &out->found);
     place_end(p, &o);
     return st;
 }

@@ -6,6 +6,7 @@
  */
 #include "expr/fold.h"
 #include "plan/member_scan.h"
+#include "plan/past_scan.h"
 #include "plan/plan_int.h"
 #include "plan/tid_source.h"
 
@@ -273,6 +274,30 @@ static Status lay_members(Planner *p, Physical *n, Wanted w)
         }
     }
     return compile(p, &m->values, &nothing);
+}
+
+static Status lay_past(Planner *p, Physical *n, Wanted w)
+{
+    PhysicalPast *past = n->u.past;
+    const ExprLayout all = layout_of(n);
+    uint32_t *from = NULL;
+    TRY(use_exprs(p, &past->filter));
+    TRY(keep_used(p, n, &all, w, &from));
+    TRY(layout(p, &n->left, (Wanted){0}));
+    int16_t *attributes = ARENA_ARRAY(p->b.arena, int16_t, n->n_columns);
+    if (attributes == NULL) {
+        return plan_nomem(p);
+    }
+    for (uint32_t i = 0; i < n->n_columns; i++) {
+        attributes[i] = past->attributes[from[i]];
+        from[i] = position(n->left, n->ids[i]);
+    }
+    past->attributes = attributes;
+    past->columns = from;
+    past->key_column = past->key.n > 0 ? position(n, past->key_column) : 0;
+    const ExprLayout own = layout_of(n);
+    TRY(compile(p, &past->key, &nothing));
+    return compile(p, &past->filter, &own);
 }
 
 static Status lay_cte_scan(Planner *p, Physical *n, Wanted w)
@@ -769,6 +794,7 @@ static Status lay_kind(Planner *p, Physical **io, Wanted w, uint32_t mark)
     case PHYSICAL_INDEX_SCAN:
     case PHYSICAL_BITMAP_SCAN: return lay_scan(p, n, w);
     case PHYSICAL_MEMBER_SCAN: return lay_members(p, n, w);
+    case PHYSICAL_PAST_SCAN: return lay_past(p, n, w);
     case PHYSICAL_FUNCTION_SCAN: return compile(p, &n->u.functions.args, &nothing);
     case PHYSICAL_CTE_SCAN:
     case PHYSICAL_WORK_SCAN: return lay_cte_scan(p, n, w);

@@ -31,6 +31,7 @@ plan_sources = files(
   'order.c',
   'params.c',
   'partners.c',
+  'past_scan.c',
   'place.c',
   'planner.c',
   'rel.c',

@@ -37,6 +37,7 @@ typedef enum PhysicalKind {
     PHYSICAL_FUNCTION_SCAN, /* functions in FROM */
     PHYSICAL_CTE_SCAN,      /* rows of a WITH query that is computed once */
     PHYSICAL_WORK_SCAN,     /* within the step of a PHYSICAL_RECURSIVE: the rows of the last round */
+    PHYSICAL_PAST_SCAN,     /* a table as it was, made from the scan below it (past_scan.h) */
     PHYSICAL_FILTER,
     PHYSICAL_PROJECT,
     PHYSICAL_SET_PROJECT, /* set-returning functions in the select list, in lockstep */
@@ -362,6 +363,7 @@ struct Physical {
         } result;
         PhysicalScan scan;
         struct PhysicalMembers *members;
+        struct PhysicalPast *past;
         PhysicalFunctions functions;
         const char *transition_table; /* INPUT: its name; NULL: the rows are those of COPY */
         struct {

@@ -250,6 +250,11 @@ STATUS scan_price(Planner *p, const Rel *r, const Exprs *conds, PlanOrder *order
 /* May the plan read by this index? */
 bool scan_may_use(const Planner *p, const CatIndex *x);
 
+/* ---- past_scan.c: build_scan and scan_price for a LogicalScan that is `past` ---- */
+STATUS build_past_scan(Planner *p, const Rel *r, const Exprs *conds, PlanOrder *order, Physical **out);
+STATUS past_scan_price(Planner *p, const Rel *r, const Exprs *conds, PlanOrder *order, PhysicalCost *out,
+                       bool *out_by_index);
+
 /* ---- computed.c: indexes that compute; ids as in scan.c: by attribute, plus one, 0 = not read ---- */
 enum { INDEX_KEY_COLUMN = UINT32_MAX - 1 }; /* stands for the key in a condition */
 /* An expression of an index over the columns of a scan, folded. */

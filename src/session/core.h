@@ -27,6 +27,7 @@
 #include "session/engine/engine_int.h"
 #include "session/feed/capture.h"
 #include "session/frame_statement.h"
+#include "session/past/as_of.h"
 #include "session/resources/role_limits.h"
 #include "session/trigger/triggers.h"
 #include "txn/foreign_key.h"
@@ -117,6 +118,7 @@ struct Plan {
     /* It was made under these. */
     Oid role;
     bool narrow_reads; /* of PlanSettings */
+    bool reads_past;   /* of BindEnv */
     bool has_variables; /* its parameters are the variables of a routine */
     uint64_t path_serial;
     uint64_t type_changes; /* Engine.type_changes */
@@ -210,6 +212,8 @@ Status references_moved(void *arg, const CatRelation *rel, const HeapValue *old_
 bool session_is_replica(const Session *s); /* by session_replication_role */
 /* Is the constraint due at COMMIT, as things are set in this transaction? */
 bool references_are_deferred(Session *s, const CatConstraint *c);
+/* A value of a column as a parameter of the same SQL type, whose physical form may be another. */
+STATUS references_param(Session *s, const ValueType *from, const HeapValue *v, const ValueType *to, ExprParam *out);
 /* unique_keys.c */
 STATUS references_settle_repeated(Session *s, const CatRelation *rel, const CatConstraint *c, const RefEvent *e);
 Status references_repeated(void *arg, const CatRelation *rel, unsigned index, BTreeBytes key, Tid tid);
@@ -574,6 +578,8 @@ STATUS block_set_mode(Session *s, Str name, Str value);
 STATUS block_set_modes(Session *s, const AstList *modes, bool is_session);
 /* SET TRANSACTION SNAPSHOT. */
 STATUS block_import_snapshot(Session *s, Str name);
+/* Is the transaction read-only, or as_of set? */
+bool block_is_read_only(const Session *s);
 /* 25006 in a read-only transaction. */
 STATUS block_may_write(Session *s, const char *command);
 /* The settings note what changes from now on at the block's level. */
@@ -650,6 +656,7 @@ typedef struct SessionPrivate {
     RoleShare role_share;
     DebugExecution debug_execution;
     PlanSettings planning;
+    AsOf as_of;
 
     /* Texts, statements, portals. */
     Source *text;     /* of the simple protocol, being run */

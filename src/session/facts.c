@@ -126,6 +126,7 @@ void facts_from_settings(Session *s)
     own->work_mem_is_auto = setting_i64(v, SETTING_work_mem) == SETTING_AUTO;
     own->work_mem_bytes = own->work_mem_is_auto ? WORK_MEM_SURE_BYTES : (size_t)setting_i64(v, SETTING_work_mem) * 1024;
     role_limits_from_settings(s);
+    as_of_from_settings(s);
     own->temp_quota.limit_bytes = setting_i64(v, SETTING_temp_file_limit) * 1024;
     own->debug_execution = (DebugExecution)setting_i64(v, SETTING_debug_execution);
     stats_read_settings(s);

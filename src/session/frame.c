@@ -352,6 +352,7 @@ Status frame_execute(Frame *f, Plan *p, const ExprParam *params, uint32_t n_para
     ASSERT(f == s->own->frame && f->options.snapshot < ARRAY_LEN(newer_rows));
     const TxnFresh saved = txn_fresh_begin_with(s->txn, newer_rows[f->options.snapshot]);
     ExecEnv env = session_exec_env(s);
+    env.triggers = f->options.without_triggers ? NULL : env.triggers;
     env.params = params;
     env.n_params = n_params;
     plan_env(p, &env);

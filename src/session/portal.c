@@ -457,7 +457,7 @@ static Status begin_planned(Session *s, Portal *p)
         }
         p->columns = p->columns != NULL ? &now->physical->output : NULL;
     }
-    if (s->own->block.read_only) {
+    if (block_is_read_only(s)) {
         TRY(block_may_change(s, p->plan->logical, tree_command(s, p->statement->tree)));
     }
     TRY(block_statement(s, p));

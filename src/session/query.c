@@ -37,6 +37,8 @@ ExecEnv session_exec_env(Session *s)
                      .capture_serial = feed_capture_serial(e->feed),
                      .changed = table_changes_note,
                      .changed_arg = s,
+                     .as_of = as_of_moment(s),
+                     .past = &as_of_past,
                      .cursor_row = cursor_row,
                      .cursor_arg = s,
                      .skips_damaged = skips_damaged_page,

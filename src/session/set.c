@@ -65,6 +65,9 @@ static Status canonical_search_config(Session *s, Str *io_value, char buf[CANONI
 
 Status setting_canonical(Session *s, Str name, Str *io_value, char buf[CANONICAL_BYTES])
 {
+    if (io_value->p != NULL && setting_find(name) == SETTING_as_of) {
+        return as_of_canonical(s, io_value, buf);
+    }
     if (io_value->p != NULL && setting_find(name) == SETTING_default_text_search_config) {
         return canonical_search_config(s, io_value, buf);
     }
@@ -145,7 +148,7 @@ Status session_set(Session *s, Str name, Str value, bool is_local)
     }
     bool privileged;
     TRY(has_privilege(s, id, session_prepare, &privileged));
-    TRY(setting_canonical(s, name, &value, buf));
+    TRY(id == SETTING_as_of ? as_of_pin(s, &value, buf) : setting_canonical(s, name, &value, buf));
     if (id == SETTING_role && names_a_role(value)) {
         TRY(session_prepare(s));
         TRY(check_role(s, value, s->own->user_superuser));
@@ -198,7 +201,7 @@ bool session_show(Session *s, Str name, StrBuf *out)
     const Block *b = &s->own->block;
     switch (setting_find(name)) {
     case SETTING_transaction_isolation: strbuf_puts(out, isolation_name(b->isolation)); return true;
-    case SETTING_transaction_read_only: strbuf_puts(out, b->read_only ? "on" : "off"); return true;
+    case SETTING_transaction_read_only: strbuf_puts(out, block_is_read_only(s) ? "on" : "off"); return true;
     case SETTING_transaction_deferrable: strbuf_puts(out, b->deferrable ? "on" : "off"); return true;
     default: return setting_show(s->settings, name, out);
     }

@@ -414,6 +414,7 @@ static Status make_plan(Session *s, Plan *p, AstNode *tree, Str text, const Oid 
     catalog.given = over != NULL ? over->v : NULL;
     catalog.n_given = over != NULL ? over->n : 0;
     p->has_variables = frame->variables != NULL && !use->prepared;
+    p->reads_past = as_of_applies(s);
     const BindEnv env = {.catalog = &catalog,
                          .registry = &s->engine->registry,
                          .facts = &s->facts,
@@ -426,7 +427,8 @@ static Status make_plan(Session *s, Plan *p, AstNode *tree, Str text, const Oid 
                          .user = frame->options.role != 0 ? frame->options.role : s->role,
                          .refreshed = s->own->frame->options.refreshed,
                          .refreshes_query = s->own->frame->options.refreshes_query,
-                         .is_cursor = use->cursor,
+                         .is_cursor = use->cursor && !p->reads_past,
+                         .reads_past = p->reads_past,
                          .variables = p->has_variables ? &frame->variables->names : NULL};
     const AstCopyStmt *copy = (const AstCopyStmt *)tree; /* COPY FROM is planned as an INSERT */
     Status st = tree->tag == AST_COPY_STMT ? bind_copy_from(&s->cx, &env, copy, &p->logical)
@@ -552,7 +554,7 @@ static Status plan_lock(Session *s, Plan *p, bool *out_good)
 {
     *out_good = false;
     if (!role_is_same(s, p) || !names_are_same(s, p) || !types_are_same(s, p) || !suits_isolation(s, p) ||
-        !plan_suits(p->physical, txn_snapshot_ts(s->txn))) {
+        p->reads_past != as_of_applies(s) || !plan_suits(p->physical, txn_snapshot_ts(s->txn))) {
         return ST_OK;
     }
     const bool is_locked = p->locked_serial == s->own->block.serial;

@@ -427,8 +427,16 @@ Status block_import_snapshot(Session *s, Str name)
     return ST_OK;
 }
 
+bool block_is_read_only(const Session *s)
+{
+    return s->own->block.read_only || s->own->as_of.is_set;
+}
+
 Status block_may_write(Session *s, const char *command)
 {
+    if (UNLIKELY(s->own->as_of.is_set)) {
+        return as_of_refuse_write(s, command);
+    }
     return !s->own->block.read_only ? ST_OK
                                     : err_set(&s->error, ST_READ_ONLY_SQL_TRANSACTION,
                                               "cannot execute %s in a read-only transaction", command);
@@ -436,7 +444,7 @@ Status block_may_write(Session *s, const char *command)
 
 Status block_may_change(Session *s, const LogicalStatement *l, const char *command)
 {
-    for (uint32_t i = 0; i < l->n_relations && s->own->block.read_only; i++) {
+    for (uint32_t i = 0; i < l->n_relations && block_is_read_only(s); i++) {
         if ((l->wanted[i] & ~(AclMode)ACL_SELECT) != 0 && l->relations[i]->persistence != 't') {
             return block_may_write(s, command);
         }

@@ -64,6 +64,7 @@ typedef struct UserFn {
     uint32_t n_written;
     uint32_t n_positional;          /* the written arguments behind these are named */
     Oid index_owner;                /* in an index: the owner of the table; else 0 */
+    bool in_policy;                 /* it stands in a row-level security policy, so it ignores as_of */
     const UserAggregate *aggregate; /* of row.kind 'a' */
 } UserFn;
 

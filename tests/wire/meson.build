@@ -1,6 +1,7 @@
 # The program from outside. Each script gets the program's path and prints TAP.
 wire_scripts = [
   'test_access',
+  'test_as_of',
   'test_audit',
   'test_backup',
   'test_bounds',
@@ -27,7 +28,9 @@ wire_scripts = [
   'test_long_values',
   'test_memory',
   'test_metrics',
+  'test_named_keys',
   'test_notify',
+  'test_past_histories',
   'test_plans',
   'test_process',
   'test_program',
@@ -38,6 +41,7 @@ wire_scripts = [
   'test_roles',
   'test_row_locks',
   'test_saved_files',
+  'test_sealed_scratch',
   'test_setting_classes',
   'test_settings',
   'test_snapshots',
@@ -47,6 +51,7 @@ wire_scripts = [
   'test_tls',
   'test_tokens',
   'test_transcripts',
+  'test_undo',
   'test_upgrade',
   'test_wide_rows',
 ]

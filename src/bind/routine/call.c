@@ -2,6 +2,7 @@
  * bind/routine/call.c: a call of a user's routine, once overload.c has chosen it: arguments, actual types, columns.
  */
 #include "bind/routine/routine_int.h"
+#include "bind/row_security.h"
 
 /* ---- actual types ---- */
 
@@ -90,6 +91,7 @@ static Status instance(Binder *b, const UserFn *declared, const Polymorphs *p, U
     u->params = params;
     u->args = args;
     u->index_owner = b->index_owner;
+    u->in_policy = row_security_in_policy(b);
     if (b->index_owner != 0) { /* whatever has been declared since: it must not write in the middle of a change */
         u->row.volatility = 'i';
     }

@@ -400,10 +400,11 @@ static Status parent_changed(Session *s, const CatRelation *rel, const CatRelati
     if (!more_to_come && !observed && child->partitioning == NULL && !must_record_children(s)) {
         TRY(may_have_children(s, rel, child, c, key, &may));
     }
+    const char action = new_row != NULL ? c->on_update : c->on_delete;
     const RefEvent e = {.constraint = c->oid,
                         .child = child->oid,
                         .parent = rel->oid,
-                        .action = new_row != NULL ? c->on_update : c->on_delete,
+                        .action = s->own->frame->options.without_triggers ? 'a' : action,
                         .n = c->n_keys,
                         .key = key,
                         .now = new_row != NULL ? now : NULL};
@@ -646,7 +647,7 @@ static Status source_of(Session *s, RefQuery q, const CatRelation *child, const 
 }
 
 /* A numeric of a column may have another form than a parameter. */
-static Status make_param(Session *s, const ValueType *from, const HeapValue *v, const ValueType *to, ExprParam *out)
+Status references_param(Session *s, const ValueType *from, const HeapValue *v, const ValueType *to, ExprParam *out)
 {
     FnCtx fx = {.cx = &s->cx, .arena = s->cx.arena, .facts = &s->facts};
     *out = (ExprParam){.is_null = v->state == HEAP_NULL};
@@ -699,7 +700,7 @@ static Status run_plan(const RefWork *w, Frame *frame, Plan *p, bool *out_any)
         const CatColumn *column =
             by_child ? &w->child->columns[w->c->keys[k] - 1] : &w->parent->columns[w->c->ref_keys[k] - 1];
         const HeapValue *v = i < e->n ? &e->key[k] : &e->now[k];
-        TRY(make_param(s, &column->value_type, v, &l->params[i], &params[i]));
+        TRY(references_param(s, &column->value_type, v, &l->params[i], &params[i]));
     }
     TRY(frame_execute(frame, p, params, l->n_params, NULL, &counts));
     *out_any = counts.rows > 0;

@@ -19,6 +19,7 @@
 #include "session/engine/mend.h"
 #include "session/feed/engine_feed.h"
 #include "session/logical/slots.h"
+#include "session/past/undo.h"
 #include "settings/conf_file.h"
 #include "settings/value.h"
 #include "storage/damage.h"
@@ -481,6 +482,7 @@ static Status open_parts(Ctx *cx, Engine *e, const EngineOptions *o)
     }
     if (st == ST_OK) {
         feed_functions_register(&e->registry);
+        undo_register(&e->registry);
         st = logical_register(&e->registry, cx->err);
     }
     if (st == ST_OK) {

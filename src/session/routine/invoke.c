@@ -114,7 +114,10 @@ static Status run(Session *s, const CachedRoutine *r, RoutineCall *call)
     call->routine = &r->routine;
     call->may_end_transaction &= !r->is_definer && r->n_settings == 0;
     strbuf_init(&call->results->record, &s->budget);
+    const bool ignores_as_of = r->is_definer || call->trigger != NULL;
+    const ExecMoment outer = as_of_ignore(s, ignores_as_of);
     const Status st = routine_in_context(s, r, run_body, call);
+    as_of_heed(s, outer);
     strbuf_done(&call->results->record);
     s->view.role = lender != 0 ? lender : s->view.role;
     return st;
@@ -186,8 +189,10 @@ static Status call_for_rows(FnCtx *fx, const Vector *const *args, const uint16_t
     CachedRoutine *r = NULL;
     Status st = n > 0 ? routine_of_call(fx, &r) : ST_OK;
     for (uint32_t i = 0; st == ST_OK && i < n; i++) {
+        const ExecMoment outer = as_of_ignore(fx->cx->session, user_fn(fx->call->fn)->in_policy);
         fx->error_row = sel_row(sel, i);
         st = call_for_row(fx->cx->session, r, args, sel_row(sel, i), room, out);
+        as_of_heed(fx->cx->session, outer);
     }
     routine_release(fx->cx->session, r);
     return st;
@@ -245,7 +250,10 @@ static Status collect_set(Session *s, const CachedRoutine *r, const UserFn *u, c
     for (uint32_t i = 0; i < u->row.nargs; i++) {
         args[i] = argument(values[i], (PhysType)u->args[i].type.phys);
     }
-    TRY(run(s, r, &(RoutineCall){.args = args, .results = &set->results}));
+    const ExecMoment outer = as_of_ignore(s, u->in_policy);
+    const Status st = run(s, r, &(RoutineCall){.args = args, .results = &set->results});
+    as_of_heed(s, outer);
+    TRY(st);
     return set->results.kept != NULL && set->results.rows.count > 0 ? keep_rows(s, type, &set->results) : ST_OK;
 }
 
