@@ -36,7 +36,7 @@ TSAN_SETUP := -Doptimization=1 -Dc_args=-g1 -Db_sanitize=thread
 FIXED_ADDRESSES := $(shell setarch -R true 2>/dev/null && echo setarch -R)
 
 .NOTPARALLEL:
-.PHONY: all console install deb help deps deps-test run test hostile ci-more asan tsan clang fuzz sqlsmith soak crash-pools kill kill-changes subscriber damage history past anomalies clients bench bench-serving bench-features oracle coverage-of-sql corpus corpus-hostile long-reader format lint clean
+.PHONY: all console install deb help deps deps-test run test hostile ci-more asan tsan clang fuzz sqlsmith soak crash-pools kill kill-changes subscriber restores damage history past anomalies clients bench bench-serving bench-features oracle coverage-of-sql corpus corpus-hostile long-reader format lint clean
 
 all: deps $(WITH_CONSOLE) ## build the release: build/rustdb
 	$(CONFIGURE) $(BUILD) $(RELEASE_SETUP)
@@ -129,6 +129,8 @@ kill-changes: all deps-test ## kill -9 KILL_ROUNDS (1000) times while a reader f
 
 subscriber: all deps-test ## PostgreSQL 15 subscribes and stays equal while either side is killed, SUBSCRIBER_KILLS (1000) times
 	tools/oracle.sh tests/crash/kill_subscriber.py $(BUILD)/rustdb --kills $${SUBSCRIBER_KILLS:-1000}
+restores: all deps-test ## backups under load with DDL and kills, restored to RESTORES (100) random moments, clear and encrypted
+	tests/crash/restore_moments.py $(BUILD)/rustdb $${RESTORES:-100}
 
 damage: all deps-test ## damage a random sector, DAMAGE_ROUNDS (500) times from DAMAGE_SEED (1000) on; start, check, repair
 	tests/crash/damage_sectors.py $(BUILD)/rustdb --seed $${DAMAGE_SEED:-1000} --rounds $${DAMAGE_ROUNDS:-500}

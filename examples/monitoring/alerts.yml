@@ -36,6 +36,23 @@ groups:
           summary: The disk of the data directory is almost full
           description: "{{ $value | humanizePercentage }} is left on {{ $labels.instance }}."
 
+      - alert: RustDBArchiveFails
+        expr: increase(rustdb_archive_failures_total[1m]) > 0
+        for: 5m
+        labels:
+          severity: critical
+        annotations:
+          summary: The log cannot be archived
+          description: "{{ $labels.instance }} keeps it until the disk is full. Its log has the cause."
+
+      - alert: RustDBArchiveLags
+        expr: rustdb_archive_lag_seconds > 900
+        labels:
+          severity: warning
+        annotations:
+          summary: The archive lacks recent commits
+          description: "The archive of {{ $labels.instance }} was last complete {{ $value | humanizeDuration }} ago."
+
       - alert: RustDBOutOfResources
         expr: increase(rustdb_errors_total{class="53"}[5m]) > 0
         labels:

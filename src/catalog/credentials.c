@@ -307,6 +307,22 @@ Status catalog_revoke_token(Ctx *cx, CatView *v, const uint8_t id[TOKEN_ID_BYTES
     return revoke_all(cx, v, rdb_token_id_index, id_value(id));
 }
 
+static Status delete_token(void *arg, Ctx *cx, const CatRow *row)
+{
+    return cat_delete(cx, arg, CAT_rdb_token, row);
+}
+
+static Status delete_key(void *arg, Ctx *cx, const CatRow *row)
+{
+    return cat_delete(cx, arg, CAT_rdb_token_key, row);
+}
+
+Status catalog_end_all_tokens(Ctx *cx, CatView *v)
+{
+    TRY(cat_scan(cx, v, CAT_rdb_token, delete_token, v));
+    return cat_scan(cx, v, CAT_rdb_token_key, delete_key, v);
+}
+
 Status catalog_revoke_tokens_of(Ctx *cx, CatView *v, Oid role)
 {
     return revoke_all(cx, v, rdb_token_role_index, cat_oid(role));

@@ -58,6 +58,8 @@ STATUS catalog_create_token(Ctx *cx, CatView *v, const CatTokenOrder *order, Str
 /* These two do nothing about tokens that have no row, or have expired. */
 STATUS catalog_revoke_token(Ctx *cx, CatView *v, const uint8_t id[TOKEN_ID_BYTES]);
 STATUS catalog_revoke_tokens_of(Ctx *cx, CatView *v, Oid role);
+/* Deletes all tokens and their keys. Nobody else may be at work. */
+STATUS catalog_end_all_tokens(Ctx *cx, CatView *v);
 /* Adds the key that signs from now on. */
 STATUS catalog_rotate_token_key(Ctx *cx, CatView *v);
 /* Deletes expired tokens, and replaced keys that no token names. It calls ctx_poll for each row. */

@@ -70,6 +70,7 @@ int check_main(int argc, char **argv)
     /* No old audit records are removed, and no key is made. */
     const char *const settings[] = {"audit", "none", "key_rotation_interval", "0", "encryption_key_file", key_file_setting(key_file, key_path)};
     EngineOptions o = {.dir = dir, .log = &log.log, .settings = settings, .n_settings = key_file != NULL ? 3 : 2, .must_exist = true};
+    o.leaves_archive = true;
     if (engine_open(&o, &err, &engine) != ST_OK) {
         return say_failed("check", &err);
     }

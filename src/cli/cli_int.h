@@ -19,10 +19,13 @@ int shell_main(int argc, char **argv);
 int import_main(int argc, char **argv);
 int backup_main(int argc, char **argv);
 extern const Command backup_command;
+int restore_main(int argc, char **argv);
+int archive_main(int argc, char **argv);
 int check_main(int argc, char **argv);
 int repair_main(int argc, char **argv);
 int audit_main(int argc, char **argv);
 int stress_main(int argc, char **argv);
+extern const Command restore_command, archive_command;
 extern const Command serve_command, shell_command, import_command, check_command, repair_command, audit_command,
     stress_command;
 

@@ -80,6 +80,7 @@ session_sources = files(
   'constraint/deferred.c',
   'constraint/references.c',
   'constraint/unique_keys.c',
+  'engine/archiving.c',
   'engine/auto_analyze.c',
   'engine/check.c',
   'engine/directory.c',

@@ -12,6 +12,7 @@ storage_sources = files(
   'archive/shipper.c',
   'archive/side_file.c',
   'archive/text.c',
+  'archive/upkeep.c',
   'buf.c',
   'check.c',
   'checkpoint.c',

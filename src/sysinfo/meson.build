@@ -1,5 +1,6 @@
 sysinfo_sources = files(
   'advisory.c',
+  'archiver.c',
   'audit.c',
   'backups.c',
   'call.c',

@@ -8,6 +8,7 @@ Status sysinfo_register(Registry *r, Error *err)
 {
     static const SysList *const lists[] = {
         &sys_partition_list, &sys_joint_statistics_list, &sys_publication_list,
+        &sys_archiver_list,
         &sys_audit_list,       &sys_visible_list,   &sys_describe_list, &sys_names_list,          &sys_definition_list,
         &sys_manage_keys_list, &sys_seal_values_list,
         &sys_function_list,    &sys_privilege_list, &sys_session_list,  &sys_size_list,           &sys_statistics_list,

@@ -462,21 +462,6 @@ static Status nothing(FnCtx *fx, SrfState *state, const void *const *values)
     return ST_OK;
 }
 
-/* Functions that return one row whatever happens: counters at 0, the rest unknown. */
-static Status one_row_of_zeros(FnCtx *fx, SrfState *state, const void *const *values)
-{
-    static const uint8_t zero[16] VALUE_ALIGNED;
-    ValueType types[SRF_COLUMNS_MAX];
-    Str names[SRF_COLUMNS_MAX];
-    const void *cells[SRF_COLUMNS_MAX] = {0};
-    uint32_t n = srf_columns(fx->call, types, names, SRF_COLUMNS_MAX);
-    (void)values;
-    for (uint32_t i = 0; i < n; i++) {
-        cells[i] = types[i].oid == OID_INT8 || types[i].oid == OID_FLOAT8 ? zero : NULL;
-    }
-    return srf_add(fx, state, cells);
-}
-
 /* pg_stat_wal. There are no page images in the log, writing and syncing are not timed, and nobody writes the log for want of room but its flusher. */
 static Status log_counts(FnCtx *fx, SrfState *state, const void *const *values)
 {
@@ -521,7 +506,6 @@ static const SrfDef srfs[] = {
     {.fn = 6014, .rows = nothing},                                          /* pg_show_replication_origin_status */
     {.fn = 2856, .rows = all_zones},                                        /* pg_timezone_names */
     {.fn = 3035, .rows = nothing},                                          /* pg_listening_channels */
-    {.fn = 3195, .rows = one_row_of_zeros},                                 /* pg_stat_get_archiver */
     {.fn = 1136, .rows = log_counts},                                       /* pg_stat_get_wal */
     {.fn = 3317, .rows = one_row_of_nulls},                                 /* pg_stat_get_wal_receiver */
     {.fn = 6231, .rows = one_row_of_nulls},                                 /* pg_stat_get_subscription_stats */

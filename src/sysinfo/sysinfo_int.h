@@ -67,6 +67,7 @@ typedef struct SysList {
     const SrfDef *srfs;
     uint32_t n_srfs;
 } SysList;
+extern const SysList sys_archiver_list;
 extern const SysList sys_ddl_event_list;
 extern const SysList sys_audit_list;
 extern const SysList sys_encryption_list;

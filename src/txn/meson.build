@@ -2,6 +2,7 @@ txn_sources = files(
   'carry.c',
   'chain.c',
   'commit_queue.c',
+  'commit_record.c',
   'damaged.c',
   'horizon.c',
   'index.c',

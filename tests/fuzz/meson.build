@@ -17,6 +17,7 @@ fuzzers = files(
   'session_fuzz_published.c',
   'session_fuzz_statements.c',
   'settings_fuzz_conf.c',
+  'storage_fuzz_archive.c',
   'types_fuzz_extensions.c',
   'types_fuzz_input.c',
 )

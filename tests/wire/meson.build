@@ -2,6 +2,7 @@
 wire_scripts = [
   'test_access',
   'test_as_of',
+  'test_archive',
   'test_audit',
   'test_backup',
   'test_bounds',

@@ -11,6 +11,8 @@
 #include "os/tree.h"
 #include "session/engine/mend.h"
 #include "settings/conf_file.h"
+#include "storage/archive/backup_label.h"
+#include "storage/archive/restore.h"
 #include "storage/seal/keyring.h"
 
 #define WORK "repair.work"
@@ -24,9 +26,25 @@ static const char *const names[] = {
     CONF_NAME,      "rustdb.secret", "rustdb.version", "wal",         "history",
 };
 
+/* Only recovery to its label makes the files of a backup fit each other. */
+static Status refuse_backup(Workspace *w, Error *err)
+{
+    bool unfinished = false, labeled = false;
+    TRY(vfs_exists(w->directory, RESTORE_UNFINISHED_FILE, err, &unfinished));
+    TRY(vfs_exists(w->directory, BACKUP_LABEL_FILE, err, &labeled));
+    if (!unfinished && !labeled) {
+        return ST_OK;
+    }
+    const Status st = err_set(err, ST_OBJECT_NOT_IN_PREREQUISITE_STATE, "directory \"%s\" is %s", vfs_root(w->directory),
+                              unfinished ? "a restore that is not finished" : "a backup");
+    err_hint(err, "Run \"rustdb restore\", and repair its result.");
+    return st;
+}
+
 static Status require_data_file(Workspace *w, Error *err)
 {
     bool exists;
+    TRY(refuse_backup(w, err));
     TRY(vfs_exists(w->directory, READY, err, &w->ready));
     TRY(vfs_exists(w->directory, "data", err, &exists));
     if (exists || w->ready) {

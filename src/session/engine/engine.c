@@ -15,6 +15,7 @@
 #include "auth/password.h"
 #include "catalog/salvage/salvage.h"
 #include "catalog/upgrade/upgrade.h"
+#include "session/engine/archiving.h"
 #include "session/engine/locks.h"
 #include "session/engine/mend.h"
 #include "session/feed/engine_feed.h"
@@ -125,6 +126,7 @@ void engine_reload(Engine *e)
     Status st = read_conf(e, true, &err);
     if (st == ST_OK) {
         governor_reload(e->governor);
+        archiving_reload(e);
         follow_max_connections(e);
         apply_settings(e);
         engine_audit_reload(e);
@@ -395,7 +397,7 @@ static Status sweep_temporary(Ctx *cx, Engine *e)
 
 /* ---- opening ---- */
 
-static Status open_store(Ctx *cx, Engine *e, bool create, Salvage *salvage)
+static Status open_store(Ctx *cx, Engine *e, bool create, const EngineOptions *o)
 {
     StoreConfig sc;
     TxnConfig tc;
@@ -412,7 +414,8 @@ static Status open_store(Ctx *cx, Engine *e, bool create, Salvage *salvage)
     sc.checkpoint_every_us = server_value(e, SETTING_checkpoint_timeout);
     sc.direct_io = server_setting(e->settings, SETTING_direct_io).i != 0;
     sc.master_keys = e->encryption.master_keys;
-    sc.salvage = salvage;
+    sc.salvage = o->salvage;
+    sc.restore = o->restore;
     sc.background = tc.background = e->has_threads;
     /* More undo goes to its file; were it to fill the limit, one old snapshot would end all writing. */
     size_t most = sizes.memory_bytes / 4, undo = (size_t)server_value(e, SETTING_undo_memory);
@@ -512,7 +515,7 @@ static Status open_parts(Ctx *cx, Engine *e, const EngineOptions *o)
         st = directory_raise_version(e, cx->err);
     }
     if (st == ST_OK) {
-        st = open_store(cx, e, !complete && !has_catalog, o->salvage);
+        st = open_store(cx, e, !complete && !has_catalog, o);
     }
     if (st == ST_OK && o->salvage != NULL) {
         return catalog_salvage(cx, e->catalog, e->txns);
@@ -533,6 +536,9 @@ static Status open_parts(Ctx *cx, Engine *e, const EngineOptions *o)
     if (st == ST_OK && !complete) {
         st = finish_initialising(cx, e, o);
         e->is_new = true;
+    }
+    if (st == ST_OK) {
+        st = archiving_start(cx, e, o);
     }
     if (st == ST_OK) {
         st = engine_audit_open(e, cx->err);
@@ -598,6 +604,9 @@ Status engine_open_with(const EngineOptions *o, const SessionModules *modules, E
     ctx_init(&cx, err, &e->budget, &arena);
     Status st = open_vfs(e, o, err);
     if (st == ST_OK) {
+        st = archiving_check_directory(e, o, err);
+    }
+    if (st == ST_OK) {
         st = open_parts(&cx, e, o);
     }
     arena_done(&arena);
@@ -637,6 +646,7 @@ void engine_close(Engine *e, bool checkpoint)
     slots_free(e->slots);
     feed_stop(e->feed, checkpoint);
     backup_record_free(e->backups);
+    archiving_stop(e, checkpoint);
     txn_close(&cx, e->txns, checkpoint);
     feed_free(e->feed);
     catalog_free(e->catalog);

@@ -7,6 +7,7 @@
 #include "os/process.h"
 #include "os/usage.h"
 #include "session/core.h"
+#include "session/engine/archiving.h"
 #include "session/feed/engine_feed.h"
 #include "session/logical/slots.h"
 #include "txn/prepared/prepared.h"
@@ -207,6 +208,7 @@ Status engine_write_metrics(Ctx *cx, Engine *e, StrBuf *out)
     write_tallies(e, out);
     write_sessions(e, out);
     TRY(write_transactions(cx, e, out));
+    archiving_write_metrics(e, out);
     write_log(engine_store(e), out);
     backup_record_write_metrics(e->backups, out);
     engine_encryption_metrics(e, out);

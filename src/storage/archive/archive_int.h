@@ -78,6 +78,7 @@ struct Retention {
     _Atomic uint64_t archive_segment; /* the oldest that the archiver needs; 0 = none */
     _Atomic bool archive_fails;       /* the last attempt has */
     ArchiveState archive;             /* the archiver's thread alone uses it */
+    struct Archiver *_Atomic archiver;
     Lineage lineage;
     bool is_backup; /* from restore_prepare to restore_finish */
 };

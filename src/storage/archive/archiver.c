@@ -160,6 +160,7 @@ static void note_outcome(Ctx *cx, Archiver *a, Status st)
         (void)snprintf(a->stats.last_failed, sizeof a->stats.last_failed, "%s",
                        a->shipper.current.history.v != 0 ? archive_name(&a->shipper.current).text : "");
     }
+    a->stats.complete_us = st == ST_OK && a->has_directory ? os_wall_us() : a->stats.complete_us;
     a->stats.failing_since_us = st == ST_OK ? 0 : was_failing ? a->stats.failing_since_us : a->stats.last_failed_us;
     mutex_unlock(&a->mutex);
     atomic_store(&a->store->retention->archive_fails, st != ST_OK);
@@ -235,6 +236,7 @@ static Status take_settings(Ctx *cx, Archiver *a, Settings *io_settings)
     }
     mutex_lock(&a->mutex);
     a->has_directory = io_settings->directory.len > 0;
+    a->stats.complete_us = !a->has_directory ? 0 : a->stats.complete_us != 0 ? a->stats.complete_us : os_wall_us();
     settings_swap(&a->wanted, io_settings);
     a->has_new_settings = true;
     cond_signal(&a->wake);
@@ -274,8 +276,13 @@ Status archiver_new(Ctx *cx, Store *s, const ArchiverConfig *config, Archiver **
         archiver_free(a, false);
         return st;
     }
-    *out_archiver = a;
+    *out_archiver = s->retention->archiver = a;
     return ST_OK;
+}
+
+Archiver *store_archiver(Store *s)
+{
+    return s->retention->archiver;
 }
 
 static void stop_thread(Archiver *a, bool last_round)
@@ -301,6 +308,7 @@ void archiver_free(Archiver *a, bool last_round)
     if (a->thread != NULL) {
         stop_thread(a, last_round);
     }
+    a->store->retention->archiver = NULL;
     settings_done(&a->wanted);
     settings_done(&a->settings);
     cond_done(&a->wake);

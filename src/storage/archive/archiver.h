@@ -20,6 +20,7 @@ typedef struct ArchiverConfig {
 
 /* Starts no thread until there is a directory. */
 STATUS archiver_new(Ctx *cx, Store *s, const ArchiverConfig *config, Archiver **out_archiver);
+Archiver *store_archiver(Store *s); /* NULL if it has none */
 /* One caller at a time. */
 STATUS archiver_configure(Ctx *cx, Archiver *a, const ArchiverConfig *config);
 /* With `last_round` archives what is left first; a command that takes more than a few seconds is killed. Takes NULL. */
@@ -37,6 +38,7 @@ typedef struct ArchiverStats {
     char last_archived[SIDE_FILE_NAME_BYTES], last_failed[SIDE_FILE_NAME_BYTES];
     int64_t last_archived_us, last_failed_us;
     int64_t failing_since_us; /* 0 = the last attempt has succeeded */
+    int64_t complete_us;      /* of the last round that has succeeded, or since there is a directory; 0 = there is none */
     uint64_t held_bytes;      /* of full segments that wait for the archive */
 } ArchiverStats;
 /* Takes NULL. */

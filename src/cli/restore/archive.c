@@ -1,0 +1,156 @@
+/*
+ * cli/restore/archive.c: `rustdb archive list`, `verify` and `prune`. None needs a key or a stopped server.
+ */
+#include <inttypes.h>
+#include <unistd.h>
+
+#include "backup/verify.h"
+#include "base/try.h"
+#include "cli/backup/backup_int.h"
+#include "os/signal.h"
+#include "storage/archive/text.h"
+#include "storage/archive/upkeep.h"
+
+enum { PROGRESS_EVERY_US = 10000000 };
+
+static const char *action, *directory, *backup_path, *dry_run;
+static const Option options[] = {
+    {NULL, 0, "ACTION",
+     "list: shows the histories, and how far each can be restored\nverify: reads all files, and looks for gaps\n"
+     "prune: removes the log that is older than a backup",
+     &action, NULL, true},
+    {NULL, 0, "DIR", "the archive; a server may be writing to it", &directory, NULL, true},
+    {"backup", 0, "OLDEST", "for prune: the oldest backup that is kept", &backup_path, NULL, false},
+    {"dry-run", 'n', NULL, "for prune: only counts the files", &dry_run, NULL, false},
+};
+const Command archive_command = {
+    .name = "archive",
+    .summary = "Lists, verifies or prunes an archive of the log.",
+    .more = "Prune verifies the backup first. Older backups can afterwards be restored only to their own end.",
+    .options = options,
+    .n_options = ARRAY_LEN(options),
+};
+
+/* Signals are blocked in this program, and there is nothing to clean up. */
+static void heed_signals(void)
+{
+    const OsSignal signal = os_signal_wait(0);
+    if (signal == OS_SIGNAL_INTERRUPT || signal == OS_SIGNAL_TERMINATE || signal == OS_SIGNAL_RELOAD) {
+        _exit(signal == OS_SIGNAL_INTERRUPT ? EXIT_INTERRUPTED : EXIT_FAILED);
+    }
+}
+
+/* ---- list and verify ---- */
+
+static void print_history(const ArchivedHistory *h)
+{
+    char id[HISTORY_TEXT_BYTES];
+    history_id_text(h->id, id);
+    printf("history %s\n", id);
+    if (h->parent.v != 0) {
+        history_id_text(h->parent, id);
+        printf("  left history %s at LSN %s, on %s\n", id, position_text(h->fork).text, moment_text(h->fork_us).text);
+    }
+    if (h->n_files > 0) {
+        printf("  log from LSN %s to %s, in %" PRIu64 " file%s\n", position_text(h->start).text,
+               position_text(h->end).text, h->n_files, h->n_files == 1 ? "" : "s");
+    }
+    if (h->complete_us != 0) {
+        printf("  complete up to %s\n", moment_text(h->complete_us).text);
+    }
+}
+
+static void files_verified(void *arg, uint64_t done, uint64_t total)
+{
+    int64_t *shown_us = arg;
+    heed_signals();
+    if (os_monotonic_us() - *shown_us >= PROGRESS_EVERY_US) {
+        *shown_us = os_monotonic_us();
+        (void)fprintf(stderr, "%" PRIu64 " of %" PRIu64 " files\n", done, total);
+    }
+}
+
+static Status list(Ctx *cx, Vfs *archive, bool verifies)
+{
+    ArchivedHistories histories = {.budget = cx->budget};
+    int64_t shown_us = os_monotonic_us();
+    Status st = archive_describe(cx, archive, &histories);
+    if (st == ST_OK && histories.n == 0) {
+        st = err_set(cx->err, ST_FILE_NOT_FOUND, "\"%s\" is not an archive: it has no file *.history", directory);
+    }
+    for (size_t i = 0; st == ST_OK && i < histories.n; i++) {
+        st = verifies ? archive_verify(cx, archive, histories.v[i].id, files_verified, &shown_us) : ST_OK;
+        if (st == ST_OK) {
+            print_history(&histories.v[i]);
+        }
+    }
+    VEC_DONE(&histories);
+    if (st == ST_OK && verifies) {
+        printf("the archive is intact\n");
+    }
+    return st;
+}
+
+/* ---- prune ---- */
+
+static void bytes_verified(void *arg, uint64_t done_bytes, uint64_t total_bytes)
+{
+    heed_signals();
+    progress_show(arg, done_bytes, total_bytes);
+}
+
+/* The log before a backup that cannot be restored may be the only way back. */
+static Status read_intact_label(Ctx *cx, BackupLabel *out_label)
+{
+    Vfs *backup = NULL;
+    Manifest manifest;
+    Progress progress = {.begin_us = os_monotonic_us()};
+    TRY(vfs_open_dir(cx->budget, backup_path, false, cx->err, &backup));
+    manifest_init(&manifest, cx->budget);
+    Status st = backup_verify(cx, backup, bytes_verified, &progress, &manifest);
+    progress_end(&progress);
+    st = st == ST_OK ? backup_label_read(cx, backup, out_label) : st;
+    manifest_done(&manifest);
+    vfs_free(backup);
+    return st;
+}
+
+static Status prune(Ctx *cx, Vfs *archive)
+{
+    BackupLabel label = {0};
+    uint64_t files = 0;
+    TRY(read_intact_label(cx, &label));
+    TRY(archive_prune(cx, archive, &label, dry_run != NULL, &files));
+    printf("%s %" PRIu64 " file%s with log before LSN %s\n", dry_run != NULL ? "would remove" : "removed", files,
+           files == 1 ? "" : "s", position_text(label.start).text);
+    return ST_OK;
+}
+
+int archive_main(int argc, char **argv)
+{
+    Budget budget;
+    Error err;
+    Ctx cx;
+    Vfs *archive = NULL;
+    const OptionsResult parsed = options_parse(&archive_command, argc, argv);
+    if (parsed != OPTIONS_OK) {
+        return parsed == OPTIONS_HELP ? EXIT_WELL : EXIT_USAGE;
+    }
+    const bool prunes = strcmp(action, "prune") == 0, verifies = strcmp(action, "verify") == 0;
+    if (prunes ? backup_path == NULL
+               : (!verifies && strcmp(action, "list") != 0) || backup_path != NULL || dry_run != NULL) {
+        (void)fprintf(stderr, "rustdb archive: list DIR, verify DIR or prune DIR --backup OLDEST is needed; see rustdb "
+                              "archive --help\n");
+        return EXIT_USAGE;
+    }
+    err_clear(&err);
+    budget_init(&budget, "archive", NULL, 0, 0);
+    ctx_init(&cx, &err, &budget, NULL);
+    Status st = vfs_open_dir(&budget, directory, false, &err, &archive);
+    if (st == ST_OK) {
+        st = prunes ? prune(&cx, archive) : list(&cx, archive, verifies);
+        vfs_free(archive);
+    }
+    budget_done(&budget);
+    return st == ST_OK ? EXIT_WELL : say_failed("archive", &err);
+}

@@ -1,0 +1,27 @@
+/*
+ * cli/restore/destination.h: the directory that a restore fills.
+ *
+ * D1  From before the first file to after the last, it holds RESTORE_UNFINISHED_FILE, so no server opens it.
+ * D2  Only an empty directory, or one that a restore has left unfinished, is taken. So emptying it loses nothing.
+ */
+#ifndef RDB_CLI_RESTORE_DESTINATION_H
+#define RDB_CLI_RESTORE_DESTINATION_H
+
+#include "backup/verify.h"
+
+typedef struct Destination {
+    Vfs *vfs;
+    File *lock;  /* of RESTORE_UNFINISHED_FILE, as long as that is ours */
+    bool is_new; /* the restore has made the directory */
+} Destination;
+
+/* `d` is zero before. destination_close is needed after a failure too. */
+STATUS destination_open(Ctx *cx, const char *path, Destination *d);
+/* Copies the files of the manifest, durably. */
+STATUS destination_copy(Ctx *cx, Destination *d, Vfs *backup, const Manifest *manifest, BackupProgress *progress,
+                        void *arg);
+STATUS destination_finish(Ctx *cx, Destination *d);
+/* Unless it is finished, removes all that the restore has written. */
+void destination_close(Destination *d);
+
+#endif

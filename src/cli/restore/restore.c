@@ -1,0 +1,254 @@
+/*
+ * cli/restore/restore.c: `rustdb restore`: verify a backup, copy it, and recover the copy to a target.
+ */
+#include <inttypes.h>
+#include <unistd.h>
+
+#include "base/try.h"
+#include "boot/boot.h"
+#include "cli/backup/backup_int.h"
+#include "cli/key_option.h"
+#include "cli/restore/destination.h"
+#include "os/signal.h"
+#include "storage/archive/restore.h"
+#include "storage/archive/text.h"
+#include "storage/archive/upkeep.h"
+#include "txn/commit_record.h"
+#include "types/datetime/timezone.h"
+#include "types/func.h"
+
+#define EPOCH_2000_US INT64_C(946684800000000)
+
+enum { SCRATCH_BYTES = 4096 };
+
+static const char *backup_path, *archive_path, *data, *key_file, *to_time, *to_lsn, *before_xid, *history, *quiet;
+static const Option options[] = {
+    {"backup", 0, "DIR", "the backup, which is only read", &backup_path, NULL, true},
+    {"archive", 0, "DIR", "the archive of the log, which is only read", &archive_path, NULL, false},
+    {"data", 'D', "NEW", "the data directory to make: new or empty", &data, NULL, true},
+    {"to-time", 0, "T", "restores the commits up to this time, such as\n\"2027-01-05 10:00:00+01\"; UTC without a zone",
+     &to_time, NULL, false},
+    {"to-lsn", 0, "L", "restores the log up to this position, such as 1/4A0", &to_lsn, NULL, false},
+    {"before-xid", 0, "X", "restores the commits before that of this transaction", &before_xid, NULL, false},
+    {"history", 0, "ID", "follows this history instead of the backup's own", &history, NULL, false},
+    {"key-file", 0, "FILE", "master keys, if the backup or the archive is encrypted", &key_file, NULL, false},
+    {"quiet", 'q', NULL, "prints only warnings and errors", &quiet, NULL, false},
+};
+const Command restore_command = {
+    .name = "restore",
+    .summary = "Makes a data directory of a backup, as of its end or of any later moment.",
+    .more = "Without a target it restores to the end of the archive. It reaches its target, or exits with 1 and\n"
+            "leaves no data directory. The view rustdb_audit has the time and the xid of each DROP and TRUNCATE.",
+    .options = options,
+    .n_options = ARRAY_LEN(options),
+};
+
+typedef struct Job {
+    Restore restore;
+    Vfs *backup;
+    Manifest manifest;
+    BackupLabel label;
+    Destination destination;
+    HistoryId begun;
+} Job;
+
+/* ---- the target ---- */
+
+static Status read_time(Ctx *cx, int64_t *out_us)
+{
+    SessionFacts facts = session_facts_default;
+    const ValueType type = value_type_of(OID_TIMESTAMPTZ);
+    int64_t since_2000 = 0;
+    facts.transaction_us = os_wall_us() - EPOCH_2000_US;
+    TRY(tz_cache_new(cx->budget, NULL, cx->err, &facts.tz_cache));
+    const Status st = type_in(&(FnCtx){.cx = cx, .arena = cx->arena, .facts = &facts}, &type, str_from(to_time),
+                              cx->arena, &since_2000);
+    tz_cache_free(facts.tz_cache);
+    TRY(st);
+    return __builtin_add_overflow(since_2000, EPOCH_2000_US, out_us)
+               ? err_set(cx->err, ST_INVALID_PARAMETER_VALUE, "--to-time is out of range: \"%s\"", to_time)
+               : ST_OK;
+}
+
+static Status read_target(Ctx *cx, Restore *r)
+{
+    const Status wrong = ST_INVALID_PARAMETER_VALUE;
+    if ((to_time != NULL) + (to_lsn != NULL) + (before_xid != NULL) > 1) {
+        return err_set(cx->err, wrong, "only one of --to-time, --to-lsn and --before-xid can be given");
+    }
+    if (history != NULL && (archive_path == NULL || !history_id_parse(str_from(history), &r->history))) {
+        return err_set(cx->err, wrong, "--history needs --archive, and takes 16 hexadecimal digits");
+    }
+    if (to_lsn != NULL && !position_parse(str_from(to_lsn), &r->lsn)) {
+        return err_set(cx->err, wrong, "--to-lsn takes a position such as 1/4A0, not \"%s\"", to_lsn);
+    }
+    r->target = to_time != NULL      ? RESTORE_TO_TIME
+                : to_lsn != NULL     ? RESTORE_TO_LSN
+                : before_xid != NULL ? RESTORE_BEFORE_XID
+                                     : RESTORE_TO_END;
+    return to_time != NULL ? read_time(cx, &r->time_us) : ST_OK;
+}
+
+/* ---- the steps ---- */
+
+static Progress begin_step(const char *text)
+{
+    if (quiet == NULL) {
+        (void)fprintf(stderr, "%s ...\n", text);
+    }
+    return (Progress){.is_quiet = quiet != NULL, .begin_us = os_monotonic_us()};
+}
+
+static void show_progress(void *arg, uint64_t done_bytes, uint64_t total_bytes)
+{
+    progress_show(arg, done_bytes, total_bytes);
+}
+
+static Status verify(Ctx *cx, Job *job)
+{
+    Progress progress = begin_step("Verifying the backup");
+    const Status st = backup_verify(cx, job->backup, show_progress, &progress, &job->manifest);
+    progress_end(&progress);
+    TRY(st);
+    if (job->manifest.files.v[0].kind == CHECKSUM_NONE) {
+        (void)fprintf(stderr, "The manifest has no checksums. Run \"rustdb check\" on the result.\n");
+    }
+    return backup_label_read(cx, job->backup, &job->label);
+}
+
+static Status copy(Ctx *cx, Job *job)
+{
+    const Restore *r = &job->restore;
+    Progress progress = begin_step("Copying the backup");
+    const Status st = destination_copy(cx, &job->destination, job->backup, &job->manifest, show_progress, &progress);
+    progress_end(&progress);
+    if (st != ST_OK || r->archive == NULL) {
+        return st;
+    }
+    return archive_take_keyring(cx, r->archive, r->history.v != 0 ? r->history : job->label.history, &job->label,
+                                job->destination.vfs);
+}
+
+static Status recover(Ctx *cx, Job *job)
+{
+    char key_path[PATH_MAX];
+    const char *const settings[] = {"key_rotation_interval",  "0",
+                                    "encryption_key_file",    key_file_setting(key_file, key_path),
+                                    "encryption_key_command", ""};
+    ProgramLog log;
+    Engine *engine = NULL;
+    (void)begin_step("Replaying the log");
+    program_log_init(&log, quiet != NULL ? LOG_WARNING : LOG_INFO);
+    const EngineOptions o = {.dir = vfs_root(job->destination.vfs),
+                             .log = &log.log,
+                             .settings = settings,
+                             .n_settings = key_file != NULL ? 3 : 1,
+                             .must_exist = true,
+                             .restore = &job->restore,
+                             .leaves_archive = true};
+    TRY(engine_open(&o, cx->err, &engine));
+    job->begun = store_history(engine_store(engine));
+    const Status st = engine_checkpoint(engine, cx->err); /* engine_close would not tell of a failure */
+    engine_close(engine, st == ST_OK);
+    return st;
+}
+
+static Status run(Ctx *cx, Job *job)
+{
+    TRY(vfs_open_dir(cx->budget, backup_path, false, cx->err, &job->backup));
+    TRY(archive_path != NULL ? vfs_open_dir(cx->budget, archive_path, false, cx->err, &job->restore.archive) : ST_OK);
+    TRY(verify(cx, job)); /* recovery would pass over a torn page without a word */
+    TRY(destination_open(cx, data, &job->destination));
+    TRY(copy(cx, job));
+    TRY(recover(cx, job));
+    return destination_finish(cx, &job->destination);
+}
+
+/* ---- with the operator ---- */
+
+static void print_commit(const char *what, RestoreCommit commit)
+{
+    if (commit.xid.v != 0) {
+        printf("%s: transaction %" PRIu64 " at %s\n", what, commit.xid.v, moment_text(commit.time_us).text);
+    }
+}
+
+static void print_result(const Job *job)
+{
+    char begun[HISTORY_TEXT_BYTES];
+    history_id_text(job->begun, begun);
+    printf("\"%s\" is restored to LSN %s, and begins history %s\n", data, position_text(job->restore.reached).text,
+           begun);
+    print_commit("last commit restored", job->restore.last_restored);
+    print_commit("first commit left out", job->restore.first_left_out);
+}
+
+/* One line. A repair, which errors of recovery suggest, is no remedy for a backup. */
+static int refuse(const Error *err, int status)
+{
+    const bool has_hint = err->hint != NULL && strstr(err->hint, "rustdb repair") == NULL;
+    (void)fprintf(stderr, "rustdb restore: %s%s%s%s%s%s%s\n",
+                  err->message != NULL ? err->message : status_text(err->status), err->detail != NULL ? " (" : "",
+                  err->detail != NULL ? err->detail : "", err->detail != NULL ? ")" : "", has_hint ? " (" : "",
+                  has_hint ? err->hint : "", has_hint ? ")" : "");
+    return status;
+}
+
+/* Recovery cannot be interrupted, so a signal ends the process. The directory stays marked as unfinished. */
+static void watch_signals(void *arg)
+{
+    (void)arg;
+    for (OsSignal signal; (signal = os_signal_wait(-1)) != OS_SIGNAL_OWN;) {
+        if (signal == OS_SIGNAL_INTERRUPT || signal == OS_SIGNAL_TERMINATE || signal == OS_SIGNAL_RELOAD) {
+            (void)fprintf(stderr, "rustdb restore: interrupted; run it again, or remove \"%s\"\n", data);
+            _exit(signal == OS_SIGNAL_INTERRUPT ? EXIT_INTERRUPTED : EXIT_FAILED);
+        }
+    }
+}
+
+static int run_watched(Ctx *cx, Job *job)
+{
+    OsThread *watcher = NULL;
+    if (read_target(cx, &job->restore) != ST_OK) {
+        return refuse(cx->err, EXIT_USAGE);
+    }
+    Status st = os_thread_start("signals", watch_signals, NULL, cx->err, &watcher);
+    if (st == ST_OK) {
+        st = run(cx, job);
+        os_signal_raise();
+        os_thread_join(watcher);
+    }
+    if (st == ST_OK && quiet == NULL) {
+        print_result(job);
+    }
+    return st == ST_OK ? EXIT_WELL : refuse(cx->err, EXIT_FAILED);
+}
+
+int restore_main(int argc, char **argv)
+{
+    Budget budget;
+    Arena arena;
+    Error err;
+    Ctx cx;
+    Job job = {.restore.commit_time = commit_record_time};
+    const OptionsResult parsed = options_parse(&restore_command, argc, argv);
+    if (parsed != OPTIONS_OK) {
+        return parsed == OPTIONS_HELP ? EXIT_WELL : EXIT_USAGE;
+    }
+    if (!option_number(&restore_command, "before-xid", before_xid, 1, INT64_MAX, &job.restore.xid.v)) {
+        return EXIT_USAGE;
+    }
+    err_clear(&err);
+    budget_init(&budget, "restore", NULL, 0, 0);
+    arena_init(&arena, &budget, SCRATCH_BYTES);
+    ctx_init(&cx, &err, &budget, &arena);
+    manifest_init(&job.manifest, &budget);
+    const int status = run_watched(&cx, &job);
+    destination_close(&job.destination);
+    manifest_done(&job.manifest);
+    vfs_free(job.restore.archive);
+    vfs_free(job.backup);
+    arena_done(&arena);
+    budget_done(&budget);
+    return status;
+}

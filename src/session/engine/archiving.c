@@ -1,0 +1,114 @@
+/*
+ * session/engine/archiving.c: the archiver's settings and metrics, and what ends when a history begins.
+ */
+#include "session/engine/archiving.h"
+
+#include "base/metrics_text.h"
+#include "base/try.h"
+#include "catalog/credentials.h"
+#include "os/process.h"
+#include "session/engine/engine_int.h"
+#include "settings/value.h"
+#include "storage/archive/archiver.h"
+#include "storage/archive/hold.h"
+#include "storage/archive/restore.h"
+
+Status archiving_check_directory(Engine *e, const EngineOptions *o, Error *err)
+{
+    bool unfinished = false;
+    TRY(vfs_exists(e->vfs, RESTORE_UNFINISHED_FILE, err, &unfinished));
+    if (!unfinished || o->restore != NULL) {
+        return ST_OK;
+    }
+    const Status st = err_set(err, ST_OBJECT_NOT_IN_PREREQUISITE_STATE,
+                              "a restore into directory \"%s\" is not finished", vfs_root(e->vfs));
+    err_hint(err, "Run \"rustdb restore\" again.");
+    return st;
+}
+
+/* ---- a new history ---- */
+
+/* EngineWork. A token may have been revoked after the moment that was restored. */
+static Status end_tokens(void *arg, Ctx *cx, CatView *v)
+{
+    (void)arg;
+    return catalog_end_all_tokens(cx, v);
+}
+
+static Status settle_history(Ctx *cx, Engine *e)
+{
+    Lsn gate;
+    TRY(engine_transact(cx, e, end_tokens, NULL, &gate));
+    TRY(wal_wait(cx, engine_store(e), gate));
+    return history_settle(cx, engine_store(e));
+}
+
+/* ---- settings ---- */
+
+static Status configure(Ctx *cx, Engine *e)
+{
+    const Str named = server_setting(e->settings, SETTING_archive_directory).s;
+    const Str line = server_setting(e->settings, SETTING_archive_command).s;
+    StrBuf directory, command;
+    strbuf_init(&directory, &e->budget);
+    strbuf_init(&command, &e->budget);
+    os_resolve_path(str_from(vfs_root(e->vfs)), named, &directory);
+    strbuf_append(&command, line.p, line.len);
+    if (named.len == 0 && line.len > 0 && e->serves) {
+        log_line(e->log, LOG_WARNING, "archive_command is not run, because archive_directory is not set");
+    }
+    const ArchiverConfig config = {.directory = directory.p,
+                                   .command = command.p,
+                                   .timeout_us = engine_setting(e, "archive_timeout"),
+                                   .may_give_up = e->serves};
+    const Status st = directory.failed || command.failed ? ctx_nomem(cx, named.len + line.len)
+                      : e->archiver == NULL              ? archiver_new(cx, engine_store(e), &config, &e->archiver)
+                                                         : archiver_configure(cx, e->archiver, &config);
+    strbuf_done(&directory);
+    strbuf_done(&command);
+    return st;
+}
+
+static void limit_holds(Engine *e)
+{
+    const int64_t megabytes = server_setting(e->settings, SETTING_max_slot_wal_keep_size).i;
+    wal_holds_set_limit(engine_store(e), megabytes < 0 ? UINT64_MAX : (uint64_t)megabytes << 20);
+}
+
+Status archiving_start(Ctx *cx, Engine *e, const EngineOptions *o)
+{
+    limit_holds(e);
+    TRY(history_is_unsettled(engine_store(e)) ? settle_history(cx, e) : ST_OK);
+    return e->has_threads && !o->leaves_archive ? configure(cx, e) : ST_OK;
+}
+
+void archiving_reload(Engine *e)
+{
+    Ctx cx;
+    Error err;
+    err_clear(&err);
+    ctx_init(&cx, &err, &e->budget, NULL);
+    limit_holds(e);
+    if (e->archiver != NULL && configure(&cx, e) != ST_OK) {
+        log_error(e->log, LOG_ERROR, &err, "applying the settings of the archive");
+    }
+}
+
+void archiving_stop(Engine *e, bool is_clean_stop)
+{
+    archiver_free(e->archiver, is_clean_stop);
+    e->archiver = NULL;
+}
+
+void archiving_write_metrics(Engine *e, StrBuf *out)
+{
+    ArchiverStats n;
+    archiver_stats(e->archiver, &n);
+    metrics_write_counter(out, "rustdb_archive_files_total", "Files written to the archive.", (double)n.archived);
+    metrics_write_counter(out, "rustdb_archive_failures_total", "Attempts to archive that have failed.",
+                          (double)n.failed);
+    metrics_write_gauge(out, "rustdb_archive_lag_seconds", "Time since the archive was last complete; 0 without one.",
+                        n.complete_us != 0 ? (double)(os_wall_us() - n.complete_us) / 1e6 : 0);
+    metrics_write_gauge(out, "rustdb_archive_pending_bytes", "Size of the full log segments that wait for the archive.",
+                        (double)n.held_bytes);
+}

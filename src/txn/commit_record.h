@@ -1,0 +1,12 @@
+/*
+ * txn/commit_record.h: what a reader of the log outside recovery can tell of a commit.
+ */
+#ifndef RDB_TXN_COMMIT_RECORD_H
+#define RDB_TXN_COMMIT_RECORD_H
+
+#include "storage/storage.h"
+
+/* Is the record a commit? *out_us is its time in microseconds since 1970, which never falls along the log. */
+bool commit_record_time(const WalRecord *record, int64_t *out_us);
+
+#endif

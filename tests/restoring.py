@@ -1,0 +1,72 @@
+"""What the tests of archive and restore share."""
+import os
+import pathlib
+import subprocess
+import time
+from typing import Any, Callable
+
+from damage import Directory
+
+
+def until(condition: Callable[[], Any]) -> None:
+    deadline = time.monotonic() + 60
+    while not condition():
+        assert time.monotonic() < deadline, "waited for a minute"
+        time.sleep(0.02)
+
+
+def rustdb(program: str, *words: Any, status: int = 0) -> str:
+    done = subprocess.run([program, *map(str, words)], stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,
+                          timeout=600, check=False)
+    assert done.returncode == status, (words, done.returncode, done.stdout)
+    return done.stdout
+
+
+class Archiving(Directory):
+    """A server, not started on entry, whose archive and backups lie beside its data directory."""
+
+    def __init__(self, program: str, *options: str) -> None:
+        super().__init__(program, *options)
+        self.archive = pathlib.Path(self.folder, "it's the $(archive)")
+
+    def configure(self, **settings: Any) -> None:
+        quoted = {name: str(value).replace("'", "''") for name, value in settings.items()}
+        self.run(*(f"alter system set {name} = '{value}'" for name, value in quoted.items()), "select pg_reload_conf()")
+
+    def start_archiving(self) -> "Archiving":
+        self.start()
+        self.configure(archive_directory=self.archive)
+        return self
+
+    def flush(self) -> str:
+        """Returns a position up to which the log is archived."""
+        answers: list[str] = []
+
+        def is_archived() -> bool:
+            warnings: list[Any] = []
+            connection = self.connect()
+            connection.on_notice = warnings.append
+            answers.append(connection.query("select pg_switch_wal()")[0].rows[0][0].decode())
+            connection.close()
+            return not warnings
+
+        until(is_archived)
+        return answers[-1]
+
+    def backup(self, name: str) -> pathlib.Path:
+        to = pathlib.Path(self.folder, name)
+        rustdb(self.program, "backup", "--host", self.host, "--port", self.port, "-U", "postgres", "--to", to)
+        return to
+
+    def restore(self, backup: pathlib.Path, *words: Any) -> str:
+        """Makes this server's data directory."""
+        return rustdb(self.program, "restore", "--backup", backup, "--data", self.data, *words)
+
+    def refuses(self, backup: pathlib.Path, *words: Any, status: int = 1) -> str:
+        output = rustdb(self.program, "restore", "-q", "--backup", backup, "--data", self.data, *words, status=status)
+        assert not os.path.exists(self.data), os.listdir(self.data)
+        return output
+
+    def stop_and_check(self, *words: Any) -> None:
+        assert self.stop() == 0, self.log()
+        rustdb(self.program, "check", self.data, *words)

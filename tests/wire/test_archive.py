@@ -1,0 +1,243 @@
+"""The archive of the log and `rustdb restore`: targets, histories, and what is refused.
+
+    tests/wire/test_archive.py PROGRAM
+"""
+import contextlib
+import os
+import pathlib
+import re
+import shutil
+import sys
+from typing import Any, Iterator
+
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+sys.path += [str(ROOT / "tests"), str(ROOT / "tests/unit/build")]
+import manual  # noqa: E402
+import tap  # noqa: E402
+import web  # noqa: E402
+from pgwire import PgError  # noqa: E402
+from restoring import Archiving, rustdb, until  # noqa: E402
+
+PROGRAM = os.path.abspath(sys.argv[1])
+ROWS = "select string_agg(i::text, ' ' order by i) from t"
+
+
+@contextlib.contextmanager
+def restored(*words: Any, backup: Any = None) -> Iterator[Archiving]:
+    with Archiving(PROGRAM, "--set", "archive_directory=") as copy:
+        copy.restore(backup or first, "--archive", origin.archive, *words)
+        yield copy.start()
+        copy.stop_and_check()
+
+
+def refusal(*words: Any, archive: Any = None, backup: Any = None, status: int = 1) -> str:
+    with Archiving(PROGRAM) as copy:
+        return copy.refuses(backup or first, "--archive", archive or origin.archive, *words, status=status)
+
+
+@contextlib.contextmanager
+def copy_of(folder: pathlib.Path) -> Iterator[pathlib.Path]:
+    copy = pathlib.Path(origin.folder, "copy")
+    shutil.copytree(folder, copy)
+    yield copy
+    shutil.rmtree(copy)
+
+
+def metric(server: Archiving, name: str) -> float:
+    text = web.request(server, "GET", "/metrics", user=None).body.decode()
+    return float(re.findall(f"^{name} (.*)", text, re.MULTILINE)[0])
+
+
+def a_dropped_table_comes_back_by_its_xid() -> None:
+    xid = origin.value("select xid from rustdb_audit where statement ilike 'drop table%'")
+    with restored("--before-xid", xid) as copy:
+        assert copy.value(ROWS) == "0 1 2 3"
+        assert not copy.path("backup_label").exists() and not copy.has_warned(), copy.log()
+        assert web.request(origin, "POST", "/query", "select 1", {"Authorization": f"Bearer {token}"}, user=None).status == 200
+        assert web.request(copy, "POST", "/query", "select 1", {"Authorization": f"Bearer {token}"}, user=None).status == 401
+
+
+def a_time_or_a_position_is_reached_exactly() -> None:
+    with restored("--to-time", times[1]) as copy:
+        assert copy.value(ROWS) == "0 1"
+    with restored("--to-lsn", positions[2]) as copy:
+        assert copy.value(ROWS) == "0 1 2"
+
+
+def an_idle_archive_says_how_far_it_is_complete() -> None:
+    now = origin.value("select clock_timestamp()")
+    assert "is complete only up to" in refusal("--to-time", now)
+    origin.flush()
+    with restored("--to-time", now) as copy:
+        assert copy.value("select to_regclass('t')") is None
+
+
+def a_target_that_cannot_be_reached_is_refused() -> None:
+    assert "before the end of the backup" in refusal("--to-time", "2001-01-01 00:00 Europe/Berlin")
+    assert "before the end of the backup" in refusal("--to-lsn", "0/10")
+    assert "before the target FF/0" in refusal("--to-lsn", "FF/0")
+    assert "transaction 99999999 does not commit" in refusal("--before-xid", "99999999")
+    assert "has no history 00000000000000ab" in refusal("--history", "00000000000000ab")
+    assert "has no history" in refusal(archive=first)
+    assert "only one of" in refusal("--to-lsn", "0/10", "--before-xid", "7", status=2)
+    assert "invalid input syntax" in refusal("--to-time", "soon", status=2)
+    assert "not empty" in rustdb(PROGRAM, "restore", "--backup", first, "--data", origin.data, status=1)
+    assert origin.value("select 1") == "1"
+
+
+def damage_is_refused_by_name() -> None:
+    with copy_of(first) as backup:
+        with open(backup / "data", "r+b") as file:
+            file.seek(1024 * 1024 + 9000)
+            file.write(b"torn")
+        assert 'file "data"' in refusal(backup=backup)
+    with copy_of(origin.archive) as archive:
+        newest = max(archive.glob("*.wal"))
+        victim, after = archive / files[2], archive / files[3]
+        content = victim.read_bytes()
+        victim.write_bytes(content[:-1] + bytes([content[-1] ^ 1]))
+        assert f'"{victim.name}" is damaged' in refusal(archive=archive)
+        assert victim.name in rustdb(PROGRAM, "archive", "verify", archive, status=1)
+        with Archiving(PROGRAM) as copy:  # what lies before the damage is of use
+            copy.restore(first, "--archive", archive, "--to-lsn", positions[1])
+        victim.unlink()
+        assert re.search(f"incomplete.*{after.name}", refusal(archive=archive))
+        assert "incomplete" in rustdb(PROGRAM, "archive", "verify", archive, status=1)
+        victim.write_bytes(content)
+        assert "the archive is intact" in rustdb(PROGRAM, "archive", "verify", archive)
+        newest.unlink()
+        assert re.search(r"incomplete.*\.complete", refusal(archive=archive))
+
+
+def an_unfinished_restore_does_not_start() -> None:
+    with Archiving(PROGRAM) as copy:
+        shutil.copytree(first, copy.data)
+        copy.path("restore.unfinished").touch()
+        assert "is not finished" in copy.refusal()
+        assert "is not finished" in copy.command("repair", "--yes")[1]
+        copy.restore(first)
+        assert not copy.path("restore.unfinished").exists()
+
+
+def a_backup_without_its_log_does_not_start() -> None:
+    with Archiving(PROGRAM) as copy:
+        shutil.copytree(first, copy.data)
+        label = copy.path("backup_label")
+        label.write_text(re.sub("STOP WAL LOCATION: .*", "STOP WAL LOCATION: 1/0", label.read_text()))
+        assert "the backup is incomplete" in copy.refusal()
+
+
+def a_restored_server_has_a_history_of_its_own() -> None:
+    with Archiving(PROGRAM) as child:
+        history = re.findall(r"begins history (\w+)", child.restore(first, "--archive", origin.archive, "--to-lsn", positions[1]))[0]
+        child.start().run("insert into t values (10)")
+        assert child.stop() == 0  # which archives the rest
+    assert re.search(f"history {history}\n  left history", rustdb(PROGRAM, "archive", "list", origin.archive))
+    with restored("--history", history) as copy:
+        assert copy.value(ROWS) == "0 1 10"
+    with restored("--to-lsn", positions[3]) as copy:
+        assert copy.value(ROWS) == "0 1 2 3"
+    assert "before the backup ends" in refusal("--history", history, backup=origin.backup("late"))
+
+
+def pruning_keeps_what_a_backup_needs() -> None:
+    origin.run("create table u as select 1 as i")
+    origin.flush()
+    second = origin.backup("second")
+    origin.run("insert into u values (2)")
+    origin.flush()
+    before = set(origin.archive.iterdir())
+    assert "would remove" in rustdb(PROGRAM, "archive", "prune", origin.archive, "--backup", second, "--dry-run")
+    assert "not a complete backup" in rustdb(PROGRAM, "archive", "prune", origin.archive, "--backup", origin.data, status=1)
+    assert set(origin.archive.iterdir()) == before
+    rustdb(PROGRAM, "archive", "prune", origin.archive, "--backup", second)
+    assert not (origin.archive / files[3]).exists()
+    with restored(backup=second) as copy:
+        assert copy.value("select sum(i) from u") == "3"
+    assert "incomplete" in refusal()
+
+
+def only_administrators_switch_and_only_superusers_choose_the_place() -> None:
+    origin.run("create role plain", "create role admin in role pg_administrator")
+    assert origin.value("set role admin", "select pg_switch_wal() is not null") == "t"
+    for role, statement in ("plain", "select pg_switch_wal()"), ("admin", "alter system set archive_directory = '/'"):
+        try:
+            origin.run(f"set role {role}", statement)
+        except PgError as error:
+            assert error.sqlstate == "42501", error
+        else:
+            raise AssertionError(statement)
+
+
+def a_failing_command_holds_the_log_across_restarts() -> None:
+    with Archiving(PROGRAM, "--set", "max_wal_size=2MB").start_archiving() as s:
+        remote, gate = pathlib.Path(s.folder, "remote"), pathlib.Path(s.folder, "gate")
+        remote.mkdir()
+        assert s.stop() == 0
+        shutil.rmtree(s.archive)
+        s.start()
+        until(lambda: s.value("select failed_count from pg_stat_archiver") != "0")  # it is not made anew
+        s.archive = s.archive.with_name("second $(archive)")
+        gate.touch()
+        s.configure(archive_directory=s.archive, archive_command=f'test -e {gate} && test ! -e {remote}/%f && mv "%p" {remote}/%f')
+        s.flush()
+        backup = s.backup("backup")
+        gate.unlink()
+        s.run("create table t (i int, v text)", "alter table t alter v set storage external",
+              "insert into t select i, repeat(md5(i::text), 3000) from generate_series(1, 400) i", "checkpoint")
+        until(lambda: s.value("select last_failed_wal like '%.wal' and last_failed_time > last_archived_time from pg_stat_archiver") == "t")
+        assert metric(s, "rustdb_archive_failures_total") > 0 and metric(s, "rustdb_archive_pending_bytes") >= 2**24
+        s.kill()
+        rustdb(PROGRAM, "check", s.data)
+        gate.touch()
+        s.start().flush()
+        assert metric(s, "rustdb_archive_pending_bytes") == 0
+        assert sum(file.stat().st_size for file in remote.iterdir()) < 2**23, "the log is not compressed"
+        with Archiving(PROGRAM, "--set", "archive_directory=") as copy:
+            copy.restore(backup, "--archive", remote)
+            assert copy.start().value("select count(*) from t where v = repeat(md5(i::text), 3000)") == "400"
+        s.configure(archive_command=f"touch {gate}.hangs; sleep 600")
+        s.run("drop table t")
+        s.configure(archive_timeout=1)
+        until(pathlib.Path(f"{gate}.hangs").exists)
+        assert s.stop() == 0
+
+
+def a_plain_copy_of_a_directory_does_not_write_into_the_archive() -> None:
+    with Archiving(PROGRAM).start_archiving() as s, Archiving(PROGRAM) as twin:
+        assert s.stop() == 0
+        shutil.copytree(s.data, twin.data)
+        s.start().run("create table t ()")
+        assert s.stop() == 0
+        before = {file: file.read_bytes() for file in s.archive.iterdir()}
+        twin.start().run("create table other ()")
+        until(lambda: "another copy of this data directory" in twin.log())
+        assert twin.stop() == 0
+        assert {file: file.read_bytes() for file in s.archive.iterdir()} == before
+
+
+def the_manual_is_right() -> None:
+    with Archiving(PROGRAM).start() as s:
+        manual.run("ARCHIVE.md", s)
+
+
+with Archiving(PROGRAM).start_archiving() as origin:
+    origin.configure(archive_timeout=0)
+    origin.run("create table t (i int primary key)", "insert into t values (0)", "create role app login")
+    token = origin.value("select rustdb_create_token('app', '1 day')")
+    first = origin.backup("first")
+    origin.flush()
+    times, positions, files = {}, {}, {}
+    for i in 1, 2, 3:
+        origin.run(f"insert into t values ({i})")
+        times[i], positions[i] = origin.run("select clock_timestamp(), pg_current_wal_lsn()")[0]
+        origin.flush()
+        files[i] = origin.value("select last_archived_wal from pg_stat_archiver")
+    origin.run("drop table t")
+    origin.flush()
+    tap.run(a_dropped_table_comes_back_by_its_xid, a_time_or_a_position_is_reached_exactly,
+            an_idle_archive_says_how_far_it_is_complete, a_target_that_cannot_be_reached_is_refused, damage_is_refused_by_name,
+            an_unfinished_restore_does_not_start, a_backup_without_its_log_does_not_start,
+            a_restored_server_has_a_history_of_its_own, pruning_keeps_what_a_backup_needs,
+            only_administrators_switch_and_only_superusers_choose_the_place, a_failing_command_holds_the_log_across_restarts,
+            a_plain_copy_of_a_directory_does_not_write_into_the_archive, the_manual_is_right)
