@@ -88,14 +88,14 @@ class Refused(Exception):
 class WebSocket(io.RawIOBase):
     """Reads and writes the payload of binary messages."""
 
-    def __init__(self, server, headers=None):
+    def __init__(self, server, headers=None, path="/v2?address=ignored"):
         self.sock = socket.create_connection((server.host, server.port), 120)
         self.sock.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         fields = {"Host": f"{server.host}:{server.port}", "Upgrade": "websocket", "Connection": "Upgrade",
                   "Sec-WebSocket-Key": base64.b64encode(os.urandom(16)).decode(), "Sec-WebSocket-Version": "13",
                   **(headers or {})}
         head = "".join(f"{name}: {value}\r\n" for name, value in fields.items())
-        self.sock.sendall(f"GET /v2?address=ignored HTTP/1.1\r\n{head}\r\n".encode())
+        self.sock.sendall(f"GET {path} HTTP/1.1\r\n{head}\r\n".encode())
         self.stream, self.left = self.sock.makefile("rb"), b""
         status = int(self.stream.readline().split()[1])
         self.headers = http.client.parse_headers(self.stream)
@@ -116,6 +116,7 @@ class WebSocket(io.RawIOBase):
         if len(head) < 2:
             return None, b""
         n = head[1] if head[1] < 126 else int.from_bytes(self.stream.read(2 if head[1] == 126 else 8), "big")
+        self.is_final = head[0] >= 0x80
         return head[0] & 15, self.stream.read(n)
 
     def sendall(self, data):

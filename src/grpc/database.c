@@ -1,13 +1,15 @@
 /*
- * grpc/database.c: the service rustdb.v1.Database: SQL in, and rows of text out.
+ * grpc/database.c: the service rustdb.v1.Database: SQL in, and rows of text out; changes and live queries.
  */
 #include <math.h>
 
 #include "base/try.h"
+#include "grpc/events.h"
 #include "grpc/protos.h"
 #include "grpc/result.h"
 #include "grpc/services.h"
 #include "http/sql_run.h"
+#include "http/subscribe/subscription.h"
 #include "types/text/text_format.h"
 
 enum { PARAMS_MAX = 65535 };
@@ -121,6 +123,64 @@ static void close_call(HttpExchange *x)
     }
 }
 
+/* ---- subscriptions ---- */
+
+static Status read_changes(HttpExchange *x, SubscriptionRequest *request)
+{
+    Ctx *cx = http_ctx(x);
+    const Rustdb__V1__ChangesRequest *message = NULL;
+    TRY(grpc_request(x, &message));
+    Str *tables = ARENA_ARRAY(cx->arena, Str, message->n_tables);
+    if (tables == NULL) {
+        return ctx_nomem(cx, message->n_tables * sizeof *tables);
+    }
+    for (size_t i = 0; i < message->n_tables; i++) {
+        tables[i] = str_from(message->tables[i]);
+    }
+    request->kind = SUBSCRIBES_CHANGES;
+    request->tables = tables;
+    request->n_tables = message->n_tables;
+    request->after = request->after.len > 0 ? request->after : str_from(message->after);
+    return ST_OK;
+}
+
+static Status read_live(HttpExchange *x, SubscriptionRequest *request)
+{
+    SqlRequest sql = {.params = NULL};
+    TRY(read_request(x, NULL, &sql));
+    request->kind = SUBSCRIBES_LIVE;
+    request->query = sql.query;
+    request->params = sql.params;
+    request->n_params = sql.n_params;
+    return ST_OK;
+}
+
+static Status subscribe(HttpExchange *x, Status (*read)(HttpExchange *x, SubscriptionRequest *request))
+{
+    Subscription *sub = grpc_state(x);
+    if (sub->request.format == NULL) {
+        SubscriptionRequest request = {.format = &EVENTS_AS_PROTOBUF, .after = http_header(x, "last-event-id")};
+        TRY(read(x, &request));
+        subscription_init(sub, x, &request);
+    }
+    return subscription_step(sub);
+}
+
+static Status changes(HttpExchange *x)
+{
+    return subscribe(x, read_changes);
+}
+
+static Status live(HttpExchange *x)
+{
+    return subscribe(x, read_live);
+}
+
+static void close_subscription(HttpExchange *x)
+{
+    subscription_done(grpc_state(x));
+}
+
 static const GrpcMethod METHODS[] = {
     {.name = "Execute",
      .request = &rustdb__v1__query_request__descriptor,
@@ -132,8 +192,16 @@ static const GrpcMethod METHODS[] = {
      .state_bytes = sizeof(QueryCall),
      .step = query,
      .close = close_call},
-    {.name = "Changes", .request = &rustdb__v1__changes_request__descriptor},
-    {.name = "Live", .request = &rustdb__v1__query_request__descriptor},
+    {.name = "Changes",
+     .request = &rustdb__v1__changes_request__descriptor,
+     .state_bytes = sizeof(Subscription),
+     .step = changes,
+     .close = close_subscription},
+    {.name = "Live",
+     .request = &rustdb__v1__query_request__descriptor,
+     .state_bytes = sizeof(Subscription),
+     .step = live,
+     .close = close_subscription},
 };
 
 const GrpcService SERVICE_DATABASE = {

@@ -2,6 +2,7 @@ grpc_sources = files(
   'call.c',
   'database.c',
   'descriptors.c',
+  'events.c',
   'flight/actions.c',
   'flight/catalog.c',
   'flight/execution.c',

@@ -75,7 +75,7 @@ STATUS http_unescape(HttpExchange *x, Str text, bool is_query, Str *out_text);
 STATUS http_body(HttpExchange *x, Str *out_body);
 /* The next bytes of a body of any size, valid until the next call. Empty: the end. */
 STATUS http_body_next(HttpExchange *x, Str *out_data);
-/* The same without a time limit. Empty: there are none now, and a step follows when some arrive. */
+/* The same without a time limit. Empty: there are none now. A step follows when more arrive. */
 STATUS http_body_poll(HttpExchange *x, Str *out_data);
 /*
  * Does the request ask a ROUTE_ENDLESS route for a WebSocket? Its body is then all that the client sends after the head,

@@ -34,11 +34,16 @@ typedef struct Pool {
     uint32_t n_idle;
 } Pool;
 
+typedef struct SubscriptionCounts {
+    _Atomic uint64_t open, rows, lost;
+} SubscriptionCounts;
+
 typedef struct HttpService {
     Server *server;
     HttpOptions options;
     Pool pool;
     void *grpc_state;
+    SubscriptionCounts subscriptions[2]; /* by SubscriptionKind */
 } HttpService;
 
 static inline HttpService *service_of(const Server *s)

@@ -84,6 +84,11 @@ static Status text_of(Ctx *cx, Str value, Str *out_text)
     return ST_OK;
 }
 
+Status json_body_text(HttpExchange *x, Str value, Str *out_text)
+{
+    return text_of(http_ctx(x), value, out_text);
+}
+
 typedef struct Literal {
     Ctx *cx;
     StrBuf text;
@@ -195,7 +200,7 @@ static void note_member(void *arg, const JsonMember *member)
     }
 }
 
-static Status read_params(HttpExchange *x, Str array, JsonQuery *q)
+Status json_params_read(HttpExchange *x, Str array, JsonQuery *q)
 {
     Ctx *cx = http_ctx(x);
     Str *values = NULL;
@@ -238,7 +243,7 @@ Status json_query_read(HttpExchange *x, Str object, bool is_strict, JsonQuery *o
     }
     TRY(text_of(http_ctx(x), m.query, &q.request.query));
     if (m.params.p != NULL && !str_eq(m.params, STR_LIT("null"))) {
-        TRY(read_params(x, m.params, &q));
+        TRY(json_params_read(x, m.params, &q));
     }
     *out_query = q;
     return ST_OK;

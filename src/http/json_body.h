@@ -11,6 +11,9 @@ STATUS json_body_check(HttpExchange *x, Str body);
 /* The texts of the elements of an array within a checked body. 54000 for more than `max`. */
 STATUS json_body_elements(HttpExchange *x, Str array, const char *name, uint32_t max, Str **out_v, uint32_t *out_n);
 
+/* Of a checked value without blanks around it: a string's text, p NULL for null, and any other value as it is. */
+STATUS json_body_text(HttpExchange *x, Str value, Str *out_text);
+
 typedef struct JsonQuery {
     SqlRequest request; /* query and params */
     bool *is_array;     /* for each parameter; NULL if none is */
@@ -21,6 +24,8 @@ typedef struct JsonQuery {
  * JSON text. With `is_strict`, other members than the two are an error.
  */
 STATUS json_query_read(HttpExchange *x, Str object, bool is_strict, JsonQuery *out_query);
+/* The same for the checked array of parameters alone. */
+STATUS json_params_read(HttpExchange *x, Str array, JsonQuery *q);
 /* Rewrites each JSON array as an SQL array, unless its parameter has a JSON or string type. */
 STATUS json_query_fit_arrays(HttpExchange *x, Session *session, JsonQuery *query);
 

@@ -22,6 +22,13 @@ http_sources = files(
   'row_format.c',
   'service.c',
   'sql_run.c',
+  'subscribe/changes.c',
+  'subscribe/cursor.c',
+  'subscribe/event_json.c',
+  'subscribe/live.c',
+  'subscribe/message.c',
+  'subscribe/route.c',
+  'subscribe/subscription.c',
   'websocket.c',
 )
 http_sources += custom_target(

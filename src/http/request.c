@@ -209,8 +209,8 @@ bool http_is_upgraded(const HttpExchange *x)
     return x->is_upgraded;
 }
 
-/* Makes what has arrived the exchange's `piece`. */
-static Status take_piece(HttpExchange *x, bool *out_ended)
+/* Makes what has arrived the exchange's `piece`. If nothing has, or with `listens`, more bytes cause a step. */
+static Status take_piece(HttpExchange *x, bool listens, bool *out_ended)
 {
     Mailbox *m = &x->mailbox;
     StrBuf empty = x->piece;
@@ -222,7 +222,7 @@ static Status take_piece(HttpExchange *x, bool *out_ended)
     const bool ended = m->in_ended;
     const bool tells = !ended && (x->piece.len > 0 || !m->in_wanted);
     m->in_wanted = true;
-    m->task_waits |= !ended && x->piece.len == 0;
+    m->task_waits |= !ended && (listens || x->piece.len == 0);
     mutex_unlock(&m->mutex);
     if (tells) {
         atomic_store(&x->has_news, true);
@@ -235,7 +235,7 @@ static Status take_piece(HttpExchange *x, bool *out_ended)
 Status http_body_poll(HttpExchange *x, Str *out_data)
 {
     bool ended = false;
-    TRY(take_piece(x, &ended));
+    TRY(take_piece(x, true, &ended));
     *out_data = strbuf_str(&x->piece);
     return ST_OK;
 }
@@ -243,7 +243,7 @@ Status http_body_poll(HttpExchange *x, Str *out_data)
 Status http_body_next(HttpExchange *x, Str *out_data)
 {
     bool ended = false;
-    TRY(take_piece(x, &ended));
+    TRY(take_piece(x, false, &ended));
     if (x->piece.len == 0 && !ended) {
         return exchange_await(x, AWAITS_BODY);
     }

@@ -5,6 +5,7 @@
 #include "base/try.h"
 #include "http/http_int.h"
 #include "http/routes.h"
+#include "http/subscribe/subscription.h"
 #include "os/cidr.h"
 #include "session/stats/metrics.h"
 
@@ -56,6 +57,7 @@ static Status answer_metrics(HttpExchange *x)
                         "Connections and requests that count against max_connections.", server_session_count(server));
     metrics_write_gauge(out, "rustdb_max_connections", "The setting max_connections.",
                         (double)engine_setting(engine, "max_connections"));
+    subscriptions_write_metrics(server, out);
     return engine_write_metrics(http_ctx(x), engine, out);
 }
 

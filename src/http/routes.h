@@ -8,6 +8,7 @@
 
 extern const HttpRoute ROUTE_QUERY;
 extern const HttpRoute ROUTE_NEON;
+extern const HttpRoute ROUTE_CHANGES, ROUTE_LIVE;
 extern const HttpRoute ROUTE_HEALTH, ROUTE_READY, ROUTE_METRICS;
 extern const HttpRoute ROUTE_LOGIN, ROUTE_LOGOUT;
 extern const HttpRoute ROUTE_OPENAPI;

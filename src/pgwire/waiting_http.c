@@ -12,6 +12,7 @@
 #define STARTING_BODY                                                                                                  \
     "{\"type\":\"about:blank\",\"title\":\"Service Unavailable\",\"status\":503,"                                      \
     "\"severity\":\"ERROR\",\"code\":\"57P03\",\"message\":\"the database system is starting up\"}\n"
+#define EVENT_HEAD "HTTP/1.1 200 OK\r\ncontent-type: text/event-stream\r\n" COMMON_FIELDS
 
 STATIC_ASSERT(sizeof ALIVE_BODY - 1 == 3 && sizeof STARTING_BODY - 1 == 147, "content-length");
 
@@ -28,7 +29,18 @@ static Str answer_to(const WaitingRequest *r)
     if (starts_with(r, "HEAD /health ") || starts_with(r, "HEAD /health?")) {
         return STR_LIT(ALIVE_HEAD);
     }
+    if (r->resumes && starts_with(r, "GET ")) {
+        return STR_LIT(EVENT_HEAD "event: error\ndata: " STARTING_BODY "\n");
+    }
     return starts_with(r, "HEAD ") ? STR_LIT(STARTING_HEAD) : STR_LIT(STARTING_HEAD STARTING_BODY);
+}
+
+static void look_for_cursor(WaitingRequest *r, char c)
+{
+    static const char name[] = "last-event-id:";
+    const bool matches = r->column < strlen(name) && str_eq_ascii_nocase((Str){&c, 1}, (Str){name + r->column, 1});
+    r->column = c == '\n' ? 0 : matches ? (uint8_t)(r->column + 1) : UINT8_MAX;
+    r->resumes |= r->column == strlen(name);
 }
 
 Str waiting_request_feed(WaitingRequest *r, Str bytes)
@@ -38,6 +50,7 @@ Str waiting_request_feed(WaitingRequest *r, Str bytes)
         if (r->start_len < sizeof r->start) {
             r->start[r->start_len++] = c;
         }
+        look_for_cursor(r, c);
         if (c != '\r') {
             r->line_ends = c == '\n' ? (uint8_t)(r->line_ends + 1) : 0;
         }

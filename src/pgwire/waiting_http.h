@@ -1,7 +1,8 @@
 /*
  * pgwire/waiting_http.h: the waiting room's answers to HTTP/1.1: 200 for /health, and 503 for all else.
  *
- * It looks only at the start of the request line and for the end of the head, since nothing is served.
+ * It looks only at the start of the request line and for the end of the head, since nothing is served. An EventSource
+ * that reconnects would give up for good on 503, so a request with Last-Event-ID gets the error as an event.
  */
 #ifndef RDB_PGWIRE_WAITING_HTTP_H
 #define RDB_PGWIRE_WAITING_HTTP_H
@@ -12,6 +13,8 @@
 typedef struct WaitingRequest {
     char start[16];
     uint8_t start_len;
+    uint8_t column;    /* in the line, while that matches the name Last-Event-ID; above its length: it does not */
+    bool resumes;      /* the head has that field */
     uint8_t line_ends; /* in a row, of the last bytes */
 } WaitingRequest;
 

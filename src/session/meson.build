@@ -19,6 +19,7 @@ session_sources = files(
   'feed/engine_feed.c',
   'feed/functions.c',
   'foreign_command.c',
+  'feed/subscriber.c',
   'frame.c',
   'frame_query.c',
   'frame_statement.c',

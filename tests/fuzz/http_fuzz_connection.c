@@ -2,7 +2,7 @@
  * Fuzzes HTTP/1.1, HTTP/2 and the WebSocket with their routes: an input is what a client sends to a real server.
  *
  * The first byte chooses what comes before it, so that the fuzzer gets past the handshakes. The server listens on a
- * Unix socket in the engine's folder, and requests log in as a role without privileges.
+ * Unix socket in the engine's folder, and requests log in as a role that may only read one table with history.
  */
 #include <poll.h>
 #include <stdio.h>
@@ -19,6 +19,9 @@
 enum { PORT = 1, QUIET_MS = 2, ANSWER_BYTES_MAX = 4 << 20 };
 
 #define HEAD "HTTP/1.1\r\nHost: localhost\r\nAuthorization: Basic ZnV6ejo=\r\n"
+#define UPGRADE                                                                                                        \
+    "Upgrade: websocket\r\nConnection: upgrade\r\nSec-WebSocket-Version: 13\r\n"                                       \
+    "Sec-WebSocket-Key: AAAAAAAAAAAAAAAAAAAAAA==\r\n\r\n"
 
 static char folder[80];
 static Engine *engine;
@@ -74,7 +77,8 @@ static void start(void)
         .tunneled = &PGWIRE_PROTOCOL, .grpc_route = &GRPC_ROUTE, .grpc_service = &GRPC_SERVICE};
     static const char make_role[] =
         "POST /query HTTP/1.1\r\nHost: localhost\r\nAuthorization: Basic YWRtaW5fN2YzYTo=\r\n"
-        "Content-Length: 22\r\n\r\ncreate role fuzz login";
+        "Content-Length: 139\r\n\r\ncreate role fuzz login; create table kept (id int) with (history = '1 h'); "
+        "insert into kept values (1), (2); grant select on kept to fuzz; ";
     const char *base = getenv("TMPDIR");
     Error err;
     err_clear(&err);
@@ -114,8 +118,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     static const char http2[] = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\0\4\0\0\0\0\0"
                                 "\0\0\x26\1\4\0\0\0\1\x83\x86\4\6/query\1\x09localhost\x0f\x08\x0e"
                                 "Basic ZnV6ejo=";
-    static const char upgrade[] = "GET /v2 " HEAD "Upgrade: websocket\r\nConnection: upgrade\r\n"
-                                  "Sec-WebSocket-Version: 13\r\nSec-WebSocket-Key: AAAAAAAAAAAAAAAAAAAAAA==\r\n\r\n";
+    static const char upgrade[] = "GET /v2 " HEAD UPGRADE;
+    static const char subscribe[] = "GET /changes?tables=kept&after=oldest HTTP/1.1\r\nHost: localhost\r\n" UPGRADE;
+    static const char end_of_url[] = " " HEAD "\r\n";
     if (server == NULL) {
         start();
     }
@@ -123,7 +128,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         return 0;
     }
     const int fd = dial();
-    switch (data[0] % 6) {
+    const unsigned opening = data[0] % 8u;
+    switch (opening) {
     case 0: say(fd, open_head, sizeof open_head - 1); break;
     case 1: say_head(fd, "/query", "Content-Type: application/json\r\n", size - 1); break;
     case 2: say_head(fd, "/sql", "", size - 1); break;
@@ -132,9 +138,12 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         say(fd, upgrade, sizeof upgrade - 1);
         check(listen_for(fd, 60000) > 0, "upgrade");
         break;
+    case 6: say(fd, "GET /", strlen("GET /")); break;
+    case 7: say(fd, subscribe, sizeof subscribe - 1); break;
     default: break;
     }
     say(fd, data + 1, size - 1);
+    say(fd, end_of_url, opening == 6 ? sizeof end_of_url - 1 : 0);
     (void)listen_for(fd, QUIET_MS);
     close(fd);
     return 0;

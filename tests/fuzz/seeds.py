@@ -24,7 +24,8 @@ COPIES = [  # the copy of lib_fuzz_copy.c, the size of pieces, data
 IMPORTS = [b'Title\n\nname;n;d\r\n"a""\n";1.234,5;31.01.2024\r\nZo\xeb 2";-7;1 Feb 2024 3:04 PM\nTotal;;\n', b"a,b,c\n'x, y',1.5e3,2024-01-02T03:04:05.6+01:00\n",
            b'{"name":"\\ud83d\\ude00","n":1.5,"j":[{"a":null}]}\n{"d":"01/13/24"}\n', "name\tn\n\U0001f600\ttrue\n".encode("utf-16"),
            gzip.compress(b"sep=|\nname|n\n\xcc\xee\xf1\xea\xe2\xe0|007\n", mtime=0)]
-REQUESTS = [b"\n\1q\x12\3\x1a\1a\x12\2\x08\0\x12\t\x11\0\0\0\0\0\0\xf0?", b"\x12\x11\x32\x0f\n\r\x2a\x0b\n\t\n\1k\x12\4\x20\1\x20\0",
+MESSAGES = [b"\n\1t\n\3s.u\x12\x140/1@0123456789abcdef",
+            b"\n\1q\x12\3\x1a\1a\x12\2\x08\0\x12\t\x11\0\0\0\0\0\0\xf0?", b"\x12\x11\x32\x0f\n\r\x2a\x0b\n\t\n\1k\x12\4\x20\1\x20\0",
             b"\n\1h\x2a\5\n\1t\x10\7", b"rustdb.v1.Column.name", b"100m"]
 PGP_MESSAGE = bytes.fromhex("c30404070002c922a1dd7e12cfff6919cfe51ab85841c4ac0e43e90a4568032885552f93b2f8c24f1956")
 EXTENSION_CALLS = [b"\2\x13" + bytes([len(PGP_MESSAGE)]) + PGP_MESSAGE + b"p",  # pgp_sym_decrypt_bytea, then dearmor
@@ -38,7 +39,10 @@ REQUESTS = [b"\0Accept: text/csv;q=0.5, */*\r\nTransfer-Encoding: chunked\r\n\r\
             b"\1" + SELECT, b'\2{"queries":[' + SELECT + b"]}", b"\3\0\0\x08\0\1\0\0\0\1select 1",
             b"\3\0\0\4\3\0\0\0\0\1\0\0\0\x08", b"\4\x89\x80\0\0\0\0\x82" + bytes([128 + len(STARTUP)]) + b"\0" * 4 + STARTUP,
             b"\5POST /sql HTTP/1.0\r\nNeon-Connection-String: postgres://fuzz:%41@h/postgres?x\r\nContent-Length: 2\r\n\r\n{}",
-            b"\5POST /logout HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer eyJhbGciOiJIUzI1NiJ9.e30.AAAA\r\n\r\n"]
+            b"\5POST /logout HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer eyJhbGciOiJIUzI1NiJ9.e30.AAAA\r\n\r\n",
+            b"\6changes?tables=kept,%22kept%22&after=oldest", b"\6changes?tables=kept&after=0/1000000@0123456789abcdef",
+            b"\6live?query=select+*,$2+from+kept+where+id>$1&params=[0,%22a'%22]&after=0/1",
+            b'\7\x89\x81\0\0\0\0p\1\x81\0\0\0\0{\x80\xa1\0\0\0\0"authorization":"Basic ZnV6ejo="}\x88\x82\0\0\0\0\3\xe8']
 
 
 def statements(path):
@@ -85,7 +89,7 @@ def main():
     elif fuzzer == "lib_fuzz_copy":
         seeds = (bytes([which, size]) + data.encode("latin1") for which, size, data in COPIES)
     elif fuzzer == "grpc_fuzz_request":
-        seeds = (bytes([method, 2]) + prefix + data for method in range(8) for data in REQUESTS for prefix in (b"", len(data).to_bytes(5, "big")))
+        seeds = (bytes([method, 2]) + prefix + data for method in range(8) for data in MESSAGES for prefix in (b"", len(data).to_bytes(5, "big")))
     elif fuzzer == "import_fuzz_file":
         seeds = (bytes([variant, 0]) + data for variant in (0, 1) for data in IMPORTS)
     elif fuzzer == "audit_fuzz_file":

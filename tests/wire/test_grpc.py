@@ -216,9 +216,6 @@ def long_errors_fit_the_metadata_of_clients():
 
 
 def what_is_not_built_says_so():
-    assert outcome(client.call, "rustdb.v1.Database.Live", request("select 1")) == (Code.UNIMPLEMENTED, "0A000")
-    changes = message_type("rustdb.v1.ChangesRequest")()
-    assert outcome(client.call, "rustdb.v1.Database.Changes", changes) == (Code.UNIMPLEMENTED, "0A000")
     assert outcome(client.execute, "copy items from stdin") == (Code.UNIMPLEMENTED, "0A000")
     for path in ("/rustdb.v1.Database/Missing", "/missing/Execute", "/rustdb.v1.Database", "//", "/"):
         assert raw_outcome(path=path) == (Code.UNIMPLEMENTED, "0A000")

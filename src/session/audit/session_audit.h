@@ -55,6 +55,9 @@ STATUS audit_portal_record(Session *s, Portal *p);
 /* Records s->error as the outcome of the statement. `p` may be NULL. */
 void audit_statement_failed(Session *s, const Statement *st, Portal *p);
 
+/* Records a read that no portal runs, whose outcome is `st`. Returns `st`, or the failure to record a success. */
+STATUS audit_read(Session *s, Str object, Str statement, Status st);
+
 STATUS audit_before_commit(Session *s);
 STATUS audit_before_prepare(Session *s);
 /* `classes` is SessionAudit.changed of the session that prepared the transaction. */

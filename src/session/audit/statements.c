@@ -209,6 +209,28 @@ void audit_statement_failed(Session *s, const Statement *st, Portal *p)
     s->own->audit.error_recorded = true;
 }
 
+Status audit_read(Session *s, Str object, Str statement, Status st)
+{
+    const bool denied = st == ST_INSUFFICIENT_PRIVILEGE;
+    const AuditClasses classes = (AUDIT_BIT(AUDIT_READ) | (denied ? AUDIT_BIT(AUDIT_DENIED) : 0)) & enabled(s);
+    uint64_t seq;
+    if (classes == 0) {
+        return st;
+    }
+    AuditRecord record = record_of(&s->own->options, classes, st == ST_OK ? succeeded : status_sqlstate(st));
+    record.object = object;
+    record.statement = statement;
+    if (st == ST_OK) {
+        return append(s, &record, &seq);
+    }
+    if (denied) {
+        audit_append_refusal(s->engine->audit, AUDIT_REFUSED_STATEMENT, &record);
+    } else {
+        (void)append_or_log(s, &record);
+    }
+    return st;
+}
+
 /* ---- events ---- */
 
 static Status record_event(Session *s, AuditClass cls, Str object, bool is_change)

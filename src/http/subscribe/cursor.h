@@ -1,0 +1,37 @@
+/*
+ * http/subscribe/cursor.h: a subscriber's place, as the text LSN@HISTORY.
+ *
+ * After a restore, equal LSNs name other records (storage/archive/history.h). The history tells such cursors apart.
+ */
+#ifndef RDB_HTTP_SUBSCRIBE_CURSOR_H
+#define RDB_HTTP_SUBSCRIBE_CURSOR_H
+
+#include "storage/archive/history.h"
+
+enum { CURSOR_BYTES = sizeof "FFFFFFFF/FFFFFFFF" + HISTORY_TEXT_BYTES };
+
+typedef struct Cursor {
+    Lsn lsn; /* LSN_NONE: there is no place yet, and the text is empty */
+    uint8_t lsn_bytes, bytes;
+    char text[CURSOR_BYTES];
+} Cursor;
+
+/* A place in the store's own history. */
+void cursor_make(const Store *store, Lsn lsn, Cursor *out_cursor);
+/*
+ * Reads a cursor, or a bare LSN, which counts as one of the store's history. Fails with 22023 if it is malformed, and
+ * with 72000 if it is no place in the store's log.
+ */
+STATUS cursor_parse(Store *store, Str text, Error *err, Lsn *out_lsn);
+
+static inline Str cursor_text(const Cursor *c)
+{
+    return (Str){c->text, c->bytes};
+}
+
+static inline Str cursor_lsn_text(const Cursor *c)
+{
+    return (Str){c->text, c->lsn_bytes};
+}
+
+#endif
