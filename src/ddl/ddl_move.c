@@ -81,6 +81,7 @@ STATUS ddl_set_schema(Ddl *d, const AstAlterSchemaStmt *q)
     }
     TRY(ddl_not_in_use(d, rel, "ALTER TABLE"));
     TRY(capture_alter(d->s, rel, 0));
+    TRY(rel->partitioning != NULL ? publication_invalidate(d, NULL) : ST_OK); /* partitions are published with it */
     TRY(catalog_set_schema(d->cx, d->v, rel->oid, schema));
     return ddl_each_sequence(d, rel->oid, 0, move_sequence, &schema);
 }

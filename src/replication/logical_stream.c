@@ -60,8 +60,9 @@ static Status send_message(void *arg, const DecodedMessage *m)
     Replication *r = arg;
     Stream *st = r->state;
     char head[DATA_HEAD_BYTES] = {'w'};
-    store_be64(head + 1, m->lsn.v);
-    store_be64(head + 9, m->lsn.v); /* not the end of the log: a subscriber takes it for received */
+    const Lsn shown = m->only_describes ? LSN_NONE : m->lsn;
+    store_be64(head + 1, shown.v);
+    store_be64(head + 9, shown.v); /* not the end of the log: a subscriber takes it for received */
     store_be64(head + 17, (uint64_t)st->now_us);
     if (m->lsn.v == m->commit->position.v) {
         st->told = m->lsn;
@@ -86,7 +87,7 @@ static Status send_keepalive(Replication *r, bool wants_reply)
 static Status watch_client(Replication *r)
 {
     Stream *st = r->state;
-    const int64_t timeout_us = setting_i64(r->session->settings, SETTING_wal_sender_timeout);
+    const int64_t timeout_us = setting_i64(r->session->settings, SETTING_wal_sender_timeout) * 1000;
     const int64_t silent_us = os_monotonic_us() - st->heard_us;
     st->now_us = os_wall_us() - UNIX_TO_2000_US;
     if (timeout_us > 0 && silent_us >= timeout_us && st->has_pinged) {

@@ -49,7 +49,7 @@ async function pgoutput(client) {
 
 async function testDecoding(client) {
   await client.query("select pg_create_logical_replication_slot('node_text', 'test_decoding')");
-  const isCommit = (m) => m.type === "transaction" && m.action === "COMMIT";
+  const isCommit = (m) => m.trx === "COMMIT";
   const messages = await follow(client, "node_text", new TestDecodingPlugin({}), isCommit, "insert into followed values (2, 'it''s')");
   const inserts = messages.filter((m) => m.action === "INSERT");
   assert.deepEqual(inserts.map((m) => [m.table, m.data.map((column) => column.name)]), [["followed", ["id", "name", "details"]]]);

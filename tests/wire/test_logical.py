@@ -10,6 +10,7 @@ import subprocess
 import sys
 import tempfile
 import threading
+import time
 import urllib.request
 from typing import Any
 
@@ -149,7 +150,7 @@ def slots_are_limited_and_temporary_ones_end() -> None:
     create(other)
     other.close()
     c.query("drop database other with (force)")
-    wait_until(lambda: value(c, "select count(*) from pg_replication_slots") == "9", "the slot goes with its database")
+    assert value(c, "select count(*) from pg_replication_slots") == "9"
 
 
 def a_snapshot_and_its_stream_have_each_row_once() -> None:
@@ -274,11 +275,13 @@ def acknowledging_keepalives_writes_nothing() -> None:
 def a_silent_client_is_asked_and_then_dropped() -> None:
     c = fresh()
     create(c)
-    stream = Stream(replication(wal_sender_timeout="200ms"), "s", PLAIN)
+    began = time.monotonic()
+    stream = Stream(replication(wal_sender_timeout="1500ms"), "s", PLAIN)
     while not stream.next().wants_reply:
         pass
     wait_until(lambda: slot(c, "active") == "f", "the connection ends")
-    assert "replication timeout" in shared.log()
+    assert time.monotonic() - began >= 1.5
+    wait_until(lambda: "replication timeout" in shared.log(), "the log says why")
 
 
 def a_stream_follows_its_publication_as_it_was() -> None:

@@ -99,7 +99,8 @@ Status decoder_emit(Decoder *d, Lsn lsn)
         return ctx_nomem(d->cx, d->message.len);
     }
     d->counts.bytes += d->message.len;
-    const Status st = d->emit(d->arg, &(DecodedMessage){lsn, d->commit, strbuf_str(&d->message)});
+    const DecodedMessage message = {lsn.v != 0 ? lsn : d->change_lsn, lsn.v == 0, d->commit, strbuf_str(&d->message)};
+    const Status st = d->emit(d->arg, &message);
     strbuf_reset(&d->message);
     return st;
 }
@@ -228,6 +229,7 @@ static Status step(Decoder *d, DecoderStep *out_step)
     if (change != NULL) {
         *out_step = DECODER_INSIDE;
         d->first_lsn = d->first_lsn.v != 0 ? d->first_lsn : change->lsn;
+        d->change_lsn = change->lsn;
         d->counts.changes++;
         return d->plugin->change(d, change);
     }

@@ -17,7 +17,8 @@ typedef struct DecoderOption {
 } DecoderOption;
 
 typedef struct DecodedMessage {
-    Lsn lsn; /* of the change; a commit's position; LSN_NONE for a message that only describes what follows */
+    Lsn lsn;             /* of the change; a commit's position */
+    bool only_describes; /* it precedes the message of that change */
     const FeedCommit *commit;
     Str data;
 } DecodedMessage;

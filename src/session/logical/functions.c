@@ -101,7 +101,6 @@ static Status add_message(void *arg, const DecodedMessage *m)
 {
     Reading *r = arg;
     const uint32_t xid = (uint32_t)m->commit->xid.v;
-    const Lsn lsn = m->lsn.v != 0 ? m->lsn : m->commit->record;
     const StrView data = strview_make(m->data.p, (uint32_t)m->data.len);
     if (!r->as_bytes && (!utf8_valid(m->data.p, m->data.len, NULL) || memchr(m->data.p, '\0', m->data.len) != NULL)) {
         (void)err_set(r->fx->cx->err, ST_CHARACTER_NOT_IN_REPERTOIRE, "a logical message is not valid text");
@@ -109,7 +108,7 @@ static Status add_message(void *arg, const DecodedMessage *m)
         return ST_CHARACTER_NOT_IN_REPERTOIRE;
     }
     r->rows++;
-    return srf_add(r->fx, r->state, (const void *[]){&lsn.v, &xid, &data});
+    return srf_add(r->fx, r->state, (const void *[]){&m->lsn.v, &xid, &data});
 }
 
 static Status read_options(Ctx *cx, const StrView *array, DecoderRequest *out)

@@ -37,7 +37,7 @@ struct Decoder {
     const OutputPlugin *plugin;
     Slot *slot;
     FeedReader *reader;
-    Lsn position;
+    Lsn position, change_lsn;
     Status (*emit)(void *arg, const DecodedMessage *message);
     void *arg;
     bool superuser;
@@ -45,7 +45,7 @@ struct Decoder {
     SlotCounts counts;
 };
 
-/* Emits Decoder.message, and empties it. */
+/* Emits Decoder.message, and empties it. LSN_NONE: it only describes what the next one needs. */
 STATUS decoder_emit(Decoder *d, Lsn lsn);
 /*
  * Applies the role's privileges on `table`, which is the changed table or an ancestor, and its policies to *io_change.

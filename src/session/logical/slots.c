@@ -216,6 +216,20 @@ Status slot_refuse_two_phase(Session *s)
     return ST_FEATURE_NOT_SUPPORTED;
 }
 
+static Status drop_if_orphan(void *session, FeedConsumer *consumer)
+{
+    Session *s = session;
+    const FeedConsumerDef *def = feed_consumer_def(consumer);
+    CatObject database = {.oid = def->database};
+    TRY(def->kind == FEED_SLOT ? catalog_object(&s->cx, &s->view, CAT_DATABASE, def->database, &database) : ST_OK);
+    return database.oid == 0 ? feed_consumer_drop(&s->cx, consumer) : ST_OK;
+}
+
+Status slots_drop_orphans(Session *s)
+{
+    return feed_consumer_each(&s->cx, engine_feed(s->engine), drop_if_orphan, s);
+}
+
 static Status check_name(Str name, Error *err)
 {
     if (name.len == 0 || name.len > CAT_NAME_MAX) {
@@ -312,6 +326,7 @@ Status slot_create(Session *s, Str name, Str plugin_name, bool temporary, Slot *
                        "cannot create logical replication slot in transaction that has performed writes");
     }
     TRY(session_audit_action(s, AUDIT_ADMIN, name));
+    TRY(slots_drop_orphans(s));
     TRY(add_slot(s, name, plugin, temporary, &slot));
     ASSERT(slot != NULL);
     const Status st = feed_consumer_start(&s->cx, &s->view, slot->consumer);

@@ -37,6 +37,8 @@ STATUS slots_may_use(Session *s, bool *out_superuser);
  * if the name is taken, 53400 beyond max_replication_slots, 0A000 for an unknown plugin, 25001 if the transaction has written.
  */
 STATUS slot_create(Session *s, Str name, Str plugin, bool temporary, Slot **out_slot);
+/* Drops the slots of dropped databases now. The event store would take a few seconds. */
+STATUS slots_drop_orphans(Session *s);
 /* 0A000: a prepared transaction is sent when it commits. */
 STATUS slot_refuse_two_phase(Session *s);
 /* 42704 if there is none, 55006 if another session has it. */

@@ -43,7 +43,9 @@ Status logical_slot_rows(FnCtx *fx, SrfState *state, const void *const *values)
     SlotInfo *slots = NULL;
     uint32_t n = 0;
     (void)values;
-    TRY(list(fx, &s, &slots, &n));
+    TRY(logical_caller(fx, &s));
+    TRY(slots_drop_orphans(s));
+    TRY(slots_list(fx->cx, s->engine, &slots, &n));
     for (uint32_t i = 0; i < n; i++) {
         TRY(add_slot(fx, state, &slots[i]));
     }

@@ -26,7 +26,7 @@ public class JdbcReplication {
 
     static PGReplicationStream start(PGReplicationConnection api, LogSequenceNumber position) throws SQLException {
         return api.replicationStream().logical().withSlotName("jdbc").withStartPosition(position)
-                  .withSlotOption("proto_version", 1).withSlotOption("publication_names", "everything").start();
+                  .withSlotOption("proto_version", 1).withSlotOption("publication_names", "jdbc").start();
     }
 
     // The kinds of one transaction's messages; the positions of its changes are added to the list.
@@ -46,15 +46,15 @@ public class JdbcReplication {
     public static void main(String[] arguments) throws Exception {
         String replication = "&replication=database&assumeMinServerVersion=10&preferQueryMode=simple";
         try (Connection c = connect(""); Connection r = connect(replication); Statement s = c.createStatement()) {
-            s.execute("create table item (id int primary key, name text); create publication everything for all tables");
-            s.execute("insert into item values (0, 'before')");
+            s.execute("create table followed (id int primary key, name text); create publication jdbc for table followed");
+            s.execute("insert into followed values (0, 'before')");
             PGReplicationConnection api = r.unwrap(PGConnection.class).getReplicationAPI();
             ReplicationSlotInfo slot = api.createReplicationSlot().logical().withSlotName("jdbc").withOutputPlugin("pgoutput").make();
-            s.execute("insert into item values (1, 'a'), (2, 'b')");
-            s.execute("begin; update item set name = 'c' where id > 0; delete from item where id = 1; commit");
+            s.execute("insert into followed values (1, 'a'), (2, 'b')");
+            s.execute("begin; update followed set name = 'c' where id > 0; delete from followed where id = 1; commit");
 
             s.execute("begin isolation level repeatable read; set transaction snapshot '" + slot.getSnapshotName() + "'");
-            expect("1", value(s, "select count(*) from item"));
+            expect("1", value(s, "select count(*) from followed"));
             s.execute("commit");
 
             List<LogSequenceNumber> positions = new ArrayList<>(), again = new ArrayList<>();
