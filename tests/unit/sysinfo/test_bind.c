@@ -30,10 +30,20 @@ static int wrong_types(Sys *s, const CatViewFact *view, const LogicalStatement *
     return wrong;
 }
 
+/* Modules above this one implement these. Binding only asks whether somebody does. */
+static const SrfDef registered_above[] = {
+    {.fn = 3099},  /* pg_stat_get_wal_senders */
+    {.fn = 3781},  /* pg_get_replication_slots */
+    {.fn = 6169},  /* pg_stat_get_replication_slot */
+    {.fn = 15311}, /* rustdb_get_event_store */
+    {.fn = 15312}, /* rustdb_get_event_holders */
+};
+
 static void every_system_view_binds(void **state)
 {
     Sys *s = *state;
     int failed = 0;
+    registry_add_srfs(&s->registry, registered_above, ARRAY_LEN(registered_above));
     for (size_t i = 0; i < cat_view_count; i++) {
         LogicalStatement *statement;
         char sql[200];
