@@ -439,3 +439,8 @@ void feed_capture_end(FeedCapture *c)
     }
     captured_tables_release(c, false);
 }
+
+bool feed_capture_may_have_changed(const FeedCapture *c, Oid table)
+{
+    return (c->note.tables & table_bit(table)) != 0;
+}

@@ -41,6 +41,9 @@ STATUS feed_capture_row(FeedCapture *c, const CatRelation *rel, const HeapValue 
 STATUS feed_capture_truncate(FeedCapture *c, const CatRelation *const *tables, size_t n, unsigned flags);
 STATUS feed_capture_message(FeedCapture *c, bool transactional, Str prefix, Str content, Lsn *out_lsn);
 
+/* False if the transaction has no event of the table or its descendants; true may also come from another table's. */
+bool feed_capture_may_have_changed(const FeedCapture *c, Oid table);
+
 /* ---- DDL ---- */
 
 /* Beside the flags of FEED_SCHEMA. */

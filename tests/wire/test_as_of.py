@@ -2,6 +2,7 @@
 
     tests/wire/test_as_of.py PROGRAM
 """
+import concurrent.futures
 import os
 import pathlib
 import sys
@@ -102,6 +103,7 @@ def every_way_to_read_sees_the_past() -> None:
     expect(c, "commit; fetch all held", "one", "two", "three")
     c.query(f"create function earlier() returns setof t language sql set as_of = '{then}' as 'table t'")
     expect(c, "select k, e.v, t.v from earlier() e full join t using (k) order by k", "1|one|uno", "2|two|", "3|three|three", "4||four")
+    expect(c, "insert into t select * from earlier() on conflict do nothing returning *", "2|two")
 
 
 def a_lookup_uses_its_index() -> None:
@@ -156,6 +158,8 @@ def partitions_and_children_go_with_their_table() -> None:
     expect(c, "table high", "b|11")
     expect(c, "select k from parent order by k", "1", "2")
     expect(c, "select k from only parent", "1")
+    c.query("reset as_of; create table later partition of p for values from (20) to (30); insert into p values (21, 'c')")
+    expect(c, f"set as_of = '{then}'; select k from p order by k", "1", "11")
     c.query("reset as_of; drop table high")
     fails(c, f"set as_of = '{then}'; table p", "72000")
 
@@ -202,6 +206,7 @@ def rights_are_those_of_the_present() -> None:
     c.query(f"set role reader; set as_of = '{then}'")
     expect(c, "select v from t where 1 / (v <> 'secret')::int = 1", "a")
     expect(c, "select defined(), is_member(2)", "1|t")
+    expect(c, "select new ->> 'v' from rustdb_changes('{t}') where op = 'insert'", "a", "b")
     c.query("reset role; reset as_of; revoke select on t from reader")
     fails(c, f"set role reader; set as_of = '{then}'; table t", "42501")
 
@@ -214,6 +219,43 @@ def a_deferred_trigger_reads_the_present() -> None:
                    'begin assert new.k in (select k from t); return null; end';
                create constraint trigger checks after insert on u initially deferred for each row execute function exists_in_t()""")
     fails(c, f"begin; insert into u values (2); set local as_of = '{then}'; commit", "P0004")
+
+
+def maintenance_keeps_the_past() -> None:
+    c = fresh("maintenance")
+    then = changed_table(c)
+    for statement in ("vacuum t", "reindex table t", "create index concurrently on t (v)", "analyze t"):
+        c.query(statement)
+        expect(c, f"set as_of = '{then}'; select k from t order by k", "1", "2", "3")
+        c.query("reset as_of")
+    c.query(f"set as_of = '{then}'")
+    c.query("cluster t using t_pkey")
+    fails(c, "table t", "72000")
+    expect(c, "reset as_of; select k from t order by k", "1", "3", "4")
+
+
+def writers_do_not_disturb_it() -> None:
+    c = fresh("busy")
+    c.query(f"create table t (k int primary key, v int) {KEPT}; insert into t select i, 0 from generate_series(0, 19) i")
+    digest = "select sum(v), string_agg(v::text, ',' order by k) from t"
+
+    def transfer(seed: int) -> None:
+        writer = SERVER.connect(synchronous_commit="off")
+        for i in range(150):
+            low, high = (seed + i) % 10, 10 + i * seed % 10
+            writer.query(f"update busy.t set v = v - {i} where k = {low}; update busy.t set v = v + {i} where k = {high}")
+
+    seen = {now(c): one(c, digest)}
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        writers = [pool.submit(transfer, seed) for seed in (1, 3, 7)]
+        while len(seen) < 100 and not all(writer.done() for writer in writers):
+            moment = now(c)
+            answer = one(c, f"set as_of = '{moment}'; {digest}")
+            assert answer.startswith("0|") and seen.setdefault(moment, answer) == answer, (moment, answer)
+        for writer in writers:
+            writer.result()
+    for moment, answer in seen.items():
+        expect(c, f"set as_of = '{moment}'; {digest}", answer)
 
 
 def a_role_can_lag_behind() -> None:
@@ -229,4 +271,5 @@ with server.Server(PROGRAM) as SERVER:
     tap.run(a_moment_is_a_position_a_time_or_an_interval, the_session_is_read_only, every_way_to_read_sees_the_past,
             a_lookup_uses_its_index, rows_need_no_key_and_no_equality, columns_are_the_present_ones,
             partitions_and_children_go_with_their_table, a_table_needs_history_that_reaches_back, the_snapshot_does_not_matter,
-            rights_are_those_of_the_present, a_deferred_trigger_reads_the_present, a_role_can_lag_behind)
+            rights_are_those_of_the_present, a_deferred_trigger_reads_the_present, maintenance_keeps_the_past,
+            writers_do_not_disturb_it, a_role_can_lag_behind)

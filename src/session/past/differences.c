@@ -65,17 +65,20 @@ static Status find_moment(Comparison *c, ExecMoment moment)
 
 /* ---- the transaction's own changes, which have no position yet ---- */
 
+/* Neither test alone is exact. The lock is also held before the first row of INSERT INTO t SELECT ... FROM past_of_t(). */
 static bool may_have_written(const Session *s, const CatRelation *rel)
 {
+    const FeedCapture *capture = s->own->capture.feed;
     const LockTag tag = lock_tag_table(s->view.database, rel->oid);
     const LockOwner *owner = txn_lock_owner(s->txn);
-    return lock_held(owner, &tag, LOCK_ROW_EXCLUSIVE) || lock_held(owner, &tag, LOCK_ACCESS_EXCLUSIVE);
+    return capture != NULL && feed_capture_may_have_changed(capture, rel->oid) &&
+           (lock_held(owner, &tag, LOCK_ROW_EXCLUSIVE) || lock_held(owner, &tag, LOCK_ACCESS_EXCLUSIVE));
 }
 
 static Status refuse_own_changes(const Comparison *c)
 {
     const Hierarchy *h = c->scan->hierarchy;
-    for (uint32_t i = 0; txn_id(c->s->txn).v != 0 && i < (h != NULL ? h->n_members : 1); i++) {
+    for (uint32_t i = 0; i < (h != NULL ? h->n_members : 1); i++) {
         const CatRelation *rel = h != NULL ? h->members[i].rel : c->scan->relation;
         if (may_have_written(c->s, rel)) {
             return err_set(&c->s->error, ST_ACTIVE_SQL_TRANSACTION,
@@ -183,6 +186,7 @@ static Status differences(const ExecEnv *env, const LogicalScan *table, const Pa
     ASSERT(s != NULL && env->txn == s->txn);
     Comparison c = {.s = s, .feed = engine_feed(s->engine), .scan = table, .sink = sink};
     Arena arena, *outer = s->cx.arena;
+    counter_add(s->engine->stats.past_scans, 1);
     arena_init(&arena, &s->budget, ARENA_BYTES);
     s->cx.arena = &arena;
     const Status st = compare(&c, env->as_of);

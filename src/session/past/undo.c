@@ -364,6 +364,7 @@ static Status run(Undo *u)
         return ST_OK;
     }
     TRY(check_again(u, checked, undo_apply(u)));
+    counter_add(u->s->engine->stats.undos, 1);
     (void)snprintf(object, sizeof object, "transaction %lld", (long long)u->xid.v);
     return session_audit_change(u->s, AUDIT_ADMIN, str_from(object));
 }

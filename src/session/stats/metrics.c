@@ -81,7 +81,11 @@ Status stats_open(Engine *e, Error *err)
 {
     e->stats.durations = histogram_new(&e->stats.registry, "rustdb_query_duration_seconds", NULL,
                                        "Time from the arrival of a statement to its last row or its error.", 1e-6);
-    if (e->stats.durations == NULL) {
+    e->stats.past_scans = counter_new(&e->stats.registry, "rustdb_past_scans_total", NULL,
+                                      "Tables that statements have read under as_of.");
+    e->stats.undos =
+        counter_new(&e->stats.registry, "rustdb_undos_total", NULL, "Calls of rustdb_undo that have applied changes.");
+    if (e->stats.durations == NULL || e->stats.past_scans == NULL || e->stats.undos == NULL) {
         return err_set(err, ST_OUT_OF_MEMORY, NULL);
     }
     load_statements(e);

@@ -16,6 +16,7 @@ enum { ERROR_CLASSES = 29 };
 typedef struct EngineStats {
     Metrics registry;
     Histogram *durations; /* of statements, in microseconds */
+    Counter *past_scans, *undos;
     _Atomic uint64_t logins[CLIENT_PROTOCOLS][LOGIN_OUTCOMES];
     _Atomic uint64_t errors[ERROR_CLASSES];
     StatementTable statements;
