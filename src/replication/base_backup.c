@@ -158,6 +158,10 @@ static Status copy_file(Backup *b, const char *path, bool is_needed)
         err_clear(b->cx->err);
         return ST_OK;
     }
+    if (st == ST_END) {
+        err_clear(b->cx->err);
+        return err_set(b->cx->err, ST_IO_ERROR, "file \"%s\" has become shorter while it was copied", path);
+    }
     return st == ST_OK ? send_content(b, path) : st;
 }
 

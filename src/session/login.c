@@ -180,7 +180,9 @@ static Status enter_database(Session *s)
     int64_t patience_us =
         s->own->lock_timeout_us != 0 ? s->own->lock_timeout_us : engine_setting(s->engine, "authentication_timeout");
     TRY(lock_acquire(&s->cx, txn_lock_owner(s->txn), &tag, LOCK_ROW_EXCLUSIVE, LOCK_WAIT, patience_us));
-    TRY(s->view.database != 0 ? may_enter(s, &limits) : ST_OK);
+    TRY(s->view.database != 0         ? may_enter(s, &limits)
+        : s->own->login_superuser ? ST_OK
+                                  : read_role_limit(s, &limits.of_role));
     TRY(show_locale(s));
     session_idle(s); /* what others see of it is complete */
     TRY(sessions_add(s->engine, s, &limits, &s->error));

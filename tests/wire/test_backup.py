@@ -272,8 +272,10 @@ def backups_are_on_record() -> None:
     assert f'rustdb_backups_total{{outcome="failed"}} {sum(row[1] == "failed" for row in listed)}\n' in metrics
     origin.run("create role stranger login")
     assert origin.run("set role stranger", "select * from rustdb_backups") == []
-    origin.kill()
-    assert origin.start().run("select * from rustdb_backups order by id") == listed
+    stalled = Stalled(origin)
+    assert origin.stop() == 0
+    stalled.connection.drop()
+    assert origin.start().run("select * from rustdb_backups order by id")[:len(listed)] == listed
 
 
 def the_manual_is_right() -> None:

@@ -71,6 +71,8 @@ def it_takes_the_replication_attribute() -> None:
         assert "42501: must be superuser or replication role" in refusal(shared.connect, "plain", replication=mode)
         assert shared.connect("copier", replication=mode).query("IDENTIFY_SYSTEM")[0].rows
     assert "42501" in refusal(shared.connect("copier", replication="true").query, "SHOW data_directory")
+    shared.connect().query("alter role copier connection limit 0")
+    assert "53300" in refusal(shared.connect, "copier", replication="true")
     refused = "select count(*) from rustdb_audit where role = 'plain' and sqlstate = '42501'"
     assert shared.connect().query(refused)[0].rows == [[b"2"]]
 
