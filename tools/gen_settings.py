@@ -14,7 +14,7 @@ ROOT = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
 VERSION = '15.18'
 LIVE = set("""
 default_text_search_config row_security lc_monetary restrict_nonsystem_relation_kind session_replication_role
-check_function_bodies max_replication_slots wal_sender_timeout
+check_function_bodies max_replication_slots wal_sender_timeout log_replication_commands
 archive_command archive_timeout max_slot_wal_keep_size
 application_name authentication_timeout autovacuum autovacuum_analyze_scale_factor autovacuum_analyze_threshold autovacuum_naptime
 lo_compat_privileges xmlbinary xmloption bytea_output client_encoding client_min_messages cpu_index_tuple_cost cpu_operator_cost

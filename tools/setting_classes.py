@@ -47,9 +47,10 @@ HARMLESS = {
         recovery_prefetch wal_buffers wal_compression wal_consistency_checking wal_decode_buffer_size wal_init_zero
         wal_log_hints wal_recycle wal_skip_threshold wal_sync_method wal_writer_flush_after"""),
     "Archiving and replication": ("There are no standbys and no subscriptions. Logical decoding works at any "
-                                  "`wal_level`, and holds no transaction in memory.", """
+                                  "`wal_level`, and holds no transaction in memory. Only `max_connections` limits "
+                                  "replication connections.", """
         archive_cleanup_command archive_library hot_standby hot_standby_feedback
-        log_recovery_conflict_waits log_replication_commands logical_decoding_work_mem max_logical_replication_workers
+        log_recovery_conflict_waits logical_decoding_work_mem max_logical_replication_workers
         max_standby_archive_delay max_standby_streaming_delay
         max_sync_workers_per_subscription max_wal_senders output_plugin_libraries primary_conninfo primary_slot_name
         promote_trigger_file recovery_end_command recovery_min_apply_delay recovery_target recovery_target_action

@@ -43,6 +43,10 @@ def a_logical_connection_runs_sql_too() -> None:
     c = shared.connect(replication="database")
     assert c.query("IDENTIFY_SYSTEM")[0].rows[0][3] == b"postgres"
     assert c.query("select 1 + 1")[0].rows == [[b"2"]]
+    assert "received replication command" not in shared.log()
+    c.query("set log_replication_commands = on")
+    c.query("IDENTIFY_SYSTEM")
+    assert "received replication command: IDENTIFY_SYSTEM" in shared.log()
     assert "22012" in refusal(c.query, "begin; select 1 / 0")
     assert "25P02" in refusal(c.query, "IDENTIFY_SYSTEM")
     c.query("rollback")
