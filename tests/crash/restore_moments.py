@@ -18,7 +18,7 @@ import threading
 from typing import Any, Iterator, Optional
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests"), str(ROOT / "tests/unit/build")]
+sys.path += [str(ROOT / "tests"), str(ROOT / "tests/unit/build"), str(ROOT / "tools")]
 import tap  # noqa: E402
 from pgwire import PgError  # noqa: E402
 from restoring import Archiving, rustdb, until  # noqa: E402
@@ -28,7 +28,7 @@ RESTORES = int(sys.argv[2]) if len(sys.argv) > 2 else 2
 SEED = int(sys.argv[3]) if len(sys.argv) > 3 else random.randrange(10**9)
 WORKERS, ACCOUNTS, COMMITS_PER_STEP = 3, 8, 8
 MARKER = "PLANTED-MARKER"
-MOMENT = "select pg_current_wal_lsn() - '0/0', (extract(epoch from clock_timestamp()) * 1000000)::bigint"
+MOMENT = "select pg_wal_lsn_diff(pg_current_wal_lsn(), '0/0'), (extract(epoch from clock_timestamp()) * 1000000)::bigint"
 
 
 @dataclasses.dataclass

@@ -22,10 +22,10 @@ ArchiveName archive_name(const ArchiveEntry *e)
     const unsigned long long history = e->history.v, segment = e->place.segment, offset = e->place.offset,
                              last = e->last;
     if (e->kind == ARCHIVE_LOG) {
-        (void)snprintf(name.text, sizeof name.text, "%016llx-%016llx-%08llx-%08llx.wal", history, segment, offset,
+        (void)snprintf(name.text, sizeof name.text, "%016llx-%08llx-%08llx-%08llx.wal", history, segment, offset,
                        last);
     } else if (e->kind == ARCHIVE_MARK) {
-        (void)snprintf(name.text, sizeof name.text, "%016llx-%016llx-%08llx-%016llx.complete", history, segment, offset,
+        (void)snprintf(name.text, sizeof name.text, "%016llx-%08llx-%08llx-%016llx.complete", history, segment, offset,
                        last);
     } else if (e->kind == ARCHIVE_KEYRING) {
         (void)snprintf(name.text, sizeof name.text, "%016llx-%016llx.keyring", history, last);

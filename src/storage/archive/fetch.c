@@ -131,7 +131,7 @@ static Status gap_before(Ctx *cx, const Fetch *f, const ArchiveEntry *entry)
     const Status st =
         err_set(cx->err, ST_CORRUPTED, "the archive is incomplete: log is missing between %s and file \"%s\"",
                 position_text(f->tail.end).text, archive_name(entry).text);
-    err_detail(cx->err, "The first missing file continues segment %016llx at offset %08llx.",
+    err_detail(cx->err, "The first missing file continues segment %08llx at offset %08llx.",
                (unsigned long long)f->tail.place.segment, (unsigned long long)f->tail.place.offset);
     return st;
 }
