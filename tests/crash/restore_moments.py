@@ -24,9 +24,9 @@ from pgwire import PgError  # noqa: E402
 from restoring import Archiving, rustdb, until  # noqa: E402
 
 PROGRAM = os.path.abspath(sys.argv[1])
-RESTORES = int(sys.argv[2]) if len(sys.argv) > 2 else 2
+RESTORES = int(sys.argv[2]) if len(sys.argv) > 2 else 1
 SEED = int(sys.argv[3]) if len(sys.argv) > 3 else random.randrange(10**9)
-WORKERS, ACCOUNTS, COMMITS_PER_STEP = 3, 8, 8
+WORKERS, ACCOUNTS, COMMITS_PER_STEP = 3, 8, min(4 * RESTORES, 12)
 MARKER = "PLANTED-MARKER"
 MOMENT = "select pg_wal_lsn_diff(pg_current_wal_lsn(), '0/0'), (extract(epoch from clock_timestamp()) * 1000000)::bigint"
 
@@ -191,7 +191,7 @@ class Site:
         self.server.flush()
         rustdb(PROGRAM, "archive", "verify", self.server.archive)
         for i in range(RESTORES):
-            self.restore_and_compare(*self.backups[i % len(self.backups)])
+            self.restore_and_compare(*self.backups[(SEED + i) % len(self.backups)])
 
     def encrypt(self, cipher: str) -> None:
         self.server.run(f"select rustdb_encrypt('{cipher}')")

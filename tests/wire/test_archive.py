@@ -52,6 +52,9 @@ def a_dropped_table_comes_back_by_its_xid() -> None:
     xid = origin.value("select xid from rustdb_audit where statement ilike 'drop table%'")
     with restored("--before-xid", xid) as copy:
         assert copy.value(ROWS) == "0 1 2 3"
+        assert copy.value("select count(*) from rustdb_changes(array['t'::regclass]) where op = 'insert'") == "4"
+        assert copy.value("commit prepared 'open'", "select count(*) from later") == "1"
+        assert copy.value("select count(*) from pg_replication_slots where wal_status <> 'lost'") == "0"
         assert not copy.path("backup_label").exists() and not copy.has_warned(), copy.log()
         assert web.request(origin, "POST", "/query", "select 1", {"Authorization": f"Bearer {token}"}, user=None).status == 200
         assert web.request(copy, "POST", "/query", "select 1", {"Authorization": f"Bearer {token}"}, user=None).status == 401
@@ -125,6 +128,8 @@ def a_backup_without_its_log_does_not_start() -> None:
         label = copy.path("backup_label")
         label.write_text(re.sub("STOP WAL LOCATION: .*", "STOP WAL LOCATION: 1/0", label.read_text()))
         assert "the backup is incomplete" in copy.refusal()
+        copy.path("recovery.signal").touch()
+        assert "recovery.signal" in copy.refusal()
 
 
 def a_restored_server_has_a_history_of_its_own() -> None:
@@ -160,6 +165,7 @@ def pruning_keeps_what_a_backup_needs() -> None:
 def only_administrators_switch_and_only_superusers_choose_the_place() -> None:
     origin.run("create role plain", "create role admin in role pg_administrator")
     assert origin.value("set role admin", "select pg_switch_wal() is not null") == "t"
+    assert origin.value("select class from rustdb_audit where statement like '%pg_switch_wal() is%'") == "admin"
     for role, statement in ("plain", "select pg_switch_wal()"), ("admin", "alter system set archive_directory = '/'"):
         try:
             origin.run(f"set role {role}", statement)
@@ -223,9 +229,11 @@ def the_manual_is_right() -> None:
 
 with Archiving(PROGRAM).start_archiving() as origin:
     origin.configure(archive_timeout=0)
-    origin.run("create table t (i int primary key)", "insert into t values (0)", "create role app login")
+    origin.run("create table t (i int primary key) with (history = '1 day')", "insert into t values (0)", "create role app login")
     token = origin.value("select rustdb_create_token('app', '1 day')")
+    origin.run("select pg_create_logical_replication_slot('slot', 'test_decoding')", "create table later (i int)")
     first = origin.backup("first")
+    origin.run("begin; insert into later values (1); prepare transaction 'open'")
     origin.flush()
     times, positions, files = {}, {}, {}
     for i in 1, 2, 3:

@@ -13,12 +13,25 @@
 #include "storage/archive/hold.h"
 #include "storage/archive/restore.h"
 
+/* PostgreSQL's way to a target. Ignoring the file would turn the backup into a server as of its own end. */
+static Status refuse_recovery_signal(Engine *e, Error *err)
+{
+    bool signaled = false;
+    TRY(vfs_exists(e->vfs, "recovery.signal", err, &signaled));
+    if (!signaled) {
+        return ST_OK;
+    }
+    const Status st = err_set(err, ST_FEATURE_NOT_SUPPORTED, "file \"recovery.signal\" is not supported");
+    err_hint(err, "Remove it, and use \"rustdb restore\" with --archive.");
+    return st;
+}
+
 Status archiving_check_directory(Engine *e, const EngineOptions *o, Error *err)
 {
     bool unfinished = false;
     TRY(vfs_exists(e->vfs, RESTORE_UNFINISHED_FILE, err, &unfinished));
     if (!unfinished || o->restore != NULL) {
-        return ST_OK;
+        return refuse_recovery_signal(e, err);
     }
     const Status st = err_set(err, ST_OBJECT_NOT_IN_PREREQUISITE_STATE,
                               "a restore into directory \"%s\" is not finished", vfs_root(e->vfs));

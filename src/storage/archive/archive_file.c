@@ -22,8 +22,7 @@ ArchiveName archive_name(const ArchiveEntry *e)
     const unsigned long long history = e->history.v, segment = e->place.segment, offset = e->place.offset,
                              last = e->last;
     if (e->kind == ARCHIVE_LOG) {
-        (void)snprintf(name.text, sizeof name.text, "%016llx-%08llx-%08llx-%08llx.wal", history, segment, offset,
-                       last);
+        (void)snprintf(name.text, sizeof name.text, "%016llx-%08llx-%08llx-%08llx.wal", history, segment, offset, last);
     } else if (e->kind == ARCHIVE_MARK) {
         (void)snprintf(name.text, sizeof name.text, "%016llx-%08llx-%08llx-%016llx.complete", history, segment, offset,
                        last);
@@ -50,7 +49,7 @@ bool archive_name_parse(const char *name, ArchiveEntry *out_entry)
         const ArchiveEntry entry = kind == ARCHIVE_KEYRING
                                        ? (ArchiveEntry){kind, {numbers[0]}, {0}, numbers[1]}
                                        : (ArchiveEntry){kind, {numbers[0]}, {numbers[1], numbers[2]}, numbers[3]};
-        if (strcmp(archive_name(&entry).text, name) == 0) {
+        if (entry.history.v != 0 && strcmp(archive_name(&entry).text, name) == 0) {
             *out_entry = entry;
             return true;
         }
@@ -72,15 +71,66 @@ static int by_place(const void *a, const void *b)
     return order != 0 ? order : (x->last > y->last) - (x->last < y->last);
 }
 
-Status archive_list(Ctx *cx, Vfs *archive, ArchiveEntries *io_entries)
+static Status list_once(Ctx *cx, Vfs *archive, ArchiveEntries *out_entries)
 {
-    const Status st = vfs_list(archive, "", list_one, io_entries, cx->err);
+    out_entries->n = 0;
+    const Status st = vfs_list(archive, "", list_one, out_entries, cx->err);
     if (st == ST_OUT_OF_MEMORY) {
-        return ctx_nomem(cx, io_entries->n * sizeof(ArchiveEntry));
+        return ctx_nomem(cx, out_entries->n * sizeof(ArchiveEntry));
     }
-    if (st == ST_OK && io_entries->n > 1) {
-        qsort(io_entries->v, io_entries->n, sizeof(ArchiveEntry), by_place);
+    if (st == ST_OK && out_entries->n > 1) {
+        qsort(out_entries->v, out_entries->n, sizeof(ArchiveEntry), by_place);
     }
+    return st;
+}
+
+/* A number that rises with the place. An offset is below 2^31 and a multiple of 2^12. */
+static uint64_t end_rank(const ArchiveEntry *entry)
+{
+    const WalPlace end = archive_entry_end(entry);
+    return end.segment << 20 | end.offset / WAL_BLOCK_ALIGN;
+}
+
+/* A map does not take UINT64_MAX. */
+static uint64_t key_of(const ArchiveEntry *entry)
+{
+    return entry->history.v >> 1;
+}
+
+static Status list_twice(Ctx *cx, Vfs *archive, U64Map *ends, ArchiveEntries *out_entries)
+{
+    TRY(list_once(cx, archive, out_entries));
+    for (size_t i = 0; i < out_entries->n; i++) {
+        const ArchiveEntry *entry = &out_entries->v[i];
+        uint64_t end = 0;
+        (void)u64map_get(ends, key_of(entry), &end);
+        if (end < end_rank(entry) && !u64map_put(ends, key_of(entry), end_rank(entry))) {
+            return ctx_nomem(cx, sizeof end);
+        }
+    }
+    TRY(list_once(cx, archive, out_entries));
+    size_t kept = 0;
+    for (size_t i = 0; i < out_entries->n; i++) {
+        uint64_t end = 0;
+        (void)u64map_get(ends, key_of(&out_entries->v[i]), &end);
+        if (end_rank(&out_entries->v[i]) <= end) {
+            out_entries->v[kept++] = out_entries->v[i];
+        }
+    }
+    out_entries->n = kept;
+    return ST_OK;
+}
+
+/*
+ * While a server adds files, a listing may have a file and lack the one before, which would look like a gap. A second
+ * listing has all files up to the newest of the first.
+ */
+Status archive_list(Ctx *cx, Vfs *archive, ArchiveEntries *out_entries)
+{
+    U64Map ends;
+    u64map_init(&ends, cx->budget);
+    const Status st = list_twice(cx, archive, &ends, out_entries);
+    u64map_done(&ends);
     return st;
 }
 

@@ -39,8 +39,8 @@ static inline WalPlace archive_entry_end(const ArchiveEntry *entry)
 }
 
 typedef VEC(ArchiveEntry) ArchiveEntries;
-/* Appends the entries of all histories, in the order of their places. Other files are passed over. */
-STATUS archive_list(Ctx *cx, Vfs *archive, ArchiveEntries *io_entries);
+/* The entries of all histories, in the order of their places. Other files are passed over. */
+STATUS archive_list(Ctx *cx, Vfs *archive, ArchiveEntries *out_entries);
 
 enum { ARCHIVE_FORMAT = 1, ARCHIVE_BLOCKS_BYTES_MAX = 4 << 20 };
 

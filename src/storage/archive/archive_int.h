@@ -71,9 +71,10 @@ STATUS restore_finish(Ctx *cx, Store *s);
 /* ---- the store's state ---- */
 
 struct Retention {
-    Mutex mutex; /* RANK_ENGINE: holds, redo */
+    Mutex mutex; /* RANK_ENGINE: down to `kept` */
     WalHold *holds;
     Lsn redo; /* of the last complete checkpoint */
+    Lsn kept; /* what that checkpoint was told to keep; it may still be recycling */
     _Atomic uint64_t limit_bytes;
     _Atomic uint64_t archive_segment; /* the oldest that the archiver needs; 0 = none */
     _Atomic bool archive_fails;       /* the last attempt has */
@@ -94,5 +95,7 @@ STATUS history_load(Ctx *cx, Store *s);
 Lsn holds_lower_redo(Store *s, Lsn redo);
 /* The control file names `redo` now. Returns the position from which the log is kept, and ends holds above the limit. */
 Lsn holds_keep_from(Store *s, Lsn redo);
+/* Holds the oldest segment that no checkpoint has given up, and returns its number. */
+uint64_t holds_keep_for_archive(Store *s);
 
 #endif

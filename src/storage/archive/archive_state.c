@@ -43,13 +43,7 @@ Status archive_state_save(Ctx *cx, Store *s, ArchiveState state)
 
 Status archive_state_begin(Ctx *cx, Store *s)
 {
-    Wal *w = s->wal;
-    mutex_lock(&s->checkpoint_mutex); /* no segment is being recycled */
-    mutex_lock(&w->segment_mutex);
-    const uint64_t oldest = w->live.v[0].number;
-    mutex_unlock(&w->segment_mutex);
-    atomic_store(&s->retention->archive_segment, oldest);
-    mutex_unlock(&s->checkpoint_mutex);
+    const uint64_t oldest = holds_keep_for_archive(s);
     return archive_state_save(cx, s, (ArchiveState){.next = {oldest, 0}});
 }
 

@@ -185,6 +185,10 @@ static void take_turn(Ctx *cx, Archiver *a, bool asked)
     const int64_t begin_us = os_monotonic_us();
     Status st = follow_settings(cx, a, &a->settings);
     st = st == ST_OK && archives ? attempt(cx, a) : st;
+    if (st != ST_OK && atomic_load(&a->interrupt) != 0) {
+        log_line(a->store->log, LOG_WARNING, "the archive is not complete; the next start archives the rest");
+        return;
+    }
     note_outcome(cx, a, st);
     if (st != ST_OK) {
         a->due_us = os_monotonic_us() + RETRY_US;

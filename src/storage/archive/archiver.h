@@ -38,8 +38,8 @@ typedef struct ArchiverStats {
     char last_archived[SIDE_FILE_NAME_BYTES], last_failed[SIDE_FILE_NAME_BYTES];
     int64_t last_archived_us, last_failed_us;
     int64_t failing_since_us; /* 0 = the last attempt has succeeded */
-    int64_t complete_us;      /* of the last round that has succeeded, or since there is a directory; 0 = there is none */
-    uint64_t held_bytes;      /* of full segments that wait for the archive */
+    int64_t complete_us; /* of the last round that has succeeded, or since there is a directory; 0 = there is none */
+    uint64_t held_bytes; /* of full segments that wait for the archive */
 } ArchiverStats;
 /* Takes NULL. */
 void archiver_stats(Archiver *a, ArchiverStats *out_stats);

@@ -148,7 +148,25 @@ Lsn holds_keep_from(Store *s, Lsn redo)
             log_line(s->log, LOG_WARNING, "canceling %s that holds more log than max_slot_wal_keep_size", hold->name);
         }
     }
-    mutex_unlock(&r->mutex);
     const uint64_t unarchived = atomic_load(&r->archive_segment);
-    return unarchived != 0 ? lsn_min(keep, position_within(s, unarchived)) : keep;
+    r->kept = keep = unarchived != 0 ? lsn_min(keep, position_within(s, unarchived)) : keep;
+    mutex_unlock(&r->mutex);
+    return keep;
+}
+
+uint64_t holds_keep_for_archive(Store *s)
+{
+    struct Retention *r = s->retention;
+    Wal *w = s->wal;
+    size_t oldest = 0;
+    mutex_lock(&r->mutex);
+    mutex_lock(&w->segment_mutex);
+    while (oldest + 1 < w->live.n && lsn_le(w->live.v[oldest + 1].first_lsn, r->kept)) {
+        oldest++;
+    }
+    const uint64_t number = w->live.v[oldest].number;
+    mutex_unlock(&w->segment_mutex);
+    atomic_store(&r->archive_segment, number);
+    mutex_unlock(&r->mutex);
+    return number;
 }
