@@ -3,9 +3,9 @@
 
     tests/crash/restore_moments.py PROGRAM [RESTORES [SEED]]
 
-It runs three times: clear, encrypted from the start, and encrypted on the way. Data keys and the master key are rotated meanwhile.
-Each worker has tables of its own, and counts its commits in the table `progress`. So the counts in a restored directory say what all
-tables must hold, and what a worker noted before and after each COMMIT says which counts the target allows.
+It runs three times: clear, encrypted from the start with rotations of data and master key, and encrypted on the way.
+Each worker has tables of its own, and counts its commits in the table `progress`. So the counts in a restored directory
+say what all tables must hold, and what a worker noted around each COMMIT says which counts the target allows.
 """
 import contextlib
 import dataclasses
@@ -28,7 +28,7 @@ RESTORES = int(sys.argv[2]) if len(sys.argv) > 2 else 1
 SEED = int(sys.argv[3]) if len(sys.argv) > 3 else random.randrange(10**9)
 WORKERS, ACCOUNTS, COMMITS_PER_STEP = 3, 8, min(4 * RESTORES, 12)
 MARKER = "PLANTED-MARKER"
-MOMENT = "select pg_wal_lsn_diff(pg_current_wal_lsn(), '0/0'), (extract(epoch from clock_timestamp()) * 1000000)::bigint"
+MOMENT = "select pg_wal_lsn_diff(pg_current_wal_lsn(), '0/0'), (extract(epoch from clock_timestamp()) * 1e6)::bigint"
 
 
 @dataclasses.dataclass
@@ -55,12 +55,14 @@ def change(rng: random.Random, prefix: str, state: State) -> str:
     rows, kind, k = state.tables.get(name), rng.random(), rng.randrange(2, 6)
     if rows is None:
         state.tables[name] = {}
-        return f"create table {name} (id int primary key, n bigint, v text); alter table {name} alter v set storage external"
+        return (f"create table {name} (id int primary key, n bigint, v text); "
+                f"alter table {name} alter v set storage external")
     if kind < 0.45:
         length, count = rng.choice([(20, 5), (300, 300), (30000, 20)])
         ids = range(max(rows, default=0) + 1, max(rows, default=0) + 1 + count)
         rows.update({i: (k, length) for i in ids})
-        return f"insert into {name} select i, {k}, rpad('{MARKER}', {length}, md5(i::text)) from generate_series({ids[0]}, {ids[-1]}) i"
+        return (f"insert into {name} select i, {k}, rpad('{MARKER}', {length}, md5(i::text)) "
+                f"from generate_series({ids[0]}, {ids[-1]}) i")
     if kind < 0.65:
         rows.update({i: (n + i, length) for i, (n, length) in rows.items() if i % k == 0})
         return f"update {name} set n = n + id where id % {k} = 0"
@@ -160,7 +162,8 @@ class Site:
 
     def choose_target(self, since: tuple[int, ...]) -> tuple[list[Any], int, int, int, Optional[Commit]]:
         """Options; whether they bound the LSN (0) or the time (1); the bounds; and a commit that must be left out."""
-        commit = self.rng.choice([c for worker in self.workers for c in worker.commits if c.before[0] > since[0] and c.before[1] > since[1]])
+        commit = self.rng.choice([c for worker in self.workers for c in worker.commits
+                                  if c.before[0] > since[0] and c.before[1] > since[1]])
         assert commit.after is not None
         kind = self.rng.randrange(3)
         if kind == 2:
@@ -176,12 +179,15 @@ class Site:
             counts = [int(n) for n, in copy.start().run("select n from progress order by worker")]
             states = [worker.commits[count].state for worker, count in zip(self.workers, counts)]
             for worker, count in zip(self.workers, counts):
-                assert all(c is not left_out and c.before[axis] <= high for c in worker.commits[:count + 1]), (words, "too much")
-                assert all(c.after and c.after[axis] > low for c in worker.commits[count + 1:]), (words, "too little")
+                kept, cut = worker.commits[:count + 1], worker.commits[count + 1:]
+                assert all(c is not left_out and c.before[axis] <= high for c in kept), (words, "too much")
+                assert all(c.after and c.after[axis] > low for c in cut), (words, "too little")
             tables = {name: rows for state in states for name, rows in state.tables.items()}
-            assert {name for name, in copy.run("select tablename from pg_tables where tablename ~ '^w[0-9]'")} == set(tables), words
+            names = copy.run("select tablename from pg_tables where tablename ~ '^w[0-9]'")
+            assert {name for name, in names} == set(tables), words
             for name, rows in tables.items():
-                found = copy.run(f"select id, n, length(v) from {name} where v = rpad('{MARKER}', length(v), md5(id::text))")
+                found = copy.run(f"select id, n, length(v) from {name} "
+                                 f"where v = rpad('{MARKER}', length(v), md5(id::text))")
                 assert {int(i): (int(n), int(length)) for i, n, length in found} == rows, (words, name)
             balances = [int(balance) for balance, in copy.run("select balance from account order by id")]
             assert balances == [sum(parts) for parts in zip(*(state.balances for state in states))], words
@@ -247,7 +253,8 @@ def encrypted_with_rotations() -> None:
         more_rounds(s)
         s.finish()
         assert not any(has_marker(folder) for folder in (s.server.archive, *(path for path, _ in s.backups)))
-        assert not any(file.read_bytes()[12] for file in s.server.archive.glob("*.wal")), "a compressed file could hide the marker"
+        compressed = [file for file in s.server.archive.glob("*.wal") if file.read_bytes()[12]]
+        assert not compressed, "they could hide the marker"
         assert len(list(s.server.archive.glob("*.keyring"))) == 1
         with Archiving(PROGRAM) as copy:
             assert "master key" in copy.refuses(s.backups[0][0], "--archive", s.server.archive)

@@ -56,8 +56,9 @@ def a_dropped_table_comes_back_by_its_xid() -> None:
         assert copy.value("commit prepared 'open'", "select count(*) from later") == "1"
         assert copy.value("select count(*) from pg_replication_slots where wal_status <> 'lost'") == "0"
         assert not copy.path("backup_label").exists() and not copy.has_warned(), copy.log()
-        assert web.request(origin, "POST", "/query", "select 1", {"Authorization": f"Bearer {token}"}, user=None).status == 200
-        assert web.request(copy, "POST", "/query", "select 1", {"Authorization": f"Bearer {token}"}, user=None).status == 401
+        for server, status in (origin, 200), (copy, 401):
+            headers = {"Authorization": f"Bearer {token}"}
+            assert web.request(server, "POST", "/query", "select 1", headers, user=None).status == status
 
 
 def a_time_or_a_position_is_reached_exactly() -> None:
@@ -96,7 +97,8 @@ def damage_is_refused_by_name() -> None:
         assert 'file "data"' in refusal(backup=backup)
     with copy_of(origin.archive) as archive:
         newest = max(archive.glob("*.wal"))
-        victim, after = archive / files[2], archive / files[3]
+        victim = archive / files[2]
+        after = min(file for file in archive.glob("*.wal") if file > victim)
         content = victim.read_bytes()
         victim.write_bytes(content[:-1] + bytes([content[-1] ^ 1]))
         assert f'"{victim.name}" is damaged' in refusal(archive=archive)
@@ -134,7 +136,8 @@ def a_backup_without_its_log_does_not_start() -> None:
 
 def a_restored_server_has_a_history_of_its_own() -> None:
     with Archiving(PROGRAM) as child:
-        history = re.findall(r"begins history (\w+)", child.restore(first, "--archive", origin.archive, "--to-lsn", positions[1]))[0]
+        report = child.restore(first, "--archive", origin.archive, "--to-lsn", positions[1])
+        history = re.findall(r"begins history (\w+)", report)[0]
         child.start().run("insert into t values (10)")
         assert child.stop() == 0  # which archives the rest
     assert re.search(f"history {history}\n  left history", rustdb(PROGRAM, "archive", "list", origin.archive))
@@ -152,10 +155,11 @@ def pruning_keeps_what_a_backup_needs() -> None:
     origin.run("insert into u values (2)")
     origin.flush()
     before = set(origin.archive.iterdir())
-    assert "would remove" in rustdb(PROGRAM, "archive", "prune", origin.archive, "--backup", second, "--dry-run")
-    assert "not a complete backup" in rustdb(PROGRAM, "archive", "prune", origin.archive, "--backup", origin.data, status=1)
+    prune = PROGRAM, "archive", "prune", origin.archive, "--backup"
+    assert "would remove" in rustdb(*prune, second, "--dry-run")
+    assert "not a complete backup" in rustdb(*prune, origin.data, status=1)
     assert set(origin.archive.iterdir()) == before
-    rustdb(PROGRAM, "archive", "prune", origin.archive, "--backup", second)
+    rustdb(*prune, second)
     assert not (origin.archive / files[3]).exists()
     with restored(backup=second) as copy:
         assert copy.value("select sum(i) from u") == "3"
@@ -179,19 +183,22 @@ def a_failing_command_holds_the_log_across_restarts() -> None:
     with Archiving(PROGRAM, "--set", "max_wal_size=2MB").start_archiving() as s:
         remote, gate = pathlib.Path(s.folder, "remote"), pathlib.Path(s.folder, "gate")
         remote.mkdir()
+        s.flush()
         assert s.stop() == 0
         shutil.rmtree(s.archive)
         s.start()
         until(lambda: s.value("select failed_count from pg_stat_archiver") != "0")  # it is not made anew
         s.archive = s.archive.with_name("second $(archive)")
         gate.touch()
-        s.configure(archive_directory=s.archive, archive_command=f'test -e {gate} && test ! -e {remote}/%f && mv "%p" {remote}/%f')
+        s.configure(archive_directory=s.archive,
+                    archive_command=f'test -e {gate} && test ! -e {remote}/%f && mv "%p" {remote}/%f')
         s.flush()
         backup = s.backup("backup")
         gate.unlink()
         s.run("create table t (i int, v text)", "alter table t alter v set storage external",
               "insert into t select i, repeat(md5(i::text), 3000) from generate_series(1, 400) i", "checkpoint")
-        until(lambda: s.value("select last_failed_wal like '%.wal' and last_failed_time > last_archived_time from pg_stat_archiver") == "t")
+        until(lambda: s.run("select from pg_stat_archiver "
+                            "where last_failed_wal like '%.wal' and last_failed_time > last_archived_time"))
         assert metric(s, "rustdb_archive_failures_total") > 0 and metric(s, "rustdb_archive_pending_bytes") >= 2**24
         s.kill()
         rustdb(PROGRAM, "check", s.data)
@@ -229,7 +236,8 @@ def the_manual_is_right() -> None:
 
 with Archiving(PROGRAM).start_archiving() as origin:
     origin.configure(archive_timeout=0)
-    origin.run("create table t (i int primary key) with (history = '1 day')", "insert into t values (0)", "create role app login")
+    origin.run("create table t (i int primary key) with (history = '1 day')", "insert into t values (0)",
+               "create role app login")
     token = origin.value("select rustdb_create_token('app', '1 day')")
     origin.run("select pg_create_logical_replication_slot('slot', 'test_decoding')", "create table later (i int)")
     first = origin.backup("first")
@@ -244,8 +252,9 @@ with Archiving(PROGRAM).start_archiving() as origin:
     origin.run("drop table t")
     origin.flush()
     tap.run(a_dropped_table_comes_back_by_its_xid, a_time_or_a_position_is_reached_exactly,
-            an_idle_archive_says_how_far_it_is_complete, a_target_that_cannot_be_reached_is_refused, damage_is_refused_by_name,
-            an_unfinished_restore_does_not_start, a_backup_without_its_log_does_not_start,
+            an_idle_archive_says_how_far_it_is_complete, a_target_that_cannot_be_reached_is_refused,
+            damage_is_refused_by_name, an_unfinished_restore_does_not_start, a_backup_without_its_log_does_not_start,
             a_restored_server_has_a_history_of_its_own, pruning_keeps_what_a_backup_needs,
-            only_administrators_switch_and_only_superusers_choose_the_place, a_failing_command_holds_the_log_across_restarts,
+            only_administrators_switch_and_only_superusers_choose_the_place,
+            a_failing_command_holds_the_log_across_restarts,
             a_plain_copy_of_a_directory_does_not_write_into_the_archive, the_manual_is_right)

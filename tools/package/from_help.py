@@ -91,7 +91,8 @@ def completion(commands: list[Command]) -> str:
         names = " ".join(option.flags[-1] for option in command.options if option.flags)
         arguments = [option.value.strip("[]") for option in command.options if not option.flags]
         argument = next((value for value in arguments if not value.islower()), "")
-        values += [f"    '{command.name} {command.name}') action={value} ;;" for value in arguments if value.islower()]
+        values += [f"    '{command.name} {command.name}') action={shlex.quote(value.replace('|', ' '))} ;;"
+                   for value in arguments if value.islower()]
         flags.append(f"    {command.name}) words={shlex.quote(names)} value={shlex.quote(argument)} ;;")
     template = (HERE / "completion.bash.in").read_text(encoding="utf-8")
     return (template.replace("@COMMANDS@", " ".join(command.name for command in commands))

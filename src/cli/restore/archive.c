@@ -15,12 +15,12 @@ enum { PROGRESS_EVERY_US = 10000000 };
 
 static const char *action, *directory, *backup_path, *dry_run;
 static const Option options[] = {
-    {NULL, 0, "ACTION",
+    {NULL, 0, "list|verify|prune",
      "list: shows the histories, and how far each can be restored\nverify: reads all files, and looks for gaps\n"
      "prune: removes the log that is older than a backup",
      &action, NULL, true},
     {NULL, 0, "DIR", "the archive; a server may be writing to it", &directory, NULL, true},
-    {"backup", 0, "OLDEST", "for prune: the oldest backup that is kept", &backup_path, NULL, false},
+    {"backup", 0, "DIR", "for prune: the oldest backup that is kept", &backup_path, NULL, false},
     {"dry-run", 'n', NULL, "for prune: only counts the files", &dry_run, NULL, false},
 };
 const Command archive_command = {

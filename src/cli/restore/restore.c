@@ -25,7 +25,7 @@ static const char *backup_path, *archive_path, *data, *key_file, *to_time, *to_l
 static const Option options[] = {
     {"backup", 0, "DIR", "the backup, which is only read", &backup_path, NULL, true},
     {"archive", 0, "DIR", "the archive of the log, which is only read", &archive_path, NULL, false},
-    {"data", 'D', "NEW", "the data directory to make: new or empty", &data, NULL, true},
+    {"data", 'D', "DIR", "the data directory to make: new or empty", &data, NULL, true},
     {"to-time", 0, "T", "restores the commits up to this time, such as\n\"2027-01-05 10:00:00+01\"; UTC without a zone",
      &to_time, NULL, false},
     {"to-lsn", 0, "L", "restores the log up to this position, such as 1/4A0", &to_lsn, NULL, false},

@@ -15,7 +15,8 @@ enum {
     COMPLAIN_EVERY_US = 60000000,
     FLUSH_WAIT_US = 30000000,
     INTERRUPT_LOOK_US = 20000,
-    STOP_WAIT_US = 5000000,
+    STOP_WAIT_US = 25000000,
+    STOP_COMMAND_WAIT_US = 5000000,
 };
 
 typedef struct Settings {
@@ -32,7 +33,7 @@ struct Archiver {
     Mutex mutex; /* RANK_TASK: down to `stats` */
     Cond wake, done;
     Settings wanted;
-    bool has_new_settings, has_directory, stop, stopped;
+    bool has_new_settings, has_directory, has_command, stop, stopped;
     uint64_t requests, served;
     ArchiverStats stats;
 
@@ -240,6 +241,7 @@ static Status take_settings(Ctx *cx, Archiver *a, Settings *io_settings)
     }
     mutex_lock(&a->mutex);
     a->has_directory = io_settings->directory.len > 0;
+    a->has_command = io_settings->command.len > 0;
     a->stats.complete_us = !a->has_directory ? 0 : a->stats.complete_us != 0 ? a->stats.complete_us : os_wall_us();
     settings_swap(&a->wanted, io_settings);
     a->has_new_settings = true;
@@ -280,19 +282,20 @@ Status archiver_new(Ctx *cx, Store *s, const ArchiverConfig *config, Archiver **
         archiver_free(a, false);
         return st;
     }
-    *out_archiver = s->retention->archiver = a;
+    atomic_store(&s->retention->archiver, a);
+    *out_archiver = a;
     return ST_OK;
 }
 
 Archiver *store_archiver(Store *s)
 {
-    return s->retention->archiver;
+    return atomic_load(&s->retention->archiver);
 }
 
 static void stop_thread(Archiver *a, bool last_round)
 {
-    const int64_t until_us = os_monotonic_us() + STOP_WAIT_US;
     mutex_lock(&a->mutex);
+    const int64_t until_us = os_monotonic_us() + (a->has_command ? STOP_COMMAND_WAIT_US : STOP_WAIT_US);
     a->stop = true;
     a->requests += last_round;
     cond_signal(&a->wake);
@@ -312,7 +315,7 @@ void archiver_free(Archiver *a, bool last_round)
     if (a->thread != NULL) {
         stop_thread(a, last_round);
     }
-    a->store->retention->archiver = NULL;
+    atomic_store(&a->store->retention->archiver, NULL);
     settings_done(&a->wanted);
     settings_done(&a->settings);
     cond_done(&a->wake);

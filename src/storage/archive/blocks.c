@@ -129,6 +129,7 @@ static Status erase_from(Ctx *cx, BlockReader *r, WalPlace place)
     const Store *s = r->store;
     char path[WAL_PATH_BYTES];
     File *file;
+    ASSERT(r->window != NULL);
     wal_segment_path(place.segment, path);
     TRY(vfs_open(s->vfs, path, 0, cx->err, &file));
     memset(r->window, 0, WINDOW_BYTES);

@@ -121,6 +121,9 @@ static Status attach_listed(Ctx *cx, Round *r, const ArchiveEntries *entries, ui
         }
         has_lineage |= e->kind == ARCHIVE_LINEAGE;
         sh->mark = e->kind == ARCHIVE_MARK ? *e : sh->mark;
+        if (e->kind == ARCHIVE_KEYRING && sh->keyring.last != 0) { /* a crash has left the older one */
+            TRY(side_file_remove(cx, r->archive, archive_name(&sh->keyring).text));
+        }
         sh->keyring = e->kind == ARCHIVE_KEYRING ? *e : sh->keyring;
         if (e->kind == ARCHIVE_LOG &&
             (newest == NULL || place_before(archive_entry_end(newest), archive_entry_end(e)))) {
