@@ -50,7 +50,7 @@ def statement(r: random.Random) -> str:
     a, b = r.randrange(400), r.randrange(400)
     long = f"(select string_agg(md5({a} || '-' || i), '') from generate_series(1, 600) i)"
     return r.choice([
-        f"update account set balance = balance + {b / 7:.2f}, at = now() where id between {a} and {a + r.randrange(20)}",
+        f"update account set balance = balance + {b / 7:.2f}, at = now() where id between {a} and {a + b % 20}",
         f"insert into account values ({a}, {b}, 'sad') on conflict (id) do update set note = {long}",
         f"update account set id = {b} where id = {a}",
         f"delete from account where id = {a}",
@@ -68,10 +68,11 @@ class Writer(threading.Thread):
     def __init__(self, number: int, stop: threading.Event) -> None:
         super().__init__()
         self.number, self.stop, self.random, self.commits = number, stop, random.Random(chance.random()), 0
+        self.errors: list[PgError] = []
 
     def run(self) -> None:
         while not self.stop.wait(0.02):
-            with contextlib.suppress(OSError, PgError), contextlib.closing(ours.connect(deadlock_timeout="20ms")) as c:
+            with contextlib.suppress(OSError), contextlib.closing(ours.connect(deadlock_timeout="20ms")) as c:
                 c.query(f"set synchronous_commit = {'on' if self.number % 2 else 'off'}")
                 while not self.stop.wait(0.005):
                     self.transaction(c)
@@ -84,7 +85,7 @@ class Writer(threading.Thread):
             self.commits += 1
         except PgError as e:
             if e.sqlstate not in ("23505", "40P01", "40001"):
-                raise
+                self.errors.append(e)
             c.query("rollback")
 
 
@@ -100,6 +101,7 @@ def load() -> Iterator[list[Writer]]:
         stop.set()
         for w in writers:
             w.join()
+    assert not [error for w in writers for error in w.errors]
 
 
 def subscriber() -> Connection:
@@ -155,10 +157,12 @@ def compare() -> None:
     ready = "select bool_and(srsubstate = 'r') from pg_subscription_rel"
     log = pathlib.Path(os.environ["PGHOST"], "server.log")
     try:
-        wait_until(lambda: int(ask("select count(*) from journal")) >= int(entries) and ask(ready) == "t", "all has arrived", 180)
-        wait_until(lambda: not differences(), "both sides are equal", 10)
+        wait_until(lambda: ask(ready) == "t", "all tables are copied", 180)
+        wait_until(lambda: int(ask("select count(*) from journal")) >= int(entries), "all has arrived", 180)
+        wait_until(lambda: not differences(), "both sides are equal")
     except AssertionError as e:
-        raise AssertionError(f"seed {options.seed}: {differences()}\n{log.read_text()[-3000:]}\n{ours.log()[-2000:]}") from e
+        logs = f"{log.read_text()[-3000:]}\n{ours.log()[-2000:]}"
+        raise AssertionError(f"seed {options.seed}: {differences()}\n{logs}") from e
 
 
 def the_initial_copy_meets_the_stream() -> None:
@@ -169,6 +173,8 @@ def the_initial_copy_meets_the_stream() -> None:
     with load() as writers:
         ask(f"create subscription s connection 'host={ours.host} port={ours.port} user=postgres dbname=postgres' "
             "publication changing, growing")
+        progress(writers)
+        kill_publisher()  # most likely while tables are being copied
         progress(writers)
         ours.connect().query("alter publication growing add table journal")
         ask("alter subscription s refresh publication")
@@ -197,7 +203,7 @@ def dropping_the_subscription_drops_its_slot() -> None:
 
 parser = argparse.ArgumentParser(description=__doc__.split("\n", maxsplit=1)[0])
 parser.add_argument("program")
-parser.add_argument("--kills", type=int, default=4)
+parser.add_argument("--kills", type=int, default=2)
 parser.add_argument("--seed", type=int, default=1)
 options = parser.parse_args()
 chance = random.Random(options.seed)

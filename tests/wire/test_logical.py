@@ -46,7 +46,8 @@ def create(c: Connection, name: str = "s", plugin: str = "test_decoding") -> int
 
 
 def changes(c: Connection, verb: str = "get", limits: str = "null, null") -> list[str]:
-    sql = f"select data from pg_logical_slot_{verb}_changes('s', {limits}, 'include-xids', '0', 'skip-empty-xacts', '1')"
+    options = "'include-xids', '0', 'skip-empty-xacts', '1'"
+    sql = f"select data from pg_logical_slot_{verb}_changes('s', {limits}, {options})"
     return [line for line, in rows(c, sql) if line and line not in ("BEGIN", "COMMIT")]
 
 
@@ -136,8 +137,8 @@ def bad_requests_name_their_cause() -> None:
 def slots_are_limited_and_temporary_ones_end() -> None:
     c, r = fresh(), replication()
     r.query("CREATE_REPLICATION_SLOT s TEMPORARY LOGICAL test_decoding NOEXPORT_SNAPSHOT")
-    assert rows(c, "select plugin, slot_type, database, temporary, active_pid, wal_status from pg_replication_slots") == [
-        ["test_decoding", "logical", "postgres", "t", str(r.pid), "reserved"]]
+    shown = rows(c, "select plugin, slot_type, database, temporary, active_pid, wal_status from pg_replication_slots")
+    assert shown == [["test_decoding", "logical", "postgres", "t", str(r.pid), "reserved"]]
     assert "55006" in refusal(changes, c)
     c.query("insert into t values (1)")
     assert changes(r) == inserted(1)
@@ -223,7 +224,8 @@ def each_change_has_its_own_position_and_a_stream_resumes_at_any() -> None:
     assert len(set(positions)) == len(positions) == 229
     assert positions[:50] == sorted(positions[:50]) and positions[49] < first
     assert positions[50:] == sorted(positions[50:]) and positions[-1] < second
-    for after, expected in ((positions[10], 229), (first, 179), (first + 1, 179), (positions[-1], 179), (second + 1, 0)):
+    for after, expected in ((positions[10], 229), (first, 179), (first + 1, 179),
+                            (positions[-1], 179), (second + 1, 0)):
         stream = Stream(r, "s", PGOUTPUT, after)
         assert sum(m.data is not None and m.data[:1] in b"IUD" for m in stream.until(now(c))) == expected
         stream.end()
@@ -252,7 +254,8 @@ def acknowledgements_move_the_slot_only_over_what_was_sent() -> None:
     assert lsn(slot(c, "confirmed_flush_lsn")) < lsn(value(c, "select last_lsn from rustdb_event_store"))
     r.buffer.close()
     r.sock.close()
-    assert dropper.read_results()[0].tag == "DROP_REPLICATION_SLOT" and rows(c, "select from pg_replication_slots") == []
+    assert dropper.read_results()[0].tag == "DROP_REPLICATION_SLOT"
+    assert rows(c, "select from pg_replication_slots") == []
 
 
 def acknowledging_keepalives_writes_nothing() -> None:
@@ -375,9 +378,10 @@ def a_slot_that_nobody_reads_is_lost_and_says_so() -> None:
         assert "72000" in refusal(changes, c) and "72000" in refusal(Stream, replication(s), "s")
         with urllib.request.urlopen(f"http://{s.host}:{s.port}/metrics") as answer:
             assert b'rustdb_replication_slots{state="lost"} 1' in answer.read()
+        c.query("insert into t values (0)")  # it is not captured, so the slot must stay lost
         s.kill()
         c = s.start().connect()
-        assert "72000" in refusal(changes, c) if slot(c, "wal_status") == "lost" else len(changes(c)) == 3000
+        assert slot(c, "wal_status") == "lost" and "72000" in refusal(changes, c)
         c.query("select pg_drop_replication_slot('s')")
 
 
@@ -386,7 +390,8 @@ def the_manual_works() -> None:
 
 
 with server.Server(PROGRAM) as shared:
-    tap.run(the_manual_works, functions_peek_get_and_advance, bad_requests_name_their_cause, slots_are_limited_and_temporary_ones_end,
+    tap.run(the_manual_works, functions_peek_get_and_advance, bad_requests_name_their_cause,
+            slots_are_limited_and_temporary_ones_end,
             a_snapshot_and_its_stream_have_each_row_once, creation_waits_for_writers_and_can_be_cancelled,
             each_change_has_its_own_position_and_a_stream_resumes_at_any,
             acknowledgements_move_the_slot_only_over_what_was_sent, acknowledging_keepalives_writes_nothing,

@@ -48,7 +48,8 @@ create publication top for table root where (k <> 3) with (publish_via_partition
 """
 
 CHANGES = f"""
-insert into kinds values (default, true, 1.5, 1e100, 'it''s \\ é', 'a', '101', '\\x00ff', '2027-01-05 10:00+01', '1 day', \
+insert into kinds values (default, true, 1.5, 1e100, 'it''s \\ é', 'a', '101', '\\x00ff', \
+    '2027-01-05 10:00+01', '1 day', \
     '{{"a": [1]}}', '{{1,null}}', 'a0eebc99-9c0b-4ef8-bb6d-6bb9bd380a11', 'sad', 7, '[1,5)')
 insert into kinds (f) values ('nan'), ('-inf'), (null)
 update kinds set t = 'x' where id < 3
@@ -57,7 +58,8 @@ delete from kinds where id in (4, 11)
 insert into kinds (id) values (13) on conflict (id) do update set b = false
 merge into kinds k using (values (12), (15)) s (id) on k.id = s.id when matched then delete \
     when not matched then insert (id) values (s.id)
-insert into "Odd one"."Na me" values ('k', 1); update "Odd one"."Na me" set "select" = 'l'; delete from "Odd one"."Na me"
+insert into "Odd one"."Na me" values ('k', 1); update "Odd one"."Na me" set "select" = 'l'
+delete from "Odd one"."Na me"
 insert into whole values (1, 'apple'), (2, null); update whole set b = 'avocado' where a = 2
 update whole set b = 'pear' where a = 1; delete from whole where a = 2
 insert into indexed values (1, 1, 'c'); update indexed set a = 2; update indexed set b = 2; delete from indexed
@@ -69,7 +71,8 @@ insert into unlogged values (1)
 begin; insert into keyless values (3); savepoint s; insert into keyless values (4); rollback to s; commit
 begin; insert into keyless values (5); rollback
 begin; insert into keyless values (6); select pg_logical_emit_message(true, 'inside', 'text'); commit
-begin; select pg_logical_emit_message(false, 'outside', 'bytes'::bytea), pg_logical_emit_message(true, 'no', ''); rollback
+begin; select pg_logical_emit_message(false, 'outside', 'bytes'::bytea), \
+    pg_logical_emit_message(true, 'no', ''); rollback
 alter table indexed add d int default 5
 insert into indexed values (1, 1)
 alter table indexed rename to renamed
@@ -87,7 +90,8 @@ def connect(**more: Any) -> list[Connection]:
 
 def assert_same(what: str, theirs: list[Any], here: list[Any]) -> None:
     lines = [[str(item)[:600] for item in side] for side in (theirs, here)]
-    assert theirs and theirs == here, "\n".join([what, *difflib.unified_diff(*lines, "PostgreSQL", "here", lineterm="", n=1)])
+    difference = difflib.unified_diff(lines[0], lines[1], "PostgreSQL", "here", lineterm="", n=1)
+    assert theirs and theirs == here, "\n".join([what, *difference])
 
 
 def text(c: Connection, options: str) -> list[Any]:
@@ -122,13 +126,15 @@ def pgoutput_sends_the_same_messages() -> None:
 
 def program(name: str, side: int, *arguments: str, given: str | None = None) -> str:
     address = [] if side == 0 else ["--host", ours.host, "--port", str(ours.port)]
-    done = subprocess.run([BIN / name, *address, *arguments], input=given, capture_output=True, text=True, timeout=120, check=False)
+    done = subprocess.run([BIN / name, *address, *arguments], input=given, capture_output=True, text=True,
+                          timeout=120, check=False)
     assert done.returncode == 0, done.stderr
     return done.stdout
 
 
 def psql_and_pg_dump_show_publications() -> None:
-    shown = [program("psql", side, "-X", given="\\dRp\n\\dRp+\n\\d kinds\n\\d low\n\\dn \"Odd one\"\n") for side in (0, 1)]
+    commands = "\\dRp\n\\dRp+\n\\d kinds\n\\d low\n\\dn \"Odd one\"\n"
+    shown = [program("psql", side, "-X", given=commands) for side in (0, 1)]
     assert_same("psql", *(text.splitlines() for text in shown))
     dumps = [program("pg_dump", side, "--schema-only", "postgres") for side in (0, 1)]
     both[1].query("create database restored")
@@ -144,7 +150,8 @@ def pg_recvlogical_follows_a_slot() -> None:
     for n in (1, 2):
         c.query(f"insert into keyless values ({n})")
         end = value(c, "select pg_current_wal_lsn()")
-        lines = program("pg_recvlogical", 1, *common, "--start", "--endpos", end, "--no-loop", "-o", "include-xids=0", "-f", "-")
+        lines = program("pg_recvlogical", 1, *common, "--start", "--endpos", end, "--no-loop",
+                        "-o", "include-xids=0", "-f", "-")
         assert lines.splitlines() == ["BEGIN", f"table public.keyless: INSERT: a[integer]:{n}", "COMMIT"], lines
     program("pg_recvlogical", 1, *common, "--drop-slot")
     assert value(c, "select count(*) from pg_replication_slots") == "2"

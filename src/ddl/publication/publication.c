@@ -134,7 +134,7 @@ static Status read_action(Ddl *d, Str word, HeapValue *io_row)
 
 static Status read_actions(Ddl *d, const AstDefElem *e, HeapValue *io_row)
 {
-    Str list;
+    Str list = STR_LIT("");
     TRY(e->arg != NULL ? ddl_option_text(d, e, &list)
                        : ddl_fail(d, -1, ST_SYNTAX_ERROR, "publish requires a parameter"));
     set_all_actions(io_row, false);

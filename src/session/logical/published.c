@@ -165,7 +165,11 @@ Status published_read(Ctx *cx, Arena *arena, Str bytes, Published **out, uint32_
 {
     VEC(Published) all = {.budget = cx->budget};
     Input in = {{bytes.len > 0 ? arena_copy(arena, bytes.p, bytes.len) : "", bytes.len}, false};
-    Status st = in.rest.p != NULL ? ST_OK : ctx_nomem(cx, bytes.len);
+    Status st = ST_OK;
+    *out_n = 0;
+    if (in.rest.p == NULL) {
+        return ctx_nomem(cx, bytes.len);
+    }
     while (st == ST_OK && in.rest.len > 0 && !in.damaged) {
         Published one;
         st = take_published(cx, arena, &in, &one);
