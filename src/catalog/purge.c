@@ -103,7 +103,14 @@ static Status hook_shape(void *arg, Ctx *cx, ObjectRef table, const HeapShape **
     if (!atomic_load_explicit(&c->ready, memory_order_acquire)) {
         return err_set(cx->err, ST_OBJECT_NOT_IN_PREREQUISITE_STATE, "the catalog is not open yet");
     }
-    Status st = with_arena(cx, c, table);
+    Status st = ST_OK;
+    if (table.id.v == c->shared->tables[CAT_rdb_event].storage.object.id.v) { /* a row for each captured transaction */
+        purge_forget(c);
+        c->purge_no = CAT_rdb_event;
+        c->purge_db = c->shared;
+    } else {
+        st = with_arena(cx, c, table);
+    }
     if (st == ST_OK) {
         *out_shape = c->purge_rel != NULL ? &c->purge_rel->shape : &c->shapes[c->purge_no].shape;
     }
@@ -212,8 +219,10 @@ static Status hook_purge_keys(void *arg, Ctx *cx, const TxnPurgeRow *row, TxnPur
     sub.arena = &arena;
     sub.session = NULL; /* no routine runs here, even in VACUUM: entries whose keys need one are found by address */
     cat_entries_init(&keys, c->budget);
-    Status st = internal_begin(&sub, c, 0, &v);
-    if (st == ST_OK) {
+    const bool is_event = c->purge_rel == NULL && c->purge_no == CAT_rdb_event; /* its keys have no long values to fetch */
+    Status st = is_event ? purge_catalog_row(&sub, c, NULL, row, &keys.keys.bytes, entry, entry_arg)
+                         : internal_begin(&sub, c, 0, &v);
+    if (st == ST_OK && !is_event) {
         st = c->purge_rel != NULL ? purge_user_row(&sub, c, v.txn, row, &keys, entry, entry_arg)
                                   : purge_catalog_row(&sub, c, v.txn, row, &keys.keys.bytes, entry, entry_arg);
         Status end = internal_end(&sub, &v, ST_OK);

@@ -88,7 +88,6 @@ static Status move_kept(Round *r, CatView *v, Lsn lowest)
     if (lsn_le(kept.position, r->kept.position)) {
         return ST_OK;
     }
-    ASSERT(lsn_le(kept.position, lowest));
     r->kept = kept;
     TRY(horizon_set(r->cx, v, 0, HORIZON_KEPT, kept.position.v));
     return horizon_set(r->cx, v, 0, HORIZON_KEPT_TS, kept.ts.v);

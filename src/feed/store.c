@@ -204,6 +204,26 @@ Status feed_open(Ctx *cx, const FeedConfig *config, Feed **out_feed)
     return o.is_in_use ? feed_activate(cx, f) : ST_OK;
 }
 
+static Status write_new_start(void *arg, Ctx *cx, CatView *v)
+{
+    Feed *f = arg;
+    TRY(horizon_set(cx, v, 0, HORIZON_KEPT_TS, txn_snapshot_ts(v->txn).v));
+    const Lsn end = {wal_end(feed_store(f)).v + 1}; /* above every consumer, and below this transaction's commit */
+    TRY(horizon_set(cx, v, 0, HORIZON_KEPT, end.v));
+    return horizon_set(cx, v, 0, HORIZON_HELD, end.v);
+}
+
+/* The queue is stored first, for the log that it would keep may have been cut off. */
+Status feed_start_over(Ctx *cx, Feed *f, bool *out_was_in_use)
+{
+    *out_was_in_use = atomic_load(&f->capture_serial) != 0;
+    if (!*out_was_in_use) {
+        return ST_OK;
+    }
+    TRY(commits_store(cx, f));
+    return feed_transact(cx, f, write_new_start, f);
+}
+
 void feed_stop(Feed *f, bool clean)
 {
     if (f == NULL) {

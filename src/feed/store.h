@@ -28,6 +28,11 @@ void feed_set_max_bytes(Feed *f, uint64_t max_bytes);
 STATUS feed_activate(Ctx *cx, Feed *f);
 /* To be called after the commit of a transaction with events, with no lock held. */
 void feed_committed(Feed *f);
+/*
+ * For a repair, which changes rows without events: gives up all events so far, so that every consumer is lost and every
+ * earlier position is refused. It writes nothing if the store is not in use. Afterwards the Feed can only be freed.
+ */
+STATUS feed_start_over(Ctx *cx, Feed *f, bool *out_was_in_use);
 /* One round of the background thread's work, to its end, by the calling thread. */
 STATUS feed_tidy(Ctx *cx, Feed *f);
 

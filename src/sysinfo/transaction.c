@@ -122,6 +122,7 @@ SYS_FN(no_replay)
 
 static const KernelDef kernels[] = {
     SYS("pg_wal_lsn_diff", lsn_difference),
+    SYS("pg_lsn_mi", lsn_difference),
     SYS("pg_blocking_pids", blocking_pids),
     SYS("pg_current_xact_id", current_xact_id),
     SYS("pg_current_xact_id_if_assigned", current_xact_id_if_assigned),

@@ -57,6 +57,22 @@ def damaged_log_stops_the_start_until_it_is_cut(d):
     assert int(d.value(COUNT)) == ROWS + 20
 
 
+def a_repair_begins_the_history_anew(d):
+    d.start().run("ALTER TABLE item SET (history = '1 day')", "INSERT INTO item (item_label) VALUES ('one')")
+    position = d.value("SELECT last_lsn FROM rustdb_event_store")
+    d.run(*(f"INSERT INTO item (item_label) VALUES ('commit {n:02} of ten')" for n in range(10)))
+    d.kill()
+    d.overwrite(*d.find_in_log(b"commit 05 of ten"), b"C")
+    assert "history of all tables begins anew" in d.repair()
+    d.run("INSERT INTO item (item_label) VALUES ('afterwards')")
+    assert int(d.value("SELECT count(*) FROM rustdb_changes('{item}')")) == 1
+    try:
+        d.run(f"SELECT * FROM rustdb_changes('{{item}}', '{position}')")
+        raise AssertionError("a position from before the repair is accepted")
+    except PgError as error:
+        assert error.sqlstate == "72000", error
+
+
 def pages_newer_than_a_cut_log_are_reported(d):
     d.options += ("--set", "buffer_write_strategy=write_through")
     d.start().run("CHECKPOINT", *(f"UPDATE item SET item_label = 'commit {n:02} of ten' WHERE id = {n * 200 + 1}"
@@ -274,6 +290,7 @@ def repair_asks_keeps_the_originals_and_can_be_resumed(d):
 
 TESTS = [
     damaged_log_stops_the_start_until_it_is_cut,
+    a_repair_begins_the_history_anew,
     pages_newer_than_a_cut_log_are_reported,
     missing_newest_segment_stops_the_start,
     either_copy_of_the_control_file_will_do,

@@ -54,6 +54,13 @@ def answers_as_before(server, archive):
     assert not differences, "\n".join(differences[:60])
 
 
+def can_be_captured(server):
+    connection = server.connect()
+    connection.query("CREATE TABLE captured WITH (history = '1 day') AS SELECT 1 AS a; UPDATE captured SET a = 2")
+    assert rows(connection, "SELECT op FROM rustdb_changes('{captured}')") == [["schema"], ["insert"], ["update"]]
+    connection.close()
+
+
 def opens_whole(program, archive, new):
     with tempfile.TemporaryDirectory(prefix="rustdb-test-") as folder:
         subprocess.run(["tar", "--zstd", "--no-same-owner", "-xf", archive, "-C", folder], check=True)
@@ -63,6 +70,7 @@ def opens_whole(program, archive, new):
             assert "stay as they were" not in log, log
             has_what_a_new_directory_has(server, new)
             answers_as_before(server, archive)
+            can_be_captured(server)
             assert server.stop() == 0, server.log()
             done = subprocess.run([program, "check", server.data], capture_output=True, text=True, check=False)
             assert done.returncode == 0 and "upgrad" not in done.stdout + done.stderr, done

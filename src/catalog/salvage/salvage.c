@@ -62,11 +62,10 @@ static Status run_steps(Ctx *cx, CatSalvage *s)
     TRY(txn_sweep(cx, s->ts));
     TRY(tables_rebuild_damaged(cx, s));
     TRY(catalog_purge_everything(cx, s->ts));
-    TRY(tables_rebuild_inconsistent(cx, s));
-    return free_the_rest(cx, s);
+    return tables_rebuild_inconsistent(cx, s);
 }
 
-Status catalog_salvage(Ctx *cx, Catalog *c, TxnSystem *ts)
+Status catalog_salvage(Ctx *cx, Catalog *c, TxnSystem *ts, Status (*mend_more)(void *arg, Ctx *cx), void *arg)
 {
     CatSalvage s = {.catalog = c, .ts = ts, .store = txn_store(ts), .placements = {.budget = cx->budget}};
     s.report = store_salvage(s.store);
@@ -77,6 +76,8 @@ Status catalog_salvage(Ctx *cx, Catalog *c, TxnSystem *ts)
     u64map_init(&s.database_names, cx->budget);
     u64map_init(&s.guessed, cx->budget);
     Status st = run_steps(cx, &s);
+    st = st == ST_OK ? mend_more(arg, cx) : st;
+    st = st == ST_OK ? free_the_rest(cx, &s) : st;
     u64map_done(&s.guessed);
     u64map_done(&s.database_names);
     u64map_done(&s.by_relation);

@@ -518,7 +518,7 @@ static Status open_parts(Ctx *cx, Engine *e, const EngineOptions *o)
         st = open_store(cx, e, !complete && !has_catalog, o);
     }
     if (st == ST_OK && o->salvage != NULL) {
-        return catalog_salvage(cx, e->catalog, e->txns);
+        return catalog_salvage(cx, e->catalog, e->txns, engine_feed_mend, e);
     }
     if (st == ST_OK && !complete) {
         st = initialise(cx, e, o);

@@ -7,6 +7,7 @@
 #include "os/usage.h"
 #include "session/core.h"
 #include "session/feed/feeds.h"
+#include "storage/salvage.h"
 
 enum { READING_ARENA_BYTES = 32 * 1024 };
 
@@ -30,6 +31,23 @@ Status engine_feed_open(Ctx *cx, Engine *e)
                                .background = e->has_threads,
                                .max_bytes = max_bytes(e)};
     return feed_open(cx, &config, &e->feed);
+}
+
+Status engine_feed_mend(void *arg, Ctx *cx)
+{
+    Engine *e = arg;
+    const FeedConfig config = {.budget = &e->budget, .log = e->log, .catalog = e->catalog, .max_bytes = UINT64_MAX};
+    Feed *f = NULL;
+    bool had_events = false;
+    Status st = feed_open(cx, &config, &f);
+    st = st == ST_OK ? feed_start_over(cx, f, &had_events) : st;
+    feed_free(f);
+    if (had_events) {
+        salvage_report(store_salvage(engine_store(e)), FINDING_LOSS,
+                       "A repair may change rows without events. So the history of all tables begins anew, replication "
+                       "slots are lost, and projections are rebuilt.");
+    }
+    return st;
 }
 
 void engine_feed_reload(Engine *e)

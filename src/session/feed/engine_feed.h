@@ -10,6 +10,8 @@
 
 /* After the catalog is open, and before the first session. */
 STATUS engine_feed_open(Ctx *cx, Engine *e);
+/* Instead, in a repair. `arg` is the engine. */
+STATUS engine_feed_mend(void *arg, Ctx *cx);
 void engine_feed_reload(Engine *e);
 void engine_feed_metrics(Engine *e, StrBuf *out);
 /* rustdb_changes, and the functions behind the store's views. */

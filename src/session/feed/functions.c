@@ -38,8 +38,8 @@ typedef struct Changes {
     const FeedCommit *commit; /* NULL: between transactions */
     Arena arena;              /* of one row */
     CatObject role;           /* the last one that was looked up */
-    Oid table;                /* likewise */
-    StrBuf table_name;
+    Arena *names_arena;
+    U64Map table_names; /* OID -> text */
     FeedChange shown;
     StrView texts[CELLS];
     const void *cells[CELLS];
@@ -77,7 +77,8 @@ static Status changes_open(FnCtx *fx, SrfState *state, const void *const *values
     TRY(c != NULL ? session_of(fx, &c->session) : ctx_nomem(fx->cx, sizeof *c));
     Session *s = c->session;
     arena_init(&c->arena, fx->cx->budget, ROW_ARENA_BYTES);
-    strbuf_init(&c->table_name, fx->cx->budget);
+    c->names_arena = srf_arena(state);
+    u64map_init(&c->table_names, fx->cx->budget);
     *srf_own(state) = c;
     TRY(read_tables(fx, srf_arena(state), values[0], &tables, &n));
     if (n == 0) {
@@ -99,7 +100,7 @@ static void changes_end(SrfState *state)
     if (c != NULL) {
         feed_reader_free(c->reader);
         feed_access_free(c->access);
-        strbuf_done(&c->table_name);
+        u64map_done(&c->table_names);
         arena_done(&c->arena);
     }
     *srf_own(state) = NULL;
@@ -132,21 +133,34 @@ static Status next_visible(Ctx *cx, Changes *c)
 }
 
 /* As regclass shows the table today; a partition that has been dropped has the name that it had. */
-static Status name_table(Ctx *cx, Changes *c, const FeedTable *table)
+static Status put_table_name(Ctx *cx, CatView *v, const FeedTable *table, StrBuf *out)
 {
     bool found = false;
-    if (c->table == table->oid) {
+    TRY(catalog_relation_text(cx, v, table->oid, out, &found));
+    if (!found) {
+        catalog_quote(str_from(table->schema), out);
+        strbuf_putc(out, '.');
+        catalog_quote(str_from(table->name), out);
+    }
+    return out->failed ? ctx_nomem(cx, out->len) : ST_OK;
+}
+
+static Status name_table(Ctx *cx, Changes *c, const FeedTable *table, const char **out_name)
+{
+    uint64_t known = 0;
+    StrBuf text;
+    if (u64map_get(&c->table_names, table->oid, &known)) {
+        *out_name = (const char *)(uintptr_t)known;
         return ST_OK;
     }
-    strbuf_reset(&c->table_name);
-    TRY(catalog_relation_text(cx, &c->session->view, table->oid, &c->table_name, &found));
-    if (!found) {
-        catalog_quote(str_from(table->schema), &c->table_name);
-        strbuf_putc(&c->table_name, '.');
-        catalog_quote(str_from(table->name), &c->table_name);
+    strbuf_init(&text, cx->budget);
+    Status st = put_table_name(cx, &c->session->view, table, &text);
+    *out_name = st == ST_OK ? arena_strdup(c->names_arena, text.p) : NULL;
+    if (st == ST_OK && (*out_name == NULL || !u64map_put(&c->table_names, table->oid, (uintptr_t)*out_name))) {
+        st = ctx_nomem(cx, text.len);
     }
-    c->table = table->oid;
-    return c->table_name.failed ? ctx_nomem(cx, c->table_name.len) : ST_OK;
+    strbuf_done(&text);
+    return st;
 }
 
 static void set_text(Changes *c, unsigned cell, const char *text)
@@ -166,17 +180,18 @@ static Status set_row(FnCtx *fx, Changes *c, unsigned cell)
 
 static Status make_row(FnCtx *fx, Changes *c)
 {
+    const char *table_name = NULL;
     TRY(next_visible(fx->cx, c));
     if (c->role.oid != c->commit->role) {
         TRY(catalog_object(fx->cx, &c->session->view, CAT_ROLE, c->commit->role, &c->role));
     }
-    TRY(name_table(fx->cx, c, c->shown.table));
+    TRY(name_table(fx->cx, c, c->shown.table, &table_name));
     c->cells[CELL_LSN] = &c->commit->position.v;
     c->cells[CELL_SEQ] = &c->shown.seq;
     c->cells[CELL_XID] = &c->commit->xid.v;
     c->cells[CELL_TIME] = &c->commit->time_us;
     set_text(c, CELL_ROLE, c->role.oid != 0 ? c->role.name : NULL);
-    set_text(c, CELL_TABLE, c->table_name.p);
+    set_text(c, CELL_TABLE, table_name);
     set_text(c, CELL_OP, feed_op_name(c->shown.op));
     TRY(set_row(fx, c, CELL_OLD));
     return set_row(fx, c, CELL_NEW);
