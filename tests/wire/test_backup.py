@@ -292,6 +292,31 @@ def a_damaged_page_fails_the_backup() -> None:
         succeeds(*backup_words(origin, copy.data, "--no-verify-checksums"))
 
 
+def keys_may_change_meanwhile() -> None:
+    with Directory(PROGRAM) as sealed, Directory(PROGRAM, "--set", "encryption_key_file=../keys") as copy:
+        keys, old, new = sealed.path("master.key"), "5a" * 32, "c3" * 32
+        sealed.start().run("create table t as select i, repeat('planted' || 'marker', 40) from generate_series(1, 30000) i")
+        keys.touch(0o600)
+        keys.write_text(f"{old}\n")
+        sealed.run(f"alter system set encryption_key_file = '{keys}'", "select pg_reload_conf()",
+                   "select rustdb_encrypt('aes-256-gcm')")
+        until(lambda: sealed.value("select state from rustdb_encryption") == "on")
+        stalled = Stalled(sealed)
+        keys.write_text(f"{new}\n{old}\n")
+        sealed.run("select pg_reload_conf()", "select rustdb_encrypt('chacha20-poly1305')", "update t set i = -i where i < 99")
+        until(lambda: sealed.value("select pages_left from rustdb_encryption") == "0")
+        stalled.finish(copy.data)
+        succeeds(PROGRAM, "backup", "verify", copy.data)
+        for path in pathlib.Path(copy.data).rglob("*"):
+            assert path.is_dir() or not any(text in path.read_bytes() for text in (b"plantedmarker", new.encode())), path
+        pathlib.Path(copy.folder, "keys").touch(0o600)
+        pathlib.Path(copy.folder, "keys").write_text(f"{new}\n")
+        assert copy.start().run(DIGEST) == sealed.run(DIGEST)
+        for s in (sealed, copy):
+            until(lambda: s.run("select state, cipher from rustdb_encryption") == [("on", "chacha20-poly1305")])
+        assert copy.run(DIGEST) == sealed.run(DIGEST)
+
+
 def a_directory_of_an_earlier_release_is_backed_up() -> None:
     for archive in sorted((ROOT.parent / "shared/compat").glob("*/killed.tar.zst")):
         with Directory(PROGRAM) as old, Directory(PROGRAM, "--set", "buffer_pool_size=32MB") as copy:
@@ -313,5 +338,5 @@ with Directory(PROGRAM) as origin:
     tap.run(a_backup_starts_as_it_is, the_file_may_grow_and_tables_may_go_meanwhile,
             backups_under_load_hold_a_committed_state, pg_basebackup_and_pg_verifybackup_work, damage_is_refused_by_name,
             an_interrupted_backup_does_not_look_whole, options_are_checked,
-            backups_are_on_record, the_manual_is_right, a_damaged_page_fails_the_backup,
+            backups_are_on_record, the_manual_is_right, a_damaged_page_fails_the_backup, keys_may_change_meanwhile,
             a_directory_of_an_earlier_release_is_backed_up)
