@@ -147,7 +147,7 @@ def backups_under_load_hold_a_committed_state() -> None:
             while not stop.is_set():
                 n = acknowledged[0] + 1
                 c.query(f"insert into ledger values ({n}); update total set n = {n}; drop table if exists side; "
-                        f"create table side as select {n} as n, repeat('x', 500) from generate_series(1, {n % 7 * 300});"
+                        f"create table side as select {n} n, repeat('x', 500) from generate_series(1, {n % 7 * 300});"
                         f"update t set i = i where i % 997 = {n % 997}")
                 acknowledged[0] = n
                 if n % 5 == 0:
@@ -162,7 +162,8 @@ def backups_under_load_hold_a_committed_state() -> None:
         for number in range(ROUNDS):
             with Directory(PROGRAM) as copy:
                 before = acknowledged[0]
-                succeeds(*backup_words(origin, copy.data, "--max-rate", "64", "--checkpoint", ("last", "new")[number % 2]))
+                checkpoint = ("last", "new")[number % 2]
+                succeeds(*backup_words(origin, copy.data, "--max-rate", "64", "--checkpoint", checkpoint))
                 after = acknowledged[0]
                 with started(copy):
                     n = int(copy.value("select n from total"))
@@ -235,7 +236,7 @@ def options_are_checked() -> None:
     c = origin.connect(replication="true")
     for text, sqlstate in (("BASE_BACKUP (LABEL)", "42601"), ("BASE_BACKUP (WAL, WAL)", "42601"),
                            ("BASE_BACKUP (FAST)", "42601"), ("BASE_BACKUP (CHECKPOINT 'soon')", "42601"),
-                           ("BASE_BACKUP (MAX_RATE 1)", "22003"), ("BASE_BACKUP (MANIFEST_CHECKSUMS 'sha256')", "42601"),
+                           ("BASE_BACKUP (MAX_RATE 1)", "22003"), ("BASE_BACKUP (MANIFEST_CHECKSUMS none)", "42601"),
                            ("BASE_BACKUP (COMPRESSION 'gzip')", "0A000"), ("BASE_BACKUP (TARGET 'server')", "0A000"),
                            ("CREATE_REPLICATION_SLOT s PHYSICAL", "0A000"), ("START_REPLICATION 7/0", "0A000")):
         try:
@@ -267,7 +268,8 @@ def backups_are_on_record() -> None:
     listed = origin.run("select * from rustdb_backups order by id")
     first = "select state, label, role, stop_lsn >= start_lsn, sent_bytes = total_bytes from rustdb_backups order by id"
     assert origin.run(first)[0] == ("done", "it's\nnightly", "postgres", "t", "t")
-    assert int(origin.value("select count(*) from rustdb_audit where class = 'admin' and statement ~* 'base_backup'")) > 5
+    audited = "select count(*) from rustdb_audit where class = 'admin' and statement ~* 'base_backup'"
+    assert int(origin.value(audited)) >= len(listed)
     metrics = succeeds("curl", "-sf", "-u", "postgres:", f"http://{origin.host}:{origin.port}/metrics")
     assert f'rustdb_backups_total{{outcome="failed"}} {sum(row[1] == "failed" for row in listed)}\n' in metrics
     origin.run("create role stranger login")
@@ -295,7 +297,7 @@ def a_damaged_page_fails_the_backup() -> None:
 def keys_may_change_meanwhile() -> None:
     with Directory(PROGRAM) as sealed, Directory(PROGRAM, "--set", "encryption_key_file=../keys") as copy:
         keys, old, new = sealed.path("master.key"), "5a" * 32, "c3" * 32
-        sealed.start().run("create table t as select i, repeat('planted' || 'marker', 40) from generate_series(1, 30000) i")
+        sealed.start().run("create table t as select i, repeat('plantedmarker', 40) from generate_series(1, 30000) i")
         keys.touch(0o600)
         keys.write_text(f"{old}\n")
         sealed.run(f"alter system set encryption_key_file = '{keys}'", "select pg_reload_conf()",
@@ -303,12 +305,14 @@ def keys_may_change_meanwhile() -> None:
         until(lambda: sealed.value("select state from rustdb_encryption") == "on")
         stalled = Stalled(sealed)
         keys.write_text(f"{new}\n{old}\n")
-        sealed.run("select pg_reload_conf()", "select rustdb_encrypt('chacha20-poly1305')", "update t set i = -i where i < 99")
+        sealed.run("select pg_reload_conf()", "select rustdb_encrypt('chacha20-poly1305')",
+                   "update t set i = -i where i < 99")
         until(lambda: sealed.value("select pages_left from rustdb_encryption") == "0")
         stalled.finish(copy.data)
         succeeds(PROGRAM, "backup", "verify", copy.data)
         for path in pathlib.Path(copy.data).rglob("*"):
-            assert path.is_dir() or not any(text in path.read_bytes() for text in (b"plantedmarker", new.encode())), path
+            content = path.read_bytes() if path.is_file() else b""
+            assert b"plantedmarker" not in content and new.encode() not in content, path
         pathlib.Path(copy.folder, "keys").touch(0o600)
         pathlib.Path(copy.folder, "keys").write_text(f"{new}\n")
         assert copy.start().run(DIGEST) == sealed.run(DIGEST)
@@ -326,8 +330,8 @@ def a_directory_of_an_earlier_release_is_backed_up() -> None:
             succeeds(*backup_words(old.start(), copy.data, "--checkpoint", "last"))
             old.kill()
             with started(copy):
-                answers = subprocess.run(["psql", "-X", "-q", "-A", "-h", copy.host, "-p", str(copy.port), "-U", "postgres", "-f", "-"],
-                                         input=(archive.parent / "queries.sql").read_bytes(), stdout=subprocess.PIPE,
+                psql = ["psql", "-X", "-q", "-A", "-h", copy.host, "-p", str(copy.port), "-U", "postgres", "-f", "-"]
+                answers = subprocess.run(psql, input=(archive.parent / "queries.sql").read_bytes(), stdout=subprocess.PIPE,
                                          stderr=subprocess.STDOUT, timeout=300, check=False).stdout
                 expected = (archive.parent / "killed.expected").read_bytes()
                 assert answers == expected, set(answers.splitlines()) ^ set(expected.splitlines())
@@ -336,7 +340,7 @@ def a_directory_of_an_earlier_release_is_backed_up() -> None:
 with Directory(PROGRAM) as origin:
     fill(origin.start(), "t", 40000)
     tap.run(a_backup_starts_as_it_is, the_file_may_grow_and_tables_may_go_meanwhile,
-            backups_under_load_hold_a_committed_state, pg_basebackup_and_pg_verifybackup_work, damage_is_refused_by_name,
-            an_interrupted_backup_does_not_look_whole, options_are_checked,
-            backups_are_on_record, the_manual_is_right, a_damaged_page_fails_the_backup, keys_may_change_meanwhile,
-            a_directory_of_an_earlier_release_is_backed_up)
+            backups_under_load_hold_a_committed_state, pg_basebackup_and_pg_verifybackup_work,
+            damage_is_refused_by_name, an_interrupted_backup_does_not_look_whole, options_are_checked,
+            a_client_that_does_not_read_loses_its_backup, backups_are_on_record, the_manual_is_right,
+            a_damaged_page_fails_the_backup, keys_may_change_meanwhile, a_directory_of_an_earlier_release_is_backed_up)
