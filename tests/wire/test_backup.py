@@ -331,8 +331,8 @@ def a_directory_of_an_earlier_release_is_backed_up() -> None:
             old.kill()
             with started(copy):
                 psql = ["psql", "-X", "-q", "-A", "-h", copy.host, "-p", str(copy.port), "-U", "postgres", "-f", "-"]
-                answers = subprocess.run(psql, input=(archive.parent / "queries.sql").read_bytes(), stdout=subprocess.PIPE,
-                                         stderr=subprocess.STDOUT, timeout=300, check=False).stdout
+                answers = subprocess.run(psql, input=(archive.parent / "queries.sql").read_bytes(), timeout=300,
+                                         stdout=subprocess.PIPE, stderr=subprocess.STDOUT, check=False).stdout
                 expected = (archive.parent / "killed.expected").read_bytes()
                 assert answers == expected, set(answers.splitlines()) ^ set(expected.splitlines())
 
