@@ -186,8 +186,8 @@ static bool serve_replication(Connection *c)
 {
     enum { STEPS_PER_TURN = 16 };
     for (unsigned n = 0; n < STEPS_PER_TURN && (n == 0 || !worker_is_wanted(c->worker)); n++) {
-        /* A stream that has no end of its own would keep the server from stopping. */
-        if (c->terminated || (c->draining && pg(c)->order.state == ORDER_COPY_QUERY)) {
+        /* A stream has no end of its own, and a backup may take hours: a stop of the server waits for neither. */
+        if (c->terminated || c->draining) {
             end_with(c, ST_ADMIN_SHUTDOWN, "terminating connection due to administrator command");
         }
         const bool has_more_input = listen_to_standby(c);

@@ -274,10 +274,11 @@ def backups_are_on_record() -> None:
     assert f'rustdb_backups_total{{outcome="failed"}} {sum(row[1] == "failed" for row in listed)}\n' in metrics
     origin.run("create role stranger login")
     assert origin.run("set role stranger", "select * from rustdb_backups") == []
-    stalled = Stalled(origin)
+    stalled = Stalled(origin, "MAX_RATE 32")
     assert origin.stop() == 0
     stalled.connection.drop()
-    assert origin.start().run("select * from rustdb_backups order by id")[:len(listed)] == listed
+    assert origin.start().run("select * from rustdb_backups order by id")[:-1] == listed
+    assert origin.value("select state from rustdb_backups order by id desc") == "failed"
 
 
 def the_manual_is_right() -> None:
