@@ -90,9 +90,10 @@ static FeedConsumer *new_consumer(Sql *q, FeedConsumerDef def)
     return c;
 }
 
+/* A durable consumer of the whole database, of a kind that no other part of the engine adopts at a start. */
 static FeedConsumer *new_slot(Sql *q, const char *name)
 {
-    FeedConsumer *c = new_consumer(q, (FeedConsumerDef){.kind = FEED_SLOT, .name = name, .durable = true});
+    FeedConsumer *c = new_consumer(q, (FeedConsumerDef){.kind = FEED_LIVE, .name = name, .durable = true});
     OK(start_consumer(q, c));
     return c;
 }
@@ -257,7 +258,7 @@ static void queued_commits_survive_checkpoints_and_cuts(void **state)
     }
     run(&q, "COMMIT PREPARED 'p'");
     for (int round = 0; round < 3; round++) {
-        FeedConsumer *slot = feed_consumer_find(feed(&q), FEED_SLOT, "s");
+        FeedConsumer *slot = feed_consumer_find(feed(&q), FEED_LIVE, "s");
         assert_string_equal(follow(&q, slot), all);
         feed_consumer_release(slot);
         OK(round == 1 ? feed_tidy(&q.cx, feed(&q)) : ST_OK);
@@ -367,7 +368,7 @@ static void the_oldest_consumer_loses(void **state)
     feed_consumer_release(slow);
     feed_consumer_release(fast);
     cut_power(&q);
-    SQL(&q, "SELECT kind, name, lost FROM rustdb_event_holders", "slot|slow|t\nSELECT 1\n");
+    SQL(&q, "SELECT kind, name, lost FROM rustdb_event_holders", "live query|slow|t\nSELECT 1\n");
     run(&q, "INSERT INTO other VALUES (1)");
     assert_int_equal(feed_stats(feed(&q)).queued, 0);
     sql_close(&q);
@@ -413,7 +414,7 @@ static void a_consumer_goes_with_its_relation(void **state)
     (void)state;
     open_with_table(&q);
     run(&q, "BEGIN; CREATE TABLE v (a int)");
-    const FeedConsumerDef def = {.kind = FEED_PROJECTION,
+    const FeedConsumerDef def = {.kind = FEED_LIVE,
                                  .name = "v",
                                  .durable = true,
                                  .relation = (Oid)number(&q, "SELECT 'v'::regclass::oid"),
@@ -429,7 +430,7 @@ static void a_consumer_goes_with_its_relation(void **state)
     run(&q, "DROP TABLE v");
     OK(feed_tidy(&q.cx, feed(&q)));
     assert_true(feed_consumer_is_lost(c));
-    assert_null(feed_consumer_find(feed(&q), FEED_PROJECTION, "v"));
+    assert_null(feed_consumer_find(feed(&q), FEED_LIVE, "v"));
     feed_consumer_release(c);
     sql_close(&q);
 }
