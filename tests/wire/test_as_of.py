@@ -50,7 +50,8 @@ def a_moment_is_a_position_a_time_or_an_interval() -> None:
     expect(c, "set timezone = 'Asia/Tokyo'; set datestyle = german; table t", "1")
     expect(c, "reset timezone; reset datestyle; set as_of = '-0 s'; select count(*) from t", "2")
     c.query("set as_of = '-5 min'")
-    expect(c, "select current_setting('as_of')::timestamptz between now() - '7 min'::interval and now() - '5 min'::interval", "t")
+    expect(c, "select current_setting('as_of')::timestamptz between now() - '7 min'::interval and now() - "
+              "'5 min'::interval", "t")
     fails(c, "table t", "72000")
     expect(c, "set as_of = ''; select count(*) from t", "2")
     for bad in ("soon", "5 min", "2999-01-01", "infinity", "-infinity", "1/2/3/4", "-100000000 years"):
@@ -80,13 +81,15 @@ def every_way_to_read_sees_the_past() -> None:
     then = changed_table(c)
     c.query("""create view v as select v from t;
                create function in_sql(int) returns text stable return (select v from t where k = $1);
-               create function in_plpgsql(n int) returns text language plpgsql as 'begin return (select v from t where k = n); end';
+               create function in_plpgsql(n int) returns text language plpgsql as
+                   'begin return (select v from t where k = n); end';
                create function all_rows() returns setof t language sql as 'table t';
                prepare lookup(int) as select v from t where k = $1""")
     ways = ("execute lookup(1)", "select v from t where k = 1", "select in_sql(1)", "select in_plpgsql(1)",
             "select v from all_rows() where k = 1", "select * from v where length(v) = 3 and v <> 'two'",
             "select v from t order by k limit 1", "select b.v from t a left join t b using (k) where a.k = 1",
-            "with w as materialized (table t) select v from w where k = 1", "select (select v from t where k = n) from (values (1), (1)) x (n) limit 1")
+            "with w as materialized (table t) select v from w where k = 1",
+            "select (select v from t where k = n) from (values (1), (1)) x (n) limit 1")
     for moment, wanted in (("", "uno"), (then, "one")) * 2:  # the second round has cached plans
         c.query(f"set as_of = '{moment}'")
         for query in ways * 2:
@@ -98,11 +101,13 @@ def every_way_to_read_sees_the_past() -> None:
     assert sorted(rows(c, "copy t (v) to stdout")) == ["one\n", "three\n", "two\n"]
     fails(c, "select ctid from t", "0A000")
     expect(c, "select count(*) from pg_proc where proname = 'in_sql'", "1")
-    c.query("begin; declare held cursor with hold for select v from t order by k; declare plain cursor for table t; reset as_of")
+    c.query("begin; declare held cursor with hold for select v from t order by k; declare plain cursor for table t; "
+            "reset as_of")
     expect(c, "move 3 plain; fetch plain")
     expect(c, "commit; fetch all held", "one", "two", "three")
     c.query(f"create function earlier() returns setof t language sql set as_of = '{then}' as 'table t'")
-    expect(c, "select k, e.v, t.v from earlier() e full join t using (k) order by k", "1|one|uno", "2|two|", "3|three|three", "4||four")
+    expect(c, "select k, e.v, t.v from earlier() e full join t using (k) order by k", "1|one|uno", "2|two|",
+           "3|three|three", "4||four")
     expect(c, "insert into t select * from earlier() on conflict do nothing returning *", "2|two")
 
 
@@ -125,16 +130,19 @@ def a_lookup_uses_its_index() -> None:
 def rows_need_no_key_and_no_equality() -> None:
     c = fresh("bags")
     c.query(f"create table t (n numeric, j json, f float8, long text) {KEPT}")
-    c.query("insert into t select 1.0, '{}', 0, (select string_agg(md5(i::text), '') from generate_series(1, 900) i) from generate_series(1, 3)")
+    c.query("insert into t select 1.0, '{}', 0, (select string_agg(md5(i::text), '') from generate_series(1, 900) i) "
+            "from generate_series(1, 3)")
     then = now(c)
-    c.query("update t set n = 1.00, j = '{ }', f = '-0' where ctid = (select min(ctid) from t); insert into t select * from t")
+    c.query("update t set n = 1.00, j = '{ }', f = '-0' where ctid = (select min(ctid) from t); "
+            "insert into t select * from t")
     expect(c, f"set as_of = '{then}'; select n, j, f, length(long) from t", *["1.0|{}|0|28800"] * 3)
 
 
 def columns_are_the_present_ones() -> None:
     c = fresh("columns")
     then = changed_table(c)
-    c.query("alter table t add a int default 7, add b text; update t set a = 8, b = 'b'; alter table t alter b set not null")
+    c.query("alter table t add a int default 7, add b text; update t set a = 8, b = 'b'; "
+            "alter table t alter b set not null")
     c.query("alter table t rename v to w")
     expect(c, f"set as_of = '{then}'; select * from t where b is null order by k", "1|one|7|", "2|two|7|", "3|three|7|")
     expect(c, "select count(*) from t where b is not null", "0")
@@ -158,7 +166,8 @@ def partitions_and_children_go_with_their_table() -> None:
     expect(c, "table high", "b|11")
     expect(c, "select k from parent order by k", "1", "2")
     expect(c, "select k from only parent", "1")
-    c.query("reset as_of; create table later partition of p for values from (20) to (30); insert into p values (21, 'c')")
+    c.query("reset as_of; create table later partition of p for values from (20) to (30); "
+            "insert into p values (21, 'c')")
     expect(c, f"set as_of = '{then}'; select k from p order by k", "1", "11")
     c.query("reset as_of; drop table high")
     fails(c, f"set as_of = '{then}'; table p", "72000")
@@ -196,7 +205,8 @@ def rights_are_those_of_the_present() -> None:
     c = fresh("rights")
     c.query(f"""create role reader; create table members (team int) {KEPT}; create table t (team int, v text) {KEPT};
                 create function teams() returns setof int language plpgsql as 'begin return query table members; end';
-                create function is_member(int) returns bool language plpgsql as 'begin return $1 in (table members); end';
+                create function is_member(int) returns bool language plpgsql as
+                    'begin return $1 in (table members); end';
                 create function defined() returns bigint security definer return (select count(*) from members);
                 grant select on members, t to reader; alter table t enable row level security;
                 create policy p on t using (team in (table members) or is_member(team) or team in (select teams()))""")
@@ -217,7 +227,8 @@ def a_deferred_trigger_reads_the_present() -> None:
     c.query("""create table u (k int);
                create function exists_in_t() returns trigger language plpgsql as
                    'begin assert new.k in (select k from t); return null; end';
-               create constraint trigger checks after insert on u initially deferred for each row execute function exists_in_t()""")
+               create constraint trigger checks after insert on u initially deferred for each row execute function
+                   exists_in_t()""")
     fails(c, f"begin; insert into u values (2); set local as_of = '{then}'; commit", "P0004")
 
 
@@ -236,14 +247,16 @@ def maintenance_keeps_the_past() -> None:
 
 def writers_do_not_disturb_it() -> None:
     c = fresh("busy")
-    c.query(f"create table t (k int primary key, v int) {KEPT}; insert into t select i, 0 from generate_series(0, 19) i")
+    c.query(f"create table t (k int primary key, v int) {KEPT}; insert into t select i, 0 from generate_series(0, "
+            f"19) i")
     digest = "select sum(v), string_agg(v::text, ',' order by k) from t"
 
     def transfer(seed: int) -> None:
         writer = SERVER.connect(synchronous_commit="off")
         for i in range(150):
             low, high = (seed + i) % 10, 10 + i * seed % 10
-            writer.query(f"update busy.t set v = v - {i} where k = {low}; update busy.t set v = v + {i} where k = {high}")
+            writer.query(f"update busy.t set v = v - {i} where k = {low}; update busy.t set v = v + {i} "
+                         f"where k = {high}")
 
     seen = {now(c): one(c, digest)}
     with concurrent.futures.ThreadPoolExecutor() as pool:
@@ -265,11 +278,15 @@ def a_role_can_lag_behind() -> None:
     lagging = SERVER.connect(user="lagging")
     expect(lagging, "show as_of", "-1 hour")
     fails(lagging, "table lag.t", "72000")
+    c.query("create sequence s")
+    fails(lagging, "select nextval('lag.s')", "25006")
+    expect(SERVER.connect(as_of="2020-01-01 09:00 Asia/Tokyo"), "show as_of", "2020-01-01 00:00:00+00")
 
 
 with server.Server(PROGRAM) as SERVER:
     tap.run(a_moment_is_a_position_a_time_or_an_interval, the_session_is_read_only, every_way_to_read_sees_the_past,
             a_lookup_uses_its_index, rows_need_no_key_and_no_equality, columns_are_the_present_ones,
-            partitions_and_children_go_with_their_table, a_table_needs_history_that_reaches_back, the_snapshot_does_not_matter,
+            partitions_and_children_go_with_their_table, a_table_needs_history_that_reaches_back,
+            the_snapshot_does_not_matter,
             rights_are_those_of_the_present, a_deferred_trigger_reads_the_present, maintenance_keeps_the_past,
             writers_do_not_disturb_it, a_role_can_lag_behind)

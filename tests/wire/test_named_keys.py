@@ -42,9 +42,11 @@ def values_are_sealed_and_authenticated() -> None:
         c.query("select rustdb_create_key('aes'), rustdb_create_key('chacha', 'chacha20-poly1305')")
         expect(c, "select name, cipher, version, rotated_at, roles from rustdb_keys order by name",
                "aes|aes-256-gcm|1||{postgres}", "chacha|chacha20-poly1305|1||{postgres}")
-        c.query("""create table t as select data, rustdb_seal(data, key) sealed from (select repeat('secret', n)::bytea data, key
+        c.query("""create table t as select data, rustdb_seal(data, key) sealed from (select repeat('secret',
+                       n)::bytea data, key
                    from unnest('{0, 1, 2, 2, 3, 50000}'::int[]) n, unnest('{aes, chacha}'::text[]) key) x""")
-        expect(c, """select count(distinct sealed), bool_and(rustdb_unseal(sealed) = data), min(length(sealed) - length(data)),
+        expect(c, """select count(distinct sealed), bool_and(rustdb_unseal(sealed) = data), min(length(sealed) -
+                         length(data)),
                      max(position('secret' in sealed)) from t""", "12|t|45|0")
         expect(c, "select rustdb_seal(null, 'aes'), rustdb_seal('', null), rustdb_unseal(null)", "||")
         sealed = bytes.fromhex(one(c, "select encode(rustdb_seal('abc', 'aes'), 'hex')"))
@@ -52,8 +54,10 @@ def values_are_sealed_and_authenticated() -> None:
             flipped = sealed[:at] + bytes([sealed[at] ^ 0x40]) + sealed[at + 1:]
             fails(c, f"select rustdb_unseal('\\x{flipped.hex()}')", "42704" if at in range(1, 9) else "22000")
             fails(c, f"select rustdb_unseal('\\x{sealed[:at].hex()}')", "22000")
-        for call, sqlstate in (("create_key('aes')", "42710"), ("create_key('')", "22023"), ("create_key(repeat('k', 64))", "22023"),
-                               ("create_key('k', 'rot13')", "22023"), ("seal('', 'k')", "42704"), ("drop_key(repeat('k', 9000))", "42704"),
+        for call, sqlstate in (("create_key('aes')", "42710"), ("create_key('')", "22023"),
+                               ("create_key(repeat('k', 64))", "22023"),
+                               ("create_key('k', 'rot13')", "22023"), ("seal('', 'k')", "42704"),
+                               ("drop_key(repeat('k', 9000))", "42704"),
                                ("grant_key('aes', 'nobody')", "42704"), ("rotate_key('k')", "42704")):
             fails(c, f"select rustdb_{call}", sqlstate)
         fails(c, "set transaction read only; select rustdb_drop_key('aes')", "25006")
@@ -73,11 +77,13 @@ def only_granted_roles_use_a_key() -> None:
             c.query(f"select rustdb_grant_key('k', '{role}')")
             expect(member, uses, "\\x61|\\x62")
             expect(member, f"select name from rustdb_keys where '{role}' = any (roles)", "k")
-            for call in ("create_key('m')", "grant_key('k', 'member')", "revoke_key('k', 'member')", "rotate_key('k')", "drop_key('k')"):
+            for call in ("create_key('m')", "grant_key('k', 'member')", "revoke_key('k', 'member')", "rotate_key('k')",
+                         "drop_key('k')"):
                 fails(member, f"select rustdb_{call}", "42501")
             c.query(f"select rustdb_revoke_key('k', '{role}')")
         expect(c, "select rustdb_grant_key('k', 'team'); drop role team; select roles from rustdb_keys", "{postgres}")
-        expect(c, "select class, count(*) from rustdb_audit where object = 'key k' group by 1 order by 1", "admin|1", "role|7")
+        expect(c, "select class, count(*) from rustdb_audit where object = 'key k' group by 1 order by 1", "admin|1",
+               "role|7")
 
 
 def values_survive_rotations_and_end_with_their_key() -> None:
@@ -94,7 +100,8 @@ def values_survive_rotations_and_end_with_their_key() -> None:
         file.write_text(NEW + "\n")
         s.kill()
         c = s.start().connect()
-        expect(c, "begin; select rustdb_drop_key('k'); rollback; select rustdb_unseal(v), get_byte(v, 8) from t order by 1", "\\x61|1", "\\x62|2")
+        expect(c, "begin; select rustdb_drop_key('k'); rollback; select rustdb_unseal(v), get_byte(v, 8) from t order "
+                  "by 1", "\\x61|1", "\\x62|2")
         c.query("select rustdb_drop_key('k'); select rustdb_create_key('k')")
         for _restart in range(2):
             fails(c, "select rustdb_unseal(v) from t", "42704")

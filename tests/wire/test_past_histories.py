@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Random histories with restarts: each table at each position equals a model, and so does the undo of random transactions.
+"""Random histories with restarts: each table at each position equals a model, and so does the undo of a transaction.
 
     tests/wire/test_past_histories.py PROGRAM [--seed N] [--rounds N] [--transactions N]
 """
@@ -30,8 +30,10 @@ create table parted_low partition of parted for values from (0) to (20);
 create table parted_high partition of parted default;
 create table bag (k int, v int) with (history = '1 day');
 create index on bag (k)"""
-SETTINGS = ("", "set enable_seqscan = off", "set enable_hashjoin = off; set enable_mergejoin = off; set enable_seqscan = off",
-            "set debug_execution = 'all'", "set debug_execution = files; set enable_seqscan = off", "set debug_execution = small_vectors")
+SETTINGS = ("", "set enable_seqscan = off", "set enable_hashjoin = off; set enable_mergejoin = off; "
+                                            "set enable_seqscan = off",
+            "set debug_execution = 'all'", "set debug_execution = files; set enable_seqscan = off",
+            "set debug_execution = small_vectors")
 
 
 @dataclasses.dataclass
@@ -62,10 +64,12 @@ class History:
 
     def insert(self, table: str) -> None:
         taken = {row["k"] for row in self.state[table]}
-        keys = self.random.choices(range(6), k=4) if table == "bag" else [k for k in self.random.sample(range(KEYS), 5) if k not in taken]
+        free = [k for k in self.random.sample(range(KEYS), 5) if k not in taken]
+        keys = self.random.choices(range(6), k=4) if table == "bag" else free
         for k in keys:
             row: Row = {name: self.random.choice((None, 0, 1, 2)) for name in self.columns[table]} | {"k": k}
-            self.c.query(f"insert into {table} values ({', '.join('null' if v is None else str(v) for v in row.values())})")
+            values = ", ".join("null" if v is None else str(v) for v in row.values())
+            self.c.query(f"insert into {table} values ({values})")
             self.state[table].append(row)
             self.touched.add((table, k))
 
@@ -119,7 +123,8 @@ class History:
 
     def statements(self, tables: tuple[str, ...]) -> None:
         for _ in range(self.random.randint(1, 3)):
-            [statement] = self.random.choices((self.insert, self.update, self.move, self.delete, self.truncate), (30, 25, 25, 12, 1))
+            kinds = (self.insert, self.update, self.move, self.delete, self.truncate)
+            [statement] = self.random.choices(kinds, (30, 25, 25, 12, 1))
             statement(self.random.choice(tables))
 
     # ---- transactions ----
@@ -162,15 +167,18 @@ class History:
             fails(self.c, f"select rustdb_undo({undone.xid})", "55000")
         if undone.is_ddl or not undone.touched or any(table == "bag" for table, _ in undone.touched):
             return
-        first = {key: commit.xid for commit in reversed(self.commits[at + 1:]) for key in commit.touched & undone.touched}
-        listed = set(rows(self.c, f"select conflict_xid from rustdb_undo({undone.xid}, true) where conflict_xid is not null"))
+        first = {key: commit.xid for commit in reversed(self.commits[at + 1:])
+                 for key in commit.touched & undone.touched}
+        listed = set(rows(self.c, f"select conflict_xid from rustdb_undo({undone.xid}, true) where conflict_xid is "
+                                  f"not null"))
         assert listed <= set(first.values()) and bool(listed) == bool(first), (undone.xid, listed, first)
         self.counts["refused" if first else "undone"] += 1
         if first:
             fails(self.c, f"select rustdb_undo({undone.xid})", "55000", "has changed")
             return
         before, self.touched = copy.deepcopy(self.state), set(undone.touched)
-        self.c.query(f"begin; set local debug_execution = {self.random.choice(('normal', 'files'))}; select rustdb_undo({undone.xid})")
+        self.c.query(f"begin; set local debug_execution = {self.random.choice(('normal', 'files'))}")
+        self.c.query(f"select rustdb_undo({undone.xid})")
         for table in TABLES:
             self.state[table] = [row for row in self.state[table] if (table, row["k"]) not in undone.touched]
             self.state[table] += [dict(row) for row in undone.before[table] if (table, row["k"]) in undone.touched]
@@ -185,11 +193,15 @@ class History:
 
     def compare(self, moment: str, state: State) -> None:
         k, v, table = self.random.randrange(KEYS), self.random.randrange(3), self.random.choice(TABLES)
-        wanted = {f"table {name}": [text([row[column] for column in self.columns[name]]) for row in state[name]] for name in TABLES} | {
+        whole = {f"table {name}": [text([row[column] for column in self.columns[name]]) for row in state[name]]
+                 for name in TABLES}
+        wanted = whole | {
             f"select count(*) from {table}": [str(len(state[table]))],
             f"select v from {table} where k = {k}": [text([row["v"]]) for row in state[table] if row["k"] == k],
-            f"select k from {table} where v = {v} or k < 3": [text([row["k"]]) for row in state[table] if row["v"] == v or row["k"] in (0, 1, 2)],
-            f"select k from {table} where k >= {k} order by k limit 2": [str(n) for n in range(k, KEYS) for row in state[table] if row["k"] == n][:2],
+            f"select k from {table} where v = {v} or k < 3":
+                [text([row["k"]]) for row in state[table] if row["v"] == v or row["k"] in (0, 1, 2)],
+            f"select k from {table} where k >= {k} order by k limit 2":
+                [str(n) for n in range(k, KEYS) for row in state[table] if row["k"] == n][:2],
             f"select a.v, b.v from keyed a join {table} b using (k)":
                 [text([a["v"], b["v"]]) for a in state["keyed"] for b in state[table] if a["k"] == b["k"]],
             f"select (select count(*) from {table} b where b.k = a.v) from keyed a":
@@ -203,7 +215,8 @@ class History:
 
     def run(self, transactions: int) -> None:
         for number in range(1, transactions + 1):
-            [step] = self.random.choices((self.transaction, self.undo, self.definition), (70, 25, 5)) if self.commits else [self.transaction]
+            weights = (70, 25, 5) if self.commits else (1, 0, 0)
+            [step] = self.random.choices((self.transaction, self.undo, self.definition), weights)
             step()
             if self.commits and self.random.random() < 0.2:
                 commit = self.random.choice(self.commits)

@@ -36,9 +36,11 @@ def fill_scratch_files(c: Connection, table: str) -> None:
     """Leaves a held cursor, and in an open transaction a sort, a queue of deferred checks and undo records."""
     c.query(f"""set work_mem = '64kB'; create table {table}_keys (k text primary key);
                 create table {table} (k text references {table}_keys initially deferred, v text);
-                insert into {table} select null, '{MARKER}' || repeat(md5(i::text), 8) from generate_series(1, {ROWS}) i""")
+                insert into {table} select null, '{MARKER}' || repeat(md5(i::text), 8) from generate_series(1,
+                    {ROWS}) i""")
     c.query(f"declare held cursor with hold for select v from {table}")
-    c.query(f"""begin; {f"update {table} set v = left(v, -1);" * 4} update {table} set k = '{MARKER}' || repeat('k', 100);
+    c.query("begin;" + f"update {table} set v = left(v, -1);" * 4)
+    c.query(f"""update {table} set k = '{MARKER}' || repeat('k', 100);
                 declare sorted cursor for select k from {table} order by k; move 1 sorted""")
 
 
@@ -68,12 +70,14 @@ def no_marker_is_left_once_encryption_is_on() -> None:
             if table == "restarted":
                 admin.query(f"comment on table older is '{MARKER}'")  # pg_stat_statements has this text
                 s.stop()
-                assert not [file for file in pathlib.Path(s.data).glob("*stat*") if MARKER.encode() in file.read_bytes()]
+                assert not [file for file in pathlib.Path(s.data).glob("*stat*")
+                            if MARKER.encode() in file.read_bytes()]
                 c = s.start().connect()
             if table != "older":
                 fill_scratch_files(c, table)
             sealed = scratch_files(s)
-            assert sealed.count(("temp", False)) >= 3 and ("undo", False) in sealed and not any(marked for _, marked in sealed), (table, sealed)
+            assert sealed.count(("temp", False)) >= 3 and ("undo", False) in sealed, (table, sealed)
+            assert not any(marked for _, marked in sealed), (table, sealed)
             use_scratch_files(c, table)
             expect(c, f"select count(k) from {table}", "0")
 

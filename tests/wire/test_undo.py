@@ -36,7 +36,8 @@ def undo(xid: str, dry_run: bool = False) -> str:
 
 def it_applies_the_inverse_changes() -> None:
     c = fresh("inverse")
-    xid = commit(c, "update t set k = 5, v = 'five' where k = 1; delete from t where k = 2; insert into t values (4, 'four')")
+    xid = commit(c, "update t set k = 5, v = 'five' where k = 1; delete from t where k = 2; "
+                    "insert into t values (4, 'four')")
     steps = ('t|delete|{"k": 4}|', 't|insert|{"k": 2}|', 't|update|{"k": 1}|')
     expect(c, "begin read only; " + undo(xid, True), *steps)
     fails(c, undo(xid), "25006")
@@ -44,7 +45,8 @@ def it_applies_the_inverse_changes() -> None:
     expect(c, "rollback; select k from t order by k", "3", "4", "5")
     again = commit(c, f"select count(*) from rustdb_undo({xid})")
     expect(c, "table t order by k", "1|one", "2|two", "3|three")
-    expect(c, f"select class, xid from rustdb_audit where object = 'transaction {xid}' order by seq desc limit 1", f"admin|{again}")
+    expect(c, f"select class, xid from rustdb_audit where object = 'transaction {xid}' order by seq desc limit 1",
+           f"admin|{again}")
     fails(c, undo(xid), "55000", f"transaction {again} has changed")
     expect(c, undo(again) + "; select k from t order by k", "3", "4", "5")
     expect(c, undo(commit(c, "truncate t")) + "; select count(*) from t", "3")
@@ -53,8 +55,10 @@ def it_applies_the_inverse_changes() -> None:
 def conflicts_are_listed_and_change_nothing() -> None:
     c = fresh("conflicts")
     xid = commit(c, "update t set v = 'x' where k = 1; delete from t where k > 1")
-    first, second = commit(c, "update t set v = 'y'"), commit(c, "insert into t values (2, 'new'); update t set v = 'z'")
-    assert sorted(rows(c, undo(xid, True))) == ['t|insert|{"k": 2}|' + second, 't|insert|{"k": 3}|', 't|update|{"k": 1}|' + first]
+    first, second = commit(c, "update t set v = 'y'"), commit(c, "insert into t values (2, 'new'); "
+                                                                 "update t set v = 'z'")
+    assert sorted(rows(c, undo(xid, True))) == ['t|insert|{"k": 2}|' + second, 't|insert|{"k": 3}|',
+                                                't|update|{"k": 1}|' + first]
     fails(c, undo(xid), "55000", first)
     expect(c, "table t order by k", "1|z", "2|z")
 
@@ -63,8 +67,10 @@ def what_cannot_be_undone_is_refused() -> None:
     c = fresh("refusals")
     c.query(f"create table keyless (k int) {KEPT}; create table plain (k int primary key)")
     c.query(f"create table lax (k int primary key deferrable) {KEPT}")
-    for statements, words in (("insert into keyless values (1)", "no primary key"), ("insert into lax values (1)", "deferrable"),
-                              ("insert into plain values (1)", "no changes"), ("delete from plain; delete from t where k = 3", "no history"),
+    for statements, words in (("insert into keyless values (1)", "no primary key"), ("insert into lax values (1)",
+                                                                                     "deferrable"),
+                              ("insert into plain values (1)", "no changes"),
+                              ("delete from plain; delete from t where k = 3", "no history"),
                               ("alter table t add a int; update t set a = 1", "altered")):
         xid = commit(c, statements)
         fails(c, undo(xid), "55000", words)
@@ -82,7 +88,8 @@ def what_cannot_be_undone_is_refused() -> None:
 
 def triggers_and_cascades_stay_off_and_constraints_hold() -> None:
     c = fresh("constraints")
-    c.query(f"""create table child (id int primary key, k int references t on delete cascade on update cascade, u int unique) {KEPT};
+    c.query(f"""create table child (id int primary key, k int references t on delete cascade on update cascade, u int
+                    unique) {KEPT};
                 create function refuse() returns trigger language plpgsql as 'begin raise exception ''fired''; end'""")
     c.query("insert into child values (1, 1, 1), (2, 2, 2)")
     cascaded = commit(c, "delete from t where k = 1; update t set k = 7 where k = 2")
@@ -96,7 +103,8 @@ def triggers_and_cascades_stay_off_and_constraints_hold() -> None:
     orphaned = commit(c, "delete from child where id = 4")
     c.query("delete from t where k = 4")
     fails(c, undo(orphaned), "23503")
-    swapped = commit(c, "update child set u = 0 where id = 1; update child set u = 1 where id = 2; update child set u = 2 where id = 1")
+    swapped = commit(c, "update child set u = 0 where id = 1; update child set u = 1 where id = 2; "
+                        "update child set u = 2 where id = 1")
     expect(c, undo(swapped) + "; select u from child order by id", "1", "2")
     freed = commit(c, "delete from child where id = 1")
     c.query("insert into child values (9, 3, 1)")
@@ -105,18 +113,24 @@ def triggers_and_cascades_stay_off_and_constraints_hold() -> None:
 
 def values_come_back_exactly() -> None:
     c = fresh("exact")
-    c.query(f"""create type mood as enum ('sad', 'glad'); create type pair as (a int, b mood); create domain positive as int check (value > 0);
-                create table "odd ""name" (id int generated always as identity, m mood, n numeric(6, 2), twice numeric generated always as (n * 2) stored,
-                    p pair, d positive, j json, a mood[], c char(4), f float4, long text, gone int, primary key (id, m)) {KEPT};
+    c.query(f"""create type mood as enum ('sad', 'glad'); create type pair as (a int, b mood);
+                create domain positive as int check (value > 0);
+                create table "odd ""name" (id int generated always as identity, m mood, n numeric(6, 2), twice
+                    numeric generated always as (n * 2) stored,
+                    p pair, d positive, j json, a mood[], c char(4), f float4, long text, gone int, primary key (id,
+                    m)) {KEPT};
                 create view odd as select id, m, n, twice, p, d, j, a, c, f, md5(long) from "odd ""name";
-                insert into "odd ""name" (m, n, p, d, j, a, c, f, long) select 'glad', 1.5, (1, 'sad')::pair, 1, '{{ }}', '{{sad,NULL}}', 'c', 0.1,
+                insert into "odd ""name" (m, n, p, d, j, a, c, f, long) select 'glad', 1.5, (1, 'sad')::pair, 1,
+                    '{{ }}', '{{sad,NULL}}', 'c', 0.1,
                     string_agg(md5(i::text), '') from generate_series(1, 900) i""")
     before = rows(c, "table odd")
-    updated = commit(c, """update "odd ""name" set m = 'sad', n = 2, p = null, d = 2, j = '{}', a = '{}', c = 'd', f = 0, long = ''""")
+    updated = commit(c, """update "odd ""name" set m = 'sad', n = 2, p = null, d = 2, j = '{}', a = '{}', c = 'd',
+                               f = 0, long = ''""")
     expect(c, undo(updated), '"odd ""name"|update|{"m": "glad", "id": 1}|')
     expect(c, "table odd", *before)
     deleted = commit(c, "delete from odd")
-    c.query("""alter table "odd ""name" drop gone, add added int default 5; alter type mood rename value 'glad' to 'happy'""")
+    c.query("""alter table "odd ""name" drop gone, add added int default 5;
+               alter type mood rename value 'glad' to 'happy'""")
     expect(c, undo(deleted) + "; table odd", *(row.replace("glad", "happy") for row in before))
     expect(c, 'select added from "odd ""name"', "5")
 
@@ -125,7 +139,8 @@ def it_has_the_rights_of_the_caller() -> None:
     c = fresh("rights")
     c.query(f"""create role clerk; create table p (k int primary key, owner name, v int) partition by range (k) {KEPT};
                 create table low partition of p for values from (0) to (10); create table high partition of p default;
-                alter table p enable row level security; create policy sees on p for select using (owner = current_user or k = 3);
+                alter table p enable row level security; create policy sees on p for select using (owner =
+                    current_user or k = 3);
                 create policy changes on p using (owner = current_user)""")
     c.query("insert into p values (1, 'clerk', 0), (2, 'postgres', 0), (3, 'postgres', 0)")
     own, hidden, visible = (commit(c, f"update p set v = 1 where k = {k}") for k in (1, 2, 3))
@@ -175,5 +190,6 @@ def a_large_transaction_spills() -> None:
 
 with server.Server(PROGRAM) as SERVER:
     tap.run(it_applies_the_inverse_changes, conflicts_are_listed_and_change_nothing, what_cannot_be_undone_is_refused,
-            triggers_and_cascades_stay_off_and_constraints_hold, values_come_back_exactly, it_has_the_rights_of_the_caller,
+            triggers_and_cascades_stay_off_and_constraints_hold, values_come_back_exactly,
+            it_has_the_rights_of_the_caller,
             a_concurrent_writer_is_not_overwritten, a_large_transaction_spills)

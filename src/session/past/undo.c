@@ -175,6 +175,7 @@ static Status key_object(const Undo *u, const UndoTable *t, const FeedChange *ch
     HeapValue values[CAT_INDEX_COLUMNS_MAX];
     Str texts[CAT_INDEX_COLUMNS_MAX];
     FeedTable key = *change->table;
+    ASSERT(row->values != NULL);
     key.columns = columns;
     key.n_columns = 0;
     for (uint16_t i = 0; i < change->table->n_columns; i++) {

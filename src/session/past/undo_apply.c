@@ -211,6 +211,7 @@ static Status apply_step(Applying *a, const UndoStep *step)
     }
     TRY(txn_check_commands(&s->cx, s->txn));
     TRY(find_source(a, &source));
+    ASSERT(source != NULL);
     TRY(frame_plan(a->frame, &source->statements[0], &plan));
     const bool has_policies = plan->logical->secured != NULL;
     const Status st = execute(a, plan, &counts);

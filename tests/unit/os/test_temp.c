@@ -64,7 +64,7 @@ static bool holds_marker(Fixture *fx, const char *path)
     OK(vfs_open(fx->vfs, path, FILE_READONLY, &fx->err, &f));
     OK(file_size(f, &fx->err, &size));
     assert_true(size > 0);
-    char *bytes = malloc(size);
+    char *bytes = malloc(size + 1);
     OK(file_read(f, bytes, size, 0, &fx->err));
     const bool found = memmem(bytes, size, MARKER, strlen(MARKER)) != NULL;
     free(bytes);
