@@ -184,6 +184,12 @@ class History:
             self.state[table] += [dict(row) for row in undone.before[table] if (table, row["k"]) in undone.touched]
         self.commit(before)
         self.compare("", self.state)
+        # It leaves out the updates that change no value, so later undos do not conflict with those.
+        written = rows(self.c, f"""select named, image ->> 'k' from unnest('{{keyed, parted}}'::regclass[]) named,
+                                   rustdb_changes(array[named], '{self.commits[-2].position}'),
+                                   unnest(array[old, new]) image where image is not null""")
+        self.commits[-1].touched = {(line.split("|")[0], int(line.split("|")[1])) for line in written}
+        assert self.commits[-1].touched <= undone.touched
 
     def restart(self) -> None:
         self.random.choice((self.server.kill, self.server.stop))()
