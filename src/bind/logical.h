@@ -239,7 +239,10 @@ struct Logical {
             uint32_t n_rows;
         } values;
         LogicalFunctions functions;
-        const char *transition_table; /* INPUT: its name; NULL: the rows are those of COPY */
+        struct {
+            const char *transition_table; /* INPUT: its name; NULL: the rows are those of COPY */
+            uint64_t input_rows;          /* for the planner; 0 = not known */
+        };
         struct {
             uint32_t number;            /* LogicalCte.number */
             const ColumnId *attributes; /* columns[i] is this column of the WITH query */

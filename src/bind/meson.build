@@ -35,6 +35,7 @@ bind_sources = files(
   'transition.c',
   'typename.c',
   'variable.c',
+  'walk.c',
   'window.c',
   'modify/assign.c',
   'modify/conflict.c',

@@ -5,6 +5,7 @@
  * part of the view and depends on all that the query names, as in PostgreSQL, so that pg_depend leads from a table to its views.
  */
 #include "catalog/catalog_int.h"
+#include "catalog/projection.h"
 
 enum { OID_CLASS_CLASS = 1259, OID_REWRITE_CLASS = 2618 };
 
@@ -108,6 +109,7 @@ STATUS catalog_drop_view(Ctx *cx, CatView *v, Oid oid)
             st = cat_delete(cx, v, CAT_pg_rewrite, &row);
         }
     }
+    st = st == ST_OK && rel->kind == 'm' ? catalog_drop_projection(cx, v, oid) : st;
     st = st == ST_OK ? relation_drop(cx, v, rel) : st;
     catalog_release(rel);
     return st;

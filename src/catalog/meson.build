@@ -37,6 +37,7 @@ catalog_sources = files(
   'partition/load.c',
   'partition/search.c',
   'policy.c',
+  'projection.c',
   'publication.c',
   'purge.c',
   'range_type.c',

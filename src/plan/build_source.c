@@ -135,6 +135,8 @@ Status build_cte_scan(Planner *p, const Rel *r, Physical **out)
 Status build_input(Planner *p, const Rel *r, Physical **out)
 {
     TRY(build_node(p, PHYSICAL_INPUT, NULL, NULL, out));
+    const double rows = (double)r->l->u.input_rows;
     (*out)->u.transition_table = r->l->u.transition_table;
+    (*out)->cost = (PhysicalCost){.total = rows * p->settings->cpu_tuple_cost, .rows = rows};
     return build_delivers(p, *out, &r->l->columns, NULL);
 }

@@ -9,6 +9,8 @@ plan_sources = files(
   'check.c',
   'computed.c',
   'cost.c',
+  'delta/shape.c',
+  'delta/term.c',
   'either.c',
   'explain.c',
   'explain_format.c',

@@ -3,6 +3,7 @@
  */
 #include "session/core.h"
 #include "session/in_use.h"
+#include "session/planning.h"
 #include "settings/value.h"
 
 #include "catalog/joint_statistics.h"
@@ -389,6 +390,26 @@ static uint64_t pages_of(const LogicalStatement *l)
     return pages;
 }
 
+Status session_plan_logical(Session *s, const LogicalStatement *l, const ExprParam *params, PhysicalPlan **out_plan)
+{
+    Asked asked = {.s = s};
+    const PlanStatistics statistics = {
+        .arg = &asked,
+        .relation = relation_size,
+        .column = column_statistics,
+        .joint = joint_statistics,
+        .facts = &s->facts,
+        .snapshot = txn_snapshot_ts(s->txn),
+        .params = params,
+    };
+    arena_init(&asked.arena, &s->budget, STATISTICS_ARENA_BYTES);
+    PlanSettings settings = s->own->planning;
+    settings.narrow_reads = txn_records_reads(s->txn);
+    const Status st = plan_statement(&s->cx, l, &settings, &statistics, &s->engine->registry, out_plan);
+    arena_done(&asked.arena);
+    return st == ST_OK ? asked.failed : st;
+}
+
 /* What a plan is made for, beside its statement. */
 typedef struct PlanFor {
     const ExprParam *params;    /* of one execution; NULL = any */
@@ -436,23 +457,9 @@ static Status make_plan(Session *s, Plan *p, AstNode *tree, Str text, const Oid 
     if (st != ST_OK) {
         return st;
     }
-    Asked asked = {.s = s};
-    const PlanStatistics statistics = {
-        .arg = &asked,
-        .relation = relation_size,
-        .column = column_statistics,
-        .joint = joint_statistics,
-        .facts = &s->facts,
-        .snapshot = txn_snapshot_ts(s->txn),
-        .params = use->params,
-    };
-    arena_init(&asked.arena, &s->budget, STATISTICS_ARENA_BYTES);
-    PlanSettings settings = s->own->planning;
-    settings.narrow_reads = p->narrow_reads = txn_records_reads(s->txn);
-    st = plan_statement(&s->cx, p->logical, &settings, &statistics, &s->engine->registry, &p->physical);
-    arena_done(&asked.arena);
+    p->narrow_reads = txn_records_reads(s->txn);
     p->pages = pages_of(p->logical);
-    return st == ST_OK ? asked.failed : st;
+    return session_plan_logical(s, p->logical, use->params, &p->physical);
 }
 
 /* Rises with every definition, the session's own or another's. */

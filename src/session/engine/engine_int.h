@@ -111,6 +111,8 @@ struct Engine {
 
     EngineCredentials credentials;
 
+    struct ProjectionHub *projections; /* NULL without threads */
+
     NotifyHub notify;
     EngineStats stats;
     LastLogins last_logins;

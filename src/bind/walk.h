@@ -1,0 +1,12 @@
+/*
+ * bind/walk.h: visiting the expressions of a logical tree, for modules above the binder.
+ */
+#ifndef RDB_BIND_WALK_H
+#define RDB_BIND_WALK_H
+
+#include "bind/logical.h"
+
+/* expr_walk over every expression of the query, of its WITH queries and of its sublinks. `visit` must descend. */
+STATUS logical_walk_exprs(const LogicalQuery *q, ExprVisit (*visit)(void *arg, const Expr *e), void *arg, Error *err);
+
+#endif

@@ -1,0 +1,119 @@
+/*
+ * plan/delta/delta.h: delta queries: from a bound query, the queries that give the change of its result.
+ *
+ * Key idea: a change is a set of rows with weights, +1 for an insert and -1 for a delete. Filters, projections and UNION
+ * ALL are linear in it, and an inner join is linear in each side. With the tables in their new state,
+ *
+ *     change(A join B) = change(A) join B  +  A join change(B)  -  change(A) join change(B)
+ *
+ * So each term is the query itself with some of its tables replaced by their changes. The other tables stay plain
+ * scans, for which the planner uses indexes as always. Grouping is not linear: it ends a region and keeps state.
+ *
+ * Terms
+ *   region    a tree of filters, projections, inner joins and UNION ALL, with the expressions wanted from its rows
+ *   leaf      where a region ends below: a table scan, or a grouping (GROUP BY, DISTINCT) over a region of its own
+ *   term      a set of leaves of one region that are replaced by their changes; the empty set is the region itself
+ *
+ * Everything lives in b->arena, and shares unchanged subtrees with the statement.
+ */
+#ifndef RDB_PLAN_DELTA_H
+#define RDB_PLAN_DELTA_H
+
+#include "bind/logical.h"
+
+enum { DELTA_LEAVES_MAX = 64, DELTA_TERMS_MAX = 255, DELTA_KEYS_MAX = 64 };
+
+/* Bit i stands for DeltaShape.leaves[i]. */
+typedef uint64_t DeltaLeaves;
+static inline DeltaLeaves delta_leaf_bit(uint32_t leaf)
+{
+    return UINT64_C(1) << leaf;
+}
+
+typedef enum DeltaAggregate { DELTA_COUNT, DELTA_SUM, DELTA_AVG, DELTA_MIN, DELTA_MAX } DeltaAggregate;
+
+typedef struct DeltaRegion {
+    const Logical *root;
+    LogicalExprs outputs;
+} DeltaRegion;
+
+typedef struct DeltaLeaf {
+    const Logical *node; /* its columns are those of the leaf's rows; of a grouping: the keys, then the aggregates */
+    /* Of a grouping. The outputs are the keys, then one argument for each aggregate, NULL where a row does not count. */
+    DeltaRegion input;
+    uint32_t n_keys, n_aggregates;
+    const DeltaAggregate *aggregates;
+} DeltaLeaf;
+
+static inline bool delta_is_grouping(const DeltaLeaf *leaf)
+{
+    return leaf->node->kind != LOGICAL_SCAN;
+}
+
+typedef struct DeltaShape {
+    const LogicalStatement *statement;
+    const char *obstacle; /* a construct that has no delta query, in words; NULL = none. Otherwise the rest is unset */
+    DeltaRegion result;
+    DeltaLeaf leaves[DELTA_LEAVES_MAX]; /* a grouping stands behind the leaves of its input */
+    uint32_t n_leaves;
+    uint64_t stamp; /* a hash of what the query computes, the same after a restart; names do not count */
+} DeltaShape;
+
+typedef enum DeltaUse {
+    DELTA_STORED,     /* the result outlives the session */
+    DELTA_IN_SESSION, /* ORDER BY is allowed, and current_user and settings count as constants */
+} DeltaUse;
+
+STATUS delta_shape(const ExprBuilder *b, const LogicalStatement *s, DeltaUse use, DeltaShape **out_shape);
+
+/* Can the events of a table be captured? */
+static inline bool delta_can_follow(const CatRelation *rel)
+{
+    return cat_is_table(rel) && rel->oid >= OID_FIRST_NORMAL && rel->persistence == 'p';
+}
+
+typedef struct DeltaTerms {
+    DeltaLeaves v[DELTA_TERMS_MAX];
+    uint32_t n;
+} DeltaTerms;
+/* The terms whose sum is the region's change. ST_RETRY, with no error set: there are more than DELTA_TERMS_MAX. */
+STATUS delta_terms(const ExprBuilder *b, const DeltaShape *shape, const DeltaRegion *region, DeltaLeaves changed,
+                   DeltaTerms *out_terms);
+/* The factor of a term in that sum. */
+static inline int delta_sign(DeltaLeaves term)
+{
+    return term == 0 || __builtin_popcountll(term) % 2 == 1 ? 1 : -1;
+}
+
+/* Rows that a term reads as a LOGICAL_INPUT. They have one more column, an int8: the weight. */
+typedef struct DeltaInput {
+    const char *name;
+    uint64_t n_rows;
+} DeltaInput;
+
+typedef struct DeltaTerm {
+    const DeltaRegion *region;
+    DeltaLeaves replaced;
+    /* Tells where the change of a leaf is, or the present rows of a grouping. */
+    Status (*input)(void *arg, uint32_t leaf, bool is_change, DeltaInput *out_input);
+    void *arg;
+    /*
+     * Not NULL: the region is this grouping's input, and only rows with the keys in `keys` are wanted. Those are
+     * distinct, have the types of the region's outputs, and are NULL exactly in the columns of `null_keys`.
+     */
+    const DeltaLeaf *grouping;
+    DeltaInput keys;
+    uint64_t null_keys;
+} DeltaTerm;
+
+/* Can a term be restricted to some groups? That takes an equality operator for each key. */
+bool delta_can_restrict(const DeltaLeaf *grouping);
+
+/*
+ * The term as a statement. Its output is that of the region, then one weight for each replaced leaf; a row's weight is
+ * their product times delta_sign.
+ */
+STATUS delta_statement(const ExprBuilder *b, const DeltaShape *shape, const DeltaTerm *term,
+                       const LogicalStatement **out_statement);
+
+#endif

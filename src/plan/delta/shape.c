@@ -1,0 +1,283 @@
+/*
+ * plan/delta/shape.c: cuts a bound query into regions and leaves, or names what is in the way (delta.h).
+ */
+#include "base/rng.h"
+#include "base/try.h"
+#include "os/thread.h"
+#include "plan/delta/delta.h"
+
+typedef struct Shaper {
+    const ExprBuilder *b;
+    DeltaUse use;
+    DeltaShape *shape;
+} Shaper;
+
+/* ST_NOT_FOUND ends the analysis without being an error. */
+static Status obstacle(const Shaper *s, const char *construct)
+{
+    s->shape->obstacle = construct;
+    return construct != NULL ? ST_NOT_FOUND : ctx_nomem(s->b->cx, CAT_NAME_MAX);
+}
+
+static void stamp(const Shaper *s, uint64_t value)
+{
+    s->shape->stamp = mix64(s->shape->stamp ^ value);
+}
+
+static void stamp_type(const Shaper *s, const ValueType *t)
+{
+    stamp(s, (uint64_t)t->oid << 32 | t->collation);
+    stamp(s, (uint64_t)t->phys << 16 | (uint16_t)t->scale);
+}
+
+/* ---- expressions ---- */
+
+static const FnRow *function_of(const Expr *e)
+{
+    const bool calls =
+        e->kind == EXPR_CALL || e->kind == EXPR_ANY_ALL || e->kind == EXPR_DISTINCT || e->kind == EXPR_NULLIF;
+    return calls ? e->u.call->call.fn : NULL;
+}
+
+/* Policies are mostly made of these. */
+static bool is_fixed_in_session(const Expr *e)
+{
+    const FnRow *fn = function_of(e);
+    if (e->kind == EXPR_SESSION) {
+        return e->op >= EXPR_CURRENT_ROLE && e->op <= EXPR_CURRENT_CATALOG;
+    }
+    return fn != NULL && fn->oid < OID_FIRST_NORMAL && strcmp(fn->name, "current_setting") == 0 &&
+           expr_is_const(e->args[0]);
+}
+
+static Status check_immutable(const Shaper *s, const Expr *e)
+{
+    if (expr_volatility(e) == 'i' || (s->use == DELTA_IN_SESSION && is_fixed_in_session(e))) {
+        return ST_OK;
+    }
+    if (!os_stack_ok(OS_STACK_RESERVE)) {
+        return err_set(s->b->cx->err, ST_STATEMENT_TOO_COMPLEX, NULL);
+    }
+    const FnRow *fn = function_of(e);
+    if (fn != NULL && fn->volatility != 'i') {
+        return obstacle(s, arena_printf(s->b->arena, "function %s, which is not immutable", fn->name));
+    }
+    bool inherited = false;
+    for (uint32_t i = 0; i < e->nargs && e->kind != EXPR_SESSION; i++) {
+        inherited |= expr_volatility(e->args[i]) != 'i';
+        TRY(check_immutable(s, e->args[i]));
+    }
+    return inherited ? ST_OK : obstacle(s, "an expression that is not immutable");
+}
+
+static Status check_expr(const Shaper *s, const Expr *e)
+{
+    if (e == NULL) {
+        return ST_OK;
+    }
+    if ((e->facts & EXPR_HAS_SUBLINK) != 0) {
+        return obstacle(s, "a subquery in an expression");
+    }
+    stamp(s, e->hash);
+    stamp_type(s, &e->type);
+    return check_immutable(s, e);
+}
+
+static Status check_exprs(const Shaper *s, const Expr *const *v, size_t n)
+{
+    for (size_t i = 0; i < n; i++) {
+        TRY(check_expr(s, v[i]));
+    }
+    return ST_OK;
+}
+
+static Status column_exprs(const Shaper *s, const LogicalColumns *columns, LogicalExprs *out)
+{
+    const Expr **v = ARENA_ARRAY(s->b->arena, const Expr *, columns->n + 1u);
+    if (v == NULL) {
+        return ctx_nomem(s->b->cx, columns->n * sizeof *v);
+    }
+    for (uint32_t i = 0; i < columns->n; i++) {
+        TRY(expr_column(s->b, columns->v[i].id, &columns->v[i].type, -1, &v[i]));
+    }
+    *out = (LogicalExprs){v, columns->n};
+    return ST_OK;
+}
+
+/* ---- leaves ---- */
+
+static Status add_leaf(const Shaper *s, const DeltaLeaf *leaf)
+{
+    if (s->shape->n_leaves == DELTA_LEAVES_MAX) {
+        return obstacle(s, "more than 64 tables and groupings");
+    }
+    for (uint32_t i = 0; i < leaf->node->columns.n; i++) {
+        stamp_type(s, &leaf->node->columns.v[i].type);
+    }
+    s->shape->leaves[s->shape->n_leaves++] = *leaf;
+    return ST_OK;
+}
+
+static Status add_scan(const Shaper *s, const Logical *l)
+{
+    const CatRelation *rel = l->u.scan.relation;
+    if (!delta_can_follow(rel)) {
+        const char *kind = rel->oid < OID_FIRST_NORMAL ? "system catalog"
+                           : rel->persistence == 'u'   ? "unlogged table"
+                                                       : "temporary table";
+        return obstacle(s, arena_printf(s->b->arena, "%s \"%s\"", kind, rel->name));
+    }
+    stamp(s, (uint64_t)rel->oid << 1 | (l->u.scan.hierarchy != NULL));
+    for (uint32_t i = 0; i < l->columns.n; i++) {
+        TRY(l->u.scan.attributes[i] > 0 ? ST_OK : obstacle(s, "a system column"));
+        stamp(s, (uint64_t)l->u.scan.attributes[i]);
+    }
+    return add_leaf(s, &(DeltaLeaf){.node = l});
+}
+
+static Status check_keys(const Shaper *s, const Expr *const *keys, uint32_t n)
+{
+    TRY(n <= DELTA_KEYS_MAX ? ST_OK : obstacle(s, "grouping by more than 64 columns"));
+    for (uint32_t i = 0; i < n; i++) {
+        TRY(type_has_key(keys[i]->type.oid) ? ST_OK : obstacle(s, "grouping by a type that has no order"));
+    }
+    return ST_OK;
+}
+
+static Status name_aggregate(const Shaper *s, const ExprAggregate *a, DeltaAggregate *out)
+{
+    static const char *const names[] = {
+        [DELTA_COUNT] = "count", [DELTA_SUM] = "sum", [DELTA_AVG] = "avg", [DELTA_MIN] = "min", [DELTA_MAX] = "max"};
+    if (a->distinct || a->norder > 0) {
+        return obstacle(s, a->distinct ? "DISTINCT in an aggregate" : "ORDER BY in an aggregate");
+    }
+    for (size_t i = 0; i < ARRAY_LEN(names) && (a->fn->flags & FN_USER) == 0; i++) {
+        if (strcmp(a->fn->name, names[i]) == 0) {
+            *out = (DeltaAggregate)i;
+            return ST_OK;
+        }
+    }
+    return obstacle(s, arena_printf(s->b->arena, "aggregate function %s", a->fn->name));
+}
+
+/* FILTER becomes a CASE, so the argument is not evaluated for the rows that it leaves out. */
+static Status aggregate_argument(const Shaper *s, const Expr *call, const Expr **out)
+{
+    const ExprAggregate *a = call->u.aggregate;
+    const Expr *value = a->nargs > 0 ? call->args[0] : NULL;
+    TRY(value == NULL ? expr_const_bool(s->b, true, &value) : ST_OK);
+    *out = value;
+    if (a->has_filter) {
+        const Expr *args[] = {call->args[call->nargs - 1], value, NULL};
+        TRY(expr_const_null(s->b, &value->type, &args[2]));
+        TRY(expr_case(s->b, false, args, ARRAY_LEN(args), -1, out));
+        TRY(expr_order_as(s->b, *out, &value->type, out));
+    }
+    return ST_OK;
+}
+
+static Status add_aggregate(const Shaper *s, const Logical *l)
+{
+    const LogicalAggregate *a = &l->u.aggregate;
+    const uint32_t n = a->keys.n + a->aggregates.n;
+    if (a->grouping_sets != NULL || a->groupings.n > 0) {
+        return obstacle(s, "grouping sets");
+    }
+    const Expr **outputs = ARENA_ARRAY(s->b->arena, const Expr *, n + 1u);
+    DeltaAggregate *kinds = ARENA_ARRAY(s->b->arena, DeltaAggregate, a->aggregates.n + 1u);
+    if (outputs == NULL || kinds == NULL) {
+        return ctx_nomem(s->b->cx, n * sizeof *outputs);
+    }
+    for (uint32_t i = 0; i < a->keys.n; i++) {
+        outputs[i] = a->keys.v[i];
+    }
+    for (uint32_t i = 0; i < a->aggregates.n; i++) {
+        TRY(name_aggregate(s, a->aggregates.v[i]->u.aggregate, &kinds[i]));
+        TRY(aggregate_argument(s, a->aggregates.v[i], &outputs[a->keys.n + i]));
+        stamp(s, kinds[i]);
+    }
+    TRY(check_exprs(s, outputs, n));
+    TRY(check_keys(s, outputs, a->keys.n));
+    return add_leaf(s, &(DeltaLeaf){l, {l->left, {outputs, n}}, a->keys.n, a->aggregates.n, kinds});
+}
+
+static Status add_distinct(const Shaper *s, const Logical *l)
+{
+    DeltaLeaf leaf = {.node = l, .input.root = l->left, .n_keys = l->columns.n};
+    TRY(l->u.distinct.on.n == 0 ? ST_OK : obstacle(s, "DISTINCT ON"));
+    TRY(column_exprs(s, &l->columns, &leaf.input.outputs));
+    TRY(check_keys(s, leaf.input.outputs.v, leaf.n_keys));
+    return add_leaf(s, &leaf);
+}
+
+/* ---- operators ---- */
+
+/* NULL: the operator is allowed. */
+static const char *refused_operator(const Shaper *s, const Logical *l)
+{
+    switch (l->kind) {
+    case LOGICAL_SCAN:
+    case LOGICAL_VALUES:
+    case LOGICAL_FILTER:
+    case LOGICAL_PROJECT:
+    case LOGICAL_AGGREGATE:
+    case LOGICAL_DISTINCT: return NULL;
+    case LOGICAL_JOIN: return l->u.join.kind != LOGICAL_INNER ? "an outer join" : l->u.join.lateral ? "LATERAL" : NULL;
+    case LOGICAL_SORT: return s->use == DELTA_IN_SESSION ? NULL : "ORDER BY";
+    case LOGICAL_LIMIT: return l->u.limit.barrier ? NULL : "LIMIT or OFFSET";
+    case LOGICAL_SET_OPERATION:
+        return l->u.set_operation.kind == LOGICAL_UNION_ALL ? NULL
+               : l->u.set_operation.kind == LOGICAL_UNION   ? "UNION without ALL"
+               : l->u.set_operation.kind < LOGICAL_EXCEPT   ? "INTERSECT"
+                                                            : "EXCEPT";
+    case LOGICAL_FUNCTIONS: return "a function in FROM";
+    case LOGICAL_SET_PROJECT: return "a set-returning function";
+    case LOGICAL_WINDOW: return "a window function";
+    case LOGICAL_CTE_SCAN:
+    case LOGICAL_RECURSIVE: return "a WITH query that is recursive, materialized or used twice";
+    case LOGICAL_LOCK: return "FOR UPDATE or FOR SHARE";
+    case LOGICAL_INPUT:
+    case LOGICAL_MODIFY: return "a statement that changes rows";
+    }
+    UNREACHABLE();
+}
+
+static Status visit(const Shaper *s, const Logical *l)
+{
+    if (l == NULL) {
+        return ST_OK;
+    }
+    if (!os_stack_ok(OS_STACK_RESERVE)) {
+        return err_set(s->b->cx->err, ST_STATEMENT_TOO_COMPLEX, NULL);
+    }
+    const char *refused = refused_operator(s, l);
+    TRY(refused == NULL ? ST_OK : obstacle(s, refused));
+    TRY(visit(s, l->left));
+    TRY(visit(s, l->right));
+    stamp(s, l->kind);
+    switch (l->kind) {
+    case LOGICAL_SCAN: return add_scan(s, l);
+    case LOGICAL_AGGREGATE: return add_aggregate(s, l);
+    case LOGICAL_DISTINCT: return add_distinct(s, l);
+    case LOGICAL_VALUES: return check_exprs(s, l->u.values.rows, (size_t)l->u.values.n_rows * l->columns.n);
+    case LOGICAL_FILTER: return check_expr(s, l->u.filter.condition);
+    case LOGICAL_PROJECT: return check_exprs(s, l->u.project.v, l->u.project.n);
+    case LOGICAL_JOIN: return check_expr(s, l->u.join.condition);
+    default: return ST_OK;
+    }
+}
+
+Status delta_shape(const ExprBuilder *b, const LogicalStatement *statement, DeltaUse use, DeltaShape **out_shape)
+{
+    const Shaper s = {b, use, ARENA_NEW(b->arena, DeltaShape)};
+    if (s.shape == NULL) {
+        return ctx_nomem(b->cx, sizeof *s.shape);
+    }
+    s.shape->statement = statement;
+    s.shape->result.root = statement->query->root;
+    TRY(column_exprs(&s, &statement->query->output, &s.shape->result.outputs));
+    const Status st = visit(&s, statement->query->root);
+    TRY(s.shape->obstacle != NULL ? ST_OK : st);
+    *out_shape = s.shape;
+    return ST_OK;
+}
