@@ -10,6 +10,7 @@
 #include "os/thread.h"
 #include "ddl/ddl_int.h"
 #include "session/engine/table_counts.h"
+#include "session/projection/projection.h"
 #include "txn/prepared/prepared.h"
 #include "feed/store.h"
 #include "session/feed/feeds.h"
@@ -187,6 +188,7 @@ static Status refuse_others(Ddl *d, const CatObject *db, bool terminate, const c
     for (unsigned i = 0; i < WAIT_STEPS && sys->activity != NULL; i++) {
         o.n = 0;
         auto_analyze_leave(d->s->engine, db->oid);
+        projections_leave(d->s->engine, db->oid);
         TRY(sys->activity(sys->arg, d->cx, count_other, &o));
         if (o.n == 0) {
             break;
@@ -326,6 +328,7 @@ Status database_create(Ddl *d, const AstCreateDatabaseStmt *q)
     TRY(database_choose_locale(d, &o.locale, from != 0 ? from : OID_TEMPLATE1, from == 0, locale));
     TRY(catalog_create_database(d->cx, d->v, q->name, from, o.owner, &oid));
     TRY(from != 0 ? feed_copy_database(d->cx, engine_feed(d->s->engine), d->v, from, oid) : ST_OK);
+    TRY(projections_copied(d->s, from, oid));
     TRY(set_columns(d, oid, locale, LOCALE_COLUMNS));
     return o.limit_given || o.allow_given || o.template_given ? update_row(d, oid, &o, (Str){0}, 0) : ST_OK;
 }

@@ -6,11 +6,15 @@
  *
  * CONCURRENTLY: readers go on with the rows there are, so the new ones go to a table of their own first, which nobody else ever sees. Then
  * only those rows change that differ. A unique index tells which belong together.
+ *
+ * The rows of a view WITH (incremental) are left to session/projection.
  */
 #include <stdio.h>
 
+#include "catalog/projection.h"
 #include "ddl/ddl_int.h"
 #include "ddl/history.h"
+#include "session/projection/projection.h"
 
 /* ---- filling ---- */
 
@@ -29,16 +33,35 @@ static Status as_owner(Ddl *d, const CatRelation *rel, bool query, const char *s
     return ST_OK;
 }
 
+static Status is_incremental(Ddl *d, Oid oid, bool *out)
+{
+    CatProjection projection = {0};
+    TRY(catalog_projection(d->cx, d->v, oid, &projection));
+    *out = projection.view != 0;
+    return ST_OK;
+}
+
+static Status leave_empty(Ddl *d, Oid oid)
+{
+    bool incremental = false;
+    TRY(is_incremental(d, oid, &incremental));
+    TRY(catalog_set_relation(d->cx, d->v, oid, pg_class_relispopulated, cat_bool(false)));
+    return incremental ? projection_reset(d->s, oid) : ST_OK;
+}
+
 /* Into storage that was made for it just now. `again`: older snapshots see the new rows too, for the old ones are gone. */
 static Status fill_view(Ddl *d, Oid oid, bool again, uint64_t *out_rows)
 {
     const CatRelation *rel = NULL;
     const char *name;
+    bool incremental = false;
+    TRY(is_incremental(d, oid, &incremental));
     TRY(catalog_set_relation(d->cx, d->v, oid, pg_class_relispopulated, cat_bool(true)));
     TRY(ddl_again(d, oid, &rel));
     TRY(ddl_full_name(d, rel, &name));
     txn_insert_for_all(d->v->txn, again ? rel->table : NULL);
-    Status st = as_owner(d, rel, true, ddl_text(d, "INSERT INTO %s SELECT * FROM %s", name, name), out_rows);
+    Status st = incremental ? projection_fill(d->s, oid, out_rows)
+                            : as_owner(d, rel, true, ddl_text(d, "INSERT INTO %s SELECT * FROM %s", name, name), out_rows);
     txn_insert_for_all(d->v->txn, NULL);
     return st;
 }
@@ -217,6 +240,7 @@ static Status refresh_concurrently(Ddl *d, const CatRelation *rel)
     uint64_t rows;
     const char *name, *fresh;
     const CatIndex *x = unique_index(rel);
+    bool incremental = false;
     TRY(ddl_full_name(d, rel, &name));
     if (x == NULL) {
         Status st = ddl_fail(d, -1, ST_OBJECT_NOT_IN_PREREQUISITE_STATE,
@@ -224,6 +248,10 @@ static Status refresh_concurrently(Ddl *d, const CatRelation *rel)
         err_hint(d->cx->err, "Create a unique index with no WHERE clause on one or more columns of the materialized "
                              "view.");
         return st;
+    }
+    TRY(is_incremental(d, rel->oid, &incremental));
+    if (incremental) { /* its state knows where each row is, so all rows are replaced */
+        return projection_fill(d->s, rel->oid, &rows);
     }
     TRY(make_fresh(d, rel, &fresh_oid, &fresh));
     TRY(as_owner(d, rel, true, ddl_text(d, "INSERT INTO %s SELECT * FROM %s", fresh, name), &rows));
@@ -261,6 +289,5 @@ STATUS ddl_refresh_matview(Ddl *d, const AstRefreshMatViewStmt *q)
     }
     TRY(capture_alter(d->s, rel, FEED_REWRITTEN | CAPTURE_SILENT));
     TRY(catalog_truncate(d->cx, d->v, rel->oid));
-    return q->skip_data ? catalog_set_relation(d->cx, d->v, rel->oid, pg_class_relispopulated, cat_bool(false))
-                        : fill_view(d, rel->oid, true, &rows);
+    return q->skip_data ? leave_empty(d, rel->oid) : fill_view(d, rel->oid, true, &rows);
 }

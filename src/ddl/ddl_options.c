@@ -1,7 +1,7 @@
 /*
  * ddl/ddl_options.c: storage parameters, WITH (fillfactor = 70): checked as PostgreSQL does, kept in pg_class.reloptions.
  *
- * Apart from `history` (history.c) nothing here reads them: pages always keep room for their own needs, and purge runs by itself. docs/ARCHITECTURE.md lists them.
+ * Apart from `history` (history.c) and `incremental` nothing here reads them: pages always keep room for their own needs, and purge runs by itself. docs/ARCHITECTURE.md lists them.
  * Those of a TOAST table (toast.x) are only checked: there is none. Those of a column are in pg_attribute.attoptions, for ANALYZE.
  */
 #include <errno.h>
@@ -11,6 +11,7 @@
 
 #include "ddl/index/index.h"
 #include "ddl/history.h"
+#include "session/projection/projection.h"
 #include "types/array/array.h"
 
 typedef enum OptionType { OPTION_BOOL, OPTION_INT, OPTION_REAL, OPTION_CLEANUP, OPTION_CHECK, OPTION_HISTORY } OptionType;
@@ -37,6 +38,7 @@ static const OptionDef option_defs[] = {
     {"autovacuum_enabled", OPTION_BOOL, 0, 1, "rt"},
     {"user_catalog_table", OPTION_BOOL, 0, 1, "r"},
     {"history", OPTION_HISTORY, 0, 0, "r"},
+    {"incremental", OPTION_BOOL, 0, 1, "m"},
     {"vacuum_truncate", OPTION_BOOL, 0, 1, "rt"},
     {"vacuum_index_cleanup", OPTION_CLEANUP, 0, 0, "rt"},
     {"toast_tuple_target", OPTION_INT, 128, 8160, "r"},
@@ -178,7 +180,8 @@ static Status check_option(Ddl *d, const AstDefElem *e, char kind, bool reset, S
     }
     for (unsigned i = 0; i < ARRAY_LEN(option_defs); i++) {
         const OptionDef *o = &option_defs[i];
-        if (str_eq(e->name, str_from(o->name)) && strchr(o->kinds, kind == 'm' ? 'r' : kind) != NULL) {
+        if (str_eq(e->name, str_from(o->name)) &&
+            (strchr(o->kinds, kind) != NULL || (kind == 'm' && strchr(o->kinds, 'r') != NULL))) {
             TRY(ddl_option_text(d, e, out_value));
             return reset || o->type == OPTION_HISTORY ? ST_OK : check_value(d, o, *out_value);
         }
@@ -265,6 +268,21 @@ static Status changed_options(Ddl *d, const CatRow *row, unsigned column, char k
     return ST_OK;
 }
 
+/* The options have been checked. */
+static Status set_incremental(Ddl *d, Oid view, const AstList *options, bool reset)
+{
+    static const char *const yes[] = {"true", "on", "yes", "1", "t", "y", NULL};
+    for (uint32_t i = 0; i < options->count; i++) {
+        const AstDefElem *e = AST_CAST(options->items[i], DefElem, DEF_ELEM);
+        Str value = {0};
+        if (e->name_space.p == NULL && str_eq(e->name, STR_LIT("incremental"))) {
+            TRY(ddl_option_text(d, e, &value));
+            return projection_set(d->s, view, !reset && is_word(value, yes));
+        }
+    }
+    return ST_OK;
+}
+
 STATUS ddl_set_options(Ddl *d, Oid relation, char kind, const AstList *options, bool reset)
 {
     CatRow row;
@@ -278,6 +296,7 @@ STATUS ddl_set_options(Ddl *d, Oid relation, char kind, const AstList *options, 
     }
     TRY(changed_options(d, &row, pg_class_reloptions, kind, options, reset, &value));
     TRY(kind == 'r' || kind == 'm' ? ddl_set_history(d, relation, options, reset) : ST_OK);
+    TRY(kind == 'm' ? set_incremental(d, relation, options, reset) : ST_OK);
     return catalog_set_relation(d->cx, d->v, relation, pg_class_reloptions, value);
 }
 

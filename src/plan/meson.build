@@ -9,6 +9,7 @@ plan_sources = files(
   'check.c',
   'computed.c',
   'cost.c',
+  'delta/repeatable.c',
   'delta/shape.c',
   'delta/term.c',
   'either.c',

@@ -11,6 +11,7 @@
 
 #include "catalog/prepared.h"
 #include "feed/store.h"
+#include "session/projection/projection.h"
 #include "txn/snapshot.h"
 
 enum { DID_DEFINE = 1, DID_CHANGE_TYPES = 2 }; /* the first byte of PREPARED_SESSION */
@@ -127,6 +128,9 @@ static Status commit(Session *s, Txn *t)
     }
     announce(&s->engine->type_changes, (did & DID_CHANGE_TYPES) != 0);
     announce(&s->engine->definitions, (did & DID_DEFINE) != 0);
+    if ((did & DID_DEFINE) != 0) {
+        projections_look_again(s->engine);
+    }
     if (has_events) {
         feed_committed(s->engine->feed);
     }

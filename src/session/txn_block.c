@@ -5,6 +5,7 @@
 
 #include "catalog/large_object.h"
 #include "session/core.h"
+#include "session/projection/projection.h"
 #include "settings/value.h"
 #include "session/two_phase.h"
 #include "txn/next.h"
@@ -231,6 +232,7 @@ Status block_commit(Session *s, const Portal *keep)
     }
     if (b->defined) {
         atomic_fetch_add_explicit(&s->engine->definitions, 1, memory_order_release);
+        projections_look_again(s->engine);
     }
     if (b->revoked) {
         atomic_fetch_add(&s->engine->credentials.revocations, 1);

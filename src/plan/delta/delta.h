@@ -66,6 +66,9 @@ typedef enum DeltaUse {
 
 STATUS delta_shape(const ExprBuilder *b, const LogicalStatement *s, DeltaUse use, DeltaShape **out_shape);
 
+/* Does the query give the same rows for the same tables at any time, in whatever order it reads them? In doubt not. */
+STATUS delta_is_repeatable(Ctx *cx, const LogicalQuery *q, bool *out_is);
+
 /* Can the events of a table be captured? */
 static inline bool delta_can_follow(const CatRelation *rel)
 {

@@ -21,6 +21,7 @@
 #include "session/feed/engine_feed.h"
 #include "session/logical/slots.h"
 #include "session/past/undo.h"
+#include "session/projection/projection.h"
 #include "settings/conf_file.h"
 #include "settings/value.h"
 #include "storage/damage.h"
@@ -492,6 +493,9 @@ static Status open_parts(Ctx *cx, Engine *e, const EngineOptions *o)
         st = routines_register(&e->registry, cx->err);
     }
     if (st == ST_OK) {
+        st = projections_register(&e->registry, cx->err);
+    }
+    if (st == ST_OK) {
         st = tz_cache_new(&e->budget, NULL, cx->err, &e->zones);
     }
     if (st == ST_OK) {
@@ -558,6 +562,9 @@ static Status open_parts(Ctx *cx, Engine *e, const EngineOptions *o)
     }
     if (st == ST_OK && complete) {
         st = sweep_temporary(cx, e);
+    }
+    if (st == ST_OK && e->has_threads) {
+        st = projections_start(cx, e);
     }
     return st == ST_OK && e->has_threads ? auto_analyze_start(e, cx->err) : st;
 }
@@ -637,6 +644,7 @@ void engine_close(Engine *e, bool checkpoint)
     ctx_init(&cx, &err, &e->budget, &arena);
     token_watch_stop(e);
     auto_analyze_stop(e);
+    projections_stop(e);
     last_logins_save(e);
     timers_stop(e);
     governor_free(e->governor);

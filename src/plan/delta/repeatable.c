@@ -1,0 +1,92 @@
+/*
+ * plan/delta/repeatable.c: whether the rows of a query depend on its tables alone (delta.h).
+ */
+#include "bind/walk.h"
+#include "os/thread.h"
+#include "plan/delta/delta.h"
+#include "types/text/collator.h"
+
+/* Equal values of other types may look different, and then the order of rows decides which of them is shown. */
+static bool equal_means_same(const ValueType *t)
+{
+    if (t->phys != P_STR) {
+        return t->phys != P_F32 && t->phys != P_F64 && t->oid != OID_INTERVAL;
+    }
+    const bool is_text = t->oid == OID_TEXT || t->oid == OID_VARCHAR || t->oid == OID_NAME;
+    return t->oid == OID_BYTEA || type_is_enum(t->oid) || (is_text && collator_is_deterministic(t->collator));
+}
+
+static bool columns_repeat(const LogicalColumns *columns, uint32_t n)
+{
+    for (uint32_t i = 0; i < n; i++) {
+        if (!equal_means_same(&columns->v[i].type)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static bool operator_repeats(const Logical *l)
+{
+    switch (l->kind) {
+    case LOGICAL_LIMIT: return l->u.limit.barrier;
+    case LOGICAL_WINDOW: return false;
+    case LOGICAL_AGGREGATE: return columns_repeat(&l->columns, l->u.aggregate.keys.n);
+    case LOGICAL_DISTINCT: return l->u.distinct.on.n == 0 && columns_repeat(&l->columns, l->columns.n);
+    case LOGICAL_RECURSIVE: return !l->u.recursive.distinct || columns_repeat(&l->columns, l->columns.n);
+    case LOGICAL_SET_OPERATION:
+        return l->u.set_operation.kind == LOGICAL_UNION_ALL || columns_repeat(&l->columns, l->columns.n);
+    case LOGICAL_SCAN:
+        for (uint32_t i = 0; i < l->columns.n; i++) {
+            if (l->u.scan.attributes[i] < 0) {
+                return false;
+            }
+        }
+        return delta_can_follow(l->u.scan.relation);
+    default: return true;
+    }
+}
+
+static bool tree_repeats(const Logical *l)
+{
+    return l == NULL ||
+           (os_stack_ok(OS_STACK_RESERVE) && operator_repeats(l) && tree_repeats(l->left) && tree_repeats(l->right));
+}
+
+static bool operators_repeat(const LogicalQuery *q)
+{
+    for (uint32_t i = 0; i < q->n_ctes; i++) {
+        if (!operators_repeat(q->ctes[i].query)) {
+            return false;
+        }
+    }
+    return tree_repeats(q->root);
+}
+
+static bool aggregate_repeats(const Expr *e)
+{
+    const FnRow *fn = e->u.aggregate->fn;
+    if ((fn->flags & FN_USER) != 0) {
+        return false;
+    }
+    if (strcmp(fn->name, "sum") == 0 || strcmp(fn->name, "avg") == 0) {
+        return e->type.phys != P_F32 && e->type.phys != P_F64 &&
+               (!e->u.aggregate->distinct || equal_means_same(&e->args[0]->type));
+    }
+    const bool is_extreme = e->u.aggregate->agg != NULL && e->u.aggregate->agg->sort_operator != 0;
+    return strcmp(fn->name, "count") == 0 || (is_extreme && equal_means_same(&e->type));
+}
+
+static ExprVisit check_expr(void *arg, const Expr *e)
+{
+    bool *repeats = arg;
+    *repeats &= expr_volatility(e) == 'i' && (e->kind != EXPR_AGGREGATE || aggregate_repeats(e)) &&
+                (e->kind != EXPR_SUBLINK || (e->op != EXPR_SUBLINK_ARRAY && operators_repeat(e->u.sublink->query)));
+    return EXPR_DESCEND;
+}
+
+Status delta_is_repeatable(Ctx *cx, const LogicalQuery *q, bool *out_is)
+{
+    *out_is = operators_repeat(q);
+    return logical_walk_exprs(q, check_expr, out_is, cx->err);
+}
