@@ -1,5 +1,5 @@
-crash_tests = files('async_commit.c', 'resize_cuts.c', 'storage_cuts.c', 'storage_faults.c', 'upgrade_cuts.c')
-crash_test_helpers = files('storage_model.c')
+crash_tests = files('async_commit.c', 'encryption_cuts.c', 'resize_cuts.c', 'storage_cuts.c', 'storage_faults.c', 'upgrade_cuts.c')
+crash_test_helpers = files('encryption_scan.c', 'storage_model.c')
 
 # Random transactions (txn/stress/stress.h): the program is also what tools/soak.sh runs.
 txn_cuts = executable('crash_txn_cuts', 'txn_cuts.c', dependencies: [module_deps['txn'], cmocka_dep])

@@ -9,7 +9,9 @@
 #include <string.h>
 
 #include "base/rng.h"
+#include "encryption_scan.h"
 #include "pool_choice.h"
+#include "storage/seal/encryption.h"
 #include "base/str.h"
 
 enum { REDO_MODEL = 60, WAL_CHANGE = 100, WAL_CREATE = 101, WAL_DROP = 102 };
@@ -70,6 +72,7 @@ typedef struct Ack {
 
 /* `lock` guards everything; taken with pages latched. */
 struct Model {
+    bool has_master; /* from the first run with rotations on */
     Mutex lock;
     ModelObject *objects[OBJECTS_MAX];
     size_t n_objects;
@@ -701,8 +704,30 @@ static void resize_pool(Worker *w)
     }
 }
 
+static void rotate_key(Worker *w)
+{
+    uint32_t key_id = 0;
+    const SealCipher cipher = below(w, 2) == 0 ? SEAL_AES_256_GCM : SEAL_CHACHA20_POLY1305;
+    went(w, store_encrypt(&w->cx, w->m->store, cipher, &key_id), "store_encrypt");
+}
+
+/* Under the scheduler the clock hardly moves, so the page writer's pauses are slept through. */
+static void drive_conversion(Worker *w)
+{
+    if (below(w, 1000) < w->m->config.rotations) {
+        rotate_key(w);
+    } else if (w->m->config.threads == 0 && below(w, 4) == 0) {
+        went(w, store_tick(&w->cx, w->m->store), "store_tick");
+    } else if (w->m->config.scheduled && below(w, 20) == 0) {
+        os_sleep_us(100000);
+    }
+}
+
 static void one_operation(Worker *w)
 {
+    if (w->m->config.rotations > 0) {
+        drive_conversion(w);
+    }
     if (w->m->config.resizes && below(w, 25) == 0) {
         resize_pool(w);
     }
@@ -767,9 +792,9 @@ static StoreConfig store_config(const WorkConfig *config)
 
 static Status open_store(Ctx *cx, Model *m, Vfs *vfs, Budget *budget, const WorkConfig *config, Store **out_store)
 {
-    (void)m;
     StoreRegistry reg;
     StoreConfig c = store_config(config);
+    c.master_keys = m->has_master ? test_master_keys() : c.master_keys;
     memset(&reg, 0, sizeof reg);
     reg.redo[REDO_MODEL] = redo_model;
     return store_open(cx, vfs, budget, NULL, &c, &reg, true, out_store);
@@ -819,6 +844,7 @@ void model_work(Model *m, SimDisk *disk, Budget *budget, const WorkConfig *confi
     Vfs *vfs;
     m->disk = disk;
     m->config = *config;
+    m->has_master |= config->rotations > 0;
     atomic_store(&m->stop, false);
     if (atomic_load(&m->seq) == 0) {
         atomic_store(&m->seq, mix64(config->seed));
@@ -829,6 +855,9 @@ void model_work(Model *m, SimDisk *disk, Budget *budget, const WorkConfig *confi
     }
     if (went(&w, open_store(&w.cx, m, vfs, budget, config, &m->store), "store_open")) {
         open_handles(&w);
+        if (config->rotations > 0 && store_encryption(m->store).keys.state != ENCRYPTION_CONVERTING) {
+            rotate_key(&w);
+        }
         if (config->threads == 0) {
             worker_main(&w);
         } else {
@@ -989,6 +1018,36 @@ static void verify_open(Worker *w, uint64_t io, uint64_t end)
     }
 }
 
+void model_finish_conversion(Model *m, SimDisk *disk)
+{
+    enum { TICKS_MAX = 1000 };
+    Worker w;
+    Budget budget;
+    Vfs *vfs = NULL;
+    m->config = (WorkConfig){.seed = m->config.seed};
+    m->disk = disk;
+    budget_init(&budget, "convert", NULL, 0, 0);
+    worker_init(&w, m, &budget, 1);
+    went(&w, simdisk_vfs(disk, &w.err, &vfs), "simdisk_vfs");
+    went(&w, open_store(&w.cx, m, vfs, &budget, &m->config, &m->store), "store_open");
+    for (unsigned i = 0; store_encryption(m->store).keys.state == ENCRYPTION_CONVERTING; i++) {
+        went(&w, store_tick(&w.cx, m->store), "store_tick");
+        if (i == TICKS_MAX) {
+            model_die("the conversion does not end");
+        }
+    }
+    const KeyringStatus keys = store_encryption(m->store).keys;
+    static Found found;
+    check_store(&w, &found);
+    store_close(&w.cx, m->store, false);
+    m->store = NULL;
+    if (keys.state == ENCRYPTION_ON) {
+        scan_for_older_bytes(vfs, keys.key_id);
+    }
+    vfs_free(vfs);
+    budget_done(&budget);
+}
+
 Status model_verify(Model *m, SimDisk *disk, uint64_t io, Recovered *out)
 {
     Worker w;
@@ -1006,8 +1065,12 @@ Status model_verify(Model *m, SimDisk *disk, uint64_t io, Recovered *out)
         Recovered r = {.end = wal_end(m->store).v, .ios = simdisk_io_count(disk)};
         verify_open(&w, io, r.end);
         went(&w, wal_wait(&w.cx, m->store, wal_end(m->store)), "wal_wait"); /* what was freed is gone for good */
+        const KeyringStatus keys = store_encryption(m->store).keys;
         store_close(&w.cx, m->store, false);
         m->store = NULL;
+        if (keys.state == ENCRYPTION_ON && m->has_master) {
+            scan_for_older_bytes(vfs, keys.key_id);
+        }
         if (out != NULL) {
             *out = r;
         }

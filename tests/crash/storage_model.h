@@ -26,6 +26,8 @@ typedef struct WorkConfig {
     bool faults;        /* errors are expected */
     bool clean_close;   /* with a checkpoint */
     bool resizes;       /* the pool changes its size again and again */
+    bool scheduled;     /* time is virtual, so sleeping costs nothing */
+    unsigned rotations; /* chance of a new data key, in 1/1000 of the operations; the first comes at once */
     size_t pool_frames; /* 0 = 64 */
 } WorkConfig;
 
@@ -45,6 +47,9 @@ typedef struct Recovered {
 
 /* ST_OK or what store_open said. What it finds must be what the model says of a stop after I/O number `io`; aborts if not. */
 Status model_verify(Model *m, SimDisk *disk, uint64_t io, Recovered *out);
+
+/* Lets a store that has a data key convert until its state is "on", and scans its files. */
+void model_finish_conversion(Model *m, SimDisk *disk);
 
 /* Opens and closes the store, for what goes wrong meanwhile. */
 Status model_try_open(Model *m, SimDisk *disk, Budget *budget);
