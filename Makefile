@@ -36,7 +36,7 @@ TSAN_SETUP := -Doptimization=1 -Dc_args=-g1 -Db_sanitize=thread
 FIXED_ADDRESSES := $(shell setarch -R true 2>/dev/null && echo setarch -R)
 
 .NOTPARALLEL:
-.PHONY: all console install deb help deps deps-test run test hostile ci-more asan tsan clang fuzz sqlsmith soak crash-pools kill kill-changes subscriber restores damage history past anomalies clients bench bench-serving bench-features oracle coverage-of-sql corpus corpus-hostile long-reader format lint clean
+.PHONY: all console install deb help deps deps-test run test hostile ci-more asan tsan clang fuzz sqlsmith soak crash-pools crash-encrypted kill kill-changes subscriber restores damage history past anomalies clients bench bench-serving bench-features oracle coverage-of-sql corpus corpus-hostile long-reader format lint clean
 
 all: deps $(WITH_CONSOLE) ## build the release: build/rustdb
 	$(CONFIGURE) $(BUILD) $(RELEASE_SETUP)
@@ -120,6 +120,13 @@ crash-pools: deps-test $(WITH_CONSOLE) ## the whole crash suite once for each co
 	        RDB_EVICTION=$$eviction RDB_WRITE_STRATEGY=$$strategy \
 	            $(RUN_TESTS) $(BUILD)-test $(TEST_ARGS) --suite crash --timeout-multiplier 3 || exit 1; \
 	    done; done
+
+crash-encrypted: deps-test $(WITH_CONSOLE) ## the whole crash suite on encrypted stores, then CRASH_SECONDS (300) of power cuts in conversions, and KILL_ROUNDS (50) kills
+	$(CONFIGURE) $(BUILD)-test $(TEST_SETUP)
+	$(NINJA) -C $(BUILD)-test
+	RDB_ENCRYPTION=on $(RUN_TESTS) $(BUILD)-test $(TEST_ARGS) --suite crash --timeout-multiplier 3
+	RDB_CRASH_SECONDS=$${CRASH_SECONDS:-300} $(BUILD)-test/tests/crash_encryption_cuts
+	/usr/bin/python3 tests/wire/test_encryption.py $(BUILD)-test/rustdb $${KILL_ROUNDS:-50}
 
 kill: all deps-test ## kill -9 under load, KILL_ROUNDS (50) times, and look for what is lost; resumes from kill.log
 	tests/crash/kill_loop.py $(BUILD)/rustdb --rounds $${KILL_ROUNDS:-50}

@@ -23,7 +23,8 @@ def free_port():
 class Server:
     """with Server("build/rustdb", "--set", "work_mem=64kB") as s: s.connect().query("select 1")
 
-    The locale is C, as that of the PostgreSQL that tests compare with; None leaves it to the program."""
+    The locale is C, as that of the PostgreSQL that tests compare with; None leaves it to the program.
+    With RDB_ENCRYPTION=on in the environment a new directory is encrypted, and its data key rotates all the time."""
 
     def __init__(self, program, *options, data=None, locale="C"):
         self.program, self.options = os.path.abspath(program), options
@@ -35,6 +36,10 @@ class Server:
         self.process = None
 
     def start(self, seconds=60):
+        if os.environ.get("RDB_ENCRYPTION") == "on" and not os.path.exists(self.data):
+            os.mkdir(self.data, 0o700)
+            pathlib.Path(self.data, "rustdb.auto.conf").write_text(
+                f"encryption_key_command = 'echo {os.urandom(32).hex()}'\nkey_rotation_interval = '2s'\n", encoding="utf-8")
         log = open(os.path.join(self.folder, "log"), "ab")
         self.process = subprocess.Popen(
             [self.program, "serve", "--data", self.data, "--port", str(self.port), "--socket", self.folder, *self.locale, *self.options],

@@ -1,8 +1,8 @@
 /*
  * storage/page.h: what every page has in common.
  *
- * A page is 16 KiB: a 48-byte header, a body whose format its type decides, and a 32-byte trailer reserved for
- * encryption (nonce, tag, key version). All integers are little-endian.
+ * A page is 16 KiB: a 48-byte header, a body whose format its type decides, and a 32-byte trailer that is zero
+ * unless the page is sealed (seal/page_seal.h). All integers are little-endian.
  *
  *   offset size  field
  *        0    8  checksum   XXH3-64 of bytes 8..16383; set when the page is written, checked when it is read

@@ -814,6 +814,27 @@ static void test_a_statement_that_was_not_prepared(void **state)
     rdb_free(stmt);
 }
 
+static void test_an_encrypted_directory(void **state)
+{
+    static const char *const keyed[] = {"buffer_pool_size", "16MB", "encryption_key_command", "echo a passphrase", NULL};
+    char path[sizeof directory + 16];
+    rdb_error error;
+    rdb_conn *usual = conn;
+    (void)state;
+    (void)snprintf(path, sizeof path, "%s/encrypted", directory);
+    for (int i = 0; i < 2; i++) {
+        rdb_engine *other = rdb_open(path, &(rdb_options){.settings = keyed}, &error);
+        assert_non_null(other);
+        conn = rdb_connect(other, NULL, NULL, &error);
+        assert_answer("select state from rustdb_encryption", "on");
+        rdb_disconnect(conn);
+        conn = usual;
+        rdb_close(other);
+        assert_null(rdb_open(path, &options, &error));
+        assert_string_equal(error.sqlstate, "F0000");
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -840,6 +861,7 @@ int main(void)
         cmocka_unit_test(test_copy),
         cmocka_unit_test(test_copy_given_up),
         cmocka_unit_test(test_notices),
+        cmocka_unit_test(test_an_encrypted_directory),
         cmocka_unit_test(test_interrupt),
         cmocka_unit_test(test_notifications),
         cmocka_unit_test(test_connections_side_by_side),

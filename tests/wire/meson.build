@@ -11,6 +11,7 @@ wire_scripts = [
   'test_damage',
   'test_descriptors',
   'test_encodings',
+  'test_encryption',
   'test_grpc',
   'test_http',
   'test_http_transport',
