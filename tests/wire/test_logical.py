@@ -4,6 +4,7 @@
 
 test_logical_postgres.py compares the messages with PostgreSQL's.
 """
+import base64
 import pathlib
 import shutil
 import subprocess
@@ -146,6 +147,12 @@ def slots_are_limited_and_temporary_ones_end() -> None:
     assert "53400" in refusal(create, c, "more")
     r.close()
     wait_until(lambda: value(c, "select count(*) from pg_replication_slots") == "9", "the temporary slot goes")
+    request = urllib.request.Request(f"http://{shared.host}:{shared.port}/query",
+                                     headers={"Authorization": "Basic " + base64.b64encode(b"postgres:").decode()},
+                                     data=b"select pg_create_logical_replication_slot('pooled', 'pgoutput', true)")
+    with urllib.request.urlopen(request) as answer:
+        assert b"pooled" in answer.read()
+    wait_until(lambda: value(c, "select count(*) from pg_replication_slots") == "9", "the request's slot goes")
     c.query("create database other template template0")
     other = shared.connect(database="other")
     create(other)
@@ -303,6 +310,17 @@ def a_stream_follows_its_publication_as_it_was() -> None:
     assert "42704" in refusal(stream.until, now(c))
 
 
+def a_dropped_type_does_not_stop_a_binary_stream() -> None:
+    c = fresh()
+    c.query("create type pair as (a int, b int); alter table t add p pair")
+    create(c, plugin="pgoutput")
+    c.query("insert into t values (1, 'x', (2, 3))")
+    c.query("drop type pair cascade")
+    stream, decoder = Stream(replication(), "s", PGOUTPUT.replace(")", ", binary 'on')")), Pgoutput()
+    messages = [decoder.decode(m.data) for m in stream.until(now(c)) if m.data]
+    assert [m[3] for m in messages if m[0] == "I"] == [[b"\0\0\0\1", b"x", b"(2,3)"]]
+
+
 def rights_and_policies_hold_for_each_transaction() -> None:
     c = fresh()
     c.query("drop publication if exists shop; drop table if exists orders; drop role if exists follower")
@@ -396,5 +414,6 @@ with server.Server(PROGRAM) as shared:
             each_change_has_its_own_position_and_a_stream_resumes_at_any,
             acknowledgements_move_the_slot_only_over_what_was_sent, acknowledging_keepalives_writes_nothing,
             a_silent_client_is_asked_and_then_dropped, a_stream_follows_its_publication_as_it_was,
+            a_dropped_type_does_not_stop_a_binary_stream,
             rights_and_policies_hold_for_each_transaction, a_crash_never_moves_a_slot_forward_and_a_backup_has_none,
             a_slot_that_nobody_reads_is_lost_and_says_so)

@@ -219,11 +219,17 @@ static Status announce(Decoder *d, const Route *route, const FeedTable *table)
 
 /* ---- rows ---- */
 
+/* That of a user's composite, range or array needs the type as it was, and it may have been altered or dropped. */
+static bool has_binary_form(const FeedColumn *column)
+{
+    const Oid type = column->value_type.oid;
+    return column->has_text ? type_is_enum(type) : type != OID_ACLITEM && type != OID_ACLITEM_ARRAY;
+}
+
 static Status put_value(Decoder *d, const FeedTable *table, const FeedRow *row, unsigned column)
 {
     const Pgoutput *p = d->state;
-    const Oid type = table->columns[column].value_type.oid;
-    const bool binary = p->options.binary && type != OID_ACLITEM && type != OID_ACLITEM_ARRAY;
+    const bool binary = p->options.binary && has_binary_form(&table->columns[column]);
     strbuf_append(&d->message, binary ? "b\0\0\0" : "t\0\0\0", 5); /* the length follows when it is known */
     const size_t start = d->message.len;
     if (binary) {

@@ -30,7 +30,7 @@ struct Slots {
     Engine *engine;
     Mutex mutex; /* RANK_SESSION */
     Slot *first;
-    uint32_t n; /* with those that are being registered */
+    _Atomic uint32_t n; /* with those that are being registered; written under the mutex */
     SlotCounts total;
 };
 
@@ -179,6 +179,13 @@ static Slot *used_by(Slots *slots, int32_t pid)
     }
     mutex_unlock(&slots->mutex);
     return slot;
+}
+
+bool slots_are_held(const Session *s)
+{
+    Slots *slots = s->engine->slots;
+    /* Relaxed: only the session's own slots matter, and it has counted them itself. */
+    return atomic_load_explicit(&slots->n, memory_order_relaxed) > 0 && used_by(slots, s->pid) != NULL;
 }
 
 void slots_session_ends(Session *s)

@@ -25,6 +25,8 @@ STATUS slots_open(Ctx *cx, Engine *e, Slots **out_slots);
 void slots_free(Slots *slots); /* NULL is allowed */
 /* Drops the session's temporary slots, and releases what a failed assertion has left acquired. */
 void slots_session_ends(Session *s);
+/* Has the session a temporary slot? */
+bool slots_are_held(const Session *s);
 STATUS slots_write_metrics(Ctx *cx, Engine *e, StrBuf *out);
 
 /* ---- one slot ---- */
