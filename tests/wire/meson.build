@@ -50,6 +50,7 @@ wire_scripts = [
   'test_stat_statements',
   'test_statement_firewall',
   'test_storm',
+  'test_subscriptions',
   'test_tls',
   'test_tokens',
   'test_transcripts',
