@@ -290,6 +290,7 @@ static Status write_lone_message(void *arg, Ctx *cx, CatView *v)
     env.view = &in_database;
     env.wrote_uncaptured = &wrote_uncaptured;
     TRY(feed_capture_new(&env, &c));
+    ASSERT(c != NULL);
     Status st = append_message(c, FEED_NOT_TRANSACTIONAL, m->prefix, m->content);
     st = st == ST_OK ? feed_capture_finish(c, &note) : st;
     if (st == ST_OK) {
@@ -361,7 +362,9 @@ static Status record_rows(FeedCapture *c, const CatRelation *rel, const Captured
                       .columns = ARENA_ARRAY(cx->arena, uint16_t, n + 1u),
                       .row = ARENA_ARRAY(cx->arena, HeapValue, n + 1u),
                       .n_physical = n};
-    TRY(scan.tids != NULL && scan.columns != NULL && scan.row != NULL ? ST_OK : ctx_nomem(cx, n * sizeof *scan.row));
+    if (scan.tids == NULL || scan.columns == NULL || scan.row == NULL) {
+        return ctx_nomem(cx, n * sizeof *scan.row);
+    }
     scan.source = (RowSource){.rel = rel, .table = t, .row = scan.row};
     for (uint16_t i = 0; i < n; i++) {
         scan.columns[i] = i;

@@ -131,6 +131,7 @@ Status captured_table(FeedCapture *c, const CatRelation *rel, bool always, const
         return ST_OK;
     }
     TRY(make(c, rel, always, &t));
+    ASSERT(t != NULL);
     t->version = rel->version;
     t->serial = serial;
     t->definitions = definitions;

@@ -6,7 +6,7 @@
  */
 #include "feed/feed_int.h"
 
-enum { ROW_HEAD_BYTES = 16, ENTRY_BYTES = 40 };
+enum { ROW_HEAD_BYTES = 16 };
 /* A row also ends after so many bytes of events, for the size limit removes whole rows. */
 enum { ROW_EVENT_BYTES = 128 * 1024 };
 enum { ROWS_PER_TRANSACTION = 64 };
@@ -41,7 +41,7 @@ static size_t encode_row(const Commits *commits, char *out)
     char *at = out + ROW_HEAD_BYTES;
     store_u64(out, commits->before.position.v);
     store_u64(out + 8, commits->before.ts.v);
-    for (const QueuedCommit *c = commits->v; c < commits->v + commits->n; c++, at += ENTRY_BYTES) {
+    for (const QueuedCommit *c = commits->v; c < commits->v + commits->n; c++, at += COMMIT_ENTRY_BYTES) {
         store_u64(at, c->at.position.v);
         store_u64(at + 8, c->at.ts.v);
         store_u64(at + 16, c->xid.v);
@@ -55,14 +55,14 @@ static size_t encode_row(const Commits *commits, char *out)
 static Status decode_row(Ctx *cx, const KeyedRow *row, Commits *out)
 {
     const Str data = cat_get_str(&row->values[rdb_commit_data]);
-    const size_t n = data.len > ROW_HEAD_BYTES ? (data.len - ROW_HEAD_BYTES) / ENTRY_BYTES : 0;
-    if (n == 0 || n > COMMITS_PER_ROW || data.len != ROW_HEAD_BYTES + n * ENTRY_BYTES) {
+    const size_t n = data.len > ROW_HEAD_BYTES ? (data.len - ROW_HEAD_BYTES) / COMMIT_ENTRY_BYTES : 0;
+    if (n == 0 || n > COMMITS_PER_ROW || data.len != ROW_HEAD_BYTES + n * COMMIT_ENTRY_BYTES) {
         return feed_damaged(cx, "a list of commits");
     }
     out->before = (CommitPoint){{load_u64(data.p)}, {load_u64(data.p + 8)}};
     out->n = (uint32_t)n;
     for (size_t i = 0; i < n; i++) {
-        const char *at = data.p + ROW_HEAD_BYTES + i * ENTRY_BYTES;
+        const char *at = data.p + ROW_HEAD_BYTES + i * COMMIT_ENTRY_BYTES;
         out->v[i] = (QueuedCommit){
             .at = {{load_u64(at)}, {load_u64(at + 8)}},
             .xid = {load_u64(at + 16)},
@@ -206,7 +206,7 @@ static Status take_queued(Ctx *cx, CatView *v, Storing *s, Commits *commits)
     while (commits->n < n && bytes < ROW_EVENT_BYTES && lsn_le(commits->v[commits->n].at.position, s->durable)) {
         QueuedCommit *c = &commits->v[commits->n++];
         TRY(c->note.n_batches == 0 ? recover_note(cx, v, c) : ST_OK);
-        bytes += c->note.bytes;
+        bytes += COMMIT_ENTRY_BYTES + c->note.bytes + (uint64_t)c->note.n_batches * BATCH_OVERHEAD_BYTES;
         s->last = c->at;
     }
     s->bytes += bytes;
@@ -218,7 +218,7 @@ static Status store_rows(void *arg, Ctx *cx, CatView *v)
 {
     Storing *s = arg;
     Commits *commits = arena_alloc(cx->arena, sizeof *commits);
-    char *data = arena_alloc(cx->arena, ROW_HEAD_BYTES + COMMITS_PER_ROW * ENTRY_BYTES);
+    char *data = arena_alloc(cx->arena, ROW_HEAD_BYTES + COMMITS_PER_ROW * COMMIT_ENTRY_BYTES);
     TRY(commits != NULL && data != NULL ? ST_OK : ctx_nomem(cx, sizeof *commits));
     for (unsigned i = 0; i < ROWS_PER_TRANSACTION && s->more; i++) {
         TRY(take_queued(cx, v, s, commits));

@@ -14,8 +14,6 @@
 
 enum { CONSUMER_ARENA_BYTES = 256 };
 
-typedef VEC(FeedConsumer *) Consumers;
-
 static const char *kind_name(FeedConsumerKind kind)
 {
     return kind == FEED_SLOT ? "replication slot" : kind == FEED_PROJECTION ? "projection" : "live query";
@@ -106,6 +104,7 @@ static void unlist_locked(FeedConsumer *c)
         const uint64_t hash = name_hash(c->def.kind, c->def.name);
         FeedConsumer *first = chain_of(f, hash), **link = &first;
         while (*link != c) {
+            ASSERT(*link != NULL);
             link = &(*link)->same_hash;
         }
         *link = c->same_hash;
@@ -212,23 +211,26 @@ static int by_id(const void *a, const void *b)
 
 Status feed_consumer_each(Ctx *cx, Feed *f, Status (*fn)(void *arg, FeedConsumer *c), void *arg)
 {
-    Consumers all = {.budget = cx->budget};
     uint64_t id = 0, value = 0;
+    size_t n = 0;
     mutex_lock(&f->mutex);
-    Status st = VEC_RESERVE(&all, f->consumers.count) ? ST_OK : ctx_nomem(cx, f->consumers.count * sizeof(void *));
-    for (size_t cursor = 0; st == ST_OK && u64map_next(&f->consumers, &cursor, &id, &value);) {
-        all.v[all.n] = (FeedConsumer *)(uintptr_t)value;
-        all.v[all.n++]->references++;
+    const size_t bytes = (f->consumers.count + 1) * sizeof(FeedConsumer *);
+    FeedConsumer **all = mem_alloc(cx->budget, bytes);
+    for (size_t cursor = 0; all != NULL && u64map_next(&f->consumers, &cursor, &id, &value); n++) {
+        all[n] = (FeedConsumer *)(uintptr_t)value;
+        all[n]->references++;
     }
     mutex_unlock(&f->mutex);
-    if (all.n > 1) {
-        qsort(all.v, all.n, sizeof(FeedConsumer *), by_id);
+    if (all == NULL) {
+        return ctx_nomem(cx, bytes);
     }
-    for (size_t i = 0; i < all.n; i++) {
-        st = st == ST_OK ? fn(arg, all.v[i]) : st;
-        feed_consumer_release(all.v[i]);
+    Status st = ST_OK;
+    qsort(all, n, sizeof(FeedConsumer *), by_id);
+    for (size_t i = 0; i < n; i++) {
+        st = st == ST_OK ? fn(arg, all[i]) : st;
+        feed_consumer_release(all[i]);
     }
-    VEC_DONE(&all);
+    mem_free(cx->budget, all, bytes);
     return st;
 }
 
@@ -403,6 +405,7 @@ static Status load_row(void *arg, Ctx *cx, const CatRow *row)
     FeedConsumer *c = NULL;
     TRY(decode(cx, cat_get_str(&row->values[rdb_consumer_definition]), &def));
     TRY(add(cx, f, &def, id, &c));
+    ASSERT(c != NULL);
     c->saved.v = row->values[rdb_consumer_position].u64;
     atomic_store(&c->position, c->saved.v);
     mutex_lock(&f->mutex);

@@ -122,7 +122,9 @@ STATUS table_ancestors(Ctx *cx, CatView *v, const CatRelation *rel, Oid **out_oi
 
 /* ---- commits.c ---- */
 
-enum { COMMITS_PER_ROW = 256 };
+enum { COMMITS_PER_ROW = 256, COMMIT_ENTRY_BYTES = 40 };
+/* The size of the store counts each commit's entry, and this much for the row and the index entry of each batch. */
+enum { BATCH_OVERHEAD_BYTES = 64 };
 
 /* Consecutive commits. */
 typedef struct Commits {

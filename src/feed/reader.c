@@ -19,10 +19,10 @@ typedef struct ReadTable {
 struct FeedReader {
     Feed *feed;
     Budget *budget;
-    Oid database;
     FeedQuery query; /* without its tables */
     U64Map wanted;   /* their OIDs; empty: all */
     uint64_t wanted_bits;
+    Oid database;
     bool takes_all;     /* feed_reader_of */
     bool needs_history; /* no consumer vouches for it */
     bool must_check;    /* a table may have lost its history */
@@ -33,16 +33,16 @@ struct FeedReader {
     Lsn commits_to; /* they are all that there are up to here */
 
     /* The present transaction. */
-    bool in_commit;
     FeedCommit commit;
     uint32_t n_batches, next_batch;
+    bool in_commit;
+    bool has_change; /* `change` was decoded and not yet delivered */
     uint8_t batch_flags;
     Arena batch_arena;
     Input in; /* the rest of the batch */
     uint64_t seq;
     Lsn lsn;
     FeedChange change;
-    bool has_change; /* `change` was decoded and not yet delivered */
 
     Arena tables_arena;
     U64Map tables; /* id -> ReadTable */
@@ -166,6 +166,7 @@ static Status take_change(Ctx *cx, CatView *v, FeedReader *r, bool *out_wanted)
         return r->in.failed ? feed_damaged(cx, "a batch") : ST_OK;
     }
     TRY(find_table(cx, v, r, take_number(&r->in), &t));
+    ASSERT(t != NULL);
     c->table = t->table;
     c->named = t->named;
     if (op == FEED_UPDATE || op == FEED_DELETE || op == FEED_TRUNCATED_ROW) {

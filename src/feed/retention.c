@@ -148,6 +148,22 @@ static Status move_positions(Round *r)
 
 /* ---- deleting ---- */
 
+/* The transaction lowers the store's size by r->freed_bytes. */
+static Status save_size(Round *r, CatView *v)
+{
+    const uint64_t bytes = atomic_load(&r->feed->bytes);
+    r->freed_bytes = r->freed_bytes < bytes ? r->freed_bytes : bytes;
+    return horizon_set(r->cx, v, 0, HORIZON_BYTES, bytes - r->freed_bytes);
+}
+
+static Status transact_deleting(Round *r, FeedWork *work)
+{
+    r->freed_bytes = 0;
+    TRY(feed_transact(r->cx, r->feed, work, r));
+    atomic_fetch_sub(&r->feed->bytes, r->freed_bytes);
+    return ST_OK;
+}
+
 /* Deletes the next batches of r->commits. */
 static Status delete_some(void *arg, Ctx *cx, CatView *v)
 {
@@ -158,16 +174,14 @@ static Status delete_some(void *arg, Ctx *cx, CatView *v)
         KeyedRow row;
         TRY(batch_get(cx, v, c->xid, r->batch, KEYED_SHORT, &row));
         TRY(row.found ? keyed_delete(cx, v, CAT_rdb_event, &row) : ST_OK);
-        r->freed_bytes += row.found ? row.values[rdb_event_data].view.len : 0;
+        r->freed_bytes += row.found ? row.values[rdb_event_data].view.len + BATCH_OVERHEAD_BYTES : 0;
         arena_rewind(cx->arena, mark);
         if (++r->batch >= c->note.n_batches) {
             r->commit++;
             r->batch = 0;
         }
     }
-    const uint64_t bytes = atomic_load(&r->feed->bytes);
-    r->freed_bytes = r->freed_bytes < bytes ? r->freed_bytes : bytes;
-    return horizon_set(cx, v, 0, HORIZON_BYTES, bytes - r->freed_bytes);
+    return save_size(r, v);
 }
 
 static bool is_stopping(const Round *r)
@@ -179,9 +193,7 @@ static Status delete_batches(Round *r)
 {
     r->commit = r->batch = 0;
     while (r->commit < r->commits->n && !is_stopping(r)) {
-        r->freed_bytes = 0;
-        TRY(feed_transact(r->cx, r->feed, delete_some, r));
-        atomic_fetch_sub(&r->feed->bytes, r->freed_bytes);
+        TRY(transact_deleting(r, delete_some));
     }
     return ST_OK;
 }
@@ -189,15 +201,23 @@ static Status delete_batches(Round *r)
 typedef struct RowRead {
     Round *round;
     Lsn after;
-    bool deletes;
 } RowRead;
 
 static Status read_row(void *arg, Ctx *cx, CatView *v)
 {
     const RowRead *read = arg;
     KeyedRow row;
-    TRY(commits_row(cx, v, read->after, &row, read->round->commits));
-    return read->deletes && row.found ? keyed_delete(cx, v, CAT_rdb_commit, &row) : ST_OK;
+    return commits_row(cx, v, read->after, &row, read->round->commits);
+}
+
+static Status delete_first_row(void *arg, Ctx *cx, CatView *v)
+{
+    Round *r = arg;
+    KeyedRow row;
+    TRY(commits_row(cx, v, LSN_NONE, &row, r->commits));
+    TRY(keyed_delete(cx, v, CAT_rdb_commit, &row));
+    r->freed_bytes = (uint64_t)r->commits->n * COMMIT_ENTRY_BYTES;
+    return save_size(r, v);
 }
 
 /* The last position in the row that r->commits has; LSN_MAX if there was no row. */
@@ -217,7 +237,7 @@ static Status sweep(Round *r, int64_t until_us)
             return ST_OK;
         }
         TRY(delete_batches(r));
-        TRY(is_stopping(r) ? ST_OK : feed_transact(r->cx, r->feed, read_row, &(RowRead){.round = r, .deletes = true}));
+        TRY(is_stopping(r) ? ST_OK : transact_deleting(r, delete_first_row));
     }
     return ST_OK;
 }

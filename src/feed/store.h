@@ -48,7 +48,7 @@ STATUS feed_copy_database(Ctx *cx, Feed *f, CatView *v, Oid from, Oid to);
 STATUS feed_drop_database(Ctx *cx, CatView *v, Oid database);
 
 typedef struct FeedStats {
-    uint64_t bytes, max_bytes; /* of the stored batches, before compression */
+    uint64_t bytes, max_bytes; /* of the stored batches and commits, before compression */
     Lsn kept_after, last;
     uint64_t queued; /* commits that are not stored yet */
     uint64_t consumers;

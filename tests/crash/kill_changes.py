@@ -3,8 +3,9 @@
 
     tests/crash/kill_changes.py PROGRAM [--rounds N] [--seed S]
 
-The reader folds the changes into a copy of the table. Every change raises a row's version, so a lost or repeated one meets a row
-that is not its old row. After each restart the copy must come to equal the table. Speaks TAP.
+The reader folds the changes into a copy of the table. Every change raises a row's version, so a lost or repeated
+one meets a row that is not its old row. After each restart the copy must come to equal the table.
+Speaks TAP.
 """
 import argparse
 import concurrent.futures
@@ -35,7 +36,8 @@ class Follower:
         self.progress = threading.Event()
 
     def follow(self, c: Connection) -> None:
-        for lsn, op, old, new in c.query(f"select lsn, op, old, new from rustdb_changes('{{t}}', {self.after})")[0].rows:
+        for lsn, op, old, new in c.query("select lsn, op, old, new "
+                                         f"from rustdb_changes('{{t}}', {self.after})")[0].rows:
             if op != b"schema" and old is not None:
                 row = json.loads(old)
                 assert self.copy.pop(row["id"], None) == row, (lsn, op, row)
@@ -62,7 +64,8 @@ def change(rng: random.Random) -> str:
     key, text = rng.randrange(KEYS), f"repeat(md5('{rng.random()}'), {rng.choice([1, 1, 1, 100])})"
     return rng.choice([
         f"insert into t values ({key}, 0, {text}) on conflict (id) do update set version = t.version + 1",
-        f"insert into t values ({key}, 0, {text}) on conflict (id) do update set version = t.version + 1, body = excluded.body",
+        f"insert into t values ({key}, 0, {text}) "
+        "on conflict (id) do update set version = t.version + 1, body = excluded.body",
         f"update t set version = version + 1 where id between {key} and {key + rng.choice([0, 3, 30])}",
         f"delete from t where id = {key}",
         f"savepoint s; delete from t where id = {key}; rollback to s",
@@ -76,7 +79,8 @@ def write_until_killed(c: Connection, rng: random.Random) -> None:
             gid = f"'{rng.random()}'"
             end = rng.choices(["commit", "rollback", f"prepare transaction {gid}"], [8, 1, 1])[0]
             try:
-                c.query(f"begin; set local lock_timeout = 50; set local synchronous_commit = {rng.choice(['on', 'off'])};"
+                c.query("begin; set local lock_timeout = 50; "
+                        f"set local synchronous_commit = {rng.choice(['on', 'off'])};"
                         + ";".join(change(rng) for _ in range(rng.randint(1, 4))) + ";" + end)
                 if end.startswith("prepare"):
                     c.query(f"commit prepared {gid}")

@@ -15,8 +15,9 @@ static Status session_of(FnCtx *fx, Session **out)
 {
     const SysSession *sys = fx->facts->session;
     if (sys == NULL) {
-        return err_set(fx->cx->err, ST_FEATURE_NOT_SUPPORTED, "function %s outside of a session is not supported",
-                       fx->call->fn->name);
+        (void)err_set(fx->cx->err, ST_FEATURE_NOT_SUPPORTED, "function %s outside of a session is not supported",
+                      fx->call->fn->name);
+        return ST_FEATURE_NOT_SUPPORTED;
     }
     *out = sys->arg;
     return ST_OK;
