@@ -109,16 +109,24 @@ static Status wait_for(Session *s, const CatRelation *rel, unsigned depth)
     TRY(depth < DELTA_LEAVES_MAX ? ST_OK : err_set(&s->error, ST_STATEMENT_TOO_COMPLEX, NULL));
     TRY(check_maintained(s, rel));
     TRY(wait_for_sources(s, rel->oid, depth));
+    const Lsn wanted = feed_last_position(engine_feed(s->engine));
     TRY(find_standing(s, rel->oid, &p, &standing));
-    if (!blocks_worker(s, &p)) {
+    /* To start capture again, the worker waits for all writers of the tables. */
+    const bool blocks = blocks_worker(s, &p) || (!standing.is_held && txn_id(s->txn).v != 0);
+    if (!blocks) {
         TRY(projections_await(s, rel->oid));
-        return check_maintained(s, rel);
+        TRY(check_maintained(s, rel));
+        TRY(find_standing(s, rel->oid, &p, &standing));
     }
-    if (standing.is_held && standing.missed.position.v == LSN_NONE.v) {
+    const bool lacks_commit = standing.missed.position.v != LSN_NONE.v && lsn_le(standing.missed.position, wanted);
+    if (!lacks_commit && (standing.is_held || !blocks)) {
         return ST_OK;
     }
-    return err_set(&s->error, ST_OBJECT_IN_USE, "materialized view \"%s\" cannot catch up before this transaction ends",
-                   rel->name);
+    return blocks ? err_set(&s->error, ST_OBJECT_IN_USE,
+                            "materialized view \"%s\" cannot catch up before this transaction ends", rel->name)
+                  : err_set(&s->error, ST_OBJECT_NOT_IN_PREREQUISITE_STATE,
+                            "materialized view \"%s\" is not maintained while its database takes no connections",
+                            rel->name);
 }
 
 /* It takes no lock: behind a REFRESH that waits for it, the worker could never run. */

@@ -2,7 +2,7 @@
  * session/projection/worker.c: a thread that runs the passes of projections, each as one transaction (hub.h).
  *
  * It has a session only while there is work. It waits for a lock only briefly, so that one blocked projection does not
- * hold up the others, and nobody's deadlock is ever with a worker.
+ * hold up the others.
  */
 #include "session/projection/hub.h"
 
@@ -59,7 +59,7 @@ static Status open_session(Ctx *cx, HubWorker *w, Oid database)
                                     .client_address = ""};
     TRY(session_open(cx, e, &options, &w->session));
     const bool goes_on = publish_session(w, database, options.pid);
-    return goes_on && w->session->view.database == database ? ST_OK : ST_LOCK_NOT_AVAILABLE; /* it has been renamed */
+    return goes_on && w->session->view.database == database ? ST_OK : ST_ADMIN_SHUTDOWN; /* or it has been renamed */
 }
 
 /* ---- one job ---- */
@@ -139,8 +139,11 @@ static void run_job(Ctx *cx, HubWorker *w, const HubJob *job)
     if (st == ST_OK || is_closed) { /* The commit that lets the view appear calls projections_look_again. */
         conclude(w->hub, job, &pass, origin.is_pending || (is_closed && origin.has_database));
     } else {
-        close_session(w);
-        if (hub_retry(job, !delta_may_refill(st)) == 1) {
+        const bool was_locked_out = !delta_may_refill(st) && st != ST_ASSERTION_FAILED;
+        if (st != ST_LOCK_NOT_AVAILABLE) {
+            close_session(w);
+        }
+        if (hub_retry(job, was_locked_out) == 1) {
             log_line(e->log, LOG_WARNING, "projection %u of database %u is delayed: %s", view, database,
                      cx->err->status != ST_OK ? cx->err->message : status_text(st));
         }
