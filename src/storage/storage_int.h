@@ -483,6 +483,7 @@ bool writer_is_caller(const Ctx *cx, const Store *s);
 /* For a conversion, under writer.mutex: where the pages of a batch go, and writing writer.n of them that were read from the file. */
 uint8_t *writer_copies(Store *s);
 STATUS writer_rewrite_locked(Ctx *cx, Store *s);
+void writer_end_batch(Store *s); /* unlocks writer.mutex, and wakes those who wait for a batch */
 STATUS dw_restore(Ctx *cx, Store *s);
 STATUS dw_wipe(Ctx *cx, Store *s); /* fills the doublewrite area with zeros, durably */
 void writer_kick(Store *s);

@@ -224,12 +224,17 @@ Status writer_batch_and_unlock(Ctx *cx, Store *s, Lsn below, uint32_t *out_writt
     }
     atomic_fetch_add_explicit(&s->pool.writes, wr->n, memory_order_relaxed);
     *out_written = st == ST_OK ? wr->n : 0;
-    mutex_unlock(&wr->mutex);
+    writer_end_batch(s);
+    return st;
+}
+
+void writer_end_batch(Store *s)
+{
+    mutex_unlock(&s->writer.mutex);
     mutex_lock(&s->job_mutex);
-    count_own(&wr->batches, 1);
+    count_own(&s->writer.batches, 1);
     cond_broadcast(&s->clean_cond);
     mutex_unlock(&s->job_mutex);
-    return st;
 }
 
 Status writer_batch(Ctx *cx, Store *s, Lsn below, uint32_t *out_written)

@@ -134,7 +134,7 @@ Status convert_extent(Ctx *cx, Store *s, uint32_t extent)
     count_own(&s->conversion->pages_rewritten, st == ST_OK ? wr->n : 0);
     wr->n = 0;
     set_mark(s, st == ST_OK ? mark + 1 : mark - 1); /* the extent is tried again */
-    mutex_unlock(&wr->mutex);
+    writer_end_batch(s);
     return st;
 }
 
