@@ -37,6 +37,7 @@ static const SrfDef registered_above[] = {
     {.fn = 6169},  /* pg_stat_get_replication_slot */
     {.fn = 15311}, /* rustdb_get_event_store */
     {.fn = 15312}, /* rustdb_get_event_holders */
+    {.fn = 15371}, /* rustdb_get_projections */
 };
 
 static void every_system_view_binds(void **state)
