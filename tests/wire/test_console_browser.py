@@ -24,6 +24,7 @@ with Server(sys.argv[1]) as server:
     subprocess.run([MODULES / ".bin/esbuild", ROOT / "web/test/main.ts", "--bundle", "--platform=node",
                     "--packages=external", "--sourcemap=inline", "--log-level=warning", f"--outfile={script}"],
                    check=True)
-    env = {**os.environ, "NODE_PATH": str(MODULES), "CHROMIUM": chromium, "RUSTDB_PORT": str(server.port)}
+    env = {**os.environ, "NODE_PATH": str(MODULES), "CHROMIUM": chromium, "RUSTDB_PORT": str(server.port),
+           "RUSTDB_PROGRAM": server.program, "RUSTDB_FOLDER": server.folder}
     status = subprocess.run(["node", "--enable-source-maps", script, *sys.argv[2:]], env=env).returncode
 sys.exit(status)

@@ -5,6 +5,7 @@ import './editor';
 import './data';
 import './operations';
 import './origins';
+import './history';
 import { runCases } from './tap';
 
 void runCases(process.argv[2] ?? '').finally(closeBrowser);

@@ -1,5 +1,6 @@
 // All requests of the console. They go to the server's public routes, with the token of the user who has signed in.
 import { persistent, Store } from '../lib/store';
+import { EventReader } from './events';
 import { type Cell, type Column, type Problem, Result } from './result';
 
 export interface Login {
@@ -149,6 +150,19 @@ export async function stream(
   lines?.end();
   const problem = result.end();
   if (problem) throw new ServerError(problem);
+}
+
+/** Hands the events of a live query to `onEvent`. It ends only by an error, or by aborting the signal. */
+export async function follow(query: string, signal: AbortSignal, onEvent: (name: string, data: string) => void) {
+  const path = `${route('live')}&query=${encodeURIComponent(query)}`;
+  const response = await accepted(await request(path, { method: 'GET', signal }));
+  const reader = response.body?.pipeThrough(new TextDecoderStream()).getReader();
+  const events = new EventReader((name, data) => {
+    if (name === 'error') throw refusal(response.status, data);
+    onEvent(name, data);
+  });
+  for (let piece; (piece = await reader?.read().catch(() => undefined)) && !piece.done;) events.push(piece.value);
+  throw new ServerError({ message: 'The connection to the server has ended.' });
 }
 
 /** Presents the output of COPY TO STDOUT as a result with a row for each line. */

@@ -2,6 +2,7 @@
 import { useState } from 'preact/hooks';
 import { KIND_NAMES, type Relation } from '../api/catalog';
 import { useRows } from '../api/hooks';
+import { openLive } from '../changes/live';
 import { openTab } from '../editor/workspace';
 import { bytes, count, oneLine, plural } from '../lib/format';
 import { href } from '../shell/router';
@@ -10,6 +11,7 @@ import { Await, Badge, Card } from '../ui/layout';
 import { SqlText } from '../ui/sql_text';
 import { Table } from '../ui/table';
 import { type Attribute, ATTRIBUTES } from './attributes';
+import { TableHistory } from './history';
 import { Rows } from './rows';
 
 interface Summary {
@@ -106,8 +108,15 @@ function Structure({
   );
 }
 
+const VIEWS = [
+  ['rows', 'Rows'],
+  ['structure', 'Structure'],
+  ['history', 'History'],
+] as const;
+
 export function RelationView({ relation }: { relation: Relation }) {
-  const [showsRows, setShowsRows] = useState(true);
+  const [view, setView] = useState<(typeof VIEWS)[number][0]>('rows');
+  const isUsersTable = relation.kind === 'r' && !relation.isSystem;
   const attributes = useRows<Attribute>(ATTRIBUTES, [relation.oid]);
   const summary = useRows<Summary>(SUMMARY, [relation.oid]).rows?.[0];
   const facts = summary && [
@@ -127,15 +136,10 @@ export function RelationView({ relation }: { relation: Relation }) {
           <p>{facts?.filter(Boolean).join(' · ')}</p>
         </div>
         <div class="actions">
-          <Segments
-            label="View"
-            options={[
-              [true, 'Rows'],
-              [false, 'Structure'],
-            ]}
-            value={showsRows}
-            onChange={setShowsRows}
-          />
+          <Segments label="View" options={isUsersTable ? VIEWS : VIEWS.slice(0, 2)} value={view} onChange={setView} />
+          {!relation.isSystem && (
+            <Button icon="live" title="Follow live" onClick={() => openLive(`select *\nfrom ${relation.sql};`)} />
+          )}
           <Button icon="editor" onClick={() => openTab(`select *\nfrom ${relation.sql}\nlimit 1000;`)}>
             Query
           </Button>
@@ -143,8 +147,10 @@ export function RelationView({ relation }: { relation: Relation }) {
       </header>
       <Await data={attributes}>
         {(list) =>
-          showsRows ? (
+          view === 'rows' ? (
             <Rows relation={relation} attributes={list} />
+          ) : view === 'history' ? (
+            <TableHistory relation={relation} attributes={list} />
           ) : (
             <Structure oid={relation.oid} attributes={list} definition={summary?.definition} />
           )

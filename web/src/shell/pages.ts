@@ -2,11 +2,15 @@
 import type { ComponentType } from 'preact';
 import { AuditPage } from '../access/audit';
 import { AccessPage } from '../access/page';
+import { LivePage } from '../changes/live';
+import { ConsumersPage } from '../changes/page';
 import { EditorPage } from '../editor/page';
 import { ImportPage } from '../import/page';
 import { OverviewPage } from '../monitor/overview';
 import { SessionsPage } from '../monitor/sessions';
 import { StatementsPage } from '../monitor/statements';
+import { BackupsPage } from '../protect/backups';
+import { EncryptionPage } from '../protect/encryption';
 import { SchemaPage } from '../schema/page';
 import type { IconName } from '../ui/icon';
 
@@ -27,4 +31,8 @@ export const PAGES: [PageEntry, ...PageEntry[]] = [
   { path: 'sessions', title: 'Sessions', group: 'Monitor', icon: 'plug', component: SessionsPage },
   { path: 'roles', title: 'Roles and tokens', group: 'Access', icon: 'users', component: AccessPage },
   { path: 'audit', title: 'Audit log', group: 'Access', icon: 'audit', component: AuditPage },
+  { path: 'live', title: 'Live results', group: 'Changes', icon: 'live', component: LivePage },
+  { path: 'consumers', title: 'Projections and slots', group: 'Changes', icon: 'plan', component: ConsumersPage },
+  { path: 'backups', title: 'Backups', group: 'Protect', icon: 'archive', component: BackupsPage },
+  { path: 'encryption', title: 'Encryption', group: 'Protect', icon: 'lock', component: EncryptionPage },
 ];

@@ -96,7 +96,7 @@ export function Palette({ databases, onClose }: { databases: string[]; onClose: 
 
 const SHORTCUTS: [string, ...string[]][] = [
   ['Go to a page, table or database', MODIFIER, 'K'],
-  ['Open a page by its number', 'Alt', `1…${PAGES.length}`],
+  ['Open a page by its number', 'Alt', '1…9'],
   ['Run the selection or the statement at the cursor', MODIFIER, 'Enter'],
   ['Run the whole text', MODIFIER, 'Shift', 'Enter'],
   ['Show the estimated plan', MODIFIER, 'E'],

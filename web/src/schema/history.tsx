@@ -1,0 +1,235 @@
+// The newest changes of a table, by transaction, and undoing one.
+import { useState } from 'preact/hooks';
+import type { Relation } from '../api/catalog';
+import { execute } from '../api/client';
+import { members } from '../api/events';
+import { useRows } from '../api/hooks';
+import { count, dateTime, oneLine, plural } from '../lib/format';
+import { literal, qualified } from '../lib/sql';
+import { Button, Field, Select } from '../ui/controls';
+import { FormDialog } from '../ui/dialog';
+import { Await, Badge, Card, Empty, type Tone } from '../ui/layout';
+import { Table } from '../ui/table';
+import { toast } from '../ui/toast';
+import type { Attribute } from './attributes';
+
+interface Change {
+  id: string;
+  xid: string;
+  time: string;
+  role: string | null;
+  op: string;
+  old: string | null;
+  new: string | null;
+  /** The number of this table's changes in the transaction. */
+  total: number;
+}
+
+const TRANSACTIONS_MAX = 50;
+const CHANGES_MAX = 10;
+
+// A large transaction must not push all others off the page.
+const CHANGES = `
+  select lsn || '/' || seq as id, xid::text, time, role, op, old::text, new::text, total
+  from (select *, dense_rank() over (order by lsn desc) as age, count(*) over (partition by lsn) as total,
+               row_number() over (partition by lsn order by seq) as n
+        from rustdb_changes(array[$1::oid::regclass])) c
+  where age <= ${TRANSACTIONS_MAX} and n <= ${CHANGES_MAX} order by lsn desc, seq`;
+
+const WINDOW = `
+  select substr(o, length('history=') + 1) as span from pg_class c, unnest(c.reloptions) o
+  where c.oid = $1 and o like 'history=%'`;
+
+const TONES: Record<string, Tone> = { insert: 'good', update: 'info', delete: 'bad', truncate: 'bad' };
+const SPANS = ['1 hour', '1 day', '7 days', '30 days'].map((text) => [text, text] as const);
+
+/** An update shows the key and what has changed. */
+function Values({ change, attributes }: { change: Change; attributes: Attribute[] }) {
+  const before = new Map(members(change.old ?? '{}'));
+  const after = new Map(members(change.new ?? '{}'));
+  if (change.op === 'schema') return <span class="muted">The table's definition has changed.</span>;
+  const names = [...new Set([...attributes.map(({ name }) => name), ...before.keys(), ...after.keys()])];
+  const isKey = (name: string) => attributes.some((a) => a.isKey && a.name === name);
+  return (
+    <div class="wrapped values">
+      {names.map((name) => {
+        const [old, now] = [before.get(name), after.get(name)];
+        const isChanged = change.op === 'update' && old !== now;
+        if ((old ?? now) === undefined || (change.op === 'update' && !isChanged && !isKey(name))) return null;
+        return (
+          <span key={name}>
+            <span class="muted">{oneLine(name)}</span> {isChanged && <del>{oneLine(old ?? '', 80)}</del>}{' '}
+            <code>{oneLine(now ?? old ?? '', 80)}</code>
+          </span>
+        );
+      })}
+    </div>
+  );
+}
+
+interface Step {
+  n: number;
+  table: string;
+  op: string;
+  key: string | null;
+  conflict: string | null;
+  total: number;
+  conflicts: number;
+}
+
+const DRY_RUN = `
+  select row_number() over () as n, table_name::text as table, op, key::text, conflict_xid::text as conflict,
+         count(*) over () as total, count(conflict_xid) over () as conflicts
+  from rustdb_undo($1::bigint, true) order by conflict_xid is null, n limit 8`;
+
+function UndoDialog({ xid, onDone, onClose }: { xid: string; onDone: () => void; onClose: () => void }) {
+  const plan = useRows<Step>(DRY_RUN, [xid]);
+  const action = async () => {
+    await execute('select count(*) from rustdb_undo($1::bigint)', [xid]);
+    toast(`Transaction ${xid} is undone`);
+    onDone();
+  };
+  const summary = ({ total = 0, conflicts = 0 }: Partial<Step> = {}) =>
+    conflicts > 0
+      ? `Later transactions have changed ${plural(conflicts, 'row')} again, so this one cannot be undone.`
+      : `A new transaction reverses ${plural(total, 'change')}, in all tables. Triggers and cascades do not run.`;
+  return (
+    <FormDialog wide isDangerous title={`Undo transaction ${xid}?`} verb="Undo" action={action} onClose={onClose}>
+      <Await data={plan}>
+        {(steps) => (
+          <>
+            <p>{summary(steps[0])}</p>
+            <Table
+              rows={steps}
+              rowKey={({ n }) => n}
+              empty="Nothing to undo."
+              columns={[
+                { title: 'Table', show: (s) => oneLine(s.table) },
+                { title: 'Operation', show: (s) => <Badge tone={TONES[s.op]}>{s.op}</Badge> },
+                { title: 'Key', kind: 'wide', show: (s) => <code>{oneLine(s.key ?? '')}</code> },
+                { title: 'Conflict', show: (s) => s.conflict && <Badge tone="bad">transaction {s.conflict}</Badge> },
+              ]}
+            />
+          </>
+        )}
+      </Await>
+    </FormDialog>
+  );
+}
+
+function Transaction({
+  changes,
+  attributes,
+  onUndo,
+}: {
+  changes: Change[];
+  attributes: Attribute[];
+  onUndo: () => void;
+}) {
+  const [first] = changes;
+  if (!first) return null;
+  return (
+    <Card
+      title={`Transaction ${first.xid}`}
+      note={[dateTime(first.time), first.role && oneLine(first.role), plural(first.total, 'change')]
+        .filter(Boolean)
+        .join(' · ')}
+      actions={
+        <Button icon="undo" kind="quiet" disabled={changes.every(({ op }) => op === 'schema')} onClick={onUndo}>
+          Undo
+        </Button>
+      }
+    >
+      {changes.map((change) => (
+        <div key={change.id} class="change">
+          <Badge tone={TONES[change.op]}>{change.op}</Badge>
+          <Values change={change} attributes={attributes} />
+        </div>
+      ))}
+      {first.total > changes.length && <p class="table-note">{count(first.total - changes.length)} more</p>}
+    </Card>
+  );
+}
+
+function Changes({ oid, attributes, span }: { oid: string; attributes: Attribute[]; span: string }) {
+  const data = useRows<Change>(CHANGES, [oid]);
+  const [undone, setUndone] = useState<string>();
+  const xids = [...new Set(data.rows?.map(({ xid }) => xid))];
+  return (
+    <>
+      <div class="bar muted">
+        Changes are kept for {span}.
+        {xids.length === TRANSACTIONS_MAX && ` These are the last ${xids.length} transactions.`}
+        <span class="actions">
+          <Button icon="refresh" kind="quiet" title="Reload" onClick={data.reload} />
+        </span>
+      </div>
+      <div class="page">
+        <Await data={data}>
+          {(rows) =>
+            rows.length === 0 ? (
+              <Empty icon="clock" title="No changes yet" />
+            ) : (
+              xids.map((xid) => (
+                <Transaction
+                  key={xid}
+                  changes={rows.filter((change) => change.xid === xid)}
+                  attributes={attributes}
+                  onUndo={() => setUndone(xid)}
+                />
+              ))
+            )
+          }
+        </Await>
+      </div>
+      {undone !== undefined && <UndoDialog xid={undone} onDone={data.reload} onClose={() => setUndone(undefined)} />}
+    </>
+  );
+}
+
+function NoHistory({ relation, onChanged }: { relation: Relation; onChanged: () => void }) {
+  const [isOpen, setIsOpen] = useState(false);
+  const [span, setSpan] = useState('7 days');
+  const statement = `alter table ${qualified(relation.schema, relation.name)} set (history = ${literal(span)})`;
+  return (
+    <>
+      <Empty
+        icon="clock"
+        title="This table keeps no history"
+        note="With one you can see who changed what, and undo it."
+      >
+        <Button kind="primary" onClick={() => setIsOpen(true)}>
+          Keep history
+        </Button>
+      </Empty>
+      {isOpen && (
+        <FormDialog
+          title="Keep this table's history?"
+          verb="Keep"
+          action={() => execute(statement).then(onChanged)}
+          onClose={() => setIsOpen(false)}
+        >
+          <Field label="For">
+            <Select options={SPANS} value={span} onChange={setSpan} />
+          </Field>
+          <p>Deleted rows stay readable for that long, and each write also stores its old and new row.</p>
+        </FormDialog>
+      )}
+    </>
+  );
+}
+
+export function TableHistory({ relation, attributes }: { relation: Relation; attributes: Attribute[] }) {
+  const kept = useRows<{ span: string }>(WINDOW, [relation.oid]);
+  return (
+    <Await data={kept}>
+      {([option]) =>
+        option ? (
+          <Changes oid={relation.oid} attributes={attributes} span={option.span} />
+        ) : (
+          <NoHistory relation={relation} onChanged={kept.reload} />
+        )
+      }
+    </Await>
+  );
+}
