@@ -182,6 +182,7 @@ def changes(server: Any, transport: str, *tables: str, after: str = "", database
 
 def live(server: Any, transport: str, query: str, *params: Any, after: str = "", **login: Any) -> Subscriber:
     if transport == "grpc":
-        return Subscriber(over_grpc(server, "Live", grpc_client.request(query, params), {"last-event-id": after}, login))
+        request = grpc_client.request(query, params)
+        return Subscriber(over_grpc(server, "Live", request, {"last-event-id": after}, login))
     parameters = {"query": query, "params": json.dumps(params) if params else "", "after": after}
     return over_http(server, transport, "/live", parameters, login)

@@ -39,6 +39,7 @@ def main():
         programs["node-postgres"] = ["node", "--no-deprecation", HERE / "node_pg.js"]
         programs["jose"] = ["node", HERE / "jose_tokens.js"]
         programs["@grpc/grpc-js"] = ["node", HERE / "grpc_js.js"]
+        programs["eventsource, ws and @grpc/grpc-js as subscribers"] = ["node", HERE / "node_subscribers.js"]
         programs["grpcurl and GRPC.md"] = [HERE / "grpc_manual.py", options.program, options.node.with_name("conda-grpcurl")]
         programs["Neon's driver, Drizzle, Kysely and Prisma's adapter"] = ["node", HERE / "node_neon.mjs"]
         env.update(REDOCLY_TELEMETRY="off", REDOCLY_SUPPRESS_UPDATE_NOTICE="true")

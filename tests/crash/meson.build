@@ -22,6 +22,9 @@ test('crash/kill_indexes', python, args: [files('kill_indexes.py'), rustdb_progr
 # Backups under load, restored to random moments; `make restores` restores many more.
 test('crash/restore_moments', python, args: [files('restore_moments.py'), rustdb_program], suite: 'crash', protocol: 'tap', timeout: 600)
 
+# Subscribers that reconnect after each kill; `make kill-subscribers` runs 1,000 rounds.
+test('crash/kill_subscribers', python, args: [files('kill_subscribers.py'), rustdb_program], suite: 'crash', protocol: 'tap', timeout: 600)
+
 test('crash/two_phase', python, args: [files('two_phase.py'), rustdb_program], suite: 'crash', protocol: 'tap', timeout: 600)
 
 # One random sector damaged; `make damage` runs many more seeds.

@@ -157,6 +157,8 @@ def a_server_that_stops_or_starts_is_alive_but_not_ready():
             for path, body in (("/ready", None), ("/healthy", None), ("/query", "x" * 99999)):
                 answer = web.request(s, "POST" if body else "GET", path, body, connection=web.connect(s, tls))
                 assert (answer.status, answer.sqlstate) == (503, "57P03"), answer
+            again = web.request(s, "GET", "/live", headers={"Last-Event-ID": "0/1"}, connection=web.connect(s, tls))
+            assert again.status == 200 and again.body.startswith(b"event: error\n"), "an EventSource must try again"
             assert web.request(s, "HEAD", "/health?a", connection=web.connect(s, tls)).status == 200
 
 

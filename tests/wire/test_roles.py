@@ -12,6 +12,7 @@ import manual  # noqa: E402
 import tap  # noqa: E402
 import web  # noqa: E402
 import protocols  # noqa: E402
+import subscribers  # noqa: E402
 from pgwire import PgError  # noqa: E402
 from protocols import sqlstate  # noqa: E402
 from server import Server  # noqa: E402
@@ -193,6 +194,22 @@ def role_against_action(protocol):
     return check
 
 
+def role_against_subscription():
+    root.query("create table s.kept (id int) with (history = '1 h')")
+    actions = [(ALL, subscribers.live, "select 1"), (READER, subscribers.live, "select * from s.t, s.v"),
+               (READER, subscribers.changes, "s.kept"), (NOBODY, subscribers.live, "select * from secrets"),
+               (NOBODY, subscribers.changes, "pg_authid")]
+    wrong = []
+    for transport in subscribers.TRANSPORTS:
+        for level, user in enumerate(USERS):
+            for first, subscribe, what in actions:
+                with subscribe(server, transport, what, user=user) as subscriber:
+                    if (state := subscriber.next().get("code", "")) != ("" if level >= first else "42501"):
+                        wrong.append((transport, user, what, state))
+    assert not wrong, wrong
+    root.query("drop table s.kept")
+
+
 def no_role_gains_more_than_an_administrator_has():
     wrong = []
     for user in USERS:
@@ -335,7 +352,8 @@ def the_examples_of_the_manual_run():
 with Server(sys.argv[1]) as server:
     root = server.connect()
     root.query(SETUP)
-    tap.run(*map(role_against_action, protocols.NAMES), no_role_gains_more_than_an_administrator_has,
+    tap.run(*map(role_against_action, protocols.NAMES), role_against_subscription,
+            no_role_gains_more_than_an_administrator_has,
             a_foreign_key_action_lends_no_rights_to_a_planted_call, routines_lend_an_administrator_no_rights,
             temporary_objects_stay_with_their_session,
             an_administrator_manages_the_life_of_a_user, only_an_owner_or_administrator_grants,

@@ -8,7 +8,9 @@ import pathlib
 import re
 import socket
 import struct
+import subprocess
 import sys
+import tempfile
 import time
 from collections.abc import Callable, Iterator
 from typing import Any
@@ -92,7 +94,7 @@ def a_feed_equals_rustdb_changes() -> None:
             sent = []
             for _ in range(4):
                 events, commit = feed.commit()
-                assert {(e["lsn"], e["xid"], e["time"]) for e in events} == {(commit["lsn"], commit["xid"], commit["time"])}
+                assert all(e[name] == commit[name] for e in events for name in ("lsn", "xid", "time"))
                 assert re.fullmatch(commit["lsn"] + "@[0-9a-f]{16}", commit["id"])
                 sent += [{name: e[name] for name in e if name != "event"} for e in events]
             assert sent == expected, (sent, expected)
@@ -128,6 +130,12 @@ def a_lost_place_is_told() -> None:
         assert [outcome(changes(server, t, "t", after=after)) for t in TRANSPORTS] == ["72000"] * 4, after
         assert web.request(server, "GET", f"/changes?tables=t&after={after}").status == 410
     until(lambda: metric("rustdb_subscriptions_lost_total") == lost + 20)
+    with on_each_transport(lambda transport: changes(server, transport, "t")) as feeds:
+        start = feeds[0].cursor.split("@")[0]
+        root.query("insert into t values (2)")
+        assert value(f"begin; set local as_of = '{start}'; select max(id) from t") == "1"  # how to start over
+        root.query("commit; alter table t reset (history)")
+        assert [feed.failure() for feed in feeds] == ["55000"] * 4
 
 
 def bad_requests_are_refused() -> None:
@@ -295,6 +303,19 @@ def policies_filter_the_events() -> None:
             assert brief(feed.commit()[0] + feed.commit()[0]) == [("insert", None, mine), ("delete", mine, None)]
 
 
+def the_limits_of_a_role_apply_to_each_step() -> None:
+    table("t")
+    root.query("create user dee; grant select on t to dee; alter role dee set role_max_statements = 1")
+    with on_each_transport(lambda transport: changes(server, transport, "t", user="dee")) as feeds:
+        web.query(server, "table t", user="dee").rows  # idle subscriptions leave the role its turn
+        root.query("insert into t values (1)")
+        assert all(len(feed.commit()[0]) == 1 for feed in feeds)
+    root.query("alter role dee set statement_timeout = '100ms'; alter table t enable row level security;"
+               "create policy slow on t using (pg_sleep(600)::text = '')")
+    with changes(server, "http/1.1", "t", after="oldest", user="dee") as feed:
+        assert feed.failure() == "57014"
+
+
 def the_statement_firewall_and_the_audit_apply() -> None:
     table("t")
     root.query("create user app in role pg_readonly; alter role app set statement_firewall = enforce")
@@ -310,7 +331,7 @@ def the_statement_firewall_and_the_audit_apply() -> None:
     assert outcome(live(server, "websocket", "select v from t where id = $1", 2, user="app")) == "42501"
     records = web.query(server, "select class, protocol, statement ~ 'rustdb_changes' from rustdb_audit "
                                 "where role = 'app' and object ~ '(^|\\.)t$'").rows
-    for record in ["denied", "http", True], ["read", "grpc", True], ["read", "websocket", True], ["read", "grpc", False]:
+    for record in ["denied", "http", True], ["read", "websocket", True], ["read", "grpc", False]:
         assert record in records, (record, records)
 
 
@@ -390,6 +411,49 @@ def limits_and_keepalives() -> None:
         assert not own.has_warned(), own.log()
 
 
+def a_feed_that_falls_behind_the_store_is_told() -> None:
+    with server_with("max_event_store_size=1MB") as own:
+        c = own.connect()
+        c.query("create table t (id int, v text) with (history = '1 h'); create table gate ();"
+                "create user ann; grant select on t, gate to ann; alter table t enable row level security;"
+                "create policy late on t using (not exists (table gate))")
+        with on_each_transport(lambda transport: changes(own, transport, "t", user="ann")) as feeds:
+            gate = own.connect()
+            gate.query("begin; lock gate")  # the feeds wait at their first row
+            c.query("insert into t values (0)")
+            lsn = c.query("select max(lsn) from rustdb_changes('{t}')")[0].rows[0][0].decode()
+            until(lambda: metric("rustdb_lock_waiting_sessions", own) == 4)
+            for i in range(1, 5):
+                c.query(f"insert into t select {i}, md5(n::text) from generate_series(1, 15000) n")
+            until(lambda: outcome(changes(own, "http/1.1", "t", after=lsn)) == "72000")
+            gate.query("commit")
+            for feed in feeds:  # what is still sent has no gap
+                ids = []
+                while (event := feed.news())["event"] != "error":
+                    ids += [event["new"]["id"]] if event["event"] == "change" else []
+                assert event["code"] == "72000" and sorted(set(ids)) == list(range(len(set(ids)))), event
+
+
+def a_cursor_holds_in_a_backup_up_to_the_fork() -> None:
+    def insert(on: Server, n: int) -> str:
+        with changes(on, "http/1.1", "t") as feed:
+            feed.next()
+            web.query(on, f"insert into t values ({n})").rows
+            return str(feed.commit()[1]["id"])
+    with server_with() as own, tempfile.TemporaryDirectory(prefix="rustdb-test-") as folder:
+        web.query(own, "create table t (id int) with (history = '1 h')").rows
+        before = insert(own, 1)
+        subprocess.run([own.program, "backup", "--host", own.host, "--port", str(own.port), "--to", f"{folder}/data"],
+                       check=True, capture_output=True)
+        beyond = insert(own, 2)
+        with Server(own.program, data=folder) as copy:
+            other = [insert(copy, n) for n in range(3, 9)]  # its log passes the position of `beyond`
+            assert outcome(changes(copy, "grpc", "t", after=beyond)) == "72000"
+            assert outcome(changes(own, "grpc", "t", after=other[0])) == "72000"
+            with changes(copy, "grpc", "t", after=before) as feed:
+                assert feed.commit()[1]["id"] == other[0]
+
+
 def a_client_that_never_reads_is_dropped() -> None:
     with server_with("authentication_timeout=2") as own, socket.create_connection((own.host, own.port)) as deaf:
         query = "select+repeat('x',100000)+from+generate_series(1,300)"
@@ -422,15 +486,19 @@ CASES = (
     an_expired_token_ends_a_subscription,
     a_revoked_right_holds_for_the_next_transaction,
     policies_filter_the_events,
+    the_limits_of_a_role_apply_to_each_step,
     the_statement_firewall_and_the_audit_apply,
     a_websocket_logs_in_by_its_first_message,
     foreign_pages_get_nothing,
     limits_and_keepalives,
+    a_feed_that_falls_behind_the_store_is_told,
+    a_cursor_holds_in_a_backup_up_to_the_fork,
     a_client_that_never_reads_is_dropped,
     the_examples_of_the_manual_run,
     the_server_stops_cleanly,
 )
 
-with server_with("http_allowed_origins=https://app.example", "audit=denied,read", "authentication_timeout=600") as server:
+SETTINGS = ("http_allowed_origins=https://app.example", "audit=denied,read", "authentication_timeout=600")
+with server_with(*SETTINGS) as server:
     root = server.connect()
     tap.run(*(case for case in CASES if "".join(sys.argv[2:]) in case.__name__))

@@ -265,6 +265,7 @@ static Status send_events(Subscription *sub, SessionFeed *sf)
     Changes *c = sub->source_state;
     const StrBuf *out = http_out(sub->writer.x);
     c->role = c->table = 0;
+    TRY(subscriber_begin_round(sub->session));
     TRY(feed_access_check(c->access));
     for (unsigned n = 0; n < CHANGES_PER_ROUND && !http_out_is_full(sub->writer.x) && !out->failed; n++) {
         const FeedChange *change = NULL;

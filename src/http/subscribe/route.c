@@ -119,6 +119,9 @@ static Status attend_websocket(HttpExchange *x, MessageReader *messages)
     if (x->has_principal) {
         return ST_OK;
     }
+    if (server_is_draining(x->server)) {
+        return err_set(&x->error, ST_CANNOT_CONNECT_NOW, "the database system is shutting down");
+    }
     if (!messages->has_message) {
         if (x->out.len > 0) {
             TRY(http_push(x));

@@ -88,6 +88,14 @@ Status subscriber_admit_feed(Session *s, Str tables)
     return st;
 }
 
+Status subscriber_begin_round(Session *s)
+{
+    const RoleShare *share = &s->own->role_share;
+    session_busy(s);
+    interrupts_statement_begins(s);
+    return share->statements_max > 0 && share->turn == TURN_NONE ? role_turn_await(s) : ST_OK;
+}
+
 Status subscriber_audit_feed(Session *s, Str tables, Status st)
 {
     return audit_read(s, tables, STR_LIT(FEED_STATEMENT), st);

@@ -25,6 +25,8 @@ STATUS subscriber_check_login(Session *s);
  * `tables` are the names that the client gave, joined by commas.
  */
 STATUS subscriber_admit_feed(Session *s, Str tables);
+/* A round of the feed counts as a statement: statement_timeout runs, and it may wait for role_max_statements. */
+STATUS subscriber_begin_round(Session *s);
 /* Records the outcome `st` of opening the feed in the audit log. Returns `st`, or 58030. */
 STATUS subscriber_audit_feed(Session *s, Str tables, Status st);
 
