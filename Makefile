@@ -36,7 +36,7 @@ TSAN_SETUP := -Doptimization=1 -Dc_args=-g1 -Db_sanitize=thread
 FIXED_ADDRESSES := $(shell setarch -R true 2>/dev/null && echo setarch -R)
 
 .NOTPARALLEL:
-.PHONY: all console install deb help deps deps-test run test hostile ci-more asan tsan clang fuzz sqlsmith soak crash-pools crash-encrypted kill kill-changes subscriber restores damage history past anomalies clients bench bench-serving bench-features oracle coverage-of-sql corpus corpus-hostile long-reader format lint clean
+.PHONY: all console install deb help deps deps-test run test hostile ci-more asan tsan clang fuzz sqlsmith soak crash-pools crash-encrypted kill kill-changes kill-subscribers subscriber restores damage history past anomalies clients bench bench-serving bench-features bench-history oracle coverage-of-sql corpus corpus-hostile long-reader format lint clean
 
 all: deps $(WITH_CONSOLE) ## build the release: build/rustdb
 	$(CONFIGURE) $(BUILD) $(RELEASE_SETUP)
@@ -131,6 +131,9 @@ crash-encrypted: deps-test $(WITH_CONSOLE) ## the whole crash suite on encrypted
 kill: all deps-test ## kill -9 under load, KILL_ROUNDS (50) times, and look for what is lost; resumes from kill.log
 	tests/crash/kill_loop.py $(BUILD)/rustdb --rounds $${KILL_ROUNDS:-50}
 
+kill-subscribers: all deps-test ## kill -9 KILL_ROUNDS (1000) times under subscribers of /changes and /live on each transport
+	tests/crash/kill_subscribers.py $(BUILD)/rustdb --rounds $${KILL_ROUNDS:-1000}
+
 kill-changes: all deps-test ## kill -9 KILL_ROUNDS (1000) times while a reader follows rustdb_changes; it must lose and repeat nothing
 	tests/crash/kill_changes.py $(BUILD)/rustdb --rounds $${KILL_ROUNDS:-1000} --seed $${KILL_SEED:-1}
 
@@ -164,7 +167,7 @@ bench: all deps-test ## beside PostgreSQL 15 and SQLite, in turns, 70 minutes: b
 	@tools/install-deps.sh bench
 	$(NINJA) -C $(BUILD) bench/embedded bench/tpch_data
 	bench/bench.py $(BUILD) $(BENCH)
-	$(if $(BENCH),,bench/serving.py $(BUILD) && bench/features.py $(BUILD))
+	$(if $(BENCH),,bench/serving.py $(BUILD) && bench/features.py $(BUILD) && bench/history.py $(BUILD))
 
 bench-serving: all deps-test ## only the protocols, monitoring and resources of it, 9 minutes: bench/SERVING.md
 	@tools/install-deps.sh bench
@@ -173,6 +176,9 @@ bench-serving: all deps-test ## only the protocols, monitoring and resources of 
 
 bench-features: all deps-test ## only PL/pgSQL, triggers, jsonb, GIN, ICU and long values of it, 4 minutes: bench/FEATURES.md
 	bench/features.py $(BUILD) $(BENCH)
+
+bench-history: all deps-test ## only encryption, backup, feeds and projections of it, 6 minutes: bench/HISTORY.md
+	bench/history.py $(BUILD) $(BENCH)
 
 oracle: deps-test ## the SQL and isolation tests against PostgreSQL 15: it must agree with every answer
 	tools/oracle.sh sh -c 'tools/slt.py --host "$$PGHOST" --port "$$PGPORT" --quiet tests/sql'
