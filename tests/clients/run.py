@@ -37,6 +37,7 @@ def main():
     if options.node:
         env["NODE_PATH"] = str(install(options.node))
         programs["node-postgres"] = ["node", "--no-deprecation", HERE / "node_pg.js"]
+        programs["pg-logical-replication"] = ["node", "--no-deprecation", HERE / "node_logical.js"]
         programs["jose"] = ["node", HERE / "jose_tokens.js"]
         programs["@grpc/grpc-js"] = ["node", HERE / "grpc_js.js"]
         programs["eventsource, ws and @grpc/grpc-js as subscribers"] = ["node", HERE / "node_subscribers.js"]
