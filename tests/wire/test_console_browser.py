@@ -25,6 +25,6 @@ with Server(sys.argv[1]) as server:
                     "--packages=external", "--sourcemap=inline", "--log-level=warning", f"--outfile={script}"],
                    check=True)
     env = {**os.environ, "NODE_PATH": str(MODULES), "CHROMIUM": chromium, "RUSTDB_PORT": str(server.port),
-           "RUSTDB_PROGRAM": server.program, "RUSTDB_FOLDER": server.folder}
+           "RUSTDB_PROGRAM": server.program, "RUSTDB_FOLDER": server.folder, "RUSTDB_EXAMPLES": str(ROOT / "examples")}
     status = subprocess.run(["node", "--enable-source-maps", script, *sys.argv[2:]], env=env).returncode
 sys.exit(status)

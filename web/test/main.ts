@@ -5,6 +5,7 @@ import './editor';
 import './data';
 import './operations';
 import './origins';
+import './dashboard';
 import './history';
 import { runCases } from './tap';
 
