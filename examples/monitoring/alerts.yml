@@ -132,7 +132,7 @@ groups:
           description: "Its subscriber must copy the tables anew. See pg_replication_slots on {{ $labels.instance }}."
 
       - alert: RustDBSlotInactive
-        expr: rustdb_replication_slots{state="inactive"} > 0 and ignoring (state) rustdb_replication_lag_bytes > 1e9
+        expr: clamp_max(rustdb_replication_slots{state="inactive"}, 1) * ignoring (state) rustdb_replication_lag_bytes / 1e9 > 1
         for: 30m
         labels:
           severity: warning
