@@ -36,6 +36,7 @@ wire_scripts = [
   'test_plans',
   'test_process',
   'test_program',
+  'test_projections',
   'test_prometheus',
   'test_purge',
   'test_replication_login',

@@ -107,6 +107,8 @@ typedef struct DeltaTerm {
     const DeltaLeaf *grouping;
     DeltaInput keys;
     uint64_t null_keys;
+    /* Not NULL: only the first row in this order is wanted, of those whose key is not NULL. */
+    const LogicalSort *first;
 } DeltaTerm;
 
 /* Can a term be restricted to some groups? That takes an equality operator for each key. */

@@ -227,7 +227,7 @@ static Status rewrite(Rewriter *r, const Logical *l, Logical **out)
     return joins ? concat(r, &left->columns, &right->columns, &(*out)->columns) : ST_OK;
 }
 
-/* ---- some groups only ---- */
+/* ---- some rows only ---- */
 
 bool delta_can_restrict(const DeltaLeaf *grouping)
 {
@@ -264,6 +264,19 @@ static Status restrict_to_keys(Rewriter *r, Logical **io)
     return concat(r, &input->columns, &rows->columns, &(*io)->columns);
 }
 
+static Status keep_first(Rewriter *r, Logical **io)
+{
+    const ValueType int8 = value_type_of(OID_INT8);
+    const int64_t one = 1;
+    const LogicalColumns columns = (*io)->columns;
+    TRY(new_node(r, &(Logical){.kind = LOGICAL_FILTER, .columns = columns, .left = *io}, io));
+    TRY(expr_null_test(r->b, r->term->first->key, true, &(*io)->u.filter.condition));
+    TRY(new_node(r, &(Logical){.kind = LOGICAL_SORT, .columns = columns, .left = *io, .u.sort = {r->term->first, 1}},
+                 io));
+    TRY(new_node(r, &(Logical){.kind = LOGICAL_LIMIT, .columns = columns, .left = *io, .u.limit = {0}}, io));
+    return expr_const(r->b, &int8, &one, -1, &(*io)->u.limit.count);
+}
+
 Status delta_statement(const ExprBuilder *b, const DeltaShape *shape, const DeltaTerm *term,
                        const LogicalStatement **out_statement)
 {
@@ -279,6 +292,7 @@ Status delta_statement(const ExprBuilder *b, const DeltaShape *shape, const Delt
     TRY(rewrite(&r, term->region->root, &root));
     ASSERT(r.n_weights == (uint32_t)__builtin_popcountll(term->replaced));
     TRY(term->grouping != NULL ? restrict_to_keys(&r, &root) : ST_OK);
+    TRY(term->first != NULL ? keep_first(&r, &root) : ST_OK);
     TRY(new_columns(&r, outputs->v, outputs->n, &columns));
     TRY(make_project(&r, root, &columns, outputs->v, 0, &query->root));
     query->output = query->root->columns;

@@ -33,6 +33,9 @@ STATUS delta_note_change(Delta *d, uint32_t leaf, RowMap *bag);
 /* Gives the sink the rows that a region has now. With a `grouping`: those that match inputs[INPUT_KEYS]. */
 STATUS delta_run_region(Delta *d, const DeltaRegion *region, const DeltaLeaf *grouping, uint64_t null_keys,
                         RowType type, const DeltaSink *sink);
+/* Gives it the first of them in an order (DeltaTerm.first). */
+STATUS delta_run_first(Delta *d, const DeltaRegion *region, const LogicalSort *order, RowType type,
+                       const DeltaSink *sink);
 /* Gives it the rows of all terms of the region's change. Some may cancel each other. */
 STATUS delta_run_change(Delta *d, const DeltaRegion *region, RowType type, const DeltaSink *sink);
 

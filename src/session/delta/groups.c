@@ -344,6 +344,35 @@ static Status recompute(Grouping *g, RowEntry *first, bool restricts)
     return ST_OK;
 }
 
+typedef struct Extreme {
+    Grouping *g;
+    uint32_t aggregate;
+    Accumulator found;
+} Extreme;
+
+static Status take_extreme(void *arg, RowValues values, int64_t weight)
+{
+    Extreme *e = arg;
+    return accumulator_add(&e->g->env, def_of(e->g, e->aggregate), &e->found, values[e->g->leaf->n_keys + e->aggregate],
+                           weight);
+}
+
+/*
+ * Without GROUP BY the group is the whole input, so an index should find a lost extreme. Rows that tie with it stay
+ * uncounted, which only makes it seem lost earlier.
+ */
+static Status find_extreme(Grouping *g, uint32_t aggregate, Accumulator *io)
+{
+    const bool descending = g->leaf->aggregates[aggregate] == DELTA_MAX;
+    const LogicalSort order = {g->leaf->input.outputs.v[g->leaf->n_keys + aggregate], descending, descending};
+    Extreme extreme = {.g = g, .aggregate = aggregate};
+    TRY(delta_run_first(g->d, &g->leaf->input, &order, g->input, &(DeltaSink){take_extreme, &extreme}));
+    TRY(extreme.found.count == 1 ? ST_OK : ST_RETRY);
+    extreme.found.count = io->count;
+    *io = extreme.found;
+    return ST_OK;
+}
+
 /* ---- a change ---- */
 
 static Status take_change(void *arg, RowValues values, int64_t weight)
@@ -364,7 +393,12 @@ static Status settle(Grouping *g, Group *group)
     }
     bool is_known = group->keys.ties > 0;
     for (uint32_t i = 0; i < g->leaf->n_aggregates; i++) {
-        is_known &= accumulator_settle(def_of(g, i), &group->aggregates[i]);
+        const bool is_extreme = g->leaf->aggregates[i] == DELTA_MIN || g->leaf->aggregates[i] == DELTA_MAX;
+        if (!accumulator_settle(def_of(g, i), &group->aggregates[i])) {
+            const bool is_sought = is_extreme && g->leaf->n_keys == 0 && group->state == GROUP_KNOWN;
+            TRY(is_sought ? find_extreme(g, i, &group->aggregates[i]) : ST_OK);
+            is_known &= is_sought;
+        }
     }
     group->state = is_known ? group->state : GROUP_UNKNOWN;
     return ST_OK;

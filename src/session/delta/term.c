@@ -170,6 +170,12 @@ Status delta_run_region(Delta *d, const DeltaRegion *region, const DeltaLeaf *gr
     return run_term(d, &term, type, sink);
 }
 
+Status delta_run_first(Delta *d, const DeltaRegion *region, const LogicalSort *order, RowType type,
+                       const DeltaSink *sink)
+{
+    return run_term(d, &(DeltaTerm){.region = region, .first = order}, type, sink);
+}
+
 Status delta_run_change(Delta *d, const DeltaRegion *region, RowType type, const DeltaSink *sink)
 {
     DeltaTerms terms;
