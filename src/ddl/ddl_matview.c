@@ -60,8 +60,8 @@ static Status fill_view(Ddl *d, Oid oid, bool again, uint64_t *out_rows)
     TRY(ddl_again(d, oid, &rel));
     TRY(ddl_full_name(d, rel, &name));
     txn_insert_for_all(d->v->txn, again ? rel->table : NULL);
-    Status st = incremental ? projection_fill(d->s, oid, out_rows)
-                            : as_owner(d, rel, true, ddl_text(d, "INSERT INTO %s SELECT * FROM %s", name, name), out_rows);
+    const char *insert = ddl_text(d, "INSERT INTO %s SELECT * FROM %s", name, name);
+    Status st = incremental ? projection_fill(d->s, oid, out_rows) : as_owner(d, rel, true, insert, out_rows);
     txn_insert_for_all(d->v->txn, NULL);
     return st;
 }

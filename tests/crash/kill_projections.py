@@ -75,7 +75,8 @@ class Queries:
 
     def condition(self, columns: Columns) -> str:
         x, other = self.integer(columns), self.rng.choice(list(columns))
-        return self.rng.choice([f"{x} < 5", f"{x} <> 1", f"{other} IS NOT NULL", f"({x} IN (0, 2, 3) OR {other} IS NULL)"])
+        return self.rng.choice([f"{x} < 5", f"{x} <> 1", f"{other} IS NOT NULL",
+                                f"({x} IN (0, 2, 3) OR {other} IS NULL)"])
 
     def source(self, depth: int) -> tuple[str, Columns]:
         text, columns = self.item(depth)
@@ -144,7 +145,8 @@ def as_sent(rows: list[str]) -> list[str]:
 
 
 def rebuilds(server: Server) -> int:
-    found = re.search(r"^rustdb_projection_rebuilds_total (\d+)", web.request(server, "GET", "/metrics").body.decode(), re.M)
+    metrics = web.request(server, "GET", "/metrics").body.decode()
+    found = re.search(r"^rustdb_projection_rebuilds_total (\d+)", metrics, re.M)
     assert found is not None
     return int(found[1])
 

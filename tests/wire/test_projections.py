@@ -1,4 +1,4 @@
-"""Incremental materialized views between sessions: their life, their rights, their cost, and the engine of live queries.
+"""Incremental materialized views between sessions: their life, rights and cost; and the engine of live queries.
 
     tests/wire/test_projections.py PROGRAM
 """
@@ -42,7 +42,8 @@ def failure(c: Connection, sql: str) -> str:
 
 
 def metric(name: str, of: Server | None = None) -> float:
-    found = re.search(rf"^rustdb_{re.escape(name)} (\S+)", web.request(of or server, "GET", "/metrics").body.decode(), re.M)
+    metrics = web.request(of or server, "GET", "/metrics").body.decode()
+    found = re.search(rf"^rustdb_{re.escape(name)} (\S+)", metrics, re.M)
     assert found is not None, name
     return float(found[1])
 
@@ -115,11 +116,13 @@ def its_own_transaction_counts_once() -> None:
         assert current(c, "v") == (["1|232", "2|32"] if captured else ["1|131", "2|31"])
         c.query("DROP MATERIALIZED VIEW v; ALTER TABLE t SET (history = '1 hour')")
     c.query(f"BEGIN; {SUMS}; ROLLBACK")
-    eventually(lambda: metric("projections") == 0 and rows(c, "SELECT 1 FROM rustdb_event_holders WHERE kind = 'projection'") == [])
+    eventually(lambda: metric("projections") == 0)
+    eventually(lambda: rows(c, "SELECT 1 FROM rustdb_event_holders WHERE kind = 'projection'") == [])
 
 
 def writers_never_wait_for_it() -> None:
-    c, holder = fresh(SUMS + "; CREATE MATERIALIZED VIEW w WITH (incremental) AS SELECT count(*) FROM t"), server.connect()
+    c = fresh(SUMS + "; CREATE MATERIALIZED VIEW w WITH (incremental) AS SELECT count(*) FROM t")
+    holder = server.connect()
     holder.query("BEGIN; REFRESH MATERIALIZED VIEW v")
     c.query("INSERT INTO t VALUES (4, 2, 5)")
     assert current(c, "w") == ["4"]
@@ -132,7 +135,8 @@ def writers_never_wait_for_it() -> None:
 def refresh_and_options() -> None:
     c = fresh(SUMS + " WITH NO DATA")
     assert state(c, "v") == ["unpopulated"] and failure(c, "SELECT rustdb_wait('v')").startswith("55000")
-    for change in ("REFRESH MATERIALIZED VIEW v", "CREATE UNIQUE INDEX i ON v (g)", "REFRESH MATERIALIZED VIEW CONCURRENTLY v",
+    for change in ("REFRESH MATERIALIZED VIEW v", "CREATE UNIQUE INDEX i ON v (g)",
+                   "REFRESH MATERIALIZED VIEW CONCURRENTLY v",
                    "REFRESH MATERIALIZED VIEW v WITH NO DATA; UPDATE t SET x = 1; REFRESH MATERIALIZED VIEW v",
                    "BEGIN; REFRESH MATERIALIZED VIEW v WITH NO DATA; ROLLBACK", "VACUUM FULL v",
                    "REINDEX TABLE v", "ALTER MATERIALIZED VIEW v RENAME COLUMN sum TO total"):
@@ -148,13 +152,16 @@ def refresh_and_options() -> None:
 
 def definitions_of_its_sources() -> None:
     query = "SELECT g, count(*), max(y) FROM w JOIN p USING (k) GROUP BY g"
-    c = fresh("CREATE TABLE p (k int, y int) PARTITION BY LIST (k); CREATE TABLE p1 PARTITION OF p FOR VALUES IN (1, 2);"
+    c = fresh("CREATE TABLE p (k int, y int) PARTITION BY LIST (k);"
+              "CREATE TABLE p1 PARTITION OF p FOR VALUES IN (1, 2);"
               "CREATE TABLE p3 (y int, k int); INSERT INTO p3 VALUES (7, 3); INSERT INTO p VALUES (1, 1), (2, 2);"
               f"CREATE VIEW w AS SELECT k, g FROM t; CREATE MATERIALIZED VIEW v WITH (incremental) AS {query}")
-    for change in ("ALTER TABLE t ADD COLUMN z int DEFAULT 5", "ALTER TABLE t DROP COLUMN x", "ALTER TABLE t RENAME g TO h",
+    for change in ("ALTER TABLE t ADD COLUMN z int DEFAULT 5", "ALTER TABLE t DROP COLUMN x",
+                   "ALTER TABLE t RENAME g TO h",
                    "ALTER TABLE t ALTER z TYPE bigint", "ALTER TABLE p ATTACH PARTITION p3 FOR VALUES IN (3)",
                    "CREATE TABLE p4 PARTITION OF p DEFAULT; INSERT INTO p VALUES (4, 4); INSERT INTO t VALUES (4, 4)",
-                   "ALTER TABLE p DETACH PARTITION p1", "DROP TABLE p4", "CREATE OR REPLACE VIEW w AS SELECT k, h + 1 AS g FROM t",
+                   "ALTER TABLE p DETACH PARTITION p1", "DROP TABLE p4",
+                   "CREATE OR REPLACE VIEW w AS SELECT k, h + 1 AS g FROM t",
                    "CREATE OR REPLACE VIEW w AS SELECT k, y AS g FROM p3", "TRUNCATE p3; INSERT INTO p VALUES (3, 9)"):
         c.query(f"BEGIN; UPDATE p SET y = y + 1; {change}; UPDATE p SET y = y + 1; COMMIT")
         assert current(c, "v") == rows(c, query), change
@@ -166,7 +173,8 @@ def definitions_of_its_sources() -> None:
 
 
 def an_error_stops_it() -> None:
-    c = fresh("CREATE MATERIALIZED VIEW v WITH (incremental) AS SELECT a.k, 60 / (a.x - b.g) FROM t a JOIN t b USING (k)")
+    c = fresh("CREATE MATERIALIZED VIEW v WITH (incremental) AS"
+              " SELECT a.k, 60 / (a.x - b.g) FROM t a JOIN t b USING (k)")
     c.query("UPDATE t SET x = 1, g = 0 WHERE k = 1")  # the new x less the old g is 0, but no such row ever was
     assert current(c, "v") == ["1|60", "2|3", "3|2"]
     c.query("UPDATE t SET x = g")
@@ -215,7 +223,8 @@ def changes_beyond_memory() -> None:
     with Server(sys.argv[1], "--set", "work_mem=64kB") as own:
         c = own.connect()
         queries = ["SELECT k % 3 AS g, sum(x), min(x) FROM t GROUP BY 1", "SELECT k / 2 AS g, max(x) FROM t GROUP BY 1",
-                   "SELECT x % 2 AS odd FROM t", "SELECT count(*) FROM t JOIN (SELECT DISTINCT x FROM t) d ON d.x = t.k"]
+                   "SELECT x % 2 AS odd FROM t",
+                   "SELECT count(*) FROM t JOIN (SELECT DISTINCT x FROM t) d ON d.x = t.k"]
         c.query("CREATE TABLE t (k int, x int); INSERT INTO t SELECT i % 5000, i FROM generate_series(1, 10000) i")
         for number, query in enumerate(queries):
             c.query(f"CREATE MATERIALIZED VIEW v{number} WITH (incremental) AS {query}")
@@ -229,16 +238,19 @@ def changes_beyond_memory() -> None:
 
 
 def values_of_many_types_are_found_again() -> None:
-    c = fresh("""CREATE TYPE mood AS ENUM ('sad', 'ok'); CREATE TYPE pair AS (a int, b text); CREATE DOMAIN small AS int;
-        CREATE EXTENSION citext;
-        CREATE TABLE s (k int, e mood, p pair, d small, a int[], j jsonb, b bytea, u uuid, r int4range, v varchar(9), c char(3),
-            m money, ts timestamptz, w numeric(30, 5), f real, n numeric, l text, ci citext, ic text COLLATE "de-x-icu");
-        INSERT INTO s SELECT k, 'ok', (k, 'x')::pair, k, ARRAY[k, NULL], '{"a": [1.50]}', '\\x00ff', md5(k::text)::uuid, '[1,5)',
-            'v', 'c', k, '2020-01-01', k / 3.0, k / 4.0, round(1, k), (SELECT string_agg(md5(i::text), '')
-            FROM generate_series(k, 900) i), (ARRAY['A', 'a'])[k % 2 + 1], (ARRAY['a', 'B'])[k % 2 + 1] FROM generate_series(1, 4) k""")
+    c = fresh("""CREATE TYPE mood AS ENUM ('sad', 'ok'); CREATE TYPE pair AS (a int, b text);
+        CREATE DOMAIN small AS int; CREATE EXTENSION citext;
+        CREATE TABLE s (k int, e mood, p pair, d small, a int[], j jsonb, b bytea, u uuid, r int4range,
+            v varchar(9), c char(3), m money, ts timestamptz, w numeric(30, 5), f real, n numeric, l text,
+            ci citext, ic text COLLATE "de-x-icu");
+        INSERT INTO s SELECT k, 'ok', (k, 'x')::pair, k, ARRAY[k, NULL], '{"a": [1.50]}', '\\x00ff',
+            md5(k::text)::uuid, '[1,5)', 'v', 'c', k, '2020-01-01', k / 3.0, k / 4.0, round(1, k),
+            (SELECT string_agg(md5(i::text), '') FROM generate_series(k, 900) i),
+            (ARRAY['A', 'a'])[k % 2 + 1], (ARRAY['a', 'B'])[k % 2 + 1] FROM generate_series(1, 4) k""")
     keys = ["e", "p", "d", "a", "j", "b", "u", "r", "v", "c", "ts", "w", "l", "ic"]
-    queries = ["SELECT * FROM s", "SELECT s FROM s", "SELECT json_build_array, 1 FROM (SELECT '[]'::json AS json_build_array) q",
-               "SELECT sum(m) AS m, sum(w) AS w, avg(w) AS aw, sum(f) AS f, avg(f) AS af, sum(n) AS n, avg(n) AS an, max(e) AS e,"
+    queries = ["SELECT * FROM s", "SELECT s FROM s", "SELECT '[]'::json", "SELECT FROM s",
+               "SELECT sum(m) AS m, sum(w) AS w, avg(w) AS aw, sum(f) AS f, avg(f) AS af,"
+               " sum(n) AS n, avg(n) AS an, max(e) AS e,"
                " min(a) AS a, max(l) AS l, min(ic) AS ic, max(ts) AS ts, min(v) AS v FROM s",
                "SELECT count(*), max(k) FROM s GROUP BY n", "SELECT count(*), max(k) FROM s GROUP BY ci"]
     queries += [f"SELECT {key}, max(k) FROM s GROUP BY 1" for key in keys]
@@ -256,7 +268,8 @@ def values_of_many_types_are_found_again() -> None:
 def its_cost_follows_the_change() -> None:
     c = fresh("""CREATE TABLE big (k int PRIMARY KEY, g int, f float8); CREATE INDEX ON big (g);
         INSERT INTO big SELECT i, nullif(i / 10, 0), i FROM generate_series(1, 20000) i; ANALYZE;
-        CREATE MATERIALIZED VIEW copy WITH (incremental) AS SELECT a.k, b.f FROM big a JOIN big b ON b.k = a.g WHERE a.k > 19000;
+        CREATE MATERIALIZED VIEW copy WITH (incremental) AS
+            SELECT a.k, b.f FROM big a JOIN big b ON b.k = a.g WHERE a.k > 19000;
         CREATE MATERIALIZED VIEW v WITH (incremental) AS SELECT g, max(k), sum(f) FROM big GROUP BY g;
         CREATE MATERIALIZED VIEW ends WITH (incremental) AS SELECT min(k), max(k) FROM big""")
     c.query("SELECT rustdb_wait(name::regclass) FROM rustdb_projections")
@@ -265,7 +278,8 @@ def its_cost_follows_the_change() -> None:
     c.query("SELECT rustdb_wait(name::regclass) FROM rustdb_projections")
     assert metric('rows_total{operation="read"}') - before < 500
     assert rows(c, "SELECT * FROM v WHERE g IS NULL OR g = 1999") == ["1999|19998|179946", "NULL|8|36"]
-    assert rows(c, "SELECT count(*), count(*) FILTER (WHERE f = 0) FROM copy") == ["998|10"] and rows(c, "TABLE ends") == ["1|19998"]
+    assert rows(c, "SELECT count(*), count(*) FILTER (WHERE f = 0) FROM copy") == ["998|10"]
+    assert rows(c, "TABLE ends") == ["1|19998"]
 
 
 def one_over_another() -> None:
@@ -285,8 +299,9 @@ def dumps_and_copies() -> None:
     c.query("CREATE DATABASE restored")
     source = server.connect(database="source")
     source.query("CREATE ROLE maker; GRANT CREATE ON SCHEMA public TO maker;"
-                 "CREATE TABLE t (g int, x int); INSERT INTO t VALUES (1, 1); GRANT SELECT ON t TO maker; SET ROLE maker;"
-                 f"{SUMS}; CREATE INDEX ON v (g); CREATE MATERIALIZED VIEW w WITH (incremental) AS SELECT avg(sum) FROM v")
+                 "CREATE TABLE t (g int, x int); INSERT INTO t VALUES (1, 1); GRANT SELECT ON t TO maker;"
+                 f"SET ROLE maker; {SUMS}; CREATE INDEX ON v (g);"
+                 "CREATE MATERIALIZED VIEW w WITH (incremental) AS SELECT avg(sum) FROM v")
     source.close()
     login = ["-h", server.host, "-p", str(server.port), "-U", "postgres"]
     dump = subprocess.run(["pg_dump", *login, "source"], capture_output=True, text=True, check=True).stdout
@@ -326,7 +341,8 @@ def restarts_and_a_lost_place() -> None:
 
 
 def live_queries_follow_rights_and_definitions() -> None:
-    c = fresh("CREATE ROLE ann LOGIN; GRANT SELECT ON t TO ann; ALTER TABLE t ADD who name; UPDATE t SET who = 'ann' WHERE k < 3;"
+    c = fresh("CREATE ROLE ann LOGIN; GRANT SELECT ON t TO ann; ALTER TABLE t ADD who name;"
+              "UPDATE t SET who = 'ann' WHERE k < 3;"
               "ALTER TABLE t ENABLE ROW LEVEL SECURITY; CREATE POLICY own ON t USING (who = current_user)")
     with subscribers.live(server, "http/1.1", "SELECT sum(x) FROM t", user="ann") as live:
         live.reaches([{"sum": 30}])
@@ -356,14 +372,15 @@ def live_queries_resume_where_their_rows_are_known() -> None:
                                  ("SELECT x FROM t ORDER BY g LIMIT 1", "", "snapshot"),
                                  ("SELECT sum(x::float8) FROM t", "", "snapshot"),
                                  ("SELECT * FROM t", "ALTER TABLE t ADD y int", "snapshot"),
-                                 ("SELECT * FROM t EXCEPT SELECT * FROM t WHERE k = 1", "ALTER TABLE t DROP y", "snapshot")):
+                                 ("TABLE t EXCEPT SELECT * FROM t WHERE k = 1", "ALTER TABLE t DROP y", "snapshot")):
         with subscribers.live(server, "http/1.1", query) as before:
             before.news()
         c.query(f"UPDATE t SET x = x + 1; {change}")
         with subscribers.live(server, "http/1.1", query, after=before.cursor) as live:
             live.rows = before.rows
             assert live.news()["event"] == first, query
-            assert live.result() == sorted(json.dumps(json.loads(row)) for row in rows(c, f"SELECT to_json(q) FROM ({query}) q"))
+            expected = rows(c, f"SELECT to_json(q) FROM ({query}) q")
+            assert live.result() == sorted(json.dumps(json.loads(row)) for row in expected)
 
 
 def the_manual_is_true() -> None:

@@ -1,8 +1,8 @@
 /*
  * plan/delta/delta.h: delta queries: from a bound query, the queries that give the change of its result.
  *
- * Key idea: a change is a set of rows with weights, +1 for an insert and -1 for a delete. Filters, projections and UNION
- * ALL are linear in it, and an inner join is linear in each side. With the tables in their new state,
+ * Key idea: a change is a set of rows with weights, +1 for an insert and -1 for a delete. Filters, projections and
+ * UNION ALL are linear in it, and an inner join is linear in each side. With the tables in their new state,
  *
  *     change(A join B) = change(A) join B  +  A join change(B)  -  change(A) join change(B)
  *
@@ -39,7 +39,7 @@ typedef struct DeltaRegion {
 
 typedef struct DeltaLeaf {
     const Logical *node; /* its columns are those of the leaf's rows; of a grouping: the keys, then the aggregates */
-    /* Of a grouping. The outputs are the keys, then one argument for each aggregate, NULL where a row does not count. */
+    /* Of a grouping. The outputs are the keys, then an argument for each aggregate, NULL where a row does not count. */
     DeltaRegion input;
     uint32_t n_keys, n_aggregates;
     const DeltaAggregate *aggregates;

@@ -21,7 +21,11 @@ static uint32_t leaf_of(const DeltaShape *shape, const Logical *l)
 
 static Status deeper(const ExprBuilder *b)
 {
-    return os_stack_ok(OS_STACK_RESERVE) ? ST_OK : err_set(b->cx->err, ST_STATEMENT_TOO_COMPLEX, NULL);
+    if (os_stack_ok(OS_STACK_RESERVE)) {
+        return ST_OK;
+    }
+    (void)err_set(b->cx->err, ST_STATEMENT_TOO_COMPLEX, NULL);
+    return ST_STATEMENT_TOO_COMPLEX;
 }
 
 /* ---- which terms there are ---- */
@@ -78,10 +82,16 @@ typedef struct Rewriter {
     uint32_t n_weights;
 } Rewriter;
 
+static Status no_memory(const Rewriter *r, size_t bytes)
+{
+    (void)ctx_nomem(r->b->cx, bytes);
+    return ST_OUT_OF_MEMORY;
+}
+
 static Status new_node(const Rewriter *r, const Logical *like, Logical **out)
 {
     *out = arena_copy(r->b->arena, like, sizeof *like);
-    return *out != NULL ? ST_OK : ctx_nomem(r->b->cx, sizeof *like);
+    return *out != NULL ? ST_OK : no_memory(r, sizeof *like);
 }
 
 static Status concat(const Rewriter *r, const LogicalColumns *first, const LogicalColumns *second, LogicalColumns *out)
@@ -89,7 +99,7 @@ static Status concat(const Rewriter *r, const LogicalColumns *first, const Logic
     const uint32_t n = first->n + second->n;
     LogicalColumn *v = ARENA_ARRAY(r->b->arena, LogicalColumn, n + 1u);
     if (v == NULL) {
-        return ctx_nomem(r->b->cx, n * sizeof *v);
+        return no_memory(r, n * sizeof *v);
     }
     for (uint32_t i = 0; i < n; i++) {
         v[i] = i < first->n ? first->v[i] : second->v[i - first->n];
@@ -107,7 +117,7 @@ static Status new_columns(Rewriter *r, const Expr *const *exprs, uint32_t n, Log
 {
     LogicalColumn *v = ARENA_ARRAY(r->b->arena, LogicalColumn, n + 1u);
     if (v == NULL) {
-        return ctx_nomem(r->b->cx, n * sizeof *v);
+        return no_memory(r, n * sizeof *v);
     }
     for (uint32_t i = 0; i < n; i++) {
         v[i] = new_column(r, exprs[i]->type);
@@ -134,7 +144,7 @@ static Status make_project(Rewriter *r, Logical *child, const LogicalColumns *co
     const Expr **v = ARENA_ARRAY(r->b->arena, const Expr *, n + 1u);
     LogicalColumns weights = {0};
     if (v == NULL) {
-        return ctx_nomem(r->b->cx, n * sizeof *v);
+        return no_memory(r, n * sizeof *v);
     }
     for (uint32_t i = 0; i < n; i++) {
         if (i < columns->n) {
@@ -187,7 +197,7 @@ static Status rewrite_side(Rewriter *r, const Logical *l, const Logical *side, L
     const Expr **v = ARENA_ARRAY(r->b->arena, const Expr *, l->columns.n + 1u);
     Logical *child = NULL;
     if (v == NULL) {
-        return ctx_nomem(r->b->cx, l->columns.n * sizeof *v);
+        return no_memory(r, l->columns.n * sizeof *v);
     }
     TRY(rewrite(r, side, &child));
     for (uint32_t i = 0; i < l->columns.n; i++) {

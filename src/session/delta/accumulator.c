@@ -41,7 +41,8 @@ static Status keep_bytes(const AccumulatorEnv *env, Accumulator *a, Str bytes)
         a->bytes = arena_alloc(env->keep, capacity);
         a->capacity = (uint32_t)capacity;
         if (a->bytes == NULL) {
-            return ctx_nomem(env->cx, capacity);
+            (void)ctx_nomem(env->cx, capacity);
+            return ST_OUT_OF_MEMORY;
         }
     }
     memmove(a->bytes, bytes.p, bytes.len);

@@ -14,7 +14,8 @@ static Status delta_new(const DeltaQuery *q, Delta **out)
     Session *s = q->session;
     Delta *d = mem_alloc0(&s->budget, sizeof *d);
     if (d == NULL) {
-        return ctx_nomem(&s->cx, sizeof *d);
+        (void)ctx_nomem(&s->cx, sizeof *d);
+        return ST_OUT_OF_MEMORY;
     }
     ASSERT(q->shape->obstacle == NULL);
     d->query = q;

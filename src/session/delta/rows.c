@@ -164,7 +164,8 @@ Status row_map_enter(Ctx *cx, RowMap *m, Str key, RowEntry **out_entry, bool *ou
         e = mem_alloc0(m->by_hash.budget, bytes);
         if (e == NULL || !u64map_put(&m->by_hash, hash, (uintptr_t)e)) {
             mem_free(m->by_hash.budget, e, e != NULL ? bytes : 0);
-            return ctx_nomem(cx, bytes);
+            (void)ctx_nomem(cx, bytes);
+            return ST_OUT_OF_MEMORY;
         }
         e->key = (Str){memcpy(e->payload + m->payload_bytes, key.p, key.len), key.len};
         e->same_hash = chain;

@@ -65,7 +65,7 @@ typedef struct HubJob {
 bool hub_take(ProjectionHub *hub, int64_t patience_us, HubJob *out_job);
 /* The pass has committed. The next one is due with the first commit after `position`; LSN_NONE: with none. */
 void hub_finish(const HubJob *job, Lsn position);
-/* The pass has failed, and is tried again. Unless it has only met a lock, the pauses grow. Returns the failures in a row. */
+/* The pass is to be tried again. Unless it has only met a lock, the pauses grow. Returns the failures in a row. */
 unsigned hub_retry(const HubJob *job, bool was_locked_out);
 /* Forgets the entry, unless it has become due again. */
 void hub_retire(const HubJob *job);

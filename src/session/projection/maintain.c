@@ -349,7 +349,7 @@ Status projection_fill(Session *s, Oid view, uint64_t *out_rows)
 
 /* ---- a worker's pass ---- */
 
-/* Classes 40, 53, 57, 58 and 72 say nothing about the projection itself, and neither does a lock or a read-only engine. */
+/* Classes 40, 53, 57, 58 and 72 say nothing about the projection itself, nor does a lock or a read-only engine. */
 static bool is_transient(Status st)
 {
     static const char classes[][3] = {"40", "53", "57", "58", "72"};

@@ -16,7 +16,7 @@
 STATUS projection_set(Session *s, Oid view, bool is_incremental);
 /* The next two are for a caller that holds at least EXCLUSIVE. Forgets position, state and error. */
 STATUS projection_reset(Session *s, Oid view);
-/* Computes all rows and the state, as of now. It first waits for the current writers of tables that are not captured. */
+/* Computes all rows and the state, as of now. It first waits for the writers of tables that are not captured. */
 STATUS projection_fill(Session *s, Oid view, uint64_t *out_rows);
 
 /* The transaction has made a database from a template, whose projections need maintenance there too. */

@@ -47,7 +47,7 @@ STATUS view_rows_clear(ViewRows *rows);
 FeedConsumer *projection_consumer(Engine *e, Oid database, Oid view);
 /* Is it the one that has held the projection's events since its stored position? */
 bool projection_is_held_by(const CatProjection *p, FeedConsumer *c);
-/* The first commit after `after`, and up to `until`, that concerns the consumer; its position is LSN_NONE if there is none. */
+/* The first commit after `after`, and up to `until`, that concerns the consumer; all zero if there is none. */
 STATUS projection_next_commit(Session *s, FeedConsumer *c, Lsn after, Lsn until, FeedCommit *out_commit);
 
 typedef enum PassOutcome { PASS_UNCHANGED, PASS_UPDATED, PASS_REBUILT, PASS_FAILED, PASS_ABSENT } PassOutcome;
