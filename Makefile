@@ -36,7 +36,7 @@ TSAN_SETUP := -Doptimization=1 -Dc_args=-g1 -Db_sanitize=thread
 FIXED_ADDRESSES := $(shell setarch -R true 2>/dev/null && echo setarch -R)
 
 .NOTPARALLEL:
-.PHONY: all console install deb help deps deps-test run test hostile ci-more asan tsan clang fuzz sqlsmith soak crash-pools crash-encrypted kill kill-changes kill-subscribers subscriber restores damage history past anomalies clients bench bench-serving bench-features bench-history oracle coverage-of-sql corpus corpus-hostile long-reader format lint clean
+.PHONY: all console install deb help deps deps-test run test hostile ci-more asan tsan clang fuzz sqlsmith soak crash-pools crash-encrypted kill kill-changes kill-subscribers subscriber restores damage history past projections anomalies clients bench bench-serving bench-features bench-history oracle coverage-of-sql corpus corpus-hostile long-reader format lint clean
 
 all: deps $(WITH_CONSOLE) ## build the release: build/rustdb
 	$(CONFIGURE) $(BUILD) $(RELEASE_SETUP)
@@ -154,6 +154,9 @@ history: all deps-test ## check histories of random transactions, HISTORY_ROUNDS
 
 past: all deps-test ## as_of and rustdb_undo against a model: PAST_ROUNDS (50) random histories of 200 transactions, with kills
 	tests/wire/test_past_histories.py $(BUILD)/rustdb --seed $${PAST_SEED:-1000} --rounds $${PAST_ROUNDS:-50} --transactions 200
+
+projections: all deps-test ## PROJECTION_QUERIES (1000) random queries as projections and live queries, under random changes and kills
+	tests/crash/kill_projections.py $(BUILD)/rustdb $${PROJECTION_QUERIES:-1000} $${PROJECTION_SEED:-1000}
 
 anomalies: all deps-test ## which anomalies each isolation level allows, beside PostgreSQL 15
 	@tests/isolation/anomaly_table.py $(BUILD)/rustdb

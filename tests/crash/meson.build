@@ -10,6 +10,7 @@ test('crash/txn_cuts', txn_cuts, suite: 'crash', protocol: 'tap', env: txn_env, 
 test('crash/kill_sequences', python, args: [files('kill_sequences.py'), rustdb_program], suite: 'crash', protocol: 'tap', timeout: 300)
 test('crash/kill_triggers', python, args: [files('kill_triggers.py'), rustdb_program], suite: 'crash', protocol: 'tap', timeout: 300)
 test('crash/kill_changes', python, args: [files('kill_changes.py'), rustdb_program, '--rounds', '4'], suite: 'crash', protocol: 'tap', timeout: 300)
+test('crash/kill_projections', python, args: [files('kill_projections.py'), rustdb_program], suite: 'crash', protocol: 'tap', timeout: 600)
 test('crash/kill_partitions', python, args: [files('kill_partitions.py'), rustdb_program], suite: 'crash', protocol: 'tap', timeout: 300)
 
 # kill -9 under load; `make kill` runs its fifty rounds.
