@@ -101,6 +101,7 @@ static Status open_ring(Ctx *cx, Vfs *vfs, const Str *bytes, Budget *budget, con
     Keyring *ring = NULL;
     KeyringContent c = {0};
     TRY(ring_new(cx, vfs, budget, &ring));
+    ASSERT(ring != NULL);
     Status st = bytes != NULL ? keyring_decode(cx, *bytes, budget, masters, &c) : take_first_master(cx, masters, &c);
     if (st == ST_OK && bytes != NULL) {
         st = make_sealers(cx, ring);
@@ -255,6 +256,7 @@ static Status change_end(Ctx *cx, Keyring *ring, KeyringContent *c, bool changed
 /* Fills the last entry, and returns its id. */
 static uint32_t make_key(KeyringContent *c, KeyUse use, SealCipher cipher)
 {
+    ASSERT(c->keys != NULL && c->n_keys > 0);
     KeyEntry *key = &c->keys[c->n_keys - 1];
     *key = (KeyEntry){.use = use, .cipher = cipher, .made_us = os_wall_us()};
     os_random_bytes(key->bytes, sizeof key->bytes);
