@@ -46,6 +46,11 @@ typedef struct WalOwner {
 } WalOwner;
 
 typedef struct Wal {
+    struct WalSlot {
+        _Alignas(64) _Atomic uint64_t start;
+        _Atomic uint64_t records; /* written by whose slot it is */
+    } slots[WAL_SLOTS];
+
     WalFiles files;
     Log *log;
     Keyring *keyring; /* borrowed; NULL: blocks are clear */
@@ -73,10 +78,6 @@ typedef struct Wal {
     _Atomic bool flusher_rests;      /* without a time to wake up: tell it of requested_soon */
     _Atomic bool forcing;            /* somebody is in wal_force; a hint, flush_mutex is what excludes */
     _Atomic uint64_t undo_reserved;  /* bytes promised to rollbacks */
-    struct WalSlot {
-        _Alignas(64) _Atomic uint64_t start;
-        _Atomic uint64_t records; /* written by whose slot it is */
-    } slots[WAL_SLOTS];
 
     Mutex flush_mutex;        /* RANK_WAL_FLUSH: one flush at a time; file position, chain, buffer */
     File *file;               /* current segment */

@@ -3,6 +3,8 @@
  */
 #include "storage/wal_format.h"
 
+#include <stdio.h>
+
 #include "os/thread.h"
 
 #define XXH_INLINE_ALL
@@ -39,12 +41,7 @@ bool wal_segment_number(const char *name, uint64_t *out_number)
 
 void wal_segment_path(uint64_t number, char out[WAL_PATH_BYTES])
 {
-    static const char digits[] = "0123456789abcdef";
-    memcpy(out, "wal/", 4);
-    for (int i = 0; i < 16; i++) {
-        out[4 + i] = digits[(number >> (60 - 4 * i)) & 15];
-    }
-    memcpy(out + 20, ".wal", 5);
+    (void)snprintf(out, WAL_PATH_BYTES, "wal/%016llx.wal", (unsigned long long)number);
 }
 
 /* ---- blocks ---- */

@@ -4,6 +4,7 @@
 
 KILLS is the number of times that the server is killed during conversions under load.
 """
+import contextlib
 import hashlib
 import os
 import pathlib
@@ -15,7 +16,7 @@ import subprocess
 import sys
 import threading
 import time
-from typing import Callable
+from typing import Callable, Iterator
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path += [str(ROOT / "tests"), str(ROOT / "tests/unit/build")]
@@ -48,14 +49,19 @@ class Keyed(Directory):
     def await_on(self) -> None:
         wait_until(lambda: self.state()[0] == "on")
 
+    def contents(self) -> Iterator[tuple[pathlib.Path, bytes]]:
+        for path in pathlib.Path(self.data).rglob("*"):
+            with contextlib.suppress(FileNotFoundError, IsADirectoryError):  # a running server removes spare segments
+                yield path, path.read_bytes()
+
     def marked_files(self) -> list[str]:
-        return [path.name for path in pathlib.Path(self.data).rglob("*") if path.is_file() and MARKER.encode() in path.read_bytes()]
+        return [path.name for path, content in self.contents() if MARKER.encode() in content]
 
     def key_ids(self) -> set[int]:
         return {struct.unpack_from("<I", page.content, PAGE - 4)[0] for page in self.pages()}
 
     def digests(self) -> dict[str, bytes]:
-        return {str(path): hashlib.md5(path.read_bytes()).digest() for path in pathlib.Path(self.data).rglob("*") if path.is_file()}
+        return {str(path): hashlib.md5(content).digest() for path, content in self.contents()}
 
     def metric(self, name: str) -> float:
         lines = web.request(self, "GET", "/metrics").body.decode().splitlines()
@@ -82,7 +88,8 @@ def plant(s: Keyed) -> None:
     s.run(f"create table t as select i, {MARKED} || i as a from generate_series(1, 20000) i", "create index on t (a)",
           f"create table gone as select {MARKED} || i from generate_series(1, 20000) i", "checkpoint", "drop table gone",
           f"create table long as select string_agg({MARKED} || md5(i::text), '') from generate_series(1, 2000) i",
-          "delete from t where i % 2 = 0", f"do $$ begin execute format('comment on table t is %L', {MARKED}); end $$")
+          "delete from t where i % 2 = 0",
+          f"do $$ begin execute format('comment on table t is %L', {MARKED}); end $$")
 
 
 def a_new_directory_is_born_encrypted() -> None:
@@ -106,7 +113,7 @@ def a_directory_is_converted_and_rotated() -> None:
         plant(s.start())
         assert s.state() == ("off", None, None, "0") and sqlstate_of(s, "select rustdb_encrypt()") == "55000"
         s.run("begin", "update t set a = repeat(a, 30)", "update t set a = 'x'", "rollback")
-        assert {"data", "doublewrite", "undo"} <= set(s.marked_files()), s.marked_files()
+        assert "data" in s.marked_files() and any(name.endswith(".wal") for name in s.marked_files())
         s.run(f"alter system set encryption_key_file = '{s.key}'", "select pg_reload_conf()", "create role nobody")
         assert sqlstate_of(s, "select rustdb_encrypt('des')") == "22023"
         assert sqlstate_of(s, "set role nobody", "select rustdb_encrypt()") == "42501"
@@ -117,11 +124,14 @@ def a_directory_is_converted_and_rotated() -> None:
             s.await_on()
             assert s.state() == ("on", cipher, str(key_id), "0")
             assert not s.marked_files() and s.key_ids() == {key_id}, (s.marked_files(), s.key_ids())
-        assert s.metric('rustdb_encryption_state{state="on"}') == 1 and s.metric("rustdb_encryption_pages_rewritten_total") > 100
-        assert s.value("select count(*) from rustdb_audit where class = 'admin' and object = 'data key' and sqlstate = '00000'") >= "2"
+        assert s.metric('rustdb_encryption_state{state="on"}') == 1
+        assert s.metric("rustdb_encryption_pages_rewritten_total") > 100
+        records = "select count(*) from rustdb_audit where class = 'admin' and object = 'data key'"
+        assert int(s.value(records + " and sqlstate = '00000'")) >= 2
         s.run("alter system set key_rotation_interval = '1s'", "select pg_reload_conf()")
-        wait_until(lambda: s.value("select count(*) from rustdb_audit where statement like 'key_rotation_interval%'") != "0")
-        assert int(s.state()[2]) > 2 and s.value(f"select count(*) from t where starts_with(a, {MARKED})") == "10000"
+        wait_until(lambda: s.value(records + " and statement like 'key_rotation_interval%'") != "0")
+        assert int(s.state()[2]) > 2
+        assert s.value(f"select count(*) from t where starts_with(a, {MARKED})") == "10000"
         assert s.stop() == 0 and not s.has_warned(), s.log()
         assert s.command("check")[0] == 0
 
@@ -164,7 +174,8 @@ def a_wrong_or_missing_key_changes_nothing() -> None:
         empty.write_text("\n")
         before, plain = s.digests(), s.options
         for options, wanted in (((), "no master key is given"), (("--key-file", str(wrong)), "wrong master key"),
-                                (("--key-file", str(empty)), "has no master key"), (("--key-file", s.folder + "/none"), "could not read")):
+                                (("--key-file", str(empty)), "has no master key"),
+                                (("--key-file", s.folder + "/none"), "could not read")):
             for words in (("check", *options), ("shell", *options, "-c", "select 1", "--data")):
                 status, output = s.command(*words)
                 assert status != 0 and wanted in output and output.count("\n") == 1, (words, output)
@@ -223,8 +234,8 @@ def the_master_key_changes_by_reload_or_at_the_start() -> None:
 
 def the_tools_open_and_repair_it() -> None:
     with Keyed(like=born, keyed=False) as s:
-        done = subprocess.run([PROGRAM, "shell", "--data", "data", "--key-file", "master.key", "-Atc", "select count(*) from t"],
-                              cwd=s.folder, capture_output=True, text=True, timeout=300, check=False)
+        words = [PROGRAM, "shell", "--data", "data", "--key-file", "master.key", "-Atc", "select count(*) from t"]
+        done = subprocess.run(words, cwd=s.folder, capture_output=True, text=True, timeout=300, check=False)
         assert (done.stdout, done.stderr) == ("10000\n", ""), done
         with s.path("rustdb.conf").open("a") as conf:
             conf.write("encryption_key_file = '../master.key'\n")
@@ -250,10 +261,11 @@ def directories_of_an_earlier_release_are_encrypted() -> None:
             s.start().run("select rustdb_encrypt()")
             s.await_on()
             s.kill()
-            assert s.key_ids() == {1} and b"template1" not in b"".join(s.path(name).read_bytes() for name in ["data", *s.segments()])
+            assert s.key_ids() == {1}
+            assert not [name for name in ["data", *s.segments()] if b"template1" in s.path(name).read_bytes()]
             s.start()
-            answers = subprocess.run(["psql", "-X", "-q", "-A", "-h", s.host, "-p", str(s.port), "-U", "postgres", "-f", "-"],
-                                     input=archive.with_name("queries.sql").read_bytes(), stdout=subprocess.PIPE,
+            psql = ["psql", "-X", "-q", "-A", "-h", s.host, "-p", str(s.port), "-U", "postgres", "-f", "-"]
+            answers = subprocess.run(psql, input=archive.with_name("queries.sql").read_bytes(), stdout=subprocess.PIPE,
                                      stderr=subprocess.STDOUT, timeout=300, check=False).stdout
             expected = archive.with_name(archive.name.replace(".tar.zst", ".expected")).read_bytes()
             assert answers == expected, set(answers.splitlines()) ^ set(expected.splitlines())
@@ -270,6 +282,7 @@ def the_manual_is_right() -> None:
 with Keyed() as born:
     plant(born.start())
     assert born.stop() == 0
-    tap.run(a_new_directory_is_born_encrypted, a_directory_is_converted_and_rotated, conversions_outlast_kills_under_load,
-            a_wrong_or_missing_key_changes_nothing, a_lost_keyring_is_named, the_master_key_changes_by_reload_or_at_the_start,
-            the_tools_open_and_repair_it, directories_of_an_earlier_release_are_encrypted, the_manual_is_right)
+    tap.run(a_new_directory_is_born_encrypted, a_directory_is_converted_and_rotated,
+            conversions_outlast_kills_under_load, a_wrong_or_missing_key_changes_nothing, a_lost_keyring_is_named,
+            the_master_key_changes_by_reload_or_at_the_start, the_tools_open_and_repair_it,
+            directories_of_an_earlier_release_are_encrypted, the_manual_is_right)

@@ -5,6 +5,7 @@
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <stdio.h>
 #include <stdlib.h>
 
 #include <cmocka.h>
@@ -193,7 +194,7 @@ static Status find_marker_in_saved_page(void *arg, const char *name)
     StrBuf copy;
     bool exists = false;
     strbuf_init(&copy, &f->root);
-    strcat(strcpy(path, SAVED_PAGES "/"), name);
+    (void)snprintf(path, sizeof path, SAVED_PAGES "/%s", name);
     OK(f, seal_read_file(&f->cx, f->vfs, path, SIZE_MAX, &copy, &exists));
     assert_null(memmem(copy.p, copy.len, &MARKER, sizeof MARKER));
     assert_int_equal(side_seal_key(strbuf_str(&copy)), keyring_current(store_keyring(f->store)));

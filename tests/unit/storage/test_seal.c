@@ -73,7 +73,7 @@ static void xaes_has_the_published_sum_of_random_cases(void **state)
     enum { CASES = 10000, STREAM_BYTES = CASES * (SEAL_KEY_BYTES + SEAL_NONCE_BYTES + 2 * TEXT_BYTES_MAX) };
     Fixture *f = *state;
     Sealer *sealer = NULL;
-    uint8_t *stream = malloc(STREAM_BYTES), *at = stream, tag[SEAL_TAG_BYTES], sum[32], expected[32];
+    uint8_t *stream = calloc(1, STREAM_BYTES), *at = stream, tag[SEAL_TAG_BYTES], sum[32], expected[32];
     EVP_MD_CTX *hash = EVP_MD_CTX_new();
     assert_true(EVP_DigestInit_ex(hash, EVP_shake128(), NULL) && EVP_DigestFinalXOF(hash, stream, STREAM_BYTES));
     assert_true(EVP_DigestInit_ex(hash, EVP_shake128(), NULL));
