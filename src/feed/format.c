@@ -305,3 +305,35 @@ Status feed_row_in(Ctx *cx, CatView *v, const FeedTable *table, const FeedRow *r
     catalog_release(own);
     return st;
 }
+
+static void keep_inherited(const FeedTable *table, const FeedRow *row, const CatRelation *own, const CatRelation *rel,
+                           HeapValue *out_values)
+{
+    for (unsigned i = 0; i < table->n_columns; i++) {
+        out_values[i] = (HeapValue){.bytes = {0}, .state = HEAP_OVERFLOW};
+    }
+    for (const CatColumn *c = rel->columns; c < rel->columns + rel->n_columns; c++) {
+        const unsigned column = c->dropped ? table->n_columns : column_of(table, attnum_by_name(table, own, c));
+        if (column < table->n_columns) {
+            out_values[column] = row->values[column];
+        }
+    }
+}
+
+Status feed_row_narrow(Ctx *cx, CatView *v, const FeedTable *table, const CatRelation *rel, FeedRow *io_row)
+{
+    CatRelation *own = NULL;
+    if (io_row->values == NULL) {
+        return ST_OK;
+    }
+    HeapValue *values = ARENA_ARRAY(cx->arena, HeapValue, table->n_columns + 1u);
+    if (values == NULL) {
+        return ctx_nomem(cx, table->n_columns * sizeof *values);
+    }
+    const Status st = catalog_relation(cx, v, table->oid, &own);
+    TRY(st == ST_UNDEFINED_TABLE ? ST_OK : st);
+    keep_inherited(table, io_row, own, rel, values);
+    catalog_release(own);
+    io_row->values = values;
+    return ST_OK;
+}

@@ -245,6 +245,22 @@ def privileges_and_policies_apply() -> None:
     assert rows(c, "select role from rustdb_changes('{signed}') where op = 'insert'") == [["ann"]]
 
 
+def a_parent_does_not_show_the_columns_of_its_child() -> None:
+    c = server.connect()
+    c.query(f"""create role eve login; create table people (name text, gone int, town text) {HISTORY};
+        alter table people drop gone; create table staff (salary int, town text, name text);
+        alter table staff inherit people; grant select on people to eve;
+        insert into staff values (9000, 'Ulm', 'Bo'); update staff set town = 'Hof'""")
+    c.query("alter table people rename town to city")
+    eve = server.connect(user="eve")
+    read = "select old, new from rustdb_changes('{people}') where op = 'update'"
+    inherited = [['{"name": "Bo", "town": "Ulm"}', '{"name": "Bo", "town": "Hof"}']]
+    assert rows(eve, read) == inherited
+    assert value(c, "select new->>'salary' from rustdb_changes('{people,staff}') where op = 'insert'") == "9000"
+    c.query("drop table staff")
+    assert rows(eve, read) == [['{"name": "Bo"}', '{"name": "Bo"}']]  # nothing tells any more that town became city
+
+
 def a_revoke_stops_an_open_cursor() -> None:
     c = server.connect()
     c.query(f"create role bob login; create table r (a int) {HISTORY}; grant select on r to bob; "
@@ -337,6 +353,7 @@ def the_size_limit_shrinks_the_window() -> None:
 with Server(sys.argv[1]) as server:
     tap.run(every_way_of_writing_is_captured, a_prepared_statement_learns_of_history, cascades_triggers_and_partitions,
             ddl_gives_one_event_and_no_rows, savepoints_and_two_phase_commit, the_old_row_is_the_one_that_was_replaced,
-            values_are_those_of_to_jsonb, privileges_and_policies_apply, a_revoke_stops_an_open_cursor,
+            values_are_those_of_to_jsonb, privileges_and_policies_apply,
+            a_parent_does_not_show_the_columns_of_its_child, a_revoke_stops_an_open_cursor,
             bad_options_are_refused, databases_and_dumps_keep_the_window, events_go_when_no_window_needs_them,
             the_size_limit_shrinks_the_window)

@@ -157,7 +157,7 @@ static Status test_rows(Session *s, GuardedTable *t, const CatRelation *rel, con
     return frame_pop(outer, st);
 }
 
-Status feed_access_filter(FeedAccess *a, const FeedChange *change, FeedChange *out_shown, bool *out_visible)
+static Status apply_policies(FeedAccess *a, const FeedChange *change, FeedChange *out_shown, bool *out_visible)
 {
     Session *s = a->session;
     CatRelation *rel = NULL;
@@ -183,4 +183,26 @@ Status feed_access_filter(FeedAccess *a, const FeedChange *change, FeedChange *o
     }
     *out_visible = st == ST_OK && (passes[0] || passes[1]);
     return st;
+}
+
+/* A privilege on a table does not cover the columns that a child adds. Partitions add none. */
+static Status hide_own_columns(Session *s, FeedChange *io_change)
+{
+    const FeedTable *table = io_change->table;
+    CatRelation *named = NULL;
+    if ((io_change->old_row.values == NULL && io_change->new_row.values == NULL) || table->oid == io_change->named ||
+        table->root != table->oid) {
+        return ST_OK;
+    }
+    TRY(open_table(s, io_change->named, &named));
+    Status st = feed_row_narrow(&s->cx, &s->view, table, named, &io_change->old_row);
+    st = st == ST_OK ? feed_row_narrow(&s->cx, &s->view, table, named, &io_change->new_row) : st;
+    catalog_release(named);
+    return st;
+}
+
+Status feed_access_filter(FeedAccess *a, const FeedChange *change, FeedChange *out_shown, bool *out_visible)
+{
+    TRY(apply_policies(a, change, out_shown, out_visible));
+    return *out_visible ? hide_own_columns(a->session, out_shown) : ST_OK;
 }
