@@ -6,6 +6,7 @@
  */
 #include "os/thread.h"
 #include "ddl/ddl_int.h"
+#include "ddl/history.h"
 
 /* Columns of tables with values of the type, directly or within others; their tables are locked against writers. */
 typedef struct Users {
@@ -95,6 +96,7 @@ static Status fill(Ddl *d, Oid type, CatAddress column, Str attribute)
     quiet.fires = (CatTriggerEvents){0};
     quiet.publishing = NULL;
     TRY(ddl_open_oid(d, column.oid, LOCK_ROW_EXCLUSIVE, &rel));
+    TRY(capture_alter(d->s, rel, FEED_REWRITTEN | CAPTURE_SILENT)); /* the values in its events lack the field */
     const FrameOptions options = {.over = &(GivenRelations){&(BindGiven){.name = "t", .rel = &quiet}, 1}};
     strbuf_init(&sql, d->cx->budget);
     strbuf_puts(&sql, "UPDATE ONLY t SET ");

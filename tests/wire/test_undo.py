@@ -135,6 +135,20 @@ def values_come_back_exactly() -> None:
     expect(c, 'select added from "odd ""name"', "5")
 
 
+def a_new_attribute_ends_the_past_of_stored_values() -> None:
+    c = fresh("attributes")
+    c.query(f"create type pair as (a int); create table u (k int primary key, p pair) {KEPT}")
+    c.query("insert into u values (1, row(1)), (2, row(2))")
+    then = one(c, "select last_lsn from rustdb_event_store")
+    deleted = commit(c, "delete from u where k = 1")
+    grown = commit(c, "alter type pair add attribute b text")
+    fails(c, undo(deleted), "55000", "rewritten")
+    fails(c, undo(grown), "55000")
+    fails(c, f"set as_of = '{then}'; table u", "72000")
+    expect(c, f"select op, new ->> 'rewritten' from rustdb_changes('{{u}}', '{then}')", "delete|", "schema|true")
+    expect(c, "table u", "2|(2,)")
+
+
 def it_has_the_rights_of_the_caller() -> None:
     c = fresh("rights")
     c.query(f"""create role clerk; create table p (k int primary key, owner name, v int) partition by range (k) {KEPT};
@@ -191,5 +205,5 @@ def a_large_transaction_spills() -> None:
 with server.Server(PROGRAM) as SERVER:
     tap.run(it_applies_the_inverse_changes, conflicts_are_listed_and_change_nothing, what_cannot_be_undone_is_refused,
             triggers_and_cascades_stay_off_and_constraints_hold, values_come_back_exactly,
-            it_has_the_rights_of_the_caller,
+            a_new_attribute_ends_the_past_of_stored_values, it_has_the_rights_of_the_caller,
             a_concurrent_writer_is_not_overwritten, a_large_transaction_spills)
