@@ -232,6 +232,22 @@ def a_deferred_trigger_reads_the_present() -> None:
     fails(c, f"begin; insert into u values (2); set local as_of = '{then}'; commit", "P0004")
 
 
+def a_writer_cannot_move_its_checks_into_the_past() -> None:
+    c = fresh("guards")
+    then = changed_table(c)
+    c.query("""create function in_t(int) returns bool language plpgsql as 'begin return $1 in (select k from t); end';
+               create function refuse() returns trigger language plpgsql as 'begin raise exception ''fired''; end';
+               create table checked (k int check (in_t(k))); create table plain (k int); create table watched (k int);
+               create view guarded as select * from plain where in_t(k) with check option;
+               create trigger watches before insert on watched for each row when (not in_t(new.k))
+                   execute function refuse()""")
+    travels = f"set_config('as_of', '{then}', true) is not null"
+    for target, sqlstate in (("checked", "23514"), ("guarded", "44000"), ("watched", "P0001")):
+        fails(c, f"insert into {target} select 2 where {travels}", sqlstate)
+    c.query("insert into plain values (2)")
+    expect(c, f"with moved as materialized (select {travels}) delete from guarded where (table moved) returning k")
+
+
 def maintenance_keeps_the_past() -> None:
     c = fresh("maintenance")
     then = changed_table(c)
@@ -288,5 +304,6 @@ with server.Server(PROGRAM) as SERVER:
             a_lookup_uses_its_index, rows_need_no_key_and_no_equality, columns_are_the_present_ones,
             partitions_and_children_go_with_their_table, a_table_needs_history_that_reaches_back,
             the_snapshot_does_not_matter,
-            rights_are_those_of_the_present, a_deferred_trigger_reads_the_present, maintenance_keeps_the_past,
+            rights_are_those_of_the_present, a_deferred_trigger_reads_the_present,
+            a_writer_cannot_move_its_checks_into_the_past, maintenance_keeps_the_past,
             writers_do_not_disturb_it, a_role_can_lag_behind)

@@ -70,6 +70,12 @@ static Status refuse_valueless(Binder *b, const ValueType *t)
                : err_set(b->cx->err, ST_FEATURE_NOT_SUPPORTED, "type %s is not supported", type_text(t->oid).s);
 }
 
+/* A writer could set as_of in the middle of its statement, and so choose the moment at which checks and views pass. */
+static bool guards_a_change(const Binder *b)
+{
+    return !b->env->reads_past && (b->changes || b->reader == READER_ANY);
+}
+
 static Status instance(Binder *b, const UserFn *declared, const Polymorphs *p, UserFn **out)
 {
     Arena *a = b->c.b.arena;
@@ -91,7 +97,7 @@ static Status instance(Binder *b, const UserFn *declared, const Polymorphs *p, U
     u->params = params;
     u->args = args;
     u->index_owner = b->index_owner;
-    u->in_policy = row_security_in_policy(b);
+    u->in_policy = row_security_in_policy(b) || guards_a_change(b);
     if (b->index_owner != 0) { /* whatever has been declared since: it must not write in the middle of a change */
         u->row.volatility = 'i';
     }
