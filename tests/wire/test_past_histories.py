@@ -134,7 +134,8 @@ class History:
         self.c.query(self.random.choice(("commit", "commit", "prepare transaction 'p'")))
         if rows(self.c, "select from pg_prepared_xacts"):
             self.c.query("commit prepared 'p'")
-        position = one(self.c, "select pg_current_wal_insert_lsn()")
+        # Not the end of the log, which a kill may set back: later commits would then lie below it.
+        position = one(self.c, "select last_lsn from rustdb_event_store")
         self.commits.append(Commit(xid, position, before, copy.deepcopy(self.state), self.touched, is_ddl))
 
     def transaction(self) -> None:
