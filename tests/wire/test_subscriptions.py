@@ -269,7 +269,7 @@ def a_subscription_ends_with_its_session_or_its_rights() -> None:
     ends_with("42501", "revoke select on t from ann; insert into t values (1)", user="ann")
     root.query("grant select on t to public")
     ends_with("28000 42704", "drop role ann", user="ann")
-    ends_with("42P01", "drop table t")
+    ends_with("42P01 55000", "drop table t")  # a feed may first notice that the history is gone
 
 
 def an_expired_token_ends_a_subscription() -> None:
