@@ -586,6 +586,26 @@ STATUS block_may_write(Session *s, const char *command);
 void block_note_settings(Session *s);
 const char *isolation_name(Isolation i);
 
+/*
+ * Around the commit of definitions, up to the rise of Engine.definitions. A reader of events waits for that: the commit
+ * may be durable sooner, and must not be judged by the privileges that it has taken away.
+ */
+static inline void definer_enter(Engine *e, bool defines)
+{
+    if (UNLIKELY(defines)) {
+        guard_hold();
+        atomic_fetch_add(&e->definers, 1);
+    }
+}
+
+static inline void definer_leave(Engine *e, bool defines)
+{
+    if (UNLIKELY(defines)) {
+        atomic_fetch_sub(&e->definers, 1);
+        guard_release();
+    }
+}
+
 /* ---- the session (session.c, login.c, facts.c, notice.c) ---- */
 
 typedef struct Notice {

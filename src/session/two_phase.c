@@ -120,15 +120,19 @@ static Status commit(Session *s, Txn *t)
     table_changes_restore(s, prepared_section(t, PREPARED_COUNTS));
     announce(&s->engine->type_changes, (did & DID_CHANGE_TYPES) != 0);
     const bool has_events = capture_mark_prepared(t);
+    const bool defines = (did & DID_DEFINE) != 0;
+    definer_enter(s->engine, defines);
     Status st = catalog_commit_prepared(&s->cx, s->engine->catalog, t);
     table_changes_end(s, st == ST_OK);
     if (st != ST_OK) {
+        definer_leave(s->engine, defines);
         prepared_unclaim(t);
         return st;
     }
     announce(&s->engine->type_changes, (did & DID_CHANGE_TYPES) != 0);
-    announce(&s->engine->definitions, (did & DID_DEFINE) != 0);
-    if ((did & DID_DEFINE) != 0) {
+    announce(&s->engine->definitions, defines);
+    definer_leave(s->engine, defines);
+    if (defines) {
         projections_look_again(s->engine);
     }
     if (has_events) {

@@ -207,11 +207,14 @@ Status block_commit(Session *s, const Portal *keep)
     /* Read now: the last statement may have changed it, and SET LOCAL ends below. */
     bool synchronous =
         wrote && (setting_i64(s->settings, SETTING_synchronous_commit) != SYNCHRONOUS_COMMIT_OFF || b->revoked);
+    const bool defines = b->defined;
+    definer_enter(s->engine, defines);
     if (s->txn != NULL) {
         Lsn gate;
         txn_set_async_commit(s->txn, !synchronous);
         Status st = catalog_commit(&s->cx, &s->view, &gate);
         if (st != ST_OK) {
+            definer_leave(s->engine, defines);
             block_abort(s, keep);
             return st;
         }
@@ -230,8 +233,9 @@ Status block_commit(Session *s, const Portal *keep)
     if (b->types_changed) { /* and after it, for plans that were made meanwhile */
         atomic_fetch_add_explicit(&s->engine->type_changes, 1, memory_order_release);
     }
-    if (b->defined) {
+    if (defines) {
         atomic_fetch_add_explicit(&s->engine->definitions, 1, memory_order_release);
+        definer_leave(s->engine, defines);
         projections_look_again(s->engine);
     }
     if (b->revoked) {

@@ -278,13 +278,14 @@ def an_expired_token_ends_a_subscription() -> None:
         assert feed.failure() in ("57P01", "28000", "28P01")  # on a slow machine it has expired before the login
 
 
-def a_revoked_right_holds_for_the_next_transaction() -> None:
+def a_revoked_right_holds_for_its_own_transaction() -> None:
     table("t")
-    root.query("create user bob; grant select on t to bob")
-    with on_each_transport(lambda transport: changes(server, transport, "t", user="bob")) as feeds:
-        root.query("revoke select on t from bob")
-        root.query("insert into t values (1, 'secret')")
-        assert [feed.news().get("code") for feed in feeds] == ["42501"] * 4
+    root.query("create user bob")
+    for i in range(5):
+        root.query("grant select on t to bob")
+        with on_each_transport(lambda transport: changes(server, transport, "t", user="bob")) as feeds:
+            root.query(f"revoke select on t from bob; insert into t values ({i}, 'secret')")
+            assert [feed.news().get("code") for feed in feeds] == ["42501"] * 4
 
 
 def policies_filter_the_events() -> None:
@@ -484,7 +485,7 @@ CASES = (
     a_live_query_resumes_only_with_history,
     a_subscription_ends_with_its_session_or_its_rights,
     an_expired_token_ends_a_subscription,
-    a_revoked_right_holds_for_the_next_transaction,
+    a_revoked_right_holds_for_its_own_transaction,
     policies_filter_the_events,
     the_limits_of_a_role_apply_to_each_step,
     the_statement_firewall_and_the_audit_apply,

@@ -82,6 +82,7 @@ struct Engine {
     _Atomic uint64_t
         type_changes; /* rises when a transaction commits that changed what types mean: plans are out of date */
     _Atomic uint64_t definitions; /* rises when a transaction with definitions commits: names may mean something else */
+    _Atomic uint32_t definers;    /* transactions that may have committed definitions, and have yet to raise that */
 
     EngineEncryption encryption;
     struct Archiver *archiver; /* archiving.c; NULL without threads or with leaves_archive */

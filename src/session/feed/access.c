@@ -88,9 +88,21 @@ static Status check_table(Session *s, GuardedTable *t)
     return st;
 }
 
+/* See definer_enter. A commit takes no lock of a table and does not wait for the disk, so this is short. */
+static Status await_definers(Session *s)
+{
+    enum { LOOK_EVERY_US = 50 };
+    while (UNLIKELY(atomic_load(&s->engine->definers) > 0)) {
+        TRY(ctx_interrupted(&s->cx));
+        os_sleep_us(LOOK_EVERY_US);
+    }
+    return ST_OK;
+}
+
 Status feed_access_check(FeedAccess *a)
 {
     Session *s = a->session;
+    TRY(await_definers(s));
     const uint64_t definitions = atomic_load(&s->engine->definitions);
     if (a->role == s->role && a->definitions == definitions && a->own_definitions == s->own->own_definitions) {
         return ST_OK;
