@@ -86,7 +86,8 @@ def sqlstate_of(s: Keyed, *statements: str) -> str:
 def plant(s: Keyed) -> None:
     """In rows, index entries, long values, deleted rows, a dropped table and the catalog."""
     s.run(f"create table t as select i, {MARKED} || i as a from generate_series(1, 20000) i", "create index on t (a)",
-          f"create table gone as select {MARKED} || i from generate_series(1, 20000) i", "checkpoint", "drop table gone",
+          f"create table gone as select {MARKED} || i from generate_series(1, 20000) i",
+          "checkpoint", "drop table gone",
           f"create table long as select string_agg({MARKED} || md5(i::text), '') from generate_series(1, 2000) i",
           "delete from t where i % 2 = 0",
           f"do $$ begin execute format('comment on table t is %L', {MARKED}); end $$")
