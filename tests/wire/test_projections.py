@@ -7,6 +7,7 @@ import pathlib
 import re
 import subprocess
 import sys
+import tempfile
 import time
 from collections.abc import Callable
 
@@ -340,6 +341,19 @@ def restarts_and_a_lost_place() -> None:
         assert current(c, "v") == ["1|3", "2|3000", "3|3"] and state(c, "v") == ["active"]
 
 
+def embedded_and_checked() -> None:
+    with tempfile.TemporaryDirectory(prefix="rustdb-test-") as folder:
+        def run(*args: str) -> str:
+            done = subprocess.run([sys.argv[1], *args], capture_output=True, text=True)
+            assert done.returncode == 0, done.stdout + done.stderr
+            return done.stdout
+        shell = ("shell", "--data", f"{folder}/data", "-At")
+        run(*shell, "-c", "CREATE TABLE t (x int); CREATE MATERIALIZED VIEW v WITH (incremental) AS TABLE t",
+            "-c", "INSERT INTO t SELECT generate_series(1, 5000)")
+        run("check", f"{folder}/data")  # most likely while the view is still behind
+        assert run(*shell, "-c", "SELECT rustdb_wait('v')", "-c", "SELECT count(*) FROM v").split() == ["5000"]
+
+
 def live_queries_follow_rights_and_definitions() -> None:
     c = fresh("CREATE ROLE ann LOGIN; GRANT SELECT ON t TO ann; ALTER TABLE t ADD who name;"
               "UPDATE t SET who = 'ann' WHERE k < 3;"
@@ -388,10 +402,11 @@ def the_manual_is_true() -> None:
     manual.run("PROJECTIONS.md", server)
 
 
-with Server(sys.argv[1]) as server:
+with Server(sys.argv[1], "--set", "autovacuum=off") as server:
     tap.run(follows_without_being_asked, refusals_name_the_construct, its_own_transaction_counts_once,
             writers_never_wait_for_it, refresh_and_options, definitions_of_its_sources, an_error_stops_it,
             it_has_its_owners_rights, its_functions_stay_their_owners, changes_beyond_memory,
             values_of_many_types_are_found_again, its_cost_follows_the_change, one_over_another,
-            dumps_and_copies, restarts_and_a_lost_place, live_queries_follow_rights_and_definitions,
+            dumps_and_copies, restarts_and_a_lost_place, embedded_and_checked,
+            live_queries_follow_rights_and_definitions,
             other_live_queries_are_compared, live_queries_resume_where_their_rows_are_known, the_manual_is_true)

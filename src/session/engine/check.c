@@ -2,6 +2,7 @@
  * session/engine/check.c: the verifier over an open engine.
  */
 #include "session/engine/engine_int.h"
+#include "session/projection/projection.h"
 
 enum { ARENA_BYTES = 64 * 1024 };
 
@@ -9,6 +10,7 @@ Status engine_check(Engine *e, CatalogCheck *check, Error *err)
 {
     Ctx cx;
     Arena arena;
+    projections_stop(e); /* Their workers write by themselves. */
     arena_init(&arena, &e->budget, ARENA_BYTES);
     ctx_init(&cx, err, &e->budget, &arena);
     Status st = catalog_check(&cx, e->catalog, check);

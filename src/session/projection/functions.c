@@ -26,6 +26,7 @@ static Status find_standing(Session *s, Oid view, CatProjection *out_stored, Sta
     *out = (Standing){.is_held = projection_is_held_by(out_stored, c), .position = out_stored->position};
     if (st == ST_OK && out->is_held) {
         out->position = lsn_max(out->position, held);
+        txn_raise_gate(s->txn, out->position); /* A position that a crash can take back must not be shown. */
         st = projection_next_commit(s, c, out->position, feed_last_position(engine_feed(s->engine)), &out->missed);
     }
     feed_consumer_release(c);

@@ -348,7 +348,10 @@ static Status note_consumer(void *arg, FeedConsumer *c)
 
 static double read_count(void *arg)
 {
-    ProjectionHub *hub = arg;
+    ProjectionHub *hub = ((Engine *)arg)->projections;
+    if (hub == NULL) {
+        return 0;
+    }
     mutex_lock(&hub->mutex);
     const size_t n = hub->entries.count;
     mutex_unlock(&hub->mutex);
@@ -357,7 +360,10 @@ static double read_count(void *arg)
 
 static double read_lag(void *arg)
 {
-    ProjectionHub *hub = arg;
+    ProjectionHub *hub = ((Engine *)arg)->projections;
+    if (hub == NULL) {
+        return 0;
+    }
     const int64_t now_us = os_monotonic_us();
     int64_t oldest_us = now_us;
     size_t cursor = 0;
@@ -380,10 +386,10 @@ static bool add_metrics(ProjectionHub *hub, Metrics *m)
     hub->rows =
         counter_new(m, "rustdb_projection_rows_total", NULL, "Rows that workers added to projections or removed.");
     return hub->updates != NULL && hub->rebuilds != NULL && hub->failures != NULL && hub->rows != NULL &&
-           gauge_new_fn(m, "rustdb_projections", NULL, "Projections that are being maintained.", read_count, hub) !=
-               NULL &&
+           gauge_new_fn(m, "rustdb_projections", NULL, "Projections that are being maintained.", read_count,
+                        hub->engine) != NULL &&
            gauge_new_fn(m, "rustdb_projection_lag_seconds", NULL,
-                        "For how long the slowest projection has been behind.", read_lag, hub) != NULL;
+                        "For how long the slowest projection has been behind.", read_lag, hub->engine) != NULL;
 }
 
 Status projections_start(Ctx *cx, Engine *e)
