@@ -236,8 +236,8 @@ static Status start_pages(Backup *b)
 
 static Status start_log(Backup *b)
 {
+    b->label.stop_us = os_wall_us(); /* first: a restore takes the backup for complete up to this time */
     TRY(store_copy_stop(b->cx, b->copy, &b->label.stop));
-    b->label.stop_us = os_wall_us();
     b->entry.stop = b->label.stop;
     b->entry.total_bytes = b->entry.sent_bytes + store_copy_log_bytes(b->copy);
     b->entry.phase = BACKUP_LOG;
@@ -309,6 +309,15 @@ static void keep_text(char *out, size_t out_bytes, const char *text)
     out[len] = '\0';
 }
 
+/* Host rules admit a logical connection to one database, and a backup has them all. */
+static Status refuse_logical(Error *err)
+{
+    const Status st =
+        err_set(err, ST_OBJECT_NOT_IN_PREREQUISITE_STATE, "BASE_BACKUP requires a physical replication connection");
+    err_hint(err, "Connect with replication=true.");
+    return st;
+}
+
 static Status begin_backup(Replication *r)
 {
     Session *s = r->session;
@@ -317,6 +326,7 @@ static Status begin_backup(Replication *r)
     *b = (Backup){.r = r, .cx = &s->cx, .store = engine_store(s->engine)};
     manifest_init(&b->manifest, &s->budget);
     strbuf_init(&b->content, &s->budget);
+    TRY(r->has_database ? refuse_logical(&s->error) : ST_OK);
     TRY(backup_options_read(r->command, &s->error, &b->options));
     b->label = (BackupLabel){.history = store_history(b->store), .start_us = os_wall_us()};
     b->entry = (BackupEntry){.phase = BACKUP_CHECKPOINT,

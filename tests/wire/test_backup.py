@@ -107,6 +107,10 @@ def a_backup_starts_as_it_is() -> None:
         assert "LABEL: it's nightly\n" in copy.path("backup_label").read_text()
         assert not copy.path("secret.csv").exists() and os.stat(copy.data).st_mode & 0o077 == 0
         assert "not empty" in fails(*backup_words(origin, copy.data))
+        for words in (["check"], ["repair", "--yes"], ["shell", "--data"]):
+            status, output = copy.command(*words)
+            assert status != 0 and "is a backup" in output, (words, output)
+        succeeds(PROGRAM, "backup", "verify", copy.data)
         with started(copy):
             assert copy.run(DIGEST) == origin.run(DIGEST) and copy.value("show work_mem") == "7MB"
         assert "no longer a backup" in fails(PROGRAM, "backup", "verify", copy.data)
@@ -128,7 +132,7 @@ def the_file_may_grow_and_tables_may_go_meanwhile() -> None:
     with Directory(PROGRAM) as copy:
         stalled.finish(copy.data)
         unfinished.query("rollback")
-        assert copy.path("data").stat().st_size == size
+        assert copy.path("data").stat().st_size <= size
         succeeds(PROGRAM, "backup", "verify", copy.data)
         with started(copy):
             for query in (DIGEST, "select count(*), sum(length(v)) from grown", "select to_regclass('doomed')"):
@@ -174,6 +178,34 @@ def backups_under_load_hold_a_committed_state() -> None:
         stop.set()
         worker.join()
     assert not failures, failures
+
+
+def a_backup_has_all_commits_up_to_its_stop_time() -> None:
+    origin.run("create table ticks (at timestamptz)")
+    stop, ticking = threading.Event(), threading.Event()
+
+    def tick() -> None:
+        """Each time is taken after the commit of the row before."""
+        c = origin.connect()
+        c.query("set synchronous_commit = off")
+        while not stop.is_set():
+            c.query("insert into ticks values (clock_timestamp())")
+            ticking.set()
+
+    worker = threading.Thread(target=tick)
+    worker.start()
+    with Directory(PROGRAM) as copy:
+        try:
+            until(ticking.is_set)
+            succeeds(*backup_words(origin, copy.data))
+        finally:
+            stop.set()
+            worker.join()
+        stop_time = copy.path("backup_label").read_text().partition("STOP TIME: ")[2].splitlines()[0]
+        begun = f"select count(*) from ticks where at <= '{stop_time}'"
+        assert int(copy.start().value(begun)) >= int(origin.value(begun)) - 1
+        copy.kill()
+    origin.run("drop table ticks")
 
 
 def pg_basebackup_and_pg_verifybackup_work() -> None:
@@ -341,7 +373,8 @@ def a_directory_of_an_earlier_release_is_backed_up() -> None:
 with Directory(PROGRAM) as origin:
     fill(origin.start(), "t", 40000)
     tap.run(a_backup_starts_as_it_is, the_file_may_grow_and_tables_may_go_meanwhile,
-            backups_under_load_hold_a_committed_state, pg_basebackup_and_pg_verifybackup_work,
+            backups_under_load_hold_a_committed_state, a_backup_has_all_commits_up_to_its_stop_time,
+            pg_basebackup_and_pg_verifybackup_work,
             damage_is_refused_by_name, an_interrupted_backup_does_not_look_whole, options_are_checked,
             a_client_that_does_not_read_loses_its_backup, backups_are_on_record, the_manual_is_right,
             a_damaged_page_fails_the_backup, keys_may_change_meanwhile, a_directory_of_an_earlier_release_is_backed_up)

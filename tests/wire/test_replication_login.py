@@ -53,6 +53,7 @@ def a_logical_connection_runs_sql_too() -> None:
     c._send(b"P", b"\0select 1\0\0\0")
     c._send(b"S", b"")
     assert "08P01: extended query protocol" in refusal(c.read_results)
+    assert "55000: BASE_BACKUP requires a physical" in refusal(c.query, "BASE_BACKUP (TARGET 'blackhole')")
     assert "3D000" in refusal(shared.connect, database="nowhere", replication="database")
     assert "42601" in refusal(shared.connect().query, "IDENTIFY_SYSTEM")
 

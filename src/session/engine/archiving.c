@@ -10,6 +10,7 @@
 #include "session/engine/engine_int.h"
 #include "settings/value.h"
 #include "storage/archive/archiver.h"
+#include "storage/archive/backup_label.h"
 #include "storage/archive/hold.h"
 #include "storage/archive/restore.h"
 
@@ -26,12 +27,27 @@ static Status refuse_recovery_signal(Engine *e, Error *err)
     return st;
 }
 
+/* Opening a backup begins a history in it, after which no restore can use it. Only a server does that in place. */
+static Status refuse_backup(Engine *e, const EngineOptions *o, Error *err)
+{
+    bool labeled = false;
+    TRY(vfs_exists(e->vfs, BACKUP_LABEL_FILE, err, &labeled));
+    if (!labeled || o->serves || o->restore != NULL) {
+        return ST_OK;
+    }
+    const Status st = err_set(err, ST_OBJECT_NOT_IN_PREREQUISITE_STATE,
+                              "directory \"%s\" is a backup, which opening it would change", vfs_root(e->vfs));
+    err_hint(err, "Run \"rustdb backup verify\" on it, or \"rustdb restore\" and use the result.");
+    return st;
+}
+
 Status archiving_check_directory(Engine *e, const EngineOptions *o, Error *err)
 {
     bool unfinished = false;
     TRY(vfs_exists(e->vfs, RESTORE_UNFINISHED_FILE, err, &unfinished));
     if (!unfinished || o->restore != NULL) {
-        return refuse_recovery_signal(e, err);
+        TRY(refuse_recovery_signal(e, err));
+        return refuse_backup(e, o, err);
     }
     const Status st = err_set(err, ST_OBJECT_NOT_IN_PREREQUISITE_STATE,
                               "a restore into directory \"%s\" is not finished", vfs_root(e->vfs));

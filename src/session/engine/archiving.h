@@ -6,8 +6,8 @@
 
 #include "session/engine/engine.h"
 
-/* Before anything in the directory is changed. Fails with 55000 if a restore into it has not finished,
- * and with 0A000 if it asks for PostgreSQL's recovery. */
+/* Before anything in the directory is changed. Fails with 55000 if a restore into it has not finished or
+ * a tool opens a backup, and with 0A000 if it asks for PostgreSQL's recovery. */
 STATUS archiving_check_directory(Engine *e, const EngineOptions *o, Error *err);
 /* When the catalog is open, before the first login: settles a new history, and starts the archiver. */
 STATUS archiving_start(Ctx *cx, Engine *e, const EngineOptions *o);

@@ -19,7 +19,7 @@ typedef struct BackupLabel {
     Lsn start;        /* the redo position */
     Lsn stop;         /* wal_end after the last page was read; the log is made durable up to it */
     int64_t start_us; /* since 1970 */
-    int64_t stop_us;  /* taken after `stop` */
+    int64_t stop_us;  /* taken just before `stop` */
 } BackupLabel;
 
 /* Appends the content of the file. `name` is what the client calls the backup; it is kept to one line. */
