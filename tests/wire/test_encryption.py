@@ -233,6 +233,39 @@ def the_master_key_changes_by_reload_or_at_the_start() -> None:
         assert "passphrase" not in s.log() and old.strip() not in s.log()
 
 
+def the_first_key_needs_a_master_key_that_still_exists() -> None:
+    with Keyed(keyed=False) as s:
+        s.start().run(f"alter system set encryption_key_file = '{s.key}'")
+        assert s.stop() == 0
+        s.start().key.unlink()
+        for sqlstate in ("F0000", "55000"):
+            assert sqlstate_of(s, "select rustdb_encrypt()") == sqlstate
+            assert sqlstate_of(s, "select rustdb_create_key('k')") == sqlstate
+            s.key.write_text(secrets.token_hex(32))
+        assert not s.path("keyring").exists()
+        s.run("select pg_reload_conf()", "select rustdb_encrypt()")
+        s.kill()
+        assert s.start().state()[2] == "1"
+
+
+def a_line_before_the_key_does_not_become_the_key() -> None:
+    with Keyed(like=born) as s:
+        key, keyring = s.key.read_text(), s.path("keyring").read_bytes()
+        for line in ("# production", "-----BEGIN KEY-----", "{"):
+            s.key.write_text(f"{line}\n{key}")
+            assert "instead of a master key" in s.refusal() and s.path("keyring").read_bytes() == keyring
+
+
+def a_pipe_is_read_once() -> None:
+    with Keyed(like=born) as s:
+        key = s.key.read_text()
+        s.key.unlink()
+        os.mkfifo(s.key, 0o600)
+        threading.Thread(target=s.key.write_text, args=(key,), daemon=True).start()
+        s.start().run("select pg_reload_conf()")
+        assert s.metric("rustdb_encryption_master_key_error") == 0 and s.stop() == 0
+
+
 def the_tools_open_and_repair_it() -> None:
     with Keyed(like=born, keyed=False) as s:
         words = [PROGRAM, "shell", "--data", "data", "--key-file", "master.key", "-Atc", "select count(*) from t"]
@@ -285,5 +318,6 @@ with Keyed() as born:
     assert born.stop() == 0
     tap.run(a_new_directory_is_born_encrypted, a_directory_is_converted_and_rotated,
             conversions_outlast_kills_under_load, a_wrong_or_missing_key_changes_nothing, a_lost_keyring_is_named,
-            the_master_key_changes_by_reload_or_at_the_start, the_tools_open_and_repair_it,
+            the_master_key_changes_by_reload_or_at_the_start, the_first_key_needs_a_master_key_that_still_exists,
+            a_line_before_the_key_does_not_become_the_key, a_pipe_is_read_once, the_tools_open_and_repair_it,
             directories_of_an_earlier_release_are_encrypted, the_manual_is_right)

@@ -1,7 +1,7 @@
 /*
  * session/engine/encryption.c: from the settings to master keys; rustdb_encrypt; audit records and metrics.
  *
- * The text of the master keys is in memory only while the engine opens or reloads.
+ * The text of the master keys is in memory only while the engine opens, reloads, or makes its first key.
  */
 #include "storage/seal/encryption.h"
 
@@ -86,6 +86,29 @@ static Status read_master_keys(Ctx *cx, Engine *e, MasterKeys **out_keys)
     return st;
 }
 
+/* False unless encryption_key_file names something that exists. *out_path is initialised in any case. */
+static bool find_key_file(Engine *e, StrBuf *out_path, struct stat *out_status)
+{
+    strbuf_init(out_path, &e->budget);
+    os_resolve_path(str_from(home_of(e)), server_setting(e->settings, SETTING_encryption_key_file).s, out_path);
+    return !out_path->failed && out_path->len > 0 && stat(out_path->p, out_status) == 0;
+}
+
+/* A pipe or a terminal is read at the start alone. Later it would be empty, or keep the reader waiting for ever. */
+static bool key_file_is_stream(Engine *e)
+{
+    StrBuf path;
+    struct stat status;
+    const bool is_stream = find_key_file(e, &path, &status) && (S_ISFIFO(status.st_mode) || S_ISCHR(status.st_mode));
+    strbuf_done(&path);
+    return is_stream;
+}
+
+static Status read_master_keys_again(void *engine, Ctx *cx, MasterKeys **out_keys)
+{
+    return key_file_is_stream(engine) ? ST_OK : read_master_keys(cx, engine, out_keys);
+}
+
 /* ---- opening and closing ---- */
 
 bool engine_has_keyring(Engine *e)
@@ -130,9 +153,7 @@ static void warn_of_public_key_file(Engine *e)
 {
     StrBuf path;
     struct stat status;
-    strbuf_init(&path, &e->budget);
-    os_resolve_path(str_from(home_of(e)), server_setting(e->settings, SETTING_encryption_key_file).s, &path);
-    if (!path.failed && path.len > 0 && stat(path.p, &status) == 0 && (status.st_mode & S_IROTH) != 0) {
+    if (find_key_file(e, &path, &status) && (status.st_mode & S_IROTH) != 0) {
         log_line(e->log, LOG_WARNING, "key file \"%s\" can be read by all users", path.p);
     }
     strbuf_done(&path);
@@ -159,6 +180,7 @@ void engine_encryption_start(Engine *e)
     if (status.master_changed_at_start) {
         audit_own_event(e, "master key", "start: the keyring is sealed with a new master key");
     }
+    keyring_set_source(store_keyring(store), read_master_keys_again, e);
     store_on_key_rotation(store, on_key_rotated, e);
     store_set_key_rotation(store, engine_setting(e, "key_rotation_interval"));
 }
@@ -172,6 +194,10 @@ void engine_encryption_reload(Engine *e)
     err_clear(&err);
     ctx_init(&cx, &err, &e->budget, NULL);
     store_set_key_rotation(engine_store(e), engine_setting(e, "key_rotation_interval"));
+    if (key_file_is_stream(e)) {
+        log_line(e->log, LOG_INFO, "the key file is a pipe or a device, and is read only at the start");
+        return;
+    }
     Status st = read_master_keys(&cx, e, &keys);
     st = st == ST_OK ? keyring_set_masters(&cx, store_keyring(engine_store(e)), keys, &rotated) : st;
     atomic_store_explicit(&e->encryption.keys_fail, st != ST_OK, memory_order_relaxed); /* relaxed: it is only shown */

@@ -12,6 +12,14 @@
 /* Returns when the new key is durable and current; no rollback undoes that. Fails with 55000 without a master key. */
 STATUS store_encrypt(Ctx *cx, Store *s, SealCipher cipher, uint32_t *out_key_id);
 
+/*
+ * Before the first key makes the directory depend on its master key, `fn` reads the master keys again. If that key is no
+ * longer among them, the first key is refused with 55000. `fn` leaves *out_keys alone if it cannot tell. To be called before
+ * other threads use the keyring.
+ */
+typedef Status MasterSource(void *arg, Ctx *cx, MasterKeys **out_keys);
+void keyring_set_source(Keyring *ring, MasterSource *fn, void *arg);
+
 /* The page writer makes a new data key when the state is "on" and the current key is this old. 0: never. */
 void store_set_key_rotation(Store *s, int64_t interval_us);
 /* It then calls `fn`, holding no lock of storage. NULL takes the function back, and waits for a call under way. */

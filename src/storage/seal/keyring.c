@@ -6,6 +6,7 @@
 
 #include "base/try.h"
 #include "os/thread.h"
+#include "storage/seal/encryption.h"
 #include "storage/seal/keyring_int.h"
 
 enum { LANES = 32 };
@@ -24,6 +25,8 @@ struct Keyring {
     KeyringContent content;   /* changes under both locks; either one allows reading it */
     _Atomic uint32_t current; /* as in `content`, for paths that every page takes */
     _Atomic bool converted;
+    MasterSource *source; /* may be NULL */
+    void *source_arg;
     Lane lanes[LANES];
 };
 
@@ -253,40 +256,6 @@ static Status change_end(Ctx *cx, Keyring *ring, KeyringContent *c, bool changed
     return st;
 }
 
-/* Fills the last entry, and returns its id. */
-static uint32_t make_key(KeyringContent *c, KeyUse use, SealCipher cipher)
-{
-    ASSERT(c->keys != NULL && c->n_keys > 0);
-    KeyEntry *key = &c->keys[c->n_keys - 1];
-    *key = (KeyEntry){.use = use, .cipher = cipher, .made_us = os_wall_us()};
-    os_random_bytes(key->bytes, sizeof key->bytes);
-    c->label.generation++;
-    return c->n_keys;
-}
-
-Status keyring_add_data_key(Ctx *cx, Keyring *ring, SealCipher cipher, bool converted, uint32_t *out_key_id)
-{
-    KeyringContent c;
-    uint32_t id = 0;
-    const Status st = change_begin(cx, ring, 1, &c);
-    if (st == ST_OK) {
-        id = make_key(&c, KEY_DATA, cipher);
-        c.facts = (KeyringFacts){.current = id, .wrapping = c.facts.wrapping, .converted = converted};
-    }
-    TRY(change_end(cx, ring, &c, true, st));
-    *out_key_id = id;
-    return ST_OK;
-}
-
-Status keyring_note_progress(Ctx *cx, Keyring *ring, uint32_t key_id, uint32_t extents, bool converted)
-{
-    KeyringContent c;
-    const Status st = change_begin(cx, ring, 0, &c);
-    c.facts.extents_converted = extents;
-    c.facts.converted = converted;
-    return change_end(cx, ring, &c, c.facts.current == key_id, st);
-}
-
 /* Finds the line that is the present master key. */
 static Status find_present_master(Ctx *cx, const KeyringContent *c, const MasterKeys *masters, unsigned *out_index)
 {
@@ -304,6 +273,73 @@ static Status find_present_master(Ctx *cx, const KeyringContent *c, const Master
         }
     }
     return keyring_needs_master(cx->err, masters);
+}
+
+void keyring_set_source(Keyring *ring, MasterSource *fn, void *arg)
+{
+    ring->source = fn;
+    ring->source_arg = arg;
+}
+
+/* The key in memory is that of the last reload. If the operator has replaced it since, nobody may have it any more. */
+static Status confirm_master_before_first_key(Ctx *cx, Keyring *ring)
+{
+    const KeyringStatus status = keyring_status(ring);
+    MasterKeys *masters = NULL;
+    unsigned index = 0;
+    if (status.generation > 0 || !status.has_master || ring->source == NULL) {
+        return ST_OK;
+    }
+    TRY(ring->source(ring->source_arg, cx, &masters));
+    if (masters == NULL) {
+        return ST_OK;
+    }
+    mutex_lock(&ring->change_mutex);
+    Status st = find_present_master(cx, &ring->content, masters, &index);
+    mutex_unlock(&ring->change_mutex);
+    if (st == ST_CONFIG_FILE_ERROR) {
+        err_clear(cx->err);
+        st = err_set(cx->err, ST_OBJECT_NOT_IN_PREREQUISITE_STATE, "the master key in %s has changed since it was read",
+                     master_keys_source(masters));
+        err_hint(cx->err, "Reload the configuration.");
+    }
+    master_keys_free(masters);
+    return st;
+}
+
+/* Fills the last entry, and returns its id. */
+static uint32_t make_key(KeyringContent *c, KeyUse use, SealCipher cipher)
+{
+    ASSERT(c->keys != NULL && c->n_keys > 0);
+    KeyEntry *key = &c->keys[c->n_keys - 1];
+    *key = (KeyEntry){.use = use, .cipher = cipher, .made_us = os_wall_us()};
+    os_random_bytes(key->bytes, sizeof key->bytes);
+    c->label.generation++;
+    return c->n_keys;
+}
+
+Status keyring_add_data_key(Ctx *cx, Keyring *ring, SealCipher cipher, bool converted, uint32_t *out_key_id)
+{
+    KeyringContent c;
+    uint32_t id = 0;
+    TRY(confirm_master_before_first_key(cx, ring));
+    const Status st = change_begin(cx, ring, 1, &c);
+    if (st == ST_OK) {
+        id = make_key(&c, KEY_DATA, cipher);
+        c.facts = (KeyringFacts){.current = id, .wrapping = c.facts.wrapping, .converted = converted};
+    }
+    TRY(change_end(cx, ring, &c, true, st));
+    *out_key_id = id;
+    return ST_OK;
+}
+
+Status keyring_note_progress(Ctx *cx, Keyring *ring, uint32_t key_id, uint32_t extents, bool converted)
+{
+    KeyringContent c;
+    const Status st = change_begin(cx, ring, 0, &c);
+    c.facts.extents_converted = extents;
+    c.facts.converted = converted;
+    return change_end(cx, ring, &c, c.facts.current == key_id, st);
 }
 
 Status keyring_set_masters(Ctx *cx, Keyring *ring, const MasterKeys *masters, bool *out_rotated)
@@ -406,6 +442,7 @@ Status keyring_lacks_key(Keyring *ring, uint32_t key_id, Error *err)
 static Status wrapping_key(Ctx *cx, Keyring *ring, uint32_t *out_id)
 {
     KeyringContent c;
+    TRY(confirm_master_before_first_key(cx, ring));
     const Status st = change_begin(cx, ring, 1, &c);
     const bool is_new = c.facts.wrapping == 0;
     if (st == ST_OK && is_new) {

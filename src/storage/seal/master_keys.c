@@ -5,8 +5,11 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <sodium.h>
 #include <stdio.h>
+#include <stdlib.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/text_file.h"
@@ -25,6 +28,20 @@ struct MasterKeys {
     char source[SOURCE_BYTES];
 };
 
+/* A comment, or the first line of PEM or JSON, would seal the keyring in place of the secret that follows it. */
+static Status check_first_line(const MasterKeys *keys, Error *err)
+{
+    const Str line = keys->lines[0], pem = STR_LIT("-----");
+    const bool is_pem = line.len >= pem.len && memcmp(line.p, pem.p, pem.len) == 0;
+    if (line.p[0] != '#' && !is_pem && !str_eq(line, STR_LIT("{"))) {
+        return ST_OK;
+    }
+    const Status st = err_set(err, ST_CONFIG_FILE_ERROR,
+                              "%s begins with a comment, PEM or JSON instead of a master key", keys->source);
+    err_hint(err, "A master key is a line of 64 hexadecimal digits, or a passphrase.");
+    return st;
+}
+
 static Status split_lines(MasterKeys *keys, Error *err)
 {
     Str rest = strbuf_str(&keys->text);
@@ -41,7 +58,8 @@ static Status split_lines(MasterKeys *keys, Error *err)
         }
         keys->lines[keys->n++] = line;
     }
-    return keys->n > 0 ? ST_OK : err_set(err, ST_CONFIG_FILE_ERROR, "%s has no master key", keys->source);
+    return keys->n > 0 ? check_first_line(keys, err)
+                       : err_set(err, ST_CONFIG_FILE_ERROR, "%s has no master key", keys->source);
 }
 
 static Status parse(MasterKeys *keys, Str text, Error *err)
@@ -102,12 +120,36 @@ static int read_up_to(const char *path, char *buffer, size_t size, size_t *out_l
     return failure;
 }
 
+static void sync_path(const char *path)
+{
+    const int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOCTTY | O_NONBLOCK);
+    if (fd >= 0) {
+        (void)fsync(fd); /* not every file system of secrets can */
+        close(fd);
+    }
+}
+
+/* The file may be seconds old. A power cut must not lose it and keep a keyring that depends on it. */
+static void sync_key_file(const char *path)
+{
+    char real[PATH_MAX];
+    struct stat status;
+    if (realpath(path, real) != NULL && stat(real, &status) == 0 && S_ISREG(status.st_mode)) {
+        sync_path(real);
+        strrchr(real, '/')[1] = '\0';
+        sync_path(real);
+    }
+}
+
 Status master_keys_read_file(Budget *budget, const char *path, Error *err, MasterKeys **out_keys)
 {
     char text[MASTER_KEYS_TEXT_BYTES_MAX + 1], source[SOURCE_BYTES], reason[128];
     size_t len = 0;
     (void)snprintf(source, sizeof source, "key file \"%.300s\"", path);
     const int failure = read_up_to(path, text, sizeof text, &len);
+    if (failure == 0) {
+        sync_key_file(path);
+    }
     const Status st = failure != 0 ? err_set(err, ST_CONFIG_FILE_ERROR, "could not read %s: %s", source,
                                              strerror_r(failure, reason, sizeof reason))
                                    : master_keys_parse(budget, (Str){text, len}, source, err, out_keys);
