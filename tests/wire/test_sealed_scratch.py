@@ -64,6 +64,8 @@ def no_marker_is_left_once_encryption_is_on() -> None:
         admin.query(f"alter system set encryption_key_file = '{key}'")
         admin.query("select pg_reload_conf()")
         wait_until(lambda: one(admin, "show encryption_key_file") != "", "the reload")
+        # An open transaction holds the old log until twice the size of its undo has been logged.
+        admin.query("create table filler as select repeat(md5(i::text), 8) from generate_series(1, 8000) i")
         admin.query("select rustdb_encrypt('aes-256-gcm')")
         wait_until(lambda: one(admin, "select state from rustdb_encryption") == "on", "the conversion")
         for table in ("older", "newer", "restarted"):
