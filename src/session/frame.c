@@ -315,6 +315,9 @@ Status frame_plan(Frame *f, Statement *st, Plan **out_plan)
     ASSERT(f == s->own->frame && o->snapshot < FRAME_AS_CLIENT);
     if (o->internal) {
         s->view.role = OID_ADMIN;
+    }
+    /* The query of a materialized view may inline SQL functions, whose names mean what the search path says. */
+    if (o->internal && !o->refreshes_query) {
         set_path(s, CATALOG_PATH, ARRAY_LEN(CATALOG_PATH));
     }
     /* A materialized view reads what its owner may read, also through views that ask for their reader's rights. */

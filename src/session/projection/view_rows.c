@@ -111,7 +111,7 @@ typedef struct Places {
 
 static Status delete_places(ViewRows *rows, Places *places)
 {
-    static const char sql[] = "DELETE FROM projection WHERE ctid = ANY ($1::tid[])";
+    static const char sql[] = "DELETE FROM projection WHERE ctid OPERATOR(pg_catalog.=) ANY ($1::pg_catalog.tid[])";
     Session *s = rows->session;
     ArrayBuilder array;
     ExprParam param = {0};
