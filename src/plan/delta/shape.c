@@ -3,6 +3,7 @@
  */
 #include "base/rng.h"
 #include "base/try.h"
+#include "bind/hierarchy.h"
 #include "os/thread.h"
 #include "plan/delta/delta.h"
 
@@ -70,6 +71,13 @@ static Status check_immutable(const Shaper *s, const Expr *e)
     return inherited ? ST_OK : obstacle(s, "an expression that is not immutable");
 }
 
+/* An expression's own hash leaves out collations. */
+static ExprVisit stamp_node(void *arg, const Expr *e)
+{
+    stamp_type(arg, &e->type);
+    return EXPR_DESCEND;
+}
+
 static Status check_expr(const Shaper *s, const Expr *e)
 {
     if (e == NULL) {
@@ -79,7 +87,8 @@ static Status check_expr(const Shaper *s, const Expr *e)
         return obstacle(s, "a subquery in an expression");
     }
     stamp(s, e->hash);
-    stamp_type(s, &e->type);
+    Shaper same = *s;
+    TRY(expr_walk(e, stamp_node, &same, s->b->cx->err));
     return check_immutable(s, e);
 }
 
@@ -126,6 +135,12 @@ static Status add_scan(const Shaper *s, const Logical *l)
                            : rel->persistence == 'u'   ? "unlogged table"
                                                        : "temporary table";
         return obstacle(s, arena_printf(s->b->arena, "%s \"%s\"", kind, rel->name));
+    }
+    for (uint32_t i = 0; l->u.scan.hierarchy != NULL && i < l->u.scan.hierarchy->n_members; i++) {
+        const CatRelation *member = l->u.scan.hierarchy->members[i].rel;
+        if (member->persistence == 't') { /* Only this session sees its rows. */
+            return obstacle(s, arena_printf(s->b->arena, "temporary table \"%s\"", member->name));
+        }
     }
     stamp(s, (uint64_t)rel->oid << 1 | (l->u.scan.hierarchy != NULL));
     for (uint32_t i = 0; i < l->columns.n; i++) {

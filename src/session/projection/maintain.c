@@ -7,9 +7,11 @@
 #include <stdio.h>
 
 #include "base/rng.h"
+#include "bind/walk.h"
 #include "os/thread.h"
 #include "session/projection/projection_int.h"
 #include "types/text/collator.h"
+#include "types/user_fn.h"
 
 enum { CONSUMER_NAME_BYTES = 24 };
 
@@ -20,6 +22,7 @@ typedef struct Work {
     Pass *pass;
     /* Within the frame: */
     DeltaShape *shape;
+    uint64_t functions; /* a hash of the definitions of the users' functions that it calls */
     const Oid *tables;
     uint32_t n_tables;
     ViewRows rows;
@@ -154,10 +157,61 @@ static Status each_state(void *arg, uint32_t leaf, Status (*fn)(void *fn_arg, St
     return catalog_state_each(&w->session->cx, &w->session->view, w->view->oid, (uint8_t)leaf, fn, fn_arg);
 }
 
+/* ---- the stamp ---- */
+
+typedef struct FunctionWalk {
+    Work *work;
+    Status failed;
+} FunctionWalk;
+
+static Status stamp_function(Work *w, Oid function)
+{
+    static const unsigned texts[] = {pg_proc_prosrc, pg_proc_prosqlbody, pg_proc_proconfig};
+    Session *s = w->session;
+    const HeapValue key = cat_oid(function);
+    CatRow row = {0};
+    TRY(cat_find_one(&s->cx, &s->view, pg_proc_oid_index, &key, 1, &row));
+    if (row.values == NULL) {
+        return ST_OK;
+    }
+    for (size_t i = 0; i < ARRAY_LEN(texts); i++) {
+        const HeapValue *value = &row.values[texts[i]];
+        const Str text = value->state == HEAP_PRESENT ? cat_get_str(value) : (Str){0};
+        for (size_t at = 0; at < text.len; at++) {
+            w->functions = mix64(w->functions ^ (uint8_t)text.p[at]);
+        }
+        w->functions = mix64(w->functions + 1);
+    }
+    w->functions = mix64(w->functions ^ row.values[pg_proc_proisstrict].u8);
+    return ST_OK;
+}
+
+static ExprVisit stamp_call(void *arg, const Expr *e)
+{
+    FunctionWalk *walk = arg;
+    const UserFn *u =
+        e->kind == EXPR_CALL || e->kind == EXPR_ANY_ALL || e->kind == EXPR_DISTINCT || e->kind == EXPR_NULLIF
+            ? user_fn(e->u.call->call.fn)
+            : NULL;
+    if (u != NULL && walk->failed == ST_OK) {
+        walk->failed = stamp_function(walk->work, u->quantified != NULL ? u->quantified->oid : u->row.oid);
+    }
+    return walk->failed == ST_OK ? EXPR_DESCEND : EXPR_STOP;
+}
+
+/* A row that a function's old body has added to a sum cannot be taken back by its new one. */
+static Status stamp_functions(Work *w, const LogicalQuery *query)
+{
+    FunctionWalk walk = {w, ST_OK};
+    w->functions = 0;
+    TRY(logical_walk_exprs(query, stamp_call, &walk, &w->session->error));
+    return walk.failed;
+}
+
 /* Never 0. New storage means that rows may have moved or gone: a rewrite, a copied database, a repair. */
 static uint64_t stamp_of(const Work *w)
 {
-    uint64_t stamp = mix64(w->shape->stamp ^ w->view->object.id.v);
+    uint64_t stamp = mix64(mix64(w->shape->stamp ^ w->functions) ^ w->view->object.id.v);
     for (uint32_t i = 0; i < w->shape->n_leaves; i++) {
         const DeltaLeaf *leaf = &w->shape->leaves[i];
         stamp = mix64(stamp ^ (delta_is_grouping(leaf) ? 0 : leaf->node->u.scan.relation->object.id.v));
@@ -253,6 +307,7 @@ static Status analyse(Work *w, const LogicalStatement *query)
                             "with count, sum, avg, min and max.");
         return st;
     }
+    TRY(stamp_functions(w, query->query));
     return delta_tables(&s->cx, query, w->view->oid, &w->tables, &w->n_tables);
 }
 
@@ -270,6 +325,26 @@ static Status bind_query(Session *s, Frame *frame, bool is_run, Source **out_sou
                                     frame->options.over, out_plan);
     s->view.role = role;
     return st;
+}
+
+/* Immutable functions depend on these, and a definition must get the same rows as a worker. The frame undoes it. */
+static Status fix_settings(Session *s)
+{
+    static const char *const settings[][2] = {{"search_path", "\"$user\", public"},
+                                              {"extra_float_digits", "1"},
+                                              {"bytea_output", "hex"},
+                                              {"xmlbinary", "base64"}};
+    StrBuf now;
+    Status st = ST_OK;
+    strbuf_init(&now, &s->budget);
+    for (size_t i = 0; st == ST_OK && i < ARRAY_LEN(settings); i++) {
+        const Str name = str_from(settings[i][0]), value = str_from(settings[i][1]);
+        strbuf_reset(&now);
+        const bool is_set = setting_show(s->settings, name, &now) && !now.failed && str_eq(strbuf_str(&now), value);
+        st = is_set ? ST_OK : session_set(s, name, value, true);
+    }
+    strbuf_done(&now);
+    return st == ST_OK ? session_prepare(s) : st;
 }
 
 static Status in_frame(Work *w, WorkFn *fn, bool can_be_undone)
@@ -292,6 +367,7 @@ static Status in_frame(Work *w, WorkFn *fn, bool can_be_undone)
     view_names(w->view, names);
     TRY(frame_push(s, &options, &frame));
     Status st = view_rows_open(s, frame, w->view, &w->rows);
+    st = st == ST_OK ? fix_settings(s) : st;
     st = st == ST_OK ? bind_query(s, frame, fn != check_only, &source, &query) : st;
     st = st == ST_OK ? analyse(w, plan_logical(query)) : st;
     st = st == ST_OK ? fn(w) : st;
@@ -313,6 +389,7 @@ static Status for_definition(Session *s, Oid view, WorkFn *fn, Pass *pass)
     feed_consumer_release(pass->consumer);
     catalog_release(rel);
     TRY(st);
+    TRY(session_prepare(s)); /* the session's own search path again */
     return projections_note(&s->cx, s->engine, s->view.database, view, txn_id(s->txn));
 }
 
@@ -380,6 +457,18 @@ static Status mark_failed(Work *w, Status cause)
     return drop_consumer(w);
 }
 
+/* A worker logs in as the administrator. Policies and functions that go by session_user must not take the owner for that. */
+static Status become_owner(Work *w)
+{
+    Session *s = w->session;
+    CatObject owner = {0};
+    if (w->view->owner == s->session_role) {
+        return ST_OK;
+    }
+    TRY(catalog_object(&s->cx, &s->view, CAT_ROLE, w->view->owner, &owner));
+    return session_set(s, STR_LIT("session_authorization"), str_from(owner.name), true);
+}
+
 static Status maintain(Work *w)
 {
     Session *s = w->session;
@@ -388,6 +477,7 @@ static Status maintain(Work *w)
         w->pass->outcome = PASS_ABSENT;
         return drop_consumer(w);
     }
+    TRY(become_owner(w));
     Status st = in_frame(w, advance, true);
     if (delta_may_refill(st)) {
         log_line(s->engine->log, LOG_DEBUG, "projection \"%s\" is rebuilt: %s", w->view->name,
