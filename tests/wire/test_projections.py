@@ -368,6 +368,20 @@ def live_queries_follow_rights_and_definitions() -> None:
         assert live.failure() == "42501" and live.result() == ['{"sum": 100}']
 
 
+def a_right_that_goes_during_a_step() -> None:
+    c = fresh("CREATE ROLE bob LOGIN; CREATE TABLE s (k int); CREATE VIEW w AS SELECT k FROM t WHERE k = 1;"
+              "GRANT SELECT ON w TO bob")
+    writer = server.connect()
+    with subscribers.live(server, "http/1.1", "TABLE w", user="bob") as live:
+        live.reaches([{"k": 1}])
+        writer.query("BEGIN; INSERT INTO s VALUES (0)")
+        c.query("CREATE OR REPLACE VIEW w AS TABLE s")  # the step waits for the writer, to capture s
+        eventually(lambda: rows(c, "SELECT 1 FROM pg_locks WHERE NOT granted") != [])
+        c.query("REVOKE SELECT ON w FROM bob")
+        writer.query("INSERT INTO s VALUES (7); COMMIT")
+        assert live.failure() == "42501" and live.result() == ['{"k": 1}']
+
+
 def other_live_queries_are_compared() -> None:
     c = fresh("CREATE FUNCTION total() RETURNS bigint STABLE LANGUAGE plpgsql AS 'BEGIN RETURN sum(x) FROM t; END'")
     with subscribers.live(server, "http/1.1", "SELECT k FROM t ORDER BY x DESC LIMIT 2") as top, \
@@ -377,11 +391,16 @@ def other_live_queries_are_compared() -> None:
         delta = top.news()
         assert (delta["add"], delta["remove"]) == ([{"k": 1}], [{"k": 2}])
         hidden.reaches([{"total": 149}])
+    with subscribers.live(server, "http/1.1", "SELECT timeofday()") as clock:
+        assert [clock.next()["event"] for _ in range(2)] == ["snapshot", "delta"]
 
 
 def live_queries_resume_where_their_rows_are_known() -> None:
-    c = fresh("ALTER TABLE t SET (history = '1 hour')")
-    for query, change, first in (("SELECT a.k, b.x FROM t a LEFT JOIN t b ON b.k = a.g + 1", "", "delta"),
+    function = "CREATE OR REPLACE FUNCTION f(int) RETURNS int IMMUTABLE LANGUAGE plpgsql AS 'BEGIN RETURN $1 + {}; END'"
+    c = fresh(f"ALTER TABLE t SET (history = '1 hour'); CREATE VIEW w AS SELECT k FROM t; {function.format(1)}")
+    for query, change, first in (("TABLE w", "CREATE OR REPLACE VIEW w AS SELECT -k AS k FROM t", "snapshot"),
+                                 ("SELECT f(x) FROM t", function.format(2), "snapshot"),
+                                 ("SELECT a.k, b.x FROM t a LEFT JOIN t b ON b.k = a.g + 1", "", "delta"),
                                  ("SELECT g, min(x) FROM t GROUP BY g", "", "delta"),
                                  ("SELECT x FROM t ORDER BY g LIMIT 1", "", "snapshot"),
                                  ("SELECT sum(x::float8) FROM t", "", "snapshot"),
@@ -408,5 +427,5 @@ with Server(sys.argv[1], "--set", "autovacuum=off") as server:
             it_has_its_owners_rights, its_functions_stay_their_owners, changes_beyond_memory,
             values_of_many_types_are_found_again, its_cost_follows_the_change, one_over_another,
             dumps_and_copies, restarts_and_a_lost_place, embedded_and_checked,
-            live_queries_follow_rights_and_definitions,
+            live_queries_follow_rights_and_definitions, a_right_that_goes_during_a_step,
             other_live_queries_are_compared, live_queries_resume_where_their_rows_are_known, the_manual_is_true)

@@ -8,6 +8,7 @@
 #include "bind/walk.h"
 #include "session/feed/feeds.h"
 #include "session/live/live_int.h"
+#include "types/user_fn.h"
 
 enum { COMPARE_PAUSE_US = 100000, POLL_US = 1000000 };
 
@@ -95,7 +96,8 @@ static ExprVisit find_hidden_reads(void *arg, const Expr *e)
 {
     const FnRow *fn = e->kind == EXPR_CALL || e->kind == EXPR_SET ? e->u.call->call.fn : NULL;
     if (fn != NULL && fn->volatility != 'i') {
-        const bool tells_time = strcmp(fn->name, "now") == 0 || strstr(fn->name, "_timestamp") != NULL;
+        const bool tells_time = strcmp(fn->name, "now") == 0 || strcmp(fn->name, "age") == 0 ||
+                                strcmp(fn->name, "timeofday") == 0 || strstr(fn->name, "_timestamp") != NULL;
         *(bool *)arg |= (fn->flags & FN_USER) != 0 || e->kind == EXPR_SET || tells_time;
     }
     return EXPR_DESCEND;
@@ -175,11 +177,27 @@ static Status advance(Live *live, const DeltaShape *shape, LiveEvent *io_event)
     return st;
 }
 
-/* Which policies the consumer's rows have passed is not known any more. */
+static ExprVisit find_user_function(void *arg, const Expr *e)
+{
+    const bool calls = e->kind == EXPR_CALL || e->kind == EXPR_SET || e->kind == EXPR_ANY_ALL ||
+                       e->kind == EXPR_DISTINCT || e->kind == EXPR_NULLIF;
+    *(bool *)arg |= calls && user_fn(e->u.call->call.fn) != NULL;
+    return EXPR_DESCEND;
+}
+
+/* No event tells whether a policy, a view or a function was the same when the consumer got its rows. */
 static bool may_resume(const Live *live, const LogicalStatement *query, Lsn position)
 {
-    return !live->has_result && live->position.v != LSN_NONE.v && lsn_le(live->position, position) &&
-           !query->depends_on_role;
+    if (live->has_result || live->position.v == LSN_NONE.v || lsn_lt(position, live->position)) {
+        return false;
+    }
+    bool may_differ = query->depends_on_role;
+    Error ignored;
+    err_clear(&ignored);
+    for (uint32_t i = 0; i < query->n_relations; i++) {
+        may_differ |= query->relations[i]->kind == 'v';
+    }
+    return logical_walk_exprs(query->query, find_user_function, &may_differ, &ignored) == ST_OK && !may_differ;
 }
 
 static Status follow(Live *live, const DeltaShape *shape, bool continues, LiveEvent *io_event)
@@ -243,6 +261,22 @@ static Status run_again(Live *live, const Plan *plan, bool continues, LiveEvent 
     return live_compare(live, plan, !continues, io_event);
 }
 
+/* REVOKE waits for no reader. So the snapshot may have rows from after one that the opening of the portal preceded. */
+static Status check_rights_again(Session *s, const LogicalStatement *query)
+{
+    for (uint32_t i = 0; i < query->n_relations; i++) {
+        CatRelation *now = NULL;
+        if (query->wanted[i] != 0) {
+            TRY(catalog_relation(&s->cx, &s->view, query->relations[i]->oid, &now));
+            const Status st = catalog_may_use_columns(&s->cx, &s->view, now, query->wanted[i], query->uses,
+                                                      query->n_uses, query->as[i]);
+            catalog_release(now);
+            TRY(st);
+        }
+    }
+    return ST_OK;
+}
+
 static Status run_query(Live *live, LiveEvent *io_event)
 {
     Session *s = live->session;
@@ -257,6 +291,7 @@ static Status run_query(Live *live, LiveEvent *io_event)
     const RoleShare *share = &s->own->role_share;
     TRY(share->statements_max > 0 && share->turn == TURN_NONE ? role_turn_await(s) : ST_OK);
     TRY(find_position(live, &io_event->lsn));
+    TRY(check_rights_again(s, query));
     TRY(delta_shape(&(ExprBuilder){&s->cx, s->cx.arena, &s->engine->registry}, query, DELTA_IN_SESSION, &shape));
     live->columns = shape->obstacle != NULL ? p->columns : &query->query->output;
     const uint64_t stamp = stamp_of(live, shape);
