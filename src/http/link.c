@@ -3,6 +3,8 @@
  */
 #include "http/http_int.h"
 
+enum { STOP_PATIENCE_US = 5 * 1000 * 1000 }; /* with a client that takes nothing of a finished answer */
+
 /* ---- the request ---- */
 
 void link_add_text(HttpExchange *x, Str text)
@@ -157,5 +159,8 @@ void link_watch(Connection *c, bool is_busy, bool progress)
         connection_set_deadline(c, DEADLINE_NONE, 0); /* the task keeps the time */
     } else if (!is_busy && (progress || c->deadline == DEADLINE_NONE)) {
         connection_set_deadline(c, DEADLINE_IDLE, service_patience_us(c->server));
+    }
+    if (c->draining && !is_busy && atomic_load(&c->deadline_us) > os_monotonic_us() + STOP_PATIENCE_US) {
+        connection_set_deadline(c, DEADLINE_IDLE, STOP_PATIENCE_US);
     }
 }

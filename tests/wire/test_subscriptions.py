@@ -469,7 +469,11 @@ def the_examples_of_the_manual_run() -> None:
 
 
 def the_server_stops_cleanly() -> None:
-    assert server.stop() == 0 and not server.sanitizer_report(), server.log()[-2000:]
+    query = "select repeat('x', 100000) from generate_series(1, 300)"
+    with live(server, "http/1.1", query), live(server, "http/2", query):  # nobody reads them
+        until(lambda: value("select count(*) from pg_stat_activity where query like 'select repeat%' and "
+                            "xact_start is null and state_change < now() - interval '0.2 s'") == "2")
+        assert server.stop() == 0 and not server.sanitizer_report(), server.log()[-2000:]
 
 
 CASES = (
@@ -499,7 +503,8 @@ CASES = (
     the_server_stops_cleanly,
 )
 
-SETTINGS = ("http_allowed_origins=https://app.example", "audit=denied,read", "authentication_timeout=600")
+SETTINGS = ("http_allowed_origins=https://app.example", "audit=denied,read", "authentication_timeout=600",
+            "shutdown_timeout=600")
 with server_with(*SETTINGS) as server:
     root = server.connect()
     tap.run(*(case for case in CASES if "".join(sys.argv[2:]) in case.__name__))
