@@ -363,6 +363,10 @@ Status feed_next_commit(Ctx *cx, CatView *v, FeedReader *r, const FeedCommit **o
             r->position = at_end ? r->commits_to : r->position;
         }
     }
+    if (!r->has_change) { /* the last batch may be one large row, and the next commit hours away */
+        arena_reset(&r->batch_arena);
+        r->in = input_of(STR_LIT(""));
+    }
     if (r->query.visible) {
         txn_raise_gate(v->txn, r->has_change ? r->commit.position : r->position);
     }

@@ -223,8 +223,6 @@ static Status send_change(Subscription *sub, SessionFeed *sf, const FeedChange *
         return ST_OK;
     }
     TRY(name_table(c, sf, shown.table));
-    strbuf_reset(&c->old_row);
-    strbuf_reset(&c->new_row);
     TRY(feed_change_json(&sf->fx, &shown, false, &c->old_row));
     TRY(feed_change_json(&sf->fx, &shown, true, &c->new_row));
     if (c->table_name.failed || c->old_row.failed || c->new_row.failed) {
@@ -240,6 +238,8 @@ static Status send_change(Subscription *sub, SessionFeed *sf, const FeedChange *
                                .old_row = text_or_null(&c->old_row),
                                .new_row = text_or_null(&c->new_row)};
     sub->request.format->change(&sub->writer, &event);
+    strbuf_reset(&c->old_row); /* now, so that an idle feed keeps no large row */
+    strbuf_reset(&c->new_row);
     c->has_sent = true;
     sub->n_rows++;
     return ST_OK;

@@ -128,11 +128,12 @@ static Status put_value(Decoder *d, const FeedTable *table, const FeedRow *row, 
     case OID_BOOL: strbuf_puts(&d->message, row->values[column].u8 != 0 ? "true" : "false"); return ST_OK;
     default: break;
     }
-    strbuf_reset(&t->value);
     TRY(feed_value_text(&d->fx, table, row, column, &t->value));
     strbuf_puts(&d->message, type == OID_BIT || type == OID_VARBIT ? "B" : "");
     put_quoted(&d->message, strbuf_str(&t->value));
-    return t->value.failed ? ctx_nomem(d->cx, t->value.len) : ST_OK;
+    TRY(t->value.failed ? ctx_nomem(d->cx, t->value.len) : ST_OK);
+    strbuf_reset(&t->value); /* now, so that an idle stream keeps no large value */
+    return ST_OK;
 }
 
 /* A user's type is named as the reader's search path sees it, while it exists. */
