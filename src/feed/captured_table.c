@@ -8,6 +8,7 @@ enum { TABLES_REMEMBERED = 1024 };
 
 typedef struct Reasons {
     bool history, named, database;
+    bool secured; /* the table or an ancestor has row-level security */
     uint64_t bits;
 } Reasons;
 
@@ -22,6 +23,15 @@ static Status add_reasons(const FeedCapture *c, Oid table, Reasons *io)
     return ST_OK;
 }
 
+static Status note_security(const FeedCapture *c, Oid ancestor, Reasons *io)
+{
+    CatRelation *rel = NULL;
+    const Status st = catalog_relation(c->env.cx, c->env.view, ancestor, &rel);
+    io->secured |= st == ST_OK && rel->row_security;
+    catalog_release(rel);
+    return st == ST_UNDEFINED_TABLE ? ST_OK : st;
+}
+
 static Status find_reasons(const FeedCapture *c, const CatRelation *rel, Reasons *out)
 {
     const CaptureEnv *env = &c->env;
@@ -31,10 +41,12 @@ static Status find_reasons(const FeedCapture *c, const CatRelation *rel, Reasons
         return ST_OK;
     }
     out->database = is_permanent_table(rel) && consumers_want(env->feed, env->view->database, 0);
+    out->secured = rel->row_security;
     TRY(add_reasons(c, rel->oid, out));
     TRY(table_ancestors(env->cx, env->view, rel, &ancestors, &n));
     for (uint32_t i = 0; i < n; i++) {
         TRY(add_reasons(c, ancestors[i], out));
+        TRY(out->database ? note_security(c, ancestors[i], out) : ST_OK);
     }
     return ST_OK;
 }
@@ -57,7 +69,7 @@ static Status table_new(const FeedCapture *c, const CatRelation *rel, const Feed
     t->bits = reasons->bits;
     t->n_columns = n;
     /* A policy or a row filter may turn an update into an insert, which needs all values. */
-    const bool needs_all = reasons->history || reasons->named || rel->row_security || cat_is_filtered(rel);
+    const bool needs_all = reasons->history || reasons->named || reasons->secured || cat_is_filtered(rel);
     for (unsigned i = 0; i < n; i++) {
         const FeedColumn *column = &described->columns[i];
         const CatColumn *own = &rel->columns[column->attnum - 1];

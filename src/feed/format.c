@@ -272,7 +272,7 @@ static int16_t attnum_by_name(const FeedTable *table, const CatRelation *own, co
 }
 
 static Status map_row(Ctx *cx, const FeedTable *table, const FeedRow *row, const CatRelation *own,
-                      const CatRelation *rel, HeapValue *out_values)
+                      const CatRelation *rel, bool omits_rewritten, HeapValue *out_values)
 {
     const HeapLayout *layout = heap_newest(&rel->shape);
     for (unsigned i = 0; i < rel->n_columns; i++) {
@@ -286,6 +286,8 @@ static Status map_row(Ctx *cx, const FeedTable *table, const FeedRow *row, const
             out_values[i] = layout->columns[c->physical].fill;
         } else if (same_form(&table->columns[column].value_type, &c->value_type)) {
             out_values[i] = row->values[column];
+        } else if (omits_rewritten) {
+            out_values[i] = (HeapValue){.bytes = {0}, .state = HEAP_OVERFLOW};
         } else {
             return refuse_column(cx, rel, c);
         }
@@ -293,17 +295,29 @@ static Status map_row(Ctx *cx, const FeedTable *table, const FeedRow *row, const
     return ST_OK;
 }
 
-Status feed_row_in(Ctx *cx, CatView *v, const FeedTable *table, const FeedRow *row, const CatRelation *rel,
-                   HeapValue *out_values)
+static Status row_in(Ctx *cx, CatView *v, const FeedTable *table, const FeedRow *row, const CatRelation *rel,
+                     bool omits_rewritten, HeapValue *out_values)
 {
     CatRelation *own = NULL;
     if (rel->oid == table->oid) {
-        return map_row(cx, table, row, rel, rel, out_values);
+        return map_row(cx, table, row, rel, rel, omits_rewritten, out_values);
     }
     Status st = catalog_relation(cx, v, table->oid, &own);
-    st = st == ST_OK || st == ST_UNDEFINED_TABLE ? map_row(cx, table, row, own, rel, out_values) : st;
+    st = st == ST_OK || st == ST_UNDEFINED_TABLE ? map_row(cx, table, row, own, rel, omits_rewritten, out_values) : st;
     catalog_release(own);
     return st;
+}
+
+Status feed_row_in(Ctx *cx, CatView *v, const FeedTable *table, const FeedRow *row, const CatRelation *rel,
+                   HeapValue *out_values)
+{
+    return row_in(cx, v, table, row, rel, false, out_values);
+}
+
+Status feed_row_known_in(Ctx *cx, CatView *v, const FeedTable *table, const FeedRow *row, const CatRelation *rel,
+                         HeapValue *out_values)
+{
+    return row_in(cx, v, table, row, rel, true, out_values);
 }
 
 static void keep_inherited(const FeedTable *table, const FeedRow *row, const CatRelation *own, const CatRelation *rel,

@@ -34,6 +34,9 @@ STATUS feed_change_jsonb(FnCtx *fx, const FeedChange *change, bool is_new, Arena
  */
 STATUS feed_row_in(Ctx *cx, CatView *v, const FeedTable *table, const FeedRow *row, const CatRelation *rel,
                    HeapValue *out_values);
+/* The same, but the value of such a column is left out (HEAP_OVERFLOW). */
+STATUS feed_row_known_in(Ctx *cx, CatView *v, const FeedTable *table, const FeedRow *row, const CatRelation *rel,
+                         HeapValue *out_values);
 /* Leaves out the values of a child's row for which its ancestor `rel` has no column today. The copy is in cx->arena. */
 STATUS feed_row_narrow(Ctx *cx, CatView *v, const FeedTable *table, const CatRelation *rel, FeedRow *io_row);
 

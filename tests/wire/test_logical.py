@@ -5,6 +5,7 @@
 test_logical_postgres.py compares the messages with PostgreSQL's.
 """
 import base64
+import contextlib
 import pathlib
 import shutil
 import subprocess
@@ -20,12 +21,14 @@ sys.path += [str(ROOT / "tests"), str(ROOT / "tests/unit/build")]
 import manual  # noqa: E402
 import server  # noqa: E402
 import tap  # noqa: E402
+import web  # noqa: E402
 from pgwire import Connection  # noqa: E402
 from streams import Pgoutput, Stream, lsn, lsn_text, refusal, rows, value, wait_until  # noqa: E402
 
 PROGRAM = sys.argv[1]
 PGOUTPUT = "(proto_version '1', publication_names 'p')"
 PLAIN = "(\"include-xids\" 'off', \"skip-empty-xacts\")"
+LONG = "(select string_agg(md5(i::text), '') from generate_series(1, 2000) i)"
 
 
 def fresh(s: server.Server | None = None) -> Connection:
@@ -358,6 +361,59 @@ def rights_and_policies_hold_for_each_transaction() -> None:
     assert [(line or "").split()[0] for line, in rows(c, audited)] == ["select", *["START_REPLICATION"] * 2]
 
 
+def policies_judge_rows_of_which_values_are_missing() -> None:
+    c = fresh()
+    c.query("create role tenant login replication; alter table t add n int; grant select on t to tenant")
+    c.query(f"insert into t values (1, {LONG}, 0), (20, {LONG}, 0)")
+    create(c)
+    c.query("update t set n = 1")  # without row-level security, capture leaves v out
+    c.query("alter table t alter n type bigint, enable row level security; create policy small on t using (id < 10)")
+    tenant = shared.connect("tenant")
+    update, = changes(tenant, "peek")
+    assert update == "table public.t: UPDATE: id[integer]:1 v[text]:unchanged-toast-datum n[integer]:1"
+    for condition in ("v is null", "n = 0", "t::text = ''", "exists (select from (select v) s where s.v is null)",
+                      "id in (select length(x) from unnest(array[v]) x)"):
+        c.query(f"alter policy small on t using ({condition})")
+        assert "72000" in refusal(changes, tenant), condition
+    c.query("alter table t disable row level security; alter policy small on t using (id < 10)")
+    assert len(changes(tenant)) == 2
+    c.query("update t set id = 2 where id = 20; alter table t enable row level security")
+    assert "72000" in refusal(changes, tenant), "an insert cannot lack a value"
+
+
+def the_policies_of_a_root_get_whole_rows_of_its_partitions() -> None:
+    c = fresh()
+    c.query("drop table t; create table t (id int primary key, v text) partition by range (id);"
+            "create table t1 partition of t default; alter publication p add table t;"
+            "alter publication p set (publish_via_partition_root); create role lodger login replication;"
+            "grant select on t to lodger; alter table t enable row level security;"
+            "create policy small on t using (id < 10)")
+    c.query(f"insert into t values (20, {LONG})")
+    long = value(c, "select v from t").encode()
+    create(c, plugin="pgoutput")
+    c.query("update t set id = 1; delete from t")
+    stream, decoder = Stream(replication(user="lodger"), "s", PGOUTPUT), Pgoutput()
+    messages = [decoder.decode(m.data) for m in stream.until(now(c)) if m.data]
+    assert [(m[0], m[3]) for m in messages if m[0] in "IUD"] == [("I", [b"1", long]), ("D", [b"1", None])]
+
+
+def idle_streams_and_feeds_keep_no_large_row() -> None:
+    def memory() -> float:
+        with urllib.request.urlopen(f"http://{shared.host}:{shared.port}/metrics") as answer:
+            return next(float(line.split()[1]) for line in answer if line.startswith(b"rustdb_memory_used_bytes "))
+    c, size = fresh(), 16000000
+    c.query("alter table t set (history = '1 h')")
+    create(c)
+    stream, connection = Stream(replication(), "s", PLAIN), web.connect(shared)
+    with contextlib.closing(connection):
+        connection.request("GET", "/changes?tables=t", headers=web.authorization())
+        feed, before = connection.getresponse(), memory()
+        c.query(f"insert into t values (1, repeat('x', {size}))")
+        assert any(len(line) > size for line in feed) and len(text_of(stream, c)[0]) > size
+        wait_until(lambda: memory() < before + size / 2, "the row is freed")
+        assert slot(c, "active") == "t", "the stream has not ended by its timeout"
+
+
 def a_crash_never_moves_a_slot_forward_and_a_backup_has_none() -> None:
     with server.Server(PROGRAM) as s:
         c = fresh(s)
@@ -415,5 +471,7 @@ with server.Server(PROGRAM) as shared:
             acknowledgements_move_the_slot_only_over_what_was_sent, acknowledging_keepalives_writes_nothing,
             a_silent_client_is_asked_and_then_dropped, a_stream_follows_its_publication_as_it_was,
             a_dropped_type_does_not_stop_a_binary_stream,
-            rights_and_policies_hold_for_each_transaction, a_crash_never_moves_a_slot_forward_and_a_backup_has_none,
+            rights_and_policies_hold_for_each_transaction, policies_judge_rows_of_which_values_are_missing,
+            the_policies_of_a_root_get_whole_rows_of_its_partitions, idle_streams_and_feeds_keep_no_large_row,
+            a_crash_never_moves_a_slot_forward_and_a_backup_has_none,
             a_slot_that_nobody_reads_is_lost_and_says_so)

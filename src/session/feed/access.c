@@ -4,6 +4,7 @@
  * Key idea: the policies are applied by the binder and the executor, as for any query. The query is SELECT FROM a table
  * whose only row consists of the query's parameters (BindGiven.is_row), so a change is visible if it returns a row.
  */
+#include "bind/walk.h"
 #include "catalog/policy.h"
 #include "feed/format.h"
 #include "session/core.h"
@@ -119,14 +120,48 @@ Status feed_access_check(FeedAccess *a)
 
 /* ---- policies ---- */
 
-static Status run_query(Frame *f, GuardedTable *t, const ExprParam *params, uint32_t n, bool *out_passes)
+/* A row in today's columns. It lacks a long value that capture has left out, and one whose column was retyped. */
+typedef struct JudgedRow {
+    const CatRelation *rel;
+    HeapValue *values;
+    ExprParam *params;
+    bool lacks_values;
+    const char *missed; /* a column that it lacks and a policy reads */
+} JudgedRow;
+
+static Status refuse_lacking(Session *s, const char *table, const char *column)
+{
+    (void)err_set(&s->error, ST_SNAPSHOT_TOO_OLD,
+                  "row-level security needs column \"%s\" of table \"%s\", which a stored change lacks", column, table);
+    err_detail(&s->error, "The column got another type, or row-level security was enabled, after the change.");
+    err_hint(&s->error, "Read the table again and go on from there, or read the change as a role with BYPASSRLS.");
+    return ST_SNAPSHOT_TOO_OLD;
+}
+
+static ExprVisit find_missed(void *arg, const Expr *e)
+{
+    JudgedRow *row = arg;
+    if (e->kind == EXPR_PARAM && e->op == EXPR_PARAM_EXTERN && row->values[e->u.number - 1].state == HEAP_OVERFLOW) {
+        row->missed = row->rel->columns[e->u.number - 1].name;
+    }
+    return EXPR_DESCEND;
+}
+
+static Status check_not_missed(Session *s, const Plan *plan, JudgedRow *row)
+{
+    TRY(row->lacks_values ? logical_walk_exprs(plan->logical->query, find_missed, row, &s->error) : ST_OK);
+    return row->missed != NULL ? refuse_lacking(s, row->rel->name, row->missed) : ST_OK;
+}
+
+static Status run_query(Frame *f, GuardedTable *t, JudgedRow *row, bool *out_passes)
 {
     Session *s = f->session;
     FrameCounts counts = {0};
     Plan *plan = NULL;
     TRY(t->query == NULL ? source_own(s, STR_LIT("SELECT FROM ONLY changed"), &t->query) : ST_OK);
     TRY(frame_plan(f, source_only_statement(t->query), &plan));
-    const Status st = frame_execute(f, plan, params, n, NULL, &counts);
+    Status st = check_not_missed(s, plan, row);
+    st = st == ST_OK ? frame_execute(f, plan, row->params, row->rel->n_columns, NULL, &counts) : st;
     plan_drop(s, plan);
     *out_passes = counts.rows > 0;
     return st;
@@ -143,15 +178,14 @@ static Status test_row(Frame *f, GuardedTable *t, const FeedChange *change, cons
         return ST_OK;
     }
     TRY(values != NULL && params != NULL ? ST_OK : ctx_nomem(&s->cx, rel->n_columns * sizeof *params));
-    TRY(feed_row_in(&s->cx, &s->view, change->table, row, rel, values));
+    JudgedRow judged = {.rel = rel, .values = values, .params = params};
+    TRY(feed_row_known_in(&s->cx, &s->view, change->table, row, rel, values));
     for (unsigned i = 0; i < rel->n_columns; i++) {
-        if (values[i].state == HEAP_OVERFLOW) { /* what cannot be judged is not shown */
-            return ST_OK;
-        }
-        params[i].is_null = values[i].state == HEAP_NULL;
+        judged.lacks_values |= values[i].state == HEAP_OVERFLOW;
+        params[i].is_null = values[i].state != HEAP_PRESENT;
         memcpy(&params[i].value, values[i].bytes, sizeof values[i].bytes);
     }
-    return run_query(f, t, params, rel->n_columns, out_passes);
+    return run_query(f, t, &judged, out_passes);
 }
 
 static Status test_rows(Session *s, GuardedTable *t, const CatRelation *rel, const FeedChange *change, bool passes[2])
@@ -167,6 +201,18 @@ static Status test_rows(Session *s, GuardedTable *t, const CatRelation *rel, con
         st = frame_pop(f, st);
     }
     return frame_pop(outer, st);
+}
+
+/* For an update that becomes an insert: the receiver has no row that it could take unchanged values from. */
+static Status check_whole(Session *s, const FeedChange *change)
+{
+    const FeedTable *table = change->table;
+    for (unsigned i = 0; i < table->n_columns; i++) {
+        if (change->new_row.values[i].state == HEAP_OVERFLOW) {
+            return refuse_lacking(s, table->name, table->columns[i].name);
+        }
+    }
+    return ST_OK;
 }
 
 static Status apply_policies(FeedAccess *a, const FeedChange *change, FeedChange *out_shown, bool *out_visible)
@@ -194,7 +240,7 @@ static Status apply_policies(FeedAccess *a, const FeedChange *change, FeedChange
         out_shown->op = passes[0] ? FEED_DELETE : FEED_INSERT;
     }
     *out_visible = st == ST_OK && (passes[0] || passes[1]);
-    return st;
+    return *out_visible && !passes[0] ? check_whole(s, change) : st;
 }
 
 /* A privilege on a table does not cover the columns that a child adds. Partitions add none. */

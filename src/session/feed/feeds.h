@@ -50,7 +50,7 @@ STATUS feed_access_check(FeedAccess *a);
 /*
  * Applies the present SELECT policies of the table change->named to the old and the new row. *out_shown is the change
  * as the role may see it: an update of which only one row passes becomes an insert or a delete. *out_visible is false
- * if no row passes. Changes without rows are always visible.
+ * if no row passes. Changes without rows are always visible. 72000 if the change lacks a value that this needs.
  */
 STATUS feed_access_filter(FeedAccess *a, const FeedChange *change, FeedChange *out_shown, bool *out_visible);
 
