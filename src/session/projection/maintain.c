@@ -457,7 +457,7 @@ static Status mark_failed(Work *w, Status cause)
     return drop_consumer(w);
 }
 
-/* A worker logs in as the administrator. Policies and functions that go by session_user must not take the owner for that. */
+/* A worker logs in as the administrator. Code that goes by session_user must not take the owner for that. */
 static Status become_owner(Work *w)
 {
     Session *s = w->session;
