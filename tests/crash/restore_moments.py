@@ -252,6 +252,7 @@ def encrypted_with_rotations() -> None:
         s.await_encryption()
         more_rounds(s)
         s.finish()
+        assert s.server.stop() == 0  # it renames a file of the archive every second
         assert not any(has_marker(folder) for folder in (s.server.archive, *(path for path, _ in s.backups)))
         compressed = [file for file in s.server.archive.glob("*.wal") if file.read_bytes()[12]]
         assert not compressed, "they could hide the marker"
