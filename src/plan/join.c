@@ -147,6 +147,24 @@ static bool any_volatile(const Exprs *conds)
     return (facts & EXPR_HAS_VOLATILE) != 0;
 }
 
+/*
+ * A built-in function with effects beside each row of the left side, as a select list makes it (bind_record_sets). It must not run unless
+ * there is such a row. Users' functions are volatile by default, and keep their free place in the order.
+ */
+static bool acts_for_left_rows(const Rel *r)
+{
+    if (!r->lateral || r->conds.n > 0 || r->right->kind != LOGICAL_FUNCTIONS) {
+        return false;
+    }
+    const LogicalExprs *calls = &r->right->l->u.functions.calls;
+    bool acts = false;
+    for (uint32_t i = 0; i < calls->n; i++) {
+        const FnRow *fn = calls->v[i]->kind == EXPR_SET ? calls->v[i]->u.call->call.fn : NULL;
+        acts |= fn != NULL && fn->oid < OID_FIRST_NORMAL && fn->volatility == 'v';
+    }
+    return acts;
+}
+
 /* `waiting` leaves at least will follow. */
 static Status collect(Group *g, const Rel *r, bool lateral, uint32_t waiting)
 {
@@ -166,6 +184,12 @@ static Status collect(Group *g, const Rel *r, bool lateral, uint32_t waiting)
         return ST_OK;
     }
     LogicalJoinKind kind = reduced(p, r, &g->conds);
+    if (kind == LOGICAL_INNER && acts_for_left_rows(r)) {
+        add_leaf_of(g, r->left, lateral);
+        add_leaf_of(g, r->right, true);
+        g->v[g->n - 1].needs = join_bit(g->n - 2);
+        return ST_OK;
+    }
     if (kind == LOGICAL_INNER) {
         TRY(add_inner_conds(g, &r->conds));
         TRY(collect(g, r->left, lateral, waiting + 1));

@@ -97,6 +97,17 @@ def functions_peek_get_and_advance() -> None:
     assert rows(c, "select total_txns, stats_reset is null from pg_stat_replication_slots") == [["0", "f"]]
 
 
+def a_function_in_the_select_list_runs_only_for_a_row() -> None:
+    c = fresh()
+    once = ("select pg_create_logical_replication_slot('s', 'test_decoding') "
+            "where not exists (select from pg_replication_slots where slot_name = 's')")
+    assert [len(rows(c, once)) for _ in range(2)] == [1, 0]
+    c.query("insert into t values (1); analyze t")
+    for source in "where false", "from t where id + 0 < 0", "from t a, t b, pg_class where a.id + b.id < 0":
+        assert rows(c, f"select pg_logical_slot_get_changes('s', null, null) {source}") == []
+    assert changes(c) == inserted(1)
+
+
 def bad_requests_name_their_cause() -> None:
     c, r = fresh(), replication()
     create(c, plugin="pgoutput")
@@ -470,7 +481,7 @@ with server.Server(PROGRAM) as shared:
             each_change_has_its_own_position_and_a_stream_resumes_at_any,
             acknowledgements_move_the_slot_only_over_what_was_sent, acknowledging_keepalives_writes_nothing,
             a_silent_client_is_asked_and_then_dropped, a_stream_follows_its_publication_as_it_was,
-            a_dropped_type_does_not_stop_a_binary_stream,
+            a_dropped_type_does_not_stop_a_binary_stream, a_function_in_the_select_list_runs_only_for_a_row,
             rights_and_policies_hold_for_each_transaction, policies_judge_rows_of_which_values_are_missing,
             the_policies_of_a_root_get_whole_rows_of_its_partitions, idle_streams_and_feeds_keep_no_large_row,
             a_crash_never_moves_a_slot_forward_and_a_backup_has_none,
