@@ -35,8 +35,8 @@ static Status refuse_backup(Workspace *w, Error *err)
     if (!unfinished && !labeled) {
         return ST_OK;
     }
-    const Status st = err_set(err, ST_OBJECT_NOT_IN_PREREQUISITE_STATE, "directory \"%s\" is %s", vfs_root(w->directory),
-                              unfinished ? "a restore that is not finished" : "a backup");
+    const Status st = err_set(err, ST_OBJECT_NOT_IN_PREREQUISITE_STATE, "directory \"%s\" is %s",
+                              vfs_root(w->directory), unfinished ? "a restore that is not finished" : "a backup");
     err_hint(err, "Run \"rustdb restore\", and repair its result.");
     return st;
 }

@@ -35,20 +35,19 @@ typedef struct Analysis {
     bool *mixed;
     double distinct[JOINT_SETS];
     double degrees[JOINT_SETS][JOINT_COLUMNS_MAX];
-    const Groups *by_all;
 } Analysis;
 
 /* ---- groups ---- */
 
-static Status make_groups(Analysis *a, Groups *out)
+static bool make_groups(Analysis *a, Groups *out)
 {
     const size_t n = (size_t)a->rows + 1;
     uint32_t *all = ARENA_ARRAY(a->cx->arena, uint32_t, 3 * n);
     if (all == NULL) {
-        return ctx_nomem(a->cx, 3 * n * sizeof *all);
+        return false;
     }
     *out = (Groups){.of_row = all, .sizes = all + n, .first_row = all + 2 * n};
-    return ST_OK;
+    return true;
 }
 
 static void add_row(Groups *g, uint32_t row, bool begins_group)
@@ -70,8 +69,7 @@ static Status number_values(Analysis *a, unsigned column)
 {
     Sample *s = a->samples[column];
     Groups *g = &a->columns[column];
-    const SampleValue **values = a->values[column] = ARENA_ARRAY(a->cx->arena, const SampleValue *, a->rows);
-    TRY(values != NULL ? make_groups(a, g) : ctx_nomem(a->cx, a->rows));
+    const SampleValue **values = a->values[column];
     TRY(sort_array(a->cx, s->values, s->n, sizeof *s->values, compare_values, (void *)(uintptr_t)s->type));
     for (uint32_t row = 0; row < a->rows; row++) {
         values[row] = NULL;
@@ -199,7 +197,7 @@ static bool is_kept(const Analysis *a, uint32_t row)
 /* Leaves in a->pairs the groups whose size the sample tells with a standard error of a fifth at most, the largest first. */
 static Status choose_common(Analysis *a, uint32_t target, uint32_t *out_n)
 {
-    const Groups *g = a->by_all;
+    const Groups *g = &a->levels[a->n_columns - 1];
     const double n = a->rows, all = fmax(a->samples[0]->table_rows, n);
     const double least = all > n ? n * (all - n) / (all - n + 0.04 * n * (all - 1)) : 0;
     uint32_t chosen = 0;
@@ -245,22 +243,20 @@ static Status put_common(const Analysis *a, uint32_t n, StrView *out_arrays)
 
 /* ---- all of it ---- */
 
-static Status prepare(Analysis *a, CatJointStatistics *io)
+static bool allocate(Analysis *a, CatJointStatistics *io)
 {
     Arena *arena = a->cx->arena;
     a->pairs = ARENA_ARRAY(arena, Pair, a->rows);
     a->mixed = ARENA_ARRAY(arena, bool, a->rows);
     io->distinct = ARENA_ARRAY(arena, JointFigure, JOINT_SETS);
     io->dependencies = ARENA_ARRAY(arena, JointFigure, (size_t)JOINT_SETS * JOINT_COLUMNS_MAX);
-    if (a->pairs == NULL || a->mixed == NULL || io->distinct == NULL || io->dependencies == NULL) {
-        return ctx_nomem(a->cx, a->rows * sizeof *a->pairs);
-    }
     for (unsigned c = 0; c < a->n_columns; c++) {
-        TRY(number_values(a, c));
-        TRY(make_groups(a, &a->levels[c]));
+        a->values[c] = ARENA_ARRAY(arena, const SampleValue *, a->rows);
+        if (a->values[c] == NULL || !make_groups(a, &a->columns[c]) || !make_groups(a, &a->levels[c])) {
+            return false;
+        }
     }
-    a->by_all = &a->levels[a->n_columns - 1];
-    return ST_OK;
+    return a->pairs != NULL && a->mixed != NULL && io->distinct != NULL && io->dependencies != NULL;
 }
 
 Status analyze_joint(Ctx *cx, CatView *v, const CatJointDefinition *of, Sample *const *samples, uint32_t target)
@@ -273,7 +269,12 @@ Status analyze_joint(Ctx *cx, CatView *v, const CatJointDefinition *of, Sample *
         return ctx_nomem(cx, sizeof *a);
     }
     *a = (Analysis){.cx = cx, .samples = samples, .n_columns = of->n_columns, .rows = samples[0]->rows};
-    TRY(prepare(a, &found));
+    if (!allocate(a, &found)) {
+        return ctx_nomem(cx, a->rows * sizeof *a->pairs);
+    }
+    for (unsigned c = 0; c < a->n_columns; c++) {
+        TRY(number_values(a, c));
+    }
     TRY(visit(a, 0, 0, 0));
     for (unsigned size = 1; size <= a->n_columns; size++) {
         list_figures(a, 0, 0, size, &found);
