@@ -18,7 +18,8 @@ COLUMNS = ["id int not null", "a int", "b int", "c text", "v int default 7"]
 SETUP = """
 create table seen (what text);
 create function note() returns trigger language plpgsql as $$ begin
-  insert into seen values (concat_ws(' ', tg_name, tg_table_name, tg_op, tg_when, old.id, old.a, old.v, new.id, new.a, new.v));
+  insert into seen values (concat_ws(' ', tg_name, tg_table_name, tg_op, tg_when,
+                                     old.id, old.a, old.v, new.id, new.a, new.v));
   if tg_op = 'DELETE' then return case when tg_argv[0] = 'skip' and old.id % 3 = 0 then null else old end; end if;
   if tg_argv[0] = 'skip' and new.id % 3 = 0 then return null; end if;
   if tg_argv[0] = 'change' then new.v := new.v + 100; end if;
@@ -47,7 +48,8 @@ def domain(kind):
 def range_bounds(keys):
     first = domain(KEYS[keys[0]])
     cuts = sorted(rng.sample(range(len(first)), 3))
-    ends = [", ".join([first[i], *(rng.choice([value(KEYS[k], 0), "minvalue", "maxvalue"]) for k in keys[1:])]) for i in cuts]
+    ends = [", ".join([first[i], *(rng.choice([value(KEYS[k], 0), "minvalue", "maxvalue"]) for k in keys[1:])])
+            for i in cuts]
     ends = [", ".join(["minvalue"] * len(keys)), *ends, ", ".join(["maxvalue"] * len(keys))]
     return [f"for values from ({low}) to ({high})" for low, high in zip(ends, ends[1:]) if rng.random() < 0.85]
 
@@ -117,8 +119,10 @@ class Tree:
         return f"insert into {table} (id, a, b, c) values {rows} returning tableoid::regclass, *"
 
     def statement(self):
-        table, where, (parent, name, bound) = self.table(), condition(2), rng.choice(self.links or [("p", "p", "default")])
-        change = rng.choice(["v = v + 1", "a = b, b = a", f"a = {value('int')}", "b = (b + 5) % 12", f"c = {value('text')}"])
+        table, where = self.table(), condition(2)
+        parent, name, bound = rng.choice(self.links or [("p", "p", "default")])
+        change = rng.choice(["v = v + 1", "a = b, b = a", f"a = {value('int')}", "b = (b + 5) % 12",
+                             f"c = {value('text')}"])
         # PostgreSQL 15 puts a row that MERGE moves into the wrong transition table.
         merged = "v = v + 1" if any("referencing" in line for line in self.script) else change
         source = f"(values ({rng.randint(1, self.next_id)}, 0, 0, 'a'), {self.row()}) s (k, x, y, z)"
@@ -132,8 +136,9 @@ class Tree:
             f"select x, id from generate_series(0, 5) x join {table} on {rng.choice('ab')} {rng.choice('=<')} x",
             f"select a, count(*), min(c) from {table} where {where} group by a",
             f"select id from {table} where {where} order by {rng.choice(['a', 'b desc', 'c'])}, id limit 3",
-            f"deallocate all; prepare s (int, text) as select id from {table} where a {rng.choice(['=', '<', '>='])} $1 "
-            f"{rng.choice(['and', 'or'])} c = $2; " + "; ".join(f"execute s({value('int')}, {value('text')})" for _ in range(7)),
+            f"deallocate all; prepare s (int, text) as select id from {table} "
+            f"where a {rng.choice(['=', '<', '>='])} $1 {rng.choice(['and', 'or'])} c = $2; "
+            + "; ".join(f"execute s({value('int')}, {value('text')})" for _ in range(7)),
             f"alter table {parent} detach partition {name}; {self.insert(parent)}; "
             f"alter table {parent} attach partition {name} {bound}"])
 

@@ -38,7 +38,8 @@ def number(depth=2):
 def condition(depth=1):
     p, q = number(depth), number(depth)
     return rng.choice([f"{p} < {q}", f"{p} = {q}", f"{p} >= {q}", f"{p} is null", "found", "not found",
-                       f"{p} = any (list)", f"exists (select from t where n = {p})", f"word like '%{rng.randrange(5)}%'"])
+                       f"{p} = any (list)", f"exists (select from t where n = {p})",
+                       f"word like '%{rng.randrange(5)}%'"])
 
 
 def simple(callable_functions):
@@ -95,8 +96,9 @@ def statement(depth, loops, functions):
         return f"case {number(0)} when 1, 2 then {inner()} when {number(0)} then {inner()} {otherwise} end case;"
     if choice < 0.85:
         return loop(depth, loops, functions)
+    names = sorted(rng.sample(CONDITIONS, 2), key=CONDITIONS.index) + ["others"][:rng.randrange(2)]
     handlers = " ".join(f"when {name} then raise notice '%', sqlstate; {inner()} {rng.choice(['', '', '', 'raise;'])}"
-                        for name in sorted(rng.sample(CONDITIONS, 2), key=CONDITIONS.index) + ["others"][:rng.randrange(2)])
+                        for name in names)
     return f"declare {rng.choice(NUMBERS)} int := {rng.randrange(5)}; begin {inner()} exception {handlers} end;"
 
 
