@@ -14,6 +14,7 @@
 #include "backup/tar.h"
 #include "base/try.h"
 #include "replication/backup.h"
+#include "replication/backup_pace.h"
 #include "session/foreign_command.h"
 #include "settings/conf_file.h"
 #include "storage/archive/backup_label.h"
@@ -36,7 +37,8 @@ typedef struct Backup {
     bool is_in_file;
     Str unsent;     /* of the piece that was read last */
     StrBuf content; /* of a small file */
-    int64_t due_us; /* under MAX_RATE nothing is sent before */
+    int64_t due_us; /* nothing is sent before */
+    BackupPace pace;
     int64_t reported_us;
 } Backup;
 
@@ -225,6 +227,7 @@ static Status start_pages(Backup *b)
     b->label.start = b->entry.start = store_copy_start(b->copy);
     b->entry.total_bytes = store_copy_data_bytes(b->copy) + store_copy_log_bytes(b->copy);
     b->entry.phase = BACKUP_PAGES;
+    b->pace = backup_pace_begin(os_monotonic_us(), wal_end(b->store));
     TRY(send_position(b, placeholder_position(b->label.start)));
     TRY(send_tablespaces(b));
     TRY(repl_begin_copy(b->r, REPL_COPY_OUT));
@@ -266,15 +269,25 @@ static Status begin_next_file(Backup *b, ReplNext *out_next)
     return st == ST_OK ? begin_file(b, segment.path, segment.bytes) : st;
 }
 
+/* Resting must not cost the backup its hold on the log. */
+static bool may_rest(const Backup *b, Lsn log_end)
+{
+    const int64_t limit_mb = server_setting(engine_settings(b->r->session->engine), SETTING_max_slot_wal_keep_size).i;
+    return limit_mb < 0 || log_end.v - b->label.start.v < ((uint64_t)limit_mb << 20) / 4;
+}
+
 /* Time in which the client did not read is no credit for a burst. */
 static Status send_slice(Backup *b, int64_t now_us)
 {
     const uint32_t rate = b->options.max_bytes_per_s;
+    const Lsn log_end = wal_end(b->store);
     Str slice = b->unsent;
     if (rate != 0) {
         const int64_t earliest_us = now_us - 1000000 / SLICES_PER_S;
         slice.len = slice.len < rate / SLICES_PER_S ? slice.len : rate / SLICES_PER_S;
         b->due_us = (b->due_us > earliest_us ? b->due_us : earliest_us) + (int64_t)(slice.len * 1000000 / rate);
+    } else if (may_rest(b, log_end)) {
+        b->due_us = backup_pace_next(&b->pace, now_us, log_end);
     }
     b->unsent = (Str){b->unsent.p + slice.len, b->unsent.len - slice.len};
     TRY(add_to_file(b, slice));
@@ -364,8 +377,10 @@ static void record_end(Backup *b, Status outcome)
     entry->stop_us = os_wall_us();
     if (outcome == ST_OK) {
         entry->total_bytes = entry->sent_bytes;
-        log_line(engine_log(s->engine), LOG_INFO, "backup %" PRIu64 " sent: %" PRIu64 " MiB in %.1f s", entry->id,
-                 entry->sent_bytes >> 20, (double)(entry->stop_us - entry->start_us) / 1e6);
+        log_line(engine_log(s->engine), LOG_INFO,
+                 "backup %" PRIu64 " sent: %" PRIu64 " MiB in %.1f s, with %.1f s of rest", entry->id,
+                 entry->sent_bytes >> 20, (double)(entry->stop_us - entry->start_us) / 1e6,
+                 (double)b->pace.rested_us / 1e6);
     } else {
         const bool has_message = s->error.status == outcome && s->error.message != NULL;
         keep_text(entry->error, sizeof entry->error, has_message ? s->error.message : "the connection has ended");

@@ -1,5 +1,6 @@
 replication_sources = files(
   'backup_options.c',
+  'backup_pace.c',
   'base_backup.c',
   'commands.c',
   'logical_slot.c',

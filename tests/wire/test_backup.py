@@ -8,9 +8,11 @@ import contextlib
 import io
 import os
 import pathlib
+import re
 import subprocess
 import sys
 import tarfile
+import tempfile
 import threading
 import time
 from typing import Any, Callable, Iterator
@@ -208,6 +210,29 @@ def a_backup_has_all_commits_up_to_its_stop_time() -> None:
     origin.run("drop table ticks")
 
 
+def a_backup_rests_for_writers_unless_it_has_a_rate() -> None:
+    def rests(*more: str) -> bool:
+        with tempfile.TemporaryDirectory() as folder:
+            sent = origin.log().count("s of rest")
+            succeeds(*backup_words(origin, f"{folder}/copy", *more))
+        until(lambda: origin.log().count("s of rest") > sent)
+        return re.findall(r"with ([\d.]+) s of rest", origin.log())[-1] != "0.0"
+
+    def write() -> None:
+        c = origin.connect(synchronous_commit="off")
+        while not done.wait(0.002):
+            c.query("delete from noise; insert into noise select md5(i::text) from generate_series(1, 50) i")
+    origin.run("create table noise (v text)")
+    done, writer = threading.Event(), threading.Thread(target=write)
+    writer.start()
+    try:
+        until(rests)
+        assert not rests("--max-rate", "1024")
+    finally:
+        done.set()
+        writer.join()
+
+
 def pg_basebackup_and_pg_verifybackup_work() -> None:
     words = [POSTGRES / "pg_basebackup", "-h", origin.host, "-p", origin.port, "-U", "postgres", "--no-sync"]
     for more in (["-P", "-v"], ["-X", "fetch", "--manifest-checksums=sha224"], ["-Ft", "-c", "fast"]):
@@ -374,7 +399,7 @@ with Directory(PROGRAM) as origin:
     fill(origin.start(), "t", 40000)
     tap.run(a_backup_starts_as_it_is, the_file_may_grow_and_tables_may_go_meanwhile,
             backups_under_load_hold_a_committed_state, a_backup_has_all_commits_up_to_its_stop_time,
-            pg_basebackup_and_pg_verifybackup_work,
+            a_backup_rests_for_writers_unless_it_has_a_rate, pg_basebackup_and_pg_verifybackup_work,
             damage_is_refused_by_name, an_interrupted_backup_does_not_look_whole, options_are_checked,
             a_client_that_does_not_read_loses_its_backup, backups_are_on_record, the_manual_is_right,
             a_damaged_page_fails_the_backup, keys_may_change_meanwhile, a_directory_of_an_earlier_release_is_backed_up)
