@@ -25,6 +25,7 @@ from typing import IO, Any
 
 from figures import Figure, main, medians
 from systems import BIN, PostgreSQL, RustDB, System, pgbench, thread_seconds
+from pgwire import Connection
 
 TINY = "BENCH_TINY" in os.environ
 TURNS, SECONDS, CLIENTS = (1, 1, 2) if TINY else (3, 2, 8)
@@ -203,11 +204,15 @@ def back_up(db: System) -> tuple[float, float]:
 
 
 def backup_under_load(build: pathlib.Path) -> Iterator[Figure]:
-    for system, aim in (Ours(build), 20), (PostgreSQL(), None):
-        with with_accounts(SCALE, system) as [db]:
-            backing_up = functools.partial(tps_beside, db, functools.partial(back_up, db))
-            idle, busy = medians([functools.partial(tps, db), backing_up], TURNS)
-        yield loss(f"while {db.name} is backed up without pause", idle, busy, aim)
+    with with_accounts(SCALE, Ours(build)) as [ours]:
+        def beside(*options: str) -> Callable[[], float]:
+            return lambda: tps_beside(ours, lambda: copied(lambda to: [*backup_command(ours, to), *options]))
+        idle, new, last = medians([lambda: tps(ours), beside(), beside("--checkpoint", "last")], TURNS)
+    yield loss("during one backup after the other", idle, new, 20)
+    yield loss("the same with `--checkpoint last`", idle, last, 20)
+    with with_accounts(SCALE, PostgreSQL()) as [db]:
+        idle, busy = medians([lambda: tps(db), lambda: tps_beside(db, lambda: back_up(db))], TURNS)
+    yield loss("PostgreSQL during one pg_basebackup after the other", idle, busy, None)
 
 
 def backup_speed(build: pathlib.Path) -> Iterator[Figure]:
@@ -250,14 +255,25 @@ def received(db: System, slot: str) -> contextlib.AbstractContextManager[IO[byte
                    "-S", slot, "-o", "proto_version=1", "-o", "publication_names=all_events")
 
 
+@contextlib.contextmanager
+def drained(db: System, slot: str) -> Iterator[IO[bytes]]:
+    """The same stream as bytes from the socket. pg_recvlogical makes two writes for each message."""
+    c = Connection(host=db.host, port=db.port, replication="database")
+    command = f"START_REPLICATION SLOT {slot} LOGICAL 0/0 (proto_version '1', publication_names 'all_events')\0"
+    with c.sock, c.buffer, open(c.sock.fileno(), "rb", 0, closefd=False) as stream:
+        c.sock.setblocking(True)
+        c.sock.sendall(b"Q" + (4 + len(command)).to_bytes(4, "big") + command.encode())
+        yield stream
+
+
 def feed_rate(build: pathlib.Path) -> Iterator[Figure]:
     """Each turn reads the same backlog, through a slot of its own."""
-    count = FEED_TRANSACTIONS * ROWS_PER_TRANSACTION
+    count, n_slots = FEED_TRANSACTIONS * ROWS_PER_TRANSACTION, 2 * (TURNS + 1)
     with Ours(build) as ours, Logical() as theirs:
         ours.do(f"{EVENT} with ({HISTORY})", PUBLISH)
         theirs.do(EVENT, PUBLISH)
         for db in ours, theirs:
-            db.do(*(f"select pg_create_logical_replication_slot('s{turn}', 'pgoutput')" for turn in range(TURNS + 1)),
+            db.do(*(f"select pg_create_logical_replication_slot('s{turn}', 'pgoutput')" for turn in range(n_slots)),
                   *(f"insert into event select i, i % 1000, i % 97, 'note ' || i "
                     f"from generate_series({first}, {first + ROWS_PER_TRANSACTION - 1}) i"
                     for first in range(0, count, ROWS_PER_TRANSACTION)),
@@ -267,13 +283,17 @@ def feed_rate(build: pathlib.Path) -> Iterator[Figure]:
             with open_stream() as stream:
                 return count / seconds_of(lambda: read_until(stream, b"the last one"))
 
-        def by_slots(db: System) -> Callable[[], float]:
-            slots = iter(range(TURNS + 1))
-            return lambda: per_second(lambda: received(db, f"s{next(slots)}"))
-        events, pgoutput, postgres = medians(
+        def by_slots(db: System, client: Callable[[System, str], contextlib.AbstractContextManager[IO[bytes]]],
+                     first: int) -> Callable[[], float]:
+            slots = iter(range(first, n_slots, 2))
+            return lambda: per_second(lambda: client(db, f"s{next(slots)}"))
+        events, raw, their_raw, logged, their_logged = medians(
             [lambda: per_second(lambda: subscribed(ours, "/changes", tables="event", after="oldest")),
-             by_slots(ours), by_slots(theirs)], TURNS)
-    for how, rate in ("as server-sent events to curl", events), ("by pgoutput to pg_recvlogical", pgoutput):
+             by_slots(ours, drained, 0), by_slots(theirs, drained, 0),
+             by_slots(ours, received, 1), by_slots(theirs, received, 1)], TURNS)
+    for how, rate, postgres in (("as server-sent events to curl", events, their_raw),
+                                ("by pgoutput to a client that only reads", raw, their_raw),
+                                ("by pgoutput to pg_recvlogical", logged, their_logged)):
         yield Figure(f"a backlog of {count:,} inserts {how}, beside PostgreSQL's pgoutput",
                      f"{rate / postgres:.2f} x ({rate:,.0f} and {postgres:,.0f} a second)", "at least 300,000",
                      rate >= 300000)

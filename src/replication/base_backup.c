@@ -270,24 +270,23 @@ static Status begin_next_file(Backup *b, ReplNext *out_next)
 }
 
 /* Resting must not cost the backup its hold on the log. */
-static bool may_rest(const Backup *b, Lsn log_end)
+static bool may_rest(const Backup *b)
 {
     const int64_t limit_mb = server_setting(engine_settings(b->r->session->engine), SETTING_max_slot_wal_keep_size).i;
-    return limit_mb < 0 || log_end.v - b->label.start.v < ((uint64_t)limit_mb << 20) / 4;
+    return limit_mb < 0 || store_copy_log_growth(b->copy) < ((uint64_t)limit_mb << 20) / 4;
 }
 
 /* Time in which the client did not read is no credit for a burst. */
 static Status send_slice(Backup *b, int64_t now_us)
 {
     const uint32_t rate = b->options.max_bytes_per_s;
-    const Lsn log_end = wal_end(b->store);
     Str slice = b->unsent;
     if (rate != 0) {
         const int64_t earliest_us = now_us - 1000000 / SLICES_PER_S;
         slice.len = slice.len < rate / SLICES_PER_S ? slice.len : rate / SLICES_PER_S;
         b->due_us = (b->due_us > earliest_us ? b->due_us : earliest_us) + (int64_t)(slice.len * 1000000 / rate);
-    } else if (may_rest(b, log_end)) {
-        b->due_us = backup_pace_next(&b->pace, now_us, log_end);
+    } else if (may_rest(b)) {
+        b->due_us = backup_pace_next(&b->pace, now_us, wal_end(b->store));
     }
     b->unsent = (Str){b->unsent.p + slice.len, b->unsent.len - slice.len};
     TRY(add_to_file(b, slice));

@@ -9,7 +9,7 @@
 #include "storage/storage_int.h"
 #include "storage/wal_segment.h"
 
-enum { COPY_PIECE_BYTES = 1 << 20 };
+enum { COPY_PIECE_BYTES = 4 << 20 };
 
 /* A page that has failed its check, and is read again. */
 typedef struct SuspectPage {
@@ -22,6 +22,7 @@ struct StoreCopy {
     Store *store;
     bool verifies;
     WalHold hold;
+    uint64_t opened_in_segment;
     _Alignas(8) char control[2 * CONTROL_SLOT_BYTES];
     Lsn start;
     uint8_t *piece; /* COPY_PIECE_BYTES, aligned for direct I/O */

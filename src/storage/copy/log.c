@@ -48,6 +48,11 @@ Status store_copy_stop(Ctx *cx, StoreCopy *copy, Lsn *out_stop)
     return ST_OK;
 }
 
+uint64_t store_copy_log_growth(const StoreCopy *copy)
+{
+    return (atomic_load(&copy->store->wal->segment) - copy->opened_in_segment) * segment_bytes(copy);
+}
+
 uint64_t store_copy_log_bytes(const StoreCopy *copy)
 {
     const uint64_t segments = copy->end.segment != 0

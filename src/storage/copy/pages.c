@@ -63,6 +63,7 @@ Status store_copy_open(Ctx *cx, Store *s, bool verifies, StoreCopy **out_copy)
     }
     copy->store = s;
     copy->verifies = verifies;
+    copy->opened_in_segment = atomic_load(&s->wal->segment);
     copy->piece = vmem_alloc(s->budget, COPY_PIECE_BYTES);
     copy->ahead.buf = copy->piece != NULL ? vmem_alloc(s->budget, COPY_PIECE_BYTES) : NULL;
     const Lsn held = wal_hold_take(s, &copy->hold, "a backup", WAL_HOLD_LIMITED);

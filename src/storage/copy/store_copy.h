@@ -41,6 +41,8 @@ STATUS store_copy_pages(Ctx *cx, StoreCopy *copy, Str *out_piece);
 STATUS store_copy_stop(Ctx *cx, StoreCopy *copy, Lsn *out_stop);
 /* Of the segments that are yet to be opened; an estimate before store_copy_stop. */
 uint64_t store_copy_log_bytes(const StoreCopy *copy);
+/* Of the segments that the log has begun since the copy was opened. */
+uint64_t store_copy_log_growth(const StoreCopy *copy);
 
 typedef struct CopiedSegment {
     char path[32];
