@@ -113,6 +113,13 @@ class Queries:
                 {"k": "int", "g": "int"})
 
 
+def random_query(rng: random.Random) -> str:
+    """Of at most eight tables: a change of more at once is answered by a rebuild."""
+    while len(re.findall(r" [abp] r\d", query := Queries(rng).query(1)[0])) > 8:
+        pass
+    return query
+
+
 def statement(rng: random.Random) -> str:
     table, column, choice = rng.choice(TABLES), rng.choice(list(VALUES)), rng.random()
     where = rng.choice([f"k = {rng.randrange(8)}", f"g = {rng.randrange(3)}", "g IS NULL", "k % 2 = 0"])
@@ -222,7 +229,7 @@ def one_round(server: Server, rng: random.Random, n_queries: int, counts: collec
     c.query("; ".join(f"DELETE FROM {table} WHERE k % 2 = 1 OR g <> 1" for table in TABLES))
     for _ in range(8):
         c.query(transaction(rng))
-    queries = [Queries(rng).query(1)[0] for _ in range(n_queries)]
+    queries = [random_query(rng) for _ in range(n_queries)]
     for number, query in enumerate(queries):
         c.query(f"CREATE MATERIALIZED VIEW v{number} WITH (incremental) AS {query}")
     lives = [subscribers.live(server, "http/1.1", query) for query in queries]
