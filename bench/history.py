@@ -377,4 +377,5 @@ def projections(build: pathlib.Path) -> Iterator[Figure]:
 if __name__ == "__main__":
     main((encryption, key_rotation, capture, backup_under_load, backup_speed, feed_rate, feed_delay, projections),
          "Encryption, backup, feeds and projections", "history",
-         f"TPC-B has scale {SCALE} and {CLIENTS} clients, and its figures are medians of turns of {SECONDS} s;")
+         f"TPC-B has scale {SCALE} and {CLIENTS} clients, and its figures are medians of turns of {SECONDS} s.\n"
+         "The disk's speed varies, so such a ratio can differ by 0.2 between runs;")
