@@ -121,7 +121,7 @@ crash-pools: deps-test $(WITH_CONSOLE) ## the whole crash suite once for each co
 	            $(RUN_TESTS) $(BUILD)-test $(TEST_ARGS) --suite crash --timeout-multiplier 3 || exit 1; \
 	    done; done
 
-crash-encrypted: deps-test $(WITH_CONSOLE) ## the whole crash suite on encrypted stores, then CRASH_SECONDS (300) of power cuts in conversions, and KILL_ROUNDS (50) kills
+crash-encrypted: deps-test $(WITH_CONSOLE) ## the crash suite on encrypted stores, then CRASH_SECONDS (300) of power cuts in conversions, and KILL_ROUNDS (50) kills
 	$(CONFIGURE) $(BUILD)-test $(TEST_SETUP)
 	$(NINJA) -C $(BUILD)-test
 	RDB_ENCRYPTION=on $(RUN_TESTS) $(BUILD)-test $(TEST_ARGS) --suite crash --timeout-multiplier 3

@@ -18,6 +18,8 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1]))
 from damage import PAGE, Directory  # noqa: E402
 from pgwire import PgError  # noqa: E402
 
+os.environ.pop("RDB_ENCRYPTION", None)  # the targets are found by reading the pages
+
 SECTOR = 512
 QUERIES = [
     "SELECT id, balance, owner FROM account ORDER BY id + 0",

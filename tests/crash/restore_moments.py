@@ -23,6 +23,7 @@ import tap  # noqa: E402
 from pgwire import PgError  # noqa: E402
 from restoring import Archiving, rustdb, until  # noqa: E402
 
+os.environ.pop("RDB_ENCRYPTION", None)  # the cases bring their own keys
 PROGRAM = os.path.abspath(sys.argv[1])
 RESTORES = int(sys.argv[2]) if len(sys.argv) > 2 else 1
 SEED = int(sys.argv[3]) if len(sys.argv) > 3 else random.randrange(10**9)
