@@ -8,6 +8,7 @@ import os
 import pathlib
 import struct
 import sys
+import time
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path += [str(ROOT / "tests"), str(ROOT / "tests/unit/build")]
@@ -98,9 +99,14 @@ def deep_statements_give_their_stack_back():
         c = s.connect()
         assert error_of(c, "select " + "+".join(["1"] * 200000)).sqlstate == "54001"
         c.query("select 1")
-        maps = pathlib.Path(f"/proc/{s.process.pid}/smaps").read_text(encoding="ascii").split("\nSize:")[1:]
-        stacks = [int(m.split("\nRss:")[1].split()[0]) for m in maps if 8000 < int(m.split()[0]) <= 8192]
-        assert SANITIZED or (stacks and max(stacks) < 2048), stacks
+        deadline = time.monotonic() + 60  # the worker gives it back after it has sent the answer
+        while not SANITIZED:
+            maps = pathlib.Path(f"/proc/{s.process.pid}/smaps").read_text(encoding="ascii").split("\nSize:")[1:]
+            stacks = [int(m.split("\nRss:")[1].split()[0]) for m in maps if 8000 < int(m.split()[0]) <= 8192]
+            if max(stacks) < 2048:
+                break
+            assert time.monotonic() < deadline, stacks
+            time.sleep(0.05)
 
 
 def execute_with(c, sql, parameter, binary):
