@@ -14,10 +14,10 @@ project('rustdb', 'c',
 # The modules, bottom up. Each is a folder of src/ and a static library of its own, and uses only those before it.
 # A folder without a meson.build is not built yet and left out. How to write one: "Adding a module" in README.md.
 modules = [
-  'base', 'os', 'lock', 'audit', 'settings', 'tls', 'auth', 'storage', 'backup', 'access', 'txn',
+  'base', 'os', 'lock', 'audit', 'settings', 'tls', 'peer', 'auth', 'storage', 'raft', 'backup', 'access', 'txn',
   'parse', 'types', 'expr', 'catalog', 'bind', 'plan', 'exec', 'sysinfo', 'feed', 'session',
   'ddl', 'copy', 'plpgsql', 'import', 'boot', 'lib',
-  'arrow', 'replication', 'net', 'pgwire', 'http', 'grpc', 'cli',
+  'arrow', 'replication', 'net', 'cluster', 'pgwire', 'http', 'grpc', 'cli',
 ]
 
 fs = import('fs')

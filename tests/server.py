@@ -35,7 +35,8 @@ class Server:
         self.host, self.port = "127.0.0.1", free_port()
         self.process = None
 
-    def start(self, seconds=60):
+    def launch(self):
+        """Starts the process, and does not wait for it."""
         if os.environ.get("RDB_ENCRYPTION") == "on" and not os.path.exists(self.data):
             os.mkdir(self.data, 0o700)
             pathlib.Path(self.data, "rustdb.auto.conf").write_text(
@@ -45,6 +46,9 @@ class Server:
             [self.program, "serve", "--data", self.data, "--port", str(self.port), "--socket", self.folder, *self.locale, *self.options],
             stdin=subprocess.DEVNULL, stdout=log, stderr=log)
         log.close()
+
+    def start(self, seconds=60):
+        self.launch()
         for _ in range(seconds * 50):
             if self.process.poll() is not None:
                 break

@@ -31,11 +31,11 @@ transaction_read_only unix_socket_directories wal_segment_size work_mem block_si
 log_file_mode max_files_per_process temp_file_limit unix_socket_group unix_socket_permissions
 role default_tablespace checkpoint_timeout max_wal_size ssl ssl_ca_file ssl_cert_file ssl_ciphers ssl_crl_dir ssl_crl_file ssl_dh_params_file
 ssl_ecdh_curve ssl_key_file ssl_library ssl_max_protocol_version ssl_min_protocol_version ssl_prefer_server_ciphers wal_writer_delay
-max_prepared_transactions zero_damaged_pages compute_query_id
+max_prepared_transactions zero_damaged_pages compute_query_id max_standby_streaming_delay
 """.split())
 FIXED = {'server_version': VERSION, 'server_version_num': '1500%s' % VERSION[3:], 'block_size': '16384', 'max_connections': '1000',
          'max_prepared_transactions': '1000', 'wal_level': 'logical',
-         'archive_timeout': '10', 'max_slot_wal_keep_size': '8192',
+         'archive_timeout': '10', 'max_standby_streaming_delay': '1000', 'max_slot_wal_keep_size': '8192',
          'data_directory': None, 'config_file': None, 'hba_file': None, 'unix_socket_directories': '', 'listen_addresses': '127.0.0.1',
          'TimeZone': 'UTC', 'log_timezone': 'UTC', 'lc_messages': 'C', 'lc_monetary': 'C', 'lc_numeric': 'C', 'lc_time': 'C',
          'default_text_search_config': 'pg_catalog.english', 'port': '5432', 'client_encoding': 'UTF8', 'server_encoding': 'UTF8',
@@ -53,7 +53,7 @@ MEMORY, WRITE, LOG, CLIENT = ('Resource Usage / Memory', 'Write-Ahead Log / Sett
                               'Client Connection Defaults / Statement Behavior')
 CONNECTION, SECURITY, AUDIT = ('Connections and Authentication / Connection Settings',
                                'Connections and Authentication / Authentication', 'Reporting and Logging / What to Log')
-STATISTICS = 'Statistics / Monitoring'
+STATISTICS, CLUSTER = 'Statistics / Monitoring', 'Replication / Cluster'
 OWN = [
     ('protocols', 'string', 'sighup', '', CONNECTION, 'Lists the protocols that are served.', 'postgres,http,websocket,grpc', 0, 0, None),
     ('connection_queue_timeout', 'integer', 'sighup', 'ms', CONNECTION,
@@ -63,6 +63,23 @@ OWN = [
     ('http_allowed_origins', 'string', 'sighup', '', SECURITY, 'Lists the origins of other sites whose pages may send requests.', '', 0, 0, None),
     ('http_allow_cleartext', 'bool', 'sighup', '', SECURITY,
      'Accepts passwords and tokens from other machines without TLS.', 'off', 0, 0, None),
+
+    ('cluster_listen_address', 'string', 'postmaster', '', CLUSTER,
+     'Sets the HOST:PORT on which a node listens for its peers; empty is the address of --cluster.', '', 0, 0, None),
+    ('cluster_replicas', 'integer', 'sighup', '', CLUSTER, 'Sets how many nodes vote; further nodes are learners.', '3', 1, 7, None),
+    ('cluster_election_timeout', 'integer', 'postmaster', 'ms', CLUSTER,
+     'Sets how long a follower waits for its leader before it starts an election.', '1000', 100, 60000, None),
+    ('cluster_replace_after', 'integer', 'sighup', 's', CLUSTER,
+     'Sets how long a voter may be down before a learner replaces it; 0 is for ever.', '600', 0, 2147483647, None),
+    ('cluster_log_retention', 'integer', 'sighup', 'MB', CLUSTER,
+     'Sets how much log is kept for a replica that lags; beyond it the replica copies the data again.', '4096', 0, 2**30, None),
+    ('cluster_route', 'enum', 'user', '', CLUSTER,
+     'Selects the node that serves a new connection: the leader, the least loaded replica, or the node that took it.',
+     'leader', 0, 0, 'leader,replica,local'),
+    ('cluster_max_staleness', 'integer', 'user', 'ms', CLUSTER,
+     'Sets how old the data of a read may be; 0 makes reads linearizable.', '0', 0, 2147483647, None),
+    ('cluster_offload_cost', 'real', 'user', '', CLUSTER,
+     'Sets the cost above which the leader sends a read-only statement to a follower; -1 turns that off.', '100000', -1, 1e300, None),
 
     ('password_verifiers', 'enum', 'suset', '', SECURITY, 'Selects the verifiers that are stored for a new password.',
      'both', 0, 0, 'both,argon2id,scram-sha-256'),

@@ -51,7 +51,7 @@ HARMLESS = {
                                   "replication connections.", """
         archive_cleanup_command archive_library hot_standby hot_standby_feedback
         log_recovery_conflict_waits logical_decoding_work_mem max_logical_replication_workers
-        max_standby_archive_delay max_standby_streaming_delay
+        max_standby_archive_delay
         max_sync_workers_per_subscription max_wal_senders output_plugin_libraries primary_conninfo primary_slot_name
         promote_trigger_file recovery_end_command recovery_min_apply_delay recovery_target recovery_target_action
         recovery_target_inclusive recovery_target_lsn recovery_target_name recovery_target_time

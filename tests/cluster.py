@@ -1,0 +1,164 @@
+"""A cluster of RustDB processes for a test: private folders, free ports, stopped at the end."""
+import contextlib
+import os
+import pathlib
+import random
+import signal
+import time
+
+from partitions import Network
+from server import Server, free_port
+from pgwire import PgError  # server.py puts its folder on the path
+
+PATIENCE_SECONDS = 90
+
+
+def wait_until(condition, what, seconds=PATIENCE_SECONDS):
+    """The first true value of condition(). A node that is not there, or refuses, counts as false."""
+    deadline, last = time.monotonic() + seconds, None
+    while time.monotonic() < deadline:
+        try:
+            if value := condition():
+                return value
+        except (OSError, PgError) as e:
+            last = e
+        time.sleep(0.02)
+    raise TimeoutError(f"waited {seconds} s for {what}" + (f"; last error: {last!r}" if last else ""))
+
+
+class Node(Server):
+    """Clients reach it at host and port, and its peers at `address`, which is a loopback address of its own."""
+
+    def __init__(self, program, *options, peer_host, network=None, data=None):
+        self.peer_host = peer_host
+        self.address = f"{peer_host}:{free_port()}"
+        if network:
+            options += ("--set", f"cluster_listen_address={network.put_before(self.address)}")
+        super().__init__(program, "--cluster", self.address, *options, data=data)
+
+    def __repr__(self):
+        return f"node {self.address}"
+
+    def join_with(self, token):
+        path = pathlib.Path(self.folder, "token")
+        path.write_text(token + "\n", encoding="utf-8")
+        self.options += ("--join", str(path))
+
+    def start(self, seconds=PATIENCE_SECONDS):
+        """Returns when the node serves reads, which takes a majority; launch() does not wait."""
+        self.launch()
+        wait_until(lambda: self.check_alive() or self.role(), f"the start of {self}", seconds)
+        return self
+
+    def is_running(self):
+        return self.process is not None and self.process.poll() is None
+
+    def check_alive(self):
+        if not self.is_running():
+            raise RuntimeError(f"{self} has ended with status {self.process.returncode}:\n{self.log()[-3000:]}")
+
+    def local(self, **more):
+        """A connection that this node serves itself."""
+        return self.connect(cluster_route="local", **more)
+
+    def rows(self, sql, **more):
+        """The rows of the last statement as tuples of text, from a connection of its own."""
+        with contextlib.closing(self.connect(**more)) as connection:
+            return [tuple(v and v.decode() for v in row) for row in connection.query(sql)[-1].rows]
+
+    def role(self):
+        """"leader" or "follower", as the node itself sees it. Raises what a login raises."""
+        (standby,), = self.rows("SELECT pg_is_in_recovery()", cluster_route="local", timeout=2)
+        return "follower" if standby == "t" else "leader"
+
+    def node_id(self):
+        (number,), = self.rows(f"SELECT id FROM rustdb_nodes WHERE address = '{self.address}'")
+        return int(number)
+
+    def pause(self):
+        self.process.send_signal(signal.SIGSTOP)
+
+    def resume(self):
+        self.process.send_signal(signal.SIGCONT)
+
+
+class Cluster:
+    """with Cluster("build/rustdb", "--set", "work_mem=64kB") as c: c.leader().rows("select 1")
+
+    `proxied` sends the traffic between nodes through c.network (partitions.py). `first` is the folder of an existing server
+    that becomes the first node. A failed test prints the end of each node's log."""
+
+    def __init__(self, program, *options, size=3, proxied=False, first=None):
+        self.program, self.options, self.size, self.first = os.path.abspath(program), options, size, first
+        self.network = Network() if proxied else None
+        self.nodes = []
+        own = random.SystemRandom()
+        self.subnet = f"127.{own.randrange(1, 255)}.{own.randrange(255)}"
+
+    def new_node(self, *options, data=None):
+        """A node that has not been started."""
+        host = f"{self.subnet}.{len(self.nodes) + 1}"
+        self.nodes.append(Node(self.program, *self.options, *options, peer_host=host, network=self.network, data=data))
+        return self.nodes[-1]
+
+    def invite(self, *options):
+        """A node that has its token, and joins when it is started."""
+        leader, node = self.leader(), self.new_node(*options)
+        node.join_with(leader.rows(f"SELECT rustdb_add_node('{node.address}')")[0][0])
+        return node
+
+    def add_node(self, *options):
+        node = self.invite(*options).start()
+        self.settle()
+        return node
+
+    def settle(self):
+        """Waits until the manager has finished its jobs."""
+        wait_until(lambda: self.leader().rows("SELECT rustdb_cluster_wait()", timeout=PATIENCE_SECONDS), "the cluster's jobs")
+
+    def running(self):
+        return [node for node in self.nodes if node.is_running()]
+
+    def leader(self, among=None):
+        """Waits for a leader; `among` leaves out nodes that are paused or cut off."""
+        def find():
+            for node in among or self.running():
+                with contextlib.suppress(OSError, PgError):
+                    if node.role() == "leader":
+                        return node
+            return None
+        return wait_until(find, "a leader")
+
+    def followers(self):
+        leader = self.leader()
+        return [node for node in self.running() if node is not leader]
+
+    def logs(self, lines=25):
+        started = [node for node in self.nodes if node.process]
+        return [f"{node}: {line}" for node in started for line in node.log().splitlines()[-lines:]]
+
+    def __enter__(self):
+        try:
+            self.new_node(data=self.first).start()
+            self.leader()
+            joining = [self.invite() for _ in range(self.size - 1)]
+            for node in joining:
+                node.start()
+            self.settle()
+            return self
+        except BaseException as e:
+            self.__exit__(type(e), e, None)
+            raise
+
+    def __exit__(self, kind, value, trace):
+        if kind:
+            print(*(f"# {line}" for line in self.logs()), sep="\n")
+        for node in self.running():
+            node.kill()
+        reports = [line for node in self.nodes if node.process for line in node.sanitizer_report()]
+        for node in self.nodes:
+            node.__exit__(kind, value, trace)
+        if self.network:
+            self.network.close()
+        if reports and not kind:
+            raise RuntimeError("\n".join(reports))
