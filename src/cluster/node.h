@@ -1,0 +1,162 @@
+/*
+ * cluster/node.h: one node of a cluster, from its start to its stop.
+ *
+ * Key idea: the log, the connections to the peers and Raft last as long as the node, but an engine writes in at most one
+ * term. A node therefore goes through a series of engines. Each opens as a follower and may be promoted once. When the
+ * node loses the lead, it stops that engine, closes it without a checkpoint and opens the next.
+ *
+ *     JOINING --> COPYING --> WAITING --> RECOVERING --> FOLLOWING --> PROMOTING --> LEADING
+ *        ^           ^         |   ^                         |                          |
+ *        |           +---------+   +-------------------------+--------------------------+
+ *        |      log left behind        the engine closes: lead lost, engine failed, or log left behind
+ *        +-- from any phase: the log, the vote or a data file is damaged; the node returns under a new id
+ *
+ * One thread of the node makes all these steps, and calls the hooks of its user (`rustdb serve`, the simulator). The node
+ * starts and stops the manager and the router. It knows no net Server, and runs under the deterministic scheduler.
+ */
+#ifndef RDB_CLUSTER_NODE_H
+#define RDB_CLUSTER_NODE_H
+
+#include "session/engine/engine.h"
+
+typedef struct ClusterNode ClusterNode;
+
+typedef enum NodePhase {
+    NODE_JOINING,    /* asks a member for a certificate and an id */
+    NODE_COPYING,    /* receives a base copy */
+    NODE_WAITING,    /* Raft runs, and the node waits for a leader to say how far it must recover */
+    NODE_RECOVERING, /* an engine opens */
+    NODE_FOLLOWING,
+    NODE_PROMOTING,
+    NODE_LEADING, /* the engine takes writes */
+    NODE_ENDED,   /* stopped, removed or failed */
+} NodePhase;
+const char *node_phase_name(NodePhase phase); /* "joining", "copying", ... */
+
+/* ---- what nodes tell each other ---- */
+
+enum {
+    NODE_REPORT_EVERY_US = 100 * 1000,
+    NODE_VERSION_BYTES = 16,
+};
+
+/* Bits of NodeReport.flags. A receiver ignores those that it does not know. */
+enum {
+    NODE_CANNOT_WRITE = 1u << 0, /* its disk is full or fails, so it should not lead */
+    NODE_IS_STOPPING = 1u << 1,  /* it should get neither clients nor the lead */
+    NODE_IS_ENCRYPTED = 1u << 2,
+};
+
+/*
+ * Each node publishes its report every NODE_REPORT_EVERY_US, and when its phase changes. Reports can be lost or late, so
+ * correctness rests on none of the fields. The load is measured once a second.
+ */
+typedef struct NodeReport {
+    NodePhase phase;
+    uint32_t flags;
+    Lsn replayed;       /* a leader's durable LSN; LSN_NONE without an engine */
+    Ts oldest_snapshot; /* of a follower's readers, present and future; TS_NONE on a leader and without an engine */
+    uint32_t sessions;
+    uint32_t processors;
+    uint32_t cpu_permille; /* of all its processors, used by the process in the last second */
+    uint64_t memory_bytes; /* resident */
+    uint64_t disk_free_bytes;
+    char version[NODE_VERSION_BYTES]; /* of the program; ends with a zero */
+} NodeReport;
+
+/* ---- start and stop ---- */
+
+typedef enum NodeClosing {
+    NODE_CLOSING_STOP,  /* cluster_node_stop, with an engine that still works: running statements may finish */
+    NODE_CLOSING_ABORT, /* the engine is stopped or about to be replaced: end all sessions at once */
+} NodeClosing;
+
+/* Called on the node's thread, with no lock held. Each may be NULL. */
+typedef struct NodeHooks {
+    void *arg;
+    /* An engine is open, as a follower, and sessions may begin. A failure ends the node, without a call of `closing`. */
+    Status (*ready)(void *arg, Engine *engine, Error *err);
+    /* The engine takes writes from now on. The node has ended the transactions that ran on it as a follower. */
+    void (*promoted)(void *arg, Engine *engine, uint64_t term);
+    /* The engine has read its settings again (cluster_node_reload). `engine` is NULL if the node has none. */
+    void (*reloaded)(void *arg, Engine *engine);
+    /* The engine closes when this returns. The hook closes all sessions that the user has opened. */
+    void (*closing)(void *arg, Engine *engine, NodeClosing how);
+    /* The node has ended by itself, and cluster_node_stop tells why. Called once, and the last. */
+    void (*ended)(void *arg);
+} NodeHooks;
+
+typedef struct NodeOptions {
+    /* For each engine of the node: `dir` or `vfs`, the log, the settings. What it points to outlives the node. */
+    EngineOptions engine;
+    const char *address;         /* HOST:PORT at which the other nodes reach this one */
+    const char *join_token;      /* from rustdb_add_node; NULL = found a cluster. A member's directory ignores it. */
+    struct PeerNetwork *network; /* a simulated one; NULL = sockets */
+    NodeHooks hooks;
+} NodeOptions;
+
+/*
+ * Starts a node and returns without waiting for other nodes. What happens depends on the directory:
+ *
+ *   a member's                     the node resumes; `address` must be the one that the cluster knows
+ *   empty or missing, with token   the node joins, on its own thread
+ *   empty or missing, no token     it is initialised, and founds a cluster of one node
+ *   a single server's, no token    it is recovered and upgraded, and founds a cluster of one node
+ *   a single server's, with token  55000 (object_not_in_prerequisite_state): joining would discard its data
+ *
+ * Founding and joining can be cut off anywhere, and the same call goes on with them. Other statuses are engine_open's, and
+ * ST_OBJECT_IN_USE for the port.
+ */
+STATUS cluster_node_start(const NodeOptions *options, Error *err, ClusterNode **out_node);
+
+/*
+ * Stops the node and frees it. With `orderly`, a leader first hands over to the follower that is furthest, and an engine
+ * that still works closes cleanly. Without it, the node writes nothing more, as in a crash. Returns ST_OK, or why the node
+ * had ended by itself: ST_ADMIN_SHUTDOWN if it was removed from the cluster. Not to be called from a hook.
+ */
+STATUS cluster_node_stop(ClusterNode *node, bool orderly, Error *err);
+
+/* Has the node and its engine read the configuration files again. Returns at once. */
+void cluster_node_reload(ClusterNode *node);
+/* Tells the node that engine_state has failed, which it would otherwise notice within a report's time. Any thread. */
+void cluster_node_engine_failed(ClusterNode *node);
+
+/*
+ * After the loss of a majority: makes the stopped node in `options->dir` or `vfs` the only member of a new cluster, with
+ * all entries of its log, committed or not. Commits that never reached it are lost. The former members cannot connect to it.
+ */
+STATUS cluster_force(const EngineOptions *options, Error *err);
+
+/* ---- for the manager, the router and tests: any thread, no waiting unless stated ---- */
+
+NodePhase cluster_node_phase(ClusterNode *node);
+/* Raft's id of this node; 0 before it has joined. It changes only while the node has no engine. */
+uint64_t cluster_node_id(ClusterNode *node);
+const char *cluster_node_address(const ClusterNode *node);
+Log *cluster_node_log(const ClusterNode *node);
+Budget *cluster_node_budget(ClusterNode *node); /* outlives the engines */
+/* Read from the same files and options as an engine's, and valid as long as the node. For the settings `cluster_*`. */
+struct ServerSettings *cluster_node_settings(ClusterNode *node);
+
+/* These are valid from before an engine opens until it has closed. Between engines the node may replace them. */
+struct RaftGroup *cluster_node_group(ClusterNode *node);
+struct Peers *cluster_node_peers(ClusterNode *node);
+struct EntryLog *cluster_node_entry_log(ClusterNode *node);
+
+/*
+ * The last report of the member `id`, which may be this node, and its age. False: none has come since this node started.
+ * Valid as long as cluster_node_group.
+ */
+bool cluster_node_report(ClusterNode *node, uint64_t id, NodeReport *out_report, int64_t *out_age_us);
+
+/*
+ * Hands the lead to the voter `target`; 0 = the voter that is furthest. Waits for the target to catch up, holds back new
+ * transactions, gives running ones a moment to end, and transfers. Returns ST_OK once this node has lost the lead, and its
+ * engine then closes with all its sessions; also at once if `target` is this node. Fails with 55000 if this node does not
+ * lead or the target cannot, 55006 (object_in_use) during another switchover, and 57014 if the target did not take over in
+ * time; the node then leads on. Waits for a few seconds at most, and heeds the interrupts of `cx`. For the manager's thread:
+ * a session that called it would be closed before its reply.
+ */
+STATUS cluster_node_switchover(Ctx *cx, ClusterNode *node, uint64_t target);
+
+#endif
