@@ -62,6 +62,8 @@ session_sources = files(
   'projection/view_rows.c',
   'projection/worker.c',
   'query.c',
+  'replica/basics.c',
+  'replica/replica.c',
   'reuse.c',
   'routine/cache.c',
   'routine/call.c',

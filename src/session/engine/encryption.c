@@ -25,65 +25,72 @@ static const char *home_of(Engine *e)
     return e->encryption.home != NULL ? e->encryption.home : vfs_root(e->vfs);
 }
 
-static Status read_key_file(Engine *e, Str name, Error *err, MasterKeys **out_keys)
+static Status read_key_file(Ctx *cx, Budget *budget, const char *home, Str name, MasterKeys **out_keys)
 {
     StrBuf path;
-    strbuf_init(&path, &e->budget);
-    os_resolve_path(str_from(home_of(e)), name, &path);
-    const Status st =
-        path.failed ? err_set(err, ST_OUT_OF_MEMORY, NULL) : master_keys_read_file(&e->budget, path.p, err, out_keys);
+    strbuf_init(&path, budget);
+    os_resolve_path(str_from(home), name, &path);
+    const Status st = path.failed ? ctx_nomem(cx, name.len) : master_keys_read_file(budget, path.p, cx->err, out_keys);
     strbuf_done(&path);
     return st;
 }
 
 /* Errors do not quote the command, which may hold a secret. */
-static Status run_key_command(Ctx *cx, Engine *e, const char *command, MasterKeys **out_keys)
+static Status run_key_command(Ctx *cx, Budget *budget, const char *home, const char *command, MasterKeys **out_keys)
 {
     char text[MASTER_KEYS_TEXT_BYTES_MAX + 1];
     ShellOutput output = {
         .buffer = text, .capacity = sizeof text, .timeout_us = COMMAND_SECONDS_MAX * INT64_C(1000000)};
     int exit_status = 0;
-    Status st = shell_read(cx, home_of(e), command, &output, &exit_status);
+    Status st = shell_read(cx, home, command, &output, &exit_status);
     if (st == ST_OK && output.timed_out) {
         st = err_set(cx->err, ST_CONFIG_FILE_ERROR, "encryption_key_command did not end within %d seconds",
                      COMMAND_SECONDS_MAX);
     } else if (st == ST_OK && exit_status != 0 && output.len < sizeof text) {
         st = err_set(cx->err, ST_CONFIG_FILE_ERROR, "encryption_key_command failed with exit status %d", exit_status);
     } else if (st == ST_OK) {
-        st = master_keys_parse(&e->budget, (Str){text, output.len}, "the output of encryption_key_command", cx->err,
+        st = master_keys_parse(budget, (Str){text, output.len}, "the output of encryption_key_command", cx->err,
                                out_keys);
     }
     seal_wipe(text, output.len);
     return st;
 }
 
-static bool is_given_as_option(Engine *e, SettingId id)
+static bool is_given_as_option(ServerSettings *settings, SettingId id)
 {
-    return server_setting_source(e->settings, id) == SETTING_FROM_COMMAND_LINE;
+    return server_setting_source(settings, id) == SETTING_FROM_COMMAND_LINE;
 }
 
-/* Leaves *out_keys alone if neither setting names a source. An option of the program beats the configuration file. */
-static Status read_master_keys(Ctx *cx, Engine *e, MasterKeys **out_keys)
+/* An option of the program beats the configuration file. */
+Status master_keys_of_settings(Ctx *cx, Budget *budget, ServerSettings *settings, const char *home,
+                               MasterKeys **out_keys)
 {
-    const Str file = server_setting(e->settings, SETTING_encryption_key_file).s;
-    const Str command = server_setting(e->settings, SETTING_encryption_key_command).s;
-    const bool file_is_option = is_given_as_option(e, SETTING_encryption_key_file);
-    if (file.len > 0 && command.len > 0 && file_is_option == is_given_as_option(e, SETTING_encryption_key_command)) {
+    const Str file = server_setting(settings, SETTING_encryption_key_file).s;
+    const Str command = server_setting(settings, SETTING_encryption_key_command).s;
+    const bool file_is_option = is_given_as_option(settings, SETTING_encryption_key_file);
+    if (file.len > 0 && command.len > 0 &&
+        file_is_option == is_given_as_option(settings, SETTING_encryption_key_command)) {
         return err_set(cx->err, ST_CONFIG_FILE_ERROR,
                        "only one of encryption_key_file and encryption_key_command may be set");
     }
     if (file.len > 0 && (command.len == 0 || file_is_option)) {
-        return read_key_file(e, file, cx->err, out_keys);
+        return read_key_file(cx, budget, home, file, out_keys);
     }
     if (command.len == 0) {
         return ST_OK;
     }
     StrBuf terminated;
-    strbuf_init(&terminated, &e->budget);
+    strbuf_init(&terminated, budget);
     strbuf_append(&terminated, command.p, command.len);
-    const Status st = terminated.failed ? ctx_nomem(cx, command.len) : run_key_command(cx, e, terminated.p, out_keys);
+    const Status st =
+        terminated.failed ? ctx_nomem(cx, command.len) : run_key_command(cx, budget, home, terminated.p, out_keys);
     strbuf_done(&terminated);
     return st;
+}
+
+static Status read_master_keys(Ctx *cx, Engine *e, MasterKeys **out_keys)
+{
+    return master_keys_of_settings(cx, &e->budget, e->settings, home_of(e), out_keys);
 }
 
 /* False unless encryption_key_file names something that exists. *out_path is initialised in any case. */

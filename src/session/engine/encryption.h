@@ -12,6 +12,9 @@ typedef struct EngineEncryption {
     _Atomic bool keys_fail;  /* the last reload found no key for the keyring, so the next start would not either */
 } EngineEncryption;
 
+/* Reads the master keys that `settings` name, and leaves *out_keys alone if they name none. `home` as in EngineEncryption. */
+STATUS master_keys_of_settings(Ctx *cx, Budget *budget, struct ServerSettings *settings, const char *home,
+                               MasterKeys **out_keys);
 /* Does the directory need a master key? If so, the two calls below come before its first write. */
 bool engine_has_keyring(Engine *e);
 /* Reads the master keys that the settings name, if they name any and that is not done yet. */

@@ -36,6 +36,13 @@ typedef struct EngineOptions {
     struct Restore *restore;
     const char *key_home; /* for a copy: the directory that the settings for master keys refer to; NULL = its own */
     bool leaves_archive; /* for tools: the log is not archived, and what waits for the archive stays */
+    /*
+     * Opens the engine as a follower (session/replica/replica.h) on its node's log, which outlives it and holds the directory's lock and
+     * keyring. NULL = a single server.
+     */
+    struct EntryLog *entry_log;
+    Lsn recover_to;                      /* with entry_log: recovery ends here, at the end of a committed entry */
+    const struct EngineCluster *cluster; /* with entry_log (session/replica/engine_cluster.h); may be NULL */
 } EngineOptions;
 
 /* engine_open is in boot/boot.h. */

@@ -76,6 +76,9 @@ struct Engine {
     TxnSystem *txns;
     struct Feed *feed;
     struct Slots *slots;
+    struct Replica *replica;             /* NULL on a single server (session/replica/replica_int.h) */
+    const struct EngineCluster *cluster; /* EngineOptions */
+    _Atomic bool is_follower;            /* read by engine_follows */
     uint8_t secret[ENGINE_SECRET_BYTES];
     int64_t start_us;        /* since 2000, as timestamps are */
     _Atomic int64_t load_us; /* when rustdb.conf was read last */
@@ -131,6 +134,12 @@ struct Engine {
 static inline AuditClasses engine_audit_classes(Engine *e)
 {
     return atomic_load_explicit(&e->audit_classes, memory_order_relaxed); /* relaxed: it publishes nothing */
+}
+
+/* engine_is_follower for the paths of every statement. Acquire: who sees a leader sees all that its promotion has started. */
+static inline bool engine_follows(const Engine *e)
+{
+    return UNLIKELY(atomic_load_explicit(&e->is_follower, memory_order_acquire));
 }
 
 /* Microseconds from 1970 to 2000, where SQL's timestamps begin. */

@@ -1,0 +1,32 @@
+/*
+ * session/replica/engine_cluster.h: what an engine may ask of the cluster that it belongs to.
+ *
+ * The module `cluster` lies above `session`, so sessions reach it through this table alone. The node fills it and passes it in
+ * EngineOptions.cluster; it must outlive the engine, and does not change while the engine is open. Each service has an argument of its
+ * own, because different parts of the node provide them. A member that is NULL is a service that this node lacks.
+ */
+#ifndef RDB_SESSION_REPLICA_ENGINE_CLUSTER_H
+#define RDB_SESSION_REPLICA_ENGINE_CLUSTER_H
+
+#include "session/engine/engine.h"
+
+typedef struct EngineCluster {
+    /* ---- the node ---- */
+
+    uint64_t node_id;
+
+    /* ---- the cluster manager: SQL functions, views and metrics ---- */
+
+    const struct ClusterManagerOps *manager;
+    void *manager_arg;
+
+    /* ---- the router: linearizable reads and the load balancer ---- */
+
+    const struct ClusterRouteOps *route;
+    void *route_arg;
+} EngineCluster;
+
+/* The table of EngineOptions.cluster; NULL on a single server. */
+const EngineCluster *engine_cluster(const Engine *e);
+
+#endif
