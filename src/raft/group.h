@@ -1,0 +1,263 @@
+/*
+ * raft/group.h: one replica of a Raft group.
+ *
+ * Key idea: etcd's Raft library decides, and one thread does what it decides with an EntryLog and the Peers. On the leader
+ * that thread takes the engine's records as entries, sends them, syncs them, and moves the durable LSN when they are
+ * committed. On a follower it appends, syncs, answers, and tells the log how far readers may go.
+ *
+ * The thread never waits for its owner. It announces a change through a callback, and the owner then reads the state.
+ * All functions may be called from any thread between raft_start and raft_free. Only those with a Ctx wait.
+ */
+#ifndef RDB_RAFT_GROUP_H
+#define RDB_RAFT_GROUP_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "base/ctx.h"
+#include "base/ids.h"
+#include "base/log.h"
+
+typedef struct RaftGroup RaftGroup;
+struct EntryLog;
+struct Peers;
+
+/* ---- members ---- */
+
+enum {
+    RAFT_MEMBERS_MAX = 16,                                                      /* voters and learners */
+    RAFT_ADDRESS_BYTES = 128,                                                   /* HOST:PORT and a zero */
+    RAFT_MEMBERS_BYTES_MAX = 16 + RAFT_MEMBERS_MAX * (10 + RAFT_ADDRESS_BYTES), /* encoded */
+    RAFT_REPORT_BYTES_MAX = 256,
+};
+
+typedef struct RaftMember {
+    uint64_t id; /* not 0, and never used again after its removal */
+    bool voter;  /* false = a learner, which gets the log but counts for no majority */
+    char address[RAFT_ADDRESS_BYTES];
+} RaftMember;
+
+/* A committed list of members. */
+typedef struct RaftMembers {
+    uint64_t index; /* of the entry that made the list; 0 = the founder's */
+    uint32_t count;
+    RaftMember at[RAFT_MEMBERS_MAX]; /* in the order of their ids */
+} RaftMembers;
+
+const RaftMember *raft_members_find(const RaftMembers *members, uint64_t id); /* NULL = no member */
+uint32_t raft_members_voters(const RaftMembers *members);
+
+/*
+ * The form in which the log's state file keeps the list. A base copy gives the new log the sender's present list, also if
+ * that list is younger than the copy's checkpoint: a replica skips the membership entries up to `index`. `out_bytes` holds
+ * RAFT_MEMBERS_BYTES_MAX; the length is returned. Decoding checks everything, and is false for anything else.
+ */
+size_t raft_members_encode(const RaftMembers *members, uint8_t *out_bytes);
+MUST_CHECK bool raft_members_decode(const uint8_t *bytes, size_t len, RaftMembers *out_members);
+
+/*
+ * Makes `id` the only member of the group of `log`, on which no RaftGroup runs. All entries of the log count as committed
+ * from now on. It founds a cluster, and forces one after the loss of a majority. Durable on return, and may be repeated.
+ */
+STATUS raft_found(struct EntryLog *log, uint64_t id, const char *address, Error *err);
+/* The members as `log` has stored them; a count of 0 before raft_found or a base copy. ST_CORRUPTED. */
+STATUS raft_stored_members(struct EntryLog *log, Error *err, RaftMembers *out_members);
+
+/* ---- state ---- */
+
+typedef enum RaftRole { RAFT_FOLLOWER, RAFT_CANDIDATE, RAFT_LEADER } RaftRole; /* a learner is a follower */
+
+typedef enum RaftCondition {
+    RAFT_RUNNING,
+    /* The disk is full. The replica gives up the lead, keeps silent but for its reports, and tries again by itself. */
+    RAFT_STALLED,
+    /* In all further conditions the replica has left the group for good, and the owner frees it. */
+    RAFT_NEEDS_BASE_COPY, /* `leader` no longer has the entries that this log lacks; keep term and vote */
+    RAFT_LOG_LOST,        /* the log lacks entries that it had acknowledged, or is damaged; rejoin under a new id */
+    RAFT_REMOVED,         /* a committed list of members lacks this replica */
+    RAFT_FAILED,          /* a write, a sync or the library failed; raft_failure tells which */
+} RaftCondition;
+
+typedef struct RaftState {
+    RaftCondition condition;
+    RaftRole role;
+    uint64_t term;
+    uint64_t leader; /* 0 = unknown */
+    /* This replica leads, and the term's first entry is committed and synced. The log then ends at `committed`. */
+    bool established;
+    /*
+     * Counts the times that this replica has lost the lead. An engine that was allowed to write at a lower count is deposed,
+     * whatever the role is by now.
+     */
+    uint64_t depositions;
+    uint64_t transferee;    /* to whom a leader is handing over; 0 = to nobody */
+    uint64_t members_index; /* RaftMembers.index */
+    Lsn committed;          /* the end of what is both committed and synced here */
+    Lsn flushed;            /* the end of what is synced here */
+} RaftState;
+
+/* What `changed` announces, as bits. */
+enum {
+    RAFT_CHANGED_ROLE = 1u << 0, /* role, term, leader, established, depositions or transferee */
+    RAFT_CHANGED_MEMBERS = 1u << 1,
+    RAFT_CHANGED_CONDITION = 1u << 2,
+    RAFT_CHANGED_REPORT = 1u << 3, /* a peer's report has come, and differs from its last one */
+};
+
+/* ---- start and stop ---- */
+
+typedef struct RaftOptions {
+    uint64_t id;
+    struct EntryLog *log; /* with members, from raft_found or a base copy */
+    struct Peers *peers;  /* the group polls its messages, and tells it the members' addresses */
+    int64_t
+        election_timeout_us; /* a follower campaigns after once to twice this silence; heartbeats go ten times as often */
+    uint64_t log_retention_bytes; /* the log is kept for a lagging member up to this length */
+    Budget *budget;
+    Log *logger; /* may be NULL */
+    /* Called on the Raft thread with no lock held. It must not wait, and may call the functions here that have no Ctx. */
+    void (*changed)(void *owner, unsigned what);
+    void *owner;
+} RaftOptions;
+
+/*
+ * Loads rustdb-raft.so, once for the process; raft_start does so too. Call either only after os_signals_take, because the
+ * plug-in starts threads. Looks at RUSTDB_RAFT_PLUGIN, beside the program, and in the installed directory for libraries.
+ * Fails with 58P01 (undefined_file) if the plug-in is missing, and with 55000 if it belongs to another version.
+ */
+STATUS raft_plugin_load(Error *err);
+
+/* Starts the thread. The only voter of a group elects itself at once. `changed` can be called before this returns. */
+STATUS raft_start(const RaftOptions *options, Error *err, RaftGroup **out_group);
+/*
+ * Ends the thread, and writes nothing more. Open and later requests fail with 57P01 (admin_shutdown). The durable LSN and the
+ * committed end of the log stay where they are. May be repeated, but not from two threads at once.
+ */
+void raft_stop(RaftGroup *group);
+void raft_free(RaftGroup *group); /* stops it first; no other call may be running; takes NULL */
+
+RaftState raft_state(RaftGroup *group);
+void raft_members(RaftGroup *group, RaftMembers *out_members);
+/* ST_OK while the group runs or is stalled; else why it has ended. */
+STATUS raft_failure(RaftGroup *group, Error *err);
+/* New values of the two options. */
+void raft_configure(RaftGroup *group, int64_t election_timeout_us, uint64_t log_retention_bytes);
+
+/* ---- leading ---- */
+
+/*
+ * From now on the thread takes the engine's records as entries of `term`, and moves the durable LSN. Call it after replay has
+ * reached the `committed` of an established state, and before the engine waits for its first record. False: the replica is not
+ * the established leader of `term`, or this was allowed before. When the lead is lost, both end for good.
+ */
+MUST_CHECK bool raft_allow_writes(RaftGroup *group, uint64_t term);
+
+/*
+ * Hands the lead to the voter `target`; 0 = the voter that is furthest among those that answer. The leader first commits the
+ * records that the engine has appended so far, and takes none while the target campaigns. Returns ST_OK once this replica
+ * has lost the lead. Fails with 55000 if it does not lead or the target is no voter, 55006 (object_in_use) during another
+ * transfer, and 57014 after two election timeouts; it then leads on.
+ */
+STATUS raft_transfer(Ctx *cx, RaftGroup *group, uint64_t target);
+
+/*
+ * Gives up the lead at once, if the replica has it in `term`, and asks the furthest voter to campaign. For a leader whose
+ * engine has stopped: the next engine needs a new term.
+ */
+void raft_resign(RaftGroup *group, uint64_t term);
+/* An ineligible replica votes, but campaigns only after three times the usual silence. For a node that should not lead. */
+void raft_set_eligible(RaftGroup *group, bool eligible);
+
+typedef enum RaftChangeKind {
+    RAFT_ADD_LEARNER, /* needs `address` */
+    RAFT_PROMOTE,     /* a learner becomes a voter; see RaftPeerStatus.caught_up */
+    RAFT_DEMOTE,      /* a voter becomes a learner */
+    RAFT_REMOVE,
+} RaftChangeKind;
+
+/*
+ * Changes the members by one, at the leader, and waits until the change is committed and stored here. It needs no engine.
+ * Asking for what is so already succeeds. Waits for a change that is under way first.
+ *
+ * Nothing has changed after 55000 (this replica is not the leader; `id` is the leader itself, is unknown, or has another
+ * address; the address is another member's; the voters that answer would be no majority afterwards), 54000 (too many members)
+ * and 22023 (the address is too long). The outcome is open after 08007 (the lead was lost, or `timeout_us` has passed) and
+ * after an interrupt of `cx`.
+ */
+STATUS raft_change_members(Ctx *cx, RaftGroup *group, RaftChangeKind kind, uint64_t id, const char *address,
+                           int64_t timeout_us);
+
+/* ---- ReadIndex ---- */
+
+/*
+ * Reads are confirmed in rounds. A ticket is the number of a round that begins after the call, so all callers between two
+ * rounds share one. When the round has ended, its LSN is at or above the end of every commit that any node had acknowledged
+ * before the call, and the local log is committed and synced that far. A round outlasts elections, and never ends without a
+ * majority: deadlines are the caller's. Tickets start at 1, and rounds end in order.
+ */
+typedef uint64_t RaftTicket;
+
+typedef struct RaftRead {
+    RaftTicket ticket; /* the last round that has ended; 0 = none. It answers all tickets up to it. */
+    Lsn lsn;
+    uint64_t term;    /* of the leader that confirmed it. An engine that writes in another term is deposed. */
+    int64_t begun_us; /* os_monotonic_us before the round began */
+} RaftRead;
+
+RaftTicket raft_read_request(RaftGroup *group);   /* takes no lock */
+RaftTicket raft_read_confirmed(RaftGroup *group); /* RaftRead.ticket alone; takes no lock */
+RaftRead raft_read_last(RaftGroup *group);
+
+/*
+ * Sets the one function that the Raft thread calls after a round has ended, and once when the group ends (raft_failure).
+ * It must not wait or call raft_read_listen. NULL removes it; when that returns, no call is running.
+ */
+void raft_read_listen(RaftGroup *group, void (*ended)(void *arg, RaftRead read), void *arg);
+
+/*
+ * Requests a round and waits for it; a negative timeout = without end. Fails with 57P03 (cannot_connect_now) after the
+ * timeout, with an interrupt of `cx`, and with the status of raft_failure.
+ */
+STATUS raft_read_index(Ctx *cx, RaftGroup *group, int64_t timeout_us, RaftRead *out_read);
+
+/* ---- status and reports ---- */
+
+/* Replaces this replica's report. All members get it soon, and again with each heartbeat. */
+void raft_publish(RaftGroup *group, const void *report, size_t len);
+
+/* One member, which may be this replica. Every node hears from every other, so all fields are known on followers too. */
+typedef struct RaftPeerStatus {
+    RaftMember member;
+    int64_t
+        silent_us; /* since its last message, or since this group started or the member was added; 0 for this replica */
+    bool heard;    /* it has sent its state since this group started; else the fields below are zero */
+    RaftCondition condition;
+    RaftRole role;
+    uint64_t term;
+    Lsn flushed, committed;
+    bool caught_up; /* it answers, and has synced what was committed here an election timeout ago */
+    int64_t report_age_us;
+    uint32_t report_len; /* 0 = it has published none */
+    uint8_t report[RAFT_REPORT_BYTES_MAX];
+} RaftPeerStatus;
+
+typedef struct RaftCounts {
+    uint64_t elections; /* leaders that this replica has seen come */
+    uint64_t entries;   /* appended here */
+    uint64_t syncs;
+    uint64_t read_rounds;
+    uint64_t messages_sent, messages_received;
+    uint64_t messages_refused; /* malformed, or against the protocol */
+} RaftCounts;
+
+typedef struct RaftStatus {
+    RaftState state;
+    RaftCounts counts;
+    uint32_t count;
+    RaftPeerStatus at[RAFT_MEMBERS_MAX]; /* in the order of their ids */
+} RaftStatus;
+
+void raft_status(RaftGroup *group, RaftStatus *out_status);
+MUST_CHECK bool raft_peer_status(RaftGroup *group, uint64_t id, RaftPeerStatus *out_status); /* false = no member */
+
+#endif
