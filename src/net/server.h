@@ -19,10 +19,19 @@ typedef struct Server Server;
 typedef struct Protocol Protocol;
 
 enum { LISTENERS_MAX = 16 };
+
+/* A connection that was accepted, and of which nothing has been read. */
+typedef struct HeldClient {
+    int fd;
+    NetAddr peer;
+} HeldClient;
+
 typedef struct Listeners {
     NetListener v[LISTENERS_MAX];
     unsigned n;
-    uint16_t port; /* of all */
+    uint16_t port;    /* of all */
+    HeldClient *held; /* from malloc; they go with the sockets to whoever serves those next */
+    uint32_t n_held;
 } Listeners;
 
 /* What the connections of a protocol share. It lives as long as the server. */
@@ -45,6 +54,8 @@ typedef struct ServerOptions {
     const Protocol *const *protocols;
     const ServerService *service; /* NULL = none */
     const void *service_options;
+    const struct ServerCluster *cluster; /* of a cluster's node (net/cluster/cluster.h); NULL = a single server */
+    bool holds_clients; /* for waiting_open: during its first ten seconds, clients wait for a server instead of being refused */
     /* Called once, from any thread, when the engine has stopped (failed write of the log): the program should end. May be NULL. */
     void (*failed)(void *arg);
     void *arg;
@@ -71,5 +82,14 @@ void server_interrupt_all(Server *s);
 uint32_t server_connection_count(Server *s); /* all, also those that have not logged in */
 uint32_t server_session_count(Server *s);    /* the places of max_connections that are taken */
 void server_free(Server *s);
+
+/*
+ * For a node whose engine is stopped, or about to be: ends every connection without waiting, and releases no more replies. A client
+ * with an open request is told 08007 (transaction_resolution_unknown), an idle one 57P01. ServerOptions.failed is not called after it.
+ * A server with ServerOptions.cluster does the same by itself when it finds its engine stopped. Any thread, more than once.
+ */
+void server_depose(Server *s);
+/* The server takes no more connections, and server_free leaves the sockets open. They must not be closed before server_free. */
+void server_take_listeners(Server *s, Listeners *out);
 
 #endif

@@ -12,8 +12,8 @@ extern const Protocol PGWIRE_PROTOCOL;
 typedef struct WaitingRoom WaitingRoom;
 
 /*
- * Listens while the engine opens, which can take long, and answers clients with 57P03. Only the addresses or listeners and
- * the settings of the options count. Fails with ST_OBJECT_IN_USE if another process has the port.
+ * Listens while the engine opens, which can take long, and answers clients with 57P03. Only the addresses or listeners, the
+ * settings and holds_clients of the options count. Fails with ST_OBJECT_IN_USE if another process has the port.
  */
 STATUS waiting_open(const ServerOptions *options, Error *err, WaitingRoom **out_room);
 /* Stops answering and hands over the sockets, which go on listening (ServerOptions.listeners). */
