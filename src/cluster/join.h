@@ -1,0 +1,130 @@
+/*
+ * cluster/join.h: how a node becomes a member: it trades a token for a certificate, and then copies the data.
+ *
+ *     leader:    rustdb_add_node --> join_token_make           JoinDesk, redeem            CopySource
+ *                                          |                         ^                         |
+ *     new node:                          token  ------------->  join_cluster --> peers_open --> base_copy_fetch --> base_copy_install
+ *
+ * J1  The new node sends the token's secret only to a node that has shown a certificate of the authority that the token pins.
+ * J2  A token admits one key. The key is durable before it is sent, so the same node may repeat its request, and no other can.
+ * J3  A copy counts only when all of it is synced. Until then the directory keeps its old data, log, term and vote.
+ * J4  A copy needs no commit, no leader and no open engine, and has its own connection: it may be what restores the majority.
+ *
+ * Either side may be killed at any point, and the same calls go on from there.
+ */
+#ifndef RDB_CLUSTER_JOIN_H
+#define RDB_CLUSTER_JOIN_H
+
+#include "peer/peer.h"
+
+struct EntryLog;
+struct Store;
+
+/* What nodes must agree on, for PeersConfig: the formats of log, store and catalog, and the collations. Returns how many. */
+unsigned join_terms(PeerTerm out_terms[PEER_TERMS_MAX]);
+
+/* ---- tokens ---- */
+
+/*
+ * Appends a new token to `text`: one line without blanks, with a random secret, the digest of the authority, and the addresses
+ * of this node and of the others that it knows. The manager stores *out_digest, and never the token.
+ */
+STATUS join_token_make(Peers *peers, Error *err, StrBuf *text, PeerDigest *out_digest);
+/* Fails with 22023 if the text is not a whole token. White space around it is ignored. */
+STATUS join_token_check(Str text, Error *err);
+
+/* ---- the members' side of joining ---- */
+
+typedef struct JoinRequest {
+    PeerDigest token;    /* as join_token_make gave it; unused with `replaces` */
+    NodeId replaces;     /* not 0: that node, proven by its certificate, has lost its log and asks for a new id */
+    PeerDigest key;      /* of the new node's public key */
+    const char *address; /* that it advertises; checked by peer_address_check */
+} JoinRequest;
+
+/*
+ * Decides on a request, on a thread of the Peers; waits must heed `cx`. Returns the new node's id once that is committed
+ * together with `key`. A request whose `key` is stored already gets the same id again (J2), unless that node has been removed.
+ * Otherwise a request of a removed node (`replaces`) must be refused. The certificate goes out afterwards.
+ *
+ * 28000 (invalid_authorization_specification) refuses the node for good: the token is unknown, used, expired or for another
+ * address. The message is logged here and shown by the new node. After any other failure, such as 57P03 on a node that does not
+ * lead, the new node tries the next member.
+ */
+typedef Status JoinRedeem(void *arg, Ctx *cx, const JoinRequest *request, NodeId *out_node);
+
+typedef struct JoinDesk JoinDesk;
+/* Takes requests until it is closed; one desk at a time for a Peers. Only a leader needs one. */
+STATUS join_desk_open(Budget *budget, Log *log, Peers *peers, JoinRedeem *redeem, void *arg, Error *err,
+                      JoinDesk **out_desk);
+void join_desk_close(JoinDesk *desk); /* interrupts `redeem` and waits for it; NULL is allowed */
+
+/* ---- the new node's side ---- */
+
+typedef struct JoinOptions {
+    Vfs *vfs;
+    Log *log;
+    const char *address, *listen_address; /* as in PeersConfig */
+    SimHost *host;
+} JoinOptions;
+
+/*
+ * Trades the token for an identity, and saves it with peer_identity_save. It asks the members in turn until one decides or `cx`
+ * is interrupted, and logs why it waits. Fails with 22023 for a bad token, 28000 if the cluster refuses it, and 08004 if the
+ * node disagrees with the cluster on a term. A directory whose identity has `node` 0 has begun to join, and must call this again.
+ */
+STATUS join_cluster(Ctx *cx, const JoinOptions *options, Str token, PeerIdentity *out_identity);
+
+/*
+ * For a member that has lost its log or its vote: gets and saves an identity with a new id. Raft must not run under the old id
+ * any more, and the caller first calls base_copy_discard. `members` are asked besides the identity's contacts. Waits and fails as
+ * join_cluster does; 28000 if the old id was removed. Once begun, join_is_rejoining holds until this call has succeeded.
+ */
+STATUS join_again(Ctx *cx, const JoinOptions *options, const PeerContact *members, unsigned member_count,
+                  PeerIdentity *out_identity);
+/* Durably marks the saved identity as one that must not vote again. join_again does this too, but a node calls it at once. */
+STATUS join_begin_again(Vfs *vfs, const PeerContact *members, unsigned member_count, Error *err);
+bool join_is_rejoining(const PeerIdentity *identity);
+
+/* ---- base copy: the source ---- */
+
+typedef struct CopySource CopySource;
+
+/* Offers copies of the directory to other members. It starts paused. `entry_log` must outlive it. */
+STATUS copy_source_open(Budget *budget, Log *log, Peers *peers, Vfs *vfs, struct EntryLog *entry_log, Error *err,
+                        CopySource **out_source);
+void copy_source_close(CopySource *source); /* NULL is allowed */
+/*
+ * From now on copies are read from `store`, a leader's or a follower's, which has finished its recovery. With NULL they are read
+ * from the files as they lie, for a node that waits without an engine (J4). The source must be paused.
+ */
+void copy_source_resume(CopySource *source, struct Store *store);
+/* Breaks off running copies, waits for their threads, and refuses new ones. Call it before an engine opens or closes. */
+void copy_source_pause(CopySource *source);
+
+/* ---- base copy: the receiver ---- */
+
+typedef struct CopyProgress {
+    _Atomic uint64_t received_bytes, total_bytes;
+} CopyProgress;
+
+/*
+ * Copies the data of a member into a folder of `vfs`, and syncs it. It asks `from` first, which may be 0, and then the other
+ * nodes that `peers` knows in turn, until it has a copy or `cx` is interrupted; it fails only for that, for an error of its own
+ * disk, and with 08004 if this node is refused. The rest of the directory is not touched, so log and Raft may run meanwhile, and
+ * should: this node's vote may be needed. Takes less than 8 MB of memory on each side. `progress` may be NULL.
+ */
+STATUS base_copy_fetch(Ctx *cx, Peers *peers, NodeId from, Vfs *vfs, Log *log, CopyProgress *progress);
+
+/*
+ * Puts a complete copy in the place of the directory's data, and gives the directory an empty log that begins at the copy's
+ * checkpoint; term and vote stay. Removes an incomplete copy, and one that the old log has caught up with meanwhile. Call it after
+ * base_copy_fetch and at every start, with no engine and no EntryLog open: it also completes an installation that was cut off.
+ * *out_has_data: the directory now has data and a log. If not, it needs base_copy_fetch.
+ */
+STATUS base_copy_install(Ctx *cx, Vfs *vfs, Log *log, bool *out_has_data);
+
+/* Removes data, log, term and vote, for a node that will return under a new id. It keeps the identity and the configuration. */
+STATUS base_copy_discard(Ctx *cx, Vfs *vfs);
+
+#endif

@@ -1,0 +1,51 @@
+/*
+ * peer/simnet.h: a network in memory that misbehaves as real ones do, for Peers under sched_run. It also works on free threads.
+ *
+ * Key idea: it simulates connections, not messages, so framing, queues, keepalives and reconnects are the real code. As in TCP,
+ * bytes arrive in order, late, or never: a lost packet is a delay, a partition stalls a connection, and a reset loses what was
+ * under way. Certificates are compared, and nothing is encrypted. Hosts are known by the HOST of their addresses.
+ *
+ *     simnet_new(budget, seed, &err, &net);
+ *     PeersConfig config = {.address = "a:1", .host = simnet_host(net, "a"), ...};
+ *     simnet_block(simnet_host(net, "a"), simnet_host(net, "b"), true);
+ *
+ * Any thread may call.
+ */
+#ifndef RDB_PEER_SIMNET_H
+#define RDB_PEER_SIMNET_H
+
+#include "base/mem.h"
+#include "base/status.h"
+
+enum { SIMNET_HOSTS_MAX = 32 };
+
+typedef struct SimNet SimNet;
+typedef struct SimHost SimHost;
+
+STATUS simnet_new(Budget *budget, uint64_t seed, Error *err, SimNet **out_net);
+void simnet_free(SimNet *net); /* after all Peers and streams on it are closed; NULL is allowed */
+/* The host of that name, at most 31 bytes, which is made at the first call. It lives as long as the network. */
+SimHost *simnet_host(SimNet *net, const char *name);
+
+typedef struct SimWeather {
+    int64_t delay_us_min, delay_us_max; /* of each write; at first 100 and 300 */
+    unsigned loss_one_in;               /* so many writes are lost once, and arrive 200 ms later; 0 = none */
+    unsigned reset_one_in;              /* so many writes reset their connection; 0 = none */
+} SimWeather;
+void simnet_set_weather(SimNet *net, const SimWeather *weather);
+
+/* While it is blocked, nothing from `from` reaches `to`. The other direction goes on, but no new connection can be made. */
+void simnet_block(SimHost *from, SimHost *to, bool is_blocked);
+/* Blocks or frees both directions between the host and all others, also later ones. */
+void simnet_isolate(SimHost *host, bool is_isolated);
+/* Resets all connections between the two. */
+void simnet_reset(SimHost *a, SimHost *b);
+/*
+ * Off: the host is gone without a word, as in a power cut. Whatever its threads still write or close reaches nobody. On again: the
+ * others find their old connections reset.
+ */
+void simnet_power(SimHost *host, bool is_on);
+/* Ends all blocks and isolation, and restores the first weather. */
+void simnet_heal(SimNet *net);
+
+#endif
