@@ -59,6 +59,18 @@ typedef struct StoreConfig {
     Salvage *salvage;        /* NULL, except while a copy of a damaged store is repaired (salvage.h) */
     struct Restore *restore;   /* NULL, except while a copy of a backup is restored (archive/restore.h) */
     const MasterKeys *master_keys; /* NULL, or those that open the keyring; a new store is then encrypted. Not kept. */
+    /*
+     * NULL, or the log of a cluster node (entries/entry_log.h), which outlives the store. The store then borrows the log, the
+     * keyring and the directory's lock, and opens as a follower: it appends nothing before entry_log_lead. Without it a
+     * node's directory is refused with 55000.
+     */
+    struct EntryLog *entry_log;
+    /*
+     * With entry_log: recovery ends here, at the end of a readable entry, and no page on disk may be newer (ST_CORRUPTED).
+     * LSN_NONE: at the readable end, raised to the newest page on disk, which is known to be committed. That is for a node
+     * without Raft, whose base copy has caught up.
+     */
+    Lsn recovery_end;
 } StoreConfig;
 void store_config_default(StoreConfig *c);
 
