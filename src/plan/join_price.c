@@ -438,7 +438,7 @@ static Status cost_merge_side(const Choice *c, const JoinTree *side, PhysicalCos
     return ST_OK;
 }
 
-/* Having both sides in order never costs less than a hash table that fits into memory. */
+/* For all rows, having both sides in order never costs less than a hash table that fits into memory. The first rows come sooner. */
 static Status consider_merge(const Choice *c)
 {
     const Planner *p = c->g->p;
@@ -446,7 +446,7 @@ static Status consider_merge(const Choice *c)
     const PhysicalCost *b = &c->right->cost;
     bool fits = p->settings->enable_hashjoin &&
                 (cost_spill(p, a->rows, a->width) == 0 || cost_spill(p, b->rows, b->width) == 0);
-    if (c->tie.n_keys > 0 && !fits) {
+    if (c->tie.n_keys > 0 && (!fits || c->g->first_part < 1)) {
         PhysicalCost left, right;
         TRY(cost_merge_side(c, c->left, &left));
         TRY(cost_merge_side(c, c->right, &right));

@@ -110,6 +110,7 @@ def other_conditions_bound_indexes() -> None:
 
 
 def a_limit_ends_joins_unions_and_groups() -> None:
+    reads(3000, "select count(*) from (select t.id from t join u on u.id = t.b limit 500) s", "Merge Join")
     reads(10, "select t.id, name from t join u on u.id = t.b order by t.id desc limit 3", "Nested Loop")
     reads(10, "select t.id, name from t left join u on u.id = t.b order by t.id limit 3 for update of t")
     reads(40, "select u.id from u left join t on t.id = u.id * 3 where t.id is null order by u.id desc limit 3")
