@@ -207,9 +207,9 @@ def backup_under_load(build: pathlib.Path) -> Iterator[Figure]:
     with with_accounts(SCALE, Ours(build)) as [ours]:
         def beside(*options: str) -> Callable[[], float]:
             return lambda: tps_beside(ours, lambda: copied(lambda to: [*backup_command(ours, to), *options]))
-        idle, new, last = medians([lambda: tps(ours), beside(), beside("--checkpoint", "last")], TURNS)
-    yield loss("during one backup after the other", idle, new, 20)
-    yield loss("the same with `--checkpoint last`", idle, last, 20)
+        idle, auto, new = medians([lambda: tps(ours), beside(), beside("--checkpoint", "new")], TURNS)
+    yield loss("during one backup after the other", idle, auto, 20)
+    yield loss("the same with `--checkpoint new`", idle, new, None)
     with with_accounts(SCALE, PostgreSQL()) as [db]:
         idle, busy = medians([lambda: tps(db), lambda: tps_beside(db, lambda: back_up(db))], TURNS)
     yield loss("PostgreSQL during one pg_basebackup after the other", idle, busy, None)

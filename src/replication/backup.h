@@ -12,9 +12,16 @@ extern const ReplCommandDef REPL_CREATE_PHYSICAL_SLOT_DEF, REPL_DROP_PHYSICAL_SL
 
 /* ---- backup_options.c ---- */
 
+typedef enum BackupStart {
+    BACKUP_FROM_RECENT_CHECKPOINT, /* "spread": the last one, unless much log has followed it */
+    BACKUP_FROM_NEW_CHECKPOINT,
+    BACKUP_FROM_LAST_CHECKPOINT,
+} BackupStart;
+
 typedef struct BackupOptions {
     const char *label;
-    bool uses_last_checkpoint, reports_progress, verifies, is_discarded;
+    BackupStart start;
+    bool reports_progress, verifies, is_discarded;
     bool has_manifest, encodes_paths;
     ChecksumKind checksum;
     uint32_t max_bytes_per_s; /* 0 = no limit */

@@ -41,8 +41,10 @@ static Status read_checkpoint(const ReplOption *option, Error *err, BackupOption
 {
     const char *text = "";
     TRY(repl_option_text(option, err, &text));
-    o->uses_last_checkpoint = is_word(text, "last");
-    return o->uses_last_checkpoint || is_word(text, "fast") || is_word(text, "spread")
+    o->start = is_word(text, "last")   ? BACKUP_FROM_LAST_CHECKPOINT
+               : is_word(text, "fast") ? BACKUP_FROM_NEW_CHECKPOINT
+                                       : BACKUP_FROM_RECENT_CHECKPOINT;
+    return o->start != BACKUP_FROM_RECENT_CHECKPOINT || is_word(text, "spread")
                ? ST_OK
                : err_set(err, ST_SYNTAX_ERROR, "unrecognized checkpoint type: \"%s\"", text);
 }

@@ -220,10 +220,25 @@ static Status send_manifest(Backup *b)
 
 /* ---- phases ---- */
 
+/* A checkpoint's burst of writes delays commits, so by default one runs only to keep the log below a third of the backup. */
+static Status open_copy(Backup *b)
+{
+    if (b->options.start != BACKUP_FROM_NEW_CHECKPOINT) {
+        TRY(store_copy_open(b->cx, b->store, b->options.verifies, &b->copy));
+        const uint64_t log_bytes = wal_end(b->store).v - store_copy_start(b->copy).v;
+        if (b->options.start == BACKUP_FROM_LAST_CHECKPOINT || log_bytes <= store_copy_data_bytes(b->copy) / 2) {
+            return ST_OK;
+        }
+        store_copy_close(b->copy);
+        b->copy = NULL;
+    }
+    TRY(store_checkpoint(b->cx, b->store));
+    return store_copy_open(b->cx, b->store, b->options.verifies, &b->copy);
+}
+
 static Status start_pages(Backup *b)
 {
-    TRY(b->options.uses_last_checkpoint ? ST_OK : store_checkpoint(b->cx, b->store));
-    TRY(store_copy_open(b->cx, b->store, b->options.verifies, &b->copy));
+    TRY(open_copy(b));
     b->label.start = b->entry.start = store_copy_start(b->copy);
     b->entry.total_bytes = store_copy_data_bytes(b->copy) + store_copy_log_bytes(b->copy);
     b->entry.phase = BACKUP_PAGES;

@@ -210,6 +210,20 @@ def a_backup_has_all_commits_up_to_its_stop_time() -> None:
     origin.run("drop table ticks")
 
 
+def a_checkpoint_runs_only_after_much_log() -> None:
+    def makes_a_checkpoint(s: Directory) -> bool:
+        before = s.log().count("checkpoint complete")
+        with tempfile.TemporaryDirectory() as folder:
+            succeeds(*backup_words(s, f"{folder}/copy"))
+        return s.log().count("checkpoint complete") > before
+    with Directory(PROGRAM, "--set", "log_checkpoints=on") as s:
+        fill(s.start(), "t", 20000)
+        s.run(*(f"update t set v = repeat(md5((i + {n})::text), 12)" for n in range(3)))
+        assert makes_a_checkpoint(s)
+        s.run("delete from t where i = 1")
+        assert not makes_a_checkpoint(s)
+
+
 def a_backup_rests_for_writers_unless_it_has_a_rate() -> None:
     def rests(*more: str) -> bool:
         with tempfile.TemporaryDirectory() as folder:
@@ -399,6 +413,7 @@ with Directory(PROGRAM) as origin:
     fill(origin.start(), "t", 40000)
     tap.run(a_backup_starts_as_it_is, the_file_may_grow_and_tables_may_go_meanwhile,
             backups_under_load_hold_a_committed_state, a_backup_has_all_commits_up_to_its_stop_time,
+            a_checkpoint_runs_only_after_much_log,
             a_backup_rests_for_writers_unless_it_has_a_rate, pg_basebackup_and_pg_verifybackup_work,
             damage_is_refused_by_name, an_interrupted_backup_does_not_look_whole, options_are_checked,
             a_client_that_does_not_read_loses_its_backup, backups_are_on_record, the_manual_is_right,

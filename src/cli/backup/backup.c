@@ -20,7 +20,7 @@ static BackupJob job;
 static const Option options[] = {
     {"to", 0, "DIR", "where the backup goes: a new or empty directory", &to, NULL, false},
     {"label", 0, "TEXT", "a name for it, shown in rustdb_backups", &label, NULL, false},
-    {"checkpoint", 0, "WHICH", "new (default), or last: no burst of writes, but more log", &checkpoint, NULL, false},
+    {"checkpoint", 0, "WHICH", "new, last, or auto (default): last if little log follows it", &checkpoint, NULL, false},
     {"max-rate", 0, "N", "sends at most N megabytes a second", &max_rate, NULL, false},
     {"no-verify-checksums", 0, NULL, "copies damaged pages instead of failing", &no_verify, NULL, false},
     {"quiet", 'q', NULL, "prints only errors", &quiet, NULL, false},
@@ -150,12 +150,16 @@ int backup_main(int argc, char **argv)
     if (to == NULL) {
         return refuse("either --to DIR or verify DIR is needed");
     }
-    if (checkpoint != NULL && strcmp(checkpoint, "new") != 0 && strcmp(checkpoint, "last") != 0) {
-        return refuse("--checkpoint must be new or last");
+    const char *start = checkpoint == NULL || strcmp(checkpoint, "auto") == 0 ? "spread"
+                        : strcmp(checkpoint, "new") == 0                      ? "fast"
+                        : strcmp(checkpoint, "last") == 0                     ? "last"
+                                                                              : NULL;
+    if (start == NULL) {
+        return refuse("--checkpoint must be auto, new or last");
     }
     job = (BackupJob){.directory = to,
                       .label = label != NULL ? label : "rustdb backup",
-                      .uses_last_checkpoint = checkpoint != NULL && strcmp(checkpoint, "last") == 0,
+                      .checkpoint = start,
                       .verifies = no_verify == NULL,
                       .is_quiet = quiet != NULL};
     if (!option_number(&backup_command, "max-rate", max_rate, 1, RATE_MB_MAX, &job.max_mb_per_s)) {

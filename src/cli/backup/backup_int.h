@@ -9,8 +9,9 @@
 
 typedef struct BackupJob {
     const char *directory, *label;
-    uint64_t max_mb_per_s; /* 0 = no limit */
-    bool uses_last_checkpoint, verifies, is_quiet;
+    const char *checkpoint; /* as BASE_BACKUP names it */
+    uint64_t max_mb_per_s;  /* 0 = no limit */
+    bool verifies, is_quiet;
 } BackupJob;
 
 /* Takes the backup over the shell's link. A failure is printed, and noted in the shell. */

@@ -94,8 +94,8 @@ static void on_notification(void *arg, int32_t pid, Str channel, Str payload)
 
 static void write_command(const BackupJob *job, StrBuf *out)
 {
-    strbuf_printf(out, "BASE_BACKUP (PROGRESS, MANIFEST 'yes', CHECKPOINT '%s', VERIFY_CHECKSUMS %d, ",
-                  job->uses_last_checkpoint ? "last" : "fast", job->verifies);
+    strbuf_printf(out, "BASE_BACKUP (PROGRESS, MANIFEST 'yes', CHECKPOINT '%s', VERIFY_CHECKSUMS %d, ", job->checkpoint,
+                  job->verifies);
     if (job->max_mb_per_s != 0) {
         strbuf_printf(out, "MAX_RATE %" PRIu64 ", ", job->max_mb_per_s * 1024);
     }
