@@ -33,7 +33,7 @@ class Server:
         self.folder = tempfile.mkdtemp(prefix="rustdb-test-") if self.own else data
         self.data = os.path.join(self.folder, "data")
         self.host, self.port = "127.0.0.1", free_port()
-        self.process = None
+        self.process, self.environment = None, {}
 
     def launch(self):
         """Starts the process, and does not wait for it."""
@@ -44,7 +44,7 @@ class Server:
         log = open(os.path.join(self.folder, "log"), "ab")
         self.process = subprocess.Popen(
             [self.program, "serve", "--data", self.data, "--port", str(self.port), "--socket", self.folder, *self.locale, *self.options],
-            stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+            stdin=subprocess.DEVNULL, stdout=log, stderr=log, env=os.environ | self.environment)
         log.close()
 
     def start(self, seconds=60):

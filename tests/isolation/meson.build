@@ -16,3 +16,7 @@ foreach name, options : histories
   test('isolation/history_' + name, python, args: [files('history/run.py'), rustdb_program, '--transactions', '600', options],
     suite: 'isolation', protocol: 'tap', timeout: 600)
 endforeach
+if not sanitized # their runtime must be the first library
+  machine_faults = shared_module('machine_faults', 'history/machine_faults.c', name_prefix: '',
+    dependencies: meson.get_compiler('c').find_library('dl'))
+endif

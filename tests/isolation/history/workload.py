@@ -17,7 +17,7 @@ KEEP_OLD = "old_key = items.key, old_tag = items.tag, old_value = items.value"
 RETURNING_OLD = "RETURNING id, old_key, old_tag, old_value"
 
 CONFLICTS = {"40001", "40P01", "23505", "55P03"}
-CANCELED, UNDEFINED_OBJECT = "57014", "42704"
+CANCELED, UNDEFINED_OBJECT, OUTCOME_UNKNOWN, DISK_FULL = "57014", "42704", "08007", "53100"
 DISCONNECTS = {"57P01", "57P02", "57P03"}
 SAVEPOINT_DEPTH_MAX = 2
 ABSENT_PROBES = 1000
@@ -181,7 +181,7 @@ class Client:
     def __init__(self, connect, tick, options, key_count, seed):
         self.connect, self.tick, self.options, self.key_count = connect, tick, options, key_count
         self.random = random.Random(seed)
-        self.connection, self.name = None, None
+        self.connection, self.name, self.only_reads = None, None, False
         self.log = []
 
     def query(self, sql):
@@ -260,7 +260,7 @@ class Client:
         began = self.tick()
         t = Transaction(began, began)
         self.log = t.statements
-        read_only, statements = self.random.random() < 0.2, Statements(self, t)
+        read_only, statements = self.only_reads or self.random.random() < 0.2, Statements(self, t)
         try:
             self.query(f"BEGIN ISOLATION LEVEL {self.options.level.upper()}" + (" READ ONLY" if read_only else ""))
             is_long = read_only and self.random.random() < 0.02
@@ -270,7 +270,7 @@ class Client:
                 t.has_receipt = True
             if self.random.random() < 0.03:
                 self.query("ROLLBACK")
-            elif self.options.two_phase and self.random.random() < 0.15:
+            elif self.options.two_phase and not self.only_reads and self.random.random() < 0.15:
                 self.commit_in_two_phases(t)
             else:
                 self.commit(t)

@@ -1,0 +1,86 @@
+/*
+ * A machine whose clock jumps and whose disk fills up, preloaded into a node by faults.py. The file $MACHINE_FAULTS holds a
+ * Faults, which the test changes while the node runs.
+ */
+#include <dlfcn.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <stdatomic.h>
+#include <stdint.h>
+#include <stdlib.h>
+#include <sys/mman.h>
+#include <sys/stat.h>
+#include <time.h>
+#include <unistd.h>
+
+enum { DISK_HAS_ROOM, DISK_GIVES_NO_NEW_BLOCKS, DISK_TAKES_NO_WRITES /* as a full copy-on-write file system */ };
+
+typedef struct Faults {
+    _Atomic int64_t clock_offset_s;
+    _Atomic int64_t disk;
+} Faults;
+
+static Faults *faults;
+
+__attribute__((constructor)) static void map_faults(void)
+{
+    const char *path = getenv("MACHINE_FAULTS");
+    const int fd = path != NULL ? open(path, O_RDONLY | O_CLOEXEC) : -1;
+    if (fd >= 0) {
+        void *mapped = mmap(NULL, sizeof *faults, PROT_READ, MAP_SHARED, fd, 0);
+        faults = mapped != MAP_FAILED ? mapped : NULL;
+        close(fd);
+    }
+}
+
+static int lacks_room(int fd, off_t end)
+{
+    struct stat file;
+    const int64_t disk = faults != NULL ? faults->disk : DISK_HAS_ROOM;
+    return disk == DISK_TAKES_NO_WRITES || (disk != DISK_HAS_ROOM && fstat(fd, &file) == 0 && end > file.st_size);
+}
+
+/* The parameters of the C library's declarations have reserved names. */
+/* NOLINTBEGIN(readability-inconsistent-declaration-parameter-name) */
+
+int clock_gettime(clockid_t clock, struct timespec *out)
+{
+    static int (*real)(clockid_t, struct timespec *);
+    if (real == NULL) {
+        *(void **)&real = dlsym(RTLD_NEXT, "clock_gettime");
+    }
+    const int result = real(clock, out);
+    if (result == 0 && faults != NULL && (clock == CLOCK_REALTIME || clock == CLOCK_REALTIME_COARSE)) {
+        out->tv_sec += faults->clock_offset_s;
+    }
+    return result;
+}
+
+/* With 64-bit offsets, as everything here is compiled, these two are fallocate64 and pwrite64. */
+int fallocate(int fd, int mode, off_t at, off_t len)
+{
+    static int (*real)(int, int, off_t, off_t);
+    if (real == NULL) {
+        *(void **)&real = dlsym(RTLD_NEXT, "fallocate64");
+    }
+    if (mode == 0 && lacks_room(fd, at + len)) {
+        errno = ENOSPC;
+        return -1;
+    }
+    return real(fd, mode, at, len);
+}
+
+ssize_t pwrite(int fd, const void *p, size_t len, off_t at)
+{
+    static ssize_t (*real)(int, const void *, size_t, off_t);
+    if (real == NULL) {
+        *(void **)&real = dlsym(RTLD_NEXT, "pwrite64");
+    }
+    if (lacks_room(fd, at + (off_t)len)) {
+        errno = ENOSPC;
+        return -1;
+    }
+    return real(fd, p, len, at);
+}
+
+/* NOLINTEND(readability-inconsistent-declaration-parameter-name) */

@@ -1,0 +1,135 @@
+#!/usr/bin/python3
+"""Runs random transactions at all nodes of a cluster under faults, and checks their history (README.md). Speaks TAP.
+
+    tests/isolation/history/run_cluster.py build/rustdb --level "repeatable read" --minutes 60
+"""
+import argparse
+import collections
+import contextlib
+import itertools
+import pathlib
+import random
+import sys
+import time
+
+import run  # first: it puts the folders of the harness on the path
+import checker
+import faults
+import workload
+from cluster import wait_until
+from model import Outcome
+
+TRANSACTIONS_BETWEEN_FAULTS = 60
+READERS_ONE_IN = 4  # clients that only read, at whatever node they reach
+
+
+class Target:
+    """The cluster as run.Round sees a server."""
+
+    def __init__(self, cluster):
+        self.cluster = cluster
+
+    def connect(self, **more):
+        return random.choice(self.cluster.members()).connect(**more)
+
+    def check_alive(self):
+        """Faults end processes on purpose; FaultyCluster.recover finds those that end by themselves."""
+
+    def sanitizer_report(self):
+        return [line for node in self.cluster.members() for line in node.sanitizer_report()]
+
+    def query(self, sql):
+        def attempt():
+            with contextlib.closing(self.connect()) as connection:
+                return connection.query(sql)
+        wait_until(attempt, sql)
+
+
+class Round(run.Round):
+    """Load through the faults named, with a whole cluster and some progress between them."""
+
+    def __init__(self, target, options, number, tick, names):
+        super().__init__(target, options, number, tick)
+        self.names = names
+        for client in self.clients[::READERS_ONE_IN]:
+            client.only_reads = True
+            client.connect = lambda **more: target.connect(cluster_route=random.choice(("local", "replica")), **more)
+
+    def await_progress(self):
+        begun = len(self.transactions)
+        wait_until(lambda: self.over.is_set() or TRANSACTIONS_BETWEEN_FAULTS <= sum(
+            t.has_receipt and t.outcome is Outcome.COMMITTED for t in self.transactions[begun:]), "commits")
+
+    def disturb(self):
+        cluster = self.server.cluster
+        self.await_progress()
+        for name in self.names:
+            if self.over.is_set():
+                return
+            try:
+                getattr(faults.Faults(cluster, self.random), name)()
+                cluster.recover()
+                self.await_progress()
+            except BaseException:
+                print(f"# during the fault {name}")
+                for node in cluster.running():  # or the clients wait in vain
+                    node.resume()
+                cluster.network.heal()
+                raise
+
+
+def check_rounds(target, options):
+    target.query(workload.SCHEMA)
+    rows, tick, names = [], itertools.count(1).__next__, itertools.cycle(options.faults)
+    deadline = time.monotonic() + 60 * options.minutes
+    for number in itertools.count():
+        if number >= options.rounds and time.monotonic() >= deadline:
+            print(f"1..{number}")
+            return not options.expect_violation
+        target.query(workload.TAG_INDEX[number % 2])
+        chosen = list(itertools.islice(names, options.faults_per_round))
+        history, rows = Round(target, options, number, tick, chosen).run(rows)
+        violations = checker.check(history, serializable=options.level == "serializable")
+        run.show(violations)
+        outcomes = collections.Counter(t.outcome for t in history.transactions)
+        verdict = "not ok" if violations and not options.expect_violation else "ok"
+        print(f"{verdict} {number + 1} - {options.level}, seed {options.seed}, {', '.join(chosen)}:",
+              ", ".join(f"{outcomes[o]} {o.value}" for o in Outcome), flush=True)
+        if violations:
+            print(*(f"# {line}" for line in target.cluster.logs()), f"1..{number + 1}", sep="\n")
+            return options.expect_violation
+    return False
+
+
+def main():
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("program", type=pathlib.Path)
+    parser.add_argument("--level", choices=run.LEVELS, default="serializable")
+    parser.add_argument("--clients", type=int, default=8)
+    parser.add_argument("--rounds", type=int, default=1, help="at least so many")
+    parser.add_argument("--minutes", type=float, default=0, help="at least so long")
+    parser.add_argument("--faults", nargs="+", choices=faults.NAMES, default=faults.NAMES, help="in turns")
+    parser.add_argument("--faults-per-round", type=int, default=3)
+    parser.add_argument("--election-seconds", type=float, default=0.5)
+    parser.add_argument("--expect-violation", action="store_true", help="pass only if one is found, for RDB_PLANT")
+    parser.add_argument("--seed", type=int, default=random.randrange(1 << 30))
+    parser.add_argument("--set", action="append", default=[], metavar="NAME=VALUE", help="a setting of all nodes")
+    parser.set_defaults(two_phase=True, skip_validation=False)
+    options = parser.parse_args()
+    preload = None
+    if set(options.faults) & set(faults.NEED_PRELOAD):
+        preload = options.program.resolve().parent / "tests/isolation/machine_faults.so"
+        if not preload.exists():
+            parser.error(f"the faults {' and '.join(faults.NEED_PRELOAD)} need {preload}")
+    settings = [f"deadlock_timeout={run.DEADLOCK_TIMEOUT}", "read_set_memory=16kB", "buffer_pool_size=32MB",
+                "max_wal_size=32MB", *options.set]
+    words = [word for setting in settings for word in ("--set", setting)]
+    workload.DISCONNECTS.add(workload.OUTCOME_UNKNOWN)
+    if "full_disk" in options.faults:
+        workload.CONFLICTS.add(workload.DISK_FULL)
+    with faults.FaultyCluster(options.program, *words, preload=preload, election_seconds=options.election_seconds) as cluster:
+        return 0 if check_rounds(Target(cluster), options) else 1
+
+
+if __name__ == "__main__":
+    sys.exit(main())
