@@ -1,0 +1,39 @@
+/*
+ * cluster/manager/manager.h: the cluster manager of a node: membership, jobs, and what SQL and the metrics show of the cluster.
+ *
+ * Key idea: what the operator wants stands in replicated tables, the roster (session/cluster/roster.h). At the leader, one thread
+ * compares the roster with Raft's members and takes the next step. It keeps nothing else, so the next leader resumes every job.
+ *
+ * A manager belongs to one engine, and the node makes a new one for the next:
+ *
+ *     manager_new --> engine_open --> manager_start --> ready hook ... closing hook --> manager_stop --> engine_close --> manager_free
+ *
+ * It needs no notice of a promotion. It keeps the JoinDesk (cluster/join.h), and so admits new nodes and gives a damaged node its
+ * new id. When it has admitted a node, that node is a learner already. It runs under the deterministic scheduler.
+ */
+#ifndef RDB_CLUSTER_MANAGER_MANAGER_H
+#define RDB_CLUSTER_MANAGER_MANAGER_H
+
+#include "cluster/node.h"
+#include "session/replica/engine_cluster.h"
+
+typedef struct Manager Manager;
+
+/*
+ * Makes the manager for the node's next engine, and sets `manager` and `manager_arg` in that engine's table. The node's id, group
+ * and peers must stay as they are until manager_free. Fails with 53200 (out_of_memory).
+ */
+STATUS manager_new(ClusterNode *node, EngineCluster *io_table, Error *err, Manager **out_manager);
+/* The engine is open and has no client yet. Starts the thread and opens the JoinDesk. After a failure, call manager_stop. */
+STATUS manager_start(Manager *m, Engine *engine, Error *err);
+/* Interrupts the thread and the desk, and waits for them, but for no commit. Allowed without manager_start, twice, and for NULL. */
+void manager_stop(Manager *m);
+void manager_free(Manager *m); /* NULL is allowed */
+
+/*
+ * Has the operator drained this node, or is it being removed? The node then sets NODE_IS_STOPPING in its report, so that it gets
+ * neither clients nor the lead. A drain waits for that flag. Any thread; takes no lock.
+ */
+bool manager_is_draining(const Manager *m);
+
+#endif
