@@ -21,6 +21,10 @@ WITH_CONSOLE  := $(if $(filter no,$(CONSOLE)),,console)
 CONSOLE_SETUP := "-Dconsole=$(if $(WITH_CONSOLE),$(call absolute,$(CONSOLE_DIR)))"
 NODE_MODULES  := web/node_modules/.package-lock.json
 
+# So is the Raft plug-in, which needs Go. $(call with_plugin,DIR) puts it beside the programs of that build directory.
+PLUGIN_DIR := $(BUILD)-raft
+with_plugin = tools/install-deps.sh plugin && tools/raft_plugin.sh build $(PLUGIN_DIR) $(1)
+
 NINJA     := ninja -j$(JOBS)
 MESON     := $(firstword $(wildcard /usr/bin/meson) meson)
 CONFIGURE := tools/configure.sh
@@ -36,7 +40,7 @@ TSAN_SETUP := -Doptimization=1 -Dc_args=-g1 -Db_sanitize=thread
 FIXED_ADDRESSES := $(shell setarch -R true 2>/dev/null && echo setarch -R)
 
 .NOTPARALLEL:
-.PHONY: all console install deb help deps deps-test run test hostile ci-more asan tsan clang fuzz sqlsmith soak crash-pools crash-encrypted kill kill-changes kill-subscribers subscriber restores damage history past projections anomalies clients bench bench-serving bench-features bench-history oracle coverage-of-sql corpus corpus-hostile long-reader format lint clean
+.PHONY: all console plugin install deb help deps deps-test run test hostile ci-more asan tsan clang fuzz sqlsmith soak crash-pools crash-encrypted kill kill-changes kill-subscribers subscriber restores damage history past projections anomalies clients bench bench-serving bench-features bench-history oracle coverage-of-sql corpus corpus-hostile long-reader format lint clean
 
 all: deps $(WITH_CONSOLE) ## build the release: build/rustdb
 	$(CONFIGURE) $(BUILD) $(RELEASE_SETUP)
@@ -51,12 +55,15 @@ $(NODE_MODULES): web/package.json web/package-lock.json
 	@tools/install-deps.sh console
 	cd web && npm ci --include=dev --no-audit --no-fund
 
-install: all ## install program, library, man page and completion below PREFIX (/usr/local), within DESTDIR
+plugin: all ## build the plug-in that the nodes of a cluster need: build/rustdb-raft.so
+	@$(call with_plugin,$(BUILD))
+
+install: all $(if $(wildcard $(BUILD)/rustdb-raft.so),plugin) ## install program, library, man page, completion, and the plug-in if it is built, below PREFIX (/usr/local), within DESTDIR
 	$(NINJA) -C $(BUILD) installed
 	$(MESON) install -C $(BUILD) --no-rebuild $(if $(DESTDIR),--destdir "$(call absolute,$(DESTDIR))")
 	@test -n "$(DESTDIR)" || test "$$(id -u)" != 0 || /sbin/ldconfig # so that programs find the library
 
-deb: all ## build a Debian package: build/rustdb_VERSION_ARCH.deb
+deb: plugin ## build a Debian package: build/rustdb_VERSION_ARCH.deb
 	@tools/install-deps.sh deb
 	$(NINJA) -C $(BUILD) installed
 	@tools/package/build-deb.sh $(BUILD) $(BUILD)
@@ -76,6 +83,7 @@ run: all ## build, start the server on data/, open the shell on it
 test: deps-test $(WITH_CONSOLE) ## build with slow checks and run the tests
 	$(CONFIGURE) $(BUILD)-test $(TEST_SETUP)
 	$(NINJA) -C $(BUILD)-test
+	@$(call with_plugin,$(BUILD)-test)
 	@$(RUN_TESTS) $(BUILD)-test $(TEST_ARGS) --no-suite hostile
 
 hostile: deps-test $(WITH_CONSOLE) ## the SQL tests again under rare conditions: a tiny pool, equal hashes, crashes and others
@@ -88,12 +96,14 @@ ci-more: lint clang asan hostile ## what CI runs after the tests: the linters, a
 asan: deps-test ## unit tests and the sweep of the catalogs under the address and undefined-behaviour sanitizers
 	$(CONFIGURE) $(BUILD)-asan $(ASAN_SETUP)
 	$(NINJA) -C $(BUILD)-asan
+	@$(call with_plugin,$(BUILD)-asan)
 	@$(FIXED_ADDRESSES) $(RUN_TESTS) $(BUILD)-asan $(SANITIZED_TEST_ARGS) --suite failures
 	@$(FIXED_ADDRESSES) $(RUN_TESTS) $(BUILD)-asan --suite sweep --verbose
 
 tsan: deps-test ## unit and isolation tests under the thread sanitizer
 	$(CONFIGURE) $(BUILD)-tsan $(TSAN_SETUP)
 	$(NINJA) -C $(BUILD)-tsan
+	@$(call with_plugin,$(BUILD)-tsan)
 	@$(FIXED_ADDRESSES) $(RUN_TESTS) $(BUILD)-tsan $(SANITIZED_TEST_ARGS) --suite isolation
 
 clang: deps-test $(WITH_CONSOLE) ## build with clang, which warns about other things than gcc, and needs no optimisation for that
@@ -103,6 +113,7 @@ clang: deps-test $(WITH_CONSOLE) ## build with clang, which warns about other th
 fuzz: deps-test ## run each fuzzer for FUZZ_SECONDS (60)
 	CC=clang $(CONFIGURE) $(BUILD)-fuzz $(ASAN_SETUP) -Db_lundef=false -Dfuzz=true
 	$(NINJA) -C $(BUILD)-fuzz
+	@$(call with_plugin,$(BUILD)-fuzz)
 	@$(FIXED_ADDRESSES) tools/fuzz.sh $(BUILD)-fuzz/tests
 
 sqlsmith: all deps-test ## random statements of SQLsmith for SQLSMITH_SECONDS (600): no crash, hang or internal error; finds go to sqlsmith.log
@@ -201,13 +212,13 @@ corpus-hostile: all deps-test ## 20,000 queries of them in each hostile configur
 	status=0; for how in small_pool small_vectors equal_hashes files crashes; do \
 	    echo "# $$how"; tests/sql/run.py --hostile $$how --queries 20000 $(BUILD)/rustdb $(CORPUS) || status=1; done; exit $$status
 
-format: deps-test $(NODE_MODULES) ## bring the sources of C and of the console into the common format
+format: deps-test $(NODE_MODULES) ## bring the sources of C, Go and the console into the common format
 	@tools/lint.sh format
 	@cd web && npm run --silent format
 
-lint: deps-test $(NODE_MODULES) ## clang-format, clang-tidy, shellcheck, flake8 and mypy; tsc, eslint and prettier
-	@JOBS=$(JOBS) tools/lint.sh check
+lint: deps-test $(NODE_MODULES) ## clang-format, clang-tidy, shellcheck, flake8, mypy, gofmt and go vet; tsc, eslint and prettier
+	@JOBS=$(JOBS) PLUGIN_DIR=$(PLUGIN_DIR) tools/lint.sh check
 	@cd web && npm run --silent lint
 
 clean: ## remove the build directories
-	rm -rf $(BUILD) $(BUILD)-test $(BUILD)-asan $(BUILD)-tsan $(BUILD)-clang $(BUILD)-fuzz $(CONSOLE_DIR) web/node_modules
+	rm -rf $(BUILD) $(BUILD)-test $(BUILD)-asan $(BUILD)-tsan $(BUILD)-clang $(BUILD)-fuzz $(CONSOLE_DIR) $(PLUGIN_DIR) web/node_modules

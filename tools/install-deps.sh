@@ -2,6 +2,7 @@
 # Installs the Debian packages RustDB needs; does nothing, in milliseconds, when all are there.
 #   tools/install-deps.sh          what a build needs
 #   tools/install-deps.sh console  and what building the web console needs
+#   tools/install-deps.sh plugin   and what building the Raft plug-in needs
 #   tools/install-deps.sh deb      and what building the Debian package needs
 #   tools/install-deps.sh test     and what the tests and development targets need
 #   tools/install-deps.sh bench    and what the benchmarks' report needs
@@ -31,19 +32,21 @@ default-jdk-headless libpostgresql-jdbc-java ruby ruby-activerecord ruby-pg
 python3-django python3-pytest python3-sqlalchemy php-cli php-intl php-mbstring php-pgsql php-xml
 libcurl3-gnutls libevent-2.1-7 libodbc2 libopenipmi0 libsnmp40 libssh2-1
 '
-deb_packages='dpkg-dev'
+plugin_packages='golang-go'
+deb_packages="dpkg-dev $plugin_packages"
 # A Node from elsewhere brings its own npm, and Debian's would conflict with it.
 console_packages=$(command -v npm >/dev/null || echo ca-certificates nodejs npm)
 
 case "${1-}" in
 '') wanted=$build_packages ;;
 console) wanted="$build_packages $console_packages" ;;
+plugin) wanted="$build_packages $plugin_packages" ;;
 deb) wanted="$build_packages $deb_packages" ;;
 test) wanted="$build_packages $deb_packages $test_packages" ;;
 bench) wanted="$build_packages $test_packages nghttp2-client python3-matplotlib" ;;
 applications) wanted="$build_packages $console_packages $application_packages" ;;
 *)
-    echo "usage: $0 [console | deb | test | bench | applications]" >&2
+    echo "usage: $0 [console | plugin | deb | test | bench | applications]" >&2
     exit 2
     ;;
 esac

@@ -1,8 +1,8 @@
 #!/bin/bash
 # Format, linters and type checker. Files named in tools/lint_exempt.txt are passed over.
-#   tools/lint.sh format [FILE...]   rewrites C sources into the common format
+#   tools/lint.sh format [FILE...]   rewrites C and Go sources into the common format
 #   tools/lint.sh check [FILE...]    changes nothing; fails when something is out of order
-# Without files, all of the project's. JOBS bounds the parallel work.
+# Without files, all of the project's. JOBS bounds the parallel work. PLUGIN_DIR (build-raft) keeps the Go packages.
 set -eu
 cd "$(dirname "$0")/.."
 export LC_ALL=C
@@ -23,11 +23,12 @@ candidates() {
     fi
 }
 
-c_sources=() headers=() scripts=() python=() typed=()
+c_sources=() headers=() go_sources=() scripts=() python=() typed=()
 while IFS= read -r file; do
     case $file in
     *.c) c_sources+=("$file") ;;
     *.h) headers+=("$file") ;;
+    *.go) go_sources+=("$file") ;;
     *.sh | *.bash) scripts+=("$file") ;;
     tests/*.py) python+=("$file") ;;
     *.py) python+=("$file") typed+=("$file") ;;
@@ -39,6 +40,7 @@ c_files=("${c_sources[@]}" "${headers[@]}")
 
 if [ "$mode" = format ]; then
     [ ${#c_files[@]} -eq 0 ] || clang-format -i "${c_files[@]}"
+    [ ${#go_sources[@]} -eq 0 ] || gofmt -w "${go_sources[@]}"
     exit
 fi
 
@@ -74,14 +76,21 @@ tidy() {
     return "${PIPESTATUS[1]}"
 }
 
+# gofmt succeeds also when it prints differences.
+# shellcheck disable=SC2317 # called through each
+check_go() {
+    ! gofmt -d "$@" 2>&1 | grep '' && tools/raft_plugin.sh vet "${PLUGIN_DIR:-build-raft}"
+}
+
 each clang-format --dry-run --Werror -- "${c_files[@]}"
 each tidy -- "${c_files[@]}"
+each check_go -- "${go_sources[@]}"
 each shellcheck -- "${scripts[@]}"
 each /usr/bin/python3 -m flake8 --max-line-length 120 -- "${python[@]}"
 each env MYPYPATH=tools /usr/bin/python3 -m mypy --strict --follow-imports silent --allow-untyped-calls \
     --no-error-summary --cache-dir /dev/null -- "${typed[@]}"
 
 if [ $failed -eq 0 ]; then
-    echo "lint: ${#c_files[@]} C files, ${#scripts[@]} shell scripts and ${#python[@]} Python files are clean"
+    echo "lint: ${#c_files[@]} C files, ${#go_sources[@]} Go files, ${#scripts[@]} shell scripts and ${#python[@]} Python files are clean"
 fi
 exit $failed

@@ -25,9 +25,8 @@ struct Peers;
 /* ---- members ---- */
 
 enum {
-    RAFT_MEMBERS_MAX = 16,                                                      /* voters and learners */
-    RAFT_ADDRESS_BYTES = 128,                                                   /* HOST:PORT and a zero */
-    RAFT_MEMBERS_BYTES_MAX = 16 + RAFT_MEMBERS_MAX * (10 + RAFT_ADDRESS_BYTES), /* encoded */
+    RAFT_MEMBERS_MAX = 16,    /* voters and learners */
+    RAFT_ADDRESS_BYTES = 264, /* HOST:PORT and a zero */
     RAFT_REPORT_BYTES_MAX = 256,
 };
 
@@ -39,29 +38,13 @@ typedef struct RaftMember {
 
 /* A committed list of members. */
 typedef struct RaftMembers {
-    uint64_t index; /* of the entry that made the list; 0 = the founder's */
+    uint64_t index; /* of the entry that made the list */
     uint32_t count;
     RaftMember at[RAFT_MEMBERS_MAX]; /* in the order of their ids */
 } RaftMembers;
 
 const RaftMember *raft_members_find(const RaftMembers *members, uint64_t id); /* NULL = no member */
 uint32_t raft_members_voters(const RaftMembers *members);
-
-/*
- * The form in which the log's state file keeps the list. A base copy gives the new log the sender's present list, also if
- * that list is younger than the copy's checkpoint: a replica skips the membership entries up to `index`. `out_bytes` holds
- * RAFT_MEMBERS_BYTES_MAX; the length is returned. Decoding checks everything, and is false for anything else.
- */
-size_t raft_members_encode(const RaftMembers *members, uint8_t *out_bytes);
-MUST_CHECK bool raft_members_decode(const uint8_t *bytes, size_t len, RaftMembers *out_members);
-
-/*
- * Makes `id` the only member of the group of `log`, on which no RaftGroup runs. All entries of the log count as committed
- * from now on. It founds a cluster, and forces one after the loss of a majority. Durable on return, and may be repeated.
- */
-STATUS raft_found(struct EntryLog *log, uint64_t id, const char *address, Error *err);
-/* The members as `log` has stored them; a count of 0 before raft_found or a base copy. ST_CORRUPTED. */
-STATUS raft_stored_members(struct EntryLog *log, Error *err, RaftMembers *out_members);
 
 /* ---- state ---- */
 
@@ -108,7 +91,7 @@ enum {
 
 typedef struct RaftOptions {
     uint64_t id;
-    struct EntryLog *log; /* with members, from raft_found or a base copy */
+    struct EntryLog *log; /* with members, from entry_log_convert or entry_log_create */
     struct Peers *peers;  /* the group polls its messages, and tells it the members' addresses */
     int64_t
         election_timeout_us; /* a follower campaigns after once to twice this silence; heartbeats go ten times as often */
@@ -122,7 +105,7 @@ typedef struct RaftOptions {
 
 /*
  * Loads rustdb-raft.so, once for the process; raft_start does so too. Call either only after os_signals_take, because the
- * plug-in starts threads. Looks at RUSTDB_RAFT_PLUGIN, beside the program, and in the installed directory for libraries.
+ * plug-in starts threads. Looks at RUSTDB_RAFT_PLUGIN, beside the program, and in ../lib/rustdb from there.
  * Fails with 58P01 (undefined_file) if the plug-in is missing, and with 55000 if it belongs to another version.
  */
 STATUS raft_plugin_load(Error *err);
@@ -147,8 +130,8 @@ void raft_configure(RaftGroup *group, int64_t election_timeout_us, uint64_t log_
 
 /*
  * From now on the thread takes the engine's records as entries of `term`, and moves the durable LSN. Call it after replay has
- * reached the `committed` of an established state, and before the engine waits for its first record. False: the replica is not
- * the established leader of `term`, or this was allowed before. When the lead is lost, both end for good.
+ * reached the `committed` of an established state, and before the engine waits for its first record. It calls
+ * entry_log_lead. False: the replica is not the established leader of `term`, or entry_log_lead has refused. When the lead is lost, both end for good.
  */
 MUST_CHECK bool raft_allow_writes(RaftGroup *group, uint64_t term);
 

@@ -20,11 +20,18 @@ doc=usr/share/doc/rustdb
 architecture=$(dpkg --print-architecture)
 version=$("$build/rustdb" --version | cut -d ' ' -f 2)
 
+if [ ! -f "$build/rustdb-raft.so" ]; then
+    echo "$0: $build has no rustdb-raft.so; run: make plugin" >&2
+    exit 1
+fi
+
 # What `make install` installs, moved from the build's prefix to /usr.
 "$meson" install -C "$build" --no-rebuild --quiet --destdir "$work/installed" >&2
 pc=$(find "$work/installed" -name rustdb.pc)
 mkdir -p "$root/DEBIAN"
 cd "$root"
+mv "$(find "$work/installed" -name rustdb-raft.so)" "$work"
+find "$work/installed" -type d -empty -delete
 mv "${pc%/pkgconfig/rustdb.pc}" "$work/lib"
 mv "$(dirname "$(dirname "$(find "$work/installed" -name rustdb.h)")")" usr
 mkdir -p usr/lib
@@ -34,15 +41,16 @@ strip --strip-debug -R .comment "$lib/librustdb.a" usr/bin/rustdb # Backtraces n
 strip --strip-unneeded -R .comment "$lib/librustdb.so.$version"
 chmod 644 "$lib/librustdb.so.$version"
 
+install -D -m 644 -t usr/lib/rustdb "$work/rustdb-raft.so"
 install -D -m 755 "$here/service" usr/libexec/rustdb/service
 install -D -m 644 "$here/rustdb.service" lib/systemd/system/rustdb.service
 install -D -m 644 "$here/debian/lintian-overrides" usr/share/lintian/overrides/rustdb
 install -D -m 644 -t "$doc" "$top"/docs/*.md "$top"/docs/*.png
 mv "$doc/LICENSE" "$doc/copyright"
-if [ -f "$doc/console-notices.txt" ]; then
-    { echo && cat "$doc/console-notices.txt"; } >>"$doc/copyright"
-    rm "$doc/console-notices.txt"
-fi
+for notices in "$doc"/*-notices.txt; do
+    { echo && cat "$notices"; } >>"$doc/copyright"
+    rm "$notices"
+done
 time=${SOURCE_DATE_EPOCH:-$(git -C "$top" log -1 --format=%ct 2>/dev/null || date +%s)}
 printf 'rustdb (%s) unstable; urgency=medium\n\n  * RustDB %s.\n\n -- %s  %s\n' \
     "$version" "$version" "$maintainer" "$(date -u -R -d "@$time")" >"$doc/changelog"
@@ -54,8 +62,10 @@ echo "librustdb ${version%%.*} rustdb (>= $version)" >DEBIAN/shlibs
 find usr lib -type f | LC_ALL=C sort | xargs md5sum >DEBIAN/md5sums
 
 printf 'Source: rustdb\n\nPackage: rustdb\nArchitecture: any\n' >"$work/debian/control"
-libraries=$(cd "$work" && dpkg-shlibdeps -O "$root/usr/bin/rustdb" "$root/$lib/librustdb.so.$version")
+libraries=$(cd "$work" && dpkg-shlibdeps -O "$root/usr/bin/rustdb" "$root/$lib/librustdb.so.$version" \
+    "$root/usr/lib/rustdb/rustdb-raft.so")
 built_using=$(dpkg-query -W -f '${source:Package} (= ${source:Version}), ' libpg-query-dev libxxhash-dev node-llhttp)
+built_using=$built_using$(sed 's/$/, /' "$build/rustdb-raft.sources" | tr -d '\n')
 sed -e "s|@VERSION@|$version|" -e "s|@ARCHITECTURE@|$architecture|" -e "s|@MAINTAINER@|$maintainer|" \
     -e "s|@SIZE@|$(du -sk --apparent-size . | cut -f 1)|" -e "s!@LIBRARIES@!${libraries#shlibs:Depends=}!" \
     -e "s|@BUILT_USING@|${built_using%, }|" "$here/debian/control" >DEBIAN/control

@@ -17,4 +17,5 @@ completion = custom_target('completion',
   install: true,
   install_dir: get_option('datadir') / 'bash-completion/completions',
 )
+meson.add_install_script('install-plugin.sh')
 alias_target('installed', rustdb_program, rustdb_shared, rustdb_static, man_page, completion)
