@@ -7,23 +7,10 @@ program=$1
 data=$2
 port=${PORT:-5432}
 
-# Every user of the machine can be the database's administrator, so the server must not have root's rights.
-user_for_root() {
-    owner=$(stat -L -c %u "$data" 2>/dev/null) || owner=0
-    for user in "$owner" "${SUDO_UID:-0}" "$(id -u nobody 2>/dev/null || echo 65534)"; do
-        # A container may have no user but root.
-        if [ "$user" != 0 ] && setpriv --reuid="$user" --regid="$user" --clear-groups true 2>/dev/null; then
-            echo "$user"
-            return
-        fi
-    done
-    echo root
-}
-
 set -- serve --data "$data" --port "$port"
 user=
 if [ "$(id -u)" = 0 ]; then
-    user=${RUN_AS:-$(user_for_root)}
+    user=${RUN_AS:-$("$(dirname "$0")/user_for_root.sh" "$data")}
     set -- "$@" --run-as "$user"
 fi
 

@@ -4,6 +4,7 @@
  * The first byte chooses what comes before it, so that the fuzzer gets past the handshakes. The server listens on a
  * Unix socket in the engine's folder, and requests log in as a role that may only read one table with history.
  */
+#include <openssl/crypto.h>
 #include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -96,6 +97,8 @@ static void start(void)
                                    .service = &HTTP_SERVICE,
                                    .service_options = &http};
     check(server_start(&serving, &err, &server) == ST_OK, "start");
+    /* Handlers run in reverse order: OpenSSL's must come after the workers have ended and freed their state. */
+    check(OPENSSL_init_crypto(OPENSSL_INIT_LOAD_CONFIG, NULL) == 1, "OpenSSL");
     (void)atexit(stop);
     const int fd = dial();
     say(fd, make_role, sizeof make_role - 1);
