@@ -398,8 +398,12 @@ static Status load_verified(Ctx *cx, Store *s, BufFrame *f, PageId id, ObjId obj
     for (;;) { /* again only while a conversion rewrites this very extent (X2) */
         const uint64_t mark = rewrite_mark(s);
         Status st = read_page(cx, s, f, id, object);
-        st = st == ST_OK ? buf_verify(cx, s, f, id, object) : st;
+        const bool was_read = st == ST_OK;
+        st = was_read ? buf_verify(cx, s, f, id, object) : st;
         if (LIKELY(st != ST_CORRUPTED) || !rewrite_overlapped(s, mark, id)) {
+            if (st == ST_CORRUPTED && was_read && !page_all_zero(f->page)) {
+                atomic_fetch_add(&s->damaged_reads, 1);
+            }
             return st;
         }
         err_clear(cx->err);

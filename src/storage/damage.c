@@ -10,6 +10,7 @@
 #include <stdio.h>
 
 #include "base/try.h"
+#include "storage/health.h"
 #include "storage/salvage_int.h"
 #include "storage/seal/encryption_int.h"
 
@@ -21,6 +22,13 @@ void damage_hint(Error *err)
 bool store_is_salvaged(const Store *s)
 {
     return s->config.salvage != NULL;
+}
+
+StoreHealth store_health(Store *s)
+{
+    return (StoreHealth){.is_read_only = atomic_load(&s->read_only),
+                         .refused_for_space = atomic_load(&s->refused_for_space),
+                         .damaged_reads = atomic_load(&s->damaged_reads)};
 }
 
 /* ---- errors ---- */
@@ -150,6 +158,9 @@ Status page_set_aside(Ctx *cx, Store *s, PageId id, ObjId owner)
         const PageHeader *header = page_header_const(f->page);
         if (valid && header->type != PAGE_LOST && owner.v != 0 && header->object != owner.v) {
             log_error(s->log, LOG_WARNING, &cause, "passing over a page of another table or index");
+        } else if (!valid && s->config.entry_log != NULL) { /* The record would destroy the other replicas' page too. */
+            atomic_fetch_add(&s->damaged_reads, 1);
+            st = ST_CORRUPTED;
         } else if (!valid || header->type != PAGE_LOST) {
             log_error(s->log, LOG_WARNING, &cause, "setting a damaged page aside");
             page_save_original(s, id, f->page);
@@ -158,5 +169,9 @@ Status page_set_aside(Ctx *cx, Store *s, PageId id, ObjId owner)
         buf_unfix(f);
     }
     op_end(&op);
+    if (st == ST_CORRUPTED && s->config.entry_log != NULL) {
+        err_copy(cx->err, &cause);
+        return store_stop(s, "changing a damaged page", cx->err);
+    }
     return st;
 }

@@ -32,6 +32,7 @@ void object_set_name(StoreObject *o, const char *kind, const char *name);
  * cx->err holds the error that the page gave; it goes to the server log and is cleared. No latch may be held. Draws on
  * the log reserve of rollbacks. The page keeps its version table. Nothing is changed if the page is set aside already,
  * or if it is an intact page of another object than `owner` (0 = any): then the pointer to it is what is damaged.
+ * A replica stops its store instead, since the other replicas have the page.
  */
 STATUS page_set_aside(Ctx *cx, Store *s, PageId id, ObjId owner);
 

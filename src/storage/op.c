@@ -159,6 +159,14 @@ static Status admit(Ctx *cx, Store *s, const OpNeed *need, uint32_t wal_bytes)
     }
 }
 
+static Status note_refusal(Store *s, Status st)
+{
+    if (st == ST_DISK_FULL) {
+        atomic_fetch_add(&s->refused_for_space, 1);
+    }
+    return st;
+}
+
 Status op_begin(Ctx *cx, Store *s, const OpNeed *need, StoreOp *op)
 {
     uint32_t wal_bytes = need->wal_bytes + (need->object != NULL ? (uint32_t)SPACE_PAGES_BYTES : 0);
@@ -174,14 +182,14 @@ Status op_begin(Ctx *cx, Store *s, const OpNeed *need, StoreOp *op)
         st = object_reserve(cx, need->object, need->new_pages, ready);
     }
     if (st != ST_OK) {
-        return st;
+        return note_refusal(s, st);
     }
     st = admit(cx, s, need, wal_bytes);
     if (st != ST_OK) {
         if (need->new_pages > 0) {
             object_unreserve(need->object, ready, need->new_pages);
         }
-        return st;
+        return note_refusal(s, st);
     }
     guard_hold();
     op->store = s;

@@ -334,6 +334,7 @@ struct Store {
     _Atomic bool read_only;    /* the data file failed */
     SpinLock error_lock;       /* RANK_LEAF */
     Error error;               /* of the failure; guarded by error_lock */
+    _Atomic uint64_t refused_for_space, damaged_reads; /* health.h */
     BufPool pool;
     Wal *wal;
     Keyring *keyring;
