@@ -5,6 +5,7 @@
 #define RDB_CATALOG_INT_H
 
 #include "catalog/catalog.h"
+#include "catalog/following.h"
 #include "os/thread.h"
 
 enum { OID_ACL_ARRAY = 1034 };
@@ -124,6 +125,11 @@ struct Catalog {
     CatBindIndex *bind_index;
     void *bind_arg;
     const SessionFacts *index_facts;
+    /* following.h */
+    _Atomic bool follows;
+    int stale_format; /* of a follower's root file if the program's catalog is another one, else 0; set when it opens */
+    CatCommitHook *commit_hook;
+    void *commit_arg;
 };
 void purge_forget(Catalog *c); /* purge.c: lets go of purge_rel */
 
@@ -166,6 +172,8 @@ STATUS catalog_skip_oids(Ctx *cx, CatView *v, Oid highest);
 STATUS shapes_init(Catalog *c, Error *err);
 STATUS database_get(Ctx *cx, Catalog *c, Oid oid, CatDatabase **out_db);
 STATUS database_fill(Ctx *cx, Catalog *c, CatView *v, CatDatabase *db); /* where its tables are, from rdb_storage */
+/* With Catalog.stale_format: finds a table that the leader's upgrade has added since `db` was filled. */
+STATUS database_find_late(Ctx *cx, Catalog *c, CatDatabase *db, CatTableNo no);
 void database_free(Catalog *c, CatDatabase *db);
 STATUS database_create_table(Ctx *cx, Catalog *c, Txn *t, CatDatabase *db, CatTableNo no);
 STATUS database_each_storage(Catalog *c, CatDatabase *db, Status (*fn)(void *arg, Oid relid, const CatStorage *s),

@@ -8,7 +8,9 @@
  * Q1  Before a number leaves, the header says at least so much, and the transaction that took it becomes durable no earlier than the header's record
  *     (txn_raise_gate). So after a crash there are gaps, never repeats.
  * Q2  There is one SequenceState of an object in memory; it is dropped only when nobody can hold it, and then the header is exact.
+ * Q3  A follower reads the header anew each time, because replay changes it. So no state is loaded when it comes to lead.
  */
+#include "base/planted.h"
 #include "catalog/catalog_int.h"
 #include "catalog/database_copy.h"
 
@@ -40,7 +42,7 @@ static STATUS header_read(Ctx *cx, Catalog *c, SequenceState *s)
     if (st == ST_OK) {
         s->last = (int64_t)load_u64(user);
         s->called = user[8] != 0;
-        s->loaded = true;
+        s->loaded = !atomic_load(&c->follows) || PLANTED("sequence_state_kept");
         s->logged = wal_end(txn_store(c->ts)); /* an earlier state of the object may have just written it */
     }
     return st;

@@ -77,8 +77,9 @@ STATUS table_handles(Ctx *cx, Catalog *c, CatDatabase *db, CatTableNo no, CatTab
 {
     CatTable *tab = &db->tables[no];
     if (atomic_load_explicit(&tab->heap, memory_order_acquire) == NULL) {
-        TxnTable *heap, *none = NULL;
-        Status st = txn_table_open(cx, c->ts, tab->storage.object, &heap);
+        TxnTable *heap = NULL, *none = NULL;
+        Status st = c->stale_format != 0 ? database_find_late(cx, c, db, no) : ST_OK;
+        st = st == ST_OK ? txn_table_open(cx, c->ts, tab->storage.object, &heap) : st;
         if (st != ST_OK) {
             err_context(cx->err, "opening catalog table \"%s\"", cat_table_defs[no].name);
             return st;

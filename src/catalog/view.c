@@ -1,6 +1,7 @@
 /*
  * catalog/view.c: the engine's Catalog and the views of transactions on it: open, databases, begin, commit, abort, OIDs.
  */
+#include "base/try.h"
 #include "catalog/catalog_int.h"
 #include "catalog/collation.h"
 #include "catalog/large_object.h"
@@ -122,12 +123,48 @@ STATUS database_fill(Ctx *cx, Catalog *c, CatView *v, CatDatabase *db)
             found =
                 found && storage_of(&set, cat_index_defs[c->indexes[t].first + x].oid, &db->tables[t].index_storage[x]);
         }
-        if (!found) {
+        if (!found && !(c->stale_format != 0 && atomic_load(&c->follows))) {
             st = err_set(cx->err, ST_CORRUPTED, "catalog table \"%s\" of database %u has no storage",
                          cat_table_defs[t].name, db->oid);
         }
     }
     return st;
+}
+
+static bool has_storage(Catalog *c, const CatTable *table)
+{
+    mutex_lock(&c->databases_mutex);
+    const bool has = table->storage.object.id.v != 0;
+    mutex_unlock(&c->databases_mutex);
+    return has;
+}
+
+Status database_find_late(Ctx *cx, Catalog *c, CatDatabase *db, CatTableNo no)
+{
+    CatTable *table = &db->tables[no];
+    CatView v;
+    if (has_storage(c, table)) {
+        return ST_OK;
+    }
+    CatDatabase *now = ARENA_NEW(cx->arena, CatDatabase);
+    if (now == NULL) {
+        return ctx_nomem(cx, sizeof *now);
+    }
+    now->oid = db->oid;
+    TRY(internal_begin(cx, c, 0, &v));
+    TRY(internal_end(cx, &v, database_fill(cx, c, &v, now)));
+    if (!has_storage(c, &now->tables[no])) {
+        return err_set(cx->err, ST_OBJECT_NOT_IN_PREREQUISITE_STATE,
+                       "catalog table \"%s\" does not exist until a node of this version has led the cluster",
+                       cat_table_defs[no].name);
+    }
+    mutex_lock(&c->databases_mutex);
+    if (table->storage.object.id.v == 0) {
+        table->storage = now->tables[no].storage;
+        memcpy(table->index_storage, now->tables[no].index_storage, sizeof table->index_storage);
+    }
+    mutex_unlock(&c->databases_mutex);
+    return ST_OK;
 }
 
 static CatDatabase *database_known(Catalog *c, Oid oid)
@@ -219,8 +256,36 @@ static void view_ended(CatView *v)
     v->txn = NULL;
 }
 
+void catalog_set_commit_hook(Catalog *c, CatCommitHook *hook, void *arg)
+{
+    c->commit_hook = hook;
+    c->commit_arg = arg;
+}
+
+static void put_changed(const CatView *v, StrBuf *out)
+{
+    size_t cursor = 0;
+    uint64_t hash, ignored;
+    while (u64map_next(&v->changed, &cursor, &hash, &ignored)) {
+        prepared_put_u64(out, hash);
+    }
+}
+
+static Status call_commit_hook(Ctx *cx, CatView *v)
+{
+    Catalog *c = v->catalog;
+    StrBuf keys;
+    strbuf_init(&keys, cx->budget);
+    put_changed(v, &keys);
+    const Status st =
+        keys.failed ? ctx_nomem(cx, keys.len) : c->commit_hook(c->commit_arg, cx, v->txn, strbuf_str(&keys));
+    strbuf_done(&keys);
+    return st;
+}
+
 STATUS catalog_commit(Ctx *cx, CatView *v, Lsn *out_gate)
 {
+    TRY(UNLIKELY(v->changed.count > 0) && v->catalog->commit_hook != NULL ? call_commit_hook(cx, v) : ST_OK);
     each_changed(v, cache_block);
     SYNC_POINT("catalog.blocked");
     Status st = txn_commit(cx, v->txn, out_gate);
@@ -249,11 +314,8 @@ void catalog_rolled_back(CatView *v)
 
 STATUS catalog_prepare(Ctx *cx, CatView *v, Str gid, Oid owner, StrBuf *sections)
 {
-    size_t cursor = 0, begin = prepared_section_begin(sections, PREPARED_CATALOG);
-    uint64_t hash, ignored;
-    while (u64map_next(&v->changed, &cursor, &hash, &ignored)) {
-        prepared_put_u64(sections, hash);
-    }
+    const size_t begin = prepared_section_begin(sections, PREPARED_CATALOG);
+    put_changed(v, sections);
     prepared_section_end(sections, begin);
     view_forget(v); /* as before a rollback, which another session may begin at once */
     Status st = txn_prepare(cx, &v->txn, gid, owner, v->database, sections);
@@ -263,11 +325,21 @@ STATUS catalog_prepare(Ctx *cx, CatView *v, Str gid, Oid owner, StrBuf *sections
     return st;
 }
 
-static void each_hash(Catalog *c, const StrBuf *hashes, void (*fn)(Catalog *c, uint64_t hash))
+static void each_hash(Catalog *c, Str hashes, void (*fn)(Catalog *c, uint64_t hash))
 {
-    for (size_t at = 0; at + sizeof(uint64_t) <= hashes->len; at += sizeof(uint64_t)) {
-        fn(c, load_u64(hashes->p + at));
+    for (size_t at = 0; at + sizeof(uint64_t) <= hashes.len; at += sizeof(uint64_t)) {
+        fn(c, load_u64(hashes.p + at));
     }
+}
+
+void catalog_block_keys(Catalog *c, Str keys)
+{
+    each_hash(c, keys, cache_block);
+}
+
+void catalog_unblock_keys(Catalog *c, Str keys)
+{
+    each_hash(c, keys, cache_unblock);
 }
 
 STATUS catalog_commit_prepared(Ctx *cx, Catalog *c, Txn *t)
@@ -280,9 +352,9 @@ STATUS catalog_commit_prepared(Ctx *cx, Catalog *c, Txn *t)
     if (hashes.failed) {
         return ctx_nomem(cx, section.len);
     }
-    each_hash(c, &hashes, cache_block);
+    catalog_block_keys(c, strbuf_str(&hashes));
     Status st = txn_commit(cx, t, &gate);
-    each_hash(c, &hashes, cache_unblock);
+    catalog_unblock_keys(c, strbuf_str(&hashes));
     strbuf_done(&hashes);
     return st;
 }

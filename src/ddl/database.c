@@ -372,6 +372,7 @@ Status database_drop(Ddl *d, const AstDropDatabaseStmt *q)
         return ddl_fail(d, -1, ST_OBJECT_IN_USE, "cannot drop the currently open database");
     }
     TRY(refuse_others(d, &o, force, "database"));
+    TRY(session_note_database_dropped(d->s, o.oid));
     TRY(ddl_drop_comment(d, CLASS_DATABASE, o.oid));
     TRY(stored_settings_drop(d, o.oid, 0));
     TRY(feed_drop_database(d->cx, d->v, o.oid));

@@ -50,6 +50,7 @@ struct Feed {
     Catalog *catalog;
     TxnSystem *txns;
     bool background;
+    _Atomic bool follows;
     FeedDescriber *describe;
     _Atomic uint64_t capture_serial; /* 0: nothing has been captured since the store was opened */
     _Atomic uint64_t max_bytes, bytes;
@@ -109,6 +110,12 @@ STATUS feed_transact(Ctx *cx, Feed *f, FeedWork *work, void *arg);
 void feed_wanted_changed(Feed *f);
 uint64_t feed_new_id(Feed *f);
 CommitPoint feed_kept(Feed *f);
+/* The position of feed_kept, for readers: a follower has it only in rdb_horizon, which changes with the rows that it speaks of. */
+STATUS feed_kept_for(Ctx *cx, Feed *f, CatView *v, Lsn *out_position);
+/* All commits up to here are durable and have been queued. */
+Lsn feed_durable(Feed *f);
+/* A follower's round: takes out of the queue what the leader has stored. The caller holds round_mutex. */
+STATUS feed_catch_up(Ctx *cx, Feed *f);
 STATUS feed_damaged(Ctx *cx, const char *what);
 /* 72000, for events after `after` that are gone. */
 STATUS feed_gone(Ctx *cx, Lsn after);

@@ -118,7 +118,9 @@ Status feed_history(Ctx *cx, Feed *f, CatView *v, Oid table, FeedHistory *out_hi
         TRY(add_window(cx, v, ancestors[i], &history));
     }
     if (history.window_us != 0) {
-        history.whole_after = lsn_max(history.whole_after, feed_kept(f).position);
+        Lsn kept = LSN_NONE;
+        TRY(feed_kept_for(cx, f, v, &kept));
+        history.whole_after = lsn_max(history.whole_after, kept);
     }
     *out_history = history;
     return ST_OK;

@@ -1,6 +1,6 @@
 /*
  * feed/keeper.c: the background thread, which stores commits, saves consumers and removes events. It exists only in an
- * engine that uses the event store. No writer and no reader ever waits for it.
+ * engine that uses the event store, and in a follower. No writer and no reader ever waits for it.
  */
 #include "feed/feed_int.h"
 
@@ -8,6 +8,10 @@ enum { ROUND_US = 500 * 1000, HOUSEKEEPING_ROUNDS = 10, ROUND_ARENA_BYTES = 16 *
 
 static Status round_locked(Ctx *cx, Feed *f, bool housekeeping, bool *out_more)
 {
+    if (atomic_load(&f->follows)) {
+        *out_more = false;
+        return feed_catch_up(cx, f);
+    }
     TRY(commits_store(cx, f));
     TRY(consumers_save(cx, f, false));
     TRY(housekeeping ? consumers_tidy(cx, f) : ST_OK);

@@ -285,7 +285,8 @@ static Status read_commits(Ctx *cx, CatView *v, FeedReader *r)
     Store *store = feed_store(r->feed);
     Commits *commits = &r->commits;
     /* Before the list is read: every commit up to here is then in it. */
-    Lsn limit = r->query.visible ? lsn_max(feed_last_position(r->feed), wal_durable(store)) : wal_durable(store);
+    const Lsn durable = feed_durable(r->feed);
+    Lsn limit = r->query.visible ? lsn_max(feed_last_position(r->feed), durable) : durable;
     limit = r->query.until.v != 0 ? lsn_min(limit, r->query.until) : limit;
     r->next_commit = commits->n = 0;
     TRY(store_state(store, cx->err));
@@ -446,7 +447,9 @@ Status feed_reader_new(Ctx *cx, Feed *f, CatView *v, const FeedQuery *query, Fee
 /* Its commit follows its last batch in the log, and usually at once. */
 static Status find_commit(Ctx *cx, CatView *v, FeedReader *r, TxnId xid, const QueuedCommit **out)
 {
-    Lsn after = lsn_max(r->lsn, feed_kept(r->feed).position);
+    Lsn after = LSN_NONE;
+    TRY(feed_kept_for(cx, r->feed, v, &after));
+    after = lsn_max(after, r->lsn);
     do {
         TRY(commits_after(cx, r->feed, v, after, &r->commits));
         TRY(ctx_poll(cx));

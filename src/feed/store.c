@@ -71,6 +71,20 @@ CommitPoint feed_kept(Feed *f)
     return kept;
 }
 
+Status feed_kept_for(Ctx *cx, Feed *f, CatView *v, Lsn *out_position)
+{
+    Lsn stored = LSN_NONE;
+    TRY(atomic_load(&f->follows) ? horizon_get(cx, v, 0, HORIZON_KEPT, &stored.v) : ST_OK);
+    *out_position = lsn_max(stored, feed_kept(f).position);
+    return ST_OK;
+}
+
+/* A follower's log position is ahead of what replay has queued, and all that it has queued is committed. */
+Lsn feed_durable(Feed *f)
+{
+    return atomic_load(&f->follows) ? feed_last_position(f) : wal_durable(feed_store(f));
+}
+
 void feed_set_describer(Feed *f, FeedDescriber *describe)
 {
     f->describe = describe;
@@ -102,16 +116,30 @@ void feed_wanted_changed(Feed *f)
     atomic_fetch_add(&f->capture_serial, 1);
 }
 
-Status feed_activate(Ctx *cx, Feed *f)
+static Status start_keeper(Ctx *cx, Feed *f)
 {
     mutex_lock(&f->mutex);
     const bool starts = f->background && f->thread == NULL;
     const Status st = starts ? os_thread_start("events", keeper_main, f, cx->err, &f->thread) : ST_OK;
     mutex_unlock(&f->mutex);
-    if (st == ST_OK) {
-        feed_wanted_changed(f);
-    }
     return st;
+}
+
+Status feed_activate(Ctx *cx, Feed *f)
+{
+    if (atomic_load(&f->follows)) {
+        return err_set(cx->err, ST_READ_ONLY_SQL_TRANSACTION, "cannot capture changes during recovery");
+    }
+    TRY(start_keeper(cx, f));
+    feed_wanted_changed(f);
+    return ST_OK;
+}
+
+void feed_replayed(Feed *f)
+{
+    if (atomic_load(&f->n_watches) > 0) {
+        watches_poke(f);
+    }
 }
 
 void feed_committed(Feed *f)
@@ -134,7 +162,8 @@ typedef struct Opening {
 /* The queue forgets what replay has brought although it was stored. */
 static Status find_last_stored(Ctx *cx, Feed *f, CatView *v)
 {
-    CommitPoint stored = f->kept;
+    CommitPoint stored = commits_stored(f);
+    stored = lsn_lt(stored.position, f->kept.position) ? f->kept : stored;
     Commits *commits = ARENA_NEW(cx->arena, Commits);
     uint64_t low = stored.position.v, high = wal_end(feed_store(f)).v;
     TRY(commits != NULL ? ST_OK : ctx_nomem(cx, sizeof *commits));
@@ -155,25 +184,57 @@ static Status find_last_stored(Ctx *cx, Feed *f, CatView *v)
     return ST_OK;
 }
 
+static Status read_horizons(Ctx *cx, Feed *f, CatView *v)
+{
+    CommitPoint kept = {0};
+    Lsn held = LSN_NONE;
+    uint64_t bytes = 0;
+    TRY(horizon_get(cx, v, 0, HORIZON_KEPT, &kept.position.v));
+    TRY(horizon_get(cx, v, 0, HORIZON_KEPT_TS, &kept.ts.v));
+    TRY(horizon_get(cx, v, 0, HORIZON_HELD, &held.v));
+    TRY(horizon_get(cx, v, 0, HORIZON_BYTES, &bytes));
+    atomic_store(&f->bytes, bytes);
+    kept.position = lsn_max(kept.position, (Lsn){1}); /* LSN_NONE is no position */
+    mutex_lock(&f->mutex);
+    f->kept = kept;
+    f->held = held;
+    mutex_unlock(&f->mutex);
+    return ST_OK;
+}
+
+static Status load_positions(void *arg, Ctx *cx, CatView *v)
+{
+    TRY(read_horizons(cx, arg, v));
+    return find_last_stored(cx, arg, v);
+}
+
+Status feed_catch_up(Ctx *cx, Feed *f)
+{
+    const bool is_in_use = commit_queue_length(f->txns) > 0 || atomic_load(&f->bytes) > 0;
+    return is_in_use ? feed_transact(cx, f, load_positions, f) : ST_OK;
+}
+
 static Status load(void *arg, Ctx *cx, CatView *v)
 {
     Opening *o = arg;
     Feed *f = o->feed;
     CatRowSet windows;
-    uint64_t bytes = 0;
-    TRY(horizon_get(cx, v, 0, HORIZON_KEPT, &f->kept.position.v));
-    TRY(horizon_get(cx, v, 0, HORIZON_KEPT_TS, &f->kept.ts.v));
-    TRY(horizon_get(cx, v, 0, HORIZON_HELD, &f->held.v));
-    TRY(horizon_get(cx, v, 0, HORIZON_BYTES, &bytes));
-    atomic_store(&f->bytes, bytes);
-    f->kept.position = lsn_max(f->kept.position, (Lsn){1}); /* LSN_NONE is no position */
-    TRY(find_last_stored(cx, f, v));
+    TRY(load_positions(f, cx, v));
     TRY(descriptions_load(cx, f, v));
     TRY(consumers_load(cx, f, v));
     TRY(cat_find(cx, v, rdb_history_relation_index, NULL, 0, &windows));
     /* A prepared transaction that sets a table's first `history` has left a description. */
     o->is_in_use = windows.n > 0 || f->consumers.count > 0 || f->next_id > 1 || commit_queue_length(f->txns) > 0;
     return ST_OK;
+}
+
+static Status begin_leading(Ctx *cx, Feed *f)
+{
+    Opening o = {.feed = f};
+    TRY(feed_transact(cx, f, load, &o));
+    f->unswept_to = feed_last_position(f);
+    atomic_store(&f->follows, false);
+    return o.is_in_use ? feed_activate(cx, f) : ST_OK;
 }
 
 Status feed_open(Ctx *cx, const FeedConfig *config, Feed **out_feed)
@@ -198,10 +259,30 @@ Status feed_open(Ctx *cx, const FeedConfig *config, Feed **out_feed)
     u64map_init(&f->consumers_by_name, f->budget);
     u64map_init(&f->wanted, f->budget);
     *out_feed = f;
-    Opening o = {.feed = f};
-    TRY(feed_transact(cx, f, load, &o));
-    f->unswept_to = feed_last_position(f);
-    return o.is_in_use ? feed_activate(cx, f) : ST_OK;
+    if (!config->follows) {
+        return begin_leading(cx, f);
+    }
+    atomic_store(&f->follows, true);
+    TRY(feed_transact(cx, f, load_positions, f));
+    return start_keeper(cx, f);
+}
+
+static void stop_keeper(Feed *f)
+{
+    atomic_store(&f->stop, 1);
+    if (f->thread != NULL) {
+        os_unpark(&f->stop, 1);
+        os_thread_join(f->thread);
+        f->thread = NULL;
+    }
+}
+
+Status feed_lead(Ctx *cx, Feed *f)
+{
+    ASSERT(atomic_load(&f->follows));
+    stop_keeper(f);
+    atomic_store(&f->stop, 0);
+    return begin_leading(cx, f);
 }
 
 static Status write_new_start(void *arg, Ctx *cx, CatView *v)
@@ -229,12 +310,7 @@ void feed_stop(Feed *f, bool clean)
     if (f == NULL) {
         return;
     }
-    atomic_store(&f->stop, 1);
-    if (f->thread != NULL) {
-        os_unpark(&f->stop, 1);
-        os_thread_join(f->thread);
-        f->thread = NULL;
-    }
+    stop_keeper(f);
     if (clean && atomic_load(&f->capture_serial) != 0) {
         keeper_round_alone(f, true);
     }

@@ -11,6 +11,7 @@ typedef struct FeedConfig {
     Log *log;
     Catalog *catalog;
     bool background; /* a thread stores commits and removes events; otherwise committers do, now and then */
+    bool follows;    /* replay changes its tables and fills the commit queue, until feed_lead */
     uint64_t max_bytes;
 } FeedConfig;
 
@@ -19,6 +20,13 @@ typedef struct FeedConfig {
  * back. *out_feed is set after a failure too, if it has to be stopped and freed.
  */
 STATUS feed_open(Ctx *cx, const FeedConfig *config, Feed **out_feed);
+/*
+ * A follower's store can be read, but has no consumers and writes nothing. This makes it a leader's, as feed_open would. It is
+ * called after txn_promote and before any transaction writes.
+ */
+STATUS feed_lead(Ctx *cx, Feed *f);
+/* On a follower, after each replayed commit. It takes no lock unless somebody watches. */
+void feed_replayed(Feed *f);
 /* After the last session and before txn_close. A `clean` stop saves the queue and the consumers. NULL is allowed. */
 void feed_stop(Feed *f, bool clean);
 void feed_free(Feed *f); /* after txn_close */

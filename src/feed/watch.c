@@ -37,7 +37,7 @@ void watches_wake_all(Feed *f)
 
 static Lsn newest_durable(Feed *f)
 {
-    return commit_queue_newest(f->txns, (CommitPoint){wal_durable(feed_store(f)), {UINT64_MAX}}).position;
+    return commit_queue_newest(f->txns, (CommitPoint){feed_durable(f), {UINT64_MAX}}).position;
 }
 
 static void became_durable(WalWaiter *waiter, bool is_durable)

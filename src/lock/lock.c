@@ -81,6 +81,8 @@ static Status admit_advisory(Ctx *cx, const LockOwner *owner)
     return st;
 }
 
+static Status tell_host(Ctx *cx, LockOwner *owner, LockHold *hold, LockScope scope);
+
 static Status acquire(Ctx *cx, LockOwner *owner, const LockTag *tag, LockMode mode, LockScope scope, LockWait wait,
                       int64_t timeout_us)
 {
@@ -97,6 +99,10 @@ static Status acquire(Ctx *cx, LockOwner *owner, const LockTag *tag, LockMode mo
             return st;
         }
         lock_owner_add(owner, hold);
+        if (UNLIKELY(mode == LOCK_ACCESS_EXCLUSIVE)) {
+            lock_owner_count(owner, hold, scope);
+            return tell_host(cx, owner, hold, scope);
+        }
     }
     lock_owner_count(owner, hold, scope);
     return ST_OK;
@@ -129,6 +135,18 @@ static void give_up(LockOwner *owner, LockHold *hold, LockScope scope, uint64_t 
     mutex_lock(&p->mutex);
     lock_ungrant_locked(owner->mgr, hold);
     lock_partition_unlock(p);
+}
+
+static Status tell_host(Ctx *cx, LockOwner *owner, LockHold *hold, LockScope scope)
+{
+    const LockHost *host = &owner->mgr->host;
+    const bool has_readers = hold->tag.kind == LOCK_KIND_TABLE || hold->tag.kind == LOCK_KIND_OBJECT;
+    const Status st =
+        has_readers && host->excluded_readers != NULL ? host->excluded_readers(cx, owner, &hold->tag) : ST_OK;
+    if (st != ST_OK) {
+        give_up(owner, hold, scope, 1);
+    }
+    return st;
 }
 
 static bool release(LockOwner *owner, const LockTag *tag, LockMode mode, LockScope scope)

@@ -50,5 +50,7 @@ STATUS lock_wait_holders(Ctx *cx, LockOwner *owner, const LockTag *table, LockMo
         mutex_lock(&p->mutex);
     }
     mutex_unlock(&p->mutex);
-    return st;
+    const LockHost *host = &owner->mgr->host;
+    const bool tells_host = st == ST_OK && mode == LOCK_ACCESS_EXCLUSIVE && host->outwaited_readers != NULL;
+    return tells_host ? host->outwaited_readers(cx, table) : st;
 }

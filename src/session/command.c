@@ -4,6 +4,7 @@
 #include <stdio.h>
 
 #include "session/core.h"
+#include "session/replica/replica_int.h"
 #include "session/trigger/event_trigger.h"
 
 /* ---- names ---- */
@@ -154,6 +155,8 @@ Status command_define(Session *s, Portal *p, AstNode *tree, const PlanShower *sh
     if (c->run == NULL) {
         return not_supported(s, tree);
     }
+    TRY(replica_refuse(s, name));
+    TRY(replica_await_settled(s));
     TRY(session_prepare(s));
     TRY(block_statement(s, p));
     Status st = event_triggers_begin(s, tree, name, &events);

@@ -578,7 +578,7 @@ STATUS block_set_mode(Session *s, Str name, Str value);
 STATUS block_set_modes(Session *s, const AstList *modes, bool is_session);
 /* SET TRANSACTION SNAPSHOT. */
 STATUS block_import_snapshot(Session *s, Str name);
-/* Is the transaction read-only, or as_of set? */
+/* Is the transaction read-only, as_of set, or the engine a follower? */
 bool block_is_read_only(const Session *s);
 /* 25006 in a read-only transaction. */
 STATUS block_may_write(Session *s, const char *command);
@@ -643,6 +643,7 @@ typedef struct SessionPrivate {
     bool underway;    /* a request of the client is being worked on, so a cancel request counts */
     bool undo_is_due; /* the last call failed, and what S4 says is yet to be done */
     Block block;
+    _Atomic uint32_t replica_use; /* a ReplicaUse (replica/replica_int.h) */
     Txn *last_txn; /* one that has ended, of which the next is made */
     Lsn gate;
 

@@ -8,6 +8,7 @@
 #include <stdio.h>
 
 #include "session/core.h"
+#include "session/replica/replica_int.h"
 
 enum { ENDS_SESSION = INTR_TERMINATE | INTR_SHUTDOWN | INTR_TRANSACTION_TIMEOUT };
 enum { LOOK_FOR_END_US = 5 * 1000 };
@@ -17,7 +18,10 @@ enum { LOOK_FOR_END_US = 5 * 1000 };
 void interrupts_forget(Session *s)
 {
     timer_disarm(&s->own->timers, TIMER_STATEMENT);
-    atomic_fetch_and_explicit(&s->intr, ENDS_SESSION, memory_order_relaxed); /* relaxed: advisory */
+    uint32_t pending = atomic_load(&s->intr); /* the reason for an end stays with it */
+    while (!atomic_compare_exchange_weak(&s->intr, &pending,
+                                         (pending & ENDS_SESSION) != 0 ? pending & (ENDS_SESSION | INTR_FOR_REPLICA) : 0)) {
+    }
 }
 
 /* As in PostgreSQL, a timeout that is no shorter than transaction_timeout is left to that. */

@@ -6,6 +6,7 @@
  * REPEATABLE READ transaction that begins with LOCK sees what was committed while it waited.
  */
 #include "session/engine/locks.h"
+#include "session/replica/replica_int.h"
 
 typedef struct Locking {
     Session *s;
@@ -171,6 +172,8 @@ Status lock_tables(Session *s, const AstLockStmt *stmt)
     if (s->own->block.state == BLOCK_NONE && !s->own->frame->in_routine) {
         return err_set(&s->error, ST_NO_ACTIVE_SQL_TRANSACTION, "LOCK TABLE can only be used in transaction blocks");
     }
+    TRY((LockMode)stmt->mode > LOCK_ROW_EXCLUSIVE ? replica_refuse(s, "LOCK TABLE") : ST_OK);
+    TRY((LockMode)stmt->mode > LOCK_ROW_EXCLUSIVE ? replica_await_settled(s) : ST_OK);
     TRY(session_prepare(s));
     Locking l = {
         .s = s, .mode = (LockMode)stmt->mode, .wait = stmt->nowait ? LOCK_NOWAIT : LOCK_WAIT, .reader = s->view.role};

@@ -7,6 +7,7 @@
 #include <stdio.h>
 
 #include "session/notify_queue.h"
+#include "session/replica/replica_int.h"
 
 enum { WARNING_EVERY_US = 5 * 1000 * 1000 };
 
@@ -123,6 +124,7 @@ static Status add_action(Session *s, ListenKind kind, Str channel)
 
 Status notify_listen(Session *s, Str channel)
 {
+    TRY(replica_refuse(s, "LISTEN"));
     return add_action(s, LISTEN_ONE, channel);
 }
 
@@ -146,6 +148,7 @@ Status notify_send(Session *s, Str channel, Str payload)
     if (wrong != NULL) {
         return err_set(&s->error, ST_INVALID_PARAMETER_VALUE, "%s", wrong);
     }
+    TRY(replica_refuse(s, "NOTIFY"));
     TRY(attach(s));
     SessionNotify *n = s->own->notify;
     /* Notifications are the engine's memory, which may use the reserve (base/mem.h); a few are always allowed. */

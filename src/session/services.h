@@ -138,6 +138,8 @@ STATUS session_set_at_login(Session *s, Str name, Str value, SettingHow how, boo
 /* Ends the session that analyses tables if it is in this database, which a statement needs alone. */
 void auto_analyze_leave(Engine *e, Oid database);
 void sessions_forget_counts(Engine *e, Oid database); /* it has been dropped */
+/* The transaction drops the database, which no session of this node is in. Followers end their sessions there. */
+STATUS session_note_database_dropped(Session *s, Oid database);
 
 /* ---- foreign keys ---- */
 

@@ -5,6 +5,7 @@
 
 #include "session/core.h"
 #include "session/logical/slots.h"
+#include "session/replica/replica_int.h"
 #include "txn/next.h"
 
 enum { SESSION_QUANTUM = 16 * 1024, SESSION_ARENA_BYTES = 1024, SCRATCH_BYTES = 4096 };
@@ -34,6 +35,7 @@ Status session_leave(Session *s, Status st)
     if (s->error.status == ST_OK) {
         (void)err_set(&s->error, st, NULL);
     }
+    st = UNLIKELY(interrupts_pending(s)) ? replica_name_conflict(s, st) : st;
     if (UNLIKELY(s->own->activity.has_hidden)) {
         hide_in_error(&s->error, (Str){s->own->activity.query, s->own->activity.query_len});
     }

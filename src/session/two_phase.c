@@ -12,9 +12,8 @@
 #include "catalog/prepared.h"
 #include "feed/store.h"
 #include "session/projection/projection.h"
+#include "session/replica/replica_int.h"
 #include "txn/snapshot.h"
-
-enum { DID_DEFINE = 1, DID_CHANGE_TYPES = 2 }; /* the first byte of PREPARED_SESSION */
 
 static void gate_answer(Session *s)
 {
@@ -69,6 +68,7 @@ static void put_sections(Session *s, StrBuf *state)
 Status two_phase_prepare(Session *s, Str gid, const Portal *keep)
 {
     StrBuf sections;
+    TRY(replica_refuse(s, "PREPARE TRANSACTION"));
     TRY(session_prepare(s));
     TRY(references_settle(s));
     TRY(references_settle_deferred(s));
@@ -156,6 +156,7 @@ static Status audit_outcome(Session *s, Txn *t, bool commits)
 Status two_phase_finish(Session *s, Str gid, bool commits, const Portal *running)
 {
     Txn *t;
+    TRY(replica_refuse(s, commits ? "COMMIT PREPARED" : "ROLLBACK PREPARED"));
     /* The statement's own transaction serves to find out who asks. It ends first, so that nothing is left that could fail afterwards. */
     TRY(session_prepare(s));
     TRY(block_statement(s, running));

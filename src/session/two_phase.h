@@ -1,10 +1,13 @@
 /*
- * session/two_phase.h: the statements of two-phase commit, for txn_block.c. Private.
+ * session/two_phase.h: the statements of two-phase commit, and what commits announce. Private.
  */
 #ifndef RDB_SESSION_TWO_PHASE_H
 #define RDB_SESSION_TWO_PHASE_H
 
 #include "session/core.h"
+
+/* What a commit announces to other sessions. These bits are in the log: in the first byte of PREPARED_SESSION, and in NOTE_ANNOUNCE. */
+enum { DID_DEFINE = 1, DID_CHANGE_TYPES = 2, DID_REVOKE = 4 };
 
 /*
  * Checks what was deferred and prepares the session's transaction; all portals but `keep` go. On success s->txn is NULL, on failure it

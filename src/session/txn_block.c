@@ -6,6 +6,7 @@
 #include "catalog/large_object.h"
 #include "session/core.h"
 #include "session/projection/projection.h"
+#include "session/replica/replica_int.h"
 #include "settings/value.h"
 #include "session/two_phase.h"
 #include "txn/next.h"
@@ -43,6 +44,9 @@ void block_begin(Session *s)
     s->facts.transaction_us = s->facts.statement_us;
     /* relaxed: own thread reads it */
     atomic_store_explicit(&s->cx.intr_masked, own->temp.ending ? UINT32_MAX : 0, memory_order_relaxed);
+    if (UNLIKELY(s->engine->replica != NULL)) {
+        replica_show_role(s);
+    }
     if (UNLIKELY(own->transaction_timeout_us != 0)) {
         timer_arm(s->engine, &own->timers, TIMER_TRANSACTION, own->transaction_timeout_us);
     }
@@ -55,6 +59,7 @@ Status block_need(Session *s)
     if (s->txn != NULL) {
         return ST_OK;
     }
+    TRY(UNLIKELY(s->engine->replica != NULL) ? replica_admit(s) : ST_OK);
     TxnIsolation isolation = engine_isolation(b->isolation);
     /* What a read-only transaction may not change is refused above, as temporary tables are free. */
     TRY(txn_begin_next(&s->cx, s->engine->txns, isolation, false, s->pid, &s->own->last_txn, &s->txn));
@@ -134,6 +139,7 @@ static void ended(Session *s, bool committed)
     if (UNLIKELY(s->own->notify != NULL)) {
         notify_end(s, committed);
     }
+    atomic_store_explicit(&s->own->replica_use, USE_NONE, memory_order_release); /* release: its locks are free */
     b->begun = b->defined = b->revoked = b->types_changed = false;
     b->statements = b->only_bound = 0;
     b->savepoints_made = 0;
@@ -181,6 +187,15 @@ void block_abort(Session *s, const Portal *keep)
     s->own->block.state = BLOCK_NONE;
 }
 
+/* Followers announce to their sessions what this commit announces here. */
+static Status note_announcement(Session *s)
+{
+    const Block *b = &s->own->block;
+    const unsigned did =
+        (b->defined ? DID_DEFINE : 0u) | (b->types_changed ? DID_CHANGE_TYPES : 0u) | (b->revoked ? DID_REVOKE : 0u);
+    return s->txn != NULL ? replica_note_announcement(&s->cx, s->txn, did) : ST_OK;
+}
+
 Status block_commit(Session *s, const Portal *keep)
 {
     SessionPrivate *own = s->own;
@@ -195,6 +210,7 @@ Status block_commit(Session *s, const Portal *keep)
     held = held == ST_OK ? capture_before_commit(s) : held;
     held = held == ST_OK ? audit_before_commit(s) : held;
     held = held == ST_OK && UNLIKELY(own->notify != NULL) ? notify_before_commit(s) : held;
+    held = held == ST_OK && UNLIKELY(s->engine->replica != NULL) ? note_announcement(s) : held;
     held = UNLIKELY(own->guard.failed) ? guard_error(&s->cx) : held; /* of a destructor, which cannot report it */
     if (held != ST_OK) {
         block_abort(s, keep);
@@ -204,9 +220,9 @@ Status block_commit(Session *s, const Portal *keep)
         atomic_fetch_add_explicit(&s->engine->type_changes, 1, memory_order_release);
     }
     bool wrote = s->txn != NULL && txn_id(s->txn).v != 0;
-    /* Read now: the last statement may have changed it, and SET LOCAL ends below. */
+    /* Read now: the last statement may have changed it, and SET LOCAL ends below. A failover must lose no commit. */
     bool synchronous =
-        wrote && (setting_i64(s->settings, SETTING_synchronous_commit) != SYNCHRONOUS_COMMIT_OFF || b->revoked);
+        wrote && (setting_i64(s->settings, SETTING_synchronous_commit) != SYNCHRONOUS_COMMIT_OFF || b->revoked || s->engine->replica != NULL);
     const bool defines = b->defined;
     definer_enter(s->engine, defines);
     if (s->txn != NULL) {
@@ -347,6 +363,9 @@ static Status set_isolation(Session *s, Isolation level)
 static Status set_read_only(Session *s, bool read_only)
 {
     Block *b = &s->own->block;
+    if (!read_only && engine_follows(s->engine)) {
+        return err_set(&s->error, ST_FEATURE_NOT_SUPPORTED, "cannot set transaction read-write mode during recovery");
+    }
     if (!read_only && b->read_only) {
         if (b->savepoints.n > 0) {
             return err_set(&s->error, ST_ACTIVE_SQL_TRANSACTION,
@@ -435,7 +454,7 @@ Status block_import_snapshot(Session *s, Str name)
 
 bool block_is_read_only(const Session *s)
 {
-    return s->own->block.read_only || s->own->as_of.is_set;
+    return s->own->block.read_only || s->own->as_of.is_set || engine_follows(s->engine);
 }
 
 Status block_may_write(Session *s, const char *command)
@@ -443,7 +462,7 @@ Status block_may_write(Session *s, const char *command)
     if (UNLIKELY(s->own->as_of.is_set)) {
         return as_of_refuse_write(s, command);
     }
-    return !s->own->block.read_only ? ST_OK
+    return !block_is_read_only(s) ? ST_OK
                                     : err_set(&s->error, ST_READ_ONLY_SQL_TRANSACTION,
                                               "cannot execute %s in a read-only transaction", command);
 }

@@ -18,6 +18,9 @@ static Status acquire(SysRow *r, LockScope scope, LockMode mode, LockWait wait)
 {
     LockOwner *owner = txn_lock_owner(r->view->txn);
     LockTag tag = tag_of(r);
+    if (sys_follows(r)) { /* it would exclude nobody on the other nodes */
+        return err_set(r->cx->err, ST_READ_ONLY_SQL_TRANSACTION, "cannot acquire advisory locks during recovery");
+    }
     return scope == LOCK_SCOPE_SESSION ? lock_acquire_session(r->cx, owner, &tag, mode, wait, -1)
                                        : lock_acquire(r->cx, owner, &tag, mode, wait, -1);
 }

@@ -38,6 +38,7 @@ SYS_FN(switch_wal)
     if (!may) {
         return err_set(r->cx->err, ST_INSUFFICIENT_PRIVILEGE, "permission denied for function pg_switch_wal");
     }
+    TRY(sys_refuse_in_recovery(r));
     TRY(r->session->audit(r->session->arg, AUDIT_ADMIN, STR_LIT("")));
     const Lsn end = wal_end(store);
     TRY(wal_wait(r->cx, store, end));

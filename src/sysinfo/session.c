@@ -278,7 +278,6 @@ static const KernelDef kernels[] = {
     SYS("pg_backend_pid", backend_pid),
     SYS("pg_postmaster_start_time", start_time),
     SYS("pg_conf_load_time", load_time),
-    SYS("pg_is_in_recovery", zero),
     SYS("pg_my_temp_schema", my_temp_schema),
     SYS("pg_is_other_temp_schema", is_other_temp_schema),
     SYS("pg_jit_available", zero),

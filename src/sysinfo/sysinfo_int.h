@@ -42,6 +42,8 @@ STATUS sys_run(SysFn *fn, FnCtx *fx, const Vector *const *args, const uint16_t *
 STATUS sys_run_as_owner(SysFn *fn, FnCtx *fx, const Vector *const *args, const uint16_t *sel, uint32_t n, Vector *out);
 /* Fills what does not depend on a row; 0A000 outside of a session. Also for set-returning functions, which have no results in r. */
 STATUS sys_begin(FnCtx *fx, SysRow *r);
+bool sys_follows(const SysRow *r);        /* Is this node a follower? (transaction.c) */
+STATUS sys_refuse_in_recovery(SysRow *r); /* 55000 there, for the functions that control the log */
 STATUS sys_hba_rules(FnCtx *fx, SrfState *state, const void *const *values); /* rows of pg_hba_file_rules (hba.c) */
 STATUS sys_backup_progress(FnCtx *fx, SrfState *state); /* for pg_stat_progress_basebackup (backups.c) */
 

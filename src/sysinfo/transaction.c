@@ -3,13 +3,32 @@
  */
 #include "sysinfo/sysinfo_int.h"
 #include "txn/outcome.h"
+#include "txn/replay/replay.h"
 #include "txn/snapshot.h"
 #include "types/numeric/numeric.h"
 #include "types/snapshot.h"
 
+bool sys_follows(const SysRow *r)
+{
+    return txn_is_follower(catalog_txns(r->view->catalog));
+}
+
+Status sys_refuse_in_recovery(SysRow *r)
+{
+    if (!sys_follows(r)) {
+        return ST_OK;
+    }
+    const Status st = err_set(r->cx->err, ST_OBJECT_NOT_IN_PREREQUISITE_STATE, "recovery is in progress");
+    err_hint(r->cx->err, "WAL control functions cannot be executed during recovery.");
+    return st;
+}
+
 /* A transaction gets its number with its first write, or here. */
 SYS_FN(current_xact_id)
 {
+    if (sys_follows(r)) {
+        return err_set(r->cx->err, ST_READ_ONLY_SQL_TRANSACTION, "cannot execute pg_current_xact_id() during recovery");
+    }
     TRY(txn_assign_id(r->cx, r->view->txn));
     r->value.i64 = (int64_t)txn_id(r->view->txn).v;
     return ST_OK;
@@ -74,12 +93,14 @@ SYS_FN(export_snapshot)
 
 SYS_FN(current_lsn)
 {
+    TRY(sys_refuse_in_recovery(r));
     r->value.i64 = (int64_t)wal_end(txn_store(catalog_txns(r->view->catalog))).v;
     return ST_OK;
 }
 
 SYS_FN(flushed_lsn)
 {
+    TRY(sys_refuse_in_recovery(r));
     r->value.i64 = (int64_t)wal_durable(txn_store(catalog_txns(r->view->catalog))).v;
     return ST_OK;
 }
@@ -114,10 +135,10 @@ SYS_FN(blocking_pids)
     return p.failed ? ctx_nomem(r->cx, sizeof(int32_t)) : sys_set_array(r, &p.b);
 }
 
-/* Of a standby, which this is not. */
-SYS_FN(no_replay)
+SYS_FN(is_in_recovery)
 {
-    return sys_null(r);
+    r->value.b = sys_follows(r);
+    return ST_OK;
 }
 
 static const KernelDef kernels[] = {
@@ -129,9 +150,7 @@ static const KernelDef kernels[] = {
     SYS("pg_current_wal_lsn", current_lsn),
     SYS("pg_current_wal_insert_lsn", current_lsn),
     SYS("pg_current_wal_flush_lsn", flushed_lsn),
-    SYS("pg_last_wal_receive_lsn", no_replay),
-    SYS("pg_last_wal_replay_lsn", no_replay),
-    SYS("pg_last_xact_replay_timestamp", no_replay),
+    SYS("pg_is_in_recovery", is_in_recovery),
     SYS("pg_export_snapshot", export_snapshot),
     SYS("pg_current_snapshot", current_snapshot),
     SYS("pg_xact_status", xact_status),

@@ -153,6 +153,13 @@ Status root_locate(Ctx *cx, Catalog *c, CatTable *out_rdb_storage, int *out_form
     return ST_OK;
 }
 
+static Status upgrade(Ctx *cx, Catalog *c, int format)
+{
+    bool complete = false;
+    TRY(upgrade_catalog(cx, c, format, &complete));
+    return complete ? root_write(cx, c, &c->shared->tables[CAT_rdb_storage]) : ST_OK;
+}
+
 Status catalog_open(Ctx *cx, Catalog *c, TxnSystem *ts)
 {
     Root root;
@@ -166,15 +173,34 @@ Status catalog_open(Ctx *cx, Catalog *c, TxnSystem *ts)
         return ctx_nomem(cx, sizeof *c->shared);
     }
     locate_rdb_storage(&root, &c->shared->tables[CAT_rdb_storage]);
-    if (root.words[ROOT_FORMAT] == CATALOG_FORMAT && root.words[ROOT_DIGEST] == digest) {
+    const bool is_current = root.words[ROOT_FORMAT] == CATALOG_FORMAT && root.words[ROOT_DIGEST] == digest;
+    if (is_current || atomic_load(&c->follows)) {
         CatView v;
+        c->stale_format = is_current ? 0 : (int)root.words[ROOT_FORMAT];
         TRY(internal_begin(cx, c, 0, &v));
         TRY(internal_end(cx, &v, database_fill(cx, c, &v, c->shared)));
     } else {
-        bool complete;
-        TRY(upgrade_catalog(cx, c, (int)root.words[ROOT_FORMAT], &complete));
-        TRY(complete ? root_write(cx, c, &c->shared->tables[CAT_rdb_storage]) : ST_OK);
+        TRY(upgrade(cx, c, (int)root.words[ROOT_FORMAT]));
     }
     atomic_store_explicit(&c->ready, true, memory_order_release); /* release: purge reads the rest after it */
     return ST_OK;
+}
+
+Status catalog_open_following(Ctx *cx, Catalog *c, TxnSystem *ts)
+{
+    atomic_store(&c->follows, true);
+    return catalog_open(cx, c, ts);
+}
+
+bool catalog_needs_upgrade(const Catalog *c)
+{
+    return c->stale_format != 0;
+}
+
+/* Each replica has its own root file. So the upgrade runs again on each that comes to lead, and finds nothing left to do (U1). */
+Status catalog_lead(Ctx *cx, Catalog *c)
+{
+    ASSERT(c->next_oid == c->oid_end); /* a follower reserves no OIDs */
+    atomic_store(&c->follows, false);
+    return catalog_needs_upgrade(c) ? upgrade(cx, c, c->stale_format) : ST_OK;
 }

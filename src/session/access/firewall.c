@@ -106,6 +106,11 @@ static Status learn(Session *s, Entry *e)
 {
     Ctx cx;
     Lsn gate;
+    if (engine_follows(s->engine)) {
+        session_notice(s, "WARNING", ST_WARNING, "Only the leader of a cluster learns statements.",
+                       "statement firewall did not learn this statement");
+        return ST_OK;
+    }
     ctx_init(&cx, &s->error, &s->budget, NULL);
     ctx_wait_begin(&s->cx, WAIT_NONE);
     mutex_lock(&s->engine->firewall.mutex);

@@ -2,6 +2,8 @@
  * session/auth/credentials.c: each question about a token is a short transaction on the shared catalogs.
  */
 #include "session/core.h"
+#include "session/replica/replica_int.h"
+#include "session/two_phase.h"
 
 void credentials_init(Engine *e)
 {
@@ -114,7 +116,7 @@ static Status revoke_by_id(void *arg, Ctx *cx, CatView *v)
     txn_lock_owner(v->txn)->never_waits = true;
     const Status st = catalog_revoke_token(cx, v, q->id);
     txn_lock_owner(v->txn)->never_waits = false;
-    return st;
+    return st == ST_OK ? replica_note_announcement(cx, v->txn, DID_REVOKE) : st;
 }
 
 /* Nobody could interrupt a wait for the row, so it is tried again for a while instead. */

@@ -113,7 +113,7 @@ static void sweep_main(void *arg)
     cx.intr = &c->stop;
     while (atomic_load(&c->stop) == 0) {
         err_clear(&err);
-        const Status st = engine_transact(&cx, e, sweep, NULL, &gate);
+        const Status st = engine_follows(e) ? ST_OK : engine_transact(&cx, e, sweep, NULL, &gate);
         if (st != ST_OK && st != ST_LOCK_NOT_AVAILABLE && st != ST_SERIALIZATION_FAILURE && st != ST_ADMIN_SHUTDOWN) {
             log_error(e->log, LOG_WARNING, &err, "deleting expired tokens");
         }

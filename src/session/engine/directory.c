@@ -276,7 +276,7 @@ Status directory_open(Engine *e, bool must_exist, Error *err)
         return st;
     }
     err_clear(err);
-    st = vfs_lock(e->vfs, lock_name, err, &e->lock);
+    st = e->replica == NULL ? vfs_lock(e->vfs, lock_name, err, &e->lock) : ST_OK; /* a node's log has the lock */
     if (st == ST_OBJECT_IN_USE) {
         Error cause;
         err_copy(&cause, err);

@@ -13,6 +13,7 @@
 
 #include "audit/audit.h"
 #include "auth/password.h"
+#include "catalog/following.h"
 #include "catalog/salvage/salvage.h"
 #include "catalog/upgrade/upgrade.h"
 #include "session/engine/archiving.h"
@@ -22,6 +23,7 @@
 #include "session/logical/slots.h"
 #include "session/past/undo.h"
 #include "session/projection/projection.h"
+#include "session/replica/replica_int.h"
 #include "settings/conf_file.h"
 #include "settings/value.h"
 #include "storage/damage.h"
@@ -114,6 +116,9 @@ static void apply_settings(Engine *e)
         store_set_checkpoints(txn_store(e->txns), (uint64_t)server_value(e, SETTING_max_wal_size) / 2,
                               server_value(e, SETTING_checkpoint_timeout),
                               server_value(e, SETTING_log_checkpoints) != 0);
+    }
+    if (e->txns != NULL && e->replica != NULL) {
+        replica_apply_settings(e);
     }
     atomic_store_explicit(&e->load_us, os_wall_us() - EPOCH_2000_US,
                           memory_order_relaxed); /* relaxed: shown, no more */
@@ -287,15 +292,17 @@ static Status initialise(Ctx *cx, Engine *e, const EngineOptions *o)
     return st;
 }
 
+static Status write_secret(Engine *e, Error *err)
+{
+    os_random_bytes(e->secret, sizeof e->secret);
+    return directory_write(e->vfs, secret_name, (Str){(const char *)e->secret, sizeof e->secret}, err);
+}
+
 /* The last step: see the head. */
 static Status finish_initialising(Ctx *cx, Engine *e, const EngineOptions *o)
 {
-    Status st = o->password != NULL ? set_admin_password(cx, e, o->password) : ST_OK;
-    if (st == ST_OK) {
-        os_random_bytes(e->secret, sizeof e->secret);
-        st = directory_write(e->vfs, secret_name, (Str){(const char *)e->secret, sizeof e->secret}, cx->err);
-    }
-    return st;
+    TRY(o->password != NULL ? set_admin_password(cx, e, o->password) : ST_OK);
+    return write_secret(e, cx->err);
 }
 
 static Status read_secret(Engine *e, Error *err, bool *out_found)
@@ -380,7 +387,7 @@ static Status pass_over_damage(Ctx *cx, Engine *e, Status st)
     return ST_OK;
 }
 
-static Status sweep_temporary(Ctx *cx, Engine *e)
+Status engine_sweep_temporary(Ctx *cx, Engine *e)
 {
     Task t;
     Lsn gate;
@@ -417,6 +424,8 @@ static Status open_store(Ctx *cx, Engine *e, bool create, const EngineOptions *o
     sc.master_keys = e->encryption.master_keys;
     sc.salvage = o->salvage;
     sc.restore = o->restore;
+    sc.entry_log = o->entry_log;
+    sc.recovery_end = o->recover_to;
     sc.background = tc.background = e->has_threads;
     /* More undo goes to its file; were it to fill the limit, one old snapshot would end all writing. */
     size_t most = sizes.memory_bytes / 4, undo = (size_t)server_value(e, SETTING_undo_memory);
@@ -433,7 +442,8 @@ static Status open_store(Ctx *cx, Engine *e, bool create, const EngineOptions *o
         vfs_avoid_uring(e->vfs);
     }
     TxnHooks hooks = catalog_hooks(e->catalog);
-    Status st = txn_open(cx, e->vfs, &e->budget, e->log, &sc, &tc, &hooks, create, &e->txns);
+    Status st = e->replica != NULL ? replica_open_txns(cx, e, &sc, &tc, &hooks)
+                                   : txn_open(cx, e->vfs, &e->budget, e->log, &sc, &tc, &hooks, create, &e->txns);
     if (st == ST_OK) {
         size_t notify = (size_t)server_value(e, SETTING_notify_queue_memory);
         notify_hub_start(&e->notify, e->txns, notify < most ? notify : most);
@@ -458,8 +468,13 @@ static Status refuse_unfinished_repair(Engine *e, Error *err)
 /* Taking the lock writes its file, and a directory whose master key is missing stays as it is. */
 static Status open_directory(Ctx *cx, Engine *e, const EngineOptions *o)
 {
-    const bool needs_key = engine_has_keyring(e);
     e->encryption.home = o->key_home;
+    if (e->replica != NULL) { /* the node has opened the keyring */
+        TRY(directory_open(e, true, cx->err));
+        vfs_make_private(e->vfs, e->log);
+        return load_settings(e, o, cx->err);
+    }
+    const bool needs_key = engine_has_keyring(e);
     if (needs_key) {
         TRY(load_settings(e, o, cx->err));
         TRY(engine_read_master_keys(e, cx->err));
@@ -473,6 +488,7 @@ static Status open_directory(Ctx *cx, Engine *e, const EngineOptions *o)
 
 static Status open_parts(Ctx *cx, Engine *e, const EngineOptions *o)
 {
+    const bool follows = engine_follows(e); /* then engine_promote does all that writes */
     bool complete = false, has_catalog = false;
     Status st = refuse_unfinished_repair(e, cx->err);
     if (st == ST_OK) {
@@ -496,10 +512,17 @@ static Status open_parts(Ctx *cx, Engine *e, const EngineOptions *o)
         st = projections_register(&e->registry, cx->err);
     }
     if (st == ST_OK) {
+        st = replica_functions_register(&e->registry, cx->err);
+    }
+    if (st == ST_OK) {
         st = tz_cache_new(&e->budget, NULL, cx->err, &e->zones);
     }
     if (st == ST_OK) {
         st = read_secret(e, cx->err, &complete);
+    }
+    if (st == ST_OK && !complete && follows) { /* a replica is never initialised here */
+        st = write_secret(e, cx->err);
+        complete = true;
     }
     if (st == ST_OK) {
         st = catalog_new(&e->budget, e->vfs, cx->err, &e->catalog);
@@ -528,9 +551,9 @@ static Status open_parts(Ctx *cx, Engine *e, const EngineOptions *o)
         st = initialise(cx, e, o);
     }
     if (st == ST_OK) {
-        st = catalog_open(cx, e->catalog, e->txns);
+        st = follows ? catalog_open_following(cx, e->catalog, e->txns) : catalog_open(cx, e->catalog, e->txns);
     }
-    if (st == ST_OK) {
+    if (st == ST_OK && !follows) {
         st = txn_sweep(cx, e->txns);
     }
     if (st == ST_OK) {
@@ -541,7 +564,7 @@ static Status open_parts(Ctx *cx, Engine *e, const EngineOptions *o)
         st = finish_initialising(cx, e, o);
         e->is_new = true;
     }
-    if (st == ST_OK) {
+    if (st == ST_OK && !follows) {
         st = archiving_start(cx, e, o);
     }
     if (st == ST_OK) {
@@ -560,11 +583,14 @@ static Status open_parts(Ctx *cx, Engine *e, const EngineOptions *o)
     if (st == ST_OK && e->has_threads) {
         st = timers_start(e, cx->err);
     }
-    if (st == ST_OK && complete) {
-        st = sweep_temporary(cx, e);
+    if (st == ST_OK && complete && !follows) {
+        st = engine_sweep_temporary(cx, e);
     }
     if (st == ST_OK && e->has_threads) {
         st = projections_start(cx, e);
+    }
+    if (st == ST_OK && follows) {
+        return replica_start(cx, e);
     }
     return st == ST_OK && e->has_threads ? auto_analyze_start(e, cx->err) : st;
 }
@@ -610,6 +636,9 @@ Status engine_open_with(const EngineOptions *o, const SessionModules *modules, E
     arena_init(&arena, &e->budget, LOGIN_ARENA_BYTES);
     ctx_init(&cx, err, &e->budget, &arena);
     Status st = open_vfs(e, o, err);
+    if (st == ST_OK && o->entry_log != NULL) {
+        st = replica_new(e, o, err);
+    }
     if (st == ST_OK) {
         st = archiving_check_directory(e, o, err);
     }
@@ -642,10 +671,13 @@ void engine_close(Engine *e, bool checkpoint)
     err_clear(&err);
     arena_init(&arena, &e->budget, LOGIN_ARENA_BYTES);
     ctx_init(&cx, &err, &e->budget, &arena);
+    replica_stop(e);
     token_watch_stop(e);
     auto_analyze_stop(e);
     projections_stop(e);
-    last_logins_save(e);
+    if (checkpoint || e->replica == NULL) { /* without a majority the wait for its commit would not end */
+        last_logins_save(e);
+    }
     timers_stop(e);
     governor_free(e->governor);
     engine_encryption_stop(e);
@@ -656,6 +688,7 @@ void engine_close(Engine *e, bool checkpoint)
     backup_record_free(e->backups);
     archiving_stop(e, checkpoint);
     txn_close(&cx, e->txns, checkpoint);
+    replica_free(e);
     feed_free(e->feed);
     catalog_free(e->catalog);
     arena_done(&arena);

@@ -152,6 +152,9 @@ static inline bool engine_follows(const Engine *e)
 typedef Status EngineWork(void *arg, Ctx *cx, CatView *v);
 STATUS engine_transact(Ctx *cx, Engine *e, EngineWork *work, void *arg, Lsn *out_gate);
 
+/* Drops the temporary tables of all databases. No session may have any. */
+STATUS engine_sweep_temporary(Ctx *cx, Engine *e);
+
 /* ---- the data directory (directory.c) ---- */
 
 /* Locks the directory, checks or writes the format's version, empties "temp", writes rustdb.conf where there is none. */

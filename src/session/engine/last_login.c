@@ -3,11 +3,13 @@
  *
  * A login only puts its time into a map. The times move to the table rdb_login in the background and when the engine
  * closes, so a crash loses the most recent ones. Nothing else writes that table, so saving never waits for a lock.
+ * In a cluster each node knows its own logins and those that leaders have saved, so the later of the two times counts.
  */
 #include "session/engine/last_login.h"
 
 #include "base/try.h"
 #include "session/engine/engine_int.h"
+#include "txn/replay/replay.h"
 
 void last_logins_init(LastLogins *l, Budget *budget)
 {
@@ -35,17 +37,15 @@ Status last_login_of(Ctx *cx, Engine *e, CatView *v, Oid role, HeapValue *out_ti
 {
     LastLogins *l = &e->last_logins;
     const HeapValue key = cat_oid(role);
-    uint64_t time;
+    uint64_t time = 0;
     CatRow row;
     mutex_lock(&l->mutex);
     const bool is_unsaved = u64map_get(&l->unsaved, role, &time);
     mutex_unlock(&l->mutex);
-    if (is_unsaved) {
-        *out_time = heap_i64((int64_t)time);
-        return ST_OK;
-    }
     TRY(cat_find_one(cx, v, rdb_login_role_index, &key, 1, &row));
-    *out_time = row.values != NULL ? row.values[rdb_login_last_login] : heap_null();
+    const HeapValue saved = row.values != NULL ? row.values[rdb_login_last_login] : heap_null();
+    const bool is_later = is_unsaved && (e->replica == NULL || row.values == NULL || time > saved.u64);
+    *out_time = is_later ? heap_i64((int64_t)time) : saved;
     return ST_OK;
 }
 
@@ -97,6 +97,10 @@ static Status write_rows(void *arg, Ctx *cx, CatView *v)
         const HeapValue values[] = {cat_oid(logins->v[i].role), heap_i64((int64_t)logins->v[i].time)};
         CatRow row;
         TRY(cat_find_one(cx, v, rdb_login_role_index, values, 1, &row));
+        if (row.values != NULL && txn_is_replicated(catalog_txns(v->catalog)) &&
+            row.values[rdb_login_last_login].u64 > logins->v[i].time) {
+            continue;
+        }
         TRY(row.values != NULL ? cat_update(cx, v, CAT_rdb_login, &row, values)
                                : cat_insert(cx, v, CAT_rdb_login, values));
     }
@@ -106,7 +110,7 @@ static Status write_rows(void *arg, Ctx *cx, CatView *v)
 void last_logins_save(Engine *e)
 {
     Logins logins = {.budget = &e->budget};
-    if (copy_unsaved(&e->last_logins, &logins) && logins.n > 0) {
+    if (!engine_follows(e) && copy_unsaved(&e->last_logins, &logins) && logins.n > 0) {
         Ctx cx;
         Error err;
         Lsn gate;

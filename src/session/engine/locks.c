@@ -4,6 +4,7 @@
 #include "session/engine/locks.h"
 
 #include "lock/lock_host.h"
+#include "session/replica/replica_int.h"
 
 /* NULL for the engine's own transactions: only the context of a session has a tally. */
 static Session *session_of(const Ctx *cx)
@@ -48,7 +49,25 @@ static void log_statement(const Ctx *cx, int32_t pid)
     }
 }
 
+/* Replay and the recovery of prepared transactions take such locks too, which are in the log already. */
+static Status excluded_readers(Ctx *cx, LockOwner *owner, const LockTag *tag)
+{
+    Session *s = session_of(cx);
+    return s != NULL && s->txn != NULL && txn_lock_owner(s->txn) == owner ? replica_note_exclusive(cx, s->txn, tag)
+                                                                          : ST_OK;
+}
+
+static Status outwaited_readers(Ctx *cx, const LockTag *table)
+{
+    const Session *s = session_of(cx);
+    return s != NULL ? replica_note_barrier(cx, s->engine->txns, table) : ST_OK;
+}
+
 void locks_attach(Engine *e)
 {
-    lockmgr_set_host(txn_locks(e->txns), &(LockHost){.wait_settings = wait_settings, .log_statement = log_statement});
+    const LockHost host = {.wait_settings = wait_settings,
+                           .log_statement = log_statement,
+                           .excluded_readers = e->replica != NULL ? excluded_readers : NULL,
+                           .outwaited_readers = e->replica != NULL ? outwaited_readers : NULL};
+    lockmgr_set_host(txn_locks(e->txns), &host);
 }

@@ -3,6 +3,7 @@
  */
 #include "feed/store.h"
 #include "session/core.h"
+#include "session/replica/replica_int.h"
 #include "session/feed/feeds.h"
 #include "txn/prepared/prepared.h"
 
@@ -73,6 +74,7 @@ void capture_done(Session *s)
 
 Status session_emit_message(Session *s, bool transactional, Str prefix, Str content, Lsn *out_lsn)
 {
+    TRY(replica_refuse(s, "pg_logical_emit_message()"));
     TRY(need(s));
     return feed_capture_message(s->own->capture.feed, transactional, prefix, content, out_lsn);
 }

@@ -29,6 +29,7 @@ Status engine_feed_open(Ctx *cx, Engine *e)
                                .log = e->log,
                                .catalog = e->catalog,
                                .background = e->has_threads,
+                               .follows = engine_follows(e),
                                .max_bytes = max_bytes(e)};
     return feed_open(cx, &config, &e->feed);
 }

@@ -134,9 +134,16 @@ static Status adopt(void *arg, FeedConsumer *consumer)
         return ctx_nomem(o->cx, sizeof *slot);
     }
     slot->consumer = feed_consumer_hold(consumer);
+    mutex_lock(&o->slots->mutex);
     append_locked(slot);
     o->slots->n++;
+    mutex_unlock(&o->slots->mutex);
     return ST_OK;
+}
+
+Status slots_adopt(Ctx *cx, Slots *slots)
+{
+    return feed_consumer_each(cx, engine_feed(slots->engine), adopt, &(Opening){cx, slots});
 }
 
 Status slots_open(Ctx *cx, Engine *e, Slots **out_slots)
@@ -148,7 +155,7 @@ Status slots_open(Ctx *cx, Engine *e, Slots **out_slots)
     slots->engine = e;
     mutex_init(&slots->mutex, RANK_SESSION);
     feed_set_describer(engine_feed(e), published_describe);
-    const Status st = feed_consumer_each(cx, engine_feed(e), adopt, &(Opening){cx, slots});
+    const Status st = slots_adopt(cx, slots);
     if (st != ST_OK) {
         slots_free(slots);
         return st;
@@ -207,6 +214,9 @@ Status slots_may_use(Session *s, bool *out_superuser)
     const HeapValue key = cat_oid(s->role);
     CatObject role;
     CatRow row = {0};
+    if (engine_follows(s->engine)) {
+        return err_set(&s->error, ST_READ_ONLY_SQL_TRANSACTION, "logical decoding cannot be used while in recovery");
+    }
     TRY(catalog_object(&s->cx, &s->view, CAT_ROLE, s->role, &role));
     *out_superuser = role.oid != 0 && role.superuser;
     TRY(*out_superuser ? ST_OK : cat_find_one(&s->cx, &s->view, pg_authid_oid_index, &key, 1, &row));

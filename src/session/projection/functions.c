@@ -2,6 +2,7 @@
  * session/projection/functions.c: rustdb_wait, and the rows of rustdb_projections.
  */
 #include "session/projection/projection_int.h"
+#include "session/replica/replica_int.h"
 
 enum { OID_GET_PROJECTIONS = 15371, ARENA_BYTES = 4096 };
 
@@ -150,6 +151,8 @@ static Status k_wait(FnCtx *fx, const Vector *const *args, const uint16_t *sel, 
     Session *s = NULL;
     Arena arena;
     TRY(session_of(fx, &s));
+    TRY(replica_refuse(s, "rustdb_wait()"));
+    TRY(replica_await_settled(s));
     Arena *outer = s->cx.arena;
     Status st = ST_OK;
     arena_init(&arena, &s->budget, ARENA_BYTES);
@@ -180,10 +183,10 @@ static Status add_row(FnCtx *fx, SrfState *state, Session *s, const CatRelation 
     const Lsn position = sees_newest ? standing.position : seen.position;
     const int64_t age_us = os_wall_us() - EPOCH_2000_US - standing.missed.time_us;
     const Interval lag = {.time_us = standing.missed.position.v != LSN_NONE.v && age_us > 0 ? age_us : 0};
-    const char *word = !rel->populated    ? "unpopulated"
-                       : !is_maintained   ? "failed"
-                       : standing.is_held ? "active"
-                                          : "rebuilding";
+    const char *word = !rel->populated                                 ? "unpopulated"
+                       : !is_maintained                                ? "failed"
+                       : standing.is_held || engine_follows(s->engine) ? "active"
+                                                                       : "rebuilding";
     const StrView texts[] = {strview_make(name.p, (uint32_t)name.len), strview_make(word, (uint32_t)strlen(word)),
                              strview_make(newest.error.p != NULL ? newest.error.p : "", (uint32_t)newest.error.len)};
     /* An error may quote values of the tables, which only the owner is known to be allowed to read. */

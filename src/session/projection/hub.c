@@ -394,7 +394,6 @@ static bool add_metrics(ProjectionHub *hub, Metrics *m)
 
 Status projections_start(Ctx *cx, Engine *e)
 {
-    Lsn gate = LSN_NONE;
     ProjectionHub *hub = mem_alloc0(&e->budget, sizeof *hub);
     if (hub == NULL) {
         return ctx_nomem(cx, sizeof *hub);
@@ -407,6 +406,12 @@ Status projections_start(Ctx *cx, Engine *e)
     }
     e->projections = hub;
     TRY(add_metrics(hub, engine_metrics(e)) ? ST_OK : ctx_nomem(cx, sizeof *hub));
+    return engine_follows(e) ? ST_OK : projections_find(cx, e);
+}
+
+Status projections_find(Ctx *cx, Engine *e)
+{
+    Lsn gate = LSN_NONE;
     TRY(feed_consumer_each(cx, engine_feed(e), note_consumer, &(Starting){cx, e}));
     const Status st = engine_transact(cx, e, note_databases, e, &gate);
     if (status_is_damage(st)) {

@@ -27,8 +27,10 @@ void projections_leave(Engine *e, Oid database);
 /* ---- the engine ---- */
 
 STATUS projections_register(Registry *registry, Error *err); /* rustdb_wait, rustdb_projections */
-/* Finds the projections of all databases. Threads start only when there is one. */
+/* Unless the engine is a follower, it calls projections_find. */
 STATUS projections_start(Ctx *cx, Engine *e);
+/* Finds the projections of all databases. Threads start only when there is one. */
+STATUS projections_find(Ctx *cx, Engine *e);
 void projections_stop(Engine *e); /* also if they have not been started */
 /* A transaction with definitions has committed: views, policies or privileges under a projection may be other ones. */
 void projections_look_again(Engine *e);

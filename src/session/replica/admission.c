@@ -1,0 +1,134 @@
+/*
+ * session/replica/admission.c: when the sessions of a replica may begin transactions.
+ *
+ * Key idea: a session first says that it has a transaction and then looks whether transactions are held. Whoever holds them does it the
+ * other way round. So one of the two sees the other (R4).
+ */
+#include <limits.h>
+
+#include "session/replica/replica_int.h"
+
+enum { POLL_US = 20 * 1000, DRAIN_POLL_US = 1000 };
+
+void replica_set_admission(Replica *r, Admission to)
+{
+    uint32_t now = atomic_load(&r->admission);
+    while (now != ADMISSION_ENDED && !atomic_compare_exchange_weak(&r->admission, &now, to)) {
+    }
+    os_unpark(&r->admission, UINT_MAX);
+}
+
+/* Sleeps while the word has this value, and the engine works. */
+static Status wait_while(Session *s, _Atomic uint32_t *word, uint32_t value)
+{
+    Status st = ST_OK;
+    ctx_wait_begin(&s->cx, WAIT_SLEEP);
+    while (st == ST_OK && atomic_load(word) == value) {
+        os_park(word, value, POLL_US);
+        st = ctx_interrupted(&s->cx);
+        st = st == ST_OK ? engine_state(s->engine, &s->error) : st;
+    }
+    ctx_wait_end(&s->cx);
+    return st;
+}
+
+static ReplicaUse use_of(const Session *s)
+{
+    const Block *b = &s->own->block;
+    return engine_follows(s->engine)                 ? USE_AS_FOLLOWER
+           : b->state == BLOCK_OPEN && !b->read_only ? USE_MAY_WRITE
+                                                     : USE_NONE;
+}
+
+/* A session that is ending drops its temporary tables whatever is held, since nothing can interrupt it. */
+Status replica_admit(Session *s)
+{
+    Replica *r = s->engine->replica;
+    for (;;) {
+        const ReplicaUse use = use_of(s);
+        atomic_store(&s->own->replica_use, use);
+        const uint32_t admission = s->own->temp.ending ? ADMISSION_OPEN : atomic_load(&r->admission);
+        if (LIKELY(admission == ADMISSION_OPEN && use == use_of(s))) {
+            s->own->block.read_only |= use == USE_AS_FOLLOWER;
+            return ST_OK;
+        }
+        atomic_store(&s->own->replica_use, USE_NONE);
+        if (admission == ADMISSION_ENDED) {
+            TRY(engine_state(s->engine, &s->error));
+            return err_set(&s->error, ST_ADMIN_SHUTDOWN, NULL);
+        }
+        TRY(wait_while(s, &r->admission, ADMISSION_HELD));
+    }
+}
+
+/* Without memory the next statement tries again. */
+void replica_show_role(Session *s)
+{
+    const bool follows = engine_follows(s->engine);
+    if (UNLIKELY(follows != setting_on(s->settings, SETTING_in_hot_standby))) {
+        Error ignored;
+        err_clear(&ignored);
+        const Status st = setting_put(s->settings, SETTING_in_hot_standby, str_from(follows ? "on" : "off"), &ignored);
+        (void)st;
+    }
+}
+
+Status replica_await_settled(Session *s)
+{
+    Replica *r = s->engine->replica;
+    return r != NULL && atomic_load(&r->is_unsettled) != 0 ? wait_while(s, &r->is_unsettled, 1) : ST_OK;
+}
+
+/* ---- switchover ---- */
+
+void engine_hold_transactions(Engine *e)
+{
+    replica_set_admission(e->replica, ADMISSION_HELD);
+}
+
+void engine_resume_transactions(Engine *e)
+{
+    replica_set_admission(e->replica, ADMISSION_OPEN);
+}
+
+static void note_block(void *arg, Session *s)
+{
+    *(bool *)arg |= atomic_load(&s->own->replica_use) == USE_MAY_WRITE;
+}
+
+/* Neither a prepared transaction nor one of the engine's own has a session. */
+static void note_writer(void *arg, const TxnInfo *info)
+{
+    *(bool *)arg |= info->id.v != 0 && info->pid > 0;
+}
+
+static bool has_writers(Engine *e)
+{
+    Ctx cx;
+    Error err;
+    bool any = false;
+    err_clear(&err);
+    ctx_init(&cx, &err, &e->budget, NULL);
+    sessions_each(e, note_block, &any);
+    return any || txn_each(&cx, e->txns, note_writer, &any) != ST_OK || any;
+}
+
+bool engine_wait_drained(Engine *e, int64_t timeout_us)
+{
+    const int64_t until_us = os_monotonic_us() + timeout_us;
+    Store *store = engine_store(e);
+    Lsn end = LSN_NONE;
+    for (;;) {
+        if (end.v == LSN_NONE.v && !has_writers(e)) {
+            end = wal_end(store);
+            wal_request(store, end);
+        }
+        if (end.v != LSN_NONE.v && lsn_le(end, wal_durable(store))) {
+            return true;
+        }
+        if (os_monotonic_us() >= until_us || store_state(store, NULL) != ST_OK) {
+            return false;
+        }
+        os_sleep_us(DRAIN_POLL_US);
+    }
+}
