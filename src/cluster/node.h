@@ -45,6 +45,7 @@ enum {
     NODE_CANNOT_WRITE = 1u << 0, /* its disk is full or fails, so it should not lead */
     NODE_IS_STOPPING = 1u << 1,  /* it should get neither clients nor the lead */
     NODE_IS_ENCRYPTED = 1u << 2,
+    NODE_IS_DAMAGED = 1u << 3, /* it has met a damaged page, and will return under a new id */
 };
 
 /*
@@ -74,7 +75,7 @@ typedef enum NodeClosing {
 /* Called on the node's thread, with no lock held. Each may be NULL. */
 typedef struct NodeHooks {
     void *arg;
-    /* An engine is open, as a follower, and sessions may begin. A failure ends the node, without a call of `closing`. */
+    /* An engine is open, as a follower, and sessions may begin. A failure closes it, without a call of `closing`. */
     Status (*ready)(void *arg, Engine *engine, Error *err);
     /* The engine takes writes from now on. The node has ended the transactions that ran on it as a follower. */
     void (*promoted)(void *arg, Engine *engine, uint64_t term);
@@ -91,7 +92,7 @@ typedef struct NodeOptions {
     EngineOptions engine;
     const char *address;         /* HOST:PORT at which the other nodes reach this one */
     const char *join_token;      /* from rustdb_add_node; NULL = found a cluster. A member's directory ignores it. */
-    struct PeerNetwork *network; /* a simulated one; NULL = sockets */
+    struct SimHost *host;        /* on a simulated network (peer/simnet.h); NULL = sockets */
     NodeHooks hooks;
 } NodeOptions;
 
@@ -104,8 +105,9 @@ typedef struct NodeOptions {
  *   a single server's, no token    it is recovered and upgraded, and founds a cluster of one node
  *   a single server's, with token  55000 (object_not_in_prerequisite_state): joining would discard its data
  *
- * Founding and joining can be cut off anywhere, and the same call goes on with them. Other statuses are engine_open's, and
- * ST_OBJECT_IN_USE for the port.
+ * Founding and joining can be cut off anywhere, and the same call goes on with them. Founding also fails as engine_open and
+ * peers_open do. What fails later, on the node's thread, ends the node: a refused token, a port in use, a wrong master key.
+ * *out_node is set before any hook is called.
  */
 STATUS cluster_node_start(const NodeOptions *options, Error *err, ClusterNode **out_node);
 
@@ -142,6 +144,7 @@ struct ServerSettings *cluster_node_settings(ClusterNode *node);
 struct RaftGroup *cluster_node_group(ClusterNode *node);
 struct Peers *cluster_node_peers(ClusterNode *node);
 struct EntryLog *cluster_node_entry_log(ClusterNode *node);
+struct Router *cluster_node_router(ClusterNode *node); /* of the present engine: from the hook `ready` to `closing` */
 
 /*
  * The last report of the member `id`, which may be this node, and its age. False: none has come since this node started.
