@@ -40,7 +40,7 @@ TSAN_SETUP := -Doptimization=1 -Dc_args=-g1 -Db_sanitize=thread
 FIXED_ADDRESSES := $(shell setarch -R true 2>/dev/null && echo setarch -R)
 
 .NOTPARALLEL:
-.PHONY: all console plugin install deb help deps deps-test run test hostile ci-more asan tsan clang fuzz sqlsmith soak crash-pools crash-encrypted kill kill-changes kill-subscribers subscriber restores damage history past projections anomalies clients bench bench-serving bench-features bench-history oracle coverage-of-sql corpus corpus-hostile long-reader format lint clean
+.PHONY: all console plugin install deb help deps deps-test run test hostile ci-more asan tsan clang fuzz sqlsmith soak crash-pools crash-encrypted kill kill-changes kill-subscribers subscriber restores damage history past projections anomalies clients bench bench-serving bench-features bench-history bench-replicas bench-analytics cluster cluster-history oracle coverage-of-sql corpus corpus-hostile long-reader format lint clean
 
 all: deps $(WITH_CONSOLE) ## build the release: build/rustdb
 	$(CONFIGURE) $(BUILD) $(RELEASE_SETUP)
@@ -79,6 +79,9 @@ deps-test:
 
 run: all ## build, start the server on data/, open the shell on it
 	@tools/run.sh $(BUILD)/rustdb $(DATA)
+
+cluster: plugin ## build, start three nodes on data-cluster/, open the shell on the first
+	@tools/cluster.sh $(BUILD)/rustdb $(DATA)-cluster
 
 test: deps-test $(WITH_CONSOLE) ## build with slow checks and run the tests
 	$(CONFIGURE) $(BUILD)-test $(TEST_SETUP)
@@ -163,6 +166,11 @@ history: all deps-test ## check histories of random transactions, HISTORY_ROUNDS
 	for level in serializable "repeatable read"; do \
 	    tests/isolation/history/run.py $(BUILD)/rustdb --level "$$level" --two-phase --rounds $${HISTORY_ROUNDS:-90} --log history.log || exit 1; done
 
+cluster-history: plugin deps-test ## the same on three nodes under all faults, for CLUSTER_MINUTES (60) at each of two levels
+	$(NINJA) -C $(BUILD) tests/isolation/machine_faults.so
+	for level in serializable "repeatable read"; do \
+	    tests/isolation/history/run_cluster.py $(BUILD)/rustdb --level "$$level" --minutes $${CLUSTER_MINUTES:-60} || exit 1; done
+
 past: all deps-test ## as_of and rustdb_undo against a model: PAST_ROUNDS (50) random histories of 200 transactions, with kills
 	tests/wire/test_past_histories.py $(BUILD)/rustdb --seed $${PAST_SEED:-1000} --rounds $${PAST_ROUNDS:-50} --transactions 200
 
@@ -177,11 +185,12 @@ clients: all deps-test ## client libraries and applications from Debian and npm 
 	@tools/install-deps.sh applications
 	tests/clients/applications/run.py $(BUILD)/rustdb $(BUILD)/applications
 
-bench: all deps-test ## beside PostgreSQL 15 and SQLite, in turns, 70 minutes: bench/REPORT.md; BENCH="--quick" or "--only TEXT" for less
+bench: plugin deps-test ## beside PostgreSQL 15, SQLite and DuckDB, in turns, two hours: bench/REPORT.md; BENCH="--quick" or "--only TEXT" for less
 	@tools/install-deps.sh bench
 	$(NINJA) -C $(BUILD) bench/embedded bench/tpch_data
 	bench/bench.py $(BUILD) $(BENCH)
 	$(if $(BENCH),,bench/serving.py $(BUILD) && bench/features.py $(BUILD) && bench/history.py $(BUILD))
+	$(if $(BENCH),,bench/replicas.py $(BUILD) && bench/analytics.py $(BUILD))
 
 bench-serving: all deps-test ## only the protocols, monitoring and resources of it, 9 minutes: bench/SERVING.md
 	@tools/install-deps.sh bench
@@ -193,6 +202,14 @@ bench-features: all deps-test ## only PL/pgSQL, triggers, jsonb, GIN, ICU and lo
 
 bench-history: all deps-test ## only encryption, backup, feeds and projections of it, 6 minutes: bench/HISTORY.md
 	bench/history.py $(BUILD) $(BENCH)
+
+bench-replicas: plugin deps-test ## only the cluster of it, 6 minutes: bench/REPLICAS.md
+	bench/replicas.py $(BUILD) $(BENCH)
+
+bench-analytics: all deps-test ## only the queries beside DuckDB of it, 20 minutes: bench/ANALYTICS.md
+	@tools/install-deps.sh bench
+	$(NINJA) -C $(BUILD) bench/tpch_data
+	bench/analytics.py $(BUILD) $(BENCH)
 
 oracle: deps-test ## the SQL and isolation tests against PostgreSQL 15: it must agree with every answer
 	tools/oracle.sh sh -c 'tools/slt.py --host "$$PGHOST" --port "$$PGPORT" --quiet tests/sql'

@@ -69,15 +69,16 @@ class Ours(RustDB):
         return self.more
 
     def command(self) -> list[str]:
-        words = super().command()
+        words: list[str] = super().command()
         words[words.index("--data") + 1] = str(self.data)
         return words
 
     def query(self, sql: str, threads: int) -> Answer | None:
         """None if it takes too long."""
         with contextlib.closing(self.connect()) as c:
-            c.query(f"set max_parallel_workers_per_gather = {threads - 1}; set statement_timeout = '{QUERY_SECONDS_MAX}s'")
-            clock = (~self.process.pid << 3) | 2  # of the process's CPU time, as clock_getcpuclockid makes it
+            c.query(f"set max_parallel_workers_per_gather = {threads - 1}")
+            c.query(f"set statement_timeout = '{QUERY_SECONDS_MAX}s'")
+            clock = (~self.pid() << 3) | 2  # of the process's CPU time, as clock_getcpuclockid makes it
             cpu, begin = time.clock_gettime(clock), time.perf_counter()
             try:
                 rows = c.query(sql)[-1].rows
@@ -152,7 +153,8 @@ def median_of(run: Callable[[], Answer | None], rounds: int) -> Answer:
 def measure(ours: Ours, duck: DuckDB, sql: str, options: argparse.Namespace) -> tuple[Timing, Timing, str]:
     def both(threads: int) -> tuple[Answer, Answer]:
         duck.query(f"set threads = {threads}")
-        return median_of(lambda: ours.query(sql, threads), options.rounds), median_of(lambda: duck.query(sql), options.rounds)
+        return (median_of(lambda: ours.query(sql, threads), options.rounds),
+                median_of(lambda: duck.query(sql), options.rounds))
     a, b = both(1)
     a2, b2 = (a, b) if options.one_thread else both(2)
     remark = ("not done" if QUERY_SECONDS_MAX in (a.seconds, a2.seconds)
@@ -163,7 +165,8 @@ def measure(ours: Ours, duck: DuckDB, sql: str, options: argparse.Namespace) -> 
 def run_suite(suite: Suite, ours: Ours, duck: DuckDB, options: argparse.Namespace) -> Iterator[str]:
     """The lines of the suite's part of the report."""
     yield from (f"## {suite.title}", "",
-                "| query | CPU, ms | DuckDB | ratio | two threads, ms | DuckDB | ratio | speed-up | serial share | at 16 | at 64 | |",
+                "| query | CPU, ms | DuckDB | ratio | two threads, ms | DuckDB | ratio "
+                "| speed-up | serial share | at 16 | at 64 | |",
                 "| --- |" + " ---: |" * 10 + " --- |")
     ratios = []
     for name, sql in suite.queries.items():
@@ -173,12 +176,14 @@ def run_suite(suite: Suite, ours: Ours, duck: DuckDB, options: argparse.Namespac
         ratios.append((a.cpu / b.cpu, a.two / b.two, a.one / a.two))
         serial = min(1, max(0, 2 * a.two / a.one - 1))
         predicted = " | ".join(f"{1 / (serial + (1 - serial) / cores):.1f}" for cores in (16, 64))
-        yield (f"| {name} | {a.cpu * 1e3:.1f} | {b.cpu * 1e3:.1f} | {ratios[-1][0]:.2f} | {a.two * 1e3:.1f} | {b.two * 1e3:.1f} | "
-               f"{ratios[-1][1]:.2f} | {ratios[-1][2]:.2f} | {serial:.0%} | {predicted} | {remark} |")
+        yield (f"| {name} | {a.cpu * 1e3:.1f} | {b.cpu * 1e3:.1f} | {ratios[-1][0]:.2f} | "
+               f"{a.two * 1e3:.1f} | {b.two * 1e3:.1f} | {ratios[-1][1]:.2f} | "
+               f"{ratios[-1][2]:.2f} | {serial:.0%} | {predicted} | {remark} |")
     one, two, speed_up = (statistics.geometric_mean(column) for column in zip(*ratios))
     worst = f" (aim {suite.worst_aim})" if suite.worst_aim else ""
-    yield from ("", f"By geometric mean, one thread takes **{one:.2f}** times DuckDB's CPU time (aim {suite.mean_aim}), and the worst "
-                f"query {max(r[0] for r in ratios):.1f}{worst}. Two threads take **{two:.2f}** times DuckDB's time on two, "
+    yield from ("", f"By geometric mean, one thread takes **{one:.2f}** times DuckDB's CPU time "
+                f"(aim {suite.mean_aim}), and the worst query {max(r[0] for r in ratios):.1f}{worst}. "
+                f"Two threads take **{two:.2f}** times DuckDB's time on two, "
                 f"and are {speed_up:.2f} times as fast as one.", "")
 
 
@@ -197,17 +202,19 @@ def main() -> int:
     chosen, lines = [suite for suite in SUITES if not options.only or suite.name in options.only], []
     for data in dict.fromkeys(suite.data for suite in chosen):
         with loaded(options, data) as (ours, duck):
-            for line in (line for suite in chosen if suite.data == data for line in run_suite(suite, ours, duck, options)):
-                lines.append(line)
-                print(line, flush=True)
+            for suite in chosen:
+                for line in run_suite(suite, ours, duck, options) if suite.data == data else ():
+                    lines.append(line)
+                    print(line, flush=True)
     if not (options.only or options.queries or options.one_thread):
         pathlib.Path(__file__).with_name("ANALYTICS.md").write_text("\n".join([
             "# Analytical queries beside DuckDB", "",
-            f"Written by `make bench-analytics` on {time.strftime('%F')}, on two processors, with the default settings of both.",
-            f"TPC-H has scale {options.size:g}, the web log {ROWS['weblog'] * options.size:,.0f} rows, and the largest table of the "
-            f"star schema {ROWS['star'] * options.size:,.0f}.",
-            f"Figures are medians of {options.rounds} runs on warm caches. The serial share follows from the speed-up on two threads by",
-            "Amdahl's law. The speed-ups at 16 and 64 processors are computed from it, not measured, and ignore memory bandwidth.",
+            f"Written by `make bench-analytics` on {time.strftime('%F')}, on two processors, with default settings.",
+            f"TPC-H has scale {options.size:g}, the web log {ROWS['weblog'] * options.size:,.0f} rows, and the "
+            f"largest table of the star schema {ROWS['star'] * options.size:,.0f}.",
+            f"Figures are medians of {options.rounds} runs on warm caches. The serial share follows from the speed-up",
+            "on two threads by Amdahl's law. The speed-ups at 16 and 64 processors are computed from it, not measured,",
+            "and ignore memory bandwidth.",
             "", *lines]), encoding="utf-8")
     return int(any("differs" in line for line in lines))
 

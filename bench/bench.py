@@ -25,6 +25,7 @@ import conflicts
 import pools
 import report
 import scaling
+import sysbench
 import tpcc
 import tpch
 from systems import PostgreSQL, RustDB, pgbench, timed_query
@@ -113,6 +114,12 @@ def pgbench_suite(size):
         cases.append(Case(f"pgbench TPC-B, prepared, {clients} clients, SERIALIZABLE",
                           lambda db, c=clients: transactions(db, size.seconds, c, "prepared", [RETRY], SERIALIZABLE), {"CPU us": 1 / 0.6, "tps": 1.5}))
     return Suite("Small statements", lambda db: load_pgbench(db, size.accounts), cases)
+
+
+def sysbench_suite(size):
+    return Suite("sysbench", lambda db: sysbench.load(db, size.rows),
+                 [Case(f"sysbench {name}, {sysbench.CLIENTS} clients", functools.partial(sysbench.run, name, size.rows, size.seconds), {"CPU us": 1 / most})
+                  for name, most in sysbench.AIMS.items()])
 
 
 def tpcc_suite(size):
@@ -335,7 +342,7 @@ def main():
     makers = [lambda: RustDB(build / "rustdb"), PostgreSQL]
     with contextlib.ExitStack() as stack:
         files = Files(build, size.tpch, stack)
-        for suite in (pgbench_suite(size), tpcc_suite(size), scaling_suite(size), abort_suite(size), copy_suite(size, files), query_suite(size, files),
+        for suite in (pgbench_suite(size), sysbench_suite(size), tpcc_suite(size), scaling_suite(size), abort_suite(size), copy_suite(size, files), query_suite(size, files),
                       life_suite(size), cancel_suite(size)):
             cases = [case for case in suite.cases if wanted(case.name)]
             if cases:

@@ -41,7 +41,7 @@ class DuckDB:
 
 
 def normal(text: str | None) -> tuple[int, float, str]:
-    """Orders all values. The two differ in the digits of quotients, the padding of char(n) and the words of booleans."""
+    """Orders all values. The two differ in digits of quotients, padding of char(n) and words for booleans."""
     if text is None:
         return 0, 0, ""
     try:

@@ -112,7 +112,7 @@ def throughput(build: pathlib.Path) -> Iterator[Figure]:
         for db in nodes[0], postgres[0], single:
             fill(db, SCALE)
         for clients in 8, 32:
-            loads = [Load(servers, clients) for servers in (nodes, postgres, [single])]
+            loads = [Load(nodes, clients), Load(postgres, clients), Load([single], clients)]
             ours, theirs, alone = medians([load.tps for load in loads], TURNS)
             yield Figure(f"TPC-B, {clients} clients, beside PostgreSQL with two synchronous standbys (`ANY 1`)",
                          f"{ours / theirs:.2f} x ({ours:,.0f} and {theirs:,.0f} tps; a single server {alone:,.0f})",
@@ -122,7 +122,8 @@ def throughput(build: pathlib.Path) -> Iterator[Figure]:
                 cost = loads[0].microseconds(server)
                 yield Figure(f"{who} CPU time for a transaction, beside a single server's",
                              f"{cost / base:.2f} x ({cost:.0f} and {base:.0f} us; "
-                             f"PostgreSQL's {loads[1].microseconds(server):.0f})", f"at most {most} x", cost <= most * base)
+                             f"PostgreSQL's {loads[1].microseconds(server):.0f})",
+                             f"at most {most} x", cost <= most * base)
 
 
 # ---- failover ----
@@ -165,7 +166,7 @@ def longest_pause(nodes: list[Node], event: Callable[[Node, Node], None]) -> flo
     finally:
         writer.done.set()
         writer.join()
-    if leader.process.poll() is not None:
+    if not leader.is_running():
         leader.start()
     wait_until(lambda: value(leader, "select count(*) from rustdb_nodes where status = 'up'") == "3", "all nodes")
     return max(b - a for a, b in zip(writer.times, writer.times[1:]))
@@ -184,13 +185,14 @@ def failover(build: pathlib.Path) -> Iterator[Figure]:
         for what, event, most in ("a kill of the leader", kill, 3), ("a switchover", switch_over, 0.5):
             pauses = [longest_pause(nodes, event) for _ in range(FAILOVERS)]
             yield Figure(f"writes resume after {what}: median and worst of {FAILOVERS}",
-                         f"{statistics.median(pauses):.2f} and {max(pauses):.2f} s", f"at most {most} s", max(pauses) <= most)
+                         f"{statistics.median(pauses):.2f} and {max(pauses):.2f} s",
+                         f"at most {most} s", max(pauses) <= most)
 
 
 # ---- joining ----
 
 def resident_mb(db: System, field: str) -> float:
-    status = pathlib.Path(f"/proc/{db.process.pid}/status").read_text(encoding="ascii")
+    status = pathlib.Path(f"/proc/{db.pid()}/status").read_text(encoding="ascii")
     return int(re.findall(rf"{field}:\s+(\d+)", status)[0]) / 1024
 
 
@@ -204,7 +206,7 @@ def join(build: pathlib.Path) -> Iterator[Figure]:
         with subprocess.Popen(command, stdout=subprocess.DEVNULL) as load:
             try:
                 time.sleep(SECONDS)
-                pathlib.Path(f"/proc/{first.process.pid}/clear_refs").write_text("5", encoding="ascii")  # resets the peak
+                pathlib.Path(f"/proc/{first.pid()}/clear_refs").write_text("5", encoding="ascii")  # resets the peak
                 before, begin = resident_mb(first, "VmRSS"), time.monotonic()
                 with small().invited_by(first) as second:
                     value(first, "select rustdb_cluster_wait()")
@@ -224,4 +226,4 @@ def join(build: pathlib.Path) -> Iterator[Figure]:
 
 if __name__ == "__main__":
     main([throughput, failover, join], "A cluster of three nodes", "replicas",
-         "All nodes share them too, and one disk, and talk over the loopback interface with the default settings of a cluster.")
+         "All nodes share them too, and one disk. They talk over the loopback interface, with the default timeouts.")

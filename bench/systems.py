@@ -110,6 +110,12 @@ class System:
             self.stop()
         shutil.rmtree(self.folder, ignore_errors=True)
 
+    def pid(self):
+        return self.process.pid
+
+    def is_running(self):
+        return self.process is not None and self.process.poll() is None
+
     def connect(self):
         return Connection(host=self.host, port=self.port, timeout=3600)
 

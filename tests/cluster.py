@@ -85,8 +85,8 @@ class Node(Server):
 class Cluster:
     """with Cluster("build/rustdb", "--set", "work_mem=64kB") as c: c.leader().rows("select 1")
 
-    `proxied` sends the traffic between nodes through c.network (partitions.py). `first` is the folder of an existing server
-    that becomes the first node. A failed test prints the end of each node's log."""
+    `proxied` sends the traffic between nodes through c.network (partitions.py). `first` is the folder of an
+    existing server that becomes the first node. A failed test prints the end of each node's log."""
 
     def __init__(self, program, *options, size=3, proxied=False, first=None):
         self.program, self.options, self.size, self.first = os.path.abspath(program), options, size, first
@@ -114,7 +114,8 @@ class Cluster:
 
     def settle(self):
         """Waits until the manager has finished its jobs."""
-        wait_until(lambda: self.leader().rows("SELECT rustdb_cluster_wait()", timeout=PATIENCE_SECONDS), "the cluster's jobs")
+        wait_until(lambda: self.leader().rows("SELECT rustdb_cluster_wait()", timeout=PATIENCE_SECONDS),
+                   "the cluster's jobs")
 
     def running(self):
         return [node for node in self.nodes if node.is_running()]

@@ -62,7 +62,7 @@ class Network:
                 threading.Thread(target=self._serve, args=(near, source, host, port), daemon=True).start()
 
     def _serve(self, near, source, host, port):
-        with near, contextlib.suppress(OSError), socket.create_connection((host, port), source_address=(source, 0)) as far:
+        with near, contextlib.suppress(OSError), socket.create_connection((host, port), None, (source, 0)) as far:
             for s in (near, far):
                 s.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
             self.connections |= {near, far}

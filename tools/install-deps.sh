@@ -43,7 +43,7 @@ console) wanted="$build_packages $console_packages" ;;
 plugin) wanted="$build_packages $plugin_packages" ;;
 deb) wanted="$build_packages $deb_packages" ;;
 test) wanted="$build_packages $deb_packages $test_packages" ;;
-bench) wanted="$build_packages $test_packages nghttp2-client python3-matplotlib" ;;
+bench) wanted="$build_packages $test_packages $console_packages nghttp2-client python3-matplotlib sysbench" ;;
 applications) wanted="$build_packages $console_packages $application_packages" ;;
 *)
     echo "usage: $0 [console | plugin | deb | test | bench | applications]" >&2

@@ -23,13 +23,15 @@ candidates() {
     fi
 }
 
-c_sources=() headers=() go_sources=() scripts=() python=() typed=()
+c_sources=() headers=() go_sources=() scripts=() node_scripts=() python=() typed=()
 while IFS= read -r file; do
     case $file in
     *.c) c_sources+=("$file") ;;
     *.h) headers+=("$file") ;;
     *.go) go_sources+=("$file") ;;
     *.sh | *.bash) scripts+=("$file") ;;
+    web/*.js) ;; # the console has its own configuration
+    *.js | *.mjs) node_scripts+=("$file") ;;
     tests/*.py) python+=("$file") ;;
     *.py) python+=("$file") typed+=("$file") ;;
     *.*) ;;
@@ -85,9 +87,10 @@ check_go() {
 each clang-format --dry-run --Werror -- "${c_files[@]}"
 each tidy -- "${c_files[@]}"
 each check_go -- "${go_sources[@]}"
+each web/node_modules/.bin/eslint --config web/eslint.scripts.config.js -- "${node_scripts[@]}"
 each shellcheck -- "${scripts[@]}"
 each /usr/bin/python3 -m flake8 --max-line-length 120 -- "${python[@]}"
-each env MYPYPATH=tools /usr/bin/python3 -m mypy --strict --follow-imports silent --allow-untyped-calls \
+each env MYPYPATH=tools:tests /usr/bin/python3 -m mypy --strict --follow-imports silent --allow-untyped-calls \
     --no-error-summary --cache-dir /dev/null -- "${typed[@]}"
 
 if [ $failed -eq 0 ]; then

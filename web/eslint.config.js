@@ -2,7 +2,7 @@ import js from '@eslint/js';
 import { defineConfig } from 'eslint/config';
 import ts from 'typescript-eslint';
 
-export default defineConfig({ ignores: ['eslint.config.js'] }, js.configs.recommended, ts.configs.strictTypeChecked, {
+export default defineConfig({ ignores: ['eslint.*.js'] }, js.configs.recommended, ts.configs.strictTypeChecked, {
   languageOptions: { parserOptions: { projectService: true } },
   rules: {
     'no-undef': 'off', // tsc reports these

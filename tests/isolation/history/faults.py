@@ -16,7 +16,8 @@ class FaultyCluster(Cluster):
     """Three voters behind proxies, on machines whose clocks and disks the test controls."""
 
     def __init__(self, program, *options, preload, election_seconds):
-        super().__init__(program, *options, "--set", f"cluster_election_timeout={round(election_seconds * 1000)}", proxied=True)
+        timeout = f"cluster_election_timeout={round(election_seconds * 1000)}"
+        super().__init__(program, *options, "--set", timeout, proxied=True)
         self.preload, self.election_seconds, self.removed = preload, election_seconds, []
 
     def new_node(self, *options, data=None):
@@ -148,7 +149,8 @@ class Faults:
         set_machine(node, disk=self.random.choice((NO_NEW_BLOCKS, NO_WRITES)))
         with contextlib.suppress(PgError, ConnectionError):
             self.cluster.leader().rows("CREATE TABLE IF NOT EXISTS ballast (v text); TRUNCATE ballast; "
-                                       "INSERT INTO ballast SELECT repeat(md5(i::text), 30) FROM generate_series(1, 20000) i")
+                                       "INSERT INTO ballast SELECT repeat(md5(i::text), 30) "
+                                       "FROM generate_series(1, 20000) i")
         self.hold()
         set_machine(node, disk=0)
         wait_until(lambda: node.role() if node.is_running() else node.launch(), f"the return of {node}")

@@ -127,7 +127,8 @@ def main():
     workload.DISCONNECTS.add(workload.OUTCOME_UNKNOWN)
     if "full_disk" in options.faults:
         workload.CONFLICTS.add(workload.DISK_FULL)
-    with faults.FaultyCluster(options.program, *words, preload=preload, election_seconds=options.election_seconds) as cluster:
+    with faults.FaultyCluster(options.program, *words, preload=preload,
+                              election_seconds=options.election_seconds) as cluster:
         return 0 if check_rounds(Target(cluster), options) else 1
 
 
