@@ -5,12 +5,6 @@
 #include "base/check.h"
 #include "base/status.h"
 
-#define SINGLE_SERVER_GIVES_ZERO(name)                                                                                 \
-    int name(void);                                                                                                    \
-    __attribute__((weak)) int name(void)                                                                               \
-    {                                                                                                                  \
-        return 0;                                                                                                      \
-    }
 #define ONLY_FOR_REPLICAS(name)                                                                                        \
     void name(void);                                                                                                   \
     __attribute__((weak)) void name(void)                                                                              \
@@ -18,18 +12,10 @@
         UNREACHABLE();                                                                                                 \
     }
 
-SINGLE_SERVER_GIVES_ZERO(txn_is_replicated)
-SINGLE_SERVER_GIVES_ZERO(txn_is_follower)
-SINGLE_SERVER_GIVES_ZERO(txn_log_note)
-ONLY_FOR_REPLICAS(txn_log_free_note)
-ONLY_FOR_REPLICAS(txn_next_note)
-ONLY_FOR_REPLICAS(txn_open_follower)
-ONLY_FOR_REPLICAS(txn_promote)
-ONLY_FOR_REPLICAS(txn_replay_deadline_us)
-ONLY_FOR_REPLICAS(txn_replay_start)
-ONLY_FOR_REPLICAS(txn_replay_stop)
-ONLY_FOR_REPLICAS(txn_replayed_lsn)
-ONLY_FOR_REPLICAS(txn_set_replay_delay)
-ONLY_FOR_REPLICAS(txn_wait_losers)
-ONLY_FOR_REPLICAS(txn_wait_replayed)
 ONLY_FOR_REPLICAS(entry_log_bounds)
+ONLY_FOR_REPLICAS(entry_log_follow)
+ONLY_FOR_REPLICAS(entry_reader_open)
+ONLY_FOR_REPLICAS(entry_reader_close)
+ONLY_FOR_REPLICAS(entry_reader_next)
+ONLY_FOR_REPLICAS(entry_reader_wait)
+ONLY_FOR_REPLICAS(entry_reader_wake)

@@ -14,6 +14,7 @@
  * B5  A bare frame (page_id and versions, but not the page's bytes) is so only while it is exclusively latched: nobody else sees it.
  * B6  A frame's descriptor and page stay mapped until the pool closes, whatever its size becomes (pool_size.c).
  */
+#include "storage/follow/follow_int.h"
 #include "storage/prefetch.h"
 #include "storage/seal/encryption_int.h"
 
@@ -624,6 +625,21 @@ Status buf_fix_redo(Ctx *cx, Store *s, PageId id, BufFrame **out_frame, bool *ou
     }
 }
 
+Status buf_fix_replay(Ctx *cx, Store *s, PageId id, bool init, bool waits, BufFrame **out_frame)
+{
+    Status st = ST_RETRY;
+    while (st == ST_RETRY) {
+        bool busy = false;
+        *out_frame = fix_resident(&s->pool, id, LATCH_EXCLUSIVE, !waits, &busy);
+        if (*out_frame != NULL) {
+            (void)frame_touch(&s->pool, *out_frame);
+            return ST_OK;
+        }
+        st = busy ? ST_WOULD_BLOCK : fix_miss(cx, s, id, OBJ_NONE, init ? FIX_VERSIONS : FIX_READ, out_frame, NULL);
+    }
+    return st;
+}
+
 void buf_drop(BufFrame *f)
 {
     ASSERT(buf_latch_mode(f) == LATCH_EXCLUSIVE && f->versions == NULL);
@@ -695,7 +711,14 @@ void buf_mark_dirty_at(BufFrame *f, Lsn lsn)
 
 void buf_hint_dirty(BufFrame *f)
 {
-    buf_mark_dirty(f);
+    const Store *s = f->pool->store;
+    if (!store_is_follower(s)) {
+        buf_mark_dirty(f);
+        return;
+    }
+    /* Just before a promotion the log's end is ahead of replay, which may yet change the page. Relaxed: see Following. */
+    const Lsn replayed = {atomic_load_explicit(&s->following.position, memory_order_relaxed)};
+    buf_mark_dirty_at(f, lsn_max(replayed, buf_page_lsn(f)));
 }
 
 /* ---- optimistic ---- */

@@ -8,8 +8,13 @@
  *
  * C1  control.redo_lsn <= first-dirty LSN of every page whose newest content is not in place, for all time after the
  *     control file was written: recovery from it finds every change.
+ *
+ * A follower logs nothing. It makes a *restartpoint* of the leader's checkpoint that it has replayed last: it writes its own
+ * older pages, and then the control file.
  */
+#include "base/try.h"
 #include "storage/archive/archive_int.h"
+#include "storage/follow/follow_int.h"
 
 enum { PACE_US = 2000 };
 
@@ -38,10 +43,19 @@ void store_set_checkpoints(Store *s, uint64_t wal_bytes, int64_t every_us, bool 
     atomic_store_explicit(&s->log_checkpoints, log, memory_order_relaxed);
 }
 
+static bool is_asked_for(Store *s)
+{
+    return atomic_load_explicit(&s->checkpoint_wanted, memory_order_acquire) >
+           atomic_load_explicit(&s->checkpoint_begun, memory_order_acquire);
+}
+
 bool checkpoint_due(Store *s)
 {
     if (atomic_load_explicit(&s->status, memory_order_acquire) != STORE_RUNNING) {
         return false;
+    }
+    if (store_is_follower(s)) { /* Relaxed: the position itself is read under the mutex. */
+        return atomic_load_explicit(&s->following.restart_due, memory_order_relaxed) || is_asked_for(s);
     }
     uint64_t since = wal_end(s).v - atomic_load_explicit(&s->last_checkpoint_lsn, memory_order_relaxed);
     int64_t every_us = atomic_load_explicit(&s->checkpoint_every_us, memory_order_relaxed);
@@ -52,8 +66,7 @@ bool checkpoint_due(Store *s)
         os_monotonic_us() - atomic_load_explicit(&s->last_checkpoint_us, memory_order_relaxed) >= every_us) {
         return true;
     }
-    return atomic_load_explicit(&s->checkpoint_wanted, memory_order_acquire) >
-           atomic_load_explicit(&s->checkpoint_begun, memory_order_acquire);
+    return is_asked_for(s);
 }
 
 static Lsn oldest_dirty(Store *s, Lsn begin)
@@ -109,6 +122,25 @@ static Status log_plain(Ctx *cx, Store *s, uint8_t type, const void *body, uint3
     return st;
 }
 
+/* The pages are written, and the log is durable up to `end`. */
+static Status point_control_to(Ctx *cx, Store *s, Lsn begin, Lsn redo, Lsn end)
+{
+    SYNC_POINT("checkpoint.before_control");
+    s->control.begin_lsn = begin.v;
+    s->control.redo_lsn = redo.v;
+    s->control.checkpoint_lsn = end.v;
+    s->control.next_object = object_ids_promised(s);
+    s->control.clean = 0;
+    Status st = control_write(cx, s);
+    if (st == ST_OK) {
+        st = control_write(cx, s); /* the other copy too: the log that it names is about to go */
+    }
+    if (st == ST_OK) {
+        st = wal_recycle(cx, s->wal, holds_keep_from(s, redo));
+    }
+    return st == ST_OK ? wal_trim(cx, s->wal) : st;
+}
+
 static Status checkpoint_locked(Ctx *cx, Store *s)
 {
     if (atomic_load_explicit(&s->read_only, memory_order_acquire)) {
@@ -136,21 +168,46 @@ static Status checkpoint_locked(Ctx *cx, Store *s)
     if (st != ST_OK) {
         return st;
     }
-    SYNC_POINT("checkpoint.before_control");
-    s->control.begin_lsn = begin.v;
-    s->control.redo_lsn = redo.v;
-    s->control.checkpoint_lsn = end.v;
-    s->control.next_object = object_ids_promised(s);
-    s->control.clean = 0;
-    st = control_write(cx, s);
-    if (st == ST_OK) {
-        st = control_write(cx, s); /* the other copy too: the log that it names is about to go */
-    }
-    if (st == ST_OK) {
-        st = wal_recycle(cx, s->wal, holds_keep_from(s, redo));
-    }
-    return st == ST_OK ? wal_trim(cx, s->wal) : st;
+    return point_control_to(cx, s, begin, redo, end);
 }
+
+/* ---- restartpoints ---- */
+
+void restartpoint_offer(Store *s, const WalRecord *checkpoint_end)
+{
+    const uint8_t *body = checkpoint_end->body;
+    mutex_lock(&s->job_mutex);
+    s->following.restart = (Restartpoint){{load_u64(body)}, {load_u64(body + 8)}, checkpoint_end->end};
+    atomic_store_explicit(&s->following.restart_due, true, memory_order_relaxed); /* relaxed: under the mutex */
+    cond_signal(&s->writer_cond);
+    mutex_unlock(&s->job_mutex);
+}
+
+static Status restart_at(Ctx *cx, Store *s, Restartpoint point)
+{
+    if (point.end.v <= s->control.checkpoint_lsn) {
+        return ST_OK;
+    }
+    /* A new leader may name an older position than its predecessor did. That log is no longer here, and is not needed. */
+    const Lsn redo = holds_lower_redo(s, lsn_max(point.redo, (Lsn){s->control.redo_lsn}));
+    TRY(write_all_before(cx, s, redo));
+    return point_control_to(cx, s, point.begin, redo, point.end);
+}
+
+static Status restartpoint_locked(Ctx *cx, Store *s)
+{
+    Following *f = &s->following;
+    mutex_lock(&s->job_mutex);
+    const Restartpoint point = f->restart;
+    mutex_unlock(&s->job_mutex);
+    TRY(restart_at(cx, s, point));
+    mutex_lock(&s->job_mutex);
+    atomic_store_explicit(&f->restart_due, f->restart.end.v != point.end.v, memory_order_relaxed); /* likewise */
+    mutex_unlock(&s->job_mutex);
+    return ST_OK;
+}
+
+/* ---- running either ---- */
 
 Status checkpoint_run(Ctx *cx, Store *s)
 {
@@ -165,7 +222,9 @@ Status checkpoint_run(Ctx *cx, Store *s)
                  begin - last >= atomic_load_explicit(&s->checkpoint_wal_bytes, memory_order_relaxed);
     atomic_store_explicit(&s->wal->space_wanted, false, memory_order_release);
     atomic_store_explicit(&s->wal->kept_released, false, memory_order_relaxed);
-    Status st = checkpoint_locked(cx, s);
+    const bool follows = store_is_follower(s);
+    Status st = follows ? restartpoint_locked(cx, s) : checkpoint_locked(cx, s);
+    begin = follows ? lsn_max((Lsn){last}, (Lsn){s->control.begin_lsn}).v : begin;
     count_own(asked ? &s->checkpoints_asked : &s->checkpoints_timed, 1);
     count_own(&s->checkpoint_us, (uint64_t)(os_monotonic_us() - start_us));
     if (st == ST_OK) {
@@ -174,7 +233,8 @@ Status checkpoint_run(Ctx *cx, Store *s)
         atomic_store_explicit(&s->last_checkpoint_us, os_monotonic_us(), memory_order_relaxed);
         bool wanted_in_log = atomic_load_explicit(&s->log_checkpoints, memory_order_relaxed);
         log_line(s->log, wanted_in_log ? LOG_INFO : LOG_DEBUG,
-                 "checkpoint complete: %lld ms, %llu KiB of log since the last one; redo from %llu",
+                 "%s complete: %lld ms, %llu KiB of log since the last one; redo from %llu",
+                 follows ? "restartpoint" : "checkpoint",
                  (long long)(os_monotonic_us() - start_us) / 1000, (unsigned long long)(begin - last) / 1024,
                  (unsigned long long)s->control.redo_lsn);
     }

@@ -12,7 +12,7 @@
 #include <stdio.h>
 
 #include "storage/damage.h"
-#include "storage/storage_int.h"
+#include "storage/follow/follow_int.h"
 
 enum { ID_BATCH = 256 };
 
@@ -148,6 +148,17 @@ void object_close(StoreObject *o)
     if (last) {
         object_destroy(o);
     }
+}
+
+StoreObject *object_if_open(Store *s, ObjId id)
+{
+    mutex_lock(&s->objects_mutex);
+    StoreObject *o = registry_find(s, id);
+    if (o != NULL) {
+        o->refs++;
+    }
+    mutex_unlock(&s->objects_mutex);
+    return o;
 }
 
 void object_set_name(StoreObject *o, const char *kind, const char *name)
@@ -586,7 +597,7 @@ static uint32_t unit_of(uint32_t ordinal)
     return 1 + (ordinal - SINGLES_MAX - HEADER_EXTENTS * EXTENT_PAGES) / (UNIT_EXTENTS * EXTENT_PAGES);
 }
 
-static uint32_t unit_first(uint32_t unit)
+uint32_t object_unit_first(uint32_t unit)
 {
     return unit == 0 ? 0 : SINGLES_MAX + (HEADER_EXTENTS + (unit - 1) * UNIT_EXTENTS) * EXTENT_PAGES;
 }
@@ -594,7 +605,7 @@ static uint32_t unit_first(uint32_t unit)
 PageId object_map_of(StoreObject *o, uint32_t ordinal, uint16_t *out_index)
 {
     uint32_t unit = unit_of(ordinal);
-    *out_index = (uint16_t)(ordinal - unit_first(unit));
+    *out_index = (uint16_t)(ordinal - object_unit_first(unit));
     if (unit == 0) {
         return o->ref.header;
     }
@@ -697,7 +708,7 @@ static bool search_unit(uint8_t *page, uint32_t unit, const SpaceWanted *want, u
         }
     }
     uint32_t start = n > 0 ? want->hint % n : 0;
-    const uint32_t first = unit_first(unit) + skip;
+    const uint32_t first = object_unit_first(unit) + skip;
     uint32_t i = search_wanted(classes, first, start, n, want, &max);
     bool found = i < n;
     if (!found) {
@@ -730,7 +741,7 @@ Status object_find_space(Ctx *cx, StoreObject *o, const SpaceWanted *want, uint3
         BufFrame *f;
         uint8_t max = 0;
         uint32_t index = 0;
-        Status st = buf_fix(cx, o->store, object_map_of(o, unit_first(u), &ignored), o->ref.id, LATCH_SHARED, &f);
+        Status st = buf_fix(cx, o->store, object_map_of(o, object_unit_first(u), &ignored), o->ref.id, LATCH_SHARED, &f);
         if (st != ST_OK) {
             return st;
         }
@@ -742,7 +753,7 @@ Status object_find_space(Ctx *cx, StoreObject *o, const SpaceWanted *want, uint3
         }
         buf_unfix(f);
         if (found) {
-            *out_ordinal = unit_first(u) + index;
+            *out_ordinal = object_unit_first(u) + index;
             return ST_OK;
         }
     }

@@ -8,6 +8,7 @@
  */
 #include "base/guard.h"
 #include "storage/archive/archive_int.h"
+#include "storage/follow/follow_int.h"
 #include "storage/wal_format.h"
 
 enum { ADMIT_WAIT_US = 20000, RECORD_HEADER_BYTES = 24 };
@@ -175,6 +176,9 @@ Status op_begin(Ctx *cx, Store *s, const OpNeed *need, StoreOp *op)
     ASSERT(need->frames <= pool_frames(&s->pool) / 2);
     SYNC_POINT("op.begin");
     Status st = store_state(s, cx->err);
+    if (st == ST_OK && s->config.entry_log != NULL) {
+        st = following_admit(cx, s, need);
+    }
     if (st == ST_OK && !need->is_undo && atomic_load_explicit(&s->read_only, memory_order_acquire)) {
         st = store_failed_error(s, cx->err);
     }

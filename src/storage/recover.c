@@ -14,6 +14,7 @@
 #include "base/try.h"
 #include "storage/archive/archive_int.h"
 #include "storage/damage.h"
+#include "storage/follow/follow_int.h"
 #include "storage/salvage_int.h"
 
 enum { PROGRESS_EVERY_US = 2000000, PREFAULT_FRAMES = 512 };
@@ -164,6 +165,7 @@ static Status redo_record(void *arg, Ctx *cx, const WalRecord *rec)
     if (rec->type == WAL_OBJECT_IDS && rec->body_len == sizeof(uint64_t)) {
         object_ids_replay(r->s, load_u64(rec->body));
     }
+    TRY(store_is_follower(r->s) ? following_recover(cx, r->s, rec) : ST_OK);
     if (reg->replay[rec->type] != NULL) {
         Status st = reg->replay[rec->type](reg->replay_arg[rec->type], cx, rec);
         if (st != ST_OK) {

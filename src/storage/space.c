@@ -11,7 +11,7 @@
  */
 #include "base/try.h"
 #include "storage/damage.h"
-#include "storage/storage_int.h"
+#include "storage/follow/follow_int.h"
 
 /* ---- bitmaps ---- */
 
@@ -533,5 +533,86 @@ void shared_page_abandon(Store *s, SharedPage *sp)
 {
     if (sp->fresh) {
         space_untake_extent(s, sp->extent);
+    }
+}
+
+/* ---- on a follower ---- */
+
+/* Allocates from extent `from` to one beyond `extent`, and to the next step of growth within its group if there is room. */
+static Status extend_over(Ctx *cx, Store *s, uint32_t from, uint32_t extent, uint32_t *out_end)
+{
+    const uint64_t extent_bytes = (uint64_t)EXTENT_PAGES * PAGE_BYTES;
+    const uint32_t group_end = (extent / MAP_EXTENTS + 1) * MAP_EXTENTS;
+    uint32_t to = extent + s->config.grow_extents < group_end ? extent + s->config.grow_extents : group_end;
+    Status st = allocate_durably(cx, s, from * extent_bytes, (to - from) * extent_bytes);
+    if (st == ST_DISK_FULL && to > extent + 1) {
+        err_clear(cx->err);
+        to = extent + 1;
+        st = allocate_durably(cx, s, from * extent_bytes, (to - from) * extent_bytes);
+    }
+    if (st == ST_OK) {
+        *out_end = to;
+    }
+    return st;
+}
+
+Status space_cover_extent(Ctx *cx, Store *s, uint32_t extent)
+{
+    uint32_t *known = &s->following.file_extents;
+    uint64_t bytes;
+    if (extent < *known) {
+        return ST_OK;
+    }
+    TRY(file_size(s->data, cx->err, &bytes));
+    *known = (uint32_t)(bytes / ((uint64_t)EXTENT_PAGES * PAGE_BYTES));
+    return extent < *known ? ST_OK : extend_over(cx, s, *known, extent, known);
+}
+
+/* Only the replay thread changes n_extents on a follower. */
+Status space_provide_extent(Ctx *cx, Store *s, uint32_t extent)
+{
+    const uint64_t extent_bytes = (uint64_t)EXTENT_PAGES * PAGE_BYTES;
+    Space *sp = &s->space;
+    uint32_t to = 0;
+    if (extent < sp->n_extents) { /* E2: a free one may have been punched */
+        return space_is_free(s, extent) ? file_allocate(s->data, extent * extent_bytes, extent_bytes, cx->err) : ST_OK;
+    }
+    TRY(reserve_maps(cx, s, extent + s->config.grow_extents));
+    TRY(extend_over(cx, s, sp->n_extents, extent, &to));
+    spin_lock(&sp->lock);
+    for (uint32_t i = sp->n_extents; i < to; i++) {
+        set_free_locked(sp, i);
+    }
+    sp->n_extents = to;
+    spin_unlock(&sp->lock);
+    return ST_OK;
+}
+
+/* Between batches: a conversion may be writing the extent's pages again. Keeping the blocks is no harm. */
+static void punch_quietly(Store *s, uint32_t extent)
+{
+    const uint64_t extent_bytes = (uint64_t)EXTENT_PAGES * PAGE_BYTES;
+    mutex_lock(&s->writer.mutex);
+    const Status st = file_punch(s->data, extent * extent_bytes, extent_bytes, NULL);
+    (void)st;
+    mutex_unlock(&s->writer.mutex);
+}
+
+void space_follow_extent(Store *s, uint32_t extent, ExtentState state, uint64_t used)
+{
+    Space *sp = &s->space;
+    if (extent >= sp->n_extents) {
+        return;
+    }
+    const bool was_free = space_is_free(s, extent);
+    space_set_shared(s, extent, state == EXTENT_SHARED && ~used != 0);
+    if (state == EXTENT_FREE && !was_free) {
+        punch_quietly(s, extent);
+        space_untake_extent(s, extent);
+    } else if (state != EXTENT_FREE && was_free) {
+        spin_lock(&sp->lock);
+        bit_clear(sp->free_map, extent);
+        sp->n_free--;
+        spin_unlock(&sp->lock);
     }
 }

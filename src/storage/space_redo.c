@@ -2,7 +2,7 @@
  * storage/space_redo.c: the redo functions of space pages: extent maps, object headers, object maps and directories.
  * Pure functions of (data, page); everything from the record is checked before the page changes.
  */
-#include "storage/storage_int.h"
+#include "storage/follow/follow_int.h"
 
 static Status bad(Error *err, const WalPage *ref, const char *what)
 {
@@ -102,6 +102,11 @@ uint16_t map_op(uint8_t *at, MapOp op, uint8_t arg8, uint16_t arg16, uint64_t va
         store_u64(at + 8, value);
     }
     return op_bytes[op];
+}
+
+uint16_t map_op_bytes(const uint8_t *op)
+{
+    return op_bytes[op[0]];
 }
 
 static bool class_ok(const uint8_t *page, uint16_t index)

@@ -23,6 +23,7 @@ enum {
     WAL_SPACE = 4,      /* extents, object maps: no transaction */
     WAL_NOOP = 5,
     WAL_PAGE_LOST = 6, /* a damaged page is set aside */
+    WAL_STORAGE_LAST = 15,
 };
 enum {
     REDO_EXTENT_MAP = 1,    /* space_redo.c */
@@ -317,6 +318,23 @@ typedef struct Writer {
     _Atomic int64_t due_since_us;
 } Writer;
 
+/* ---- a store on a borrowed log (follow/) ---- */
+
+/* A checkpoint of the leader. */
+typedef struct Restartpoint {
+    Lsn begin, redo, end;
+} Restartpoint;
+
+/* All zero at the start. */
+typedef struct Following {
+    _Atomic bool ended;        /* it is the leader now */
+    _Atomic bool throttled;    /* store_set_throttle */
+    _Atomic bool restart_due;  /* `restart` is newer than the control file; changes under job_mutex */
+    Restartpoint restart;      /* the last that was replayed; guarded by job_mutex */
+    _Atomic uint64_t position; /* no record before it is left to replay */
+    uint32_t file_extents;     /* recovery: the file has at least so many */
+} Following;
+
 typedef enum StoreStatus { STORE_OPENING, STORE_RECOVERING, STORE_RUNNING, STORE_FAILED, STORE_CLOSING } StoreStatus;
 
 struct Store {
@@ -343,6 +361,7 @@ struct Store {
     Space space;
     Writer writer;
     Marks marks;
+    Following following;
     struct Survey *survey;         /* NULL, except in a salvage (salvage_int.h) */
     Lsn hidden_after, hidden_upto; /* salvage: pages with an LSN in between count as newer than the log */
     SpinLock names_lock;           /* RANK_LEAF: names of objects; the buckets change under this and objects_mutex */

@@ -9,6 +9,7 @@
 
 #include "base/try.h"
 #include "txn/purge.h"
+#include "txn/replay/replay.h"
 
 static bool is_readable(const Ctx *cx, TxnSystem *ts, PageId page, ObjId table)
 {
@@ -26,7 +27,22 @@ static bool is_readable(const Ctx *cx, TxnSystem *ts, PageId page, ObjId table)
     return !status_is_damage(st);
 }
 
-static Status drop_versions(Ctx *cx, TxnSystem *ts, PageId page)
+static bool is_set_aside(const Ctx *cx, TxnSystem *ts, PageId page)
+{
+    Error err;
+    Ctx quiet;
+    BufFrame *f;
+    err_clear(&err);
+    ctx_init(&quiet, &err, cx->budget, NULL);
+    if (buf_fix(&quiet, ts->store, page, OBJ_NONE, LATCH_SHARED, &f) != ST_OK) {
+        return false;
+    }
+    const bool is_lost = page_header_const(buf_page(f))->type == PAGE_LOST;
+    buf_unfix(f);
+    return is_lost;
+}
+
+Status damaged_drop_versions(Ctx *cx, TxnSystem *ts, PageId page)
 {
     BufFrame *f;
     TRY(buf_fix_versions(cx, ts->store, page, &f));
@@ -45,11 +61,18 @@ static Status drop_versions(Ctx *cx, TxnSystem *ts, PageId page)
 Status damaged_give_up_page(Ctx *cx, TxnSystem *ts, PageId page, ObjId table)
 {
     ASSERT(status_is_damage(cx->err->status));
+    if (txn_is_follower(ts)) { /* Only the leader gives up a page. Other damage is this replica's alone. */
+        if (!is_set_aside(cx, ts, page)) {
+            return cx->err->status;
+        }
+        err_clear(cx->err);
+        return ST_OK;
+    }
     if (!store_is_salvaged(ts->store) && is_readable(cx, ts, page, table)) {
         return cx->err->status;
     }
     TRY(page_set_aside(cx, ts->store, page, (ObjId){0})); /* undo names the page, so it is the table's in any case */
-    return drop_versions(cx, ts, page);
+    return damaged_drop_versions(cx, ts, page);
 }
 
 Status damaged_skip_undo(Ctx *cx, Txn *t, const UndoRec *rec)

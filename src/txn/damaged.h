@@ -26,4 +26,7 @@ STATUS damaged_skip_undo(Ctx *cx, Txn *t, const UndoRec *rec);
  */
 STATUS damaged_leave_row(Ctx *cx, TxnSystem *ts, const UnsureRow *row, bool *io_said);
 
+/* Frees the page's version table, whatever it holds. The page is not read, and no latch is held. */
+STATUS damaged_drop_versions(Ctx *cx, TxnSystem *ts, PageId page);
+
 #endif

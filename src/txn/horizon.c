@@ -9,6 +9,7 @@
 #include <stdlib.h>
 
 #include "txn/purge.h"
+#include "txn/replay/replay_int.h"
 #include "txn/versions_spill.h"
 
 enum {
@@ -97,6 +98,10 @@ void census_take(TxnSystem *ts, Census *out)
     mutex_lock(&ts->export_mutex); /* a snapshot is not to slip from one holder to another unseen */
     count_all_locked(ts, &n);
     mutex_unlock(&ts->export_mutex);
+    const uint64_t of_followers = follower_floor(ts);
+    if (of_followers != 0 && of_followers < now) {
+        count_snapshot(&n, of_followers, false);
+    }
     if (n.failed) {
         out->young = out->horizon;
     } else if (out->old.n > 1) {
@@ -125,16 +130,33 @@ static bool keeps_too_much(TxnSystem *ts)
     return files_used(ts) > file_limit || budget_used(&ts->versions_budget) > memory_limit;
 }
 
+/* On a follower both purge and replay cancel snapshots. */
+static void raise_to(_Atomic uint64_t *value, uint64_t least)
+{
+    uint64_t now = atomic_load(value);
+    while (now < least && !atomic_compare_exchange_weak(value, &now, least)) {
+    }
+}
+
+void horizon_invalidate(TxnSystem *ts, uint64_t oldest)
+{
+    raise_to(&ts->oldest_valid, oldest); /* seq_cst: whoever enters a later epoch sees it (O1) */
+}
+
+void horizon_revoke(TxnSystem *ts, uint64_t oldest)
+{
+    raise_to(&ts->cancelling.revoked, oldest); /* purge takes away what the readers have read only after this */
+}
+
 static void readers_have_left(void *arg, EpochNode *node)
 {
     TxnSystem *ts = arg;
     (void)node;
-    /* Release: purge takes away what they have read only after this. */
-    atomic_store_explicit(&ts->cancelling.revoked, atomic_load_explicit(&ts->oldest_valid, memory_order_seq_cst),
-                          memory_order_release);
+    horizon_revoke(ts, atomic_load(&ts->cancelling.awaited));
+    atomic_store(&ts->cancelling.awaited, 0);
 }
 
-/* One of those who hold a snapshot below `oldest`; 0: it is only exported. */
+/* One of those who hold a snapshot below `oldest`; 0: it is only exported, or a follower's. */
 static int32_t holder_below(TxnSystem *ts, uint64_t oldest)
 {
     int32_t pid = 0;
@@ -155,8 +177,8 @@ static void cancel_below(TxnSystem *ts, uint64_t oldest)
         ts->log, LOG_WARNING,
         "cancelling the snapshot of process %d: old row versions take %llu MB of the undo file and %zu MB of memory",
         holder_below(ts, oldest), (unsigned long long)(files_used(ts) >> 20), budget_used(&ts->versions_budget) >> 20);
-    /* seq_cst: whoever enters a later epoch sees it (O1). */
-    atomic_store_explicit(&ts->oldest_valid, oldest, memory_order_seq_cst);
+    atomic_store(&ts->cancelling.awaited, oldest);
+    horizon_invalidate(ts, oldest);
     epoch_retire(ts->epoch, &ts->cancelling.grace, readers_have_left, ts);
 }
 
@@ -173,10 +195,10 @@ void horizon_enforce_limits(TxnSystem *ts, const Census *census, bool disk_full)
         c->since_us = os_monotonic_us();
         return;
     }
-    /* One at a time, and not before a pass has shown what the last one has freed. Relaxed: purge's own. Acquire: `grace` is free. */
-    const uint64_t valid = atomic_load_explicit(&ts->oldest_valid, memory_order_relaxed);
+    /* One at a time, and not before a pass has shown what the last one has freed. */
+    const uint64_t valid = atomic_load(&ts->oldest_valid);
     if (os_monotonic_us() - c->since_us >= ts->config.old_snapshot_us && census->horizon >= valid &&
-        atomic_load_explicit(&c->revoked, memory_order_acquire) == valid) {
+        atomic_load(&c->awaited) == 0) {
         cancel_below(ts, census->second);
     }
 }

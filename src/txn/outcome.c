@@ -5,26 +5,44 @@
 
 #include <stdlib.h>
 
+#include "txn/replay/replay_int.h"
 #include "txn/snapshot.h"
-#include "txn/txn_int.h"
 
-void outcome_note_commit(Txn *t, uint64_t commit_ts)
+void outcome_note_commit(TxnSystem *ts, Txn *t, TxnId id, uint64_t commit_ts)
 {
-    Outcomes *o = &t->ts->outcomes;
+    Outcomes *o = &ts->outcomes;
     const size_t place = o->n_commits++ % OUTCOME_COMMITS;
-    o->commits[place].id = t->id.v;
+    o->commits[place].id = id.v;
     o->commits[place].ts = commit_ts;
-    atomic_store_explicit(&t->committed_at, commit_ts, memory_order_release);
+    if (t != NULL) {
+        atomic_store_explicit(&t->committed_at, commit_ts, memory_order_release);
+    }
 }
 
-void outcome_note_abort(Txn *t)
+void outcome_note_abort(TxnSystem *ts, TxnId id)
 {
-    Outcomes *o = &t->ts->outcomes;
-    mutex_lock(&t->ts->mutex);
-    uint64_t *place = &o->aborted[t->id.v % OUTCOME_ABORTS];
+    Outcomes *o = &ts->outcomes;
+    mutex_lock(&ts->mutex);
+    uint64_t *place = &o->aborted[id.v % OUTCOME_ABORTS];
     o->known_from = *place >= o->known_from ? *place + 1 : o->known_from;
-    *place = t->id.v;
-    mutex_unlock(&t->ts->mutex);
+    *place = id.v;
+    mutex_unlock(&ts->mutex);
+}
+
+/* Another leader may have given out the id to a transaction of which the log has nothing. So only its commit record counts. */
+static bool commit_is_unproven(TxnSystem *ts, TxnId id)
+{
+    const Outcomes *o = &ts->outcomes;
+    bool found = false;
+    if (ts->replayer == NULL || id.v >= atomic_load(&ts->replayer->led_from)) {
+        return false;
+    }
+    spin_lock(&ts->commit_lock);
+    for (uint64_t back = 0; !found && back < o->n_commits && back < OUTCOME_COMMITS; back++) {
+        found = o->commits[(o->n_commits - 1 - back) % OUTCOME_COMMITS].id == id.v;
+    }
+    spin_unlock(&ts->commit_lock);
+    return !found;
 }
 
 /* Returns the next id, once every transaction with a lower one is in the list of running ones or has ended. */
@@ -65,6 +83,9 @@ TxnOutcome txn_outcome(Txn *t, TxnId id)
                                : id.v < ts->outcomes.known_from || ts->abandoned     ? OUTCOME_FORGOTTEN
                                                                                      : OUTCOME_COMMITTED;
     mutex_unlock(&ts->mutex);
+    if (outcome == OUTCOME_COMMITTED && commit_is_unproven(ts, id)) {
+        return OUTCOME_FORGOTTEN;
+    }
     if (outcome == OUTCOME_COMMITTED) {
         const Lsn end = wal_end(ts->store);
         wal_request_soon(ts->store, end);

@@ -48,7 +48,8 @@ typedef struct Outcomes {
     uint64_t aborted[OUTCOME_ABORTS]; /* by id modulo the size */
 } Outcomes;
 
-void outcome_note_commit(Txn *t, uint64_t commit_ts); /* Caller holds commit_lock, and has not yet published. */
-void outcome_note_abort(Txn *t);                      /* Before the transaction leaves the list of running ones. */
+/* Caller holds commit_lock, and has not yet published. `t` is NULL for a replayed transaction that has no other record. */
+void outcome_note_commit(TxnSystem *ts, Txn *t, TxnId id, uint64_t commit_ts);
+void outcome_note_abort(TxnSystem *ts, TxnId id); /* Before the transaction leaves the list of running ones. */
 
 #endif

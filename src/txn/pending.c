@@ -110,6 +110,12 @@ void pending_clear(TxnSystem *ts)
     u64map_clear(&ts->pending_chains);
 }
 
+Status pending_replay_reserve(Ctx *cx, TxnSystem *ts, size_t n)
+{
+    const bool has_room = n == 0 || (reserve(ts, n) && u64map_reserve(&ts->pending_chains, ts->pending_chains.count + n));
+    return has_room ? ST_OK : txn_too_large(cx, n * sizeof(PendingFree));
+}
+
 Status pending_replay(Ctx *cx, TxnSystem *ts, PendingFree f)
 {
     if (!reserve(ts, 1) || (f.chain.v != 0 && !u64map_put(&ts->pending_chains, f.chain.v, ts->pending.n))) {

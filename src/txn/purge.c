@@ -16,6 +16,7 @@
 #include "txn/carry.h"
 #include "txn/damaged.h"
 #include "txn/purge.h"
+#include "txn/replay/replay_int.h"
 #include "txn/versions_spill.h"
 
 enum { PURGE_BODY_BYTES = 8 + OBJECT_BODY_BYTES, TURN_WAIT_US = 2000 };
@@ -25,6 +26,7 @@ static Status purge_begin(Ctx *cx, TxnSystem *ts, Purge *p)
     *p = (Purge){.ts = ts, .reader = {.budget = ts->budget}, .second = {.budget = ts->budget}};
     arena_init(&p->arena, ts->budget, 64 * 1024);
     census_take(ts, &p->census);
+    p->only_forgets = txn_is_follower(ts);
     p->durable = wal_durable(ts->store);
     p->buf = mem_alloc(ts->budget, HEAP_DATA_MAX);
     p->rec = p->buf != NULL ? mem_alloc(ts->budget, UNDO_CHUNK_BYTES) : NULL;
@@ -305,6 +307,10 @@ Status purge_deleted(Ctx *cx, Purge *pg, ObjectRef table, PageId page, unsigned 
     const HeapShape *shape;
     bool dead;
     DeadRow d = {.table = table, .ptr = ptr};
+    if (pg->only_forgets) { /* the leader frees the row; until then its page is on the sweep list */
+        return drop_entry(cx, ts, table, page, slot, ptr);
+    }
+    TRY(horizon_announce(cx, ts, pg->census.horizon));
     Status st = ts->hooks.shape(ts->hooks.arg, cx, table, &shape);
     if (st == ST_NOT_FOUND) {
         err_clear(cx->err);
@@ -542,6 +548,7 @@ static Status free_pending(Ctx *cx, Purge *pg, const PendingFree *f)
     bool done = false;
     Status st = ST_OK;
     StoreObject *o = NULL;
+    TRY(horizon_announce(cx, ts, pg->census.horizon));
     if (f->chain.v != 0) {
         mutex_lock(&ts->pending_mutex);
         bool dropped = object_pending(ts, f->object);
@@ -582,7 +589,7 @@ static Status run_pass(Ctx *cx, Purge *pg, SweepExtent sweep)
 {
     TxnSystem *ts = pg->ts;
     const bool prunes = prune_due(pg);
-    if (prunes) { /* a kept record stands for many commits, and raises nobody's gate */
+    if (prunes && !pg->only_forgets) { /* a kept record stands for many commits, and raises nobody's gate */
         pg->durable = wal_end(ts->store);
         TRY(wal_wait(cx, ts->store, pg->durable));
     }
@@ -591,10 +598,13 @@ static Status run_pass(Ctx *cx, Purge *pg, SweepExtent sweep)
     }
     TRY(settle_unsure(cx, pg));
     TRY(carried_purge(cx, ts, false));
-    for (PendingFree f; pending_due(ts, pg->census.horizon, pg->durable, &f);) {
+    for (PendingFree f; !pg->only_forgets && pending_due(ts, pg->census.horizon, pg->durable, &f);) {
         TRY(free_pending(cx, pg, &f));
     }
     TRY(prunes ? prune(cx, pg) : undo_trim_file(cx, &ts->undo));
+    if (ts->replayer != NULL && pg->census.horizon < ts->replayer->forgotten_to) {
+        return ST_OK; /* a follower may still see rows of the sweep list */
+    }
     return sweep_some(cx, pg, sweep); /* last: on a full disk it fails, and the other steps make room */
 }
 
@@ -608,14 +618,31 @@ static Status wait_for_turn(Ctx *cx, TxnSystem *ts)
     return ST_OK;
 }
 
+bool purge_may_run(const TxnSystem *ts)
+{
+    return atomic_load_explicit(&ts->purge_ready, memory_order_acquire) || txn_is_follower(ts); /* acquire: the hooks */
+}
+
+Status purge_forget_locked(Ctx *cx, TxnSystem *ts, uint64_t *out_horizon)
+{
+    Purge pg;
+    Status st = purge_begin(cx, ts, &pg);
+    ASSERT(pg.only_forgets);
+    st = st == ST_OK ? run_pass(cx, &pg, SWEEP_SLICE) : st;
+    *out_horizon = pg.census.horizon;
+    purge_end(&pg);
+    return st;
+}
+
 Status purge_pass(Ctx *cx, TxnSystem *ts, SweepExtent sweep, uint64_t *out_left)
 {
     Purge pg;
     *out_left = atomic_load_explicit(&ts->unpurged, memory_order_relaxed);
-    if (!atomic_load_explicit(&ts->purge_ready, memory_order_acquire)) {
+    TRY(wait_for_turn(cx, ts));
+    if (!purge_may_run(ts)) { /* under the mutex: a promotion may have come between */
+        mutex_unlock(&ts->purge_mutex);
         return ST_OK;
     }
-    TRY(wait_for_turn(cx, ts));
     Status st = purge_begin(cx, ts, &pg);
     st = st == ST_OK ? run_pass(cx, &pg, sweep) : st;
     const size_t pages_left = sweep_pages_left(ts);

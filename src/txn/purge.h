@@ -32,6 +32,7 @@ typedef struct Purge {
     uint64_t unlinked_to; /* pruning has taken the records of all commits up to here out of their chains */
     bool carried_purged;  /* on all pages, since the horizon was taken */
     bool damage_logged;
+    bool only_forgets; /* on a follower: versions go, and no page changes */
 } Purge;
 
 /* horizon.c */
@@ -39,10 +40,17 @@ typedef struct Purge {
 void census_take(TxnSystem *ts, Census *out);
 /* After a pass: cancels the oldest snapshot if too much is kept for it, or the disk is full. */
 void horizon_enforce_limits(TxnSystem *ts, const Census *census, bool disk_full);
+/* The two steps of cancelling the snapshots below `oldest`: the second follows when all readers have left the epoch since the first. */
+void horizon_invalidate(TxnSystem *ts, uint64_t oldest);
+void horizon_revoke(TxnSystem *ts, uint64_t oldest);
 
 /* purge.c */
-/* Takes purge_mutex for one pass; does nothing before txn_sweep. *out_left as for txn_purge. */
+/* False before txn_sweep, except on a follower, whose purge needs no hooks. */
+bool purge_may_run(const TxnSystem *ts);
+/* Takes purge_mutex for one pass; does nothing unless purge may run. *out_left as for txn_purge. */
 STATUS purge_pass(Ctx *cx, TxnSystem *ts, SweepExtent sweep, uint64_t *out_left);
+/* One pass of a follower. *out_horizon: no commit up to there has versions any more. */
+STATUS purge_forget_locked(Ctx *cx, TxnSystem *ts, uint64_t *out_horizon);
 /* Is the slot a deleted row that nobody sees? `ptr`: the record of its delete, 0 in a sweep. The page is latched. */
 bool is_dead(const BufFrame *f, const HeapPage *p, unsigned slot, UndoPtr ptr);
 /* Frees such a row with its index entries, or puts it on ts->unsure. `deleted_at` TS_NONE: not known. */
@@ -59,6 +67,7 @@ STATUS purge_lane(Ctx *cx, Purge *pg, UndoLane *lane);
 /* sweep.c */
 /* ts->unsure is empty. Fails only for the machine's reasons (memory, disk) and for interrupts. */
 STATUS sweep_some(Ctx *cx, Purge *pg, SweepExtent extent);
+size_t sweep_begin_locked(TxnSystem *ts); /* makes the pages listed so far due, and returns their number */
 size_t sweep_pages_left(const TxnSystem *ts);
 
 /* prune.c */

@@ -88,8 +88,7 @@ void purge_main(void *arg)
             continue;
         }
         mutex_unlock(&ts->job_mutex);
-        /* Acquire: see purge_pass. A pass before txn_sweep says nothing of what is left. */
-        const bool ready = atomic_load_explicit(&ts->purge_ready, memory_order_acquire);
+        const bool ready = purge_may_run(ts); /* a pass before txn_sweep says nothing of what is left */
         seen = ready && job_run(&job, SWEEP_SLICE) ? ended : UINT64_MAX;
         idle = 0;
         mutex_lock(&ts->job_mutex);

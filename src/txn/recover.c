@@ -14,7 +14,7 @@
  */
 #include "txn/damaged.h"
 #include "txn/prepared/prepared_int.h"
-#include "txn/txn_int.h"
+#include "txn/replay/replay_int.h"
 
 enum { PIECE_BYTES = 32768, PIECE_MAX = PIECE_BYTES + UNDO_CHUNK_BYTES, STATE_ENTRIES = 256, STATE_HEAD_BYTES = 24 };
 
@@ -34,14 +34,26 @@ static Status analyse(void *arg, Ctx *cx, TxnId txn, uint8_t type)
     return u64map_put(&ts->losers, txn.v, 0) ? ST_OK : ctx_nomem(cx, sizeof(struct U64Slot));
 }
 
+bool recover_may_lose(const TxnSystem *ts, TxnId id)
+{
+    uint64_t unused;
+    return replay_is_live(ts) ? id.v != 0 : u64map_get(&ts->losers, id.v, &unused);
+}
+
 /* Will the record have to be undone, or does it undo one that would? */
 static bool of_loser(const TxnSystem *ts, const WalRecord *rec)
 {
-    uint64_t unused;
-    return u64map_get(&ts->losers, rec->txn.v, &unused);
+    return recover_may_lose(ts, rec->txn);
 }
 
 /* ---- transactions during replay ---- */
+
+void recover_note_id(TxnSystem *ts, TxnId id)
+{
+    if (id.v >= atomic_load_explicit(&ts->next_txn, memory_order_relaxed)) { /* relaxed: only replay changes it */
+        atomic_store_explicit(&ts->next_txn, id.v + 1, memory_order_release); /* release: as in txn_start_writing */
+    }
+}
 
 static Status find_txn(Ctx *cx, TxnSystem *ts, TxnId id, Txn **out_txn)
 {
@@ -51,7 +63,7 @@ static Status find_txn(Ctx *cx, TxnSystem *ts, TxnId id, Txn **out_txn)
         return ST_OK;
     }
     Txn *t;
-    Status st = txn_new(cx, ts, 0, &t);
+    Status st = txn_new_replayed(cx, ts, &t);
     if (st != ST_OK) {
         return st;
     }
@@ -64,15 +76,14 @@ static Status find_txn(Ctx *cx, TxnSystem *ts, TxnId id, Txn **out_txn)
         txn_free(t);
         return st;
     }
-    if (id.v >= atomic_load_explicit(&ts->next_txn, memory_order_relaxed)) {
-        atomic_store_explicit(&ts->next_txn, id.v + 1, memory_order_relaxed);
-    }
+    t->replay_whole = replay_is_live(ts);
+    recover_note_id(ts, id);
     *out_txn = t;
     return ST_OK;
 }
 
 /* For all records but the pieces of a checkpoint. */
-static Status replay_txn(Ctx *cx, TxnSystem *ts, TxnId id, Txn **out_txn)
+Status recover_txn(Ctx *cx, TxnSystem *ts, TxnId id, Txn **out_txn)
 {
     Status st = find_txn(cx, ts, id, out_txn);
     return st == ST_OK ? pieces_end(cx, *out_txn, false) : st;
@@ -82,15 +93,20 @@ static Status push(Ctx *cx, Txn *t, UndoNew *n)
 {
     Status st = undo_reserve(cx, &t->ts->undo, t->lane, n->payload_len);
     if (st == ST_OK) {
-        (void)undo_push(t, n);
+        t->replay_touched = undo_push(t, n);
     }
     return st;
 }
 
-static Status bad(Ctx *cx, const WalRecord *rec)
+Status recover_bad_record(Ctx *cx, const WalRecord *rec)
 {
     return err_set(cx->err, ST_CORRUPTED, "the log record at %llu (type %u) is corrupted",
                    (unsigned long long)rec->lsn.v, rec->type);
+}
+
+static Status bad(Ctx *cx, const WalRecord *rec)
+{
+    return recover_bad_record(cx, rec);
 }
 
 /* The newest record of the list, copied into the transaction's buffer. */
@@ -111,8 +127,11 @@ static Status top(Ctx *cx, Txn *t, UndoRec *out)
 static Status pop_top(Ctx *cx, Txn *t, const UndoRec *rec)
 {
     Status st = undo_mark_dead(cx, &t->ts->undo, t->last);
-    t->last = rec->prev_txn;
-    t->undo_bytes -= rec->len;
+    if (st == ST_OK) {
+        t->replay_touched = t->last;
+        t->last = rec->prev_txn;
+        t->undo_bytes -= rec->len;
+    }
     return st;
 }
 
@@ -263,7 +282,7 @@ static Status replay_heap(void *arg, Ctx *cx, const WalRecord *rec)
     if (!of_loser(ts, rec)) {
         return rec->type == HEAP_WAL_DELETE && (rec->flags & REC_CLR) == 0 ? note_delete_mark(cx, ts, rec) : ST_OK;
     }
-    Status st = replay_txn(cx, ts, rec->txn, &t);
+    Status st = recover_txn(cx, ts, rec->txn, &t);
     if (st != ST_OK) {
         return st;
     }
@@ -297,7 +316,7 @@ static Status replay_purge(Ctx *cx, TxnSystem *ts, const WalRecord *rec)
     if (rec->body_len < 8 + OBJECT_BODY_BYTES || rec->body_len % 8 != 0) {
         return bad(cx, rec);
     }
-    Status st = ST_OK;
+    Status st = pending_replay_reserve(cx, ts, (rec->body_len - 8 - OBJECT_BODY_BYTES) / 8);
     for (uint32_t at = 8 + OBJECT_BODY_BYTES; at < rec->body_len && st == ST_OK; at += 8) {
         PendingFree f = {get_object(rec->body + 8), {load_u64(rec->body + at)}, 0, 0};
         st = pending_replay(cx, ts, f);
@@ -346,7 +365,7 @@ static Status replay_overflow(void *arg, Ctx *cx, const WalRecord *rec)
     if (o.body_len != 8) {
         return bad(cx, rec);
     }
-    st = replay_txn(cx, ts, rec->txn, &t);
+    st = recover_txn(cx, ts, rec->txn, &t);
     if (st != ST_OK) {
         return st;
     }
@@ -370,7 +389,7 @@ static Status replay_index(void *arg, Ctx *cx, const WalRecord *rec)
     }
     Status st = btree_record_read(rec, &b, cx->err);
     if (st == ST_OK) {
-        st = replay_txn(cx, ts, rec->txn, &t);
+        st = recover_txn(cx, ts, rec->txn, &t);
     }
     if (st != ST_OK) {
         return st;
@@ -393,7 +412,7 @@ static Status replay_create(void *arg, Ctx *cx, const WalRecord *rec)
     if (!of_loser(ts, rec)) {
         return ST_OK;
     }
-    Status st = replay_txn(cx, ts, rec->txn, &t);
+    Status st = recover_txn(cx, ts, rec->txn, &t);
     if (st != ST_OK) {
         return st;
     }
@@ -416,7 +435,7 @@ static Status replay_skipped(void *arg, Ctx *cx, const WalRecord *rec)
     if (rec->body_len != 8) {
         return bad(cx, rec);
     }
-    Status st = replay_txn(cx, arg, rec->txn, &t);
+    Status st = recover_txn(cx, arg, rec->txn, &t);
     if (st != ST_OK) {
         return st;
     }
@@ -442,9 +461,7 @@ static Status replay_end(void *arg, Ctx *cx, const WalRecord *rec)
     }
     uint64_t commit_ts = commit ? load_u64(rec->body) : COMMIT_ABORTED;
     published_at_least(ts, commit_ts);
-    if (rec->txn.v >= atomic_load_explicit(&ts->next_txn, memory_order_relaxed)) {
-        atomic_store_explicit(&ts->next_txn, rec->txn.v + 1, memory_order_relaxed);
-    }
+    recover_note_id(ts, rec->txn);
     const QueuedCommit queued = {.at = {rec->end, {commit_ts}}, .xid = rec->txn};
     Status st = commit && (rec->flags & COMMIT_HAS_EVENTS) != 0 ? commit_queue_replay(cx, ts, &queued) : ST_OK;
     if (st != ST_OK || !u64map_remove(&ts->replay, rec->txn.v, &p)) {
@@ -465,12 +482,15 @@ static Status replay_pending(void *arg, Ctx *cx, const WalRecord *rec)
 {
     TxnSystem *ts = arg;
     Txn *t;
-    Status st = replay_txn(cx, ts, rec->txn, &t);
+    Status st = recover_txn(cx, ts, rec->txn, &t);
     if (st == ST_OK && rec->body_len % 24 != 0) {
         st = bad(cx, rec);
     }
     if (st == ST_OK && (rec->flags & UNDO_PIECE_FIRST) != 0) {
         t->pending.n = 0;
+    }
+    if (st == ST_OK && !VEC_RESERVE(&t->pending, rec->body_len / 24)) { /* all or nothing: a follower tries again */
+        st = ctx_nomem(cx, rec->body_len);
     }
     for (uint32_t at = 0; st == ST_OK && at < rec->body_len; at += 24) {
         PendingFree f = {get_object(rec->body + at), {load_u64(rec->body + at + 16)}, 0, 0};
@@ -576,7 +596,7 @@ static Status replay_prepared(void *arg, Ctx *cx, const WalRecord *rec)
     if (!of_loser(ts, rec)) {
         return ST_OK;
     }
-    Status st = replay_txn(cx, ts, rec->txn, &t);
+    Status st = recover_txn(cx, ts, rec->txn, &t);
     if (st != ST_OK) {
         return st;
     }
@@ -724,7 +744,7 @@ static Txn *next_running(TxnSystem *ts, uint64_t after, bool *out_busy)
  */
 static bool undo_stays(const Txn *t, Lsn now)
 {
-    uint64_t bytes = t->undo_bytes + (prepared_in_log(t) ? t->prepared->state.len : 0);
+    uint64_t bytes = t->undo_bytes + t->notes.n + (prepared_in_log(t) ? t->prepared->state.len : 0);
     return t->undo_from.v != 0 && (now.v - t->undo_from.v) / 2 < bytes;
 }
 
@@ -741,6 +761,9 @@ static Status dump_one(Ctx *cx, TxnSystem *ts, Txn *t, uint8_t *body, Lsn *io_ne
     Status st = dump_txn(cx, &d);
     if (st == ST_OK) {
         st = log_pending(cx, t, true);
+    }
+    if (st == ST_OK) {
+        st = notes_log_again(cx, t);
     }
     if (st == ST_OK && prepared_in_log(t)) {
         st = prepared_state_log(cx, t, true);
@@ -904,6 +927,14 @@ Status recover_checkpoint(void *arg, Ctx *cx, Lsn begin, Lsn *out_needed)
 
 /* ---- the end of redo ---- */
 
+void recover_drop_lists(TxnSystem *ts)
+{
+    u64map_done(&ts->losers);
+    VEC_DONE(&ts->stated);
+    u64map_done(&ts->pending_chains);
+    u64map_init(&ts->pending_chains, ts->budget);
+}
+
 /* Rolls back what was unfinished and not prepared, in any order (they never touch the same row). No page has a version table yet. */
 Status recover_redo_done(void *arg, Ctx *cx)
 {
@@ -934,10 +965,7 @@ Status recover_redo_done(void *arg, Ctx *cx)
         }
     }
     u64map_clear(&ts->replay);
-    u64map_done(&ts->losers);
-    VEC_DONE(&ts->stated);
-    u64map_done(&ts->pending_chains);
-    u64map_init(&ts->pending_chains, ts->budget);
+    recover_drop_lists(ts);
     ts->recovering = false;
     return st;
 }
@@ -968,6 +996,8 @@ void recover_register(TxnSystem *ts, StoreRegistry *r)
         {WAL_TXN_PREPARE, replay_prepared, "TXN_PREPARE"},
         {WAL_TXN_REVOKE, replay_prepared, "TXN_REVOKE"},
         {WAL_TXN_CARRIED, replay_carried, "TXN_CARRIED"},
+        {WAL_TXN_HORIZON, NULL, "TXN_HORIZON"},
+        {WAL_TXN_NOTE, NULL, "TXN_NOTE"},
         {WAL_TXN_SKIPPED, replay_skipped, "TXN_SKIPPED"},
     };
     for (size_t i = 0; i < ARRAY_LEN(replays); i++) {

@@ -10,7 +10,7 @@
 #include "txn/snapshot.h"
 
 #include "txn/foreign_key.h"
-#include "txn/txn_int.h"
+#include "txn/replay/replay_int.h"
 
 /* Txn.floor_uses */
 enum { FLOOR_STATEMENT = 1, FLOOR_FRESH = 2, FLOOR_VIEWS = 4 };
@@ -96,8 +96,19 @@ void snapshots_end(Txn *t)
     snapshot_drop(t);
 }
 
-Status snapshot_too_old(Ctx *cx)
+static Status conflicts_with_replay(Ctx *cx)
 {
+    Status st = err_set(cx->err, ST_SERIALIZATION_FAILURE, "canceling statement due to conflict with recovery");
+    err_detail(cx->err, "User query might have needed to see row versions that must be removed.");
+    err_hint(cx->err, "Retry the transaction, or raise max_standby_streaming_delay.");
+    return st;
+}
+
+Status snapshot_too_old(Ctx *cx, const TxnSystem *ts, uint64_t snapshot)
+{
+    if (ts->replayer != NULL && snapshot < atomic_load(&ts->replayer->cancelled_below)) {
+        return conflicts_with_replay(cx);
+    }
     Status st = err_set(cx->err, ST_SNAPSHOT_TOO_OLD, "snapshot too old");
     err_detail(cx->err, "The row versions that were kept for it took too much room and have been removed.");
     err_hint(cx->err, "Retry the transaction, or raise undo_file_limit and memory_limit.");

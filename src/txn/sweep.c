@@ -9,6 +9,7 @@
 #include "base/rng.h"
 #include "base/try.h"
 #include "txn/purge.h"
+#include "txn/replay/replay.h"
 #include "txn/versions_spill.h"
 
 enum {
@@ -181,18 +182,24 @@ Status sweep_some(Ctx *cx, Purge *pg, SweepExtent extent)
     return ST_OK;
 }
 
-Status txn_sweep(Ctx *cx, TxnSystem *ts)
+size_t sweep_begin_locked(TxnSystem *ts)
 {
-    uint64_t left;
-    mutex_lock(&ts->purge_mutex);
     mutex_lock(&ts->free_mutex);
     const size_t pages = ts->sweep_end = ts->sweep.n;
     forget_index(ts);
     mutex_unlock(&ts->free_mutex);
-    atomic_store_explicit(&ts->purge_ready, true, memory_order_release);
-    mutex_unlock(&ts->purge_mutex);
     if (pages >= PAGES_WORTH_A_LINE) {
         log_line(ts->log, LOG_INFO, "purge: the last run left deleted rows on %zu pages", pages);
     }
+    return pages;
+}
+
+Status txn_sweep(Ctx *cx, TxnSystem *ts)
+{
+    uint64_t left;
+    mutex_lock(&ts->purge_mutex);
+    const size_t pages = txn_is_follower(ts) ? 0 : sweep_begin_locked(ts); /* a follower's list is replay's */
+    atomic_store_explicit(&ts->purge_ready, true, memory_order_release);
+    mutex_unlock(&ts->purge_mutex);
     return pages > 0 && !ts->config.background ? txn_purge(cx, ts, &left) : ST_OK;
 }

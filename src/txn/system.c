@@ -4,7 +4,7 @@
 #include "base/try.h"
 #include "os/vmem.h"
 #include "txn/prepared/prepared_int.h"
-#include "txn/txn_int.h"
+#include "txn/replay/replay_int.h"
 #include "txn/versions_spill.h"
 
 void txn_config_default(TxnConfig *c)
@@ -60,7 +60,7 @@ static Status open_slots(Ctx *cx, TxnSystem *ts)
                              : ctx_nomem(cx, c->transactions_capacity * sizeof *ts->slots);
 }
 
-static Status open_parts(Ctx *cx, TxnSystem *ts, const StoreConfig *store, bool create)
+static Status open_parts(Ctx *cx, TxnSystem *ts, const StoreConfig *store, const ReplayHooks *replay, bool create)
 {
     StoreRegistry reg;
     TRY(versions_spill_open(cx, ts));
@@ -68,6 +68,7 @@ static Status open_parts(Ctx *cx, TxnSystem *ts, const StoreConfig *store, bool 
     heap_register(&reg);
     btree_register(&reg);
     recover_register(ts, &reg);
+    TRY(store->entry_log != NULL ? replayer_new(cx, ts, replay, &reg) : ST_OK);
     TRY(open_slots(cx, ts));
     LockConfig lc = {
         .log = ts->log, .deadlock_timeout_us = ts->config.deadlock_timeout_us, .poll_us = 1000000, .log_waits = true};
@@ -82,7 +83,7 @@ static Status open_parts(Ctx *cx, TxnSystem *ts, const StoreConfig *store, bool 
     if (st == ST_OK) {
         st = store_open(cx, ts->vfs, ts->budget, ts->log, store, &reg, create, &ts->store);
     }
-    return st == ST_OK ? prepared_restore_all(cx, ts) : st;
+    return st == ST_OK && ts->replayer == NULL ? prepared_restore_all(cx, ts) : st;
 }
 
 static void init_fields(TxnSystem *ts, Vfs *vfs, Budget *budget, Log *log, const TxnConfig *config,
@@ -118,15 +119,15 @@ static void init_fields(TxnSystem *ts, Vfs *vfs, Budget *budget, Log *log, const
     atomic_init(&ts->published, 1);
 }
 
-Status txn_open(Ctx *cx, Vfs *vfs, Budget *budget, Log *log, const StoreConfig *store, const TxnConfig *config,
-                const TxnHooks *hooks, bool create, TxnSystem **out_system)
+static Status open_system(Ctx *cx, Vfs *vfs, Budget *budget, Log *log, const StoreConfig *store, const TxnConfig *config,
+                const TxnHooks *hooks, const ReplayHooks *replay, bool create, TxnSystem **out_system)
 {
     TxnSystem *ts = mem_alloc0(budget, sizeof *ts);
     if (ts == NULL) {
         return ctx_nomem(cx, sizeof *ts);
     }
     init_fields(ts, vfs, budget, log, config, hooks);
-    Status st = open_parts(cx, ts, store, create);
+    Status st = open_parts(cx, ts, store, replay, create);
     ts->outcomes.known_from = atomic_load_explicit(&ts->next_txn, memory_order_relaxed);
     if (st == ST_OK && config->background) {
         st = os_thread_start("purge", purge_main, ts, cx->err, &ts->purge_thread);
@@ -135,9 +136,24 @@ Status txn_open(Ctx *cx, Vfs *vfs, Budget *budget, Log *log, const StoreConfig *
         txn_close(cx, ts, false);
         return st;
     }
-    wal_start_trimming(ts->store);
+    if (ts->replayer == NULL) {
+        wal_start_trimming(ts->store);
+    }
     *out_system = ts;
     return ST_OK;
+}
+
+Status txn_open(Ctx *cx, Vfs *vfs, Budget *budget, Log *log, const StoreConfig *store, const TxnConfig *config,
+                const TxnHooks *hooks, bool create, TxnSystem **out_system)
+{
+    return open_system(cx, vfs, budget, log, store, config, hooks, NULL, create, out_system);
+}
+
+Status txn_open_follower(Ctx *cx, Vfs *vfs, Budget *budget, Log *log, const StoreConfig *store, const TxnConfig *config,
+                         const TxnHooks *hooks, const ReplayHooks *replay, TxnSystem **out_system)
+{
+    ASSERT(store->entry_log != NULL);
+    return open_system(cx, vfs, budget, log, store, config, hooks, replay, false, out_system);
 }
 
 typedef struct Leaving {
@@ -175,10 +191,16 @@ static void free_replayed(TxnSystem *ts)
     uint64_t p;
     while (u64map_next(&ts->replay, &cursor, &id, &p)) {
         Txn *t = (Txn *)(uintptr_t)p;
-        txn_abandon(t);
-        txn_free(t);
+        if (t->prepared == NULL) { /* otherwise it goes with the table of prepared ones */
+            txn_abandon(t);
+            txn_free(t);
+        }
     }
     u64map_clear(&ts->replay);
+    for (size_t i = 0; ts->replayer != NULL && i < ts->replayer->losers.n; i++) {
+        txn_abandon(ts->replayer->losers.v[i]);
+        txn_free(ts->replayer->losers.v[i]);
+    }
 }
 
 void txn_close(Ctx *cx, TxnSystem *ts, bool checkpoint)
@@ -186,6 +208,8 @@ void txn_close(Ctx *cx, TxnSystem *ts, bool checkpoint)
     if (ts == NULL) {
         return;
     }
+    replayer_stop(ts);
+    checkpoint = checkpoint && !(ts->store != NULL && txn_is_follower(ts)); /* a follower has nothing to log */
     purge_stop(ts, checkpoint);
     if (ts->store != NULL) {
         Leaving l = {.ts = ts};
@@ -219,6 +243,7 @@ void txn_close(Ctx *cx, TxnSystem *ts, bool checkpoint)
         epoch_free(ts->epoch); /* runs what was retired, which gives back to the arena */
         undo_close(&ts->undo);
     }
+    replayer_free(ts); /* after the epoch, in which it may have a node */
     if (ts->locks != NULL) {
         lockmgr_free(ts->locks);
     }

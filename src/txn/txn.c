@@ -8,9 +8,10 @@
 #include "storage/damage.h"
 #include "txn/next.h"
 #include "txn/prepared/prepared_int.h"
+#include "txn/replay/replay_int.h"
 #include "txn/serial/read_set.h"
 
-enum { PENDING_PER_RECORD = 64, PENDING_BYTES = 24, NO_SLOT = UINT32_MAX };
+enum { PENDING_PER_RECORD = 64, PENDING_BYTES = 24 };
 
 /* ---- begin ---- */
 
@@ -45,13 +46,14 @@ static void set_up(Txn *t, TxnSystem *ts)
     t->retained.budget = ts->budget;
 }
 
-Status txn_new(Ctx *cx, TxnSystem *ts, int pid, Txn **out_txn)
+static Status frame_new(Ctx *cx, TxnSystem *ts, int pid, bool takes_slot, Txn **out_txn)
 {
     Txn *t = mem_alloc(ts->budget, sizeof *t);
     if (t == NULL) {
         return ctx_nomem(cx, sizeof *t);
     }
-    Status st = slot_take(cx, ts, pid, &t->slot);
+    t->slot = TXN_NO_SLOT;
+    Status st = takes_slot ? slot_take(cx, ts, pid, &t->slot) : ST_OK;
     if (st != ST_OK) {
         mem_free(ts->budget, t, sizeof *t);
         return st;
@@ -62,6 +64,16 @@ Status txn_new(Ctx *cx, TxnSystem *ts, int pid, Txn **out_txn)
     lock_owner_init(&t->locks, ts->locks, pid);
     *out_txn = t;
     return ST_OK;
+}
+
+Status txn_new(Ctx *cx, TxnSystem *ts, int pid, Txn **out_txn)
+{
+    return frame_new(cx, ts, pid, true, out_txn);
+}
+
+Status txn_new_replayed(Ctx *cx, TxnSystem *ts, Txn **out_txn)
+{
+    return frame_new(cx, ts, 0, ts->replayer == NULL, out_txn);
 }
 
 static void go_home(Txn *t);
@@ -119,7 +131,9 @@ Status txn_begin(Ctx *cx, TxnSystem *ts, TxnIsolation isolation, bool read_only,
 static void empty(Txn *t)
 {
     TxnSystem *ts = t->ts;
-    snapshots_end(t);
+    if (t->slot != TXN_NO_SLOT) {
+        snapshots_end(t);
+    }
     lock_owner_end(&t->locks);
     read_set_free(ts, t->reads);
     undo_reader_done(&t->reader);
@@ -129,16 +143,21 @@ static void empty(Txn *t)
     mem_free(ts->budget, t->buf, t->buf != NULL ? 2 * HEAP_DATA_MAX : 0);
     mem_free(ts->budget, t->insert, t->insert != NULL ? sizeof *t->insert : 0);
     VEC_DONE(&t->pending);
+    if (UNLIKELY(t->notes.cap > 0)) {
+        VEC_DONE(&t->notes);
+    }
 }
 
 static void free_frame(Txn *t)
 {
     TxnSystem *ts = t->ts;
     lock_owner_done(&t->locks);
-    mutex_lock(&ts->mutex);
-    ts->slots[t->slot].next_free = ts->free_slot;
-    ts->free_slot = t->slot;
-    mutex_unlock(&ts->mutex);
+    if (t->slot != TXN_NO_SLOT) {
+        mutex_lock(&ts->mutex);
+        ts->slots[t->slot].next_free = ts->free_slot;
+        ts->free_slot = t->slot;
+        mutex_unlock(&ts->mutex);
+    }
     mutex_done(&t->undo_mutex);
     mem_free(ts->budget, t, sizeof *t);
 }
@@ -235,6 +254,10 @@ Status txn_start_writing(Ctx *cx, Txn *t, TxnId id)
     if (t->read_only) {
         return err_set(cx->err, ST_READ_ONLY_SQL_TRANSACTION, "cannot write in a read-only transaction");
     }
+    const bool is_replayed = id.v != 0;
+    if (UNLIKELY(ts->replayer != NULL) && !is_replayed && txn_is_follower(ts)) {
+        return store_follower_error(cx->err);
+    }
     if (t->buf == NULL) {
         t->buf = mem_alloc(ts->budget, 2 * HEAP_DATA_MAX);
         if (t->buf == NULL) {
@@ -251,7 +274,7 @@ Status txn_start_writing(Ctx *cx, Txn *t, TxnId id)
         t->lane = NULL;
         return st;
     }
-    _Atomic bool *numbering = id.v == 0 && t->slot != NO_SLOT ? &ts->slots[t->slot].numbering : NULL;
+    _Atomic bool *numbering = id.v == 0 && t->slot != TXN_NO_SLOT ? &ts->slots[t->slot].numbering : NULL;
     if (numbering != NULL) {
         atomic_store_explicit(numbering, true, memory_order_relaxed); /* Relaxed: published with the id. */
     }
@@ -266,7 +289,7 @@ Status txn_start_writing(Ctx *cx, Txn *t, TxnId id)
     /* Complete before a checkpoint can find it. One that passed over its number already has begun before its first record. */
     mutex_lock(&ts->mutex);
     /* Under the mutex: a checkpoint that does not see the transaction lets go of the log only before this. */
-    t->undo_from = ts->recovering ? LSN_NONE : wal_end(ts->store);
+    t->undo_from = is_replayed ? LSN_NONE : wal_end(ts->store);
     t->next = ts->running;
     if (ts->running != NULL) {
         ts->running->prev = t;
@@ -398,6 +421,37 @@ void txn_end_replayed(Txn *t)
     leave(t);
 }
 
+/* Its LSNs stay zero: what a follower replays is durable. */
+void txn_publish_replayed(TxnSystem *ts, Txn *t, const QueuedCommit *commit, bool has_events)
+{
+    const uint64_t commit_ts = commit->at.ts.v;
+    UndoHeader *h = t != NULL ? header_of(t) : NULL;
+    spin_lock(&ts->commit_lock);
+    if (t != NULL) { /* seq_cst, and the order: as in commit_point. */
+        atomic_store_explicit(&h->commit_ts, commit_ts, memory_order_seq_cst);
+    }
+    if (has_events) {
+        commit_queue_push_locked(ts, commit);
+    }
+    outcome_note_commit(ts, t, commit->xid, commit_ts);
+    atomic_store_explicit(&ts->published, commit_ts, memory_order_seq_cst);
+    spin_unlock(&ts->commit_lock);
+    atomic_fetch_add_explicit(&ts->commits, 1, memory_order_relaxed);
+    if (t != NULL) {
+        atomic_fetch_add_explicit(&ts->unpurged, 1, memory_order_relaxed);
+        leave(t);
+    }
+}
+
+void txn_abort_replayed(TxnSystem *ts, Txn *t, TxnId id)
+{
+    atomic_fetch_add_explicit(&ts->aborts, 1, memory_order_relaxed);
+    outcome_note_abort(ts, id);
+    if (t != NULL) {
+        txn_end_writing(t, COMMIT_ABORTED, LSN_NONE);
+    }
+}
+
 /* The frees that become due with the commit go ahead of its record, so that the record itself is small. */
 Status log_pending(Ctx *cx, Txn *t, bool is_undo)
 {
@@ -520,7 +574,7 @@ static uint64_t commit_point(Txn *t, WalSpace *out_space)
         ASSERT(commit_record_start(out_space->end).v == out_space->start.v);
         commit_queue_push_locked(ts, &(QueuedCommit){{out_space->end, {mine}}, t->id, t->events});
     }
-    outcome_note_commit(t, mine);
+    outcome_note_commit(ts, t, t->id, mine);
     atomic_store_explicit(&ts->published, mine, memory_order_seq_cst);
     spin_unlock(&ts->commit_lock);
     if (validation_due(t)) {
@@ -625,7 +679,7 @@ Status txn_abort(Ctx *cx, Txn *t)
         st = rollback_all(cx, t);
         atomic_fetch_add_explicit(&ts->aborts, 1, memory_order_relaxed);
         if (st == ST_OK) {
-            outcome_note_abort(t);
+            outcome_note_abort(ts, t->id);
             txn_end_writing(t, COMMIT_ABORTED, LSN_NONE);
         } else {
             /*

@@ -28,6 +28,8 @@ enum {
     WAL_TXN_PREPARE = 55, /* PREPARE, checkpoint: a piece of the prepared state; flags UNDO_PIECE_* */
     WAL_TXN_REVOKE = 56,  /* a prepared transaction begins to roll back */
     WAL_TXN_CARRIED = 57, /* move, checkpoint: addresses to which row locks have followed their rows */
+    WAL_TXN_HORIZON = 58, /* in a cluster: purge removes what only snapshots below this timestamp see */
+    WAL_TXN_NOTE = 59,    /* in a cluster: a record of the layers above (replay/notes.c) */
     WAL_TXN_SKIPPED = 63, /* compensation for an undo record that damage made impossible (damaged.c) */
 };
 enum { COMMIT_BODY_BYTES = 8, COMMIT_HAS_EVENTS = 1 };
@@ -361,6 +363,7 @@ typedef VEC(LockPlace) LockPlaces;
 
 typedef enum TxnState { TXN_ACTIVE, TXN_COMMITTING, TXN_ENDED } TxnState;
 typedef struct ReadSet ReadSet;
+#define TXN_NO_SLOT UINT32_MAX
 
 /* Constant while it is in TxnSystem.exports. */
 typedef struct SnapshotExport {
@@ -411,6 +414,8 @@ struct Txn {
     bool replay_whole;  /* replay has met the checkpoint's pieces: the list of undo records is complete */
     UndoPtr
         replaced; /* replay: the newest of the list that a checkpoint's pieces are to replace, 0 = none are under way */
+    UndoPtr replay_touched; /* replay: the record that was pushed last, or that the last compensation has undone */
+    VEC(uint8_t) notes;     /* replay/notes.c; changes under undo_mutex */
     UndoReader reader;
     UndoPtr met_header; /* the committed writer met last: large changes are read row by row */
     uint64_t met_ts;
@@ -424,7 +429,7 @@ struct Txn {
     CommitNote events;
     /* From here on not zeroed at the begin. These stay from one transaction of a session to the next (txn_begin_next): */
     Txn **home;    /* where it goes when it has ended; NULL = it is freed */
-    uint32_t slot; /* of the snapshot array */
+    uint32_t slot; /* of the snapshot array; TXN_NO_SLOT for one that a follower has replayed */
     /*
      * Held while a log record and its undo record are made, so that a checkpoint dumps a transaction's undo as of one
      * LSN. RANK_TXN_UNDO. Never held over a wait for another transaction.
@@ -466,9 +471,10 @@ typedef struct Pruning {
         passing_bytes; /* copied since the last compaction: by it or for the oldest snapshot, and for others */
 } Pruning;
 
-/* horizon.c; guarded by purge_mutex, but for `revoked`. */
+/* horizon.c; guarded by purge_mutex, but for the atomics. */
 typedef struct Cancelling {
     _Atomic uint64_t revoked; /* follows oldest_valid when the readers of that moment have left the epoch */
+    _Atomic uint64_t awaited; /* what `grace` is to make of it; 0: `grace` is free */
     EpochNode grace;
     int64_t since_us;        /* a limit has been passed since then; */
     uint64_t published_then; /* 0: it has not */
@@ -481,6 +487,7 @@ struct TxnSystem {
     Log *log;
     Vfs *vfs;
     Store *store;
+    struct Replayer *replayer; /* replay/replay_int.h; NULL for a single server */
     TxnConfig config;
     TxnHooks hooks;
     _Atomic bool versions_crowded; /* version tables are to be spilled; every fix of a table page reads it */
@@ -559,6 +566,7 @@ struct TxnTable {
 /* ctx_nomem for what grows with the size of a transaction and cannot spill: the hint names memory_limit. */
 STATUS txn_too_large(Ctx *cx, size_t bytes);
 STATUS txn_new(Ctx *cx, TxnSystem *ts, int pid, Txn **out_txn);
+STATUS txn_new_replayed(Ctx *cx, TxnSystem *ts, Txn **out_txn); /* on a follower it takes no session's slot */
 void txn_free(Txn *t);
 STATUS lane_new(Ctx *cx, TxnSystem *ts, UndoLane **out_lane);
 STATUS lane_lease(Ctx *cx, TxnSystem *ts, UndoLane **out_lane);
@@ -567,6 +575,12 @@ STATUS txn_start_writing(Ctx *cx, Txn *t, TxnId id);
 void txn_end_writing(Txn *t, uint64_t commit_ts, Lsn lsn);
 /* The same in replay, where no page has a version table: its undo goes too. */
 void txn_end_replayed(Txn *t);
+/*
+ * The two ends on a follower, where readers may meet the transaction's records. `t` is NULL if it has none, and is left for txn_free.
+ * With `has_events` a place in the commit queue was promised.
+ */
+void txn_publish_replayed(TxnSystem *ts, Txn *t, const QueuedCommit *commit, bool has_events);
+void txn_abort_replayed(TxnSystem *ts, Txn *t, TxnId id);
 void txn_abandon(Txn *t);
 /*
  * Moves a writer with its locks into a frame that belongs to no session and has no snapshot; the old one is free for the session's next
@@ -585,12 +599,12 @@ uint64_t snapshot_now(Txn *t);
 /* The transaction reads no more. */
 void snapshots_end(Txn *t);
 void snapshot_exports_end(Txn *t);
-STATUS snapshot_too_old(Ctx *cx);
+STATUS snapshot_too_old(Ctx *cx, const TxnSystem *ts, uint64_t snapshot);
 /* Before reading at a timestamp (0: at none), inside the epoch: O1 of horizon.c. */
 MUST_CHECK static inline Status snapshot_valid(Ctx *cx, const TxnSystem *ts, uint64_t snapshot)
 {
     bool cancelled = snapshot < atomic_load_explicit(&ts->oldest_valid, memory_order_seq_cst) && snapshot != 0;
-    return UNLIKELY(cancelled) ? snapshot_too_old(cx) : ST_OK;
+    return UNLIKELY(cancelled) ? snapshot_too_old(cx, ts, snapshot) : ST_OK;
 }
 /* Does the snapshot see this record and all below it, as the pointer alone tells? Saves young readers the file (P3 of prune.c). */
 static inline bool snapshot_sees_kept(const TxnSystem *ts, uint64_t snapshot, UndoPtr ptr)
@@ -706,6 +720,7 @@ bool object_pending(TxnSystem *ts, ObjectRef object); /* is it waiting to be fre
 bool pending_due(TxnSystem *ts, uint64_t horizon, Lsn durable, PendingFree *out);
 void pending_pop(TxnSystem *ts);
 void pending_clear(TxnSystem *ts);
+STATUS pending_replay_reserve(Ctx *cx, TxnSystem *ts, size_t n); /* then so many calls of the next cannot fail */
 STATUS pending_replay(Ctx *cx, TxnSystem *ts, PendingFree f);
 void pending_chain_gone(TxnSystem *ts, PageId chain);
 
@@ -722,6 +737,13 @@ void sweep_add(TxnSystem *ts, ObjectRef object, PageId page, bool *out_failed);
 
 /* recover.c */
 void recover_register(TxnSystem *ts, StoreRegistry *r);
+/* Must replay keep the undo of this transaction? */
+bool recover_may_lose(const TxnSystem *ts, TxnId id);
+/* The transaction as replay has rebuilt it; it begins here if it is new. A checkpoint's pieces that are not whole are dropped. */
+STATUS recover_txn(Ctx *cx, TxnSystem *ts, TxnId id, Txn **out_txn);
+void recover_note_id(TxnSystem *ts, TxnId id); /* it is in the log, and is not given out again */
+Status recover_bad_record(Ctx *cx, const WalRecord *rec);
+void recover_drop_lists(TxnSystem *ts); /* those that only replay needs */
 STATUS recover_redo_done(void *arg, Ctx *cx);
 STATUS recover_checkpoint(void *arg, Ctx *cx, Lsn begin, Lsn *out_needed);
 /* Appends a record that changes no page. `is_undo` as in OpNeed. */

@@ -6,6 +6,7 @@
 #include "base/rng.h"
 #include "base/try.h"
 #include "txn/prepared/prepared_int.h"
+#include "txn/replay/replay_int.h"
 #include "txn/serial/read_set.h"
 
 /* ---- the table ---- */
@@ -243,6 +244,9 @@ static Status claim_locked(Ctx *cx, PreparedTable *table, Str gid, PreparedPermi
 
 Status prepared_claim(Ctx *cx, TxnSystem *ts, Str gid, PreparedPermit *permit, void *arg, Txn **out_txn)
 {
+    if (txn_is_follower(ts)) {
+        return store_follower_error(cx->err);
+    }
     mutex_lock(&ts->prepared.mutex);
     Status st = claim_locked(cx, &ts->prepared, gid, permit, arg, out_txn);
     mutex_unlock(&ts->prepared.mutex);
@@ -278,6 +282,16 @@ void prepared_ended(Txn *t)
     ASSERT(t->prepared->phase != PHASE_WAITING && !t->listed);
     remove_locked(table, t->prepared);
     table->gate = lsn_max(table->gate, end);
+    mutex_unlock(&table->mutex);
+    prepared_free(t->ts, t->prepared);
+    t->prepared = NULL;
+}
+
+void prepared_withdraw(Txn *t)
+{
+    PreparedTable *table = &t->ts->prepared;
+    mutex_lock(&table->mutex);
+    remove_locked(table, t->prepared);
     mutex_unlock(&table->mutex);
     prepared_free(t->ts, t->prepared);
     t->prepared = NULL;

@@ -95,6 +95,7 @@ Status places_set_aside(Ctx *cx, TxnSystem *ts)
 typedef struct SlotPlace {
     struct SlotPlace *next;
     LockPlace place;
+    Lsn logged; /* last */
 } SlotPlace;
 
 static uint64_t slot_key(PageId page, unsigned slot)
@@ -110,13 +111,14 @@ static void free_list(TxnSystem *ts, uint64_t first)
     }
 }
 
-static Status note_place(Ctx *cx, TxnSystem *ts, LockPlace place)
+static Status note_place(Ctx *cx, TxnSystem *ts, LockPlace place, Lsn logged)
 {
     const uint64_t key = slot_key(tid_page(place.tid), tid_slot(place.tid));
     uint64_t found;
     SlotPlace *first = u64map_get(&ts->replayed_places, key, &found) ? (SlotPlace *)(uintptr_t)found : NULL;
-    for (const SlotPlace *p = first; p != NULL; p = p->next) {
+    for (SlotPlace *p = first; p != NULL; p = p->next) {
         if (memcmp(&p->place, &place, sizeof place) == 0) {
+            p->logged = logged;
             return ST_OK;
         }
     }
@@ -125,7 +127,7 @@ static Status note_place(Ctx *cx, TxnSystem *ts, LockPlace place)
         mem_free(ts->budget, p, p != NULL ? sizeof *p : 0);
         return ctx_nomem(cx, sizeof *p);
     }
-    *p = (SlotPlace){first, place};
+    *p = (SlotPlace){first, place, logged};
     return ST_OK;
 }
 
@@ -134,9 +136,44 @@ Status places_replay(Ctx *cx, TxnSystem *ts, const WalRecord *rec)
     LockPlace place;
     for (size_t at = 0; at + sizeof place <= rec->body_len; at += sizeof place) {
         memcpy(&place, rec->body + at, sizeof place);
-        TRY(u64map_get(&ts->losers, place.holder.v, &(uint64_t){0}) ? note_place(cx, ts, place) : ST_OK);
+        /* On a follower a holder that has logged nothing so far may yet be prepared. */
+        if (ts->replayer != NULL || recover_may_lose(ts, place.holder)) {
+            recover_note_id(ts, place.holder);
+            TRY(note_place(cx, ts, place, rec->lsn));
+        }
     }
     return ST_OK;
+}
+
+/* Frees the places of a list that were logged before `begin`, and returns the rest. */
+static SlotPlace *expire_list(TxnSystem *ts, SlotPlace *first, Lsn begin)
+{
+    for (SlotPlace **link = &first, *p; (p = *link) != NULL;) {
+        if (lsn_lt(p->logged, begin)) {
+            *link = p->next;
+            mem_free(ts->budget, p, sizeof *p);
+        } else {
+            link = &p->next;
+        }
+    }
+    return first;
+}
+
+void places_expire(TxnSystem *ts, Lsn begin)
+{
+    U64Map left;
+    uint64_t key, first;
+    u64map_init(&left, ts->budget);
+    if (ts->replayed_places.count == 0 || !u64map_reserve(&left, ts->replayed_places.count)) {
+        return; /* without memory they stay until the next checkpoint */
+    }
+    for (size_t cursor = 0; u64map_next(&ts->replayed_places, &cursor, &key, &first);) {
+        const SlotPlace *rest = expire_list(ts, (SlotPlace *)(uintptr_t)first, begin);
+        const bool had_room = rest == NULL || u64map_put(&left, key, (uintptr_t)rest);
+        ASSERT(had_room);
+    }
+    u64map_done(&ts->replayed_places);
+    ts->replayed_places = left;
 }
 
 Status places_replay_free(Ctx *cx, TxnSystem *ts, const WalRecord *rec)
@@ -204,14 +241,14 @@ const LockPlace *places_of(const TxnSystem *ts, const UndoRec *lock)
     return p;
 }
 
-/* Has a prepared transaction inserted the row whose chain begins at `ptr`? */
+/* Has an unfinished transaction inserted the row whose chain begins at `ptr`? */
 static Status is_inserted(Ctx *cx, Txn *t, UndoPtr ptr, bool *out_inserted)
 {
     const UndoRec *r;
     Status st = ST_OK;
     *out_inserted = false;
     epoch_enter(t->ts->epoch);
-    while (ptr != 0 && (st = undo_head(cx, &t->ts->undo, &t->reader, ptr, &r)) == ST_OK) {
+    while (ptr != 0 && !undo_is_purged(&t->ts->undo, ptr) && (st = undo_head(cx, &t->ts->undo, &t->reader, ptr, &r)) == ST_OK) {
         *out_inserted = r->type == UNDO_INSERT;
         ptr = atomic_load(&r->prev_row);
     }

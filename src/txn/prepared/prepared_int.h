@@ -44,10 +44,15 @@ STATUS prepared_revoke(Ctx *cx, Txn *t);
 /* Its commit or abort record is in the log: the gid is free again. */
 void prepared_ended(Txn *t);
 
+/* Takes a transaction that replay has published out of the table again. */
+void prepared_withdraw(Txn *t);
+
 /* prepared_state.c */
 STATUS prepared_state_make(Ctx *cx, Txn *t, const StrBuf *sections);
 STATUS prepared_state_log(Ctx *cx, Txn *t, bool is_undo); /* undo_mutex is held */
-/* Gives a transaction that recovery found all that the sections of this module say. */
+/* Fills in `info` from the state that replay has collected. */
+STATUS prepared_state_identify(Ctx *cx, Txn *t);
+/* Gives a transaction that was identified all that the sections of this module say. */
 STATUS prepared_state_restore(Ctx *cx, Txn *t);
 
 /* prepared_recover.c */
@@ -56,6 +61,14 @@ STATUS prepared_replay(Ctx *cx, TxnSystem *ts, const WalRecord *rec);
 bool prepared_adopt(Txn *t);
 /* After all others were rolled back, and before the first new transaction. */
 STATUS prepared_restore_all(Ctx *cx, TxnSystem *ts);
+/* Puts the changes of a transaction that a follower has recovered, prepared or not, into the version chains. */
+STATUS link_changes(Ctx *cx, Txn *t);
+/* On a follower: lists the transaction as prepared, if replay has its whole state and it is not listed yet. It takes no lock. */
+STATUS prepared_replay_publish(Ctx *cx, Txn *t);
+/* On a follower: it is not prepared any more, or never was completely. */
+void prepared_replay_forget(Txn *t);
+/* At promotion: those that were published get their locks and reservations. */
+STATUS prepared_restore_promoted(Ctx *cx, TxnSystem *ts);
 
 /* prepared_carry.c */
 /* Names a row lock among those of its transaction, across restarts: the address that its undo record had at first. */
@@ -69,6 +82,8 @@ STATUS places_checkpoint(Ctx *cx, TxnSystem *ts); /* free_mutex is held */
 STATUS places_set_aside(Ctx *cx, TxnSystem *ts);  /* for the last checkpoint, before the version tables are freed */
 STATUS places_replay(Ctx *cx, TxnSystem *ts, const WalRecord *rec);
 STATUS places_replay_free(Ctx *cx, TxnSystem *ts, const WalRecord *rec); /* a HEAP_WAL_FREE */
+/* On a follower: forgets the places that a complete checkpoint, begun at this position, has not logged again. */
+void places_expire(TxnSystem *ts, Lsn begin);
 STATUS places_replay_done(Ctx *cx, TxnSystem *ts);
 const LockPlace *places_of(const TxnSystem *ts,
                            const UndoRec *lock); /* the first of a replayed lock; NULL: it has none */

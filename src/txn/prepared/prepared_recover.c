@@ -1,7 +1,8 @@
 /*
  * txn/prepared/prepared_recover.c: prepared transactions at recovery. Replay rebuilds their undo records like those of every unfinished
  * transaction (recover.c) and collects their state. Instead of being rolled back they then get their locks, their reservations and
- * their entries in the pages' version tables again.
+ * their entries in the pages' version tables again. On a follower that happens in two parts: their changes are linked like everybody's, and
+ * their locks come with the promotion.
  */
 #include "base/try.h"
 #include "txn/damaged.h"
@@ -19,7 +20,10 @@ static Prepared *find(const TxnSystem *ts, TxnId id)
 static void forget(TxnSystem *ts, TxnId id)
 {
     uint64_t p;
-    if (u64map_remove(&ts->prepared.by_id, id.v, &p)) {
+    mutex_lock(&ts->prepared.mutex); /* here and in begin_state: on a follower others read the table */
+    const bool found = u64map_remove(&ts->prepared.by_id, id.v, &p);
+    mutex_unlock(&ts->prepared.mutex);
+    if (found) {
         prepared_free(ts, (Prepared *)(uintptr_t)p);
     }
 }
@@ -31,7 +35,10 @@ static Status begin_state(Ctx *cx, TxnSystem *ts, TxnId id, Prepared **out_prepa
     if (p == NULL) {
         return ctx_nomem(cx, sizeof *p);
     }
-    if (!u64map_put(&ts->prepared.by_id, id.v, (uintptr_t)p)) {
+    mutex_lock(&ts->prepared.mutex);
+    const bool entered = u64map_put(&ts->prepared.by_id, id.v, (uintptr_t)p);
+    mutex_unlock(&ts->prepared.mutex);
+    if (!entered) {
         prepared_free(ts, p);
         return ctx_nomem(cx, sizeof(struct U64Slot));
     }
@@ -71,6 +78,32 @@ bool prepared_adopt(Txn *t)
     p->txn = t;
     t->prepared = p;
     return true;
+}
+
+/* It was promised that it can commit, so a limit that has been lowered since does not count. */
+static Status publish(Ctx *cx, Txn *t)
+{
+    TRY(prepared_state_identify(cx, t));
+    TRY(prepared_enter(cx, t->ts, t->prepared, SIZE_MAX));
+    mutex_lock(&t->ts->prepared.mutex);
+    t->prepared->phase = PHASE_WAITING;
+    mutex_unlock(&t->ts->prepared.mutex);
+    return ST_OK;
+}
+
+Status prepared_replay_publish(Ctx *cx, Txn *t)
+{
+    const Prepared *p = find(t->ts, t->id);
+    return t->prepared == NULL && p != NULL && p->in_log && prepared_adopt(t) ? publish(cx, t) : ST_OK;
+}
+
+void prepared_replay_forget(Txn *t)
+{
+    if (t->prepared != NULL) {
+        prepared_withdraw(t);
+    } else if (t->ts->prepared.by_id.count > 0) {
+        forget(t->ts, t->id);
+    }
 }
 
 /* ---- version chains ---- */
@@ -127,11 +160,48 @@ static Status put_above(Ctx *cx, Txn *t, const UndoRec *r, UndoPtr ptr, UndoPtr 
     return st == ST_OK ? undo_set_prev(cx, u, ptr, head) : st;
 }
 
+/* Goes down from *io_below over all but an insert, and marks what it passes. *out_above: the last of those, or 0. Inside an epoch. */
+static Status pass_changes(Ctx *cx, Txn *t, UndoPtr *io_below, UndoPtr *out_above)
+{
+    UndoArena *u = &t->ts->undo;
+    const UndoRec *r;
+    for (*out_above = 0; *io_below != 0 && !undo_is_purged(u, *io_below);) {
+        TRY(undo_head(cx, u, &t->reader, *io_below, &r));
+        if (r->type == UNDO_INSERT) {
+            return ST_OK;
+        }
+        TRY(undo_set_flags(cx, u, *io_below, atomic_load(&r->flags) | UNDO_LOCKS_BELOW));
+        *out_above = *io_below;
+        *io_below = atomic_load(&r->prev_row);
+    }
+    *io_below = 0;
+    return ST_OK;
+}
+
+/* At promotion the changes are in the chains already, so a lock is put into its layer from above. */
+static Status put_below_changes(Ctx *cx, Txn *t, PageVersions *v, unsigned slot, UndoPtr ptr)
+{
+    UndoPtr below = versions_head(v, slot), above = 0;
+    epoch_enter(t->ts->epoch);
+    const Status st = pass_changes(cx, t, &below, &above);
+    epoch_leave(t->ts->epoch);
+    TRY(st);
+    TRY(undo_set_prev(cx, &t->ts->undo, ptr, below));
+    if (above != 0) {
+        return undo_set_prev(cx, &t->ts->undo, above, ptr);
+    }
+    versions_set(v, slot, ptr);
+    return ST_OK;
+}
+
 static Status link_row(Ctx *cx, Txn *t, BufFrame *f, const HeapPage *page, const UndoRec *r, UndoPtr ptr)
 {
     PageVersions *v = page_versions(f);
     unsigned slot = tid_slot((Tid){r->tid});
     TRY(check_row(cx, t, f, page, slot));
+    if (r->type == UNDO_LOCK && t->ts->replayer != NULL) {
+        return put_below_changes(cx, t, v, slot, ptr);
+    }
     UndoPtr head = versions_head(v, slot);
     TRY(head != 0 ? put_above(cx, t, r, ptr, head) : ST_OK);
     versions_set(v, slot, ptr);
@@ -181,30 +251,47 @@ static Status link_layer(Ctx *cx, Txn *t, Layer layer)
     return st == ST_END ? ST_OK : st;
 }
 
+Status link_changes(Ctx *cx, Txn *t)
+{
+    TRY(link_layer(cx, t, LAYER_INSERTS));
+    return link_layer(cx, t, LAYER_CHANGES);
+}
+
 /* ---- all of them ---- */
 
-/* It was promised that it can commit, so a limit that has been lowered since does not count. */
-static Status restore(Ctx *cx, TxnSystem *ts, Prepared *p)
+static Status link_all(Ctx *cx, TxnSystem *ts, Layer layer)
 {
-    TRY(prepared_state_restore(cx, p->txn));
-    TRY(prepared_enter(cx, ts, p, SIZE_MAX));
-    p->phase = PHASE_WAITING;
-    log_line(ts->log, LOG_INFO, "recovery: transaction %llu is prepared and keeps its locks",
-             (unsigned long long)p->info.id.v);
+    Prepared *p;
+    for (size_t cursor = 0; (p = prepared_next(ts, &cursor)) != NULL;) {
+        TRY(link_layer(cx, p->txn, layer));
+    }
+    return ST_OK;
+}
+
+static Status restore_states(Ctx *cx, TxnSystem *ts)
+{
+    Prepared *p;
+    for (size_t cursor = 0; (p = prepared_next(ts, &cursor)) != NULL;) {
+        TRY(p->phase == PHASE_PREPARING ? publish(cx, p->txn) : ST_OK);
+        TRY(prepared_state_restore(cx, p->txn));
+        log_line(ts->log, LOG_INFO, "recovery: transaction %llu is prepared and keeps its locks",
+                 (unsigned long long)p->info.id.v);
+    }
+    places_forget(ts);
     return ST_OK;
 }
 
 Status prepared_restore_all(Ctx *cx, TxnSystem *ts)
 {
-    Prepared *p;
     for (Layer layer = LAYER_INSERTS; layer < LAYER_NONE; layer++) {
-        for (size_t cursor = 0; (p = prepared_next(ts, &cursor)) != NULL;) {
-            TRY(link_layer(cx, p->txn, layer));
-        }
+        TRY(link_all(cx, ts, layer));
     }
-    for (size_t cursor = 0; (p = prepared_next(ts, &cursor)) != NULL;) {
-        TRY(restore(cx, ts, p));
-    }
-    places_forget(ts);
-    return ST_OK;
+    return restore_states(cx, ts);
+}
+
+Status prepared_restore_promoted(Ctx *cx, TxnSystem *ts)
+{
+    TRY(link_all(cx, ts, LAYER_LOCKS));
+    TRY(link_all(cx, ts, LAYER_CARRIED));
+    return restore_states(cx, ts);
 }

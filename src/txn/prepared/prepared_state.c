@@ -87,17 +87,24 @@ static void put_identity(StrBuf *state, Txn *t)
     strbuf_puts(state, info->gid);
 }
 
-static Status restore_identity(Ctx *cx, Txn *t, Str s)
+Status prepared_state_identify(Ctx *cx, Txn *t)
 {
     PreparedInfo *info = &t->prepared->info;
-    if (s.len < IDENTITY_BYTES || s.len - IDENTITY_BYTES >= PREPARED_GID_BYTES) {
+    const Str s = prepared_section(t, PREPARED_IDENTITY);
+    if (!is_whole(strbuf_str(&t->prepared->state)) || s.len < IDENTITY_BYTES || s.len - IDENTITY_BYTES >= PREPARED_GID_BYTES) {
         return damaged(cx, t);
     }
     info->owner = load_u32(s.p);
     info->database = load_u32(s.p + 4);
     info->wall_us = (int64_t)load_u64(s.p + 8);
     memcpy(info->gid, s.p + IDENTITY_BYTES, s.len - IDENTITY_BYTES);
-    ASSERT(t->undo_wal == 0);
+    return ST_OK;
+}
+
+static Status restore_identity(Ctx *cx, Txn *t, Str s)
+{
+    (void)cx;
+    ASSERT(t->undo_wal == 0 && s.len >= IDENTITY_BYTES);
     t->undo_wal = load_u64(s.p + 16);
     op_reserve_undo(t->ts->store, t->undo_wal);
     return ST_OK;
@@ -193,9 +200,6 @@ Status prepared_state_make(Ctx *cx, Txn *t, const StrBuf *sections)
 
 Status prepared_state_restore(Ctx *cx, Txn *t)
 {
-    if (!is_whole(strbuf_str(&t->prepared->state))) {
-        return damaged(cx, t);
-    }
     for (size_t i = 0; i < ARRAY_LEN(own_sections); i++) {
         Str content = prepared_section(t, own_sections[i].tag);
         TRY(content.len % own_sections[i].entry_bytes == 0 ? own_sections[i].restore(cx, t, content) : damaged(cx, t));
