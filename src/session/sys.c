@@ -4,6 +4,7 @@
 #include <stdio.h>
 
 #include "base/scrub.h"
+#include "session/cluster/cluster_sql.h"
 #include "session/core.h"
 #include "session/notify_queue.h"
 #include "settings/value.h"
@@ -283,7 +284,7 @@ static Status sys_activity(void *arg, Ctx *cx, Status (*fn)(void *fn_arg, const 
     }
     VEC_DONE(&all.sessions);
     u64map_done(&all.by_pid);
-    return st;
+    return st == ST_OK ? cluster_each_sender(s->engine, fn, fn_arg) : st;
 }
 
 static void sys_counts(void *arg, Oid database, uint64_t *out_sessions, uint64_t out_counts[COUNT_KINDS])

@@ -9,6 +9,7 @@
 
 #include "backup/record.h"
 #include "base/text_file.h"
+#include "session/cluster/cluster_sql.h"
 #include "session/core.h"
 
 #include "audit/audit.h"
@@ -510,6 +511,9 @@ static Status open_parts(Ctx *cx, Engine *e, const EngineOptions *o)
     }
     if (st == ST_OK) {
         st = projections_register(&e->registry, cx->err);
+    }
+    if (st == ST_OK) {
+        st = cluster_sql_register(&e->registry, cx->err);
     }
     if (st == ST_OK) {
         st = replica_functions_register(&e->registry, cx->err);

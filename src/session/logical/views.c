@@ -3,6 +3,7 @@
  */
 #include "base/metrics_text.h"
 #include "base/try.h"
+#include "session/cluster/cluster_sql.h"
 #include "session/feed/feeds.h"
 #include "session/logical/functions.h"
 
@@ -87,7 +88,7 @@ Status logical_sender_rows(FnCtx *fx, SrfState *state, const void *const *values
     for (uint32_t i = 0; i < n; i++) {
         TRY(slots[i].progress.state != SENDER_NONE ? add_sender(fx, state, &slots[i], with_details) : ST_OK);
     }
-    return ST_OK;
+    return cluster_sender_rows(fx, state, s->engine, with_details);
 }
 
 /* Nothing is ever spilled, or streamed before its commit. */

@@ -6,6 +6,7 @@
 #include "base/metrics_text.h"
 #include "os/process.h"
 #include "os/usage.h"
+#include "session/cluster/cluster_sql.h"
 #include "session/core.h"
 #include "session/engine/archiving.h"
 #include "session/feed/engine_feed.h"
@@ -216,6 +217,7 @@ Status engine_write_metrics(Ctx *cx, Engine *e, StrBuf *out)
     write_disk(e, out);
     engine_feed_metrics(e, out);
     TRY(slots_write_metrics(cx, e, out));
+    TRY(cluster_write_metrics(cx, e, out));
     write_process(e, out);
     return out->failed ? ctx_nomem(cx, out->len) : ST_OK;
 }

@@ -1,0 +1,244 @@
+/*
+ * cluster/manager/manager.c: the manager's thread.
+ *
+ * On every node it notes whether the node is drained. At the leader it makes passes: each asks plan_next, commits the roster, and
+ * then takes one step with no lock held.
+ */
+#include "base/try.h"
+#include "cluster/manager/manager_int.h"
+#include "session/replica/replica.h"
+
+enum {
+    BUSY_TICK_US = 20 * 1000, /* while a job waits for a member */
+    IDLE_PASS_US = 500 * 1000,
+    CHANGE_TIMEOUT_US = 10 * 1000 * 1000,
+    RETRY_US = 200 * 1000,
+    HAND_OVER_RETRY_US = 5 * 1000 * 1000, /* each attempt holds transactions back */
+    REPLY_GRACE_US = 100 * 1000,          /* a hand-over closes the session that has ordered it; its reply goes first */
+};
+
+void manager_wake(Manager *m)
+{
+    atomic_fetch_add(&m->wake_count, 1);
+    os_unpark(&m->wake_count, 1);
+}
+
+bool manager_is_draining(const Manager *m)
+{
+    return atomic_load(&m->is_draining);
+}
+
+static void note_own_state(Manager *m, RosterState state)
+{
+    atomic_store(&m->is_draining, state == ROSTER_DRAINING || state == ROSTER_LEAVING);
+}
+
+/* ---- steps ---- */
+
+typedef struct FailedSwitchover {
+    int64_t job;
+    const char *why;
+} FailedSwitchover;
+
+static Status decide_failure(void *arg, const Situation *s, ClusterSurvey *survey, Error *err)
+{
+    const FailedSwitchover *failed = arg;
+    RosterJob *job = roster_switchover(s->roster);
+    (void)survey;
+    (void)err;
+    roster_end_job(job != NULL && job->id == failed->job ? job : NULL, JOB_FAILED, s->now_us, "%s", failed->why);
+    return ST_OK;
+}
+
+static Status hand_over(Ctx *cx, Manager *m, const Step *step)
+{
+    const int64_t grace_us = atomic_load(&m->ordered_us) + REPLY_GRACE_US - os_monotonic_us();
+    if (grace_us > 0) {
+        os_sleep_us(grace_us);
+    }
+    log_line(m->log, LOG_INFO, "cluster: handing the lead to node %u", step->node);
+    const Status st = cluster_node_switchover(cx, m->node, step->node);
+    if (st == ST_OK || atomic_load(&m->interrupts) != 0) {
+        return st;
+    }
+    if (step->switchover == 0) {
+        m->hand_over_retry_us = os_monotonic_us() + HAND_OVER_RETRY_US;
+        return st;
+    }
+    Error why;
+    err_copy(&why, cx->err);
+    err_clear(cx->err);
+    log_error(m->log, LOG_WARNING, &why, "switching over");
+    FailedSwitchover failed = {step->switchover, why.message != NULL ? why.message : status_text(st)};
+    return manager_decide(cx, m, decide_failure, &failed);
+}
+
+static Status change_members(Ctx *cx, Manager *m, const Step *step)
+{
+    static const struct {
+        RaftChangeKind kind;
+        const char *result;
+    } changes[] = {[STEP_ADD] = {RAFT_ADD_LEARNER, "has been added as a learner"},
+                   [STEP_PROMOTE] = {RAFT_PROMOTE, "is a voter now"},
+                   [STEP_DEMOTE] = {RAFT_DEMOTE, "is a learner now"},
+                   [STEP_REMOVE] = {RAFT_REMOVE, "has been removed"}};
+    TRY(raft_change_members(cx, m->group, changes[step->kind].kind, step->node,
+                            step->kind == STEP_ADD ? step->address : NULL, CHANGE_TIMEOUT_US));
+    log_line(m->log, LOG_INFO, "cluster: node %u %s", step->node, changes[step->kind].result);
+    return ST_OK;
+}
+
+/* ---- passes ---- */
+
+typedef struct Pass {
+    Manager *m;
+    Step step;
+    bool is_busy; /* a job may go on at any moment */
+} Pass;
+
+static Status decide_step(void *arg, const Situation *s, ClusterSurvey *survey, Error *err)
+{
+    Pass *pass = arg;
+    (void)err;
+    manager_apply_probes(pass->m, survey);
+    pass->step = plan_next(s);
+    const RosterNode *self = roster_node(s->roster, survey->self);
+    note_own_state(pass->m, self != NULL ? self->state : ROSTER_SERVING);
+    pass->is_busy = roster_switchover(s->roster) != NULL;
+    for (uint32_t i = 0; i < s->roster->node_count; i++) {
+        const RosterNode *node = &s->roster->nodes[i];
+        pass->is_busy |= node->state != ROSTER_INVITED && roster_job_of(s->roster, node->id) != NULL;
+    }
+    return ST_OK;
+}
+
+bool manager_leads(Manager *m)
+{
+    return !engine_is_follower(atomic_load(&m->engine)) && raft_state(m->group).role == RAFT_LEADER;
+}
+
+static Status lead(Ctx *cx, Manager *m, int64_t *out_pause_us)
+{
+    Pass pass = {.m = m};
+    manager_probe(cx, m);
+    TRY(manager_decide(cx, m, decide_step, &pass));
+    const Step *step = &pass.step;
+    const bool is_held_back =
+        step->kind == STEP_HAND_OVER && step->switchover == 0 && os_monotonic_us() < m->hand_over_retry_us;
+    if (step->kind == STEP_NONE || is_held_back || !manager_leads(m)) {
+        *out_pause_us = pass.is_busy ? BUSY_TICK_US : IDLE_PASS_US;
+        return ST_OK;
+    }
+    TRY(step->kind == STEP_HAND_OVER ? hand_over(cx, m, step) : change_members(cx, m, step));
+    *out_pause_us = 0;
+    return ST_OK;
+}
+
+static Status follow(Ctx *cx, Manager *m, Engine *e)
+{
+    const Lsn replayed = engine_replayed_lsn(e);
+    RosterState state = ROSTER_SERVING;
+    if (replayed.v != m->looked_at.v) {
+        TRY(roster_state_of(cx, e, peers_identity(m->peers)->cluster, (uint32_t)peers_self(m->peers), &state));
+        note_own_state(m, state);
+        m->looked_at = replayed;
+    }
+    return ST_OK;
+}
+
+/* Returns how long the next pass may wait, unless an order comes. */
+static int64_t make_pass(Manager *m)
+{
+    Engine *e = atomic_load(&m->engine);
+    int64_t pause_us = MANAGER_TICK_US;
+    Error err;
+    Ctx cx;
+    err_clear(&err);
+    ctx_init(&cx, &err, m->budget, NULL);
+    cx.intr = &m->interrupts;
+    Status st = ST_OK;
+    if (engine_is_follower(e)) {
+        st = follow(&cx, m, e);
+    } else if (manager_leads(m)) {
+        st = lead(&cx, m, &pause_us);
+    }
+    if (st != ST_OK && st != m->last_failure && atomic_load(&m->interrupts) == 0 && manager_leads(m)) {
+        log_error(m->log, LOG_WARNING, &err, "managing the cluster");
+    }
+    m->last_failure = st;
+    return st == ST_OK ? pause_us : RETRY_US;
+}
+
+static void run(void *arg)
+{
+    Manager *m = arg;
+    uint32_t answered = 0;
+    int64_t due_us = 0;
+    while (atomic_load(&m->interrupts) == 0) {
+        const uint32_t asked = atomic_load(&m->wake_count);
+        manager_mark_commits(m);
+        if (asked != answered || os_monotonic_us() >= due_us) {
+            answered = asked;
+            const int64_t pause_us = make_pass(m);
+            due_us = os_monotonic_us() + pause_us;
+        }
+        const int64_t left_us = due_us - os_monotonic_us();
+        if (left_us > 0 && atomic_load(&m->interrupts) == 0) {
+            os_park(&m->wake_count, asked, left_us < MANAGER_TICK_US ? left_us : MANAGER_TICK_US);
+        }
+    }
+}
+
+/* ---- start and stop ---- */
+
+Status manager_new(ClusterNode *node, EngineCluster *io_table, Error *err, Manager **out_manager)
+{
+    Manager *m = mem_alloc0(cluster_node_budget(node), sizeof *m);
+    if (m == NULL) {
+        return err_set(err, ST_OUT_OF_MEMORY, NULL);
+    }
+    m->node = node;
+    m->group = cluster_node_group(node);
+    m->peers = cluster_node_peers(node);
+    m->budget = cluster_node_budget(node);
+    m->log = cluster_node_log(node);
+    mutex_init(&m->marks_mutex, RANK_LEAF);
+    io_table->manager = &manager_ops;
+    io_table->manager_arg = m;
+    *out_manager = m;
+    return ST_OK;
+}
+
+Status manager_start(Manager *m, Engine *engine, Error *err)
+{
+    Ctx cx;
+    ctx_init(&cx, err, m->budget, NULL);
+    atomic_store(&m->engine, engine);
+    TRY(follow(&cx, m, engine));
+    TRY(os_thread_start("manager", run, m, err, &m->thread));
+    return join_desk_open(m->budget, m->log, m->peers, manager_redeem, m, err, &m->desk);
+}
+
+void manager_stop(Manager *m)
+{
+    if (m == NULL) {
+        return;
+    }
+    atomic_store(&m->interrupts, INTR_TERMINATE);
+    manager_wake(m);
+    join_desk_close(m->desk);
+    m->desk = NULL;
+    if (m->thread != NULL) {
+        os_thread_join(m->thread);
+        m->thread = NULL;
+    }
+}
+
+void manager_free(Manager *m)
+{
+    if (m != NULL) {
+        ASSERT(m->thread == NULL && m->desk == NULL);
+        mutex_done(&m->marks_mutex);
+        mem_free(m->budget, m, sizeof *m);
+    }
+}
