@@ -90,9 +90,9 @@ typedef struct NodeHooks {
 typedef struct NodeOptions {
     /* For each engine of the node: `dir` or `vfs`, the log, the settings. What it points to outlives the node. */
     EngineOptions engine;
-    const char *address;         /* HOST:PORT at which the other nodes reach this one */
-    const char *join_token;      /* from rustdb_add_node; NULL = found a cluster. A member's directory ignores it. */
-    struct SimHost *host;        /* on a simulated network (peer/simnet.h); NULL = sockets */
+    const char *address;    /* HOST:PORT at which the other nodes reach this one */
+    const char *join_token; /* from rustdb_add_node; NULL = found a cluster. A member's directory ignores it. */
+    struct SimHost *host;   /* on a simulated network (peer/simnet.h); NULL = sockets */
     NodeHooks hooks;
 } NodeOptions;
 

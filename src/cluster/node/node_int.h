@@ -1,0 +1,139 @@
+/*
+ * cluster/node/node_int.h: a node from inside. Private to this folder; README.md has the invariants.
+ *
+ * Three nested loops run on the node's thread. Each returns a NodeStep, which names the loop that goes on.
+ *
+ *     member.c    one round for each id         identity, Peers, base copies
+ *     replica.c   one round for each log        EntryLog, CopySource, RaftGroup
+ *     tenure.c    one round for each engine     Engine, Manager, Router
+ */
+#ifndef RDB_CLUSTER_NODE_NODE_INT_H
+#define RDB_CLUSTER_NODE_NODE_INT_H
+
+#include "cluster/join.h"
+#include "cluster/manager/manager.h"
+#include "cluster/node.h"
+#include "cluster/route/route.h"
+#include "raft/group.h"
+#include "session/replica/replica.h"
+#include "settings/settings.h"
+#include "storage/entries/entry_log.h"
+
+typedef enum NodeStep {
+    STEP_GO_ON,       /* nothing has happened that ends the present step */
+    STEP_NEXT_ENGINE, /* close the engine, and open another */
+    STEP_REOPEN_LOG,  /* close the log too, and open it again after a pause */
+    STEP_BASE_COPY,   /* replace data and log, and keep id, term and vote */
+    STEP_REJOIN,      /* give up the id */
+    STEP_END,
+} NodeStep;
+
+typedef enum NodeStop { STOP_NOT_ASKED, STOP_ORDERLY, STOP_AT_ONCE } NodeStop;
+
+enum { NODE_RETRY_US = 1000 * 1000, NODE_RETRY_US_MAX = 30 * 1000 * 1000 };
+
+/* The content of the file rustdb.member. */
+typedef struct MemberMark {
+    uint64_t id; /* under which Raft has run on the directory's log; 0 = it never has */
+    bool is_removed;
+    char address[RAFT_ADDRESS_BYTES]; /* "" = there is no such file */
+} MemberMark;
+
+/* What report.c remembers from one report to the next. */
+typedef struct NodeWatch {
+    NodeReport report;
+    int64_t published_us, measured_us, cpu_us;
+    uint64_t refused_for_space; /* StoreHealth, of the present engine */
+    int64_t cannot_write_until_us;
+    int64_t damaged_since_us; /* 0 = no damage is known */
+} NodeWatch;
+
+/* All that is neither atomic nor under `mutex` belongs to the node's thread, or does not change. */
+struct ClusterNode {
+    NodeOptions options;
+    Budget budget;
+    Log *log;
+    Vfs *vfs;
+    File *lock;
+    ServerSettings *settings;
+    OsThread *thread;
+
+    _Atomic uint32_t events; /* rises when the thread should look around */
+    _Atomic uint32_t intr;   /* of the thread's long calls: set by a stop and by the node's removal */
+    _Atomic NodeStop stop;
+    _Atomic bool wants_reload, is_removed;
+    _Atomic uint64_t id;
+    Error failure; /* why the node has ended by itself */
+
+    MemberMark mark;
+    PeerIdentity identity;
+    Peers *peers;
+    NodeId copy_from;
+
+    EntryLog *entry_log;
+    CopySource *copy_source;
+    RaftGroup *group;
+    uint64_t members_index; /* of the members that `identity` has as its contacts */
+
+    Engine *engine;
+    Manager *manager;
+    Router *router;
+    EngineCluster table;
+    bool has_served;  /* An engine has been ready. From then on the node outlasts failures, since its vote counts. */
+    int64_t retry_us; /* the next pause after a failure */
+    NodeWatch watch;
+
+    Mutex mutex; /* RANK_LEAF. Guards changes of the two below. */
+    Cond switched;
+    _Atomic NodePhase phase;
+    bool is_switching; /* a switchover uses `engine`, which stays open until it has ended */
+};
+
+/* ---- node.c ---- */
+
+void node_context(ClusterNode *node, Error *err, Ctx *out_cx); /* is interrupted by `intr` */
+void node_wake(ClusterNode *node);
+void node_note_removal(ClusterNode *node); /* any thread */
+void node_set_phase(ClusterNode *node, NodePhase phase);
+int64_t node_setting(ClusterNode *node, SettingId id); /* in bytes or microseconds */
+/* Records why the node ends, unless it was told to stop. Returns STEP_END. */
+NodeStep node_fail(ClusterNode *node, const Error *err);
+/* Does what is due: a reload, the report. Then waits until `events` is no longer `seen`, for a report's time at most. */
+void node_attend(ClusterNode *node, uint32_t seen);
+/* The length of the pause after a failure, which doubles each time. */
+int64_t node_next_pause_us(ClusterNode *node);
+
+/* ---- directory.c ---- */
+
+/* Locks the directory, and makes it a member's or one that may join (cluster_node_start). Reads `mark`. */
+STATUS node_prepare_directory(Ctx *cx, ClusterNode *node);
+STATUS node_force(Ctx *cx, ClusterNode *node); /* cluster_force, on a node that has no thread */
+STATUS node_write_mark(ClusterNode *node, uint64_t id, bool is_removed, Error *err);
+STATUS node_refuse_removed(const ClusterNode *node, Status st, Error *err); /* sets the message; returns st */
+STATUS node_open_log(Ctx *cx, ClusterNode *node);
+STATUS node_reload_settings(ClusterNode *node, Error *err);
+
+/* ---- the loops ---- */
+
+void node_run(ClusterNode *node);
+STATUS node_open_peers(ClusterNode *node, Error *err);
+/* Stores Raft's members in the identity, for the day on which the log is lost. Does nothing if they have not changed. */
+void node_remember_members(ClusterNode *node);
+NodeStep node_run_replica(ClusterNode *node);
+/* What a stop, the removal, or Raft's condition asks for. */
+NodeStep node_check_group(ClusterNode *node);
+NodeStep node_run_engine(ClusterNode *node);
+
+/* ---- report.c ---- */
+
+/* Publishes the report, tells the engine what the others have reported, and tells Raft whether this node should lead. */
+void node_report(ClusterNode *node);
+void node_watch_store(ClusterNode *node); /* takes note of the engine's StoreHealth */
+void node_note_damage(ClusterNode *node);
+/* Is this node damaged, and would a sound majority remain without it? */
+bool node_should_leave(ClusterNode *node);
+/* Could this member take the lead now? *out_report is its report then. */
+bool node_may_succeed(ClusterNode *node, const RaftPeerStatus *peer, NodeReport *out_report);
+uint64_t node_best_successor(ClusterNode *node); /* 0 = there is none */
+
+#endif

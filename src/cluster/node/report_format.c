@@ -1,0 +1,54 @@
+/*
+ * cluster/node/report_format.c: see report_format.h.
+ */
+#include "cluster/node/report_format.h"
+
+enum {
+    AT_PHASE = 0,
+    AT_FLAGS = 4,
+    AT_REPLAYED = 8,
+    AT_OLDEST_SNAPSHOT = 16,
+    AT_SESSIONS = 24,
+    AT_PROCESSORS = 28,
+    AT_CPU = 32,
+    AT_MEMORY = 40,
+    AT_DISK_FREE = 48,
+    AT_VERSION = 56,
+};
+STATIC_ASSERT(AT_VERSION + NODE_VERSION_BYTES == NODE_REPORT_BYTES, "the version is the last field");
+
+void node_report_encode(const NodeReport *report, uint8_t out_bytes[NODE_REPORT_BYTES])
+{
+    memset(out_bytes, 0, NODE_REPORT_BYTES);
+    store_u32(out_bytes + AT_PHASE, report->phase);
+    store_u32(out_bytes + AT_FLAGS, report->flags);
+    store_u64(out_bytes + AT_REPLAYED, report->replayed.v);
+    store_u64(out_bytes + AT_OLDEST_SNAPSHOT, report->oldest_snapshot.v);
+    store_u32(out_bytes + AT_SESSIONS, report->sessions);
+    store_u32(out_bytes + AT_PROCESSORS, report->processors);
+    store_u32(out_bytes + AT_CPU, report->cpu_permille);
+    store_u64(out_bytes + AT_MEMORY, report->memory_bytes);
+    store_u64(out_bytes + AT_DISK_FREE, report->disk_free_bytes);
+    memcpy(out_bytes + AT_VERSION, report->version, NODE_VERSION_BYTES);
+}
+
+bool node_report_decode(const uint8_t *bytes, size_t len, NodeReport *out_report)
+{
+    if (len < NODE_REPORT_BYTES || load_u32(bytes + AT_PHASE) > NODE_ENDED) {
+        return false;
+    }
+    *out_report = (NodeReport){.phase = (NodePhase)load_u32(bytes + AT_PHASE),
+                               .flags = load_u32(bytes + AT_FLAGS),
+                               .replayed = {load_u64(bytes + AT_REPLAYED)},
+                               .oldest_snapshot = {load_u64(bytes + AT_OLDEST_SNAPSHOT)},
+                               .sessions = load_u32(bytes + AT_SESSIONS),
+                               .processors = load_u32(bytes + AT_PROCESSORS),
+                               .cpu_permille = load_u32(bytes + AT_CPU),
+                               .memory_bytes = load_u64(bytes + AT_MEMORY),
+                               .disk_free_bytes = load_u64(bytes + AT_DISK_FREE)};
+    const uint8_t *version = bytes + AT_VERSION;
+    for (unsigned i = 0; i + 1 < NODE_VERSION_BYTES && version[i] >= ' ' && version[i] <= '~'; i++) {
+        out_report->version[i] = (char)version[i];
+    }
+    return true;
+}

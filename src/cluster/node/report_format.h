@@ -1,0 +1,25 @@
+/*
+ * cluster/node/report_format.h: a node's report as it travels. Numbers are little-endian.
+ *
+ *     offset  size                       offset  size
+ *          0     4  phase                    32     4  cpu_permille
+ *          4     4  flags                    36     4  zero
+ *          8     8  replayed                 40     8  memory_bytes
+ *         16     8  oldest_snapshot          48     8  disk_free_bytes
+ *         24     4  sessions                 56    16  version
+ *         28     4  processors
+ *
+ * A later version of the program may append fields, which this one ignores.
+ */
+#ifndef RDB_CLUSTER_NODE_REPORT_FORMAT_H
+#define RDB_CLUSTER_NODE_REPORT_FORMAT_H
+
+#include "cluster/node.h"
+
+enum { NODE_REPORT_BYTES = 72 };
+
+void node_report_encode(const NodeReport *report, uint8_t out_bytes[NODE_REPORT_BYTES]);
+/* False if the bytes are too few or name no phase. The version is cut at its first byte that is not printable ASCII. */
+MUST_CHECK bool node_report_decode(const uint8_t *bytes, size_t len, NodeReport *out_report);
+
+#endif
