@@ -5,8 +5,9 @@
  * at most the newest checkpoint, never the store. A write that failed is repeated in its own slot: the other one may be
  * the only good one.
  */
+#include "storage/control.h"
+
 #include "storage/damage.h"
-#include "storage/storage_int.h"
 #include "storage/wal_format.h"
 
 #define CONTROL_MAGIC UINT64_C(0x314c5254434e5452) /* "RTNCTRL1" */
@@ -25,10 +26,10 @@ static Status control_damaged(Ctx *cx, const char *what)
     return st;
 }
 
-Status control_read(Ctx *cx, Store *s)
+Status control_load(Ctx *cx, File *file, Control *out_control)
 {
     uint8_t slots[2 * CONTROL_SLOT_BYTES];
-    Status st = file_read(s->control_file, slots, sizeof slots, 0, cx->err);
+    Status st = file_read(file, slots, sizeof slots, 0, cx->err);
     if (st == ST_END) {
         err_clear(cx->err);
         return control_damaged(cx, "it is too short");
@@ -51,8 +52,13 @@ Status control_read(Ctx *cx, Store *s)
                        "the data directory has format version %u, this program supports versions %d to %d",
                        best->format, STORE_FORMAT_OLDEST, STORE_FORMAT);
     }
-    s->control = *best;
+    *out_control = *best;
     return ST_OK;
+}
+
+Status control_read(Ctx *cx, Store *s)
+{
+    return control_load(cx, s->control_file, &s->control);
 }
 
 Status control_write(Ctx *cx, Store *s)

@@ -80,6 +80,9 @@ static Status write_log_mark(Store *s, Error *err)
 
 Status marks_start(Ctx *cx, Store *s)
 {
+    if (s->wal->entries != NULL) {
+        return ST_OK; /* a node's log has its mark in its own file */
+    }
     Status st = file_allocate(s->control_file, 0, CONTROL_FILE_BYTES, cx->err);
     if (st == ST_OK) {
         st = write_log_mark(s, cx->err);

@@ -132,7 +132,7 @@ static Status search_checkpoint_in(Ctx *cx, Mending *m)
             break;
         }
         if (wal_block_used_bytes(block) < WAL_BLOCK_MAX) {
-            return search_checkpoint_from(cx, s, (Lsn){block->start_lsn + block->payload_bytes});
+            return search_checkpoint_from(cx, s, (Lsn){block->start_lsn + wal_block_stream_bytes(block)});
         }
         offset += WAL_BLOCK_MAX;
     }

@@ -6,8 +6,10 @@
  * S2  read_only: the page file does not take writes; the log still does. Reads and rollbacks go on, new operations do not.
  * S3  A page is written only when its LSN is durable; assert in writer.c through wal_wait.
  */
+#include "base/try.h"
 #include "storage/archive/archive_int.h"
 #include "storage/damage.h"
+#include "storage/entries/entry_int.h"
 #include "storage/salvage_int.h"
 #include "storage/seal/encryption_int.h"
 
@@ -164,7 +166,7 @@ static Status start_threads(Ctx *cx, Store *s)
         return ST_OK;
     }
     s->threads_running = true;
-    Status st = wal_start_flusher(cx, s->wal);
+    Status st = s->config.entry_log == NULL ? wal_start_flusher(cx, s->wal) : ST_OK;
     if (st == ST_OK) {
         st = os_thread_start("page-writer", writer_main, s, cx->err, &s->writer_thread);
     }
@@ -206,7 +208,7 @@ static Status find_store(Ctx *cx, Store *s, bool create, bool *out_exists)
         damage_hint(cx->err);
         return st;
     }
-    if (st == ST_OK) {
+    if (st == ST_OK && s->config.entry_log == NULL) {
         st = vfs_lock(s->vfs, "lock", cx->err, &s->lock_file);
     }
     return st == ST_OK ? vfs_exists(s->vfs, "control", cx->err, out_exists) : st;
@@ -230,6 +232,9 @@ static Status open_existing(Ctx *cx, Store *s)
     Status st = vfs_open(s->vfs, "control", 0, cx->err, &s->control_file);
     if (st == ST_OK) {
         st = control_read(cx, s);
+    }
+    if (st == ST_OK && s->config.entry_log == NULL) {
+        st = entry_log_refuse_node(cx, s->vfs, &s->control);
     }
     if (st == ST_OK) {
         store_wal_identify(s);
@@ -280,12 +285,16 @@ static Status open_files(Ctx *cx, Store *s, bool create, bool *out_new)
 {
     bool exists = false;
     Status st = check_config(cx, &s->config);
+    ASSERT(s->config.entry_log == NULL || (!store_is_salvaged(s) && s->config.restore == NULL));
+    if (st == ST_OK && s->config.entry_log == NULL) {
+        st = entry_log_refuse_node(cx, s->vfs, NULL);
+    }
     if (st == ST_OK && store_is_salvaged(s)) {
         st = encryption_open(cx, s, false);
         st = st == ST_OK ? salvage_begin(cx, s) : st;
     }
     if (st == ST_OK) {
-        st = find_store(cx, s, create, &exists);
+        st = find_store(cx, s, create && s->config.entry_log == NULL, &exists);
     }
     if (st == ST_OK && !store_is_salvaged(s)) {
         st = encryption_open(cx, s, !exists);
@@ -318,6 +327,30 @@ static Status write_control_as_opened(Ctx *cx, Store *s)
     return st == ST_OK && raises_format ? control_write(cx, s) : st;
 }
 
+static Status recover_existing(Ctx *cx, Store *s)
+{
+    const bool borrows = s->config.entry_log != NULL;
+    object_ids_replay(s, s->control.next_object);
+    TRY(retention_open(cx, s));
+    TRY(borrows ? entry_log_begin_recovery(cx, s) : ST_OK);
+    TRY(store_recover(cx, s));
+    TRY(store_is_salvaged(s) ? salvage_clear_space(cx, s) : space_load(cx, s));
+    TRY(marks_start(cx, s));
+    s->control.clean = 0;
+    /* It shows that the directory is a node's even if the node's own file is lost. */
+    s->control.term = borrows ? entry_log_vote(s->config.entry_log).term : 0;
+    /* The incarnation must be durable before any block that carries it. */
+    return write_control_as_opened(cx, s);
+}
+
+static uint64_t segment_of_redo(Store *s)
+{
+    if (s->config.entry_log != NULL) { /* other threads change the list of segments */
+        return atomic_load_explicit(&s->wal->segment, memory_order_acquire);
+    }
+    return s->wal->live.n > 0 ? s->wal->live.v[0].number : 0;
+}
+
 static Status open_all(Ctx *cx, Store *s, bool create)
 {
     bool is_new = false;
@@ -329,7 +362,7 @@ static Status open_all(Ctx *cx, Store *s, bool create)
     if (st == ST_OK) {
         st = pool_open(cx, s);
     }
-    if (st == ST_OK) {
+    if (st == ST_OK && s->config.entry_log == NULL) {
         st = wal_open(cx, s->wal, s->config.wal_ring_bytes);
     }
     if (st == ST_OK) {
@@ -346,27 +379,15 @@ static Status open_all(Ctx *cx, Store *s, bool create)
             st = publish_control(cx, s);
         }
     } else {
-        object_ids_replay(s, s->control.next_object);
-        st = retention_open(cx, s);
-        st = st == ST_OK ? store_recover(cx, s) : st;
-        if (st == ST_OK) {
-            st = store_is_salvaged(s) ? salvage_clear_space(cx, s) : space_load(cx, s);
-        }
-        if (st == ST_OK) {
-            st = marks_start(cx, s);
-        }
-        if (st == ST_OK) {
-            /* The incarnation below must be durable before any block that carries it. */
-            s->control.clean = 0;
-            st = write_control_as_opened(cx, s);
-        }
+        st = recover_existing(cx, s);
     }
-    s->wal->incarnation = (uint32_t)s->control.sequence;
+    if (s->config.entry_log == NULL) {
+        s->wal->incarnation = (uint32_t)s->control.sequence;
+    }
     st = st == ST_OK ? restore_finish(cx, s) : st;
     /* Counted from the last one's begin: what was just replayed need not be replayed again and again. */
     atomic_store_explicit(&s->last_checkpoint_lsn, s->control.begin_lsn, memory_order_relaxed);
-    atomic_store_explicit(&s->last_checkpoint_segment, s->wal->live.n > 0 ? s->wal->live.v[0].number : 0,
-                          memory_order_relaxed);
+    atomic_store_explicit(&s->last_checkpoint_segment, segment_of_redo(s), memory_order_relaxed);
     atomic_store_explicit(&s->last_checkpoint_us, os_monotonic_us(), memory_order_relaxed);
     if (st == ST_OK) {
         st = encryption_start(cx, s);
@@ -461,8 +482,12 @@ void store_close(Ctx *cx, Store *s, bool checkpoint)
     }
     bool running = atomic_load_explicit(&s->status, memory_order_acquire) == STORE_RUNNING;
     store_stop_threads(s);
-    if (checkpoint && running && !store_failed(s)) {
+    EntryLog *borrowed = s->wal != NULL ? s->wal->entries : NULL;
+    if (checkpoint && running && !store_failed(s) && (borrowed == NULL || entry_log_store_leads(borrowed))) {
         clean_stop(cx, s);
+    }
+    if (borrowed != NULL) {
+        entry_log_take_back(borrowed);
     }
     if (s->wal != NULL) {
         wal_end_waits(s->wal);
@@ -472,7 +497,7 @@ void store_close(Ctx *cx, Store *s, bool checkpoint)
     retention_close(s);
     space_done(s);
     writer_close(s);
-    wal_free(s->wal);
+    wal_free(borrowed == NULL ? s->wal : NULL);
     encryption_close(s);
     pool_close(s);
     marks_done(s);

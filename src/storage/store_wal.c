@@ -2,7 +2,7 @@
  * storage/store_wal.c: the store as the owner of its log, and the log's functions as the layers above call them.
  */
 #include "base/try.h"
-#include "storage/storage_int.h"
+#include "storage/entries/entry_int.h"
 
 /* ---- what the log reports ---- */
 
@@ -37,6 +37,12 @@ static void on_segment_started(void *store)
 
 Status store_wal_new(Ctx *cx, Store *s)
 {
+    if (s->config.entry_log != NULL) {
+        const WalOwner owner = {.arg = s, .failing_locked = on_failing_locked, .failed = on_failed};
+        TRY(entry_log_lend(cx, s->config.entry_log, owner, &s->wal));
+        s->config.wal_ring_bytes = s->wal->ring_bytes;
+        return ST_OK;
+    }
     TRY(wal_new(cx, s->vfs, s->budget, s->log, &s->wal));
     s->wal->owner = (WalOwner){s, on_synced_locked, on_failing_locked, on_failed, on_segment_started};
     s->wal->direct_io = s->config.direct_io;
@@ -47,9 +53,10 @@ Status store_wal_new(Ctx *cx, Store *s)
 void store_wal_identify(Store *s)
 {
     s->config.wal_segment_bytes = s->control.wal_segment_bytes;
-    s->wal->files.segment_bytes = s->control.wal_segment_bytes;
-    memcpy(s->wal->files.uuid, s->control.uuid, sizeof s->control.uuid);
-    s->wal->term = s->control.term;
+    if (s->wal->entries == NULL) {
+        s->wal->files.segment_bytes = s->control.wal_segment_bytes;
+        memcpy(s->wal->files.uuid, s->control.uuid, sizeof s->control.uuid);
+    }
 }
 
 /* ---- records without pages ---- */

@@ -68,6 +68,14 @@ void wal_copy_in(Wal *w, uint64_t at, const void *p, size_t len)
     }
 }
 
+void wal_copy_out(const Wal *w, uint64_t at, uint8_t *to, size_t len)
+{
+    size_t off = (size_t)(at & (w->ring_bytes - 1));
+    size_t first = len < w->ring_bytes - off ? len : (size_t)w->ring_bytes - off;
+    memcpy(to, w->ring + off, first);
+    memcpy(to + first, w->ring, len - first);
+}
+
 WalSpace wal_claim(Wal *w, uint32_t bytes)
 {
     WalSpace space = {.slot = slot_take(w)};
@@ -121,7 +129,11 @@ void wal_ask_soon(Wal *w, Lsn lsn)
 void wal_kick(Wal *w)
 {
     mutex_lock(&w->wait_mutex);
-    cond_signal(&w->flusher_cond);
+    if (w->on_request != NULL) {
+        w->on_request(w->on_request_arg);
+    } else {
+        cond_signal(&w->flusher_cond);
+    }
     mutex_unlock(&w->wait_mutex);
 }
 
@@ -151,7 +163,7 @@ Status wal_await_flushing(Ctx *cx, Wal *w, Lsn lsn)
         return ST_OK;
     }
     /* Where others commit too the flusher gathers them. Relaxed, all: either way is right. */
-    if (w->has_flusher && atomic_load_explicit(&w->requested, memory_order_relaxed) <= durable &&
+    if (w->has_flusher && w->entries == NULL && atomic_load_explicit(&w->requested, memory_order_relaxed) <= durable &&
         !atomic_exchange_explicit(&w->forcing, true, memory_order_relaxed)) {
         ctx_wait_begin(cx, WAIT_LOG);
         if (wal_flush(cx, w, lsn) != ST_OK) {

@@ -7,6 +7,9 @@
  *
  * Life: wal_new; set `files.uuid` and `files.segment_bytes`; wal_open; then wal_create, or wal_scan with find_end,
  * wal_set_position and wal_start_append; wal_start_flusher; ...; wal_stop_flusher; wal_free. wal_scan alone needs no wal_open.
+ *
+ * On a node of a cluster an EntryLog owns the Wal and writes its files (entries/), and `entries` is set. The functions that
+ * flush, scan, recycle or switch segments then pass on to it, so the store's code is the same for both.
  */
 #ifndef RDB_STORAGE_WAL_H
 #define RDB_STORAGE_WAL_H
@@ -53,10 +56,10 @@ typedef struct Wal {
 
     WalFiles files;
     Log *log;
-    Keyring *keyring; /* borrowed; NULL: blocks are clear */
-    WalOwner owner;   /* changes only while no flusher runs */
+    Keyring *keyring;         /* borrowed; NULL: blocks are clear */
+    WalOwner owner;           /* changes only while no flusher runs */
+    struct EntryLog *entries; /* NULL on a single server */
     bool direct_io;
-    uint64_t term;                /* for new blocks */
     WalPlace marked;              /* the log is known to have been durable up to here; zero if nothing is known */
     _Atomic uint64_t cycle_bytes; /* of log between two checkpoints: so much is kept in spare segments */
     _Atomic int64_t soon_us;      /* the longest time from wal_ask_soon to the start of a flush */
@@ -93,6 +96,8 @@ typedef struct Wal {
     Mutex wait_mutex; /* RANK_WAL_WAIT: waiters, stop_flusher */
     Cond durable_cond;
     Cond flusher_cond;
+    void (*on_request)(void *arg); /* called in place of waking the flusher; may be NULL */
+    void *on_request_arg;
     Cond room_cond; /* ring space or frames came free */
     _Atomic uint32_t room_waiters;
     WalWaiter *waiters; /* ascending by lsn */
@@ -141,6 +146,7 @@ STATUS wal_state(Wal *w, Error *err); /* ST_OK, or ST_CRASH_SHUTDOWN */
 /* `bytes` must have been admitted (W1). wal_done follows when they are copied in. */
 WalSpace wal_claim(Wal *w, uint32_t bytes);
 void wal_copy_in(Wal *w, uint64_t at, const void *p, size_t len);
+void wal_copy_out(const Wal *w, uint64_t at, uint8_t *to, size_t len);
 void wal_done(Wal *w, const WalSpace *space);
 Lsn wal_complete(Wal *w); /* everything below is copied in */
 static inline Lsn wal_durable_lsn(const Wal *w)
@@ -167,6 +173,9 @@ STATUS wal_create(Ctx *cx, Wal *w, uint64_t segment, Lsn at); /* an empty log th
 STATUS wal_flush(Ctx *cx, Wal *w, Lsn target);
 STATUS wal_prepare_segments(Ctx *cx, Wal *w, unsigned ahead);
 STATUS wal_recycle(Ctx *cx, Wal *w, Lsn keep);
+STATUS wal_recycle_below(Ctx *cx, Wal *w, uint64_t segment); /* the segments in use with a lower number */
+/* Syncs the current segment and starts the next. ST_RETRY: not now, and the error says why. Under flush_mutex. */
+STATUS wal_next_segment_locked(Ctx *cx, Wal *w, uint64_t first_lsn);
 size_t wal_zeros_bytes(const Wal *w);
 /* Fills the spare segment `number` with zeros, durably; does nothing if it is no spare. ST_WOULD_BLOCK: try again later. */
 STATUS wal_wipe_spare(Ctx *cx, Wal *w, uint64_t number);
@@ -185,6 +194,9 @@ static inline WalPlace wal_place(const Wal *w)
  */
 typedef Status (*WalScanFn)(void *arg, Ctx *cx, const WalRecord *rec);
 STATUS wal_scan(Ctx *cx, Wal *w, Lsn from, WalScanFn fn, void *arg, bool find_end, Lsn *out_end);
+/* Takes apart the record at the start of `len` bytes, which must hold all of it. ST_CORRUPTED. */
+STATUS wal_record_parse(Ctx *cx, const uint8_t *bytes, size_t len, Lsn lsn, WalRecord *out_record);
+Str wal_record_text(const WalRecord *rec); /* all bytes of a record that was parsed */
 STATUS wal_start_append(Ctx *cx, Wal *w);
 STATUS wal_remove_all(Ctx *cx, const WalFiles *files);
 

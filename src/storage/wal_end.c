@@ -15,7 +15,7 @@
 #include <stdio.h>
 
 #include "base/try.h"
-#include "storage/storage_int.h"
+#include "storage/entries/entry_int.h"
 #include "storage/wal_segment.h"
 
 enum { PROOF_BYTES = 160 };
@@ -123,6 +123,9 @@ static Status find_proof(Ctx *cx, EndCheck *c)
 
 Status wal_verify_end(Ctx *cx, Store *s, Lsn end)
 {
+    if (s->wal->entries != NULL) {
+        return entry_log_verify_recovery_end(cx, s, end);
+    }
     EndCheck c = {.store = s, .numbers = {.budget = s->budget}, .stop = wal_place(s->wal), .end = end};
     Status st = segment_reader_init(cx, &s->wal->files, &c.reader);
     if (st == ST_OK) {

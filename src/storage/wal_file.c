@@ -14,6 +14,7 @@
  *     nothing: it is tried again. Any other failure stops the engine.
  */
 #include "base/try.h"
+#include "storage/entries/entry_int.h"
 #include "storage/wal_segment.h"
 
 enum { FULL_PAUSE_US = 20000, ZEROS_BYTES_MOST = 1 << 20 };
@@ -144,28 +145,43 @@ static Status retire_one(Ctx *cx, Wal *w, uint64_t number)
     return ST_OK;
 }
 
-/* How many segments hold nothing from `keep` on; *out_first is the number of the first of them. */
-static size_t count_done(Wal *w, Lsn keep, uint64_t *out_first)
+/* The oldest segment that holds something from `keep` on. */
+static uint64_t oldest_needed(Wal *w, Lsn keep)
 {
     size_t n = 0;
     mutex_lock(&w->segment_mutex);
     while (n + 1 < w->live.n && w->live.v[n + 1].first_lsn.v <= keep.v) {
         n++;
     }
-    *out_first = w->live.n > 0 ? w->live.v[0].number : 0;
-    ASSERT(n == 0 || w->live.v[n].number == *out_first + n); /* they have no gaps */
+    const uint64_t number = w->live.n > 0 ? w->live.v[n].number : 0;
+    mutex_unlock(&w->segment_mutex);
+    return number;
+}
+
+/* How many segments in use have a lower number; *out_first is the number of the first of them. */
+static size_t count_below(Wal *w, uint64_t segment, uint64_t *out_first)
+{
+    mutex_lock(&w->segment_mutex);
+    *out_first = w->live.n > 0 ? w->live.v[0].number : segment;
+    const size_t n = segment > *out_first ? segment - *out_first : 0;
+    ASSERT(n == 0 || (n < w->live.n && w->live.v[n].number == segment)); /* they have no gaps */
     mutex_unlock(&w->segment_mutex);
     return n;
 }
 
-/* The files change with prepare_mutex alone: the flusher goes on, and adds to the end of `live`. */
 Status wal_recycle(Ctx *cx, Wal *w, Lsn keep)
+{
+    return w->entries != NULL ? entry_log_release(cx, w->entries, keep) : wal_recycle_below(cx, w, oldest_needed(w, keep));
+}
+
+/* The files change with prepare_mutex alone: the flusher goes on, and adds to the end of `live`. */
+Status wal_recycle_below(Ctx *cx, Wal *w, uint64_t segment)
 {
     Status st = ST_OK;
     uint64_t first;
     size_t gone = 0;
     mutex_lock(&w->prepare_mutex);
-    size_t n = count_done(w, keep, &first);
+    size_t n = count_below(w, segment, &first);
     while (st == ST_OK && gone < n) {
         st = retire_one(cx, w, first + gone);
         gone += st == ST_OK;
@@ -199,11 +215,8 @@ static Status open_next(Ctx *cx, Wal *w, uint64_t number, File **out_file)
     return vfs_open(w->files.vfs, path, w->direct_io ? FILE_DIRECT : 0, cx->err, out_file);
 }
 
-/*
- * Goes on in the next segment; what stands in the current one is synced first (W5). ST_RETRY: not now (W6), the error says
- * why. Caller holds flush_mutex.
- */
-static Status next_segment(Ctx *cx, Wal *w, uint64_t first_lsn)
+/* The sync is for W5, and ST_RETRY for W6. */
+Status wal_next_segment_locked(Ctx *cx, Wal *w, uint64_t first_lsn)
 {
     uint64_t number = atomic_load_explicit(&w->segment, memory_order_relaxed) + 1;
     File *f = NULL;
@@ -236,20 +249,12 @@ static Status next_segment(Ctx *cx, Wal *w, uint64_t first_lsn)
     return ST_OK;
 }
 
-static void ring_copy_out(const Wal *w, uint64_t at, uint8_t *to, size_t len)
-{
-    size_t off = (size_t)(at & (w->ring_bytes - 1));
-    size_t first = len < w->ring_bytes - off ? len : (size_t)w->ring_bytes - off;
-    memcpy(to, w->ring + off, first);
-    memcpy(to + first, w->ring, len - first);
-}
-
 /* Writes one block of at most what fits; *io_at moves on. */
 static Status write_block(Ctx *cx, Wal *w, uint64_t *io_at, uint64_t end)
 {
     uint64_t room = w->files.segment_bytes - w->file_pos;
     if (room < WAL_BLOCK_ALIGN) {
-        Status st = next_segment(cx, w, *io_at);
+        Status st = wal_next_segment_locked(cx, w, *io_at);
         if (st != ST_OK) {
             return st;
         }
@@ -260,12 +265,11 @@ static Status write_block(Ctx *cx, Wal *w, uint64_t *io_at, uint64_t end)
     *h = (WalBlockHeader){.magic = key_id != 0 ? WAL_SEALED_MAGIC : WAL_BLOCK_MAGIC,
                           .start_lsn = *io_at,
                           .chain = w->chain,
-                          .term = w->term,
                           .incarnation = w->incarnation};
     const uint64_t max = (room < WAL_BLOCK_MAX ? room : WAL_BLOCK_MAX) - wal_block_head_bytes(h);
     const uint32_t payload = h->payload_bytes = (uint32_t)(end - *io_at < max ? end - *io_at : max);
     const uint32_t total = wal_block_disk_bytes(h);
-    ring_copy_out(w, *io_at, w->block + wal_block_head_bytes(h), payload);
+    wal_copy_out(w, *io_at, w->block + wal_block_head_bytes(h), payload);
     wal_block_finish(h, w->keyring, key_id);
     Status st = file_write(w->file, w->block, total, w->file_pos, cx->err);
     if (st != ST_OK) {
@@ -332,6 +336,9 @@ static Status unlock_and_tell(Ctx *cx, Wal *w, Status st)
 
 Status wal_flush(Ctx *cx, Wal *w, Lsn target)
 {
+    if (w->entries != NULL) {
+        return wal_await(cx, w, target);
+    }
     Status st = ST_OK;
     uint64_t segment = atomic_load_explicit(&w->segment, memory_order_relaxed); /* relaxed: for a hint */
     do {
@@ -378,7 +385,7 @@ Status wal_wipe_spare(Ctx *cx, Wal *w, uint64_t number)
 static Status switch_locked(Ctx *cx, Wal *w)
 {
     TRY(wal_state(w, cx->err));
-    TRY(next_segment(cx, w, atomic_load_explicit(&w->written, memory_order_relaxed)));
+    TRY(wal_next_segment_locked(cx, w, atomic_load_explicit(&w->written, memory_order_relaxed)));
     TRY(file_sync(w->file, cx->err));
     note_synced_locked(w);
     return ST_OK;
@@ -389,6 +396,9 @@ Status wal_switch_segment(Ctx *cx, Wal *w)
     /* The rest of the current segment may have been promised to operations: one more segment makes up for it. */
     const uint64_t current = atomic_load_explicit(&w->segment, memory_order_acquire);
     TRY(wal_prepare_segments(cx, w, (unsigned)(newest_segment(w) - current) + 1));
+    if (w->entries != NULL) {
+        return entry_log_switch_segment(cx, w->entries);
+    }
     mutex_lock(&w->flush_mutex);
     return unlock_and_tell(cx, w, switch_locked(cx, w));
 }
@@ -403,7 +413,7 @@ Status wal_create(Ctx *cx, Wal *w, uint64_t segment, Lsn at)
     w->chain = 0;
     wal_set_position(w, at);
     w->opened_at = at.v;
-    Status st = next_segment(cx, w, at.v);
+    Status st = wal_next_segment_locked(cx, w, at.v);
     if (st == ST_RETRY) {
         st = cx->err->status;
     }

@@ -48,7 +48,7 @@ void wal_segment_path(uint64_t number, char out[WAL_PATH_BYTES])
 
 bool wal_block_is_plausible(const WalBlockHeader *h)
 {
-    return (h->magic == WAL_BLOCK_MAGIC || h->magic == WAL_SEALED_MAGIC) && h->payload_bytes > 0 &&
+    return (h->magic == WAL_BLOCK_MAGIC || h->magic == WAL_SEALED_MAGIC) && (h->payload_bytes > 0 || h->index != 0) &&
            h->payload_bytes <= WAL_BLOCK_MAX - wal_block_head_bytes(h);
 }
 

@@ -44,9 +44,14 @@ typedef struct WalBlockHeader {
     uint64_t index;        /* of the entry */
     uint64_t commit_index; /* as known when the block was written */
     uint32_t incarnation;
-    uint32_t flags; /* 0; reserved, for an entry that spans blocks */
+    uint32_t flags; /* below; 0 on one node */
 } WalBlockHeader;
 STATIC_ASSERT(sizeof(WalBlockHeader) == WAL_BLOCK_HEADER_BYTES, "on-disk format");
+enum {
+    WAL_BLOCK_GOES_ON = 1,    /* the entry continues in the next block */
+    WAL_BLOCK_MEMBERS = 2,    /* the payload is a change of membership, and no part of the record stream */
+    WAL_BLOCK_AFTER_SYNC = 4, /* all blocks before it had been synced when it was written */
+};
 
 typedef struct WalSegmentHeader {
     uint32_t magic;
@@ -78,6 +83,11 @@ static inline uint32_t wal_block_head_bytes(const WalBlockHeader *h)
 static inline uint32_t wal_block_used_bytes(const WalBlockHeader *h)
 {
     return wal_block_head_bytes(h) + h->payload_bytes;
+}
+/* Bytes of the record stream. */
+static inline uint32_t wal_block_stream_bytes(const WalBlockHeader *h)
+{
+    return (h->flags & WAL_BLOCK_MEMBERS) != 0 ? 0 : h->payload_bytes;
 }
 /* Bytes in a segment. */
 static inline uint32_t wal_block_disk_bytes(const WalBlockHeader *h)

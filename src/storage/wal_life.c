@@ -130,7 +130,8 @@ Status wal_fail_locked(Wal *w, const char *doing, Error *err)
             w->owner.failing_locked(w->owner.arg, err);
         }
         atomic_store_explicit(&w->failed, true, memory_order_release); /* release: with the error */
-        log_error(w->log, LOG_PANIC, err, doing);
+        /* A node goes on with another store. */
+        log_error(w->log, w->entries != NULL ? LOG_WARNING : LOG_PANIC, err, doing);
     }
     err_clear(err);
     return wal_state(w, err);

@@ -11,6 +11,7 @@
  */
 #include "base/try.h"
 #include "storage/damage.h"
+#include "storage/entries/entry_int.h"
 #include "storage/wal_segment.h"
 
 enum { RECORD_HEADER_BYTES = 24, RECORD_BYTES_MAX = 1 << 30 /* with any size of the ring */ };
@@ -117,6 +118,19 @@ static Status record_parse(Ctx *cx, const uint8_t *p, uint32_t total, Lsn lsn, W
     return rec->body_len > total || at + padded(rec->body_len) != total ? bad_record(cx, lsn) : ST_OK;
 }
 
+Status wal_record_parse(Ctx *cx, const uint8_t *bytes, size_t len, Lsn lsn, WalRecord *out_record)
+{
+    const uint32_t total = len >= RECORD_HEADER_BYTES ? load_u32(bytes) : 0;
+    const bool fits = total >= RECORD_HEADER_BYTES && total <= len && total <= RECORD_BYTES_MAX;
+    return fits ? record_parse(cx, bytes, total, lsn, out_record) : bad_record(cx, lsn);
+}
+
+Str wal_record_text(const WalRecord *rec)
+{
+    const size_t total = rec->end.v - rec->lsn.v;
+    return (Str){(const char *)rec->body + padded(rec->body_len) - total, total};
+}
+
 /* Delivers the complete records of the accumulated stream. */
 static Status deliver(Ctx *cx, Reader *r, WalScanFn fn, void *arg)
 {
@@ -191,8 +205,8 @@ static Status stream_add(Ctx *cx, Reader *r, const WalBlockHeader *block, WalSca
         return bad_record(cx, (Lsn){r->end});
     }
     Status st = r->entered ? stream_cut(cx, r, h.start_lsn, fn, arg) : ST_OK;
-    r->end = h.start_lsn + h.payload_bytes;
-    if (st != ST_OK || r->end <= r->from.v) {
+    r->end = h.start_lsn + wal_block_stream_bytes(&h);
+    if (st != ST_OK || r->end <= r->from.v || r->end == h.start_lsn) {
         return st;
     }
     /* Not entered yet: the block before ended at or before `from`, so this one starts there at the latest. */
@@ -275,6 +289,9 @@ static void set_append_place(Wal *w, const Reader *r)
 
 Status wal_scan(Ctx *cx, Wal *w, Lsn from, WalScanFn fn, void *arg, bool find_end, Lsn *out_end)
 {
+    if (w->entries != NULL) {
+        return entry_log_scan_records(cx, w->entries, from, fn, arg, out_end);
+    }
     SegmentNumbers numbers = {.budget = w->files.budget};
     Reader r = {.wal = w, .from = from, .parsed = from};
     strbuf_init(&r.acc, w->files.budget);
@@ -373,6 +390,9 @@ Status wal_start_append(Ctx *cx, Wal *w)
 {
     SegmentNumbers numbers = {.budget = w->files.budget};
     char path[WAL_PATH_BYTES];
+    if (w->entries != NULL) {
+        return ST_OK; /* its owner has done this */
+    }
     Status st = wal_list_segments(cx, &w->files, &numbers);
     if (st == ST_OK) {
         st = sort_out_segments(cx, w, &numbers);

@@ -65,7 +65,7 @@ void archive_hint_if_stuck(Store *s, Error *err);
  * target, beyond which recovery ignores records; LSN_MAX for any other directory.
  */
 STATUS restore_prepare(Ctx *cx, Store *s, Lsn *out_end);
-/* After redo, before anything else is logged: makes a backup a data directory with a history of its own. */
+/* After redo, before anything else is logged: gives a backup, or a node that was dissolved, a history of its own. */
 STATUS restore_finish(Ctx *cx, Store *s);
 
 /* ---- the store's state ---- */
@@ -81,7 +81,7 @@ struct Retention {
     ArchiveState archive;             /* the archiver's thread alone uses it */
     struct Archiver *_Atomic archiver;
     Lineage lineage;
-    bool is_backup; /* from restore_prepare to restore_finish */
+    bool is_backup, was_node; /* from restore_prepare to restore_finish */
 };
 
 /* After the control file is read or made, before recovery. */

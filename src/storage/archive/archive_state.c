@@ -112,6 +112,9 @@ Status archive_state_load(Ctx *cx, Store *s)
     ArchiveState state = {0};
     BlockReader reader;
     bool exists = false;
+    if (s->wal->entries != NULL) {
+        return ST_OK;
+    }
     TRY(vfs_exists(s->vfs, ARCHIVE_STATE_FILE, cx->err, &exists));
     TRY(exists ? read_state(cx, s, &state) : ST_OK);
     if (state.next.segment == 0) {

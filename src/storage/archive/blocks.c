@@ -25,7 +25,7 @@ Block block_parse(uint8_t *bytes, size_t len)
                    .len = wal_block_used_bytes(&h),
                    .padded_len = wal_block_disk_bytes(&h),
                    .start = {h.start_lsn},
-                   .end = {h.start_lsn + h.payload_bytes},
+                   .end = {h.start_lsn + wal_block_stream_bytes(&h)},
                    .chain = h.chain,
                    .checksum = h.checksum,
                    .sealed = wal_block_is_sealed(&h)};

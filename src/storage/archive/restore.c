@@ -12,6 +12,7 @@
 #include "base/try.h"
 #include "storage/archive/fetch.h"
 #include "storage/archive/text.h"
+#include "storage/entries/entry_int.h"
 
 enum { PROGRESS_EVERY_US = 2000000 };
 
@@ -234,6 +235,8 @@ Status restore_prepare(Ctx *cx, Store *s, Lsn *out_end)
     TRY(vfs_exists(s->vfs, BACKUP_LABEL_FILE, cx->err, &s->retention->is_backup));
     ASSERT(s->retention->is_backup || s->config.restore == NULL);
     if (!s->retention->is_backup) {
+        TRY(vfs_exists(s->vfs, ENTRY_DISSOLVED_FILE, cx->err, &s->retention->was_node));
+        s->wal->marked = s->retention->was_node ? (WalPlace){0} : s->wal->marked; /* of its time before the cluster */
         return ST_OK;
     }
     TRY(backup_label_read(cx, s->vfs, &label));
@@ -268,7 +271,8 @@ static Status close_cut(Ctx *cx, Store *s)
 Status restore_finish(Ctx *cx, Store *s)
 {
     char parent[HISTORY_TEXT_BYTES], own[HISTORY_TEXT_BYTES];
-    if (!s->retention->is_backup) {
+    const bool was_node = s->retention->was_node;
+    if (!s->retention->is_backup && !was_node) {
         return ST_OK;
     }
     const Lineage *lineage = &s->retention->lineage;
@@ -279,11 +283,12 @@ Status restore_finish(Ctx *cx, Store *s)
     TRY(archive_state_save(cx, s, (ArchiveState){.next = {place.segment, 0}}));
     TRY(close_cut(cx, s));
     TRY(side_file_remove(cx, s->vfs, "backup_manifest"));
-    TRY(side_file_remove(cx, s->vfs, BACKUP_LABEL_FILE)); /* B4 */
-    s->retention->is_backup = false;
+    TRY(side_file_remove(cx, s->vfs, was_node ? ENTRY_DISSOLVED_FILE : BACKUP_LABEL_FILE)); /* B4 */
+    s->retention->is_backup = s->retention->was_node = false;
     history_id_text(lineage->entries.v[lineage->entries.n - 2].id, parent);
     history_id_text(store_history(s), own);
-    log_line(s->log, LOG_INFO, "the backup is recovered; history %s begins at %s of history %s", own,
-             position_text(fork).text, parent);
+    log_line(s->log, LOG_INFO, "%s; history %s begins at %s of history %s",
+             was_node ? "the node has left its cluster" : "the backup is recovered", own, position_text(fork).text,
+             parent);
     return ST_OK;
 }

@@ -101,7 +101,7 @@ static Status verify_blocks(Ctx *cx, StoreCopy *copy)
             break;
         }
         copy->chain = block->checksum;
-        reached = block->start_lsn + block->payload_bytes;
+        reached = block->start_lsn + wal_block_stream_bytes(block);
         offset += wal_block_disk_bytes(block);
     }
     copy->valid_bytes = offset;

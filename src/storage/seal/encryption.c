@@ -4,6 +4,7 @@
 #include "base/try.h"
 #include "os/temp.h"
 #include "storage/damage.h"
+#include "storage/entries/entry_log.h"
 #include "storage/seal/encryption_int.h"
 
 /* ---- opening and closing ---- */
@@ -18,8 +19,12 @@ Status encryption_open(Ctx *cx, Store *s, bool is_new)
     mutex_init(&s->conversion->watch_mutex, RANK_SERVER);
     TRY(is_new ? vfs_exists(s->vfs, KEYRING_FILE, cx->err, &left_over) : ST_OK);
     TRY(left_over ? vfs_unlink(s->vfs, KEYRING_FILE, cx->err) : ST_OK);
-    TRY(keyring_open(cx, s->vfs, s->budget, s->config.master_keys, &s->keyring));
-    s->wal->keyring = s->keyring;
+    if (s->config.entry_log != NULL) {
+        s->keyring = entry_log_keyring(s->config.entry_log);
+    } else {
+        TRY(keyring_open(cx, s->vfs, s->budget, s->config.master_keys, &s->keyring));
+        s->wal->keyring = s->keyring;
+    }
     if (keyring_current(s->keyring) != 0) {
         temp_begin_sealing(s->vfs);
     }
@@ -55,7 +60,11 @@ Status encryption_start(Ctx *cx, Store *s)
 
 void encryption_close(Store *s)
 {
-    keyring_free(s->keyring);
+    if (s->config.entry_log == NULL) {
+        keyring_free(s->keyring);
+    } else if (s->keyring != NULL) {
+        keyring_set_source(s->keyring, NULL, NULL);
+    }
     if (s->conversion != NULL) {
         mutex_done(&s->conversion->watch_mutex);
         mem_free(s->budget, s->conversion, sizeof *s->conversion);
