@@ -92,6 +92,11 @@ consoleTest(
   },
 );
 
+consoleTest('a single server says how to start a cluster', 'Cluster', '', async (page) => {
+  await page.getByText('This is a single server').waitFor();
+  assert.equal(await button(page, 'Add a node').count(), 0);
+});
+
 consoleTest('each page fits a narrow window in the dark', 'SQL editor', '', async (page) => {
   await page.setViewportSize({ width: 390, height: 780 });
   await button(page, 'New tab').click();

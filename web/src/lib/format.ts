@@ -46,4 +46,7 @@ export function oneLine(text: string, lengthMax = 300): string {
   return (text.length > lengthMax ? `${text.slice(0, lengthMax)}…` : text).replace(/\r\n|[\r\n]/g, '↵');
 }
 
+export const shellWord = (text: string): string =>
+  /^[\w.-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`;
+
 export const MODIFIER = typeof navigator !== 'undefined' && navigator.userAgent.includes('Mac') ? '⌘' : 'Ctrl';

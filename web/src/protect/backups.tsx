@@ -2,7 +2,7 @@
 import { useState } from 'preact/hooks';
 import { execute, login } from '../api/client';
 import { useAction, useRows } from '../api/hooks';
-import { bytes, count, dateTime, duration, oneLine } from '../lib/format';
+import { bytes, count, dateTime, duration, oneLine, shellWord } from '../lib/format';
 import { Button } from '../ui/controls';
 import { Dialog } from '../ui/dialog';
 import { Await, Badge, Card, Facts, Failure, Meter, Page, type Tone } from '../ui/layout';
@@ -30,8 +30,6 @@ const BACKUPS = `
   from rustdb_backups order by id desc`;
 
 const TONES: Record<string, Tone> = { done: 'good', running: 'info', failed: 'bad' };
-
-const shellWord = (text: string) => (/^[\w.-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`);
 
 function HowTo({ onClose }: { onClose: () => void }) {
   const host = location.hostname.replace(/^\[|\]$/g, '');

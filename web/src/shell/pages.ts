@@ -4,6 +4,7 @@ import { AuditPage } from '../access/audit';
 import { AccessPage } from '../access/page';
 import { LivePage } from '../changes/live';
 import { ConsumersPage } from '../changes/page';
+import { ClusterPage } from '../cluster/page';
 import { EditorPage } from '../editor/page';
 import { ImportPage } from '../import/page';
 import { OverviewPage } from '../monitor/overview';
@@ -33,6 +34,7 @@ export const PAGES: [PageEntry, ...PageEntry[]] = [
   { path: 'audit', title: 'Audit log', group: 'Access', icon: 'audit', component: AuditPage },
   { path: 'live', title: 'Live results', group: 'Changes', icon: 'live', component: LivePage },
   { path: 'consumers', title: 'Projections and slots', group: 'Changes', icon: 'plan', component: ConsumersPage },
+  { path: 'cluster', title: 'Cluster', group: 'Protect', icon: 'nodes', component: ClusterPage },
   { path: 'backups', title: 'Backups', group: 'Protect', icon: 'archive', component: BackupsPage },
   { path: 'encryption', title: 'Encryption', group: 'Protect', icon: 'lock', component: EncryptionPage },
 ];

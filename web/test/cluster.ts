@@ -1,0 +1,42 @@
+// The page Cluster, on three nodes. tests/wire/test_console_browser.py starts them and runs this.
+import assert from 'node:assert/strict';
+import { button, closeBrowser, consoleTest, eventually, sql } from './browser';
+import { runCases } from './tap';
+
+consoleTest('nodes and jobs are shown, and a node is drained, added and removed', 'Cluster', '', async (page) => {
+  const nodes = page.getByLabel('Nodes', { exact: true });
+  const dialog = page.locator('dialog');
+  const column = (n: number) => nodes.locator(`tbody td:nth-child(${n})`).allTextContents();
+  const confirm = async (verb: string) => {
+    await button(dialog, verb).click();
+    await dialog.waitFor({ state: 'detached' });
+  };
+  await eventually(() => column(3), ['up', 'up', 'up']);
+  await eventually(async () => (await column(4)).sort(), ['follower', 'follower', 'leader']);
+  await eventually(async () => (await column(6)).filter((lag) => /^\d/.test(lag)).length, 3);
+  await nodes.getByText('survives the loss of 1 of 3 voters').waitFor();
+  const jobs = page.getByLabel('Jobs', { exact: true });
+  await eventually(() => jobs.locator('tbody .badge').allTextContents(), ['done', 'done']);
+
+  await button(nodes.getByRole('row', { name: 'follower' }).last(), 'Drain node').click();
+  await confirm('Drain');
+  await jobs.getByText('it keeps its vote').waitFor();
+  await button(nodes.getByRole('row', { name: 'draining' }), 'Resume node').click();
+  await confirm('Resume');
+  await eventually(() => column(3), ['up', 'up', 'up']);
+
+  await button(page, 'Add a node').click();
+  await dialog.getByLabel('Address').fill('<img src=x>');
+  await button(dialog, 'Make a token').click();
+  await dialog.getByRole('alert').getByText('22023').waitFor();
+  await dialog.getByLabel('Address').fill('127.0.0.1:7');
+  await button(dialog, 'Make a token').click();
+  await dialog.getByText('--join token').waitFor();
+  assert.match(await dialog.locator('pre').first().innerText(), /^\S{40,}$/);
+  await page.keyboard.press('Escape');
+  await button(nodes.getByRole('row', { name: 'joining' }), 'Remove node').click();
+  await confirm('Remove');
+  await eventually(() => sql('select count(*) from rustdb_nodes'), [[3]]);
+});
+
+void runCases(process.argv[2] ?? '').finally(closeBrowser);
