@@ -5,6 +5,7 @@ global:
 
 rule_files:
   - alerts.yml
+  - cluster_alerts.yml
 
 scrape_configs:
   - job_name: rustdb

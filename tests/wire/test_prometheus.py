@@ -91,7 +91,7 @@ def every_query_of_the_dashboard_gives_data():
 
 
 def every_rule_compares_data_with_its_threshold():
-    rules = [rule for group in api("rules")["groups"] for rule in group["rules"]]
+    rules = [rule for group in api("rules")["groups"] if group["name"] == "rustdb" for rule in group["rules"]]
     assert len(rules) == (EXAMPLES / "alerts.yml").read_text().count("- alert:")
     for rule in rules:
         query, changed = re.subn(r" (<|>|==) ([\d.]+)$", r" \1 bool \2", rule["query"])

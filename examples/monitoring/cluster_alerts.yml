@@ -1,0 +1,75 @@
+# Alert rules for a cluster. Scrape every node. Each node reports what it sees, so several may raise the same alert.
+# A node without an open engine answers no scrape, which raises RustDBDown of alerts.yml.
+groups:
+  - name: rustdb-cluster
+    rules:
+      - alert: RustDBClusterHasNoLeader
+        expr: rustdb_cluster_has_leader == 0
+        for: 30s
+        labels:
+          severity: critical
+        annotations:
+          summary: A node knows no leader
+          description: "{{ $labels.instance }} is cut off, or the cluster has no majority. It serves no statements."
+
+      - alert: RustDBClusterMajorityAtRisk
+        expr: rustdb_cluster_failure_tolerance < 1 and rustdb_cluster_voters_wanted > 2
+        for: 2m
+        labels:
+          severity: critical
+        annotations:
+          summary: The cluster would not survive the loss of another voter
+          description: "See rustdb_nodes on {{ $labels.instance }}. Start the nodes that are down, or add a node."
+
+      - alert: RustDBClusterNodeDown
+        expr: rustdb_cluster_member_up == 0 and on (job, instance) rustdb_cluster_is_leader == 1
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: The leader does not hear a node
+          description: "Node {{ $labels.node }} does not answer {{ $labels.instance }}, or is copying the data."
+
+      - alert: RustDBClusterLacksVoters
+        expr: rustdb_cluster_voters < rustdb_cluster_voters_wanted and rustdb_cluster_is_leader == 1
+        for: 30m
+        labels:
+          severity: warning
+        annotations:
+          summary: The cluster has fewer voters than cluster_replicas
+          description: "{{ $labels.instance }} leads {{ $value }} voters. Add a node with rustdb_add_node."
+
+      - alert: RustDBClusterManyElections
+        expr: increase(rustdb_cluster_elections_total[15m]) > 5
+        labels:
+          severity: warning
+        annotations:
+          summary: The leader keeps changing
+          description: "Look for a slow disk or network in the log of {{ $labels.instance }}, and see cluster_election_timeout."
+
+      - alert: RustDBClusterReplicaLags
+        expr: rustdb_cluster_replay_lag_seconds > 10 and on (job, instance) rustdb_cluster_is_leader == 1
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: A replica is behind, and its reads wait
+          description: "Node {{ $labels.node }} is {{ $value | humanizeDuration }} behind {{ $labels.instance }}."
+
+      - alert: RustDBClusterJobIsStuck
+        expr: rustdb_cluster_oldest_job_seconds > 7200 and rustdb_cluster_is_leader == 1
+        labels:
+          severity: warning
+        annotations:
+          summary: A job of the cluster has been running for over two hours
+          description: "rustdb_cluster_jobs on {{ $labels.instance }} says what it waits for."
+
+      - alert: RustDBClusterJobFailed
+        expr: >-
+          rustdb_cluster_last_failed_job_timestamp_seconds > 0
+          and time() - rustdb_cluster_last_failed_job_timestamp_seconds < 900 and rustdb_cluster_is_leader == 1
+        labels:
+          severity: warning
+        annotations:
+          summary: A job of the cluster has failed
+          description: "rustdb_cluster_jobs on {{ $labels.instance }} has the cause."
