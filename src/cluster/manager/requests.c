@@ -88,6 +88,7 @@ static Status give_order(Ctx *cx, Manager *m, ManagerDecision *decide, void *arg
 
 static RosterDigest stored(PeerDigest digest)
 {
+    STATIC_ASSERT(sizeof(RosterDigest) == sizeof(PeerDigest), "one hash function");
     RosterDigest copy;
     memcpy(&copy, &digest, sizeof copy);
     return copy;

@@ -1,0 +1,1 @@
+cluster_tests = files('test_plan.c')
