@@ -43,6 +43,7 @@ txn_sources = files(
   'serial/read_set.c',
   'serial/spans.c',
   'serial/validate.c',
+  'stress/follower.c',
   'stress/stress.c',
   'stress/stress_check.c',
   'stress/stress_ddl.c',

@@ -7,6 +7,10 @@ txn_env = cmocka_env
 txn_env.set('RDB_TXN_SEEDS', meson.current_source_dir() / 'txn_seeds.txt')
 test('crash/txn_cuts', txn_cuts, suite: 'crash', protocol: 'tap', env: txn_env, timeout: 600)
 
+# The same beside followers, with failovers; `make replay` tries new seeds.
+replay_cuts = executable('crash_replay_cuts', 'replay_cuts.c', dependencies: [module_deps['txn'], cmocka_dep])
+test('crash/replay_cuts', replay_cuts, suite: 'crash', protocol: 'tap', env: cmocka_env, timeout: 600)
+
 test('crash/kill_sequences', python, args: [files('kill_sequences.py'), rustdb_program], suite: 'crash', protocol: 'tap', timeout: 300)
 test('crash/kill_triggers', python, args: [files('kill_triggers.py'), rustdb_program], suite: 'crash', protocol: 'tap', timeout: 300)
 test('crash/kill_changes', python, args: [files('kill_changes.py'), rustdb_program, '--rounds', '4'], suite: 'crash', protocol: 'tap', timeout: 300)

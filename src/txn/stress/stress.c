@@ -129,22 +129,22 @@ void stress_stats(const Stress *s, StressStats *out)
 
 /* ---- workers ---- */
 
-static void worker_init(Worker *w, Stress *s, unsigned number)
+void worker_init(Worker *w, Stress *s, Budget *budget, uint64_t salt, unsigned number)
 {
     memset(w, 0, sizeof *w);
     w->s = s;
     w->number = number;
-    rng_seed(&w->rng, mix64(s->config.seed) ^ mix64(s->runs * 64 + number + 1));
+    rng_seed(&w->rng, mix64(s->config.seed) ^ mix64(salt * 64 + number + 1));
     err_clear(&w->err);
-    arena_init(&w->arena, s->budget, 64 * 1024);
-    ctx_init(&w->cx, &w->err, s->budget, &w->arena);
+    arena_init(&w->arena, budget, 64 * 1024);
+    ctx_init(&w->cx, &w->err, budget, &w->arena);
     w->cx.intr = &w->intr;
     w->scan = model_alloc(&s->model, sizeof *w->scan);
     w->log.budget = w->locks.budget = w->found.budget = w->reads.budget = &s->model.budget;
     u64map_init(&w->seen, &s->model.budget);
 }
 
-static void worker_done(Worker *w)
+void worker_done(Worker *w)
 {
     mem_free(&w->s->model.budget, w->scan, sizeof *w->scan);
     VEC_DONE(&w->log);
@@ -159,7 +159,7 @@ static void worker_done(Worker *w)
 
 typedef enum TxnKind { KIND_WRITER, KIND_READER, KIND_LONG_READER, KIND_DDL } TxnKind;
 
-static Status read_statement(Worker *w, StressTable *tb)
+Status read_statement(Worker *w, StressTable *tb)
 {
     switch (rng_below(&w->rng, 4)) {
     case 0: return scan_and_compare(w, tb, true);
@@ -375,7 +375,7 @@ void stress_run(Stress *s)
     s->runs++;
     for (unsigned i = 0; i < n; i++) {
         workers[i] = model_alloc(&s->model, sizeof *workers[i]);
-        worker_init(workers[i], s, i);
+        worker_init(workers[i], s, s->budget, s->runs, i);
         s->workers[i] = workers[i];
     }
     for (unsigned i = 0; i < n; i++) {
@@ -397,7 +397,7 @@ void stress_run(Stress *s)
 static Status as_worker(Stress *s, Status (*fn)(Worker *w), const char *doing)
 {
     Worker *w = model_alloc(&s->model, sizeof *w);
-    worker_init(w, s, STRESS_WORKERS_MAX - 1);
+    worker_init(w, s, s->budget, s->runs, STRESS_WORKERS_MAX - 1);
     w->cx.intr = NULL;
     Status st = fn(w);
     if (st != ST_OK && !s->config.faults) {
@@ -455,6 +455,31 @@ static Status sweep(Worker *w)
     return txn_sweep(&w->cx, w->s->ts);
 }
 
+void stress_tune(const Stress *s, TxnSystem *ts)
+{
+    ts->undo.fill = s->config.small_chunks ? 2048 : UNDO_CHUNK_BYTES;
+    if (s->config.small_chunks) { /* version tables go to their file too, all the time */
+        ts->spill.limit_bytes = 64;
+        ts->spill.min_bytes = 1;
+    }
+}
+
+Status stress_take_over(Stress *s, bool is_new, uint64_t acknowledged)
+{
+    atomic_store_explicit(&s->stop, false, memory_order_relaxed);
+    s->ts->commit_hook = model_commit_hook;
+    uint64_t is = atomic_load_explicit(&s->ts->published, memory_order_acquire);
+    if (!is_new && is < acknowledged) {
+        stress_fail(s, "the commit at %llu was acknowledged, found is only %llu", (unsigned long long)acknowledged,
+                    (unsigned long long)is);
+    }
+    Status st = as_worker(s, is_new ? create : found, "setting up");
+    if (st == ST_OK) {
+        st = as_worker(s, sweep, "sweeping");
+    }
+    return st;
+}
+
 Status stress_open(Stress *s, Vfs *vfs, Budget *budget, Log *log, bool is_new, uint64_t acknowledged)
 {
     Error err;
@@ -474,22 +499,8 @@ Status stress_open(Stress *s, Vfs *vfs, Budget *budget, Log *log, bool is_new, u
         }
         return st;
     }
-    s->ts->commit_hook = model_commit_hook;
-    s->ts->undo.fill = s->config.small_chunks ? 2048 : UNDO_CHUNK_BYTES;
-    if (s->config.small_chunks) { /* version tables go to their file too, all the time */
-        s->ts->spill.limit_bytes = 64;
-        s->ts->spill.min_bytes = 1;
-    }
-    uint64_t is = atomic_load_explicit(&s->ts->published, memory_order_acquire);
-    if (!is_new && is < acknowledged) {
-        stress_fail(s, "the commit at %llu was acknowledged, found is only %llu", (unsigned long long)acknowledged,
-                    (unsigned long long)is);
-    }
-    st = as_worker(s, is_new ? create : found, "setting up");
-    if (st == ST_OK) {
-        st = as_worker(s, sweep, "sweeping");
-    }
-    return st;
+    stress_tune(s, s->ts);
+    return stress_take_over(s, is_new, acknowledged);
 }
 
 static void cancel_wait(void *worker)
@@ -524,7 +535,7 @@ static Status settle_in_doubt(Worker *w)
 
 Status stress_verify(Stress *s)
 {
-    TRY(in_doubt_any(s) ? as_worker(s, settle_in_doubt, "ending prepared transactions") : ST_OK);
+    TRY(stress_has_in_doubt(s) ? as_worker(s, settle_in_doubt, "ending prepared transactions") : ST_OK);
     return as_worker(s, check_all, "verifying");
 }
 

@@ -69,6 +69,7 @@ void stress_cut(Stress *s);
 
 /* The newest commit acknowledged to a client at or before a time of the sink's clock. */
 uint64_t stress_acknowledged(Stress *s, uint64_t until);
+bool stress_has_in_doubt(const Stress *s); /* prepared transactions that were found, which stress_verify ends */
 bool stress_stopped(const Stress *s); /* did an I/O error end the run? */
 TxnSystem *stress_system(Stress *s);  /* NULL while closed */
 

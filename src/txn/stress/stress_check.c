@@ -2,6 +2,7 @@
  * txn/stress/stress_check.c: the verifier of the stress workload: after all transactions ended and purge ran nothing is left over, and
  * tables, indexes, pages and extents agree with each other and with the model.
  */
+#include "txn/replay/replay.h"
 #include "txn/stress/stress_int.h"
 
 static void report(void *arg, const char *text)
@@ -178,7 +179,8 @@ static Status check_tables(Worker *w)
 Status check_all(Worker *w)
 {
     Stress *s = w->s;
-    Status st = purge_all(w);
+    Status st = txn_wait_losers(&w->cx, s->ts);
+    st = st == ST_OK ? purge_all(w) : st;
     if (st != ST_OK) {
         return st;
     }

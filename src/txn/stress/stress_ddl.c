@@ -407,7 +407,7 @@ Status ddl_open_catalog(Ctx *cx, Stress *s)
     return ST_OK;
 }
 
-static void load_entry(Stress *s, StressTable *tb, const FoundRow *f)
+void ddl_load_entry(Stress *s, StressTable *tb, const FoundRow *f)
 {
     unsigned part = f->row.a & 0xff;
     CatalogEntry e = {.row = f->row, .tid = f->tid};
@@ -439,7 +439,7 @@ Status ddl_load(Worker *w)
         if (s->tables[slot] == NULL) {
             s->tables[slot] = table_new(s, (unsigned)slot);
         }
-        load_entry(s, s->tables[slot], &w->found.v[i]);
+        ddl_load_entry(s, s->tables[slot], &w->found.v[i]);
     }
     for (unsigned i = 0; i < STRESS_TABLES_MAX && st == ST_OK; i++) {
         if (s->tables[i] != NULL) {

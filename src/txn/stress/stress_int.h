@@ -254,6 +254,17 @@ typedef struct StressSavepoint {
     SlotUse use[STRESS_TABLES_MAX]; /* with references */
 } StressSavepoint;
 
+/* `salt` chooses its random numbers, together with the seed and its number. */
+void worker_init(Worker *w, Stress *s, Budget *budget, uint64_t salt, unsigned number);
+void worker_done(Worker *w);
+/* Gives a system that was just opened the workload's limits of undo and version tables. */
+void stress_tune(const Stress *s, TxnSystem *ts);
+/* What follows the opening or promotion of s->ts: creates the tables, or compares them with the model. */
+STATUS stress_take_over(Stress *s, bool is_new, uint64_t acknowledged);
+/* In a cluster each ACCESS EXCLUSIVE lock is a note, whose body is its number within the transaction. */
+enum { STRESS_NOTE_LOCK = 1 };
+uint64_t stress_count_notes(const Txn *t);
+
 /* Counts an error that is part of the game (the caller rolls back) and clears it; others end in stress_fail. */
 void worker_judge(Worker *w, Status st, const char *doing);
 bool worker_stopped(const Worker *w);
@@ -329,6 +340,7 @@ void serial_check(Worker *w, uint64_t ts);
 
 /* ---- statements (stress_ops.c, stress_ddl.c) ---- */
 
+STATUS read_statement(Worker *w, StressTable *tb);
 void random_row(Worker *w, StressRow *out);
 STATUS op_insert(Worker *w, StressTable *tb, unsigned n);
 STATUS op_check_deferred(Worker *w); /* before the commit */
@@ -339,6 +351,7 @@ STATUS op_chase(Worker *w, StressTable *tb);
 STATUS op_ddl(Worker *w, unsigned slot);
 STATUS ddl_create_catalog(Worker *w);
 STATUS ddl_open_catalog(Ctx *cx, Stress *s);
+void ddl_load_entry(Stress *s, StressTable *tb, const FoundRow *f); /* a row of the catalog; opens nothing */
 /* Makes the tables that the catalog names, as the worker's statement sees it. */
 STATUS ddl_load(Worker *w);
 
@@ -348,7 +361,6 @@ StressPrepared *worker_prepare(Worker *w);              /* NULL: that failed, an
 void worker_end_prepared(Worker *w, StressPrepared *p); /* either way, by chance */
 /* The prepared transactions that recovery found: are they the right ones, are there any, do they hold their locks; ends them. */
 STATUS in_doubt_compare(Worker *w);
-bool in_doubt_any(const Stress *s);
 STATUS in_doubt_probe(Worker *w);
 STATUS in_doubt_end(Worker *w);
 void model_prepared_copy(Model *to, const Model *from, uint64_t until); /* what was known at that time */

@@ -303,7 +303,7 @@ static Status probe_table(Worker *w, unsigned slot)
     return w->s->tables[slot] != NULL ? probe_rows(w, w->s->tables[slot]) : ST_OK;
 }
 
-bool in_doubt_any(const Stress *s)
+bool stress_has_in_doubt(const Stress *s)
 {
     for (size_t i = 0; i < s->model.prepared.n; i++) {
         if (s->model.prepared.v[i]->found) {

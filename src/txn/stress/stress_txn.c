@@ -2,6 +2,8 @@
  * txn/stress/stress_txn.c: a worker's transaction: begin, statements, savepoints, the end, and what it keeps beside the engine to be
  * able to say what it must see.
  */
+#include "base/try.h"
+#include "txn/replay/replay.h"
 #include "txn/serial/read_set.h"
 #include "txn/stress/stress_int.h"
 
@@ -88,11 +90,31 @@ static void use_drop_all(Worker *w)
     }
 }
 
+uint64_t stress_count_notes(const Txn *t)
+{
+    ReplayNote note;
+    uint64_t n = 0;
+    for (size_t cursor = 0; txn_next_note(t, &cursor, &note);) {
+        n++;
+    }
+    return n;
+}
+
+/* What a cluster asks of who takes ACCESS EXCLUSIVE. A single server does nothing here. */
+static Status announce_lock(Worker *w)
+{
+    uint8_t number[sizeof(uint64_t)];
+    store_u64(number, stress_count_notes(w->t));
+    TRY(txn_wait_losers(&w->cx, w->s->ts));
+    return txn_log_note(&w->cx, w->t, STRESS_NOTE_LOCK, number, sizeof number);
+}
+
 Status worker_table(Worker *w, unsigned slot, LockMode mode, StressTable **out_table)
 {
     SlotUse *u = &w->use[slot];
     if (u->mode == 0 || !lock_covers(u->mode, mode)) {
         LockTag tag = lock_tag_table(1, slot);
+        TRY(mode == LOCK_ACCESS_EXCLUSIVE ? announce_lock(w) : ST_OK);
         Status st = lock_acquire(&w->cx, txn_lock_owner(w->t), &tag, mode, LOCK_WAIT, -1);
         if (st != ST_OK) {
             return st;
