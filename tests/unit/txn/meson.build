@@ -1,6 +1,7 @@
 txn_tests = files(
   'test_bounds.c',
   'test_prepared.c',
+  'test_replay.c',
   'test_snapshots.c',
   'test_spans.c',
   'test_txn.c',
