@@ -40,7 +40,7 @@ TSAN_SETUP := -Doptimization=1 -Dc_args=-g1 -Db_sanitize=thread
 FIXED_ADDRESSES := $(shell setarch -R true 2>/dev/null && echo setarch -R)
 
 .NOTPARALLEL:
-.PHONY: all console plugin install deb help deps deps-test run test hostile ci-more asan tsan clang fuzz sqlsmith soak crash-pools crash-encrypted kill kill-changes kill-subscribers subscriber restores damage history past projections anomalies clients bench bench-serving bench-features bench-history bench-replicas bench-analytics cluster cluster-history oracle coverage-of-sql corpus corpus-hostile long-reader format lint clean
+.PHONY: all console plugin install deb help deps deps-test run test hostile ci-more asan tsan clang fuzz sqlsmith soak replay crash-pools crash-encrypted kill kill-changes kill-subscribers subscriber restores damage history past projections anomalies clients bench bench-serving bench-features bench-history bench-replicas bench-analytics cluster cluster-history oracle coverage-of-sql corpus corpus-hostile long-reader format lint clean
 
 all: deps $(WITH_CONSOLE) ## build the release: build/rustdb
 	$(CONFIGURE) $(BUILD) $(RELEASE_SETUP)
@@ -124,6 +124,11 @@ sqlsmith: all deps-test ## random statements of SQLsmith for SQLSMITH_SECONDS (6
 
 soak: deps-test ## random transactions with power cuts, SOAK_SECONDS (3600) in each of three builds; resumes from soak.log
 	for build in asan tsan release; do BUILD=$(BUILD) tools/soak.sh $$build $${SOAK_SECONDS:-3600} || exit 1; done
+
+replay: deps-test ## random transactions beside followers, with failovers at random records, for REPLAY_SECONDS (600)
+	$(CONFIGURE) $(BUILD)-test $(TEST_SETUP)
+	$(NINJA) -C $(BUILD)-test tests/crash/crash_replay_cuts
+	RDB_REPLAY_SECONDS=$${REPLAY_SECONDS:-600} $(BUILD)-test/tests/crash/crash_replay_cuts
 
 crash-pools: deps-test $(WITH_CONSOLE) ## the whole crash suite once for each combination of eviction policy and write strategy
 	$(CONFIGURE) $(BUILD)-test $(TEST_SETUP)

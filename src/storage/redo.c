@@ -10,6 +10,7 @@
  * A3  A page that the log initialises is not read: all its later changes are in the log too, and making it again costs less than asking the disk.
  *     Should it be written half-way, the file has an older state than before, from which the next recovery goes on just as well (R3).
  * A4  A page that a change does not fit is not the page that the log describes (the disk has lost a write). It is set aside, and redo goes on.
+ *     A replica does not open instead: it would keep the page as lost while the others have it.
  */
 #include "storage/damage.h"
 #include "storage/storage_int.h"
@@ -92,7 +93,7 @@ static Status apply_change(Ctx *cx, Store *s, const Batch *b, const Change *c, B
     buf_mark_dirty_at(f, c->lsn);
     const bool lost = page_header_const(f->page)->type == PAGE_LOST;
     Status st = lost ? ST_OK : s->registry.redo[c->redo](&ref, f->page, cx->err);
-    if (status_is_damage(st)) {
+    if (status_is_damage(st) && s->config.entry_log == NULL) {
         set_aside(cx, s, c, &ref, f->page);
     } else if (st != ST_OK) {
         return st;
