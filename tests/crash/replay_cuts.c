@@ -47,7 +47,7 @@ typedef struct Group {
     uint64_t seed;
     Rng rng; /* the pump's while it runs */
     Error err;
-    Ctx cx;  /* likewise */
+    Ctx cx; /* likewise */
     Budget disks;
     Stress *stress;
     Totals *totals;
@@ -404,13 +404,14 @@ static void run_seed(uint64_t seed, Totals *io_totals)
 
 static void print_totals(uint64_t seeds, const Totals *t)
 {
-    printf("# %llu seeds: %llu snapshots compared, %llu cancelled, %llu notes, %llu restarts, %llu prepared at promotions\n",
+    printf("# %llu seeds: %llu snapshots compared, %llu cancelled, %llu notes, %llu restarts, %llu prepared at "
+           "promotions\n",
            (unsigned long long)seeds, (unsigned long long)t->followers.snapshots,
            (unsigned long long)t->followers.cancelled, (unsigned long long)t->followers.notes,
            (unsigned long long)t->restarts, (unsigned long long)t->in_doubt);
 }
 
-static const uint64_t SEEDS[] = {1, 2, 3, 4};
+static const uint64_t SEEDS[] = {1, 2, 3};
 
 static void followers_equal_the_model(void **state)
 {

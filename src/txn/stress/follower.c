@@ -34,8 +34,8 @@ struct StressFollower {
 static void must(StressFollower *f, Status st, const Error *err, const char *doing)
 {
     if (st != ST_OK && !atomic_load(&f->expects_faults)) {
-        stress_fail(f->s, "a follower, %s: %s %s (%s)", doing, status_name(st), err->message != NULL ? err->message : "",
-                    err->detail != NULL ? err->detail : "");
+        stress_fail(f->s, "a follower, %s: %s %s (%s)", doing, status_name(st),
+                    err->message != NULL ? err->message : "", err->detail != NULL ? err->detail : "");
     }
 }
 
