@@ -3,6 +3,7 @@ fuzzers = files(
   'audit_fuzz_file.c',
   'backup_fuzz_archive.c',
   'btree_fuzz_redo.c',
+  'cluster_fuzz_report.c',
   'grpc_fuzz_request.c',
   'heap_fuzz_page.c',
   'http_fuzz_connection.c',

@@ -151,7 +151,8 @@ static Status open_directory(ClusterNode *node, Error *err)
     node->settings = basics.settings;
     basics.settings = NULL;
     engine_basics_done(&basics);
-    return ST_OK;
+    return server_setting_set(node->settings, STR_LIT("data_directory"), str_from(vfs_root(node->vfs)),
+                              SETTING_FROM_COMMAND_LINE, err);
 }
 
 /* NULL: no memory. */
