@@ -41,6 +41,16 @@ Status entry_log_erase(Ctx *cx, EntryLog *log, WalPlace from, WalPlace to)
     return ST_OK;
 }
 
+/* Durably, before the range is: a start that erases it would find the log shorter than the mark says. */
+static Status lower_mark(Ctx *cx, EntryLog *log, uint64_t last)
+{
+    mutex_lock(&log->state_mutex);
+    Status st = state_file_mark(&log->state_file, last, cx->err);
+    st = st == ST_OK ? file_sync(log->state_file.file, cx->err) : st;
+    mutex_unlock(&log->state_mutex);
+    return st;
+}
+
 static Status note_range(Ctx *cx, EntryLog *log, WalPlace from, WalPlace to)
 {
     mutex_lock(&log->state_mutex);
@@ -93,7 +103,7 @@ Status entry_log_cut_locked(Ctx *cx, EntryLog *log, uint64_t last, WalPlace plac
     log->has_unsynced = false;
     forget_after(log, last, place);
     TRY(go_back(cx, w, place));
-    TRY(state_file_mark(&log->state_file, last, cx->err)); /* synced with the range, before anything is erased */
+    TRY(lower_mark(cx, log, last));
     TRY(note_range(cx, log, place, end));
     TRY(entry_log_erase(cx, log, place, end));
     return note_range(cx, log, (WalPlace){0}, (WalPlace){0});
