@@ -50,10 +50,8 @@ static void close_table(StressTable *tb)
     *tb = (StressTable){0};
 }
 
-/* The newest layout reads the pages of all. */
 static Status open_table(Reader *r, StressTable *tb)
 {
-    tb->n_layouts = STRESS_LAYOUTS;
     TRY(txn_table_open(&r->w.cx, r->f->ts, tb->ref, &tb->table));
     for (unsigned i = 0; i < STRESS_INDEXES; i++) {
         StressIndex *x = &tb->index[i];
