@@ -36,6 +36,7 @@ storage_sources = files(
   'evict.c',
   'follow/apply.c',
   'follow/handles.c',
+  'follow/look_ahead.c',
   'follow/role.c',
   'latch.c',
   'marks.c',

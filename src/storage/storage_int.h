@@ -333,6 +333,7 @@ typedef struct Following {
     Restartpoint restart;      /* the last that was replayed; guarded by job_mutex */
     _Atomic uint64_t position; /* no record before it is left to replay */
     uint32_t file_extents;     /* recovery: the file has at least so many */
+    struct LookAhead *look_ahead; /* replay's own; NULL until its first miss */
 } Following;
 
 typedef enum StoreStatus { STORE_OPENING, STORE_RECOVERING, STORE_RUNNING, STORE_FAILED, STORE_CLOSING } StoreStatus;

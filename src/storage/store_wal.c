@@ -3,6 +3,7 @@
  */
 #include "base/try.h"
 #include "storage/entries/entry_int.h"
+#include "storage/follow/follow.h"
 
 /* ---- what the log reports ---- */
 
@@ -127,19 +128,30 @@ void wal_request_soon(Store *s, Lsn lsn)
     wal_ask_soon(s->wal, lsn);
 }
 
+/* Replay raises the log's end a moment before its durable LSN, and wakes nobody. The role is read last: it may change. */
+static bool is_replayed(Store *s, Lsn lsn)
+{
+    return s->config.entry_log != NULL && lsn_le(lsn, wal_end(s)) && store_is_follower(s);
+}
+
 Status wal_wait(Ctx *cx, Store *s, Lsn lsn)
 {
-    return wal_await(cx, s->wal, lsn);
+    return is_replayed(s, lsn) ? ST_OK : wal_await(cx, s->wal, lsn);
 }
 
 Status wal_force(Ctx *cx, Store *s, Lsn lsn)
 {
-    return wal_await_flushing(cx, s->wal, lsn);
+    return is_replayed(s, lsn) ? ST_OK : wal_await_flushing(cx, s->wal, lsn);
 }
 
 void wal_on_durable(Store *s, Lsn lsn, WalWaiter *waiter, void (*fn)(WalWaiter *w, bool durable))
 {
-    wal_add_waiter(s->wal, lsn, waiter, fn);
+    if (is_replayed(s, lsn)) {
+        *waiter = (WalWaiter){.lsn = lsn, .fn = fn};
+        fn(waiter, true);
+    } else {
+        wal_add_waiter(s->wal, lsn, waiter, fn);
+    }
 }
 
 /* ---- spare segments ---- */

@@ -85,6 +85,7 @@ Status store_replay_latch(Ctx *cx, Store *s, const WalRecord *record, StoreRepla
     out_replay->store = s;
     out_replay->record = record;
     out_replay->changes_space = false;
+    look_ahead_if_missing(s, record);
     while ((st = latch_from(cx, out_replay, &first)) == ST_WOULD_BLOCK) {
         TRY(ctx_poll(cx));
     }

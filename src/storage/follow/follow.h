@@ -56,6 +56,8 @@ typedef Status ReplayFreeing(void *arg, Ctx *cx, PageId page);
 STATUS store_replay_settle(Ctx *cx, const StoreReplay *replay, ReplayFreeing *freeing, void *arg);
 /* Moves wal_end and wal_durable past a record without pages. */
 void store_replay_pass(Store *s, Lsn end);
+/* No more records follow: frees what the steps have kept. It must precede store_close. */
+void store_replay_done(Store *s);
 
 /* Do the two records of a checkpoint begin or end here? */
 bool record_begins_checkpoint(const WalRecord *record);

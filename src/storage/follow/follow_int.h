@@ -16,6 +16,9 @@ STATUS following_recover(Ctx *cx, Store *s, const WalRecord *record);
 /* handles.c: applies a REDO_OBJECT_MAP change to the handle of the page's object, if that is open. May be repeated. */
 STATUS handle_follow(Ctx *cx, Store *s, const ReplayedPage *page, const WalPage *change);
 
+/* look_ahead.c: if a page of the record is not resident, reads it together with those of the next records. No latch is held. */
+void look_ahead_if_missing(Store *s, const WalRecord *record);
+
 /* object.c */
 StoreObject *object_if_open(Store *s, ObjId id); /* with a reference, for object_close; NULL: it has no handle */
 uint32_t object_unit_first(uint32_t unit);       /* the first ordinal that the header (0) or a map page describes */

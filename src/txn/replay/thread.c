@@ -217,6 +217,7 @@ void replay_join(TxnSystem *ts)
         entry_reader_wake(r->reader);
         os_thread_join(r->thread);
         r->thread = NULL;
+        store_replay_done(ts->store);
     }
     entry_reader_close(r->reader);
     r->reader = NULL;
