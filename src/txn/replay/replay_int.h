@@ -28,12 +28,12 @@ typedef struct Replayer {
     OsThread *thread;
     struct EntryReader *reader;
     bool started;
+    bool over; /* replay has failed or was stopped */
     _Atomic uint32_t interrupts;
     _Atomic uint64_t replayed;
     _Atomic uint64_t awaited; /* the lowest position that a waiter wants, or UINT64_MAX; changes under `mutex` */
     Mutex mutex;              /* RANK_TASK: `over`, and the waits on the three conditions */
     Cond progress, urged;
-    bool over;              /* replay has failed or was stopped */
     int64_t short_since_us; /* memory or disk space has been lacking since then; 0 = it has not */
 
     /* apply.c, rows.c */
@@ -43,9 +43,9 @@ typedef struct Replayer {
 
     /* conflict.c */
     _Atomic int64_t delay_us;
-    _Atomic bool promoting;
     int64_t blocked_since_us; /* the first wait for readers since replay caught up; 0 = none */
     EpochNode grace;
+    _Atomic bool promoting;
     _Atomic bool grace_over;
     _Atomic uint64_t cancelled_below; /* snapshots below it fail with 40001 */
     _Atomic uint64_t floor;           /* txn_set_follower_floor */
