@@ -30,12 +30,14 @@ SYS_FN(current_xact_id)
         return err_set(r->cx->err, ST_READ_ONLY_SQL_TRANSACTION, "cannot execute pg_current_xact_id() during recovery");
     }
     TRY(txn_assign_id(r->cx, r->view->txn));
+    TRY(txn_show_id(r->cx, r->view->txn));
     r->value.i64 = (int64_t)txn_id(r->view->txn).v;
     return ST_OK;
 }
 
 SYS_FN(current_xact_id_if_assigned)
 {
+    TRY(txn_show_id(r->cx, r->view->txn));
     r->value.i64 = (int64_t)txn_id(r->view->txn).v;
     return r->value.i64 == 0 ? sys_null(r) : ST_OK;
 }

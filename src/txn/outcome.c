@@ -29,20 +29,16 @@ void outcome_note_abort(TxnSystem *ts, TxnId id)
     mutex_unlock(&ts->mutex);
 }
 
-/* Another leader may have given out the id to a transaction of which the log has nothing. So only its commit record counts. */
-static bool commit_is_unproven(TxnSystem *ts, TxnId id)
+static bool is_recent_commit(TxnSystem *ts, TxnId id)
 {
     const Outcomes *o = &ts->outcomes;
     bool found = false;
-    if (ts->replayer == NULL || id.v >= atomic_load(&ts->replayer->led_from)) {
-        return false;
-    }
     spin_lock(&ts->commit_lock);
     for (uint64_t back = 0; !found && back < o->n_commits && back < OUTCOME_COMMITS; back++) {
         found = o->commits[(o->n_commits - 1 - back) % OUTCOME_COMMITS].id == id.v;
     }
     spin_unlock(&ts->commit_lock);
-    return !found;
+    return found;
 }
 
 /* Returns the next id, once every transaction with a lower one is in the list of running ones or has ended. */
@@ -78,13 +74,17 @@ TxnOutcome txn_outcome(Txn *t, TxnId id)
         other = other->next;
     }
     const bool runs = other != NULL && runs_for(other, atomic_load_explicit(&ts->published, memory_order_acquire));
-    const TxnOutcome outcome = runs                                                  ? OUTCOME_RUNNING
-                               : ts->outcomes.aborted[id.v % OUTCOME_ABORTS] == id.v ? OUTCOME_ABORTED
-                               : id.v < ts->outcomes.known_from || ts->abandoned     ? OUTCOME_FORGOTTEN
-                                                                                     : OUTCOME_COMMITTED;
+    TxnOutcome outcome = runs                                                  ? OUTCOME_RUNNING
+                         : ts->outcomes.aborted[id.v % OUTCOME_ABORTS] == id.v ? OUTCOME_ABORTED
+                         : id.v < ts->outcomes.known_from || ts->abandoned     ? OUTCOME_FORGOTTEN
+                                                                               : OUTCOME_COMMITTED;
     mutex_unlock(&ts->mutex);
-    if (outcome == OUTCOME_COMMITTED && commit_is_unproven(ts, id)) {
-        return OUTCOME_FORGOTTEN;
+    /* Another leader may have given the id to a transaction of which the log has nothing. So only a replayed commit counts. */
+    if (!runs && outcome != OUTCOME_ABORTED && ts->replayer != NULL && id.v < atomic_load(&ts->replayer->led_from)) {
+        if (!is_recent_commit(ts, id)) {
+            return OUTCOME_FORGOTTEN;
+        }
+        outcome = OUTCOME_COMMITTED;
     }
     if (outcome == OUTCOME_COMMITTED) {
         const Lsn end = wal_end(ts->store);

@@ -415,6 +415,7 @@ struct Txn {
     UndoPtr
         replaced; /* replay: the newest of the list that a checkpoint's pieces are to replace, 0 = none are under way */
     UndoPtr replay_touched; /* replay: the record that was pushed last, or that the last compensation has undone */
+    Lsn id_logged;          /* txn_show_id: the log up to here has its id; LSN_NONE before */
     VEC(uint8_t) notes;     /* replay/notes.c; changes under undo_mutex */
     UndoReader reader;
     UndoPtr met_header; /* the committed writer met last: large changes are read row by row */

@@ -96,6 +96,24 @@ Status txn_log_note(Ctx *cx, Txn *t, uint8_t kind, const void *body, size_t len)
     return st;
 }
 
+/* An empty list of further frees tells replay of the transaction, and of nothing else. */
+Status txn_show_id(Ctx *cx, Txn *t)
+{
+    if (t->ts->replayer == NULL || t->id.v == 0) {
+        return ST_OK;
+    }
+    if (t->last_lsn.v == 0 && t->id_logged.v == 0) {
+        mutex_lock(&t->undo_mutex); /* not between the pieces of a checkpoint */
+        const Status st = log_record(cx, t->ts, false, WAL_TXN_PENDING, 0, t->id, NULL, 0);
+        mutex_unlock(&t->undo_mutex);
+        TRY(st);
+        t->id_logged = wal_end(t->ts->store);
+    }
+    t->id_logged = t->id_logged.v != 0 ? t->id_logged : t->last_lsn;
+    txn_raise_gate(t, t->id_logged);
+    return ST_OK;
+}
+
 Status notes_log_again(Ctx *cx, Txn *t)
 {
     ReplayNote note;

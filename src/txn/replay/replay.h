@@ -52,6 +52,12 @@ STATUS txn_log_free_note(Ctx *cx, TxnSystem *ts, uint8_t kind, const void *body,
 /* Iterates over a transaction's notes in their order; *io_cursor starts at 0. For its own thread, or in a hook. */
 bool txn_next_note(const Txn *t, size_t *io_cursor, ReplayNote *out_note);
 
+/*
+ * For a transaction whose id a client is about to learn: raises its gate to a record that has the id. No later leader then gives the id
+ * to another transaction, whose commit the client would take for this one's. A single server does nothing. Statuses: those of op_begin.
+ */
+STATUS txn_show_id(Ctx *cx, Txn *t);
+
 /* ---- opening ---- */
 
 typedef struct ReplayEnd {

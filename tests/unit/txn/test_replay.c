@@ -435,6 +435,22 @@ static void promotion_ends_losers_and_keeps_prepared_ones(void **state)
     OK(leader, txn_abort(&leader->cx, large));
 }
 
+static void an_id_that_was_shown_is_not_given_out_again(void **state)
+{
+    PAIR(state);
+    Txn *shown = begin(leader, TXN_READ_COMMITTED);
+    OK(leader, txn_assign_id(&leader->cx, shown));
+    OK(leader, txn_show_id(&leader->cx, shown));
+    assert_int_equal(txn_gate(shown).v, wal_end(txn_store(leader->ts)).v);
+    replay(p);
+    promote(&p->follower);
+    (void)commit_row(follower, 1, 1);
+    Txn *asker = begin(follower, TXN_READ_COMMITTED);
+    assert_int_equal(txn_outcome(asker, txn_id(shown)), OUTCOME_ABORTED);
+    commit(follower, asker);
+    OK(leader, txn_abort(&leader->cx, shown));
+}
+
 static void a_stop_leaves_losers_to_the_next_leader(void **state)
 {
     PAIR(state);
@@ -512,6 +528,7 @@ int main(void)
         STORY(recovery_grows_the_file),
         STORY(the_next_leader_knows_of_free_space),
         STORY(promotion_ends_losers_and_keeps_prepared_ones),
+        STORY(an_id_that_was_shown_is_not_given_out_again),
         STORY(a_stop_leaves_losers_to_the_next_leader),
         STORY(a_damaged_page_stops_the_follower),
         STORY(a_throttled_leader_delays_operations),
