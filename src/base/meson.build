@@ -3,7 +3,6 @@ base_sources = files(
   'arena.c',
   'backtrace.c',
   'check.c',
-  'not_replicated.c',
   'ctx.c',
   'encoding_name.c',
   'guard.c',

@@ -200,7 +200,6 @@ bool catalog_needs_upgrade(const Catalog *c)
 /* Each replica has its own root file. So the upgrade runs again on each that comes to lead, and finds nothing left to do (U1). */
 Status catalog_lead(Ctx *cx, Catalog *c)
 {
-    ASSERT(c->next_oid == c->oid_end); /* a follower reserves no OIDs */
     atomic_store(&c->follows, false);
     return catalog_needs_upgrade(c) ? upgrade(cx, c, c->stale_format) : ST_OK;
 }

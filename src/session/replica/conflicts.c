@@ -102,7 +102,7 @@ static void clear_the_way(void *arg)
         const int64_t now_us = os_monotonic_us();
         w->late_since_us = w->late_since_us == 0 && now_us >= txn_replay_deadline_us(ts) ? now_us : w->late_since_us;
         w->is_blocked = false;
-        if (lock_blockers(w->cx, txn_locks(ts), w->replica->pid, meet_blocker, w) != ST_OK) {
+        if (lock_blockers(w->cx, txn_locks(ts), REPLAY_PID, meet_blocker, w) != ST_OK) {
             err_clear(w->cx->err);
             w->is_blocked = true;
         }

@@ -57,7 +57,6 @@ Status replica_new(Engine *e, const EngineOptions *o, Error *err)
     r->engine = e;
     r->log = o->entry_log;
     r->leaves_archive = o->leaves_archive;
-    r->pid = engine_new_pid(e);
     e->replica = r;
     e->cluster = o->cluster;
     atomic_store(&e->is_follower, true);
@@ -69,7 +68,7 @@ Status replica_open_txns(Ctx *cx, Engine *e, const StoreConfig *store, const Txn
     Replica *r = e->replica;
     const ReplayHooks replay = replica_replay_hooks(r);
     TRY(txn_open_follower(cx, e->vfs, &e->budget, e->log, store, config, hooks, &replay, &e->txns));
-    lock_owner_init(&r->locks, txn_locks(e->txns), r->pid);
+    lock_owner_init(&r->locks, txn_locks(e->txns), REPLAY_PID);
     catalog_set_commit_hook(e->catalog, replica_note_keys, NULL);
     return ST_OK;
 }

@@ -17,6 +17,8 @@ typedef enum ReplicaNote {
     NOTE_DROP_DATABASE = 5, /* its OID: no session is in it */
 } ReplicaNote;
 
+enum { REPLAY_PID = -1 }; /* what pg_locks calls the holder of the replayed locks; no session has it */
+
 /* Whether sessions may begin transactions. */
 typedef enum Admission { ADMISSION_OPEN, ADMISSION_HELD, ADMISSION_ENDED } Admission;
 
@@ -30,7 +32,6 @@ typedef struct Replica {
     bool leaves_archive;           /* EngineOptions */
     _Atomic uint32_t admission;    /* parked on while it is held */
     LockOwner locks;               /* holds what the leader's transactions have locked, in the scope of a session */
-    int32_t pid;                   /* of `locks` */
     _Atomic uint64_t last_commit;  /* the timestamp of the last commit that was replayed */
     Counter *conflicts;            /* transactions that were ended for being in the way */
     OsThread *settler;             /* cleans up after the previous leader */

@@ -83,9 +83,9 @@ static inline Session *group_session(Group *g, int node, const char *user, const
 
 static inline void group_open_engine(Group *g, int node)
 {
-    static const char *const settings[][2] = {{"buffer_pool_size", "16MB"},       {"max_connections", "20"},
-                                              {"undo_memory", "4MB"},             {"direct_io", "off"},
-                                              {"max_prepared_transactions", "4"}, {"max_standby_streaming_delay", "50"}};
+    static const char *const settings[][2] = {
+        {"buffer_pool_size", "16MB"}, {"max_connections", "20"},          {"undo_memory", "4MB"},
+        {"direct_io", "off"},         {"max_prepared_transactions", "4"}, {"max_standby_streaming_delay", "50"}};
     Replica *n = &g->nodes[node];
     const EngineOptions o = {.vfs = n->vfs,
                              .budget = &g->q.root,

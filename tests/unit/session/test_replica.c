@@ -124,10 +124,12 @@ static void caches_follow_the_leader(void **state)
     Group g;
     (void)state;
     group_open(&g);
-    group_write(&g, "CREATE TABLE t (a int); INSERT INTO t VALUES (1); CREATE TYPE e AS ENUM ('x'); CREATE ROLE ann;"
-                    "CREATE FUNCTION f() RETURNS int LANGUAGE plpgsql AS 'BEGIN RETURN 1; END'; GRANT SELECT ON t TO ann");
+    group_write(&g,
+                "CREATE TABLE t (a int); INSERT INTO t VALUES (1); CREATE TYPE e AS ENUM ('x'); CREATE ROLE ann;"
+                "CREATE FUNCTION f() RETURNS int LANGUAGE plpgsql AS 'BEGIN RETURN 1; END'; GRANT SELECT ON t TO ann");
     Session *ann = group_session(&g, 1, "ann", "postgres");
-    ON(&g, 1, "PREPARE p AS SELECT t::text, f(), enum_range(NULL::e) FROM t; EXECUTE p", "PREPARE\n(1)|1|{x}\nSELECT 1\n");
+    ON(&g, 1, "PREPARE p AS SELECT t::text, f(), enum_range(NULL::e) FROM t; EXECUTE p",
+       "PREPARE\n(1)|1|{x}\nSELECT 1\n");
     ON(&g, 1, "SELECT * FROM u", "ERROR 42P01: relation \"u\" does not exist at 15\n");
     SQL_AS(&g.q, ann, "SELECT a FROM t", "1\nSELECT 1\n");
     group_write(&g, "ALTER TABLE t ADD b int DEFAULT 7; ALTER TYPE e ADD VALUE 'y'; CREATE TABLE u ();"
@@ -240,7 +242,8 @@ static bool sequence_goes_on(void)
     group_run(&g, g.nodes[1].session, "SELECT last_value FROM s");
     group_write(&g, "BEGIN; SELECT nextval('s') FROM generate_series(2, 100)");
     group_fail_over(&g, 1);
-    const bool goes_on = strcmp(sql_answer_of(&g.q, g.nodes[1].session, "SELECT nextval('s') > 100"), "t\nSELECT 1\n") == 0;
+    const bool goes_on =
+        strcmp(sql_answer_of(&g.q, g.nodes[1].session, "SELECT nextval('s') > 100"), "t\nSELECT 1\n") == 0;
     group_close(&g);
     return goes_on;
 }
@@ -342,16 +345,11 @@ static void planted_bugs_are_found(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_follower_only_reads),
-        cmocka_unit_test(caches_follow_the_leader),
-        cmocka_unit_test(readers_wait_for_ddl),
-        cmocka_unit_test(readers_give_way),
-        cmocka_unit_test(a_promotion_cleans_up),
-        cmocka_unit_test(sequences_never_repeat),
-        cmocka_unit_test(prepared_transactions_survive),
-        cmocka_unit_test(what_a_single_server_has_prepared_is_locked),
-        cmocka_unit_test(a_switchover_drains),
-        cmocka_unit_test(planted_bugs_are_found),
+        cmocka_unit_test(a_follower_only_reads),         cmocka_unit_test(caches_follow_the_leader),
+        cmocka_unit_test(readers_wait_for_ddl),          cmocka_unit_test(readers_give_way),
+        cmocka_unit_test(a_promotion_cleans_up),         cmocka_unit_test(sequences_never_repeat),
+        cmocka_unit_test(prepared_transactions_survive), cmocka_unit_test(what_a_single_server_has_prepared_is_locked),
+        cmocka_unit_test(a_switchover_drains),           cmocka_unit_test(planted_bugs_are_found),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

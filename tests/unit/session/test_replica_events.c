@@ -94,8 +94,7 @@ static void the_past_is_the_same_everywhere(void **state)
 
 static void slots_survive(void **state)
 {
-    static const char get[] =
-        "SELECT data FROM pg_logical_slot_get_changes('s', NULL, NULL) WHERE data LIKE 'table%'";
+    static const char get[] = "SELECT data FROM pg_logical_slot_get_changes('s', NULL, NULL) WHERE data LIKE 'table%'";
     Group g;
     (void)state;
     group_open(&g);
@@ -104,6 +103,7 @@ static void slots_survive(void **state)
     group_write(&g, "SELECT pg_create_logical_replication_slot('gone', 'pgoutput', true)");
     group_write(&g, "INSERT INTO t VALUES (1)");
     ON(&g, 0, get, "table public.t: INSERT: a[integer]:1\nSELECT 1\n");
+    tidy(&g, 0); /* saves the slot's position */
     group_write(&g, "INSERT INTO t VALUES (2)");
     ON(&g, 1, "SELECT tablename FROM pg_publication_tables; SELECT slot_name FROM pg_replication_slots",
        "t\nSELECT 1\nSELECT 0\n");
