@@ -80,7 +80,8 @@ fi
 wanted=$(cat "$0" "$source"/*.go "$source"/overlay/*.go "$source/abi.h" | sha256sum)
 if [ ! -f "$dir/rustdb-raft.so" ] || [ "$wanted" != "$(cat "$dir/built" 2>/dev/null)" ]; then
     echo "Building rustdb-raft.so"
-    run_go build -buildmode=c-shared -trimpath -ldflags='-s -w -extldflags=-Wl,-z,relro,-z,now' -o "$dir/rustdb-raft.so"
+    run_go build -buildmode=c-shared -trimpath -o "$dir/rustdb-raft.so" \
+        -ldflags='-s -w -extldflags=-Wl,-z,relro,-z,now,-soname,rustdb-raft.so'
     write_notices
     printf '%s\n' "$wanted" >"$dir/built"
 fi

@@ -58,7 +58,7 @@ typedef enum RaftCondition {
     RAFT_NEEDS_BASE_COPY, /* `leader` no longer has the entries that this log lacks; keep term and vote */
     RAFT_LOG_LOST,        /* the log lacks entries that it had acknowledged, or is damaged; rejoin under a new id */
     RAFT_REMOVED,         /* a committed list of members lacks this replica */
-    RAFT_FAILED,          /* a write, a sync or the library failed; raft_failure tells which */
+    RAFT_FAILED,          /* a read, a write or the library failed; raft_failure tells which */
 } RaftCondition;
 
 typedef struct RaftState {
@@ -114,7 +114,7 @@ STATUS raft_plugin_load(Error *err);
 STATUS raft_start(const RaftOptions *options, Error *err, RaftGroup **out_group);
 /*
  * Ends the thread, and writes nothing more. Open and later requests fail with 57P01 (admin_shutdown). The durable LSN and the
- * committed end of the log stay where they are. May be repeated, but not from two threads at once.
+ * committed end of the log stay where they are, and a store that leads is stopped. May be repeated, but not from two threads at once.
  */
 void raft_stop(RaftGroup *group);
 void raft_free(RaftGroup *group); /* stops it first; no other call may be running; takes NULL */
@@ -160,11 +160,12 @@ typedef enum RaftChangeKind {
 
 /*
  * Changes the members by one, at the leader, and waits until the change is committed and stored here. It needs no engine.
- * Asking for what is so already succeeds. Waits for a change that is under way first.
+ * Asking for what is so already succeeds. Waits for a change that is under way first. Two members may
+ * have one address, as when a node returns under a new id.
  *
  * Nothing has changed after 55000 (this replica is not the leader; `id` is the leader itself, is unknown, or has another
- * address; the address is another member's; the voters that answer would be no majority afterwards), 54000 (too many members)
- * and 22023 (the address is too long). The outcome is open after 08007 (the lead was lost, or `timeout_us` has passed) and
+ * address; it was removed; the voters that answer would be no majority afterwards), 54000 (too many members)
+ * and 22023 (a bad address). The outcome is open after 08007 (the lead was lost, or `timeout_us` has passed) and
  * after an interrupt of `cx`.
  */
 STATUS raft_change_members(Ctx *cx, RaftGroup *group, RaftChangeKind kind, uint64_t id, const char *address,

@@ -1,0 +1,227 @@
+/*
+ * raft/group_int.h: the state of a RaftGroup, and what its files offer each other. README.md has the invariants.
+ *
+ * Unless a comment says otherwise, a field belongs to the Raft thread and a function runs on it.
+ */
+#ifndef RDB_RAFT_GROUP_INT_H
+#define RDB_RAFT_GROUP_INT_H
+
+#include "os/thread.h"
+#include "peer/peer.h"
+#include "raft/group.h"
+#include "raft/plugin.h"
+#include "raft/wire.h"
+#include "storage/entries/entry_log.h"
+
+enum {
+    ELECTION_TICKS = 20,
+    HEARTBEAT_TICKS = 2,
+    INTERRUPT_CHECK_US = 20 * 1000, /* how often a waiting caller looks at its Ctx */
+};
+
+/* Another member, or this one. */
+typedef struct Link {
+    uint64_t id;
+    uint64_t readable_index; /* from its state; 0 until that has come */
+    /* The rest concerns a leader, and is cleared when the lead changes. */
+    uint64_t match;       /* it has acknowledged the entries up to here */
+    uint64_t commit_sent; /* the highest commit index that an append has carried to it */
+    bool has_notice;      /* `notice`, an append that only carries the commit index, is held back */
+    RaftMessage notice;
+    uint64_t round_waiting, round_confirming; /* its rounds of ReadIndex; 0 = none */
+} Link;
+
+/* What is known of a member, for raft_status. */
+typedef struct Heard {
+    RaftPeerStatus status; /* without the ages and caught_up */
+    int64_t at_us;
+} Heard;
+
+/* A leader's term. All of it is zero on other replicas. */
+typedef struct Lead {
+    uint64_t term;
+    uint64_t first_index; /* of its empty entry */
+    bool established;
+    int64_t next_entry_us;  /* before then, a new entry waits for the last one's commit */
+    int64_t notices_due_us; /* 0 = none is held */
+    uint64_t confirming;    /* the context of the ReadIndex under way; 0 = none */
+    /* A transfer first drains the ring, then waits for the commit, and then is the library's. */
+    enum { TRANSFER_NONE, TRANSFER_DRAINING, TRANSFER_COMMITTING, TRANSFER_RUNNING } transfer;
+    uint64_t transferee;
+    int64_t transfer_begun_us;
+} Lead;
+
+/* This replica's own round of ReadIndex. */
+typedef struct Round {
+    enum { ROUND_NONE, ROUND_ASKING, ROUND_CATCHING_UP } phase;
+    uint64_t number; /* as other replicas see it; starts at random, so that no answer to an earlier process counts */
+    int64_t begun_us;
+    uint64_t asked_term; /* whose leader was asked last, and when */
+    int64_t asked_us;
+    WireRead answer;
+} Round;
+
+/* What other threads see and ask for. RaftGroup.mutex guards it. */
+typedef struct Shared {
+    RaftState state; /* without the LSNs */
+    Error failure;
+    RaftMembers members;
+    Heard heard[RAFT_MEMBERS_MAX]; /* in the order of `members` */
+    Lsn committed_lately[2];       /* sampled once in an election timeout; the older first */
+    RaftCounts counts;
+    RaftRead read;
+    uint32_t report_len;
+    uint8_t report[RAFT_REPORT_BYTES_MAX];
+    /* Requests. A transfer's is state.transferee. */
+    bool report_is_new;
+    uint64_t resign_term;
+    enum { CHANGE_NONE, CHANGE_ASKED, CHANGE_PROPOSED } change;
+    RaftMembers wanted_members;
+} Shared;
+
+struct RaftGroup {
+    /* Constant. */
+    uint64_t id;
+    EntryLog *log;
+    Peers *peers;
+    Budget *budget;
+    Log *logger;
+    void (*changed)(void *owner, unsigned what);
+    void *owner;
+    RaftPlugin plugin;
+    bool answers_before_sync, gates_on_local_sync; /* planted bugs */
+
+    /* Any thread. */
+    _Atomic int64_t election_timeout_us;
+    _Atomic bool is_eligible, is_stopping;
+    _Atomic bool has_requests;  /* in `shared` */
+    _Atomic bool wants_records; /* the thread would propose at once, so the engine should wake it */
+    _Atomic RaftTicket ticket_wanted, ticket_begun, ticket_ended;
+
+    Mutex mutex;
+    Cond cond; /* state, members, `change` or `read` have changed */
+    Shared shared;
+
+    Mutex listener_mutex; /* held while the listener runs */
+    void (*listener)(void *arg, RaftRead read);
+    void *listener_arg;
+
+    OsThread *thread; /* belongs to whoever starts and stops the group */
+
+    Ctx cx;
+    Error err;
+    RaftCondition condition;
+    unsigned changes; /* to be announced */
+    int64_t now_us, tick_due_us;
+    uint64_t ticks;
+    int64_t silent_until_us; /* after a full disk */
+    int64_t led_us;          /* when a leader was known last */
+    int64_t leaves_us;       /* when a leader that has committed its own removal ends; 0 = never */
+    uint64_t depositions;
+    RaftCounts counts;
+
+    /* The library, and what its last Ready said. `node` is 0 while it is closed. */
+    uintptr_t node;
+    RaftRole role;
+    EntryVote vote;
+    uint64_t leader, commit, last_index;
+    bool has_more;
+
+    RaftMembers members;
+    Link links[RAFT_MEMBERS_MAX]; /* in the order of `members` */
+    Lead lead;
+    Round round;
+    uint64_t read_contexts;
+
+    StrBuf inbox;    /* the messages of one poll; a turn's received entries point into it */
+    StrBuf outgoing; /* an append of several entries */
+    Str proposal;    /* the data of this turn's proposed entry */
+    uint8_t members_data[WIRE_MEMBERS_BYTES_MAX];
+    /* These are here because calls of the plug-in must come from a shallow stack. */
+    RaftMembers new_members;
+    EntryMembers stored_members;
+    Str received_data[TURN_ENTRIES_MAX];
+    Entry entries[TURN_ENTRIES_MAX + 1];
+    Turn turn;
+};
+
+static inline bool group_has_ended(RaftCondition condition)
+{
+    return condition > RAFT_STALLED;
+}
+
+static inline int64_t group_timeout_us(RaftGroup *g) /* any thread */
+{
+    return atomic_load(&g->election_timeout_us);
+}
+
+/* ---- group.c ---- */
+
+/* Ends the replica for good. The error is g->err, if it has one. */
+void raft_end(RaftGroup *g, RaftCondition condition, Status status);
+void raft_end_on_log_error(RaftGroup *g, Status status);
+/* Copies what has changed to `shared`, and tells waiters and the owner. */
+void raft_announce(RaftGroup *g);
+/* Any thread, with the mutex held. A request wakes the thread, and releases the mutex meanwhile. */
+void raft_request_locked(RaftGroup *g);
+STATUS raft_failure_locked(RaftGroup *g, Error *err);
+/* Waits a short while for `cond`. Fails with an interrupt, or if the group has ended. Deadlines are the caller's. */
+STATUS raft_wait_locked(Ctx *cx, RaftGroup *g, int64_t deadline_us);
+
+/* ---- library.c ---- */
+
+void raft_library_open(RaftGroup *g); /* as a follower, from what is stored */
+void raft_library_close(RaftGroup *g);
+/* Queues a command for the next turn. NULL: the library is closed, or the turn is full. */
+RaftCommand *raft_library_command(RaftGroup *g, CommandKind kind, uint64_t argument);
+/* Runs turns until the library has nothing more to do. Each Ready is stored, sent and applied. */
+void raft_library_settle(RaftGroup *g);
+
+/* ---- send.c and receive.c ---- */
+
+/* Sends those messages of the Ready that a leader may send before its sync, or the others. */
+void raft_send_ready(RaftGroup *g, bool of_leader);
+void raft_send_message(RaftGroup *g, const RaftMessage *message);
+void raft_send_notice(RaftGroup *g, Link *link);
+void raft_send_notices(RaftGroup *g);
+bool raft_send_bytes(RaftGroup *g, uint64_t to, WireKind kind, const Str *parts, unsigned part_count);
+/* Waits for messages, and steps them. */
+void raft_receive_messages(RaftGroup *g, int64_t timeout_us);
+
+/* ---- lead.c ---- */
+
+void raft_lead_begin(RaftGroup *g, uint64_t term, uint64_t first_index);
+void raft_lead_end(RaftGroup *g);
+/* Asks the furthest voter to campaign, and closes the library. */
+void raft_lead_abdicate(RaftGroup *g);
+/* Proposes what is due, and drives a transfer. Returns when it wants to be called again; INT64_MAX = after an event. */
+int64_t raft_lead_work(RaftGroup *g);
+
+/* ---- members.c ---- */
+
+Link *raft_members_link(RaftGroup *g, uint64_t id); /* NULL = no member */
+/* Reads the stored list, and applies a committed change that a crash has kept from being stored. Before the thread starts. */
+STATUS raft_members_load(RaftGroup *g);
+/* Stores the list of a committed entry, and queues the commands that tell the library. */
+void raft_members_apply(RaftGroup *g, uint64_t index);
+/* Proposes the change that a caller has asked for, if there is one. */
+void raft_members_propose(RaftGroup *g);
+
+/* ---- reads.c ---- */
+
+bool raft_reads_work(RaftGroup *g); /* begins and ends rounds; true = it has more to do at once */
+void raft_reads_confirmed(RaftGroup *g, uint64_t context, uint64_t index);
+void raft_reads_receive(RaftGroup *g, uint64_t from, WireKind kind, const WireRead *read);
+void raft_reads_abandon_confirmation(RaftGroup *g); /* its requests join the next one */
+void raft_reads_tell_listener(RaftGroup *g, RaftRead read);
+
+/* ---- status.c ---- */
+
+void raft_status_broadcast(RaftGroup *g);
+void raft_status_receive(RaftGroup *g, uint64_t from, const WireState *state);
+/* Once a tick. `lost_us` is how long the thread has not run. */
+void raft_status_tick(RaftGroup *g, int64_t lost_us);
+/* Any thread: has the member at this place of shared.members been heard lately, and can it write? */
+bool raft_status_answers_locked(RaftGroup *g, uint32_t place, int64_t now_us);
+
+#endif

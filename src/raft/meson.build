@@ -1,0 +1,13 @@
+# rustdb-raft.so is built from plugin/ by tools/raft_plugin.sh, and loaded at run time.
+raft_sources = files(
+  'group.c',
+  'lead.c',
+  'library.c',
+  'members.c',
+  'plugin.c',
+  'reads.c',
+  'receive.c',
+  'send.c',
+  'status.c',
+  'wire.c',
+)

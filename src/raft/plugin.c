@@ -1,0 +1,99 @@
+/*
+ * raft/plugin.c: finds and loads rustdb-raft.so. The dynamic linker remembers that it is loaded, so this file keeps no state.
+ */
+#include "raft/plugin.h"
+
+#include <dlfcn.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/try.h"
+#include "raft/group.h"
+
+#define PLUGIN_FILE "rustdb-raft.so"
+#define PLUGIN_HINT "Build it with \"make plugin\" from the sources of this program, or install the package."
+
+static STATUS find_file(Error *err, char out_path[PATH_MAX])
+{
+    const char *named = secure_getenv("RUSTDB_RAFT_PLUGIN");
+    if (named != NULL && named[0] != '\0') {
+        if (realpath(named, out_path) == NULL) {
+            return err_set(err, ST_FILE_NOT_FOUND, "could not find \"%s\", which RUSTDB_RAFT_PLUGIN names: %m", named);
+        }
+        return ST_OK;
+    }
+    char directory[PATH_MAX] = "";
+    char *slash = readlink("/proc/self/exe", directory, sizeof directory - 1) > 0 ? strrchr(directory, '/') : NULL;
+    if (slash == NULL) {
+        err_set(err, ST_FILE_NOT_FOUND, "could not find " PLUGIN_FILE ": the program's own path is unknown");
+        err_hint(err, "Mount /proc, or set RUSTDB_RAFT_PLUGIN to the path of the plug-in.");
+        return ST_FILE_NOT_FOUND;
+    }
+    *slash = '\0';
+    static const char *const PLACES[] = {"", "/../lib/rustdb"};
+    for (size_t i = 0; i < ARRAY_LEN(PLACES); i++) {
+        int len = snprintf(out_path, PATH_MAX, "%s%s/" PLUGIN_FILE, directory, PLACES[i]);
+        if (len < PATH_MAX && access(out_path, R_OK) == 0) {
+            return ST_OK;
+        }
+    }
+    err_set(err, ST_FILE_NOT_FOUND, "could not find " PLUGIN_FILE ", which a node of a cluster needs");
+    err_detail(err, "It is not readable in \"%s\" or \"%s%s\".", directory, directory, PLACES[1]);
+    err_hint(err, PLUGIN_HINT);
+    return ST_FILE_NOT_FOUND;
+}
+
+/* ISO C has no conversion from an object pointer to a function pointer. */
+static bool resolve(void *library, const char *name, void *out_function)
+{
+    void *symbol = dlsym(library, name);
+    memcpy(out_function, (const void *)&symbol, sizeof symbol);
+    return symbol != NULL;
+}
+
+static STATUS load(Error *err, void **out_library)
+{
+    /* By its soname: a running node keeps its plug-in when an upgrade replaces the file, or when it loses root's rights. */
+    *out_library = dlopen(PLUGIN_FILE, RTLD_NOW | RTLD_NOLOAD);
+    if (*out_library != NULL) {
+        return ST_OK;
+    }
+    char path[PATH_MAX];
+    TRY(find_file(err, path));
+    *out_library = dlopen(path, RTLD_NOW | RTLD_LOCAL);
+    if (*out_library == NULL) {
+        err_set(err, ST_OBJECT_NOT_IN_PREREQUISITE_STATE, "could not load the Raft plug-in: %s", dlerror());
+        err_hint(err, PLUGIN_HINT);
+        return ST_OBJECT_NOT_IN_PREREQUISITE_STATE;
+    }
+    return ST_OK;
+}
+
+Status raft_plugin_open(Error *err, RaftPlugin *out_plugin)
+{
+    void *library = NULL;
+    TRY(load(err, &library));
+    RaftPlugin plugin = {0};
+    uint32_t version = resolve(library, "rdb_raft_version", (void *)&plugin.version) ? plugin.version() : 0;
+    if (version != RAFT_ABI_VERSION || !resolve(library, "rdb_raft_host", (void *)&plugin.host) ||
+        !resolve(library, "rdb_raft_open", (void *)&plugin.open) ||
+        !resolve(library, "rdb_raft_turn", (void *)&plugin.turn) ||
+        !resolve(library, "rdb_raft_close", (void *)&plugin.close)) {
+        err_set(err, ST_OBJECT_NOT_IN_PREREQUISITE_STATE,
+                PLUGIN_FILE " does not belong to this version of the program");
+        err_detail(err, "Its interface has version %u, and the program needs version %d.", version, RAFT_ABI_VERSION);
+        err_hint(err, PLUGIN_HINT);
+        return ST_OBJECT_NOT_IN_PREREQUISITE_STATE;
+    }
+    *out_plugin = plugin;
+    return ST_OK;
+}
+
+Status raft_plugin_load(Error *err)
+{
+    RaftPlugin plugin;
+    return raft_plugin_open(err, &plugin);
+}

@@ -1,0 +1,13 @@
+/*
+ * raft/plugin.h: the functions of rustdb-raft.so.
+ */
+#ifndef RDB_RAFT_PLUGIN_H
+#define RDB_RAFT_PLUGIN_H
+
+#include "base/status.h"
+#include "raft/plugin/abi.h"
+
+/* As raft_plugin_load. The plug-in is never unloaded, since Go's runtime cannot end. */
+STATUS raft_plugin_open(Error *err, RaftPlugin *out_plugin);
+
+#endif

@@ -1,0 +1,230 @@
+/*
+ * raft/reads.c: ReadIndex (Ongaro's thesis, section 6.4), in batches.
+ *
+ * Each replica has at most one *round* open, for all its callers. The leader has at most one *confirmation* under way, for
+ * its own round and those that followers have sent. A round that arrives meanwhile waits for the next confirmation, because
+ * only heartbeats that leave after a request prove that the leader still led when the request was made.
+ */
+#include "base/try.h"
+#include "raft/group_int.h"
+
+/* ---- the leader ---- */
+
+static void begin_confirmation(RaftGroup *g)
+{
+    /* G7. Before its first commit a leader does not know the commit index, and a lone voter's library would answer anyway. */
+    if (!g->lead.established || g->lead.confirming != 0) {
+        return;
+    }
+    bool has_any = false;
+    for (uint32_t i = 0; i < g->members.count; i++) {
+        Link *link = &g->links[i];
+        link->round_confirming = link->round_waiting;
+        link->round_waiting = 0;
+        has_any |= link->round_confirming != 0;
+    }
+    if (has_any) {
+        g->lead.confirming = ++g->read_contexts;
+        raft_library_command(g, COMMAND_READ_INDEX, g->lead.confirming);
+        raft_library_settle(g);
+    }
+}
+
+static void take_answer(RaftGroup *g, const WireRead *answer)
+{
+    if (g->round.phase == ROUND_ASKING && answer->round == g->round.number) {
+        g->round.phase = ROUND_CATCHING_UP;
+        g->round.answer = *answer;
+    }
+}
+
+void raft_reads_confirmed(RaftGroup *g, uint64_t context, uint64_t index)
+{
+    if (context != g->lead.confirming) {
+        return;
+    }
+    g->lead.confirming = 0;
+    EntryPosition position;
+    if (!entry_log_position(g->log, index, &position)) {
+        position = entry_log_bounds(g->log).readable; /* the entry was recycled, and any later commit will do */
+    }
+    for (uint32_t i = 0; i < g->members.count; i++) {
+        Link *link = &g->links[i];
+        WireRead answer = {link->round_confirming, g->lead.term, position.index, position.end};
+        link->round_confirming = 0;
+        if (answer.round != 0 && link->id == g->id) {
+            take_answer(g, &answer);
+        } else if (answer.round != 0) {
+            uint8_t bytes[WIRE_READ_BYTES];
+            wire_put_read(&answer, bytes);
+            raft_send_notice(g, link);
+            raft_send_bytes(g, link->id, WIRE_READ_ANSWER, &(Str){(const char *)bytes, sizeof bytes}, 1);
+        }
+    }
+}
+
+void raft_reads_abandon_confirmation(RaftGroup *g)
+{
+    g->lead.confirming = 0;
+    for (uint32_t i = 0; i < g->members.count; i++) {
+        Link *link = &g->links[i];
+        if (link->round_waiting == 0) {
+            link->round_waiting = link->round_confirming;
+        }
+        link->round_confirming = 0;
+    }
+}
+
+static void take_request(RaftGroup *g, uint64_t from, uint64_t round)
+{
+    Link *link = raft_members_link(g, from);
+    if (g->role == RAFT_LEADER && link != NULL && link->round_confirming != round) {
+        link->round_waiting = round;
+    }
+}
+
+void raft_reads_receive(RaftGroup *g, uint64_t from, WireKind kind, const WireRead *read)
+{
+    if (kind == WIRE_READ_REQUEST) {
+        take_request(g, from, read->round);
+    } else {
+        take_answer(g, read);
+    }
+}
+
+/* ---- every replica ---- */
+
+/* Asks again when the leader changes, and after a while, since the request or its answer may be lost. */
+static void ask(RaftGroup *g)
+{
+    Round *round = &g->round;
+    if (g->leader == 0 ||
+        (round->asked_term == g->vote.term && g->now_us - round->asked_us < group_timeout_us(g) / 5)) {
+        return;
+    }
+    round->asked_term = g->vote.term;
+    round->asked_us = g->now_us;
+    if (g->leader == g->id) {
+        take_request(g, g->id, round->number);
+        return;
+    }
+    uint8_t bytes[WIRE_READ_BYTES];
+    wire_put_read(&(WireRead){.round = round->number}, bytes);
+    raft_send_bytes(g, g->leader, WIRE_READ_REQUEST, &(Str){(const char *)bytes, sizeof bytes}, 1);
+}
+
+void raft_reads_tell_listener(RaftGroup *g, RaftRead read)
+{
+    mutex_lock(&g->listener_mutex);
+    if (g->listener != NULL) {
+        g->listener(g->listener_arg, read);
+    }
+    mutex_unlock(&g->listener_mutex);
+}
+
+static void end_round_if_answered(RaftGroup *g)
+{
+    Round *round = &g->round;
+    if (round->phase != ROUND_CATCHING_UP || g->commit < round->answer.index) {
+        return;
+    }
+    raft_announce(g); /* whoever sees the round must also see a lead that was lost before it */
+    round->phase = ROUND_NONE;
+    g->counts.read_rounds++;
+    RaftRead read = {atomic_load(&g->ticket_begun), round->answer.lsn, round->answer.term, round->begun_us};
+    mutex_lock(&g->mutex);
+    g->shared.read = read;
+    atomic_store(&g->ticket_ended, read.ticket);
+    cond_broadcast(&g->cond);
+    mutex_unlock(&g->mutex);
+    raft_reads_tell_listener(g, read);
+}
+
+static bool round_is_wanted(RaftGroup *g)
+{
+    return g->round.phase == ROUND_NONE && atomic_load(&g->ticket_wanted) > atomic_load(&g->ticket_begun);
+}
+
+bool raft_reads_work(RaftGroup *g)
+{
+    end_round_if_answered(g);
+    if (round_is_wanted(g)) {
+        g->round = (Round){.phase = ROUND_ASKING, .number = g->round.number + 1, .begun_us = g->now_us};
+        atomic_fetch_add(&g->ticket_begun, 1);
+    }
+    if (g->round.phase == ROUND_ASKING) {
+        ask(g);
+    }
+    begin_confirmation(g);
+    end_round_if_answered(g); /* a lone voter's ends at once */
+    return round_is_wanted(g);
+}
+
+/* ---- for other threads ---- */
+
+RaftTicket raft_read_request(RaftGroup *g)
+{
+    RaftTicket ticket = atomic_load(&g->ticket_begun) + 1;
+    RaftTicket wanted = atomic_load(&g->ticket_wanted);
+    while (wanted < ticket) {
+        if (atomic_compare_exchange_weak(&g->ticket_wanted, &wanted, ticket)) {
+            /* After an open round the thread looks at ticket_wanted anyway. */
+            if (atomic_load(&g->ticket_ended) + 1 >= ticket) {
+                peers_wake(g->peers);
+            }
+            break;
+        }
+    }
+    return ticket;
+}
+
+RaftTicket raft_read_confirmed(RaftGroup *g)
+{
+    return atomic_load(&g->ticket_ended);
+}
+
+RaftRead raft_read_last(RaftGroup *g)
+{
+    mutex_lock(&g->mutex);
+    RaftRead read = g->shared.read;
+    mutex_unlock(&g->mutex);
+    return read;
+}
+
+void raft_read_listen(RaftGroup *g, void (*ended)(void *arg, RaftRead read), void *arg)
+{
+    mutex_lock(&g->listener_mutex);
+    g->listener = ended;
+    g->listener_arg = arg;
+    mutex_unlock(&g->listener_mutex);
+}
+
+static STATUS wait_locked(Ctx *cx, RaftGroup *g, RaftTicket ticket, int64_t deadline_us)
+{
+    while (g->shared.read.ticket < ticket) {
+        if (os_monotonic_us() >= deadline_us) {
+            TRY(raft_failure_locked(g, cx->err));
+            err_set(cx->err, ST_CANNOT_CONNECT_NOW, "this node cannot reach a majority of the cluster");
+            err_detail(cx->err, g->shared.state.leader == 0 ? "It knows no leader."
+                                                            : "The leader has not confirmed the read in time.");
+            return ST_CANNOT_CONNECT_NOW;
+        }
+        TRY(raft_wait_locked(cx, g, deadline_us));
+    }
+    return ST_OK;
+}
+
+Status raft_read_index(Ctx *cx, RaftGroup *g, int64_t timeout_us, RaftRead *out_read)
+{
+    int64_t deadline_us = timeout_us < 0 ? INT64_MAX : os_monotonic_us() + timeout_us;
+    RaftTicket ticket = raft_read_request(g);
+    ctx_wait_begin(cx, WAIT_LOG);
+    mutex_lock(&g->mutex);
+    Status status = wait_locked(cx, g, ticket, deadline_us);
+    if (status == ST_OK) {
+        *out_read = g->shared.read;
+    }
+    mutex_unlock(&g->mutex);
+    ctx_wait_end(cx);
+    return status;
+}

@@ -1,0 +1,145 @@
+/*
+ * raft/send.c: sends the library's messages, with the entries' data from the log.
+ *
+ * After each commit the library sends every member an empty append with the new commit index, and each member answers it. That
+ * would double the messages of a busy leader. Such a *notice* is held back for a moment, and the next append makes it needless.
+ * Raft allows any message to be late or lost.
+ */
+#include "raft/group_int.h"
+
+enum {
+    NOTICE_DELAY_US = 2000,
+    INELIGIBLE_TIMEOUTS = 3,
+};
+
+bool raft_send_bytes(RaftGroup *g, uint64_t to, WireKind kind, const Str *parts, unsigned part_count)
+{
+    g->counts.messages_sent++;
+    return peers_send(g->peers, to, (uint8_t)kind, parts, part_count);
+}
+
+/* The last entry is not copied, so the usual append of one entry allocates nothing. */
+static bool send_entries(RaftGroup *g, const RaftMessage *message, Str header)
+{
+    uint8_t entry_header[WIRE_ENTRY_BYTES];
+    Entry entry = {0};
+    strbuf_reset(&g->outgoing);
+    for (uint32_t i = 1; i <= message->entry_count; i++) {
+        Status status = entry_log_read(&g->cx, g->log, message->index + i, &entry);
+        if (status == ST_NOT_FOUND || status == ST_OUT_OF_MEMORY) {
+            err_clear(&g->err);
+            return false;
+        }
+        if (status != ST_OK) {
+            raft_end_on_log_error(g, status);
+            return false;
+        }
+        wire_put_entry(&(EntryInfo){entry.index, entry.term, (uint32_t)entry.data.len, entry.kind == ENTRY_MEMBERS},
+                       entry_header);
+        if (i < message->entry_count) {
+            strbuf_append(&g->outgoing, entry_header, sizeof entry_header);
+            strbuf_append(&g->outgoing, entry.data.p, entry.data.len);
+        }
+    }
+    Str parts[] = {header, strbuf_str(&g->outgoing), {(const char *)entry_header, sizeof entry_header}, entry.data};
+    return !g->outgoing.failed && raft_send_bytes(g, message->peer, WIRE_MESSAGE, parts, ARRAY_LEN(parts));
+}
+
+void raft_send_message(RaftGroup *g, const RaftMessage *message)
+{
+    uint8_t bytes[WIRE_MESSAGE_BYTES];
+    wire_put_message(message, bytes);
+    Str header = {(const char *)bytes, sizeof bytes};
+    if (message->entry_count == 0) {
+        raft_send_bytes(g, message->peer, WIRE_MESSAGE, &header, 1);
+    } else if (!send_entries(g, message, header) && g->turn.command_count < TURN_COMMANDS_MAX / 2) {
+        raft_library_command(g, COMMAND_UNREACHABLE, message->peer);
+    }
+}
+
+void raft_send_notice(RaftGroup *g, Link *link)
+{
+    if (link->has_notice) {
+        link->has_notice = false;
+        link->commit_sent = link->notice.commit;
+        raft_send_message(g, &link->notice);
+    }
+}
+
+void raft_send_notices(RaftGroup *g)
+{
+    for (uint32_t i = 0; i < g->members.count; i++) {
+        raft_send_notice(g, &g->links[i]);
+    }
+    g->lead.notices_due_us = 0;
+}
+
+static void send_append(RaftGroup *g, Link *link, const RaftMessage *message)
+{
+    link->has_notice = message->entry_count == 0 && message->commit > link->commit_sent;
+    if (!link->has_notice) {
+        link->commit_sent = message->commit;
+        raft_send_message(g, message);
+        return;
+    }
+    link->notice = *message;
+    if (g->lead.notices_due_us == 0) {
+        g->lead.notices_due_us = g->now_us + NOTICE_DELAY_US;
+    }
+}
+
+static void send_as_leader(RaftGroup *g, const RaftMessage *message)
+{
+    /* A turn can depose the leader after it has made the message, and the log may then have other entries. */
+    Link *link = raft_members_link(g, message->peer);
+    if (message->term != g->lead.term || link == NULL) {
+        return;
+    }
+    if (message->type == MESSAGE_APPEND) {
+        send_append(g, link, message);
+        return;
+    }
+    if (message->type == MESSAGE_TIMEOUT_NOW) {
+        raft_send_notice(g, link);
+    } else if (message->type == MESSAGE_SNAPSHOT) {
+        /* The member fetches a base copy by itself. The library goes back to probing, and so finds it when it has. */
+        raft_library_command(g, COMMAND_SNAPSHOT_FAILED, message->peer);
+    }
+    raft_send_message(g, message);
+}
+
+/* An ineligible replica still times out, because until then it would refuse its vote to the others. */
+static bool may_campaign(RaftGroup *g)
+{
+    return (atomic_load(&g->is_eligible) && g->condition == RAFT_RUNNING) ||
+           g->now_us - g->led_us >= INELIGIBLE_TIMEOUTS * group_timeout_us(g);
+}
+
+static bool is_of_leader(const RaftMessage *message)
+{
+    return message->type == MESSAGE_APPEND || message->type == MESSAGE_HEARTBEAT || message->type == MESSAGE_SNAPSHOT ||
+           message->type == MESSAGE_TIMEOUT_NOW;
+}
+
+void raft_send_ready(RaftGroup *g, bool of_leader)
+{
+    const RaftReady *ready = &g->turn.ready;
+    for (uint32_t i = 0; i < ready->message_count && g->node != 0; i++) {
+        const RaftMessage *message = &ready->messages[i];
+        if (is_of_leader(message) != of_leader) {
+            continue;
+        }
+        if (of_leader) {
+            send_as_leader(g, message);
+        } else if (message->type != MESSAGE_PRE_VOTE || may_campaign(g)) {
+            raft_send_message(g, message);
+        }
+    }
+    bool holds_any = false;
+    for (uint32_t i = 0; i < g->members.count; i++) {
+        holds_any |= g->links[i].has_notice;
+    }
+    if (!holds_any) {
+        g->lead.notices_due_us = 0;
+    }
+}
