@@ -168,8 +168,8 @@ static inline void group_fail_over(Group *g, int node)
     group_sync(g);
 }
 
-/* Makes a cluster of the directory that g->q has, whose engine is closed. Node 0 leads. */
-static inline void group_found(Group *g)
+/* Makes a cluster of the directory that g->q has, whose engine is closed. Nobody leads yet. */
+static inline void group_start(Group *g)
 {
     static const EntryMembers members = {.n = 1, .v = {{.id = 1, .is_voter = 1, .address = "first:1"}}};
     Sql *q = &g->q;
@@ -194,6 +194,11 @@ static inline void group_found(Group *g)
         group_open_engine(g, i);
     }
     MUST(&q->err, os_thread_start("raft", group_main, g, &q->err, &g->thread));
+}
+
+static inline void group_found(Group *g)
+{
+    group_start(g);
     group_elect(g, 0);
     group_sync(g);
 }

@@ -2,7 +2,9 @@
  * An engine as a follower: what it refuses, what replay keeps right in its caches, who gives way, and promotion.
  */
 #include "base/planted.h"
+#include "base/rng.h"
 #include "replica_fixture.h"
+#include "session/engine/engine_int.h"
 
 #define READ_ONLY(command) "ERROR 25006: cannot execute " command " in a read-only transaction\n"
 #define IN_RECOVERY(command) "ERROR 25006: cannot execute " command " during recovery\n"
@@ -320,6 +322,64 @@ static void a_switchover_drains(void **state)
     group_close(&g);
 }
 
+/* ---- a program that is newer than the catalog ---- */
+
+static Status remove_login_table(void *arg, Ctx *cx, CatView *v)
+{
+    const Oid relations[] = {cat_table_defs[CAT_rdb_login].oid, cat_index_defs[rdb_login_role_index].oid};
+    Status st = ST_OK;
+    (void)arg;
+    for (size_t i = 0; st == ST_OK && i < ARRAY_LEN(relations); i++) {
+        const HeapValue key[] = {cat_oid(0), cat_oid(relations[i])};
+        CatRow row;
+        st = cat_find_one(cx, v, rdb_storage_relation_index, key, ARRAY_LEN(key), &row);
+        st = st == ST_OK ? cat_delete(cx, v, CAT_rdb_storage, &row) : st;
+    }
+    return st;
+}
+
+/* The format is in catalog/upgrade/root.c. */
+static void change_root_digest(Sql *q)
+{
+    enum { WORDS = 16, DIGEST = 10 };
+    uint64_t words[WORDS];
+    StrBuf text;
+    strbuf_init(&text, &q->root);
+    MUST(&q->err, directory_read(q->vfs, "catalog.root", &text, &q->err));
+    memcpy(words, text.p, sizeof words);
+    strbuf_done(&text);
+    words[DIGEST]++;
+    words[WORDS - 1] = 0;
+    for (unsigned i = 0; i < WORDS - 1; i++) {
+        words[WORDS - 1] = mix64(words[WORDS - 1] ^ words[i]);
+    }
+    MUST(&q->err, directory_write(q->vfs, "catalog.root", (Str){(const char *)words, sizeof words}, &q->err));
+}
+
+static void a_leader_upgrades_the_catalog(void **state)
+{
+    static const char users[] = "SELECT count(last_login) FROM rustdb_users";
+    Group g;
+    Lsn gate;
+    (void)state;
+    sql_open(&g.q);
+    MUST(&g.q.err, engine_transact(&g.q.cx, g.q.engine, remove_login_table, NULL, &gate));
+    change_root_digest(&g.q);
+    session_close(g.q.session);
+    sql_close_engine(&g.q, true);
+    group_start(&g);
+    ON(&g, 1, "SELECT rolname FROM pg_roles WHERE rolcanlogin", "postgres\nSELECT 1\n");
+    assert_non_null(strstr(sql_answer_of(&g.q, g.nodes[1].session, users), "ERROR 55000: catalog table \"rdb_login\""));
+    group_elect(&g, 0);
+    group_sync(&g);
+    ON(&g, 1, users, "0\nSELECT 1\n");
+    group_fail_over(&g, 2);
+    for (int i = 0; i < REPLICAS; i++) {
+        ON(&g, i, users, "0\nSELECT 1\n");
+    }
+    group_close(&g);
+}
+
 /* ---- planted bugs ---- */
 
 static void planted_bugs_are_found(void **state)
@@ -349,7 +409,8 @@ int main(void)
         cmocka_unit_test(readers_wait_for_ddl),          cmocka_unit_test(readers_give_way),
         cmocka_unit_test(a_promotion_cleans_up),         cmocka_unit_test(sequences_never_repeat),
         cmocka_unit_test(prepared_transactions_survive), cmocka_unit_test(what_a_single_server_has_prepared_is_locked),
-        cmocka_unit_test(a_switchover_drains),           cmocka_unit_test(planted_bugs_are_found),
+        cmocka_unit_test(a_switchover_drains),           cmocka_unit_test(a_leader_upgrades_the_catalog),
+        cmocka_unit_test(planted_bugs_are_found),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
