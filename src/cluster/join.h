@@ -26,7 +26,7 @@ unsigned join_terms(PeerTerm out_terms[PEER_TERMS_MAX]);
 /* ---- tokens ---- */
 
 /*
- * Appends a new token to `text`: one line without blanks, with a random secret, the digest of the authority, and the addresses
+ * Appends a new token to `text`: one line without blanks, with a random secret, the public key of the authority, and the addresses
  * of this node and of the others that it knows. The manager stores *out_digest, and never the token.
  */
 STATUS join_token_make(Peers *peers, Error *err, StrBuf *text, PeerDigest *out_digest);

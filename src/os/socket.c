@@ -24,6 +24,7 @@
 
 #include "base/check.h"
 #include "base/try.h"
+#include "os/dial.h"
 #include "os/process.h"
 #include "os/socket.h"
 
@@ -511,6 +512,65 @@ Status net_connect_unix(const char *dir, uint16_t port, Error *err, int *out_fd)
     }
     *out_fd = fd;
     return ST_OK;
+}
+
+Status net_resolve(const char *host, uint16_t port, Error *err, NetResolved *out_resolved)
+{
+    const struct addrinfo hints = {.ai_socktype = SOCK_STREAM};
+    struct addrinfo *list = NULL;
+    const int rc = getaddrinfo(host, NULL, &hints, &list);
+    if (rc != 0) {
+        return err_set(err, ST_SQLCLIENT_UNABLE_TO_ESTABLISH_SQLCONNECTION,
+                       "could not translate host name \"%s\" to address: %s", host, gai_strerror(rc));
+    }
+    out_resolved->count = 0;
+    for (const struct addrinfo *i = list; i != NULL && out_resolved->count < NET_RESOLVED_MAX; i = i->ai_next) {
+        NetAddr *a = &out_resolved->at[out_resolved->count++];
+        *a = from_sockaddr(i->ai_addr);
+        a->port = port;
+    }
+    freeaddrinfo(list);
+    return ST_OK;
+}
+
+static Status dial_failed(Error *err, int os_errno)
+{
+    char text[128];
+    return err_set(err, ST_SQLCLIENT_UNABLE_TO_ESTABLISH_SQLCONNECTION, "%s", strerror_r(os_errno, text, sizeof text));
+}
+
+static bool bind_source(int fd, const NetAddr *from)
+{
+    SocketAddr sa;
+    NetAddr any_port = *from;
+    any_port.port = 0;
+    set_flag(fd, IPPROTO_IP, IP_BIND_ADDRESS_NO_PORT); /* connect then chooses the port, and ports last longer */
+    const socklen_t len = to_sockaddr(&any_port, &sa);
+    return bind(fd, &sa.any, len) == 0;
+}
+
+Status net_dial(const NetAddr *to, const NetAddr *from, Error *err, int *out_fd)
+{
+    SocketAddr sa;
+    const socklen_t len = to_sockaddr(to, &sa);
+    const int fd = socket(sa.any.sa_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+    int error = fd < 0 ? errno : fd >= os_descriptor_limit(DESCRIPTOR_LASTING) ? EMFILE : 0;
+    if (error == 0 && ((from != NULL && !bind_source(fd, from)) || connect(fd, &sa.any, len) != 0)) {
+        error = errno;
+    }
+    if (error != 0 && error != EINPROGRESS && error != EINTR) {
+        net_close(fd);
+        return dial_failed(err, error);
+    }
+    set_flag(fd, IPPROTO_TCP, TCP_NODELAY);
+    *out_fd = fd;
+    return ST_OK;
+}
+
+Status net_dial_outcome(int fd, Error *err)
+{
+    const int error = finish_connect(fd, 0);
+    return error == 0 ? ST_OK : dial_failed(err, error);
 }
 
 /* ---- bytes ---- */

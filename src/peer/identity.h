@@ -49,9 +49,9 @@ typedef struct PeerIdentity {
     uint8_t authority_key[PEER_KEY_BYTES];
     /* The key for the next certificate. It is durable before the node asks for one, so a repeated request is the same request. */
     uint8_t next_key[PEER_KEY_BYTES];
-    PeerCertificate certificate, authority;
+    PeerCertificate certificate;
     uint32_t contact_count;
-    uint32_t reserved;
+    uint32_t is_rejoining; /* 1: the node has lost its log, and must not take part under this id again */
     PeerContact contacts[PEER_CONTACTS_MAX]; /* the members when it joined */
 } PeerIdentity;
 
@@ -67,14 +67,16 @@ STATUS peer_identity_save(Vfs *vfs, const PeerIdentity *identity, Error *err);
 
 /* The cluster's id as 32 hexadecimal digits. */
 void peer_cluster_text(const PeerIdentity *identity, char out_text[PEER_CLUSTER_TEXT_BYTES]);
-/* The digest of the authority's certificate, which a token pins. */
-PeerDigest peer_authority_digest(const PeerIdentity *identity);
 
 /* ---- for joining ---- */
 
-STATUS peer_public_key(const uint8_t key[PEER_KEY_BYTES], Error *err, uint8_t out_public[PEER_KEY_BYTES]);
+typedef struct PeerPublicKey {
+    uint8_t bytes[PEER_KEY_BYTES];
+} PeerPublicKey;
+/* The authority is known by the public half of its key, which a token pins. */
+STATUS peer_public_key(const uint8_t key[PEER_KEY_BYTES], Error *err, PeerPublicKey *out_public);
 /* Signs a certificate that makes the owner of the public key that node of the issuer's cluster. */
-STATUS peer_certify(const PeerIdentity *issuer, NodeId node, const uint8_t public_key[PEER_KEY_BYTES], Error *err,
+STATUS peer_certify(const PeerIdentity *issuer, NodeId node, const PeerPublicKey *public_key, Error *err,
                     PeerCertificate *out_certificate);
 /* Checks that keys, certificates and ids belong together. Fails with XX001. */
 STATUS peer_identity_check(const PeerIdentity *identity, Error *err);

@@ -92,6 +92,9 @@ unsigned peers_list(Peers *p, PeerContact *out_contacts, unsigned max);
  */
 void peers_remove(Peers *p, NodeId node);
 bool peers_is_removed(Peers *p, NodeId node);
+/* The removed ids as bytes, and peers_remove for each of them: a base copy passes them on. */
+void peers_export_removed(Peers *p, StrBuf *out);
+void peers_import_removed(Peers *p, Str ids);
 
 typedef struct PeerStats {
     uint64_t sent_bytes, received_bytes; /* of messages and streams */
@@ -186,7 +189,7 @@ STATUS peer_stream_detach(PeerStream *s, Error *err, int *out_fd, Tls **out_tls)
 typedef struct PeerVisit {
     const char *address;          /* of a member */
     const char *own_address;      /* the listen address, whose host the connection binds */
-    PeerDigest authority;         /* the member must show a certificate of this authority */
+    PeerPublicKey authority;      /* the member must show a certificate of this authority */
     const PeerIdentity *identity; /* shown to the member; NULL: come as a guest */
     const PeerTerm *terms;
     unsigned term_count;

@@ -3,4 +3,5 @@ tls_sources = files(
   'tls.c',
   'tls_certificate.c',
   'tls_context.c',
+  'tls_node.c',
 )

@@ -15,7 +15,7 @@ enum { PROTOCOL_BYTES = sizeof PROTOCOL - 1 };
 
 /* ---- life ---- */
 
-static Status new_context(const SSL_METHOD *method, Budget *budget, Error *err, TlsContext **out_context)
+Status tls_context_new(const SSL_METHOD *method, Budget *budget, Error *err, TlsContext **out_context)
 {
     char buf[128];
     TlsContext *c = mem_alloc0(budget, sizeof *c);
@@ -57,6 +57,7 @@ void tls_context_release(TlsContext *c)
     }
     SSL_CTX_free(c->ssl);
     BIO_meth_free(c->socket);
+    EVP_PKEY_free(c->authority);
     budget_release(c->budget, TLS_CONTEXT_BYTES);
     mem_free(c->budget, c, sizeof *c);
 }
@@ -266,7 +267,7 @@ void tls_context_allow_unnamed(TlsContext *c)
 Status tls_server_context(const TlsServerOptions *o, Budget *budget, Error *err, TlsContext **out_context)
 {
     TlsContext *c = NULL;
-    Status st = new_context(TLS_server_method(), budget, err, &c);
+    Status st = tls_context_new(TLS_server_method(), budget, err, &c);
     if (st != ST_OK) {
         return st;
     }
@@ -313,7 +314,7 @@ static Status trust(TlsContext *c, const TlsClientOptions *o, Error *err)
 Status tls_client_context(const TlsClientOptions *o, Budget *budget, Error *err, TlsContext **out_context)
 {
     TlsContext *c = NULL;
-    Status st = new_context(TLS_client_method(), budget, err, &c);
+    Status st = tls_context_new(TLS_client_method(), budget, err, &c);
     if (st != ST_OK) {
         return st;
     }

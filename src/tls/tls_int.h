@@ -1,5 +1,5 @@
 /*
- * tls/tls_int.h: what the files over libssl share: tls.c (connections), tls_context.c, tls_certificate.c.
+ * tls/tls_int.h: what the files over libssl share: tls.c (connections), tls_context.c, tls_certificate.c, tls_node.c.
  */
 #ifndef RDB_NET_TLS_INT_H
 #define RDB_NET_TLS_INT_H
@@ -18,9 +18,11 @@ struct TlsContext {
     unsigned offered_bytes;
     bool allows_unnamed; /* tls_context_allow_unnamed */
     bool has_authorities;
-    TlsTrust trust; /* of a client's */
+    TlsTrust trust;      /* of a client's */
+    EVP_PKEY *authority; /* of a cluster; see tls_node.c */
 };
 
+STATUS tls_context_new(const SSL_METHOD *method, Budget *budget, Error *err, TlsContext **out_context);
 const SSL *tls_ssl(const Tls *t);
 /* Why the library's last call failed, in its words; takes the reason out of its queue. */
 const char *tls_reason(char buf[128]);

@@ -1,0 +1,156 @@
+/*
+ * peer/peer_int.h: what the files of the transport share.
+ */
+#ifndef RDB_PEER_PEER_INT_H
+#define RDB_PEER_PEER_INT_H
+
+#include "base/map.h"
+#include "os/thread.h"
+#include "peer/frame.h"
+#include "peer/link.h"
+
+enum {
+    SERVICES_MAX = 16,
+    GREETING_MAX = 128, /* incoming connections that are not known to be a member's */
+    WORKERS_MAX = 1024, /* threads for connections of all kinds */
+    GREETING_US = 10 * 1000 * 1000,
+    SERVED_TIMEOUT_US = 30 * 1000 * 1000,
+    COMPLAINTS_KEPT = 16,
+};
+
+/* One connection for messages. They flow one way, from the node that made it; pings flow both ways. */
+typedef struct Channel {
+    Link *link; /* NULL = none; an outgoing channel queues while it connects */
+    StrBuf in, out;
+    size_t written_bytes; /* of `out` */
+    int64_t heard_us, spoke_us;
+} Channel;
+
+typedef struct Node {
+    NodeId id;
+    /* Guarded by Peers.mutex. */
+    char address[PEER_ADDRESS_BYTES];
+    bool has_told_address;
+    bool is_removed;
+    bool has_dial_ended;
+    Link *dialed;            /* its outcome; NULL = it failed */
+    Link *arrived;           /* an incoming connection that the poller has not taken yet */
+    uint64_t arrival_number; /* of the newest one; an older one is dropped (P2) */
+    /* The poller's own. */
+    Channel outgoing, incoming;
+    bool is_dialing;
+    bool is_gone;       /* is_removed, as the poller has seen it */
+    bool has_lost_news; /* `unreachable` is yet to be called */
+    int64_t redial_us;  /* no new attempt before */
+    int64_t backoff_us;
+} Node;
+
+typedef struct Service {
+    char name[PEER_SERVICE_BYTES]; /* "" = the slot is free */
+    PeerService offer;
+    bool is_withdrawn;
+    unsigned running;
+} Service;
+
+/* A thread that makes or answers one connection. Peers.mutex guards all but `cx` and `err`. */
+typedef struct Worker {
+    Peers *peers;
+    struct Worker *next;
+    OsThread *thread;
+    void (*run)(struct Worker *w);
+    _Atomic uint32_t intr;
+    Ctx cx;
+    Error err;
+    NodeId node;      /* whose removal interrupts it */
+    Link *link;       /* that it answers */
+    uint64_t number;  /* rises in the order of accepting */
+    Service *service; /* that it runs */
+    bool is_greeting; /* counts against GREETING_MAX */
+    bool is_done;
+} Worker;
+
+typedef enum PollerState { POLLER_BUSY, POLLER_WAITING, POLLER_WOKEN } PollerState;
+
+typedef struct Complaint {
+    uint64_t hash;
+    int64_t logged_us;
+} Complaint;
+
+struct Peers {
+    /* These never change. */
+    PeersConfig config; /* its pointers to identity, addresses and terms are cleared */
+    PeerIdentity identity;
+    char address[PEER_ADDRESS_BYTES];
+    Terms terms;
+    Endpoint *endpoint;
+    OsThread *acceptor;
+
+    Mutex mutex; /* RANK_IO; guards all that follows, but for what is atomic */
+    Cond handler_ended;
+    bool is_closing;
+    Service services[SERVICES_MAX];
+    Worker *workers;
+    unsigned worker_count, greeting_count;
+    uint64_t worker_number;
+    U64Map removed;
+    bool has_unsaved_removals;
+    Complaint complaints[COMPLAINTS_KEPT];
+    /* Any thread appends, and only the poller takes out. So the poller reads without the mutex. */
+    Node *nodes[PEER_NODES_MAX];
+    _Atomic unsigned node_count;
+
+    _Atomic bool has_news; /* a Node has something for the poller */
+    _Atomic int poller_state;
+    _Atomic uint64_t sent_bytes, received_bytes, dropped_messages, connects, refused;
+};
+
+struct PeerStream {
+    Budget *budget;
+    Peers *peers; /* NULL for a visit */
+    Link *link;   /* NULL after it was detached */
+    NodeId node;
+    int64_t timeout_us;
+    size_t frame_bytes_max;
+    StrBuf in, out;
+    bool is_broken;
+    bool was_told_removal;
+};
+
+static inline void peers_count(_Atomic uint64_t *counter, uint64_t n)
+{
+    atomic_fetch_add_explicit(counter, n, memory_order_relaxed); /* relaxed: statistics */
+}
+
+/* ---- peers.c ---- */
+
+Node *peers_find(Peers *p, NodeId id); /* with the mutex, or on the poller */
+/* Finds or adds the node. NULL if there is no room. */
+Node *peers_add_locked(Peers *p, NodeId id);
+void peers_tell_poller(Peers *p);
+/* Starts a thread, which owns `link`. Fails with 53000 if there are too many. */
+STATUS peers_start_worker(Peers *p, void (*run)(Worker *w), NodeId node, Link *link, Error *err);
+/* Logs the error, unless the same was logged within the last minute. */
+void peers_complain(Peers *p, LogLevel level, const Error *err, const char *doing);
+
+/* ---- removed.c ---- */
+
+STATUS removed_load(Peers *p, Error *err);
+bool removed_save(Peers *p); /* false: try again later */
+
+/* ---- stream.c ---- */
+
+/* Takes the link, also when it fails. */
+STATUS stream_new(Budget *budget, Peers *p, Link *link, int64_t timeout_us, Error *err, PeerStream **out_stream);
+STATUS stream_shake(Ctx *cx, PeerStream *s);
+STATUS stream_send_frame(Ctx *cx, PeerStream *s, FrameType type, const Str *parts, unsigned part_count);
+STATUS stream_receive_frame(Ctx *cx, PeerStream *s, FrameType type, Str *out_payload);
+/* Tells the other side why it is over, if that can be done soon. */
+void stream_send_failure(PeerStream *s, const Error *failure, bool is_removal);
+Link *stream_take_link(PeerStream *s);
+
+/* ---- answer.c, messages.c ---- */
+
+void answer_connection(Worker *w);
+void node_free(Peers *p, Node *node);
+
+#endif

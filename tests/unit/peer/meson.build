@@ -1,0 +1,1 @@
+peer_tests = files('test_peers.c')
