@@ -150,6 +150,9 @@ static Status checkpoint_locked(Ctx *cx, Store *s)
     Lsn needed = LSN_MAX;
     Lsn end;
     Status st = log_plain(cx, s, WAL_CHECKPOINT_BEGIN, &begin.v, sizeof begin.v, &end);
+    if (st == ST_OK && s->wal->entries != NULL) {
+        st = archive_state_log(cx, s, NULL);
+    }
     if (st == ST_OK && s->registry.hooks.checkpoint != NULL) {
         st = s->registry.hooks.checkpoint(s->registry.hooks.arg, cx, begin, &needed);
     }

@@ -23,6 +23,8 @@ enum {
     WAL_SPACE = 4,      /* extents, object maps: no transaction */
     WAL_NOOP = 5,
     WAL_PAGE_LOST = 6, /* a damaged page is set aside */
+    WAL_KEY = 7,       /* a new key of a cluster (seal/logged_keys.c) */
+    WAL_ARCHIVED = 8,  /* how far a cluster's log is archived (archive/logged_state.c) */
     WAL_STORAGE_LAST = 15,
 };
 enum {

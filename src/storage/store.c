@@ -121,13 +121,19 @@ static Status own_replay_none(void *arg, Ctx *cx, const WalRecord *rec)
     return ST_OK;
 }
 
-static void register_own(StoreRegistry *r)
+static void register_own(Store *s)
 {
+    StoreRegistry *r = &s->registry;
     static const char *const names[] = {[WAL_CHECKPOINT_BEGIN] = "CHECKPOINT_BEGIN",
                                         [WAL_CHECKPOINT_END] = "CHECKPOINT_END",
                                         [WAL_OBJECT_IDS] = "OBJECT_IDS",
                                         [WAL_SPACE] = "SPACE",
-                                        [WAL_PAGE_LOST] = "PAGE_LOST"};
+                                        [WAL_PAGE_LOST] = "PAGE_LOST",
+                                        [WAL_KEY] = "KEY",
+                                        [WAL_ARCHIVED] = "ARCHIVED"};
+    r->replay[WAL_KEY] = encryption_replay_key;
+    r->replay[WAL_ARCHIVED] = archive_state_replay;
+    r->replay_arg[WAL_KEY] = r->replay_arg[WAL_ARCHIVED] = s;
     for (unsigned i = 1; i < ARRAY_LEN(names); i++) {
         r->type_name[i] = names[i];
         if (r->replay[i] == NULL) {
@@ -287,7 +293,7 @@ static Status open_files(Ctx *cx, Store *s, bool create, bool *out_new)
     Status st = check_config(cx, &s->config);
     ASSERT(s->config.entry_log == NULL || (!store_is_salvaged(s) && s->config.restore == NULL));
     if (st == ST_OK && s->config.entry_log == NULL) {
-        st = entry_log_refuse_node(cx, s->vfs, NULL);
+        st = refuse_node_directory(s->vfs, cx->err);
     }
     if (st == ST_OK && store_is_salvaged(s)) {
         st = encryption_open(cx, s, false);
@@ -340,7 +346,9 @@ static Status recover_existing(Ctx *cx, Store *s)
     /* It shows that the directory is a node's even if the node's own file is lost. */
     s->control.term = borrows ? entry_log_vote(s->config.entry_log).term : 0;
     /* The incarnation must be durable before any block that carries it. */
-    return write_control_as_opened(cx, s);
+    TRY(write_control_as_opened(cx, s));
+    /* Recovery has found how far the log is archived, so the log can be told what the store needs. */
+    return borrows ? wal_recycle(cx, s->wal, holds_keep_from(s, (Lsn){s->control.redo_lsn})) : ST_OK;
 }
 
 static uint64_t segment_of_redo(Store *s)
@@ -422,7 +430,7 @@ Status store_open(Ctx *cx, Vfs *vfs, Budget *budget, Log *log, const StoreConfig
     s->vfs = vfs;
     s->config = *config;
     s->registry = *registry;
-    register_own(&s->registry);
+    register_own(s);
     init_locks(s);
     Status st = epoch_new(budget, cx->err, &s->epoch);
     if (st == ST_OK) {
@@ -483,7 +491,7 @@ void store_close(Ctx *cx, Store *s, bool checkpoint)
     bool running = atomic_load_explicit(&s->status, memory_order_acquire) == STORE_RUNNING;
     store_stop_threads(s);
     EntryLog *borrowed = s->wal != NULL ? s->wal->entries : NULL;
-    if (checkpoint && running && !store_failed(s) && (borrowed == NULL || entry_log_store_leads(borrowed))) {
+    if (checkpoint && running && !store_failed(s) && (borrowed == NULL || entry_log_term_of_store(borrowed) != 0)) {
         clean_stop(cx, s);
     }
     if (borrowed != NULL) {

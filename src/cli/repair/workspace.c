@@ -13,6 +13,7 @@
 #include "settings/conf_file.h"
 #include "storage/archive/backup_label.h"
 #include "storage/archive/restore.h"
+#include "storage/entries/node_directory.h"
 #include "storage/seal/keyring.h"
 
 #define WORK "repair.work"
@@ -23,7 +24,7 @@ enum { CHUNK_BYTES = 1 << 20, SECTOR_BYTES = 4096, NAME_BYTES = 320 };
 /* What a repair copies and replaces. */
 static const char *const names[] = {
     "catalog.root", "control",       "data",           "doublewrite", KEYRING_FILE, AUTO_CONF_NAME,
-    CONF_NAME,      "rustdb.secret", "rustdb.version", "wal",         "history",
+    CONF_NAME,      "rustdb.secret", "rustdb.version", "wal",         "history",    ENTRY_DISSOLVED_FILE,
 };
 
 /* Only recovery to its label makes the files of a backup fit each other. */
@@ -45,6 +46,7 @@ static Status require_data_file(Workspace *w, Error *err)
 {
     bool exists;
     TRY(refuse_backup(w, err));
+    TRY(refuse_node_directory(w->directory, err));
     TRY(vfs_exists(w->directory, READY, err, &w->ready));
     TRY(vfs_exists(w->directory, "data", err, &exists));
     if (exists || w->ready) {

@@ -88,7 +88,7 @@ static Status list_once(Ctx *cx, Vfs *archive, ArchiveEntries *out_entries)
 static uint64_t end_rank(const ArchiveEntry *entry)
 {
     const WalPlace end = archive_entry_end(entry);
-    return end.segment << 20 | end.offset / WAL_BLOCK_ALIGN;
+    return place_is_stream(end) ? UINT64_C(1) << 63 | end.offset : end.segment << 20 | end.offset / WAL_BLOCK_ALIGN;
 }
 
 /* A map does not take UINT64_MAX. */
@@ -188,13 +188,16 @@ static Status header_decode(Ctx *cx, const ArchiveEntry *entry, Str content, Arc
                        "archive file \"%s\" has format version %u, this program reads version %d",
                        archive_name(entry).text, h->format, ARCHIVE_FORMAT);
     }
+    const bool is_stream = place_is_stream(h->place);
     if (h->history.v != entry->history.v || h->place.segment != entry->place.segment ||
-        h->place.offset != entry->place.offset || h->end_offset != entry->last) {
+        h->place.offset != entry->place.offset || (is_stream ? h->end.v : h->end_offset) != entry->last) {
         return damaged(cx, entry, "it has the content of another file");
     }
     const bool aligned = h->place.offset % WAL_BLOCK_ALIGN == 0 && h->last_offset % WAL_BLOCK_ALIGN == 0;
-    if (!aligned || h->place.offset < WAL_SEGMENT_HEADER_BYTES || h->place.offset >= h->end_offset ||
-        h->blocks_bytes == 0 || h->blocks_bytes > ARCHIVE_BLOCKS_BYTES_MAX) {
+    const bool fits = is_stream
+                          ? h->start.v == h->place.offset && lsn_lt(h->start, h->end)
+                          : aligned && h->place.offset >= WAL_SEGMENT_HEADER_BYTES && h->place.offset < h->end_offset;
+    if (!fits || h->blocks_bytes == 0 || h->blocks_bytes > ARCHIVE_BLOCKS_BYTES_MAX) {
         return damaged(cx, entry, "its header is not valid");
     }
     return ST_OK;
@@ -202,14 +205,19 @@ static Status header_decode(Ctx *cx, const ArchiveEntry *entry, Str content, Arc
 
 static bool blocks_match(const ArchiveHeader *h, uint8_t *blocks)
 {
+    const bool is_stream = place_is_stream(h->place);
     Block block = {0};
     uint64_t offset = h->place.offset;
     for (size_t at = 0; at < h->blocks_bytes; at += block.len, offset += block.padded_len) {
         const uint64_t chain = block.checksum;
+        const Lsn reached = at > 0 ? block.end : h->start;
         block = block_parse(blocks + at, h->blocks_bytes - at);
-        if (block.bytes == NULL || (at > 0 && block.chain != chain)) {
+        if (block.bytes == NULL || (at > 0 && block.chain != chain) || (is_stream && block.start.v != reached.v)) {
             return false;
         }
+    }
+    if (is_stream) {
+        return block.end.v == h->end.v && block.checksum == h->last_checksum;
     }
     return offset == h->end_offset && offset - block.padded_len == h->last_offset && block.checksum == h->last_checksum;
 }

@@ -7,6 +7,9 @@
  *     HISTORY-GENERATION.keyring            the keyring of its server; the newest has all keys
  *
  * Numbers are hexadecimal. Files are named by places and not by LSNs, since a crash lets the log go back to an LSN.
+ *
+ * The replicas of a cluster share no places, and their committed log never goes back. Their files are *stream files*: SEGMENT is
+ * ffffffff, and OFFSET and END are LSNs. So they are sorted behind what the same history has archived as a single server.
  */
 #ifndef RDB_STORAGE_ARCHIVE_ARCHIVE_FILE_H
 #define RDB_STORAGE_ARCHIVE_ARCHIVE_FILE_H
@@ -16,6 +19,16 @@
 #include "storage/archive/side_file.h"
 
 typedef enum ArchiveKind { ARCHIVE_LOG, ARCHIVE_MARK, ARCHIVE_LINEAGE, ARCHIVE_KEYRING } ArchiveKind;
+
+#define STREAM_SEGMENT UINT64_C(0xffffffff)
+static inline WalPlace stream_place(Lsn lsn)
+{
+    return (WalPlace){STREAM_SEGMENT, lsn.v};
+}
+static inline bool place_is_stream(WalPlace place)
+{
+    return place.segment == STREAM_SEGMENT;
+}
 
 /* What a name says. */
 typedef struct ArchiveEntry {
@@ -51,7 +64,7 @@ typedef struct ArchiveHeader {
     uint8_t uuid[16];
     HistoryId history;
     WalPlace place;
-    uint32_t last_offset, end_offset; /* of its last block */
+    uint32_t last_offset, end_offset; /* of its last block; 0 in a stream file */
     Lsn start, end;
     uint64_t last_checksum;
     int64_t complete_us; /* all commits up to this time end in this file or before it; 0 = not known */

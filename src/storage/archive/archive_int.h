@@ -55,8 +55,20 @@ STATUS archive_state_load(Ctx *cx, Store *s);
 STATUS archive_state_begin(Ctx *cx, Store *s);
 STATUS archive_state_save(Ctx *cx, Store *s, ArchiveState state);
 STATUS archive_state_remove(Ctx *cx, Store *s);
+/* The state in a directory's file; zero if it is missing or damaged. */
+STATUS archive_state_read(Ctx *cx, Vfs *directory, ArchiveState *out_state);
 /* For an error of a full disk: says so if the log cannot be recycled because archiving fails. */
 void archive_hint_if_stuck(Store *s, Error *err);
+
+/* ---- logged_state.c: the same in a cluster, where `next` is a stream_place ---- */
+
+/* Logs the state, after making it *changed unless that is NULL. Does not wait for the record. */
+STATUS archive_state_log(Ctx *cx, Store *s, const ArchiveState *changed);
+STATUS archive_state_replay(void *store, Ctx *cx, const WalRecord *rec); /* a ReplayFn */
+/* Are those records all that is not archived, up to `until`? Archiving them would log another, for ever. */
+bool archive_state_is_idle(Store *s, Lsn until);
+/* Holds the log that no checkpoint has given up, and returns its beginning. */
+WalPlace archive_state_hold_all(Store *s);
 
 /* ---- restore.c ---- */
 
@@ -73,12 +85,14 @@ STATUS restore_finish(Ctx *cx, Store *s);
 struct Retention {
     Mutex mutex; /* RANK_ENGINE: down to `kept` */
     WalHold *holds;
-    Lsn redo; /* of the last complete checkpoint */
-    Lsn kept; /* what that checkpoint was told to keep; it may still be recycling */
+    Lsn redo;             /* of the last complete checkpoint */
+    Lsn kept;             /* what that checkpoint was told to keep; it may still be recycling */
+    Lsn own_from, own_to; /* in a cluster: the last run of records that are all of archive_state_log; under `mutex` */
+    _Atomic uint64_t unarchived; /* in a cluster: the LSN from which the archive needs the log; LSN_MAX = none */
     _Atomic uint64_t limit_bytes;
     _Atomic uint64_t archive_segment; /* the oldest that the archiver needs; 0 = none */
     _Atomic bool archive_fails;       /* the last attempt has */
-    ArchiveState archive;             /* the archiver's thread alone uses it */
+    ArchiveState archive; /* the archiver's thread alone changes it; in a cluster replay too, under `mutex` */
     struct Archiver *_Atomic archiver;
     Lineage lineage;
     bool is_backup, was_node; /* from restore_prepare to restore_finish */

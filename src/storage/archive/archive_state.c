@@ -34,6 +34,9 @@ Status archive_state_save(Ctx *cx, Store *s, ArchiveState state)
     bool exists = false;
     state.history = store_history(s);
     state.checksum = checksum_of(&state);
+    if (s->wal->entries != NULL) {
+        return archive_state_log(cx, s, &state);
+    }
     TRY(s->retention->archive.history.v != 0 ? vfs_exists(s->vfs, ARCHIVE_STATE_FILE, cx->err, &exists) : ST_OK);
     TRY(exists ? rewrite(cx, s, &state)
                : side_file_write(cx, s->vfs, ARCHIVE_STATE_FILE, (Str){(const char *)&state, sizeof state}));
@@ -43,14 +46,19 @@ Status archive_state_save(Ctx *cx, Store *s, ArchiveState state)
 
 Status archive_state_begin(Ctx *cx, Store *s)
 {
-    const uint64_t oldest = holds_keep_for_archive(s);
-    return archive_state_save(cx, s, (ArchiveState){.next = {oldest, 0}});
+    const WalPlace oldest =
+        s->wal->entries != NULL ? archive_state_hold_all(s) : (WalPlace){holds_keep_for_archive(s), 0};
+    return archive_state_save(cx, s, (ArchiveState){.next = oldest});
 }
 
 Status archive_state_remove(Ctx *cx, Store *s)
 {
-    TRY(side_file_remove(cx, s->vfs, ARCHIVE_STATE_FILE));
-    adopt(s, &(ArchiveState){0});
+    if (s->wal->entries != NULL) {
+        TRY(archive_state_log(cx, s, &(ArchiveState){0}));
+    } else {
+        TRY(side_file_remove(cx, s->vfs, ARCHIVE_STATE_FILE));
+        adopt(s, &(ArchiveState){0});
+    }
     wal_release_kept(s, UINT64_MAX);
     return ST_OK;
 }
@@ -64,17 +72,27 @@ void archive_hint_if_stuck(Store *s, Error *err)
 
 /* ---- at the start ---- */
 
+Status archive_state_read(Ctx *cx, Vfs *directory, ArchiveState *out_state)
+{
+    ArchiveState state = {0};
+    StrBuf bytes;
+    bool exists = false;
+    TRY(vfs_exists(directory, ARCHIVE_STATE_FILE, cx->err, &exists));
+    strbuf_init(&bytes, cx->budget);
+    const Status st = exists ? side_file_read(cx, directory, ARCHIVE_STATE_FILE, &bytes) : ST_OK;
+    if (st == ST_OK && bytes.len == sizeof state) {
+        memcpy(&state, bytes.p, sizeof state);
+    }
+    strbuf_done(&bytes);
+    *out_state = state.checksum == checksum_of(&state) ? state : (ArchiveState){0};
+    return st;
+}
+
 /* A state that is damaged holds all the log that there is. That of another history holds nothing. */
 static Status read_state(Ctx *cx, Store *s, ArchiveState *out_state)
 {
-    StrBuf bytes;
-    strbuf_init(&bytes, s->budget);
-    const Status st = side_file_read(cx, s->vfs, ARCHIVE_STATE_FILE, &bytes);
-    if (st == ST_OK && bytes.len == sizeof *out_state) {
-        memcpy(out_state, bytes.p, sizeof *out_state);
-    }
-    strbuf_done(&bytes);
-    if (st == ST_OK && out_state->checksum != checksum_of(out_state)) {
+    const Status st = archive_state_read(cx, s->vfs, out_state);
+    if (st == ST_OK && out_state->history.v == 0) {
         log_line(s->log, LOG_WARNING, "file \"" ARCHIVE_STATE_FILE "\" is damaged; all log is archived again");
         *out_state = (ArchiveState){.next = {1, 0}};
     } else if (out_state->history.v != store_history(s).v) {
@@ -112,7 +130,7 @@ Status archive_state_load(Ctx *cx, Store *s)
     ArchiveState state = {0};
     BlockReader reader;
     bool exists = false;
-    if (s->wal->entries != NULL) {
+    if (s->wal->entries != NULL) { /* it comes with the log */
         return ST_OK;
     }
     TRY(vfs_exists(s->vfs, ARCHIVE_STATE_FILE, cx->err, &exists));

@@ -142,7 +142,9 @@ static Status attempt(Ctx *cx, Archiver *a)
     const uint64_t directory = wal_hash(path->p, path->len) | 1;
     Vfs *archive;
     /* An archive that has been used and is gone, such as one that is not mounted, is not made anew. */
-    const bool is_new = a->store->retention->archive.directory != directory;
+    /* But where a command takes the files away, each node of a cluster may have a directory of its own. */
+    const bool is_new = a->store->retention->archive.directory != directory ||
+                        (a->store->wal->entries != NULL && a->settings.command.len > 0 && a->shipper.seen_segment == 0);
     TRY(vfs_open_data_dir(cx->budget, path->p, is_new, cx->err, &archive));
     a->shipper.files_may_leave = a->settings.command.len > 0;
     const Status st = shipper_round(cx, &a->shipper, archive, directory);
@@ -185,6 +187,7 @@ static void take_turn(Ctx *cx, Archiver *a, bool asked)
     }
     const int64_t begin_us = os_monotonic_us();
     Status st = follow_settings(cx, a, &a->settings);
+    a->shipper.is_asked = asked;
     st = st == ST_OK && archives ? attempt(cx, a) : st;
     if (st != ST_OK && atomic_load(&a->interrupt) != 0) {
         log_line(a->store->log, LOG_WARNING, "the archive is not complete; the next start archives the rest");
@@ -353,5 +356,10 @@ void archiver_stats(Archiver *a, ArchiverStats *out_stats)
     mutex_unlock(&a->mutex);
     const uint64_t oldest = atomic_load(&a->store->retention->archive_segment);
     const uint64_t current = atomic_load(&a->store->wal->segment);
-    out_stats->held_bytes = oldest != 0 ? (current - oldest) * a->store->config.wal_segment_bytes : 0;
+    const uint64_t unarchived = atomic_load(&a->store->retention->unarchived), durable = wal_durable(a->store).v;
+    const uint64_t segment_bytes = a->store->config.wal_segment_bytes;
+    const uint64_t segments = oldest != 0            ? current - oldest
+                              : unarchived < durable ? (durable - unarchived) / segment_bytes
+                                                     : 0;
+    out_stats->held_bytes = segments * segment_bytes;
 }

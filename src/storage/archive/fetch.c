@@ -10,7 +10,7 @@
 #include "storage/archive/text.h"
 #include "storage/wal_segment.h"
 
-enum { PADDED_BYTES = 1 << 20, STEP_BYTES = 64 << 20, EMPTY_SEGMENTS_MAX = 1000 };
+enum { PADDED_BYTES = 1 << 20, STEP_BYTES = 64 << 20, EMPTY_SEGMENTS_MAX = 1000, BY_LSN_BYTES = 2 * WAL_BLOCK_MAX };
 
 static const WalPlace NO_LIMIT = {UINT64_MAX, UINT64_MAX};
 
@@ -47,7 +47,19 @@ Status fetch_begin(Ctx *cx, Store *s, Vfs *archive, const BackupLabel *label, Hi
     lineage->entries.n = 0; /* the archive's takes its place */
     TRY(lineage_read_archived(cx, archive, history, lineage));
     TRY(check_descent(cx, s, lineage, label));
-    return archive_list(cx, archive, &f->entries);
+    TRY(archive_list(cx, archive, &f->entries));
+    const size_t first_history = lineage_find(lineage, label->history);
+    if (!fetch_needs_lsns(f, first_history)) {
+        return ST_OK;
+    }
+    uint8_t *room = vmem_alloc(s->budget, BY_LSN_BYTES);
+    if (room == NULL) {
+        return ctx_nomem(cx, BY_LSN_BYTES);
+    }
+    f->by_lsn =
+        (LsnFetch){.made = room, .opened = room + WAL_BLOCK_MAX, .history = first_history, .junction = label->stop};
+    f->tail.end = label->stop;
+    return ST_OK;
 }
 
 void fetch_done(Fetch *f)
@@ -59,6 +71,9 @@ void fetch_done(Fetch *f)
     if (f->padded != NULL) {
         vmem_free(f->store->budget, f->padded, PADDED_BYTES);
     }
+    if (f->by_lsn.made != NULL) {
+        vmem_free(f->store->budget, f->by_lsn.made, BY_LSN_BYTES);
+    }
     strbuf_done(&f->blocks);
     VEC_DONE(&f->entries);
 }
@@ -67,6 +82,9 @@ Lsn fetch_valid_until(const Fetch *f)
 {
     const Lineage *lineage = &f->store->retention->lineage;
     Lsn until = LSN_MAX;
+    if (f->by_lsn.made != NULL) {
+        return f->tail.end;
+    }
     for (size_t i = 1; i < lineage->entries.n; i++) {
         const HistoryEntry *entry = &lineage->entries.v[i];
         if (!place_before(entry->place, f->tail.place) && !place_before(f->tail.place, entry->place)) {
@@ -97,7 +115,7 @@ static Status write_padded(Ctx *cx, Fetch *f)
     return ST_OK;
 }
 
-static Status start_segment(Ctx *cx, Fetch *f, const Block *first)
+Status fetch_start_segment(Ctx *cx, Fetch *f, const Block *first)
 {
     const Store *s = f->store;
     TRY(write_padded(cx, f));
@@ -112,7 +130,7 @@ static Status start_segment(Ctx *cx, Fetch *f, const Block *first)
     return ST_OK;
 }
 
-static Status append(Ctx *cx, Fetch *f, const Block *block)
+Status fetch_append(Ctx *cx, Fetch *f, const Block *block)
 {
     TRY(f->padded_len + block->padded_len > PADDED_BYTES ? write_padded(cx, f) : ST_OK);
     memcpy(f->padded + f->padded_len, block->bytes, block->len);
@@ -151,9 +169,9 @@ static Status take_block(Ctx *cx, Fetch *f, const ArchiveEntry *entry, WalPlace 
         return gap_before(cx, f, entry);
     }
     while (f->tail.place.segment < place.segment) { /* a segment may have no block */
-        TRY(start_segment(cx, f, block));
+        TRY(fetch_start_segment(cx, f, block));
     }
-    return append(cx, f, block);
+    return fetch_append(cx, f, block);
 }
 
 static Status take_file(Ctx *cx, Fetch *f, const ArchiveEntry *entry, WalPlace limit)
@@ -229,7 +247,7 @@ static Status take_files(Ctx *cx, Fetch *f)
 
 Status fetch_more(Ctx *cx, Fetch *f)
 {
-    const Status st = take_files(cx, f);
+    const Status st = f->by_lsn.made != NULL ? fetch_by_lsn(cx, f) : take_files(cx, f);
     if (st != ST_OK && st != ST_END && st != ST_CORRUPTED) {
         return st;
     }

@@ -7,6 +7,16 @@
 #include "storage/archive/archive_file.h"
 #include "storage/archive/archive_int.h"
 
+/* The state of stream_fetch.c. */
+typedef struct LsnFetch {
+    uint8_t *made, *opened; /* WAL_BLOCK_MAX bytes each; NULL while blocks are taken by their places */
+    size_t history;         /* in the lineage: whose files are being taken */
+    Lsn junction;           /* from where they count: the backup's stop, or the history's fork */
+    bool awaits_fork;       /* none of that history's own blocks has come yet */
+    WalPlace source;        /* in the archive, behind the last file */
+    uint64_t source_chain;  /* 0 = not known */
+} LsnFetch;
+
 typedef struct Fetch {
     Store *store;
     Vfs *archive;
@@ -18,6 +28,7 @@ typedef struct Fetch {
     uint8_t *padded;     /* the blocks that wait to be written, which end at `tail` */
     size_t padded_len;
     File *segment;
+    LsnFetch by_lsn;
 } Fetch;
 
 /*
@@ -34,5 +45,12 @@ STATUS fetch_more(Ctx *cx, Fetch *f);
 /* The log's records count up to here: the last block of a parent history goes on beyond the fork. */
 Lsn fetch_valid_until(const Fetch *f);
 void fetch_done(Fetch *f);
+
+/* For stream_fetch.c. */
+STATUS fetch_start_segment(Ctx *cx, Fetch *f, const Block *first);
+STATUS fetch_append(Ctx *cx, Fetch *f, const Block *block);
+/* Has a cluster written the backup, or files of a history from this one in the lineage on? */
+bool fetch_needs_lsns(const Fetch *f, size_t first_history);
+STATUS fetch_by_lsn(Ctx *cx, Fetch *f); /* as fetch_more, before the blocks are written out */
 
 #endif

@@ -12,6 +12,7 @@ Status retention_open(Ctx *cx, Store *s)
     mutex_init(&r->mutex, RANK_ENGINE);
     r->redo.v = s->control.redo_lsn;
     atomic_init(&r->limit_bytes, UINT64_MAX);
+    atomic_init(&r->unarchived, LSN_MAX.v);
     r->lineage.entries.budget = s->budget;
     s->retention = r;
     return history_load(cx, s);
@@ -148,6 +149,7 @@ Lsn holds_keep_from(Store *s, Lsn redo)
             log_line(s->log, LOG_WARNING, "canceling %s that holds more log than max_slot_wal_keep_size", hold->name);
         }
     }
+    keep = lsn_min(keep, (Lsn){atomic_load(&r->unarchived)});
     const uint64_t unarchived = atomic_load(&r->archive_segment);
     r->kept = keep = unarchived != 0 ? lsn_min(keep, position_within(s, unarchived)) : keep;
     mutex_unlock(&r->mutex);

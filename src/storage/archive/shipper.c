@@ -1,22 +1,16 @@
 /*
  * storage/archive/shipper.c: one round of archiving. The invariants are in shipper.h.
  */
-#include "storage/archive/shipper.h"
-
 #include "base/try.h"
+#include "storage/archive/shipper_int.h"
 #include "storage/archive/text.h"
 
 enum { FLUSH_WAIT_US = 5000000, FLUSH_LOOK_US = 1000 };
 
-typedef struct Round {
-    Shipper *shipper;
-    Store *store;
-    Vfs *archive;
-    WalPlace limit;      /* of this round: the end of the last flush */
-    int64_t complete_us; /* all commits up to then are before `limit`; 0 = not known */
-    BlockReader reader;
-    StrBuf blocks, content;
-} Round;
+static bool is_cluster(const Round *r)
+{
+    return r->store->wal->entries != NULL;
+}
 
 static ArchiveState state_of(const Round *r)
 {
@@ -34,7 +28,7 @@ static Status finish_pending(Ctx *cx, Round *r)
     return ST_OK;
 }
 
-static Status finish(Ctx *cx, Round *r, ArchiveState after)
+Status round_finish_file(Ctx *cx, Round *r, ArchiveState after)
 {
     r->shipper->pending = after;
     r->shipper->has_pending = true;
@@ -56,6 +50,9 @@ static Status put(Ctx *cx, Round *r, Str content)
     const ArchiveEntry *entry = &r->shipper->current;
     const ArchiveName name = archive_name(entry);
     bool exists = false;
+    if (is_cluster(r)) {
+        return stream_put(cx, r, content);
+    }
     TRY(vfs_exists(r->archive, name.text, cx->err, &exists));
     if (!exists) {
         return side_file_write(cx, r->archive, name.text, content);
@@ -78,7 +75,7 @@ static Status ship_lineage(Ctx *cx, Round *r, uint64_t directory)
     TRY(r->content.failed ? ctx_nomem(cx, r->content.len) : put(cx, r, strbuf_str(&r->content)));
     after.directory = directory;
     after.keyring = 0;
-    return finish(cx, r, after);
+    return round_finish_file(cx, r, after);
 }
 
 /* The archive is ahead of the state: after a crash, after a time without archiving, or because it is another server's. */
@@ -105,7 +102,7 @@ static Status adopt(Ctx *cx, Round *r, const ArchiveEntry *newest)
                           newest->place.offset == WAL_SEGMENT_HEADER_BYTES);
     after.next = archive_entry_end(newest);
     after.chain = header.last_checksum;
-    return is_next ? finish(cx, r, after) : archive_state_save(cx, r->store, after);
+    return is_next ? round_finish_file(cx, r, after) : archive_state_save(cx, r->store, after);
 }
 
 static Status attach_listed(Ctx *cx, Round *r, const ArchiveEntries *entries, uint64_t directory)
@@ -131,7 +128,12 @@ static Status attach_listed(Ctx *cx, Round *r, const ArchiveEntries *entries, ui
         }
     }
     const ArchiveState state = state_of(r);
-    if (newest != NULL && place_before(state.next, archive_entry_end(newest))) {
+    if (is_cluster(r)) { /* what an earlier leader has archived and not logged is archived again */
+        TRY(newest != NULL && place_before(r->limit, archive_entry_end(newest)) ? refuse_other_copy(cx, newest)
+                                                                                : ST_OK);
+    } else if (newest != NULL && place_is_stream(newest->place)) {
+        return refuse_other_copy(cx, newest);
+    } else if (newest != NULL && place_before(state.next, archive_entry_end(newest))) {
         TRY(adopt(cx, r, newest));
     } else if (newest != NULL && state.next.offset == 0 && newest->place.segment + 1 < state.next.segment) {
         log_line(r->store->log, LOG_WARNING, "the archive has a gap after file \"%s\"; take a new backup",
@@ -160,14 +162,15 @@ static Status ship_keyring(Ctx *cx, Round *r)
     ArchiveState after = state_of(r);
     const ArchiveEntry older = sh->keyring;
     const uint64_t generation = keyring_generation(r->store->keyring);
-    if (generation == after.keyring && (generation == older.last || sh->files_may_leave)) {
+    if (generation == after.keyring &&
+        (generation == older.last || sh->files_may_leave || (is_cluster(r) && generation < older.last))) {
         return ST_OK;
     }
     strbuf_reset(&r->content);
     TRY(keyring_export(cx, r->store->keyring, &r->content, &after.keyring));
     sh->current = (ArchiveEntry){.kind = ARCHIVE_KEYRING, .history = store_history(r->store), .last = after.keyring};
-    if (after.keyring < older.last) {
-        return refuse_other_copy(cx, &older);
+    if (after.keyring < older.last) { /* in a cluster: another node has changed its master key before this one */
+        return is_cluster(r) ? archive_state_save(cx, r->store, after) : refuse_other_copy(cx, &older);
     }
     if (after.keyring > older.last) {
         TRY(put(cx, r, strbuf_str(&r->content)));
@@ -175,7 +178,7 @@ static Status ship_keyring(Ctx *cx, Round *r)
         TRY(older.last != 0 ? side_file_remove(cx, r->archive, archive_name(&older).text) : ST_OK);
     }
     sh->keyring = sh->current;
-    return finish(cx, r, after);
+    return round_finish_file(cx, r, after);
 }
 
 /* ---- the log ---- */
@@ -254,7 +257,7 @@ static Status ship_log(Ctx *cx, Round *r)
         r->shipper->current = (ArchiveEntry){ARCHIVE_LOG, header.history, header.place, header.end_offset};
         TRY(archive_file_encode(cx, &header, strbuf_str(&r->blocks), &r->content));
         TRY(put(cx, r, strbuf_str(&r->content)));
-        TRY(finish(cx, r, state));
+        TRY(round_finish_file(cx, r, state));
     }
     return ST_OK;
 }
@@ -282,6 +285,8 @@ static Status ship_mark(Ctx *cx, Round *r)
 static Status flush_all(Ctx *cx, Store *s, int64_t *out_complete_us)
 {
     const int64_t now_us = os_wall_us(), until_us = os_monotonic_us() + FLUSH_WAIT_US;
+    /* Only a record that is committed after that moment proves that no other leader had taken over by then. */
+    TRY(s->wal->entries != NULL ? archive_state_log(cx, s, NULL) : ST_OK);
     const Lsn end = wal_end(s);
     if (s->threads_running) {
         wal_request(s, end);
@@ -299,6 +304,12 @@ static Status find_limit(Ctx *cx, Round *r)
 {
     Store *s = r->store;
     TRY(flush_all(cx, s, &r->complete_us));
+    if (is_cluster(r)) {
+        r->limit = stream_place(wal_durable(s));
+        r->key_id = keyring_current(s->keyring);
+        r->shipper->seen_segment = atomic_load(&s->wal->segment);
+        return store_state(s, cx->err);
+    }
     mutex_lock(&s->wal->flush_mutex); /* between flushes all that is written is synced, unless the engine has stopped */
     r->limit = wal_place(s->wal);
     const Status st = store_state(s, cx->err);
@@ -315,7 +326,9 @@ static Status run(Ctx *cx, Round *r, uint64_t directory)
     TRY(find_limit(cx, r));
     TRY(sh->attached != directory ? attach(cx, r, directory) : ST_OK);
     TRY(ship_keyring(cx, r));
-    TRY(place_before(state_of(r).next, r->limit) ? ship_log(cx, r) : ST_OK);
+    if (place_before(state_of(r).next, r->limit)) {
+        TRY(is_cluster(r) ? stream_ship(cx, r) : ship_log(cx, r));
+    }
     return r->complete_us != 0 && state_of(r).next.offset != 0 ? ship_mark(cx, r) : ST_OK;
 }
 

@@ -18,6 +18,7 @@ typedef struct Shipper {
     Status (*finished)(void *arg, Ctx *cx, const ArchiveEntry *file);
     void *arg;
     bool files_may_leave; /* `finished` may move them elsewhere, so what is missing is not written again */
+    bool is_asked;        /* somebody waits for this round: it leaves out no record, however idle the log is */
 
     ArchiveEntry current; /* the file at work, for reports of a failure */
 

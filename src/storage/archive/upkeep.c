@@ -113,6 +113,14 @@ static Status verify_log(Ctx *cx, Listing *l, const ArchiveEntry *entry, LogTail
     ArchiveHeader header;
     WalPlace place = entry->place;
     TRY(archive_file_read(cx, l->archive, entry, &header, &l->bytes));
+    if (place_is_stream(place)) {
+        if (io_tail->place.segment != 0 && lsn_lt(io_tail->end, header.start)) {
+            return refuse_gap(cx, io_tail, entry);
+        }
+        const Lsn end = lsn_max(io_tail->end, header.end);
+        *io_tail = (LogTail){stream_place(end), 0, end};
+        return ST_OK;
+    }
     for (size_t at = 0; at < l->bytes.len;) {
         const Block block = block_parse((uint8_t *)l->bytes.p + at, l->bytes.len - at);
         if (place_before(place, io_tail->place)) {
@@ -152,7 +160,7 @@ Status archive_verify(Ctx *cx, Vfs *archive, HistoryId id, void (*progress)(void
         } else if (is_of(entry, ARCHIVE_KEYRING, id)) {
             st = read_keyring(cx, archive, archive_name(entry).text, &l.bytes, &label);
         } else if (is_of(entry, ARCHIVE_MARK, id) && tail.place.segment != 0 &&
-                   place_before(tail.place, entry->place)) {
+                   place_before(place_is_stream(entry->place) ? stream_place(tail.end) : tail.place, entry->place)) {
             st = refuse_gap(cx, &tail, entry);
         }
         progress(arg, i + 1, l.entries.n);

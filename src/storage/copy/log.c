@@ -3,6 +3,7 @@
  */
 #include "base/try.h"
 #include "storage/copy/copy_int.h"
+#include "storage/entries/entry_int.h"
 
 static uint64_t segment_bytes(const StoreCopy *copy)
 {
@@ -28,15 +29,25 @@ static Status open_segment(Ctx *cx, StoreCopy *copy, uint64_t number)
     return copy->reader.state == SEGMENT_STARTED ? ST_OK : refuse_log(cx, copy, number, 0);
 }
 
+/* On a node the files go on with entries that may never be committed. */
+static WalPlace place_after(Wal *w, Lsn stop)
+{
+    if (w->entries != NULL) {
+        return entry_log_place_after(w->entries, stop);
+    }
+    mutex_lock(&w->flush_mutex);
+    const WalPlace place = wal_place(w);
+    mutex_unlock(&w->flush_mutex);
+    return place;
+}
+
 Status store_copy_stop(Ctx *cx, StoreCopy *copy, Lsn *out_stop)
 {
     Store *s = copy->store;
     const Lsn stop = wal_end(s);
     ASSERT(copy->data_at == copy->data_bytes && copy->end.segment == 0);
     TRY(wal_wait(cx, s, stop));
-    mutex_lock(&s->wal->flush_mutex);
-    copy->end = wal_place(s->wal);
-    mutex_unlock(&s->wal->flush_mutex);
+    copy->end = place_after(s->wal, stop);
     TRY(store_state(s, cx->err)); /* a flush that failed may have left blocks that are not durable */
     TRY(segment_reader_init(cx, &s->wal->files, &copy->reader));
     copy->next_segment = copy->end.segment + 1;

@@ -5,10 +5,8 @@
 #define RDB_STORAGE_ENTRIES_ENTRY_INT_H
 
 #include "storage/entries/entry_log.h"
+#include "storage/entries/node_directory.h"
 #include "storage/storage_int.h"
-
-/* What entry_log_dissolve leaves in place of ENTRY_STATE_FILE, until the store has begun a new history. */
-#define ENTRY_DISSOLVED_FILE "raft.dissolved"
 
 /* The data of an entry with records begin with its start LSN, so that the receiver can check L1. Blocks do not repeat it. */
 enum { ENTRY_HEAD_BYTES = 8, ENTRY_RECORD_BYTES_MIN = 24 };
@@ -96,6 +94,9 @@ void index_push(EntryIndex *x, uint64_t term, EntrySlot slot); /* after index_re
 void index_drop_after(EntryIndex *x, uint64_t last);
 void index_drop_through(EntryIndex *x, uint64_t new_base);
 
+/* Where the blocks end that hold the readable log up to `lsn`. Takes the mutex. */
+WalPlace entry_log_place_after(EntryLog *log, Lsn lsn);
+
 /* ---- the log ---- */
 
 /* A part of one segment in memory. One thread uses it. */
@@ -150,6 +151,7 @@ struct EntryLog {
 
     Lsn store_keeps;        /* the store needs the log from here on */
     uint64_t replicas_keep; /* and replicas from this index on */
+    Lsn archive_keeps;      /* the log from here on is not archived; LSN_MAX without an archive */
     uint64_t retention_bytes;
     bool disk_was_full;
     bool stop_keeper;
@@ -204,7 +206,11 @@ void entry_window_done(EntryLog *log, EntryWindow *window);
 /* wal_scan for a borrowed log: it ends at the store's durable LSN, and not before the end of recovery. */
 STATUS entry_log_scan_records(Ctx *cx, EntryLog *log, Lsn from, WalScanFn fn, void *arg, Lsn *out_end);
 
+/* The next bytes of the record stream, at least one and at most `most`. They need not be whole records. Statuses as of entry_reader_next. */
+STATUS entry_reader_bytes(Ctx *cx, EntryReader *r, size_t most, Str *out_bytes);
+
 /* keeper.c */
+void entry_log_keep_for_archive(EntryLog *log, Lsn from); /* entry_log_locate heeds it */
 STATUS entry_log_start_keeper(Ctx *cx, EntryLog *log);
 void entry_log_stop_keeper(EntryLog *log);
 /* wal_recycle for a borrowed log: the store needs nothing before `keep`. */
@@ -216,11 +222,11 @@ STATUS entry_log_lend(Ctx *cx, EntryLog *log, WalOwner owner, Wal **out_wal);
 STATUS entry_log_begin_recovery(Ctx *cx, Store *s);
 STATUS entry_log_verify_recovery_end(Ctx *cx, Store *s, Lsn end); /* wal_verify_end for a borrowed log */
 void entry_log_take_back(EntryLog *log);                          /* waits for threads of the log to leave the store */
-bool entry_log_store_leads(EntryLog *log);
+uint64_t entry_log_term_of_store(EntryLog *log);                  /* in which it leads; 0 = it does not */
 /* Wakes readers, and raises a leader's durable LSN. It unlocks log->mutex. */
 void entry_log_publish_and_unlock(EntryLog *log);
 void entry_log_stop_store(EntryLog *log, const char *doing, const Error *why);
-/* For a store without a borrowed log: 55000 if its directory is a node's. `control` may be NULL if it is not read yet. */
+/* For a store without a borrowed log: refuse_node_directory, which also knows a node by its control file. */
 STATUS entry_log_refuse_node(Ctx *cx, Vfs *vfs, const Control *control);
 
 #endif

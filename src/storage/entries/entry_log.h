@@ -152,7 +152,8 @@ EntryBounds entry_log_bounds(EntryLog *log);
 MUST_CHECK bool entry_log_position(EntryLog *log, uint64_t index, EntryPosition *out_position);
 /*
  * The last readable entry that ends at or before `lsn`, which may be the base. For a checkpoint's redo position that is the
- * base of a copy. False if the log no longer reaches back so far. No I/O.
+ * base of a copy. It is an earlier one while the log there is not archived, since the copy may become the leader that has to
+ * archive it. False if the log no longer reaches back so far. No I/O.
  */
 MUST_CHECK bool entry_log_locate(EntryLog *log, Lsn lsn, EntryPosition *out_position);
 

@@ -7,7 +7,8 @@
  * after a crash removes the new segments and copies again.
  */
 #include "base/try.h"
-#include "storage/archive/side_file.h"
+#include "storage/archive/archive_file.h"
+#include "storage/archive/archive_int.h"
 #include "storage/entries/entry_int.h"
 #include "storage/wal_segment.h"
 
@@ -61,17 +62,38 @@ static Status append_collected(Ctx *cx, Collector *c)
     return ST_OK;
 }
 
-/* WalScanFn */
-static Status collect(void *arg, Ctx *cx, const WalRecord *rec)
+static Status collect_bytes(Ctx *cx, Collector *c, Lsn at, Str bytes)
 {
-    Collector *c = arg;
-    const Str bytes = wal_record_text(rec);
     TRY(c->data.len > 0 && c->data.len + bytes.len > ENTRY_RECORDS_BYTES ? append_collected(cx, c) : ST_OK);
     if (c->data.len == 0) {
-        strbuf_append(&c->data, &rec->lsn.v, ENTRY_HEAD_BYTES);
+        strbuf_append(&c->data, &at.v, ENTRY_HEAD_BYTES);
     }
     strbuf_append(&c->data, bytes.p, bytes.len);
     return c->data.failed ? ctx_nomem(cx, c->data.len + bytes.len) : ST_OK;
+}
+
+/* WalScanFn */
+static Status collect(void *arg, Ctx *cx, const WalRecord *rec)
+{
+    return collect_bytes(cx, arg, rec->lsn, wal_record_text(rec));
+}
+
+/* In a cluster the log says how far it is archived. The archive goes on at the base, which is early enough. */
+static Status collect_archive_state(Ctx *cx, Collector *c, Lsn at)
+{
+    struct {
+        uint8_t head[ENTRY_RECORD_BYTES_MIN];
+        ArchiveState state;
+    } record = {0};
+    TRY(archive_state_read(cx, c->log->vfs, &record.state));
+    if (record.state.next.segment == 0) {
+        return ST_OK;
+    }
+    record.state.next = stream_place(c->log->state.base.end);
+    store_u32(record.head, sizeof record);
+    record.head[4] = WAL_ARCHIVED;
+    store_u32(record.head + 16, sizeof record.state);
+    return collect_bytes(cx, c, at, (Str){(const char *)&record, sizeof record});
 }
 
 Status entry_log_finish_conversion(Ctx *cx, EntryLog *log)
@@ -79,13 +101,14 @@ Status entry_log_finish_conversion(Ctx *cx, EntryLog *log)
     EntryState *state = &log->state;
     Wal *w = log->wal;
     Collector c = {.log = log};
-    Lsn end;
+    Lsn end = LSN_NONE;
     log->index.base = state->base;
     log->commit = log->synced = state->base.index;
     log->recent_from = state->base.end;
     TRY(remove_segments_from(cx, log, state->base_place.segment));
     strbuf_init(&c.data, log->budget);
     Status st = wal_scan(cx, w, state->base.end, collect, &c, false, &end);
+    st = st == ST_OK ? collect_archive_state(cx, &c, end) : st;
     st = st == ST_OK ? append_collected(cx, &c) : st;
     strbuf_done(&c.data);
     TRY(st);
@@ -95,7 +118,8 @@ Status entry_log_finish_conversion(Ctx *cx, EntryLog *log)
     log->has_unsynced = false;
     state->commit = index_last(&log->index);
     state->converting = 0;
-    return state_file_write(cx, &log->state_file, state);
+    TRY(state_file_write(cx, &log->state_file, state));
+    return side_file_remove(cx, log->vfs, ARCHIVE_STATE_FILE);
 }
 
 static Status skip_record(void *arg, Ctx *cx, const WalRecord *rec)
@@ -104,10 +128,47 @@ static Status skip_record(void *arg, Ctx *cx, const WalRecord *rec)
     return ST_OK;
 }
 
+/* The LSN of the first block that a single server has not archived; LSN_MAX if there is none. */
+static Status find_unarchived(Ctx *cx, EntryLog *log, WalPlace next, Lsn *out_lsn)
+{
+    SegmentReader r;
+    const WalBlockHeader *block = NULL;
+    Status st = segment_reader_init(cx, &log->wal->files, &r);
+    st = st == ST_OK ? segment_open(cx, &r, next.segment) : st;
+    if (st == ST_OK && r.state == SEGMENT_STARTED && next.offset != 0) {
+        st = segment_block(cx, &r, next.offset, &block);
+        st = st == ST_OK && block == NULL ? segment_open(cx, &r, next.segment + 1) : st;
+    }
+    out_lsn->v = block != NULL ? block->start_lsn : r.state == SEGMENT_STARTED ? r.header.first_lsn : LSN_MAX.v;
+    segment_reader_done(&r);
+    return st;
+}
+
+/* Lowers *io_from to what the archive still needs, if a record starts there. */
+static Status include_unarchived(Ctx *cx, EntryLog *log, Lsn end, Lsn *io_from)
+{
+    ArchiveState archive = {0};
+    Lsn unarchived = LSN_MAX, reached = LSN_NONE;
+    TRY(archive_state_read(cx, log->vfs, &archive));
+    TRY(archive.directory != 0 ? find_unarchived(cx, log, archive.next, &unarchived) : ST_OK);
+    if (lsn_le(*io_from, unarchived)) {
+        return ST_OK;
+    }
+    const Status st = wal_scan(cx, log->wal, unarchived, skip_record, NULL, false, &reached);
+    TRY(st == ST_CORRUPTED ? ST_OK : st);
+    err_clear(cx->err);
+    if (st == ST_OK && reached.v == end.v) {
+        *io_from = unarchived;
+    } else {
+        log_line(log->sink, LOG_WARNING, "log that was not archived is dropped; take a new backup");
+    }
+    return ST_OK;
+}
+
 static Status convert(Ctx *cx, EntryLog *log, const Control *control, const EntryMembers *members)
 {
     Wal *w = log->wal;
-    const Lsn from = {control->redo_lsn};
+    Lsn from = {control->redo_lsn};
     bool is_dissolved = false;
     Lsn end;
     TRY(entry_log_refuse_node(cx, log->vfs, control));
@@ -117,6 +178,7 @@ static Status convert(Ctx *cx, EntryLog *log, const Control *control, const Entr
         return err_set(cx->err, ST_OBJECT_NOT_IN_PREREQUISITE_STATE,
                        "the server of data directory \"%s\" was not stopped cleanly", vfs_root(log->vfs));
     }
+    TRY(include_unarchived(cx, log, end, &from));
     begin_state(log, (EntryPosition){FIRST_INDEX, FIRST_TERM, from}, wal_place(w).segment + 1, members);
     log->state.members.index = FIRST_INDEX;
     log->state.converting = 1;

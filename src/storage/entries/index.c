@@ -139,9 +139,21 @@ bool entry_log_locate(EntryLog *log, Lsn lsn, EntryPosition *out_position)
     mutex_lock(&log->mutex);
     const bool found = lsn_le(log->index.base.end, lsn);
     if (found) {
-        const uint64_t index = index_ending_by(&log->index, lsn), readable = readable_locked(log);
+        const Lsn from = lsn_min(lsn, lsn_max(log->archive_keeps, log->index.base.end));
+        const uint64_t index = index_ending_by(&log->index, from), readable = readable_locked(log);
         *out_position = index_position(&log->index, index < readable ? index : readable);
     }
     mutex_unlock(&log->mutex);
     return found;
+}
+
+WalPlace entry_log_place_after(EntryLog *log, Lsn lsn)
+{
+    const EntryIndex *x = &log->index;
+    mutex_lock(&log->mutex);
+    const uint64_t last = lsn_lt(x->base.end, lsn) ? index_ending_by(x, (Lsn){lsn.v - 1}) + 1 : x->base.index;
+    ASSERT(last <= readable_locked(log));
+    const WalPlace place = last < index_last(x) ? slot_place(index_slot(x, last + 1)) : log->written;
+    mutex_unlock(&log->mutex);
+    return place;
 }

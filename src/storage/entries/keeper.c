@@ -17,6 +17,13 @@ void entry_log_keep_from(EntryLog *log, uint64_t index)
     mutex_unlock(&log->mutex);
 }
 
+void entry_log_keep_for_archive(EntryLog *log, Lsn from)
+{
+    mutex_lock(&log->mutex);
+    log->archive_keeps = from;
+    mutex_unlock(&log->mutex);
+}
+
 void entry_log_set_retention(EntryLog *log, uint64_t bytes)
 {
     mutex_lock(&log->mutex);

@@ -31,24 +31,32 @@ static void visit_end(EntryLog *log)
 
 /* ---- opening and closing ---- */
 
+static Status belongs_to_node(Vfs *vfs, Error *err)
+{
+    const Status st = err_set(err, ST_OBJECT_NOT_IN_PREREQUISITE_STATE,
+                              "data directory \"%s\" belongs to a node of a cluster", vfs_root(vfs));
+    err_hint(err, "Start it with \"rustdb serve --cluster HOST:PORT\". If the cluster has lost its majority for good, "
+                  "see \"rustdb cluster force\".");
+    return st;
+}
+
+Status refuse_node_directory(Vfs *vfs, Error *err)
+{
+    bool is_node = false;
+    TRY(entry_log_exists(vfs, err, &is_node));
+    return is_node ? belongs_to_node(vfs, err) : ST_OK;
+}
+
 Status entry_log_refuse_node(Ctx *cx, Vfs *vfs, const Control *control)
 {
-    bool is_node = false, is_backup = false, is_dissolved = false;
-    TRY(entry_log_exists(vfs, cx->err, &is_node));
-    if (!is_node && control != NULL && control->term != 0) {
-        TRY(vfs_exists(vfs, BACKUP_LABEL_FILE, cx->err, &is_backup));
-        TRY(vfs_exists(vfs, ENTRY_DISSOLVED_FILE, cx->err, &is_dissolved));
-        is_node = !is_backup && !is_dissolved;
-    }
-    if (!is_node) {
+    bool is_backup = false, is_dissolved = false;
+    TRY(refuse_node_directory(vfs, cx->err));
+    if (control->term == 0) {
         return ST_OK;
     }
-    const Status st = err_set(cx->err, ST_OBJECT_NOT_IN_PREREQUISITE_STATE,
-                              "data directory \"%s\" belongs to a node of a cluster", vfs_root(vfs));
-    err_hint(cx->err,
-             "Start it with \"rustdb serve --cluster HOST:PORT\". If the cluster has lost its majority for good, "
-             "see \"rustdb cluster force\".");
-    return st;
+    TRY(vfs_exists(vfs, BACKUP_LABEL_FILE, cx->err, &is_backup));
+    TRY(vfs_exists(vfs, ENTRY_DISSOLVED_FILE, cx->err, &is_dissolved));
+    return is_backup || is_dissolved ? ST_OK : belongs_to_node(vfs, cx->err);
 }
 
 static void reset_for_store(Wal *w, WalOwner owner)
@@ -201,12 +209,12 @@ Status entry_log_lead(EntryLog *log, uint64_t term, Error *err)
                                      "this node cannot write in term %llu: %s", (unsigned long long)term, why_not);
 }
 
-bool entry_log_store_leads(EntryLog *log)
+uint64_t entry_log_term_of_store(EntryLog *log)
 {
     mutex_lock(&log->mutex);
-    const bool leads = log->lead_term != 0;
+    const uint64_t term = log->lead_term;
     mutex_unlock(&log->mutex);
-    return leads;
+    return term;
 }
 
 void entry_log_publish_and_unlock(EntryLog *log)

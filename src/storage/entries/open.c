@@ -3,7 +3,6 @@
  */
 #include "base/planted.h"
 #include "base/try.h"
-#include "storage/archive/archive_int.h"
 #include "storage/archive/side_file.h"
 #include "storage/control.h"
 #include "storage/entries/entry_int.h"
@@ -206,7 +205,6 @@ static Status require_state_file(Ctx *cx, EntryLog *log, const Control *control)
 
 static Status start(Ctx *cx, EntryLog *log, const EntryLogConfig *config, const Control *control)
 {
-    bool archives = false;
     TRY(require_state_file(cx, log, control));
     TRY(entry_log_open_keyring(cx, log, config->master_keys));
     TRY(entry_log_load(cx, log));
@@ -216,9 +214,8 @@ static Status start(Ctx *cx, EntryLog *log, const EntryLogConfig *config, const 
     if (PLANTED("commit_index_not_stored")) {
         log->commit = log->index.base.index;
     }
-    /* Until a store has said what it needs. What the archive still needs only a store knows. */
-    TRY(vfs_exists(log->vfs, ARCHIVE_STATE_FILE, cx->err, &archives));
-    log->store_keeps = archives ? LSN_NONE : (Lsn){control->redo_lsn};
+    log->store_keeps = LSN_NONE; /* until a store has recovered: only its log says what the archive still needs */
+    log->archive_keeps = LSN_MAX;
     log->wal->entries = log;
     atomic_store(&log->wal->has_flusher, true);   /* the Raft thread */
     atomic_store(&log->wal->flusher_rests, true); /* it keeps no time for what is only wanted soon */

@@ -82,6 +82,15 @@ Status entry_reader_next(Ctx *cx, EntryReader *r, WalRecord *out_record)
     return ST_OK;
 }
 
+Status entry_reader_bytes(Ctx *cx, EntryReader *r, size_t most, Str *out_bytes)
+{
+    TRY(r->position.v == r->end.v ? next_entry(cx, r) : ST_OK);
+    const size_t left = r->end.v - r->position.v;
+    *out_bytes = (Str){r->data.p + r->data.len - left, left < most ? left : most};
+    r->position.v += out_bytes->len;
+    return ST_OK;
+}
+
 void entry_reader_wait(EntryReader *r, int64_t timeout_us)
 {
     EntryLog *log = r->log;

@@ -10,6 +10,7 @@
  */
 #include "base/try.h"
 #include "os/temp.h"
+#include "storage/follow/follow.h"
 #include "storage/seal/encryption_int.h"
 #include "storage/wal_segment.h"
 
@@ -130,12 +131,12 @@ static Status switch_segment(Ctx *cx, Store *s, Outcome *out_outcome)
     return ST_OK;
 }
 
-/* One checkpoint is enough unless the old log is held. Then they are asked for at growing intervals. */
+/* One checkpoint is enough unless the old log is held. Then they are asked for at growing intervals. A follower waits for the leader's. */
 static void ask_for_checkpoint(Store *s)
 {
     Conversion *c = s->conversion;
     const int64_t now_us = os_monotonic_us();
-    if (s->threads_running && now_us < c->checkpoint_due_us) {
+    if (store_is_follower(s) || (s->threads_running && now_us < c->checkpoint_due_us)) {
         return;
     }
     if (c->checkpoint_pause_us == CHECKPOINT_PAUSE_US_MOST / 2) {

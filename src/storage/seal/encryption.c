@@ -5,6 +5,7 @@
 #include "os/temp.h"
 #include "storage/damage.h"
 #include "storage/entries/entry_log.h"
+#include "storage/follow/follow.h"
 #include "storage/seal/encryption_int.h"
 
 /* ---- opening and closing ---- */
@@ -17,10 +18,12 @@ Status encryption_open(Ctx *cx, Store *s, bool is_new)
         return ctx_nomem(cx, sizeof *s->conversion);
     }
     mutex_init(&s->conversion->watch_mutex, RANK_SERVER);
+    mutex_init(&s->conversion->key_mutex, RANK_PLAN_CACHE);
     TRY(is_new ? vfs_exists(s->vfs, KEYRING_FILE, cx->err, &left_over) : ST_OK);
     TRY(left_over ? vfs_unlink(s->vfs, KEYRING_FILE, cx->err) : ST_OK);
     if (s->config.entry_log != NULL) {
         s->keyring = entry_log_keyring(s->config.entry_log);
+        keyring_set_maker(s->keyring, encryption_log_key, s);
     } else {
         TRY(keyring_open(cx, s->vfs, s->budget, s->config.master_keys, &s->keyring));
         s->wal->keyring = s->keyring;
@@ -64,9 +67,11 @@ void encryption_close(Store *s)
         keyring_free(s->keyring);
     } else if (s->keyring != NULL) {
         keyring_set_source(s->keyring, NULL, NULL);
+        keyring_set_maker(s->keyring, NULL, NULL);
     }
     if (s->conversion != NULL) {
         mutex_done(&s->conversion->watch_mutex);
+        mutex_done(&s->conversion->key_mutex);
         mem_free(s->budget, s->conversion, sizeof *s->conversion);
     }
 }
@@ -77,6 +82,10 @@ Status store_encrypt(Ctx *cx, Store *s, SealCipher cipher, uint32_t *out_key_id)
 {
     if (store_failed(s) || atomic_load_explicit(&s->read_only, memory_order_acquire)) {
         return store_failed_error(s, cx->err);
+    }
+    if (s->config.entry_log != NULL) {
+        return store_is_follower(s) ? store_follower_error(cx->err)
+                                    : encryption_log_key(s, cx, KEY_DATA, cipher, out_key_id);
     }
     TRY(keyring_add_data_key(cx, s->keyring, cipher, false, out_key_id));
     temp_begin_sealing(s->vfs);
@@ -103,7 +112,7 @@ static Status rotate_if_due(Ctx *cx, Store *s, const KeyringStatus *keys)
     Conversion *c = s->conversion;
     const int64_t interval_us = atomic_load_explicit(&c->rotation_us, memory_order_relaxed); /* relaxed: a setting */
     uint32_t key_id = 0;
-    if (interval_us == 0 || os_wall_us() - keys->key_made_us < interval_us) {
+    if (interval_us == 0 || store_is_follower(s) || os_wall_us() - keys->key_made_us < interval_us) {
         return ST_OK;
     }
     mutex_lock(&c->watch_mutex);
@@ -115,6 +124,18 @@ static Status rotate_if_due(Ctx *cx, Store *s, const KeyringStatus *keys)
     return st;
 }
 
+/* A follower's conversion waits for a checkpoint of the leader, which an idle leader would never make. */
+static void checkpoint_for_followers(Store *s)
+{
+    const int64_t every_us =
+        atomic_load_explicit(&s->checkpoint_every_us, memory_order_relaxed); /* relaxed: a setting */
+    const int64_t last_us = atomic_load_explicit(&s->last_checkpoint_us, memory_order_relaxed);
+    if (s->config.entry_log != NULL && !store_is_follower(s) && every_us > 0 &&
+        os_monotonic_us() - last_us >= every_us) {
+        atomic_fetch_add_explicit(&s->checkpoint_wanted, 1, memory_order_acq_rel);
+    }
+}
+
 Status encryption_work(Ctx *cx, Store *s, bool *out_more)
 {
     *out_more = false;
@@ -123,6 +144,7 @@ Status encryption_work(Ctx *cx, Store *s, bool *out_more)
         return ST_OK;
     }
     const KeyringStatus keys = keyring_status(s->keyring);
+    checkpoint_for_followers(s);
     return keys.state == ENCRYPTION_ON ? rotate_if_due(cx, s, &keys) : conversion_step(cx, s, &keys, out_more);
 }
 

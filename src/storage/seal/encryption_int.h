@@ -38,6 +38,7 @@ typedef struct Conversion {
     _Atomic uint64_t rewriting; /* convert_pages.c */
     _Atomic int64_t rotation_us;
     bool master_changed_at_start; /* fixed when the store is open */
+    Mutex key_mutex;              /* RANK_PLAN_CACHE: a leader logs one key at a time */
     Mutex watch_mutex;            /* RANK_SERVER: the two below */
     KeyRotated *on_rotation;
     void *on_rotation_arg;
@@ -52,6 +53,10 @@ STATUS encryption_start(Ctx *cx, Store *s);
 void encryption_close(Store *s); /* also if it was never opened */
 /* The page writer's turn: a step of a conversion, or a rotation that is due. *out_more: another step can follow at once. */
 STATUS encryption_work(Ctx *cx, Store *s, bool *out_more);
+
+/* logged_keys.c */
+STATUS encryption_log_key(void *store, Ctx *cx, KeyUse use, SealCipher cipher, uint32_t *out_key_id); /* a KeyMaker */
+STATUS encryption_replay_key(void *store, Ctx *cx, const WalRecord *rec);                             /* a ReplayFn */
 
 /* convert.c */
 STATUS conversion_step(Ctx *cx, Store *s, const KeyringStatus *keys, bool *out_more);

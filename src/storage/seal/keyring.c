@@ -25,8 +25,10 @@ struct Keyring {
     KeyringContent content;   /* changes under both locks; either one allows reading it */
     _Atomic uint32_t current; /* as in `content`, for paths that every page takes */
     _Atomic bool converted;
-    MasterSource *source; /* may be NULL */
+    MasterSource *source; /* may be NULL; changes under `lock` */
     void *source_arg;
+    KeyMaker *maker; /* may be NULL */
+    void *maker_arg;
     Lane lanes[LANES];
 };
 
@@ -105,7 +107,8 @@ static Status open_ring(Ctx *cx, Vfs *vfs, const Str *bytes, Budget *budget, con
     KeyringContent c = {0};
     TRY(ring_new(cx, vfs, budget, &ring));
     ASSERT(ring != NULL);
-    Status st = bytes != NULL ? keyring_decode(cx, *bytes, budget, masters, &c) : take_first_master(cx, masters, &c);
+    Status st =
+        bytes != NULL ? keyring_decode(cx, *bytes, budget, NULL, masters, &c) : take_first_master(cx, masters, &c);
     if (st == ST_OK && bytes != NULL) {
         st = make_sealers(cx, ring);
     }
@@ -277,8 +280,19 @@ static Status find_present_master(Ctx *cx, const KeyringContent *c, const Master
 
 void keyring_set_source(Keyring *ring, MasterSource *fn, void *arg)
 {
+    spin_lock(&ring->lock); /* a follower's replay runs already */
     ring->source = fn;
     ring->source_arg = arg;
+    spin_unlock(&ring->lock);
+}
+
+static Status read_source(Ctx *cx, Keyring *ring, MasterKeys **out_masters)
+{
+    spin_lock(&ring->lock);
+    MasterSource *source = ring->source;
+    void *arg = ring->source_arg;
+    spin_unlock(&ring->lock);
+    return source != NULL ? source(arg, cx, out_masters) : ST_OK;
 }
 
 /* The key in memory is that of the last reload. If the operator has replaced it since, nobody may have it any more. */
@@ -287,10 +301,10 @@ static Status confirm_master_before_first_key(Ctx *cx, Keyring *ring)
     const KeyringStatus status = keyring_status(ring);
     MasterKeys *masters = NULL;
     unsigned index = 0;
-    if (status.generation > 0 || !status.has_master || ring->source == NULL) {
+    if (status.generation > 0 || !status.has_master) {
         return ST_OK;
     }
-    TRY(ring->source(ring->source_arg, cx, &masters));
+    TRY(read_source(cx, ring, &masters));
     if (masters == NULL) {
         return ST_OK;
     }
@@ -360,6 +374,100 @@ Status keyring_set_masters(Ctx *cx, Keyring *ring, const MasterKeys *masters, bo
     TRY(change_end(cx, ring, &c, changed, st));
     *out_rotated = index > 0;
     return ST_OK;
+}
+
+/* ---- keys that come through the log ---- */
+
+void keyring_set_maker(Keyring *ring, KeyMaker *fn, void *arg)
+{
+    ring->maker = fn;
+    ring->maker_arg = arg;
+}
+
+Status keyring_propose(Ctx *cx, Keyring *ring, KeyUse use, SealCipher cipher, StrBuf *out_sealed, uint32_t *out_key_id)
+{
+    KeyringContent c;
+    TRY(confirm_master_before_first_key(cx, ring));
+    Status st = change_begin(cx, ring, 1, &c);
+    if (st == ST_OK) {
+        *out_key_id = make_key(&c, use, cipher);
+        KeyringContent one = c;
+        one.label.generation = c.n_keys;
+        one.facts = (KeyringFacts){0};
+        one.keys = &c.keys[c.n_keys - 1];
+        one.n_keys = 1;
+        st = keyring_encode(cx, &one, out_sealed);
+        seal_wipe(&one, sizeof one);
+    }
+    return change_end(cx, ring, &c, false, st);
+}
+
+/* Another node may have a newer master key, or another salt for the same passphrase. */
+static Status open_logged(Ctx *cx, Keyring *ring, Str sealed, const MasterKeys *masters, KeyringContent *out_one)
+{
+    MasterKeys *read = NULL;
+    mutex_lock(&ring->change_mutex);
+    Status st = keyring_decode(cx, sealed, ring->budget, &ring->content, masters, out_one);
+    mutex_unlock(&ring->change_mutex);
+    if (st != ST_CONFIG_FILE_ERROR) {
+        return st;
+    }
+    err_clear(cx->err);
+    TRY(read_source(cx, ring, &read));
+    st = keyring_decode(cx, sealed, ring->budget, NULL, read, out_one);
+    master_keys_free(read);
+    if (st == ST_CONFIG_FILE_ERROR) {
+        err_clear(cx->err);
+        st = err_set(cx->err, st, "the log has a new key, and this node lacks the master key that it is sealed with");
+        err_hint(cx->err, "Give every node the leader's master key, by encryption_key_file or encryption_key_command.");
+    }
+    return st;
+}
+
+static Status add_logged(Ctx *cx, Keyring *ring, const KeyringContent *one, bool is_own)
+{
+    enum { MASTER_CHANGES_BITS = 20 };
+    KeyringContent c;
+    mutex_lock(&ring->change_mutex);
+    if (!ring->content.has_master) { /* it was configured after the last reload */
+        spin_lock(&ring->lock);
+        ring->content.has_master = true;
+        ring->content.master = one->master;
+        ring->content.recipe = one->recipe;
+        spin_unlock(&ring->lock);
+    }
+    mutex_unlock(&ring->change_mutex);
+    const Status st = change_begin(cx, ring, 1, &c);
+    if (st == ST_OK) {
+        /* Each node counts its own changes of the master key. All the same, more keys must mean a higher generation. */
+        const uint64_t least = (uint64_t)c.n_keys << MASTER_CHANGES_BITS;
+        ASSERT(c.keys != NULL && one->keys != NULL);
+        c.keys[c.n_keys - 1] = one->keys[0];
+        c.label.generation = c.label.generation < least ? least : c.label.generation + 1;
+        if (one->keys[0].use == KEY_DATA) {
+            c.facts = (KeyringFacts){.current = c.n_keys, .wrapping = c.facts.wrapping};
+        } else if (is_own) {
+            c.facts.wrapping = c.n_keys;
+        }
+    }
+    return change_end(cx, ring, &c, true, st);
+}
+
+Status keyring_adopt(Ctx *cx, Keyring *ring, Str sealed, const MasterKeys *masters, bool is_own)
+{
+    KeyringLabel label = {0};
+    KeyringContent one = {0};
+    TRY(keyring_peek(sealed, cx->err, &label));
+    spin_lock(&ring->lock);
+    const uint32_t next_id = ring->content.n_keys + 1;
+    spin_unlock(&ring->lock);
+    if (label.generation != next_id) {
+        return label.generation < next_id ? ST_OK : keyring_lacks_key(ring, next_id, cx->err);
+    }
+    Status st = open_logged(cx, ring, sealed, masters, &one);
+    st = st == ST_OK ? add_logged(cx, ring, &one, is_own) : st;
+    keyring_content_done(&one, ring->budget);
+    return st;
 }
 
 /* ---- sealing ---- */
@@ -442,6 +550,12 @@ Status keyring_lacks_key(Keyring *ring, uint32_t key_id, Error *err)
 static Status wrapping_key(Ctx *cx, Keyring *ring, uint32_t *out_id)
 {
     KeyringContent c;
+    if (ring->maker != NULL) {
+        spin_lock(&ring->lock);
+        *out_id = ring->content.facts.wrapping;
+        spin_unlock(&ring->lock);
+        return *out_id != 0 ? ST_OK : ring->maker(ring->maker_arg, cx, KEY_WRAPPING, SEAL_AES_256_GCM, out_id);
+    }
     TRY(confirm_master_before_first_key(cx, ring));
     const Status st = change_begin(cx, ring, 1, &c);
     const bool is_new = c.facts.wrapping == 0;

@@ -180,8 +180,13 @@ static bool opens(const Opening *o, const SealKey *master)
     return sealer_open(o->sealer, master, &nonce, (SealText){{o->bytes.p, sizeof o->header}, o->body, len}, seal.tag);
 }
 
-static Status find_master(Ctx *cx, const Opening *o, const MasterKeys *masters, SealKey *out_master)
+static Status find_master(Ctx *cx, const Opening *o, const KeyringContent *known, const MasterKeys *masters,
+                          SealKey *out_master)
 {
+    if (known != NULL && known->has_master && opens(o, &known->master)) {
+        *out_master = known->master;
+        return ST_OK;
+    }
     for (unsigned i = 0; masters != NULL && i < master_keys_count(masters); i++) {
         if (master_recipe_fits(&o->header.recipe, masters, i)) {
             TRY(master_key_derive(masters, i, &o->header.recipe, cx->err, out_master));
@@ -212,7 +217,8 @@ static Status take_body(Ctx *cx, const Opening *o, Budget *budget, KeyringConten
     return sound ? ST_OK : damaged(cx->err);
 }
 
-Status keyring_decode(Ctx *cx, Str bytes, Budget *budget, const MasterKeys *masters, KeyringContent *out_content)
+Status keyring_decode(Ctx *cx, Str bytes, Budget *budget, const KeyringContent *known, const MasterKeys *masters,
+                      KeyringContent *out_content)
 {
     Opening o = {.bytes = bytes};
     TRY(read_header(bytes, cx->err, &o.header));
@@ -223,7 +229,7 @@ Status keyring_decode(Ctx *cx, Str bytes, Budget *budget, const MasterKeys *mast
         return ctx_nomem(cx, len);
     }
     Status st = sealer_new(budget, cx->err, &o.sealer);
-    st = st == ST_OK ? find_master(cx, &o, masters, &c.master) : st;
+    st = st == ST_OK ? find_master(cx, &o, known, masters, &c.master) : st;
     st = st == ST_OK ? take_body(cx, &o, budget, &c) : st;
     sealer_free(o.sealer);
     seal_wipe(o.body, len);

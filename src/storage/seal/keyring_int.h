@@ -39,7 +39,9 @@ typedef struct KeyringContent {
 
 /* keyring_file.c */
 STATUS keyring_encode(Ctx *cx, const KeyringContent *content, StrBuf *out);
-STATUS keyring_decode(Ctx *cx, Str bytes, Budget *budget, const MasterKeys *masters, KeyringContent *out_content);
+/* Tries the master key of `known`, which may be NULL, and then `masters`. */
+STATUS keyring_decode(Ctx *cx, Str bytes, Budget *budget, const KeyringContent *known, const MasterKeys *masters,
+                      KeyringContent *out_content);
 void keyring_content_done(KeyringContent *content, Budget *budget);
 /* Both append the content of a file, or nothing if there is none. */
 STATUS seal_read_file(Ctx *cx, Vfs *vfs, const char *path, size_t bytes_max, StrBuf *out, bool *out_exists);
@@ -57,5 +59,17 @@ void keyring_tell_uuid(const Keyring *ring, uint8_t io_uuid[16]);
 STATUS keyring_add_data_key(Ctx *cx, Keyring *ring, SealCipher cipher, bool converted, uint32_t *out_key_id);
 /* Records how far the conversion to `key_id` has come. Does nothing if that key is no longer the current one. */
 STATUS keyring_note_progress(Ctx *cx, Keyring *ring, uint32_t key_id, uint32_t extents, bool converted);
+
+/* In a cluster (logged_keys.c). A key is logged as a keyring file that has this one key, and its id for a generation. */
+/* Makes the next key, and appends it sealed with the master key. The keyring does not change. */
+STATUS keyring_propose(Ctx *cx, Keyring *ring, KeyUse use, SealCipher cipher, StrBuf *out_sealed, uint32_t *out_key_id);
+/*
+ * Adds such a key, unless the keyring has its id. A data key becomes current; a wrapping key is used from now on only if it
+ * `is_own`. Where the keyring's master key does not open it, `masters` or else those of the source must: F0000.
+ */
+STATUS keyring_adopt(Ctx *cx, Keyring *ring, Str sealed, const MasterKeys *masters, bool is_own);
+/* keyring_wrap has `fn` make its keys. NULL: it makes them itself. To be called while no other thread wraps. */
+typedef Status KeyMaker(void *arg, Ctx *cx, KeyUse use, SealCipher cipher, uint32_t *out_key_id);
+void keyring_set_maker(Keyring *ring, KeyMaker *fn, void *arg);
 
 #endif

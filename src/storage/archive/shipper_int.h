@@ -1,0 +1,28 @@
+/*
+ * storage/archive/shipper_int.h: a round of archiving, as shipper.c and stream_ship.c share it.
+ */
+#ifndef RDB_STORAGE_ARCHIVE_SHIPPER_INT_H
+#define RDB_STORAGE_ARCHIVE_SHIPPER_INT_H
+
+#include "storage/archive/shipper.h"
+
+typedef struct Round {
+    Shipper *shipper;
+    Store *store;
+    Vfs *archive;
+    WalPlace limit; /* of this round: the end of the last flush; in a cluster the stream_place of the durable LSN */
+    int64_t complete_us; /* all commits up to then are before `limit`; 0 = not known */
+    uint32_t key_id;     /* in a cluster: seals the files; the keyring is shipped after it is chosen (A2) */
+    BlockReader reader;
+    StrBuf blocks, content;
+} Round;
+
+/* The file `current` is durable: runs `finished` for it, and makes `after` the state. */
+STATUS round_finish_file(Ctx *cx, Round *r, ArchiveState after);
+
+/* stream_ship.c */
+STATUS stream_ship(Ctx *cx, Round *r); /* the log up to the limit */
+/* Writes the file `current`, unless another leader has. */
+STATUS stream_put(Ctx *cx, Round *r, Str content);
+
+#endif
