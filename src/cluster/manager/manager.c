@@ -56,7 +56,6 @@ static Status hand_over(Ctx *cx, Manager *m, const Step *step)
     if (grace_us > 0) {
         os_sleep_us(grace_us);
     }
-    log_line(m->log, LOG_INFO, "cluster: handing the lead to node %u", step->node);
     const Status st = cluster_node_switchover(cx, m->node, step->node);
     if (st == ST_OK || atomic_load(&m->interrupts) != 0) {
         return st;

@@ -55,7 +55,7 @@ static void add_report(const NodeReport *report, SurveyMember *out)
     out->serves = report->phase == NODE_FOLLOWING || report->phase == NODE_PROMOTING || report->phase == NODE_LEADING;
     out->is_copying |= report->phase == NODE_JOINING || report->phase == NODE_COPYING;
     out->is_stopping = (report->flags & NODE_IS_STOPPING) != 0;
-    out->cannot_write |= (report->flags & NODE_CANNOT_WRITE) != 0;
+    out->cannot_write |= (report->flags & (NODE_CANNOT_WRITE | NODE_IS_DAMAGED)) != 0;
     out->is_encrypted = (report->flags & NODE_IS_ENCRYPTED) != 0;
     out->replayed = report->replayed;
     out->sessions = report->sessions;

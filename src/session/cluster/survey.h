@@ -35,7 +35,8 @@ typedef struct SurveyMember {
     bool serves;      /* it has an open engine */
     bool is_copying;  /* it receives a base copy */
     bool is_stopping; /* or draining: it wants neither clients nor the lead */
-    bool cannot_write, is_encrypted;
+    bool cannot_write; /* its disk is full or fails, or it has met damage */
+    bool is_encrypted;
     uint32_t sessions, processors, cpu_permille;
     uint64_t memory_bytes, disk_free_bytes;
     char version[SURVEY_VERSION_BYTES];
