@@ -19,6 +19,7 @@ fuzzers = files(
   'session_fuzz_statements.c',
   'settings_fuzz_conf.c',
   'storage_fuzz_archive.c',
+  'storage_fuzz_entries.c',
   'storage_fuzz_keyring.c',
   'types_fuzz_extensions.c',
   'types_fuzz_input.c',

@@ -22,7 +22,8 @@ static void check(bool condition, const char *what)
 /* What is accepted is a whole number of valid blocks. */
 static bool decodes(Ctx *cx, const ArchiveHeader *named, Str content, StrBuf *blocks)
 {
-    const ArchiveEntry entry = {ARCHIVE_LOG, named->history, named->place, named->end_offset};
+    const uint64_t last = place_is_stream(named->place) ? named->end.v : named->end_offset;
+    const ArchiveEntry entry = {ARCHIVE_LOG, named->history, named->place, last};
     ArchiveHeader header;
     err_clear(cx->err);
     if (archive_file_decode(cx, &entry, content, &header, blocks) != ST_OK) {

@@ -206,8 +206,8 @@ void entry_log_set_retention(EntryLog *log, uint64_t bytes);
 void entry_log_on_records(EntryLog *log, void (*wake)(void *arg), void *arg);
 
 /*
- * Lets the borrowing store write in `term`. That is the stored term, and the last entry is of that term and readable. The
- * store's log position moves to the end of that entry, if replay has not brought it there yet; the store appends nothing before
+ * Lets the borrowing store write in `term`. That is the stored term, an entry of that term is readable, and no records follow
+ * it. The store's log position moves to the end of that entry, if replay has not brought it there yet; the store appends nothing before
  * it has replayed so far. Fails with 55000 if any of this does not hold, if no store is open, if the store is stopped or has led
  * before, or if the term has ended. Closing a store that leads ends its term, so the next store needs another election.
  */

@@ -183,14 +183,16 @@ void entry_log_follow(EntryLog *log, Lsn position)
 
 static const char *why_not_lead_locked(const EntryLog *log, uint64_t term)
 {
-    const EntryPosition last = index_position(&log->index, index_last(&log->index));
+    const EntryPosition readable = index_position(&log->index, readable_locked(log));
     if (!log->may_lead || wal_has_failed(log->wal)) {
         return "no store is open that could";
     }
     if (term <= log->ended_term || term != log->state.vote.term) {
         return "the term has ended";
     }
-    return last.term != term || last.index != readable_locked(log) ? "the term's first entry is not committed" : NULL;
+    const bool is_settled =
+        readable.term == term && readable.end.v == index_end(&log->index, index_last(&log->index)).v;
+    return is_settled ? NULL : "the term's first entry is not committed";
 }
 
 Status entry_log_lead(EntryLog *log, uint64_t term, Error *err)
