@@ -1,7 +1,7 @@
 /*
  * raft/library.c: runs the library's turns, and carries out each Ready in the order that Raft needs:
  *
- *     end a lost term > store term and vote > append > a leader sends > sync > commit > store members > the others send
+ *     end a lost term > store term and vote > append > a leader sends > sync > the others send > store members > commit
  */
 #include "raft/group_int.h"
 
@@ -259,12 +259,15 @@ static bool store_and_send(RaftGroup *g, const RaftReady *ready, uint32_t receiv
 
 static void apply(RaftGroup *g, const RaftReady *ready)
 {
-    /* Not ready->commit: the library still reads the entries after `applied`, and a checkpoint could recycle them. */
-    g->commit = ready->applied;
-    entry_log_commit(g->log, g->gates_on_local_sync && g->role == RAFT_LEADER ? g->last_index : g->commit);
+    /* G5. What the log knows as committed may be recycled, so it learns of an entry only when that is applied. */
     if (ready->members_index > g->members.index) {
         raft_members_apply(g, ready->members_index);
     }
+    if (group_has_ended(g->condition)) {
+        return;
+    }
+    g->commit = ready->applied;
+    entry_log_commit(g->log, g->gates_on_local_sync && g->role == RAFT_LEADER ? g->last_index : g->commit);
     if (g->role != RAFT_LEADER) {
         return;
     }

@@ -1,0 +1,427 @@
+/*
+ * What a group promises, one story each: replication, failover, reads, members, transfer, and replicas that cannot go on.
+ */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+
+#include "helper_group.h"
+
+static RaftCounts counts_of(const Replica *r)
+{
+    RaftStatus status;
+    os_sleep_us(TIMEOUT_US / 10); /* they are shown once a tick */
+    raft_status(r->group, &status);
+    return status.counts;
+}
+
+static Status read_at(Rig *rig, const Replica *r, int64_t timeout_us)
+{
+    RaftRead read = {0};
+    const Lsn acknowledged = rig->acknowledged;
+    err_clear(&rig->err);
+    const Status status = raft_read_index(&rig->cx, r->group, timeout_us, &read);
+    ASSERT(status != ST_OK || (lsn_le(acknowledged, read.lsn) && lsn_le(read.lsn, raft_state(r->group).committed)));
+    err_clear(&rig->err);
+    return status;
+}
+
+/* ---- replication and failover ---- */
+
+static void a_lone_voter_commits_and_reads(Rig *rig)
+{
+    rig_write(rig, 10);
+    replica_crash(&rig->at[1], false);
+    replica_start(&rig->at[1]);
+    ASSERT(read_at(rig, &rig->at[1], TIMEOUT_US / 2) == ST_OK);
+    rig_write(rig, 10);
+    rig_check_all(rig);
+}
+
+static void a_commit_costs_one_message_for_each_follower(Rig *rig)
+{
+    enum { COMMITS = 200 };
+    const Replica *leader = rig_leader(rig);
+    const RaftCounts before = counts_of(leader);
+    const int64_t begun_us = os_monotonic_us();
+    rig->write_every_us = 100;
+    rig_write(rig, COMMITS);
+    const RaftCounts after = counts_of(leader);
+    const uint64_t heartbeats = (uint64_t)((os_monotonic_us() - begun_us) / (TIMEOUT_US / 10)) + 2;
+    ASSERT(after.syncs - before.syncs == after.entries - before.entries);
+    /* A heartbeat comes with a state, and its answer can cause a probe. */
+    ASSERT(after.messages_sent - before.messages_sent <= 2 * (after.entries - before.entries + 3 * heartbeats));
+    rig_check_all(rig);
+}
+
+static void a_dead_leader_is_replaced(Rig *rig)
+{
+    for (int round = 0; round < 3; round++) {
+        rig_write(rig, 10);
+        Replica *old = rig_leader(rig);
+        rig->writes = true;
+        os_sleep_us((int64_t)rng_below(&rig->rng, 5000));
+        replica_crash(old, true);
+        rig_write(rig, 10);
+        replica_start(old);
+        rig_check_all(rig);
+    }
+}
+
+static void an_isolated_leader_neither_commits_nor_reads(Rig *rig)
+{
+    rig_write(rig, 5);
+    Replica *old = rig_leader(rig);
+    const uint64_t depositions = raft_state(old->group).depositions;
+    simnet_isolate(old->host, true);
+    rig->writes = true;
+    ASSERT(read_at(rig, old, 3 * TIMEOUT_US) == ST_CANNOT_CONNECT_NOW);
+    const RaftState state = raft_state(old->group);
+    ASSERT(state.depositions == depositions + 1 && !raft_allow_writes(old->group, state.term));
+    ASSERT(lsn_lt(state.committed, state.flushed)); /* a tail, which the next leader's entries replace */
+    rig_write(rig, 5);
+    simnet_heal(rig->net);
+    rig_check_all(rig);
+}
+
+static void a_returning_follower_does_not_disturb_the_leader(Rig *rig)
+{
+    const Replica *leader = rig_leader(rig);
+    const uint64_t term = raft_state(leader->group).term;
+    simnet_isolate(rig_follower(rig)->host, true);
+    os_sleep_us(10 * TIMEOUT_US);
+    simnet_heal(rig->net);
+    rig_check_all(rig);
+    ASSERT(rig_leader(rig) == leader && raft_state(leader->group).term == term);
+}
+
+/* A sync that takes ten election timeouts holds the Raft thread as a pause of the process does. */
+static void a_paused_follower_does_not_campaign(Rig *rig)
+{
+    const Replica *leader = rig_leader(rig);
+    const Replica *paused = rig_follower(rig);
+    const uint64_t elections = counts_of(paused).elections;
+    simdisk_set_latency(paused->f->disk, 0, 0, 10 * TIMEOUT_US);
+    rig_write(rig, 3);
+    simdisk_set_latency(paused->f->disk, 0, 0, 1000);
+    rig_check_all(rig);
+    ASSERT(rig_leader(rig) == leader && counts_of(paused).elections == elections);
+}
+
+static void a_paused_leader_confirms_no_old_read(Rig *rig)
+{
+    const Replica *paused = rig_leader(rig);
+    simdisk_set_latency(paused->f->disk, 0, 0, 10 * TIMEOUT_US);
+    rig->writes = true;
+    WAIT_UNTIL(rig_leader_now(rig) != paused);
+    simdisk_set_latency(paused->f->disk, 0, 0, 1000);
+    rig_write(rig, 5);
+    ASSERT(raft_state(paused->group).established); /* as far as it knows */
+    ASSERT(read_at(rig, paused, PATIENCE_US) == ST_OK && !raft_state(paused->group).established);
+    rig_check_all(rig);
+}
+
+static void a_follower_catches_up_from_the_disk(Rig *rig)
+{
+    Replica *late = rig_follower(rig);
+    replica_stop(late);
+    rig->record_bytes = 8000;
+    rig->write_every_us = 100;
+    rig_write(rig, 400);
+    /* After a restart the plug-in remembers no entry. */
+    for (Replica *r = &rig->at[1]; r <= &rig->at[3]; r++) {
+        replica_stop(r);
+        replica_start(r);
+    }
+    rig_check_all(rig);
+    ASSERT(counts_of(late).syncs < 20);
+}
+
+/* ---- reads and reports ---- */
+
+static void count_call(void *arg, RaftRead read)
+{
+    *(RaftTicket *)arg = read.ticket;
+}
+
+static void reads_share_rounds(Rig *rig)
+{
+    rig->writes = true;
+    for (const Replica *r = &rig->at[1]; r <= &rig->at[3]; r++) {
+        for (int i = 0; i < 20; i++) {
+            ASSERT(read_at(rig, r, PATIENCE_US) == ST_OK);
+        }
+        RaftTicket told = 0, ticket = 0;
+        const RaftTicket before = raft_read_confirmed(r->group);
+        raft_read_listen(r->group, count_call, &told);
+        for (int i = 0; i < 100; i++) {
+            ticket = raft_read_request(r->group);
+        }
+        ASSERT(ticket > before && ticket <= before + 2);
+        WAIT_UNTIL(told >= ticket);
+        raft_read_listen(r->group, NULL, NULL);
+    }
+    rig->writes = false;
+    raft_stop(rig->at[2].group);
+    ASSERT(read_at(rig, &rig->at[2], -1) == ST_ADMIN_SHUTDOWN);
+}
+
+static bool has_report(const Replica *r, uint64_t id, const char *text)
+{
+    RaftPeerStatus status;
+    return raft_peer_status(r->group, id, &status) &&
+           str_eq((Str){(char *)status.report, status.report_len}, str_from(text));
+}
+
+static void every_replica_hears_of_every_other(Rig *rig)
+{
+    RaftPeerStatus status;
+    raft_publish(rig->at[2].group, "two", 3);
+    WAIT_UNTIL(has_report(&rig->at[1], 2, "two") && has_report(&rig->at[2], 2, "two") &&
+               has_report(&rig->at[3], 2, "two"));
+    replica_crash(&rig->at[2], false);
+    os_sleep_us(3 * TIMEOUT_US);
+    ASSERT(raft_peer_status(rig->at[3].group, 2, &status) && status.silent_us > 2 * TIMEOUT_US && !status.caught_up);
+    ASSERT(raft_peer_status(rig->at[3].group, 1, &status) && status.silent_us < TIMEOUT_US &&
+           status.role == RAFT_LEADER);
+    ASSERT(!raft_peer_status(rig->at[3].group, 4, &status));
+}
+
+/* ---- members ---- */
+
+static void a_learner_counts_for_no_majority(Rig *rig)
+{
+    replica_join(&rig->at[4], false);
+    rig_write(rig, 5);
+    rig_check_all(rig);
+    replica_stop(&rig->at[2]);
+    replica_stop(&rig->at[3]);
+    ASSERT(read_at(rig, &rig->at[4], 5 * TIMEOUT_US) == ST_CANNOT_CONNECT_NOW && rig_leader_now(rig) == NULL);
+}
+
+static void members_change_one_at_a_time(Rig *rig)
+{
+    RaftMembers members;
+    rig->writes = true;
+    ASSERT(rig_change(rig, RAFT_REMOVE, 1) == ST_OBJECT_NOT_IN_PREREQUISITE_STATE);
+    ASSERT(rig_change(rig, RAFT_PROMOTE, 4) == ST_OBJECT_NOT_IN_PREREQUISITE_STATE);
+    ASSERT(rig_change(rig, RAFT_REMOVE, 4) == ST_OK && rig_change(rig, RAFT_PROMOTE, 2) == ST_OK);
+    ASSERT(raft_change_members(&rig->cx, rig->at[2].group, RAFT_REMOVE, 3, NULL, -1) ==
+           ST_OBJECT_NOT_IN_PREREQUISITE_STATE);
+    ASSERT(raft_change_members(&rig->cx, rig->at[1].group, RAFT_ADD_LEARNER, 4, "d", -1) == ST_INVALID_PARAMETER_VALUE);
+
+    replica_stop(&rig->at[3]);
+    os_sleep_us(2 * TIMEOUT_US);
+    ASSERT(rig_change(rig, RAFT_DEMOTE, 2) == ST_OBJECT_NOT_IN_PREREQUISITE_STATE); /* 1 and the dead 3 would remain */
+    rig->writes = false;
+    replica_join(&rig->at[4], true);
+    OK(rig, rig_change(rig, RAFT_REMOVE, 2));
+    ASSERT(rig_change(rig, RAFT_ADD_LEARNER, 2) == ST_OBJECT_NOT_IN_PREREQUISITE_STATE);
+    replica_stop(&rig->at[2]);
+
+    /* Replica 3 has missed three changes, and must then help to elect. */
+    replica_start(&rig->at[3]);
+    rig_check_all(rig);
+    replica_crash(&rig->at[1], false);
+    rig_write(rig, 5);
+    raft_members(rig->at[3].group, &members);
+    ASSERT(members.count == 3 && raft_members_voters(&members) == 3 && raft_members_find(&members, 2) == NULL);
+    rig_check_all(rig);
+}
+
+static void a_change_without_a_majority_has_an_open_outcome(Rig *rig)
+{
+    simnet_isolate(rig_leader(rig)->host, true);
+    ASSERT(rig_change(rig, RAFT_ADD_LEARNER, 4) == ST_TRANSACTION_RESOLUTION_UNKNOWN);
+    simnet_heal(rig->net);
+    rig_write(rig, 3);
+    OK(rig, rig_change(rig, RAFT_ADD_LEARNER, 4));
+}
+
+/* Only replica 2 has the entry that removes it. It is elected, commits that entry, and leaves a working group behind. */
+static void a_leader_can_inherit_its_removal(Rig *rig)
+{
+    rig_check_all(rig);
+    simnet_block(rig->at[1].host, rig->at[3].host, true);
+    simnet_block(rig->at[2].host, rig->at[1].host, true);
+    ASSERT(raft_change_members(&rig->cx, rig->at[1].group, RAFT_REMOVE, 2, NULL, TIMEOUT_US / 4) ==
+           ST_TRANSACTION_RESOLUTION_UNKNOWN);
+    replica_crash(&rig->at[1], false);
+    WAIT_UNTIL(raft_state(rig->at[2].group).condition == RAFT_REMOVED);
+    replica_stop(&rig->at[2]);
+    simnet_heal(rig->net);
+    replica_start(&rig->at[1]);
+    rig_write(rig, 3);
+    rig_check_all(rig);
+}
+
+/* ---- handing over ---- */
+
+static void the_lead_is_handed_over_under_load(Rig *rig)
+{
+    rig->writes = true;
+    for (uint64_t target = 2; target <= 3; target++) {
+        const int64_t begun_us = os_monotonic_us();
+        OK(rig, raft_transfer(&rig->cx, rig_leader(rig)->group, target));
+        ASSERT(rig_leader(rig)->id == target && os_monotonic_us() - begun_us < TIMEOUT_US);
+    }
+    ASSERT(raft_transfer(&rig->cx, rig->at[1].group, 2) == ST_OBJECT_NOT_IN_PREREQUISITE_STATE);
+    ASSERT(raft_transfer(&rig->cx, rig->at[3].group, 4) == ST_OBJECT_NOT_IN_PREREQUISITE_STATE);
+
+    /* The records that wait during a transfer that fails are proposed afterwards. */
+    const RaftState before = raft_state(rig->at[3].group);
+    replica_stop(&rig->at[1]);
+    ASSERT(raft_transfer(&rig->cx, rig->at[3].group, 1) == ST_QUERY_CANCELED);
+    err_clear(&rig->err);
+    rig_write(rig, 5);
+    ASSERT(raft_state(rig->at[3].group).depositions == before.depositions);
+    OK(rig, raft_transfer(&rig->cx, rig->at[3].group, 0));
+    ASSERT(rig_leader(rig)->id == 2);
+    rig_check_all(rig);
+}
+
+static void a_leader_resigns_without_an_election_timeout(Rig *rig)
+{
+    const Replica *old = rig_leader(rig);
+    rig_write(rig, 3);
+    const int64_t begun_us = os_monotonic_us();
+    raft_resign(old->group, raft_state(old->group).term);
+    WAIT_UNTIL(rig_leader(rig) != old);
+    ASSERT(os_monotonic_us() - begun_us < TIMEOUT_US);
+    rig_check_all(rig);
+}
+
+static void an_ineligible_replica_leads_only_if_it_must(Rig *rig)
+{
+    raft_set_eligible(rig->at[2].group, false);
+    rig_check_all(rig);
+    replica_stop(&rig->at[1]);
+    ASSERT(rig_leader(rig)->id == 3);
+    rig_write(rig, 3);
+    replica_stop(&rig->at[3]);
+    replica_start(&rig->at[1]); /* it lacks entries, and cannot win */
+    ASSERT(rig_leader(rig)->id == 2);
+}
+
+/* ---- replicas that cannot go on ---- */
+
+static void a_replica_behind_the_log_needs_a_base_copy(Rig *rig)
+{
+    Replica *late = &rig->at[3];
+    replica_stop(late);
+    rig->record_bytes = 8000;
+    rig_write(rig, 40);
+    rig_checkpoint(rig);
+    ASSERT(entry_log_bounds(rig->at[1].node.log).base.index < 10); /* kept for it */
+    raft_configure(rig->at[1].group, TIMEOUT_US, 0);
+    rig_checkpoint(rig);
+    ASSERT(entry_log_bounds(rig->at[1].node.log).base.index > 10);
+
+    replica_start(late);
+    WAIT_UNTIL(raft_state(late->group).condition == RAFT_NEEDS_BASE_COPY);
+    ASSERT(raft_state(late->group).leader == 1 && read_at(rig, late, -1) != ST_OK);
+    replica_stop(late);
+    replica_copy(late);
+    replica_start(late);
+    replica_stop(&rig->at[2]);
+    rig_write(rig, 5);
+    rig_check_all(rig);
+}
+
+static void a_replica_that_lost_entries_stops(Rig *rig)
+{
+    Replica *r = &rig->at[3];
+    Fixture *f = r->f;
+    SimDisk *old = NULL;
+    replica_stop(r);
+    simdisk_cut_now(f->disk);
+    OK(f, simdisk_survivor(f->disk, UINT64_MAX, &f->err, &old));
+    simdisk_uncut(f->disk);
+    replica_start(r);
+    rig_write(rig, 5);
+    rig_check_all(rig);
+    replica_stop(r);
+    vfs_free(f->vfs);
+    simdisk_free(f->disk);
+    f->disk = old;
+    OK(f, simdisk_vfs(f->disk, &f->err, &f->vfs));
+    replica_start(r);
+    WAIT_UNTIL(raft_state(r->group).condition == RAFT_LOG_LOST);
+    ASSERT(raft_failure(r->group, NULL) == ST_LOG_LOST);
+    rig_write(rig, 5);
+}
+
+static void a_full_follower_stalls_and_returns(Rig *rig)
+{
+    const Replica *full = &rig->at[3];
+    simdisk_set_capacity(full->f->disk, simdisk_used_bytes(full->f->disk));
+    rig->record_bytes = 8000;
+    rig_write(rig, 60);
+    WAIT_UNTIL(raft_state(full->group).condition == RAFT_STALLED);
+
+    /* With the other follower gone nothing commits, and the leader must notice. */
+    replica_stop(&rig->at[2]);
+    WAIT_UNTIL(rig_leader_now(rig) == NULL);
+    simdisk_set_capacity(full->f->disk, 0);
+    rig_write(rig, 5);
+    ASSERT(raft_state(full->group).condition == RAFT_RUNNING);
+    rig_check_all(rig);
+}
+
+static void a_failed_sync_ends_the_replica(Rig *rig)
+{
+    Replica *old = rig_leader(rig);
+    simdisk_fail_at(old->f->disk, SIM_SYNCS, 1, true, ST_IO_ERROR);
+    rig_write(rig, 5);
+    ASSERT(raft_state(old->group).condition == RAFT_FAILED && raft_failure(old->group, NULL) != ST_OK);
+    replica_crash(old, true);
+    replica_start(old);
+    rig_check_all(rig);
+}
+
+typedef struct Story {
+    void (*tell)(Rig *rig);
+    unsigned voters;
+} Story;
+
+static void run(void **state)
+{
+    const Story *story = *state;
+    assert_true(rig_run(1, story->voters, story->tell, NULL));
+}
+
+#define STORY(tell, voters)                                                                                            \
+    {                                                                                                                  \
+        .name = #tell, .test_func = run, .initial_state = &(Story){tell, voters},                                      \
+    }
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        STORY(a_lone_voter_commits_and_reads, 1),
+        STORY(a_commit_costs_one_message_for_each_follower, 3),
+        STORY(a_dead_leader_is_replaced, 3),
+        STORY(an_isolated_leader_neither_commits_nor_reads, 3),
+        STORY(a_returning_follower_does_not_disturb_the_leader, 3),
+        STORY(a_paused_follower_does_not_campaign, 3),
+        STORY(a_paused_leader_confirms_no_old_read, 3),
+        STORY(a_follower_catches_up_from_the_disk, 3),
+        STORY(reads_share_rounds, 3),
+        STORY(every_replica_hears_of_every_other, 3),
+        STORY(a_learner_counts_for_no_majority, 3),
+        STORY(members_change_one_at_a_time, 3),
+        STORY(a_change_without_a_majority_has_an_open_outcome, 3),
+        STORY(a_leader_can_inherit_its_removal, 3),
+        STORY(the_lead_is_handed_over_under_load, 3),
+        STORY(a_leader_resigns_without_an_election_timeout, 3),
+        STORY(an_ineligible_replica_leads_only_if_it_must, 3),
+        STORY(a_replica_behind_the_log_needs_a_base_copy, 3),
+        STORY(a_replica_that_lost_entries_stops, 3),
+        STORY(a_full_follower_stalls_and_returns, 3),
+        STORY(a_failed_sync_ends_the_replica, 3),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
