@@ -14,6 +14,7 @@ fuzzers = files(
   'net_fuzz_login.c',
   'parse_fuzz_sql.c',
   'plpgsql_fuzz_body.c',
+  'raft_fuzz_wire.c',
   'replication_fuzz_command.c',
   'session_fuzz_published.c',
   'session_fuzz_statements.c',
