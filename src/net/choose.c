@@ -20,7 +20,7 @@ static void begin_tls(Connection *c)
     }
 }
 
-static bool adopt(Connection *c, const Protocol *protocol)
+bool connection_adopt_protocol(Connection *c, const Protocol *protocol)
 {
     c->state = protocol != NULL ? mem_alloc0(&c->server->budget, protocol->state_bytes) : NULL;
     if (c->state == NULL) {
@@ -44,7 +44,7 @@ static bool choose_by_alpn(Connection *c)
     while (*p != NULL && !(named.len == 0 ? (*p)->is_tls_default : str_eq(named, str_from((*p)->alpn)))) {
         p++;
     }
-    return adopt(c, *p);
+    return connection_adopt_protocol(c, *p);
 }
 
 static bool choose_by_opening(Connection *c, Str opening)
@@ -53,7 +53,7 @@ static bool choose_by_opening(Connection *c, Str opening)
     while (*p != NULL && (*p)->recognizes != NULL && !(*p)->recognizes(opening)) {
         p++;
     }
-    return adopt(c, *p);
+    return connection_adopt_protocol(c, *p);
 }
 
 void connection_enter_tunnel(Connection *c, const Protocol *inner, const Tunnel *tunnel, void *tunnel_state)
@@ -65,7 +65,7 @@ void connection_enter_tunnel(Connection *c, const Protocol *inner, const Tunnel 
     c->tunnel = tunnel;
     c->tunnel_state = tunnel_state;
     connection_set_deadline(c, DEADLINE_LOGIN, engine_setting(c->server->engine, "authentication_timeout"));
-    if (adopt(c, inner)) {
+    if (connection_adopt_protocol(c, inner)) {
         tunnel->resume(c);
     }
 }

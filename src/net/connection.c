@@ -3,6 +3,7 @@
  */
 #include <string.h>
 
+#include "net/cluster/uplink.h"
 #include "net/server_int.h"
 
 enum { GENERATION_SHIFT = 32, VECTORS_MAX = 32, ACCEPTED_AT_ONCE = 64 };
@@ -102,28 +103,32 @@ static MUST_CHECK bool add_block_locked(Server *s)
     return true;
 }
 
+typedef enum SlotKind { SLOT_CLIENT, SLOT_TASK, SLOT_RELAYED } SlotKind;
+
 /*
  * For each session that max_connections allows, another connection may be logging in, and another task may wait. Sessions
  * above a lowered limit count too, or there would be no room for a cancel request.
  */
-static bool has_room_locked(const Server *s, bool is_task)
+static bool has_room_locked(const Server *s, SlotKind kind)
 {
     const uint32_t sessions = s->sessions > s->connections_max ? s->sessions : s->connections_max;
-    const uint32_t limit = 2 * sessions + (is_task ? TASKS_SPARE : SLOTS_PER_BLOCK);
-    return (is_task ? s->tasks : s->connections - s->tasks) < limit;
+    const uint32_t limit = 2 * sessions + (kind == SLOT_CLIENT ? SLOTS_PER_BLOCK : TASKS_SPARE);
+    const uint32_t taken[] = {[SLOT_CLIENT] = s->connections - s->tasks - s->relayed, [SLOT_TASK] = s->tasks, [SLOT_RELAYED] = s->relayed};
+    return taken[kind] < limit;
 }
 
 /* A slot that the caller owns, or NULL: all are taken, or no memory. */
-static Connection *take_slot(Server *s, bool is_task)
+static Connection *take_slot(Server *s, SlotKind kind)
 {
     Connection *c = NULL;
     mutex_lock(&s->table);
-    if (has_room_locked(s, is_task) && (s->free_slots != NULL || add_block_locked(s))) {
+    if (has_room_locked(s, kind) && (s->free_slots != NULL || add_block_locked(s))) {
         c = s->free_slots;
         s->free_slots = c->next;
         s->connections++;
-        s->tasks += is_task;
-        c->is_task = is_task;
+        s->tasks += kind == SLOT_TASK;
+        s->relayed += kind == SLOT_RELAYED;
+        c->is_task = kind == SLOT_TASK;
         uint64_t next = (uint64_t)(generation_of(atomic_load_explicit(&c->signals, memory_order_relaxed)) + 1);
         atomic_store_explicit(&c->signals, next << GENERATION_SHIFT | OWNED, memory_order_release);
     }
@@ -137,6 +142,11 @@ static void give_slot_back(Connection *c)
     if (c->protocol != NULL) {
         mem_free(&s->budget, c->state, c->protocol->state_bytes);
     }
+    const bool is_relayed = c->relayed != NULL;
+    if (is_relayed) {
+        atomic_store(&c->linked_node, 0);
+        mem_free(&s->budget, c->relayed, sizeof *c->relayed);
+    }
     mutex_lock(&s->table);
     uint64_t next = (uint64_t)(generation_of(atomic_load_explicit(&c->signals, memory_order_relaxed)) + 1);
     atomic_store_explicit(&c->signals, next << GENERATION_SHIFT, memory_order_release);
@@ -144,6 +154,7 @@ static void give_slot_back(Connection *c)
     s->free_slots = c;
     s->connections--;
     s->tasks -= c->is_task;
+    s->relayed -= is_relayed;
     mutex_unlock(&s->table);
 }
 
@@ -182,39 +193,30 @@ static void reset(Connection *c, int fd, const NetAddr *peer)
     /* Relaxed: a late look does no harm. */
     atomic_store_explicit(&c->needs_client, false, memory_order_relaxed);
     atomic_store_explicit(&c->resting, true, memory_order_relaxed);
+    atomic_store_explicit(&c->links_to_leader, false, memory_order_relaxed);
 }
 
 Connection *connection_new_task(Server *s)
 {
-    Connection *c = take_slot(s, true);
+    Connection *c = take_slot(s, SLOT_TASK);
     if (c != NULL) {
         reset(c, -1, &(NetAddr){.family = NET_UNIX});
     }
     return c;
 }
 
-static void take_connection(Worker *w, int fd, const NetAddr *peer)
+Connection *connection_new_relayed(Server *s, int fd, const NetAddr *peer)
 {
-    Server *s = w->server;
-    const char *refusal = firewall_enter(&s->firewall, peer);
-    if (refusal != NULL) {
-        net_close(fd);
-        login_report_filtered(s, peer, refusal);
-        return;
+    Connection *c = take_slot(s, SLOT_RELAYED);
+    if (c != NULL) {
+        reset(c, fd, peer);
     }
-    Connection *c = take_slot(s, false);
-    if (c == NULL) {
-        firewall_leave(&s->firewall, peer);
-        log_line(s->log, LOG_WARNING, "too many connections that have not logged in: one was refused");
-        net_close(fd);
-        return;
-    }
-    reset(c, fd, peer);
-    if (engine_setting(s->engine, "log_connections") != 0) {
-        char host[SOCKET_ADDR_TEXT_BYTES];
-        net_addr_text(peer, host);
-        log_line(s->log, LOG_INFO, "connection received: host=%s port=%u", host, peer->port);
-    }
+    return c;
+}
+
+Status connection_watch(Connection *c, Error *err)
+{
+    Server *s = c->server;
     c->keepalive = (NetKeepalive){
         .idle_s = (int)(engine_setting(s->engine, "tcp_keepalives_idle") / 1000000),
         .interval_s = (int)(engine_setting(s->engine, "tcp_keepalives_interval") / 1000000),
@@ -222,14 +224,53 @@ static void take_connection(Worker *w, int fd, const NetAddr *peer)
         .user_timeout_ms = (int)(engine_setting(s->engine, "tcp_user_timeout") / 1000),
     };
     connection_set_deadline(c, DEADLINE_LOGIN, engine_setting(s->engine, "authentication_timeout"));
-    err_reuse(&w->scratch.err);
-    if ((peer->family != NET_UNIX && net_set_keepalive(fd, &c->keepalive, &w->scratch.err) != ST_OK) ||
-        net_poller_watch(&s->poller, fd, connection_key(c), true, false, &w->scratch.err) != ST_OK) {
-        log_error(s->log, LOG_WARNING, &w->scratch.err, "taking a connection");
+    Status st = c->peer.family != NET_UNIX ? net_set_keepalive(c->fd, &c->keepalive, err) : ST_OK;
+    if (st == ST_OK) {
+        st = net_poller_watch(&s->poller, c->fd, connection_key(c), true, false, err);
+    }
+    if (st != ST_OK) {
         connection_close(c);
     }
-    /* Bytes that are there already come as an event: it may have set a bit by now. Not run at once: a login can wait, see K3. */
-    batch_add(w, c);
+    return st;
+}
+
+/* The caller owns the result, which may be closed already. NULL: the client was refused. */
+static Connection *take_connection(Server *s, int fd, const NetAddr *peer, Error *err)
+{
+    const char *refusal = firewall_enter(&s->firewall, peer);
+    if (refusal != NULL) {
+        net_close(fd);
+        login_report_filtered(s, peer, refusal);
+        return NULL;
+    }
+    Connection *c = take_slot(s, SLOT_CLIENT);
+    if (c == NULL) {
+        firewall_leave(&s->firewall, peer);
+        log_line(s->log, LOG_WARNING, "too many connections that have not logged in: one was refused");
+        net_close(fd);
+        return NULL;
+    }
+    reset(c, fd, peer);
+    if (engine_setting(s->engine, "log_connections") != 0) {
+        char host[SOCKET_ADDR_TEXT_BYTES];
+        net_addr_text(peer, host);
+        log_line(s->log, LOG_INFO, "connection received: host=%s port=%u", host, peer->port);
+    }
+    err_reuse(err);
+    if (connection_watch(c, err) != ST_OK) {
+        log_error(s->log, LOG_WARNING, err, "taking a connection");
+    }
+    return c;
+}
+
+void connection_take_held(Server *s, const HeldClient *held)
+{
+    Error err;
+    err_clear(&err);
+    Connection *c = take_connection(s, held->fd, &held->peer, &err);
+    if (c != NULL) {
+        queue_push(s, c);
+    }
 }
 
 void connection_accept(Worker *w, unsigned listener)
@@ -241,7 +282,11 @@ void connection_accept(Worker *w, unsigned listener)
         err_reuse(&w->scratch.err);
         Status st = net_accept(&s->listen.v[listener], &w->scratch.err, &fd, &peer);
         if (st == ST_OK) {
-            take_connection(w, fd, &peer);
+            Connection *c = take_connection(s, fd, &peer, &w->scratch.err);
+            /* Bytes that are there already come as an event: it may have set a bit by now. Not run at once: a login can wait, see K3. */
+            if (c != NULL) {
+                batch_add(w, c);
+            }
         } else {
             if (st == ST_TOO_MANY_CONNECTIONS) {
                 for (unsigned k = 0; k < s->listen.n; k++) { /* level-triggered: they would wake us all the time */
@@ -330,8 +375,7 @@ void connection_await_room(Connection *c)
     watch_write(c, true);
 }
 
-/* Writes what the log has released. */
-static void write_ready(Connection *c, Lsn durable)
+void connection_write_ready(Connection *c, Lsn durable)
 {
     Error *err = &c->scratch->err;
     while (!c->unwritable && !c->broken && outq_ready_bytes(&c->out, durable) > 0) {
@@ -353,7 +397,19 @@ static void write_ready(Connection *c, Lsn durable)
         outq_consume(&c->out, outq_queued_bytes(&c->out)); /* nobody reads it */
         return;
     }
+    c->is_mid_message = c->unwritable;
     watch_write(c, c->unwritable);
+}
+
+static bool is_abandoned(const Connection *c)
+{
+    return c->protocol != NULL && c->protocol->abandon != NULL &&
+           (server_is_deposed(c->server) || (c->fence.guards_output && c->fence.state == FENCE_FAILED));
+}
+
+static bool cluster_holds_output(Connection *c)
+{
+    return is_abandoned(c) || (c->fence.guards_output && !fence_lets_out(c));
 }
 
 bool connection_flush(Connection *c, bool all)
@@ -362,13 +418,16 @@ bool connection_flush(Connection *c, bool all)
     if (queued == 0 || atomic_load_explicit(&c->server->failed, memory_order_acquire)) {
         return false;
     }
+    if (UNLIKELY(c->server->cluster.ops != NULL) && cluster_holds_output(c)) {
+        return queued >= QUEUED_BYTES_MAX;
+    }
     /*
      * A batch of replies leaves in one write, when the log has released the last of them: otherwise a client would see that a statement is
      * done before its commit is safe, and each commit would cost two writes.
      */
     Lsn durable = wal_durable(c->server->store);
     if (lsn_le(outq_last_gate(&c->out), durable) || queued >= SEND_BYTES) {
-        write_ready(c, durable);
+        connection_write_ready(c, durable);
         queued = outq_queued_bytes(&c->out);
     }
     if (queued > 0 && !c->unwritable && !c->log_pending && (all || queued >= QUEUED_BYTES_MAX)) {
@@ -422,7 +481,10 @@ void connection_close(Connection *c)
     net_poller_remove(&c->server->poller, c->fd);
     tls_free(c->tls);
     c->tls = NULL;
-    firewall_leave(&c->server->firewall, &c->peer);
+    uplink_close(c);
+    if (c->relayed == NULL) {
+        firewall_leave(&c->server->firewall, &c->peer);
+    }
     net_close(c->fd);
     c->fd = -1;
     outq_done(&c->out);
@@ -467,6 +529,9 @@ static void note(Connection *c, uint32_t bits)
     c->log_pending &= (bits & SIGNAL_DURABLE) == 0;
     c->terminated |= (bits & SIGNAL_TERMINATE) != 0;
     c->draining |= (bits & SIGNAL_DRAIN) != 0;
+    if (UNLIKELY(c->uplink != NULL)) {
+        uplink_note(c->uplink, bits);
+    }
 }
 
 void connection_set_keepalive(Connection *c, const NetKeepalive *k)
@@ -528,9 +593,23 @@ void connection_leave_throttle(Connection *c)
     connections_resume(throttle_ended(&c->server->throttle, &c->throttle));
 }
 
+/* Ends the connection if its server is deposed, its fence has failed or its relay is gone. */
+static void heed_cluster(Connection *c, uint32_t bits)
+{
+    if (c->fd >= 0 && is_abandoned(c)) {
+        connection_abandon(c);
+    } else if (c->relayed != NULL && (bits & SIGNAL_UNLINK) != 0) {
+        connection_close(c);
+    }
+}
+
 static Turn turn(Connection *c, uint32_t bits)
 {
+    const bool is_member = c->server->cluster.ops != NULL;
     note(c, bits);
+    if (UNLIKELY(is_member)) {
+        heed_cluster(c, bits);
+    }
     if (c->fd < 0) {
         return TURN_DONE;
     }
@@ -554,6 +633,9 @@ static Turn turn(Connection *c, uint32_t bits)
     const Turn outcome = c->protocol->turn(c, bits);
     if (outcome == TURN_HELD) {
         return TURN_HELD;
+    }
+    if (UNLIKELY(is_member)) {
+        heed_cluster(c, 0);
     }
     if (c->fd >= 0 && (c->broken || (c->ending && outq_queued_bytes(&c->out) == 0))) {
         connection_close(c);

@@ -2,6 +2,7 @@
  * net/listen.c: the listening sockets that listen_addresses and unix_socket_directories name.
  */
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -90,4 +91,9 @@ void listeners_close(Listeners *l)
     for (unsigned i = 0; i < l->n; i++) {
         net_listener_close(&l->v[i]);
     }
+    while (l->n_held > 0) {
+        net_close(l->held[--l->n_held].fd);
+    }
+    free(l->held);
+    l->held = NULL;
 }

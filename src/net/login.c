@@ -5,6 +5,7 @@
  * A whole login that succeeds is remembered under a digest of the request, until the catalog or the host rules change,
  * its password or token runs out, or LOGIN_REMEMBERED_US have passed. Bans are checked each time.
  */
+#include "net/cluster/relayed.h"
 #include "net/login_int.h"
 
 enum { ADMITTED_ENTRIES = 1024, SECRET_ENTRIES = 4096 };
@@ -22,6 +23,10 @@ static void copy_peer_name(Connection *c, bool distinguished, char out[LOGIN_NAM
 void connection_client(Connection *c, Client *out_client)
 {
     uint32_t uid = 0, pid = 0;
+    if (c->relayed != NULL) {
+        memcpy(out_client, &c->relayed->client, sizeof *out_client);
+        return;
+    }
     memset(out_client, 0, sizeof *out_client);
     out_client->peer = c->peer;
     out_client->is_own_user = c->peer.family == NET_UNIX && net_peer_credentials(c->fd, NULL, &uid, &pid) == ST_OK &&
@@ -41,6 +46,14 @@ void login_ctx(Connection *c, Error *err, Ctx *out_cx)
     out_cx->owner = c;
     out_cx->wait_begin = worker_wait_begin;
     out_cx->wait_end = worker_wait_end;
+}
+
+LoginRouting login_routing(Connection *c, Str user, Str database)
+{
+    (void)user;
+    (void)database;
+    return (LoginRouting){.route = login_setting(c->server, SETTING_cluster_route).i,
+                          .staleness_ms = login_setting(c->server, SETTING_cluster_max_staleness).i};
 }
 
 /* ---- host rules ---- */

@@ -2,6 +2,10 @@ net_deps = [dependency('libjwt')]
 net_sources = files(
   'admission.c',
   'choose.c',
+  'cluster/fence.c',
+  'cluster/member.c',
+  'cluster/relayed.c',
+  'cluster/uplink.c',
   'connection.c',
   'limits.c',
   'firewall.c',

@@ -14,6 +14,7 @@
 #include "auth/hba.h"
 #include "auth/origin.h"
 #include "base/map.h"
+#include "net/cluster/fence.h"
 #include "net/outq.h"
 #include "net/server.h"
 #include "net/throttle.h"
@@ -41,6 +42,8 @@ enum {
     SIGNAL_INTERRUPT = 1u << 10, /* a session was cancelled or has timed out, and may be parked */
     SIGNAL_NOTIFY = 1u << 11,    /* a session has notifications */
     SIGNAL_WAKE = 1u << 12,      /* a task or connection has news for this one (task.h) */
+    SIGNAL_UPLINK = 1u << 13,    /* its uplink can be read or written (cluster/uplink.h) */
+    SIGNAL_UNLINK = 1u << 14,    /* the node at the other end of its uplink, or the one that relays it, is gone */
 };
 
 /* Why the deadline was set. */
@@ -72,6 +75,8 @@ typedef struct Connection {
     uint32_t turns_seen;         /* these two are the clock's */
     int64_t turns_us;            /* when it saw them rise */
     _Atomic bool resting;
+    _Atomic uint64_t linked_node; /* that its uplink leads to, or that relays it; 0 = none */
+    _Atomic bool links_to_leader;
 
     /* The protocol sets it: a hang-up ends the running statement of the session `pid`. */
     _Atomic bool needs_client;
@@ -94,6 +99,9 @@ typedef struct Connection {
     int fd;   /* -1 = closed, or a task */
     Tls *tls; /* NULL: in clear */
     NetAddr peer;
+    struct RelayedClient *relayed; /* NULL unless another node relays the client; `tls` is then that node's */
+    struct Uplink *uplink;         /* NULL unless this node relays the client */
+    Fence fence;
     NetKeepalive keepalive; /* of the socket */
     OutQueue out;
     const Ctx *cx; /* of the session that runs statements; NULL = none */
@@ -103,6 +111,7 @@ typedef struct Connection {
     bool unread;      /* there may be bytes to read */
     bool hung_up;     /* read until the end */
     bool unwritable;  /* the socket takes no more; SIGNAL_WRITE will come */
+    bool is_mid_message; /* the last write has left bytes that were ready */
     bool watch_write; /* it is watched for room to write */
     bool log_pending; /* the log waiter is pending */
     bool broken;      /* the socket failed, or the stream is out of step: close */
@@ -128,6 +137,13 @@ struct Protocol {
      * when all is sent. NULL if the protocol never calls connection_end.
      */
     void (*fail)(Connection *c, const Error *problem);
+    /*
+     * For a server that is deposed: queues the last message, after which the connection closes. `had_output`: replies were
+     * dropped. NULL: the connection goes on, because its queue has no gates and its tasks answer by themselves.
+     */
+    void (*abandon)(Connection *c, bool had_output);
+    /* Serves an uplink that a connection of this protocol has dialed. NULL = none. */
+    const Protocol *when_relayed;
     /* Closes the sessions that are left and frees what the state holds. Called once. */
     void (*close)(Connection *c);
 };

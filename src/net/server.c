@@ -5,6 +5,7 @@
  * connection, with no timer to arm for each statement, and a look at 10,000 connections takes a millisecond or two.
  * A deadline closer than the next look calls it earlier.
  */
+#include <stdlib.h>
 #include <string.h>
 
 #include "net/server_int.h"
@@ -15,6 +16,8 @@
 
 enum {
     LOOK_EVERY_US = 1000 * 1000,
+    LOOK_IN_CLUSTER_US = 200 * 1000, /* so long a relay may take to notice a new leader */
+    LAST_WORDS_US = 200 * 1000,      /* for the clients of a deposed server to be told */
     LOOK_WHEN_EMPTY_US = 10 * 1000 * 1000,
 };
 
@@ -189,7 +192,7 @@ static void resume_accepting(Server *s)
 {
     Error err;
     err_clear(&err);
-    if (!atomic_exchange(&s->accept_paused, false)) {
+    if (!atomic_exchange(&s->accept_paused, false) || atomic_load(&s->listeners_taken)) {
         return;
     }
     for (unsigned i = 0; i < s->listen.n; i++) {
@@ -215,9 +218,12 @@ static void clock_main(void *arg)
     while (!atomic_load_explicit(&s->stopping, memory_order_acquire)) {
         uint32_t word = atomic_load_explicit(&s->clock_word, memory_order_acquire);
         int64_t now = os_monotonic_us();
-        Look look = {now, now + LOOK_EVERY_US};
+        Look look = {now, now + (s->cluster.ops != NULL ? LOOK_IN_CLUSTER_US : LOOK_EVERY_US)};
         atomic_store(&s->clock_next_us, look.next); /* before the look: who sets a deadline behind its back wakes us */
         connections_each(s, look_at, &look);
+        if (s->cluster.ops != NULL) {
+            member_look(s, now);
+        }
         resume_accepting(s);
         limits_follow_seats(s);
         workers_check(s);
@@ -246,6 +252,16 @@ static Status size_up(Server *s, Error *err)
     s->blocks = mem_alloc0(&s->budget, s->blocks_max * sizeof *s->blocks);
     s->seated = mem_alloc0(&s->budget, SEATS_MAX * sizeof *s->seated);
     return s->blocks != NULL && s->seated != NULL ? ST_OK : err_set(err, ST_OUT_OF_MEMORY, NULL);
+}
+
+static void take_held_clients(Server *s)
+{
+    for (uint32_t i = 0; i < s->listen.n_held; i++) {
+        connection_take_held(s, &s->listen.held[i]);
+    }
+    free(s->listen.held);
+    s->listen.held = NULL;
+    s->listen.n_held = 0;
 }
 
 Status server_start(const ServerOptions *o, Error *err, Server **out_server)
@@ -278,6 +294,7 @@ Status server_start(const ServerOptions *o, Error *err, Server **out_server)
     u64map_init(&s->pids, &s->budget);
     firewall_init(&s->firewall, engine_settings(s->engine), &s->budget);
     logins_init(&s->logins, &s->budget);
+    member_init(s, o->cluster);
     Status st = size_up(s, err);
     engine_set_server_usage(s->engine, limits_usage, s);
     if (st == ST_OK) {
@@ -305,6 +322,9 @@ Status server_start(const ServerOptions *o, Error *err, Server **out_server)
     if (st == ST_OK) {
         st = engine_watch_tokens(s->engine, err);
     }
+    if (st == ST_OK && o->cluster != NULL) {
+        o->cluster->attach(o->cluster->arg, s);
+    }
     if (st == ST_OK) {
         st = workers_start(s, err);
     }
@@ -312,6 +332,7 @@ Status server_start(const ServerOptions *o, Error *err, Server **out_server)
         server_free(s);
         return st;
     }
+    take_held_clients(s);
     *out_server = s;
     return ST_OK;
 }
@@ -361,10 +382,8 @@ bool server_is_draining(const Server *s)
 
 void server_failed(Server *s)
 {
-    if (atomic_exchange(&s->failed, true)) {
-        return;
-    }
-    if (s->on_failure != NULL) {
+    const bool is_news = s->cluster.ops != NULL ? member_depose(s) : !atomic_exchange(&s->failed, true);
+    if (is_news && s->on_failure != NULL) {
         s->on_failure(s->on_failure_arg);
     }
 }
@@ -406,11 +425,29 @@ uint32_t server_connection_count(Server *s)
 static void drop_all(Server *s)
 {
     uint32_t bits = SIGNAL_DROP;
+    const int64_t until_us = server_is_deposed(s) ? os_monotonic_us() + LAST_WORDS_US : 0;
     server_interrupt_all(s);
+    while (server_connection_count(s) > 0 && os_monotonic_us() < until_us) {
+        os_sleep_us(1000);
+    }
     while (server_connection_count(s) > 0) {
         connections_each(s, poke, &bits);
         os_sleep_us(1000);
     }
+}
+
+static void stop_listening(Server *s)
+{
+    for (unsigned i = 0; i < s->listen.n && s->poller.epoll_fd >= 0; i++) {
+        net_poller_remove(&s->poller, s->listen.v[i].fd);
+    }
+}
+
+void server_take_listeners(Server *s, Listeners *out)
+{
+    atomic_store(&s->listeners_taken, true);
+    stop_listening(s);
+    *out = s->listen;
 }
 
 void server_free(Server *s)
@@ -418,10 +455,9 @@ void server_free(Server *s)
     if (s == NULL) {
         return;
     }
-    for (unsigned i = 0; i < s->listen.n; i++) {
-        if (s->poller.epoll_fd >= 0) {
-            net_poller_remove(&s->poller, s->listen.v[i].fd);
-        }
+    stop_listening(s);
+    if (s->cluster.ops != NULL) {
+        s->cluster.ops->attach(s->cluster.ops->arg, NULL);
     }
     if (workers_exist(s)) {
         drop_all(s);
@@ -437,7 +473,10 @@ void server_free(Server *s)
         s->service->close(s->service_state);
     }
     engine_set_server_usage(s->engine, NULL, NULL);
-    listeners_close(&s->listen);
+    if (!atomic_load(&s->listeners_taken)) {
+        listeners_close(&s->listen);
+    }
+    member_done(s);
     net_poller_done(&s->poller);
     rules_put(s, s->rules);
     tls_context_release(s->tls);

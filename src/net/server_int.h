@@ -43,6 +43,10 @@ enum {
 /* Bit 0 of Connection.signals; SIGNAL_* follow, and the upper half is the slot's generation. */
 enum { OWNED = 1u << 0 };
 
+/* Bits in the lower half of a poller's key, above any slot. */
+#define LISTENER_KEY (UINT32_C(1) << 31)
+#define UPLINK_KEY (UINT32_C(1) << 30)
+
 /* See K4 in worker.c. */
 typedef enum Seat {
     SEAT_NONE, /* parked, or runs without one */
@@ -80,6 +84,23 @@ typedef struct Logins {
     _Atomic int64_t filtered_s; /* the second in which a refusal of the firewall was logged last */
 } Logins;
 
+typedef struct FenceWaiter {
+    ConnectionKey key;
+    uint64_t ticket;
+    int64_t until_us;
+} FenceWaiter;
+
+/* Of a cluster's node, by the files in cluster/. */
+typedef struct ClusterState {
+    const ServerCluster *ops; /* NULL on a single server */
+    _Atomic bool is_deposed;
+    Mutex mutex; /* RANK_WAL_WAIT; guards the rest */
+    VEC(FenceWaiter) waiters;
+    uint64_t ended_ticket;
+    struct Uplink *idle;
+    uint32_t n_idle;
+} ClusterState;
+
 struct Server {
     Engine *engine;
     Store *store;
@@ -96,6 +117,7 @@ struct Server {
 
     NetPoller poller;
     Listeners listen;
+    _Atomic bool listeners_taken; /* by server_take_listeners */
     _Atomic bool accept_paused; /* no descriptors: tried again by the clock */
 
     Mutex table; /* down to `tls` */
@@ -103,6 +125,7 @@ struct Server {
     uint32_t n_blocks, blocks_max;
     Connection *free_slots;
     uint32_t connections;                     /* slots in use */
+    uint32_t relayed; /* of those */
     uint32_t tasks;                           /* of those */
     Connection *waiting_first, *waiting_last; /* tasks that wait for a place */
     uint32_t sessions;                        /* counted against max_connections */
@@ -127,6 +150,7 @@ struct Server {
     Throttle throttle;
     Firewall firewall;
     Logins logins;
+    ClusterState cluster;
 
     OsThread *clock;
     _Atomic uint32_t clock_word; /* parked on */
@@ -181,6 +205,8 @@ void watch_wake(Server *s);
 /* ---- connection.c ---- */
 
 void connection_accept(Worker *w, unsigned listener);
+/* Serves a client that was accepted before the server started. Any thread. */
+void connection_take_held(Server *s, const HeldClient *held);
 /* True: the caller owns it now and must run or queue it. False: somebody does, or it is gone. */
 MUST_CHECK bool connection_signal(Connection *c, uint32_t generation, uint32_t bits);
 /* The same, and queues it. */
@@ -195,6 +221,11 @@ void connection_run(Worker *w, Connection *c); /* the caller owns it */
 void connections_resume(ThrottleEntry *released);
 /* A slot that the caller owns, without a socket. NULL: all are taken, or no memory. */
 Connection *connection_new_task(Server *s);
+Connection *connection_new_relayed(Server *s, int fd, const NetAddr *peer); /* the same with a socket */
+/* Starts the time for the login, and has the poller watch the socket. After a failure the connection is closed. */
+STATUS connection_watch(Connection *c, Error *err);
+/* Writes what the log has released up to `durable`. */
+void connection_write_ready(Connection *c, Lsn durable);
 /* Asks the log for SIGNAL_DURABLE. */
 void connection_await_log(Connection *c, Lsn gate);
 void connections_free(Server *s);
@@ -205,6 +236,22 @@ void connections_each(Server *s, void (*fn)(void *arg, Connection *c), void *arg
 
 /* Gives the connection its protocol, if enough has arrived. False: not yet, or the connection has been closed. */
 MUST_CHECK bool choose_protocol(Connection *c);
+/* Gives it this one. False: the connection has been closed. */
+bool connection_adopt_protocol(Connection *c, const Protocol *protocol);
+
+/* ---- cluster/ ---- */
+
+void member_init(Server *s, const ServerCluster *ops);
+void member_done(Server *s);
+void member_look(Server *s, int64_t now_us); /* the clock calls it */
+bool member_depose(Server *s);               /* only sets the flags; false: they were set already */
+/* Drops the replies that are held, sends the protocol's last message if the socket takes it, and closes. */
+void connection_abandon(Connection *c);
+/* For connection_flush with Fence.guards_output. False: a signal follows, or the fence has failed. */
+bool fence_lets_out(Connection *c);
+void fences_expire(Server *s, int64_t now_us);
+void uplink_note(struct Uplink *u, uint32_t signals);
+void uplinks_expire(Server *s, int64_t now_us);
 
 /* ---- login.c, login_report.c ---- */
 

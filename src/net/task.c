@@ -1,6 +1,7 @@
 /*
  * net/task.c: tasks, and signals by key.
  */
+#include "net/cluster/uplink.h"
 #include "net/server_int.h"
 
 /* The clock looks at all connections each time, so times of waking are rounded up to bound how often it does. */
@@ -31,6 +32,7 @@ void task_end(Connection *task)
 {
     ASSERT(task->run != NULL && task->pid == 0);
     task_leave_queue(task);
+    uplink_close(task);
     connection_set_deadline(task, DEADLINE_NONE, 0);
     task_wake_at(task, 0);
     task->run = NULL;

@@ -32,8 +32,6 @@ enum { IDLE_WORKER_US = 20 * 1000 * 1000 }; /* a parked worker ends after so lon
 /* Worker.since_us before the clock is read, which the second poll does: most statements end before it. */
 enum { SINCE_BEGUN = 0, SINCE_POLLED = -1 };
 
-static const uint32_t LISTENER_KEY = 1u << 31;
-
 /* Whom to wake: decided under the lock, done after it. */
 typedef struct Help {
     Worker *worker; /* parked; has got a seat */
@@ -346,9 +344,12 @@ static void add_event(Worker *w, const NetEvent *e)
         return;
     }
     uint32_t generation;
-    Connection *c = connection_of_key(s, e->key, &generation);
+    Connection *c = connection_of_key(s, e->key & ~(uint64_t)UPLINK_KEY, &generation);
     uint32_t bits = (e->ready & NET_READ ? SIGNAL_READ : 0u) | (e->ready & NET_WRITE ? SIGNAL_WRITE : 0u) |
                     (e->ready & NET_HANGUP ? SIGNAL_HANGUP : 0u);
+    if (UNLIKELY((e->key & UPLINK_KEY) != 0)) {
+        bits = (bits & SIGNAL_HANGUP) != 0 ? SIGNAL_UNLINK : SIGNAL_UPLINK;
+    }
     if (connection_signal(c, generation, bits)) {
         batch_add(w, c);
     } else if ((bits & SIGNAL_HANGUP) != 0) {

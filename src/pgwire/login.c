@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "base/try.h"
-#include "net/login.h"
+#include "net/cluster/uplink.h"
 #include "pgwire/pgwire_int.h"
 #include "pgwire/protocol.h"
 #include "settings/value.h"
@@ -17,13 +17,12 @@ enum { SETTINGS_MAX = 128 }; /* in a start-up packet */
 struct Login {
     size_t body_bytes;
     WireStart start; /* points into `body` */
-    Client client;
+    RelayedClient from;
+    bool is_served_here;
     LoginAttempt attempt;
     int64_t heard_us; /* when the client's last message came */
     ReplicationMode replication;
     bool has_scram;
-    uint32_t binding_bytes; /* 0: SCRAM cannot be bound to the channel */
-    uint8_t binding[TLS_BINDING_BYTES_MAX];
     ScramServer scram;
     const char *settings[2 * SETTINGS_MAX];
     uint32_t n_settings;
@@ -130,6 +129,10 @@ static bool take_settings(Connection *c)
 {
     Login *l = pg(c)->login;
     Str name, value;
+    l->n_settings = 0;
+    if (l->from.route == CLUSTER_ROUTE_REPLICA) { /* also if the leader stands in, or the replica is promoted */
+        (void)!add_setting(l, "default_transaction_read_only", "on");
+    }
     if (l->start.options.len > 0) {
         char *at =
             arena_strndup(&c->scratch->arena, l->start.options.p, l->start.options.len); /* taken apart in place */
@@ -195,7 +198,7 @@ static Status open_session(Connection *c)
         .n_settings = l->n_settings,
         .client_address = host,
         .client_port = c->peer.port,
-        .tls = l->client.encrypted ? &l->client.tls : NULL,
+        .tls = l->from.client.encrypted ? &l->from.client.tls : NULL,
         .origin = l->attempt.who.origin,
         .owner = c,
         .wait_begin = worker_wait_begin,
@@ -232,12 +235,11 @@ static void say_welcome(Connection *c)
 static void log_authorized(Connection *c)
 {
     const Login *l = pg(c)->login;
-    NetTls tls;
-    char encryption[128] = "";
-    if (c->tls != NULL) {
-        tls_facts(c->tls, &tls);
-        snprintf(encryption, sizeof encryption, " SSL enabled (protocol=%s, cipher=%s, bits=%d)", tls.version,
-                 tls.cipher, tls.bits);
+    const NetTls *tls = &l->from.client.tls;
+    char encryption[160] = "";
+    if (l->from.client.encrypted) {
+        snprintf(encryption, sizeof encryption, " SSL enabled (protocol=%s, cipher=%s, bits=%d)", tls->version,
+                 tls->cipher, tls->bits);
     }
     log_line(server_log(c->server), LOG_INFO, "connection authorized: pid=%d user=%s database=%s%s", c->pid,
              l->attempt.who.user, l->attempt.who.database, encryption);
@@ -272,6 +274,10 @@ static void finish(Connection *c)
         return;
     }
     say_welcome(c);
+    pg(c)->has_logged_in = true;
+    if (pg(c)->is_fenced && wire_pending_bytes(&pg(c)->in) > 0) {
+        fence_raise_for(c, pg(c)->session);
+    }
     if (engine_setting(server_engine(s), "log_connections") != 0) {
         log_authorized(c);
     }
@@ -287,26 +293,24 @@ static void begin_proof(Connection *c)
 {
     Login *l = pg(c)->login;
     Error *err = &c->scratch->err;
-    const LoginRequest request = {.protocol = c->tunnel != NULL ? c->tunnel->protocol : CLIENT_POSTGRES,
+    const LoginRequest request = {.protocol = l->from.protocol,
                                   .replication = l->replication,
-                                  .client = &l->client,
+                                  .client = &l->from.client,
                                   .credentials = {.user = l->start.user, .database = l->start.database},
-                                  .may_trust = c->tunnel == NULL || c->tunnel->may_trust(c)};
+                                  .may_trust = l->from.may_trust};
     err_clear(err);
-    connection_client(c, &l->client);
     if (login_begin(c, &request, err, &l->attempt) != ST_OK) {
         refuse_login(c, err);
         return;
     }
     switch (l->attempt.proof) {
     case PROOF_NONE:
-        pg(c)->skips_password = c->tunnel != NULL;
+        pg(c)->skips_password = l->from.protocol != CLIENT_POSTGRES;
         finish(c);
         break;
     case PROOF_CLEAR: connection_sent(c, reply_auth(&c->out, LSN_NONE, REPLY_AUTH_CLEARTEXT, STR_LIT(""), err)); break;
     case PROOF_SCRAM:
-        l->binding_bytes = c->tls != NULL ? (uint32_t)tls_binding(c->tls, l->binding) : 0;
-        connection_sent(c, reply_auth(&c->out, LSN_NONE, REPLY_AUTH_SASL, scram_mechanisms(l->binding_bytes > 0), err));
+        connection_sent(c, reply_auth(&c->out, LSN_NONE, REPLY_AUTH_SASL, scram_mechanisms(l->from.binding_bytes > 0), err));
         break;
     }
 }
@@ -325,8 +329,8 @@ static Status begin_scram(Connection *c, Str body, Str *out_in)
         .verifier = login_scram_verifier(c, &l->attempt, &verifier) ? &verifier : NULL,
         .mock_secret = engine_mock_secret(server_engine(c->server)),
         .mock_iterations = SCRAM_ITERATIONS_DEFAULT,
-        .tls = l->binding_bytes > 0,
-        .binding = {(const char *)l->binding, l->binding_bytes},
+        .tls = l->from.binding_bytes > 0,
+        .binding = {(const char *)l->from.binding, l->from.binding_bytes},
     };
     const Status st = scram_server_init(&l->scram, &o, mechanism, err);
     auth_wipe(&verifier, sizeof verifier);
@@ -455,6 +459,86 @@ static Status check_start(Login *l, Error *err)
     return ST_OK;
 }
 
+static void begin_login(Connection *c)
+{
+    Login *l = pg(c)->login;
+    Error *err = &c->scratch->err;
+    if (l->start.negotiate) {
+        negotiate(c, &l->start);
+    }
+    if (server_is_draining(c->server)) {
+        refuse(c, ST_CANNOT_CONNECT_NOW, "the database system is shutting down");
+    } else if (l->from.protocol == CLIENT_POSTGRES && !server_serves(c->server, CLIENT_POSTGRES)) {
+        refuse(c, ST_FEATURE_NOT_SUPPORTED, "the setting \"protocols\" does not list postgres");
+    } else if (check_start(l, err) != ST_OK) {
+        connection_end(c, err);
+    } else {
+        begin_proof(c);
+    }
+}
+
+/* ---- which node of a cluster serves the client ---- */
+
+/* A value that cannot be read counts for nothing here: the session refuses it. */
+static void read_asked(const Login *l, SettingId id, int64_t *io_value)
+{
+    for (uint32_t i = 0; i < l->n_settings; i++) {
+        SettingValue value;
+        if (setting_find(str_from(l->settings[2 * i])) == id &&
+            setting_read(&setting_defs[id], str_from(l->settings[2 * i + 1]), NULL, NULL, &value) == ST_OK) {
+            *io_value = value.i;
+        }
+    }
+}
+
+static void begin_seeking(Connection *c)
+{
+    Login *l = pg(c)->login;
+    if (!take_settings(c)) {
+        return;
+    }
+    LoginRouting routing = login_routing(c, l->start.user, l->start.database);
+    read_asked(l, SETTING_cluster_route, &routing.route);
+    read_asked(l, SETTING_cluster_max_staleness, &routing.staleness_ms);
+    arena_reset(&c->scratch->arena);
+    l->is_served_here = c->relayed != NULL;
+    l->from.route = l->is_served_here ? l->from.route : (ClusterRoute)routing.route;
+    fence_raise(c, 1000 * routing.staleness_ms);
+    pg(c)->seeks_node = true;
+}
+
+/* A login reads roles and databases, so it passes the fence like a statement. */
+bool login_seek_node(Connection *c)
+{
+    Login *l = pg(c)->login;
+    Error *err = &c->scratch->err;
+    const UplinkOrder order = {.protocol = &PGWIRE_PROTOCOL, .client = &l->from, .since_us = l->heard_us};
+    err_clear(err);
+    Status st = c->draining || server_is_draining(c->server) ? err_set(err, ST_CANNOT_CONNECT_NOW, NULL)
+                : l->is_served_here                          ? ST_OK
+                                                             : uplink_find(c, &order, err);
+    if (st == ST_OK && c->uplink == NULL) {
+        l->is_served_here = true;
+        st = fence_pass(c, err);
+    }
+    if (st == ST_WOULD_BLOCK) {
+        return false;
+    }
+    pg(c)->seeks_node = false;
+    l->heard_us = os_monotonic_us();
+    if (st != ST_OK) {
+        connection_end(c, err);
+    } else if (c->uplink != NULL) {
+        relay_begin(c, (Str){l->body, l->body_bytes}, false);
+        login_free(c);
+    } else {
+        begin_login(c);
+    }
+    return true;
+}
+
+/* ---- start-up packets ---- */
+
 static void begin_session(Connection *c, Str body)
 {
     Error *err = &c->scratch->err;
@@ -473,17 +557,12 @@ static void begin_session(Connection *c, Str body)
         connection_end(c, err);
         return;
     }
-    if (l->start.negotiate) {
-        negotiate(c, &l->start);
-    }
-    if (server_is_draining(c->server)) {
-        refuse(c, ST_CANNOT_CONNECT_NOW, "the database system is shutting down");
-    } else if (c->tunnel == NULL && !server_serves(c->server, CLIENT_POSTGRES)) {
-        refuse(c, ST_FEATURE_NOT_SUPPORTED, "the setting \"protocols\" does not list postgres");
-    } else if (check_start(l, err) != ST_OK) {
-        connection_end(c, err);
+    connection_relayed_client(c, &l->from);
+    if (server_cluster(c->server) != NULL &&
+        (l->from.protocol != CLIENT_POSTGRES || server_serves(c->server, CLIENT_POSTGRES))) {
+        begin_seeking(c);
     } else {
-        begin_proof(c);
+        begin_login(c);
     }
 }
 
@@ -501,7 +580,9 @@ void login_start(Connection *c, Str body)
     case WIRE_START_GSSENC: answer_encryption(c, start.kind == WIRE_START_SSL); break;
     case WIRE_START_CANCEL: /* without an answer, whatever the key: as PostgreSQL */
         server_visit(c->server, (int32_t)start.cancel_pid, cancel_if_key_matches, &start);
-        connection_close(c);
+        if (!relay_cancel(c, body, (int32_t)start.cancel_pid)) {
+            connection_close(c);
+        }
         break;
     case WIRE_START_SESSION: begin_session(c, body); break;
     }

@@ -9,6 +9,8 @@ pgwire_sources = files(
   'pgwire_start.c',
   'protocol.c',
   'query.c',
+  'relay.c',
+  'relay_scan.c',
   'reply.c',
   'rows.c',
   'waiting.c',

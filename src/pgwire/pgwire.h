@@ -77,6 +77,11 @@ void wire_filled(WireIn *in, size_t bytes); /* that many were read there */
 STATUS wire_next(WireIn *in, Error *err, WireFrame *out_frame);
 /* Bytes read and not handed out. After SSLRequest it must be 0, or somebody slipped in clear text (CVE-2021-23222). */
 size_t wire_pending_bytes(const WireIn *in);
+/* Those bytes, valid as a frame is. */
+static inline Str wire_pending(const WireIn *in)
+{
+    return (Str){in->end > in->start ? in->buf + in->start : "", in->end - in->start};
+}
 /* Gives the buffer back if it holds nothing; for connections that wait. */
 void wire_idle(WireIn *in);
 /* What it holds of its budget. */

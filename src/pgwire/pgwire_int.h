@@ -19,6 +19,7 @@
 enum { SECRET_BYTES = 32 }; /* of the cancel key of protocol 3.2; 3.0 uses the first 4 */
 
 typedef struct Login Login; /* login.c */
+typedef struct Relay Relay; /* relay.c */
 
 /* What a connection does for its client at the moment. */
 typedef enum Work {
@@ -37,10 +38,14 @@ typedef struct PgState {
     Error *refusal;           /* of the login; it is sent when the deadline has passed */
     Session *session;         /* after ReadyForQuery */
     Replication *replication; /* NULL unless it is a replication connection */
+    Relay *relay; /* NULL unless another node serves the client */
     uint64_t settings_seen;   /* see session_keepalive */
     uint8_t secret[SECRET_BYTES];
     uint8_t secret_bytes; /* of it, as the client was told: 4 before protocol 3.2 */
     uint8_t encryption_asked;
+    bool is_fenced; /* the server is a cluster's node */
+    bool has_logged_in;
+    bool seeks_node; /* the login waits for a leader or a majority */
     bool counted;        /* against max_connections */
     bool skips_password; /* the next message may be a password that nobody has asked for */
     bool only_notified;  /* the last answer has left, and what is being sent are notifications */
@@ -63,8 +68,21 @@ static inline PgState *pg(const Connection *c)
 
 void login_start(Connection *c, Str body);  /* a start-up packet */
 void login_answer(Connection *c, Str body); /* a password or SASL message */
+/* With seeks_node: goes on with the login, here or by a relay. False: it waits, and SIGNAL_WAKE follows. */
+bool login_seek_node(Connection *c);
 void login_free(Connection *c);
 void session_counted_out(Connection *c); /* gives back its place among the sessions */
+
+/* ---- relay.c ---- */
+
+/* From now on the connection's uplink serves the client, beginning with this start-up packet. */
+void relay_begin(Connection *c, Str packet, bool is_cancel);
+/* Passes a cancel request on to the node that its pid names. False: that is no other node. */
+bool relay_cancel(Connection *c, Str packet, int32_t pid);
+Turn relay_turn(Connection *c);
+/* What the client is told if the relay ends now. False: nothing, because it has been told or could not read it. */
+bool relay_last_words(const Connection *c, Error *out_problem);
+void relay_free(Connection *c);
 
 /* ---- query.c ---- */
 

@@ -11,6 +11,7 @@ static void open_connection(Connection *c)
 {
     pg(c)->order = order_start();
     wire_in_init(&pg(c)->in, server_budget(c->server));
+    pg(c)->is_fenced = server_cluster(c->server) != NULL;
 }
 
 static void log_disconnection(const Connection *c)
@@ -34,6 +35,7 @@ static void close_session(Connection *c)
         worker_statement_end(c->worker);
         pg(c)->session = NULL;
         c->cx = NULL;
+        c->fence.session = NULL;
         log_disconnection(c);
     }
     session_counted_out(c);
@@ -52,6 +54,7 @@ static void fail_connection(Connection *c, const Error *problem)
 static void close_connection(Connection *c)
 {
     close_session(c);
+    relay_free(c);
     wire_in_done(&pg(c)->in);
 }
 
@@ -61,6 +64,37 @@ static void close_connection(Connection *c)
 static bool is_idle(const Connection *c)
 {
     return pg(c)->session != NULL && pg(c)->work == WORK_NONE && pg(c)->order.state == ORDER_IDLE;
+}
+
+/* While a refusal waits, or before the last message. Closing a socket with unread bytes would reset it, and the client might miss the error. */
+static void discard_input(Connection *c)
+{
+    enum { READS_MAX = 16 };
+    char unused[4096];
+    for (unsigned i = 0; i < READS_MAX && c->fd >= 0 && c->unread; i++) {
+        (void)connection_read(c, unused, sizeof unused);
+    }
+}
+
+static void abandon_connection(Connection *c, bool had_output)
+{
+    Error problem;
+    err_clear(&problem);
+    if (pg(c)->relay != NULL) {
+        if (had_output || !relay_last_words(c, &problem)) {
+            return; /* the queue of a relay is cut anywhere */
+        }
+    } else if (!pg(c)->has_logged_in) {
+        (void)fence_not_begun(&problem);
+    } else if (had_output || !is_idle(c) || wire_pending_bytes(&pg(c)->in) > 0) {
+        (void)fence_unknown_outcome(&problem);
+    } else {
+        (void)fence_lost_server(&problem);
+    }
+    discard_input(c);
+    if (c->fd >= 0) {
+        connection_sent(c, convert_problem(c, LSN_NONE, REPLY_FATAL, &problem, NULL));
+    }
 }
 
 static void end_with(Connection *c, Status why, const char *text)
@@ -101,7 +135,7 @@ static bool read_more(Connection *c)
     Error *err = &c->scratch->err;
     char *p;
     size_t room;
-    if (!c->unread) {
+    if (!c->unread || c->fence.state == FENCE_ASKED) { /* more requests would put off the answers that wait */
         return false;
     }
     err_reuse(err);
@@ -112,8 +146,49 @@ static bool read_more(Connection *c)
     const size_t n = connection_read(c, p, room);
     if (n > 0) {
         wire_filled(&pg(c)->in, n);
+        if (UNLIKELY(pg(c)->is_fenced) && pg(c)->session != NULL && pg(c)->work != WORK_REPLICATION) {
+            fence_raise_for(c, pg(c)->session);
+        }
     }
     return n > 0;
+}
+
+/* Is it Terminate, or a Query that only begins or ends a block? */
+static bool reads_nothing(const char *message, size_t bytes)
+{
+    static const char *const words[] = {"begin", "commit", "rollback", "end"};
+    enum { HEAD_BYTES = 5 };
+    if (message[0] != WIRE_QUERY || bytes <= HEAD_BYTES || load_be32(message + 1) != bytes - 1) {
+        return message[0] == WIRE_TERMINATE;
+    }
+    Str text = str_trim((Str){message + HEAD_BYTES, bytes - HEAD_BYTES - 1});
+    text.len -= text.len > 0 && text.p[text.len - 1] == ';';
+    for (size_t i = 0; i < ARRAY_LEN(words); i++) {
+        if (str_eq_ascii_nocase(text, str_from(words[i]))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/*
+ * A follower passes the fence before it looks at what has arrived. It spares the messages that take no snapshot, since replay may be
+ * waiting for the locks that they give up. False: it waits, or the connection ends.
+ */
+static bool has_caught_up(Connection *c)
+{
+    Error *err = &c->scratch->err;
+    const Str pending = wire_pending(&pg(c)->in);
+    if (c->fence.guards_output ||
+        (c->fence.state == FENCE_UP && (pending.len == 0 || reads_nothing(pending.p, pending.len)))) {
+        return true;
+    }
+    err_reuse(err);
+    const Status st = c->terminated ? err_set(err, ST_ADMIN_SHUTDOWN, NULL) : fence_pass(c, err);
+    if (st != ST_OK && st != ST_WOULD_BLOCK) {
+        connection_end(c, err);
+    }
+    return st == ST_OK;
 }
 
 static void take_message(Connection *c, const WireFrame *frame)
@@ -147,16 +222,6 @@ static void take_message(Connection *c, const WireFrame *frame)
         break;
     case ORDER_WAIT:
     case ORDER_VIOLATION: connection_end(c, err); break;
-    }
-}
-
-/* While a refusal waits. Closing a socket with unread bytes would reset it, and the client might miss the error. */
-static void discard_input(Connection *c)
-{
-    enum { READS_MAX = 16 };
-    char unused[4096];
-    for (unsigned i = 0; i < READS_MAX && c->fd >= 0 && c->unread; i++) {
-        (void)connection_read(c, unused, sizeof unused);
     }
 }
 
@@ -201,6 +266,15 @@ static bool serve_replication(Connection *c)
     return true;
 }
 
+/* May the next message be taken? */
+static bool cluster_lets_on(Connection *c)
+{
+    if (pg(c)->seeks_node && (!login_seek_node(c) || c->ending || pg(c)->refusal != NULL)) {
+        return false;
+    }
+    return pg(c)->relay == NULL && (c->fence.state == FENCE_DOWN || has_caught_up(c));
+}
+
 /* Works until the client, the socket or the log must do something first. True: others wait, and it should go on later. */
 static bool serve(Connection *c)
 {
@@ -227,6 +301,9 @@ static bool serve(Connection *c)
         }
         if (pg(c)->order.state == ORDER_STARTUP && !secure_advance(c)) {
             return false;
+        }
+        if (UNLIKELY(pg(c)->is_fenced) && !cluster_lets_on(c)) {
+            return pg(c)->relay != NULL;
         }
         WireFrame frame;
         err_reuse(err);
@@ -329,8 +406,14 @@ static Turn turn(Connection *c, uint32_t bits)
         rest(c);
         return TURN_DONE;
     }
+    if (UNLIKELY(pg(c)->relay != NULL)) {
+        return relay_turn(c);
+    }
     if ((bits & SIGNAL_DEADLINE) != 0) {
         deadline_passed(c);
+    }
+    if (UNLIKELY(c->fence.state == FENCE_ASKED) && c->fence.guards_output && c->fd >= 0) {
+        connection_flush(c, true);
     }
     if ((bits & SIGNAL_INTERRUPT) != 0 && pg(c)->session != NULL) {
         query_interrupted(c);
@@ -357,5 +440,7 @@ const Protocol PGWIRE_PROTOCOL = {
     .open = open_connection,
     .turn = turn,
     .fail = fail_connection,
+    .abandon = abandon_connection,
+    .when_relayed = &PGWIRE_PROTOCOL,
     .close = close_connection,
 };

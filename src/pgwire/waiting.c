@@ -5,6 +5,9 @@
  * server takes them over as they are. One thread reads start-up packets, over TLS where that is on and asked for,
  * answers and hangs up. It also answers HTTP/1.1 (waiting_http.h), so that a health probe does not end a long recovery.
  * It has few seats: when all are taken, who came first goes.
+ *
+ * A cluster's node is without an engine for a moment after it has lost the lead. So its room at first *holds* all clients but probes:
+ * it reads nothing of them, and hands them to the next server. If none has come in time, they are answered like any other.
  */
 #include <stdlib.h>
 
@@ -17,11 +20,13 @@
 #include "settings/value.h"
 
 enum { SEATS = 32, PACKET_HEAD_BYTES = 8, GUEST_KEY = LISTENERS_MAX };
-enum { TLS_HANDSHAKE = 22, HTTP_REQUEST_BYTES_MAX = 1 << 20 };
+enum { TLS_HANDSHAKE = 22, HTTP_REQUEST_BYTES_MAX = 1 << 20, HELD_MAX = 4096 };
 
 typedef struct Guest {
     int fd;   /* -1: the seat is free */
     Tls *tls; /* NULL: in clear */
+    NetAddr peer;
+    bool is_untouched; /* nothing has been read */
     uint8_t head[PACKET_HEAD_BYTES];
     uint32_t got;  /* of the head */
     uint32_t left; /* of the packet behind it, to be read over; of HTTP, the most that is still read */
@@ -36,6 +41,8 @@ struct WaitingRoom {
     TlsContext *tls;  /* NULL: off, or */
     bool tls_to_come; /* on, with a certificate that is yet to be made or to be complained of */
     bool serves_http;
+    bool is_member;         /* of a cluster */
+    int64_t holds_until_us; /* 0: it holds no clients */
     CidrSet deny, allow; /* of the firewall */
     OsThread *thread;
     _Atomic bool closing;
@@ -54,6 +61,33 @@ static void see_off(WaitingRoom *w, Guest *g)
     }
 }
 
+/* False: the guest keeps its seat. */
+static bool hold(WaitingRoom *w, Guest *g)
+{
+    Listeners *l = &w->listen;
+    if (g->fd < 0 || !g->is_untouched || w->holds_until_us == 0 || l->n_held == HELD_MAX) {
+        return false;
+    }
+    net_poller_remove(&w->poller, g->fd);
+    l->held[l->n_held++] = (HeldClient){g->fd, g->peer};
+    g->fd = -1;
+    return true;
+}
+
+static void clear_seat(WaitingRoom *w, Guest *g)
+{
+    if (!hold(w, g)) {
+        see_off(w, g);
+    }
+}
+
+static bool is_probe(const Guest *g)
+{
+    char start[16];
+    size_t n = 0;
+    return net_peek(g->fd, start, sizeof start, NULL, &n) != ST_OK || waiting_request_is_probe((Str){start, n});
+}
+
 /* An answer fits any socket's buffer; who has gone has gone. */
 static void send_last(Guest *g, const void *p, size_t bytes)
 {
@@ -67,13 +101,15 @@ static void send_last(Guest *g, const void *p, size_t bytes)
 }
 
 /* The packet was read in full: unread bytes would make the hang-up a reset, which may overtake the answer. */
-static void answer(Guest *g)
+static void answer(const WaitingRoom *w, Guest *g)
 {
-    static const char text[] =
-        "SFATAL\0VFATAL\0C57P03\0Mthe database system is starting up\0"; /* with a zero at the end */
-    uint8_t message[5 + sizeof text] = {'E', 0, 0, 0, 4 + sizeof text};
-    memcpy(message + 5, text, sizeof text);
-    send_last(g, message, sizeof message);
+#define STARTING_UP "SFATAL\0VFATAL\0C57P03\0Mthe database system is starting up\0"
+    static const char plain[] = STARTING_UP; /* with a zero at the end */
+    static const char of_member[] = STARTING_UP "DThe node recovers, or waits for a majority of the cluster.\0";
+    const size_t bytes = w->is_member ? sizeof of_member : sizeof plain;
+    uint8_t message[5 + sizeof of_member] = {'E', 0, 0, 0, (uint8_t)(4 + bytes)};
+    memcpy(message + 5, w->is_member ? of_member : plain, bytes);
+    send_last(g, message, 5 + bytes);
 }
 
 /* For the same reason, what follows the head of a request is read over until the client hangs up. */
@@ -98,7 +134,7 @@ static bool answer_encryption(WaitingRoom *w, Guest *g, bool asks_tls)
     size_t n;
     err_clear(&err);
     if (asks_tls && w->tls_to_come) {
-        answer(g);
+        answer(w, g);
         return false;
     }
     return net_write(g->fd, yes ? "S" : "N", 1, &err, &n) == ST_OK &&
@@ -171,7 +207,7 @@ static bool attend_to(WaitingRoom *w, Guest *g)
         }
         if (g->got == PACKET_HEAD_BYTES && g->left == 0) {
             if (!g->speaks_http) {
-                answer(g);
+                answer(w, g);
             }
             return false;
         }
@@ -183,15 +219,40 @@ static void look_after(WaitingRoom *w, unsigned seat, bool first)
     Guest *g = &w->guests[seat];
     Error err;
     err_clear(&err);
-    if (g->fd < 0) {
+    if (g->fd < 0 || (!first && g->is_untouched && w->holds_until_us != 0 && !is_probe(g) && hold(w, g))) {
         return;
     }
+    g->is_untouched = first;
     bool stays =
         first ? net_poller_add(&w->poller, g->fd, GUEST_KEY + seat, NET_READ, &err) == ST_OK
               : attend_to(w, g) && net_poller_arm(&w->poller, g->fd, GUEST_KEY + seat, awaited(g), &err) == ST_OK;
     if (!stays) {
         see_off(w, g);
     }
+}
+
+static unsigned give_seat(WaitingRoom *w, int fd, const NetAddr *peer)
+{
+    unsigned seat = w->next++ % SEATS;
+    clear_seat(w, &w->guests[seat]);
+    w->guests[seat] = (Guest){.fd = fd, .peer = *peer};
+    look_after(w, seat, true);
+    return seat;
+}
+
+/* How long the poller may wait. */
+static int end_holding_if_due(WaitingRoom *w)
+{
+    const int64_t left_us = w->holds_until_us - os_monotonic_us();
+    if (w->holds_until_us != 0 && left_us > 0) {
+        return (int)(left_us / 1000 + 1);
+    }
+    w->holds_until_us = 0;
+    while (w->listen.n_held > 0) {
+        const HeldClient *held = &w->listen.held[--w->listen.n_held];
+        look_after(w, give_seat(w, held->fd, &held->peer), false);
+    }
+    return -1;
 }
 
 static void let_in(WaitingRoom *w, const NetListener *l)
@@ -207,10 +268,7 @@ static void let_in(WaitingRoom *w, const NetListener *l)
         net_close(fd);
         return;
     }
-    unsigned seat = w->next++ % SEATS;
-    see_off(w, &w->guests[seat]);
-    w->guests[seat] = (Guest){.fd = fd};
-    look_after(w, seat, true);
+    (void)give_seat(w, fd, &peer);
 }
 
 static void waiting_main(void *arg)
@@ -221,7 +279,7 @@ static void waiting_main(void *arg)
     while (!atomic_load_explicit(&w->closing, memory_order_acquire)) {
         NetEvent events[SEATS];
         unsigned n = 0;
-        if (net_poller_wait(&w->poller, events, SEATS, -1, &err, &n) != ST_OK) {
+        if (net_poller_wait(&w->poller, events, SEATS, end_holding_if_due(w), &err, &n) != ST_OK) {
             return; /* clients wait for the server then */
         }
         for (unsigned i = 0; i < n; i++) {
@@ -240,6 +298,18 @@ static Status read_firewall(WaitingRoom *w, ServerSettings *settings, Error *err
     const bool parsed = cidr_set_parse(&w->deny, server_setting(settings, SETTING_firewall_deny).s) &&
                         cidr_set_parse(&w->allow, server_setting(settings, SETTING_firewall_allow).s);
     return parsed ? ST_OK : err_set(err, ST_OUT_OF_MEMORY, NULL);
+}
+
+static Status begin_holding(WaitingRoom *w, Error *err)
+{
+    ASSERT(w->listen.held == NULL);
+    w->is_member = true;
+    w->listen.held = calloc(HELD_MAX, sizeof *w->listen.held);
+    if (w->listen.held == NULL) {
+        return err_set(err, ST_OUT_OF_MEMORY, NULL);
+    }
+    w->holds_until_us = os_monotonic_us() + CLUSTER_PATIENCE_US;
+    return ST_OK;
 }
 
 Status waiting_open(const ServerOptions *o, Error *err, WaitingRoom **out_room)
@@ -273,6 +343,9 @@ Status waiting_open(const ServerOptions *o, Error *err, WaitingRoom **out_room)
     } else {
         st = listeners_open(&w->listen, o, err);
     }
+    if (st == ST_OK && o->holds_clients) {
+        st = begin_holding(w, err);
+    }
     if (st == ST_OK && o->settings != NULL) {
         st = read_firewall(w, o->settings, err);
     }
@@ -302,13 +375,13 @@ void waiting_take_listeners(WaitingRoom *w, Listeners *out)
         w->thread = NULL;
     }
     for (unsigned i = 0; i < SEATS; i++) {
-        see_off(w, &w->guests[i]);
+        clear_seat(w, &w->guests[i]);
     }
     for (unsigned i = 0; i < w->listen.n && w->poller.epoll_fd >= 0; i++) {
         net_poller_remove(&w->poller, w->listen.v[i].fd);
     }
     *out = w->listen;
-    w->listen.n = 0;
+    w->listen = (Listeners){.n = 0};
 }
 
 void waiting_close(WaitingRoom *w)

@@ -35,6 +35,17 @@ static Str answer_to(const WaitingRequest *r)
     return starts_with(r, "HEAD ") ? STR_LIT(STARTING_HEAD) : STR_LIT(STARTING_HEAD STARTING_BODY);
 }
 
+bool waiting_request_is_probe(Str start)
+{
+    static const char *const probes[] = {"GET /health", "HEAD /health", "GET /ready", "HEAD /ready", "GET /metrics"};
+    for (size_t i = 0; i < ARRAY_LEN(probes); i++) {
+        if (start.len >= strlen(probes[i]) && memcmp(start.p, probes[i], strlen(probes[i])) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void look_for_cursor(WaitingRequest *r, char c)
 {
     static const char name[] = "last-event-id:";

@@ -20,5 +20,7 @@ typedef struct WaitingRequest {
 
 /* Takes the next bytes. Returns the answer, a static text, if the head ends within them; else an empty one. */
 Str waiting_request_feed(WaitingRequest *r, Str bytes);
+/* Do these first bytes of a connection ask for /health, /ready or /metrics? */
+bool waiting_request_is_probe(Str start);
 
 #endif

@@ -73,6 +73,7 @@ session_sources = files(
   'replica/conflicts.c',
   'replica/functions.c',
   'replica/notes.c',
+  'replica/reads.c',
   'replica/replica.c',
   'reuse.c',
   'routine/cache.c',

@@ -2,6 +2,8 @@
  * session/engine/sessions.c: sessions by pid: for cancel requests, pg_stat_activity and shutdown.
  */
 #include "session/core.h"
+#include "session/replica/engine_cluster.h"
+#include "session/replica/reads.h"
 
 void sessions_init(Engine *e)
 {
@@ -33,9 +35,11 @@ void sessions_done(Engine *e)
 int32_t engine_new_pid(Engine *e)
 {
     uint64_t taken;
+    const int32_t base = e->cluster != NULL ? pid_base_of_node(e->cluster->node_id) : 0;
+    const int32_t last = e->cluster != NULL ? base + ((1 << PID_SERIAL_BITS) - 1) : INT32_MAX;
     mutex_lock(&e->sessions_mutex);
     do {
-        e->last_pid = e->last_pid == INT32_MAX ? 1 : e->last_pid + 1;
+        e->last_pid = e->last_pid < base || e->last_pid >= last ? base + 1 : e->last_pid + 1;
     } while (u64map_get(&e->sessions, (uint64_t)e->last_pid, &taken));
     int32_t pid = e->last_pid;
     mutex_unlock(&e->sessions_mutex);

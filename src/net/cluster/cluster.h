@@ -1,0 +1,70 @@
+/*
+ * net/cluster/cluster.h: what a server asks of its node's router, which lies above it, and what the router may call.
+ */
+#ifndef RDB_NET_CLUSTER_CLUSTER_H
+#define RDB_NET_CLUSTER_CLUSTER_H
+
+#include "net/server.h"
+
+enum {
+    CLUSTER_PATIENCE_US = 10 * 1000 * 1000, /* of a client for a leader or a majority, and of a node for a silent peer */
+    CLUSTER_VIEW_NODES_MAX = 16,
+};
+
+/* The values of the setting cluster_route. */
+typedef enum ClusterRoute { CLUSTER_ROUTE_LEADER, CLUSTER_ROUTE_REPLICA, CLUSTER_ROUTE_LOCAL } ClusterRoute;
+
+/* The confirmation of one read. All zero at first. */
+typedef struct ClusterRead {
+    uint64_t ticket; /* the round of ReadIndex that it waits for */
+    bool has_lsn;
+    Lsn lsn; /* the engine must hold every commit up to here */
+} ClusterRead;
+
+/* Whom relayed connections may go on with. */
+typedef struct ClusterView {
+    uint64_t leader; /* 0 = unknown */
+    uint32_t n_alive;
+    uint64_t alive[CLUSTER_VIEW_NODES_MAX]; /* members that were heard within CLUSTER_PATIENCE_US */
+} ClusterView;
+
+/* An open connection to another node's server. Its receiver ends it with tls_free and net_close. */
+typedef struct ClusterSocket {
+    int fd;
+    Tls *tls;
+} ClusterSocket;
+
+/* Any thread may call these. Only `dial` waits. */
+typedef struct ServerCluster {
+    void *arg;
+    /* From now on the router calls this server. With NULL it calls none, and no call is running on return. */
+    void (*attach)(void *arg, Server *s);
+    /*
+     * True: read->lsn is known. Otherwise the round read->ticket has been asked for, and server_round_ended will announce
+     * it. A round that has ended, and began at most `staleness_us` ago, does instead of a new one.
+     */
+    bool (*confirm)(void *arg, int64_t staleness_us, ClusterRead *read);
+    /*
+     * The node that should serve a client: 0 = this one. With `is_sticky` the choice does not follow the load. False: there is
+     * none at the moment.
+     */
+    bool (*choose)(void *arg, ClusterRoute route, bool is_sticky, uint64_t *out_node);
+    /* The other member that gives out this pid; 0 = none. */
+    uint64_t (*node_of_pid)(void *arg, int32_t pid);
+    /* Connects to the server of `node`, whose server_adopt gets `hello`. It fails if that node cannot serve `route` now. */
+    Status (*dial)(void *arg, Ctx *cx, uint64_t node, ClusterRoute route, Str hello, int64_t timeout_us,
+                   ClusterSocket *out_socket);
+    void (*view)(void *arg, ClusterView *out_view);
+} ServerCluster;
+
+const ServerCluster *server_cluster(const Server *s); /* NULL on a single server */
+bool server_is_deposed(const Server *s);
+
+/* ---- for the router, between the two calls of `attach` ---- */
+
+/* All rounds of ReadIndex up to `ticket` have ended. Does not wait. */
+void server_round_ended(Server *s, uint64_t ticket);
+/* Serves a connection that node `from` has dialed. The server owns the socket, also if it cannot serve it. */
+void server_adopt(Server *s, uint64_t from, Str hello, ClusterSocket socket);
+
+#endif

@@ -1,0 +1,112 @@
+/*
+ * net/cluster/member.c: a server as a member of a cluster: what its clock looks at, and its end when the engine is deposed.
+ */
+#include "net/server_int.h"
+
+void member_init(Server *s, const ServerCluster *ops)
+{
+    s->cluster.ops = ops;
+    s->cluster.waiters.budget = &s->budget;
+    mutex_init(&s->cluster.mutex, RANK_WAL_WAIT);
+}
+
+void member_done(Server *s)
+{
+    uplinks_expire(s, INT64_MAX);
+    VEC_DONE(&s->cluster.waiters);
+    mutex_done(&s->cluster.mutex);
+}
+
+const ServerCluster *server_cluster(const Server *s)
+{
+    return s->cluster.ops;
+}
+
+/* ---- the clock ---- */
+
+static bool is_alive(const ClusterView *view, uint64_t node)
+{
+    for (uint32_t i = 0; i < view->n_alive; i++) {
+        if (view->alive[i] == node) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool is_stale(const ClusterView *view, uint64_t node, bool must_lead)
+{
+    return !is_alive(view, node) || (must_lead && view->leader != 0 && view->leader != node);
+}
+
+/* A paused node, or one behind a partition, closes no socket. */
+static void check_link(void *arg, Connection *c)
+{
+    ClusterView *view = arg;
+    const ServerCluster *ops = c->server->cluster.ops;
+    const ConnectionKey key = connection_key(c); /* first: it is stale if the slot changes hands */
+    const uint64_t node = atomic_load(&c->linked_node);
+    const bool must_lead = atomic_load(&c->links_to_leader);
+    if (node == 0 || !is_stale(view, node, must_lead)) {
+        return;
+    }
+    ops->view(ops->arg, view); /* the link may be younger than the view */
+    if (is_stale(view, node, must_lead)) {
+        connection_wake(c->server, key, SIGNAL_UNLINK);
+    }
+}
+
+void member_look(Server *s, int64_t now_us)
+{
+    const ServerCluster *ops = s->cluster.ops;
+    ClusterView view;
+    ops->view(ops->arg, &view);
+    connections_each(s, check_link, &view);
+    fences_expire(s, now_us);
+    uplinks_expire(s, now_us);
+}
+
+/* ---- deposed ---- */
+
+bool server_is_deposed(const Server *s)
+{
+    return atomic_load_explicit(&s->cluster.is_deposed, memory_order_acquire);
+}
+
+static void poke(void *arg, Connection *c)
+{
+    (void)arg;
+    connection_poke(c, SIGNAL_DRAIN);
+}
+
+bool member_depose(Server *s)
+{
+    atomic_store(&s->draining, true);
+    return !atomic_exchange(&s->cluster.is_deposed, true);
+}
+
+void server_depose(Server *s)
+{
+    (void)member_depose(s);
+    connections_each(s, poke, NULL);
+    server_interrupt_all(s);
+}
+
+void connection_abandon(Connection *c)
+{
+    const bool was_cut = c->is_mid_message || (c->tls != NULL && !tls_is_open(c->tls));
+    const bool had_output = outq_queued_bytes(&c->out) > 0;
+    if (was_cut || (c->ending && !had_output)) {
+        connection_close(c);
+        return;
+    }
+    outq_done(&c->out);
+    outq_init(&c->out, &c->server->budget);
+    c->broken = false; /* an error of the stopped engine breaks the connection, to keep it silent */
+    c->ending = true;
+    c->protocol->abandon(c, had_output);
+    if (c->fd >= 0) {
+        connection_write_ready(c, LSN_NONE);
+        connection_close(c);
+    }
+}

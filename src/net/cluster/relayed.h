@@ -1,0 +1,28 @@
+/*
+ * net/cluster/relayed.h: a client that has connected to another node, as the node that serves it sees it.
+ *
+ * The node that took the connection ends its TLS and tells what it knows. The serving node applies its own host rules to those
+ * facts and authenticates the client.
+ */
+#ifndef RDB_NET_CLUSTER_RELAYED_H
+#define RDB_NET_CLUSTER_RELAYED_H
+
+#include "net/login.h"
+
+typedef struct RelayedClient {
+    Client client;
+    ClusterRoute route;
+    ClientProtocol protocol; /* this and the rest matter to a protocol that logs in once for its connection */
+    bool may_trust;
+    uint8_t binding_bytes;
+    uint8_t binding[TLS_BINDING_BYTES_MAX]; /* tls_binding of the client's own connection */
+} RelayedClient;
+
+/* The facts of a connection's client, whether it is relayed or not. It leaves `route` at the default if it is not. */
+void connection_relayed_client(Connection *c, RelayedClient *out_client);
+
+void relayed_client_encode(const RelayedClient *r, StrBuf *out);
+/* Takes one off the front of the bytes. False: they begin with none. */
+MUST_CHECK bool relayed_client_decode(Str *io_bytes, RelayedClient *out_client);
+
+#endif

@@ -1,0 +1,252 @@
+/*
+ * net/cluster/uplink.c: see uplink.h.
+ */
+#include "net/cluster/uplink.h"
+
+#include "base/try.h"
+#include "net/server_int.h"
+
+enum {
+    VECTORS_MAX = 16,
+    IDLE_MAX = 128,
+    IDLE_US = 10 * 1000 * 1000,
+    CHOOSE_AGAIN_US = 20 * 1000,
+    DIAL_AGAIN_US = 50 * 1000,
+    DIAL_MIN_US = 1000 * 1000, /* a later attempt may take as long as the client has waited, for the sake of a slow node */
+    DIAL_MAX_US = 4 * 1000 * 1000,
+};
+
+static void destroy(Server *s, Uplink *u)
+{
+    tls_free(u->socket.tls);
+    net_close(u->socket.fd);
+    outq_done(&u->out);
+    mem_free(&s->budget, u, sizeof *u);
+}
+
+static Status watch(Connection *c, Uplink *u, bool is_first, Error *err)
+{
+    return net_poller_watch(&c->server->poller, u->socket.fd, connection_key(c) | UPLINK_KEY, is_first, u->watch_write,
+                            err);
+}
+
+static Status attach(Connection *c, Uplink *u, Error *err)
+{
+    u->watch_write = false;
+    u->unread = true;
+    const Status st = watch(c, u, true, err);
+    if (st != ST_OK) {
+        destroy(c->server, u);
+        return st;
+    }
+    c->uplink = u;
+    atomic_store(&c->links_to_leader, u->route == CLUSTER_ROUTE_LEADER);
+    atomic_store(&c->linked_node, u->node);
+    return ST_OK;
+}
+
+static Uplink *detach(Connection *c)
+{
+    Uplink *u = c->uplink;
+    atomic_store(&c->linked_node, 0);
+    net_poller_remove(&c->server->poller, u->socket.fd);
+    c->uplink = NULL;
+    return u;
+}
+
+void uplink_close(Connection *c)
+{
+    if (c->uplink != NULL) {
+        destroy(c->server, detach(c));
+    }
+}
+
+/* ---- idle ones, newest first ---- */
+
+void uplink_keep(Connection *c)
+{
+    ClusterState *cluster = &c->server->cluster;
+    Uplink *u = detach(c);
+    u->idle_since_us = os_monotonic_us();
+    mutex_lock(&cluster->mutex);
+    const bool is_kept = !u->is_ending && outq_queued_bytes(&u->out) == 0 && cluster->n_idle < IDLE_MAX;
+    if (is_kept) {
+        u->next_idle = cluster->idle;
+        cluster->idle = u;
+        cluster->n_idle++;
+    }
+    mutex_unlock(&cluster->mutex);
+    if (!is_kept) {
+        destroy(c->server, u);
+    }
+}
+
+static Uplink *take_idle(ClusterState *cluster, uint64_t node, ClusterRoute route)
+{
+    mutex_lock(&cluster->mutex);
+    Uplink **at = &cluster->idle;
+    while (*at != NULL && ((*at)->node != node || (*at)->route != route)) {
+        at = &(*at)->next_idle;
+    }
+    Uplink *u = *at;
+    if (u != NULL) {
+        *at = u->next_idle;
+        cluster->n_idle--;
+    }
+    mutex_unlock(&cluster->mutex);
+    return u;
+}
+
+/* A request that is sent to a server which has gone would get an unknown outcome for nothing. */
+static bool is_still_open(Uplink *u)
+{
+    char byte;
+    size_t n = 0;
+    tls_arrived(u->socket.tls, false);
+    return tls_read(u->socket.tls, &byte, 1, NULL, &n) == ST_WOULD_BLOCK;
+}
+
+void uplinks_expire(Server *s, int64_t now_us)
+{
+    ClusterState *cluster = &s->cluster;
+    mutex_lock(&cluster->mutex);
+    Uplink **at = &cluster->idle;
+    for (cluster->n_idle = 0; *at != NULL && (*at)->idle_since_us > now_us - IDLE_US; cluster->n_idle++) {
+        at = &(*at)->next_idle;
+    }
+    Uplink *expired = *at;
+    *at = NULL;
+    mutex_unlock(&cluster->mutex);
+    while (expired != NULL) {
+        Uplink *u = expired;
+        expired = u->next_idle;
+        destroy(s, u);
+    }
+}
+
+/* ---- opening ---- */
+
+static Status dial(Connection *c, uint64_t node, const UplinkOrder *order, Error *err, ClusterSocket *out_socket)
+{
+    Server *s = c->server;
+    const ServerCluster *ops = s->cluster.ops;
+    const int64_t waited_us = os_monotonic_us() - order->since_us;
+    const int64_t timeout_us = waited_us < DIAL_MIN_US ? DIAL_MIN_US : waited_us < DIAL_MAX_US ? waited_us : DIAL_MAX_US;
+    StrBuf hello;
+    Ctx cx;
+    ctx_init(&cx, err, &s->budget, NULL);
+    strbuf_init(&hello, &s->budget);
+    relayed_client_encode(order->client, &hello);
+    strbuf_puts(&hello, order->protocol->alpn);
+    worker_wait_begin(c);
+    const Status st = hello.failed ? ctx_nomem(&cx, hello.len)
+                                   : ops->dial(ops->arg, &cx, node, order->client->route, strbuf_str(&hello),
+                                               timeout_us, out_socket);
+    worker_wait_end(c);
+    strbuf_done(&hello);
+    return st;
+}
+
+Status uplink_open(Connection *c, uint64_t node, const UplinkOrder *order, Error *err)
+{
+    Server *s = c->server;
+    const ClusterRoute route = order->client->route;
+    ASSERT(c->uplink == NULL && c->relayed == NULL);
+    for (Uplink *u; order->may_reuse && (u = take_idle(&s->cluster, node, route)) != NULL; destroy(s, u)) {
+        if (is_still_open(u)) {
+            return attach(c, u, err);
+        }
+    }
+    Uplink *u = mem_alloc0(&s->budget, sizeof *u);
+    if (u == NULL) {
+        return err_set(err, ST_OUT_OF_MEMORY, NULL);
+    }
+    const Status st = dial(c, node, order, err, &u->socket);
+    if (st != ST_OK) {
+        mem_free(&s->budget, u, sizeof *u);
+        return st;
+    }
+    outq_init(&u->out, &s->budget);
+    u->node = node;
+    u->route = route;
+    return attach(c, u, err);
+}
+
+Status uplink_find(Connection *c, const UplinkOrder *order, Error *err)
+{
+    const ServerCluster *ops = c->server->cluster.ops;
+    uint64_t node = 0;
+    Error why;
+    err_clear(&why);
+    const bool is_chosen = ops->choose(ops->arg, order->client->route, order->is_sticky, &node);
+    if (is_chosen && (node == 0 || uplink_open(c, node, order, &why) == ST_OK)) {
+        return ST_OK;
+    }
+    const int64_t now_us = os_monotonic_us();
+    if (now_us < order->since_us + CLUSTER_PATIENCE_US) {
+        task_wake_at(c, now_us + (is_chosen ? DIAL_AGAIN_US : CHOOSE_AGAIN_US));
+        return ST_WOULD_BLOCK;
+    }
+    if (!is_chosen) {
+        const Status st = err_set(err, ST_CANNOT_CONNECT_NOW, "the cluster has no leader that this node can reach");
+        err_detail(err, "A leader needs a majority of the voting nodes.");
+        return st;
+    }
+    const Status st =
+        err_set(err, ST_CANNOT_CONNECT_NOW, "could not reach node %llu of the cluster", (unsigned long long)node);
+    log_error(c->server->log, LOG_WARNING, &why, "relaying a client"); /* the client has not logged in: it learns no address */
+    return st;
+}
+
+/* ---- bytes ---- */
+
+void uplink_note(Uplink *u, uint32_t signals)
+{
+    if ((signals & (SIGNAL_UPLINK | SIGNAL_UNLINK)) != 0) {
+        u->unread = true;
+        u->unwritable = false;
+        u->is_ending |= (signals & SIGNAL_UNLINK) != 0;
+        tls_arrived(u->socket.tls, u->is_ending);
+    }
+}
+
+size_t uplink_read(Connection *c, char *p, size_t room)
+{
+    Uplink *u = c->uplink;
+    size_t n = 0;
+    if (!u->unread || u->has_ended) {
+        return 0;
+    }
+    const Status st = tls_read(u->socket.tls, p, room, NULL, &n);
+    u->unread = st == ST_OK && (u->is_ending || tls_may_have_more(u->socket.tls));
+    u->has_ended = st != ST_OK && (st != ST_WOULD_BLOCK || u->is_ending);
+    u->is_ending |= u->has_ended;
+    return st == ST_OK ? n : 0;
+}
+
+bool uplink_flush(Connection *c)
+{
+    Uplink *u = c->uplink;
+    bool has_failed = u->is_ending;
+    while (!has_failed && !u->unwritable && outq_queued_bytes(&u->out) > 0) {
+        struct iovec iov[VECTORS_MAX];
+        size_t sent = 0;
+        const Status st = tls_writev(u->socket.tls, iov, outq_vectors(&u->out, LSN_NONE, iov, VECTORS_MAX), NULL, &sent);
+        if (st == ST_OK) {
+            outq_consume(&u->out, sent);
+        }
+        u->unwritable = st == ST_WOULD_BLOCK;
+        has_failed = st != ST_OK && st != ST_WOULD_BLOCK;
+    }
+    if (!has_failed && u->watch_write != u->unwritable) {
+        u->watch_write = u->unwritable;
+        has_failed = watch(c, u, false, NULL) != ST_OK;
+    }
+    if (has_failed) {
+        outq_consume(&u->out, outq_queued_bytes(&u->out));
+        if (!u->is_ending) {
+            connection_wake(c->server, connection_key(c), SIGNAL_UNLINK);
+        }
+    }
+    return outq_queued_bytes(&u->out) == 0;
+}

@@ -1,0 +1,49 @@
+/*
+ * net/cluster/uplink.h: the second socket of a connection or task, to the node that serves its client.
+ *
+ * The server's poller watches it and gives the owner a turn, so a relayed client holds no thread. Only dialing waits on a worker,
+ * which leaves its seat meanwhile. An uplink also ends when its node has been silent for CLUSTER_PATIENCE_US, and one to the leader
+ * when another node leads. What has arrived by then can still be read.
+ */
+#ifndef RDB_NET_CLUSTER_UPLINK_H
+#define RDB_NET_CLUSTER_UPLINK_H
+
+#include "net/cluster/relayed.h"
+
+typedef struct Uplink {
+    OutQueue out;   /* the owner commits bytes with LSN_NONE */
+    bool has_ended; /* nothing more will be read */
+    /* The rest is private. */
+    ClusterSocket socket;
+    uint64_t node;
+    ClusterRoute route;
+    bool unread, is_ending, unwritable, watch_write;
+    int64_t idle_since_us;
+    struct Uplink *next_idle;
+} Uplink;
+
+typedef struct UplinkOrder {
+    const Protocol *protocol; /* the other node serves the uplink with its `when_relayed` */
+    const RelayedClient *client;
+    bool is_sticky;   /* see ServerCluster.choose */
+    bool may_reuse;   /* one that uplink_keep has kept will do */
+    int64_t since_us; /* the client waits since then */
+} UplinkOrder;
+
+/*
+ * Finds the node for the client's route. ST_OK: Connection.uplink leads to it, or is NULL if this node serves the client.
+ * ST_WOULD_BLOCK: SIGNAL_WAKE follows; call again then. Fails with 57P03 (cannot_connect_now) after CLUSTER_PATIENCE_US.
+ */
+STATUS uplink_find(Connection *c, const UplinkOrder *order, Error *err);
+/* Makes Connection.uplink lead to this node, in one attempt. */
+STATUS uplink_open(Connection *c, uint64_t node, const UplinkOrder *order, Error *err);
+void uplink_close(Connection *c); /* it may have none */
+/* Instead of uplink_close, for one on which all has been said: the server keeps it for a while. */
+void uplink_keep(Connection *c);
+
+/* Reads up to `room` bytes and returns their number. 0: there are none now, or it has ended. */
+size_t uplink_read(Connection *c, char *p, size_t room);
+/* Sends what the socket takes. True: nothing is left. Bytes that cannot be sent any more are dropped. */
+bool uplink_flush(Connection *c);
+
+#endif

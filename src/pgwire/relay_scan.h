@@ -1,0 +1,37 @@
+/*
+ * pgwire/relay_scan.h: what a relay knows of the conversation that it carries.
+ *
+ * It reads only the heads of messages, in portions of any size, and keeps no other bytes. That is enough to tell where a message of
+ * its own may go, and whether the client waits for an answer. Where it cannot know, it takes a request for open.
+ */
+#ifndef RDB_PGWIRE_RELAY_SCAN_H
+#define RDB_PGWIRE_RELAY_SCAN_H
+
+#include "base/str.h"
+
+enum { SCAN_HEAD_BYTES = 5, SCAN_KEPT_BYTES = SCAN_HEAD_BYTES + 6 }; /* type, length, and room for "SFATAL" */
+
+typedef struct ScanStream {
+    uint8_t start[SCAN_KEPT_BYTES]; /* of the message in progress */
+    uint64_t seen;                  /* bytes of it */
+} ScanStream;
+
+/* All zero after the start-up packet. */
+typedef struct RelayScan {
+    ScanStream requests, answers;
+    uint64_t n_unanswered; /* messages that get a ReadyForQuery, and have not yet */
+    bool is_unsynced;      /* extended-protocol messages have come since the last of those */
+    bool last_was_sync;
+    bool has_logged_in;
+    bool is_over; /* by Terminate or a FATAL error */
+} RelayScan;
+
+void relay_scan_requests(RelayScan *scan, Str bytes);
+void relay_scan_answers(RelayScan *scan, Str bytes);
+
+static inline bool relay_scan_is_open(const RelayScan *scan)
+{
+    return scan->n_unanswered > 0 || scan->is_unsynced || scan->requests.seen > 0;
+}
+
+#endif

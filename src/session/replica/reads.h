@@ -1,0 +1,29 @@
+/*
+ * session/replica/reads.h: what a server must know of a session in order to keep its reads linearizable, and of a pid to route a
+ * cancel request.
+ */
+#ifndef RDB_SESSION_REPLICA_READS_H
+#define RDB_SESSION_REPLICA_READS_H
+
+#include "session/session.h"
+
+typedef struct SessionReadState {
+    uint64_t n_ended;     /* transactions of the session so far */
+    int64_t staleness_us; /* cluster_max_staleness */
+    /* Of the open transaction: */
+    bool has_begun; /* it has looked at the database */
+    bool has_written;
+    bool has_failed;
+} SessionReadState;
+
+SessionReadState session_read_state(const Session *s);
+
+/* The pids of a node's sessions have the low bits of its id above these. */
+enum { PID_SERIAL_BITS = 21, PID_NODE_BITS = 10 };
+
+static inline int32_t pid_base_of_node(uint64_t node)
+{
+    return (int32_t)(node % (1u << PID_NODE_BITS)) << PID_SERIAL_BITS;
+}
+
+#endif
