@@ -12,5 +12,7 @@ cluster_sources = files(
   'node/report_format.c',
   'node/switchover.c',
   'node/tenure.c',
+  'route/balance.c',
+  'route/route.c',
 )
 cluster_args = ['-DRDB_VERSION="@0@"'.format(meson.project_version())]

@@ -108,14 +108,14 @@ typedef struct Connection {
     int32_t pid;   /* registered last; 0 = none */
     int64_t since_us;
     Deadline deadline;
-    bool unread;      /* there may be bytes to read */
-    bool hung_up;     /* read until the end */
-    bool unwritable;  /* the socket takes no more; SIGNAL_WRITE will come */
+    bool unread;         /* there may be bytes to read */
+    bool hung_up;        /* read until the end */
+    bool unwritable;     /* the socket takes no more; SIGNAL_WRITE will come */
     bool is_mid_message; /* the last write has left bytes that were ready */
-    bool watch_write; /* it is watched for room to write */
-    bool log_pending; /* the log waiter is pending */
-    bool broken;      /* the socket failed, or the stream is out of step: close */
-    bool ending;      /* closes when all is sent */
+    bool watch_write;    /* it is watched for room to write */
+    bool log_pending;    /* the log waiter is pending */
+    bool broken;         /* the socket failed, or the stream is out of step: close */
+    bool ending;         /* closes when all is sent */
     bool draining;
     bool terminated;
     WalWaiter log_waiter;

@@ -38,14 +38,14 @@ typedef struct PgState {
     Error *refusal;           /* of the login; it is sent when the deadline has passed */
     Session *session;         /* after ReadyForQuery */
     Replication *replication; /* NULL unless it is a replication connection */
-    Relay *relay; /* NULL unless another node serves the client */
+    Relay *relay;             /* NULL unless another node serves the client */
     uint64_t settings_seen;   /* see session_keepalive */
     uint8_t secret[SECRET_BYTES];
     uint8_t secret_bytes; /* of it, as the client was told: 4 before protocol 3.2 */
     uint8_t encryption_asked;
     bool is_fenced; /* the server is a cluster's node */
     bool has_logged_in;
-    bool seeks_node; /* the login waits for a leader or a majority */
+    bool seeks_node;     /* the login waits for a leader or a majority */
     bool counted;        /* against max_connections */
     bool skips_password; /* the next message may be a password that nobody has asked for */
     bool only_notified;  /* the last answer has left, and what is being sent are notifications */

@@ -7,7 +7,8 @@
 #include "net/server.h"
 
 enum {
-    CLUSTER_PATIENCE_US = 10 * 1000 * 1000, /* of a client for a leader or a majority, and of a node for a silent peer */
+    CLUSTER_PATIENCE_US =
+        10 * 1000 * 1000, /* of a client for a leader or a majority, and of a node for a silent peer */
     CLUSTER_VIEW_NODES_MAX = 16,
 };
 
@@ -21,9 +22,13 @@ typedef struct ClusterRead {
     Lsn lsn; /* the engine must hold every commit up to here */
 } ClusterRead;
 
-/* Whom relayed connections may go on with. */
+/* The cluster as this node sees it. */
 typedef struct ClusterView {
-    uint64_t leader; /* 0 = unknown */
+    uint64_t leader;     /* 0 = unknown */
+    bool hears_leader;   /* within the election timeout; a leader hears itself */
+    bool is_leader;      /* and takes writes */
+    bool is_fit_replica; /* it follows closely enough to be given readers */
+    bool is_drained;
     uint32_t n_alive;
     uint64_t alive[CLUSTER_VIEW_NODES_MAX]; /* members that were heard within CLUSTER_PATIENCE_US */
 } ClusterView;

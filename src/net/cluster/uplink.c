@@ -12,7 +12,8 @@ enum {
     IDLE_US = 10 * 1000 * 1000,
     CHOOSE_AGAIN_US = 20 * 1000,
     DIAL_AGAIN_US = 50 * 1000,
-    DIAL_MIN_US = 1000 * 1000, /* a later attempt may take as long as the client has waited, for the sake of a slow node */
+    DIAL_MIN_US =
+        1000 * 1000, /* a later attempt may take as long as the client has waited, for the sake of a slow node */
     DIAL_MAX_US = 4 * 1000 * 1000,
 };
 
@@ -131,7 +132,9 @@ static Status dial(Connection *c, uint64_t node, const UplinkOrder *order, Error
     Server *s = c->server;
     const ServerCluster *ops = s->cluster.ops;
     const int64_t waited_us = os_monotonic_us() - order->since_us;
-    const int64_t timeout_us = waited_us < DIAL_MIN_US ? DIAL_MIN_US : waited_us < DIAL_MAX_US ? waited_us : DIAL_MAX_US;
+    const int64_t timeout_us = waited_us < DIAL_MIN_US   ? DIAL_MIN_US
+                               : waited_us < DIAL_MAX_US ? waited_us
+                                                         : DIAL_MAX_US;
     StrBuf hello;
     Ctx cx;
     ctx_init(&cx, err, &s->budget, NULL);
@@ -139,9 +142,9 @@ static Status dial(Connection *c, uint64_t node, const UplinkOrder *order, Error
     relayed_client_encode(order->client, &hello);
     strbuf_puts(&hello, order->protocol->alpn);
     worker_wait_begin(c);
-    const Status st = hello.failed ? ctx_nomem(&cx, hello.len)
-                                   : ops->dial(ops->arg, &cx, node, order->client->route, strbuf_str(&hello),
-                                               timeout_us, out_socket);
+    const Status st =
+        hello.failed ? ctx_nomem(&cx, hello.len)
+                     : ops->dial(ops->arg, &cx, node, order->client->route, strbuf_str(&hello), timeout_us, out_socket);
     worker_wait_end(c);
     strbuf_done(&hello);
     return st;
@@ -194,7 +197,8 @@ Status uplink_find(Connection *c, const UplinkOrder *order, Error *err)
     }
     const Status st =
         err_set(err, ST_CANNOT_CONNECT_NOW, "could not reach node %llu of the cluster", (unsigned long long)node);
-    log_error(c->server->log, LOG_WARNING, &why, "relaying a client"); /* the client has not logged in: it learns no address */
+    log_error(c->server->log, LOG_WARNING, &why,
+              "relaying a client"); /* the client has not logged in: it learns no address */
     return st;
 }
 
@@ -231,7 +235,8 @@ bool uplink_flush(Connection *c)
     while (!has_failed && !u->unwritable && outq_queued_bytes(&u->out) > 0) {
         struct iovec iov[VECTORS_MAX];
         size_t sent = 0;
-        const Status st = tls_writev(u->socket.tls, iov, outq_vectors(&u->out, LSN_NONE, iov, VECTORS_MAX), NULL, &sent);
+        const Status st =
+            tls_writev(u->socket.tls, iov, outq_vectors(&u->out, LSN_NONE, iov, VECTORS_MAX), NULL, &sent);
         if (st == ST_OK) {
             outq_consume(&u->out, sent);
         }

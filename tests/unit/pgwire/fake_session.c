@@ -12,6 +12,8 @@
 #include "session/audit/audit.h"
 #include "session/auth/credentials.h"
 #include "session/client_text.h"
+#include "session/replica/reads.h"
+#include "session/replica/replica.h"
 #include "session/stats/metrics.h"
 #include "settings/settings.h"
 
@@ -329,6 +331,38 @@ uint32_t engine_session_count(Engine *e)
 }
 
 /* ---- the log ---- */
+
+/* The server of these tests is no cluster's node, so it calls none of the next five. */
+
+bool engine_is_follower(const Engine *e)
+{
+    (void)e;
+    abort();
+}
+
+Lsn engine_replayed_lsn(Engine *e)
+{
+    (void)e;
+    abort();
+}
+
+Status engine_wait_replayed(Ctx *cx, Engine *e, Lsn lsn, int64_t timeout_us)
+{
+    (void)cx, (void)e, (void)lsn, (void)timeout_us;
+    abort();
+}
+
+SessionReadState session_read_state(const Session *s)
+{
+    (void)s;
+    abort();
+}
+
+Lsn wal_end(Store *store)
+{
+    (void)store;
+    abort();
+}
 
 Lsn wal_durable(Store *store)
 {

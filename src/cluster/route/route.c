@@ -1,0 +1,198 @@
+/*
+ * cluster/route/route.c: the life of a router, the confirmation of reads, and the connections between the servers of two nodes.
+ *
+ * Such a connection begins as a stream to the service "relay". The dialer sends the route in one byte and its server's hello, and the
+ * other node answers with one byte if it serves that route now. Both then hand the connection to their servers. A client's bytes
+ * follow only after that, so a dial that fails can be repeated.
+ */
+#include "base/planted.h"
+#include "base/try.h"
+#include "cluster/route/route_int.h"
+#include "peer/peer.h"
+#include "session/replica/replica.h"
+
+enum {
+    PROMOTION_WAIT_US = 500 * 1000, /* of a dialer at an elected node, which saves it further handshakes */
+    PROMOTION_POLL_US = 2 * 1000,
+};
+
+static const char RELAY_SERVICE[] = "relay";
+
+/* ---- reads ---- */
+
+static bool confirm(void *router, int64_t staleness_us, ClusterRead *read)
+{
+    const Router *r = router;
+    if (PLANTED("no_read_index")) {
+        read->has_lsn = true;
+        return true;
+    }
+    if (read->ticket == 0 && staleness_us > 0) {
+        const RaftRead last = raft_read_last(r->group);
+        read->has_lsn = last.ticket != 0 && os_monotonic_us() - last.begun_us <= staleness_us;
+        read->lsn = last.lsn;
+    }
+    if (!read->has_lsn) {
+        read->ticket = read->ticket != 0 ? read->ticket : raft_read_request(r->group);
+        read->has_lsn = raft_read_confirmed(r->group) >= read->ticket;
+        read->lsn = read->has_lsn ? raft_read_last(r->group).lsn : LSN_NONE;
+    }
+    return read->has_lsn;
+}
+
+Status router_confirm_read(Ctx *cx, Router *r, int64_t staleness_us, int64_t timeout_us)
+{
+    const int64_t now_us = os_monotonic_us();
+    RaftRead read = raft_read_last(r->group);
+    if (PLANTED("no_read_index")) {
+        return ST_OK;
+    }
+    if (staleness_us == 0 || read.ticket == 0 || now_us - read.begun_us > staleness_us) {
+        TRY(raft_read_index(cx, r->group, timeout_us, &read));
+    }
+    if (!engine_is_follower(r->engine)) { /* a deposed engine never gets as far as its successor's first entry */
+        return lsn_le(read.lsn, engine_replayed_lsn(r->engine))
+                   ? ST_OK
+                   : err_set(cx->err, ST_CANNOT_CONNECT_NOW, "this node no longer leads the cluster");
+    }
+    const int64_t left_us = now_us + timeout_us - os_monotonic_us();
+    const Status st = engine_wait_replayed(cx, r->engine, read.lsn, timeout_us < 0 ? -1 : left_us > 0 ? left_us : 0);
+    return st == ST_WOULD_BLOCK
+               ? err_set(cx->err, ST_CANNOT_CONNECT_NOW, "this node is too far behind the leader of the cluster")
+               : st;
+}
+
+/* ---- connections between servers ---- */
+
+static Status greet(Ctx *cx, PeerStream *stream, ClusterRoute route, Str hello, ClusterSocket *out_socket)
+{
+    const char route_byte = (char)route;
+    const Str parts[] = {{&route_byte, 1}, hello};
+    Str answer;
+    TRY(peer_stream_send(cx, stream, parts, ARRAY_LEN(parts)));
+    TRY(peer_stream_receive(cx, stream, &answer));
+    return peer_stream_detach(stream, cx->err, &out_socket->fd, &out_socket->tls);
+}
+
+static Status dial(void *router, Ctx *cx, uint64_t node, ClusterRoute route, Str hello, int64_t timeout_us,
+                   ClusterSocket *out_socket)
+{
+    const Router *r = router;
+    PeerStream *stream = NULL;
+    TRY(peer_stream_open(cx, r->peers, node, RELAY_SERVICE, timeout_us, &stream));
+    const Status st = greet(cx, stream, route, hello, out_socket);
+    peer_stream_close(stream);
+    return st;
+}
+
+static Status await_promotion(Ctx *cx, Router *r)
+{
+    const int64_t until_us = os_monotonic_us() + PROMOTION_WAIT_US;
+    while (!balance_leads(r)) {
+        if (raft_state(r->group).role != RAFT_LEADER || os_monotonic_us() >= until_us) {
+            return err_set(cx->err, ST_CANNOT_CONNECT_NOW, "node %llu does not lead the cluster",
+                           (unsigned long long)r->self);
+        }
+        os_sleep_us(PROMOTION_POLL_US);
+    }
+    return ST_OK;
+}
+
+/* The answer fits the buffer of a new socket, so the mutex is not held for long. */
+static Status hand_to_server_locked(Ctx *cx, Router *r, PeerStream *stream, Str hello)
+{
+    const Str answer = STR_LIT("y");
+    ClusterSocket socket = {.fd = -1};
+    if (r->server == NULL || server_is_deposed(r->server)) {
+        return err_set(cx->err, ST_CANNOT_CONNECT_NOW, "node %llu takes no clients now", (unsigned long long)r->self);
+    }
+    const uint64_t from = peer_stream_node(stream);
+    TRY(peer_stream_send(cx, stream, &answer, 1));
+    TRY(peer_stream_detach(stream, cx->err, &socket.fd, &socket.tls));
+    server_adopt(r->server, from, hello, socket);
+    return ST_OK;
+}
+
+static Status serve_relay(void *router, Ctx *cx, PeerStream *stream)
+{
+    enum { HELLO_BYTES_MAX = 4096 };
+    Router *r = router;
+    char hello[HELLO_BYTES_MAX];
+    Str piece;
+    TRY(peer_stream_receive(cx, stream, &piece));
+    if (piece.len == 0 || piece.len > sizeof hello) {
+        return err_set(cx->err, ST_PROTOCOL_VIOLATION, "invalid request to serve a relayed client");
+    }
+    memcpy(hello, piece.p, piece.len);
+    TRY(hello[0] == CLUSTER_ROUTE_LEADER ? await_promotion(cx, r) : ST_OK);
+    mutex_lock(&r->server_mutex);
+    const Status st = hand_to_server_locked(cx, r, stream, (Str){hello + 1, piece.len - 1});
+    mutex_unlock(&r->server_mutex);
+    return st;
+}
+
+static void on_round_ended(void *server, RaftRead read)
+{
+    server_round_ended(server, read.ticket);
+}
+
+static void attach(void *router, Server *server)
+{
+    Router *r = router;
+    raft_read_listen(r->group, server != NULL ? on_round_ended : NULL, server);
+    mutex_lock(&r->server_mutex);
+    r->server = server;
+    mutex_unlock(&r->server_mutex);
+}
+
+/* ---- life ---- */
+
+Status router_new(ClusterNode *node, EngineCluster *io_table, Error *err, Router **out_router)
+{
+    Router *r = mem_alloc0(cluster_node_budget(node), sizeof *r);
+    if (r == NULL) {
+        return err_set(err, ST_OUT_OF_MEMORY, NULL);
+    }
+    r->node = node;
+    r->self = cluster_node_id(node);
+    r->group = cluster_node_group(node);
+    r->peers = cluster_node_peers(node);
+    r->for_server = (ServerCluster){.arg = r,
+                                    .attach = attach,
+                                    .confirm = confirm,
+                                    .choose = balance_choose,
+                                    .node_of_pid = balance_node_of_pid,
+                                    .dial = dial,
+                                    .view = balance_view};
+    mutex_init(&r->server_mutex, RANK_NONE);
+    mutex_init(&r->picks_mutex, RANK_LEAF);
+    io_table->route_arg = r;
+    *out_router = r;
+    return ST_OK;
+}
+
+void router_start(Router *r, Engine *engine)
+{
+    r->engine = engine;
+    peers_serve(r->peers, &(PeerService){.name = RELAY_SERVICE, .handler = serve_relay, .arg = r});
+}
+
+void router_stop(Router *r)
+{
+    ASSERT(r->server == NULL);
+    peers_withdraw(r->peers, RELAY_SERVICE);
+}
+
+void router_free(Router *r)
+{
+    if (r != NULL) {
+        mutex_done(&r->picks_mutex);
+        mutex_done(&r->server_mutex);
+        mem_free(cluster_node_budget(r->node), r, sizeof *r);
+    }
+}
+
+const ServerCluster *router_for_server(Router *r)
+{
+    return &r->for_server;
+}
