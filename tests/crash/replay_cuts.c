@@ -9,6 +9,7 @@
  * RDB_REPLAY_FREE=1 the threads run without the deterministic scheduler, for the thread sanitizer.
  */
 #include <setjmp.h>
+#include <signal.h>
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -425,7 +426,7 @@ static void followers_equal_the_model(void **state)
     assert_true(totals.followers.notes > 0 && totals.restarts > 0);
 }
 
-/* In a child, since the model ends the process. */
+/* In a child, since the model or an assertion ends the process. */
 static void a_missing_horizon_is_found(void **state)
 {
     (void)state;
@@ -442,8 +443,7 @@ static void a_missing_horizon_is_found(void **state)
         _exit(0);
     }
     assert_int_equal(waitpid(child, &status, 0), child);
-    assert_true(WIFEXITED(status));
-    assert_int_equal(WEXITSTATUS(status), WRONG_ANSWER_EXIT);
+    assert_true(WIFEXITED(status) ? WEXITSTATUS(status) == WRONG_ANSWER_EXIT : WTERMSIG(status) == SIGABRT);
 #else
     skip();
 #endif
