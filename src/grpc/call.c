@@ -212,8 +212,18 @@ static Status step(HttpExchange *x)
     return ST_OK;
 }
 
+static unsigned flags_of_method(HttpExchange *x)
+{
+    const GrpcService *service = NULL;
+    const GrpcMethod *method = method_of(http_path(x), &service);
+    return method == NULL || method->step == NULL || method->is_anonymous ? ROUTE_IS_LOCAL : method->flags;
+}
+
 static GrpcCode code_of_failure(HttpExchange *x, const Call *call)
 {
+    if (http_error(x)->status == ST_TRANSACTION_RESOLUTION_UNKNOWN) {
+        return grpc_code_of(http_error(x)); /* it may have replaced a refusal */
+    }
     const GrpcCode code = call->refusal != GRPC_OK ? call->refusal : grpc_code_of(http_error(x));
     const bool is_late = call->deadline_us != 0 && os_monotonic_us() >= call->deadline_us;
     return code == GRPC_CANCELLED && is_late ? GRPC_DEADLINE_EXCEEDED : code;
@@ -244,6 +254,7 @@ static void close_call(HttpExchange *x)
 const HttpRoute GRPC_ROUTE = {.method = "POST",
                               .path = "*",
                               .flags = ROUTE_STREAMS | ROUTE_GRPC,
+                              .more_flags = flags_of_method,
                               .state_bytes = sizeof(Call),
                               .step = step,
                               .fail = fail,

@@ -48,7 +48,9 @@ typedef struct GrpcMethod {
     const char *name;
     const ProtobufCMessageDescriptor *request; /* the type of the client's messages */
     bool is_anonymous;                         /* otherwise http_login has succeeded before the first step */
-    size_t state_bytes;                        /* of grpc_state, zeroed */
+    unsigned
+        flags; /* for a cluster: ROUTE_ENDLESS, ROUTE_NEEDS_LEADER, ROUTE_IS_STICKY. An anonymous method is local */
+    size_t state_bytes; /* of grpc_state, zeroed */
     /* As HttpRoute.step. NULL: the method answers UNIMPLEMENTED with 0A000. */
     Status (*step)(HttpExchange *x);
     void (*close)(HttpExchange *x); /* as HttpRoute.close; may be NULL */

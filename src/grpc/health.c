@@ -4,9 +4,11 @@
 #include "base/try.h"
 #include "grpc/protos.h"
 #include "grpc/services.h"
+#include "os/thread.h"
 
 /* A watch needs no login and has no time limit, so strangers must not get all of the server's tasks that way. */
 enum { WATCHES_MAX = 256 };
+enum { LOOK_EVERY_US = 1000 * 1000 }; /* at a cluster's node, whose health changes without a signal */
 
 typedef Grpc__Health__V1__HealthCheckResponse__ServingStatus Serving;
 #define SERVING_STATUS(name) GRPC__HEALTH__V1__HEALTH_CHECK_RESPONSE__SERVING_STATUS__##name
@@ -28,7 +30,9 @@ static Status read_status(HttpExchange *x, Serving *out_status)
     if (request->service[0] != '\0' && grpc_service_named(str_from(request->service)) == NULL) {
         *out_status = SERVING_STATUS(SERVICE_UNKNOWN);
     } else {
-        *out_status = server_is_draining(http_server(x)) ? SERVING_STATUS(NOT_SERVING) : SERVING_STATUS(SERVING);
+        const Server *server = http_server(x);
+        const bool serves = !server_is_draining(server) && server_why_unready(server, CLUSTER_ROUTE_LOCAL) == NULL;
+        *out_status = serves ? SERVING_STATUS(SERVING) : SERVING_STATUS(NOT_SERVING);
     }
     return ST_OK;
 }
@@ -75,6 +79,9 @@ static Status watch(HttpExchange *x)
     }
     if (http_out(x)->len > 0) {
         TRY(http_push(x));
+    }
+    if (server_cluster(http_server(x)) != NULL) {
+        task_wake_at(http_task(x), os_monotonic_us() + LOOK_EVERY_US);
     }
     return stops ? err_set(http_error(x), ST_CANNOT_CONNECT_NOW, NULL) : ST_WOULD_BLOCK;
 }

@@ -16,6 +16,7 @@ GrpcCode grpc_code_of(const Error *problem)
         GrpcCode code;
     } by_sqlstate[] = {
         {"08004", GRPC_RESOURCE_EXHAUSTED},
+        {"08007", GRPC_UNKNOWN}, /* clients repeat a call after UNAVAILABLE */
         {"08P01", GRPC_INVALID_ARGUMENT},
         {"08", GRPC_UNAVAILABLE},
         {"0A", GRPC_UNIMPLEMENTED},

@@ -140,9 +140,7 @@ Status http_push(HttpExchange *x)
     if (x->session != NULL) {
         x->gate = lsn_max(x->gate, session_gate(pool_session(x->session)));
     }
-    if (!task_is_durable(x->task, x->gate)) { /* X1 */
-        return ST_WOULD_BLOCK;
-    }
+    TRY(exchange_pass_gate(x, &x->error));
     if (!answer_hand_over(x, false)) {
         if (atomic_exchange(&x->is_read, false)) {
             exchange_progress(x);

@@ -4,6 +4,7 @@
  *     step ... step --complete or failed--> ended --log durable, refusal's delay over--> delivered
  *                   --client gone, server dropped-----------------------------------------^
  */
+#include "http/cluster/cluster.h"
 #include "http/http_int.h"
 
 enum { EXCHANGE_ARENA_BYTES = 2048 };
@@ -132,7 +133,7 @@ static Status step(HttpExchange *x, uint32_t signals)
     if ((signals & SIGNAL_DEADLINE) != 0) {
         TRY(check_time(x));
     }
-    if ((signals & SIGNAL_TERMINATE) != 0) {
+    if ((signals & SIGNAL_TERMINATE) != 0 && (x->is_placed || !server_is_deposed(x->server))) {
         return err_set(&x->error, ST_ADMIN_SHUTDOWN, "terminating connection due to administrator command");
     }
     if ((signals & SIGNAL_INTERRUPT) != 0 && x->session != NULL && session_poll(pool_session(x->session)) != ST_OK) {
@@ -141,8 +142,11 @@ static Status step(HttpExchange *x, uint32_t signals)
     if (x->route == NULL) {
         TRY(route_choose(x));
     }
+    if (UNLIKELY(server_cluster(x->server) != NULL) && !x->is_placed) {
+        TRY(cluster_place(x));
+    }
     x->awaits_again = false;
-    const Status st = x->route->step(x);
+    const Status st = UNLIKELY(x->relay != NULL) ? relay_step(x) : x->route->step(x);
     if (!x->awaits_again) {
         exchange_progress(x);
     }
@@ -151,6 +155,10 @@ static Status step(HttpExchange *x, uint32_t signals)
 
 static void answer_error(HttpExchange *x, Status st)
 {
+    if (x->relay != NULL) {
+        cluster_answer_unknown(x);
+        return;
+    }
     if (st == ST_ADMIN_SHUTDOWN) {
         (void)check_time(x); /* a deadline terminates the session: the error then names the deadline */
     }
@@ -169,9 +177,20 @@ static void end(HttpExchange *x)
     if (x->route != NULL && x->route->close != NULL) {
         x->route->close(x);
     }
+    if (x->relay != NULL) {
+        relay_close(x);
+    }
     pool_release(x);
     task_leave_queue(x->task);
     x->has_ended = true;
+}
+
+Status exchange_pass_gate(HttpExchange *x, Error *err)
+{
+    if (UNLIKELY(x->is_fenced)) {
+        return fence_pass_with(x->task, x->gate, err);
+    }
+    return task_is_durable(x->task, x->gate) ? ST_OK : ST_WOULD_BLOCK;
 }
 
 static bool may_deliver(HttpExchange *x)
@@ -179,7 +198,7 @@ static bool may_deliver(HttpExchange *x)
     if (x->not_before_us != 0 && os_monotonic_us() >= x->not_before_us) {
         x->not_before_us = 0;
     }
-    return x->not_before_us == 0 && task_is_durable(x->task, x->gate); /* X1 */
+    return x->not_before_us == 0 && exchange_pass_gate(x, NULL) == ST_OK;
 }
 
 static void advance(HttpExchange *x, uint32_t signals, bool is_dropped)
@@ -207,7 +226,11 @@ Turn exchange_run(Connection *task, uint32_t signals)
     if (!x->has_ended) {
         advance(x, signals, is_dropped);
     }
-    if (!x->has_ended || !(x->is_aborted || may_deliver(x))) {
+    bool is_done = x->has_ended && (x->is_aborted || may_deliver(x));
+    if (UNLIKELY(x->is_fenced) && x->has_ended && !is_dropped) {
+        is_done |= cluster_overrules(x, is_done);
+    }
+    if (!is_done) {
         set_alarm(x);
         return TURN_DONE;
     }

@@ -29,16 +29,24 @@ enum {
     ROUTE_STREAMS = 1u << 0, /* its answer leaves in pieces from the start, instead of after the first MiB */
     ROUTE_GRPC = 1u << 1,    /* no default headers; `database` is metadata; an empty answer is its trailers alone */
     ROUTE_ENDLESS = 1u << 2, /* it answers until the client leaves, and may do so as a WebSocket (http_is_upgraded) */
+    /* In a cluster: */
+    ROUTE_IS_LOCAL = 1u << 3,     /* the node that is asked answers, also without a majority */
+    ROUTE_NEEDS_LEADER = 1u << 4, /* whatever cluster_route says */
+    ROUTE_IS_STICKY = 1u << 5,    /* it keeps state between requests, so they go to the same replica */
 };
 
 struct HttpRoute {
     const char *method; /* GET also serves HEAD */
     const char *path;   /* a last '*' matches any rest */
     unsigned flags;
-    size_t state_bytes; /* of http_state, zeroed */
+    unsigned (*more_flags)(HttpExchange *x); /* for a cluster, of this very request. May be NULL. */
+    size_t state_bytes;                      /* of http_state, zeroed */
     /* ST_OK: the answer is complete. ST_WOULD_BLOCK: call again later. Others: it has failed with http_error. */
     Status (*step)(HttpExchange *x);
-    /* Answers http_error, which may also be a timeout that `step` has not seen. NULL: http_answer_problem. */
+    /*
+     * Answers http_error, which may also be a timeout that `step` has not seen. A cluster's node calls it once more,
+     * after `close`, for an answer that it cannot confirm. NULL: http_answer_problem.
+     */
     void (*fail)(HttpExchange *x);
     /* Frees what the state holds, however the exchange ends. The session is still there. May be NULL. */
     void (*close)(HttpExchange *x);

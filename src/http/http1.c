@@ -6,6 +6,7 @@
  */
 #include <llhttp/llhttp.h>
 
+#include "http/cluster/cluster.h"
 #include "http/http_int.h"
 
 enum { LINGER_US = 5 * 1000 * 1000 };
@@ -477,5 +478,6 @@ const Protocol HTTP1_PROTOCOL = {
     .recognizes = recognizes,
     .open = open_connection,
     .turn = turn,
+    .when_relayed = &HTTP_RELAYED_PROTOCOL,
     .close = close_connection,
 };

@@ -103,6 +103,8 @@ enum { FIELD_BUCKETS = 64 };
 
 typedef enum Awaited { AWAITS_NOTHING, AWAITS_BODY, AWAITS_ROOM, AWAITS_PLACE } Awaited;
 
+typedef struct HttpRelay HttpRelay;
+
 struct HttpExchange {
     /* Fixed when the task starts. */
     Server *server;
@@ -110,7 +112,8 @@ struct HttpExchange {
     Client client;
     bool is_http2;
     bool is_upgraded;
-    StrBuf head; /* name, value, name, value ..., each with a zero byte behind it; also ":method" and ":path" */
+    bool is_from_peer; /* another node relays it, and has set cluster_route */
+    StrBuf head;       /* name, value, name, value ..., each with a zero byte behind it; also ":method" and ":path" */
     bool has_index;
     uint32_t first_field[FIELD_BUCKETS]; /* by the hash of a name: 1 + the offset in `head` of the first; 0 = none */
 
@@ -133,6 +136,10 @@ struct HttpExchange {
     Principal principal;
     HttpSession *session;
     Lsn gate;
+    ClusterRoute cluster_route;
+    bool is_placed;        /* cluster_place has succeeded */
+    bool is_fenced;        /* the route runs here, behind the task's fence */
+    HttpRelay *relay;      /* NULL unless another node runs the route */
     int64_t deadline_us;   /* http_set_deadline; 0 = none */
     int64_t not_before_us; /* of a refused login; 0 = none */
     int64_t awaited_until_us;
@@ -154,6 +161,8 @@ Turn exchange_run(Connection *task, uint32_t signals);
 /* Returns ST_WOULD_BLOCK. The time limit runs from the first such call since exchange_progress. */
 STATUS exchange_await(HttpExchange *x, Awaited what);
 void exchange_progress(HttpExchange *x);
+/* X1. ST_WOULD_BLOCK: a signal follows. In a cluster it also passes the fence, and fails as that does. */
+STATUS exchange_pass_gate(HttpExchange *x, Error *err);
 
 /* ---- link.c: the connection's side of an exchange ---- */
 
@@ -187,6 +196,8 @@ void request_index_fields(HttpExchange *x);
 /* The next item of a list with this separator, trimmed. False: there is no more. */
 bool list_next(Str *io_list, char separator, Str *out_item);
 bool header_has_item(const HttpExchange *x, const char *name, Str item);
+/* As http_body_poll, and tells whether the body ends with these bytes. */
+STATUS request_poll(HttpExchange *x, Str *out_data, bool *out_ended);
 Str request_host(const HttpExchange *x);
 
 /* Completes the head of the answer with the default headers. */

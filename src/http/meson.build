@@ -1,6 +1,10 @@
 http_sources = files(
   'access.c',
   'answer.c',
+  'cluster/frames.c',
+  'cluster/inbound.c',
+  'cluster/outbound.c',
+  'cluster/place.c',
   'exchange.c',
   'format_arrow.c',
   'format_csv.c',

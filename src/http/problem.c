@@ -25,6 +25,7 @@ const char *status_phrase(unsigned status)
     case 426: return "Upgrade Required";
     case 429: return "Too Many Requests";
     case 431: return "Request Header Fields Too Large";
+    case 500: return "Internal Server Error";
     case 503: return "Service Unavailable";
     default: return "";
     }
@@ -47,8 +48,8 @@ unsigned http_error_status(const HttpExchange *x)
     static const struct {
         const char *prefix;
         unsigned status;
-    } by_sqlstate[] = {{"08004", 429}, {"23", 409}, {"28", 401},    {"40", 409},
-                       {"42501", 403}, {"53", 503}, {"57P03", 503}, {"72", 410}};
+    } by_sqlstate[] = {{"08004", 429}, {"08007", 500}, {"23", 409},    {"28", 401}, {"40", 409},
+                       {"42501", 403}, {"53", 503},    {"57P03", 503}, {"72", 410}};
     if (x->error_status != 0) {
         return x->error_status;
     }

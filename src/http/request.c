@@ -232,12 +232,17 @@ static Status take_piece(HttpExchange *x, bool listens, bool *out_ended)
     return x->piece.failed ? ctx_nomem(&x->cx, x->piece.len) : ST_OK;
 }
 
+Status request_poll(HttpExchange *x, Str *out_data, bool *out_ended)
+{
+    TRY(take_piece(x, true, out_ended));
+    *out_data = strbuf_str(&x->piece);
+    return ST_OK;
+}
+
 Status http_body_poll(HttpExchange *x, Str *out_data)
 {
     bool ended = false;
-    TRY(take_piece(x, true, &ended));
-    *out_data = strbuf_str(&x->piece);
-    return ST_OK;
+    return request_poll(x, out_data, &ended);
 }
 
 Status http_body_next(HttpExchange *x, Str *out_data)

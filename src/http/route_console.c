@@ -146,5 +146,5 @@ static Status step(HttpExchange *x)
 
 #endif
 
-const HttpRoute ROUTE_CONSOLE = {.method = "GET", .path = "/", .step = step};
-const HttpRoute ROUTE_CONSOLE_FILES = {.method = "GET", .path = "/console/*", .step = step};
+const HttpRoute ROUTE_CONSOLE = {.method = "GET", .path = "/", .flags = ROUTE_IS_LOCAL, .step = step};
+const HttpRoute ROUTE_CONSOLE_FILES = {.method = "GET", .path = "/console/*", .flags = ROUTE_IS_LOCAL, .step = step};

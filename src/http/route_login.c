@@ -32,5 +32,5 @@ static Status log_out(HttpExchange *x)
     return ST_OK;
 }
 
-const HttpRoute ROUTE_LOGIN = {.method = "POST", .path = "/login", .step = log_in};
-const HttpRoute ROUTE_LOGOUT = {.method = "POST", .path = "/logout", .step = log_out};
+const HttpRoute ROUTE_LOGIN = {.method = "POST", .path = "/login", .flags = ROUTE_NEEDS_LEADER, .step = log_in};
+const HttpRoute ROUTE_LOGOUT = {.method = "POST", .path = "/logout", .flags = ROUTE_NEEDS_LEADER, .step = log_out};

@@ -22,7 +22,16 @@ static Status answer_ready(HttpExchange *x)
     if (server_is_draining(server) || engine_state(server_engine(server), NULL) != ST_OK) {
         return http_refuse(x, 503, ST_CANNOT_CONNECT_NOW, "the database system is shutting down");
     }
-    return answer_ok(x);
+    Str role = {0};
+    TRY(http_parameter(x, "role", &role));
+    const bool wants_leader = str_eq(role, STR_LIT("leader")), wants_replica = str_eq(role, STR_LIT("replica"));
+    if (role.p != NULL && !wants_leader && !wants_replica) {
+        return err_set(http_error(x), ST_INVALID_PARAMETER_VALUE, "the parameter \"role\" must be leader or replica");
+    }
+    const char *why_not = server_why_unready(server, wants_leader    ? CLUSTER_ROUTE_LEADER
+                                                     : wants_replica ? CLUSTER_ROUTE_REPLICA
+                                                                     : CLUSTER_ROUTE_LOCAL);
+    return why_not == NULL ? answer_ok(x) : http_refuse(x, 503, ST_CANNOT_CONNECT_NOW, "%s", why_not);
 }
 
 /* It takes no session, so the metrics can be read while max_connections are in use. */
@@ -61,6 +70,6 @@ static Status answer_metrics(HttpExchange *x)
     return engine_write_metrics(http_ctx(x), engine, out);
 }
 
-const HttpRoute ROUTE_HEALTH = {.method = "GET", .path = "/health", .step = answer_ok};
-const HttpRoute ROUTE_READY = {.method = "GET", .path = "/ready", .step = answer_ready};
-const HttpRoute ROUTE_METRICS = {.method = "GET", .path = "/metrics", .step = answer_metrics};
+const HttpRoute ROUTE_HEALTH = {.method = "GET", .path = "/health", .flags = ROUTE_IS_LOCAL, .step = answer_ok};
+const HttpRoute ROUTE_READY = {.method = "GET", .path = "/ready", .flags = ROUTE_IS_LOCAL, .step = answer_ready};
+const HttpRoute ROUTE_METRICS = {.method = "GET", .path = "/metrics", .flags = ROUTE_IS_LOCAL, .step = answer_metrics};

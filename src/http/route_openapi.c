@@ -12,4 +12,4 @@ static Status step(HttpExchange *x)
     return ST_OK;
 }
 
-const HttpRoute ROUTE_OPENAPI = {.method = "GET", .path = "/openapi.json", .step = step};
+const HttpRoute ROUTE_OPENAPI = {.method = "GET", .path = "/openapi.json", .flags = ROUTE_IS_LOCAL, .step = step};

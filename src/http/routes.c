@@ -52,7 +52,7 @@ static Status answer_preflight(HttpExchange *x)
 
 static Status find_route(HttpExchange *x, const HttpRoute **out_route)
 {
-    static const HttpRoute preflight = {.method = "OPTIONS", .step = answer_preflight};
+    static const HttpRoute preflight = {.method = "OPTIONS", .flags = ROUTE_IS_LOCAL, .step = answer_preflight};
     const Str path = http_path(x), asked = http_method(x);
     const Str method = str_eq(asked, STR_LIT("HEAD")) ? STR_LIT("GET") : asked;
     const HttpRoute *route = route_of(path);

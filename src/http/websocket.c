@@ -263,7 +263,7 @@ static Status ask_for_upgrade(HttpExchange *x)
     return http_refuse(x, 426, ST_PROTOCOL_VIOLATION, "this route takes a WebSocket of version 13, over HTTP/1.1");
 }
 
-const HttpRoute ROUTE_WEBSOCKET = {.method = "GET", .path = "/v2", .step = ask_for_upgrade};
+const HttpRoute ROUTE_WEBSOCKET = {.method = "GET", .path = "/v2", .flags = ROUTE_IS_LOCAL, .step = ask_for_upgrade};
 
 bool websocket_is_offered(const HttpExchange *x)
 {

@@ -86,20 +86,20 @@ static Status handshake(HttpExchange *x)
     }
 }
 
-#define METHOD(method, type, function)                                                                                 \
+#define METHOD(method, type, function, where)                                                                          \
     {                                                                                                                  \
         .name = (method), .request = FLIGHT_TYPE(type), .state_bytes = sizeof(FlightCall), .step = (function),         \
-        .close = close_call                                                                                            \
+        .flags = (where), .close = close_call                                                                          \
     }
 
 static const GrpcMethod METHODS[] = {
-    METHOD("GetFlightInfo", flight_descriptor, flight_get_flight_info),
-    METHOD("DoGet", ticket, flight_do_get),
-    METHOD("DoPut", flight_data, flight_do_put),
-    METHOD("DoAction", action, flight_do_action),
-    METHOD("GetSchema", flight_descriptor, flight_get_schema),
-    METHOD("Handshake", handshake_request, handshake),
-    METHOD("ListActions", empty, flight_list_actions),
+    METHOD("GetFlightInfo", flight_descriptor, flight_get_flight_info, ROUTE_IS_STICKY),
+    METHOD("DoGet", ticket, flight_do_get, ROUTE_IS_STICKY),
+    METHOD("DoPut", flight_data, flight_do_put, ROUTE_IS_STICKY),
+    METHOD("DoAction", action, flight_do_action, ROUTE_IS_STICKY),
+    METHOD("GetSchema", flight_descriptor, flight_get_schema, ROUTE_IS_STICKY),
+    METHOD("Handshake", handshake_request, handshake, ROUTE_NEEDS_LEADER),
+    METHOD("ListActions", empty, flight_list_actions, ROUTE_IS_STICKY),
     {.name = "ListFlights"},
     {.name = "PollFlightInfo"},
     {.name = "DoExchange"},

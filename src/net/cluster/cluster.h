@@ -64,6 +64,11 @@ typedef struct ServerCluster {
 
 const ServerCluster *server_cluster(const Server *s); /* NULL on a single server */
 bool server_is_deposed(const Server *s);
+/*
+ * Should an outside balancer send this server the clients of a route? CLUSTER_ROUTE_LOCAL stands for any client. NULL: yes.
+ * Otherwise why not, as a static string. A single server counts as a leader.
+ */
+const char *server_why_unready(const Server *s, ClusterRoute route);
 
 /* ---- for the router, between the two calls of `attach` ---- */
 

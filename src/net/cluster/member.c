@@ -22,6 +22,26 @@ const ServerCluster *server_cluster(const Server *s)
     return s->cluster.ops;
 }
 
+const char *server_why_unready(const Server *s, ClusterRoute route)
+{
+    ClusterView view = {.hears_leader = true, .is_leader = true};
+    if (s->cluster.ops != NULL) {
+        s->cluster.ops->view(s->cluster.ops->arg, &view);
+    }
+    if (route == CLUSTER_ROUTE_LEADER) {
+        return view.is_leader ? NULL : "this node is not the leader";
+    }
+    if (view.is_drained) {
+        return "this node is drained";
+    }
+    if (!view.hears_leader) {
+        return "the cluster has no leader that this node can reach";
+    }
+    return route == CLUSTER_ROUTE_LOCAL || view.is_fit_replica ? NULL
+           : view.is_leader                                    ? "this node is not a replica"
+                            : "this node is too far behind the leader of the cluster";
+}
+
 /* ---- the clock ---- */
 
 static bool is_alive(const ClusterView *view, uint64_t node)

@@ -1,0 +1,92 @@
+/*
+ * http/cluster/place.c: which node runs an exchange, and what it answers when that node is lost or deposed.
+ */
+#include "http/cluster/cluster.h"
+#include "session/replica/replica.h"
+#include "settings/value.h"
+
+unsigned cluster_route_flags(HttpExchange *x)
+{
+    return x->route->flags | (x->route->more_flags != NULL ? x->route->more_flags(x) : 0);
+}
+
+static Status read_route(HttpExchange *x, unsigned flags)
+{
+    const Str asked = http_header(x, "rustdb-cluster-route");
+    SettingValue value = service_setting(x->server, SETTING_cluster_route);
+    if (asked.p != NULL) {
+        TRY(setting_read(&setting_defs[SETTING_cluster_route], asked, NULL, &x->error, &value));
+    }
+    x->cluster_route = (flags & ROUTE_NEEDS_LEADER) != 0 ? CLUSTER_ROUTE_LEADER : (ClusterRoute)value.i;
+    return ST_OK;
+}
+
+static Status find_node(HttpExchange *x, unsigned flags)
+{
+    TRY(read_route(x, flags));
+    const RelayedClient client = {.client = x->client, .route = x->cluster_route, .protocol = CLIENT_HTTP};
+    const UplinkOrder order = {.protocol = &HTTP1_PROTOCOL,
+                               .client = &client,
+                               .is_sticky = (flags & ROUTE_IS_STICKY) != 0,
+                               .may_reuse = true,
+                               .since_us = x->task->since_us};
+    TRY(uplink_find(x->task, &order, &x->error));
+    return x->task->uplink != NULL ? relay_begin_exchange(x, &client) : ST_OK;
+}
+
+Status cluster_place(HttpExchange *x)
+{
+    const unsigned flags = cluster_route_flags(x);
+    if ((flags & ROUTE_IS_LOCAL) != 0) {
+        x->is_placed = true;
+        return ST_OK;
+    }
+    if (server_is_draining(x->server)) {
+        return server_is_deposed(x->server) ? fence_not_begun(&x->error)
+                                            : err_set(&x->error, ST_CANNOT_CONNECT_NOW, NULL);
+    }
+    if (x->task->fence.state == FENCE_DOWN) {
+        TRY(x->is_from_peer ? ST_OK : find_node(x, flags));
+        if (x->relay != NULL) {
+            x->is_placed = true;
+            return ST_OK;
+        }
+        fence_raise(x->task, 1000 * service_setting(x->server, SETTING_cluster_max_staleness).i);
+    }
+    if (x->task->fence.state != FENCE_UP || engine_is_follower(server_engine(x->server))) {
+        TRY(fence_pass(x->task, &x->error));
+    }
+    x->is_placed = x->is_fenced = true;
+    return ST_OK;
+}
+
+void cluster_answer_unknown(HttpExchange *x)
+{
+    const unsigned flags = cluster_route_flags(x);
+    err_clear(&x->error);
+    x->error_status = 0;
+    /* A subscription changes nothing, so its client is told to try again. */
+    (void)((flags & ROUTE_ENDLESS) != 0 ? fence_not_begun(&x->error) : fence_unknown_outcome(&x->error));
+    x->is_aborted = x->has_begun && (flags & ROUTE_GRPC) == 0;
+    if (x->is_aborted) {
+        return;
+    }
+    strbuf_done(&x->out);
+    strbuf_init(&x->out, x->cx.budget);
+    strbuf_reset(&x->trailers);
+    if (x->route->fail != NULL) {
+        x->route->fail(x);
+    } else {
+        http_answer_problem(x, http_error_status(x));
+    }
+}
+
+bool cluster_overrules(HttpExchange *x, bool is_deliverable)
+{
+    const bool is_sound = is_deliverable && !x->is_aborted && x->error.status == ST_OK;
+    if (x->task->fence.state != FENCE_FAILED && (is_sound || !server_is_deposed(x->server))) {
+        return false;
+    }
+    cluster_answer_unknown(x);
+    return true;
+}
