@@ -9,6 +9,7 @@
  * J2  A token admits one key. The key is durable before it is sent, so the same node may repeat its request, and no other can.
  * J3  A copy counts only when all of it is synced. Until then the directory keeps its old data, log, term and vote.
  * J4  A copy needs no commit, no leader and no open engine, and has its own connection: it may be what restores the majority.
+ * J5  A copy never takes from a replica an entry that it has acknowledged: it comes from the leader whose log begins beyond them.
  *
  * Either side may be killed at any point, and the same calls go on from there.
  */
@@ -77,7 +78,7 @@ STATUS join_cluster(Ctx *cx, const JoinOptions *options, Str token, PeerIdentity
 
 /*
  * For a member that has lost its log or its vote: gets and saves an identity with a new id. Raft must not run under the old id
- * any more, and the caller first calls base_copy_discard. `members` are asked besides the identity's contacts. Waits and fails as
+ * any more, nor on the old data under the new one (base_copy_discard). `members` are asked besides the identity's contacts. Waits and fails as
  * join_cluster does; 28000 if the old id was removed. Once begun, join_is_rejoining holds until this call has succeeded.
  */
 STATUS join_again(Ctx *cx, const JoinOptions *options, const PeerContact *members, unsigned member_count,
@@ -109,16 +110,18 @@ typedef struct CopyProgress {
 } CopyProgress;
 
 /*
- * Copies the data of a member into a folder of `vfs`, and syncs it. It asks `from` first, which may be 0, and then the other
- * nodes that `peers` knows in turn, until it has a copy or `cx` is interrupted; it fails only for that, for an error of its own
- * disk, and with 08004 if this node is refused. The rest of the directory is not touched, so log and Raft may run meanwhile, and
- * should: this node's vote may be needed. Takes less than 8 MB of memory on each side. `progress` may be NULL.
+ * Copies the data of a member into files beside the directory's own, and syncs them. Raft must not run from now until
+ * base_copy_install. Takes about 10 MB of memory at the source, and 2 MB here. `progress` may be NULL.
+ *
+ * Without a log it asks `from`, which may be 0, and then the other nodes that `peers` knows, until it has a copy. With a log it asks
+ * only `from`, once (J5), and also returns ST_OK without a copy: Raft then runs again, and names the leader of that time. It fails
+ * only for an interrupt of `cx`, an error of its own disk, and with 08004 if this node is refused.
  */
 STATUS base_copy_fetch(Ctx *cx, Peers *peers, NodeId from, Vfs *vfs, Log *log, CopyProgress *progress);
 
 /*
  * Puts a complete copy in the place of the directory's data, and gives the directory an empty log that begins at the copy's
- * checkpoint; term and vote stay. Removes an incomplete copy, and one that the old log has caught up with meanwhile. Call it after
+ * checkpoint; term and vote stay. Removes an incomplete copy. Call it after
  * base_copy_fetch and at every start, with no engine and no EntryLog open: it also completes an installation that was cut off.
  * *out_has_data: the directory now has data and a log. If not, it needs base_copy_fetch.
  */

@@ -1,4 +1,10 @@
 cluster_sources = files(
+  'join/apply.c',
+  'join/desk.c',
+  'join/fetch.c',
+  'join/install.c',
+  'join/source.c',
+  'join/token.c',
   'manager/manager.c',
   'manager/orders.c',
   'manager/plan.c',

@@ -82,10 +82,10 @@ static inline void link_close(Link *link)
     }
 }
 
+#define LINK_FOREIGN_TEXT "its certificate was not issued by this cluster"
 static inline Status link_foreign(Error *err)
 {
-    return err_set(err, ST_SQLSERVER_REJECTED_ESTABLISHMENT_OF_SQLCONNECTION,
-                   "its certificate was not issued by this cluster");
+    return err_set(err, ST_SQLSERVER_REJECTED_ESTABLISHMENT_OF_SQLCONNECTION, LINK_FOREIGN_TEXT);
 }
 
 #endif

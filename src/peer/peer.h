@@ -198,5 +198,7 @@ typedef struct PeerVisit {
 /* Like peer_stream_open, without a Peers, to a service that admits outsiders. The stream is charged to the budget of `cx`. */
 STATUS peer_stream_visit(Ctx *cx, const PeerVisit *visit, const char *service, int64_t timeout_us,
                          PeerStream **out_stream);
+/* Is this the 08001 of a node that has shown the certificate of another authority? */
+bool peer_error_is_foreign(const Error *err);
 
 #endif

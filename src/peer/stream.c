@@ -281,6 +281,12 @@ static Status explain(const Call *call, const PeerStream *s, Status st, Error *e
     return st;
 }
 
+bool peer_error_is_foreign(const Error *err)
+{
+    return err->status == ST_SQLCLIENT_UNABLE_TO_ESTABLISH_SQLCONNECTION &&
+           strstr(err->message, LINK_FOREIGN_TEXT) != NULL;
+}
+
 static Status open_call(Ctx *cx, const Call *call, PeerStream **out_stream)
 {
     const Endpoint *e = call->endpoint;

@@ -20,6 +20,7 @@ storage_sources = files(
   'check.c',
   'checkpoint.c',
   'control.c',
+  'copy/at_rest.c',
   'copy/log.c',
   'copy/pages.c',
   'damage.c',
