@@ -5,6 +5,7 @@
 #include "catalog/catalog.h"
 #include "cli/cli_int.h"
 #include "cli/key_option.h"
+#include "cluster/node.h"
 #include "os/thread.h"
 
 static const char *dir, *verbose, *key_file;
@@ -16,7 +17,8 @@ static const Option options[] = {
 const Command check_command = {
     .name = "check",
     .summary = "Verifies a data directory: pages, each index against its table, leaks.",
-    .more = "Recovers first if the server did not stop cleanly. Exit status 0 only when all is well.",
+    .more = "Recovers first if the server did not stop cleanly. Exit status 0 only when all is well.\n"
+            "Of a cluster's node it verifies the log and the pages.",
     .options = options,
     .n_options = ARRAY_LEN(options),
 };
@@ -55,6 +57,25 @@ static int check(Engine *engine)
     return EXIT_WELL;
 }
 
+static int check_node(const EngineOptions *o)
+{
+    Error err;
+    StoreCheck c = {.report = report};
+    err_clear(&err);
+    if (cluster_check(o, &c, &err) != ST_OK) {
+        return say_failed("check", &err);
+    }
+    printf("the log and %llu pages of a cluster's node checked: ", (unsigned long long)c.pages);
+    if (c.problems != 0) {
+        printf("%llu problems\n", (unsigned long long)c.problems);
+        (void)fflush(stdout);
+        (void)fprintf(stderr, "Remove the node from its cluster, and add it again with an empty directory.\n");
+        return EXIT_FAILED;
+    }
+    printf("all is well\n");
+    return EXIT_WELL;
+}
+
 int check_main(int argc, char **argv)
 {
     Error err;
@@ -71,6 +92,9 @@ int check_main(int argc, char **argv)
     const char *const settings[] = {"audit", "none", "key_rotation_interval", "0", "encryption_key_file", key_file_setting(key_file, key_path)};
     EngineOptions o = {.dir = dir, .log = &log.log, .settings = settings, .n_settings = key_file != NULL ? 3 : 2, .must_exist = true};
     o.leaves_archive = true;
+    if (is_node_directory(dir)) {
+        return check_node(&o);
+    }
     if (engine_open(&o, &err, &engine) != ST_OK) {
         return say_failed("check", &err);
     }

@@ -24,6 +24,8 @@ int archive_main(int argc, char **argv);
 int check_main(int argc, char **argv);
 int repair_main(int argc, char **argv);
 int audit_main(int argc, char **argv);
+int cluster_main(int argc, char **argv);
+extern const Command cluster_command;
 int stress_main(int argc, char **argv);
 extern const Command restore_command, archive_command;
 extern const Command serve_command, shell_command, import_command, check_command, repair_command, audit_command,
@@ -31,6 +33,8 @@ extern const Command serve_command, shell_command, import_command, check_command
 
 /* "rustdb serve: message (detail)": one line on standard error. Returns EXIT_FAILED. */
 int say_failed(const char *command, const Error *err);
+
+bool is_node_directory(const char *data); /* Has it joined or founded a cluster, or begun to join one? */
 
 /* Reads the first line of a file into a buffer of `bytes`, zero-terminated. Fails if the line is empty or too long. */
 STATUS password_file_read(const char *path, char *out_password, size_t bytes, Error *err);

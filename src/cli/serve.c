@@ -10,6 +10,7 @@
 #include "cli/cli_int.h"
 #include "cli/key_option.h"
 #include "cli/run_as.h"
+#include "cli/serve.h"
 #include "cli/stop.h"
 #include "grpc/service.h"
 #include "http/service.h"
@@ -28,6 +29,7 @@ enum {
 static const char *data, *listen_to, *port, *socket_dir, *user, *locale, *password_file, *tls, *run_as;
 static const char *key_file;
 static OptionValues sets;
+static NodeArguments node;
 static const Option options[] = {
     {"data", 0, "DIR", "data directory; an empty or missing one is initialised", &data, NULL, true},
     {"listen", 0, "ADDR", "addresses to listen on, separated by commas; * = all\n(127.0.0.1)", &listen_to, NULL, false},
@@ -36,6 +38,10 @@ static const Option options[] = {
     {"tls", 0, NULL, "encrypts connections that ask for it (ssl = on); makes a\ncertificate when there is none", &tls,
      NULL, false},
     KEY_FILE_OPTION(key_file),
+    {"cluster", 0, "HOST:PORT", "runs as a node of a cluster, which the other nodes reach\nat this address; without --join the first one",
+     &node.address, NULL, false},
+    {"join", 0, "FILE", "joins the cluster whose rustdb_add_node() gave the token\nin FILE; ignored once the node has joined",
+     &node.token_file, NULL, false},
     {"set", 0, "NAME=VALUE", "a setting, above rustdb.conf; any number of times", NULL, &sets, false},
     {"run-as", 0, "USER", "when root starts it: the user that the server becomes\n(the owner of DIR)", &run_as, NULL,
      false},
@@ -181,7 +187,7 @@ static Status have_certificate(Engine *e, Error *err)
     return st;
 }
 
-static Status start_server(Engine *e, WaitingRoom *waiting, Error *err, Server **out)
+Status serve_start_server(Engine *e, WaitingRoom *waiting, const ServerOptions *more, Error *err, Server **out_server)
 {
     StrBuf addresses, dirs;
     strbuf_init(&addresses, engine_budget(e));
@@ -212,11 +218,13 @@ static Status start_server(Engine *e, WaitingRoom *waiting, Error *err, Server *
                            .protocols = protocols,
                            .service = &HTTP_SERVICE,
                            .service_options = &http,
-                           .failed = on_failure};
-        st = server_start(&o, err, out);
+                           .cluster = more->cluster,
+                           .failed = more->failed,
+                           .arg = more->arg};
+        st = server_start(&o, err, out_server);
         if (st == ST_OK) {
             log_line(engine_log(e), LOG_NOTICE, "ready for connections on %s%s%s, port %u", addresses.p,
-                     addresses.len > 0 && dirs.len > 0 ? " and " : "", dirs.p, server_port(*out));
+                     addresses.len > 0 && dirs.len > 0 ? " and " : "", dirs.p, server_port(*out_server));
         }
     }
     strbuf_done(&addresses);
@@ -248,20 +256,21 @@ static void heed_signals(void *arg)
     }
 }
 
-static Status open_heeding_signals(const EngineOptions *o, WaitingRoom *waiting, Error *err, Engine **out)
+Status serve_open_heeding_signals(Status (*open)(void *arg, Error *err), void *arg, Log *log, WaitingRoom *waiting,
+                                  Error *err)
 {
-    Opening opening = {o->log, waiting};
+    Opening opening = {log, waiting};
     OsThread *thread;
     Status st = os_thread_start("signals", heed_signals, &opening, err, &thread);
     if (st == ST_OK) {
-        st = engine_open(o, err, out);
+        st = open(arg, err);
         os_signal_raise();
         os_thread_join(thread);
     }
     return st;
 }
 
-static void tell_user(Log *log, const RunAs *who)
+void serve_tell_user(Log *log, const RunAs *who)
 {
     if (who->changes) {
         log_line(log, LOG_INFO, "running as user \"%s\"", who->name);
@@ -272,20 +281,32 @@ static void tell_user(Log *log, const RunAs *who)
     }
 }
 
+typedef struct Single {
+    const EngineOptions *options;
+    Engine *engine;
+} Single;
+
+static Status open_single(void *arg, Error *err)
+{
+    Single *single = arg;
+    return engine_open(single->options, err, &single->engine);
+}
+
 static int serve(const EngineOptions *o, const RunAs *who, WaitingRoom *waiting, ProgramLog *log)
 {
     Error err;
-    Engine *engine = NULL;
+    Single single = {.options = o};
     Server *server = NULL;
     err_clear(&err);
-    if (open_heeding_signals(o, waiting, &err, &engine) != ST_OK) {
+    if (serve_open_heeding_signals(open_single, &single, o->log, waiting, &err) != ST_OK) {
         return say_failed("serve", &err);
     }
-    if (start_server(engine, waiting, &err, &server) != ST_OK) {
+    Engine *engine = single.engine;
+    if (serve_start_server(engine, waiting, &(ServerOptions){.failed = on_failure}, &err, &server) != ST_OK) {
         engine_close(engine, true);
         return say_failed("serve", &err);
     }
-    tell_user(&log->log, who);
+    serve_tell_user(&log->log, who);
     bool well = attend(engine, server, log);
     Status state = well ? stop_server(engine, server, &log->log, &err) : engine_state(engine, &err);
     if (!well) {
@@ -357,7 +378,8 @@ static Status open_sockets(const ServerOptions *o, const RunAs *who, Error *err,
         listeners_close(&l);
         return st;
     }
-    return waiting_open(&(ServerOptions){.settings = o->settings, .listeners = &l}, err, out_waiting);
+    const ServerOptions room = {.settings = o->settings, .listeners = &l, .holds_clients = node.address != NULL};
+    return waiting_open(&room, err, out_waiting);
 }
 
 /* The user, the log, and our port: he who starts a second server learns it at once, not after a recovery. */
@@ -413,6 +435,10 @@ int serve_main(int argc, char **argv)
     if (!collect_settings(&pairs)) {
         return EXIT_USAGE;
     }
+    const int checked = serve_node_check(&node, data, user != NULL || password_file != NULL);
+    if (checked != EXIT_WELL) {
+        return checked;
+    }
     if ((user != NULL || password_file != NULL) && is_initialised()) {
         fprintf(stderr, "rustdb serve: \"%s\" is initialised already: --user and --password-file are for a new one\n",
                 data);
@@ -439,9 +465,14 @@ int serve_main(int argc, char **argv)
                        .n_settings = pairs.n,
                        .reload_asked = os_signal_raise_reload};
     os_fatal_signals_take(&log.log);
-    int status = serve(&o, &who, waiting, &log);
+    int status;
+    if (node.address != NULL) {
+        status = serve_node(&node, &o, &who, waiting, &log);
+    } else {
+        status = serve(&o, &who, waiting, &log);
+        waiting_close(waiting);
+    }
     os_fatal_signals_done();
-    waiting_close(waiting);
     program_log_done(&log);
     return status;
 }

@@ -23,6 +23,7 @@ enum {
 
 typedef struct Stop {
     Log *log;
+    const char *last_step;                          /* for the log */
     int64_t statements_until_us, until_us, said_us; /* monotonic */
     _Atomic bool closed;                            /* the engine is: the thread that keeps the deadline ends */
 } Stop;
@@ -111,36 +112,57 @@ static void keep_deadline(void *arg)
     Stop *stop = arg;
     while (!atomic_load(&stop->closed)) {
         if (os_monotonic_us() >= stop->until_us) {
-            log_line(stop->log, LOG_WARNING,
-                     "the last checkpoint has not ended in time: stopped; the next start recovers");
+            log_line(stop->log, LOG_WARNING, "%s has not ended in time: stopped; the next start recovers",
+                     stop->last_step);
             _exit(EXIT_WELL);
         }
         if (wait_a_moment(stop)) {
-            log_line(stop->log, LOG_INFO, "stopping: writing the last checkpoint; %lld s are left",
+            log_line(stop->log, LOG_INFO, "stopping: waiting for %s; %lld s are left", stop->last_step,
                      seconds_until(stop->until_us));
         }
     }
 }
 
+/* NULL: there is no time limit. */
+static OsThread *start_keeper(Stop *stop)
+{
+    OsThread *keeper = NULL;
+    Error err;
+    err_clear(&err);
+    if (os_thread_start("stop", keep_deadline, stop, &err, &keeper) != ST_OK) {
+        log_error(stop->log, LOG_WARNING, &err, "stopping without a time limit");
+    }
+    return keeper;
+}
+
+static void end_keeper(Stop *stop, OsThread *keeper)
+{
+    if (keeper != NULL) {
+        atomic_store(&stop->closed, true);
+        os_signal_raise();
+        os_thread_join(keeper);
+    }
+}
+
 Status stop_server(Engine *engine, Server *server, Log *log, Error *err)
 {
-    Stop stop = {.log = log};
-    OsThread *keeper = NULL;
-    Error thread_err;
+    Stop stop = {.log = log, .last_step = "the last checkpoint"};
     plan(&stop, engine_setting(engine, "shutdown_timeout"));
     log_line(log, LOG_NOTICE, "told to stop: waiting for running statements");
     end_connections(&stop, engine, server);
     const Status state = engine_state(engine, err);
-    err_clear(&thread_err);
-    if (state == ST_OK && os_thread_start("stop", keep_deadline, &stop, &thread_err, &keeper) != ST_OK) {
-        log_error(log, LOG_WARNING, &thread_err, "stopping without a time limit");
-    }
+    OsThread *keeper = state == ST_OK ? start_keeper(&stop) : NULL;
     server_free(server);
     engine_close(engine, state == ST_OK);
-    if (keeper != NULL) {
-        atomic_store(&stop.closed, true);
-        os_signal_raise();
-        os_thread_join(keeper);
-    }
+    end_keeper(&stop, keeper);
     return state;
+}
+
+void stop_within(Log *log, int64_t timeout_us, void (*stop_node)(void *arg), void *arg)
+{
+    Stop stop = {.log = log, .last_step = "the node's work"};
+    plan(&stop, timeout_us);
+    OsThread *keeper = start_keeper(&stop);
+    stop_node(arg);
+    end_keeper(&stop, keeper);
 }

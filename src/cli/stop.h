@@ -12,5 +12,7 @@
  * the reason if it had failed.
  */
 STATUS stop_server(Engine *engine, Server *server, Log *log, Error *err);
+/* Calls `stop_node`, and likewise ends the process if that does not return in time. */
+void stop_within(Log *log, int64_t timeout_us, void (*stop_node)(void *arg), void *arg);
 
 #endif

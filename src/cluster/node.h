@@ -129,6 +129,12 @@ void cluster_node_engine_failed(ClusterNode *node);
  */
 STATUS cluster_force(const EngineOptions *options, Error *err);
 
+/*
+ * Verifies the log of a stopped node, and then its pages and space maps as store_check does. Indexes are not compared with their
+ * tables: that needs a purge, which only a leader may log.
+ */
+STATUS cluster_check(const EngineOptions *options, StoreCheck *check, Error *err);
+
 /* ---- for the manager, the router and tests: any thread, no waiting unless stated ---- */
 
 NodePhase cluster_node_phase(ClusterNode *node);

@@ -7,6 +7,7 @@ wire_scripts = [
   'test_backup',
   'test_bounds',
   'test_changes',
+  'test_cluster_failover',
   'test_copy_files',
   'test_damage',
   'test_descriptors',

@@ -6,6 +6,7 @@
 
 #include "auth/password.h"
 #include "base/try.h"
+#include "boot/boot.h"
 #include "cluster/node/node_int.h"
 
 /* ---- the thread ---- */
@@ -219,7 +220,8 @@ Status cluster_node_stop(ClusterNode *node, bool orderly, Error *err)
     return st;
 }
 
-Status cluster_force(const EngineOptions *options, Error *err)
+/* Runs a tool on a stopped node's directory. */
+static Status run_tool(const EngineOptions *options, Status (*tool)(Ctx *, ClusterNode *, void *), void *arg, Error *err)
 {
     NodeOptions own = {.engine = *options};
     own.engine.must_exist = true;
@@ -230,9 +232,40 @@ Status cluster_force(const EngineOptions *options, Error *err)
     Ctx cx;
     node_context(node, err, &cx);
     Status st = open_directory(node, err);
-    st = st == ST_OK ? node_force(&cx, node) : st;
+    st = st == ST_OK ? tool(&cx, node, arg) : st;
     node_free(node);
     return st;
+}
+
+static Status force(Ctx *cx, ClusterNode *node, void *arg)
+{
+    (void)arg;
+    return node_force(cx, node);
+}
+
+Status cluster_force(const EngineOptions *options, Error *err)
+{
+    return run_tool(options, force, NULL, err);
+}
+
+static Status check_store(Ctx *cx, ClusterNode *node, void *check)
+{
+    EngineOptions options = node->options.engine;
+    Engine *engine = NULL;
+    TRY(node_open_log(cx, node));
+    options.vfs = node->vfs;
+    options.entry_log = node->entry_log;
+    Status st = engine_open(&options, cx->err, &engine);
+    st = st == ST_OK ? store_check(cx, engine_store(engine), check) : st;
+    engine_close(engine, false);
+    entry_log_close(node->entry_log);
+    node->entry_log = NULL;
+    return st;
+}
+
+Status cluster_check(const EngineOptions *options, StoreCheck *check, Error *err)
+{
+    return run_tool(options, check_store, check, err);
 }
 
 void cluster_node_reload(ClusterNode *node)
