@@ -158,12 +158,10 @@ static bool is_deposed(const Tenure *t)
     return t->term != 0 && raft_state(t->node->group).depositions != t->depositions;
 }
 
-/* True if the engine must close. A leader whose data file fails is handed over instead, if that is possible. */
-static bool engine_has_failed(Tenure *t)
+static bool follower_has_failed(Tenure *t)
 {
-    ClusterNode *node = t->node;
-    t->has_failed = engine_state(node->engine, NULL) != ST_OK ||
-                    (t->term == 0 && store_health(engine_store(node->engine)).is_read_only);
+    Engine *engine = t->node->engine;
+    t->has_failed = engine_state(engine, NULL) != ST_OK || store_health(engine_store(engine)).is_read_only;
     return t->has_failed;
 }
 
@@ -204,7 +202,7 @@ static NodeStep follow(Tenure *t)
     while (t->term == 0) {
         const uint32_t seen = atomic_load(&node->events);
         const NodeStep step = check_node(node);
-        if (step != STEP_GO_ON || engine_has_failed(t)) {
+        if (step != STEP_GO_ON || follower_has_failed(t)) {
             return step != STEP_GO_ON ? step : STEP_NEXT_ENGINE;
         }
         const RaftState state = raft_state(node->group);
@@ -247,6 +245,7 @@ static NodeStep lead(Tenure *t)
 {
     ClusterNode *node = t->node;
     const NodeHooks *hooks = &node->options.hooks;
+    const int64_t begin_us = os_monotonic_us();
     node_set_phase(node, NODE_LEADING);
     log_line(node->log, LOG_NOTICE, "leading in term %" PRIu64, t->term);
     if (hooks->promoted != NULL) {
@@ -264,7 +263,9 @@ static NodeStep lead(Tenure *t)
         if (step != STEP_GO_ON) {
             return step;
         }
-        if (is_deposed(t) || engine_has_failed(t)) {
+        if (is_deposed(t) || engine_state(node->engine, NULL) != ST_OK) {
+            /* Raft stops the engine before it announces the end of the term, so only a short term counts as a failure. */
+            t->has_failed = !is_deposed(t) && os_monotonic_us() - begin_us < NODE_RETRY_US;
             return STEP_NEXT_ENGINE;
         }
         if (os_monotonic_us() >= t->next_hand_over_us && (node->watch.report.flags & NODE_CANNOT_WRITE) != 0) {
