@@ -5,6 +5,8 @@
 #include "base/try.h"
 #include "raft/group_int.h"
 
+enum { HURRIED_TICKS = 3 };
+
 /* ---- announcing ---- */
 
 static void log_role(RaftGroup *g, const RaftState *before)
@@ -112,7 +114,11 @@ static void tick_if_due(RaftGroup *g)
     if (g->leader != 0) {
         g->led_us = g->now_us;
     }
-    raft_library_command(g, COMMAND_TICK, 0);
+    /* A broken connection mostly means a dead process. If it does not, PreVote keeps the early campaign harmless. */
+    bool hurries = g->leader != 0 && g->leader == g->gone_leader;
+    for (int i = 0; i < (hurries ? HURRIED_TICKS : 1); i++) {
+        raft_library_command(g, COMMAND_TICK, 0);
+    }
     raft_library_settle(g);
     raft_status_tick(g, late_us < interval_us ? 0 : late_us);
     Status status = entry_log_state(g->log, &g->err);

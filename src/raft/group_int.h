@@ -116,6 +116,7 @@ struct RaftGroup {
     uint64_t ticks;
     int64_t silent_until_us; /* after a full disk */
     int64_t led_us;          /* when a leader was known last */
+    uint64_t gone_leader;    /* the connection to this leader has broken, and it has not been heard since; 0 = none */
     int64_t leaves_us;       /* when a leader that has committed its own removal ends; 0 = never */
     uint64_t depositions;
     RaftCounts counts;

@@ -131,6 +131,9 @@ static void on_message(void *arg, NodeId from, uint8_t kind, Str payload)
     WireRead read;
     WireState state;
     g->counts.messages_received++;
+    if (from == g->gone_leader) {
+        g->gone_leader = 0;
+    }
     if (from == 0 || from == g->id) {
         g->counts.messages_refused++;
     } else if (kind == WIRE_MESSAGE) {
@@ -149,6 +152,8 @@ static void on_unreachable(void *arg, NodeId node)
     RaftGroup *g = arg;
     if (g->role == RAFT_LEADER) {
         raft_library_command(g, COMMAND_UNREACHABLE, node);
+    } else if (node == g->leader) {
+        g->gone_leader = node;
     }
 }
 

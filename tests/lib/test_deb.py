@@ -13,6 +13,7 @@ import time
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path += [str(ROOT / "tests"), str(ROOT / "tests/unit/build")]
+import cluster  # noqa: E402
 import server  # noqa: E402
 import tap  # noqa: E402
 from pgwire import Connection, PgError  # noqa: E402
@@ -30,12 +31,13 @@ def has_its_files_and_dependencies():
     assert "./var" not in listing  # so that dpkg has no data to remove
     for name in ("/librustdb.a", "/librustdb.so.0 ", "/rustdb.h", "/rustdb.pc", "doc/rustdb/INSTALL.md",
                  "share/rustdb/monitoring/alerts.yml", "share/rustdb/monitoring/dashboard.json",
-                 "share/rustdb/proto/rustdb/v1/database.proto"):
+                 "share/rustdb/proto/rustdb/v1/database.proto", "usr/lib/rustdb/rustdb-raft.so"):
         assert name in listing, name
     depends = run("dpkg-deb", "--field", package, "Depends")
     assert all(name in depends for name in ("adduser", "tzdata", "libc6 (>=", "libicu", "libssl", "libedit")), depends
     notices = (usr / "share/doc/rustdb/copyright").read_text(encoding="utf-8")
-    assert all(name in notices for name in ("libpg_query", "PostgreSQL Global", "xxHash", "protobuf-c"))
+    assert all(name in notices for name in ("libpg_query", "PostgreSQL Global", "xxHash", "protobuf-c", "etcd", "Go Authors"))
+    assert "etcd (= " in run("dpkg-deb", "--field", package, "Built-Using")
     assert ("\npreact\n" in notices) == (b"/console/console.js" in (usr / "bin/rustdb").read_bytes())
     unit = (usr.parent / "lib/systemd/system/rustdb.service").read_text(encoding="utf-8")
     assert "\nRestart=on-failure\n" in unit and "\nUser=rustdb\n" in unit
@@ -97,9 +99,19 @@ def the_service_has_a_password_and_survives_a_kill():
     assert (home / "initial-password").stat().st_mode & 0o777 == 0o600
 
 
+def a_node_finds_the_plugin_or_says_that_it_is_missing():
+    with cluster.Cluster(usr / "bin/rustdb", size=1) as one:
+        assert one.leader().rows("SELECT count(*) FROM rustdb_nodes") == [("1",)]
+    (usr / "lib/rustdb/rustdb-raft.so").unlink()
+    done = subprocess.run([usr / "bin/rustdb", "serve", "--data", f"{folder}/node", "--port", str(server.free_port()),
+                           "--cluster", f"127.0.0.1:{server.free_port()}"],
+                          capture_output=True, text=True, check=False, timeout=60)
+    assert done.returncode != 0 and "could not find rustdb-raft.so" in done.stderr, done
+
+
 with tempfile.TemporaryDirectory(prefix="rustdb-test-") as folder:
     package = run(ROOT / "tools/package/build-deb.sh", sys.argv[1], folder).strip()
     run("dpkg-deb", "--extract", package, f"{folder}/root")
     usr = pathlib.Path(folder, "root/usr")
     tap.run(has_its_files_and_dependencies, man_page_and_completion_follow_the_help, a_program_builds_against_it,
-            the_service_has_a_password_and_survives_a_kill)
+            the_service_has_a_password_and_survives_a_kill, a_node_finds_the_plugin_or_says_that_it_is_missing)

@@ -71,6 +71,15 @@ static void a_dead_leader_is_replaced(Rig *rig)
     }
 }
 
+static void a_killed_leader_is_replaced_within_a_timeout(Rig *rig)
+{
+    rig_check_all(rig);
+    replica_stop(rig_leader(rig));
+    const int64_t begun_us = os_monotonic_us();
+    WAIT_UNTIL(rig_leader_now(rig) != NULL);
+    ASSERT(os_monotonic_us() - begun_us < TIMEOUT_US);
+}
+
 static void an_isolated_leader_neither_commits_nor_reads(Rig *rig)
 {
     rig_write(rig, 5);
@@ -404,6 +413,7 @@ int main(void)
         STORY(a_lone_voter_commits_and_reads, 1),
         STORY(a_commit_costs_one_message_for_each_follower, 3),
         STORY(a_dead_leader_is_replaced, 3),
+        STORY(a_killed_leader_is_replaced_within_a_timeout, 3),
         STORY(an_isolated_leader_neither_commits_nor_reads, 3),
         STORY(a_returning_follower_does_not_disturb_the_leader, 3),
         STORY(a_paused_follower_does_not_campaign, 3),
