@@ -137,11 +137,11 @@ static int64_t work(RaftGroup *g)
         raft_library_open(g);
     }
     tick_if_due(g);
-    bool has_reads = raft_reads_work(g);
+    int64_t reads_due_us = raft_reads_work(g);
     int64_t due_us = raft_lead_work(g);
     raft_announce(g);
-    if (has_reads) {
-        return 0;
+    if (reads_due_us < due_us) {
+        due_us = reads_due_us;
     }
     if (g->node == 0 && g->silent_until_us < due_us) {
         due_us = g->silent_until_us;

@@ -29,6 +29,9 @@ typedef struct Link {
     bool has_notice;      /* `notice`, an append that only carries the commit index, is held back */
     RaftMessage notice;
     uint64_t round_waiting, round_confirming; /* its rounds of ReadIndex; 0 = none */
+    uint64_t helped_context;                  /* the last confirmation whose majority it was part of */
+    bool has_heartbeat;                       /* `heartbeat`, of the confirmation under way, is held back */
+    RaftMessage heartbeat;
 } Link;
 
 /* What is known of a member, for raft_status. */
@@ -42,9 +45,12 @@ typedef struct Lead {
     uint64_t term;
     uint64_t first_index; /* of its empty entry */
     bool established;
-    int64_t next_entry_us;  /* before then, a new entry waits for the last one's commit */
-    int64_t notices_due_us; /* 0 = none is held */
-    uint64_t confirming;    /* the context of the ReadIndex under way; 0 = none */
+    int64_t next_entry_us;     /* before then, a new entry waits for the last one's commit */
+    int64_t notices_due_us;    /* 0 = none is held */
+    uint64_t confirming;       /* the context of the ReadIndex under way; 0 = none */
+    uint32_t helpers;          /* other voters that have answered it */
+    bool spares_heartbeats;    /* the library is making its heartbeats, and those who helped last time are a majority */
+    int64_t heartbeats_due_us; /* 0 = none is held */
     /* A transfer first drains the ring, then waits for the commit, and then is the library's. */
     enum { TRANSFER_NONE, TRANSFER_DRAINING, TRANSFER_COMMITTING, TRANSFER_RUNNING } transfer;
     uint64_t transferee;
@@ -210,9 +216,11 @@ void raft_members_propose(RaftGroup *g);
 
 /* ---- reads.c ---- */
 
-bool raft_reads_work(RaftGroup *g); /* begins and ends rounds; true = it has more to do at once */
+int64_t raft_reads_work(RaftGroup *g); /* begins and ends rounds; returns as raft_lead_work does */
 void raft_reads_confirmed(RaftGroup *g, uint64_t context, uint64_t index);
 void raft_reads_receive(RaftGroup *g, uint64_t from, WireKind kind, const WireRead *read);
+/* Notes which voters answer first. */
+void raft_reads_note_answer(RaftGroup *g, const RaftMessage *heartbeat_answer);
 void raft_reads_abandon_confirmation(RaftGroup *g); /* its requests join the next one */
 void raft_reads_tell_listener(RaftGroup *g, RaftRead read);
 

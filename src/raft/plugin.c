@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/prctl.h>
 #include <unistd.h>
 
 #include "base/try.h"
@@ -54,6 +55,20 @@ static bool resolve(void *library, const char *name, void *out_function)
     return symbol != NULL;
 }
 
+/*
+ * After each call from C, a thread of Go's runtime polls every 20 microseconds until it has taken its processor back, which
+ * costs more than the call. The runtime has no setting for that, but its threads inherit the timer slack of the one that loads it.
+ */
+static void *open_with_slack(const char *path)
+{
+    enum { SLACK_NS = 4 * 1000 * 1000 };
+    int before_ns = prctl(PR_GET_TIMERSLACK);
+    (void)prctl(PR_SET_TIMERSLACK, (unsigned long)SLACK_NS);
+    void *library = dlopen(path, RTLD_NOW | RTLD_LOCAL);
+    (void)prctl(PR_SET_TIMERSLACK, before_ns > 0 ? (unsigned long)before_ns : 0UL);
+    return library;
+}
+
 static STATUS load(Error *err, void **out_library)
 {
     /* By its soname: a running node keeps its plug-in when an upgrade replaces the file, or when it loses root's rights. */
@@ -63,7 +78,7 @@ static STATUS load(Error *err, void **out_library)
     }
     char path[PATH_MAX];
     TRY(find_file(err, path));
-    *out_library = dlopen(path, RTLD_NOW | RTLD_LOCAL);
+    *out_library = open_with_slack(path);
     if (*out_library == NULL) {
         err_set(err, ST_OBJECT_NOT_IN_PREREQUISITE_STATE, "could not load the Raft plug-in: %s", dlerror());
         err_hint(err, PLUGIN_HINT);

@@ -4,11 +4,44 @@
  * Each replica has at most one *round* open, for all its callers. The leader has at most one *confirmation* under way, for
  * its own round and those that followers have sent. A round that arrives meanwhile waits for the next confirmation, because
  * only heartbeats that leave after a request prove that the leader still led when the request was made.
+ *
+ * The heartbeats of a confirmation go at once only to the voters that made the last majority. The others get theirs if that has
+ * not been enough after SPARE_DELAY_US.
  */
 #include "base/try.h"
 #include "raft/group_int.h"
 
+enum { SPARE_DELAY_US = 2000 };
+
 /* ---- the leader ---- */
+
+static uint32_t helpers_needed(const RaftGroup *g)
+{
+    return raft_members_voters(&g->members) / 2;
+}
+
+void raft_reads_note_answer(RaftGroup *g, const RaftMessage *heartbeat_answer)
+{
+    Lead *lead = &g->lead;
+    Link *link = raft_members_link(g, heartbeat_answer->peer);
+    if (lead->confirming != 0 && heartbeat_answer->context == lead->confirming && link != NULL &&
+        g->members.at[link - g->links].voter && link->helped_context != lead->confirming &&
+        lead->helpers < helpers_needed(g)) {
+        link->helped_context = lead->confirming;
+        lead->helpers++;
+    }
+}
+
+static void end_holding(RaftGroup *g, bool sends)
+{
+    for (Link *link = g->links; link < g->links + g->members.count; link++) {
+        if (link->has_heartbeat && sends) {
+            raft_send_message(g, &link->heartbeat);
+        }
+        link->has_heartbeat = false;
+    }
+    g->lead.heartbeats_due_us = 0;
+}
 
 static void begin_confirmation(RaftGroup *g)
 {
@@ -25,8 +58,12 @@ static void begin_confirmation(RaftGroup *g)
     }
     if (has_any) {
         g->lead.confirming = ++g->read_contexts;
+        g->lead.spares_heartbeats = g->lead.helpers >= helpers_needed(g);
+        g->lead.helpers = 0;
+        g->lead.heartbeats_due_us = g->now_us + SPARE_DELAY_US;
         raft_library_command(g, COMMAND_READ_INDEX, g->lead.confirming);
         raft_library_settle(g);
+        g->lead.spares_heartbeats = false;
     }
 }
 
@@ -44,6 +81,7 @@ void raft_reads_confirmed(RaftGroup *g, uint64_t context, uint64_t index)
         return;
     }
     g->lead.confirming = 0;
+    end_holding(g, false);
     EntryPosition position;
     if (!entry_log_position(g->log, index, &position)) {
         position = entry_log_bounds(g->log).readable; /* the entry was recycled, and any later commit will do */
@@ -66,6 +104,8 @@ void raft_reads_confirmed(RaftGroup *g, uint64_t context, uint64_t index)
 void raft_reads_abandon_confirmation(RaftGroup *g)
 {
     g->lead.confirming = 0;
+    g->lead.helpers = 0;
+    end_holding(g, false);
     for (uint32_t i = 0; i < g->members.count; i++) {
         Link *link = &g->links[i];
         if (link->round_waiting == 0) {
@@ -145,7 +185,7 @@ static bool round_is_wanted(RaftGroup *g)
     return g->round.phase == ROUND_NONE && atomic_load(&g->ticket_wanted) > atomic_load(&g->ticket_begun);
 }
 
-bool raft_reads_work(RaftGroup *g)
+int64_t raft_reads_work(RaftGroup *g)
 {
     end_round_if_answered(g);
     if (round_is_wanted(g)) {
@@ -157,7 +197,10 @@ bool raft_reads_work(RaftGroup *g)
     }
     begin_confirmation(g);
     end_round_if_answered(g); /* a lone voter's ends at once */
-    return round_is_wanted(g);
+    if (g->lead.heartbeats_due_us != 0 && g->now_us >= g->lead.heartbeats_due_us) {
+        end_holding(g, true);
+    }
+    return round_is_wanted(g) ? 0 : g->lead.heartbeats_due_us != 0 ? g->lead.heartbeats_due_us : INT64_MAX;
 }
 
 /* ---- for other threads ---- */

@@ -100,6 +100,10 @@ static void receive_message(RaftGroup *g, uint64_t from, Str bytes)
     case MESSAGE_APPEND: receive_append(g, &message); break;
     case MESSAGE_APPEND_ANSWER: receive_append_answer(g, &message); break;
     case MESSAGE_HEARTBEAT: receive_heartbeat(g, &message); break;
+    case MESSAGE_HEARTBEAT_ANSWER:
+        raft_reads_note_answer(g, &message);
+        step(g, &message);
+        break;
     case MESSAGE_SNAPSHOT: receive_snapshot(g, &message); break;
     case MESSAGE_TIMEOUT_NOW:
         /* On this message the library campaigns even with committed changes of membership that it has not applied. */

@@ -99,6 +99,12 @@ static void send_as_leader(RaftGroup *g, const RaftMessage *message)
         send_append(g, link, message);
         return;
     }
+    if (message->type == MESSAGE_HEARTBEAT && g->lead.spares_heartbeats &&
+        link->helped_context != message->context - 1) {
+        link->has_heartbeat = true;
+        link->heartbeat = *message;
+        return;
+    }
     if (message->type == MESSAGE_TIMEOUT_NOW) {
         raft_send_notice(g, link);
     } else if (message->type == MESSAGE_SNAPSHOT) {

@@ -178,6 +178,23 @@ static void reads_share_rounds(Rig *rig)
     ASSERT(read_at(rig, &rig->at[2], -1) == ST_ADMIN_SHUTDOWN);
 }
 
+static void a_read_asks_only_a_majority_while_that_answers(Rig *rig)
+{
+    enum { READS = 100 };
+    const Replica *leader = rig_leader(rig);
+    for (int id = 2; id <= 3; id++) {
+        const uint64_t before = counts_of(leader).messages_sent;
+        for (int i = 0; i < READS; i++) {
+            ASSERT(read_at(rig, leader, TIMEOUT_US / 20) == ST_OK);
+        }
+        ASSERT(counts_of(leader).messages_sent - before < 3 * READS / 2);
+        simnet_isolate(rig->at[id].host, true);
+        ASSERT(read_at(rig, leader, TIMEOUT_US / 20) == ST_OK);
+        simnet_heal(rig->net);
+        os_sleep_us(2 * TIMEOUT_US);
+    }
+}
+
 static bool has_report(const Replica *r, uint64_t id, const char *text)
 {
     RaftPeerStatus status;
@@ -420,6 +437,7 @@ int main(void)
         STORY(a_paused_leader_confirms_no_old_read, 3),
         STORY(a_follower_catches_up_from_the_disk, 3),
         STORY(reads_share_rounds, 3),
+        STORY(a_read_asks_only_a_majority_while_that_answers, 3),
         STORY(every_replica_hears_of_every_other, 3),
         STORY(a_learner_counts_for_no_majority, 3),
         STORY(members_change_one_at_a_time, 3),
