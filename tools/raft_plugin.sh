@@ -88,7 +88,7 @@ fi
 
 # install replaces the file, so a running node keeps its own.
 for build in "$@"; do
-    for place in "$build" "$build/tests"; do
+    for place in "$build" "$build/tests" "$build/tests/cluster"; do
         cmp -s "$dir/rustdb-raft.so" "$place/rustdb-raft.so" || install -D -m 644 "$dir/rustdb-raft.so" "$place/rustdb-raft.so"
     done
     cp "$dir/rustdb-raft.notices" "$dir/rustdb-raft.sources" "$build"

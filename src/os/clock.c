@@ -26,7 +26,7 @@ int64_t os_monotonic_us(void)
 
 int64_t os_wall_us(void)
 {
-    return sched_on() ? VIRTUAL_WALL_BASE_US + sched_now_us() : read_clock(CLOCK_REALTIME);
+    return sched_on() ? VIRTUAL_WALL_BASE_US + sched_now_us() + sched_wall_shift_us() : read_clock(CLOCK_REALTIME);
 }
 
 void os_sleep_us(int64_t us)

@@ -35,6 +35,7 @@ void sched_yield_point(const char *name); /* gives others the processor, and tim
 bool sched_block(const char *what, const void *addr, int64_t timeout_us); /* false = timed out */
 void sched_wake(const void *addr, unsigned count);                        /* UINT_MAX = all */
 int64_t sched_now_us(void);
+int64_t sched_wall_shift_us(void);
 void sched_random_bytes(void *p, size_t len);
 bool sched_is_done(const SchedTask *task);
 

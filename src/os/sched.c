@@ -26,6 +26,7 @@
 #include "base/check.h"
 #include "base/rng.h"
 #include "os/os_int.h"
+#include "os/sched_machine.h"
 
 enum { POINT_BUCKETS = 512, PREEMPTION_US_MAX = 3000 };
 
@@ -37,6 +38,7 @@ struct SchedTask {
     SchedRun *run;
     SchedTask *next_made; /* list of all tasks of the run, for freeing */
     unsigned id;
+    unsigned machine;
     TaskState state;
     _Atomic uint32_t go;   /* 1: run */
     size_t runnable_at;    /* place in run->runnable */
@@ -64,6 +66,7 @@ struct SchedRun {
     size_t capacity; /* of both arrays */
     unsigned next_id;
     int64_t now_us;
+    int64_t paused_until_us[SCHED_MACHINES], wall_shift_us[SCHED_MACHINES];
     SchedStats stats;
     void (*fn)(void *arg);
     void *arg;
@@ -209,6 +212,40 @@ static bool is_preempted_at(SchedRun *r, const char *name)
     return now;
 }
 
+void sched_enter_machine(unsigned machine)
+{
+    ASSERT(machine < SCHED_MACHINES);
+    sched_self->machine = machine;
+}
+
+void sched_pause_machine(unsigned machine, int64_t us)
+{
+    ASSERT(machine < SCHED_MACHINES);
+    SchedRun *r = sched_self->run;
+    r->paused_until_us[machine] = r->now_us + us;
+    sched_wake(&r->paused_until_us[machine], UINT_MAX);
+}
+
+void sched_shift_wall_clock(unsigned machine, int64_t us)
+{
+    ASSERT(machine < SCHED_MACHINES);
+    sched_self->run->wall_shift_us[machine] = us;
+}
+
+int64_t sched_wall_shift_us(void)
+{
+    return sched_self->run->wall_shift_us[sched_self->machine];
+}
+
+/* Not at os_unpark: the simulated network calls that under the lock that all machines share. */
+static void sit_out_pause(SchedTask *t, const char *name)
+{
+    const int64_t *until_us = &t->run->paused_until_us[t->machine];
+    while (*until_us > t->run->now_us && strcmp(name, "unpark") != 0) {
+        (void)sched_block("the end of a pause", until_us, *until_us - t->run->now_us);
+    }
+}
+
 void sched_point(const char *name)
 {
     SchedTask *t = sched_self;
@@ -219,6 +256,7 @@ void sched_point(const char *name)
     } else if (r->runnable_count > 1 && (r->switch_one_in <= 1 || rng_below(&r->choice, r->switch_one_in) == 0)) {
         switch_to(choose(r));
     }
+    sit_out_pause(t, name);
 }
 
 /*
@@ -327,6 +365,7 @@ static SchedTask *add_task(SchedRun *r, const char *name)
     }
     t->run = r;
     t->id = r->next_id++;
+    t->machine = sched_self != NULL ? sched_self->machine : 0;
     t->deadline_us = -1;
     strncpy(t->name, name, sizeof t->name - 1);
     t->next_made = r->made;

@@ -72,12 +72,14 @@ static Status begin_file(Fetch *f, WireReader *r)
     return f->size > 0 ? on_disk(f, file_allocate(f->file, 0, f->size, f->cx->err)) : ST_OK;
 }
 
-static Status add_bytes(Fetch *f, Str bytes)
+/* Zeros are there already: begin_file has allocated the whole file. */
+static Status add_bytes(Fetch *f, WireReader *r, bool is_zeros)
 {
+    const Str bytes = is_zeros ? (Str){NULL, wire_u32(r)} : wire_text(r);
     if (f->file == NULL || bytes.len == 0 || bytes.len > f->size - f->received) {
         return malformed(f);
     }
-    TRY(on_disk(f, file_write(f->file, bytes.p, bytes.len, f->received, f->cx->err)));
+    TRY(is_zeros ? ST_OK : on_disk(f, file_write(f->file, bytes.p, bytes.len, f->received, f->cx->err)));
     f->received += bytes.len;
     atomic_fetch_add(&f->progress->received_bytes, bytes.len);
     if (f->received - f->synced < SYNC_EVERY_BYTES) {
@@ -117,7 +119,8 @@ static Status receive_all(Fetch *f, PeerStream *stream)
         TRY(peer_stream_receive(f->cx, stream, &r.rest));
         switch (wire_u32(&r)) {
         case COPY_FILE: TRY(begin_file(f, &r)); break;
-        case COPY_BYTES: TRY(add_bytes(f, r.rest)); break;
+        case COPY_BYTES: TRY(add_bytes(f, &r, false)); break;
+        case COPY_ZEROS: TRY(add_bytes(f, &r, true)); break;
         case COPY_END: return end_copy(f, &r);
         default: return malformed(f);
         }

@@ -43,7 +43,7 @@ Status join_tell_members(void *peers, Ctx *cx, PeerStream *stream);
 
 /* ---- base copy ---- */
 
-typedef enum CopyPiece { COPY_FILE = 1, COPY_BYTES, COPY_END } CopyPiece;
+typedef enum CopyPiece { COPY_FILE = 1, COPY_BYTES, COPY_ZEROS, COPY_END } CopyPiece;
 enum { COPY_BYTES_MAX = 1 << 20, COPY_NAME_BYTES = 48 };
 
 /* The log that a copy gets. */

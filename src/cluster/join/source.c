@@ -17,7 +17,7 @@
 #include "storage/copy/at_rest.h"
 #include "storage/copy/store_copy.h"
 
-enum { COPIES_MAX = 3, TORN_PAGE_WAIT_US = 1000, SEND_TIMEOUT_US = 60 * 1000 * 1000 };
+enum { COPIES_MAX = 3, ZEROS_BYTES = 16 * 1024, TORN_PAGE_WAIT_US = 1000, SEND_TIMEOUT_US = 60 * 1000 * 1000 };
 
 /* Only the owner's thread changes it, and `store` only while no copy runs. */
 struct CopySource {
@@ -60,13 +60,28 @@ static Status begin_file(Sending *s, const char *name, uint64_t size)
     return send_head(s);
 }
 
+static bool begins_with_zeros(Str bytes, size_t at)
+{
+    const char *p = bytes.p + at;
+    return bytes.len - at >= ZEROS_BYTES && p[0] == 0 && memcmp(p, p + 1, ZEROS_BYTES - 1) == 0;
+}
+
+static Status send_run(Sending *s, Str run, bool is_zeros)
+{
+    const uint32_t head[] = {is_zeros ? COPY_ZEROS : COPY_BYTES, (uint32_t)run.len};
+    const Str parts[] = {{(const char *)head, sizeof head}, run};
+    return peer_stream_send(s->cx, s->stream, parts, is_zeros ? 1 : 2);
+}
+
+/* The data file grows in large steps, so much of it can be zeros, of which only the number is sent. */
 static Status send_bytes(Sending *s, Str bytes)
 {
-    const uint32_t tag = COPY_BYTES;
-    for (size_t at = 0; at < bytes.len; at += COPY_BYTES_MAX) {
-        const size_t len = bytes.len - at < COPY_BYTES_MAX ? bytes.len - at : COPY_BYTES_MAX;
-        const Str parts[] = {{(const char *)&tag, sizeof tag}, {bytes.p + at, len}};
-        TRY(peer_stream_send(s->cx, s->stream, parts, ARRAY_LEN(parts)));
+    for (size_t at = 0, end = 0; at < bytes.len; at = end) {
+        const bool is_zeros = begins_with_zeros(bytes, at);
+        do {
+            end = bytes.len - end < ZEROS_BYTES ? bytes.len : end + ZEROS_BYTES;
+        } while (end < bytes.len && end - at < COPY_BYTES_MAX && begins_with_zeros(bytes, end) == is_zeros);
+        TRY(send_run(s, (Str){bytes.p + at, end - at}, is_zeros));
     }
     s->sent_bytes += bytes.len;
     return ST_OK;

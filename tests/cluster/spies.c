@@ -1,0 +1,134 @@
+/*
+ * Spies on the nodes' logs. The linker puts them in front of five functions (meson.build), so they see every entry, vote and commit
+ * index, also of nodes without an engine. They check Raft's safety properties (Ongaro 2014, figure 3.2) and what a restart must keep.
+ */
+#include <inttypes.h>
+
+#include "simulator.h"
+#include "storage/wal_format.h"
+
+enum { SEGMENT_BYTES = 128 * 1024 };
+
+/* A spy has no argument of its own. Each run is a process. */
+static World *watched;
+
+void spies_watch(World *w)
+{
+    watched = w;
+}
+
+/* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp,readability-identifier-naming): the linker's names */
+#define SPY(name) __typeof__(name) __real_##name, __wrap_##name
+SPY(entry_log_append);
+SPY(entry_log_commit);
+SPY(entry_log_open);
+SPY(entry_log_set_vote);
+SPY(store_open);
+
+static Machine *machine_of(const EntryLog *log, const Vfs *vfs)
+{
+    for (unsigned i = 0; watched != NULL && i < MACHINES; i++) {
+        Machine *m = &watched->machines[i];
+        if (vfs != NULL ? m->vfs == vfs : m->entry_log == log) {
+            return m;
+        }
+    }
+    return NULL;
+}
+
+static uint64_t key_of(uint64_t index, uint64_t term)
+{
+    return term << 32 | index;
+}
+
+/* Tiny segments are recycled within a run, and cost little to prepare. */
+Status __wrap_store_open(Ctx *cx, Vfs *vfs, Budget *budget, Log *log, const StoreConfig *config,
+                         const StoreRegistry *registry, bool create, Store **out_store)
+{
+    StoreConfig small = *config;
+    small.wal_segment_bytes = SEGMENT_BYTES;
+    return __real_store_open(cx, vfs, budget, log, &small, registry, create, out_store);
+}
+
+static void check_vote(Machine *m, EntryVote vote)
+{
+    const EntryVote old = m->vote;
+    if (vote.term < old.term || (vote.term == old.term && old.vote != 0 && vote.vote != old.vote)) {
+        violation(m->world,
+                  "m%u had voted for %" PRIu64 " in term %" PRIu64 ", and now has %" PRIu64 " in term %" PRIu64,
+                  m->number, old.vote, old.term, vote.vote, vote.term);
+    }
+    m->vote = vote;
+}
+
+Status __wrap_entry_log_set_vote(Ctx *cx, EntryLog *log, EntryVote vote)
+{
+    const Status st = __real_entry_log_set_vote(cx, log, vote);
+    Machine *m = machine_of(log, NULL);
+    if (st == ST_OK && m != NULL) {
+        check_vote(m, vote);
+    }
+    return st;
+}
+
+/* Without the commit index that came with its last entry, a replica could overlook two changes of the members. */
+Status __wrap_entry_log_open(Ctx *cx, Vfs *vfs, Budget *budget, Log *sink, const EntryLogConfig *config,
+                             EntryLog **out_log)
+{
+    const Status st = __real_entry_log_open(cx, vfs, budget, sink, config, out_log);
+    Machine *m = machine_of(NULL, vfs);
+    if (st != ST_OK || m == NULL) {
+        return st;
+    }
+    for (Machine *former; (former = machine_of(*out_log, NULL)) != NULL;) { /* the address is used again */
+        former->entry_log = NULL;
+    }
+    m->entry_log = *out_log;
+    const EntryBounds bounds = entry_log_bounds(*out_log);
+    uint64_t commit = 0;
+    check_vote(m, entry_log_vote(*out_log));
+    if (u64map_get(&m->commit_of_entry, key_of(bounds.last.index, bounds.last.term), &commit) &&
+        bounds.commit < commit) {
+        violation(m->world,
+                  "m%u has entry %" PRIu64 ", which came with the commit index %" PRIu64 ", and knows of %" PRIu64,
+                  m->number, bounds.last.index, commit, bounds.commit);
+    }
+    m->compared_index = bounds.base.index;
+    return ST_OK;
+}
+
+Status __wrap_entry_log_append(Ctx *cx, EntryLog *log, const Entry *entries, size_t n, uint64_t commit)
+{
+    Machine *m = machine_of(log, NULL);
+    for (const Entry *e = entries; m != NULL && e < entries + n; e++) {
+        const uint64_t key = key_of(e->index, e->term), digest = e->data.len > 0 ? wal_hash(e->data.p, e->data.len) : 0;
+        uint64_t other = digest, earlier = UINT64_MAX;
+        if (u64map_get(&m->world->digest_of_entry, key, &other) && other != digest) {
+            violation(m->world, "there are two entries %" PRIu64 " of term %" PRIu64, e->index, e->term);
+        }
+        const uint64_t covered = commit < e->index ? commit : e->index;
+        (void)u64map_get(&m->commit_of_entry, key, &earlier);
+        MUST_HAVE(u64map_put(&m->world->digest_of_entry, key, digest));
+        MUST_HAVE(u64map_put(&m->commit_of_entry, key, earlier < covered ? earlier : covered));
+    }
+    return __real_entry_log_append(cx, log, entries, n, commit);
+}
+
+void __wrap_entry_log_commit(EntryLog *log, uint64_t commit)
+{
+    Machine *m = machine_of(log, NULL);
+    EntryPosition position;
+    __real_entry_log_commit(log, commit);
+    while (m != NULL && m->compared_index < commit) {
+        uint64_t term = 0;
+        if (!entry_log_position(log, ++m->compared_index, &position)) {
+            continue;
+        }
+        if (u64map_get(&m->world->term_of_committed, position.index, &term) && term != position.term) {
+            violation(m->world, "entry %" PRIu64 " was committed with term %" PRIu64 ", and on m%u with %" PRIu64,
+                      position.index, term, m->number, position.term);
+        }
+        MUST_HAVE(u64map_put(&m->world->term_of_committed, position.index, position.term));
+    }
+}
+/* NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp,readability-identifier-naming) */
