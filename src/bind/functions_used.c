@@ -7,7 +7,7 @@
 #include "os/thread.h"
 
 enum { NODES_MAX = 100000 }; /* shared subtrees are visited once for each use, which could take for ever */
-enum { DEPTH_MAX = 128 }; /* of operators: so many frames fit into OS_STACK_RESERVE */
+enum { DEPTH_MAX = 128 };    /* of operators: so many frames fit into OS_STACK_RESERVE */
 
 typedef struct Search {
     bool (*accepts)(const FnRow *fn);
@@ -55,7 +55,8 @@ static Status search_expr(void *search, const Expr **slot)
 /* logical_each_expr checks no stack without a binder. */
 static bool is_shallow(Search *s, const Logical *l, unsigned depth)
 {
-    return l == NULL || (depth < DEPTH_MAX && goes_on(s) && is_shallow(s, l->left, depth + 1) && is_shallow(s, l->right, depth + 1));
+    return l == NULL ||
+           (depth < DEPTH_MAX && goes_on(s) && is_shallow(s, l->left, depth + 1) && is_shallow(s, l->right, depth + 1));
 }
 
 static Status search_query(Search *s, const LogicalQuery *q)

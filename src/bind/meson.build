@@ -11,6 +11,7 @@ bind_sources = files(
   'expr_op.c',
   'finish.c',
   'from.c',
+  'functions_used.c',
   'given_row.c',
   'group.c',
   'hierarchy.c',

@@ -19,6 +19,7 @@ cluster_sources = files(
   'node/switchover.c',
   'node/tenure.c',
   'route/balance.c',
+  'route/query.c',
   'route/route.c',
 )
 cluster_args = ['-DRDB_VERSION="@0@"'.format(meson.project_version())]

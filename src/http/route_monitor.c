@@ -67,6 +67,7 @@ static Status answer_metrics(HttpExchange *x)
     metrics_write_gauge(out, "rustdb_max_connections", "The setting max_connections.",
                         (double)engine_setting(engine, "max_connections"));
     subscriptions_write_metrics(server, out);
+    server_write_route_metrics(server, out);
     return engine_write_metrics(http_ctx(x), engine, out);
 }
 

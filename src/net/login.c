@@ -48,12 +48,11 @@ void login_ctx(Connection *c, Error *err, Ctx *out_cx)
     out_cx->wait_end = worker_wait_end;
 }
 
-LoginRouting login_routing(Connection *c, Str user, Str database)
+Status login_routing(Connection *c, Str user, Str database, Error *err, LoginRouting *out_routing)
 {
-    (void)user;
-    (void)database;
-    return (LoginRouting){.route = login_setting(c->server, SETTING_cluster_route).i,
-                          .staleness_ms = login_setting(c->server, SETTING_cluster_max_staleness).i};
+    Ctx cx;
+    login_ctx(c, err, &cx);
+    return engine_login_routing(&cx, c->server->engine, user, database, out_routing);
 }
 
 /* ---- host rules ---- */

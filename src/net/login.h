@@ -6,6 +6,7 @@
 
 #include "auth/password.h"
 #include "net/protocol.h"
+#include "session/replica/reads.h"
 
 enum {
     LOGIN_NAME_BYTES = 64,         /* of a role or database, with the zero byte */
@@ -60,13 +61,8 @@ STATUS login_check(Connection *c, const LoginRequest *request, Error *err, Princ
 /* For a principal that has waited since its login, before it gets a session: 28000 if its token has ended meanwhile. */
 STATUS login_confirm(Connection *c, const Principal *principal, Error *err);
 
-/* The settings that matter to a cluster's node before a login, in their own units. */
-typedef struct LoginRouting {
-    int64_t route; /* ClusterRoute */
-    int64_t staleness_ms;
-} LoginRouting;
-/* As the server has them, or ALTER ROLE and ALTER DATABASE have set them in this node's catalog, which may lag. */
-LoginRouting login_routing(Connection *c, Str user, Str database);
+/* engine_login_routing, for a connection. */
+STATUS login_routing(Connection *c, Str user, Str database, Error *err, LoginRouting *out_routing);
 
 /* ---- tokens ---- */
 

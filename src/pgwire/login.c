@@ -494,10 +494,15 @@ static void read_asked(const Login *l, SettingId id, int64_t *io_value)
 static void begin_seeking(Connection *c)
 {
     Login *l = pg(c)->login;
+    Error *err = &c->scratch->err;
+    LoginRouting routing = {0};
+    if (check_start(l, err) != ST_OK || login_routing(c, l->start.user, l->start.database, err, &routing) != ST_OK) {
+        connection_end(c, err);
+        return;
+    }
     if (!take_settings(c)) {
         return;
     }
-    LoginRouting routing = login_routing(c, l->start.user, l->start.database);
     read_asked(l, SETTING_cluster_route, &routing.route);
     read_asked(l, SETTING_cluster_max_staleness, &routing.staleness_ms);
     arena_reset(&c->scratch->arena);

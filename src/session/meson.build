@@ -73,6 +73,8 @@ session_sources = files(
   'replica/conflicts.c',
   'replica/functions.c',
   'replica/notes.c',
+  'replica/offload.c',
+  'replica/offload_serve.c',
   'replica/reads.c',
   'replica/replica.c',
   'reuse.c',

@@ -6,6 +6,7 @@
  * So a row that nobody fetches is never computed, nor locked.
  */
 #include "session/core.h"
+#include "session/replica/offload.h"
 
 enum { PORTAL_ARENA_BYTES = 8192, FIRST_ROWS = 4, MORE_ROWS = 256 };
 
@@ -635,6 +636,18 @@ static Status take_turn(Session *s, const Portal *p)
     return counts && s->own->role_share.turn == TURN_NONE ? role_turn_await(s) : ST_OK;
 }
 
+/* In a cluster, a follower may compute the rows in place of the execution. */
+static Status offer_to_follower(Session *s, Portal *p)
+{
+    bool is_done = false;
+    TRY(offload_try(s, p, &is_done));
+    if (is_done) {
+        end_execution(p);
+        p->kind = PORTAL_ROWS;
+    }
+    return ST_OK;
+}
+
 static Status next(Session *s, Portal *p, uint64_t max_rows, Chunk **out_chunk, PortalState *out_state)
 {
     *out_chunk = NULL;
@@ -661,6 +674,7 @@ static Status next(Session *s, Portal *p, uint64_t max_rows, Chunk **out_chunk, 
             stats_portal_begins(s, p);
         }
         TRY(begin(s, p));
+        TRY(UNLIKELY(s->engine->cluster != NULL) && max_rows == 0 && p->exec != NULL ? offer_to_follower(s, p) : ST_OK);
         /* A SELECT can have rows before its WITH has changed any, and its audit record needs the transaction's id. */
         if ((max_rows != 0 || (p->audit.due != 0 && !p->modifies)) && p->exec != NULL && p->plan->logical->changes) {
             TRY(portal_collect(p)); /* changes are made in full, however few of their rows are asked for */

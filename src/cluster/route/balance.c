@@ -130,7 +130,10 @@ void balance_view(void *router, ClusterView *out_view)
     NodeReport report;
     int64_t age_us = 0;
     raft_status(r->group, &status);
-    *out_view = (ClusterView){.leader = status.state.leader, .is_leader = balance_leads(r)};
+    *out_view = (ClusterView){.leader = status.state.leader,
+                              .is_leader = balance_leads(r),
+                              .offloaded = atomic_load(&r->offloaded),
+                              .offloads_failed = atomic_load(&r->offloads_failed)};
     for (uint32_t i = 0; i < status.count; i++) {
         const RaftPeerStatus *peer = &status.at[i];
         if (peer->silent_us < CLUSTER_PATIENCE_US) {

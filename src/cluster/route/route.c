@@ -166,6 +166,7 @@ Status router_new(ClusterNode *node, EngineCluster *io_table, Error *err, Router
                                     .view = balance_view};
     mutex_init(&r->server_mutex, RANK_NONE);
     mutex_init(&r->picks_mutex, RANK_LEAF);
+    io_table->route = &ROUTE_OPS;
     io_table->route_arg = r;
     *out_router = r;
     return ST_OK;
@@ -175,12 +176,14 @@ void router_start(Router *r, Engine *engine)
 {
     r->engine = engine;
     peers_serve(r->peers, &(PeerService){.name = RELAY_SERVICE, .handler = serve_relay, .arg = r});
+    queries_serve(r);
 }
 
 void router_stop(Router *r)
 {
     ASSERT(r->server == NULL);
     peers_withdraw(r->peers, RELAY_SERVICE);
+    queries_withdraw(r);
 }
 
 void router_free(Router *r)

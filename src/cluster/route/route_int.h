@@ -1,7 +1,7 @@
 /*
  * cluster/route/route_int.h: a router from inside. Private.
  *
- * Files: route.c (its life, reads, and connections between servers), balance.c (which node).
+ * Files: route.c (its life, reads, and connections between servers), balance.c (which node), query.c (offloaded statements).
  */
 #ifndef RDB_CLUSTER_ROUTE_ROUTE_INT_H
 #define RDB_CLUSTER_ROUTE_ROUTE_INT_H
@@ -24,6 +24,7 @@ struct Router {
     struct Peers *peers;
     ServerCluster for_server;
     Engine *engine; /* NULL before router_start */
+    _Atomic uint64_t offloaded, offloads_failed;
 
     Mutex server_mutex; /* held around server_adopt, so it has no rank */
     Server *server;
@@ -43,5 +44,11 @@ uint64_t balance_follower(Router *r, bool is_sticky);
 bool balance_choose(void *router, ClusterRoute route, bool is_sticky, uint64_t *out_node);
 uint64_t balance_node_of_pid(void *router, int32_t pid);
 void balance_view(void *router, ClusterView *out_view);
+
+/* ---- query.c ---- */
+
+extern const struct ClusterRouteOps ROUTE_OPS;
+void queries_serve(Router *r);
+void queries_withdraw(Router *r); /* waits for those that run */
 
 #endif

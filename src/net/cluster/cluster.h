@@ -29,6 +29,7 @@ typedef struct ClusterView {
     bool is_leader;      /* and takes writes */
     bool is_fit_replica; /* it follows closely enough to be given readers */
     bool is_drained;
+    uint64_t offloaded, offloads_failed; /* statements of this engine that a follower has computed, and has failed to */
     uint32_t n_alive;
     uint64_t alive[CLUSTER_VIEW_NODES_MAX]; /* members that were heard within CLUSTER_PATIENCE_US */
 } ClusterView;
@@ -69,6 +70,8 @@ bool server_is_deposed(const Server *s);
  * Otherwise why not, as a static string. A single server counts as a leader.
  */
 const char *server_why_unready(const Server *s, ClusterRoute route);
+/* Appends the metrics of routing in Prometheus's text format; a single server has none. */
+void server_write_route_metrics(Server *s, StrBuf *out);
 
 /* ---- for the router, between the two calls of `attach` ---- */
 

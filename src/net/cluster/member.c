@@ -1,6 +1,7 @@
 /*
  * net/cluster/member.c: a server as a member of a cluster: what its clock looks at, and its end when the engine is deposed.
  */
+#include "base/metrics_text.h"
 #include "net/server_int.h"
 
 void member_init(Server *s, const ServerCluster *ops)
@@ -40,6 +41,24 @@ const char *server_why_unready(const Server *s, ClusterRoute route)
     return route == CLUSTER_ROUTE_LOCAL || view.is_fit_replica ? NULL
            : view.is_leader                                    ? "this node is not a replica"
                             : "this node is too far behind the leader of the cluster";
+}
+
+void server_write_route_metrics(Server *s, StrBuf *out)
+{
+    ClusterView view;
+    if (s->cluster.ops == NULL) {
+        return;
+    }
+    s->cluster.ops->view(s->cluster.ops->arg, &view);
+    mutex_lock(&s->table);
+    const uint32_t relayed = s->relayed;
+    mutex_unlock(&s->table);
+    metrics_write_gauge(out, "rustdb_cluster_relayed_connections",
+                        "Connections by which other nodes relay clients to this one.", relayed);
+    metrics_write_counter(out, "rustdb_cluster_offloaded_statements_total",
+                          "Statements that a follower has computed for this node.", (double)view.offloaded);
+    metrics_write_counter(out, "rustdb_cluster_failed_offloads_total",
+                          "Statements that were sent to a follower in vain.", (double)view.offloads_failed);
 }
 
 /* ---- the clock ---- */

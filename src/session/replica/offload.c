@@ -11,7 +11,8 @@
 #include "settings/value.h"
 
 enum {
-    RESULT_BYTES_MAX = 16 << 20, /* as estimated; moving a larger result would cost the leader as much as computing it */
+    RESULT_BYTES_MAX =
+        16 << 20, /* as estimated; moving a larger result would cost the leader as much as computing it */
     CHUNK_ROWS = 256,
     SCRATCH_BYTES = 4096,
 };
@@ -88,8 +89,9 @@ typedef struct Asking {
 
 static bool setting_travels(SettingId id)
 {
-    static const SettingId stay[] = {SETTING_application_name, SETTING_client_encoding, SETTING_role,
-                                     SETTING_session_authorization, SETTING_seed, SETTING_statement_timeout};
+    static const SettingId stay[] = {
+        SETTING_application_name, SETTING_client_encoding, SETTING_role, SETTING_session_authorization, SETTING_seed,
+        SETTING_statement_timeout};
     for (size_t i = 0; i < ARRAY_LEN(stay); i++) {
         if (id == stay[i]) {
             return false;
@@ -138,7 +140,8 @@ static Status make_request(Session *s, Asking *a)
     for (uint32_t i = 0; i < n_params; i++) {
         const ValueType *type = &p->plan->logical->params[i];
         offload_put_number(&a->request, type->oid);
-        TRY(offload_put_value(&a->fx, type, p->params[i].is_null ? NULL : &p->params[i].value, &a->scratch, &a->request));
+        TRY(offload_put_value(&a->fx, type, p->params[i].is_null ? NULL : &p->params[i].value, &a->scratch,
+                              &a->request));
     }
     offload_put_number(&a->request, p->columns->n);
     for (uint32_t i = 0; i < p->columns->n; i++) {

@@ -32,7 +32,8 @@ static inline void offload_put_field(StrBuf *out, Str field)
 }
 
 /* `value` NULL: a null. `scratch` is overwritten. */
-static inline Status offload_put_value(FnCtx *fx, const ValueType *type, const void *value, StrBuf *scratch, StrBuf *out)
+static inline Status offload_put_value(FnCtx *fx, const ValueType *type, const void *value, StrBuf *scratch,
+                                       StrBuf *out)
 {
     strbuf_reset(scratch);
     TRY(value != NULL ? type_send(fx, type, value, scratch) : ST_OK);

@@ -66,7 +66,8 @@ static Status open_session(Ctx *cx, Engine *e, Offload *o)
     }
     TRY(r->is_broken ? refuse(cx->err) : ST_OK);
     const Status st = engine_is_follower(e) ? engine_wait_replayed(cx, e, lsn, REPLAY_WAIT_US) : ST_WOULD_BLOCK;
-    TRY(st == ST_WOULD_BLOCK ? err_set(cx->err, ST_CANNOT_CONNECT_NOW, "this node does not follow the leader closely") : st);
+    TRY(st == ST_WOULD_BLOCK ? err_set(cx->err, ST_CANNOT_CONNECT_NOW, "this node does not follow the leader closely")
+                             : st);
     options.settings = settings;
     options.pid = engine_new_pid(e);
     return session_open(cx, e, &options, &o->session);
@@ -125,7 +126,8 @@ static Status check_statement(Offload *o, const Portal *p)
     for (uint32_t i = 0; is_same && i < p->columns->n; i++) {
         is_same = offload_take_number(r) == p->columns->v[i].type.oid;
     }
-    return is_same ? ST_OK : err_set(&o->session->error, ST_FEATURE_NOT_SUPPORTED, "the statement means another query here");
+    return is_same ? ST_OK
+                   : err_set(&o->session->error, ST_FEATURE_NOT_SUPPORTED, "the statement means another query here");
 }
 
 static Status open_statement(Offload *o)
@@ -167,12 +169,15 @@ static Status put_rows(Offload *o, const Chunk *chunk)
         const uint32_t row = sel_row(chunk->sel, i);
         for (uint32_t k = 0; k < columns->n; k++) {
             const Vector *v = &chunk->columns[k];
-            TRY(offload_put_value(&fx, &columns->v[k].type, vec_is_null(v, row) ? NULL : vec_at(v, row), &o->value, &o->rows));
+            TRY(offload_put_value(&fx, &columns->v[k].type, vec_is_null(v, row) ? NULL : vec_at(v, row), &o->value,
+                                  &o->rows));
         }
         arena_reset(&o->scratch);
     }
     portal_unread(o->portal, chunk_rows(chunk) - i);
-    return o->rows.len <= OFFLOAD_BYTES_MAX ? ST_OK : err_set(&s->error, ST_PROGRAM_LIMIT_EXCEEDED, "a row is too long to be sent to the leader");
+    return o->rows.len <= OFFLOAD_BYTES_MAX
+               ? ST_OK
+               : err_set(&s->error, ST_PROGRAM_LIMIT_EXCEEDED, "a row is too long to be sent to the leader");
 }
 
 static Status fill_piece(Offload *o)

@@ -18,6 +18,14 @@ typedef struct SessionReadState {
 
 SessionReadState session_read_state(const Session *s);
 
+/* The settings that matter to a node before a login, in their own units. */
+typedef struct LoginRouting {
+    int64_t route; /* cluster_route */
+    int64_t staleness_ms;
+} LoginRouting;
+/* As the server has them, or as ALTER ROLE and ALTER DATABASE have set them in this node's catalog, which may lag. */
+STATUS engine_login_routing(Ctx *cx, Engine *e, Str user, Str database, LoginRouting *out_routing);
+
 /* The pids of a node's sessions have the low bits of its id above these. */
 enum { PID_SERIAL_BITS = 21, PID_NODE_BITS = 10 };
 

@@ -332,7 +332,7 @@ uint32_t engine_session_count(Engine *e)
 
 /* ---- the log ---- */
 
-/* The server of these tests is no cluster's node, so it calls none of the next five. */
+/* The server of these tests is no cluster's node, so it calls none of the next six. */
 
 bool engine_is_follower(const Engine *e)
 {
@@ -349,6 +349,12 @@ Lsn engine_replayed_lsn(Engine *e)
 Status engine_wait_replayed(Ctx *cx, Engine *e, Lsn lsn, int64_t timeout_us)
 {
     (void)cx, (void)e, (void)lsn, (void)timeout_us;
+    abort();
+}
+
+Status engine_login_routing(Ctx *cx, Engine *e, Str user, Str database, LoginRouting *out_routing)
+{
+    (void)cx, (void)e, (void)user, (void)database, (void)out_routing;
     abort();
 }
 
