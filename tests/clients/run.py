@@ -12,7 +12,7 @@ import sys
 
 HERE = pathlib.Path(__file__).resolve().parent
 sys.path.insert(0, str(HERE.parent))
-import server  # noqa: E402
+from via_follower import suite_server  # noqa: E402
 
 
 def install(folder):
@@ -50,7 +50,7 @@ def main():
         programs["pyarrow and Flight SQL"] = [HERE / "arrow_clients.py", options.program, options.node.with_name("conda-arrow")]
     print(f"1..{len(programs)}")
     failed = 0
-    with server.Server(options.program, "--tls", "--set", "work_mem=4MB") as s:
+    with suite_server(options.program, "--tls", "--set", "work_mem=4MB") as s:
         env.update(PGHOST=s.host, PGPORT=str(s.port), PGSSLMODE="verify-full", PGSSLROOTCERT=os.path.join(s.data, "server.crt"))
         env["NODE_EXTRA_CA_CERTS"] = env["PGSSLROOTCERT"]
         for number, (name, command) in enumerate(programs.items(), 1):

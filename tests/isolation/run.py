@@ -16,7 +16,7 @@ HERE = pathlib.Path(__file__).resolve().parent
 sys.path[:0] = [str(HERE.parent), str(HERE.parents[1] / "tools")]
 import schedule  # noqa: E402
 from pgwire import Connection, PgError  # noqa: E402
-from server import Server  # noqa: E402
+from via_follower import suite_server  # noqa: E402
 from spec import Spec, SpecError, read_results, write_results  # noqa: E402
 
 POSTGRES = "postgres"
@@ -33,7 +33,7 @@ def target(program, settings, complaints):
     if program == POSTGRES:
         yield functools.partial(Connection, host=os.environ["PGHOST"], port=int(os.environ["PGPORT"]))
         return
-    with Server(program, *(word for setting in ["max_prepared_transactions=64", "fsync=off", *settings] for word in ("--set", setting))) as server:
+    with suite_server(program, *(word for setting in ["max_prepared_transactions=64", "fsync=off", *settings] for word in ("--set", setting))) as server:
         try:
             yield server.connect
         finally:
