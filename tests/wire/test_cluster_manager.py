@@ -10,6 +10,8 @@ import json
 import os
 import pathlib
 import re
+import signal
+import socket
 import subprocess
 import sys
 import tempfile
@@ -243,10 +245,38 @@ def dead_nodes_are_replaced_and_jobs_outlast_their_leader() -> None:
         becomes(third, MEMBERS, "2 up voter, 3 up voter")
 
 
+def configure(cluster: Cluster, line: str) -> None:
+    for node in cluster.running():
+        with open(f"{node.data}/rustdb.conf", "a", encoding="utf-8") as conf:
+            print(line, file=conf)
+        node.process.send_signal(signal.SIGHUP)
+
+
+def a_broken_join_is_undone_and_the_voters_follow_their_setting() -> None:
+    with Cluster(PROGRAM, size=2) as cluster:
+        first = cluster.nodes[0]
+        configure(cluster, "cluster_replicas = 1")
+        becomes(first, "select string_agg(role, ' ' order by role) from rustdb_replicas", "leader learner")
+        broken = cluster.invite()
+        with socket.socket() as taken:  # The node uses its token, and then cannot listen.
+            taken.bind((broken.peer_host, int(broken.address.split(":")[1])))
+            taken.listen()
+            broken.launch()
+            assert broken.process.wait(PATIENCE_SECONDS) != 0
+        becomes(first, "select state, detail from rustdb_cluster_jobs where node = 3", "running|copying the data")
+        configure(cluster, "cluster_replicas = 3\ncluster_replace_after = 1")
+        becomes(first, MEMBERS, "1 up voter, 2 up voter")
+        becomes(first, "select string_agg(kind || ' ' || state, ', ' order by id) from rustdb_cluster_jobs where node = 3",
+                "add failed, remove done")
+        broken.launch()
+        ends(broken, "removed")
+
+
 def alerts_fire() -> None:
     subprocess.run(["promtool", "test", "rules", ROOT / "tests/wire/cluster_alerts_test.yml"], check=True, stdout=subprocess.DEVNULL)
 
 
 CASES = (a_single_server_says_how_to_start_a_cluster, orders_are_checked_and_tokens_end, nodes_are_shown_drained_and_removed,
-         dead_nodes_are_replaced_and_jobs_outlast_their_leader, alerts_fire)
+         dead_nodes_are_replaced_and_jobs_outlast_their_leader,
+         a_broken_join_is_undone_and_the_voters_follow_their_setting, alerts_fire)
 tap.run(*(case for case in CASES if "".join(sys.argv[2:]) in case.__name__))
