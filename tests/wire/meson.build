@@ -8,6 +8,7 @@ wire_scripts = [
   'test_bounds',
   'test_changes',
   'test_cluster_failover',
+  'test_cluster_manager',
   'test_copy_files',
   'test_damage',
   'test_descriptors',
@@ -73,6 +74,8 @@ test('wire/test_console', python, args: [files('test_console.py'), rustdb_progra
   suite: 'wire', protocol: 'tap', timeout: 300)
 if has_console
   test('wire/test_console_browser', python, args: [files('test_console_browser.py'), rustdb_program],
+    suite: 'wire', protocol: 'tap', timeout: 900)
+  test('wire/test_console_cluster', python, args: [files('test_console_browser.py'), rustdb_program, '--cluster'],
     suite: 'wire', protocol: 'tap', timeout: 900)
 endif
 

@@ -64,6 +64,19 @@ def order(node: Node, call: str) -> str:
     return ask(node, f"select state, detail from rustdb_cluster_jobs where id = {job} and state <> 'running'")
 
 
+def remove(node: Node, number: int) -> None:
+    """The order can be repeated, also when the first one has worked and its answer was lost."""
+    ask(node, f"select count(rustdb_remove_node(id)) from rustdb_nodes where id = {number}")
+    becomes(node, f"select state from rustdb_cluster_jobs where kind = 'remove' and node = {number}", "done")
+
+
+def configure(cluster: Cluster, line: str) -> None:
+    for node in cluster.running():
+        with open(f"{node.data}/rustdb.conf", "a", encoding="utf-8") as conf:
+            print(line, file=conf)
+        node.process.send_signal(signal.SIGHUP)
+
+
 def ends(node: Node, words: str) -> None:
     node.process.wait(PATIENCE_SECONDS)
     assert words in node.log(), node.log()[-2000:]
@@ -187,6 +200,7 @@ def check_views(cluster: Cluster) -> None:
 
 def check_metrics(node: Node) -> None:
     wait_until(lambda: scrape(node).get("rustdb_cluster_failure_tolerance") == 1, "all voters")
+    wait_until(lambda: scrape(node).get("rustdb_cluster_node_id") == node.node_id(), "the node's own metrics")
     text = wait_until(lambda: (answer := web.request(node, "GET", "/metrics", user=None)).status == 200 and answer.body, "metrics")
     subprocess.run(["promtool", "check", "metrics"], input=text, check=True)
     exported = set(re.findall(r"^# TYPE (\w+)", text.decode(), re.MULTILINE))
@@ -217,15 +231,14 @@ def nodes_are_shown_drained_and_removed() -> None:
 
         leader = cluster.leader()
         number = leader.node_id()
-        job = ask(second, f"select rustdb_remove_node({number})")
+        remove(second, number)
         ends(leader, "removed")
-        becomes(second, f"select state from rustdb_cluster_jobs where id = {job}", "done")
         becomes(second, MEMBERS, ", ".join(f"{n} up voter" for n in (1, 2, 3, 4) if n != number))
         assert ask(second, "select sum(n) from t", cluster_route="local") == "500500"
 
 
 def dead_nodes_are_replaced_and_jobs_outlast_their_leader() -> None:
-    with Cluster(PROGRAM, "--set", "cluster_replace_after=3s") as cluster:
+    with Cluster(PROGRAM, "--set", "cluster_election_timeout=500ms") as cluster:
         first, second, third = cluster.nodes
         fourth = cluster.invite()
         wait_until(lambda: order(second, "switchover(1)") == "done|the node leads" and first.role() == "leader", "node 1 to lead")
@@ -235,21 +248,16 @@ def dead_nodes_are_replaced_and_jobs_outlast_their_leader() -> None:
         refused(second, "select rustdb_remove_node(3)", "55000", "majority")
         refused(second, "select rustdb_switchover(1)", "55000", "down")
         fourth.start()
+        becomes(second, MEMBERS, "1 down voter, 2 up voter, 3 up voter, 4 up learner")
+        configure(cluster, "cluster_replace_after = 1")
         becomes(second, MEMBERS, "2 up voter, 3 up voter, 4 up voter")
         becomes(second, "select string_agg(kind || ' ' || node || ' ' || state, ', ' order by id) from rustdb_cluster_jobs "
                      "where kind <> 'switchover'", "add 2 done, add 3 done, add 4 done, replace 1 done")
         first.launch()
         ends(first, "removed")
         fourth.kill()
-        assert order(second, "remove_node(4)") == f"done|{fourth.address} is removed"
+        remove(second, 4)
         becomes(third, MEMBERS, "2 up voter, 3 up voter")
-
-
-def configure(cluster: Cluster, line: str) -> None:
-    for node in cluster.running():
-        with open(f"{node.data}/rustdb.conf", "a", encoding="utf-8") as conf:
-            print(line, file=conf)
-        node.process.send_signal(signal.SIGHUP)
 
 
 def a_broken_join_is_undone_and_the_voters_follow_their_setting() -> None:
