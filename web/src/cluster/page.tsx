@@ -14,7 +14,6 @@ interface Node {
   /** Null until it has joined. */
   role: string | null;
   term: number | null;
-  isHere: boolean;
   mayLead: boolean;
   behind: number | null;
   cpu: number | null;
@@ -24,7 +23,7 @@ interface Node {
 }
 
 const NODES = `
-  select n.id, n.address, n.status, r.role, r.term, n.id = rustdb_node_id() as "isHere",
+  select n.id, n.address, n.status, r.role, r.term,
          'lead' = any (n.capabilities) as "mayLead", max(r.replayed_lsn) over () - r.replayed_lsn as behind,
          n.cpu, n.memory, n.connections, n.disk_free as "diskFree"
   from rustdb_nodes n left join rustdb_replicas r on r.node = n.id order by n.id`;
@@ -72,15 +71,7 @@ function Nodes({ nodes, onOrder }: { nodes: Node[]; onOrder: (order: Order) => v
         empty="No nodes."
         columns={[
           { title: 'Node', value: (n) => n.id, show: (n) => <b>{n.id}</b> },
-          {
-            title: 'Address',
-            kind: 'wide',
-            show: (n) => (
-              <>
-                <code>{n.address}</code> {n.isHere && <Badge>answers this page</Badge>}
-              </>
-            ),
-          },
+          { title: 'Address', kind: 'wide', show: (n) => <code>{n.address}</code> },
           { title: 'Status', value: (n) => n.status, show: (n) => <Badge tone={TONES[n.status]}>{n.status}</Badge> },
           {
             title: 'Role',
