@@ -139,9 +139,17 @@ static void nap(Replayer *r)
     mutex_unlock(&r->mutex);
 }
 
+/* Returns whether the leader is busy: the next records came sooner than a nap would have ended. */
+static bool await_records(Replayer *r)
+{
+    const int64_t since_us = os_monotonic_us();
+    entry_reader_wait(r->reader, -1);
+    return os_monotonic_us() - since_us < NAP_US;
+}
+
 static Status replay_all(Ctx *cx, Replayer *r)
 {
-    for (;;) {
+    for (bool is_busy = false;;) {
         const uint64_t before = atomic_load(&r->replayed);
         const Status st = replay_run(cx, r);
         const Lsn replayed = {atomic_load(&r->replayed)};
@@ -151,9 +159,14 @@ static Status replay_all(Ctx *cx, Replayer *r)
         if (replayed.v != before && r->hooks.advanced != NULL) {
             r->hooks.advanced(r->hooks.arg, replayed);
         }
-        if (st == ST_WOULD_BLOCK) {
-            r->blocked_since_us = 0;
-            replayed.v != before ? nap(r) : entry_reader_wait(r->reader, -1);
+        if (st == ST_OK) {
+            continue;
+        }
+        r->blocked_since_us = 0;
+        if (is_busy && replayed.v != before) {
+            nap(r);
+        } else {
+            is_busy = await_records(r);
         }
     }
 }
