@@ -76,7 +76,8 @@ def read_ledger(node: Node, done: threading.Event) -> int:
 
 def ddl_never_breaks_a_reader() -> None:
     c = cluster.leader().local()
-    c.query("create table ledger (id int primary key, amount int); insert into ledger select generate_series(1, 200), 0")
+    c.query("create table ledger (id int primary key, amount int)")
+    c.query("insert into ledger select generate_series(1, 200), 0")
     done = threading.Event()
     with concurrent.futures.ThreadPoolExecutor(4) as pool:
         readers = [pool.submit(read_ledger, node, done) for node in cluster.followers() * 2]
@@ -149,11 +150,13 @@ def subscribers_go_on_after_a_failover() -> None:
         again_live = stack.enter_context(live(new, "http/1.1", "select count(*) from item", after=counter.cursor))
         again_live.rows = counter.rows
         again_live.reaches([{"count": 3}])
-    assert new.rows("select count(*) from pg_logical_slot_get_changes('s', null, null) where data like 'table public.item:%'") == [("3",)]
+    decoded = new.rows("select data from pg_logical_slot_get_changes('s', null, null)")
+    assert sum(data.startswith("table public.item:") for data, in decoded) == 3, decoded
     for node, c in zip(followers, idle):
         assert failure(c, "insert into item default values") == ("" if node is new else "ERROR 25006")
         assert c.parameters["in_hot_standby"] == ("off" if node is new else "on")
-        wait_until(lambda: value(c, "select items.count = (select count(*) from item) from items") == "t", "the projection")
+        is_current = "select items.count = (select count(*) from item) from items"
+        wait_until(lambda: value(c, is_current) == "t", "the projection")
 
 
 with Cluster(sys.argv[1], "--set", "cluster_route=local", "--set", "max_standby_streaming_delay=200") as cluster:
