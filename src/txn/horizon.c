@@ -82,6 +82,26 @@ static void count_all_locked(TxnSystem *ts, Counting *n)
     }
 }
 
+/*
+ * Unlike a snapshot of the leader's, the followers' floor can move into an interval that is pruned, whose kept versions would then outlive a
+ * table that was dropped within it (P1 of prune.c). So the last floor that was outside stands for it, and pruning pauses to let it get out.
+ */
+static void count_followers(TxnSystem *ts, Counting *n)
+{
+    const uint64_t now = n->census->published, reported = follower_floor(ts);
+    const uint64_t floor = reported < now ? reported : now;
+    if (floor == 0 || floor < n->revoked || floor >= n->pruned_to) {
+        atomic_store(&ts->replayer->counted_floor, floor);
+    }
+    const uint64_t counted = atomic_load(&ts->replayer->counted_floor);
+    if (counted != 0 && counted < now) {
+        count_snapshot(n, counted, false);
+    }
+    if (floor > counted) {
+        count_floor(n, floor);
+    }
+}
+
 static int compare_timestamps(const void *a, const void *b)
 {
     return (load_u64(a) > load_u64(b)) - (load_u64(a) < load_u64(b));
@@ -98,9 +118,8 @@ void census_take(TxnSystem *ts, Census *out)
     mutex_lock(&ts->export_mutex); /* a snapshot is not to slip from one holder to another unseen */
     count_all_locked(ts, &n);
     mutex_unlock(&ts->export_mutex);
-    const uint64_t of_followers = follower_floor(ts);
-    if (of_followers != 0 && of_followers < now) {
-        count_snapshot(&n, of_followers, false);
+    if (ts->replayer != NULL && !txn_is_follower(ts)) {
+        count_followers(ts, &n);
     }
     if (n.failed) {
         out->young = out->horizon;

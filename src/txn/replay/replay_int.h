@@ -49,6 +49,7 @@ typedef struct Replayer {
     _Atomic bool grace_over;
     _Atomic uint64_t cancelled_below; /* snapshots below it fail with 40001 */
     _Atomic uint64_t floor;           /* txn_set_follower_floor */
+    _Atomic uint64_t counted_floor;   /* what the last census has counted for it (horizon.c) */
     uint64_t announced;               /* the last HORIZON logged; guarded by purge_mutex, as the next */
     uint64_t forgotten_to;            /* deletes up to this commit are on the sweep list only */
 

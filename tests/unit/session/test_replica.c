@@ -5,6 +5,7 @@
 #include "base/rng.h"
 #include "replica_fixture.h"
 #include "session/engine/engine_int.h"
+#include "txn/replay/replay.h"
 
 #define READ_ONLY(command) "ERROR 25006: cannot execute " command " in a read-only transaction\n"
 #define IN_RECOVERY(command) "ERROR 25006: cannot execute " command " during recovery\n"
@@ -203,6 +204,38 @@ static void readers_give_way(void **state)
     session_close(inside);
     group_sync(&g);
     ON(&g, 1, "SELECT datname FROM pg_database WHERE datname = 'd'", "SELECT 0\n");
+    group_close(&g);
+}
+
+/* The leader has pruned the commits after the followers' oldest snapshot as one interval. Their next oldest lies inside it. */
+static void a_floor_moves_into_pruned_commits(void **state)
+{
+    enum { TS_PER_US = 4096, OLD_US = 1000 * 1000 };
+    Group g;
+    uint64_t left = 0;
+    (void)state;
+    group_open(&g);
+    TxnSystem *leader = engine_txns(g.leader->engine);
+    const Ts first = txn_oldest_snapshot(leader);
+    txn_set_follower_floor(leader, first);
+    while ((uint64_t)os_wall_us() <= first.v / TS_PER_US + OLD_US) { /* only an old snapshot is pruned around */
+        os_sleep_us(10 * 1000);
+    }
+    Session *validator = group_session(&g, 0, "postgres", "postgres");
+    group_run(&g, validator, "BEGIN ISOLATION LEVEL SERIALIZABLE; SELECT 1"); /* nothing is pruned before it ends */
+    group_write(&g, "CREATE TABLE t (a int); INSERT INTO t SELECT generate_series(1, 200)");
+    group_write(&g, "DROP TABLE t");
+    const Ts after_drop = txn_oldest_snapshot(engine_txns(g.nodes[1].engine));
+    group_write(&g, "CREATE TABLE u AS SELECT 0 AS a");
+    session_close(validator);
+    MUST(&g.q.err, txn_purge(&g.q.cx, leader, &left));
+    txn_set_follower_floor(leader, after_drop);
+    MUST(&g.q.err, txn_purge(&g.q.cx, leader, &left));
+    assert_true(left > 0);
+    txn_set_follower_floor(leader, TS_NONE);
+    MUST(&g.q.err, txn_purge(&g.q.cx, leader, &left));
+    group_sync(&g);
+    ON(&g, 1, "SELECT * FROM u", "0\nSELECT 1\n");
     group_close(&g);
 }
 
@@ -405,11 +438,17 @@ static void planted_bugs_are_found(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_follower_only_reads),         cmocka_unit_test(caches_follow_the_leader),
-        cmocka_unit_test(readers_wait_for_ddl),          cmocka_unit_test(readers_give_way),
-        cmocka_unit_test(a_promotion_cleans_up),         cmocka_unit_test(sequences_never_repeat),
-        cmocka_unit_test(prepared_transactions_survive), cmocka_unit_test(what_a_single_server_has_prepared_is_locked),
-        cmocka_unit_test(a_switchover_drains),           cmocka_unit_test(a_leader_upgrades_the_catalog),
+        cmocka_unit_test(a_follower_only_reads),
+        cmocka_unit_test(caches_follow_the_leader),
+        cmocka_unit_test(readers_wait_for_ddl),
+        cmocka_unit_test(readers_give_way),
+        cmocka_unit_test(a_floor_moves_into_pruned_commits),
+        cmocka_unit_test(a_promotion_cleans_up),
+        cmocka_unit_test(sequences_never_repeat),
+        cmocka_unit_test(prepared_transactions_survive),
+        cmocka_unit_test(what_a_single_server_has_prepared_is_locked),
+        cmocka_unit_test(a_switchover_drains),
+        cmocka_unit_test(a_leader_upgrades_the_catalog),
         cmocka_unit_test(planted_bugs_are_found),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
