@@ -15,6 +15,7 @@
 #include "session/audit/audit.h"
 #include "session/core.h"
 #include "settings/conf_file.h"
+#include "storage/entries/entry_log.h"
 
 enum { COMMAND_SECONDS_MAX = 30 };
 
@@ -138,6 +139,11 @@ Status engine_try_master_keys(Ctx *cx, Engine *e)
     TRY(keyring_open(cx, e->vfs, &e->budget, e->encryption.master_keys, &ring));
     keyring_free(ring);
     return ST_OK;
+}
+
+void engine_lend_master_keys(Engine *e, EntryLog *log)
+{
+    keyring_set_source(entry_log_keyring(log), read_master_keys_again, e);
 }
 
 static void audit_own_event(Engine *e, const char *object, const char *event)

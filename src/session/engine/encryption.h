@@ -21,6 +21,8 @@ bool engine_has_keyring(Engine *e);
 STATUS engine_read_master_keys(Engine *e, Error *err);
 /* Fails with F0000 unless one of them opens the keyring. Writes nothing. */
 STATUS engine_try_master_keys(Ctx *cx, Engine *e);
+/* Before a replica's store opens: lets the node's keyring read the master keys when the log has a key that its own does not open. */
+void engine_lend_master_keys(Engine *e, struct EntryLog *log);
 /* The store and the audit log are open. Forgets the master keys, and lets data keys rotate. */
 void engine_encryption_start(Engine *e);
 /* Applies the settings, and changes the master key if there is a new first one. A failure is logged. */

@@ -67,6 +67,7 @@ Status replica_open_txns(Ctx *cx, Engine *e, const StoreConfig *store, const Txn
 {
     Replica *r = e->replica;
     const ReplayHooks replay = replica_replay_hooks(r);
+    engine_lend_master_keys(e, store->entry_log);
     TRY(txn_open_follower(cx, e->vfs, &e->budget, e->log, store, config, hooks, &replay, &e->txns));
     lock_owner_init(&r->locks, txn_locks(e->txns), REPLAY_PID);
     catalog_set_commit_hook(e->catalog, replica_note_keys, NULL);

@@ -203,11 +203,27 @@ static Status require_state_file(Ctx *cx, EntryLog *log, const Control *control)
                    vfs_root(log->vfs));
 }
 
+/* As at the start of a single server, the first of several master keys seals the keyring from now on. */
+static Status follow_first_master(Ctx *cx, EntryLog *log, const MasterKeys *masters)
+{
+    bool rotated = false;
+    if (masters == NULL || master_keys_count(masters) == 1) {
+        return ST_OK;
+    }
+    TRY(keyring_set_masters(cx, log->keyring, masters, &rotated));
+    if (rotated) {
+        log_line(log->sink, LOG_INFO, "the keyring is now sealed with the first key of %s",
+                 master_keys_source(masters));
+    }
+    return ST_OK;
+}
+
 static Status start(Ctx *cx, EntryLog *log, const EntryLogConfig *config, const Control *control)
 {
     TRY(require_state_file(cx, log, control));
     TRY(entry_log_open_keyring(cx, log, config->master_keys));
     TRY(entry_log_load(cx, log));
+    TRY(follow_first_master(cx, log, config->master_keys));
     if (PLANTED("forget_vote")) {
         log->state.vote.vote = 0;
     }
@@ -227,6 +243,7 @@ Status entry_log_open(Ctx *cx, Vfs *vfs, Budget *budget, Log *log, const EntryLo
     Control control = {0};
     EntryLog *entries = NULL;
     TRY(entry_log_new(cx, vfs, budget, log, config, &control, &entries));
+    ASSERT(entries != NULL);
     const Status st = start(cx, entries, config, &control);
     if (st != ST_OK) {
         entry_log_close(entries);

@@ -1,0 +1,129 @@
+"""Encryption, the archive and backups on real nodes, across failovers.
+
+    tests/wire/test_cluster_storage.py PROGRAM
+
+tests/unit/storage/test_failover.c has the cases that need a leader to stop at an exact point.
+"""
+import contextlib
+import os
+import pathlib
+import signal
+import sys
+import tempfile
+from typing import Any
+
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+sys.path += [str(ROOT / "tests"), str(ROOT / "tests/unit/build")]
+import tap  # noqa: E402
+from cluster import Cluster, Node, wait_until  # noqa: E402
+from restoring import Archiving, rustdb  # noqa: E402
+
+PROGRAM = os.path.abspath(sys.argv[1])
+SECRET = "the combination is 4711"
+ROWS = "select string_agg(i::text, ' ' order by i) from t"
+
+
+def value(node: Node, sql: str, **more: Any) -> Any:
+    return node.rows(sql, **more)[0][0]
+
+
+def fail_over(cluster: Cluster) -> Node:
+    old = cluster.leader()
+    old.kill()
+    new: Node = cluster.leader()
+    old.start()
+    return new
+
+
+def is_archived(leader: Node) -> bool:
+    warnings: list[Any] = []
+    with contextlib.closing(leader.connect()) as connection:
+        connection.on_notice = warnings.append
+        connection.query("select pg_switch_wal()")
+    return not warnings
+
+
+def back_up(node: Node, to: pathlib.Path) -> pathlib.Path:
+    rustdb(PROGRAM, "backup", "--host", node.host, "--port", node.port, "-U", "postgres", "--to", to)
+    return to
+
+
+def restored_rows(backup: pathlib.Path, *words: Any) -> Any:
+    with Archiving(PROGRAM, "--set", "archive_directory=", "--key-file", str(key)) as copy:
+        copy.restore(backup, "--key-file", key, *words)
+        return copy.start().value(ROWS)
+
+
+def is_encrypted(node: Node, key_id: str) -> bool:
+    nodes.leader().rows("select pg_switch_wal(); checkpoint")  # old log goes when it is archived, at a checkpoint
+    return bool(node.rows("select state, key_id from rustdb_encryption", cluster_route="local") == [("on", key_id)])
+
+
+def name_key_file(node: Node) -> None:
+    with open(pathlib.Path(node.data, "rustdb.conf"), "a", encoding="utf-8") as conf:
+        conf.write(f"encryption_key_file = '{key}'\n")
+    node.process.send_signal(signal.SIGHUP)
+
+
+def encryption_is_turned_on_at_every_node() -> None:
+    leader, (follower, forgotten) = nodes.leader(), nodes.followers()
+    name_key_file(leader)
+    name_key_file(follower)
+    leader.rows(f"create table t (i int, note text); insert into t values (1, '{SECRET}')")
+    back_up(follower, folder / "clear")
+    key_id = wait_until(lambda: value(leader, "select rustdb_encrypt()"), "the reload")
+    wait_until(lambda: "lacks the master key" in forgotten.log(), "the complaint of the node without a key")
+    name_key_file(forgotten)
+    for node in nodes.nodes:
+        wait_until(lambda: is_encrypted(node, key_id), f"the conversion of {node}")
+        for file in [pathlib.Path(node.data, "data"), *pathlib.Path(node.data, "wal").iterdir()]:
+            assert SECRET.encode() not in file.read_bytes(), file
+
+
+def keys_go_on_after_a_failover() -> None:
+    nodes.leader().rows("insert into t values (2); select rustdb_create_key('k')")
+    sealed = value(nodes.leader(), "select rustdb_seal('tea', 'k')")
+    key.write_text("a new passphrase\n" + key.read_text(encoding="ascii"), encoding="ascii")
+    old = nodes.leader()
+    leader = fail_over(nodes)
+    assert "the keyring is now sealed with the first key" in old.log()
+    leader.process.send_signal(signal.SIGHUP)  # the third node is not told, and finds the passphrase in the file
+    wait_until(lambda: "the keyring is now sealed with the first key" in leader.log(), "the reload")
+    assert value(leader, f"select convert_from(rustdb_unseal('{sealed}'), 'UTF8')") == "tea"
+    key_id = value(leader, "select rustdb_encrypt('chacha20-poly1305')")
+    for node in nodes.nodes:
+        wait_until(lambda: is_encrypted(node, key_id), f"the conversion of {node}")
+
+
+def the_archive_of_several_leaders_is_restored() -> None:
+    sealed = back_up(nodes.leader(), folder / "sealed")
+    nodes.leader().rows("insert into t values (3)")
+    position = value(nodes.leader(), "select pg_current_wal_lsn()")
+    leader = fail_over(nodes)
+    leader.rows("insert into t values (4)")
+    wait_until(lambda: is_archived(leader), "the archive")
+    assert "the archive is intact" in rustdb(PROGRAM, "archive", "verify", archive)
+    assert restored_rows(folder / "clear", "--archive", archive) == "1 2 3 4"
+    rustdb(PROGRAM, "archive", "prune", archive, "--backup", sealed)
+    assert restored_rows(sealed, "--archive", archive, "--to-lsn", position) == "1 2 3"
+
+
+def other_programs_refuse_a_nodes_directory() -> None:
+    node = nodes.followers()[0]
+    assert node.stop() == 0
+    log = {file: file.read_bytes() for file in pathlib.Path(node.data, "wal").iterdir()}
+    assert "belongs to a node of a cluster" in rustdb(PROGRAM, "repair", "--yes", node.data, status=1)
+    assert "belongs to a node of a cluster" in rustdb(PROGRAM, "shell", "-c", "select 1", "--data", node.data, status=1)
+    assert "all is well" in rustdb(PROGRAM, "check", node.data)
+    assert all(file.read_bytes() == content for file, content in log.items() if file.exists())
+    assert value(node.start(), ROWS, cluster_route="local") == "1 2 3 4"
+
+
+with tempfile.TemporaryDirectory() as name:
+    folder = pathlib.Path(name)
+    key, archive = folder / "master.key", folder / "archive"
+    key.touch(0o600)
+    key.write_text("0123456789abcdef" * 4 + "\n", encoding="ascii")
+    with Cluster(PROGRAM, "--set", f"archive_directory={archive}") as nodes:
+        tap.run(encryption_is_turned_on_at_every_node, keys_go_on_after_a_failover,
+                the_archive_of_several_leaders_is_restored, other_programs_refuse_a_nodes_directory)
