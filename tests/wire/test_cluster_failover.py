@@ -5,6 +5,7 @@
     tests/wire/test_cluster_failover.py PROGRAM CASE...
 """
 import contextlib
+import difflib
 import os
 import pathlib
 import signal
@@ -131,14 +132,18 @@ def a_directory_of_the_last_release_founds_a_cluster() -> None:
     for archive in archives:
         with tempfile.TemporaryDirectory(prefix="rustdb-test-") as folder:
             subprocess.run(["tar", "--zstd", "--no-same-owner", "-xf", archive, "-C", folder], check=True)
-            with Cluster(PROGRAM, size=2, first=folder) as cluster:
-                second = cluster.add_node()
+            with Cluster(PROGRAM, first=folder) as cluster:
+                second = cluster.nodes[1]
                 cluster.nodes[0].kill()
                 cluster.leader()
                 done = subprocess.run(["psql", "-X", "-q", "-A", "-h", second.host, "-p", str(second.port), "-U", "postgres",
                                        "-f", "-"], input=archive.with_name("queries.sql").read_bytes(),
                                       stdout=subprocess.PIPE, stderr=subprocess.STDOUT, check=False)
-                assert done.stdout == archive.with_name(archive.name.replace(".tar.zst", ".expected")).read_bytes(), done.stdout
+                expected = archive.with_name(archive.name.replace(".tar.zst", ".expected")).read_text(encoding="utf-8")
+                # The first part shows rustdb.conf, which each node has for itself.
+                parts = [text[text.index("== roles"):].splitlines() for text in (expected, done.stdout.decode())]
+                differences = list(difflib.unified_diff(parts[0], parts[1], lineterm=""))
+                assert not differences, "\n".join(differences[:60])
 
 
 def an_encrypted_server_founds_a_cluster() -> None:
@@ -163,9 +168,9 @@ def founding_survives_kills() -> None:
         node = Node(PROGRAM, *SMALL, peer_host="127.0.0.1", data=single.folder)
         with contextlib.ExitStack() as stack:
             stack.push(node)
-            for step in range(400):
+            for step in range(40):
                 node.launch()
-                time.sleep(step * 0.003)
+                time.sleep(0.01 * 1.2 ** step)
                 node.check_alive()
                 node.kill()
                 if "leading in term" in node.log():

@@ -127,6 +127,7 @@ static Status have_data(Ctx *cx, ClusterNode *node, bool is_left_behind)
         TRY(copy_data(cx, node, &has_data));
     }
     while (!has_data) {
+        log_line(node->log, LOG_NOTICE, "copying the data from another node");
         TRY(copy_data(cx, node, &has_data));
     }
     return ST_OK;
