@@ -188,7 +188,7 @@ static void run_service(Ctx *cx, Caller *c)
     }
 }
 
-void answer_connection(Worker *w)
+void peers_answer(Worker *w)
 {
     Peers *p = w->peers;
     Caller c = {.worker = w};

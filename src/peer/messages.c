@@ -36,7 +36,7 @@ static void close_channel(Peers *p, Channel *c)
     strbuf_init(&c->out, p->config.budget);
 }
 
-void node_free(Peers *p, Node *node)
+void peers_free_node(Peers *p, Node *node)
 {
     close_channel(p, &node->outgoing);
     close_channel(p, &node->incoming);
@@ -258,7 +258,7 @@ static void forget(Peers *p, unsigned index)
     mutex_lock(&p->mutex);
     p->nodes[index] = p->nodes[atomic_fetch_sub(&p->node_count, 1) - 1];
     mutex_unlock(&p->mutex);
-    node_free(p, node);
+    peers_free_node(p, node);
 }
 
 static bool take_news(Peers *p)

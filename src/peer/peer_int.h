@@ -134,8 +134,8 @@ void peers_complain(Peers *p, LogLevel level, const Error *err, const char *doin
 
 /* ---- removed.c ---- */
 
-STATUS removed_load(Peers *p, Error *err);
-bool removed_save(Peers *p); /* false: try again later */
+STATUS peers_load_removed(Peers *p, Error *err);
+bool peers_save_removed(Peers *p); /* false: try again later */
 
 /* ---- stream.c ---- */
 
@@ -150,7 +150,7 @@ Link *stream_take_link(PeerStream *s);
 
 /* ---- answer.c, messages.c ---- */
 
-void answer_connection(Worker *w);
-void node_free(Peers *p, Node *node);
+void peers_answer(Worker *w);
+void peers_free_node(Peers *p, Node *node);
 
 #endif

@@ -257,7 +257,7 @@ static void accept_one(Peers *p, int64_t timeout_us)
     Error err;
     err_clear(&err);
     Status st = p->endpoint->ops->accept(p->endpoint, timeout_us, &err, &link);
-    st = st == ST_OK ? peers_start_worker(p, answer_connection, 0, link, &err) : st;
+    st = st == ST_OK ? peers_start_worker(p, peers_answer, 0, link, &err) : st;
     if (st != ST_OK && st != ST_WOULD_BLOCK) {
         peers_complain(p, LOG_WARNING, &err, "could not accept a connection on the cluster port");
         os_sleep_us(ACCEPT_PAUSE_US);
@@ -276,7 +276,7 @@ static void run_acceptor(void *arg)
         Worker *ended = take_workers_locked(p, is_closing);
         mutex_unlock(&p->mutex);
         join_workers(p, ended);
-        must_save = must_save && !removed_save(p);
+        must_save = must_save && !peers_save_removed(p);
     }
 }
 
@@ -290,7 +290,7 @@ static Status start(Peers *p, const PeersConfig *config, Error *err)
     TRY(peer_public_key(p->identity.authority_key, err, &options.authority));
     TRY(endpoint_new(&options, err, &p->endpoint));
     TRY(p->endpoint->ops->listen(p->endpoint, err));
-    TRY(removed_load(p, err));
+    TRY(peers_load_removed(p, err));
     for (unsigned i = 0; i < p->identity.contact_count; i++) {
         TRY(peers_set_address(p, p->identity.contacts[i].node, p->identity.contacts[i].address, err));
     }
@@ -338,7 +338,7 @@ void peers_close(Peers *p)
         os_thread_join(p->acceptor);
     }
     for (unsigned i = 0; i < atomic_load(&p->node_count); i++) {
-        node_free(p, p->nodes[i]);
+        peers_free_node(p, p->nodes[i]);
     }
     if (p->endpoint != NULL) {
         p->endpoint->ops->free(p->endpoint);

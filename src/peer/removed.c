@@ -70,7 +70,7 @@ void peers_import_removed(Peers *p, Str ids)
 }
 
 /* The list is a second lock on the door: Raft ignores a node that is no member. So a damaged file does not stop the node. */
-Status removed_load(Peers *p, Error *err)
+Status peers_load_removed(Peers *p, Error *err)
 {
     const size_t room = REMOVED_MAX * sizeof(NodeId);
     bool exists = false;
@@ -94,7 +94,7 @@ Status removed_load(Peers *p, Error *err)
     return st;
 }
 
-bool removed_save(Peers *p)
+bool peers_save_removed(Peers *p)
 {
     StrBuf ids;
     Error err;
