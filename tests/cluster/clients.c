@@ -243,9 +243,10 @@ static int64_t next_number(const char **io_text)
 /* With a pause, the snapshot grows old while the leader purges. */
 static bool read_receipts(Visit *v)
 {
-    static const char query[] = "SELECT count(*), count(*) FILTER (WHERE id = %" PRId64 "),"
-                                " (SELECT sum(balance) FROM accounts), (SELECT count(*) FROM accounts),"
-                                " (SELECT number FROM shape) FROM receipts";
+    static const char query[] =
+        "SELECT count(*), count(*) FILTER (WHERE id = %" PRId64 "),"
+        " (SELECT sum(balance) FROM accounts), (SELECT count(*) FROM accounts),"
+        " (SELECT number FROM shape), (SELECT last_value FROM receipts_serial_seq) FROM receipts";
     World *w = v->world;
     const uint64_t known_count = w->known_count, shape = w->shape;
     const int64_t newest = w->last_acknowledged;

@@ -6,6 +6,9 @@
 #include "os/thread.h"
 #include "simulator.h"
 
+static const char BALLAST[] = "DELETE FROM ballast WHERE id > 2;"
+                              "INSERT INTO ballast SELECT i, repeat(i::text, 40000) FROM generate_series(1, 6) i";
+
 static bool is_member(const Machine *m)
 {
     return m->membership == MEMBER || m->membership == LEAVING;
@@ -190,6 +193,16 @@ static void slow_disk(World *w)
     simdisk_set_latency(m->disk, 0, 100, (int64_t)draw(w, 60 * MS));
 }
 
+static void fill_disk(World *w)
+{
+    const Machine *m = victim(w);
+    note(w, "the disk of m%u is full", m->number);
+    simdisk_set_capacity(m->disk, simdisk_used_bytes(m->disk) + 1);
+    run_at_leader(w, BALLAST);
+    os_sleep_us(draw_time_us(w));
+    simdisk_set_capacity(m->disk, 0);
+}
+
 /* ---- the operator ---- */
 
 /* Checkpoints recycle the log, and a node that is away must then copy the data again. */
@@ -199,8 +212,7 @@ static void outrun_one(World *w)
     machine_stop(m, END_POWER_CUT);
     os_sleep_us(draw_time_us(w));
     for (unsigned i = 0; i < 2; i++) {
-        run_at_leader(w, "DELETE FROM ballast WHERE id > 2;"
-                         "INSERT INTO ballast SELECT i, repeat(i::text, 40000) FROM generate_series(1, 6) i");
+        run_at_leader(w, BALLAST);
         run_at_leader(w, "CHECKPOINT");
     }
     if (draw(w, 2) == 0) {
@@ -282,6 +294,7 @@ static const struct {
     {isolate, 4},    {block_one_way, 3}, {reset_connections, 1}, {spoil_weather, 2}, {heal_network, 6}, {start_all, 6},
     {crash_one, 5},  {restart_one, 2},   {black_out, 2},         {pause_one, 3},     {jump_clock, 1},   {slow_disk, 2},
     {outrun_one, 2}, {add_node, 2},      {switch_over, 3},       {remove_node, 1},   {destroy_vote, 1}, {settle, 2},
+    {fill_disk, 2},
 };
 
 void inflict_fault(World *w)

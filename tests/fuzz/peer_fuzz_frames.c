@@ -80,7 +80,8 @@ static void as_connections(void *arg)
         OK(peer_identity_issue(&identities[0], 2, &err, &identities[1]));
     }
     OK(simnet_new(&budget, 1, &err, &net));
-    PeersConfig config = {.budget = &budget, .identity = &identities[0], .address = "a:1", .host = simnet_host(net, "a")};
+    PeersConfig config = {
+        .budget = &budget, .identity = &identities[0], .address = "a:1", .host = simnet_host(net, "a")};
     OK(peers_open(&config, &err, &a));
     config.identity = &identities[1];
     config.address = "a:2";

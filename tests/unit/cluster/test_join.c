@@ -287,8 +287,11 @@ static void a_copy_survives_every_cut(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        PAIR(a_changed_token_is_refused),  PAIR(a_token_admits_one_node),   PAIR(the_token_of_another_cluster_is_not_shown),
-        PAIR(joining_goes_on_after_a_cut), PAIR(a_copy_survives_every_cut),
+        PAIR(a_changed_token_is_refused),
+        PAIR(a_token_admits_one_node),
+        PAIR(the_token_of_another_cluster_is_not_shown),
+        PAIR(joining_goes_on_after_a_cut),
+        PAIR(a_copy_survives_every_cut),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
