@@ -28,6 +28,8 @@ typedef struct Link {
     uint64_t commit_sent; /* the highest commit index that an append has carried to it */
     bool has_notice;      /* `notice`, an append that only carries the commit index, is held back */
     RaftMessage notice;
+    uint64_t backlog_after, backlog_last; /* the library has sent these entries, but they have not left; equal = none */
+    uint64_t append_turn;                 /* the last turn in which an append left */
     uint64_t round_waiting, round_confirming; /* its rounds of ReadIndex; 0 = none */
     uint64_t helped_context;                  /* the last confirmation whose majority it was part of */
     bool has_heartbeat;                       /* `heartbeat`, of the confirmation under way, is held back */
@@ -119,7 +121,7 @@ struct RaftGroup {
     RaftCondition condition;
     unsigned changes; /* to be announced */
     int64_t now_us, tick_due_us;
-    uint64_t ticks;
+    uint64_t ticks, turns;
     int64_t silent_until_us; /* after a full disk */
     int64_t led_us;          /* when a leader was known last */
     uint64_t gone_leader;    /* the connection to this leader has broken, and it has not been heard since; 0 = none */
@@ -188,9 +190,11 @@ void raft_library_settle(RaftGroup *g);
 
 /* Sends those messages of the Ready that a leader may send before its sync, or the others. */
 void raft_send_ready(RaftGroup *g, bool of_leader);
-void raft_send_message(RaftGroup *g, const RaftMessage *message);
+bool raft_send_message(RaftGroup *g, const RaftMessage *message); /* false = dropped */
 void raft_send_notice(RaftGroup *g, Link *link);
 void raft_send_notices(RaftGroup *g);
+/* Sends each member one append of its backlog. True: more could be sent at once. */
+bool raft_send_backlogs(RaftGroup *g);
 bool raft_send_bytes(RaftGroup *g, uint64_t to, WireKind kind, const Str *parts, unsigned part_count);
 /* Waits for messages, and steps them. */
 void raft_receive_messages(RaftGroup *g, int64_t timeout_us);

@@ -157,6 +157,9 @@ int64_t raft_lead_work(RaftGroup *g)
             due_us = 0;
         }
     }
+    if (raft_send_backlogs(g)) {
+        due_us = 0;
+    }
     if (lead->notices_due_us != 0 && g->now_us >= lead->notices_due_us) {
         raft_send_notices(g);
     }

@@ -6,11 +6,9 @@
 #include "raft/group_int.h"
 
 enum {
-    MESSAGES_IN_FLIGHT = 24, /* to one member; together they fit its queue */
+    MESSAGES_IN_FLIGHT = 24, /* to one member */
     STALL_TIMEOUTS = 3,      /* a full replica keeps silent for so long that a leader which depends on it steps down */
 };
-
-STATIC_ASSERT((MESSAGES_IN_FLIGHT + 4) * ENTRY_RECORDS_BYTES < PEER_QUEUE_BYTES_MAX, "a member's queue is too short");
 
 /* ---- the stored log, for the plug-in ---- */
 
@@ -283,6 +281,7 @@ static void apply(RaftGroup *g, const RaftReady *ready)
 static void run_turn(RaftGroup *g)
 {
     Turn *turn = &g->turn;
+    g->turns++;
     turn->first_index = entry_log_bounds(g->log).base.index + 1;
     turn->last_index = g->last_index;
     bool has_worked = g->plugin.turn(g->node, turn);

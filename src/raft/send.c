@@ -3,6 +3,10 @@
  *
  * After each commit the library sends every member an empty append with the new commit index, and each member answers it. That
  * would double the messages of a busy leader. Such a *notice* is held back for a moment, and the next append makes it needless.
+ *
+ * For a member that lags, the library makes its whole window of appends at once. Reading them from the disk would hold up commits
+ * and heartbeats, so all but the first wait as a *backlog*, of which one append leaves in each pass of the thread.
+ *
  * Raft allows any message to be late or lost.
  */
 #include "raft/group_int.h"
@@ -10,6 +14,7 @@
 enum {
     NOTICE_DELAY_US = 2000,
     INELIGIBLE_TIMEOUTS = 3,
+    QUEUED_BYTES_MAX = 2 * ENTRY_RECORDS_BYTES, /* beyond it, appends wait in the log instead of in memory */
 };
 
 bool raft_send_bytes(RaftGroup *g, uint64_t to, WireKind kind, const Str *parts, unsigned part_count)
@@ -45,16 +50,13 @@ static bool send_entries(RaftGroup *g, const RaftMessage *message, Str header)
     return !g->outgoing.failed && raft_send_bytes(g, message->peer, WIRE_MESSAGE, parts, ARRAY_LEN(parts));
 }
 
-void raft_send_message(RaftGroup *g, const RaftMessage *message)
+bool raft_send_message(RaftGroup *g, const RaftMessage *message)
 {
     uint8_t bytes[WIRE_MESSAGE_BYTES];
     wire_put_message(message, bytes);
     Str header = {(const char *)bytes, sizeof bytes};
-    if (message->entry_count == 0) {
-        raft_send_bytes(g, message->peer, WIRE_MESSAGE, &header, 1);
-    } else if (!send_entries(g, message, header) && g->turn.command_count < TURN_COMMANDS_MAX / 2) {
-        raft_library_command(g, COMMAND_UNREACHABLE, message->peer);
-    }
+    return message->entry_count == 0 ? raft_send_bytes(g, message->peer, WIRE_MESSAGE, &header, 1)
+                                     : send_entries(g, message, header);
 }
 
 void raft_send_notice(RaftGroup *g, Link *link)
@@ -74,11 +76,94 @@ void raft_send_notices(RaftGroup *g)
     g->lead.notices_due_us = 0;
 }
 
+/* ---- backlogs ---- */
+
+static bool has_backlog(const Link *link)
+{
+    return link->backlog_after < link->backlog_last;
+}
+
+static bool has_room(RaftGroup *g, const Link *link)
+{
+    return peers_queued_bytes(g->peers, link->id) < QUEUED_BYTES_MAX;
+}
+
+/* After a failure the library probes, and so finds what the member lacks. */
+static void send_now(RaftGroup *g, Link *link, const RaftMessage *append)
+{
+    link->has_notice = false;
+    link->commit_sent = append->commit;
+    link->append_turn = g->turns;
+    if (!raft_send_message(g, append)) {
+        link->backlog_after = link->backlog_last = 0;
+        if (g->turn.command_count < TURN_COMMANDS_MAX / 2) {
+            raft_library_command(g, COMMAND_UNREACHABLE, link->id);
+        }
+    }
+}
+
+static void send_from_backlog(RaftGroup *g, Link *link)
+{
+    EntryPosition before = {0};
+    EntryPosition next;
+    RaftMessage append = {.type = MESSAGE_APPEND,
+                          .peer = link->id,
+                          .term = g->lead.term,
+                          .index = link->backlog_after,
+                          .commit = g->commit,
+                          .entry_count = 1};
+    if (!entry_log_position(g->log, append.index, &before)) {
+        link->backlog_after = link->backlog_last = 0; /* recycled; the member rejects the next append */
+        return;
+    }
+    append.log_term = before.term;
+    while (append.entry_count < APPEND_ENTRIES_MAX && append.index + append.entry_count < link->backlog_last &&
+           entry_log_position(g->log, append.index + append.entry_count + 1, &next) &&
+           next.end.v - before.end.v <= ENTRY_RECORDS_BYTES) {
+        append.entry_count++;
+    }
+    link->backlog_after += append.entry_count;
+    send_now(g, link, &append);
+}
+
+bool raft_send_backlogs(RaftGroup *g)
+{
+    bool has_more = false;
+    for (Link *link = g->links; link < g->links + g->members.count; link++) {
+        if (has_backlog(link) && has_room(g, link)) {
+            send_from_backlog(g, link);
+            has_more |= has_backlog(link);
+        }
+    }
+    return has_more;
+}
+
+/* ---- the library's messages ---- */
+
+static void send_append_with_entries(RaftGroup *g, Link *link, const RaftMessage *append)
+{
+    if (!has_backlog(link) || link->backlog_last != append->index) {
+        link->backlog_after = append->index;
+    }
+    link->backlog_last = append->index + append->entry_count;
+    link->has_notice = false;
+    if (link->backlog_after == append->index && link->append_turn != g->turns && has_room(g, link)) {
+        link->backlog_after = link->backlog_last;
+        send_now(g, link, append);
+    }
+}
+
 static void send_append(RaftGroup *g, Link *link, const RaftMessage *message)
 {
-    link->has_notice = message->entry_count == 0 && message->commit > link->commit_sent;
+    if (message->entry_count > 0) {
+        send_append_with_entries(g, link, message);
+        return;
+    }
+    if (has_backlog(link)) {
+        return; /* it would overtake the backlog, whose appends carry the commit index too */
+    }
+    link->has_notice = message->commit > link->commit_sent;
     if (!link->has_notice) {
-        link->commit_sent = message->commit;
         raft_send_message(g, message);
         return;
     }

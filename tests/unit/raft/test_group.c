@@ -139,7 +139,7 @@ static void a_follower_catches_up_from_the_disk(Rig *rig)
     replica_stop(late);
     rig->record_bytes = 8000;
     rig->write_every_us = 100;
-    rig_write(rig, 400);
+    rig_write(rig, 600);
     /* After a restart the plug-in remembers no entry. */
     for (Replica *r = &rig->at[1]; r <= &rig->at[3]; r++) {
         replica_stop(r);
@@ -151,9 +151,9 @@ static void a_follower_catches_up_from_the_disk(Rig *rig)
 
 /* ---- reads and reports ---- */
 
-static void count_call(void *arg, RaftRead read)
+static void note_ticket(void *arg, RaftRead read)
 {
-    *(RaftTicket *)arg = read.ticket;
+    atomic_store((_Atomic RaftTicket *)arg, read.ticket);
 }
 
 static void reads_share_rounds(Rig *rig)
@@ -163,14 +163,15 @@ static void reads_share_rounds(Rig *rig)
         for (int i = 0; i < 20; i++) {
             ASSERT(read_at(rig, r, PATIENCE_US) == ST_OK);
         }
-        RaftTicket told = 0, ticket = 0;
+        _Atomic RaftTicket told = 0;
+        RaftTicket ticket = 0;
         const RaftTicket before = raft_read_confirmed(r->group);
-        raft_read_listen(r->group, count_call, &told);
+        raft_read_listen(r->group, note_ticket, (void *)&told);
         for (int i = 0; i < 100; i++) {
             ticket = raft_read_request(r->group);
         }
         ASSERT(ticket > before && ticket <= before + 2);
-        WAIT_UNTIL(told >= ticket);
+        WAIT_UNTIL(atomic_load(&told) >= ticket);
         raft_read_listen(r->group, NULL, NULL);
     }
     rig->writes = false;
