@@ -52,7 +52,7 @@ class Shared:
         crt, key = self.authority.sign("server", "localhost", "DNS:localhost,IP:127.0.0.1")
         (folder / "rules").write_text(RULES, encoding="ascii")
         settings = {"ssl": "on", "ssl_cert_file": crt, "ssl_key_file": key, "ssl_ca_file": self.authority.root,
-                    "hba_file": folder / "rules", "cluster_election_timeout": "3s", "wal_level": "logical"}
+                    "hba_file": folder / "rules", "cluster_election_timeout": "3s"}
         options = [word for name, value in settings.items() for word in ("--set", f"{name}={value}")]
         self.cluster = STACK.enter_context(Cluster(PROGRAM, *SMALL, *options))
         self.leader = self.cluster.leader()
@@ -138,7 +138,7 @@ def notifications_and_streams_pass() -> None:
         wait_until(lambda: c.query("select 1") and heard == ["hello"], "the notification")
     with contextlib.closing(s.follower.connect(replication="database")) as c:
         assert streams.rows(c, "IDENTIFY_SYSTEM")[0][3] == "postgres"
-    s.leader.rows("create table fed (id int primary key); create publication p for table fed")
+    s.leader.rows("create table fed (id int primary key) with (history = '1 h')")
     for number, transport in enumerate(("http/1.1", "http/2", "websocket", "grpc")):
         with changes(s.follower, transport, "fed") as subscriber:
             subscriber.next()
