@@ -269,7 +269,7 @@ static bool serve_replication(Connection *c)
 /* May the next message be taken? */
 static bool cluster_lets_on(Connection *c)
 {
-    if (pg(c)->seeks_node && (!login_seek_node(c) || c->ending || pg(c)->refusal != NULL)) {
+    if (pg(c)->seeks_node && (!login_seek_node(c) || c->ending || c->broken || pg(c)->refusal != NULL)) {
         return false;
     }
     return pg(c)->relay == NULL && (c->fence.state == FENCE_DOWN || has_caught_up(c));

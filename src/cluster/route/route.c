@@ -8,6 +8,7 @@
 #include "base/planted.h"
 #include "base/try.h"
 #include "cluster/route/route_int.h"
+#include "net/protocol.h"
 #include "peer/peer.h"
 #include "session/replica/replica.h"
 
@@ -99,11 +100,13 @@ static Status await_promotion(Ctx *cx, Router *r)
 }
 
 /* The answer fits the buffer of a new socket, so the mutex is not held for long. */
-static Status hand_to_server_locked(Ctx *cx, Router *r, PeerStream *stream, Str hello)
+static Status hand_to_server_locked(Ctx *cx, Router *r, PeerStream *stream, ClusterRoute route, Str hello)
 {
     const Str answer = STR_LIT("y");
     ClusterSocket socket = {.fd = -1};
-    if (r->server == NULL || server_is_deposed(r->server)) {
+    /* A server that stops still takes cancel requests. */
+    if (r->server == NULL || server_is_deposed(r->server) ||
+        (route != CLUSTER_ROUTE_LOCAL && server_is_draining(r->server))) {
         return err_set(cx->err, ST_CANNOT_CONNECT_NOW, "node %llu takes no clients now", (unsigned long long)r->self);
     }
     const uint64_t from = peer_stream_node(stream);
@@ -126,7 +129,7 @@ static Status serve_relay(void *router, Ctx *cx, PeerStream *stream)
     memcpy(hello, piece.p, piece.len);
     TRY(hello[0] == CLUSTER_ROUTE_LEADER ? await_promotion(cx, r) : ST_OK);
     mutex_lock(&r->server_mutex);
-    const Status st = hand_to_server_locked(cx, r, stream, (Str){hello + 1, piece.len - 1});
+    const Status st = hand_to_server_locked(cx, r, stream, (ClusterRoute)hello[0], (Str){hello + 1, piece.len - 1});
     mutex_unlock(&r->server_mutex);
     return st;
 }

@@ -42,14 +42,17 @@ static bool travels(const ValueType *type)
     return oid != OID_RECORD && oid != OID_XML && oid != OID_ACLITEM;
 }
 
-/* It is a transaction by itself, of a session that a follower can imitate. */
+/*
+ * It begins its transaction, in a session that a follower can imitate. Before a Sync more statements may join that transaction, and
+ * above READ COMMITTED they would have to share its snapshot.
+ */
 static bool stands_alone(const Session *s, const Portal *p)
 {
     const SessionPrivate *own = s->own;
-    return p == own->running && own->frame->parent == NULL && own->block.state == BLOCK_NONE &&
-           own->block.statements == 1 && txn_id(s->txn).v == 0 && !own->options.internal && !own->temp.used &&
-           !own->as_of.is_set && s->role == own->login_role && s->session_role == own->login_role &&
-           !p->statement->from_sql;
+    return (p->ends_text || txn_isolation(s->txn) == TXN_READ_COMMITTED) && p == own->running &&
+           own->frame->parent == NULL && own->block.state == BLOCK_NONE && own->block.statements == 1 &&
+           txn_id(s->txn).v == 0 && !own->options.internal && !own->temp.used && !own->as_of.is_set &&
+           s->role == own->login_role && s->session_role == own->login_role && !p->statement->from_sql;
 }
 
 static bool may_go(const Session *s, const Portal *p)
