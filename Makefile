@@ -231,7 +231,7 @@ corpus: all deps-test ## the test files in ../shared/corpus over the wire and th
 	tests/sql/run.py $(BUILD)/librustdb.so $(CORPUS)
 
 corpus-hostile: all deps-test ## 20,000 queries of them in each hostile configuration
-	status=0; for how in small_pool small_vectors equal_hashes files crashes; do \
+	status=0; for how in small_pool small_vectors equal_hashes files parallel crashes; do \
 	    echo "# $$how"; tests/sql/run.py --hostile $$how --queries 20000 $(BUILD)/rustdb $(CORPUS) || status=1; done; exit $$status
 
 format: deps-test $(NODE_MODULES) ## bring the sources of C, Go and the console into the common format

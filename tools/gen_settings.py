@@ -32,9 +32,10 @@ log_file_mode max_files_per_process temp_file_limit unix_socket_group unix_socke
 role default_tablespace checkpoint_timeout max_wal_size ssl ssl_ca_file ssl_cert_file ssl_ciphers ssl_crl_dir ssl_crl_file ssl_dh_params_file
 ssl_ecdh_curve ssl_key_file ssl_library ssl_max_protocol_version ssl_min_protocol_version ssl_prefer_server_ciphers wal_writer_delay
 max_prepared_transactions zero_damaged_pages compute_query_id max_standby_streaming_delay
+force_parallel_mode max_parallel_workers max_parallel_workers_per_gather parallel_setup_cost
 """.split())
 FIXED = {'server_version': VERSION, 'server_version_num': '1500%s' % VERSION[3:], 'block_size': '16384', 'max_connections': '1000',
-         'max_prepared_transactions': '1000', 'wal_level': 'logical',
+         'max_prepared_transactions': '1000', 'wal_level': 'logical', 'max_parallel_workers': '1024', 'max_parallel_workers_per_gather': '63',
          'archive_timeout': '10', 'max_standby_streaming_delay': '1000', 'max_slot_wal_keep_size': '8192',
          'data_directory': None, 'config_file': None, 'hba_file': None, 'unix_socket_directories': '', 'listen_addresses': '127.0.0.1',
          'TimeZone': 'UTC', 'log_timezone': 'UTC', 'lc_messages': 'C', 'lc_monetary': 'C', 'lc_numeric': 'C', 'lc_time': 'C',

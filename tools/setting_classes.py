@@ -24,12 +24,12 @@ HARMLESS = {
         constraint_exclusion cursor_tuple_fraction effective_cache_size enable_async_append
         enable_gathermerge enable_indexonlyscan enable_material enable_memoize
         enable_parallel_append enable_parallel_hash enable_partition_pruning enable_partitionwise_aggregate
-        enable_partitionwise_join force_parallel_mode from_collapse_limit geqo geqo_effort
+        enable_partitionwise_join from_collapse_limit geqo geqo_effort
         geqo_generations geqo_pool_size geqo_seed geqo_selection_bias geqo_threshold jit jit_above_cost
         jit_debugging_support jit_dump_bitcode jit_expressions jit_inline_above_cost jit_optimize_above_cost
         jit_profiling_support jit_provider jit_tuple_deforming join_collapse_limit max_parallel_maintenance_workers
-        max_parallel_workers max_parallel_workers_per_gather min_parallel_index_scan_size min_parallel_table_scan_size
-        parallel_leader_participation parallel_setup_cost parallel_tuple_cost
+        min_parallel_index_scan_size min_parallel_table_scan_size
+        parallel_leader_participation parallel_tuple_cost
         recursive_worktable_factor synchronize_seqscans"""),
     "Memory and I/O": ("`buffer_pool_size`, `memory_limit` and `work_mem` bound the memory; locks count there.", """
         backend_flush_after bgwriter_delay bgwriter_flush_after bgwriter_lru_maxpages bgwriter_lru_multiplier

@@ -16,57 +16,12 @@
  * hash, with all their inputs, and become the input of further passes, part by part. Where equal keys come side by side, groups are complete when
  * others begin: then they are given out between two chunks, or within one, and nothing is written.
  */
-#include "exec/sorter.h"
+#include "exec/aggregate.h"
 
-enum { SPLIT_GROUPS = 16, SPLIT_ROWS_MIN = 256 };
-enum { SORTED_GROUPS = 1024, STATES_CHUNK_BYTES = 4096, SCRATCH_CHUNK_BYTES = 8192, CALL_ARGS_MAX = 3 };
+#include "base/try.h"
+#include "exec/parallel/partial_groups.h"
 
-typedef struct CallState {
-    const PhysicalAggregateCall *call;
-    uint32_t at; /* of the state, behind the keys */
-    bool sorted;
-    Sorter sorter;                  /* rows: group, arguments */
-    const Vector **columns, **keys; /* of the sorter */
-    bool hashed;                    /* DISTINCT in any order: */
-    Budget seen_budget;
-    Groups seen; /* keys: as the sorter's columns; without the group if there is only one */
-} CallState;
-
-typedef struct AggregateState {
-    const PhysicalAggregate *node;
-    OpExprs inputs;
-    Budget budget; /* groups and states */
-    Groups groups; /* keys: number of the grouping set, if there are sets; keys */
-    Arena states;  /* what the states point to */
-    Arena scratch;
-    CallState *calls;
-    Spread spread; /* rows: hash, number of the grouping set if there are sets, inputs */
-    bool plain;    /* one group */
-    uint32_t n_sets;
-    uint32_t n_keys; /* of groups */
-    const ValueType *row_types;
-
-    /* Of one batch: */
-    const Vector **row;           /* as in `spread`; */
-    const Vector **inputs_of_row; /* numbered as the node's inputs */
-    uint64_t *hashes;
-    uint32_t *group;
-    uint16_t *sel;
-    uint16_t *filtered;
-    uint32_t *numbers;
-    uint16_t *fresh, *others; /* DISTINCT in any order */
-    Vector *nulls;            /* for each key a constant NULL */
-    uint16_t *split;          /* [SPLIT_GROUPS] times a vector: rows of each group, */
-    uint32_t n_split[SPLIT_GROUPS];
-
-    /* Input in order: rows of the chunk in hand that wait until the groups before them have been given out. */
-    uint16_t *rest;
-    uint32_t n_rest;
-
-    bool any_row;
-    bool collected; /* groups are being given out, */
-    uint32_t at;    /* this one next */
-} AggregateState;
+enum { SPLIT_ROWS_MIN = 256, SORTED_GROUPS = 1024, STATES_CHUNK_BYTES = 4096, SCRATCH_CHUNK_BYTES = 8192, CALL_ARGS_MAX = 3 };
 
 static FnCtx function_ctx(Op *op)
 {
@@ -118,6 +73,12 @@ static STATUS open_sorter(Op *op, CallState *c)
     return st;
 }
 
+static STATUS open_seen_groups(Op *op, CallState *c)
+{
+    const AggregateState *s = op->state;
+    return groups_open(&c->seen, op, &c->seen_budget, c->sorter.run_types + s->plain, c->call->call.nargs + !s->plain, 0);
+}
+
 static STATUS open_seen(Op *op, CallState *c)
 {
     const PhysicalAggregateCall *call = c->call;
@@ -126,8 +87,7 @@ static STATUS open_seen(Op *op, CallState *c)
     }
     c->hashed = true;
     budget_init(&c->seen_budget, "distinct", &op->exec->budget, 0, BUDGET_QUANTUM);
-    const AggregateState *s = op->state;
-    return groups_open(&c->seen, op, &c->seen_budget, c->sorter.run_types + s->plain, call->call.nargs + !s->plain, 0);
+    return open_seen_groups(op, c);
 }
 
 static STATUS open_calls(Op *op, size_t *out_bytes)
@@ -277,12 +237,15 @@ static STATUS take_unseen(Op *op, CallState *c, const uint16_t *sel, uint32_t n,
         s->others[others] = (uint16_t)row;
         others += s->numbers[row] == GROUP_NONE;
     }
+    if (others > 0 && s->is_partial) {
+        return ST_RETRY;
+    }
     return others > 0 ? sorter_add(&c->sorter, c->columns, c->keys, s->others, others) : ST_OK;
 }
 
 /* Rows for a call with DISTINCT or ORDER BY. */
-static STATUS collect_for_call(Op *op, CallState *c, const Vector *const *inputs, const uint32_t *group,
-                               const uint16_t *sel, uint32_t n)
+static STATUS collect_for_call(Op *op, CallState *c, const Vector *const *args, const Vector *const *order,
+                               const uint32_t *group, const uint16_t *sel, uint32_t n)
 {
     static const uint64_t zero[2] VALUE_ALIGNED = {0, 0};
     AggregateState *s = op->state;
@@ -296,12 +259,12 @@ static STATUS collect_for_call(Op *op, CallState *c, const Vector *const *inputs
     uint32_t n_keys = 0;
     c->columns[0] = c->keys[n_keys++] = &groups;
     for (uint32_t i = 0; i < call->n_order; i++) {
-        c->keys[n_keys++] = inputs[call->first_order + i];
+        c->keys[n_keys++] = order[i];
     }
     for (uint32_t i = 0; i < call->call.nargs; i++) {
-        c->columns[1 + i] = inputs[call->first_arg + i];
+        c->columns[1 + i] = args[i];
         if (call->distinct) {
-            c->keys[n_keys++] = inputs[call->first_arg + i];
+            c->keys[n_keys++] = args[i];
         }
     }
     if (!c->hashed) {
@@ -309,10 +272,12 @@ static STATUS collect_for_call(Op *op, CallState *c, const Vector *const *inputs
     }
     uint32_t fresh = 0;
     Status st = take_unseen(op, c, sel, n, &fresh);
+    if (st != ST_OK || fresh == 0 || s->is_partial) {
+        return st;
+    }
     FnCtx fx = function_ctx(op);
-    return st != ST_OK || fresh == 0 ? st
-                                     : agg_update(&fx, &call->call, &s->states, states_of(s, c, 0),
-                                                  s->groups.tuples.stride, group, c->columns + 1, s->fresh, fresh);
+    return agg_update(&fx, &call->call, &s->states, states_of(s, c, 0), s->groups.tuples.stride, group, c->columns + 1,
+                      s->fresh, fresh);
 }
 
 /* `inputs` are numbered as the node's; `group` NULL: all rows belong to group `first`, otherwise that is 0. */
@@ -326,7 +291,7 @@ static STATUS update_call(Op *op, CallState *c, const Vector *const *inputs, con
         sel = s->filtered;
     }
     if (c->sorted || n == 0) {
-        return n == 0 ? ST_OK : collect_for_call(op, c, inputs, group, sel, n);
+        return n == 0 ? ST_OK : collect_for_call(op, c, inputs + call->first_arg, inputs + call->first_order, group, sel, n);
     }
     FnCtx fx = function_ctx(op);
     return agg_update(&fx, &call->call, &s->states, states_of(s, c, first), s->groups.tuples.stride, group,
@@ -405,6 +370,8 @@ static STATUS collect(Op *op, const uint64_t *hashes, const uint16_t *sel, uint3
         if (s->node->sorted) {
             memcpy(s->rest, s->filtered, others * sizeof *s->rest);
             s->n_rest = others;
+        } else if (others > 0 && s->is_partial) {
+            st = ST_RETRY;
         } else if (others > 0) {
             st = spread_add(&s->spread, 0, s->row, hashes != NULL ? hashes : s->hashes, s->filtered, others);
         }
@@ -450,7 +417,7 @@ static STATUS make_plain_group(AggregateState *s)
     return st;
 }
 
-static STATUS add_chunk(Op *op, const Chunk *in)
+Status aggregate_add_chunk(Op *op, const Chunk *in)
 {
     AggregateState *s = op->state;
     uint32_t n = chunk_rows(in);
@@ -514,8 +481,7 @@ static STATUS run_sorted_call(Op *op, CallState *c)
     return st;
 }
 
-/* The groups have all of their rows. */
-static STATUS finish_calls(Op *op)
+Status aggregate_finish_calls(Op *op)
 {
     AggregateState *s = op->state;
     Status st = ST_OK;
@@ -531,8 +497,54 @@ static STATUS finish_calls(Op *op)
 static STATUS finish_pass(Op *op)
 {
     AggregateState *s = op->state;
-    Status st = finish_calls(op);
+    Status st = aggregate_finish_calls(op);
     return st != ST_OK || s->plain ? st : spread_close(&s->spread);
+}
+
+/* ---- merging what parallel workers have collected ---- */
+
+Status aggregate_make_groups(Op *op, const Vector *const *keys, uint32_t n)
+{
+    AggregateState *s = op->state;
+    const uint32_t had = s->groups.tuples.count;
+    s->any_row = true;
+    if (s->plain) {
+        s->group[0] = 0;
+        return had == 0 ? make_plain_group(s) : ST_OK;
+    }
+    s->groups.max = GROUP_NONE - 1;
+    TRY(groups_find(&s->groups, keys, s->hashes, NULL, n, s->group));
+    init_states(s, had);
+    return ST_OK;
+}
+
+Status aggregate_combine(Op *op, uint32_t group, const char *row)
+{
+    AggregateState *s = op->state;
+    FnCtx fx = function_ctx(op);
+    for (uint32_t i = 0; i < s->node->n_calls; i++) {
+        const CallState *c = &s->calls[i];
+        TRY(agg_combine(&fx, &c->call->call, &s->states, states_of(s, c, group), row + s->groups.tuples.tail_at + c->at));
+    }
+    if (s->scratch.total_bytes > SCRATCH_CHUNK_BYTES) {
+        arena_reset(&s->scratch);
+    }
+    return ST_OK;
+}
+
+Status aggregate_take_seen(Op *op, CallState *c, Groups *out_seen)
+{
+    *out_seen = c->seen;
+    c->seen = (Groups){0};
+    return open_seen_groups(op, c);
+}
+
+Status aggregate_add_distinct(Op *op, CallState *c, const uint32_t *group, const Vector *const *args, uint32_t n)
+{
+    AggregateState *s = op->state;
+    const Status st = collect_for_call(op, c, args, NULL, group, NULL, n);
+    arena_reset(&s->scratch);
+    return st;
 }
 
 /* ---- giving out ---- */
@@ -593,11 +605,11 @@ static STATUS give_groups(Op *op)
     AggregateState *s = op->state;
     const Tuples *t = &s->groups.tuples;
     uint32_t n = t->count - s->at < op->capacity ? t->count - s->at : op->capacity;
-    Status st = chunk_room(op, op->node->types, op->node->n_columns, n, &op->out);
+    Status st = chunk_room(op, op->node->types, op->node->n_columns, n, &s->out);
     if (st != ST_OK) {
         return st;
     }
-    Chunk *out = op->out;
+    Chunk *out = op->out = s->out;
     chunk_reset(out);
     for (uint32_t i = 0; i < n; i++) {
         s->numbers[i] = s->at + i;
@@ -629,13 +641,41 @@ static STATUS collect_rest(Op *op)
     return collect_input(op, s->inputs.values, s->rest, n);
 }
 
+static STATUS give_workers_groups(Op *op, ExecAnswer *out_answer)
+{
+    AggregateState *s = op->state;
+    for (; s->worker < s->team->n_workers; s->worker++) {
+        Op *copy = s->team->workers[s->worker]->consumer;
+        AggregateState *own = copy->state;
+        if (own->at < own->groups.tuples.count) {
+            *out_answer = EXEC_OUTPUT;
+            TRY(give_groups(copy));
+            op->out = copy->out;
+            return ST_OK;
+        }
+        forget_groups(own);
+    }
+    team_free(s->team, true);
+    s->team = NULL;
+    *out_answer = EXEC_DONE;
+    return ST_OK;
+}
+
 static Status aggregate_step(Op *op, const Chunk *in, ExecAnswer *out_answer)
 {
     AggregateState *s = op->state;
     Status st = ST_OK;
     op->child[0]->wanted = s->node->sorted ? op->wanted : UINT32_MAX;
+    if (!s->began) {
+        s->began = true;
+        s->worker = 0;
+        TRY(partial_groups_collect(op, &s->team));
+    }
+    if (s->team != NULL && op->ended[0]) {
+        return give_workers_groups(op, out_answer);
+    }
     if (!s->collected && !op->ended[0]) {
-        st = in != NULL ? add_chunk(op, in) : ST_OK;
+        st = in != NULL ? aggregate_add_chunk(op, in) : ST_OK;
     } else if (s->n_rest > 0 && s->at == s->groups.tuples.count) {
         st = collect_rest(op);
     }
@@ -644,7 +684,7 @@ static Status aggregate_step(Op *op, const Chunk *in, ExecAnswer *out_answer)
         if (st != ST_OK || s->n_rest == 0) {
             return st;
         }
-        st = finish_calls(op); /* all is collected but for what follows in order */
+        st = aggregate_finish_calls(op); /* all is collected but for what follows in order */
     }
     if (!s->collected) {
         st = s->any_row ? ST_OK : add_empty_groups(op);
@@ -665,7 +705,7 @@ static Status aggregate_step(Op *op, const Chunk *in, ExecAnswer *out_answer)
     return st != ST_OK ? st : give_groups(op);
 }
 
-static Status aggregate_restart(Op *op)
+void aggregate_forget(Op *op)
 {
     AggregateState *s = op->state;
     forget_groups(s);
@@ -673,9 +713,18 @@ static Status aggregate_restart(Op *op)
     for (uint32_t i = 0; i < s->node->n_calls; i++) {
         sorter_clear(&s->calls[i].sorter);
     }
-    op_exprs_restart(&s->inputs);
     s->any_row = s->collected = false;
     s->at = s->n_rest = 0;
+}
+
+static Status aggregate_restart(Op *op)
+{
+    AggregateState *s = op->state;
+    team_free(s->team, true);
+    s->team = NULL;
+    s->began = false;
+    aggregate_forget(op);
+    op_exprs_restart(&s->inputs);
     return ST_OK;
 }
 
@@ -685,6 +734,7 @@ static void aggregate_end(Op *op)
     if (s->node == NULL) {
         return;
     }
+    team_free(s->team, false);
     forget_groups(s);
     spread_clear(&s->spread);
     for (uint32_t i = 0; i < s->node->n_calls && s->calls != NULL; i++) {
@@ -695,8 +745,8 @@ static void aggregate_end(Op *op)
     }
     arena_done(&s->states);
     arena_done(&s->scratch);
-    if (op->out != NULL) {
-        chunk_done(op->out);
+    if (s->out != NULL) {
+        chunk_done(s->out);
     }
     op_exprs_end(&s->inputs);
     budget_done(&s->budget);

@@ -125,6 +125,7 @@ typedef struct Tuples {
 STATUS tuples_open(Tuples *t, Op *op, Budget *budget, const ValueType *types, uint32_t n, bool heads,
                    size_t tail_bytes);
 void tuples_clear(Tuples *t); /* no rows, no memory */
+STATUS tuples_reserve(Tuples *t, uint32_t more); /* adding so many moves no row */
 /* Adds the rows of the selection, with heads of zeros. */
 STATUS tuples_add(Tuples *t, const Vector *const *columns, const uint16_t *sel, uint32_t n);
 /*

@@ -176,6 +176,26 @@ static Status distinct_step(Op *op, const Chunk *in, ExecAnswer *out_answer)
     return st;
 }
 
+/* Keeps the rows whose keys this worker has not met, and those that its table has no room for. */
+static Status distinct_narrow(Op *copy, const Op *leader, Chunk *io)
+{
+    (void)leader;
+    DistinctState *s = copy->state;
+    const uint32_t n = chunk_rows(io);
+    groups_limit(&s->groups, copy->exec->env->work_mem_bytes);
+    Status st = op_exprs_eval(&s->keys, io, io->sel, n);
+    st = st != ST_OK ? st : groups_find_keys(&s->groups, s->keys.values, io->sel, n, s->hashes, s->group);
+    uint32_t kept = 0;
+    for (uint32_t i = 0; i < n && st == ST_OK; i++) {
+        const uint32_t row = sel_row(io->sel, i);
+        s->sel[kept] = (uint16_t)row;
+        kept += s->group[row] == GROUP_NONE || (s->groups.fresh[row / 64] >> (row % 64) & 1);
+    }
+    io->sel = s->sel;
+    io->sel_count = kept;
+    return st;
+}
+
 static Status distinct_restart(Op *op)
 {
     DistinctState *s = op->state;
@@ -206,5 +226,6 @@ const OpClass op_distinct = {
     .open = distinct_open,
     .step = distinct_step,
     .restart = distinct_restart,
+    .narrow = distinct_narrow,
     .end = distinct_end,
 };

@@ -9,6 +9,8 @@
 
 #include "base/guard.h"
 #include "base/try.h"
+#include "exec/parallel/gather.h"
+#include "exec/parallel/pipeline.h"
 #include "os/thread.h"
 
 enum { ARENA_BYTES = 4096, REST_BYTES = 48 * 1024 };
@@ -39,6 +41,12 @@ static Status not_built(Exec *e, PhysicalKind kind)
                    names[kind] != NULL ? names[kind] : "such plans");
 }
 
+/* Each node may have a gather above it. */
+static size_t ops_max(const Exec *e)
+{
+    return (size_t)e->plan->n_nodes * (e->env->parallel.helpers > 0 ? 2 : 1);
+}
+
 static Status make(Exec *e, const Physical *node, const OpClass *class, Op *const child[2], uint32_t first, Op **out_op)
 {
     if (class == NULL) {
@@ -49,7 +57,8 @@ static Status make(Exec *e, const Physical *node, const OpClass *class, Op *cons
     if (op == NULL || (state == NULL && class->state_bytes != 0)) {
         return ctx_nomem(e->cx, class->state_bytes);
     }
-    ASSERT(node->id < e->plan->n_nodes && e->ops[node->id] == NULL && e->n_ops < e->plan->n_nodes);
+    const bool is_gather = class == &op_gather; /* it has its child's node */
+    ASSERT(node->id < e->plan->n_nodes && (e->ops[node->id] == NULL || is_gather) && e->n_ops < ops_max(e));
     *op = (Op){.exec = e,
                .node = node,
                .class = class,
@@ -65,29 +74,53 @@ static Status make(Exec *e, const Physical *node, const OpClass *class, Op *cons
     }
     op->number = e->n_ops;
     e->order[e->n_ops++] = op;
-    e->ops[node->id] = op;
+    if (!is_gather) {
+        e->ops[node->id] = op;
+        op->stats = e->workers_stats != NULL ? e->workers_stats[node->id] : op->stats;
+    }
     *out_op = op;
     return class->open == NULL ? ST_OK : class->open(op);
 }
 
-Status op_tree(Exec *e, const Physical *root, Op **out_op)
+/* Where a node stands with regard to parallel pipelines. */
+typedef enum Place { PLACE_FREE, PLACE_IN_PIPELINE, PLACE_SERIAL } Place;
+
+static Status make_tree(Exec *e, const Physical *root, Place place, Op **out_op)
 {
     if (!os_stack_ok(OS_STACK_RESERVE)) {
         return err_set(e->cx->err, ST_STATEMENT_TOO_COMPLEX, NULL);
     }
     uint32_t first = e->n_ops;
     Op *child[2] = {NULL, NULL};
-    Status st = ST_OK;
     if (root->is_partner && exec_pin_of(e, root) != NULL) {
         return make(e, root, &op_partner, child, first, out_op);
     }
+    if (place == PLACE_FREE && pipeline_is_parallel(e, root)) {
+        TRY(make_tree(e, root, PLACE_IN_PIPELINE, &child[0]));
+        return make(e, root, &op_gather, child, first, out_op);
+    }
     if (root->left != NULL) {
-        st = op_tree(e, root->left, &child[0]);
+        TRY(make_tree(e, root->left, place, &child[0]));
     }
-    if (st == ST_OK && root->right != NULL) {
-        st = op_tree(e, root->right, &child[1]);
+    if (root->right != NULL && exec_lender(e, root) == NULL) {
+        TRY(make_tree(e, root->right, place == PLACE_SERIAL ? PLACE_SERIAL : PLACE_FREE, &child[1]));
     }
-    return st == ST_OK ? make(e, root, op_class(root), child, first, out_op) : st;
+    return make(e, root, op_class(root), child, first, out_op);
+}
+
+static bool may_be_parallel(const Exec *e)
+{
+    return e->env->parallel.helpers > 0 && e->env->vector_size > 1 && e->pinned == NULL;
+}
+
+Status op_tree(Exec *e, const Physical *root, Op **out_op)
+{
+    return make_tree(e, root, may_be_parallel(e) ? PLACE_FREE : PLACE_SERIAL, out_op);
+}
+
+Status op_tree_serial(Exec *e, const Physical *root, Op **out_op)
+{
+    return make_tree(e, root, PLACE_SERIAL, out_op);
 }
 
 /* ---- driving them ---- */
@@ -124,9 +157,8 @@ static void add_pages(ExecPages *to, ExecPages now, const ExecPages *before)
     to->wal_bytes += now.wal_bytes - before->wal_bytes;
 }
 
-static void note_answer(Op *op, uint32_t rows)
+static void note_effort(Op *op)
 {
-    op->stats.rows += rows;
     if (op->exec->take_times) {
         int64_t us = os_monotonic_us() - op->asked_us;
         op->stats.total_us += us;
@@ -135,7 +167,21 @@ static void note_answer(Op *op, uint32_t rows)
     if (op->exec->take_pages) {
         add_pages(&op->stats.pages, all_pages(op->exec), &op->asked_pages);
     }
+}
+
+static void note_answer(Op *op, uint32_t rows)
+{
+    op->stats.rows += rows;
+    note_effort(op);
     op->answered = true;
+}
+
+/* All operators from `top` down to this one have worked, and will be asked again. */
+static void note_block(Op *op, const Op *top)
+{
+    for (note_effort(op); op != top; note_effort(op)) {
+        op = op->parent;
+    }
 }
 
 static Status step(Op *op, const Chunk *in, ExecAnswer *out_answer)
@@ -188,6 +234,8 @@ Status op_next(Op *top, Chunk **out_chunk, ExecAnswer *out_answer)
         if (answer != EXEC_BLOCKED) {
             note_answer(op, answer == EXEC_OUTPUT ? chunk_rows(op->out) : 0);
             op->done = answer == EXEC_DONE;
+        } else {
+            note_block(op, top);
         }
         if (op == top || answer == EXEC_BLOCKED) {
             *out_chunk = answer == EXEC_OUTPUT ? op->out : NULL;
@@ -202,7 +250,7 @@ Status op_next(Op *top, Chunk **out_chunk, ExecAnswer *out_answer)
 static void to_start(Op *op)
 {
     op->ended[0] = op->ended[1] = false;
-    op->waiting = op->started = op->answered = op->done = false;
+    op->waiting = op->started = op->answered = op->done = op->has_range = false;
 }
 
 Status op_restart(Op *top)
@@ -394,7 +442,9 @@ static Status start(Exec *e, const ExecEnv *env, const Physical *root)
 {
     PhysicalPlan *p = e->plan;
     e->ops = ARENA_ARRAY(&e->arena, Op *, p->n_nodes);
-    e->order = ARENA_ARRAY(&e->arena, Op *, p->n_nodes);
+    e->own_env = *env;
+    e->env = &e->own_env;
+    e->order = ARENA_ARRAY(&e->arena, Op *, ops_max(e));
     e->exec = ARENA_ARRAY(&e->arena, ExprParam, p->n_exec_params);
     if (e->ops == NULL || e->order == NULL || e->exec == NULL) {
         return ctx_nomem(e->cx, p->n_nodes * sizeof *e->ops);
@@ -517,7 +567,8 @@ bool exec_again(Exec *e, const ExecEnv *env)
     const ExecEnv *old = &e->own_env;
     if (old->vector_size != env->vector_size || old->work_mem_bytes != env->work_mem_bytes ||
         old->all_hashes_equal != env->all_hashes_equal || old->spill_always != env->spill_always ||
-        old->capture_serial != env->capture_serial) {
+        old->capture_serial != env->capture_serial || old->parallel.helpers != env->parallel.helpers ||
+        old->parallel.forced != env->parallel.forced) {
         return false;
     }
     take_env(e, env);
@@ -551,5 +602,23 @@ const ExecNodeStats *exec_node_stats(const Exec *e, uint32_t node)
 {
     static const ExecNodeStats never_run;
     ASSERT(node < e->plan->n_nodes);
-    return e->ops[node] == NULL ? &never_run : &e->ops[node]->stats;
+    return e->ops[node] != NULL ? &e->ops[node]->stats : e->workers_stats != NULL ? &e->workers_stats[node] : &never_run;
+}
+
+void exec_add_stats(Exec *e, uint32_t node, const ExecNodeStats *stats)
+{
+    if (e->ops[node] == NULL && e->workers_stats == NULL) {
+        e->workers_stats = ARENA_ARRAY(&e->arena, ExecNodeStats, e->plan->n_nodes);
+    }
+    ExecNodeStats *to = e->ops[node] != NULL ? &e->ops[node]->stats : e->workers_stats != NULL ? &e->workers_stats[node] : NULL;
+    if (to == NULL) { /* figures are not worth an error */
+        return;
+    }
+    to->rows += stats->rows;
+    to->loops += stats->loops;
+    to->spilled_bytes += stats->spilled_bytes;
+    to->rows_removed += stats->rows_removed;
+    to->startup_us += stats->startup_us;
+    to->total_us += stats->total_us;
+    add_pages(&to->pages, stats->pages, &(ExecPages){0});
 }

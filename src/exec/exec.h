@@ -47,6 +47,15 @@ typedef struct ExecMoment {
     int64_t value; /* a timestamptz, or an LSN */
 } ExecMoment;
 
+/* How far an execution may use other threads (parallel/README.md). */
+typedef struct ExecParallel {
+    struct Crew *crew;
+    uint32_t helpers;           /* threads beside its own for one pipeline; 0 = none */
+    uint32_t helpers_of_engine; /* for all executions together */
+    double worker_cost;         /* the least work for each thread, in the planner's unit */
+    bool forced;                /* whatever the costs are: for tests */
+} ExecParallel;
+
 /* What an execution is given; copied. What it points to lives as long as the run. */
 typedef struct ExecEnv {
     Ctx *cx;
@@ -85,6 +94,8 @@ typedef struct ExecEnv {
      */
     bool (*skips_damaged)(void *arg, Ctx *cx);
     void *damaged_arg;
+    ExecParallel parallel;
+    const struct Op *shared_pipeline; /* of a parallel worker: the top of the leader's. NULL = it is no worker */
     ExecMoment as_of;
     const struct ExecPast *past; /* NULL: no plan scans the past */
 } ExecEnv;
@@ -136,6 +147,7 @@ ExecPages exec_pages(const Ctx *cx);
 typedef struct ExecNodeStats {
     uint64_t rows, loops, spilled_bytes, rows_removed;
     uint64_t merged[LOGICAL_DELETE + 1]; /* MERGE: rows changed, by the kind of action */
+    uint32_t workers;                    /* of the source of a parallel pipeline, beside the leader */
     int64_t startup_us, total_us;
     ExecPages pages;
 } ExecNodeStats;

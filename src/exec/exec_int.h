@@ -34,8 +34,19 @@ typedef struct OpClass {
      * is more to it than that, and the execution is freed.
      */
     bool (*renew)(Op *op);
+    /*
+     * On a parallel worker's copy of the operator: takes rows of the next input out of its selection that `leader` would not give
+     * out, as far as that is cheap to tell. The worker's inputs come in their order. NULL = it cannot tell.
+     */
+    Status (*narrow)(Op *copy, const Op *leader, Chunk *io_input);
     void (*end)(Op *op); /* also after a failed open; NULL = nothing to free */
 } OpClass;
+
+/* A part of what a scan reads. A scan of one table has one member. `end_page` counts in the last member. */
+typedef struct ScanRange {
+    uint32_t first_member, end_member;
+    uint32_t first_page, end_page;
+} ScanRange;
 
 struct Op {
     Exec *exec;
@@ -55,6 +66,10 @@ struct Op {
     ExecNodeStats stats;
     struct ExecAgain *again; /* again.c */
     struct WriteTarget *target; /* it writes to one partition or child for `parent` (route/route.h); NULL = no */
+    /* Of a parallel pipeline: */
+    bool pauses;     /* a source that answers EXEC_BLOCKED when it has started */
+    bool has_range;  /* a source that is to go on with `range` */
+    ScanRange range;
     /* The driver's own: */
     Op *parent;
     uint32_t number; /* in exec->order, where a subtree is a run that ends with its root: first..number */
@@ -104,6 +119,7 @@ struct Exec {
     uint64_t rows_changed;
     uint64_t temp_read_bytes, temp_written_bytes;
     bool take_times, take_pages;
+    ExecNodeStats *workers_stats; /* by node, of operators that only parallel workers have made; NULL = none */
 };
 
 /* An execution of a part of the plan on its own; pins NULL = none. */
@@ -115,7 +131,29 @@ static inline bool exec_records_reads(const ExecEnv *env, const CatRelation *rel
     return UNLIKELY(env->records_reads) && rel->oid >= OID_FIRST_NORMAL && rel->persistence != 't';
 }
 
+/* In a parallel worker: the leader's hash join for this node, if the worker borrows its table. Otherwise NULL. */
+static inline const Op *exec_lender(const Exec *e, const Physical *node)
+{
+    const Op *op = e->env->shared_pipeline;
+    while (op != NULL && op->node != node) {
+        op = op->child[0];
+    }
+    return op != NULL && node->kind == PHYSICAL_HASH_JOIN ? op : NULL;
+}
+/* Adds what parallel workers did to the figures of a node. */
+void exec_add_stats(Exec *e, uint32_t node, const ExecNodeStats *stats);
+
 /* ---- for operators ---- */
+
+/* For a SEQ_SCAN or MEMBER_SCAN that has given no row since its start: it reads only this range, until it is restarted. */
+static inline void op_scan_range(Op *source, ScanRange range)
+{
+    source->range = range;
+    source->has_range = true;
+}
+/* The members that a started MEMBER_SCAN is going to read. */
+uint32_t member_scan_count(const Op *op);
+const Physical *member_scan_node(const Op *op, uint32_t member);
 
 /* For an operator that gives any number of rows for one of its child's: as long as few are wanted, the child is to go row by row. */
 static inline uint32_t op_wanted_of_child(const Op *op)
@@ -131,6 +169,7 @@ STATUS op_restart(Op *op);
 bool op_renew_by_restart(Op *op);
 /* Makes the operators of a tree that exec_start does not make: subplans and WITH queries, when they are first needed. */
 STATUS op_tree(Exec *e, const Physical *root, Op **out_op);
+STATUS op_tree_serial(Exec *e, const Physical *root, Op **out_op); /* in which nothing runs in parallel */
 /*
  * op_arena.c. op_tree_in makes a tree in `arena` (NULL: the execution's), also one that op_tree_free has freed before.
  * That ends the operators of a tree of n_nodes nodes, after which their arena may be reset.

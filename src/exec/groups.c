@@ -54,7 +54,7 @@ void groups_clear(Groups *g)
 void groups_limit(Groups *g, size_t memory_bytes)
 {
     if (g->tuples.op->exec->env->spill_always) {
-        g->max = HOSTILE_GROUPS;
+        g->max = g->tuples.count > HOSTILE_GROUPS ? g->tuples.count : HOSTILE_GROUPS;
     } else if (g->max > g->tuples.count && g->tuples.count > 0 &&
                collect_is_full(g->tuples.op, budget_used(g->tuples.budget), memory_bytes)) {
         g->max = g->tuples.count;

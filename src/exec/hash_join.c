@@ -98,6 +98,18 @@ static STATUS plan_rows(JoinState *s)
     return st != ST_OK ? st : spread_open(&s->spread, op, left, m, right, n);
 }
 
+static void borrow_table(JoinState *s, const JoinState *lender)
+{
+    ASSERT(lender->phase == PROBE && !lender->spilled);
+    s->borrows = s->last_slice = true;
+    s->phase = PROBE;
+    s->table = lender->table;
+    s->table.op = s->op;
+    s->slots = lender->slots;
+    s->n_slots = lender->n_slots;
+    s->bits = lender->bits;
+}
+
 static Status join_open(Op *op)
 {
     JoinState *s = op->state;
@@ -115,11 +127,15 @@ static Status join_open(Op *op)
         st = key_type_check(op, &s->node->right_keys.exprs[i]->type);
     }
     st = st != ST_OK ? st : op_exprs_open(op, &s->node->left_keys, op->child[0]->capacity, &s->left_keys);
-    st = st != ST_OK ? st : op_exprs_open(op, &s->node->right_keys, op->child[1]->capacity, &s->right_keys);
+    const Op *lender = exec_lender(op->exec, p);
+    st = st != ST_OK || lender != NULL ? st : op_exprs_open(op, &s->node->right_keys, op->child[1]->capacity, &s->right_keys);
     st = st != ST_OK ? st : op_exprs_open(op, &s->node->condition, n, &s->condition);
     st = st != ST_OK ? st : find_needs(s);
     st = st != ST_OK ? st : plan_rows(s);
     st = st != ST_OK ? st : join_probe_open(s);
+    if (st == ST_OK && lender != NULL) {
+        borrow_table(s, lender->state);
+    }
     return st != ST_OK ? st : op_new_view(op, p->types, p->n_columns, &op->out);
 }
 
@@ -481,6 +497,8 @@ static Status join_step(Op *op, const Chunk *in, ExecAnswer *out_answer)
             } else if (s->spilled) {
                 st = spread_close(&s->spread);
                 st = st != ST_OK ? st : next_part(s);
+            } else if (s->borrows) {
+                s->phase = END; /* the leader gives the rows without a partner */
             } else {
                 begin_rest(s);
             }
@@ -500,10 +518,14 @@ static Status join_step(Op *op, const Chunk *in, ExecAnswer *out_answer)
 
 static void forget_rows(JoinState *s)
 {
+    s->batch.count = 0;
+    if (s->borrows) {
+        s->phase = PROBE;
+        return;
+    }
     end_part(s);
     join_table_clear(s);
     spread_clear(&s->spread);
-    s->batch.count = 0;
     s->spilled = false;
     s->phase = BUILD;
 }

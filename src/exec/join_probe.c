@@ -275,6 +275,14 @@ static STATUS test_pairs(JoinState *s, uint32_t *io_n, bool in_place)
     return st;
 }
 
+/* Parallel workers mark the same table. Relaxed: the marks are read when all of them have ended. */
+static void mark_tuple(TupleHead *head)
+{
+    if (__atomic_load_n(&head->flags, __ATOMIC_RELAXED) != JOIN_MATCHED) {
+        __atomic_store_n(&head->flags, JOIN_MATCHED, __ATOMIC_RELAXED);
+    }
+}
+
 /* Notes the partners of the pairs that are selected. */
 static void mark_pairs(JoinState *s, bool in_place)
 {
@@ -288,7 +296,7 @@ static void mark_pairs(JoinState *s, bool in_place)
         uint32_t row = s->pair_rows[pair];
         s->batch.matched[row / 64] |= (uint64_t)!s->node->right_only << (row % 64);
         if (join_gives_right(s)) {
-            tuple_head(&s->table, s->pair_tuples[pair])->flags |= JOIN_MATCHED;
+            mark_tuple(tuple_head(&s->table, s->pair_tuples[pair]));
         }
     }
 }

@@ -155,9 +155,13 @@ static Status append_step(Op *op, Members *s, ExecAnswer *out_answer)
 {
     Head *head = &s->current;
     TRY(head->rows != NULL ? read_on(op, head) : ST_OK);
-    while (head->rows == NULL && s->next < s->n_chosen) {
+    s->next = op->has_range && s->next < op->range.first_member ? op->range.first_member : s->next;
+    while (head->rows == NULL && s->next < (op->has_range ? op->range.end_member : s->n_chosen)) {
         const uint32_t at = s->next++;
         TRY(begin_scan(op, s, s->chosen[s->plan->backward ? s->n_chosen - 1 - at : at], true, head));
+        if (op->has_range && at == op->range.first_member) {
+            op_scan_range(head->op, (ScanRange){0, 1, op->range.first_page, op->range.end_page});
+        }
         TRY(read_on(op, head));
     }
     *out_answer = head->rows != NULL ? EXEC_OUTPUT : EXEC_DONE;
@@ -262,7 +266,22 @@ static Status members_step(Op *op, const Chunk *in, ExecAnswer *out_answer)
         s->started = true;
         TRY(choose(op, s));
     }
+    if (op->pauses) {
+        *out_answer = EXEC_BLOCKED;
+        return ST_OK;
+    }
     return s->plan->n_keys > 0 ? merge_step(op, s, out_answer) : append_step(op, s, out_answer);
+}
+
+uint32_t member_scan_count(const Op *op)
+{
+    return ((const Members *)op->state)->n_chosen;
+}
+
+const Physical *member_scan_node(const Op *op, uint32_t member)
+{
+    const Members *s = op->state;
+    return s->plan->scans[s->chosen[member]].node;
 }
 
 static Status members_restart(Op *op)

@@ -435,6 +435,18 @@ static Status seq_step(Op *op, const Chunk *in, ExecAnswer *out_answer)
             TRY(scan_record_table(op, &s->map, &s->heap));
         }
     }
+    if (UNLIKELY(op->pauses)) {
+        *out_answer = EXEC_BLOCKED;
+        return ST_OK;
+    }
+    if (UNLIKELY(op->has_range)) {
+        op->has_range = false;
+        s->page = op->range.first_member == 0 ? op->range.first_page : s->n_pages;
+        s->n_pages = op->range.end_page < s->n_pages ? op->range.end_page : s->n_pages;
+        s->fill_pages = PAGE_ROWS;
+        s->ahead.pages = op->range.end_page - op->range.first_page; /* all are wanted, so start with long reads */
+        s->ahead.pages = s->ahead.pages < PAGE_ROWS ? s->ahead.pages / 2 : 0;
+    }
     if (s->at == s->n_rows) {
         Status st = fill(op, s);
         if (st != ST_OK) {

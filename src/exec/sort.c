@@ -160,6 +160,20 @@ static Status sort_step(Op *op, const Chunk *in, ExecAnswer *out_answer)
     return ST_OK;
 }
 
+static Status sort_narrow(Op *copy, const Op *leader, Chunk *io)
+{
+    SortState *s = copy->state;
+    const Sorter *bounded = &((const SortState *)leader->state)->sorter;
+    if (!bounded->has_bound) {
+        return ST_OK;
+    }
+    io->sel_count = chunk_rows(io);
+    TRY(op_exprs_eval(&s->keys, io, io->sel, io->sel_count));
+    TRY(sorter_within_bound(&s->sorter, bounded, s->keys.values, io->sel, &io->sel_count));
+    io->sel = s->sorter.sel;
+    return ST_OK;
+}
+
 static Status sort_restart(Op *op)
 {
     SortState *s = op->state;
@@ -187,5 +201,6 @@ const OpClass op_sort = {
     .open = sort_open,
     .step = sort_step,
     .restart = sort_restart,
+    .narrow = sort_narrow,
     .end = sort_end,
 };

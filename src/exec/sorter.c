@@ -186,6 +186,18 @@ static uint32_t within_bound(Sorter *s, const uint16_t *sel, uint32_t n)
     return kept;
 }
 
+Status sorter_within_bound(Sorter *s, const Sorter *other, const Vector *const *keys, const uint16_t *sel, uint32_t *io_n)
+{
+    ASSERT(other->has_bound);
+    s->has_bound = true;
+    s->bound = other->bound;
+    if (!sort_keys_make(s, keys, &sel, io_n)) {
+        return no_memory(s, s->text.len);
+    }
+    *io_n = within_bound(s, sel, *io_n);
+    return ST_OK;
+}
+
 static bool is_full(const Sorter *s)
 {
     size_t spare = s->n_entries * sizeof(SortEntry);

@@ -85,6 +85,8 @@ STATUS sorter_open(Sorter *s, Op *op, const ValueType *types, uint32_t n_columns
 void sorter_clear(Sorter *s); /* no rows and no memory; ready for others */
 void sorter_end(Sorter *s);   /* also after a failed open, or none */
 STATUS sorter_add(Sorter *s, const Vector *const *columns, const Vector *const *keys, const uint16_t *sel, uint32_t n);
+/* The rows of the selection that are not beyond the bound of `other`, a sorter with the same keys. They are in s->sel. */
+STATUS sorter_within_bound(Sorter *s, const Sorter *other, const Vector *const *keys, const uint16_t *sel, uint32_t *io_n);
 /* All rows have been added: sorter_read gives them. */
 STATUS sorter_finish(Sorter *s);
 STATUS sorter_read(Sorter *s, Chunk **out_chunk); /* valid until the next call; NULL at the end */

@@ -80,7 +80,7 @@ void tuples_clear(Tuples *t)
     }
 }
 
-static STATUS reserve(Tuples *t, uint32_t more)
+Status tuples_reserve(Tuples *t, uint32_t more)
 {
     uint64_t need = (uint64_t)t->count + more;
     if (need <= t->capacity) {
@@ -159,7 +159,7 @@ static bool put_column(Tuples *t, uint32_t column, const Vector *v, const uint16
 
 Status tuples_add(Tuples *t, const Vector *const *columns, const uint16_t *sel, uint32_t n)
 {
-    Status st = reserve(t, n);
+    Status st = tuples_reserve(t, n);
     if (st != ST_OK) {
         return st;
     }

@@ -2,6 +2,7 @@ os_deps = [dependency('liburing'), dependency('libcrypto')]
 os_sources = files(
   'cidr.c',
   'clock.c',
+  'crew.c',
   'epoch.c',
   'fatal.c',
   'ioq.c',

@@ -316,6 +316,20 @@ static Status node_details(Explain *x, const Shown *s)
     }
 }
 
+static void put_workers(Explain *x, const Physical *n)
+{
+    ExplainActual a = {0};
+    if (x->o->actual != NULL) {
+        own_actual(x, n, &a);
+    }
+    if (a.workers > 0 && !is_text(x)) {
+        explain_number(x, "Workers Launched", a.workers, 0);
+    } else if (a.workers > 0) {
+        explain_indent(x);
+        strbuf_printf(x->out, "Workers Launched: %u\n", a.workers);
+    }
+}
+
 static Status put_conditions(Explain *x, const Shown *s)
 {
     ExplainActual a;
@@ -659,6 +673,7 @@ static Status put_node(Explain *x, const Physical *n, const char *relationship, 
     }
     TRY(put_output(x, n));
     TRY(put_conditions(x, &s));
+    put_workers(x, s.node);
     put_usage(x, s.top);
     for (const Physical *part = s.top;; part = part->left) {
         TRY(find_subplans(&subplans, part));

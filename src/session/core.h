@@ -676,6 +676,7 @@ typedef struct SessionPrivate {
     bool work_mem_is_auto;
     RoleShare role_share;
     DebugExecution debug_execution;
+    ExecParallel parallel; /* as the settings allow, on a machine with any number of processors */
     PlanSettings planning;
     AsOf as_of;
 

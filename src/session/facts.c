@@ -129,6 +129,10 @@ void facts_from_settings(Session *s)
     as_of_from_settings(s);
     own->temp_quota.limit_bytes = setting_i64(v, SETTING_temp_file_limit) * 1024;
     own->debug_execution = (DebugExecution)setting_i64(v, SETTING_debug_execution);
+    own->parallel = (ExecParallel){.helpers = (uint32_t)setting_i64(v, SETTING_max_parallel_workers_per_gather),
+                                   .helpers_of_engine = (uint32_t)setting_i64(v, SETTING_max_parallel_workers),
+                                   .worker_cost = setting_real(v, SETTING_parallel_setup_cost),
+                                   .forced = setting_i64(v, SETTING_force_parallel_mode) != 0};
     stats_read_settings(s);
     Str application = setting_str(v, SETTING_application_name);
     spin_lock(&own->activity_lock);

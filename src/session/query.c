@@ -13,6 +13,19 @@ static bool records_reads(const Session *s)
            (!own->frame->defines || own->frame->options.refreshed != 0);
 }
 
+/* Helpers get the processors that the session's own thread leaves. Forced, there are two on any machine. */
+static ExecParallel parallel_of(const Session *s)
+{
+    enum { FORCED_HELPERS = 2 };
+    Engine *e = s->engine;
+    ExecParallel p = s->own->parallel;
+    const uint32_t most = !e->has_threads ? 0 : p.forced ? FORCED_HELPERS : engine_processors(e) - 1;
+    p.crew = governor_crew(e->governor);
+    p.helpers_of_engine = p.helpers_of_engine < most ? p.helpers_of_engine : most;
+    p.helpers = p.helpers < p.helpers_of_engine ? p.helpers : p.helpers_of_engine;
+    return p;
+}
+
 ExecEnv session_exec_env(Session *s)
 {
     enum { FEW_ROWS = 2 };
@@ -37,6 +50,7 @@ ExecEnv session_exec_env(Session *s)
                      .capture_serial = feed_capture_serial(e->feed),
                      .changed = table_changes_note,
                      .changed_arg = s,
+                     .parallel = parallel_of(s),
                      .as_of = as_of_moment(s),
                      .past = &as_of_past,
                      .cursor_row = cursor_row,

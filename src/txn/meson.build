@@ -14,6 +14,7 @@ txn_sources = files(
   'purge.c',
   'purge_job.c',
   'read.c',
+  'reader.c',
   'recover.c',
   'rollback.c',
   'row.c',

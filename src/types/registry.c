@@ -476,6 +476,16 @@ const KernelDef *registry_kernel_named(const Registry *r, const char *src)
     return *src_slot(r, src);
 }
 
+bool registry_kernel_is_added(const Registry *r, const KernelDef *def)
+{
+    for (const KernelList *const *list = kernel_lists; *list != NULL; list++) {
+        if ((uintptr_t)def - (uintptr_t)(*list)->defs < (*list)->n * sizeof *def) {
+            return false;
+        }
+    }
+    return def->src != NULL && registry_kernel_named(r, def->src) == def;
+}
+
 Status registry_init(Registry *r, Budget *budget, Error *err)
 {
     *r = (Registry){.budget = budget};

@@ -212,6 +212,7 @@ STATUS registry_add_kernels(Registry *r, const KernelDef *defs, uint32_t n, Erro
 void registry_add_srfs(Registry *r, const SrfDef *defs, uint32_t n);
 const KernelDef *registry_kernel(const Registry *r, const FnRow *row); /* NULL = not implemented */
 const KernelDef *registry_kernel_named(const Registry *r, const char *src);
+bool registry_kernel_is_added(const Registry *r, const KernelDef *def); /* by a module above */
 
 /* ---- types ---- */
 

@@ -35,6 +35,7 @@ wire_scripts = [
   'test_metrics',
   'test_named_keys',
   'test_notify',
+  'test_parallel',
   'test_past_histories',
   'test_plans',
   'test_process',

@@ -12,6 +12,7 @@
 #include "session/resources/governor.h"
 
 #include "base/try.h"
+#include "os/crew.h"
 #include "session/engine/engine_int.h"
 #include "session/resources/sizing.h"
 #include "settings/value.h"
@@ -25,6 +26,7 @@ enum {
 
 struct Governor {
     Engine *engine;
+    Crew *crew;
     Machine machine;
     uint64_t address_limit;
     _Atomic unsigned processors; /* relaxed: it publishes nothing */
@@ -239,6 +241,11 @@ Status governor_new(Engine *e, bool serves, Error *err, Governor **out)
     if (g == NULL) {
         return err_set(err, ST_OUT_OF_MEMORY, NULL);
     }
+    const Status made = crew_new(&e->budget, err, &g->crew);
+    if (made != ST_OK) {
+        mem_free(&e->budget, g, sizeof *g);
+        return made;
+    }
     g->engine = e;
     mutex_init(&g->mutex, RANK_SESSION);
     const Str root = server_setting(e->settings, SETTING_debug_machine_root).s;
@@ -326,6 +333,7 @@ void governor_free(Governor *g)
         wake(g);
         os_thread_join(g->thread);
     }
+    crew_free(g->crew);
     mutex_done(&g->mutex);
     mem_free(&g->engine->budget, g, sizeof *g);
 }
@@ -342,6 +350,11 @@ Status governor_check_pool(Governor *g, int64_t bytes, Error *err)
                : err_set(err, ST_INVALID_PARAMETER_VALUE,
                          "buffer_pool_size must be less than the %lluMB of memory that the server may use",
                          (unsigned long long)(limit >> 20));
+}
+
+Crew *governor_crew(Governor *g)
+{
+    return g->crew;
 }
 
 unsigned engine_processors(Engine *e)

@@ -25,6 +25,8 @@ STATUS governor_start(Governor *g, bool follows, Error *err);
 /* The settings have changed. The memory limit follows at once, the pool in the background. One caller at a time. */
 void governor_reload(Governor *g);
 
+struct Crew *governor_crew(Governor *g); /* the threads that help with parallel queries */
+
 /* 22023 for a buffer_pool_size, in bytes, that the machine does not have. */
 STATUS governor_check_pool(Governor *g, int64_t bytes, Error *err);
 

@@ -370,6 +370,12 @@ Status agg_finalize(FnCtx *fx, const AggCall *call, const char *base, size_t str
     return st;
 }
 
+bool agg_takes_any_order(const AggCall *call)
+{
+    const bool of_floats = call->nargs > 0 && (call->args[0].phys == P_F32 || call->args[0].phys == P_F64);
+    return call->def->exact || (of_floats && call->def->save == NULL && call->def->combine != NULL); /* lists have `save` */
+}
+
 bool agg_is_exact(const AggCall *call)
 {
     return call->def->exact;

@@ -38,6 +38,8 @@ STATUS agg_finalize(FnCtx *fx, const AggCall *call, const char *base, size_t str
 STATUS agg_finalize_row(FnCtx *fx, const AggCall *call, const void *state, uint32_t row, Vector *out);
 /* Does agg_combine give exactly what updating with all rows in their order would? Not so for floating point and lists. */
 bool agg_is_exact(const AggCall *call);
+/* May parts be combined in any order? As in PostgreSQL, the last digits of floating point may then differ. */
+bool agg_takes_any_order(const AggCall *call);
 /* For spilling: appends the state's bytes; reading makes a state on the arena. Only for files of this process. */
 void agg_save(const AggCall *call, const void *state, StrBuf *out);
 STATUS agg_load(FnCtx *fx, const AggCall *call, Arena *arena, Str bytes, void *out_state);

@@ -1,0 +1,78 @@
+/*
+ * exec/aggregate.h: the state of the aggregate operator, and what parallel/partial_groups.c needs to merge several. Private.
+ */
+#ifndef RDB_EXEC_AGGREGATE_H
+#define RDB_EXEC_AGGREGATE_H
+
+#include "exec/sorter.h"
+
+enum { SPLIT_GROUPS = 16 };
+
+typedef struct CallState {
+    const PhysicalAggregateCall *call;
+    uint32_t at; /* of the state, behind the keys */
+    bool sorted;
+    Sorter sorter;                  /* rows: group, arguments */
+    const Vector **columns, **keys; /* of the sorter */
+    bool hashed;                    /* DISTINCT in any order: */
+    Budget seen_budget;
+    Groups seen; /* keys: as the sorter's columns; without the group if there is only one */
+} CallState;
+
+typedef struct AggregateState {
+    const PhysicalAggregate *node;
+    OpExprs inputs;
+    Budget budget; /* groups and states */
+    Groups groups; /* keys: number of the grouping set, if there are sets; keys */
+    Arena states;  /* what the states point to */
+    Arena scratch;
+    CallState *calls;
+    Spread spread; /* rows: hash, number of the grouping set if there are sets, inputs */
+    bool plain;    /* one group */
+    uint32_t n_sets;
+    uint32_t n_keys; /* of groups */
+    const ValueType *row_types;
+
+    /* Of one batch: */
+    const Vector **row;           /* as in `spread`; */
+    const Vector **inputs_of_row; /* numbered as the node's inputs */
+    uint64_t *hashes;
+    uint32_t *group;
+    uint16_t *sel;
+    uint16_t *filtered;
+    uint32_t *numbers;
+    uint16_t *fresh, *others; /* DISTINCT in any order */
+    Vector *nulls;            /* for each key a constant NULL */
+    uint16_t *split;          /* [SPLIT_GROUPS] times a vector: rows of each group, */
+    uint32_t n_split[SPLIT_GROUPS];
+
+    /* Input in order: rows of the chunk in hand that wait until the groups before them have been given out. */
+    uint16_t *rest;
+    uint32_t n_rest;
+
+    Chunk *out; /* NULL until groups are given out */
+    bool any_row;
+    bool collected; /* groups are being given out, */
+    uint32_t at;    /* this one next */
+
+    /* Parallel execution: */
+    bool began;        /* workers have had their chance */
+    bool is_partial;   /* a worker's, while it collects: it spills nothing, and DISTINCT calls only note their values */
+    struct Team *team; /* its workers hold the groups, */
+    uint32_t worker;   /* and this one's are being given out */
+} AggregateState;
+
+/* With is_partial it fails with ST_RETRY where it would spill. */
+STATUS aggregate_add_chunk(Op *op, const Chunk *in);
+/* Finds or makes the groups of n rows, whatever work_mem says: from `hashes` to `group` of the state. Without keys n is 1. */
+STATUS aggregate_make_groups(Op *op, const Vector *const *keys, uint32_t n);
+/* Adds the states in a row of another operator's groups, for the same node, to those of `group`. */
+STATUS aggregate_combine(Op *op, uint32_t group, const char *row);
+/* Moves out the values that a DISTINCT call has seen, for groups_clear by the caller. The call then has seen none. */
+STATUS aggregate_take_seen(Op *op, CallState *c, Groups *out_seen);
+/* Gives a DISTINCT call n rows of its arguments. `group` is NULL without keys. */
+STATUS aggregate_add_distinct(Op *op, CallState *c, const uint32_t *group, const Vector *const *args, uint32_t n);
+STATUS aggregate_finish_calls(Op *op); /* the groups have all of their rows */
+void aggregate_forget(Op *op);         /* all that was collected */
+
+#endif

@@ -1,0 +1,23 @@
+/*
+ * exec/parallel/gather.h: the operator above a pipeline that workers may run. Private.
+ *
+ * It has no node in the plan. Asked for rows, it gives those of the pipeline in their usual order. The operator above may
+ * instead take the team, and have the workers consume the rows where they make them.
+ */
+#ifndef RDB_EXEC_PARALLEL_GATHER_H
+#define RDB_EXEC_PARALLEL_GATHER_H
+
+#include "exec/parallel/team.h"
+
+extern const OpClass op_gather;
+
+/*
+ * Before the gather is first asked for rows: builds the pipeline's hash tables and makes a team with copies of the gather's
+ * parent. *out_team is the caller's, or NULL if there can be none. The gather then gives the rows of the leader's own pipeline:
+ * all of them, unless the caller has called team_leave_rest.
+ */
+STATUS gather_take_team(Op *gather, Team **out_team);
+/* Has the pipeline rows that come after its source has ended, as the unmatched ones of a right join do? */
+bool gather_has_late_rows(const Op *gather);
+
+#endif

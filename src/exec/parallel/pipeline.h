@@ -1,0 +1,19 @@
+/*
+ * exec/parallel/pipeline.h: which parts of a plan may run on several threads. Private.
+ *
+ * A pipeline is a scan of a table, its *source*, with the filters, projections and joins above it that take it as their
+ * left input. Its output is the concatenation of its outputs for any ranges of the table's pages.
+ */
+#ifndef RDB_EXEC_PARALLEL_PIPELINE_H
+#define RDB_EXEC_PARALLEL_PIPELINE_H
+
+#include "exec/exec_int.h"
+
+/* The estimated cost of running the pipeline that ends at `top`, without building its hash tables. */
+double pipeline_work(const Physical *top);
+/* Does a pipeline end at `top` that workers may run, and that has enough work for two? */
+bool pipeline_is_parallel(const Exec *e, const Physical *top);
+/* May a worker evaluate the expressions of this node? It says nothing about the node's children. */
+bool pipeline_node_is_safe(const Exec *e, const Physical *node);
+
+#endif

@@ -1,0 +1,139 @@
+/*
+ * os/crew.c: see crew.h.
+ */
+#include "os/crew.h"
+
+enum { HELPERS_MAX = 1024 };
+
+/* On the stack of crew_run. */
+typedef struct Job {
+    struct Job *next;
+    CrewTask *fn;
+    void *arg;
+    uint32_t helpers_max;
+    uint32_t n_tasks, taken;
+    uint32_t running; /* on helpers */
+    Cond ended;
+} Job;
+
+struct Crew {
+    Budget *budget;
+    Mutex mutex; /* RANK_TASK: all below, and the jobs */
+    Cond work;
+    Job *jobs; /* the oldest first; at most one for each session */
+    uint32_t n_busy, n_threads;
+    bool stops;
+    OsThread *threads[HELPERS_MAX];
+};
+
+Status crew_new(Budget *budget, Error *err, Crew **out_crew)
+{
+    Crew *crew = mem_alloc0(budget, sizeof *crew);
+    if (crew == NULL) {
+        return err_set(err, ST_OUT_OF_MEMORY, NULL);
+    }
+    crew->budget = budget;
+    mutex_init(&crew->mutex, RANK_TASK);
+    cond_init(&crew->work);
+    *out_crew = crew;
+    return ST_OK;
+}
+
+void crew_free(Crew *crew)
+{
+    if (crew == NULL) {
+        return;
+    }
+    mutex_lock(&crew->mutex);
+    ASSERT(crew->jobs == NULL);
+    crew->stops = true;
+    cond_broadcast(&crew->work);
+    mutex_unlock(&crew->mutex);
+    for (uint32_t i = 0; i < crew->n_threads; i++) {
+        os_thread_join(crew->threads[i]);
+    }
+    cond_done(&crew->work);
+    mutex_done(&crew->mutex);
+    mem_free(crew->budget, crew, sizeof *crew);
+}
+
+/* A job leaves the list with its last task. */
+static uint32_t take_task_locked(Crew *crew, Job *job)
+{
+    if (job->taken + 1 == job->n_tasks) {
+        Job **link = &crew->jobs;
+        while (*link != job) {
+            link = &(*link)->next;
+        }
+        *link = job->next;
+    }
+    return job->taken++;
+}
+
+static void helper_main(void *arg)
+{
+    Crew *crew = arg;
+    mutex_lock(&crew->mutex);
+    while (!crew->stops) {
+        Job *job = crew->jobs;
+        while (job != NULL && crew->n_busy >= job->helpers_max) {
+            job = job->next;
+        }
+        if (job == NULL) {
+            cond_wait(&crew->work, &crew->mutex);
+            continue;
+        }
+        const uint32_t task = take_task_locked(crew, job);
+        job->running++;
+        crew->n_busy++;
+        mutex_unlock(&crew->mutex);
+        job->fn(job->arg, task, false);
+        mutex_lock(&crew->mutex);
+        crew->n_busy--;
+        if (--job->running == 0) {
+            cond_signal(&job->ended);
+        }
+    }
+    mutex_unlock(&crew->mutex);
+}
+
+/* A thread that cannot be started is no failure: the caller does its share. */
+static void call_helpers_locked(Crew *crew, const Job *job)
+{
+    uint32_t wanted = crew->n_busy + job->n_tasks - 1;
+    wanted = wanted < job->helpers_max ? wanted : job->helpers_max;
+    Error ignored;
+    err_clear(&ignored);
+    while (crew->n_threads < wanted && crew->n_threads < HELPERS_MAX &&
+           os_thread_start("parallel", helper_main, crew, &ignored, &crew->threads[crew->n_threads]) == ST_OK) {
+        crew->n_threads++;
+    }
+    for (uint32_t i = crew->n_busy; i < wanted; i++) {
+        cond_signal(&crew->work);
+    }
+}
+
+void crew_run(Crew *crew, uint32_t helpers_max, uint32_t n_tasks, CrewTask *fn, void *arg)
+{
+    ASSERT(n_tasks > 0);
+    Job job = {.fn = fn, .arg = arg, .helpers_max = helpers_max, .n_tasks = n_tasks};
+    cond_init(&job.ended);
+    mutex_lock(&crew->mutex);
+    Job **end = &crew->jobs;
+    while (*end != NULL) {
+        end = &(*end)->next;
+    }
+    *end = &job;
+    call_helpers_locked(crew, &job);
+    while (job.taken < n_tasks) {
+        const uint32_t task = take_task_locked(crew, &job);
+        mutex_unlock(&crew->mutex);
+        fn(arg, task, true);
+        mutex_lock(&crew->mutex);
+    }
+    while (job.running > 0) {
+        cond_wait(&job.ended, &crew->mutex);
+    }
+    mutex_unlock(&crew->mutex);
+    cond_done(&job.ended);
+}
