@@ -11,6 +11,7 @@
 #include "base/try.h"
 #include "exec/parallel/gather.h"
 #include "exec/parallel/pipeline.h"
+#include "exec/repeat/keyed_scan.h"
 #include "os/thread.h"
 
 enum { ARENA_BYTES = 4096, REST_BYTES = 48 * 1024 };
@@ -41,10 +42,10 @@ static Status not_built(Exec *e, PhysicalKind kind)
                    names[kind] != NULL ? names[kind] : "such plans");
 }
 
-/* Each node may have a gather above it. */
+/* Each node may have a gather or a keyed scan above it. */
 static size_t ops_max(const Exec *e)
 {
-    return (size_t)e->plan->n_nodes * (e->env->parallel.helpers > 0 ? 2 : 1);
+    return (size_t)e->plan->n_nodes * 2;
 }
 
 static Status make(Exec *e, const Physical *node, const OpClass *class, Op *const child[2], uint32_t first, Op **out_op)
@@ -57,8 +58,8 @@ static Status make(Exec *e, const Physical *node, const OpClass *class, Op *cons
     if (op == NULL || (state == NULL && class->state_bytes != 0)) {
         return ctx_nomem(e->cx, class->state_bytes);
     }
-    const bool is_gather = class == &op_gather; /* it has its child's node */
-    ASSERT(node->id < e->plan->n_nodes && (e->ops[node->id] == NULL || is_gather) && e->n_ops < ops_max(e));
+    const bool is_extra = child[0] != NULL && child[0]->node == node;
+    ASSERT(node->id < e->plan->n_nodes && (e->ops[node->id] == NULL || is_extra) && e->n_ops < ops_max(e));
     *op = (Op){.exec = e,
                .node = node,
                .class = class,
@@ -74,7 +75,7 @@ static Status make(Exec *e, const Physical *node, const OpClass *class, Op *cons
     }
     op->number = e->n_ops;
     e->order[e->n_ops++] = op;
-    if (!is_gather) {
+    if (!is_extra) {
         e->ops[node->id] = op;
         op->stats = e->workers_stats != NULL ? e->workers_stats[node->id] : op->stats;
     }
@@ -82,8 +83,13 @@ static Status make(Exec *e, const Physical *node, const OpClass *class, Op *cons
     return class->open == NULL ? ST_OK : class->open(op);
 }
 
-/* Where a node stands with regard to parallel pipelines. */
-typedef enum Place { PLACE_FREE, PLACE_IN_PIPELINE, PLACE_SERIAL } Place;
+/* Which operators without a node of their own may be put above a node. */
+typedef enum Place {
+    PLACE_FREE,        /* a gather or a keyed scan */
+    PLACE_SERIAL,      /* a keyed scan */
+    PLACE_IN_PIPELINE, /* none, but above its right child both */
+    PLACE_PLAIN,       /* none */
+} Place;
 
 static Status make_tree(Exec *e, const Physical *root, Place place, Op **out_op)
 {
@@ -95,6 +101,10 @@ static Status make_tree(Exec *e, const Physical *root, Place place, Op **out_op)
     if (root->is_partner && exec_pin_of(e, root) != NULL) {
         return make(e, root, &op_partner, child, first, out_op);
     }
+    if (place <= PLACE_SERIAL && keyed_scan_suits(e, root)) {
+        TRY(make_tree(e, root, PLACE_PLAIN, &child[0]));
+        return make(e, root, &op_keyed_scan, child, first, out_op);
+    }
     if (place == PLACE_FREE && pipeline_is_parallel(e, root)) {
         TRY(make_tree(e, root, PLACE_IN_PIPELINE, &child[0]));
         return make(e, root, &op_gather, child, first, out_op);
@@ -103,7 +113,7 @@ static Status make_tree(Exec *e, const Physical *root, Place place, Op **out_op)
         TRY(make_tree(e, root->left, place, &child[0]));
     }
     if (root->right != NULL && exec_lender(e, root) == NULL) {
-        TRY(make_tree(e, root->right, place == PLACE_SERIAL ? PLACE_SERIAL : PLACE_FREE, &child[1]));
+        TRY(make_tree(e, root->right, place == PLACE_IN_PIPELINE ? PLACE_FREE : place, &child[1]));
     }
     return make(e, root, op_class(root), child, first, out_op);
 }
@@ -118,9 +128,9 @@ Status op_tree(Exec *e, const Physical *root, Op **out_op)
     return make_tree(e, root, may_be_parallel(e) ? PLACE_FREE : PLACE_SERIAL, out_op);
 }
 
-Status op_tree_serial(Exec *e, const Physical *root, Op **out_op)
+Status op_tree_plain(Exec *e, const Physical *root, Op **out_op)
 {
-    return make_tree(e, root, PLACE_SERIAL, out_op);
+    return make_tree(e, root, PLACE_PLAIN, out_op);
 }
 
 /* ---- driving them ---- */
@@ -442,8 +452,6 @@ static Status start(Exec *e, const ExecEnv *env, const Physical *root)
 {
     PhysicalPlan *p = e->plan;
     e->ops = ARENA_ARRAY(&e->arena, Op *, p->n_nodes);
-    e->own_env = *env;
-    e->env = &e->own_env;
     e->order = ARENA_ARRAY(&e->arena, Op *, ops_max(e));
     e->exec = ARENA_ARRAY(&e->arena, ExprParam, p->n_exec_params);
     if (e->ops == NULL || e->order == NULL || e->exec == NULL) {
@@ -616,6 +624,7 @@ void exec_add_stats(Exec *e, uint32_t node, const ExecNodeStats *stats)
     }
     to->rows += stats->rows;
     to->loops += stats->loops;
+    to->lookups += stats->lookups;
     to->spilled_bytes += stats->spilled_bytes;
     to->rows_removed += stats->rows_removed;
     to->startup_us += stats->startup_us;

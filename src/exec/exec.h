@@ -147,6 +147,7 @@ ExecPages exec_pages(const Ctx *cx);
 typedef struct ExecNodeStats {
     uint64_t rows, loops, spilled_bytes, rows_removed;
     uint64_t merged[LOGICAL_DELETE + 1]; /* MERGE: rows changed, by the kind of action */
+    uint64_t lookups;                    /* loops that a scan has answered from its own hash index */
     uint32_t workers;                    /* of the source of a parallel pipeline, beside the leader */
     int64_t startup_us, total_us;
     ExecPages pages;

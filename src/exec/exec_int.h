@@ -66,6 +66,7 @@ struct Op {
     ExecNodeStats stats;
     struct ExecAgain *again; /* again.c */
     struct WriteTarget *target; /* it writes to one partition or child for `parent` (route/route.h); NULL = no */
+    bool skips_filter; /* a SEQ_SCAN that is to give the rows for any values of parameters (repeat/keyed_scan.h) */
     /* Of a parallel pipeline: */
     bool pauses;     /* a source that answers EXEC_BLOCKED when it has started */
     bool has_range;  /* a source that is to go on with `range` */
@@ -169,7 +170,7 @@ STATUS op_restart(Op *op);
 bool op_renew_by_restart(Op *op);
 /* Makes the operators of a tree that exec_start does not make: subplans and WITH queries, when they are first needed. */
 STATUS op_tree(Exec *e, const Physical *root, Op **out_op);
-STATUS op_tree_serial(Exec *e, const Physical *root, Op **out_op); /* in which nothing runs in parallel */
+STATUS op_tree_plain(Exec *e, const Physical *root, Op **out_op); /* with one operator for each node, and no other */
 /*
  * op_arena.c. op_tree_in makes a tree in `arena` (NULL: the execution's), also one that op_tree_free has freed before.
  * That ends the operators of a tree of n_nodes nodes, after which their arena may be reset.

@@ -13,6 +13,7 @@
  *   REST        right rows of the table without a partner         next slice, next part, or end
  */
 #include "exec/join.h"
+#include "exec/parallel/pipeline.h"
 
 enum { BUILD, PROBE, PART, REST, END };
 enum { HOSTILE_ROWS = 10, DEPTH_MAX = 8, ROW_OVERHEAD = 2 * sizeof(TupleHead) };
@@ -440,7 +441,9 @@ static STATUS after_rest(JoinState *s)
     if (s->part != NULL && !s->last_slice) {
         return load_slice(s);
     }
-    join_table_clear(s);
+    if (!s->has_kept_table) {
+        join_table_clear(s);
+    }
     if (s->spilled) {
         return next_part(s);
     }
@@ -448,16 +451,19 @@ static STATUS after_rest(JoinState *s)
     return ST_OK;
 }
 
+static void begin_probe(JoinState *s)
+{
+    s->phase = !s->spilled && s->table.count == 0 && !join_keeps_left(s) ? END : PROBE;
+    s->last_slice = true;
+}
+
 static STATUS end_build(JoinState *s)
 {
-    s->phase = PROBE;
-    s->last_slice = true;
+    begin_probe(s);
     if (s->spilled) {
         return ST_OK;
     }
-    if (s->table.count == 0 && !join_keeps_left(s)) {
-        s->phase = END;
-    }
+    s->has_kept_table = s->keeps_table;
     return join_table_index(s);
 }
 
@@ -530,10 +536,32 @@ static void forget_rows(JoinState *s)
     s->phase = BUILD;
 }
 
+/* Marks of matched rows belong to one run. */
+static bool may_keep_table(const JoinState *s)
+{
+    const Op *op = s->op;
+    bool keys_are_fixed = true;
+    for (uint32_t i = 0; i < s->n_keys; i++) {
+        const unsigned varies = EXPR_HAS_EXEC_PARAM | EXPR_HAS_VOLATILE | EXPR_HAS_SUBLINK;
+        keys_are_fixed &= (s->node->right_keys.exprs[i]->facts & varies) == 0;
+    }
+    return keys_are_fixed && !s->borrows && !join_keeps_right(s) && !s->node->right_only && op->exec->pinned == NULL &&
+           pipeline_is_repeatable(op->exec, op->node->right);
+}
+
 static Status join_restart(Op *op)
 {
     JoinState *s = op->state;
-    forget_rows(s);
+    if (!s->restarted) {
+        s->restarted = true;
+        s->keeps_table = may_keep_table(s);
+    }
+    if (s->has_kept_table) {
+        s->batch.count = 0;
+        begin_probe(s);
+    } else {
+        forget_rows(s);
+    }
     op_exprs_restart(&s->left_keys);
     op_exprs_restart(&s->right_keys);
     op_exprs_restart(&s->condition);

@@ -73,6 +73,8 @@ typedef struct JoinState {
     Vector hash_column;
     Spread spread; /* 0 left, 1 right */
     bool spilled;
+    bool restarted, keeps_table; /* it stays for the next run, because the right side is always the same */
+    bool has_kept_table;
     bool borrows; /* a parallel worker's: table, slots and bits are the leader's, and the phase is PROBE or END */
     Chunk *moved; /* columns of right_row; made when first needed */
     SpreadPart *part;

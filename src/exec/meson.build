@@ -33,6 +33,8 @@ exec_sources = files(
   'parallel/pipeline.c',
   'parallel/team.c',
   'past_scan.c',
+  'repeat/answers.c',
+  'repeat/keyed_scan.c',
   'result.c',
   'rows.c',
   'scan.c',

@@ -21,7 +21,7 @@ Status op_tree_in(Exec *e, Arena *arena, const Physical *root, Op **out_op)
     if (arena != NULL) {
         exec_swap_arena(e, arena);
     }
-    const Status st = op_tree_serial(e, root, out_op);
+    const Status st = op_tree_plain(e, root, out_op);
     if (arena != NULL) {
         exec_swap_arena(e, arena);
     }

@@ -217,7 +217,7 @@ Status scan_filter(Op *op, ScanFilter *f, const uint64_t *marks, uint32_t first,
         }
     }
     uint32_t n = chunk_rows(c);
-    if (f->filter.state != NULL && n > 0) {
+    if (f->filter.state != NULL && n > 0 && !op->skips_filter) {
         const uint16_t *sel = c->sel;
         if (sel != NULL) {
             memcpy(f->marked, sel, n * sizeof *sel);

@@ -3,7 +3,7 @@
  *
  * Key idea: what a subquery answers depends on its parameters, and those often repeat. So the last parameters are kept with the answer,
  * and it runs again only when they differ; one without parameters runs once in an execution, when a row first needs it.
- * Volatile ones with parameters run for equal ones too (PhysicalSubplan.varies).
+ * A costly one keeps its earlier answers too (repeat/answers.h). Volatile ones with parameters run for equal ones too (PhysicalSubplan.varies).
  *
  *   EXISTS, scalar, ARRAY        the answer is a value
  *   ANY, ALL of other rows too   rows are tested against the operands as they come; without parameters they are kept (RowStore)
@@ -14,6 +14,8 @@
  */
 #include "exec/collect.h"
 
+#include "base/try.h"
+#include "exec/repeat/answers.h"
 #include "types/agg/agg.h"
 #include "types/array/array.h"
 
@@ -32,6 +34,7 @@ struct ExecSubplan {
     Answer answer;
     Arena strings; /* of last */
     Arena answer_strings;
+    Answers earlier;         /* op NULL: none are kept */
     RowStore *rows;          /* ANY, ALL without parameters: all rows; NULL: not read yet */
     bool read;               /* they are, or stand in `keys` */
     KeySet keys;             /* hashed: rows without NULL */
@@ -42,7 +45,10 @@ struct ExecSubplan {
 };
 typedef struct ExecSubplan ExecSubplan;
 
-enum { STRINGS_BYTES = 1024 };
+enum {
+    STRINGS_BYTES = 1024,
+    REMEMBERED_COST = 20, /* of a run, from which looking for an earlier answer costs next to nothing */
+};
 
 /* ---- making them ---- */
 
@@ -73,6 +79,9 @@ static Status open_subplan(Exec *e, ExecSubplan *s, uint32_t number)
     Status st = op_tree(e, p->root, &root);
     if (st == ST_OK) {
         s->root = root;
+        if (p->n_params > 0 && p->n_operands == 0 && !p->varies && p->root->cost.total >= REMEMBERED_COST) {
+            answers_init(&s->earlier, root);
+        }
         st = op_exprs_open(root, &p->test, e->env->vector_size, &s->test);
     }
     return st == ST_OK && p->hashed ? open_hash(e, s) : st;
@@ -99,6 +108,7 @@ void exec_subplans_end(Exec *e)
             op_exprs_end(&s->test);
             rows_free(s->rows);
             key_set_end(&s->keys);
+            answers_done(&s->earlier);
             arena_done(&s->strings);
             arena_done(&s->answer_strings);
         }
@@ -546,6 +556,30 @@ static Status put_answer(Exec *e, const ExecSubplan *s, const Answer *a, Vector 
     return ST_OK;
 }
 
+static Status answer_row(Exec *e, ExecSubplan *s, const Vector *const *inputs, uint32_t row, Answer *out)
+{
+    const bool remembers = s->earlier.op != NULL;
+    const ExprParam *earlier = remembers ? answers_find(&s->earlier, inputs, s->plan->n_params, row) : NULL;
+    if (earlier != NULL) {
+        *out = (Answer){.value = earlier->value, .is_null = earlier->is_null};
+        return ST_OK;
+    }
+    TRY(bind_params(e, s, inputs, row));
+    if (s->plan->n_operands > 0) {
+        return any_all(e, s, inputs, row, out);
+    }
+    TRY(one_value(e, s));
+    *out = s->answer;
+    if (remembers) {
+        const ExprSublinkKind kind = s->plan->kind;
+        const PhysType phys = kind == EXPR_SUBLINK_EXISTS  ? P_BOOL
+                              : kind == EXPR_SUBLINK_ARRAY ? P_STR
+                                                           : (PhysType)s->plan->root->types[0].phys;
+        answers_keep(&s->earlier, &(ExprParam){.value = out->value, .is_null = out->is_null}, phys);
+    }
+    return ST_OK;
+}
+
 Status exec_subplan(void *arg, uint32_t number, const Vector *const *inputs, const uint16_t *sel, uint32_t n,
                     Vector *out, uint32_t *out_row)
 {
@@ -561,17 +595,13 @@ Status exec_subplan(void *arg, uint32_t number, const Vector *const *inputs, con
         e->subplan_failed = st != ST_OK;
         return st;
     }
-    bool tests = s->plan->n_operands > 0;
     for (uint32_t i = 0; i < n && st == ST_OK; i++) {
         uint32_t row = sel_row(sel, i);
         Answer a;
         *out_row = row;
-        st = bind_params(e, s, inputs, row);
+        st = answer_row(e, s, inputs, row, &a);
         if (st == ST_OK) {
-            st = tests ? any_all(e, s, inputs, row, &a) : one_value(e, s);
-        }
-        if (st == ST_OK) {
-            st = put_answer(e, s, tests ? &a : &s->answer, out, row);
+            st = put_answer(e, s, &a, out, row);
         }
     }
     e->subplan_failed = st != ST_OK;

@@ -316,18 +316,29 @@ static Status node_details(Explain *x, const Shown *s)
     }
 }
 
-static void put_workers(Explain *x, const Physical *n)
+static void put_count(Explain *x, const char *label, double n)
 {
-    ExplainActual a = {0};
-    if (x->o->actual != NULL) {
-        own_actual(x, n, &a);
-    }
-    if (a.workers > 0 && !is_text(x)) {
-        explain_number(x, "Workers Launched", a.workers, 0);
-    } else if (a.workers > 0) {
+    if (n > 0 && !is_text(x)) {
+        explain_number(x, label, n, 0);
+    } else if (n > 0) {
         explain_indent(x);
-        strbuf_printf(x->out, "Workers Launched: %u\n", a.workers);
+        strbuf_printf(x->out, "%s: %.0f\n", label, n);
     }
+}
+
+/* What the executor has chosen by itself. */
+static void put_methods(Explain *x, const Shown *s)
+{
+    ExplainActual a;
+    if (x->o->actual == NULL) {
+        return;
+    }
+    own_actual(x, s->node, &a);
+    put_count(x, "Workers Launched", a.workers);
+    if (s->node->kind == PHYSICAL_CTE_SCAN && s->filter != NULL) {
+        own_actual(x, s->filter, &a);
+    }
+    put_count(x, "Loops by Hash Lookup", a.lookups);
 }
 
 static Status put_conditions(Explain *x, const Shown *s)
@@ -673,7 +684,7 @@ static Status put_node(Explain *x, const Physical *n, const char *relationship, 
     }
     TRY(put_output(x, n));
     TRY(put_conditions(x, &s));
-    put_workers(x, s.node);
+    put_methods(x, &s);
     put_usage(x, s.top);
     for (const Physical *part = s.top;; part = part->left) {
         TRY(find_subplans(&subplans, part));

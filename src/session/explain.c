@@ -145,6 +145,7 @@ static void actual_of(void *arg, uint32_t node, ExplainActual *out)
                            .rows = (double)n->rows,
                            .loops = (double)n->loops,
                            .rows_removed = (double)n->rows_removed,
+                           .lookups = (double)n->lookups,
                            .workers = n->workers,
                            .inserted = (double)n->merged[LOGICAL_INSERT],
                            .updated = (double)n->merged[LOGICAL_UPDATE],

@@ -145,6 +145,24 @@ def exists_without_an_index_reads_its_table_once() -> None:
     assert rows_of(sql) == [[b"50"]]
 
 
+def correlated_subqueries_read_their_tables_a_few_times() -> None:
+    for sql, joined in [
+        ("select sum((select max(id) from old where old.b = u.id)) from u",
+         "select sum(m) from u left join (select b, max(id) as m from old group by b) o on o.b = u.id"),
+        ("select count(*) from u, lateral (select from old where b = u.id::bigint and id % 2 = 0 limit 1) o",
+         "select count(distinct b) from old where id % 2 = 0"),
+        ("with w as materialized (select c, a from t) select sum((select a from w where c = 'c' || u.id and c = x)) "
+         "from (select id, 'c' || id as x from u offset 0) u", "select sum(a) from t where id < 10000"),
+        ("select sum((select count(*) from old join u on u.name = 'u' || old.owner where old.b = t.a)) from t",
+         "select count(*) from t join old on old.b = t.a"),
+    ]:
+        lookups = [n["Actual Loops"] - n["Loops by Hash Lookup"] for n in plan_of(sql) if "Loops by Hash Lookup" in n]
+        assert lookups == [3] and rows_of(sql) == rows_of(joined), (sql, lookups)
+    nodes = plan_of("select sum((select count(*) from u where length(name) > v.k)) "
+                    "from (select id % 5 as k from t offset 0) v")
+    assert [n["Actual Loops"] for n in nodes if n.get("Relation Name") == "u"] == [5], nodes
+
+
 def parameters_are_planned_for_where_they_matter() -> None:
     c.query("prepare pattern(text) as select id from t where c like $1;"
             "prepare optional(int) as select id from t where $1 is null or b = $1;"
@@ -165,4 +183,5 @@ with server.Server(sys.argv[1]) as s:
     tap.run(ors_and_lists_use_indexes, a_set_of_tids_keeps_to_work_mem, rows_are_found_by_ctid,
             a_page_behind_a_key_reads_that_page, other_conditions_bound_indexes, a_limit_ends_joins_unions_and_groups,
             min_and_max_read_the_ends, joins_look_into_views, exists_without_an_index_reads_its_table_once,
+            correlated_subqueries_read_their_tables_a_few_times,
             parameters_are_planned_for_where_they_matter)

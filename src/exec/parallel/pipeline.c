@@ -7,6 +7,7 @@
  */
 #include "exec/parallel/pipeline.h"
 
+#include "exec/repeat/keyed_scan.h"
 #include "os/thread.h"
 #include "plan/member_scan.h"
 
@@ -16,6 +17,7 @@ static const double REPEATED_SHARE_MAX = 0.25;
 typedef struct Check {
     const Exec *exec;
     bool safe;
+    bool names_outer_values;
     double repeated; /* cost that is paid by each worker */
 } Check;
 
@@ -48,6 +50,7 @@ static ExprVisit check_expr(void *arg, const Expr *e)
     case EXPR_ARRAY:
     case EXPR_SUBSCRIPT:
     case EXPR_STORE: c->safe &= e->u.call == NULL || !needs_session(c->exec->env->registry, &e->u.call->call); break;
+    case EXPR_PARAM: c->names_outer_values |= e->op == EXPR_PARAM_EXEC; break;
     case EXPR_SUBPLAN: check_subplan(c, &c->exec->plan->subplans[e->u.number]); break;
     default: break;
     }
@@ -144,6 +147,13 @@ bool pipeline_node_is_safe(const Exec *e, const Physical *node)
     return c.safe;
 }
 
+bool pipeline_is_repeatable(const Exec *e, const Physical *root)
+{
+    Check c = {.exec = e, .safe = true};
+    check_tree(&c, root);
+    return c.safe && !c.names_outer_values;
+}
+
 static bool is_source(const Physical *node)
 {
     if (node->kind != PHYSICAL_MEMBER_SCAN) {
@@ -184,7 +194,7 @@ bool pipeline_is_parallel(const Exec *e, const Physical *top)
     while (passes_rows_on(source)) {
         source = source->left;
     }
-    Check c = {.exec = e, .safe = is_source(source)};
+    Check c = {.exec = e, .safe = is_source(source) && !keyed_scan_suits(e, source)};
     for (const Physical *node = top; c.safe && node != NULL; node = node->left) {
         check_node(&c, node);
         if (node->kind == PHYSICAL_NESTED_LOOP) {

@@ -33,6 +33,7 @@ typedef struct Sql {
     uint32_t vector_size;
     size_t work_mem_bytes;
     bool all_hashes_equal, spill_always;
+    ExecParallel parallel;
     /* How a chunk is fetched: exec_next, unless a test wants something to happen around it. */
     Status (*next)(Exec *e, Chunk **out_chunk, ExecAnswer *out_answer);
     uint32_t stop_after; /* chunks after which an execution is given up; 0 = never */
@@ -107,6 +108,7 @@ static inline Status sql_execute(Sql *s, PhysicalPlan *plan, SqlSink *sink, void
         .all_hashes_equal = s->all_hashes_equal,
         .spill_always = s->spill_always,
         .vfs = s->f.vfs,
+        .parallel = s->parallel,
     };
     Exec *e = NULL;
     Status st = exec_start(&env, plan, &e);

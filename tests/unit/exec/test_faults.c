@@ -4,6 +4,7 @@
  */
 #include "sql_fixture.h"
 
+#include "os/crew.h"
 #include "os/thread.h"
 
 static const char *const statements[] = {
@@ -133,6 +134,43 @@ static void merge_meets_no_memory(void **state)
     check_store(&s->f);
 }
 
+/* Where a worker, or the keeping of an answer, meets the failure, the statement may still succeed. Then it is right. */
+static void workers_and_repeated_scans_meet_no_memory(void **state)
+{
+    static const char *const shared[] = {
+        "select a % 50, count(*), count(distinct b), max(b) from t group by 1 order by 1",
+        "select count(distinct b), sum(a) from t where a > 5",
+        "select x.a % 3, count(y.b) from t x full join t y on y.a = x.a * 2 group by 1 order by 1",
+        "select x.a, y.b from t x join t y on y.a + 1 = x.a * 9 order by 2 limit 5",
+        "select distinct a % 4 from t",
+        "select (select max(u.a) from t u where u.b = t.b) from t where a < 7",
+    };
+    Sql *s = *state;
+    fill(s);
+    s->plan.enable_hashjoin = true;
+    s->parallel = (ExecParallel){.helpers = 2, .helpers_of_engine = 2, .forced = true};
+    OK(&s->f, crew_new(&s->f.disk_budget, &s->f.err, &s->parallel.crew));
+    for (size_t i = 0; i < ARRAY_LEN(shared); i++) {
+        StrBuf right;
+        bool fired;
+        OK(&s->f, run_with_fault(s, shared[i], -1, false, &right, &fired));
+        fired = true;
+        for (int64_t n = 1; fired; n += 1 + n / 64) {
+            StrBuf text;
+            const Status st = run_with_fault(s, shared[i], n, n % 2 == 0, &text, &fired);
+            if (st == ST_OK) {
+                assert_string_equal(text.p, right.p);
+            } else {
+                assert_true(fired && st == ST_OUT_OF_MEMORY);
+            }
+            strbuf_done(&text);
+        }
+        strbuf_done(&right);
+    }
+    crew_free(s->parallel.crew);
+    s->parallel = (ExecParallel){0};
+}
+
 static void executions_are_given_up(void **state)
 {
     Sql *s = *state;
@@ -235,6 +273,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(every_allocation_fails, sql_setup, sql_teardown),
         cmocka_unit_test_setup_teardown(every_allocation_fails, spilling_setup, sql_teardown),
         cmocka_unit_test_setup_teardown(executions_are_given_up, sql_setup, sql_teardown),
+        cmocka_unit_test_setup_teardown(workers_and_repeated_scans_meet_no_memory, sql_setup, sql_teardown),
         cmocka_unit_test_setup_teardown(executions_go_on_elsewhere, sql_setup, sql_teardown),
         cmocka_unit_test_setup_teardown(executions_are_canceled, sql_setup, sql_teardown),
     };

@@ -1,0 +1,322 @@
+/*
+ * exec/repeat/keyed_scan.c: see keyed_scan.h. Rows that exceed work_mem are not kept, and the scan goes on as it was.
+ */
+#include "exec/repeat/keyed_scan.h"
+
+#include "base/try.h"
+#include "base/work.h"
+#include "exec/collect.h"
+#include "types/text/collator.h"
+
+enum {
+    KEYS_MAX = 4,
+    SCANS_BEFORE = 3, /* keeping the rows costs about as much */
+    ROWS_MIN = 200,   /* fewer are read as fast as they are looked up */
+};
+
+typedef struct Key {
+    uint32_t column;
+    const Expr *own, *outer; /* the two sides, as the equality takes them */
+    uint32_t param;
+} Key;
+
+typedef enum Phase { SCANS, LOOKS_UP, TOO_LARGE } Phase;
+
+typedef struct KeyedScan {
+    Key keys[KEYS_MAX];
+    uint32_t n_keys;
+    Phase phase;
+    uint32_t whole_scans;
+    bool started;
+    /* From the first lookup on: */
+    bool opened;
+    OpExprs condition;
+    Budget budget;
+    Tuples rows;
+    uint32_t *buckets; /* number + 1 of the first row; 0 = none */
+    size_t n_buckets;
+    uint64_t *hashes;
+    uint32_t *numbers;
+    const Vector **columns;
+    Chunk *out;
+    uint64_t hash; /* of this run's values */
+    uint32_t next; /* number + 1 of the next row of their bucket */
+} KeyedScan;
+
+/* ---- keys ---- */
+
+static const PhysicalExprs *condition_of(const Physical *node)
+{
+    if (node->kind == PHYSICAL_SEQ_SCAN) {
+        return node->u.scan.cursor == NULL ? &node->u.scan.filter : NULL;
+    }
+    const bool over_cte = node->kind == PHYSICAL_FILTER && !node->u.filter.once &&
+                          node->left->kind == PHYSICAL_CTE_SCAN && node->left->u.cte.inputs.n == 0;
+    return over_cte ? &node->u.filter.condition : NULL;
+}
+
+static const Expr *without_relabel(const Expr *e)
+{
+    while (e->kind == EXPR_CALL && e->u.call->relabel) {
+        e = e->args[0];
+    }
+    return e;
+}
+
+static bool is_integer(Oid type)
+{
+    return type == OID_INT2 || type == OID_INT4 || type == OID_INT8;
+}
+
+static bool hash_alike(const ValueType *a, const ValueType *b)
+{
+    return (a->oid == b->oid || (is_integer(a->oid) && is_integer(b->oid))) && type_is_hashable(a->oid) &&
+           collator_is_deterministic(a->collator) && collator_is_deterministic(b->collator);
+}
+
+static bool as_key(const Physical *node, const Expr *e, Key *out)
+{
+    const OperRow *op = e->kind == EXPR_CALL && e->nargs == 2 ? oper_by_oid(e->u.call->oper) : NULL;
+    if (op == NULL || !op->can_hash || strcmp(op->name, "=") != 0 || !hash_alike(&e->args[0]->type, &e->args[1]->type)) {
+        return false;
+    }
+    const bool turned = without_relabel(e->args[0])->kind == EXPR_PARAM;
+    const Expr *own = without_relabel(e->args[turned]), *outer = without_relabel(e->args[!turned]);
+    if (own->kind != EXPR_COLUMN || outer->kind != EXPR_PARAM || outer->op != EXPR_PARAM_EXEC) {
+        return false;
+    }
+    *out = (Key){.own = e->args[turned], .outer = e->args[!turned], .param = outer->u.number};
+    while (out->column < node->n_columns && node->ids[out->column] != own->u.column) {
+        out->column++;
+    }
+    return out->column < node->n_columns;
+}
+
+static uint32_t find_keys(const Physical *node, Key out_keys[KEYS_MAX])
+{
+    const PhysicalExprs *condition = condition_of(node);
+    if (condition == NULL || condition->n == 0 ||
+        (condition->exprs[0]->facts & (EXPR_HAS_EXEC_PARAM | EXPR_HAS_VOLATILE)) != EXPR_HAS_EXEC_PARAM) {
+        return 0;
+    }
+    const Expr *all = condition->exprs[0];
+    uint32_t n = 0;
+    for (uint32_t i = 0; i < (all->kind == EXPR_AND ? all->nargs : 1) && n < KEYS_MAX; i++) {
+        n += as_key(node, all->kind == EXPR_AND ? all->args[i] : all, &out_keys[n]);
+    }
+    return n;
+}
+
+/* A serializable transaction records what each run asks for. */
+bool keyed_scan_suits(const Exec *e, const Physical *node)
+{
+    Key keys[KEYS_MAX];
+    return find_keys(node, keys) > 0 && e->pinned == NULL && !e->env->records_reads;
+}
+
+static Status keyed_open(Op *op)
+{
+    KeyedScan *s = op->state;
+    s->n_keys = find_keys(op->node, s->keys);
+    op->capacity = op->child[0]->capacity;
+    return ST_OK;
+}
+
+/* ---- keeping the rows ---- */
+
+static Status open_table(Op *op, KeyedScan *s)
+{
+    Exec *e = op->exec;
+    const Physical *node = op->node;
+    budget_init(&s->budget, "repeated scan", &e->budget, 0, BUDGET_QUANTUM);
+    s->opened = true;
+    s->hashes = SCRATCH(&e->arena, uint64_t, e->env->vector_size);
+    s->numbers = SCRATCH(&e->arena, uint32_t, op->capacity);
+    s->columns = ARENA_ARRAY(&e->arena, const Vector *, node->n_columns);
+    if (s->hashes == NULL || s->numbers == NULL || s->columns == NULL) {
+        return ctx_nomem(e->cx, e->env->vector_size * sizeof *s->hashes);
+    }
+    TRY(op_exprs_open(op, condition_of(node), op->capacity, &s->condition));
+    TRY(op_new_chunk(op, node->types, node->n_columns, &s->out));
+    return tuples_open(&s->rows, op, &s->budget, node->types, node->n_columns, true, 0);
+}
+
+static Status keep_chunk(KeyedScan *s, const Chunk *in)
+{
+    const uint32_t n = chunk_rows(in), first = s->rows.count;
+    for (uint32_t i = 0; i < in->ncolumns; i++) {
+        s->columns[i] = &in->columns[i];
+    }
+    for (uint32_t k = 0; k < s->n_keys; k++) {
+        type_hash(&s->keys[k].own->type, s->columns[s->keys[k].column], in->sel, n, k > 0, s->hashes);
+    }
+    TRY(tuples_add(&s->rows, s->columns, in->sel, n));
+    for (uint32_t i = 0; i < n; i++) {
+        tuple_head(&s->rows, first + i)->hash = s->hashes[sel_row(in->sel, i)];
+    }
+    return ST_OK;
+}
+
+/* From the last row to the first, so that each bucket has its rows in the table's order. */
+static Status link_rows(Op *op, KeyedScan *s)
+{
+    size_t n = 1;
+    while (n < s->rows.count) {
+        n *= 2;
+    }
+    s->buckets = mem_alloc0(&s->budget, n * sizeof *s->buckets);
+    if (s->buckets == NULL) {
+        return ctx_nomem(op->exec->cx, n * sizeof *s->buckets);
+    }
+    s->n_buckets = n;
+    for (uint32_t i = s->rows.count; i-- > 0;) {
+        TRY(ctx_round(op->exec->cx, i));
+        TupleHead *head = tuple_head(&s->rows, i);
+        head->next = s->buckets[head->hash & (n - 1)];
+        s->buckets[head->hash & (n - 1)] = i + 1;
+    }
+    return ST_OK;
+}
+
+static Status keep_rows(Op *op, KeyedScan *s)
+{
+    Op *source = op->node->kind == PHYSICAL_FILTER ? op->child[0]->child[0] : op->child[0];
+    const ExecNodeStats before = source->stats;
+    Chunk *in = NULL;
+    ExecAnswer answer = EXEC_OUTPUT;
+    Status st = open_table(op, s);
+    source->wanted = UINT32_MAX;
+    source->skips_filter = true;
+    while (st == ST_OK && answer == EXEC_OUTPUT &&
+           !collect_is_full(op, budget_used(&s->budget), op->exec->env->work_mem_bytes)) {
+        st = op_next(source, &in, &answer);
+        st = st == ST_OK && in != NULL ? keep_chunk(s, in) : st;
+    }
+    source->skips_filter = false;
+    source->stats.rows = before.rows; /* EXPLAIN counts the runs that were asked for */
+    source->stats.loops = before.loops;
+    TRY(st);
+    s->phase = answer == EXEC_DONE ? LOOKS_UP : TOO_LARGE;
+    if (s->phase == TOO_LARGE) {
+        tuples_clear(&s->rows);
+        return op_restart(op->child[0]);
+    }
+    return link_rows(op, s);
+}
+
+/* ---- looking them up ---- */
+
+static void begin_lookup(Op *op, KeyedScan *s)
+{
+    bool any_null = false;
+    for (uint32_t k = 0; k < s->n_keys && !any_null; k++) {
+        ExprParam *value = &op->exec->exec[s->keys[k].param];
+        const ValueType *type = &s->keys[k].outer->type;
+        const Vector one = {.phys = type->phys, .kind = VEC_CONSTANT, .capacity = 1, .data = &value->value};
+        any_null = value->is_null;
+        if (!any_null) {
+            type_hash(type, &one, NULL, 1, k > 0, &s->hash);
+        }
+    }
+    s->next = any_null ? 0 : s->buckets[s->hash & (s->n_buckets - 1)];
+    op->child[0]->stats.loops++;
+    op->child[0]->stats.lookups++;
+}
+
+static Status give_rows(Op *op, KeyedScan *s, ExecAnswer *out_answer)
+{
+    const uint32_t most = op->wanted < op->capacity && op->wanted > 0 ? op->wanted : op->capacity;
+    uint32_t n = 0;
+    for (uint32_t seen = 0; s->next != 0 && n < most; seen++) {
+        TRY(ctx_round(op->exec->cx, seen));
+        const TupleHead *head = tuple_head(&s->rows, s->next - 1);
+        s->numbers[n] = s->next - 1;
+        n += head->hash == s->hash;
+        s->next = head->next;
+    }
+    *out_answer = n > 0 ? EXEC_OUTPUT : EXEC_DONE;
+    if (n == 0) {
+        return ST_OK;
+    }
+    Chunk *out = op->out = s->out;
+    chunk_reset(out);
+    for (uint32_t i = 0; i < out->ncolumns; i++) {
+        tuples_get(&s->rows, i, s->numbers, n, NULL, &out->columns[i]);
+    }
+    uint32_t tested = out->count = n;
+    TRY(op_exprs_filter(&s->condition, out, NULL, &tested, out->sel_words, &out->sel_count));
+    s->next = tested < n ? s->numbers[tested] + 1 : s->next;
+    out->sel = out->sel_words;
+    op->child[0]->stats.rows += out->sel_count;
+    op->child[0]->stats.rows_removed += tested - out->sel_count;
+    return ST_OK;
+}
+
+/* ---- the operator ---- */
+
+static bool is_worth_keeping(const Op *op, const KeyedScan *s)
+{
+    const ExecNodeStats *scanned = &op->child[0]->stats;
+    const uint64_t rows_min = op->exec->env->spill_always ? 0 : ROWS_MIN; /* hostile tests have small tables */
+    return s->whole_scans >= SCANS_BEFORE && scanned->rows + scanned->rows_removed >= rows_min * s->whole_scans;
+}
+
+static Status keyed_step(Op *op, const Chunk *in, ExecAnswer *out_answer)
+{
+    KeyedScan *s = op->state;
+    if (!s->started) {
+        s->started = true;
+        TRY(s->phase == SCANS && is_worth_keeping(op, s) ? keep_rows(op, s) : ST_OK);
+        if (s->phase == LOOKS_UP) {
+            begin_lookup(op, s);
+        }
+    }
+    if (s->phase == LOOKS_UP) {
+        return give_rows(op, s, out_answer);
+    }
+    op->out = (Chunk *)(uintptr_t)in; /* the driver hands it on as const again */
+    op->child[0]->wanted = op->wanted;
+    s->whole_scans += op->ended[0];
+    *out_answer = in != NULL ? EXEC_OUTPUT : op->ended[0] ? EXEC_DONE : EXEC_INPUT;
+    return ST_OK;
+}
+
+static Status keyed_restart(Op *op)
+{
+    KeyedScan *s = op->state;
+    s->started = false;
+    op_exprs_restart(&s->condition);
+    return ST_OK;
+}
+
+static bool keyed_renew(Op *op)
+{
+    KeyedScan *s = op->state;
+    s->started = false;
+    s->whole_scans = 0;
+    return !s->opened;
+}
+
+static void keyed_end(Op *op)
+{
+    KeyedScan *s = op->state;
+    if (!s->opened) {
+        return;
+    }
+    op_exprs_end(&s->condition);
+    if (s->out != NULL) {
+        chunk_done(s->out);
+    }
+    tuples_clear(&s->rows);
+    mem_free(&s->budget, s->buckets, s->n_buckets * sizeof *s->buckets);
+    budget_done(&s->budget);
+}
+
+const OpClass op_keyed_scan = {
+    .state_bytes = sizeof(KeyedScan),
+    .open = keyed_open,
+    .step = keyed_step,
+    .restart = keyed_restart,
+    .renew = keyed_renew,
+    .end = keyed_end,
+};
