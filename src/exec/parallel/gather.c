@@ -12,9 +12,10 @@
 #include "exec/parallel/pipeline.h"
 
 enum {
-    ROUND_MORSELS_MAX = 64,       /* for each worker */
-    ROUND_BYTES = 2 << 20,        /* for each worker; no morsel is begun beyond */
-    MORSEL_BYTES_MAX = 16 << 20,  /* a pipeline that multiplies its rows so much is left to the leader, which keeps none */
+    ROUND_MORSELS_MAX = 64, /* for each worker */
+    ROUND_BYTES = 2 << 20,  /* for each worker; no morsel is begun beyond */
+    MORSEL_BYTES_MAX =
+        16 << 20, /* a pipeline that multiplies its rows so much is left to the leader, which keeps none */
 };
 
 /* Of keeping a row and reading it back, in the planner's unit. */

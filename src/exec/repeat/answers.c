@@ -48,7 +48,8 @@ static uint64_t hash_of(const StrBuf *key)
     const ValueType bytea = value_type_of(OID_BYTEA);
     StrView bytes = strview_make(key->p, (uint32_t)key->len);
     uint64_t hash;
-    type_hash(&bytea, &(Vector){.phys = P_STR, .kind = VEC_CONSTANT, .capacity = 1, .data = &bytes}, NULL, 1, false, &hash);
+    type_hash(&bytea, &(Vector){.phys = P_STR, .kind = VEC_CONSTANT, .capacity = 1, .data = &bytes}, NULL, 1, false,
+              &hash);
     return hash;
 }
 

@@ -77,7 +77,8 @@ static bool hash_alike(const ValueType *a, const ValueType *b)
 static bool as_key(const Physical *node, const Expr *e, Key *out)
 {
     const OperRow *op = e->kind == EXPR_CALL && e->nargs == 2 ? oper_by_oid(e->u.call->oper) : NULL;
-    if (op == NULL || !op->can_hash || strcmp(op->name, "=") != 0 || !hash_alike(&e->args[0]->type, &e->args[1]->type)) {
+    if (op == NULL || !op->can_hash || strcmp(op->name, "=") != 0 ||
+        !hash_alike(&e->args[0]->type, &e->args[1]->type)) {
         return false;
     }
     const bool turned = without_relabel(e->args[0])->kind == EXPR_PARAM;
