@@ -28,8 +28,9 @@ from pgwire import PgError  # noqa: E402
 
 PROGRAM = os.path.abspath(sys.argv[1])
 EXAMPLES = ROOT / "examples/monitoring"
-MEMBERS = """select string_agg(id || ' ' || status || ' ' || coalesce(replace(replace(role, 'leader', 'voter'), 'follower',
-             'voter'), '-'), ', ' order by id) from rustdb_nodes left join rustdb_replicas on node = id"""
+MEMBERS = """select string_agg(concat_ws(' ', id, status, coalesce(regexp_replace(role, 'leader|follower', 'voter'),
+                                                                   '-')), ', ' order by id)
+             from rustdb_nodes left join rustdb_replicas on node = id"""
 
 
 def ask(node: Node, sql: str, **more: Any) -> str:
@@ -64,6 +65,11 @@ def order(node: Node, call: str) -> str:
     return ask(node, f"select state, detail from rustdb_cluster_jobs where id = {job} and state <> 'running'")
 
 
+def switch_over(node: Node, to: Node) -> None:
+    wait_until(lambda: order(node, f"switchover({to.node_id()})") == "done|the node leads" and to.role() == "leader",
+               f"{to} to lead")
+
+
 def remove(node: Node, number: int) -> None:
     """The order can be repeated, also when the first one has worked and its answer was lost."""
     ask(node, f"select count(rustdb_remove_node(id)) from rustdb_nodes where id = {number}")
@@ -82,9 +88,14 @@ def ends(node: Node, words: str) -> None:
     assert words in node.log(), node.log()[-2000:]
 
 
-def scrape(node: Node) -> dict[str, float]:
+def metrics(node: Node) -> bytes:
+    """Empty while the node has no engine."""
     answer = web.request(node, "GET", "/metrics", user=None)
-    lines = answer.body.decode().splitlines() if answer.status == 200 else []
+    return bytes(answer.body) if answer.status == 200 else b""
+
+
+def scrape(node: Node) -> dict[str, float]:
+    lines = metrics(node).decode().splitlines()
     return {name: float(value) for name, value in (line.rsplit(" ", 1) for line in lines if not line.startswith("#"))}
 
 
@@ -96,6 +107,13 @@ def a_single_server_says_how_to_start_a_cluster() -> None:
             assert e.sqlstate == "55000" and "--cluster HOST:PORT" in e.fields["H"], e.fields
         else:
             raise AssertionError("a single server has made a token")
+        c = s.connect()
+        for call in ("drain_node(1)", "drain_node(1, false)", "remove_node(1)", "switchover(1)", "cluster_wait()"):
+            fails(c, f"select rustdb_{call}", "55000", "not a node of a cluster")
+        for call in ("rebalance()", "move_shard(1, 1)"):
+            fails(c, f"select rustdb_{call}", "0A000")
+        for view in ("nodes", "replicas", "cluster_jobs"):
+            expect(c, f"table rustdb_{view}")
         assert b"rustdb_cluster" not in web.request(s, "GET", "/metrics", user=None).body
 
 
@@ -110,7 +128,8 @@ def check_privileges_and_audit(node: Node) -> None:
         fails(bob, f"select rustdb_{call}", "42501")
     ann.query("select rustdb_switchover(1), rustdb_cluster_wait()")
     expect(ann, "select kind, node, state, ended_at >= started_at from rustdb_cluster_jobs", "switchover|1|done|t")
-    expect(bob, "select id, address, status, capabilities, cpu, disk_free from rustdb_nodes", "1||up|{read,write,vote,lead}||")
+    expect(bob, "select id, address, status, capabilities, cpu, disk_free from rustdb_nodes",
+           "1||up|{read,write,vote,lead}||")
     expect(bob, "table rustdb_cluster_jobs")
     expect(c, "select role, object from rustdb_audit where class = 'admin' and statement ~ 'switchover'", "ann|node 1")
     expect(c, "select count(*) from rustdb_audit where class = 'denied'", "5")
@@ -120,7 +139,8 @@ def check_bad_orders(node: Node) -> None:
     c = node.connect()
     for call, sqlstate, words in (
             ("add_node('nowhere')", "22023", ""), ("add_node(repeat('x', 999) || ':7')", "22023", "at most"),
-            ("add_node('127.0.0.1:7', '0')", "22023", "lifetime"), ("add_node('127.0.0.1:7', '1 year')", "22023", "lifetime"),
+            ("add_node('127.0.0.1:7', '0')", "22023", "lifetime"),
+            ("add_node('127.0.0.1:7', '1 year')", "22023", "lifetime"),
             (f"add_node('{node.address}')", "42710", "node 1"), ("remove_node(9)", "42704", "node 9"),
             ("drain_node(-1)", "42704", "node -1"), ("switchover(0)", "42704", ""),
             ("remove_node(1)", "55000", "no other node"), ("drain_node(1)", "55000", "no other node")):
@@ -147,7 +167,8 @@ def check_tokens(cluster: Cluster, first: Node) -> None:
     ends(superseded, "withdrawn")
     ends(misplaced, f"is for the address {superseded.address}")
     assert ask(first, MEMBERS) == "1 up voter, 3 joining -"
-    assert token not in first.log() and ask(first, f"select count(*) from rustdb_audit where strpos(statement, '{token}') > 0") == "0"
+    assert token not in first.log()
+    assert ask(first, f"select count(*) from rustdb_audit where strpos(statement, '{token}') > 0") == "0"
     with concurrent.futures.ThreadPoolExecutor() as pool:
         waiter = first.connect()
         waiting = pool.submit(fails, waiter, "select rustdb_cluster_wait()", "55000", "(add, node 3) has failed")
@@ -166,8 +187,8 @@ def check_dump_and_backup(node: Node) -> None:
             expect(s.connect(), "select n, (select count(*) from rustdb_nodes), rustdb_node_id() from kept", "7|0|")
         with Cluster(PROGRAM, size=1, first=folder) as other:
             first = other.leader()
-            assert ask(first, "select string_agg(address, ','), (select count(*) from rustdb_cluster_jobs) from rustdb_nodes") \
-                == f"{first.address}|0"
+            assert ask(first, "select string_agg(address, ',') from rustdb_nodes") == first.address
+            assert ask(first, "select count(*) from rustdb_cluster_jobs") == "0"
             assert first.stop() == 0
         subprocess.run([PROGRAM, "check", f"{folder}/data"], check=True, capture_output=True)
 
@@ -187,21 +208,23 @@ def check_views(cluster: Cluster) -> None:
     lsn = ask(cluster.nodes[0], "select pg_current_wal_lsn()")
     for number, node in enumerate(cluster.nodes, 1):
         becomes(node, MEMBERS, "1 up voter, 2 up voter, 3 up voter", cluster_route="local")
-        becomes(node, f"""select rustdb_node_id(), count(*), count(distinct term), count(*) filter (where role = 'leader')
-                          from rustdb_nodes join rustdb_replicas on node = id
-                          where cpu between 0 and 1 and memory > 1e6 and disk_free > 0 and connections >= 0
-                            and capabilities @> '{{read,vote,lead}}' and ('write' = any (capabilities)) = (role = 'leader')
-                            and least(flushed_lsn, replayed_lsn) >= '{lsn}'""", f"{number}|3|1|1", cluster_route="local")
-    becomes(cluster.nodes[1], """select count(*) from pg_stat_replication join rustdb_nodes on application_name = 'node ' || id
-                                 where state = 'streaming' and sync_state = 'quorum' and replay_lag < '1 min'
-                                   and address = host(client_addr) || ':' || client_port""", "2")
+        becomes(node, f"""
+            select rustdb_node_id(), count(*), count(distinct term), count(*) filter (where role = 'leader')
+            from rustdb_nodes join rustdb_replicas on node = id
+            where cpu between 0 and 1 and memory > 1e6 and disk_free > 0 and connections >= 0
+              and capabilities @> '{{read,vote,lead}}' and ('write' = any (capabilities)) = (role = 'leader')
+              and least(flushed_lsn, replayed_lsn) >= '{lsn}'""", f"{number}|3|1|1", cluster_route="local")
+    becomes(cluster.nodes[1], """
+        select count(*) from pg_stat_replication join rustdb_nodes on application_name = 'node ' || id
+        where state = 'streaming' and sync_state = 'quorum' and replay_lag < '1 min'
+          and address = host(client_addr) || ':' || client_port""", "2")
     refused(cluster.followers()[0], "select rustdb_drain_node(1)", "25006", cluster_route="local")
 
 
 def check_metrics(node: Node) -> None:
     wait_until(lambda: scrape(node).get("rustdb_cluster_failure_tolerance") == 1, "all voters")
     wait_until(lambda: scrape(node).get("rustdb_cluster_node_id") == node.node_id(), "the node's own metrics")
-    text = wait_until(lambda: (answer := web.request(node, "GET", "/metrics", user=None)).status == 200 and answer.body, "metrics")
+    text = wait_until(lambda: metrics(node), "the metrics")
     subprocess.run(["promtool", "check", "metrics"], input=text, check=True)
     exported = set(re.findall(r"^# TYPE (\w+)", text.decode(), re.MULTILINE))
     page = (ROOT / "docs/MONITORING.md").read_text(encoding="utf-8")
@@ -218,7 +241,7 @@ def nodes_are_shown_drained_and_removed() -> None:
         check_views(cluster)
         check_metrics(second)
         first.rows("create table t as select generate_series(1, 1000) n")
-        wait_until(lambda: order(third, "switchover(2)") == "done|the node leads" and second.role() == "leader", "a switchover")
+        switch_over(third, second)
 
         assert order(first, "drain_node(2)") == "done|drained; it keeps its vote, as no learner can take it"
         assert ask(first, "select rustdb_node_id() <> 2") == "t"
@@ -241,7 +264,7 @@ def dead_nodes_are_replaced_and_jobs_outlast_their_leader() -> None:
     with Cluster(PROGRAM, "--set", "cluster_election_timeout=500ms") as cluster:
         first, second, third = cluster.nodes
         fourth = cluster.invite()
-        wait_until(lambda: order(second, "switchover(1)") == "done|the node leads" and first.role() == "leader", "node 1 to lead")
+        switch_over(second, first)
         first.kill()
         becomes(second, MEMBERS, "1 down voter, 2 up voter, 3 up voter, 4 joining -", cluster_route="local")
         wait_until(lambda: scrape(third).get("rustdb_cluster_failure_tolerance") == 0, "the majority to be at risk")
@@ -251,8 +274,9 @@ def dead_nodes_are_replaced_and_jobs_outlast_their_leader() -> None:
         becomes(second, MEMBERS, "1 down voter, 2 up voter, 3 up voter, 4 up learner")
         configure(cluster, "cluster_replace_after = 1")
         becomes(second, MEMBERS, "2 up voter, 3 up voter, 4 up voter")
-        becomes(second, "select string_agg(kind || ' ' || node || ' ' || state, ', ' order by id) from rustdb_cluster_jobs "
-                     "where kind <> 'switchover'", "add 2 done, add 3 done, add 4 done, replace 1 done")
+        becomes(second, """select string_agg(concat_ws(' ', kind, node, state), ', ' order by id)
+                           from rustdb_cluster_jobs where kind <> 'switchover'""",
+                "add 2 done, add 3 done, add 4 done, replace 1 done")
         first.launch()
         ends(first, "removed")
         fourth.kill()
@@ -274,17 +298,18 @@ def a_broken_join_is_undone_and_the_voters_follow_their_setting() -> None:
         becomes(first, "select state, detail from rustdb_cluster_jobs where node = 3", "running|copying the data")
         configure(cluster, "cluster_replicas = 3\ncluster_replace_after = 1")
         becomes(first, MEMBERS, "1 up voter, 2 up voter")
-        becomes(first, "select string_agg(kind || ' ' || state, ', ' order by id) from rustdb_cluster_jobs where node = 3",
-                "add failed, remove done")
+        becomes(first, """select string_agg(kind || ' ' || state, ', ' order by id)
+                          from rustdb_cluster_jobs where node = 3""", "add failed, remove done")
         broken.launch()
         ends(broken, "removed")
 
 
 def alerts_fire() -> None:
-    subprocess.run(["promtool", "test", "rules", ROOT / "tests/wire/cluster_alerts_test.yml"], check=True, stdout=subprocess.DEVNULL)
+    subprocess.run(["promtool", "test", "rules", ROOT / "tests/wire/cluster_alerts_test.yml"], check=True,
+                   stdout=subprocess.DEVNULL)
 
 
-CASES = (a_single_server_says_how_to_start_a_cluster, orders_are_checked_and_tokens_end, nodes_are_shown_drained_and_removed,
-         dead_nodes_are_replaced_and_jobs_outlast_their_leader,
+CASES = (a_single_server_says_how_to_start_a_cluster, orders_are_checked_and_tokens_end,
+         nodes_are_shown_drained_and_removed, dead_nodes_are_replaced_and_jobs_outlast_their_leader,
          a_broken_join_is_undone_and_the_voters_follow_their_setting, alerts_fire)
 tap.run(*(case for case in CASES if "".join(sys.argv[2:]) in case.__name__))

@@ -235,6 +235,7 @@ static Status load_edit_save(void *arg, Ctx *cx, CatView *v)
     const Editing *editing = arg;
     Roster *old = NULL;
     TRY(roster_load(cx, v, &old));
+    ASSERT(old != NULL);
     Roster *r = arena_copy(cx->arena, old, sizeof *old);
     if (r == NULL) {
         return ctx_nomem(cx, sizeof *r);

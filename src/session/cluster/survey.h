@@ -32,9 +32,9 @@ typedef struct SurveyMember {
     Lsn flushed, replayed;
     int64_t flush_lag_us, replay_lag_us; /* the age of the oldest commit that it lacks */
     bool has_report;
-    bool serves;      /* it has an open engine */
-    bool is_copying;  /* it receives a base copy */
-    bool is_stopping; /* or draining: it wants neither clients nor the lead */
+    bool serves;       /* it has an open engine */
+    bool is_copying;   /* it receives a base copy */
+    bool is_stopping;  /* or draining: it wants neither clients nor the lead */
     bool cannot_write; /* its disk is full or fails, or it has met damage */
     bool is_encrypted;
     uint32_t sessions, processors, cpu_permille;

@@ -121,7 +121,7 @@ void last_logins_save(Engine *e)
             forget_saved(&e->last_logins, &logins);
             st = wal_wait(&cx, txn_store(e->txns), gate);
         }
-        if (st != ST_OK) {
+        if (st != ST_OK && st != ST_CRASH_SHUTDOWN) { /* why an engine has stopped is in the log already */
             log_error(e->log, LOG_WARNING, &err, "saving the times of the last logins");
         }
     }
