@@ -228,7 +228,8 @@ def check_metrics(node: Node) -> None:
     subprocess.run(["promtool", "check", "metrics"], input=text, check=True)
     exported = set(re.findall(r"^# TYPE (\w+)", text.decode(), re.MULTILINE))
     page = (ROOT / "docs/MONITORING.md").read_text(encoding="utf-8")
-    assert [name for name in exported if f"`{name}" not in page] == []
+    undocumented = [name for name in exported if f"`{name}" not in page]
+    assert not undocumented, undocumented
     panels = json.loads((EXAMPLES / "cluster_dashboard.json").read_text())["panels"]
     queries = " ".join(target["expr"] for panel in panels for target in panel["targets"])
     used = set(re.findall(r"rustdb_cluster_\w+", queries + (EXAMPLES / "cluster_alerts.yml").read_text()))
