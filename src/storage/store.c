@@ -59,7 +59,8 @@ Status store_failed_error(Store *s, Error *err)
     text[n] = 0;
     spin_unlock(&s->error_lock);
     if (store_failed(s)) {
-        Status st = err_set(err, ST_CRASH_SHUTDOWN, NULL);
+        Status st = s->config.entry_log != NULL ? err_set(err, ST_CRASH_SHUTDOWN, "the engine of this node has stopped")
+                                                : err_set(err, ST_CRASH_SHUTDOWN, NULL);
         err_detail(err, "%s", text);
         return st;
     }

@@ -242,6 +242,26 @@ def a_reload_reaches_the_node_and_its_next_engine() -> None:
         assert wait_until(lambda: first.rows("SHOW work_mem", cluster_route="local"), "the next engine") == [("1234kB",)]
 
 
+def a_node_that_waits_can_be_stopped() -> None:
+    user = ("--run-as", "nobody") if os.geteuid() == 0 else ()
+    with Cluster(PROGRAM, *SMALL, size=1) as cluster:
+        first, second = cluster.leader(), cluster.invite(*user)
+        os.chmod(second.folder, 0o777)
+        first.kill()
+        second.launch()
+        wait_until(lambda: second.check_alive() or os.path.exists(os.path.join(second.data, "rustdb.node")), "the key")
+        assert second.stop() == 0
+        assert "has begun to join" in refusal(second, "--cluster", second.address)
+        first.start()
+        second.start()
+        await_voters(cluster, 2)
+        first.kill()
+        second.kill()
+        second.launch()
+        await_log(second, "there is no leader")
+        assert second.stop() == 0 and "not ended in time" not in second.log(), second.log()
+
+
 # ---- base copies ----
 
 def a_node_joins_under_load_while_either_side_is_killed() -> None:
@@ -319,6 +339,18 @@ def a_damaged_data_file_is_replaced() -> None:
     returns_under_a_new_id(lambda data: overwrite(max(data.iterdir(), key=lambda path: path.stat().st_size), MARKER))
 
 
+def the_only_node_keeps_its_data_when_its_vote_is_lost() -> None:
+    with Cluster(PROGRAM, *SMALL, size=1) as cluster:
+        node = cluster.leader()
+        node.rows("CREATE TABLE kept AS SELECT 1 AS n")
+        node.kill()
+        pathlib.Path(node.data, "raft").unlink()
+        assert "rustdb cluster force" in refusal(node, *node.options)
+        status, text = command("cluster", "force", node.data)
+        assert status == 0, text
+        assert node.start().rows("TABLE kept") == [("1",)]
+
+
 def a_leader_with_a_full_disk_hands_over() -> None:
     with tempfile.TemporaryDirectory(prefix="rustdb-full-") as folder:
         if subprocess.run(["mount", "-t", "tmpfs", "-o", "size=250m", "tmpfs", folder], capture_output=True, check=False).returncode:
@@ -382,6 +414,7 @@ LONG = (a_directory_of_the_last_release_founds_a_cluster, an_encrypted_server_fo
         a_stopping_leader_hands_over, a_reload_reaches_the_node_and_its_next_engine,
         a_node_joins_under_load_while_either_side_is_killed, a_lagging_voter_returns_while_the_third_is_dead,
         a_damaged_log_is_replaced, a_lost_vote_is_replaced, a_damaged_vote_is_replaced, a_damaged_data_file_is_replaced,
+        a_node_that_waits_can_be_stopped, the_only_node_keeps_its_data_when_its_vote_is_lost,
         a_leader_with_a_full_disk_hands_over, a_removed_node_stops_and_stays_away, force_makes_a_cluster_of_the_survivor)
 
 if __name__ == "__main__":

@@ -201,20 +201,13 @@ static Status stop_cleanly(ClusterNode *node, Error *err)
     return ST_OK;
 }
 
-/* What a copy of another node's directory may have brought along. */
-static Status forget_former_cluster(ClusterNode *node, Error *err)
-{
-    TRY(remove_file(node->vfs, PEER_REMOVED_FILE, err));
-    TRY(remove_file(node->vfs, MARK_FILE, err));
-    node->mark = (MemberMark){0};
-    return ST_OK;
-}
-
 static Status convert(Ctx *cx, ClusterNode *node)
 {
     TRY(stop_cleanly(node, cx->err));
     TRY(take_lock(node, cx->err));
-    TRY(forget_former_cluster(node, cx->err));
+    /* Both files can be left from a former cluster. */
+    TRY(remove_file(node->vfs, PEER_REMOVED_FILE, cx->err));
+    TRY(node_write_mark(node, FOUNDER_ID, false, cx->err));
     TRY(with_log_config(cx, node, convert_log));
     return peer_identity_save(node->vfs, &node->identity, cx->err);
 }
@@ -294,6 +287,11 @@ static Status check_mark(ClusterNode *node, Error *err)
     if (node->mark.is_removed) {
         return node_refuse_removed(node, ST_OBJECT_NOT_IN_PREREQUISITE_STATE, err);
     }
+    const bool may_have_rejoined = node->mark.id < node->identity.node && node->identity.contact_count > 0;
+    if (node->mark.id != 0 && node->mark.id != node->identity.node && !may_have_rejoined) { /* N3 */
+        return err_set(err, ST_CORRUPTED, "files \"%s\" and \"%s\" of data directory \"%s\" name different nodes",
+                       MARK_FILE, PEER_IDENTITY_FILE, vfs_root(node->vfs));
+    }
     if (node->mark.address[0] != '\0' && strcmp(node->mark.address, node->options.address) != 0) {
         const Status st =
             err_set(err, ST_OBJECT_NOT_IN_PREREQUISITE_STATE, "data directory \"%s\" belongs to the node at %s, not %s",
@@ -359,7 +357,6 @@ Status node_force(Ctx *cx, ClusterNode *node)
     node->options.address = former.address;
     Status st = peer_identity_found(FOUNDER_ID, cx->err, &node->identity);
     st = st == ST_OK ? convert(cx, node) : st;
-    st = st == ST_OK ? node_write_mark(node, FOUNDER_ID, false, cx->err) : st;
     node->options.address = NULL;
     return st;
 }

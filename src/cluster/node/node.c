@@ -221,7 +221,8 @@ Status cluster_node_stop(ClusterNode *node, bool orderly, Error *err)
 }
 
 /* Runs a tool on a stopped node's directory. */
-static Status run_tool(const EngineOptions *options, Status (*tool)(Ctx *, ClusterNode *, void *), void *arg, Error *err)
+static Status run_tool(const EngineOptions *options, Status (*tool)(Ctx *, ClusterNode *, void *), void *arg,
+                       Error *err)
 {
     NodeOptions own = {.engine = *options};
     own.engine.must_exist = true;

@@ -331,7 +331,7 @@ NodeStep node_run_engine(ClusterNode *node)
     const bool is_clean = st == ST_OK && step == STEP_END && atomic_load(&node->stop) == STOP_ORDERLY &&
                           !is_deposed(&t) && raft_state(node->group).condition == RAFT_RUNNING &&
                           engine_state(node->engine, NULL) == ST_OK;
-    if (is_deposed(&t)) {
+    if (t.term != 0 && !is_clean) {
         log_line(node->log, LOG_NOTICE, "no longer leading: term %" PRIu64 " has ended", t.term);
     }
     close_engine(&t, is_clean ? NODE_CLOSING_STOP : NODE_CLOSING_ABORT);
