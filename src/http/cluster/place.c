@@ -53,7 +53,9 @@ Status cluster_place(HttpExchange *x)
         }
         fence_raise(x->task, 1000 * service_setting(x->server, SETTING_cluster_max_staleness).i);
     }
-    if (x->task->fence.state != FENCE_UP || engine_is_follower(server_engine(x->server))) {
+    /* A subscription never commits, and counts on its first output leaving at once. */
+    if (x->task->fence.state != FENCE_UP || engine_is_follower(server_engine(x->server)) ||
+        (flags & ROUTE_ENDLESS) != 0) {
         TRY(fence_pass(x->task, &x->error));
     }
     x->is_placed = x->is_fenced = true;
