@@ -40,7 +40,7 @@ TSAN_SETUP := -Doptimization=1 -Dc_args=-g1 -Db_sanitize=thread
 FIXED_ADDRESSES := $(shell setarch -R true 2>/dev/null && echo setarch -R)
 
 .NOTPARALLEL:
-.PHONY: all console plugin install deb help deps deps-test run test hostile ci-more asan tsan clang fuzz sqlsmith soak replay crash-pools crash-encrypted kill kill-changes kill-subscribers subscriber restores damage history past projections anomalies clients bench bench-serving bench-features bench-history bench-replicas bench-analytics cluster cluster-history oracle coverage-of-sql corpus corpus-hostile long-reader format lint clean
+.PHONY: all console plugin install deb help deps deps-test run test hostile ci-more asan tsan clang fuzz sqlsmith soak replay crash-pools crash-encrypted kill kill-changes kill-subscribers subscriber restores damage history past projections anomalies clients bench bench-serving bench-features bench-history bench-replicas bench-analytics cluster cluster-history test-via-follower oracle coverage-of-sql corpus corpus-hostile long-reader format lint clean
 
 all: deps $(WITH_CONSOLE) ## build the release: build/rustdb
 	$(CONFIGURE) $(BUILD) $(RELEASE_SETUP)
@@ -175,6 +175,12 @@ cluster-history: plugin deps-test ## the same on three nodes under all faults, f
 	$(NINJA) -C $(BUILD) tests/isolation/machine_faults.so
 	for level in serializable "repeatable read"; do \
 	    tests/isolation/history/run_cluster.py $(BUILD)/rustdb --level "$$level" --minutes $${CLUSTER_MINUTES:-60} || exit 1; done
+
+test-via-follower: all plugin deps-test ## the SQL, isolation and client suites through a follower of three nodes, then the SQL suite with its queries offloaded
+	RDB_VIA_FOLLOWER=on tests/sql/run.py $(BUILD)/rustdb
+	RDB_VIA_FOLLOWER=on tests/isolation/run.py $(BUILD)/rustdb
+	RDB_VIA_FOLLOWER=on tests/clients/run.py $(BUILD)/rustdb --node $(BUILD)/node
+	RDB_VIA_FOLLOWER=offload tests/sql/run.py $(BUILD)/rustdb
 
 past: all deps-test ## as_of and rustdb_undo against a model: PAST_ROUNDS (50) random histories of 200 transactions, with kills
 	tests/wire/test_past_histories.py $(BUILD)/rustdb --seed $${PAST_SEED:-1000} --rounds $${PAST_ROUNDS:-50} --transactions 200

@@ -22,8 +22,8 @@ import tempfile
 HERE = pathlib.Path(__file__).resolve().parent
 ROOT = HERE.parents[1]
 sys.path[:0] = [str(ROOT / "tests"), str(ROOT / "tools")]
-import server  # noqa: E402
 import slt  # noqa: E402
+from via_follower import suite_server  # noqa: E402
 
 
 LEFT_OUT = HERE / "left_out.tsv"
@@ -89,7 +89,7 @@ def target(program, hostile, stride):
         with tempfile.TemporaryDirectory(prefix="rustdb-test-") as folder:
             yield lambda path: run_apart([*how, "--library", os.path.abspath(program), "--data", folder + "/data"], path)
         return
-    with server.Server(program, *(o for s in HOSTILE.get(hostile, []) for o in ("--set", s))) as s:
+    with suite_server(program, *(o for s in HOSTILE.get(hostile, []) for o in ("--set", s))) as s:
         if hostile == "crashes":
             yield lambda path: run_crashing(s, stride, path)
         else:
