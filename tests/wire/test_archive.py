@@ -149,7 +149,7 @@ def a_restored_server_has_a_history_of_its_own() -> None:
 
 
 def pruning_keeps_what_a_backup_needs() -> None:
-    origin.run("create table u as select 1 as i")
+    origin.run("create table u as select 1 as i", "checkpoint")  # the backup starts there
     origin.flush()
     second = origin.backup("second")
     origin.run("insert into u values (2)")
