@@ -40,7 +40,7 @@ TSAN_SETUP := -Doptimization=1 -Dc_args=-g1 -Db_sanitize=thread
 FIXED_ADDRESSES := $(shell setarch -R true 2>/dev/null && echo setarch -R)
 
 .NOTPARALLEL:
-.PHONY: all console plugin install deb help deps deps-test run test hostile ci-more asan tsan clang fuzz sqlsmith soak replay crash-pools crash-encrypted kill kill-changes kill-subscribers subscriber restores damage history past projections anomalies clients bench bench-serving bench-features bench-history bench-replicas bench-analytics cluster cluster-history test-via-follower oracle coverage-of-sql corpus corpus-hostile long-reader format lint clean
+.PHONY: all console plugin install deb help deps deps-test run test hostile ci-more asan tsan clang fuzz sqlsmith soak replay crash-pools crash-encrypted kill kill-changes kill-subscribers subscriber restores damage history past projections anomalies clients bench bench-serving bench-features bench-history bench-replicas bench-analytics cluster cluster-failover cluster-history test-via-follower oracle coverage-of-sql corpus corpus-hostile long-reader format lint clean
 
 all: deps $(WITH_CONSOLE) ## build the release: build/rustdb
 	$(CONFIGURE) $(BUILD) $(RELEASE_SETUP)
@@ -170,6 +170,11 @@ long-reader: all deps-test ## one snapshot held for READER_SECONDS (3600) under 
 history: all deps-test ## check histories of random transactions, HISTORY_ROUNDS (90) of 20 s and a kill -9 at each of two levels; resumes from history.log
 	for level in serializable "repeatable read"; do \
 	    tests/isolation/history/run.py $(BUILD)/rustdb --level "$$level" --two-phase --rounds $${HISTORY_ROUNDS:-90} --log history.log || exit 1; done
+
+cluster-failover: plugin deps-test ## real nodes through restarts, base copies, damage and force; founding with a cut at every write
+	/usr/bin/python3 tests/wire/test_cluster_failover.py $(BUILD)/rustdb all
+	$(NINJA) -C $(BUILD) tests/cluster_test_founding
+	RDB_EVERY_CUT=1 $(BUILD)/tests/cluster_test_founding
 
 cluster-history: plugin deps-test ## the same on three nodes under all faults, for CLUSTER_MINUTES (60) at each of two levels
 	$(NINJA) -C $(BUILD) tests/isolation/machine_faults.so

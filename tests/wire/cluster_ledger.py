@@ -13,7 +13,9 @@ OUTCOME_UNKNOWN = "08007"
 
 
 class Ledger:
-    """with Ledger(cluster) as ledger: ...; at the end, every running node must have all acknowledged rows and no refused one."""
+    """with Ledger(cluster) as ledger: ...
+
+    At the end, every running node must have all acknowledged rows, and no refused one."""
 
     def __init__(self, cluster: Cluster, clients: int = 2) -> None:
         self.cluster = cluster

@@ -31,8 +31,8 @@ MARKER = b"a row to be damaged"
 
 
 def command(*arguments: str) -> tuple[int, str]:
-    done = subprocess.run([PROGRAM, *arguments], stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False,
-                          timeout=90)
+    done = subprocess.run([PROGRAM, *arguments], stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,
+                          check=False, timeout=90)
     return done.returncode, done.stdout
 
 
@@ -62,7 +62,8 @@ def switch_to(cluster: Cluster, node: Node) -> None:
 def fill(node: Node, table: str, megabytes: int) -> None:
     node.rows(f"CREATE TABLE {table} (id int PRIMARY KEY, pad text)")
     for first in range(0, megabytes * 1000, 4000):
-        node.rows(f"INSERT INTO {table} SELECT g, repeat(md5(g::text), 32) FROM generate_series({first}, {first + 3999}) g")
+        node.rows(f"INSERT INTO {table} SELECT g, repeat(md5(g::text), 32) "
+                  f"FROM generate_series({first}, {first + 3999}) g")
 
 
 def has_same_rows(cluster: Cluster, table: str) -> None:
@@ -136,8 +137,9 @@ def a_directory_of_the_last_release_founds_a_cluster() -> None:
                 second = cluster.nodes[1]
                 cluster.nodes[0].kill()
                 cluster.leader()
-                done = subprocess.run(["psql", "-X", "-q", "-A", "-h", second.host, "-p", str(second.port), "-U", "postgres",
-                                       "-f", "-"], input=archive.with_name("queries.sql").read_bytes(),
+                done = subprocess.run(["psql", "-X", "-q", "-A", "-h", second.host, "-p", str(second.port),
+                                       "-U", "postgres", "-f", "-"],
+                                      input=archive.with_name("queries.sql").read_bytes(),
                                       stdout=subprocess.PIPE, stderr=subprocess.STDOUT, check=False)
                 expected = archive.with_name(archive.name.replace(".tar.zst", ".expected")).read_text(encoding="utf-8")
                 # The first part shows rustdb.conf, which each node has for itself.
@@ -239,7 +241,8 @@ def a_reload_reaches_the_node_and_its_next_engine() -> None:
         first.process.send_signal(signal.SIGHUP)
         wait_until(lambda: first.rows("SHOW work_mem", cluster_route="local") == [("1234kB",)], "the reload")
         switch_to(cluster, cluster.followers()[0])
-        assert wait_until(lambda: first.rows("SHOW work_mem", cluster_route="local"), "the next engine") == [("1234kB",)]
+        shown = wait_until(lambda: first.rows("SHOW work_mem", cluster_route="local"), "the next engine")
+        assert shown == [("1234kB",)], shown
 
 
 def a_node_that_waits_can_be_stopped() -> None:
@@ -249,7 +252,7 @@ def a_node_that_waits_can_be_stopped() -> None:
         os.chmod(second.folder, 0o777)
         first.kill()
         second.launch()
-        wait_until(lambda: second.check_alive() or os.path.exists(os.path.join(second.data, "rustdb.node")), "the key")
+        wait_until(lambda: second.check_alive() or pathlib.Path(second.data, "rustdb.node").exists(), "the key")
         assert second.stop() == 0
         assert "has begun to join" in refusal(second, "--cluster", second.address)
         first.start()
@@ -315,8 +318,9 @@ def returns_under_a_new_id(damage: Callable[[pathlib.Path], object], is_leader: 
             victim.kill()
             assert damage(pathlib.Path(victim.data)) is not False, "nothing was damaged"
             victim.launch()
-            wait_until(lambda: victim.check_alive() or victim.rows("TABLE marked", cluster_route="local") == [(MARKER.decode(),)],
-                       "the sound row")
+            rows = wait_until(lambda: victim.check_alive() or victim.rows("TABLE marked", cluster_route="local"),
+                              "a sound page")
+            assert rows == [(MARKER.decode(),)], rows
             wait_until(lambda: victim.node_id() > former, "the new id")
             await_voters(cluster, 3)
             next(node for node in cluster.nodes if node is not victim).kill()
@@ -339,6 +343,16 @@ def a_damaged_data_file_is_replaced() -> None:
     returns_under_a_new_id(lambda data: overwrite(max(data.iterdir(), key=lambda path: path.stat().st_size), MARKER))
 
 
+def a_missing_file_of_the_configuration_is_no_damage() -> None:
+    with Cluster(PROGRAM, *SMALL) as cluster:
+        node = cluster.followers()[0]
+        number = node.node_id()
+        node.kill()
+        for setting in ("hba_file", "encryption_key_file"):
+            assert "missing.txt" in refusal(node, *node.options, "--set", f"{setting}=missing.txt")
+        assert node.start().node_id() == number
+
+
 def the_only_node_keeps_its_data_when_its_vote_is_lost() -> None:
     with Cluster(PROGRAM, *SMALL, size=1) as cluster:
         node = cluster.leader()
@@ -353,7 +367,8 @@ def the_only_node_keeps_its_data_when_its_vote_is_lost() -> None:
 
 def a_leader_with_a_full_disk_hands_over() -> None:
     with tempfile.TemporaryDirectory(prefix="rustdb-full-") as folder:
-        if subprocess.run(["mount", "-t", "tmpfs", "-o", "size=250m", "tmpfs", folder], capture_output=True, check=False).returncode:
+        mount = ["mount", "-t", "tmpfs", "-o", "size=250m", "tmpfs", folder]
+        if subprocess.run(mount, capture_output=True, check=False).returncode != 0:
             raise tap.Skip("no file system can be mounted here")
         try:
             with Cluster(PROGRAM, *SMALL, first=folder) as cluster, Ledger(cluster) as ledger:
@@ -409,13 +424,28 @@ def force_makes_a_cluster_of_the_survivor() -> None:
 
 
 SHORT = (no_commit_is_lost_by_a_kill_a_switchover_or_a_stop, wrong_command_lines_are_refused)
-LONG = (a_directory_of_the_last_release_founds_a_cluster, an_encrypted_server_founds_a_cluster, founding_survives_kills,
-        a_whole_cluster_restarts_in_any_order, without_a_majority_clients_get_an_error, a_paused_leader_returns_as_a_follower,
-        a_stopping_leader_hands_over, a_reload_reaches_the_node_and_its_next_engine,
-        a_node_joins_under_load_while_either_side_is_killed, a_lagging_voter_returns_while_the_third_is_dead,
-        a_damaged_log_is_replaced, a_lost_vote_is_replaced, a_damaged_vote_is_replaced, a_damaged_data_file_is_replaced,
-        a_node_that_waits_can_be_stopped, the_only_node_keeps_its_data_when_its_vote_is_lost,
-        a_leader_with_a_full_disk_hands_over, a_removed_node_stops_and_stays_away, force_makes_a_cluster_of_the_survivor)
+LONG = (
+    a_directory_of_the_last_release_founds_a_cluster,
+    an_encrypted_server_founds_a_cluster,
+    founding_survives_kills,
+    a_whole_cluster_restarts_in_any_order,
+    without_a_majority_clients_get_an_error,
+    a_paused_leader_returns_as_a_follower,
+    a_stopping_leader_hands_over,
+    a_reload_reaches_the_node_and_its_next_engine,
+    a_node_joins_under_load_while_either_side_is_killed,
+    a_lagging_voter_returns_while_the_third_is_dead,
+    a_damaged_log_is_replaced,
+    a_lost_vote_is_replaced,
+    a_damaged_vote_is_replaced,
+    a_damaged_data_file_is_replaced,
+    a_node_that_waits_can_be_stopped,
+    the_only_node_keeps_its_data_when_its_vote_is_lost,
+    a_leader_with_a_full_disk_hands_over,
+    a_removed_node_stops_and_stays_away,
+    force_makes_a_cluster_of_the_survivor,
+    a_missing_file_of_the_configuration_is_no_damage,
+)
 
 if __name__ == "__main__":
     CASES = {case.__name__: case for case in SHORT + LONG}

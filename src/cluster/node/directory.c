@@ -140,7 +140,9 @@ static Status with_log_config(Ctx *cx, ClusterNode *node, LogAction *action)
 {
     EngineBasics basics = {0};
     EntryLogConfig config;
-    TRY(engine_basics_read(node->vfs, &node->options.engine, &node->budget, cx->err, &basics));
+    if (engine_basics_read(node->vfs, &node->options.engine, &node->budget, cx->err, &basics) != ST_OK) {
+        return ST_CONFIG_FILE_ERROR; /* A missing key file must not pass for a missing log. */
+    }
     entry_log_config_default(&config);
     config.ring_bytes = LOG_RING_BYTES;
     config.retention_bytes = (uint64_t)node_setting(node, SETTING_cluster_log_retention);

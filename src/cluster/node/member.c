@@ -101,6 +101,7 @@ static Status discard_former_data(Ctx *cx, ClusterNode *node)
         TRY(base_copy_discard(cx, node->vfs));
         node->watch = (NodeWatch){0};
         node->retry_us = 0;
+        node->has_untried_copy = true;
     }
     return node->mark.id != node->identity.node ? node_write_mark(node, 0, false, cx->err) : ST_OK;
 }

@@ -81,6 +81,7 @@ struct ClusterNode {
     EngineCluster table;
     bool has_served;  /* An engine has been ready. From then on the node outlasts failures, since its vote counts. */
     int64_t retry_us; /* the next pause after a failure */
+    bool has_untried_copy; /* It has discarded damaged data, and no engine has been ready since. */
     NodeWatch watch;
 
     Mutex mutex; /* RANK_LEAF. Guards changes of the two below. */

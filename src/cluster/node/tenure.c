@@ -105,6 +105,7 @@ static Status open_engine(Tenure *t, Lsn recover_to, Error *err)
     TRY(manager_start(node->manager, node->engine, err));
     TRY(hooks->ready != NULL ? hooks->ready(hooks->arg, node->engine, err) : ST_OK);
     t->is_served = node->has_served = true;
+    node->has_untried_copy = false;
     return ST_OK;
 }
 
@@ -284,12 +285,26 @@ static bool is_only_member(ClusterNode *node)
     return members.count == 1;
 }
 
+/* A missing key file or certificate is no damage. Nor is a failure after the engine has opened. */
+static bool shows_damage(ClusterNode *node, Status st)
+{
+    static const char *const needed[] = {"data", "catalog.root", "rustdb.version"};
+    bool is_whole = true;
+    for (size_t i = 0; st == ST_FILE_NOT_FOUND && is_whole && i < ARRAY_LEN(needed); i++) {
+        if (vfs_exists(node->vfs, needed[i], NULL, &is_whole) != ST_OK) {
+            return false;
+        }
+    }
+    return node->engine == NULL && (status_is_damage(st) || !is_whole);
+}
+
 /* What an operator must mend ends a node that is starting, as it ends a single server. N6. */
 static NodeStep after_failed_open(ClusterNode *node, Status st, const Error *err)
 {
-    const bool is_damage = status_is_damage(st) || st == ST_FILE_NOT_FOUND;
-    const bool may_pass = st == ST_DISK_FULL || st == ST_IO_ERROR || st == ST_CRASH_SHUTDOWN || is_damage;
-    if (st != ST_LOG_LOST && ((is_damage && is_only_member(node)) || (!may_pass && !node->has_served))) {
+    const bool is_damage = shows_damage(node, st);
+    const bool is_incurable = is_damage && (is_only_member(node) || node->has_untried_copy);
+    const bool may_pass = st == ST_DISK_FULL || st == ST_IO_ERROR || st == ST_CRASH_SHUTDOWN || st == ST_LOG_LOST;
+    if (is_incurable || (!is_damage && !may_pass && !node->has_served)) {
         return node_fail(node, err);
     }
     log_error(node->log, LOG_ERROR, err, "opening the database");
