@@ -4,6 +4,7 @@
 #include "pgwire/protocol.h"
 
 #include "pgwire/pgwire_int.h"
+#include "session/replica/reads.h"
 
 /* ---- open and close ---- */
 
@@ -187,6 +188,8 @@ static bool has_caught_up(Connection *c)
     const Status st = c->terminated ? err_set(err, ST_ADMIN_SHUTDOWN, NULL) : fence_pass(c, err);
     if (st != ST_OK && st != ST_WOULD_BLOCK) {
         connection_end(c, err);
+    } else if (st == ST_WOULD_BLOCK && c->fence.read.has_lsn && pg(c)->session != NULL) {
+        session_yield_to_replay(pg(c)->session);
     }
     return st == ST_OK;
 }

@@ -178,7 +178,8 @@ static Status drop_in_own_transaction(Session *s)
 /* Whoever ends a session may have asked it to stop: that is no reason to leave its tables. */
 void temp_end(Session *s)
 {
-    if (s->own->temp.used) {
+    const bool is_deposed = s->engine->replica != NULL && engine_state(s->engine, NULL) != ST_OK;
+    if (s->own->temp.used && !is_deposed) { /* then the next leader drops them */
         s->own->temp.ending = true;
         err_clear(&s->error);
         if (GUARDED(&s->cx, drop_in_own_transaction(s)) != ST_OK) {

@@ -329,6 +329,7 @@ Status block_admits(Session *s, const AstNode *tree)
             return ST_OK;
         }
     }
+    TRY(replica_report_yield(s));
     return err_set(&s->error, ST_IN_FAILED_SQL_TRANSACTION,
                    "current transaction is aborted, commands ignored until end of transaction block");
 }

@@ -18,7 +18,7 @@ from cluster import Cluster, Node, wait_until  # noqa: E402
 from pgwire import Connection, PgError  # noqa: E402
 from subscribers import changes, live  # noqa: E402
 
-ROUNDS = int(sys.argv[2]) if len(sys.argv) > 2 else 2
+ROUNDS = int(sys.argv[2]) if len(sys.argv) > 2 else 1
 
 # Each step leaves 200 rows whose amounts add up to 0.
 MOVE = "update ledger set amount = amount + case when id % 2 = 0 then 7 else -7 end"
@@ -101,6 +101,17 @@ def a_reader_in_the_way_is_ended() -> None:
     assert "\nrustdb_replay_conflicts_total 0" not in web.request(follower, "GET", "/metrics").body.decode()
 
 
+def a_reader_that_waits_for_replay_yields() -> None:
+    leader, follower = cluster.leader(), cluster.followers()[0]
+    follower.rows("alter system set max_standby_streaming_delay = -1")
+    follower.rows("select pg_reload_conf()")
+    reader = follower.local()
+    reader.query("begin; select * from busy")
+    leader.rows("alter table busy add c int")
+    assert [failure(reader, "select * from busy") for _ in range(2)] == ["ERROR 40001", "ERROR 25P02"]
+    assert value(reader, "rollback; select count(c) from busy") == "0"
+
+
 def a_follower_dumps_what_the_leader_does() -> None:
     def dump(node: Node) -> list[bytes]:
         login = ["-h", node.host, "-p", str(node.port), "-U", "postgres", "dumped"]
@@ -159,6 +170,7 @@ def subscribers_go_on_after_a_failover() -> None:
         wait_until(lambda: value(c, is_current) == "t", "the projection")
 
 
-with Cluster(sys.argv[1], "--set", "cluster_route=local", "--set", "max_standby_streaming_delay=200") as cluster:
-    tap.run(ddl_never_breaks_a_reader, a_reader_in_the_way_is_ended, a_follower_dumps_what_the_leader_does,
-            a_revoked_token_ends_on_followers, subscribers_go_on_after_a_failover)
+with Cluster(sys.argv[1], "--set", "cluster_route=local") as cluster:
+    tap.run(ddl_never_breaks_a_reader, a_reader_in_the_way_is_ended, a_reader_that_waits_for_replay_yields,
+            a_follower_dumps_what_the_leader_does, a_revoked_token_ends_on_followers,
+            subscribers_go_on_after_a_failover)

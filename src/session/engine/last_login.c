@@ -110,7 +110,8 @@ static Status write_rows(void *arg, Ctx *cx, CatView *v)
 void last_logins_save(Engine *e)
 {
     Logins logins = {.budget = &e->budget};
-    if (!engine_follows(e) && copy_unsaved(&e->last_logins, &logins) && logins.n > 0) {
+    const bool may_write = e->replica == NULL || (!engine_follows(e) && engine_state(e, NULL) == ST_OK);
+    if (may_write && copy_unsaved(&e->last_logins, &logins) && logins.n > 0) {
         Ctx cx;
         Error err;
         Lsn gate;

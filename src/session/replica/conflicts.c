@@ -4,6 +4,7 @@
  * As in PostgreSQL, a running statement is cancelled with 40001. A session that holds on, because it waits for its client or has gone back
  * to a savepoint, is ended with the same code.
  */
+#include "session/replica/reads.h"
 #include "session/replica/replica_int.h"
 
 enum { FIRST_PAUSE_US = 100, LAST_PAUSE_US = 5000 };
@@ -36,7 +37,7 @@ static uint32_t interrupt_for(Engine *e, int32_t pid, bool insists)
               : s->own->activity.block != 'I' ? INTR_ENDS
                                               : 0;
         spin_unlock(&s->own->activity_lock);
-        bit = atomic_load(&s->own->replica_use) != USE_NONE ? bit & ~atomic_load(&s->intr) : 0;
+        bit = atomic_load(&s->own->replica_use) == USE_AS_FOLLOWER ? bit & ~atomic_load(&s->intr) : 0;
     }
     mutex_unlock(&e->sessions_mutex);
     return bit;
@@ -50,6 +51,21 @@ static void evict(Replica *r, int32_t pid, uint32_t reason, bool insists)
     }
 }
 
+static Status conflict_error(Session *s, bool ends, bool for_promotion)
+{
+    const Status st =
+        err_set(&s->error, ends ? ST_ADMIN_SHUTDOWN : ST_SERIALIZATION_FAILURE, "%s due to conflict with recovery",
+                ends ? "terminating connection" : "canceling statement");
+    memcpy(s->error.sqlstate, status_sqlstate(ST_SERIALIZATION_FAILURE), sizeof s->error.sqlstate);
+    err_detail(&s->error,
+               for_promotion ? "This node is becoming the leader." : "User was holding a relation lock for too long.");
+    if (ends) {
+        err_hint(&s->error, "In a moment you should be able to reconnect to the database and repeat your command.");
+    }
+    counter_add(s->engine->replica->conflicts, 1);
+    return st;
+}
+
 Status replica_name_conflict(Session *s, Status st)
 {
     const uint32_t pending = atomic_load_explicit(&s->intr, memory_order_relaxed); /* relaxed: advisory */
@@ -58,16 +74,51 @@ Status replica_name_conflict(Session *s, Status st)
         return st;
     }
     err_clear(&s->error);
-    st = err_set(&s->error, ends ? ST_ADMIN_SHUTDOWN : ST_SERIALIZATION_FAILURE, "%s due to conflict with recovery",
-                 ends ? "terminating connection" : "canceling statement");
-    memcpy(s->error.sqlstate, status_sqlstate(ST_SERIALIZATION_FAILURE), sizeof s->error.sqlstate);
-    err_detail(&s->error, (pending & INTR_FOR_PROMOTION) != 0 ? "This node is becoming the leader."
-                                                              : "User was holding a relation lock for too long.");
-    if (ends) {
-        err_hint(&s->error, "In a moment you should be able to reconnect to the database and repeat your command.");
+    return conflict_error(s, ends, (pending & INTR_FOR_PROMOTION) != 0);
+}
+
+/* ---- a session that waits for replay ---- */
+
+static void note_own_pid(void *arg, int32_t pid)
+{
+    int32_t *wanted = arg;
+    *wanted = pid == *wanted ? 0 : *wanted;
+}
+
+static bool blocks_replay(Session *s)
+{
+    Ctx cx;
+    Error err;
+    int32_t wanted = s->pid;
+    err_clear(&err);
+    ctx_init(&cx, &err, &s->budget, NULL);
+    return lock_blockers(&cx, txn_locks(s->engine->txns), REPLAY_PID, note_own_pid, &wanted) == ST_OK && wanted == 0;
+}
+
+static bool is_between_statements(const Session *s)
+{
+    for (const Portal *p = s->own->all_portals; p != NULL; p = p->next) {
+        if (!p->done && !p->held) {
+            return false;
+        }
     }
-    counter_add(s->engine->replica->conflicts, 1);
-    return st;
+    return s->own->block.state == BLOCK_OPEN && !s->own->activity.active; /* only this thread writes that */
+}
+
+void session_yield_to_replay(Session *s)
+{
+    if (atomic_load(&s->own->replica_use) == USE_AS_FOLLOWER && is_between_statements(s) && blocks_replay(s)) {
+        block_failed_whole(s);
+        atomic_store(&s->own->replica_use, USE_YIELDED);
+        session_idle(s);
+    }
+}
+
+Status replica_report_yield(Session *s)
+{
+    uint32_t use = USE_YIELDED;
+    return atomic_compare_exchange_strong(&s->own->replica_use, &use, USE_NONE) ? conflict_error(s, false, false)
+                                                                                : ST_OK;
 }
 
 /* ---- locks ---- */

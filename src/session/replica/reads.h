@@ -26,6 +26,12 @@ typedef struct LoginRouting {
 /* As the server has them, or as ALTER ROLE and ALTER DATABASE have set them in this node's catalog, which may lag. */
 STATUS engine_login_routing(Ctx *cx, Engine *e, Str user, Str database, LoginRouting *out_routing);
 
+/*
+ * The session's next statement waits for replay. If replay waits for a lock of its transaction, neither can go on: the transaction is then
+ * rolled back at once, and that statement fails with 40001. One with an unfinished portal is left to max_standby_streaming_delay.
+ */
+void session_yield_to_replay(Session *s);
+
 /* The pids of a node's sessions have the low bits of its id above these. */
 enum { PID_SERIAL_BITS = 21, PID_NODE_BITS = 10 };
 

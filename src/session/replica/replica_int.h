@@ -23,7 +23,12 @@ enum { REPLAY_PID = -1 }; /* what pg_locks calls the holder of the replayed lock
 typedef enum Admission { ADMISSION_OPEN, ADMISSION_HELD, ADMISSION_ENDED } Admission;
 
 /* What the transaction of a replica's session is to a change of role; SessionPrivate.replica_use. */
-typedef enum ReplicaUse { USE_NONE, USE_AS_FOLLOWER, USE_MAY_WRITE } ReplicaUse;
+typedef enum ReplicaUse {
+    USE_NONE,
+    USE_AS_FOLLOWER,
+    USE_MAY_WRITE,
+    USE_YIELDED, /* session_yield_to_replay has rolled it back, and the client has yet to hear of that */
+} ReplicaUse;
 
 /* The thread that changes the role owns what is not atomic, but for `locks`, which is the replay thread's while that runs. */
 typedef struct Replica {
@@ -105,6 +110,8 @@ STATUS conflicts_empty_database(Ctx *cx, Replica *r, Oid database);
 void conflicts_end_readers(Replica *r);
 /* For a call that has failed with `st` while an interrupt is pending. Returns the status of its error. */
 Status replica_name_conflict(Session *s, Status st);
+/* For a statement in a failed block: 40001 if it is the first after session_yield_to_replay. */
+STATUS replica_report_yield(Session *s);
 
 /* ---- functions.c ---- */
 
