@@ -10,6 +10,7 @@ wire_scripts = [
   'test_cluster_failover',
   'test_cluster_manager',
   'test_cluster_routing',
+  'test_cluster_replicas',
   'test_cluster_storage',
   'test_copy_files',
   'test_damage',
