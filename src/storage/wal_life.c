@@ -117,7 +117,8 @@ Status wal_state(Wal *w, Error *err)
     if (!wal_has_failed(w)) {
         return ST_OK;
     }
-    const Status st = err_set(err, ST_CRASH_SHUTDOWN, NULL);
+    const Status st = w->entries != NULL ? err_set(err, ST_CRASH_SHUTDOWN, "the engine of this node has stopped")
+                                         : err_set(err, ST_CRASH_SHUTDOWN, NULL);
     err_detail(err, "%s", w->error.message != NULL ? w->error.message : "");
     return st;
 }
