@@ -17,7 +17,8 @@ Status stream_new(Budget *budget, Peers *p, Link *link, int64_t timeout_us, Erro
     PeerStream *s = mem_alloc(budget, sizeof *s);
     if (s == NULL) {
         link_close(link);
-        return err_set(err, ST_OUT_OF_MEMORY, NULL);
+        (void)err_set(err, ST_OUT_OF_MEMORY, NULL);
+        return ST_OUT_OF_MEMORY;
     }
     *s = (PeerStream){
         .budget = budget, .peers = p, .link = link, .timeout_us = timeout_us, .frame_bytes_max = FRAME_SMALL_BYTES_MAX};
@@ -358,6 +359,7 @@ Status peers_call(Ctx *cx, Peers *p, NodeId to, const char *service, Str request
     PeerStream *s = NULL;
     Str piece = STR_LIT("");
     TRY(peer_stream_open(cx, p, to, service, timeout_us, &s));
+    ASSERT(s != NULL);
     Status st = peer_stream_send(cx, s, &request, 1);
     st = st == ST_OK ? peer_stream_receive(cx, s, &piece) : st;
     if (st == ST_OK) {

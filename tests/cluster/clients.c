@@ -261,7 +261,8 @@ static bool read_receipts(Visit *v)
     const char *at = v->rows.p;
     const uint64_t count = (uint64_t)next_number(&at);
     const bool has_newest = next_number(&at) == 1 || newest < 0;
-    const bool adds_up = next_number(&at) == 0 && next_number(&at) == ACCOUNTS;
+    const int64_t balance = next_number(&at);
+    const bool adds_up = next_number(&at) == ACCOUNTS && balance == 0;
     if (count < known_count || !has_newest || !adds_up || (uint64_t)next_number(&at) < shape) {
         violation(w,
                   "m%u has answered %s when %" PRIu64 " receipts, receipt %" PRId64 " and shape %" PRIu64 " were known",

@@ -81,13 +81,13 @@ static bool has_time(const Simulator *s)
 static bool find_plant(Simulator *s)
 {
     const Options *o = &s->options;
-    uint64_t seed = o->seed;
-    bool is_found = false;
     ASSERT(setenv("RDB_PLANT", o->plant, 1) == 0);
     if (!PLANTED(o->plant)) {
         printf("1..1\nnot ok 1 - this build has no slow checks, and so no planted bugs\n");
         return false;
     }
+    uint64_t seed = o->seed;
+    bool is_found = false;
     for (; !is_found && seed < o->seed + o->runs && has_time(s); seed++) {
         is_found = !passes(s, seed);
     }

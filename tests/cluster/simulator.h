@@ -62,6 +62,7 @@ typedef struct Machine {
     EntryLog *entry_log;
     EntryVote vote;
     uint64_t compared_index;
+    uint64_t synced_index; /* the highest ever */
     U64Map commit_of_entry;
 } Machine;
 

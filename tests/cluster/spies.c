@@ -1,5 +1,5 @@
 /*
- * Spies on the nodes' logs. The linker puts them in front of five functions (meson.build), so they see every entry, vote and commit
+ * Spies on the nodes' logs. The linker puts them in front of some functions (meson.build), so they see every entry, vote and commit
  * index, also of nodes without an engine. They check Raft's safety properties (Ongaro 2014, figure 3.2) and what a restart must keep.
  */
 #include <inttypes.h>
@@ -23,6 +23,7 @@ SPY(entry_log_append);
 SPY(entry_log_commit);
 SPY(entry_log_open);
 SPY(entry_log_set_vote);
+SPY(entry_log_sync);
 SPY(store_open);
 
 static Machine *machine_of(const EntryLog *log, const Vfs *vfs)
@@ -71,6 +72,42 @@ Status __wrap_entry_log_set_vote(Ctx *cx, EntryLog *log, EntryVote vote)
     return st;
 }
 
+static void note_synced(Machine *m, uint64_t index)
+{
+    m->synced_index = index > m->synced_index ? index : m->synced_index;
+}
+
+Status __wrap_entry_log_sync(Ctx *cx, EntryLog *log)
+{
+    const Status st = __real_entry_log_sync(cx, log);
+    Machine *m = machine_of(log, NULL);
+    if (st == ST_OK && m != NULL) {
+        note_synced(m, entry_log_bounds(log).synced.index);
+    }
+    return st;
+}
+
+/* The leader counts itself before its sync. The voters may just have become one more, so the bound is that of one fewer. */
+static void check_majority(const World *w, EntryLog *log, EntryPosition entry)
+{
+    EntryMembers members;
+    uint64_t leader = 0, voters = 0, followers = 0;
+    if (!u64map_get(&w->leader_of_term, entry.term, &leader)) {
+        return;
+    }
+    entry_log_members(log, &members);
+    for (uint64_t i = 0; i < members.n; i++) {
+        voters += members.v[i].is_voter;
+    }
+    for (const Machine *m = w->machines; m < w->machines + MACHINES; m++) {
+        followers += m->number != leader && m->synced_index >= entry.index;
+    }
+    if (followers < (voters - 1) / 2) {
+        violation(w, "entry %" PRIu64 " is committed, and only %" PRIu64 " followers have synced it", entry.index,
+                  followers);
+    }
+}
+
 /* Without the commit index that came with its last entry, a replica could overlook two changes of the members. */
 Status __wrap_entry_log_open(Ctx *cx, Vfs *vfs, Budget *budget, Log *sink, const EntryLogConfig *config,
                              EntryLog **out_log)
@@ -94,6 +131,7 @@ Status __wrap_entry_log_open(Ctx *cx, Vfs *vfs, Budget *budget, Log *sink, const
                   m->number, bounds.last.index, commit, bounds.commit);
     }
     m->compared_index = bounds.base.index;
+    note_synced(m, bounds.synced.index);
     return ST_OK;
 }
 
@@ -129,6 +167,9 @@ void __wrap_entry_log_commit(EntryLog *log, uint64_t commit)
                       position.index, term, m->number, position.term);
         }
         MUST_HAVE(u64map_put(&m->world->term_of_committed, position.index, position.term));
+        if (term == 0) {
+            check_majority(m->world, log, position);
+        }
     }
 }
 /* NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp,readability-identifier-naming) */
