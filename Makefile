@@ -40,7 +40,7 @@ TSAN_SETUP := -Doptimization=1 -Dc_args=-g1 -Db_sanitize=thread
 FIXED_ADDRESSES := $(shell setarch -R true 2>/dev/null && echo setarch -R)
 
 .NOTPARALLEL:
-.PHONY: all console plugin install deb help deps deps-test run test hostile ci-more asan tsan clang fuzz sqlsmith soak replay crash-pools crash-encrypted kill kill-changes kill-subscribers subscriber restores damage history past projections anomalies clients bench bench-serving bench-features bench-history bench-replicas bench-analytics cluster cluster-failover cluster-history test-via-follower oracle coverage-of-sql corpus corpus-hostile long-reader format lint clean
+.PHONY: all console plugin install deb help deps deps-test run test hostile ci-more asan tsan clang fuzz sqlsmith soak replay crash-pools crash-encrypted kill kill-changes kill-subscribers subscriber restores damage history past projections anomalies clients bench bench-serving bench-features bench-history bench-replicas bench-analytics cluster cluster-failover cluster-history cluster-sim cluster-plants test-via-follower oracle coverage-of-sql corpus corpus-hostile long-reader format lint clean
 
 all: deps $(WITH_CONSOLE) ## build the release: build/rustdb
 	$(CONFIGURE) $(BUILD) $(RELEASE_SETUP)
@@ -186,6 +186,21 @@ test-via-follower: all plugin deps-test ## the SQL, isolation and client suites 
 	RDB_VIA_FOLLOWER=on tests/isolation/run.py $(BUILD)/rustdb
 	RDB_VIA_FOLLOWER=on tests/clients/run.py $(BUILD)/rustdb --node $(BUILD)/node
 	RDB_VIA_FOLLOWER=offload tests/sql/run.py $(BUILD)/rustdb
+
+cluster-sim: deps-test ## whole clusters under the deterministic scheduler with random faults: CLUSTER_RUNS (10000) runs from CLUSTER_SEED (1)
+	$(CONFIGURE) $(BUILD)-test $(TEST_SETUP)
+	$(NINJA) -C $(BUILD)-test tests/cluster/cluster_simulator
+	@$(call with_plugin,$(BUILD)-test)
+	$(BUILD)-test/tests/cluster/cluster_simulator --seed $${CLUSTER_SEED:-1} --runs $${CLUSTER_RUNS:-10000}
+
+cluster-plants: deps-test ## show that each planted bug of a cluster is found within a minute
+	$(CONFIGURE) $(BUILD)-test $(TEST_SETUP)
+	$(NINJA) -C $(BUILD)-test tests/cluster/cluster_simulator tests/crash/crash_replay_cuts
+	@$(call with_plugin,$(BUILD)-test)
+	for plant in answer_before_sync gate_on_local_sync forget_vote durable_moves_after_term commit_index_not_stored \
+	        no_read_index no_invalidate sequence_state_kept; do \
+	    $(BUILD)-test/tests/cluster/cluster_simulator --plant $$plant --runs 10000 --seconds 60 || exit 1; done
+	$(BUILD)-test/tests/crash/crash_replay_cuts # plants no_horizon itself
 
 past: all deps-test ## as_of and rustdb_undo against a model: PAST_ROUNDS (50) random histories of 200 transactions, with kills
 	tests/wire/test_past_histories.py $(BUILD)/rustdb --seed $${PAST_SEED:-1000} --rounds $${PAST_ROUNDS:-50} --transactions 200
