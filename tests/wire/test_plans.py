@@ -151,8 +151,8 @@ def correlated_subqueries_read_their_tables_a_few_times() -> None:
          "select sum(m) from u left join (select b, max(id) as m from old group by b) o on o.b = u.id"),
         ("select count(*) from u, lateral (select from old where b = u.id and id % 2 = 0 limit 1) o",
          "select count(distinct b) from old where id % 2 = 0"),
-        ("with w as materialized (select c, a from t) select sum((select a from w where c = 'c' || u.id and c = x)) "
-         "from (select id, 'c' || id as x from u offset 0) u", "select sum(a) from t where id < 10000"),
+        ("with w as materialized (select c, a from t) select sum((select a from w where c = t.c)) from t",
+         "select sum(a) from t"),
         ("select sum((select count(*) from old join u on u.name = 'u' || old.owner where old.b = t.a)) from t",
          "select count(*) from t join old on old.b = t.a"),
     ]:

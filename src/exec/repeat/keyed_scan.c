@@ -87,7 +87,9 @@ static bool as_key(const Physical *node, const Expr *e, Key *out)
         return false;
     }
     *out = (Key){.own = e->args[turned], .outer = e->args[!turned], .param = outer->u.number};
-    while (out->column < node->n_columns && node->ids[out->column] != own->u.column) {
+    const ColumnId *ids =
+        node->left != NULL ? node->left->ids : node->ids; /* those of a node's output may be new names */
+    while (out->column < node->n_columns && ids[out->column] != own->u.column) {
         out->column++;
     }
     return out->column < node->n_columns;
