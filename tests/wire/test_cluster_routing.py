@@ -52,14 +52,15 @@ class Shared:
         crt, key = self.authority.sign("server", "localhost", "DNS:localhost,IP:127.0.0.1")
         (folder / "rules").write_text(RULES, encoding="ascii")
         settings = {"ssl": "on", "ssl_cert_file": crt, "ssl_key_file": key, "ssl_ca_file": self.authority.root,
-                    "hba_file": folder / "rules", "cluster_election_timeout": "3s"}
+                    "hba_file": folder / "rules", "cluster_election_timeout": "10s"}
         options = [word for name, value in settings.items() for word in ("--set", f"{name}={value}")]
         self.cluster = STACK.enter_context(Cluster(PROGRAM, *SMALL, *options))
         self.leader = self.cluster.leader()
         self.follower, self.other = self.cluster.followers()
         self.ids = {node: str(node.node_id()) for node in self.cluster.nodes}
         self.leader.rows("create table t (id int primary key, v text); create table counter (n int);"
-                         "insert into counter values (0); create role ann login password 'secret'; create role cert login")
+                         "insert into counter values (0);"
+                         "create role ann login password 'secret'; create role cert login")
         for node in (self.follower, self.other):
             wait_until(lambda n=node: ready(n, "replica") == 200, "a follower that takes readers")
 
@@ -222,16 +223,19 @@ def target_session_attrs_find_their_node() -> None:
         wanted = {"any": first, "read-write": s.leader, "primary": s.leader, "read-only": s.follower,
                   "standby": s.follower, "prefer-standby": s.follower}
         for attrs, node in wanted.items():
-            assert psql(f"{hosts} options=-ccluster_route=local target_session_attrs={attrs}", WHERE) == s.ids[node], attrs
+            found = psql(f"{hosts} options=-ccluster_route=local target_session_attrs={attrs}", WHERE)
+            assert found == s.ids[node], attrs
         assert psql(f"{hosts} target_session_attrs=read-write", WHERE) == s.ids[s.leader]
-        assert psql(f"{hosts} options=-ccluster_route=replica target_session_attrs=standby", "select pg_is_in_recovery()") == "t"
+        replica = f"{hosts} options=-ccluster_route=replica target_session_attrs=standby"
+        assert psql(replica, "select pg_is_in_recovery()") == "t"
 
 
 def probes_are_answered_by_the_node_that_is_asked() -> None:
     s = shared()
     assert [ready(s.leader, role) for role in ("", "leader", "replica", "king")] == [200, 200, 503, 400]
     with contextlib.closing(web.connect(s.follower)) as c:  # between relayed requests of the same connection
-        for path, status in (("/ready", 200), ("/ready?role=leader", 503), ("/ready?role=replica", 200), ("/health", 200)):
+        probes = {"/ready": 200, "/ready?role=leader": 503, "/ready?role=replica": 200, "/health": 200}
+        for path, status in probes.items():
             assert str(web.query(s.follower, WHERE, connection=c).rows[0][0]) == s.ids[s.leader]
             assert web.request(s.follower, "GET", path, connection=c, user=None).status == status, path
         assert metric(s.leader, "rustdb_cluster_relayed_connections") > 0
@@ -251,15 +255,16 @@ def a_follower_reads_what_has_just_been_committed() -> None:
 def costly_queries_run_on_a_follower() -> None:
     s = shared()
     name = "rustdb_cluster_offloaded_statements_total"
-    going = ["select id % 7, sum(id / 3.0), max(v), array_agg(id order by id) from costly group by 1 order by 1",
-             "select id, nullif(v, 'v3'), at, at::date::text, now() = statement_timestamp() from costly where id > 2 order by id",
-             "select id, nullif(v, 'v3'), at, at::date::text, now() = statement_timestamp() from costly where id > 5 order by id",
-             "select id, nullif(v, 'v3'), at, at::date::text, now() = statement_timestamp() from costly where id > 9 order by id"]
+    going = ["select id % 7, sum(id / 3.0), max(v), array_agg(id order by id) from costly group by 1 order by 1"]
+    going += ["select id, nullif(v, 'v3'), at, at::date::text, now() = statement_timestamp() from costly "
+              f"where id > {least} order by id" for least in (2, 5, 9)]  # the later ones come from the cache of texts
     staying = ["select count(*) from costly where random() < 2", "select count(*), pg_backend_pid() from costly",
                "begin; select count(*) from costly; commit", "select count(*) from costly, pg_class where oid = 1259",
-               "select count(*) from (select from costly for share) locked", "select count(*) from costly where own(id) > 0"]
+               "select count(*) from (select from costly for share) locked",
+               "select count(*) from costly where own(id) > 0"]
     with contextlib.closing(s.leader.connect(TimeZone="Asia/Tokyo")) as c:
-        c.query("create table costly as select g id, 'v' || g v, timestamptz '2020-01-01 20:00+00' + g * interval '1h' as at "
+        c.query("create table costly as select g id, 'v' || g v, "
+                "timestamptz '2020-01-01 20:00+00' + g * interval '1h' as at "
                 "from generate_series(1, 1000) g;"
                 "create function own(int) returns int stable language plpgsql as 'begin return $1; end'")
         for sql in going + staying:
@@ -276,7 +281,8 @@ def costly_queries_run_on_a_follower() -> None:
         c.query("insert into costly values (0)")
         assert streams.value(c, "select count(*) from costly") == "1001"
         c.send_query("select count(*) from costly a, costly b, costly c, costly d where a.id + b.id + c.id + d.id < 0")
-        running = "select count(*) from pg_stat_activity where application_name = 'offloaded statement' and state = 'active'"
+        running = "select count(*) from pg_stat_activity " \
+                  "where application_name = 'offloaded statement' and state = 'active'"
 
         def offloaded() -> int:
             return sum(int(node.rows(running, cluster_route="local")[0][0]) for node in (s.follower, s.other))
@@ -286,8 +292,9 @@ def costly_queries_run_on_a_follower() -> None:
         wait_until(lambda: offloaded() == 0, "its end on the follower")
     s.leader.rows("alter role postgres set cluster_offload_cost = 0")
     before = metric(s.leader, name)
-    wait_until(lambda: web.query(s.follower, "select count(*) from costly where id > $1 and v <> $2", [990, "v995"]).rows ==
-               [[9]] and metric(s.leader, name) > before, "an offloaded query with parameters")
+    sql = "select count(*) from costly where id > $1 and v <> $2"
+    wait_until(lambda: web.query(s.follower, sql, [990, "v995"]).rows == [[9]] and metric(s.leader, name) > before,
+               "an offloaded query with parameters")
     s.leader.rows("alter role postgres reset cluster_offload_cost")
 
 
@@ -308,7 +315,8 @@ def open_requests(node: Node, sql: str, pool: concurrent.futures.Executor) -> li
             except grpc_client.Failure as failure:
                 return failure.sqlstate, failure.code
         return "", None
-    return [pool.submit(over, node.connect()), pool.submit(over, web.websocket(node)), pool.submit(over_http), pool.submit(over_grpc)]
+    return [pool.submit(over, node.connect()), pool.submit(over, web.websocket(node)),
+            pool.submit(over_http), pool.submit(over_grpc)]
 
 
 UNKNOWN = ["08007", "08007", ("08007", 500), ("08007", grpc_client.Code.UNKNOWN)]
@@ -372,16 +380,18 @@ def without_a_majority_every_request_ends() -> None:
         with contextlib.closing(leader.connect()) as gate, contextlib.closing(follower.local()) as strict:
             gate.query("select pg_advisory_lock(1)")
             strict.query("table t")
-            writes = open_requests(leader, "select pg_sleep(0), pg_advisory_xact_lock_shared(1); insert into t values (1)", pool)
+            sql = "select pg_sleep(0), pg_advisory_xact_lock_shared(1); insert into t values (1)"
+            writes = open_requests(leader, sql, pool)
             await_sleepers(leader, len(writes))
             cluster.network.separate(cluster.nodes, cluster.nodes)
             gate.send_query("select pg_advisory_unlock(1)")
             assert [w.result() for w in writes] == UNKNOWN
             assert refusal(gate.read_results) == "08007"
-            assert follower.rows("select count(*) from t", cluster_route="local", cluster_max_staleness="1h") == [("0",)]
+            assert follower.rows("table t", cluster_route="local", cluster_max_staleness="1h") == []
             refused = [pool.submit(refusal, strict.query, "table t")]
             for node in (leader, follower):
-                refused += [pool.submit(refusal, node.connect), pool.submit(lambda n=node: web.query(n, "table t").sqlstate)]
+                refused += [pool.submit(refusal, node.connect),
+                            pool.submit(lambda n=node: web.query(n, "table t").sqlstate)]
                 wait_until(lambda n=node: ready(n) == 503, "a node that is not ready")
                 assert web.request(node, "GET", "/health").status == 200
             assert [r.result() for r in refused] == ["57P03"] * len(refused)
@@ -412,14 +422,19 @@ def a_lone_leader_stands_in_for_a_replica() -> None:
 
 
 SHORT = (every_protocol_writes_through_a_follower, large_requests_and_answers_pass, notifications_and_streams_pass,
-         the_facts_of_a_client_reach_the_leader, a_cancel_request_works_at_every_node, a_client_that_leaves_ends_its_request,
-         cluster_route_chooses_the_node, readers_go_to_the_less_loaded_replica, target_session_attrs_find_their_node,
-         probes_are_answered_by_the_node_that_is_asked, a_follower_reads_what_has_just_been_committed,
-         costly_queries_run_on_a_follower, the_loss_of_the_leader_leaves_open_requests_unknown)
-LONG = (a_paused_leader_answers_no_stale_read, the_planted_no_read_index_is_found, without_a_majority_every_request_ends,
-        logins_wait_for_a_switchover, a_lone_leader_stands_in_for_a_replica)
+         the_facts_of_a_client_reach_the_leader, a_cancel_request_works_at_every_node,
+         a_client_that_leaves_ends_its_request, cluster_route_chooses_the_node, readers_go_to_the_less_loaded_replica,
+         target_session_attrs_find_their_node, probes_are_answered_by_the_node_that_is_asked,
+         a_follower_reads_what_has_just_been_committed, costly_queries_run_on_a_follower,
+         the_loss_of_the_leader_leaves_open_requests_unknown)
+LONG = (a_paused_leader_answers_no_stale_read, the_planted_no_read_index_is_found,
+        without_a_majority_every_request_ends, logins_wait_for_a_switchover, a_lone_leader_stands_in_for_a_replica)
 
 if __name__ == "__main__":
     CASES = {case.__name__: case for case in SHORT + LONG}
     with STACK:
-        tap.run(*(SHORT + LONG if sys.argv[2:] == ["all"] else [CASES[name] for name in sys.argv[2:]] or SHORT))
+        try:
+            tap.run(*(SHORT + LONG if sys.argv[2:] == ["all"] else [CASES[name] for name in sys.argv[2:]] or SHORT))
+        except SystemExit as end:  # the cluster prints its logs for any exception
+            if end.code:
+                raise
