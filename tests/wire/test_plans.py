@@ -158,9 +158,8 @@ def correlated_subqueries_read_their_tables_a_few_times() -> None:
     ]:
         lookups = [n["Actual Loops"] - n["Loops by Hash Lookup"] for n in plan_of(sql) if "Loops by Hash Lookup" in n]
         assert len(lookups) == 1 and lookups[0] < 20 and rows_of(sql) == rows_of(joined), (sql, lookups)
-    nodes = plan_of("select sum((select count(*) from u where length(name) > v.k)) "
-                    "from (select id % 5 as k from t offset 0) v")
-    assert [n["Actual Loops"] for n in nodes if n.get("Relation Name") == "u"] == [5], nodes
+    nodes = plan_of("select sum((select count(*) from u where (id > 3) = rare)) from t")
+    assert [n["Actual Loops"] for n in nodes if n.get("Relation Name") == "u"] == [2], nodes
 
 
 def parameters_are_planned_for_where_they_matter() -> None:
