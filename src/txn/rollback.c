@@ -422,6 +422,16 @@ Status rollback_to(Ctx *cx, Txn *t, UndoPtr until)
     return rollback_done(rollback(&rc, t, until), &rc, cx);
 }
 
+/* One step for checkpoints. If one named the transaction after its end, followers would keep it, and its locks, for ever. */
+static Status log_abort(Ctx *cx, Txn *t)
+{
+    mutex_lock(&t->undo_mutex);
+    const Status st = log_record(cx, t->ts, true, WAL_TXN_ABORT, 0, t->id, NULL, 0);
+    t->ended = st == ST_OK;
+    mutex_unlock(&t->undo_mutex);
+    return st;
+}
+
 Status rollback_all(Ctx *cx, Txn *t)
 {
     RollbackCtx rc;
@@ -431,13 +441,8 @@ Status rollback_all(Ctx *cx, Txn *t)
         st = rollback(&rc, t, t->header);
     }
     if (st == ST_OK) {
-        OpNeed need = {.wal_bytes = wal_record_bytes(0, 0), .is_undo = true};
-        StoreOp op;
-        st = op_begin(&rc.cx, t->ts->store, &need, &op);
-        if (st == ST_OK) {
-            (void)store_log(&op, WAL_TXN_ABORT, 0, t->id, NULL, 0, NULL, 0);
-            op_end(&op);
-        }
+        st = log_abort(&rc.cx, t);
     }
+    SYNC_POINT("txn.abort_logged");
     return rollback_done(st, &rc, cx);
 }

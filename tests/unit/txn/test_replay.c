@@ -349,6 +349,29 @@ static void notes_outlast_checkpoints_and_restarts(void **state)
     assert_int_equal(p->follower.ends, 1);
 }
 
+static void checkpoint_now(void *fixture)
+{
+    Fixture *f = fixture;
+    OK(f, store_checkpoint(&f->cx, txn_store(f->ts)));
+}
+
+static void a_checkpoint_does_not_revive_what_was_rolled_back(void **state)
+{
+    PAIR(state);
+    SyncHooks *hooks = sync_hooks_new();
+    Txn *t = begin(leader, TXN_READ_COMMITTED);
+    OK(leader, txn_log_note(&leader->cx, t, NOTE_KIND, "note", 4));
+    (void)commit_row(leader, 1, 10); /* so much log that the checkpoint would log the note again */
+    sync_hooks_set(hooks, "txn.abort_logged", checkpoint_now, leader);
+    sync_hooks_enter(hooks);
+    OK(leader, txn_abort(&leader->cx, t));
+    sync_hooks_enter(NULL);
+    sync_hooks_free(hooks);
+    replay(p);
+    assert_int_equal(p->follower.notes, 1);
+    assert_int_equal(follower->ts->replay.count, 0);
+}
+
 /* Past the first group of extents, and past what an object's header describes. */
 static void the_file_and_open_handles_grow(void **state)
 {
@@ -524,6 +547,7 @@ int main(void)
         STORY(replay_waits_for_a_snapshot_and_then_cancels_it),
         STORY(the_floor_of_the_followers_holds_back_purge),
         STORY(notes_outlast_checkpoints_and_restarts),
+        STORY(a_checkpoint_does_not_revive_what_was_rolled_back),
         STORY(the_file_and_open_handles_grow),
         STORY(recovery_grows_the_file),
         STORY(the_next_leader_knows_of_free_space),
