@@ -19,4 +19,7 @@ endforeach
 if not sanitized # their runtime must be the first library
   machine_faults = shared_module('machine_faults', 'history/machine_faults.c', name_prefix: '',
     dependencies: meson.get_compiler('c').find_library('dl'))
+  test('isolation/history_cluster', python, depends: machine_faults, suite: 'isolation', protocol: 'tap', timeout: 900,
+    args: [files('history/run_cluster.py'), rustdb_program, '--clients', '5', '--faults-per-round', '4',
+           '--faults', 'kill', 'partition', 'pause', 'clock_jump'])
 endif
