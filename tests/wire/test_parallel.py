@@ -150,6 +150,11 @@ def a_serializable_reader_conflicts_as_usual():
         a.query("delete from d where id = 1")
 
 
+def a_correlated_scan_is_shared_under_serializable():
+    sql = "select k, (select count(*) from t join d on id = many where few = k) from generate_series(1, 2) k"
+    assert run(sql, FORCED, "begin isolation level serializable") == run(sql, ALONE)
+
+
 def workers_answer_to_cancel():
     endless = "select count(*) from t a join t b on a.few = b.few join t c on a.few = c.few where a.i + b.i + c.i > 0"
     with contextlib.closing(db.connect()) as c:
@@ -174,4 +179,5 @@ with server.Server(sys.argv[1], "--set", "autovacuum=off") as db:
     run(SCHEMA)
     tap.run(answers_are_those_of_one_thread, explain_shows_the_workers_and_all_rows, what_needs_the_session_runs_alone,
             errors_come_as_they_would_alone, workers_see_the_statements_snapshot,
-            a_serializable_reader_conflicts_as_usual, workers_answer_to_cancel)
+            a_serializable_reader_conflicts_as_usual, a_correlated_scan_is_shared_under_serializable,
+            workers_answer_to_cancel)

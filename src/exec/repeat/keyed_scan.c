@@ -110,11 +110,21 @@ static uint32_t find_keys(const Physical *node, Key out_keys[KEYS_MAX])
     return n;
 }
 
+/* A parallel worker starts its source again for each morsel, so no run of it is the whole table. */
+static bool is_read_in_morsels(const Exec *e, const Physical *node)
+{
+    const Op *source = e->env->shared_pipeline;
+    while (source != NULL && source->child[0] != NULL) {
+        source = source->child[0];
+    }
+    return source != NULL && source->node == node;
+}
+
 /* A serializable transaction records what each run asks for. */
 bool keyed_scan_suits(const Exec *e, const Physical *node)
 {
     Key keys[KEYS_MAX];
-    return find_keys(node, keys) > 0 && e->pinned == NULL && !e->env->records_reads;
+    return find_keys(node, keys) > 0 && e->pinned == NULL && !e->env->records_reads && !is_read_in_morsels(e, node);
 }
 
 static Status keyed_open(Op *op)
