@@ -42,7 +42,7 @@ IN_ANY_ORDER = [
     "select count(*) from d where not exists (select from t where many = id and few = 3)",
     "select sum((select kind from d where id = many)) from t where i % 20 = 0",
     "select right(s, 1), count(*) from parts where i >= (select 14000) group by 1",
-    "select k, (select count(distinct many) from t where few = k) from generate_series(1, 3) k",
+    "select k, (select count(distinct many) from t where few < k) from generate_series(1, 3) k",
 ]
 IN_ORDER = [
     "select i, s from t where i % 100 = 3",
@@ -94,7 +94,8 @@ def explain_shows_the_workers_and_all_rows():
         return [(n["Node Type"], n["Actual Rows"], n["Actual Loops"], n.get("Rows Removed by Filter")) for n in nodes]
     for sql in IN_ANY_ORDER + IN_ORDER:
         assert is_shared(sql), sql
-    for sql in IN_ANY_ORDER[8], IN_ORDER[1], IN_ORDER[6]:
+    repeated = "select (select count(*) from parts where i % 500 < k) from generate_series(1, 3) k"
+    for sql in IN_ANY_ORDER[8], IN_ORDER[1], IN_ORDER[6], repeated:
         assert figures(plan_of(sql, SHARED)) == figures(plan_of(sql, ALONE)), sql
 
 
@@ -151,8 +152,16 @@ def a_serializable_reader_conflicts_as_usual():
 
 
 def a_correlated_scan_is_shared_under_serializable():
-    sql = "select k, (select count(*) from t join d on id = many where few = k) from generate_series(1, 2) k"
+    sql = ("select (select count(*) from t join part1 p on p.i - 15000 = t.i % 2 where few = k) "
+           "from generate_series(1, 2) k")
     assert run(sql, FORCED, "begin isolation level serializable") == run(sql, ALONE)
+
+
+def workers_leave_scarce_memory_to_the_query():
+    run("create role modest login; alter role modest set role_memory_limit = '4MB'; grant select on t to modest")
+    sql = "select max(x) from (select s || s || s || i as x from t order by 1 offset 1) q"
+    with contextlib.closing(db.connect(user="modest")) as c:
+        assert c.query(f"{FORCED}; {sql}")[-1].rows == run(sql, ALONE)
 
 
 def workers_answer_to_cancel():
@@ -180,4 +189,4 @@ with server.Server(sys.argv[1], "--set", "autovacuum=off") as db:
     tap.run(answers_are_those_of_one_thread, explain_shows_the_workers_and_all_rows, what_needs_the_session_runs_alone,
             errors_come_as_they_would_alone, workers_see_the_statements_snapshot,
             a_serializable_reader_conflicts_as_usual, a_correlated_scan_is_shared_under_serializable,
-            workers_answer_to_cancel)
+            workers_leave_scarce_memory_to_the_query, workers_answer_to_cancel)

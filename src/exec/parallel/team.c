@@ -11,6 +11,7 @@
 enum {
     MORSEL_PAGES_MAX = 128,  /* enough to make the start of a morsel cheap */
     MORSELS_PER_WORKER = 16, /* enough for the workers to end together */
+    WORKER_BYTES = 4 << 20,  /* its operators, and the rows that it keeps in a round */
     ARENA_BYTES = 4096,
     CACHE_LINE_BYTES = 64,
 };
@@ -66,10 +67,12 @@ static Status measure_source(Team *t, uint64_t *out_pages)
     return ST_OK;
 }
 
+/* Workers take only surplus memory: the leader's other operators cannot get it back from them. */
 static uint32_t count_workers(const Team *t, uint64_t pages)
 {
     const ExecParallel *parallel = &t->leader->env->parallel;
-    const uint32_t most = 1 + parallel->helpers;
+    const size_t room_for = budget_surplus(&t->leader->budget) / WORKER_BYTES;
+    const uint32_t most = room_for <= parallel->helpers ? (uint32_t)room_for : 1 + parallel->helpers;
     if (parallel->forced) {
         return most;
     }
@@ -348,7 +351,7 @@ static void add_figures(const Team *t, const Worker *w)
         const uint32_t id = member_scan_node(t->source, i)->id;
         if (w->exec->ops[id] != NULL) {
             ExecNodeStats *stats = &w->exec->ops[id]->stats;
-            stats->loops = exec_node_stats(t->leader, id)->loops == 0;
+            stats->loops = 0;
             stats->startup_us = 0;
             stats->total_us /= t->n_workers;
         }
@@ -361,6 +364,17 @@ static void add_figures(const Team *t, const Worker *w)
     }
 }
 
+/* A member has run once if its turn has come, also an empty one, which has no morsel. */
+static void add_members_loops(const Team *t)
+{
+    const uint32_t next = atomic_load_explicit(&t->next_morsel, memory_order_relaxed);
+    const uint32_t begun = next < t->end_morsel ? next : t->end_morsel;
+    for (uint32_t i = 0; t->source->class == &op_member_scan && i < t->n_members; i++) {
+        const bool has_run = t->first_morsel[i] < begun || begun == t->n_morsels;
+        exec_add_stats(t->leader, member_scan_node(t->source, i)->id, &(ExecNodeStats){.loops = has_run});
+    }
+}
+
 void team_free(Team *t, bool counts)
 {
     if (t == NULL) {
@@ -369,6 +383,9 @@ void team_free(Team *t, bool counts)
     Budget *budget = &t->leader->budget;
     if (counts && !t->leader->env->parallel.forced) { /* forced, EXPLAIN is to read as without */
         t->source->stats.workers = t->n_workers - 1;
+    }
+    if (counts) {
+        add_members_loops(t);
     }
     for (uint32_t i = 0; i < t->n_workers && t->workers[i] != NULL; i++) {
         Worker *w = t->workers[i];
