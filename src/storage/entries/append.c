@@ -276,6 +276,15 @@ Status entry_log_append(Ctx *cx, EntryLog *log, const Entry *entries, size_t n, 
 
 /* ---- syncing ---- */
 
+/* Before readers and the store learn of it. No mutex: only the calling thread changes the two indexes. */
+static void mark_readable(EntryLog *log, uint64_t commit, uint64_t synced)
+{
+    const uint64_t readable = commit < synced ? commit : synced;
+    if (readable > (log->commit < log->synced ? log->commit : log->synced)) {
+        state_file_mark_readable(&log->state_file, readable);
+    }
+}
+
 static Status sync_locked(Ctx *cx, EntryLog *log, uint64_t last)
 {
     TRY(entry_log_state(log,
@@ -305,6 +314,7 @@ Status entry_log_sync(Ctx *cx, EntryLog *log)
     if (st != ST_OK) {
         return entry_log_fail(cx, log);
     }
+    mark_readable(log, log->commit, last);
     mutex_lock(&log->mutex);
     const bool rises = log->commit > log->synced;
     log->synced = last;
@@ -318,6 +328,7 @@ Status entry_log_sync(Ctx *cx, EntryLog *log)
 
 void entry_log_commit(EntryLog *log, uint64_t commit)
 {
+    mark_readable(log, commit, log->synced);
     mutex_lock(&log->mutex);
     const uint64_t last = index_last(&log->index), before = readable_locked(log);
     if (commit > log->commit) {

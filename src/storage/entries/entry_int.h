@@ -44,6 +44,8 @@ void state_file_close(StateFile *f);
 STATUS state_file_write(Ctx *cx, StateFile *f, EntryState *io_state);
 /* Not synced. */
 STATUS state_file_mark(StateFile *f, uint64_t index, Error *err);
+void state_file_mark_readable(StateFile *f,
+                              uint64_t index); /* likewise; the next start takes it for the commit index */
 
 /* ---- index.c: where each entry is. All under log->mutex. ---- */
 

@@ -5,7 +5,8 @@
  * nobody has been told of, and damage to one slot costs nothing: the other slot never has an older vote.
  *
  * Behind the slots stands the mark, the index of the last entry that was synced. Like the durable mark of a single server
- * (marks.c) it is exact after the process was killed, and about a second old after a power cut.
+ * (marks.c) it is exact after the process was killed, and about a second old after a power cut. A second mark names the last
+ * readable entry, so that a recovery without Raft passes the records that have freed pages (F4 of follow/README.md).
  */
 #include "base/try.h"
 #include "os/mapped.h"
@@ -17,10 +18,11 @@ enum { STATE_FORMAT = 1, SLOT_BYTES = 16384, MARK_OFFSET = 2 * SLOT_BYTES, FILE_
 STATIC_ASSERT(sizeof(EntryState) <= SLOT_BYTES, "on-disk format");
 
 /* Smaller than a sector, so it is never torn. */
-typedef struct SyncedMark {
+typedef struct Mark {
     uint64_t index;
     uint64_t checksum;
-} SyncedMark;
+} Mark;
+enum { SYNCED_MARK, READABLE_MARK, MARKS };
 
 static size_t used_bytes(const EntryState *state)
 {
@@ -70,10 +72,16 @@ static Status read_slot(Ctx *cx, StateFile *f, unsigned slot, EntryState *state,
     return ST_OK;
 }
 
+/* 0 if it is not valid. */
+static uint64_t index_of(const Mark *mark)
+{
+    return mark->checksum == wal_hash(&mark->index, sizeof mark->index) ? mark->index : 0;
+}
+
 Status state_file_open(Ctx *cx, Vfs *vfs, StateFile *f, EntryState *out_state, uint64_t *out_mark)
 {
     uint64_t size = 0, sequences[2] = {0};
-    SyncedMark mark;
+    Mark marks[MARKS];
     TRY(vfs_open(vfs, ENTRY_STATE_FILE, 0, cx->err, &f->file));
     TRY(file_size(f->file, cx->err, &size));
     if (size != FILE_BYTES) {
@@ -92,8 +100,10 @@ Status state_file_open(Ctx *cx, Vfs *vfs, StateFile *f, EntryState *out_state, u
                        (unsigned long long)out_state->format, STATE_FORMAT);
     }
     f->first_slot = 1 - best;
-    TRY(file_read(f->file, &mark, sizeof mark, MARK_OFFSET, cx->err));
-    *out_mark = mark.checksum == wal_hash(&mark.index, sizeof mark.index) ? mark.index : 0;
+    TRY(file_read(f->file, marks, sizeof marks, MARK_OFFSET, cx->err));
+    *out_mark = index_of(&marks[SYNCED_MARK]);
+    const uint64_t readable = index_of(&marks[READABLE_MARK]);
+    out_state->commit = readable > out_state->commit ? readable : out_state->commit;
     /* A process that died may have written the file, or renamed it, and not synced that. */
     TRY(file_sync(f->file, cx->err));
     f->mapped = file_map(f->file, FILE_BYTES);
@@ -119,14 +129,26 @@ Status state_file_write(Ctx *cx, StateFile *f, EntryState *io_state)
     return ST_OK;
 }
 
-Status state_file_mark(StateFile *f, uint64_t index, Error *err)
+static Status write_mark(StateFile *f, size_t which, uint64_t index, Error *err)
 {
-    const SyncedMark mark = {index, wal_hash(&index, sizeof index)};
+    const Mark mark = {index, wal_hash(&index, sizeof index)};
+    const size_t offset = MARK_OFFSET + which * sizeof mark;
     if (f->mapped != NULL) {
-        memcpy(f->mapped + MARK_OFFSET, &mark, sizeof mark);
+        memcpy(f->mapped + offset, &mark, sizeof mark);
     } else {
-        TRY(file_write(f->file, &mark, sizeof mark, MARK_OFFSET, err));
+        TRY(file_write(f->file, &mark, sizeof mark, offset, err));
     }
     atomic_store_explicit(&f->mark_unsynced, true, memory_order_release); /* release: after the write */
     return ST_OK;
+}
+
+Status state_file_mark(StateFile *f, uint64_t index, Error *err)
+{
+    return write_mark(f, SYNCED_MARK, index, err);
+}
+
+void state_file_mark_readable(StateFile *f, uint64_t index)
+{
+    const Status st = write_mark(f, READABLE_MARK, index, NULL);
+    (void)st; /* an older mark is no lie */
 }

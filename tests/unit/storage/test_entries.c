@@ -161,6 +161,26 @@ static void entries_of_all_kinds_are_read_back(void **state)
     node_close(&n);
 }
 
+/* No block tells of it. A recovery without Raft must pass that entry, whose records may have freed pages. */
+static void the_commit_of_the_last_entry_is_remembered(void **state)
+{
+    Fixture *f = *state;
+    Node n;
+    Model m;
+    found(f, &n, &m);
+    for (int syncs_first = 0; syncs_first <= 1; syncs_first++) {
+        append(&n, &m, ENTRY_NORMAL, 64);
+        if (syncs_first) {
+            sync_log(&n, &m);
+        }
+        commit(&n, &m, m.last);
+        sync_log(&n, &m);
+        reopen(&n);
+        assert_int_equal(entry_log_bounds(n.log).readable.index, m.last);
+    }
+    node_close(&n);
+}
+
 static void entries_that_do_not_fit_change_nothing(void **state)
 {
     Fixture *f = *state;
@@ -539,6 +559,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         SIM(entries_of_all_kinds_are_read_back),
         cmocka_unit_test_setup_teardown(entries_of_all_kinds_are_read_back, setup_real, teardown),
+        SIM(the_commit_of_the_last_entry_is_remembered),
         SIM(entries_that_do_not_fit_change_nothing),
         SIM(a_reader_sees_only_what_is_committed_and_synced),
         cmocka_unit_test(a_power_cut_at_any_point_keeps_what_was_promised),
