@@ -55,6 +55,15 @@ class Round(run.Round):
             client.only_reads = True
             client.connect = lambda **more: target.connect(cluster_route=random.choice(("local", "replica")), **more)
 
+    def work(self, client):
+        transact, most = client.transact, 2 * self.options.rest_ms / 1000
+
+        def rest_and_transact():
+            time.sleep(random.uniform(0, most))
+            return transact()
+        client.transact = rest_and_transact
+        super().work(client)
+
     def await_progress(self):
         begun = len(self.transactions)
         wait_until(lambda: self.over.is_set() or TRANSACTIONS_BETWEEN_FAULTS <= sum(
@@ -110,6 +119,7 @@ def main():
     parser.add_argument("--minutes", type=float, default=0, help="at least so long")
     parser.add_argument("--faults", nargs="+", choices=faults.NAMES, default=faults.NAMES, help="in turns")
     parser.add_argument("--faults-per-round", type=int, default=3)
+    parser.add_argument("--rest-ms", type=float, default=0, help="of a client between transactions, on average")
     parser.add_argument("--election-seconds", type=float, default=0.5)
     parser.add_argument("--expect-violation", action="store_true", help="pass only if one is found, for RDB_PLANT")
     parser.add_argument("--seed", type=int, default=random.randrange(1 << 30))
