@@ -138,8 +138,11 @@ def rows_of(server: Server, query: str) -> list[Any]:
 
 
 def wait_for(workers: list[Any], condition: Any) -> None:
-    deadline = time.monotonic() + 120
+    """A subscriber that has fallen behind may take as long as it gets on."""
+    deadline, commits = 0.0, -1
     while not all(condition(worker) for worker in workers):
+        if commits != (commits := sum(worker.commits for worker in workers if not condition(worker))):
+            deadline = time.monotonic() + 120
         for worker in workers:
             assert not worker.problem, f"{worker.name}: {worker.problem}"
             assert condition(worker) or time.monotonic() < deadline, f"{worker.name} does not get there: {vars(worker)}"
