@@ -3,6 +3,9 @@
  */
 #include "bind/functions_used.h"
 
+#define XXH_INLINE_ALL
+#include <xxhash.h>
+
 #include "bind/bind_int.h"
 #include "os/thread.h"
 
@@ -10,8 +13,9 @@ enum { NODES_MAX = 100000 }; /* shared subtrees are visited once for each use, w
 enum { DEPTH_MAX = 128 };    /* of operators: so many frames fit into OS_STACK_RESERVE */
 
 typedef struct Search {
-    bool (*accepts)(const FnRow *fn);
+    bool (*accepts)(const FnRow *fn); /* NULL: all */
     uint32_t visited;
+    uint64_t meaning;
 } Search;
 
 static bool goes_on(Search *s)
@@ -33,6 +37,21 @@ static const FnRow *function_of(const Expr *e)
     }
 }
 
+static void mix(Search *s, const void *p, size_t bytes)
+{
+    s->meaning = XXH3_64bits_withSeed(p, bytes, s->meaning);
+}
+
+static void mix_constant(Search *s, const Expr *e)
+{
+    mix(s, &e->type.oid, sizeof e->type.oid);
+    if (e->u.value != NULL && e->type.phys == P_STR) {
+        mix(s, strview_ptr(&e->u.value->str), e->u.value->str.len);
+    } else if (e->u.value != NULL) {
+        mix(s, e->u.value, phys_bytes((PhysType)e->type.phys));
+    }
+}
+
 static Status search_query(Search *s, const LogicalQuery *q);
 
 /* ST_END: the answer is no. */
@@ -41,8 +60,13 @@ static Status search_expr(void *search, const Expr **slot)
     Search *s = search;
     const Expr *e = *slot;
     const FnRow *fn = function_of(e);
-    if (!goes_on(s) || (e->facts & EXPR_HAS_VOLATILE) != 0 || (fn != NULL && !s->accepts(fn))) {
+    if (!goes_on(s) || (e->facts & EXPR_HAS_VOLATILE) != 0 || (fn != NULL && s->accepts != NULL && !s->accepts(fn))) {
         return ST_END;
+    }
+    if (fn != NULL) {
+        mix(s, &fn->oid, sizeof fn->oid);
+    } else if (e->kind == EXPR_CONST) {
+        mix_constant(s, e);
     }
     TRY(e->kind == EXPR_SUBLINK ? search_query(s, e->u.sublink->query) : ST_OK);
     for (uint32_t i = 0; i < e->nargs; i++) {
@@ -71,4 +95,13 @@ static Status search_query(Search *s, const LogicalQuery *q)
 bool logical_calls_only(const LogicalStatement *s, bool (*accepts)(const FnRow *fn))
 {
     return search_query(&(Search){.accepts = accepts}, s->query) == ST_OK;
+}
+
+uint64_t logical_meaning(const LogicalStatement *s)
+{
+    Search search = {0};
+    for (uint32_t i = 0; i < s->n_relations; i++) {
+        mix(&search, &s->relations[i]->oid, sizeof(Oid));
+    }
+    return search_query(&search, s->query) == ST_OK ? search.meaning | 1 : 0;
 }

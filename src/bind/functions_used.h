@@ -1,5 +1,5 @@
 /*
- * bind/functions_used.h: a question about all functions that a bound statement calls.
+ * bind/functions_used.h: questions about all functions and constants of a bound statement.
  */
 #ifndef RDB_BIND_FUNCTIONS_USED_H
 #define RDB_BIND_FUNCTIONS_USED_H
@@ -11,5 +11,10 @@
  * volatile, or too large to be searched.
  */
 bool logical_calls_only(const LogicalStatement *s, bool (*accepts)(const FnRow *fn));
+/*
+ * A hash of its relations, functions and constants. It tells whether two bindings of one text have read its names and literals alike.
+ * 0: the statement is volatile, or too large to be searched.
+ */
+uint64_t logical_meaning(const LogicalStatement *s);
 
 #endif

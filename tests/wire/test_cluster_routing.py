@@ -298,6 +298,36 @@ def costly_queries_run_on_a_follower() -> None:
     s.leader.rows("alter role postgres reset cluster_offload_cost")
 
 
+def exchange(c: Connection, *messages: tuple[bytes, bytes]) -> list[bytes]:
+    """The rows that messages of the extended protocol bring."""
+    for kind, body in (*messages, (b"S", b"")):
+        c._send(kind, body)
+    answers = list(iter(c._receive, (b"Z", b"I")))
+    assert all(kind != b"E" for kind, _ in answers), answers
+    return [body for kind, body in answers if kind == b"D"]
+
+
+def a_prepared_statement_keeps_its_meaning_when_offloaded() -> None:
+    s = shared()
+    name = "rustdb_cluster_offloaded_statements_total"
+    literals = {"'now'::timestamptz": False, "date '01/02/2020' - date '2020-01-01'": False,
+                "timestamptz '2020-01-01 00:00'": False,
+                "date '2020-01-02', interval '1 day', 1.50, '{1,NULL}'::int[], '{\"a\": [1]}'::jsonb": True}
+    s.leader.rows("create table one as select 1 n")
+    with contextlib.closing(s.leader.connect()) as c:
+        for number, (literal, goes) in enumerate(literals.items()):
+            statement = b"s%d\0" % number
+            run = (b"B", b"\0" + statement + bytes(6)), (b"E", bytes(5))
+            c.query("set datestyle = mdy; set timezone = 'UTC'; set cluster_offload_cost = -1")
+            exchange(c, (b"P", statement + f"select {literal} from one".encode() + bytes(3)))
+            c.query("set datestyle = dmy; set timezone = 'Asia/Tokyo'")
+            here, before = exchange(c, *run), metric(s.leader, name)
+            c.query("set cluster_offload_cost = 0")
+            assert exchange(c, *run) == here, literal
+            if goes:
+                wait_until(lambda r=run, b=before: exchange(c, *r) and metric(s.leader, name) > b, literal)
+
+
 def open_requests(node: Node, sql: str, pool: concurrent.futures.Executor) -> list[concurrent.futures.Future[Any]]:
     """One for each protocol. Their results are SQLSTATEs, with the status of HTTP and gRPC."""
     def over(connection: Connection) -> str:
@@ -426,7 +456,7 @@ SHORT = (every_protocol_writes_through_a_follower, large_requests_and_answers_pa
          a_client_that_leaves_ends_its_request, cluster_route_chooses_the_node, readers_go_to_the_less_loaded_replica,
          target_session_attrs_find_their_node, probes_are_answered_by_the_node_that_is_asked,
          a_follower_reads_what_has_just_been_committed, costly_queries_run_on_a_follower,
-         the_loss_of_the_leader_leaves_open_requests_unknown)
+         a_prepared_statement_keeps_its_meaning_when_offloaded, the_loss_of_the_leader_leaves_open_requests_unknown)
 LONG = (a_paused_leader_answers_no_stale_read, the_planted_no_read_index_is_found,
         without_a_majority_every_request_ends, logins_wait_for_a_switchover, a_lone_leader_stands_in_for_a_replica)
 

@@ -150,6 +150,7 @@ static Status make_request(Session *s, Asking *a)
     for (uint32_t i = 0; i < p->columns->n; i++) {
         offload_put_number(&a->request, p->columns->v[i].type.oid);
     }
+    offload_put_number(&a->request, p->statement->analysed ? logical_meaning(p->plan->logical) : 0);
     return a->request.failed || a->request.len > OFFLOAD_BYTES_MAX ? ST_WOULD_BLOCK : ST_OK;
 }
 

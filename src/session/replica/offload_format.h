@@ -5,7 +5,7 @@
  *
  *     request   version, LSN, transaction's time, statement's time, role's OID; fields: role, database, text;
  *               count, and for each setting two fields; count, and for each parameter its type and a field;
- *               count, and for each column of the result its type
+ *               count, and for each column of the result its type; logical_meaning of a prepared statement, else 0
  *     rows      one field for each column of each row
  */
 #ifndef RDB_SESSION_REPLICA_OFFLOAD_FORMAT_H

@@ -1,6 +1,7 @@
 /*
  * session/replica/offload_serve.c: a follower's side of offload.h: a session that imitates the client's for one statement.
  */
+#include "bind/functions_used.h"
 #include "session/core.h"
 #include "session/replica/offload.h"
 #include "session/replica/offload_format.h"
@@ -117,7 +118,10 @@ void offload_close(Offload *o)
 
 /* ---- running ---- */
 
-/* A definition that was committed after the leader's binding may have changed what the text means. */
+/*
+ * The text may mean something else than at the leader's binding. A definition may have been committed since, and a prepared statement
+ * keeps the literals that it read at another time, or under another DateStyle or TimeZone.
+ */
 static Status check_statement(Offload *o, const Portal *p)
 {
     OffloadReader *r = &o->request;
@@ -126,6 +130,8 @@ static Status check_statement(Offload *o, const Portal *p)
     for (uint32_t i = 0; is_same && i < p->columns->n; i++) {
         is_same = offload_take_number(r) == p->columns->v[i].type.oid;
     }
+    const uint64_t meaning = offload_take_number(r);
+    is_same = is_same && (meaning == 0 || meaning == logical_meaning(p->plan->logical));
     return is_same ? ST_OK
                    : err_set(&o->session->error, ST_FEATURE_NOT_SUPPORTED, "the statement means another query here");
 }
