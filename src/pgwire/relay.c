@@ -51,7 +51,7 @@ bool relay_cancel(Connection *c, Str packet, int32_t pid)
     RelayedClient client;
     connection_relayed_client(c, &client);
     client.route = CLUSTER_ROUTE_LOCAL;
-    const UplinkOrder order = {.protocol = &PGWIRE_PROTOCOL, .client = &client, .since_us = c->since_us};
+    const UplinkOrder order = {.protocol = &PGWIRE_PROTOCOL, .client = &client, .is_last = true};
     err_clear(&c->scratch->err);
     if (uplink_open(c, node, &order, &c->scratch->err) != ST_OK) {
         return false;

@@ -12,6 +12,7 @@ import re
 import subprocess
 import sys
 import tempfile
+import time
 from collections.abc import Callable
 from typing import Any
 
@@ -280,15 +281,24 @@ def costly_queries_run_on_a_follower() -> None:
         assert refusal(c.query, "select sum(1 / (id - 900)) from costly") == "22012"
         c.query("insert into costly values (0)")
         assert streams.value(c, "select count(*) from costly") == "1001"
-        c.send_query("select count(*) from costly a, costly b, costly c, costly d where a.id + b.id + c.id + d.id < 0")
+        endless = "select count(*) from costly a, costly b, costly c, costly d where a.id + b.id + c.id + d.id < 0"
         running = "select count(*) from pg_stat_activity " \
                   "where application_name = 'offloaded statement' and state = 'active'"
 
         def offloaded() -> int:
             return sum(int(node.rows(running, cluster_route="local")[0][0]) for node in (s.follower, s.other))
-        wait_until(lambda: offloaded() == 1, "the statement on a follower")
-        c.cancel()
-        assert refusal(c.read_results) == "57014"
+
+        def is_cancelled_on_a_follower() -> bool:
+            failures = "rustdb_cluster_failed_offloads_total"
+            failed = metric(s.leader, failures)
+            c.send_query(endless)
+            wait_until(lambda: offloaded() > 0 or metric(s.leader, failures) > failed, "the statement on some node")
+            has_gone = metric(s.leader, failures) == failed
+            c.cancel()
+            assert refusal(c.read_results) == "57014"
+            return has_gone
+        wait_until(lambda: offloaded() == 0, "idle followers")
+        wait_until(is_cancelled_on_a_follower, "the statement on a follower")
         wait_until(lambda: offloaded() == 0, "its end on the follower")
     s.leader.rows("alter role postgres set cluster_offload_cost = 0")
     before = metric(s.leader, name)
@@ -442,6 +452,21 @@ def logins_wait_for_a_switchover() -> None:
             assert str(web.query(old, WHERE).rows[0][0]) == wanted
 
 
+def a_cancel_request_waits_for_a_slow_node() -> None:
+    with Cluster(PROGRAM, *SMALL, "--set", "cluster_election_timeout=10s", size=2) as cluster, \
+            concurrent.futures.ThreadPoolExecutor() as pool:
+        leader, (follower,) = cluster.leader(), cluster.followers()
+        with contextlib.closing(follower.connect()) as c:
+            c.send_query("select pg_sleep(60)")
+            await_sleepers(leader, 1)
+            leader.pause()
+            cancelling = pool.submit(c.cancel)
+            time.sleep(1.2)  # longer than the first dial of a login may take
+            leader.resume()
+            cancelling.result()
+            assert refusal(c.read_results) == "57014"
+
+
 def a_lone_leader_stands_in_for_a_replica() -> None:
     with Cluster(PROGRAM, *SMALL, size=1) as cluster:
         node = cluster.leader()
@@ -458,7 +483,8 @@ SHORT = (every_protocol_writes_through_a_follower, large_requests_and_answers_pa
          a_follower_reads_what_has_just_been_committed, costly_queries_run_on_a_follower,
          a_prepared_statement_keeps_its_meaning_when_offloaded, the_loss_of_the_leader_leaves_open_requests_unknown)
 LONG = (a_paused_leader_answers_no_stale_read, the_planted_no_read_index_is_found,
-        without_a_majority_every_request_ends, logins_wait_for_a_switchover, a_lone_leader_stands_in_for_a_replica)
+        without_a_majority_every_request_ends, logins_wait_for_a_switchover, a_cancel_request_waits_for_a_slow_node,
+        a_lone_leader_stands_in_for_a_replica)
 
 if __name__ == "__main__":
     CASES = {case.__name__: case for case in SHORT + LONG}

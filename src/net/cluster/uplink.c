@@ -131,7 +131,7 @@ static Status dial(Connection *c, uint64_t node, const UplinkOrder *order, Error
 {
     Server *s = c->server;
     const ServerCluster *ops = s->cluster.ops;
-    const int64_t waited_us = os_monotonic_us() - order->since_us;
+    const int64_t waited_us = order->is_last ? DIAL_MAX_US : os_monotonic_us() - order->since_us;
     const int64_t timeout_us = waited_us < DIAL_MIN_US   ? DIAL_MIN_US
                                : waited_us < DIAL_MAX_US ? waited_us
                                                          : DIAL_MAX_US;

@@ -27,6 +27,7 @@ typedef struct UplinkOrder {
     const RelayedClient *client;
     bool is_sticky;   /* see ServerCluster.choose */
     bool may_reuse;   /* one that uplink_keep has kept will do */
+    bool is_last;     /* no attempt will follow this one, so it is given the longest time */
     int64_t since_us; /* the client waits since then */
 } UplinkOrder;
 
