@@ -96,6 +96,59 @@ static Status extreme_update(FnCtx *fx, const AggCall *c, Arena *arena, void *st
 {
     return extreme_take(fx, c, arena, state, vec_at(args[0], row));
 }
+/* Are the values signed integers in the order of the type? */
+static bool orders_as_integer(const ValueType *t)
+{
+    switch (t->oid) {
+    case OID_INT2:
+    case OID_INT4:
+    case OID_INT8:
+    case OID_DATE:
+    case OID_TIMESTAMP:
+    case OID_TIMESTAMPTZ: return true;
+    case OID_NUMERIC: return t->phys == P_I64; /* of one scale */
+    default: return false;
+    }
+}
+
+/* `flip` has all bits set for max: the greatest value is the one with the least complement. */
+#define INTEGER_EXTREMES(name, T)                                                                                      \
+    static void name(T flip, char *base, size_t stride, const uint32_t *group, const T *v, const uint16_t *sel,       \
+                     uint32_t n)                                                                                       \
+    {                                                                                                                  \
+        const uint32_t run = group == NULL ? n : 1;                                                                    \
+        for (uint32_t at = 0; at < n; at += run) {                                                                     \
+            Extreme *s = (Extreme *)(void *)(base + (group != NULL ? group[sel_row(sel, at)] : 0) * stride);           \
+            T best = v[sel_row(sel, at)];                                                                              \
+            if (s->any) {                                                                                              \
+                memcpy(&best, s->value, sizeof best);                                                                  \
+            }                                                                                                          \
+            best ^= flip;                                                                                              \
+            for (uint32_t i = at; i < at + run; i++) {                                                                 \
+                const T x = v[sel_row(sel, i)] ^ flip;                                                                 \
+                best = x < best ? x : best;                                                                            \
+            }                                                                                                          \
+            best ^= flip;                                                                                              \
+            memcpy(s->value, &best, sizeof best);                                                                      \
+            s->any = true;                                                                                             \
+        }                                                                                                              \
+    }
+INTEGER_EXTREMES(extremes_i16, int16_t)
+INTEGER_EXTREMES(extremes_i32, int32_t)
+INTEGER_EXTREMES(extremes_i64, int64_t)
+
+/* Only for types that orders_as_integer. */
+static void extreme_rows(const AggCall *c, char *base, size_t stride, const uint32_t *group, const Vector *arg,
+                         const uint16_t *sel, uint32_t n)
+{
+    const int16_t flip = c->def->what == W_MAX ? -1 : 0;
+    switch (arg->phys) {
+    case P_I16: extremes_i16(flip, base, stride, group, arg->data, sel, n); break;
+    case P_I32: extremes_i32(flip, base, stride, group, arg->data, sel, n); break;
+    default: extremes_i64(flip, base, stride, group, arg->data, sel, n); break;
+    }
+}
+
 static Status extreme_combine(FnCtx *fx, const AggCall *c, Arena *arena, void *into, const void *from)
 {
     const Extreme *b = from;
@@ -220,7 +273,7 @@ static Status string_load(FnCtx *fx, const AggCall *c, Arena *arena, Str bytes, 
 #define EXTREME_DEF(name, what)                                                                                        \
     {                                                                                                                  \
         name, what, ROUND16(sizeof(Extreme)), false, extreme_update, extreme_combine, extreme_final, extreme_save,     \
-            extreme_load, NULL, true                                                                                   \
+            extreme_load, extreme_rows, true                                                                           \
     }
 #define BITS_DEF(name, what)                                                                                           \
     {                                                                                                                  \
@@ -322,7 +375,8 @@ Status agg_update(FnCtx *fx, const AggCall *call, Arena *arena, char *base, size
 {
     const AggDef *def = call->def;
     const Vector *arg = call->nargs > 0 ? args[0] : NULL;
-    if (def->update_rows != NULL && (arg == NULL || arg->kind == VEC_FLAT)) {
+    const bool takes_rows = def->update_rows == extreme_rows ? orders_as_integer(&call->args[0]) : def->update_rows != NULL;
+    if (takes_rows && (arg == NULL || arg->kind == VEC_FLAT)) {
         update_rows(call, base, stride, group, arg, sel, n);
         return ST_OK;
     }
