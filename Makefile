@@ -172,8 +172,8 @@ history: all deps-test ## check histories of random transactions, HISTORY_ROUNDS
 	    tests/isolation/history/run.py $(BUILD)/rustdb --level "$$level" --two-phase --rounds $${HISTORY_ROUNDS:-90} --log history.log || exit 1; done
 
 cluster-failover: plugin deps-test ## real nodes through restarts, base copies, damage and force; founding with a cut at every write
+	$(NINJA) -C $(BUILD) tests/cluster_test_founding tests/isolation/machine_faults.so
 	/usr/bin/python3 tests/wire/test_cluster_failover.py $(BUILD)/rustdb all
-	$(NINJA) -C $(BUILD) tests/cluster_test_founding
 	RDB_EVERY_CUT=1 $(BUILD)/tests/cluster_test_founding
 
 cluster-history: plugin deps-test ## the same on three nodes under all faults, for CLUSTER_MINUTES (60) at each of two levels

@@ -5,6 +5,7 @@
  * without the mutex and covers all that was written before it began; who comes meanwhile waits and shares the next one.
  */
 #include "audit/audit_int.h"
+#include "audit/health.h"
 
 enum { DEFAULT_FILE_BYTES = 8 << 20, LIST_ARENA_BYTES = 1024 };
 /* Steps of the reserve for one record: enough for the longest, and not all where freed room comes late or is taken. */
@@ -59,6 +60,7 @@ static Status outcome(AuditLog *log, Status st, const Error *cause, Error *err)
         }
         return ST_OK;
     }
+    atomic_fetch_add_explicit(&log->failures, 1, memory_order_relaxed);
     const char *why = cause->status != ST_OK ? cause->message : status_text(st);
     if (!was_failing) {
         log_line(log->options.log, LOG_ERROR, "could not write the audit log: %s", why);
@@ -66,6 +68,11 @@ static Status outcome(AuditLog *log, Status st, const Error *cause, Error *err)
     st = err_set(err, ST_IO_ERROR, "could not write the audit log");
     err_detail(err, "%s", why);
     return st;
+}
+
+uint64_t audit_failures(const AuditLog *log)
+{
+    return atomic_load_explicit(&log->failures, memory_order_relaxed);
 }
 
 /* ---- opening ---- */

@@ -16,7 +16,8 @@ import time
 from collections.abc import Callable
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests"), str(ROOT / "tests/unit/build")]
+sys.path += [str(ROOT / "tests"), str(ROOT / "tests/unit/build"), str(ROOT / "tests/isolation/history")]
+import faults  # noqa: E402
 import tap  # noqa: E402
 from cluster import Cluster, Node, wait_until  # noqa: E402
 from cluster_ledger import Ledger  # noqa: E402
@@ -386,6 +387,17 @@ def a_leader_with_a_full_disk_hands_over() -> None:
             subprocess.run(["umount", folder], check=False)
 
 
+def a_leader_that_cannot_audit_logins_hands_over() -> None:
+    """Nobody writes, so the log does not notice the disk."""
+    preload = pathlib.Path(PROGRAM).resolve().parent / "tests/isolation/machine_faults.so"
+    if not preload.exists():
+        raise tap.Skip(f"{preload} is not built")
+    with faults.FaultyCluster(PROGRAM, *SMALL, preload=preload, election_seconds=1) as cluster:
+        first = cluster.leader()
+        faults.set_machine(first, disk=faults.NO_WRITES)
+        assert cluster.leader() is not first
+
+
 # ---- leaving ----
 
 def a_removed_node_stops_and_stays_away() -> None:
@@ -442,6 +454,7 @@ LONG = (
     a_node_that_waits_can_be_stopped,
     the_only_node_keeps_its_data_when_its_vote_is_lost,
     a_leader_with_a_full_disk_hands_over,
+    a_leader_that_cannot_audit_logins_hands_over,
     a_removed_node_stops_and_stays_away,
     force_makes_a_cluster_of_the_survivor,
     a_missing_file_of_the_configuration_is_no_damage,

@@ -45,6 +45,7 @@ typedef struct NodeWatch {
     int64_t published_us, measured_us, cpu_us;
     uint64_t refused_for_space; /* StoreHealth, of the present engine */
     int64_t cannot_write_until_us;
+    uint64_t audit_failures;  /* of the engine, at the last look */
     int64_t damaged_since_us; /* 0 = no damage is known */
 } NodeWatch;
 

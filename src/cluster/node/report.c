@@ -7,6 +7,7 @@
 #include "cluster/node/report_format.h"
 #include "os/sched.h"
 #include "os/usage.h"
+#include "session/replica/replica.h"
 #include "storage/health.h"
 #include "txn/replay/replay.h"
 
@@ -118,10 +119,13 @@ bool node_should_leave(ClusterNode *node)
 void node_watch_store(ClusterNode *node)
 {
     const StoreHealth health = store_health(engine_store(node->engine));
-    if (health.is_read_only || health.refused_for_space > node->watch.refused_for_space) {
+    const uint64_t audit_failures = engine_audit_failures(node->engine);
+    if (health.is_read_only || health.refused_for_space > node->watch.refused_for_space ||
+        audit_failures > node->watch.audit_failures) {
         node->watch.cannot_write_until_us = os_monotonic_us() + CANNOT_WRITE_FOR_US;
     }
     node->watch.refused_for_space = health.refused_for_space;
+    node->watch.audit_failures = audit_failures;
     if (health.damaged_reads > 0) {
         node_note_damage(node);
     }

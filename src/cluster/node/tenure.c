@@ -96,7 +96,7 @@ static Status open_engine(Tenure *t, Lsn recover_to, Error *err)
     options.recover_to = recover_to;
     options.cluster = &node->table;
     node->table = (EngineCluster){.node_id = cluster_node_id(node)};
-    node->watch.refused_for_space = 0;
+    node->watch.refused_for_space = node->watch.audit_failures = 0;
     TRY(manager_new(node, &node->table, err, &node->manager));
     TRY(router_new(node, &node->table, err, &node->router));
     TRY(engine_open(&options, err, &node->engine));

@@ -3,6 +3,7 @@
  */
 #include <limits.h>
 
+#include "audit/health.h"
 #include "catalog/following.h"
 #include "feed/store.h"
 #include "session/engine/archiving.h"
@@ -15,6 +16,11 @@
 enum { ARENA_BYTES = 4096 };
 
 /* ---- the role ---- */
+
+uint64_t engine_audit_failures(const Engine *e)
+{
+    return e->audit != NULL ? audit_failures(e->audit) : 0;
+}
 
 bool engine_is_replica(const Engine *e)
 {

@@ -55,6 +55,8 @@ bool engine_file_is_copied(const char *name);
 bool engine_is_replica(const Engine *e);
 /* True from engine_open on a borrowed log until engine_promote lets sessions write. False on a single server. */
 bool engine_is_follower(const Engine *e);
+/* How often it could not write its audit log, and so refused a login or a statement. */
+uint64_t engine_audit_failures(const Engine *e);
 /* For the calls of txn/replay/replay.h that need no engine: the oldest snapshot, the followers' floor. */
 struct TxnSystem *engine_txns(Engine *e);
 

@@ -137,6 +137,7 @@ def main():
     workload.DISCONNECTS.add(workload.OUTCOME_UNKNOWN)
     if "full_disk" in options.faults:
         workload.CONFLICTS.add(workload.DISK_FULL)
+        workload.DISCONNECTS.add(workload.IO_ERROR)  # a login that cannot be audited
     with faults.FaultyCluster(options.program, *words, preload=preload,
                               election_seconds=options.election_seconds) as cluster:
         return 0 if check_rounds(Target(cluster), options) else 1

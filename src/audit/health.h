@@ -1,0 +1,12 @@
+/*
+ * audit/health.h: whether the audit log can be written. A server that cannot write it refuses logins.
+ */
+#ifndef RDB_AUDIT_HEALTH_H
+#define RDB_AUDIT_HEALTH_H
+
+#include "audit/audit.h"
+
+/* How many writes and syncs have failed since the log was opened. Any thread; it does not wait. */
+uint64_t audit_failures(const AuditLog *log);
+
+#endif
