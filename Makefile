@@ -12,7 +12,9 @@ PREFIX ?= /usr/local
 absolute = $(shell realpath -ms "$(patsubst ~/%,$(HOME)/%,$(1))")
 LIBDIR ?= lib$(if $(filter /usr /usr/local,$(call absolute,$(PREFIX))),$(addprefix /,$(shell cc -print-multiarch 2>/dev/null)))
 RELEASE_SETUP = "-Dprefix=$(call absolute,$(PREFIX))" "-Dlibdir=$(LIBDIR)" $(CONSOLE_SETUP)
-TEST_SETUP    = -Dslow_checks=enabled $(CONSOLE_SETUP)
+# Test builds link the engine into more than a hundred programs, which takes minutes with the default linker.
+FAST_LINK    := -Dc_link_args=-fuse-ld=mold
+TEST_SETUP    = -Dslow_checks=enabled $(FAST_LINK) $(CONSOLE_SETUP)
 
 # The web console is built once, and each build directory embeds the same bundle.
 CONSOLE ?= yes
@@ -33,8 +35,8 @@ TEST_ARGS  = --num-processes $(JOBS)
 SANITIZED_TEST_ARGS = $(TEST_ARGS) --suite unit --timeout-multiplier 5
 
 # Both are -O1: enough to be fast, little enough for exact stack traces, which need no more than the line tables of -g1.
-ASAN_SETUP := -Doptimization=1 -Dc_args=-g1 -Db_sanitize=address,undefined
-TSAN_SETUP := -Doptimization=1 -Dc_args=-g1 -Db_sanitize=thread
+ASAN_SETUP := -Doptimization=1 -Dc_args=-g1 -Db_sanitize=address,undefined $(FAST_LINK)
+TSAN_SETUP := -Doptimization=1 -Dc_args=-g1 -Db_sanitize=thread $(FAST_LINK)
 
 # The sanitizers of these compilers cannot place their shadow in a very random address space (vm.mmap_rnd_bits 32).
 FIXED_ADDRESSES := $(shell setarch -R true 2>/dev/null && echo setarch -R)
@@ -110,7 +112,7 @@ tsan: deps-test ## unit and isolation tests under the thread sanitizer
 	@$(FIXED_ADDRESSES) $(RUN_TESTS) $(BUILD)-tsan $(SANITIZED_TEST_ARGS) --suite isolation
 
 clang: deps-test $(WITH_CONSOLE) ## build with clang, which warns about other things than gcc, and needs no optimisation for that
-	CC=clang $(CONFIGURE) $(BUILD)-clang -Doptimization=0 -Ddebug=false $(CONSOLE_SETUP)
+	CC=clang $(CONFIGURE) $(BUILD)-clang -Doptimization=0 -Ddebug=false $(FAST_LINK) $(CONSOLE_SETUP)
 	$(NINJA) -C $(BUILD)-clang
 
 fuzz: deps-test ## run each fuzzer for FUZZ_SECONDS (60)

@@ -20,7 +20,7 @@ libprotobuf-c-dev libprotobuf-dev protobuf-c-compiler protobuf-compiler
 tzdata
 '
 test_packages='
-clang clang-format clang-tidy flake8 g++ libclang-rt-dev libsqlite3-dev llvm mypy
+clang clang-format clang-tidy flake8 g++ libclang-rt-dev libsqlite3-dev llvm mold mypy
 openssl postgresql-client-15 python3-psycopg2
 curl python3-h2
 python3-grpcio python3-protobuf
