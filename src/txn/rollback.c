@@ -429,6 +429,10 @@ static Status log_abort(Ctx *cx, Txn *t)
     const Status st = log_record(cx, t->ts, true, WAL_TXN_ABORT, 0, t->id, NULL, 0);
     t->ended = st == ST_OK;
     mutex_unlock(&t->undo_mutex);
+    /* Followers hold its locks, and show it as running, until they get the record. No commit may come to take it along. */
+    if (st == ST_OK && (t->notes.n > 0 || t->id_logged.v != 0)) {
+        wal_request(t->ts->store, wal_end(t->ts->store));
+    }
     return st;
 }
 

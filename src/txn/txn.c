@@ -625,6 +625,9 @@ Lsn txn_commit_finish(Ctx *cx, Txn *t)
         atomic_fetch_add_explicit(&ts->unpurged, 1, memory_order_relaxed);
         atomic_fetch_add_explicit(&ts->commits, 1, memory_order_relaxed);
         leave(t);
+        if (UNLIKELY(t->notes.n > 0)) { /* Followers hold its locks until they get the record, whoever waits for it. */
+            wal_request(ts->store, space.end);
+        }
         if (t->async_commit) {
             wal_request_soon(ts->store, space.end);
         } else {

@@ -372,6 +372,27 @@ static void a_checkpoint_does_not_revive_what_was_rolled_back(void **state)
     assert_int_equal(follower->ts->replay.count, 0);
 }
 
+static void an_idle_leader_sends_the_ends_that_followers_wait_for(void **state)
+{
+    PAIR(state);
+    Store *store = txn_store(leader->ts);
+    for (int has_note = 0; has_note <= 1; has_note++) {
+        Txn *t = begin(leader, TXN_READ_COMMITTED);
+        OK(leader, txn_assign_id(&leader->cx, t));
+        OK(leader, has_note ? txn_log_note(&leader->cx, t, NOTE_KIND, "note", 4) : txn_show_id(&leader->cx, t));
+        replay(p);
+        OK(leader, txn_abort(&leader->cx, t));
+        assert_int_equal(store->wal->requested, wal_end(store).v);
+    }
+    Txn *unawaited = begin(leader, TXN_READ_COMMITTED);
+    Lsn gate;
+    OK(leader, txn_log_note(&leader->cx, unawaited, NOTE_KIND, "note", 4));
+    OK(leader, txn_commit(&leader->cx, unawaited, &gate));
+    assert_int_equal(store->wal->requested, wal_end(store).v);
+    replay(p);
+    assert_int_equal(follower->ts->replay.count, 0);
+}
+
 /* Past the first group of extents, and past what an object's header describes. */
 static void the_file_and_open_handles_grow(void **state)
 {
@@ -548,6 +569,7 @@ int main(void)
         STORY(the_floor_of_the_followers_holds_back_purge),
         STORY(notes_outlast_checkpoints_and_restarts),
         STORY(a_checkpoint_does_not_revive_what_was_rolled_back),
+        STORY(an_idle_leader_sends_the_ends_that_followers_wait_for),
         STORY(the_file_and_open_handles_grow),
         STORY(recovery_grows_the_file),
         STORY(the_next_leader_knows_of_free_space),
