@@ -5,6 +5,7 @@ cluster_sources = files(
   'join/install.c',
   'join/source.c',
   'join/token.c',
+  'manager/keys.c',
   'manager/manager.c',
   'manager/orders.c',
   'manager/plan.c',

@@ -159,8 +159,8 @@ def check_tokens(cluster: Cluster, first: Node) -> None:
     misplaced.join_with(token)
     fails(c, "select rustdb_switchover(3)", "55000", "not a voter")
     fails(c, "select rustdb_drain_node(3)", "55000", "joining")
-    fails(c, "set statement_timeout = 20; select rustdb_cluster_wait() from rustdb_nodes where id = 3", "57014")
     becomes(first, "select state, detail from rustdb_cluster_jobs where node = 2", "failed|the join token has expired")
+    fails(c, "set statement_timeout = 20; select rustdb_cluster_wait() from rustdb_nodes where id = 3", "57014")
     for node in (late, superseded, misplaced):
         node.launch()
     ends(late, "has expired")
@@ -236,12 +236,22 @@ def check_metrics(node: Node) -> None:
     assert used - exported == {"rustdb_cluster_jobs"}, used - exported  # the view
 
 
+def check_reply_precedes_hand_over(cluster: Cluster) -> None:
+    def is_answered() -> bool:
+        cluster.settle()
+        return bool(cluster.leader().rows("""select rustdb_switchover(min(node)), pg_sleep(0.4)
+                                             from rustdb_replicas where role = 'follower' """))
+    wait_until(is_answered, "the reply to a slow order")
+    cluster.settle()
+
+
 def nodes_are_shown_drained_and_removed() -> None:
-    with Cluster(PROGRAM) as cluster:
+    with Cluster(PROGRAM, "--set", "cluster_election_timeout=10s") as cluster:  # no node fails here
         first, second, third = cluster.nodes
         check_views(cluster)
         check_metrics(second)
         first.rows("create table t as select generate_series(1, 1000) n")
+        check_reply_precedes_hand_over(cluster)
         switch_over(third, second)
 
         assert order(first, "drain_node(2)") == "done|drained; it keeps its vote, as no learner can take it"

@@ -16,6 +16,7 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path += [str(ROOT / "tests"), str(ROOT / "tests/unit/build")]
 import tap  # noqa: E402
 from cluster import Cluster, Node, wait_until  # noqa: E402
+from pgwire import PgError  # noqa: E402
 from restoring import Archiving, rustdb  # noqa: E402
 
 PROGRAM = os.path.abspath(sys.argv[1])
@@ -59,10 +60,18 @@ def is_encrypted(node: Node, key_id: str) -> bool:
     return bool(node.rows("select state, key_id from rustdb_encryption", cluster_route="local") == [("on", key_id)])
 
 
-def name_key_file(node: Node) -> None:
+def name_key_file(node: Node, name: str = "master.key") -> None:
     with open(pathlib.Path(node.data, "rustdb.conf"), "a", encoding="utf-8") as conf:
-        conf.write(f"encryption_key_file = '{key}'\n")
+        conf.write(f"encryption_key_file = '{folder / name}'\n")
     node.process.send_signal(signal.SIGHUP)
+
+
+def is_refused_for(node: Node, call: str) -> bool:
+    try:
+        node.rows(f"select {call}")
+    except PgError as e:
+        return e.sqlstate == "55000" and f"node {node.node_id()} lacks the master key" in str(e.fields["M"])
+    raise AssertionError(f"{call} has made a key that {node} cannot open")
 
 
 def encryption_is_turned_on_at_every_node() -> None:
@@ -71,13 +80,25 @@ def encryption_is_turned_on_at_every_node() -> None:
     name_key_file(follower)
     leader.rows(f"create table t (i int, note text); insert into t values (1, '{SECRET}')")
     back_up(follower, folder / "clear")
-    key_id = wait_until(lambda: value(leader, "select rustdb_encrypt()"), "the reload")
+    wait_until(lambda: is_refused_for(forgotten, "rustdb_encrypt()"), "the reload")
+    (folder / "other.key").touch(0o600)
+    (folder / "other.key").write_text("f" * 64 + "\n", encoding="ascii")
+    name_key_file(forgotten, "other.key")
+    wait_until(lambda: value(forgotten, "show encryption_key_file", cluster_route="local"), "the other key")
+    wait_until(lambda: is_refused_for(forgotten, "rustdb_create_key('early')"), "the refusal of the other key")
+    number = forgotten.node_id()
+    forgotten.pause()
+    wait_until(lambda: value(leader, f"select status from rustdb_nodes where id = {number}") == "down", "its silence")
+    key_id = value(leader, "select rustdb_encrypt()")
+    forgotten.resume()
     wait_until(lambda: "lacks the master key" in forgotten.log(), "the complaint of the node without a key")
     name_key_file(forgotten)
     for node in nodes.nodes:
         wait_until(lambda: is_encrypted(node, key_id), f"the conversion of {node}")
         for file in [pathlib.Path(node.data, "data"), *pathlib.Path(node.data, "wal").iterdir()]:
             assert SECRET.encode() not in file.read_bytes(), file
+    forgotten.kill()
+    forgotten.start()  # its keyring is not sealed with the key that it had before
 
 
 def keys_go_on_after_a_failover() -> None:

@@ -14,7 +14,9 @@ enum {
     CHANGE_TIMEOUT_US = 10 * 1000 * 1000,
     RETRY_US = 200 * 1000,
     HAND_OVER_RETRY_US = 5 * 1000 * 1000, /* each attempt holds transactions back */
-    REPLY_GRACE_US = 100 * 1000,          /* a hand-over closes the session that has ordered it; its reply goes first */
+    REQUEST_GRACE_US = 2 * 1000 * 1000,   /* for the request that has ordered a hand-over */
+    REPLY_GRACE_US = 100 * 1000,          /* and then for its reply */
+    REQUEST_POLL_US = 2 * 1000,
 };
 
 void manager_wake(Manager *m)
@@ -50,12 +52,30 @@ static Status decide_failure(void *arg, const Situation *s, ClusterSurvey *surve
     return ST_OK;
 }
 
-static Status hand_over(Ctx *cx, Manager *m, const Step *step)
+/* A hand-over closes the session that has ordered it, so its reply goes first. Writes go on meanwhile. */
+static Status await_reply(Ctx *cx, Manager *m)
 {
-    const int64_t grace_us = atomic_load(&m->ordered_us) + REPLY_GRACE_US - os_monotonic_us();
+    mutex_lock(&m->marks_mutex);
+    const ClusterRequest orderer = m->orderer;
+    mutex_unlock(&m->marks_mutex);
+    int64_t answered_us = 0;
+    while (cluster_request_is_running(atomic_load(&m->engine), orderer) &&
+           os_monotonic_us() < atomic_load(&m->ordered_us) + REQUEST_GRACE_US) {
+        TRY(ctx_interrupted(cx));
+        os_sleep_us(REQUEST_POLL_US);
+        answered_us = os_monotonic_us();
+    }
+    const int64_t ordered_us = atomic_load(&m->ordered_us);
+    const int64_t grace_us = (answered_us > ordered_us ? answered_us : ordered_us) + REPLY_GRACE_US - os_monotonic_us();
     if (grace_us > 0) {
         os_sleep_us(grace_us);
     }
+    return ST_OK;
+}
+
+static Status hand_over(Ctx *cx, Manager *m, const Step *step)
+{
+    TRY(await_reply(cx, m));
     const Status st = cluster_node_switchover(cx, m->node, step->node);
     if (st == ST_OK || atomic_load(&m->interrupts) != 0) {
         return st;
@@ -213,6 +233,7 @@ Status manager_start(Manager *m, Engine *engine, Error *err)
     Ctx cx;
     ctx_init(&cx, err, m->budget, NULL);
     atomic_store(&m->engine, engine);
+    manager_keys_start(m);
     TRY(follow(&cx, m, engine));
     TRY(os_thread_start("manager", run, m, err, &m->thread));
     return join_desk_open(m->budget, m->log, m->peers, manager_redeem, m, err, &m->desk);
@@ -225,6 +246,7 @@ void manager_stop(Manager *m)
     }
     atomic_store(&m->interrupts, INTR_TERMINATE);
     manager_wake(m);
+    manager_keys_stop(m);
     join_desk_close(m->desk);
     m->desk = NULL;
     if (m->thread != NULL) {
@@ -237,6 +259,7 @@ void manager_free(Manager *m)
 {
     if (m != NULL) {
         ASSERT(m->thread == NULL && m->desk == NULL);
+        manager_keys_done(m);
         mutex_done(&m->marks_mutex);
         mem_free(m->budget, m, sizeof *m);
     }

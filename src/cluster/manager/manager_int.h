@@ -50,8 +50,9 @@ struct Manager {
     Lsn looked_at;              /* a follower has read its own state as of this LSN */
     Status last_failure;        /* is logged once */
 
-    Mutex marks_mutex;   /* guards the two below */
-    uint64_t mark_count; /* mark i lies at i % COMMIT_MARKS */
+    Mutex marks_mutex;      /* guards the three below */
+    ClusterRequest orderer; /* of the last job */
+    uint64_t mark_count;    /* mark i lies at i % COMMIT_MARKS */
     CommitMark marks[COMMIT_MARKS];
 };
 
@@ -78,6 +79,12 @@ STATUS manager_decide(Ctx *cx, Manager *m, ManagerDecision *decide, void *arg);
 
 extern const ClusterManagerOps manager_ops;
 JoinRedeem manager_redeem;
+
+/* ---- keys.c ---- */
+
+void manager_keys_start(Manager *m);
+void manager_keys_stop(Manager *m); /* before the engine closes, whose settings name the master keys */
+void manager_keys_done(Manager *m); /* after it has closed */
 
 /* ---- manager.c ---- */
 

@@ -143,8 +143,12 @@ static Status decide_job(void *arg, const Situation *s, ClusterSurvey *survey, E
 
 static Status order_op(void *arg, Ctx *cx, JobKind kind, uint32_t node, int64_t *out_job)
 {
+    Manager *m = arg;
     JobOrder order = {.kind = kind, .node = node};
-    TRY(give_order(cx, arg, decide_job, &order));
+    mutex_lock(&m->marks_mutex);
+    m->orderer = cluster_request_of(cx);
+    mutex_unlock(&m->marks_mutex);
+    TRY(give_order(cx, m, decide_job, &order));
     *out_job = order.job;
     return ST_OK;
 }

@@ -24,6 +24,27 @@ bool cluster_survey(Engine *e, ClusterSurvey *out_survey)
     return true;
 }
 
+ClusterRequest cluster_request_of(const Ctx *cx)
+{
+    const Session *s = cx->session;
+    return s != NULL ? (ClusterRequest){s->pid, s->own->activity.query_start_us} : (ClusterRequest){0};
+}
+
+bool cluster_request_is_running(Engine *e, ClusterRequest request)
+{
+    uint64_t found = 0;
+    bool is_running = false;
+    mutex_lock(&e->sessions_mutex);
+    if (request.pid > 0 && u64map_get(&e->sessions, (uint64_t)request.pid, &found)) {
+        SessionPrivate *own = ((Session *)(uintptr_t)found)->own;
+        spin_lock(&own->activity_lock);
+        is_running = own->activity.active && own->activity.query_start_us == request.begun_us;
+        spin_unlock(&own->activity_lock);
+    }
+    mutex_unlock(&e->sessions_mutex);
+    return is_running;
+}
+
 /* ---- one call ---- */
 
 typedef struct Call {
@@ -152,8 +173,11 @@ static Status order(const Call *call, JobKind kind)
     (void)snprintf(object, sizeof object, "node %d", node);
     TRY(must_have_role(call, ROLE_ADMINISTRATOR));
     TRY(begin_order(call, object));
-    return call->cluster->manager->order(call->cluster->manager_arg, call->fx->cx, kind, (uint32_t)node,
-                                         vec_at(call->out, call->row));
+    TRY(call->cluster->manager->order(call->cluster->manager_arg, call->fx->cx, kind, (uint32_t)node,
+                                      vec_at(call->out, call->row)));
+    /* With the order's commit for its gate, the reply needs no further round, which a hand-over could cut off. */
+    call->s->own->gate = lsn_max(call->s->own->gate, wal_durable(engine_store(call->s->engine)));
+    return ST_OK;
 }
 
 CLUSTER_FN(drain_node)

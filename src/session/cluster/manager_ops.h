@@ -17,4 +17,13 @@ typedef struct ClusterManagerOps {
     Status (*order)(void *arg, Ctx *cx, JobKind kind, uint32_t node, int64_t *out_job);
 } ClusterManagerOps;
 
+/* A request of a client. A hand-over closes all sessions, so the manager first lets the one that has ordered it be answered. */
+typedef struct ClusterRequest {
+    int32_t pid; /* 0 = none */
+    int64_t begun_us;
+} ClusterRequest;
+
+ClusterRequest cluster_request_of(const Ctx *cx); /* that its session works on */
+bool cluster_request_is_running(Engine *e, ClusterRequest request);
+
 #endif

@@ -7,6 +7,7 @@
 #include "base/try.h"
 #include "os/thread.h"
 #include "storage/seal/encryption.h"
+#include "storage/seal/key_witness.h"
 #include "storage/seal/keyring_int.h"
 
 enum { LANES = 32 };
@@ -29,6 +30,8 @@ struct Keyring {
     void *source_arg;
     KeyMaker *maker; /* may be NULL */
     void *maker_arg;
+    KeyWitness *witness; /* may be NULL */
+    void *witness_arg;
     Lane lanes[LANES];
 };
 
@@ -384,6 +387,12 @@ void keyring_set_maker(Keyring *ring, KeyMaker *fn, void *arg)
     ring->maker_arg = arg;
 }
 
+void keyring_set_witness(Keyring *ring, KeyWitness *fn, void *arg)
+{
+    ring->witness = fn;
+    ring->witness_arg = arg;
+}
+
 Status keyring_propose(Ctx *cx, Keyring *ring, KeyUse use, SealCipher cipher, StrBuf *out_sealed, uint32_t *out_key_id)
 {
     KeyringContent c;
@@ -399,7 +408,8 @@ Status keyring_propose(Ctx *cx, Keyring *ring, KeyUse use, SealCipher cipher, St
         st = keyring_encode(cx, &one, out_sealed);
         seal_wipe(&one, sizeof one);
     }
-    return change_end(cx, ring, &c, false, st);
+    TRY(change_end(cx, ring, &c, false, st));
+    return ring->witness != NULL ? ring->witness(ring->witness_arg, cx, strbuf_str(out_sealed)) : ST_OK;
 }
 
 /* Another node may have a newer master key, or another salt for the same passphrase. */
@@ -424,12 +434,20 @@ static Status open_logged(Ctx *cx, Keyring *ring, Str sealed, const MasterKeys *
     return st;
 }
 
+Status keyring_try_logged(Ctx *cx, Keyring *ring, Str sealed)
+{
+    KeyringContent one = {0};
+    const Status st = open_logged(cx, ring, sealed, NULL, &one);
+    keyring_content_done(&one, ring->budget);
+    return st;
+}
+
 static Status add_logged(Ctx *cx, Keyring *ring, const KeyringContent *one, bool is_own)
 {
     enum { MASTER_CHANGES_BITS = 20 };
     KeyringContent c;
     mutex_lock(&ring->change_mutex);
-    if (!ring->content.has_master) { /* it was configured after the last reload */
+    if (ring->content.label.generation == 0) { /* the key of the last reload, if any, may be another one */
         spin_lock(&ring->lock);
         ring->content.has_master = true;
         ring->content.master = one->master;
