@@ -170,7 +170,8 @@ def subscribers_go_on_after_a_failover() -> None:
         wait_until(lambda: value(c, is_current) == "t", "the projection")
 
 
-with Cluster(sys.argv[1], "--set", "cluster_route=local") as cluster:
+# The cases keep their connections, so a busy machine must not cause an election.
+with Cluster(sys.argv[1], "--set", "cluster_route=local", "--set", "cluster_election_timeout=5s") as cluster:
     tap.run(ddl_never_breaks_a_reader, a_reader_in_the_way_is_ended, a_reader_that_waits_for_replay_yields,
             a_follower_dumps_what_the_leader_does, a_revoked_token_ends_on_followers,
             subscribers_go_on_after_a_failover)

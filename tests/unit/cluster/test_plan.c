@@ -285,6 +285,10 @@ static void a_damaged_node_returns_under_a_new_id(void **state)
     assert_int_equal(admit(&w, "3", 0, 5, &id), ST_INVALID_AUTHORIZATION_SPECIFICATION);
     set_up(&w, 4, true);
     assert_string_equal(settle(&w), "v4");
+    assert_int_equal(order(&w, JOB_REMOVE, 4), ST_OK); /* Raft has not removed it yet */
+    assert_int_equal(order_readmit(&w.s, "3", 4, digest(7), &w.err, &id), ST_INVALID_AUTHORIZATION_SPECIFICATION);
+    assert_int_equal(order_readmit(&w.s, "9", 4, digest(7), &w.err, &id), ST_INVALID_AUTHORIZATION_SPECIFICATION);
+    assert_int_equal(order_readmit(&w.s, "3", 3, digest(5), &w.err, &id), ST_INVALID_AUTHORIZATION_SPECIFICATION);
 }
 
 static void the_voters_follow_cluster_replicas(void **state)
