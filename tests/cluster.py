@@ -152,7 +152,7 @@ class Cluster:
             raise
 
     def __exit__(self, kind, value, trace):
-        if kind:
+        if kind and not (kind is SystemExit and not value.code):  # tap.run exits also when all is well
             print(*(f"# {line}" for line in self.logs()), sep="\n")
         for node in self.running():
             node.kill()
