@@ -46,7 +46,8 @@ HARMLESS = {
         data_sync_retry fsync full_page_writes ignore_invalid_pages min_wal_size recovery_init_sync_method
         recovery_prefetch wal_buffers wal_compression wal_consistency_checking wal_decode_buffer_size wal_init_zero
         wal_log_hints wal_recycle wal_skip_threshold wal_sync_method wal_writer_flush_after"""),
-    "Archiving and replication": ("There are no standbys and no subscriptions. Logical decoding works at any "
+    "Archiving and replication": ("A [cluster](CLUSTER.md) takes the place of standbys, and there are no "
+                                  "subscriptions. Logical decoding works at any "
                                   "`wal_level`, and holds no transaction in memory. Only `max_connections` limits "
                                   "replication connections.", """
         archive_cleanup_command archive_library hot_standby hot_standby_feedback
