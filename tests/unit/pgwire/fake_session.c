@@ -332,7 +332,7 @@ uint32_t engine_session_count(Engine *e)
 
 /* ---- the log ---- */
 
-/* The server of these tests is no cluster's node, so it calls none of the next six. */
+/* The server of these tests is no cluster's node, so it calls none of the next seven. */
 
 bool engine_is_follower(const Engine *e)
 {
@@ -359,6 +359,12 @@ Status engine_login_routing(Ctx *cx, Engine *e, Str user, Str database, LoginRou
 }
 
 SessionReadState session_read_state(const Session *s)
+{
+    (void)s;
+    abort();
+}
+
+void session_yield_to_replay(Session *s)
 {
     (void)s;
     abort();
