@@ -159,6 +159,7 @@ class System:
 class RustDB(System):
     name = "RustDB"
     gentle = 15
+    session_settings = ("set max_parallel_workers_per_gather = 0",)
 
     def __init__(self, program):
         super().__init__()

@@ -2,7 +2,7 @@
 """Runs the 22 queries of TPC-H on RustDB and on PostgreSQL 15, compares the answers and the CPU time: bench/tpch.py BUILD_FOLDER [--scale 0.1]
 
 Data come from tpch_data.c (the folder's `ninja bench/tpch_data`), queries from tpch.sql. Both servers have the same pool and work_mem, and one
-process for each query: PostgreSQL runs without parallel workers, as RustDB does. Figures are CPU time, the least of all rounds, because the
+process for each query: neither has parallel workers. Figures are CPU time, the least of all rounds, because the
 machine may be shared. `make bench` runs the same queries among others; this is for work on one of them.
 """
 import argparse
