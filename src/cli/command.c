@@ -151,6 +151,7 @@ static void do_watch(Shell *s, Args *a)
     if (!take_statement(s)) {
         return;
     }
+    const unsigned interrupts = atomic_load(&s->interrupts);
     do {
         time_t t = time(NULL);
         struct tm tm;
@@ -160,7 +161,7 @@ static void do_watch(Shell *s, Args *a)
         s->stopped = false;
         bool well = run_text(s, strbuf_str(&s->last), NULL);
         s->title = title;
-        if (!well || s->stopped) {
+        if (!well || s->stopped || atomic_load(&s->interrupts) != interrupts) {
             break;
         }
         if (s->terminal == NULL) {

@@ -109,6 +109,7 @@ static void cancel_statement(Shell *s)
 
 static void interrupt(Shell *s)
 {
+    atomic_fetch_add(&s->interrupts, 1);
     if (s->terminal != NULL && terminal_interrupt(s->terminal)) {
         return;
     }

@@ -90,6 +90,7 @@ typedef struct Shell {
     OsThread *canceller;    /* tells the server; joined before the link is used again. NULL: none */
     _Atomic bool told;      /* it is through */
     _Atomic bool cancelled; /* it has */
+    _Atomic unsigned interrupts; /* each Ctrl-C counts, also one between two statements */
     _Atomic bool ended;
     _Atomic size_t rows; /* come so far */
     Mutex screen;        /* guards the following, and what they are about */
