@@ -27,7 +27,7 @@ from systems import RustDB, pgbench, thread_seconds, timed_query
 
 HERE = pathlib.Path(__file__).resolve().parent
 sys.path.insert(0, str(HERE.parent / "tests"))
-from web import websocket
+from web import websocket  # noqa: E402
 
 SECONDS, CLIENTS = 2, 8
 PAIRS = 150  # of short turns, where a difference of a percent matters

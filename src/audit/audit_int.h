@@ -73,8 +73,8 @@ struct AuditLog {
     bool is_open; /* `head` is that of the files */
     AuditHead head;
     uint64_t durable_seq;
-    bool syncing;              /* a thread is in file_sync, so `file` must stay */
     _Atomic uint64_t failures; /* relaxed: a count that publishes nothing */
+    bool syncing;              /* a thread is in file_sync, so `file` must stay */
     bool failing;              /* the server's log has been told of a failure, and not yet that it is over */
 
     File *file; /* the newest; NULL = the next record begins a file */

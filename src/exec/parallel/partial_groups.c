@@ -256,7 +256,7 @@ static Status merge_part(const Merge *m, Op *to, Share *own, uint32_t part)
     for (uint32_t w = 0; w < m->team->n_workers; w++) {
         Share *from = &m->shares[w];
         const ArenaMark mark = arena_mark(scratch);
-        if (from == own && !s->plain) {
+        if (own != NULL && from == own && !s->plain) {
             for (uint32_t i = own->groups.starts[part]; i < own->groups.starts[part + 1]; i++) {
                 own->moved[own->groups.order[i]] = own->groups.order[i];
             }

@@ -15,9 +15,8 @@ enum {
 };
 
 typedef struct Key {
-    uint32_t column;
     const Expr *own, *outer; /* the two sides, as the equality takes them */
-    uint32_t param;
+    uint32_t column, param;
 } Key;
 
 typedef enum Phase { SCANS, LOOKS_UP, TOO_LARGE } Phase;
