@@ -202,7 +202,7 @@ class Client:
         return result
 
     def reconnect(self):
-        """Returns when the previous session is gone, for until then it may still commit."""
+        """Returns when the previous session is gone and its outcome is settled, for until then it may still commit."""
         previous, self.name = self.name, f"history{self.tick()}"
         for _ in attempts("connecting"):
             if self.connection:
@@ -212,6 +212,8 @@ class Client:
                 for _ in attempts(f"the end of session {previous}"):
                     if not self.connection.query(f"SELECT 1 FROM pg_stat_activity WHERE application_name = '{previous}'")[0].rows:
                         break
+                # A commit outlives a client that hangs up. A read that meets it is answered when a majority has it.
+                self.connection.query("SELECT count(*) FROM receipts")
                 self.connection.query(f"SET enable_seqscan = {self.random.random() < 0.2}; PREPARE by_key AS SELECT {COLUMNS} FROM items WHERE key = $1")
                 if self.options.skip_validation:
                     self.connection.query("SET debug_skip_validation = on")
