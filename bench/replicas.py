@@ -202,7 +202,8 @@ def join(build: pathlib.Path) -> Iterator[Figure]:
     with small() as first:
         fill(first, LARGE_SCALE)
         data_mb = pathlib.Path(first.folder, "data/data").stat().st_size >> 20
-        command = ["pgbench", "-h", first.host, "-p", str(first.port), "-U", "postgres", "-n", "-c", "4", "-T", "600"]
+        command = ["pgbench", "-h", first.host, "-p", str(first.port), "-U", "postgres", "-n", "-c", "4", "-T", "600",
+                   "postgres"]
         with subprocess.Popen(command, stdout=subprocess.DEVNULL) as load:
             try:
                 time.sleep(SECONDS)
