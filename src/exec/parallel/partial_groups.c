@@ -248,19 +248,19 @@ static Status merge_values(Op *to, const Share *from, uint32_t call, uint32_t pa
     return ST_OK;
 }
 
-/* `own` is the share of `to`, or NULL for the leader. Workers without keys leave their states to the leader. */
-static Status merge_part(const Merge *m, Op *to, Share *own, uint32_t part)
+/* `to` is the worker with the part's number, or the leader. Workers without keys leave their states to the leader. */
+static Status merge_part(const Merge *m, Op *to, bool is_leader, uint32_t part)
 {
     const AggregateState *s = to->state;
     Arena *scratch = to->exec->cx->arena;
     for (uint32_t w = 0; w < m->team->n_workers; w++) {
         Share *from = &m->shares[w];
         const ArenaMark mark = arena_mark(scratch);
-        if (own != NULL && from == own && !s->plain) {
-            for (uint32_t i = own->groups.starts[part]; i < own->groups.starts[part + 1]; i++) {
-                own->moved[own->groups.order[i]] = own->groups.order[i];
+        if (!is_leader && w == part && !s->plain) {
+            for (uint32_t i = from->groups.starts[part]; i < from->groups.starts[part + 1]; i++) {
+                from->moved[from->groups.order[i]] = from->groups.order[i];
             }
-        } else if (own == NULL || !s->plain) {
+        } else if (is_leader || !s->plain) {
             TRY(merge_groups(to, from, part));
         }
         for (uint32_t i = 0; i < s->node->n_calls; i++) {
@@ -275,7 +275,7 @@ static Status merge(void *arg, Worker *w)
 {
     const Merge *m = arg;
     TRY(((AggregateState *)w->consumer->state)->plain ? aggregate_make_groups(w->consumer, NULL, 1) : ST_OK);
-    TRY(merge_part(m, w->consumer, &m->shares[w->number], w->number));
+    TRY(merge_part(m, w->consumer, false, w->number));
     return aggregate_finish_calls(w->consumer);
 }
 
@@ -318,7 +318,7 @@ static Status merge_by_leader(const Merge *m, Op *op)
     for (uint32_t w = 0; w < m->team->n_workers && st == ST_OK; w++) {
         st = divide((void *)(uintptr_t)m, m->team->workers[w]);
     }
-    st = st == ST_OK ? merge_part(m, op, NULL, 0) : st;
+    st = st == ST_OK ? merge_part(m, op, true, 0) : st;
     cx->arena = outer;
     return st;
 }
