@@ -212,7 +212,8 @@ def main() -> int:
             f"Written by `make bench-analytics` on {time.strftime('%F')}, on two processors, with default settings.",
             f"TPC-H has scale {options.size:g}, the web log {ROWS['weblog'] * options.size:,.0f} rows, and the "
             f"largest table of the star schema {ROWS['star'] * options.size:,.0f}.",
-            f"Figures are medians of {options.rounds} runs on warm caches. The serial share follows from the speed-up",
+            (f"Figures are medians of {options.rounds} runs" if options.rounds > 1 else "Each figure is of one run")
+            + " on warm caches. The serial share follows from the speed-up",
             "on two threads by Amdahl's law. The speed-ups at 16 and 64 processors are computed from it, not measured,",
             "and ignore memory bandwidth.",
             "", *lines]), encoding="utf-8")
