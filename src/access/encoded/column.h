@@ -1,0 +1,70 @@
+/*
+ * access/encoded/column.h: the values of one column of a row group, encoded.
+ *
+ * Key idea: every encoding gives each row a code of a fixed number of bits, so any range of rows is decoded without the rows
+ * before it, and a predicate is translated once into a test on codes. An encoding keeps every bit of every value.
+ *
+ * These functions work on plain memory. They know no pages and no latches.
+ */
+#ifndef RDB_ACCESS_ENCODED_COLUMN_H
+#define RDB_ACCESS_ENCODED_COLUMN_H
+
+#include "access/heap.h"
+
+enum {
+    COLUMN_ROWS_MAX = 64 * HEAP_SLOTS_MAX,
+    COLUMN_STRING_MAX = 16384, /* bytes of one value */
+    COLUMN_SLACK = 64,         /* bytes that a reader may load, and ignore, beyond the end of an encoding */
+};
+
+/* ---- encoding ---- */
+
+typedef struct ColumnValues {
+    uint8_t width;         /* HeapWidth */
+    uint32_t n;            /* 1..COLUMN_ROWS_MAX */
+    const void *data;      /* n values, 16-byte aligned. Strings are HeapViews with pointers. A NULL's data are zero. */
+    const uint64_t *nulls; /* a bit for each row, set = NULL; may be NULL */
+} ColumnValues;
+
+/* Bounds of a column's values, stored apart from its encoding. Has no padding and no pointers. */
+typedef struct ColumnSummary {
+    uint8_t bytes[40];
+} ColumnSummary;
+
+/* Chooses an encoding. The same values always give the same bytes. They and all scratch memory come from `arena`. ST_OUT_OF_MEMORY. */
+STATUS column_encode(Ctx *cx, Arena *arena, const ColumnValues *values, Str *out_bytes, ColumnSummary *out_summary);
+
+typedef enum ColumnVerdict { COLUMN_NONE_PASS, COLUMN_SOME_PASS, COLUMN_ALL_PASS } ColumnVerdict;
+/* What the bounds tell about a predicate; COLUMN_SOME_PASS if nothing. pred->column is not looked at. */
+ColumnVerdict column_summary_test(const ColumnSummary *summary, unsigned width, const HeapPredicate *pred);
+
+/* ---- reading ---- */
+
+typedef struct ColumnReader ColumnReader;
+
+/*
+ * `bytes` is 8-byte aligned, is followed by COLUMN_SLACK readable bytes, and outlives the reader and the strings that it gives.
+ * Opening takes constant time; what many rows share, such as the views of a dictionary, is made in `arena` when it first pays.
+ * No bytes make a reader leave its memory: they give ST_CORRUPTED, here or later, or some values.
+ */
+STATUS column_open(Ctx *cx, Arena *arena, Str bytes, unsigned width, uint32_t n_rows, ColumnReader **out_reader);
+
+/* A predicate in terms of one reader's codes. Lives in the reader's arena, and keeps `pred` by pointer. */
+typedef struct ColumnTest ColumnTest;
+STATUS column_test_new(Ctx *cx, ColumnReader *reader, const HeapPredicate *pred, ColumnTest **out_test);
+
+/*
+ * Bit i of a selection stands for row first + i, with i < n <= HEAP_SLOTS_MAX. It has (n + 63) / 64 words, and no bits from n on.
+ * Clears the bits of the rows that fail, exactly as heap_value_may_pass decides.
+ */
+STATUS column_filter(Ctx *cx, ColumnTest *test, uint32_t first, uint32_t n, HeapSelection *io_selection);
+
+/*
+ * Decodes the selected rows, or all n if `selection` is NULL, densely into out->data. That is aligned to the width only, and
+ * nothing is written beyond its HEAP_SLOTS_MAX values, or beyond n values when `selection` is NULL. Sets out->nulls (whole words,
+ * zero beyond the rows), any_null and constant as heap_copy does. Strings point into the encoding, the reader's arena or `strings`.
+ */
+STATUS column_decode(Ctx *cx, ColumnReader *reader, uint32_t first, uint32_t n, const HeapSelection *selection,
+                     Arena *strings, HeapColumnOut *out);
+
+#endif
