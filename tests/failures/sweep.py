@@ -31,6 +31,7 @@ SETUP = """
     insert into sample select g, repeat('b', 20 + g) from generate_series(1, 9) g; analyze sample"""
 CALLS_PER_FUNCTION = 14
 LONG_TIMEOUT_MS = 100
+CANCELED = "57014"
 
 Type = collections.namedtuple("Type", "oid name short kind element is_system_row length")
 Function = collections.namedtuple("Function", "name kind arguments direct is_variadic")
@@ -275,9 +276,10 @@ class Sweep:
     def part_long_values(self):
         """A loop that is quadratic in the length of a value and does not poll for interrupts shows as a hang."""
         long = collections.defaultdict(list, {t.oid: self.long_values(t) for t in self.usable})
+        functions = self.functions("'f'")
         self.client.run(f"set statement_timeout = {LONG_TIMEOUT_MS}")
         stand_ins = [t for t in self.usable if t.short in ("int4", "text")]
-        for f in self.functions("'f'"):
+        for f in functions:
             lists = [self.arguments(f.arguments, self.random.choice(stand_ins)) for _ in range(self.long_calls)]
             if any(long[t.oid] for t in lists[0]) and self.chosen() and not self.is_refused(f):
                 for types in lists:
@@ -286,7 +288,8 @@ class Sweep:
                               if long[t.oid] and (i == one or self.random.randrange(2)) else self.value(t)
                               for i, t in enumerate(types)]
                     self.client.run(f"select count(x) from (select {f.name}({', '.join(values)}) as x limit 20) s")
-        self.client.run("reset statement_timeout")
+        while self.client.run("reset statement_timeout") is None and self.client.sqlstate == CANCELED:
+            pass  # the reset itself runs under the timeout
 
     def part_relations(self):
         relations = self.catalog("select oid::regclass from pg_class where relkind in ('r', 'v') order by oid")

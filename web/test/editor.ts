@@ -89,7 +89,9 @@ editorTest('completion knows new tables and their columns', '', async (page) => 
     await page.keyboard.insertText(typed);
     await eventually(async () => {
       await page.keyboard.press('Control+Space');
-      return page.getByRole('option', { name: option }).isVisible();
+      // Each press postpones the list, so give it time before the next.
+      const shown = page.getByRole('option', { name: option }).waitFor({ timeout: 1000 });
+      return shown.then(() => true).catch(() => false);
     }, true);
     // The list ignores clicks while it is computed again.
     await page
