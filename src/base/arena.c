@@ -10,6 +10,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/allocator.h"
 #include "base/mem.h"
 
 struct ArenaChunk {
@@ -18,6 +19,7 @@ struct ArenaChunk {
 };
 
 enum { CHUNK_MAX = 1024 * 1024, CHUNK_MIN = 256, CHUNK_HEAD = sizeof(struct ArenaChunk) };
+enum { HUGE_CHUNKS_FROM = 8 * ALLOCATOR_MAPPED_BYTES }; /* an arena of this size goes on in chunks of huge pages */
 STATIC_ASSERT(sizeof(struct ArenaChunk) % 16 == 0, "objects start behind the header and are 16-byte aligned");
 
 static char *chunk_data(ArenaChunk *c)
@@ -102,6 +104,7 @@ static ArenaChunk *add_chunk(Arena *a, ArenaChunk **list, size_t bytes)
 {
     ArenaChunk *c = mem_alloc(a->budget, bytes);
     if (c != NULL) {
+        allocator_prefer_huge_pages(list == &a->head ? c : NULL, bytes);
         c->older = *list;
         c->bytes = bytes;
         *list = c;
@@ -115,6 +118,14 @@ static void *alloc_large(Arena *a, size_t bytes)
     ArenaChunk *c = add_chunk(a, &a->large, CHUNK_HEAD + bytes);
     return c == NULL ? NULL : chunk_data(c);
 }
+
+#ifndef RDB_ARENA_MALLOC
+static ArenaChunk *add_small_objects_chunk(Arena *a)
+{
+    const bool is_huge = a->chunk_bytes == CHUNK_MAX && a->total_bytes >= HUGE_CHUNKS_FROM;
+    return add_chunk(a, &a->head, is_huge ? ALLOCATOR_MAPPED_BYTES : a->chunk_bytes);
+}
+#endif
 
 void *arena_alloc_slow(Arena *a, size_t bytes)
 {
@@ -135,7 +146,7 @@ void *arena_alloc_slow(Arena *a, size_t bytes)
     if (is_large) {
         p = alloc_large(a, n);
     } else {
-        ArenaChunk *c = add_chunk(a, &a->head, chunk_bytes);
+        ArenaChunk *c = add_small_objects_chunk(a);
         if (c == NULL) {
             return NULL;
         }

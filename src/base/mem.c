@@ -9,10 +9,11 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
+#include <unistd.h>
 
 #include "base/allocator.h"
 
-enum { MAPPED_BYTES = 4 * 1024 * 1024, MAPPED_ALIGN = 4096 };
+enum { MAPPED_ALIGN = 4096 };
 enum { GROUP_RESERVE_PART = 16 }; /* This part of a group's limit is left to its modest members. */
 
 static size_t load(const _Atomic size_t *p)
@@ -403,14 +404,42 @@ static bool is_mapped(size_t bytes)
     (void)bytes;
     return false;
 #else
-    return bytes >= MAPPED_BYTES;
+    return bytes >= ALLOCATOR_MAPPED_BYTES;
 #endif
+}
+
+/* Maps a huge page more than is needed, and cuts off both ends. */
+static void *map_aligned(size_t bytes, int protection)
+{
+    const size_t huge = ALLOCATOR_HUGE_PAGE_BYTES, page = (size_t)sysconf(_SC_PAGESIZE);
+    const size_t length = (bytes + page - 1) / page * page;
+    char *p = mmap(NULL, length + huge, protection, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+    if (p == MAP_FAILED) {
+        return NULL;
+    }
+    const size_t before = (huge - (uintptr_t)p % huge) % huge;
+    if (before > 0) {
+        (void)munmap(p, before);
+    }
+    (void)munmap(p + before + length, huge - before);
+    return p + before;
 }
 
 static void *map_block(size_t bytes)
 {
-    void *p = mmap(NULL, bytes, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
-    return p == MAP_FAILED ? NULL : p;
+    return map_aligned(bytes, PROT_READ | PROT_WRITE);
+}
+
+/* Huge pages stay whole only if they move to an aligned place. */
+static void *remap_block(void *p, size_t old_bytes, size_t new_bytes)
+{
+    void *moved = mremap(p, old_bytes, new_bytes, 0);
+    void *place = moved == MAP_FAILED ? map_aligned(new_bytes, PROT_NONE) : NULL;
+    if (place != NULL) {
+        /* After a failure `place` may be another thread's already, so it is not unmapped. It holds no memory. */
+        moved = mremap(p, old_bytes, new_bytes, MREMAP_MAYMOVE | MREMAP_FIXED, place);
+    }
+    return moved == MAP_FAILED ? NULL : moved;
 }
 
 static void free_block(void *p, size_t bytes)
@@ -430,8 +459,7 @@ static void *move_block(void *p, size_t old_bytes, size_t new_bytes)
         return realloc(p, block_bytes(new_bytes));
     }
     if (is_mapped(old_bytes) && is_mapped(new_bytes)) {
-        void *moved = mremap(p, old_bytes, new_bytes, MREMAP_MAYMOVE);
-        return moved == MAP_FAILED ? NULL : moved;
+        return remap_block(p, old_bytes, new_bytes);
     }
     void *other = is_mapped(new_bytes) ? map_block(new_bytes) : malloc(block_bytes(new_bytes));
     if (other != NULL) {
