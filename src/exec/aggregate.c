@@ -2,7 +2,7 @@
  * exec/aggregate.c: GROUP BY and aggregate functions.
  *
  * Key idea: a group is a row of a hash table with the states of all aggregates behind its keys; a batch of rows gets its group numbers
- * first, then each aggregate runs over it once. Without keys there is one row and no table.
+ * first, then each aggregate runs over it once. The zeros of a new row are empty states. Without keys there is one row and no table.
  *
  * Grouping sets are worked off side by side: each row is looked up once for each set, with NULL for the keys that are not in it, and
  * the set's number as one more key.
@@ -20,6 +20,7 @@
 
 #include "base/try.h"
 #include "exec/parallel/partial_groups.h"
+#include "types/agg/agg_batch.h"
 
 enum { SPLIT_ROWS_MIN = 256, SORTED_GROUPS = 1024, STATES_CHUNK_BYTES = 4096, SCRATCH_CHUNK_BYTES = 8192, CALL_ARGS_MAX = 3 };
 
@@ -73,21 +74,16 @@ static STATUS open_sorter(Op *op, CallState *c)
     return st;
 }
 
-static STATUS open_seen_groups(Op *op, CallState *c)
-{
-    const AggregateState *s = op->state;
-    return groups_open(&c->seen, op, &c->seen_budget, c->sorter.run_types + s->plain, c->call->call.nargs + !s->plain, 0);
-}
-
 static STATUS open_seen(Op *op, CallState *c)
 {
+    AggregateState *s = op->state;
     const PhysicalAggregateCall *call = c->call;
     if (!call->distinct || call->n_order > 0 || !agg_is_exact(&call->call)) {
         return ST_OK;
     }
-    c->hashed = true;
+    c->hashed = s->has_hashed_calls = true;
     budget_init(&c->seen_budget, "distinct", &op->exec->budget, 0, BUDGET_QUANTUM);
-    return open_seen_groups(op, c);
+    return groups_open(&c->seen, op, &c->seen_budget, c->sorter.run_types + s->plain, call->call.nargs + !s->plain, 0);
 }
 
 static STATUS open_calls(Op *op, size_t *out_bytes)
@@ -120,6 +116,7 @@ static STATUS open_batch(Op *op)
     Arena *a = &op->exec->arena;
     uint32_t n = op->exec->env->vector_size;
     s->hashes = SCRATCH(a, uint64_t, n);
+    s->value_hashes = SCRATCH(a, uint64_t, s->has_hashed_calls ? n : 0);
     s->group = SCRATCH(a, uint32_t, n);
     s->sel = SCRATCH(a, uint16_t, n);
     s->filtered = SCRATCH(a, uint16_t, n);
@@ -129,7 +126,8 @@ static STATUS open_batch(Op *op)
     s->rest = SCRATCH(a, uint16_t, s->node->sorted ? n : 0);
     s->split = SCRATCH(a, uint16_t, s->plain || n < SPLIT_ROWS_MIN ? 0 : SPLIT_GROUPS * n);
     bool ok = s->rest != NULL && s->split != NULL && s->hashes != NULL && s->group != NULL && s->sel != NULL &&
-              s->filtered != NULL && s->numbers != NULL && s->fresh != NULL && s->others != NULL;
+              s->filtered != NULL && s->numbers != NULL && s->fresh != NULL && s->others != NULL &&
+              s->value_hashes != NULL;
     return ok ? ST_OK : ctx_nomem(op->exec->cx, n * sizeof *s->hashes);
 }
 
@@ -186,21 +184,13 @@ static Status aggregate_open(Op *op)
     st = st != ST_OK ? st : open_batch(op);
     if (st != ST_OK || s->plain) {
         op->capacity = 1;
-        return st != ST_OK ? st : tuples_open(&s->groups.tuples, op, &s->budget, NULL, 0, true, state_bytes);
+        return st != ST_OK ? st : tuples_open(&s->groups.tuples, op, &s->budget, NULL, 0, false, state_bytes);
     }
     st = plan_rows(op);
     return st != ST_OK ? st : groups_open(&s->groups, op, &s->budget, s->row_types + 1, s->n_keys, state_bytes);
 }
 
 /* ---- collecting ---- */
-
-static void init_states(AggregateState *s, uint32_t first)
-{
-    uint32_t n = s->groups.tuples.count - first;
-    for (uint32_t i = 0; i < s->node->n_calls && n > 0; i++) {
-        agg_init(&s->calls[i].call->call, states_of(s, &s->calls[i], first), s->groups.tuples.stride, n);
-    }
-}
 
 /* The rows for which a boolean is true. */
 static uint32_t filter_rows(const Vector *v, const uint16_t *sel, uint32_t n, uint16_t *out)
@@ -216,14 +206,26 @@ static uint32_t filter_rows(const Vector *v, const uint16_t *sel, uint32_t n, ui
     return kept;
 }
 
+/* A worker hashes values with the keys of their groups, not with their numbers, so that all workers hash them alike. */
+static STATUS find_values_of_worker(AggregateState *s, CallState *c, const uint16_t *sel, uint32_t n)
+{
+    const Tuples *t = &c->seen.tuples;
+    memcpy(s->value_hashes, s->hashes, sel_bound(sel, n) * sizeof *s->hashes);
+    for (uint32_t i = 1; i < t->n_columns && !t->op->exec->env->all_hashes_equal; i++) {
+        type_hash(&t->columns[i].type, c->columns[i], sel, n, true, s->value_hashes);
+    }
+    return groups_find(&c->seen, c->columns, s->value_hashes, sel, n, s->numbers);
+}
+
 /* The first row of each value that the table has no row of yet, to s->fresh; those that find no room there go to the sorter. */
 static STATUS take_unseen(Op *op, CallState *c, const uint16_t *sel, uint32_t n, uint32_t *out_n)
 {
     AggregateState *s = op->state;
     Groups *g = &c->seen;
     groups_limit(g, op->exec->env->work_mem_bytes);
-    const Vector *const *keys = c->columns + s->plain;
-    Status st = groups_find_keys(g, keys, sel, n, s->hashes, s->numbers);
+    Status st = s->is_partial && !s->plain
+                    ? find_values_of_worker(s, c, sel, n)
+                    : groups_find_keys(g, c->columns + s->plain, sel, n, s->value_hashes, s->numbers);
     if (st != ST_OK) {
         return st;
     }
@@ -350,12 +352,15 @@ static STATUS collect(Op *op, const uint64_t *hashes, const uint16_t *sel, uint3
     if (s->node->sorted && had >= (op->wanted < SORTED_GROUPS ? op->wanted : SORTED_GROUPS)) {
         g->max = had;
     }
+    if (s->is_partial && s->has_hashed_calls) { /* find_values_of_worker needs the hash of every row */
+        hash_keys(&g->tuples, s->n_keys, s->row + 1, sel, n, s->hashes);
+        hashes = s->hashes;
+    }
     Status st = hashes != NULL ? groups_find(g, s->row + 1, hashes, sel, n, s->group)
                                : groups_find_keys(g, s->row + 1, sel, n, s->hashes, s->group);
     if (st != ST_OK) {
         return st;
     }
-    init_states(s, had);
     if (g->tuples.count == g->max) {
         uint32_t kept = 0;
         uint32_t others = 0;
@@ -410,11 +415,7 @@ static STATUS collect_input(Op *op, const Vector *const *values, const uint16_t 
 /* The one group of a plain aggregate, which is there without rows too. */
 static STATUS make_plain_group(AggregateState *s)
 {
-    Status st = s->groups.tuples.count == 0 ? tuples_add(&s->groups.tuples, NULL, NULL, 1) : ST_OK;
-    if (st == ST_OK) {
-        init_states(s, 0);
-    }
-    return st;
+    return s->groups.tuples.count == 0 ? tuples_add(&s->groups.tuples, NULL, NULL, 1) : ST_OK;
 }
 
 Status aggregate_add_chunk(Op *op, const Chunk *in)
@@ -448,12 +449,7 @@ static STATUS add_empty_groups(Op *op)
         }
         choose_set(s, NULL, &set);
         hash_keys(&s->groups.tuples, s->n_keys, s->row + 1, NULL, 1, s->hashes);
-        uint32_t had = s->groups.tuples.count;
-        Status st = groups_find(&s->groups, s->row + 1, s->hashes, NULL, 1, s->group);
-        if (st != ST_OK) {
-            return st;
-        }
-        init_states(s, had);
+        TRY(groups_find(&s->groups, s->row + 1, s->hashes, NULL, 1, s->group));
     }
     return ST_OK;
 }
@@ -481,7 +477,8 @@ static STATUS run_sorted_call(Op *op, CallState *c)
     return st;
 }
 
-Status aggregate_finish_calls(Op *op)
+/* The groups have all of their rows. */
+static STATUS finish_calls(Op *op)
 {
     AggregateState *s = op->state;
     Status st = ST_OK;
@@ -497,7 +494,7 @@ Status aggregate_finish_calls(Op *op)
 static STATUS finish_pass(Op *op)
 {
     AggregateState *s = op->state;
-    Status st = aggregate_finish_calls(op);
+    Status st = finish_calls(op);
     return st != ST_OK || s->plain ? st : spread_close(&s->spread);
 }
 
@@ -506,25 +503,23 @@ static STATUS finish_pass(Op *op)
 Status aggregate_make_groups(Op *op, const Vector *const *keys, uint32_t n)
 {
     AggregateState *s = op->state;
-    const uint32_t had = s->groups.tuples.count;
     s->any_row = true;
     if (s->plain) {
         s->group[0] = 0;
-        return had == 0 ? make_plain_group(s) : ST_OK;
+        return make_plain_group(s);
     }
     s->groups.max = GROUP_NONE - 1;
-    TRY(groups_find(&s->groups, keys, s->hashes, NULL, n, s->group));
-    init_states(s, had);
-    return ST_OK;
+    hash_keys(&s->groups.tuples, s->n_keys, keys, NULL, n, s->hashes);
+    return groups_find(&s->groups, keys, s->hashes, NULL, n, s->group);
 }
 
-Status aggregate_combine(Op *op, uint32_t group, const char *row)
+Status aggregate_combine(Op *op, char *into, const char *from)
 {
     AggregateState *s = op->state;
     FnCtx fx = function_ctx(op);
     for (uint32_t i = 0; i < s->node->n_calls; i++) {
-        const CallState *c = &s->calls[i];
-        TRY(agg_combine(&fx, &c->call->call, &s->states, states_of(s, c, group), row + s->groups.tuples.tail_at + c->at));
+        const size_t at = s->groups.tuples.tail_at + s->calls[i].at;
+        TRY(agg_combine(&fx, &s->calls[i].call->call, &s->states, into + at, from + at));
     }
     if (s->scratch.total_bytes > SCRATCH_CHUNK_BYTES) {
         arena_reset(&s->scratch);
@@ -532,11 +527,14 @@ Status aggregate_combine(Op *op, uint32_t group, const char *row)
     return ST_OK;
 }
 
-Status aggregate_take_seen(Op *op, CallState *c, Groups *out_seen)
+Status aggregate_add_unseen(Op *op, CallState *c, const uint32_t *group, const Vector *const *args, uint32_t n)
 {
-    *out_seen = c->seen;
-    c->seen = (Groups){0};
-    return open_seen_groups(op, c);
+    AggregateState *s = op->state;
+    FnCtx fx = function_ctx(op);
+    const Status st =
+        agg_update(&fx, &c->call->call, &s->states, states_of(s, c, 0), s->groups.tuples.stride, group, args, NULL, n);
+    arena_reset(&s->scratch);
+    return st;
 }
 
 Status aggregate_add_distinct(Op *op, CallState *c, const uint32_t *group, const Vector *const *args, uint32_t n)
@@ -551,6 +549,8 @@ Status aggregate_add_distinct(Op *op, CallState *c, const uint32_t *group, const
 
 static void forget_groups(AggregateState *s)
 {
+    mem_free(&s->budget, s->dropped, s->dropped != NULL ? s->groups.tuples.count : 0);
+    s->dropped = NULL;
     if (s->plain) {
         tuples_clear(&s->groups.tuples);
     } else {
@@ -604,28 +604,28 @@ static STATUS give_groups(Op *op)
 {
     AggregateState *s = op->state;
     const Tuples *t = &s->groups.tuples;
-    uint32_t n = t->count - s->at < op->capacity ? t->count - s->at : op->capacity;
+    uint32_t n = 0;
+    for (; s->at < t->count && n < op->capacity; s->at++) {
+        s->numbers[n] = s->at;
+        n += s->dropped == NULL || !s->dropped[s->at];
+    }
     Status st = chunk_room(op, op->node->types, op->node->n_columns, n, &s->out);
     if (st != ST_OK) {
         return st;
     }
     Chunk *out = op->out = s->out;
     chunk_reset(out);
-    for (uint32_t i = 0; i < n; i++) {
-        s->numbers[i] = s->at + i;
-    }
     for (uint32_t i = 0; i < s->node->n_keys; i++) {
         tuples_get(t, i + s->n_keys - s->node->n_keys, s->numbers, n, NULL, &out->columns[i]);
     }
     for (uint32_t i = 0; i < s->node->n_calls && st == ST_OK; i++) {
         FnCtx fx = function_ctx(op);
-        st = agg_finalize(&fx, &s->calls[i].call->call, states_of(s, &s->calls[i], s->at), t->stride, n,
+        st = agg_finalize_groups(&fx, &s->calls[i].call->call, states_of(s, &s->calls[i], 0), t->stride, s->numbers, n,
                           &out->columns[s->node->n_keys + i]);
     }
     arena_reset(&s->scratch);
     put_groupings(s, n, &out->columns[s->node->n_keys + s->node->n_calls]);
     out->count = n;
-    s->at += n;
     return st;
 }
 
@@ -647,13 +647,14 @@ static STATUS give_workers_groups(Op *op, ExecAnswer *out_answer)
     for (; s->worker < s->team->n_workers; s->worker++) {
         Op *copy = s->team->workers[s->worker]->consumer;
         AggregateState *own = copy->state;
-        if (own->at < own->groups.tuples.count) {
-            *out_answer = EXEC_OUTPUT;
+        while (own->at < own->groups.tuples.count) {
             TRY(give_groups(copy));
-            op->out = copy->out;
-            return ST_OK;
+            if (copy->out->count > 0) {
+                *out_answer = EXEC_OUTPUT;
+                op->out = copy->out;
+                return ST_OK;
+            }
         }
-        forget_groups(own);
     }
     team_free(s->team, true);
     s->team = NULL;
@@ -684,7 +685,7 @@ static Status aggregate_step(Op *op, const Chunk *in, ExecAnswer *out_answer)
         if (st != ST_OK || s->n_rest == 0) {
             return st;
         }
-        st = aggregate_finish_calls(op); /* all is collected but for what follows in order */
+        st = finish_calls(op); /* all is collected but for what follows in order */
     }
     if (!s->collected) {
         st = s->any_row ? ST_OK : add_empty_groups(op);

@@ -29,6 +29,7 @@ typedef struct AggregateState {
     CallState *calls;
     Spread spread; /* rows: hash, number of the grouping set if there are sets, inputs */
     bool plain;    /* one group */
+    bool has_hashed_calls;
     uint32_t n_sets;
     uint32_t n_keys; /* of groups */
     const ValueType *row_types;
@@ -37,6 +38,7 @@ typedef struct AggregateState {
     const Vector **row;           /* as in `spread`; */
     const Vector **inputs_of_row; /* numbered as the node's inputs */
     uint64_t *hashes;
+    uint64_t *value_hashes; /* of a DISTINCT call's rows */
     uint32_t *group;
     uint16_t *sel;
     uint16_t *filtered;
@@ -60,19 +62,19 @@ typedef struct AggregateState {
     bool is_partial;   /* a worker's, while it collects: it spills nothing, and DISTINCT calls only note their values */
     struct Team *team; /* its workers hold the groups, */
     uint32_t worker;   /* and this one's are being given out */
+    uint8_t *dropped;  /* a worker's, by group: another worker gives it out. NULL = none */
 } AggregateState;
 
 /* With is_partial it fails with ST_RETRY where it would spill. */
 STATUS aggregate_add_chunk(Op *op, const Chunk *in);
-/* Finds or makes the groups of n rows, whatever work_mem says: from `hashes` to `group` of the state. Without keys n is 1. */
+/* Finds or makes the groups of n rows, whatever work_mem says, to `group` of the state. Without keys n is 1. */
 STATUS aggregate_make_groups(Op *op, const Vector *const *keys, uint32_t n);
-/* Adds the states in a row of another operator's groups, for the same node, to those of `group`. */
-STATUS aggregate_combine(Op *op, uint32_t group, const char *row);
-/* Moves out the values that a DISTINCT call has seen, for groups_clear by the caller. The call then has seen none. */
-STATUS aggregate_take_seen(Op *op, CallState *c, Groups *out_seen);
+/* Adds the states of one row of groups to those of another. Both may be of other operators, for the same node. */
+STATUS aggregate_combine(Op *op, char *into, const char *from);
 /* Gives a DISTINCT call n rows of its arguments. `group` is NULL without keys. */
 STATUS aggregate_add_distinct(Op *op, CallState *c, const uint32_t *group, const Vector *const *args, uint32_t n);
-STATUS aggregate_finish_calls(Op *op); /* the groups have all of their rows */
-void aggregate_forget(Op *op);         /* all that was collected */
+/* The same for rows that are known to be new to the call. */
+STATUS aggregate_add_unseen(Op *op, CallState *c, const uint32_t *group, const Vector *const *args, uint32_t n);
+void aggregate_forget(Op *op); /* all that was collected */
 
 #endif

@@ -102,8 +102,8 @@ typedef struct TupleHead {
 } TupleHead;
 
 /*
- * Rows of fixed width side by side: a head if wanted, values, null bits, then `tail_bytes` for the owner (16-byte aligned, not
- * initialised).
+ * Rows of fixed width side by side: a head if wanted, values, null bits, then `tail_bytes` for the owner (16-byte aligned, zeros
+ * at first).
  * Strings of over 12 bytes are copied to an arena. Numbers stay, addresses change when rows are added.
  */
 typedef struct Tuples {
@@ -143,6 +143,8 @@ uint32_t tuples_match(const Tuples *t, uint32_t column, const Vector *v, const u
 
 /* Is a's value in row i equal to b's in row k? NULL equals NULL. */
 bool tuple_values_equal(const TupleColumn *c, const Vector *a, uint32_t i, const Vector *b, uint32_t k);
+/* The same for the columns from first_column on, of two rows that are laid out as t's. */
+bool tuples_rows_equal(const Tuples *t, const char *a, const char *b, uint32_t first_column);
 
 static inline char *tuple_at(const Tuples *t, uint32_t number)
 {
@@ -196,7 +198,8 @@ typedef struct GroupCache GroupCache;
 
 /*
  * A hash table of different keys, numbered in the order they came: tuples' rows, with room for the owner's states behind them.
- * Open addressing: a slot holds the upper half of the hash and number + 1; 0 = empty. Nothing is ever removed.
+ * Open addressing: a slot holds a *tag*, 32 bits made of the hash, above number + 1; 0 = empty. The upper bits of the tag say where the
+ * search for a slot begins, so slots lie nearly in the order of their tags. Rows have no heads. Nothing is ever removed.
  */
 typedef struct Groups {
     Tuples tuples;
@@ -225,6 +228,11 @@ STATUS groups_find(Groups *g, const Vector *const *keys, const uint64_t *hashes,
 uint32_t groups_fresh(const Groups *g, const uint16_t *sel, uint32_t n, uint16_t *out_sel);
 /* To be called before rows are added: past `memory_bytes` (or soon, when everything is to spill) no more groups are made. */
 void groups_limit(Groups *g, size_t memory_bytes);
+/* Where the search for a tag begins. */
+static inline uint32_t groups_home(uint32_t tag, uint32_t n_slots)
+{
+    return (uint32_t)((uint64_t)tag * n_slots >> 32);
+}
 
 /* ---- group_cache.c ---- */
 

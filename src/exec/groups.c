@@ -4,16 +4,19 @@
  * A batch is looked up in rounds. In each round every row that is still without a group goes on from its slot to the next one that is
  * empty or has its tag. An empty one it takes, as a new group; otherwise the group there is a candidate. Then the keys of the
  * new groups are stored, all at a time, and the candidates' keys compared, column by column. Rows whose candidate was
- * another key go into the next round; with 32 bits of tag beside the place that is rare.
+ * another key go into the next round; with a tag of 32 bits that is rare.
  *
  * Invariant G1: in each round rows come in the order of the batch. Rows of equal keys walk the same slots in the same rounds, so the
  * first of them makes the group and all others find it.
  */
+#include "base/allocator.h"
+#include "base/try.h"
 #include "base/work.h"
 #include "exec/collect.h"
 #include "os/thread.h"
 
-enum { SLOTS_MIN = 256, HOSTILE_GROUPS = 5 };
+enum { SLOTS_MIN = 256, SLOTS_LARGE = 1 << 14, SLOTS_DENSE = 1 << 20, HOSTILE_GROUPS = 5 };
+enum { AHEAD = 24 }; /* rows between the prefetch of a slot and its use */
 
 Status groups_open(Groups *g, Op *op, Budget *budget, const ValueType *keys, uint32_t n_keys, size_t tail_bytes)
 {
@@ -36,7 +39,7 @@ Status groups_open(Groups *g, Op *op, Budget *budget, const ValueType *keys, uin
     for (uint32_t i = 0; i < n_keys && st == ST_OK; i++) {
         st = key_type_check(op, &keys[i]);
     }
-    return st != ST_OK ? st : tuples_open(&g->tuples, op, budget, keys, n_keys, true, tail_bytes);
+    return st != ST_OK ? st : tuples_open(&g->tuples, op, budget, keys, n_keys, false, tail_bytes);
 }
 
 void groups_clear(Groups *g)
@@ -61,15 +64,39 @@ void groups_limit(Groups *g, size_t memory_bytes)
     }
 }
 
-static uint64_t slot_of(uint64_t hash, uint32_t number)
+/* It depends on all bits of the hash: the rows of a spilled part have some of them in common. */
+static uint32_t tag_of(uint64_t hash)
 {
-    return (hash >> 32 << 32) | (number + 1);
+    return (uint32_t)(hash * UINT64_C(0x9e3779b97f4a7c15) >> 32);
 }
 
-/* Room for n more groups at a load of one half. */
+/* Both tables are in the order of tags, so they are read and written from start to end, and no row is looked at. */
+static STATUS move_slots(const Groups *g, uint64_t *slots, uint32_t n_slots)
+{
+    uint64_t taken[SLOTS_MIN];
+    for (uint32_t first = 0; first < g->n_slots; first += SLOTS_MIN) {
+        uint32_t n = 0;
+        for (uint32_t i = first; i < first + SLOTS_MIN; i++) {
+            taken[n] = g->slots[i];
+            n += g->slots[i] != 0;
+        }
+        for (uint32_t i = 0; i < n; i++) {
+            uint32_t at = groups_home((uint32_t)(taken[i] >> 32), n_slots);
+            while (slots[at] != 0) {
+                at = (at + 1) & (n_slots - 1);
+            }
+            slots[at] = taken[i];
+        }
+        TRY(ctx_work(g->tuples.op->exec->cx, SLOTS_MIN));
+    }
+    return ST_OK;
+}
+
+/* Room for n more groups at a load of one half; of five eighths in a table whose size costs more than its collisions. */
 static STATUS make_room(Groups *g, uint32_t n)
 {
-    uint64_t need = ((uint64_t)g->tuples.count + n) * 2;
+    const uint64_t most = (uint64_t)g->tuples.count + n;
+    const uint64_t need = g->n_slots < SLOTS_DENSE ? most * 2 : most * 8 / 5;
     if (need <= g->n_slots) {
         return ST_OK;
     }
@@ -82,20 +109,12 @@ static STATUS make_room(Groups *g, uint32_t n)
     if (slots == NULL) {
         return ctx_nomem(g->tuples.op->exec->cx, bytes);
     }
+    allocator_prefer_huge_pages(slots, bytes);
     SYNC_POINT("groups.grow");
-    uint32_t mask = (uint32_t)n_slots - 1;
-    for (uint32_t i = 0; i < g->tuples.count; i++) {
-        Status st = ctx_round(g->tuples.op->exec->cx, i);
-        if (st != ST_OK) {
-            mem_free(g->tuples.budget, slots, bytes);
-            return st;
-        }
-        uint64_t hash = tuple_head(&g->tuples, i)->hash;
-        uint32_t at = (uint32_t)hash & mask;
-        while (slots[at] != 0) {
-            at = (at + 1) & mask;
-        }
-        slots[at] = slot_of(hash, i);
+    const Status st = move_slots(g, slots, (uint32_t)n_slots);
+    if (st != ST_OK) {
+        mem_free(g->tuples.budget, slots, bytes);
+        return st;
     }
     mem_free(g->tuples.budget, g->slots, g->n_slots * sizeof *g->slots);
     g->slots = slots;
@@ -105,34 +124,47 @@ static STATUS make_room(Groups *g, uint32_t n)
 
 /*
  * Moves the rows of todo to their next slots: made[] took an empty one, found[] have a candidate in groups[row]. Returns the new
- * number of groups; the keys of new ones are still to be stored.
+ * number of groups; the keys of new ones are still to be stored. A table that `is_large` is in no cache.
  */
-static uint32_t walk(Groups *g, const uint64_t *hashes, uint32_t n, uint32_t *n_made, uint32_t *n_found,
-                     uint32_t *groups)
+static inline __attribute__((always_inline)) uint32_t walk(Groups *g, bool is_large, const uint64_t *hashes, uint32_t n,
+                                                           uint32_t *n_made, uint32_t *n_found, uint32_t *groups)
 {
-    uint32_t mask = g->n_slots - 1;
-    uint32_t count = g->tuples.count;
+    const Groups table = *g; /* a copy that the stores below cannot change */
+    const uint32_t mask = table.n_slots - 1;
+    uint32_t count = table.tuples.count;
     uint32_t made = 0;
     uint32_t found = 0;
+    for (uint32_t i = 0; is_large && i < n && i < AHEAD; i++) {
+        __builtin_prefetch(&table.slots[table.place[table.todo[i]]]);
+    }
     for (uint32_t i = 0; i < n; i++) {
-        uint16_t row = g->todo[i];
-        uint64_t tag = hashes[row] >> 32;
-        uint32_t at = g->place[row];
-        uint64_t slot = g->slots[at];
-        while (slot != 0 && slot >> 32 != tag) {
-            at = (at + 1) & mask;
-            slot = g->slots[at];
+        if (is_large && i + AHEAD < n) {
+            const uint32_t ahead = table.place[table.todo[i + AHEAD]];
+            __builtin_prefetch(&table.slots[ahead]);
+            __builtin_prefetch(&table.slots[(ahead + 2) & mask]);
         }
-        g->place[row] = (at + 1) & mask; /* where to go on if this is not it */
+        const uint16_t row = table.todo[i];
+        const uint64_t tag = tag_of(hashes[row]);
+        uint32_t at = table.place[row];
+        uint64_t slot = table.slots[at];
+        while (slot >> 32 != tag && slot != 0) {
+            at = (at + 1) & mask;
+            slot = table.slots[at];
+        }
+        table.place[row] = (at + 1) & mask; /* where to go on if this is not it */
         if (slot != 0) {
             groups[row] = (uint32_t)slot - 1;
-            __builtin_prefetch(tuple_at(&g->tuples, groups[row])); /* the caller's state is mostly near */
-            g->found[found++] = row;
-        } else if (count < g->max) {
-            g->slots[at] = slot_of(hashes[row], count);
+            table.found[found++] = row;
+            if (is_large) {
+                const char *candidate = tuple_at(&table.tuples, (uint32_t)slot - 1);
+                __builtin_prefetch(candidate);
+                __builtin_prefetch(candidate + table.tuples.stride - 1); /* the caller's state */
+            }
+        } else if (count < table.max) {
+            table.slots[at] = tag << 32 | (count + 1);
             groups[row] = count++;
-            g->made[made++] = row;
-            g->fresh[row / 64] |= UINT64_C(1) << (row % 64);
+            table.made[made++] = row;
+            table.fresh[row / 64] |= UINT64_C(1) << (row % 64);
         } else {
             groups[row] = GROUP_NONE;
         }
@@ -142,14 +174,14 @@ static uint32_t walk(Groups *g, const uint64_t *hashes, uint32_t n, uint32_t *n_
     return count;
 }
 
-static STATUS store_keys(Groups *g, const Vector *const *keys, const uint64_t *hashes, uint32_t n_made)
+/* The bytes of long strings lie apart from their rows. */
+static void prefetch_strings(const Groups *g, uint32_t column, const uint32_t *groups, uint32_t n_found)
 {
-    uint32_t first = g->tuples.count;
-    Status st = tuples_add(&g->tuples, keys, g->made, n_made);
-    for (uint32_t i = 0; i < n_made && st == ST_OK; i++) {
-        tuple_head(&g->tuples, first + i)->hash = hashes[g->made[i]];
+    const char *base = g->tuples.rows + g->tuples.columns[column].at;
+    for (uint32_t i = 0; i < n_found; i++) {
+        const StrView *v = (const StrView *)(const void *)(base + (size_t)groups[g->found[i]] * g->tuples.stride);
+        __builtin_prefetch(v->len > STRVIEW_INLINE ? v->ptr : base);
     }
-    return st;
 }
 
 /* Each column leaves its misses in order; those of several are brought together (G1). */
@@ -179,20 +211,24 @@ Status groups_find(Groups *g, const Vector *const *keys, const uint64_t *hashes,
     for (uint32_t i = 0; i < n; i++) {
         uint32_t row = sel_row(sel, i);
         g->todo[i] = (uint16_t)row;
-        g->place[row] = (uint32_t)hashes[row] & (g->n_slots - 1);
-        __builtin_prefetch(&g->slots[g->place[row]]);
+        g->place[row] = groups_home(tag_of(hashes[row]), g->n_slots);
     }
+    const bool is_large = g->n_slots >= SLOTS_LARGE;
     while (n > 0) {
         uint32_t n_made;
         uint32_t n_found;
-        uint32_t count = walk(g, hashes, n, &n_made, &n_found, groups);
-        st = n_made > 0 ? store_keys(g, keys, hashes, n_made) : ST_OK;
+        uint32_t count = is_large ? walk(g, true, hashes, n, &n_made, &n_found, groups)
+                                  : walk(g, false, hashes, n, &n_made, &n_found, groups);
+        st = n_made > 0 ? tuples_add(&g->tuples, keys, g->made, n_made) : ST_OK;
         if (st != ST_OK) {
             return st;
         }
         ASSERT(g->tuples.count == count);
         n = 0;
         for (uint32_t k = 0; k < g->tuples.n_columns && n_found > 0; k++) {
+            if (is_large && keys[k]->phys == P_STR && g->tuples.strings.total_bytes > 0) {
+                prefetch_strings(g, k, groups, n_found);
+            }
             n_found = tuples_match(&g->tuples, k, keys[k], groups, true, g->found, n_found, g->todo, &n);
         }
         if (n > 1 && g->tuples.n_columns > 1) {

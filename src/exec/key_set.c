@@ -110,7 +110,6 @@ static STATUS sort_table(KeySet *s)
         chunk_reset(s->chunk);
         for (uint32_t i = 0; i < n; i++) {
             s->groups[i] = at + i;
-            ((uint64_t *)s->chunk->columns[0].data)[i] = tuple_head(t, at + i)->hash;
         }
         for (uint32_t c = 0; c <= s->n_keys; c++) {
             s->columns[c] = &s->chunk->columns[c];
@@ -118,6 +117,7 @@ static STATUS sort_table(KeySet *s)
                 tuples_get(t, c - 1, s->groups, n, NULL, &s->chunk->columns[c]);
             }
         }
+        hash_keys(t, s->n_keys, s->columns + 1, NULL, n, s->chunk->columns[0].data);
         st = sorter_add(s->sorter, s->columns, s->columns, NULL, n);
         at += n;
     }

@@ -32,6 +32,7 @@ exec_sources = files(
   'parallel/partial_groups.c',
   'parallel/pipeline.c',
   'parallel/team.c',
+  'parallel/twins.c',
   'past_scan.c',
   'repeat/answers.c',
   'repeat/keyed_scan.c',

@@ -4,6 +4,7 @@
  * Values are written and read column by column, so that each loop knows its type; a row's values share cache lines, which is what
  * access in random order wants. Columns are laid out by falling alignment: no padding between them.
  */
+#include "base/allocator.h"
 #include "exec/collect.h"
 #include "types/text/collator.h"
 
@@ -93,6 +94,7 @@ Status tuples_reserve(Tuples *t, uint32_t more)
     if (rows == NULL) {
         return ctx_nomem(t->op->exec->cx, bytes);
     }
+    allocator_prefer_huge_pages(rows, bytes);
     t->rows = rows;
     t->capacity = (uint32_t)capacity;
     return ST_OK;
@@ -163,11 +165,8 @@ Status tuples_add(Tuples *t, const Vector *const *columns, const uint16_t *sel, 
     if (st != ST_OK) {
         return st;
     }
-    size_t null_bytes = (t->n_columns + 7) / 8;
-    for (uint32_t i = 0; i < n; i++) {
-        char *row = tuple_at(t, t->count + i);
-        memset(row, 0, t->head_bytes);
-        memset(row + t->nulls_at, 0, null_bytes);
+    if (n > 0) {
+        memset(tuple_at(t, t->count), 0, (size_t)n * t->stride);
     }
     for (uint32_t i = 0; i < t->n_columns; i++) {
         if (!put_column(t, i, columns[i], sel, n)) {
@@ -228,8 +227,15 @@ static bool value_eq(const TupleColumn *c, const void *a, const void *b)
     case TUPLE_EQ_FLOAT:
         return c->type.phys == P_F32 ? float_eq((double)*(const float *)a, (double)*(const float *)b)
                                      : float_eq(*(const double *)a, *(const double *)b);
-    case TUPLE_EQ_COMPARE: return c->compare(&c->type, a, b) == 0;
-    default: return memcmp(a, b, phys_bytes((PhysType)c->type.phys)) == 0;
+    case TUPLE_EQ_COMPARE: return memcmp(a, b, sizeof(StrView)) == 0 || c->compare(&c->type, a, b) == 0;
+    default: break;
+    }
+    switch (c->type.phys) {
+    case P_BOOL: return *(const uint8_t *)a == *(const uint8_t *)b;
+    case P_I16: return load_u16(a) == load_u16(b);
+    case P_I32: return load_u32(a) == load_u32(b);
+    case P_I64: return load_u64(a) == load_u64(b);
+    default: return memcmp(a, b, sizeof(Int128)) == 0;
     }
 }
 
@@ -237,6 +243,18 @@ bool tuple_values_equal(const TupleColumn *c, const Vector *a, uint32_t i, const
 {
     bool null = vec_is_null(a, i);
     return null || vec_is_null(b, k) ? null && vec_is_null(b, k) : value_eq(c, vec_at(a, i), vec_at(b, k));
+}
+
+bool tuples_rows_equal(const Tuples *t, const char *a, const char *b, uint32_t first_column)
+{
+    for (uint32_t i = first_column; i < t->n_columns; i++) {
+        const TupleColumn *c = &t->columns[i];
+        const bool a_null = a[t->nulls_at + i / 8] >> (i % 8) & 1, b_null = b[t->nulls_at + i / 8] >> (i % 8) & 1;
+        if (a_null || b_null ? a_null != b_null : !value_eq(c, a + c->at, b + c->at)) {
+            return false;
+        }
+    }
+    return true;
 }
 
 static uint32_t match_any(const Tuples *t, uint32_t column, const Vector *v, const uint32_t *numbers, bool null_equal,

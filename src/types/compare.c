@@ -184,20 +184,23 @@ CompareFn *type_compare(const ValueType *t)
 
 #define HASH_NULL UINT64_C(0x9ae16a3b2f90404f)
 
+/* Both halves of a product. The words go in a second time, or a factor of zero would lose the other one. */
+static inline uint64_t fold_words(uint64_t a, uint64_t b)
+{
+    const UInt128 product = (UInt128)(a ^ UINT64_C(0xa0761d6478bd642f)) * (b ^ UINT64_C(0xe7037ed1a0b428db));
+    return ((uint64_t)product ^ (uint64_t)(product >> 64)) + (a ^ b);
+}
+
+/* Of 8 bytes or more. One multiplication for 16 bytes; the last words may overlap those before them. */
 static uint64_t hash_bytes(const char *p, size_t len)
 {
-    uint64_t h = mix64(len ^ 0x2545f4914f6cdd1d);
-    while (len >= 8) {
-        h = mix64(h ^ load_u64(p)); /* one multiply-rotate round a word: strings are mostly short */
-        p += 8;
-        len -= 8;
+    const char *end = p + len;
+    const char *last = len > 16 ? end - 16 : p;
+    uint64_t h = len * SPLITMIX_STEP;
+    for (; p < last; p += 16) {
+        h = fold_words(load_u64(p), load_u64(p + 8) ^ h);
     }
-    if (len > 0) {
-        uint64_t tail = 0;
-        memcpy(&tail, p, len);
-        h = mix64(h ^ tail);
-    }
-    return h;
+    return mix64(fold_words(load_u64(last), load_u64(end - 8) ^ h));
 }
 
 /* A string of up to 12 bytes is its view (V1): one multiplication folds both words. */
@@ -288,18 +291,23 @@ static inline void put_hash(uint64_t *hashes, uint32_t row, bool combine, uint64
 #define HASH_LOOP(T, hash)                                                                                             \
     for (uint32_t i = 0; i < n; i++) {                                                                                 \
         uint32_t row = sel_row(sel, i);                                                                                \
-        const T *value = (const T *)v->data + row;                                                                     \
-        put_hash(out, row, combine, (hash));                                                                           \
+        const T *value = (const T *)data + row;                                                                        \
+        put_hash(out, row, combine, nulls != NULL && (nulls[row / 64] >> (row % 64) & 1) ? HASH_NULL : (hash));        \
     }                                                                                                                  \
     return true
 
 /* The types that keys mostly have; false: another one. */
-static bool hash_common(const ValueType *t, const Vector *v, const uint16_t *sel, uint32_t n, bool combine,
-                        uint64_t *out)
+static inline __attribute__((always_inline)) bool hash_common(const ValueType *t, const void *data,
+                                                              const uint64_t *nulls, const uint16_t *sel, uint32_t n,
+                                                              bool combine, uint64_t *out)
 {
     switch (t->oid) {
+    case OID_BOOL: HASH_LOOP(uint8_t, mix64(*value));
+    case OID_INT2: HASH_LOOP(int16_t, mix64((uint64_t)(int64_t)*value));
     case OID_INT4:
     case OID_DATE: HASH_LOOP(int32_t, mix64((uint64_t)(int64_t)*value));
+    case OID_TIMESTAMP:
+    case OID_TIMESTAMPTZ:
     case OID_INT8: HASH_LOOP(int64_t, mix64((uint64_t)*value));
     case OID_TEXT:
     case OID_VARCHAR: HASH_LOOP(StrView, hash_string(value));
@@ -310,8 +318,9 @@ static bool hash_common(const ValueType *t, const Vector *v, const uint16_t *sel
 
 void type_hash(const ValueType *t, const Vector *v, const uint16_t *sel, uint32_t n, bool combine, uint64_t *out)
 {
-    if (v->nulls == NULL && v->kind == VEC_FLAT && collator_is_deterministic(t->collator) &&
-        hash_common(t, v, sel, n, combine, out)) {
+    if (v->kind == VEC_FLAT && collator_is_deterministic(t->collator) &&
+        (v->nulls == NULL ? hash_common(t, v->data, NULL, sel, n, combine, out)
+                          : hash_common(t, v->data, v->nulls, sel, n, combine, out))) {
         return;
     }
     uint64_t constant = HASH_NULL;

@@ -1,48 +1,33 @@
 /*
  * exec/parallel/partial_groups.c: see partial_groups.h.
  *
- *     collect   each worker makes groups of its morsels; of DISTINCT calls it only notes the values
- *     divide    it orders its groups and values by hash into parts, one for each worker
- *     merge     worker p adds part p of all others to its own groups, and feeds the DISTINCT calls
- *     compact   it drops its groups of other parts
+ * Each worker makes groups of its morsels; of DISTINCT calls it only notes the values. If that is little, the leader copies it
+ * into its own table. Otherwise everything stays where it is, and the workers go on together:
  *
- * With few groups there is one part, which the leader merges. Without keys, the values of DISTINCT calls are divided by their
- * own hashes, and the leader combines the workers' states. A worker whose groups exceed work_mem fails: the leader then
- * collects all input alone, and spills as usual.
+ *     1  of the values that several have noted for a group, all but one are dropped (twins.h)
+ *     2  each feeds the values that it still has to its own DISTINCT calls
+ *     3  of the groups that several have, one gets the states of the others, which are dropped
+ *
+ * Without keys the leader combines the workers' states in place of step 3. A worker whose groups exceed work_mem fails: the
+ * leader then collects all input alone, and spills as usual.
  *
  * Invariant
- *  A1  During the merge a worker's rows do not move, and only those of its own part change. Others read the rest.
+ *  A1  After step 3 a state may point into the memory of any worker, so none is freed before all groups are given out.
  */
 #include "exec/parallel/partial_groups.h"
 
 #include "base/try.h"
-#include "base/work.h"
 #include "exec/aggregate.h"
 #include "exec/parallel/gather.h"
 #include "exec/parallel/pipeline.h"
+#include "exec/parallel/twins.h"
 
-enum { DIVIDED_FROM = 8192, FORCED_DIVIDED_FROM = 4, ARENA_BYTES = 4096, GROUP_OVERHEAD_BYTES = 16 };
+enum { MANY_ROWS = 8192, FORCED_MANY_ROWS = 4, ARENA_BYTES = 4096, GROUP_OVERHEAD_BYTES = 16 };
 
-/* Rows of a table in the order of their parts. */
-typedef struct Parts {
-    Tuples rows; /* a view that stays as it is while the table grows (A1) */
-    uint32_t *order;
-    uint32_t *starts; /* in `order`, by part, and the end */
-} Parts;
-
-typedef struct Share {
-    Arena arena;
-    Parts groups;
-    Groups *noted;   /* by call: the values that a DISTINCT call has met */
-    Parts *values;   /* the same, divided */
-    uint32_t *moved; /* by group: its number where it is merged */
-} Share;
-
-typedef struct Merge {
-    Team *team;
-    Share *shares; /* by worker */
-    uint32_t n_parts;
-} Merge;
+static AggregateState *state_of(const Team *t, uint32_t worker)
+{
+    return t->workers[worker]->consumer->state;
+}
 
 /* ---- collect ---- */
 
@@ -77,221 +62,198 @@ static Status collect_morsels(void *arg, Worker *w)
     return ST_OK;
 }
 
-/* ---- divide ---- */
+/* ---- reading a worker's table ---- */
 
-/* By the upper bits; the slots of a table go by the lower ones. */
-static uint32_t part_of(uint64_t hash, uint32_t n_parts)
-{
-    return (uint32_t)((hash >> 32) * n_parts >> 32);
-}
-
-/* `groups` NULL: by the rows' own hashes. Otherwise by those of the groups that their first column numbers. */
-static uint32_t part_of_row(const Tuples *rows, uint32_t i, const Tuples *groups, uint32_t n_parts)
-{
-    if (groups == NULL) {
-        return part_of(tuple_head(rows, i)->hash, n_parts);
-    }
-    uint32_t group;
-    memcpy(&group, tuple_at(rows, i) + rows->columns[0].at, sizeof group);
-    return part_of(tuple_head(groups, group)->hash, n_parts);
-}
-
-static Status divide_rows(Ctx *cx, Arena *arena, const Tuples *rows, const Tuples *groups, uint32_t n_parts, Parts *out)
-{
-    *out = (Parts){.rows = *rows,
-                   .order = SCRATCH(arena, uint32_t, rows->count),
-                   .starts = ARENA_ARRAY(arena, uint32_t, n_parts + 2)};
-    out->rows.columns = arena_copy(arena, rows->columns, rows->n_columns * sizeof *rows->columns);
-    uint16_t *parts = SCRATCH(arena, uint16_t, rows->count);
-    if (out->order == NULL || out->starts == NULL || out->rows.columns == NULL || parts == NULL) {
-        return ctx_nomem(cx, rows->count * sizeof *out->order);
-    }
-    uint32_t *next = out->starts + 1; /* filling a part moves its start to that of the next one */
-    for (uint32_t i = 0; i < rows->count; i++) {
-        TRY(ctx_round(cx, i));
-        parts[i] = (uint16_t)part_of_row(rows, i, groups, n_parts);
-        next[parts[i] + 1]++;
-    }
-    for (uint32_t p = 1; p < n_parts; p++) {
-        next[p] += next[p - 1];
-    }
-    for (uint32_t i = 0; i < rows->count; i++) {
-        out->order[next[parts[i]]++] = i;
-    }
-    return ST_OK;
-}
-
-static Status divide(void *arg, Worker *w)
-{
-    const Merge *m = arg;
-    Share *share = &m->shares[w->number];
-    AggregateState *s = w->consumer->state;
-    const Tuples *groups = &s->groups.tuples;
-    const uint32_t n_calls = s->node->n_calls;
-    s->is_partial = false;
-    share->values = ARENA_ARRAY(&share->arena, Parts, n_calls);
-    share->noted = ARENA_ARRAY(&share->arena, Groups, n_calls);
-    share->moved = SCRATCH(&share->arena, uint32_t, groups->count);
-    if (share->values == NULL || share->noted == NULL || share->moved == NULL) {
-        return ctx_nomem(&w->cx, groups->count * sizeof *share->moved);
-    }
-    for (uint32_t i = 0; i < n_calls; i++) {
-        if (s->calls[i].hashed) {
-            TRY(aggregate_take_seen(w->consumer, &s->calls[i], &share->noted[i]));
-            TRY(divide_rows(&w->cx, &share->arena, &share->noted[i].tuples, s->plain ? NULL : groups, m->n_parts,
-                            &share->values[i]));
-        }
-    }
-    return divide_rows(&w->cx, &share->arena, groups, NULL, m->n_parts, &share->groups);
-}
-
-static uint32_t part_rows(const Parts *parts, uint32_t part)
-{
-    return parts->starts[part + 1] - parts->starts[part];
-}
-
-/* A1 */
-static Status make_room(void *arg, Worker *w)
-{
-    const Merge *m = arg;
-    Tuples *own = &((AggregateState *)w->consumer->state)->groups.tuples;
-    uint64_t coming = 0;
-    for (uint32_t i = 0; i < m->team->n_workers; i++) {
-        coming += i != w->number ? part_rows(&m->shares[i].groups, w->number) : 0;
-    }
-    TRY(coming < UINT32_MAX ? tuples_reserve(own, (uint32_t)coming) : ST_RETRY);
-    m->shares[w->number].groups.rows.rows = own->rows;
-    return ST_OK;
-}
-
-/* ---- merge ---- */
-
-/* Reads the keys of a part's rows, a batch at a time. */
-typedef struct PartReader {
-    const Parts *parts;
-    uint32_t at, end;
-    const uint32_t *numbers; /* of the batch */
+/* Reads the keys of the rows that are not dropped, a batch at a time. */
+typedef struct KeyReader {
+    const Tuples *rows;
+    const uint8_t *dropped; /* NULL = none is */
+    uint32_t at;
+    uint32_t *numbers; /* of the batch */
     uint32_t n;
-    Chunk *keys;
+    Chunk keys;
     const Vector **columns;
-} PartReader;
+} KeyReader;
 
-static Status part_read_begin(Op *op, const Parts *parts, uint32_t part, PartReader *out)
+static Status keys_read_begin(const Op *op, Arena *arena, const Tuples *rows, const uint8_t *dropped, KeyReader *out)
 {
-    Arena *arena = op->exec->cx->arena;
-    const Tuples *rows = &parts->rows;
+    const uint32_t size = op->exec->env->vector_size, capacity = rows->count < size ? rows->count + 1 : size;
     ValueType *types = ARENA_ARRAY(arena, ValueType, rows->n_columns);
-    *out = (PartReader){.parts = parts, .at = parts->starts[part], .end = parts->starts[part + 1]};
+    *out = (KeyReader){.rows = rows, .dropped = dropped, .numbers = SCRATCH(arena, uint32_t, capacity)};
     out->columns = ARENA_ARRAY(arena, const Vector *, rows->n_columns);
-    out->keys = ARENA_NEW(arena, Chunk);
-    if (types == NULL || out->columns == NULL || out->keys == NULL) {
+    if (types == NULL || out->columns == NULL || out->numbers == NULL) {
         return ctx_nomem(op->exec->cx, rows->n_columns * sizeof *types);
     }
     for (uint32_t i = 0; i < rows->n_columns; i++) {
         types[i] = rows->columns[i].type;
     }
     /* The vectors share the strings of the rows, so they own nothing outside the arena. */
-    if (!chunk_init(out->keys, types, rows->n_columns, op->exec->env->vector_size, arena)) {
+    if (!chunk_init(&out->keys, types, rows->n_columns, capacity, arena)) {
         return ctx_nomem(op->exec->cx, rows->n_columns * sizeof *types);
     }
     for (uint32_t i = 0; i < rows->n_columns; i++) {
-        out->columns[i] = &out->keys->columns[i];
+        out->columns[i] = &out->keys.columns[i];
     }
     return ST_OK;
 }
 
-static bool part_read(PartReader *r)
+static bool keys_read(KeyReader *r)
 {
-    r->numbers = r->parts->order + r->at;
-    r->n = r->end - r->at < r->keys->capacity ? r->end - r->at : r->keys->capacity;
-    r->at += r->n;
-    chunk_reset(r->keys);
-    for (uint32_t i = 0; i < r->keys->ncolumns && r->n > 0; i++) {
-        tuples_get(&r->parts->rows, i, r->numbers, r->n, NULL, &r->keys->columns[i]);
+    for (r->n = 0; r->at < r->rows->count && r->n < r->keys.capacity; r->at++) {
+        r->numbers[r->n] = r->at;
+        r->n += r->dropped == NULL || !r->dropped[r->at];
+    }
+    chunk_reset(&r->keys);
+    for (uint32_t i = 0; i < r->keys.ncolumns && r->n > 0; i++) {
+        tuples_get(r->rows, i, r->numbers, r->n, NULL, &r->keys.columns[i]);
     }
     return r->n > 0;
 }
 
-static Status merge_groups(Op *to, Share *from, uint32_t part)
+/* ---- merging by the leader ---- */
+
+/* out_moved[group]: its number in `to`. */
+static Status copy_groups(Op *to, Arena *arena, const Tuples *groups, uint32_t *out_moved)
 {
     AggregateState *s = to->state;
-    const Tuples *rows = &from->groups.rows;
-    PartReader r;
-    TRY(part_read_begin(to, &from->groups, part, &r));
-    while (part_read(&r)) {
+    KeyReader r;
+    TRY(keys_read_begin(to, arena, groups, NULL, &r));
+    while (keys_read(&r)) {
         TRY(ctx_poll(to->exec->cx));
-        for (uint32_t i = 0; i < r.n; i++) {
-            s->hashes[i] = tuple_head(rows, r.numbers[i])->hash;
-        }
         TRY(aggregate_make_groups(to, r.columns, r.n));
         for (uint32_t i = 0; i < r.n; i++) {
-            from->moved[r.numbers[i]] = s->group[i];
-            TRY(aggregate_combine(to, s->group[i], tuple_at(rows, r.numbers[i])));
+            out_moved[r.numbers[i]] = s->group[i];
+            TRY(aggregate_combine(to, tuple_at(&s->groups.tuples, s->group[i]), tuple_at(groups, r.numbers[i])));
         }
     }
     return ST_OK;
 }
 
-static Status merge_values(Op *to, const Share *from, uint32_t call, uint32_t part)
+static Status copy_values(Op *to, Arena *arena, CallState *c, const Tuples *values, const uint32_t *moved)
 {
     AggregateState *s = to->state;
-    PartReader r;
-    TRY(part_read_begin(to, &from->values[call], part, &r));
-    while (part_read(&r)) {
+    KeyReader r;
+    TRY(keys_read_begin(to, arena, values, NULL, &r));
+    while (keys_read(&r)) {
         TRY(ctx_poll(to->exec->cx));
-        const uint32_t *groups = r.keys->columns[0].data;
+        const uint32_t *groups = r.keys.columns[0].data;
         for (uint32_t i = 0; i < r.n && !s->plain; i++) {
-            s->group[i] = from->moved[groups[i]];
+            s->group[i] = moved[groups[i]];
         }
-        TRY(aggregate_add_distinct(to, &s->calls[call], s->plain ? NULL : s->group, r.columns + !s->plain, r.n));
+        TRY(aggregate_add_distinct(to, c, s->plain ? NULL : s->group, r.columns + !s->plain, r.n));
     }
     return ST_OK;
 }
 
-/* `to` is the worker with the part's number, or the leader. Workers without keys leave their states to the leader. */
-static Status merge_part(const Merge *m, Op *to, bool is_leader, uint32_t part)
+static Status copy_collected(Op *to, Arena *arena, const AggregateState *from)
 {
-    const AggregateState *s = to->state;
-    Arena *scratch = to->exec->cx->arena;
-    for (uint32_t w = 0; w < m->team->n_workers; w++) {
-        Share *from = &m->shares[w];
-        const ArenaMark mark = arena_mark(scratch);
-        if (!is_leader && w == part && !s->plain) {
-            for (uint32_t i = from->groups.starts[part]; i < from->groups.starts[part + 1]; i++) {
-                from->moved[from->groups.order[i]] = from->groups.order[i];
-            }
-        } else if (is_leader || !s->plain) {
-            TRY(merge_groups(to, from, part));
-        }
-        for (uint32_t i = 0; i < s->node->n_calls; i++) {
-            TRY(s->calls[i].hashed ? merge_values(to, from, i, part) : ST_OK);
-        }
-        arena_rewind(scratch, mark);
+    AggregateState *s = to->state;
+    uint32_t *moved = SCRATCH(arena, uint32_t, from->groups.tuples.count);
+    if (moved == NULL) {
+        return ctx_nomem(to->exec->cx, from->groups.tuples.count * sizeof *moved);
+    }
+    TRY(copy_groups(to, arena, &from->groups.tuples, moved));
+    for (uint32_t i = 0; i < s->node->n_calls; i++) {
+        TRY(s->calls[i].hashed ? copy_values(to, arena, &s->calls[i], &from->calls[i].seen.tuples, moved) : ST_OK);
     }
     return ST_OK;
 }
 
-static Status merge(void *arg, Worker *w)
+static Status merge_by_leader(const Team *t, Op *op)
 {
-    const Merge *m = arg;
-    TRY(((AggregateState *)w->consumer->state)->plain ? aggregate_make_groups(w->consumer, NULL, 1) : ST_OK);
-    TRY(merge_part(m, w->consumer, false, w->number));
-    return aggregate_finish_calls(w->consumer);
+    Arena arena;
+    Status st = ST_OK;
+    arena_init(&arena, &op->exec->budget, ARENA_BYTES);
+    for (uint32_t w = 0; w < t->n_workers && st == ST_OK; w++) {
+        st = copy_collected(op, &arena, state_of(t, w));
+        arena_reset(&arena);
+    }
+    arena_done(&arena);
+    return st;
 }
 
-static Status compact(void *arg, Worker *w)
+/* ---- merging by the workers ---- */
+
+typedef struct Feed {
+    uint32_t call;
+    const TwinTable *tables;
+} Feed;
+
+static Status feed_values(void *arg, Worker *w)
 {
-    const Merge *m = arg;
-    const Parts *parts = &m->shares[w->number].groups;
-    Tuples *rows = &((AggregateState *)w->consumer->state)->groups.tuples;
-    const uint32_t *own = parts->order + parts->starts[w->number];
-    const uint32_t n_own = part_rows(parts, w->number), n_new = rows->count - parts->rows.count;
-    for (uint32_t i = 0; i < n_own + n_new; i++) {
-        TRY(ctx_round(&w->cx, i));
-        memmove(tuple_at(rows, i), tuple_at(rows, i < n_own ? own[i] : parts->rows.count + i - n_own), rows->stride);
+    const Feed *feed = arg;
+    AggregateState *s = w->consumer->state;
+    CallState *c = &s->calls[feed->call];
+    KeyReader r;
+    TRY(keys_read_begin(w->consumer, w->cx.arena, &c->seen.tuples, feed->tables[w->number].dropped, &r));
+    while (keys_read(&r)) {
+        TRY(ctx_poll(&w->cx));
+        TRY(aggregate_add_unseen(w->consumer, c, s->plain ? NULL : r.keys.columns[0].data, r.columns + !s->plain, r.n));
     }
-    rows->count = n_own + n_new;
+    groups_clear(&c->seen);
     return ST_OK;
+}
+
+/* Steps 1 and 2 */
+static Status merge_values(Team *t, Arena *arena, uint32_t call, TwinTable *tables, bool *out_complete)
+{
+    for (uint32_t w = 0; w < t->n_workers; w++) {
+        const AggregateState *s = state_of(t, w);
+        const Groups *values = &s->calls[call].seen;
+        tables[w] = (TwinTable){values, s->plain ? NULL : &s->groups.tuples, arena_alloc0(arena, values->tuples.count)};
+        if (tables[w].dropped == NULL) {
+            return ctx_nomem(t->leader->cx, values->tuples.count);
+        }
+    }
+    TRY(twins_drop(t, tables, NULL, out_complete));
+    return *out_complete ? team_run(t, feed_values, &(Feed){call, tables}, out_complete) : ST_OK;
+}
+
+static Status combine_twins(Worker *w, char *kept, const char *dropped)
+{
+    return aggregate_combine(w->consumer, kept, dropped);
+}
+
+/* Step 3 */
+static Status merge_groups(Team *t, TwinTable *tables, bool *out_complete)
+{
+    for (uint32_t w = 0; w < t->n_workers; w++) {
+        AggregateState *s = state_of(t, w);
+        s->dropped = mem_alloc0(&s->budget, s->groups.tuples.count);
+        if (s->dropped == NULL) {
+            return ctx_nomem(t->leader->cx, s->groups.tuples.count);
+        }
+        tables[w] = (TwinTable){.rows = &s->groups, .dropped = s->dropped};
+    }
+    return twins_drop(t, tables, combine_twins, out_complete);
+}
+
+static Status combine_states(const Team *t, Op *op)
+{
+    const AggregateState *s = op->state;
+    TRY(aggregate_make_groups(op, NULL, 1));
+    for (uint32_t w = 0; w < t->n_workers; w++) {
+        const Tuples *from = &state_of(t, w)->groups.tuples;
+        TRY(from->count > 0 ? aggregate_combine(op, tuple_at(&s->groups.tuples, 0), tuple_at(from, 0)) : ST_OK);
+    }
+    return ST_OK;
+}
+
+static Status merge_by_workers(Team *t, Op *op, bool *out_complete)
+{
+    const AggregateState *s = op->state;
+    Arena arena;
+    arena_init(&arena, &op->exec->budget, ARENA_BYTES);
+    TwinTable *tables = ARENA_ARRAY(&arena, TwinTable, t->n_workers);
+    Status st = tables != NULL ? ST_OK : ctx_nomem(op->exec->cx, t->n_workers * sizeof *tables);
+    for (uint32_t i = 0; i < s->node->n_calls && st == ST_OK && *out_complete; i++) {
+        st = s->calls[i].hashed ? merge_values(t, &arena, i, tables, out_complete) : ST_OK;
+    }
+    if (st == ST_OK && *out_complete) {
+        st = s->plain ? combine_states(t, op) : merge_groups(t, tables, out_complete);
+    }
+    arena_done(&arena);
+    return st;
 }
 
 /* ---- the whole ---- */
@@ -309,64 +271,6 @@ static uint64_t count_collected(const Team *t)
     return n;
 }
 
-static Status merge_by_leader(const Merge *m, Op *op)
-{
-    Ctx *cx = op->exec->cx;
-    Arena *outer = cx->arena;
-    cx->arena = &m->shares[0].arena;
-    Status st = ST_OK;
-    for (uint32_t w = 0; w < m->team->n_workers && st == ST_OK; w++) {
-        st = divide((void *)(uintptr_t)m, m->team->workers[w]);
-    }
-    st = st == ST_OK ? merge_part(m, op, true, 0) : st;
-    cx->arena = outer;
-    return st;
-}
-
-static Status combine_states(const Team *t, Op *op)
-{
-    TRY(aggregate_make_groups(op, NULL, 1));
-    for (uint32_t w = 0; w < t->n_workers; w++) {
-        const AggregateState *from = t->workers[w]->consumer->state;
-        TRY(aggregate_combine(op, 0, tuple_at(&from->groups.tuples, 0)));
-    }
-    return ST_OK;
-}
-
-static Status merge_by_workers(Merge *m, Op *op, bool *out_complete)
-{
-    static TeamTask *const with_keys[] = {divide, make_room, merge, compact, NULL};
-    static TeamTask *const without_keys[] = {divide, merge, NULL};
-    const bool plain = ((const AggregateState *)op->state)->plain;
-    for (TeamTask *const *task = plain ? without_keys : with_keys; *task != NULL && *out_complete; task++) {
-        TRY(team_run(m->team, *task, m, out_complete));
-    }
-    return plain && *out_complete ? combine_states(m->team, op) : ST_OK;
-}
-
-static Status merge_all(Team *t, Op *op, bool divided, bool *out_complete)
-{
-    Budget *budget = &op->exec->budget;
-    const uint32_t n_calls = op->node->u.aggregate.n_calls;
-    Merge m = {t, mem_alloc0(budget, t->n_workers * sizeof *m.shares), divided ? t->n_workers : 1};
-    if (m.shares == NULL) {
-        *out_complete = false;
-        return ST_OK;
-    }
-    for (uint32_t w = 0; w < t->n_workers; w++) {
-        arena_init(&m.shares[w].arena, budget, ARENA_BYTES);
-    }
-    const Status st = divided ? merge_by_workers(&m, op, out_complete) : merge_by_leader(&m, op);
-    for (uint32_t w = 0; w < t->n_workers; w++) {
-        for (uint32_t i = 0; i < n_calls && m.shares[w].noted != NULL; i++) {
-            groups_clear(&m.shares[w].noted[i]);
-        }
-        arena_done(&m.shares[w].arena);
-    }
-    mem_free(budget, m.shares, t->n_workers * sizeof *m.shares);
-    return st;
-}
-
 Status partial_groups_collect(Op *op, Team **out_team)
 {
     const AggregateState *s = op->state;
@@ -378,9 +282,9 @@ Status partial_groups_collect(Op *op, Team **out_team)
     bool complete;
     team_offer(t, t->n_morsels);
     Status st = team_run(t, collect_morsels, NULL, &complete);
-    const bool divided = !gather_has_late_rows(op->child[0]) &&
-                         count_collected(t) >= (op->exec->env->parallel.forced ? FORCED_DIVIDED_FROM : DIVIDED_FROM);
-    st = st == ST_OK && complete ? merge_all(t, op, divided, &complete) : st;
+    const bool by_workers = !gather_has_late_rows(op->child[0]) &&
+                            count_collected(t) >= (op->exec->env->parallel.forced ? FORCED_MANY_ROWS : MANY_ROWS);
+    st = st == ST_OK && complete ? (by_workers ? merge_by_workers(t, op, &complete) : merge_by_leader(t, op)) : st;
     if (st == ST_OUT_OF_MEMORY) { /* one table may fit where several did not */
         err_clear(op->exec->cx->err);
         aggregate_forget(op);
@@ -389,7 +293,7 @@ Status partial_groups_collect(Op *op, Team **out_team)
     }
     complete &= st == ST_OK;
     team_leave_rest(t, complete ? t->n_morsels : 0);
-    if (complete && divided && !s->plain) {
+    if (complete && by_workers && !s->plain) {
         *out_team = t;
     } else {
         team_free(t, complete);

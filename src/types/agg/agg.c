@@ -3,6 +3,8 @@
  *
  * Families share a state. Sums and what is made of them stand in agg_sum.c, functions that keep every row in agg_list.c.
  */
+#include "types/agg/agg_batch.h"
+#include "base/try.h"
 #include "types/agg/agg_int.h"
 #include "types/user_fn.h"
 #include "types/io.h"
@@ -422,6 +424,21 @@ Status agg_finalize(FnCtx *fx, const AggCall *call, const char *base, size_t str
         st = agg_finalize_row(fx, call, base + i * stride, i, out);
     }
     return st;
+}
+
+Status agg_finalize_groups(FnCtx *fx, const AggCall *call, const char *base, size_t stride, const uint32_t *groups,
+                           uint32_t n, Vector *out)
+{
+    if (call->def->final == count_final) {
+        for (uint32_t i = 0; i < n; i++) {
+            ((int64_t *)out->data)[i] = *(const int64_t *)(const void *)(base + groups[i] * stride);
+        }
+        return ST_OK;
+    }
+    for (uint32_t i = agg_sum_finalize_plain(call, base, stride, groups, n, out); i < n; i++) {
+        TRY(agg_finalize_row(fx, call, base + groups[i] * stride, i, out));
+    }
+    return ST_OK;
 }
 
 bool agg_takes_any_order(const AggCall *call)

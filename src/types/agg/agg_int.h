@@ -81,6 +81,10 @@ const AggDef *agg_json_find(const char *name);                /* agg_json.c */
 const AggDef *agg_range_find(const char *name);               /* agg_range.c */
 const AggDef *agg_pair_find(const char *name);                /* of two numbers: agg_pair.c */
 
+/* agg_finalize_groups for the first groups, as long as their results are integer sums as they stand. Returns how many were. */
+uint32_t agg_sum_finalize_plain(const AggCall *c, const char *base, size_t stride, const uint32_t *groups, uint32_t n,
+                                Vector *out);
+
 /* The families of sums that a file lists for each type: var_pop to stddev. */
 #define AGG_STATISTICS(DEF)                                                                                            \
     DEF("var_pop", W_VAR_POP), DEF("var_samp", W_VAR_SAMP), DEF("variance", W_VAR_SAMP), DEF("stddev_pop", W_STD_POP), \

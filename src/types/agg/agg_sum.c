@@ -241,6 +241,27 @@ static Status int_final(FnCtx *fx, const AggCall *c, const void *state, Arena *h
     return st != ST_OK || *out_null ? st : num_store(fx->cx, heap, &c->result, &r, out);
 }
 
+uint32_t agg_sum_finalize_plain(const AggCall *c, const char *base, size_t stride, const uint32_t *groups, uint32_t n,
+                                Vector *out)
+{
+    if (c->def->final != int_final || c->def->what != W_SUM || out->phys == P_STR) {
+        return 0;
+    }
+    for (uint32_t i = 0; i < n; i++) {
+        const IntSum *s = (const IntSum *)(const void *)(base + groups[i] * stride);
+        if (s->count == 0) {
+            vec_set_null(out, i);
+        } else if (out->phys == P_I128) {
+            ((Int128 *)out->data)[i] = s->nans > 0 ? NUM_NAN_I128 : s->sum;
+        } else if (s->sum == (int64_t)s->sum) {
+            ((int64_t *)out->data)[i] = (int64_t)s->sum;
+        } else {
+            return i;
+        }
+    }
+    return n;
+}
+
 /* ---- floats ---- */
 
 typedef struct FloatSum {
