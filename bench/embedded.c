@@ -1,7 +1,7 @@
 /*
  * Small statements in one's own process: the library beside SQLite (WAL, synchronous=FULL), both prepared, both durable at each commit.
  *
- *     embedded FOLDER [ROWS] [SECONDS]
+ *     embedded FOLDER [ROWS] [SECONDS] [TEXT]      only the cases with TEXT in their names
  *
  * Prints a line a case: name, system, microseconds an operation, microseconds of CPU (all threads) an operation, both medians, and then both for each of
  * the turns, of which each takes a fifth of the time.
@@ -133,6 +133,22 @@ static void do_insert_many(const Connection *c, Statement s)
     }
 }
 
+/* One row of BATCH, which RustDB inserts with the last of them. SQLite has no such call. */
+static void do_add_row(const Connection *c, Statement s)
+{
+    static int added;
+    if (s.rdb == NULL) {
+        do_insert(c, s);
+        return;
+    }
+    bind(s, 1, next_id++);
+    check(rdb_add_row(s.rdb) == RDB_OK, c);
+    if (++added == BATCH) {
+        check(rdb_step(s.rdb) == RDB_DONE && rdb_row_count(s.rdb) == BATCH, c);
+        added = 0;
+    }
+}
+
 static void do_update(const Connection *c, Statement s)
 {
     change(c, s, 1, random_id());
@@ -161,6 +177,7 @@ static const Case cases[] = {
     {"point select", "SELECT value FROM kv WHERE id = $1", do_select, 0},
     {"insert, one a transaction", "INSERT INTO kv VALUES ($1, 0, 'new')", do_insert, 0},
     {"insert, 1000 a transaction", "INSERT INTO kv VALUES ($1, 0, 'new')", do_insert, BATCH},
+    {"insert, 1000 a transaction by rdb_add_row", "INSERT INTO kv VALUES ($1, 0, 'new')", do_add_row, BATCH},
     {"insert, 1000 a transaction and 100 a statement", insert_many, do_insert_many, BATCH},
     {"update, one a transaction", "UPDATE kv SET note = 'changed' WHERE id = $1", do_update, 0},
     {"update, 1000 a transaction", "UPDATE kv SET note = 'changed' WHERE id = $1", do_update, BATCH},
@@ -255,7 +272,7 @@ int main(int argc, char **argv)
     rdb_error error;
     double seconds = argc > 3 ? strtod(argv[3], NULL) : 10;
     if (argc < 2) {
-        fprintf(stderr, "usage: embedded FOLDER [ROWS] [SECONDS]\n");
+        fprintf(stderr, "usage: embedded FOLDER [ROWS] [SECONDS] [TEXT]\n");
         return 2;
     }
     rows = argc > 2 ? strtoll(argv[2], NULL, 10) : rows;
@@ -274,7 +291,9 @@ int main(int argc, char **argv)
     next_id = rows + 1;
     write_insert_many();
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
-        measure(&cases[i], seconds * 1e6 / TURNS / 2);
+        if (argc <= 4 || strstr(cases[i].name, argv[4]) != NULL) {
+            measure(&cases[i], seconds * 1e6 / TURNS / 2);
+        }
     }
     sqlite3_close(sqlite.sqlite);
     rdb_disconnect(rustdb.rdb);

@@ -161,6 +161,14 @@ RDB_API int rdb_bind_text(rdb_stmt *stmt, int parameter, const char *text, ptrdi
 RDB_API int rdb_bind_binary(rdb_stmt *stmt, int parameter, const void *bytes, size_t length);
 
 /*
+ * For an INSERT with one row of VALUES: keeps a copy of the parameters' present values as one more row, and runs nothing. The next rdb_step
+ * or rdb_next_chunk inserts all added rows, and no other, as one statement with so many rows of VALUES: several times faster than a run for each.
+ * It takes the rows away, also if it fails; so does rdb_reset. That run fails with 0A000 if the statement is of another kind, or has a parameter
+ * outside of VALUES. A statement that has rows left is reset first. RDB_OK, or RDB_ERROR when memory has run out; the earlier rows stay then.
+ */
+RDB_API int rdb_add_row(rdb_stmt *stmt);
+
+/*
  * Runs the statement, or goes on with it: RDB_ROW (the row is read by the functions below), RDB_DONE, RDB_COPY_IN, RDB_COPY_OUT. After RDB_DONE or
  * RDB_ERROR the next call runs it anew. INSERT, UPDATE and DELETE have made all their changes when the first call returns.
  * When another statement runs on the connection meanwhile, the rows that are left are read into memory first, and remain there to be stepped through.

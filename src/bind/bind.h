@@ -75,6 +75,7 @@ typedef struct BindEnv {
     const Oid *param_types; /* of $1..; 0 = to be inferred */
     uint32_t n_params;
     bool params_are_literals; /* 42P18 for one that would not be read as a literal in its place is */
+    bool params_are_rows;     /* INSERT ... VALUES: the row is made for each row of a LOGICAL_INPUT, whose columns are $1.. */
     Oid refreshed;            /* a materialized view that the statement may change; */
     bool refreshes_query;     /* its name in FROM stands for its query */
     bool is_cursor;           /* a SELECT also says where its rows stand (LogicalStatement.places) */

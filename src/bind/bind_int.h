@@ -245,6 +245,7 @@ typedef struct Binder {
     BIND_VEC(UnreadCte) unread;
     BIND_VEC(const BoundDomain *) domains; /* that values were checked against */
     const InlinedArgs *inlined;            /* NULL: $n are the statement's */
+    const LogicalColumn *param_columns;    /* BindEnv.params_are_rows: what $n are; NULL outside of VALUES */
     Frame *frame;
     uint32_t next_range;
     uint32_t next_cte;
@@ -547,6 +548,8 @@ STATUS bind_places(Binder *b, Logical *query, LogicalStatement *out);
 /* modify.c */
 STATUS bind_modify(Binder *b, Scope *parent, AstNode *node, Rows *out);
 STATUS bind_copy_rows(Binder *b, const AstCopyStmt *copy, Rows *out);
+/* For BindEnv.params_are_rows. The statement is left without parameters. 0A000 if it has another form. */
+STATUS bind_insert_of_rows(Binder *b, const AstNode *stmt, Rows *out);
 
 /* merge.c */
 STATUS bind_merge(Binder *b, const AstMergeStmt *q, Rows *out);

@@ -278,6 +278,9 @@ static Status bind_rows(Binder *b, const Root *root, Rows *out)
     if (stmt == NULL) {
         return bind_copy_rows(b, root->copy, out);
     }
+    if (b->env->params_are_rows) {
+        return bind_insert_of_rows(b, stmt, out);
+    }
     switch (stmt->tag) {
     case AST_SELECT_STMT: return bind_select(b, NULL, stmt, true, out);
     case AST_INSERT_STMT:

@@ -185,7 +185,13 @@ static Status parameter(Binder *b, const AstParamRef *p, const Expr **out)
     }
     ValueType declared = b->params.v[p->number - 1], read = declared;
     read.domain = type_has_domain(&read) ? 0 : read.domain; /* no domain has seen it yet */
-    TRY(expr_param(&b->c.b, EXPR_PARAM_EXTERN, (uint32_t)p->number, &read, p->node.location, out));
+    if (b->env->params_are_rows && b->param_columns == NULL) {
+        return bind_error(b, p->node.location, ST_FEATURE_NOT_SUPPORTED,
+                          "an INSERT of added rows can have parameters only in VALUES");
+    }
+    TRY(b->param_columns != NULL
+            ? expr_column(&b->c.b, b->param_columns[at].id, &read, p->node.location, out)
+            : expr_param(&b->c.b, EXPR_PARAM_EXTERN, (uint32_t)p->number, &read, p->node.location, out));
     return declared.domain == 0 ? ST_OK
                                 : bind_domain(b, *out, &declared, EXPR_FORM_CAST_IMPLICIT, p->node.location, out);
 }

@@ -14,7 +14,8 @@
 #define RDB_LIB_LIB_INT_H
 
 #include "rustdb.h"
-#include "session/session.h"
+#include "base/map.h"
+#include "session/param_rows.h"
 
 struct rdb_engine {
     Engine *engine;
@@ -52,6 +53,13 @@ typedef struct StmtParam {
     bool has_heap;
 } StmtParam;
 
+/* What rdb_add_row has kept for the next run. */
+typedef struct AddedRows {
+    VEC(ExprParam) values;
+    Arena strings;
+    ParamFeed feed; /* n_rows 0: there are none */
+} AddedRows;
+
 struct rdb_stmt {
     rdb_conn *conn;
     rdb_stmt *prev, *next; /* of the connection */
@@ -71,6 +79,7 @@ struct rdb_stmt {
     SessionValue *values;
     StmtParam *params;
     uint32_t n_params;
+    AddedRows added;
     char tag[STMT_TAG_BYTES];
 };
 
@@ -108,6 +117,7 @@ void stmt_done(rdb_stmt *t);
 void stmt_detach(rdb_stmt *t);
 /* Runs what is prepared: t->portal. */
 MUST_CHECK bool stmt_run(rdb_stmt *t);
+void stmt_drop_added_rows(rdb_stmt *t);
 /* Others are to run on the session: its rows go to memory, the row it stands on stays. */
 MUST_CHECK bool stmt_set_aside(rdb_stmt *t);
 

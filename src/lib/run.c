@@ -41,8 +41,14 @@ static void end_run(rdb_stmt *t)
 
 void rdb_reset(rdb_stmt *stmt)
 {
-    if (stmt != NULL && stmt->running && stmt->statement != NULL && *stmt->conn->engine->here != 0) {
+    if (stmt == NULL || stmt->statement == NULL || *stmt->conn->engine->here == 0) {
+        return;
+    }
+    if (stmt->running) {
         end_run(stmt);
+    }
+    if (stmt->added.feed.n_rows > 0) {
+        stmt_drop_added_rows(stmt);
     }
 }
 
@@ -93,7 +99,7 @@ static int next_chunk(rdb_stmt *t)
     return RDB_ROW;
 }
 
-static int begin_or_go_on(rdb_stmt *t)
+static int run_to_next_chunk(rdb_stmt *t)
 {
     if (!conn_turn(t->conn, t)) {
         return RDB_ERROR;
@@ -115,6 +121,16 @@ static int begin_or_go_on(rdb_stmt *t)
         }
     }
     return next_chunk(t);
+}
+
+/* An INSERT has read all its added rows when it first answers. */
+static int begin_or_go_on(rdb_stmt *t)
+{
+    const int answer = run_to_next_chunk(t);
+    if (UNLIKELY(t->added.feed.n_rows > 0) && *t->conn->engine->here != 0) {
+        stmt_drop_added_rows(t);
+    }
+    return answer;
 }
 
 int rdb_step(rdb_stmt *stmt)

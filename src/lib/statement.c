@@ -9,7 +9,7 @@
 
 #include "lib/lib_int.h"
 
-enum { TEXTS_BYTES = 512, PARAM_BYTES = 128 };
+enum { TEXTS_BYTES = 512, PARAM_BYTES = 128, ADDED_STRINGS_BYTES = 16 * 1024, ADDED_VALUES_KEPT = 8192 };
 
 /* ---- life ---- */
 
@@ -18,6 +18,8 @@ void stmt_init(rdb_stmt *t, rdb_conn *c)
     *t = (rdb_stmt){.conn = c};
     arena_init(&t->texts, conn_budget(c), TEXTS_BYTES);
     strbuf_init(&t->text, conn_budget(c));
+    t->added.values.budget = conn_budget(c);
+    arena_init(&t->added.strings, conn_budget(c), ADDED_STRINGS_BYTES);
 }
 
 static void free_vectors(rdb_stmt *t)
@@ -36,6 +38,8 @@ void stmt_done(rdb_stmt *t)
     mem_free(budget, t->params, t->params != NULL ? t->n_params * sizeof *t->params : 0);
     mem_free(budget, t->values, t->values != NULL ? t->n_params * sizeof *t->values : 0);
     free_vectors(t);
+    VEC_DONE(&t->added.values);
+    arena_done(&t->added.strings);
     strbuf_done(&t->text);
     arena_done(&t->texts);
 }
@@ -135,7 +139,10 @@ void rdb_free(rdb_stmt *stmt)
 bool stmt_run(rdb_stmt *t)
 {
     Session *s = t->conn->session;
-    if (session_run(s, t->statement, t->values, t->n_params, &t->portal) != ST_OK) {
+    t->added.feed.values = t->added.values.v;
+    const Status st = t->added.feed.n_rows > 0 ? session_run_rows(s, t->statement, &t->added.feed, &t->portal)
+                                               : session_run(s, t->statement, t->values, t->n_params, &t->portal);
+    if (st != ST_OK) {
         conn_failed(t->conn);
         return false;
     }
@@ -311,4 +318,57 @@ int rdb_bind_double(rdb_stmt *stmt, int parameter, double value)
     char text[32];
     int len = snprintf(text, sizeof text, "%.17g", value);
     return read_value(stmt, p, text, (size_t)len, false);
+}
+
+/* ---- added rows ---- */
+
+void stmt_drop_added_rows(rdb_stmt *t)
+{
+    AddedRows *added = &t->added;
+    if (added->values.n > ADDED_VALUES_KEPT) {
+        VEC_DONE(&added->values);
+    }
+    added->values.n = 0;
+    added->feed = (ParamFeed){0};
+    arena_reset(&added->strings);
+}
+
+/* false: memory. */
+static bool copy_param(rdb_stmt *t, uint32_t i, ExprParam *out)
+{
+    const StmtParam *p = &t->params[i];
+    STATIC_ASSERT(sizeof out->value == sizeof p->value, "a parameter is copied whole");
+    out->is_null = t->values[i].p == NULL;
+    memcpy(&out->value, p->value, sizeof p->value);
+    if (out->is_null || p->type.phys != P_STR || out->value.str.len <= STRVIEW_INLINE) {
+        return true;
+    }
+    const StrView bound = out->value.str;
+    return heap_str(&t->added.strings, strview_ptr(&bound), bound.len, &out->value.str);
+}
+
+int rdb_add_row(rdb_stmt *stmt)
+{
+    if (stmt == NULL) {
+        return RDB_ERROR;
+    }
+    if (stmt->statement == NULL) {
+        return stmt->conn->session == NULL
+                   ? conn_fail(stmt->conn, ST_CONNECTION_DOES_NOT_EXIST, "the connection is closed")
+                   : conn_fail(stmt->conn, ST_FEATURE_NOT_SUPPORTED, "rows can be added only to a prepared statement");
+    }
+    if (stmt->running) {
+        rdb_reset(stmt);
+    }
+    AddedRows *added = &stmt->added;
+    bool kept = VEC_RESERVE(&added->values, stmt->n_params);
+    for (uint32_t i = 0; kept && i < stmt->n_params; i++) {
+        kept = copy_param(stmt, i, &added->values.v[added->values.n + i]);
+    }
+    if (!kept) {
+        return conn_fail(stmt->conn, ST_OUT_OF_MEMORY, "out of memory");
+    }
+    added->values.n += stmt->n_params;
+    added->feed.n_rows++;
+    return RDB_OK;
 }

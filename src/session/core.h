@@ -147,6 +147,8 @@ struct Statement {
     const LogicalColumns *columns; /* NULL: returns no rows */
     bool from_sql;
     bool is_cursor; /* portals with names run it: its plans say where their rows stand */
+    bool takes_rows;   /* BindEnv.params_are_rows */
+    Source *for_rows; /* its copy that takes rows (param_rows.c); NULL = none has been needed */
     int64_t prepared_us;
     uint64_t allowed_at; /* Engine.definitions when the statement firewall last allowed it; 0 = never */
     uint64_t runs;
@@ -373,12 +375,19 @@ struct Portal {
     uint64_t position; /* rows before the next one */
     Tid *places; /* [plan->physical->n_places] where the row given last stands, for WHERE CURRENT OF; NULL: none was */
     Copy *copy;
+    struct ParamFeed *feed; /* of a statement that takes rows; otherwise NULL */
     PortalAudit audit;
     void *note;
     char tag[TAG_BYTES];
     Portal **holder;     /* of a direct one: the caller's pointer, NULL once the portal is closed */
     Portal *prev, *next; /* of the session */
 };
+
+/* exec_next of a portal with a `feed`: never answers EXEC_BLOCKED. */
+STATUS param_rows_next(Portal *p, Chunk **out_chunk, ExecAnswer *out_answer);
+/* session_run within the session's guard. `feed` is NULL unless the statement takes rows. */
+STATUS direct_run(Session *s, Statement *st, const SessionValue *params, uint32_t n_params, struct ParamFeed *feed,
+                  Portal **holder);
 
 /* Statements that it has caused must not close it. */
 bool portal_is_in_use(const Portal *p);

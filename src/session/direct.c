@@ -105,12 +105,14 @@ static Status hold(Session *s, Portal *p)
     return end_implicit(s);
 }
 
-static Status run(Session *s, Statement *st, const SessionValue *params, uint32_t n_params, Portal **holder)
+Status direct_run(Session *s, Statement *st, const SessionValue *params, uint32_t n_params, struct ParamFeed *feed,
+                  Portal **holder)
 {
     Portal *p;
     session_running_prepared(s, st);
     TRY(block_admits(s, st->tree));
     TRY(portal_open(s, NULL, st, params, n_params, &p));
+    p->feed = feed;
     p->holder = holder;
     *holder = p;
     p->holds = p->ends_text = true;
@@ -126,7 +128,7 @@ Status session_run(Session *s, Statement *st, const SessionValue *params, uint32
 {
     session_settings_refresh(s->settings);
     session_enter(s);
-    return session_leave(s, SESSION_GUARDED(s, run(s, st, params, n_params, holder)));
+    return session_leave(s, SESSION_GUARDED(s, direct_run(s, st, params, n_params, NULL, holder)));
 }
 
 void session_run_end(Session *s, Portal *p)

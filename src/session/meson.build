@@ -59,6 +59,7 @@ session_sources = files(
   'past/undo.c',
   'past/undo_apply.c',
   'past/undo_conflicts.c',
+  'param_rows.c',
   'portal.c',
   'prepare.c',
   'projection/functions.c',

@@ -360,16 +360,21 @@ static Status keep_rest(Portal *p, const Chunk *c, uint32_t skip)
     return portal_keep(p, p->plan->physical->root->types, c, skip, chunk_rows(c) - skip);
 }
 
+static Status next_of_execution(Portal *p, Chunk **out_chunk, ExecAnswer *out_answer)
+{
+    return LIKELY(p->feed == NULL) ? exec_next(p->exec, out_chunk, out_answer) : param_rows_next(p, out_chunk, out_answer);
+}
+
 /* exec_next, as the portal's statement saw the database. */
 static Status advance(Portal *p, Chunk **out_chunk, ExecAnswer *out_answer)
 {
     Txn *txn = p->session->txn;
     exec_follow_settings(p->exec, settings_serial(p->session->settings));
     if (!p->aside) {
-        return exec_next(p->exec, out_chunk, out_answer);
+        return next_of_execution(p, out_chunk, out_answer);
     }
     TxnView others = txn_view_swap(txn, p->view);
-    Status st = exec_next(p->exec, out_chunk, out_answer);
+    Status st = next_of_execution(p, out_chunk, out_answer);
     p->view = txn_view_swap(txn, others);
     return st;
 }

@@ -188,6 +188,7 @@ void source_release(Session *s, Source *source)
     }
     for (uint32_t i = 0; i < source->n; i++) {
         plan_drop(s, source->statements[i].plan);
+        source_release(s, source->statements[i].for_rows);
     }
     Source *shared = source->text.p != NULL ? text_of(source)->shared : NULL;
     if (shared != source) {
@@ -416,6 +417,7 @@ typedef struct PlanFor {
     const GivenRelations *over; /* NULL = none */
     bool cursor;                /* rows may be changed through it */
     bool literals;              /* its parameters stand for literals (text_cache.c) */
+    bool rows;                  /* its parameters are the columns of rows that are handed in */
     bool prepared;              /* by PREPARE: it sees nothing of the routine that runs it */
 } PlanFor;
 
@@ -444,6 +446,7 @@ static Status make_plan(Session *s, Plan *p, AstNode *tree, Str text, const Oid 
                          .param_types = given,
                          .n_params = n_given,
                          .params_are_literals = use->literals,
+                         .params_are_rows = use->rows,
                          .policy_view = obeys_policies(s) ? &s->view : NULL,
                          .user = frame->options.role != 0 ? frame->options.role : s->role,
                          .refreshed = s->own->frame->options.refreshed,
@@ -676,8 +679,10 @@ static Status refresh_plan(Session *s, Statement *st)
     if (!good) {
         Plan *p;
         const Oid *types = st->analysed ? st->params : st->given;
-        const PlanFor use = {
-            .cursor = st->is_cursor, .literals = st->source->n_params > 0, .prepared = st->from_sql || st->analysed};
+        const PlanFor use = {.cursor = st->is_cursor,
+                             .literals = st->source->n_params > 0,
+                             .rows = st->takes_rows,
+                             .prepared = st->from_sql || st->analysed};
         const bool is_timed = s->own->stats.tracks_planning;
         const StatsMark begin = is_timed ? stats_mark(s) : (StatsMark){0};
         TRY(new_plan(s, st->tree, st->source->text, types, st->analysed ? st->n_params : st->n_given, &use, &p));

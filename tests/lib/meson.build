@@ -6,7 +6,7 @@ test('lib/test_library',
   suite: 'lib', protocol: 'tap', env: cmocka_env, timeout: 600)
 
 library_examples = []
-foreach example : ['people', 'columns']
+foreach example : ['people', 'columns', 'rows']
   library_examples += executable('example_' + example, '../../examples' / example + '.c',
     include_directories: library_include, link_with: rustdb_shared, override_options: 'c_std=c99')
 endforeach

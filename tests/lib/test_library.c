@@ -835,6 +835,137 @@ static void test_an_encrypted_directory(void **state)
     }
 }
 
+/* ---- added rows ---- */
+
+static void bind_numbered_row(rdb_stmt *stmt, int i)
+{
+    char text[64];
+    snprintf(text, sizeof text, i % 2 == 0 ? "%d" : "a text that is too long for a view, %d", i);
+    good(rdb_bind_int64(stmt, 1, i));
+    good(rdb_bind_text(stmt, 2, i % 7 == 0 ? NULL : text, -1));
+    good(rdb_bind_double(stmt, 3, i / 8.0));
+    good(rdb_bind_text(stmt, 4, i % 3 == 0 ? "sad" : "glad", -1));
+    good(i % 5 == 0 ? rdb_bind_null(stmt, 5) : rdb_bind_int64(stmt, 5, i % 4));
+}
+
+static void assert_added_rows_equal_single_ones(int n)
+{
+    static const char row[] = " VALUES (DEFAULT, $1, $2, $3, $4, $5, (SELECT name FROM kinds WHERE kind = $5), $1 * 2)";
+    char sql[256];
+    good(rdb_exec(conn, "TRUNCATE single, added RESTART IDENTITY"));
+    snprintf(sql, sizeof sql, "INSERT INTO single%s", row);
+    rdb_stmt *single = prepare(sql);
+    snprintf(sql, sizeof sql, "INSERT INTO added%s", row);
+    rdb_stmt *added = prepare(sql);
+    good(rdb_exec(conn, "BEGIN"));
+    for (int i = 1; i <= n; i++) {
+        bind_numbered_row(single, i);
+        good(rdb_step(single));
+        bind_numbered_row(added, i);
+        good(rdb_add_row(added));
+    }
+    assert_answer("SELECT count(*) FROM added", "0");
+    assert_int_equal(rdb_step(added), RDB_DONE);
+    assert_int_equal(rdb_row_count(added), n);
+    good(rdb_exec(conn, "COMMIT"));
+    assert_answer("SELECT count(*) FROM ((TABLE single EXCEPT ALL TABLE added) UNION ALL (TABLE added EXCEPT ALL TABLE single)) d", "0");
+    rdb_free(single);
+    rdb_free(added);
+}
+
+static void test_added_rows_equal_single_ones(void **state)
+{
+    (void)state;
+    good(rdb_exec(conn, "CREATE TYPE temper AS ENUM ('sad', 'glad'); CREATE TABLE kinds (kind smallint PRIMARY KEY, name text);"
+                        "INSERT INTO kinds VALUES (0, 'none'), (1, 'one'), (2, NULL), (3, 'three');"
+                        "CREATE TABLE single (serial int GENERATED ALWAYS AS IDENTITY, id int PRIMARY KEY, note varchar(60),"
+                        " price numeric(10, 2), temper temper, kind smallint REFERENCES kinds, name text, twice bigint, rest text DEFAULT 'r');"
+                        "CREATE TABLE added (LIKE single INCLUDING ALL)"));
+    assert_added_rows_equal_single_ones(1);
+    assert_added_rows_equal_single_ones(4200);
+    good(rdb_exec(conn, "CREATE FUNCTION count_before() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN"
+                        " EXECUTE format('SELECT count(*) FROM %I', TG_TABLE_NAME) INTO NEW.rest; RETURN NEW; END $$;"
+                        "CREATE TRIGGER t BEFORE INSERT ON single FOR EACH ROW EXECUTE FUNCTION count_before();"
+                        "CREATE TRIGGER t BEFORE INSERT ON added FOR EACH ROW EXECUTE FUNCTION count_before()"));
+    assert_added_rows_equal_single_ones(20);
+    good(rdb_exec(conn, "SET debug_execution = small_vectors"));
+    assert_added_rows_equal_single_ones(9);
+    good(rdb_exec(conn, "RESET debug_execution; DROP TABLE single, added, kinds; DROP TYPE temper; DROP FUNCTION count_before"));
+}
+
+static void add_numbers(rdb_stmt *stmt, int first, int last)
+{
+    for (int i = first; i <= last; i++) {
+        good(rdb_bind_int64(stmt, 1, i));
+        good(rdb_add_row(stmt));
+    }
+}
+
+static void test_added_rows_are_one_statement(void **state)
+{
+    (void)state;
+    good(rdb_exec(conn, "CREATE TABLE numbers (n int PRIMARY KEY CHECK (n > 0), seen int DEFAULT 1) PARTITION BY RANGE (n);"
+                        "CREATE TABLE low PARTITION OF numbers FOR VALUES FROM (-9) TO (4); CREATE TABLE high PARTITION OF numbers DEFAULT"));
+    rdb_stmt *add = prepare("INSERT INTO numbers VALUES ($1)");
+    add_numbers(add, 1, 3000);
+    add_numbers(add, 7, 7);
+    assert_error(rdb_step(add), "23505");
+    add_numbers(add, 0, 3);
+    assert_error(rdb_step(add), "23514");
+    add_numbers(add, 100, 200);
+    rdb_reset(add);
+    add_numbers(add, 1, 5);
+    good(rdb_exec(conn, "ALTER TABLE numbers ADD other text DEFAULT 'o'"));
+    good(rdb_bind_int64(add, 1, 6)); /* bound, but not added */
+    assert_int_equal(rdb_step(add), RDB_DONE);
+    assert_string_equal(rdb_tag(add), "INSERT 0 5");
+    assert_int_equal(rdb_step(add), RDB_DONE);
+    assert_answer("SELECT string_agg(n || other, '' ORDER BY n) FROM numbers", "1o2o3o4o5o6o");
+    add_numbers(add, 100, 200);
+    rdb_free(add);
+
+    rdb_stmt *upsert = prepare("INSERT INTO numbers VALUES ($1) ON CONFLICT (n) DO UPDATE SET seen = numbers.seen + 1 RETURNING n, seen");
+    add_numbers(upsert, 6, 8);
+    for (int n = 6; n <= 7; n++) {
+        assert_int_equal(rdb_step(upsert), RDB_ROW);
+        assert_int_equal(rdb_int64(upsert, 0), n);
+        assert_int_equal(rdb_int64(upsert, 1), n == 6 ? 2 : 1);
+    }
+    add_numbers(upsert, 9, 9); /* ends the run that has a row left */
+    add_numbers(upsert, 9, 9);
+    assert_error(rdb_step(upsert), "21000");
+    rdb_free(upsert);
+    assert_answer("SELECT count(*) FROM numbers", "8");
+    good(rdb_exec(conn, "DROP TABLE numbers"));
+}
+
+static void test_where_rows_cannot_be_added(void **state)
+{
+    static const char *const refused[] = {"SELECT $1::int",
+                                          "UPDATE refusing SET n = $1",
+                                          "INSERT INTO refusing SELECT $1",
+                                          "INSERT INTO refusing VALUES ($1), (2)",
+                                          "INSERT INTO refusing VALUES (generate_series(1, $1))",
+                                          "INSERT INTO refusing VALUES ($1) RETURNING $1",
+                                          "WITH w AS (SELECT $1::int) INSERT INTO refusing VALUES ((TABLE w))"};
+    (void)state;
+    good(rdb_exec(conn, "CREATE TABLE refusing (n int)"));
+    for (size_t i = 0; i < sizeof refused / sizeof refused[0]; i++) {
+        rdb_stmt *stmt = prepare(refused[i]);
+        add_numbers(stmt, 1, 2);
+        assert_error(rdb_step(stmt), "0A000");
+        rdb_free(stmt);
+    }
+    assert_int_equal(rdb_add_row(NULL), RDB_ERROR);
+    rdb_stmt *constant = prepare("INSERT INTO refusing VALUES (4)");
+    good(rdb_add_row(constant));
+    good(rdb_add_row(constant));
+    good(rdb_step(constant));
+    rdb_free(constant);
+    assert_answer("SELECT sum(n) FROM refusing", "8");
+    good(rdb_exec(conn, "DROP TABLE refusing"));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -858,6 +989,9 @@ int main(void)
         cmocka_unit_test(test_texts_that_fail),
         cmocka_unit_test(test_rows_outlive_their_transaction),
         cmocka_unit_test(test_a_cursor_keeps_its_parameters),
+        cmocka_unit_test(test_added_rows_equal_single_ones),
+        cmocka_unit_test(test_added_rows_are_one_statement),
+        cmocka_unit_test(test_where_rows_cannot_be_added),
         cmocka_unit_test(test_copy),
         cmocka_unit_test(test_copy_given_up),
         cmocka_unit_test(test_notices),

@@ -19,6 +19,7 @@ HEADER = ROOT / "include/rustdb.h"
 ANSWERS = {
     "people": "Ada was born on 1815-12-10\nGrace was born on 1906-12-09\n",
     "columns": "200000 rows\n179100 values, sum 268650.0\n",
+    "rows": "100000 rows\n",
 }
 
 

@@ -502,10 +502,37 @@ static Status insert_cells(Modify *m, const ColumnList *columns, const ExprVec *
     return columns_of_child(m, columns, cells->v);
 }
 
-static Status insert_values(Modify *m, const AstInsertStmt *q, const AstList *rows, ColumnList *columns)
+/* The child hands in the rows of parameters, which $n name from now on. */
+static Status input_of_params(Modify *m)
 {
     Binder *b = m->b;
-    const BindPlace place = rows->count == 1 ? PLACE_INSERTED_ROW : PLACE_VALUES;
+    LogicalColumn *columns = ARENA_ARRAY(b->c.b.arena, LogicalColumn, b->params.n + 1u);
+    if (columns == NULL) {
+        return ctx_nomem(b->cx, b->params.n * sizeof *columns);
+    }
+    for (uint32_t i = 0; i < b->params.n; i++) {
+        columns[i] = (LogicalColumn){.type = b->params.v[i], .name = "?column?"};
+        TRY(bind_new_column(b, NULL, NULL, columns[i].name, &columns[i].id));
+    }
+    TRY(bind_logical(b, LOGICAL_INPUT, NULL, NULL, &m->l->left));
+    m->l->left->columns = (LogicalColumns){columns, b->params.n};
+    b->param_columns = columns;
+    return ST_OK;
+}
+
+static Status insert_cells_of_params(Modify *m, const ColumnList *columns, const ExprVec *cells)
+{
+    m->b->param_columns = NULL;
+    for (uint32_t i = 0; i < cells->n; i++) {
+        TRY(put_given(m, &columns->v[i], cells->v[i]));
+    }
+    return ST_OK;
+}
+
+static Status insert_values(Modify *m, const AstInsertStmt *q, const AstList *rows, bool of_params, ColumnList *columns)
+{
+    Binder *b = m->b;
+    const BindPlace place = rows->count == 1 && !of_params ? PLACE_INSERTED_ROW : PLACE_VALUES;
     Scope *s = scope_new(b, m->s->parent);
     Targets values = {0};
     ExprVec cells = {0};
@@ -513,6 +540,7 @@ static Status insert_values(Modify *m, const AstInsertStmt *q, const AstList *ro
         return ST_OUT_OF_MEMORY;
     }
     s->ctes = m->s->ctes;
+    TRY(of_params ? input_of_params(m) : ST_OK);
     for (uint32_t i = 0; i < rows->count; i++) {
         const AstList *row = &AST_CAST(rows->items[i], NodeList, NODE_LIST)->items;
         int32_t extra_at;
@@ -529,7 +557,7 @@ static Status insert_values(Modify *m, const AstInsertStmt *q, const AstList *ro
     if (s->record_sets.n > 0) {
         return bind_unsupported(b, s->record_sets.v[0].call->location, "a function that returns records in VALUES");
     }
-    return insert_cells(m, columns, &cells, rows->count);
+    return of_params ? insert_cells_of_params(m, columns, &cells) : insert_cells(m, columns, &cells, rows->count);
 }
 
 static Status insert_select(Modify *m, const AstInsertStmt *q, ColumnList *columns)
@@ -602,7 +630,16 @@ Status modify_insert_row(Modify *m, const AstList *names, const AstList *cells, 
     return missing_defaults(m);
 }
 
-static Status insert(Binder *b, Scope *parent, const AstInsertStmt *q, Rows *out)
+/* The rows of its source, if that is VALUES and no more; otherwise NULL. */
+static const AstList *plain_values(const AstInsertStmt *q)
+{
+    const AstSelectStmt *values = (const AstSelectStmt *)q->source;
+    bool plain = values != NULL && values->node.tag == AST_SELECT_STMT && values->values.count > 0 &&
+                 values->order_by.count == 0 && values->limit == NULL && values->offset == NULL && values->with == NULL;
+    return plain ? &values->values : NULL;
+}
+
+static Status insert(Binder *b, Scope *parent, const AstInsertStmt *q, bool of_params, Rows *out)
 {
     Modify m;
     Logical *unused_scan = NULL;
@@ -613,19 +650,29 @@ static Status insert(Binder *b, Scope *parent, const AstInsertStmt *q, Rows *out
     AclMode want = ACL_INSERT | (reads ? ACL_SELECT : 0) | (updates ? ACL_UPDATE : 0);
     TRY(modify_start(&m, b, parent, q->with, q->relation, want, LOGICAL_INSERT, &unused_scan));
     TRY(insert_columns(&m, &q->columns, &columns));
-    const AstSelectStmt *values = (const AstSelectStmt *)q->source;
-    bool plain = values != NULL && values->node.tag == AST_SELECT_STMT && values->values.count > 0 &&
-                 values->order_by.count == 0 && values->limit == NULL && values->offset == NULL && values->with == NULL;
+    const AstList *values = plain_values(q);
     if (q->source == NULL) {
         TRY(bind_logical(b, LOGICAL_VALUES, NULL, NULL, &m.l->left));
         m.l->left->u.values.n_rows = 1;
     } else {
-        TRY(plain ? insert_values(&m, q, &values->values, &columns) : insert_select(&m, q, &columns));
+        TRY(values != NULL ? insert_values(&m, q, values, of_params, &columns) : insert_select(&m, q, &columns));
     }
     TRY(missing_defaults(&m));
     ScopeEntry e = {.item = m.target, .table_visible = true, .columns_visible = true};
     TRY(PUSH(b, &m.s->names, e)); /* for RETURNING alone */
     return finish(&m, q->on_conflict, &q->returning, out);
+}
+
+Status bind_insert_of_rows(Binder *b, const AstNode *stmt, Rows *out)
+{
+    const AstInsertStmt *q = stmt->tag == AST_INSERT_STMT ? (const AstInsertStmt *)stmt : NULL;
+    const AstList *values = q != NULL ? plain_values(q) : NULL;
+    if (values == NULL || values->count != 1) {
+        return bind_error(b, -1, ST_FEATURE_NOT_SUPPORTED, "rows can be added only to an INSERT with one row of VALUES");
+    }
+    TRY(insert(b, NULL, q, true, out));
+    b->params.n = 0;
+    return ST_OK;
 }
 
 /* ---- COPY FROM ---- */
@@ -918,7 +965,7 @@ static Status delete (Binder *b, Scope *parent, const AstDeleteStmt *q, Rows *ou
 Status bind_modify(Binder *b, Scope *parent, AstNode *node, Rows *out)
 {
     switch (node->tag) {
-    case AST_INSERT_STMT: return insert(b, parent, (AstInsertStmt *)node, out);
+    case AST_INSERT_STMT: return insert(b, parent, (AstInsertStmt *)node, false, out);
     case AST_UPDATE_STMT: return update(b, parent, (AstUpdateStmt *)node, out);
     case AST_DELETE_STMT: return delete (b, parent, (AstDeleteStmt *)node, out);
     default: return bind_unsupported(b, node->location, ast_tag_name((AstTag)node->tag));
