@@ -1,0 +1,312 @@
+/*
+ * access/encoded/column_strings.c: reading a list of strings, as views or to test them.
+ *
+ * Key idea: both work on a Text, many strings in one buffer. Stored strings are one as they lie. Symbols are expanded for a chunk
+ * of strings in one loop, which knows nothing of where a string ends. LIKE searches a whole Text for a literal of its pattern.
+ */
+#include "access/encoded/column_int.h"
+
+#include "base/try.h"
+
+enum { CHUNK_CODES = 1024, COPY_BYTES = 32 };
+
+/* String i has the bytes from begins[i] to ends[i]. COLUMN_SLACK bytes behind each are readable. */
+typedef struct Text {
+    const char *bytes;
+    const uint32_t *begins;
+    const uint32_t *ends; /* begins + 1 if the strings follow one another */
+    uint32_t n;
+} Text;
+
+static bool is_contiguous(const Text *text)
+{
+    return text->ends == text->begins + 1;
+}
+
+/* ---- stored strings ---- */
+
+typedef struct Places {
+    uint32_t begins[COLUMN_CODES_ROOM];
+    uint32_t ends[HEAP_SLOTS_MAX];
+} Places;
+
+static bool place_run(const ColumnReader *r, StringChoice choice, uint32_t *out)
+{
+    r->kernels->unpack(r->packed, choice.first, choice.n + 1, out);
+    const uint32_t length_min = r->strings.length_min;
+    uint32_t base = choice.first * length_min;
+    uint32_t before = out[0] += base;
+    bool descends = false;
+    for (uint32_t i = 1; i <= choice.n; i++) {
+        base += length_min;
+        const uint32_t place = out[i] + base;
+        descends |= place < before;
+        out[i] = before = place;
+    }
+    return !descends && before <= r->strings.n_bytes;
+}
+
+static bool place_each(const ColumnReader *r, StringChoice choice, Places *out)
+{
+    const Packed offsets = r->packed;
+    const StringsHead strings = r->strings;
+    for (uint32_t i = 0; i < choice.n; i++) {
+        const uint32_t index = choice.indexes[i];
+        if (index >= r->head.n_values) {
+            return false;
+        }
+        out->begins[i] = index * strings.length_min + (uint32_t)packed_get(offsets, index);
+        out->ends[i] = (index + 1) * strings.length_min + (uint32_t)packed_get(offsets, index + 1);
+        if (out->begins[i] > out->ends[i] || out->ends[i] > strings.n_bytes) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* The chosen strings as they are stored: under LIST_SYMBOLS, their codes. False if one lies outside the encoding. */
+static bool locate(const ColumnReader *r, StringChoice choice, Places *places, Text *out)
+{
+    ASSERT(choice.n <= HEAP_SLOTS_MAX);
+    *out = (Text){(const char *)r->bytes, places->begins, places->ends, choice.n};
+    if (choice.indexes != NULL) {
+        return place_each(r, choice, places);
+    }
+    ASSERT(choice.first + choice.n <= r->head.n_values);
+    out->ends = places->begins + 1;
+    return place_run(r, choice, places->begins);
+}
+
+/* ---- symbols ---- */
+
+/* The codes of some strings, one after another: at most CHUNK_CODES, or those of a single string. */
+typedef struct Chunk {
+    const uint8_t *codes;
+    uint32_t n;
+    uint32_t starts[HEAP_SLOTS_MAX + 1];
+    uint8_t copied[CHUNK_CODES + COPY_BYTES];
+} Chunk;
+
+static void take_chunk(const Text *stored, uint32_t first, Chunk *out)
+{
+    const uint32_t *begins = stored->begins + first;
+    const uint32_t *ends = stored->ends + first;
+    const uint32_t n_max = stored->n - first;
+    uint32_t n = 0;
+    out->starts[0] = 0;
+    if (is_contiguous(stored) || ends[0] - begins[0] > CHUNK_CODES) {
+        out->codes = (const uint8_t *)stored->bytes + begins[0];
+        do {
+            out->starts[n + 1] = ends[n] - begins[0];
+            n++;
+        } while (is_contiguous(stored) && n < n_max && ends[n] - begins[0] <= CHUNK_CODES);
+        out->n = n;
+        return;
+    }
+    for (uint32_t at = 0; n < n_max && ends[n] - begins[n] <= CHUNK_CODES - at; n++) {
+        const uint32_t len = ends[n] - begins[n];
+        uint32_t done = 0;
+        do {
+            memcpy(out->copied + at + done, stored->bytes + begins[n] + done, COPY_BYTES);
+            done += COPY_BYTES;
+        } while (done < len);
+        at += len;
+        out->starts[n + 1] = at;
+    }
+    out->codes = out->copied;
+    out->n = n;
+}
+
+static size_t chunk_room(const Chunk *chunk)
+{
+    return (size_t)chunk->starts[chunk->n] * SYMBOL_BYTES_MAX + COLUMN_SLACK;
+}
+
+/* `buffer` has chunk_room bytes. The chunk's starts become those of the text. */
+static Text expand_chunk(const SymbolTable *symbols, Chunk *chunk, char *buffer)
+{
+    if (chunk->n == 1) {
+        chunk->starts[1] = (uint32_t)symbol_expand(symbols, chunk->codes, chunk->starts[1], buffer);
+    } else {
+        uint16_t places[CHUNK_CODES + 1];
+        symbol_expand_placed(symbols, chunk->codes, chunk->starts[chunk->n], buffer, places);
+        for (uint32_t i = 1; i <= chunk->n; i++) {
+            chunk->starts[i] = places[chunk->starts[i]];
+        }
+    }
+    memset(buffer + chunk->starts[chunk->n], 0, COLUMN_SLACK);
+    return (Text){buffer, chunk->starts, chunk->starts + 1, chunk->n};
+}
+
+/* ---- views ---- */
+
+/* As store_view, but without a branch on the length, since bytes beyond the string may be loaded. */
+static inline void put_view(const char *p, uint32_t len, void *out)
+{
+    static const uint8_t ones[2 * HEAP_VIEW_INLINE + 4] = {255, 255, 255, 255, 255, 255, 255, 255, 255, 255, 255, 255};
+    const uint8_t *mask = ones + HEAP_VIEW_INLINE - (len < HEAP_VIEW_INLINE ? len : HEAP_VIEW_INLINE);
+    const uint64_t is_long = 0 - (uint64_t)(len > HEAP_VIEW_INLINE);
+    const uint64_t rest = load_u64(p + 4) & load_u64(mask + 4);
+    store_u64(out, len | (uint64_t)(load_u32(p) & load_u32(mask)) << 32);
+    store_u64((char *)out + 8, rest ^ ((rest ^ (uintptr_t)p) & is_long));
+}
+
+static void put_views(Text text, HeapView *out)
+{
+    for (uint32_t i = 0; i < text.n; i++) {
+        put_view(text.bytes + text.begins[i], text.ends[i] - text.begins[i], out + i);
+    }
+}
+
+Status column_strings_decode(Ctx *cx, const ColumnReader *reader, StringChoice choice, Arena *arena, HeapView *out)
+{
+    Places places;
+    Text stored;
+    if (!locate(reader, choice, &places, &stored)) {
+        return column_corrupted(cx);
+    }
+    if (reader->symbols == NULL) {
+        put_views(stored, out);
+        return ST_OK;
+    }
+    Chunk chunk;
+    for (uint32_t done = 0; done < stored.n; done += chunk.n) {
+        take_chunk(&stored, done, &chunk);
+        const size_t room = chunk_room(&chunk);
+        char *buffer = arena_alloc(arena, room);
+        if (buffer == NULL) {
+            return ctx_nomem(cx, room);
+        }
+        put_views(expand_chunk(reader->symbols, &chunk, buffer), out + done);
+        arena_shrink(arena, buffer, room, chunk.starts[chunk.n] + (size_t)1);
+    }
+    return ST_OK;
+}
+
+/* ---- tests ---- */
+
+/* The longest literal that every match contains, if searching for it pays. */
+static Str literal_to_search(const HeapLike *like)
+{
+    Str longest = {like->text.p, like->kind == HEAP_LIKE_CONTAINS ? like->text.len : 0};
+    for (size_t i = 0; like->kind == HEAP_LIKE_GENERAL && i < like->text.len; i++) {
+        if (like->run[i] > longest.len) {
+            longest = (Str){like->text.p + i, like->run[i]};
+        }
+    }
+    return longest;
+}
+
+/* The functions below set bit `first` + i of `out` for each string i that passes. */
+
+static void search_like(const PackedKernels *kernels, Text text, const HeapLike *like, Str literal, uint32_t first,
+                        uint64_t *out)
+{
+    const uint32_t end = text.begins[text.n];
+    for (uint32_t i = 0; i < text.n; i++) {
+        const char *found = kernels->find((Str){text.bytes + text.begins[i], end - text.begins[i]}, literal);
+        if (found == NULL) {
+            return;
+        }
+        const size_t place = (size_t)(found - text.bytes);
+        while (text.ends[i] <= place) {
+            i++;
+        }
+        /* If the first find runs over the string's end, so would any later one. */
+        if (place + literal.len <= text.ends[i] &&
+            (like->kind == HEAP_LIKE_CONTAINS ||
+             heap_like_match(like, text.bytes + text.begins[i], text.ends[i] - text.begins[i]))) {
+            bitmap_add(out, first + i);
+        }
+    }
+}
+
+static void mark_like(const PackedKernels *kernels, Text text, const HeapLike *like, uint32_t first, uint64_t *out)
+{
+    const Str literal = literal_to_search(like);
+    if (literal.len > 0 && is_contiguous(&text)) {
+        search_like(kernels, text, like, literal, first, out);
+        return;
+    }
+    for (uint32_t i = 0; i < text.n; i++) {
+        if (heap_like_match(like, text.bytes + text.begins[i], text.ends[i] - text.begins[i])) {
+            bitmap_add(out, first + i);
+        }
+    }
+}
+
+static void mark_equal(Text text, const HeapView *constant, uint32_t first, uint64_t *out)
+{
+    const char *wanted = heap_view_ptr(constant);
+    const uint32_t len = constant->len;
+    const uint64_t mask = len < 8 ? packed_code_max(8 * len) : UINT64_MAX;
+    const uint64_t leading = load_few(wanted, len < 8 ? len : 8);
+    for (uint32_t i = 0; i < text.n; i++) {
+        const char *p = text.bytes + text.begins[i];
+        const uint64_t differs = ((text.ends[i] - text.begins[i]) ^ len) | ((load_u64(p) & mask) ^ leading);
+        if (differs == 0 && (len <= 8 || memcmp(p, wanted, len) == 0)) {
+            bitmap_add(out, first + i);
+        }
+    }
+}
+
+/* For HEAP_NE and HEAP_NOT_LIKE, those that fail. */
+static void mark(const PackedKernels *kernels, Text text, const HeapPredicate *pred, uint32_t first, uint64_t *out)
+{
+    if (pred->test == HEAP_EQ || pred->test == HEAP_NE) {
+        mark_equal(text, &pred->value.view, first, out);
+        return;
+    }
+    if (pred->test == HEAP_LIKE || pred->test == HEAP_NOT_LIKE) {
+        mark_like(kernels, text, pred->like, first, out);
+        return;
+    }
+    HeapValue value = {.state = HEAP_PRESENT};
+    for (uint32_t i = 0; i < text.n; i++) {
+        put_view(text.bytes + text.begins[i], text.ends[i] - text.begins[i], &value.view);
+        if (heap_value_may_pass(pred, HEAP_STRING, &value)) {
+            bitmap_add(out, first + i);
+        }
+    }
+}
+
+static Status mark_symbols(Ctx *cx, const ColumnReader *r, const Text *stored, const HeapPredicate *pred, uint64_t *out)
+{
+    char small[CHUNK_CODES * SYMBOL_BYTES_MAX + COLUMN_SLACK];
+    Chunk chunk;
+    for (uint32_t done = 0; done < stored->n; done += chunk.n) {
+        take_chunk(stored, done, &chunk);
+        const size_t room = chunk_room(&chunk);
+        char *buffer = room <= sizeof small ? small : mem_alloc(cx->budget, room);
+        if (buffer == NULL) {
+            return ctx_nomem(cx, room);
+        }
+        mark(r->kernels, expand_chunk(r->symbols, &chunk, buffer), pred, done, out);
+        if (buffer != small) {
+            mem_free(cx->budget, buffer, room);
+        }
+    }
+    return ST_OK;
+}
+
+Status column_strings_test(Ctx *cx, const ColumnReader *reader, StringChoice choice, const HeapPredicate *pred,
+                           uint64_t *out_words)
+{
+    Places places;
+    Text stored;
+    if (!locate(reader, choice, &places, &stored)) {
+        return column_corrupted(cx);
+    }
+    memset(out_words, 0, sizeof *out_words * bitmap_words(choice.n));
+    /* Only the empty string has no codes. */
+    const bool tests_emptiness = (pred->test == HEAP_EQ || pred->test == HEAP_NE) && pred->value.view.len == 0;
+    if (reader->symbols == NULL || tests_emptiness) {
+        mark(reader->kernels, stored, pred, 0, out_words);
+    } else {
+        TRY(mark_symbols(cx, reader, &stored, pred, out_words));
+    }
+    if (pred->test == HEAP_NE || pred->test == HEAP_NOT_LIKE) {
+        bitmap_invert(out_words, choice.n);
+    }
+    return ST_OK;
+}

@@ -1,0 +1,83 @@
+/*
+ * access/encoded/packed.h: arrays of unsigned codes of a fixed number of bits, and the kernels that read them.
+ *
+ * Code i has the bits i * bits to (i + 1) * bits - 1 of a little-endian bit string. Eight codes take a whole number of bytes, so
+ * one shuffle serves every group of eight, wherever a range begins. Readers load up to PACKED_SLACK bytes beyond the last code.
+ */
+#ifndef RDB_ACCESS_ENCODED_PACKED_H
+#define RDB_ACCESS_ENCODED_PACKED_H
+
+#include "base/str.h"
+
+enum {
+    PACKED_BITS_MAX = 56,      /* one load of 8 bytes holds a code */
+    PACKED_SLACK = 64,         /* bytes */
+    PACKED_SPARE = 8,          /* codes that unpacking may write beyond those asked for */
+    PACKED_SET_BITS_MIN = 256, /* of a set of codes */
+};
+
+typedef struct Packed {
+    const uint8_t *bytes;
+    unsigned bits; /* 0..PACKED_BITS_MAX */
+} Packed;
+
+static inline uint64_t packed_code_max(unsigned bits)
+{
+    return (UINT64_C(1) << bits) - 1;
+}
+
+/* Bits that the codes up to `code_max` need. */
+static inline unsigned packed_bits_for(uint64_t code_max)
+{
+    return code_max == 0 ? 0 : 64 - (unsigned)__builtin_clzll(code_max);
+}
+
+/* Size of n codes: a multiple of 8. */
+static inline size_t packed_bytes(size_t n, unsigned bits)
+{
+    return (n * bits + 63) / 64 * 8;
+}
+
+static inline uint64_t packed_get(Packed packed, size_t i)
+{
+    const size_t bit = i * packed.bits;
+    return load_u64(packed.bytes + bit / 8) >> (bit % 8) & packed_code_max(packed.bits);
+}
+
+/* Writes packed_bytes(n, bits) bytes. Every code fits in `bits`. */
+void packed_write(const uint64_t *codes, uint32_t n, unsigned bits, uint8_t *out);
+
+/* The codes from `low` to `low + span`, which is at most packed_code_max; with `flip` all ones, the others. */
+typedef struct CodeRange {
+    uint64_t low;
+    uint64_t span;
+    uint64_t flip;
+} CodeRange;
+
+/* Code c stands for base + c * step, modulo 2^64. That is cut to a narrower value, and extended by its sign to a wider one. */
+typedef struct CodeScale {
+    uint64_t base;
+    uint64_t step;
+} CodeScale;
+
+/* Bit i of `words` stands for code first + i, with i < n; they have no bits from n on. Values are aligned to nothing. */
+typedef struct PackedKernels {
+    /* Codes of at most 32 bits: all n, or densely those that `words` has. */
+    void (*unpack)(Packed packed, uint32_t first, uint32_t n, uint32_t *out);
+    void (*unpack_selected)(Packed packed, uint32_t first, uint32_t n, const uint64_t *words, uint32_t *out);
+    /* Clear the bits of other codes. A set has a bit for every code of packed.bits, and at least PACKED_SET_BITS_MIN. */
+    void (*keep_range)(Packed packed, uint32_t first, uint32_t n, const CodeRange *range, uint64_t *io_words);
+    void (*keep_set)(Packed packed, uint32_t first, uint32_t n, const uint64_t *set, uint64_t *io_words);
+    /* Write exactly n values of 1, 2, 4, 8 or 16 bytes. A code beyond the entries gives the last entry. */
+    void (*scale)(const uint32_t *codes, uint32_t n, CodeScale scale, unsigned value_bytes, void *out);
+    void (*gather)(const uint32_t *codes, uint32_t n, const void *entries, uint32_t n_entries, unsigned value_bytes,
+                   void *out);
+    /* The first place of a needle that is not empty, or NULL. Loads up to PACKED_SLACK bytes beyond the text. */
+    const char *(*find)(Str text, Str needle);
+} PackedKernels;
+
+extern const PackedKernels packed_portable;
+/* The fastest that this processor runs. */
+const PackedKernels *packed_kernels(void);
+
+#endif
