@@ -16,6 +16,7 @@ access_sources = files(
   'encoded/column_strings.c',
   'encoded/column_summary.c',
   'encoded/packed.c',
+  'encoded/packed_avx2.c',
   'encoded/symbol_compress.c',
   'encoded/symbol_expand.c',
   'heap_check.c',

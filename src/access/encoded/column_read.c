@@ -8,6 +8,8 @@
 
 #include "base/try.h"
 
+enum { UNPACK_SPARSE_SHARE = 24 }; /* with fewer than one in so many wanted, codes are read one by one */
+
 Status column_corrupted(Ctx *cx)
 {
     return err_set(cx->err, ST_CORRUPTED, "malformed encoded column");
@@ -130,6 +132,8 @@ static void unpack(const ColumnReader *r, Packed packed, ColumnRows rows, uint32
 {
     if (rows.words == NULL) {
         r->kernels->unpack(packed, rows.first, rows.n, out);
+    } else if (rows.n_selected * UNPACK_SPARSE_SHARE < rows.n) {
+        packed_portable.unpack_selected(packed, rows.first, rows.n, rows.words, out);
     } else {
         r->kernels->unpack_selected(packed, rows.first, rows.n, rows.words, out);
     }

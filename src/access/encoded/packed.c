@@ -116,8 +116,3 @@ static const char *find(Str text, Str needle)
 }
 
 const PackedKernels packed_portable = {unpack, unpack_selected, keep_range, keep_set, scale, gather, find};
-
-const PackedKernels *packed_kernels(void)
-{
-    return &packed_portable;
-}
