@@ -454,6 +454,7 @@ typedef enum HeapTest {
     HEAP_NOT_LIKE,
     HEAP_IS_NULL,
     HEAP_IS_NOT_NULL,
+    HEAP_IN_KEYS, /* signed integers of W2, W4 or W8; may let others pass too (key_filter.h) */
 } HeapTest;
 /* How the bytes compare. FLOAT: PostgreSQL's order (NaN equals NaN and is greater than all; -0 = 0). BYTES: STRING by
  * memcmp, shorter first; W16 as 16 bytes in order (uuid). */
@@ -479,16 +480,18 @@ bool heap_like_match(const HeapLike *like, const char *p, size_t len);
 
 /*
  * column <test> constant(s). NULL constants are folded by the caller. A NULL value of the column is never selected
- * but by IS_NULL.
+ * but by IS_NULL, or with `nulls_pass`.
  */
 typedef struct HeapPredicate {
     uint16_t column;
     uint8_t test;  /* HeapTest */
     uint8_t order; /* HeapOrder, for comparisons and IN (EQ under that order) */
+    bool nulls_pass; /* of a comparison: "... OR column IS NULL" */
     HeapValue value;
     const HeapValue *in; /* HEAP_IN */
     uint32_t n_in;
     const HeapLike *like;
+    const struct KeyFilter *keys; /* HEAP_IN_KEYS */
 } HeapPredicate;
 
 /*

@@ -4,6 +4,7 @@
  */
 #include "access/heap_int.h"
 #include "access/heap_range.h"
+#include "access/key_filter.h"
 
 typedef enum Answer { NO, YES, UNDECIDED } Answer;
 
@@ -141,6 +142,10 @@ static void filter_fixed(const HeapPredicate *pred, unsigned width, const uint8_
 {
     HeapRange range;
     bool is_float = pred->order == HEAP_FLOAT;
+    if (pred->test == HEAP_IN_KEYS) {
+        key_filter_apply(pred->keys, heap_width_bytes(width), data, n, words);
+        return;
+    }
     if (pred->test != HEAP_IN) {
         heap_range(width, (HeapOrder)pred->order, (HeapTest)pred->test, &pred->value, &range);
         heap_range_apply(width, is_float, data, n, &range, words);
@@ -203,7 +208,7 @@ bool heap_value_may_pass(const HeapPredicate *pred, unsigned width, const HeapVa
         return (v->state == HEAP_NULL) == (pred->test == HEAP_IS_NULL);
     }
     if (v->state == HEAP_NULL) {
-        return false;
+        return pred->nulls_pass;
     }
     if (width == HEAP_STRING) {
         return string_test((StringRef){&v->view, v->state == HEAP_OVERFLOW ? NULL : heap_view_ptr(&v->view)}, pred) !=
@@ -234,8 +239,10 @@ static void filter_column(const HeapPage *p, const HeapPredicate *pred, HeapSele
     }
     const PageU64 *nulls = heap_nulls_const(p->page, d);
     bool may_be_null = (d->flags & HEAP_DIR_NULLS) != 0;
+    uint64_t selected_nulls[HEAP_WORDS_MAX];
     for (unsigned w = 0; w < words; w++) {
         uint64_t null = may_be_null ? nulls[w] : 0;
+        selected_nulls[w] = sel->bits[w] & null;
         sel->bits[w] &= pred->test == HEAP_IS_NULL ? null : ~null;
     }
     if (pred->test == HEAP_IS_NULL || pred->test == HEAP_IS_NOT_NULL) {
@@ -247,6 +254,9 @@ static void filter_column(const HeapPage *p, const HeapPredicate *pred, HeapSele
         filter_w16(pred, p->page + d->offset, p->n_slots, sel->bits);
     } else {
         filter_fixed(pred, d->width, p->page + d->offset, p->n_slots, sel->bits);
+    }
+    for (unsigned w = 0; pred->nulls_pass && w < words; w++) {
+        sel->bits[w] |= selected_nulls[w];
     }
 }
 

@@ -33,6 +33,7 @@ access_sources = files(
   'heap_size.c',
   'heap_value.c',
   'heap_write.c',
+  'key_filter.c',
   'long_compress.c',
   'long_value.c',
   'overflow.c',

@@ -625,6 +625,7 @@ void exec_add_stats(Exec *e, uint32_t node, const ExecNodeStats *stats)
     to->rows += stats->rows;
     to->loops += stats->loops;
     to->lookups += stats->lookups;
+    to->runtime_filters = stats->runtime_filters > to->runtime_filters ? stats->runtime_filters : to->runtime_filters;
     to->spilled_bytes += stats->spilled_bytes;
     to->rows_removed += stats->rows_removed;
     to->startup_us += stats->startup_us;

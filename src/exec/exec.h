@@ -149,6 +149,7 @@ typedef struct ExecNodeStats {
     uint64_t merged[LOGICAL_DELETE + 1]; /* MERGE: rows changed, by the kind of action */
     uint64_t lookups;                    /* loops that a scan has answered from its own hash index */
     uint32_t workers;                    /* of the source of a parallel pipeline, beside the leader */
+    uint32_t runtime_filters;            /* the most that a scan has tested on its pages at a time */
     int64_t startup_us, total_us;
     ExecPages pages;
 } ExecNodeStats;

@@ -67,6 +67,7 @@ struct Op {
     struct ExecAgain *again; /* again.c */
     struct WriteTarget *target; /* it writes to one partition or child for `parent` (route/route.h); NULL = no */
     bool skips_filter; /* a SEQ_SCAN that is to give the rows for any values of parameters (repeat/keyed_scan.h) */
+    const struct RuntimeLink *runtime_links; /* of a scan: the filters of operators above it (runtime/filter.h) */
     /* Of a parallel pipeline: */
     bool pauses;     /* a source that answers EXEC_BLOCKED when it has started */
     bool has_range;  /* a source that is to go on with `range` */

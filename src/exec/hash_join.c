@@ -12,6 +12,7 @@
  *   PART        left side of a part against a slice               REST
  *   REST        right rows of the table without a partner         next slice, next part, or end
  */
+#include "base/try.h"
 #include "exec/join.h"
 #include "exec/parallel/pipeline.h"
 
@@ -111,6 +112,22 @@ static void borrow_table(JoinState *s, const JoinState *lender)
     s->bits = lender->bits;
 }
 
+/* Left rows whose key is not in the table need not be read, unless they are given without a partner. */
+static STATUS link_filters(JoinState *s)
+{
+    s->filters = ARENA_ARRAY(&s->op->exec->arena, RuntimeFilter, s->n_keys);
+    if (s->filters == NULL) {
+        return ctx_nomem(s->op->exec->cx, s->n_keys * sizeof *s->filters);
+    }
+    for (uint32_t i = 0; i < s->n_keys && !join_keeps_left(s) && !s->left_keys.is_volatile; i++) {
+        const Expr *key = s->node->left_keys.exprs[i];
+        if (runtime_keys_suit(&key->type) && (s->node->null_equal == NULL || !s->node->null_equal[i])) {
+            TRY(runtime_filter_link(s->op, key, &s->filters[i]));
+        }
+    }
+    return ST_OK;
+}
+
 static Status join_open(Op *op)
 {
     JoinState *s = op->state;
@@ -134,6 +151,7 @@ static Status join_open(Op *op)
     st = st != ST_OK ? st : find_needs(s);
     st = st != ST_OK ? st : plan_rows(s);
     st = st != ST_OK ? st : join_probe_open(s);
+    st = st != ST_OK || lender != NULL ? st : link_filters(s);
     if (st == ST_OK && lender != NULL) {
         borrow_table(s, lender->state);
     }
@@ -464,6 +482,9 @@ static STATUS end_build(JoinState *s)
         return ST_OK;
     }
     s->has_kept_table = s->keeps_table;
+    for (uint32_t i = 0; i < s->n_keys; i++) {
+        TRY(runtime_keys_collect(&s->filters[i], &s->table, i));
+    }
     return join_table_index(s);
 }
 
@@ -555,6 +576,9 @@ static Status join_restart(Op *op)
     if (!s->restarted) {
         s->restarted = true;
         s->keeps_table = may_keep_table(s);
+    }
+    for (uint32_t i = 0; s->filters != NULL && i < s->n_keys; i++) {
+        s->filters[i].run++;
     }
     if (s->has_kept_table) {
         s->batch.count = 0;

@@ -10,7 +10,7 @@
 #ifndef RDB_EXEC_JOIN_H
 #define RDB_EXEC_JOIN_H
 
-#include "exec/collect.h"
+#include "exec/runtime/filter.h"
 
 enum { JOIN_MATCHED = 1 }; /* TupleHead.flags */
 
@@ -48,6 +48,8 @@ typedef struct JoinState {
         bits; /* eight for each slot: is there a tuple whose hash ends so? Few enough to stay in the processor's cache */
     uint32_t n_probed; /* left rows looked up, and */
     uint32_t n_sifted; /* how many of them the bits have spared the way to the slots */
+
+    RuntimeFilter *filters; /* [n_keys] for the scans of the left side */
 
     JoinBatch batch;
     /* Pairs of a left row and a tuple: */

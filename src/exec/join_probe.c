@@ -78,6 +78,9 @@ void join_table_clear(JoinState *s)
 {
     mem_free(&s->budget, s->slots, s->n_slots * sizeof *s->slots);
     mem_free(&s->budget, s->bits, s->bits != NULL ? bits_bytes(s) : 0);
+    for (uint32_t i = 0; s->filters != NULL && i < s->n_keys; i++) {
+        runtime_keys_clear(&s->filters[i], &s->budget);
+    }
     s->slots = s->bits = NULL;
     s->n_slots = 0;
     tuples_clear(&s->table);

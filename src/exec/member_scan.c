@@ -5,7 +5,7 @@
  * one gets an arena of its own and is freed when it has ended, so a scan of a thousand partitions needs the memory of few.
  */
 #include "base/try.h"
-#include "exec/exec_int.h"
+#include "exec/runtime/filter.h"
 #include "plan/member_scan.h"
 
 enum { KEPT_BYTES_MAX = 2 * 1024 * 1024, PASSING_ARENA_BYTES = 16 * 1024 };
@@ -106,16 +106,16 @@ static Status choose(Op *op, Members *s)
 
 /* ---- the operators of the scans ---- */
 
-static Status make_scan(Op *op, Members *s, const Physical *node, bool may_pass, Op **out)
+static Status make_scan(Op *op, Members *s, const MemberScan *scan, bool may_pass, Op **out)
 {
     Exec *e = op->exec;
     const uint32_t vector_size = e->own_env.vector_size;
     const bool passes = may_pass && e->arena.total_bytes > KEPT_BYTES_MAX;
     e->own_env.vector_size = op->capacity;
-    const Status st = op_tree_in(e, passes ? &s->arena : NULL, node, out);
+    const Status st = op_tree_in(e, passes ? &s->arena : NULL, scan->node, out);
     e->own_env.vector_size = vector_size;
     s->passing = passes && st == ST_OK ? *out : NULL;
-    return st;
+    return st != ST_OK ? st : runtime_filters_inherit(op, *out, scan->columns, passes ? &s->arena : &e->arena);
 }
 
 static Status free_passing(Members *s)
@@ -134,7 +134,7 @@ static Status begin_scan(Op *op, Members *s, uint32_t number, bool may_pass, Hea
     const MemberScan *scan = &s->plan->scans[number];
     *out = (Head){.scan = scan, .op = op->exec->ops[scan->node->id]};
     return out->op != NULL && out->op->class != NULL ? op_restart(out->op)
-                                                     : make_scan(op, s, scan->node, may_pass, &out->op);
+                                                     : make_scan(op, s, scan, may_pass, &out->op);
 }
 
 /* head->rows NULL: the scan has ended. */

@@ -17,6 +17,7 @@
  *  Q3  Pages added after the scan began are not read: they hold nothing that the snapshot sees.
  */
 #include "base/try.h"
+#include "exec/runtime/filter.h"
 #include "exec/scan.h"
 #include "os/thread.h"
 #include "storage/prefetch.h"
@@ -32,6 +33,7 @@ enum {
 typedef struct SeqScan {
     ScanMap map;
     ScanFilter filter;
+    ScanTests tests;
     HeapColumnOut *columns; /* [map.n]; data, null and overflow words as of the last page */
     char **data;            /* [map.n] buffers of ROOM rows */
     uint64_t **nulls;       /* [map.n] */
@@ -214,7 +216,7 @@ static Status read_page(Op *op, SeqScan *s, uint32_t *io_strings, uint32_t *out_
     bool more;
     Arena *outer = cx->arena;
     cx->arena = &s->heap; /* versions rebuilt from undo */
-    Status st = txn_scan_page(cx, e->env->txn, r->table, &r->shape, s->page, scan->page, scan->n_page, s->columns,
+    Status st = txn_scan_page(cx, e->env->txn, r->table, &r->shape, s->page, s->tests.v, s->tests.n, s->columns,
                               s->map.n, &batch, s->tids != NULL ? s->tids + s->n_rows : NULL, s->page_marks, &more);
     cx->arena = outer;
     if (st != ST_OK) {
@@ -250,6 +252,7 @@ static Status fill(Op *op, SeqScan *s)
     s->any_mark = false;
     memset(s->any_null, 0, s->map.n * sizeof *s->any_null);
     arena_reset(&s->heap);
+    scan_tests_refresh(op, &s->tests);
     for (uint32_t pages = 0; s->page < s->n_pages && !s->overflow; s->page++) {
         uint32_t n;
         if (s->n_rows > 0 &&
@@ -362,6 +365,9 @@ static Status slice(Op *op, SeqScan *s)
     out->sel = NULL;
     st = scan_filter(op, &s->filter, s->any_mark ? s->marks : NULL, s->at, out);
     s->at += out->count;
+    if (st == ST_OK) {
+        scan_tests_observe(&s->tests, out);
+    }
     return st;
 }
 
@@ -469,6 +475,7 @@ static void seq_end(Op *op)
 {
     SeqScan *s = op->state;
     scan_filter_end(&s->filter);
+    scan_tests_end(op, &s->tests);
     if (s->one != NULL) {
         chunk_done(s->one);
     }

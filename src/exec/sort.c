@@ -5,6 +5,7 @@
  * above ends its input early. Rows behind the change wait in the input chunk, which stays valid until the next one is asked for (Z1).
  */
 #include "base/try.h"
+#include "exec/runtime/filter.h"
 #include "exec/sorter.h"
 
 enum { BATCH_ROWS = 32 }; /* an incremental sort takes several small groups together */
@@ -13,6 +14,7 @@ typedef struct SortState {
     OpExprs keys;
     OpExprs top;
     Sorter sorter;
+    TopBound bound;
     const Vector **columns;
     bool finished;
     /* Incremental: */
@@ -61,6 +63,7 @@ static Status sort_open(Op *op)
     }
     Status st = op_exprs_open(op, &sort->keys, op->child[0]->capacity, &s->keys);
     st = st != ST_OK ? st : op_exprs_open(op, &sort->top, 1, &s->top);
+    st = st != ST_OK ? st : top_bound_open(&s->bound, op);
     st = st != ST_OK || sort->n_presorted == 0 ? st : open_incremental(op);
     return st != ST_OK
                ? st
@@ -119,6 +122,7 @@ static STATUS sort_add(Op *op, const Chunk *in)
 {
     SortState *s = op->state;
     TRY(op_exprs_eval(&s->keys, in, in->sel, chunk_rows(in)));
+    top_bound_add(&s->bound, s->sorter.top, s->keys.values, in);
     for (uint32_t i = 0; i < op->node->n_columns; i++) {
         s->columns[i] = &in->columns[i];
     }
@@ -178,6 +182,7 @@ static Status sort_restart(Op *op)
 {
     SortState *s = op->state;
     sorter_clear(&s->sorter);
+    top_bound_clear(&s->bound);
     op_exprs_restart(&s->keys);
     op_exprs_restart(&s->top);
     changes_restart(&s->changes);
@@ -191,6 +196,7 @@ static void sort_end(Op *op)
 {
     SortState *s = op->state;
     sorter_end(&s->sorter);
+    top_bound_clear(&s->bound);
     op_exprs_end(&s->keys);
     op_exprs_end(&s->top);
     changes_end(&s->changes);

@@ -339,6 +339,7 @@ static void put_methods(Explain *x, const Shown *s)
         own_actual(x, s->filter, &a);
     }
     put_count(x, "Loops by Hash Lookup", a.lookups);
+    put_count(x, "Runtime Filters", a.runtime_filters);
 }
 
 static Status put_conditions(Explain *x, const Shown *s)

@@ -146,6 +146,7 @@ static void actual_of(void *arg, uint32_t node, ExplainActual *out)
                            .loops = (double)n->loops,
                            .rows_removed = (double)n->rows_removed,
                            .lookups = (double)n->lookups,
+                           .runtime_filters = n->runtime_filters,
                            .workers = n->workers,
                            .inserted = (double)n->merged[LOGICAL_INSERT],
                            .updated = (double)n->merged[LOGICAL_UPDATE],

@@ -90,13 +90,17 @@ def answers_are_those_of_one_thread():
 def explain_shows_the_workers_and_all_rows():
     needs_two_processors()
 
-    def figures(nodes):
-        return [(n["Node Type"], n["Actual Rows"], n["Actual Loops"], n.get("Rows Removed by Filter")) for n in nodes]
+    def figures(node, is_sampled):
+        """Each worker gives some rows before it trusts a runtime filter."""
+        rows = None if is_sampled else (node["Actual Rows"], node.get("Rows Removed by Filter"))
+        return node["Node Type"], node["Actual Loops"], rows
     for sql in IN_ANY_ORDER + IN_ORDER:
         assert is_shared(sql), sql
     repeated = "select (select count(*) from parts where i % 500 < k) from generate_series(1, 3) k"
     for sql in IN_ANY_ORDER[8], IN_ORDER[1], IN_ORDER[6], repeated:
-        assert figures(plan_of(sql, SHARED)) == figures(plan_of(sql, ALONE)), sql
+        for shared, alone in zip(plan_of(sql, SHARED), plan_of(sql, ALONE), strict=True):
+            is_sampled = "Runtime Filters" in shared or "Runtime Filters" in alone
+            assert figures(shared, is_sampled) == figures(alone, is_sampled), sql
 
 
 def what_needs_the_session_runs_alone():

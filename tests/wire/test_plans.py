@@ -162,6 +162,21 @@ def correlated_subqueries_read_their_tables_a_few_times() -> None:
     assert [n["Actual Loops"] for n in nodes if n.get("Relation Name") == "u"] == [2], nodes
 
 
+def joins_and_sorts_filter_the_scans_below_them() -> None:
+    for sql, is_useful in [
+        ("select count(*) from t join u on u.id = t.b where u.name like '%77'", True),
+        ("select count(*) from parts t join u on u.id = t.b where u.name like '%77'", True),
+        ("select count(*) from t join u o on o.id = t.a join u on u.id = t.b where u.name like '%77'", True),
+        ("select * from t order by b desc, c limit 5", True),
+        ("select count(*) from t join u on u.id = t.b", False),
+        ("select count(name) from t left join u on u.id = t.b and u.name like '%77'", False),
+    ]:
+        nodes = plan_of(sql, f"{NO_INDEXES}; set local max_parallel_workers_per_gather = 0")
+        scans = [n for n in nodes if n.get("Relation Name") in ("t", "part0", "part1")]
+        assert all(("Runtime Filters" in n) == is_useful for n in scans), (sql, scans)
+        assert (rows_read(scans) < 6000) == is_useful, (sql, scans)
+
+
 def parameters_are_planned_for_where_they_matter() -> None:
     c.query("prepare pattern(text) as select id from t where c like $1;"
             "prepare optional(int) as select id from t where $1 is null or b = $1;"
@@ -183,4 +198,4 @@ with server.Server(sys.argv[1]) as s:
             a_page_behind_a_key_reads_that_page, other_conditions_bound_indexes, a_limit_ends_joins_unions_and_groups,
             min_and_max_read_the_ends, joins_look_into_views, exists_without_an_index_reads_its_table_once,
             correlated_subqueries_read_their_tables_a_few_times,
-            parameters_are_planned_for_where_they_matter)
+            joins_and_sorts_filter_the_scans_below_them, parameters_are_planned_for_where_they_matter)

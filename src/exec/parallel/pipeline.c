@@ -147,6 +147,13 @@ bool pipeline_node_is_safe(const Exec *e, const Physical *node)
     return c.safe;
 }
 
+bool pipeline_is_pure(const Exec *e, const Physical *root)
+{
+    Check c = {.exec = e, .safe = true};
+    check_tree(&c, root);
+    return c.safe;
+}
+
 bool pipeline_is_repeatable(const Exec *e, const Physical *root)
 {
     Check c = {.exec = e, .safe = true};

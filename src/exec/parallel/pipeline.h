@@ -15,6 +15,8 @@ double pipeline_work(const Physical *top);
 bool pipeline_is_parallel(const Exec *e, const Physical *top);
 /* May a worker evaluate the expressions of this node? It says nothing about the node's children. */
 bool pipeline_node_is_safe(const Exec *e, const Physical *node);
+/* Does running the tree have no effect but its rows? */
+bool pipeline_is_pure(const Exec *e, const Physical *root);
 /* Does this tree give the same rows whenever it is run in one execution? False if that is not known. */
 bool pipeline_is_repeatable(const Exec *e, const Physical *root);
 

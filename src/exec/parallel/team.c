@@ -194,6 +194,7 @@ static Status worker_open(Team *t, Worker *w, const Physical *consumer)
     w->consumer = consumer != NULL ? e->root : NULL;
     w->top = e->ops[t->top->node->id];
     w->source = e->ops[t->source->node->id];
+    w->source->runtime_links = t->source->runtime_links;
     return ST_OK;
 }
 

@@ -8,6 +8,7 @@ access_tests = files(
   'test_heap_page.c',
   'test_heap_scan.c',
   'test_heap_store.c',
+  'test_key_filter.c',
 )
 access_test_helpers = files(
   'btree_model.c',

@@ -1,0 +1,80 @@
+/*
+ * exec/runtime/filter.h: what an operator has learnt while running, told to the scans below it. Private.
+ *
+ * Invariants
+ *  F1  A filter is a hint. Its owner gives the same rows whichever of the rows that fail the filter still reach it.
+ *  F2  Between the owner and a scan, leaving out a row of the scan only leaves out rows, all with that row's value.
+ *  F3  A filter changes only in steps of its owner, so never while parallel workers read it (T1 of team.h).
+ */
+#ifndef RDB_EXEC_RUNTIME_FILTER_H
+#define RDB_EXEC_RUNTIME_FILTER_H
+
+#include "access/key_filter.h"
+#include "exec/collect.h"
+
+typedef enum RuntimeFilterKind { RUNTIME_NOTHING_YET, RUNTIME_KEYS, RUNTIME_BOUND } RuntimeFilterKind;
+
+/* About one value of the owner's input. */
+typedef struct RuntimeFilter {
+    RuntimeFilterKind kind;
+    KeyFilter keys;      /* without words: every integer of the range */
+    HeapPredicate bound; /* without its column */
+    uint32_t run;        /* how often the owner has started over */
+    double scan_cost;    /* of the scans that listen; 0 = there are none */
+} RuntimeFilter;
+
+/* A scan's column that a filter is about. */
+typedef struct RuntimeLink {
+    const struct RuntimeLink *next;
+    const RuntimeFilter *filter;
+    uint32_t column;
+    bool first_run_only; /* the way leads through a join's right side, whose table may be kept for later runs */
+} RuntimeLink;
+
+/* ---- link.c ---- */
+
+/* For `open` of the owner: links the filter to the scans that `value`, an expression over its left child, comes from. */
+STATUS runtime_filter_link(Op *owner, const Expr *value, RuntimeFilter *filter);
+/* Hands the links of a MEMBER_SCAN on to a member's new operator, whose column columns[i] is its column i. */
+STATUS runtime_filters_inherit(const Op *parent, Op *member, const uint32_t *columns, Arena *arena);
+
+/* ---- join_keys.c ---- */
+
+/* Can keys of this type make a filter? */
+bool runtime_keys_suit(const ValueType *type);
+/* The filter becomes the values in that column of a join's table. It stays empty if it would not pay or memory is short. */
+STATUS runtime_keys_collect(RuntimeFilter *f, const Tuples *table, uint32_t column);
+void runtime_keys_clear(RuntimeFilter *f, Budget *budget);
+
+/* ---- top_bound.c ---- */
+
+/* The best values of a sort's first key so far, as many as rows are wanted: the worst of them bounds the rows to come. */
+typedef struct TopBound {
+    RuntimeFilter filter;
+    Op *sort;
+    HeapOrder order;
+    UInt128 *heap; /* ranks, the greatest first */
+    uint32_t n, capacity;
+} TopBound;
+
+STATUS top_bound_open(TopBound *b, Op *sort);
+/* `keys` are those of the chunk's rows, of which the sort gives no more than `top`. */
+void top_bound_add(TopBound *b, uint64_t top, const Vector *const *keys, const Chunk *in);
+void top_bound_clear(TopBound *b); /* for `restart` and `end` */
+
+/* ---- scan_tests.c ---- */
+
+/* The predicates for a SEQ_SCAN's pages: those of its plan, and the filters that have proved useful. Starts as zeros. */
+typedef struct ScanTests {
+    const HeapPredicate *v;
+    uint32_t n;
+    struct ScanTrials *trials;
+} ScanTests;
+
+/* Before pages are read, and after all rows of earlier pages have been observed. */
+void scan_tests_refresh(Op *scan, ScanTests *t);
+/* For each chunk that the scan gives. */
+void scan_tests_observe(ScanTests *t, const Chunk *rows);
+void scan_tests_end(Op *scan, ScanTests *t);
+
+#endif

@@ -1,0 +1,107 @@
+/*
+ * exec/runtime/join_keys.c: the keys of a hash join's table as a filter (see filter.h).
+ */
+#include "base/try.h"
+#include "base/work.h"
+#include "exec/runtime/filter.h"
+
+enum {
+    BLOOM_KEYS_PER_WORD = 6,  /* at most */
+    EXACT_WORDS_PER_COST = 4, /* a bitmap may have a word for each key, and so many for each unit of the scans' cost, */
+    EXACT_WORDS_SPARE_MAX = 1 << 18, /* as long as it stays in the processor's cache */
+    KEYS_PER_COST_MAX = 100,         /* more keys than the scans have rows are not worth collecting */
+};
+
+/* Values of these forms are equal if their bits are. */
+bool runtime_keys_suit(const ValueType *type)
+{
+    return type->phys == P_I16 || type->phys == P_I32 || type->phys == P_I64;
+}
+
+/* A NULL's bytes may be anything. A key too many does no harm, but it may spoil the range. */
+static inline bool key_at(const Tuples *t, uint32_t column, size_t bytes, uint32_t number, int64_t *out_key)
+{
+    const char *tuple = tuple_at(t, number);
+    *out_key = key_filter_load(tuple + t->columns[column].at, bytes);
+    return !t->columns[column].nulls || (tuple[t->nulls_at + column / 8] >> (column % 8) & 1) == 0;
+}
+
+static Status find_range(const Tuples *t, uint32_t column, KeyFilter *out)
+{
+    const size_t bytes = phys_bytes((PhysType)t->columns[column].type.phys);
+    int64_t min = INT64_MAX, max = INT64_MIN;
+    for (uint32_t i = 0; i < t->count; i++) {
+        int64_t key;
+        TRY(ctx_round(t->op->exec->cx, i));
+        if (key_at(t, column, bytes, i, &key)) {
+            min = key < min ? key : min;
+            max = key > max ? key : max;
+        }
+    }
+    *out = (KeyFilter){.min = min, .max = max};
+    return ST_OK;
+}
+
+static void choose_form(KeyFilter *keys, uint32_t count, double scan_cost)
+{
+    const double spare = scan_cost * EXACT_WORDS_PER_COST;
+    const uint64_t words = ((uint64_t)keys->max - (uint64_t)keys->min) / 64 + 1;
+    keys->is_exact = words <= count + (spare < EXACT_WORDS_SPARE_MAX ? (uint64_t)spare : EXACT_WORDS_SPARE_MAX);
+    keys->n_words = keys->is_exact ? words : 1;
+    while (!keys->is_exact && keys->n_words * BLOOM_KEYS_PER_WORD < count) {
+        keys->n_words *= 2;
+    }
+}
+
+static bool has_whole_range(const KeyFilter *keys)
+{
+    const uint64_t last = ((uint64_t)keys->max - (uint64_t)keys->min) % 64;
+    bool whole = keys->is_exact && keys->words[keys->n_words - 1] == UINT64_MAX >> (63 - last);
+    for (size_t i = 0; whole && i + 1 < keys->n_words; i++) {
+        whole = keys->words[i] == UINT64_MAX;
+    }
+    return whole;
+}
+
+static void free_words(KeyFilter *keys, Budget *budget)
+{
+    mem_free(budget, keys->words, keys->words != NULL ? keys->n_words * sizeof *keys->words : 0);
+    keys->words = NULL;
+}
+
+Status runtime_keys_collect(RuntimeFilter *f, const Tuples *t, uint32_t column)
+{
+    KeyFilter *keys = &f->keys;
+    ASSERT(f->kind == RUNTIME_NOTHING_YET && keys->words == NULL);
+    if (t->count >= f->scan_cost * KEYS_PER_COST_MAX) {
+        return ST_OK;
+    }
+    TRY(find_range(t, column, keys));
+    if (keys->min > keys->max) {
+        return ST_OK;
+    }
+    choose_form(keys, t->count, f->scan_cost);
+    keys->words = mem_alloc0(t->budget, keys->n_words * sizeof *keys->words);
+    if (keys->words == NULL) {
+        return ST_OK;
+    }
+    const size_t bytes = phys_bytes((PhysType)t->columns[column].type.phys);
+    for (uint32_t i = 0; i < t->count; i++) {
+        int64_t key;
+        TRY(ctx_round(t->op->exec->cx, i));
+        if (key_at(t, column, bytes, i, &key)) {
+            key_filter_add(keys, key);
+        }
+    }
+    if (has_whole_range(keys)) {
+        free_words(keys, t->budget);
+    }
+    f->kind = RUNTIME_KEYS;
+    return ST_OK;
+}
+
+void runtime_keys_clear(RuntimeFilter *f, Budget *budget)
+{
+    free_words(&f->keys, budget);
+    f->kind = RUNTIME_NOTHING_YET;
+}

@@ -1,0 +1,150 @@
+/*
+ * exec/runtime/link.c: following a value down to the scans that it comes from, as far as F2 of filter.h holds.
+ *
+ * The way ends at aggregates, windows and limits, and at the side of a join whose missing rows would show. It ends at volatile
+ * expressions too, which must be evaluated for every row.
+ */
+#include "base/try.h"
+#include "exec/parallel/gather.h"
+#include "exec/parallel/pipeline.h"
+#include "exec/runtime/filter.h"
+#include "os/thread.h"
+
+/* A cheaper scan has a few pages at most. */
+static const double SCAN_COST_MIN = 25;
+
+typedef struct Way {
+    RuntimeLink link;
+    Arena *arena;
+    bool widens; /* an integer may have been cast to a wider one */
+    double scan_cost;
+} Way;
+
+static bool is_volatile(const PhysicalExprs *exprs)
+{
+    for (uint32_t i = 0; i < exprs->n; i++) {
+        if ((exprs->exprs[i]->facts & EXPR_HAS_VOLATILE) != 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool is_integer(const ValueType *t)
+{
+    return t->oid == OID_INT2 || t->oid == OID_INT4 || t->oid == OID_INT8;
+}
+
+/* Is the value of `e` that of its argument? */
+static bool keeps_value(const Way *w, const Expr *e)
+{
+    if (e->kind != EXPR_CALL || e->nargs != 1) {
+        return false;
+    }
+    const ValueType *from = &e->args[0]->type;
+    if (e->u.call->relabel) {
+        return from->phys == P_STR && e->type.phys == P_STR;
+    }
+    return w->widens && (e->op == EXPR_FORM_CAST_IMPLICIT || e->op == EXPR_FORM_CAST_EXPLICIT) && is_integer(from) &&
+           is_integer(&e->type) && phys_bytes((PhysType)from->phys) < phys_bytes((PhysType)e->type.phys);
+}
+
+static Status follow(Way *w, Op *op, uint32_t column);
+
+static Status follow_expr(Way *w, Op *child, const Expr *e)
+{
+    while (keeps_value(w, e)) {
+        e = e->args[0];
+    }
+    for (uint32_t i = 0; e->kind == EXPR_COLUMN && i < child->node->n_columns; i++) {
+        if (child->node->ids[i] == e->u.column) {
+            return follow(w, child, i);
+        }
+    }
+    return ST_OK;
+}
+
+static Status arrive(Way *w, Op *scan, uint32_t column)
+{
+    const double cost = scan->node->cost.total - scan->node->cost.startup;
+    if (cost < SCAN_COST_MIN) {
+        return ST_OK;
+    }
+    RuntimeLink *link = ARENA_NEW(w->arena, RuntimeLink);
+    if (link == NULL) {
+        return ctx_nomem(scan->exec->cx, sizeof *link);
+    }
+    *link = w->link;
+    link->column = column;
+    link->next = scan->runtime_links;
+    scan->runtime_links = link;
+    w->scan_cost += cost;
+    return ST_OK;
+}
+
+static Status follow_join(Way *w, Op *op, uint32_t column)
+{
+    const PhysicalJoin *j = &op->node->u.join;
+    const uint32_t at = j->output[column], n_left = op->node->left->n_columns;
+    if (is_volatile(&j->condition) || is_volatile(&j->left_keys) || is_volatile(&j->right_keys)) {
+        return ST_OK;
+    }
+    if (at < n_left) {
+        const bool passes = j->kind != LOGICAL_RIGHT && j->kind != LOGICAL_FULL && !j->right_only;
+        return passes ? follow(w, op->child[0], at) : ST_OK;
+    }
+    const bool passes = j->kind == LOGICAL_INNER || j->kind == LOGICAL_RIGHT || j->right_only;
+    if (!passes || op->class != &op_hash_join || op->child[1] == NULL) {
+        return ST_OK;
+    }
+    const bool before = w->link.first_run_only;
+    w->link.first_run_only = true;
+    const Status st = follow(w, op->child[1], at - n_left);
+    w->link.first_run_only = before;
+    return st;
+}
+
+static Status follow(Way *w, Op *op, uint32_t column)
+{
+    const Physical *node = op->node;
+    if (!os_stack_ok(OS_STACK_RESERVE)) {
+        return ST_OK;
+    }
+    if (op->class == &op_seq_scan) {
+        return node->u.scan.attributes[column] > 0 && !is_volatile(&node->u.scan.filter) ? arrive(w, op, column)
+                                                                                         : ST_OK;
+    }
+    if (op->class == &op_member_scan) {
+        return arrive(w, op, column);
+    }
+    if (op->class == &op_gather || (op->class == &op_filter && !is_volatile(&node->u.filter.condition))) {
+        return follow(w, op->child[0], column);
+    }
+    if (op->class == &op_project && !is_volatile(&node->u.project)) {
+        return follow_expr(w, op->child[0], node->u.project.exprs[column]);
+    }
+    if (op->class == &op_append) {
+        TRY(follow(w, op->child[0], column));
+        return follow(w, op->child[1], column);
+    }
+    const bool is_join =
+        op->class == &op_hash_join || (node->kind == PHYSICAL_NESTED_LOOP && pipeline_is_pure(op->exec, node->right));
+    return is_join ? follow_join(w, op, column) : ST_OK;
+}
+
+Status runtime_filter_link(Op *owner, const Expr *value, RuntimeFilter *filter)
+{
+    Way w = {.link.filter = filter, .arena = &owner->exec->arena, .widens = owner->node->kind == PHYSICAL_HASH_JOIN};
+    TRY(follow_expr(&w, owner->child[0], value));
+    filter->scan_cost = w.scan_cost;
+    return ST_OK;
+}
+
+Status runtime_filters_inherit(const Op *parent, Op *member, const uint32_t *columns, Arena *arena)
+{
+    for (const RuntimeLink *link = parent->runtime_links; link != NULL; link = link->next) {
+        Way w = {.link = *link, .arena = arena};
+        TRY(follow(&w, member, columns[link->column]));
+    }
+    return ST_OK;
+}
