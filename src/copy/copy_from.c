@@ -8,7 +8,7 @@
 
 #include "copy/copy_int.h"
 
-enum { PORTION_BYTES = 64 * 1024, CHUNK_BYTES = 1024 * 1024, SHOWN_BYTES = 100 };
+enum { PORTION_BYTES = 64 * 1024, SHOWN_BYTES = 100 };
 
 /* ---- contexts of errors ---- */
 
@@ -43,111 +43,13 @@ static Status line_error(Copy *c, Str line, Status st)
 /* ST_CHARACTER_NOT_IN_REPERTOIRE, in the words of the type text. */
 static Status check_utf8(Copy *c, Str text)
 {
-    if (LIKELY(utf8_valid(text.p, text.len, NULL) && memchr(text.p, 0, text.len) == NULL)) {
+    if (LIKELY(copy_is_utf8(text))) {
         return ST_OK;
     }
     StrView unused;
     FnCtx fx = {.cx = &c->s->cx, .arena = &c->in.batch, .facts = c->env.facts};
     ValueType t = value_type_of(OID_TEXT);
     return type_in(&fx, &t, text, &c->in.batch, &unused);
-}
-
-/* ---- values ---- */
-
-/* Digits alone, as nearly always; everything else is type_in's. */
-static bool read_digits(Str text, unsigned max, int64_t *out)
-{
-    const char *p = text.p, *end = p + text.len;
-    bool negative = text.len > 1 && *p == '-';
-    int64_t v = 0;
-    p += negative;
-    if (p == end || (size_t)(end - p) > max) {
-        return false;
-    }
-    for (; p < end; p++) {
-        unsigned digit = (unsigned)(*p - '0');
-        if (digit > 9) {
-            return false;
-        }
-        v = v * 10 + digit;
-    }
-    *out = negative ? -v : v;
-    return true;
-}
-
-/* text, varchar(n) and char(n) that is not too long; its encoding was checked with the line's. */
-static bool read_text(const ValueType *t, Str text, Vector *v, uint32_t row)
-{
-    size_t chars = t->typmod >= 4 ? (size_t)t->typmod - 4 : VALUE_BYTES_MAX;
-    StrView *out = (StrView *)v->data + row;
-    if (text.len > chars) {
-        return false;
-    }
-    size_t pad = t->oid == OID_BPCHAR && t->typmod >= 4 ? chars - utf8_length(text.p, text.len) : 0;
-    if (pad == 0) {
-        return heap_str(&v->heap, text.p, text.len, out);
-    }
-    char few[STRVIEW_INLINE];
-    size_t len = text.len + pad;
-    char *p = len <= sizeof few ? few : heap_bytes(&v->heap, len);
-    if (p == NULL || len > VALUE_BYTES_MAX) {
-        return false;
-    }
-    memcpy(p, text.p, text.len);
-    memset(p + text.len, ' ', pad);
-    *out = strview_make(p, (uint32_t)len);
-    return true;
-}
-
-static bool read_fast(const CopyColumn *col, Str text, Vector *v, uint32_t row)
-{
-    int64_t i;
-    switch (col->reader) {
-    case COPY_READ_I16:
-        if (read_digits(text, 4, &i)) {
-            ((int16_t *)v->data)[row] = (int16_t)i;
-            return true;
-        }
-        return false;
-    case COPY_READ_I32:
-        if (read_digits(text, 9, &i)) {
-            ((int32_t *)v->data)[row] = (int32_t)i;
-            return true;
-        }
-        return false;
-    case COPY_READ_I64:
-        if (read_digits(text, 18, &i)) {
-            ((int64_t *)v->data)[row] = i;
-            return true;
-        }
-        return false;
-    case COPY_READ_TEXT: return read_text(&col->type, text, v, row);
-    default: return false;
-    }
-}
-
-/* What FORCE_NULL and FORCE_NOT_NULL make of a field. */
-static Str forced(const Copy *c, const CopyColumn *col, Str text)
-{
-    if (text.p == NULL) {
-        return col->flags & COPY_FORCE_NOT_NULL ? c->o.null : text;
-    }
-    return col->flags & COPY_FORCE_NULL && str_eq(text, c->o.null) ? (Str){0} : text;
-}
-
-static Status read_value(Copy *c, uint32_t i, Str text, uint32_t row)
-{
-    const CopyColumn *col = &c->columns[i];
-    Vector *v = &c->in.rows.columns[i];
-    if (text.p == NULL) {
-        vec_set_null(v, row);
-        return ST_OK;
-    }
-    if (read_fast(col, text, v, row)) {
-        return ST_OK;
-    }
-    FnCtx fx = {.cx = &c->s->cx, .arena = &c->in.batch, .facts = c->env.facts};
-    return type_in(&fx, &col->type, text, &v->heap, vec_at(v, row));
 }
 
 /* ---- the plan ---- */
@@ -185,7 +87,7 @@ static Status run_plan(Copy *c, bool end)
     }
 }
 
-static Status feed(Copy *c)
+Status copy_feed(Copy *c)
 {
     CopyFrom *in = &c->in;
     if (in->rows.count == 0) {
@@ -207,8 +109,8 @@ static Status feed(Copy *c)
 static Status row_done(Copy *c, size_t len)
 {
     CopyFrom *in = &c->in;
-    in->row_at[in->rows.count++] = (CopyRowAt){in->lines.number, in->at, len};
-    return in->rows.count == in->rows.capacity || in->at - in->row_at[0].at > CHUNK_BYTES ? feed(c) : ST_OK;
+    in->row_at[in->rows.count++] = (CopyRowAt){.line = in->lines.number, .at = in->at, .len = len};
+    return in->rows.count == in->rows.capacity || in->at - in->row_at[0].at > COPY_CHUNK_BYTES ? copy_feed(c) : ST_OK;
 }
 
 /* Takes back what was read of a skipped row. Its strings are freed with the chunk, so skipped lines fill a chunk too. */
@@ -227,7 +129,7 @@ static Status row_skipped(Copy *c)
             v->nulls[row / 64] &= ~(UINT64_C(1) << (row % 64));
         }
     }
-    return in->at - in->row_at[0].at > CHUNK_BYTES ? feed(c) : ST_OK;
+    return in->at - in->row_at[0].at > COPY_CHUNK_BYTES ? copy_feed(c) : ST_OK;
 }
 
 /* ---- lines ---- */
@@ -307,6 +209,7 @@ static Status value_error(Copy *c, Str line, uint32_t column, Str text, Status s
 static Status take_row(Copy *c, Str line)
 {
     CopyFrom *in = &c->in;
+    FnCtx fx = {.cx = &c->s->cx, .arena = &in->batch, .facts = c->env.facts};
     uint32_t n;
     TRY(split(c, line, &n));
     if (n > c->n_columns && !(c->n_columns == 0 && line.len == 0)) {
@@ -320,8 +223,8 @@ static Status take_row(Copy *c, Str line)
         if (in->lines.scan.has_backslash && text.p != NULL) { /* escapes may make any byte */
             TRY(line_error(c, line, check_utf8(c, text)));
         }
-        text = forced(c, &c->columns[i], text);
-        Status st = read_value(c, i, text, in->rows.count);
+        text = copy_forced(c, &c->columns[i], text);
+        Status st = copy_read_value(&fx, &c->columns[i], text, &in->rows.columns[i], in->rows.count);
         if (UNLIKELY(c->o.ignore_errors) && st == ST_OK) {
             st = copy_skip_check_domain(c, i, in->rows.count);
         }
@@ -332,7 +235,7 @@ static Status take_row(Copy *c, Str line)
     return row_done(c, line.len);
 }
 
-static Status take_line(Copy *c, Str line)
+Status copy_take_line(Copy *c, Str line)
 {
     CopyFrom *in = &c->in;
     Status st = check_utf8(c, line);
@@ -351,6 +254,17 @@ static Status take_line(Copy *c, Str line)
     return ST_OK;
 }
 
+/* The lines that are still ahead come before the error that has just been set: one of them may fail. */
+static Status catch_up_before_error(Copy *c)
+{
+    Error held;
+    err_copy(&held, &c->s->error);
+    err_clear(&c->s->error);
+    TRY(copy_ahead_catch_up(c));
+    err_copy(&c->s->error, &held);
+    return ST_OK;
+}
+
 /* Takes all lines (tuples) that are there as a whole. */
 static Status take_lines(Copy *c, bool last)
 {
@@ -364,10 +278,11 @@ static Status take_lines(Copy *c, bool last)
             return ST_OK;
         }
         if (st != ST_OK) {
+            TRY(catch_up_before_error(c));
             return bytes_error(c, st);
         }
         if (!l->ended || len > 0) {
-            TRY(take_line(c, (Str){p, len}));
+            TRY(copy_ahead_may_take(c) ? copy_ahead_take_line(c, (Str){p, len}) : copy_take_line(c, (Str){p, len}));
         }
         in->at += next;
         l->scan = (CopyScan){0};
@@ -401,7 +316,7 @@ static Status take_tuples(Copy *c, bool last)
 /* What is still needed moves to the front, once as much before it is not: so a byte moves once at most. */
 static void compact(CopyFrom *in)
 {
-    size_t gone = in->rows.count > 0 ? in->row_at[0].at : in->at;
+    size_t gone = in->rows.count > 0 ? in->row_at[0].at : copy_ahead_first_byte(in);
     size_t left = in->buffer.len - gone;
     if (gone < left || gone == 0) {
         return;
@@ -413,6 +328,7 @@ static void compact(CopyFrom *in)
     for (uint32_t i = 0; i < in->rows.count; i++) {
         in->row_at[i].at -= gone;
     }
+    copy_ahead_moved(in, gone);
 }
 
 /* The lines before a character that cannot be converted come first: one of them may fail, or end the data. */
@@ -422,6 +338,7 @@ static Status conversion_error(Copy *c, Status st)
     err_copy(&held, &c->s->error);
     err_clear(&c->s->error);
     TRY(take_lines(c, false));
+    TRY(copy_ahead_catch_up(c));
     if (c->in.lines.ended) {
         return ST_OK;
     }
@@ -461,7 +378,8 @@ Status copy_finish(Copy *c)
 {
     TRY(c->converts && !c->in.lines.ended ? take_portion(c, STR_LIT(""), true) : ST_OK);
     TRY(c->o.format == COPY_BINARY ? take_tuples(c, true) : take_lines(c, true));
-    TRY(feed(c));
+    TRY(copy_ahead_catch_up(c));
+    TRY(copy_feed(c));
     if (!c->in.asked) {
         TRY(run_plan(c, false));
     }
@@ -475,19 +393,6 @@ Status copy_finish(Copy *c)
 
 /* ---- life ---- */
 
-static uint8_t reader_of(const ValueType *t)
-{
-    switch (t->oid) {
-    case OID_INT2: return COPY_READ_I16;
-    case OID_INT4: return COPY_READ_I32;
-    case OID_INT8: return COPY_READ_I64;
-    case OID_TEXT:
-    case OID_VARCHAR:
-    case OID_BPCHAR: return COPY_READ_TEXT;
-    default: return COPY_READ_TYPE;
-    }
-}
-
 Status copy_from_open(Copy *c)
 {
     CopyFrom *in = &c->in;
@@ -500,10 +405,11 @@ Status copy_from_open(Copy *c)
     }
     for (uint32_t i = 0; i < c->n_columns; i++) {
         types[i] = c->columns[i].type;
-        c->columns[i].reader = reader_of(&types[i]);
+        c->columns[i].reader = copy_reader_of(&types[i]);
     }
     in->lines = (CopyLines){.o = &c->o, .err = &c->s->error, .number = 1, .first = 1};
     TRY(c->o.ignore_errors ? copy_skip_open(c) : ST_OK);
+    in->ahead_from_line = copy_ahead_first_line(c);
     return chunk_init(&in->rows, types, c->n_columns, c->env.vector_size, cx->arena) ? ST_OK
                                                                                      : ctx_nomem(cx, c->n_columns);
 }
@@ -511,6 +417,7 @@ Status copy_from_open(Copy *c)
 void copy_from_done(Copy *c)
 {
     CopyFrom *in = &c->in;
+    copy_ahead_done(c);
     copy_skip_done(c);
     chunk_done(&in->rows);
     strbuf_done(&in->buffer);

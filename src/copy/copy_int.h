@@ -4,6 +4,8 @@
  *   copy.c          opening: who may, plan, execution; files of the server
  *   copy_options.c  FORMAT, DELIMITER, ... with PostgreSQL's defaults and refusals
  *   copy_from.c     bytes in portions of any size -> lines -> chunks -> the plan of an INSERT
+ *   copy_ahead.c    lines become rows on other threads, while earlier ones are inserted
+ *   copy_value.c    fields become values
  *   copy_line.c     where lines end, and their fields: text and CSV
  *   copy_skip.c     ON_ERROR ignore: rows that are left out
  *   copy_hint.c     hints and warnings that name why a file does not load as meant
@@ -96,7 +98,12 @@ typedef struct CopyRowAt {
     uint64_t line;
     size_t at; /* in the buffer */
     size_t len;
+    /* Of lines that are read ahead, as in CopyLines: */
+    uint64_t first;
+    bool has_backslash;
 } CopyRowAt;
+
+enum { COPY_CHUNK_BYTES = 1024 * 1024 }; /* a chunk ends with the first line that begins so far behind its start */
 
 typedef struct CopySkip {
     uint64_t rows;
@@ -129,6 +136,8 @@ typedef struct CopyFrom {
     CopyRowAt *row_at; /* by row of the chunk */
     bool asked;        /* the plan has asked for rows */
     Arena batch;       /* scratch of type_in */
+    struct CopyAhead *ahead;  /* NULL: no line has been read ahead */
+    uint64_t ahead_from_line; /* UINT64_MAX: none is to be */
 } CopyFrom;
 
 typedef struct CopyTo {
@@ -160,8 +169,44 @@ struct Copy {
 
 STATUS copy_from_open(Copy *c);
 void copy_from_done(Copy *c);
+/* Makes a row of the line at in.at, which in.lines describes, or fails with all that is known about it. */
+STATUS copy_take_line(Copy *c, Str line);
+STATUS copy_feed(Copy *c); /* inserts in.rows, and empties it */
 STATUS copy_to_open(Copy *c);
 void copy_to_done(Copy *c);
+
+/* ---- copy_value.c ---- */
+
+uint8_t copy_reader_of(const ValueType *t);
+/* What FORCE_NULL and FORCE_NOT_NULL make of a field. */
+Str copy_forced(const Copy *c, const CopyColumn *col, Str text);
+/* `text` is UTF-8; p NULL is NULL. */
+STATUS copy_read_value(FnCtx *fx, const CopyColumn *col, Str text, Vector *v, uint32_t row);
+
+static inline bool copy_is_utf8(Str text)
+{
+    return utf8_valid(text.p, text.len, NULL) && memchr(text.p, 0, text.len) == NULL;
+}
+
+/* ---- copy_ahead.c ---- */
+
+/* The value for in.ahead_from_line. */
+uint64_t copy_ahead_first_line(const Copy *c);
+void copy_ahead_done(Copy *c);
+/* In place of copy_take_line. An error may be that of an earlier line. */
+STATUS copy_ahead_take_line(Copy *c, Str line);
+/* Leaves everything as if copy_take_line had been given all those lines. */
+STATUS copy_ahead_catch_up(Copy *c);
+/* The first byte of the buffer that lines ahead need; in->at if there are none. */
+size_t copy_ahead_first_byte(const CopyFrom *in);
+void copy_ahead_moved(CopyFrom *in, size_t bytes); /* the buffer's contents, towards its start */
+
+/* Lines go ahead only from the start of a chunk. */
+static inline bool copy_ahead_may_take(const Copy *c)
+{
+    const CopyFrom *in = &c->in;
+    return in->rows.count == 0 && in->lines.first >= in->ahead_from_line && in->headers_seen == c->o.header_lines;
+}
 
 /* ---- copy_skip.c: only with ON_ERROR ignore ---- */
 

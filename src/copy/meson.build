@@ -1,5 +1,6 @@
 copy_sources = files(
   'copy.c',
+  'copy_ahead.c',
   'copy_binary.c',
   'copy_from.c',
   'copy_hint.c',
@@ -7,4 +8,5 @@ copy_sources = files(
   'copy_options.c',
   'copy_skip.c',
   'copy_to.c',
+  'copy_value.c',
 )
