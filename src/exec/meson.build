@@ -67,6 +67,7 @@ exec_sources = files(
   'write/batch.c',
   'write/batch_before.c',
   'write/build.c',
+  'write/build_parallel.c',
   'write/conflict.c',
   'write/instead.c',
   'write/exclusion.c',

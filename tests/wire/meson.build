@@ -38,6 +38,7 @@ wire_scripts = [
   'test_named_keys',
   'test_notify',
   'test_parallel',
+  'test_parallel_load',
   'test_past_histories',
   'test_plans',
   'test_process',

@@ -12,43 +12,17 @@
  *
  * The entries of other methods than btree are sorted by exec/method/postings.c. An exclusion constraint is checked when the index is full.
  */
+#include "exec/write/build.h"
+
 #include "base/guard.h"
 #include "base/try.h"
-#include "exec/method/postings.h"
-#include "exec/sorter.h"
-#include "exec/write/writer.h"
 #include "txn/index_merge.h"
 
-enum { COLUMN_KEY, COLUMN_TID, COLUMN_ALONE, BUILD_COLUMNS }; /* ALONE: no other row may have the key */
-
-typedef struct Build {
-    const ExecEnv *env;
-    const CatRelation *rel;
-    const CatIndex *index;
-    uint32_t number;   /* of the index */
-    PhysicalPlan plan; /* one node: the scan */
-    Physical scan;
-    Exec *exec;
-    Writer writer;
-    Sorter sorter;              /* not open: the table has the keys in order */
-    Postings *postings;         /* in its place, where a row has many keys */
-    Chunk rows;                 /* BUILD_COLUMNS */
-    Arena keys;                 /* bytes of one chunk's */
-    const uint32_t *attributes; /* of the scan's columns, the last of which is the TID */
-    uint32_t n_attributes;
-
-    /* Reading the rows in order: */
-    const Chunk *page;
-    uint32_t at;
-    StrBuf last; /* the key before */
-    Tid last_tid;
-
-    const BuildObserver *observer;
-    BuildProgress progress;
-    PageId counted; /* the last page in progress.pages_done */
-} Build;
+enum { HEAD_BYTES = 11 }; /* of a key, in COLUMN_HEAD and COLUMN_NEXT */
 
 static const SorterKey sort_keys[] = {
+    {.type = {.oid = OID_INT8, .typmod = -1, .phys = P_I64}, .never_null = true},
+    {.type = {.oid = OID_INT4, .typmod = -1, .phys = P_I32}, .never_null = true},
     {.type = {.oid = OID_BYTEA, .typmod = -1, .phys = P_STR}, .never_null = true},
     {.type = {.oid = OID_INT8, .typmod = -1, .phys = P_I64}, .never_null = true},
 };
@@ -56,11 +30,14 @@ static const ValueType row_types[BUILD_COLUMNS] = {
     {.oid = OID_BYTEA, .typmod = -1, .phys = P_STR},
     {.oid = OID_INT8, .typmod = -1, .phys = P_I64},
     {.oid = OID_BOOL, .typmod = -1, .phys = P_BOOL},
+    {.oid = OID_INT8, .typmod = -1, .phys = P_I64},
+    {.oid = OID_INT4, .typmod = -1, .phys = P_I32},
+    {.oid = OID_BYTEA, .typmod = -1, .phys = P_STR},
 };
 
 /* ---- progress ---- */
 
-static void report(Build *b, BuildStep step)
+void build_report(Build *b, BuildStep step)
 {
     b->progress.step = step;
     if (step != BUILD_SCANNING) {
@@ -79,14 +56,14 @@ static void count_scanned(Build *b, const Chunk *in)
         b->counted = page;
     }
     b->progress.entries_total += b->rows.count;
-    report(b, BUILD_SCANNING);
+    build_report(b, BUILD_SCANNING);
 }
 
 static void begin_counting(Build *b)
 {
     b->progress = (BuildProgress){.pages_total = object_page_count(txn_table_object(b->rel->table))};
     b->counted = PAGE_NONE;
-    report(b, BUILD_SCANNING);
+    build_report(b, BUILD_SCANNING);
 }
 
 /* ---- opening ---- */
@@ -136,6 +113,7 @@ static STATUS plan_scan(Build *b, Arena *a)
 static void end_scan(Build *b)
 {
     if (b->exec != NULL) {
+        build_parts_end(b);
         sorter_end(&b->sorter);
         postings_end(b->postings);
         chunk_done(&b->rows);
@@ -146,20 +124,22 @@ static void end_scan(Build *b)
     b->rows = (Chunk){0};
 }
 
+Status build_open_rows(Build *b)
+{
+    uint32_t capacity = b->exec->root->capacity;
+    return chunk_init(&b->rows, row_types, BUILD_COLUMNS, capacity, &b->exec->arena)
+               ? ST_OK
+               : ctx_nomem(b->env->cx, capacity * sizeof(StrView));
+}
+
 /* From the table's first row on, also again. */
 static STATUS begin_scan(Build *b)
 {
     end_scan(b);
     strbuf_reset(&b->last);
     b->last_tid = TID_NONE;
-    Status st = exec_start(b->env, &b->plan, &b->exec);
-    if (st != ST_OK) {
-        return st;
-    }
-    uint32_t capacity = b->exec->root->capacity;
-    return chunk_init(&b->rows, row_types, BUILD_COLUMNS, capacity, &b->exec->arena)
-               ? ST_OK
-               : ctx_nomem(b->env->cx, capacity * sizeof(StrView));
+    TRY(exec_start(b->env, &b->plan, &b->exec));
+    return build_open_rows(b);
 }
 
 static void done(Build *b)
@@ -265,22 +245,57 @@ static STATUS look_at_order(Build *b, bool *out_in_order)
     return st;
 }
 
+/* The sorter would escape the zero bytes of a string, and integers have many: as numbers, more keys differ in its 96 bits. */
+static void split_keys(Chunk *rows)
+{
+    const StrView *keys = rows->columns[COLUMN_KEY].data;
+    uint64_t *heads = rows->columns[COLUMN_HEAD].data;
+    uint32_t *nexts = rows->columns[COLUMN_NEXT].data;
+    StrView *tails = rows->columns[COLUMN_TAIL].data;
+    for (uint32_t i = 0; i < rows->count; i++) {
+        const Str key = strview_str(&keys[i]);
+        const size_t in_head = key.len < HEAD_BYTES ? key.len : HEAD_BYTES;
+        char head[HEAD_BYTES + 1] = {0};
+        memcpy(head, key.p, in_head);
+        head[HEAD_BYTES] = (char)(in_head + (key.len > in_head));
+        heads[i] = load_be64(head) ^ UINT64_C(1) << 63;
+        nexts[i] = load_be32(head + sizeof *heads) ^ UINT32_C(1) << 31;
+        tails[i] = strview_make(key.p + in_head, (uint32_t)(key.len - in_head));
+    }
+}
+
+Status build_open_sorter(Build *b, size_t memory_bytes)
+{
+    return sorter_open(&b->sorter, b->exec->root, row_types, ENTRY_COLUMNS, sort_keys, ARRAY_LEN(sort_keys), memory_bytes);
+}
+
+Status build_sort_chunk(Build *b, const Chunk *in)
+{
+    const Vector *v = b->rows.columns;
+    const Vector *const entry[ENTRY_COLUMNS] = {&v[COLUMN_KEY], &v[COLUMN_TID], &v[COLUMN_ALONE]};
+    const Vector *const keys[ARRAY_LEN(sort_keys)] = {&v[COLUMN_HEAD], &v[COLUMN_NEXT], &v[COLUMN_TAIL], &v[COLUMN_TID]};
+    TRY(keys_of(b, in));
+    count_scanned(b, in);
+    split_keys(&b->rows);
+    return b->rows.count > 0 ? sorter_add(&b->sorter, entry, keys, NULL, b->rows.count) : ST_OK;
+}
+
 static STATUS sort_table(Build *b)
 {
-    const Vector *columns[BUILD_COLUMNS];
-    for (uint32_t i = 0; i < BUILD_COLUMNS; i++) {
-        columns[i] = &b->rows.columns[i];
+    begin_counting(b);
+    TRY(build_parts_sort(b));
+    if (b->parts != NULL) {
+        return ST_OK;
     }
     begin_counting(b);
-    Status st = sorter_open(&b->sorter, b->exec->root, row_types, BUILD_COLUMNS, sort_keys, ARRAY_LEN(sort_keys),
-                            b->env->work_mem_bytes);
-    st = st == ST_OK ? read_keys(b) : st;
-    while (st == ST_OK && b->rows.count > 0) {
-        st = sorter_add(&b->sorter, columns, columns, NULL, b->rows.count);
-        st = st == ST_OK ? read_keys(b) : st;
+    TRY(build_open_sorter(b, b->env->work_mem_bytes));
+    for (ExecAnswer answer = EXEC_OUTPUT; answer != EXEC_DONE;) {
+        Chunk *in = NULL;
+        TRY(exec_next(b->exec, &in, &answer));
+        TRY(answer == EXEC_OUTPUT ? build_sort_chunk(b, in) : ST_OK);
     }
-    report(b, BUILD_SORTING);
-    return st == ST_OK ? sorter_finish(&b->sorter) : st;
+    build_report(b, BUILD_SORTING);
+    return sorter_finish(&b->sorter);
 }
 
 /* Calls `fn` for each row of the table, with the columns that the index reads. */
@@ -318,7 +333,7 @@ static STATUS sort_postings(Build *b)
     TRY(begin_scan(b));
     TRY(postings_open(b->exec->root, &b->postings));
     TRY(each_row(b, add_postings));
-    report(b, BUILD_SORTING);
+    build_report(b, BUILD_SORTING);
     memset(b->rows.columns[COLUMN_ALONE].data, 0, b->rows.capacity);
     return postings_finish(b->postings);
 }
@@ -375,12 +390,12 @@ static STATUS next_page(Build *b)
 {
     Chunk *page = NULL;
     b->progress.entries_done += b->at;
-    report(b, BUILD_LOADING);
+    build_report(b, BUILD_LOADING);
     TRY(ctx_poll(b->env->cx));
     if (b->sorter.op != NULL) {
         TRY(sorter_read(&b->sorter, &page));
     } else {
-        TRY(b->postings == NULL ? read_keys(b)
+        TRY(b->parts != NULL ? build_parts_read(b) : b->postings == NULL ? read_keys(b)
                                 : postings_read(b->postings, b->rows.capacity, b->rows.columns[COLUMN_KEY].data,
                                                 b->rows.columns[COLUMN_TID].data, &b->rows.count));
         page = b->rows.count > 0 ? &b->rows : NULL;

@@ -1,0 +1,68 @@
+/*
+ * exec/write/build.h: what the files that fill a new index share. Private.
+ */
+#ifndef RDB_EXEC_WRITE_BUILD_H
+#define RDB_EXEC_WRITE_BUILD_H
+
+#include "exec/method/postings.h"
+#include "exec/sorter.h"
+#include "exec/write/writer.h"
+
+enum {
+    COLUMN_KEY,
+    COLUMN_TID,
+    COLUMN_ALONE, /* no other row may have the key */
+    ENTRY_COLUMNS,
+    /* The key as it is sorted: its first 8 bytes; the next 3 and its length, up to 12; the rest. */
+    COLUMN_HEAD = ENTRY_COLUMNS,
+    COLUMN_NEXT,
+    COLUMN_TAIL,
+    BUILD_COLUMNS
+};
+
+typedef struct Build {
+    const ExecEnv *env;
+    const CatRelation *rel;
+    const CatIndex *index;
+    uint32_t number;   /* of the index */
+    PhysicalPlan plan; /* one node: the scan */
+    Physical scan;
+    Exec *exec;
+    Writer writer;
+    Sorter sorter;              /* not open: the table has the keys in order */
+    Postings *postings;         /* in its place, where a row has many keys */
+    struct BuildParts *parts;   /* in its place, where several threads have sorted */
+    Chunk rows;                 /* BUILD_COLUMNS */
+    Arena keys;                 /* bytes of one chunk's */
+    const uint32_t *attributes; /* of the scan's columns, the last of which is the TID */
+    uint32_t n_attributes;
+
+    /* Reading the rows in order: */
+    const Chunk *page;
+    uint32_t at;
+    StrBuf last; /* the key before */
+    Tid last_tid;
+
+    const BuildObserver *observer;
+    BuildProgress progress;
+    PageId counted; /* the last page in progress.pages_done */
+} Build;
+
+/* ---- build.c ---- */
+
+void build_report(Build *b, BuildStep step);
+/* Opens b->rows on b->exec. */
+STATUS build_open_rows(Build *b);
+STATUS build_open_sorter(Build *b, size_t memory_bytes);
+/* Adds the entries of a chunk of the scan to b->sorter, and counts them and their pages. */
+STATUS build_sort_chunk(Build *b, const Chunk *in);
+
+/* ---- build_parallel.c ---- */
+
+/* Has workers scan and sort the table. b->parts stays NULL if they cannot, or have failed: the caller does it alone then. */
+STATUS build_parts_sort(Build *b);
+/* The next entries of all parts in order, to b->rows; none at the end. Valid until the next call. */
+STATUS build_parts_read(Build *b);
+void build_parts_end(Build *b);
+
+#endif
