@@ -181,8 +181,12 @@ void worker_follow(Worker *w, Connection *c);
 void worker_queue_followers(Worker *w);
 /* The clock calls it: tries again to have a worker for each free seat that needs one. */
 void workers_check(Server *s);
+typedef struct WorkersSeen {
+    uint32_t at_work; /* seats whose workers do not wait for events */
+    uint32_t runs;    /* of connections, by the seated workers since the last look */
+} WorkersSeen;
 /* Takes the seats of those who run the same connection as at the last call. True: nobody has worked since. */
-bool workers_watch(Server *s);
+bool workers_watch(Server *s, WorkersSeen *out_seen);
 
 /* ---- admission.c ---- */
 

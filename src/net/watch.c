@@ -6,12 +6,33 @@
  * connection that he ran at the last look loses his seat and the rest of his batch, as if he had polled (worker.c, K4), and goes
  * on without. New connections, short statements, cancel requests and the end of the server therefore always find a worker.
  *
+ * The looks also tell how many processors short statements keep busy. Parallel queries leave those alone (os/crew.h).
+ *
  * While nobody works the watch sleeps; whoever comes to work next wakes it. It rests only after a second of silence, so that a client
  * that asks every now and then does not cost a wake-up each time.
  */
 #include "net/server_int.h"
+#include "session/resources/governor.h"
 
 enum { WATCH_EVERY_US = 5 * 1000, LOOKS_UNTIL_REST = 200 };
+
+typedef struct ShortLoad {
+    double seats_at_work; /* a mean over the last looks */
+    unsigned processors;  /* as the engine was told */
+} ShortLoad;
+
+/* A long query has a seat too, for its first millisecond. So a seat counts only while connections run in quick succession. */
+static void note_load(Server *s, ShortLoad *load, WorkersSeen seen)
+{
+    enum { LOOKS_IN_MEAN = 16, RUNS_MIN = 5 };
+    const double least_share = 0.15; /* of a processor, for it to count as busy */
+    load->seats_at_work += ((seen.runs >= RUNS_MIN ? seen.at_work : 0) - load->seats_at_work) / LOOKS_IN_MEAN;
+    const unsigned processors = (unsigned)(load->seats_at_work + 1 - least_share);
+    if (processors != load->processors) {
+        load->processors = processors;
+        engine_set_busy_processors(s->engine, processors);
+    }
+}
 
 /* Under the lock under which workers come to work: none of them is missed. */
 static bool may_rest(Server *s)
@@ -27,10 +48,13 @@ static void watch_main(void *arg)
 {
     Server *s = arg;
     unsigned quiet = 0;
+    ShortLoad load = {0};
     while (!atomic_load_explicit(&s->stopping, memory_order_acquire)) {
         uint32_t word = atomic_load_explicit(&s->watch_word, memory_order_acquire);
         connections_resume(throttle_tick(&s->throttle));
-        quiet = workers_watch(s) ? quiet + 1 : 0;
+        WorkersSeen seen;
+        quiet = workers_watch(s, &seen) ? quiet + 1 : 0;
+        note_load(s, &load, seen);
         bool rest = quiet >= LOOKS_UNTIL_REST && may_rest(s);
         os_park(&s->watch_word, word, rest ? -1 : WATCH_EVERY_US);
         quiet = rest ? 0 : quiet;

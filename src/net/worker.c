@@ -222,14 +222,16 @@ static void leave_seat(Worker *w)
     send_help(s, h);
 }
 
-bool workers_watch(Server *s)
+bool workers_watch(Server *s, WorkersSeen *out_seen)
 {
     bool quiet = true;
+    *out_seen = (WorkersSeen){0};
     mutex_lock(&s->queue_lock);
     for (uint32_t i = s->n_seated; i-- > 0;) { /* downwards: who leaves is replaced by one that was looked at */
         Worker *w = s->seated[i];
         uint32_t runs = atomic_load_explicit(&w->runs, memory_order_relaxed);
         if (runs != w->runs_seen) {
+            out_seen->runs += runs - w->runs_seen;
             w->runs_seen = runs;
             quiet = false;
         } else if (take_lent_seat(w, SEAT_NONE)) {
@@ -238,6 +240,7 @@ bool workers_watch(Server *s)
         }
     }
     quiet &= s->polling == s->seats_taken;
+    out_seen->at_work = s->seats_taken > s->polling ? s->seats_taken - s->polling : 0;
     Help h = call_for_help(s);
     mutex_unlock(&s->queue_lock);
     send_help(s, h);

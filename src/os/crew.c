@@ -22,6 +22,8 @@ struct Crew {
     Cond work;
     Job *jobs; /* the oldest first; at most one for each session */
     uint32_t n_busy, n_threads;
+    uint32_t room;
+    _Atomic bool is_crowded; /* n_busy > room, for readers without the lock. Relaxed: a late look does no harm */
     bool stops;
     OsThread *threads[HELPERS_MAX];
 };
@@ -33,6 +35,7 @@ Status crew_new(Budget *budget, Error *err, Crew **out_crew)
         return err_set(err, ST_OUT_OF_MEMORY, NULL);
     }
     crew->budget = budget;
+    crew->room = UINT32_MAX;
     mutex_init(&crew->mutex, RANK_TASK);
     cond_init(&crew->work);
     *out_crew = crew;
@@ -70,12 +73,34 @@ static uint32_t take_task_locked(Crew *crew, Job *job)
     return job->taken++;
 }
 
+static void set_busy_locked(Crew *crew, uint32_t n_busy)
+{
+    crew->n_busy = n_busy;
+    atomic_store_explicit(&crew->is_crowded, n_busy > crew->room, memory_order_relaxed);
+}
+
+void crew_set_room(Crew *crew, uint32_t room)
+{
+    mutex_lock(&crew->mutex);
+    if (room > crew->room && crew->jobs != NULL) {
+        cond_broadcast(&crew->work);
+    }
+    crew->room = room;
+    set_busy_locked(crew, crew->n_busy);
+    mutex_unlock(&crew->mutex);
+}
+
+bool crew_is_crowded(const Crew *crew)
+{
+    return atomic_load_explicit(&crew->is_crowded, memory_order_relaxed);
+}
+
 static void helper_main(void *arg)
 {
     Crew *crew = arg;
     mutex_lock(&crew->mutex);
     while (!crew->stops) {
-        Job *job = crew->jobs;
+        Job *job = crew->n_busy < crew->room ? crew->jobs : NULL;
         while (job != NULL && crew->n_busy >= job->helpers_max) {
             job = job->next;
         }
@@ -85,11 +110,11 @@ static void helper_main(void *arg)
         }
         const uint32_t task = take_task_locked(crew, job);
         job->running++;
-        crew->n_busy++;
+        set_busy_locked(crew, crew->n_busy + 1);
         mutex_unlock(&crew->mutex);
         job->fn(job->arg, task, false);
         mutex_lock(&crew->mutex);
-        crew->n_busy--;
+        set_busy_locked(crew, crew->n_busy - 1);
         if (--job->running == 0) {
             cond_signal(&job->ended);
         }
@@ -108,7 +133,7 @@ static void call_helpers_locked(Crew *crew, const Job *job)
            os_thread_start("parallel", helper_main, crew, &ignored, &crew->threads[crew->n_threads]) == ST_OK) {
         crew->n_threads++;
     }
-    for (uint32_t i = crew->n_busy; i < wanted; i++) {
+    for (uint32_t i = crew->n_busy; i < wanted && i < crew->room; i++) {
         cond_signal(&crew->work);
     }
 }

@@ -20,8 +20,16 @@ typedef void CrewTask(void *arg, uint32_t task, bool by_caller);
 
 /*
  * Runs fn for each of n_tasks tasks, and returns when all have ended. A helper joins only while fewer than `helpers_max`
- * work for any job. What the tasks wrote is visible to the caller afterwards, and to the tasks of its next job.
+ * work for any job. Task 0 is always the caller's. What the tasks wrote is visible to the caller afterwards, and to the tasks of its next job.
  */
 void crew_run(Crew *crew, uint32_t helpers_max, uint32_t n_tasks, CrewTask *fn, void *arg);
+
+/*
+ * From now on no helper joins a job while `room` of them work, because the other processors are needed elsewhere. It is
+ * UINT32_MAX at first. Helpers that have begun go on, unless their tasks ask crew_is_crowded.
+ */
+void crew_set_room(Crew *crew, uint32_t room);
+/* More helpers work than there is room for: a task that can leave its rest to task 0 should. Takes no lock. */
+bool crew_is_crowded(const Crew *crew);
 
 #endif

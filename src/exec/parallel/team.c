@@ -128,7 +128,9 @@ void team_stop(Team *t)
 bool worker_begin_morsel(Worker *w, uint32_t *out_morsel)
 {
     Team *t = w->team;
-    if (atomic_load_explicit(&t->stops, memory_order_relaxed)) {
+    const bool gives_way =
+        w->number > 0 && crew_is_crowded(t->leader->env->parallel.crew); /* worker 0 takes the rest */
+    if (gives_way || atomic_load_explicit(&t->stops, memory_order_relaxed)) {
         return false;
     }
     *out_morsel = atomic_fetch_add_explicit(&t->next_morsel, 1, memory_order_relaxed);

@@ -362,6 +362,13 @@ unsigned engine_processors(Engine *e)
     return atomic_load_explicit(&e->governor->processors, memory_order_relaxed);
 }
 
+void engine_set_busy_processors(Engine *e, unsigned busy)
+{
+    const unsigned spare = engine_processors(e) - 1;
+    const bool gives_way = busy > 0 && engine_setting(e, "force_parallel_mode") == 0;
+    crew_set_room(e->governor->crew, !gives_way ? UINT32_MAX : spare > busy ? spare - busy : 0);
+}
+
 void engine_set_server_usage(Engine *e, ServerUsageFn *fn, void *arg)
 {
     Governor *g = e->governor;

@@ -26,6 +26,8 @@ STATUS governor_start(Governor *g, bool follows, Error *err);
 void governor_reload(Governor *g);
 
 struct Crew *governor_crew(Governor *g); /* the threads that help with parallel queries */
+/* Short statements keep so many processors busy: those threads get only the others, less one for the query's own. */
+void engine_set_busy_processors(Engine *e, unsigned busy);
 
 /* 22023 for a buffer_pool_size, in bytes, that the machine does not have. */
 STATUS governor_check_pool(Governor *g, int64_t bytes, Error *err);

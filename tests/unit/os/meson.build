@@ -1,5 +1,6 @@
 os_tests = files(
   'test_cidr.c',
+  'test_crew.c',
   'test_machine.c',
   'test_sched.c',
   'test_simdisk.c',
