@@ -1,10 +1,11 @@
 #!/usr/bin/python3
-"""Measures RustDB beside PostgreSQL 15 and SQLite and writes one report: bench/bench.py BUILD_FOLDER [--only TEXT] [--quick]
+"""Measures RustDB beside PostgreSQL 15 and SQLite and writes one report: bench/bench.py BUILD_FOLDER [--only TEXT] [--quick | --brief]
 
 All systems run on the same machine, processors and memory (systems.py) and take turns: each case is measured five times on each of them, and the
 report (report.py) gives medians and spread. What is measured is kept after every turn, in BUILD_FOLDER/bench.json: a run that was broken off goes on
 where it stood, and measures anew what another build of the program left there. --only measures the cases anew whose names contain the text, and
 keeps the others. --quick takes a minute or two on small data, to try the benchmark itself; its report is BUILD_FOLDER/bench-quick.md.
+--brief with --only measures one kind of work in about a minute, on less data, and prints its figures.
 """
 import argparse
 import contextlib
@@ -22,11 +23,13 @@ from typing import Callable
 
 import cancel
 import conflicts
+import mixed
 import pools
 import report
 import scaling
 import sysbench
 import tpcc
+import tpcc_procedures
 import tpch
 from systems import PostgreSQL, RustDB, pgbench, timed_query
 
@@ -52,6 +55,7 @@ class Size:
 
 QUICK = Size(rounds=1, seconds=1, accounts=2, warehouses=1, tpch="0.02", log_mb=64, connections=100, cancels=20, rows=20000,
              pool_accounts=2, pool_rounds=1, pool_seconds=1)
+BRIEF = Size(rounds=2, seconds=3, accounts=10, warehouses=2, tpch="0.2", rows=400000)
 
 
 @dataclass
@@ -103,13 +107,14 @@ def transactions(db, seconds, clients, mode, arguments, database="postgres"):
 
 def pgbench_suite(size):
     cases = []
-    for mode, aim in (("prepared", 2.0), ("simple", 2.5)):
+    for mode, aim in (("prepared", 1 / 0.35), ("simple", 2.5)):
         for clients in (8, 32):
+            aims = {"CPU us": aim} | ({"p99 ms": 1.0} if (mode, clients) == ("prepared", 32) else {})
             cases.append(Case(f"pgbench select-only, {mode}, {clients} clients",
-                              lambda db, m=mode, c=clients: transactions(db, size.seconds, c, m, ["-S", "--sampling-rate=0.05"]), {"CPU us": aim}))
+                              lambda db, m=mode, c=clients: transactions(db, size.seconds, c, m, ["-S", "--sampling-rate=0.05"]), aims))
     for mode, clients in (("prepared", 8), ("prepared", 32), ("simple", 8)):
         cases.append(Case(f"pgbench TPC-B, {mode}, {clients} clients", lambda db, m=mode, c=clients: transactions(db, size.seconds, c, m, []),
-                          {"CPU us": 1 / 0.6, "tps": 1.5}))
+                          {"CPU us": 1 / 0.4, "tps": 1.5}))
     for clients in (8, 32):
         cases.append(Case(f"pgbench TPC-B, prepared, {clients} clients, SERIALIZABLE",
                           lambda db, c=clients: transactions(db, size.seconds, c, "prepared", [RETRY], SERIALIZABLE), {"CPU us": 1 / 0.6, "tps": 1.5}))
@@ -123,12 +128,17 @@ def sysbench_suite(size):
 
 
 def tpcc_suite(size):
-    def run(db, database="postgres"):
+    def load(db):
+        tpcc.load(db, size.warehouses)
+        tpcc_procedures.create(db)
+
+    def run(db, database="postgres", scripts=tpcc):
         with tempfile.TemporaryDirectory(prefix="rustdb-bench-") as folder:
-            return transactions(db, size.seconds, 8, "prepared", [RETRY, *tpcc.arguments(folder, size.warehouses)], database)
+            return transactions(db, size.seconds, 8, "prepared", [RETRY, *scripts.arguments(folder, size.warehouses)], database)
     name, aims = f"TPC-C mix, {size.warehouses} warehouses, 8 clients", {"CPU us": 1 / 0.6, "tps": 1.5}
-    return Suite("A mix like TPC-C's", lambda db: tpcc.load(db, size.warehouses),
-                 [Case(name, run, aims), Case(f"{name}, SERIALIZABLE", lambda db: run(db, SERIALIZABLE), aims)])
+    return Suite("A mix like TPC-C's", load,
+                 [Case(name, run, aims | {"tps": 2.0}), Case(f"{name}, SERIALIZABLE", lambda db: run(db, SERIALIZABLE), aims),
+                  Case(f"{name}, stored procedures", lambda db: run(db, scripts=tpcc_procedures), {"tps": 2.0})])
 
 
 def abort_suite(size):
@@ -166,13 +176,36 @@ class Files:
 
 
 def copy_suite(size, files):
+    loaded = set()
+
     def run(db):
+        loaded.add(db.name)
         db.do("drop table if exists lineitem", f"create table lineitem ({tpch.TABLES['lineitem']})", "checkpoint")
         files.folder  # pylint: disable=pointless-statement
         cpu, begin = db.cpu_seconds(), time.monotonic()
         tpch.copy(db, "lineitem", files.folder)
         return {"s": time.monotonic() - begin, "CPU s": db.cpu_seconds() - cpu}
-    return Suite("Loading", lambda db: None, [Case(f"COPY of lineitem with its primary key, scale {size.tpch}", run, {"CPU s": 2.0})])
+
+    def index(db):
+        if db.name not in loaded:
+            run(db)
+        db.do("drop index if exists by_part", "checkpoint")
+        cpu, begin = db.cpu_seconds(), time.monotonic()
+        db.do("create index by_part on lineitem (l_partkey, l_suppkey)")
+        return {"s": time.monotonic() - begin, "CPU s": db.cpu_seconds() - cpu}
+    return Suite("Loading", lambda db: None, [Case(f"COPY of lineitem with its primary key, scale {size.tpch}", run, {"s": 4.0, "CPU s": 2.0}),
+                                              Case(f"CREATE INDEX on two integers of lineitem, scale {size.tpch}", index)])
+
+
+def mixed_suite(size, files):
+    def load(db):
+        pgbench(db, "-i", "-q", "-s", str(size.accounts))
+        tpch.load(db, files.folder)
+
+    def run(db):
+        return mixed.compare(db, lambda db: transactions(db, size.seconds, 8, "prepared", []))
+    return Suite("Transactions beside queries", load,
+                 [Case(f"TPC-B with 8 clients beside TPC-H, scale {size.tpch}", run, {mixed.RATE_KEPT: "> 0.5", mixed.P99_TIMES: "< 3"})])
 
 
 SCANS = {
@@ -326,11 +359,14 @@ def main():
     p.add_argument("build")
     p.add_argument("--only", help="measure only the cases whose names contain this, anew")
     p.add_argument("--quick", action="store_true", help="little of everything, to try the benchmark")
+    p.add_argument("--brief", action="store_true", help="with --only: fewer turns on less data, printed")
     options = p.parse_args()
-    size = QUICK if options.quick else Size()
+    if options.brief and (options.quick or options.only is None):
+        p.error("--brief needs --only, and excludes --quick")
+    size, kept = (QUICK, "bench-quick.json") if options.quick else (BRIEF, "bench-brief.json") if options.brief else (Size(), "bench.json")
     build = pathlib.Path(options.build).resolve()
     os.sched_setaffinity(0, sorted(os.sched_getaffinity(0))[:2])  # for all that is started here: servers and clients
-    results = Results(build / ("bench-quick.json" if options.quick else "bench.json"), build / "rustdb", size)
+    results = Results(build / kept, build / "rustdb", size)
 
     def wanted(name):
         if options.only is not None and options.only not in name:
@@ -343,14 +379,18 @@ def main():
     with contextlib.ExitStack() as stack:
         files = Files(build, size.tpch, stack)
         for suite in (pgbench_suite(size), sysbench_suite(size), tpcc_suite(size), scaling_suite(size), abort_suite(size), copy_suite(size, files), query_suite(size, files),
-                      life_suite(size), cancel_suite(size)):
+                      mixed_suite(size, files), life_suite(size), cancel_suite(size)):
             cases = [case for case in suite.cases if wanted(case.name)]
             if cases:
                 run_suite(suite, cases, makers, results, size.rounds)
     if options.only is None or options.only.startswith("library"):
         embedded(build, size, results, options.only is not None)
     pools.measure(build / "rustdb", size, results, [name for name in pools.WORKLOADS if wanted(name)])
-    report.write(results, build / "bench-quick.md" if options.quick else HERE / "REPORT.md")
+    if options.brief:
+        cases = {name: case for name, case in results.cases.items() if options.only in name}
+        print(*(report.table_of_figures(cases) if cases else ["no case has that in its name"]), sep="\n")
+    else:
+        report.write(results, build / "bench-quick.md" if options.quick else HERE / "REPORT.md")
 
 
 if __name__ == "__main__":

@@ -6,6 +6,7 @@ import platform
 import statistics
 import time
 
+import mixed
 import scaling
 import pools
 import systems
@@ -13,7 +14,7 @@ import systems
 TPCH = "TPC-H"
 ANSWER = "answer"  # a figure that must be the same on both systems
 SAMPLES = "samples"  # latencies in ms, whose percentiles are taken over all turns together
-MORE_IS_BETTER = {"tps", scaling.FEW, scaling.MANY, scaling.SHARE}
+MORE_IS_BETTER = {"tps", scaling.FEW, scaling.MANY, scaling.SHARE} | mixed.MORE_IS_BETTER
 OURS = systems.RustDB.name
 
 
