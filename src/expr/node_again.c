@@ -2,7 +2,9 @@
  * expr/node_again.c: the same node with other children. Kernels are chosen by the forms of arguments: when these change, the
  * node is made again from what it was made of.
  */
+#include "base/try.h"
 #include "expr/expr_int.h"
+#include "types/numeric/num_kernels.h"
 
 /* May the kernel chosen for `was` work on values of type `now`? A wider bound may need another one. */
 static bool fits(const ValueType *now, const ValueType *was)
@@ -37,6 +39,31 @@ static Status same_payload(const ExprBuilder *b, const Expr *e, const Expr *cons
     return ST_OK;
 }
 
+/*
+ * A numeric constant has taken the variable form of the operand beside it. If that operand has turned out to be fixed, as a sum
+ * does, the constant follows: the operator then works on integers.
+ */
+static Status fix_constant(const ExprBuilder *b, const Expr *other, const Expr **io)
+{
+    enum { INLINE_LIMBS = 2 };
+    const Expr *e = *io;
+    if (other->type.oid != OID_NUMERIC || !num_is_fixed(&other->type) || !expr_is_const(e) || e->u.value == NULL ||
+        e->type.oid != OID_NUMERIC || e->type.domain != 0 || e->type.typmod != -1 || num_is_fixed(&e->type) || e->u.value->str.len > STRVIEW_INLINE) {
+        return ST_OK;
+    }
+    Num value;
+    uint32_t limbs[INLINE_LIMBS];
+    num_peek(&e->u.value->str, &value, limbs, INLINE_LIMBS);
+    const int32_t whole_digits = num_dweight(&value) < 0 ? 0 : num_dweight(&value) + 1;
+    const ValueType form = num_form(whole_digits + value.dscale, value.dscale);
+    if (num_is_special(&value) || !num_is_fixed(&form)) {
+        return ST_OK;
+    }
+    ExprValue fixed = {0};
+    TRY(num_store(b->cx, b->arena, &form, &value, &fixed));
+    return expr_const(b, &form, &fixed, e->location, io);
+}
+
 static Status call_again(const ExprBuilder *b, const Expr *e, const Expr **args, const Expr **out)
 {
     const ExprCall *c = e->u.call;
@@ -44,6 +71,9 @@ static Status call_again(const ExprBuilder *b, const Expr *e, const Expr **args,
         return expr_rep(b, args[0], &e->type, out);
     }
     if (c->call.fn != NULL) {
+        for (uint32_t i = 0; i < 2 && c->oper != 0 && e->nargs == 2; i++) {
+            TRY(fix_constant(b, args[1 - i], &args[i]));
+        }
         return expr_fn_node(b, c->call.fn, c->oper, e->op, args, e->nargs, &e->type, e->location, out);
     }
     return c->is_typmod ? expr_typmod_node(b, args[0], &e->type, e->op, c->is_explicit, e->location, out)

@@ -87,6 +87,7 @@ types_sources = files(
   'numeric/num_kernels.c',
   'numeric/num_math.c',
   'numeric/num_order.c',
+  'numeric/num_small.c',
   'numeric/num_value.c',
   'numeric/template_number.c',
   'search/call.c',

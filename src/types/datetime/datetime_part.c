@@ -7,7 +7,7 @@
 
 #include "types/datetime/datetime.h"
 #include "types/kernels.h"
-#include "types/numeric/numeric.h"
+#include "types/numeric/num_small.h"
 #include "types/datetime/timezone.h"
 
 typedef enum Unit {
@@ -284,6 +284,9 @@ static Status as_numeric(FnCtx *fx, const Field *f, Arena *heap, StrView *out)
 {
     Num n, us, day;
     Ctx *cx = fx->cx;
+    if (f->infinite == 0 && f->scale >= 0) {
+        return num_small_to_view(cx, heap, (NumSmall){f->value, f->scale}, out);
+    }
     Status st = f->infinite != 0
                     ? num_parse(cx, fx->arena, f->infinite > 0 ? STR_LIT("Infinity") : STR_LIT("-Infinity"), &n)
                     : num_from_i128(cx, fx->arena, f->value, f->scale > 0 ? f->scale : 0, &n);
@@ -308,14 +311,76 @@ static double as_double(const Field *f)
     return f->infinite != 0 ? (f->infinite > 0 ? HUGE_VAL : -HUGE_VAL) : v;
 }
 
+static int64_t time_of_day(int64_t local_us)
+{
+    const int64_t us = local_us % US_PER_DAY;
+    return us < 0 ? us + US_PER_DAY : us;
+}
+
+/* The fields that queries mostly group by, of a finite local time; false for any other. */
+static inline bool common_field(Unit unit, int64_t local_us, int *out)
+{
+    const int64_t time = time_of_day(local_us);
+    if (unit == UNIT_MINUTE || unit == UNIT_HOUR) {
+        *out = (int)(unit == UNIT_HOUR ? time / (3600 * US_PER_SEC) : time / (60 * US_PER_SEC) % 60);
+        return true;
+    }
+    int year, month, day;
+    julian_to_date((int)((local_us - time) / US_PER_DAY) + PG_EPOCH_JDATE, &year, &month, &day);
+    *out = unit == UNIT_DAY ? day : unit == UNIT_MONTH ? month : unit == UNIT_YEAR ? year : (month - 1) / 3 + 1;
+    return year > 0;
+}
+
+static inline bool local_time_of(const FnCtx *fx, Oid type, const void *values, uint32_t row, int64_t *out_us)
+{
+    if (type == OID_DATE) {
+        return !__builtin_mul_overflow((int64_t)((const int32_t *)values)[row], US_PER_DAY, out_us) &&
+               timestamp_in_range(*out_us);
+    }
+    int32_t east_s;
+    const char *abbreviation;
+    *out_us = ((const int64_t *)values)[row];
+    return timestamp_in_range(*out_us) && (type == OID_TIMESTAMP || utc_to_local(fx->cx->err, fx->facts->timezone, *out_us,
+                                                                                 out_us, &east_s, &abbreviation) == ST_OK);
+}
+
+/* The first rows of a batch with one unit, as long as common_field knows them. Returns how many those were. */
+static uint32_t extract_common(const FnCtx *fx, Oid type, const Vector *const *args, const uint16_t *sel, uint32_t n,
+                               Vector *out)
+{
+    if (args[0]->kind != VEC_CONSTANT || args[1]->kind != VEC_FLAT ||
+        (type != OID_DATE && type != OID_TIMESTAMP && type != OID_TIMESTAMPTZ)) {
+        return 0;
+    }
+    const Unit unit = unit_named(strview_str(args[0]->data));
+    if (unit < (type == OID_DATE ? UNIT_DAY : UNIT_MINUTE) || unit > UNIT_YEAR || unit == UNIT_WEEK) {
+        return 0;
+    }
+    for (uint32_t i = 0; i < n; i++) {
+        const uint32_t row = sel_row(sel, i);
+        int64_t local_us;
+        int field;
+        if (!local_time_of(fx, type, args[1]->data, row, &local_us) || !common_field(unit, local_us, &field)) {
+            return i;
+        }
+        if (out->phys == P_F64) {
+            ((double *)out->data)[row] = field;
+        } else if (!num_view_small(field, 0, (StrView *)out->data + row)) {
+            return i;
+        }
+    }
+    return n;
+}
+
 KERNEL_FN(k_part)
 {
     Oid type = fn_arg_type(fx->call, 1)->oid;
+    const uint32_t first = extract_common(fx, type, args, sel, n, out);
     Unit unit = UNIT_NONE;
-    for (uint32_t i = 0; i < n; i++) {
+    for (uint32_t i = first; i < n; i++) {
         uint32_t row = sel_row(sel, i);
         Str name = strview_str(vec_at(args[0], row));
-        unit = i > 0 && args[0]->kind == VEC_CONSTANT ? unit : unit_named(name);
+        unit = i > first && args[0]->kind == VEC_CONSTANT ? unit : unit_named(name);
         Field f;
         Status st = field_of(fx, unit, type, vec_at(args[1], row), &f);
         if (st == ST_OK && !f.known) {
@@ -378,6 +443,10 @@ static int64_t trunc_time(Unit unit, int64_t us)
 
 static Status trunc_local(FnCtx *fx, Unit unit, int64_t us, int64_t *out)
 {
+    if (unit <= UNIT_DAY && timestamp_in_range(us)) { /* the date stays */
+        *out = us - time_of_day(us) + trunc_time(unit, time_of_day(us));
+        return ST_OK;
+    }
     DateParts p;
     timestamp_split(us, &p);
     int64_t time = trunc_time(unit, time_join(&p));
@@ -391,9 +460,8 @@ static Status trunc_local(FnCtx *fx, Unit unit, int64_t us, int64_t *out)
     return ST_OK;
 }
 
-static Status trunc_moment(FnCtx *fx, Str name, int64_t us, Oid type, const TimeZone *tz, int64_t *out)
+static Status trunc_to_unit(FnCtx *fx, Unit unit, Str name, int64_t us, Oid type, const TimeZone *tz, int64_t *out)
 {
-    Unit unit = unit_named(name);
     int64_t local = us;
     int32_t east_s;
     const char *abbreviation;
@@ -417,9 +485,33 @@ static Status trunc_moment(FnCtx *fx, Str name, int64_t us, Oid type, const Time
     return local_to_utc(fx->cx->err, tz, local, out);
 }
 
-KERNEL2(k_trunc, StrView, int64_t, int64_t, FAIL_IF(trunc_moment(fx, strview_str(&a), b, OID_TIMESTAMP, NULL, &r));)
-KERNEL2(k_trunc_tz, StrView, int64_t, int64_t,
-        FAIL_IF(trunc_moment(fx, strview_str(&a), b, OID_TIMESTAMPTZ, fx->facts->timezone, &r));)
+static Status trunc_moment(FnCtx *fx, Str name, int64_t us, Oid type, const TimeZone *tz, int64_t *out)
+{
+    return trunc_to_unit(fx, unit_named(name), name, us, type, tz, out);
+}
+
+static Status trunc_rows(FnCtx *fx, Oid type, const Vector *const *args, const uint16_t *sel, uint32_t n, Vector *out)
+{
+    Unit unit = UNIT_NONE;
+    KERNEL_ARG(int64_t, 1, moment)
+    for (uint32_t i = 0; i < n; i++) {
+        const uint32_t row = sel_row(sel, i);
+        const Str name = strview_str((const StrView *)args[0]->data + (row & vec_mask(args[0])));
+        unit = i > 0 && args[0]->kind == VEC_CONSTANT ? unit : unit_named(name);
+        FAIL_IF(trunc_to_unit(fx, unit, name, moment_data[row & moment_mask], type, fx->facts->timezone,
+                              (int64_t *)out->data + row));
+    }
+    return ST_OK;
+}
+
+KERNEL_FN(k_trunc)
+{
+    return trunc_rows(fx, OID_TIMESTAMP, args, sel, n, out);
+}
+KERNEL_FN(k_trunc_tz)
+{
+    return trunc_rows(fx, OID_TIMESTAMPTZ, args, sel, n, out);
+}
 
 static Status trunc_in_zone(FnCtx *fx, Str name, int64_t us, Str zone, int64_t *out)
 {

@@ -3,6 +3,7 @@
  */
 #include "types/numeric/num_kernels.h"
 #include "types/numeric/num_limbs.h"
+#include "types/numeric/num_small.h"
 
 ValueType num_form(int precision, int scale)
 {
@@ -81,6 +82,14 @@ KERNEL_FN(k_i64_to_i64)
     KERNEL_LOOP(int64_t, KERNEL_GET(int64_t, a) r = a == NUM_NAN_I64 ? a : (int64_t)((uint64_t)a * (uint64_t)factor);)
 }
 
+KERNEL1(k_i64_to_variable, int64_t, StrView,
+        FAIL_IF(a == NUM_NAN_I64 ? num_to_view(fx->cx, &out->heap, &(Num){.kind = NUM_NAN}, &r)
+                                 : num_small_to_view(fx->cx, &out->heap, (NumSmall){a, fx->call->args[0].scale}, &r));)
+
+KERNEL1(k_i128_to_variable, Int128, StrView,
+        FAIL_IF(a == NUM_NAN_I128 ? num_to_view(fx->cx, &out->heap, &(Num){.kind = NUM_NAN}, &r)
+                                  : num_small_to_view(fx->cx, &out->heap, (NumSmall){a, fx->call->args[0].scale}, &r));)
+
 /* Any form to any other, through Num. */
 KERNEL_FN(k_any_form)
 {
@@ -112,6 +121,8 @@ Status num_rep_convert(const ValueType *from, const ValueType *to, Error *err, F
         kernel = to->phys == P_I64 ? k_i64_to_i64 : k_i64_to_i128;
     } else if (grows && to->phys == P_I128) {
         kernel = k_i128_to_i128;
+    } else if (num_is_fixed(from) && !num_is_fixed(to)) {
+        kernel = from->phys == P_I64 ? k_i64_to_variable : k_i128_to_variable;
     }
     one_argument(out_call, from, to, kernel);
     out_call->aux[0] = grows ? to->scale - from->scale : 0;

@@ -9,6 +9,7 @@
 
 #include "types/kernels.h"
 #include "types/numeric/num_limbs.h"
+#include "types/numeric/num_small.h"
 
 /* ---- fixed-form arithmetic ---- */
 
@@ -328,7 +329,27 @@ KERNEL_FN(k_mul)
     }
     return ST_OK;
 }
-VAR_BINARY(k_div, num_div)
+
+static NumSmall small_of(const ValueType *t, const Vector *v, uint32_t row)
+{
+    return (NumSmall){num_fixed_value(t, vec_at(v, row)), t->scale};
+}
+
+KERNEL_FN(k_div)
+{
+    const ValueType *t = fx->call->args;
+    if (!num_is_fixed(&t[0]) || !num_is_fixed(&t[1])) {
+        return binary_rows(fx, args, sel, n, out, num_div);
+    }
+    for (uint32_t i = 0; i < n; i++) {
+        const uint32_t row = sel_row(sel, i);
+        NumSmall quotient;
+        FAIL_IF(num_small_divide(small_of(&t[0], args[0], row), small_of(&t[1], args[1], row), &quotient)
+                    ? num_small_to_view(fx->cx, &out->heap, quotient, (StrView *)out->data + row)
+                    : binary_row(fx, args, row, out, num_div));
+    }
+    return ST_OK;
+}
 VAR_BINARY(k_div_trunc, num_div_trunc)
 VAR_BINARY(k_mod, num_mod)
 VAR_BINARY(k_power, num_power)

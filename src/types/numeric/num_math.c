@@ -21,6 +21,7 @@
 #include <stdlib.h>
 
 #include "types/numeric/num_limbs.h"
+#include "types/numeric/num_small.h"
 
 enum { GUARD_DIGITS = 12, RETRIES = 3 };
 
@@ -274,6 +275,10 @@ Status num_sqrt_scale(Ctx *cx, Arena *a, const Num *x, int rscale, Num *out)
     if (num_is_zero(x)) {
         *out = num_zero(rscale);
         return ST_OK;
+    }
+    NumSmall small = {.scale = x->dscale}, root;
+    if (x->kind == NUM_POS && num_to_i128(x, small.scale, &small.coefficient) && num_small_sqrt(small, rscale, &root)) {
+        return num_from_i128(cx, a, root.coefficient, root.scale, out);
     }
     return compute1(cx, a, op_sqrt, x, NULL, rscale, num_dweight(x) / 2 + 2 + rscale, out);
 }

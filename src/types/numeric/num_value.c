@@ -8,6 +8,7 @@
 #include <stdlib.h>
 
 #include "types/numeric/num_limbs.h"
+#include "types/numeric/num_small.h"
 
 const uint32_t num_pow10_u32[10] = {1, 10, 100, 1000, 10000, 100000, 1000000, 10000000, 100000000, 1000000000};
 
@@ -293,29 +294,11 @@ void num_peek(const StrView *v, Num *out, uint32_t *scratch, uint32_t scratch_li
 
 Status num_from_i128(Ctx *cx, Arena *a, Int128 value, int scale, Num *out)
 {
-    UInt128 u = value < 0 ? -(UInt128)value : (UInt128)value;
-    int frac_limbs = (scale + NUM_BASE_DIGITS - 1) / NUM_BASE_DIGITS;
-    /* Shift left to whole limbs: at most 8 digits more, which may pass 128 bits; so multiply limb by limb. */
-    uint32_t shift = num_pow10_u32[frac_limbs * NUM_BASE_DIGITS - scale];
-    uint32_t limbs[8];
-    uint32_t n = 0;
-    uint64_t carry = 0;
-    while (u != 0 || carry != 0) {
-        uint64_t t = (uint64_t)(u % NUM_BASE) * shift + carry;
-        u /= NUM_BASE;
-        limbs[n++] = (uint32_t)(t % NUM_BASE);
-        carry = t / NUM_BASE;
+    uint32_t *room = arena_alloc(a, NUM_SMALL_LIMBS * sizeof *room);
+    if (room == NULL) {
+        return ctx_nomem(cx, NUM_SMALL_LIMBS * sizeof *room);
     }
-    Num v = {.kind = value < 0 ? NUM_NEG : NUM_POS, .dscale = scale, .weight = (int32_t)n - 1 - frac_limbs, .n = n};
-    v.limbs = num_limbs(cx, a, n == 0 ? 1 : n);
-    if (v.limbs == NULL) {
-        return ST_OUT_OF_MEMORY;
-    }
-    for (uint32_t i = 0; i < n; i++) {
-        v.limbs[i] = limbs[n - 1 - i];
-    }
-    num_strip(&v);
-    *out = v;
+    *out = num_small_unpack((NumSmall){value, scale}, room);
     return ST_OK;
 }
 

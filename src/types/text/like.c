@@ -19,6 +19,40 @@ static inline char fold(char c, bool nocase)
     return nocase && c >= 'A' && c <= 'Z' ? (char)(c | 0x20) : c;
 }
 
+static bool is_literal(Str p, size_t at)
+{
+    return at < p.len && p.p[at] != '%' && p.p[at] != '_' && p.p[at] != '\\';
+}
+
+/*
+ * The first place from `at` on where the two bytes of `pair` may stand, in either case; eight places are tried at once. It may stop
+ * short of that, but always where a character begins. t.len if there is none.
+ */
+static size_t skip_to_pair(Str t, size_t at, const char *pair, bool utf8)
+{
+    const uint64_t ones = UINT64_C(0x0101010101010101), case_bits = ones * 0x20;
+    const uint64_t first = ones * (uint8_t)pair[0] | case_bits, second = ones * (uint8_t)pair[1] | case_bits;
+    if (t.len <= sizeof ones) {
+        return at;
+    }
+    const size_t last = t.len - sizeof ones - 1, give_up = at + STEPS_COUNTED;
+    while (at + 1 < t.len) {
+        const size_t from = at < last ? at : last;
+        const uint64_t differ =
+            ((load_u64(t.p + from) | case_bits) ^ first) | ((load_u64(t.p + from + 1) | case_bits) ^ second);
+        const uint64_t zeros = ~(((differ & ones * 0x7f) + ones * 0x7f) | differ) & ones * 0x80;
+        const uint64_t ahead = zeros >> 8 * (at - from);
+        if (ahead != 0) {
+            return at + (size_t)__builtin_ctzll(ahead) / 8;
+        }
+        at = from + sizeof ones;
+        if (at > give_up) {
+            return utf8 ? utf8_clip(t.p, t.len, at) : at;
+        }
+    }
+    return t.len;
+}
+
 static Match like(Ctx *cx, Str t, Str p, bool utf8, bool nocase)
 {
     size_t ti = 0;
@@ -63,7 +97,9 @@ static Match like(Ctx *cx, Str t, Str p, bool utf8, bool nocase)
                 steps = 0;
             }
             star_t += utf8 ? utf8_prefix_bytes(t.p + star_t, t.len - star_t, 1) : 1;
-            ti = star_t;
+            ti = is_literal(p, star_p) && is_literal(p, star_p + 1) ? skip_to_pair(t, star_t, p.p + star_p, utf8) : star_t;
+            steps += ti - star_t;
+            star_t = ti;
             pi = star_p;
         }
     }
@@ -83,15 +119,42 @@ static Match like_lowered(FnCtx *fx, Str text, Str pattern)
     return m;
 }
 
+/*
+ * Where each character has one small form, only the capital dotted I and the Kelvin sign have theirs in ASCII. So an ASCII pattern
+ * needs no other case mapping unless the text may have one of these.
+ */
+static bool ascii_case_is_enough(const Collator *c, Str text, bool pattern_has_i_or_k)
+{
+    if (c->casing != CASING_SIMPLE) {
+        return collator_folds_as_ascii(c, text);
+    }
+    return !pattern_has_i_or_k || (memchr(text.p, 0xc4, text.len) == NULL && memchr(text.p, 0xe2, text.len) == NULL) ||
+           (memmem(text.p, text.len, "\xc4\xb0", 2) == NULL && memmem(text.p, text.len, "\xe2\x84\xaa", 3) == NULL);
+}
+
+static bool has_i_or_k(Str pattern)
+{
+    bool found = false;
+    for (size_t i = 0; i < pattern.len; i++) {
+        found |= fold(pattern.p[i], true) == 'i' || fold(pattern.p[i], true) == 'k';
+    }
+    return found;
+}
+
 static Status like_rows(FnCtx *fx, const Vector *const *args, const uint16_t *sel, uint32_t n, Vector *out, bool utf8,
                         bool nocase, bool negate)
 {
-    const Collator *casing = nocase ? fn_collator(fx) : NULL;
+    const Collator *casing = nocase && collator_knows_unicode(fn_collator(fx)) ? fn_collator(fx) : NULL;
+    bool pattern_is_ascii = false, pattern_has_i_or_k = false;
     for (uint32_t i = 0; i < n; i++) {
         uint32_t row = sel_row(sel, i);
         Str text = strview_str(vec_at(args[0], row));
         Str pattern = strview_str(vec_at(args[1], row));
-        bool plain = casing == NULL || (collator_folds_as_ascii(casing, text) && collator_folds_as_ascii(casing, pattern));
+        if (casing != NULL && (i == 0 || args[1]->kind != VEC_CONSTANT)) {
+            pattern_is_ascii = collator_folds_as_ascii(casing, pattern);
+            pattern_has_i_or_k = has_i_or_k(pattern);
+        }
+        bool plain = casing == NULL || (pattern_is_ascii && ascii_case_is_enough(casing, text, pattern_has_i_or_k));
         Match m = plain ? like(fx->cx, text, pattern, utf8, nocase) : like_lowered(fx, text, pattern);
         if (m != MATCH_INTERRUPTED && ctx_work(fx->cx, text.len) != ST_OK) {
             m = MATCH_INTERRUPTED;

@@ -350,6 +350,9 @@ Status regex_find(FnCtx *fx, Regex *re, Str s, size_t start, bool *out)
     PCRE2_SIZE *v = pcre2_get_ovector_pointer(re->data);
     size_t from = v[0];
     size_t to = v[1];
+    if (to == s.len && !re->non_greedy) {
+        return ST_OK; /* no match is longer */
+    }
     pcre2_match_data *spans = pcre2_match_data_create(16, re->memory);
     if (spans == NULL) {
         return ctx_nomem(fx->cx, 0);

@@ -93,6 +93,9 @@ typedef struct Walk {
 static size_t byte_of(Str s, int32_t character)
 {
     size_t chars = (size_t)character - 1;
+    if (chars == 0) {
+        return 0;
+    }
     size_t at = utf8_prefix_bytes(s.p, s.len, chars);
     return at == s.len && utf8_length(s.p, s.len) < chars ? s.len + 1 : at;
 }

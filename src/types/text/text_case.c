@@ -71,6 +71,9 @@ static UChar32 map_character(const Collator *c, bool upper, UChar32 code)
     if (c != NULL && c->turkic && code == (upper ? 'i' : 'I')) {
         return upper ? CAPITAL_DOTTED_I : SMALL_DOTLESS_I;
     }
+    if (code <= INT8_MAX) {
+        return code >= (upper ? 'a' : 'A') && code <= (upper ? 'z' : 'Z') ? code ^ CASE_BIT : code;
+    }
     return upper ? u_toupper(code) : u_tolower(code);
 }
 
