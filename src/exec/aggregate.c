@@ -5,7 +5,7 @@
  * first, then each aggregate runs over it once. The zeros of a new row are empty states. Without keys there is one row and no table.
  *
  * Grouping sets are worked off side by side: each row is looked up once for each set, with NULL for the keys that are not in it, and
- * the set's number as one more key.
+ * the set's number as one more key. Where it can, coarser_sets.c spares all look-ups but one.
  *
  * Calls with DISTINCT or ORDER BY get their rows when all have come: sorted by group, then as the call says. Where DISTINCT rows may come in any
  * order, values that have been seen are kept in a hash table instead, and only those that find no room there are sorted.
@@ -186,6 +186,7 @@ static Status aggregate_open(Op *op)
         op->capacity = 1;
         return st != ST_OK ? st : tuples_open(&s->groups.tuples, op, &s->budget, NULL, 0, false, state_bytes);
     }
+    coarser_sets_plan(s);
     st = plan_rows(op);
     return st != ST_OK ? st : groups_open(&s->groups, op, &s->budget, s->row_types + 1, s->n_keys, state_bytes);
 }
@@ -348,7 +349,9 @@ static STATUS collect(Op *op, const uint64_t *hashes, const uint16_t *sel, uint3
     AggregateState *s = op->state;
     Groups *g = &s->groups;
     uint32_t had = g->tuples.count;
-    groups_limit(g, op->exec->env->work_mem_bytes);
+    if (!s->defers_sets) {
+        groups_limit(g, op->exec->env->work_mem_bytes);
+    }
     if (s->node->sorted && had >= (op->wanted < SORTED_GROUPS ? op->wanted : SORTED_GROUPS)) {
         g->max = had;
     }
@@ -402,8 +405,10 @@ static STATUS collect_input(Op *op, const Vector *const *values, const uint16_t 
 {
     AggregateState *s = op->state;
     Vector hashes = vec_of_i64(s->hashes, op->exec->env->vector_size);
-    Status st = ST_OK;
-    for (int32_t i = 0; i < (int32_t)(s->n_sets > 0 ? s->n_sets : 1) && st == ST_OK; i++) {
+    Status st = s->defers_sets && coarser_sets_are_due(op, n) ? coarser_sets_make(op) : ST_OK;
+    const int32_t first = s->defers_sets ? (int32_t)s->finest_set : 0;
+    const int32_t end = s->defers_sets || s->n_sets == 0 ? first + 1 : (int32_t)s->n_sets;
+    for (int32_t i = first; i < end && st == ST_OK; i++) {
         Vector set = {.phys = P_I32, .kind = VEC_CONSTANT, .capacity = 1, .data = &i};
         choose_set(s, values, s->n_sets > 0 ? &set : NULL);
         s->row[0] = &hashes;
@@ -504,6 +509,7 @@ Status aggregate_make_groups(Op *op, const Vector *const *keys, uint32_t n)
 {
     AggregateState *s = op->state;
     s->any_row = true;
+    s->defers_sets = false;
     if (s->plain) {
         s->group[0] = 0;
         return make_plain_group(s);
@@ -688,7 +694,8 @@ static Status aggregate_step(Op *op, const Chunk *in, ExecAnswer *out_answer)
         st = finish_calls(op); /* all is collected but for what follows in order */
     }
     if (!s->collected) {
-        st = s->any_row ? ST_OK : add_empty_groups(op);
+        st = coarser_sets_make(op);
+        st = st != ST_OK || s->any_row ? st : add_empty_groups(op);
         st = st != ST_OK ? st : finish_pass(op);
     }
     while (st == ST_OK && s->at == s->groups.tuples.count) {
@@ -714,6 +721,7 @@ void aggregate_forget(Op *op)
     for (uint32_t i = 0; i < s->node->n_calls; i++) {
         sorter_clear(&s->calls[i].sorter);
     }
+    coarser_sets_plan(s);
     s->any_row = s->collected = false;
     s->at = s->n_rest = 0;
 }
@@ -748,6 +756,9 @@ static void aggregate_end(Op *op)
     arena_done(&s->scratch);
     if (s->out != NULL) {
         chunk_done(s->out);
+    }
+    if (s->finer_keys != NULL) {
+        chunk_done(s->finer_keys);
     }
     op_exprs_end(&s->inputs);
     budget_done(&s->budget);

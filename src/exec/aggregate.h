@@ -34,6 +34,11 @@ typedef struct AggregateState {
     uint32_t n_keys; /* of groups */
     const ValueType *row_types;
 
+    /* coarser_sets.c: */
+    bool defers_sets; /* rows go to this set alone, for now: */
+    uint32_t finest_set;
+    Chunk *finer_keys; /* NULL until it is needed */
+
     /* Of one batch: */
     const Vector **row;           /* as in `spread`; */
     const Vector **inputs_of_row; /* numbered as the node's inputs */
@@ -76,5 +81,14 @@ STATUS aggregate_add_distinct(Op *op, CallState *c, const uint32_t *group, const
 /* The same for rows that are known to be new to the call. */
 STATUS aggregate_add_unseen(Op *op, CallState *c, const uint32_t *group, const Vector *const *args, uint32_t n);
 void aggregate_forget(Op *op); /* all that was collected */
+
+/* ---- coarser_sets.c ---- */
+
+/* Before the first row: sets `defers_sets` and `finest_set`. */
+void coarser_sets_plan(AggregateState *s);
+/* While sets are deferred: might their groups exceed work_mem after n_rows more? */
+bool coarser_sets_are_due(const Op *op, uint32_t n_rows);
+/* Makes the groups of the sets that are deferred, if any are. */
+STATUS coarser_sets_make(Op *op);
 
 #endif

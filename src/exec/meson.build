@@ -3,6 +3,7 @@ exec_sources = files(
   'bitmap_scan.c',
   'changes.c',
   'classes.c',
+  'coarser_sets.c',
   'cte.c',
   'distinct.c',
   'exec.c',

@@ -227,7 +227,7 @@ static bool value_eq(const TupleColumn *c, const void *a, const void *b)
     case TUPLE_EQ_FLOAT:
         return c->type.phys == P_F32 ? float_eq((double)*(const float *)a, (double)*(const float *)b)
                                      : float_eq(*(const double *)a, *(const double *)b);
-    case TUPLE_EQ_COMPARE: return memcmp(a, b, sizeof(StrView)) == 0 || c->compare(&c->type, a, b) == 0;
+    case TUPLE_EQ_COMPARE: return (c->type.phys == P_STR && strview_eq(a, b)) || c->compare(&c->type, a, b) == 0;
     default: break;
     }
     switch (c->type.phys) {
@@ -257,26 +257,47 @@ bool tuples_rows_equal(const Tuples *t, const char *a, const char *b, uint32_t f
     return true;
 }
 
-static uint32_t match_any(const Tuples *t, uint32_t column, const Vector *v, const uint32_t *numbers, bool null_equal,
-                          uint16_t *rows, uint32_t n, uint16_t *misses, uint32_t *io_misses)
+/* `bytes`: so many equal bytes are equal values, and for TUPLE_EQ_BITS no others are. Under a NULL they are garbage. */
+static inline __attribute__((always_inline)) uint32_t match_sized(size_t bytes, const Tuples *t, uint32_t column,
+                                                                  const Vector *v, const uint32_t *numbers,
+                                                                  bool null_equal, uint16_t *rows, uint32_t n,
+                                                                  uint16_t *misses, uint32_t *io_misses)
 {
-    const TupleColumn *c = &t->columns[column];
+    const TupleColumn c = t->columns[column];
+    const Tuples table = *t;
+    const Vector values = *v;
     uint32_t kept = 0;
     uint32_t missed = *io_misses;
     for (uint32_t i = 0; i < n; i++) {
-        uint16_t row = rows[i];
-        const char *tuple = tuple_at(t, numbers[row]);
-        bool null = vec_is_null(v, row);
-        bool tuple_null = tuple[t->nulls_at + column / 8] >> (column % 8) & 1;
-        bool same = null || tuple_null ? null && tuple_null && null_equal : value_eq(c, vec_at(v, row), tuple + c->at);
-        if (same) {
-            rows[kept++] = row;
-        } else {
-            misses[missed++] = row;
+        const uint16_t row = rows[i];
+        const char *tuple = tuple_at(&table, numbers[row]);
+        const char *value = (const char *)values.data + (row & vec_mask(&values)) * bytes;
+        const bool null = vec_is_null(&values, row);
+        const bool tuple_null = tuple[table.nulls_at + column / 8] >> (column % 8) & 1;
+        const bool neither = !(null | tuple_null);
+        bool same = (neither & (memcmp(value, tuple + c.at, bytes) == 0)) | (null & tuple_null & null_equal);
+        if (c.equal != TUPLE_EQ_BITS && neither && !same) {
+            same = value_eq(&t->columns[column], value, tuple + c.at);
         }
+        rows[kept] = row;
+        kept += same;
+        misses[missed] = row;
+        missed += !same;
     }
     *io_misses = missed;
     return kept;
+}
+
+static uint32_t match_any(const Tuples *t, uint32_t column, const Vector *v, const uint32_t *numbers, bool null_equal,
+                          uint16_t *rows, uint32_t n, uint16_t *misses, uint32_t *io_misses)
+{
+    switch (phys_bytes((PhysType)v->phys)) {
+    case 1: return match_sized(1, t, column, v, numbers, null_equal, rows, n, misses, io_misses);
+    case 2: return match_sized(2, t, column, v, numbers, null_equal, rows, n, misses, io_misses);
+    case 4: return match_sized(4, t, column, v, numbers, null_equal, rows, n, misses, io_misses);
+    case 8: return match_sized(8, t, column, v, numbers, null_equal, rows, n, misses, io_misses);
+    default: return match_sized(16, t, column, v, numbers, null_equal, rows, n, misses, io_misses);
+    }
 }
 
 /* Without branches: what is equal is hard to foretell. */

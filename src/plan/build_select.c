@@ -5,6 +5,7 @@
 
 #include "plan/build.h"
 #include "plan/order.h"
+#include "types/agg/agg_batch.h"
 
 /* ---- select lists ---- */
 
@@ -186,6 +187,19 @@ static Status place_order_key(Planner *p, const Expr *call, const Expr *key, con
     return place_argument(p, key, filter, out);
 }
 
+/* sum(a * b) may rather have the factors than their product, which is the last of `inputs`. */
+static Status pass_factors(Planner *p, Exprs *inputs, AggCall *call)
+{
+    const Expr *e = inputs->v[inputs->n - 1];
+    const KernelDef *def = e->kind == EXPR_CALL && e->u.call->call.fn != NULL ? e->u.call->call.def : NULL;
+    if (def == NULL || strcmp(def->src, "numeric_mul") != 0 ||
+        !agg_take_factors(call, &e->args[0]->type, &e->args[1]->type)) {
+        return ST_OK;
+    }
+    inputs->v[inputs->n - 1] = e->args[0];
+    return PUSH(p, inputs, e->args[1]);
+}
+
 Status build_aggregate_call(Planner *p, const Expr *e, Exprs *inputs, PhysicalAggregateCall *out)
 {
     const ExprAggregate *a = e->u.aggregate;
@@ -213,6 +227,7 @@ Status build_aggregate_call(Planner *p, const Expr *e, Exprs *inputs, PhysicalAg
         const Expr **input = &inputs->v[out->first_arg + i];
         TRY(expr_rep(&p->b, *input, &out->call.args[i], input));
     }
+    TRY(n == 1 && !a->distinct && a->norder == 0 ? pass_factors(p, inputs, &out->call) : ST_OK);
     out->first_order = inputs->n;
     for (uint32_t i = 0; i < a->norder; i++) {
         TRY(place_order_key(p, e, args[a->nargs + i], filter, inputs->v + out->first_arg, &arg));

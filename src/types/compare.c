@@ -22,6 +22,12 @@ static uint32_t bpchar_len(const StrView *v)
 {
     const char *p = strview_ptr(v);
     uint32_t len = v->len;
+    for (; len >= sizeof(uint64_t); len -= (uint32_t)sizeof(uint64_t)) {
+        const uint64_t others = load_u64(p + len - sizeof(uint64_t)) ^ UINT64_C(0x2020202020202020);
+        if (others != 0) {
+            return len - (uint32_t)__builtin_clzll(others) / 8;
+        }
+    }
     while (len > 0 && p[len - 1] == ' ') {
         len--;
     }
@@ -243,6 +249,10 @@ static uint64_t hash_numeric(const ValueType *t, const void *v)
         Num nan = {.kind = NUM_NAN};
         return num_fixed_is_nan(t, v) ? num_hash(&nan) : num_hash_i128(num_fixed_value(t, v), t->scale);
     }
+    const StrView *view = v;
+    if (view->len == 2 * sizeof(uint32_t) && load_u32(view->inl) == 0) { /* a whole number of one limb (numeric.h) */
+        return num_hash_i128(load_u32(view->inl + sizeof(uint32_t)), 0);
+    }
     Num x;
     uint32_t scratch[64];
     num_peek(v, &x, scratch, ARRAY_LEN(scratch));
@@ -285,7 +295,8 @@ static uint64_t hash_value(const ValueType *t, const void *v)
 
 static inline void put_hash(uint64_t *hashes, uint32_t row, bool combine, uint64_t h)
 {
-    hashes[row] = combine ? mix64(hashes[row] * 31 + h) : h;
+    /* Both are mixed already. The rotation and the product keep (a, b) apart from (b, a), and (a, a) from (b, b). */
+    hashes[row] = combine ? (hashes[row] << 27 | hashes[row] >> 37) * SPLITMIX_STEP + h : h;
 }
 
 #define HASH_LOOP(T, hash)                                                                                             \
@@ -323,16 +334,16 @@ void type_hash(const ValueType *t, const Vector *v, const uint16_t *sel, uint32_
                           : hash_common(t, v->data, v->nulls, sel, n, combine, out))) {
         return;
     }
-    uint64_t constant = HASH_NULL;
-    if (v->kind == VEC_CONSTANT && !vec_is_null(v, 0)) {
-        constant = hash_value(t, v->data);
+    if (v->kind == VEC_CONSTANT) {
+        const uint64_t h = vec_is_null(v, 0) ? HASH_NULL : hash_value(t, v->data);
+        for (uint32_t i = 0; i < n; i++) {
+            put_hash(out, sel_row(sel, i), combine, h);
+        }
+        return;
     }
     for (uint32_t i = 0; i < n; i++) {
         uint32_t row = sel_row(sel, i);
-        uint64_t h = v->kind == VEC_CONSTANT ? constant
-                     : vec_is_null(v, row)   ? HASH_NULL
-                                             : hash_value(t, vec_at(v, row));
-        put_hash(out, row, combine, h);
+        put_hash(out, row, combine, vec_is_null(v, row) ? HASH_NULL : hash_value(t, vec_at(v, row)));
     }
 }
 

@@ -59,7 +59,7 @@ static Status collect_morsels(void *arg, Worker *w)
             TRY(worker_next(w, &rows));
         }
     }
-    return ST_OK;
+    return coarser_sets_make(w->consumer);
 }
 
 /* ---- reading a worker's table ---- */

@@ -382,6 +382,9 @@ Status agg_update(FnCtx *fx, const AggCall *call, Arena *arena, char *base, size
         update_rows(call, base, stride, group, arg, sel, n);
         return ST_OK;
     }
+    if (agg_is_of_products(call)) {
+        return agg_product_rows(fx, call, arena, base, stride, group, args, sel, n);
+    }
     for (uint32_t i = 0; i < n; i++) {
         uint32_t row = sel_row(sel, i);
         if (!def->takes_nulls && arg != NULL && vec_is_null(arg, row)) {
@@ -445,6 +448,14 @@ bool agg_takes_any_order(const AggCall *call)
 {
     const bool of_floats = call->nargs > 0 && (call->args[0].phys == P_F32 || call->args[0].phys == P_F64);
     return call->def->exact || (of_floats && call->def->save == NULL && call->def->combine != NULL); /* lists have `save` */
+}
+
+bool agg_ignores_order(const AggCall *call)
+{
+    const ValueType *t = &call->args[0];
+    const bool is_text = t->oid == OID_TEXT || t->oid == OID_VARCHAR;
+    return call->def->exact &&
+           (call->def->combine != extreme_combine || orders_as_integer(t) || (is_text && !takes_equal(t)));
 }
 
 bool agg_is_exact(const AggCall *call)

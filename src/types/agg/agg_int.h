@@ -95,6 +95,10 @@ STATUS agg_variance(FnCtx *fx, What what, int64_t count, const Num *sum, const N
 STATUS agg_average(FnCtx *fx, const Num *sum, int64_t count, Num *out);
 /* n words, most significant first, times 10^-scale. */
 STATUS agg_num_of_words(FnCtx *fx, const uint64_t *words, int n, int scale, Num *out);
+/* agg_update for a call that agg_take_factors has changed. */
+bool agg_is_of_products(const AggCall *call);
+STATUS agg_product_rows(FnCtx *fx, const AggCall *c, Arena *arena, char *base, size_t stride, const uint32_t *group,
+                        const Vector *const *args, const uint16_t *sel, uint32_t n);
 /* Sums of numeric in variable form, or of more than 18 digits: agg_numeric.c */
 const AggDef *agg_numeric_find(const char *name, const ValueType *t);
 

@@ -4,9 +4,12 @@
  * Key idea: exact sums that put off carrying. Most numbers of the variable form have one or two limbs near the decimal point: those are added up in
  * 64 bits for each limb, and only the others by school-book addition. Fixed forms of 128 bits have a sum of 192.
  */
+#include "base/try.h"
+#include "types/agg/agg_batch.h"
 #include "types/agg/agg_int.h"
 #include "types/numeric/num_kernels.h"
 #include "types/numeric/num_limbs.h"
+#include "types/numeric/num_small.h"
 
 /* ---- numeric of any form ---- */
 
@@ -308,10 +311,111 @@ static Status wide_final(FnCtx *fx, const AggCall *c, const void *state, Arena *
         *out_null = true;
         return ST_OK;
     }
+    NumSmall small = {(Int128)s->low, c->args[0].scale};
+    if (s->nans == 0 && s->high == (small.coefficient < 0 ? -1 : 0) &&
+        (c->def->what == W_SUM || num_small_divide(small, (NumSmall){s->count, 0}, &small))) {
+        return num_small_to_view(fx->cx, heap, small, out);
+    }
     Status st = s->nans > 0 ? ST_OK : wide_num(fx, s, c->args[0].scale, &sum);
     r = sum;
     st = st == ST_OK && c->def->what == W_AVG ? agg_average(fx, &sum, s->count, &r) : st;
     return st != ST_OK ? st : num_store(fx->cx, heap, &c->result, &r, out);
+}
+
+/* ---- sums of products ---- */
+
+/* The bounds of the factors allow more than 38 digits, but nearly all of them have less than 19. */
+typedef struct ProductSum {
+    WideSum small; /* products of factors of 64 bits; first, for the cache */
+    NumSum others;
+} ProductSum;
+
+static Status product_update(FnCtx *fx, const AggCall *c, Arena *arena, void *state, const Vector *const *args,
+                             uint32_t row)
+{
+    NumSum *s = &((ProductSum *)state)->others;
+    Num x, y, product;
+    if (vec_is_null(args[0], row) || vec_is_null(args[1], row)) {
+        return ST_OK;
+    }
+    TRY(num_load(fx->cx, fx->arena, &c->args[0], vec_at(args[0], row), &x));
+    TRY(num_load(fx->cx, fx->arena, &c->args[1], vec_at(args[1], row), &y));
+    TRY(num_mul(fx->cx, fx->arena, &x, &y, &product));
+    s->count++;
+    s->nans += num_is_special(&product);
+    return num_is_special(&product) ? ST_OK : total_add(fx, arena, &s->sum, &product);
+}
+
+/* false: it needs more than 64 bits, or is NaN. */
+static inline bool small_factor(const Vector *v, uint32_t row, int64_t *out)
+{
+    row &= vec_mask(v);
+    const Int128 x = v->phys == P_I64 ? ((const int64_t *)v->data)[row] : ((const Int128 *)v->data)[row];
+    *out = (int64_t)x;
+    return x == *out && *out != NUM_NAN_I64;
+}
+
+Status agg_product_rows(FnCtx *fx, const AggCall *c, Arena *arena, char *base, size_t stride, const uint32_t *group,
+                        const Vector *const *args, const uint16_t *sel, uint32_t n)
+{
+    const Vector left = *args[0], right = *args[1];
+    for (uint32_t i = 0; i < n; i++) {
+        const uint32_t row = sel_row(sel, i);
+        ProductSum *s = (ProductSum *)(void *)(base + (group != NULL ? group[row] : 0) * stride);
+        int64_t x, y;
+        if (LIKELY(small_factor(&left, row, &x) && small_factor(&right, row, &y) && !vec_is_null(&left, row) &&
+                   !vec_is_null(&right, row))) {
+            const Int128 product = (Int128)x * y;
+            wide_add(&s->small, (UInt128)product, product < 0 ? -1 : 0);
+            s->small.count++;
+            continue;
+        }
+        const Status st = product_update(fx, c, arena, s, args, row);
+        if (st != ST_OK) {
+            return fn_fail(fx, row, st);
+        }
+    }
+    return ST_OK;
+}
+
+static Status product_combine(FnCtx *fx, const AggCall *c, Arena *arena, void *into, const void *from)
+{
+    ProductSum *a = into;
+    const ProductSum *b = from;
+    TRY(wide_combine(fx, c, arena, &a->small, &b->small));
+    return b->others.count > 0 ? num_combine(fx, c, arena, &a->others, &b->others) : ST_OK;
+}
+
+static Status product_final(FnCtx *fx, const AggCall *c, const void *state, Arena *heap, void *out, bool *out_null)
+{
+    const ProductSum *s = state;
+    const int64_t count = s->small.count + s->others.count;
+    const Num others = s->others.nans > 0 ? num_special(NUM_NAN) : total_num(&s->others.sum);
+    Num small, sum;
+    *out_null = count == 0;
+    if (count == 0) {
+        return ST_OK;
+    }
+    TRY(wide_num(fx, &s->small, c->args[0].scale + c->args[1].scale, &small));
+    TRY(num_add(fx->cx, fx->arena, &small, &others, &sum));
+    Num result = sum;
+    TRY(c->def->what == W_AVG ? agg_average(fx, &sum, count, &result) : ST_OK);
+    return num_store(fx->cx, heap, &c->result, &result, out);
+}
+
+static void product_save(const AggCall *c, const void *state, StrBuf *out)
+{
+    const ProductSum *s = state;
+    strbuf_append(out, &s->small, sizeof s->small);
+    num_save(c, &s->others, out);
+}
+
+static Status product_load(FnCtx *fx, const AggCall *c, Arena *arena, Str bytes, void *state)
+{
+    ProductSum *s = state;
+    ASSERT(bytes.len >= sizeof s->small);
+    memcpy(&s->small, bytes.p, sizeof s->small);
+    return num_load_state(fx, c, arena, (Str){bytes.p + sizeof s->small, bytes.len - sizeof s->small}, &s->others);
 }
 
 /* ---- which ---- */
@@ -328,6 +432,31 @@ static Status wide_final(FnCtx *fx, const AggCall *c, const void *state, Arena *
     }
 static const AggDef num_defs[] = {NUM_DEF("sum", W_SUM), NUM_DEF("avg", W_AVG), AGG_STATISTICS(NUM_DEF)};
 static const AggDef wide_defs[] = {WIDE_DEF("sum", W_SUM), WIDE_DEF("avg", W_AVG)};
+
+#define PRODUCT_DEF(name, what)                                                                                        \
+    {                                                                                                                  \
+        name, what, ROUND16(sizeof(ProductSum)), false, product_update, product_combine, product_final, product_save,  \
+            product_load, NULL, true                                                                                   \
+    }
+static const AggDef product_defs[] = {[W_SUM] = PRODUCT_DEF("sum", W_SUM), [W_AVG] = PRODUCT_DEF("avg", W_AVG)};
+
+bool agg_is_of_products(const AggCall *call)
+{
+    return call->def->update == product_update;
+}
+
+bool agg_take_factors(AggCall *call, const ValueType *x, const ValueType *y)
+{
+    if (call->def->update != num_update || call->def->what > W_AVG || !num_is_fixed(x) || !num_is_fixed(y)) {
+        return false;
+    }
+    call->def = &product_defs[call->def->what];
+    call->state_bytes = call->def->state_bytes;
+    call->nargs = 2;
+    call->args[0] = *x;
+    call->args[1] = *y;
+    return true;
+}
 
 const AggDef *agg_numeric_find(const char *name, const ValueType *t)
 {

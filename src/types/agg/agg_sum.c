@@ -11,6 +11,7 @@
 #include "types/money.h"
 #include "types/numeric/num_kernels.h"
 #include "types/numeric/num_limbs.h"
+#include "types/numeric/num_small.h"
 
 /* ---- exact sums: integers and fixed-form numeric ---- */
 
@@ -207,6 +208,25 @@ static Status squares_num(FnCtx *fx, const IntSum *s, int scale, Num *out)
     return agg_num_of_words(fx, words, 3, 2 * scale, out);
 }
 
+/* agg_variance where machine integers are enough, and the result is neither zero nor NULL. */
+static bool small_variance(What what, const IntSum *s, int scale, NumSmall *out)
+{
+    if (s->squares_high != 0 || s->squares_low > INT64_MAX || s->count > INT32_MAX) {
+        return false;
+    }
+    /* The square of the sum is at most count times the squares. */
+    const NumSmall top = {s->count * (Int128)s->squares_low - s->sum * s->sum, 2 * scale};
+    const NumSmall below = {(Int128)s->count * (s->count - (what == W_VAR_SAMP || what == W_STD_SAMP)), 0};
+    return top.coefficient > 0 && num_small_divide(top, below, out) &&
+           (what == W_VAR_POP || what == W_VAR_SAMP || num_small_sqrt(*out, out->scale, out));
+}
+
+static bool small_result(What what, const IntSum *s, int scale, NumSmall *out)
+{
+    return what == W_AVG ? num_small_divide((NumSmall){s->sum, scale}, (NumSmall){s->count, 0}, out)
+                         : what >= W_VAR_POP && small_variance(what, s, scale, out);
+}
+
 static Status int_final(FnCtx *fx, const AggCall *c, const void *state, Arena *heap, void *out, bool *out_null)
 {
     const IntSum *s = state;
@@ -224,6 +244,10 @@ static Status int_final(FnCtx *fx, const AggCall *c, const void *state, Arena *h
         }
         *(int64_t *)out = (int64_t)s->sum;
         return ST_OK;
+    }
+    NumSmall small;
+    if (s->nans == 0 && small_result(c->def->what, s, scale, &small)) {
+        return num_small_to_view(fx->cx, heap, small, out);
     }
     Status st = ST_OK;
     if (s->nans > 0) {
