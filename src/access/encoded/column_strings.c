@@ -8,7 +8,8 @@
 
 #include "base/try.h"
 
-enum { CHUNK_CODES = 1024, COPY_BYTES = 32 };
+enum { CHUNK_CODES = 2048, COPY_BYTES = 32 };
+STATIC_ASSERT((int)COPY_BYTES >= (int)PACKED_SUMS_SPARE, "copied codes have room for what the kernel loads");
 
 /* String i has the bytes from begins[i] to ends[i]. COLUMN_SLACK bytes behind each are readable. */
 typedef struct Text {
@@ -34,16 +35,8 @@ static bool place_run(const ColumnReader *r, StringChoice choice, uint32_t *out)
 {
     r->kernels->unpack(r->packed, choice.first, choice.n + 1, out);
     const uint32_t length_min = r->strings.length_min;
-    uint32_t base = choice.first * length_min;
-    uint32_t before = out[0] += base;
-    bool descends = false;
-    for (uint32_t i = 1; i <= choice.n; i++) {
-        base += length_min;
-        const uint32_t place = out[i] + base;
-        descends |= place < before;
-        out[i] = before = place;
-    }
-    return !descends && before <= r->strings.n_bytes;
+    return r->kernels->add_ramp(out, choice.n + 1, choice.first * length_min, length_min) &&
+           out[choice.n] <= r->strings.n_bytes;
 }
 
 static bool place_each(const ColumnReader *r, StringChoice choice, Places *out)
@@ -82,60 +75,85 @@ static bool locate(const ColumnReader *r, StringChoice choice, Places *places, T
 /* The codes of some strings, one after another: at most CHUNK_CODES, or those of a single string. */
 typedef struct Chunk {
     const uint8_t *codes;
+    uint32_t n_codes;
     uint32_t n;
+    const uint32_t *code_starts; /* n + 1; only their differences count */
     uint32_t starts[HEAP_SLOTS_MAX + 1];
     uint8_t copied[CHUNK_CODES + COPY_BYTES];
 } Chunk;
 
-static void take_chunk(const Text *stored, uint32_t first, Chunk *out)
+static void take_in_place(const Text *stored, uint32_t first, Chunk *out)
+{
+    const uint32_t *ends = stored->ends + first;
+    const uint32_t begin = stored->begins[first];
+    uint32_t last = 0;
+    for (uint32_t n = is_contiguous(stored) ? stored->n - first : 1; n > 1; n -= n / 2) {
+        last += ends[last + n / 2] - begin <= CHUNK_CODES ? n / 2 : 0;
+    }
+    out->codes = (const uint8_t *)stored->bytes + begin;
+    out->n_codes = ends[last] - begin;
+    out->n = last + 1;
+    out->code_starts = stored->begins + first;
+}
+
+static void take_copies(const Text *stored, uint32_t first, Chunk *out)
 {
     const uint32_t *begins = stored->begins + first;
     const uint32_t *ends = stored->ends + first;
+    const char *bytes = stored->bytes;
     const uint32_t n_max = stored->n - first;
     uint32_t n = 0;
+    uint32_t at = 0;
     out->starts[0] = 0;
-    if (is_contiguous(stored) || ends[0] - begins[0] > CHUNK_CODES) {
-        out->codes = (const uint8_t *)stored->bytes + begins[0];
-        do {
-            out->starts[n + 1] = ends[n] - begins[0];
-            n++;
-        } while (is_contiguous(stored) && n < n_max && ends[n] - begins[0] <= CHUNK_CODES);
-        out->n = n;
-        return;
-    }
-    for (uint32_t at = 0; n < n_max && ends[n] - begins[n] <= CHUNK_CODES - at; n++) {
+    for (; n < n_max && ends[n] - begins[n] <= CHUNK_CODES - at; n++) {
+        const char *from = bytes + begins[n];
         const uint32_t len = ends[n] - begins[n];
-        uint32_t done = 0;
-        do {
-            memcpy(out->copied + at + done, stored->bytes + begins[n] + done, COPY_BYTES);
-            done += COPY_BYTES;
-        } while (done < len);
+        memcpy(out->copied + at, from, COPY_BYTES);
+        if (len > COPY_BYTES) {
+            memcpy(out->copied + at, from, len);
+        }
         at += len;
         out->starts[n + 1] = at;
     }
     out->codes = out->copied;
+    out->n_codes = at;
     out->n = n;
+    out->code_starts = out->starts;
+}
+
+static void take_chunk(const Text *stored, uint32_t first, Chunk *out)
+{
+    if (is_contiguous(stored) || stored->ends[first] - stored->begins[first] > CHUNK_CODES) {
+        take_in_place(stored, first, out);
+    } else {
+        take_copies(stored, first, out);
+    }
 }
 
 static size_t chunk_room(const Chunk *chunk)
 {
-    return (size_t)chunk->starts[chunk->n] * SYMBOL_BYTES_MAX + COLUMN_SLACK;
+    return (size_t)chunk->n_codes * SYMBOL_BYTES_MAX + COLUMN_SLACK;
 }
 
-/* `buffer` has chunk_room bytes. The chunk's starts become those of the text. */
-static Text expand_chunk(const SymbolTable *symbols, Chunk *chunk, char *buffer)
+/* `buffer` has chunk_room bytes. The text's starts are kept in the chunk. */
+static Text expand_chunk(const ColumnReader *r, Chunk *chunk, char *buffer)
 {
-    if (chunk->n == 1) {
-        chunk->starts[1] = (uint32_t)symbol_expand(symbols, chunk->codes, chunk->starts[1], buffer);
+    const uint32_t n = chunk->n;
+    if (n == 1) {
+        chunk->starts[1] = (uint32_t)symbol_expand(r->symbols, chunk->codes, chunk->n_codes, buffer);
     } else {
-        uint16_t places[CHUNK_CODES + 1];
-        symbol_expand_placed(symbols, chunk->codes, chunk->starts[chunk->n], buffer, places);
-        for (uint32_t i = 1; i <= chunk->n; i++) {
-            chunk->starts[i] = places[chunk->starts[i]];
+        uint16_t places[CHUNK_CODES + 1 + PACKED_SUMS_SPARE];
+        const uint32_t *code_starts = chunk->code_starts;
+        const uint32_t base = code_starts[0];
+        r->kernels->sum_lengths(chunk->codes, chunk->n_codes, r->symbols->last, places);
+        symbol_expand_at(r->symbols, chunk->codes, chunk->n_codes, places, buffer);
+        for (size_t i = 1; i <= n; i++) {
+            chunk->starts[i] = places[code_starts[i] - base];
         }
     }
-    memset(buffer + chunk->starts[chunk->n], 0, COLUMN_SLACK);
-    return (Text){buffer, chunk->starts, chunk->starts + 1, chunk->n};
+    chunk->starts[0] = 0;
+    memset(buffer + chunk->starts[n], 0, COLUMN_SLACK);
+    return (Text){buffer, chunk->starts, chunk->starts + 1, n};
 }
 
 /* ---- views ---- */
@@ -177,7 +195,7 @@ Status column_strings_decode(Ctx *cx, const ColumnReader *reader, StringChoice c
         if (buffer == NULL) {
             return ctx_nomem(cx, room);
         }
-        put_views(expand_chunk(reader->symbols, &chunk, buffer), out + done);
+        put_views(expand_chunk(reader, &chunk, buffer), out + done);
         arena_shrink(arena, buffer, room, chunk.starts[chunk.n] + (size_t)1);
     }
     return ST_OK;
@@ -281,7 +299,7 @@ static Status mark_symbols(Ctx *cx, const ColumnReader *r, const Text *stored, c
         if (buffer == NULL) {
             return ctx_nomem(cx, room);
         }
-        mark(r->kernels, expand_chunk(r->symbols, &chunk, buffer), pred, done, out);
+        mark(r->kernels, expand_chunk(r, &chunk, buffer), pred, done, out);
         if (buffer != small) {
             mem_free(cx->budget, buffer, room);
         }

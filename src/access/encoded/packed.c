@@ -110,9 +110,33 @@ static void gather(const uint32_t *codes, uint32_t n, const void *entries, uint3
     }
 }
 
+static void sum_lengths(const uint8_t *codes, uint32_t n, const uint8_t *lasts, uint16_t *out)
+{
+    unsigned sum = 0;
+    out[0] = 0;
+    for (size_t i = 0; i < n; i++) {
+        sum += lasts[codes[i]] + 1u;
+        out[i + 1] = (uint16_t)sum;
+    }
+}
+
+static bool add_ramp(uint32_t *io_numbers, uint32_t n, uint32_t base, uint32_t step)
+{
+    bool descends = false;
+    uint32_t before = 0;
+    for (uint32_t i = 0; i < n; i++) {
+        const uint32_t number = io_numbers[i] + base + i * step;
+        descends |= number < before;
+        io_numbers[i] = before = number;
+    }
+    return !descends;
+}
+
 static const char *find(Str text, Str needle)
 {
     return memmem(text.p, text.len, needle.p, needle.len);
 }
 
-const PackedKernels packed_portable = {unpack, unpack_selected, keep_range, keep_set, scale, gather, find};
+const PackedKernels packed_portable = {
+    unpack, unpack_selected, keep_range, keep_set, scale, gather, sum_lengths, add_ramp, find,
+};

@@ -10,9 +10,10 @@
 #include "base/str.h"
 
 enum {
-    PACKED_BITS_MAX = 56,      /* one load of 8 bytes holds a code */
-    PACKED_SLACK = 64,         /* bytes */
-    PACKED_SPARE = 8,          /* codes that unpacking may write beyond those asked for */
+    PACKED_BITS_MAX = 56, /* one load of 8 bytes holds a code */
+    PACKED_SLACK = 64,    /* bytes */
+    PACKED_SPARE = 8,     /* codes that unpacking may write beyond those asked for */
+    PACKED_SUMS_SPARE = 32,
     PACKED_SET_BITS_MIN = 256, /* of a set of codes */
 };
 
@@ -72,6 +73,13 @@ typedef struct PackedKernels {
     void (*scale)(const uint32_t *codes, uint32_t n, CodeScale scale, unsigned value_bytes, void *out);
     void (*gather)(const uint32_t *codes, uint32_t n, const void *entries, uint32_t n_entries, unsigned value_bytes,
                    void *out);
+    /*
+     * out[i], for i <= n, is the sum of lasts[code] + 1 over the first i of fewer than 8,192 one-byte codes. The 256 `lasts` are below 8.
+     * Up to PACKED_SUMS_SPARE more codes are loaded, and sums written.
+     */
+    void (*sum_lengths)(const uint8_t *codes, uint32_t n, const uint8_t *lasts, uint16_t *out);
+    /* Adds base + i * step to each of n numbers. Returns whether they then never descend. */
+    bool (*add_ramp)(uint32_t *io_numbers, uint32_t n, uint32_t base, uint32_t step);
     /* The first place of a needle that is not empty, or NULL. Loads up to PACKED_SLACK bytes beyond the text. */
     const char *(*find)(Str text, Str needle);
 } PackedKernels;

@@ -394,7 +394,78 @@ AVX2 static void gather(const uint32_t *codes, uint32_t n, const void *entries, 
                            (uint8_t *)out + done * value_bytes);
 }
 
-/* ---- searching ---- */
+/* ---- strings ---- */
+
+/*
+ * A table of 256 entries below 16 is eight shuffles of 16 bytes: the upper 128 entries lie in the upper halves of the bytes. Part k
+ * gives zero for the codes of earlier parts, so it holds its difference from the part before.
+ */
+typedef struct Nibbles {
+    __m256i parts[8];
+} Nibbles;
+
+AVX2_INLINE Nibbles nibbles_of(const uint8_t *table)
+{
+    Nibbles nibbles;
+    __m256i before = _mm256_setzero_si256();
+#pragma GCC unroll 8
+    for (size_t k = 0; k < 8; k++) {
+        const __m256i upper = _mm256_slli_epi16(load_halves(table + 128 + 16 * k, table + 128 + 16 * k), 4);
+        const __m256i part = _mm256_or_si256(load_halves(table + 16 * k, table + 16 * k), upper);
+        nibbles.parts[k] = _mm256_xor_si256(part, before);
+        before = part;
+    }
+    return nibbles;
+}
+
+AVX2_INLINE __m256i look_up(const Nibbles *nibbles, __m256i codes)
+{
+    __m256i indexes = _mm256_and_si256(codes, _mm256_set1_epi8(0x7f));
+    __m256i both = _mm256_setzero_si256();
+#pragma GCC unroll 8
+    for (size_t k = 0; k < 8; k++) {
+        both = _mm256_xor_si256(both, _mm256_shuffle_epi8(nibbles->parts[k], indexes));
+        indexes = _mm256_sub_epi8(indexes, _mm256_set1_epi8(16));
+    }
+    return _mm256_and_si256(_mm256_blendv_epi8(both, _mm256_srli_epi16(both, 4), codes), _mm256_set1_epi8(15));
+}
+
+AVX2 static void sum_lengths(const uint8_t *codes, uint32_t n, const uint8_t *lasts, uint16_t *out)
+{
+    const Nibbles nibbles = nibbles_of(lasts);
+    __m256i base = _mm256_setzero_si256();
+    out[0] = 0;
+    for (size_t i = 0; i < n; i += 32) {
+        __m256i sums = _mm256_add_epi8(look_up(&nibbles, load(codes + i)), _mm256_set1_epi8(1));
+        sums = _mm256_add_epi8(sums, _mm256_slli_si256(sums, 1));
+        sums = _mm256_add_epi8(sums, _mm256_slli_si256(sums, 2));
+        sums = _mm256_add_epi8(sums, _mm256_slli_si256(sums, 4));
+        sums = _mm256_add_epi8(sums, _mm256_slli_si256(sums, 8));
+        const __m256i totals = _mm256_shuffle_epi8(sums, _mm256_set1_epi16((short)0x800f));
+        store(out + 1 + i, _mm256_add_epi16(base, _mm256_cvtepu8_epi16(_mm256_castsi256_si128(sums))));
+        base = _mm256_add_epi16(base, _mm256_permute2x128_si256(totals, totals, 0x00));
+        store(out + 17 + i, _mm256_add_epi16(base, _mm256_cvtepu8_epi16(_mm256_extracti128_si256(sums, 1))));
+        base = _mm256_add_epi16(base, _mm256_permute2x128_si256(totals, totals, 0x11));
+    }
+}
+
+AVX2 static bool add_ramp(uint32_t *io_numbers, uint32_t n, uint32_t base, uint32_t step)
+{
+    const __m256i steps = _mm256_mullo_epi32(_mm256_setr_epi32(0, 1, 2, 3, 4, 5, 6, 7), _mm256_set1_epi32((int)step));
+    __m256i ramp = _mm256_add_epi32(_mm256_set1_epi32((int)base), steps);
+    __m256i descents = _mm256_setzero_si256();
+    uint32_t done = 0;
+    for (; done + 8 < n; done += 8) {
+        const __m256i numbers = _mm256_add_epi32(load(io_numbers + done), ramp);
+        const __m256i next =
+            _mm256_add_epi32(load(io_numbers + done + 1), _mm256_add_epi32(ramp, _mm256_set1_epi32((int)step)));
+        descents = _mm256_or_si256(descents, _mm256_xor_si256(_mm256_min_epu32(numbers, next), numbers));
+        store(io_numbers + done, numbers);
+        ramp = _mm256_add_epi32(ramp, _mm256_set1_epi32((int)(8 * step)));
+    }
+    const bool ascends = _mm256_testz_si256(descents, descents) != 0;
+    return packed_portable.add_ramp(io_numbers + done, n - done, base + done * step, step) && ascends;
+}
 
 AVX2_INLINE __m256i letter_at(const char *p, Str needle, size_t i)
 {
@@ -426,7 +497,9 @@ AVX2 static const char *find(Str text, Str needle)
     return NULL;
 }
 
-static const PackedKernels packed_avx2 = {unpack, unpack_selected, keep_range, keep_set, scale, gather, find};
+static const PackedKernels packed_avx2 = {
+    unpack, unpack_selected, keep_range, keep_set, scale, gather, sum_lengths, add_ramp, find,
+};
 #endif
 
 const PackedKernels *packed_kernels(void)

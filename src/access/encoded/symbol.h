@@ -36,7 +36,7 @@ STATUS symbol_compress(Ctx *cx, Arena *arena, const SymbolStrings *strings, size
 bool symbol_table_is_valid(const SymbolTable *table);
 /* `out` has room for n * SYMBOL_BYTES_MAX bytes. Returns the length of the text. */
 size_t symbol_expand(const SymbolTable *table, const uint8_t *codes, size_t n, char *out);
-/* The same for fewer than 8,192 codes. out_places[i], for i <= n, is where the symbol of code i begins in the text. */
-void symbol_expand_placed(const SymbolTable *table, const uint8_t *codes, size_t n, char *out, uint16_t *out_places);
+/* The same, faster, given where each symbol begins and where the last one ends. Seven more places are loaded and ignored. */
+void symbol_expand_at(const SymbolTable *table, const uint8_t *codes, size_t n, const uint16_t *places, char *out);
 
 #endif

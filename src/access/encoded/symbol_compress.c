@@ -10,11 +10,15 @@
 enum {
     ROUNDS = 5,
     SAMPLE_BYTES = 16384, /* of the last round; earlier ones take a part */
-    PIECE_BYTES = 128,    /* of one string in the sample */
+    SAMPLE_BYTES_MIN = 6144,
+    SAMPLE_SHARE = 12, /* of the strings, between these two sizes */
+    PIECE_BYTES = 128, /* of one string in the sample */
     PIECES_MAX = 2048,
     CLASSES = 3,
     SLOT_BITS = 12,
-    CANDIDATES_MAX = SAMPLE_BYTES + PIECE_BYTES + SYMBOL_CODES,
+    SAMPLE_ROOM = SAMPLE_BYTES + PIECE_BYTES,
+    CANDIDATES_MAX = SAMPLE_ROOM / 2 + SYMBOL_CODES + 1, /* a pair must occur twice */
+    LANES = 4,
 };
 
 /* The shortest symbol of each class; so many bytes are hashed. */
@@ -36,22 +40,25 @@ typedef struct Candidate {
     uint8_t len;
 } Candidate;
 
-typedef struct Piece {
-    uint32_t start;
-    uint32_t len;
-} Piece;
+/* Strings as one stream. lefts[i] is how many bytes a symbol at place i may have: at most 8, and 1 at a string's last byte. */
+typedef struct Stream {
+    const uint8_t *bytes;
+    const uint8_t *lefts;
+    size_t lane_starts[LANES + 1]; /* each is a string's start, or the end */
+} Stream;
 
 typedef struct Trainer {
     Matcher matcher;
-    const uint8_t *bytes;
-    Piece pieces[PIECES_MAX];
+    uint8_t sample[SAMPLE_ROOM + SYMBOL_BYTES_MAX];
+    uint8_t lefts[SAMPLE_ROOM + SYMBOL_BYTES_MAX];
+    uint8_t codes[SAMPLE_ROOM];
+    uint32_t starts[PIECES_MAX + 1];
     uint32_t n_pieces;
     uint16_t counts[SYMBOL_CODES];
     uint16_t pair_counts[SYMBOL_CODES * SYMBOL_CODES]; /* zero between rounds */
-    uint16_t pairs[CANDIDATES_MAX];                    /* those counted */
+    uint16_t pairs[SAMPLE_ROOM];                       /* those counted */
     uint32_t n_pairs;
-    size_t parsed_bytes;
-    size_t parsed_codes;
+    size_t n_codes; /* of the last round */
 } Trainer;
 
 /* ---- matching ---- */
@@ -109,14 +116,68 @@ static inline unsigned match(const Matcher *m, const uint8_t *p, size_t left)
     return best;
 }
 
+/* `lefts` has room for SYMBOL_BYTES_MAX bytes more than the strings have. */
+static Stream stream_of(const SymbolStrings *strings, uint8_t *lefts)
+{
+    const uint32_t total = strings->starts[strings->n];
+    Stream stream = {.bytes = strings->bytes, .lefts = lefts + SYMBOL_BYTES_MAX};
+    memset(lefts, SYMBOL_BYTES_MAX, SYMBOL_BYTES_MAX + (size_t)total);
+    /* Backwards, so that what a short string writes before its start is overwritten. */
+    for (uint32_t i = strings->n; i > 0; i--) {
+        store_u64(lefts + strings->starts[i], UINT64_C(0x0102030405060708));
+    }
+    for (size_t lane = 1; lane <= LANES; lane++) {
+        stream.lane_starts[lane] = strings->starts[strings->n * lane / LANES];
+    }
+    return stream;
+}
+
+/* Each match waits for the one before it, so several parts are parsed in turns. `out` has room for a code for each byte. */
+static size_t parse(const Matcher *m, Stream stream, uint8_t *out)
+{
+    size_t places[LANES];
+    size_t n_turns = 0;
+    memcpy(places, stream.lane_starts, sizeof places);
+    for (size_t safe = 1; safe > 0;) {
+        safe = SIZE_MAX;
+#pragma GCC unroll 4
+        for (size_t lane = 0; lane < LANES; lane++) {
+            const size_t turns = (stream.lane_starts[lane + 1] - places[lane]) / SYMBOL_BYTES_MAX;
+            safe = turns < safe ? turns : safe;
+        }
+        for (const size_t end = n_turns + safe; n_turns < end; n_turns++) {
+#pragma GCC unroll 4
+            for (size_t lane = 0; lane < LANES; lane++) {
+                const unsigned found = match(m, stream.bytes + places[lane], stream.lefts[places[lane]]);
+                out[stream.lane_starts[lane] + n_turns] = (uint8_t)found;
+                places[lane] += found >> 8;
+            }
+        }
+    }
+    size_t n = 0;
+#pragma GCC unroll 4
+    for (size_t lane = 0; lane < LANES; lane++) {
+        memmove(out + n, out + stream.lane_starts[lane], n_turns);
+        n += n_turns;
+        for (size_t at = places[lane]; at < stream.lane_starts[lane + 1];) {
+            const unsigned found = match(m, stream.bytes + at, stream.lefts[at]);
+            out[n++] = (uint8_t)found;
+            at += found >> 8;
+        }
+    }
+    return n;
+}
+
 /* ---- training ---- */
 
 /* Pieces from all over the strings, in an order whose every beginning is spread evenly too. */
 static void take_sample(Trainer *t, const SymbolStrings *strings)
 {
     const uint32_t total = strings->starts[strings->n];
+    const uint32_t share = total / SAMPLE_SHARE < SAMPLE_BYTES_MIN ? SAMPLE_BYTES_MIN : total / SAMPLE_SHARE;
+    const uint32_t wanted = share < SAMPLE_BYTES ? share : SAMPLE_BYTES;
     uint32_t fraction = 0;
-    for (size_t taken = 0; taken < SAMPLE_BYTES && taken < total && t->n_pieces < PIECES_MAX;) {
+    for (uint32_t taken = 0; taken < wanted && t->n_pieces < PIECES_MAX;) {
         fraction += UINT32_C(0x9e3779b9);
         const uint32_t place = (uint32_t)((uint64_t)fraction * total >> 32);
         uint32_t low = 0;
@@ -125,28 +186,29 @@ static void take_sample(Trainer *t, const SymbolStrings *strings)
         }
         const uint32_t start = place - (place - strings->starts[low]) % PIECE_BYTES;
         const uint32_t left = strings->starts[low + 1] - start;
-        t->pieces[t->n_pieces] = (Piece){start, left < PIECE_BYTES ? left : PIECE_BYTES};
-        taken += t->pieces[t->n_pieces++].len;
+        const uint32_t len = left < PIECE_BYTES ? left : PIECE_BYTES;
+        memcpy(t->sample + taken, strings->bytes + start, len);
+        taken += len;
+        t->starts[++t->n_pieces] = taken;
     }
 }
 
-static void count_piece(Trainer *t, Piece piece)
+static void count_codes(Trainer *t, const uint8_t *lefts)
 {
-    const uint8_t *p = t->bytes + piece.start;
-    unsigned before = 0;
-    for (size_t at = 0; at < piece.len; t->parsed_codes++) {
-        const unsigned found = match(&t->matcher, p + at, piece.len - at);
-        const unsigned code = found & 0xff;
+    uint32_t n_pairs = 0;
+    size_t at = 0;
+    memset(t->counts, 0, sizeof t->counts);
+    for (size_t i = 0; i < t->n_codes; i++) {
+        const unsigned code = t->codes[i];
         t->counts[code]++;
-        if (at > 0) {
-            const unsigned pair = before << 8 | code;
-            t->pairs[t->n_pairs] = (uint16_t)pair;
-            t->n_pairs += t->pair_counts[pair]++ == 0;
+        at += t->matcher.lengths[code];
+        if (lefts[at - 1] > 1) {
+            const unsigned pair = code << 8 | t->codes[i + 1];
+            t->pairs[n_pairs] = (uint16_t)pair;
+            n_pairs += t->pair_counts[pair]++ == 0;
         }
-        before = code;
-        at += found >> 8;
     }
-    t->parsed_bytes += piece.len;
+    t->n_pairs = n_pairs;
 }
 
 static Candidate candidate(uint64_t word, unsigned len, unsigned count)
@@ -156,7 +218,7 @@ static Candidate candidate(uint64_t word, unsigned len, unsigned count)
 }
 
 /* Also clears the counts of pairs. */
-static uint32_t list_candidates(Trainer *t, bool with_pairs, Candidate *out)
+static uint32_t list_candidates(Trainer *t, Candidate *out)
 {
     const Matcher *m = &t->matcher;
     uint32_t n = 0;
@@ -169,7 +231,7 @@ static uint32_t list_candidates(Trainer *t, bool with_pairs, Candidate *out)
         const unsigned right = t->pairs[i] & 0xff;
         const unsigned count = t->pair_counts[t->pairs[i]];
         t->pair_counts[t->pairs[i]] = 0;
-        if (with_pairs && count > 1 && m->lengths[left] < SYMBOL_BYTES_MAX) {
+        if (count > 1 && m->lengths[left] < SYMBOL_BYTES_MAX) {
             const unsigned len = (unsigned)m->lengths[left] + m->lengths[right];
             out[n++] = candidate(m->words[left] | m->words[right] << (8 * m->lengths[left]),
                                  len < SYMBOL_BYTES_MAX ? len : SYMBOL_BYTES_MAX, count);
@@ -196,14 +258,11 @@ static void sort_by_digit(const Candidate *from, uint32_t n, unsigned shift, Can
 /* `candidates` has room for twice CANDIDATES_MAX. */
 static void train_round(Trainer *t, unsigned round, Candidate *candidates)
 {
-    memset(t->counts, 0, sizeof t->counts);
-    t->n_pairs = 0;
-    t->parsed_bytes = 0;
-    t->parsed_codes = 0;
-    for (uint32_t i = 0; i * ROUNDS < t->n_pieces * round; i++) {
-        count_piece(t, t->pieces[i]);
-    }
-    const uint32_t n = list_candidates(t, true, candidates);
+    const SymbolStrings part = {t->sample, t->starts, t->n_pieces * round / ROUNDS};
+    const Stream stream = stream_of(&part, t->lefts);
+    t->n_codes = parse(&t->matcher, stream, t->codes);
+    count_codes(t, stream.lefts);
+    const uint32_t n = list_candidates(t, candidates);
     sort_by_digit(candidates, n, 0, candidates + n);
     sort_by_digit(candidates + n, n, 8, candidates);
     Matcher *m = &t->matcher;
@@ -216,22 +275,17 @@ static void train_round(Trainer *t, unsigned round, Candidate *candidates)
 
 /* ---- compressing ---- */
 
-/* False as soon as a string ends beyond `bytes_max`. `out` has room for as many codes as the strings have bytes. */
-static bool write_codes(const Matcher *m, const SymbolStrings *strings, size_t bytes_max, uint8_t *out,
-                        uint32_t *out_starts)
+static void find_code_starts(const Matcher *m, const SymbolStrings *strings, const uint8_t *codes, uint32_t *out)
 {
     uint32_t n = 0;
-    out_starts[0] = 0;
-    for (uint32_t i = 0; i < strings->n && n <= bytes_max; i++) {
-        const size_t end = strings->starts[i + 1];
-        for (size_t at = strings->starts[i]; at < end;) {
-            const unsigned found = match(m, strings->bytes + at, end - at);
-            out[n++] = (uint8_t)found;
-            at += found >> 8;
+    size_t at = 0;
+    for (uint32_t i = 0; i <= strings->n; i++) {
+        while (at < strings->starts[i]) {
+            at += m->lengths[codes[n++]];
         }
-        out_starts[i + 1] = n;
+        ASSERT(at == strings->starts[i]);
+        out[i] = n;
     }
-    return n <= bytes_max;
 }
 
 Status symbol_compress(Ctx *cx, Arena *arena, const SymbolStrings *strings, size_t bytes_max,
@@ -243,20 +297,21 @@ Status symbol_compress(Ctx *cx, Arena *arena, const SymbolStrings *strings, size
     Candidate *candidates = arena_alloc(arena, sizeof *candidates * 2 * CANDIDATES_MAX);
     SymbolTable *table = ARENA_NEW(arena, SymbolTable);
     uint8_t *codes = arena_alloc(arena, total + SYMBOL_BYTES_MAX);
+    uint8_t *lefts = arena_alloc(arena, total + SYMBOL_BYTES_MAX);
     uint32_t *starts = arena_alloc(arena, (strings->n + (size_t)1) * sizeof *starts);
-    if (t == NULL || candidates == NULL || table == NULL || codes == NULL || starts == NULL) {
+    if (t == NULL || candidates == NULL || table == NULL || codes == NULL || lefts == NULL || starts == NULL) {
         return ctx_nomem(cx, sizeof *t + total);
     }
-    t->bytes = strings->bytes;
     add_single_bytes(&t->matcher, strings->bytes, total);
     take_sample(t, strings);
     for (unsigned round = 1; round <= ROUNDS; round++) {
         train_round(t, round, candidates);
     }
     /* The sample was parsed before the last round's choice, which may still gain an eighth. */
-    const bool is_promising = t->parsed_codes * total * 7 <= bytes_max * t->parsed_bytes * 8;
+    const bool is_promising = t->n_codes * total * 7 <= bytes_max * t->starts[t->n_pieces] * 8;
     *out_table = NULL;
-    if (is_promising && write_codes(&t->matcher, strings, bytes_max, codes, starts)) {
+    if (is_promising && parse(&t->matcher, stream_of(strings, lefts), codes) <= bytes_max) {
+        find_code_starts(&t->matcher, strings, codes, starts);
         for (unsigned code = 0; code < t->matcher.n; code++) {
             store_u64(table->bytes[code], t->matcher.words[code]);
             table->last[code] = (uint8_t)(t->matcher.lengths[code] - 1);

@@ -23,17 +23,22 @@ size_t symbol_expand(const SymbolTable *table, const uint8_t *codes, size_t n, c
     return at;
 }
 
-void symbol_expand_placed(const SymbolTable *table, const uint8_t *codes, size_t n, char *out, uint16_t *out_places)
+/*
+ * Places are loaded a group ahead of their use. Where a load may not pass a store whose address is unknown, as on hosts that disable
+ * speculative store bypass, each store would otherwise wait for the load before it.
+ */
+void symbol_expand_at(const SymbolTable *table, const uint8_t *codes, size_t n, const uint16_t *places, char *out)
 {
-    ASSERT(n * SYMBOL_BYTES_MAX <= UINT16_MAX);
-    size_t at = 0;
+    size_t done = 0;
+    uint64_t ahead[2] = {load_u64(places), load_u64(places + 4)};
+    for (; done + 8 <= n; done += 8) {
+        const uint64_t group[2] = {ahead[0], ahead[1]};
+        ahead[0] = load_u64(places + done + 8);
+        ahead[1] = load_u64(places + done + 12);
 #pragma GCC unroll 8
-    for (size_t i = 0; i < n; i++) {
-        const size_t code = codes[i];
-        const size_t len = table->last[code] + (size_t)1;
-        memcpy(out + at, table->bytes[code], SYMBOL_BYTES_MAX);
-        out_places[i] = (uint16_t)at;
-        at += len;
+        for (size_t i = 0; i < 8; i++) {
+            memcpy(out + (uint16_t)(group[i / 4] >> (i % 4 * 16)), table->bytes[codes[done + i]], SYMBOL_BYTES_MAX);
+        }
     }
-    out_places[n] = (uint16_t)at;
+    (void)symbol_expand(table, codes + done, n - done, out + places[done]);
 }
