@@ -6,6 +6,7 @@ fuzzers = files(
   'cluster_fuzz_join.c',
   'cluster_fuzz_relay.c',
   'cluster_fuzz_report.c',
+  'column_fuzz_read.c',
   'grpc_fuzz_request.c',
   'heap_fuzz_page.c',
   'http_fuzz_connection.c',

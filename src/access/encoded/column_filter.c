@@ -7,11 +7,13 @@
 #include "access/encoded/column_int.h"
 
 #include "access/heap_range.h"
+#include "access/key_filter.h"
 #include "base/try.h"
 
 enum {
     FRAME_SET_BITS_MAX = 16, /* of a frame whose codes get a set for IN */
-    SPARSE_SHARE = 4,        /* with fewer than one in so many wanted, values are read one by one */
+    SPARSE_SHARE = 4,        /* with fewer than one in so many wanted, strings are read one by one */
+    SPARSE_FRAME_SHARE = 12, /* the same for the values of a frame */
 };
 
 typedef enum Method {
@@ -86,28 +88,41 @@ static void filter_array(const HeapPredicate *pred, unsigned width, const uint8_
         keep_compared(pred, (HeapTest)pred->test, &pred->value, width, data, n, io_words);
     } else if (width <= HEAP_W8 && pred->test == HEAP_IN) {
         keep_listed(pred, width, data, n, io_words);
+    } else if (pred->test == HEAP_IN_KEYS) {
+        key_filter_apply(pred->keys, heap_width_bytes(width), data, n, io_words);
     } else {
         keep_each(pred, width, data, n, io_words);
     }
+}
+
+/* The kernel for a join's keys is fastest on 4 bytes, which hold most frames of 8. */
+static unsigned width_to_test(const ColumnTest *test)
+{
+    const ColumnReader *r = test->reader;
+    const uint64_t from_least = r->scale.base - (uint64_t)INT32_MIN;
+    const bool fits = r->packed.bits <= 32 && r->scale.step <= UINT32_MAX && from_least <= UINT32_MAX &&
+                      packed_code_max(r->packed.bits) * r->scale.step <= UINT32_MAX - from_least;
+    return test->pred->test == HEAP_IN_KEYS && r->head.width == HEAP_W8 && fits ? HEAP_W4 : r->head.width;
 }
 
 static void filter_frame(const ColumnTest *test, ColumnRows rows, uint64_t *io_words)
 {
     enum { PART = HEAP_SLOTS_MAX / 2 };
     const ColumnReader *r = test->reader;
+    const unsigned width = width_to_test(test);
     _Alignas(32) uint8_t values[PART * 16];
     for (uint32_t at = 0; at < rows.n; at += PART) {
         uint64_t *words = io_words + at / 64;
         const ColumnRows part = column_rows(rows.first + at, rows.n - at < PART ? rows.n - at : PART, words);
-        if (part.n_selected * SPARSE_SHARE >= part.n) {
-            column_frame_decode(r, column_rows(part.first, part.n, NULL), values);
-            filter_array(test->pred, r->head.width, values, part.n, words);
+        if (part.n_selected * SPARSE_FRAME_SHARE >= part.n) {
+            column_frame_decode(r, column_rows(part.first, part.n, NULL), heap_width_bytes(width), values);
+            filter_array(test->pred, width, values, part.n, words);
             continue;
         }
         uint64_t passed[HEAP_WORDS_MAX];
         bitmap_fill(passed, part.n_selected);
-        column_frame_decode(r, part, values);
-        filter_array(test->pred, r->head.width, values, part.n_selected, passed);
+        column_frame_decode(r, part, heap_width_bytes(width), values);
+        filter_array(test->pred, width, values, part.n_selected, passed);
         bitmap_deposit(passed, words, part.n, words);
     }
 }
@@ -157,11 +172,26 @@ static Status new_set(Ctx *cx, ColumnTest *test)
     return test->set != NULL ? ST_OK : ctx_nomem(cx, bytes);
 }
 
-/* The set has none but the first `n_codes`. */
+/* The first of the codes whose bit differs from `flip`. There is one. */
+static uint32_t first_member(const uint64_t *set, uint64_t flip)
+{
+    uint32_t w = 0;
+    while (set[w] == flip) {
+        w++;
+    }
+    return w * 64 + (uint32_t)__builtin_ctzll(set[w] ^ flip);
+}
+
+/* The set has none but the first `n_codes`. All but one of them, or one alone, are tested faster as a range. */
 static void use_set(ColumnTest *test, uint32_t n_codes)
 {
     const uint32_t n_members = bitmap_count(test->set, n_codes);
     test->method = n_members == 0 ? KEEP_NONE : n_members == n_codes ? KEEP_ALL : BY_SET;
+    if (test->method == BY_SET && (n_members == 1 || n_members == n_codes - 1)) {
+        const uint64_t flip = n_members == 1 ? 0 : UINT64_MAX;
+        test->method = BY_RANGE;
+        test->range = (CodeRange){first_member(test->set, flip), 0, flip};
+    }
 }
 
 static Status translate_dictionary(Ctx *cx, ColumnTest *test)

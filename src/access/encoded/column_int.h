@@ -71,6 +71,11 @@ static inline bool column_is_null(const ColumnValues *values, uint32_t row)
     return values->nulls != NULL && bitmap_has(values->nulls, row);
 }
 
+static inline Str column_string(const HeapValue *value)
+{
+    return (Str){heap_view_ptr(&value->view), value->view.len};
+}
+
 /* A value of at most 8 bytes, extended by its sign. */
 static inline int64_t column_signed(const void *value, unsigned value_bytes)
 {
@@ -138,8 +143,8 @@ Status column_corrupted(Ctx *cx);
 /* NULLS_OMITTED: the stored rows among n from `first` on, of which `present` marks those that are not NULL. ST_CORRUPTED. */
 STATUS column_stored_range(Ctx *cx, ColumnReader *reader, uint32_t first, uint32_t n, const uint64_t *present,
                            uint32_t *out_first, uint32_t *out_n);
-/* The selected values of a LIST_FRAME. */
-void column_frame_decode(const ColumnReader *reader, ColumnRows values, void *out);
+/* The selected values of a LIST_FRAME, cut or extended to `value_bytes`. */
+void column_frame_decode(const ColumnReader *reader, ColumnRows values, unsigned value_bytes, void *out);
 
 /* Values of a list of strings: n from `first` on, or those that `indexes` names. n <= HEAP_SLOTS_MAX. */
 typedef struct StringChoice {

@@ -83,8 +83,9 @@ static bool take_list(Str *io_rest, ColumnReader *r)
         r->entries = r->bytes;
         return r->bytes != NULL;
     case LIST_FRAME:
-        return r->head.list_bits <= PACKED_BITS_MAX && take_copy(io_rest, &r->scale, sizeof r->scale) &&
-               r->scale.step != 0 && take_packed(io_rest, r->head.n_values, r->head.list_bits, &r->packed);
+        return r->head.list_bits <= PACKED_BITS_MAX && r->head.list_bits <= 8 * r->value_bytes &&
+               take_copy(io_rest, &r->scale, sizeof r->scale) && r->scale.step != 0 &&
+               take_packed(io_rest, r->head.n_values, r->head.list_bits, &r->packed);
     default: return take_strings(io_rest, r);
     }
 }
@@ -139,29 +140,37 @@ static void unpack(const ColumnReader *r, Packed packed, ColumnRows rows, uint32
     }
 }
 
-void column_frame_decode(const ColumnReader *reader, ColumnRows values, void *out)
+/* Codes of more than 32 bits. `places` may be NULL. */
+static inline __attribute__((always_inline)) void decode_wide(const ColumnReader *r, ColumnRows values,
+                                                              const uint32_t *places, size_t value_bytes, uint8_t *out)
+{
+    const Packed packed = r->packed;
+    const CodeScale scale = r->scale;
+    for (size_t i = 0; i < values.n_selected; i++) {
+        const uint64_t value =
+            scale.base + packed_get(packed, places != NULL ? places[i] : values.first + i) * scale.step;
+        const uint64_t extended[2] = {value, 0 - (value >> 63)};
+        memcpy(out + value_bytes * i, extended, value_bytes);
+    }
+}
+
+void column_frame_decode(const ColumnReader *reader, ColumnRows values, unsigned value_bytes, void *out)
 {
     uint32_t codes[COLUMN_CODES_ROOM];
-    const Packed packed = reader->packed;
-    const CodeScale scale = reader->scale;
-    if (packed.bits <= 32) {
-        unpack(reader, packed, values, codes);
-        reader->kernels->scale(codes, values.n_selected, scale, reader->value_bytes, out);
+    if (reader->packed.bits <= 32) {
+        unpack(reader, reader->packed, values, codes);
+        reader->kernels->scale(codes, values.n_selected, reader->scale, value_bytes, out);
         return;
     }
     if (values.words != NULL) {
-        bitmap_places(values.words, values.n, 0, codes);
+        bitmap_places(values.words, values.n, values.first, codes);
     }
-    const size_t value_bytes = reader->value_bytes;
-    for (size_t i = 0; i < values.n_selected; i++) {
-        const uint64_t code = packed_get(packed, values.first + (values.words != NULL ? codes[i] : i));
-        const uint64_t value = scale.base + code * scale.step;
-        if (value_bytes == 8) {
-            store_u64((uint8_t *)out + 8 * i, value);
-        } else {
-            const uint64_t extended[2] = {value, 0 - (value >> 63)};
-            memcpy((uint8_t *)out + value_bytes * i, extended, value_bytes);
-        }
+    if (value_bytes == 16) {
+        decode_wide(reader, values, values.words != NULL ? codes : NULL, 16, out);
+    } else if (values.words != NULL) {
+        decode_wide(reader, values, codes, 8, out);
+    } else {
+        decode_wide(reader, values, NULL, 8, out);
     }
 }
 
@@ -223,7 +232,7 @@ static Status decode_stored(Ctx *cx, ColumnReader *r, ColumnRows rows, Arena *st
         return decode_by_dictionary(cx, r, rows, strings, out);
     }
     if (r->head.list_form == LIST_FRAME) {
-        column_frame_decode(r, rows, out);
+        column_frame_decode(r, rows, r->value_bytes, out);
         return ST_OK;
     }
     return decode_array(cx, r, rows, strings, out);

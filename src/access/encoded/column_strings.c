@@ -158,11 +158,17 @@ static Text expand_chunk(const ColumnReader *r, Chunk *chunk, char *buffer)
 
 /* ---- views ---- */
 
+/* HEAP_VIEW_INLINE bytes: ones for those of a string of that length, then zeros. */
+static inline const uint8_t *leading_mask(uint32_t len)
+{
+    static const uint8_t ones[2 * HEAP_VIEW_INLINE] = {255, 255, 255, 255, 255, 255, 255, 255, 255, 255, 255, 255};
+    return ones + HEAP_VIEW_INLINE - (len < HEAP_VIEW_INLINE ? len : HEAP_VIEW_INLINE);
+}
+
 /* As store_view, but without a branch on the length, since bytes beyond the string may be loaded. */
 static inline void put_view(const char *p, uint32_t len, void *out)
 {
-    static const uint8_t ones[2 * HEAP_VIEW_INLINE + 4] = {255, 255, 255, 255, 255, 255, 255, 255, 255, 255, 255, 255};
-    const uint8_t *mask = ones + HEAP_VIEW_INLINE - (len < HEAP_VIEW_INLINE ? len : HEAP_VIEW_INLINE);
+    const uint8_t *mask = leading_mask(len);
     const uint64_t is_long = 0 - (uint64_t)(len > HEAP_VIEW_INLINE);
     const uint64_t rest = load_u64(p + 4) & load_u64(mask + 4);
     store_u64(out, len | (uint64_t)(load_u32(p) & load_u32(mask)) << 32);
@@ -239,8 +245,28 @@ static void search_like(const PackedKernels *kernels, Text text, const HeapLike 
     }
 }
 
+/* With `is_prefix`, longer strings that begin with the constant pass too. */
+static void mark_equal(Text text, Str constant, bool is_prefix, uint32_t first, uint64_t *out)
+{
+    const uint64_t mask = constant.len < 8 ? packed_code_max(8 * (unsigned)constant.len) : UINT64_MAX;
+    const uint64_t leading = load_few(constant.p, constant.len < 8 ? constant.len : 8);
+    const size_t excess_max = is_prefix ? UINT32_MAX : 0;
+    for (uint32_t i = 0; i < text.n; i++) {
+        const char *p = text.bytes + text.begins[i];
+        const size_t excess = text.ends[i] - text.begins[i] - constant.len;
+        const uint64_t differs = (excess > excess_max) | ((load_u64(p) & mask) ^ leading);
+        if (differs == 0 && (constant.len <= 8 || memcmp(p, constant.p, constant.len) == 0)) {
+            bitmap_add(out, first + i);
+        }
+    }
+}
+
 static void mark_like(const PackedKernels *kernels, Text text, const HeapLike *like, uint32_t first, uint64_t *out)
 {
+    if (like->kind == HEAP_LIKE_EXACT || like->kind == HEAP_LIKE_PREFIX) {
+        mark_equal(text, like->text, like->kind == HEAP_LIKE_PREFIX, first, out);
+        return;
+    }
     const Str literal = literal_to_search(like);
     if (literal.len > 0 && is_contiguous(&text)) {
         search_like(kernels, text, like, literal, first, out);
@@ -253,16 +279,28 @@ static void mark_like(const PackedKernels *kernels, Text text, const HeapLike *l
     }
 }
 
-static void mark_equal(Text text, const HeapView *constant, uint32_t first, uint64_t *out)
+/* Those that compare with the constant as -1, 0 or 1 from `low` to `high`. Eight leading bytes, padded with zeros, decide most. */
+static void mark_ordered(Text text, Str constant, int low, int high, uint32_t first, uint64_t *out)
 {
-    const char *wanted = heap_view_ptr(constant);
-    const uint32_t len = constant->len;
-    const uint64_t mask = len < 8 ? packed_code_max(8 * len) : UINT64_MAX;
-    const uint64_t leading = load_few(wanted, len < 8 ? len : 8);
+    const uint64_t wanted = __builtin_bswap64(load_few(constant.p, constant.len < 8 ? constant.len : 8));
     for (uint32_t i = 0; i < text.n; i++) {
-        const char *p = text.bytes + text.begins[i];
-        const uint64_t differs = ((text.ends[i] - text.begins[i]) ^ len) | ((load_u64(p) & mask) ^ leading);
-        if (differs == 0 && (len <= 8 || memcmp(p, wanted, len) == 0)) {
+        const Str value = {text.bytes + text.begins[i], text.ends[i] - text.begins[i]};
+        const uint64_t leading = __builtin_bswap64(load_u64(value.p) & load_u64(leading_mask((uint32_t)value.len)));
+        int sign = (leading > wanted) - (leading < wanted);
+        if (sign == 0) {
+            const int order = str_cmp(value, constant);
+            sign = (order > 0) - (order < 0);
+        }
+        out[(first + i) / 64] |= (uint64_t)((unsigned)(sign - low) <= (unsigned)(high - low)) << ((first + i) % 64);
+    }
+}
+
+static void mark_each(Text text, const HeapPredicate *pred, uint32_t first, uint64_t *out)
+{
+    HeapValue value = {.state = HEAP_PRESENT};
+    for (uint32_t i = 0; i < text.n; i++) {
+        put_view(text.bytes + text.begins[i], text.ends[i] - text.begins[i], &value.view);
+        if (heap_value_may_pass(pred, HEAP_STRING, &value)) {
             bitmap_add(out, first + i);
         }
     }
@@ -271,20 +309,21 @@ static void mark_equal(Text text, const HeapView *constant, uint32_t first, uint
 /* For HEAP_NE and HEAP_NOT_LIKE, those that fail. */
 static void mark(const PackedKernels *kernels, Text text, const HeapPredicate *pred, uint32_t first, uint64_t *out)
 {
-    if (pred->test == HEAP_EQ || pred->test == HEAP_NE) {
-        mark_equal(text, &pred->value.view, first, out);
-        return;
-    }
-    if (pred->test == HEAP_LIKE || pred->test == HEAP_NOT_LIKE) {
-        mark_like(kernels, text, pred->like, first, out);
-        return;
-    }
-    HeapValue value = {.state = HEAP_PRESENT};
-    for (uint32_t i = 0; i < text.n; i++) {
-        put_view(text.bytes + text.begins[i], text.ends[i] - text.begins[i], &value.view);
-        if (heap_value_may_pass(pred, HEAP_STRING, &value)) {
-            bitmap_add(out, first + i);
+    switch (pred->test) {
+    case HEAP_EQ:
+    case HEAP_NE: mark_equal(text, column_string(&pred->value), false, first, out); break;
+    case HEAP_LT: mark_ordered(text, column_string(&pred->value), -1, -1, first, out); break;
+    case HEAP_LE: mark_ordered(text, column_string(&pred->value), -1, 0, first, out); break;
+    case HEAP_GT: mark_ordered(text, column_string(&pred->value), 1, 1, first, out); break;
+    case HEAP_GE: mark_ordered(text, column_string(&pred->value), 0, 1, first, out); break;
+    case HEAP_LIKE:
+    case HEAP_NOT_LIKE: mark_like(kernels, text, pred->like, first, out); break;
+    case HEAP_IN:
+        for (uint32_t i = 0; i < pred->n_in; i++) {
+            mark_equal(text, column_string(&pred->in[i]), false, first, out);
         }
+        break;
+    default: mark_each(text, pred, first, out); break;
     }
 }
 

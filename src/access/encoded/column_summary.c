@@ -6,7 +6,9 @@
  */
 #include "access/encoded/column_int.h"
 
-enum { BOUND_BYTES = 15 };
+#include "access/key_filter.h"
+
+enum { BOUND_BYTES = 15, KEY_WORDS_MAX = 512 };
 
 /* The leading bytes of a string. A `len` of BOUND_BYTES + 1 stands for every greater length. */
 typedef struct StringBound {
@@ -182,7 +184,7 @@ static Signs compare_strings(const Summary *s, Str constant, size_t len_max)
 static Signs compare(const Summary *s, unsigned width, HeapOrder order, const HeapValue *constant)
 {
     if (width == HEAP_STRING) {
-        return compare_strings(s, (Str){heap_view_ptr(&constant->view), constant->view.len}, SIZE_MAX);
+        return compare_strings(s, column_string(constant), SIZE_MAX);
     }
     return compare_fixed(s, width, order, constant);
 }
@@ -225,6 +227,26 @@ static ColumnVerdict test_like(const Summary *s, const HeapLike *like)
     return COLUMN_SOME_PASS;
 }
 
+/* Of an exact set, the words that cover the values are looked at, unless they are many. */
+static bool may_have_keys(const Summary *s, const KeyFilter *keys)
+{
+    const int64_t min = s->min > keys->min ? s->min : keys->min;
+    const int64_t max = s->max < keys->max ? s->max : keys->max;
+    const uint64_t first = (uint64_t)min - (uint64_t)keys->min;
+    const uint64_t last = (uint64_t)max - (uint64_t)keys->min;
+    if (min > max || !keys->is_exact || (last - first) / 64 > KEY_WORDS_MAX) {
+        return min <= max;
+    }
+    for (uint64_t w = first / 64; w <= last / 64; w++) {
+        const uint64_t from_first = w == first / 64 ? UINT64_MAX << (first % 64) : UINT64_MAX;
+        const uint64_t to_last = w == last / 64 ? UINT64_MAX >> (63 - last % 64) : UINT64_MAX;
+        if ((keys->words[w] & from_first & to_last) != 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* About the rows that are not NULL. */
 static ColumnVerdict test_values(const Summary *s, unsigned width, const HeapPredicate *pred)
 {
@@ -241,6 +263,7 @@ static ColumnVerdict test_values(const Summary *s, unsigned width, const HeapPre
     case HEAP_NOT_LIKE: return opposite(test_like(s, pred->like));
     case HEAP_IS_NULL: return COLUMN_NONE_PASS;
     case HEAP_IS_NOT_NULL: return COLUMN_ALL_PASS;
+    case HEAP_IN_KEYS: return may_have_keys(s, pred->keys) ? COLUMN_SOME_PASS : COLUMN_NONE_PASS;
     default: return COLUMN_SOME_PASS;
     }
 }

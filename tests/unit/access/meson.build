@@ -5,6 +5,7 @@ access_tests = files(
   'test_btree_ops.c',
   'test_btree_threads.c',
   'test_column.c',
+  'test_column_format.c',
   'test_heap_page.c',
   'test_heap_scan.c',
   'test_heap_store.c',

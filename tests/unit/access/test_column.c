@@ -11,6 +11,7 @@
 #include <stdlib.h>
 
 #include "access/encoded/column_int.h"
+#include "access/key_filter.h"
 #include "base/rng.h"
 #include "base/try.h"
 
@@ -275,6 +276,24 @@ static const HeapLike *random_like(Fixture *f)
     return like;
 }
 
+/* Some keys near one value of the column. */
+static const KeyFilter *random_keys(Fixture *f)
+{
+    const HeapValue value = random_constant(f);
+    const int64_t middle = column_signed(value.bytes, heap_width_bytes(f->values.width));
+    const uint32_t reach = 1 + (below(f, 40000) >> below(f, 14));
+    KeyFilter *keys = ARENA_NEW(&f->own, KeyFilter);
+    keys->min = middle < INT64_MIN + reach ? INT64_MIN : middle - reach;
+    keys->max = middle > INT64_MAX - reach ? INT64_MAX : middle + reach;
+    keys->is_exact = below(f, 3) != 0;
+    keys->n_words = keys->is_exact ? (size_t)(keys->max - keys->min) / 64 + 1 : 16;
+    keys->words = ARENA_ARRAY(&f->own, uint64_t, keys->n_words);
+    for (unsigned i = below(f, 200) >> below(f, 8); i > 0; i--) {
+        key_filter_add(keys, i % 5 == 0 ? middle : keys->min + below(f, (uint32_t)(keys->max - keys->min) + 1));
+    }
+    return keys;
+}
+
 static HeapPredicate random_predicate(Fixture *f)
 {
     const unsigned width = f->values.width;
@@ -295,6 +314,12 @@ static HeapPredicate random_predicate(Fixture *f)
     } else if (pred.test == HEAP_LIKE || pred.test == HEAP_NOT_LIKE) {
         pred.test = HEAP_IN;
     }
+    if (width >= HEAP_W2 && width <= HEAP_W8 && below(f, 8) == 0) {
+        pred.test = HEAP_IN_KEYS;
+        pred.order = HEAP_SIGNED;
+        pred.keys = random_keys(f);
+    }
+    pred.nulls_pass = pred.test <= HEAP_GE && below(f, 4) == 0;
     return pred;
 }
 
@@ -348,6 +373,13 @@ static Status try_decode(Fixture *f, ColumnReader *reader, bool compares)
     return ST_OK;
 }
 
+/* A Bloom filter lets it pass by chance, and a summary need not. */
+static bool is_beyond_keys(const HeapPredicate *pred, unsigned width, const HeapValue *value)
+{
+    const int64_t key = column_signed(value->bytes, heap_width_bytes(width));
+    return pred->test == HEAP_IN_KEYS && (key < pred->keys->min || key > pred->keys->max);
+}
+
 static Status try_filter(Fixture *f, ColumnReader *reader, bool compares)
 {
     const HeapPredicate pred = random_predicate(f);
@@ -363,7 +395,8 @@ static Status try_filter(Fixture *f, ColumnReader *reader, bool compares)
         for (uint32_t i = 0; compares && i < range.n; i++) {
             const HeapValue value = value_at(f, range.first + i);
             const bool passes = heap_value_may_pass(&pred, f->values.width, &value);
-            if (verdict == (passes ? COLUMN_NONE_PASS : COLUMN_ALL_PASS)) {
+            const bool must_pass = passes && !is_beyond_keys(&pred, f->values.width, &value);
+            if (verdict == (must_pass ? COLUMN_NONE_PASS : COLUMN_ALL_PASS)) {
                 fail_msg("summary: width %u, test %u, order %u", f->values.width, pred.test, pred.order);
             }
             expected.bits[i / 64] &= ~((uint64_t)!passes << (i % 64));
