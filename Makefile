@@ -42,7 +42,7 @@ TSAN_SETUP := -Doptimization=1 -Dc_args=-g1 -Db_sanitize=thread $(FAST_LINK)
 FIXED_ADDRESSES := $(shell setarch -R true 2>/dev/null && echo setarch -R)
 
 .NOTPARALLEL:
-.PHONY: all console plugin install deb help deps deps-test run test hostile ci-more asan tsan clang fuzz sqlsmith soak replay crash-pools crash-encrypted kill kill-changes kill-subscribers subscriber restores damage history past projections anomalies clients bench bench-serving bench-features bench-history bench-replicas bench-analytics cluster cluster-failover cluster-history cluster-sim cluster-plants test-via-follower oracle coverage-of-sql corpus corpus-hostile long-reader format lint clean
+.PHONY: all console plugin install deb help deps deps-test run test hostile ci-more asan tsan clang fuzz sqlsmith soak replay crash-pools crash-encrypted kill kill-changes kill-subscribers subscriber restores damage history past projections anomalies clients bench bench-serving bench-features bench-bulk bench-history bench-replicas bench-analytics cluster cluster-failover cluster-history cluster-sim cluster-plants test-via-follower oracle coverage-of-sql corpus corpus-hostile long-reader format lint clean
 
 all: deps $(WITH_CONSOLE) ## build the release: build/rustdb
 	$(CONFIGURE) $(BUILD) $(RELEASE_SETUP)
@@ -223,7 +223,7 @@ bench: plugin deps-test ## beside PostgreSQL 15, SQLite and DuckDB, in turns, tw
 	$(NINJA) -C $(BUILD) bench/embedded bench/tpch_data
 	bench/bench.py $(BUILD) $(BENCH)
 	$(if $(BENCH),,bench/serving.py $(BUILD) && bench/features.py $(BUILD) && bench/history.py $(BUILD))
-	$(if $(BENCH),,bench/replicas.py $(BUILD) && bench/analytics.py $(BUILD))
+	$(if $(BENCH),,bench/replicas.py $(BUILD) && bench/analytics.py $(BUILD) && bench/bulk.py $(BUILD))
 
 bench-serving: all deps-test ## only the protocols, monitoring and resources of it, 9 minutes: bench/SERVING.md
 	@tools/install-deps.sh bench
@@ -232,6 +232,9 @@ bench-serving: all deps-test ## only the protocols, monitoring and resources of 
 
 bench-features: all deps-test ## only PL/pgSQL, triggers, jsonb, GIN, ICU and long values of it, 4 minutes: bench/FEATURES.md
 	bench/features.py $(BUILD) $(BENCH)
+
+bench-bulk: all deps-test ## only large changes and a queue under an old snapshot of it, 15 minutes: bench/BULK.md
+	bench/bulk.py $(BUILD) $(BENCH)
 
 bench-history: all deps-test ## only encryption, backup, feeds and projections of it, 6 minutes: bench/HISTORY.md
 	bench/history.py $(BUILD) $(BENCH)

@@ -393,12 +393,17 @@ static Status pass_over_damage(Ctx *cx, BTree *t, Status st)
                           t->ref.object.id);
 }
 
+Status btree_find_root(Ctx *cx, BTree *t)
+{
+    const Status st = t->ref.object.id.v == 0 ? ref_of_root(cx, t->store, t->ref.root, &t->ref) : ST_OK;
+    return st == ST_OK ? check_root(cx, t) : st;
+}
+
 Status btree_undo_insert(Ctx *cx, Store *s, BTreeRef ref, TxnId txn, BTreeBytes data, Lsn lsn)
 {
     BTree t = {.store = s, .ref = ref, .unreadable = ref.root.v};
     BTreeEntry e;
-    Status st = ref.object.id.v == 0 ? ref_of_root(cx, s, ref.root, &t.ref) : ST_OK;
-    st = st == ST_OK ? check_root(cx, &t) : st;
+    Status st = btree_find_root(cx, &t);
     if (st != ST_OK) {
         return pass_over_damage(cx, &t, st);
     }

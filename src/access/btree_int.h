@@ -66,6 +66,11 @@ MUST_CHECK bool btree_opt_descend(Ctx *cx, BTree *t, NodeKey key, bool before, u
 /* Latches the leaf that covers key exclusively; optimistic on the way down, which is saved where entries are appended. */
 STATUS btree_latch_leaf(Ctx *cx, BTree *t, NodeKey key, LatchedNode *out);
 
+/* For a tree without a handle: completes t->ref from its root page, and checks that page. */
+STATUS btree_find_root(Ctx *cx, BTree *t);
+/* After entries have left the latched leaf, which had `used_before` bytes in use: is btree_tidy due? */
+bool btree_worth_tidying(const BTree *t, const LatchedNode *leaf, uint32_t used_before);
+
 /* btree_shape.c. No latch may be held. */
 
 /* Splits what must be split for an entry to fit its leaf; others may have filled it again when this returns. */

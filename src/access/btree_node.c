@@ -503,6 +503,38 @@ bool node_remove(uint8_t *page, uint32_t slot)
     return true;
 }
 
+bool node_remove_many(uint8_t *page, const uint8_t *slots, uint32_t n)
+{
+    Node node;
+    uint32_t bytes = 0;
+    if (!node_load(page, &node)) {
+        return false;
+    }
+    for (size_t i = 0; i < n; i++) {
+        NodeCell c;
+        const uint32_t slot = load_u16(slots + 2 * i);
+        if ((i > 0 && slot <= load_u16(slots + 2 * (i - 1))) || !node_cell(&node, slot, &c)) {
+            return false;
+        }
+        bytes += c.bytes;
+    }
+    NodeHeader *h = header(page);
+    if (bytes + h->dead_bytes > node.cells_end - h->heap_at) {
+        return false;
+    }
+    for (size_t i = 0; i < n; i++) {
+        const size_t from = load_u16(slots + 2 * i) + 1u, to = i + 1 < n ? load_u16(slots + 2 * (i + 1)) : h->count;
+        uint8_t *at = page + NODE_SLOTS_AT + from * NODE_SLOT_BYTES;
+        if (from < to) {
+            memmove(at - (i + 1) * NODE_SLOT_BYTES, at, (to - from) * NODE_SLOT_BYTES);
+        }
+    }
+    h->count = (uint16_t)(h->count - n);
+    h->dead_bytes = h->count > 0 ? (uint16_t)(h->dead_bytes + bytes) : 0;
+    h->heap_at = h->count > 0 ? h->heap_at : (uint16_t)node.cells_end;
+    return true;
+}
+
 /* The entry as it has to be put into a node with another prefix. */
 static NodeEntry carry_over(const Node *src, const NodeCell *c, uint32_t dst_prefix_len)
 {

@@ -243,6 +243,8 @@ MUST_CHECK bool node_run_begin(uint8_t *page, uint32_t bytes, NodeRun *out);
 void node_run_add(NodeRun *r, uint32_t slot, const NodeEntry *e);
 void node_run_end(NodeRun *r);
 MUST_CHECK bool node_remove(uint8_t *page, uint32_t slot);
+/* `slots`: n numbers of two bytes. False, and nothing changed, unless they ascend and name sound entries. */
+MUST_CHECK bool node_remove_many(uint8_t *page, const uint8_t *slots, uint32_t n);
 /*
  * Appends entries [from, to) of src (another page) to dst, whose prefix may be another. With `first_key` entry `from`
  * gets that key (whole) instead of its own. False when there is no room or src is damaged.

@@ -3,6 +3,8 @@
  */
 #include "access/btree_redo.h"
 
+#include "access/btree_remove.h"
+
 /* ---- encoding ---- */
 
 uint32_t data_init(uint8_t out[INIT_DATA_MAX], ObjId object, uint32_t ordinal, const uint8_t *node_page)
@@ -284,6 +286,16 @@ static Status redo_leaf_delete(const WalPage *ref, uint8_t *page, Error *err)
     return fits(page);
 }
 
+static Status redo_leaf_remove(const WalPage *ref, uint8_t *page, Error *err)
+{
+    Node n;
+    if (ref->len < remove_data_bytes(1) || ref->len % 2 != 0 || !node_load(page, &n) || n.h.level != 0 ||
+        load_u16(ref->data) != n.h.count || !node_remove_many(page, ref->data + 2, ref->len / 2 - 1)) {
+        return unfit(ref, "removal of entries", err);
+    }
+    return fits(page);
+}
+
 static Status redo_inner_insert(const WalPage *ref, uint8_t *page, Error *err)
 {
     SeparatorData d;
@@ -371,11 +383,11 @@ void btree_register(StoreRegistry *registry)
 {
     static const RedoFn redo[] = {redo_init,         redo_replace,      redo_leaf_insert, redo_leaf_delete,
                                   redo_inner_insert, redo_inner_delete, redo_cut,         redo_absorb,
-                                  redo_link,         redo_link,         redo_dead};
+                                  redo_link,         redo_link,         redo_dead,        redo_leaf_remove};
     static const char *const names[] = {"btree_insert", "btree_delete", "btree_create", "btree_split",
-                                        "btree_grow",   "btree_merge",  "btree_shrink", "btree_build"};
-    STATIC_ASSERT(ARRAY_LEN(redo) == REDO_NODE_DEAD - REDO_NODE_INIT + 1, "one function a kind");
-    STATIC_ASSERT(ARRAY_LEN(names) == WAL_BTREE_BUILD - WAL_BTREE_INSERT + 1, "one name a type");
+                                        "btree_grow",   "btree_merge",  "btree_shrink", "btree_build", "btree_remove"};
+    STATIC_ASSERT(ARRAY_LEN(redo) == REDO_LEAF_REMOVE - REDO_NODE_INIT + 1, "one function a kind");
+    STATIC_ASSERT(ARRAY_LEN(names) == WAL_BTREE_REMOVE - WAL_BTREE_INSERT + 1, "one name a type");
     memcpy(&registry->redo[REDO_NODE_INIT], redo, sizeof redo);
     memcpy(&registry->type_name[WAL_BTREE_INSERT], names, sizeof names);
 }

@@ -8,6 +8,7 @@
  *   LEAF_INSERT   leaf:       for each entry, ascending: 0 2 slot, 2 2 key length, 4 2 payload length, 6 2 zero, 8 8 TID, 16 key, payload
  *                             (the slot that it would have without the others of the record)
  *   LEAF_DELETE   leaf:       the same for one entry, payload length 0
+ *   LEAF_REMOVE   leaf:       0 2 entries that the leaf has, 2 the slots that go, ascending, 2 bytes each
  *   INNER_INSERT  inner node: 0 2 slot, 2 2 key length, 4 4 zero, 8 8 child, 16 8 TID, 24 key
  *   INNER_DELETE  inner node: 0 2 slot, 2 6 zero, 8 8 child
  *   NODE_CUT      left of split: 0 2 entries kept, 2 2 key length, 4 4 zero, 8 8 right sibling, 16 8 TID, 24 key
@@ -40,6 +41,7 @@ enum {
     REDO_NODE_LEFT = 40,
     REDO_NODE_RIGHT = 41,
     REDO_NODE_DEAD = 42,
+    REDO_LEAF_REMOVE = 43,
 };
 
 enum { BTREE_FLAG_UNDO = 1, BTREE_FLAG_PURGE = 2, BTREE_FLAG_MORE = 4 };
@@ -54,12 +56,18 @@ enum {
     LEAF_DATA_MAX = LEAF_DATA_BYTES + BTREE_ENTRY_MAX,
     INNER_DATA_MAX = INNER_DATA_BYTES + BTREE_ENTRY_MAX,
     INIT_DATA_MAX = INIT_DATA_BYTES + NODE_IMAGE_MAX,
+    REMOVE_DATA_MAX = 2 + 2 * NODE_COUNT_MAX,
     INSERT_BODY_BYTES = 8,
     DELETE_BODY_BYTES = 24,
 };
 STATIC_ASSERT((int)INNER_DATA_BYTES == (int)CUT_DATA_BYTES, "they share a layout");
 STATIC_ASSERT((int)LEAF_DATA_MAX <= (int)BTREE_RUN_BYTES, "a record takes any entry");
 STATIC_ASSERT((int)BTREE_RUN_BYTES / (int)LEAF_DATA_BYTES <= (int)NODE_RUN_MAX, "a node takes any record at once");
+
+static inline uint32_t remove_data_bytes(uint32_t n_slots)
+{
+    return 2 + 2 * n_slots;
+}
 
 /* Encoders; each returns the bytes written. */
 uint32_t data_init(uint8_t out[INIT_DATA_MAX], ObjId object, uint32_t ordinal, const uint8_t *node_page);

@@ -8,6 +8,7 @@
  * disturb it; and within a batch the interval settles just as well which leaf comes next.
  */
 #include "access/btree_int.h"
+#include "access/btree_place.h"
 
 /* ---- one leaf ---- */
 
@@ -500,6 +501,35 @@ void btree_cursor_covered(const BTreeCursor *c, BTreeRange *io_range)
         *(c->backward ? &io_range->lower : &io_range->upper) =
             (BTreeBound){.edge = BTREE_INCLUSIVE, .key = {edge->bytes, edge->len}};
     }
+}
+
+/* ---- places ---- */
+
+int btree_place_cmp(BTreePlace a, BTreePlace b)
+{
+    return node_key_cmp((NodeKey){a.key.p, a.key.len, a.tid}, (NodeKey){b.key.p, b.key.len, b.tid});
+}
+
+bool btree_cursor_is_backward(const BTreeCursor *c)
+{
+    return c->backward;
+}
+
+bool btree_cursor_place(const BTreeCursor *c, BTreePlace *out_place)
+{
+    const KeyBuf *edge = c->backward ? &c->end : &c->start;
+    if (c->done || (c->backward && c->end_inf)) {
+        return false;
+    }
+    *out_place = (BTreePlace){{edge->bytes, edge->len}, edge->tid};
+    return true;
+}
+
+void btree_cursor_move(BTreeCursor *c, BTreePlace place)
+{
+    ASSERT(place.key.len <= BTREE_ENTRY_MAX);
+    keybuf_set(&c->rest, place.key.p, place.key.len, place.tid);
+    cursor_advance(c, LEAF_DONE);
 }
 
 /* ---- sweep ---- */

@@ -351,6 +351,9 @@ enum { MERGE_ROOM = NODE_SPACE / 8 };
 static bool fit_together(const LatchedNode *left, const LatchedNode *right, Scratch *s)
 {
     Node merged;
+    if (node_used(&left->node) + node_used(&right->node) > NODE_SPACE - MERGE_ROOM) {
+        return false; /* merged, the prefix is no longer */
+    }
     scratch_page(s->page);
     return node_merge(&left->node, &right->node, s->page) && node_load(s->page, &merged) &&
            node_room(&merged) >= MERGE_ROOM;

@@ -358,7 +358,7 @@ static Status delete_from(Ctx *cx, BTree *t, StoreOp *op, LatchedNode *leaf, Txn
  * Is it time to try a merge? When the node has become small, and then again only after some more bytes have gone: a
  * node that cannot be merged now is not to be tried at every delete.
  */
-static bool worth_tidying(const BTree *t, const LatchedNode *leaf, uint32_t used_before)
+bool btree_worth_tidying(const BTree *t, const LatchedNode *leaf, uint32_t used_before)
 {
     Node n;
     enum { STEP = NODE_SPACE / 16 };
@@ -389,7 +389,7 @@ Status btree_delete(Ctx *cx, BTree *t, TxnId txn, BTreeBytes key, Tid tid, const
     if (st == ST_OK) {
         uint32_t used = node_used(&leaf.node);
         st = delete_from(cx, t, &op, &leaf, txn, k, how, &written);
-        tidy = written.done && worth_tidying(t, &leaf, used);
+        tidy = written.done && btree_worth_tidying(t, &leaf, used);
         latched_done(&leaf);
     }
     op_end(&op);

@@ -185,8 +185,9 @@ static STATUS purge_user_row(Ctx *cx, Catalog *c, Txn *t, const TxnPurgeRow *row
                              void *entry_arg)
 {
     const CatRelation *rel = c->purge_rel;
-    HeapValue *values;
-    Status st = whole_row(cx, rel, t, row, &values);
+    HeapValue *whole = NULL;
+    Status st = t != NULL ? whole_row(cx, rel, t, row, &whole) : ST_OK; /* t is NULL without long values */
+    const HeapValue *values = t != NULL ? whole : row->values;
     if (st == ST_OUT_OF_MEMORY && rel->n_indexes > 0) {
         err_clear(cx->err);
         return entry(entry_arg, cx, rel->indexes[0].tree, (BTreeBytes){NULL, 0}, true);
@@ -208,6 +209,16 @@ static STATUS purge_user_row(Ctx *cx, Catalog *c, Txn *t, const TxnPurgeRow *row
     return st;
 }
 
+static bool has_long_values(const TxnPurgeRow *row)
+{
+    for (unsigned i = 0; i < row->n_columns; i++) {
+        if (row->values[i].state == HEAP_OVERFLOW) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static Status hook_purge_keys(void *arg, Ctx *cx, const TxnPurgeRow *row, TxnPurgeEntry *entry, void *entry_arg)
 {
     Catalog *c = arg;
@@ -219,13 +230,14 @@ static Status hook_purge_keys(void *arg, Ctx *cx, const TxnPurgeRow *row, TxnPur
     sub.arena = &arena;
     sub.session = NULL; /* no routine runs here, even in VACUUM: entries whose keys need one are found by address */
     cat_entries_init(&keys, c->budget);
-    const bool is_event = c->purge_rel == NULL && c->purge_no == CAT_rdb_event; /* its keys have no long values to fetch */
-    Status st = is_event ? purge_catalog_row(&sub, c, NULL, row, &keys.keys.bytes, entry, entry_arg)
-                         : internal_begin(&sub, c, 0, &v);
-    if (st == ST_OK && !is_event) {
-        st = c->purge_rel != NULL ? purge_user_row(&sub, c, v.txn, row, &keys, entry, entry_arg)
-                                  : purge_catalog_row(&sub, c, v.txn, row, &keys.keys.bytes, entry, entry_arg);
-        Status end = internal_end(&sub, &v, ST_OK);
+    const bool is_event = c->purge_rel == NULL && c->purge_no == CAT_rdb_event; /* its keys have no long values */
+    const bool fetches = !is_event && has_long_values(row);
+    Status st = fetches ? internal_begin(&sub, c, 0, &v) : ST_OK;
+    if (st == ST_OK) {
+        Txn *t = fetches ? v.txn : NULL;
+        st = c->purge_rel != NULL ? purge_user_row(&sub, c, t, row, &keys, entry, entry_arg)
+                                  : purge_catalog_row(&sub, c, t, row, &keys.keys.bytes, entry, entry_arg);
+        Status end = fetches ? internal_end(&sub, &v, ST_OK) : ST_OK;
         st = st != ST_OK ? st : end;
     }
     cat_entries_done(&keys);

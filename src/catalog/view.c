@@ -7,6 +7,7 @@
 #include "catalog/large_object.h"
 #include "catalog/prepared.h"
 #include "types/extensions/extension.h"
+#include "txn/give_up.h"
 
 enum { OID_BATCH = 256, COUNTER_OID = 1 };
 
@@ -300,7 +301,7 @@ STATUS catalog_commit(Ctx *cx, CatView *v, Lsn *out_gate)
 Status catalog_abort(Ctx *cx, CatView *v)
 {
     view_forget(v);
-    Status st = txn_abort(cx, v->txn);
+    Status st = v->changed.count == 0 ? txn_give_up(cx, v->txn) : txn_abort(cx, v->txn);
     view_ended(v);
     return st;
 }

@@ -12,6 +12,7 @@
 #include "exec/index_range.h"
 #include "exec/scan.h"
 #include "storage/prefetch.h"
+#include "txn/dead_ranges.h"
 #include "txn/snapshot.h"
 
 enum { TIDS = 64, STRINGS_CHUNK_BYTES = 64 * 1024 };
@@ -23,6 +24,7 @@ typedef struct IndexScan {
     BTreeCursor *cursor;
     Tid tids[TIDS]; /* at..n_tids are to be fetched */
     uint32_t at, n_tids;
+    uint32_t misses;     /* addresses in a row that led to no row */
     uint32_t next_range; /* ranges done or begun */
     uint32_t rows;       /* of this chunk, at most */
     uint64_t fetched, addresses; /* rows and TIDs since the start */
@@ -101,6 +103,13 @@ static void prefetch_pages(const Op *op, const IndexScan *s)
     buf_prefetch(object_store(txn_table_object(op->node->u.scan.relation->table)), pages, s->n_tids);
 }
 
+static Status skip_dead(Op *op, IndexScan *s)
+{
+    s->misses = 0;
+    return txn_skip_dead(op->exec->cx, op->exec->env->txn, s->ranges.scan->relation->table, s->ranges.index->tree,
+                         s->cursor);
+}
+
 /* Fills s->tids; none at the end. */
 static Status more_tids(Op *op, IndexScan *s)
 {
@@ -113,7 +122,8 @@ static Status more_tids(Op *op, IndexScan *s)
         const uint64_t batch = s->rows > s->addresses ? s->rows : s->addresses; /* many may lead to no row */
         BTreeBatch b = {.tids = s->tids, .max = batch < TIDS ? (uint32_t)batch : TIDS};
         if (s->cursor != NULL) {
-            st = btree_cursor_next(op->exec->cx, s->cursor, &b);
+            st = s->misses >= DEAD_SKIP_AFTER ? skip_dead(op, s) : ST_OK;
+            st = st == ST_OK ? btree_cursor_next(op->exec->cx, s->cursor, &b) : st;
             if (st == ST_OK) {
                 record_range(op, s);
             }
@@ -144,7 +154,7 @@ static Status start(Op *op, IndexScan *s)
     ExecPinned *pinned = scan_pinned(op, s->ranges.scan);
     Status st = ranges_compute(op, &s->ranges);
     s->started = true;
-    s->at = s->n_tids = s->next_range = 0;
+    s->at = s->n_tids = s->next_range = s->misses = 0;
     s->fetched = s->addresses = 0;
     s->pinned = pinned != NULL;
     ASSERT(s->ranges.index->valid_from.v <= txn_snapshot_ts(op->exec->env->txn).v); /* P4 of physical.h */
@@ -175,6 +185,7 @@ static Status fetch_rows(Op *op, IndexScan *s)
         bool found;
         st = scan_fetch(op, s->ranges.scan, &s->map, s->tids[s->at++], &s->strings, out, n, &found);
         n += st == ST_OK && found;
+        s->misses = st == ST_OK && found ? 0 : s->misses + 1;
     }
     s->n = n;
     s->fetched += n;

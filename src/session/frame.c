@@ -4,6 +4,7 @@
 #include "os/thread.h"
 #include "session/core.h"
 #include "settings/undo.h"
+#include "txn/deferred.h"
 
 enum { FRAME_ARENA_BYTES = 4096 };
 
@@ -207,6 +208,7 @@ Status frame_push(Session *s, const FrameOptions *options, Frame **out_frame)
     if (parent->depth == FRAME_DEPTH_MAX || !os_stack_ok(OS_STACK_RESERVE)) {
         return err_set(&s->error, ST_STATEMENT_TOO_COMPLEX, NULL);
     }
+    TRY(s->txn != NULL ? txn_write_deferred(&s->cx, s->txn) : ST_OK); /* the frame's statements may see their rows */
     Frame *f = mem_alloc(&s->budget, sizeof *f);
     if (f == NULL) {
         return ctx_nomem(&s->cx, sizeof *f);

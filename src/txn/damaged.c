@@ -94,7 +94,7 @@ Status damaged_skip_undo(Ctx *cx, Txn *t, const UndoRec *rec)
     return log_record(cx, t->ts, true, WAL_TXN_SKIPPED, chain ? SKIPPED_CHAIN : 0, t->id, body, sizeof body);
 }
 
-Status damaged_leave_row(Ctx *cx, TxnSystem *ts, const UnsureRow *row, bool *io_said)
+Status damaged_leave_row(Ctx *cx, TxnSystem *ts, const DeadRow *row, bool *io_said)
 {
     bool failed = false;
     if (!*io_said) {

@@ -24,7 +24,7 @@ STATUS damaged_skip_undo(Ctx *cx, Txn *t, const UndoRec *rec);
  * A deleted row cannot be purged. It keeps its delete mark and loses its version, so that nobody sees it and purge goes
  * on; the sweep of the next start tries again. Logs only if *io_said is false, and sets it.
  */
-STATUS damaged_leave_row(Ctx *cx, TxnSystem *ts, const UnsureRow *row, bool *io_said);
+STATUS damaged_leave_row(Ctx *cx, TxnSystem *ts, const DeadRow *row, bool *io_said);
 
 /* Frees the page's version table, whatever it holds. The page is not read, and no latch is held. */
 STATUS damaged_drop_versions(Ctx *cx, TxnSystem *ts, PageId page);

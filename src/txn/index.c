@@ -120,6 +120,7 @@ static Status insert_once(Ctx *cx, Txn *t, BTree *index, BTreeRun *io_run, BTree
                      .lsn = w.lsn};
         t->undo_wal += w.undo_wal_bytes;
         (void)undo_push(t, &n);
+        dead_ranges_cut(t->ts, index, (BTreeBytes){data, w.data_len});
     }
     mutex_unlock(&t->undo_mutex);
     return st;
@@ -397,6 +398,7 @@ static Status merge_once(Ctx *cx, Txn *t, BTree *index, BTreeRun *io_run, BTreeU
     SYNC_POINT("index.merge.snapshot_checked");
     TRY(btree_insert(cx, index, TXN_NONE, io_run, data, unique, &w));
     op_release_undo(t->ts->store, w.undo_wal_bytes);
+    dead_ranges_cut(t->ts, index, (BTreeBytes){data, w.data_len});
     Status st = txn_snapshot_check(cx, t);
     const BTreeDelete how = {.kind = BTREE_PURGE, .newest = {t->snapshot}};
     for (BTreeBytes added = {data, w.data_len}; st != ST_OK && btree_entry_next(&added, &e);) {

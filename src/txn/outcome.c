@@ -55,11 +55,11 @@ static uint64_t settled_next_id(TxnSystem *ts)
     return next;
 }
 
-/* A transaction that is still listed after its commit counts as running, unless the snapshot sees the commit. */
+/* A transaction that is still listed after its commit counts as running, unless the snapshot sees the commit. One that was given up does not. */
 static bool runs_for(const Txn *other, uint64_t snapshot)
 {
     const uint64_t at = atomic_load_explicit(&other->committed_at, memory_order_acquire);
-    return at == 0 || at > snapshot;
+    return at == 0 ? !is_given_up(other->ts, other->id) : at > snapshot;
 }
 
 TxnOutcome txn_outcome(Txn *t, TxnId id)

@@ -5,21 +5,19 @@
  * Each lane is a stream of transactions in order; purge walks it from its start and stops at the first that is running, not
  * durable, or newer than the horizon.
  *
- * G1  A deleted row goes in this order: index entries, then in one record its slot and the promise to free its chains.
- *     Keys are made again from the row. Where one was computed by an expression and is not found, or has no value any more, the row
- *     waits (`unsure`) until its indexes were read through for its address; many rows share one such sweep.
+ * Deleted rows are only listed on the way, and freed together (dead_rows.c).
+ *
  * G2  An entry is removed from a version table only when its transaction is visible to every snapshot and durable; locks of running
  *     transactions below it are linked past it first.
  */
-#include "access/heap_packed.h"
 #include "base/try.h"
+#include "storage/damage.h"
 #include "txn/carry.h"
-#include "txn/damaged.h"
 #include "txn/purge.h"
 #include "txn/replay/replay_int.h"
 #include "txn/versions_spill.h"
 
-enum { PURGE_BODY_BYTES = 8 + OBJECT_BODY_BYTES, TURN_WAIT_US = 2000 };
+enum { TURN_WAIT_US = 2000 };
 
 static Status purge_begin(Ctx *cx, TxnSystem *ts, Purge *p)
 {
@@ -43,294 +41,7 @@ static void purge_end(Purge *p)
     mem_free(p->ts->budget, p->rec, p->rec != NULL ? UNDO_CHUNK_BYTES : 0);
 }
 
-/* ---- deleted rows ---- */
-
-typedef struct DeadRow {
-    ObjectRef table;
-    Tid tid;
-    UndoPtr ptr; /* the record of its delete, 0 when found by a sweep */
-    HeapValue *values;
-    uint16_t n;
-    PageId *chains; /* those of dropped columns too */
-    unsigned n_chains;
-} DeadRow;
-
-bool is_dead(const BufFrame *f, const HeapPage *p, unsigned slot, UndoPtr ptr)
-{
-    HeapRow row = heap_row(p, slot);
-    UndoPtr head = versions_head(page_versions(f), slot);
-    return row.used && row.deleted && (head == 0 || head == ptr);
-}
-
-/* Reads all columns of a packed row, and adds the chains of its values to that of its tail. */
-static Status read_packed(Ctx *cx, Purge *pg, const HeapPage *p, unsigned slot, const uint16_t *columns, DeadRow *d)
-{
-    Ctx sub = *cx;
-    unsigned n = 0;
-    sub.arena = &pg->arena;
-    if (d->n_chains > 1) {
-        return err_set(cx->err, ST_CORRUPTED, "a packed row has more than one tail");
-    }
-    Status st = heap_packed_chains(&sub, pg->ts->store, p, slot, d->chains + d->n_chains, NULL, &n);
-    d->n_chains += n;
-    return st == ST_OK ? heap_packed_read(&sub, pg->ts->store, p, slot, columns, p->layout->n_columns, d->values) : st;
-}
-
-/* Reads the row for its keys and chains; *out_dead false: nothing to do. */
-static Status read_dead(Ctx *cx, Purge *pg, const HeapShape *shape, PageId page, unsigned slot, DeadRow *d,
-                        bool *out_dead)
-{
-    BufFrame *f;
-    HeapPage p;
-    const HeapLayout *l = heap_newest(shape);
-    *out_dead = false;
-    arena_reset(&pg->arena);
-    uint16_t *cols = arena_alloc(&pg->arena, (l->n_columns + 1u) * sizeof *cols);
-    d->values = arena_alloc(&pg->arena, (l->n_columns + 1u) * sizeof *d->values);
-    char *strings = arena_alloc(&pg->arena, PAGE_BYTES);
-    if (cols == NULL || d->values == NULL || strings == NULL) {
-        return ctx_nomem(cx, PAGE_BYTES);
-    }
-    Status st = table_page_fix(cx, pg->ts, page, d->table.id, LATCH_SHARED, &f);
-    if (st != ST_OK) {
-        return st;
-    }
-    st = heap_open(buf_page(f), shape, cx->err, &p);
-    if (st == ST_OK && is_dead(f, &p, slot, d->ptr)) {
-        for (uint16_t c = 0; c < l->n_columns; c++) {
-            cols[c] = c;
-        }
-        d->chains = ARENA_ARRAY(&pg->arena, PageId, p.packed ? HEAP_ROW_CHAINS_MAX : p.n_columns + 1u);
-        st = d->chains != NULL ? heap_row_chains(&p, slot, cx->err, d->chains, &d->n_chains)
-                               : ctx_nomem(cx, p.n_columns * sizeof *d->chains);
-        if (st == ST_OK) {
-            st = p.packed ? read_packed(cx, pg, &p, slot, cols, d)
-                          : heap_read(&p, slot, cols, l->n_columns, strings, cx->err, d->values);
-        }
-        d->tid = heap_tid(&p, slot);
-        d->n = l->n_columns;
-        *out_dead = st == ST_OK;
-    }
-    buf_unfix(f);
-    return st;
-}
-
-typedef struct EntryArg {
-    Purge *pg;
-    Tid tid;
-    bool unsure; /* result: an index may still have an entry */
-} EntryArg;
-
-static Status purge_entry(void *arg, Ctx *cx, BTree *index, BTreeBytes key, bool computed)
-{
-    EntryArg *e = arg;
-    BTreeWrite w = {.done = false};
-    BTreeDelete how = {.kind = BTREE_PURGE, .newest = {e->pg->census.horizon}};
-    Status st = key.p != NULL ? btree_delete(cx, index, TXN_NONE, key, e->tid, &how, &w) : ST_OK;
-    if (st == ST_OK && !w.done) {
-        atomic_fetch_add_explicit(&e->pg->ts->missing_entries, 1, memory_order_relaxed);
-        e->unsure |= computed;
-    }
-    return st;
-}
-
-static Status log_free(Ctx *cx, Purge *pg, StoreOp *op, BufFrame *f, const HeapPage *p, unsigned slot, const DeadRow *d)
-{
-    TxnSystem *ts = pg->ts;
-    uint8_t body[PURGE_BODY_BYTES + 8 * HEAP_ROW_CHAINS_MAX];
-    uint16_t s = (uint16_t)slot;
-    HeapData data;
-    Status st = pending_reserve(cx, ts, d->n_chains);
-    if (st != ST_OK) {
-        return st;
-    }
-    store_u64(body, pg->census.horizon);
-    put_object(body + 8, d->table);
-    for (unsigned i = 0; i < d->n_chains; i++) {
-        store_u64(body + PURGE_BODY_BYTES + 8 * i, d->chains[i].v);
-    }
-    heap_free_build(p, &s, 1, pg->buf, &data);
-    Lsn lsn = heap_log(op, f, &data, REC_PURGE, TXN_NONE, body, PURGE_BODY_BYTES + 8 * d->n_chains);
-    for (unsigned i = 0; i < d->n_chains; i++) {
-        pending_put(ts, (PendingFree){d->table, d->chains[i], pg->census.horizon, lsn.v});
-    }
-    PageVersions *v = page_versions(f);
-    if (versions_head(v, slot) != 0) {
-        carried_forget(ts, v, slot);
-        versions_remove(v, slot);
-        versions_sub_delete(ts, v);
-        versions_trim(ts, f);
-    }
-    return ST_OK;
-}
-
-static Status free_dead(Ctx *cx, Purge *pg, PageId page, unsigned slot, const DeadRow *d)
-{
-    TxnSystem *ts = pg->ts;
-    OpNeed need = {.wal_bytes = wal_record_bytes(1, heap_slots_bytes(1) + PURGE_BODY_BYTES + 8 * d->n_chains),
-                   .frames = 2,
-                   .is_undo = d->ptr != 0}; /* the sweep runs beside transactions and must not take their reserve */
-    StoreOp op;
-    BufFrame *f;
-    HeapPage p;
-    HeapSpace space = {0};
-    StoreObject *table = NULL;
-    Status st = op_begin(cx, ts->store, &need, &op);
-    if (st != ST_OK) {
-        return st;
-    }
-    mutex_lock(&ts->free_mutex);
-    mutex_lock(&ts->pending_mutex);
-    st = table_page_fix(cx, ts, page, d->table.id, LATCH_EXCLUSIVE, &f);
-    if (st == ST_OK) {
-        st = heap_open(buf_page(f), NULL, cx->err, &p);
-        if (st == ST_OK && is_dead(f, &p, slot, d->ptr) && tid_eq(heap_tid(&p, slot), d->tid)) {
-            st = log_free(cx, pg, &op, f, &p, slot, d);
-            space = space_after_free(f);
-        }
-        buf_unfix(f);
-    }
-    mutex_unlock(&ts->pending_mutex);
-    mutex_unlock(&ts->free_mutex);
-    op_end(&op);
-    if (st == ST_OK) {
-        space_offer(cx, ts, d->table, space, &table);
-        object_close(table);
-    }
-    return st;
-}
-
-/* ---- rows whose entries are looked for by address ---- */
-
-typedef struct Sweep {
-    Purge *pg;
-    U64Map tids;
-    BTree *index;
-} Sweep;
-
-static Status sweep_entry(void *arg, Ctx *cx, const BTreeEntry *e)
-{
-    Sweep *s = arg;
-    BTreeWrite w;
-    uint64_t unused;
-    BTreeDelete how = {.kind = BTREE_PURGE, .newest = {s->pg->census.horizon}};
-    return u64map_get(&s->tids, e->tid.v, &unused) ? btree_delete(cx, s->index, TXN_NONE, e->key, e->tid, &how, &w)
-                                                   : ST_OK;
-}
-
-static Status sweep_index(void *arg, Ctx *cx, BTree *index)
-{
-    Sweep *s = arg;
-    s->index = index;
-    atomic_fetch_add_explicit(&s->pg->ts->index_sweeps, 1, memory_order_relaxed);
-    return btree_sweep(cx, index, TID_NONE, sweep_entry, s);
-}
-
-/* Frees one of them; the row is read again for its chains. */
-static Status free_unsure(Ctx *cx, Purge *pg, const HeapShape *shape, const UnsureRow *u)
-{
-    DeadRow d = {.table = u->table, .ptr = u->ptr};
-    bool dead;
-    Status st = read_dead(cx, pg, shape, tid_page(u->tid), tid_slot(u->tid), &d, &dead);
-    return st == ST_OK && dead && tid_eq(d.tid, u->tid) ? free_dead(cx, pg, tid_page(u->tid), tid_slot(u->tid), &d)
-                                                        : st;
-}
-
-/* All those of the last one's table. They leave the list when everything is done: a failure leaves it to the next pass. */
-static Status settle_table(Ctx *cx, Purge *pg)
-{
-    TxnSystem *ts = pg->ts;
-    Sweep s = {.pg = pg};
-    const HeapShape *shape = NULL;
-    ObjectRef table = ts->unsure.v[ts->unsure.n - 1].table;
-    size_t kept = 0;
-    u64map_init(&s.tids, ts->budget);
-    Status st = ts->hooks.shape(ts->hooks.arg, cx, table, &shape);
-    const bool gone = st == ST_NOT_FOUND;
-    if (gone) {
-        err_clear(cx->err);
-        st = ST_OK;
-    }
-    for (size_t i = 0; st == ST_OK && i < ts->unsure.n; i++) {
-        const UnsureRow *u = &ts->unsure.v[i];
-        if (u->table.id.v == table.id.v && !u64map_put(&s.tids, u->tid.v, 0)) {
-            st = ctx_nomem(cx, sizeof *u);
-        }
-    }
-    if (st == ST_OK && !gone && ts->hooks.indexes != NULL) {
-        st = ts->hooks.indexes(ts->hooks.arg, cx, sweep_index, &s);
-    }
-    const Status swept = st;
-    st = status_is_damage(st) ? ST_OK : st;
-    for (size_t i = 0; st == ST_OK && i < ts->unsure.n; i++) {
-        const UnsureRow *u = &ts->unsure.v[i];
-        if (u->table.id.v == table.id.v) {
-            st = swept != ST_OK ? swept
-                 : gone         ? drop_entry(cx, ts, table, tid_page(u->tid), tid_slot(u->tid), u->ptr)
-                                : free_unsure(cx, pg, shape, u);
-            st = status_is_damage(st) ? damaged_leave_row(cx, ts, u, &pg->damage_logged) : st;
-        }
-    }
-    for (size_t i = 0; st == ST_OK && i < ts->unsure.n; i++) {
-        if (ts->unsure.v[i].table.id.v != table.id.v) {
-            ts->unsure.v[kept++] = ts->unsure.v[i];
-        }
-    }
-    ts->unsure.n = st == ST_OK ? kept : ts->unsure.n;
-    u64map_done(&s.tids);
-    return st;
-}
-
-Status settle_unsure(Ctx *cx, Purge *pg)
-{
-    Status st = ST_OK;
-    while (st == ST_OK && pg->ts->unsure.n > 0) {
-        st = settle_table(cx, pg);
-    }
-    return st;
-}
-
-static Status wait_for_sweep(Ctx *cx, Purge *pg, const DeadRow *d)
-{
-    UnsureRow u = {d->table, d->tid, d->ptr};
-    if (!VEC_PUSH(&pg->ts->unsure, u)) {
-        return ctx_nomem(cx, sizeof u);
-    }
-    return pg->ts->unsure.n >= UNSURE_MAX ? settle_unsure(cx, pg) : ST_OK;
-}
-
-/* ---- one deleted row ---- */
-
-Status purge_deleted(Ctx *cx, Purge *pg, ObjectRef table, PageId page, unsigned slot, UndoPtr ptr, Ts deleted_at)
-{
-    TxnSystem *ts = pg->ts;
-    const HeapShape *shape;
-    bool dead;
-    DeadRow d = {.table = table, .ptr = ptr};
-    if (pg->only_forgets) { /* the leader frees the row; until then its page is on the sweep list */
-        return drop_entry(cx, ts, table, page, slot, ptr);
-    }
-    TRY(horizon_announce(cx, ts, pg->census.horizon));
-    Status st = ts->hooks.shape(ts->hooks.arg, cx, table, &shape);
-    if (st == ST_NOT_FOUND) {
-        err_clear(cx->err);
-        return drop_entry(cx, ts, table, page, slot, ptr); /* the whole table goes, or is gone */
-    }
-    if (st == ST_OK) {
-        st = read_dead(cx, pg, shape, page, slot, &d, &dead);
-    }
-    if (st != ST_OK || !dead) {
-        return st;
-    }
-    TxnPurgeRow row = {.table = table, .tid = d.tid, .values = d.values, .n_columns = d.n, .deleted_at = deleted_at};
-    EntryArg arg = {.pg = pg, .tid = d.tid};
-    st = ts->hooks.purge_keys(ts->hooks.arg, cx, &row, purge_entry, &arg);
-    SYNC_POINT("purge.before_free");
-    if (st == ST_OK && arg.unsure) {
-        return wait_for_sweep(cx, pg, &d);
-    }
-    return st == ST_OK ? free_dead(cx, pg, page, slot, &d) : st;
-}
+/* ---- version table entries ---- */
 
 /* A delete whose row stays, in a table that is dropped or damaged: only the version table lets go. */
 Status drop_entry(Ctx *cx, TxnSystem *ts, ObjectRef table, PageId page, unsigned slot, UndoPtr ptr)
@@ -347,8 +58,6 @@ Status drop_entry(Ctx *cx, TxnSystem *ts, ObjectRef table, PageId page, unsigned
     buf_unfix_versions(f);
     return ST_OK;
 }
-
-/* ---- version table entries ---- */
 
 static Status forget_row(Ctx *cx, Purge *pg, BufFrame *f, unsigned slot, UndoPtr ptr, const UndoRec *r)
 {
@@ -408,9 +117,7 @@ static Status purge_record(Ctx *cx, Purge *pg, UndoPtr ptr, uint64_t commit_ts)
     Status st;
     switch (r->type) {
     case UNDO_DELETE: /* locks of running transactions below it have followed the row */
-        st = purge_deleted(cx, pg, object, tid_page(tid), tid_slot(tid), ptr, (Ts){commit_ts});
-        return status_is_damage(st) ? damaged_leave_row(cx, pg->ts, &(UnsureRow){object, tid, ptr}, &pg->damage_logged)
-                                    : st;
+        return purge_deleted(cx, pg, (DeadRow){.table = object, .tid = tid, .ptr = ptr, .deleted_at = {commit_ts}});
     case UNDO_INSERT:
     case UNDO_UPDATE:
     case UNDO_LOCK:
@@ -596,9 +303,13 @@ static Status run_pass(Ctx *cx, Purge *pg, SweepExtent sweep)
     for (UndoLane *lane = purge_lanes(ts); lane != NULL; lane = lane->next_all) {
         TRY(purge_lane(cx, pg, lane));
     }
-    TRY(settle_unsure(cx, pg));
+    TRY(dead_rows_free(cx, pg));
+    dead_ranges_expire(ts, pg->census.horizon);
     TRY(carried_purge(cx, ts, false));
     for (PendingFree f; !pg->only_forgets && pending_due(ts, pg->census.horizon, pg->durable, &f);) {
+        if (f.chain.v == 0 && undoers_are_busy(ts)) { /* A1 of give_up.c */
+            break;
+        }
         TRY(free_pending(cx, pg, &f));
     }
     TRY(prunes ? prune(cx, pg) : undo_trim_file(cx, &ts->undo));
@@ -656,5 +367,6 @@ Status purge_pass(Ctx *cx, TxnSystem *ts, SweepExtent sweep, uint64_t *out_left)
 
 Status txn_purge(Ctx *cx, TxnSystem *ts, uint64_t *out_left)
 {
+    TRY(undoers_wait(cx, ts));
     return purge_pass(cx, ts, SWEEP_ALL, out_left);
 }

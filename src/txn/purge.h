@@ -1,12 +1,10 @@
 /*
- * txn/purge.h: what the files of a purge pass share: purge.c, sweep.c, prune.c and horizon.c. Private; a pass runs under purge_mutex.
+ * txn/purge.h: what the files of a purge pass share: purge.c, dead_rows.c, sweep.c, prune.c and horizon.c. Private; a pass runs under purge_mutex.
  */
 #ifndef RDB_TXN_PURGE_H
 #define RDB_TXN_PURGE_H
 
 #include "txn/txn_int.h"
-
-enum { UNSURE_MAX = 65536 }; /* rows for which an index is read through at a time */
 
 /* How much of the sweep list a pass works off. */
 typedef enum SweepExtent { SWEEP_SLICE, SWEEP_ALL } SweepExtent;
@@ -51,12 +49,6 @@ bool purge_may_run(const TxnSystem *ts);
 STATUS purge_pass(Ctx *cx, TxnSystem *ts, SweepExtent sweep, uint64_t *out_left);
 /* One pass of a follower. *out_horizon: no commit up to there has versions any more. */
 STATUS purge_forget_locked(Ctx *cx, TxnSystem *ts, uint64_t *out_horizon);
-/* Is the slot a deleted row that nobody sees? `ptr`: the record of its delete, 0 in a sweep. The page is latched. */
-bool is_dead(const BufFrame *f, const HeapPage *p, unsigned slot, UndoPtr ptr);
-/* Frees such a row with its index entries, or puts it on ts->unsure. `deleted_at` TS_NONE: not known. */
-STATUS purge_deleted(Ctx *cx, Purge *pg, ObjectRef table, PageId page, unsigned slot, UndoPtr ptr, Ts deleted_at);
-/* Frees the rows on ts->unsure. */
-STATUS settle_unsure(Ctx *cx, Purge *pg);
 /* The first of all lanes; new ones are only ever put in front. */
 UndoLane *purge_lanes(TxnSystem *ts);
 /* Copies a record of a lane to pg->rec. */
@@ -64,8 +56,16 @@ STATUS purge_read(Ctx *cx, Purge *pg, UndoPtr ptr);
 /* Takes from the start of the lane what is not above the horizon or unlinked_to. */
 STATUS purge_lane(Ctx *cx, Purge *pg, UndoLane *lane);
 
+/* dead_rows.c */
+/* Is the slot a deleted row that nobody sees? `ptr`: the record of its delete, 0 in a sweep. The page is latched. */
+bool is_dead(const BufFrame *f, const HeapPage *p, unsigned slot, UndoPtr ptr);
+/* Puts such a row on ts->dead, after freeing those that are there if the list is full. */
+STATUS purge_deleted(Ctx *cx, Purge *pg, DeadRow row);
+/* Frees the rows on ts->dead with their index entries. After a failure those of some tables are still listed. */
+STATUS dead_rows_free(Ctx *cx, Purge *pg);
+
 /* sweep.c */
-/* ts->unsure is empty. Fails only for the machine's reasons (memory, disk) and for interrupts. */
+/* ts->dead is empty. Fails only for the machine's reasons (memory, disk) and for interrupts. */
 STATUS sweep_some(Ctx *cx, Purge *pg, SweepExtent extent);
 size_t sweep_begin_locked(TxnSystem *ts); /* makes the pages listed so far due, and returns their number */
 size_t sweep_pages_left(const TxnSystem *ts);

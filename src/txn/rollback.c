@@ -5,11 +5,13 @@
  * made, string bytes too. The same code runs for ROLLBACK, ROLLBACK TO and after a crash.
  *
  * B1  Compensations are logged in the exact reverse order of the records they undo, each naming it (body: its LSN): replay pops
- *     them off in the same order.
+ *     them off in the same order. A record whose index entries were removed ahead (rollback_entries.c) has none, and is popped by
+ *     the next one.
  */
 #include "txn/carry.h"
 #include "txn/damaged.h"
 #include "txn/prepared/prepared_int.h"
+#include "txn/rollback_entries.h"
 #include "txn/serial/read_set.h"
 #include "txn/versions_spill.h"
 
@@ -72,6 +74,7 @@ typedef struct Undoing {
     uint8_t *payload; /* a copy in the buffer */
     UndoPtr ptr;
     uint8_t body[CLR_BODY_BYTES];
+    EntriesAhead ahead;
     StoreObject *offered; /* the table whose free slots were told of last; NULL = none */
 } Undoing;
 
@@ -236,6 +239,9 @@ static Status undo_index_insert(Ctx *cx, Undoing *u)
 {
     BTreeRef ref = {object_of(u), {u->rec.moved_to}};
     BTreeBytes entries = {u->payload, u->rec.payload_len};
+    if (entries_are_gone(&u->ahead, u->ptr)) {
+        return ST_OK;
+    }
     return btree_undo_insert(cx, u->ts->store, ref, u->t->id, entries, (Lsn){u->rec.lsn});
 }
 
@@ -355,8 +361,11 @@ enum { MEMORY_WAIT_US = 2000, MEMORY_TRIES = 5000 };
 static Status undo_last(RollbackCtx *rc, Undoing *u, UndoPtr until)
 {
     Txn *t = u->t;
-    mutex_lock(&t->undo_mutex);
     Status st = load(&rc->cx, u, t->last);
+    if (st == ST_OK && u->rec.type == UNDO_INDEX_INSERT) {
+        entries_remove_ahead(&rc->cx, t, until, &u->ahead); /* takes long, and does not keep checkpoints waiting */
+    }
+    mutex_lock(&t->undo_mutex);
     if (st == ST_OK) {
         st = undo_one(&rc->cx, u);
         st = status_is_damage(st) ? damaged_skip_undo(&rc->cx, t, &u->rec) : st;
@@ -368,7 +377,7 @@ static Status undo_last(RollbackCtx *rc, Undoing *u, UndoPtr until)
     return st;
 }
 
-enum { SAY_EVERY_US = 5000000, LOOK_AT_CLOCK = 1024 };
+enum { SAY_EVERY_US = 5000000, LOOK_AT_CLOCK = 1024, WAKE_EVERY = 1024 /* records */ };
 
 /* Where a long one stands, for the log. */
 typedef struct Progress {
@@ -393,7 +402,8 @@ static void progress(Progress *p, const Txn *t)
     }
 }
 
-static Status rollback(RollbackCtx *rc, Txn *t, UndoPtr until)
+/* `stop` is NULL unless the rollback runs in the background; once it is set, records may be left. */
+static Status rollback(RollbackCtx *rc, Txn *t, UndoPtr until, const _Atomic bool *stop)
 {
     Undoing u = {.t = t, .ts = t->ts};
     Progress p = {.all_bytes = t->undo_bytes};
@@ -402,6 +412,12 @@ static Status rollback(RollbackCtx *rc, Txn *t, UndoPtr until)
     while (st == ST_OK && t->last != until) {
         ASSERT(t->last != t->header);
         progress(&p, t);
+        if (stop != NULL && p.steps % WAKE_EVERY == 1) {
+            lock_txn_ended(t->ts->locks, t->id); /* who waits for a row that is free again goes on */
+            if (atomic_load(stop)) {
+                break;
+            }
+        }
         st = undo_last(rc, &u, until);
         if (st == ST_OK) {
             tries = 0;
@@ -419,7 +435,7 @@ Status rollback_to(Ctx *cx, Txn *t, UndoPtr until)
 {
     RollbackCtx rc;
     ctx_rollback(&rc, cx);
-    return rollback_done(rollback(&rc, t, until), &rc, cx);
+    return rollback_done(rollback(&rc, t, until, NULL), &rc, cx);
 }
 
 /* One step for checkpoints. If one named the transaction after its end, followers would keep it, and its locks, for ever. */
@@ -442,11 +458,25 @@ Status rollback_all(Ctx *cx, Txn *t)
     ctx_rollback(&rc, cx);
     Status st = t->prepared != NULL ? prepared_revoke(&rc.cx, t) : ST_OK;
     if (st == ST_OK) {
-        st = rollback(&rc, t, t->header);
+        st = rollback(&rc, t, t->header, NULL);
     }
     if (st == ST_OK) {
         st = log_abort(&rc.cx, t);
     }
     SYNC_POINT("txn.abort_logged");
     return rollback_done(st, &rc, cx);
+}
+
+/* After a failure txn_abort meets it again, and stops the engine. */
+bool abort_unless_stopped(Ctx *cx, Txn *t, const _Atomic bool *stop)
+{
+    RollbackCtx rc;
+    ASSERT(t->prepared == NULL);
+    ctx_rollback(&rc, cx);
+    if (rollback(&rc, t, t->header, stop) == ST_OK && t->last != t->header) {
+        return false;
+    }
+    (void)txn_abort(cx, t);
+    err_clear(cx->err);
+    return true;
 }

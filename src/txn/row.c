@@ -164,6 +164,9 @@ static Status retreat(Ctx *cx, RowChange *rc)
 static Status wait_turn(Ctx *cx, RowChange *rc, LockWait wait, const char *doing)
 {
     TRY(rc->partial.record != 0 ? retreat(cx, rc) : ST_OK);
+    if (wait != LOCK_WAIT && is_given_up(rc->t->ts, rc->check.wait_for)) { /* to its client it has ended */
+        return wait_for_writer(cx, rc->t, rc->check.wait_for, rc->check.wait_record);
+    }
     if (wait == LOCK_TRY) {
         return ST_WOULD_BLOCK;
     }

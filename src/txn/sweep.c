@@ -4,7 +4,7 @@
  * Such rows have a delete mark and no version table entry, so every reader and writer takes them for gone. Their pages are on the
  * sweep list, which each checkpoint writes to the log. Purge passes work the list off in slices, beside running transactions.
  *
- * G4  A page leaves the list only when none of its rows waits on `unsure` (Y2). The list changes under purge_mutex and free_mutex.
+ * G4  A page leaves the list only when none of its rows waits on `dead` (Y2). The list changes under purge_mutex and free_mutex.
  */
 #include "base/rng.h"
 #include "base/try.h"
@@ -13,7 +13,7 @@
 #include "txn/versions_spill.h"
 
 enum {
-    SLICE_ROWS = 16384, /* then the lanes have their turn; a page counts as one more row */
+    SLICE_ROWS = 262144,
     PAGES_WORTH_A_LINE = 64,
     PROGRESS_STEPS = 10,
 };
@@ -128,7 +128,7 @@ static Status sweep_page(Ctx *cx, Purge *pg, SweepPage sp, size_t *io_rows)
     TRY(st);
     TRY(dead_slots(cx, ts, sp, slots, &n));
     for (unsigned i = 0; i < n; i++) {
-        TRY(purge_deleted(cx, pg, sp.object, sp.page, slots[i], 0, TS_NONE));
+        TRY(purge_deleted(cx, pg, (DeadRow){.table = sp.object, .tid = tid_make(sp.page, slots[i], 0)}));
         TRY(ctx_poll(cx));
     }
     *io_rows += n;
@@ -150,24 +150,23 @@ static void tell_progress(TxnSystem *ts, size_t before, size_t done)
     }
 }
 
-/* Rows on `unsure` cost a read of whole indexes at the end of the slice, so a slice that has some is longer. */
+/* After a slice the lanes have their turn. A page counts as one more row. */
 static Status sweep_slice(Ctx *cx, Purge *pg)
 {
     TxnSystem *ts = pg->ts;
     const size_t from = ts->sweep_done;
     size_t at = from;
     Status st = ST_OK;
-    ASSERT(ts->unsure.n == 0);
-    for (size_t rows = 0; st == ST_OK && at < ts->sweep_end && rows < (ts->unsure.n > 0 ? UNSURE_MAX : SLICE_ROWS);
-         at++) {
+    ASSERT(ts->dead.n == 0);
+    for (size_t rows = 0; st == ST_OK && at < ts->sweep_end && rows < SLICE_ROWS; at++) {
         st = sweep_page(cx, pg, ts->sweep.v[at], &rows);
         st = pass_over(cx, ts, st, at, at + 1);
         rows++;
     }
     if (st == ST_OK) {
-        st = pass_over(cx, ts, settle_unsure(cx, pg), from, at);
+        st = pass_over(cx, ts, dead_rows_free(cx, pg), from, at);
     }
-    ts->unsure.n = 0; /* If any are left, their pages are still listed. */
+    ts->dead.n = 0; /* If any are left, their pages are still listed. */
     TRY(st);
     tell_progress(ts, from, at);
     advance(ts, at);

@@ -7,6 +7,12 @@
 #include "txn/replay/replay_int.h"
 #include "txn/versions_spill.h"
 
+enum {
+    SWEEP_ROWS = 16, /* so many entries by their keys cost about as much as reading a leaf through */
+    SORTED_UNDO_BYTES = 4096,
+    GIVE_UP_BYTES = 16 << 20, /* about a tenth of a second's work */
+};
+
 void txn_config_default(TxnConfig *c)
 {
     *c = (TxnConfig){.undo_memory_bytes = 64u << 20,
@@ -95,7 +101,7 @@ static void init_fields(TxnSystem *ts, Vfs *vfs, Budget *budget, Log *log, const
     ts->config = *config;
     ts->hooks = *hooks;
     ts->recovering = true;
-    ts->pending.budget = ts->sweep.budget = ts->unsure.budget = budget;
+    ts->pending.budget = ts->sweep.budget = ts->dead.budget = budget;
     u64map_init(&ts->sweep_index, budget);
     u64map_init(&ts->replay, budget);
     u64map_init(&ts->losers, budget);
@@ -115,6 +121,10 @@ static void init_fields(TxnSystem *ts, Vfs *vfs, Budget *budget, Log *log, const
     cond_init(&ts->job_cond);
     spin_init(&ts->commit_lock, RANK_COMMIT);
     spin_init(&ts->marks_lock, RANK_VERSION_TABLE);
+    dead_ranges_init(ts);
+    ts->sweep_rows = SWEEP_ROWS;
+    ts->sorted_undo_bytes = SORTED_UNDO_BYTES;
+    ts->give_up_bytes = GIVE_UP_BYTES;
     atomic_init(&ts->next_txn, 2);
     atomic_init(&ts->published, 1);
 }
@@ -201,6 +211,12 @@ static void free_replayed(TxnSystem *ts)
         txn_abandon(ts->replayer->losers.v[i]);
         txn_free(ts->replayer->losers.v[i]);
     }
+    for (Undoer *u = ts->undoers; u < ts->undoers + UNDOERS_MAX; u++) {
+        if (u->txn != NULL) {
+            txn_abandon(u->txn);
+            txn_free(u->txn);
+        }
+    }
 }
 
 void txn_close(Ctx *cx, TxnSystem *ts, bool checkpoint)
@@ -209,6 +225,7 @@ void txn_close(Ctx *cx, TxnSystem *ts, bool checkpoint)
         return;
     }
     replayer_stop(ts);
+    undoers_stop(ts, checkpoint);
     checkpoint = checkpoint && !(ts->store != NULL && txn_is_follower(ts)); /* a follower has nothing to log */
     purge_stop(ts, checkpoint);
     if (ts->store != NULL) {
@@ -232,6 +249,7 @@ void txn_close(Ctx *cx, TxnSystem *ts, bool checkpoint)
         store_close(cx, ts->store, checkpoint && !ts->abandoned && !l.failed);
     }
     free_replayed(ts);
+    dead_ranges_done(ts);
     commit_queue_done(ts);
     prepared_table_done(ts);
     while (ts->all_lanes != NULL) {
@@ -251,7 +269,7 @@ void txn_close(Ctx *cx, TxnSystem *ts, bool checkpoint)
     budget_release(ts->budget, ts->n_slots * sizeof *ts->slots);
     VEC_DONE(&ts->pending);
     VEC_DONE(&ts->sweep);
-    VEC_DONE(&ts->unsure);
+    VEC_DONE(&ts->dead);
     u64map_done(&ts->sweep_index);
     u64map_done(&ts->replay);
     u64map_done(&ts->losers);

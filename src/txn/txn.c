@@ -134,6 +134,9 @@ static void empty(Txn *t)
     if (t->slot != TXN_NO_SLOT) {
         snapshots_end(t);
     }
+    if (UNLIKELY(t->deferred != NULL)) {
+        deferred_drop(t);
+    }
     lock_owner_end(&t->locks);
     read_set_free(ts, t->reads);
     undo_reader_done(&t->reader);
@@ -524,7 +527,7 @@ static Status admit_queued(Ctx *cx, Txn *t)
 
 Status txn_commit_begin(Ctx *cx, Txn *t)
 {
-    ASSERT(t->state == TXN_ACTIVE);
+    ASSERT(t->state == TXN_ACTIVE && t->deferred == NULL);
     if (t->id.v == 0) {
         t->state = TXN_COMMITTING;
         return ST_OK;
@@ -717,6 +720,9 @@ void txn_savepoint(Txn *t, TxnSavepoint *out)
 Status txn_rollback_to(Ctx *cx, Txn *t, const TxnSavepoint *sp)
 {
     Status st = ST_OK;
+    if (UNLIKELY(t->deferred != NULL)) {
+        deferred_roll_back(t, sp->undo);
+    }
     if (t->id.v != 0) {
         st = rollback_to(cx, t, sp->undo == 0 ? t->header : sp->undo);
     }

@@ -426,6 +426,7 @@ struct Txn {
     ObjId for_all; /* the table of txn_insert_for_all, 0 = none */
     void *note;    /* for commit_hook */
     Lsn last_lsn;  /* the end of its newest record that has undo */
+    struct Deferred *deferred; /* index entries that are still to be inserted; NULL = none */
     bool has_events; /* txn_mark_events */
     CommitNote events;
     /* From here on not zeroed at the begin. These stay from one transaction of a session to the next (txn_begin_next): */
@@ -451,12 +452,14 @@ typedef struct SnapshotSlot {
     uint32_t next_free;
 } SnapshotSlot;
 
-/* A dead row whose entry some index may still have, under a key that cannot be computed any more. */
-typedef struct UnsureRow {
+/* A deleted row that no snapshot sees (dead_rows.c). */
+typedef struct DeadRow {
     ObjectRef table;
-    Tid tid;
-    UndoPtr ptr; /* the record of its delete, 0 when found by a sweep */
-} UnsureRow;
+    Tid tid;       /* its generation is not to be believed */
+    UndoPtr ptr;   /* the record of its delete, 0 when found by a sweep */
+    Ts deleted_at; /* TS_NONE: not known */
+    uint8_t state; /* while it is being freed */
+} DeadRow;
 
 typedef struct SweepPage {
     ObjectRef object;
@@ -480,6 +483,31 @@ typedef struct Cancelling {
     int64_t since_us;        /* a limit has been passed since then; */
     uint64_t published_then; /* 0: it has not */
 } Cancelling;
+
+enum { RANGE_SLOTS = 64, UNDOERS_MAX = 4 };
+
+/* The dead ranges of one index (dead_ranges.c). */
+typedef struct RangeSlot {
+    Mutex mutex;            /* RANK_LEAF: all below */
+    _Atomic uint64_t index; /* its object; 0 = none */
+    uint64_t used_ts;
+    struct IndexRanges *ranges;
+} RangeSlot;
+
+typedef struct DeadRanges {
+    _Atomic uint64_t taken; /* a bit for each slot; every insert into an index reads it */
+    uint32_t learn_least;   /* entries of a range; tests lower it */
+    RangeSlot slots[RANGE_SLOTS];
+} DeadRanges;
+
+/* A thread for one rollback in the background (give_up.c). */
+typedef struct Undoer {
+    _Atomic bool is_claimed; /* a session is handing over; it alone touches `thread` */
+    _Atomic bool is_busy;
+    _Atomic uint64_t id; /* of the transaction; it stays when that has ended */
+    Txn *txn;
+    OsThread *thread;
+} Undoer;
 
 struct TxnSystem {
     Budget *budget;
@@ -525,7 +553,7 @@ struct TxnSystem {
     U64Map pending_objects;  /* those that wait to be freed as a whole */
     U64Map pending_chains;   /* during replay: place in `pending` */
     VEC(PendingFree) stated; /* during replay: what the records of a checkpoint's state have brought so far */
-    VEC(UnsureRow) unsure;   /* purge_mutex */
+    VEC(DeadRow) dead;       /* purge_mutex */
     VEC(SweepPage) sweep;    /* pages with delete marks that no version table knows of (sweep.c) */
     size_t sweep_done,
         sweep_end;      /* those before the first are swept, those from the second on wait for the next start */
@@ -551,6 +579,14 @@ struct TxnSystem {
     OsThread *purge_thread;
     _Atomic uint64_t commits, aborts, purged, stale_tids, version_tables, unpurged, missing_entries, index_sweeps;
     Outcomes outcomes;
+    _Atomic uint32_t n_deferring; /* transactions with deferred entries */
+    /* Tests lower these three. */
+    uint32_t sweep_rows;        /* dead rows for each page of an index, from which on purge reads it through */
+    uint64_t sorted_undo_bytes; /* of undo, from which on a rollback sorts index entries, */
+    uint64_t give_up_bytes;     /* and goes to the background */
+    _Atomic bool undoers_stop;
+    Undoer undoers[UNDOERS_MAX];
+    DeadRanges ranges;
 };
 
 struct TxnTable {
@@ -562,6 +598,13 @@ struct TxnTable {
     const char *name;            /* NULL = it has none */
     uint64_t uncompressed[HEAP_COLUMNS_MAX / 64 + 1]; /* a bit for each physical column */
 };
+
+/* The memory in which purge, or one rollback, collects rows or index entries to change them in order. */
+static inline size_t txn_batch_bytes(const TxnSystem *ts)
+{
+    const size_t least = 2 * BTREE_RUN_BYTES, most = (size_t)128 << 20, share = ts->config.version_table_bytes / 16;
+    return share < least ? least : share > most ? most : share;
+}
 
 /* txn.c */
 /* ctx_nomem for what grows with the size of a transaction and cannot spill: the hint names memory_limit. */
@@ -693,6 +736,30 @@ uint32_t rollback_delete_bytes(void);
 void rollback_keep_reserve(Txn *t, uint32_t admitted, uint32_t needed);
 STATUS rollback_to(Ctx *cx, Txn *t, UndoPtr until);
 STATUS rollback_all(Ctx *cx, Txn *t); /* with the record that says so */
+
+/*
+ * txn_abort for a thread in the background: whoever waits for a row goes on as soon as that is free. False: *stop was set first, and
+ * the transaction is still a running writer. A failure stops the engine.
+ */
+bool abort_unless_stopped(Ctx *cx, Txn *t, const _Atomic bool *stop);
+
+/* give_up.c */
+bool is_given_up(TxnSystem *ts, TxnId id); /* is it, or was it lately, rolled back in the background? */
+bool undoers_are_busy(TxnSystem *ts);
+STATUS undoers_wait(Ctx *cx, TxnSystem *ts); /* for the rollbacks that run now */
+/* Without `finish` transactions may be left in Undoer.txn. */
+void undoers_stop(TxnSystem *ts, bool finish);
+
+/* deferred.c; t->deferred is not NULL */
+void deferred_drop(Txn *t);
+void deferred_roll_back(Txn *t, UndoPtr until);
+
+/* dead_ranges.c */
+void dead_ranges_init(TxnSystem *ts);
+void dead_ranges_done(TxnSystem *ts);
+/* After each insert into an index, with no latch held; `entries` as btree_insert has written them. */
+void dead_ranges_cut(TxnSystem *ts, const BTree *index, BTreeBytes entries);
+void dead_ranges_expire(TxnSystem *ts, uint64_t horizon); /* purge has removed the rows deleted up to there */
 
 /* record.c: appending undo records */
 typedef struct UndoNew {

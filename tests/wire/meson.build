@@ -24,6 +24,7 @@ wire_scripts = [
   'test_import',
   'test_index_kill',
   'test_interrupts',
+  'test_bulk',
   'test_large_transactions',
   'test_ledger',
   'test_limits',

@@ -7,14 +7,17 @@
  * The statement does not see its own changes: they carry its command number. So a row that the child delivers several times is changed by the
  * first one only (TXN_ROW_SELF).
  *
- * Between two steps no latch is held and nothing is half done: each row that was written has all its index entries.
+ * Between two steps no latch is held and nothing is half done: each row that was written has all its index entries. Only a large
+ * UPDATE defers some (may_defer).
  */
 #include "exec/write/modify.h"
 
 #include "base/try.h"
 #include "exec/route/route.h"
+#include "txn/deferred.h"
 
 enum { BATCH_ROWS = 256 }; /* physical rows of a batch are all in memory */
+enum { DEFER_AFTER = 32 }; /* rows of an UPDATE */
 
 /* ---- opening ---- */
 
@@ -225,11 +228,29 @@ static STATUS write_batch(Modify *m)
 
 /* ---- the operator ---- */
 
+static STATUS write_deferred(Modify *m)
+{
+    return m->writer.deferred != NULL ? txn_write_deferred(m->op->exec->cx, m->op->exec->env->txn) : ST_OK;
+}
+
 static STATUS give(Modify *m, Batch *b, ExecAnswer *out_answer)
 {
     m->op->out = m->out;
     *out_answer = EXEC_OUTPUT;
+    TRY(write_deferred(m)); /* whoever takes the rows may not come back */
     return batch_return(b, m->out);
+}
+
+/* Nothing else of the statement may write to the table or look up the new rows; routines see to that themselves. */
+static bool may_defer(const Modify *m)
+{
+    const Exec *e = m->op->exec;
+    for (uint32_t i = 0; i < e->plan->n_ctes; i++) {
+        if (e->plan->ctes[i].modifies) {
+            return false;
+        }
+    }
+    return m->op == e->root && m->op->node->u.modify.kind == LOGICAL_UPDATE && !m->set.linked && !m->main.fires_before;
 }
 
 static STATUS next_batch(Modify *m)
@@ -245,6 +266,9 @@ static STATUS next_batch(Modify *m)
     }
     const uint16_t *sel = in->sel != NULL ? in->sel + m->at : m->at > 0 ? b->found : NULL;
     m->at += n;
+    if (m->changed + n > DEFER_AFTER && m->writer.deferred == NULL && may_defer(m)) {
+        TRY(write_defer(&m->writer, &m->op->exec->arena, m->set.physical, m->set.n));
+    }
     return prepare(m, b, in, sel, n);
 }
 
@@ -281,6 +305,7 @@ static Status modify_step(Op *op, const Chunk *in, ExecAnswer *out_answer)
             st = ctx_poll(op->exec->cx);
         }
     }
+    st = st == ST_OK && op->ended[0] ? write_deferred(m) : st;
     *out_answer = op->ended[0] ? EXEC_DONE : EXEC_INPUT;
     return UNLIKELY(m->hooked) && st == ST_OK && op->ended[0] ? write_statement_ends(op) : st;
 }
@@ -310,7 +335,7 @@ static Status modify_restart(Op *op)
 static bool modify_renew(Op *op)
 {
     Modify *m = op->state;
-    if (op->node->u.modify.conflict != NULL || m->one_open || op->again != NULL) {
+    if (op->node->u.modify.conflict != NULL || m->one_open || op->again != NULL || m->writer.deferred != NULL) {
         return false;
     }
     m->in = NULL;

@@ -5,6 +5,7 @@
 
 #include "base/try.h"
 #include "txn/commit_queue.h"
+#include "txn/deferred.h"
 
 enum { SCRATCH_BYTES = 4096 }; /* enough for one row that is inserted; it grows */
 enum { SEARCH_BYTES = 128 * 1024 };
@@ -313,6 +314,42 @@ static STATUS check_exclusion(Writer *w, unsigned index, const HeapValue *row, T
     return arbitrates ? ST_UNIQUE_VIOLATION : r->repeated(r->arg, w->rel, index, (BTreeBytes){(const uint8_t *)"", 0}, tid);
 }
 
+/*
+ * A unique key that stays the same needs no check: until the transaction ends, the entry of the row's old version makes others wait. In an
+ * index that is being built that entry may be missing.
+ */
+STATUS write_defer(Writer *w, Arena *arena, const uint16_t *changed, uint32_t n)
+{
+    const CatRelation *rel = w->rel;
+    bool *deferred = ARENA_ARRAY(arena, bool, rel->n_indexes + 1u);
+    bool *reads = ARENA_ARRAY(arena, bool, w->n_physical + 1u);
+    if (deferred == NULL || reads == NULL) {
+        return ctx_nomem(w->env->cx, w->n_physical);
+    }
+    for (uint16_t i = 0; i < rel->n_indexes; i++) {
+        const CatIndex *x = &rel->indexes[i];
+        bool keeps_key = x->valid && x->immediate;
+        memset(reads, 0, w->n_physical * sizeof *reads);
+        catalog_index_reads(rel, x, reads);
+        for (uint32_t k = 0; k < n; k++) {
+            keeps_key &= !reads[changed[k]];
+        }
+        deferred[i] = x->ready && x->exclusion == NULL && (!x->unique || keeps_key);
+    }
+    w->deferred = deferred;
+    return ST_OK;
+}
+
+static STATUS defer_entries(Writer *w, unsigned index, const HeapValue *row, Tid tid)
+{
+    TRY(catalog_index_entries(&w->cx, &w->keys, index, row, &w->entries));
+    for (size_t k = 0; k < w->entries.sorted.n; k++) {
+        TRY(txn_index_defer(&w->cx, w->env->txn, w->rel->indexes[index].tree, w->rel->table, w->entries.sorted.v[k],
+                            tid));
+    }
+    return ST_OK;
+}
+
 STATUS write_entry(Writer *w, unsigned index, const HeapValue *row, Tid tid)
 {
     const CatIndex *x = &w->rel->indexes[index];
@@ -331,7 +368,7 @@ static STATUS add_entries(Writer *w, const HeapValue *row, Tid tid, bool others)
         if (others && write_by_runs(&w->rel->indexes[x])) {
             continue;
         }
-        st = write_entry(w, x, row, tid);
+        st = w->deferred != NULL && w->deferred[x] ? defer_entries(w, x, row, tid) : write_entry(w, x, row, tid);
         if (st == ST_UNIQUE_VIOLATION) {
             return write_unique_error(w, x, row);
         }

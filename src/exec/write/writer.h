@@ -40,6 +40,7 @@ typedef struct Writer {
     StrBuf key;
     CatEntries entries;
     Arena search;         /* of one search for an exclusion constraint */
+    const bool *deferred; /* by index: its entries may wait for txn_write_deferred; NULL = those of none */
     const bool *arbiters; /* by index, under ON CONFLICT; otherwise NULL */
 } Writer;
 
@@ -76,6 +77,11 @@ STATUS write_insert(Writer *w, HeapValue *rows, uint32_t n, Tid *out_tids, uint3
 STATUS write_entry(Writer *w, unsigned index, const HeapValue *row, Tid tid);
 /* All index entries of a row that this transaction has inserted. 23505. */
 STATUS write_entries(Writer *w, const HeapValue *row, Tid tid);
+/*
+ * From now on write_entries only hears of rows that have moved, with other values in the n physical columns at most, and nothing else
+ * inserts into the table. Entries that need no check are then deferred (txn/deferred.h).
+ */
+STATUS write_defer(Writer *w, Arena *arena, const uint16_t *changed, uint32_t n);
 /*
  * The entries of many rows in all indexes that write_by_runs names; the transaction has inserted the rows. *out_done false: something is in
  * the way of one of them, and all entries are to be inserted row by row.

@@ -9,49 +9,9 @@
 #include "txn/purge.h"
 #include "txn/replay/replay_int.h"
 
-enum { STEP_RECORDS = 1024, INTERRUPT_LOOK_US = 10000 };
+enum { INTERRUPT_LOOK_US = 10000 };
 
 /* ---- large losers ---- */
-
-/* Where the next step of a rollback ends. The records of one long value are undone together. */
-static Status step_end(Ctx *cx, Txn *t, UndoPtr *out_until)
-{
-    TxnSystem *ts = t->ts;
-    UndoPtr ptr = t->last;
-    Status st = ST_OK;
-    for (unsigned n = 0; st == ST_OK && ptr != t->header; n++) {
-        const UndoRec *r;
-        undo_load(cx, &ts->undo, ptr);
-        epoch_enter(ts->epoch);
-        st = undo_head(cx, &ts->undo, &t->reader, ptr, &r);
-        const bool stops = st != ST_OK || (n >= STEP_RECORDS && r->type != UNDO_OVERFLOW);
-        ptr = stops ? ptr : r->prev_txn;
-        epoch_leave(ts->epoch);
-        if (stops) {
-            break;
-        }
-    }
-    *out_until = ptr;
-    return st;
-}
-
-/* Returns false if a stop came first. A failure stops the engine, by way of txn_abort. */
-static bool roll_back_in_steps(Ctx *cx, Replayer *r, Txn *t)
-{
-    UndoPtr until;
-    Status st = ST_OK;
-    while (st == ST_OK && t->last != t->header) {
-        if (atomic_load(&r->losers_stop)) {
-            return false;
-        }
-        st = step_end(cx, t, &until);
-        st = st == ST_OK ? rollback_to(cx, t, until) : st;
-        lock_txn_ended(r->ts->locks, t->id); /* who waits for a row that is free again goes on */
-    }
-    err_clear(cx->err);
-    (void)txn_abort(cx, t);
-    return true;
-}
 
 static void losers_main(void *arg)
 {
@@ -60,7 +20,7 @@ static void losers_main(void *arg)
     Ctx cx;
     err_clear(&err);
     ctx_init(&cx, &err, r->ts->budget, NULL);
-    while (r->losers.n > 0 && roll_back_in_steps(&cx, r, r->losers.v[r->losers.n - 1])) {
+    while (r->losers.n > 0 && abort_unless_stopped(&cx, r->losers.v[r->losers.n - 1], &r->losers_stop)) {
         r->losers.n--;
     }
     if (r->losers.n == 0 && store_state(r->ts->store, NULL) == ST_OK) {

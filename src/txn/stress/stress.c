@@ -462,6 +462,12 @@ void stress_tune(const Stress *s, TxnSystem *ts)
         ts->spill.limit_bytes = 64;
         ts->spill.min_bytes = 1;
     }
+    if (s->config.seed % 4 != 0) { /* short transactions and small tables take the ways of large ones */
+        ts->sorted_undo_bytes = 0;
+        ts->sweep_rows = s->config.seed % 4 == 1 ? 1 : ts->sweep_rows;
+        ts->give_up_bytes = 1024;
+        ts->ranges.learn_least = 1;
+    }
 }
 
 Status stress_take_over(Stress *s, bool is_new, uint64_t acknowledged)

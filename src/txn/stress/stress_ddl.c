@@ -120,22 +120,20 @@ static StressTable *table_of(Stress *s, ObjectRef ref)
 static Status hook_shape(void *arg, Ctx *cx, ObjectRef table, const HeapShape **out_shape)
 {
     (void)cx;
-    StressTable *tb = table_of(arg, table);
-    if (tb == NULL) {
+    Stress *s = arg;
+    table_unref(s->purged);
+    s->purged = table_of(s, table);
+    if (s->purged == NULL) {
         return ST_NOT_FOUND;
     }
-    table_unref(tb);
     *out_shape = stress_shape(STRESS_LAYOUTS);
     return ST_OK;
 }
 
 static Status hook_keys(void *arg, Ctx *cx, const TxnPurgeRow *row, TxnPurgeEntry *entry, void *entry_arg)
 {
-    StressTable *tb = table_of(arg, row->table);
+    const StressTable *tb = ((Stress *)arg)->purged;
     Status st = ST_OK;
-    if (tb == NULL) {
-        return ST_OK; /* dropped since: its indexes go with it */
-    }
     StressRow r = {.a = row->values[COL_A].u64, .c = row->values[COL_C].i64};
     if (row->values[COL_B].state == HEAP_NULL) {
         r.nulls = 1u << COL_B;
@@ -148,13 +146,24 @@ static Status hook_keys(void *arg, Ctx *cx, const TxnPurgeRow *row, TxnPurgeEntr
             st = entry(entry_arg, cx, tb->index[i].tree, row_key(&r, i, buf), false);
         }
     }
-    table_unref(tb);
+    return st;
+}
+
+static Status hook_indexes(void *arg, Ctx *cx, Status (*index)(void *index_arg, Ctx *cx, BTree *tree), void *index_arg)
+{
+    const StressTable *tb = ((Stress *)arg)->purged;
+    Status st = ST_OK;
+    for (unsigned i = 0; i < STRESS_INDEXES && st == ST_OK; i++) {
+        st = tb->index[i].tree != NULL ? index(index_arg, cx, tb->index[i].tree) : ST_OK;
+    }
     return st;
 }
 
 static void hook_closing(void *arg)
 {
     Stress *s = arg;
+    table_unref(s->purged);
+    s->purged = NULL;
     for (unsigned i = 0; i < STRESS_TABLES_MAX; i++) {
         table_unref(s->tables[i]);
         s->tables[i] = NULL;
@@ -165,7 +174,7 @@ static void hook_closing(void *arg)
 
 void stress_hooks(Stress *s, TxnHooks *out)
 {
-    *out = (TxnHooks){.arg = s, .shape = hook_shape, .purge_keys = hook_keys, .closing = hook_closing};
+    *out = (TxnHooks){.arg = s, .shape = hook_shape, .purge_keys = hook_keys, .indexes = hook_indexes, .closing = hook_closing};
 }
 
 /* ---- catalog rows ---- */

@@ -176,6 +176,7 @@ struct Stress {
     TxnSystem *ts;
     Mutex mutex;                            /* tables */
     StressTable *tables[STRESS_TABLES_MAX]; /* as committed */
+    StressTable *purged;                    /* the one that purge has asked for last */
     _Atomic bool stop;
     struct Worker *workers[STRESS_WORKERS_MAX]; /* while running */
     uint64_t runs;

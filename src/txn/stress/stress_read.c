@@ -5,6 +5,7 @@
  */
 #include "txn/snapshot.h"
 #include "txn/stress/stress_int.h"
+#include "txn/dead_ranges.h"
 
 /* ---- what must be seen ---- */
 
@@ -378,7 +379,8 @@ static Status scan_range(Worker *w, StressTable *tb, unsigned index, const BTree
     }
     do {
         batch_init(&b);
-        st = btree_cursor_next(&w->cx, c, &b.b);
+        st = rng_below(&w->rng, 2) == 0 ? txn_skip_dead(&w->cx, w->t, tb->table, tb->index[index].tree, c) : ST_OK;
+        st = st == ST_OK ? btree_cursor_next(&w->cx, c, &b.b) : st;
         if (st == ST_OK) {
             st = take_batch(w, tb, index, &b);
         }

@@ -6,6 +6,7 @@
 #include "txn/replay/replay.h"
 #include "txn/serial/read_set.h"
 #include "txn/stress/stress_int.h"
+#include "txn/give_up.h"
 
 /* ---- errors ---- */
 
@@ -284,14 +285,16 @@ void worker_abort(Worker *w)
     }
     check_locks(w, 0);
     use_burn(w);
+    bool has_defined = false;
     for (unsigned i = 0; i < STRESS_TABLES_MAX; i++) {
         if (w->use[i].changed) {
+            has_defined = true;
             table_unref(w->use[i].table); /* closes what was created: its storage goes now */
             w->use[i].table = NULL;
         }
     }
     err_clear(&w->err);
-    Status st = txn_abort(&w->cx, w->t);
+    Status st = has_defined ? txn_abort(&w->cx, w->t) : txn_give_up(&w->cx, w->t);
     worker_cancel(w, false);
     count(&w->s->aborts);
     end(w);

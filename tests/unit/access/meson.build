@@ -6,6 +6,7 @@ access_tests = files(
   'test_btree_threads.c',
   'test_column.c',
   'test_column_format.c',
+  'test_entry_list.c',
   'test_heap_page.c',
   'test_heap_scan.c',
   'test_heap_store.c',

@@ -1,5 +1,6 @@
 txn_tests = files(
   'test_bounds.c',
+  'test_bulk.c',
   'test_prepared.c',
   'test_replay.c',
   'test_snapshots.c',

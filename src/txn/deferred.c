@@ -1,0 +1,112 @@
+/*
+ * txn/deferred.c: index entries that are collected, sorted and then inserted (see deferred.h).
+ *
+ * The transactions that collect at one time share txn_batch_bytes.
+ */
+#include "txn/deferred.h"
+
+#include "access/entry_list.h"
+#include "base/try.h"
+#include "txn/txn_int.h"
+
+typedef struct DeferredIndex {
+    BTree *tree;
+    TxnTable *table;
+    EntryList list;
+} DeferredIndex;
+
+typedef struct Deferred {
+    VEC(DeferredIndex) indexes;
+    size_t last; /* the index that was named last; each row names them in the same order */
+    size_t bytes;
+    UndoPtr first_row, last_row; /* the transaction's newest record when the first and the last entry came */
+} Deferred;
+
+void deferred_drop(Txn *t)
+{
+    Deferred *d = t->deferred;
+    for (size_t i = 0; i < d->indexes.n; i++) {
+        entry_list_done(&d->indexes.v[i].list);
+    }
+    VEC_DONE(&d->indexes);
+    mem_free(t->ts->budget, d, sizeof *d);
+    t->deferred = NULL;
+    atomic_fetch_sub_explicit(&t->ts->n_deferring, 1, memory_order_relaxed); /* relaxed: an estimate */
+}
+
+void deferred_roll_back(Txn *t, UndoPtr until)
+{
+    if (until < t->deferred->last_row) {
+        ASSERT(until < t->deferred->first_row);
+        deferred_drop(t);
+    }
+}
+
+static Status write_index(Ctx *cx, Txn *t, DeferredIndex *x)
+{
+    enum { AT_A_TIME = 256 };
+    BTreeEntry entries[AT_A_TIME];
+    entry_list_sort(&x->list);
+    for (size_t at = 0; at < x->list.entries.n;) {
+        uint32_t n = 0;
+        for (; n < AT_A_TIME && at < x->list.entries.n; n++) {
+            entries[n] = entry_list_at(&x->list, at++);
+            __builtin_prefetch(entries[n].key.p);
+        }
+        TRY(txn_index_insert_many(cx, t, x->tree, x->table, entries, n, false));
+    }
+    entry_list_done(&x->list);
+    return ST_OK;
+}
+
+Status txn_write_deferred(Ctx *cx, Txn *t)
+{
+    Status st = ST_OK;
+    if (LIKELY(t->deferred == NULL)) {
+        return ST_OK;
+    }
+    for (size_t i = 0; st == ST_OK && i < t->deferred->indexes.n; i++) {
+        st = write_index(cx, t, &t->deferred->indexes.v[i]);
+    }
+    deferred_drop(t);
+    return st;
+}
+
+/* NULL: no memory. */
+static EntryList *list_for(Txn *t, BTree *tree, TxnTable *tb)
+{
+    Budget *budget = t->ts->budget;
+    if (t->deferred == NULL) {
+        if ((t->deferred = mem_alloc(budget, sizeof *t->deferred)) == NULL) {
+            return NULL;
+        }
+        *t->deferred = (Deferred){.indexes = {.budget = budget}, .first_row = t->last};
+        atomic_fetch_add_explicit(&t->ts->n_deferring, 1, memory_order_relaxed); /* relaxed: an estimate */
+    }
+    Deferred *d = t->deferred;
+    d->last_row = t->last;
+    for (size_t tried = 0; tried < d->indexes.n; tried++, d->last = d->last + 1 < d->indexes.n ? d->last + 1 : 0) {
+        if (d->indexes.v[d->last].tree == tree) {
+            return &d->indexes.v[d->last].list;
+        }
+    }
+    if (!VEC_RESERVE(&d->indexes, 1)) {
+        return NULL;
+    }
+    DeferredIndex *x = &d->indexes.v[d->indexes.n++];
+    *x = (DeferredIndex){.tree = tree, .table = tb};
+    entry_list_init(&x->list, budget);
+    return &x->list;
+}
+
+Status txn_index_defer(Ctx *cx, Txn *t, BTree *index, TxnTable *tb, BTreeBytes key, Tid tid)
+{
+    EntryList *list = key.len <= BTREE_ENTRY_MAX ? list_for(t, index, tb) : NULL;
+    if (list == NULL || !entry_list_add(list, key, tid, false)) { /* a key that is too long fails now, with its row */
+        TRY(txn_index_insert(cx, t, index, tb, key, tid, (BTreeBytes){NULL, 0}, false, NULL));
+        return txn_write_deferred(cx, t);
+    }
+    t->deferred->bytes += entry_list_cost(key);
+    const uint64_t sharing = atomic_load_explicit(&t->ts->n_deferring, memory_order_relaxed); /* relaxed: an estimate */
+    return t->deferred->bytes * sharing >= txn_batch_bytes(t->ts) ? txn_write_deferred(cx, t) : ST_OK;
+}

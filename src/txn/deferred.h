@@ -1,0 +1,20 @@
+/*
+ * txn/deferred.h: index entries that wait in memory, to be inserted in the order of their indexes.
+ *
+ * Nobody but their own transaction can see their rows, so only its own later commands could miss them. Whoever defers entries calls
+ * txn_write_deferred before its statement ends, and so does whoever starts a statement in the middle of another.
+ */
+#ifndef RDB_TXN_DEFERRED_H
+#define RDB_TXN_DEFERRED_H
+
+#include "txn/txn.h"
+
+/*
+ * txn_index_insert without a unique check, now or later. The handles stay open until the entry is written or its row rolled back; a
+ * rollback takes back all rows with waiting entries or none.
+ */
+STATUS txn_index_defer(Ctx *cx, Txn *t, BTree *index, TxnTable *tb, BTreeBytes key, Tid tid);
+/* After a failure the statement that deferred them must be rolled back. */
+STATUS txn_write_deferred(Ctx *cx, Txn *t);
+
+#endif
