@@ -232,6 +232,7 @@ static Status plan_strings(Ctx *cx, Arena *arena, ColumnValues *io_values, Plan 
     }
     SymbolStrings strings = {0};
     TRY(concatenate(cx, arena, io_values, &strings));
+    ASSERT(strings.starts != NULL);
     const size_t bytes_max = (size_t)strings.starts[strings.n] * SYMBOLS_PERCENT_MAX / 100;
     SymbolStrings codes = {0};
     if (bytes_max > 2 * sizeof(SymbolTable)) {

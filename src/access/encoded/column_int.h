@@ -136,8 +136,8 @@ static inline ColumnRows column_rows(uint32_t first, uint32_t n, const uint64_t 
     return (ColumnRows){first, n, n_selected == n ? NULL : words, n_selected};
 }
 
-/* Room for the codes of any ColumnRows, and for one more. */
-enum { COLUMN_CODES_ROOM = HEAP_SLOTS_MAX + 1 + PACKED_SPARE };
+/* Room for the codes of any ColumnRows. */
+enum { COLUMN_CODES_ROOM = HEAP_SLOTS_MAX + PACKED_SPARE };
 
 Status column_corrupted(Ctx *cx);
 /* NULLS_OMITTED: the stored rows among n from `first` on, of which `present` marks those that are not NULL. ST_CORRUPTED. */
@@ -146,7 +146,7 @@ STATUS column_stored_range(Ctx *cx, ColumnReader *reader, uint32_t first, uint32
 /* The selected values of a LIST_FRAME, cut or extended to `value_bytes`. */
 void column_frame_decode(const ColumnReader *reader, ColumnRows values, unsigned value_bytes, void *out);
 
-/* Values of a list of strings: n from `first` on, or those that `indexes` names. n <= HEAP_SLOTS_MAX. */
+/* Values of a list of strings: n from `first` on, or those that `indexes` names. */
 typedef struct StringChoice {
     uint32_t first;
     uint32_t n;

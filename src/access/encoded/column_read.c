@@ -170,7 +170,7 @@ void column_frame_decode(const ColumnReader *reader, ColumnRows values, unsigned
     } else if (values.words != NULL) {
         decode_wide(reader, values, codes, 8, out);
     } else {
-        decode_wide(reader, values, NULL, 8, out);
+        reader->kernels->scale_wide(reader->packed, values.first, values.n, reader->scale, out);
     }
 }
 
@@ -181,10 +181,7 @@ static Status make_entry_views(Ctx *cx, ColumnReader *r)
     if (views == NULL) {
         return ctx_nomem(cx, n * sizeof *views);
     }
-    for (uint32_t first = 0; first < n; first += HEAP_SLOTS_MAX) {
-        const StringChoice choice = {first, n - first < HEAP_SLOTS_MAX ? n - first : HEAP_SLOTS_MAX, NULL};
-        TRY(column_strings_decode(cx, r, choice, r->arena, views + first));
-    }
+    TRY(column_strings_decode(cx, r, (StringChoice){0, n, NULL}, r->arena, views));
     r->entries = views;
     return ST_OK;
 }

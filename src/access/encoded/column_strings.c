@@ -8,7 +8,8 @@
 
 #include "base/try.h"
 
-enum { CHUNK_CODES = 2048, COPY_BYTES = 32 };
+/* The first two keep the buffers well within the stack that a caller is sure to have left (OS_STACK_RESERVE). */
+enum { PART_STRINGS = 512, CHUNK_CODES = 1024, COPY_BYTES = 32 };
 STATIC_ASSERT((int)COPY_BYTES >= (int)PACKED_SUMS_SPARE, "copied codes have room for what the kernel loads");
 
 /* String i has the bytes from begins[i] to ends[i]. COLUMN_SLACK bytes behind each are readable. */
@@ -27,9 +28,15 @@ static bool is_contiguous(const Text *text)
 /* ---- stored strings ---- */
 
 typedef struct Places {
-    uint32_t begins[COLUMN_CODES_ROOM];
-    uint32_t ends[HEAP_SLOTS_MAX];
+    uint32_t begins[PART_STRINGS + 1 + PACKED_SPARE];
+    uint32_t ends[PART_STRINGS];
 } Places;
+
+static StringChoice part_of(StringChoice choice, uint32_t done)
+{
+    return (StringChoice){choice.first + done, choice.n - done < PART_STRINGS ? choice.n - done : PART_STRINGS,
+                          choice.indexes != NULL ? choice.indexes + done : NULL};
+}
 
 static bool place_run(const ColumnReader *r, StringChoice choice, uint32_t *out)
 {
@@ -60,7 +67,7 @@ static bool place_each(const ColumnReader *r, StringChoice choice, Places *out)
 /* The chosen strings as they are stored: under LIST_SYMBOLS, their codes. False if one lies outside the encoding. */
 static bool locate(const ColumnReader *r, StringChoice choice, Places *places, Text *out)
 {
-    ASSERT(choice.n <= HEAP_SLOTS_MAX);
+    ASSERT(choice.n <= PART_STRINGS);
     *out = (Text){(const char *)r->bytes, places->begins, places->ends, choice.n};
     if (choice.indexes != NULL) {
         return place_each(r, choice, places);
@@ -78,7 +85,7 @@ typedef struct Chunk {
     uint32_t n_codes;
     uint32_t n;
     const uint32_t *code_starts; /* n + 1; only their differences count */
-    uint32_t starts[HEAP_SLOTS_MAX + 1];
+    uint32_t starts[PART_STRINGS + 1];
     uint8_t copied[CHUNK_CODES + COPY_BYTES];
 } Chunk;
 
@@ -182,7 +189,7 @@ static void put_views(Text text, HeapView *out)
     }
 }
 
-Status column_strings_decode(Ctx *cx, const ColumnReader *reader, StringChoice choice, Arena *arena, HeapView *out)
+static Status decode_part(Ctx *cx, const ColumnReader *reader, StringChoice choice, Arena *arena, HeapView *out)
 {
     Places places;
     Text stored;
@@ -203,6 +210,14 @@ Status column_strings_decode(Ctx *cx, const ColumnReader *reader, StringChoice c
         }
         put_views(expand_chunk(reader, &chunk, buffer), out + done);
         arena_shrink(arena, buffer, room, chunk.starts[chunk.n] + (size_t)1);
+    }
+    return ST_OK;
+}
+
+Status column_strings_decode(Ctx *cx, const ColumnReader *reader, StringChoice choice, Arena *arena, HeapView *out)
+{
+    for (uint32_t done = 0; done < choice.n; done += PART_STRINGS) {
+        TRY(decode_part(cx, reader, part_of(choice, done), arena, out + done));
     }
     return ST_OK;
 }
@@ -349,18 +364,20 @@ static Status mark_symbols(Ctx *cx, const ColumnReader *r, const Text *stored, c
 Status column_strings_test(Ctx *cx, const ColumnReader *reader, StringChoice choice, const HeapPredicate *pred,
                            uint64_t *out_words)
 {
-    Places places;
-    Text stored;
-    if (!locate(reader, choice, &places, &stored)) {
-        return column_corrupted(cx);
-    }
-    memset(out_words, 0, sizeof *out_words * bitmap_words(choice.n));
     /* Only the empty string has no codes. */
     const bool tests_emptiness = (pred->test == HEAP_EQ || pred->test == HEAP_NE) && pred->value.view.len == 0;
-    if (reader->symbols == NULL || tests_emptiness) {
-        mark(reader->kernels, stored, pred, 0, out_words);
-    } else {
-        TRY(mark_symbols(cx, reader, &stored, pred, out_words));
+    memset(out_words, 0, sizeof *out_words * bitmap_words(choice.n));
+    for (uint32_t done = 0; done < choice.n; done += PART_STRINGS) {
+        Places places;
+        Text stored;
+        if (!locate(reader, part_of(choice, done), &places, &stored)) {
+            return column_corrupted(cx);
+        }
+        if (reader->symbols == NULL || tests_emptiness) {
+            mark(reader->kernels, stored, pred, done, out_words);
+        } else {
+            TRY(mark_symbols(cx, reader, &stored, pred, out_words + done / 64));
+        }
     }
     if (pred->test == HEAP_NE || pred->test == HEAP_NOT_LIKE) {
         bitmap_invert(out_words, choice.n);

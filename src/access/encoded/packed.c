@@ -110,6 +110,13 @@ static void gather(const uint32_t *codes, uint32_t n, const void *entries, uint3
     }
 }
 
+static void scale_wide(Packed packed, uint32_t first, uint32_t n, CodeScale by, void *out)
+{
+    for (size_t i = 0; i < n; i++) {
+        store_u64((uint8_t *)out + 8 * i, by.base + packed_get(packed, first + i) * by.step);
+    }
+}
+
 static void sum_lengths(const uint8_t *codes, uint32_t n, const uint8_t *lasts, uint16_t *out)
 {
     unsigned sum = 0;
@@ -138,5 +145,5 @@ static const char *find(Str text, Str needle)
 }
 
 const PackedKernels packed_portable = {
-    unpack, unpack_selected, keep_range, keep_set, scale, gather, sum_lengths, add_ramp, find,
+    unpack, unpack_selected, keep_range, keep_set, scale, gather, scale_wide, sum_lengths, add_ramp, find,
 };

@@ -73,6 +73,8 @@ typedef struct PackedKernels {
     void (*scale)(const uint32_t *codes, uint32_t n, CodeScale scale, unsigned value_bytes, void *out);
     void (*gather)(const uint32_t *codes, uint32_t n, const void *entries, uint32_t n_entries, unsigned value_bytes,
                    void *out);
+    /* Unpacks and scales codes of any number of bits to exactly n values of 8 bytes. */
+    void (*scale_wide)(Packed packed, uint32_t first, uint32_t n, CodeScale scale, void *out);
     /*
      * out[i], for i <= n, is the sum of lasts[code] + 1 over the first i of fewer than 8,192 one-byte codes. The 256 `lasts` are below 8.
      * Up to PACKED_SUMS_SPARE more codes are loaded, and sums written.

@@ -232,7 +232,7 @@ AVX2 static void keep_wide_range(Packed packed, uint32_t first, uint32_t n, Code
     const Wide a = wide_at(packed, first);
     const Wide b = wide_at(packed, first + 4);
     const __m256i bias = _mm256_set1_epi64x((long long)((UINT64_C(1) << 63) - range.low));
-    const __m256i limit = _mm256_set1_epi64x((long long)((UINT64_C(1) << 63) + range.span));
+    const __m256i limit = _mm256_set1_epi64x(INT64_MIN + (long long)range.span);
     for (uint32_t at = 0; at < n; at += 64) {
         const uint32_t left = io_words[at / 64] == 0 ? 0 : n - at < 64 ? n - at : 64;
         size_t offset = (size_t)at / 8 * packed.bits;
@@ -356,6 +356,28 @@ AVX2 static void scale(const uint32_t *codes, uint32_t n, CodeScale by, unsigned
     default: done = scale_vectors(codes, n, by, 16, true, out); break;
     }
     packed_portable.scale(codes + done, n - (uint32_t)done, by, value_bytes, (uint8_t *)out + done * value_bytes);
+}
+
+/* The step has at most 32 bits. */
+AVX2_INLINE __m256i scale_wide_4(__m256i codes, CodeScale by)
+{
+    const __m256i step = _mm256_set1_epi64x((long long)by.step);
+    const __m256i upper = _mm256_slli_epi64(_mm256_mul_epu32(_mm256_srli_epi64(codes, 32), step), 32);
+    return _mm256_add_epi64(_mm256_add_epi64(_mm256_mul_epu32(codes, step), upper),
+                            _mm256_set1_epi64x((long long)by.base));
+}
+
+AVX2 static void scale_wide(Packed packed, uint32_t first, uint32_t n, CodeScale by, void *out)
+{
+    const Wide a = wide_at(packed, first);
+    const Wide b = wide_at(packed, first + 4);
+    uint8_t *to = out;
+    uint32_t done = 0;
+    for (size_t offset = 0; by.step <= UINT32_MAX && done + 8 <= n; done += 8, offset += packed.bits, to += 64) {
+        store(to, scale_wide_4(wide_codes(&a, offset), by));
+        store(to + 32, scale_wide_4(wide_codes(&b, offset), by));
+    }
+    packed_portable.scale_wide(packed, first + done, n - done, by, to);
 }
 
 /* Single loads are no slower than a gather instruction. Returns how many values it wrote. */
@@ -498,7 +520,7 @@ AVX2 static const char *find(Str text, Str needle)
 }
 
 static const PackedKernels packed_avx2 = {
-    unpack, unpack_selected, keep_range, keep_set, scale, gather, sum_lengths, add_ramp, find,
+    unpack, unpack_selected, keep_range, keep_set, scale, gather, scale_wide, sum_lengths, add_ramp, find,
 };
 #endif
 
