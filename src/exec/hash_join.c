@@ -110,6 +110,7 @@ static void borrow_table(JoinState *s, const JoinState *lender)
     s->slots = lender->slots;
     s->n_slots = lender->n_slots;
     s->bits = lender->bits;
+    s->direct = lender->direct;
 }
 
 /* Left rows whose key is not in the table need not be read, unless they are given without a partner. */
@@ -242,7 +243,9 @@ static STATUS add_left(JoinState *s, const Chunk *in)
     if (st != ST_OK) {
         return st;
     }
-    hash_keys(&s->table, s->n_keys, s->left_keys.values, in->sel, n, s->hashes);
+    if (s->direct.first == NULL) {
+        hash_keys(&s->table, s->n_keys, s->left_keys.values, in->sel, n, s->hashes);
+    }
     if (s->spilled) {
         s->left_row[0] = &s->hash_column;
         for (uint32_t i = 0; i < s->n_left; i++) {

@@ -5,6 +5,7 @@
  * row that has it, rows to the next one. Left rows probe batch by batch:
  *
  *   join_probe.c  a batch against the table: pairs, the condition on them, what has been matched
+ *   join_direct.c an array in the place of the slots, for dense integer keys
  *   hash_join.c   where batches and tables come from: the children, or files when the right side is too large
  */
 #ifndef RDB_EXEC_JOIN_H
@@ -29,6 +30,12 @@ typedef struct JoinBatch {
     bool rest_given;
 } JoinBatch;
 
+typedef struct JoinDirect {
+    uint32_t *first; /* [n + 1] by key - min: number + 1 of the first tuple; 0 = none, as in the last. NULL: there are slots */
+    uint64_t min, n;
+    bool is_unique; /* no key has two tuples */
+} JoinDirect;
+
 typedef struct JoinState {
     Op *op;
     const PhysicalJoin *node;
@@ -46,6 +53,7 @@ typedef struct JoinState {
     uint32_t n_slots;
     uint64_t *
         bits; /* eight for each slot: is there a tuple whose hash ends so? Few enough to stay in the processor's cache */
+    JoinDirect direct;
     uint32_t n_probed; /* left rows looked up, and */
     uint32_t n_sifted; /* how many of them the bits have spared the way to the slots */
 
@@ -77,7 +85,7 @@ typedef struct JoinState {
     bool spilled;
     bool restarted, keeps_table; /* it stays for the next run, because the right side is always the same */
     bool has_kept_table;
-    bool borrows; /* a parallel worker's: table, slots and bits are the leader's, and the phase is PROBE or END */
+    bool borrows; /* a parallel worker's: the table and its index are the leader's, and the phase is PROBE or END */
     Chunk *moved; /* columns of right_row; made when first needed */
     SpreadPart *part;
     RowReader left_reader, right_reader;
@@ -102,6 +110,13 @@ STATUS join_batch_begin(JoinState *s);
 STATUS join_batch_next(JoinState *s, uint32_t *out_n);
 /* The next of the right side's rows that are given for having no partner, or, SEMI, one. */
 STATUS join_rest_next(JoinState *s, uint32_t *out_n);
+
+/* join_direct.c */
+/* Makes s->direct, if the keys of the table suit. */
+STATUS join_direct_index(JoinState *s);
+void join_direct_clear(JoinState *s);
+/* Sets `todo` and `next` of s->batch, which needs no hashes. */
+void join_direct_begin(JoinState *s);
 
 /* Rows with a key that equals nothing are left out. */
 uint32_t join_without_nulls(const JoinState *s, const Vector *const *keys, const uint16_t *sel, uint32_t n,

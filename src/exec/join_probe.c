@@ -8,6 +8,7 @@
  * SEMI and ANTI only note who has a partner; rows that have one do not look further, unless it is the right side's rows that count.
  * A SEMI `with_partner` gives out the pair by which a row has got its first one.
  */
+#include "base/allocator.h"
 #include "base/try.h"
 #include "base/work.h"
 #include "exec/join.h"
@@ -36,7 +37,7 @@ static inline uint64_t bit_of(const JoinState *s, uint64_t hash)
  * Tuples of one hash hang on one slot, the first one that has its upper half, seen from the lower half's place. From the last to the
  * first, so that partners are found in the order they came.
  */
-Status join_table_index(JoinState *s)
+static Status make_slots(JoinState *s)
 {
     uint64_t n_slots = SLOTS_MIN;
     while (n_slots < s->table.count * UINT64_C(2)) {
@@ -47,6 +48,7 @@ Status join_table_index(JoinState *s)
     if (s->slots == NULL) {
         return ctx_nomem(s->op->exec->cx, bytes);
     }
+    allocator_prefer_huge_pages(s->slots, bytes);
     s->n_slots = (uint32_t)n_slots;
     s->bits = mem_alloc0(&s->budget, bits_bytes(s));
     if (s->bits == NULL) {
@@ -74,8 +76,15 @@ Status join_table_index(JoinState *s)
     return ST_OK;
 }
 
+Status join_table_index(JoinState *s)
+{
+    TRY(join_direct_index(s));
+    return s->direct.first == NULL ? make_slots(s) : ST_OK;
+}
+
 void join_table_clear(JoinState *s)
 {
+    join_direct_clear(s);
     mem_free(&s->budget, s->slots, s->n_slots * sizeof *s->slots);
     mem_free(&s->budget, s->bits, s->bits != NULL ? bits_bytes(s) : 0);
     for (uint32_t i = 0; s->filters != NULL && i < s->n_keys; i++) {
@@ -184,10 +193,14 @@ Status join_batch_begin(JoinState *s)
     if (st != ST_OK) {
         return st;
     }
+    b->rest_given = false;
+    if (s->direct.first != NULL) {
+        join_direct_begin(s);
+        return ST_OK;
+    }
     uint32_t mask = s->n_slots - 1;
     uint32_t n = sift(s, s->hits, join_without_nulls(s, b->keys, b->sel, b->n, s->hits));
     b->n_todo = 0;
-    b->rest_given = false;
     for (uint32_t i = 0; i < n; i++) {
         __builtin_prefetch(&s->slots[(uint32_t)b->hashes[s->hits[i]] & mask]);
     }
@@ -211,6 +224,21 @@ static bool is_matched(const JoinBatch *b, uint32_t row)
     return b->matched[row / 64] >> (row % 64) & 1;
 }
 
+/* Each row of todo has exactly one partner. */
+static uint32_t only_round(JoinState *s, uint32_t n_pairs)
+{
+    JoinBatch *b = &s->batch;
+    const uint32_t n = b->n_todo;
+    const uint32_t *next = b->next;
+    uint32_t *tuples = s->pair_tuples + n_pairs;
+    uint16_t *rows = memcpy(s->pair_rows + n_pairs, b->todo, n * sizeof *b->todo);
+    for (uint32_t i = 0; i < n; i++) {
+        tuples[i] = next[rows[i]] - 1;
+    }
+    b->n_todo = 0;
+    return n;
+}
+
 /* Compares each row of todo with its next tuple: equal ones are appended to the pairs. Rows without more tuples leave todo. */
 static uint32_t one_round(JoinState *s, uint32_t n_pairs)
 {
@@ -222,9 +250,11 @@ static uint32_t one_round(JoinState *s, uint32_t n_pairs)
         s->hits[i] = row;
         s->tuple[row] = b->next[row] - 1;
     }
-    for (uint32_t k = 0; k < s->n_keys; k++) {
+    for (uint32_t k = 0; k < s->n_keys && s->direct.first == NULL; k++) {
         bool null_equal = s->node->null_equal != NULL && s->node->null_equal[k];
-        n_hits = tuples_match(&s->table, k, b->keys[k], s->tuple, null_equal, s->hits, n_hits, s->misses, &n_misses);
+        Vector keys = *b->keys[k];
+        keys.nulls = null_equal ? keys.nulls : NULL; /* rows with a NULL have been left out */
+        n_hits = tuples_match(&s->table, k, &keys, s->tuple, null_equal, s->hits, n_hits, s->misses, &n_misses);
     }
     for (uint32_t i = 0; i < n_hits; i++) {
         s->pair_rows[n_pairs + i] = s->hits[i];
@@ -237,6 +267,7 @@ static uint32_t one_round(JoinState *s, uint32_t n_pairs)
         b->next[row] = next;
         b->todo[n_todo] = row;
         n_todo += next != 0;
+        __builtin_prefetch(tuple_at(&s->table, next - (next != 0)));
     }
     b->n_todo = n_todo;
     return n_hits;
@@ -387,7 +418,7 @@ Status join_batch_next(JoinState *s, uint32_t *out_n)
         uint32_t n = 0;
         uint32_t rounds = 0;
         do {
-            uint32_t hits = one_round(s, n);
+            uint32_t hits = s->direct.is_unique && !s->node->with_partner ? only_round(s, n) : one_round(s, n);
             n += hits;
             rounds += hits > 0;
         } while (b->n_todo > 0 && n + b->n_todo <= s->pairs.capacity && all_pairs);

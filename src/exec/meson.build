@@ -13,6 +13,7 @@ exec_sources = files(
   'hash_join.c',
   'index_range.c',
   'index_scan.c',
+  'join_direct.c',
   'join_probe.c',
   'kept.c',
   'key_set.c',

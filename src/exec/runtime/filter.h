@@ -42,6 +42,15 @@ STATUS runtime_filters_inherit(const Op *parent, Op *member, const uint32_t *col
 
 /* Can keys of this type make a filter? */
 bool runtime_keys_suit(const ValueType *type);
+/* The value in a column of such a type, which has so many bytes. False: it is NULL. */
+static inline bool tuple_integer(const Tuples *t, uint32_t column, size_t bytes, uint32_t number, int64_t *out_value)
+{
+    const char *tuple = tuple_at(t, number);
+    *out_value = key_filter_load(tuple + t->columns[column].at, bytes);
+    return !t->columns[column].nulls || (tuple[t->nulls_at + column / 8] >> (column % 8) & 1) == 0;
+}
+/* The least and the greatest of them; *out_min > *out_max if there is none. */
+STATUS tuples_integer_range(const Tuples *t, uint32_t column, int64_t *out_min, int64_t *out_max);
 /* The filter becomes the values in that column of a join's table. It stays empty if it would not pay or memory is short. */
 STATUS runtime_keys_collect(RuntimeFilter *f, const Tuples *table, uint32_t column);
 void runtime_keys_clear(RuntimeFilter *f, Budget *budget);

@@ -18,27 +18,20 @@ bool runtime_keys_suit(const ValueType *type)
     return type->phys == P_I16 || type->phys == P_I32 || type->phys == P_I64;
 }
 
-/* A NULL's bytes may be anything. A key too many does no harm, but it may spoil the range. */
-static inline bool key_at(const Tuples *t, uint32_t column, size_t bytes, uint32_t number, int64_t *out_key)
-{
-    const char *tuple = tuple_at(t, number);
-    *out_key = key_filter_load(tuple + t->columns[column].at, bytes);
-    return !t->columns[column].nulls || (tuple[t->nulls_at + column / 8] >> (column % 8) & 1) == 0;
-}
-
-static Status find_range(const Tuples *t, uint32_t column, KeyFilter *out)
+Status tuples_integer_range(const Tuples *t, uint32_t column, int64_t *out_min, int64_t *out_max)
 {
     const size_t bytes = phys_bytes((PhysType)t->columns[column].type.phys);
     int64_t min = INT64_MAX, max = INT64_MIN;
     for (uint32_t i = 0; i < t->count; i++) {
         int64_t key;
         TRY(ctx_round(t->op->exec->cx, i));
-        if (key_at(t, column, bytes, i, &key)) {
+        if (tuple_integer(t, column, bytes, i, &key)) {
             min = key < min ? key : min;
             max = key > max ? key : max;
         }
     }
-    *out = (KeyFilter){.min = min, .max = max};
+    *out_min = min;
+    *out_max = max;
     return ST_OK;
 }
 
@@ -76,7 +69,7 @@ Status runtime_keys_collect(RuntimeFilter *f, const Tuples *t, uint32_t column)
     if (t->count >= f->scan_cost * KEYS_PER_COST_MAX) {
         return ST_OK;
     }
-    TRY(find_range(t, column, keys));
+    TRY(tuples_integer_range(t, column, &keys->min, &keys->max));
     if (keys->min > keys->max) {
         return ST_OK;
     }
@@ -89,7 +82,7 @@ Status runtime_keys_collect(RuntimeFilter *f, const Tuples *t, uint32_t column)
     for (uint32_t i = 0; i < t->count; i++) {
         int64_t key;
         TRY(ctx_round(t->op->exec->cx, i));
-        if (key_at(t, column, bytes, i, &key)) {
+        if (tuple_integer(t, column, bytes, i, &key)) {
             key_filter_add(keys, key);
         }
     }
