@@ -3,6 +3,8 @@
  */
 #include "plan/build.h"
 
+#include "plan/cte_conditions.h"
+
 Status build_node(Planner *p, PhysicalKind kind, Physical *left, Physical *right, Physical **out)
 {
     Physical *n = ARENA_NEW(p->b.arena, Physical);
@@ -440,7 +442,26 @@ static Status end_recursion(Planner *p, Outer *outer, PlanCte *io)
     return ST_OK;
 }
 
-static Status build_cte(Planner *p, const LogicalCte *cte)
+/* The query's own WITH queries, and its Rel. */
+static Status prepare_query(Planner *p, const LogicalQuery *q, Rel **out);
+
+/* As build_query, with only the rows that satisfy `conds`. */
+static Status build_prepared(Planner *p, Rel *r, Exprs conds, Outer *outer, const LogicalColumns *output, Physical **out)
+{
+    if (outer != NULL) {
+        place_begin(p, outer, r->first, r->end, true);
+    }
+    PlanOrder one_row = {.limit = 1};
+    p->order = output == NULL ? &one_row : NULL;
+    Status st = build_rel(p, output != NULL ? r : rel_without_trimmings(r), conds, out);
+    st = st != ST_OK ? st : build_columns(p, output != NULL ? output : &(LogicalColumns){0}, NULL, out);
+    if (outer != NULL) {
+        place_end(p, outer);
+    }
+    return st;
+}
+
+static Status build_cte(Planner *p, const LogicalQuery *owner, const LogicalCte *cte)
 {
     const LogicalColumns *columns = &cte->query->output;
     uint32_t number = p->ctes.n;
@@ -455,7 +476,11 @@ static Status build_cte(Planner *p, const LogicalCte *cte)
     place_outside(p, cte->query);
     TRY(plan_deeper(p));
     TRY(cte->recursive ? begin_recursion(p, columns, &p->cte_names.v[cte->number]) : ST_OK);
-    TRY(build_query(p, cte->query, &outer, columns, &root));
+    Rel *r;
+    Exprs wanted = {0};
+    TRY(prepare_query(p, cte->query, &r));
+    TRY(cte_conditions(p, owner, cte, r, &wanted));
+    TRY(build_prepared(p, r, wanted, &outer, columns, &root));
     p->ctes.v[number].root = root;
     PlanCte *named = &p->cte_names.v[cte->number];
     TRY(cte->recursive ? end_recursion(p, &outer, named) : ST_OK);
@@ -467,22 +492,17 @@ static Status build_cte(Planner *p, const LogicalCte *cte)
     return ST_OK;
 }
 
+static Status prepare_query(Planner *p, const LogicalQuery *q, Rel **out)
+{
+    for (uint32_t i = 0; i < q->n_ctes; i++) {
+        TRY(build_cte(p, q, &q->ctes[i]));
+    }
+    return rel_make(p, q->root, REL_OUTPUT, out);
+}
+
 Status build_query(Planner *p, const LogicalQuery *q, Outer *outer, const LogicalColumns *output, Physical **out)
 {
     Rel *r;
-    for (uint32_t i = 0; i < q->n_ctes; i++) {
-        TRY(build_cte(p, &q->ctes[i]));
-    }
-    TRY(rel_make(p, q->root, REL_OUTPUT, &r));
-    if (outer != NULL) {
-        place_begin(p, outer, r->first, r->end, true);
-    }
-    PlanOrder one_row = {.limit = 1};
-    p->order = output == NULL ? &one_row : NULL;
-    Status st = build_rel(p, output != NULL ? r : rel_without_trimmings(r), (Exprs){0}, out);
-    st = st != ST_OK ? st : build_columns(p, output != NULL ? output : &(LogicalColumns){0}, NULL, out);
-    if (outer != NULL) {
-        place_end(p, outer);
-    }
-    return st;
+    TRY(prepare_query(p, q, &r));
+    return build_prepared(p, r, (Exprs){0}, outer, output, out);
 }

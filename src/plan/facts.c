@@ -526,6 +526,33 @@ double facts_inequality(const Planner *p, const Facts *f, const Expr *column, co
                                     (greater && f->histogram.n >= 2 ? 1 - part : part));
 }
 
+static void widen_range(const ArrayView *values, uint32_t i, bool is_first, Known ends[2])
+{
+    for (int end = 0; end < 2; end++) {
+        if (is_first || (compare(values, i, &ends[end]) > 0) == end) {
+            ends[end] = (Known){.type = value_type_of(values->elem), .place = PLACE_EQUAL};
+            array_element(values, i, ends[end].value);
+        }
+    }
+}
+
+double facts_overlap(const Planner *p, const Expr *key, const Expr *other)
+{
+    const Facts keys = facts_of(p, key, 1, true), used = facts_of(p, other, 1, true);
+    const uint32_t n = used.histogram.n;
+    Known ends[2];
+    if (keys.histogram.n < 2 || key->type.oid != other->type.oid || n + used.common.n == 0) {
+        return 1;
+    }
+    const ArrayView *first = n > 0 ? &used.histogram : &used.common;
+    widen_range(first, 0, true, ends);
+    widen_range(first, first->n - 1, false, ends);
+    for (uint32_t i = 0; i < used.common.n; i++) {
+        widen_range(&used.common, i, false, ends);
+    }
+    return facts_fraction(histogram_below(p, &keys, &ends[1], true) - histogram_below(p, &keys, &ends[0], false));
+}
+
 /* ---- LIKE ---- */
 
 /* What wildcards and letters after the fixed beginning leave over (like_selectivity). */

@@ -34,6 +34,9 @@ double facts_inequality(const Planner *p, const Facts *f, const Expr *column, co
                         bool equal);
 double facts_similarity(const Planner *p, const Facts *f, Str pattern); /* LIKE */
 
+/* The part of the rows of `key`'s table that lie between the least and the greatest value of `other`; 1 if that is not known. */
+double facts_overlap(const Planner *p, const Expr *key, const Expr *other);
+
 /* Clears passes[i] where values[i], of the bound's column, fails the bound; false: that cannot be told. Not for a prefix. */
 bool facts_filter(const Planner *p, const ExprBound *bound, const ArrayView *values, bool *passes);
 

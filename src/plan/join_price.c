@@ -4,6 +4,7 @@
  */
 #include <math.h>
 
+#include "plan/facts.h"
 #include "plan/join.h"
 #include "plan/order.h"
 
@@ -37,6 +38,26 @@ static double joined_rows(LogicalJoinKind kind, double left, double right, doubl
     return inner;
 }
 
+/*
+ * A dimension may have many keys beyond the range that the other side uses, as a calendar has. Who filters it asks for keys within that
+ * range, so its rows find more partners than their share of all keys says. Returns by what factor.
+ */
+static double used_keys_factor(const Group *g, const Edge *e, uint32_t side)
+{
+    const Planner *p = g->p;
+    const Expr *key = e->cond->args[side], *other = e->cond->args[!side];
+    if (key->kind != EXPR_COLUMN || other->kind != EXPR_COLUMN || key->type.phys == P_STR) {
+        return 1;
+    }
+    const double rows = g->v[join_first(e->sides[side])].plan->cost.rows;
+    const Facts keys = facts_of(p, key, rows, false);
+    const double used = cost_distinct(p, other, rows), least = fmax(rows, used);
+    if (!keys.unique || keys.distinct < 2 * least) {
+        return 1;
+    }
+    return keys.distinct / fmax(least, keys.distinct * facts_overlap(p, key, other));
+}
+
 static double edge_selectivity(const Group *g, Edge *e)
 {
     if (e->selectivity < 0) {
@@ -45,6 +66,9 @@ static double edge_selectivity(const Group *g, Edge *e)
             most = fmax(most, g->v[join_first(rest)].plan->cost.rows);
         }
         double s = join_selectivity(g->p, e->cond, most, most);
+        if (e->sides[0] != 0 && join_is_equality(e->cond)) {
+            s *= fmax(used_keys_factor(g, e, 0), used_keys_factor(g, e, 1));
+        }
         for (uint32_t i = 0; i < e->implied.n; i++) {
             s /= fmax(1e-10, cost_selectivity(g->p, e->implied.v[i], most));
         }

@@ -9,6 +9,7 @@ plan_sources = files(
   'check.c',
   'computed.c',
   'cost.c',
+  'cte_conditions.c',
   'delta/repeatable.c',
   'delta/shape.c',
   'delta/term.c',
@@ -46,5 +47,6 @@ plan_sources = files(
   'selectivity.c',
   'subplan.c',
   'subplan_forms.c',
+  'subplan_input.c',
   'trial.c',
 )

@@ -189,6 +189,7 @@ typedef struct Range {
     uint32_t subject; /* hash of what is compared */
     double sides[2];  /* upper, lower; 0 = none yet */
     double nulls;     /* which neither has */
+    bool is_computed; /* by an aggregate: a range of counts or sums is rarely a narrow one */
 } Range;
 
 /* 0: no side of a range; 1 the upper one, 2 the lower one. */
@@ -203,6 +204,13 @@ static int range_side(const Expr *e, const Expr **out_subject)
     return (op->name[0] == '<') != turned ? 1 : 2;
 }
 
+static bool is_aggregate(const Planner *p, const Expr *e)
+{
+    const Column *c = e->kind == EXPR_COLUMN ? plan_column(p, e->u.column) : NULL;
+    return c != NULL && c->producer != NULL && c->producer->kind == LOGICAL_AGGREGATE &&
+           c->index >= c->producer->u.aggregate.keys.n;
+}
+
 static double range_selectivity(const Range *r)
 {
     if (r->sides[0] == 0 || r->sides[1] == 0) {
@@ -210,6 +218,9 @@ static double range_selectivity(const Range *r)
     }
     double s = r->sides[0] + r->sides[1] - 1 + r->nulls;
     bool unknown = r->sides[0] == SELECTIVITY_INEQUALITY || r->sides[1] == SELECTIVITY_INEQUALITY;
+    if (r->is_computed) {
+        return r->sides[0] * r->sides[1];
+    }
     return unknown || s < -0.01 ? range_default : fmax(s, 1e-10);
 }
 
@@ -237,6 +248,7 @@ double cost_independent(const Planner *p, const Exprs *conds, uint64_t left_out,
         }
         if (k == n) {
             ranges[n++] = (Range){.subject = subject->hash, .nulls = facts_of(p, subject, rows, true).nulls};
+            ranges[k].is_computed = is_aggregate(p, subject);
         }
         double *to = &ranges[k].sides[side - 1];
         *to = *to == 0 ? fmax(one, 1e-10) : fmin(*to, fmax(one, 1e-10));

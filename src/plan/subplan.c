@@ -148,6 +148,7 @@ static Status make_subplan(Planner *p, const Expr *e, const Expr **out)
         TRY(build_query(p, q, &outer, e->op == EXPR_SUBLINK_EXISTS ? NULL : &q->output, &root));
         p->calls = calls;
         TRY(subplan_hashed_exists(p, e, &root->cost, out));
+        TRY(*out == NULL ? subplan_over_kept_input(p, e, &root->cost, out) : ST_OK);
         TRY(*out == NULL ? subplan_of(p, e, root, &outer, out) : ST_OK);
     }
     p->calls = calls;

@@ -6,7 +6,7 @@
 /* Subqueries within subqueries double the work at each level. Beyond so many subplans they stay as they are written. */
 enum { SUBPLANS_MAX = 200 };
 
-static bool may_plan_again(const Planner *p, const Expr *link)
+bool subplan_may_plan_again(const Planner *p, const Expr *link)
 {
     return !link->u.sublink->is_volatile && p->subplans.n < SUBPLANS_MAX;
 }
@@ -23,7 +23,7 @@ Status subplan_by_fields(Planner *p, const Expr *link, const Expr **out)
     const LogicalQuery *q = query_of(link);
     Exprs fields = {0};
     *out = NULL;
-    if (link->op != EXPR_SUBLINK_ROW || q->n_outer > 0 || link->nargs > FN_ARGS_MAX || !may_plan_again(p, link)) {
+    if (link->op != EXPR_SUBLINK_ROW || q->n_outer > 0 || link->nargs > FN_ARGS_MAX || !subplan_may_plan_again(p, link)) {
         return ST_OK;
     }
     for (uint32_t i = 0; i < link->nargs; i++) {
@@ -45,7 +45,7 @@ static Status as_list(Planner *p, const Expr *e, const Expr **out)
 {
     *out = e;
     if (e->kind != EXPR_SUBLINK || e->op != EXPR_SUBLINK_ANY || e->nargs != 1 || query_of(e)->n_outer > 0 ||
-        !may_plan_again(p, e)) {
+        !subplan_may_plan_again(p, e)) {
         return ST_OK;
     }
     const OperRow *op = e->u.sublink->opers[0];
@@ -150,7 +150,7 @@ Status subplan_hashed_exists(Planner *p, const Expr *link, const PhysicalCost *e
     Rel *r;
     *out = NULL;
     if (link->op != EXPR_SUBLINK_EXISTS || q->n_outer == 0 || q->n_ctes > 0 || each->total < WORTH_COST ||
-        calls < CALLS_MIN || !may_plan_again(p, link)) {
+        calls < CALLS_MIN || !subplan_may_plan_again(p, link)) {
         return ST_OK;
     }
     TRY(rel_make(p, q->root, REL_ANY, &r));

@@ -177,6 +177,22 @@ def joins_and_sorts_filter_the_scans_below_them() -> None:
         assert (rows_read(scans) < 6000) == is_useful, (sql, scans)
 
 
+def with_queries_compute_what_their_readers_want() -> None:
+    reads(41, "with w as (select a, rare, count(*) as n from t group by 1, 2) "
+              "select x.n, y.n from w x join w y using (rare) where x.a = 3 and y.a = 4")
+
+
+def a_correlated_aggregate_joins_once() -> None:
+    sql = "select sum((select count(*) from old join u on u.id = old.owner where old.b = t.a)) from t"
+    nodes = plan_of(sql, "set local max_parallel_workers_per_gather = 0")
+    assert [n["Actual Loops"] for n in nodes if n.get("Relation Name") in ("old", "u")] == [1, 1], nodes
+
+
+def a_dimension_is_filtered_within_the_keys_in_use() -> None:
+    nodes = plan_of("select t.id from t join u on u.id = t.a where u.id + 0 < 3000", NO_INDEXES)
+    assert nodes[0]["Plan Rows"] > nodes[0]["Actual Rows"] / 2, nodes[0]
+
+
 def parameters_are_planned_for_where_they_matter() -> None:
     c.query("prepare pattern(text) as select id from t where c like $1;"
             "prepare optional(int) as select id from t where $1 is null or b = $1;"
@@ -198,4 +214,6 @@ with server.Server(sys.argv[1]) as s:
             a_page_behind_a_key_reads_that_page, other_conditions_bound_indexes, a_limit_ends_joins_unions_and_groups,
             min_and_max_read_the_ends, joins_look_into_views, exists_without_an_index_reads_its_table_once,
             correlated_subqueries_read_their_tables_a_few_times,
+            with_queries_compute_what_their_readers_want, a_correlated_aggregate_joins_once,
+            a_dimension_is_filtered_within_the_keys_in_use,
             joins_and_sorts_filter_the_scans_below_them, parameters_are_planned_for_where_they_matter)
