@@ -12,12 +12,14 @@
 #include "exec/scan.h"
 #include "exec/tid_source.h"
 #include "storage/prefetch.h"
+#include "storage/read_together.h"
 #include "txn/page_tids.h"
 
 enum { PREFETCH_TIDS = 64, STRINGS_CHUNK_BYTES = 64 * 1024, CHUNK_STRINGS_BYTES = 4 << 20 };
 
 typedef struct BitmapScan {
     ScanMap map;
+    ReadTogether reads;
     ScanMap lean; /* for rows that are not rechecked: without the columns that only the recheck reads */
     ScanFilter filter;
     TidRun source;
@@ -80,7 +82,7 @@ static Status start(Op *op, BitmapScan *s)
     return tid_set_sort(&s->set);
 }
 
-static void prefetch_pages(const Op *op, const BitmapScan *s)
+static void prefetch_pages(const Op *op, BitmapScan *s)
 {
     PageId pages[PREFETCH_TIDS];
     unsigned n = 0;
@@ -88,7 +90,9 @@ static void prefetch_pages(const Op *op, const BitmapScan *s)
         pages[n] = tid_page(s->set.v[i]);
         n += n == 0 || !page_eq(pages[n - 1], pages[n]);
     }
-    buf_prefetch(object_store(txn_table_object(op->node->u.scan.relation->table)), pages, n);
+    StoreObject *table = txn_table_object(op->node->u.scan.relation->table);
+    buf_prefetch(object_store(table), pages, n);
+    object_read_together(op->exec->cx, table, &s->reads, pages, n);
 }
 
 static Status list_page(Op *op, BitmapScan *s, PageId page)
@@ -193,6 +197,7 @@ static Status bitmap_restart(Op *op)
 static bool bitmap_renew(Op *op)
 {
     BitmapScan *s = op->state;
+    read_together_done(&s->reads);
     arena_done(&s->strings);
     arena_init(&s->strings, &op->exec->budget, STRINGS_CHUNK_BYTES);
     return bitmap_restart(op) == ST_OK;
@@ -201,6 +206,7 @@ static bool bitmap_renew(Op *op)
 static void bitmap_end(Op *op)
 {
     BitmapScan *s = op->state;
+    read_together_done(&s->reads);
     tid_run_end(&s->source);
     tid_set_done(&s->set);
     scan_filter_end(&s->filter);

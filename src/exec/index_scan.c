@@ -12,6 +12,7 @@
 #include "exec/index_range.h"
 #include "exec/scan.h"
 #include "storage/prefetch.h"
+#include "storage/read_together.h"
 #include "txn/dead_ranges.h"
 #include "txn/snapshot.h"
 
@@ -19,6 +20,7 @@ enum { TIDS = 64, STRINGS_CHUNK_BYTES = 64 * 1024 };
 
 typedef struct IndexScan {
     ScanMap map;
+    ReadTogether reads;
     ScanFilter filter;
     IndexRanges ranges;
     BTreeCursor *cursor;
@@ -94,13 +96,15 @@ static Status begin_range(Op *op, IndexScan *s, BTreeBatch *io_batch)
 }
 
 /* All their pages are wanted soon. */
-static void prefetch_pages(const Op *op, const IndexScan *s)
+static void prefetch_pages(const Op *op, IndexScan *s)
 {
     PageId pages[TIDS];
     for (uint32_t i = 0; i < s->n_tids; i++) {
         pages[i] = tid_page(s->tids[i]);
     }
-    buf_prefetch(object_store(txn_table_object(op->node->u.scan.relation->table)), pages, s->n_tids);
+    StoreObject *table = txn_table_object(op->node->u.scan.relation->table);
+    buf_prefetch(object_store(table), pages, s->n_tids);
+    object_read_together(op->exec->cx, table, &s->reads, pages, s->n_tids);
 }
 
 static Status skip_dead(Op *op, IndexScan *s)
@@ -230,6 +234,7 @@ static bool index_renew(Op *op)
 {
     IndexScan *s = op->state;
     Budget *budget = &op->exec->budget;
+    read_together_done(&s->reads);
     if (s->strings.total_bytes > 0) {
         arena_done(&s->strings);
         arena_init(&s->strings, budget, STRINGS_CHUNK_BYTES);
@@ -241,6 +246,7 @@ static void index_end(Op *op)
 {
     IndexScan *s = op->state;
     btree_cursor_close(s->cursor);
+    read_together_done(&s->reads);
     ranges_end(&s->ranges);
     scan_filter_end(&s->filter);
     arena_done(&s->strings);

@@ -52,6 +52,7 @@ storage_sources = files(
   'page.c',
   'pool_size.c',
   'read_ahead.c',
+  'read_together.c',
   'recover.c',
   'redo.c',
   'salvage.c',
