@@ -17,7 +17,7 @@ typedef struct DeferredIndex {
 
 typedef struct Deferred {
     VEC(DeferredIndex) indexes;
-    size_t last; /* the index that was named last; each row names them in the same order */
+    U64Map by_tree; /* to the place in `indexes` */
     size_t bytes;
     UndoPtr first_row, last_row; /* the transaction's newest record when the first and the last entry came */
 } Deferred;
@@ -29,6 +29,7 @@ void deferred_drop(Txn *t)
         entry_list_done(&d->indexes.v[i].list);
     }
     VEC_DONE(&d->indexes);
+    u64map_done(&d->by_tree);
     mem_free(t->ts->budget, d, sizeof *d);
     t->deferred = NULL;
     atomic_fetch_sub_explicit(&t->ts->n_deferring, 1, memory_order_relaxed); /* relaxed: an estimate */
@@ -81,16 +82,16 @@ static EntryList *list_for(Txn *t, BTree *tree, TxnTable *tb)
             return NULL;
         }
         *t->deferred = (Deferred){.indexes = {.budget = budget}, .first_row = t->last};
+        u64map_init(&t->deferred->by_tree, budget);
         atomic_fetch_add_explicit(&t->ts->n_deferring, 1, memory_order_relaxed); /* relaxed: an estimate */
     }
     Deferred *d = t->deferred;
     d->last_row = t->last;
-    for (size_t tried = 0; tried < d->indexes.n; tried++, d->last = d->last + 1 < d->indexes.n ? d->last + 1 : 0) {
-        if (d->indexes.v[d->last].tree == tree) {
-            return &d->indexes.v[d->last].list;
-        }
+    uint64_t at;
+    if (u64map_get(&d->by_tree, (uintptr_t)tree, &at)) {
+        return &d->indexes.v[at].list;
     }
-    if (!VEC_RESERVE(&d->indexes, 1)) {
+    if (!VEC_RESERVE(&d->indexes, 1) || !u64map_put(&d->by_tree, (uintptr_t)tree, d->indexes.n)) {
         return NULL;
     }
     DeferredIndex *x = &d->indexes.v[d->indexes.n++];

@@ -60,6 +60,25 @@ def a_failed_update_leaves_no_entries() -> None:
     assert answer(a, "select count(*) from t where k < 0") == "100"
 
 
+def foreign_keys_find_the_rows_that_have_moved() -> None:
+    a.query("""create table tree (id int primary key, parent int references tree, k int);
+               create index on tree (parent); create index on tree (k);
+               insert into tree select i, case i when 400 then 500 end, i from generate_series(1, 500) i""")
+    assert answer(a, "update tree set k = -k, id = case id when 500 then 501 else id end") == "23503"
+    assert answer(a, "update tree set parent = id - 1 where id > 1") == "UPDATE 499"
+    assert answer(a, "update tree set parent = id + 1") == "23503"
+
+
+def partitions_get_their_entries() -> None:
+    a.query("""create table p (id int primary key, k int) partition by hash (id); create index on p (k);
+               create table p0 partition of p for values with (modulus 2, remainder 0);
+               create table p1 partition of p for values with (modulus 2, remainder 1);
+               insert into p select i, i from generate_series(1, 500) i;
+               update p set k = -k""")
+    assert answer(a, "select count(*) from p where k < 0") == "500"
+    assert answer(a, "insert into p values (500, 0)") == "23505"
+
+
 def new_snapshots_skip_dead_entries_and_old_ones_do_not() -> None:
     b.query("begin isolation level repeatable read; select 1")
     a.query("delete from t where id between 2 and 800")
@@ -89,6 +108,18 @@ def a_large_rollback_has_ended_for_its_client() -> None:
     assert answer(b, "select count(*) from big where id > 0") == "100"
 
 
+def scans_from_disk_find_every_row() -> None:
+    a.query("""create table cold (id int, k int, wide text); alter table cold alter wide set storage external;
+               insert into cold select i, i * 389 % 1000, repeat('x', 1500) from generate_series(1, 1000) i;
+               create index on cold (id); create index on cold (k)""")
+    for condition, left_out in (("id > 0", "bitmapscan"), ("k >= 0", "bitmapscan"), ("k >= 0", "indexscan")):
+        assert not s.has_warned(), s.log()
+        s.stop()
+        s.start()
+        sql = f"set enable_{left_out} = off; select sum(id + length(wide)) from cold where {condition}"
+        assert answer(s.connect(), sql) == "2000500", condition
+
+
 def the_directory_is_sound() -> None:
     assert not s.has_warned(), s.log()
     s.stop()
@@ -99,5 +130,6 @@ with server.Server(sys.argv[1], "--set", "enable_seqscan=off") as s:
     a, b = s.connect(), s.connect()
     tap.run(every_kind_of_index_gets_the_entries_of_a_large_update, unique_keys_are_checked_as_before,
             a_routine_finds_the_rows_that_its_statement_has_changed, a_failed_update_leaves_no_entries,
+            foreign_keys_find_the_rows_that_have_moved, partitions_get_their_entries,
             new_snapshots_skip_dead_entries_and_old_ones_do_not, a_large_rollback_has_ended_for_its_client,
-            the_directory_is_sound)
+            scans_from_disk_find_every_row, the_directory_is_sound)

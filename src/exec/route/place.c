@@ -5,6 +5,7 @@
  * transition tables it stays an UPDATE.
  */
 #include "base/try.h"
+#include "txn/deferred.h"
 #include "exec/route/route.h"
 
 void target_adopt_writer(WriteTarget *t, Writer *w)
@@ -146,6 +147,7 @@ Status target_move(Batch *b, Tid tid, TxnRowResult *out_result, Tid *out_tid)
     }
     b->skipped = true; /* the adopter counts and returns the row */
     TRY(write_capture(w, b->old, NULL));
+    TRY(txn_write_deferred(&w->cx, w->env->txn)); /* the checks of foreign and unique keys must meet all entries */
     TRY(tell_moved(b));
     TRY(routing_find(r, named_rows(b), row, &member));
     return hand_over(r, member, row);

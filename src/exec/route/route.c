@@ -8,6 +8,7 @@
 
 #include "base/sort.h"
 #include "base/try.h"
+#include "txn/deferred.h"
 
 #define ROW_SOURCE_IDS 0xF0000000u
 
@@ -331,6 +332,7 @@ static Status route_step(Op *op, const Chunk *in, ExecAnswer *out_answer)
         }
         TRY(ctx_poll(op->exec->cx));
     }
+    TRY(op->ended[0] ? txn_write_deferred(op->exec->cx, op->exec->env->txn) : ST_OK); /* of its targets */
     *out_answer = op->ended[0] ? EXEC_DONE : EXEC_INPUT;
     return hooked && op->ended[0] ? write_statement_ends(op) : ST_OK;
 }

@@ -7,6 +7,7 @@
 #include "catalog/publication.h"
 #include "exec/route/route.h"
 #include "exec/scan.h"
+#include "txn/deferred.h"
 
 enum { BATCH_ARENA_BYTES = 16 * 1024 };
 
@@ -528,6 +529,8 @@ static STATUS tell(Batch *b, uint32_t i)
         }
     }
     w->updated = b->set->updated;
+    /* Whether anybody references the old key is asked at once, by indexes. A new key that is not found is asked for again. */
+    TRY(w->tells_old && b->set->unique ? txn_write_deferred(&w->cx, w->env->txn) : ST_OK);
     TRY(write_capture(w, old, now));
     return tells ? write_tell(w, old, now) : ST_OK;
 }

@@ -114,10 +114,16 @@ static STATUS prepare(Modify *m, Batch *b, const Chunk *child, const uint16_t *s
     return batch_compute(b, child);
 }
 
+/* False in a WITH query. */
+static bool is_of_statement(const Modify *m)
+{
+    return (m->op->target != NULL ? m->op->parent : m->op) == m->op->exec->root;
+}
+
 void modify_note_changed(Modify *m, uint32_t n)
 {
     m->changed += n;
-    if ((m->op->target != NULL ? m->op->parent : m->op) == m->op->exec->root) {
+    if (is_of_statement(m)) {
         m->op->exec->rows_changed += n;
     }
 }
@@ -241,7 +247,7 @@ static STATUS give(Modify *m, Batch *b, ExecAnswer *out_answer)
     return batch_return(b, m->out);
 }
 
-/* Nothing else of the statement may write to the table or look up the new rows; routines see to that themselves. */
+/* Nothing else of the statement may write to the table. Routines and foreign keys write the entries before they look. */
 static bool may_defer(const Modify *m)
 {
     const Exec *e = m->op->exec;
@@ -250,7 +256,8 @@ static bool may_defer(const Modify *m)
             return false;
         }
     }
-    return m->op == e->root && m->op->node->u.modify.kind == LOGICAL_UPDATE && !m->set.linked && !m->main.fires_before;
+    return is_of_statement(m) && m->op->node->u.modify.kind == LOGICAL_UPDATE && !m->main.fires_before &&
+           !target_goes_row_by_row(m->op->target);
 }
 
 static STATUS next_batch(Modify *m)
