@@ -135,7 +135,7 @@ static Status check_page(Walk *w, PageId id)
             st = piece_page_check(page, w->cx->err, &w->check->overflow_pages);
         } else if (page_header_const(page)->type == PAGE_OVERFLOW) {
             w->check->overflow_pages++;
-        } else {
+        } else if (page_header_const(page)->type != PAGE_GROUP) {
             st = heap_corrupted(w->cx->err, page, "neither rows nor overflow");
         }
         buf_unfix(frame);

@@ -390,6 +390,9 @@ MUST_CHECK static inline bool heap_stored(const uint8_t *page, const HeapDir *d,
  */
 MUST_CHECK bool heap_locate(const HeapPage *p, unsigned c, const HeapDir **out_dir, HeapValue *out_value);
 
+/* Fills the output with n rows of one value. */
+void heap_constant_column(HeapColumnOut *c, unsigned width, const HeapValue *v, unsigned n);
+
 void heap_selection_clip(const HeapPage *p, HeapSelection *s);
 
 /* The redo functions of overflow pages (overflow.c), for heap_register. */

@@ -5,6 +5,7 @@
  */
 #include "access/heap_int.h"
 #include "access/piece.h"
+#include "storage/frozen/frozen.h"
 
 enum {
     PLACE_TRIES = 3,  /* pages tried before a new one is taken */
@@ -153,6 +154,11 @@ Status heap_fix_ordinal(Ctx *cx, StoreObject *o, uint32_t ordinal, BufFrame **ou
         return st;
     }
     const PageHeader *h = page_header_const(buf_page(frame));
+    if (buf_is_frozen(frame)) { /* it is not worth thawing for the little room that it has */
+        buf_unfix(frame);
+        object_note_freed(cx, o, ordinal, 0);
+        return ST_NOT_FOUND;
+    }
     if (h->object != object_ref(o).id.v || h->ordinal != ordinal) {
         buf_unfix(frame);
         return ST_NOT_FOUND;
@@ -268,7 +274,7 @@ Status heap_offer_all(Ctx *cx, StoreObject *o)
     for (uint32_t ordinal = 0; ordinal < object_page_count(o) && st == ST_OK; ordinal++) {
         PageId id;
         object_read_ahead(cx, o, &ahead, ordinal);
-        st = object_page_at(o, ordinal, &id) ? offer_page(cx, o, id) : ST_OK;
+        st = object_page_at(o, ordinal, &id) && !page_is_frozen(object_store(o), id) ? offer_page(cx, o, id) : ST_OK;
         st = st == ST_OK ? ctx_poll(cx) : st;
     }
     return st;

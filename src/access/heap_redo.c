@@ -17,6 +17,7 @@
  *   RELAYOUT      [layout 4][capacity 2][old n_columns 2][n_columns 2][n_dropped 2][per added column: width,
  *                 0x80][dropped columns, 2 each]
  */
+#include "access/encoded/row_group.h"
 #include "access/heap_put.h"
 #include "access/piece.h"
 
@@ -475,4 +476,5 @@ void heap_register(StoreRegistry *r)
     for (unsigned i = 0; i < ARRAY_LEN(names); i++) {
         r->type_name[HEAP_WAL_INSERT + i] = names[i];
     }
+    r->rebuild_page = row_group_rebuild_page;
 }

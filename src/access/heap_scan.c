@@ -215,7 +215,7 @@ static bool move_strings(StringCopy *s, const HeapDir *d, HeapColumnOut *c, cons
 
 /* ---- columns ---- */
 
-static void constant_column(HeapColumnOut *c, unsigned width, const HeapValue *v, unsigned n)
+void heap_constant_column(HeapColumnOut *c, unsigned width, const HeapValue *v, unsigned n)
 {
     unsigned bytes = heap_width_bytes(width);
     uint8_t *to = c->data;
@@ -248,7 +248,7 @@ static bool copy_column(const HeapPage *p, const Rows *rows, HeapColumnOut *c, S
         return false;
     }
     if (d == NULL) {
-        constant_column(c, p->layout->columns[c->column].width, &v, rows->n);
+        heap_constant_column(c, p->layout->columns[c->column].width, &v, rows->n);
         return true;
     }
     copy_data(p->page + d->offset, heap_width_bytes(d->width), rows, c->data);

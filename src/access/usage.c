@@ -64,7 +64,7 @@ static Status add_page(Ctx *cx, StoreObject *o, uint32_t ordinal, PageUsage *u)
     const unsigned type = page_header_const(page)->type;
     if (type == PAGE_TABLE) {
         st = add_table_page(cx, page, u);
-    } else if (type == PAGE_OVERFLOW) {
+    } else if (type == PAGE_OVERFLOW || type == PAGE_GROUP) {
         u->live_bytes += PAGE_BODY_BYTES;
     } else if (type == PAGE_INDEX && node_load(page, &node)) {
         add_node(&node, id, ordinal, u);

@@ -8,6 +8,7 @@
 #include "catalog/user_trigger.h"
 #include "catalog/method/method.h"
 #include "storage/damage.h"
+#include "txn/freeze.h"
 #include "types/array/array.h"
 
 enum { OID_CLASS_CLASS = 1259, OID_CONSTRAINT_CLASS = 2606 };
@@ -238,6 +239,9 @@ static STATUS load_storage(Load *l)
     st = st == ST_OK ? txn_table_open(l->cx, l->v->catalog->ts, rel->object, &rel->table) : st;
     if (st == ST_OK) {
         txn_table_set_relation(rel->table, rel->shared ? 0 : l->v->database, rel->oid, rel->name);
+        if (rel->oid >= OID_FIRST_NORMAL) {
+            txn_table_allow_freezing(rel->table);
+        }
         for (unsigned i = 0; i < s.n_columns; i++) {
             if (s.columns[i].attnum > 0 && l->uncompressed[s.columns[i].attnum - 1]) {
                 txn_table_skip_compression(rel->table, i);

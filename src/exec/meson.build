@@ -7,6 +7,7 @@ exec_sources = files(
   'cte.c',
   'distinct.c',
   'exec.c',
+  'frozen_scan.c',
   'functions.c',
   'group_cache.c',
   'groups.c',

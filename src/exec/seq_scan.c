@@ -15,8 +15,10 @@
  *  Q1  Between two steps nothing is latched: the buffers are all there is.
  *  Q2  A page that has overflow values is the last one of its fill, so their bits need no place but the page's own.
  *  Q3  Pages added after the scan began are not read: they hold nothing that the snapshot sees.
+ *  Q4  A fill with strings takes rows from one row group at most: the strings lie in the scan's copy of it.
  */
 #include "base/try.h"
+#include "exec/frozen_scan.h"
 #include "exec/runtime/filter.h"
 #include "exec/scan.h"
 #include "os/thread.h"
@@ -53,6 +55,7 @@ typedef struct SeqScan {
     uint32_t overflow_at; /* first row of the page whose overflow words stand in `columns` */
     uint32_t page, n_pages;
     ReadAhead ahead;
+    FrozenScan frozen;
     uint32_t fill_pages; /* most pages of the next fill: few at first, somebody may want one row only */
     bool overflow;       /* it has some */
     bool started;
@@ -197,6 +200,16 @@ static void append_page(SeqScan *s, uint32_t n)
     s->n_rows += n;
 }
 
+static void aim_columns(const Op *op, SeqScan *s)
+{
+    for (uint32_t i = 0; i < s->map.n; i++) {
+        size_t bytes = phys_bytes((PhysType)op->node->types[s->map.column[i]].phys);
+        s->columns[i].data = s->data[i] + s->n_rows * bytes;
+        s->columns[i].any_overflow = false;
+        s->columns[i].any_null = false;
+    }
+}
+
 static Status read_page(Op *op, SeqScan *s, uint32_t *io_strings, uint32_t *out_rows)
 {
     Exec *e = op->exec;
@@ -207,12 +220,7 @@ static Status read_page(Op *op, SeqScan *s, uint32_t *io_strings, uint32_t *out_
         .strings = s->strings == NULL ? NULL : s->strings + *io_strings,
         .stamps = s->stamps == NULL ? NULL : s->stamps + s->n_rows,
     };
-    for (uint32_t i = 0; i < s->map.n; i++) {
-        size_t bytes = phys_bytes((PhysType)op->node->types[s->map.column[i]].phys);
-        s->columns[i].data = s->data[i] + s->n_rows * bytes;
-        s->columns[i].any_overflow = false;
-        s->columns[i].any_null = false;
-    }
+    aim_columns(op, s);
     bool more;
     Arena *outer = cx->arena;
     cx->arena = &s->heap; /* versions rebuilt from undo */
@@ -228,6 +236,24 @@ static Status read_page(Op *op, SeqScan *s, uint32_t *io_strings, uint32_t *out_
     for (uint32_t i = 0; i < s->map.n; i++) {
         s->overflow |= s->columns[i].any_overflow;
     }
+    return ST_OK;
+}
+
+static Status read_frozen(Op *op, SeqScan *s, uint32_t *out_pages, uint32_t *out_rows)
+{
+    const CatRelation *r = op->node->u.scan.relation;
+    const GroupQuery query = {.object = txn_table_object(r->table),
+                              .layout = heap_newest(&r->shape),
+                              .preds = s->tests.v,
+                              .n_preds = s->tests.n,
+                              .columns = s->columns,
+                              .n_columns = s->map.n};
+    GroupBatch batch = {.tids = s->tids != NULL ? s->tids + s->n_rows : NULL, .strings = &s->heap};
+    aim_columns(op, s);
+    memset(s->page_marks, 0, sizeof s->page_marks);
+    TRY(frozen_scan_read(op, &s->frozen, &query, s->page, s->n_pages, &batch));
+    *out_pages = batch.n_pages;
+    *out_rows = batch.n_rows;
     return ST_OK;
 }
 
@@ -253,17 +279,27 @@ static Status fill(Op *op, SeqScan *s)
     memset(s->any_null, 0, s->map.n * sizeof *s->any_null);
     arena_reset(&s->heap);
     scan_tests_refresh(op, &s->tests);
-    for (uint32_t pages = 0; s->page < s->n_pages && !s->overflow; s->page++) {
-        uint32_t n;
+    StoreObject *o = txn_table_object(op->node->u.scan.relation->table);
+    bool holds_group = false; /* Q4 */
+    for (uint32_t pages = 0, step = 1; s->page < s->n_pages && !s->overflow; s->page += step) {
+        const PageSource source = s->stamps == NULL ? frozen_scan_source(&s->frozen, o, s->page) : SOURCE_PAGE;
+        uint32_t n = 0;
+        step = 1;
+        if (source == SOURCE_NONE) {
+            continue;
+        }
         if (s->n_rows > 0 &&
             (pages >= s->fill_pages || s->n_rows + most > VECTOR_SIZE || s->heap.total_bytes > OVERFLOW_BYTES ||
-             (s->strings != NULL && strings + PAGE_BYTES > s->strings_room))) {
+             (s->strings != NULL && strings + PAGE_BYTES > s->strings_room) ||
+             (holds_group && source == SOURCE_NEW_GROUP))) {
             break;
         }
         SYNC_POINT("scan.page");
         Status st = ctx_poll(op->exec->cx);
-        if (st == ST_OK) {
-            StoreObject *o = txn_table_object(op->node->u.scan.relation->table);
+        if (st == ST_OK && source != SOURCE_PAGE) {
+            st = read_frozen(op, s, &step, &n);
+            holds_group |= n > 0 && s->strings != NULL;
+        } else if (st == ST_OK) {
             object_read_ahead(op->exec->cx, o, &s->ahead, s->page);
             prefetch_pages(o, s->page);
             st = read_page(op, s, &strings, &n);
@@ -434,6 +470,7 @@ static Status seq_step(Op *op, const Chunk *in, ExecAnswer *out_answer)
         s->started = true;
         s->page = 0;
         s->ahead = (ReadAhead){0};
+        frozen_scan_restart(&s->frozen);
         s->n_pages = object_page_count(txn_table_object(op->node->u.scan.relation->table));
         s->fill_pages = 1;
         s->n_rows = s->at = 0;
@@ -479,6 +516,7 @@ static void seq_end(Op *op)
     if (s->one != NULL) {
         chunk_done(s->one);
     }
+    frozen_scan_end(&s->frozen);
     arena_done(&s->heap);
     arena_done(&s->slice_heap);
 }

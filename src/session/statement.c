@@ -10,6 +10,7 @@
 #include "catalog/statistics.h"
 #include "parse/normalize.h"
 #include "parse/parse.h"
+#include "storage/frozen/frozen.h"
 #include "txn/serial/serial.h"
 
 enum { SOURCE_ARENA_BYTES = 4096, PLAN_ARENA_BYTES = 8192, STATISTICS_ARENA_BYTES = 16384 };
@@ -336,7 +337,7 @@ static void relation_size(void *arg, const CatRelation *r, double *out_pages, do
             width += phys == P_STR ? STRING_BYTES : (double)phys_bytes(phys);
         }
     }
-    double pages = r->table == NULL ? 0 : object_page_count(txn_table_object(r->table));
+    double pages = r->table == NULL ? 0 : object_plain_pages(txn_table_object(r->table));
     double density = r->stat_rows >= 0 && r->stat_pages > 0 ? (double)r->stat_rows / r->stat_pages : PAGE_BYTES / width;
     if (r->stat_rows < 0 && pages < NEW_TABLE_PAGES) {
         pages = NEW_TABLE_PAGES;
@@ -386,7 +387,7 @@ static uint64_t pages_of(const LogicalStatement *l)
     uint64_t pages = 0;
     for (uint32_t i = 0; i < l->n_relations; i++) {
         TxnTable *t = l->relations[i]->table;
-        pages += t != NULL ? object_page_count(txn_table_object(t)) : 0;
+        pages += t != NULL ? object_plain_pages(txn_table_object(t)) : 0;
     }
     return pages;
 }

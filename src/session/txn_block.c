@@ -9,6 +9,7 @@
 #include "session/replica/replica_int.h"
 #include "settings/value.h"
 #include "session/two_phase.h"
+#include "txn/freeze.h"
 #include "txn/next.h"
 #include "txn/serial/serial.h"
 #include "txn/snapshot.h"
@@ -261,6 +262,7 @@ Status block_commit(Session *s, const Portal *keep)
     b->state = BLOCK_NONE;
     if (synchronous) {
         store_after_commit(&s->cx, engine_store(s->engine));
+        txn_freeze_for_tests(s->engine->txns);
     }
     return ST_OK;
 }

@@ -15,6 +15,7 @@
  * B6  A frame's descriptor and page stay mapped until the pool closes, whatever its size becomes (pool_size.c).
  */
 #include "storage/follow/follow_int.h"
+#include "storage/frozen/frozen_int.h"
 #include "storage/prefetch.h"
 #include "storage/seal/encryption_int.h"
 
@@ -261,6 +262,7 @@ void pool_move_page(BufFrame *from, BufFrame *to)
     /* Relaxed: the latches and writer.mutex keep out everybody who relies on these fields. */
     ASSERT(atomic_load_explicit(&from->writing, memory_order_relaxed) == 0);
     memcpy(to->page, from->page, PAGE_BYTES);
+    to->frozen = from->frozen;
     to->versions = from->versions;
     from->versions = NULL;
     atomic_store_explicit(&to->stamp, atomic_load_explicit(&from->stamp, memory_order_relaxed), memory_order_relaxed);
@@ -352,7 +354,7 @@ void pool_give_back(BufFrame *f)
     free_push(f->pool, f);
 }
 
-bool pool_claim(BufFrame *f, PageId id)
+static bool claim(BufFrame *f, PageId id)
 {
     BufPool *p = f->pool;
     const uint32_t bucket = lock_bucket(p, id.v);
@@ -361,7 +363,17 @@ bool pool_claim(BufFrame *f, PageId id)
         table_insert_locked(p, bucket, f, id.v);
     }
     spin_unlock(bucket_lock(p, bucket));
+    f->frozen = ours && page_is_frozen(p->store, id); /* only now: it changes under the page's latch */
     return ours;
+}
+
+bool pool_claim(BufFrame *f, PageId id)
+{
+    const bool ours = claim(f, id);
+    if (f->frozen) {
+        table_remove(f->pool, f);
+    }
+    return ours && !f->frozen;
 }
 
 void pool_unclaim(BufFrame *f)
@@ -447,13 +459,15 @@ static Status fix_miss(Ctx *cx, Store *s, PageId id, ObjId object, FixHow how, B
     if (st != ST_OK) {
         return st;
     }
-    if (!pool_claim(f, id)) {
+    if (!claim(f, id)) {
         pool_give_back(f);
         return ST_RETRY;
     }
     f->bare = how == FIX_VERSIONS;
     if (how == FIX_ZERO) {
         memset(f->page, 0, PAGE_BYTES);
+    } else if (f->frozen && how == FIX_READ) {
+        st = group_rebuild(cx, s, f, id, object);
     } else if (how != FIX_VERSIONS) {
         atomic_fetch_add_explicit(&s->pool.misses, 1, memory_order_relaxed);
         ctx_count(cx, COUNT_PAGES_READ, 1);
@@ -706,6 +720,7 @@ void buf_mark_dirty_at(BufFrame *f, Lsn lsn)
      */
     if (atomic_compare_exchange_strong_explicit(&f->rec_lsn, &rec, lsn.v, memory_order_seq_cst, memory_order_relaxed)) {
         dirty_add(f);
+        frozen_note_change(f->pool->store, buf_page_id(f), lsn);
     }
 }
 

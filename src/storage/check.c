@@ -7,7 +7,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 
-#include "storage/storage_int.h"
+#include "storage/frozen/frozen_int.h"
 
 typedef struct Claims {
     Store *s;
@@ -15,6 +15,7 @@ typedef struct Claims {
     uint64_t *owner;  /* by extent: object that claims it */
     uint64_t *shared; /* by extent: bitmap of pages claimed */
     uint32_t n;
+    uint64_t group_pages; /* of the object at hand */
 } Claims;
 
 static void report(StoreCheck *c, const char *fmt, ...) PRINTF_LIKE(2, 3);
@@ -88,22 +89,29 @@ static Status check_page(Ctx *cx, Claims *c, StoreObject *o, PageId id, uint32_t
             report(c->check, "page %llu of object %llu says ordinal %u, its place is %u", (unsigned long long)id.v,
                    (unsigned long long)o->ref.id.v, page_header_const(buf_page(f))->ordinal, ordinal);
         }
+        c->group_pages += page_header_const(buf_page(f))->type == PAGE_GROUP;
         buf_unfix(f);
     }
     return st == ST_OK ? ctx_poll(cx) : st;
+}
+
+static void report_text(void *check, const char *text)
+{
+    report(check, "%s", text);
 }
 
 static Status check_pages(Ctx *cx, Claims *c, StoreObject *o)
 {
     uint32_t n = object_page_count(o);
     Status st = ST_OK;
+    c->group_pages = 0;
     for (uint32_t i = 0; i < n && st == ST_OK; i++) {
         PageId id;
         if (object_page_at(o, i, &id)) {
             st = check_page(cx, c, o, id, i);
         }
     }
-    return st;
+    return st == ST_OK ? frozen_check(cx, o, c->group_pages, report_text, c->check) : st;
 }
 
 static Status claim_dirs(Ctx *cx, Claims *c, StoreObject *o)

@@ -1,4 +1,4 @@
-storage_deps = [dependency('libcrypto'), dependency('libsodium'), dependency('libzstd')]
+storage_deps = [dependency('libcrypto'), dependency('liblz4'), dependency('libsodium'), dependency('libzstd')]
 storage_sources = files(
   'archive/archive_file.c',
   'archive/archive_state.c',
@@ -42,6 +42,13 @@ storage_sources = files(
   'follow/handles.c',
   'follow/look_ahead.c',
   'follow/role.c',
+  'frozen/check.c',
+  'frozen/group.c',
+  'frozen/holes.c',
+  'frozen/objects.c',
+  'frozen/pages.c',
+  'frozen/salvage.c',
+  'frozen/state.c',
   'latch.c',
   'marks.c',
   'object.c',

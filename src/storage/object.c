@@ -110,6 +110,7 @@ static StoreObject *object_new(Store *s, ObjectRef ref)
         o->refs = 1;
         mutex_init(&o->load_mutex, RANK_OBJECT_LOAD);
         mutex_init(&o->grow_mutex, RANK_OBJECT_GROW);
+        mutex_init(&o->freeze_mutex, RANK_OBJECT_LOAD);
         spin_init(&o->lock, RANK_OBJECT);
         o->maps.budget = o->unit_max.budget = s->budget;
     }
@@ -124,6 +125,7 @@ static void object_destroy(StoreObject *o)
     VEC_DONE(&o->unit_max);
     mutex_done(&o->load_mutex);
     mutex_done(&o->grow_mutex);
+    mutex_done(&o->freeze_mutex);
     mem_free(s->budget, o, sizeof *o);
 }
 
@@ -495,6 +497,7 @@ static void set_bits(StoreObject *o, uint32_t ordinal, bool used, bool busy)
     struct ObjectExtent *x = &o->extents[e];
     x->used = used ? x->used | b : x->used & ~b;
     x->busy = busy ? x->busy | b : x->busy & ~b;
+    x->in_groups &= x->used;
     if (!busy && e < o->extent_hint) {
         o->extent_hint = e;
     }

@@ -8,7 +8,7 @@
  * else a half-freed object could come back with an old map) and before anybody can be given the page: a page of a shared
  * extent while the extent map page is still latched, an extent's pages before it is pending.
  */
-#include "storage/storage_int.h"
+#include "storage/frozen/frozen_int.h"
 
 enum { STEP_EXTENTS = 16 };
 
@@ -73,6 +73,7 @@ static Status free_extents(Ctx *cx, StoreOp *op, BufFrame *map, const uint32_t *
     buf_unfix(em);
     SYNC_POINT("object.extents_freed");
     for (uint32_t i = 0; i < k; i++) {
+        frozen_forget(s, freed[i]);
         for (unsigned j = 0; j < EXTENT_PAGES; j++) {
             buf_discard(s, extent_page(freed[i], j));
         }
@@ -240,6 +241,7 @@ Status object_free_step(Ctx *cx, Store *s, ObjectRef ref, bool *out_done)
     BufFrame *header;
     bool gone;
     *out_done = false;
+    object_stop_freezing(s, ref.id);
     Status st = op_begin(cx, s, &need, &op);
     if (st != ST_OK) {
         return st;

@@ -314,8 +314,11 @@ static Status add_extent(Ctx *cx, StoreObject *o)
 Status object_grow(Ctx *cx, StoreObject *o)
 {
     Status st;
+    spin_lock(&o->lock);
+    const bool takes_single = o->n_singles < SINGLES_MAX && o->n_extents == 0 && !o->starts_with_extent;
+    spin_unlock(&o->lock);
     do {
-        st = o->n_singles < SINGLES_MAX ? add_single(cx, o) : add_extent(cx, o);
+        st = takes_single ? add_single(cx, o) : add_extent(cx, o);
     } while (st == ST_RETRY);
     return st;
 }

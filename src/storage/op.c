@@ -386,7 +386,7 @@ static void apply(const StoreRegistry *reg, const LogPage *lp)
     WalPage ref = {
         .id = buf_page_id(lp->frame), .redo = lp->redo, .flags = lp->flags, .data = lp->data, .len = lp->len};
     ASSERT(lp->redo < REDO_KINDS && reg->redo[lp->redo] != NULL);
-    ASSERT(buf_latch_mode(lp->frame) == LATCH_EXCLUSIVE);
+    ASSERT(buf_latch_mode(lp->frame) == LATCH_EXCLUSIVE && !lp->frame->frozen);
     Status st = reg->redo[lp->redo](&ref, lp->frame->page, &err);
     ASSERT(st == ST_OK);
 }

@@ -42,6 +42,7 @@ typedef enum PageType {
     PAGE_TABLE = 8,
     PAGE_INDEX = 9,
     PAGE_OVERFLOW = 10,
+    PAGE_GROUP = 11, /* a part of a row group (frozen/frozen.h) */
     PAGE_TYPE_END = 16,
 } PageType;
 

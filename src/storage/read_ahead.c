@@ -8,7 +8,7 @@
  * A1  While frames are latched here nothing is waited for but the read itself: a frame that is not to be had at once ends the run.
  * A2  A page that does not pass buf_verify is let go again; whoever wants it reads it and reports what is wrong.
  */
-#include "storage/storage_int.h"
+#include "storage/frozen/frozen_int.h"
 
 enum {
     AHEAD_MAX = 32,  /* pages by one call */
@@ -69,6 +69,26 @@ static void run_read(Ctx *caller, Store *s, Run *r)
     r->n = 0;
 }
 
+void buf_read_together(Ctx *cx, Store *s, const uint64_t *ids, unsigned n)
+{
+    const uint32_t share = pool_frames(&s->pool) / POOL_SHARE;
+    const uint32_t most = share < AHEAD_MAX ? share : AHEAD_MAX;
+    Run r;
+    r.n = 0;
+    for (unsigned i = 0; n > 1 && most > 1 && i < n; i++) {
+        const PageId id = {ids[i]};
+        if (r.n > 0 && (r.n == most || id.v != r.first.v + r.n)) {
+            run_read(cx, s, &r);
+        }
+        if (!buf_resident(s, id) && !run_add(s, &r, id)) {
+            break;
+        }
+    }
+    if (r.n > 0) {
+        run_read(cx, s, &r);
+    }
+}
+
 void object_read_ahead(Ctx *cx, StoreObject *o, ReadAhead *ra, uint32_t ordinal)
 {
     Store *s = o->store;
@@ -82,7 +102,7 @@ void object_read_ahead(Ctx *cx, StoreObject *o, ReadAhead *ra, uint32_t ordinal)
     ra->end = ordinal + ra->pages;
     for (uint32_t i = ordinal; i < ra->end; i++) {
         PageId id;
-        if (!object_page_at(o, i, &id)) {
+        if (!object_page_at(o, i, &id) || (!buf_resident(s, id) && page_is_frozen(s, id))) {
             continue;
         }
         if (r.n > 0 && id.v != r.first.v + r.n) {

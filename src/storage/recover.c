@@ -6,7 +6,7 @@
  * R1  A page's first record after its allocation carries WAL_PAGE_INIT, so a page without a valid image (never written, punched,
  *     torn after it was freed) needs nothing before that record: other records on it are skipped, and no frame is left that
  *     would pass for the page. Should such a page be live after all, whoever reads it finds the wrong checksum and names it.
- * R2  A record on a page that a later record frees is skipped. Freed pages are thrown away unwritten, so what the file has
+ * R2  A record on a page that a later record frees or freezes is skipped. Such pages are thrown away unwritten, so what the file has
  *     of such a page may be older than the redo position, and the record may not fit it.
  * R3  Until store_recover has returned nothing is appended to the log; pages written meanwhile carry LSNs that are durable.
  *     So recovery may itself be cut off anywhere, and starts again from the same position.
@@ -15,6 +15,7 @@
 #include "storage/archive/archive_int.h"
 #include "storage/damage.h"
 #include "storage/follow/follow_int.h"
+#include "storage/frozen/frozen_int.h"
 #include "storage/salvage_int.h"
 
 enum { PROGRESS_EVERY_US = 2000000, PREFAULT_FRAMES = 512 };
@@ -39,7 +40,7 @@ typedef struct Redo {
     RedoQueue *queue;
     Prefault prefault;
     U64Map free_extents; /* extent -> LSN of the last record that freed it whole */
-    U64Map free_pages;   /* page number in a shared extent -> LSN of the last record that freed it */
+    U64Map free_pages;   /* page number -> LSN of the last record that freed it from a shared extent, or froze it */
     U64Map shared;       /* shared extent -> its pages in use as of the last record about it */
 } Redo;
 
@@ -107,6 +108,19 @@ static bool note_change(Redo *r, PageId map_page, const uint8_t *change, Lsn lsn
     }
 }
 
+/* A frozen page is thrown away unwritten, as a freed one is. */
+static bool note_frozen(Redo *r, const WalPage *p, Lsn lsn)
+{
+    GroupChange change;
+    uint32_t extent = 0;
+    uint64_t pages = group_change_read(p, &extent, &change) ? change.newly_frozen : 0;
+    while (pages != 0 &&
+           u64map_put(&r->free_pages, page_number(extent_page(extent, (unsigned)__builtin_ctzll(pages))), lsn.v)) {
+        pages &= pages - 1;
+    }
+    return pages == 0;
+}
+
 /* WalScanFn of the first pass. Lengths and numbers are checked when the record is applied; here they only must do no harm. */
 static Status analyse_record(void *arg, Ctx *cx, const WalRecord *rec)
 {
@@ -118,6 +132,9 @@ static Status analyse_record(void *arg, Ctx *cx, const WalRecord *rec)
         const WalPage *p = &rec->pages[i];
         if ((p->flags & WAL_PAGE_INIT) != 0 && r->s->config.background) {
             TRY(prefault_one_more(cx, &r->prefault));
+        }
+        if (!note_frozen(r, p, rec->lsn)) {
+            return ctx_nomem(cx, r->free_pages.capacity * 2 * sizeof(struct U64Slot));
         }
         if (p->redo != REDO_EXTENT_MAP) {
             continue;

@@ -6,6 +6,7 @@
 
 #include "base/try.h"
 #include "storage/damage.h"
+#include "storage/frozen/frozen_int.h"
 #include "storage/salvage_int.h"
 #include "storage/seal/page_seal.h"
 
@@ -51,6 +52,7 @@ void salvage_end(Store *s)
     if (v == NULL) {
         return;
     }
+    frozen_survey_end(s);
     mem_free(s->budget, v->newer, v->newer != NULL ? newer_bytes(v) : 0);
     u64map_done(&v->newer_by_object);
     u64map_done(&v->headers);
@@ -148,6 +150,9 @@ static Status survey_extent(Ctx *cx, Store *s, uint32_t extent, uint8_t *buffer)
         if (readable && !note_page(s->survey, page_header_const(page), wal_end(s))) {
             return ctx_nomem(cx, sizeof(TableRun));
         }
+        if (readable) {
+            frozen_survey_page(s, page);
+        }
     }
     return ctx_poll(cx);
 }
@@ -161,6 +166,23 @@ static int by_object(const void *a, const void *b)
     return (x->extent > y->extent) - (x->extent < y->extent);
 }
 
+/* A frozen page may also be in the file. */
+static void sort_runs(Survey *v)
+{
+    size_t n = 0;
+    if (v->runs.n > 1) {
+        qsort(v->runs.v, v->runs.n, sizeof *v->runs.v, by_object);
+    }
+    for (size_t i = 0; i < v->runs.n; i++) {
+        if (n > 0 && by_object(&v->runs.v[n - 1], &v->runs.v[i]) == 0) {
+            v->runs.v[n - 1].pages |= v->runs.v[i].pages;
+        } else {
+            v->runs.v[n++] = v->runs.v[i];
+        }
+    }
+    v->runs.n = n;
+}
+
 static Status survey_pages(Ctx *cx, Store *s)
 {
     Survey *v = s->survey;
@@ -172,14 +194,14 @@ static Status survey_pages(Ctx *cx, Store *s)
     if (buffer == NULL) {
         return ctx_nomem(cx, EXTENT_BYTES);
     }
-    Status st = ST_OK;
+    Status st = frozen_survey_begin(cx, s);
     for (uint32_t extent = 0; st == ST_OK && extent < v->n_extents; extent++) {
         st = survey_extent(cx, s, extent, buffer);
     }
+    const bool is_log_whole = v->log != SALVAGED_LOG_CUT && lsn_le(v->newest, wal_end(s));
+    st = st == ST_OK ? frozen_survey_decide(cx, s, is_log_whole, buffer) : st;
     vmem_free(s->budget, buffer, EXTENT_BYTES);
-    if (v->runs.n > 1) {
-        qsort(v->runs.v, v->runs.n, sizeof *v->runs.v, by_object);
-    }
+    sort_runs(v);
     return st;
 }
 

@@ -20,8 +20,9 @@ typedef struct Survey {
     uint64_t *newer;        /* by extent: a bit for each newer page */
     U64Map newer_by_object; /* how many */
     U64Map headers, first_pages;
-    VEC(TableRun) runs; /* ordered by object and extent */
-    Lsn newest;         /* of all pages */
+    VEC(TableRun) runs;        /* ordered by object and extent */
+    struct FoundGroup *groups; /* by extent (frozen/salvage.c) */
+    Lsn newest;                /* of all pages */
     uint64_t highest_object;
 } Survey;
 

@@ -3,6 +3,7 @@
  * its end they are made anew from the maps of the objects that are kept.
  */
 #include "base/try.h"
+#include "storage/frozen/frozen_int.h"
 #include "storage/salvage_int.h"
 
 enum { EXTENT_BYTES = EXTENT_PAGES * PAGE_BYTES };
@@ -43,6 +44,7 @@ static Status log_maps(Ctx *cx, Store *s, const ExtentEntry *entries)
 Status salvage_clear_space(Ctx *cx, Store *s)
 {
     TRY(space_load_as_full(cx, s, s->survey->n_extents));
+    frozen_load_surveyed(s);
     return log_maps(cx, s, NULL);
 }
 
@@ -134,6 +136,9 @@ Status salvage_rebuild_space(Ctx *cx, Store *s, const U64Map *objects)
     Status st = claim_objects(cx, s, objects, &c);
     if (st == ST_OK) {
         st = log_maps(cx, s, c.entries);
+    }
+    if (st == ST_OK) {
+        st = frozen_restore_entries(cx, s, c.entries);
     }
     if (st == ST_OK) {
         st = settle_blocks(cx, s, &c);

@@ -12,6 +12,7 @@
 #include "base/try.h"
 #include "storage/damage.h"
 #include "storage/follow/follow_int.h"
+#include "storage/frozen/frozen_int.h"
 
 /* ---- bitmaps ---- */
 
@@ -63,6 +64,7 @@ static Status reserve_maps(Ctx *cx, Store *s, uint32_t n)
         return ST_OK;
     }
     words = words * 2;
+    TRY(frozen_reserve(cx, s, words * 64));
     uint64_t *fm = mem_alloc0(s->budget, words * 8);
     uint64_t *sm = fm != NULL ? mem_alloc0(s->budget, words * 8) : NULL;
     PendingExtent *pending = sm != NULL ? mem_alloc(s->budget, words * 64 * sizeof *pending) : NULL;
@@ -133,6 +135,9 @@ static Status note_entries(Ctx *cx, Store *s, const uint8_t *map, uint32_t first
         const ExtentEntry e = extent_entry(map, first + i);
         if (i < n) {
             note_entry(&s->space, first + i, e);
+            if (e.state == EXTENT_OWNED) {
+                frozen_load(s, first + i, &e, !s->control.clean);
+            }
         } else if (e.state != EXTENT_FREE) {
             Status st = err_set(cx->err, ST_CORRUPTED,
                                 "file \"data\" is too short: it ends before extent %u, which is in use", first + i);
@@ -204,6 +209,7 @@ void space_done(Store *s)
     mem_free(s->budget, sp->free_map, sp->map_words * 8);
     mem_free(s->budget, sp->shared_map, sp->map_words * 8);
     VEC_DONE(&sp->pending);
+    frozen_done(s);
 }
 
 /* ---- growing ---- */
@@ -607,6 +613,7 @@ void space_follow_extent(Store *s, uint32_t extent, ExtentState state, uint64_t 
     const bool was_free = space_is_free(s, extent);
     space_set_shared(s, extent, state == EXTENT_SHARED && ~used != 0);
     if (state == EXTENT_FREE && !was_free) {
+        frozen_forget(s, extent);
         punch_quietly(s, extent);
         space_untake_extent(s, extent);
     } else if (state != EXTENT_FREE && was_free) {

@@ -55,7 +55,7 @@ Status redo_extent_map(const WalPage *ref, uint8_t *page, Error *err)
     }
     for (uint32_t i = 0; i < ref->len; i += EXTENT_CHANGE_BYTES) {
         const uint8_t *c = ref->data + i;
-        ExtentEntry e = {.owner = load_u64(c + 8), .used = load_u64(c + 16), .state = load_u32(c + 4)};
+        ExtentEntry e = {.owner = load_u64(c + 8), .used = load_u64(c + 16), .state = c[4]};
         memcpy(entry_at(page, load_u32(c)), &e, sizeof e);
     }
     return ST_OK;

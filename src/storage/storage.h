@@ -124,6 +124,13 @@ typedef Status (*RedoFn)(const WalPage *ref, uint8_t *page, Error *err);
 /* Called for every record during recovery, in log order, before its pages are redone. */
 typedef Status (*ReplayFn)(void *arg, Ctx *cx, const WalRecord *rec);
 
+/*
+ * Fills the body and the format of the page with this index in its extent from the extent's row group (frozen/frozen.h). The page is
+ * zero but for its header. It takes no latches of its own.
+ */
+struct GroupReader;
+typedef Status (*RebuildFn)(Ctx *cx, const struct GroupReader *group, unsigned index, uint8_t *page);
+
 enum { REDO_KINDS = 64, WAL_TYPES = 128 };
 /* Ranges of redo kinds and record types: storage 1..15, heap 16..31, btree 32..47, txn 48..63 (types up to 127 for later). */
 typedef struct StoreRegistry {
@@ -131,6 +138,7 @@ typedef struct StoreRegistry {
     ReplayFn replay[WAL_TYPES];
     void *replay_arg[WAL_TYPES];
     const char *type_name[WAL_TYPES];
+    RebuildFn rebuild_page;
     StoreHooks hooks;
 } StoreRegistry;
 

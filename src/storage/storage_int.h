@@ -33,6 +33,10 @@ enum {
     REDO_OBJECT_MAP = 3,    /* changes a header, map or directory page */
     REDO_OBJECT_USER = 4,
     REDO_PAGE_LOST = 5, /* damage.c */
+    REDO_EXTENT_GROUP = 6, /* this and the next three: frozen/ */
+    REDO_GROUP_PAGE = 7,
+    REDO_GROUP_PARTS = 8,
+    REDO_PAGE_IMAGE = 9,
 };
 
 /* ---- frames ---- */
@@ -63,6 +67,7 @@ struct BufFrame {
     _Atomic uint32_t park;    /* futex word of the latch */
     _Atomic uint32_t stamp;   /* of its last use, for eviction */
     bool bare;                /* fixed for its versions, the page was not read; guarded by the exclusive latch */
+    bool frozen;              /* its page is (frozen/); guarded by the latch */
     _Atomic uint8_t writing;  /* copied by the writer, not yet synced in place: not evictable */
     BufVersions *versions;
     BufPool *pool;
@@ -150,10 +155,14 @@ typedef enum ExtentState { EXTENT_FREE = 0, EXTENT_OWNED = 1, EXTENT_SHARED = 2,
 
 typedef struct ExtentEntry {
     uint64_t owner;
-    uint64_t used; /* bitmap of pages, for shared and system extents */
-    uint32_t state;
-    uint32_t reserved;
+    uint64_t used; /* bitmap of pages: those in use of a shared or system extent, the frozen ones of an owned extent */
+    uint8_t state;
+    uint8_t flags;       /* this and the rest are zero unless it is owned */
+    uint8_t group_pages; /* of its row group */
+    uint8_t group_high;  /* the number of their first */
+    uint32_t group_low;
 } ExtentEntry;
+enum { EXTENT_SETTLED = 1 }; /* there was nothing more to freeze */
 STATIC_ASSERT(sizeof(ExtentEntry) == 24, "on-disk format");
 STATIC_ASSERT(PAGE_HEADER_BYTES + MAP_EXTENTS * 24 <= PAGE_BODY_END, "on-disk format");
 
@@ -200,6 +209,14 @@ typedef struct PendingExtent {
     Lsn lsn;
 } PendingExtent;
 
+typedef struct Frozen {
+    struct FrozenExtent *extents; /* frozen/frozen_int.h */
+    uint64_t *unpunched;          /* a bit for each */
+    size_t n;
+    bool may_have_unpunched;
+    uint64_t group_changes; /* counts the changes of group_pages */
+} Frozen;
+
 typedef struct Space {
     Mutex grow_mutex;     /* RANK_SPACE_GROW: one growth of the file at a time */
     SpinLock lock;        /* RANK_SPACE: everything below */
@@ -211,6 +228,7 @@ typedef struct Space {
     uint32_t free_hint;         /* no free extent below */
     uint32_t shared_hint;       /* no listed shared extent below */
     VEC(PendingExtent) pending; /* room for all extents is reserved: a push never fails */
+    Frozen frozen;
 } Space;
 
 enum { OBJECT_NAME_BYTES = 80 };
@@ -230,7 +248,12 @@ struct StoreObject {
     bool mapless;                 /* salvage: its map could not be loaded; guarded by load_mutex */
     Mutex load_mutex;             /* RANK_OBJECT_LOAD */
     Mutex grow_mutex;             /* RANK_OBJECT_GROW: one growth at a time */
+    Mutex freeze_mutex;           /* RANK_OBJECT_LOAD: one at a time changes its row groups */
+    _Atomic bool is_dropped;
     SpinLock lock;                /* RANK_OBJECT: all below */
+    bool may_freeze, starts_with_extent;
+    uint32_t group_pages;
+    uint64_t group_pages_as_of; /* Frozen.group_changes + 1 when they were counted */
     uint32_t n_singles;
     PageId singles[SINGLES_MAX];
     uint32_t singles_used, singles_busy; /* bitmaps; busy = used or reserved by an operation */
@@ -238,6 +261,7 @@ struct StoreObject {
     uint32_t cap_extents;
     struct ObjectExtent {
         uint64_t used, busy;
+        uint64_t in_groups; /* a hint for scans: some of the pages that hold row groups */
         uint32_t extent;
         uint32_t reserved;
     } * extents;
@@ -430,7 +454,7 @@ void buf_discard(Store *s, PageId id);
  */
 BufFrame *pool_try_take(BufPool *p);
 void pool_give_back(BufFrame *f);
-MUST_CHECK bool pool_claim(BufFrame *f, PageId id);
+MUST_CHECK bool pool_claim(BufFrame *f, PageId id); /* also false for a frozen page, which is not to be read */
 void pool_unclaim(BufFrame *f);
 void pool_filled(BufFrame *f, BufUse use);
 bool buf_resident(Store *s, PageId id); /* as far as can be seen without a lock */

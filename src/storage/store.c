@@ -10,6 +10,7 @@
 #include "storage/archive/archive_int.h"
 #include "storage/damage.h"
 #include "storage/entries/entry_int.h"
+#include "storage/frozen/frozen_int.h"
 #include "storage/salvage_int.h"
 #include "storage/seal/encryption_int.h"
 
@@ -146,6 +147,10 @@ static void register_own(Store *s)
     r->redo[REDO_OBJECT_MAP] = redo_object_map;
     r->redo[REDO_OBJECT_USER] = redo_object_user;
     r->redo[REDO_PAGE_LOST] = redo_page_lost;
+    r->redo[REDO_EXTENT_GROUP] = redo_extent_group;
+    r->redo[REDO_GROUP_PAGE] = redo_group_page;
+    r->redo[REDO_GROUP_PARTS] = redo_group_parts;
+    r->redo[REDO_PAGE_IMAGE] = redo_page_image;
 }
 
 static void init_locks(Store *s)
@@ -473,6 +478,8 @@ void store_stop_threads(Store *s)
 static void clean_stop(Ctx *cx, Store *s)
 {
     Status st = store_checkpoint(cx, s);
+    while (st == ST_OK && frozen_punch_some(s)) {
+    }
     if (st == ST_OK) {
         /* Nothing but the two checkpoint records since: redo has nothing to do. */
         s->control.clean = 1;

@@ -13,6 +13,7 @@
  *     throwing a page away, for the batch to end.
  */
 #include "base/try.h"
+#include "storage/frozen/frozen_int.h"
 #include "storage/seal/encryption_int.h"
 
 #define DW_MAGIC UINT64_C(0x3257444254535552)
@@ -435,11 +436,12 @@ static bool writer_round(Ctx *cx, Store *s)
     ok = step_ok(cx, s, wal_trim(cx, s->wal)) && ok;
     ok = step_ok(cx, s, write_what_is_due(cx, s)) && ok;
     ok = step_ok(cx, s, space_reclaim(cx, s, false)) && ok;
+    const bool punches = frozen_punch_some(s);
     (void)step_ok(cx, s, encryption_work(cx, s, &converts));
     if (checkpoint_due(s)) {
         ok = step_ok(cx, s, checkpoint_run(cx, s)) && ok;
     }
-    return ok && (converts || (written > 0 && (needs_cleaning(s) || checkpoint_due(s))));
+    return ok && (converts || punches || (written > 0 && (needs_cleaning(s) || checkpoint_due(s))));
 }
 
 void writer_main(void *store)

@@ -2,6 +2,7 @@
  * sysinfo/size.c: how much room things take, and sizes as people read them.
  */
 
+#include "storage/frozen/frozen.h"
 #include "storage/page.h"
 #include "sysinfo/sysinfo_int.h"
 #include "types/numeric/numeric.h"
@@ -11,9 +12,10 @@ typedef struct Sizes {
     int64_t indexes;
 } Sizes;
 
-static int64_t bytes_of(const StoreObject *o)
+static int64_t bytes_of(StoreObject *o)
 {
-    return (int64_t)object_page_count(o) * PAGE_BYTES;
+    const int64_t frozen = object_frozen_counts(o).frozen_pages;
+    return (object_page_count(o) - frozen) * PAGE_BYTES;
 }
 
 /* A table, its indexes; of an index the index alone, as `table`. *out_found false: there is no such relation. */

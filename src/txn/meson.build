@@ -9,6 +9,8 @@ txn_sources = files(
   'dead_rows.c',
   'deferred.c',
   'give_up.c',
+  'freeze.c',
+  'freeze_extent.c',
   'horizon.c',
   'index.c',
   'insert.c',

@@ -8,6 +8,7 @@
  * While a page is latched: no waiting but for undo records that were spilled to the file, and for the tails of packed rows.
  */
 #include "access/heap_packed.h"
+#include "storage/frozen/frozen.h"
 #include "txn/rival.h"
 #include "txn/txn_int.h"
 #include "txn/versions_spill.h"
@@ -586,6 +587,9 @@ Status txn_scan_page(Ctx *cx, Txn *t, TxnTable *tb, const HeapShape *shape, uint
             st = st == ST_OK ? scan_latched(cx, &s) : st;
             epoch_leave(t->ts->epoch);
         }
+    }
+    if (buf_is_frozen(f) && page_versions(f) == NULL) {
+        buf_note_unversioned(f);
     }
     buf_unfix(f);
     ctx_count(cx, COUNT_ROWS_SCANNED, out_batch->n_rows);

@@ -11,6 +11,7 @@
  * Queues, and how locks follow a row that moves: ROW_LOCKS.md.
  */
 #include "base/try.h"
+#include "storage/frozen/frozen.h"
 #include "txn/carry.h"
 #include "txn/prepared/prepared_int.h"
 #include "txn/versions_spill.h"
@@ -39,6 +40,7 @@ typedef struct RowChange {
     HeapPage page;
     unsigned slot;
     ChainCheck check;
+    bool needs_thaw;   /* the row may be changed, but its page is frozen */
     uint32_t undo_wal; /* bytes of log that undoing the change takes; 0: the row was not changed */
 } RowChange;
 
@@ -198,8 +200,13 @@ typedef struct ChangePlan {
 
 static Status change_latched(Ctx *cx, RowChange *rc, const ChangePlan *plan, StoreOp *op)
 {
+    const bool writes = rc->check.verdict == CHAIN_FREE && plan->fn != NULL && !rc->changed;
+    rc->needs_thaw = writes && buf_is_frozen(rc->frame);
+    if (writes) {
+        return rc->needs_thaw ? ST_OK : plan->fn(cx, rc, op, plan->arg);
+    }
     switch (rc->check.verdict) {
-    case CHAIN_FREE: return plan->fn != NULL && !rc->changed ? plan->fn(cx, rc, op, plan->arg) : lock_latched(cx, rc);
+    case CHAIN_FREE: return lock_latched(cx, rc);
     case CHAIN_CHANGED: return rc->t->isolation == TXN_READ_COMMITTED ? lock_latched(cx, rc) : ST_OK;
     default: return ST_OK;
     }
@@ -243,11 +250,15 @@ static bool goes_on(const RowChange *rc)
     return c->verdict == CHAIN_MOVED || c->verdict == CHAIN_PASSED || (c->leaving && c->held == 0);
 }
 
-/* Ends with the verdict at the row's last address. Each round more follows a wait for another transaction, or one of its moves. */
+/* Ends with the verdict at the row's last address. Each round more follows a wait for another transaction, one of its moves, or a thaw. */
 static Status pursue(Ctx *cx, RowChange *rc, const ChangePlan *plan, LockWait wait)
 {
     for (;;) {
         TRY(try_change(cx, rc, plan));
+        if (UNLIKELY(rc->needs_thaw)) {
+            TRY(page_thaw(cx, rc->tb->object, tid_page(rc->tid)));
+            continue;
+        }
         if (rc->partial.record != 0) {
             TRY(places_log(cx, rc->t->ts, &(CarriedLock){.record = rc->partial.record}, 1, rc->tid));
         }

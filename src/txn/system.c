@@ -3,6 +3,7 @@
  */
 #include "base/try.h"
 #include "os/vmem.h"
+#include "txn/freeze.h"
 #include "txn/prepared/prepared_int.h"
 #include "txn/replay/replay_int.h"
 #include "txn/versions_spill.h"
@@ -127,6 +128,7 @@ static void init_fields(TxnSystem *ts, Vfs *vfs, Budget *budget, Log *log, const
     ts->give_up_bytes = GIVE_UP_BYTES;
     atomic_init(&ts->next_txn, 2);
     atomic_init(&ts->published, 1);
+    atomic_init(&ts->freeze_delay_us, FREEZE_NEVER);
 }
 
 static Status open_system(Ctx *cx, Vfs *vfs, Budget *budget, Log *log, const StoreConfig *store, const TxnConfig *config,
@@ -141,6 +143,7 @@ static Status open_system(Ctx *cx, Vfs *vfs, Budget *budget, Log *log, const Sto
     ts->outcomes.known_from = atomic_load_explicit(&ts->next_txn, memory_order_relaxed);
     if (st == ST_OK && config->background) {
         st = os_thread_start("purge", purge_main, ts, cx->err, &ts->purge_thread);
+        st = st == ST_OK ? freezer_start(cx, ts) : st;
     }
     if (st != ST_OK) {
         txn_close(cx, ts, false);
@@ -224,6 +227,7 @@ void txn_close(Ctx *cx, TxnSystem *ts, bool checkpoint)
     if (ts == NULL) {
         return;
     }
+    freezer_stop(ts);
     replayer_stop(ts);
     undoers_stop(ts, checkpoint);
     checkpoint = checkpoint && !(ts->store != NULL && txn_is_follower(ts)); /* a follower has nothing to log */

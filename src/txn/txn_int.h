@@ -577,6 +577,8 @@ struct TxnSystem {
     bool stop;
     _Atomic int64_t purge_until_us; /* monotonic; 0 until txn_close */
     OsThread *purge_thread;
+    struct Freezer *freezer; /* freeze.c; NULL without background threads */
+    _Atomic int64_t freeze_delay_us;
     _Atomic uint64_t commits, aborts, purged, stale_tids, version_tables, unpurged, missing_entries, index_sweeps;
     Outcomes outcomes;
     _Atomic uint32_t n_deferring; /* transactions with deferred entries */

@@ -7,7 +7,7 @@ if not sanitized # their runtime must be the first library, and here it would co
 endif
 
 # And under conditions that are rare.
-foreach how : ['small_pool', 'small_vectors', 'equal_hashes', 'files', 'parallel', 'crashes']
+foreach how : ['small_pool', 'small_vectors', 'equal_hashes', 'files', 'parallel', 'frozen', 'crashes']
   test('sql/files_with_' + how, python, args: [files('run.py'), rustdb_program, '--hostile', how],
     suite: 'hostile', protocol: 'tap', timeout: 900)
 endforeach

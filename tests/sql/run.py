@@ -33,6 +33,7 @@ HOSTILE = {
     "equal_hashes": ["debug_execution=equal_hashes"],
     "files": ["debug_execution=files"],
     "parallel": ["force_parallel_mode=on"],
+    "frozen": ["freeze_after=0"],
     "crashes": [],
 }
 

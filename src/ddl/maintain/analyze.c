@@ -17,6 +17,7 @@
 #include "session/engine/table_counts.h"
 #include "ddl/ddl_int.h"
 #include "lock/give_way.h"
+#include "storage/frozen/frozen.h"
 
 enum { ROWS_PER_ENTRY = 300, LONG_BYTES = 1024, ARENA_BYTES = 64 * 1024, ROWS_BETWEEN_POLLS = 1024 };
 enum { PASS_COLUMNS_MAX = 64, PASS_BYTES = 16 * 1024 * 1024 };
@@ -378,6 +379,7 @@ static Status describe_table(Ddl *d, const CatRelation *rel, const AstNames *col
     TRY(st);
     *out_rows = rows.table_rows;
     TRY(describe_columns(d, rel, &rows, targets, &joints));
+    pages = object_plain_pages(txn_table_object(rel->table));
     TRY(catalog_set_statistics(d->cx, d->v, rel->oid, pages, (float)rows.table_rows));
     for (uint32_t i = 0; i < rel->n_indexes; i++) {
         TRY(index_pages(d, &rel->indexes[i], &pages));

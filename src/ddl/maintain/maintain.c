@@ -2,21 +2,22 @@
  * ddl/maintain/maintain.c: VACUUM and ANALYZE.
  *
  * Deleted rows and old versions go by themselves; VACUUM makes one such pass now, and finds free space that a crash has made a table forget.
- * So its options but ANALYZE and SKIP_LOCKED have nothing to tune, and are
+ * FREEZE and FULL encode the table's rows without waiting for them to become cold. The other options but ANALYZE and SKIP_LOCKED have nothing to tune, and are
  * only checked, as PostgreSQL does. What ANALYZE does with a table is in analyze.c.
  */
 #include "ddl/ddl_int.h"
 #include "ddl/partition/hierarchy.h"
+#include "txn/freeze.h"
 
 /* ---- options ---- */
 
 typedef struct MaintainOptions {
-    bool analyze, skip_locked;
+    bool analyze, skip_locked, freeze, full;
 } MaintainOptions;
 
 static Status read_vacuum_option(Ddl *d, const AstDefElem *e, bool is_vacuum, MaintainOptions *out)
 {
-    static const char *const bools[] = {"freeze", "full", "disable_page_skipping", "process_toast", "truncate"};
+    static const char *const bools[] = {"disable_page_skipping", "process_toast", "truncate"};
     bool ignored;
     if (str_eq(e->name, STR_LIT("verbose"))) {
         return ddl_option_bool(d, e, &ignored);
@@ -28,6 +29,12 @@ static Status read_vacuum_option(Ddl *d, const AstDefElem *e, bool is_vacuum, Ma
         if (str_eq(e->name, str_from(bools[i]))) {
             return ddl_option_bool(d, e, &ignored);
         }
+    }
+    if (is_vacuum && str_eq(e->name, STR_LIT("freeze"))) {
+        return ddl_option_bool(d, e, &out->freeze);
+    }
+    if (is_vacuum && str_eq(e->name, STR_LIT("full"))) {
+        return ddl_option_bool(d, e, &out->full);
     }
     if (is_vacuum && str_eq(e->name, STR_LIT("analyze"))) {
         return ddl_option_bool(d, e, &out->analyze);
@@ -108,7 +115,7 @@ static Status note_table(void *arg, Ctx *cx, const CatRow *row)
 
 typedef struct Maintenance {
     Ddl *d;
-    bool vacuum, analyze, skip_locked;
+    bool vacuum, analyze, skip_locked, freeze;
 } Maintenance;
 
 /* SKIP_LOCKED: takes the table's lock if that is free, and otherwise warns. */
@@ -147,7 +154,8 @@ static Status maintain_table(const Maintenance *m, const CatRelation *rel, const
 {
     TRY(m->analyze ? check_columns(m->d, rel, columns) : ST_OK);
     TRY(m->vacuum && cat_is_table(rel) ? heap_offer_all(m->d->cx, txn_table_object(rel->table)) : ST_OK);
-    return m->analyze ? analyze_table(m->d, rel, columns) : ST_OK;
+    TRY(m->analyze ? analyze_table(m->d, rel, columns) : ST_OK);
+    return m->freeze && cat_is_table(rel) ? txn_freeze_table(m->d->cx, rel->table) : ST_OK;
 }
 
 /* A partitioned table gets the sum of the rows that ANALYZE found in its partitions. */
@@ -213,11 +221,13 @@ STATUS ddl_each_table(Ddl *d, Oid schema, Status (*fn)(void *arg, Oid table), vo
 /* ---- the statement ---- */
 
 /* A snapshot of our own would hold up what is to go. */
-static Status purge(Ddl *d)
+static Status purge(Ddl *d, bool freezes)
 {
     uint64_t left;
     txn_statement_end(d->v->txn);
-    Status st = txn_purge(d->cx, catalog_txns(d->v->catalog), &left);
+    Store *store = txn_store(catalog_txns(d->v->catalog));
+    Status st = freezes ? wal_wait(d->cx, store, wal_end(store)) : ST_OK; /* versions stay until their commit is durable */
+    st = st == ST_OK ? txn_purge(d->cx, catalog_txns(d->v->catalog), &left) : st;
     txn_statement(d->v->txn);
     return st;
 }
@@ -256,8 +266,8 @@ Status maintain_vacuum(Ddl *d, const AstVacuumStmt *q)
         TRY(read_vacuum_option(d, AST_CAST(q->options.items[i], DefElem, DEF_ELEM), q->is_vacuum, &o));
     }
     if (q->is_vacuum) {
-        TRY(purge(d));
+        TRY(purge(d, o.freeze || o.full));
     }
-    Maintenance m = {d, q->is_vacuum, o.analyze, o.skip_locked};
+    Maintenance m = {d, q->is_vacuum, o.analyze, o.skip_locked, o.freeze || o.full};
     return q->relations.count > 0 ? run_listed(&m, q) : ddl_each_table(d, 0, maintain_one, &m);
 }

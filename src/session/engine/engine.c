@@ -29,6 +29,7 @@
 #include "settings/value.h"
 #include "storage/damage.h"
 #include "sysinfo/sysinfo.h"
+#include "txn/freeze.h"
 
 static const char secret_name[] = "rustdb.secret";
 
@@ -113,6 +114,8 @@ static void apply_settings(Engine *e)
     if (e->txns != NULL) {
         store_set_delays(txn_store(e->txns), server_value(e, SETTING_write_behind_delay),
                          server_value(e, SETTING_wal_writer_delay));
+        const int64_t freeze_after = server_value(e, SETTING_freeze_after);
+        txn_set_freeze_delay(e->txns, freeze_after < 0 ? FREEZE_NEVER : freeze_after);
         /* A checkpoint takes a while: what is written meanwhile is the other half. */
         store_set_checkpoints(txn_store(e->txns), (uint64_t)server_value(e, SETTING_max_wal_size) / 2,
                               server_value(e, SETTING_checkpoint_timeout),

@@ -138,7 +138,7 @@ static bool writes_have_ended(Store *s, const SuspectPage *suspect)
     return is_idle;
 }
 
-/* A power cut can tear a page that is free. If it was freed during the copy, recovery skips it too (R2). */
+/* A power cut can tear a page that is free or frozen. If it became so during the copy, recovery skips it too (R2). */
 static Status is_in_use(Ctx *cx, Store *s, PageId id, bool *out_in_use)
 {
     const uint32_t extent = (uint32_t)(page_number(id) / EXTENT_PAGES);
@@ -151,8 +151,8 @@ static Status is_in_use(Ctx *cx, Store *s, PageId id, bool *out_in_use)
     TRY(buf_fix(cx, s, map_page, OBJ_NONE, LATCH_SHARED, &map));
     const ExtentEntry entry = extent_entry(buf_page(map), extent);
     buf_unfix(map);
-    *out_in_use = entry.state == EXTENT_OWNED ||
-                  (entry.state != EXTENT_FREE && (entry.used >> page_number(id) % EXTENT_PAGES & 1) != 0);
+    const bool has_bit = (entry.used >> page_number(id) % EXTENT_PAGES & 1) != 0;
+    *out_in_use = entry.state == EXTENT_OWNED ? !has_bit : entry.state != EXTENT_FREE && has_bit;
     return ST_OK;
 }
 

@@ -8,6 +8,7 @@
 #include "storage/damage.h"
 #include "storage/entries/entry_log.h"
 #include "storage/follow/follow_int.h"
+#include "storage/frozen/frozen_int.h"
 
 /* ---- before the latches ---- */
 
@@ -36,6 +37,7 @@ Status store_replay_prepare(Ctx *cx, Store *s, const WalRecord *record)
             return err_set(cx->err, ST_FEATURE_NOT_SUPPORTED, "the log record at %llu has the unknown redo kind %u",
                            (unsigned long long)record->lsn.v, change->redo);
         }
+        TRY(change->redo == REDO_PAGE_IMAGE ? page_allocate(cx, s, change->id) : ST_OK);
         for (uint32_t k = 0; k < extent_change_count(change); k++) {
             const ExtentChange extent = extent_change_at(change, k);
             TRY(extent.state != EXTENT_FREE ? space_provide_extent(cx, s, extent.extent) : ST_OK);
@@ -119,7 +121,7 @@ static Status apply_change(Ctx *cx, StoreReplay *replay, unsigned i)
     const WalPage *change = &record->pages[i];
     BufFrame *f = replay->frames[i];
     if (initialises(change)) {
-        f->bare = false;
+        f->bare = f->frozen = false;
         memset(f->page, 0, PAGE_BYTES);
     } else if (UNLIKELY(page_header_const(f->page)->type == PAGE_LOST)) {
         return page_damaged(cx, replay->store, change->id, OBJ_NONE, "it was set aside here, but not on the leader");
@@ -130,6 +132,12 @@ static Status apply_change(Ctx *cx, StoreReplay *replay, unsigned i)
     buf_mark_dirty_at(f, record->lsn);
     TRY(replay->store->registry.redo[change->redo](change, f->page, cx->err));
     page_header(f->page)->lsn = record->end.v;
+    GroupChange group;
+    uint32_t extent = 0;
+    if (group_change_read(change, &extent, &group)) {
+        frozen_apply(replay->store, extent, &group);
+        replay->changes_space = true;
+    }
     return ST_OK;
 }
 
@@ -191,12 +199,29 @@ static Status settle_extents(Ctx *cx, const Freeing *freeing, const ReplayedPage
     return ST_OK;
 }
 
+/* The record does not name these pages, so that replay need not read them. */
+static Status settle_frozen(Ctx *cx, const StoreReplay *replay, const WalPage *change)
+{
+    GroupChange group;
+    uint32_t extent = 0;
+    uint64_t pages = group_change_read(change, &extent, &group) ? group.newly_frozen : 0;
+    for (; pages != 0; pages &= pages - 1) {
+        BufFrame *f = NULL;
+        TRY(buf_fix_versions(cx, replay->store, extent_page(extent, (unsigned)__builtin_ctzll(pages)), &f));
+        frozen_mark(f, replay->record->end);
+        buf_unfix_versions(f);
+    }
+    return ST_OK;
+}
+
 Status store_replay_settle(Ctx *cx, const StoreReplay *replay, ReplayFreeing *freeing, void *arg)
 {
     for (unsigned i = 0; replay->changes_space && i < replay->record->n_pages; i++) {
         const WalPage *change = &replay->record->pages[i];
         if (change->redo == REDO_EXTENT_MAP) {
             TRY(settle_extents(cx, &(Freeing){replay->store, freeing, arg}, &replay->pages[i], change));
+        } else if (change->redo == REDO_EXTENT_GROUP) {
+            TRY(settle_frozen(cx, replay, change));
         } else if (change->redo == REDO_OBJECT_MAP && !initialises(change)) {
             TRY(handle_follow(cx, replay->store, &replay->pages[i], change));
         }

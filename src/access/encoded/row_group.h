@@ -1,0 +1,71 @@
+/*
+ * access/encoded/row_group.h: the rows of an extent's pages, encoded by column.
+ *
+ * Storage keeps the bytes (storage/frozen/frozen.h). Here they are made from table pages, and turned into rows or pages again.
+ */
+#ifndef RDB_ACCESS_ENCODED_ROW_GROUP_H
+#define RDB_ACCESS_ENCODED_ROW_GROUP_H
+
+#include "access/heap.h"
+#include "storage/frozen/frozen.h"
+
+/* ---- making one ---- */
+
+/*
+ * Can a row group describe this page, of whatever type? It must be a table page with rows, and without delete marks, long values, packed
+ * rows or a shared fill string.
+ */
+bool row_group_takes(const uint8_t *page);
+/* About such a page: one transaction wrote all its rows; at most half of it is free. */
+bool row_group_page_is_uniform(const uint8_t *page);
+bool row_group_page_is_dense(const uint8_t *page);
+
+/*
+ * `pages` has copies of an extent's pages by their index; those in *io_taken are ones that row_group_takes. Pages whose columns differ
+ * from the others' are taken out of that set. The bytes and all scratch memory come from `arena`. Each column is decoded again and compared.
+ * ST_CORRUPTED for a page that contradicts itself.
+ */
+STATUS row_group_encode(Ctx *cx, Arena *arena, const uint8_t *const pages[GROUP_PAGES], uint64_t *io_taken,
+                        Str *out_bytes);
+
+Status row_group_rebuild_page(Ctx *cx, const GroupReader *group, unsigned index, uint8_t *page); /* a RebuildFn */
+
+/* ---- scanning ---- */
+
+/*
+ * A scan's place in one row group. It copies the columns that it needs, when it first needs them, and holds no latch between calls.
+ */
+typedef struct GroupScan GroupScan;
+STATUS group_scan_new(Ctx *cx, Budget *budget, GroupScan **out_scan);
+void group_scan_free(GroupScan *g);
+void group_scan_reset(GroupScan *g); /* it stands in none, and the strings that it gave are gone */
+
+/* What a scan reads. `columns` are as for heap_copy. */
+typedef struct GroupQuery {
+    StoreObject *object;
+    const HeapLayout *layout;
+    const HeapPredicate *preds;
+    unsigned n_preds;
+    HeapColumnOut *columns;
+    unsigned n_columns;
+} GroupQuery;
+
+/*
+ * Resets the scan and moves it to the row group of the extent that begins at ordinal `start`. *out_pages are those that it can give: their rows
+ * are visible to every valid snapshot that exists now, whatever happens to the pages afterwards. The predicates are copied, not what they point to.
+ */
+STATUS group_scan_enter(Ctx *cx, GroupScan *g, const GroupQuery *query, uint32_t start, uint64_t *out_pages);
+
+typedef struct GroupBatch {
+    Tid *tids;                /* room for HEAP_SLOTS_MAX; NULL: not wanted */
+    Arena *strings;           /* for strings that do not stand in the scan's own memory */
+    uint32_t n_pages, n_rows; /* results: pages that are done, and their rows that pass */
+} GroupBatch;
+
+/*
+ * Gives the rows that pass of pages first..first+n-1 of the extent, which the scan can give, in their order: of as many pages as have at most
+ * `rows_max` <= HEAP_SLOTS_MAX rows, and of one at least. ST_RETRY: the row group is gone, so the pages are to be read instead.
+ */
+STATUS group_scan_next(Ctx *cx, GroupScan *g, unsigned first, unsigned n, uint32_t rows_max, GroupBatch *io_batch);
+
+#endif

@@ -1,0 +1,206 @@
+/*
+ * access/encoded/row_group_read.c: the parts of a stored row group, and rebuilding a table page from them.
+ *
+ * A rebuilt page has the rows, slots, generations, stamps and arrays that it had. Only its strings lie elsewhere, without garbage.
+ */
+#include "access/encoded/row_group_format.h"
+
+#include "base/try.h"
+
+enum { REBUILD_ARENA_BYTES = 96 * 1024 };
+
+/* ---- parts ---- */
+
+Status row_group_contradiction(Ctx *cx)
+{
+    return err_set(cx->err, ST_CORRUPTED, "a row group contradicts itself or its table");
+}
+
+Status row_group_head(Ctx *cx, const GroupReader *group, RowGroupHead *out_head)
+{
+    TRY(group_read(cx, group, 0, sizeof *out_head, out_head));
+    bool is_sound = out_head->format == ROW_GROUP_FORMAT && out_head->n_columns <= HEAP_COLUMNS_MAX &&
+                    out_head->pages != 0 && out_head->first_row[0] == 0;
+    for (unsigned i = 0; i < GROUP_PAGES; i++) {
+        const uint32_t rows = out_head->first_row[i + 1] - out_head->first_row[i];
+        is_sound &= (rows <= HEAP_SLOTS_MAX) & ((rows > 0) == (out_head->pages >> i & 1));
+    }
+    return is_sound ? ST_OK : group_damaged(cx, group, "the header of its row group contradicts itself");
+}
+
+Status row_group_column(Ctx *cx, const GroupReader *group, unsigned column, GroupColumn *out_column)
+{
+    TRY(group_read(cx, group, (uint32_t)(sizeof(RowGroupHead) + column * sizeof *out_column), sizeof *out_column,
+                   out_column));
+    return out_column->width >= HEAP_W1 && out_column->width <= HEAP_STRING && out_column->bytes <= group->bytes
+               ? ST_OK
+               : group_damaged(cx, group, "a column of its row group is malformed");
+}
+
+Status row_group_open_column(Ctx *cx, const GroupReader *group, const GroupColumn *column, uint32_t n_rows,
+                             uint8_t *room, Arena *arena, ColumnReader **out_reader)
+{
+    TRY(group_read(cx, group, column->offset, column->bytes, room));
+    memset(room + column->bytes, 0, COLUMN_SLACK);
+    return column_open(cx, arena, (Str){(const char *)room, column->bytes}, column->width, n_rows, out_reader);
+}
+
+static bool used_is_sound(const Skeleton *s)
+{
+    unsigned n = 0;
+    for (unsigned w = 0; w < heap_words(s->head.capacity); w++) {
+        const uint64_t bits = load_u64(s->used + (size_t)8 * w);
+        if (bits != 0 && w * 64 + 63 - (unsigned)__builtin_clzll(bits) >= s->head.n_slots) {
+            return false;
+        }
+        n += (unsigned)__builtin_popcountll(bits);
+    }
+    return n == s->head.n_used;
+}
+
+Status row_group_skeleton(Ctx *cx, const RowGroupHead *head, ColumnReader *skeletons, unsigned index, Arena *arena,
+                          Skeleton *out_skeleton)
+{
+    HeapView view;
+    uint64_t nulls[HEAP_WORDS_MAX];
+    HeapColumnOut out = {.data = &view, .nulls = nulls};
+    Skeleton s;
+    TRY(column_decode(cx, skeletons, skeleton_row(head, index), 1, NULL, arena, &out));
+    if (view.len < sizeof s.head) {
+        return row_group_contradiction(cx);
+    }
+    memcpy(&s.head, view.ptr, sizeof s.head);
+    s.front = (Str){view.ptr, heap_deleted_at(s.head.n_columns, s.head.capacity) - PAGE_HEADER_BYTES};
+    if (s.head.n_columns != head->n_columns || s.head.capacity > HEAP_SLOTS_MAX || s.head.n_slots > s.head.capacity ||
+        s.head.n_used != head->first_row[index + 1] - head->first_row[index] ||
+        view.len != s.front.len + s.head.capacity) {
+        return row_group_contradiction(cx);
+    }
+    s.used = (const uint8_t *)view.ptr + heap_used_at(s.head.n_columns) - PAGE_HEADER_BYTES;
+    s.generations = (const uint8_t *)view.ptr + s.front.len;
+    *out_skeleton = s;
+    return used_is_sound(&s) ? ST_OK : row_group_contradiction(cx);
+}
+
+/* ---- rebuilding a page ---- */
+
+typedef struct Rebuilding {
+    Ctx *cx;
+    const GroupReader *group;
+    RowGroupHead head;
+    unsigned index;
+    uint8_t *page;
+    Arena arena;
+    uint64_t nulls[HEAP_WORDS_MAX];
+} Rebuilding;
+
+static Status open_column(Rebuilding *r, unsigned column, unsigned width, ColumnReader **out_reader)
+{
+    GroupColumn c;
+    TRY(row_group_column(r->cx, r->group, column, &c));
+    if (c.width != width || c.is_fill) {
+        return row_group_contradiction(r->cx);
+    }
+    uint8_t *room = arena_alloc(&r->arena, c.bytes + (size_t)COLUMN_SLACK);
+    return room != NULL
+               ? row_group_open_column(r->cx, r->group, &c, column_rows(&r->head, column), room, &r->arena, out_reader)
+               : ctx_nomem(r->cx, c.bytes);
+}
+
+static Status put_skeleton(Rebuilding *r)
+{
+    ColumnReader *reader = NULL;
+    Skeleton s = {0};
+    TRY(open_column(r, skeletons_column(&r->head), HEAP_STRING, &reader));
+    TRY(row_group_skeleton(r->cx, &r->head, reader, r->index, &r->arena, &s));
+    page_header(r->page)->format = HEAP_FORMAT;
+    *heap_head(r->page) = s.head;
+    if (!heap_head_ok(r->page) || s.head.strings_start != PAGE_BODY_END || s.head.n_deleted != 0) {
+        return row_group_contradiction(r->cx);
+    }
+    memcpy(r->page + PAGE_HEADER_BYTES, s.front.p, s.front.len);
+    memcpy(heap_generations(r->page), s.generations, s.head.capacity);
+    return ST_OK;
+}
+
+/* The values lie densely at the start of `array`; moves each to its slot, the last first. `nulls` may be NULL. */
+static void spread(const Rebuilding *r, uint8_t *array, unsigned bytes, PageU64 *nulls)
+{
+    const HeapHead *h = heap_head(r->page);
+    unsigned row = h->n_used;
+    for (unsigned slot = h->n_slots; slot-- > 0;) {
+        if (!heap_bit(heap_used(r->page), slot)) {
+            memset(array + (size_t)slot * bytes, 0, bytes);
+            continue;
+        }
+        row--;
+        memmove(array + (size_t)slot * bytes, array + (size_t)row * bytes, bytes);
+        if (nulls != NULL && heap_bit(r->nulls, row)) {
+            heap_bit_set(nulls, slot);
+        }
+    }
+}
+
+static Status move_strings_in(const Rebuilding *r, HeapView *views)
+{
+    HeapHead *h = heap_head(r->page);
+    for (HeapView *v = views; v < views + h->n_used; v++) {
+        if (v->len <= HEAP_VIEW_INLINE) {
+            continue;
+        }
+        if (v->len > (uint32_t)(h->strings_start - h->arrays_end)) {
+            return row_group_contradiction(r->cx);
+        }
+        h->strings_start = (uint16_t)(h->strings_start - v->len);
+        memcpy(r->page + h->strings_start, v->ptr, v->len);
+        v->ref = h->strings_start;
+    }
+    return ST_OK;
+}
+
+static Status put_values(Rebuilding *r, unsigned column, unsigned width, uint8_t *array, PageU64 *nulls)
+{
+    const HeapHead *h = heap_head(r->page);
+    ColumnReader *reader = NULL;
+    HeapColumnOut out = {.data = array, .nulls = r->nulls};
+    arena_reset(&r->arena);
+    TRY(open_column(r, column, width, &reader));
+    TRY(column_decode(r->cx, reader, r->head.first_row[r->index], h->n_used, NULL, &r->arena, &out));
+    TRY(width == HEAP_STRING ? move_strings_in(r, out.data) : ST_OK);
+    if (h->n_used < h->n_slots) {
+        spread(r, array, heap_width_bytes(width), out.any_null ? nulls : NULL);
+    } else if (out.any_null && nulls != NULL) {
+        memcpy(nulls, r->nulls, heap_words(h->n_used) * sizeof *nulls);
+    }
+    return ST_OK;
+}
+
+static Status rebuild(Rebuilding *r)
+{
+    TRY(row_group_head(r->cx, r->group, &r->head));
+    TRY((r->head.pages >> r->index & 1) != 0 ? put_skeleton(r) : row_group_contradiction(r->cx));
+    for (unsigned c = 0; c < r->head.n_columns; c++) {
+        const HeapDir *d = &heap_dir(r->page)[c];
+        if (d->offset != 0) {
+            TRY(heap_dir_ok(r->page, d) ? put_values(r, c, d->width, r->page + d->offset, heap_nulls(r->page, d))
+                                        : row_group_contradiction(r->cx));
+        }
+    }
+    if ((heap_head(r->page)->flags & HEAP_UNIFORM) == 0) {
+        TRY(put_values(r, stamps_column(&r->head), HEAP_W4, (uint8_t *)heap_stamps(r->page), NULL));
+    }
+#ifdef RDB_SLOW_CHECKS
+    TRY(heap_page_check(r->page, r->cx->err));
+#endif
+    return ST_OK;
+}
+
+/* The memory is the store's: to the statement this is a read from the disk. */
+Status row_group_rebuild_page(Ctx *cx, const GroupReader *group, unsigned index, uint8_t *page)
+{
+    Rebuilding r = {.cx = cx, .group = group, .index = index, .page = page};
+    arena_init(&r.arena, store_budget(group->store), REBUILD_ARENA_BYTES);
+    const Status st = rebuild(&r);
+    arena_done(&r.arena);
+    return st;
+}

@@ -1,0 +1,296 @@
+/*
+ * access/encoded/row_group_scan.c: filtering and decoding the rows of a row group (row_group.h).
+ *
+ * Key idea: work is put off as long as it may prove needless. The summaries decide a predicate for all rows, or the predicate's column is
+ * copied and tested on its codes; the other columns are copied when the first row passes, and decoded for the rows that pass.
+ */
+#include "access/encoded/row_group_format.h"
+
+#include "base/try.h"
+
+enum { SCAN_ARENA_BYTES = 256 * 1024, SMALL_ARENA_BYTES = 16 * 1024 };
+
+/* A column that the scan needs. */
+typedef struct ScanColumn {
+    uint16_t number;
+    uint8_t width;
+    const HeapValue *constant; /* the value of all rows, if the row group does not have the column */
+    GroupColumn stored;
+    ColumnReader *reader; /* NULL until it is copied */
+} ScanColumn;
+
+/* A predicate that the summary leaves open. */
+typedef struct ScanTest {
+    HeapPredicate pred;
+    ScanColumn *column;
+    ColumnTest *test; /* NULL until it is needed */
+} ScanTest;
+
+struct GroupScan {
+    Arena arena; /* all that belongs to the row group at hand */
+    GroupQuery query;
+    uint32_t start;
+    PageId first_page;
+    GroupIdentity identity;
+    RowGroupHead head;
+    bool none_pass;
+    ScanColumn *columns; /* the query's, then those that only predicates need */
+    unsigned n_columns;
+    ScanColumn skeletons;
+    ScanTest *tests;
+    unsigned n_tests;
+};
+
+Status group_scan_new(Ctx *cx, Budget *budget, GroupScan **out_scan)
+{
+    GroupScan *g = mem_alloc0(budget, sizeof *g);
+    if (g == NULL) {
+        return ctx_nomem(cx, sizeof *g);
+    }
+    arena_init(&g->arena, budget,
+               budget_surplus(budget) > 16 * SCAN_ARENA_BYTES ? SCAN_ARENA_BYTES : SMALL_ARENA_BYTES);
+    *out_scan = g;
+    return ST_OK;
+}
+
+void group_scan_free(GroupScan *g)
+{
+    if (g != NULL) {
+        Budget *budget = g->arena.budget;
+        arena_done(&g->arena);
+        mem_free(budget, g, sizeof *g);
+    }
+}
+
+void group_scan_reset(GroupScan *g)
+{
+    arena_reset(&g->arena);
+    g->identity = (GroupIdentity){0};
+    g->n_columns = g->n_tests = 0;
+    g->none_pass = false;
+}
+
+/* ---- entering a row group ---- */
+
+static Status describe_column(Ctx *cx, const GroupScan *g, const GroupReader *group, uint16_t number,
+                              ScanColumn *out_column)
+{
+    static const HeapValue null = {.state = HEAP_NULL};
+    ASSERT(number < g->query.layout->n_columns);
+    const HeapColumn *column = &g->query.layout->columns[number];
+    ScanColumn c = {.number = number, .width = column->width};
+    if (column->dropped || number >= g->head.n_columns) {
+        c.constant = column->dropped ? &null : &column->fill;
+    } else {
+        TRY(row_group_column(cx, group, number, &c.stored));
+        TRY(c.stored.width == c.width ? ST_OK : group_damaged(cx, group, "a column is not what its layout says"));
+        c.constant = c.stored.is_fill ? &column->fill : NULL;
+    }
+    *out_column = c;
+    return ST_OK;
+}
+
+/* Linear in the columns that a statement names, once for each predicate and row group. */
+static Status find_column(Ctx *cx, GroupScan *g, const GroupReader *group, uint16_t number, ScanColumn **out_column)
+{
+    ScanColumn *c = g->columns;
+    while (c < g->columns + g->n_columns && c->number != number) {
+        c++;
+    }
+    *out_column = c;
+    return c < g->columns + g->n_columns ? ST_OK : describe_column(cx, g, group, number, &g->columns[g->n_columns++]);
+}
+
+static Status judge_predicate(Ctx *cx, GroupScan *g, const GroupReader *group, const HeapPredicate *pred)
+{
+    ScanColumn *c = NULL;
+    TRY(find_column(cx, g, group, pred->column, &c));
+    ColumnVerdict verdict = COLUMN_NONE_PASS;
+    if (c->constant == NULL) {
+        verdict = column_summary_test(&c->stored.summary, c->width, pred);
+    } else if (heap_value_may_pass(pred, c->width, c->constant)) {
+        verdict = COLUMN_ALL_PASS;
+    }
+    g->none_pass = verdict == COLUMN_NONE_PASS;
+    if (verdict == COLUMN_SOME_PASS) {
+        g->tests[g->n_tests++] = (ScanTest){.pred = *pred, .column = c};
+    }
+    return ST_OK;
+}
+
+static Status load_column(Ctx *cx, GroupScan *g, const GroupReader *group, ScanColumn *c)
+{
+    if (c->constant != NULL || c->reader != NULL) {
+        return ST_OK;
+    }
+    uint8_t *room = arena_alloc(&g->arena, c->stored.bytes + (size_t)COLUMN_SLACK);
+    return room != NULL ? row_group_open_column(cx, group, &c->stored, column_rows(&g->head, c->number), room,
+                                                &g->arena, &c->reader)
+                        : ctx_nomem(cx, c->stored.bytes);
+}
+
+static Status read_directory(Ctx *cx, GroupScan *g, const GroupReader *group)
+{
+    const GroupQuery *q = &g->query;
+    TRY(row_group_head(cx, group, &g->head));
+    g->columns = arena_alloc(&g->arena, (q->n_columns + q->n_preds) * sizeof *g->columns);
+    g->tests = arena_alloc(&g->arena, q->n_preds * sizeof *g->tests);
+    if (g->columns == NULL || g->tests == NULL) {
+        return ctx_nomem(cx, (q->n_columns + q->n_preds) * sizeof *g->columns);
+    }
+    for (; g->n_columns < q->n_columns; g->n_columns++) {
+        TRY(describe_column(cx, g, group, q->columns[g->n_columns].column, &g->columns[g->n_columns]));
+    }
+    for (unsigned i = 0; i < q->n_preds && !g->none_pass; i++) {
+        TRY(judge_predicate(cx, g, group, &q->preds[i]));
+    }
+    g->skeletons = (ScanColumn){.number = (uint16_t)skeletons_column(&g->head), .width = HEAP_STRING};
+    return g->n_tests > 0 && !g->none_pass ? load_column(cx, g, group, g->tests[0].column) : ST_OK;
+}
+
+Status group_scan_enter(Ctx *cx, GroupScan *g, const GroupQuery *query, uint32_t start, uint64_t *out_pages)
+{
+    GroupReader group;
+    uint64_t pages = 0;
+    group_scan_reset(g);
+    g->query = *query;
+    g->start = start;
+    Status st = group_open(cx, query->object, start, &g->identity, &group, &pages);
+    if (st == ST_OK) {
+        g->first_page = group.first_page;
+        st = read_directory(cx, g, &group);
+        if (st == ST_OK && (pages & ~g->head.pages) != 0) {
+            st = group_damaged(cx, &group, "its row group lacks a frozen page");
+        }
+        group_close(&group);
+    }
+    *out_pages = st == ST_OK ? pages : 0;
+    return st == ST_NOT_FOUND ? ST_OK : st;
+}
+
+/* ---- copying columns ---- */
+
+static Status load_columns(Ctx *cx, GroupScan *g, ScanColumn *columns, unsigned n)
+{
+    GroupReader group;
+    uint64_t pages = 0;
+    unsigned i = 0;
+    while (i < n && (columns[i].constant != NULL || columns[i].reader != NULL)) {
+        i++;
+    }
+    if (i == n) {
+        return ST_OK;
+    }
+    SYNC_POINT("row_group.load");
+    Status st = group_open(cx, g->query.object, g->start, &g->identity, &group, &pages);
+    if (st != ST_OK) {
+        return st == ST_NOT_FOUND ? ST_RETRY : st;
+    }
+    if (columns == &g->skeletons) {
+        st = row_group_column(cx, &group, columns->number, &columns->stored);
+        st = st != ST_OK || columns->stored.width == HEAP_STRING ? st : row_group_contradiction(cx);
+    }
+    for (; st == ST_OK && i < n; i++) {
+        st = load_column(cx, g, &group, &columns[i]);
+    }
+    group_close(&group);
+    return st;
+}
+
+/* ---- rows ---- */
+
+/* Rows first..first+n-1 of the row group, and those of them that pass. */
+typedef struct Range {
+    uint32_t first, n;
+    uint32_t n_passed;
+    HeapSelection passed;
+} Range;
+
+static Status filter(Ctx *cx, GroupScan *g, Range *r)
+{
+    r->n_passed = r->n;
+    r->passed.n_words = heap_words(r->n);
+    memset(r->passed.bits, 0xff, r->passed.n_words * sizeof r->passed.bits[0]);
+    r->passed.bits[r->passed.n_words - 1] = UINT64_MAX >> (64 - r->n % 64) % 64;
+    for (ScanTest *t = g->tests; t < g->tests + g->n_tests && r->n_passed > 0; t++) {
+        if (t->test == NULL) {
+            TRY(load_columns(cx, g, t->column, 1));
+            TRY(column_test_new(cx, t->column->reader, &t->pred, &t->test));
+        }
+        TRY(column_filter(cx, t->test, r->first, r->n, &r->passed));
+        r->n_passed = heap_selection_count(&r->passed);
+    }
+    return ST_OK;
+}
+
+static bool any_passed(const Range *r, uint32_t from, uint32_t to)
+{
+    uint64_t any = 0;
+    for (uint32_t w = from / 64; w < heap_words(to); w++) {
+        any |= r->passed.bits[w];
+    }
+    return any != 0;
+}
+
+static Status name_rows(Ctx *cx, GroupScan *g, const Range *r, unsigned first, GroupBatch *batch)
+{
+    Tid *tid = batch->tids;
+    for (unsigned index = first; index < first + batch->n_pages; index++) {
+        const PageId page = {g->first_page.v + index};
+        uint32_t row = g->head.first_row[index] - r->first;
+        Skeleton s = {0};
+        if (!any_passed(r, row, g->head.first_row[index + 1] - r->first)) {
+            continue;
+        }
+        TRY(row_group_skeleton(cx, &g->head, g->skeletons.reader, index, batch->strings, &s));
+        for (unsigned w = 0; w < heap_words(s.head.n_slots); w++) {
+            for (uint64_t bits = load_u64(s.used + (size_t)8 * w); bits != 0; bits &= bits - 1, row++) {
+                const unsigned slot = w * 64 + (unsigned)__builtin_ctzll(bits);
+                if (heap_selected(&r->passed, row)) {
+                    *tid++ = tid_make(page, slot, s.generations[slot]);
+                }
+            }
+        }
+    }
+    ASSERT(tid == batch->tids + r->n_passed);
+    return ST_OK;
+}
+
+static Status decode(Ctx *cx, GroupScan *g, const Range *r, Arena *strings)
+{
+    for (unsigned i = 0; i < g->query.n_columns; i++) {
+        const ScanColumn *c = &g->columns[i];
+        HeapColumnOut *out = &g->query.columns[i];
+        out->any_overflow = false;
+        if (c->constant != NULL) {
+            heap_constant_column(out, c->width, c->constant, r->n_passed);
+        } else {
+            TRY(column_decode(cx, c->reader, r->first, r->n, r->n_passed < r->n ? &r->passed : NULL, strings, out));
+        }
+    }
+    return ST_OK;
+}
+
+Status group_scan_next(Ctx *cx, GroupScan *g, unsigned first, unsigned n, uint32_t rows_max, GroupBatch *io_batch)
+{
+    const uint32_t *first_row = &g->head.first_row[first];
+    Range r;
+    unsigned n_pages = g->none_pass ? n : 1;
+    ASSERT(n > 0 && first + n <= GROUP_PAGES && rows_max <= HEAP_SLOTS_MAX);
+    while (n_pages < n && first_row[n_pages + 1] - first_row[0] <= rows_max) {
+        n_pages++;
+    }
+    r.first = first_row[0];
+    r.n = first_row[n_pages] - first_row[0];
+    r.n_passed = 0;
+    io_batch->n_pages = n_pages;
+    TRY(g->none_pass ? ST_OK : filter(cx, g, &r));
+    if (r.n_passed > 0) {
+        TRY(load_columns(cx, g, g->columns, g->query.n_columns));
+        TRY(io_batch->tids != NULL ? load_columns(cx, g, &g->skeletons, 1) : ST_OK);
+        TRY(io_batch->tids != NULL ? name_rows(cx, g, &r, first, io_batch) : ST_OK);
+        TRY(decode(cx, g, &r, io_batch->strings));
+    }
+    io_batch->n_rows = r.n_passed;
+    return ST_OK;
+}

@@ -1,0 +1,113 @@
+/*
+ * storage/frozen/frozen.h: pages whose only stored form is the row group of their extent.
+ *
+ * A *row group* is a string of bytes that some pages of an extent can be rebuilt from. It lies in other pages of the same
+ * object, and never changes. A *frozen* page keeps its id but not its place on disk: buf_fix rebuilds it, so its readers need
+ * not know. Its writers thaw it first. What the bytes mean is the business of StoreRegistry.rebuild_page. See README.md.
+ */
+#ifndef RDB_STORAGE_FROZEN_FROZEN_H
+#define RDB_STORAGE_FROZEN_FROZEN_H
+
+#include "base/str.h"
+#include "storage/storage.h"
+
+enum {
+    GROUP_PAGES = 64,         /* of an extent; a set of them is a word with a bit for each */
+    GROUP_FIRST_ORDINAL = 32, /* an object's pages before this one lie in shared extents, and are never frozen */
+    GROUP_BYTES_MAX = 63 * PAGE_BODY_BYTES
+};
+
+/* The first ordinal of the extent that holds `ordinal`, which is at least GROUP_FIRST_ORDINAL. */
+static inline uint32_t group_start(uint32_t ordinal)
+{
+    return ordinal - (ordinal - GROUP_FIRST_ORDINAL) % GROUP_PAGES;
+}
+
+/* ---- pages ---- */
+
+bool buf_is_frozen(const BufFrame *f);
+bool page_is_frozen(Store *s, PageId id); /* a hint, unless the page is latched */
+/* Gives a frozen page its place on disk back, and logs it whole. No latch is held. Does nothing to other pages. As op_begin. */
+STATUS page_thaw(Ctx *cx, StoreObject *o, PageId id);
+/* For who has a frozen page latched and found no versions: scans may take its rows from the row group (N5). */
+void buf_note_unversioned(const BufFrame *f);
+
+typedef struct FrozenCounts {
+    uint32_t frozen_pages; /* they take no room on disk */
+    uint32_t group_pages;  /* they hold row groups */
+} FrozenCounts;
+FrozenCounts object_frozen_counts(StoreObject *o); /* takes time in proportion to the object's size */
+/* object_page_count without the pages of row groups: a figure that freezing does not change. Mostly takes constant time. */
+uint32_t object_plain_pages(StoreObject *o);
+
+/* ---- reading a row group ---- */
+
+/* What a scan needs to know about one extent. */
+typedef struct ExtentView {
+    PageId first_page;
+    uint64_t scannable; /* frozen pages whose rows every snapshot sees as the row group has them */
+    uint64_t rowless;   /* pages that are free, or are known to hold row groups */
+} ExtentView;
+ExtentView object_extent_view(StoreObject *o, uint32_t start);
+
+/* Holds the first page of a row group latched, which keeps the row group from being freed. */
+typedef struct GroupReader {
+    Store *store;
+    BufFrame *head;
+    PageId first_page; /* of the extent */
+    uint32_t bytes;
+} GroupReader;
+
+/* Tells a row group from all others of its extent. */
+typedef struct GroupIdentity {
+    PageId head;
+    Lsn lsn;
+} GroupIdentity;
+
+/*
+ * Opens the row group of the extent that begins at ordinal `start`, and gives the pages that are scannable now. No latch is held.
+ * ST_NOT_FOUND: there is none, or another than *io_identity, unless that is all zero.
+ */
+STATUS group_open(Ctx *cx, StoreObject *o, uint32_t start, GroupIdentity *io_identity, GroupReader *out_reader,
+                  uint64_t *out_scannable);
+STATUS group_read(Ctx *cx, const GroupReader *r, uint32_t offset, uint32_t len,
+                  void *out_bytes); /* ST_CORRUPTED beyond its end */
+/* The first bytes in place, as many as the first page has. Valid until group_close. */
+Str group_first_bytes(const GroupReader *r);
+void group_close(GroupReader *r);
+Status group_damaged(Ctx *cx, const GroupReader *r, const char *what); /* sets ST_CORRUPTED, naming page and table */
+
+/* ---- freezing ---- */
+
+/* Says that the object is a table, whose pages may be frozen. With `at_once` it grows by whole extents from its first page on. */
+void object_allow_freezing(StoreObject *o, bool at_once);
+/* Calls `fn` for the open objects that allow it and have at least `extents`. `fn` may wait. Stops at a status other than ST_OK. */
+STATUS store_each_freezable(Ctx *cx, Store *s, uint32_t extents, Status (*fn)(void *arg, Ctx *cx, StoreObject *o),
+                            void *arg);
+
+/* What is known about the changes of an extent, without reading it. Mostly hints. */
+typedef struct ExtentAge {
+    Lsn changed;     /* a page was changed at this position or later */
+    bool is_settled; /* nothing was left to freeze, and no page has changed since */
+    bool is_mixed;   /* the caller's own note */
+    bool has_group;
+    uint64_t frozen;
+} ExtentAge;
+ExtentAge object_extent_age(StoreObject *o, uint32_t start);
+void object_note_age(StoreObject *o, uint32_t start, Lsn changed, bool is_mixed);
+
+/* The functions below are called between these two, which keep the object from being freed. False: it has been dropped. */
+MUST_CHECK bool object_freezing_begin(StoreObject *o);
+void object_freezing_end(StoreObject *o);
+
+/*
+ * Stores the row group of an extent that has none, and freezes those of `pages` that have no versions and no change beyond
+ * `as_of`. The bytes describe each page as it was at some time after the log had reached `as_of`.
+ */
+STATUS group_freeze(Ctx *cx, StoreObject *o, uint32_t start, uint64_t pages, Lsn as_of, Str bytes);
+/* Thaws the frozen pages of an extent, and frees its row group if it has one. */
+STATUS group_dissolve(Ctx *cx, StoreObject *o, uint32_t start);
+/* Marks the extent as settled, unless a page is known to have changed beyond `as_of`. */
+STATUS extent_settle(Ctx *cx, StoreObject *o, uint32_t start, Lsn as_of);
+
+#endif

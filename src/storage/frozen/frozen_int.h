@@ -1,0 +1,147 @@
+/*
+ * storage/frozen/frozen_int.h: what the files of this folder share, and what the rest of storage calls in it.
+ */
+#ifndef RDB_STORAGE_FROZEN_FROZEN_INT_H
+#define RDB_STORAGE_FROZEN_FROZEN_INT_H
+
+#include "storage/frozen/frozen.h"
+#include "storage/storage_int.h"
+
+STATIC_ASSERT((int)GROUP_PAGES == (int)EXTENT_PAGES && (int)GROUP_FIRST_ORDINAL == (int)SINGLES_MAX, "frozen.h");
+
+/* ---- on disk ---- */
+
+enum { GROUP_FORMAT = 1, GROUP_FIRST_PAGE = 1 /* PageHeader.flags */ };
+
+/* The first page of a row group. Its bytes follow, and go on in the bodies of the other pages. */
+typedef struct GroupHead {
+    PageHeader head;
+    uint64_t pages; /* that it describes */
+    uint64_t as_of; /* none of them had a change beyond this LSN */
+    uint32_t extent;
+    uint32_t start; /* the extent's first ordinal */
+    uint32_t bytes;
+    uint32_t n_parts; /* other pages written so far */
+    uint64_t parts[GROUP_PAGES - 1];
+    uint32_t part_ordinals[GROUP_PAGES - 1];
+    uint32_t reserved;
+} GroupHead;
+STATIC_ASSERT(sizeof(GroupHead) == 840 && offsetof(GroupHead, parts) == 80, "on-disk format");
+enum { GROUP_HEAD_ROOM = PAGE_BODY_END - sizeof(GroupHead) };
+
+static inline const GroupHead *group_head(const uint8_t *page)
+{
+    return (const GroupHead *)(const void *)page;
+}
+bool group_head_ok(const uint8_t *page);
+bool group_is_whole(const GroupHead *head);
+
+static inline PageId entry_group(const ExtentEntry *e)
+{
+    return page_id(SPACE_MAIN, (uint64_t)e->group_high << 32 | e->group_low);
+}
+static inline void entry_set_group(ExtentEntry *e, PageId head)
+{
+    e->group_high = (uint8_t)(page_number(head) >> 32);
+    e->group_low = (uint32_t)page_number(head);
+}
+
+/* The data of REDO_EXTENT_GROUP. */
+typedef struct GroupChange {
+    uint32_t index; /* of the extent in its map */
+    uint32_t reserved;
+    ExtentEntry entry; /* as it is afterwards */
+    uint64_t newly_frozen;
+} GroupChange;
+STATIC_ASSERT(sizeof(GroupChange) == 40, "on-disk format");
+
+/* False if it is a change of another kind, or malformed. */
+bool group_change_read(const WalPage *change, uint32_t *out_extent, GroupChange *out_change);
+
+Status redo_extent_group(const WalPage *ref, uint8_t *page, Error *err);
+Status redo_group_page(const WalPage *ref, uint8_t *page, Error *err);
+Status redo_group_parts(const WalPage *ref, uint8_t *page, Error *err);
+Status redo_page_image(const WalPage *ref, uint8_t *page, Error *err);
+
+/* ---- in memory (state.c) ---- */
+
+/* Guarded by Space.lock. A page's bits change only while it is latched (N2). */
+typedef struct FrozenExtent {
+    uint64_t frozen;
+    uint64_t scannable;
+    PageId group;
+    Lsn changed;
+    Lsn punch_after; /* its frozen pages may still have blocks, which go when the log is durable up to here */
+    uint8_t group_pages;
+    bool is_settled, is_mixed;
+} FrozenExtent;
+
+static inline uint32_t extent_of(PageId id)
+{
+    return (uint32_t)(page_number(id) / EXTENT_PAGES);
+}
+static inline uint64_t page_bit(PageId id)
+{
+    return UINT64_C(1) << page_number(id) % EXTENT_PAGES;
+}
+
+/* Makes room for n extents. The caller is the only one who grows the file. */
+STATUS frozen_reserve(Ctx *cx, Store *s, size_t n);
+void frozen_done(Store *s);
+FrozenExtent frozen_get(Store *s, uint32_t extent);
+/* While one thread has the store. `may_have_blocks`: a crash or a copy of the file may have left them to frozen pages. */
+void frozen_load(Store *s, uint32_t extent, const ExtentEntry *e, bool may_have_blocks);
+void frozen_forget(Store *s, uint32_t extent);         /* the extent is free */
+void frozen_note_change(Store *s, PageId id, Lsn lsn); /* a clean page becomes dirty */
+/* Takes over all of a logged change but its newly frozen pages, under the latches of its record. */
+void frozen_apply(Store *s, uint32_t extent, const GroupChange *change);
+/* A page that is latched exclusively was frozen by the record that ends at `lsn`. Its frame may be bare. */
+void frozen_mark(BufFrame *f, Lsn lsn);
+uint32_t object_extent_at(StoreObject *o, uint32_t start);
+void object_stop_freezing(Store *s, ObjId id); /* before it is freed; waits for object_freezing_end */
+
+/* An extent's entry with its map page latched, to be changed and logged. */
+typedef struct EntryEdit {
+    BufFrame *map;
+    uint32_t extent;
+    GroupChange change;
+} EntryEdit;
+STATUS entry_edit_begin(Ctx *cx, StoreObject *o, uint32_t extent, EntryEdit *out_edit);
+/* Logs it after `n` other pages, for which `pages` has room to spare, and releases the map. */
+Lsn entry_edit_log(StoreOp *op, EntryEdit *edit, LogPage *pages, unsigned n);
+
+/* ---- group.c ---- */
+
+STATUS group_write(Ctx *cx, StoreObject *o, uint32_t start, uint64_t pages, Lsn as_of, Str bytes);
+STATUS group_free(Ctx *cx, StoreObject *o, uint32_t extent);
+/* Fills a frame that is latched exclusively with a frozen page. */
+STATUS group_rebuild(Ctx *cx, Store *s, BufFrame *f, PageId id, ObjId object);
+
+/* ---- holes.c ---- */
+
+/* Gives the blocks of some frozen pages back. Returns whether it has stopped with more to do at once. */
+bool frozen_punch_some(Store *s);
+STATUS page_allocate(Ctx *cx, Store *s, PageId id);
+
+/* ---- check.c ---- */
+
+/* Calls `problem` for what is wrong with the row groups of an object. */
+STATUS frozen_check(Ctx *cx, StoreObject *o, uint64_t group_pages_found, void (*problem)(void *arg, const char *text),
+                    void *arg);
+
+/* ---- salvage.c, in the order of their calls ---- */
+
+STATUS frozen_survey_begin(Ctx *cx, Store *s);
+void frozen_survey_page(Store *s, const uint8_t *page); /* for each valid page of the file */
+/* Adds the frozen pages to the survey's runs. `page` is aligned room for one. */
+STATUS frozen_survey_decide(Ctx *cx, Store *s, bool is_log_whole, uint8_t *page);
+void frozen_load_surveyed(Store *s);
+/* The extent maps have been made anew from `claims`: puts back the row groups of the objects that are kept. */
+STATUS frozen_restore_entries(Ctx *cx, Store *s, const ExtentEntry *claims);
+void frozen_survey_end(Store *s);
+
+/* ---- read_ahead.c of storage ---- */
+
+void buf_read_together(Ctx *cx, Store *s, const uint64_t *ids, unsigned n);
+
+#endif

@@ -1,0 +1,383 @@
+/*
+ * storage/frozen/group.c: the pages that hold a row group: writing, reading and freeing them.
+ *
+ * Each record takes or gives one page, and changes the list in the first page and the count in the extent's entry with it. So at any
+ * cut the entry names all pages of the row group (N3).
+ */
+#include "storage/frozen/frozen_int.h"
+
+#include "base/try.h"
+#include "storage/damage.h"
+
+/* The data of REDO_GROUP_PAGE are the page from its owner on, without the zeros at its end. */
+enum { IMAGE_AT = offsetof(PageHeader, object) };
+
+/* The data of REDO_GROUP_PARTS. */
+typedef struct PartChange {
+    uint32_t n_parts; /* afterwards: one more, or one less */
+    uint32_t ordinal;
+    uint64_t id;
+} PartChange;
+STATIC_ASSERT(sizeof(PartChange) == 16, "on-disk format");
+
+static uint32_t parts_for(uint32_t bytes)
+{
+    return bytes <= GROUP_HEAD_ROOM ? 0 : (bytes - (uint32_t)GROUP_HEAD_ROOM + PAGE_BODY_BYTES - 1) / PAGE_BODY_BYTES;
+}
+
+bool group_head_ok(const uint8_t *page)
+{
+    const GroupHead *h = group_head(page);
+    return h->head.type == PAGE_GROUP && h->head.format == GROUP_FORMAT && h->head.flags == GROUP_FIRST_PAGE &&
+           h->bytes <= GROUP_BYTES_MAX && h->n_parts <= parts_for(h->bytes);
+}
+
+bool group_is_whole(const GroupHead *head)
+{
+    return head->n_parts == parts_for(head->bytes);
+}
+
+/* ---- redo ---- */
+
+static Status bad_record(Error *err, const WalPage *ref)
+{
+    return err_set(err, ST_CORRUPTED, "log record for page %llu: bad page of a row group",
+                   (unsigned long long)ref->id.v);
+}
+
+Status redo_group_page(const WalPage *ref, uint8_t *page, Error *err)
+{
+    if ((ref->flags & WAL_PAGE_INIT) == 0 || ref->len < PAGE_HEADER_BYTES - IMAGE_AT ||
+        ref->len > PAGE_BODY_END - IMAGE_AT || ref->data[offsetof(PageHeader, type) - IMAGE_AT] != PAGE_GROUP) {
+        return bad_record(err, ref);
+    }
+    page_header(page)->id = ref->id.v;
+    memcpy(page + IMAGE_AT, ref->data, ref->len);
+    return ST_OK;
+}
+
+Status redo_group_parts(const WalPage *ref, uint8_t *page, Error *err)
+{
+    GroupHead *h = (GroupHead *)(void *)page;
+    PartChange change;
+    if (ref->len != sizeof change || !group_head_ok(page)) {
+        return bad_record(err, ref);
+    }
+    memcpy(&change, ref->data, sizeof change);
+    const bool adds = change.n_parts == h->n_parts + 1 && !group_is_whole(h);
+    if (!adds && (h->n_parts == 0 || change.n_parts != h->n_parts - 1)) {
+        return bad_record(err, ref);
+    }
+    const uint32_t at = adds ? h->n_parts : change.n_parts;
+    h->parts[at] = change.id;
+    h->part_ordinals[at] = change.ordinal;
+    h->n_parts = change.n_parts;
+    return ST_OK;
+}
+
+/* ---- writing ---- */
+
+static Status fix_head(Ctx *cx, Store *s, PageId id, ObjId object, uint32_t extent, LatchMode mode,
+                       BufFrame **out_frame)
+{
+    TRY(buf_fix(cx, s, id, object, mode, out_frame));
+    if (!group_head_ok(buf_page(*out_frame)) || group_head(buf_page(*out_frame))->extent != extent) {
+        buf_unfix(*out_frame);
+        return page_damaged(cx, s, id, object, "it is not the first page of a row group");
+    }
+    return ST_OK;
+}
+
+typedef struct Writing {
+    StoreObject *object;
+    uint32_t extent;
+    uint8_t *image; /* of the next page */
+    uint32_t image_end;
+} Writing;
+
+/* `head` is NULL for the first page. */
+static Status log_new_page(Ctx *cx, StoreOp *op, const Writing *w, BufFrame *head)
+{
+    BufFrame *fresh = NULL;
+    EntryEdit edit;
+    PartChange part = {0};
+    TRY(op_take_page(cx, op, &fresh, &part.ordinal));
+    const Status st = entry_edit_begin(cx, w->object, w->extent, &edit);
+    if (st != ST_OK) {
+        op_abandon(op, &fresh, 1);
+        return st;
+    }
+    page_header(w->image)->ordinal = part.ordinal;
+    LogPage pages[3] = {{.frame = fresh,
+                         .redo = REDO_GROUP_PAGE,
+                         .flags = WAL_PAGE_INIT,
+                         .data = w->image + IMAGE_AT,
+                         .len = w->image_end - IMAGE_AT}};
+    if (head == NULL) {
+        ASSERT(edit.change.entry.group_pages == 0 && edit.change.entry.used == 0);
+        entry_set_group(&edit.change.entry, buf_page_id(fresh));
+    } else {
+        part.n_parts = group_head(buf_page(head))->n_parts + 1;
+        part.id = buf_page_id(fresh).v;
+        pages[1] = (LogPage){.frame = head, .redo = REDO_GROUP_PARTS, .data = &part, .len = sizeof part};
+    }
+    edit.change.entry.group_pages++;
+    (void)entry_edit_log(op, &edit, pages, head == NULL ? 1 : 2);
+    buf_unfix(fresh);
+    return ST_OK;
+}
+
+static Status write_page(Ctx *cx, const Writing *w)
+{
+    StoreObject *o = w->object;
+    const OpNeed need = {.wal_bytes = wal_record_bytes(3, PAGE_BYTES + sizeof(PartChange) + sizeof(GroupChange)),
+                         .frames = 4,
+                         .new_pages = 1,
+                         .object = o};
+    const PageId head_id = frozen_get(o->store, w->extent).group;
+    BufFrame *head = NULL;
+    StoreOp op;
+    TRY(op_begin(cx, o->store, &need, &op));
+    Status st = head_id.v != 0 ? fix_head(cx, o->store, head_id, o->ref.id, w->extent, LATCH_EXCLUSIVE, &head) : ST_OK;
+    if (st == ST_OK) {
+        st = log_new_page(cx, &op, w, head);
+        if (head != NULL) {
+            buf_unfix(head);
+        }
+    }
+    op_end(&op);
+    return st;
+}
+
+/* Puts as many bytes as fit behind the first `at` of the image, and takes them from *io_rest. */
+static void fill_image(Writing *w, uint32_t at, Str *io_rest)
+{
+    const uint32_t n = io_rest->len < PAGE_BODY_END - at ? (uint32_t)io_rest->len : PAGE_BODY_END - at;
+    memcpy(w->image + at, io_rest->p, n);
+    w->image_end = at + n;
+    *io_rest = (Str){io_rest->p + n, io_rest->len - n};
+}
+
+Status group_write(Ctx *cx, StoreObject *o, uint32_t start, uint64_t pages, Lsn as_of, Str bytes)
+{
+    Writing w = {.object = o, .extent = object_extent_at(o, start), .image = mem_alloc(cx->budget, PAGE_BYTES)};
+    ASSERT(bytes.len <= GROUP_BYTES_MAX && frozen_get(o->store, w.extent).group.v == 0);
+    if (w.image == NULL) {
+        return ctx_nomem(cx, PAGE_BYTES);
+    }
+    const PageHeader header = {.object = o->ref.id.v, .type = PAGE_GROUP, .format = GROUP_FORMAT};
+    GroupHead head = {.head = header,
+                      .pages = pages,
+                      .as_of = as_of.v,
+                      .extent = w.extent,
+                      .start = start,
+                      .bytes = (uint32_t)bytes.len};
+    head.head.flags = GROUP_FIRST_PAGE;
+    memcpy(w.image, &head, sizeof head);
+    fill_image(&w, sizeof head, &bytes);
+    Status st = write_page(cx, &w);
+    while (st == ST_OK && bytes.len > 0) {
+        memcpy(w.image, &header, sizeof header);
+        fill_image(&w, sizeof header, &bytes);
+        st = write_page(cx, &w);
+    }
+    mem_free(cx->budget, w.image, PAGE_BYTES);
+    return st;
+}
+
+/* ---- freeing ---- */
+
+/* `last` is the last page of the row group, which may be `head`. */
+static Status log_freed_page(Ctx *cx, StoreOp *op, uint32_t extent, BufFrame *head, BufFrame *last)
+{
+    EntryEdit edit;
+    uint8_t blank[16];
+    const PartChange part = {.n_parts = group_head(buf_page(head))->n_parts - 1};
+    TRY(op_give_page(cx, op, last));
+    const Status st = entry_edit_begin(cx, op->object, extent, &edit);
+    if (st != ST_OK) {
+        op_abandon(op, NULL, 0);
+        return st;
+    }
+    ASSERT(edit.change.entry.used == 0);
+    const uint16_t len = map_op(blank, MAP_INIT_BLANK, 0, 0, op->object->ref.id.v, 0);
+    LogPage pages[3] = {{.frame = last, .redo = REDO_OBJECT_MAP, .flags = WAL_PAGE_INIT, .data = blank, .len = len},
+                        {.frame = head, .redo = REDO_GROUP_PARTS, .data = &part, .len = sizeof part}};
+    edit.change.entry.group_pages--;
+    if (last == head) {
+        entry_set_group(&edit.change.entry, PAGE_NONE);
+    }
+    (void)entry_edit_log(op, &edit, pages, last == head ? 1 : 2);
+    return ST_OK;
+}
+
+static Status free_last_page(Ctx *cx, StoreOp *op, uint32_t extent, PageId head_id)
+{
+    const ObjId object = op->object->ref.id;
+    BufFrame *head = NULL;
+    TRY(fix_head(cx, op->store, head_id, object, extent, LATCH_EXCLUSIVE, &head));
+    const GroupHead *h = group_head(buf_page(head));
+    BufFrame *last = head;
+    Status st = ST_OK;
+    if (h->n_parts > 0) {
+        st = buf_fix(cx, op->store, (PageId){h->parts[h->n_parts - 1]}, object, LATCH_EXCLUSIVE, &last);
+    }
+    if (st == ST_OK) {
+        st = log_freed_page(cx, op, extent, head, last);
+        if (last != head) {
+            buf_unfix(last);
+        }
+    }
+    buf_unfix(head);
+    return st;
+}
+
+Status group_free(Ctx *cx, StoreObject *o, uint32_t extent)
+{
+    const OpNeed need = {
+        .wal_bytes = wal_record_bytes(3, 16 + sizeof(PartChange) + sizeof(GroupChange)), .frames = 4, .object = o};
+    for (PageId head = frozen_get(o->store, extent).group; head.v != 0; head = frozen_get(o->store, extent).group) {
+        StoreOp op;
+        TRY(op_begin(cx, o->store, &need, &op));
+        const Status st = free_last_page(cx, &op, extent, head);
+        op_end(&op);
+        TRY(st);
+    }
+    return ST_OK;
+}
+
+/* ---- reading ---- */
+
+Status group_damaged(Ctx *cx, const GroupReader *r, const char *what)
+{
+    return page_damaged(cx, r->store, buf_page_id(r->head), (ObjId){page_header_const(r->head->page)->object}, what);
+}
+
+static Status reader_on(Ctx *cx, BufFrame *head, uint32_t extent, GroupReader *out_reader)
+{
+    const GroupHead *h = group_head(head->page);
+    GroupReader r = {.store = head->pool->store, .head = head, .first_page = extent_page(extent, 0), .bytes = h->bytes};
+    if (!group_head_ok(head->page) || h->extent != extent || !group_is_whole(h)) {
+        const Status st = group_damaged(cx, &r, "it is not the first page of a row group");
+        group_close(&r);
+        return st;
+    }
+    *out_reader = r;
+    return ST_OK;
+}
+
+static void note_in_group_locked(StoreObject *o, uint32_t ordinal)
+{
+    const uint32_t index = (ordinal - SINGLES_MAX) / EXTENT_PAGES;
+    if (ordinal >= SINGLES_MAX && index < o->n_extents) {
+        o->extents[index].in_groups |= UINT64_C(1) << (ordinal - SINGLES_MAX) % EXTENT_PAGES;
+    }
+}
+
+/* Under the latch of the first page, so that none of them is given back meanwhile. That clears its bit. */
+static void note_pages_in_group(StoreObject *o, const GroupHead *h)
+{
+    spin_lock(&o->lock);
+    note_in_group_locked(o, h->head.ordinal);
+    for (uint32_t i = 0; i < h->n_parts; i++) {
+        note_in_group_locked(o, h->part_ordinals[i]);
+    }
+    spin_unlock(&o->lock);
+}
+
+Status group_open(Ctx *cx, StoreObject *o, uint32_t start, GroupIdentity *io_identity, GroupReader *out_reader,
+                  uint64_t *out_scannable)
+{
+    const uint32_t extent = object_extent_at(o, start);
+    const PageId id = frozen_get(o->store, extent).group;
+    const bool is_known = io_identity->head.v != 0;
+    BufFrame *head = NULL;
+    if (id.v == 0 || (is_known && !page_eq(id, io_identity->head))) {
+        return ST_NOT_FOUND;
+    }
+    TRY(buf_fix(cx, o->store, id, o->ref.id, LATCH_SHARED, &head));
+    const FrozenExtent now = frozen_get(o->store, extent); /* the page may have been freed since the first look */
+    if (!page_eq(now.group, id) || now.frozen == 0 || (is_known && buf_page_lsn(head).v != io_identity->lsn.v)) {
+        buf_unfix(head);
+        return ST_NOT_FOUND;
+    }
+    TRY(reader_on(cx, head, extent, out_reader));
+    if (!is_known) {
+        note_pages_in_group(o, group_head(head->page));
+    }
+    *io_identity = (GroupIdentity){id, buf_page_lsn(head)};
+    *out_scannable = now.scannable;
+    return ST_OK;
+}
+
+void group_close(GroupReader *r)
+{
+    buf_unfix(r->head);
+    r->head = NULL;
+}
+
+Str group_first_bytes(const GroupReader *r)
+{
+    return (Str){(const char *)r->head->page + sizeof(GroupHead),
+                 r->bytes < GROUP_HEAD_ROOM ? r->bytes : (uint32_t)GROUP_HEAD_ROOM};
+}
+
+static Status read_part(Ctx *cx, const GroupReader *r, uint32_t part, uint32_t at, uint32_t len, uint8_t *out_bytes)
+{
+    const GroupHead *h = group_head(r->head->page);
+    BufFrame *f = NULL;
+    TRY(buf_fix(cx, r->store, (PageId){h->parts[part]}, (ObjId){h->head.object}, LATCH_SHARED, &f));
+    const PageHeader *header = page_header_const(f->page);
+    const bool is_part = header->type == PAGE_GROUP && header->flags == 0 && header->lsn <= h->head.lsn;
+    memcpy(out_bytes, f->page + PAGE_HEADER_BYTES + at, len);
+    buf_unfix(f);
+    return is_part ? ST_OK : group_damaged(cx, r, "its row group has lost a page");
+}
+
+Status group_read(Ctx *cx, const GroupReader *r, uint32_t offset, uint32_t len, void *out_bytes)
+{
+    const Str first = group_first_bytes(r);
+    uint8_t *to = out_bytes;
+    if (offset > r->bytes || len > r->bytes - offset) {
+        return group_damaged(cx, r, "its row group is too short");
+    }
+    if (offset < first.len) {
+        const uint32_t n = len < first.len - offset ? len : (uint32_t)first.len - offset;
+        memcpy(to, first.p + offset, n);
+        to += n, offset += n, len -= n;
+    }
+    if (len == 0) {
+        return ST_OK;
+    }
+    uint32_t part = (offset - (uint32_t)GROUP_HEAD_ROOM) / PAGE_BODY_BYTES;
+    uint32_t at = (offset - (uint32_t)GROUP_HEAD_ROOM) % PAGE_BODY_BYTES;
+    buf_read_together(cx, r->store, &group_head(r->head->page)->parts[part], parts_for(offset + len) - part);
+    for (; len > 0; part++, at = 0) {
+        const uint32_t n = len < PAGE_BODY_BYTES - at ? len : PAGE_BODY_BYTES - at;
+        TRY(read_part(cx, r, part, at, n, to));
+        to += n, len -= n;
+    }
+    return ST_OK;
+}
+
+/* The latch of the frozen page keeps its row group (N3). */
+Status group_rebuild(Ctx *cx, Store *s, BufFrame *f, PageId id, ObjId object)
+{
+    BufFrame *head = NULL;
+    GroupReader r;
+    const PageId head_id = frozen_get(s, extent_of(id)).group;
+    if (s->registry.rebuild_page == NULL || extent_of(head_id) == 0 || page_is_frozen(s, head_id)) {
+        return page_damaged(cx, s, id, object, "it is frozen, and has no row group");
+    }
+    TRY(buf_fix(cx, s, head_id, object, LATCH_SHARED, &head));
+    TRY(reader_on(cx, head, extent_of(id), &r));
+    const GroupHead *h = group_head(head->page);
+    const unsigned index = (unsigned)(page_number(id) % EXTENT_PAGES);
+    buf_read_together(cx, s, h->parts, h->n_parts);
+    page_init(f->page, id, (ObjId){h->head.object}, h->start + index, PAGE_TABLE, 0);
+    page_header(f->page)->lsn = h->as_of;
+    const Status st = (h->pages & page_bit(id)) != 0 ? s->registry.rebuild_page(cx, &r, index, f->page)
+                                                     : group_damaged(cx, &r, "its row group lacks a frozen page");
+    group_close(&r);
+    return st;
+}

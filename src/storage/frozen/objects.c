@@ -1,0 +1,205 @@
+/*
+ * storage/frozen/objects.c: frozen pages as an object's users see them: by ordinal, in counts, and as work that is left.
+ */
+#include "storage/frozen/frozen_int.h"
+
+#include "base/try.h"
+#include "storage/follow/follow_int.h"
+
+static struct ObjectExtent extent_at(StoreObject *o, uint32_t start)
+{
+    const uint32_t index = (start - SINGLES_MAX) / EXTENT_PAGES;
+    spin_lock(&o->lock);
+    ASSERT(start >= SINGLES_MAX && index < o->n_extents);
+    const struct ObjectExtent e = o->extents[index];
+    spin_unlock(&o->lock);
+    return e;
+}
+
+uint32_t object_extent_at(StoreObject *o, uint32_t start)
+{
+    return extent_at(o, start).extent;
+}
+
+ExtentView object_extent_view(StoreObject *o, uint32_t start)
+{
+    const struct ObjectExtent e = extent_at(o, start);
+    return (ExtentView){.first_page = extent_page(e.extent, 0),
+                        .scannable = frozen_get(o->store, e.extent).scannable,
+                        .rowless = ~e.used | e.in_groups};
+}
+
+/* ---- counts ---- */
+
+static FrozenCounts count_locked(const StoreObject *o)
+{
+    Space *sp = &o->store->space;
+    FrozenCounts counts = {0};
+    spin_lock(&sp->lock);
+    for (uint32_t i = 0; i < o->n_extents; i++) {
+        if (o->extents[i].extent < sp->frozen.n) {
+            const FrozenExtent *e = &sp->frozen.extents[o->extents[i].extent];
+            counts.frozen_pages += (uint32_t)__builtin_popcountll(e->frozen);
+            counts.group_pages += e->group_pages;
+        }
+    }
+    spin_unlock(&sp->lock);
+    return counts;
+}
+
+FrozenCounts object_frozen_counts(StoreObject *o)
+{
+    spin_lock(&o->lock);
+    const FrozenCounts counts = count_locked(o);
+    spin_unlock(&o->lock);
+    return counts;
+}
+
+uint32_t object_plain_pages(StoreObject *o)
+{
+    Space *sp = &o->store->space;
+    const uint32_t pages = object_page_count(o);
+    if (pages <= SINGLES_MAX) {
+        return pages;
+    }
+    spin_lock(&o->lock);
+    spin_lock(&sp->lock);
+    const uint64_t changes = sp->frozen.group_changes + 1;
+    spin_unlock(&sp->lock);
+    if (o->group_pages_as_of != changes) {
+        o->group_pages_as_of = changes;
+        o->group_pages = count_locked(o).group_pages;
+    }
+    /* With few extents, what is not used yet would count for much. */
+    const uint32_t unused = o->starts_with_extent ? SINGLES_MAX - o->n_singles + o->n_free : 0;
+    const uint32_t others = o->group_pages + unused;
+    spin_unlock(&o->lock);
+    return pages > others ? pages - others : 0;
+}
+
+/* ---- which objects ---- */
+
+void object_allow_freezing(StoreObject *o, bool at_once)
+{
+    spin_lock(&o->lock);
+    o->may_freeze = true;
+    o->starts_with_extent |= at_once;
+    spin_unlock(&o->lock);
+}
+
+static bool is_freezable(StoreObject *o, uint32_t extents)
+{
+    spin_lock(&o->lock);
+    const bool is = o->may_freeze && o->n_extents >= extents;
+    spin_unlock(&o->lock);
+    return is;
+}
+
+/* The next one after `from` in the registry, with a reference. `from` has one, so it is still in its bucket. */
+static StoreObject *next_freezable(Store *s, const StoreObject *from, size_t *io_bucket, uint32_t extents)
+{
+    mutex_lock(&s->objects_mutex);
+    StoreObject *o = from != NULL ? from->next : s->objects[*io_bucket];
+    while (o != NULL ? !is_freezable(o, extents) : *io_bucket + 1 < OBJECT_BUCKETS) {
+        o = o != NULL ? o->next : s->objects[++*io_bucket];
+    }
+    if (o != NULL) {
+        o->refs++;
+    }
+    mutex_unlock(&s->objects_mutex);
+    return o;
+}
+
+Status store_each_freezable(Ctx *cx, Store *s, uint32_t extents, Status (*fn)(void *arg, Ctx *cx, StoreObject *o),
+                            void *arg)
+{
+    size_t bucket = 0;
+    Status st = ST_OK;
+    for (StoreObject *o = next_freezable(s, NULL, &bucket, extents); o != NULL;) {
+        st = fn(arg, cx, o);
+        StoreObject *next = st == ST_OK ? next_freezable(s, o, &bucket, extents) : NULL;
+        object_close(o);
+        o = next;
+    }
+    return st;
+}
+
+bool object_freezing_begin(StoreObject *o)
+{
+    mutex_lock(&o->freeze_mutex);
+    if (atomic_load(&o->is_dropped)) {
+        mutex_unlock(&o->freeze_mutex);
+        return false;
+    }
+    return true;
+}
+
+void object_freezing_end(StoreObject *o)
+{
+    mutex_unlock(&o->freeze_mutex);
+}
+
+void object_stop_freezing(Store *s, ObjId id)
+{
+    StoreObject *o = object_if_open(s, id);
+    if (o != NULL) {
+        atomic_store(&o->is_dropped, true);
+        mutex_lock(&o->freeze_mutex);
+        mutex_unlock(&o->freeze_mutex);
+        object_close(o);
+    }
+}
+
+/* ---- which extents ---- */
+
+ExtentAge object_extent_age(StoreObject *o, uint32_t start)
+{
+    const FrozenExtent e = frozen_get(o->store, object_extent_at(o, start));
+    return (ExtentAge){.changed = e.changed,
+                       .is_settled = e.is_settled,
+                       .is_mixed = e.is_mixed,
+                       .has_group = e.group.v != 0,
+                       .frozen = e.frozen};
+}
+
+void object_note_age(StoreObject *o, uint32_t start, Lsn changed, bool is_mixed)
+{
+    Space *sp = &o->store->space;
+    const uint32_t extent = object_extent_at(o, start);
+    spin_lock(&sp->lock);
+    FrozenExtent *e = &sp->frozen.extents[extent];
+    e->changed = lsn_max(e->changed, changed);
+    e->is_mixed = is_mixed;
+    spin_unlock(&sp->lock);
+}
+
+/* So that no later run reads the extent again. */
+static Status log_settled(Ctx *cx, StoreObject *o, uint32_t extent)
+{
+    const OpNeed need = {.wal_bytes = wal_record_bytes(1, sizeof(GroupChange)), .frames = 1};
+    StoreOp op;
+    EntryEdit edit;
+    LogPage pages[1];
+    TRY(op_begin(cx, o->store, &need, &op));
+    const Status st = entry_edit_begin(cx, o, extent, &edit);
+    if (st == ST_OK && (extent_entry(buf_page(edit.map), extent).flags & EXTENT_SETTLED) != 0) {
+        buf_unfix(edit.map);
+    } else if (st == ST_OK) {
+        edit.change.entry.flags = EXTENT_SETTLED;
+        (void)entry_edit_log(&op, &edit, pages, 0);
+    }
+    op_end(&op);
+    return st;
+}
+
+Status extent_settle(Ctx *cx, StoreObject *o, uint32_t start, Lsn as_of)
+{
+    Space *sp = &o->store->space;
+    const struct ObjectExtent at = extent_at(o, start);
+    spin_lock(&sp->lock);
+    FrozenExtent *e = &sp->frozen.extents[at.extent];
+    const bool settles = lsn_le(e->changed, as_of);
+    e->is_settled = settles;
+    spin_unlock(&sp->lock);
+    return settles && at.used == UINT64_MAX ? log_settled(cx, o, at.extent) : ST_OK;
+}

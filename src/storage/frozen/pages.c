@@ -1,0 +1,129 @@
+/*
+ * storage/frozen/pages.c: freezing and thawing single pages.
+ */
+#include "storage/frozen/frozen_int.h"
+
+#include <lz4.h>
+
+#include "base/planted.h"
+#include "base/try.h"
+
+/* The data of REDO_PAGE_IMAGE are the page from its owner to the end of its body, as one block of LZ4. */
+enum {
+    IMAGE_AT = offsetof(PageHeader, object),
+    IMAGE_BYTES = PAGE_BODY_END - IMAGE_AT,
+    PACKED_BYTES_MAX = LZ4_COMPRESSBOUND(IMAGE_BYTES),
+    LZ4_ACCELERATION = 4, /* the first writer of a page waits for this */
+};
+
+/* ---- thawing ---- */
+
+Status redo_page_image(const WalPage *ref, uint8_t *page, Error *err)
+{
+    if ((ref->flags & WAL_PAGE_INIT) != 0 && ref->len <= PACKED_BYTES_MAX) {
+        if (LZ4_decompress_safe((const char *)ref->data, (char *)page + IMAGE_AT, (int)ref->len, IMAGE_BYTES) ==
+            IMAGE_BYTES) {
+            page_header(page)->id = ref->id.v;
+            return ST_OK;
+        }
+        memset(page, 0, PAGE_BYTES);
+    }
+    return err_set(err, ST_CORRUPTED, "log record for page %llu: bad image", (unsigned long long)ref->id.v);
+}
+
+static Status thaw_latched(Ctx *cx, StoreOp *op, StoreObject *o, BufFrame *f, char *packed)
+{
+    const PageId id = buf_page_id(f);
+    EntryEdit edit;
+    const int len =
+        LZ4_compress_fast((const char *)f->page + IMAGE_AT, packed, IMAGE_BYTES, PACKED_BYTES_MAX, LZ4_ACCELERATION);
+    ASSERT(len > 0);
+    TRY(entry_edit_begin(cx, o, extent_of(id), &edit));
+    edit.change.entry.used &= ~page_bit(id);
+    f->frozen = false;
+    LogPage pages[2] = {
+        {.frame = f, .redo = REDO_PAGE_IMAGE, .flags = WAL_PAGE_INIT, .data = packed, .len = (uint32_t)len}};
+    (void)entry_edit_log(op, &edit, pages, 1);
+    return ST_OK;
+}
+
+static Status thaw_with(Ctx *cx, StoreObject *o, PageId id, char *packed)
+{
+    const OpNeed need = {.wal_bytes = wal_record_bytes(2, PACKED_BYTES_MAX + sizeof(GroupChange)), .frames = 3};
+    StoreOp op;
+    BufFrame *f = NULL;
+    TRY(op_begin(cx, o->store, &need, &op));
+    Status st = buf_fix(cx, o->store, id, o->ref.id, LATCH_EXCLUSIVE, &f);
+    if (st == ST_OK) {
+        st = f->frozen ? thaw_latched(cx, &op, o, f, packed) : ST_OK;
+        buf_unfix(f);
+    }
+    op_end(&op);
+    return st;
+}
+
+Status page_thaw(Ctx *cx, StoreObject *o, PageId id)
+{
+    if (!page_is_frozen(o->store, id)) {
+        return ST_OK;
+    }
+    TRY(page_allocate(cx, o->store, id));
+    char *packed = mem_alloc(cx->budget, PACKED_BYTES_MAX);
+    if (packed == NULL) {
+        return ctx_nomem(cx, PACKED_BYTES_MAX);
+    }
+    SYNC_POINT("frozen.before_thaw");
+    const Status st = thaw_with(cx, o, id, packed);
+    mem_free(cx->budget, packed, PACKED_BYTES_MAX);
+    return st;
+}
+
+Status group_dissolve(Ctx *cx, StoreObject *o, uint32_t start)
+{
+    const uint32_t extent = object_extent_at(o, start);
+    for (uint64_t left = frozen_get(o->store, extent).frozen; left != 0; left &= left - 1) {
+        TRY(page_thaw(cx, o, extent_page(extent, (unsigned)__builtin_ctzll(left))));
+    }
+    return group_free(cx, o, extent);
+}
+
+/* ---- freezing ---- */
+
+static Status freeze_latched(Ctx *cx, StoreOp *op, StoreObject *o, BufFrame *f)
+{
+    const PageId id = buf_page_id(f);
+    EntryEdit edit;
+    LogPage pages[1];
+    TRY(entry_edit_begin(cx, o, extent_of(id), &edit));
+    edit.change.entry.used |= page_bit(id);
+    edit.change.newly_frozen = page_bit(id);
+    frozen_mark(f, entry_edit_log(op, &edit, pages, 0));
+    return ST_OK;
+}
+
+static Status freeze_page(Ctx *cx, StoreObject *o, PageId id, Lsn as_of)
+{
+    const OpNeed need = {.wal_bytes = wal_record_bytes(1, sizeof(GroupChange)), .frames = 2};
+    StoreOp op;
+    BufFrame *f = NULL;
+    SYNC_POINT("frozen.before_freeze");
+    TRY(op_begin(cx, o->store, &need, &op));
+    Status st = buf_fix(cx, o->store, id, o->ref.id, LATCH_EXCLUSIVE, &f);
+    if (st == ST_OK) {
+        const bool is_as_described = lsn_le(buf_page_lsn(f), as_of) && f->versions == NULL;
+        st = is_as_described || PLANTED("freeze_changed_page") ? freeze_latched(cx, &op, o, f) : ST_OK;
+        buf_unfix(f);
+    }
+    op_end(&op);
+    return st;
+}
+
+Status group_freeze(Ctx *cx, StoreObject *o, uint32_t start, uint64_t pages, Lsn as_of, Str bytes)
+{
+    const uint32_t extent = object_extent_at(o, start);
+    TRY(group_write(cx, o, start, pages, as_of, bytes));
+    for (; pages != 0; pages &= pages - 1) {
+        TRY(freeze_page(cx, o, extent_page(extent, (unsigned)__builtin_ctzll(pages)), as_of));
+    }
+    return ST_OK;
+}

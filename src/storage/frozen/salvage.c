@@ -1,0 +1,123 @@
+/*
+ * storage/frozen/salvage.c: which pages of a damaged store are frozen.
+ *
+ * An extent map that is valid tells it, provided the log is whole. Otherwise the newest row group of the extent does: each of its pages
+ * is taken as frozen unless the file has a later state of it.
+ */
+#include "storage/frozen/frozen_int.h"
+
+#include "base/try.h"
+#include "storage/salvage_int.h"
+#include "storage/seal/page_seal.h"
+
+typedef struct FoundGroup {
+    bool is_mapped; /* the extent's map is valid, and has this entry: */
+    ExtentEntry mapped;
+    ExtentEntry guessed; /* from the row group whose pages had no change beyond: */
+    uint64_t as_of;
+} FoundGroup;
+
+static size_t found_bytes(const Survey *v)
+{
+    return ((size_t)v->n_extents + 1) * sizeof *v->groups;
+}
+
+Status frozen_survey_begin(Ctx *cx, Store *s)
+{
+    s->survey->groups = mem_alloc0(s->budget, found_bytes(s->survey));
+    return s->survey->groups != NULL ? ST_OK : ctx_nomem(cx, found_bytes(s->survey));
+}
+
+void frozen_survey_end(Store *s)
+{
+    mem_free(s->budget, s->survey->groups, s->survey->groups != NULL ? found_bytes(s->survey) : 0);
+}
+
+void frozen_survey_page(Store *s, const uint8_t *page)
+{
+    const Survey *v = s->survey;
+    const GroupHead *h = group_head(page);
+    if (h->head.type == PAGE_EXTENT_MAP) {
+        const uint32_t first = extent_of((PageId){h->head.id});
+        for (uint32_t extent = first; extent < first + MAP_EXTENTS && extent < v->n_extents; extent++) {
+            v->groups[extent].is_mapped = true;
+            v->groups[extent].mapped = extent_entry(page, extent);
+        }
+    } else if (group_head_ok(page) && h->extent < v->n_extents && h->as_of >= v->groups[h->extent].as_of) {
+        FoundGroup *found = &v->groups[h->extent];
+        found->as_of = h->as_of;
+        found->guessed = (ExtentEntry){.owner = h->head.object,
+                                       .used = group_is_whole(h) ? h->pages : 0,
+                                       .state = EXTENT_OWNED,
+                                       .group_pages = (uint8_t)(h->n_parts + 1)};
+        entry_set_group(&found->guessed, (PageId){h->head.id});
+    }
+}
+
+/* A page that is damaged may be a later state, so only a hole or an earlier state counts as frozen. */
+static Status leave_out_thawed(Ctx *cx, Store *s, uint32_t extent, FoundGroup *found, uint8_t *page)
+{
+    for (uint64_t left = found->guessed.used; left != 0; left &= left - 1) {
+        const PageId id = extent_page(extent, (unsigned)__builtin_ctzll(left));
+        TRY(file_read(s->data, page, PAGE_BYTES, page_number(id) * PAGE_BYTES, cx->err));
+        if (!page_all_zero(page) && !(page_valid(page, id) && page_header_const(page)->lsn <= found->as_of)) {
+            found->guessed.used &= ~page_bit(id);
+        }
+    }
+    return ctx_poll(cx);
+}
+
+Status frozen_survey_decide(Ctx *cx, Store *s, bool is_log_whole, uint8_t *page)
+{
+    Survey *v = s->survey;
+    for (uint32_t extent = 0; extent < v->n_extents; extent++) {
+        FoundGroup *found = &v->groups[extent];
+        if (!found->is_mapped || !is_log_whole) {
+            TRY(leave_out_thawed(cx, s, extent, found, page));
+            found->mapped = found->guessed;
+        }
+        const ExtentEntry *e = &found->mapped;
+        if (e->state == EXTENT_OWNED && e->used != 0 && !VEC_PUSH(&v->runs, ((TableRun){e->owner, e->used, extent}))) {
+            return ctx_nomem(cx, sizeof(TableRun));
+        }
+    }
+    return ST_OK;
+}
+
+void frozen_load_surveyed(Store *s)
+{
+    for (uint32_t extent = 0; extent < s->survey->n_extents; extent++) {
+        if (s->survey->groups[extent].mapped.state == EXTENT_OWNED) {
+            frozen_load(s, extent, &s->survey->groups[extent].mapped, false);
+        }
+    }
+}
+
+static Status log_entry(Ctx *cx, Store *s, uint32_t extent, const ExtentEntry *entry)
+{
+    const OpNeed need = {.wal_bytes = wal_record_bytes(1, sizeof(GroupChange)), .frames = 1};
+    EntryEdit edit = {.extent = extent, .change = {.index = extent % MAP_EXTENTS, .entry = *entry}};
+    LogPage pages[1];
+    StoreOp op;
+    TRY(op_begin(cx, s, &need, &op));
+    const Status st = buf_fix(cx, s, extent_map_page(extent), OBJ_NONE, LATCH_EXCLUSIVE, &edit.map);
+    if (st == ST_OK) {
+        (void)entry_edit_log(&op, &edit, pages, 0);
+    }
+    op_end(&op);
+    return st;
+}
+
+Status frozen_restore_entries(Ctx *cx, Store *s, const ExtentEntry *claims)
+{
+    for (uint32_t extent = 0; extent < s->survey->n_extents; extent++) {
+        const ExtentEntry *e = &s->survey->groups[extent].mapped;
+        frozen_forget(s, extent);
+        if (e->state == EXTENT_OWNED && e->group_pages > 0 && claims[extent].state == EXTENT_OWNED &&
+            claims[extent].owner == e->owner) {
+            frozen_load(s, extent, e, true);
+            TRY(log_entry(cx, s, extent, e));
+        }
+    }
+    return ST_OK;
+}
