@@ -5,6 +5,7 @@
  * above ends its input early. Rows behind the change wait in the input chunk, which stays valid until the next one is asked for (Z1).
  */
 #include "base/try.h"
+#include "exec/partition_top.h"
 #include "exec/runtime/filter.h"
 #include "exec/sorter.h"
 
@@ -15,6 +16,7 @@ typedef struct SortState {
     OpExprs top;
     Sorter sorter;
     TopBound bound;
+    PartitionTop *ranks; /* NULL = all rows are wanted */
     const Vector **columns;
     bool finished;
     /* Incremental: */
@@ -64,6 +66,7 @@ static Status sort_open(Op *op)
     Status st = op_exprs_open(op, &sort->keys, op->child[0]->capacity, &s->keys);
     st = st != ST_OK ? st : op_exprs_open(op, &sort->top, 1, &s->top);
     st = st != ST_OK ? st : top_bound_open(&s->bound, op);
+    st = st != ST_OK ? st : partition_top_open(op, keys, &s->ranks);
     st = st != ST_OK || sort->n_presorted == 0 ? st : open_incremental(op);
     return st != ST_OK
                ? st
@@ -126,6 +129,11 @@ static STATUS sort_add(Op *op, const Chunk *in)
     for (uint32_t i = 0; i < op->node->n_columns; i++) {
         s->columns[i] = &in->columns[i];
     }
+    if (s->ranks != NULL) {
+        Chunk narrowed = *in;
+        TRY(partition_top_narrow(s->ranks, s->keys.values, &narrowed));
+        return add_rows(s, &narrowed, 0, chunk_rows(&narrowed));
+    }
     TRY(op->node->u.sort.n_presorted > 0 ? find_cut(s, in) : ST_OK);
     return add_rows(s, in, 0, s->waiting != NULL ? s->cut : chunk_rows(in));
 }
@@ -154,6 +162,7 @@ static Status sort_step(Op *op, const Chunk *in, ExecAnswer *out_answer)
             return ST_OK;
         }
         s->finished = true;
+        partition_top_clear(s->ranks);
         TRY(sorter_finish(&s->sorter));
     }
     TRY(sorter_read(&s->sorter, &op->out));
@@ -168,6 +177,10 @@ static Status sort_narrow(Op *copy, const Op *leader, Chunk *io)
 {
     SortState *s = copy->state;
     const Sorter *bounded = &((const SortState *)leader->state)->sorter;
+    if (s->ranks != NULL) {
+        TRY(op_exprs_eval(&s->keys, io, io->sel, chunk_rows(io)));
+        return partition_top_narrow(s->ranks, s->keys.values, io);
+    }
     if (!bounded->has_bound) {
         return ST_OK;
     }
@@ -183,6 +196,7 @@ static Status sort_restart(Op *op)
     SortState *s = op->state;
     sorter_clear(&s->sorter);
     top_bound_clear(&s->bound);
+    partition_top_clear(s->ranks);
     op_exprs_restart(&s->keys);
     op_exprs_restart(&s->top);
     changes_restart(&s->changes);
@@ -197,6 +211,7 @@ static void sort_end(Op *op)
     SortState *s = op->state;
     sorter_end(&s->sorter);
     top_bound_clear(&s->bound);
+    partition_top_end(s->ranks);
     op_exprs_end(&s->keys);
     op_exprs_end(&s->top);
     changes_end(&s->changes);

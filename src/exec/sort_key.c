@@ -3,6 +3,7 @@
  *
  * A packed key is a null bit and the value as an unsigned number in the type's order; descending: complemented. The others are
  * as an index has them (type_key with a byte for NULL before it), so no key's bytes begin another's and they can follow each other.
+ * Where all of the others are numbers too, they have the bytes of packed keys.
  */
 #include "exec/sorter.h"
 
@@ -28,6 +29,11 @@ static uint32_t number_bits(const ValueType *t)
     }
 }
 
+static uint32_t packed_bits(const SorterKey *k)
+{
+    return number_bits(&k->type) + !k->never_null;
+}
+
 void sort_keys_plan(Sorter *s)
 {
     s->n_packed = s->packed_bits = 0;
@@ -42,6 +48,14 @@ void sort_keys_plan(Sorter *s)
     }
     s->has_rest = s->n_packed < s->n_keys;
     s->prefix_bytes = s->has_rest ? (KEY_BITS - s->packed_bits) / 8 : 0;
+    s->number_bytes = 0;
+    for (uint32_t k = s->n_packed; k < s->n_keys; k++) {
+        if (number_bits(&s->keys[k].type) == 0) {
+            s->number_bytes = 0;
+            break;
+        }
+        s->number_bytes += (packed_bits(&s->keys[k]) + 7) / 8;
+    }
 }
 
 /* ---- packed keys ---- */
@@ -69,28 +83,28 @@ static uint32_t order_f32(float v)
     for (uint32_t i = 0; i < n; i++) {                                                                                 \
         uint32_t row = sel_row(sel, i) & mask;                                                                         \
         T x = ((const T *)v->data)[row];                                                                               \
-        s->batch[i] = s->batch[i] << shift | not_null | (((uint64_t)(number) ^ flip) & ones);                          \
+        batch[i] = batch[i] << shift | not_null | (((uint64_t)(number) ^ flip) & ones);                          \
     }                                                                                                                  \
     break
 
 /* Numeric's NaN is the smallest number and comes last. */
 #define I64_NUMBER(x) (numeric && (x) == INT64_MIN ? UINT64_MAX : (uint64_t)(x) ^ sign)
 
-static void pack_nulls(Sorter *s, uint32_t bits, SortEntry null_key, const Vector *v, const uint16_t *sel, uint32_t n)
+static void pack_nulls(SortEntry *batch, uint32_t bits, SortEntry null_key, const Vector *v, const uint16_t *sel, uint32_t n)
 {
     SortEntry clear = ~(((SortEntry)2 << bits) - 1);
     for (uint32_t i = 0; i < n; i++) {
         if (vec_is_null(v, sel_row(sel, i))) {
-            s->batch[i] = (s->batch[i] & clear) | null_key;
+            batch[i] = (batch[i] & clear) | null_key;
         }
     }
 }
 
-static void pack(Sorter *s, const SorterKey *k, const Vector *v, const uint16_t *sel, uint32_t n)
+static void pack(SortEntry *batch, const SorterKey *k, const Vector *v, const uint16_t *sel, uint32_t n)
 {
     const uint32_t mask = vec_mask(v);
     const uint32_t bits = number_bits(&k->type);
-    const uint32_t shift = bits + !k->never_null;
+    const uint32_t shift = packed_bits(k);
     const uint64_t ones = bits == 64 ? UINT64_MAX : (UINT64_C(1) << bits) - 1;
     const uint64_t flip = k->descending ? ones : 0;
     const SortEntry not_null = k->nulls_first && !k->never_null ? (SortEntry)1 << bits : 0;
@@ -110,7 +124,7 @@ static void pack(Sorter *s, const SorterKey *k, const Vector *v, const uint16_t 
     default: PACK(int64_t, I64_NUMBER(x));
     }
     if (v->nulls != NULL && !k->never_null) {
-        pack_nulls(s, bits, k->nulls_first ? 0 : (SortEntry)1 << bits, v, sel, n);
+        pack_nulls(batch, bits, k->nulls_first ? 0 : (SortEntry)1 << bits, v, sel, n);
     }
 }
 
@@ -167,6 +181,38 @@ static bool make_rest(Sorter *s, const Vector *const *keys, const uint16_t *sel,
     return true;
 }
 
+/* make_rest for keys that are all numbers: each is packed by itself, and has whole bytes. */
+static bool make_rest_of_numbers(Sorter *s, const Vector *const *keys, const uint16_t *sel, uint32_t n)
+{
+    const size_t stride = s->number_bytes + sizeof(SortEntry); /* keys are written, and prefixes read, 16 bytes at a time */
+    strbuf_reset(&s->text);
+    if (!strbuf_reserve(&s->text, n * stride)) {
+        return false;
+    }
+    char *text = s->text.p;
+    for (uint32_t k = s->n_packed, at = 0; k < s->n_keys; k++) {
+        const uint32_t bits = packed_bits(&s->keys[k]);
+        memset(s->one_key, 0, n * sizeof *s->one_key);
+        pack(s->one_key, &s->keys[k], keys[k], sel, n);
+        for (uint32_t i = 0; i < n; i++) {
+            const SortEntry key = s->one_key[i] << (128 - bits);
+            store_be64(text + i * stride + at, (uint64_t)(key >> 64));
+            store_be64(text + i * stride + at + 8, (uint64_t)key);
+        }
+        at += (bits + 7) / 8;
+    }
+    const uint32_t skip = s->prefix_bytes < s->number_bytes ? s->prefix_bytes : s->number_bytes;
+    for (uint32_t i = 0; i < n; i++) {
+        const char *p = text + i * stride;
+        if (s->prefix_bytes > 0) {
+            const SortEntry all = (SortEntry)load_be64(p) << 64 | load_be64(p + 8);
+            s->batch[i] = s->batch[i] << (8 * s->prefix_bytes) | all >> (128 - 8 * s->prefix_bytes);
+        }
+        store_view((StrView *)s->rest.data + sel_row(sel, i), p + skip, s->number_bytes - skip);
+    }
+    return true;
+}
+
 /* Rows whose packed keys alone are beyond the bound need no other bytes: the others to s->sel, their entries move up. */
 static uint32_t within_packed_bound(Sorter *s, const uint16_t *sel, uint32_t n)
 {
@@ -186,13 +232,13 @@ bool sort_keys_make(Sorter *s, const Vector *const *keys, const uint16_t **io_se
     uint32_t n = *io_n;
     memset(s->batch, 0, n * sizeof *s->batch);
     for (uint32_t k = 0; k < s->n_packed; k++) {
-        pack(s, &s->keys[k], keys[k], sel, n);
+        pack(s->batch, &s->keys[k], keys[k], sel, n);
     }
     if (s->has_rest && s->has_bound && s->n_packed > 0) {
         *io_n = n = within_packed_bound(s, sel, n);
         *io_sel = sel = s->sel;
     }
-    if (s->has_rest && !make_rest(s, keys, sel, n)) {
+    if (s->has_rest && !(s->number_bytes > 0 ? make_rest_of_numbers : make_rest)(s, keys, sel, n)) {
         return false;
     }
     uint32_t shift = 128 - s->packed_bits - 8 * s->prefix_bytes;

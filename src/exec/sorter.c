@@ -1,10 +1,13 @@
 /*
  * exec/sorter.c: collecting rows to be sorted, and giving them in order (see sorter.h).
  *
- * With `top`, twice as many rows as wanted are let in, sorted and cut back; what comes later and is greater than the last of them is
+ * With `top`, twice as many rows as wanted are let in, sorted and cut back; what comes later and is not less than the last of them is
  * not even stored.
  */
 #include "exec/sorter.h"
+
+#include "base/allocator.h"
+#include "exec/parallel/shared_sort.h"
 #include "os/thread.h"
 
 enum { ENTRIES_FIRST = 64, HOSTILE_ROWS = 50, STRINGS_CHUNK_BYTES = 4096 };
@@ -22,6 +25,7 @@ static STATUS open_scratch(Sorter *s)
     Arena *a = &op->exec->arena;
     uint32_t n = op->exec->env->vector_size;
     s->batch = SCRATCH(a, SortEntry, n);
+    s->one_key = SCRATCH(a, SortEntry, s->number_bytes > 0 ? n : 0);
     s->sel = SCRATCH(a, uint16_t, n);
     s->numbers = SCRATCH(a, uint32_t, n);
     s->columns = ARENA_ARRAY(a, const Vector *, s->n_columns + 2);
@@ -30,7 +34,7 @@ static STATUS open_scratch(Sorter *s)
     s->rest =
         (Vector){.phys = P_STR, .kind = VEC_FLAT, .capacity = n, .data = SCRATCH(a, StrView, s->has_rest ? n : 0)};
     bool ok = s->batch != NULL && s->sel != NULL && s->numbers != NULL && s->columns != NULL && s->sources != NULL &&
-              s->from_run != NULL && s->rest.data != NULL;
+              s->from_run != NULL && s->rest.data != NULL && s->one_key != NULL;
     return ok ? ST_OK : no_memory(s, n * sizeof(SortEntry));
 }
 
@@ -42,6 +46,7 @@ Status sorter_open(Sorter *s, Op *op, const ValueType *types, uint32_t n, const 
     budget_init(&s->budget, "sort", &op->exec->budget, 0, BUDGET_QUANTUM);
     strbuf_init(&s->text, &s->budget);
     strbuf_init(&s->last_rest, &s->budget);
+    strbuf_init(&s->bound_text, &s->budget);
     for (uint32_t i = 0; i < n_keys; i++) {
         Status st = key_type_check(op, &keys[i].type);
         if (st != ST_OK) {
@@ -80,6 +85,8 @@ void sorter_clear(Sorter *s)
     sort_runs_clear(s);
     strbuf_done(&s->text);
     strbuf_done(&s->last_rest);
+    strbuf_done(&s->bound_text);
+    strbuf_init(&s->bound_text, &s->budget);
     strbuf_init(&s->text, &s->budget);
     strbuf_init(&s->last_rest, &s->budget);
     s->has_bound = s->has_last = false;
@@ -113,8 +120,9 @@ static STATUS sort_collected(Sorter *s)
     if (spare == NULL) {
         return no_memory(s, bytes);
     }
+    allocator_prefer_huge_pages(spare, bytes);
     SYNC_POINT("sort.begin");
-    Status st = sort_entries(s, spare);
+    Status st = shared_sort(s, spare);
     mem_free(&s->budget, spare, bytes);
     return st;
 }
@@ -133,26 +141,43 @@ static STATUS reserve(Sorter *s, uint32_t more)
     if (entries == NULL) {
         return no_memory(s, bytes);
     }
+    allocator_prefer_huge_pages(entries, bytes);
     s->entries = entries;
     s->entries_max = (uint32_t)max;
+    return ST_OK;
+}
+
+static STATUS set_bound(Sorter *s, SortEntry last)
+{
+    s->bound = last;
+    if (s->has_rest) {
+        const char *row = tuple_at(&s->rows, (uint32_t)last);
+        const StrView *rest = (const StrView *)(const void *)(row + s->rows.columns[s->n_columns].at);
+        strbuf_reset(&s->bound_text);
+        strbuf_append(&s->bound_text, strview_ptr(rest), rest->len);
+        if (s->bound_text.failed) {
+            return no_memory(s, rest->len);
+        }
+        s->bound_rest = rest->len <= STRVIEW_INLINE ? *rest : strview_make(s->bound_text.p, rest->len);
+    }
+    s->has_bound = true;
     return ST_OK;
 }
 
 /* Sorts what there is and keeps the first `top` rows. */
 static STATUS cut_back(Sorter *s)
 {
+    uint32_t keep = (uint32_t)s->top;
     Status st = sort_collected(s);
+    st = st != ST_OK ? st : set_bound(s, s->entries[keep - 1]);
     if (st != ST_OK) {
         return st;
     }
-    uint32_t keep = (uint32_t)s->top;
     Tuples old = s->rows;
     Tuples *t = &s->rows;
     t->rows = NULL;
     t->count = t->capacity = 0;
     arena_init(&t->strings, t->budget, STRINGS_CHUNK_BYTES);
-    s->has_bound = true;
-    s->bound = s->entries[keep - 1];
     uint32_t size = s->chunk->capacity;
     for (uint32_t at = 0; at < keep && st == ST_OK; at += size) {
         uint32_t n = keep - at < size ? keep - at : size;
@@ -179,9 +204,13 @@ static uint32_t within_bound(Sorter *s, const uint16_t *sel, uint32_t n)
 {
     uint32_t kept = 0;
     for (uint32_t i = 0; i < n; i++) {
-        s->sel[kept] = (uint16_t)sel_row(sel, i);
+        const uint32_t row = sel_row(sel, i);
+        const bool comes_before = sort_same_key(s->batch[i], s->bound)
+                                      ? s->has_rest && strview_cmp((const StrView *)s->rest.data + row, &s->bound_rest) < 0
+                                      : s->batch[i] < s->bound;
+        s->sel[kept] = (uint16_t)row;
         s->batch[kept] = s->batch[i];
-        kept += s->batch[i] >> 32 <= s->bound >> 32;
+        kept += comes_before;
     }
     return kept;
 }
@@ -191,6 +220,7 @@ Status sorter_within_bound(Sorter *s, const Sorter *other, const Vector *const *
     ASSERT(other->has_bound);
     s->has_bound = true;
     s->bound = other->bound;
+    s->bound_rest = other->bound_rest;
     if (!sort_keys_make(s, keys, &sel, io_n)) {
         return no_memory(s, s->text.len);
     }
@@ -282,6 +312,7 @@ uint32_t sort_next_collected(Sorter *s)
         if (!s->unique || sort_is_new(s, e, rest != NULL ? (const StrView *)(const void *)(row + rest->at) : NULL)) {
             s->batch[n] = e >> 32 << 32;
             s->numbers[n++] = (uint32_t)e;
+            __builtin_prefetch(row);
         }
     }
     for (uint32_t c = 0; c < s->rows.n_columns && n > 0; c++) {

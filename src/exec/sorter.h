@@ -41,6 +41,7 @@ typedef struct Sorter {
     uint32_t prefix_bytes; /* then come so many of the others' */
     uint32_t n_columns;    /* the caller's; one more if there are unpacked keys: their other bytes */
     bool has_rest;
+    uint32_t number_bytes; /* of the unpacked keys, if all of them are numbers; otherwise 0 */
     const ValueType *run_types;
     bool unique;  /* of rows with equal keys the first one only */
     uint64_t top; /* no more rows than this are wanted */
@@ -49,11 +50,14 @@ typedef struct Sorter {
     SortEntry *entries;
     uint32_t n_entries;
     uint32_t entries_max;
-    bool has_bound; /* `top` rows are known that come before all rows with greater keys than this: */
+    bool has_bound; /* `top` rows are known that come before all later rows whose keys are not less than these: */
     SortEntry bound;
+    StrView bound_rest;
+    StrBuf bound_text; /* holds bound_rest, unless that is another sorter's */
 
     /* Of one batch, as long as a vector: */
     SortEntry *batch;
+    SortEntry *one_key; /* with number_bytes */
     uint16_t *sel;
     uint32_t *numbers;
     Vector rest;
@@ -108,8 +112,14 @@ void sort_keys_plan(Sorter *s);
  */
 MUST_CHECK bool sort_keys_make(Sorter *s, const Vector *const *keys, const uint16_t **io_sel, uint32_t *io_n);
 
-/* sort_order.c: puts the entries in order. `spare` has room for as many. */
-STATUS sort_entries(Sorter *s, SortEntry *spare);
+/* sort_order.c. `spare` has room for n entries. Threads may work on different ranges, each with a Ctx of its own. */
+enum { SORT_BUCKETS = 256 };
+STATUS sort_range(const Sorter *s, Ctx *cx, SortEntry *e, SortEntry *spare, uint32_t n);
+/*
+ * One step of that: the entries of bucket i, from out_from[i] on, come before those of the next. *out_dealt is false if the
+ * entries are in the order of their bits already.
+ */
+STATUS sort_deal(Ctx *cx, SortEntry *e, SortEntry *spare, uint32_t n, uint32_t out_from[SORT_BUCKETS + 1], bool *out_dealt);
 
 /* sort_merge.c */
 STATUS sort_run_write(Sorter *s);                      /* the sorted entries become a run, and are gone */

@@ -240,8 +240,42 @@ static Status find_end(Planner *p, const Rel *r, const Expr *cond, PhysicalWindo
         *out_fn = function_of(w->calls.v[i]->u.aggregate->fn);
         if (*out_fn == WINDOW_ROW_NUMBER || *out_fn == WINDOW_RANK || *out_fn == WINDOW_DENSE_RANK) {
             TRY(expr_index_bound(&p->b, e, columns[i].id, NULL, NULL, found, out));
-            *found = *found && out->exact && (out->kind == EXPR_BOUND_LT || out->kind == EXPR_BOUND_LE);
+            *found = *found && out->exact &&
+                     (out->kind == EXPR_BOUND_LT || out->kind == EXPR_BOUND_LE ||
+                      (out->kind == EXPR_BOUND_EQ && w->partition.n > 0));
         }
+    }
+    return ST_OK;
+}
+
+/* Is the window's input a whole sort by exactly its keys? */
+static Status is_sorted_for(Planner *p, const Physical *window, bool *out_yes)
+{
+    const PhysicalWindow *w = &window->u.window;
+    const PhysicalSort *sort = &window->left->u.sort;
+    *out_yes = window->left->kind == PHYSICAL_SORT && sort->n_presorted == 0 && sort->top.n == 0 &&
+               sort->keys.n == w->n_partition + w->n_order;
+    for (uint32_t i = 0; *out_yes && i < sort->keys.n; i++) {
+        TRY(expr_equal(sort->keys.exprs[i], w->inputs.exprs[i], p->cx->err, out_yes));
+        *out_yes &= (sort->keys.exprs[i]->facts & EXPR_HAS_VOLATILE) == 0;
+    }
+    return ST_OK;
+}
+
+/* rank() <= 3 with partitions: the sort need not take rows that are behind three others of their partition. */
+static Status limit_partitions(Planner *p, const LogicalWindow *w, const ExprBound *bound, Physical *window)
+{
+    enum { RANKS_MAX = 100 };
+    const Expr *value = bound->value;
+    bool sorted = false;
+    if (!expr_is_const(value) || value->u.value == NULL || (value->type.oid != OID_INT4 && value->type.oid != OID_INT8)) {
+        return ST_OK;
+    }
+    const int64_t ranks = value->type.oid == OID_INT4 ? value->u.value->i32 : value->u.value->i64;
+    TRY(ranks >= 1 && ranks <= RANKS_MAX && w->n_order > 0 && looks_back(w) ? is_sorted_for(p, window, &sorted) : ST_OK);
+    if (sorted) {
+        window->left->u.sort.n_partition = w->partition.n;
+        window->left->u.sort.ranks_wanted = (uint32_t)ranks;
     }
     return ST_OK;
 }
@@ -249,7 +283,7 @@ static Status find_end(Planner *p, const Rel *r, const Expr *cond, PhysicalWindo
 Status build_window_end(Planner *p, const Rel *r, const Exprs *conds, Physical *filter)
 {
     const LogicalWindow *w = &r->l->u.window;
-    if (filter->kind != PHYSICAL_FILTER || filter->left->kind != PHYSICAL_WINDOW || w->partition.n > 0) {
+    if (filter->kind != PHYSICAL_FILTER || filter->left->kind != PHYSICAL_WINDOW) {
         return ST_OK;
     }
     for (uint32_t i = 0; i < conds->n; i++) {
@@ -257,6 +291,9 @@ Status build_window_end(Planner *p, const Rel *r, const Exprs *conds, Physical *
         ExprBound bound;
         bool found;
         TRY(find_end(p, r, conds->v[i], &fn, &bound, &found));
+        if (found && w->partition.n > 0) {
+            return limit_partitions(p, w, &bound, filter->left);
+        }
         if (found) {
             TRY(place_exprs(p, &conds->v[i], 1, &filter->u.filter.lasting));
             return fn == WINDOW_ROW_NUMBER ? limit_sort(p, w, &bound, filter->left) : ST_OK;

@@ -249,6 +249,8 @@ typedef struct PhysicalSort {
     uint32_t n_presorted; /* SORT: the rows come in the order of so many keys, and are sorted a few groups at a time */
     /* Only the first `limit + offset` rows are wanted (expressions of the LIMIT above, over nothing); n 0 = all. */
     PhysicalExprs top;
+    /* Of rows that are equal in the first n_partition keys, only those with one of the first ranks_wanted values of the others are wanted. */
+    uint32_t n_partition, ranks_wanted; /* 0 = all */
 } PhysicalSort;
 
 /*

@@ -52,6 +52,7 @@ IN_ORDER = [
     "select distinct few, m from t",
     "select few, string_agg(i::text, ',') from t where i % 50 = 0 group by few order by few",
     "select i, s from parts where i % 500 = 0",
+    "select i from (select i, rank() over (partition by few order by many desc) from t) r where rank <= 3 order by i",
 ]
 
 
@@ -101,6 +102,14 @@ def explain_shows_the_workers_and_all_rows():
         for shared, alone in zip(plan_of(sql, SHARED), plan_of(sql, ALONE), strict=True):
             is_sampled = "Runtime Filters" in shared or "Runtime Filters" in alone
             assert figures(shared, is_sampled) == figures(alone, is_sampled), sql
+
+
+def a_large_sort_is_shared():
+    needs_two_processors()
+    sql = ("select i from (select i, i % 3 as few, 'a long common prefix ' || i * 7 % 9000 as s "
+           "from generate_series(1, 70000) i) numbers order by few desc, s")
+    assert is_shared(sql) and not is_shared(sql, ALONE)
+    assert run(sql) == run(sql, ALONE)
 
 
 def what_needs_the_session_runs_alone():
@@ -190,7 +199,8 @@ def workers_answer_to_cancel():
 
 with server.Server(sys.argv[1], "--set", "autovacuum=off") as db:
     run(SCHEMA)
-    tap.run(answers_are_those_of_one_thread, explain_shows_the_workers_and_all_rows, what_needs_the_session_runs_alone,
+    tap.run(answers_are_those_of_one_thread, explain_shows_the_workers_and_all_rows, a_large_sort_is_shared,
+            what_needs_the_session_runs_alone,
             errors_come_as_they_would_alone, workers_see_the_statements_snapshot,
             a_serializable_reader_conflicts_as_usual, a_correlated_scan_is_shared_under_serializable,
             workers_leave_scarce_memory_to_the_query, workers_answer_to_cancel)

@@ -214,7 +214,8 @@ static const Physical *narrowing_consumer(const Op *op)
         return NULL;
     }
     const Physical *node = parent->node;
-    const bool drops_most = node->kind == PHYSICAL_SORT ? node->u.sort.top.n > 0 && node->u.sort.n_presorted == 0
+    const bool drops_most = node->kind == PHYSICAL_SORT ? (node->u.sort.top.n > 0 || node->u.sort.ranks_wanted > 0) &&
+                                                              node->u.sort.n_presorted == 0
                                                         : 4 * node->cost.rows < op->node->cost.rows;
     return drops_most || (op->exec->env->parallel.forced && node->kind != PHYSICAL_SORT) ? node : NULL;
 }
