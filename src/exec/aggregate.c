@@ -737,6 +737,18 @@ static Status aggregate_restart(Op *op)
     return ST_OK;
 }
 
+/* What a user's aggregate has looked up may change between transactions. */
+static bool aggregate_renew(Op *op)
+{
+    const PhysicalAggregate *node = &op->node->u.aggregate;
+    for (uint32_t i = 0; i < node->n_calls; i++) {
+        if ((node->calls[i].call.fn->flags & FN_USER) != 0) {
+            return false;
+        }
+    }
+    return op_renew_by_restart(op);
+}
+
 static void aggregate_end(Op *op)
 {
     AggregateState *s = op->state;
@@ -769,5 +781,6 @@ const OpClass op_aggregate = {
     .open = aggregate_open,
     .step = aggregate_step,
     .restart = aggregate_restart,
+    .renew = aggregate_renew,
     .end = aggregate_end,
 };

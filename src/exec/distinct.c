@@ -226,6 +226,7 @@ const OpClass op_distinct = {
     .open = distinct_open,
     .step = distinct_step,
     .restart = distinct_restart,
+    .renew = op_renew_by_restart,
     .narrow = distinct_narrow,
     .end = distinct_end,
 };

@@ -12,9 +12,10 @@
 #include "exec/parallel/gather.h"
 #include "exec/parallel/pipeline.h"
 #include "exec/repeat/keyed_scan.h"
+#include "exec/resting.h"
 #include "os/thread.h"
 
-enum { ARENA_BYTES = 4096, REST_BYTES = 48 * 1024 };
+enum { ARENA_BYTES = 4096, REST_BYTES = 512 * 1024 };
 
 /* ---- making operators ---- */
 
@@ -568,6 +569,11 @@ bool exec_rest(Exec *e)
     }
     budget_trim(&e->budget);
     return budget_used(&e->budget) <= REST_BYTES;
+}
+
+size_t exec_resting_bytes(const Exec *e)
+{
+    return sizeof *e + budget_used(&e->budget);
 }
 
 bool exec_again(Exec *e, const ExecEnv *env)

@@ -18,6 +18,8 @@
 
 enum { TIDS = 64, STRINGS_CHUNK_BYTES = 64 * 1024 };
 
+enum { SHORT_RANGE_ROWS = 256 }; /* of a chunk: full vectors, here and above, would cost more to make than to fill */
+
 typedef struct IndexScan {
     ScanMap map;
     ReadTogether reads;
@@ -45,6 +47,8 @@ static Status index_open(Op *op)
     arena_init(&s->strings, &e->budget, STRINGS_CHUNK_BYTES);
     if (index->unique && scan->n_equal == index->n_keys && scan->lists == 0) {
         op->capacity = 1; /* or several chunks, when NULLs are looked for */
+    } else if (op->node->cost.rows < VECTOR_SIZE && op->capacity > SHORT_RANGE_ROWS) {
+        op->capacity = SHORT_RANGE_ROWS;
     }
     Status st = scan_map(op, scan, &s->map);
     if (st == ST_OK) {

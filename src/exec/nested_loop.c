@@ -444,5 +444,6 @@ const OpClass op_nested_loop = {
     .open = loop_open,
     .step = loop_step,
     .restart = loop_restart,
+    .renew = op_renew_by_restart,
     .end = loop_end,
 };

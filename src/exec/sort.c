@@ -222,6 +222,7 @@ const OpClass op_sort = {
     .open = sort_open,
     .step = sort_step,
     .restart = sort_restart,
+    .renew = op_renew_by_restart,
     .narrow = sort_narrow,
     .end = sort_end,
 };

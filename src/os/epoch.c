@@ -29,6 +29,7 @@ typedef struct Stripe {
     EpochNode *first;
     EpochNode *last;
     unsigned since_poll;
+    _Atomic bool has_nodes; /* for a look without the lock. Relaxed: what one poll misses, a later one finds */
 } Stripe;
 
 struct Epoch {
@@ -49,6 +50,7 @@ typedef struct Inside {
     unsigned stripe;
 } Inside;
 static _Thread_local Inside inside[INSIDE_MAX];
+static _Thread_local unsigned n_inside; /* those with a depth */
 
 Status epoch_new(Budget *budget, Error *err, Epoch **out_epoch)
 {
@@ -68,7 +70,7 @@ Status epoch_new(Budget *budget, Error *err, Epoch **out_epoch)
 
 static Inside *find_inside(const Epoch *e)
 {
-    for (unsigned i = 0; i < INSIDE_MAX; i++) {
+    for (unsigned i = 0; n_inside > 0 && i < INSIDE_MAX; i++) {
         if (inside[i].depth > 0 && inside[i].epoch == e) {
             return &inside[i];
         }
@@ -113,6 +115,7 @@ void epoch_enter(Epoch *e)
         seen = now;
     }
     in->depth = 1;
+    n_inside++;
     guard_hold();
 }
 
@@ -121,6 +124,7 @@ void epoch_leave(Epoch *e)
     Inside *in = find_inside(e);
     ASSERT(in != NULL);
     if (--in->depth == 0) {
+        n_inside--;
         guard_release();
         /* Release: what was read inside was read before advance() sees the count gone. */
         atomic_fetch_sub_explicit(&e->stripes[in->stripe].active[in->phase], 1, memory_order_release);
@@ -157,6 +161,7 @@ static EpochNode *take_ripe(Stripe *s, uint64_t epoch)
     }
     if (s->first == NULL) {
         s->last = NULL;
+        atomic_store_explicit(&s->has_nodes, false, memory_order_relaxed);
     }
     spin_unlock(&s->lock);
     return ripe;
@@ -186,6 +191,7 @@ void epoch_retire(Epoch *e, EpochNode *node, void (*fn)(void *arg, EpochNode *no
     ASSERT(s->last == NULL || s->last->epoch <= node->epoch); /* E2 */
     if (s->last == NULL) {
         s->first = node;
+        atomic_store_explicit(&s->has_nodes, true, memory_order_relaxed);
     } else {
         s->last->next = node;
     }
@@ -207,7 +213,9 @@ void epoch_poll(Epoch *e)
     advance(e);
     uint64_t epoch = atomic_load(&e->epoch);
     for (unsigned i = 0; i < STRIPES; i++) {
-        run_all(take_ripe(&e->stripes[i], epoch));
+        if (atomic_load_explicit(&e->stripes[i].has_nodes, memory_order_relaxed)) {
+            run_all(take_ripe(&e->stripes[i], epoch));
+        }
     }
 }
 

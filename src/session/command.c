@@ -168,7 +168,10 @@ Status command_run(Session *s, Portal *p)
 {
     AstNode *tree = p->statement->tree;
     const CommandDef *c = command_of(s, tree);
-    (void)snprintf(p->tag, sizeof p->tag, "%s", tree_command(s, tree));
+    const char *tag = tree_command(s, tree);
+    const size_t tag_len = strnlen(tag, sizeof p->tag - 1);
+    memcpy(p->tag, tag, tag_len); /* a format would cost as much as BEGIN itself */
+    p->tag[tag_len] = '\0';
     block_begin(s);
     if ((c->flags & COMMAND_DEFINES) != 0) {
         return command_define(s, p, tree, NULL);

@@ -126,8 +126,9 @@ struct Plan {
     uint64_t names_serial; /* SessionPrivate.rights_serial if literals name relations, as in nextval('s'); else 0 */
     /* Its relations were locked and found unchanged in this state of this transaction: nothing to ask again. */
     uint64_t locked_serial;
-    Exec *resting; /* the last execution, for the next one; NULL = none. Then own->rested[resting_at] is this plan */
-    uint32_t resting_at;
+    Exec *resting; /* the last execution, for the next one; NULL = none. Otherwise the plan is in own->rested */
+    size_t resting_bytes;
+    Plan *rested_before, *rested_after;
     uint64_t
         rights_serial; /* SessionPrivate's when the role was last found to be allowed what it does; 0 = not asked yet */
 };
@@ -153,6 +154,7 @@ struct Statement {
     uint64_t allowed_at; /* Engine.definitions when the statement firewall last allowed it; 0 = never */
     uint64_t runs;
     uint64_t fingerprint; /* 0 until statement_fingerprint is asked */
+    bool hides_nothing;   /* its text is known to have no password */
     uint64_t shown;       /* own->shown when its text was the one in `activity` */
 };
 
@@ -622,7 +624,6 @@ typedef struct Notice {
     SessionNotice notice;
 } Notice;
 
-enum { RESTED = 8 };
 enum { QUERY_TEXT_BYTES = 1024, SOURCE_CACHE = 32, SOURCE_WAYS = 8 };
 
 /* What a temporary table's ON COMMIT says: DROP, or else DELETE ROWS. */
@@ -702,8 +703,10 @@ typedef struct SessionPrivate {
     Portal *free_portal;
     Plan *free_plan;
     Source *free_source;
-    Plan *rested[RESTED]; /* plans with an execution that rests; the newest before next_rested */
-    uint32_t next_rested;
+    struct {
+        Plan *oldest, *newest;
+        size_t bytes;
+    } rested; /* the plans with an execution that rests */
     struct CachedText {
         uint64_t hash;
         Source *source;     /* NULL: it has come once, */

@@ -111,7 +111,8 @@ static BudgetShare share_for(Str text)
     return rolls_back ? BUDGET_OF_CLIENTS : BUDGET_OF_CLIENT;
 }
 
-void session_running(Session *s, Str text)
+/* Returns whether the text has a password. */
+static bool begin_with_text(Session *s, Str text, bool may_have_password)
 {
     s->budget.share = share_for(text);
     SessionPrivate *own = s->own;
@@ -119,7 +120,7 @@ void session_running(Session *s, Str text)
     begin_running(s);
     char shown[QUERY_TEXT_BYTES];
     size_t len = text.len < QUERY_TEXT_BYTES ? text.len : QUERY_TEXT_BYTES;
-    bool hide = text_has_password((Str){text.p, len});
+    bool hide = may_have_password && text_has_password((Str){text.p, len});
     if (UNLIKELY(hide)) {
         memcpy(shown, text.p, len);
         len = hide_passwords(shown, len);
@@ -132,13 +133,19 @@ void session_running(Session *s, Str text)
     a->has_hidden = hide;
     note_active(s, a);
     spin_unlock(&own->activity_lock);
+    return hide;
+}
+
+void session_running(Session *s, Str text)
+{
+    (void)begin_with_text(s, text, true);
 }
 
 void session_running_prepared(Session *s, Statement *st)
 {
     SessionPrivate *own = s->own;
     if (st->shown != own->shown) {
-        session_running(s, st->text);
+        st->hides_nothing = !begin_with_text(s, st->text, !st->hides_nothing);
         st->shown = own->shown;
         return;
     }

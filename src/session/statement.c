@@ -8,6 +8,7 @@
 
 #include "catalog/joint_statistics.h"
 #include "catalog/statistics.h"
+#include "exec/resting.h"
 #include "parse/normalize.h"
 #include "parse/parse.h"
 #include "storage/frozen/frozen.h"
@@ -247,14 +248,39 @@ Plan *plan_keep(Plan *p)
 
 /* ---- executions that rest ---- */
 
+/* A session's resting executions may hold this much, and the larger amount while the engine has memory to spare. */
+enum { RESTED_BYTES_SURE = 256 * 1024, RESTED_BYTES_MAX = 2 * 1024 * 1024 };
+
 static Exec *wake(Session *s, Plan *p)
 {
+    SessionPrivate *own = s->own;
     Exec *e = p->resting;
     if (e != NULL) {
+        *(p->rested_before != NULL ? &p->rested_before->rested_after : &own->rested.oldest) = p->rested_after;
+        *(p->rested_after != NULL ? &p->rested_after->rested_before : &own->rested.newest) = p->rested_before;
+        own->rested.bytes -= p->resting_bytes;
         p->resting = NULL;
-        s->own->rested[p->resting_at] = NULL;
     }
     return e;
+}
+
+static void put_to_rest(Session *s, Plan *p, Exec *e)
+{
+    SessionPrivate *own = s->own;
+    p->resting = e;
+    p->resting_bytes = exec_resting_bytes(e);
+    p->rested_before = own->rested.newest;
+    p->rested_after = NULL;
+    *(own->rested.newest != NULL ? &own->rested.newest->rested_after : &own->rested.oldest) = p;
+    own->rested.newest = p;
+    own->rested.bytes += p->resting_bytes;
+}
+
+static void free_rested_down_to(Session *s, size_t bytes)
+{
+    while (s->own->rested.bytes > bytes) {
+        exec_free(wake(s, s->own->rested.oldest));
+    }
 }
 
 void plan_env(const Plan *p, ExecEnv *env)
@@ -284,22 +310,15 @@ void plan_end(Session *s, Plan *p, Exec *e, bool failed)
         exec_free(e);
         return;
     }
-    uint32_t at = own->next_rested++ % RESTED;
-    if (own->rested[at] != NULL) {
-        exec_free(wake(s, own->rested[at]));
+    put_to_rest(s, p, e);
+    if (own->rested.bytes > RESTED_BYTES_SURE) {
+        free_rested_down_to(s, budget_surplus(&s->budget) >= RESTED_BYTES_MAX ? RESTED_BYTES_MAX : RESTED_BYTES_SURE);
     }
-    own->rested[at] = p;
-    p->resting = e;
-    p->resting_at = at;
 }
 
 void plans_forget_rested(Session *s)
 {
-    for (uint32_t i = 0; i < RESTED; i++) {
-        if (s->own->rested[i] != NULL) {
-            exec_free(wake(s, s->own->rested[i]));
-        }
-    }
+    free_rested_down_to(s, 0);
 }
 
 void plan_drop(Session *s, Plan *p)

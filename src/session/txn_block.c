@@ -691,6 +691,6 @@ Status block_run(Session *s, const AstTransactionStmt *stmt, const Portal *p, ch
         done = committed ? "COMMIT PREPARED" : "ROLLBACK PREPARED";
         break;
     }
-    (void)snprintf(tag, TAG_BYTES, "%s", done);
+    memcpy(tag, done, strlen(done) + 1);
     return ST_OK;
 }

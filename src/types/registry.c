@@ -176,6 +176,11 @@ const TypeRow *type_by_oid(Oid oid)
                : type_is_range(oid) ? &range_row
                                     : &multirange_row;
     }
+    /* The commonest types come first, with consecutive OIDs. */
+    if (oid >= OID_BOOL && oid <= OID_OID) {
+        ASSERT(type_rows[oid - OID_BOOL].oid == oid);
+        return &type_rows[oid - OID_BOOL];
+    }
     return ROW_BY_OID(type, types, oid);
 }
 const FnRow *fn_by_oid(Oid oid)

@@ -835,6 +835,60 @@ static void test_an_encrypted_directory(void **state)
     }
 }
 
+/* Its first `rows_max` rows as one text. */
+static void read_rows(rdb_stmt *stmt, int parameter, int rows_max, char *out, size_t bytes)
+{
+    size_t len = 0;
+    int answer = RDB_ROW;
+    out[0] = '\0';
+    good(rdb_bind_int64(stmt, 1, parameter));
+    for (int row = 0; row < rows_max && (answer = rdb_step(stmt)) == RDB_ROW; row++) {
+        for (int i = 0; i < rdb_column_count(stmt); i++) {
+            len += (size_t)snprintf(out + len, bytes - len, "%s,", rdb_is_null(stmt, i) ? "-" : rdb_text(stmt, i, NULL));
+            assert_true(len < bytes);
+        }
+    }
+    good(answer);
+    rdb_reset(stmt);
+}
+
+static void test_operators_keep_nothing_of_the_last_run(void **state)
+{
+    static const char *const queries[] = {
+        "SELECT a, b FROM kept WHERE a BETWEEN $1 AND $1 + 400 ORDER BY b DESC, a",
+        "SELECT a FROM kept ORDER BY c * $1 % 11, a DESC LIMIT $1 % 5 + 1",
+        "SELECT DISTINCT b FROM kept WHERE a BETWEEN $1 AND $1 + 30 ORDER BY b",
+        "SELECT count(*), sum(c), max(b), count(DISTINCT c), string_agg(b, $1::int::text ORDER BY a) FROM kept WHERE a BETWEEN $1 AND 40",
+        "SELECT percentile_disc($1::int / 100.0) WITHIN GROUP (ORDER BY a) FROM kept",
+        "SELECT c, count(*), min(b) FROM kept WHERE a > $1 GROUP BY ROLLUP (c) ORDER BY 1, 2",
+        "SELECT x.a, y.b FROM kept x LEFT JOIN kept y ON y.a = x.c * 9 WHERE x.a BETWEEN $1 AND $1 + 9 ORDER BY 1",
+        "SELECT x.a, y.a FROM kept x JOIN kept y ON y.c < x.c AND y.a < 9 WHERE x.a = $1 ORDER BY 2",
+    };
+    enum { QUERIES = sizeof queries / sizeof queries[0] };
+    rdb_stmt *kept[QUERIES];
+    char again[4096], anew[sizeof again];
+    (void)state;
+    good(rdb_exec(conn, "CREATE TABLE kept (a int PRIMARY KEY, b text, c int);"
+                        "INSERT INTO kept SELECT i, 'a long text, number ' || i % 13, i % 7 FROM generate_series(1, 600) i; ANALYZE kept"));
+    for (int i = 0; i < QUERIES; i++) {
+        kept[i] = prepare(queries[i]);
+    }
+    for (int run = 1; run <= 6; run++) {
+        for (int i = 0; i < QUERIES; i++) {
+            rdb_stmt *fresh = prepare(queries[i]);
+            read_rows(kept[i], run * 17 % 60, run % 2 == 0 ? 1 : 40, again, sizeof again);
+            read_rows(fresh, run * 17 % 60, run % 2 == 0 ? 1 : 40, anew, sizeof anew);
+            assert_string_equal(again, anew);
+            rdb_free(fresh);
+        }
+        good(rdb_exec(conn, "UPDATE kept SET c = (c + a) % 9, b = b || c WHERE a < 70"));
+    }
+    for (int i = 0; i < QUERIES; i++) {
+        rdb_free(kept[i]);
+    }
+    good(rdb_exec(conn, "DROP TABLE kept"));
+}
+
 /* ---- added rows ---- */
 
 static void bind_numbered_row(rdb_stmt *stmt, int i)
@@ -984,6 +1038,7 @@ int main(void)
         cmocka_unit_test(test_a_plan_follows_its_table),
         cmocka_unit_test(test_rows_that_memory_cannot_hold),
         cmocka_unit_test(test_runs_are_new_each_time),
+        cmocka_unit_test(test_operators_keep_nothing_of_the_last_run),
         cmocka_unit_test(test_chunks),
         cmocka_unit_test(test_texts),
         cmocka_unit_test(test_texts_that_fail),

@@ -84,8 +84,31 @@ size_t int8_text(int64_t v, char out[INT_TEXT_BYTES])
     return len;
 }
 
+/* Most texts are a few digits and nothing else. */
+static bool plain_digits(Str text, int64_t *out)
+{
+    enum { DIGITS_MAX = 18 };
+    int64_t v = 0;
+    if (text.len == 0 || text.len > DIGITS_MAX) {
+        return false;
+    }
+    for (size_t i = 0; i < text.len; i++) {
+        if (text.p[i] < '0' || text.p[i] > '9') {
+            return false;
+        }
+        v = v * 10 + (text.p[i] - '0');
+    }
+    *out = v;
+    return true;
+}
+
 Status int_parse(Error *err, Str text, int64_t min, int64_t max, const char *type, int64_t *out)
 {
+    int64_t plain;
+    if (plain_digits(text, &plain) && min <= 0 && plain <= max) {
+        *out = plain;
+        return ST_OK;
+    }
     Str s = str_trim(text);
     bool negative = s.len > 0 && s.p[0] == '-';
     size_t i = s.len > 0 && (s.p[0] == '-' || s.p[0] == '+');
