@@ -18,6 +18,7 @@
 
 enum { BUILD, PROBE, PART, REST, END };
 enum { HOSTILE_ROWS = 10, DEPTH_MAX = 8, ROW_OVERHEAD = 2 * sizeof(TupleHead) };
+enum { SPILLED_GROWTH = 8, FILTER_MEMORY_PARTS = 4 };
 
 /* ---- opening ---- */
 
@@ -180,6 +181,32 @@ static STATUS add_tuples(JoinState *s, const uint64_t *hashes, const uint16_t *s
     return st;
 }
 
+/* The filters outlive the table, in a part of the memory that it had. */
+static void begin_filters(JoinState *s)
+{
+    const double planned = s->op->node->right->cost.rows, grown = (double)s->table.count * SPILLED_GROWTH;
+    const size_t bytes = (size_t)s->table.count * s->table.stride / FILTER_MEMORY_PARTS;
+    for (uint32_t i = 0; i < s->n_keys; i++) {
+        runtime_keys_begin(&s->filters[i], &s->budget, planned > grown ? planned : grown, bytes / s->n_keys);
+    }
+}
+
+static void clear_filters(JoinState *s)
+{
+    for (uint32_t i = 0; s->filters != NULL && i < s->n_keys; i++) {
+        runtime_keys_clear(&s->filters[i], &s->budget);
+    }
+}
+
+/* Rows in s->right_row go to files. */
+static STATUS spill_right(JoinState *s, const uint16_t *sel, uint32_t n)
+{
+    for (uint32_t i = 0; i < s->n_keys; i++) {
+        runtime_keys_add(&s->filters[i], s->right_row[1 + i], sel, n);
+    }
+    return spread_add(&s->spread, 1, s->right_row, s->hashes, sel, n);
+}
+
 /* What the table holds goes to files. */
 static STATUS move_table(JoinState *s)
 {
@@ -187,6 +214,7 @@ static STATUS move_table(JoinState *s)
     uint32_t n_columns = s->table.n_columns;
     Status st = s->moved != NULL ? ST_OK : op_new_chunk(op, s->spread.types[1] + 1, n_columns, &s->moved);
     uint32_t size = st == ST_OK ? s->moved->capacity : 0;
+    begin_filters(s);
     for (uint32_t at = 0; at < s->table.count && st == ST_OK; at += size) {
         uint32_t n = s->table.count - at < size ? s->table.count - at : size;
         for (uint32_t i = 0; i < n; i++) {
@@ -199,7 +227,7 @@ static STATUS move_table(JoinState *s)
             tuples_get(&s->table, i, s->pair_tuples, n, NULL, &s->moved->columns[i]);
             s->right_row[1 + i] = &s->moved->columns[i];
         }
-        st = spread_add(&s->spread, 1, s->right_row, s->hashes, NULL, n);
+        st = spill_right(s, NULL, n);
     }
     join_table_clear(s);
     s->spilled = true;
@@ -230,7 +258,7 @@ static STATUS add_right(JoinState *s, const Chunk *in)
             s->right_row[1 + s->right_at[i]] = &in->columns[i];
         }
     }
-    return s->spilled ? spread_add(&s->spread, 1, s->right_row, s->hashes, sel, n) : add_tuples(s, s->hashes, sel, n);
+    return s->spilled ? spill_right(s, sel, n) : add_tuples(s, s->hashes, sel, n);
 }
 
 /* ---- the left side ---- */
@@ -463,6 +491,7 @@ static STATUS after_rest(JoinState *s)
         return load_slice(s);
     }
     if (!s->has_kept_table) {
+        clear_filters(s);
         join_table_clear(s);
     }
     if (s->spilled) {
@@ -482,6 +511,9 @@ static STATUS end_build(JoinState *s)
 {
     begin_probe(s);
     if (s->spilled) {
+        for (uint32_t i = 0; i < s->n_keys; i++) {
+            runtime_keys_finish(&s->filters[i]);
+        }
         return ST_OK;
     }
     s->has_kept_table = s->keeps_table;
@@ -525,6 +557,7 @@ static Status join_step(Op *op, const Chunk *in, ExecAnswer *out_answer)
             if (s->phase == BUILD) {
                 st = end_build(s);
             } else if (s->spilled) {
+                clear_filters(s);
                 st = spread_close(&s->spread);
                 st = st != ST_OK ? st : next_part(s);
             } else if (s->borrows) {
@@ -554,6 +587,7 @@ static void forget_rows(JoinState *s)
         return;
     }
     end_part(s);
+    clear_filters(s);
     join_table_clear(s);
     spread_clear(&s->spread);
     s->spilled = false;

@@ -52,7 +52,7 @@ typedef struct JoinState {
     uint64_t *slots;    /* the upper half of a hash, and number + 1 of a tuple; 0 = empty */
     uint32_t n_slots;
     uint64_t *
-        bits; /* eight for each slot: is there a tuple whose hash ends so? Few enough to stay in the processor's cache */
+        bits; /* a Bloom filter of the hashes, eight bits for each slot: small enough to stay in the processor's cache */
     JoinDirect direct;
     uint32_t n_probed; /* left rows looked up, and */
     uint32_t n_sifted; /* how many of them the bits have spared the way to the slots */

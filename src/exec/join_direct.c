@@ -77,7 +77,7 @@ void join_direct_clear(JoinState *s)
     s->direct = (JoinDirect){0};
 }
 
-/* Without branches, so that the cache misses of many rows overlap. */
+/* Nothing in the first loop depends on what it reads, so the cache misses of many rows overlap. */
 static inline __attribute__((always_inline)) uint32_t look_up(const JoinDirect d, const Vector *keys, size_t bytes,
                                                               const uint16_t *sel, uint32_t n, uint16_t *out_rows,
                                                               uint32_t *out_next)
@@ -88,10 +88,12 @@ static inline __attribute__((always_inline)) uint32_t look_up(const JoinDirect d
     for (uint32_t i = 0; i < n; i++) {
         const uint32_t row = sel_row(sel, i);
         const uint64_t at = (uint64_t)key_filter_load(values + (row & mask) * bytes, bytes) - d.min;
-        const uint32_t first = d.first[at < d.n ? at : d.n];
-        out_next[row] = first;
+        out_next[row] = d.first[at < d.n ? at : d.n];
+    }
+    for (uint32_t i = 0; i < n; i++) {
+        const uint32_t row = sel_row(sel, i);
         out_rows[found] = (uint16_t)row;
-        found += first != 0;
+        found += out_next[row] != 0;
     }
     return found;
 }

@@ -28,9 +28,14 @@ static size_t bits_bytes(const JoinState *s)
     return (size_t)s->n_slots * SLOT_BITS / 8;
 }
 
-static inline uint64_t bit_of(const JoinState *s, uint64_t hash)
+static inline uint64_t *word_of(uint64_t *bits, uint32_t n_slots, uint64_t hash)
 {
-    return hash & ((uint64_t)s->n_slots * SLOT_BITS - 1);
+    return &bits[hash & (n_slots / (64 / SLOT_BITS) - 1)];
+}
+
+static inline uint64_t bits_of(uint64_t hash)
+{
+    return UINT64_C(1) << (hash >> 32 & 63) | UINT64_C(1) << (hash >> 38 & 63) | UINT64_C(1) << (hash >> 44 & 63);
 }
 
 /*
@@ -60,12 +65,13 @@ static Status make_slots(JoinState *s)
     for (uint32_t i = s->table.count; i-- > 0;) {
         TRY(ctx_round(s->op->exec->cx, i));
         if (i >= AHEAD) {
-            __builtin_prefetch(&s->slots[(uint32_t)tuple_head(&s->table, i - AHEAD)->hash & mask], 1);
+            const uint64_t ahead = tuple_head(&s->table, i - AHEAD)->hash;
+            __builtin_prefetch(&s->slots[(uint32_t)ahead & mask], 1);
+            __builtin_prefetch(word_of(s->bits, s->n_slots, ahead), 1);
         }
         TupleHead *head = tuple_head(&s->table, i);
         uint32_t at = (uint32_t)head->hash & mask;
-        uint64_t bit = bit_of(s, head->hash);
-        s->bits[bit / 64] |= UINT64_C(1) << (bit % 64);
+        *word_of(s->bits, s->n_slots, head->hash) |= bits_of(head->hash);
         while (s->slots[at] != 0 && s->slots[at] >> 32 != head->hash >> 32) {
             at = (at + 1) & mask;
         }
@@ -87,9 +93,6 @@ void join_table_clear(JoinState *s)
     join_direct_clear(s);
     mem_free(&s->budget, s->slots, s->n_slots * sizeof *s->slots);
     mem_free(&s->budget, s->bits, s->bits != NULL ? bits_bytes(s) : 0);
-    for (uint32_t i = 0; s->filters != NULL && i < s->n_keys; i++) {
-        runtime_keys_clear(&s->filters[i], &s->budget);
-    }
     s->slots = s->bits = NULL;
     s->n_slots = 0;
     tuples_clear(&s->table);
@@ -98,8 +101,11 @@ void join_table_clear(JoinState *s)
 uint32_t join_without_nulls(const JoinState *s, const Vector *const *keys, const uint16_t *sel, uint32_t n,
                             uint16_t *out)
 {
-    for (uint32_t i = 0; i < n; i++) {
-        out[i] = (uint16_t)sel_row(sel, i);
+    if (sel != NULL) {
+        memmove(out, sel, n * sizeof *sel);
+    }
+    for (uint32_t i = 0; sel == NULL && i < n; i++) {
+        out[i] = (uint16_t)i;
     }
     for (uint32_t k = 0; k < s->n_keys; k++) {
         if (keys[k]->nulls == NULL || (s->node->null_equal != NULL && s->node->null_equal[k])) {
@@ -172,12 +178,17 @@ static uint32_t sift(JoinState *s, uint16_t *rows, uint32_t n)
         return n;
     }
     const uint64_t *hashes = s->batch.hashes;
+    uint64_t *bits = s->bits;
+    uint32_t *passes = s->tuple; /* free until the first round */
+    const uint32_t n_slots = s->n_slots;
     uint32_t kept = 0;
+    for (uint32_t i = 0; i < n; i++) { /* on its own, so that the cache misses overlap */
+        const uint64_t hash = hashes[rows[i]];
+        passes[i] = (~*word_of(bits, n_slots, hash) & bits_of(hash)) == 0;
+    }
     for (uint32_t i = 0; i < n; i++) {
-        uint16_t row = rows[i];
-        uint64_t bit = bit_of(s, hashes[row]);
-        rows[kept] = row;
-        kept += (uint32_t)(s->bits[bit / 64] >> (bit % 64) & 1);
+        rows[kept] = rows[i];
+        kept += passes[i];
     }
     if (s->n_probed < SIFT_TRIAL) {
         s->n_probed += n;
@@ -234,6 +245,7 @@ static uint32_t only_round(JoinState *s, uint32_t n_pairs)
     uint16_t *rows = memcpy(s->pair_rows + n_pairs, b->todo, n * sizeof *b->todo);
     for (uint32_t i = 0; i < n; i++) {
         tuples[i] = next[rows[i]] - 1;
+        __builtin_prefetch(tuple_at(&s->table, tuples[i]));
     }
     b->n_todo = 0;
     return n;

@@ -141,6 +141,30 @@ static double unique_selectivity(const Planner *p, const Bound *b)
     return least;
 }
 
+/*
+ * Several columns of one table that equal those of another one mostly refer to its rows, with or without an index: the larger table has
+ * no more combinations of them than rows. 0: they are not of just two tables.
+ */
+static double two_tables_selectivity(const Planner *p, const Bound *b, uint32_t n_keys)
+{
+    const Logical *scans[2] = {NULL, NULL};
+    double most = 1;
+    for (uint32_t i = 0; i < b->n; i++) {
+        int16_t attribute;
+        double pages, rows;
+        const CatRelation *r = cost_table(p, b->v[i], &attribute);
+        const Logical *scan = plan_column(p, b->v[i]->u.column)->producer;
+        const Logical **known = &scans[scans[0] != NULL && scans[0] != scan];
+        if (r == NULL || (*known != NULL && *known != scan)) {
+            return 0;
+        }
+        *known = scan;
+        plan_table_size(p, r, &pages, &rows);
+        most = fmax(most, rows);
+    }
+    return b->n == 2 * n_keys ? 1 / most : 0;
+}
+
 /* ---- what two sides have to do with each other ---- */
 
 typedef struct Tie {
@@ -188,6 +212,7 @@ static Tie tie(Group *g, uint64_t left, uint64_t right)
     }
     if (t.n_keys > 1) {
         t.selectivity = fmax(t.selectivity, unique_selectivity(g->p, &bound));
+        t.selectivity = fmax(t.selectivity, two_tables_selectivity(g->p, &bound, t.n_keys));
     }
     return t;
 }

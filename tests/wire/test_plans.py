@@ -175,6 +175,9 @@ def joins_and_sorts_filter_the_scans_below_them() -> None:
         scans = [n for n in nodes if n.get("Relation Name") in ("t", "part0", "part1")]
         assert all(("Runtime Filters" in n) == is_useful for n in scans), (sql, scans)
         assert (rows_read(scans) < 6000) == is_useful, (sql, scans)
+    sql = "select count(*), max(name) from t join u on u.id = t.b where u.name < 'u4'"
+    small = f"{NO_INDEXES}; set local work_mem = '64kB'; set local enable_mergejoin = off"
+    assert any("Runtime Filters" in n for n in plan_of(sql, small)) and rows_of(f"{small}; {sql}") == rows_of(sql)
 
 
 def with_queries_compute_what_their_readers_want() -> None:
@@ -191,6 +194,11 @@ def a_correlated_aggregate_joins_once() -> None:
 def a_dimension_is_filtered_within_the_keys_in_use() -> None:
     nodes = plan_of("select t.id from t join u on u.id = t.a where u.id + 0 < 3000", NO_INDEXES)
     assert nodes[0]["Plan Rows"] > nodes[0]["Actual Rows"] / 2, nodes[0]
+
+
+def several_keys_of_two_tables_belong_together() -> None:
+    nodes = plan_of("select t.id from t join old using (b, owner)", NO_INDEXES)
+    assert nodes[0]["Plan Rows"] >= nodes[0]["Actual Rows"] / 2, nodes[0]
 
 
 def parameters_are_planned_for_where_they_matter() -> None:
@@ -215,5 +223,5 @@ with server.Server(sys.argv[1]) as s:
             min_and_max_read_the_ends, joins_look_into_views, exists_without_an_index_reads_its_table_once,
             correlated_subqueries_read_their_tables_a_few_times,
             with_queries_compute_what_their_readers_want, a_correlated_aggregate_joins_once,
-            a_dimension_is_filtered_within_the_keys_in_use,
+            a_dimension_is_filtered_within_the_keys_in_use, several_keys_of_two_tables_belong_together,
             joins_and_sorts_filter_the_scans_below_them, parameters_are_planned_for_where_they_matter)

@@ -53,6 +53,10 @@ static inline bool tuple_integer(const Tuples *t, uint32_t column, size_t bytes,
 STATUS tuples_integer_range(const Tuples *t, uint32_t column, int64_t *out_min, int64_t *out_max);
 /* The filter becomes the values in that column of a join's table. It stays empty if it would not pay or memory is short. */
 STATUS runtime_keys_collect(RuntimeFilter *f, const Tuples *table, uint32_t column);
+/* The same for keys that pass by on their way to files, in at most `bytes`: about `expected` are added between begin and finish. */
+void runtime_keys_begin(RuntimeFilter *f, Budget *budget, double expected, size_t bytes);
+void runtime_keys_add(RuntimeFilter *f, const Vector *keys, const uint16_t *sel, uint32_t n);
+void runtime_keys_finish(RuntimeFilter *f);
 void runtime_keys_clear(RuntimeFilter *f, Budget *budget);
 
 /* ---- top_bound.c ---- */

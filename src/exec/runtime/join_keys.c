@@ -1,6 +1,8 @@
 /*
  * exec/runtime/join_keys.c: the keys of a hash join's table as a filter (see filter.h).
  */
+#include <math.h>
+
 #include "base/try.h"
 #include "base/work.h"
 #include "exec/runtime/filter.h"
@@ -91,6 +93,40 @@ Status runtime_keys_collect(RuntimeFilter *f, const Tuples *t, uint32_t column)
     }
     f->kind = RUNTIME_KEYS;
     return ST_OK;
+}
+
+void runtime_keys_begin(RuntimeFilter *f, Budget *budget, double expected, size_t bytes)
+{
+    KeyFilter *keys = &f->keys;
+    ASSERT(f->kind == RUNTIME_NOTHING_YET && keys->words == NULL);
+    if (f->scan_cost == 0) {
+        return;
+    }
+    *keys = (KeyFilter){.min = INT64_MAX, .max = INT64_MIN, .n_words = 1};
+    while ((double)keys->n_words * BLOOM_KEYS_PER_WORD < fmin(expected, UINT32_MAX) &&
+           2 * keys->n_words * sizeof *keys->words <= bytes) {
+        keys->n_words *= 2;
+    }
+    keys->words = mem_alloc0(budget, keys->n_words * sizeof *keys->words);
+}
+
+void runtime_keys_add(RuntimeFilter *f, const Vector *v, const uint16_t *sel, uint32_t n)
+{
+    KeyFilter *keys = &f->keys;
+    for (uint32_t i = 0; keys->words != NULL && i < n; i++) {
+        const uint32_t row = sel_row(sel, i);
+        if (!vec_is_null(v, row)) {
+            const int64_t key = key_filter_load(vec_at(v, row), phys_bytes((PhysType)v->phys));
+            keys->min = key < keys->min ? key : keys->min;
+            keys->max = key > keys->max ? key : keys->max;
+            key_filter_add(keys, key);
+        }
+    }
+}
+
+void runtime_keys_finish(RuntimeFilter *f)
+{
+    f->kind = f->keys.words != NULL && f->keys.min <= f->keys.max ? RUNTIME_KEYS : RUNTIME_NOTHING_YET;
 }
 
 void runtime_keys_clear(RuntimeFilter *f, Budget *budget)

@@ -29,7 +29,7 @@ typedef struct Trial {
 typedef struct ScanTrials {
     Trial v[FILTERS_MAX];
     uint32_t n;
-    HeapPredicate tests[]; /* the plan's, then the filters' */
+    HeapPredicate tests[]; /* the plan's and the filters' */
 } ScanTrials;
 
 static size_t trials_bytes(const Op *scan)
@@ -40,16 +40,12 @@ static size_t trials_bytes(const Op *scan)
 /* NULL if memory is short: the scan does without. */
 static ScanTrials *trials_new(Op *scan)
 {
-    const PhysicalScan *plan = &scan->node->u.scan;
     ScanTrials *trials = mem_alloc0(&scan->exec->budget, trials_bytes(scan));
     if (trials == NULL) {
         return NULL;
     }
     for (const RuntimeLink *link = scan->runtime_links; link != NULL && trials->n < FILTERS_MAX; link = link->next) {
         trials->v[trials->n++].link = link;
-    }
-    for (uint32_t i = 0; i < plan->n_page; i++) {
-        trials->tests[i] = plan->page[i];
     }
     return trials;
 }
@@ -107,6 +103,19 @@ static void put_best_first(ScanTrials *trials)
     }
 }
 
+/* Tests of strings go row by row, so they come behind the filters. */
+static uint32_t copy_planned(const PhysicalScan *plan, bool of_strings, HeapPredicate *out)
+{
+    uint32_t n = 0;
+    for (uint32_t i = 0; i < plan->n_page; i++) {
+        const HeapPredicate *p = &plan->page[i];
+        if ((p->order == HEAP_BYTES || p->test == HEAP_LIKE || p->test == HEAP_NOT_LIKE) == of_strings) {
+            out[n++] = *p;
+        }
+    }
+    return n;
+}
+
 void scan_tests_refresh(Op *scan, ScanTests *t)
 {
     t->v = scan->node->u.scan.page;
@@ -117,6 +126,7 @@ void scan_tests_refresh(Op *scan, ScanTests *t)
     ScanTrials *trials = t->trials;
     uint32_t n_on = 0;
     put_best_first(trials);
+    t->n = copy_planned(&scan->node->u.scan, false, trials->tests);
     for (Trial *trial = trials->v; trial < trials->v + trials->n; trial++) {
         const RuntimeFilter *f = trial->link->filter;
         if (trial->run != f->run) {
@@ -129,6 +139,7 @@ void scan_tests_refresh(Op *scan, ScanTests *t)
             n_on++;
         }
     }
+    t->n += copy_planned(&scan->node->u.scan, true, trials->tests + t->n);
     t->v = trials->tests;
     scan->stats.runtime_filters = n_on > scan->stats.runtime_filters ? n_on : scan->stats.runtime_filters;
 }
