@@ -479,6 +479,18 @@ static Status take_shape(Extract *x, const Expr *e, const Expr **out_column, Hea
     return ST_OK;
 }
 
+/*
+ * The second predicate that makes an order of 8-byte numerics exact. Less than a constant is also NaN, the smallest integer. Greater
+ * without sign are NaN, rightly, and beyond it the negative numbers.
+ */
+static HeapPredicate rest_of_numeric_order(const HeapPredicate *p)
+{
+    return (HeapPredicate){.column = p->column,
+                           .test = p->order == HEAP_UNSIGNED ? HEAP_LE : HEAP_GT,
+                           .order = p->order,
+                           .value = heap_i64(NUM_NAN_I64)};
+}
+
 static Status take(void *arg, const Expr *e)
 {
     Extract *x = arg;
@@ -491,6 +503,9 @@ static Status take(void *arg, const Expr *e)
     }
     if (column == NULL || !x->columns->find(x->columns->arg, column->u.column, &p.column)) {
         taken = TAKEN_NOT;
+    }
+    if (taken == TAKEN_LOOSELY && column->type.oid == OID_NUMERIC && column->type.phys == P_I64) {
+        return VEC_PUSH(&x->preds, p) && VEC_PUSH(&x->preds, rest_of_numeric_order(&p)) ? ST_OK : expr_nomem(x->b);
     }
     if ((taken != TAKEN_NOT && !VEC_PUSH(&x->preds, p)) || (taken != TAKEN_EXACTLY && !VEC_PUSH(&x->residual, e))) {
         return expr_nomem(x->b);

@@ -68,11 +68,19 @@ void bitmap_deposit(const uint64_t *dense, const uint64_t *mask, uint32_t n_bits
     }
 }
 
+/* Four places of each word are written whether it has them or not: in a sparse bitmap a branch on their number is mispredicted. */
 void bitmap_places(const uint64_t *words, uint32_t n_bits, uint32_t first, uint32_t *out)
 {
     for (uint32_t at = 0; at < n_bits; at += 64) {
-        for (uint64_t bits = words[at / 64]; bits != 0; bits &= bits - 1) {
-            *out++ = first + at + (uint32_t)__builtin_ctzll(bits);
-        }
+        uint64_t bits = words[at / 64];
+        uint32_t *to = out;
+        out += __builtin_popcountll(bits);
+        do {
+#pragma GCC unroll 4
+            for (unsigned i = 0; i < 4; i++) {
+                *to++ = first + at + (uint32_t)__builtin_ctzll(bits | UINT64_C(1) << 63);
+                bits &= bits - 1;
+            }
+        } while (bits != 0);
     }
 }

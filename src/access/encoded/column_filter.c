@@ -140,7 +140,7 @@ static Status filter_chosen(Ctx *cx, const ColumnTest *test, ColumnRows rows, co
 static Status filter_strings(Ctx *cx, const ColumnTest *test, ColumnRows rows, uint64_t *io_words)
 {
     if (rows.n_selected * SPARSE_SHARE < rows.n) {
-        uint32_t indexes[HEAP_SLOTS_MAX / SPARSE_SHARE];
+        uint32_t indexes[HEAP_SLOTS_MAX / SPARSE_SHARE + PACKED_SPARE];
         bitmap_places(io_words, rows.n, rows.first, indexes);
         return filter_chosen(cx, test, rows, indexes, io_words);
     }
@@ -263,7 +263,7 @@ static Status translate_frame(Ctx *cx, ColumnTest *test)
     if (width == HEAP_W16) {
         /* The values fit 8 bytes; a constant that does so too compares alike in either width. */
         const bool fits = load_u64(pred->value.bytes + 8) + (pred->value.u64 >> 63) == 0;
-        if (!is_comparison(pred) || pred->order != HEAP_SIGNED || !fits) {
+        if (!is_comparison(pred) || pred->order == HEAP_BYTES || !fits) {
             return ST_OK;
         }
     }

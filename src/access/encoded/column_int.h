@@ -61,7 +61,7 @@ void bitmap_slice(const uint8_t *bitmap, uint32_t first, uint32_t n_bits, uint64
 /* Bit k of `out` is the bit of `words` at the place of the k-th set bit of `mask`; and the reverse. */
 void bitmap_extract(const uint64_t *words, const uint64_t *mask, uint32_t n_bits, uint64_t *out);
 void bitmap_deposit(const uint64_t *dense, const uint64_t *mask, uint32_t n_bits, uint64_t *out);
-/* `first` plus the place of each set bit. */
+/* `first` plus the place of each set bit. Writes up to PACKED_SPARE more. */
 void bitmap_places(const uint64_t *words, uint32_t n_bits, uint32_t first, uint32_t *out);
 
 /* ---- writing ---- */

@@ -8,7 +8,7 @@
 
 #include "base/try.h"
 
-enum { UNPACK_SPARSE_SHARE = 24 }; /* with fewer than one in so many wanted, codes are read one by one */
+enum { UNPACK_SPARSE_SHARE = 16 }; /* with fewer than one in so many wanted, codes are read one by one */
 
 Status column_corrupted(Ctx *cx)
 {
@@ -134,7 +134,10 @@ static void unpack(const ColumnReader *r, Packed packed, ColumnRows rows, uint32
     if (rows.words == NULL) {
         r->kernels->unpack(packed, rows.first, rows.n, out);
     } else if (rows.n_selected * UNPACK_SPARSE_SHARE < rows.n) {
-        packed_portable.unpack_selected(packed, rows.first, rows.n, rows.words, out);
+        bitmap_places(rows.words, rows.n, rows.first, out);
+        for (uint32_t i = 0; i < rows.n_selected; i++) {
+            out[i] = (uint32_t)packed_get(packed, out[i]);
+        }
     } else {
         r->kernels->unpack_selected(packed, rows.first, rows.n, rows.words, out);
     }
@@ -204,7 +207,7 @@ static Status decode_by_dictionary(Ctx *cx, ColumnReader *r, ColumnRows rows, Ar
 
 static Status decode_array(Ctx *cx, ColumnReader *r, ColumnRows rows, Arena *strings, void *out)
 {
-    uint32_t indexes[HEAP_SLOTS_MAX];
+    uint32_t indexes[COLUMN_CODES_ROOM];
     if (rows.words != NULL) {
         bitmap_places(rows.words, rows.n, rows.first, indexes);
     }
@@ -291,7 +294,7 @@ static inline __attribute__((always_inline)) void spread_of(uint8_t *data, size_
 /* Moves the values at the front of n places to those that `present` marks, and zeroes the others. */
 static void spread(uint8_t *data, unsigned value_bytes, const uint64_t *present, uint32_t n)
 {
-    uint32_t places[HEAP_SLOTS_MAX];
+    uint32_t places[COLUMN_CODES_ROOM];
     const uint32_t n_values = bitmap_count(present, n);
     bitmap_places(present, n, 0, places);
     memset(data + (size_t)n_values * value_bytes, 0, (size_t)(n - n_values) * value_bytes);

@@ -145,21 +145,27 @@ static Signs without_equality(Signs signs)
     return (Signs){signs.low > 0 ? 1 : -1, signs.high < 0 ? -1 : 1};
 }
 
+static bool is_clamped(int64_t key, unsigned width)
+{
+    return width == HEAP_W16 && (key == INT64_MIN || key == INT64_MAX);
+}
+
 static Signs compare_fixed(const Summary *s, unsigned width, HeapOrder order, const HeapValue *constant)
 {
     if (order == HEAP_SIGNED) {
         const int64_t c = signed_key(constant->bytes, width);
         const Signs signs = {SIGN_OF(s->min, c), SIGN_OF(s->max, c)};
-        return width == HEAP_W16 && (c == INT64_MIN || c == INT64_MAX) ? without_equality(signs) : signs;
+        return is_clamped(c, width) ? without_equality(signs) : signs;
     }
     if (order == (width <= HEAP_W2 ? HEAP_UNSIGNED : width <= HEAP_W8 ? HEAP_FLOAT : HEAP_BYTES)) {
         const uint64_t c = other_key(constant->bytes, width);
         const Signs signs = {SIGN_OF(s->key_min, c), SIGN_OF(s->key_max, c)};
         return width == HEAP_W16 ? without_equality(signs) : signs;
     }
-    if (order == HEAP_UNSIGNED && width <= HEAP_W8 && (s->min < 0) == (s->max < 0)) {
-        const uint64_t c = (uint64_t)signed_key(constant->bytes, width);
-        return (Signs){SIGN_OF((uint64_t)s->min, c), SIGN_OF((uint64_t)s->max, c)};
+    if (order == HEAP_UNSIGNED && (s->min < 0) == (s->max < 0)) {
+        const int64_t c = signed_key(constant->bytes, width);
+        const Signs signs = {SIGN_OF((uint64_t)s->min, (uint64_t)c), SIGN_OF((uint64_t)s->max, (uint64_t)c)};
+        return is_clamped(c, width) ? without_equality(signs) : signs;
     }
     return (Signs){-1, 1};
 }

@@ -259,15 +259,15 @@ static void page_predicates(void **state)
     assert_true(p->value.view.len == 5 && memcmp(p->value.view.inl, "ab   ", 5) == 0);
     assert_int_equal(predicates(op(t, "<", ch, lit(t, OID_BPCHAR, "ab ")), &p, &residual), 0);
     assert_int_equal(predicates(op(t, "=", ch, lit(t, OID_BPCHAR, "abcdef")), &p, &residual), 0);
-    /* numeric(12,2): scaled; NaN is kept by every order that is taken, and looked at again. */
+    /* numeric(12,2): scaled; an order takes a second predicate, for NaN. */
     ValueType money = fixed_numeric(12, 2);
     const Expr *n = col_type(t, 5, &money);
     assert_int_equal(predicates(op(t, "=", n, lit(t, OID_NUMERIC, "1.5")), &p, &residual), 1);
     assert_true(p->value.i64 == 150 && residual == NULL);
-    assert_int_equal(predicates(op(t, ">", n, lit(t, OID_NUMERIC, "1.5")), &p, &residual), 1);
-    assert_true(p->order == HEAP_UNSIGNED && residual != NULL);
-    assert_int_equal(predicates(op(t, "<", n, lit(t, OID_NUMERIC, "1.5")), &p, &residual), 1);
-    assert_true(p->order == HEAP_SIGNED && residual != NULL);
+    assert_int_equal(predicates(op(t, ">", n, lit(t, OID_NUMERIC, "1.5")), &p, &residual), 2);
+    assert_true(p->order == HEAP_UNSIGNED && p[1].test == HEAP_LE && p[1].value.i64 == INT64_MIN && residual == NULL);
+    assert_int_equal(predicates(op(t, "<", n, lit(t, OID_NUMERIC, "1.5")), &p, &residual), 2);
+    assert_true(p->order == HEAP_SIGNED && p[1].test == HEAP_GT && p[1].value.i64 == INT64_MIN && residual == NULL);
     assert_int_equal(predicates(op(t, ">", n, lit(t, OID_NUMERIC, "-1.5")), &p, &residual), 0);
     assert_int_equal(predicates(op(t, "=", n, lit(t, OID_NUMERIC, "1.555")), &p, &residual), 0);
     assert_int_equal(predicates(op(t, "=", n, lit(t, OID_NUMERIC, "NaN")), &p, &residual), 0);
