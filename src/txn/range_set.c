@@ -3,13 +3,14 @@
  *
  * Key idea: a range that grew at its end would always be too young for a statement that began a moment ago, and that one would read all
  * of it. So neighbours merge only when the result spans less time than it is old. A snapshot then reads no more entries than died
- * during its own life, and the number of ranges is logarithmic. After a second anything merges.
+ * during its own life, and the number of ranges is logarithmic. After a second anything merges, and so does what is small.
  */
 #include "txn/range_set.h"
 
 #include <string.h>
 
 #define SETTLED_TS (UINT64_C(1000000) << 12)
+enum { FEW_ENTRIES = 32 };
 
 bool range_end_set(RangeEnd *end, BTreePlace place)
 {
@@ -27,6 +28,11 @@ bool range_end_set(RangeEnd *end, BTreePlace place)
 static int compare(const RangeEnd *a, const RangeEnd *b)
 {
     return btree_place_cmp(range_end_place(a), range_end_place(b));
+}
+
+static bool is_same(const RangeEnd *a, const RangeEnd *b)
+{
+    return a->tid == b->tid && a->len == b->len && memcmp(a->key, b->key, a->len) == 0;
 }
 
 /* The number of ranges that end at or before the place. */
@@ -88,6 +94,43 @@ static void remove_at(RangeSet *s, uint32_t at)
     memmove(s->v + at, s->v + at + 1, (--s->n - at) * sizeof *s->v);
 }
 
+static uint64_t later_ts(const DeadRange *a, const DeadRange *b)
+{
+    return a->ts > b->ts ? a->ts : b->ts;
+}
+
+static uint64_t earlier_first_ts(const DeadRange *a, const DeadRange *b)
+{
+    return a->first_ts < b->first_ts ? a->first_ts : b->first_ts;
+}
+
+static void join(DeadRange *left, const DeadRange *right)
+{
+    left->high = right->high;
+    left->ts = later_ts(left, right);
+    left->first_ts = earlier_first_ts(left, right);
+    left->entries = left->entries + right->entries < UINT32_MAX ? left->entries + right->entries : UINT32_MAX;
+    left->gate = lsn_max(left->gate, right->gate);
+}
+
+/* Joins the oldest two neighbours. A range that is dropped leaves a gap, which keeps others from merging: that comes last. */
+static void make_room(RangeSet *s)
+{
+    uint32_t oldest = 0, smallest = 0;
+    for (uint32_t i = 1; i < s->n; i++) {
+        const DeadRange *r = &s->v[i];
+        smallest = r->entries < s->v[smallest].entries ? i : smallest;
+        if ((oldest == 0 || later_ts(r - 1, r) < later_ts(&s->v[oldest - 1], &s->v[oldest])) &&
+            is_same(&r[-1].high, &r->low)) {
+            oldest = i;
+        }
+    }
+    if (oldest > 0) {
+        join(&s->v[oldest - 1], &s->v[oldest]);
+    }
+    remove_at(s, oldest > 0 ? oldest : smallest);
+}
+
 /* The range overlaps no other. */
 static void insert(RangeSet *s, const DeadRange *range)
 {
@@ -95,11 +138,7 @@ static void insert(RangeSet *s, const DeadRange *range)
         return;
     }
     if (s->n == RANGES_MAX) {
-        uint32_t smallest = 0;
-        for (uint32_t i = 1; i < s->n; i++) {
-            smallest = s->v[i].entries < s->v[smallest].entries ? i : smallest;
-        }
-        remove_at(s, smallest);
+        make_room(s);
     }
     const uint32_t at = count_before(s, range_end_place(&range->low));
     ASSERT(at == s->n || compare(&range->high, &s->v[at].low) <= 0);
@@ -109,17 +148,13 @@ static void insert(RangeSet *s, const DeadRange *range)
 
 static bool merge(DeadRange *left, const DeadRange *right, uint64_t now)
 {
-    const uint64_t ts = left->ts > right->ts ? left->ts : right->ts;
-    const uint64_t first_ts = left->first_ts < right->first_ts ? left->first_ts : right->first_ts;
-    const uint64_t age = now > ts ? now - ts : 0;
-    if ((ts - first_ts > age && age < SETTLED_TS) || compare(&left->high, &right->low) != 0) {
+    const uint64_t ts = later_ts(left, right), age = now > ts ? now - ts : 0;
+    const bool is_due = ts - earlier_first_ts(left, right) <= age || age >= SETTLED_TS ||
+                        left->entries + right->entries <= FEW_ENTRIES;
+    if (!is_due || !is_same(&left->high, &right->low)) {
         return false;
     }
-    left->high = right->high;
-    left->ts = ts;
-    left->first_ts = first_ts;
-    left->entries += right->entries;
-    left->gate = lsn_max(left->gate, right->gate);
+    join(left, right);
     return true;
 }
 
@@ -153,8 +188,7 @@ void range_set_cut(RangeSet *s, BTreePlace entry)
         return;
     }
     DeadRange left = s->v[at];
-    left.entries = (left.entries + 1) / 2;
-    DeadRange right = left;
+    DeadRange right = left; /* either may have all the entries */
     remove_at(s, at);
     if (range_end_set(&left.high, entry) && range_end_set(&right.low, (BTreePlace){entry.key, entry.tid + 1})) {
         insert(s, &left);

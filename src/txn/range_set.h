@@ -26,7 +26,7 @@ typedef struct DeadRange {
     RangeEnd low, high;
     uint64_t ts;       /* a snapshot from here on sees no row of it */
     uint64_t first_ts; /* of the oldest range that was merged into it */
-    uint64_t entries;  /* about so many */
+    uint64_t entries;  /* at most so many; UINT32_MAX stands for more */
     Lsn gate;          /* of the commits that deleted the rows */
 } DeadRange;
 
@@ -45,7 +45,7 @@ bool range_set_skip(const RangeSet *s, uint64_t snapshot, bool backward, RangeEn
 bool range_set_next(const RangeSet *s, bool backward, const RangeEnd *place, RangeEnd *out_begin);
 /*
  * Adds a range that was read from its low end (`backward`: its high one), as far as it overlaps no other. `now`: the newest commit
- * timestamp. A full set gives up its smallest range.
+ * timestamp. A full set joins two ranges, or gives up its smallest.
  */
 void range_set_add(RangeSet *s, DeadRange range, bool backward, uint64_t now);
 /* No range covers the entry afterwards. */
