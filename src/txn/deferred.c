@@ -62,15 +62,14 @@ static Status write_index(Ctx *cx, Txn *t, DeferredIndex *x)
 
 Status txn_write_deferred(Ctx *cx, Txn *t)
 {
-    Status st = ST_OK;
     if (LIKELY(t->deferred == NULL)) {
         return ST_OK;
     }
-    for (size_t i = 0; st == ST_OK && i < t->deferred->indexes.n; i++) {
-        st = write_index(cx, t, &t->deferred->indexes.v[i]);
+    for (size_t i = 0; i < t->deferred->indexes.n; i++) {
+        TRY(write_index(cx, t, &t->deferred->indexes.v[i]));
     }
     deferred_drop(t);
-    return st;
+    return ST_OK;
 }
 
 /* NULL: no memory. */

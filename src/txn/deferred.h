@@ -14,7 +14,7 @@
  * rollback takes back all rows with waiting entries or none.
  */
 STATUS txn_index_defer(Ctx *cx, Txn *t, BTree *index, TxnTable *tb, BTreeBytes key, Tid tid);
-/* After a failure the statement that deferred them must be rolled back. */
+/* After a failure they still wait, for another call or for the rollback of their statement. */
 STATUS txn_write_deferred(Ctx *cx, Txn *t);
 
 #endif

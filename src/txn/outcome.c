@@ -24,7 +24,8 @@ void outcome_note_abort(TxnSystem *ts, TxnId id)
     Outcomes *o = &ts->outcomes;
     mutex_lock(&ts->mutex);
     uint64_t *place = &o->aborted[id.v % OUTCOME_ABORTS];
-    o->known_from = *place >= o->known_from ? *place + 1 : o->known_from;
+    o->known_from =
+        *place >= o->known_from && *place != id.v ? *place + 1 : o->known_from; /* txn_give_up notes it twice */
     *place = id.v;
     mutex_unlock(&ts->mutex);
 }

@@ -149,8 +149,8 @@ static void insert(RangeSet *s, const DeadRange *range)
 static bool merge(DeadRange *left, const DeadRange *right, uint64_t now)
 {
     const uint64_t ts = later_ts(left, right), age = now > ts ? now - ts : 0;
-    const bool is_due = ts - earlier_first_ts(left, right) <= age || age >= SETTLED_TS ||
-                        left->entries + right->entries <= FEW_ENTRIES;
+    const bool is_due =
+        ts - earlier_first_ts(left, right) <= age || age >= SETTLED_TS || left->entries + right->entries <= FEW_ENTRIES;
     if (!is_due || !is_same(&left->high, &right->low)) {
         return false;
     }

@@ -234,16 +234,11 @@ static STATUS write_batch(Modify *m)
 
 /* ---- the operator ---- */
 
-static STATUS write_deferred(Modify *m)
-{
-    return m->writer.deferred != NULL ? txn_write_deferred(m->op->exec->cx, m->op->exec->env->txn) : ST_OK;
-}
-
 static STATUS give(Modify *m, Batch *b, ExecAnswer *out_answer)
 {
     m->op->out = m->out;
     *out_answer = EXEC_OUTPUT;
-    TRY(write_deferred(m)); /* whoever takes the rows may not come back */
+    TRY(txn_write_deferred(m->op->exec->cx, m->op->exec->env->txn)); /* whoever takes the rows may not come back */
     return batch_return(b, m->out);
 }
 
@@ -312,7 +307,9 @@ static Status modify_step(Op *op, const Chunk *in, ExecAnswer *out_answer)
             st = ctx_poll(op->exec->cx);
         }
     }
-    st = st == ST_OK && op->ended[0] ? write_deferred(m) : st;
+    if (st == ST_OK && op->ended[0] && m->writer.deferred != NULL) {
+        st = txn_write_deferred(op->exec->cx, op->exec->env->txn);
+    }
     *out_answer = op->ended[0] ? EXEC_DONE : EXEC_INPUT;
     return UNLIKELY(m->hooked) && st == ST_OK && op->ended[0] ? write_statement_ends(op) : st;
 }

@@ -217,6 +217,9 @@ static void look_beside_a_rollback(Fixture *f)
     fill(f, t, 100, 101);
     commit(f, t);
     assert_int_equal(purge(f).version_tables, 0);
+    t = begin(f, TXN_READ_COMMITTED);
+    assert_int_equal(txn_outcome(t, (TxnId){id.v - 1}), OUTCOME_COMMITTED);
+    commit(f, t);
     (void)holds(f, 101);
 }
 
