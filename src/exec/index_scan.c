@@ -190,10 +190,12 @@ static Status fetch_rows(Op *op, IndexScan *s)
                 break;
             }
         }
-        bool found;
-        st = scan_fetch(op, s->ranges.scan, &s->map, s->tids[s->at++], &s->strings, out, n, &found);
-        n += st == ST_OK && found;
-        s->misses = st == ST_OK && found ? 0 : s->misses + 1;
+        const uint32_t before = n, left = s->n_tids - s->at, room = s->rows - n;
+        uint32_t taken;
+        st = scan_fetch_some(op, s->ranges.scan, &s->map, &s->tids[s->at], left < room ? left : room, &s->strings, out, &n,
+                             &taken);
+        s->at += taken;
+        s->misses = n > before ? 0 : s->misses + taken;
     }
     s->n = n;
     s->fetched += n;

@@ -1,7 +1,9 @@
 /*
  * exec/scan.c: what the table scans share (see scan.h).
  */
+#include "base/try.h"
 #include "exec/scan.h"
+#include "txn/fetch_run.h"
 
 static void sort_by_physical(ScanMap *m)
 {
@@ -114,28 +116,87 @@ static Status fetch(Op *op, const PhysicalScan *scan, ScanMap *m, Tid tid, uint3
     return ST_OK;
 }
 
+/* A row that was found goes into the chunk. Long values are read into cx->arena. */
+static inline Status put_row(Op *op, const PhysicalScan *scan, const ScanMap *m, Tid tid, uint32_t stamp, HeapValue *values,
+                             Chunk *out, uint32_t row)
+{
+    Exec *e = op->exec;
+    if (exec_records_reads(e->env, scan->relation)) {
+        txn_read_row(e->env->txn, scan->relation->table, tid, m->read);
+    }
+    for (uint32_t i = 0; i < m->n; i++) {
+        if (values[i].state == HEAP_OVERFLOW) {
+            TRY(txn_fetch_overflow(e->cx, e->env->txn, scan->relation->table, &values[i], e->cx->arena));
+        }
+        put(&out->columns[m->column[i]], row, &values[i]);
+    }
+    if (m->system) {
+        scan_system(scan, out, row, &tid, &stamp, 1);
+    }
+    return ST_OK;
+}
+
 Status scan_fetch(Op *op, const PhysicalScan *scan, ScanMap *m, Tid tid, Arena *strings, Chunk *out, uint32_t row,
                   bool *out_found)
 {
-    Exec *e = op->exec;
-    Ctx *cx = e->cx;
+    Ctx *cx = op->exec->cx;
     Arena *outer = cx->arena;
     uint32_t stamp;
     cx->arena = strings;
     Status st = fetch(op, scan, m, tid, &stamp, out_found);
-    if (exec_records_reads(e->env, scan->relation) && st == ST_OK && *out_found) {
-        txn_read_row(e->env->txn, scan->relation->table, tid, m->read);
-    }
-    for (uint32_t i = 0; st == ST_OK && *out_found && i < m->n; i++) {
-        if (m->values[i].state == HEAP_OVERFLOW) {
-            st = txn_fetch_overflow(cx, e->env->txn, scan->relation->table, &m->values[i], strings);
-        }
-        put(&out->columns[m->column[i]], row, &m->values[i]);
+    if (st == ST_OK && *out_found) {
+        st = put_row(op, scan, m, tid, stamp, m->values, out, row);
     }
     cx->arena = outer;
-    if (st == ST_OK && *out_found && m->system) {
-        scan_system(scan, out, row, &tid, &stamp, 1);
+    return st;
+}
+
+/* Where damaged pages are skipped, a row that cannot be read must not take its neighbours along. */
+static Status fetch_run(Op *op, const PhysicalScan *scan, ScanMap *m, const Tid *tids, uint32_t n_tids, Chunk *out,
+                        uint32_t *io_rows)
+{
+    Exec *e = op->exec;
+    FetchedRun run;
+    const Status st =
+        txn_fetch_run(e->cx, e->env->txn, scan->relation->table, &scan->relation->shape, tids, n_tids, m->physical, m->n, &run);
+    if (UNLIKELY(st == ST_CORRUPTED)) {
+        err_clear(e->cx->err);
+        for (uint32_t i = 0; i < n_tids; i++) {
+            bool found;
+            TRY(scan_fetch(op, scan, m, tids[i], e->cx->arena, out, *io_rows, &found));
+            *io_rows += found;
+        }
+        return ST_OK;
     }
+    TRY(st);
+    for (uint32_t i = 0; i < run.n; i++) {
+        TRY(put_row(op, scan, m, run.tids[i], run.stamps[i], &run.values[(size_t)i * m->n], out, *io_rows));
+        ++*io_rows;
+    }
+    return ST_OK;
+}
+
+Status scan_fetch_some(Op *op, const PhysicalScan *scan, ScanMap *m, const Tid *tids, uint32_t n_tids, Arena *strings,
+                       Chunk *out, uint32_t *io_rows, uint32_t *out_taken)
+{
+    uint32_t n = 1;
+    while (n < n_tids && n < FETCH_RUN_ROWS && (n + 1) * m->n <= FETCH_RUN_VALUES &&
+           page_eq(tid_page(tids[n]), tid_page(tids[0]))) {
+        n++;
+    }
+    if (n == 1 || scan_pinned(op, scan) != NULL) {
+        bool found;
+        *out_taken = 1;
+        TRY(scan_fetch(op, scan, m, tids[0], strings, out, *io_rows, &found));
+        *io_rows += found;
+        return ST_OK;
+    }
+    Ctx *cx = op->exec->cx;
+    Arena *outer = cx->arena;
+    cx->arena = strings;
+    const Status st = fetch_run(op, scan, m, tids, n, out, io_rows);
+    cx->arena = outer;
+    *out_taken = n;
     return st;
 }
 

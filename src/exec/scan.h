@@ -35,6 +35,12 @@ void scan_system_column(const CatRelation *rel, int16_t attribute, Vector *v, ui
  */
 STATUS scan_fetch(Op *op, const PhysicalScan *scan, ScanMap *map, Tid tid, Arena *strings, Chunk *out, uint32_t row,
                   bool *out_found);
+/*
+ * The same for the first of n_tids addresses, and for those behind it that lie in its page: *out_taken of them. The rows that are found go
+ * behind the *io_rows that the chunk has, which has room for n_tids more.
+ */
+STATUS scan_fetch_some(Op *op, const PhysicalScan *scan, ScanMap *map, const Tid *tids, uint32_t n_tids, Arena *strings,
+                       Chunk *out, uint32_t *io_rows, uint32_t *out_taken);
 
 /* The filters of a scan: `recheck` for the rows that are marked, `filter` for all. */
 typedef struct ScanFilter {

@@ -9,6 +9,7 @@
  */
 #include "access/heap_packed.h"
 #include "storage/frozen/frozen.h"
+#include "txn/fetch_run.h"
 #include "txn/rival.h"
 #include "txn/txn_int.h"
 #include "txn/versions_spill.h"
@@ -206,6 +207,36 @@ Status txn_fetch_stamped(Ctx *cx, Txn *t, TxnTable *tb, const HeapShape *shape, 
     ASSERT(t->snapshot != 0);
     Status st = fetch_at(cx, t, tb, shape, tid, t->snapshot, columns, n, out_values, out_stamp, out_found);
     ctx_count(cx, COUNT_ROWS_FETCHED, st == ST_OK && *out_found);
+    return st;
+}
+
+Status txn_fetch_run(Ctx *cx, Txn *t, TxnTable *tb, const HeapShape *shape, const Tid *tids, uint32_t n_tids,
+                     const uint16_t *columns, unsigned n, FetchedRun *out)
+{
+    BufFrame *f;
+    HeapPage p;
+    ASSERT(t->snapshot != 0 && n_tids > 0 && n_tids <= FETCH_RUN_ROWS && n_tids * n <= FETCH_RUN_VALUES);
+    out->n = 0;
+    Status st = table_page_fix(cx, t->ts, tid_page(tids[0]), tb->ref.id, LATCH_SHARED, &f);
+    if (st != ST_OK) {
+        return st;
+    }
+    st = heap_open(buf_page(f), shape, cx->err, &p);
+    epoch_enter(t->ts->epoch);
+    st = st == ST_OK ? snapshot_valid(cx, t->ts, t->snapshot) : st;
+    for (uint32_t i = 0; st == ST_OK && i < n_tids; i++) {
+        unsigned slot;
+        bool found = false;
+        if (heap_find(&p, tids[i], &slot)) {
+            st = fetch_latched(cx, t, f, &p, slot, t->snapshot, columns, n, &out->values[(size_t)out->n * n],
+                               &out->stamps[out->n], &found);
+        }
+        out->tids[out->n] = tids[i];
+        out->n += st == ST_OK && found;
+    }
+    epoch_leave(t->ts->epoch);
+    buf_unfix(f);
+    ctx_count(cx, COUNT_ROWS_FETCHED, out->n);
     return st;
 }
 
