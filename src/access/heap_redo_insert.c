@@ -108,6 +108,12 @@ static bool insert_targets(const uint8_t *page, const InsertBlock *b, Target *ou
     return at == b->end;
 }
 
+/* Most values are of a fixed width and not NULL, and both walks take a short way with them. */
+static inline bool is_fixed(unsigned tag)
+{
+    return tag >= HEAP_W1 && tag <= HEAP_W16;
+}
+
 /* Walks the images: every value goes into its target. Adds string bytes to *io_need. */
 static bool insert_images_ok(const InsertBlock *b, const Target *targets, unsigned n_columns, uint32_t *io_need)
 {
@@ -120,8 +126,13 @@ static bool insert_images_ok(const InsertBlock *b, const Target *targets, unsign
         at = tags + (n_columns + 1) / 2;
         for (unsigned c = 0; c < n_columns; c++) {
             const Target *t = &targets[c];
+            const unsigned tag = tags[c / 2] >> (c % 2 * 4) & 15;
             HeapField f;
-            if (!heap_field_read(&at, b->slots, tags[c / 2] >> (c % 2 * 4) & 15, &f)) {
+            if (tag == t->width && is_fixed(tag) && (size_t)(b->slots - at) >= heap_width_bytes(tag)) {
+                at += heap_width_bytes(tag);
+                continue;
+            }
+            if (!heap_field_read(&at, b->slots, tag, &f)) {
                 return false;
             }
             if (f.tag == HEAP_TAG_FILL ? !t->fill_legal
@@ -133,6 +144,22 @@ static bool insert_images_ok(const InsertBlock *b, const Target *targets, unsign
         }
     }
     return at == b->slots && *io_need <= PAGE_BODY_BYTES;
+}
+
+/* Returns the end of the payload. */
+static inline const uint8_t *put_fixed(uint8_t *array, size_t slot, unsigned tag, const uint8_t *at)
+{
+    if (tag == HEAP_W4) { /* constant sizes make single moves */
+        memcpy(array + slot * 4, at, 4);
+        return at + 4;
+    }
+    if (tag == HEAP_W8) {
+        memcpy(array + slot * 8, at, 8);
+        return at + 8;
+    }
+    const size_t bytes = heap_width_bytes(tag);
+    memcpy(array + slot * bytes, at, bytes);
+    return at + bytes;
 }
 
 static void insert_rows(uint8_t *page, const InsertBlock *b, const Target *targets)
@@ -150,8 +177,13 @@ static void insert_rows(uint8_t *page, const InsertBlock *b, const Target *targe
         const uint8_t *tags = at + 2;
         at = tags + (n_columns + 1) / 2;
         for (unsigned c = 0; c < n_columns; c++) {
+            const unsigned tag = tags[c / 2] >> (c % 2 * 4) & 15;
+            if (is_fixed(tag) && (dir[c].flags & HEAP_DIR_NULLS) == 0) { /* it has an array: insert_images_ok */
+                at = put_fixed(page + dir[c].offset, slot, tag, at);
+                continue;
+            }
             HeapField f;
-            bool ok = heap_field_read(&at, b->slots, tags[c / 2] >> (c % 2 * 4) & 15, &f);
+            bool ok = heap_field_read(&at, b->slots, tag, &f);
             ASSERT(ok);
             if (dir[c].offset == 0) {
                 continue;

@@ -136,8 +136,31 @@ typedef struct RowNeed {
     unsigned n_new;
 } RowNeed;
 
+/* A new page in which every column has its array by now, as after the first rows of a load. So none is dropped. */
+static bool insert_is_regular(const HeapInsert *b)
+{
+    return b->page == NULL && b->n_new == b->n_columns;
+}
+
+static RowNeed regular_need(const HeapInsert *b, const HeapValue *row)
+{
+    RowNeed need = {.image = 2 + (b->n_columns + 1u) / 2};
+    const HeapColumn *col = b->layout->columns;
+    for (const HeapValue *v = row, *end = row + b->n_columns; v < end; v++, col++) {
+        need.image += heap_payload_bytes(col->width, v);
+        if (heap_out_of_line(col->width, v) != 0) {
+            need.room += private_bytes(HEAP_STRING, v, heap_view_ptr(&col->fill.view), heap_out_of_line(HEAP_STRING, &col->fill));
+        }
+    }
+    return need;
+}
+
 static HeapFit insert_need(HeapInsert *b, const HeapValue *row, RowNeed *out)
 {
+    if (insert_is_regular(b)) {
+        *out = regular_need(b, row);
+        return HEAP_FITS;
+    }
     RowNeed need = {.image = 2 + (b->n_columns + 1u) / 2};
     for (unsigned c = 0; c < b->layout->n_columns; c++) {
         const HeapColumn *col = &b->layout->columns[c];
@@ -190,12 +213,21 @@ static unsigned take_slot(HeapInsert *b)
     return b->n_slots++;
 }
 
-static void write_image(HeapInsert *b, const HeapValue *row, uint32_t image_bytes)
+/* Returns the end of the payloads. */
+static uint8_t *write_regular_values(const HeapColumn *columns, unsigned n, const HeapValue *row, uint8_t *tags, uint8_t *at)
 {
-    uint8_t *start = b->data.data + b->data.len;
-    uint8_t *tags = start + 2;
-    uint8_t *at = tags + (b->n_columns + 1u) / 2;
-    store_u16(start, b->n_columns);
+    unsigned pair = 0;
+    for (unsigned c = 0; c < n; c++) {
+        const unsigned width = columns[c].width, tag = heap_value_tag(width, &row[c]);
+        at = heap_payload_write(at, width, &row[c]);
+        pair = c % 2 == 0 ? tag : pair | tag << 4;
+        tags[c / 2] = (uint8_t)pair;
+    }
+    return at;
+}
+
+static uint8_t *write_values(const HeapInsert *b, const HeapValue *row, uint8_t *tags, uint8_t *at)
+{
     memset(tags, 0, (b->n_columns + 1u) / 2);
     for (unsigned c = 0; c < b->n_columns; c++) {
         const HeapColumn *col = c < b->layout->n_columns ? &b->layout->columns[c] : NULL;
@@ -211,6 +243,17 @@ static void write_image(HeapInsert *b, const HeapValue *row, uint32_t image_byte
         }
         tags[c / 2] |= (uint8_t)(tag << (c % 2 * 4));
     }
+    return at;
+}
+
+static void write_image(HeapInsert *b, const HeapValue *row, uint32_t image_bytes)
+{
+    uint8_t *start = b->data.data + b->data.len;
+    uint8_t *tags = start + 2;
+    uint8_t *at = tags + (b->n_columns + 1u) / 2;
+    store_u16(start, b->n_columns);
+    at = insert_is_regular(b) ? write_regular_values(b->layout->columns, b->n_columns, row, tags, at)
+                              : write_values(b, row, tags, at);
     ASSERT(at == start + image_bytes);
     b->data.len += image_bytes;
 }
