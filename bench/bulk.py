@@ -11,9 +11,10 @@ import os
 import pathlib
 import time
 from collections.abc import Iterator
+from typing import Any
 
 from figures import Figure, main
-from systems import POOL_MB, Connection, PostgreSQL, RustDB, System
+from systems import POOL_MB, PostgreSQL, RustDB, System
 
 ROWS = int(os.environ.get("BULK_ROWS", "1000000"))
 SECONDS = int(os.environ.get("BULK_SECONDS", "600"))
@@ -95,13 +96,13 @@ def changes_in_small_pool(build: pathlib.Path) -> Iterator[Figure]:
     return changes(build, SMALL_POOL_MB, 2, 2)
 
 
-def job_us(db: System, c: Connection, seconds: float) -> float:
+def job_us(db: System, c: Any, seconds: float) -> float:
     """Adds and takes jobs for so long; returns the server's CPU time for one."""
     jobs, cpu, end = 0, db.cpu_seconds(), time.monotonic() + seconds
     while time.monotonic() < end:
         c.query("call jobs(1000)")
         jobs += 1000
-    return (db.cpu_seconds() - cpu) / jobs * 1e6
+    return float(db.cpu_seconds() - cpu) / jobs * 1e6
 
 
 def queue(build: pathlib.Path) -> Iterator[Figure]:
@@ -147,4 +148,4 @@ def cold_index_scan(build: pathlib.Path) -> Iterator[Figure]:
 
 if __name__ == "__main__":
     main((changes_in_memory, changes_in_small_pool, queue, cold_index_scan), "Large changes and old snapshots", "bulk",
-         "Ratios are of the server's CPU time to PostgreSQL 15's, whose clean-up is VACUUM, unless a row says otherwise;")
+         "Ratios are of the server's CPU time to PostgreSQL 15's with VACUUM, unless a row says otherwise;")

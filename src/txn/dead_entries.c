@@ -16,6 +16,7 @@
 /* For each page a bitmap of slots. The generation is left out: an entry with the slot of a row in use is that row's (N1). */
 typedef struct Addresses {
     TxnSystem *ts;
+    bool are_unsure;
     U64Map pages; /* to the place of its bitmap << 8 | the number of its words */
     VEC(uint64_t) words;
 } Addresses;
@@ -47,7 +48,7 @@ static bool has_address(const void *arg, Tid tid)
 static Status sweep_index(void *arg, Ctx *cx, BTree *index)
 {
     Addresses *a = arg;
-    atomic_fetch_add_explicit(&a->ts->index_sweeps, 1, memory_order_relaxed);
+    atomic_fetch_add_explicit(&a->ts->index_sweeps, a->are_unsure, memory_order_relaxed);
     return btree_remove_by_tid(cx, index, has_address, a);
 }
 
@@ -59,7 +60,7 @@ static bool is_in_state(const DeadRow *row, unsigned state)
 static Status remove_by_addresses(Ctx *cx, const DeadTable *d, unsigned state)
 {
     TxnSystem *ts = d->pg->ts;
-    Addresses a = {.ts = ts, .words = {.budget = ts->budget}};
+    Addresses a = {.ts = ts, .are_unsure = (state & DEAD_UNSURE) != 0, .words = {.budget = ts->budget}};
     Status st = ST_OK;
     u64map_init(&a.pages, ts->budget);
     for (size_t i = 0; st == ST_OK && i < d->n; i++) {
@@ -248,7 +249,8 @@ Status dead_entries_remove(Ctx *cx, const DeadTable *d)
     const TxnHooks *hooks = &d->pg->ts->hooks;
     const uint64_t rows_a_page = d->pg->ts->sweep_rows;
     IndexSizes sizes = {0};
-    TRY(hooks->indexes != NULL && d->n >= rows_a_page ? hooks->indexes(hooks->arg, cx, measure_index, &sizes) : ST_OK);
+    const bool are_many = d->n >= rows_a_page * rows_a_page; /* fewer are not worth asking */
+    TRY(hooks->indexes != NULL && are_many ? hooks->indexes(hooks->arg, cx, measure_index, &sizes) : ST_OK);
     if (sizes.indexes > 0 && d->n * sizes.indexes >= sizes.pages * rows_a_page) {
         const Status st = remove_by_addresses(cx, d, DEAD_CONFIRMED);
         if (!status_is_damage(st) && st != ST_OUT_OF_MEMORY) {

@@ -74,6 +74,7 @@ static RangeSlot *lock_next(TxnSystem *ts, ObjId index, uint64_t *io_slots)
 /* A free slot, or else one that nobody has asked for lately; locked. NULL: there is none, or no memory. */
 static RangeSlot *lock_new(TxnSystem *ts, ObjId index, uint64_t now)
 {
+    ASSERT(ts != NULL);
     const uint64_t vacant = ~atomic_load(&ts->ranges.taken);
     for (unsigned i = vacant != 0 ? (unsigned)__builtin_ctzll(vacant) : 0; i < RANGE_SLOTS; i++) {
         RangeSlot *slot = &ts->ranges.slots[i];

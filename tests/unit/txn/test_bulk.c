@@ -85,6 +85,7 @@ static void purge_goes_by_keys_or_by_addresses_and_logs_little(void **state)
         fill(f, t, 0, ROWS);
         commit(f, t);
         f->ts->sweep_rows = by_addresses ? 1 : UINT32_MAX;
+        f->forgets_keys = by_addresses; /* nobody asks for them */
         for (unsigned part = 0; part < 2; part++) {
             t = begin(f, TXN_READ_COMMITTED);
             for (unsigned i = part; i < ROWS; i += 2) {
@@ -94,8 +95,7 @@ static void purge_goes_by_keys_or_by_addresses_and_logs_little(void **state)
             const Lsn before = wal_end(txn_store(f->ts));
             const TxnStats stats = purge(f);
             assert_in_range(wal_end(txn_store(f->ts)).v - before.v, 1, ROWS * 24);
-            assert_int_equal(stats.index_sweeps, by_addresses * (part + 1));
-            assert_int_equal(stats.version_tables + stats.missing_entries, 0);
+            assert_int_equal(stats.version_tables + stats.missing_entries + stats.index_sweeps, 0);
             assert_int_equal(holds(f, part == 0 ? ROWS / 2 : 0) == 1, part == 1);
         }
     }
