@@ -9,7 +9,7 @@
 
 #include "base/try.h"
 
-enum { TRIAL_ROWS = 1 << 18, DROPPED_PART_MIN = 32, WORK_MEM_PART = 2 };
+enum { TRIAL_ROWS = 1 << 18, TRIAL_ROWS_MIN = 1 << 15, DROPPED_PART_MIN = 32, WORK_MEM_PART = 2 };
 
 struct PartitionTop {
     Budget budget;
@@ -72,9 +72,10 @@ static bool admit(SortEntry *least, uint32_t ranks, SortEntry entry)
     return true;
 }
 
+/* More ranks take more memory for each partition, so their trial is shorter. */
 static bool drops_too_few(const PartitionTop *t)
 {
-    return t->n_seen * t->ranks >= TRIAL_ROWS && t->n_seen >= TRIAL_ROWS / 8 &&
+    return t->n_seen * t->ranks >= TRIAL_ROWS && t->n_seen >= TRIAL_ROWS_MIN &&
            t->n_dropped < t->n_seen / DROPPED_PART_MIN;
 }
 
