@@ -19,6 +19,7 @@
 #include "exec/aggregate.h"
 
 #include "base/try.h"
+#include "exec/parallel/final_groups.h"
 #include "exec/parallel/partial_groups.h"
 #include "types/agg/agg_batch.h"
 
@@ -606,7 +607,7 @@ static void put_groupings(const AggregateState *s, uint32_t n, Vector *out)
     }
 }
 
-static STATUS give_groups(Op *op)
+Status aggregate_next_groups(Op *op, Chunk **io_chunk)
 {
     AggregateState *s = op->state;
     const Tuples *t = &s->groups.tuples;
@@ -615,11 +616,11 @@ static STATUS give_groups(Op *op)
         s->numbers[n] = s->at;
         n += s->dropped == NULL || !s->dropped[s->at];
     }
-    Status st = chunk_room(op, op->node->types, op->node->n_columns, n, &s->out);
+    Status st = chunk_room(op, op->node->types, op->node->n_columns, n, io_chunk);
     if (st != ST_OK) {
         return st;
     }
-    Chunk *out = op->out = s->out;
+    Chunk *out = *io_chunk;
     chunk_reset(out);
     for (uint32_t i = 0; i < s->node->n_keys; i++) {
         tuples_get(t, i + s->n_keys - s->node->n_keys, s->numbers, n, NULL, &out->columns[i]);
@@ -650,21 +651,12 @@ static STATUS collect_rest(Op *op)
 static STATUS give_workers_groups(Op *op, ExecAnswer *out_answer)
 {
     AggregateState *s = op->state;
-    for (; s->worker < s->team->n_workers; s->worker++) {
-        Op *copy = s->team->workers[s->worker]->consumer;
-        AggregateState *own = copy->state;
-        while (own->at < own->groups.tuples.count) {
-            TRY(give_groups(copy));
-            if (copy->out->count > 0) {
-                *out_answer = EXEC_OUTPUT;
-                op->out = copy->out;
-                return ST_OK;
-            }
-        }
+    TRY(final_groups_next(op, &op->out));
+    *out_answer = op->out != NULL ? EXEC_OUTPUT : EXEC_DONE;
+    if (op->out == NULL) {
+        team_free(s->team, true);
+        s->team = NULL;
     }
-    team_free(s->team, true);
-    s->team = NULL;
-    *out_answer = EXEC_DONE;
     return ST_OK;
 }
 
@@ -675,7 +667,7 @@ static Status aggregate_step(Op *op, const Chunk *in, ExecAnswer *out_answer)
     op->child[0]->wanted = s->node->sorted ? op->wanted : UINT32_MAX;
     if (!s->began) {
         s->began = true;
-        s->worker = 0;
+        s->gives_alone = false;
         TRY(partial_groups_collect(op, &s->team));
     }
     if (s->team != NULL && op->ended[0]) {
@@ -710,7 +702,9 @@ static Status aggregate_step(Op *op, const Chunk *in, ExecAnswer *out_answer)
         st = st != ST_OK ? st : finish_pass(op);
     }
     *out_answer = EXEC_OUTPUT;
-    return st != ST_OK ? st : give_groups(op);
+    st = st != ST_OK ? st : aggregate_next_groups(op, &s->out);
+    op->out = s->out;
+    return st;
 }
 
 void aggregate_forget(Op *op)
@@ -768,6 +762,9 @@ static void aggregate_end(Op *op)
     arena_done(&s->scratch);
     if (s->out != NULL) {
         chunk_done(s->out);
+    }
+    for (uint32_t i = 0; i < READY_CHUNKS && s->ready[i] != NULL; i++) {
+        chunk_done(s->ready[i]);
     }
     if (s->finer_keys != NULL) {
         chunk_done(s->finer_keys);

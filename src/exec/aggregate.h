@@ -6,7 +6,7 @@
 
 #include "exec/sorter.h"
 
-enum { SPLIT_GROUPS = 16 };
+enum { SPLIT_GROUPS = 16, READY_CHUNKS = 8 };
 
 typedef struct CallState {
     const PhysicalAggregateCall *call;
@@ -66,8 +66,10 @@ typedef struct AggregateState {
     bool began;        /* workers have had their chance */
     bool is_partial;   /* a worker's, while it collects: it spills nothing, and DISTINCT calls only note their values */
     struct Team *team; /* its workers hold the groups, */
-    uint32_t worker;   /* and this one's are being given out */
+    bool gives_alone;  /* and they have failed to make chunks of them */
     uint8_t *dropped;  /* a worker's, by group: another worker gives it out. NULL = none */
+    Chunk *ready[READY_CHUNKS];   /* a worker's: groups that wait to be given out, */
+    uint32_t next_ready, n_ready; /* in these chunks */
 } AggregateState;
 
 /* With is_partial it fails with ST_RETRY where it would spill. */
@@ -80,6 +82,8 @@ STATUS aggregate_combine(Op *op, char *into, const char *from);
 STATUS aggregate_add_distinct(Op *op, CallState *c, const uint32_t *group, const Vector *const *args, uint32_t n);
 /* The same for rows that are known to be new to the call. */
 STATUS aggregate_add_unseen(Op *op, CallState *c, const uint32_t *group, const Vector *const *args, uint32_t n);
+/* The groups from `at` on, as many as a chunk takes, as chunk_room makes it; `at` moves on. The dropped are left out. */
+STATUS aggregate_next_groups(Op *op, Chunk **io_chunk);
 void aggregate_forget(Op *op); /* all that was collected */
 
 /* ---- coarser_sets.c ---- */

@@ -31,6 +31,7 @@ exec_sources = files(
   'method/postings.c',
   'method/source.c',
   'nested_loop.c',
+  'parallel/final_groups.c',
   'parallel/gather.c',
   'parallel/partial_groups.c',
   'parallel/pipeline.c',

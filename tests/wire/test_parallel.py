@@ -126,7 +126,8 @@ def what_needs_the_session_runs_alone():
 
 
 def errors_come_as_they_would_alone():
-    for sql in ("select sum(case when i > 20000 then s::int end) from t", "select i from t where 1 / (i - 30000) > 5"):
+    for sql in ("select sum(case when i > 20000 then s::int end) from t", "select i from t where 1 / (i - 30000) > 5",
+                "select i / 2, avg(i), sum(case i / 2 when 9000 then 9e16::money end) from t group by 1"):
         errors = []
         for setting in ALONE, FORCED:
             try:

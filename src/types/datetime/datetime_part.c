@@ -431,20 +431,28 @@ static void trunc_date(Unit unit, DateParts *p)
     }
 }
 
-static int64_t trunc_time(Unit unit, int64_t us)
+static inline int64_t trunc_time(Unit unit, int64_t us)
 {
-    static const int64_t steps[] = {[UNIT_MICROSECOND] = 1,
-                                    [UNIT_MILLISECOND] = 1000,
-                                    [UNIT_SECOND] = US_PER_SEC,
-                                    [UNIT_MINUTE] = 60 * US_PER_SEC,
-                                    [UNIT_HOUR] = 3600 * US_PER_SEC};
-    return unit <= UNIT_HOUR ? us - us % steps[unit] : 0;
+    switch (unit) { /* constant divisors become multiplications */
+    case UNIT_MICROSECOND: return us;
+    case UNIT_MILLISECOND: return us - us % 1000;
+    case UNIT_SECOND: return us - us % US_PER_SEC;
+    case UNIT_MINUTE: return us - us % (60 * US_PER_SEC);
+    case UNIT_HOUR: return us - us % (3600 * US_PER_SEC);
+    default: return 0;
+    }
+}
+
+/* For a unit of at most a day: the date stays. */
+static inline int64_t trunc_within_day(Unit unit, int64_t us)
+{
+    return us - time_of_day(us) + trunc_time(unit, time_of_day(us));
 }
 
 static Status trunc_local(FnCtx *fx, Unit unit, int64_t us, int64_t *out)
 {
-    if (unit <= UNIT_DAY && timestamp_in_range(us)) { /* the date stays */
-        *out = us - time_of_day(us) + trunc_time(unit, time_of_day(us));
+    if (unit <= UNIT_DAY && timestamp_in_range(us)) {
+        *out = trunc_within_day(unit, us);
         return ST_OK;
     }
     DateParts p;
@@ -493,11 +501,17 @@ static Status trunc_moment(FnCtx *fx, Str name, int64_t us, Oid type, const Time
 static Status trunc_rows(FnCtx *fx, Oid type, const Vector *const *args, const uint16_t *sel, uint32_t n, Vector *out)
 {
     Unit unit = UNIT_NONE;
+    bool needs_no_calendar = false; /* known from the first row on */
     KERNEL_ARG(int64_t, 1, moment)
     for (uint32_t i = 0; i < n; i++) {
         const uint32_t row = sel_row(sel, i);
+        if (needs_no_calendar && timestamp_in_range(moment_data[row & moment_mask])) {
+            ((int64_t *)out->data)[row] = trunc_within_day(unit, moment_data[row & moment_mask]);
+            continue;
+        }
         const Str name = strview_str((const StrView *)args[0]->data + (row & vec_mask(args[0])));
         unit = i > 0 && args[0]->kind == VEC_CONSTANT ? unit : unit_named(name);
+        needs_no_calendar = args[0]->kind == VEC_CONSTANT && type == OID_TIMESTAMP && unit != UNIT_NONE && unit <= UNIT_DAY;
         FAIL_IF(trunc_to_unit(fx, unit, name, moment_data[row & moment_mask], type, fx->facts->timezone,
                               (int64_t *)out->data + row));
     }
