@@ -133,8 +133,7 @@ static Status begin_scan(Op *op, Members *s, uint32_t number, bool may_pass, Hea
     TRY(free_passing(s));
     const MemberScan *scan = &s->plan->scans[number];
     *out = (Head){.scan = scan, .op = op->exec->ops[scan->node->id]};
-    return out->op != NULL && out->op->class != NULL ? op_restart(out->op)
-                                                     : make_scan(op, s, scan, may_pass, &out->op);
+    return out->op != NULL && out->op->class != NULL ? op_restart(out->op) : make_scan(op, s, scan, may_pass, &out->op);
 }
 
 /* head->rows NULL: the scan has ended. */

@@ -23,7 +23,8 @@ Status subplan_by_fields(Planner *p, const Expr *link, const Expr **out)
     const LogicalQuery *q = query_of(link);
     Exprs fields = {0};
     *out = NULL;
-    if (link->op != EXPR_SUBLINK_ROW || q->n_outer > 0 || link->nargs > FN_ARGS_MAX || !subplan_may_plan_again(p, link)) {
+    if (link->op != EXPR_SUBLINK_ROW || q->n_outer > 0 || link->nargs > FN_ARGS_MAX ||
+        !subplan_may_plan_again(p, link)) {
         return ST_OK;
     }
     for (uint32_t i = 0; i < link->nargs; i++) {

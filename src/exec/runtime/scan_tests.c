@@ -12,8 +12,8 @@ enum {
     TESTS_PER_FILTER = 3, /* both ends of the range, and the set */
     SAMPLE_ROWS = 64,
     PASSED_PERCENT_MAX = 75,
-    CHUNKS_OFF = 16,
-    CHUNKS_ON = 64,
+    CHUNKS_OFF = 8,
+    CHUNKS_ON = 256,
 };
 
 typedef struct Trial {
@@ -80,8 +80,10 @@ static uint32_t make_tests(const Op *scan, const RuntimeLink *link, HeapPredicat
         out[n++] = f->bound;
     } else {
         const size_t bytes = phys_bytes((PhysType)scan->node->types[link->column].phys);
-        out[n++] = range_end(HEAP_GE, f->keys.min, bytes);
-        out[n++] = range_end(HEAP_LE, f->keys.max, bytes);
+        if (f->keys.words == NULL || !f->keys.is_exact) { /* a bitmap tests its range itself */
+            out[n++] = range_end(HEAP_GE, f->keys.min, bytes);
+            out[n++] = range_end(HEAP_LE, f->keys.max, bytes);
+        }
         if (f->keys.words != NULL) {
             out[n++] = (HeapPredicate){.test = HEAP_IN_KEYS, .order = HEAP_SIGNED, .keys = &f->keys};
         }
