@@ -57,6 +57,7 @@ txn_sources = files(
   'stress/stress.c',
   'stress/stress_check.c',
   'stress/stress_ddl.c',
+  'stress/stress_frozen.c',
   'stress/stress_model.c',
   'stress/stress_ops.c',
   'stress/stress_prepared.c',

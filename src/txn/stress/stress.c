@@ -316,6 +316,7 @@ static void housekeeping(Worker *w)
     if (st != ST_OK) {
         worker_judge(w, st, "housekeeping");
     }
+    frozen_housekeeping(w);
 }
 
 /* Other transactions, purge and checkpoints come between the phases. */
@@ -457,6 +458,7 @@ static Status sweep(Worker *w)
 
 void stress_tune(const Stress *s, TxnSystem *ts)
 {
+    frozen_tune(s, ts);
     ts->undo.fill = s->config.small_chunks ? 2048 : UNDO_CHUNK_BYTES;
     if (s->config.small_chunks) { /* version tables go to their file too, all the time */
         ts->spill.limit_bytes = 64;

@@ -68,6 +68,9 @@ static Status open_index(Ctx *cx, StressTable *tb, unsigned i)
 static Status open_handles(Ctx *cx, StressTable *tb)
 {
     Status st = txn_table_open(cx, tb->stress->ts, tb->ref, &tb->table);
+    if (st == ST_OK) {
+        txn_table_allow_freezing(tb->table);
+    }
     for (unsigned i = 0; i < STRESS_INDEXES && st == ST_OK; i++) {
         if (tb->index[i].ref.object.id.v != 0) {
             st = open_index(cx, tb, i);

@@ -5,6 +5,7 @@
 #define RDB_TXN_STRESS_INT_H
 
 #include "base/rng.h"
+#include "txn/freeze.h"
 #include "txn/stress/stress.h"
 #include "txn/txn_int.h"
 
@@ -260,6 +261,12 @@ void worker_init(Worker *w, Stress *s, Budget *budget, uint64_t salt, unsigned n
 void worker_done(Worker *w);
 /* Gives a system that was just opened the workload's limits of undo and version tables. */
 void stress_tune(const Stress *s, TxnSystem *ts);
+
+/* stress_frozen.c */
+void frozen_tune(const Stress *s, TxnSystem *ts);
+void frozen_housekeeping(Worker *w);
+/* Reads a page from its row group into the worker's scan buffers, if it can be read so. */
+STATUS frozen_scan_page(Worker *w, GroupScan *g, const GroupQuery *query, uint32_t ordinal, bool *out_is_done);
 /* What follows the opening or promotion of s->ts: creates the tables, or compares them with the model. */
 STATUS stress_take_over(Stress *s, bool is_new, uint64_t acknowledged);
 /* In a cluster each ACCESS EXCLUSIVE lock is a note, whose body is its number within the transaction. */

@@ -236,14 +236,25 @@ Status scan_table(Worker *w, StressTable *tb, const StressFilter *f)
     const HeapShape *shape = stress_shape(tb->n_layouts);
     unsigned n = heap_newest(shape)->n_columns;
     ScanBuffers *b = w->scan;
+    const GroupQuery query = {.object = txn_table_object(tb->table),
+                              .layout = heap_newest(shape),
+                              .preds = f != NULL ? f->preds : NULL,
+                              .n_preds = f != NULL ? f->n_preds : 0,
+                              .columns = b->out,
+                              .n_columns = n};
+    GroupScan *group = NULL;
     bool more = true;
-    Status st = ST_OK;
+    Status st = group_scan_new(&w->cx, w->cx.budget, &group);
     w->found.n = 0;
     serial_scanned(w, tb, f);
     for (uint32_t page = 0; more && st == ST_OK; page++) {
         scan_begin(w, n);
-        st = txn_scan_page(&w->cx, w->t, tb->table, shape, page, f != NULL ? f->preds : NULL,
-                           f != NULL ? f->n_preds : 0, b->out, n, &b->batch, b->tids, b->recheck, &more);
+        bool is_done = false;
+        st = frozen_scan_page(w, group, &query, page, &is_done);
+        if (st == ST_OK && !is_done) {
+            st = txn_scan_page(&w->cx, w->t, tb->table, shape, page, query.preds, query.n_preds, b->out, n, &b->batch,
+                               b->tids, b->recheck, &more);
+        }
         for (uint32_t i = 0; st == ST_OK && i < b->batch.n_rows; i++) {
             HeapValue v[STRESS_COLUMNS];
             StressRow r;
@@ -260,6 +271,7 @@ Status scan_table(Worker *w, StressTable *tb, const StressFilter *f)
             st = ctx_poll(&w->cx);
         }
     }
+    group_scan_free(group);
     return st;
 }
 
