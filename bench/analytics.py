@@ -126,6 +126,7 @@ def loaded(options: argparse.Namespace, name: str) -> Iterator[tuple[Ours, DuckD
                     load_generated(ours, duck, name, options.size, files)
             duck.query("checkpoint")
             (folder / "loaded").touch()
+        ours.do("vacuum freeze")  # what the server would do by itself, while the first queries are timed
         yield ours, duck
 
 
@@ -187,6 +188,14 @@ def run_suite(suite: Suite, ours: Ours, duck: DuckDB, options: argparse.Namespac
                 f"and are {speed_up:.2f} times as fast as one.", "")
 
 
+def size_of_lineitem(ours: Ours) -> str:
+    answer = ours.query("select pg_relation_size('lineitem') / 1000000", 1)
+    assert answer is not None
+    on_disk = (ours.data / "data").stat().st_blocks * 512 // 10**6
+    return (f"lineitem takes **{answer.rows[0][0]} MB** (aim 300). "
+            f"All TPC-H tables with their indexes take {on_disk} MB of disk blocks.")
+
+
 def main() -> int:
     p = argparse.ArgumentParser(description=(__doc__ or "").split("\n", maxsplit=1)[0])
     p.add_argument("build", type=pathlib.Path)
@@ -202,6 +211,8 @@ def main() -> int:
     chosen, lines = [suite for suite in SUITES if not options.only or suite.name in options.only], []
     for data in dict.fromkeys(suite.data for suite in chosen):
         with loaded(options, data) as (ours, duck):
+            if data == "tpch":
+                lines += ["## Size", "", size_of_lineitem(ours), ""]
             for suite in chosen:
                 for line in run_suite(suite, ours, duck, options) if suite.data == data else ():
                     lines.append(line)

@@ -12,7 +12,7 @@ import re
 ROOT = pathlib.Path(__file__).resolve().parents[1]
 
 HARMLESS = {
-    "Vacuum": ("Old row versions are purged continuously, and nothing needs freezing.", """
+    "Vacuum": ("Old row versions are purged continuously, and transaction ids do not wrap around.", """
         autovacuum_freeze_max_age autovacuum_max_workers autovacuum_multixact_freeze_max_age
         autovacuum_vacuum_cost_delay autovacuum_vacuum_cost_limit autovacuum_vacuum_insert_scale_factor
         autovacuum_vacuum_insert_threshold autovacuum_vacuum_scale_factor autovacuum_vacuum_threshold

@@ -160,17 +160,20 @@ Status freezer_start(Ctx *cx, TxnSystem *ts)
                                : ctx_nomem(cx, sizeof *ts->freezer);
 }
 
-void freezer_stop(TxnSystem *ts)
+void txn_stop_freezing(TxnSystem *ts)
 {
     Freezer *fr = ts->freezer;
-    if (fr == NULL) {
-        return;
-    }
-    if (fr->thread != NULL) {
+    if (fr != NULL && fr->thread != NULL) {
         atomic_store(&fr->intr, INTR_TERMINATE);
         wake(fr);
         os_thread_join(fr->thread);
+        fr->thread = NULL;
     }
+}
+
+void freezer_free(TxnSystem *ts)
+{
+    txn_stop_freezing(ts);
+    mem_free(ts->budget, ts->freezer, ts->freezer != NULL ? sizeof *ts->freezer : 0);
     ts->freezer = NULL;
-    mem_free(ts->budget, fr, sizeof *fr);
 }

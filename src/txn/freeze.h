@@ -26,8 +26,11 @@ void txn_freeze_for_tests(TxnSystem *ts);
 /* group_scan_enter under the transaction's snapshot, which may have been cancelled (72000). */
 STATUS txn_enter_group(Ctx *cx, Txn *t, GroupScan *g, const GroupQuery *query, uint32_t start, uint64_t *out_pages);
 
+/* Ends the background thread for good, for who wants the store to himself. */
+void txn_stop_freezing(TxnSystem *ts);
+
 /* For txn_open and txn_close. */
 STATUS freezer_start(Ctx *cx, TxnSystem *ts);
-void freezer_stop(TxnSystem *ts);
+void freezer_free(TxnSystem *ts);
 
 #endif

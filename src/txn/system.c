@@ -227,7 +227,7 @@ void txn_close(Ctx *cx, TxnSystem *ts, bool checkpoint)
     if (ts == NULL) {
         return;
     }
-    freezer_stop(ts);
+    freezer_free(ts);
     replayer_stop(ts);
     undoers_stop(ts, checkpoint);
     checkpoint = checkpoint && !(ts->store != NULL && txn_is_follower(ts)); /* a follower has nothing to log */

@@ -5,7 +5,7 @@ With the program (rustdb) against a server that it starts. With the library (lib
 directory: a crash fails one file, and the next one recovers from it.
 
 --hostile makes the server work under conditions that are rare, with the same answers: small_pool, small_vectors, equal_hashes, files (in place of memory), parallel,
-or crashes: kill -9 after every 50th record, as far as nothing is lost with a session.
+frozen (all rows are encoded after each commit), or crashes: kill -9 after every 50th record, as far as nothing is lost with a session.
 
 --every N runs each N-th file; --queries N as many queries, spread over all files, with all statements before them. Records of files from elsewhere that cannot pass yet are listed in left_out.tsv.
 """

@@ -27,6 +27,7 @@ wire_scripts = [
   'test_bulk',
   'test_large_transactions',
   'test_ledger',
+  'test_frozen',
   'test_limits',
   'test_large_objects',
   'test_locales',

@@ -5,7 +5,6 @@
 
 #include <lz4.h>
 
-#include "base/planted.h"
 #include "base/try.h"
 
 /* The data of REDO_PAGE_IMAGE are the page from its owner to the end of its body, as one block of LZ4. */
@@ -111,7 +110,7 @@ static Status freeze_page(Ctx *cx, StoreObject *o, PageId id, Lsn as_of)
     Status st = buf_fix(cx, o->store, id, o->ref.id, LATCH_EXCLUSIVE, &f);
     if (st == ST_OK) {
         const bool is_as_described = lsn_le(buf_page_lsn(f), as_of) && f->versions == NULL;
-        st = is_as_described || PLANTED("freeze_changed_page") ? freeze_latched(cx, &op, o, f) : ST_OK;
+        st = is_as_described ? freeze_latched(cx, &op, o, f) : ST_OK;
         buf_unfix(f);
     }
     op_end(&op);

@@ -17,7 +17,7 @@ static bool freezes(const Stress *s)
 /* Without the thread: the verifier wants the store to itself. */
 void frozen_tune(const Stress *s, TxnSystem *ts)
 {
-    freezer_stop(ts);
+    txn_stop_freezing(ts);
     txn_set_freeze_delay(ts, freezes(s) ? FREEZE_EVERYTHING : FREEZE_NEVER);
 }
 
@@ -42,7 +42,8 @@ Status frozen_scan_page(Worker *w, GroupScan *g, const GroupQuery *query, uint32
         return ST_OK;
     }
     TRY(txn_enter_group(&w->cx, w->t, g, query, group_start(ordinal), &pages));
-    const Status st = (pages >> index & 1) != 0 ? group_scan_next(&w->cx, g, index, 1, HEAP_SLOTS_MAX, &batch) : ST_RETRY;
+    const Status st =
+        (pages >> index & 1) != 0 ? group_scan_next(&w->cx, g, index, 1, HEAP_SLOTS_MAX, &batch) : ST_RETRY;
     *out_is_done = st == ST_OK;
     b->batch.n_rows = batch.n_rows;
     memset(b->recheck, 0, sizeof b->recheck);

@@ -1,0 +1,186 @@
+"""Cold rows are encoded by column: they take less room, and nothing else shows."""
+import contextlib
+import os
+import pathlib
+import subprocess
+import sys
+import tempfile
+
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+sys.path += [str(ROOT / "tests"), str(ROOT / "tests/unit/build")]
+import server  # noqa: E402
+import tap  # noqa: E402
+from cluster import Cluster, wait_until  # noqa: E402
+from pgwire import PgError  # noqa: E402
+
+PROGRAM = sys.argv[1]
+PAGE_BYTES, GROUP_PAGE, TYPE_AT, FLAGS_AT = 16384, 11, 44, 46
+NEVER = ("--set", "freeze_after=-1")
+TABLE = """
+create table t (id int primary key, few int, price numeric(9, 2), day date, kind text, note text, absent uuid);
+insert into t select i, nullif(i % 7, 3), i % 1000 / 8.0, date '2020-01-01' + i / 100, 'kind ' || i % 5,
+  'a note of some length about row ' || i || repeat('.', i % 40) from generate_series(1, 60000) i"""
+DIGEST = "select count(*), md5(string_agg(ctid || t::text, '')) from t"
+QUERIES = [
+    DIGEST,
+    "select count(*), min(xmin::text) from t",
+    "select count(*), sum(price) from t where day between '2020-03-01' and '2020-05-01' and few <> 2",
+    "select count(*) from t where few is null and kind in ('kind 1', 'kind 4') and absent is null",
+    "select id, note from t where note like '%row 4321%'",
+    "select id, few from t order by few desc, id desc limit 5",
+    "select * from t where id in (1, 20000, 59999)",
+]
+
+
+def rows(s, sql):
+    with contextlib.closing(s.connect()) as c:
+        return c.query(sql)[-1].rows
+
+
+def size(s):
+    return int(rows(s, "select pg_relation_size('t')")[0][0])
+
+
+def blocks(s):
+    return os.stat(f"{s.data}/data").st_blocks * 512
+
+
+def freeze(s):
+    """A follower's snapshot may keep versions for a moment."""
+    def has_shrunk():
+        rows(s, "vacuum freeze t")
+        return size(s) < before / 2
+    before = size(s)
+    wait_until(has_shrunk, "the table to shrink")
+
+
+def run(*arguments):
+    return subprocess.run([PROGRAM, *arguments], capture_output=True, text=True, check=False)
+
+
+def assert_sound(s):
+    s.stop()
+    checked = run("check", s.data)
+    assert checked.returncode == 0, checked.stdout + checked.stderr
+
+
+def cold_rows_shrink_by_themselves_and_stay_the_same():
+    with server.Server(PROGRAM) as s:
+        rows(s, "alter system set freeze_after = -1")
+        rows(s, "select pg_reload_conf()")
+        wait_until(lambda: rows(s, "show freeze_after") == [[b"-1"]], "the reload")
+        rows(s, TABLE)
+        expected, plain, plain_blocks = [rows(s, q) for q in QUERIES], size(s), blocks(s)
+        rows(s, "alter system set freeze_after = '20ms'")
+        rows(s, "select pg_reload_conf()")
+        wait_until(lambda: size(s) < plain / 2 and blocks(s) < plain_blocks - plain / 3, "the file to shrink")
+        assert [rows(s, q) for q in QUERIES] == expected
+        s.kill()
+        s.start()
+        assert [rows(s, q) for q in QUERIES] == expected
+        assert_sound(s)
+
+
+def frozen_rows_change_as_others_do():
+    changes = """update t set note = note || ' and more', few = 9 where id % 997 = 0;
+        delete from t where id between 20000 and 29000; insert into t values (0, 1);
+        alter table t add later int default 4, drop kind; update t set later = 5 where id = 50000"""
+    digest = "select md5(string_agg(t::text, '' order by id)), sum(later) filter (where later = 4) from t"
+    with server.Server(PROGRAM, *NEVER) as s, contextlib.closing(s.connect()) as c:
+        rows(s, TABLE)
+        c.query(f"begin; {changes}")
+        expected = c.query(digest)[0].rows
+        c.query("rollback")
+        freeze(s)
+        s.stop()
+        s.start()
+        rows(s, changes)
+        assert rows(s, digest) == expected
+        rows(s, "vacuum freeze t")
+        s.kill()
+        s.start()
+        assert rows(s, digest) == expected
+        assert_sound(s)
+
+
+def a_cursor_outlives_its_row_groups():
+    with server.Server(PROGRAM, *NEVER) as s, contextlib.closing(s.connect()) as c:
+        rows(s, TABLE)
+        expected = rows(s, "select id, few from t where kind = 'kind 1'")
+        freeze(s)
+        c.query("begin; declare k cursor for select id, few from t where kind = 'kind 1'")
+        found = c.query("fetch 3000 from k")[0].rows
+        rows(s, "update t set few = 0 where id % 20 = 1")
+        rows(s, "vacuum freeze t")
+        assert found + c.query("fetch all from k")[0].rows == expected
+
+
+def a_backup_has_the_frozen_rows():
+    with server.Server(PROGRAM, *NEVER) as s, tempfile.TemporaryDirectory(prefix="rustdb-test-") as folder:
+        rows(s, TABLE)
+        freeze(s)
+        done = run("backup", "--host", s.host, "--port", str(s.port), "-U", "postgres", "--to", f"{folder}/data")
+        assert done.returncode == 0, done.stderr
+        with server.Server(PROGRAM, data=folder) as copy:
+            assert rows(copy, DIGEST) == rows(s, DIGEST)
+            assert_sound(copy)
+
+
+def damage(s, is_wanted):
+    with open(f"{s.data}/data", "r+b") as f:
+        while page := f.read(PAGE_BYTES):
+            if is_wanted(page):
+                f.seek(100 - PAGE_BYTES, os.SEEK_CUR)
+                f.write(b"damage")
+                return
+    raise AssertionError("there is no such page")
+
+
+def repair_keeps_frozen_rows():
+    with server.Server(PROGRAM, *NEVER) as s:
+        rows(s, TABLE)
+        freeze(s)
+        rows(s, "update t set few = 99 where id = 30000")
+        expected = rows(s, DIGEST)
+        s.stop()
+        damage(s, lambda page: True)  # the first extent map
+        assert run("repair", "--yes", s.data).returncode == 0
+        s.start()
+        assert rows(s, DIGEST) == expected
+        assert_sound(s)
+
+        damage(s, lambda page: page[TYPE_AT] == GROUP_PAGE and page[FLAGS_AT] == 1)
+        assert 'of table "t" is corrupted' in error_of(s.start(), DIGEST)
+        s.stop()
+        assert run("check", s.data).returncode != 0
+        assert run("repair", "--yes", s.data).returncode == 0
+        s.start()
+        assert 50000 < int(rows(s, "select count(*) from t")[0][0]) < 60000
+        assert_sound(s)
+
+
+def error_of(s, sql):
+    try:
+        rows(s, sql)
+    except PgError as e:
+        return str(e)
+    raise AssertionError("no error")
+
+
+def followers_freeze_and_thaw_with_the_leader():
+    with Cluster(PROGRAM, *NEVER) as c:
+        leader, follower = c.leader(), c.followers()[0]
+        rows(leader, TABLE)
+        freeze(leader)
+        rows(leader, "update t set few = 99 where id % 5000 = 0")
+        expected = leader.rows(DIGEST)
+        assert follower.rows(DIGEST, cluster_route="local") == expected
+        assert follower.rows("select pg_relation_size('t')", cluster_route="local") == [(str(size(leader)),)]
+        leader.kill()
+        wait_until(lambda: c.leader().rows("update t set few = few where id % 7000 = 1 returning 1"), "a write")
+        assert c.leader().rows(DIGEST) == expected
+
+
+tap.run(cold_rows_shrink_by_themselves_and_stay_the_same, frozen_rows_change_as_others_do,
+        a_cursor_outlives_its_row_groups, a_backup_has_the_frozen_rows, repair_keeps_frozen_rows,
+        followers_freeze_and_thaw_with_the_leader)
