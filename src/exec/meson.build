@@ -46,6 +46,7 @@ exec_sources = files(
   'rows.c',
   'runtime/join_keys.c',
   'runtime/link.c',
+  'runtime/parameter_tests.c',
   'runtime/scan_tests.c',
   'runtime/top_bound.c',
   'scan.c',

@@ -4,6 +4,8 @@
  * Key idea: with the values of its parameters put in, the scan's condition is taken apart as for a table page. What is no such predicate is left
  * out, so more rows count as read than the condition lets through, and never fewer.
  */
+#include "exec/scan_reads.h"
+
 #include "base/try.h"
 #include "exec/scan.h"
 #include "expr/fold.h"
@@ -32,6 +34,16 @@ static bool physical_column(void *arg, ColumnId id, uint16_t *out_column)
     return false;
 }
 
+Status scan_predicates_now(Op *op, const Expr *condition, Arena *arena, HeapPredicate **out_preds, uint32_t *out_n,
+                           const Expr **out_rest)
+{
+    Exec *e = op->exec;
+    const ExprBuilder b = {e->cx, arena, e->env->registry};
+    TRY(expr_rewrite(&b, condition, put_parameter, &e->expr, &condition));
+    TRY(expr_fold(&b, NULL, condition, &condition));
+    return expr_heap_predicates(&b, condition, &(ExprHeapColumns){physical_column, op}, out_preds, out_n, out_rest);
+}
+
 Status scan_record_table(Op *op, const ScanMap *map, Arena *scratch)
 {
     Exec *e = op->exec;
@@ -39,12 +51,9 @@ Status scan_record_table(Op *op, const ScanMap *map, Arena *scratch)
     const HeapPredicate *preds = scan->page;
     uint32_t n_preds = scan->n_page;
     if (scan->condition != NULL && (scan->condition->facts & (EXPR_HAS_PARAM | EXPR_HAS_EXEC_PARAM)) != 0) {
-        const ExprBuilder b = {e->cx, scratch, e->env->registry};
-        const Expr *condition, *rest;
-        HeapPredicate *made;
-        TRY(expr_rewrite(&b, scan->condition, put_parameter, &e->expr, &condition));
-        TRY(expr_fold(&b, NULL, condition, &condition));
-        TRY(expr_heap_predicates(&b, condition, &(ExprHeapColumns){physical_column, op}, &made, &n_preds, &rest));
+        const Expr *rest = NULL;
+        HeapPredicate *made = NULL;
+        TRY(scan_predicates_now(op, scan->condition, scratch, &made, &n_preds, &rest));
         preds = made;
     }
     txn_read_table(e->env->txn, scan->relation->table, &scan->relation->shape, preds, n_preds, map->read);

@@ -399,7 +399,9 @@ static Status slice(Op *op, SeqScan *s)
     }
     out->count = n;
     out->sel = NULL;
-    st = scan_filter(op, &s->filter, s->any_mark ? s->marks : NULL, s->at, out);
+    if (s->any_mark || !s->tests.decide_filter) {
+        st = scan_filter(op, &s->filter, s->any_mark ? s->marks : NULL, s->at, out);
+    }
     s->at += out->count;
     if (st == ST_OK) {
         scan_tests_observe(&s->tests, out);
@@ -474,6 +476,7 @@ static Status seq_step(Op *op, const Chunk *in, ExecAnswer *out_answer)
         s->n_pages = object_page_count(txn_table_object(op->node->u.scan.relation->table));
         s->fill_pages = 1;
         s->n_rows = s->at = 0;
+        TRY(scan_tests_start(op, s->n_pages, &s->tests));
         if (exec_records_reads(op->exec->env, op->node->u.scan.relation)) {
             TRY(scan_record_table(op, &s->map, &s->heap));
         }

@@ -75,15 +75,23 @@ STATUS top_bound_open(TopBound *b, Op *sort);
 void top_bound_add(TopBound *b, uint64_t top, const Vector *const *keys, const Chunk *in);
 void top_bound_clear(TopBound *b); /* for `restart` and `end` */
 
-/* ---- scan_tests.c ---- */
+/* ---- scan_tests.c, parameter_tests.c ---- */
 
-/* The predicates for a SEQ_SCAN's pages: those of its plan, and the filters that have proved useful. Starts as zeros. */
+enum { PARAMETER_TESTS_MAX = 16 };
+
+/* The predicates for a SEQ_SCAN's pages: those of its plan and its parameters, and the filters that have proved useful. Starts as zeros. */
 typedef struct ScanTests {
     const HeapPredicate *v;
     uint32_t n;
+    const HeapPredicate *fixed; /* of the plan and the parameters */
+    uint32_t n_fixed;
+    bool decide_filter; /* a row that passes them unmarked passes the plan's filter */
+    Arena arena;        /* of those of the parameters */
     struct ScanTrials *trials;
 } ScanTests;
 
+/* Whenever the scan starts. Predicates of an earlier start are freed. */
+STATUS scan_tests_start(Op *scan, uint32_t n_pages, ScanTests *t);
 /* Before pages are read, and after all rows of earlier pages have been observed. */
 void scan_tests_refresh(Op *scan, ScanTests *t);
 /* For each chunk that the scan gives. */

@@ -29,12 +29,13 @@ typedef struct Trial {
 typedef struct ScanTrials {
     Trial v[FILTERS_MAX];
     uint32_t n;
-    HeapPredicate tests[]; /* the plan's and the filters' */
+    HeapPredicate tests[]; /* the fixed ones and the filters' */
 } ScanTrials;
 
 static size_t trials_bytes(const Op *scan)
 {
-    return sizeof(ScanTrials) + (scan->node->u.scan.n_page + FILTERS_MAX * TESTS_PER_FILTER) * sizeof(HeapPredicate);
+    return sizeof(ScanTrials) +
+           (scan->node->u.scan.n_page + PARAMETER_TESTS_MAX + FILTERS_MAX * TESTS_PER_FILTER) * sizeof(HeapPredicate);
 }
 
 /* NULL if memory is short: the scan does without. */
@@ -55,6 +56,7 @@ void scan_tests_end(Op *scan, ScanTests *t)
     if (t->trials != NULL) {
         mem_free(&scan->exec->budget, t->trials, trials_bytes(scan));
     }
+    arena_done(&t->arena);
     *t = (ScanTests){0};
 }
 
@@ -106,11 +108,11 @@ static void put_best_first(ScanTrials *trials)
 }
 
 /* Tests of strings go row by row, so they come behind the filters. */
-static uint32_t copy_planned(const PhysicalScan *plan, bool of_strings, HeapPredicate *out)
+static uint32_t copy_fixed(const ScanTests *t, bool of_strings, HeapPredicate *out)
 {
     uint32_t n = 0;
-    for (uint32_t i = 0; i < plan->n_page; i++) {
-        const HeapPredicate *p = &plan->page[i];
+    for (uint32_t i = 0; i < t->n_fixed; i++) {
+        const HeapPredicate *p = &t->fixed[i];
         if ((p->order == HEAP_BYTES || p->test == HEAP_LIKE || p->test == HEAP_NOT_LIKE) == of_strings) {
             out[n++] = *p;
         }
@@ -120,15 +122,15 @@ static uint32_t copy_planned(const PhysicalScan *plan, bool of_strings, HeapPred
 
 void scan_tests_refresh(Op *scan, ScanTests *t)
 {
-    t->v = scan->node->u.scan.page;
-    t->n = scan->node->u.scan.n_page;
+    t->v = t->fixed;
+    t->n = t->n_fixed;
     if (scan->runtime_links == NULL || (t->trials == NULL && (t->trials = trials_new(scan)) == NULL)) {
         return;
     }
     ScanTrials *trials = t->trials;
     uint32_t n_on = 0;
     put_best_first(trials);
-    t->n = copy_planned(&scan->node->u.scan, false, trials->tests);
+    t->n = copy_fixed(t, false, trials->tests);
     for (Trial *trial = trials->v; trial < trials->v + trials->n; trial++) {
         const RuntimeFilter *f = trial->link->filter;
         if (trial->run != f->run) {
@@ -141,7 +143,7 @@ void scan_tests_refresh(Op *scan, ScanTests *t)
             n_on++;
         }
     }
-    t->n += copy_planned(&scan->node->u.scan, true, trials->tests + t->n);
+    t->n += copy_fixed(t, true, trials->tests + t->n);
     t->v = trials->tests;
     scan->stats.runtime_filters = n_on > scan->stats.runtime_filters ? n_on : scan->stats.runtime_filters;
 }

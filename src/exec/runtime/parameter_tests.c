@@ -1,0 +1,70 @@
+/*
+ * exec/runtime/parameter_tests.c: conditions on a statement's parameters as predicates for pages (see filter.h).
+ *
+ * A kept plan has such conditions in its filter, as their values are unknown to it. When a scan starts, the values are put in and the
+ * conditions taken apart as the planner does with constants. The filter stays, for the rows that the pages leave undecided.
+ */
+#include "exec/runtime/filter.h"
+
+#include "base/try.h"
+#include "exec/scan_reads.h"
+
+enum {
+    PAGES_MIN = 8, /* a smaller table is filtered in less time than this takes */
+    ARENA_BYTES = 4096,
+};
+
+typedef struct Binding {
+    Op *scan;
+    ScanTests *tests;
+} Binding;
+
+static Status append(Binding *b, const HeapPredicate *preds, uint32_t n)
+{
+    ScanTests *t = b->tests;
+    const size_t bytes = ((size_t)t->n_fixed + n) * sizeof *preds;
+    HeapPredicate *all = arena_alloc(&t->arena, bytes);
+    if (all == NULL) {
+        return ctx_nomem(b->scan->exec->cx, bytes);
+    }
+    if (t->n_fixed > 0) {
+        memcpy(all, t->fixed, t->n_fixed * sizeof *preds);
+    }
+    memcpy(all + t->n_fixed, preds, n * sizeof *preds);
+    t->fixed = all;
+    t->n_fixed += n;
+    return ST_OK;
+}
+
+static Status bind_conjunct(void *arg, const Expr *conjunct)
+{
+    const unsigned never = EXPR_HAS_EXEC_PARAM | EXPR_HAS_VOLATILE | EXPR_HAS_SUBLINK;
+    Binding *b = arg;
+    HeapPredicate *preds = NULL;
+    uint32_t n = 0;
+    const Expr *rest = conjunct;
+    if ((conjunct->facts & EXPR_HAS_PARAM) != 0 && (conjunct->facts & never) == 0) {
+        TRY(scan_predicates_now(b->scan, conjunct, &b->tests->arena, &preds, &n, &rest));
+    }
+    const bool fits = b->tests->n_fixed - b->scan->node->u.scan.n_page + n <= PARAMETER_TESTS_MAX;
+    b->tests->decide_filter &= fits && rest == NULL;
+    return fits && n > 0 ? append(b, preds, n) : ST_OK;
+}
+
+Status scan_tests_start(Op *scan, uint32_t n_pages, ScanTests *t)
+{
+    const PhysicalScan *plan = &scan->node->u.scan;
+    const Expr *filter = plan->filter.n > 0 ? plan->filter.exprs[0] : NULL;
+    t->fixed = plan->page;
+    t->n_fixed = plan->n_page;
+    t->decide_filter =
+        filter != NULL && (filter->facts & EXPR_HAS_PARAM) != 0 && n_pages >= PAGES_MIN && !scan->skips_filter;
+    if (!t->decide_filter) {
+        return ST_OK;
+    }
+    if (t->arena.budget == NULL) {
+        arena_init(&t->arena, &scan->exec->budget, ARENA_BYTES);
+    }
+    arena_reset(&t->arena);
+    return expr_conjuncts(filter, bind_conjunct, &(Binding){scan, t}, scan->exec->cx->err);
+}
