@@ -4,6 +4,8 @@
  */
 #include "access/encoded/column_int.h"
 
+#include <stdlib.h>
+
 #include "base/rng.h"
 
 enum { PROBES_PER_ROW_MAX = 8 };
@@ -97,6 +99,41 @@ static inline __attribute__((always_inline)) uint32_t assign_codes(Builder b, co
     return n;
 }
 
+typedef struct Ranked {
+    int64_t value;
+    uint32_t code;
+} Ranked;
+
+static int compare_ranked(const void *a, const void *b)
+{
+    const int64_t x = ((const Ranked *)a)->value;
+    const int64_t y = ((const Ranked *)b)->value;
+    return (x > y) - (x < y);
+}
+
+/* As signed numbers, so that a comparison mostly passes a range of codes. Readers do not rely on it. */
+static Status sort_entries(Ctx *cx, Arena *arena, Builder b, const ColumnValues *values, uint32_t n_entries)
+{
+    const unsigned value_bytes = heap_width_bytes(values->width);
+    Ranked *ranked = arena_alloc(arena, n_entries * sizeof *ranked);
+    uint32_t *new_codes = arena_alloc(arena, n_entries * sizeof *new_codes);
+    if (ranked == NULL || new_codes == NULL) {
+        return ctx_nomem(cx, n_entries * sizeof *ranked);
+    }
+    for (uint32_t code = 0; code < n_entries; code++) {
+        ranked[code] = (Ranked){column_signed(b.entries + (size_t)code * value_bytes, value_bytes), code};
+    }
+    qsort(ranked, n_entries, sizeof *ranked, compare_ranked);
+    for (uint32_t code = 0; code < n_entries; code++) {
+        memcpy(b.entries + (size_t)code * value_bytes, &ranked[code].value, value_bytes);
+        new_codes[ranked[code].code] = code;
+    }
+    for (uint32_t row = 0; row < values->n; row++) {
+        b.codes[row] = new_codes[b.codes[row]];
+    }
+    return ST_OK;
+}
+
 Status column_dictionary_build(Ctx *cx, Arena *arena, const ColumnValues *values, uint32_t entries_max,
                                ColumnDictionary *out)
 {
@@ -121,5 +158,5 @@ Status column_dictionary_build(Ctx *cx, Arena *arena, const ColumnValues *values
     case HEAP_W16: out->entries.n = assign_codes(b, values, HEAP_W16); break;
     default: out->entries.n = assign_codes(b, values, HEAP_STRING); break;
     }
-    return ST_OK;
+    return values->width <= HEAP_W8 && out->entries.n > 1 ? sort_entries(cx, arena, b, values, out->entries.n) : ST_OK;
 }

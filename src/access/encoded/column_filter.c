@@ -172,25 +172,30 @@ static Status new_set(Ctx *cx, ColumnTest *test)
     return test->set != NULL ? ST_OK : ctx_nomem(cx, bytes);
 }
 
-/* The first of the codes whose bit differs from `flip`. There is one. */
-static uint32_t first_member(const uint64_t *set, uint64_t flip)
+/* Whether those `n_members` of the first `n_codes` whose bits differ from `flip` follow one another. There is at least one. */
+static bool find_run(const uint64_t *set, uint32_t n_codes, uint32_t n_members, uint64_t flip, CodeRange *out)
 {
     uint32_t w = 0;
     while (set[w] == flip) {
         w++;
     }
-    return w * 64 + (uint32_t)__builtin_ctzll(set[w] ^ flip);
+    const uint32_t low = w * 64 + (uint32_t)__builtin_ctzll(set[w] ^ flip);
+    const uint32_t end = low + n_members;
+    ASSERT(end <= n_codes);
+    uint32_t n_before_end = bitmap_count(set, end / 64 * 64);
+    n_before_end += end % 64 == 0 ? 0 : (uint32_t)__builtin_popcountll(set[end / 64] & packed_code_max(end % 64));
+    *out = (CodeRange){low, n_members - 1, flip};
+    return n_before_end == (flip == 0 ? n_members : low);
 }
 
-/* The set has none but the first `n_codes`. All but one of them, or one alone, are tested faster as a range. */
+/* The set has none but the first `n_codes`. A range, or all but a range, is tested faster as such. */
 static void use_set(ColumnTest *test, uint32_t n_codes)
 {
     const uint32_t n_members = bitmap_count(test->set, n_codes);
     test->method = n_members == 0 ? KEEP_NONE : n_members == n_codes ? KEEP_ALL : BY_SET;
-    if (test->method == BY_SET && (n_members == 1 || n_members == n_codes - 1)) {
-        const uint64_t flip = n_members == 1 ? 0 : UINT64_MAX;
+    if (test->method == BY_SET && (find_run(test->set, n_codes, n_members, 0, &test->range) ||
+                                   find_run(test->set, n_codes, n_codes - n_members, UINT64_MAX, &test->range))) {
         test->method = BY_RANGE;
-        test->range = (CodeRange){first_member(test->set, flip), 0, flip};
     }
 }
 

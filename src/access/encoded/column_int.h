@@ -87,7 +87,7 @@ static inline int64_t column_signed(const void *value, unsigned value_bytes)
     }
 }
 
-/* Distinct values in the order of their first rows. A NULL has code 0. */
+/* Distinct values: sorted up to 8 bytes, else in the order of their first rows. A NULL has some entry's code. */
 typedef struct ColumnDictionary {
     ColumnValues entries; /* n is 0 if there are too many */
     const uint64_t *codes;

@@ -260,19 +260,39 @@ static void search_like(const PackedKernels *kernels, Text text, const HeapLike 
     }
 }
 
+/* Bits 0..n-1 of `word`, for n <= 64, go to bit `at` and those after it. */
+static inline void add_bits(uint64_t *out, uint32_t at, uint64_t word, uint32_t n)
+{
+    out[at / 64] |= word << (at % 64);
+    if (at % 64 + n > 64) {
+        out[at / 64 + 1] |= word >> (64 - at % 64);
+    }
+}
+
 /* With `is_prefix`, longer strings that begin with the constant pass too. */
 static void mark_equal(Text text, Str constant, bool is_prefix, uint32_t first, uint64_t *out)
 {
     const uint64_t mask = constant.len < 8 ? packed_code_max(8 * (unsigned)constant.len) : UINT64_MAX;
     const uint64_t leading = load_few(constant.p, constant.len < 8 ? constant.len : 8);
     const size_t excess_max = is_prefix ? UINT32_MAX : 0;
-    for (uint32_t i = 0; i < text.n; i++) {
-        const char *p = text.bytes + text.begins[i];
-        const size_t excess = text.ends[i] - text.begins[i] - constant.len;
-        const uint64_t differs = (excess > excess_max) | ((load_u64(p) & mask) ^ leading);
-        if (differs == 0 && (constant.len <= 8 || memcmp(p, constant.p, constant.len) == 0)) {
-            bitmap_add(out, first + i);
+    for (uint32_t at = 0; at < text.n; at += 64) {
+        const uint32_t *begins = text.begins + at;
+        const uint32_t *ends = text.ends + at;
+        const uint32_t n = text.n - at < 64 ? text.n - at : 64;
+        uint64_t word = 0;
+        for (size_t i = n; i-- > 0;) {
+            word = word * 2 + (ends[i] - begins[i] - constant.len <= excess_max);
         }
+        for (uint64_t bits = constant.len > 0 ? word : 0; bits != 0; bits &= bits - 1) {
+            const unsigned i = (unsigned)__builtin_ctzll(bits);
+            const char *p = text.bytes + begins[i];
+            bool differs = (load_u64(p) & mask) != leading;
+            if (constant.len > 8 && !differs) {
+                differs = memcmp(p, constant.p, constant.len) != 0;
+            }
+            word ^= (uint64_t)differs << i;
+        }
+        add_bits(out, first + at, word, n);
     }
 }
 
@@ -298,15 +318,20 @@ static void mark_like(const PackedKernels *kernels, Text text, const HeapLike *l
 static void mark_ordered(Text text, Str constant, int low, int high, uint32_t first, uint64_t *out)
 {
     const uint64_t wanted = __builtin_bswap64(load_few(constant.p, constant.len < 8 ? constant.len : 8));
-    for (uint32_t i = 0; i < text.n; i++) {
-        const Str value = {text.bytes + text.begins[i], text.ends[i] - text.begins[i]};
-        const uint64_t leading = __builtin_bswap64(load_u64(value.p) & load_u64(leading_mask((uint32_t)value.len)));
-        int sign = (leading > wanted) - (leading < wanted);
-        if (sign == 0) {
-            const int order = str_cmp(value, constant);
-            sign = (order > 0) - (order < 0);
+    for (uint32_t at = 0; at < text.n; at += 64) {
+        const uint32_t n = text.n - at < 64 ? text.n - at : 64;
+        uint64_t word = 0;
+        for (size_t i = at + n; i-- > at;) {
+            const Str value = {text.bytes + text.begins[i], text.ends[i] - text.begins[i]};
+            const uint64_t leading = __builtin_bswap64(load_u64(value.p) & load_u64(leading_mask((uint32_t)value.len)));
+            int sign = (leading > wanted) - (leading < wanted);
+            if (sign == 0) {
+                const int order = str_cmp(value, constant);
+                sign = (order > 0) - (order < 0);
+            }
+            word = word * 2 + ((unsigned)(sign - low) <= (unsigned)(high - low));
         }
-        out[(first + i) / 64] |= (uint64_t)((unsigned)(sign - low) <= (unsigned)(high - low)) << ((first + i) % 64);
+        add_bits(out, first + at, word, n);
     }
 }
 
