@@ -212,7 +212,9 @@ def parameters_are_planned_for_where_they_matter() -> None:
     assert len(rows_of("execute optional(null)")) == 20000
     assert plan_of("execute point(5)")[0]["Index Cond"] == "(id = $1)"
     assert plan_of("execute point(5)", "set local plan_cache_mode = force_custom_plan")[0]["Index Cond"] == "(id = 5)"
-    assert rows_read(plan_of("execute optional(17)", "set local plan_cache_mode = force_generic_plan")) == 20000
+    generic = plan_of("execute optional(17)", "set local plan_cache_mode = force_generic_plan")
+    assert generic[0]["Node Type"] == "Seq Scan"
+    assert rows_read(generic) == 2  # the pages test the parameter's value
 
 
 with server.Server(sys.argv[1]) as s:
