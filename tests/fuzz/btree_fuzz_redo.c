@@ -63,6 +63,12 @@ static uint32_t make_record(uint8_t kind, const uint8_t *input, uint32_t len, co
     case REDO_NODE_INIT: return data_init(out, (ObjId){2}, slot, page);
     case REDO_NODE_LEFT:
     case REDO_NODE_RIGHT: return data_link(out, (PageId){slot});
+    case REDO_LEAF_REMOVE:
+        store_u16(out, load_u16(page + PAGE_HEADER_BYTES + offsetof(NodeHeader, count)));
+        for (uint32_t i = 0; i < key_len; i++) {
+            store_u16(out + remove_data_bytes(i), input[1 + i]);
+        }
+        return remove_data_bytes(key_len);
     case REDO_NODE_DEAD: return 0;
     default: return node_pack(page, out);
     }
@@ -78,7 +84,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *input, size_t size)
     while (size >= 3) {
         static uint8_t made[INIT_DATA_MAX];
         bool make = (input[0] & 0x80) != 0;
-        uint8_t kind = (uint8_t)(REDO_NODE_INIT + (input[0] & 0x7f) % (REDO_NODE_DEAD - REDO_NODE_INIT + 1));
+        uint8_t kind = (uint8_t)(REDO_NODE_INIT + (input[0] & 0x7f) % (REDO_LEAF_REMOVE - REDO_NODE_INIT + 1));
         uint32_t len = load_u16(input + 1);
         input += 3;
         size -= 3;

@@ -254,6 +254,18 @@ static uint32_t leaf_run(Rng *r, uint32_t slot, NodeKey k, uint8_t *data)
     return len;
 }
 
+/* For a leaf of `count` entries: up to four slots that may ascend. */
+static uint32_t removal(Rng *r, uint32_t count, uint8_t *data)
+{
+    const uint32_t n = (uint32_t)rng_below(r, 5);
+    store_u16(data, (uint16_t)count);
+    for (uint32_t i = 0, slot = 0; i < n; i++) {
+        slot += (uint32_t)rng_below(r, 12);
+        store_u16(data + remove_data_bytes(i), (uint16_t)slot);
+    }
+    return remove_data_bytes(n);
+}
+
 static uint32_t sensible_data(Rng *r, uint8_t kind, const uint8_t *page, uint8_t *data)
 {
     static const uint8_t key[] = "mcabcdefghij";
@@ -268,6 +280,7 @@ static uint32_t sensible_data(Rng *r, uint8_t kind, const uint8_t *page, uint8_t
     case REDO_INNER_INSERT: return data_inner(data, number, k, (PageId){3});
     case REDO_INNER_DELETE: return data_inner_delete(data, number, (PageId){3});
     case REDO_NODE_CUT: return data_cut(data, number, k, (PageId){3});
+    case REDO_LEAF_REMOVE: return removal(r, number, data);
     case REDO_NODE_DEAD: return 0;
     default: return data_link(data, (PageId){3});
     }
@@ -290,7 +303,7 @@ static void redo_survives_garbage(void **state)
     uint64_t accepted = 0, refused = 0;
     rng_seed(&r, 7);
     for (int i = 0; i < 60000; i++) {
-        uint8_t kind = (uint8_t)(REDO_NODE_INIT + rng_below(&r, REDO_NODE_DEAD - REDO_NODE_INIT + 1));
+        uint8_t kind = (uint8_t)(REDO_NODE_INIT + rng_below(&r, REDO_LEAF_REMOVE - REDO_NODE_INIT + 1));
         fill_random_node(&r, page);
         fill_random_node(&r, other);
         uint32_t len = sensible_data(&r, kind, other, data);
@@ -325,7 +338,7 @@ static void damaged_pages_do_no_harm(void **state)
     rng_seed(&r, 8);
     for (int i = 0; i < 60000; i++) {
         uint8_t *page = malloc(PAGE_BYTES);
-        uint8_t kind = (uint8_t)(REDO_NODE_INIT + rng_below(&r, REDO_NODE_DEAD - REDO_NODE_INIT + 1));
+        uint8_t kind = (uint8_t)(REDO_NODE_INIT + rng_below(&r, REDO_LEAF_REMOVE - REDO_NODE_INIT + 1));
         fill_random_node(&r, page);
         fill_random_node(&r, other);
         damage(&r, page + PAGE_HEADER_BYTES, PAGE_BODY_BYTES);
