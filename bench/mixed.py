@@ -1,4 +1,4 @@
-"""Short transactions while one client runs the queries of TPC-H on the same server, with the server's own parallelism."""
+"""Short transactions while one client runs the queries of TPC-H on the same server, with its own parallelism."""
 import concurrent.futures
 import contextlib
 import itertools
@@ -34,5 +34,5 @@ def compare(db: System, transactions: Callable[[System], dict[str, float]]) -> d
         finally:
             stop.set()
     return {"tps alone": alone["tps"], "tps beside": beside["tps"], RATE_KEPT: beside["tps"] / alone["tps"],
-            "p99 ms alone": alone["p99 ms"], "p99 ms beside": beside["p99 ms"], P99_TIMES: beside["p99 ms"] / alone["p99 ms"],
-            QUERY_RATE: queries.result()}
+            "p99 ms alone": alone["p99 ms"], "p99 ms beside": beside["p99 ms"],
+            P99_TIMES: beside["p99 ms"] / alone["p99 ms"], QUERY_RATE: queries.result()}

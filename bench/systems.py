@@ -138,8 +138,15 @@ class System:
 
     def cpu_seconds(self):
         """User and system time of its processes, those too that have ended."""
+        while True:  # the time of a child that ends meanwhile moves to its parent, and would be missed
+            pids = processes(self.process.pid)
+            total = self.cpu_seconds_of(pids)
+            if all(os.path.exists(f"/proc/{pid}") for pid in pids):
+                return total
+
+    def cpu_seconds_of(self, pids):
         total = 0
-        for pid in processes(self.process.pid):
+        for pid in pids:
             try:
                 fields = pathlib.Path(f"/proc/{pid}/stat").read_text(encoding="ascii", errors="replace").rpartition(")")[2].split()
             except OSError:

@@ -15,7 +15,8 @@ from pgwire import PgError  # noqa: E402
 
 ALONE, FORCED = "set max_parallel_workers_per_gather = 0", "set force_parallel_mode = on"
 SMALL = "set debug_execution = small_vectors"  # blocks of two lines, so that a short input has many rounds
-COLUMNS = "id int primary key check (id > 0), price numeric(8, 2), day date, note varchar(40), code char(3), tags int[], doc jsonb"
+COLUMNS = """id int primary key check (id > 0), price numeric(8, 2), day date, note varchar(40), code char(3),
+             tags int[], doc jsonb"""
 
 
 def outcome(settings: list[str], columns: str, options: str, data: bytes, more: str) -> dict[str, Any]:
@@ -28,7 +29,7 @@ def outcome(settings: list[str], columns: str, options: str, data: bytes, more: 
         try:
             c.query(f"copy t from stdin ({options})", data)
         except PgError as e:
-            error = {key: value for key, value in e.fields.items() if key != "s"}  # each session has its own temporary schema
+            error = {key: value for key, value in e.fields.items() if key != "s"}  # the session's temporary schema
         c.query("reset all")
         rows = c.query("select count(*), md5(string_agg(t::text, '')) from t")[0].rows[0]
     return {"error": error, "notices": notices, "count": int(rows[0]), "digest": rows[1]}
@@ -42,7 +43,8 @@ def load(options: str, lines: list[bytes], *settings: str, columns: str = COLUMN
 
 def text_lines(count: int) -> list[bytes]:
     notes = ["\\N", "tab\\there", "rösti", "a note that is longer than a view", ""]
-    return [f"{i}\t{i / 4}\t2024-02-{i % 29 + 1:02}\t{notes[i % 5]}\tx\t{{{i},2}}\t[{i}]\n".encode() for i in range(1, count + 1)]
+    return [f"{i}\t{i / 4}\t2024-02-{i % 29 + 1:02}\t{notes[i % 5]}\tx\t{{{i},2}}\t[{i}]\n".encode()
+            for i in range(1, count + 1)]
 
 
 def csv_lines(count: int) -> list[bytes]:
@@ -58,17 +60,20 @@ def rows_are_the_same_and_in_order() -> None:
     assert load("format text", text_lines(2048 * 5 + 100))["count"] == 2048 * 5 + 100
     for count in (3, 10, 11, 18, 37):
         assert load("format text", [*text_lines(count), b"\\.\nignored"], SMALL)["count"] == count
-    assert load("format csv, header, force_null (note), force_not_null (code)", [b"a,b,c,d,e,f,g\r\n", *csv_lines(50)], SMALL)["count"] == 50
+    options = "format csv, header, force_null (note), force_not_null (code)"
+    assert load(options, [b"a,b,c,d,e,f,g\r\n", *csv_lines(50)], SMALL)["count"] == 50
 
 
 def long_lines_keep_their_place() -> None:
     sizes = [5] * 6 + [300_000] * 12 + [1_100_000] + [5] * 12
-    assert load("format text", [f"{i}\t{'x' * size}\n".encode() for i, size in enumerate(sizes)], SMALL, columns="i int, s text")["count"] == len(sizes)
+    lines = [f"{i}\t{'x' * size}\n".encode() for i, size in enumerate(sizes)]
+    assert load("format text", lines, SMALL, columns="i int, s text")["count"] == len(sizes)
 
 
 def an_error_names_the_first_bad_line() -> None:
     rest = b"\t\\N" * 6 + b"\n"
-    faults = [b"x" + rest, b"1" + rest, b"-1" + rest, b"99\n", b"99\t1" + rest, b"\xff" + rest, b"9\\xff" + rest, b"99\r" + rest, b"\\.x\n"]
+    faults = [b"x" + rest, b"1" + rest, b"-1" + rest, b"99\n", b"99\t1" + rest, b"\xff" + rest,
+              b"9\\xff" + rest, b"99\r" + rest, b"\\.x\n"]
     for i, fault in enumerate(faults):
         for number, later in ((7 + i, 21), (31, 33)):
             done = load("format text", replaced(text_lines(34), {number: fault, later: faults[i - 2]}), SMALL)
@@ -78,23 +83,29 @@ def an_error_names_the_first_bad_line() -> None:
 
 
 def notices_keep_their_order() -> None:
-    bad = {number: b"x,,,,,,\r\n" for number in (4, 9, 10, 23, 40)} | {14: b'14,,,3" pipe,,,\r\n', 15: b'15,,,4" pipe,,,\r\n'}
+    bad = {number: b"x,,,,,,\r\n" for number in (4, 9, 10, 23, 40)}
+    bad |= {14: b'14,,,3" pipe,,,\r\n', 15: b'15,,,4" pipe,,,\r\n'}
     done = load("format csv, on_error ignore, log_verbosity verbose", replaced(csv_lines(40), bad), SMALL)
     assert done["count"] == 34 and len(done["notices"]) == 7, done
 
 
 def a_trigger_may_change_how_values_are_read() -> None:
-    trigger = """create function pg_temp.move() returns trigger language plpgsql as $$ begin set timezone = 'UTC-9'; return new; end $$;
-                 create trigger move before insert on t for each row when (new.i = 14) execute function pg_temp.move()"""
+    trigger = """create function pg_temp.move() returns trigger language plpgsql
+                     as $$ begin set timezone = 'UTC-9'; return new; end $$;
+                 create trigger move before insert on t for each row when (new.i = 14)
+                     execute function pg_temp.move()"""
     lines = [f"{i}\t2024-01-01 12:00\n".encode() for i in range(1, 50)]
     moved = load("format text", lines, SMALL, columns="i int, at timestamptz", more=trigger)
-    assert moved["count"] == 49 and moved["digest"] != load("format text", lines, SMALL, columns="i int, at timestamptz")["digest"]
+    stayed = load("format text", lines, SMALL, columns="i int, at timestamptz")
+    assert moved["count"] == 49 and moved["digest"] != stayed["digest"]
 
 
 def an_index_has_all_rows_in_order() -> None:
     with contextlib.closing(db.connect()) as c:
-        c.query("""create table keyed as select i, nullif(i * 7919 % 3000 - 1500, 7)::bigint as n, repeat('k', i % 14) || i % 50 as s from generate_series(1, 6000) i;
+        c.query("""create table keyed as select i, nullif(i * 7919 % 3000 - 1500, 7)::bigint as n,
+                       repeat('k', i % 14) || i % 50 as s from generate_series(1, 6000) i;
                    set enable_sort = off; set enable_seqscan = off;""" + FORCED)
+        c.query("vacuum freeze keyed")
         for key, settings in (("n", "reset work_mem"), ("s desc, n", "set work_mem = '64kB'")):
             query = f"select {key.replace(' desc', '')} from keyed order by {key}"
             c.query(f"begin; delete from keyed where i % 100 = 0; insert into keyed values (0, 0, ''); {settings}")
@@ -111,5 +122,5 @@ def an_index_has_all_rows_in_order() -> None:
 
 
 with server.Server(sys.argv[1], "--set", "autovacuum=off") as db:
-    tap.run(rows_are_the_same_and_in_order, long_lines_keep_their_place, an_error_names_the_first_bad_line, notices_keep_their_order,
-            a_trigger_may_change_how_values_are_read, an_index_has_all_rows_in_order)
+    tap.run(rows_are_the_same_and_in_order, long_lines_keep_their_place, an_error_names_the_first_bad_line,
+            notices_keep_their_order, a_trigger_may_change_how_values_are_read, an_index_has_all_rows_in_order)
