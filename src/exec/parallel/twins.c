@@ -73,6 +73,7 @@ static Status add_slots(Piece *p, uint32_t table, uint32_t piece)
         n++;
     }
     TRY(make_room(p, (uint64_t)p->n_entries + n));
+    ASSERT(p->entries != NULL);
     Entry *next = p->entries + p->n_entries;
     for (uint32_t i = 0; i < n; i++) {
         const uint64_t slot = g->slots[(first + i) & mask];
