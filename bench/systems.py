@@ -133,8 +133,8 @@ class System:
         c.close()
 
     def settle(self):
-        """Statistics and all dirty pages written, so that no work of the past is in what is measured next."""
-        self.do("vacuum analyze", "checkpoint")
+        """Statistics, frozen rows and all dirty pages written, so that no work of the past is in what is measured next."""
+        self.do("vacuum (freeze, analyze)", "checkpoint")
 
     def cpu_seconds(self):
         """User and system time of its processes, those too that have ended."""

@@ -9,6 +9,7 @@
 #include "bind/walk.h"
 #include "expr/fold.h"
 #include "plan/order.h"
+#include "types/text/collator.h"
 
 enum { READERS_MAX = 16, CTES_MAX = 16 }; /* the statement is searched once for each WITH query */
 
@@ -162,6 +163,9 @@ static Status add_column_condition(const Search *s, const LogicalColumn *c, Expr
     Planner *p = s->p;
     const Expr *column, *arms[READERS_MAX], *either;
     bool plain;
+    if (!collator_is_deterministic(c->type.collator)) {
+        return ST_OK; /* a test under another collation would tell apart values that the query takes as equal */
+    }
     TRY(expr_column(&p->b, c->id, &c->type, -1, &column));
     for (uint32_t i = 0; i < s->n; i++) {
         TRY(reader_says(p, &s->readers[i], column, &arms[i]));

@@ -10,6 +10,7 @@
 #include <stdio.h>
 
 #include "base/try.h"
+#include "storage/frozen/frozen.h"
 #include "storage/health.h"
 #include "storage/salvage_int.h"
 #include "storage/seal/encryption_int.h"
@@ -151,6 +152,9 @@ Status page_set_aside(Ctx *cx, Store *s, PageId id, ObjId owner)
     err_clear(cx->err);
     if (salvage_page_is_newer(s, id)) {
         return ST_OK; /* it is not damaged, and the repair keeps its rows as they are */
+    }
+    if (page_is_frozen(s, id)) {
+        return ST_OK; /* its row group is damaged, and it lacks no change: it can only have had row locks */
     }
     TRY(op_begin(cx, s, &need, &op));
     Status st = buf_fix_redo(cx, s, id, &f, &valid);

@@ -478,7 +478,8 @@ void store_stop_threads(Store *s)
 static void clean_stop(Ctx *cx, Store *s)
 {
     Status st = store_checkpoint(cx, s);
-    while (st == ST_OK && frozen_punch_some(s)) {
+    for (bool has_more = true; st == ST_OK && has_more;) {
+        st = frozen_punch_some(cx, s, &has_more);
     }
     if (st == ST_OK) {
         /* Nothing but the two checkpoint records since: redo has nothing to do. */

@@ -33,7 +33,7 @@ static uint8_t *copy_of(const Store *s, uint32_t i)
 /* ---- choosing and copying ---- */
 
 /* Takes a copy of a dirty frame; false when it is clean, latched, being written, or dirty only since `below`. */
-static bool take_copy(Store *s, BufFrame *f, Lsn below)
+static bool take_copy(Store *s, BufFrame *f, Lsn below, const PageChoice *choice)
 {
     Writer *wr = &s->writer;
     uint64_t rec = atomic_load_explicit(&f->rec_lsn, memory_order_acquire);
@@ -45,7 +45,7 @@ static bool take_copy(Store *s, BufFrame *f, Lsn below)
     }
     /* Only this thread cleans (P3), so rec_lsn can only have gone from zero to something meanwhile. */
     rec = atomic_load_explicit(&f->rec_lsn, memory_order_acquire);
-    if (rec == 0) {
+    if (rec == 0 || (choice != NULL && !choice->wants(choice, page_header_const(f->page)))) {
         frame_unlatch(f);
         return false;
     }
@@ -61,23 +61,23 @@ static bool take_copy(Store *s, BufFrame *f, Lsn below)
     return true;
 }
 
-static void collect_range(Store *s, uint32_t from, uint32_t to, Lsn below)
+static void collect_range(Store *s, uint32_t from, uint32_t to, Lsn below, const PageChoice *choice)
 {
     Writer *wr = &s->writer;
     BufPool *p = &s->pool;
     for (uint32_t i = dirty_next(p, from); i < to && wr->n < wr->max; i = dirty_next(p, i + 1)) {
-        if (take_copy(s, &p->frames[i], below)) {
+        if (take_copy(s, &p->frames[i], below, choice)) {
             wr->sweep = i + 1;
         }
     }
 }
 
 /* Once around the pool at most, from where the last batch ended. */
-static void collect(Store *s, Lsn below)
+static void collect(Store *s, Lsn below, const PageChoice *choice)
 {
     uint32_t start = s->writer.sweep;
-    collect_range(s, start, pool_frames_made(&s->pool), below);
-    collect_range(s, 0, start, below);
+    collect_range(s, start, pool_frames_made(&s->pool), below, choice);
+    collect_range(s, 0, start, below, choice);
 }
 
 /* ---- writing ---- */
@@ -204,7 +204,7 @@ static void take_back(Store *s)
     }
 }
 
-Status writer_batch_and_unlock(Ctx *cx, Store *s, Lsn below, uint32_t *out_written)
+static Status batch_and_unlock(Ctx *cx, Store *s, Lsn below, const PageChoice *choice, uint32_t *out_written)
 {
     Writer *wr = &s->writer;
     Status st = ST_OK;
@@ -212,7 +212,7 @@ Status writer_batch_and_unlock(Ctx *cx, Store *s, Lsn below, uint32_t *out_writt
     if (store_failed(s) || atomic_load_explicit(&s->read_only, memory_order_acquire)) {
         st = store_failed_error(s, cx->err);
     } else {
-        collect(s, below);
+        collect(s, below, choice);
         st = wr->n > 0 ? write_batch(cx, s, newest_lsn(s)) : ST_OK;
     }
     if (st == ST_OK) {
@@ -227,6 +227,20 @@ Status writer_batch_and_unlock(Ctx *cx, Store *s, Lsn below, uint32_t *out_writt
     *out_written = st == ST_OK ? wr->n : 0;
     writer_end_batch(s);
     return st;
+}
+
+Status writer_batch_and_unlock(Ctx *cx, Store *s, Lsn below, uint32_t *out_written)
+{
+    return batch_and_unlock(cx, s, below, NULL, out_written);
+}
+
+Status writer_write_chosen(Ctx *cx, Store *s, Lsn below, const PageChoice *choice)
+{
+    for (uint32_t written = s->writer.max; written == s->writer.max;) {
+        mutex_lock(&s->writer.mutex);
+        TRY(batch_and_unlock(cx, s, below, choice, &written));
+    }
+    return ST_OK;
 }
 
 void writer_end_batch(Store *s)
@@ -424,7 +438,7 @@ static bool step_ok(Ctx *cx, Store *s, Status st)
  */
 static bool writer_round(Ctx *cx, Store *s)
 {
-    bool ok = true, converts = false;
+    bool ok = true, converts = false, punches = false;
     uint32_t written = 1;
     if (store_failed(s) || atomic_load_explicit(&s->read_only, memory_order_acquire)) {
         return false;
@@ -436,7 +450,7 @@ static bool writer_round(Ctx *cx, Store *s)
     ok = step_ok(cx, s, wal_trim(cx, s->wal)) && ok;
     ok = step_ok(cx, s, write_what_is_due(cx, s)) && ok;
     ok = step_ok(cx, s, space_reclaim(cx, s, false)) && ok;
-    const bool punches = frozen_punch_some(s);
+    ok = step_ok(cx, s, frozen_punch_some(cx, s, &punches)) && ok;
     (void)step_ok(cx, s, encryption_work(cx, s, &converts));
     if (checkpoint_due(s)) {
         ok = step_ok(cx, s, checkpoint_run(cx, s)) && ok;

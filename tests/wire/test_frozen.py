@@ -81,6 +81,21 @@ def cold_rows_shrink_by_themselves_and_stay_the_same():
         assert_sound(s)
 
 
+def old_rows_do_not_depend_on_the_log():
+    with server.Server(PROGRAM, *NEVER) as s:
+        rows(s, TABLE)
+        s.stop()
+        s.start()
+        expected, plain, plain_blocks = rows(s, "select count(*), sum(few) from t"), size(s), blocks(s)
+        freeze(s)
+        wait_until(lambda: blocks(s) < plain_blocks - plain / 3, "the file to shrink")
+        s.kill()
+        for segment in pathlib.Path(s.data, "wal").glob("*.wal"):
+            segment.unlink()
+        assert run("repair", "--yes", s.data).returncode == 0
+        assert rows(s.start(), "select count(*), sum(few) from t") == expected
+
+
 def frozen_rows_change_as_others_do():
     changes = """update t set note = note || ' and more', few = 9 where id % 997 = 0;
         delete from t where id between 20000 and 29000; insert into t values (0, 1);
@@ -142,6 +157,7 @@ def repair_keeps_frozen_rows():
         freeze(s)
         rows(s, "update t set few = 99 where id = 30000")
         expected = rows(s, DIGEST)
+        rows(s, "begin; select from t where id % 50 = 0 for share; prepare transaction 'locks'")
         s.stop()
         damage(s, lambda page: True)  # the first extent map
         assert run("repair", "--yes", s.data).returncode == 0
@@ -155,6 +171,7 @@ def repair_keeps_frozen_rows():
         assert run("check", s.data).returncode != 0
         assert run("repair", "--yes", s.data).returncode == 0
         s.start()
+        rows(s, "rollback prepared 'locks'")
         assert 50000 < int(rows(s, "select count(*) from t")[0][0]) < 60000
         assert_sound(s)
 
@@ -181,6 +198,6 @@ def followers_freeze_and_thaw_with_the_leader():
         assert c.leader().rows(DIGEST) == expected
 
 
-tap.run(cold_rows_shrink_by_themselves_and_stay_the_same, frozen_rows_change_as_others_do,
-        a_cursor_outlives_its_row_groups, a_backup_has_the_frozen_rows, repair_keeps_frozen_rows,
-        followers_freeze_and_thaw_with_the_leader)
+tap.run(cold_rows_shrink_by_themselves_and_stay_the_same, old_rows_do_not_depend_on_the_log,
+        frozen_rows_change_as_others_do, a_cursor_outlives_its_row_groups, a_backup_has_the_frozen_rows,
+        repair_keeps_frozen_rows, followers_freeze_and_thaw_with_the_leader)

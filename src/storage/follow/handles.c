@@ -64,6 +64,7 @@ static Status follow_op(Ctx *cx, StoreObject *o, const ReplayedPage *page, const
     case MAP_ADD_EXTENT: return follow_extent(cx, o, unit_of_page(page), index, load_u32(op + 4));
     case MAP_ADD_DIR: o->dirs_made += index == o->dirs_made && load_u64(op + 8) != 0; return ST_OK;
     case MAP_ADD_MAP: return follow_map(cx, o, (size_t)page->index * DIR_MAPS + index, (PageId){load_u64(op + 8)});
+    case MAP_CUT_EXTENTS: atomic_store(&o->is_dropped, true); return ST_OK; /* or a promotion would freeze it */
     default: return ST_OK;
     }
 }

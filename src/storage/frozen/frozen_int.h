@@ -119,8 +119,10 @@ STATUS group_rebuild(Ctx *cx, Store *s, BufFrame *f, PageId id, ObjId object);
 
 /* ---- holes.c ---- */
 
-/* Gives the blocks of some frozen pages back. Returns whether it has stopped with more to do at once. */
-bool frozen_punch_some(Store *s);
+/* Gives the blocks of some frozen pages back. No latch is held. */
+STATUS frozen_punch_some(Ctx *cx, Store *s, bool *out_has_more);
+/* Writes the dirty pages of an extent, so that they no longer depend on its row group (N7). */
+STATUS extent_write_pages(Ctx *cx, Store *s, uint32_t extent);
 STATUS page_allocate(Ctx *cx, Store *s, PageId id);
 
 /* ---- check.c ---- */
@@ -140,7 +142,14 @@ void frozen_load_surveyed(Store *s);
 STATUS frozen_restore_entries(Ctx *cx, Store *s, const ExtentEntry *claims);
 void frozen_survey_end(Store *s);
 
-/* ---- read_ahead.c of storage ---- */
+/* ---- writer.c and read_ahead.c of storage ---- */
+
+typedef struct PageChoice {
+    bool (*wants)(const struct PageChoice *choice, const PageHeader *header);
+    uint32_t extent;
+} PageChoice;
+/* Writes the chosen pages that have been dirty since before `below`, unless they are latched exclusively just then. */
+STATUS writer_write_chosen(Ctx *cx, Store *s, Lsn below, const PageChoice *choice);
 
 void buf_read_together(Ctx *cx, Store *s, const uint64_t *ids, unsigned n);
 

@@ -6,9 +6,10 @@
  */
 #include "storage/frozen/frozen_int.h"
 
+#include "base/try.h"
 #include "storage/follow/follow.h"
 
-enum { EXTENTS_PER_STEP = 16 };
+enum { EXTENTS_PER_STEP = 64 };
 
 Status page_allocate(Ctx *cx, Store *s, PageId id)
 {
@@ -64,21 +65,49 @@ static bool may_have_unpunched(Store *s)
     return may;
 }
 
-bool frozen_punch_some(Store *s)
+static bool holds_group(const PageChoice *choice, const PageHeader *header)
+{
+    (void)choice;
+    return header->type == PAGE_GROUP;
+}
+
+/* A follower replays committed records only, and each start replays them again. */
+static Lsn lasting_end(Store *s)
+{
+    if (store_is_follower(s)) {
+        return (Lsn){atomic_load(&s->following.position)};
+    }
+    wal_request(s, wal_complete(s->wal)); /* nobody waits for a freeze */
+    return wal_durable(s);
+}
+
+Status frozen_punch_some(Ctx *cx, Store *s, bool *out_has_more)
 {
     unsigned done = 0;
     uint32_t extent = 0;
     uint64_t pages = 0;
+    *out_has_more = false;
     if (!may_have_unpunched(s)) {
-        return false;
+        return ST_OK;
     }
-    /* A follower replays committed records only, and each start replays them again. */
-    const Lsn durable = store_is_follower(s) ? LSN_MAX : wal_durable(s);
+    const Lsn lasting = lasting_end(s);
+    TRY(writer_write_chosen(cx, s, lasting, &(PageChoice){.wants = holds_group})); /* N7 */
     mutex_lock(&s->writer.mutex);
-    for (; done < EXTENTS_PER_STEP && take_due(s, durable, &extent, &pages); done++) {
+    for (; done < EXTENTS_PER_STEP && take_due(s, lasting, &extent, &pages); done++) {
         SYNC_POINT("frozen.before_punch");
         punch_pages_locked(s, extent, pages);
     }
     writer_end_batch(s);
-    return done == EXTENTS_PER_STEP;
+    *out_has_more = done == EXTENTS_PER_STEP;
+    return ST_OK;
+}
+
+static bool is_in_extent(const PageChoice *choice, const PageHeader *header)
+{
+    return extent_of((PageId){header->id}) == choice->extent;
+}
+
+Status extent_write_pages(Ctx *cx, Store *s, uint32_t extent)
+{
+    return writer_write_chosen(cx, s, LSN_MAX, &(PageChoice){.wants = is_in_extent, .extent = extent});
 }

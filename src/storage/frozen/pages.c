@@ -83,6 +83,7 @@ Status group_dissolve(Ctx *cx, StoreObject *o, uint32_t start)
     for (uint64_t left = frozen_get(o->store, extent).frozen; left != 0; left &= left - 1) {
         TRY(page_thaw(cx, o, extent_page(extent, (unsigned)__builtin_ctzll(left))));
     }
+    TRY(frozen_get(o->store, extent).group.v != 0 ? extent_write_pages(cx, o->store, extent) : ST_OK);
     return group_free(cx, o, extent);
 }
 
