@@ -10,7 +10,7 @@
 #include <stdio.h>
 
 #include "base/try.h"
-#include "storage/frozen/frozen.h"
+#include "storage/frozen/frozen_int.h"
 #include "storage/health.h"
 #include "storage/salvage_int.h"
 #include "storage/seal/encryption_int.h"
@@ -162,6 +162,9 @@ Status page_set_aside(Ctx *cx, Store *s, PageId id, ObjId owner)
         const PageHeader *header = page_header_const(f->page);
         if (valid && header->type != PAGE_LOST && owner.v != 0 && header->object != owner.v) {
             log_error(s->log, LOG_WARNING, &cause, "passing over a page of another table or index");
+        } else if (!valid && frozen_get(s, extent_of(id)).is_unknown && page_all_zero(f->page)) {
+            buf_drop(f); /* it stays unreadable as it is, and a repair may find it in a row group */
+            f = NULL;
         } else if (!valid && s->config.entry_log != NULL) { /* The record would destroy the other replicas' page too. */
             atomic_fetch_add(&s->damaged_reads, 1);
             st = ST_CORRUPTED;
@@ -170,7 +173,9 @@ Status page_set_aside(Ctx *cx, Store *s, PageId id, ObjId owner)
             page_save_original(s, id, f->page);
             replace_by_lost(&op, f);
         }
-        buf_unfix(f);
+        if (f != NULL) {
+            buf_unfix(f);
+        }
     }
     op_end(&op);
     if (st == ST_CORRUPTED && s->config.entry_log != NULL) {

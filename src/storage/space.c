@@ -165,8 +165,9 @@ static Status load_map(Ctx *cx, Store *s, uint32_t first, uint32_t n, bool last,
         st = group_has_pages(cx, s, first, n, out_there);
     }
     if (st == ST_OK && *out_there && !is_map) {
+        frozen_load_unknown(s, first, n);
         (void)page_damaged(cx, s, extent_map_page(first), OBJ_NONE, "it is not a valid map of the space in use");
-        log_error(s->log, LOG_WARNING, cx->err, "opening the data file; tables can be read, but may fail to grow");
+        log_error(s->log, LOG_WARNING, cx->err, "opening the data file; tables may fail to grow, and their frozen rows need a repair");
         err_clear(cx->err);
     }
     return st;

@@ -171,7 +171,6 @@ def repair_keeps_frozen_rows():
         assert run("check", s.data).returncode != 0
         assert run("repair", "--yes", s.data).returncode == 0
         s.start()
-        rows(s, "rollback prepared 'locks'")
         assert 50000 < int(rows(s, "select count(*) from t")[0][0]) < 60000
         assert_sound(s)
 

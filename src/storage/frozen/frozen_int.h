@@ -74,6 +74,7 @@ typedef struct FrozenExtent {
     Lsn punch_after; /* its frozen pages may still have blocks, which go when the log is durable up to here */
     uint8_t group_pages;
     bool is_settled, is_mixed;
+    bool is_unknown; /* its map is damaged, so any hole may be a frozen page */
 } FrozenExtent;
 
 static inline uint32_t extent_of(PageId id)
@@ -91,8 +92,9 @@ void frozen_done(Store *s);
 FrozenExtent frozen_get(Store *s, uint32_t extent);
 /* While one thread has the store. `may_have_blocks`: a crash or a copy of the file may have left them to frozen pages. */
 void frozen_load(Store *s, uint32_t extent, const ExtentEntry *e, bool may_have_blocks);
-void frozen_forget(Store *s, uint32_t extent);         /* the extent is free */
-void frozen_note_change(Store *s, PageId id, Lsn lsn); /* a clean page becomes dirty */
+void frozen_load_unknown(Store *s, uint32_t first, uint32_t n); /* likewise, the extents of a damaged map */
+void frozen_forget(Store *s, uint32_t extent);                  /* the extent is free */
+void frozen_note_change(Store *s, PageId id, Lsn lsn);          /* a clean page becomes dirty */
 /* Takes over all of a logged change but its newly frozen pages, under the latches of its record. */
 void frozen_apply(Store *s, uint32_t extent, const GroupChange *change);
 /* A page that is latched exclusively was frozen by the record that ends at `lsn`. Its frame may be bare. */

@@ -74,6 +74,13 @@ void frozen_load(Store *s, uint32_t extent, const ExtentEntry *e, bool may_have_
     }
 }
 
+void frozen_load_unknown(Store *s, uint32_t first, uint32_t n)
+{
+    for (uint32_t extent = first; extent < first + n; extent++) {
+        s->space.frozen.extents[extent].is_unknown = true;
+    }
+}
+
 void frozen_forget(Store *s, uint32_t extent)
 {
     spin_lock(&s->space.lock);
