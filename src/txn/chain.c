@@ -357,11 +357,12 @@ static bool still_running(void *arg)
     epoch_enter(r->t->ts->epoch);
     Status st = chain_holder(&cx, r->t->ts, r->record, &holder);
     epoch_leave(r->t->ts->epoch);
-    return st == ST_OK && holder.v != 0;
+    return st == ST_OK && holder.v != 0 && store_state(r->t->ts->store, NULL) == ST_OK;
 }
 
 Status wait_for_writer(Ctx *cx, Txn *t, TxnId id, UndoPtr record)
 {
     Running r = {t, record};
-    return lock_wait_txn(cx, &t->locks, id, still_running, &r, -1);
+    TRY(lock_wait_txn(cx, &t->locks, id, still_running, &r, -1));
+    return store_state(t->ts->store, cx->err); /* a writer whose rollback has failed never ends */
 }

@@ -694,6 +694,7 @@ Status txn_abort(Ctx *cx, Txn *t)
              */
             st = stop_after_rollback(cx, ts, st);
             txn_abandon(t);
+            lock_txn_ended(ts->locks, t->id); /* its waiters learn that the engine has stopped */
         }
     }
     go_home(t);
