@@ -6,6 +6,7 @@
 #include "base/try.h"
 #include "exec/parallel/pipeline.h"
 #include "os/crew.h"
+#include "storage/frozen/frozen.h"
 #include "txn/reader.h"
 
 enum {
@@ -81,13 +82,26 @@ static uint32_t count_workers(const Team *t, uint64_t pages)
     return pages < n ? (uint32_t)pages : n;
 }
 
+/* Morsels of whole extents end where extents end, so that one worker opens each row group. The first is shorter by so many pages. */
+static uint32_t first_morsel_lacks(const Team *t)
+{
+    return t->morsel_pages % GROUP_PAGES == 0 ? GROUP_PAGES - GROUP_FIRST_ORDINAL : 0;
+}
+
+/* Of the morsel with this number among those of its member. */
+static uint32_t first_page_of(const Team *t, uint32_t number)
+{
+    return number == 0 ? 0 : number * t->morsel_pages - first_morsel_lacks(t);
+}
+
 static void cut_morsels(Team *t, uint64_t pages)
 {
     const uint64_t even = pages / ((uint64_t)t->n_workers * MORSELS_PER_WORKER);
     t->morsel_pages = even < 1 ? 1 : even < MORSEL_PAGES_MAX ? (uint32_t)even : MORSEL_PAGES_MAX;
+    t->morsel_pages -= t->morsel_pages > GROUP_PAGES ? t->morsel_pages % GROUP_PAGES : 0;
     for (uint32_t i = 0; i < t->n_members; i++) {
         t->first_morsel[i] = t->n_morsels;
-        t->n_morsels += (t->member_pages[i] + t->morsel_pages - 1) / t->morsel_pages;
+        t->n_morsels += (t->member_pages[i] + first_morsel_lacks(t) + t->morsel_pages - 1) / t->morsel_pages;
     }
     t->first_morsel[t->n_members] = t->n_morsels;
 }
@@ -102,7 +116,7 @@ static ScanRange range_from(const Team *t, uint32_t morsel)
     }
     return (ScanRange){.first_member = low,
                        .end_member = t->n_members,
-                       .first_page = (morsel - t->first_morsel[low]) * t->morsel_pages,
+                       .first_page = first_page_of(t, morsel - t->first_morsel[low]),
                        .end_page = UINT32_MAX};
 }
 
@@ -139,7 +153,7 @@ bool worker_begin_morsel(Worker *w, uint32_t *out_morsel)
     }
     w->range = range_from(t, *out_morsel);
     w->range.end_member = w->range.first_member + 1;
-    w->range.end_page = w->range.first_page + t->morsel_pages;
+    w->range.end_page = first_page_of(t, *out_morsel - t->first_morsel[w->range.first_member] + 1);
     w->is_at_start = true;
     return true;
 }
