@@ -4,11 +4,13 @@
  * Key idea: the transaction leaves its session as at PREPARE, and stays an ordinary running writer until a thread has undone it. So
  * snapshots, checkpoints, recovery and followers know nothing of this. When all threads are busy, a session rolls back for itself.
  *
- * A1  No object is freed while such a rollback runs: a temporary table is dropped without waiting for locks.
+ * A1  No object is freed while such a rollback runs: a temporary table is dropped without waiting for locks. After a failover
+ *     the new leader's losers take the place of such rollbacks, so they count too.
  */
 #include "txn/give_up.h"
 
 #include "base/try.h"
+#include "txn/replay/replay_int.h"
 #include "txn/txn_int.h"
 
 enum { LOOK_US = 2000 };
@@ -30,7 +32,7 @@ bool undoers_are_busy(TxnSystem *ts)
             return true;
         }
     }
-    return false;
+    return ts->replayer != NULL && atomic_load(&ts->replayer->has_losers);
 }
 
 Status undoers_wait(Ctx *cx, TxnSystem *ts)

@@ -152,9 +152,9 @@ Status txn_promote(Ctx *cx, TxnSystem *ts, Lsn end, Status (*replayed)(void *arg
     TRY(replayed != NULL ? replayed(arg, cx) : ST_OK);
     mutex_lock(&ts->purge_mutex);
     Status st = take_over_locked(cx, ts);
+    atomic_store(&r->has_losers, st == ST_OK && r->losers.n > 0); /* before purge can free their tables */
     mutex_unlock(&ts->purge_mutex);
-    if (st == ST_OK && r->losers.n > 0) {
-        atomic_store(&r->has_losers, true);
+    if (atomic_load(&r->has_losers)) {
         st = os_thread_start("losers", losers_main, r, cx->err, &r->losers_thread);
     }
     if (st != ST_OK) { /* a checkpoint would lack what the prepared transactions have not got back */

@@ -513,6 +513,22 @@ static void a_stop_leaves_losers_to_the_next_leader(void **state)
     OK(leader, txn_abort(&leader->cx, large));
 }
 
+static void a_dropped_table_outlives_its_losers(void **state)
+{
+    PAIR(state);
+    Txn *large = begin(leader, TXN_READ_COMMITTED), *dropper = begin(leader, TXN_READ_COMMITTED);
+    uint64_t left = 0;
+    (void)insert_rows(leader, large, 0, 2000);
+    OK(leader, txn_drop_object(&leader->cx, dropper, leader->table->ref));
+    commit(leader, dropper);
+    replay(p);
+    follower->ts->replayer->losers_stop = true; /* so the rollback is still to come */
+    promote(&p->follower);
+    OK(follower, txn_purge(&follower->cx, follower->ts, &left));
+    assert_int_equal(pending_count(follower->ts), 1);
+    OK(leader, txn_abort(&leader->cx, large));
+}
+
 static void a_damaged_page_stops_the_follower(void **state)
 {
     PAIR(state);
@@ -576,6 +592,7 @@ int main(void)
         STORY(promotion_ends_losers_and_keeps_prepared_ones),
         STORY(an_id_that_was_shown_is_not_given_out_again),
         STORY(a_stop_leaves_losers_to_the_next_leader),
+        STORY(a_dropped_table_outlives_its_losers),
         STORY(a_damaged_page_stops_the_follower),
         STORY(a_throttled_leader_delays_operations),
     };
