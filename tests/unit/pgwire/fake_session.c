@@ -181,6 +181,11 @@ void engine_set_server_usage(Engine *e, ServerUsageFn *fn, void *arg)
     (void)e, (void)fn, (void)arg;
 }
 
+void engine_set_busy_processors(Engine *e, unsigned n)
+{
+    (void)e, (void)n;
+}
+
 uint32_t engine_temp_files_open_max(Engine *e)
 {
     return (void)e, 0;
