@@ -75,10 +75,24 @@ static bool holds_group(const PageChoice *choice, const PageHeader *header)
 static Lsn lasting_end(Store *s)
 {
     if (store_is_follower(s)) {
-        return (Lsn){atomic_load(&s->following.position)};
+        return lsn_min((Lsn){atomic_load(&s->following.position)}, wal_durable(s));
     }
     wal_request(s, wal_complete(s->wal)); /* nobody waits for a freeze */
     return wal_durable(s);
+}
+
+/* A hole is a change of the file, as a written page is: no recovery may end before the record that caused it. */
+static Status raise_page_mark_locked(Ctx *cx, Store *s, Lsn lasting)
+{
+    if (lsn_le(lasting, s->marks.pages)) {
+        return ST_OK;
+    }
+    Status st = marks_note_pages_locked(cx, s, lasting);
+    st = st == ST_OK ? file_sync(s->data, cx->err) : st;
+    if (st != ST_OK) {
+        store_set_read_only(s, cx->err);
+    }
+    return st;
 }
 
 Status frozen_punch_some(Ctx *cx, Store *s, bool *out_has_more)
@@ -93,13 +107,14 @@ Status frozen_punch_some(Ctx *cx, Store *s, bool *out_has_more)
     const Lsn lasting = lasting_end(s);
     TRY(writer_write_chosen(cx, s, lasting, &(PageChoice){.wants = holds_group})); /* N7 */
     mutex_lock(&s->writer.mutex);
-    for (; done < EXTENTS_PER_STEP && take_due(s, lasting, &extent, &pages); done++) {
+    const Status st = raise_page_mark_locked(cx, s, lasting);
+    for (; st == ST_OK && done < EXTENTS_PER_STEP && take_due(s, lasting, &extent, &pages); done++) {
         SYNC_POINT("frozen.before_punch");
         punch_pages_locked(s, extent, pages);
     }
     writer_end_batch(s);
     *out_has_more = done == EXTENTS_PER_STEP;
-    return ST_OK;
+    return st;
 }
 
 static bool is_in_extent(const PageChoice *choice, const PageHeader *header)
