@@ -163,6 +163,7 @@ static Status put_values(Rebuilding *r, unsigned column, unsigned width, uint8_t
     const HeapHead *h = heap_head(r->page);
     ColumnReader *reader = NULL;
     HeapColumnOut out = {.data = array, .nulls = r->nulls};
+    ASSERT(width >= HEAP_W1 && width <= HEAP_STRING);
     arena_reset(&r->arena);
     TRY(open_column(r, column, width, &reader));
     TRY(column_decode(r->cx, reader, r->head.first_row[r->index], h->n_used, NULL, &r->arena, &out));

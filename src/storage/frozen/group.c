@@ -256,13 +256,12 @@ Status group_damaged(Ctx *cx, const GroupReader *r, const char *what)
 static Status reader_on(Ctx *cx, BufFrame *head, uint32_t extent, GroupReader *out_reader)
 {
     const GroupHead *h = group_head(head->page);
-    GroupReader r = {.store = head->pool->store, .head = head, .first_page = extent_page(extent, 0), .bytes = h->bytes};
+    *out_reader = (GroupReader){head->pool->store, head, extent_page(extent, 0), h->bytes};
     if (!group_head_ok(head->page) || h->extent != extent || !group_is_whole(h)) {
-        const Status st = group_damaged(cx, &r, "it is not the first page of a row group");
-        group_close(&r);
+        const Status st = group_damaged(cx, out_reader, "it is not the first page of a row group");
+        buf_unfix(head);
         return st;
     }
-    *out_reader = r;
     return ST_OK;
 }
 
@@ -364,7 +363,7 @@ Status group_read(Ctx *cx, const GroupReader *r, uint32_t offset, uint32_t len, 
 Status group_rebuild(Ctx *cx, Store *s, BufFrame *f, PageId id, ObjId object)
 {
     BufFrame *head = NULL;
-    GroupReader r;
+    GroupReader r = {0};
     const PageId head_id = frozen_get(s, extent_of(id)).group;
     if (s->registry.rebuild_page == NULL || extent_of(head_id) == 0 || page_is_frozen(s, head_id)) {
         return page_damaged(cx, s, id, object, "it is frozen, and has no row group");
