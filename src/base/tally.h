@@ -33,6 +33,8 @@ typedef enum WaitEvent {
     WAIT_SLEEP,
     WAIT_SESSION_END, /* of another one, which was told to end */
     WAIT_ROLE_QUEUE,  /* for its turn under role_max_statements */
+    WAIT_GROUP,       /* for the answer of another group of a cluster */
+    WAIT_DECISION,    /* of a distributed transaction whose rows it reads */
     WAIT_EVENTS
 } WaitEvent;
 

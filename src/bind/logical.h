@@ -68,6 +68,8 @@ typedef enum LogicalKind {
     LOGICAL_RECURSIVE, /* WITH RECURSIVE: base, step over a work table */
     LOGICAL_LOCK,      /* FOR UPDATE and the like */
     LOGICAL_MODIFY,    /* INSERT, UPDATE, DELETE, MERGE; produces RETURNING's columns */
+    LOGICAL_REMOTE,    /* the rows that a fragment gives in one or more groups (plan/shard); the binder makes none */
+    LOGICAL_ROUTE,     /* hands each row of its child to a fragment in the group of its key; the binder makes none */
 } LogicalKind;
 
 typedef enum LogicalJoinKind {
@@ -285,6 +287,8 @@ struct Logical {
             uint32_t n;
         } lock;
         LogicalModify modify;
+        const struct LogicalRemote *remote;
+        const struct LogicalRoute *route;
     } u;
 };
 
@@ -347,6 +351,7 @@ typedef struct LogicalStatement {
     const LogicalPlace *places; /* of a cursor's query, for WHERE CURRENT OF */
     uint32_t n_places;
     bool places_locked;   /* they are those of the tables that it locks; otherwise of the one that it reads */
+    const struct SplitStatement *split; /* how it is divided among groups (plan/shard); NULL: it is not */
     ColumnId next_column; /* ids from here on are free for rewrites */
 } LogicalStatement;
 

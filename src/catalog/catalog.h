@@ -98,6 +98,7 @@ struct CatView {
     struct LargeObjects *large_objects; /* private: the descriptors that this transaction has opened */
     uint64_t regclass_reads; /* counts the names that were read as values of regclass */
     CatObserver *observer;   /* NULL = none */
+    struct OidTape *oid_tape; /* records or replays the OIDs of a definition (shard/oid_tape.h); NULL = neither */
 };
 
 /* ST_INVALID_CATALOG_NAME when there is no such database. */
@@ -352,6 +353,7 @@ typedef struct CatRelation {
     uint32_t n_parents, n_children;
     Oid *parents, *children;
     const struct CatPartitioning *partitioning; /* NULL: it is not partitioned */
+    const struct CatPlacement *placement;       /* NULL: neither distributed nor a reference table (shard/placement.h) */
     uint16_t n_triggers;
     const struct CatTrigger *triggers; /* of users, by name (trigger.h) */
     CatTriggerEvents fires;

@@ -98,6 +98,8 @@ typedef struct ExecEnv {
     const struct Op *shared_pipeline; /* of a parallel worker: the top of the leader's. NULL = it is no worker */
     ExecMoment as_of;
     const struct ExecPast *past; /* NULL: no plan scans the past */
+    const struct ExecRemote *remote; /* shard/remote.h; NULL: no plan runs fragments */
+    const struct ExecInputs *inputs; /* of a fragment: the rows that its coordinator has sent; otherwise NULL */
 } ExecEnv;
 
 typedef struct Exec Exec;

@@ -277,6 +277,8 @@ static Status build_kind(Planner *p, const Rel *r, Exprs *conds, PlanOrder *orde
     case LOGICAL_SET_OPERATION: return build_set_operation(p, r, conds, order, out);
     case LOGICAL_RECURSIVE: return build_recursive(p, r, out);
     case LOGICAL_MODIFY: return build_modify(p, r, out);
+    case LOGICAL_REMOTE:
+    case LOGICAL_ROUTE:
     case LOGICAL_WINDOW:
     case LOGICAL_SCAN:
     case LOGICAL_FILTER:

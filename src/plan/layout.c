@@ -821,6 +821,8 @@ static Status lay_kind(Planner *p, Physical **io, Wanted w, uint32_t mark)
     case PHYSICAL_LOCK_ROWS: return lay_lock(p, n, w);
     case PHYSICAL_MODIFY: return lay_modify(p, n);
     case PHYSICAL_MERGE_INTO: return lay_merge_into(p, n);
+    case PHYSICAL_REMOTE:
+    case PHYSICAL_ROUTE:
     case PHYSICAL_KIND_COUNT: break;
     }
     return err_set(p->cx->err, ST_INTERNAL, "no layout for node %d", (int)n->kind);

@@ -56,6 +56,8 @@ typedef enum PhysicalKind {
     PHYSICAL_LOCK_ROWS,
     PHYSICAL_MODIFY,
     PHYSICAL_MERGE_INTO,
+    PHYSICAL_REMOTE, /* gathers the rows of a fragment from groups */
+    PHYSICAL_ROUTE,  /* deals its child's rows out to groups, which insert them */
     PHYSICAL_KIND_COUNT
 } PhysicalKind;
 
@@ -405,6 +407,8 @@ struct Physical {
         PhysicalLockRows lock;
         PhysicalModify modify;
         PhysicalMergeInto merge_into;
+        struct PhysicalRemote *remote;
+        struct PhysicalRoute *route;
     } u;
 };
 

@@ -732,6 +732,8 @@ typedef struct SessionPrivate {
     SessionAudit audit;
     bool automatic; /* it analyses tables by itself, and is in nobody's way */
     TempTables temp;
+    struct Coordinator *coordinator; /* shard/remote.h; NULL until it first uses another group */
+    struct Participant *participant; /* NULL unless it serves the session of another group */
     SessionNotify *notify; /* NULL until it first listens or notifies */
 
     Notice *notices, **last_notice, *told; /* `told`: the one given out last */

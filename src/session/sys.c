@@ -182,6 +182,8 @@ static const struct {
     [WAIT_SLEEP] = {"Timeout", "PgSleep"},
     [WAIT_CLIENT_WRITE] = {"Client", "ClientWrite"},
     [WAIT_ROLE_QUEUE] = {"IPC", "RoleStatementQueue"},
+    [WAIT_GROUP] = {"IPC", "RemoteGroup"},
+    [WAIT_DECISION] = {"IPC", "CommitDecision"},
     [WAIT_SESSION_END] = {"IPC", "BackendTermination"},
 };
 

@@ -251,6 +251,8 @@ static const char *refused_operator(const Shaper *s, const Logical *l)
     case LOGICAL_CTE_SCAN:
     case LOGICAL_RECURSIVE: return "a WITH query that is recursive, materialized or used twice";
     case LOGICAL_LOCK: return "FOR UPDATE or FOR SHARE";
+    case LOGICAL_REMOTE:
+    case LOGICAL_ROUTE: return "a table in several groups";
     case LOGICAL_INPUT:
     case LOGICAL_MODIFY: return "a statement that changes rows";
     }

@@ -200,7 +200,10 @@ static Status save_job(Ctx *cx, CatView *v, const RosterJob *job)
                              [rdb_cluster_job_started_at] = time_value(job->started_us),
                              [rdb_cluster_job_ended_at] =
                                  job->state != JOB_RUNNING ? time_value(job->ended_us) : heap_null(),
-                             [rdb_cluster_job_detail] = cat_text(job->detail)};
+                             [rdb_cluster_job_detail] = cat_text(job->detail),
+                             [rdb_cluster_job_dbid] = heap_null(),
+                             [rdb_cluster_job_shard] = heap_null(),
+                             [rdb_cluster_job_group_id] = heap_null()};
     return put_row(cx, v, CAT_rdb_cluster_job, rdb_cluster_job_id_index, row);
 }
 

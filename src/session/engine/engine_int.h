@@ -78,6 +78,12 @@ struct Engine {
     struct Slots *slots;
     struct Replica *replica;             /* NULL on a single server (session/replica/replica_int.h) */
     const struct EngineCluster *cluster; /* EngineOptions */
+    const struct ShardLinks *links;      /* EngineOptions, or those of debug_groups */
+    struct LocalGroups *local_groups;    /* of debug_groups; otherwise NULL */
+    struct Participants *participants;   /* the sessions that serve other groups; NULL without links */
+    struct Decisions *decisions;         /* of distributed transactions; NULL without links */
+    struct Partitioner *partitioner;     /* the partition manager; NULL unless the engine leads home */
+    struct SequenceRanges *ranges;       /* that home has given to this group; NULL in home and without links */
     _Atomic bool is_follower;            /* read by engine_follows */
     uint8_t secret[ENGINE_SECRET_BYTES];
     int64_t start_us;        /* since 2000, as timestamps are */
