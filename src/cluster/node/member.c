@@ -51,6 +51,20 @@ static Status obtain_id(Ctx *cx, ClusterNode *node)
     return ST_OK;
 }
 
+/* A full disk holds the node up, as it does during a copy. Asking again is the same request (J2). */
+static Status obtain_id_when_there_is_room(Ctx *cx, ClusterNode *node)
+{
+    Status st = obtain_id(cx, node);
+    while (st == ST_DISK_FULL) {
+        log_error(node->log, LOG_ERROR, cx->err, "joining the cluster");
+        err_clear(cx->err);
+        pause_after_failure(node);
+        TRY(ctx_poll(cx));
+        st = obtain_id(cx, node);
+    }
+    return st;
+}
+
 void node_remember_members(ClusterNode *node)
 {
     if (raft_state(node->group).members_index == node->members_index) {
@@ -192,7 +206,7 @@ static NodeStep run_replicas(Ctx *cx, ClusterNode *node)
 
 static NodeStep run_member(Ctx *cx, ClusterNode *node)
 {
-    if (obtain_id(cx, node) != ST_OK || node_open_peers(node, cx->err) != ST_OK) {
+    if (obtain_id_when_there_is_room(cx, node) != ST_OK || node_open_peers(node, cx->err) != ST_OK) {
         return node_fail(node, cx->err);
     }
     char cluster[PEER_CLUSTER_TEXT_BYTES];
