@@ -48,6 +48,7 @@ Status frozen_scan_read(Op *op, FrozenScan *f, const GroupQuery *query, uint32_t
     TRY(f->group == NULL ? group_scan_new(e->cx, &e->budget, &f->group) : ST_OK);
     if (!f->is_entered) {
         f->is_entered = true;
+        groups_prefetch(query->object, f->start);
         st = txn_enter_group(e->cx, e->env->txn, f->group, query, f->start, &f->frozen);
     }
     st = st == ST_OK ? read_run(op, f, ordinal, end, io_batch) : st;

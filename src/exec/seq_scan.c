@@ -30,6 +30,7 @@ enum {
     STRING_PAGES = 8,         /* string areas of a fill */
     OVERFLOW_BYTES = 4 << 20, /* of one slice, beyond its first value */
     ARENA_CHUNK_BYTES = 64 * 1024,
+    STRETCH_PAGES_MAX = 32 * GROUP_PAGES,
 };
 
 typedef struct SeqScan {
@@ -54,6 +55,9 @@ typedef struct SeqScan {
     uint32_t fetched;     /* up to this row overflow values have been read */
     uint32_t overflow_at; /* first row of the page whose overflow words stand in `columns` */
     uint32_t page, n_pages;
+    /* Once it has turned round, the pages first_left..end_left-1 are read after page..n_pages-1, in stretches from their end. */
+    uint32_t first_left, end_left, stretch_pages;
+    bool wants_extremes;
     ReadAhead ahead;
     FrozenScan frozen;
     uint32_t fill_pages; /* most pages of the next fill: few at first, somebody may want one row only */
@@ -247,7 +251,8 @@ static Status read_frozen(Op *op, SeqScan *s, uint32_t *out_pages, uint32_t *out
                               .preds = s->tests.v,
                               .n_preds = s->tests.n,
                               .columns = s->columns,
-                              .n_columns = s->map.n};
+                              .n_columns = s->map.n,
+                              .wants_extremes = s->wants_extremes};
     GroupBatch batch = {.tids = s->tids != NULL ? s->tids + s->n_rows : NULL, .strings = &s->heap};
     aim_columns(op, s);
     memset(s->page_marks, 0, sizeof s->page_marks);
@@ -315,6 +320,35 @@ static Status fill(Op *op, SeqScan *s)
         }
     }
     s->fill_pages = s->fill_pages < PAGE_ROWS ? s->fill_pages * 4 : PAGE_ROWS;
+    return ST_OK;
+}
+
+/* Stretches are whole extents, and grow, so that the bound tightens early and reads from disk become long. */
+static void next_stretch(SeqScan *s)
+{
+    const uint32_t from = s->end_left > s->stretch_pages ? s->end_left - s->stretch_pages : 0;
+    const uint32_t start = from >= GROUP_FIRST_ORDINAL ? group_start(from) : 0;
+    s->n_pages = s->end_left;
+    s->page = s->end_left = start > s->first_left ? start : s->first_left;
+    s->stretch_pages *= s->stretch_pages < STRETCH_PAGES_MAX ? 2 : 1;
+    s->ahead = (ReadAhead){0};
+    frozen_scan_restart(&s->frozen);
+}
+
+static Status refill(Op *op, SeqScan *s)
+{
+    if (UNLIKELY(op->runtime_links != NULL) && s->stretch_pages == 0 && s->page + GROUP_PAGES < s->n_pages &&
+        op->exec->env->shared_pipeline == NULL && runtime_filters_are_outrun(op)) {
+        s->first_left = s->page;
+        s->end_left = s->n_pages;
+        s->stretch_pages = GROUP_PAGES;
+        next_stretch(s);
+    }
+    TRY(fill(op, s));
+    while (s->n_rows == 0 && s->first_left < s->end_left) {
+        next_stretch(s);
+        TRY(fill(op, s));
+    }
     return ST_OK;
 }
 
@@ -475,6 +509,8 @@ static Status seq_step(Op *op, const Chunk *in, ExecAnswer *out_answer)
         frozen_scan_restart(&s->frozen);
         s->n_pages = object_page_count(txn_table_object(op->node->u.scan.relation->table));
         s->fill_pages = 1;
+        s->first_left = s->end_left = s->stretch_pages = 0;
+        s->wants_extremes = s->n_pages > GROUP_FIRST_ORDINAL && s->tids == NULL && scan_wants_extremes(op);
         s->n_rows = s->at = 0;
         TRY(scan_tests_start(op, s->n_pages, &s->tests));
         if (exec_records_reads(op->exec->env, op->node->u.scan.relation)) {
@@ -494,7 +530,7 @@ static Status seq_step(Op *op, const Chunk *in, ExecAnswer *out_answer)
         s->ahead.pages = s->ahead.pages < PAGE_ROWS ? s->ahead.pages / 2 : 0;
     }
     if (s->at == s->n_rows) {
-        Status st = fill(op, s);
+        Status st = refill(op, s);
         if (st != ST_OK) {
             return st;
         }

@@ -202,7 +202,7 @@ typedef struct Extract {
 } Extract;
 
 /* How the values of a type lie on a page, if their bytes decide comparisons; false otherwise. */
-static bool heap_order(const ValueType *t, HeapOrder *out)
+bool expr_heap_order(const ValueType *t, HeapOrder *out)
 {
     switch (t->oid) {
     case OID_FLOAT4:
@@ -329,7 +329,7 @@ static Taken heap_test(const ValueType *column, int strategy, const HeapValue *v
 {
     static const uint8_t tests[] = {0, HEAP_LT, HEAP_LE, HEAP_EQ, HEAP_GE, HEAP_GT, HEAP_NE};
     HeapOrder order;
-    if (!heap_order(column, &order)) {
+    if (!expr_heap_order(column, &order)) {
         return TAKEN_NOT;
     }
     bool ordering = strategy != 3 && strategy != NOT_EQUAL;

@@ -28,6 +28,9 @@
  */
 bool expr_rejects_nulls(const Expr *e, bool (*in)(void *arg, ColumnId id), void *arg);
 
+/* The order in which pages compare values of this type; false if there is none. Collations and NaN are the caller's business. */
+bool expr_heap_order(const ValueType *t, HeapOrder *out);
+
 /*
  * Is the predicate true for every row for which all conditions are? Fold both before. Sound, not complete; see imply.c. Statuses:
  * ST_OUT_OF_MEMORY, ST_STATEMENT_TOO_COMPLEX.

@@ -1,5 +1,6 @@
 """Cold rows are encoded by column: they take less room, and nothing else shows."""
 import contextlib
+import json
 import os
 import pathlib
 import subprocess
@@ -118,6 +119,36 @@ def frozen_rows_change_as_others_do():
         assert_sound(s)
 
 
+def rows_scanned(s, sql):
+    plan = json.loads(rows(s, f"explain (analyze, format json) {sql}")[0][0])[0]["Plan"]
+    while "Plans" in plan:
+        plan = plan["Plans"][0]
+    return plan["Actual Rows"]
+
+
+def extremes_and_the_newest_rows_are_found_without_reading_all():
+    extremes = "select min(few), max(few), min(day), max(day), max(nothing), min(later) from t"
+    newest = "select id, day from t order by day desc, id + 0 desc limit 5"
+    others = ["select min(day), max(few) from t where day > '2020-02-01'", "select min(few), max(price) from t",
+              "select max(day) from t where id % 2 = 0 and few = 1", "select min(few), count(*) from t",
+              "select id from t where note like '%row 1%' order by day desc, id + 0 limit 700"]
+    change = "update t set few = -8 where id = 30000; delete from t where id > 50000"
+
+    def answers():
+        return [rows(s, f"set force_parallel_mode = {mode}; {q}") for q in [extremes, newest, *others] for mode in ("on", "off")]
+
+    with server.Server(PROGRAM, *NEVER) as s:
+        rows(s, TABLE + "; alter table t add nothing bigint, add later int2 default -3")
+        expected = answers()
+        assert expected[2] == rows(s, "select id, day from (select * from t order by id desc offset 0) t limit 5")
+        assert expected[-1] == rows(s, others[-1].replace("day desc", "day + 0 desc"))
+        changed = rows(s, f"begin; {change}; {extremes}")
+        freeze(s)
+        assert answers() == expected
+        assert rows_scanned(s, extremes) < 20000 and rows_scanned(s, newest) < 30000
+        assert rows(s, f"{change}; {extremes}") == changed
+
+
 def a_cursor_outlives_its_row_groups():
     with server.Server(PROGRAM, *NEVER) as s, contextlib.closing(s.connect()) as c:
         rows(s, TABLE)
@@ -198,5 +229,6 @@ def followers_freeze_and_thaw_with_the_leader():
 
 
 tap.run(cold_rows_shrink_by_themselves_and_stay_the_same, old_rows_do_not_depend_on_the_log,
-        frozen_rows_change_as_others_do, a_cursor_outlives_its_row_groups, a_backup_has_the_frozen_rows,
+        frozen_rows_change_as_others_do, extremes_and_the_newest_rows_are_found_without_reading_all,
+        a_cursor_outlives_its_row_groups, a_backup_has_the_frozen_rows,
         repair_keeps_frozen_rows, followers_freeze_and_thaw_with_the_leader)

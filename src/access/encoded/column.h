@@ -37,6 +37,8 @@ STATUS column_encode(Ctx *cx, Arena *arena, const ColumnValues *values, Str *out
 typedef enum ColumnVerdict { COLUMN_NONE_PASS, COLUMN_SOME_PASS, COLUMN_ALL_PASS } ColumnVerdict;
 /* What the bounds tell about a predicate; COLUMN_SOME_PASS if nothing. pred->column is not looked at. */
 ColumnVerdict column_summary_test(const ColumnSummary *summary, unsigned width, const HeapPredicate *pred);
+/* The least and the greatest value as signed integers, of a width up to 8 bytes. False: all are NULL. */
+bool column_summary_range(const ColumnSummary *summary, int64_t *out_min, int64_t *out_max);
 
 /* ---- reading ---- */
 

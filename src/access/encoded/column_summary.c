@@ -129,6 +129,15 @@ void column_summarize(const ColumnValues *values, uint32_t n_rows, uint32_t n_nu
     memcpy(out, &summary, sizeof summary);
 }
 
+bool column_summary_range(const ColumnSummary *summary, int64_t *out_min, int64_t *out_max)
+{
+    Summary s;
+    memcpy(&s, summary, sizeof s);
+    *out_min = s.min;
+    *out_max = s.max;
+    return s.n_nulls < s.n_rows;
+}
+
 /* ---- testing ---- */
 
 /* Comparing any value with a constant gives a sign from `low` to `high`. */

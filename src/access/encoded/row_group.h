@@ -48,6 +48,11 @@ typedef struct GroupQuery {
     unsigned n_preds;
     HeapColumnOut *columns;
     unsigned n_columns;
+    /*
+     * Only the least and the greatest value of each column matter, as signed integers, and no TID. Two rows may then stand for a row
+     * group, also more than once. Their columns of more than 8 bytes are NULL.
+     */
+    bool wants_extremes;
 } GroupQuery;
 
 /*

@@ -8,7 +8,7 @@
 
 #include "base/try.h"
 
-enum { SCAN_ARENA_BYTES = 256 * 1024, SMALL_ARENA_BYTES = 16 * 1024 };
+enum { SCAN_ARENA_BYTES = 256 * 1024, SMALL_ARENA_BYTES = 16 * 1024, EXTREME_ROWS = 2 };
 
 /* A column that the scan needs. */
 typedef struct ScanColumn {
@@ -34,6 +34,7 @@ struct GroupScan {
     GroupIdentity identity;
     RowGroupHead head;
     bool none_pass;
+    bool gives_extremes; /* the summaries tell all that the query wants */
     ScanColumn *columns; /* the query's, then those that only predicates need */
     unsigned n_columns;
     ScanColumn skeletons;
@@ -67,7 +68,7 @@ void group_scan_reset(GroupScan *g)
     arena_reset(&g->arena);
     g->identity = (GroupIdentity){0};
     g->n_columns = g->n_tests = 0;
-    g->none_pass = false;
+    g->none_pass = g->gives_extremes = false;
 }
 
 /* ---- entering a row group ---- */
@@ -162,6 +163,8 @@ Status group_scan_enter(Ctx *cx, GroupScan *g, const GroupQuery *query, uint32_t
         if (st == ST_OK && (pages & ~g->head.pages) != 0) {
             st = group_damaged(cx, &group, "its row group lacks a frozen page");
         }
+        /* The summaries also cover pages that have thawed since. */
+        g->gives_extremes = query->wants_extremes && g->n_tests == 0 && !g->none_pass && pages == g->head.pages;
         group_close(&group);
     }
     *out_pages = st == ST_OK ? pages : 0;
@@ -271,12 +274,36 @@ static Status decode(Ctx *cx, GroupScan *g, const Range *r, Arena *strings)
     return ST_OK;
 }
 
+static void put_extremes(const ScanColumn *c, HeapColumnOut *out)
+{
+    static const HeapValue null = {.state = HEAP_NULL};
+    const size_t bytes = heap_width_bytes(c->width);
+    HeapValue least = heap_i64(0);
+    int64_t greatest = 0;
+    out->any_overflow = false;
+    if (c->constant != NULL || c->width > HEAP_W8 || !column_summary_range(&c->stored.summary, &least.i64, &greatest)) {
+        heap_constant_column(out, c->width, c->constant != NULL ? c->constant : &null, EXTREME_ROWS);
+        return;
+    }
+    heap_constant_column(out, c->width, &least, EXTREME_ROWS);
+    memcpy((char *)out->data + bytes, &greatest, bytes);
+    out->constant = false;
+}
+
 Status group_scan_next(Ctx *cx, GroupScan *g, unsigned first, unsigned n, uint32_t rows_max, GroupBatch *io_batch)
 {
     const uint32_t *first_row = &g->head.first_row[first];
     Range r;
     unsigned n_pages = g->none_pass ? n : 1;
     ASSERT(n > 0 && first + n <= GROUP_PAGES && rows_max <= HEAP_SLOTS_MAX);
+    if (g->gives_extremes) {
+        for (unsigned i = 0; i < g->query.n_columns; i++) {
+            put_extremes(&g->columns[i], &g->query.columns[i]);
+        }
+        io_batch->n_pages = n;
+        io_batch->n_rows = EXTREME_ROWS;
+        return ST_OK;
+    }
     while (n_pages < n && first_row[n_pages + 1] - first_row[0] <= rows_max) {
         n_pages++;
     }

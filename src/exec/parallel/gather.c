@@ -10,6 +10,7 @@
 #include "base/try.h"
 #include "exec/join.h"
 #include "exec/parallel/pipeline.h"
+#include "exec/runtime/filter.h"
 
 enum {
     ROUND_MORSELS_MAX = 64, /* for each worker */
@@ -164,7 +165,7 @@ static Status next_round(Op *op)
 {
     Gather *g = op->state;
     Team *t = g->team;
-    if (g->has_failed || g->at == t->n_morsels) {
+    if (g->has_failed || g->at == t->n_morsels || runtime_filters_are_outrun(g->source)) {
         team_leave_rest(t, g->at);
         end_team(op);
         g->phase = ALONE;

@@ -19,6 +19,7 @@ typedef struct RuntimeFilter {
     RuntimeFilterKind kind;
     KeyFilter keys;      /* without words: every integer of the range */
     HeapPredicate bound; /* without its column */
+    bool is_outrun;      /* chunk after chunk beats the bound: the best rows seem to lie at the table's end */
     uint32_t run;        /* how often the owner has started over */
     double scan_cost;    /* of the scans that listen; 0 = there are none */
 } RuntimeFilter;
@@ -37,6 +38,14 @@ typedef struct RuntimeLink {
 STATUS runtime_filter_link(Op *owner, const Expr *value, RuntimeFilter *filter);
 /* Hands the links of a MEMBER_SCAN on to a member's new operator, whose column columns[i] is its column i. */
 STATUS runtime_filters_inherit(const Op *parent, Op *member, const uint32_t *columns, Arena *arena);
+
+/* Is the scan better read from its end? Only a sort sees the order of its rows then. */
+bool runtime_filters_are_outrun(const Op *scan);
+
+/* ---- extremes.c ---- */
+
+/* Do the rows of a SEQ_SCAN go only into min and max of its columns (GroupQuery.wants_extremes)? */
+bool scan_wants_extremes(const Op *scan);
 
 /* ---- join_keys.c ---- */
 
@@ -68,6 +77,7 @@ typedef struct TopBound {
     HeapOrder order;
     UInt128 *heap; /* ranks, the greatest first */
     uint32_t n, capacity;
+    uint32_t n_beaten; /* chunks in a row that have replaced much of the heap */
 } TopBound;
 
 STATUS top_bound_open(TopBound *b, Op *sort);

@@ -148,3 +148,12 @@ Status runtime_filters_inherit(const Op *parent, Op *member, const uint32_t *col
     }
     return ST_OK;
 }
+
+bool runtime_filters_are_outrun(const Op *scan)
+{
+    const RuntimeLink *link = scan->runtime_links;
+    while (link != NULL && !link->filter->is_outrun) {
+        link = link->next;
+    }
+    return link != NULL && !link->first_run_only;
+}

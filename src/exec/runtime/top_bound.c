@@ -7,34 +7,25 @@
 #include <math.h>
 
 #include "exec/runtime/filter.h"
+#include "expr/pred.h"
 #include "types/numeric/numeric.h"
 #include "types/text/collator.h"
 
-enum { TOP_MAX = 1 << 16, PREFIX_BYTES = HEAP_VIEW_INLINE };
+enum { TOP_MAX = 1 << 16, PREFIX_BYTES = HEAP_VIEW_INLINE, OUTRUN_CHUNKS = 8 };
 
 static const uint64_t SIGN = UINT64_C(1) << 63;
 /* A value's rank is 1 + its number of at most 96 bits, so there is room for NULL at either end. */
 static const UInt128 NUMBER_MAX = ((UInt128)1 << (8 * PREFIX_BYTES)) - 1;
 static const UInt128 NULL_FIRST = 0, NULL_LAST = ((UInt128)1 << (8 * PREFIX_BYTES)) + 1;
 
-static bool page_order(const ValueType *t, HeapOrder *out)
+/* Can a rank be turned back into a predicate on pages? */
+static bool has_ranks(const ValueType *t, HeapOrder *out)
 {
-    switch (t->oid) {
-    case OID_INT2:
-    case OID_INT4:
-    case OID_INT8:
-    case OID_DATE:
-    case OID_TIME:
-    case OID_TIMESTAMP:
-    case OID_TIMESTAMPTZ: *out = HEAP_SIGNED; return true;
-    case OID_NUMERIC: *out = HEAP_SIGNED; return t->phys == P_I64;
-    case OID_FLOAT4:
-    case OID_FLOAT8: *out = HEAP_FLOAT; return true;
-    case OID_TEXT:
-    case OID_VARCHAR:
-    case OID_BYTEA: *out = HEAP_BYTES; return collator_order(t->collator) == NULL;
-    default: return false;
+    if (!expr_heap_order(t, out)) {
+        return false;
     }
+    return *out == HEAP_BYTES ? t->phys == P_STR && t->oid != OID_BPCHAR && collator_order(t->collator) == NULL
+                              : *out != HEAP_UNSIGNED && t->phys != P_I128;
 }
 
 Status top_bound_open(TopBound *b, Op *sort)
@@ -42,7 +33,7 @@ Status top_bound_open(TopBound *b, Op *sort)
     const PhysicalSort *plan = &sort->node->u.sort;
     b->sort = sort;
     bool suits = plan->top.n > 0 && plan->n_presorted == 0 && plan->keys.n > 0 &&
-                 page_order(&plan->keys.exprs[0]->type, &b->order);
+                 has_ranks(&plan->keys.exprs[0]->type, &b->order);
     for (uint32_t i = 0; suits && i < plan->keys.n; i++) {
         suits = (plan->keys.exprs[i]->facts & EXPR_HAS_VOLATILE) == 0;
     }
@@ -55,7 +46,8 @@ void top_bound_clear(TopBound *b)
         mem_free(&b->sort->exec->budget, b->heap, b->capacity * sizeof *b->heap);
     }
     b->heap = NULL;
-    b->n = b->capacity = 0;
+    b->n = b->capacity = b->n_beaten = 0;
+    b->filter.is_outrun = false;
     b->filter.kind = RUNTIME_NOTHING_YET;
     b->filter.run++;
 }
@@ -198,14 +190,18 @@ void top_bound_add(TopBound *b, uint64_t top, const Vector *const *keys, const C
     /* From the better end: rows that come in the opposite order would each change the heap. */
     const bool backward =
         rank_of(key, numeric, keys[0], sel_row(in->sel, n - 1)) < rank_of(key, numeric, keys[0], sel_row(in->sel, 0));
+    uint32_t n_replaced = 0;
     for (uint32_t i = 0; i < n; i++) {
         const UInt128 rank = rank_of(key, numeric, keys[0], sel_row(in->sel, backward ? n - 1 - i : i));
         if (b->n < b->capacity) {
             push(b, rank);
         } else if (rank < b->heap[0]) {
             replace_worst(b, rank);
+            n_replaced++;
         }
     }
+    b->n_beaten = 2 * (uint64_t)n_replaced >= (n < top ? n : top) ? b->n_beaten + 1 : 0;
+    b->filter.is_outrun |= b->n_beaten >= OUTRUN_CHUNKS;
     const bool is_bounded = b->n == b->capacity && make_bound(b, (PhysType)keys[0]->phys, &b->filter.bound);
     b->filter.kind = is_bounded ? RUNTIME_BOUND : RUNTIME_NOTHING_YET;
 }

@@ -70,6 +70,8 @@ typedef struct GroupIdentity {
  */
 STATUS group_open(Ctx *cx, StoreObject *o, uint32_t start, GroupIdentity *io_identity, GroupReader *out_reader,
                   uint64_t *out_scannable);
+/* Before a scan opens them one after the other: fetches the heads of the next row groups into the processor's cache. */
+void groups_prefetch(StoreObject *o, uint32_t start);
 STATUS group_read(Ctx *cx, const GroupReader *r, uint32_t offset, uint32_t len,
                   void *out_bytes); /* ST_CORRUPTED beyond its end */
 /* The first bytes in place, as many as the first page has. Valid until group_close. */

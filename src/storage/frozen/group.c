@@ -8,6 +8,7 @@
 
 #include "base/try.h"
 #include "storage/damage.h"
+#include "storage/prefetch.h"
 
 /* The data of REDO_GROUP_PAGE are the page from its owner on, without the zeros at its end. */
 enum { IMAGE_AT = offsetof(PageHeader, object) };
@@ -307,6 +308,22 @@ Status group_open(Ctx *cx, StoreObject *o, uint32_t start, GroupIdentity *io_ide
     *io_identity = (GroupIdentity){id, buf_page_lsn(head)};
     *out_scannable = now.scannable;
     return ST_OK;
+}
+
+void groups_prefetch(StoreObject *o, uint32_t start)
+{
+    enum { GROUPS = 8 };
+    const uint32_t n_pages = object_page_count(o);
+    PageId heads[GROUPS];
+    unsigned n = 0;
+    if (start / GROUP_PAGES % GROUPS != 0) {
+        return;
+    }
+    for (uint32_t i = 0; i < GROUPS && start + i * GROUP_PAGES < n_pages; i++) {
+        heads[n] = frozen_get(o->store, object_extent_at(o, start + i * GROUP_PAGES)).group;
+        n += heads[n].v != 0;
+    }
+    buf_prefetch(o->store, heads, n);
 }
 
 void group_close(GroupReader *r)

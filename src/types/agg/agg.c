@@ -113,6 +113,8 @@ static bool orders_as_integer(const ValueType *t)
     }
 }
 
+enum { EXTREME_BLOCK = 64 }; /* a loop of a fixed length becomes vector code */
+
 /* `flip` has all bits set for max: the greatest value is the one with the least complement. */
 #define INTEGER_EXTREMES(name, T)                                                                                      \
     static void name(T flip, char *base, size_t stride, const uint32_t *group, const T *v, const uint16_t *sel,       \
@@ -126,7 +128,15 @@ static bool orders_as_integer(const ValueType *t)
                 memcpy(&best, s->value, sizeof best);                                                                  \
             }                                                                                                          \
             best ^= flip;                                                                                              \
-            for (uint32_t i = at; i < at + run; i++) {                                                                 \
+            uint32_t i = at;                                                                                           \
+            for (; sel == NULL && i + EXTREME_BLOCK <= at + run; i += EXTREME_BLOCK) {                                 \
+                const T *block = v + i;                                                                                \
+                for (size_t k = 0; k < EXTREME_BLOCK; k++) {                                                           \
+                    const T x = block[k] ^ flip;                                                                       \
+                    best = x < best ? x : best;                                                                        \
+                }                                                                                                      \
+            }                                                                                                          \
+            for (; i < at + run; i++) {                                                                                \
                 const T x = v[sel_row(sel, i)] ^ flip;                                                                 \
                 best = x < best ? x : best;                                                                            \
             }                                                                                                          \
