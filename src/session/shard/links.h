@@ -28,7 +28,7 @@ struct Conduit {
 
 /* What the partition manager must know of the nodes. */
 typedef struct ShardNodes {
-    uint32_t n;
+    uint32_t n;         /* 0 = not known yet; ask again */
     uint32_t idle_node; /* one that serves and leads no group, to found the next; 0 = none */
     GroupId to_retire;  /* if there are more groups than `n`: the one that should go; never home */
 } ShardNodes;
@@ -38,12 +38,21 @@ typedef struct ShardLinks {
     GroupId here;
     /* Waits at most timeout_us for the group to have a leader; 08001 then. participant_serve runs at the other end. */
     Status (*dial)(void *arg, Ctx *cx, GroupId group, int64_t timeout_us, Conduit **out_conduit);
+    /*
+     * Returns when a majority has confirmed, after the call began, that this engine still leads its group; 57P03 otherwise. An answer
+     * that waits for no commit of its own needs it. NULL: the group has no other replicas.
+     */
+    Status (*confirm_lead)(void *arg, Ctx *cx);
+    /* Raft's term in which this engine writes; 0 on a follower. May be NULL like confirm_lead. */
+    uint64_t (*term)(void *arg);
     /* The others are for home's leader. `n` counts the nodes that have joined and neither drain nor leave, up or down. */
     void (*nodes)(void *arg, ShardNodes *out_nodes);
     /* Has the group a leader, and as many voters as it should? Only then may it get data. */
     bool (*is_replicated)(void *arg, GroupId group);
     /* rdb_group has changed: groups that are FORMING are to be founded, and those that are RETIRED deleted. Does not wait. */
     void (*groups_changed)(void *arg);
+    /* Are no replicas and no leads of groups on their way to other nodes? NULL: there never are. */
+    bool (*is_settled)(void *arg);
 } ShardLinks;
 
 /*
