@@ -6,6 +6,7 @@
 #include "catalog/collation.h"
 #include "catalog/method/method.h"
 #include "catalog/partition/partition.h"
+#include "catalog/shard/oid_tape.h"
 #include "catalog/trigger.h"
 #include "types/array/array.h"
 
@@ -235,7 +236,7 @@ static STATUS create_index(Ctx *cx, CatView *v, const CatRelation *rel, const Ca
         st = make_vectors(cx, v, rel, x, &vec);
     }
     if (st == ST_OK) {
-        st = catalog_new_oid(cx, v->catalog, &oid);
+        st = catalog_draw_oid(cx, v, &oid);
     }
     if (st == ST_OK) {
         st = cat_changed_relation(cx, v, rel->oid);
@@ -534,7 +535,7 @@ static STATUS add_constraint(Ctx *cx, CatView *v, const CatRelation *rel, const 
                      (int)c->name.len, c->name.p, rel->name);
     }
     if (st == ST_OK) {
-        st = catalog_new_oid(cx, v->catalog, out_oid);
+        st = catalog_draw_oid(cx, v, out_oid);
     }
     if (st == ST_OK) {
         st = cat_changed_relation(cx, v, rel->oid);

@@ -2,6 +2,7 @@
  * catalog/ddl_rows.c: rows that several changes write: pg_class, pg_attribute, pg_type, pg_attrdef.
  */
 #include "catalog/catalog_int.h"
+#include "catalog/shard/oid_tape.h"
 #include "types/extensions/extension.h"
 
 enum { OID_TYPE_CLASS = 1247, OID_CLASS_CLASS = 1259, OID_ATTRDEF_CLASS = 2604 };
@@ -160,7 +161,7 @@ STATUS default_set(Ctx *cx, CatView *v, Oid rel, int16_t attnum, Str text)
     if (st != ST_OK || text.len == 0) {
         return st;
     }
-    st = catalog_new_oid(cx, v->catalog, &oid);
+    st = catalog_draw_oid(cx, v, &oid);
     if (st == ST_OK) {
         HeapValue r[] = {cat_oid(oid), cat_oid(rel), cat_int2(attnum), cat_str(text)};
         st = cat_insert(cx, v, CAT_pg_attrdef, r);
@@ -299,8 +300,8 @@ STATUS type_pair_create(Ctx *cx, CatView *v, Oid relation, Oid schema, Str name,
                  .len = -1,
                  .functions = {"record_in", "record_out", "record_recv", "record_send"}};
     Status st = reject_duplicate_type(cx, v, schema, name, true);
-    st = st == ST_OK ? catalog_new_oid(cx, v->catalog, &t.oid) : st;
-    st = st == ST_OK ? catalog_new_oid(cx, v->catalog, &t.array) : st;
+    st = st == ST_OK ? catalog_draw_oid(cx, v, &t.oid) : st;
+    st = st == ST_OK ? catalog_draw_oid(cx, v, &t.array) : st;
     st = st == ST_OK ? type_add(cx, v, &t) : st;
     st = st == ST_OK ? type_add_array(cx, v, &t) : st;
     *out_type = t.oid;

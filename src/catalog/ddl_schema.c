@@ -3,6 +3,7 @@
  */
 #include "catalog/catalog_int.h"
 #include "catalog/database_copy.h"
+#include "catalog/shard/oid_tape.h"
 #include "types/datetime/datetime.h"
 
 enum { OID_NAMESPACE_CLASS = 2615 };
@@ -20,7 +21,7 @@ STATUS catalog_create_schema(Ctx *cx, CatView *v, Str name, Oid owner, Oid *out_
         st = err_set(cx->err, ST_DUPLICATE_SCHEMA, "schema \"%.*s\" already exists", (int)name.len, name.p);
     }
     if (st == ST_OK) {
-        st = catalog_new_oid(cx, v->catalog, out_oid);
+        st = catalog_draw_oid(cx, v, out_oid);
     }
     if (st == ST_OK) {
         HeapValue row[] = {cat_oid(*out_oid), cat_str(name), cat_oid(owner), heap_null()};
@@ -69,7 +70,7 @@ STATUS catalog_create_role(Ctx *cx, CatView *v, const CatRoleNew *role, Oid *out
         st = err_set(cx->err, ST_DUPLICATE_OBJECT, "role \"%.*s\" already exists", (int)role->name.len, role->name.p);
     }
     if (st == ST_OK) {
-        st = catalog_new_oid(cx, v->catalog, out_oid);
+        st = catalog_draw_oid(cx, v, out_oid);
     }
     if (st != ST_OK) {
         return st;
@@ -173,7 +174,7 @@ STATUS catalog_create_database(Ctx *cx, CatView *v, Str name, Oid template_db, O
         st = err_set(cx->err, ST_DUPLICATE_DATABASE, "database \"%.*s\" already exists", (int)name.len, name.p);
     }
     if (st == ST_OK) {
-        st = catalog_new_oid(cx, v->catalog, out_oid);
+        st = catalog_draw_oid(cx, v, out_oid);
     }
     if (st == ST_OK) {
         st = database_row(cx, v, *out_oid, name, owner);

@@ -10,6 +10,8 @@
 
 #include "catalog/catalog_int.h"
 #include "catalog/collation.h"
+#include "catalog/shard/oid_tape.h"
+#include "catalog/shard/placement_int.h"
 
 enum { OID_CLASS_CLASS = 1259, OID_TYPE_CLASS = 1247, OID_NAMESPACE_CLASS = 2615, OID_CONSTRAINT_CLASS = 2606 };
 enum { COUNTS_AT = 64 };
@@ -173,7 +175,7 @@ STATUS relation_create(Ctx *cx, CatView *v, Oid schema, Str name, char kind, con
         st = reject_duplicate_relation(cx, v, schema, name);
     }
     if (st == ST_OK) {
-        st = catalog_new_oid(cx, v->catalog, &oid);
+        st = catalog_draw_oid(cx, v, &oid);
     }
     if (st == ST_OK) {
         st = type_pair_create(cx, v, oid, schema, name, &type);
@@ -243,6 +245,9 @@ STATUS class_drop(Ctx *cx, CatView *v, const CatRelation *rel)
     }
     if (st == ST_OK) {
         st = inheritance_forget(cx, v, rel->oid);
+    }
+    if (st == ST_OK) {
+        st = placement_forget(cx, v, rel);
     }
     if (st == ST_OK) {
         st = delete_where(cx, v, pg_attribute_relid_attnum_index, &key, 1);
@@ -442,6 +447,7 @@ STATUS catalog_rename_column(Ctx *cx, CatView *v, Oid table, int16_t attnum, Str
     }
     if (st == ST_OK) {
         st = index_rename_column(cx, v, rel, attnum, name);
+        st = st == ST_OK ? placement_rename_column(cx, v, rel, attnum, name) : st;
         catalog_release(rel);
     }
     return st == ST_OK ? attribute_update(cx, v, table, attnum, &set, 1) : st;
@@ -494,7 +500,8 @@ STATUS catalog_drop_column(Ctx *cx, CatView *v, Oid table, int16_t attnum)
 {
     CatRelation *rel;
     char name[CAT_NAME_MAX + 1];
-    Status st = catalog_relation(cx, v, table, &rel);
+    Status st = placement_keep_key(cx, v, table, attnum, "drop");
+    st = st == ST_OK ? catalog_relation(cx, v, table, &rel) : st;
     if (st != ST_OK) {
         return st;
     }

@@ -3,15 +3,16 @@
  */
 #include "catalog/catalog_int.h"
 #include "catalog/collation.h"
+#include "catalog/shard/oid_tape.h"
 #include "types/range/range.h"
 
 enum { OID_TYPE_CLASS = 1247, OID_CLASS_CLASS = 1259, OID_NAMESPACE_CLASS = 2615 };
 
 /* The OID of an enum says that it is one (types/value.h): it is made of one that is given once like all others. */
-static STATUS enum_oids(Ctx *cx, Catalog *c, TypeNew *t)
+static STATUS enum_oids(Ctx *cx, CatView *v, TypeNew *t)
 {
     Oid number;
-    Status st = catalog_new_oid(cx, c, &number);
+    Status st = catalog_draw_oid(cx, v, &number);
     if (st == ST_OK) {
         t->oid = OID_ENUM_FIRST + 2 * number;
         t->array = t->oid + 1;
@@ -40,7 +41,7 @@ STATUS catalog_create_enum(Ctx *cx, CatView *v, Oid schema, Str name, const Str 
                  .functions = {"enum_in", "enum_out", "enum_recv", "enum_send"}};
     Status st = check_name(cx, name);
     st = st == ST_OK ? reject_duplicate_type(cx, v, schema, name, false) : st;
-    st = st == ST_OK ? enum_oids(cx, v->catalog, &t) : st;
+    st = st == ST_OK ? enum_oids(cx, v, &t) : st;
     st = st == ST_OK ? add_with_array(cx, v, &t) : st;
     st = st == ST_OK ? enum_create_labels(cx, v, t.oid, labels, n) : st;
     if (st == ST_OK) {
@@ -72,8 +73,8 @@ STATUS catalog_create_domain(Ctx *cx, CatView *v, Oid schema, Str name, const Ca
                  .byval = row->byval,
                  .functions = {"domain_in", row->output, "domain_recv", row->send},
                  .domain = &with};
-    st = catalog_new_oid(cx, v->catalog, &t.oid);
-    st = st == ST_OK ? catalog_new_oid(cx, v->catalog, &t.array) : st;
+    st = catalog_draw_oid(cx, v, &t.oid);
+    st = st == ST_OK ? catalog_draw_oid(cx, v, &t.array) : st;
     st = st == ST_OK ? add_with_array(cx, v, &t) : st;
     st = st == ST_OK ? depend_add(cx, v, OID_TYPE_CLASS, t.oid, 0, OID_TYPE_CLASS, domain->type, 0, 'n') : st;
     st = st == ST_OK ? catalog_depend_on_collation(cx, v, (CatAddress){OID_TYPE_CLASS, t.oid, 0}, with.collation) : st;

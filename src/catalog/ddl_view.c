@@ -6,6 +6,7 @@
  */
 #include "catalog/catalog_int.h"
 #include "catalog/projection.h"
+#include "catalog/shard/oid_tape.h"
 
 enum { OID_CLASS_CLASS = 1259, OID_REWRITE_CLASS = 2618 };
 
@@ -19,7 +20,7 @@ static STATUS find_rule(Ctx *cx, CatView *v, Oid view, CatRow *out)
 static STATUS add_rule(Ctx *cx, CatView *v, Oid view, Str text)
 {
     Oid oid;
-    Status st = catalog_new_oid(cx, v->catalog, &oid);
+    Status st = catalog_draw_oid(cx, v, &oid);
     if (st == ST_OK) {
         const HeapValue row[] = {cat_oid(oid),  cat_text(VIEW_RULE), cat_oid(view),  cat_char('1'),
                                  cat_char('O'), cat_bool(true),      cat_text("<>"), cat_str(text)};

@@ -7,6 +7,7 @@
 #include "catalog/catalog_int.h"
 
 #include "catalog/collation.h"
+#include "catalog/shard/oid_tape.h"
 #include "os/thread.h"
 #include "types/extensions/extension.h"
 
@@ -244,7 +245,7 @@ STATUS catalog_add_domain_check(Ctx *cx, CatView *v, Oid domain, Str name, Str t
     CatObject o;
     Status st = check_name(cx, name);
     st = st == ST_OK ? catalog_object(cx, v, CAT_TYPE, domain, &o) : st;
-    st = st == ST_OK ? catalog_new_oid(cx, v->catalog, out_oid) : st;
+    st = st == ST_OK ? catalog_draw_oid(cx, v, out_oid) : st;
     if (st != ST_OK) {
         return st;
     }

@@ -9,6 +9,7 @@
 #include <stdlib.h>
 
 #include "catalog/catalog_int.h"
+#include "catalog/shard/oid_tape.h"
 
 /* ---- reading ---- */
 
@@ -165,7 +166,7 @@ static STATUS insert_label(Ctx *cx, CatView *v, Oid type, Str label, float order
     if (st == ST_OK && same.values != NULL) {
         return duplicate_label(cx, type, label);
     }
-    st = st == ST_OK ? catalog_new_oid(cx, v->catalog, out_oid) : st;
+    st = st == ST_OK ? catalog_draw_oid(cx, v, out_oid) : st;
     if (st != ST_OK) {
         return st;
     }

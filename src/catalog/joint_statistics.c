@@ -5,6 +5,7 @@
 
 #include "base/try.h"
 #include "catalog/catalog_int.h"
+#include "catalog/shard/oid_tape.h"
 
 enum { MILLION = 1000000 }; /* a dependency's degree is shown with six decimals */
 
@@ -72,7 +73,7 @@ Status catalog_add_joint(Ctx *cx, CatView *v, Oid schema, Str name, Oid owner, C
             letters[n++] = JOINT_KIND_LETTERS[k];
         }
     }
-    TRY(catalog_new_oid(cx, v->catalog, &io->oid));
+    TRY(catalog_draw_oid(cx, v, &io->oid));
     row[pg_statistic_ext_oid] = cat_oid(io->oid);
     row[pg_statistic_ext_stxrelid] = cat_oid(io->table);
     row[pg_statistic_ext_stxname] = cat_str(name);

@@ -5,6 +5,7 @@
 
 #include "base/try.h"
 #include "catalog/catalog_int.h"
+#include "catalog/shard/oid_tape.h"
 #include "catalog/user_trigger.h"
 #include "types/array/array.h"
 
@@ -61,7 +62,7 @@ Status catalog_policy_roles_value(Ctx *cx, const Oid *roles, uint32_t n, HeapVal
 Status catalog_add_policy(Ctx *cx, CatView *v, Oid table, const CatPolicy *policy, Oid *out_oid)
 {
     HeapValue row[CAT_COLUMNS_MAX];
-    TRY(catalog_new_oid(cx, v->catalog, out_oid));
+    TRY(catalog_draw_oid(cx, v, out_oid));
     cat_blank(v, CAT_pg_policy, row);
     row[pg_policy_oid] = cat_oid(*out_oid);
     row[pg_policy_polname] = cat_text(policy->name);

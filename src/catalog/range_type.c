@@ -5,6 +5,7 @@
 
 #include "base/try.h"
 #include "catalog/catalog_int.h"
+#include "catalog/shard/oid_tape.h"
 #include "types/range/range.h"
 
 enum { OID_TYPE_CLASS = 1247, OID_NAMESPACE_CLASS = 2615 };
@@ -13,7 +14,7 @@ enum { OID_TYPE_CLASS = 1247, OID_NAMESPACE_CLASS = 2615 };
 static Status choose_oid(Ctx *cx, CatView *v, Oid subtype, Oid *out_oid)
 {
     Oid start = 0;
-    TRY(catalog_new_oid(cx, v->catalog, &start));
+    TRY(catalog_draw_oid(cx, v, &start));
     for (uint32_t i = 0; i < USER_RANGES_MAX; i++) {
         CatRow row;
         const HeapValue key = cat_oid(user_range_type(subtype, (start + i) % USER_RANGES_MAX));

@@ -7,6 +7,7 @@
 #include "catalog/publication.h"
 #include "catalog/user_trigger.h"
 #include "catalog/method/method.h"
+#include "catalog/shard/placement_int.h"
 #include "storage/damage.h"
 #include "txn/freeze.h"
 #include "types/array/array.h"
@@ -619,6 +620,7 @@ static Status load_relation(Ctx *cx, CatView *v, CatEntry *e)
     st = st == ST_OK && rel->row_security ? policies_load(cx, v, l.arena, rel) : st;
     rel->replica_identity = (char)r[pg_class_relreplident].u8;
     st = st == ST_OK ? inheritance_load(cx, v, l.arena, rel, r) : st;
+    st = st == ST_OK ? placement_load(cx, v, l.arena, rel, r) : st;
     return st == ST_OK ? publishing_load(cx, v, l.arena, rel) : st;
 }
 

@@ -7,6 +7,8 @@
 #include "catalog/catalog_int.h"
 #include "catalog/index_state.h"
 #include "catalog/joint_statistics.h"
+#include "catalog/shard/oid_tape.h"
+#include "catalog/shard/placement_int.h"
 
 /* ---- storage ---- */
 
@@ -14,7 +16,7 @@
 static STATUS new_filenode(Ctx *cx, CatView *v, Oid oid)
 {
     Oid node;
-    Status st = catalog_new_oid(cx, v->catalog, &node);
+    Status st = catalog_draw_oid(cx, v, &node);
     return st == ST_OK ? class_update(cx, v, oid, pg_class_relfilenode, cat_oid(node)) : st;
 }
 
@@ -123,7 +125,8 @@ STATUS catalog_set_column_type(Ctx *cx, CatView *v, Oid table, int16_t attnum, c
 {
     ValueType t;
     const HeapValue key[] = {cat_oid(table), cat_int2(attnum)};
-    Status st = column_value_type(cx, v, c, &t);
+    Status st = placement_keep_key(cx, v, table, attnum, "alter the type of");
+    st = st == ST_OK ? column_value_type(cx, v, c, &t) : st;
     if (st == ST_OK) {
         st = attribute_retype(cx, v, table, attnum, &t);
     }

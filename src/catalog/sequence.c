@@ -13,6 +13,7 @@
 #include "base/planted.h"
 #include "catalog/catalog_int.h"
 #include "catalog/database_copy.h"
+#include "catalog/shard/oid_tape.h"
 
 enum { OID_CLASS_CLASS = 1259, OID_NAMESPACE_CLASS = 2615 };
 enum { RESERVE = 32, TRIM_AT_LEAST = 1024 };
@@ -303,7 +304,7 @@ STATUS catalog_create_sequence(Ctx *cx, CatView *v, Oid schema, Str name, const 
         st = reject_duplicate_relation(cx, v, schema, name);
     }
     if (st == ST_OK) {
-        st = catalog_new_oid(cx, v->catalog, &oid);
+        st = catalog_draw_oid(cx, v, &oid);
     }
     if (st == ST_OK) {
         st = class_add(cx, v, oid, schema, name, 0, 0, 'S', 3);

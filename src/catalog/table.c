@@ -6,6 +6,7 @@
  */
 #include "base/guard.h"
 #include "catalog/catalog_int.h"
+#include "catalog/shard/oid_tape.h"
 #include "storage/damage.h"
 #include "txn/snapshot.h"
 
@@ -443,7 +444,8 @@ static STATUS note_object(Ctx *cx, CatView *v, CatTableNo no, const HeapValue *v
                    {CAT_pg_authid, CAT_ROLE, pg_authid_rolname},
                    {CAT_pg_database, CAT_DATABASE, pg_database_datname},
                    {CAT_pg_type, CAT_TYPE, pg_type_typname}};
-    const Status told = v->observer != NULL ? v->observer->written(v->observer, cx, no, values, inserted) : ST_OK;
+    Status told = v->observer != NULL ? v->observer->written(v->observer, cx, no, values, inserted) : ST_OK;
+    told = told == ST_OK && v->oid_tape != NULL ? tape_note_row(cx, v, no, values, inserted) : told;
     if (told != ST_OK) {
         return told;
     }

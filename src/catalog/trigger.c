@@ -7,6 +7,7 @@
 
 #include "base/try.h"
 #include "catalog/catalog_int.h"
+#include "catalog/shard/oid_tape.h"
 
 static const struct {
     int16_t event;
@@ -72,7 +73,7 @@ static STATUS add_trigger(Ctx *cx, CatView *v, const HeapValue *constraint, CatF
     char name[CAT_NAME_MAX + 1];
     Oid oid;
     const bool checks = action_of(constraint, kind) == '\0';
-    TRY(catalog_new_oid(cx, v->catalog, &oid));
+    TRY(catalog_draw_oid(cx, v, &oid));
     (void)snprintf(name, sizeof name, "RI_ConstraintTrigger_%c_%u", checks ? 'c' : 'a', oid);
     cat_blank(v, CAT_pg_trigger, row);
     row[pg_trigger_oid] = cat_oid(oid);

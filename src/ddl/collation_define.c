@@ -1,6 +1,7 @@
 /*
  * ddl/collation_define.c: CREATE COLLATION, ALTER COLLATION, and collations as a class of objects (see collation.h).
  */
+#include "catalog/shard/oid_tape.h"
 #include "ddl/collation.h"
 
 /* ---- the class ---- */
@@ -201,7 +202,7 @@ static Status add_row(Ddl *d, Oid schema, Str name, const CollatorSpec *spec, He
     const bool icu = spec->provider == PROVIDER_ICU;
     Oid oid = 0;
     TRY(ddl_keep_role(d, d->v->role));
-    TRY(catalog_new_oid(d->cx, d->v->catalog, &oid));
+    TRY(catalog_draw_oid(d->cx, d->v, &oid));
     const HeapValue row[] = {
         [pg_collation_oid] = cat_oid(oid),
         [pg_collation_collname] = cat_str(name),

@@ -13,6 +13,7 @@
 #include "ddl/index/index.h"
 #include "ddl/trigger/table_part.h"
 #include "ddl/partition/hierarchy.h"
+#include "ddl/shard/place.h"
 
 typedef enum Pass {
     PASS_DROP,
@@ -483,6 +484,7 @@ static Status run_command(Alter *a, const AstAlterTableCmd *cmd)
     case AST_ALTER_CHANGE_OWNER: return change_owner(a, rel, cmd->new_owner);
     case AST_ALTER_SET_REL_OPTIONS:
     case AST_ALTER_RESET_REL_OPTIONS:
+        TRY(ddl_refuse_placement_options(a->d, rel->kind, &AST_CAST(cmd->def, NodeList, NODE_LIST)->items));
         return ddl_set_options(a->d, a->oid, rel->kind, &AST_CAST(cmd->def, NodeList, NODE_LIST)->items,
                                cmd->kind == AST_ALTER_RESET_REL_OPTIONS);
     case AST_ALTER_SET_TABLE_SPACE: return ddl_check_tablespace(a->d, cmd->name);

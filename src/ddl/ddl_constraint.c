@@ -5,6 +5,7 @@
 
 #include "ddl/index/index.h"
 #include "ddl/partition/hierarchy.h"
+#include "ddl/shard/place.h"
 
 /* ---- NOT NULL ---- */
 
@@ -619,6 +620,7 @@ static Status add_foreign(Ddl *d, const CatRelation *rel, const AstConstraint *c
                           .reset_keys = f.reset,
                           .n_reset_keys = f.n_reset};
     TRY(catalog_add_constraint(d->cx, d->v, rel->oid, &k, &oid));
+    TRY(rows ? ddl_check_placed_foreign_keys(d, rel->oid) : ST_OK); /* a new table is placed later */
     return k.not_valid ? ST_OK : check_references(d, rel->oid, oid);
 }
 
@@ -673,7 +675,7 @@ static Status add_constraint(Ddl *d, const CatRelation *rel, const AstConstraint
     case AST_CONSTRAINT_UNIQUE:
         return c->index_name.p != NULL ? adopt_index(d, rel, c) : add_key(d, rel, c, column, rows);
     case AST_CONSTRAINT_FOREIGN: return add_foreign(d, rel, c, column, rows);
-    case AST_CONSTRAINT_EXCLUSION: return ddl_add_exclusion(d, rel, c, rows);
+    case AST_CONSTRAINT_EXCLUSION: TRY(ddl_add_exclusion(d, rel, c, rows)); return ddl_check_placement(d, rel->oid);
     default: return ddl_unsupported(d, c->node.location, "this constraint");
     }
 }

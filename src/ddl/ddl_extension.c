@@ -3,6 +3,7 @@
  * these statements write and remove only catalog rows: that of pg_extension, and those of the members.
  */
 #include "catalog/extension.h"
+#include "catalog/shard/oid_tape.h"
 #include "ddl/object_class.h"
 
 /* ---- members ---- */
@@ -183,7 +184,7 @@ static Status insert_extension(Ddl *d, const Extension *x, Oid schema)
     CatAddress address = {.class_id = CLASS_EXTENSION};
     const Oid owner = x->is_resident ? OID_ADMIN : d->s->role;
     TRY(ddl_keep_role(d, owner));
-    TRY(catalog_new_oid(d->cx, d->v->catalog, &address.oid));
+    TRY(catalog_draw_oid(d->cx, d->v, &address.oid));
     const HeapValue values[] = {
         [pg_extension_oid] = cat_oid(address.oid),
         [pg_extension_extname] = cat_text(x->name),

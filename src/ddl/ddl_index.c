@@ -11,6 +11,7 @@
 #include "parse/parse.h"
 #include "ddl/index/index.h"
 #include "ddl/partition/hierarchy.h"
+#include "ddl/shard/place.h"
 
 /* ---- progress ---- */
 
@@ -58,6 +59,7 @@ STATUS ddl_make_index(Ddl *d, Oid table, const CatIndexNew *x, const AstList *op
     ddl_begin_progress(d, SYS_CREATE_INDEX, table, 0);
     TRY(catalog_create_index(d->cx, d->v, table, x, out_oid));
     TRY(ddl_set_options(d, *out_oid, 'i', options, false));
+    TRY(x->unique ? ddl_check_placement(d, table) : ST_OK);
     return rows ? ddl_fill_index(d, table, *out_oid) : ST_OK;
 }
 

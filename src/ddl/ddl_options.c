@@ -1,7 +1,7 @@
 /*
  * ddl/ddl_options.c: storage parameters, WITH (fillfactor = 70): checked as PostgreSQL does, kept in pg_class.reloptions.
  *
- * Apart from `history` (history.c) and `incremental` nothing here reads them: pages always keep room for their own needs, and purge runs by itself. docs/ARCHITECTURE.md lists them.
+ * Apart from `history` (history.c), `incremental` and the placement (shard/place.c) nothing here reads them: pages always keep room for their own needs, and purge runs by itself. docs/ARCHITECTURE.md lists them.
  * Those of a TOAST table (toast.x) are only checked: there is none. Those of a column are in pg_attribute.attoptions, for ANALYZE.
  */
 #include <errno.h>
@@ -11,10 +11,11 @@
 
 #include "ddl/index/index.h"
 #include "ddl/history.h"
+#include "ddl/shard/place.h"
 #include "session/projection/projection.h"
 #include "types/array/array.h"
 
-typedef enum OptionType { OPTION_BOOL, OPTION_INT, OPTION_REAL, OPTION_CLEANUP, OPTION_CHECK, OPTION_HISTORY } OptionType;
+typedef enum OptionType { OPTION_BOOL, OPTION_INT, OPTION_REAL, OPTION_CLEANUP, OPTION_CHECK, OPTION_TEXT } OptionType;
 
 typedef struct OptionDef {
     const char *name;
@@ -37,7 +38,10 @@ static const OptionDef option_defs[] = {
     {"values_per_range", OPTION_INT, 8, 256, "M"},
     {"autovacuum_enabled", OPTION_BOOL, 0, 1, "rt"},
     {"user_catalog_table", OPTION_BOOL, 0, 1, "r"},
-    {"history", OPTION_HISTORY, 0, 0, "r"},
+    {"history", OPTION_TEXT, 0, 0, "r"},
+    {OPTION_DISTRIBUTED_BY, OPTION_TEXT, 0, 0, "r"},
+    {OPTION_SHARDS, OPTION_INT, 1, SHARDS_MAX, "r"},
+    {OPTION_REFERENCE, OPTION_BOOL, 0, 1, "r"},
     {"incremental", OPTION_BOOL, 0, 1, "m"},
     {"vacuum_truncate", OPTION_BOOL, 0, 1, "rt"},
     {"vacuum_index_cleanup", OPTION_CLEANUP, 0, 0, "rt"},
@@ -125,7 +129,7 @@ static bool is_word(Str text, const char *const *words)
 
 static Status bad_value(Ddl *d, const OptionDef *o, Str text)
 {
-    static const char *const types[] = {"boolean", "integer", "floating point", "enum", "enum", "interval"};
+    static const char *const types[] = {"boolean", "integer", "floating point", "enum", "enum", "string"};
     Status st = ddl_fail(d, -1, ST_INVALID_PARAMETER_VALUE, "invalid value for %s option \"%s\": %s", types[o->type],
                          o->name, text.p);
     if (o->type == OPTION_CLEANUP) {
@@ -183,7 +187,7 @@ static Status check_option(Ddl *d, const AstDefElem *e, char kind, bool reset, S
         if (str_eq(e->name, str_from(o->name)) &&
             (strchr(o->kinds, kind) != NULL || (kind == 'm' && strchr(o->kinds, 'r') != NULL))) {
             TRY(ddl_option_text(d, e, out_value));
-            return reset || o->type == OPTION_HISTORY ? ST_OK : check_value(d, o, *out_value);
+            return reset || o->type == OPTION_TEXT ? ST_OK : check_value(d, o, *out_value);
         }
     }
     return reset ? ST_OK : ddl_fail(d, -1, ST_INVALID_PARAMETER_VALUE, "unrecognized parameter \"%s\"", e->name.p);
@@ -252,7 +256,7 @@ static Status changed_options(Ddl *d, const CatRow *row, unsigned column, char k
                                 e->name.p);
             }
         }
-        if (!reset && e->name_space.p == NULL) {
+        if (!reset && e->name_space.p == NULL && !placement_is_option(e->name)) { /* catalog_place_table adds those */
             const char *text = ddl_text(d, "%s=%s", e->name.p, value.p);
             if (text == NULL) {
                 return ST_OUT_OF_MEMORY;
@@ -295,6 +299,7 @@ STATUS ddl_set_options(Ddl *d, Oid relation, char kind, const AstList *options, 
         kind = index_method(cat_get_oid(&row.values[pg_class_relam]))->options;
     }
     TRY(changed_options(d, &row, pg_class_reloptions, kind, options, reset, &value));
+    TRY(kind == 'm' ? ddl_refuse_placement_options(d, kind, options) : ST_OK);
     TRY(kind == 'r' || kind == 'm' ? ddl_set_history(d, relation, options, reset) : ST_OK);
     TRY(kind == 'm' ? set_incremental(d, relation, options, reset) : ST_OK);
     return catalog_set_relation(d->cx, d->v, relation, pg_class_reloptions, value);

@@ -8,6 +8,7 @@
 #include "ddl/history.h"
 #include "ddl/ddl_int.h"
 #include "ddl/partition/hierarchy.h"
+#include "ddl/shard/place.h"
 
 /* ---- column definitions ---- */
 
@@ -569,5 +570,6 @@ STATUS ddl_create_table(Ddl *d, const AstCreateStmt *q)
     TRY(mark_inherited(&c));
     TRY(ddl_join_parents(d, q, &parents, c.oid));
     TRY(add_constraints(&c));
+    TRY(ddl_place_new_table(d, c.oid, &q->options));
     return capture_created(d->s, c.oid);
 }

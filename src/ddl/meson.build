@@ -63,6 +63,7 @@ ddl_sources = files(
   'role/role_member.c',
   'role/role_owned.c',
   'role/stored_settings.c',
+  'shard/place.c',
   'trigger/check_trigger.c',
   'trigger/create_trigger.c',
   'trigger/event_trigger.c',

@@ -7,6 +7,7 @@
 #include "catalog/collation.h"
 #include "catalog/method/method.h"
 #include "catalog/range_type.h"
+#include "catalog/shard/oid_tape.h"
 #include "ddl/collation.h"
 #include "ddl/routine/routine_ddl.h"
 #include "types/range/range.h"
@@ -164,7 +165,7 @@ static Status add_constructor(Ddl *d, const AstNames *name, Oid type, const Cons
 static Status add_cast(Ddl *d, Oid range, Oid function)
 {
     Oid oid = 0;
-    TRY(catalog_new_oid(d->cx, d->v->catalog, &oid));
+    TRY(catalog_draw_oid(d->cx, d->v, &oid));
     const HeapValue row[] = {
         [pg_cast_oid] = cat_oid(oid),
         [pg_cast_castsource] = cat_oid(range),

@@ -6,6 +6,7 @@
 #include "base/try.h"
 #include "catalog/catalog_int.h"
 #include "catalog/partition/partition.h"
+#include "catalog/shard/placement_int.h"
 
 enum { OID_CLASS_CLASS = 1259, OID_CONSTRAINT_CLASS = 2606 };
 
@@ -89,6 +90,8 @@ static Status add_link(Ctx *cx, CatView *v, Oid child, Oid parent, char dependen
 {
     CatRowSet links;
     const HeapValue oid = cat_oid(child);
+    TRY(placement_refuse_inheritance(cx, v, child));
+    TRY(placement_refuse_inheritance(cx, v, parent));
     TRY(cat_find(cx, v, pg_inherits_relid_seqno_index, &oid, 1, &links));
     const int32_t last = links.n > 0 ? (int32_t)links.rows[links.n - 1].values[pg_inherits_inhseqno].u32 : 0;
     const HeapValue row[] = {oid, cat_oid(parent), cat_int4(last + 1), cat_bool(false)};

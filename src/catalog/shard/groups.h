@@ -48,5 +48,6 @@ STATUS catalog_member_groups(Ctx *cx, CatView *v, GroupList *out_members);
  * home and before any other lock of theirs; whoever changes the members takes it exclusively.
  */
 STATUS catalog_lock_members(Ctx *cx, CatView *v, bool is_exclusive);
+LockTag catalog_members_tag(void); /* of that lock: LOCK_SHARE, LOCK_EXCLUSIVE */
 
 #endif

@@ -3,6 +3,7 @@
  *
  * Inherited columns become definitions as if they had been written, with their defaults parsed from the parent's text.
  */
+#include "catalog/shard/placement.h"
 #include "ddl/partition/hierarchy.h"
 #include "parse/parse.h"
 
@@ -43,7 +44,7 @@ static Status check_partitioned(Ddl *d, const AstCreateStmt *q)
     }
     for (uint32_t i = 0; i < q->options.count; i++) {
         const Str name = AST_CAST(q->options.items[i], DefElem, DEF_ELEM)->name;
-        if (!str_eq(name, STR_LIT("oids")) && !str_eq(name, STR_LIT("history"))) {
+        if (!str_eq(name, STR_LIT("oids")) && !str_eq(name, STR_LIT("history")) && !placement_is_option(name)) {
             return ddl_fail(d, -1, ST_INVALID_PARAMETER_VALUE, "unrecognized parameter \"%s\"", name.p);
         }
     }

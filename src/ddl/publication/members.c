@@ -5,6 +5,7 @@
  */
 #include "catalog/publication.h"
 #include "catalog/routine.h"
+#include "catalog/shard/oid_tape.h"
 #include "catalog/user_trigger.h"
 #include "ddl/partition/hierarchy.h"
 #include "ddl/publication/publication.h"
@@ -131,7 +132,7 @@ static Status insert_member(const Change *c, const ObjectClass *class, CatAddres
 {
     Ddl *d = c->d;
     CatAddress self = {.class_id = class->class_id};
-    TRY(catalog_new_oid(d->cx, d->v->catalog, &self.oid));
+    TRY(catalog_draw_oid(d->cx, d->v, &self.oid));
     row[pg_publication_rel_oid] = cat_oid(self.oid);
     row[pg_publication_rel_prpubid] = cat_oid(c->publication);
     row[pg_publication_rel_prrelid] = cat_oid(member.oid);

@@ -4,6 +4,7 @@
 #include "ddl/publication/publication.h"
 
 #include "catalog/publication.h"
+#include "catalog/shard/oid_tape.h"
 
 /* ---- the class ---- */
 
@@ -184,7 +185,7 @@ Status ddl_create_publication(Ddl *d, const AstCreatePublicationStmt *q)
     row[pg_publication_pubviaroot] = cat_bool(false);
     TRY(read_options(d, &q->options, row));
     TRY(ddl_keep_role(d, d->s->role));
-    TRY(catalog_new_oid(d->cx, d->v->catalog, &oid));
+    TRY(catalog_draw_oid(d->cx, d->v, &oid));
     row[pg_publication_oid] = cat_oid(oid);
     row[pg_publication_pubname] = cat_str(q->name);
     row[pg_publication_pubowner] = cat_oid(d->s->role);

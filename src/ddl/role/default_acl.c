@@ -6,6 +6,7 @@
  */
 #include <stdlib.h>
 
+#include "catalog/shard/oid_tape.h"
 #include "ddl/ddl_int.h"
 
 typedef struct DefaultKind {
@@ -82,7 +83,7 @@ static Status write_row(Ddl *d, Oid role, Oid schema, const DefaultKind *k, cons
         const CatSet set = {pg_default_acl_defaclacl, value};
         return cat_set(d->cx, d->v, CAT_pg_default_acl, row, &set, 1);
     }
-    TRY(catalog_new_oid(d->cx, d->v->catalog, &oid));
+    TRY(catalog_draw_oid(d->cx, d->v, &oid));
     HeapValue now[] = {cat_oid(oid), cat_oid(role), cat_oid(schema), cat_char(k->type), value};
     return cat_insert(d->cx, d->v, CAT_pg_default_acl, now);
 }

@@ -1,6 +1,7 @@
 /*
  * ddl/routine/cast.c: CREATE CAST, and casts as an object class. A cast belongs to the owners of its two types.
  */
+#include "catalog/shard/oid_tape.h"
 #include "ddl/routine/routine_ddl.h"
 
 static Status invalid(Ddl *d, const char *message)
@@ -106,7 +107,7 @@ static Status store(Ddl *d, HeapValue *row)
         return ddl_fail(d, -1, ST_DUPLICATE_OBJECT, "cast from type %s to type %s already exists", names[0], names[1]);
     }
     session_types_changed(d->s);
-    TRY(catalog_new_oid(d->cx, d->v->catalog, &oid));
+    TRY(catalog_draw_oid(d->cx, d->v, &oid));
     row[pg_cast_oid] = cat_oid(oid);
     TRY(cat_insert(d->cx, d->v, CAT_pg_cast, row));
     return ddl_depends_on_routines(d, (CatAddress){CLASS_CAST, oid, 0}, used, ARRAY_LEN(used));

@@ -4,6 +4,7 @@
  * Commutators, negators and estimators are recorded for dumps; plans do not use them. An operator that is named as a
  * commutator or negator before it is defined gets a shell: a row without a function, which no expression finds.
  */
+#include "catalog/shard/oid_tape.h"
 #include "ddl/routine/routine_ddl.h"
 
 enum { A_LEFT, A_RIGHT, A_FUNCTION, A_COMMUTATOR, A_NEGATOR, A_RESTRICT, A_JOIN, A_HASHES, A_MERGES, A_SORT, A_COUNT };
@@ -107,7 +108,7 @@ static Status record_dependencies(Ddl *d, const HeapValue *row)
 static Status insert(Ddl *d, HeapValue *row)
 {
     Oid oid = 0;
-    TRY(catalog_new_oid(d->cx, d->v->catalog, &oid));
+    TRY(catalog_draw_oid(d->cx, d->v, &oid));
     row[pg_operator_oid] = cat_oid(oid);
     TRY(cat_insert(d->cx, d->v, CAT_pg_operator, row));
     return record_dependencies(d, row);

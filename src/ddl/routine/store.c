@@ -5,6 +5,7 @@
  * names of the parameters, and their having defaults.
  */
 #include "catalog/role_rights.h"
+#include "catalog/shard/oid_tape.h"
 #include "ddl/routine/routine_ddl.h"
 
 static const char *kind_word(char kind)
@@ -161,7 +162,7 @@ static Status replace_row(Ddl *d, RoutineNew *r, CatRow *old_row)
 static Status insert_row(Ddl *d, RoutineNew *r)
 {
     Oid oid = 0;
-    TRY(catalog_new_oid(d->cx, d->v->catalog, &oid));
+    TRY(catalog_draw_oid(d->cx, d->v, &oid));
     r->row[pg_proc_oid] = cat_oid(oid);
     TRY(default_acl_of_routine(d, cat_get_oid(&r->row[pg_proc_pronamespace]), &r->row[pg_proc_proacl]));
     return cat_insert(d->cx, d->v, CAT_pg_proc, r->row);

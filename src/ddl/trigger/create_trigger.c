@@ -6,6 +6,7 @@
  */
 #include "bind/stored/row_condition.h"
 #include "catalog/routine.h"
+#include "catalog/shard/oid_tape.h"
 #include "catalog/user_trigger.h"
 #include "ddl/routine/routine_ddl.h"
 #include "ddl/trigger/check_trigger.h"
@@ -91,7 +92,7 @@ static Status take_oid(Ddl *d, const CatRelation *rel, const TriggerDef *def, Ca
     TRY(table_part_find(d, &TRIGGER_PART, rel->oid, str_from(def->trigger.name), out_old));
     if (out_old->values == NULL) {
         return rel->n_triggers < TRIGGERS_MAX
-                   ? catalog_new_oid(d->cx, d->v->catalog, out_oid)
+                   ? catalog_draw_oid(d->cx, d->v, out_oid)
                    : ddl_fail(d, -1, ST_PROGRAM_LIMIT_EXCEEDED, "relation \"%s\" has too many triggers", rel->name);
     }
     TRY(may_replace(d, rel, def, out_old->values));

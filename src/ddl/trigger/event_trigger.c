@@ -6,6 +6,7 @@
 #include "session/trigger/event_trigger.h"
 
 #include "catalog/routine.h"
+#include "catalog/shard/oid_tape.h"
 #include "ddl/trigger/table_part.h"
 
 /* ---- the class ---- */
@@ -153,7 +154,7 @@ Status ddl_create_event_trigger(Ddl *d, const AstCreateEventTriggerStmt *q)
     TRY(read_filters(d, &q->filters, &row[pg_event_trigger_evttags]));
     TRY(check_name(d, NULL, q->name, 0));
     TRY(trigger_find_function(d, &q->function, OID_EVENT_TRIGGER, &function.oid));
-    TRY(catalog_new_oid(d->cx, d->v->catalog, &self.oid));
+    TRY(catalog_draw_oid(d->cx, d->v, &self.oid));
     row[pg_event_trigger_oid] = cat_oid(self.oid);
     row[pg_event_trigger_evtname] = cat_str(q->name);
     row[pg_event_trigger_evtevent] = cat_str(q->event);

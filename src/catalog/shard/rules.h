@@ -1,0 +1,23 @@
+/*
+ * catalog/shard/rules.h: what a distributed or reference table may be like.
+ *
+ * Key idea: each constraint can be checked by one group alone. Rows that could conflict have equal keys, and a referenced row is
+ * in the group of the referencing one. The rules hold on a single server too, so that its tables can spread later.
+ *
+ * These functions fail with 0A000 and a hint. They judge rel->placement, which in a copy of a relation may be one that it does
+ * not have yet.
+ */
+#ifndef RDB_CATALOG_SHARD_RULES_H
+#define RDB_CATALOG_SHARD_RULES_H
+
+#include "catalog/shard/placement.h"
+
+/* Can the column be a distribution key? */
+STATUS placement_check_key(Ctx *cx, CatView *v, const CatColumn *column);
+/* The table's kind, its key and its unique and exclusion constraints. Any table may be asked about. */
+STATUS placement_check_table(Ctx *cx, CatView *v, const CatRelation *rel);
+/* The foreign keys of any table, and those that reference it. */
+STATUS placement_check_foreign_keys(Ctx *cx, CatView *v, const CatRelation *rel);
+STATUS placement_check_referrers(Ctx *cx, CatView *v, const CatRelation *rel);
+
+#endif
