@@ -10,6 +10,7 @@
 #include "base/work.h"
 #include "bind/row_security.h"
 #include "bind/routine/routine_int.h"
+#include "bind/ship/ship.h"
 #include "bind/variable.h"
 #include "bind/stored/query_text.h"
 #include "os/thread.h"
@@ -344,6 +345,7 @@ static Status bind_whole(Ctx *cx, const BindEnv *env, const Root *root, LogicalS
 #ifdef RDB_SLOW_CHECKS
     /* It asserts what must hold; what it returns is a want of memory or stack of its own. */
     st = logical_check(cx, s);
+    st = st == ST_OK ? ship_round_trip(cx, env, &s) : st;
     if (st != ST_OK) {
         logical_release(env->catalog, s);
         return st;

@@ -14,5 +14,6 @@ expr_sources = files(
   'node_syntax.c',
   'pred.c',
   'require.c',
+  'resolve.c',
   'walk.c',
 )

@@ -187,10 +187,29 @@ Status expr_any_all(const ExprBuilder *b, const OperRow *op, bool all, const Exp
     return st != ST_OK ? st : expr_call_node(b, EXPR_ANY_ALL, all, &call, &t, wanted, 2, location, out);
 }
 
-/* A call of one of array.h's kernels that stand for syntax. */
-static Status syntax_call(const ExprBuilder *b, ExprKind kind, unsigned op, FnKernel *kernel, const ValueType *type,
+FnKernel *expr_syntax_kernel(ExprKind kind, bool slice, Oid container)
+{
+    const bool reads = kind == EXPR_SUBSCRIPT;
+    if (kind == EXPR_ARRAY) {
+        return k_array_ctor;
+    }
+    if (container == OID_JSONB) {
+        return reads ? k_jsonb_get : k_jsonb_put;
+    }
+    if (container == OID_HSTORE) {
+        return reads ? k_hstore_get : k_hstore_put;
+    }
+    if (geometry_part(container) != 0) {
+        return reads ? k_geometry_get : k_geometry_put;
+    }
+    return reads ? (slice ? k_array_slice : k_array_get) : (slice ? k_array_put_slice : k_array_put);
+}
+
+/* A call of one of the kernels that stand for syntax. */
+static Status syntax_call(const ExprBuilder *b, ExprKind kind, unsigned op, const ValueType *type,
                           const Expr *const *args, uint32_t nargs, int32_t location, const Expr **out)
 {
+    FnKernel *kernel = expr_syntax_kernel(kind, op != 0, nargs > 0 ? args[0]->type.oid : 0);
     ExprCall call = {.call = {.kernel = kernel, .registry = b->registry, .nargs = (uint16_t)nargs, .result = *type}};
     const Expr **wanted = NULL;
     for (uint32_t i = 0; i < nargs && i < FN_CALL_ARGS; i++) {
@@ -223,7 +242,7 @@ Status expr_array(const ExprBuilder *b, Oid array_type, const Expr *const *eleme
                        EXPR_ARRAY_MAX);
     }
     t.typmod = common_typmod(elements, n);
-    return syntax_call(b, EXPR_ARRAY, 0, k_array_ctor, &t, elements, n, location, out);
+    return syntax_call(b, EXPR_ARRAY, 0, &t, elements, n, location, out);
 }
 
 Status expr_row(const ExprBuilder *b, const Expr *const *fields, const char *const *names, uint32_t n, int32_t location,
@@ -310,21 +329,21 @@ Status expr_subscript(const ExprBuilder *b, const Expr *array, bool slice, const
     memcpy(args + 1, subscripts, n * sizeof *args);
     if (array->type.oid == OID_JSONB) {
         const ValueType jsonb = value_type_of(OID_JSONB);
-        return syntax_call(b, EXPR_SUBSCRIPT, false, k_jsonb_get, &jsonb, args, n + 1, location, out);
+        return syntax_call(b, EXPR_SUBSCRIPT, false, &jsonb, args, n + 1, location, out);
     }
     if (array->type.oid == OID_HSTORE) {
         const ValueType text = value_type_of(OID_TEXT);
-        return syntax_call(b, EXPR_SUBSCRIPT, false, k_hstore_get, &text, args, n + 1, location, out);
+        return syntax_call(b, EXPR_SUBSCRIPT, false, &text, args, n + 1, location, out);
     }
     if (geometry_part(array->type.oid) != 0) {
         const ValueType part = value_type_of(geometry_part(array->type.oid));
-        return syntax_call(b, EXPR_SUBSCRIPT, false, k_geometry_get, &part, args, n + 1, location, out);
+        return syntax_call(b, EXPR_SUBSCRIPT, false, &part, args, n + 1, location, out);
     }
     ValueType t = slice ? array->type : value_type_of(type_element(array->type.oid));
     t.typmod = array->type.typmod;
     type_copy_collation(&t, &array->type);
     t.domain = 0; /* what holds for the whole need not hold for a slice */
-    return syntax_call(b, EXPR_SUBSCRIPT, slice, slice ? k_array_slice : k_array_get, &t, args, n + 1, location, out);
+    return syntax_call(b, EXPR_SUBSCRIPT, slice, &t, args, n + 1, location, out);
 }
 
 Status expr_store(const ExprBuilder *b, const Expr *array, const Expr *value, bool slice, const Expr *const *subscripts,
@@ -333,13 +352,7 @@ Status expr_store(const ExprBuilder *b, const Expr *array, const Expr *value, bo
     const Expr *args[2 + 2 * ARRAY_DIMS_MAX] = {array, value};
     ASSERT(n <= 2 * ARRAY_DIMS_MAX); /* the place was read as one before, by expr_subscript's rules */
     memcpy(args + 2, subscripts, n * sizeof *args);
-    FnKernel *kernel = array->type.oid == OID_JSONB ? k_jsonb_put : slice ? k_array_put_slice : k_array_put;
-    if (geometry_part(array->type.oid) != 0) {
-        kernel = k_geometry_put;
-    } else if (array->type.oid == OID_HSTORE) {
-        kernel = k_hstore_put;
-    }
-    return syntax_call(b, EXPR_STORE, slice, kernel, &array->type, args, n + 2, location, out);
+    return syntax_call(b, EXPR_STORE, slice, &array->type, args, n + 2, location, out);
 }
 
 Status expr_field(const ExprBuilder *b, const Expr *row, uint32_t field, const ValueType *type, int32_t location,

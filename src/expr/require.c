@@ -33,16 +33,24 @@ static const FnRow REQUIRE = {.name = "require",
                               .rettype = OID_BOOL,
                               .args = REQUIRE_ARGS};
 static const KernelDef REQUIRE_KERNEL = {.src = "require", .kernel = require};
+static const FnCall REQUIRE_CALL = {
+    .fn = &REQUIRE,
+    .def = &REQUIRE_KERNEL,
+    .kernel = require,
+    .nargs = ARRAY_LEN(REQUIRE_ARGS),
+    .args = {{.oid = OID_BOOL, .typmod = -1, .phys = P_BOOL},
+             {.oid = OID_TEXT, .collation = COLLATION_DEFAULT, .typmod = -1, .phys = P_STR}},
+    .result = {.oid = OID_BOOL, .typmod = -1, .phys = P_BOOL}};
+
+const FnCall *expr_require_call(void)
+{
+    return &REQUIRE_CALL;
+}
 
 Status expr_require(const ExprBuilder *b, const Expr *condition, const char *message, const Expr **out)
 {
     const ValueType boolean = value_type_of(OID_BOOL), text = value_type_of(OID_TEXT);
-    const ExprCall call = {.call = {.fn = &REQUIRE,
-                                    .def = &REQUIRE_KERNEL,
-                                    .kernel = require,
-                                    .nargs = ARRAY_LEN(REQUIRE_ARGS),
-                                    .args = {boolean, text},
-                                    .result = boolean}};
+    const ExprCall call = {.call = REQUIRE_CALL};
     const Expr *args[] = {condition, NULL};
     StrView view;
     if (!heap_str(b->arena, message, strlen(message), &view)) {

@@ -8,5 +8,7 @@
 
 /* A boolean that is true where `condition` is. For any other row it fails with 42501 and the message, which is copied. */
 STATUS expr_require(const ExprBuilder *b, const Expr *condition, const char *message, const Expr **out);
+/* Its call. The function has the OID 0. */
+const FnCall *expr_require_call(void);
 
 #endif
