@@ -130,6 +130,9 @@ struct Catalog {
     int stale_format; /* of a follower's root file if the program's catalog is another one, else 0; set when it opens */
     CatCommitHook *commit_hook;
     void *commit_arg;
+    /* shard/turnstile.h */
+    _Atomic uint32_t n_turnstiles;
+    Status (*_Atomic turnstile)(Ctx *cx, CatView *v, Oid table);
 };
 void purge_forget(Catalog *c); /* purge.c: lets go of purge_rel */
 

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "catalog/catalog_int.h"
+#include "catalog/shard/turnstile.h"
 
 /* ---- relations by name ---- */
 
@@ -67,6 +68,28 @@ static LockTag relation_tag(const CatView *v, Oid oid)
     return lock_tag_table(shared ? 0 : v->database, oid);
 }
 
+void catalog_add_turnstile(Catalog *c, CatTurnstile *pass)
+{
+    atomic_store(&c->turnstile, pass);
+    atomic_fetch_add(&c->n_turnstiles, 1);
+}
+
+void catalog_remove_turnstile(Catalog *c)
+{
+    atomic_fetch_sub(&c->n_turnstiles, 1);
+}
+
+static STATUS lock_relation(Ctx *cx, CatView *v, Oid oid, LockMode mode, LockWait wait)
+{
+    const LockTag tag = relation_tag(v, oid);
+    Status st = ST_OK;
+    if (UNLIKELY(atomic_load(&v->catalog->n_turnstiles) != 0) && wait == LOCK_WAIT) {
+        CatTurnstile *pass = atomic_load(&v->catalog->turnstile);
+        st = pass(cx, v, oid);
+    }
+    return st == ST_OK ? lock_acquire(cx, txn_lock_owner(v->txn), &tag, mode, wait, -1) : st;
+}
+
 STATUS catalog_open_oid(Ctx *cx, CatView *v, Oid oid, LockMode mode, CatRelation **out_rel)
 {
     return catalog_open_oid_wait(cx, v, oid, mode, LOCK_WAIT, out_rel);
@@ -74,8 +97,7 @@ STATUS catalog_open_oid(Ctx *cx, CatView *v, Oid oid, LockMode mode, CatRelation
 
 STATUS catalog_open_oid_wait(Ctx *cx, CatView *v, Oid oid, LockMode mode, LockWait wait, CatRelation **out_rel)
 {
-    LockTag tag = relation_tag(v, oid);
-    Status st = lock_acquire(cx, txn_lock_owner(v->txn), &tag, mode, wait, -1);
+    Status st = lock_relation(cx, v, oid, mode, wait);
     return st == ST_OK ? catalog_relation(cx, v, oid, out_rel) : st;
 }
 
@@ -95,7 +117,7 @@ STATUS catalog_open_relation_wait(Ctx *cx, CatView *v, Str schema, Str name, Loc
     /* Each round locks another relation: the name was given to it meanwhile. Bounded by the DDL of others, and interruptible. */
     while (st == ST_OK && oid != 0) {
         LockTag tag = relation_tag(v, oid);
-        st = lock_acquire(cx, txn_lock_owner(v->txn), &tag, mode, wait, -1);
+        st = lock_relation(cx, v, oid, mode, wait);
         if (st == ST_OK) {
             st = catalog_relation_oid(cx, v, schema_oid, name, &again);
         }

@@ -16,7 +16,10 @@ enum { CONSUMER_ARENA_BYTES = 256 };
 
 static const char *kind_name(FeedConsumerKind kind)
 {
-    return kind == FEED_SLOT ? "replication slot" : kind == FEED_PROJECTION ? "projection" : "live query";
+    return kind == FEED_SLOT         ? "replication slot"
+           : kind == FEED_PROJECTION ? "projection"
+           : kind == FEED_MOVE       ? "move of shards"
+                                     : "live query";
 }
 
 /* ---- the list; Feed.mutex is held ---- */

@@ -21,7 +21,7 @@
 typedef struct FeedConsumer FeedConsumer;
 
 /* These numbers are stored. */
-typedef enum FeedConsumerKind { FEED_SLOT = 1, FEED_PROJECTION = 2, FEED_LIVE = 3 } FeedConsumerKind;
+typedef enum FeedConsumerKind { FEED_SLOT = 1, FEED_PROJECTION = 2, FEED_LIVE = 3, FEED_MOVE = 4 } FeedConsumerKind;
 
 typedef struct FeedConsumerDef {
     FeedConsumerKind kind;

@@ -728,6 +728,7 @@ typedef struct SessionPrivate {
     VEC(Oid) defined; /* the relations that running definitions have open (in_use.c) */
     Frame root_frame, *frame; /* `frame` is the top of the stack */
     TableChanges changes;
+    struct Mover *mover; /* shard/move; NULL unless it takes part in a move */
     SessionCapture capture;
     SessionAudit audit;
     bool automatic; /* it analyses tables by itself, and is in nobody's way */

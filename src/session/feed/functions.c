@@ -265,7 +265,10 @@ static Status add_consumer(void *arg, FeedConsumer *c)
 {
     const Holders *h = arg;
     const FeedConsumerDef *def = feed_consumer_def(c);
-    const char *kind = def->kind == FEED_SLOT ? "slot" : def->kind == FEED_PROJECTION ? "projection" : "live query";
+    const char *kind = def->kind == FEED_SLOT         ? "slot"
+                       : def->kind == FEED_PROJECTION ? "projection"
+                       : def->kind == FEED_MOVE       ? "move"
+                                                      : "live query";
     return def->database == h->session->view.database
                ? add_holder(h, kind, def->name, 0, feed_consumer_position(c), feed_consumer_is_lost(c))
                : ST_OK;
