@@ -5,6 +5,7 @@
  * (F2). Commits leave the queue only after their row has committed, so whoever asks the queue first misses none.
  */
 #include "feed/feed_int.h"
+#include "txn/distributed.h"
 
 enum { ROW_HEAD_BYTES = 16 };
 /* A row also ends after so many bytes of events, for the size limit removes whole rows. */
@@ -143,6 +144,7 @@ Status feed_snapshot_position(Ctx *cx, Feed *f, CatView *v, Lsn *out_position)
     Lsn position = LSN_NONE;
     bool known = false;
     ASSERT(snapshot.v != 0);
+    txn_read_in_log_order(v->txn);
     TRY(commits_at(cx, f, v, snapshot, &position, &known));
     if (!known) {
         return err_set(cx->err, ST_SNAPSHOT_TOO_OLD, "the changes since this snapshot are no longer kept");

@@ -6,39 +6,47 @@
  * K2  A pointer to a purged record ends the walk: everything from there on is committed before every snapshot. What is
  *     purged but still needed below it (locks of running transactions) was linked past it before (purge.c).
  */
+#include "base/planted.h"
 #include "base/try.h"
 #include "txn/carry.h"
 
-static Status read_end(Ctx *cx, TxnSystem *ts, UndoReader *rd, UndoPtr header, uint64_t *out_ts, Lsn *out_lsn,
-                       Lsn *out_gate)
+static Status read_end(Ctx *cx, TxnSystem *ts, UndoReader *rd, UndoPtr header, WriterEnd *out)
 {
     const UndoRec *r;
-    *out_ts = 1;
-    *out_lsn = *out_gate = LSN_NONE;
+    *out = (WriterEnd){.ts = 1};
     SYNC_POINT("chain.before_header");
     Status st = undo_head(cx, &ts->undo, rd, header, &r);
     if (st == ST_OK && r != NULL) {
         const UndoHeader *h = (const UndoHeader *)(const void *)r;
-        /* Acquire: with the timestamp comes the LSN. seq_cst for the waiter's protocol of lock_wait_txn. */
-        *out_ts = atomic_load_explicit(&h->commit_ts, memory_order_seq_cst);
-        if (*out_ts != 0) {
-            out_lsn->v = h->commit_lsn;
-            out_gate->v = h->gate_lsn;
+        /* Acquire: with the timestamp comes the LSN. seq_cst for the waiter's protocol of lock_wait_txn, and of marks. */
+        out->ts = atomic_load_explicit(&h->commit_ts, memory_order_seq_cst);
+        out->shared_ts = atomic_load_explicit(&h->shared_ts, memory_order_seq_cst);
+        if (out->ts != 0) {
+            out->lsn.v = h->commit_lsn;
+            out->gate.v = h->gate_lsn;
         }
     }
     return st;
 }
 
-Status chain_commit_ts(Ctx *cx, TxnSystem *ts, UndoReader *rd, UndoPtr header, uint64_t *out_ts, Lsn *out_lsn)
+Status chain_writer_end(Ctx *cx, TxnSystem *ts, UndoReader *rd, UndoPtr header, WriterEnd *out_end)
 {
-    Lsn of_record;
-    TRY(read_end(cx, ts, rd, header, out_ts, &of_record, out_lsn));
+    TRY(read_end(cx, ts, rd, header, out_end));
     /* T4. Acquire: the caller's next snapshot is not older than this. */
-    if (*out_ts != COMMIT_ABORTED && *out_ts > atomic_load_explicit(&ts->published, memory_order_acquire)) {
+    if (out_end->ts != COMMIT_ABORTED && out_end->ts > atomic_load_explicit(&ts->published, memory_order_acquire)) {
         spin_lock(&ts->commit_lock);
         spin_unlock(&ts->commit_lock);
     }
     return ST_OK;
+}
+
+Status chain_commit_ts(Ctx *cx, TxnSystem *ts, UndoReader *rd, UndoPtr header, uint64_t *out_ts, Lsn *out_lsn)
+{
+    WriterEnd end;
+    const Status st = chain_writer_end(cx, ts, rd, header, &end);
+    *out_ts = end.ts;
+    *out_lsn = end.gate;
+    return st;
 }
 
 /* A row of a table that nobody could reach before it was committed (txn_insert_for_all). */
@@ -53,25 +61,32 @@ Status chain_writer(Ctx *cx, Txn *t, const UndoRec *rec, uint64_t snapshot, Seen
         *out_seen = rec->command < t->command ? SEEN_VISIBLE : SEEN_INVISIBLE;
         return ST_OK;
     }
-    if (UNLIKELY(undo_has(rec, UNDO_KEPT))) { /* its header would be one more read of the file */
+    if (UNLIKELY(undo_has(rec, UNDO_KEPT)) && !reads_in_log_order(t)) { /* its header would be one more read of the file */
         *out_seen = rec->kept_ts <= snapshot ? SEEN_VISIBLE : SEEN_INVISIBLE;
         return ST_OK;
     }
-    uint64_t ts = t->met_ts;
-    Lsn lsn = t->met_lsn;
+    WriterEnd end = {.ts = t->met_ts, .shared_ts = t->met_shared_ts, .gate = t->met_lsn};
     if (rec->header != t->met_header) {
         UndoReader second; /* rec itself may stand in the first one's buffer */
-        Lsn of_record;
-        TRY(read_end(cx, t->ts, &second, rec->header, &ts, &of_record, &lsn));
-        if (ts != 0) { /* an end is final */
+        TRY(read_end(cx, t->ts, &second, rec->header, &end));
+        if (end.ts != 0) { /* an end is final */
             t->met_header = rec->header;
-            t->met_ts = ts;
-            t->met_lsn = lsn;
+            t->met_ts = end.ts;
+            t->met_shared_ts = end.shared_ts;
+            t->met_lsn = end.gate;
         }
+    }
+    uint64_t ts = end.ts;
+    if (UNLIKELY(end.shared_ts != 0) && !reads_in_log_order(t)) {
+        if (ts == 0 && end.shared_ts <= snapshot && !PLANTED("no_wait_at_marks")) {
+            t->awaited = rec->header;
+            return ST_RETRY;
+        }
+        ts = ts != 0 ? end.shared_ts : 0;
     }
     *out_seen = ts != 0 && (ts <= snapshot || is_for_all(rec, ts)) ? SEEN_VISIBLE : SEEN_INVISIBLE;
     if (*out_seen == SEEN_VISIBLE) {
-        txn_raise_gate(t, lsn);
+        txn_raise_gate(t, end.gate);
     }
     return ST_OK;
 }
@@ -151,13 +166,13 @@ static Status check_records(Ctx *cx, Txn *t, UndoPtr ptr, TxnRowLock strength, u
     UndoReader header;
     while (ptr != 0) {
         const UndoRec *r;
-        uint64_t ts = 0;
-        Lsn lsn = LSN_NONE;
+        WriterEnd end = {.ts = 0};
         TRY(undo_head(cx, &t->ts->undo, &t->reader, ptr, &r));
         if (r == NULL) {
             break;
         }
-        TRY(r->txn == t->id.v ? ST_OK : chain_commit_ts(cx, t->ts, &header, r->header, &ts, &lsn));
+        TRY(r->txn == t->id.v ? ST_OK : chain_writer_end(cx, t->ts, &header, r->header, &end));
+        const uint64_t ts = reads_in_log_order(t) ? end.ts : chain_seen_from(r, &end);
         /* Locks of ended transactions at the top need not be kept under a new entry. */
         if (out->keep == 0 && (r->type != UNDO_LOCK || ts == 0)) {
             out->keep = ptr;
@@ -171,7 +186,7 @@ static Status check_records(Ctx *cx, Txn *t, UndoPtr ptr, TxnRowLock strength, u
         } else if (ts == 0) {
             running_record(r, ptr, strength, out);
         } else if (ts != COMMIT_ABORTED && r->type != UNDO_LOCK) {
-            txn_raise_gate(t, lsn);
+            txn_raise_gate(t, end.gate);
             if (out->verdict == CHAIN_FREE) {
                 committed_change(r, ts, strength, seen, out);
             }
@@ -262,21 +277,19 @@ Status chain_needed(Ctx *cx, TxnSystem *ts, UndoReader *rd, UndoPtr ptr, uint64_
     while (ptr != 0) {
         const UndoRec *r;
         UndoReader header;
-        uint64_t commit_ts = 1;
-        Lsn lsn = LSN_NONE;
+        WriterEnd end = {.ts = 1};
         Status st = undo_head(cx, &ts->undo, rd, ptr, &r);
         if (st != ST_OK || r == NULL) {
             return st;
         }
         if (!undo_is_purged(&ts->undo, ptr)) {
-            Lsn gate;
-            st = read_end(cx, ts, &header, r->header, &commit_ts, &lsn, &gate);
+            st = read_end(cx, ts, &header, r->header, &end);
         }
         if (st != ST_OK) {
             return st;
         }
-        bool aborted = commit_ts == COMMIT_ABORTED;
-        if (commit_ts == 0 || (!aborted && (commit_ts > horizon || lsn.v > durable.v))) {
+        bool aborted = end.ts == COMMIT_ABORTED;
+        if (end.ts == 0 || (!aborted && (end.ts > horizon || end.lsn.v > durable.v))) {
             *out_needed = true;
             return ST_OK;
         }

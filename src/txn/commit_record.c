@@ -5,13 +5,11 @@
 
 #include "txn/txn_int.h"
 
-enum { COUNTER_BITS = 12 };
-
 bool commit_record_time(const WalRecord *record, int64_t *out_us)
 {
     if (record->type != WAL_TXN_COMMIT || record->body_len < sizeof(uint64_t)) {
         return false;
     }
-    *out_us = (int64_t)(load_u64(record->body) >> COUNTER_BITS);
+    *out_us = (int64_t)(load_u64(record->body) >> TS_COUNTER_BITS);
     return true;
 }

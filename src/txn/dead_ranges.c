@@ -150,16 +150,21 @@ void dead_ranges_cut(TxnSystem *ts, const BTree *index, BTreeBytes entries)
 
 /* ---- is a row dead? ---- */
 
-/* Of a row with a delete mark. Inside an epoch. Own deletes do not count, since they may be rolled back. */
+/*
+ * Of a row with a delete mark. Inside an epoch. Own deletes do not count, since they may be rolled back. Others count from their arrival
+ * on, since a range serves readers in log order too.
+ */
 static Status sees_delete(Ctx *cx, Txn *t, UndoPtr head, bool *out_dead)
 {
     const UndoRec *r = NULL;
-    Seen seen = SEEN_INVISIBLE;
+    UndoReader header;
+    WriterEnd end = {.ts = 0};
     TRY(snapshot_valid(cx, t->ts, t->snapshot));
     TRY(head != 0 && !snapshot_sees_kept(t->ts, t->snapshot, head) ? undo_head(cx, &t->ts->undo, &t->reader, head, &r)
                                                                    : ST_OK);
-    TRY(r != NULL && r->type == UNDO_DELETE && r->txn != t->id.v ? chain_writer(cx, t, r, t->snapshot, &seen) : ST_OK);
-    *out_dead = r == NULL || seen == SEEN_VISIBLE;
+    TRY(r != NULL && r->type == UNDO_DELETE ? chain_writer_end(cx, t->ts, &header, r->header, &end) : ST_OK);
+    *out_dead = r == NULL || (end.ts != 0 && end.ts <= t->snapshot);
+    txn_raise_gate(t, *out_dead ? end.gate : LSN_NONE);
     return ST_OK;
 }
 

@@ -97,7 +97,7 @@ static bool may_go_on_alone(Txn *t)
 {
     bool has_other_locks = false;
     if (t->id.v == 0 || t->undo_bytes < t->ts->give_up_bytes || !t->ts->config.background || t->state != TXN_ACTIVE ||
-        t->prepared != NULL || t->notes.n > 0) {
+        t->prepared != NULL || t->is_shared || t->notes.n > 0) {
         return false;
     }
     lock_each_held(&t->locks, note_lock, &has_other_locks);

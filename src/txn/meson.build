@@ -53,6 +53,8 @@ txn_sources = files(
   'serial/read_set.c',
   'serial/spans.c',
   'serial/validate.c',
+  'shared/count.c',
+  'shared/marks.c',
   'stress/follower.c',
   'stress/stress.c',
   'stress/stress_check.c',

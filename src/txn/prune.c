@@ -9,6 +9,9 @@
  * P1  Nobody reads at a timestamp inside an interval that is pruned: the census lists all that are in use (T2).
  * P2  No chain points to a pruned record when its chunk is freed, so K2 still holds: what is not found is visible to all.
  * P3  Kept records are at the end of their chains, with no lock below them, and their timestamps are not above pruned_to.
+ *
+ * Intervals go by arrival. A distributed transaction whose shared timestamp is not above the start of its interval is the exception to
+ * "all together": each of its changes is kept, with that timestamp, and the newer ones restore what it has written.
  */
 #include "base/try.h"
 #include "txn/purge.h"
@@ -22,6 +25,7 @@ enum {
 
 typedef struct ChainLink {
     UndoPtr ptr, prev;
+    uint64_t seen_from;
     bool stays; /* its transaction is running, or has committed after the interval */
 } ChainLink;
 
@@ -135,7 +139,7 @@ static Status begin_copies(Ctx *cx, Interval *iv)
 }
 
 /* Puts a copy of iv->rec on top of *io_top. That of an insert names no slots: it serves any row of its page. */
-static Status copy(Ctx *cx, Interval *iv, UndoPtr *io_top)
+static Status copy(Ctx *cx, Interval *iv, uint64_t seen_from, UndoPtr *io_top)
 {
     const UndoRec *from = iv->rec;
     const uint32_t payload = from->type == UNDO_UPDATE ? from->payload_len : 0;
@@ -154,7 +158,7 @@ static Status copy(Ctx *cx, Interval *iv, UndoPtr *io_top)
     r->moved_to = from->moved_to;
     r->object = from->object;
     r->object_header = from->object_header;
-    r->kept_ts = iv->upper;
+    r->kept_ts = seen_from;
     memcpy(r + 1, undo_payload(from), payload);
     undo_publish(iv->lane, r);
     iv->copied_bytes += r->len;
@@ -170,7 +174,7 @@ static Status keep_insert(Ctx *cx, Interval *iv, const PageVersions *v, UndoPtr 
         if (!candidate || iv->rec->kept_ts <= iv->lower) {
             kept = 0;
             TRY(load(cx, iv, original));
-            TRY(copy(cx, iv, &kept));
+            TRY(copy(cx, iv, iv->upper, &kept));
         }
         iv->insert_page = v->base.page;
         iv->insert = kept;
@@ -185,14 +189,16 @@ static Status copy_needed(Ctx *cx, Interval *iv, const PageVersions *v, UndoPtr 
     Restored restored = {.inserted = false};
     TRY(restore_kept(cx, iv, *io_top, &restored));
     for (size_t i = iv->chain.n; i-- > 0;) {
+        const ChainLink *link = &iv->chain.v[i];
+        const bool is_early = link->seen_from <= iv->lower;
         bool adds = false;
-        if (!iv->chain.v[i].stays) {
-            TRY(load(cx, iv, iv->chain.v[i].ptr));
-            TRY(restore(cx, iv->rec, &restored, &adds));
+        if (!link->stays) {
+            TRY(load(cx, iv, link->ptr));
+            TRY(restore(cx, iv->rec, is_early ? &(Restored){.inserted = false} : &restored, &adds));
         }
         if (adds) {
-            TRY(iv->rec->type == UNDO_INSERT ? keep_insert(cx, iv, v, iv->chain.v[i].ptr, io_top)
-                                             : copy(cx, iv, io_top));
+            TRY(iv->rec->type == UNDO_INSERT && !is_early ? keep_insert(cx, iv, v, link->ptr, io_top)
+                                                          : copy(cx, iv, is_early ? link->seen_from : iv->upper, io_top));
         }
     }
     return ST_OK;
@@ -209,13 +215,12 @@ static Status list_chain(Ctx *cx, Interval *iv, UndoPtr *io_ptr, size_t *out_sta
     while (!is_gone(iv, *io_ptr) && !is_in_lane(iv, *io_ptr)) {
         UndoReader header;
         const UndoRec *r;
-        uint64_t commit_ts;
-        Lsn lsn;
+        WriterEnd end;
         TRY(undo_head(cx, &ts->undo, &iv->pg->second, *io_ptr, &r));
-        TRY(chain_commit_ts(cx, ts, &header, r->header, &commit_ts, &lsn));
+        TRY(chain_writer_end(cx, ts, &header, r->header, &end));
         const ChainLink link = {*io_ptr, atomic_load_explicit(&r->prev_row, memory_order_acquire),
-                                commit_ts == 0 || commit_ts > iv->upper};
-        ASSERT(link.stays || r->type == UNDO_LOCK || commit_ts > iv->lower);
+                                chain_seen_from(r, &end), end.ts == 0 || end.ts > iv->upper};
+        ASSERT(link.stays || r->type == UNDO_LOCK || end.ts > iv->lower);
         *io_ptr = link.prev;
         deleted |= r->type == UNDO_DELETE && !link.stays;
         if (deleted && link.stays) {

@@ -5,7 +5,8 @@
  * one with an entry the chain is walked from the newest version back to the first whose writer the snapshot sees, and
  * the before images met on the way are laid over the values read from the page.
  *
- * While a page is latched: no waiting but for undo records that were spilled to the file, and for the tails of packed rows.
+ * While a page is latched: no waiting but for undo records that were spilled to the file, and for the tails of packed rows. A read that
+ * meets a marked transaction (shared/README.md) lets go of the page, waits, and begins again.
  */
 #include "access/heap_packed.h"
 #include "storage/frozen/frozen.h"
@@ -109,6 +110,16 @@ static Status resolve(Ctx *cx, Txn *t, UndoPtr ptr, uint64_t snapshot, bool dele
     return ST_OK;
 }
 
+/* After a read has unlatched: did it stop at a mark, and has that transaction been decided since? */
+static bool reads_again(Ctx *cx, Txn *t, Status *io_status)
+{
+    if (LIKELY(*io_status != ST_RETRY) || t->awaited == 0) {
+        return false;
+    }
+    *io_status = mark_wait(cx, t);
+    return *io_status == ST_OK;
+}
+
 /* ---- one row ---- */
 
 /* Bytes up to the end of the last value that heap_read put into `strings`. */
@@ -172,7 +183,7 @@ static Status fetch_latched(Ctx *cx, Txn *t, const BufFrame *f, const HeapPage *
                                : read_values(cx, p, slot, &v, columns, n, out_values);
 }
 
-static Status fetch_at(Ctx *cx, Txn *t, TxnTable *tb, const HeapShape *shape, Tid tid, uint64_t snapshot,
+static Status try_fetch(Ctx *cx, Txn *t, TxnTable *tb, const HeapShape *shape, Tid tid, uint64_t snapshot,
                        const uint16_t *columns, unsigned n, HeapValue *out_values, uint32_t *out_stamp, bool *out_found)
 {
     BufFrame *f;
@@ -194,6 +205,16 @@ static Status fetch_at(Ctx *cx, Txn *t, TxnTable *tb, const HeapShape *shape, Ti
     return st;
 }
 
+static Status fetch_at(Ctx *cx, Txn *t, TxnTable *tb, const HeapShape *shape, Tid tid, uint64_t snapshot,
+                       const uint16_t *columns, unsigned n, HeapValue *out_values, uint32_t *out_stamp, bool *out_found)
+{
+    Status st;
+    do {
+        st = try_fetch(cx, t, tb, shape, tid, snapshot, columns, n, out_values, out_stamp, out_found);
+    } while (reads_again(cx, t, &st));
+    return st;
+}
+
 Status txn_fetch(Ctx *cx, Txn *t, TxnTable *tb, const HeapShape *shape, Tid tid, const uint16_t *columns, unsigned n,
                  HeapValue *out_values, bool *out_found)
 {
@@ -210,7 +231,7 @@ Status txn_fetch_stamped(Ctx *cx, Txn *t, TxnTable *tb, const HeapShape *shape, 
     return st;
 }
 
-Status txn_fetch_run(Ctx *cx, Txn *t, TxnTable *tb, const HeapShape *shape, const Tid *tids, uint32_t n_tids,
+static Status try_fetch_run(Ctx *cx, Txn *t, TxnTable *tb, const HeapShape *shape, const Tid *tids, uint32_t n_tids,
                      const uint16_t *columns, unsigned n, FetchedRun *out)
 {
     BufFrame *f;
@@ -236,6 +257,16 @@ Status txn_fetch_run(Ctx *cx, Txn *t, TxnTable *tb, const HeapShape *shape, cons
     }
     epoch_leave(t->ts->epoch);
     buf_unfix(f);
+    return st;
+}
+
+Status txn_fetch_run(Ctx *cx, Txn *t, TxnTable *tb, const HeapShape *shape, const Tid *tids, uint32_t n_tids,
+                     const uint16_t *columns, unsigned n, FetchedRun *out)
+{
+    Status st;
+    do {
+        st = try_fetch_run(cx, t, tb, shape, tids, n_tids, columns, n, out);
+    } while (reads_again(cx, t, &st));
     ctx_count(cx, COUNT_ROWS_FETCHED, out->n);
     return st;
 }
@@ -582,7 +613,7 @@ static Status scan_latched(Ctx *cx, PageScan *s)
     return old.n > 0 ? emit_old(cx, s, &old) : ST_OK;
 }
 
-Status txn_scan_page(Ctx *cx, Txn *t, TxnTable *tb, const HeapShape *shape, uint32_t ordinal,
+static Status try_scan_page(Ctx *cx, Txn *t, TxnTable *tb, const HeapShape *shape, uint32_t ordinal,
                      const HeapPredicate *preds, unsigned n_preds, HeapColumnOut *columns, unsigned n_columns,
                      HeapBatch *out_batch, Tid *out_tids, uint64_t *recheck, bool *out_more)
 {
@@ -623,6 +654,18 @@ Status txn_scan_page(Ctx *cx, Txn *t, TxnTable *tb, const HeapShape *shape, uint
         buf_note_unversioned(f);
     }
     buf_unfix(f);
+    return st;
+}
+
+Status txn_scan_page(Ctx *cx, Txn *t, TxnTable *tb, const HeapShape *shape, uint32_t ordinal,
+                     const HeapPredicate *preds, unsigned n_preds, HeapColumnOut *columns, unsigned n_columns,
+                     HeapBatch *out_batch, Tid *out_tids, uint64_t *recheck, bool *out_more)
+{
+    Status st;
+    do {
+        st = try_scan_page(cx, t, tb, shape, ordinal, preds, n_preds, columns, n_columns, out_batch, out_tids, recheck,
+                           out_more);
+    } while (reads_again(cx, t, &st));
     ctx_count(cx, COUNT_ROWS_SCANNED, out_batch->n_rows);
     return st;
 }

@@ -36,6 +36,7 @@ void txn_reader_begin(Txn *reader, const Txn *t)
     reader->id = t->id;
     reader->snapshot = t->snapshot;
     reader->command = t->command;
+    reader->in_log_order = reads_in_log_order(t);
 }
 
 void txn_reader_end(const Txn *reader, Txn *t)

@@ -905,6 +905,7 @@ Status recover_checkpoint(void *arg, Ctx *cx, Lsn begin, Lsn *out_needed)
         return ctx_nomem(cx, PIECE_MAX);
     }
     Status st = dump_running(cx, ts, body, out_needed);
+    st = st == ST_OK ? ceiling_checkpoint(cx, ts) : st;
     if (st == ST_OK) {
         st = lock_lists(cx, ts);
         if (st == ST_OK) {
@@ -998,6 +999,7 @@ void recover_register(TxnSystem *ts, StoreRegistry *r)
         {WAL_TXN_CARRIED, replay_carried, "TXN_CARRIED"},
         {WAL_TXN_HORIZON, NULL, "TXN_HORIZON"},
         {WAL_TXN_NOTE, NULL, "TXN_NOTE"},
+        {WAL_TXN_CEILING, ceiling_replay, "TXN_CEILING"},
         {WAL_TXN_SKIPPED, replay_skipped, "TXN_SKIPPED"},
     };
     for (size_t i = 0; i < ARRAY_LEN(replays); i++) {

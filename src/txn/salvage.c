@@ -10,7 +10,7 @@
 #include "storage/salvage.h"
 #include "txn/prepared/prepared_int.h"
 
-enum { TS_COUNTER_BITS = 12, RECORD_BYTES_LEAST = 24 };
+enum { RECORD_BYTES_LEAST = 24 };
 
 /* ---- prepared transactions ---- */
 

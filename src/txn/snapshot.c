@@ -9,11 +9,13 @@
  */
 #include "txn/snapshot.h"
 
+#include "base/planted.h"
+#include "txn/distributed.h"
 #include "txn/foreign_key.h"
 #include "txn/replay/replay_int.h"
 
 /* Txn.floor_uses */
-enum { FLOOR_STATEMENT = 1, FLOOR_FRESH = 2, FLOOR_VIEWS = 4 };
+enum { FLOOR_STATEMENT = 1, FLOOR_FRESH = 2, FLOOR_VIEWS = 4, FLOOR_SHARED = 8 };
 
 /* ---- the slot ---- */
 
@@ -92,7 +94,7 @@ void snapshots_end(Txn *t)
     if (UNLIKELY(t->exports != NULL)) {
         snapshot_exports_end(t); /* first: the slot keeps for importers what they validate against */
     }
-    t->kept_views = t->floor_uses = 0;
+    t->kept_views = t->shared_floors = t->floor_uses = 0;
     snapshot_drop(t);
 }
 
@@ -182,6 +184,7 @@ TxnFresh txn_fresh_begin(Txn *t)
 TxnFresh txn_fresh_begin_with(Txn *t, TxnNewerRows newer)
 {
     TxnFresh saved = txn_fresh_begin(t);
+    t->waiting_depth = t->fresh_depth;
     if (t->isolation != TXN_READ_COMMITTED && saved.snapshot != 0) {
         t->snapshot = newer == TXN_NEWER_HIDDEN ? saved.snapshot : t->snapshot;
         t->crosscheck = newer == TXN_NEWER_REFUSED ? saved.snapshot : 0;
@@ -200,6 +203,7 @@ void txn_fresh_end(Txn *t, TxnFresh saved)
     if (--t->fresh_depth == 0) {
         leave_floor(t, FLOOR_FRESH);
     }
+    t->waiting_depth = t->waiting_depth < t->fresh_depth ? t->waiting_depth : t->fresh_depth;
     if (saved.snapshot == 0) {
         snapshot_drop(t);
     }
@@ -256,4 +260,63 @@ void txn_nested_end(Txn *t, TxnNested outer)
     t->crosscheck = outer.crosscheck;
     t->floor_uses |= had_floor ? FLOOR_STATEMENT : 0; /* the nested statements have given it up */
     txn_view_drop(t);
+}
+
+/* ---- snapshots that several groups share ---- */
+
+Ts txn_hold_floor(Txn *t)
+{
+    t->shared_floors++;
+    return (Ts){take_above_floor(t, FLOOR_SHARED)};
+}
+
+void txn_release_floor(Txn *t)
+{
+    if (t->shared_floors > 0 && --t->shared_floors == 0) {
+        leave_floor(t, FLOOR_SHARED);
+    }
+}
+
+/* Relaxed, both: its own. */
+static bool is_kept_from_purge(const Txn *t, uint64_t snapshot)
+{
+    const SnapshotSlot *slot = slot_of(t);
+    return (t->floor_uses != 0 && snapshot >= atomic_load_explicit(&slot->floor, memory_order_relaxed)) ||
+           (snapshot != 0 && snapshot == atomic_load_explicit(&slot->ts, memory_order_relaxed));
+}
+
+Status txn_read_at(Ctx *cx, Txn *t, Ts snapshot)
+{
+    Lsn gate = LSN_NONE;
+    ASSERT(t->snapshot != 0);
+    if (!is_kept_from_purge(t, snapshot.v)) {
+        return snapshot_too_old(cx, t->ts, snapshot.v);
+    }
+    TRY(PLANTED("no_raise_for_reads") ? ST_OK : txn_reach(cx, t->ts, snapshot, &gate));
+    txn_raise_gate(t, gate);
+    t->snapshot = snapshot.v;
+    if (t->fresh_depth == 0) {
+        t->first_snapshot = snapshot.v;
+    }
+    if (t->kept_views == 0 && t->fresh_depth == 0) {
+        snapshot_hold(t, snapshot.v);
+    } else if (t->floor_uses != 0) {
+        t->floor_uses |= FLOOR_STATEMENT;
+    }
+    return ST_OK;
+}
+
+void txn_read_in_log_order(Txn *t)
+{
+    t->in_log_order = true;
+}
+
+uint32_t txn_last_command(const Txn *t)
+{
+    return t->last_command;
+}
+
+void txn_raise_command(Txn *t, uint32_t command)
+{
+    t->last_command = command > t->last_command ? command : t->last_command;
 }

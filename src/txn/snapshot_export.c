@@ -39,7 +39,8 @@ Status txn_export_snapshot(Ctx *cx, Txn *t, uint32_t database, char out_name[TXN
                           .snapshot = t->snapshot,
                           .database = database,
                           .serializable = t->isolation == TXN_SERIALIZABLE,
-                          .validates = t->reads != NULL};
+                          .validates = t->reads != NULL,
+                          .in_log_order = t->in_log_order};
     mutex_lock(&ts->export_mutex);
     e->key = (uint64_t)(t->locks.pid & INT32_MAX) << 32 | ++ts->n_exported;
     bool added = u64map_put(&ts->exports, e->key, (uintptr_t)e);
@@ -87,6 +88,7 @@ static Status import_locked(Ctx *cx, Txn *t, uint32_t database, const SnapshotEx
     }
     snapshot_hold(t, e->snapshot);
     t->first_snapshot = t->snapshot;
+    t->in_log_order = e->in_log_order;
     return ST_OK;
 }
 

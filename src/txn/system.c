@@ -90,7 +90,11 @@ static Status open_parts(Ctx *cx, TxnSystem *ts, const StoreConfig *store, const
     if (st == ST_OK) {
         st = store_open(cx, ts->vfs, ts->budget, ts->log, store, &reg, create, &ts->store);
     }
-    return st == ST_OK && ts->replayer == NULL ? prepared_restore_all(cx, ts) : st;
+    if (st != ST_OK || ts->replayer != NULL) {
+        return st;
+    }
+    ceiling_take_over(ts);
+    return prepared_restore_all(cx, ts);
 }
 
 static void init_fields(TxnSystem *ts, Vfs *vfs, Budget *budget, Log *log, const TxnConfig *config,

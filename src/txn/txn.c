@@ -3,6 +3,7 @@
  *
  * T1  Commit order = log order = timestamp order: under commit_lock the record's place is reserved, the timestamp
  *     assigned and stored, then published; so a snapshot taken at timestamp s sees exactly the commits up to s.
+ *     A distributed transaction is also seen by most snapshots from an earlier timestamp on (shared/README.md).
  * T3  Once the commit record is reserved nothing fails.
  */
 #include "storage/damage.h"
@@ -332,7 +333,7 @@ Status txn_detach(Ctx *cx, Txn **io_txn)
     Txn *from = *io_txn, *to = NULL;
     TxnSystem *ts = from->ts;
     ASSERT(from->listed);
-    Status st = txn_new(cx, ts, 0, &to);
+    Status st = frame_new(cx, ts, 0, !from->is_shared, &to); /* max_transactions has no room for those */
     if (st != ST_OK) {
         return st;
     }
@@ -359,7 +360,7 @@ Status txn_detach(Ctx *cx, Txn **io_txn)
 
 /* ---- the end ---- */
 
-static UndoHeader *header_of(Txn *t)
+UndoHeader *txn_header(Txn *t)
 {
     const UndoRec *r = NULL;
     Ctx none;
@@ -395,6 +396,9 @@ static void unlist(Txn *t)
 static void leave(Txn *t)
 {
     TxnSystem *ts = t->ts;
+    if (UNLIKELY(t->mark != 0)) {
+        mark_end(t);
+    }
     undo_pin(&ts->undo, t->header, false);
     lock_txn_ended(ts->locks, t->id);
     unlist(t);
@@ -409,7 +413,7 @@ static void leave(Txn *t)
 }
 void txn_end_writing(Txn *t, uint64_t commit_ts, Lsn lsn)
 {
-    UndoHeader *h = header_of(t);
+    UndoHeader *h = txn_header(t);
     mutex_lock(&t->undo_mutex); /* not while a checkpoint reads the undo: purge may take it away now */
     h->commit_lsn = h->gate_lsn = lsn.v;
     atomic_store_explicit(&h->commit_ts, commit_ts, memory_order_seq_cst);
@@ -428,7 +432,7 @@ void txn_end_replayed(Txn *t)
 void txn_publish_replayed(TxnSystem *ts, Txn *t, const QueuedCommit *commit, bool has_events)
 {
     const uint64_t commit_ts = commit->at.ts.v;
-    UndoHeader *h = t != NULL ? header_of(t) : NULL;
+    UndoHeader *h = t != NULL ? txn_header(t) : NULL;
     spin_lock(&ts->commit_lock);
     if (t != NULL) { /* seq_cst, and the order: as in commit_point. */
         atomic_store_explicit(&h->commit_ts, commit_ts, memory_order_seq_cst);
@@ -554,8 +558,12 @@ Status txn_commit_begin(Ctx *cx, Txn *t)
 static uint64_t commit_point(Txn *t, WalSpace *out_space)
 {
     TxnSystem *ts = t->ts;
-    UndoHeader *h = header_of(t);
-    uint64_t now = (uint64_t)os_wall_us() << 12;
+    UndoHeader *h = txn_header(t);
+    const uint64_t now = txn_clock(ts);
+    if (UNLIKELY(t->mark != 0)) {
+        ASSERT(t->shared_ts >= t->mark);
+        atomic_store(&h->shared_ts, t->shared_ts); /* until the commit it serves as a higher mark */
+    }
     if (validation_due(t)) {
         h->last = t->last;
         h->older_serial = atomic_load_explicit(&ts->newest_serial, memory_order_relaxed); /* relaxed: serial_mutex */
@@ -682,6 +690,9 @@ Status txn_abort(Ctx *cx, Txn *t)
     t->state = TXN_ENDED;
     if (t->id.v != 0) {
         validation_withdraw(t);
+        if (UNLIKELY(t->mark != 0)) {
+            mark_withdraw(t);
+        }
         st = rollback_all(cx, t);
         atomic_fetch_add_explicit(&ts->aborts, 1, memory_order_relaxed);
         if (st == ST_OK) {

@@ -30,6 +30,7 @@ enum {
     WAL_TXN_CARRIED = 57, /* move, checkpoint: addresses to which row locks have followed their rows */
     WAL_TXN_HORIZON = 58, /* in a cluster: purge removes what only snapshots below this timestamp see */
     WAL_TXN_NOTE = 59,    /* in a cluster: a record of the layers above (replay/notes.c) */
+    WAL_TXN_CEILING = 60, /* among groups: a timestamp above which the next leader begins (shared/count.c) */
     WAL_TXN_SKIPPED = 63, /* compensation for an undo record that damage made impossible (damaged.c) */
 };
 enum { COMMIT_BODY_BYTES = 8, COMMIT_HAS_EVENTS = 1 };
@@ -38,6 +39,7 @@ enum { UNDO_PIECE_FIRST = 1, UNDO_PIECE_LAST = 2 };
 enum { REC_CLR = 1, REC_PURGE = 2 };
 
 #define COMMIT_ABORTED UINT64_MAX
+enum { TS_COUNTER_BITS = 12 }; /* a timestamp has microseconds since 1970 above them */
 
 /* ---- undo records ---- */
 
@@ -93,7 +95,7 @@ typedef struct UndoRec {
     uint64_t object_header;
     union {
         uint64_t lsn;     /* end of its log record */
-        uint64_t kept_ts; /* UNDO_KEPT: the timestamp in its header */
+        uint64_t kept_ts; /* UNDO_KEPT: snapshots from here on see it; not above the timestamp in its header */
     };
     uint32_t aux;
     uint32_t payload_len;
@@ -106,6 +108,7 @@ typedef struct UndoHeader {
     uint64_t commit_lsn;        /* set before commit_ts */
     UndoPtr last, older_serial; /* likewise, if it was validated: its newest record; the header of the one before */
     uint64_t gate_lsn; /* likewise; for who meets the commit: commit_lsn, or what an asynchronous one had met itself */
+    _Atomic uint64_t shared_ts; /* of a distributed transaction: its mark, and before commit_ts is set its shared timestamp */
 } UndoHeader;
 
 static inline const uint8_t *undo_payload(const UndoRec *r)
@@ -350,6 +353,7 @@ typedef struct PreparedTable {
     Mutex mutex;   /* RANK_LEAF: all below */
     U64Map by_id;  /* transaction id -> Prepared; owns them */
     U64Map by_gid; /* hash of the gid -> list of Prepared */
+    size_t n_shared; /* of those with a gid, the parts of distributed transactions */
     Lsn gate;      /* end of the log when one was last prepared or ended */
 } PreparedTable;
 
@@ -371,7 +375,7 @@ typedef struct SnapshotExport {
     uint64_t key;
     uint64_t snapshot;
     uint32_t database;
-    bool serializable, validates; /* the exporter */
+    bool serializable, validates, in_log_order; /* the exporter */
 } SnapshotExport;
 
 struct Txn {
@@ -394,6 +398,14 @@ struct Txn {
     uint32_t kept_views;   /* while there are any the slot keeps its snapshot */
     uint8_t floor_uses;    /* who needs the slot's floor (snapshot.c) */
     uint32_t fresh_depth;
+    uint32_t waiting_depth; /* the fresh snapshots up to this depth read users' rows, and so wait at marks */
+    uint32_t shared_floors; /* txn_hold_floor */
+    bool in_log_order;      /* txn_read_in_log_order */
+    bool is_shared;         /* txn_mark has begun */
+    bool marks_definitions;
+    uint64_t mark;      /* 0 = none */
+    uint64_t shared_ts; /* txn_commit_at */
+    UndoPtr awaited;    /* the header of the marked transaction at which a read has stopped with ST_RETRY */
     SnapshotExport *exports;
     TxnId id;
     UndoLane *lane;
@@ -419,7 +431,7 @@ struct Txn {
     VEC(uint8_t) notes;     /* replay/notes.c; changes under undo_mutex */
     UndoReader reader;
     UndoPtr met_header; /* the committed writer met last: large changes are read row by row */
-    uint64_t met_ts;
+    uint64_t met_ts, met_shared_ts;
     Lsn met_lsn;
     uint8_t *buf; /* HEAP_DATA_MAX bytes for building changes, and as many for images */
     HeapInsert *insert;
@@ -509,6 +521,18 @@ typedef struct Undoer {
     OsThread *thread;
 } Undoer;
 
+/* shared/count.c, shared/marks.c */
+typedef struct SharedCount {
+    uint64_t wanted;          /* the highest ceiling that may be in the log; guarded by commit_lock, as the next two */
+    uint64_t logged;          /* the highest that this engine has appended, */
+    Lsn logged_end;           /* and where */
+    _Atomic uint64_t durable; /* one that is known to be durable */
+    _Atomic uint32_t n_decided; /* counts the ends of marks; waiters park on it */
+    _Atomic uint32_t n_waiting;
+    _Atomic uint32_t n_defining; /* marked transactions that have changed definitions */
+    int64_t clock_offset_us;
+} SharedCount;
+
 struct TxnSystem {
     Budget *budget;
     Budget versions_budget;
@@ -589,6 +613,7 @@ struct TxnSystem {
     _Atomic bool undoers_stop;
     Undoer undoers[UNDOERS_MAX];
     DeadRanges ranges;
+    SharedCount shared;
 };
 
 struct TxnTable {
@@ -608,7 +633,33 @@ static inline size_t txn_batch_bytes(const TxnSystem *ts)
     return share < least ? least : share > most ? most : share;
 }
 
+/* The least timestamp that the clock suggests for a commit or a mark. */
+static inline uint64_t txn_clock(const TxnSystem *ts)
+{
+    return (uint64_t)(os_wall_us() + ts->shared.clock_offset_us) << TS_COUNTER_BITS;
+}
+
+/* Does the snapshot in use see distributed transactions from their arrival on (shared/README.md)? Those of the catalogs do. */
+static inline bool reads_in_log_order(const Txn *t)
+{
+    return t->in_log_order || t->fresh_depth > t->waiting_depth;
+}
+
+/* shared/count.c */
+STATUS ceiling_checkpoint(Ctx *cx, TxnSystem *ts); /* before the state, which has what is published */
+STATUS ceiling_replay(void *ts, Ctx *cx, const WalRecord *rec);
+void ceiling_take_over(TxnSystem *ts); /* after recovery or promotion, before the first commit */
+
+/* shared/marks.c */
+void mark_end(Txn *t);      /* after its commit point */
+void mark_withdraw(Txn *t); /* before its rollback */
+void mark_put(StrBuf *state, Txn *t);
+STATUS mark_restore(Ctx *cx, Txn *t, Str section);
+/* Waits for the transaction of t->awaited. No latch is held. */
+STATUS mark_wait(Ctx *cx, Txn *t);
+
 /* txn.c */
+UndoHeader *txn_header(Txn *t); /* of a running writer */
 /* ctx_nomem for what grows with the size of a transaction and cannot spill: the hint names memory_limit. */
 STATUS txn_too_large(Ctx *cx, size_t bytes);
 STATUS txn_new(Ctx *cx, TxnSystem *ts, int pid, Txn **out_txn);
@@ -660,13 +711,28 @@ static inline bool snapshot_sees_kept(const TxnSystem *ts, uint64_t snapshot, Un
 
 /* chain.c: is a version visible, may a row be changed */
 typedef enum Seen { SEEN_VISIBLE, SEEN_INVISIBLE } Seen;
-/* Whether the writer of a record is visible to the transaction's snapshot (ts_override 0: its own). Raises the gate. */
+/*
+ * Whether the writer of a record is visible to a snapshot of the transaction. Raises the gate. ST_RETRY, without an error: the writer is
+ * marked at or below the snapshot; the caller unlatches and calls mark_wait.
+ */
 STATUS chain_writer(Ctx *cx, Txn *t, const UndoRec *rec, uint64_t snapshot, Seen *out_seen);
 /*
  * Commit timestamp of a record's transaction: 0 running, COMMIT_ABORTED; 1 when it is purged (visible to all). *out_lsn: its gate_lsn.
  * A commit that this returns is published (T4): it may wait for commit_lock.
  */
 STATUS chain_commit_ts(Ctx *cx, TxnSystem *ts, UndoReader *rd, UndoPtr header, uint64_t *out_ts, Lsn *out_lsn);
+/* The same with all that the header says. */
+typedef struct WriterEnd {
+    uint64_t ts;
+    uint64_t shared_ts; /* UndoHeader */
+    Lsn lsn, gate;
+} WriterEnd;
+STATUS chain_writer_end(Ctx *cx, TxnSystem *ts, UndoReader *rd, UndoPtr header, WriterEnd *out_end);
+/* From where on snapshots see a record, unless they read in log order. 0 and COMMIT_ABORTED as above. */
+static inline uint64_t chain_seen_from(const UndoRec *r, const WriterEnd *end)
+{
+    return undo_has(r, UNDO_KEPT) ? r->kept_ts : end->ts != 0 && end->shared_ts != 0 ? end->shared_ts : end->ts;
+}
 enum { MOVED_TO_OTHER_TABLE = 1 }; /* no row has this address: page 0 belongs to no table */
 typedef enum ChainVerdict {
     CHAIN_FREE,

@@ -5,6 +5,7 @@
 
 #include "base/rng.h"
 #include "base/try.h"
+#include "txn/distributed.h"
 #include "txn/prepared/prepared_int.h"
 #include "txn/replay/replay_int.h"
 #include "txn/serial/read_set.h"
@@ -89,7 +90,7 @@ static Status enter_locked(Ctx *cx, PreparedTable *table, Prepared *p, size_t li
     if (find_locked(table, gid) != NULL) {
         return err_set(cx->err, ST_DUPLICATE_OBJECT, "transaction identifier \"%s\" is already in use", p->info.gid);
     }
-    if (table->by_id.count >= limit) {
+    if (!gid_is_shared(p->info.gid) && table->by_id.count - table->n_shared >= limit) {
         Status st = err_set(cx->err, ST_OUT_OF_MEMORY, "maximum number of prepared transactions reached");
         err_hint(cx->err, "Increase max_prepared_transactions (currently %zu).", limit);
         return st;
@@ -102,6 +103,7 @@ static Status enter_locked(Ctx *cx, PreparedTable *table, Prepared *p, size_t li
     }
     p->same_hash = first_locked(table, gid_hash(gid));
     put_reserved(&table->by_gid, gid_hash(gid), p);
+    table->n_shared += gid_is_shared(p->info.gid);
     return ST_OK;
 }
 
@@ -122,6 +124,7 @@ static void remove_locked(PreparedTable *table, const Prepared *p)
         link = &(*link)->same_hash;
     }
     *link = p->same_hash;
+    table->n_shared -= gid_is_shared(p->info.gid);
     (void)u64map_remove(&table->by_id, p->info.id.v, NULL);
     (void)u64map_remove(&table->by_gid, hash, NULL);
     if (first != NULL) {
@@ -131,13 +134,16 @@ static void remove_locked(PreparedTable *table, const Prepared *p)
 
 /* ---- preparing ---- */
 
-static Status may_prepare(Ctx *cx, const TxnSystem *ts, Str gid)
+static Status may_prepare(Ctx *cx, const Txn *t, Str gid)
 {
+    if ((gid.len > 0 && gid_is_shared(gid.p)) != t->is_shared) {
+        return err_set(cx->err, ST_INVALID_PARAMETER_VALUE, "invalid transaction identifier");
+    }
     if (gid.len >= PREPARED_GID_BYTES) {
         return err_set(cx->err, ST_INVALID_PARAMETER_VALUE, "transaction identifier \"%.*s\" is too long", (int)gid.len,
                        gid.p);
     }
-    if (ts->config.max_prepared == 0) {
+    if (t->ts->config.max_prepared == 0 && !t->is_shared) {
         Status st = err_set(cx->err, ST_OBJECT_NOT_IN_PREREQUISITE_STATE, "prepared transactions are disabled");
         err_hint(cx->err, "Set max_prepared_transactions to a nonzero value.");
         return st;
@@ -207,11 +213,11 @@ Status txn_prepare(Ctx *cx, Txn **io_txn, Str gid, uint32_t owner, uint32_t data
 {
     Txn *t = *io_txn;
     ASSERT(t->state == TXN_ACTIVE && t->prepared == NULL);
-    TRY(may_prepare(cx, t->ts, gid));
+    TRY(may_prepare(cx, t, gid));
     t->read_only = false; /* one that only holds locks needs an id too, for its records */
     TRY(txn_assign_id(cx, t));
     TRY(take_gid(cx, t, gid, owner, database));
-    TRY(validation_due(t) ? validate_prepare(cx, t) : ST_OK);
+    TRY(validation_due(t) && !t->is_shared ? validate_prepare(cx, t) : ST_OK);
     TRY(txn_detach(cx, io_txn));
     t = *io_txn;
     reserve_ending(t);

@@ -22,6 +22,7 @@ typedef enum PreparedTag {
     PREPARED_LOCKS = 2,    /* txn: what it holds in the lock manager */
     PREPARED_FREES = 3,    /* txn: the objects and overflow chains that its commit frees */
     PREPARED_READS = 4,    /* txn: what it has read, if it was validated */
+    PREPARED_MARK = 5,     /* txn: its mark, if it is part of a distributed transaction */
     PREPARED_CATALOG = 16, /* catalog: the cache keys that its commit invalidates */
     PREPARED_SESSION = 17, /* session: whether it changed definitions and types */
     PREPARED_COUNTS = 18,  /* session: how many rows it changed in which table */

@@ -179,6 +179,7 @@ static const struct {
     {PREPARED_IDENTITY, 1, put_identity, restore_identity},
     {PREPARED_LOCKS, LOCK_BYTES, put_locks, restore_locks},
     {PREPARED_FREES, FREE_BYTES, put_frees, restore_frees},
+    {PREPARED_MARK, 1, mark_put, mark_restore}, /* before the reads, whose validation depends on it */
     {PREPARED_READS, 1, read_set_put, read_set_restore},
 };
 

@@ -120,6 +120,7 @@ static Status take_over_locked(Ctx *cx, TxnSystem *ts)
     recover_drop_lists(ts);
     r->live = false;
     atomic_store(&r->led_from, atomic_load(&ts->next_txn));
+    ceiling_take_over(ts);
     store_end_following(ts->store);
     TRY(roll_back_small_losers(cx, r));
     TRY(prepared_restore_promoted(cx, ts));

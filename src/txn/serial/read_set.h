@@ -41,6 +41,7 @@ struct ReadSet {
     bool prepared;         /* it is in the list TxnSystem.prepared_reads; then also: */
     ReadSet *next, **link;
     TxnId id;
+    bool is_shared; /* it is marked, so it may come to have committed before whoever validates now */
     UndoPtr last; /* the newest record of its transaction */
 };
 

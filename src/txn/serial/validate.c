@@ -9,6 +9,7 @@
  * S3  What a prepared transaction has read stays as it is until it commits: no serializable transaction that changes it commits or is prepared.
  */
 #include "access/heap_packed.h"
+#include "base/planted.h"
 #include "base/try.h"
 #include "txn/serial/read_set.h"
 #include "txn/versions_spill.h"
@@ -23,6 +24,7 @@ typedef struct Validation {
     TxnSystem *ts;
     const ReadSet *reads;
     uint64_t since; /* the reads are known to hold at this timestamp */
+    uint64_t snapshot; /* they have also seen the distributed transactions up to here that have arrived later; 0 = none */
     UndoReader reader;
     Arena arena;   /* of one row */
     U64Map tested; /* rows whose images were compared already, for a newer change */
@@ -97,15 +99,14 @@ static Status test_chain(Ctx *cx, Validation *v, UndoPtr ptr, UndoPtr change, Im
     while (ptr != 0) {
         const UndoRec *r;
         UndoReader header;
-        uint64_t ts;
-        Lsn lsn;
+        WriterEnd end;
         TRY(undo_get(cx, &v->ts->undo, &v->reader, ptr, &r));
         if (r == NULL) {
             break;
         }
         if (r->type != UNDO_LOCK) {
-            TRY(chain_commit_ts(cx, v->ts, &header, r->header, &ts, &lsn));
-            if (ts != 0 && ts <= v->since) {
+            TRY(chain_writer_end(cx, v->ts, &header, r->header, &end));
+            if (end.ts != 0 && (end.ts <= v->since || chain_seen_from(r, &end) <= v->snapshot)) {
                 break;
             }
             TRY(ptr == change ? test_image(cx, image) : ST_OK);
@@ -254,6 +255,7 @@ static Status test_changes(Ctx *cx, Validation *v, Txn *t, UndoPtr ptr)
 
 typedef struct SerialCommit {
     uint64_t ts; /* 0: purged */
+    uint64_t shared_ts;
     TxnId id;
     UndoPtr last, older;
 } SerialCommit;
@@ -268,8 +270,11 @@ static Status read_commit(Ctx *cx, Txn *t, UndoPtr header, SerialCommit *out)
     if (st == ST_OK && r != NULL) {
         const UndoHeader *h = (const UndoHeader *)(const void *)r;
         /* Relaxed: it was stored before the header entered the list. */
-        *out = (SerialCommit){
-            atomic_load_explicit(&h->commit_ts, memory_order_relaxed), {r->txn}, h->last, h->older_serial};
+        *out = (SerialCommit){.ts = atomic_load_explicit(&h->commit_ts, memory_order_relaxed),
+                              .shared_ts = atomic_load_explicit(&h->shared_ts, memory_order_relaxed),
+                              .id = {r->txn},
+                              .last = h->last,
+                              .older = h->older_serial};
     }
     epoch_leave(t->ts->epoch);
     return st;
@@ -285,6 +290,9 @@ static Status test_commits(Ctx *cx, Validation *v, Txn *t, UndoPtr newest)
             break;
         }
         newest_ts = header == newest ? commit.ts : newest_ts;
+        if (commit.shared_ts != 0 && commit.shared_ts <= v->snapshot) {
+            continue;
+        }
         sort_reads(t->reads);
         Status st = test_changes(cx, v, t, commit.last);
         if (st == ST_SERIALIZATION_FAILURE) {
@@ -308,6 +316,7 @@ static Status validate_round(Ctx *cx, Txn *t, uint64_t *out_records)
         return ST_OK;
     }
     validation_init(&v, t->ts, t->reads, t->reads->validated_ts);
+    v.snapshot = t->in_log_order ? 0 : t->first_snapshot;
     Status st = test_commits(cx, &v, t, newest);
     *out_records = v.n_records;
     validation_done(&v);
@@ -337,7 +346,9 @@ static Status test_undecided(Ctx *cx, Txn *t, const ReadSet *reads, UndoPtr last
     validation_init(&v, t->ts, reads, COMMIT_ABORTED - 1);
     Status st = test_changes(cx, &v, t, last);
     validation_done(&v);
-    if (st == ST_SERIALIZATION_FAILURE) {
+    if (st == ST_SERIALIZATION_FAILURE && prepared->is_shared) {
+        err_detail(cx->err, "Reason code: Canceled on conflict with a distributed transaction that is committing.");
+    } else if (st == ST_SERIALIZATION_FAILURE) {
         err_detail(cx->err, "Reason code: Canceled on conflict with prepared transaction %llu.",
                    (unsigned long long)prepared->id.v);
         err_hint(cx->err, "Retry when that transaction has ended; pg_prepared_xacts lists it.");
@@ -345,7 +356,7 @@ static Status test_undecided(Ctx *cx, Txn *t, const ReadSet *reads, UndoPtr last
     return st;
 }
 
-/* Who commits now comes before all that are prepared. Who `prepares` may come to commit before or after them. */
+/* Who commits now comes before all that are prepared, unless they are marked. Who `prepares` may come before or after any. */
 static Status validate_locked(const Ctx *outer, Txn *t, bool prepares)
 {
     uint64_t n_records;
@@ -357,7 +368,7 @@ static Status validate_locked(const Ctx *outer, Txn *t, bool prepares)
     TRY(validate_round(&cx, t, &n_records));
     for (const ReadSet *other = t->ts->prepared_reads; other != NULL; other = other->next) {
         TRY(test_undecided(&cx, t, other, t->last, other));
-        TRY(prepares ? test_undecided(&cx, t, t->reads, other->last, other) : ST_OK);
+        TRY(prepares || (other->is_shared && !PLANTED("no_validation_at_marks")) ? test_undecided(&cx, t, t->reads, other->last, other) : ST_OK);
     }
     return ST_OK;
 }
@@ -383,6 +394,7 @@ static void enter_prepared_locked(Txn *t)
     ReadSet *reads = t->reads;
     reads->prepared = true;
     reads->id = t->id;
+    reads->is_shared = t->is_shared;
     reads->last = t->last;
     reads->link = &t->ts->prepared_reads;
     reads->next = *reads->link;

@@ -1,0 +1,172 @@
+/*
+ * txn/shared/marks.c: marking a transaction, and waiting until it is decided.
+ *
+ * Key idea: the mark stands in the transaction's undo header, which a reader of its rows looks at anyway. All who wait sleep on one
+ * word, outside the lock manager: a marked transaction waits for no lock, and the readers of parallel scans own none.
+ *
+ * D2  A mark is above all that was published when it was set. So a snapshot that finds no mark, or a later one, will not see the commit.
+ */
+#include <limits.h>
+
+#include "base/try.h"
+#include "txn/distributed.h"
+#include "txn/prepared/prepared.h"
+#include "txn/serial/read_set.h"
+
+enum { INTERRUPT_LOOK_US = 20000, SECTION_BYTES = 9 };
+
+/* ---- marking ---- */
+
+static void set_mark(Txn *t, uint64_t mark, bool defines)
+{
+    t->mark = mark;
+    t->marks_definitions = defines;
+    if (defines) {
+        atomic_fetch_add(&t->ts->shared.n_defining, 1);
+    }
+    atomic_store(&txn_header(t)->shared_ts, mark);
+}
+
+bool txn_has_reads(const Txn *t)
+{
+    const ReadSet *reads = t->reads;
+    return reads != NULL && (reads->everything || reads->tables.count > 0 || reads->spans.spans.n > 0);
+}
+
+Status txn_mark(Ctx *cx, Txn *t, const TxnMarking *how, Ts *out_mark)
+{
+    TxnSystem *ts = t->ts;
+    ASSERT(t->state == TXN_ACTIVE && t->deferred == NULL && !t->is_shared);
+    TRY(txn_raise_published(cx, ts, how->least));
+    t->read_only = false;
+    TRY(txn_assign_id(cx, t));
+    t->is_shared = t->changed = true; /* if not here, then in another group */
+    TRY(validation_due(t) ? validate_prepare(cx, t) : ST_OK);
+    const uint64_t now = txn_clock(ts);
+    spin_lock(&ts->commit_lock);
+    const uint64_t last = atomic_load(&ts->published), mark = now > last ? now : last + 1;
+    set_mark(t, mark, how->defines);
+    atomic_store(&ts->published, mark);
+    spin_unlock(&ts->commit_lock);
+    out_mark->v = mark;
+    return ST_OK;
+}
+
+Status txn_commit_at(Ctx *cx, Txn *t, Ts shared)
+{
+    if (t->mark == 0 || shared.v < t->mark) {
+        return err_set(cx->err, ST_PROTOCOL_VIOLATION, "a distributed transaction cannot commit below its mark");
+    }
+    TRY(txn_raise_published(cx, t->ts, shared));
+    t->shared_ts = shared.v;
+    return ST_OK;
+}
+
+void mark_end(Txn *t)
+{
+    SharedCount *c = &t->ts->shared;
+    if (t->marks_definitions) {
+        atomic_fetch_sub(&c->n_defining, 1);
+    }
+    t->mark = 0;
+    t->marks_definitions = false;
+    atomic_fetch_add(&c->n_decided, 1);
+    if (atomic_load(&c->n_waiting) > 0) {
+        os_unpark(&c->n_decided, UINT_MAX);
+    }
+}
+
+void mark_withdraw(Txn *t)
+{
+    atomic_store(&txn_header(t)->shared_ts, 0);
+    mark_end(t);
+}
+
+/* ---- the section of a prepared transaction's state ---- */
+
+void mark_put(StrBuf *state, Txn *t)
+{
+    if (t->mark != 0) {
+        prepared_put_u64(state, t->mark);
+        strbuf_putc(state, t->marks_definitions);
+    }
+}
+
+Status mark_restore(Ctx *cx, Txn *t, Str section)
+{
+    if (section.len == 0) {
+        return ST_OK;
+    }
+    if (section.len != SECTION_BYTES || load_u64(section.p) == 0) {
+        return err_set(cx->err, ST_CORRUPTED, "the mark of prepared transaction %llu in the log is corrupted",
+                       (unsigned long long)t->id.v);
+    }
+    t->is_shared = true;
+    set_mark(t, load_u64(section.p), section.p[sizeof(uint64_t)] != 0);
+    return ST_OK;
+}
+
+/* ---- waiting ---- */
+
+typedef Status IsPending(Ctx *cx, TxnSystem *ts, const void *arg, bool *out_pending);
+
+/* All operations are seq_cst: either this thread sees the end, or mark_end sees that somebody waits. */
+static Status sleep_while(Ctx *cx, TxnSystem *ts, IsPending *is_pending, const void *arg)
+{
+    for (;;) {
+        const uint32_t seen = atomic_load(&ts->shared.n_decided);
+        bool pending = false;
+        TRY(is_pending(cx, ts, arg, &pending));
+        if (!pending) {
+            return ST_OK;
+        }
+        TRY(ctx_interrupted(cx));
+        TRY(store_state(ts->store, cx->err));
+        SYNC_POINT("marks.before_park");
+        os_park(&ts->shared.n_decided, seen, INTERRUPT_LOOK_US);
+    }
+}
+
+static Status wait_while(Ctx *cx, TxnSystem *ts, IsPending *is_pending, const void *arg)
+{
+    ctx_wait_begin(cx, WAIT_DECISION);
+    atomic_fetch_add(&ts->shared.n_waiting, 1);
+    const Status st = sleep_while(cx, ts, is_pending, arg);
+    atomic_fetch_sub(&ts->shared.n_waiting, 1);
+    ctx_wait_end(cx);
+    if (st != ST_OK) {
+        err_context(cx->err, "while waiting for the outcome of a distributed transaction");
+    }
+    return st;
+}
+
+static Status is_undecided(Ctx *cx, TxnSystem *ts, const void *header, bool *out_pending)
+{
+    UndoReader reader;
+    WriterEnd end;
+    epoch_enter(ts->epoch);
+    const Status st = chain_writer_end(cx, ts, &reader, *(const UndoPtr *)header, &end);
+    epoch_leave(ts->epoch);
+    *out_pending = end.ts == 0 && end.shared_ts != 0;
+    return st;
+}
+
+Status mark_wait(Ctx *cx, Txn *t)
+{
+    const UndoPtr header = t->awaited;
+    t->awaited = 0;
+    return wait_while(cx, t->ts, is_undecided, &header);
+}
+
+static Status is_defining(Ctx *cx, TxnSystem *ts, const void *arg, bool *out_pending)
+{
+    (void)cx;
+    (void)arg;
+    *out_pending = atomic_load(&ts->shared.n_defining) > 0;
+    return ST_OK;
+}
+
+Status txn_await_definitions(Ctx *cx, TxnSystem *ts)
+{
+    return UNLIKELY(atomic_load(&ts->shared.n_defining) > 0) ? wait_while(cx, ts, is_defining, NULL) : ST_OK;
+}
