@@ -50,6 +50,7 @@ typedef struct FrameOptions {
     bool ends_transactions; /* FRAME_AS_CLIENT: it may run COMMIT and ROLLBACK, if all frames below it may */
     bool leaves_events;     /* the enclosing frame settles its constraint events, so a cascade needs no recursion */
     bool without_triggers;  /* frame_execute fires none, and the actions of foreign keys are all NO ACTION */
+    bool stored_rows;       /* its statements are not cut: they mean the rows that this group has, strays included */
     /* A materialized view that its statements may change; they need `role`'s privileges even if internal. */
     Oid refreshed;
     bool refreshes_query;       /* in FROM, the name of `refreshed` stands for its query */

@@ -8,8 +8,11 @@
 
 /*
  * plan_statement with the session's settings and statistics. `params` are the values of one execution; NULL = any. The
- * caller releases *out_plan, also after a failure.
+ * caller releases *out_plan, also after a failure. A statement over rows of other groups is cut into fragments, as far as the
+ * frame's options allow.
  */
 STATUS session_plan_logical(Session *s, const LogicalStatement *l, const ExprParam *params, PhysicalPlan **out_plan);
+/* The same for a fragment, whose scans read the rows that this group owns. */
+STATUS session_plan_fragment(Session *s, const LogicalStatement *l, const ExprParam *params, PhysicalPlan **out_plan);
 
 #endif
