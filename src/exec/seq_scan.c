@@ -341,7 +341,7 @@ static Status refill(Op *op, SeqScan *s)
         op->exec->env->shared_pipeline == NULL && runtime_filters_are_outrun(op)) {
         s->first_left = s->page;
         s->end_left = s->n_pages;
-        s->stretch_pages = GROUP_PAGES;
+        s->stretch_pages = 1;
         next_stretch(s);
     }
     TRY(fill(op, s));
