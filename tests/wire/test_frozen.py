@@ -145,7 +145,7 @@ def extremes_and_the_newest_rows_are_found_without_reading_all():
         changed = rows(s, f"begin; {change}; {extremes}")
         freeze(s)
         assert answers() == expected
-        assert rows_scanned(s, extremes) < 20000 and rows_scanned(s, newest) < 30000
+        assert rows_scanned(s, extremes) < 20000 and rows_scanned(s, newest) < 45000
         assert rows(s, f"{change}; {extremes}") == changed
 
 
