@@ -21,7 +21,7 @@
 struct EntryLog;
 struct Store;
 
-/* What nodes must agree on, for PeersConfig: the formats of log, store and catalog, and the collations. Returns how many. */
+/* What nodes must agree on, for PeersConfig: the formats of log, store, catalog and fragments, and the collations. Returns how many. */
 unsigned join_terms(PeerTerm out_terms[PEER_TERMS_MAX]);
 
 /* ---- tokens ---- */

@@ -94,6 +94,12 @@ typedef struct NodeOptions {
     const char *join_token; /* from rustdb_add_node; NULL = found a cluster. A member's directory ignores it. */
     struct SimHost *host;   /* on a simulated network (peer/simnet.h); NULL = sockets */
     NodeHooks hooks;
+    /*
+     * Makes it the replica of a further group within another node (groups/groups.h). It then has no port, no manager and no token.
+     * On an empty directory it founds the group, or else waits until the group's leader has added it.
+     */
+    struct Seat *seat;
+    bool founds;
 } NodeOptions;
 
 /*
@@ -118,6 +124,9 @@ STATUS cluster_node_start(const NodeOptions *options, Error *err, ClusterNode **
  */
 STATUS cluster_node_stop(ClusterNode *node, bool orderly, Error *err);
 
+/* Lets the stop begin, so that several nodes stop side by side. cluster_node_stop must follow. */
+void cluster_node_begin_stop(ClusterNode *node, bool orderly);
+
 /* Has the node and its engine read the configuration files again. Returns at once. */
 void cluster_node_reload(ClusterNode *node);
 /* Tells the node that engine_state has failed, which it would otherwise notice within a report's time. Any thread. */
@@ -126,12 +135,14 @@ void cluster_node_engine_failed(ClusterNode *node);
 /*
  * After the loss of a majority: makes the stopped node in `options->dir` or `vfs` the only member of a new cluster, with
  * all entries of its log, committed or not. Commits that never reached it are lost. The former members cannot connect to it.
+ * The same goes for its replicas of further groups. If it has none of a group that owns shards, the call does all the rest, and fails
+ * with 55000; it may be repeated.
  */
 STATUS cluster_force(const EngineOptions *options, Error *err);
 
 /*
  * Verifies the log of a stopped node, and then its pages and space maps as store_check does. Indexes are not compared with their
- * tables: that needs a purge, which only a leader may log.
+ * tables: that needs a purge, which only a leader may log. It covers the replicas of further groups too.
  */
 STATUS cluster_check(const EngineOptions *options, StoreCheck *check, Error *err);
 
@@ -140,6 +151,8 @@ STATUS cluster_check(const EngineOptions *options, StoreCheck *check, Error *err
 NodePhase cluster_node_phase(ClusterNode *node);
 /* Raft's id of this node; 0 before it has joined. It changes only while the node has no engine. */
 uint64_t cluster_node_id(ClusterNode *node);
+bool cluster_node_is_removed(ClusterNode *node);
+struct Groups *cluster_node_groups(ClusterNode *node); /* NULL on a simulated disk, and for a further group */
 const char *cluster_node_address(const ClusterNode *node);
 Log *cluster_node_log(const ClusterNode *node);
 Budget *cluster_node_budget(ClusterNode *node); /* outlives the engines */
@@ -167,5 +180,9 @@ bool cluster_node_report(ClusterNode *node, uint64_t id, NodeReport *out_report,
  * a session that called it would be closed before its reply.
  */
 STATUS cluster_node_switchover(Ctx *cx, ClusterNode *node, uint64_t target);
+
+/* Calls `work` while the leading engine and the group stay open. Fails like a switchover, with which it takes turns. */
+typedef Status LeaderWork(void *arg, Ctx *cx, Engine *engine);
+STATUS cluster_node_as_leader(Ctx *cx, ClusterNode *node, LeaderWork *work, void *arg);
 
 #endif

@@ -19,5 +19,7 @@ STATUS net_resolve(const char *host, uint16_t port, Error *err, NetResolved *out
 STATUS net_dial(const NetAddr *to, const NetAddr *from, Error *err, int *out_fd);
 /* That outcome: ST_OK, or 08001 with the system's reason. */
 STATUS net_dial_outcome(int fd, Error *err);
+/* Has the other side closed or reset the connection? It reads nothing and does not wait, so any thread may ask. */
+bool net_has_hung_up(int fd);
 
 #endif

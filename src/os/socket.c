@@ -643,6 +643,12 @@ Status net_wait(int fd, bool writing, int timeout_ms, Error *err)
     return n > 0 ? ST_OK : n == 0 ? ST_WOULD_BLOCK : failed(err, "wait for a socket", errno);
 }
 
+bool net_has_hung_up(int fd)
+{
+    struct pollfd p = {.fd = fd, .events = POLLRDHUP};
+    return poll(&p, 1, 0) > 0;
+}
+
 void net_shutdown_write(int fd)
 {
     shutdown(fd, SHUT_WR);

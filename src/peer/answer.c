@@ -71,7 +71,7 @@ static void leave_service(Worker *w)
 static void note_member_locked(Worker *w, NodeId id, const char *address)
 {
     Peers *p = w->peers;
-    Node *node = id != p->identity.node && address[0] != '\0' ? peers_add_locked(p, id) : NULL;
+    Node *node = id != 0 && id != p->identity.node && address[0] != '\0' ? peers_add_locked(p, id) : NULL;
     if (node != NULL) {
         memcpy(node->address, address, strlen(address) + 1);
         node->has_told_address = true;
@@ -98,7 +98,7 @@ static Status admit_locked(Caller *c, Error *err)
     Service *service = wants_messages ? NULL : find_service(p, c->hello.service);
     uint64_t unused = 0;
     c->is_removed = id != 0 && u64map_get(&p->removed, id, &unused);
-    const bool is_outsider = id == 0 || c->is_removed;
+    const bool is_outsider = (id == 0 && p->config.tenant == 0) || c->is_removed;
     const bool is_visitor = c->hello.address[0] == '\0';
     const bool admits_outsiders = service != NULL ? service->offer.admits_outsiders : !wants_messages && is_visitor;
     if (is_outsider && !admits_outsiders) {
@@ -122,14 +122,35 @@ static Status admit_locked(Caller *c, Error *err)
     return ST_OK;
 }
 
+/* A tenant must not take the removal of its node's id for its own: the node may return under a new one. */
+static Status pass_on(Caller *c, Error *err)
+{
+    Peers *p = c->worker->peers;
+    const NodeId id = c->stream->node;
+    TRY(id != 0 ? terms_agree(&p->terms, &c->hello.terms, err) : refuse_outsider(c, err));
+    if (peers_is_removed(p, id)) {
+        return err_set(err, ST_CANNOT_CONNECT_NOW, "node %" PRIu64 " has been removed from the cluster", id);
+    }
+    return hub_pass_on(p->config.hub, c->stream, &c->hello, err);
+}
+
+/* ST_OK and no link: a tenant has taken the connection. */
 static Status admit(Ctx *cx, Caller *c)
 {
     Peers *p = c->worker->peers;
     Str payload = STR_LIT("");
-    TRY(stream_shake(cx, c->stream));
-    TRY(stream_receive_frame(cx, c->stream, FRAME_HELLO, &payload));
-    Status st = hello_read(payload, cx->err, &c->hello);
-    if (st == ST_OK) {
+    Status st = ST_OK;
+    if (p->config.tenant != 0) {
+        c->hello = c->worker->hello;
+        c->stream->node = c->stream->link->node = c->hello.route.from;
+    } else {
+        TRY(stream_shake(cx, c->stream));
+        TRY(stream_receive_frame(cx, c->stream, FRAME_HELLO, &payload));
+        st = hello_read(payload, cx->err, &c->hello);
+    }
+    if (st == ST_OK && c->hello.route.tenant != p->config.tenant) {
+        st = pass_on(c, cx->err);
+    } else if (st == ST_OK) {
         mutex_lock(&p->mutex);
         st = admit_locked(c, cx->err);
         mutex_unlock(&p->mutex);
@@ -196,7 +217,11 @@ void peers_answer(Worker *w)
         return;
     }
     const Status st = admit(&w->cx, &c);
-    if (st != ST_OK) {
+    if (c.stream->link == NULL) {
+        if (st != ST_OK) {
+            peers_complain(p, LOG_WARNING, &w->err, "could not accept a connection on the cluster port");
+        }
+    } else if (st != ST_OK) {
         note_refusal(&c, st, &w->err);
     } else if (stream_send_frame(&w->cx, c.stream, FRAME_WELCOME, NULL, 0) == ST_OK) {
         if (w->service != NULL) {

@@ -80,7 +80,7 @@ Status terms_agree(const Terms *own, const Terms *other, Error *err)
     return ST_OK;
 }
 
-void hello_write(const char *service, const char *address, const Terms *terms, StrBuf *out)
+void hello_write(const char *service, const char *address, const Terms *terms, Route route, StrBuf *out)
 {
     wire_put_u32(out, HELLO_MAGIC);
     wire_put_text(out, str_from(service));
@@ -91,6 +91,11 @@ void hello_write(const char *service, const char *address, const Terms *terms, S
         wire_put_u32(out, term->used);
         wire_put_u32(out, term->oldest);
         wire_put_u32(out, term->newest);
+    }
+    if (route.tenant != 0) {
+        wire_put_u32(out, route.tenant);
+        wire_put_u64(out, route.from);
+        wire_put_u64(out, route.to);
     }
 }
 
@@ -109,6 +114,12 @@ Status hello_read(Str payload, Error *err, Hello *out_hello)
         term->used = wire_u32(&r);
         term->oldest = wire_u32(&r);
         term->newest = wire_u32(&r);
+    }
+    hello.route.tenant = r.rest.len > 0 ? wire_u32(&r) : 0;
+    if (hello.route.tenant != 0) {
+        hello.route.from = wire_u64(&r);
+        hello.route.to = wire_u64(&r);
+        r.failed |= hello.route.from == UINT64_MAX || (hello.route.from == 0 && hello.service[0] == '\0');
     }
     if (r.failed || (hello.address[0] != '\0' && peer_address_check(hello.address, NULL) != ST_OK)) {
         return err_set(err, ST_PROTOCOL_VIOLATION, "its first frame is not that of a RustDB node");

@@ -40,12 +40,19 @@ void terms_init(Terms *terms, const PeerTerm *given, unsigned count);
 /* Fails with 08004 and names the first term on which the two disagree. */
 STATUS terms_agree(const Terms *own, const Terms *other, Error *err);
 
+/* Whom a connection is for behind the port. All zero: its owner. */
+typedef struct Route {
+    uint32_t tenant;
+    NodeId from, to; /* among the tenants; 0 = the caller is none, and whichever is there */
+} Route;
+
 typedef struct Hello {
     char service[PEER_SERVICE_BYTES]; /* "" for messages */
     char address[PEER_ADDRESS_BYTES]; /* "" for a visitor */
     Terms terms;
+    Route route;
 } Hello;
-void hello_write(const char *service, const char *address, const Terms *terms, StrBuf *out);
+void hello_write(const char *service, const char *address, const Terms *terms, Route route, StrBuf *out);
 STATUS hello_read(Str payload, Error *err, Hello *out_hello); /* 08P01 */
 
 /* `is_removal` tells the other side that it is refused because it was removed. */

@@ -39,6 +39,7 @@ typedef struct EndpointOptions {
     PeerPublicKey authority;
     const PeerIdentity *identity; /* NULL for a guest */
     SimHost *host;
+    bool is_tenant; /* it only watches links that another endpoint has made: `listen` binds no port */
 } EndpointOptions;
 
 struct LinkOps {
@@ -62,6 +63,7 @@ struct LinkOps {
     Status (*write)(Link *link, Str bytes, Error *err, size_t *out_bytes);
     /* For a link that is not watched: waits until the call that would have blocked may go on, or for the timeout. */
     void (*wait)(Link *link, int64_t timeout_us);
+    bool (*has_ended)(const Link *link); /* Has the other side hung up? Any thread. */
     /* Frees the link, and gives away what it was made of. NULL: that cannot be done. */
     void (*detach)(Link *link, int *out_fd, Tls **out_tls);
     void (*close)(Link *link);

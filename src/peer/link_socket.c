@@ -18,7 +18,7 @@ typedef struct SocketEndpoint {
     Endpoint base;
     HostPort own;
     TlsContext *context;
-    bool is_listening;
+    bool is_tenant, is_listening;
     NetListener listener;
     NetPoller accepting, polling;
 } SocketEndpoint;
@@ -122,6 +122,11 @@ static void wait_for_link(Link *link, int64_t timeout_us)
     }
 }
 
+static bool has_ended(const Link *link)
+{
+    return net_has_hung_up(((const SocketLink *)link)->fd);
+}
+
 static void detach(Link *link, int *out_fd, Tls **out_tls)
 {
     SocketLink *l = (SocketLink *)link;
@@ -209,7 +214,7 @@ static Status listen_on(Endpoint *endpoint, Error *err)
     SocketEndpoint *e = (SocketEndpoint *)endpoint;
     TRY(net_poller_init(&e->accepting, err));
     Status st = net_poller_init(&e->polling, err);
-    if (st == ST_OK) {
+    if (st == ST_OK && !e->is_tenant) {
         st = open_listener(e, err);
         if (st != ST_OK) {
             net_poller_done(&e->polling);
@@ -230,7 +235,7 @@ static Status accept_link(Endpoint *endpoint, int64_t timeout_us, Error *err, Li
     unsigned count = 0;
     int fd = -1;
     TRY(net_poller_wait(&e->accepting, events, ARRAY_LEN(events), to_ms(timeout_us), err, &count));
-    TRY(net_accept(&e->listener, err, &fd, &remote));
+    TRY(e->is_tenant ? ST_WOULD_BLOCK : net_accept(&e->listener, err, &fd, &remote));
     return new_link(e, fd, &remote, false, err, out_link);
 }
 
@@ -275,8 +280,10 @@ static void wake_poller(Endpoint *endpoint)
 static void free_endpoint(Endpoint *endpoint)
 {
     SocketEndpoint *e = (SocketEndpoint *)endpoint;
-    if (e->is_listening) {
+    if (e->is_listening && !e->is_tenant) {
         net_listener_close(&e->listener);
+    }
+    if (e->is_listening) {
         net_poller_done(&e->polling);
         net_poller_done(&e->accepting);
     }
@@ -297,6 +304,7 @@ static const LinkOps SOCKET_OPS = {
     .read = read_link,
     .write = write_link,
     .wait = wait_for_link,
+    .has_ended = has_ended,
     .detach = detach,
     .close = close_link,
 };
@@ -315,7 +323,8 @@ Status socket_endpoint_new(const EndpointOptions *options, Error *err, Endpoint 
     }
     e->base = (Endpoint){&SOCKET_OPS, options->budget};
     e->own = options->own;
-    const Status st = tls_node_context(&tls, options->budget, err, &e->context);
+    e->is_tenant = options->is_tenant;
+    const Status st = e->is_tenant ? ST_OK : tls_node_context(&tls, options->budget, err, &e->context);
     if (st != ST_OK) {
         free_endpoint(&e->base);
         return st;

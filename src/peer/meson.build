@@ -2,6 +2,7 @@ peer_sources = files(
   'address.c',
   'answer.c',
   'frame.c',
+  'hub.c',
   'identity.c',
   'link_socket.c',
   'messages.c',

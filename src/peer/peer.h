@@ -6,9 +6,12 @@
  *  - A *stream* is a connection of its own to a named service. Its calls block, and the service runs on a thread of its own.
  *  - A stream can be *detached*: its socket and TLS then belong to the caller, for relayed clients.
  *
+ * A node with replicas of several groups has a Peers for each. They share the port and the certificate through a PeerHub.
+ *
  * With a SimHost (peer/simnet.h) the same code runs on a simulated network under sched_run, without TLS.
  *
- * P1  A message or a stream comes from the node that it names: the id is taken from the certificate.
+ * P1  A message or a stream comes from the node that it names: the id is taken from the certificate. Between tenants
+ *     of hubs it is the word of a node that has shown its certificate.
  * P2  Messages from one node to another arrive whole, in order and at most once. Any of them may be missing.
  * P3  The poller never waits for the network, except in peers_poll. Other threads resolve names, connect and shake hands.
  * P4  Two nodes talk only if they have the same authority, agree on all terms, and neither knows that the other was removed.
@@ -31,6 +34,7 @@ enum {
     PEER_TERMS_MAX = 16,
 };
 
+typedef struct PeerHub PeerHub;
 typedef struct Peers Peers;
 typedef struct PeerStream PeerStream;
 typedef struct SimHost SimHost;
@@ -65,6 +69,12 @@ typedef struct PeersConfig {
     /* Another node has refused this one because it was removed. Called on any thread, perhaps often; must not wait. May be NULL. */
     void (*on_removed)(void *arg);
     void *arg;
+    PeerHub *hub; /* may be NULL; must outlive the Peers */
+    /*
+     * 0: this Peers owns the port. Any other number makes it a tenant of the hub, which talks to the tenants of that number on other
+     * nodes. Tenants have ids of their own. Of the identity only the id and the contacts count, and the terms are the owner's.
+     */
+    uint32_t tenant;
 } PeersConfig;
 
 #define PEER_REMOVED_FILE "rustdb.removed"
@@ -166,11 +176,23 @@ NodeId peer_stream_node(const PeerStream *s); /* the other side; 0 for a guest *
 /* Negative: no limit. A handler's stream starts with 30 seconds. */
 void peer_stream_set_timeout(PeerStream *s, int64_t timeout_us);
 
+/* For a stream without a time limit: what ends its waits instead. */
+typedef struct PeerWatch {
+    bool (*is_silent)(void *arg); /* asked between slices of a wait, which then fails with 08006 */
+    void *arg;
+    int64_t slice_us;
+    WaitEvent event;
+} PeerWatch;
+void peer_stream_watch(PeerStream *s, const PeerWatch *watch);
+/* Has the other side hung up? Pieces may still be unread. Any thread, and no waiting; not for a stream that was detached. */
+bool peer_stream_has_ended(const PeerStream *s);
+
 /* Sends one piece, the concatenation of `parts`. 08006 if the connection breaks or the time is up. */
 STATUS peer_stream_send(Ctx *cx, PeerStream *s, const Str *parts, unsigned part_count);
 /*
  * Receives one piece, which is valid until the next receive. 08006 if the connection ends or the time is up; otherwise the error
- * of the other side's handler. After a failure the stream can only be closed.
+ * of the other side's handler. After an interrupt it may be called again; after any other failure the stream can
+ * only be closed.
  */
 STATUS peer_stream_receive(Ctx *cx, PeerStream *s, Str *out_piece);
 
@@ -183,6 +205,18 @@ STATUS peers_call(Ctx *cx, Peers *p, NodeId to, const char *service, Str request
  * PeersConfig.budget, and may outlive the Peers. The stream must still be closed. 0A000 on the simulated network.
  */
 STATUS peer_stream_detach(PeerStream *s, Error *err, int *out_fd, Tls **out_tls);
+
+/* ---- several Peers behind one port ---- */
+
+/*
+ * The hub outlives the owner of the port. While there is none, the connections of tenants stay, and they can make new ones with the
+ * last owner's certificate, but they take none.
+ */
+STATUS peer_hub_new(Budget *budget, Error *err, PeerHub **out_hub);
+void peer_hub_free(PeerHub *hub); /* its Peers and streams are closed; NULL is allowed */
+/* Like peer_stream_open, to a service of the tenant, or with 0 of the owner, at that address. The caller needs no such tenant. */
+STATUS peer_hub_open_stream(Ctx *cx, PeerHub *hub, const char *address, uint32_t tenant, const char *service,
+                            int64_t timeout_us, PeerStream **out_stream);
 
 /* ---- for a node that is not a member yet ---- */
 

@@ -12,7 +12,7 @@
 enum {
     SERVICES_MAX = 16,
     GREETING_MAX = 128, /* incoming connections that are not known to be a member's */
-    WORKERS_MAX = 1024, /* threads for connections of all kinds */
+    WORKERS_MAX = 8192, /* threads for connections of all kinds */
     GREETING_US = 10 * 1000 * 1000,
     SERVED_TIMEOUT_US = 30 * 1000 * 1000,
     COMPLAINTS_KEPT = 16,
@@ -63,6 +63,7 @@ typedef struct Worker {
     Error err;
     NodeId node;      /* whose removal interrupts it */
     Link *link;       /* that it answers */
+    Hello hello;      /* of a link that the owner of the port has passed on */
     uint64_t number;  /* rises in the order of accepting */
     Service *service; /* that it runs */
     bool is_greeting; /* counts against GREETING_MAX */
@@ -84,6 +85,7 @@ struct Peers {
     Terms terms;
     Endpoint *endpoint;
     OsThread *acceptor;
+    Peers *next_tenant; /* the hub's */
 
     Mutex mutex; /* RANK_IO; guards all that follows, but for what is atomic */
     Cond handler_ended;
@@ -111,6 +113,9 @@ struct PeerStream {
     NodeId node;
     int64_t timeout_us;
     size_t frame_bytes_max;
+    PeerWatch watch;
+    char header[FRAME_HEADER_BYTES];
+    size_t received_bytes; /* of the frame that is arriving, with its header */
     StrBuf in, out;
     bool is_broken;
     bool was_told_removal;
@@ -129,8 +134,20 @@ Node *peers_add_locked(Peers *p, NodeId id);
 void peers_tell_poller(Peers *p);
 /* Starts a thread, which owns `link`. Fails with 53000 if there are too many. */
 STATUS peers_start_worker(Peers *p, void (*run)(Worker *w), NodeId node, Link *link, Error *err);
+/* The same for a tenant, to answer a link whose hello the owner of the port has read. */
+STATUS peers_adopt(Peers *p, Link *link, const Hello *hello, Error *err);
 /* Logs the error, unless the same was logged within the last minute. */
 void peers_complain(Peers *p, LogLevel level, const Error *err, const char *doing);
+
+/* ---- hub.c ---- */
+
+/* From now on tenants connect with this certificate. */
+STATUS hub_take_identity(PeerHub *hub, const EndpointOptions *options, const Terms *terms, Error *err);
+STATUS hub_dialer(PeerHub *hub, Error *err, Endpoint **out_endpoint, const Terms **out_terms);
+void hub_add(PeerHub *hub, Peers *tenant);
+void hub_remove(PeerHub *hub, Peers *tenant);
+/* Gives the stream's link to the tenant that the hello names. 57P03 if there is none. `hub` may be NULL. */
+STATUS hub_pass_on(PeerHub *hub, PeerStream *s, const Hello *hello, Error *err);
 
 /* ---- removed.c ---- */
 

@@ -183,7 +183,7 @@ static Status start_worker_locked(Peers *p, Worker *w, Error *err)
     if (p->worker_count >= (w->is_greeting ? WORKERS_MAX : WORKERS_MAX + PEER_NODES_MAX)) {
         return err_set(err, ST_INSUFFICIENT_RESOURCES, "there are too many connections between nodes");
     }
-    if (w->is_greeting && p->greeting_count >= GREETING_MAX) {
+    if (w->is_greeting && p->config.tenant == 0 && p->greeting_count >= GREETING_MAX) {
         end_oldest_greeting_locked(p);
     }
     w->number = ++p->worker_number;
@@ -195,7 +195,7 @@ static Status start_worker_locked(Peers *p, Worker *w, Error *err)
     return ST_OK;
 }
 
-Status peers_start_worker(Peers *p, void (*run)(Worker *w), NodeId node, Link *link, Error *err)
+static Status start_worker(Peers *p, void (*run)(Worker *w), NodeId node, Link *link, const Hello *hello, Error *err)
 {
     Worker *w = mem_alloc0(p->config.budget, sizeof *w);
     if (w == NULL) {
@@ -207,6 +207,9 @@ Status peers_start_worker(Peers *p, void (*run)(Worker *w), NodeId node, Link *l
     w->node = node;
     w->link = link;
     w->is_greeting = link != NULL;
+    if (hello != NULL) {
+        w->hello = *hello;
+    }
     err_clear(&w->err);
     ctx_init(&w->cx, &w->err, p->config.budget, NULL);
     w->cx.intr = &w->intr;
@@ -218,6 +221,16 @@ Status peers_start_worker(Peers *p, void (*run)(Worker *w), NodeId node, Link *l
         mem_free(p->config.budget, w, sizeof *w);
     }
     return st;
+}
+
+Status peers_start_worker(Peers *p, void (*run)(Worker *w), NodeId node, Link *link, Error *err)
+{
+    return start_worker(p, run, node, link, NULL, err);
+}
+
+Status peers_adopt(Peers *p, Link *link, const Hello *hello, Error *err)
+{
+    return start_worker(p, peers_answer, 0, link, hello, err);
 }
 
 /* Takes the workers that are done out of the list, or all of them. */
@@ -285,7 +298,8 @@ static void run_acceptor(void *arg)
 static Status start(Peers *p, const PeersConfig *config, Error *err)
 {
     const bool listens_elsewhere = config->listen_address != NULL && config->listen_address[0] != '\0';
-    EndpointOptions options = {.budget = config->budget, .identity = &p->identity, .host = config->host};
+    EndpointOptions options = {
+        .budget = config->budget, .identity = &p->identity, .host = config->host, .is_tenant = config->tenant != 0};
     TRY(host_port_parse(listens_elsewhere ? config->listen_address : config->address, err, &options.own));
     TRY(peer_public_key(p->identity.authority_key, err, &options.authority));
     TRY(endpoint_new(&options, err, &p->endpoint));
@@ -294,12 +308,17 @@ static Status start(Peers *p, const PeersConfig *config, Error *err)
     for (unsigned i = 0; i < p->identity.contact_count; i++) {
         TRY(peers_set_address(p, p->identity.contacts[i].node, p->identity.contacts[i].address, err));
     }
-    return os_thread_start("peer-accept", run_acceptor, p, err, &p->acceptor);
+    TRY(config->hub != NULL && config->tenant == 0 ? hub_take_identity(config->hub, &options, &p->terms, err) : ST_OK);
+    TRY(os_thread_start("peer-accept", run_acceptor, p, err, &p->acceptor));
+    if (config->tenant != 0) {
+        hub_add(config->hub, p);
+    }
+    return ST_OK;
 }
 
 Status peers_open(const PeersConfig *config, Error *err, Peers **out_peers)
 {
-    ASSERT(config->identity->node != 0 && config->dead_us >= 0);
+    ASSERT(config->identity->node != 0 && config->dead_us >= 0 && (config->tenant == 0 || config->hub != NULL));
     TRY(peer_address_check(config->address, err));
     Peers *p = mem_alloc0(config->budget, sizeof *p);
     if (p == NULL) {
@@ -329,6 +348,9 @@ void peers_close(Peers *p)
 {
     if (p == NULL) {
         return;
+    }
+    if (p->acceptor != NULL && p->config.tenant != 0) {
+        hub_remove(p->config.hub, p);
     }
     if (p->acceptor != NULL) {
         mutex_lock(&p->mutex);

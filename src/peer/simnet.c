@@ -51,6 +51,7 @@ struct SimEndpoint {
     SimHost *host;
     SimEndpoint *next; /* in SimHost.listeners */
     uint16_t port;
+    bool is_tenant;
     NodeId node;
     PeerPublicKey authority;
     Word accept_word, poll_word;
@@ -282,6 +283,16 @@ static void wait_for_link(Link *link, int64_t timeout_us)
     mutex_unlock(&net->mutex);
 }
 
+static bool has_ended(const Link *link)
+{
+    const Side *side = (const Side *)link;
+    SimNet *net = side->host->net;
+    mutex_lock(&net->mutex);
+    const bool is_over = side->is_reset || (readable_at(side) != NEVER && side->last->len == 0);
+    mutex_unlock(&net->mutex);
+    return is_over;
+}
+
 static void free_side_locked(Side *side)
 {
     *side->back = side->next;
@@ -397,8 +408,8 @@ static Status listen_on(Endpoint *endpoint, Error *err)
     SimEndpoint *e = (SimEndpoint *)endpoint;
     SimHost *host = e->host;
     mutex_lock(&host->net->mutex);
-    const bool is_taken = find_listener(host, e->port) != NULL;
-    if (!is_taken) {
+    const bool is_taken = !e->is_tenant && find_listener(host, e->port) != NULL;
+    if (!is_taken && !e->is_tenant) {
         e->next = host->listeners;
         host->listeners = e;
     }
@@ -522,6 +533,7 @@ static const LinkOps SIMNET_OPS = {
     .read = read_link,
     .write = write_link,
     .wait = wait_for_link,
+    .has_ended = has_ended,
     .close = close_link,
 };
 
@@ -534,6 +546,7 @@ Status simnet_endpoint_new(const EndpointOptions *options, Error *err, Endpoint 
     e->base = (Endpoint){&SIMNET_OPS, options->budget};
     e->host = options->host;
     e->port = options->own.port;
+    e->is_tenant = options->is_tenant;
     e->node = options->identity != NULL ? options->identity->node : 0;
     e->authority = options->authority;
     *out_endpoint = &e->base;

@@ -9,7 +9,7 @@
 #include "base/try.h"
 #include "peer/peer_int.h"
 
-enum { FAILURE_TIMEOUT_US = 1000 * 1000, DIRECT_BYTES = 16 * 1024 };
+enum { FAILURE_TIMEOUT_US = 1000 * 1000, DIRECT_BYTES = 16 * 1024, IDLE_BUFFER_BYTES_MAX = 256 * 1024 };
 #define NO_DEADLINE (INT64_MAX / 2)
 
 Status stream_new(Budget *budget, Peers *p, Link *link, int64_t timeout_us, Error *err, PeerStream **out_stream)
@@ -22,6 +22,7 @@ Status stream_new(Budget *budget, Peers *p, Link *link, int64_t timeout_us, Erro
     }
     *s = (PeerStream){
         .budget = budget, .peers = p, .link = link, .timeout_us = timeout_us, .frame_bytes_max = FRAME_SMALL_BYTES_MAX};
+    s->watch = (PeerWatch){.slice_us = LINK_WAIT_SLICE_US};
     strbuf_init(&s->in, budget);
     strbuf_init(&s->out, budget);
     *out_stream = s;
@@ -46,6 +47,17 @@ NodeId peer_stream_node(const PeerStream *s)
 void peer_stream_set_timeout(PeerStream *s, int64_t timeout_us)
 {
     s->timeout_us = timeout_us;
+}
+
+void peer_stream_watch(PeerStream *s, const PeerWatch *watch)
+{
+    ASSERT(watch->slice_us > 0);
+    s->watch = *watch;
+}
+
+bool peer_stream_has_ended(const PeerStream *s)
+{
+    return s->link->ops->has_ended(s->link);
 }
 
 Link *stream_take_link(PeerStream *s)
@@ -93,8 +105,14 @@ static Status go_on(Ctx *cx, PeerStream *s, Status st, int64_t deadline_us)
     if (left_us <= 0) {
         return connection_failed(s, cx->err, "has timed out");
     }
-    ctx_wait_begin(cx, s->link->wants_write ? WAIT_CLIENT_WRITE : WAIT_CLIENT);
-    s->link->ops->wait(s->link, left_us < LINK_WAIT_SLICE_US ? left_us : LINK_WAIT_SLICE_US);
+    const PeerWatch *watch = &s->watch;
+    if (watch->is_silent != NULL && watch->is_silent(watch->arg)) {
+        return connection_failed(s, cx->err, "has fallen silent");
+    }
+    ctx_wait_begin(cx, watch->event != WAIT_NONE ? watch->event
+                       : s->link->wants_write    ? WAIT_CLIENT_WRITE
+                                                 : WAIT_CLIENT);
+    s->link->ops->wait(s->link, left_us < watch->slice_us ? left_us : watch->slice_us);
     ctx_wait_end(cx);
     return ST_OK;
 }
@@ -123,15 +141,14 @@ static Status write_all(Ctx *cx, PeerStream *s, Str bytes, int64_t deadline_us)
     return ST_OK;
 }
 
-static Status read_all(Ctx *cx, PeerStream *s, char *p, size_t bytes, int64_t deadline_us)
+/* Reads the part of the frame that begins at `offset`, or what an interrupted call has left of it. */
+static Status read_part(Ctx *cx, PeerStream *s, size_t offset, char *p, size_t bytes, int64_t deadline_us)
 {
-    for (size_t at = 0; at < bytes;) {
+    while (s->received_bytes < offset + bytes) {
+        const size_t at = s->received_bytes - offset;
         size_t len = 0;
         TRY(go_on(cx, s, s->link->ops->read(s->link, p + at, bytes - at, cx->err, &len), deadline_us));
-        at += len;
-    }
-    if (s->peers != NULL) {
-        peers_count(&s->peers->received_bytes, bytes);
+        s->received_bytes += len;
     }
     return ST_OK;
 }
@@ -179,12 +196,19 @@ Status stream_send_frame(Ctx *cx, PeerStream *s, FrameType type, const Str *part
 static Status read_frame(Ctx *cx, PeerStream *s, FrameType type, Str *out_payload)
 {
     const int64_t deadline_us = deadline_after(s->timeout_us);
-    char bytes[FRAME_HEADER_BYTES];
     FrameHeader header;
-    TRY(read_all(cx, s, bytes, sizeof bytes, deadline_us));
-    TRY(frame_header_read(bytes, s->frame_bytes_max, cx->err, &header));
+    if (s->watch.is_silent != NULL && s->received_bytes == 0 && s->in.cap > IDLE_BUFFER_BYTES_MAX) {
+        strbuf_done(&s->in); /* Such streams are many, and mostly idle. */
+        strbuf_init(&s->in, s->budget);
+    }
+    TRY(read_part(cx, s, 0, s->header, sizeof s->header, deadline_us));
+    TRY(frame_header_read(s->header, s->frame_bytes_max, cx->err, &header));
     TRY(strbuf_reserve(&s->in, header.len) ? ST_OK : ctx_nomem(cx, header.len));
-    TRY(read_all(cx, s, s->in.p, header.len, deadline_us));
+    TRY(read_part(cx, s, sizeof s->header, s->in.p, header.len, deadline_us));
+    if (s->peers != NULL) {
+        peers_count(&s->peers->received_bytes, s->received_bytes);
+    }
+    s->received_bytes = 0;
     const Str payload = {s->in.p, header.len};
     if (header.type == FRAME_ERROR && type != FRAME_HELLO) {
         return failure_read(payload, cx->err, &s->was_told_removal);
@@ -240,6 +264,7 @@ typedef struct Call {
     NodeId to; /* 0 = whichever member is there */
     const char *address, *service;
     int64_t timeout_us;
+    uint32_t tenant;
 } Call;
 
 static Status greet(Ctx *cx, const Call *call, PeerStream *s)
@@ -247,12 +272,16 @@ static Status greet(Ctx *cx, const Call *call, PeerStream *s)
     StrBuf hello;
     Str welcome;
     TRY(stream_shake(cx, s));
+    if (s->node != 0 && call->tenant != 0 && call->to != 0) {
+        s->node = s->link->node = call->to; /* The other hub checks it. */
+    }
     if (s->node == 0 || (call->to != 0 && s->node != call->to)) {
         return err_set(cx->err, ST_SQLCLIENT_UNABLE_TO_ESTABLISH_SQLCONNECTION, "node %" PRIu64 " answers there",
                        s->node);
     }
+    const Route route = {call->tenant, call->peers != NULL ? peers_self(call->peers) : 0, call->to};
     strbuf_init(&hello, s->budget);
-    hello_write(call->service, call->peers != NULL ? call->peers->address : "", call->terms, &hello);
+    hello_write(call->service, call->peers != NULL ? call->peers->address : "", call->terms, route, &hello);
     const Status st = hello.failed ? ctx_nomem(cx, hello.len)
                                    : stream_send_frame(cx, s, FRAME_HELLO, (const Str[]){strbuf_str(&hello)}, 1);
     strbuf_done(&hello);
@@ -336,7 +365,17 @@ Status peer_stream_open(Ctx *cx, Peers *p, NodeId to, const char *service, int64
 {
     char address[PEER_ADDRESS_BYTES];
     TRY(find_address(p, to, cx->err, address));
-    return open_call(cx, &(Call){p, p->endpoint, &p->terms, to, address, service, timeout_us}, out_stream);
+    Call call = {p, p->endpoint, &p->terms, to, address, service, timeout_us, p->config.tenant};
+    TRY(call.tenant != 0 ? hub_dialer(p->config.hub, cx->err, &call.endpoint, &call.terms) : ST_OK);
+    return open_call(cx, &call, out_stream);
+}
+
+Status peer_hub_open_stream(Ctx *cx, PeerHub *hub, const char *address, uint32_t tenant, const char *service,
+                            int64_t timeout_us, PeerStream **out_stream)
+{
+    Call call = {.address = address, .service = service, .timeout_us = timeout_us, .tenant = tenant};
+    TRY(hub_dialer(hub, cx->err, &call.endpoint, &call.terms));
+    return open_call(cx, &call, out_stream);
 }
 
 Status peer_stream_visit(Ctx *cx, const PeerVisit *visit, const char *service, int64_t timeout_us,
@@ -349,7 +388,7 @@ Status peer_stream_visit(Ctx *cx, const PeerVisit *visit, const char *service, i
     terms_init(&terms, visit->terms, visit->term_count);
     TRY(host_port_parse(visit->own_address, cx->err, &options.own));
     TRY(endpoint_new(&options, cx->err, &e));
-    const Status st = open_call(cx, &(Call){NULL, e, &terms, 0, visit->address, service, timeout_us}, out_stream);
+    const Status st = open_call(cx, &(Call){NULL, e, &terms, 0, visit->address, service, timeout_us, 0}, out_stream);
     e->ops->free(e);
     return st;
 }

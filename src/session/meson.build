@@ -5,6 +5,7 @@ session_sources = files(
   'client_text.c',
   'cluster/functions.c',
   'cluster/metrics.c',
+  'cluster/replicas.c',
   'cluster/roster.c',
   'cluster/roster_tables.c',
   'cluster/views.c',

@@ -5,6 +5,7 @@
 
 #include "auth/base64.h"
 #include "base/try.h"
+#include "bind/ship/ship.h"
 #include "catalog/upgrade/upgrade.h"
 #include "cluster/join/join_int.h"
 #include "os/thread.h"
@@ -23,6 +24,7 @@ unsigned join_terms(PeerTerm out_terms[PEER_TERMS_MAX])
         {"log format", WAL_FORMAT, WAL_FORMAT_OLDEST, WAL_FORMAT},
         {"store format", store.newest, store.oldest, store.newest},
         {"catalog format", CATALOG_FORMAT, CATALOG_FORMAT_OLDEST, CATALOG_FORMAT},
+        {"format of fragments", SHIP_FORMAT, SHIP_FORMAT, SHIP_FORMAT},
         {"collation library (ICU)", icu, icu, icu}, /* index keys of two releases cannot be compared */
     };
     memcpy(out_terms, terms, sizeof terms);

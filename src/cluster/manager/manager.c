@@ -9,7 +9,8 @@
 #include "session/replica/replica.h"
 
 enum {
-    BUSY_TICK_US = 20 * 1000, /* while a job waits for a member */
+    BUSY_TICK_US = 20 * 1000,   /* while a job waits for a member */
+    MOVING_PASS_US = 50 * 1000, /* while replicas or leads of further groups move */
     IDLE_PASS_US = 500 * 1000,
     CHANGE_TIMEOUT_US = 10 * 1000 * 1000,
     RETRY_US = 200 * 1000,
@@ -113,14 +114,34 @@ typedef struct Pass {
     Manager *m;
     Step step;
     bool is_busy; /* a job may go on at any moment */
+    bool has_moving_groups;
 } Pass;
+
+/* The groups are steered by the committed roster (M1). The partition manager then learns of the changes before their jobs end. */
+static Step plan_with_groups(Pass *pass, const Situation *s)
+{
+    Groups *groups = pass->m->groups;
+    Situation held = *s;
+    held.holds = &groups_steer(groups, s->roster, s->survey, true)->holds;
+    const Step step = plan_next(&held);
+    pass->has_moving_groups = !groups_steer(groups, s->roster, s->survey, false)->is_settled;
+    return step;
+}
+
+static Status load_groups(Ctx *cx, Manager *m)
+{
+    Engine *e = atomic_load(&m->engine);
+    Lsn gate = LSN_NONE;
+    TRY(groups_load(cx, m->groups, e, &gate));
+    return manager_await_commit(cx, e, gate);
+}
 
 static Status decide_step(void *arg, const Situation *s, ClusterSurvey *survey, Error *err)
 {
     Pass *pass = arg;
     (void)err;
     manager_apply_probes(pass->m, survey);
-    pass->step = plan_next(s);
+    pass->step = pass->m->groups != NULL ? plan_with_groups(pass, s) : plan_next(s);
     const RosterNode *self = roster_node(s->roster, survey->self);
     note_own_state(pass->m, self != NULL ? self->state : ROSTER_SERVING);
     pass->is_busy = roster_switchover(s->roster) != NULL;
@@ -140,12 +161,13 @@ static Status lead(Ctx *cx, Manager *m, int64_t *out_pause_us)
 {
     Pass pass = {.m = m};
     manager_probe(cx, m);
+    TRY(m->groups != NULL ? load_groups(cx, m) : ST_OK);
     TRY(manager_decide(cx, m, decide_step, &pass));
     const Step *step = &pass.step;
     const bool is_held_back =
         step->kind == STEP_HAND_OVER && step->switchover == 0 && os_monotonic_us() < m->hand_over_retry_us;
     if (step->kind == STEP_NONE || is_held_back || !manager_leads(m)) {
-        *out_pause_us = pass.is_busy ? BUSY_TICK_US : IDLE_PASS_US;
+        *out_pause_us = pass.is_busy ? BUSY_TICK_US : pass.has_moving_groups ? MOVING_PASS_US : IDLE_PASS_US;
         return ST_OK;
     }
     TRY(step->kind == STEP_HAND_OVER ? hand_over(cx, m, step) : change_members(cx, m, step));
@@ -219,6 +241,7 @@ Status manager_new(ClusterNode *node, EngineCluster *io_table, Error *err, Manag
     m->node = node;
     m->group = cluster_node_group(node);
     m->peers = cluster_node_peers(node);
+    m->groups = cluster_node_groups(node);
     m->budget = cluster_node_budget(node);
     m->log = cluster_node_log(node);
     mutex_init(&m->marks_mutex, RANK_LEAF);
@@ -228,12 +251,20 @@ Status manager_new(ClusterNode *node, EngineCluster *io_table, Error *err, Manag
     return ST_OK;
 }
 
+static void wake_for_groups(void *m)
+{
+    manager_wake(m);
+}
+
 Status manager_start(Manager *m, Engine *engine, Error *err)
 {
     Ctx cx;
     ctx_init(&cx, err, m->budget, NULL);
     atomic_store(&m->engine, engine);
     manager_keys_start(m);
+    if (m->groups != NULL) {
+        groups_wake_manager(m->groups, wake_for_groups, m);
+    }
     TRY(follow(&cx, m, engine));
     TRY(os_thread_start("manager", run, m, err, &m->thread));
     return join_desk_open(m->budget, m->log, m->peers, manager_redeem, m, err, &m->desk);
@@ -252,6 +283,9 @@ void manager_stop(Manager *m)
     if (m->thread != NULL) {
         os_thread_join(m->thread);
         m->thread = NULL;
+    }
+    if (m->groups != NULL) {
+        groups_wake_manager(m->groups, NULL, NULL);
     }
 }
 

@@ -4,6 +4,7 @@
 #ifndef RDB_CLUSTER_MANAGER_MANAGER_INT_H
 #define RDB_CLUSTER_MANAGER_MANAGER_INT_H
 
+#include "cluster/groups/groups.h"
 #include "cluster/join.h"
 #include "cluster/manager/manager.h"
 #include "cluster/manager/plan.h"
@@ -31,6 +32,7 @@ struct Manager {
     ClusterNode *node;
     RaftGroup *group;
     Peers *peers;
+    Groups *groups; /* may be NULL */
     Budget *budget;
     Log *log;
     Engine *_Atomic engine; /* NULL before manager_start */
@@ -76,6 +78,8 @@ void manager_apply_probes(const Manager *m, ClusterSurvey *io_survey);
  */
 typedef Status ManagerDecision(void *arg, const Situation *s, ClusterSurvey *survey, Error *err);
 STATUS manager_decide(Ctx *cx, Manager *m, ManagerDecision *decide, void *arg);
+/* Unlike wal_wait it heeds interrupts, so that a node without a majority can stop. */
+STATUS manager_await_commit(Ctx *cx, Engine *e, Lsn gate);
 
 extern const ClusterManagerOps manager_ops;
 JoinRedeem manager_redeem;

@@ -116,6 +116,8 @@ static void follow_drain(const Situation *s, RosterJob *job, const SurveyMember 
         roster_note(job, "passing its vote on");
     } else if (member->is_up && !member->is_stopping) {
         roster_note(job, "waiting for the node to turn clients away");
+    } else if (node_hold(s->holds, member->id) != NULL) {
+        roster_note(job, "%s", node_hold(s->holds, member->id)->why);
     } else {
         roster_end_job(job, JOB_DONE, s->now_us,
                        member->is_voter ? "drained; it keeps its vote, as no learner can take it" : "drained");
@@ -142,6 +144,8 @@ static bool follow_node(const Situation *s, RosterNode *node)
     }
     if (node->state == ROSTER_JOINING) {
         follow_join(s, node, member);
+    } else if (member == NULL && node_hold(s->holds, node->id) != NULL) {
+        roster_note(job, "%s", node_hold(s->holds, node->id)->why);
     } else if (member == NULL) {
         roster_end_job(job, node->state == ROSTER_LEAVING ? JOB_DONE : JOB_CANCELLED, s->now_us, "%s is removed",
                        node->address);
@@ -236,6 +240,10 @@ static const char *obstacle_to_removal(const Situation *s, const SurveyMember *m
 {
     if (m->id == s->survey->self) {
         return best_ready(s, true) != NULL ? "handing over the lead" : "waiting for a voter that can lead";
+    }
+    const NodeHold *hold = node_hold(s->holds, m->id);
+    if (hold != NULL && hold->needs_node) {
+        return hold->why;
     }
     if (m->is_voter && m->is_up && expects_successor(s)) {
         return "waiting for a learner to take its vote";

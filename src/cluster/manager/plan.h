@@ -6,12 +6,14 @@
 #ifndef RDB_CLUSTER_MANAGER_PLAN_H
 #define RDB_CLUSTER_MANAGER_PLAN_H
 
+#include "cluster/groups/layout.h"
 #include "session/cluster/roster.h"
 
 typedef struct Situation {
     Roster *roster;
     const ClusterSurvey *survey;
-    int64_t now_us; /* since 1970 */
+    int64_t now_us;         /* since 1970 */
+    const NodeHolds *holds; /* what further groups still need of nodes that go; may be NULL */
 } Situation;
 
 /* ---- orders (orders.c): after a failure the roster is to be thrown away ---- */

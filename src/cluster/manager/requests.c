@@ -26,8 +26,7 @@ static void unlock_roster(Manager *m)
     os_unpark(&m->is_editing, 1);
 }
 
-/* Unlike wal_wait it heeds interrupts, so that a node without a majority can stop. */
-static Status await_commit(Ctx *cx, Engine *e, Lsn gate)
+Status manager_await_commit(Ctx *cx, Engine *e, Lsn gate)
 {
     Store *store = engine_store(e);
     while (lsn_lt(wal_durable(store), gate)) {
@@ -70,11 +69,11 @@ Status manager_decide(Ctx *cx, Manager *m, ManagerDecision *decide, void *arg)
         return err_set(cx->err, ST_READ_ONLY_SQL_TRANSACTION, "this node is not the leader");
     }
     TRY(lock_roster(cx, m));
-    Status st = await_commit(cx, e, lsn_max(m->gate, raft_state(m->group).committed));
+    Status st = manager_await_commit(cx, e, lsn_max(m->gate, raft_state(m->group).committed));
     st = st == ST_OK ? roster_transact(cx, e, decide_on, &d, &gate) : st;
     m->gate = lsn_max(m->gate, gate);
     unlock_roster(m);
-    return st == ST_OK ? await_commit(cx, e, gate) : st;
+    return st == ST_OK ? manager_await_commit(cx, e, gate) : st;
 }
 
 static Status give_order(Ctx *cx, Manager *m, ManagerDecision *decide, void *arg)
@@ -82,6 +81,7 @@ static Status give_order(Ctx *cx, Manager *m, ManagerDecision *decide, void *arg
     atomic_store(&m->ordered_us, os_monotonic_us());
     const Status st = manager_decide(cx, m, decide, arg);
     atomic_store(&m->ordered_us, os_monotonic_us());
+    groups_note_change(m->groups);
     manager_wake(m);
     return st;
 }
@@ -195,7 +195,7 @@ static Status confirm_lead(Ctx *cx, Manager *m)
         return err_set(cx->err, ST_CANNOT_CONNECT_NOW, "this node is not the leader");
     }
     TRY(raft_read_index(cx, m->group, ADMISSION_US_MAX, &read));
-    return await_commit(cx, atomic_load(&m->engine), read.lsn);
+    return manager_await_commit(cx, atomic_load(&m->engine), read.lsn);
 }
 
 Status manager_redeem(void *arg, Ctx *cx, const JoinRequest *request, NodeId *out_node)

@@ -119,9 +119,9 @@ Status node_reload_settings(ClusterNode *node, Error *err)
     StrBuf conf, altered;
     strbuf_init(&conf, &node->budget);
     strbuf_init(&altered, &node->budget);
-    Status st = read_file(node->vfs, CONF_NAME, &conf, err);
+    Status st = read_file(node_settings_vfs(node), CONF_NAME, &conf, err);
     st = st == ST_OK ? text_file_decode(&conf, CONF_NAME, err) : st;
-    st = st == ST_OK ? read_file(node->vfs, AUTO_CONF_NAME, &altered, err) : st;
+    st = st == ST_OK ? read_file(node_settings_vfs(node), AUTO_CONF_NAME, &altered, err) : st;
     st = st == ST_OK ? text_file_decode(&altered, AUTO_CONF_NAME, err) : st;
     if (st == ST_OK) {
         st = server_settings_load(node->settings, strbuf_str(&conf), strbuf_str(&altered), true, NULL, NULL, err);
@@ -140,7 +140,7 @@ static Status with_log_config(Ctx *cx, ClusterNode *node, LogAction *action)
 {
     EngineBasics basics = {0};
     EntryLogConfig config;
-    if (engine_basics_read(node->vfs, &node->options.engine, &node->budget, cx->err, &basics) != ST_OK) {
+    if (engine_basics_read(node_settings_vfs(node), &node->options.engine, &node->budget, cx->err, &basics) != ST_OK) {
         return ST_CONFIG_FILE_ERROR; /* A missing key file must not pass for a missing log. */
     }
     entry_log_config_default(&config);
@@ -166,7 +166,7 @@ Status node_open_log(Ctx *cx, ClusterNode *node)
 
 static Status convert_log(Ctx *cx, ClusterNode *node, const EntryLogConfig *config)
 {
-    EntryMembers members = {.n = 1, .v = {{.id = FOUNDER_ID, .is_voter = 1}}};
+    EntryMembers members = {.n = 1, .v = {{.id = node->identity.node, .is_voter = 1}}};
     (void)snprintf(members.v[0].address, sizeof members.v[0].address, "%s", node->options.address);
     return entry_log_convert(cx, node->vfs, &node->budget, node->log, config, &members);
 }
@@ -192,12 +192,17 @@ static Status take_lock(ClusterNode *node, Error *err)
     return st;
 }
 
-/* Initialises, recovers or upgrades the directory, as it needs. */
+/* Initialises, recovers or upgrades the directory, as it needs. A further group begins without keys, and then follows home's. */
 static Status stop_cleanly(ClusterNode *node, Error *err)
 {
     EngineOptions options = node->options.engine;
     Engine *engine = NULL;
+    bool has_keyring = false;
     options.vfs = node->vfs;
+    TRY(node_is_further(node) ? vfs_exists(node->vfs, KEYRING_FILE, err, &has_keyring) : ST_OK);
+    if (node_is_further(node) && !has_keyring) {
+        options.n_settings = seat_settings_without_keys(node->seat);
+    }
     TRY(engine_open(&options, err, &engine));
     engine_close(engine, true);
     return ST_OK;
@@ -209,7 +214,7 @@ static Status convert(Ctx *cx, ClusterNode *node)
     TRY(take_lock(node, cx->err));
     /* Both files can be left from a former cluster. */
     TRY(remove_file(node->vfs, PEER_REMOVED_FILE, cx->err));
-    TRY(node_write_mark(node, FOUNDER_ID, false, cx->err));
+    TRY(node_write_mark(node, node->identity.node, false, cx->err));
     TRY(with_log_config(cx, node, convert_log));
     return peer_identity_save(node->vfs, &node->identity, cx->err);
 }
@@ -222,6 +227,14 @@ static Status found(Ctx *cx, ClusterNode *node)
     node->peers = NULL;
     TRY(convert(cx, node));
     log_line(node->log, LOG_NOTICE, "founded a cluster in data directory \"%s\"", vfs_root(node->vfs));
+    return ST_OK;
+}
+
+static Status found_further(Ctx *cx, ClusterNode *node)
+{
+    node->identity = (PeerIdentity){.node = seat_draw_id(node->seat)};
+    TRY(convert(cx, node));
+    log_line(node->log, LOG_NOTICE, "founded the group in directory \"%s\"", vfs_root(node->vfs));
     return ST_OK;
 }
 
@@ -289,7 +302,8 @@ static Status check_mark(ClusterNode *node, Error *err)
     if (node->mark.is_removed) {
         return node_refuse_removed(node, ST_OBJECT_NOT_IN_PREREQUISITE_STATE, err);
     }
-    const bool may_have_rejoined = node->mark.id < node->identity.node && node->identity.contact_count > 0;
+    const bool may_have_rejoined =
+        (node_is_further(node) || node->mark.id < node->identity.node) && node->identity.contact_count > 0;
     if (node->mark.id != 0 && node->mark.id != node->identity.node && !may_have_rejoined) { /* N3 */
         return err_set(err, ST_CORRUPTED, "files \"%s\" and \"%s\" of data directory \"%s\" name different nodes",
                        MARK_FILE, PEER_IDENTITY_FILE, vfs_root(node->vfs));
@@ -309,6 +323,9 @@ Status node_prepare_directory(Ctx *cx, ClusterNode *node)
     bool has_identity = false, has_log = false;
     TRY(vfs_exists(node->vfs, PEER_IDENTITY_FILE, cx->err, &has_identity));
     TRY(entry_log_exists(node->vfs, cx->err, &has_log));
+    if (!has_identity && !has_log && node_is_further(node)) {
+        return node->options.founds ? found_further(cx, node) : take_lock(node, cx->err);
+    }
     if (!has_identity && !has_log) {
         return node->options.join_token != NULL ? prepare_to_join(node, cx->err) : found(cx, node);
     }
@@ -340,6 +357,9 @@ Status node_force(Ctx *cx, ClusterNode *node)
     TRY(read_mark(node, cx->err));
     TRY(entry_log_exists(node->vfs, cx->err, &has_log));
     const MemberMark former = node->mark;
+    if (former.address[0] == '\0' && !has_log && node_is_further(node)) {
+        return ST_OK; /* It has yet to found its group. */
+    }
     if (former.address[0] == '\0' && !has_log) {
         return err_set(cx->err, ST_OBJECT_NOT_IN_PREREQUISITE_STATE,
                        "\"%s\" is not the data directory of a cluster's node", vfs_root(node->vfs));
@@ -353,7 +373,8 @@ Status node_force(Ctx *cx, ClusterNode *node)
     TRY(with_log_config(cx, node, try_keys));
     TRY(remove_file(node->vfs, PEER_IDENTITY_FILE, cx->err));
     TRY(with_log_config(cx, node, dissolve_log));
-    if (former.address[0] == '\0') { /* The next start founds the cluster, with its own address. */
+    if (former.address[0] == '\0' ||
+        node_is_further(node)) { /* The next start founds the cluster, with its own address. */
         return stop_cleanly(node, cx->err);
     }
     node->options.address = former.address;

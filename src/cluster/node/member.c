@@ -42,6 +42,9 @@ static Status obtain_id(Ctx *cx, ClusterNode *node)
         return ST_OK;
     }
     node_set_phase(node, NODE_JOINING);
+    if (node_is_further(node)) {
+        return node_await_admission(cx, node);
+    }
     if (identity->node == 0) {
         TRY(join_cluster(cx, &options, str_from(node->options.join_token), identity));
     } else {
@@ -90,6 +93,9 @@ void node_remember_members(ClusterNode *node)
     }
     node->identity = next;
     node->members_index = members.index;
+    if (node->groups != NULL) {
+        groups_know_nodes(node->groups, &node->identity);
+    }
 }
 
 /* N3. The data stay until the cluster has granted the next id: they may be the last copy. */
@@ -185,7 +191,9 @@ Status node_open_peers(ClusterNode *node, Error *err)
                                 .vfs = node->vfs,
                                 .host = node->options.host,
                                 .on_removed = on_removed,
-                                .arg = node};
+                                .arg = node,
+                                .hub = node->seat != NULL ? seat_hub(node->seat) : NULL,
+                                .tenant = node->seat != NULL ? seat_tenant(node->seat) : 0};
     return peers_open(&config, err, &node->peers);
 }
 
@@ -204,16 +212,28 @@ static NodeStep run_replicas(Ctx *cx, ClusterNode *node)
     return step;
 }
 
+static void announce_id(ClusterNode *node)
+{
+    char cluster[PEER_CLUSTER_TEXT_BYTES];
+    if (node_is_further(node)) {
+        log_line(node->log, LOG_NOTICE, "this replica is node %" PRIu64 " of its group", node->identity.node);
+        return;
+    }
+    peer_cluster_text(&node->identity, cluster);
+    log_line(node->log, LOG_NOTICE, "node %" PRIu64 " of cluster %s, at %s", node->identity.node, cluster,
+             node->options.address);
+    if (node->groups != NULL) {
+        groups_know_nodes(node->groups, &node->identity);
+    }
+}
+
 static NodeStep run_member(Ctx *cx, ClusterNode *node)
 {
     if (obtain_id_when_there_is_room(cx, node) != ST_OK || node_open_peers(node, cx->err) != ST_OK) {
         return node_fail(node, cx->err);
     }
-    char cluster[PEER_CLUSTER_TEXT_BYTES];
     atomic_store(&node->id, node->identity.node);
-    peer_cluster_text(&node->identity, cluster);
-    log_line(node->log, LOG_NOTICE, "node %" PRIu64 " of cluster %s, at %s", node->identity.node, cluster,
-             node->options.address);
+    announce_id(node);
     const NodeStep step = run_replicas(cx, node);
     peers_close(node->peers);
     node->peers = NULL;
@@ -229,7 +249,7 @@ void node_run(ClusterNode *node)
         err_clear(&err);
         node_context(node, &err, &cx);
     } while (run_member(&cx, node) == STEP_REJOIN);
-    if (!atomic_load(&node->is_removed)) {
+    if (!atomic_load(&node->is_removed) || node_is_further(node)) { /* The keeper deletes such a replica. */
         return;
     }
     err_clear(&err);

@@ -6,7 +6,6 @@
 
 #include "auth/password.h"
 #include "base/try.h"
-#include "boot/boot.h"
 #include "cluster/node/node_int.h"
 
 /* ---- the thread ---- */
@@ -53,6 +52,8 @@ void node_set_phase(ClusterNode *node, NodePhase phase)
     mutex_unlock(&node->mutex);
     if (node->group != NULL) {
         node_report(node);
+    } else {
+        node_tell_seat(node, NULL);
     }
 }
 
@@ -94,6 +95,7 @@ static void reload(ClusterNode *node)
     if (hooks->reloaded != NULL) {
         hooks->reloaded(hooks->arg, node->engine);
     }
+    groups_reload(node->groups);
 }
 
 void node_attend(ClusterNode *node, uint32_t seen)
@@ -128,6 +130,7 @@ static void node_main(void *arg)
 static void node_free(ClusterNode *node)
 {
     ASSERT(node->engine == NULL && node->group == NULL && node->entry_log == NULL && node->peers == NULL);
+    groups_free(node->groups);
     if (node->lock != NULL) {
         vfs_unlock(node->lock);
     }
@@ -148,7 +151,7 @@ static Status open_directory(ClusterNode *node, Error *err)
     EngineBasics basics = {0};
     node->vfs = o->vfs;
     TRY(o->vfs != NULL ? ST_OK : vfs_open_data_dir(&node->budget, o->dir, !o->must_exist, err, &node->vfs));
-    TRY(engine_basics_read(node->vfs, o, &node->budget, err, &basics));
+    TRY(engine_basics_read(node_settings_vfs(node), o, &node->budget, err, &basics));
     node->settings = basics.settings;
     basics.settings = NULL;
     engine_basics_done(&basics);
@@ -167,6 +170,11 @@ static ClusterNode *node_new(const NodeOptions *options)
         mutex_init(&node->mutex, RANK_LEAF);
         cond_init(&node->switched);
         err_clear(&node->failure);
+        node->seat = options->seat;
+        node_fill_table(node);
+        if (node_is_further(node)) {
+            node->options.engine.cluster = &node->table;
+        }
     }
     return node;
 }
@@ -180,6 +188,30 @@ static Status check_address(const char *address, Error *err)
     return peer_address_check(address, err);
 }
 
+/* The directories of further groups are real ones. */
+static Status make_groups(ClusterNode *node, Error *err)
+{
+    const bool has_groups = !node_is_further(node) && node->options.engine.vfs == NULL;
+    return has_groups ? groups_new(node, &node->options, node->vfs, err, &node->groups) : ST_OK;
+}
+
+static Status prepare(ClusterNode *node, Error *err)
+{
+    Ctx cx;
+    node_context(node, err, &cx);
+    TRY(open_directory(node, err));
+    TRY(make_groups(node, err));
+    node->seat = node->groups != NULL ? groups_home_seat(node->groups) : node->seat;
+    TRY(node_prepare_directory(&cx, node));
+    atomic_store(&node->id, node->identity.node);
+    atomic_store(&node->phase, node->identity.node != 0 ? NODE_WAITING : NODE_JOINING);
+    if (node->groups == NULL) {
+        return ST_OK;
+    }
+    groups_know_nodes(node->groups, &node->identity);
+    return groups_start(node->groups, err);
+}
+
 Status cluster_node_start(const NodeOptions *options, Error *err, ClusterNode **out_node)
 {
     TRY(check_address(options->address, err));
@@ -188,16 +220,11 @@ Status cluster_node_start(const NodeOptions *options, Error *err, ClusterNode **
     if (node == NULL) {
         return err_set(err, ST_OUT_OF_MEMORY, NULL);
     }
-    Ctx cx;
-    node_context(node, err, &cx);
-    Status st = open_directory(node, err);
-    st = st == ST_OK ? node_prepare_directory(&cx, node) : st;
+    Status st = prepare(node, err);
     if (st != ST_OK) {
         node_free(node);
         return st;
     }
-    atomic_store(&node->id, node->identity.node);
-    atomic_store(&node->phase, node->identity.node != 0 ? NODE_WAITING : NODE_JOINING);
     *out_node = node; /* before the first hook */
     st = os_thread_start("node", node_main, node, err, &node->thread);
     if (st != ST_OK) {
@@ -207,10 +234,16 @@ Status cluster_node_start(const NodeOptions *options, Error *err, ClusterNode **
     return st;
 }
 
-Status cluster_node_stop(ClusterNode *node, bool orderly, Error *err)
+void cluster_node_begin_stop(ClusterNode *node, bool orderly)
 {
+    groups_begin_stop(node->groups, orderly);
     atomic_store(&node->stop, orderly ? STOP_ORDERLY : STOP_AT_ONCE);
     interrupt(node);
+}
+
+Status cluster_node_stop(ClusterNode *node, bool orderly, Error *err)
+{
+    cluster_node_begin_stop(node, orderly);
     os_thread_join(node->thread);
     const Status st = node->failure.status;
     if (st != ST_OK && err != NULL) {
@@ -220,11 +253,9 @@ Status cluster_node_stop(ClusterNode *node, bool orderly, Error *err)
     return st;
 }
 
-/* Runs a tool on a stopped node's directory. */
-static Status run_tool(const EngineOptions *options, Status (*tool)(Ctx *, ClusterNode *, void *), void *arg,
-                       Error *err)
+Status node_run_tool(const NodeOptions *options, NodeTool *tool, void *arg, Error *err)
 {
-    NodeOptions own = {.engine = *options};
+    NodeOptions own = *options;
     own.engine.must_exist = true;
     ClusterNode *node = node_new(&own);
     if (node == NULL) {
@@ -233,40 +264,10 @@ static Status run_tool(const EngineOptions *options, Status (*tool)(Ctx *, Clust
     Ctx cx;
     node_context(node, err, &cx);
     Status st = open_directory(node, err);
+    st = st == ST_OK ? make_groups(node, err) : st;
     st = st == ST_OK ? tool(&cx, node, arg) : st;
     node_free(node);
     return st;
-}
-
-static Status force(Ctx *cx, ClusterNode *node, void *arg)
-{
-    (void)arg;
-    return node_force(cx, node);
-}
-
-Status cluster_force(const EngineOptions *options, Error *err)
-{
-    return run_tool(options, force, NULL, err);
-}
-
-static Status check_store(Ctx *cx, ClusterNode *node, void *check)
-{
-    EngineOptions options = node->options.engine;
-    Engine *engine = NULL;
-    TRY(node_open_log(cx, node));
-    options.vfs = node->vfs;
-    options.entry_log = node->entry_log;
-    Status st = engine_open(&options, cx->err, &engine);
-    st = st == ST_OK ? store_check(cx, engine_store(engine), check) : st;
-    engine_close(engine, false);
-    entry_log_close(node->entry_log);
-    node->entry_log = NULL;
-    return st;
-}
-
-Status cluster_check(const EngineOptions *options, StoreCheck *check, Error *err)
-{
-    return run_tool(options, check_store, check, err);
 }
 
 void cluster_node_reload(ClusterNode *node)
@@ -290,6 +291,16 @@ NodePhase cluster_node_phase(ClusterNode *node)
 uint64_t cluster_node_id(ClusterNode *node)
 {
     return atomic_load(&node->id);
+}
+
+bool cluster_node_is_removed(ClusterNode *node)
+{
+    return atomic_load(&node->is_removed);
+}
+
+Groups *cluster_node_groups(ClusterNode *node)
+{
+    return node->groups;
 }
 
 const char *cluster_node_address(const ClusterNode *node)

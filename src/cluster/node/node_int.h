@@ -10,6 +10,7 @@
 #ifndef RDB_CLUSTER_NODE_NODE_INT_H
 #define RDB_CLUSTER_NODE_NODE_INT_H
 
+#include "cluster/groups/groups.h"
 #include "cluster/join.h"
 #include "cluster/manager/manager.h"
 #include "cluster/node.h"
@@ -58,6 +59,9 @@ struct ClusterNode {
     File *lock;
     ServerSettings *settings;
     OsThread *thread;
+    Groups *groups; /* NULL on a simulated disk, and for a further group */
+    Seat *seat;     /* in its own Groups, or in those of the node that it is a part of */
+    ReplicaNews news;
 
     _Atomic uint32_t events; /* rises when the thread should look around */
     _Atomic uint32_t intr;   /* of the thread's long calls: set by a stop and by the node's removal */
@@ -91,6 +95,11 @@ struct ClusterNode {
     bool is_switching; /* a switchover uses `engine`, which stays open until it has ended */
 };
 
+static inline bool node_is_further(const ClusterNode *node)
+{
+    return node->options.seat != NULL;
+}
+
 /* ---- node.c ---- */
 
 void node_context(ClusterNode *node, Error *err, Ctx *out_cx); /* is interrupted by `intr` */
@@ -104,6 +113,9 @@ NodeStep node_fail(ClusterNode *node, const Error *err);
 void node_attend(ClusterNode *node, uint32_t seen);
 /* The length of the pause after a failure, which doubles each time. */
 int64_t node_next_pause_us(ClusterNode *node);
+/* Runs a tool on a stopped node's directory. */
+typedef Status NodeTool(Ctx *cx, ClusterNode *node, void *arg);
+STATUS node_run_tool(const NodeOptions *options, NodeTool *tool, void *arg, Error *err);
 
 /* ---- directory.c ---- */
 
@@ -125,6 +137,14 @@ NodeStep node_run_replica(ClusterNode *node);
 /* What a stop, the removal, or Raft's condition asks for. */
 NodeStep node_check_group(ClusterNode *node);
 NodeStep node_run_engine(ClusterNode *node);
+
+/* ---- further.c ---- */
+
+void node_tell_seat(ClusterNode *node, const RaftStatus *status); /* NULL while Raft does not run */
+void node_fill_table(ClusterNode *node);                          /* all but the manager's and the router's part */
+Vfs *node_settings_vfs(const ClusterNode *node);
+/* For a further group: draws an id, waits until the group has added it, and stores it in the identity. */
+STATUS node_await_admission(Ctx *cx, ClusterNode *node);
 
 /* ---- report.c ---- */
 

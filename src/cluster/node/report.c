@@ -159,7 +159,8 @@ static void measure_load(ClusterNode *node, int64_t now_us)
 
 static uint32_t own_flags(ClusterNode *node, const RaftState *state, int64_t now_us)
 {
-    const bool is_draining = node->manager != NULL && manager_is_draining(node->manager);
+    const bool is_draining = node_is_further(node) ? seat_shuns_lead(node->seat)
+                                                   : node->manager != NULL && manager_is_draining(node->manager);
     uint32_t flags = 0;
     if (state->condition == RAFT_STALLED || now_us < node->watch.cannot_write_until_us) {
         flags |= NODE_CANNOT_WRITE;
@@ -206,4 +207,5 @@ void node_report(ClusterNode *node)
     raft_set_eligible(node->group,
                       (report->flags & SHOULD_NOT_LEAD) == 0 && (has_engine || best_successor(node, &status) == 0));
     w->published_us = now_us;
+    node_tell_seat(node, &status);
 }

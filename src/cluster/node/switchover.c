@@ -98,7 +98,7 @@ static Status hand_over(Ctx *cx, ClusterNode *node, uint64_t target)
     return st;
 }
 
-Status cluster_node_switchover(Ctx *cx, ClusterNode *node, uint64_t target)
+Status cluster_node_as_leader(Ctx *cx, ClusterNode *node, LeaderWork *work, void *arg)
 {
     mutex_lock(&node->mutex);
     const bool leads = cluster_node_phase(node) == NODE_LEADING, was_switching = node->is_switching;
@@ -110,10 +110,27 @@ Status cluster_node_switchover(Ctx *cx, ClusterNode *node, uint64_t target)
     if (was_switching) {
         return err_set(cx->err, ST_OBJECT_IN_USE, "another switchover is under way");
     }
-    const Status st = target == cluster_node_id(node) ? ST_OK : hand_over(cx, node, target);
+    const Status st = work(arg, cx, node->engine);
     mutex_lock(&node->mutex);
     node->is_switching = false;
     cond_broadcast(&node->switched);
     mutex_unlock(&node->mutex);
     return st;
+}
+
+typedef struct Switchover {
+    ClusterNode *node;
+    uint64_t target;
+} Switchover;
+
+static Status switch_over(void *arg, Ctx *cx, Engine *engine)
+{
+    const Switchover *s = arg;
+    (void)engine;
+    return s->target == cluster_node_id(s->node) ? ST_OK : hand_over(cx, s->node, s->target);
+}
+
+Status cluster_node_switchover(Ctx *cx, ClusterNode *node, uint64_t target)
+{
+    return cluster_node_as_leader(cx, node, switch_over, &(Switchover){node, target});
 }

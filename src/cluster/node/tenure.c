@@ -95,14 +95,16 @@ static Status open_engine(Tenure *t, Lsn recover_to, Error *err)
     options.entry_log = node->entry_log;
     options.recover_to = recover_to;
     options.cluster = &node->table;
-    node->table = (EngineCluster){.node_id = cluster_node_id(node)};
+    options.links = node->seat != NULL ? seat_links(node->seat) : options.links;
+    node_fill_table(node);
     node->watch.refused_for_space = node->watch.audit_failures = 0;
-    TRY(manager_new(node, &node->table, err, &node->manager));
+    TRY(node_is_further(node) ? ST_OK : manager_new(node, &node->table, err, &node->manager));
     TRY(router_new(node, &node->table, err, &node->router));
+    node->table.route = node_is_further(node) ? NULL : node->table.route; /* Only its leader serves reads. */
     TRY(engine_open(&options, err, &node->engine));
     copy_source_resume(node->copy_source, engine_store(node->engine));
     router_start(node->router, node->engine);
-    TRY(manager_start(node->manager, node->engine, err));
+    TRY(node->manager != NULL ? manager_start(node->manager, node->engine, err) : ST_OK);
     TRY(hooks->ready != NULL ? hooks->ready(hooks->arg, node->engine, err) : ST_OK);
     t->is_served = node->has_served = true;
     node->has_untried_copy = false;
@@ -135,6 +137,7 @@ static void close_engine(Tenure *t, NodeClosing how)
     if (t->is_served && hooks->closing != NULL) {
         hooks->closing(hooks->arg, engine, how);
     }
+    seat_close_conduits(node->peers);
     manager_stop(node->manager);
     if (node->router != NULL) {
         router_stop(node->router);
@@ -144,6 +147,9 @@ static void close_engine(Tenure *t, NodeClosing how)
     if (engine != NULL) {
         node_watch_store(node);
         engine_close(engine, how == NODE_CLOSING_STOP && engine_state(engine, NULL) == ST_OK);
+    }
+    if (node->seat != NULL) {
+        seat_set_term(node->seat, 0);
     }
     manager_free(node->manager);
     router_free(node->router);
@@ -184,6 +190,9 @@ static Status promote(Tenure *t, const RaftState *state, Error *err)
     }
     t->term = state->term;
     t->depositions = state->depositions;
+    if (node->seat != NULL) {
+        seat_set_term(node->seat, t->term);
+    }
     return engine_promote(node->engine, state->committed, err);
 }
 
@@ -247,6 +256,9 @@ static NodeStep lead(Tenure *t)
     ClusterNode *node = t->node;
     const NodeHooks *hooks = &node->options.hooks;
     const int64_t begin_us = os_monotonic_us();
+    if (node->seat != NULL) {
+        seat_open_conduits(node->seat, node->peers, node->engine);
+    }
     node_set_phase(node, NODE_LEADING);
     log_line(node->log, LOG_NOTICE, "leading in term %" PRIu64, t->term);
     if (hooks->promoted != NULL) {

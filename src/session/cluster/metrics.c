@@ -6,6 +6,7 @@
 #include "base/metrics_text.h"
 #include "base/try.h"
 #include "session/cluster/cluster_sql.h"
+#include "session/cluster/group_ops.h"
 #include "session/cluster/roster.h"
 #include "session/replica/replica.h"
 
@@ -124,5 +125,6 @@ Status cluster_write_metrics(Ctx *cx, Engine *e, StrBuf *out)
     write_majority(&survey, out);
     write_lag(&survey, out);
     write_traffic(&survey, out);
+    TRY(cluster_write_group_metrics(cx, e, out));
     return write_jobs(cx, e, &survey, out);
 }

@@ -1,5 +1,5 @@
 /*
- * session/cluster/views.c: the rows of rustdb_nodes, rustdb_replicas and rustdb_cluster_jobs, and the members in
+ * session/cluster/views.c: the rows of rustdb_nodes and rustdb_cluster_jobs, and the members in
  * pg_stat_replication.
  *
  * Everybody sees the nodes' ids, states and roles. Addresses, load and jobs are for members of pg_read_all_stats.
@@ -8,13 +8,14 @@
 #include <stdlib.h>
 
 #include "session/cluster/cluster_sql.h"
+#include "session/cluster/group_ops.h"
 #include "session/cluster/roster.h"
 #include "session/core.h"
 #include "session/replica/replica.h"
 #include "types/array/array.h"
 #include "types/datetime/datetime.h"
 
-enum { OID_GET_NODES = 15428, OID_GET_REPLICAS = 15429, OID_GET_CLUSTER_JOBS = 15430, HOME_GROUP = 1 };
+enum { OID_GET_NODES = 15428, OID_GET_CLUSTER_JOBS = 15430 };
 
 static StrView view_of(const char *text)
 {
@@ -128,24 +129,6 @@ static Status get_nodes(FnCtx *fx, SrfState *state, const void *const *values)
     return ST_OK;
 }
 
-/* ---- rustdb_replicas ---- */
-
-static Status get_replicas(FnCtx *fx, SrfState *state, const void *const *values)
-{
-    const int32_t group = HOME_GROUP;
-    Listing l;
-    (void)values;
-    TRY(begin_listing(fx, state, &l));
-    for (uint32_t i = 0; i < l.survey.count; i++) {
-        const SurveyMember *m = &l.survey.at[i];
-        const StrView role = view_of(m->id == l.survey.leader ? "leader" : m->is_voter ? "follower" : "learner");
-        const void *cells[] = {
-            &group, &m->id, &role, m->term != 0 ? &m->term : NULL, lsn_or_null(&m->flushed), lsn_or_null(&m->replayed)};
-        TRY(srf_add(fx, state, cells));
-    }
-    return ST_OK;
-}
-
 /* ---- rustdb_cluster_jobs ---- */
 
 static Status get_jobs(FnCtx *fx, SrfState *state, const void *const *values)
@@ -173,9 +156,9 @@ static Status get_jobs(FnCtx *fx, SrfState *state, const void *const *values)
 void cluster_views_register(Registry *registry)
 {
     static const SrfDef srfs[] = {{.fn = OID_GET_NODES, .rows = get_nodes},
-                                  {.fn = OID_GET_REPLICAS, .rows = get_replicas},
                                   {.fn = OID_GET_CLUSTER_JOBS, .rows = get_jobs}};
     registry_add_srfs(registry, srfs, ARRAY_LEN(srfs));
+    cluster_replicas_register(registry);
 }
 
 /* ---- pg_stat_replication ---- */

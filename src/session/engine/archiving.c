@@ -8,6 +8,7 @@
 #include "catalog/credentials.h"
 #include "os/process.h"
 #include "session/engine/engine_int.h"
+#include "session/replica/engine_cluster.h"
 #include "settings/value.h"
 #include "storage/archive/archiver.h"
 #include "storage/archive/backup_label.h"
@@ -74,6 +75,17 @@ static Status settle_history(Ctx *cx, Engine *e)
 
 /* ---- settings ---- */
 
+/* A further group has a folder in its node's archive. Home's archiver makes that. */
+static void name_archive(const Engine *e, Str named, StrBuf *out)
+{
+    const EngineCluster *cluster = e->cluster;
+    const bool is_further = cluster != NULL && cluster->further_group != 0;
+    os_resolve_path(str_from(vfs_root(is_further ? cluster->node_vfs : e->vfs)), named, out);
+    if (is_further && out->len > 0) {
+        strbuf_printf(out, "/group-%u", cluster->further_group);
+    }
+}
+
 static Status configure(Ctx *cx, Engine *e)
 {
     const Str named = server_setting(e->settings, SETTING_archive_directory).s;
@@ -81,7 +93,7 @@ static Status configure(Ctx *cx, Engine *e)
     StrBuf directory, command;
     strbuf_init(&directory, &e->budget);
     strbuf_init(&command, &e->budget);
-    os_resolve_path(str_from(vfs_root(e->vfs)), named, &directory);
+    name_archive(e, named, &directory);
     strbuf_append(&command, line.p, line.len);
     if (named.len == 0 && line.len > 0 && e->serves) {
         log_line(e->log, LOG_WARNING, "archive_command is not run, because archive_directory is not set");

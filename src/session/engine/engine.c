@@ -77,12 +77,13 @@ static Status read_conf(Engine *e, bool reload, Error *err)
     StrBuf conf, altered;
     strbuf_init(&conf, &e->budget);
     strbuf_init(&altered, &e->budget);
-    Status st = directory_read(e->vfs, CONF_NAME, &conf, err);
+    Vfs *vfs = e->cluster != NULL && e->cluster->node_vfs != NULL ? e->cluster->node_vfs : e->vfs;
+    Status st = directory_read(vfs, CONF_NAME, &conf, err);
     if (st == ST_OK) {
         st = text_file_decode(&conf, CONF_NAME, err);
     }
     if (st == ST_OK) {
-        st = directory_read_auto_conf(e->vfs, &altered, err);
+        st = directory_read_auto_conf(vfs, &altered, err);
     }
     if (st == ST_OK) {
         st = server_settings_load(e->settings, strbuf_str(&conf), strbuf_str(&altered), reload, log_skipped, e->log,
@@ -625,6 +626,7 @@ Status engine_open_with(const EngineOptions *o, const SessionModules *modules, E
     }
     budget_init(&e->budget, "engine", o->budget, 0, 0);
     e->log = o->log;
+    e->cluster = o->cluster;
     e->reload_asked = o->reload_asked;
     e->has_threads = !o->no_threads;
     e->serves = o->serves;

@@ -24,6 +24,15 @@ typedef struct EngineCluster {
 
     const struct ClusterRouteOps *route;
     void *route_arg;
+
+    /* ---- the node's replicas of all groups (session/cluster/group_ops.h) ---- */
+
+    const struct ClusterGroupOps *groups;
+    void *groups_arg;
+    const _Atomic uint32_t *engine_count; /* so many share the memory that automatic sizes give */
+    /* Of an engine in another group than home, also while its directory is initialised; otherwise 0 and NULL. */
+    uint32_t further_group;
+    Vfs *node_vfs; /* the node's own directory, which has the settings and at which their paths begin */
 } EngineCluster;
 
 /* The table of EngineOptions.cluster; NULL on a single server. */

@@ -64,7 +64,6 @@ Status replica_new(Engine *e, const EngineOptions *o, Error *err)
     r->log = o->entry_log;
     r->leaves_archive = o->leaves_archive;
     e->replica = r;
-    e->cluster = o->cluster;
     atomic_store(&e->is_follower, true);
     return ST_OK;
 }

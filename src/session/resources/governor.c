@@ -14,6 +14,7 @@
 #include "base/try.h"
 #include "os/crew.h"
 #include "session/engine/engine_int.h"
+#include "session/replica/engine_cluster.h"
 #include "session/resources/sizing.h"
 #include "settings/value.h"
 
@@ -55,14 +56,25 @@ static int64_t setting_of(const Governor *g, SettingId id)
     return setting_scaled(id, server_setting(g->engine->settings, id).i);
 }
 
+/* The engines of one node, one for each group of which it has a replica, get equal shares of the machine's memory. */
+static MachineState own_share(const Governor *g)
+{
+    const EngineCluster *cluster = g->engine->cluster;
+    MachineState share = g->state;
+    share.limit_bytes /= cluster != NULL && cluster->engine_count != NULL ? atomic_load(cluster->engine_count) : 1;
+    return share;
+}
+
 static size_t pool_ceiling(const Governor *g)
 {
-    return sizing_pool_ceiling(&g->state, g->pool_capacity);
+    const MachineState share = own_share(g);
+    return sizing_pool_ceiling(&share, g->pool_capacity);
 }
 
 static size_t memory_ceiling(const Governor *g)
 {
-    return g->memory_is_auto ? sizing_memory_ceiling(&g->state, g->address_limit) : g->memory.limit_bytes;
+    const MachineState share = own_share(g);
+    return g->memory_is_auto ? sizing_memory_ceiling(&share, g->address_limit) : g->memory.limit_bytes;
 }
 
 /* ---- use ---- */
@@ -254,7 +266,8 @@ Status governor_new(Engine *e, bool serves, Error *err, Governor **out)
     read_machine(g);
     g->pool_capacity = sizing_pool_capacity(&g->state, g->address_limit);
     g->pool_wanted = sizing_pool_start(pool_ceiling(g));
-    g->memory = sizing_memory_start(sizing_memory_ceiling(&g->state, g->address_limit));
+    const MachineState share = own_share(g);
+    g->memory = sizing_memory_start(sizing_memory_ceiling(&share, g->address_limit));
     follow_settings(g);
     if (!serves && !g->pool_is_auto && g->address_limit != UINT64_MAX) {
         g->pool_capacity = g->pool_wanted; /* The addresses are scarce, and they belong to the embedding program. */

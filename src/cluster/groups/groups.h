@@ -1,0 +1,79 @@
+/*
+ * cluster/groups/groups.h: the replicas of all groups in one node, as the node and its manager see them.
+ *
+ * Key idea: a replica of a further group is a ClusterNode of its own, in groups/ID, without a manager and without a port. The node
+ * that the operator has started has home's replica and owns the Groups. Each replica has a *seat* there, through which it tells its
+ * state and gets its links.
+ *
+ *     groups_new --> the node's directory is ready --> groups_start ... groups_begin_stop --> home has stopped --> groups_free
+ */
+#ifndef RDB_CLUSTER_GROUPS_GROUPS_H
+#define RDB_CLUSTER_GROUPS_GROUPS_H
+
+#include "cluster/groups/layout.h"
+#include "peer/peer.h"
+#include "session/replica/engine_cluster.h"
+
+typedef struct Groups Groups;
+typedef struct Seat Seat;
+
+/* ---- for home's replica ---- */
+
+/* `options` and `vfs`, which has real files, are those of `home`, and outlive the Groups. */
+STATUS groups_new(ClusterNode *home, const NodeOptions *options, Vfs *vfs, Error *err, Groups **out_groups);
+/* Starts the replicas that the directory has, without waiting for them. */
+STATUS groups_start(Groups *g, Error *err);
+/* From now on the node wants no lead. Without `orderly` its replicas stop at once. These three take NULL. */
+void groups_begin_stop(Groups *g, bool orderly);
+void groups_free(Groups *g); /* stops the replicas; home's has stopped */
+void groups_reload(Groups *g);
+Seat *groups_home_seat(Groups *g);
+/* The node's id, and the other members of home. */
+void groups_know_nodes(Groups *g, const PeerIdentity *identity);
+
+/* ---- for any replica, on its thread ---- */
+
+GroupId seat_group(const Seat *seat);
+PeerHub *seat_hub(const Seat *seat);
+uint32_t seat_tenant(const Seat *seat); /* PeersConfig.tenant */
+const ShardLinks *seat_links(const Seat *seat);
+void seat_fill_table(Seat *seat, EngineCluster *io_table);
+void seat_tell(Seat *seat, const ReplicaNews *news);
+/* The term in which the engine writes, from just before its promotion; 0 once it has closed. */
+void seat_set_term(Seat *seat, uint64_t term);
+/* Takes conduits for a promoted engine. Closing breaks them and waits for their threads, and needs no opening. */
+void seat_open_conduits(Seat *seat, Peers *peers, Engine *engine);
+void seat_close_conduits(Peers *peers);
+
+/* ---- for a replica of a further group ---- */
+
+/* Is the node drained, being removed, or stopping? */
+bool seat_shuns_lead(const Seat *seat);
+/* An id that no member of the group has ever had. */
+uint64_t seat_draw_id(const Seat *seat);
+/* Has the group's leader added that id? Then it sets the contacts of the identity, and gives the index of the list of members. */
+bool seat_is_admitted(Seat *seat, uint64_t id, PeerIdentity *io_identity, uint64_t *out_members_index);
+/* Of EngineOptions.settings, those with which a directory is initialised without keys. */
+uint32_t seat_settings_without_keys(const Seat *seat);
+
+/* ---- for the manager at home's leader ---- */
+
+/* Calls `wake`, which must not wait, when a pass is due. NULL takes it back. */
+void groups_wake_manager(Groups *g, void (*wake)(void *arg), void *arg);
+/* The roster has changed: what the last pass has found is out of date. Takes NULL. */
+void groups_note_change(Groups *g);
+/* Begins a pass: reads rdb_group. The rows count once the log is durable up to *out_gate. */
+STATUS groups_load(Ctx *cx, Groups *g, Engine *e, Lsn *out_gate);
+/*
+ * Plans with those rows and the roster, and with `gives_orders` acts on it, for which the roster must be a committed one. The plan
+ * is valid until the next call.
+ */
+const LayoutPlan *groups_steer(Groups *g, const Roster *roster, const ClusterSurvey *survey, bool gives_orders);
+
+/* ---- for tools, on a node that does not run ---- */
+
+/* Calls `fn` with the options for each replica of a further group in the directory, in the order of their groups. */
+typedef Status ReplicaTool(void *arg, const NodeOptions *options, Error *err);
+STATUS groups_each_replica(Groups *g, ReplicaTool *fn, void *arg, Error *err);
+
+#endif

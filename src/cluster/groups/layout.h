@@ -1,0 +1,70 @@
+/*
+ * cluster/groups/layout.h: where replicas and leaders should be, as a function of the roster, rdb_group and the news. It reads no
+ * clock, waits for nothing and remembers nothing. README.md has the invariants.
+ */
+#ifndef RDB_CLUSTER_GROUPS_LAYOUT_H
+#define RDB_CLUSTER_GROUPS_LAYOUT_H
+
+#include "cluster/groups/news.h"
+#include "session/cluster/roster.h"
+#include "session/shard/links.h"
+
+typedef enum NodeStance { STANCE_STAYS, STANCE_DRAINS, STANCE_LEAVES } NodeStance;
+
+/* A node that has joined. Each address appears once. */
+typedef struct LayoutNode {
+    uint32_t id;
+    NodeKey key;
+    const char *address;
+    NodeStance stance;
+    bool serves;          /* its replica of home is up, and can write */
+    bool is_up;           /* its news is fresh */
+    bool is_given_up;     /* it has been silent for cluster_replace_after */
+    const NodeNews *news; /* the last; NULL = none */
+} LayoutNode;
+
+typedef struct Layout {
+    uint32_t voters_wanted;
+    NodeKey home_leader;
+    uint32_t key_id; /* of home's data key */
+    uint32_t node_count, group_count;
+    LayoutNode nodes[ROSTER_NODES_MAX];
+    const CatGroup *groups; /* rdb_group, by id */
+} Layout;
+
+/* Why the job that drains or removes a node must not end. */
+typedef struct NodeHold {
+    uint32_t node;
+    const char *why;
+    bool needs_node; /* nor may the node leave home, which would stop it and lock it out */
+} NodeHold;
+
+typedef struct NodeHolds {
+    uint32_t count;
+    NodeHold at[ROSTER_NODES_MAX];
+} NodeHolds;
+
+static inline const NodeHold *node_hold(const NodeHolds *holds, uint32_t node)
+{
+    for (uint32_t i = 0; holds != NULL && i < holds->count; i++) {
+        if (holds->at[i].node == node) {
+            return &holds->at[i];
+        }
+    }
+    return NULL;
+}
+
+enum { LAYOUT_ORDERS_MAX = 2 * GROUPS_MAX };
+
+typedef struct LayoutPlan {
+    ShardNodes nodes;
+    GroupList replicated; /* ShardLinks.is_replicated */
+    bool is_settled;
+    NodeHolds holds;
+    uint32_t order_count;
+    GroupOrder orders[LAYOUT_ORDERS_MAX];
+} LayoutPlan;
+
+void layout_plan(const Layout *layout, LayoutPlan *out_plan);
+
+#endif

@@ -1,0 +1,155 @@
+/*
+ * cluster/groups/news.c: see news.h. Each replica is a text of its own, so a later version may append fields to it.
+ */
+#include "cluster/groups/news.h"
+
+#include "peer/peer.h"
+#include "peer/wire.h"
+
+enum { LEADS = 1u << 0, IS_NEW = 1u << 1, IS_CONVERTING = 1u << 2 };
+enum { IS_VOTER = 1u << 0, IS_CAUGHT_UP = 1u << 1 };
+
+NodeKey node_key(const char *address)
+{
+    const PeerDigest digest = peer_digest(str_from(address));
+    return load_u64(digest.bytes) >> 1 | 1;
+}
+
+const ReplicaNews *news_replica(const NodeNews *news, GroupId group)
+{
+    for (uint32_t i = 0; news != NULL && i < news->count; i++) {
+        if (news->at[i].group == group) {
+            return &news->at[i];
+        }
+    }
+    return NULL;
+}
+
+const NewsMember *news_member(const ReplicaNews *replica, uint64_t id)
+{
+    for (uint32_t i = 0; i < replica->member_count; i++) {
+        if (replica->members[i].id == id) {
+            return &replica->members[i];
+        }
+    }
+    return NULL;
+}
+
+/* ---- news ---- */
+
+static void write_replica(const ReplicaNews *r, StrBuf *out)
+{
+    wire_put_u32(out, r->group);
+    wire_put_u64(out, r->id);
+    wire_put_u32(out, r->phase);
+    wire_put_u32(out, r->flags);
+    wire_put_u32(out, (r->leads ? LEADS : 0u) | (r->is_new ? IS_NEW : 0u) | (r->is_converting ? IS_CONVERTING : 0u));
+    wire_put_u64(out, r->term);
+    wire_put_u64(out, r->flushed.v);
+    wire_put_u64(out, r->replayed.v);
+    wire_put_u32(out, r->key_id);
+    wire_put_u32(out, r->cipher);
+    wire_put_u64(out, r->members_index);
+    wire_put_u32(out, r->member_count);
+    for (const NewsMember *m = r->members; m < r->members + r->member_count; m++) {
+        wire_put_u64(out, m->id);
+        wire_put_u64(out, m->node);
+        wire_put_u32(out, (m->is_voter ? IS_VOTER : 0u) | (m->is_caught_up ? IS_CAUGHT_UP : 0u));
+    }
+}
+
+void news_write(const NodeNews *news, StrBuf *out)
+{
+    wire_put_text(out, str_from(news->address));
+    wire_put_u32(out, news->count);
+    for (uint32_t i = 0; i < news->count; i++) {
+        wire_put_u32(out, 0);
+        const size_t begin = out->len;
+        write_replica(&news->at[i], out);
+        if (!out->failed) {
+            store_u32(out->p + begin - sizeof(uint32_t), (uint32_t)(out->len - begin));
+        }
+    }
+}
+
+static bool is_id(uint64_t id)
+{
+    return id != 0 && id != UINT64_MAX;
+}
+
+static bool read_replica(Str bytes, ReplicaNews *out)
+{
+    WireReader r = {.rest = bytes};
+    out->group = wire_u32(&r);
+    out->id = wire_u64(&r);
+    const uint32_t phase = wire_u32(&r);
+    out->phase = phase <= NODE_ENDED ? (NodePhase)phase : NODE_WAITING;
+    out->flags = wire_u32(&r);
+    const uint32_t bits = wire_u32(&r);
+    out->leads = (bits & LEADS) != 0;
+    out->is_new = (bits & IS_NEW) != 0;
+    out->is_converting = (bits & IS_CONVERTING) != 0;
+    out->term = wire_u64(&r);
+    out->flushed.v = wire_u64(&r);
+    out->replayed.v = wire_u64(&r);
+    out->key_id = wire_u32(&r);
+    out->cipher = wire_u32(&r);
+    out->members_index = wire_u64(&r);
+    out->member_count = wire_u32(&r);
+    r.failed |= out->group == 0 || out->group > INT32_MAX || out->id == UINT64_MAX;
+    r.failed |= out->member_count > RAFT_MEMBERS_MAX;
+    for (uint32_t i = 0; !r.failed && i < out->member_count; i++) {
+        NewsMember *m = &out->members[i];
+        m->id = wire_u64(&r);
+        m->node = wire_u64(&r);
+        const uint32_t own = wire_u32(&r);
+        m->is_voter = (own & IS_VOTER) != 0;
+        m->is_caught_up = (own & IS_CAUGHT_UP) != 0;
+        r.failed |= !is_id(m->id) || !is_id(m->node);
+    }
+    return !r.failed;
+}
+
+bool news_read(Str bytes, NodeNews *out_news)
+{
+    WireReader r = {.rest = bytes};
+    wire_name(&r, out_news->address, sizeof out_news->address);
+    out_news->count = wire_u32(&r);
+    r.failed = r.failed || out_news->count > GROUPS_MAX || peer_address_check(out_news->address, NULL) != ST_OK;
+    for (uint32_t i = 0; !r.failed && i < out_news->count; i++) {
+        const bool is_read = read_replica(wire_text(&r), &out_news->at[i]);
+        r.failed |= !is_read;
+    }
+    return !r.failed;
+}
+
+/* ---- orders ---- */
+
+void group_order_write(const GroupOrder *order, StrBuf *out)
+{
+    wire_put_u32(out, order->kind);
+    wire_put_u32(out, order->group);
+    wire_put_u64(out, order->to);
+    wire_put_u64(out, order->replica);
+    wire_put_u64(out, order->as_of);
+    wire_put_text(out, str_from(order->address));
+}
+
+bool group_order_read(Str bytes, GroupOrder *out_order)
+{
+    WireReader r = {.rest = bytes};
+    GroupOrder order = {0};
+    const uint32_t kind = wire_u32(&r);
+    order.group = wire_u32(&r);
+    order.to = wire_u64(&r);
+    order.replica = wire_u64(&r);
+    order.as_of = wire_u64(&r);
+    wire_name(&r, order.address, sizeof order.address);
+    if (r.failed || kind < ORDER_FOUND || kind > ORDER_HAND_OVER || order.group <= GROUP_HOME ||
+        order.group > INT32_MAX || (kind >= ORDER_ADD && !is_id(order.replica))) {
+        return false;
+    }
+    order.kind = (GroupOrderKind)kind;
+    *out_order = order;
+    return true;
+}

@@ -1,0 +1,81 @@
+/*
+ * cluster/groups/news.h: what nodes tell each other about their replicas, and what home's leader tells them to do.
+ *
+ * Both travel as messages that may be lost, late or repeated. News is sent again and again. An order names the state that it was
+ * meant for, and is given again as long as that state lasts. The fields travel in their order here, as in peer/wire.h.
+ */
+#ifndef RDB_CLUSTER_GROUPS_NEWS_H
+#define RDB_CLUSTER_GROUPS_NEWS_H
+
+#include "catalog/shard/groups.h"
+#include "cluster/node.h"
+#include "raft/group.h"
+
+/* Names a node by its address, which it keeps when it returns under a new id. Neither 0 nor UINT64_MAX. */
+typedef uint64_t NodeKey;
+NodeKey node_key(const char *address);
+
+typedef struct NewsMember {
+    uint64_t id;
+    NodeKey node;
+    bool is_voter, is_caught_up;
+} NewsMember;
+
+typedef struct ReplicaNews {
+    GroupId group;
+    uint64_t id; /* among the members of its group; 0 = not known yet, or with NODE_ENDED lost to damage */
+    NodePhase phase;
+    uint32_t flags; /* as in NodeReport */
+    bool leads;     /* and takes conduits */
+    bool is_new;    /* Raft has never run under this id */
+    uint64_t term;
+    Lsn flushed, replayed;
+    uint32_t key_id, cipher; /* of its current data key; 0 = it is not encrypted */
+    bool is_converting;
+    uint64_t members_index; /* of the last committed list of members that it knows; 0 = none, or the founder's */
+    uint32_t member_count;
+    NewsMember members[RAFT_MEMBERS_MAX];
+} ReplicaNews;
+
+typedef struct NodeNews {
+    char address[RAFT_ADDRESS_BYTES];
+    uint32_t count;
+    ReplicaNews at[GROUPS_MAX]; /* all that it has, home too */
+} NodeNews;
+
+/* NULL = none. `news` may be NULL. */
+const ReplicaNews *news_replica(const NodeNews *news, GroupId group);
+const NewsMember *news_member(const ReplicaNews *replica, uint64_t id);
+
+void news_write(const NodeNews *news, StrBuf *out);
+/* False if the bytes are malformed; *out_news is then arbitrary. */
+MUST_CHECK bool news_read(Str bytes, NodeNews *out_news);
+
+/* The numbers are sent. */
+typedef enum GroupOrderKind {
+    /* To any node. */
+    ORDER_FOUND = 1,
+    ORDER_JOIN = 2,   /* make a replica that waits to be added */
+    ORDER_DROP = 3,   /* delete `replica`, which the list of members at `as_of` lacks */
+    ORDER_RETIRE = 4, /* delete any replica of the group */
+    /* To the group's leader, if its list of members is still that of `as_of`. */
+    ORDER_ADD = 5,
+    ORDER_PROMOTE = 6,
+    ORDER_REMOVE = 7,
+    /* To the group's leader in the term `as_of`. */
+    ORDER_HAND_OVER = 8,
+} GroupOrderKind;
+
+typedef struct GroupOrder {
+    GroupOrderKind kind;
+    GroupId group;
+    NodeKey to;
+    uint64_t replica, as_of;
+    char address[RAFT_ADDRESS_BYTES]; /* with ORDER_ADD */
+} GroupOrder;
+
+void group_order_write(const GroupOrder *order, StrBuf *out);
+/* False also for a kind that only a later version knows. */
+MUST_CHECK bool group_order_read(Str bytes, GroupOrder *out_order);
+
+#endif

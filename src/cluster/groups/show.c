@@ -1,0 +1,67 @@
+/*
+ * cluster/groups/show.c: the news as the views and the metrics show it.
+ */
+#include "cluster/groups/groups_int.h"
+
+static const ReplicaNews *newest_list_locked(Groups *g, GroupId group)
+{
+    const ReplicaNews *newest = NULL;
+    for (const Neighbour *n = g->neighbours; n < g->neighbours + NEIGHBOURS_MAX; n++) {
+        const ReplicaNews *r = news_replica(n->news, group);
+        if (r != NULL && r->member_count > 0 && (newest == NULL || r->members_index > newest->members_index)) {
+            newest = r;
+        }
+    }
+    return newest;
+}
+
+static GroupReplica describe_locked(Groups *g, GroupId group, const NewsMember *m, const Neighbour *leader)
+{
+    const Neighbour *n = neighbour_find(g, m->node);
+    const ReplicaNews *r = n != NULL ? news_replica(n->news, group) : NULL;
+    GroupReplica out = {.node = n != NULL ? n->id : 0, .is_voter = m->is_voter};
+    if (r != NULL && r->id == m->id) {
+        out.leads = n == leader;
+        out.is_up =
+            neighbour_is_up_locked(g, n, os_monotonic_us()) && r->phase >= NODE_WAITING && r->phase < NODE_ENDED;
+        out.term = r->term;
+        out.flushed = r->flushed;
+        out.replayed = r->replayed;
+    }
+    return out;
+}
+
+static void survey(void *groups, GroupId group, GroupSurvey *out_survey)
+{
+    Groups *g = groups;
+    const ReplicaNews *list = NULL;
+    mutex_lock(&g->mutex);
+    const Neighbour *leader = groups_leader_locked(g, group, &list);
+    list = leader != NULL ? list : newest_list_locked(g, group);
+    out_survey->count = list != NULL ? list->member_count : 0;
+    for (uint32_t i = 0; i < out_survey->count; i++) {
+        const GroupReplica replica = describe_locked(g, group, &list->members[i], leader);
+        uint32_t at = i;
+        for (; at > 0 && out_survey->at[at - 1].node > replica.node; at--) {
+            out_survey->at[at] = out_survey->at[at - 1];
+        }
+        out_survey->at[at] = replica;
+    }
+    mutex_unlock(&g->mutex);
+}
+
+/* A replica that waits to be added has no data. */
+static bool is_converting(void *groups, uint32_t key_id)
+{
+    Groups *g = groups;
+    bool converts = false;
+    mutex_lock(&g->mutex);
+    const NodeNews *own = g->neighbours[0].news;
+    for (const ReplicaNews *r = own->at; r < own->at + own->count; r++) {
+        converts |= r->group != GROUP_HOME && r->phase != NODE_JOINING && (r->is_converting || r->key_id < key_id);
+    }
+    mutex_unlock(&g->mutex);
+    return converts;
+}
+
+const ClusterGroupOps GROUP_OPS = {.survey = survey, .is_converting = is_converting};

@@ -1,0 +1,299 @@
+/*
+ * cluster/groups/teller.c: the thread that sends this node's news to all others, and takes theirs. It also carries orders.
+ *
+ * It has connections of its own, because home's Raft does not run while the node copies home's data, and the other groups go on
+ * meanwhile. It waits for nothing but the network.
+ */
+#include <stdio.h>
+
+#include "base/try.h"
+#include "cluster/groups/groups_int.h"
+
+enum { TELL_EVERY_US = 200 * 1000, DOWN_AFTER_TIMEOUTS = 2, DOWN_AFTER_US_MIN = 1500 * 1000 };
+/* The kind of a message of news says whether the sender hears the receiver. */
+enum { MESSAGE_NEWS_UNHEARD = 1, MESSAGE_NEWS_HEARD = 2, MESSAGE_ORDER = 3 };
+#define TELLER_TENANT UINT32_MAX
+
+/* ---- neighbours ---- */
+
+Neighbour *neighbour_find(Groups *g, NodeKey key)
+{
+    for (Neighbour *n = g->neighbours; key != 0 && n < g->neighbours + NEIGHBOURS_MAX; n++) {
+        if (atomic_load(&n->key) == key) {
+            return n;
+        }
+    }
+    return NULL;
+}
+
+/* A free place, or else that of the former member that has been silent for longest. */
+static Neighbour *spare_place_locked(Groups *g)
+{
+    Neighbour *spare = NULL;
+    for (Neighbour *n = g->neighbours; n < g->neighbours + NEIGHBOURS_MAX; n++) {
+        if (atomic_load(&n->key) == 0) {
+            return n;
+        }
+        spare = n != g->neighbours && n->id == 0 && (spare == NULL || n->heard_us < spare->heard_us) ? n : spare;
+    }
+    return spare;
+}
+
+Neighbour *neighbour_add_locked(Groups *g, const char *address)
+{
+    const NodeKey key = node_key(address);
+    Neighbour *n = neighbour_find(g, key);
+    if (n != NULL || (n = spare_place_locked(g)) == NULL) {
+        return n;
+    }
+    if (n->news == NULL && (n->news = mem_alloc0(g->budget, sizeof *n->news)) == NULL) {
+        return NULL;
+    }
+    n->news->count = 0;
+    (void)snprintf(n->news->address, sizeof n->news->address, "%s", address);
+    n->known_us = os_monotonic_us();
+    n->heard_us = 0;
+    n->id = 0;
+    atomic_store(&n->mutual_us, 0);
+    atomic_store(&n->key, key);
+    return n;
+}
+
+bool neighbour_is_up_locked(const Groups *g, const Neighbour *n, int64_t now_us)
+{
+    const int64_t after_us = DOWN_AFTER_TIMEOUTS * groups_setting(g, SETTING_cluster_election_timeout);
+    return n == g->neighbours ||
+           (n->heard_us != 0 && now_us - n->heard_us < (after_us > DOWN_AFTER_US_MIN ? after_us : DOWN_AFTER_US_MIN));
+}
+
+void groups_know_nodes(Groups *g, const PeerIdentity *identity)
+{
+    atomic_store(&g->node_id, (uint32_t)identity->node);
+    mutex_lock(&g->mutex);
+    for (Neighbour *n = g->neighbours; n < g->neighbours + NEIGHBOURS_MAX; n++) {
+        n->id = 0;
+    }
+    for (uint32_t i = 0; i < identity->contact_count; i++) {
+        Neighbour *n = neighbour_add_locked(g, identity->contacts[i].address);
+        if (n != NULL) {
+            n->id = (uint32_t)identity->contacts[i].node;
+        }
+    }
+    g->neighbours[0].id = (uint32_t)identity->node;
+    teller_hurry_locked(g);
+    mutex_unlock(&g->mutex);
+}
+
+const Neighbour *groups_leader_locked(Groups *g, GroupId group, const ReplicaNews **out_replica)
+{
+    const int64_t now_us = os_monotonic_us();
+    const Neighbour *leader = NULL;
+    for (const Neighbour *n = g->neighbours; n < g->neighbours + NEIGHBOURS_MAX; n++) {
+        const ReplicaNews *r = news_replica(n->news, group);
+        if (r != NULL && r->leads && (leader == NULL || r->term > (*out_replica)->term) &&
+            neighbour_is_up_locked(g, n, now_us)) {
+            leader = n;
+            *out_replica = r;
+        }
+    }
+    return leader;
+}
+
+const ReplicaNews *groups_home_key_locked(Groups *g)
+{
+    const ReplicaNews *newest = NULL;
+    for (const Neighbour *n = g->neighbours; n < g->neighbours + NEIGHBOURS_MAX; n++) {
+        const ReplicaNews *r = news_replica(n->news, GROUP_HOME);
+        newest = r != NULL && (newest == NULL || r->key_id > newest->key_id) ? r : newest;
+    }
+    return newest;
+}
+
+/* ---- waking ---- */
+
+static void wake_dialers(Groups *g)
+{
+    atomic_fetch_add(&g->news_count, 1);
+    os_unpark(&g->news_count, UINT_MAX);
+}
+
+void teller_hurry_locked(Groups *g)
+{
+    g->has_news = true;
+    if (g->is_active && g->peers != NULL) {
+        peers_wake(g->peers);
+        wake_dialers(g);
+    }
+}
+
+void teller_activate_locked(Groups *g)
+{
+    if (!g->is_active) {
+        g->is_active = true;
+        for (Neighbour *n = g->neighbours; n < g->neighbours + NEIGHBOURS_MAX; n++) {
+            n->known_us = os_monotonic_us();
+        }
+        teller_hurry_locked(g);
+    }
+}
+
+/* An order takes the place of an older one of its kind. When the queue is full it is lost, and given again later. */
+void order_queue_put(OrderQueue *queue, const GroupOrder *order)
+{
+    uint32_t at = 0;
+    while (at < queue->count && (queue->at[at].group != order->group || queue->at[at].kind != order->kind ||
+                                 queue->at[at].to != order->to)) {
+        at++;
+    }
+    if (at < ORDERS_MAX) {
+        queue->at[at] = *order;
+        queue->count += at == queue->count;
+    }
+}
+
+/* ---- receiving ---- */
+
+static bool names_other_leaders(const NodeNews *old, const NodeNews *news)
+{
+    for (const ReplicaNews *r = news->at; r < news->at + news->count; r++) {
+        const ReplicaNews *before = news_replica(old, r->group);
+        if (r->leads && (before == NULL || !before->leads || before->term != r->term)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void take_news(Groups *g, bool is_heard)
+{
+    const int64_t now_us = os_monotonic_us();
+    mutex_lock(&g->mutex);
+    teller_activate_locked(g);
+    Neighbour *n = neighbour_add_locked(g, g->arriving->address);
+    if (n != NULL && n != g->neighbours) {
+        NodeNews *old = n->news;
+        const bool is_back = !neighbour_is_up_locked(g, n, now_us);
+        g->has_news |= is_back;
+        if (is_back || names_other_leaders(old, g->arriving)) {
+            wake_dialers(g);
+        }
+        n->news = g->arriving;
+        n->heard_us = now_us;
+        g->arriving = old;
+        if (is_heard) {
+            atomic_store(&n->mutual_us, now_us);
+        }
+    }
+    mutex_unlock(&g->mutex);
+}
+
+static void take_order(Groups *g, const GroupOrder *order)
+{
+    mutex_lock(&g->mutex);
+    order_queue_put(&g->inbox, order);
+    mutex_unlock(&g->mutex);
+    keeper_wake(g);
+}
+
+static void on_message(void *arg, NodeId from, uint8_t kind, Str payload)
+{
+    Groups *g = arg;
+    GroupOrder order;
+    if (kind == MESSAGE_NEWS_UNHEARD || kind == MESSAGE_NEWS_HEARD) {
+        if (news_read(payload, g->arriving) && node_key(g->arriving->address) == from) {
+            take_news(g, kind == MESSAGE_NEWS_HEARD);
+        }
+    } else if (kind == MESSAGE_ORDER && group_order_read(payload, &order) && order.to == peers_self(g->peers)) {
+        take_order(g, &order);
+    }
+}
+
+/* ---- sending ---- */
+
+static void send_locked(Groups *g, const Neighbour *to, uint8_t kind, const StrBuf *message)
+{
+    const NodeKey key = atomic_load(&to->key);
+    /* Behind a queue, news would only grow old. */
+    if (!message->failed && peers_queued_bytes(g->peers, key) < PEER_FRAME_BYTES_MAX / 64 &&
+        peers_set_address(g->peers, key, to->news->address, NULL) == ST_OK) {
+        (void)peers_send(g->peers, key, kind, (const Str[]){strbuf_str(message)}, 1);
+    }
+}
+
+static void send_news_locked(Groups *g, int64_t now_us)
+{
+    StrBuf message;
+    strbuf_init(&message, g->budget);
+    news_write(g->neighbours[0].news, &message);
+    for (const Neighbour *n = g->neighbours + 1; n < g->neighbours + NEIGHBOURS_MAX; n++) {
+        const bool is_up = neighbour_is_up_locked(g, n, now_us);
+        if (n->id != 0 || is_up) {
+            send_locked(g, n, is_up ? MESSAGE_NEWS_HEARD : MESSAGE_NEWS_UNHEARD, &message);
+        }
+    }
+    strbuf_done(&message);
+}
+
+static void send_orders_locked(Groups *g)
+{
+    for (const GroupOrder *order = g->outbox.at; order < g->outbox.at + g->outbox.count; order++) {
+        const Neighbour *to = neighbour_find(g, order->to);
+        if (to == g->neighbours) {
+            order_queue_put(&g->inbox, order);
+            keeper_wake(g);
+        } else if (to != NULL) {
+            StrBuf message;
+            strbuf_init(&message, g->budget);
+            group_order_write(order, &message);
+            send_locked(g, to, MESSAGE_ORDER, &message);
+            strbuf_done(&message);
+        }
+    }
+    g->outbox.count = 0;
+}
+
+static void run(void *arg)
+{
+    Groups *g = arg;
+    const PeerReceiver receiver = {.message = on_message, .arg = g};
+    for (int64_t due_us = 0; !atomic_load(&g->ends_teller);) {
+        const int64_t now_us = os_monotonic_us();
+        mutex_lock(&g->mutex);
+        const bool is_active = g->is_active;
+        if (is_active && (g->has_news || now_us >= due_us)) {
+            send_news_locked(g, now_us);
+            g->has_news = false;
+            due_us = now_us + TELL_EVERY_US;
+        }
+        send_orders_locked(g);
+        mutex_unlock(&g->mutex);
+        peers_poll(g->peers, is_active ? due_us - now_us : -1, &receiver);
+    }
+}
+
+Status teller_start(Groups *g, Error *err)
+{
+    const PeerIdentity identity = {.node = node_key(g->options->address)};
+    const PeersConfig config = {.budget = g->budget,
+                                .identity = &identity,
+                                .address = g->options->address,
+                                .host = g->options->host,
+                                .hub = g->hub,
+                                .tenant = TELLER_TENANT};
+    Peers *peers = NULL;
+    TRY(peers_open(&config, err, &peers));
+    mutex_lock(&g->mutex);
+    g->peers = peers;
+    mutex_unlock(&g->mutex);
+    return os_thread_start("groups-news", run, g, err, &g->teller);
+}
+
+void teller_stop(Groups *g)
+{
+    if (g->teller != NULL) {
+        atomic_store(&g->ends_teller, true);
+        peers_wake(g->peers);
+        os_thread_join(g->teller);
+    }
+    peers_close(g->peers);
+}

@@ -1,0 +1,81 @@
+/*
+ * cluster/node/further.c: what a replica tells its seat (cluster/groups), and how the replica of a further group gets its id.
+ */
+#include <inttypes.h>
+
+#include "base/try.h"
+#include "cluster/node/node_int.h"
+
+/* An id may have been added and removed while this node heard nothing, and is then refused for ever. */
+enum { DRAW_AGAIN_US = 10 * 1000 * 1000, LOOK_EVERY_US = 20 * 1000 };
+
+void node_tell_seat(ClusterNode *node, const RaftStatus *status)
+{
+    ReplicaNews *news = &node->news;
+    if (node->seat == NULL) {
+        return;
+    }
+    if (news->id != cluster_node_id(node)) {
+        *news = (ReplicaNews){.id = cluster_node_id(node)};
+    }
+    news->phase = cluster_node_phase(node);
+    news->is_new = node->mark.id != news->id;
+    news->leads = status != NULL && news->phase == NODE_LEADING && status->state.role == RAFT_LEADER;
+    news->replayed = status != NULL ? node->watch.report.replayed : LSN_NONE;
+    if (status != NULL) {
+        const KeyringStatus keys = keyring_status(entry_log_keyring(node->entry_log));
+        const bool has_same_members =
+            news->member_count == status->count && news->members_index == status->state.members_index;
+        news->flags = node->watch.report.flags;
+        news->term = status->state.term;
+        news->flushed = status->state.flushed;
+        news->key_id = keys.key_id;
+        news->cipher = keys.cipher;
+        news->is_converting = keys.state == ENCRYPTION_CONVERTING;
+        news->members_index = status->state.members_index;
+        news->member_count = status->count;
+        for (uint32_t i = 0; i < status->count; i++) {
+            const RaftMember *m = &status->at[i].member;
+            const NodeKey key =
+                has_same_members && news->members[i].id == m->id ? news->members[i].node : node_key(m->address);
+            news->members[i] = (NewsMember){m->id, key, m->voter, m->id == news->id || status->at[i].caught_up};
+        }
+    }
+    seat_tell(node->seat, news);
+}
+
+void node_fill_table(ClusterNode *node)
+{
+    node->table = (EngineCluster){.node_id = cluster_node_id(node)};
+    if (node->seat != NULL) {
+        seat_fill_table(node->seat, &node->table);
+    }
+}
+
+Vfs *node_settings_vfs(const ClusterNode *node)
+{
+    return node->table.node_vfs != NULL ? node->table.node_vfs : node->vfs;
+}
+
+/* The id is stored only when the group has added it, so the former data stay until then (N3). */
+Status node_await_admission(Ctx *cx, ClusterNode *node)
+{
+    PeerIdentity next = {0};
+    uint64_t members_index = 0;
+    for (int64_t draw_us = 0; next.node == 0 || !seat_is_admitted(node->seat, next.node, &next, &members_index);) {
+        const uint32_t seen = atomic_load(&node->events);
+        TRY(ctx_poll(cx));
+        if (os_monotonic_us() >= draw_us) {
+            draw_us = os_monotonic_us() + DRAW_AGAIN_US;
+            next.node = seat_draw_id(node->seat);
+            atomic_store(&node->id, next.node);
+            node_tell_seat(node, NULL);
+        }
+        os_park(&node->events, seen, LOOK_EVERY_US);
+    }
+    TRY(peer_identity_save(node->vfs, &next, cx->err));
+    node->identity = next;
+    node->news.members_index = members_index;
+    log_line(node->log, LOG_NOTICE, "added to the group as node %" PRIu64, next.node);
+    return ST_OK;
+}

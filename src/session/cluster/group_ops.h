@@ -1,0 +1,38 @@
+/*
+ * session/cluster/group_ops.h: what the views and metrics ask about further groups, through EngineCluster.groups. Nothing waits.
+ */
+#ifndef RDB_SESSION_CLUSTER_GROUP_OPS_H
+#define RDB_SESSION_CLUSTER_GROUP_OPS_H
+
+#include "catalog/shard/groups.h"
+#include "session/cluster/survey.h"
+#include "session/engine/engine.h"
+
+/* As its node has told last. */
+typedef struct GroupReplica {
+    uint32_t node; /* 0 = one that has left the cluster */
+    bool is_voter, leads, is_up;
+    uint64_t term;
+    Lsn flushed, replayed;
+} GroupReplica;
+
+typedef struct GroupSurvey {
+    uint32_t count;
+    GroupReplica at[SURVEY_MEMBERS_MAX]; /* in the order of their nodes */
+} GroupSurvey;
+
+typedef struct ClusterGroupOps {
+    void (*survey)(void *arg, GroupId group, GroupSurvey *out_survey);
+    /* Has a replica of a further group on this node yet to reach this data key of home, or to rewrite its pages? */
+    bool (*is_converting)(void *arg, uint32_t key_id);
+} ClusterGroupOps;
+
+/* Hands all rows of rdb_group to `take`, in a transaction of its own. They are durable when the log is up to *out_gate. */
+typedef Status GroupRows(void *arg, Ctx *cx, const CatGroup *rows, uint32_t count);
+STATUS cluster_read_groups(Ctx *cx, Engine *e, GroupRows *take, void *arg, Lsn *out_gate);
+
+struct Registry;
+void cluster_replicas_register(struct Registry *registry); /* the rows of rustdb_replicas */
+STATUS cluster_write_group_metrics(Ctx *cx, Engine *e, StrBuf *out);
+
+#endif
