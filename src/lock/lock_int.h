@@ -19,6 +19,7 @@
 #include "os/thread.h"
 #include "lock/lock.h"
 #include "lock/lock_host.h"
+#include "lock/lock_waits.h"
 
 enum {
     LOCK_PARTITIONS = 64, /* the top bits of a tag's hash */
@@ -113,6 +114,13 @@ typedef struct LockShard {
     LockOwner *waiting; /* by LockOwner.note */
 } LockShard;
 
+/* A wait that lock_cancel_wait has ended. One that is overwritten too early goes on, and is cancelled again. */
+enum { LOCK_VICTIMS = 16 };
+typedef struct LockVictim {
+    uint64_t seq;
+    char detail[LOCK_DETAIL_BYTES];
+} LockVictim;
+
 struct LockManager {
     Budget *budget;
     Log *log;
@@ -123,7 +131,9 @@ struct LockManager {
     _Atomic uint64_t waits;                                                /* so far; numbers them too */
     _Atomic uint64_t deadlocks, timeouts, searches, retracted, reorders;   /* LockStats */
     Mutex graph;                                                           /* RANK_LOCK_GRAPH: one search at a time */
-    uint64_t graph_pass;                                                   /* guarded by graph */
+    uint64_t graph_pass;                                                   /* guarded by graph, as the next two */
+    uint64_t n_victims;
+    LockVictim victims[LOCK_VICTIMS];
     _Alignas(LOCK_CACHE_LINE) _Atomic uint32_t closed[LOCK_CLOSED_COUNTS]; /* closed locks, by hash */
     LockPartition partitions[LOCK_PARTITIONS];
     LockShard shards[LOCK_SHARDS];
@@ -239,6 +249,11 @@ unsigned lock_fast_copy(LockOwner *owner, LockFastCopy out[LOCK_FAST_HOLDS]);
  * of it.
  */
 STATUS lock_sleep(Ctx *cx, LockOwner *owner, int64_t timeout_us);
+
+/* ---- lock_waits.c ---- */
+
+/* ST_DEADLOCK_DETECTED: lock_cancel_wait has named the owner's wait, and the owner has left its queue. */
+STATUS lock_leave_if_victim(Ctx *cx, LockOwner *owner);
 
 /* ---- lock_graph.c ---- */
 

@@ -43,7 +43,7 @@ static void log_wait(const LockOwner *owner, const Sleep *s, const char *what, c
 /* The search that is due after deadlock_timeout. Not ST_OK: this owner is the victim and has left its queue. */
 static Status look_for_deadlock(Ctx *cx, LockOwner *owner, Sleep *s)
 {
-    switch (lock_search(cx, owner)) {
+    switch (lock_leave_if_victim(cx, owner) != ST_OK ? FOUND_VICTIM : lock_search(cx, owner)) {
     case FOUND_NOTHING: s->search_at_us = INT64_MAX; break;
     case FOUND_UNDECIDED:
         s->search_at_us = time_after(os_monotonic_us(), s->pause_us);

@@ -9,4 +9,5 @@ lock_sources = files(
   'lock_table.c',
   'lock_view.c',
   'lock_wait.c',
+  'lock_waits.c',
 )

@@ -57,7 +57,8 @@ static void put_sections(Session *s, StrBuf *state)
 {
     const Block *b = &s->own->block;
     size_t begin = prepared_section_begin(state, PREPARED_SESSION);
-    strbuf_putc(state, (char)((b->defined || b->revoked ? DID_DEFINE : 0) | (b->types_changed ? DID_CHANGE_TYPES : 0)));
+    strbuf_putc(state, (char)((b->defined ? DID_DEFINE : 0) | (b->revoked ? DID_DEFINE | DID_REVOKE : 0) |
+                              (b->types_changed ? DID_CHANGE_TYPES : 0)));
     strbuf_putc(state, (char)s->own->audit.changed);
     prepared_section_end(state, begin);
     begin = prepared_section_begin(state, PREPARED_COUNTS);
@@ -65,7 +66,8 @@ static void put_sections(Session *s, StrBuf *state)
     prepared_section_end(state, begin);
 }
 
-Status two_phase_prepare(Session *s, Str gid, const Portal *keep)
+/* `marking` is NULL for a user's transaction. */
+static Status prepare(Session *s, Str gid, const Portal *keep, const TxnMarking *marking, Ts *out_mark)
 {
     StrBuf sections;
     TRY(replica_refuse(s, "PREPARE TRANSACTION"));
@@ -73,11 +75,12 @@ Status two_phase_prepare(Session *s, Str gid, const Portal *keep)
     TRY(references_settle(s));
     TRY(references_settle_deferred(s));
     TRY(may_prepare(s));
-    TRY(audit_before_prepare(s));
+    TRY(marking == NULL ? audit_before_prepare(s) : audit_before_commit(s));
     portals_drop(s, 0, keep);
     strbuf_init(&sections, &s->budget);
     put_sections(s, &sections);
     Status st = capture_before_prepare(s, &sections);
+    st = st == ST_OK && marking != NULL ? txn_mark(&s->cx, s->txn, marking, out_mark) : st;
     st = st == ST_OK ? catalog_prepare(&s->cx, &s->view, gid, s->role, &sections) : st;
     strbuf_done(&sections);
     s->txn = s->view.txn; /* S1 */
@@ -89,13 +92,25 @@ Status two_phase_prepare(Session *s, Str gid, const Portal *keep)
     return st;
 }
 
+Status two_phase_prepare(Session *s, Str gid, const Portal *keep)
+{
+    return prepare(s, gid, keep, NULL, NULL);
+}
+
+Status two_phase_prepare_marked(Session *s, Str gid, const TxnMarking *marking, Ts *out_mark)
+{
+    return prepare(s, gid, NULL, marking, out_mark);
+}
+
 /* ---- COMMIT PREPARED, ROLLBACK PREPARED ---- */
 
 static Status may_finish(void *arg, Ctx *cx, const PreparedInfo *info)
 {
     const Session *s = arg;
     Status st = ST_OK;
-    if (info->owner != s->role && !s->superuser) {
+    if (gid_is_shared(info->gid)) {
+        st = err_set(cx->err, ST_INSUFFICIENT_PRIVILEGE, "a distributed transaction is finished by its coordinator");
+    } else if (info->owner != s->role && !s->superuser) {
         st = err_set(cx->err, ST_INSUFFICIENT_PRIVILEGE, "permission denied to finish prepared transaction");
         err_hint(cx->err, "Must be superuser or the user that prepared the transaction.");
     } else if (info->database != s->view.database) {
@@ -112,33 +127,38 @@ static void announce(_Atomic uint64_t *changes, bool changed)
     }
 }
 
-/* Other sessions are told in the order of block_commit. After a failure the transaction is still prepared. */
-static Status commit(Session *s, Txn *t)
+/* Other sessions are told in the order of block_commit. */
+Status two_phase_commit_claimed(Ctx *cx, Engine *e, Session *s, Txn *t)
 {
     const Str section = prepared_section(t, PREPARED_SESSION);
     const int did = section.len > 0 ? section.p[0] : 0;
-    table_changes_restore(s, prepared_section(t, PREPARED_COUNTS));
-    announce(&s->engine->type_changes, (did & DID_CHANGE_TYPES) != 0);
+    if (s != NULL) {
+        table_changes_restore(s, prepared_section(t, PREPARED_COUNTS));
+    }
+    announce(&e->type_changes, (did & DID_CHANGE_TYPES) != 0);
     const bool has_events = capture_mark_prepared(t);
     const bool defines = (did & DID_DEFINE) != 0;
-    definer_enter(s->engine, defines);
-    Status st = catalog_commit_prepared(&s->cx, s->engine->catalog, t);
-    table_changes_end(s, st == ST_OK);
+    definer_enter(e, defines);
+    Status st = catalog_commit_prepared(cx, e->catalog, t);
+    if (s != NULL) {
+        table_changes_end(s, st == ST_OK);
+    }
     if (st != ST_OK) {
-        definer_leave(s->engine, defines);
+        definer_leave(e, defines);
         prepared_unclaim(t);
         return st;
     }
-    announce(&s->engine->type_changes, (did & DID_CHANGE_TYPES) != 0);
-    announce(&s->engine->definitions, defines);
-    definer_leave(s->engine, defines);
+    announce(&e->type_changes, (did & DID_CHANGE_TYPES) != 0);
+    announce(&e->definitions, defines);
+    definer_leave(e, defines);
+    announce(&e->credentials.revocations, (did & DID_REVOKE) != 0);
     if (defines) {
-        projections_look_again(s->engine);
+        projections_look_again(e);
     }
     if (has_events) {
-        feed_committed(s->engine->feed);
+        feed_committed(e->feed);
     }
-    store_after_commit(&s->cx, engine_store(s->engine));
+    store_after_commit(cx, engine_store(e));
     return ST_OK;
 }
 
@@ -166,7 +186,7 @@ Status two_phase_finish(Session *s, Str gid, bool commits, const Portal *running
     st = st == ST_OK ? audit_outcome(s, t, commits) : st;
     if (st == ST_OK) {
         hold_interrupts(s);
-        st = commits ? commit(s, t) : txn_abort(&s->cx, t);
+        st = commits ? two_phase_commit_claimed(&s->cx, s->engine, s, t) : txn_abort(&s->cx, t);
     }
     gate_answer(s);
     if (st == ST_OK) {

@@ -5,6 +5,7 @@
 #define RDB_SESSION_TWO_PHASE_H
 
 #include "session/core.h"
+#include "txn/distributed.h"
 
 /* What a commit announces to other sessions. These bits are in the log: in the first byte of PREPARED_SESSION, and in NOTE_ANNOUNCE. */
 enum { DID_DEFINE = 1, DID_CHANGE_TYPES = 2, DID_REVOKE = 4 };
@@ -14,6 +15,13 @@ enum { DID_DEFINE = 1, DID_CHANGE_TYPES = 2, DID_REVOKE = 4 };
  * has to be rolled back. The caller ends the block.
  */
 STATUS two_phase_prepare(Session *s, Str gid, const Portal *keep);
+/* The same for a participant of a distributed transaction, which is marked on the way. */
+STATUS two_phase_prepare_marked(Session *s, Str gid, const TxnMarking *marking, Ts *out_mark);
+/*
+ * Commits what prepared_claim gave, and tells the sessions. `s` takes over its counts of changed rows, and may be NULL. After a failure
+ * the transaction is still prepared.
+ */
+STATUS two_phase_commit_claimed(Ctx *cx, Engine *e, Session *s, Txn *t);
 /* COMMIT PREPARED or ROLLBACK PREPARED, as the statement of `running`. */
 STATUS two_phase_finish(Session *s, Str gid, bool commits, const Portal *running);
 

@@ -6,6 +6,7 @@
 #include "parse/keywords.h"
 #include "sysinfo/sysinfo_int.h"
 #include "types/datetime/datetime.h"
+#include "txn/distributed.h"
 #include "txn/prepared/prepared.h"
 #include "types/datetime/datetime.h"
 #include "types/numeric/numeric.h"
@@ -217,6 +218,9 @@ static Status all_progress(FnCtx *fx, SrfState *state, const void *const *values
 static Status add_prepared(void *arg, const PreparedInfo *p)
 {
     Rows *rows = arg;
+    if (gid_is_shared(p->gid)) { /* a transaction manager would take it for one that it has to end */
+        return ST_OK;
+    }
     const uint32_t xid = (uint32_t)p->id.v;
     const StrView gid = view_of_text(p->gid);
     const int64_t prepared_us = p->wall_us - SECS_1970_TO_2000 * 1000000;

@@ -72,6 +72,7 @@ STATUS remote_query(Session *s, GroupId group, unsigned flags, const char *sql, 
 typedef struct RemoteUse {
     GroupList all;
     GroupList writers; /* where it has changed or locked rows, or made a call with CALL_WRITES */
+    GroupList readers; /* where txn_has_reads was true at the last answer */
 } RemoteUse;
 void remote_use(const Session *s, RemoteUse *out_use);
 /* After the steps of a commit: these groups have ended their part. When the transaction ends, all others are rolled back. */

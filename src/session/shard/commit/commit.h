@@ -1,0 +1,30 @@
+/*
+ * session/shard/commit/commit.h: what the rest of the session layer calls of distributed commits. shard_commit is in shard/remote.h.
+ */
+#ifndef RDB_SESSION_SHARD_COMMIT_H
+#define RDB_SESSION_SHARD_COMMIT_H
+
+#include "session/shard/remote.h"
+
+/* Before the first session that may write, in an engine that leads its group. Does nothing without links. */
+STATUS decisions_start(Engine *e, Error *err);
+/* The two steps of closing: the threads end while other groups can still be called, and the rest goes after the last session. */
+void decisions_stop(Engine *e);
+void decisions_free(Engine *e);
+
+/*
+ * Returns when this engine coordinates no commit and deletes no decision, and keeps it so until decisions_resume. While all groups
+ * are paused, the ends of their logs are one consistent moment: what is in doubt there resolves alike everywhere. Pauses nest.
+ */
+STATUS decisions_pause(Ctx *cx, Engine *e);
+void decisions_resume(Engine *e);
+
+/*
+ * May `group` be retired, as far as this engine is concerned? The group's own answer decides: it has no decision left that a
+ * participant may ask for, and makes no more unless it becomes ACTIVE again. It must be DRAINING or FORMING.
+ */
+STATUS shard_is_settled(Ctx *cx, Engine *e, GroupId group, bool *out_settled);
+
+CallHandler commit_serve_prepare, commit_serve_raise, commit_serve_commit, commit_serve_resolve, commit_serve_waits;
+
+#endif
