@@ -368,7 +368,10 @@ static Status validate_locked(const Ctx *outer, Txn *t, bool prepares)
     TRY(validate_round(&cx, t, &n_records));
     for (const ReadSet *other = t->ts->prepared_reads; other != NULL; other = other->next) {
         TRY(test_undecided(&cx, t, other, t->last, other));
-        TRY(prepares || (other->is_shared && !PLANTED("no_validation_at_marks")) ? test_undecided(&cx, t, t->reads, other->last, other) : ST_OK);
+        if (prepares || (other->is_shared && !PLANTED("no_validation_at_marks"))) {
+            sort_reads(t->reads);
+            TRY(test_undecided(&cx, t, t->reads, other->last, other));
+        }
     }
     return ST_OK;
 }

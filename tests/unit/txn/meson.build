@@ -3,6 +3,7 @@ txn_tests = files(
   'test_bulk.c',
   'test_prepared.c',
   'test_replay.c',
+  'test_shared.c',
   'test_snapshots.c',
   'test_spans.c',
   'test_txn.c',

@@ -6,6 +6,7 @@
 #include "storage/entries/entry_log.h"
 #include "storage/storage_int.h"
 #include "test_txn_fixture.h"
+#include "txn/distributed.h"
 #include "txn/outcome.h"
 #include "txn/prepared/prepared.h"
 #include "txn/replay/replay_int.h"
@@ -479,6 +480,38 @@ static void promotion_ends_losers_and_keeps_prepared_ones(void **state)
     OK(leader, txn_abort(&leader->cx, large));
 }
 
+static void the_next_leader_begins_above_the_ceiling_with_the_marks(void **state)
+{
+    static const _Atomic uint32_t cancelled = INTR_CANCEL;
+    PAIR(state);
+    Txn *t = begin(leader, TXN_READ_COMMITTED);
+    const Tid tid = insert(leader, t, 1, 10, "row");
+    StrBuf none;
+    Ts mark;
+    Lsn gate;
+    bool visible;
+    strbuf_init(&none, &leader->root);
+    OK(leader, txn_mark(&leader->cx, t, &(TxnMarking){.least = TS_NONE}, &mark));
+    OK(leader, txn_prepare(&leader->cx, &t, STR_LIT(SHARED_GID_PREFIX "1"), 1, 1, &none));
+    const Ts shared = {mark.v + (UINT64_C(1) << 50)};
+    OK(leader, txn_reach(&leader->cx, leader->ts, shared, &gate));
+    (void)commit_row(leader, 2, 20); /* below the ceiling */
+    OK(leader, txn_reach(&leader->cx, leader->ts, (Ts){shared.v + 1000}, &gate));
+    replay(p);
+    assert_int_equal(count_rows(follower), 1);
+    promote(&p->follower);
+    assert_true(txn_published(follower->ts).v >= shared.v + 1000);
+    Txn *reader = begin(follower, TXN_REPEATABLE_READ);
+    follower->cx.intr = &cancelled;
+    refused(follower, txn_visible(&follower->cx, reader, follower->table, tid, &visible), ST_QUERY_CANCELED);
+    follower->cx.intr = NULL;
+    OK(follower, prepared_claim(&follower->cx, follower->ts, STR_LIT(SHARED_GID_PREFIX "1"), NULL, NULL, &t));
+    OK(follower, txn_commit_at(&follower->cx, t, shared));
+    commit(follower, t);
+    assert_int_equal(amount_of(follower, reader, tid), 10);
+    commit(follower, reader);
+}
+
 static void an_id_that_was_shown_is_not_given_out_again(void **state)
 {
     PAIR(state);
@@ -590,6 +623,7 @@ int main(void)
         STORY(recovery_grows_the_file),
         STORY(the_next_leader_knows_of_free_space),
         STORY(promotion_ends_losers_and_keeps_prepared_ones),
+        STORY(the_next_leader_begins_above_the_ceiling_with_the_marks),
         STORY(an_id_that_was_shown_is_not_given_out_again),
         STORY(a_stop_leaves_losers_to_the_next_leader),
         STORY(a_dropped_table_outlives_its_losers),
