@@ -4,6 +4,7 @@ fuzzers = files(
   'backup_fuzz_archive.c',
   'btree_fuzz_redo.c',
   'cluster_fuzz_join.c',
+  'cluster_fuzz_news.c',
   'cluster_fuzz_relay.c',
   'cluster_fuzz_report.c',
   'column_fuzz_read.c',

@@ -276,8 +276,15 @@ static void delete_strays(Planner *p, const Group *g)
 
 typedef struct Census {
     uint32_t voters, coming; /* that may stay; learners and waiting replicas that may */
+    uint32_t drained;        /* voters on drained nodes that are up, which stay as long as they are needed */
     Host *free_host;         /* the best one for a further replica; NULL = none */
 } Census;
+
+static bool is_drained_voter(Planner *p, const NewsMember *m)
+{
+    const Host *h = host_at(p, m->node);
+    return m->is_voter && h != NULL && h->node->stance == STANCE_DRAINS && h->node->is_up;
+}
 
 static Census count_replicas(Planner *p, const Group *g)
 {
@@ -286,6 +293,7 @@ static Census count_replicas(Planner *p, const Group *g)
         const bool may_stay = may_keep(g, host_at(p, m->node)) && !is_lost(p, g, m);
         c.voters += may_stay && m->is_voter;
         c.coming += may_stay && !m->is_voter;
+        c.drained += !may_stay && is_drained_voter(p, m);
     }
     EACH_HOST (h, p) {
         c.coming += may_keep(g, h) && is_waiting(replica_on(h, g), g);
@@ -336,7 +344,7 @@ static bool may_remove(Planner *p, const NewsMember *m, const Census *c)
 {
     const Host *h = host_at(p, m->node);
     const bool leaves = h == NULL || h->node->stance == STANCE_LEAVES, is_up = h != NULL && h->node->is_up;
-    return !m->is_voter || c->voters >= p->layout->voters_wanted ||
+    return !m->is_voter || c->voters + c->drained - is_drained_voter(p, m) >= p->layout->voters_wanted ||
            (leaves && (!is_up || (c->coming == 0 && c->free_host == NULL)));
 }
 
