@@ -18,7 +18,7 @@ const Command check_command = {
     .name = "check",
     .summary = "Verifies a data directory: pages, each index against its table, leaks.",
     .more = "Recovers first if the server did not stop cleanly. Exit status 0 only when all is well.\n"
-            "Of a cluster's node it verifies the log and the pages.",
+            "Of a cluster's node it verifies the log and the pages, of all its groups.",
     .options = options,
     .n_options = ARRAY_LEN(options),
 };

@@ -35,6 +35,7 @@ extern const Command serve_command, shell_command, import_command, check_command
 int say_failed(const char *command, const Error *err);
 
 bool is_node_directory(const char *data); /* Has it joined or founded a cluster, or begun to join one? */
+bool is_replica_directory(const char *data); /* Is it groups/ID of such a node? */
 
 /* Reads the first line of a file into a buffer of `bytes`, zero-terminated. Fails if the line is empty or too long. */
 STATUS password_file_read(const char *path, char *out_password, size_t bytes, Error *err);

@@ -1,6 +1,7 @@
 /*
  * cli/cluster.c: `rustdb cluster force DIR`: the way out for a cluster that has lost its majority for good.
  */
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -30,6 +31,19 @@ bool is_node_directory(const char *data)
     return snprintf(path, sizeof path, "%s/%s", data, PEER_IDENTITY_FILE) < (int)sizeof path && access(path, F_OK) == 0;
 }
 
+bool is_replica_directory(const char *data)
+{
+    char path[PATH_MAX], real[PATH_MAX];
+    char *last = realpath(data, real) != NULL ? strrchr(real, '/') : NULL;
+    if (last == NULL || last[1] == '\0' || last[1 + strspn(last + 1, "0123456789")] != '\0') {
+        return false;
+    }
+    *last = '\0';
+    last = strrchr(real, '/');
+    return last != NULL && strcmp(last, "/groups") == 0 &&
+           snprintf(path, sizeof path, "%s/..", real) < (int)sizeof path && is_node_directory(path);
+}
+
 int cluster_main(int argc, char **argv)
 {
     Error err;
@@ -42,6 +56,10 @@ int cluster_main(int argc, char **argv)
     if (strcmp(action, "force") != 0) {
         (void)fprintf(stderr, "rustdb cluster: unknown action \"%s\"; see rustdb cluster --help\n", action);
         return EXIT_USAGE;
+    }
+    if (is_replica_directory(dir)) {
+        (void)fprintf(stderr, "rustdb cluster: \"%s\" is one group of a node; name the node's data directory\n", dir);
+        return EXIT_FAILED;
     }
     err_clear(&err);
     program_log_init(&log, LOG_WARNING);

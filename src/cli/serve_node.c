@@ -36,6 +36,9 @@ int serve_node_check(NodeArguments *arguments, const char *data, bool initialise
 {
     Error err;
     err_clear(&err);
+    if (is_replica_directory(data)) {
+        return refuse("the directory is one group of a cluster's node: name the node's data directory");
+    }
     if (arguments->address == NULL) {
         if (arguments->token_file != NULL) {
             return refuse("--join needs --cluster HOST:PORT");

@@ -1,8 +1,6 @@
 /*
- * sysinfo/encryption.c: rustdb_encrypt, and the row of rustdb_encryption.
+ * sysinfo/encryption.c: rustdb_encrypt.
  */
-#include "storage/seal/encryption.h"
-
 #include "sysinfo/sysinfo_int.h"
 
 SYS_FN(encrypt_all)
@@ -16,25 +14,5 @@ SYS_FN(encrypt_all)
     return ST_OK;
 }
 
-static StrView view_of(const char *text)
-{
-    return strview_make(text, (uint32_t)strlen(text));
-}
-
-static Status get_encryption(FnCtx *fx, SrfState *state, const void *const *args)
-{
-    SysRow r;
-    (void)args;
-    TRY(sys_begin(fx, &r));
-    const EncryptionStatus status = store_encryption(txn_store(catalog_txns(r.view->catalog)));
-    const bool has_key = status.keys.key_id != 0;
-    const StrView name = view_of(encryption_state_name(status.keys.state));
-    const StrView cipher = view_of(has_key ? seal_cipher_name(status.keys.cipher) : "");
-    const void *cells[] = {&name, has_key ? &cipher : NULL, has_key ? &status.keys.key_id : NULL, &status.pages_left};
-    return srf_add(fx, state, cells);
-}
-
 static const KernelDef kernels[] = {SYS("rustdb_encrypt", encrypt_all)};
-static const SrfDef srfs[] = {{.fn = 15091, .rows = get_encryption}};
-const SysList sys_encryption_list = {
-    .kernels = kernels, .n_kernels = ARRAY_LEN(kernels), .srfs = srfs, .n_srfs = ARRAY_LEN(srfs)};
+const SysList sys_encryption_list = {.kernels = kernels, .n_kernels = ARRAY_LEN(kernels)};

@@ -13,11 +13,13 @@
 #include "os/process.h"
 #include "os/shell.h"
 #include "session/audit/audit.h"
+#include "session/cluster/group_ops.h"
 #include "session/core.h"
+#include "session/replica/engine_cluster.h"
 #include "settings/conf_file.h"
 #include "storage/entries/entry_log.h"
 
-enum { COMMAND_SECONDS_MAX = 30 };
+enum { COMMAND_SECONDS_MAX = 30, OID_GET_ENCRYPTION = 15091 };
 
 /* ---- reading the master keys ---- */
 
@@ -261,11 +263,50 @@ Status session_encrypt(void *session, Ctx *cx, Str cipher_name, uint32_t *out_ke
     return store_encrypt(cx, engine_store(s->engine), cipher, out_key_id);
 }
 
-/* ---- metrics ---- */
+/* ---- the view and the metrics ---- */
+
+/* The state is "on" only when it is so for all groups of which the node has a replica. */
+static EncryptionStatus shown_status(Engine *e)
+{
+    EncryptionStatus status = store_encryption(engine_store(e));
+    const EngineCluster *cluster = e->cluster;
+    if (status.keys.state == ENCRYPTION_ON && cluster != NULL && cluster->groups != NULL &&
+        cluster->groups->is_converting(cluster->groups_arg, status.keys.key_id)) {
+        status.keys.state = ENCRYPTION_CONVERTING;
+    }
+    return status;
+}
+
+static StrView view_of(const char *text)
+{
+    return strview_make(text, (uint32_t)strlen(text));
+}
+
+static Status get_encryption(FnCtx *fx, SrfState *state, const void *const *args)
+{
+    const Session *s = fx->cx->session;
+    (void)args;
+    if (s == NULL) {
+        return err_set(fx->cx->err, ST_FEATURE_NOT_SUPPORTED, "function %s outside of a session is not supported",
+                       fx->call->fn->name);
+    }
+    const EncryptionStatus status = shown_status(s->engine);
+    const bool has_key = status.keys.key_id != 0;
+    const StrView name = view_of(encryption_state_name(status.keys.state));
+    const StrView cipher = view_of(has_key ? seal_cipher_name(status.keys.cipher) : "");
+    const void *cells[] = {&name, has_key ? &cipher : NULL, has_key ? &status.keys.key_id : NULL, &status.pages_left};
+    return srf_add(fx, state, cells);
+}
+
+void encryption_view_register(Registry *registry)
+{
+    static const SrfDef srfs[] = {{.fn = OID_GET_ENCRYPTION, .rows = get_encryption}};
+    registry_add_srfs(registry, srfs, ARRAY_LEN(srfs));
+}
 
 void engine_encryption_metrics(Engine *e, StrBuf *out)
 {
-    const EncryptionStatus status = store_encryption(engine_store(e));
+    const EncryptionStatus status = shown_status(e);
     const int64_t age_us = status.keys.key_id != 0 ? os_wall_us() - status.keys.key_made_us : 0;
     metrics_write_family(out, METRIC_GAUGE, "rustdb_encryption_state", "1 for the present state of encryption.");
     for (EncryptionState state = ENCRYPTION_OFF; state <= ENCRYPTION_ON; state++) {

@@ -29,6 +29,8 @@ void engine_encryption_start(Engine *e);
 void engine_encryption_reload(Engine *e);
 void engine_encryption_stop(Engine *e); /* before the audit log is closed; also of a half opened engine */
 void engine_encryption_metrics(Engine *e, StrBuf *out);
+struct Registry;
+void encryption_view_register(struct Registry *registry); /* the row of rustdb_encryption */
 
 /* SysSession.encrypt: the work of rustdb_encrypt, with its check of privileges and its audit record. */
 STATUS session_encrypt(void *session, Ctx *cx, Str cipher, uint32_t *out_key_id);

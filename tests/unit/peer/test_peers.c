@@ -26,6 +26,7 @@ typedef struct TestNode {
     char address[64];
     SimHost *host;
     Vfs *vfs;
+    PeerHub *hub;
     uint64_t last[NODES + 1], count[NODES + 1], bytes; /* of numbered messages, by sender */
     unsigned unreachable;
     _Atomic bool is_told_removed;
@@ -81,7 +82,8 @@ static void open_node(World *w, NodeId id)
                                 .host = n->host,
                                 .dead_us = n->host != NULL ? 0 : PATIENCE_US,
                                 .on_removed = on_removed,
-                                .arg = n};
+                                .arg = n,
+                                .hub = n->hub};
     Status st = ST_OBJECT_IN_USE;
     while (st == ST_OBJECT_IN_USE) {
         err_clear(&w->err);
@@ -121,6 +123,7 @@ static void tell_story(void *arg)
         n->term = (PeerTerm){"log", 2, 1, 2};
         n->host = w->net != NULL ? simnet_host(w->net, name) : NULL;
         (void)snprintf(n->address, sizeof n->address, "%s:1", name);
+        OK(peer_hub_new(&w->budget, &w->err, &n->hub));
         open_node(w, id);
     }
     introduce(w, 1, 2);
@@ -128,6 +131,7 @@ static void tell_story(void *arg)
     w->story(w);
     for (NodeId id = 1; id <= NODES; id++) {
         peers_close(w->at[id].peers);
+        peer_hub_free(w->at[id].hub);
     }
     simnet_free(w->net);
     budget_done(&w->budget);
@@ -453,6 +457,126 @@ static void test_a_detached_stream_loses_no_byte(void **state)
     on_sockets(detaching, "127.0.0.1");
 }
 
+/* ---- tenants ---- */
+
+enum { TENANT = 7, FIRST = 1001, SECOND = 2002 };
+
+static Peers *open_tenant(World *w, NodeId node, NodeId id)
+{
+    TestNode *n = &w->at[node];
+    Peers *p = NULL;
+    const PeerIdentity identity = {.node = id};
+    const PeersConfig config = {.budget = &w->budget,
+                                .identity = &identity,
+                                .address = n->address,
+                                .host = n->host,
+                                .on_removed = on_removed,
+                                .arg = n,
+                                .hub = n->hub,
+                                .tenant = TENANT};
+    OK(peers_open(&config, &w->err, &p));
+    peers_serve(p, &(PeerService){"echo", echo, NULL, false});
+    return p;
+}
+
+/* The status, and in the error's message who the other side takes the caller for. */
+static Status ask_tenant(World *w, Peers *from, NodeId to)
+{
+    StrBuf answer;
+    strbuf_init(&answer, &w->budget);
+    err_clear(&w->err);
+    OK(peers_set_address(from, to, w->at[2].address, &w->err));
+    const Status st = peers_call(&w->cx, from, to, "echo", STR_LIT("fail"), PATIENCE_US, &answer);
+    strbuf_done(&answer);
+    return st;
+}
+
+static void tenants(World *w)
+{
+    Peers *first = open_tenant(w, 1, FIRST), *second = open_tenant(w, 2, SECOND);
+    PeerStream *s = NULL;
+    Str piece;
+    ASSERT(ask_tenant(w, first, SECOND) == ST_DISK_FULL && strcmp(w->err.message, "asked by node 1001") == 0);
+    ASSERT(ask_tenant(w, first, SECOND + 1) == ST_CANNOT_CONNECT_NOW);
+    ASSERT(peer_hub_open_stream(&w->cx, w->at[3].hub, w->at[2].address, TENANT + 1, "echo", PATIENCE_US, &s) ==
+           ST_CANNOT_CONNECT_NOW);
+
+    /* A node without such a tenant reaches it too, and its stream outlasts the owner of the port. */
+    err_clear(&w->err);
+    OK(peer_hub_open_stream(&w->cx, w->at[3].hub, w->at[2].address, TENANT, "echo", PATIENCE_US, &s));
+    reopen_node(w, 2);
+    ASSERT(!peer_stream_has_ended(s));
+    OK(peer_stream_send(&w->cx, s, &STR_LIT("still"), 1));
+    OK(peer_stream_receive(&w->cx, s, &piece));
+    ASSERT(str_eq(piece, STR_LIT("still")) && peer_stream_receive(&w->cx, s, &piece) == ST_CONNECTION_FAILURE);
+    peer_stream_close(s);
+
+    /* The removal of a node locks its tenant out, but is not the tenant's own. */
+    peers_remove(w->at[2].peers, 1);
+    ASSERT(ask_tenant(w, first, SECOND) == ST_CANNOT_CONNECT_NOW && !atomic_load(&w->at[1].is_told_removed));
+    Peers *third = open_tenant(w, 3, FIRST);
+    peers_remove(second, FIRST);
+    ASSERT(ask_tenant(w, third, SECOND) == ST_SQLSERVER_REJECTED_ESTABLISHMENT_OF_SQLCONNECTION);
+    ASSERT(atomic_load(&w->at[3].is_told_removed));
+    peers_close(first);
+    peers_close(second);
+    peers_close(third);
+}
+
+static void test_tenants_share_a_port(void **state)
+{
+    (void)state;
+    both_ways(tenants);
+}
+
+static bool interrupt_wait(void *intr)
+{
+    atomic_store((_Atomic uint32_t *)intr, INTR_CANCEL);
+    return false;
+}
+
+static bool is_always_silent(void *arg)
+{
+    (void)arg;
+    return true;
+}
+
+/* The piece is longer than the simulated window, so the receive has to wait within it. */
+static void interruptions(World *w)
+{
+    const Str whole = {FILLING, sizeof FILLING};
+    _Atomic uint32_t intr = 0;
+    Ctx cx = w->cx;
+    PeerStream *s = NULL;
+    Str piece;
+    unsigned count = 0;
+    cx.intr = &intr;
+    for (size_t i = 0; i < sizeof FILLING; i++) {
+        FILLING[i] = (char)(i % 251);
+    }
+    OK(peer_stream_open(&cx, w->at[1].peers, 2, "echo", PATIENCE_US, &s));
+    OK(peer_stream_send(&cx, s, &whole, 1));
+    peer_stream_watch(s, &(PeerWatch){interrupt_wait, (void *)&intr, 1000, WAIT_NONE});
+    for (Status st; (st = peer_stream_receive(&cx, s, &piece)) != ST_OK; count++) {
+        ASSERT(st == ST_QUERY_CANCELED);
+        atomic_store(&intr, 0);
+        err_clear(cx.err);
+    }
+    ASSERT(count > 1 && str_eq(piece, whole));
+    peer_stream_close(s);
+
+    OK(peer_stream_open(&w->cx, w->at[1].peers, 2, "echo", PATIENCE_US, &s));
+    peer_stream_watch(s, &(PeerWatch){is_always_silent, NULL, 1000, WAIT_NONE});
+    ASSERT(peer_stream_receive(&w->cx, s, &piece) == ST_CONNECTION_FAILURE);
+    peer_stream_close(s);
+}
+
+static void test_a_receive_goes_on_after_an_interrupt(void **state)
+{
+    (void)state;
+    (void)simulate(interruptions, 1);
+}
+
 /* ---- addresses and identities ---- */
 
 static void test_addresses(void **state)
@@ -503,6 +627,8 @@ int main(void)
         cmocka_unit_test(test_streams),
         cmocka_unit_test(test_strangers_and_removed_nodes_are_refused),
         cmocka_unit_test(test_a_detached_stream_loses_no_byte),
+        cmocka_unit_test(test_tenants_share_a_port),
+        cmocka_unit_test(test_a_receive_goes_on_after_an_interrupt),
         cmocka_unit_test(test_addresses),
         cmocka_unit_test(test_the_identity_file),
     };
