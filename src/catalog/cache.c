@@ -253,6 +253,12 @@ void cache_unblock(Catalog *c, uint64_t hash)
     }
 }
 
+void cache_forget_relations(Catalog *c)
+{
+    cache_block(c, HASH_OF_ALL);
+    cache_unblock(c, HASH_OF_ALL);
+}
+
 void cache_init(Catalog *c)
 {
     for (unsigned i = 0; i < CACHE_BUCKETS; i++) {

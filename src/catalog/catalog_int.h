@@ -145,6 +145,7 @@ CatEntry *cache_entry_new(Catalog *c, const CatKey *k);
 void cache_release(CatEntry *e);
 void cache_block(Catalog *c, uint64_t hash);
 void cache_unblock(Catalog *c, uint64_t hash);
+void cache_forget_relations(Catalog *c);
 void cache_init(Catalog *c);
 void cache_done(Catalog *c);
 /* Notes that this view's transaction changes what the key names. */

@@ -13,10 +13,12 @@
 #include "base/planted.h"
 #include "catalog/catalog_int.h"
 #include "catalog/database_copy.h"
+#include "catalog/sequence_range.h"
 #include "catalog/shard/oid_tape.h"
 
 enum { OID_CLASS_CLASS = 1259, OID_NAMESPACE_CLASS = 2615 };
 enum { RESERVE = 32, TRIM_AT_LEAST = 1024 };
+enum { RANGE_SHARE = 64 }; /* a range has at most this part of the numbers that are left */
 
 struct SequenceState {
     Mutex mutex; /* RANK_CATALOG_CACHE, held over the write of a header; never two of them */
@@ -227,6 +229,44 @@ STATUS catalog_sequence_next(Ctx *cx, CatView *v, const CatRelation *rel, int64_
     return st;
 }
 
+/* With the state's mutex: takes `more` numbers behind the last one, for which there is room. */
+static STATUS take_more(Ctx *cx, Catalog *c, const CatSequence *q, SequenceState *s, uint32_t more)
+{
+    const int64_t last = (int64_t)((uint64_t)s->last + more * (uint64_t)q->increment);
+    if (more > s->ahead) {
+        Status st = header_write(cx, c, s->object, last, true);
+        if (st != ST_OK) {
+            return st;
+        }
+        s->logged = wal_end(txn_store(c->ts));
+    }
+    s->ahead = more > s->ahead ? 0 : s->ahead - more;
+    s->last = last;
+    return ST_OK;
+}
+
+STATUS catalog_sequence_range(Ctx *cx, CatView *v, const CatRelation *rel, uint32_t *io_count, int64_t *out_first)
+{
+    SequenceState *s = rel->sequence->state;
+    uint32_t more = 0;
+    ASSERT(*io_count > 0);
+    mutex_lock(&s->mutex);
+    Status st = s->loaded ? ST_OK : header_read(cx, v->catalog, s);
+    st = st == ST_OK ? take_next(cx, v->catalog, rel, s, out_first) : st;
+    if (st == ST_OK) {
+        more = room_after(rel->sequence, s->last, UINT32_MAX) / RANGE_SHARE;
+        more = more < *io_count ? more : *io_count - 1;
+        st = take_more(cx, v->catalog, rel->sequence, s, more);
+    }
+    Lsn logged = s->logged;
+    mutex_unlock(&s->mutex);
+    if (st == ST_OK) {
+        txn_raise_gate(v->txn, logged);
+        *io_count = more + 1;
+    }
+    return st;
+}
+
 STATUS catalog_sequence_set(Ctx *cx, CatView *v, const CatRelation *rel, int64_t value, bool called)
 {
     const CatSequence *q = rel->sequence;
@@ -263,6 +303,13 @@ STATUS catalog_sequence_state(Ctx *cx, CatView *v, const CatRelation *rel, int64
 }
 
 /* ---- definitions ---- */
+
+bool catalog_has_changed_relation(const CatView *v, Oid relation)
+{
+    const CatKey key = {.kind = ENTRY_RELATION, .database = v->database, .oid = relation};
+    uint64_t unused;
+    return u64map_get(&v->changed, cache_hash(&key), &unused);
+}
 
 static STATUS sequence_row(Ctx *cx, CatView *v, Oid oid, const CatSequence *q, const CatRow *old)
 {

@@ -1,7 +1,45 @@
 /*
  * sysinfo/sequence.c: nextval and its kin (PostgreSQL's commands/sequence.c).
  */
+#include "sysinfo/groups.h"
 #include "sysinfo/sysinfo_int.h"
+
+/* NULL: the sequence is the own group's alone. */
+static const SysGroups *groups_of(const SysRow *r, const CatRelation *rel)
+{
+    return rel->persistence != 't' ? r->session->groups : NULL;
+}
+
+static Status read_state(SysRow *r, const CatRelation *rel, int64_t *out_last, bool *out_called)
+{
+    const SysGroups *groups = groups_of(r, rel);
+    return groups != NULL ? groups->sequence_state(r->session->arg, r->cx, rel, out_last, out_called)
+                          : catalog_sequence_state(r->cx, r->view, rel, out_last, out_called);
+}
+
+static bool is_participant(const SysRow *r)
+{
+    return r->session->groups != NULL && r->session->groups->is_participant(r->session->arg);
+}
+
+/* The coordinator takes numbers too, and does not tell a participant. So that one keeps its own for one statement only. */
+static void forget_stale(const SysRow *r)
+{
+    SysSequences *taken = &r->session->sequences;
+    if (is_participant(r) && taken->statement_us != r->fx->facts->statement_us) {
+        u64map_clear(&taken->values);
+        taken->last = 0;
+        taken->statement_us = r->fx->facts->statement_us;
+    }
+}
+
+static Status refuse_in_shard(SysRow *r)
+{
+    const Status st = err_set(r->cx->err, ST_FEATURE_NOT_SUPPORTED,
+                              "currval and lastval in a shard know only the numbers that the statement has taken there");
+    err_hint(r->cx->err, "Use the value of the column, or pass the number as an argument.");
+    return st;
+}
 
 /* The sequence, locked so that it stays; to be released. */
 static Status open_sequence(Ctx *cx, CatView *view, Oid oid, CatRelation **out)
@@ -66,6 +104,7 @@ static Status may_take(SysRow *r, const CatRelation *rel)
 
 static Status remember(SysRow *r, Oid oid, int64_t value)
 {
+    forget_stale(r);
     return u64map_put(&r->session->sequences.values, oid, (uint64_t)value) ? ST_OK : ctx_nomem(r->cx, sizeof value);
 }
 
@@ -76,11 +115,16 @@ SYS_FN_AS_OWNER(nextval)
     TRY(open_sequence(r->cx, r->view, oid, &rel));
     Status st = may_take(r, rel);
     st = st == ST_OK ? may_write(r, rel, "nextval()") : st;
-    st = st == ST_OK ? catalog_sequence_next(r->cx, r->view, rel, &r->value.i64) : st;
+    const SysGroups *groups = groups_of(r, rel);
+    if (st == ST_OK) {
+        st = groups != NULL ? groups->sequence_next(r->session->arg, r->cx, rel, &r->value.i64)
+                            : catalog_sequence_next(r->cx, r->view, rel, &r->value.i64);
+    }
     catalog_release(rel);
     TRY(st);
+    TRY(remember(r, oid, r->value.i64));
     r->session->sequences.last = oid;
-    return remember(r, oid, r->value.i64);
+    return ST_OK;
 }
 
 static Status setval(SysRow *r, bool called)
@@ -91,7 +135,11 @@ static Status setval(SysRow *r, bool called)
     TRY(open_sequence(r->cx, r->view, oid, &rel));
     Status st = catalog_may_use(r->cx, r->view, rel, ACL_UPDATE);
     st = st == ST_OK ? may_write(r, rel, "setval()") : st;
-    st = st == ST_OK ? catalog_sequence_set(r->cx, r->view, rel, value, called) : st;
+    const SysGroups *groups = groups_of(r, rel);
+    if (st == ST_OK) {
+        st = groups != NULL ? groups->sequence_set(r->session->arg, r->cx, rel, value, called)
+                            : catalog_sequence_set(r->cx, r->view, rel, value, called);
+    }
     catalog_release(rel);
     r->value.i64 = value;
     return st == ST_OK && called ? remember(r, oid, value) : st;
@@ -114,8 +162,9 @@ static Status current(SysRow *r, Oid oid, const char *missing)
     uint64_t value = 0;
     TRY(open_sequence(r->cx, r->view, oid, &rel));
     Status st = catalog_may_use_for_any(r->cx, r->view, rel, ACL_SELECT | ACL_USAGE);
+    forget_stale(r);
     if (st == ST_OK && !u64map_get(&r->session->sequences.values, oid, &value)) {
-        st = missing != NULL ? err_set(r->cx->err, ST_OBJECT_NOT_IN_PREREQUISITE_STATE, "%s", missing)
+        st = is_participant(r) ? refuse_in_shard(r) : missing != NULL ? err_set(r->cx->err, ST_OBJECT_NOT_IN_PREREQUISITE_STATE, "%s", missing)
                              : err_set(r->cx->err, ST_OBJECT_NOT_IN_PREREQUISITE_STATE,
                                        "currval of sequence \"%s\" is not yet defined in this session", rel->name);
     }
@@ -133,10 +182,11 @@ SYS_FN_AS_OWNER(lastval)
 {
     static const char missing[] = "lastval is not yet defined in this session";
     CatRelation *rel;
+    forget_stale(r);
     Oid last = r->session->sequences.last;
     Status st = last != 0 ? catalog_relation(r->cx, r->view, last, &rel) : ST_UNDEFINED_TABLE;
     if (st == ST_UNDEFINED_TABLE) { /* or it was dropped */
-        return err_set(r->cx->err, ST_OBJECT_NOT_IN_PREREQUISITE_STATE, missing);
+        return is_participant(r) ? refuse_in_shard(r) : err_set(r->cx->err, ST_OBJECT_NOT_IN_PREREQUISITE_STATE, missing);
     }
     TRY(st);
     catalog_release(rel);
@@ -151,7 +201,7 @@ SYS_FN_AS_OWNER(last_value)
     TRY(open_sequence(r->cx, r->view, sys_oid(r, 0), &rel));
     Status st = catalog_may_use_for_any(r->cx, r->view, rel, ACL_SELECT | ACL_USAGE);
     if (st == ST_OK) {
-        st = catalog_sequence_state(r->cx, r->view, rel, &r->value.i64, &called);
+        st = read_state(r, rel, &r->value.i64, &called);
     } else if (st == ST_INSUFFICIENT_PRIVILEGE) {
         err_clear(r->cx->err);
         st = ST_OK;
@@ -177,7 +227,7 @@ static Status sequence_data(FnCtx *fx, SrfState *state, const void *const *value
     bool called;
     TRY(begin_rows(fx, values, &r, &rel));
     Status st = catalog_may_use(r.cx, r.view, rel, ACL_SELECT);
-    st = st != ST_OK ? st : catalog_sequence_state(r.cx, r.view, rel, &last, &called);
+    st = st != ST_OK ? st : read_state(&r, rel, &last, &called);
     catalog_release(rel);
     const void *const row[] = {&last, &called};
     return st == ST_OK ? srf_add(fx, state, row) : st;

@@ -4,13 +4,9 @@
 
 #include "storage/frozen/frozen.h"
 #include "storage/page.h"
+#include "sysinfo/groups.h"
 #include "sysinfo/sysinfo_int.h"
 #include "types/numeric/numeric.h"
-
-typedef struct Sizes {
-    int64_t table;
-    int64_t indexes;
-} Sizes;
 
 static int64_t bytes_of(StoreObject *o)
 {
@@ -18,41 +14,68 @@ static int64_t bytes_of(StoreObject *o)
     return (object_page_count(o) - frozen) * PAGE_BYTES;
 }
 
-/* A table, its indexes; of an index the index alone, as `table`. *out_found false: there is no such relation. */
-static Status sizes_of(SysRow *r, Oid oid, Sizes *out, bool *out_found)
+/* The relation, or the table of an index; to be released. NULL: there is no such relation. */
+static Status table_of(Ctx *cx, CatView *v, Oid oid, CatRelation **out_table)
 {
-    CatRelation *rel;
-    *out = (Sizes){0};
-    *out_found = false;
-    Status st = catalog_relation(r->cx, r->view, oid, &rel);
+    CatRelation *rel = NULL;
+    *out_table = NULL;
+    const Status st = catalog_relation(cx, v, oid, &rel);
     if (st != ST_OK) {
         return st == ST_UNDEFINED_TABLE ? ST_OK : st;
     }
-    *out_found = true;
-    Oid table = rel->kind == 'i' ? rel->index_of : oid;
-    if (table != oid) {
-        catalog_release(rel);
-        TRY(catalog_relation(r->cx, r->view, table, &rel));
+    if (rel->kind != 'i') {
+        *out_table = rel;
+        return ST_OK;
     }
-    out->table = rel->table != NULL && table == oid ? bytes_of(txn_table_object(rel->table)) : 0;
-    for (unsigned i = 0; i < rel->n_indexes; i++) {
-        int64_t bytes = rel->indexes[i].tree != NULL ? bytes_of(btree_object(rel->indexes[i].tree)) : 0;
-        if (table == oid) {
-            out->indexes += bytes;
-        } else if (rel->indexes[i].oid == oid) {
-            out->table = bytes;
+    const Oid table = rel->index_of;
+    catalog_release(rel);
+    return catalog_relation(cx, v, table, out_table);
+}
+
+/* `oid` is the table or one of its indexes. The rows of a partitioned table are those of its partitions. */
+static SysSizes sizes_here(const CatRelation *table, Oid oid)
+{
+    SysSizes sizes = {0};
+    if (table == NULL || table->partitioning != NULL) {
+        return sizes;
+    }
+    sizes.table = table->table != NULL && table->oid == oid ? bytes_of(txn_table_object(table->table)) : 0;
+    for (unsigned i = 0; i < table->n_indexes; i++) {
+        int64_t bytes = table->indexes[i].tree != NULL ? bytes_of(btree_object(table->indexes[i].tree)) : 0;
+        if (table->oid == oid) {
+            sizes.indexes += bytes;
+        } else if (table->indexes[i].oid == oid) {
+            sizes.table = bytes;
         }
     }
-    if (rel->partitioning != NULL) { /* its rows are those of its partitions */
-        *out = (Sizes){0};
-    }
-    catalog_release(rel);
+    return sizes;
+}
+
+Status sysinfo_relation_sizes(Ctx *cx, CatView *v, Oid relation, SysSizes *out_sizes)
+{
+    CatRelation *table = NULL;
+    TRY(table_of(cx, v, relation, &table));
+    *out_sizes = sizes_here(table, relation);
+    catalog_release(table);
     return ST_OK;
+}
+
+/* In all groups. *out_found false: there is no such relation. */
+static Status sizes_of(SysRow *r, Oid oid, SysSizes *out, bool *out_found)
+{
+    const SysGroups *groups = r->session->groups;
+    CatRelation *table = NULL;
+    TRY(table_of(r->cx, r->view, oid, &table));
+    *out = sizes_here(table, oid);
+    *out_found = table != NULL;
+    const Status st = table != NULL && groups != NULL ? groups->relation_sizes(r->session->arg, table, oid, out) : ST_OK;
+    catalog_release(table);
+    return st;
 }
 
 SYS_FN(relation_size)
 {
-    Sizes s;
+    SysSizes s;
     bool found;
     TRY(sizes_of(r, sys_oid(r, 0), &s, &found));
     r->value.i64 = s.table;
@@ -61,7 +84,7 @@ SYS_FN(relation_size)
 
 SYS_FN(indexes_size)
 {
-    Sizes s;
+    SysSizes s;
     bool found;
     TRY(sizes_of(r, sys_oid(r, 0), &s, &found));
     r->value.i64 = s.indexes;
@@ -70,7 +93,7 @@ SYS_FN(indexes_size)
 
 SYS_FN(total_size)
 {
-    Sizes s;
+    SysSizes s;
     bool found;
     TRY(sizes_of(r, sys_oid(r, 0), &s, &found));
     r->value.i64 = s.table + s.indexes;
@@ -123,43 +146,53 @@ SYS_FN(filenode)
 /* ---- databases ---- */
 
 typedef struct Sum {
-    SysRow *r;
-    int64_t bytes;
+    CatView *view;
+    SysSizes *sizes;
 } Sum;
 
 static Status add_table(void *arg, Ctx *cx, const CatRow *row)
 {
-    Sum *sum = arg;
-    Sizes s;
-    bool found;
-    (void)cx;
+    const Sum *sum = arg;
+    SysSizes s;
     if (row->values[pg_class_relkind].u8 != 'r') {
         return ST_OK;
     }
-    TRY(sizes_of(sum->r, cat_get_oid(&row->values[pg_class_oid]), &s, &found));
-    sum->bytes += s.table + s.indexes;
+    TRY(sysinfo_relation_sizes(cx, sum->view, cat_get_oid(&row->values[pg_class_oid]), &s));
+    sum->sizes->table += s.table;
+    sum->sizes->indexes += s.indexes;
     return ST_OK;
 }
 
-/* Another database is read through a view of its own in this transaction. */
-static Status database_bytes(SysRow *r, Oid database, int64_t *out)
+static Status add_tables(void *io_sizes, Ctx *cx, CatView *v)
 {
-    Sum sum = {.r = r};
-    CatView other, *own = r->view;
-    if (database == own->database) {
-        TRY(cat_scan(r->cx, own, CAT_pg_class, add_table, &sum));
-        *out = sum.bytes;
-        return ST_OK;
+    return cat_scan(cx, v, CAT_pg_class, add_table, &(Sum){v, io_sizes});
+}
+
+/* Another database is read through a view of its own in this transaction. */
+Status sysinfo_database_sizes(Ctx *cx, CatView *v, Oid database, SysSizes *out_sizes)
+{
+    CatView other;
+    *out_sizes = (SysSizes){0};
+    if (database == v->database) {
+        return add_tables(out_sizes, cx, v);
     }
-    TRY(catalog_view_init(r->cx, own->catalog, database, own->role, &other));
-    other.txn = own->txn;
-    r->view = &other;
-    Status st = cat_scan(r->cx, &other, CAT_pg_class, add_table, &sum);
-    r->view = own;
+    TRY(database != 0 ? ST_OK : err_set(cx->err, ST_INVALID_CATALOG_NAME, "database with OID 0 does not exist"));
+    TRY(catalog_view_init(cx, v->catalog, database, v->role, &other));
+    other.txn = v->txn;
+    const Status st = add_tables(out_sizes, cx, &other);
     other.txn = NULL;
     catalog_view_done(&other);
-    *out = sum.bytes;
     return st;
+}
+
+static Status database_bytes(SysRow *r, Oid database, int64_t *out)
+{
+    const SysGroups *groups = r->session->groups;
+    SysSizes sizes;
+    TRY(sysinfo_database_sizes(r->cx, r->view, database, &sizes));
+    TRY(groups != NULL ? groups->database_sizes(r->session->arg, database, &sizes) : ST_OK);
+    *out = sizes.table + sizes.indexes;
+    return ST_OK;
 }
 
 SYS_FN(database_size)

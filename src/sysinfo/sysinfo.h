@@ -101,6 +101,7 @@ enum { SYS_RESOURCES_MAX = 6 };
 typedef struct SysSequences {
     U64Map values; /* OID -> its last number here */
     Oid last;      /* whose number was taken last, 0 = none yet */
+    int64_t statement_us; /* in a participant: the statement that took them */
 } SysSequences;
 
 /* Of random() and setseed; all zero = not seeded yet. */
@@ -140,6 +141,7 @@ typedef struct SysSession {
     Status (*statements)(void *arg, Ctx *cx, Status (*fn)(void *fn_arg, const SysStatement *st), void *fn_arg);
     Status (*cursors)(void *arg, Ctx *cx, Status (*fn)(void *fn_arg, const SysCursor *c), void *fn_arg);
     const struct SysStatementStats *statement_stats; /* statements.h */
+    const struct SysGroups *groups; /* groups.h; NULL: there can be no other groups */
     /* pg_notify, pg_listening_channels, pg_notification_queue_usage. */
     Status (*notify)(void *arg, Str channel, Str payload);
     Status (*channels)(void *arg, Status (*fn)(void *fn_arg, Str channel), void *fn_arg);

@@ -33,7 +33,7 @@ static const struct Shape {
     [EXPR_ANY_ALL] = {2, 2, 1},
     [EXPR_ARRAY] = {0, EXPR_ARRAY_MAX, 0},
     [EXPR_ROW] = {0, ANY_NUMBER, 0},
-    [EXPR_ROW_COMPARE] = {2, ANY_NUMBER, EXPR_ROW_GE},
+    [EXPR_ROW_COMPARE] = {2, ANY_NUMBER, EXPR_ROW_GT},
     [EXPR_SUBSCRIPT] = {2, FN_ARGS_MAX, 1},
     [EXPR_STORE] = {3, FN_ARGS_MAX, 1},
     [EXPR_FIELD] = {1, 1, 0},
@@ -99,11 +99,15 @@ static void aggregate(Ship *s, Expr *e)
         return;
     }
     ship_function(s, &a->fn);
-    const bool has_row = ship_flag(s, a->agg != NULL);
-    const Oid row = has_row ? (Oid)ship_number(s, a->agg != NULL ? a->agg->fn : 0, UINT32_MAX) : 0;
-    if (s->is_taking) {
-        a->agg = has_row ? agg_row(row) : NULL;
+    if (!ship_expect(s, a->fn != NULL, "aggregate")) {
+        return;
     }
+    static const AggRow of_user = {.kind = 'n'};
+    const bool has_row = ship_flag(s, a->agg != NULL);
+    if (has_row && s->is_taking) {
+        a->agg = user_fn(a->fn) != NULL ? &of_user : agg_row(a->fn->oid);
+    }
+    ship_expect(s, !has_row || (a->agg != NULL && (user_fn(a->fn) != NULL || a->agg->fn == a->fn->oid)), "aggregate");
     ship_u32(s, &a->ndirect);
     ship_u32(s, &a->nargs);
     ship_u32(s, &a->norder);
@@ -115,10 +119,7 @@ static void aggregate(Ship *s, Expr *e)
     ship_bool(s, &a->star);
     ship_bool(s, &a->has_filter);
     ship_u32(s, &a->window);
-    ship_expect(s,
-                a->fn != NULL && a->agg == (has_row ? agg_row(row) : NULL) && has_row == (a->agg != NULL) &&
-                    (uint64_t)a->ndirect + a->nargs + a->norder + a->has_filter == e->nargs,
-                "aggregate");
+    ship_expect(s, (uint64_t)a->ndirect + a->nargs + a->norder + a->has_filter == e->nargs, "aggregate");
 }
 
 /* Sublinks that mean the same have one number. At the receiver the first of them stands for all. */

@@ -17,6 +17,7 @@
 #include "base/rng.h"
 #include "base/try.h"
 #include "catalog/builtin/rows_int.h"
+#include "catalog/shard/seed/seed.h"
 #include "catalog/upgrade/upgrade_int.h"
 
 enum { ROOT_FORMAT = 1, ROOT_TABLE = 2, ROOT_INDEXES = 4, ROOT_DIGEST = 10, ROOT_COLUMNS = 11, ROOT_SUM = 15 };
@@ -201,5 +202,6 @@ bool catalog_needs_upgrade(const Catalog *c)
 Status catalog_lead(Ctx *cx, Catalog *c)
 {
     atomic_store(&c->follows, false);
-    return catalog_needs_upgrade(c) ? upgrade(cx, c, c->stale_format) : ST_OK;
+    TRY(catalog_needs_upgrade(c) ? upgrade(cx, c, c->stale_format) : ST_OK);
+    return catalog_reload_locales(cx, c);
 }

@@ -1,0 +1,31 @@
+/*
+ * sysinfo/groups.h: what the functions for sequences and sizes ask of the other groups of a cluster.
+ */
+#ifndef RDB_SYSINFO_GROUPS_H
+#define RDB_SYSINFO_GROUPS_H
+
+#include "catalog/catalog.h"
+
+/* In bytes. Of an index, `table` is the index. */
+typedef struct SysSizes {
+    int64_t table;
+    int64_t indexes;
+} SysSizes;
+
+/* SysSession.groups; `arg` is the SysSession's. The sequences are permanent, and the caller has locked them. */
+typedef struct SysGroups {
+    /* As catalog_sequence_next, catalog_sequence_set and catalog_sequence_state, of the sequence in home. */
+    Status (*sequence_next)(void *arg, Ctx *cx, const CatRelation *rel, int64_t *out_value);
+    Status (*sequence_set)(void *arg, Ctx *cx, const CatRelation *rel, int64_t value, bool called);
+    Status (*sequence_state)(void *arg, Ctx *cx, const CatRelation *rel, int64_t *out_last, bool *out_called);
+    bool (*is_participant)(void *arg);
+    /* Turns the sizes in the own group into those in the cluster. `relation` is `table` or one of its indexes. */
+    Status (*relation_sizes)(void *arg, const CatRelation *table, Oid relation, SysSizes *io_sizes);
+    Status (*database_sizes)(void *arg, Oid database, SysSizes *io_sizes);
+} SysGroups;
+
+/* The sizes in the view's group; zeros if there is no such relation. */
+STATUS sysinfo_relation_sizes(Ctx *cx, CatView *v, Oid relation, SysSizes *out_sizes);
+STATUS sysinfo_database_sizes(Ctx *cx, CatView *v, Oid database, SysSizes *out_sizes);
+
+#endif
