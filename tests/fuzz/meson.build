@@ -2,6 +2,7 @@ fuzzers = files(
   'arrow_fuzz_reader.c',
   'audit_fuzz_file.c',
   'backup_fuzz_archive.c',
+  'bind_fuzz_ship.c',
   'btree_fuzz_redo.c',
   'cluster_fuzz_join.c',
   'cluster_fuzz_news.c',

@@ -3,6 +3,7 @@
  */
 #include "fixture.h"
 
+#include "catalog/sequence_range.h"
 #include "os/thread.h"
 
 static Oid create(Fixture *f, CatView *v, const char *name, int64_t increment)
@@ -167,6 +168,46 @@ static void threads_share_the_numbers(void **state)
     catalog_view_done(&v);
 }
 
+static void expect_range(Fixture *f, CatView *v, Oid oid, uint32_t wanted, int64_t first, uint32_t count)
+{
+    CatRelation *rel;
+    int64_t value;
+    OK(f, catalog_relation(&f->cx, v, oid, &rel));
+    OK(f, catalog_sequence_range(&f->cx, v, rel, &wanted, &value));
+    catalog_release(rel);
+    assert_int_equal(value, first);
+    assert_int_equal(wanted, count);
+}
+
+static void a_range_counts_as_given_also_after_a_power_cut(void **state)
+{
+    Fixture *f = *state;
+    CatView v = view_of(f, OID_POSTGRES_DB);
+    SimDisk *rest;
+    begin(f, &v);
+    const Oid oid = create(f, &v, "s", 3), nearly_used = create(f, &v, "n", 1);
+    OK(f, catalog_restart_sequence(&f->cx, &v, nearly_used, 999990, false));
+    commit(f, &v);
+    begin(f, &v);
+    expect_range(f, &v, nearly_used, 1000, 999990, 1);
+    expect_range(f, &v, oid, 10, 1, 10);
+    assert_int_equal(next(f, &v, oid), 31);
+    expect_range(f, &v, oid, 1000, 34, 1000);
+    commit(f, &v);
+    catalog_view_done(&v);
+    simdisk_cut_now(f->disk);
+    close_engine(f, false);
+    OK(f, simdisk_survivor(f->disk, 1, &f->err, &rest));
+    simdisk_free(f->disk);
+    f->disk = rest;
+    OK(f, try_open(f, false));
+    v = view_of(f, OID_POSTGRES_DB);
+    begin(f, &v);
+    assert_int_equal(next(f, &v, oid), 3034);
+    commit(f, &v);
+    catalog_view_done(&v);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -175,6 +216,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_clean_stop_leaves_no_gap, setup, teardown),
         cmocka_unit_test_setup_teardown(forgotten_sequences_go_on, setup, teardown),
         cmocka_unit_test_setup_teardown(threads_share_the_numbers, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_range_counts_as_given_also_after_a_power_cut, setup, teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
