@@ -8,6 +8,7 @@
 #include "parse/parse.h"
 #include "catalog/trigger.h"
 #include "copy/copy_int.h"
+#include "session/shard/remote.h"
 
 enum { FILE_PORTION_BYTES = 256 * 1024 };
 
@@ -244,6 +245,7 @@ static Status open(Copy *c, const AstCopyStmt *q, Str text)
     TRY(read_columns(c));
     c->env = session_exec_env(c->s);
     plan_env(c->plan, &c->env);
+    TRY(session_plan_begins(c->s, c->plan, &c->env));
     TRY(exec_start(&c->env, plan_physical(c->plan), &c->exec));
     return c->from ? copy_from_open(c) : copy_to_open(c);
 }

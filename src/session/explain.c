@@ -7,6 +7,7 @@
 #include <stdio.h>
 
 #include "session/core.h"
+#include "session/shard/remote.h"
 
 typedef struct Options {
     bool analyze, verbose, costs, buffers, wal, settings, timing, summary;
@@ -177,6 +178,7 @@ static Status analyse(Session *s, Portal *p, const Options *o, ExplainOptions *s
     p->env.n_params = p->n_params;
     plan_env(p->plan, &p->env);
     int64_t begin_us = os_monotonic_us();
+    TRY(session_plan_begins(s, p->plan, &p->env));
     TRY(exec_start(&p->env, p->plan->physical, out_exec));
     if (o->timing) {
         exec_take_times(*out_exec);

@@ -3,6 +3,7 @@
  */
 #include "os/thread.h"
 #include "session/core.h"
+#include "session/shard/link/hooks.h"
 #include "settings/undo.h"
 #include "txn/deferred.h"
 
@@ -355,19 +356,24 @@ Status frame_execute(Frame *f, Plan *p, const ExprParam *params, uint32_t n_para
     Session *s = f->session;
     Exec *exec = NULL;
     ASSERT(f == s->own->frame && f->options.snapshot < ARRAY_LEN(newer_rows));
+    if (UNLIKELY(s->own->coordinator != NULL)) {
+        remote_before_statement(s);
+    }
     const TxnFresh saved = txn_fresh_begin_with(s->txn, newer_rows[f->options.snapshot]);
     ExecEnv env = session_exec_env(s);
     env.triggers = f->options.without_triggers ? NULL : env.triggers;
     env.params = params;
     env.n_params = n_params;
     plan_env(p, &env);
-    Status st = exec_start(&env, p->physical, &exec);
+    Status st = remote_plan_begins(s, p, f, newer_rows[f->options.snapshot], &env);
+    st = st == ST_OK ? exec_start(&env, p->physical, &exec) : st;
     if (st == ST_OK) {
         f->plan = p;
         st = drain(exec, p->physical, sink, out_counts);
         f->plan = NULL;
         exec_free(exec);
     }
+    remote_plan_ends(s, f);
     txn_fresh_end(s->txn, saved);
     return st == ST_OK && !f->options.leaves_events ? references_settle(s) : st;
 }

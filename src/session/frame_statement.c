@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "session/core.h"
+#include "session/shard/link/hooks.h"
 
 /* ---- arguments ---- */
 
@@ -320,7 +320,8 @@ Status frame_close_cursor(Session *s, Portal *cursor)
 Status frame_see_changes(Frame *f)
 {
     Session *s = f->session;
-    if (f->read_only || s->own->block.statements == 0) {
+    /* txn_expression knows nothing of what other groups have written. */
+    if (f->read_only || s->own->block.statements == 0 || UNLIKELY(remote_has_written(s))) {
         return block_statement(s, NULL);
     }
     TRY(txn_check_commands(&s->cx, s->txn));

@@ -32,7 +32,7 @@ static Status find_login(Session *s, const SessionOptions *o, Oid *out_database)
         return err_set(&s->error, ST_INVALID_AUTHORIZATION_SPECIFICATION, "role \"%s\" does not exist", o->user);
     }
     TRY(o->origin.replication != REPLICATION_NONE ? may_replicate(s, &role) : ST_OK);
-    if (o->origin.replication == REPLICATION_PHYSICAL) {
+    if (o->origin.replication == REPLICATION_PHYSICAL || (o->internal && o->database[0] == '\0')) {
         database.oid = 0; /* it sees only the shared catalogs */
     } else if (database.oid == 0) {
         return err_set(&s->error, ST_INVALID_CATALOG_NAME, "database \"%s\" does not exist", o->database);

@@ -1,7 +1,7 @@
 /*
  * session/notice.c: notices wait here until the protocol fetches them.
  */
-#include "session/core.h"
+#include "session/shard/link/hooks.h"
 
 /* More at a time are dropped. The engine's own repeat themselves; those of routines may be all that a client wants. */
 enum { NOTICES_MAX = 1000, ROUTINE_NOTICES_MAX = 100000 };
@@ -88,6 +88,13 @@ void frame_notice(Session *s, const char *severity, Error *notice)
     err_context(notice, "%s", stack.p);
     strbuf_done(&stack);
     queue(s, severity, notice);
+}
+
+void notice_pass_on(Session *s, const char *severity, const Error *notice)
+{
+    if (is_wanted(s, severity, ROUTINE_NOTICES_MAX)) {
+        queue(s, severity, notice);
+    }
 }
 
 bool session_next_notice(Session *s, SessionNotice *out_notice)

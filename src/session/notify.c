@@ -8,6 +8,7 @@
 
 #include "session/notify_queue.h"
 #include "session/replica/replica_int.h"
+#include "session/shard/link/hooks.h"
 
 enum { WARNING_EVERY_US = 5 * 1000 * 1000 };
 
@@ -125,6 +126,7 @@ static Status add_action(Session *s, ListenKind kind, Str channel)
 Status notify_listen(Session *s, Str channel)
 {
     TRY(replica_refuse(s, "LISTEN"));
+    TRY(participant_refuse(s, "execute LISTEN"));
     return add_action(s, LISTEN_ONE, channel);
 }
 
@@ -190,6 +192,18 @@ void notify_back_to(Session *s, NotifyMark mark)
         names_remove(&n->distinct, &item->named);
         notification_free(&s->engine->notify, item);
     }
+}
+
+Status notify_hand_over(Session *s, Status (*fn)(void *arg, Str channel, Str payload), void *arg)
+{
+    const SessionNotify *n = s->own->notify;
+    for (size_t i = 0; n != NULL && i < n->batch.items.n; i++) {
+        const char *text = n->batch.items.v[i]->text;
+        const size_t channel_len = (uint8_t)text[0];
+        TRY(fn(arg, (Str){text + 1, channel_len}, str_from(text + 1 + channel_len)));
+    }
+    notify_back_to(s, (NotifyMark){0});
+    return ST_OK;
 }
 
 /* ---- the end of the transaction ---- */

@@ -15,4 +15,9 @@ STATUS session_plan_logical(Session *s, const LogicalStatement *l, const ExprPar
 /* The same for a fragment, whose scans read the rows that this group owns. */
 STATUS session_plan_fragment(Session *s, const LogicalStatement *l, const ExprParam *params, PhysicalPlan **out_plan);
 
+/* Makes a bound statement in s->cx.arena, as bind_statement does. */
+typedef Status PlanBinder(void *arg, Session *s, LogicalStatement **out);
+/* Locks the relations of *io_plan, a fragment's. If it is NULL or out of date, a new one takes its place. */
+STATUS plan_refresh_bound(Session *s, PlanBinder *bind, void *arg, Plan **io_plan);
+
 #endif

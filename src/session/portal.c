@@ -7,6 +7,7 @@
  */
 #include "session/core.h"
 #include "session/replica/offload.h"
+#include "session/shard/link/hooks.h"
 
 enum { PORTAL_ARENA_BYTES = 8192, FIRST_ROWS = 4, MORE_ROWS = 256 };
 
@@ -57,6 +58,7 @@ static void end_execution(Portal *p)
     p->changed = p->exec != NULL ? exec_rows_changed(p->exec) : p->changed;
     plan_end(p->session, p->plan, p->exec, p->broken);
     p->exec = NULL;
+    remote_plan_ends(p->session, p);
     if (p->aside) {
         txn_view_drop(p->session->txn); /* it is there still: S3 */
         p->aside = false;
@@ -471,6 +473,7 @@ static Status begin_planned(Session *s, Portal *p)
     p->env.params = p->params;
     p->env.n_params = p->n_params;
     s->own->live = p;
+    TRY(remote_plan_begins(s, p->plan, p, TXN_NEWER_HIDDEN, &p->env));
     return plan_start(s, p->plan, &p->env, &p->exec);
 }
 
@@ -545,6 +548,7 @@ static Status finish(Session *s, Portal *p)
 {
     TRY(portal_audit(s, p));
     end_execution(p);
+    TRY(UNLIKELY(s->own->coordinator != NULL) ? remote_export_snapshot(s) : ST_OK);
     make_tag(p);
     end_copy(p);
     p->done = true;
@@ -679,7 +683,7 @@ static Status next(Session *s, Portal *p, uint64_t max_rows, Chunk **out_chunk, 
             stats_portal_begins(s, p);
         }
         TRY(begin(s, p));
-        TRY(UNLIKELY(s->engine->cluster != NULL) && max_rows == 0 && p->exec != NULL ? offer_to_follower(s, p) : ST_OK);
+        TRY(UNLIKELY(s->engine->cluster != NULL) && max_rows == 0 && p->exec != NULL && p->env.remote == NULL ? offer_to_follower(s, p) : ST_OK);
         /* A SELECT can have rows before its WITH has changed any, and its audit record needs the transaction's id. */
         if ((max_rows != 0 || (p->audit.due != 0 && !p->modifies)) && p->exec != NULL && p->plan->logical->changes) {
             TRY(portal_collect(p)); /* changes are made in full, however few of their rows are asked for */

@@ -6,6 +6,7 @@
 #include "session/core.h"
 #include "session/logical/slots.h"
 #include "session/replica/replica_int.h"
+#include "session/shard/link/hooks.h"
 #include "txn/next.h"
 
 enum { SESSION_QUANTUM = 16 * 1024, SESSION_ARENA_BYTES = 1024, SCRATCH_BYTES = 4096 };
@@ -238,11 +239,12 @@ static void wait_begin(void *owner)
     Session *s = owner;
     SessionPrivate *own = s->own;
     /* Relaxed: ctx_wait_begin has just stored it. */
-    const bool for_lock = wait_is_for_lock(atomic_load_explicit(&own->tally.waits_for, memory_order_relaxed));
+    const WaitEvent event = atomic_load_explicit(&own->tally.waits_for, memory_order_relaxed);
+    const bool for_lock = wait_is_for_lock(event);
     if (for_lock && own->lock_timeout_us != 0) {
         timer_arm(s->engine, &own->timers, TIMER_LOCK, own->lock_timeout_us);
     }
-    if (for_lock && own->role_share.turn == TURN_RUNS) {
+    if ((for_lock || event == WAIT_GROUP) && own->role_share.turn == TURN_RUNS) { /* the group may wait for a lock */
         role_turn_yield(&own->role_share);
     }
     if (own->options.wait_begin != NULL) {
@@ -415,6 +417,9 @@ void session_close(Session *s)
     block_abort(s, NULL);
     own->guard.failed = false; /* its temporary tables are dropped all the same */
     temp_end(s);
+    if (own->coordinator != NULL) {
+        remote_done(s);
+    }
     slots_session_ends(s);
     txn_forget_home(&own->last_txn); /* its advisory locks are free before it is seen to have gone */
     notify_done(s);

@@ -491,12 +491,12 @@ static uint64_t definitions_seen(const Session *s)
     return s->own->definitions + s->own->own_definitions;
 }
 
-static Status new_plan(Session *s, AstNode *tree, Str text, const Oid *given, uint32_t n_given, const PlanFor *use,
-                       Plan **out_plan)
+/* An empty plan that knows what it is made under. */
+static Plan *plan_for_now(Session *s)
 {
     Plan *p = plan_empty(s);
     if (p == NULL) {
-        return ctx_nomem(&s->cx, sizeof *p);
+        return NULL;
     }
     p->references = 1;
     p->role = s->role;
@@ -505,6 +505,16 @@ static Status new_plan(Session *s, AstNode *tree, Str text, const Oid *given, ui
     p->type_changes = atomic_load_explicit(&s->engine->type_changes, memory_order_acquire);
     p->locked_serial = s->own->block.serial;
     p->rights_serial = 0;
+    return p;
+}
+
+static Status new_plan(Session *s, AstNode *tree, Str text, const Oid *given, uint32_t n_given, const PlanFor *use,
+                       Plan **out_plan)
+{
+    Plan *p = plan_for_now(s);
+    if (p == NULL) {
+        return ctx_nomem(&s->cx, sizeof *p);
+    }
     Arena *outer = s->cx.arena;
     s->cx.arena = &p->arena;
     const uint64_t regclass_reads = s->view.regclass_reads;
@@ -719,6 +729,39 @@ static Status refresh_plan(Session *s, Statement *st)
         st->plan = p;
     }
     return ST_OK;
+}
+
+static Status make_bound_plan(Session *s, Plan *p, PlanBinder *bind, void *arg)
+{
+    p->has_variables = false;
+    p->names_serial = 0;
+    p->reads_past = as_of_applies(s);
+    TRY(bind(arg, s, &p->logical));
+    p->narrow_reads = txn_records_reads(s->txn);
+    p->pages = pages_of(p->logical);
+    p->definitions = definitions_seen(s);
+    return session_plan_logical(s, p->logical, NULL, &p->physical);
+}
+
+/* Like a text that comes again, and unlike a prepared statement, it is planned anew after any definition or change of the planner's settings. */
+Status plan_refresh_bound(Session *s, PlanBinder *bind, void *arg, Plan **io_plan)
+{
+    bool good = false;
+    TRY(*io_plan != NULL && (*io_plan)->definitions == definitions_seen(s) ? plan_lock(s, *io_plan, &good) : ST_OK);
+    if (good) {
+        return ST_OK;
+    }
+    Plan *p = plan_for_now(s);
+    if (p == NULL) {
+        return ctx_nomem(&s->cx, sizeof *p);
+    }
+    Arena *outer = s->cx.arena;
+    s->cx.arena = &p->arena;
+    const Status st = make_bound_plan(s, p, bind, arg);
+    s->cx.arena = outer;
+    plan_drop(s, st == ST_OK ? *io_plan : p);
+    *io_plan = st == ST_OK ? p : *io_plan;
+    return st;
 }
 
 Status plan_get(Session *s, Statement *st, Plan **out_plan)

@@ -13,6 +13,7 @@
 #include "feed/store.h"
 #include "session/projection/projection.h"
 #include "session/replica/replica_int.h"
+#include "session/shard/link/hooks.h"
 #include "txn/snapshot.h"
 
 static void gate_answer(Session *s)
@@ -50,7 +51,7 @@ static Status may_prepare(Session *s)
     if (txn_has_exports(s->txn)) {
         return refuse(s, "exported snapshots");
     }
-    return ST_OK;
+    return s->own->coordinator != NULL ? remote_refuse_prepare(s) : ST_OK;
 }
 
 static void put_sections(Session *s, StrBuf *state)

@@ -7,6 +7,7 @@
 #include "session/core.h"
 #include "session/projection/projection.h"
 #include "session/replica/replica_int.h"
+#include "session/shard/link/hooks.h"
 #include "settings/value.h"
 #include "session/two_phase.h"
 #include "txn/freeze.h"
@@ -89,9 +90,14 @@ Status block_statement(Session *s, const Portal *running)
         return ST_OK;
     }
     settle_validation(s);
+    if (UNLIKELY(s->own->coordinator != NULL)) {
+        remote_before_statement(s);
+    }
     txn_statement(s->txn);
-    s->own->block.statements++;
-    return ST_OK;
+    const bool is_first = s->own->block.statements++ == 0;
+    return UNLIKELY(s->engine->links != NULL) && is_first && txn_isolation(s->txn) != TXN_READ_COMMITTED
+               ? remote_first_snapshot(s)
+               : ST_OK;
 }
 
 void block_note_settings(Session *s)
@@ -133,6 +139,9 @@ static void settings_back_to(Session *s, uint32_t level)
 static void ended(Session *s, bool committed)
 {
     Block *b = &s->own->block;
+    if (UNLIKELY(s->own->coordinator != NULL)) {
+        remote_transaction_ended(s, committed);
+    }
     forget_savepoints(s, 0);
     references_end(s);
     capture_end(s, committed);
@@ -154,6 +163,9 @@ static void ended(Session *s, bool committed)
 static void roll_back(Session *s)
 {
     Block *b = &s->own->block;
+    if (UNLIKELY(s->own->participant != NULL)) {
+        participant_close_runs(s);
+    }
     if (s->txn != NULL) {
         /* Nothing is to interrupt it, and it has no errors of its own but those of an engine that stopped, which the next call meets. */
         uint32_t masked = atomic_exchange_explicit(&s->cx.intr_masked, UINT32_MAX, memory_order_relaxed);
@@ -208,6 +220,11 @@ Status block_commit(Session *s, const Portal *keep)
         portals_drop(s, 0, keep); /* first: ON COMMIT drops and empties tables that they may read */
         held = temp_before_commit(s);
     }
+    bool is_shared = false;
+    if (UNLIKELY(own->participant != NULL)) {
+        participant_close_runs(s);
+    }
+    held = held == ST_OK && UNLIKELY(own->coordinator != NULL) ? remote_before_commit(s, &is_shared) : held;
     held = held == ST_OK ? capture_before_commit(s) : held;
     held = held == ST_OK ? audit_before_commit(s) : held;
     held = held == ST_OK && UNLIKELY(own->notify != NULL) ? notify_before_commit(s) : held;
@@ -220,7 +237,7 @@ Status block_commit(Session *s, const Portal *keep)
     if (b->types_changed) { /* before the locks go, for those who wait for them; */
         atomic_fetch_add_explicit(&s->engine->type_changes, 1, memory_order_release);
     }
-    bool wrote = s->txn != NULL && txn_id(s->txn).v != 0;
+    bool wrote = s->txn != NULL && (txn_id(s->txn).v != 0 || is_shared);
     /* Read now: the last statement may have changed it, and SET LOCAL ends below. A failover must lose no commit. */
     bool synchronous =
         wrote && (setting_i64(s->settings, SETTING_synchronous_commit) != SYNCHRONOUS_COMMIT_OFF || b->revoked || s->engine->replica != NULL);
@@ -229,7 +246,7 @@ Status block_commit(Session *s, const Portal *keep)
     if (s->txn != NULL) {
         Lsn gate;
         txn_set_async_commit(s->txn, !synchronous);
-        Status st = catalog_commit(&s->cx, &s->view, &gate);
+        Status st = UNLIKELY(is_shared) ? shard_commit(s, &gate) : catalog_commit(&s->cx, &s->view, &gate);
         if (st != ST_OK) {
             definer_leave(s->engine, defines);
             block_abort(s, keep);
@@ -287,6 +304,9 @@ void block_failed(Session *s)
         uint32_t masked = atomic_exchange_explicit(&s->cx.intr_masked, UINT32_MAX, memory_order_relaxed);
         err_clear(&s->error);
         audit_rolled_back(s, b->savepoints.v[n - 1].audit_seq, "ROLLBACK TO SAVEPOINT");
+        if (UNLIKELY(s->own->coordinator != NULL)) {
+            remote_roll_back_to(s, b->savepoints.v[n - 1].number);
+        }
         Status st = txn_rollback_to(&s->cx, s->txn, &b->savepoints.v[n - 1].txn);
         atomic_store_explicit(&s->cx.intr_masked, masked, memory_order_relaxed);
         err_copy(&s->error, &kept);
@@ -452,7 +472,7 @@ Status block_import_snapshot(Session *s, Str name)
     settle_validation(s);
     TRY(txn_import_snapshot(&s->cx, s->txn, s->view.database, name));
     b->statements++;
-    return ST_OK;
+    return UNLIKELY(s->engine->links != NULL) ? remote_import_snapshot(s) : ST_OK;
 }
 
 bool block_is_read_only(const Session *s)
@@ -548,6 +568,9 @@ static Status rollback_to(Session *s, Str name, const Portal *p)
     TRY(find_savepoint(s, name, &at));
     portals_drop(s, b->savepoints.v[at].number, p);
     audit_rolled_back(s, b->savepoints.v[at].audit_seq, "ROLLBACK TO SAVEPOINT");
+    if (UNLIKELY(s->own->coordinator != NULL)) {
+        remote_roll_back_to(s, b->savepoints.v[at].number);
+    }
     TRY(txn_rollback_to(&s->cx, s->txn, &b->savepoints.v[at].txn));
     catalog_rolled_back(&s->view);
     table_changes_back(s);

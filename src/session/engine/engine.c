@@ -25,6 +25,8 @@
 #include "session/past/undo.h"
 #include "session/projection/projection.h"
 #include "session/replica/replica_int.h"
+#include "session/shard/commit/commit.h"
+#include "session/shard/link/hooks.h"
 #include "settings/conf_file.h"
 #include "settings/value.h"
 #include "storage/damage.h"
@@ -307,6 +309,7 @@ static Status write_secret(Engine *e, Error *err)
 static Status finish_initialising(Ctx *cx, Engine *e, const EngineOptions *o)
 {
     TRY(o->password != NULL ? set_admin_password(cx, e, o->password) : ST_OK);
+    TRY(local_groups_found(cx, e));
     return write_secret(e, cx->err);
 }
 
@@ -491,13 +494,16 @@ static Status open_directory(Ctx *cx, Engine *e, const EngineOptions *o)
     return engine_read_master_keys(e, cx->err);
 }
 
-static Status open_parts(Ctx *cx, Engine *e, const EngineOptions *o)
+static Status open_parts(Ctx *cx, Engine *e, const EngineOptions *o, const SessionModules *modules)
 {
     const bool follows = engine_follows(e); /* then engine_promote does all that writes */
     bool complete = false, has_catalog = false;
     Status st = refuse_unfinished_repair(e, cx->err);
     if (st == ST_OK) {
         st = open_directory(cx, e, o);
+    }
+    if (st == ST_OK) {
+        st = links_prepare(e, o, modules, cx->err);
     }
     if (st == ST_OK) {
         st = registry_init(&e->registry, &e->budget, cx->err);
@@ -601,6 +607,8 @@ static Status open_parts(Ctx *cx, Engine *e, const EngineOptions *o)
     if (st == ST_OK && follows) {
         return replica_start(cx, e);
     }
+    st = st == ST_OK ? decisions_start(e, cx->err) : st;
+    st = st == ST_OK ? local_groups_open(cx, e) : st;
     return st == ST_OK && e->has_threads ? auto_analyze_start(e, cx->err) : st;
 }
 
@@ -653,7 +661,7 @@ Status engine_open_with(const EngineOptions *o, const SessionModules *modules, E
         st = archiving_check_directory(e, o, err);
     }
     if (st == ST_OK) {
-        st = open_parts(&cx, e, o);
+        st = open_parts(&cx, e, o, modules);
     }
     arena_done(&arena);
     if (status_is_damage(st) || (st == ST_FILE_NOT_FOUND && e->catalog != NULL)) {
@@ -681,10 +689,14 @@ void engine_close(Engine *e, bool checkpoint)
     err_clear(&err);
     arena_init(&arena, &e->budget, LOGIN_ARENA_BYTES);
     ctx_init(&cx, &err, &e->budget, &arena);
+    decisions_stop(e);
     replica_stop(e);
     token_watch_stop(e);
     auto_analyze_stop(e);
     projections_stop(e);
+    local_groups_close(e, checkpoint);
+    decisions_free(e);
+    links_done(e);
     if (checkpoint || e->replica == NULL) { /* without a majority the wait for its commit would not end */
         last_logins_save(e);
     }

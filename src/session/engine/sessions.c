@@ -86,14 +86,19 @@ static Status check_limits(const Engine *e, const Session *s, const SessionLimit
     return ST_OK;
 }
 
+/* One of the engine's own takes nobody's place. */
+static bool is_counted(const Session *s)
+{
+    return !s->own->options.internal;
+}
+
 /* ---- the table ---- */
 
 static Status add_locked(Engine *e, Session *s, const SessionLimits *limits, Error *err)
 {
     uint64_t taken;
-    /* One of our own takes nobody's place. */
     s->own->automatic = s->pid == atomic_load_explicit(&e->analyze_pid, memory_order_seq_cst);
-    TRY(s->own->automatic ? ST_OK : check_limits(e, s, limits, err));
+    TRY(is_counted(s) ? check_limits(e, s, limits, err) : ST_OK);
     if (u64map_get(&e->sessions, (uint64_t)s->pid, &taken)) {
         return err_set(err, ST_OBJECT_IN_USE, "there is a session with pid %d", s->pid);
     }
@@ -102,7 +107,7 @@ static Status add_locked(Engine *e, Session *s, const SessionLimits *limits, Err
         !u64map_put(&e->sessions, (uint64_t)s->pid, (uintptr_t)s)) {
         return err_set(err, ST_OUT_OF_MEMORY, NULL);
     }
-    if (!s->own->automatic) {
+    if (is_counted(s)) {
         count_one_more(&e->role_counts, s->own->login_role);
         count_one_more(&e->database_counts, s->view.database);
     }
@@ -201,7 +206,7 @@ void sessions_remove(Engine *e, Session *s)
     (void)u64map_remove(&e->sessions, (uint64_t)s->pid, NULL);
     keep_counts(e, s);
     add_tally(&e->all_ended, s);
-    if (!s->own->automatic) {
+    if (is_counted(s)) {
         count_one_less(&e->role_counts, s->own->login_role);
         count_one_less(&e->database_counts, s->view.database);
     }

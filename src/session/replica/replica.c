@@ -10,6 +10,7 @@
 #include "session/logical/slots.h"
 #include "session/projection/projection.h"
 #include "session/replica/replica_int.h"
+#include "session/shard/commit/commit.h"
 #include "session/stats/metrics.h"
 #include "session/two_phase.h"
 
@@ -185,6 +186,7 @@ static Status take_over(Ctx *cx, Engine *e, Lsn log_end)
     TRY(feed_lead(cx, e->feed));
     TRY(slots_adopt(cx, e->slots));
     TRY(start_archiving(cx, e));
+    TRY(decisions_start(e, cx->err));
     atomic_store(&r->is_unsettled, 1);
     atomic_store(&e->is_follower, false);
     replica_set_admission(r, ADMISSION_OPEN);

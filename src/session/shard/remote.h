@@ -84,7 +84,12 @@ typedef struct Origin {
     int32_t pid;
     int64_t transaction_us;
 } Origin;
-Origin session_origin(const Session *s);
+Origin session_origin(const Session *s); /* also from other threads, within sessions_each */
+
+/* For a plan that a command starts itself, under the snapshot of its statement: sets env->remote until its portal ends. */
+STATUS session_plan_begins(Session *s, const Plan *p, ExecEnv *env);
+/* Ends the participants in a database that have no transaction. Their coordinators dial again. */
+void participants_leave(Engine *e, Oid database);
 
 /* ---- calls of the engine ---- */
 

@@ -1,0 +1,12 @@
+/*
+ * session/shard/link/memory_conduit.h: a conduit between two threads of one process, for debug_groups.
+ */
+#ifndef RDB_SESSION_SHARD_LINK_MEMORY_CONDUIT_H
+#define RDB_SESSION_SHARD_LINK_MEMORY_CONDUIT_H
+
+#include "session/shard/links.h"
+
+/* Its memory is given back to `budget` when both ends are closed. */
+STATUS memory_conduit_new(Budget *budget, Error *err, Conduit **out_one, Conduit **out_other);
+
+#endif

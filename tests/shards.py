@@ -1,0 +1,29 @@
+"""A single server whose tables spread over several groups (debug_groups), for tests in which Raft is not the subject."""
+import os
+import re
+
+from server import Server
+
+
+class Shards(Server):
+    """with Shards("build/rustdb", groups=3) as s: s.connect().query("CREATE TABLE t (k int) WITH (distributed_by = 'k')")
+
+    On a fresh directory all groups are members from the start. After a restart with another `groups`, the partition manager adds or
+    retires groups."""
+
+    def __init__(self, program, *options, groups=3, **more):
+        super().__init__(program, "--set", "buffer_pool_size=16MB", *options, **more)
+        self.groups, self.other_options = groups, self.options
+
+    def launch(self):
+        self.options = (*self.other_options, "--set", f"debug_groups={self.groups}")
+        super().launch()
+
+    def restart(self, down=(), kill=False):
+        """The groups in `down` stay down until the next restart."""
+        self.kill() if kill else self.stop()
+        folder = os.path.join(self.data, "groups")
+        for name in os.listdir(folder):
+            group = int(re.match(r"\d+", name)[0])
+            os.rename(os.path.join(folder, name), os.path.join(folder, f"{group}.down" if group in down else str(group)))
+        return self.start()
