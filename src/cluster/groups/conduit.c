@@ -11,7 +11,6 @@
 #include "cluster/groups/groups_int.h"
 
 #define CONDUIT_SERVICE "conduit"
-#pragma weak participant_serve
 
 enum {
     SILENT_AFTER_TIMEOUTS = 4,
@@ -19,6 +18,7 @@ enum {
     DIALER_SLICE_US = 50 * 1000,  /* a cancel request must end its wait */
     SERVER_SLICE_US = 250 * 1000, /* this end mostly idles */
     REDIAL_US = 50 * 1000,
+    SERVED_MAX = 7000, /* by one node, which leaves threads for Raft's connections and for clients */
 };
 
 typedef struct PeerConduit {
@@ -111,7 +111,7 @@ static void conduit_init(PeerConduit *c, Groups *g, PeerStream *stream, NodeKey 
 
 /* ---- the leader ---- */
 
-/* It just hangs up: the dialer would take a failure of this end for the error of its request. */
+/* Once it serves, it just hangs up: the dialer would take a failure of this end for the error of its request. */
 static Status serve(void *arg, Ctx *cx, PeerStream *stream)
 {
     const Seat *seat = arg;
@@ -121,10 +121,15 @@ static Status serve(void *arg, Ctx *cx, PeerStream *stream)
         return ST_OK;
     }
     conduit_init(&c, seat->groups, stream, load_u64(key.p), false);
-    if (participant_serve(cx, seat->engine, &c.base) != ST_OK) {
+    const bool has_room = atomic_fetch_add(&seat->groups->served_count, 1) < SERVED_MAX;
+    if (has_room && participant_serve(cx, seat->engine, &c.base) != ST_OK) {
         log_error(engine_log(seat->engine), LOG_DEBUG, cx->err, "serving another group");
     }
-    return ST_OK;
+    atomic_fetch_sub(&seat->groups->served_count, 1);
+    return has_room
+               ? ST_OK
+               : err_set(cx->err, ST_TOO_MANY_CONNECTIONS,
+                         "the leader of group %" PRIu32 " has too many connections from other groups", seat->group);
 }
 
 void seat_open_conduits(Seat *seat, Peers *peers, Engine *engine)

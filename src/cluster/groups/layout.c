@@ -180,7 +180,8 @@ static void take_stock(Planner *p)
         EACH_HOST (h, p) {
             const bool is_to_found = g->leader == NULL && is_pinned(g, h);
             h->leads += h == g->leader || is_to_found;
-            h->replicas += member_on(h, g) != NULL || (g->state != NULL && is_waiting(replica_on(h, g), g));
+            h->replicas +=
+                is_to_found || member_on(h, g) != NULL || (g->state != NULL && is_waiting(replica_on(h, g), g));
         }
     }
 }
