@@ -7,6 +7,7 @@
 #include "session/cluster/cluster_sql.h"
 #include "session/core.h"
 #include "session/notify_queue.h"
+#include "session/shard/sizes.h"
 #include "settings/value.h"
 
 static Status sys_setting(void *arg, Ctx *cx, Str name, StrBuf *out, bool *out_found)
@@ -395,6 +396,7 @@ void sys_init(Session *s)
                           .origin = &s->own->options.origin,
                           .bans = engine_bans(s->engine),
                           .backups = s->engine->backups,
+                          .groups = s->engine->links != NULL ? &shard_sys_groups : NULL,
                           .arg = s,
                           .revoked = sys_revoked,
                           .warn = sys_warn,

@@ -24,7 +24,7 @@ static const char *const STATEMENTS[] = {
     "5",
     "select row(a, b), case a when 1 then c end from t where a = any (select a from t) or a in (1, 2) order by 2 for "
     "update",
-    "insert into t values (1, 'a', 2), (2, current_user, 3) on conflict do nothing returning a, ctid",
+    "insert into t values (1, 'a', 2), (2, default, 3) on conflict do nothing returning a, ctid",
     "merge into t using (select 1 k) s on a = k when matched then update set b = b || 'x' when not matched then insert "
     "values (k)",
 };

@@ -12,6 +12,10 @@ foreach how : ['small_pool', 'small_vectors', 'equal_hashes', 'files', 'parallel
     suite: 'hostile', protocol: 'tap', timeout: 900)
 endforeach
 
+# With every statement turned into bytes and back, as for another group (src/bind/ship).
+test('sql/files_shipped', python, args: [files('run.py'), rustdb_program], env: ['RDB_SHIP_ALL=1'],
+  suite: 'hostile', protocol: 'tap', timeout: 900)
+
 # A tenth of the test files from elsewhere, where they are at hand.
 corpus = meson.project_source_root() / '..' / 'shared' / 'corpus'
 test('sql/corpus', python,

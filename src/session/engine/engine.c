@@ -27,6 +27,7 @@
 #include "session/replica/replica_int.h"
 #include "session/shard/commit/commit.h"
 #include "session/shard/link/hooks.h"
+#include "session/shard/sequences.h"
 #include "settings/conf_file.h"
 #include "settings/value.h"
 #include "storage/damage.h"
@@ -504,6 +505,7 @@ static Status open_parts(Ctx *cx, Engine *e, const EngineOptions *o, const Sessi
     }
     if (st == ST_OK) {
         st = links_prepare(e, o, modules, cx->err);
+        st = st == ST_OK ? sequence_ranges_open(e, cx->err) : st;
     }
     if (st == ST_OK) {
         st = registry_init(&e->registry, &e->budget, cx->err);
@@ -696,6 +698,7 @@ void engine_close(Engine *e, bool checkpoint)
     projections_stop(e);
     local_groups_close(e, checkpoint);
     decisions_free(e);
+    sequence_ranges_close(e);
     links_done(e);
     if (checkpoint || e->replica == NULL) { /* without a majority the wait for its commit would not end */
         last_logins_save(e);
