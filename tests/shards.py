@@ -23,7 +23,7 @@ class Shards(Server):
         """The groups in `down` stay down until the next restart."""
         self.kill() if kill else self.stop()
         folder = os.path.join(self.data, "groups")
-        for name in os.listdir(folder):
+        for name in os.listdir(folder) if os.path.isdir(folder) else ():
             group = int(re.match(r"\d+", name)[0])
             os.rename(os.path.join(folder, name), os.path.join(folder, f"{group}.down" if group in down else str(group)))
         return self.start()

@@ -73,3 +73,11 @@ groups:
         annotations:
           summary: A job of the cluster has failed
           description: "rustdb_cluster_jobs on {{ $labels.instance }} has the cause."
+
+      - alert: RustDBShardMoveIsStalled
+        expr: rustdb_shards_stalled_seconds > 600
+        labels:
+          severity: warning
+        annotations:
+          summary: Shards should move, and have been waiting for over ten minutes
+          description: "rustdb_cluster_jobs on {{ $labels.instance }} names the group or the transactions that they wait for."

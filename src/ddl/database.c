@@ -12,6 +12,7 @@
 #include "session/engine/table_counts.h"
 #include "session/projection/projection.h"
 #include "session/shard/remote.h"
+#include "session/shard/move/partitioner.h"
 #include "txn/prepared/prepared.h"
 #include "feed/store.h"
 #include "session/feed/feeds.h"
@@ -191,6 +192,7 @@ static Status refuse_others(Ddl *d, const CatObject *db, bool terminate, const c
         auto_analyze_leave(d->s->engine, db->oid);
         projections_leave(d->s->engine, db->oid);
         participants_leave(d->s->engine, db->oid);
+        partitioner_leave(d->s->engine, db->oid);
         TRY(sys->activity(sys->arg, d->cx, count_other, &o));
         if (o.n == 0) {
             break;

@@ -7,6 +7,7 @@
 #include "session/logical/slots.h"
 #include "session/replica/replica_int.h"
 #include "session/shard/link/hooks.h"
+#include "session/shard/move/rows.h"
 #include "txn/next.h"
 
 enum { SESSION_QUANTUM = 16 * 1024, SESSION_ARENA_BYTES = 1024, SCRATCH_BYTES = 4096 };
@@ -420,6 +421,7 @@ void session_close(Session *s)
     if (own->coordinator != NULL) {
         remote_done(s);
     }
+    move_session_ends(s);
     slots_session_ends(s);
     txn_forget_home(&own->last_txn); /* its advisory locks are free before it is seen to have gone */
     notify_done(s);

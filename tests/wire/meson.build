@@ -56,6 +56,7 @@ wire_scripts = [
   'test_sealed_scratch',
   'test_setting_classes',
   'test_settings',
+  'test_shard_moves',
   'test_shard_tables',
   'test_snapshots',
   'test_stat_statements',

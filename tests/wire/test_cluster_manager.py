@@ -111,7 +111,7 @@ def a_single_server_says_how_to_start_a_cluster() -> None:
         for call in ("drain_node(1)", "drain_node(1, false)", "remove_node(1)", "switchover(1)", "cluster_wait()"):
             fails(c, f"select rustdb_{call}", "55000", "not a node of a cluster")
         for call in ("rebalance()", "move_shard(1, 1)"):
-            fails(c, f"select rustdb_{call}", "0A000")
+            fails(c, f"select rustdb_{call}", "55000", "not a node of a cluster")
         for view in ("nodes", "replicas", "cluster_jobs"):
             expect(c, f"table rustdb_{view}")
         assert b"rustdb_cluster" not in web.request(s, "GET", "/metrics", user=None).body

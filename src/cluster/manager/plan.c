@@ -103,7 +103,10 @@ static void follow_join(const Situation *s, RosterNode *node, const SurveyMember
     } else if (!is_ready(s, member)) {
         roster_note(job, member->has_report && !member->is_copying ? "catching up" : "copying the data");
     } else if (member->is_voter || !has_free_vote(s)) {
-        roster_end_job(job, JOB_DONE, s->now_us, member->is_voter ? "joined as a voter" : "joined as a learner");
+        const bool awaits_shards = s->has_shards && job != NULL && job->kind == JOB_ADD;
+        roster_note(job, "waiting for its shards");
+        roster_end_job(awaits_shards ? NULL : job, JOB_DONE, s->now_us,
+                       member->is_voter ? "joined as a voter" : "joined as a learner");
         node->state = ROSTER_SERVING;
     }
 }

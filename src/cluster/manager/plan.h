@@ -14,6 +14,7 @@ typedef struct Situation {
     const ClusterSurvey *survey;
     int64_t now_us;         /* since 1970 */
     const NodeHolds *holds; /* what further groups still need of nodes that go; may be NULL */
+    bool has_shards;        /* the partition manager ends the job of a node that has joined */
 } Situation;
 
 /* ---- orders (orders.c): after a failure the roster is to be thrown away ---- */

@@ -4,6 +4,7 @@
 #include "base/try.h"
 #include "cluster/manager/manager_int.h"
 #include "session/replica/replica.h"
+#include "session/shard/move/partitioner.h"
 
 enum { POLL_US = 1000, LOCK_POLL_US = 10 * 1000, ADMISSION_US_MAX = 10 * 1000 * 1000 };
 
@@ -52,7 +53,10 @@ static Status decide_on(void *arg, Ctx *cx, Roster *roster)
     ClusterSurvey survey;
     manager_survey(d->m, &survey);
     roster_adopt(roster, &survey);
-    const Situation s = {.roster = roster, .survey = &survey, .now_us = os_wall_us()};
+    const Situation s = {.roster = roster,
+                         .survey = &survey,
+                         .now_us = os_wall_us(),
+                         .has_shards = partitioner_has_shards(atomic_load(&d->m->engine))};
     return d->decide(d->arg, &s, &survey, cx->err);
 }
 

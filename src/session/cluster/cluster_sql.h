@@ -16,6 +16,7 @@ bool cluster_survey(Engine *e, ClusterSurvey *out_survey);
 /* The functions and, through cluster_views_register, the rows of the views. */
 STATUS cluster_sql_register(Registry *registry, Error *err);
 void cluster_views_register(Registry *registry);
+STATUS cluster_shards_register(Registry *registry, Error *err); /* rustdb_shards, rustdb_shard_of */
 
 /*
  * At the leader, each other member that is up has a row in pg_stat_activity and one in pg_stat_get_wal_senders, which

@@ -10,6 +10,7 @@
 #include "session/cluster/manager_ops.h"
 #include "session/core.h"
 #include "session/replica/replica.h"
+#include "session/shard/move/partitioner.h"
 #include "types/datetime/datetime.h"
 
 enum { WAIT_POLL_US = 20000, SECOND_US = 1000000, DAY_S = 86400, TOKEN_LIFETIME_DAYS_MAX = 30, ARENA_BYTES = 4096 };
@@ -94,11 +95,22 @@ static Status must_be_in_cluster(const Call *call)
         return ST_OK;
     }
     Error *err = call->fx->cx->err;
+    if (session_group(call->s) != GROUP_HOME) {
+        (void)err_set(err, ST_FEATURE_NOT_SUPPORTED, "%s() is not supported outside the home group", call->name);
+        err_hint(err, "Connect with cluster_route = leader.");
+        return ST_FEATURE_NOT_SUPPORTED;
+    }
     (void)err_set(err, ST_OBJECT_NOT_IN_PREREQUISITE_STATE, "this server is not a node of a cluster");
     err_hint(err,
              "Restart it with \"rustdb serve --data DIR --cluster HOST:PORT\". It becomes the first node, and keeps "
              "its data.");
     return ST_OBJECT_NOT_IN_PREREQUISITE_STATE;
+}
+
+/* The groups of debug_groups have shards, but no nodes. */
+static Status must_have_groups(const Call *call)
+{
+    return call->s->engine->partitioner != NULL ? ST_OK : must_be_in_cluster(call);
 }
 
 static Status must_have_role(const Call *call, Oid role)
@@ -111,7 +123,6 @@ static Status must_have_role(const Call *call, Oid role)
 
 static Status begin_order(const Call *call, const char *object)
 {
-    TRY(must_be_in_cluster(call));
     if (engine_is_follower(call->s->engine) || *call->s->sys.read_only) {
         Error *err = call->fx->cx->err;
         (void)err_set(err, ST_READ_ONLY_SQL_TRANSACTION, "cannot execute %s() in a read-only transaction", call->name);
@@ -158,6 +169,7 @@ CLUSTER_FN(add_node)
     (void)snprintf(object, sizeof object, "node at %.*s", (int)address.len, address.p);
     TRY(session_must_be_superuser(call->s, "must be superuser to add a node"));
     TRY(read_lifetime(cx->err, argument(call, 1), &lifetime_us));
+    TRY(must_be_in_cluster(call));
     TRY(begin_order(call, object));
     strbuf_init(&token, cx->budget);
     Status st = call->cluster->manager->invite(call->cluster->manager_arg, cx, address, lifetime_us, &token);
@@ -172,6 +184,7 @@ static Status order(const Call *call, JobKind kind)
     char object[sizeof "node -2147483648"];
     (void)snprintf(object, sizeof object, "node %d", node);
     TRY(must_have_role(call, ROLE_ADMINISTRATOR));
+    TRY(must_be_in_cluster(call));
     TRY(begin_order(call, object));
     TRY(call->cluster->manager->order(call->cluster->manager_arg, call->fx->cx, kind, (uint32_t)node,
                                       vec_at(call->out, call->row)));
@@ -195,19 +208,69 @@ CLUSTER_FN(switchover)
     return order(call, JOB_SWITCHOVER);
 }
 
-CLUSTER_FN(needs_shards)
+/* ---- orders for shards ---- */
+
+CLUSTER_FN(rebalance)
 {
-    Error *err = call->fx->cx->err;
-    (void)err_set(err, ST_FEATURE_NOT_SUPPORTED, "%s() is not supported", call->name);
-    err_detail(err, "Tables are not divided into shards: every node holds all data.");
-    return ST_FEATURE_NOT_SUPPORTED;
+    TRY(must_have_role(call, ROLE_ADMINISTRATOR));
+    TRY(must_have_groups(call));
+    TRY(begin_order(call, "all shards"));
+    return partitioner_order_rebalance(call->fx->cx, call->s->engine, vec_at(call->out, call->row));
+}
+
+static Status must_be_shard(Ctx *cx, CatView *v, int32_t shard)
+{
+    CatColocation *all = NULL;
+    uint32_t n = 0;
+    TRY(catalog_colocations(cx, v, &all, &n));
+    for (uint32_t i = 0; i < n; i++) {
+        if ((uint32_t)shard - all[i].first_shard < all[i].n_shards) {
+            return ST_OK;
+        }
+    }
+    (void)err_set(cx->err, ST_UNDEFINED_OBJECT, "shard %d does not exist in this database", shard);
+    err_hint(cx->err, "rustdb_shards lists the shards.");
+    return ST_UNDEFINED_OBJECT;
+}
+
+static Status must_take_shards(Ctx *cx, CatView *v, int32_t group)
+{
+    GroupState state = group == GROUP_HOME ? GROUP_ACTIVE : GROUP_RETIRED;
+    CatGroup *all = NULL;
+    uint32_t n = 0;
+    TRY(catalog_groups(cx, v, &all, &n));
+    for (uint32_t i = 0; i < n; i++) {
+        state = all[i].id == (GroupId)group ? all[i].state : state;
+    }
+    if (state == GROUP_RETIRED) {
+        return err_set(cx->err, ST_UNDEFINED_OBJECT, "group %d does not exist", group);
+    }
+    return state == GROUP_ACTIVE ? ST_OK
+                                 : err_set(cx->err, ST_OBJECT_NOT_IN_PREREQUISITE_STATE, "group %d is being %s", group,
+                                           state == GROUP_FORMING ? "founded" : "drained");
+}
+
+CLUSTER_FN(move_shard)
+{
+    Ctx *cx = call->fx->cx;
+    Session *s = call->s;
+    const int32_t shard = *(const int32_t *)argument(call, 0), group = *(const int32_t *)argument(call, 1);
+    char object[sizeof "shard -2147483648 to group -2147483648"];
+    (void)snprintf(object, sizeof object, "shard %d to group %d", shard, group);
+    TRY(must_have_role(call, ROLE_ADMINISTRATOR));
+    TRY(must_have_groups(call));
+    TRY(must_be_shard(cx, &s->view, shard));
+    TRY(must_take_shards(cx, &s->view, group));
+    TRY(begin_order(call, object));
+    return partitioner_order_move(cx, s->engine, s->view.database, (uint32_t)shard, (GroupId)group,
+                                  vec_at(call->out, call->row));
 }
 
 /* ---- rustdb_cluster_wait ---- */
 
 /* The jobs that had ended before the wait began do not concern it. */
 typedef struct Watch {
-    bool has_begun, is_running;
+    bool has_begun, is_running, concerns_shards;
     int64_t last_job_before;
     uint32_t count;
     int64_t running_before[ROSTER_JOBS_MAX];
@@ -233,7 +296,16 @@ static bool is_watched(const Watch *w, const RosterJob *job)
     return is;
 }
 
-static Status look_at_jobs(Ctx *cx, Session *s, Watch *w)
+static Status job_failed(Ctx *cx, const RosterJob *job)
+{
+    return job->node != 0
+               ? err_set(cx->err, ST_OBJECT_NOT_IN_PREREQUISITE_STATE, "job %lld (%s, node %u) has failed: %s",
+                         (long long)job->id, job_kind_name(job->kind), job->node, job->detail)
+               : err_set(cx->err, ST_OBJECT_NOT_IN_PREREQUISITE_STATE, "job %lld (%s) has failed: %s",
+                         (long long)job->id, job_kind_name(job->kind), job->detail);
+}
+
+static Status look_at_jobs(Ctx *cx, Session *s, Watch *w, Roster **out_roster)
 {
     ClusterSurvey survey;
     Roster *r = NULL;
@@ -245,24 +317,69 @@ static Status look_at_jobs(Ctx *cx, Session *s, Watch *w)
     if (!w->has_begun) {
         begin_watch(w, r);
     }
-    w->is_running = false;
+    w->is_running = w->concerns_shards = false;
     for (uint32_t i = 0; i < r->job_count; i++) {
         const RosterJob *job = &r->jobs[i];
         w->is_running |= job->state == JOB_RUNNING;
-        if (job->state == JOB_FAILED && is_watched(w, job)) {
-            return err_set(cx->err, ST_OBJECT_NOT_IN_PREREQUISITE_STATE, "job %lld (%s, node %u) has failed: %s",
-                           (long long)job->id, job_kind_name(job->kind), job->node, job->detail);
+        w->concerns_shards |= job->state == JOB_RUNNING && job->node == 0;
+        TRY(job->state == JOB_FAILED && is_watched(w, job) ? job_failed(cx, job) : ST_OK);
+    }
+    *out_roster = r;
+    return ST_OK;
+}
+
+/* Work on shards is due before it has a job, and its job runs on after it has ceased to be due. So the jobs are read twice. */
+static Status look_at_work(Ctx *cx, Session *s, Watch *w)
+{
+    Roster *r = NULL;
+    bool is_due = false;
+    TRY(look_at_jobs(cx, s, w, &r));
+    if (w->is_running) {
+        return ST_OK;
+    }
+    TRY(partitioner_is_due(cx, s->engine, r, &is_due));
+    if (is_due) {
+        partitioner_wake(s->engine);
+        w->is_running = w->concerns_shards = true;
+        return ST_OK;
+    }
+    return look_at_jobs(cx, s, w, &r);
+}
+
+/* The partition manager would wait for the transaction for ever, and no search for deadlocks sees that. */
+static Status refuse_own_locks(Ctx *cx, Session *s)
+{
+    const LockOwner *owner = txn_lock_owner(s->txn);
+    const LockTag members = catalog_members_tag();
+    bool holds = lock_held(owner, &members, LOCK_SHARE);
+    CatColocation *all = NULL;
+    uint32_t n = 0;
+    TRY(catalog_colocations(cx, &s->view, &all, &n));
+    for (uint32_t i = 0; i < n && !holds; i++) {
+        Oid *tables = NULL;
+        uint32_t n_tables = 0;
+        TRY(catalog_colocated_tables(cx, &s->view, all[i].id, &tables, &n_tables));
+        for (uint32_t k = 0; k < n_tables; k++) {
+            const LockTag tag = lock_tag_table(s->view.database, tables[k]);
+            holds |= lock_held(owner, &tag, LOCK_ACCESS_SHARE);
         }
     }
-    return ST_OK;
+    if (!holds) {
+        return ST_OK;
+    }
+    (void)err_set(cx->err, ST_ACTIVE_SQL_TRANSACTION, "cannot wait for shards to move in this transaction");
+    err_detail(cx->err, "It has run a definition, or has used a distributed table or changed a reference table.");
+    err_hint(cx->err, "Call rustdb_cluster_wait() in a transaction of its own.");
+    return ST_ACTIVE_SQL_TRANSACTION;
 }
 
 static Status wait_for_jobs(Ctx *cx, Session *s)
 {
     Watch watch = {0};
-    for (;;) {
+    for (bool has_checked_locks = false;; has_checked_locks |= watch.concerns_shards) {
         TRY(ctx_poll(cx));
-        TRY(look_at_jobs(cx, s, &watch));
+        TRY(look_at_work(cx, s, &watch));
+        TRY(watch.concerns_shards && !has_checked_locks ? refuse_own_locks(cx, s) : ST_OK);
         arena_reset(cx->arena);
         if (!watch.is_running) {
             return ST_OK;
@@ -278,7 +395,7 @@ CLUSTER_FN(cluster_wait)
     Ctx *cx = call->fx->cx;
     Arena arena, *outer = cx->arena;
     TRY(must_have_role(call, ROLE_READ_ALL_STATS));
-    TRY(must_be_in_cluster(call));
+    TRY(must_have_groups(call));
     arena_init(&arena, cx->budget, ARENA_BYTES);
     cx->arena = &arena;
     const Status st = wait_for_jobs(cx, call->s);
@@ -303,8 +420,9 @@ Status cluster_sql_register(Registry *registry, Error *err)
         {.src = "rustdb_add_node", .kernel = add_node},         {.src = "rustdb_drain_node", .kernel = drain_node},
         {.src = "rustdb_remove_node", .kernel = remove_node},   {.src = "rustdb_switchover", .kernel = switchover},
         {.src = "rustdb_cluster_wait", .kernel = cluster_wait}, {.src = "rustdb_node_id", .kernel = node_id},
-        {.src = "rustdb_rebalance", .kernel = needs_shards},    {.src = "rustdb_move_shard", .kernel = needs_shards},
+        {.src = "rustdb_rebalance", .kernel = rebalance},       {.src = "rustdb_move_shard", .kernel = move_shard},
     };
     cluster_views_register(registry);
+    TRY(cluster_shards_register(registry, err));
     return registry_add_kernels(registry, kernels, ARRAY_LEN(kernels), err);
 }

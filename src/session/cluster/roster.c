@@ -11,10 +11,16 @@
 /* A later release may store kinds and states that this one does not know. */
 const char *job_kind_name(JobKind kind)
 {
-    static const char *const names[] = {
-        [JOB_ADD] = "add",       [JOB_REJOIN] = "rejoin",   [JOB_DRAIN] = "drain",          [JOB_RESUME] = "resume",
-        [JOB_REMOVE] = "remove", [JOB_REPLACE] = "replace", [JOB_SWITCHOVER] = "switchover"};
-    return kind >= JOB_ADD && kind <= JOB_SWITCHOVER ? names[kind] : "unknown";
+    static const char *const names[] = {[JOB_ADD] = "add",
+                                        [JOB_REJOIN] = "rejoin",
+                                        [JOB_DRAIN] = "drain",
+                                        [JOB_RESUME] = "resume",
+                                        [JOB_REMOVE] = "remove",
+                                        [JOB_REPLACE] = "replace",
+                                        [JOB_SWITCHOVER] = "switchover",
+                                        [JOB_REBALANCE] = "rebalance",
+                                        [JOB_MOVE] = "move"};
+    return kind >= JOB_ADD && kind <= JOB_MOVE ? names[kind] : "unknown";
 }
 
 const char *job_state_name(JobState state)
@@ -72,14 +78,24 @@ RosterJob *roster_job_of(Roster *r, uint32_t node)
     return NULL;
 }
 
-RosterJob *roster_switchover(Roster *r)
+static RosterJob *running_job(Roster *r, JobKind kind)
 {
     for (uint32_t i = 0; i < r->job_count; i++) {
-        if (r->jobs[i].state == JOB_RUNNING && r->jobs[i].kind == JOB_SWITCHOVER) {
+        if (r->jobs[i].state == JOB_RUNNING && r->jobs[i].kind == kind) {
             return &r->jobs[i];
         }
     }
     return NULL;
+}
+
+RosterJob *roster_switchover(Roster *r)
+{
+    return running_job(r, JOB_SWITCHOVER);
+}
+
+RosterJob *roster_rebalancing(Roster *r)
+{
+    return running_job(r, JOB_REBALANCE);
 }
 
 static void forget_old_jobs(Roster *r)
@@ -98,17 +114,27 @@ static void forget_old_jobs(Roster *r)
     r->job_count = kept;
 }
 
-RosterJob *roster_start_job(Roster *r, JobKind kind, uint32_t node, int64_t now_us)
+static RosterJob *append_job(Roster *r, JobKind kind, uint32_t node, int64_t now_us)
 {
-    ASSERT(roster_node(r, node) != NULL);
-    r->last_job++;
-    roster_end_job(kind == JOB_SWITCHOVER ? roster_switchover(r) : roster_job_of(r, node), JOB_CANCELLED, now_us,
-                   "superseded by job %lld", (long long)r->last_job);
     forget_old_jobs(r);
     ASSERT(r->job_count < ROSTER_JOBS_MAX);
     RosterJob *job = &r->jobs[r->job_count++];
-    *job = (RosterJob){.id = r->last_job, .kind = kind, .node = node, .state = JOB_RUNNING, .started_us = now_us};
+    *job = (RosterJob){.id = ++r->last_job, .kind = kind, .node = node, .state = JOB_RUNNING, .started_us = now_us};
     return job;
+}
+
+RosterJob *roster_start_job(Roster *r, JobKind kind, uint32_t node, int64_t now_us)
+{
+    ASSERT(roster_node(r, node) != NULL);
+    roster_end_job(kind == JOB_SWITCHOVER ? roster_switchover(r) : roster_job_of(r, node), JOB_CANCELLED, now_us,
+                   "superseded by job %lld", (long long)r->last_job + 1);
+    return append_job(r, kind, node, now_us);
+}
+
+RosterJob *roster_start_shard_job(Roster *r, JobKind kind, int64_t now_us)
+{
+    ASSERT(kind == JOB_MOVE || (kind == JOB_REBALANCE && roster_rebalancing(r) == NULL));
+    return append_job(r, kind, 0, now_us);
 }
 
 PRINTF_LIKE(2, 0) static void set_detail(RosterJob *job, const char *fmt, va_list arguments)

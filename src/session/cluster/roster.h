@@ -4,7 +4,8 @@
  * They lie in the private tables rdb_cluster, rdb_node, rdb_join_token and rdb_cluster_job, which all databases share and no dump
  * contains. They are small, so they are read and changed as a whole, as a Roster.
  *
- * R1  Only the manager at the leader changes the roster, in one transaction at a time.
+ * R1  The roster is changed at the leader, in one transaction at a time (roster_transact): by the cluster manager, and for the jobs of
+ *     shards by the partition manager.
  * R2  The roster names the cluster that it belongs to. In a restored backup or a forced cluster it is another cluster's, and counts
  *     as empty (roster_adopt).
  * R3  The ids of nodes and jobs are never given twice.
@@ -17,8 +18,10 @@
 
 enum {
     ROSTER_NODES_MAX = 2 * SURVEY_MEMBERS_MAX,
-    ROSTER_ENDED_JOBS_MAX = 100,                                    /* older ones are deleted */
-    ROSTER_JOBS_MAX = ROSTER_ENDED_JOBS_MAX + ROSTER_NODES_MAX + 1, /* one runs for each node, and one switchover */
+    ROSTER_ENDED_JOBS_MAX = 100, /* older ones are deleted */
+    ROSTER_MOVES_MAX = 128,      /* that wait or run */
+    /* Beside those, one runs for each node, one switchover and one rebalancing. */
+    ROSTER_JOBS_MAX = ROSTER_ENDED_JOBS_MAX + ROSTER_MOVES_MAX + ROSTER_NODES_MAX + 2,
     ROSTER_DIGEST_BYTES = 32,
     JOB_DETAIL_BYTES = 160,
 };
@@ -47,6 +50,8 @@ typedef enum JobKind {
     JOB_REMOVE = 5,
     JOB_REPLACE = 6, /* removes a voter that has been down for cluster_replace_after */
     JOB_SWITCHOVER = 7,
+    JOB_REBALANCE = 8, /* this and the next have no node */
+    JOB_MOVE = 9,
 } JobKind;
 
 typedef enum JobState { JOB_RUNNING = 1, JOB_DONE = 2, JOB_FAILED = 3, JOB_CANCELLED = 4 } JobState;
@@ -70,13 +75,21 @@ typedef struct RosterNode {
     RosterDigest key; /* with is_admitted: the hash of the public key that has used the token */
 } RosterNode;
 
+/* All zero for a job that has moved no shard and expects to move none. */
+typedef struct JobProgress {
+    uint32_t shards_done, shards_total;
+    uint64_t rows;
+} JobProgress;
+
 typedef struct RosterJob {
     int64_t id;
     JobKind kind;
     uint32_t node;
     JobState state;
-    int64_t started_us, ended_us;  /* ended_us is 0 while it runs */
-    char detail[JOB_DETAIL_BYTES]; /* what it waits for, or how it has ended */
+    int64_t started_us, ended_us;    /* ended_us is 0 while it runs */
+    char detail[JOB_DETAIL_BYTES];   /* what it waits for, or how it has ended */
+    uint32_t database, shard, group; /* of JOB_MOVE */
+    JobProgress progress;
 } RosterJob;
 
 typedef struct Roster {
@@ -97,9 +110,12 @@ void roster_delete_node(Roster *r, uint32_t id);
 
 /* The node's running job other than a switchover; NULL = none. */
 RosterJob *roster_job_of(Roster *r, uint32_t node);
-RosterJob *roster_switchover(Roster *r); /* the one that runs, or NULL */
+RosterJob *roster_switchover(Roster *r);  /* the one that runs, or NULL */
+RosterJob *roster_rebalancing(Roster *r); /* likewise */
 /* Starts a job, and cancels the one that it takes the place of. Pointers to jobs are invalid afterwards. */
 RosterJob *roster_start_job(Roster *r, JobKind kind, uint32_t node, int64_t now_us);
+/* The same for JOB_REBALANCE and JOB_MOVE. It cancels none; the caller keeps to their numbers. */
+RosterJob *roster_start_shard_job(Roster *r, JobKind kind, int64_t now_us);
 /* These two take NULL. */
 void roster_note(RosterJob *job, const char *fmt, ...) PRINTF_LIKE(2, 3);
 void roster_end_job(RosterJob *job, JobState state, int64_t now_us, const char *fmt, ...) PRINTF_LIKE(4, 5);

@@ -43,9 +43,12 @@ static Status begin_listing(FnCtx *fx, SrfState *state, Listing *out)
         return err_set(fx->cx->err, ST_FEATURE_NOT_SUPPORTED, "function %s outside of a session is not supported",
                        fx->call->fn->name);
     }
-    if (cluster_survey(s->engine, &out->survey)) {
+    const bool is_node = cluster_survey(s->engine, &out->survey);
+    if (is_node || s->engine->partitioner != NULL) {
         TRY(session_has_role(s, ROLE_READ_ALL_STATS, &out->with_details));
         TRY(roster_load(fx->cx, &s->view, &out->roster));
+    }
+    if (is_node) {
         roster_adopt(out->roster, &out->survey);
     }
     return ST_OK;
@@ -141,13 +144,20 @@ static Status get_jobs(FnCtx *fx, SrfState *state, const void *const *values)
         const StrView kind = view_of(job_kind_name(job->kind)), word = view_of(job_state_name(job->state));
         const StrView detail = view_of(job->detail);
         const int64_t started_us = job->started_us - EPOCH_2000_US, ended_us = job->ended_us - EPOCH_2000_US;
+        const bool is_move = job->kind == JOB_MOVE, has_progress = job->node == 0 || job->progress.shards_total > 0;
         const void *cells[] = {&job->id,
                                &kind,
-                               &job->node,
+                               job->node != 0 ? &job->node : NULL,
                                &word,
                                detail.len > 0 ? &detail : NULL,
                                &started_us,
-                               job->state != JOB_RUNNING ? &ended_us : NULL};
+                               job->state != JOB_RUNNING ? &ended_us : NULL,
+                               is_move ? &job->database : NULL,
+                               is_move ? &job->shard : NULL,
+                               is_move ? &job->group : NULL,
+                               has_progress ? &job->progress.shards_done : NULL,
+                               has_progress ? &job->progress.shards_total : NULL,
+                               has_progress ? &job->progress.rows : NULL};
         TRY(srf_add(fx, state, cells));
     }
     return ST_OK;

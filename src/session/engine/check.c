@@ -3,6 +3,7 @@
  */
 #include "session/engine/engine_int.h"
 #include "session/projection/projection.h"
+#include "session/shard/move/partitioner.h"
 #include "txn/freeze.h"
 
 enum { ARENA_BYTES = 64 * 1024 };
@@ -12,6 +13,7 @@ Status engine_check(Engine *e, CatalogCheck *check, Error *err)
     Ctx cx;
     Arena arena;
     projections_stop(e); /* Their workers write by themselves. */
+    partitioner_stop(e);
     txn_stop_freezing(e->txns);
     arena_init(&arena, &e->budget, ARENA_BYTES);
     ctx_init(&cx, err, &e->budget, &arena);

@@ -28,6 +28,7 @@
 #include "session/shard/commit/commit.h"
 #include "session/shard/link/hooks.h"
 #include "session/shard/sequences.h"
+#include "session/shard/move/partitioner.h"
 #include "settings/conf_file.h"
 #include "settings/value.h"
 #include "storage/damage.h"
@@ -506,6 +507,7 @@ static Status open_parts(Ctx *cx, Engine *e, const EngineOptions *o, const Sessi
     if (st == ST_OK) {
         st = links_prepare(e, o, modules, cx->err);
         st = st == ST_OK ? sequence_ranges_open(e, cx->err) : st;
+        st = st == ST_OK ? partitioner_new(e, cx->err) : st;
     }
     if (st == ST_OK) {
         st = registry_init(&e->registry, &e->budget, cx->err);
@@ -611,6 +613,7 @@ static Status open_parts(Ctx *cx, Engine *e, const EngineOptions *o, const Sessi
     }
     st = st == ST_OK ? decisions_start(e, cx->err) : st;
     st = st == ST_OK ? local_groups_open(cx, e) : st;
+    st = st == ST_OK ? partitioner_start(e, cx->err) : st;
     return st == ST_OK && e->has_threads ? auto_analyze_start(e, cx->err) : st;
 }
 
@@ -693,12 +696,14 @@ void engine_close(Engine *e, bool checkpoint)
     ctx_init(&cx, &err, &e->budget, &arena);
     decisions_stop(e);
     replica_stop(e);
+    partitioner_stop(e);
     token_watch_stop(e);
     auto_analyze_stop(e);
     projections_stop(e);
     local_groups_close(e, checkpoint);
     decisions_free(e);
     sequence_ranges_close(e);
+    partitioner_free(e);
     links_done(e);
     if (checkpoint || e->replica == NULL) { /* without a majority the wait for its commit would not end */
         last_logins_save(e);

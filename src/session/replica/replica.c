@@ -13,6 +13,7 @@
 #include "session/shard/commit/commit.h"
 #include "session/stats/metrics.h"
 #include "session/two_phase.h"
+#include "session/shard/move/partitioner.h"
 
 enum { ARENA_BYTES = 4096 };
 
@@ -195,6 +196,7 @@ static Status take_over(Ctx *cx, Engine *e, Lsn log_end)
         return ST_OK;
     }
     TRY(os_thread_start("settle", settle, r, cx->err, &r->settler));
+    TRY(partitioner_start(e, cx->err));
     return auto_analyze_start(e, cx->err);
 }
 

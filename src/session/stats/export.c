@@ -11,6 +11,7 @@
 #include "session/engine/archiving.h"
 #include "session/feed/engine_feed.h"
 #include "session/logical/slots.h"
+#include "session/shard/move/partitioner.h"
 #include "txn/prepared/prepared.h"
 
 static double seconds(int64_t us)
@@ -218,6 +219,7 @@ Status engine_write_metrics(Ctx *cx, Engine *e, StrBuf *out)
     engine_feed_metrics(e, out);
     TRY(slots_write_metrics(cx, e, out));
     TRY(cluster_write_metrics(cx, e, out));
+    partitioner_write_metrics(e, out);
     write_process(e, out);
     return out->failed ? ctx_nomem(cx, out->len) : ST_OK;
 }

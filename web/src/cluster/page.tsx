@@ -1,11 +1,12 @@
-// The nodes of the cluster with their roles, lag and load, and its jobs.
+// The nodes of the cluster with their roles, lag and load, its shards, and its jobs.
 import { useState } from 'preact/hooks';
 import { useRows } from '../api/hooks';
 import { bytes, count, dateTime, duration, oneLine, percent } from '../lib/format';
 import { Button } from '../ui/controls';
-import { Await, Badge, Card, Empty, Page, type Tone } from '../ui/layout';
+import { Await, Badge, Card, Empty, Meter, Page, type Tone } from '../ui/layout';
 import { Table } from '../ui/table';
 import { AddNode, Invitation, type Invited, type Order, OrderDialog } from './dialogs';
+import { Shards } from './shards';
 
 interface Node {
   id: number;
@@ -26,7 +27,7 @@ const NODES = `
   select n.id, n.address, n.status, r.role, r.term,
          'lead' = any (n.capabilities) as "mayLead", max(r.replayed_lsn) over () - r.replayed_lsn as behind,
          n.cpu, n.memory, n.connections, n.disk_free as "diskFree"
-  from rustdb_nodes n left join rustdb_replicas r on r.node = n.id order by n.id`;
+  from rustdb_nodes n left join rustdb_replicas r on r.node = n.id and r.group_id = 1 order by n.id`;
 
 const TONES: Record<string, Tone> = {
   up: 'good',
@@ -94,17 +95,30 @@ function Nodes({ nodes, onOrder }: { nodes: Node[]; onOrder: (order: Order) => v
 interface Job {
   id: number;
   kind: string;
-  node: number;
+  node: number | null;
   state: string;
   detail: string | null;
+  shardsDone: number | null;
+  shardsTotal: number | null;
+  rowsCopied: number | null;
   startedAt: string;
   tookMs: number;
 }
 
 const JOBS = `
   select id, kind, node, state, detail, started_at as "startedAt",
+         shards_done as "shardsDone", shards_total as "shardsTotal", rows_copied as "rowsCopied",
          greatest(0, extract(epoch from coalesce(ended_at, clock_timestamp()) - started_at) * 1000) as "tookMs"
   from rustdb_cluster_jobs order by id desc`;
+
+function Progress({ job: { shardsDone, shardsTotal, rowsCopied } }: { job: Job }) {
+  if (shardsDone === null || !shardsTotal) return <>–</>;
+  return (
+    <>
+      <Meter share={shardsDone / shardsTotal} /> {`${shardsDone} of ${shardsTotal} shards, ${count(rowsCopied ?? 0)} rows`}
+    </>
+  );
+}
 
 function Jobs() {
   const data = useRows<Job>(JOBS, [], 1000);
@@ -121,6 +135,7 @@ function Jobs() {
               { title: 'Job', value: (j) => j.kind, show: (j) => <b>{j.kind}</b> },
               { title: 'Node', kind: 'number', value: (j) => j.node },
               { title: 'State', value: (j) => j.state, show: (j) => <Badge tone={TONES[j.state]}>{j.state}</Badge> },
+              { title: 'Progress', value: (j) => j.shardsDone, show: (j) => <Progress job={j} /> },
               { title: 'Detail', kind: 'wide', show: (j) => <div class="wrapped">{oneLine(j.detail ?? '')}</div> },
               { title: 'Time', kind: 'number', value: (j) => j.tookMs, show: (j) => duration(j.tookMs) },
             ]}
@@ -156,7 +171,7 @@ export function ClusterPage() {
   return (
     <Page
       title="Cluster"
-      note="The nodes that hold this database, and the jobs that change them."
+      note="The nodes that hold this database, its shards, and the jobs that change them."
       actions={
         Boolean(data.rows?.length) && (
           <Button icon="plus" kind="primary" onClick={() => setOpened('add')}>
@@ -172,6 +187,7 @@ export function ClusterPage() {
           ) : (
             <>
               <Nodes nodes={nodes} onOrder={setOpened} />
+              <Shards />
               <Jobs />
             </>
           )

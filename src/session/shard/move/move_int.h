@@ -32,7 +32,8 @@ typedef enum MoveOp {
     OP_RELEASE = 13, /* colocation -> */
     /* Questions: */
     OP_PUBLISHED = 14, /* -> timestamp */
-    OP_SETTLED = 15,   /* group -> whether no transaction is in doubt because of it */
+    OP_SETTLED = 15,   /* -> whether no transaction is in doubt because of this group */
+    OP_CLOSE = 16,     /* in the source: -> */
     MOVE_OPS
 } MoveOp;
 
@@ -40,7 +41,7 @@ typedef enum MoveOp {
 typedef Status MoveHandler(Session *s, MoveMessage *request, StrBuf *answer);
 MoveHandler move_op_read, move_op_delete, move_op_sweep;                   /* scan.c */
 MoveHandler move_op_insert, move_op_apply;                                 /* apply.c */
-MoveHandler move_op_open, move_op_copy, move_op_changes;                   /* source.c */
+MoveHandler move_op_open, move_op_copy, move_op_changes, move_op_close;    /* source.c */
 MoveHandler move_op_outwait, move_op_drain, move_op_lock, move_op_release; /* hold.c */
 MoveHandler move_op_fence;                                                 /* strays.c */
 

@@ -1,6 +1,7 @@
 /*
  * session/shard/move/serve.c: both ends of CALL_MOVE, and what a session keeps between calls.
  */
+#include "session/shard/commit/commit.h"
 #include "session/shard/move/move_int.h"
 
 enum { CALL_ARENA_BYTES = 64 * 1024 };
@@ -15,12 +16,22 @@ static Status tell_published(Session *s, MoveMessage *request, StrBuf *answer)
     return move_took_all(&s->cx, request);
 }
 
+static Status tell_settled(Session *s, MoveMessage *request, StrBuf *answer)
+{
+    bool is_settled = false;
+    TRY(move_took_all(&s->cx, request));
+    TRY(shard_is_settled(&s->cx, s->engine, session_group(s), &is_settled));
+    move_put(answer, is_settled);
+    return ST_OK;
+}
+
 static MoveHandler *const handlers[MOVE_OPS] = {
-    [OP_READ] = move_op_read,       [OP_INSERT] = move_op_insert,    [OP_DELETE] = move_op_delete,
-    [OP_OPEN] = move_op_open,       [OP_COPY] = move_op_copy,        [OP_CHANGES] = move_op_changes,
-    [OP_FENCE] = move_op_fence,     [OP_APPLY] = move_op_apply,      [OP_SWEEP] = move_op_sweep,
-    [OP_OUTWAIT] = move_op_outwait, [OP_DRAIN] = move_op_drain,      [OP_LOCK] = move_op_lock,
-    [OP_RELEASE] = move_op_release, [OP_PUBLISHED] = tell_published,
+    [OP_READ] = move_op_read,        [OP_INSERT] = move_op_insert, [OP_DELETE] = move_op_delete,
+    [OP_OPEN] = move_op_open,        [OP_COPY] = move_op_copy,     [OP_CHANGES] = move_op_changes,
+    [OP_FENCE] = move_op_fence,      [OP_APPLY] = move_op_apply,   [OP_SWEEP] = move_op_sweep,
+    [OP_OUTWAIT] = move_op_outwait,  [OP_DRAIN] = move_op_drain,   [OP_LOCK] = move_op_lock,
+    [OP_CLOSE] = move_op_close,      [OP_SETTLED] = tell_settled,  [OP_RELEASE] = move_op_release,
+    [OP_PUBLISHED] = tell_published,
 };
 
 Status move_serve(Session *s, Str request, StrBuf *answer)

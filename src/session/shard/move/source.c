@@ -127,6 +127,16 @@ Status move_op_open(Session *s, MoveMessage *request, StrBuf *answer)
     return begin_reading(s, source);
 }
 
+Status move_op_close(Session *s, MoveMessage *request, StrBuf *answer)
+{
+    (void)answer;
+    if (s->own->mover != NULL) {
+        move_source_free(s, s->own->mover->source);
+        s->own->mover->source = NULL;
+    }
+    return move_took_all(&s->cx, request);
+}
+
 /* ---- the snapshot ---- */
 
 static Status copy_table(Session *s, MoveSource *source, const CatRelation *rel, StrBuf *answer, uint64_t *out_rows)
