@@ -112,10 +112,10 @@ class Cluster:
         self.settle()
         return node
 
-    def settle(self):
+    def settle(self, seconds=PATIENCE_SECONDS):
         """Waits until the manager has finished its jobs."""
-        wait_until(lambda: self.leader().rows("SELECT rustdb_cluster_wait()", timeout=PATIENCE_SECONDS),
-                   "the cluster's jobs")
+        wait_until(lambda: self.leader().rows("SELECT rustdb_cluster_wait()", timeout=seconds),
+                   "the cluster's jobs", seconds)
 
     def running(self):
         return [node for node in self.nodes if node.is_running()]

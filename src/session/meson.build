@@ -144,6 +144,7 @@ session_sources = files(
   'shard/commit/messages.c',
   'shard/commit/parts.c',
   'shard/commit/resolver.c',
+  'shard/commit/view.c',
   'txn_block.c',
   'audit/classify.c',
   'audit/engine_audit.c',

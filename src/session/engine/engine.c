@@ -518,6 +518,7 @@ static Status open_parts(Ctx *cx, Engine *e, const EngineOptions *o, const Sessi
     if (st == ST_OK) {
         feed_functions_register(&e->registry);
         undo_register(&e->registry);
+        commit_view_register(&e->registry);
         encryption_view_register(&e->registry);
         st = logical_register(&e->registry, cx->err);
     }

@@ -2,23 +2,27 @@
 import contextlib
 import os
 import pathlib
+import random
 import struct
 import time
 
 from cluster import Cluster, wait_until
+from commit_steps import SKEWS_MS, Steps
 from pgwire import PgError
 
 NO_NEW_BLOCKS, NO_WRITES = 1, 2  # as in machine_faults.c
+JOB_SECONDS = 300
 SECTOR, BLOCK_MAGIC = 4096, (b"BKWR", b"SLWR")
 
 
 class FaultyCluster(Cluster):
     """Three voters behind proxies, on machines whose clocks and disks the test controls."""
 
-    def __init__(self, program, *options, preload, election_seconds):
+    def __init__(self, program, *options, preload, election_seconds, shards=False):
         timeout = f"cluster_election_timeout={round(election_seconds * 1000)}"
         super().__init__(program, *options, "--set", timeout, proxied=True)
         self.preload, self.election_seconds, self.removed = preload, election_seconds, []
+        self.shards = shards
 
     def new_node(self, *options, data=None):
         node = super().new_node(*options, data=data)
@@ -26,6 +30,7 @@ class FaultyCluster(Cluster):
         node.machine.write_bytes(bytes(16))
         if self.preload:
             node.environment = {"LD_PRELOAD": str(self.preload), "MACHINE_FAULTS": str(node.machine)}
+        node.steps = Steps(node, random.choice(SKEWS_MS)) if self.shards else None
         return node
 
     def members(self):
@@ -39,8 +44,9 @@ class FaultyCluster(Cluster):
                 node.role()
             return self.leader().rows(
                 "SELECT (SELECT count(*) FILTER (WHERE status = 'up') || ' of ' || count(*) FROM rustdb_nodes), "
-                "(SELECT count(*) FROM rustdb_replicas WHERE role IN ('leader', 'follower'))") == [("3 of 3", "3")]
-        wait_until(is_whole, "three voters")
+                "(SELECT count(*) FROM rustdb_replicas WHERE role IN ('leader', 'follower')) "
+                "/ (SELECT count(DISTINCT group_id) FROM rustdb_replicas)::float") == [("3 of 3", "3")]
+        wait_until(is_whole, "three voters in each group")
 
 
 def set_machine(node, clock_offset=None, disk=None):
@@ -129,14 +135,42 @@ class Faults:
         if self.random.random() < 0.5:
             self.kill_for_a_while([old])
         self.cluster.settle()
+        self.remove(old)
+
+    def remove(self, old):
         self.cluster.removed.append(old)
 
         def is_gone():
             self.call("rustdb_remove_node", old)
             return not self.cluster.leader(self.cluster.members() + [old]).rows(
                 f"SELECT 1 FROM rustdb_nodes WHERE address = '{old.address}'")
-        wait_until(is_gone, f"the removal of {old}")
+        wait_until(is_gone, f"the removal of {old}", JOB_SECONDS)
         old.kill()
+
+    def kill_at_step(self):
+        """At some step of a distributed commit, if the node comes to one."""
+        node = self.victim()
+        node.steps.kill_at_random(self.random)
+        node.kill()
+        self.hold()
+        node.launch()
+
+    def disturb_job(self):
+        self.hold()
+        self.random.choice((self.kill, self.kill_at_step, self.pause, self.partition, self.hold))()
+
+    def grow_and_shrink(self):
+        """Three nodes become five and then three again. Shards move meanwhile, and each job meets another fault."""
+        for _ in range(2):
+            self.cluster.invite().start()
+            self.disturb_job()
+            self.cluster.settle(JOB_SECONDS)
+        for _ in range(2):
+            old = self.random.choice(self.cluster.members())
+            self.call("rustdb_drain_node", old)
+            self.disturb_job()
+            self.cluster.settle(JOB_SECONDS)
+            self.remove(old)
 
     def clock_jump(self):
         """It stays until the next one."""
@@ -179,4 +213,7 @@ class Faults:
 
 NAMES = ("kill", "partition", "pause", "switchover", "one_way_partition", "lagging_survivor", "kill_majority",
          "replace_member", "damaged_file", "clock_jump", "full_disk")
+NAMES_WITH_SHARDS = ("kill", "kill_at_step", "partition", "pause", "kill_at_step", "switchover", "one_way_partition",
+                     "lagging_survivor", "kill_at_step", "kill_majority", "clock_jump", "grow_and_shrink")
+NEED_SHARDS = ("kill_at_step", "grow_and_shrink")
 NEED_PRELOAD = ("clock_jump", "full_disk")

@@ -23,6 +23,7 @@ import time
 ROOT = pathlib.Path(__file__).resolve().parents[3]
 sys.path += [str(ROOT / "tests"), str(ROOT / "tools")]
 import checker  # noqa: E402
+import commit_steps  # noqa: E402
 import workload  # noqa: E402
 from model import History, Outcome  # noqa: E402
 from pgwire import Connection, PgError  # noqa: E402
@@ -40,8 +41,10 @@ class RustDB(Server):
     def __init__(self, options):
         settings = [f"deadlock_timeout={DEADLOCK_TIMEOUT}", f"max_prepared_transactions={options.clients}", f"max_connections={3 * options.clients + 10}",
                     "read_set_memory=16kB"]  # which the largest reads of the workload exceed
+        settings += ["debug_groups=3", "buffer_pool_size=32MB"] if options.shards else []
         super().__init__(options.program, *(word for setting in settings + options.set for word in ("--set", setting)))
         self.version = hashlib.sha256(pathlib.Path(self.program).read_bytes()).hexdigest()[:12]
+        self.steps = commit_steps.Steps(self) if options.shards else None
 
     def check_alive(self):
         if self.process.poll() is not None:
@@ -49,6 +52,8 @@ class RustDB(Server):
 
     def crash(self):
         self.check_alive()
+        if self.steps:
+            self.steps.kill_at_random(random)
         self.kill()
         self.start()
 
@@ -149,6 +154,9 @@ class Round:
                 self.server.check_alive()
         for worker in workers:
             worker.result()
+        for t in self.transactions:
+            if self.options.shards and t.outcome is Outcome.UNKNOWN:  # a participant may have outlived its coordinator
+                t.ended = self.tick()
         with contextlib.closing(self.server.connect()) as connection:
             if left := connection.query("SELECT gid FROM pg_prepared_xacts")[0].rows:
                 raise RuntimeError(f"transactions that were finished or refused are still prepared: {left}")
@@ -163,7 +171,7 @@ class Round:
 def checked_rounds(server, options, first):
     """(number, History, Violations) of each round. A round needs nothing of the one before but its rows, so memory does not grow."""
     with contextlib.closing(server.connect()) as connection:
-        connection.query(workload.SCHEMA)
+        connection.query(workload.SHARDED_SCHEMA if options.shards else workload.SCHEMA)
     rows, tick = [], itertools.count(1).__next__  # which is atomic
     for number in range(first, options.rounds):
         with contextlib.closing(server.connect()) as connection:
@@ -186,8 +194,16 @@ def expect_cycle(server, options):
     return ok
 
 
+def expect_violation(server, options):
+    print("1..1")
+    violations = next((found for _, _, found in checked_rounds(server, options, 0) if found), [])
+    show(violations)
+    print(f"{'ok' if violations else 'not ok'} 1 - the checker finds the planted bug")
+    return bool(violations)
+
+
 def expect_no_violation(server, options):
-    title = f"{server.version}, {options.level}, {options.clients} clients{', two-phase' if options.two_phase else ''}"
+    title = f"{server.version}, {options.level}, {options.clients} clients{', two-phase' if options.two_phase else ''}{', shards' if options.shards else ''}"
     logged = options.log.read_text(encoding="utf-8").count(f" ok {title}:") if options.log and options.log.exists() else 0
     print(f"1..{options.rounds - logged}" if logged < options.rounds else f"1..0 # SKIP {logged} rounds stand in {options.log}")
     for number, history, violations in checked_rounds(server, options, logged):
@@ -215,15 +231,21 @@ def main():
     length = parser.add_mutually_exclusive_group()
     length.add_argument("--seconds", type=float, default=20, help="from the start of a round to its crash")
     length.add_argument("--transactions", type=int, help="the same as a count")
-    parser.add_argument("--two-phase", action="store_true", help="end some transactions with PREPARE TRANSACTION")
+    commits = parser.add_mutually_exclusive_group()
+    commits.add_argument("--two-phase", action="store_true", help="end some transactions with PREPARE TRANSACTION")
+    commits.add_argument("--shards", action="store_true", help="distribute the tables over three groups")
+    parser.add_argument("--expect-violation", action="store_true", help="pass only if one is found, for RDB_PLANT")
     parser.add_argument("--skip-validation", action="store_true", help="plant a bug; needs a build with slow checks")
     parser.add_argument("--expect-cycle", action="store_true", help="pass only if a round is snapshot isolated but not serializable")
     parser.add_argument("--seed", type=int, default=random.randrange(1 << 30), help="of the statements; their interleaving is up to the machine")
     parser.add_argument("--set", action="append", default=[], metavar="NAME=VALUE", help="a setting of the RustDB server")
     parser.add_argument("--log", type=pathlib.Path, help="gets a line for each round; the good rounds of the same program and options there count")
     options = parser.parse_args()
+    if options.shards:
+        workload.DISCONNECTS.add(workload.OUTCOME_UNKNOWN)
+    expect = expect_cycle if options.expect_cycle else expect_violation if options.expect_violation else expect_no_violation
     with Oracle() if options.program == "postgres" else RustDB(options) as server:
-        return 0 if (expect_cycle if options.expect_cycle else expect_no_violation)(server, options) else 1
+        return 0 if expect(server, options) else 1
 
 
 if __name__ == "__main__":

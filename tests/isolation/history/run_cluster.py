@@ -53,7 +53,8 @@ class Round(run.Round):
         self.names = names
         for client in self.clients[::READERS_ONE_IN]:
             client.only_reads = True
-            client.connect = lambda **more: target.connect(cluster_route=random.choice(("local", "replica")), **more)
+            if not options.shards:  # with several groups only leaders serve reads
+                client.connect = lambda **more: target.connect(cluster_route=random.choice(("local", "replica")), **more)
 
     def work(self, client):
         transact, most = client.transact, 2 * self.options.rest_ms / 1000
@@ -88,7 +89,11 @@ class Round(run.Round):
 
 
 def check_rounds(target, options):
-    target.query(workload.SCHEMA)
+    target.query(workload.SHARDED_SCHEMA if options.shards else workload.SCHEMA)
+    if options.shards:
+        target.cluster.settle()
+        wait_until(lambda: target.cluster.leader().rows("SELECT count(DISTINCT group_id) FROM rustdb_shards") == [("3",)],
+                   "shards in three groups")
     rows, tick, names = [], itertools.count(1).__next__, itertools.cycle(options.faults)
     deadline = time.monotonic() + 60 * options.minutes
     for number in itertools.count():
@@ -117,15 +122,20 @@ def main():
     parser.add_argument("--clients", type=int, default=8)
     parser.add_argument("--rounds", type=int, default=1, help="at least so many")
     parser.add_argument("--minutes", type=float, default=0, help="at least so long")
-    parser.add_argument("--faults", nargs="+", choices=faults.NAMES, default=faults.NAMES, help="in turns")
+    parser.add_argument("--faults", nargs="+", choices=faults.NAMES + faults.NEED_SHARDS, help="in turns; by default all")
+    parser.add_argument("--shards", action="store_true", help="distribute the tables over the nodes")
     parser.add_argument("--faults-per-round", type=int, default=3)
     parser.add_argument("--rest-ms", type=float, default=0, help="of a client between transactions, on average")
     parser.add_argument("--election-seconds", type=float, default=0.5)
     parser.add_argument("--expect-violation", action="store_true", help="pass only if one is found, for RDB_PLANT")
     parser.add_argument("--seed", type=int, default=random.randrange(1 << 30))
     parser.add_argument("--set", action="append", default=[], metavar="NAME=VALUE", help="a setting of all nodes")
-    parser.set_defaults(two_phase=True, skip_validation=False)
+    parser.set_defaults(skip_validation=False)
     options = parser.parse_args()
+    options.two_phase = not options.shards
+    options.faults = options.faults or (faults.NAMES_WITH_SHARDS if options.shards else faults.NAMES)
+    if set(options.faults) & set(faults.NEED_SHARDS) and not options.shards:
+        parser.error(f"the faults {' and '.join(faults.NEED_SHARDS)} need --shards")
     preload = None
     if set(options.faults) & set(faults.NEED_PRELOAD):
         preload = options.program.resolve().parent / "tests/isolation/machine_faults.so"
@@ -135,10 +145,12 @@ def main():
                 "max_wal_size=32MB", *options.set]
     words = [word for setting in settings for word in ("--set", setting)]
     workload.DISCONNECTS.add(workload.OUTCOME_UNKNOWN)
+    if options.shards:
+        workload.CONFLICTS.update(workload.GROUP_IS_DOWN)
     if "full_disk" in options.faults:
         workload.CONFLICTS.add(workload.DISK_FULL)
         workload.DISCONNECTS.add(workload.IO_ERROR)  # a login that cannot be audited
-    with faults.FaultyCluster(options.program, *words, preload=preload,
+    with faults.FaultyCluster(options.program, *words, preload=preload, shards=options.shards,
                               election_seconds=options.election_seconds) as cluster:
         return 0 if check_rounds(Target(cluster), options) else 1
 

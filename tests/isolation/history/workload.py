@@ -10,6 +10,8 @@ from pgwire import PgError
 SCHEMA = """CREATE TABLE items (id bigint NOT NULL, key int PRIMARY KEY, tag int NOT NULL, value text NOT NULL,
                                 old_key int, old_tag int, old_value text, padding text);
             CREATE TABLE receipts (id bigint)"""
+# No statement changes a key then, and no transaction is prepared by its client.
+SHARDED_SCHEMA = SCHEMA.replace("text);", "text) WITH (distributed_by = 'key', shards = 10);") + " WITH (distributed_by = 'id', shards = 10)"
 # With the index a new tag moves the row. Without it the tag changes in place, and table scans look for it.
 TAG_INDEX = ("CREATE INDEX IF NOT EXISTS by_tag ON items (tag, key, id)", "DROP INDEX IF EXISTS by_tag")
 COLUMNS = "id, key, tag, value"
@@ -19,6 +21,7 @@ RETURNING_OLD = "RETURNING id, old_key, old_tag, old_value"
 CONFLICTS = {"40001", "40P01", "23505", "55P03"}
 CANCELED, UNDEFINED_OBJECT, OUTCOME_UNKNOWN, DISK_FULL, IO_ERROR = "57014", "42704", "08007", "53100", "58030"
 DISCONNECTS = {"57P01", "57P02", "57P03"}
+GROUP_IS_DOWN = {"08001", "08006"}
 SAVEPOINT_DEPTH_MAX = 2
 ABSENT_PROBES = 1000
 PATIENCE_SECONDS = 120
@@ -50,7 +53,7 @@ class Statements:
 
     def __init__(self, client, transaction):
         self.query, self.random, self.tick, self.key_count = client.query, client.random, client.tick, client.key_count
-        self.note = transaction.operations.append
+        self.note, self.changes_keys = transaction.operations.append, not client.options.shards
         self.wrote = False
 
     def number(self):
@@ -127,7 +130,7 @@ class Statements:
 
     def update(self):
         predicate = self.predicate()
-        clause, changed = self.change(**self.random.choices([{}, {"tag": self.number()}, {"key": self.number()}], (7, 3, 1))[0])
+        clause, changed = self.change(**self.random.choices([{}, {"tag": self.number()}, {"key": self.number()}], (7, 3, self.changes_keys))[0])
         for old in self.read(predicate, f"UPDATE items SET {clause} WHERE {self.condition(predicate)} {RETURNING_OLD}"):
             self.write(old.id, changed(old))
 
@@ -221,7 +224,7 @@ class Client:
             except ConnectionError:
                 pass
             except PgError as e:
-                if e.sqlstate not in DISCONNECTS and e.sqlstate != CANCELED:
+                if e.sqlstate not in DISCONNECTS | GROUP_IS_DOWN | {CANCELED} and not (self.options.shards and e.sqlstate in CONFLICTS):
                     raise
 
     def insist(self, sql):

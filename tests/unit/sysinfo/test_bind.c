@@ -41,6 +41,7 @@ static const SrfDef registered_above[] = {
     {.fn = 15428}, /* rustdb_get_nodes */
     {.fn = 15429}, /* rustdb_get_replicas */
     {.fn = 15430}, /* rustdb_get_cluster_jobs */
+    {.fn = 15440}, /* rustdb_get_distributed_transactions */
     {.fn = 15455}, /* rustdb_get_shards */
 };
 

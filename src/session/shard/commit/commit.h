@@ -25,6 +25,8 @@ void decisions_resume(Engine *e);
  */
 STATUS shard_is_settled(Ctx *cx, Engine *e, GroupId group, bool *out_settled);
 
+void commit_view_register(Registry *registry); /* rustdb_distributed_transactions */
+
 CallHandler commit_serve_prepare, commit_serve_raise, commit_serve_commit, commit_serve_resolve, commit_serve_waits;
 
 #endif

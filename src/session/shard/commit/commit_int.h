@@ -130,6 +130,9 @@ typedef struct Part {
 typedef VEC(Part) Parts;
 STATUS parts_list(Ctx *cx, Engine *e, Parts *out_parts); /* appends this group's prepared parts */
 
+/* view.c: appends what this group adds to the view. */
+STATUS view_put_rows(Ctx *cx, const Decisions *d, StrBuf *out);
+
 /* resolver.c, deadlocks.c */
 void resolver_main(void *decisions);
 void detector_main(void *decisions);

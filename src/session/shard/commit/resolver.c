@@ -61,19 +61,6 @@ static Status answer_unfinished(Ctx *cx, const Answering *a)
     return st == ST_OK ? txn_fence(cx, e->txns) : st;
 }
 
-static Status answer_list(Ctx *cx, const Answering *a)
-{
-    Parts parts = {.budget = cx->budget};
-    Status st = parts_list(cx, a->decisions->engine, &parts);
-    for (size_t i = 0; i < parts.n && st == ST_OK; i++) {
-        const Part *p = &parts.v[i];
-        st = words_append(cx, a->answer,
-                          WORDS(p->key.coordinator, p->key.term, p->key.number, p->database, (uint64_t)p->wall_us));
-    }
-    VEC_DONE(&parts);
-    return st;
-}
-
 typedef struct StateQuestion {
     GroupId group;
     GroupState state;
@@ -113,7 +100,7 @@ Status commit_serve_resolve(Session *s, Str request, StrBuf *answer)
     case RESOLVE_OUTCOMES: return answer_outcomes(&s->cx, &a);
     case RESOLVE_UNFINISHED: return answer_unfinished(&s->cx, &a);
     case RESOLVE_IS_RETIRED: return answer_is_retired(&s->cx, &a);
-    case RESOLVE_LIST: return answer_list(&s->cx, &a);
+    case RESOLVE_LIST: return view_put_rows(&s->cx, a.decisions, answer);
     default: return words_invalid(&s->cx);
     }
 }
