@@ -201,6 +201,7 @@ typedef struct Deferred {
 typedef struct DeferredMark {
     uint64_t events_end;
     size_t n_states;
+    uint64_t queued; /* the end of References.events */
 } DeferredMark;
 void deferred_init(Session *s);
 void deferred_done(Session *s);
@@ -735,6 +736,7 @@ typedef struct SessionPrivate {
     TempTables temp;
     struct Coordinator *coordinator; /* shard/remote.h; NULL until it first uses another group */
     struct Participant *participant; /* NULL unless it serves the session of another group */
+    struct ShardWrites *shard_writes; /* shard/write/write.h */
     SessionNotify *notify; /* NULL until it first listens or notifies */
 
     Notice *notices, **last_notice, *told; /* `told`: the one given out last */

@@ -4,6 +4,7 @@
 #include "os/thread.h"
 #include "session/core.h"
 #include "session/shard/link/hooks.h"
+#include "session/shard/write/write.h"
 #include "settings/undo.h"
 #include "txn/deferred.h"
 
@@ -210,6 +211,7 @@ Status frame_push(Session *s, const FrameOptions *options, Frame **out_frame)
         return err_set(&s->error, ST_STATEMENT_TOO_COMPLEX, NULL);
     }
     TRY(s->txn != NULL ? txn_write_deferred(&s->cx, s->txn) : ST_OK); /* the frame's statements may see their rows */
+    TRY(UNLIKELY(s->own->shard_writes != NULL) && !options->leaves_events ? shard_writes_send(s) : ST_OK);
     Frame *f = mem_alloc(&s->budget, sizeof *f);
     if (f == NULL) {
         return ctx_nomem(&s->cx, sizeof *f);

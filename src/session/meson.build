@@ -124,6 +124,7 @@ session_sources = files(
   'shard/seed.c',
   'shard/sequences.c',
   'shard/sizes.c',
+  'shard/write/write.c',
   'statement.c',
   'sys.c',
   'temp.c',

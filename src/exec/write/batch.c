@@ -7,6 +7,7 @@
 #include "catalog/publication.h"
 #include "exec/route/route.h"
 #include "exec/scan.h"
+#include "exec/shard/placed_rows.h"
 #include "txn/deferred.h"
 
 enum { BATCH_ARENA_BYTES = 16 * 1024 };
@@ -356,6 +357,7 @@ static STATUS generate_and_check(Batch *b)
     }
     check_not_null(b);
     TRY(check_conditions(b));
+    TRY(UNLIKELY(b->writer->here != 0) && b->kind == LOGICAL_INSERT ? placed_check_inserted(b) : ST_OK);
     return UNLIKELY(placed) && b->kind == LOGICAL_INSERT ? target_place_inserted(b) : ST_OK;
 }
 
@@ -486,6 +488,7 @@ static STATUS update(Batch *b, uint32_t i, Tid tid, TxnRowResult *out_result, Ti
             heap_value_of(batch_value(b, s->values[k]), batch_number(b, i), &r->columns[s->attributes[k]].value_type);
     }
     ASSERT(!s->keyed || old != NULL);
+    TRY(UNLIKELY(w->here != 0) && s->keyed ? placed_check_updated(b, old) : ST_OK);
     if (!s->keyed || !key_changes(b, w->keyed, old)) {
         bool no_room;
         Status st = txn_update(&w->cx, w->env->txn, r->table, &r->shape, tid, s->physical, b->new_values, s->n, b->seen,

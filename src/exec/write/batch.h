@@ -125,13 +125,16 @@ const Vector *batch_before_value(const Batch *b, uint32_t attribute);
 
 /* ---- statement_hooks.c ---- */
 
+/* The coordinator of a fragment fires them (shard/change.h). */
 static inline bool write_has_statement_hooks(const ExecEnv *env, const CatRelation *rel)
 {
     return (rel->fires.before_statement | rel->fires.after_statement | rel->fires.transition) != 0 &&
-           env->triggers != NULL;
+           env->triggers != NULL && env->inputs == NULL;
 }
 /* For a PHYSICAL_MODIFY or PHYSICAL_MERGE_INTO with such hooks: before its child is first asked, and after its last row. */
 STATUS write_statement_begins(Op *op);
 STATUS write_statement_ends(Op *op);
+/* Either of them for a change that a fragment makes. */
+STATUS write_statement_elsewhere(Op *op, const LogicalModify *change, bool before);
 
 #endif

@@ -6,7 +6,7 @@
  * numbered behind those of the generated columns, by attribute.
  */
 #include "base/try.h"
-#include "exec/write/batch.h"
+#include "exec/shard/placed_rows.h"
 
 typedef struct BatchBefore {
     const BatchSet *statement; /* what the statement itself sets */
@@ -131,6 +131,10 @@ STATUS batch_before_fire(Batch *b, bool *out_skip)
     TRY(hooks->before_row(hooks->arg, &change, &b->arena, row, out_skip));
     if (row != NULL && !*out_skip) {
         take_changes(b, row);
+    }
+    if (UNLIKELY(w->here != 0) && b->kind == LOGICAL_INSERT && !*out_skip) {
+        const uint16_t key = placed_key(w->rel)->physical;
+        return placed_check_changed(b->writer, &b->before->proposed[key], &row[key]);
     }
     return ST_OK;
 }

@@ -15,7 +15,8 @@ typedef struct ExecCapture {
      * may have overflow references. `lsn` lies in one of the change's own log records.
      */
     Status (*row)(void *arg, const CatRelation *rel, const HeapValue *old_row, const HeapValue *new_row, Lsn lsn);
-    bool *wrote_uncaptured; /* set when a row of another table changes that is not temporary */
+    bool *wrote_uncaptured;               /* set when a row of another table changes that is not temporary */
+    const struct ExecShardWrites *shards; /* shard/write_hooks.h; NULL: placements are ignored */
 } ExecCapture;
 
 #endif

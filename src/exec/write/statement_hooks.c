@@ -5,6 +5,7 @@
  * BEFORE triggers in the order INSERT, UPDATE, DELETE, and AFTER triggers in the reverse order.
  */
 #include "base/try.h"
+#include "catalog/shard/placement.h"
 #include "exec/write/batch.h"
 
 typedef struct Operations {
@@ -45,19 +46,61 @@ static void note_operations(Operations *o, const Physical *node)
     }
 }
 
-static STATUS call_hooks(Op *op, bool before)
+static void note_logical(Operations *o, const LogicalModify *m)
+{
+    const bool upserts = m->conflict != NULL && m->conflict->update;
+    const LogicalModifyColumn *set = upserts ? m->conflict->set : m->set;
+    for (uint32_t i = 0; m->merge != NULL && i < m->merge->n_whens; i++) {
+        if (m->merge->whens[i].action != NULL) {
+            note_logical(o, m->merge->whens[i].action);
+        }
+    }
+    o->events |= m->merge == NULL ? trigger_event_of(m->kind) : 0;
+    if (m->kind != LOGICAL_UPDATE && !upserts) {
+        return;
+    }
+    o->events |= TRIGGER_UPDATE;
+    for (uint32_t i = 0; i < (upserts ? m->conflict->n_set : m->n_set); i++) {
+        o->updated[set[i].attribute - 1] = true;
+    }
+    for (uint32_t i = 0; i < m->n_generated; i++) {
+        o->updated[m->generated[i].attribute - 1] = true;
+    }
+}
+
+static STATUS refuse_transition_tables(Op *op, const CatRelation *rel)
+{
+    Error *err = op->exec->cx->err;
+    const Status st = err_set(err, ST_FEATURE_NOT_SUPPORTED,
+                              "triggers with transition tables are not supported for table \"%s\", which is %s",
+                              rel->name, cat_is_distributed(rel) ? "distributed" : "in another group");
+    err_hint(err, "Use a trigger FOR EACH ROW without REFERENCING.");
+    return st;
+}
+
+/* `elsewhere` NULL: the change is that of the operator's own node. */
+static STATUS call_hooks(Op *op, const LogicalModify *elsewhere, bool before)
 {
     static const uint8_t order[] = {TRIGGER_INSERT, TRIGGER_UPDATE, TRIGGER_DELETE};
     const Physical *node = op->node;
     const ExecTriggers *hooks = op->exec->env->triggers;
-    Operations o = {.rel = node->kind == PHYSICAL_MERGE_INTO ? node->u.merge_into.relation : node->u.modify.relation};
+    Operations o = {.rel = elsewhere != NULL                   ? elsewhere->relation
+                           : node->kind == PHYSICAL_MERGE_INTO ? node->u.merge_into.relation
+                                                               : node->u.modify.relation};
     const size_t bytes = o.rel->n_columns + 1u;
     Status st = ST_OK;
     o.updated = mem_alloc0(&op->exec->budget, bytes);
     if (o.updated == NULL) {
         return ctx_nomem(op->exec->cx, bytes);
     }
-    note_operations(&o, node);
+    if (elsewhere != NULL) {
+        note_logical(&o, elsewhere);
+    } else {
+        note_operations(&o, node);
+    }
+    if ((o.rel->fires.transition & o.events) != 0 && (elsewhere != NULL || cat_is_distributed(o.rel))) {
+        st = refuse_transition_tables(op, o.rel);
+    }
     for (size_t i = 0; i < ARRAY_LEN(order) && st == ST_OK; i++) {
         const uint8_t event = order[before ? i : ARRAY_LEN(order) - 1 - i];
         const RowChange change = {
@@ -72,10 +115,15 @@ static STATUS call_hooks(Op *op, bool before)
 
 STATUS write_statement_begins(Op *op)
 {
-    return call_hooks(op, true);
+    return call_hooks(op, NULL, true);
 }
 
 STATUS write_statement_ends(Op *op)
 {
-    return call_hooks(op, false);
+    return call_hooks(op, NULL, false);
+}
+
+STATUS write_statement_elsewhere(Op *op, const LogicalModify *change, bool before)
+{
+    return call_hooks(op, change, before);
 }

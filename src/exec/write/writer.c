@@ -4,6 +4,7 @@
 #include "exec/write/writer.h"
 
 #include "base/try.h"
+#include "exec/shard/placed_rows.h"
 #include "txn/commit_queue.h"
 #include "txn/deferred.h"
 
@@ -74,8 +75,10 @@ STATUS write_open(Writer *w, const ExecEnv *env, Budget *budget, Arena *arena, c
     w->cx.arena = &w->scratch;
     if (env->capture != NULL && rel->table != NULL && rel->persistence != 't') {
         w->wrote_uncaptured = env->capture->wrote_uncaptured;
-        TRY(env->capture->wants(env->capture->arg, rel, &w->captures));
+        TRY(env->capture->wants(env->capture->arg, rel, &w->records));
     }
+    TRY(UNLIKELY(rel->placement != NULL) ? placed_open(w, keyed) : ST_OK);
+    w->captures = w->records || w->copies;
     return catalog_keys_open(&w->cx, rel, &w->keys);
 }
 
@@ -200,7 +203,12 @@ STATUS write_fill(Writer *w, bool keyed_only, Arena *arena, HeapValue *io_row)
 
 static STATUS capture_at(Writer *w, const HeapValue *old_row, const HeapValue *new_row, Lsn lsn)
 {
-    return w->env->capture->row(w->env->capture->arg, w->rel, old_row, new_row, lsn);
+    TRY(w->copies ? copies_add(w, old_row, new_row) : ST_OK);
+    if (w->records) {
+        return w->env->capture->row(w->env->capture->arg, w->rel, old_row, new_row, lsn);
+    }
+    *w->wrote_uncaptured = true;
+    return ST_OK;
 }
 
 STATUS write_capture(Writer *w, const HeapValue *old_row, const HeapValue *new_row)

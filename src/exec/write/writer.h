@@ -34,8 +34,11 @@ typedef struct Writer {
     const bool *linked;  /* ... in a foreign key of this table, or referenced by one? */
     bool tells_new,
         tells_old; /* what becomes of rows concerns foreign keys: when they are written, and when they change or go */
-    bool captures;          /* every changed row goes to env->capture */
-    bool *wrote_uncaptured; /* otherwise it sets this; NULL: nobody cares */
+    bool captures;          /* every changed row is wanted: */
+    bool records;           /* by env->capture, */
+    bool copies;            /* or for the other copies of a reference table */
+    bool *wrote_uncaptured; /* set unless it `records`; NULL: nobody cares */
+    uint32_t here;          /* of a distributed table: the group whose shards its rows must stay in; otherwise 0 */
     CatKeys keys;
     StrBuf key;
     CatEntries entries;

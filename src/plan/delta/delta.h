@@ -69,11 +69,8 @@ STATUS delta_shape(const ExprBuilder *b, const LogicalStatement *s, DeltaUse use
 /* Does the query give the same rows for the same tables at any time, in whatever order it reads them? In doubt not. */
 STATUS delta_is_repeatable(Ctx *cx, const LogicalQuery *q, bool *out_is);
 
-/* Can the events of a table be captured? */
-static inline bool delta_can_follow(const CatRelation *rel)
-{
-    return cat_is_table(rel) && rel->oid >= OID_FIRST_NORMAL && rel->persistence == 'p';
-}
+/* Can the events of a table be captured? Those of a distributed one lie in several groups. */
+bool delta_can_follow(const CatRelation *rel);
 
 typedef struct DeltaTerms {
     DeltaLeaves v[DELTA_TERMS_MAX];

@@ -4,6 +4,7 @@
 #include "base/rng.h"
 #include "base/try.h"
 #include "bind/hierarchy.h"
+#include "catalog/shard/placement.h"
 #include "os/thread.h"
 #include "plan/delta/delta.h"
 
@@ -127,12 +128,18 @@ static Status add_leaf(const Shaper *s, const DeltaLeaf *leaf)
     return ST_OK;
 }
 
+bool delta_can_follow(const CatRelation *rel)
+{
+    return cat_is_table(rel) && rel->oid >= OID_FIRST_NORMAL && rel->persistence == 'p' && !cat_is_distributed(rel);
+}
+
 static Status add_scan(const Shaper *s, const Logical *l)
 {
     const CatRelation *rel = l->u.scan.relation;
     if (!delta_can_follow(rel)) {
         const char *kind = rel->oid < OID_FIRST_NORMAL ? "system catalog"
                            : rel->persistence == 'u'   ? "unlogged table"
+                           : cat_is_distributed(rel)   ? "distributed table"
                                                        : "temporary table";
         return obstacle(s, arena_printf(s->b->arena, "%s \"%s\"", kind, rel->name));
     }

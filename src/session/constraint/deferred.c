@@ -9,6 +9,7 @@
  * D2  A constraint that has been set IMMEDIATE has no pending events.
  */
 #include "session/core.h"
+#include "session/shard/write/write.h"
 
 enum { ALL_CONSTRAINTS = 0, KEPT_STATES = 16 };
 #define NO_STATE UINT64_MAX
@@ -91,7 +92,7 @@ static bool next_pending(const Deferred *d, size_t *io_cursor, DeferredState *ou
 DeferredMark deferred_mark(const Session *s)
 {
     const Deferred *d = &s->own->deferred;
-    return (DeferredMark){.events_end = check_queue_end(&d->events), .n_states = d->states.n};
+    return (DeferredMark){.events_end = check_queue_end(&d->events), .n_states = d->states.n, .queued = check_queue_end(&s->own->references.events)};
 }
 
 void deferred_back_to(Session *s, DeferredMark mark)
@@ -288,5 +289,40 @@ Status references_set_mode(Session *s, const AstConstraintsSetStmt *stmt)
     for (uint32_t i = 0; i < stmt->constraints.count; i++) {
         TRY(find_constraints(s, AST_CAST(stmt->constraints.items[i], RangeVar, RANGE_VAR), stmt->deferred));
     }
+    TRY(s->own->shard_writes != NULL ? shard_writes_modes_set(s, !stmt->deferred) : ST_OK);
     return stmt->deferred ? ST_OK : check_immediate(s);
+}
+
+/* ---- in other groups ---- */
+
+enum { MODE_BYTES = 13 }; /* u32 constraint, u64 set_at, u8 deferred */
+
+void deferred_put_modes(const Session *s, StrBuf *out)
+{
+    const Deferred *d = &s->own->deferred;
+    uint64_t constraint, at;
+    for (size_t cursor = 0; u64map_next(&d->current, &cursor, &constraint, &at);) {
+        const DeferredState *state = &d->states.v[at];
+        char mode[MODE_BYTES];
+        store_u32(mode, state->constraint);
+        store_u64(mode + 4, state->set_at);
+        mode[12] = (char)state->deferred;
+        strbuf_append(out, mode, state->set_at != 0 ? sizeof mode : 0);
+    }
+}
+
+Status deferred_take_modes(Session *s, Str modes)
+{
+    Deferred *d = &s->own->deferred;
+    if (modes.len % MODE_BYTES != 0) {
+        return err_set(&s->error, ST_PROTOCOL_VIOLATION, "malformed modes of constraints");
+    }
+    for (size_t at = 0; at < modes.len; at += MODE_BYTES) {
+        DeferredState state = state_of(d, load_u32(modes.p + at));
+        state.set_at = load_u64(modes.p + at + 4);
+        state.deferred = modes.p[at + 12] != 0;
+        d->clock = state.set_at > d->clock ? state.set_at : d->clock;
+        TRY(state_put(s, state));
+    }
+    return check_immediate(s);
 }

@@ -14,9 +14,11 @@
  * F1 holds while the key's triggers fire. Whether they do is decided when the row is written, as in PostgreSQL.
  */
 #include "catalog/policy.h"
+#include "catalog/shard/placement.h"
 #include "catalog/trigger.h"
 #include "os/thread.h"
 #include "session/core.h"
+#include "session/shard/write/write.h"
 #include "txn/serial/serial.h"
 #include "types/text/collator.h"
 
@@ -81,22 +83,39 @@ void references_done(Session *s)
     check_queue_done(&r->events);
     deferred_done(s);
     triggers_done(s);
+    if (s->own->shard_writes != NULL) {
+        shard_writes_done(s);
+    }
 }
 
-/* Those of enclosing statements stay (R3). */
-static void forget_events(Session *s)
+/*
+ * Where the events of the statement that is under way begin (R3). A participant runs the coordinator's nested statements in one frame. It
+ * must not settle an enclosing statement's events under a savepoint, whose rollback would undo their actions and not bring them back.
+ */
+static uint64_t events_from(const Session *s)
+{
+    const Block *b = &s->own->block;
+    const bool is_guarded = UNLIKELY(s->own->participant != NULL) && b->savepoints.n > 0;
+    const uint64_t queued = is_guarded ? b->savepoints.v[b->savepoints.n - 1].deferred.queued : 0;
+    return queued > s->own->frame->events_from ? queued : s->own->frame->events_from;
+}
+
+static void forget_events(Session *s, uint64_t from)
 {
     CheckQueue *events = &s->own->references.events;
-    if (check_queue_end(events) >= s->own->frame->events_from) {
-        check_queue_cut(events, s->own->frame->events_from);
+    if (check_queue_end(events) >= from) {
+        check_queue_cut(events, from);
     }
     triggers_forget(s, s->own->frame->depth);
 }
 
 void references_back_to(Session *s, DeferredMark mark)
 {
-    forget_events(s);
+    forget_events(s, s->own->frame->events_from);
     deferred_back_to(s, mark);
+    if (s->own->shard_writes != NULL) {
+        shard_writes_back(s, false);
+    }
 }
 
 void references_end(Session *s)
@@ -104,6 +123,9 @@ void references_end(Session *s)
     check_queue_cut(&s->own->references.events, 0);
     triggers_forget(s, 0);
     deferred_back_to(s, (DeferredMark){0});
+    if (UNLIKELY(s->own->shard_writes != NULL)) {
+        shard_writes_back(s, true);
+    }
 }
 
 /* ---- keys ---- */
@@ -380,6 +402,27 @@ static bool must_record_children(const Session *s)
     return s->own->block.savepoints.n > 0 && txn_records_reads(s->txn);
 }
 
+/*
+ * Each group looks among its own rows for those that reference a row of a reference table. The lock keeps shards from moving between
+ * two of these looks. An action runs in every group, so the table's statement triggers would fire several times.
+ */
+static Status admit_distributed_child(Session *s, const CatRelation *child, char action, bool deletes)
+{
+    const uint8_t event = action == 'c' && deletes ? TRIGGER_DELETE : TRIGGER_UPDATE;
+    const bool acts = action != 'a' && action != 'r';
+    CatRelation *locked = NULL;
+    if (acts && ((child->fires.before_statement | child->fires.after_statement) & event) != 0) {
+        const Status st = err_set(&s->error, ST_FEATURE_NOT_SUPPORTED,
+                                  "the action of a foreign key cannot fire statement triggers of distributed table \"%s\"",
+                                  child->name);
+        err_hint(&s->error, "Use a trigger FOR EACH ROW, or the action NO ACTION.");
+        return st;
+    }
+    const Status st = catalog_open_oid(&s->cx, &s->view, child->oid, LOCK_ROW_SHARE, &locked);
+    catalog_release(locked);
+    return st == ST_UNDEFINED_TABLE ? ST_OK : st;
+}
+
 static Status parent_changed(Session *s, const CatRelation *rel, const CatRelation *child, const CatConstraint *c,
                              const HeapValue *old_row, const HeapValue *new_row)
 {
@@ -393,6 +436,8 @@ static Status parent_changed(Session *s, const CatRelation *rel, const CatRelati
         same_key(rel, c->ref_keys, c->n_keys, key, now)) {
         return ST_OK;
     }
+    const char action = new_row != NULL ? c->on_update : c->on_delete;
+    TRY(UNLIKELY(cat_is_distributed(child)) ? admit_distributed_child(s, child, action, new_row == NULL) : ST_OK);
     /* An action also applies to references that this UPDATE has yet to write. */
     const bool more_to_come = child->oid == rel->oid && new_row != NULL && c->on_update != 'a';
     /* An action fires the child's statement triggers even if it finds no row. */
@@ -400,7 +445,6 @@ static Status parent_changed(Session *s, const CatRelation *rel, const CatRelati
     if (!more_to_come && !observed && child->partitioning == NULL && !must_record_children(s)) {
         TRY(may_have_children(s, rel, child, c, key, &may));
     }
-    const char action = new_row != NULL ? c->on_update : c->on_delete;
     const RefEvent e = {.constraint = c->oid,
                         .child = child->oid,
                         .parent = rel->oid,
@@ -436,8 +480,11 @@ static bool stays_referenced(const CatRelation *rel, const CatConstraint *c, con
     return c->for_referenced_partition && !same_key(rel, c->ref_keys, c->n_keys, key, now);
 }
 
+/* What has become of a row beside its values. */
+typedef enum RowFate { ROW_STAYS, ROW_MOVES, ROW_IS_COPY } RowFate;
+
 static Status act_on_references(Session *s, const CatRelation *rel, const HeapValue *old_row, const HeapValue *new_row,
-                                bool moves)
+                                RowFate fate)
 {
     for (uint16_t i = 0; i < rel->n_references; i++) {
         CatRelation *child;
@@ -447,8 +494,9 @@ static Status act_on_references(Session *s, const CatRelation *rel, const HeapVa
         }
         TRY(st);
         const CatConstraint *c = constraint_of(child, rel->references[i].constraint);
-        const HeapValue *now = c != NULL && moves && !stays_referenced(rel, c, old_row, new_row) ? NULL : new_row;
-        if (c != NULL && fires(s, c, now != NULL ? CAT_FK_ON_UPDATE : CAT_FK_ON_DELETE)) {
+        const HeapValue *now = c != NULL && fate == ROW_MOVES && !stays_referenced(rel, c, old_row, new_row) ? NULL : new_row;
+        const bool is_here = fate != ROW_IS_COPY || cat_is_distributed(child); /* home acts for all others */
+        if (c != NULL && is_here && fires(s, c, now != NULL ? CAT_FK_ON_UPDATE : CAT_FK_ON_DELETE)) {
             st = parent_changed(s, rel, child, c, old_row, now);
         }
         catalog_release(child);
@@ -460,7 +508,7 @@ static Status act_on_references(Session *s, const CatRelation *rel, const HeapVa
 /* Where a table references itself, a row's own reference may follow its key: so actions come before checks, as with PostgreSQL's triggers. */
 static Status changed(Session *s, const CatRelation *rel, const HeapValue *old_row, const HeapValue *new_row)
 {
-    TRY(old_row != NULL ? act_on_references(s, rel, old_row, new_row, false) : ST_OK);
+    TRY(old_row != NULL ? act_on_references(s, rel, old_row, new_row, ROW_STAYS) : ST_OK);
     for (uint16_t i = 0; new_row != NULL && i < rel->n_constraints; i++) {
         const CatConstraint *c = &rel->constraints[i];
         if (c->type == 'f' && !c->for_referenced_partition &&
@@ -484,7 +532,16 @@ Status references_moved(void *arg, const CatRelation *rel, const HeapValue *old_
 {
     Session *s = arg;
     const ArenaMark mark = arena_mark(s->cx.arena);
-    const Status st = act_on_references(s, rel, old_row, new_row, true);
+    const Status st = act_on_references(s, rel, old_row, new_row, ROW_MOVES);
+    arena_rewind(s->cx.arena, mark);
+    return st;
+}
+
+Status references_copy_changed(void *arg, const CatRelation *rel, const HeapValue *old_row, const HeapValue *new_row)
+{
+    Session *s = arg;
+    const ArenaMark mark = arena_mark(s->cx.arena);
+    const Status st = act_on_references(s, rel, old_row, new_row, ROW_IS_COPY);
     arena_rewind(s->cx.arena, mark);
     return st;
 }
@@ -811,7 +868,7 @@ Status references_settle_event(Session *s, const RefEvent *e)
 static Status settle_all(Session *s)
 {
     References *r = &s->own->references;
-    for (uint64_t at = s->own->frame->events_from; at < check_queue_end(&r->events);) {
+    for (uint64_t at = events_from(s); at < check_queue_end(&r->events);) {
         RefEvent e;
         const ArenaMark mark = arena_mark(s->cx.arena);
         Status st = check_queue_read(s, &r->events, &at, &e);
@@ -819,13 +876,14 @@ static Status settle_all(Session *s)
         arena_rewind(s->cx.arena, mark); /* there may be millions */
         TRY(st);
     }
-    forget_events(s);
-    return ST_OK;
+    forget_events(s, events_from(s));
+    return UNLIKELY(s->own->shard_writes != NULL) ? shard_writes_settle(s) : ST_OK;
 }
 
 Status references_settle(Session *s)
 {
     References *r = &s->own->references;
+    TRY(UNLIKELY(s->own->shard_writes != NULL) ? shard_writes_settle(s) : ST_OK);
     const bool idle = check_queue_end(&r->events) <= s->own->frame->events_from && s->own->triggers.targets.n == 0;
     return idle ? ST_OK : settle_all(s);
 }

@@ -6,11 +6,13 @@
  * snapshot are searched for those as well.
  */
 #include "bind/hierarchy.h"
+#include "catalog/shard/placement.h"
 #include "exec/past.h"
 #include "feed/format.h"
 #include "feed/reader.h"
 #include "session/core.h"
 #include "session/feed/feeds.h"
+#include "session/shard/remote.h"
 
 typedef struct Comparison {
     Session *s;
@@ -48,6 +50,12 @@ static Status find_moment(Comparison *c, ExecMoment moment)
     FeedHistory history;
     if (moment.kind == MOMENT_NONE) {
         return err_set(&s->error, ST_INVALID_PARAMETER_VALUE, "parameter \"as_of\" names no moment");
+    }
+    if (cat_is_distributed(rel) || session_group(s) != GROUP_HOME) {
+        return placement_refuse(
+            &s->cx, "Each group has a history of its own. Read the past of other tables, in the home group.",
+            "cannot read %s \"%s\" as of an earlier moment in group %u",
+            cat_is_distributed(rel) ? "distributed table" : "table", rel->name, session_group(s));
     }
     TRY(feed_history(&s->cx, c->feed, &s->view, rel->oid, &history));
     if (history.window_us == 0) {

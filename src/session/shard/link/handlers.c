@@ -8,10 +8,12 @@
 #include "session/shard/seed.h"
 #include "session/shard/sequences.h"
 #include "session/shard/sizes.h"
+#include "session/shard/write/write.h"
 
 static CallHandler *const HANDLERS[CALL_KINDS] = {
     [CALL_SQL] = serve_sql,
     [CALL_PLACE] = place_serve,
+    [CALL_APPLY] = shard_apply,
     [CALL_PREPARE] = commit_serve_prepare,
     [CALL_RAISE] = commit_serve_raise,
     [CALL_COMMIT] = commit_serve_commit,

@@ -1,0 +1,19 @@
+/*
+ * exec/shard/change.h: the coordinator's part of an INSERT, UPDATE, DELETE or MERGE that a fragment runs in groups.
+ *
+ * A fragment fires no statement triggers: it may run in many groups, and many times in one. These do nothing for a fragment that only reads.
+ */
+#ifndef RDB_EXEC_SHARD_CHANGE_H
+#define RDB_EXEC_SHARD_CHANGE_H
+
+#include "exec/exec_int.h"
+#include "plan/shard/fragment.h"
+
+/* Before anything of the fragment runs: BEFORE statement triggers. 0A000 if a trigger wants transition tables. */
+STATUS shard_change_begins(Op *op, const Fragment *fragment);
+/* Once for each group, before the fragment's first start there. *out_waits: every start is to have `more_follow`. */
+STATUS shard_change_starts(Op *op, const Fragment *fragment, GroupId group, bool *out_waits);
+/* After its last row: queues AFTER statement triggers, and counts the rows that it has changed in groups other than the own. */
+STATUS shard_change_ends(Op *op, const Fragment *fragment, uint64_t changed_elsewhere);
+
+#endif

@@ -1,0 +1,37 @@
+/*
+ * exec/shard/placed_rows.h: what a Writer does for tables that have a placement. Private to exec.
+ */
+#ifndef RDB_EXEC_SHARD_PLACED_ROWS_H
+#define RDB_EXEC_SHARD_PLACED_ROWS_H
+
+#include "catalog/shard/placement.h"
+#include "exec/write/batch.h"
+
+/* ---- placed_rows.c ---- */
+
+/* Sets w->here and w->copies, and marks the distribution key in `keyed`, so that an UPDATE of it reads the old row. */
+STATUS placed_open(Writer *w, bool *keyed);
+/* These three are for a writer with `here`, and answer 0A000. New rows must belong to shards of this group, */
+STATUS placed_check_inserted(const Batch *b);
+/* and neither an UPDATE nor a BEFORE INSERT trigger may change the key. */
+STATUS placed_check_changed(Writer *w, const HeapValue *old_key, const HeapValue *new_key);
+STATUS placed_check_updated(Batch *b, const HeapValue *old_row);
+
+static inline const CatColumn *placed_key(const CatRelation *rel)
+{
+    return &rel->columns[rel->placement->key - 1];
+}
+
+/* ---- copies.c ---- */
+
+enum { CHANGE_HEAD_BYTES = 20 };
+typedef enum ValueTag { TAG_NULL, TAG_VALUE, TAG_OMITTED } CopyTag; /* in a new row, omitted is unchanged */
+
+/* For a writer that `copies`: appends a change. The rows may have overflow references. */
+STATUS copies_add(Writer *w, const HeapValue *old_row, const HeapValue *new_row);
+/* Appends all columns of a physical row. */
+STATUS copies_put_row(Writer *w, const HeapValue *row, StrBuf *out);
+/* Can the index, which has all rows, name one of them? */
+bool copies_index_names_rows(const CatIndex *x);
+
+#endif
