@@ -125,6 +125,7 @@ struct Catalog {
     CatBindIndex *bind_index;
     void *bind_arg;
     const SessionFacts *index_facts;
+    bool is_outside_home; /* shard/whole.h */
     /* following.h */
     _Atomic bool follows;
     int stale_format; /* of a follower's root file if the program's catalog is another one, else 0; set when it opens */

@@ -64,6 +64,7 @@ catalog_sources = files(
   'shard/seed/give.c',
   'shard/seed/take.c',
   'shard/seed/temporary.c',
+  'shard/whole.c',
   'statistics.c',
   'storage_row.c',
   'table.c',

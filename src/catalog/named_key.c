@@ -10,7 +10,6 @@
 
 #include "base/try.h"
 #include "catalog/catalog_int.h"
-#include "catalog/shard/oid_tape.h"
 #include "storage/seal/keyring.h"
 
 enum { PART_BYTES = 16, PARTS = sizeof(WrappedKey) / PART_BYTES, CONTEXT_BYTES = 48 };
@@ -136,7 +135,7 @@ Status catalog_create_named_key(Ctx *cx, CatView *v, Str name, SealCipher cipher
 {
     CatNamedKey key = {.cipher = cipher, .version = 1};
     ASSERT(name.len > 0 && name.len <= CAT_NAME_MAX);
-    TRY(catalog_draw_oid(cx, v, &key.id));
+    TRY(catalog_new_oid(cx, v->catalog, &key.id));
     const HeapValue row[] = {[rdb_key_id] = cat_oid(key.id),
                              [rdb_key_name] = cat_str(name),
                              [rdb_key_cipher] = cat_int4((int32_t)cipher),

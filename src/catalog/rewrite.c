@@ -15,8 +15,14 @@
 /* PostgreSQL's number of the file, which tells clients that the storage is another one. */
 static STATUS new_filenode(Ctx *cx, CatView *v, Oid oid)
 {
-    Oid node;
-    Status st = catalog_draw_oid(cx, v, &node);
+    const HeapValue key = cat_oid(oid);
+    CatRow row = {0};
+    Oid node = 0;
+    Status st = v->oid_tape != NULL ? cat_find_one(cx, v, pg_class_oid_index, &key, 1, &row) : ST_OK;
+    if (st == ST_OK) { /* one statement may renew temporary and permanent tables */
+        const bool is_temporary = row.values != NULL && row.values[pg_class_relpersistence].u8 == 't';
+        st = is_temporary ? catalog_new_oid(cx, v->catalog, &node) : catalog_draw_oid(cx, v, &node);
+    }
     return st == ST_OK ? class_update(cx, v, oid, pg_class_relfilenode, cat_oid(node)) : st;
 }
 

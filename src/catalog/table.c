@@ -436,7 +436,7 @@ static STATUS table_insert(Ctx *cx, Catalog *c, Txn *t, CatTable *tab, CatTableN
 }
 
 /* Rows that are objects of the cache are noted here, whoever changes them; relations have parts in many tables: ddl_*.c. */
-static STATUS note_object(Ctx *cx, CatView *v, CatTableNo no, const HeapValue *values, bool inserted)
+static STATUS note_object(Ctx *cx, CatView *v, CatTableNo no, const HeapValue *values, TapeWrite how)
 {
     static const struct {
         uint8_t table, kind, name;
@@ -444,8 +444,8 @@ static STATUS note_object(Ctx *cx, CatView *v, CatTableNo no, const HeapValue *v
                    {CAT_pg_authid, CAT_ROLE, pg_authid_rolname},
                    {CAT_pg_database, CAT_DATABASE, pg_database_datname},
                    {CAT_pg_type, CAT_TYPE, pg_type_typname}};
-    Status told = v->observer != NULL ? v->observer->written(v->observer, cx, no, values, inserted) : ST_OK;
-    told = told == ST_OK && v->oid_tape != NULL ? tape_note_row(cx, v, no, values, inserted) : told;
+    Status told = v->observer != NULL ? v->observer->written(v->observer, cx, no, values, how == TAPE_INSERT) : ST_OK;
+    told = told == ST_OK && v->oid_tape != NULL ? tape_note_row(cx, v, no, values, how) : told;
     if (told != ST_OK) {
         return told;
     }
@@ -469,7 +469,7 @@ static STATUS note_object(Ctx *cx, CatView *v, CatTableNo no, const HeapValue *v
 STATUS cat_insert(Ctx *cx, CatView *v, CatTableNo no, const HeapValue *values)
 {
     CatTable *tab;
-    Status st = note_object(cx, v, no, values, true);
+    Status st = note_object(cx, v, no, values, TAPE_INSERT);
     if (st == ST_OK) {
         st = view_table(cx, v, no, &tab);
     }
@@ -548,9 +548,9 @@ static STATUS update_row(Ctx *cx, CatView *v, CatTable *tab, CatTableNo no, cons
 STATUS cat_update(Ctx *cx, CatView *v, CatTableNo no, const CatRow *row, const HeapValue *values)
 {
     CatTable *tab;
-    Status st = note_object(cx, v, no, row->values, false);
+    Status st = note_object(cx, v, no, row->values, TAPE_UPDATE);
     if (st == ST_OK) {
-        st = note_object(cx, v, no, values, false);
+        st = note_object(cx, v, no, values, TAPE_UPDATE);
     }
     if (st == ST_OK) {
         st = view_table(cx, v, no, &tab);
@@ -587,7 +587,7 @@ STATUS cat_delete(Ctx *cx, CatView *v, CatTableNo no, const CatRow *row)
     CatTable *tab;
     TxnRowResult r;
     Tid tid;
-    Status st = note_object(cx, v, no, row->values, false);
+    Status st = note_object(cx, v, no, row->values, TAPE_DELETE);
     if (st == ST_OK) {
         st = view_table(cx, v, no, &tab);
     }

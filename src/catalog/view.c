@@ -6,6 +6,7 @@
 #include "catalog/collation.h"
 #include "catalog/large_object.h"
 #include "catalog/prepared.h"
+#include "catalog/shard/whole.h"
 #include "types/extensions/extension.h"
 #include "txn/give_up.h"
 
@@ -404,6 +405,9 @@ static STATUS reserve_oids(Ctx *cx, Catalog *c, CatView *v)
 STATUS catalog_new_oid(Ctx *cx, Catalog *c, Oid *out_oid)
 {
     Status st = ST_OK;
+    if (c->is_outside_home) { /* home may give the same OID to an object of all members */
+        return whole_require_home(cx, &(CatView){.catalog = c}, "creating an object");
+    }
     mutex_lock(&c->oid_mutex);
     if (c->next_oid == c->oid_end) {
         CatView v;

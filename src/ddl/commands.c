@@ -10,6 +10,7 @@
 #include "ddl/trigger/table_part.h"
 #include "ddl/range_type.h"
 #include "ddl/routine/routine_ddl.h"
+#include "ddl/shard/steps.h"
 
 /* ---- names that depend on clauses ---- */
 
@@ -163,7 +164,8 @@ static Status create_table(Session *s, const AstCreateStmt *stmt, Str text)
     Ddl d;
     char tag[TAG_BYTES];
     Status st = ddl_begin(&d, s, text, tag);
-    return ddl_end(&d, st == ST_OK ? ddl_create_table(&d, stmt) : st);
+    st = st == ST_OK ? ddl_create_table(&d, stmt) : st;
+    return ddl_end(&d, st == ST_OK ? ddl_send_new_table(&d, stmt) : st);
 }
 
 static Status create_matview(Session *s, const AstCreateTableAsStmt *stmt, Str text, char out_tag[TAG_BYTES])
@@ -176,4 +178,6 @@ static Status create_matview(Session *s, const AstCreateTableAsStmt *stmt, Str t
 const DdlOps DDL_OPS = {.create_table = create_table,
                         .create_matview = create_matview,
                         .drop_quietly = ddl_drop_quietly,
-                        .apply_stored_settings = stored_settings_apply};
+                        .apply_stored_settings = stored_settings_apply,
+                        .convert_table = ddl_convert_table,
+                        .run_step = ddl_run_step};

@@ -4,8 +4,10 @@
 #include <stdio.h>
 
 #include "catalog/role_rights.h"
+#include "catalog/shard/rules.h"
 #include "parse/parse.h"
 #include "ddl/ddl_int.h"
+#include "ddl/shard/steps.h"
 #include "session/in_use.h"
 
 /* ---- errors and texts ---- */
@@ -122,12 +124,28 @@ Status ddl_check_database(Ddl *d, const AstRangeVar *rv)
                           rv->name.p);
 }
 
+static bool may_meet_move(const Ddl *d, LockMode mode)
+{
+    return mode >= LOCK_ROW_EXCLUSIVE && definition_others(d->s) != NULL;
+}
+
+/* A definition that waited for a move with the table locked would keep everybody waiting, the move too. */
+static Status await_move(Ddl *d, Oid relation, LockMode mode)
+{
+    return may_meet_move(d, mode) ? placement_await_move(d->cx, d->v, relation) : ST_OK;
+}
+
 STATUS ddl_open(Ddl *d, const AstRangeVar *rv, LockMode mode, const CatRelation **out)
 {
     CatRelation *rel;
+    Oid oid = 0;
+    bool no_schema;
     TRY(ddl_check_database(d, rv));
+    TRY(may_meet_move(d, mode) ? ddl_lookup(d, rv->schema, rv->name, &oid, &no_schema) : ST_OK);
+    TRY(await_move(d, oid, mode));
     TRY(catalog_open_relation(d->cx, d->v, rv->schema, rv->name, mode, &rel));
-    return hold(d, rel, out);
+    TRY(hold(d, rel, out));
+    return rel->placement != NULL ? await_move(d, rel->oid, mode) : ST_OK; /* it may have been converted meanwhile */
 }
 
 /*
@@ -170,8 +188,10 @@ STATUS ddl_open_owned(Ddl *d, const AstRangeVar *rv, LockMode mode, const CatRel
 STATUS ddl_open_oid(Ddl *d, Oid oid, LockMode mode, const CatRelation **out)
 {
     CatRelation *rel;
+    TRY(await_move(d, oid, mode));
     TRY(catalog_open_oid(d->cx, d->v, oid, mode, &rel));
-    return hold(d, rel, out);
+    TRY(hold(d, rel, out));
+    return rel->placement != NULL ? await_move(d, oid, mode) : ST_OK;
 }
 
 STATUS ddl_again(Ddl *d, Oid oid, const CatRelation **out)

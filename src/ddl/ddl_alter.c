@@ -14,6 +14,7 @@
 #include "ddl/trigger/table_part.h"
 #include "ddl/partition/hierarchy.h"
 #include "ddl/shard/place.h"
+#include "ddl/shard/steps.h"
 
 typedef enum Pass {
     PASS_DROP,
@@ -127,7 +128,7 @@ STATUS ddl_add_column(Ddl *d, const CatRelation *rel, const DdlColumn *definitio
     const Oid table = rel->oid;
     DdlColumn c = *definition;
     BindDefinition value = {0};
-    HeapValue fill;
+    HeapValue fill = heap_null();
     bool filled = false;
     int16_t attnum;
     bool computed = c.serial || c.identity != NULL || c.generated != NULL;
@@ -137,7 +138,8 @@ STATUS ddl_add_column(Ddl *d, const CatRelation *rel, const DdlColumn *definitio
         TRY(bind_definition(d->cx, &d->expressions, NULL, &column, c.default_value->expr, &value));
         if (!expr_is_null_const(value.expr)) {
             c.as_new.default_text = value.text;
-            TRY(fill_value(d, rel, value.expr, &column.value_type, &fill, &filled));
+            TRY(ddl_replays(d) ? ST_OK : fill_value(d, rel, value.expr, &column.value_type, &fill, &filled));
+            TRY(ddl_agree_on_value(d, &column.value_type, &fill, &filled));
         }
     }
     bool not_null = c.as_new.not_null;
@@ -158,6 +160,8 @@ STATUS ddl_add_column(Ddl *d, const CatRelation *rel, const DdlColumn *definitio
     bool demands = false;
     TRY(domain_has_a_say(d, &rel->columns[attnum - 1], &demands));
     if ((c.as_new.default_text.len != 0 || computed || demands) && !filled) {
+        TRY(ddl_check_fill(d, rel, &rel->columns[attnum - 1]));
+        TRY(c.serial || c.identity != NULL ? ddl_lend_numbers(d, rel, attnum) : ST_OK);
         TRY(fill_by_update(d, rel, c.as_new.name));
     }
     if (not_null) {

@@ -3,6 +3,7 @@
  */
 #include "catalog/index_state.h"
 #include "ddl/index/index.h"
+#include "ddl/shard/steps.h"
 
 STATUS ddl_index_of(Ddl *d, const CatRelation *table, Str name, const CatIndex **out)
 {
@@ -79,7 +80,13 @@ static Status cluster(Ddl *d, const CatRelation *table, const CatIndex *x)
     st = st == ST_OK ? ddl_rewrite_rows(d, table, columns.p, order.p) : st;
     strbuf_done(&columns);
     strbuf_done(&order);
-    return st;
+    return st == ST_OK ? ddl_send_step(d, STEP_CLUSTER, table, &x->oid, 1) : st;
+}
+
+Status step_cluster(Ddl *d, const CatRelation *table, const uint32_t *args, uint32_t n_args)
+{
+    (void)n_args;
+    return cluster(d, table, catalog_index_of(table, args[0]));
 }
 
 static const CatIndex *marked(const CatRelation *table)

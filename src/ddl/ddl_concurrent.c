@@ -6,9 +6,11 @@
  * step at a time, and nobody who reads or writes rows ever waits for it. CONCURRENT_INDEXES.md has the protocol and its invariants C1 to C6.
  *
  * Each step is a transaction. SHARE UPDATE EXCLUSIVE, held by the session across all of them, keeps other definitions off the table.
+ * In a cluster with several groups each is a distributed transaction, in which the members repeat what home does (shard/steps.h).
  */
 #include "catalog/index_state.h"
 #include "ddl/ddl_int.h"
+#include "ddl/shard/steps.h"
 #include "lock/lock_holders.h"
 
 typedef struct Job {
@@ -22,8 +24,16 @@ typedef struct Job {
 
 /* ---- steps ---- */
 
+/* Has the other members do the same. */
+static Status repeat(const Job *j, DdlStepKind step, uint32_t first, uint32_t second)
+{
+    const uint32_t args[] = {j->table, first, second};
+    return definition_send_step(j->d->s, step, args, ARRAY_LEN(args));
+}
+
 STATUS ddl_commit(Ddl *d)
 {
+    ASSERT(!ddl_replays(d));
     session_note_definitions(d->s);
     TRY(session_commit_and_restart(d->s));
     d->exec = session_exec_env(d->s);
@@ -69,13 +79,15 @@ static Status publish(const Job *j, SysIndexPhase phase)
     LockMode mode = phase == SYS_INDEX_WAIT_BEFORE_BUILD ? LOCK_SHARE : LOCK_ACCESS_EXCLUSIVE;
     TRY(next_step(d));
     d->progress.phase = phase;
-    return lock_wait_holders(d->cx, txn_lock_owner(d->v->txn), &j->lock, mode, show_wait, d);
+    TRY(lock_wait_holders(d->cx, txn_lock_owner(d->v->txn), &j->lock, mode, show_wait, d));
+    return repeat(j, STEP_AWAIT_HOLDERS, mode, 0);
 }
 
 static Status set_states(const Job *j, CatIndexState state)
 {
     for (uint32_t i = 0; i < j->n; i++) {
         TRY(catalog_set_index_state(j->d->cx, j->d->v, j->table, j->indexes[i], state));
+        TRY(repeat(j, STEP_INDEX_STATE, j->indexes[i], state));
     }
     return ST_OK;
 }
@@ -90,7 +102,7 @@ static Status find_index(const Job *j, Oid oid, const CatRelation **out_table, c
 }
 
 /* Runs the steps with the table locked for the session, and commits the last one. */
-static Status run(Job *j, Status (*steps)(const Job *j))
+static Status run_locked(Job *j, Status (*steps)(const Job *j))
 {
     Ddl *d = j->d;
     LockOwner *owner = txn_lock_owner(d->v->txn); /* the session's: it outlives the transaction */
@@ -107,9 +119,27 @@ static Status run(Job *j, Status (*steps)(const Job *j))
     return st;
 }
 
+/* The table's shards do not move between the steps either. */
+static Status run(Job *j, Status (*steps)(const Job *j))
+{
+    Ddl *d = j->d;
+    const CatRelation *table = NULL;
+    LockOwner *owner = txn_lock_owner(d->v->txn);
+    TRY(ddl_again(d, j->table, &table));
+    if (!cat_is_distributed(table) || definition_others(d->s) == NULL) {
+        return run_locked(j, steps);
+    }
+    const LockTag colocation = catalog_colocation_tag(d->v, table->placement->colocation.id);
+    TRY(lock_acquire_session(d->cx, owner, &colocation, LOCK_SHARE, LOCK_WAIT, -1));
+    const Status st = run_locked(j, steps);
+    const bool released = lock_release_session(owner, &colocation, LOCK_SHARE);
+    ASSERT(released);
+    return st;
+}
+
 /* ---- building ---- */
 
-static Status fill(const Job *j, Oid oid)
+static Status merge(const Job *j, Oid oid)
 {
     Ddl *d = j->d;
     const CatRelation *table = NULL;
@@ -120,8 +150,14 @@ static Status fill(const Job *j, Oid oid)
     ArenaMark mark = arena_mark(d->cx->arena);
     TRY(exec_merge_index(&d->exec, table, (uint32_t)(x - table->indexes), &observer, &snapshot));
     arena_rewind(d->cx->arena, mark);
-    TRY(catalog_set_index_valid_from(d->cx, d->v, j->table, oid, snapshot));
-    return next_step(d);
+    return catalog_set_index_valid_from(d->cx, d->v, j->table, oid, snapshot);
+}
+
+static Status fill(const Job *j, Oid oid)
+{
+    TRY(merge(j, oid));
+    TRY(repeat(j, STEP_MERGE_INDEX, oid, 0));
+    return next_step(j->d);
 }
 
 /*
@@ -170,11 +206,22 @@ static Status create_steps(const Job *j)
 
 STATUS ddl_build_concurrently(Ddl *d, Oid table, Oid index)
 {
+    if (ddl_replays(d)) {
+        return ST_OK;
+    }
+    TRY(definition_send_text(d->s, (Str){0}));
     ddl_begin_progress(d, SYS_CREATE_INDEX_CONCURRENTLY, table, index);
     return run(&(Job){.d = d, .table = table, .indexes = &index, .n = 1}, create_steps);
 }
 
 /* ---- dropping ---- */
+
+static Status drop(Ddl *d, Oid oid)
+{
+    const CatRelation *index = NULL;
+    TRY(ddl_open_oid(d, oid, LOCK_ACCESS_EXCLUSIVE, &index));
+    return catalog_drop_index(d->cx, d->v, oid);
+}
 
 /* Drops indexes that the current step leaves invalid (C6). */
 static Status retire(const Job *j)
@@ -183,9 +230,8 @@ static Status retire(const Job *j)
     TRY(set_states(j, CAT_INDEX_DEAD));
     TRY(publish(j, SYS_INDEX_WAIT_BEFORE_DROP));
     for (uint32_t i = 0; i < j->n; i++) {
-        const CatRelation *index = NULL;
-        TRY(ddl_open_oid(j->d, j->indexes[i], LOCK_ACCESS_EXCLUSIVE, &index));
-        TRY(catalog_drop_index(j->d->cx, j->d->v, index->oid));
+        TRY(drop(j->d, j->indexes[i]));
+        TRY(repeat(j, STEP_DROP_INDEX, j->indexes[i], 0));
     }
     return ST_OK;
 }
@@ -275,11 +321,13 @@ static Status rebuild_steps(const Job *j)
 {
     for (uint32_t i = 0; i < j->n; i++) {
         TRY(create_copy(j, j->originals[i], &j->indexes[i]));
+        TRY(repeat(j, STEP_COPY_INDEX, j->originals[i], 0));
         ddl_begin_progress(j->d, SYS_REINDEX_CONCURRENTLY, j->table, j->indexes[i]);
     }
     TRY(build(j));
     for (uint32_t i = 0; i < j->n; i++) {
         TRY(swap(j, j->originals[i], j->indexes[i]));
+        TRY(repeat(j, STEP_SWAP_INDEX, j->originals[i], j->indexes[i]));
     }
     return retire(j);
 }
@@ -288,4 +336,50 @@ STATUS ddl_rebuild_concurrently(Ddl *d, Oid table, const Oid *indexes, uint32_t 
 {
     Job j = {.d = d, .table = table, .indexes = ARENA_ARRAY(d->cx->arena, Oid, n), .originals = indexes, .n = n};
     return j.indexes != NULL ? run(&j, rebuild_steps) : ctx_nomem(d->cx, n * sizeof *j.indexes);
+}
+
+/* ---- in the other members ---- */
+
+Status step_index_state(Ddl *d, const CatRelation *table, const uint32_t *args, uint32_t n_args)
+{
+    (void)n_args;
+    return args[1] <= CAT_INDEX_VALID
+ ? catalog_set_index_state(d->cx, d->v, table->oid, args[0], (CatIndexState)args[1]) : tape_diverged(d->cx);
+}
+
+Status step_await_holders(Ddl *d, const CatRelation *table, const uint32_t *args, uint32_t n_args)
+{
+    const LockTag tag = lock_tag_table(d->v->database, table->oid);
+    const LockMode mode = args[0] == LOCK_SHARE ? LOCK_SHARE : LOCK_ACCESS_EXCLUSIVE;
+    (void)n_args;
+    txn_statement_end(d->v->txn); /* see begin_step */
+    const Status st = lock_wait_holders(d->cx, txn_lock_owner(d->v->txn), &tag, mode, show_wait, d);
+    txn_statement(d->v->txn);
+    return st;
+}
+
+Status step_merge_index(Ddl *d, const CatRelation *table, const uint32_t *args, uint32_t n_args)
+{
+    (void)n_args;
+    return merge(&(Job){.d = d, .table = table->oid}, args[0]);
+}
+
+Status step_copy_index(Ddl *d, const CatRelation *table, const uint32_t *args, uint32_t n_args)
+{
+    Oid copy = 0;
+    (void)n_args;
+    return create_copy(&(Job){.d = d, .table = table->oid}, args[0], &copy);
+}
+
+Status step_swap_index(Ddl *d, const CatRelation *table, const uint32_t *args, uint32_t n_args)
+{
+    (void)n_args;
+    return swap(&(Job){.d = d, .table = table->oid}, args[0], args[1]);
+}
+
+Status step_drop_index(Ddl *d, const CatRelation *table, const uint32_t *args, uint32_t n_args)
+{
+    (void)table;
+    (void)n_args;
+    return drop(d, args[0]);
 }

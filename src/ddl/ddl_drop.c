@@ -4,6 +4,7 @@
 #include "ddl/ddl_int.h"
 #include "ddl/history.h"
 #include "ddl/partition/hierarchy.h"
+#include "ddl/shard/steps.h"
 #include "session/trigger/truncate.h"
 
 typedef struct ObjectName {
@@ -126,8 +127,10 @@ static Status find_all_and_drop(Ddl *d, const AstDropStmt *q, FindObject *find)
     for (uint32_t i = 0; i < q->objects.count; i++) {
         ObjectName n;
         CatAddress a = {0};
+        bool skips = false;
         TRY(read_name(d, q->objects.items[i], &n));
-        TRY(find(d, q, &n, &a));
+        TRY(q->kind != AST_OBJECT_SCHEMA && !q->concurrent ? ddl_skips_temporary(d, n.schema, n.name, &skips) : ST_OK);
+        TRY(skips ? ST_OK : find(d, q, &n, &a));
         if (a.oid != 0) {
             found[n_found++] = a;
         }
@@ -360,11 +363,16 @@ static Status truncate(Ddl *d, const AstTruncateStmt *q, Emptied *e)
     for (uint32_t i = 0; i < q->relations.count; i++) {
         const CatRelation *rel = NULL;
         const AstRangeVar *rv = AST_CAST(q->relations.items[i], RangeVar, RANGE_VAR);
+        bool skips = false;
+        TRY(ddl_skips_temporary(d, rv->schema, rv->name, &skips));
+        if (skips) {
+            continue;
+        }
         TRY(open_to_truncate(d, rv, &rel));
         TRY(add_with_children(d, e, rel, rv->inherit));
     }
     TRY(add_referencing(d, e, q->behavior == AST_DROP_CASCADE));
-    TRY(triggers_truncate(d->s, e->v, e->n, true));
+    TRY(ddl_replays(d) ? ST_OK : triggers_truncate(d->s, e->v, e->n, true));
     TRY(capture_truncating(d->s, e->v, e->n,
                            (q->behavior == AST_DROP_CASCADE ? FEED_CASCADE : 0u) |
                                (q->restart_identity ? FEED_RESTART_IDENTITY : 0u)));
@@ -372,7 +380,8 @@ static Status truncate(Ddl *d, const AstTruncateStmt *q, Emptied *e)
         TRY(q->restart_identity ? ddl_restart_sequences(d, e->v[i]->oid) : ST_OK);
         TRY(e->v[i]->partitioning == NULL ? catalog_truncate(d->cx, d->v, e->v[i]->oid) : ST_OK);
     }
-    return triggers_truncate(d->s, e->v, e->n, false);
+    TRY(definition_send_text(d->s, (Str){0})); /* the triggers, which only home fires, find all groups emptied */
+    return ddl_replays(d) ? ST_OK : triggers_truncate(d->s, e->v, e->n, false);
 }
 
 STATUS ddl_truncate(Ddl *d, const AstTruncateStmt *q)

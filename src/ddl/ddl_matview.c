@@ -12,6 +12,7 @@
 #include <stdio.h>
 
 #include "catalog/projection.h"
+#include "catalog/shard/oid_tape.h"
 #include "ddl/ddl_int.h"
 #include "ddl/history.h"
 #include "session/projection/projection.h"
@@ -57,6 +58,10 @@ static Status fill_view(Ddl *d, Oid oid, bool again, uint64_t *out_rows)
     bool incremental = false;
     TRY(is_incremental(d, oid, &incremental));
     TRY(catalog_set_relation(d->cx, d->v, oid, pg_class_relispopulated, cat_bool(true)));
+    if (tape_replays(d->v)) { /* only home has its rows */
+        *out_rows = 0;
+        return ST_OK;
+    }
     TRY(ddl_again(d, oid, &rel));
     TRY(ddl_full_name(d, rel, &name));
     txn_insert_for_all(d->v->txn, again ? rel->table : NULL);

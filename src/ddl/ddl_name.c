@@ -3,6 +3,7 @@
  */
 #include <stdio.h>
 
+#include "catalog/shard/oid_tape.h"
 #include "ddl/ddl_int.h"
 
 /* name1_name2_label: the longer one of the first two loses bytes, at character boundaries, until all fit. */
@@ -75,13 +76,14 @@ STATUS ddl_choose_next_name(Ddl *d, Oid schema, const char *name1, const char *n
     /* Ends: there are fewer names than numbers; each round is an index lookup, and can be interrupted. */
     for (;;) {
         const unsigned number = (*io_number)++;
-        bool taken;
+        bool taken = false;
         (void)snprintf(numbered, sizeof numbered, number == 0 ? "%s" : "%s%u", label, number);
         *out = make_name(name1, name2, numbered, name);
-        TRY(is_taken(d, schema, *out, use, &taken));
+        TRY(tape_replays(d->v) ? ST_OK : is_taken(d, schema, *out, use, &taken));
         if (!taken) {
             out->p = arena_strndup(d->cx->arena, out->p, out->len);
-            return out->p != NULL ? ST_OK : ctx_nomem(d->cx, out->len);
+            TRY(out->p != NULL ? tape_agree_text(d->cx, d->v, out) : ctx_nomem(d->cx, out->len));
+            return out->len <= CAT_NAME_MAX ? ST_OK : tape_diverged(d->cx);
         }
         TRY(ctx_poll(d->cx));
     }

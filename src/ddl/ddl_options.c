@@ -9,6 +9,7 @@
 #include <math.h>
 #include <stdlib.h>
 
+#include "catalog/shard/oid_tape.h"
 #include "ddl/index/index.h"
 #include "ddl/history.h"
 #include "ddl/shard/place.h"
@@ -301,7 +302,7 @@ STATUS ddl_set_options(Ddl *d, Oid relation, char kind, const AstList *options, 
     TRY(changed_options(d, &row, pg_class_reloptions, kind, options, reset, &value));
     TRY(kind == 'm' ? ddl_refuse_placement_options(d, kind, options) : ST_OK);
     TRY(kind == 'r' || kind == 'm' ? ddl_set_history(d, relation, options, reset) : ST_OK);
-    TRY(kind == 'm' ? set_incremental(d, relation, options, reset) : ST_OK);
+    TRY(kind == 'm' && !tape_replays(d->v) ? set_incremental(d, relation, options, reset) : ST_OK);
     return catalog_set_relation(d->cx, d->v, relation, pg_class_reloptions, value);
 }
 

@@ -6,6 +6,7 @@
  */
 #include "catalog/index_state.h"
 #include "ddl/ddl_int.h"
+#include "ddl/shard/steps.h"
 #include "session/in_use.h"
 
 typedef struct Reindex {
@@ -54,10 +55,17 @@ static Status rebuild_exclusively(const Reindex *r, const CatRelation *table, Oi
     TRY(catalog_reset_index(d->cx, d->v, index));
     TRY(catalog_set_index_state(d->cx, d->v, table->oid, index, CAT_INDEX_VALID));
     TRY(ddl_fill_index(d, table->oid, index));
+    TRY(ddl_send_step(d, STEP_REINDEX, table, &index, 1));
     if (r->verbose) {
         session_notice(d->s, "INFO", ST_OK, NULL, "index \"%s\" was reindexed", rel->name);
     }
     return ST_OK;
+}
+
+Status step_reindex(Ddl *d, const CatRelation *table, const uint32_t *args, uint32_t n_args)
+{
+    (void)n_args;
+    return rebuild_exclusively(&(Reindex){.d = d}, table, args[0]);
 }
 
 static Status rebuild(const Reindex *r, const CatRelation *table, const Oid *indexes, uint32_t n)

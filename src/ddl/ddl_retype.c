@@ -12,6 +12,7 @@
 #include "ddl/history.h"
 #include "parse/parse.h"
 #include "ddl/index/index.h"
+#include "ddl/shard/steps.h"
 
 typedef struct Change {
     const AstColumnDef *def;
@@ -220,6 +221,7 @@ static Status read_change(Retype *r, const AstAlterTableCmd *cmd)
     c->now.collation = c->as_new.collation != 0 ? c->as_new.collation : t.collation;
     TRY(catalog_value_type(d->cx, d->v, c->now.type, c->now.typmod, &c->now.value_type));
     TRY(read_value(r, c));
+    TRY(ddl_check_same_everywhere(d, r->old, c->value.expr));
     TRY(read_default(r, c));
     r->n++;
     r->rewrites |= c->rewrites;

@@ -5,6 +5,7 @@
 
 #include "session/core.h"
 #include "session/replica/replica_int.h"
+#include "session/shard/define/definition.h"
 #include "session/trigger/event_trigger.h"
 
 /* ---- names ---- */
@@ -122,11 +123,28 @@ static const char *definition_name(Session *s, const AstNode *tree, char tag[sta
     return tag;
 }
 
-/* Whatever ran may have changed what names mean, for this session now, for others when it commits. */
-static Status define(Session *s, Portal *p, AstNode *tree, const PlanShower *shower)
+/* Whatever ran in the frame may have changed what names mean, for this session now, for others when it commits. */
+static Status end_definition(Session *s, Frame *frame, size_t unsettled, Status st)
+{
+    Block *b = &s->own->block;
+    st = frame_pop(frame, capture_after_definition(s, unsettled, st));
+    source_cache_clear(s);
+    s->own->routines.is_stale = s->own->names_are_old = b->defined = true;
+    b->serial++;
+    return st;
+}
+
+Status command_define_with(Session *s, Status (*run)(Session *s, void *arg), void *arg)
+{
+    Frame *frame;
+    TRY(frame_push(s, &(FrameOptions){.defines = true}, &frame));
+    const size_t unsettled = capture_before_definition(s);
+    return end_definition(s, frame, unsettled, run(s, arg));
+}
+
+static Status define_here(Session *s, Portal *p, AstNode *tree, const PlanShower *shower)
 {
     const CommandDef *c = command_of(s, tree);
-    Block *b = &s->own->block;
     Frame *frame;
     const bool runs_query = tree->tag == AST_CREATE_TABLE_AS_STMT || tree->tag == AST_SELECT_STMT;
     TRY(frame_push(s, &(FrameOptions){.defines = !runs_query}, &frame));
@@ -135,12 +153,15 @@ static Status define(Session *s, Portal *p, AstNode *tree, const PlanShower *sho
         frame->tables = frame->parent->tables;
     }
     const size_t unsettled = capture_before_definition(s);
-    Status st = shower != NULL ? create_as_run(s, p, tree, shower) : c->run(s, p, tree);
-    st = frame_pop(frame, capture_after_definition(s, unsettled, st));
-    source_cache_clear(s);
-    s->own->routines.is_stale = s->own->names_are_old = b->defined = true;
-    b->serial++;
-    return st;
+    const Status st = shower != NULL ? create_as_run(s, p, tree, shower) : c->run(s, p, tree);
+    return end_definition(s, frame, unsettled, st);
+}
+
+static Status define(Session *s, Portal *p, AstNode *tree, const char *name, const PlanShower *shower)
+{
+    Definition definition;
+    const Status st = definition_begin(s, name, tree, p->statement->text, &definition);
+    return definition_end(&definition, st == ST_OK ? define_here(s, p, tree, shower) : st);
 }
 
 Status command_define(Session *s, Portal *p, AstNode *tree, const PlanShower *shower)
@@ -160,7 +181,7 @@ Status command_define(Session *s, Portal *p, AstNode *tree, const PlanShower *sh
     TRY(session_prepare(s));
     TRY(block_statement(s, p));
     Status st = event_triggers_begin(s, tree, name, &events);
-    st = st == ST_OK ? define(s, p, tree, shower) : st;
+    st = st == ST_OK ? define(s, p, tree, name, shower) : st;
     return events != NULL ? event_triggers_end(events, st) : st;
 }
 

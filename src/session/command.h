@@ -51,6 +51,15 @@ typedef struct CopyOps {
     void (*free)(Copy *c); /* at any point */
 } CopyOps;
 
+/* What rustdb_distribute and its kin are asked to do. */
+typedef enum TablePlace { PLACE_IN_HOME, PLACE_IN_SHARDS, PLACE_EVERYWHERE } TablePlace;
+typedef struct TableConversion {
+    Oid table;
+    TablePlace to;
+    Str key; /* of PLACE_IN_SHARDS: the column, and the number of shards as it was given */
+    int32_t n_shards;
+} TableConversion;
+
 /* Definitions that the session needs for its own work. `text` is what the locations in `stmt` point into. */
 typedef struct DdlOps {
     Status (*create_table)(Session *s, const AstCreateStmt *stmt, Str text);
@@ -59,6 +68,9 @@ typedef struct DdlOps {
     Status (*drop_quietly)(Session *s, CatAddress object);
     /* Applies ALTER ROLE SET and ALTER DATABASE SET at login, in a transaction. */
     Status (*apply_stored_settings)(Session *s, Oid database, Oid role);
+    /* These two run as definitions (shard/define/definition.h). */
+    Status (*convert_table)(Session *s, const TableConversion *conversion);
+    Status (*run_step)(Session *s, uint32_t step, const uint32_t *args, uint32_t n_args);
 } DdlOps;
 
 typedef struct SessionModules {

@@ -166,6 +166,7 @@ void frames_abandon(Session *s)
         s->cx.arena = &s->own->scratch; /* the outer arena may have been on the stack that was left */
     }
     s->own->defined.n = 0;
+    s->view.oid_tape = NULL;
     for (Portal *p = s->own->all_portals; p != NULL; p = p->next) {
         p->active = p->pinned = false;
     }

@@ -2,6 +2,7 @@
  * session/notice.c: notices wait here until the protocol fetches them.
  */
 #include "session/shard/link/hooks.h"
+#include "catalog/shard/oid_tape.h"
 
 /* More at a time are dropped. The engine's own repeat themselves; those of routines may be all that a client wants. */
 enum { NOTICES_MAX = 1000, ROUTINE_NOTICES_MAX = 100000 };
@@ -51,7 +52,7 @@ void session_notice(Session *s, const char *severity, Status code, const char *d
 {
     Error notice;
     va_list ap;
-    if (!is_wanted(s, severity, NOTICES_MAX)) {
+    if (tape_replays(&s->view) || !is_wanted(s, severity, NOTICES_MAX)) { /* home has said it already */
         return;
     }
     err_clear(&notice);

@@ -1,6 +1,7 @@
 /*
  * session/query.c: services for definitions and COPY (services.h).
  */
+#include "catalog/shard/oid_tape.h"
 #include "session/core.h"
 #include "session/resources/sizing.h"
 #include "txn/serial/serial.h"
@@ -82,6 +83,9 @@ Status session_must_be_superuser(Session *s, const char *text)
 Status session_prevent_block(Session *s, const char *command)
 {
     const Block *b = &s->own->block;
+    if (tape_replays(&s->view)) { /* home has asked, and commits for all members */
+        return ST_OK;
+    }
     if (b->state == BLOCK_NONE && s->own->frame->in_routine) {
         return err_set(&s->error, ST_ACTIVE_SQL_TRANSACTION, "%s cannot be executed from a function", command);
     }

@@ -225,6 +225,7 @@ Status block_commit(Session *s, const Portal *keep)
         participant_close_runs(s);
     }
     held = held == ST_OK && UNLIKELY(own->coordinator != NULL) ? remote_before_commit(s, &is_shared) : held;
+    own->capture.wrote_uncaptured |= is_shared && remote_has_written(s); /* its events here are only a part */
     held = held == ST_OK ? capture_before_commit(s) : held;
     held = held == ST_OK ? audit_before_commit(s) : held;
     held = held == ST_OK && UNLIKELY(own->notify != NULL) ? notify_before_commit(s) : held;

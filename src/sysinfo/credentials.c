@@ -9,6 +9,7 @@
 #include "auth/bans.h"
 #include "catalog/credentials.h"
 #include "catalog/role_rights.h"
+#include "catalog/shard/whole.h"
 #include "os/cidr.h"
 #include "sysinfo/sysinfo_int.h"
 #include "types/datetime/datetime.h"
@@ -54,6 +55,7 @@ static Status must_be_administrator(const SysRow *r, const char *function)
 
 static Status must_be_writable(const SysRow *r, const char *function)
 {
+    TRY(whole_require_home(r->cx, r->view, "a token"));
     return *r->session->read_only ? err_set(r->cx->err, ST_READ_ONLY_SQL_TRANSACTION,
                                             "cannot execute %s() in a read-only transaction", function)
                                   : ST_OK;
@@ -167,6 +169,7 @@ static Status get_tokens(FnCtx *fx, SrfState *state, const void *const *values)
     Listing listing = {.state = state};
     (void)values;
     TRY(sys_begin(fx, &listing.row));
+    TRY(whole_require_home(listing.row.cx, listing.row.view, "a token"));
     return catalog_each_token(listing.row.cx, listing.row.view, add_token, &listing);
 }
 

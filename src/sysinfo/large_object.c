@@ -8,6 +8,7 @@
 #include <inttypes.h>
 
 #include "catalog/role_rights.h"
+#include "catalog/shard/whole.h"
 #include "sysinfo/sysinfo_int.h"
 
 enum { MODE_WRITE = 0x20000, MODE_READ = 0x40000 }; /* INV_WRITE and INV_READ of libpq */
@@ -17,6 +18,7 @@ enum { FROM_START, FROM_OFFSET, FROM_END };
 
 static Status may_write(SysRow *r, const char *function)
 {
+    TRY(whole_require_home(r->cx, r->view, "a large object"));
     return r->session->read_only != NULL && *r->session->read_only
                ? err_set(r->cx->err, ST_READ_ONLY_SQL_TRANSACTION, "cannot execute %s in a read-only transaction",
                          function)

@@ -4,6 +4,7 @@
 #include <math.h>
 
 #include "access/usage.h"
+#include "catalog/shard/whole.h"
 #include "storage/page.h"
 #include "sysinfo/sysinfo_int.h"
 #include "types/extensions/extension.h"
@@ -49,6 +50,9 @@ static Status usage_of(FnCtx *fx, const void *argument, bool needs_index, PageUs
     *out = (PageUsage){0};
     TRY(sys_begin(fx, &r));
     Status st = open_storage(&r, argument, needs_index, &table, &object);
+    st = st == ST_OK ? whole_require_table(r.cx, r.view, table, "pgstattuple",
+                                           "Use pg_total_relation_size() or the view rustdb_shards.")
+                     : st;
     st = st == ST_OK ? page_usage(fx->cx, object, out) : st;
     catalog_release(table);
     return st;

@@ -53,6 +53,7 @@ txn_sources = files(
   'serial/read_set.c',
   'serial/spans.c',
   'serial/validate.c',
+  'shared/birth.c',
   'shared/count.c',
   'shared/marks.c',
   'stress/follower.c',

@@ -57,6 +57,7 @@ wire_scripts = [
   'test_setting_classes',
   'test_settings',
   'test_shard_moves',
+  'test_shard_definitions',
   'test_shard_tables',
   'test_snapshots',
   'test_stat_statements',

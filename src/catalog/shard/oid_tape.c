@@ -130,7 +130,7 @@ static Status is_permanent_schema(Ctx *cx, CatView *v, Oid schema, bool *out_is)
 static Status is_permanent_object(Ctx *cx, CatView *v, Oid class_id, const HeapValue *oid, bool *out_is)
 {
     CatRow row;
-    *out_is = true;
+    *out_is = class_id != cat_table_defs[CAT_pg_largeobject].oid;
     if (class_id == cat_table_defs[CAT_pg_trigger].oid || class_id == cat_table_defs[CAT_pg_policy].oid) {
         const bool is_trigger = class_id == cat_table_defs[CAT_pg_trigger].oid;
         TRY(cat_find_one(cx, v, is_trigger ? pg_trigger_oid_index : pg_policy_oid_index, oid, 1, &row));
@@ -164,13 +164,14 @@ static Status is_permanent_row(Ctx *cx, CatView *v, CatTableNo table, const Heap
     case CAT_pg_description:
         return is_permanent_object(cx, v, cat_get_oid(&row[pg_description_classoid]), &row[pg_description_objoid],
                                    out_is);
-    case CAT_pg_depend:
-        return is_permanent_object(cx, v, cat_get_oid(&row[pg_depend_classid]), &row[pg_depend_objid], out_is);
-    case CAT_pg_statistic: /* each group has its own of these, or they come with a row that counts */
+    case CAT_pg_largeobject: /* only home has large objects, and each group has its own statistics */
+    case CAT_pg_largeobject_metadata:
+    case CAT_pg_statistic:
     case CAT_pg_statistic_ext_data:
-    case CAT_rdb_enum:
-    case CAT_rdb_storage: *out_is = false; return ST_OK;
-    default: *out_is = true; return ST_OK;
+    case CAT_pg_depend: *out_is = false; return ST_OK;
+    default: /* what a definition writes into pg_depend or a private table comes with a row that counts */
+        *out_is = strncmp(cat_table_defs[table].name, "pg_", strlen("pg_")) == 0;
+        return ST_OK;
     }
 }
 
@@ -184,7 +185,7 @@ static uint64_t digest_of(const HeapValue *row)
     return h;
 }
 
-Status tape_note_row(Ctx *cx, CatView *v, CatTableNo table, const HeapValue *row, bool inserted)
+Status tape_note_row(Ctx *cx, CatView *v, CatTableNo table, const HeapValue *row, TapeWrite how)
 {
     OidTape *tape = v->oid_tape;
     for (size_t i = 0; i < ARRAY_LEN(SCHEMA_OBJECTS); i++) {
@@ -196,7 +197,8 @@ Status tape_note_row(Ctx *cx, CatView *v, CatTableNo table, const HeapValue *row
                 ? is_permanent_schema(cx, v, cat_get_oid(&row[SCHEMA_OBJECTS[i].schema]), &is_permanent)
                 : ST_OK);
         tape->wrote_permanent |= is_permanent;
-        tape->digest += is_permanent && inserted ? digest_of(row) : 0;
+        tape->made_temporary |= !is_permanent && how == TAPE_INSERT;
+        tape->digest += is_permanent && how != TAPE_UPDATE ? digest_of(row) + how : 0;
         return ST_OK;
     }
     return tape->wrote_permanent ? ST_OK : is_permanent_row(cx, v, table, row, &tape->wrote_permanent);

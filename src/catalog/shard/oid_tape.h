@@ -13,10 +13,12 @@
 /* CatView.oid_tape. */
 typedef struct OidTape {
     bool replays;
-    StrBuf recorded;      /* in home */
-    Str left;             /* in a member: what it has not taken yet */
+    StrBuf recorded;   /* in home */
+    Str left;          /* in a member: what it has not taken yet */
+    Oid lent_sequence; /* in a member: a new one, of which home has set numbers aside for this group's copy to give */
     bool wrote_permanent; /* the definition has written a catalog row of an object that is not temporary */
-    uint64_t digest;      /* of the OIDs and names of the permanent objects that it has created */
+    bool made_temporary;  /* it has created a temporary object */
+    uint64_t digest;      /* of the OIDs and names of the permanent objects that it has created and dropped */
 } OidTape;
 
 static inline bool tape_replays(const CatView *v)
@@ -34,7 +36,8 @@ Status tape_diverged(Ctx *cx);
 /* catalog_new_oid for an object that all members have. */
 STATUS catalog_draw_oid(Ctx *cx, CatView *v, Oid *out_oid);
 
-/* For table.c: a row is about to be inserted, updated or deleted. */
-STATUS tape_note_row(Ctx *cx, CatView *v, CatTableNo table, const HeapValue *row, bool inserted);
+/* For table.c: a row is about to be written. */
+typedef enum TapeWrite { TAPE_INSERT, TAPE_UPDATE, TAPE_DELETE } TapeWrite;
+STATUS tape_note_row(Ctx *cx, CatView *v, CatTableNo table, const HeapValue *row, TapeWrite how);
 
 #endif

@@ -9,6 +9,8 @@
 #include "catalog/routine.h"
 #include "catalog/shard/oid_tape.h"
 #include "catalog/shard/placement_int.h"
+#include "catalog/shard/rules.h"
+#include "txn/shared/birth.h"
 
 enum { NO_COLOCATION = 0 }; /* of reference tables; its lock is held while a colocation is created */
 
@@ -140,7 +142,7 @@ static Status refuse_strays(Ctx *cx, CatView *v, uint32_t colocation)
     return st;
 }
 
-Status placement_await_move(Ctx *cx, CatView *v, Oid relation, LockWait wait)
+Status placement_await_move(Ctx *cx, CatView *v, Oid relation)
 {
     const HeapValue key = cat_oid(relation);
     CatRow row;
@@ -149,7 +151,7 @@ Status placement_await_move(Ctx *cx, CatView *v, Oid relation, LockWait wait)
     if (colocation == NO_COLOCATION) {
         return ST_OK;
     }
-    TRY(lock_colocation(cx, v, colocation, LOCK_SHARE, wait));
+    TRY(catalog_lock_colocation(cx, v, colocation, false));
     return refuse_strays(cx, v, colocation);
 }
 
@@ -337,6 +339,26 @@ Status catalog_unplace_table(Ctx *cx, CatView *v, const CatRelation *rel)
     return show_options(cx, v, rel->oid, NULL, 0);
 }
 
+/* The timestamp of the commit is not known yet. So the storage only gets a mark, and the row in rdb_placement tells the time. */
+Status catalog_note_rows_moved(Ctx *cx, CatView *v, Oid table)
+{
+    StorageRow storage;
+    TRY(storage_find(cx, v, v->database, table, &storage));
+    return storage_replace(cx, v, &storage, &storage.storage, (Ts){1}, &storage.shape);
+}
+
+static Status raise_valid_from(Ctx *cx, CatView *v, Oid table, Tid placement_row, Ts *io_valid_from)
+{
+    StorageRow storage;
+    CatTable *placements = NULL;
+    Ts birth = TS_NONE;
+    TRY(storage_find(cx, v, v->database, table, &storage));
+    TRY(table_handles(cx, v->catalog, v->db, CAT_rdb_placement, &placements));
+    TRY(storage.valid_from.v != 0 ? txn_row_birth(cx, v->txn, placements->heap, placement_row, &birth) : ST_OK);
+    *io_valid_from = birth.v > io_valid_from->v ? birth : *io_valid_from;
+    return ST_OK;
+}
+
 static Status has_placement_option(Ctx *cx, const HeapValue *class_row, bool *out_has)
 {
     const char **entries = NULL;
@@ -367,12 +389,12 @@ Status placement_load(Ctx *cx, CatView *v, Arena *arena, CatRelation *rel, const
     placement->is_reference = colocation == NO_COLOCATION;
     placement->key = (int16_t)row.values[rdb_placement_attnum].u16;
     rel->placement = placement;
-    if (placement->is_reference) {
-        return ST_OK;
+    if (!placement->is_reference) {
+        TRY(find_colocation(cx, v, colocation, &map));
+        if (map.values == NULL || placement->key < 1 || placement->key > rel->n_columns) {
+            return damaged(cx, colocation);
+        }
+        TRY(read_colocation(cx, arena, map.values, &placement->colocation));
     }
-    TRY(find_colocation(cx, v, colocation, &map));
-    if (map.values == NULL || placement->key < 1 || placement->key > rel->n_columns) {
-        return damaged(cx, colocation);
-    }
-    return read_colocation(cx, arena, map.values, &placement->colocation);
+    return raise_valid_from(cx, v, rel->oid, row.tid, &placement->colocation.valid_from);
 }

@@ -12,8 +12,6 @@ STATUS placement_load(Ctx *cx, CatView *v, Arena *arena, CatRelation *rel, const
 STATUS placement_forget(Ctx *cx, CatView *v, const CatRelation *rel);
 /* A column is about to get another name. */
 STATUS placement_rename_column(Ctx *cx, CatView *v, const CatRelation *rel, int16_t attnum, Str name);
-/* Before and after a definition locks a relation in home: it waits here for a move of the relation's shards. */
-STATUS placement_await_move(Ctx *cx, CatView *v, Oid relation, LockWait wait);
 
 /* 0A000 if the column is the table's key. `action` is a verb, such as "drop". */
 STATUS placement_keep_key(Ctx *cx, CatView *v, Oid table, int16_t attnum, const char *action);

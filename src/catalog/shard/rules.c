@@ -5,6 +5,7 @@
 
 #include "base/try.h"
 #include "catalog/shard/placement_int.h"
+#include "catalog/trigger.h"
 #include "types/text/collator.h"
 
 Status placement_refuse(Ctx *cx, const char *hint, const char *fmt, ...)
@@ -117,6 +118,23 @@ static Status check_index(Ctx *cx, const CatRelation *rel, const CatIndex *index
                             index->name, rel->name, key_of(rel)->name);
 }
 
+/* Each group would give them only its own rows. */
+static Status check_observers(Ctx *cx, const CatRelation *rel)
+{
+    for (unsigned i = 0; i < rel->n_triggers; i++) {
+        const CatTrigger *t = &rel->triggers[i];
+        if (t->old_table != NULL || t->new_table != NULL) {
+            return placement_refuse(cx, "Use a trigger FOR EACH ROW without REFERENCING.",
+                                    "trigger \"%s\" of distributed table \"%s\" cannot have transition tables", t->name,
+                                    rel->name);
+        }
+    }
+    return rel->publishing == NULL
+               ? ST_OK
+               : placement_refuse(cx, "Publish only home tables and reference tables, by naming them.",
+                                  "distributed table \"%s\" cannot be part of a publication", rel->name);
+}
+
 Status placement_check_table(Ctx *cx, CatView *v, const CatRelation *rel)
 {
     if (rel->placement == NULL) {
@@ -136,7 +154,7 @@ Status placement_check_table(Ctx *cx, CatView *v, const CatRelation *rel)
     for (unsigned i = 0; i < rel->n_indexes; i++) {
         TRY(check_index(cx, rel, &rel->indexes[i]));
     }
-    return ST_OK;
+    return check_observers(cx, rel);
 }
 
 /* ---- foreign keys ---- */

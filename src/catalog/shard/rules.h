@@ -14,10 +14,17 @@
 
 /* Can the column be a distribution key? */
 STATUS placement_check_key(Ctx *cx, CatView *v, const CatColumn *column);
-/* The table's kind, its key and its unique and exclusion constraints. Any table may be asked about. */
+/* The table's kind, key, unique and exclusion constraints, triggers and publications. Any table may be asked about. */
 STATUS placement_check_table(Ctx *cx, CatView *v, const CatRelation *rel);
 /* The foreign keys of any table, and those that reference it. */
 STATUS placement_check_foreign_keys(Ctx *cx, CatView *v, const CatRelation *rel);
 STATUS placement_check_referrers(Ctx *cx, CatView *v, const CatRelation *rel);
+
+/* ---- for definitions ---- */
+
+/* In home, before and after it locks a relation: waits for a move of the relation's shards. 55006 if one was cut short. */
+STATUS placement_await_move(Ctx *cx, CatView *v, Oid relation);
+/* A conversion moves the table's rows in this transaction. Its placement's valid_from will be the commit, or later. */
+STATUS catalog_note_rows_moved(Ctx *cx, CatView *v, Oid table);
 
 #endif

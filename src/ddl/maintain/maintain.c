@@ -7,6 +7,7 @@
  */
 #include "ddl/ddl_int.h"
 #include "ddl/partition/hierarchy.h"
+#include "ddl/shard/steps.h"
 #include "txn/freeze.h"
 
 /* ---- options ---- */
@@ -150,9 +151,32 @@ static Status try_lock_named(const Maintenance *m, const AstRangeVar *rv, bool *
     return st == ST_OK ? try_lock(m, oid, rel->name, LOCK_SHARE_UPDATE_EXCLUSIVE, out_skips) : st;
 }
 
+enum { DOES_VACUUM = 1, DOES_ANALYZE = 2, SKIPS_LOCKED = 4, DOES_FREEZE = 8 }; /* of STEP_MAINTAIN */
+
+/* Each group analyses its tables by itself, so the automatic ANALYZE stays where it is. */
+static Status maintain_elsewhere(const Maintenance *m, const CatRelation *rel, const AstNames *columns)
+{
+    Ddl *d = m->d;
+    if (rel->placement == NULL || session_is_automatic(d->s)) {
+        return ST_OK;
+    }
+    uint32_t *args = ARENA_ARRAY(d->cx->arena, uint32_t, columns->count + 2);
+    if (args == NULL) {
+        return ctx_nomem(d->cx, columns->count * sizeof *args);
+    }
+    args[0] = rel->oid;
+    args[1] = (m->vacuum ? DOES_VACUUM : 0U) | (m->analyze ? DOES_ANALYZE : 0U) | (m->skip_locked ? SKIPS_LOCKED : 0U) |
+              (m->freeze ? DOES_FREEZE : 0U);
+    for (uint32_t i = 0; i < columns->count; i++) {
+        args[i + 2] = (uint32_t)ddl_column(rel, columns->items[i])->attnum;
+    }
+    return definition_send_to_rows(d->s, rel, STEP_MAINTAIN, args, columns->count + 2);
+}
+
 static Status maintain_table(const Maintenance *m, const CatRelation *rel, const AstNames *columns)
 {
     TRY(m->analyze ? check_columns(m->d, rel, columns) : ST_OK);
+    TRY(maintain_elsewhere(m, rel, columns));
     TRY(m->vacuum && cat_is_table(rel) ? heap_offer_all(m->d->cx, txn_table_object(rel->table)) : ST_OK);
     TRY(m->analyze ? analyze_table(m->d, rel, columns) : ST_OK);
     return m->freeze && cat_is_table(rel) ? txn_freeze_table(m->d->cx, rel->table) : ST_OK;
@@ -254,6 +278,28 @@ static Status run_listed(const Maintenance *m, const AstVacuumStmt *q)
         }
     }
     return ST_OK;
+}
+
+Status maintain_analyze(Ddl *d, const CatRelation *rel)
+{
+    return maintain_table(&(Maintenance){.d = d, .analyze = true}, rel, &(AstNames){0});
+}
+
+Status step_maintain(Ddl *d, const CatRelation *table, const uint32_t *args, uint32_t n_args)
+{
+    const Maintenance m = {d, (args[0] & DOES_VACUUM) != 0, (args[0] & DOES_ANALYZE) != 0,
+                           (args[0] & SKIPS_LOCKED) != 0, (args[0] & DOES_FREEZE) != 0};
+    const AstNames columns = {ARENA_ARRAY(d->cx->arena, Str, n_args), n_args - 1};
+    bool skips = false;
+    TRY(columns.items != NULL ? ST_OK : ctx_nomem(d->cx, n_args * sizeof(Str)));
+    for (uint32_t i = 1; i < n_args; i++) {
+        TRY(args[i] >= 1 && args[i] <= table->n_columns ? ST_OK : tape_diverged(d->cx));
+        columns.items[i - 1] = str_from(table->columns[args[i] - 1].name);
+    }
+    TRY(m.vacuum ? purge(d, m.freeze) : ST_OK);
+    TRY(m.analyze ? try_lock(&m, table->oid, table->name, LOCK_SHARE_UPDATE_EXCLUSIVE, &skips) : ST_OK);
+    TRY(m.analyze && !skips ? ddl_open_oid(d, table->oid, LOCK_SHARE_UPDATE_EXCLUSIVE, &table) : ST_OK);
+    return skips ? ST_OK : maintain_table(&m, table, &columns);
 }
 
 Status maintain_vacuum(Ddl *d, const AstVacuumStmt *q)

@@ -7,6 +7,7 @@
  */
 #include "ddl/partition/hierarchy.h"
 #include "ddl/history.h"
+#include "ddl/shard/steps.h"
 #include "ddl/trigger/table_part.h"
 #include "lock/lock_holders.h"
 #include "parse/parse.h"
@@ -168,8 +169,20 @@ static Status detach_concurrently(Ddl *d, const CatRelation *parent, const CatRe
     TRY(ddl_check_unreferenced(d, child));
     TRY(ddl_note_reparenting(d, parent, child));
     TRY(catalog_begin_detach(d->cx, d->v, child->oid, parent->oid));
+    if (ddl_replays(d)) {
+        return ST_OK;
+    }
+    TRY(definition_send_text(d->s, (Str){0}));
     TRY(ddl_commit(d));
-    return finish_detach(d, parent->oid, child->oid);
+    TRY(finish_detach(d, parent->oid, child->oid));
+    return ddl_send_step(d, STEP_FINISH_DETACH, parent, &child->oid, 1);
+}
+
+Status step_finish_detach(Ddl *d, const CatRelation *table, const uint32_t *args, uint32_t n_args)
+{
+    (void)n_args;
+    TRY(check_partitioned(d, table));
+    return finish_detach(d, table->oid, args[0]);
 }
 
 STATUS ddl_detach_partition(Ddl *d, const CatRelation *parent, const AstPartitionCmd *cmd, bool finalize)

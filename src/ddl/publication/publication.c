@@ -5,6 +5,7 @@
 
 #include "catalog/publication.h"
 #include "catalog/shard/oid_tape.h"
+#include "ddl/shard/place.h"
 
 /* ---- the class ---- */
 
@@ -192,7 +193,8 @@ Status ddl_create_publication(Ddl *d, const AstCreatePublicationStmt *q)
     row[pg_publication_puballtables] = cat_bool(q->all_tables);
     TRY(cat_insert(d->cx, d->v, CAT_pg_publication, row));
     TRY(q->objects.count > 0 ? publication_change_members(d, row, AST_PUBLICATION_ADD, &q->objects) : ST_OK);
-    return publication_invalidate(d, row);
+    TRY(publication_invalidate(d, row));
+    return ddl_check_all_placements(d);
 }
 
 static Status alter_options(Ddl *d, const CatRow *row, const AstList *options)
@@ -212,5 +214,6 @@ Status ddl_alter_publication(Ddl *d, const AstAlterPublicationStmt *q)
     TRY(object_open_owned(d, AST_OBJECT_PUBLICATION, &name.node, false, LOCK_ACCESS_EXCLUSIVE, &row));
     TRY(q->options.count > 0 ? alter_options(d, &row, &q->options)
                              : publication_change_members(d, row.values, q->action, &q->objects));
-    return publication_invalidate(d, row.values);
+    TRY(publication_invalidate(d, row.values));
+    return ddl_check_all_placements(d);
 }

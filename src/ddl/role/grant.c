@@ -8,6 +8,7 @@
 
 #include "catalog/role_rights.h"
 #include "ddl/object_class.h"
+#include "ddl/shard/steps.h"
 
 /* An object that has an ACL. */
 typedef struct Target {
@@ -89,6 +90,11 @@ static Status find_relation(Grant *g, const AstRangeVar *rv)
     bool sequence = g->q->object_kind == AST_OBJECT_SEQUENCE;
     bool no_schema, powerless = false;
     Oid oid;
+    bool skips = false;
+    TRY(ddl_skips_temporary(g->d, rv->schema, rv->name, &skips));
+    if (skips) {
+        return ST_OK;
+    }
     TRY(ddl_lookup(g->d, rv->schema, rv->name, &oid, &no_schema));
     TRY(is_powerless(g, oid, &powerless));
     TRY((powerless ? ddl_open_owned : ddl_open)(g->d, rv, LOCK_SHARE_UPDATE_EXCLUSIVE, &rel));

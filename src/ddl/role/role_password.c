@@ -7,6 +7,7 @@
 
 #include "auth/password.h"
 #include "base/try.h"
+#include "catalog/shard/oid_tape.h"
 #include "session/auth/credentials.h"
 
 static Status make_record(Ddl *d, Str given, StrBuf *out)
@@ -32,12 +33,13 @@ Status role_make_password(Ddl *d, const AstDefElem *option, RolePassword *out_pa
         return ST_OK;
     }
     strbuf_init(&record, d->cx->budget);
-    Status st = make_record(d, given, &record);
-    const char *kept = st == ST_OK ? arena_strndup(d->cx->arena, record.p, record.len) : NULL;
-    if (kept != NULL) {
-        password_split((Str){kept, record.len}, &out_password->shown, &out_password->hidden);
-    } else if (st == ST_OK) {
-        st = ctx_nomem(d->cx, record.len);
+    Status st = tape_replays(d->v) ? ST_OK : make_record(d, given, &record);
+    Str kept = {st == ST_OK ? arena_strndup(d->cx->arena, record.p, record.len) : NULL, record.len};
+    if (st == ST_OK) { /* all groups have the same salt */
+        st = kept.p != NULL ? tape_agree_text(d->cx, d->v, &kept) : ctx_nomem(d->cx, record.len);
+    }
+    if (st == ST_OK) {
+        password_split(kept, &out_password->shown, &out_password->hidden);
     }
     auth_wipe(record.p, record.len);
     strbuf_done(&record);

@@ -6,6 +6,7 @@
  */
 #include "ddl/ddl_int.h"
 
+#include "catalog/shard/oid_tape.h"
 #include "session/access/setting_rights.h"
 #include "settings/value.h"
 #include "types/array/array.h"
@@ -145,6 +146,7 @@ STATUS stored_settings_change(Ddl *d, Oid database, Oid role, const AstVariableS
     if (set->kind == AST_SET_VALUE || set->kind == AST_SET_CURRENT) {
         st = set_text(d, set, &text);
         value = strbuf_str(&text);
+        st = st == ST_OK ? tape_agree_text(d->cx, d->v, &value) : st; /* FROM CURRENT */
     }
     if (st == ST_OK) {
         st = check_value(d, role, set->name, &value, &canonical);

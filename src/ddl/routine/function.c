@@ -1,6 +1,7 @@
 /*
  * ddl/routine/function.c: CREATE and ALTER of functions and procedures.
  */
+#include "catalog/shard/oid_tape.h"
 #include "ddl/routine/routine_ddl.h"
 #include "parse/parse.h"
 #include "session/routine.h"
@@ -205,7 +206,7 @@ static Status validate(Ddl *d, const RoutineNew *r, Oid oid)
     if (is_kernel_language(cat_get_oid(&r->row[pg_proc_prolang]))) {
         return check_internal(d, r->row);
     }
-    if (!has_sql_body && !setting_on(d->s->settings, SETTING_check_function_bodies)) {
+    if (tape_replays(d->v) || (!has_sql_body && !setting_on(d->s->settings, SETTING_check_function_bodies))) {
         return ST_OK;
     }
     const Status st = routine_validate(d->s, oid);

@@ -3,6 +3,7 @@
  */
 #include <stdlib.h>
 
+#include "catalog/shard/oid_tape.h"
 #include "ddl/routine/routine_ddl.h"
 #include "session/access/setting_rights.h"
 #include "settings/value.h"
@@ -50,6 +51,7 @@ static Status setting_entry(Ddl *d, const AstVariableSetStmt *set, const char **
         st = ddl_fail(d, -1, ST_INSUFFICIENT_PRIVILEGE, "permission denied to set parameter \"%s\"", set->name.p);
     }
     Str value = text.len > 0 ? strbuf_str(&text) : STR_LIT("");
+    st = st == ST_OK ? tape_agree_text(d->cx, d->v, &value) : st; /* FROM CURRENT */
     st = st == ST_OK ? check_setting(d, set->name, &value, buf) : st;
     if (st == ST_OK) {
         *out =

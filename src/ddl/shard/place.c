@@ -154,3 +154,20 @@ Status ddl_check_placed_foreign_keys(Ddl *d, Oid table)
     TRY(ddl_again(d, table, &rel));
     return placement_check_foreign_keys(d->cx, d->v, rel);
 }
+
+Status ddl_check_all_placements(Ddl *d)
+{
+    CatColocation *colocations = NULL;
+    uint32_t n_colocations = 0;
+    TRY(catalog_colocations(d->cx, d->v, &colocations, &n_colocations));
+    for (uint32_t i = 0; i < n_colocations; i++) {
+        Oid *tables = NULL;
+        uint32_t n = 0;
+        TRY(catalog_colocated_tables(d->cx, d->v, colocations[i].id, &tables, &n));
+        for (uint32_t k = 0; k < n; k++) {
+            const Status st = ddl_check_placement(d, tables[k]);
+            TRY(st == ST_UNDEFINED_TABLE ? ST_OK : st); /* dropped this moment; no error is recorded */
+        }
+    }
+    return ST_OK;
+}

@@ -9,6 +9,7 @@
 #include "catalog/shard/oid_tape.h"
 #include "catalog/user_trigger.h"
 #include "ddl/routine/routine_ddl.h"
+#include "ddl/shard/place.h"
 #include "ddl/trigger/check_trigger.h"
 #include "os/thread.h"
 
@@ -211,7 +212,8 @@ Status ddl_create_trigger(Ddl *d, const AstCreateTriggerStmt *q)
     TRY(trigger_read_transitions(d, q, rel, &def.trigger));
     TRY(read_args(d, &q->args, &def.trigger));
     TRY(trigger_find_function(d, &q->function, OID_TRIGGER, &def.trigger.function));
-    return define_on(d, rel, &def);
+    TRY(define_on(d, rel, &def));
+    return ddl_check_placement(d, rel->oid);
 }
 
 /* ---- new partitions ---- */

@@ -16,6 +16,7 @@
 #include "auth/password.h"
 #include "catalog/following.h"
 #include "catalog/salvage/salvage.h"
+#include "catalog/shard/whole.h"
 #include "catalog/upgrade/upgrade.h"
 #include "session/engine/archiving.h"
 #include "session/engine/locks.h"
@@ -29,6 +30,7 @@
 #include "session/shard/link/hooks.h"
 #include "session/shard/sequences.h"
 #include "session/shard/move/partitioner.h"
+#include "session/shard/define/definition.h"
 #include "settings/conf_file.h"
 #include "settings/value.h"
 #include "storage/damage.h"
@@ -535,6 +537,9 @@ static Status open_parts(Ctx *cx, Engine *e, const EngineOptions *o, const Sessi
         st = replica_functions_register(&e->registry, cx->err);
     }
     if (st == ST_OK) {
+        st = definition_functions_register(&e->registry, cx->err);
+    }
+    if (st == ST_OK) {
         st = tz_cache_new(&e->budget, NULL, cx->err, &e->zones);
     }
     if (st == ST_OK) {
@@ -552,6 +557,9 @@ static Status open_parts(Ctx *cx, Engine *e, const EngineOptions *o, const Sessi
         e->index_facts.tz_cache = e->zones;
         e->index_env = (BindIndexEnv){&e->registry, &e->index_facts};
         catalog_set_binder(e->catalog, bind_index_texts, &e->index_env, &e->index_facts);
+        if (o->links != NULL && o->links->here != GROUP_HOME) {
+            catalog_leave_home(e->catalog);
+        }
         catalog_set_log(e->catalog, e->log);
         st = complete && o->salvage == NULL ? catalog_check_format(cx, e->catalog) : ST_OK;
     }

@@ -6,6 +6,7 @@
  */
 #include "bind/walk.h"
 #include "catalog/policy.h"
+#include "catalog/shard/whole.h"
 #include "feed/format.h"
 #include "session/core.h"
 #include "session/feed/feeds.h"
@@ -80,6 +81,10 @@ static Status check_table(Session *s, GuardedTable *t)
     s->view.role = s->role;
     Status st = catalog_may_use_object(&s->cx, &s->view, CAT_SCHEMA, rel->schema, ACL_USAGE);
     st = st == ST_OK ? catalog_may_use(&s->cx, &s->view, rel, ACL_SELECT) : st;
+    st = st == ST_OK ? whole_require_table(&s->cx, &s->view, rel, "reading changes",
+                                           "Each group records only the changes of its own rows. Record changes with a "
+                                           "trigger, or keep the table in the home group.")
+                     : st;
     t->is_secured = false;
     st = st == ST_OK && rel->row_security ? catalog_row_security(&s->cx, &s->view, rel, s->role, &t->is_secured) : st;
     s->view.role = outer;

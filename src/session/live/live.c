@@ -6,7 +6,7 @@
  */
 #include "base/rng.h"
 #include "bind/walk.h"
-#include "catalog/shard/placement.h"
+#include "catalog/shard/whole.h"
 #include "session/feed/feeds.h"
 #include "session/live/live_int.h"
 #include "session/shard/remote.h"
@@ -68,6 +68,10 @@ static Status capture_tables(Live *live, const LogicalStatement *query, bool *ou
 {
     Session *s = live->session;
     FeedConsumerDef def = {.kind = FEED_LIVE, .name = "", .database = s->view.database};
+    for (uint32_t i = 0; i < query->n_relations; i++) {
+        TRY(whole_require_table(&s->cx, &s->view, query->relations[i], "a live query",
+                                "Run the query at intervals, or keep the table in the home group."));
+    }
     TRY(delta_tables(&s->cx, query, 0, &def.tables, &def.n_tables));
     *out_is_new = !delta_consumer_serves(live->consumer, def.tables, def.n_tables);
     if (!*out_is_new) {

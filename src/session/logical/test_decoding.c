@@ -2,6 +2,7 @@
  * session/logical/test_decoding.c: the output plugin that writes changes as lines of text, as PostgreSQL's of this name does.
  */
 #include "base/try.h"
+#include "catalog/shard/whole.h"
 #include "feed/format.h"
 #include "session/logical/plugin.h"
 
@@ -36,6 +37,12 @@ static Status read_option(Decoder *d, const DecoderOption *option)
                    option->value != NULL ? option->value : "(null)");
 }
 
+static Status require_all_changes(Decoder *d)
+{
+    return whole_require_database(d->cx, &d->session->view, "test_decoding",
+                                  "Use pgoutput, with a publication of home tables and reference tables.");
+}
+
 static Status start(Decoder *d, const DecoderOption *options, uint32_t n)
 {
     TestDecoding *t = d->state;
@@ -45,7 +52,7 @@ static Status start(Decoder *d, const DecoderOption *options, uint32_t n)
     for (uint32_t i = 0; i < n; i++) {
         TRY(read_option(d, &options[i]));
     }
-    return ST_OK;
+    return require_all_changes(d);
 }
 
 static void stop(Decoder *d)
@@ -80,6 +87,7 @@ static Status begin(Decoder *d)
 static Status commit(Decoder *d)
 {
     TestDecoding *t = d->state;
+    TRY(require_all_changes(d)); /* a stream may be older than the table, or than the groups */
     if (!t->has_begun) {
         return ST_OK;
     }

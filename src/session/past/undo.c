@@ -6,6 +6,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 
+#include "catalog/shard/whole.h"
 #include "feed/format.h"
 #include "session/audit/audit.h"
 #include "session/past/undo_int.h"
@@ -13,6 +14,8 @@
 #include "types/srf.h"
 
 enum { OID_RUSTDB_UNDO = 15340, BATCH_ROWS = 64, BATCH_BYTES = 256 * 1024, REASON_BYTES = 320 };
+
+static const char UNDO_HINT[] = "Undo the changes with statements of your own, or restore a backup to that moment.";
 
 Status undo_refuse(const Undo *u, const char *fmt, ...)
 {
@@ -86,6 +89,7 @@ static Status open_table(Undo *u, const FeedTable *described, Lsn position, Undo
     TRY(open_relation(u, described->oid, described->name, &t->rel));
     TRY(choose_named(u, t));
     TRY(catalog_may_use(&s->cx, &s->view, t->named, ACL_SELECT));
+    TRY(whole_require_table(&s->cx, &s->view, t->rel, "rustdb_undo", UNDO_HINT));
     TRY(must_have_history(u, described, position));
     TRY(find_key(u, t));
     TRY(feed_access_new(s, &t->named->oid, 1, &t->access));
@@ -278,6 +282,8 @@ static Status take_changes(Undo *u, FeedReader *reader, const FeedTransaction *t
 {
     Ctx *cx = &u->s->cx;
     if (txn->wrote_uncaptured) {
+        TRY(whole_require_database(cx, &u->s->view, "undoing a transaction with changes that home has not recorded",
+                                   UNDO_HINT));
         return undo_refuse(u, "it also changed a table that has no history");
     }
     for (;;) {

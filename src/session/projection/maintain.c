@@ -8,6 +8,7 @@
 
 #include "base/rng.h"
 #include "bind/walk.h"
+#include "catalog/shard/placement.h"
 #include "os/thread.h"
 #include "session/projection/projection_int.h"
 #include "types/text/collator.h"
@@ -299,6 +300,13 @@ static Status advance(Work *w)
 static Status analyse(Work *w, const LogicalStatement *query)
 {
     Session *s = w->session;
+    for (uint32_t i = 0; i < query->n_relations; i++) {
+        if (cat_is_distributed(query->relations[i])) {
+            return placement_refuse(&s->cx, "Use a materialized view without \"incremental\", and REFRESH it.",
+                                    "an incremental materialized view cannot use distributed table \"%s\"",
+                                    query->relations[i]->name);
+        }
+    }
     TRY(delta_shape(&(ExprBuilder){&s->cx, s->cx.arena, &s->engine->registry}, query, DELTA_STORED, &w->shape));
     if (w->shape->obstacle != NULL) {
         const Status st = err_set(&s->error, ST_FEATURE_NOT_SUPPORTED, "an incremental materialized view cannot use %s",

@@ -14,6 +14,7 @@
 
 #include "catalog/other_database.h"
 #include "catalog/sequence_range.h"
+#include "catalog/shard/oid_tape.h"
 #include "session/core.h"
 
 enum {
@@ -299,7 +300,7 @@ Status shard_sequence_next(void *session, Ctx *cx, const CatRelation *rel, int64
 {
     Session *s = session;
     SequenceRanges *all = s->engine->ranges;
-    if (all == NULL) {
+    if (all == NULL || (tape_replays(&s->view) && s->view.oid_tape->lent_sequence == rel->oid)) {
         return catalog_sequence_next(cx, &s->view, rel, out_value);
     }
     for (unsigned fetches = 1;; fetches++) {

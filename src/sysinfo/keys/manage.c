@@ -5,6 +5,7 @@
  */
 #include <stdio.h>
 
+#include "catalog/shard/whole.h"
 #include "sysinfo/keys/keys.h"
 
 Status sys_find_named_key(const SysRow *r, Str name, CatNamedKey *out_key)
@@ -17,6 +18,7 @@ Status sys_find_named_key(const SysRow *r, Str name, CatNamedKey *out_key)
 
 static Status is_administrator(const SysRow *r, bool *out_is)
 {
+    TRY(whole_require_home(r->cx, r->view, "a named key"));
     return catalog_is_member(r->cx, r->view, r->session->role, ROLE_ADMINISTRATOR, CAT_PRIVILEGED, out_is);
 }
 

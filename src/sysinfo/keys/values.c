@@ -13,6 +13,7 @@
  *
  * A key is looked up and unwrapped once for each run of rows in a batch, and is wiped when the batch ends.
  */
+#include "catalog/shard/whole.h"
 #include "os/thread.h"
 #include "sysinfo/keys/keys.h"
 
@@ -124,6 +125,7 @@ static Status for_rows(RowFn *fn, FnCtx *fx, const Vector *const *args, const ui
 {
     Sealing s = {0};
     Status st = sys_begin(fx, &s.call);
+    st = st == ST_OK ? whole_require_home(fx->cx, s.call.view, "a named key") : st;
     st = st == ST_OK ? sealer_new(fx->cx->budget, fx->cx->err, &s.sealer) : st;
     for (uint32_t i = 0; st == ST_OK && i < n; i++) {
         const ArenaMark mark = arena_mark(fx->cx->arena);

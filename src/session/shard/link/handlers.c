@@ -2,6 +2,7 @@
  * session/shard/link/handlers.c: who serves each kind of call.
  */
 #include "session/shard/commit/commit.h"
+#include "session/shard/define/definition.h"
 #include "session/shard/link/participant_int.h"
 #include "session/shard/move/place.h"
 #include "session/shard/move/rows.h"
@@ -12,6 +13,7 @@
 
 static CallHandler *const HANDLERS[CALL_KINDS] = {
     [CALL_SQL] = serve_sql,
+    [CALL_DEFINE] = definition_serve,
     [CALL_PLACE] = place_serve,
     [CALL_APPLY] = shard_apply,
     [CALL_PREPARE] = commit_serve_prepare,

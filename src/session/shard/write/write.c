@@ -151,7 +151,8 @@ static Status opens(void *arg, const CatRelation *rel, GroupId *out_here)
 {
     Session *s = arg;
     const Frame *f = s->own->frame;
-    const bool rewrites = f->defines && f->options.internal && !f->options.leaves_events;
+    const bool builds_index = f->options.defines;
+    const bool rewrites = builds_index || (f->defines && f->options.internal && !f->options.leaves_events);
     *out_here = rewrites ? 0 : session_group(s);
     if (rewrites || !cat_is_reference(rel) || (*out_here == GROUP_HOME && !session_is_participant(s))) {
         return ST_OK;

@@ -1,0 +1,24 @@
+/*
+ * catalog/shard/whole.h: guards for what works on one group's storage, and would take a part for the whole.
+ *
+ * They fail with 0A000 and a hint. `feature` is the subject of the message, such as "a live query".
+ */
+#ifndef RDB_CATALOG_SHARD_WHOLE_H
+#define RDB_CATALOG_SHARD_WHOLE_H
+
+#include "catalog/shard/placement.h"
+
+/* Before it is opened: the catalog is that of another group than home. */
+void catalog_leave_home(Catalog *c);
+/* For what only home stores: large objects, tokens and named keys. */
+STATUS whole_require_home(Ctx *cx, const CatView *v, const char *feature);
+
+/*
+ * Has this group all rows of the table, and all their past? Not for a distributed table once the cluster has had a second
+ * member, because shards that have come back did not bring their events.
+ */
+STATUS whole_require_table(Ctx *cx, CatView *v, const CatRelation *rel, const char *feature, const char *hint);
+/* The same for all tables of the database, while there are several members. Cheap while there is one. */
+STATUS whole_require_database(Ctx *cx, CatView *v, const char *feature, const char *hint);
+
+#endif
