@@ -59,6 +59,7 @@ wire_scripts = [
   'test_shard_moves',
   'test_shard_definitions',
   'test_shard_tables',
+  'test_shard_links',
   'test_snapshots',
   'test_stat_statements',
   'test_statement_firewall',

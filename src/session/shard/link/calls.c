@@ -207,10 +207,22 @@ Status remote_query(Session *s, GroupId group, unsigned flags, const char *sql, 
     return remote_call(s, &one, CALL_SQL, flags, (Str){sql, strlen(sql) + 1}, row != NULL ? take_rows : NULL, &taker);
 }
 
+/* frame_query takes that for granted. */
+static Status check_plannable(Session *s, Str sql)
+{
+    Source *source = NULL;
+    TRY(source_own(s, sql, &source));
+    const Statement *only = source_only_statement(source);
+    const bool is_plannable = only != NULL && tree_is_planned(only->tree);
+    source_release(s, source);
+    return wire_check(&s->cx, &(WireReader){0}, is_plannable);
+}
+
 Status serve_sql(Session *s, Str request, StrBuf *answer)
 {
     const bool is_text = request.len > 0 && memchr(request.p, 0, request.len) == request.p + request.len - 1;
     TRY(wire_check(&s->cx, &(WireReader){0}, is_text && s->view.database != 0));
+    TRY(check_plannable(s, (Str){request.p, request.len - 1}));
     if (s->txn == NULL) { /* CALL_OUTSIDE */
         TRY(session_prepare(s));
         TRY(block_statement(s, NULL));

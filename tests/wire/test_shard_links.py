@@ -1,0 +1,245 @@
+"""Remote sessions under debug_groups: savepoints, snapshots, imitation, cancelling, and groups that are lost.
+
+    tests/wire/test_shard_links.py PROGRAM
+"""
+import concurrent.futures
+import pathlib
+import sys
+import time
+
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+sys.path += [str(ROOT / "tests"), str(ROOT / "tests/unit/build")]
+import tap  # noqa: E402
+from shards import Shards  # noqa: E402
+from pgwire import PgError  # noqa: E402
+
+# A row trigger runs in the group of its row. That of `probe` stores there what the query in `v` gives.
+SCHEMA = """
+CREATE TABLE t (k int PRIMARY KEY, n int NOT NULL DEFAULT 0) WITH (distributed_by = 'k');
+CREATE TABLE child (k int REFERENCES t DEFERRABLE INITIALLY DEFERRED) WITH (distributed_by = 'k');
+CREATE TABLE probe (k int, v text) WITH (distributed_by = 'k');
+CREATE FUNCTION evaluate() RETURNS trigger LANGUAGE plpgsql AS $$
+BEGIN
+    IF NEW.v LIKE 'SELECT %' THEN EXECUTE NEW.v INTO NEW.v; ELSE EXECUTE NEW.v; END IF;
+    RETURN NEW;
+END $$;
+CREATE TRIGGER evaluate BEFORE INSERT ON probe FOR EACH ROW EXECUTE FUNCTION evaluate();
+CREATE ROLE alice LOGIN CONNECTION LIMIT 1;
+GRANT ALL ON t, probe TO alice;
+INSERT INTO t SELECT generate_series(1, 60);
+INSERT INTO probe SELECT k, 'SELECT current_setting(''data_directory'')' FROM t"""
+
+
+def connect(**options):
+    return server.connect(timeout=60, **options)
+
+
+def rows(c, sql):
+    return [tuple(v if v is None else v.decode() for v in row) for row in c.query(sql)[-1].rows]
+
+
+def value(c, sql):
+    return rows(c, sql)[0][0]
+
+
+def error(c, sql):
+    try:
+        c.query(sql)
+    except PgError as e:
+        return e
+    raise AssertionError(f"{sql} has not failed")
+
+
+def state(c, sql):
+    return error(c, sql).sqlstate
+
+
+def inserting(group, sql):
+    quoted = sql.replace("'", "''")
+    return f"INSERT INTO probe VALUES ({key[group]}, '{quoted}') RETURNING v"
+
+
+def there(c, group, sql):
+    return value(c, inserting(group, sql))
+
+
+def await_there(group, sql, wanted):
+    for _ in range(3000):
+        if there(admin, group, sql) == wanted:
+            return
+        time.sleep(0.01)
+    raise AssertionError(f"{sql} has not become {wanted}")
+
+
+def await_waiters(group, n):
+    await_there(group, "SELECT count(*) FROM pg_stat_activity WHERE wait_event_type = 'Lock'", str(n))
+
+
+def add(group, n=1):
+    return f"UPDATE t SET n = n + {n} WHERE k = {key[group]}"
+
+
+def counts(c):
+    return [int(value(c, f"SELECT n FROM t WHERE k = {key[group]}")) for group in (1, 2, 3)]
+
+
+def fresh():
+    admin.query("UPDATE t SET n = 0")
+    return connect()
+
+
+def savepoints_reach_the_groups_that_were_used_since():
+    c = fresh()
+    c.query(f"BEGIN; {add(2)}; SAVEPOINT a; SAVEPOINT b; {add(2, 10)}; {add(3, 10)}; RELEASE b; SAVEPOINT c; {add(3, 100)}")
+    c.query("ROLLBACK TO c")
+    assert counts(c) == [0, 11, 10]
+    assert state(c, f"UPDATE t SET n = NULL WHERE k = {key[3]}") == "23502"
+    c.query("ROLLBACK TO a")
+    assert value(admin, f"SELECT n FROM t WHERE k = {key[3]} FOR UPDATE NOWAIT") == "0"
+    c.query(f"""DO $$ BEGIN FOR i IN 1..20 LOOP BEGIN
+                    {add(1)}; {add(3)}; UPDATE t SET n = n + 1 / (i % 2) WHERE k = {key[2]};
+                EXCEPTION WHEN division_by_zero THEN END; END LOOP; END $$; COMMIT""")
+    assert counts(admin) == [10, 11, 10]
+
+
+def a_statement_sees_earlier_commands_and_not_its_own():
+    c = fresh()
+    c.query("""BEGIN; CREATE FUNCTION total() RETURNS bigint STABLE LANGUAGE plpgsql AS 'BEGIN RETURN (SELECT sum(n) FROM t); END';
+               INSERT INTO t SELECT k + 60 FROM t""")
+    assert value(c, "SELECT count(*) FROM t") == "120"
+    c.query(f"DO $$ BEGIN FOR i IN 1..3 LOOP {add(2)}; ASSERT total() = i; END LOOP; END $$")
+    c.query("ROLLBACK")
+
+
+def cursors_keep_their_snapshots_and_share_a_conduit():
+    c = fresh()
+    wide = "SELECT k, n, repeat('x', 200) || i FROM t, generate_series(1, 100) i"
+    c.query(f"BEGIN; DECLARE a CURSOR FOR {wide}; FETCH 1 FROM a; UPDATE t SET n = 1; DECLARE b CURSOR FOR {wide}; FETCH 1 FROM b")
+    c.query("UPDATE t SET n = 2")
+    for name, n in (("a", "0"), ("b", "1")):
+        rest = rows(c, f"FETCH ALL FROM {name}")
+        assert len(rest) == 5999 and {row[1] for row in rest} == {n}
+    c.query(f"DECLARE unread CURSOR FOR {wide}; FETCH 1 FROM unread; COMMIT")
+    assert counts(admin) == [2, 2, 2]
+
+
+def large_rows_travel_in_pieces():
+    c = connect()
+    c.query("CREATE TABLE long (k int, v text) WITH (distributed_by = 'k')")
+    c.query(f"INSERT INTO long VALUES ({key[2]}, repeat('ab', 2500000))")
+    assert value(c, "SELECT v FROM long") == "ab" * 2500000
+
+
+def a_transaction_has_one_snapshot_and_can_export_it():
+    c, importer = fresh(), connect()
+    name = value(c, "BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT pg_export_snapshot()")
+    admin.query("UPDATE t SET n = 1")
+    importer.query(f"BEGIN ISOLATION LEVEL REPEATABLE READ; SET TRANSACTION SNAPSHOT '{name}'")
+    assert counts(c) == [0, 0, 0]
+    assert state(c, add(2)) == "40001"
+    assert counts(importer) == [0, 0, 0]
+    importer.query("COMMIT")
+    c.query(f"ROLLBACK; SET cluster_single_group = on; BEGIN ISOLATION LEVEL REPEATABLE READ; {add(2)}")
+    assert value(c, f"SELECT n FROM t WHERE k = {key[2]}") == "2"
+    assert state(c, add(3)) == "0A000"
+
+
+def a_participant_imitates_roles_settings_and_clock():
+    c = connect(user="alice")
+    facts = ("SELECT concat_ws(' ', current_user, session_user, now(), current_setting('app.tenant'), current_setting('work_mem'),"
+             " current_setting('transaction_isolation'), current_setting('is_superuser'))")
+    c.query("SET app.tenant = 'a'; SET TimeZone = 'Asia/Tokyo'; BEGIN ISOLATION LEVEL SERIALIZABLE")
+    for change in ("SAVEPOINT a", "SET LOCAL app.tenant = 'b'; SET work_mem = '1MB'", "ROLLBACK TO a"):
+        c.query(change)
+        assert there(c, 2, facts) == value(c, facts)
+    c.query("COMMIT")
+    assert state(c, inserting(2, "SELECT count(*) FROM child")) == "42501"
+    admin.query(f"CREATE FUNCTION as_owner() RETURNS text SECURITY DEFINER LANGUAGE sql AS $${inserting(2, 'SELECT current_user')}$$")
+    assert value(c, "SELECT as_owner()") == "postgres" and there(c, 2, "SELECT current_user") == "alice"
+
+
+def errors_notices_and_notifications_come_back():
+    c, heard, notices = connect(), [], []
+    c.on_notification, c.on_notice = lambda *what: heard.append(what), notices.append
+    c.query("LISTEN news")
+    there(c, 2, "DO $$ BEGIN RAISE WARNING 'far' USING HINT = 'away'; NOTIFY news, 'sent'; END $$")
+    c.query(f"BEGIN; SAVEPOINT a; {inserting(3, 'NOTIFY news')}; ROLLBACK TO a; COMMIT")
+    assert heard == [(c.pid, "news", "sent")] and [(n["S"], n["M"], n["H"]) for n in notices] == [("WARNING", "far", "away")]
+    near, far = (error(c, f"INSERT INTO t VALUES ({key[group]})").fields for group in (1, 2))
+    assert far == near | {"D": f"Key (k)=({key[2]}) already exists."}
+    assert state(c, inserting(2, "DO $$ BEGIN RAISE SQLSTATE 'U0001'; END $$")) == "U0001"
+    for sql in ("LISTEN news", "SELECT pg_advisory_lock(1)", "SELECT lo_get(1)", "CREATE TEMP TABLE x ()", "SELECT count(*) FROM t"):
+        assert state(c, inserting(2, sql)) == "0A000", sql
+    assert state(c, f"BEGIN; {add(2)}; PREPARE TRANSACTION 'x'") == "0A000"
+    c.query("BEGIN; INSERT INTO child SELECT generate_series(100, 120)")
+    assert state(c, "COMMIT") == "23503" and value(c, "SELECT count(*) FROM child") == "0"
+
+
+def interrupts_reach_a_participant_that_waits():
+    c, holder = fresh(), connect()
+    holder.query(f"BEGIN; {add(2)}")
+    c.query(f"BEGIN; UPDATE t SET n = 7 WHERE k = {other_key[2]}; SAVEPOINT a")
+    for timeout, sqlstate in (("lock_timeout", "55P03"), ("statement_timeout", "57014")):
+        assert state(c, f"SET {timeout} = 50; {add(2)}") == sqlstate
+        c.query("ROLLBACK TO a")
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        waiting = pool.submit(state, c, add(2))
+        await_waiters(2, 1)
+        c.cancel()
+        assert waiting.result() == "57014"
+        c.query("ROLLBACK TO a; COMMIT")
+        for end, sqlstate in ((c.cancel, "57014"), (lambda: admin.query(f"SELECT pg_terminate_backend({c.pid})"), "57P01")):
+            waiting = pool.submit(state, c, add(2))
+            await_waiters(2, 1)
+            end()
+            assert waiting.result() == sqlstate
+            await_waiters(2, 0)
+    holder.query("COMMIT")
+    assert counts(admin) == [0, 1, 0] and value(admin, f"SELECT n FROM t WHERE k = {other_key[2]}") == "7"
+
+
+def a_lost_participant_is_replaced_unless_it_was_used():
+    c = fresh()
+
+    def lose():
+        there(admin, 2, "SELECT bool_and(pg_terminate_backend(pid, 60000)) FROM pg_stat_activity WHERE application_name = 'victim'")
+
+    c.query(f"SET application_name = victim; {add(2)}")
+    lose()
+    c.query(f"BEGIN; {add(2)}; {add(3)}")
+    lose()
+    assert state(c, "COMMIT") == "08006"
+    assert counts(c) == [0, 1, 0]
+
+
+def participants_leave_a_database_that_is_dropped():
+    admin.query("CREATE DATABASE doomed")
+    c = connect(database="doomed")
+    c.query("CREATE TABLE t (k int) WITH (distributed_by = 'k'); INSERT INTO t SELECT generate_series(1, 30)")
+    admin.query("DROP DATABASE doomed WITH (FORCE)")
+    assert there(admin, 2, "SELECT count(*) FROM pg_database WHERE datname = 'doomed'") == "0"
+
+
+def a_group_that_is_down_leaves_the_others_usable():
+    fresh().query(f"{add(2)}")
+    server.restart(down=[3], kill=True)
+    c = connect()
+    failure = error(c, add(3))
+    assert failure.sqlstate == "08001" and 'of table "t" in group 3' in failure.fields["M"] and "shard " in failure.fields["M"]
+    assert state(c, "SELECT count(*) FROM t") == "08001"
+    c.query(f"BEGIN ISOLATION LEVEL REPEATABLE READ; {add(1)}; SAVEPOINT a")
+    assert state(c, add(3)) == "08001"
+    c.query(f"ROLLBACK TO a; {add(2)}; COMMIT")
+    assert value(c, f"SELECT sum(n) FROM t WHERE k IN ({key[1]}, {key[2]})") == "3"
+
+
+with Shards(sys.argv[1], "--set", "max_prepared_transactions=1") as server:
+    admin = connect()
+    admin.query(SCHEMA)
+    placed = [(int(k), int(path[-1]) if "/groups/" in path else 1) for k, path in rows(admin, "SELECT k, v FROM probe ORDER BY k")]
+    key, other_key = {group: k for k, group in placed}, {group: k for k, group in reversed(placed)}
+    tap.run(savepoints_reach_the_groups_that_were_used_since, a_statement_sees_earlier_commands_and_not_its_own,
+            cursors_keep_their_snapshots_and_share_a_conduit, large_rows_travel_in_pieces, a_transaction_has_one_snapshot_and_can_export_it,
+            a_participant_imitates_roles_settings_and_clock, errors_notices_and_notifications_come_back,
+            interrupts_reach_a_participant_that_waits, a_lost_participant_is_replaced_unless_it_was_used,
+            participants_leave_a_database_that_is_dropped, a_group_that_is_down_leaves_the_others_usable)
