@@ -6,6 +6,7 @@
  */
 #include <stdio.h>
 
+#include "catalog/shard/whole.h"
 #include "session/notify_queue.h"
 #include "session/replica/replica_int.h"
 #include "session/shard/link/hooks.h"
@@ -127,6 +128,7 @@ Status notify_listen(Session *s, Str channel)
 {
     TRY(replica_refuse(s, "LISTEN"));
     TRY(participant_refuse(s, "execute LISTEN"));
+    TRY(whole_require_home(&s->cx, &s->view, "LISTEN"));
     return add_action(s, LISTEN_ONE, channel);
 }
 
@@ -151,6 +153,8 @@ Status notify_send(Session *s, Str channel, Str payload)
         return err_set(&s->error, ST_INVALID_PARAMETER_VALUE, "%s", wrong);
     }
     TRY(replica_refuse(s, "NOTIFY"));
+    /* All listeners are in home. A participant hands its notifications to its coordinator. */
+    TRY(session_is_participant(s) ? ST_OK : whole_require_home(&s->cx, &s->view, "NOTIFY"));
     TRY(attach(s));
     SessionNotify *n = s->own->notify;
     /* Notifications are the engine's memory, which may use the reserve (base/mem.h); a few are always allowed. */

@@ -4,6 +4,8 @@
  */
 #include <stdio.h>
 
+#include "catalog/shard/whole.h"
+#include "sysinfo/groups.h"
 #include "sysinfo/sysinfo_int.h"
 
 static LockTag tag_of(const SysRow *r)
@@ -20,6 +22,11 @@ static Status acquire(SysRow *r, LockScope scope, LockMode mode, LockWait wait)
     LockTag tag = tag_of(r);
     if (sys_follows(r)) { /* it would exclude nobody on the other nodes */
         return err_set(r->cx->err, ST_READ_ONLY_SQL_TRANSACTION, "cannot acquire advisory locks during recovery");
+    }
+    TRY(whole_require_home(r->cx, r->view, "an advisory lock"));
+    if (r->session->groups != NULL && r->session->groups->is_participant(r->session->arg)) { /* its client cannot release it */
+        return placement_refuse(r->cx, "Connect with cluster_route = leader.",
+                                "an advisory lock is not supported for a session of another group");
     }
     return scope == LOCK_SCOPE_SESSION ? lock_acquire_session(r->cx, owner, &tag, mode, wait, -1)
                                        : lock_acquire(r->cx, owner, &tag, mode, wait, -1);

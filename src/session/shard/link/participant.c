@@ -48,7 +48,6 @@ static Status leave(Participant *p)
         block_abort(s, NULL);
     }
     p->is_joined = p->has_been_called = false;
-    p->savepoints.n = 0;
     spin_lock(&p->lock);
     p->exported = (Ts){0};
     spin_unlock(&p->lock);
@@ -87,10 +86,10 @@ static Status serve_end(Participant *p, WireReader *r)
     return leave(p);
 }
 
-static Status release_down_to(Participant *p, size_t n)
+static Status release_down_to(Session *s, size_t n)
 {
-    for (; p->savepoints.n > n; p->savepoints.n--) {
-        TRY(block_inner_end(p->session, false, NULL));
+    while (s->own->block.savepoints.n > n) {
+        TRY(block_inner_end(s, false, NULL));
     }
     return ST_OK;
 }
@@ -99,21 +98,20 @@ static Status serve_savepoint(Participant *p, WireReader *r)
 {
     Session *s = p->session;
     const uint32_t n_kept = wire_take_u32(r);
-    TRY(wire_check(&s->cx, r, n_kept <= p->savepoints.n));
-    TRY(release_down_to(p, n_kept));
-    TRY(VEC_RESERVE(&p->savepoints, 1) ? block_inner_begin(s) : ctx_nomem(&s->cx, sizeof(uint64_t)));
-    p->savepoints.v[p->savepoints.n++] = check_queue_end(&s->own->references.events);
-    return ST_OK;
+    TRY(wire_check(&s->cx, r, n_kept <= s->own->block.savepoints.n));
+    TRY(release_down_to(s, n_kept));
+    return block_inner_begin(s);
 }
 
 /* The events of a change whose rows are still coming stay queued. */
 static Status serve_rollback_to(Participant *p, WireReader *r)
 {
     Session *s = p->session;
+    const Block *b = &s->own->block;
     const uint32_t at = wire_take_u32(r);
-    TRY(wire_check(&s->cx, r, at < p->savepoints.n));
-    TRY(release_down_to(p, (size_t)at + 1));
-    s->own->root_frame.events_from = p->savepoints.v[--p->savepoints.n];
+    TRY(wire_check(&s->cx, r, at < b->savepoints.n));
+    TRY(release_down_to(s, (size_t)at + 1));
+    s->own->root_frame.events_from = b->savepoints.v[at].deferred.queued;
     atomic_store_explicit(&s->cx.intr_masked, UINT32_MAX, memory_order_relaxed); /* relaxed: own thread reads it */
     const Status st = block_inner_end(s, true, NULL);
     s->own->root_frame.events_from = 0;
@@ -457,7 +455,6 @@ static Status serve_hello(Participant *p, Ctx *cx, WireReader *r)
     mutex_lock(&p->engine->sessions_mutex); /* for session_origin */
     s->own->participant = p;
     mutex_unlock(&p->engine->sessions_mutex);
-    p->savepoints.budget = &s->budget;
     u64map_init(&p->views, &s->budget);
     u64map_init(&p->runs, &s->budget);
     strbuf_init(&p->items, &s->budget);
@@ -519,7 +516,6 @@ static void close_session(Participant *p)
     fragment_plans_done(s, &p->plans);
     u64map_done(&p->views);
     u64map_done(&p->runs);
-    VEC_DONE(&p->savepoints);
     strbuf_done(&p->items);
     session_close(s);
 }

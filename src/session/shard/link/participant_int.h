@@ -40,7 +40,6 @@ typedef struct Participant {
     bool has_been_called;
     U64Map views;             /* by id: ParticipantView */
     U64Map runs;              /* by id: ParticipantRun */
-    VEC(uint64_t) savepoints; /* for each, the end of the queue of constraint events */
 
     /* Of the request: */
     StrBuf items;

@@ -368,8 +368,12 @@ static Status end_if_possible(Participant *p, unsigned start_flags)
     if (notify_is_pending(s)) {
         return ST_OK;
     }
-    TRY(block_commit(s, NULL));
-    p->flags |= commits ? ANSWER_COMMITTED : 0u;
+    TRY(strbuf_reserve(&p->items, 2 * (1 + sizeof(uint64_t))) ? block_commit(s, NULL) : ctx_nomem(&s->cx, p->items.len));
+    if (commits) {
+        p->flags |= ANSWER_COMMITTED;
+        wire_put_u8(&p->items, ITEM_PUBLISHED);
+        wire_put_u64(&p->items, txn_published(p->engine->txns).v);
+    }
     return ST_OK;
 }
 
@@ -416,11 +420,13 @@ Status serve_start(Participant *p, WireReader *r)
     start.valid_from = (Ts){wire_take_u64(r)};
     start.wanted = wire_take_u32(r);
     start.params = wire_take_field(r);
+    const Ts least = {(flags & START_COMMITS) != 0 ? wire_take_u64(r) : 0};
     const bool has_fragment = start.slot < FRAGMENT_SLOTS && p->plans.v[start.slot].bytes != NULL;
     TRY(wire_check(&p->session->cx, r,
                    run != NULL && !run->is_started && has_fragment && newer <= TXN_NEWER_REFUSED &&
                        start.params.p != NULL && start.command <= txn_last_command(p->session->txn)));
     ASSERT(run != NULL);
+    TRY(least.v != 0 ? txn_raise_published(&p->session->cx, p->engine->txns, least) : ST_OK);
     run->flags = flags;
     run->newer = start.view.newer;
     return serve_piece(p, run, &start, start.wanted);

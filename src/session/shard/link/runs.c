@@ -7,6 +7,7 @@
 #include "bind/functions_used.h"
 #include "bind/ship/ship.h"
 #include "session/shard/link/link_int.h"
+#include "txn/distributed.h"
 
 enum { FEED_BYTES = 1 << 20, CHUNK_ARENA_BYTES = 4096 };
 
@@ -215,6 +216,9 @@ static void put_start(const RemoteRun *run, uint32_t slot, unsigned flags, Ts sn
     wire_put_u64(out, fragment_valid_from(run->fragment->statement).v);
     wire_put_u32(out, wanted);
     wire_put_field(out, strbuf_str(&run->far.params));
+    if ((flags & START_COMMITS) != 0) { /* the commits of one coordinator stay in order, whatever the clocks say */
+        wire_put_u64(out, txn_published(v->session->engine->txns).v);
+    }
 }
 
 /* An interrupt is passed on, and the answer tells whether it came in time. */
@@ -347,6 +351,9 @@ static Status next_far(RemoteRun *run, uint32_t wanted, Chunk **out_chunk)
         switch (wire_take_u8(&far->items)) {
         case ITEM_ROWS: far->rows = wire_take_field(&far->items); break;
         case ITEM_FAILED_ROW: run->failed_row = wire_take_u64(&far->items); break;
+        case ITEM_PUBLISHED:
+            TRY(txn_raise_published(cx, run->view->session->engine->txns, (Ts){wire_take_u64(&far->items)}));
+            break;
         case ITEM_ERROR: return wire_take_error(&far->items, cx->err);
         case ITEM_DONE: run->changed = wire_take_u64(&far->items); return wire_check(cx, &far->items, true);
         default: far->items.is_broken = true; break;

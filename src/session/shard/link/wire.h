@@ -50,6 +50,7 @@ typedef enum Item {
     ITEM_DONE = 5,
     ITEM_FAILED_ROW = 6,
     ITEM_ERROR = 7,
+    ITEM_PUBLISHED = 8, /* after a commit */
 } Item;
 
 enum {
