@@ -42,7 +42,7 @@ TSAN_SETUP := -Doptimization=1 -Dc_args=-g1 -Db_sanitize=thread $(FAST_LINK)
 FIXED_ADDRESSES := $(shell setarch -R true 2>/dev/null && echo setarch -R)
 
 .NOTPARALLEL:
-.PHONY: all console plugin install deb help deps deps-test run test hostile ci-more asan tsan clang fuzz sqlsmith soak replay crash-pools crash-encrypted kill kill-changes kill-subscribers subscriber restores damage history past projections anomalies clients bench bench-serving bench-features bench-bulk bench-history bench-replicas bench-analytics cluster cluster-failover cluster-history cluster-sim cluster-plants shard-history shard-plants test-via-follower oracle coverage-of-sql corpus corpus-hostile long-reader format lint clean
+.PHONY: all console plugin install deb help deps deps-test run test hostile ci-more asan tsan clang fuzz sqlsmith soak replay crash-pools crash-encrypted kill kill-changes kill-subscribers subscriber restores damage history past projections anomalies clients bench bench-serving bench-features bench-bulk bench-history bench-replicas bench-shards bench-analytics cluster cluster-failover cluster-history cluster-sim cluster-plants shard-history shard-plants test-via-follower oracle coverage-of-sql corpus corpus-hostile long-reader format lint clean
 
 all: deps $(WITH_CONSOLE) ## build the release: build/rustdb
 	$(CONFIGURE) $(BUILD) $(RELEASE_SETUP)
@@ -237,7 +237,7 @@ bench: plugin deps-test ## beside PostgreSQL 15, SQLite and DuckDB, in turns, tw
 	$(NINJA) -C $(BUILD) bench/embedded bench/tpch_data
 	bench/bench.py $(BUILD) $(BENCH)
 	$(if $(BENCH),,bench/serving.py $(BUILD) && bench/features.py $(BUILD) && bench/history.py $(BUILD))
-	$(if $(BENCH),,bench/replicas.py $(BUILD) && bench/analytics.py $(BUILD) && bench/bulk.py $(BUILD))
+	$(if $(BENCH),,bench/replicas.py $(BUILD) && bench/shards.py $(BUILD) && bench/analytics.py $(BUILD) && bench/bulk.py $(BUILD))
 
 bench-serving: all deps-test ## only the protocols, monitoring and resources of it, 9 minutes: bench/SERVING.md
 	@tools/install-deps.sh bench
@@ -255,6 +255,10 @@ bench-history: all deps-test ## only encryption, backup, feeds and projections o
 
 bench-replicas: plugin deps-test ## only the cluster of it, 6 minutes: bench/REPLICAS.md
 	bench/replicas.py $(BUILD) $(BENCH)
+
+bench-shards: plugin deps-test ## only the shards of it, 8 minutes: bench/SHARDS.md
+	$(NINJA) -C $(BUILD) bench/tpch_data
+	bench/shards.py $(BUILD) $(BENCH)
 
 bench-analytics: all deps-test ## only the queries beside DuckDB of it, 20 minutes: bench/ANALYTICS.md
 	@tools/install-deps.sh bench

@@ -1,0 +1,197 @@
+#!/usr/bin/python3
+"""Measures distributed tables on 1, 3 and 5 nodes, and writes bench/SHARDS.md.
+
+    bench/shards.py BUILD_FOLDER [--only TEXT]
+
+All nodes share the machine, so throughput says nothing. The figures are processor time and messages, which do not depend on that.
+"""
+import contextlib
+import pathlib
+import re
+import subprocess
+import tempfile
+import threading
+import time
+import urllib.request
+from collections.abc import Callable, Iterator
+from dataclasses import dataclass
+
+import tpcc
+import tpch
+from figures import Figure, main, medians
+from replicas import Node, fill, value
+from systems import RustDB, pgbench
+
+SIZES, TURNS, SECONDS, CLIENTS = (1, 3, 5), 3, 3, 4
+SCALE, WAREHOUSES, TPCH_SCALE = 5, 5, "0.2"
+TPCC_KEYS = {"warehouse": "w_id", "district": "d_w_id", "customer": "c_w_id", "history": "h_w_id", "orders": "o_w_id",
+             "new_order": "no_w_id", "order_line": "ol_w_id", "stock": "s_w_id", "item": None}
+TPCH_KEYS = {"lineitem": "l_orderkey", "orders": "o_orderkey", "part": "p_partkey", "partsupp": "ps_partkey",
+             "customer": "c_custkey", "supplier": None, "nation": None, "region": None}
+
+
+class Growing(contextlib.ExitStack):
+    """A cluster that begins with one node, which leads home."""
+
+    def __init__(self, build: pathlib.Path) -> None:
+        super().__init__()
+        self.build = build
+        self.nodes = [self.enter_context(self.new_node())]
+        self.first = self.nodes[0]
+
+    def new_node(self) -> Node:
+        return Node(self.build, buffer_pool_size="512MB", memory_limit="512MB")
+
+    def distribute(self, keys: dict[str, str | None]) -> None:
+        for table, key in keys.items():
+            self.first.do(f"select rustdb_distribute('{table}', '{key}')" if key
+                          else f"select rustdb_replicate_table('{table}')")
+
+    def grow_to(self, size: int) -> None:
+        invited = [self.new_node().invited_by(self.first) for _ in range(size - len(self.nodes))]
+        self.nodes += [self.enter_context(node) for node in invited]
+        value(self.first, "select rustdb_cluster_wait()")
+
+
+def messages(node: Node) -> float:
+    with urllib.request.urlopen(f"http://{node.host}:{node.port}/metrics") as answer:
+        return sum(map(float, re.findall(r"^rustdb_shard_messages_total\S* (\S+)", answer.read().decode(), re.MULTILINE)))
+
+
+@dataclass(order=True)
+class Cost:
+    """For one unit of work."""
+    busiest_seconds: float
+    all_seconds: float
+    requests: float
+
+
+def cost_of(nodes: list[Node], work: Callable[[], int]) -> Cost:
+    """The median turn, after one that is not counted. `work` returns its number of units."""
+    turns = []
+    for _ in range(TURNS + 1):
+        sent, before = messages(nodes[0]), [node.cpu_seconds() for node in nodes]
+        units = work()
+        used = [(node.cpu_seconds() - was) / units for node, was in zip(nodes, before)]
+        turns.append(Cost(max(used), sum(used), (messages(nodes[0]) - sent) / units))
+    return sorted(turns[1:])[TURNS // 2]
+
+
+def transactions(db: RustDB, *arguments: str) -> int:
+    output = pgbench(db, "-n", "-M", "prepared", "-c", str(CLIENTS), "-T", str(SECONDS), *arguments)
+    return int(re.findall(r"actually processed: (\d+)", output)[0])
+
+
+def growth(work: str, size: int, cost: Cost, alone: Cost, unit: str) -> Figure:
+    scale = {"us": 1e6, "ms": 1e3}[unit]
+    return Figure(f"{work}, {size} node{'s' * (size > 1)}: CPU time of the busiest node, and of all; requests from home",
+                  f"{cost.busiest_seconds * scale:,.0f} {unit} ({cost.busiest_seconds / alone.busiest_seconds:.2f} x one node), "
+                  f"{cost.all_seconds * scale:,.0f} {unit}; {cost.requests:.1f}")
+
+
+# ---- one shard, and moves ----
+
+class Writer(threading.Thread):
+    """Updates one account after the other, and notes the time of each commit."""
+
+    def __init__(self, db: RustDB) -> None:
+        super().__init__()
+        self.db, self.done = db, threading.Event()
+        self.times = [time.monotonic()]
+
+    def run(self) -> None:
+        with contextlib.closing(self.db.connect()) as c:
+            while not self.done.wait(0.001):
+                account = len(self.times) * 7919 % (SCALE * 100000) + 1
+                c.query(f"update pgbench_accounts set abalance = abalance + 1 where aid = {account}")
+                self.times.append(time.monotonic())
+
+
+def owners(db: RustDB) -> list[str]:
+    return value(db, "select string_agg(group_id::text, ' ' order by shard) from rustdb_shards").split()
+
+
+def grow_under_load(cluster: Growing, size: int) -> Iterator[Figure]:
+    before, writer = owners(cluster.first), Writer(cluster.first)
+    writer.start()
+    try:
+        cluster.grow_to(size)
+        if not writer.is_alive():
+            raise RuntimeError("a write has failed during the moves")
+    finally:
+        writer.done.set()
+        writer.join()
+    pause = max(b - a for a, b in zip(writer.times, writer.times[1:]))
+    moved = sum(a != b for a, b in zip(before, owners(cluster.first), strict=True))
+    old_groups, (each, more) = len(set(before)), divmod(len(before), size)
+    needed = len(before) - old_groups * each - min(more, old_groups)
+    work = f"growing from {old_groups} to {size} nodes under updates"
+    yield Figure(f"{work}: the longest pause between two commits",
+                 f"{pause:.2f} s, in {writer.times[-1] - writer.times[0]:.0f} s", "under 1 s", pause < 1)
+    yield Figure(f"{work}: shards moved", f"{moved} of {len(before)}", f"{needed}", moved <= needed)
+
+
+def one_shard(build: pathlib.Path) -> Iterator[Figure]:
+    """Statements on random accounts, of which a third are in the coordinator's own group."""
+    def cpu_seconds(servers: list[RustDB]) -> Callable[[], float]:
+        def run() -> float:
+            before = sum(db.cpu_seconds() for db in servers)
+            count = transactions(servers[0], "-S")
+            return (sum(db.cpu_seconds() for db in servers) - before) / count
+        return run
+    with Growing(build) as cluster, RustDB(build / "rustdb") as single:
+        fill(cluster.first, SCALE)
+        fill(single, SCALE)
+        cluster.distribute({"pgbench_accounts": "aid"})
+        yield from grow_under_load(cluster, 3)
+        ours, alone = medians([cpu_seconds([*cluster.nodes]), cpu_seconds([single])], TURNS)
+        yield Figure("a SELECT by key on 3 nodes: CPU time of all nodes, beside a single server's",
+                     f"{ours / alone:.2f} x ({ours * 1e6:.0f} and {alone * 1e6:.0f} us)", "at most 2 x", ours <= 2 * alone)
+        yield from grow_under_load(cluster, 5)
+
+
+# ---- what limits growth ----
+
+def tpcc_mix(build: pathlib.Path) -> Iterator[Figure]:
+    with Growing(build) as cluster:
+        tpcc.load(cluster.first, WAREHOUSES)
+        cluster.distribute(TPCC_KEYS)
+        arguments = tpcc.arguments(cluster.first.folder, WAREHOUSES)
+        costs = []
+        for size in SIZES:
+            cluster.grow_to(size)
+            costs.append(cost_of(cluster.nodes, lambda: transactions(cluster.first, *arguments)))
+            yield growth("a transaction of the TPC-C mix", size, costs[-1], costs[0], "us")
+
+
+def same_rows(ours: list[list[bytes]], theirs: list[list[bytes]]) -> bool:
+    return sorted(ours, key=repr) == sorted(theirs, key=repr)
+
+
+def tpch_queries(build: pathlib.Path) -> Iterator[Figure]:
+    """Each answer must be that of one node."""
+    texts = tpch.queries()
+    expected: dict[int, list[list[bytes]]] = {}
+
+    def run_all() -> int:
+        with contextlib.closing(cluster.first.session()) as c:
+            for number, text in texts.items():
+                rows = c.query(text)[-1].rows
+                if not same_rows(rows, expected.setdefault(number, rows)):
+                    raise RuntimeError(f"Q{number} has another answer on {len(cluster.nodes)} nodes")
+        return len(texts)
+    with Growing(build) as cluster, tempfile.TemporaryDirectory(prefix="rustdb-tpch-") as folder:
+        subprocess.run([build / "bench/tpch_data", TPCH_SCALE, folder], check=True)
+        tpch.load(cluster.first, folder)
+        cluster.distribute(TPCH_KEYS)
+        costs = []
+        for size in SIZES:
+            cluster.grow_to(size)
+            cluster.first.settle()
+            costs.append(cost_of(cluster.nodes, run_all))
+            yield growth(f"the mean TPC-H query at scale {TPCH_SCALE}", size, costs[-1], costs[0], "ms")
+
+
+if __name__ == "__main__":
+    main([one_shard, tpcc_mix, tpch_queries], "Shards", "shards",
+         "All nodes share them too, and one disk. Clients connect to home's leader. From 3 nodes on, each group has three replicas.")
