@@ -215,7 +215,8 @@ shard-history: deps-test ## histories across shards with kills at the steps of c
 
 shard-plants: deps-test ## show that each planted bug of snapshots and commits across shards is found within a minute
 	$(CONFIGURE) $(BUILD)-test $(TEST_SETUP)
-	$(NINJA) -C $(BUILD)-test rustdb
+	$(NINJA) -C $(BUILD)-test rustdb tests/txn_test_shared
+	$(BUILD)-test/tests/txn_test_shared # plants no_ceiling itself
 	/usr/bin/python3 tests/wire/test_shard_commit.py $(BUILD)-test/rustdb plants
 
 past: all deps-test ## as_of and rustdb_undo against a model: PAST_ROUNDS (50) random histories of 200 transactions, with kills

@@ -112,22 +112,31 @@ static int64_t look(Fixture *f, Txn *t, Tid tid)
 
 /* ---- stories ---- */
 
+static bool restarts_above_a_snapshot(Fixture *f, int checkpoints)
+{
+    commit(f, begin_shared(f, TXN_REPEATABLE_READ, HOUR));
+    for (int i = 0; i < checkpoints; i++) {
+        OK(f, store_checkpoint(&f->cx, txn_store(f->ts)));
+    }
+    Txn *reader = begin_shared(f, TXN_REPEATABLE_READ, 1000);
+    const Ts snapshot = txn_snapshot_ts(reader);
+    assert_int_equal(txn_gate(reader).v, 0); /* it is under the same ceiling */
+    commit(f, reader);
+    restart(f);
+    return txn_published(f->ts).v >= snapshot.v;
+}
+
 static void a_restart_begins_above_every_snapshot(void **state)
 {
-    Fixture *f = *state;
     for (int checkpoints = 0; checkpoints <= 2; checkpoints++) {
-        Txn *reader = begin_shared(f, TXN_REPEATABLE_READ, HOUR);
-        const Ts snapshot = txn_snapshot_ts(reader);
-        commit(f, reader);
-        for (int i = 0; i < checkpoints; i++) {
-            OK(f, store_checkpoint(&f->cx, txn_store(f->ts)));
-        }
-        reader = begin_shared(f, TXN_REPEATABLE_READ, 1000); /* under the same ceiling */
-        assert_int_equal(txn_gate(reader).v, 0);
-        commit(f, reader);
-        restart(f);
-        assert_true(txn_published(f->ts).v >= snapshot.v + 1000);
+        assert_true(restarts_above_a_snapshot(*state, checkpoints));
     }
+#ifdef RDB_SLOW_CHECKS
+    setenv("RDB_PLANT", "no_ceiling", 1);
+    const bool is_above = restarts_above_a_snapshot(*state, 0);
+    unsetenv("RDB_PLANT");
+    assert_false(is_above);
+#endif
 }
 
 static void a_floor_keeps_what_a_later_snapshot_sees(void **state)
