@@ -342,7 +342,7 @@ void resolver_main(void *decisions)
     worker_ctx_init(&r.w, d);
     strbuf_init(&r.request, r.w.cx.budget);
     strbuf_init(&r.answer, r.w.cx.budget);
-    while (worker_await(d, &d->resolver) && engine_state(r.engine, NULL) == ST_OK) {
+    while (worker_await(d, &d->resolver)) {
         bool any_left = false;
         for (unsigned round = 0; round < FORGET_EVERY; round++) {
             any_left = resolve_all(&r);
