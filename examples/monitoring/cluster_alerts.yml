@@ -21,6 +21,24 @@ groups:
           summary: The cluster would not survive the loss of another voter
           description: "See rustdb_nodes on {{ $labels.instance }}. Start the nodes that are down, or add a node."
 
+      - alert: RustDBGroupHasNoLeader
+        expr: rustdb_group_has_leader == 0
+        for: 30s
+        labels:
+          severity: critical
+        annotations:
+          summary: A group of shards has no leader
+          description: "{{ $labels.instance }} cannot reach the shards of group {{ $labels.group }}. See rustdb_replicas."
+
+      - alert: RustDBGroupMajorityAtRisk
+        expr: rustdb_group_failure_tolerance < 1 and ignoring (group) rustdb_cluster_voters_wanted > 2
+        for: 2m
+        labels:
+          severity: critical
+        annotations:
+          summary: A group of shards would not survive the loss of another voter
+          description: "See group {{ $labels.group }} in rustdb_replicas on {{ $labels.instance }}. Start its nodes."
+
       - alert: RustDBClusterNodeDown
         expr: rustdb_cluster_member_up == 0 and on (job, instance) rustdb_cluster_is_leader == 1
         for: 2m

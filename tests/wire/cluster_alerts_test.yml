@@ -29,9 +29,13 @@ tests:
       - {series: 'rustdb_cluster_last_failed_job_timestamp_seconds{instance="ill"}', values: 2000+0x40}
       - {series: 'rustdb_shards_stalled_seconds{instance="well"}', values: 5+0x40}
       - {series: 'rustdb_shards_stalled_seconds{instance="ill"}', values: 0+60x40}
+      - {series: 'rustdb_group_has_leader{instance="well", group="2"}', values: 1+0x40}
+      - {series: 'rustdb_group_has_leader{instance="ill", group="2"}', values: 0+0x40}
+      - {series: 'rustdb_group_failure_tolerance{instance="well", group="2"}', values: 1+0x40}
+      - {series: 'rustdb_group_failure_tolerance{instance="ill", group="2"}', values: 0+0x40}
     promql_expr_test:
       - expr: count by (instance) (ALERTS{alertstate="firing"})
         eval_time: 35m
         exp_samples:
           - {labels: '{instance="alone"}', value: 1}
-          - {labels: '{instance="ill"}', value: 8}
+          - {labels: '{instance="ill"}', value: 10}
