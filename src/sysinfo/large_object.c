@@ -43,7 +43,6 @@ static Status open_checked(SysRow *r, Oid oid, bool writes, LargeObject *out_obj
     const AclMode want = writes ? ACL_SELECT | ACL_UPDATE : ACL_SELECT;
     AclMode allowed = 0;
     CatRow row;
-    TRY(whole_require_home(r->cx, r->view, "a large object"));
     TRY(large_object_open(r->cx, r->view, oid, writes, out_object, &row));
     const CatSecured secured = {'L', oid, cat_get_oid(&row.values[pg_largeobject_metadata_lomowner]),
                                 &row.values[pg_largeobject_metadata_lomacl]};
