@@ -522,6 +522,9 @@ void session_rest(Session *s)
 {
     SessionPrivate *own = s->own;
     source_cache_clear(s);
+    if (own->coordinator != NULL) {
+        remote_rest(s);
+    }
     plans_forget_rested(s);
     stats_session_rest(s);
     txn_rest_home(&own->last_txn);

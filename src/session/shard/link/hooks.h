@@ -32,6 +32,7 @@ STATUS remote_refuse_prepare(Session *s);
 /* These two keep the session's error, and cannot be interrupted. */
 void remote_roll_back_to(Session *s, uint32_t savepoint);
 void remote_transaction_ended(Session *s, bool committed);
+void remote_rest(Session *s); /* session_rest */
 void remote_done(Session *s); /* with the session */
 
 /* For sessions with own->participant, before their transaction ends. */

@@ -165,13 +165,14 @@ static Status serve_call(Participant *p, WireReader *r)
     const Str request = wire_take_rest(r);
     TRY(wire_check(&s->cx, r, handler != NULL && (is_outside || participant_is_joined(p))));
     ASSERT(handler != NULL);
-    p->flags |= ANSWER_SPOILED; /* if it fails */
+    const bool was_joined = participant_is_joined(p);
     p->has_read |= call_needs_lead(kind);
     TRY(is_outside ? ST_OK : begin_statement(p));
     StrBuf answer;
     strbuf_init(&answer, &s->budget);
     Status st = handler(s, request, &answer);
     st = end_own_transaction(p, st == ST_OK && answer.failed ? ctx_nomem(&s->cx, answer.len) : st);
+    p->flags |= was_joined && !participant_is_joined(p) ? ANSWER_SPOILED : 0u; /* if it has failed */
     if (st == ST_OK) {
         wire_put_u8(&p->items, ITEM_BYTES);
         strbuf_append(&p->items, answer.p, answer.len);
@@ -499,6 +500,10 @@ static Status serve(Participant *p, Ctx *cx, StrBuf *inbox, StrBuf *head)
         arena_reset(&p->session->own->scratch);
         session_idle(p->session);
         strbuf_reset(inbox);
+        if (!p->is_joined) {
+            wire_shrink(inbox);
+            wire_shrink(&p->items);
+        }
         set_idle(p, !p->is_joined);
         TRY(wire_receive(cx, p->conduit, inbox));
         set_idle(p, false);

@@ -482,6 +482,7 @@ static Status run_feed(RemoteRun *run, uint32_t input, const Chunk *rows)
 static Status run_next(RemoteRun *run, uint32_t wanted, Chunk **out_chunk)
 {
     *out_chunk = NULL;
+    wanted = wanted > 0 ? wanted : 1;
     if (run->phase == RUN_FAILED) {
         return err_set(ctx_of(run)->err, ST_OBJECT_NOT_IN_PREREQUISITE_STATE, "a part of the statement has failed");
     }

@@ -255,6 +255,19 @@ void remote_transaction_ended(Session *s, bool committed)
     co->has_exported = co->is_committed = false;
 }
 
+void remote_rest(Session *s)
+{
+    Coordinator *co = s->own->coordinator;
+    fragment_plans_done(s, &co->own_plans);
+    for (size_t i = 0; i < co->links.n; i++) {
+        Link *link = co->links.v[i];
+        if (link->inbox.len == 0 && link->steps.len == 0 && !link->steps.failed) {
+            wire_shrink(&link->inbox);
+            wire_shrink(&link->steps);
+        }
+    }
+}
+
 /* A participant that is told to commit must not take the end of its conduit for a reason to stop. */
 void remote_done(Session *s)
 {

@@ -5,10 +5,19 @@
 
 #include "session/shard/link/participant_int.h"
 
-enum { PIECE_BYTES = 1 << 20, ERROR_TEXTS = 10 };
+enum { PIECE_BYTES = 1 << 20, KEPT_BUFFER_BYTES = 32 * 1024, ERROR_TEXTS = 10 };
 STATIC_ASSERT(PIECE_BYTES + 1 <= CONDUIT_PIECE_BYTES_MAX, "a piece fits a conduit");
 
 /* ---- writing ---- */
+
+void wire_shrink(StrBuf *buffer)
+{
+    if (buffer->cap > KEPT_BUFFER_BYTES) {
+        Budget *budget = buffer->budget;
+        strbuf_done(buffer);
+        strbuf_init(buffer, budget);
+    }
+}
 
 size_t wire_field_begin(StrBuf *out)
 {

@@ -88,6 +88,8 @@ static inline void wire_put_u64(StrBuf *out, uint64_t n)
     strbuf_append(out, &n, sizeof n);
 }
 
+/* Between transactions: frees a buffer that has grown large, with what is in it. */
+void wire_shrink(StrBuf *buffer);
 void wire_put_field(StrBuf *out, Str field);
 /* Around the bytes of a field whose length is not known beforehand. */
 size_t wire_field_begin(StrBuf *out);
