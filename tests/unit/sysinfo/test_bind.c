@@ -38,6 +38,7 @@ static const SrfDef registered_above[] = {
     {.fn = 15311}, /* rustdb_get_event_store */
     {.fn = 15312}, /* rustdb_get_event_holders */
     {.fn = 15371}, /* rustdb_get_projections */
+    {.fn = 15091}, /* rustdb_get_encryption */
     {.fn = 15428}, /* rustdb_get_nodes */
     {.fn = 15429}, /* rustdb_get_replicas */
     {.fn = 15430}, /* rustdb_get_cluster_jobs */
