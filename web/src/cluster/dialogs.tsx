@@ -17,7 +17,8 @@ const ORDERS = {
     verb: 'Drain',
     title: (node: number) => `Drain node ${node}?`,
     query: 'select rustdb_drain_node($1)',
-    effect: 'It gives up the lead, passes its vote to a learner if there is one, and gets no new readers. Its share of the shards moves to the other nodes.',
+    effect:
+      'It gives up the lead, passes its vote to a learner if there is one, and gets no new readers. Its share of the shards moves to the other nodes.',
   },
   resume: {
     verb: 'Resume',

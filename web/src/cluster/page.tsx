@@ -115,7 +115,8 @@ function Progress({ job: { shardsDone, shardsTotal, rowsCopied } }: { job: Job }
   if (shardsDone === null || !shardsTotal) return <>–</>;
   return (
     <>
-      <Meter share={shardsDone / shardsTotal} /> {`${shardsDone} of ${shardsTotal} shards, ${count(rowsCopied ?? 0)} rows`}
+      <Meter share={shardsDone / shardsTotal} />{' '}
+      {`${shardsDone} of ${shardsTotal} shards, ${count(rowsCopied ?? 0)} rows`}
     </>
   );
 }
