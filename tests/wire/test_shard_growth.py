@@ -21,6 +21,7 @@ from cluster import Cluster, Node, wait_until  # noqa: E402
 
 PROGRAM = os.path.abspath(sys.argv[1])
 HAS_PLANTS = b"move_stages" in pathlib.Path(PROGRAM).read_bytes()
+OPTIONS = "--set", "buffer_pool_size=32MB", "--set", "cluster_election_timeout=3s"
 KEYS = {"accounts": "aid", "tellers": "tid", "branches": "bid", "history": "aid"}
 BALANCES = """select (select count(*) from pgbench_accounts), (select count(*) from pgbench_history),
                      (select coalesce(sum(delta), 0) from pgbench_history) = all (array[
@@ -63,7 +64,7 @@ def check_rows(cluster: Cluster, runs: list["subprocess.CompletedProcess[str]"])
     [(accounts, history, is_balanced)] = ask(cluster, BALANCES)
     print(f"# {known} transactions in {len(runs)} runs, of which {n_cut} were cut off")
     assert (accounts, is_balanced) == ("100000", "t") and 0 < known <= int(history) <= known + 3 * n_cut, (accounts, history, is_balanced)
-    assert not ask(cluster, "select 1 union all select 1 from rustdb_event_holders")[1:]
+    assert ask(cluster, "select count(*) from rustdb_event_holders") == [("0",)]
 
 
 def check_spread(cluster: Cluster, *wanted: int) -> None:
@@ -81,7 +82,7 @@ def fill_and_distribute(cluster: Cluster) -> None:
 
 
 def one_node_grows_to_five_and_shrinks_to_three() -> None:
-    with Cluster(PROGRAM, size=1) as cluster:
+    with Cluster(PROGRAM, *OPTIONS, size=1) as cluster:
         fill_and_distribute(cluster)
         with load(cluster) as runs:
             for spread in ((16, 16), (10, 11, 11)):
@@ -102,7 +103,7 @@ def one_node_grows_to_five_and_shrinks_to_three() -> None:
 def moves_outlast_the_death_of_each_party() -> None:
     """The stages take turns at killing the leader of home, of the source and of the target."""
     os.environ["RDB_PLANT"] = "move_stages"
-    with Cluster(PROGRAM) as cluster:
+    with Cluster(PROGRAM, *OPTIONS) as cluster:
         fill_and_distribute(cluster)
         check_spread(cluster, 10, 11, 11)
         [(shard, source), *_] = ask(cluster, "select shard, group_id from rustdb_shards where group_id <> 1")

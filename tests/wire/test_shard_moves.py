@@ -108,6 +108,10 @@ def settle(c: Connection) -> None:
     expect(c, "table rustdb_event_holders")
 
 
+def metrics() -> bytes:
+    return bytes(web.request(SERVER, "GET", "/metrics", user=None).body)
+
+
 def await_stage(c: Connection, stage: int) -> None:
     wait_until(lambda: bool(rows(c, f"select from pg_locks where locktype = 'advisory' and objid = {stage} and not granted")),
                f"stage {stage}")
@@ -163,7 +167,7 @@ def orders_are_checked_shown_and_audited() -> None:
         expect(c, "select role, object from rustdb_audit where class = 'admin' and role in ('ann', 'partition manager')",
                "ann|shard 1 to group 2", "partition manager|colocation 1 of database orders", "ann|all shards",
                "partition manager|colocation 1 of database orders")
-    text = web.request(SERVER, "GET", "/metrics", user=None).body
+    text = metrics()
     subprocess.run(["promtool", "check", "metrics"], input=text, check=True)
     assert b"\nrustdb_shards_groups 3\n" in text and b"\nrustdb_shards_moved_total 0\n" not in text
 
@@ -225,6 +229,21 @@ def writes_in_each_stage_arrive() -> None:
                 definition = pool.submit(SERVER.connect(database="stages").query, "create index on loose (k)")
             c.query(f"select pg_advisory_unlock({stage})")
         definition.result()
+        settle(c)
+        writer.check(c)
+        expect(c, SPREAD, "2 1 3")
+
+
+def a_move_that_fails_leaves_nothing_and_is_repeated() -> None:
+    with database("failure") as c:
+        writer = Writer(0)
+        writer.transact(c, 60)
+        c.query(f"select pg_advisory_lock({COPIED}); select rustdb_move_shard(2, 3)")
+        await_stage(c, COPIED)
+        c.query("select pg_cancel_backend(pid) from pg_locks where locktype = 'advisory' and not granted")
+        wait_until(lambda: b"\nrustdb_shards_retries_total 0\n" not in metrics(), "the move to fail")
+        writer.transact(c, 30)
+        c.query(f"select pg_advisory_unlock({COPIED})")
         settle(c)
         writer.check(c)
         expect(c, SPREAD, "2 1 3")
@@ -340,7 +359,8 @@ def the_planted_stale_map_is_found() -> None:
 CASES = [orders_are_checked_shown_and_audited, a_long_reader_holds_up_the_move_and_nobody_else, rows_arrive_as_they_are,
          shards_move_under_load, groups_come_and_go_with_the_nodes, an_old_snapshot_is_refused]
 if HAS_PLANTS:
-    CASES += [writes_in_each_stage_arrive, a_move_resumes_after_a_kill_in_each_stage, the_planted_stale_map_is_found]
+    CASES += [writes_in_each_stage_arrive, a_move_that_fails_leaves_nothing_and_is_repeated,
+              a_move_resumes_after_a_kill_in_each_stage, the_planted_stale_map_is_found]
 CASES.append(a_database_is_dropped_during_a_move)  # last, as it leaves a job that has failed
 with groups() as SERVER:
     tap.run(*(case for case in CASES if IS_LONG or "".join(sys.argv[2:]) in case.__name__))

@@ -389,7 +389,7 @@ static Status run(Move *m)
         (void)move_call_begin(&m->call, OP_CLOSE);
         TRY(move_call_group(&m->call, m->task->from, 0));
     }
-    return is_same ? tidy(m) : ST_OK;
+    return is_same && m->map.with_strays.n > 0 ? tidy(m) : ST_OK;
 }
 
 Status partitioner_move_shards(Partitioner *p, Session *s, const PartitionTask *task)

@@ -238,12 +238,29 @@ static PartitionTask choose_task(Partitioner *p, const ShardLayout *layout, cons
     return task.kind != TASK_NONE ? task : policy_tidy(layout);
 }
 
+/* Strays take room and keep definitions out. So they do not wait for the next attempt, unless the same obstacle would be met again. */
+static void tidy_after_failure(Partitioner *p, const PartitionTask *failed, Status st)
+{
+    const PartitionTask tidy = {.kind = TASK_TIDY, .map = failed->map};
+    Error cause;
+    if (st != ST_LOCK_NOT_AVAILABLE && !session_ends_with(st) && strncmp(status_sqlstate(st), "08", 2) != 0) {
+        err_copy(&cause, &p->error);
+        err_clear(&p->error);
+        const Status unwanted = partitioner_in_session(p, tidy.map->database, partitioner_move_shards, &tidy);
+        (void)unwanted;
+        err_copy(&p->error, &cause);
+    }
+}
+
 /* A move that has outlasted its snapshot or its events is tried with fewer shards. */
 static Status move_shards(Partitioner *p, const PartitionTask *task)
 {
     const Status st = partitioner_in_session(p, task->map->database, partitioner_move_shards, task);
     if (st == ST_SNAPSHOT_TOO_OLD && task->n_shards > 1) {
         p->shards_max = task->n_shards / 2;
+    }
+    if (st != ST_OK && task->kind == TASK_MOVE) {
+        tidy_after_failure(p, task, st);
     }
     return st;
 }
