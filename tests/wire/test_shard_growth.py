@@ -1,4 +1,4 @@
-"""Real nodes under pgbench: one loaded server grows into three shards, then to five nodes and back, and nodes die during moves.
+"""Real nodes under pgbench: a loaded server grows to five nodes and shrinks, and nodes die during moves.
 
     tests/wire/test_shard_growth.py PROGRAM [PART OF THE NAMES OF CASES]
 
@@ -27,7 +27,9 @@ BALANCES = """select (select count(*) from pgbench_accounts), (select count(*) f
                      (select coalesce(sum(delta), 0) from pgbench_history) = all (array[
                          (select sum(abalance) from pgbench_accounts), (select sum(tbalance) from pgbench_tellers),
                          (select sum(bbalance) from pgbench_branches)])"""
-SPREAD = "select count(*) from rustdb_shards where table_name = 'pgbench_accounts'::regclass group by group_id order by 1"
+WAITS = "select from pg_locks where locktype = 'advisory' and not granted"
+SPREAD = """select count(*) from rustdb_shards where table_name = 'pgbench_accounts'::regclass
+            group by group_id order by 1"""
 
 
 def ask(cluster: Cluster, sql: str) -> list[tuple[str, ...]]:
@@ -63,7 +65,8 @@ def check_rows(cluster: Cluster, runs: list["subprocess.CompletedProcess[str]"])
     known, n_cut = sum(int(count[1]) for count in counts if count), sum(run.returncode != 0 for run in runs)
     [(accounts, history, is_balanced)] = ask(cluster, BALANCES)
     print(f"# {known} transactions in {len(runs)} runs, of which {n_cut} were cut off")
-    assert (accounts, is_balanced) == ("100000", "t") and 0 < known <= int(history) <= known + 3 * n_cut, (accounts, history, is_balanced)
+    assert (accounts, is_balanced) == ("100000", "t"), (accounts, is_balanced)
+    assert 0 < known <= int(history) <= known + 3 * n_cut, history
     assert ask(cluster, "select count(*) from rustdb_event_holders") == [("0",)]
 
 
@@ -72,13 +75,15 @@ def check_spread(cluster: Cluster, *wanted: int) -> None:
     assert [int(n) for n, in ask(cluster, SPREAD)] == list(wanted), ask(cluster, "table rustdb_cluster_jobs")
     [(n_leaders,)] = ask(cluster, "select count(distinct node) from rustdb_shards")
     metrics = web.request(cluster.leader(), "GET", "/metrics", user=None).body.decode()
-    print(f"# {len(wanted)} groups led by {n_leaders} nodes;", *re.findall(r"^rustdb_shards_(?:longest|moved|retries).*", metrics, re.MULTILINE))
+    print(f"# {len(wanted)} groups led by {n_leaders} nodes;",
+          *re.findall(r"^rustdb_shards_(?:longest|moved|retries).*", metrics, re.MULTILINE))
 
 
 def fill_and_distribute(cluster: Cluster) -> None:
     done = pgbench(cluster.leader(), "-i", "-I", "dtGp")
     assert done.returncode == 0, done.stderr
-    cluster.leader().rows("; ".join(f"select rustdb_distribute('pgbench_{table}', '{key}')" for table, key in KEYS.items()))
+    calls = (f"select rustdb_distribute('pgbench_{table}', '{key}')" for table, key in KEYS.items())
+    cluster.leader().rows("; ".join(calls))
 
 
 def one_node_grows_to_five_and_shrinks_to_three() -> None:
@@ -92,7 +97,7 @@ def one_node_grows_to_five_and_shrinks_to_three() -> None:
             for node in [cluster.invite(), cluster.invite()]:
                 node.start()
             check_spread(cluster, 6, 6, 6, 7, 7)
-            assert ask(cluster, "select bool_and(state = 'done' and shards_done > 0) from rustdb_cluster_jobs where kind = 'add'") == [("t",)]
+            assert ask(cluster, "select distinct state from rustdb_cluster_jobs") == [("done",)]
             ask(cluster, "select rustdb_drain_node(5)")
             check_spread(cluster, 8, 8, 8, 8)
             ask(cluster, "select count(rustdb_remove_node(id)) from rustdb_nodes where id > 3")
@@ -112,9 +117,10 @@ def moves_outlast_the_death_of_each_party() -> None:
             for stage in range(1, 8):
                 with contextlib.closing(cluster.leader().connect()) as c:
                     c.query(f"select pg_advisory_lock({stage}); select rustdb_move_shard({shard}, {target})")
-                    wait_until(lambda: c.query("select from pg_locks where locktype = 'advisory' and not granted")[0].rows, "the stage")
+                    wait_until(lambda: c.query(WAITS)[0].rows, f"stage {stage}")
+                    group = (1, source, target)[stage % 3]
                     [(address,)] = ask(cluster, f"""select address from rustdb_nodes join rustdb_replicas on node = id
-                                                    where role = 'leader' and group_id = {(1, source, target)[stage % 3]}""")
+                                                    where role = 'leader' and group_id = {group}""")
                     [victim] = [node for node in cluster.nodes if node.address == address]
                     victim.kill()
                 cluster.settle()

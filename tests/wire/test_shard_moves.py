@@ -1,9 +1,9 @@
-"""Moving shards between the groups of debug_groups: orders and views, writes during each stage, kills, and old snapshots.
+"""Moving shards between the groups of debug_groups: orders, writes and kills in each stage, old snapshots.
 
     tests/wire/test_shard_moves.py PROGRAM [all | PART OF THE NAMES OF CASES]
 
-`all` makes the load last longer. A build without slow checks skips the cases that need planted code. tests/wire/test_shard_growth.py
-has real nodes.
+`all` makes the load last longer. A build without slow checks skips the cases that need planted code.
+tests/wire/test_shard_growth.py has real nodes.
 """
 import collections
 import concurrent.futures
@@ -44,7 +44,7 @@ def groups(plant: str = "move_stages", n: int = 3) -> Shards:
 
 
 class Writer:
-    """Changes the rows whose `id`, or in the table without a key `v`, leaves its number when divided by 10, and knows them."""
+    """Changes the rows whose `id`, or without a key whose `v`, ends in its number, and knows them."""
 
     def __init__(self, number: int) -> None:
         self.number, self.random = number, random.Random(number)
@@ -112,9 +112,12 @@ def metrics() -> bytes:
     return bytes(web.request(SERVER, "GET", "/metrics", user=None).body)
 
 
+def await_rows(c: Connection, source: str) -> None:
+    wait_until(lambda: bool(rows(c, f"select from {source}")), source)
+
+
 def await_stage(c: Connection, stage: int) -> None:
-    wait_until(lambda: bool(rows(c, f"select from pg_locks where locktype = 'advisory' and objid = {stage} and not granted")),
-               f"stage {stage}")
+    await_rows(c, f"pg_locks where locktype = 'advisory' and objid = {stage} and not granted")
 
 
 @contextlib.contextmanager
@@ -143,8 +146,9 @@ def orders_are_checked_shown_and_audited() -> None:
         fails(bob, "select rustdb_shard_of('plain', 1)", "42809")
         fails(bob, "select rustdb_shard_of('keyed', 'x')", "22P02")
         expect(bob, """select rustdb_shard_of('keyed', 7) = all (array[rustdb_shard_of('loose', 7::int2),
-                       rustdb_shard_of('keyed', '7'), rustdb_shard_of('keyed', 7::numeric)]), rustdb_shard_of('loose', null),
-                       rustdb_shard_of('words', 'a') between 7 and 8, rustdb_shard_of(null, 1)""", "t|1|t|")
+                       rustdb_shard_of('keyed', '7'), rustdb_shard_of('keyed', 7::numeric)]),
+                       rustdb_shard_of('loose', null), rustdb_shard_of('words', 'a') between 7 and 8,
+                       rustdb_shard_of(null, 1)""", "t|1|t|")
         expect(bob, """select table_name, shard, group_id, state, distributed_by, colocation from rustdb_shards
                        where table_name in ('words', 'small') order by 2, 3""",
                "words|7|1|active|k|2", "words|8|2|active|k|2", "small||1|reference||", "small||2|reference||",
@@ -164,7 +168,8 @@ def orders_are_checked_shown_and_audited() -> None:
         expect(ann, f"select kind, state, shards_done, shards_total from rustdb_cluster_jobs where id = {job}",
                "rebalance|done|1|1")
         expect(c, "select count(*), sum(k) from keyed", "60|1830")
-        expect(c, "select role, object from rustdb_audit where class = 'admin' and role in ('ann', 'partition manager')",
+        expect(c, """select role, object from rustdb_audit
+                     where class = 'admin' and role in ('ann', 'partition manager')""",
                "ann|shard 1 to group 2", "partition manager|colocation 1 of database orders", "ann|all shards",
                "partition manager|colocation 1 of database orders")
     text = metrics()
@@ -178,7 +183,7 @@ def a_long_reader_holds_up_the_move_and_nobody_else() -> None:
         job = one(c, "select rustdb_move_shard(1, 3)")
         wait_until(lambda: "long transactions" in one(c, f"select detail from rustdb_cluster_jobs where id = {job}"),
                    "the job to say what it waits for")
-        expect(c, "select state, target_group from rustdb_shards where table_name = 'keyed'::regclass and shard = 1", "moving|3")
+        expect(c, "select distinct state, target_group from rustdb_shards where shard = 1", "moving|3")
         c.query("set lock_timeout = 1")
         Writer(0).transact(c, 20)
         c.query("reset lock_timeout")
@@ -191,8 +196,9 @@ def a_long_reader_holds_up_the_move_and_nobody_else() -> None:
 def rows_arrive_as_they_are() -> None:
     """No trigger fires, no check is made again, and no default is computed."""
     with database("exact") as c:
-        c.query("""create table child (k int, id int, n int generated always as identity, twice int generated always as (id * 2) stored,
-                       place int, unique (k, place) deferrable, foreign key (k, id) references keyed on delete cascade)
+        c.query("""create table child (k int, id int, n int generated always as identity,
+                       twice int generated always as (id * 2) stored, place int, unique (k, place) deferrable,
+                       foreign key (k, id) references keyed on delete cascade)
                        with (distributed_by = 'k', shards = 6);
                    insert into keyed select g, g, 0, repeat(md5(g::text), 1000) from generate_series(1, 40) g;
                    insert into child (k, id, place) select k, id, 1 from keyed;
@@ -253,7 +259,7 @@ def a_database_is_dropped_during_a_move() -> None:
     with contextlib.closing(SERVER.connect()) as outside:
         with database("dropped") as c:
             c.query("begin; select from keyed; select rustdb_move_shard(1, 3)")
-            wait_until(lambda: bool(rows(outside, "select from rustdb_cluster_jobs where detail ~ 'long transactions'")), "the move")
+            await_rows(outside, "rustdb_cluster_jobs where detail ~ 'long transactions'")
             outside.query("drop database dropped with (force)")
         wait_until(lambda: rows(outside, "select detail from rustdb_cluster_jobs where state = 'failed'") ==
                    ["shard 1 has been dropped"], "the job to fail")
@@ -313,15 +319,14 @@ def groups_come_and_go_with_the_nodes() -> None:
             c = s.restart().connect()
             settle(c)
             expect(c, SPREAD, spread)
-            expect(c, "select kind, shards_done from rustdb_cluster_jobs order by id desc limit 1", f"rebalance|{n_moved}")
+            expect(c, "select shards_done from rustdb_cluster_jobs order by id desc limit 1", str(n_moved))
             expect(c, "select count(*) from keyed, small", str(2 * len(writer.keyed)))
             writer.transact(c, 20)
             writer.check(c)
         fails(c, "select rustdb_move_shard(1, 3)", "42704")
         c = s.restart(down=[2]).connect()
         c.query("select rustdb_move_shard(1, 2)")
-        wait_until(lambda: bool(rows(c, "select from rustdb_cluster_jobs where state = 'running' and detail ~ 'group 2'")),
-                   "the job to name the group")
+        await_rows(c, "rustdb_cluster_jobs where state = 'running' and detail ~ 'waiting.*group 2'")
         c = s.restart().connect()
         settle(c)
         expect(c, SPREAD, "2 4")

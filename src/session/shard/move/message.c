@@ -33,11 +33,6 @@ uint32_t move_take32(MoveMessage *m)
     return (uint32_t)number;
 }
 
-Status move_malformed(Ctx *cx)
-{
-    return err_set(cx->err, ST_PROTOCOL_VIOLATION, "malformed message about shards that move");
-}
-
 Status move_took_all(Ctx *cx, const MoveMessage *m)
 {
     return m->failed || m->rest.len > 0 ? move_malformed(cx) : ST_OK;

@@ -24,7 +24,12 @@ uint64_t move_take(MoveMessage *m);
 uint32_t move_take32(MoveMessage *m);
 /* 08P01 unless all bytes were taken, and no more. */
 STATUS move_took_all(Ctx *cx, const MoveMessage *m);
-STATUS move_malformed(Ctx *cx);
+
+static inline Status move_malformed(Ctx *cx)
+{
+    (void)err_set(cx->err, ST_PROTOCOL_VIOLATION, "malformed message about shards that move");
+    return ST_PROTOCOL_VIOLATION;
+}
 
 void move_put_shards(StrBuf *out, const ShardSet *shards);
 void move_take_shards(MoveMessage *m, ShardSet *out_shards);

@@ -52,8 +52,8 @@ typedef struct Move {
 /* With RDB_PLANT=move_stages it waits here while another session holds the advisory lock of the stage's number. */
 static Status reach(Move *m, Stage stage)
 {
-    Session *s = m->session;
     if (PLANTED("move_stages")) {
+        Session *s = m->session;
         const LockTag tag = lock_tag_advisory(s->view.database, stage);
         TRY(block_need(s));
         TRY(lock_acquire(&s->cx, txn_lock_owner(s->txn), &tag, LOCK_SHARE, LOCK_WAIT, -1));

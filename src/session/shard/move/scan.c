@@ -15,7 +15,7 @@ Status move_open_table(Session *s, Oid table, LockMode mode, CatRelation **out_r
     CatRelation *rel = NULL;
     const Status st = catalog_open_oid(&s->cx, &s->view, table, mode, &rel);
     if (st == ST_UNDEFINED_TABLE) {
-        return err_set(&s->error, st, "relation with OID %u does not exist in group %u", table, session_group(s));
+        (void)err_set(&s->error, st, "relation with OID %u does not exist in group %u", table, session_group(s));
     }
     TRY(st);
     if (table < OID_FIRST_NORMAL || !cat_is_table(rel) || rel->table == NULL) {
@@ -57,7 +57,8 @@ Status shard_scan_open(Ctx *cx, Txn *txn, const CatRelation *rel, int16_t key, c
                             .row = ARENA_ARRAY(cx->arena, HeapValue, n + 1u),
                             .tids = ARENA_ARRAY(cx->arena, Tid, HEAP_SLOTS_MAX)};
     if (scan.columns == NULL || scan.row == NULL || scan.tids == NULL) {
-        return ctx_nomem(cx, HEAP_SLOTS_MAX * sizeof(Tid));
+        (void)ctx_nomem(cx, HEAP_SLOTS_MAX * sizeof(Tid));
+        return ST_OUT_OF_MEMORY;
     }
     for (uint16_t i = 0; i < n; i++) {
         scan.columns[i] = i;
