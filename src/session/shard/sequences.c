@@ -230,7 +230,8 @@ static Status refuse_own(Ctx *cx)
 static Status open_in_home(Ctx *cx, CatView *v, const SequenceCall *call, CatRelation **out_rel)
 {
     const LockTag tag = lock_tag_table(call->database, call->sequence);
-    Status st = lock_acquire(cx, txn_lock_owner(v->txn), &tag, LOCK_ROW_EXCLUSIVE, LOCK_WAIT, LOCK_WAIT_US);
+    Status st = lock_acquire(cx, txn_lock_owner(v->txn), &tag, LOCK_ROW_EXCLUSIVE,
+                             call->is_own ? LOCK_NOWAIT : LOCK_WAIT, LOCK_WAIT_US);
     st = st == ST_OK ? catalog_relation(cx, v, call->sequence, out_rel) : st;
     if (call->is_own && (st == ST_LOCK_NOT_AVAILABLE || st == ST_UNDEFINED_TABLE)) {
         return refuse_own(cx);
