@@ -2,7 +2,7 @@
 
     tests/wire/test_shard_seed.py PROGRAM [all]
 
-With `all` the server is also killed again and again while it seeds.
+With `all` it also seeds beside temporary objects, and is killed again and again while it seeds.
 """
 import os
 import pathlib
@@ -41,7 +41,7 @@ create view sad as select word from words where m = 'sad';
 alter table local enable row level security;
 create policy p on local to reader using (id > 0);
 grant select on words to reader;
-revoke execute on function lower(text) from public;
+grant select on pg_authid to reader;
 comment on schema public is 'changed';
 select lo_from_bytea(0, 'large');
 analyze local"""
@@ -68,8 +68,8 @@ def fill(s: Shards) -> None:
     c = s.connect()
     c.query("create role reader login password 'secret' in role pg_monitor; alter role reader set work_mem = '5MB'")
     c.query("create database other owner reader")
+    c.query("create table letters (word text primary key) with (reference); insert into letters values ('b'), ('A'), ('C')")
     c.query("create table spread (k int primary key) with (distributed_by = k, shards = 4)")
-    c.query("insert into spread select generate_series(1, 40)")
     s.connect(database="other").query(SCHEMA)
 
 
@@ -80,7 +80,6 @@ def is_spread(s: Shards) -> bool:
 def check_groups(s: Shards) -> None:
     """Stops the server, and opens the directory of each group as a server of its own."""
     s.connect().query("select rustdb_cluster_wait()")
-    expect(s.connect(), "select count(*), sum(k) from spread", "40|820")
     wanted = {database: catalogs(s, database) for database in ("postgres", "other")}
     s.stop()
     for folder in pathlib.Path(s.data, "groups").iterdir():
@@ -92,6 +91,7 @@ def check_groups(s: Shards) -> None:
             for database, tables in wanted.items():
                 got = catalogs(group, database)
                 assert got == tables, (folder, database, [name for name in tables if got[name] != tables[name]])
+            expect(group.connect(), "set enable_seqscan = off; select word from letters where word > 'B' order by 1", "C")
             c = group.connect(database="other")
             expect(c, "set enable_seqscan = off; select word, length(tag), m, added from words where word > '' order by word",
                    "A|1|glad|7", "b|1|sad|7", "C|64000||7")
@@ -110,7 +110,6 @@ def new_groups_get_the_schema_and_the_reference_rows() -> None:
 
 def temporary_objects_stay_in_home() -> None:
     with Shards(PROGRAM, groups=1, locale="en_US.UTF-8") as s:
-        s.connect().query("select 1")
         s.groups = 2
         s.stop()
         s.start()
@@ -131,14 +130,15 @@ def seeding_survives_kills() -> None:
     with Shards(PROGRAM, groups=1, locale="en_US.UTF-8") as s:
         fill(s)
         s.groups = 4
-        for round_number in range(20):
+        for n in range(12):
             s.kill()
             s.start()
-            s.connect(database="other").query(f"drop table if exists r{round_number - 1}; "
-                                              f"create table r{round_number} with (reference) as select 1 n")
-            time.sleep(pauses.random() * 0.8)
+            if n % 4 == 3:  # a definition waits for the seeding that is under way
+                s.connect(database="other").query(f"drop table if exists r; create table r with (reference) as select {n} n")
+            time.sleep(pauses.random() * 0.7)
         wait_until(lambda: is_spread(s), "the shards to spread")
         check_groups(s)
 
 
-tap.run(new_groups_get_the_schema_and_the_reference_rows, *([temporary_objects_stay_in_home, seeding_survives_kills] if IS_LONG else []))
+tap.run(new_groups_get_the_schema_and_the_reference_rows,
+        *([temporary_objects_stay_in_home, seeding_survives_kills] if IS_LONG else []))

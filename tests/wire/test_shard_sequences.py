@@ -10,7 +10,7 @@ import sys
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path += [str(ROOT / "tests"), str(ROOT / "tests/unit/build")]
 import tap  # noqa: E402
-from answers import expect, fails, one, rows  # noqa: E402
+from answers import expect, fails, one, rows, wait_until  # noqa: E402
 from pgwire import Connection  # noqa: E402
 from shards import Shards  # noqa: E402
 
@@ -103,8 +103,8 @@ def sizes_are_sums_over_the_groups() -> None:
     for table, options in ("spread", "distributed_by = k"), ("copied", "reference"), ("plain", "fillfactor = 100"):
         c.query(f"create table {table} (k int primary key, v text) with ({options});"
                 f"insert into {table} select i, md5(i::text) || md5((-i)::text) from generate_series(1, 6000) i")
-    for function, suffix in (("relation_size", ""), ("table_size", ""), ("total_relation_size", "")):
-        spread, copied, plain = (int(one(c, f"select pg_{function}('{t}{suffix}')")) for t in ("spread", "copied", "plain"))
+    for function in "relation_size", "table_size", "total_relation_size":
+        spread, copied, plain = (int(one(c, f"select pg_{function}('{t}')")) for t in ("spread", "copied", "plain"))
         assert 0.9 * plain <= spread <= 2 * plain and 2.7 * plain <= copied <= 3.3 * plain, (function, spread, copied, plain)
     expect(c, "select pg_indexes_size('spread') = pg_relation_size('spread_pkey'),"
               " pg_indexes_size('copied') > 2 * pg_indexes_size('plain')", "t|t")
@@ -114,6 +114,21 @@ def sizes_are_sums_over_the_groups() -> None:
     expect(c, "select count(distinct pg_relation_size('spread') + k - k) from spread where k % 300 = 0", "1")
 
 
-with Shards(PROGRAM, "--set", "freeze_after=-1") as SERVER:
+def each_group_analyses_its_own_rows() -> None:
+    c = fresh("analysed")
+    numbers(c, 900)
+    c.query("set test.number = 'reltuples from pg_class where oid = ''t''::regclass'")
+
+    def estimates() -> set[int]:
+        c.query("begin")
+        found = set(numbers(c))
+        c.query("rollback")
+        return found
+
+    wait_until(lambda: min(estimates()) > 0, "the automatic ANALYZE")
+    assert max(estimates()) < 450
+
+
+with Shards(PROGRAM, "--set", "freeze_after=-1", "--set", "autovacuum_naptime=1s") as SERVER:
     tap.run(no_number_is_given_twice, setting_and_restarting_void_the_ranges, a_short_sequence_loses_no_number,
-            other_groups_read_home_or_refuse, sizes_are_sums_over_the_groups)
+            other_groups_read_home_or_refuse, sizes_are_sums_over_the_groups, each_group_analyses_its_own_rows)
