@@ -29,10 +29,12 @@ typedef struct Planner {
     bool has_ordered_join; /* Until the new replica shows in the news, the same choice is made again. */
 } Planner;
 
+/* NOLINTBEGIN(bugprone-macro-parentheses): the first argument is declared. */
 #define EACH_HOST(h, p) for (Host *h = (p)->hosts; h < (p)->hosts + (p)->host_count; h++)
 #define EACH_GROUP(g, p) for (Group *g = (p)->groups; g < (p)->groups + (p)->group_count; g++)
 #define EACH_MEMBER(m, g)                                                                                              \
     for (const NewsMember *m = (g)->state->members; m < (g)->state->members + (g)->state->member_count; m++)
+/* NOLINTEND(bugprone-macro-parentheses) */
 
 /* ---- nodes and members ---- */
 
