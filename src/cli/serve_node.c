@@ -10,6 +10,7 @@
 #include "cluster/route/route.h"
 #include "os/signal.h"
 #include "peer/peer.h"
+#include "pgwire/protocol.h"
 
 enum { LOOK_EVERY_US = 20 * 1000 };
 
@@ -204,11 +205,13 @@ static int tell_outcome(Serving *s)
 int serve_node(const NodeArguments *arguments, const EngineOptions *o, const RunAs *who, WaitingRoom *waiting,
                ProgramLog *log)
 {
+    static const Protocol *const group_protocols[] = {&PGWIRE_PROTOCOL, NULL};
     Serving s = {.log = log, .waiting = waiting};
     s.options = (NodeOptions){
         .engine = *o,
         .address = arguments->address,
         .join_token = arguments->token_file != NULL ? arguments->token : NULL,
+        .group_protocols = group_protocols,
         .hooks = {.arg = &s, .ready = on_ready, .reloaded = on_reloaded, .closing = on_closing, .ended = on_ended}};
     err_clear(&s.err);
     if (serve_open_heeding_signals(start_node, &s, &log->log, NULL, &s.err) != ST_OK) {

@@ -1,6 +1,7 @@
 cluster_sources = files(
   'groups/conduit.c',
   'groups/directories.c',
+  'groups/doors.c',
   'groups/groups.c',
   'groups/keeper.c',
   'groups/layout.c',

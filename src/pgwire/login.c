@@ -506,6 +506,9 @@ static void begin_seeking(Connection *c)
     read_asked(l, SETTING_cluster_route, &routing.route);
     read_asked(l, SETTING_cluster_max_staleness, &routing.staleness_ms);
     arena_reset(&c->scratch->arena);
+    if (routing.route == CLUSTER_ROUTE_ANY && l->replication != REPLICATION_NONE) {
+        routing.route = CLUSTER_ROUTE_LEADER; /* A backup or a slot must not depend on which group a node leads. */
+    }
     l->is_served_here = c->relayed != NULL;
     l->from.route = l->is_served_here ? l->from.route : (ClusterRoute)routing.route;
     fence_raise(c, 1000 * routing.staleness_ms);
@@ -585,6 +588,10 @@ void login_start(Connection *c, Str body)
     case WIRE_START_GSSENC: answer_encryption(c, start.kind == WIRE_START_SSL); break;
     case WIRE_START_CANCEL: /* without an answer, whatever the key: as PostgreSQL */
         server_visit(c->server, (int32_t)start.cancel_pid, cancel_if_key_matches, &start);
+        if (server_cluster(c->server) != NULL) {
+            const ServerCluster *cluster = server_cluster(c->server);
+            cluster->visit_groups(cluster->arg, (int32_t)start.cancel_pid, cancel_if_key_matches, &start);
+        }
         if (!relay_cancel(c, body, (int32_t)start.cancel_pid)) {
             connection_close(c);
         }

@@ -1,6 +1,7 @@
 /*
  * session/alter_system.c: ALTER SYSTEM: checks a value and replaces rustdb.auto.conf. The next reload applies it.
  */
+#include "session/cluster/group_ops.h"
 #include "session/access/setting_rights.h"
 #include "session/core.h"
 #include "settings/conf_file.h"
@@ -91,6 +92,7 @@ Status alter_system_run(Session *s, const AstVariableSetStmt *stmt)
     StrBuf value;
     TRY(session_prevent_block(s, "ALTER SYSTEM"));
     TRY(session_prepare(s));
+    TRY(cluster_require_home(&s->cx, s->engine, "ALTER SYSTEM"));
     if (stmt->kind == AST_SET_RESET_ALL) {
         return s->superuser ? rewrite_file(s, SETTING_COUNT, (Str){0})
                             : err_set(&s->error, ST_INSUFFICIENT_PRIVILEGE,

@@ -3,17 +3,20 @@
  *
  *   groups/ID          a replica: a data directory like the node's own, but for its settings
  *   groups/ID.deleted  one that is being deleted; the rename is the moment at which it is gone
+ *   group-audit/ID-TIME/audit   the audit log of a replica that was deleted
  */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "audit/audit.h"
 #include "base/try.h"
 #include "cluster/groups/groups_int.h"
 #include "os/tree.h"
 #include "settings/conf_file.h"
 
 #define DELETED_SUFFIX ".deleted"
+#define KEPT_AUDIT_DIRECTORY "group-audit"
 #define VERSION_FILE "rustdb.version"
 
 typedef struct Path {
@@ -33,9 +36,30 @@ static Status has_file(Groups *g, GroupId group, const char *rest, Error *err, b
     return vfs_exists(g->vfs, path.text, err, out_has);
 }
 
+/* It has the records of the clients that the replica has served, and no other node has those. */
+static Status keep_audit_log(Groups *g, GroupId group, Error *err)
+{
+    const Path audit = path_of(group, DELETED_SUFFIX "/" AUDIT_DIRECTORY);
+    Path folder, kept;
+    bool exists = false;
+    TRY(vfs_exists(g->vfs, audit.text, err, &exists));
+    if (!exists) {
+        return ST_OK;
+    }
+    (void)snprintf(folder.text, sizeof folder.text, KEPT_AUDIT_DIRECTORY "/%" PRIu32 "-%" PRId64, group, os_wall_us());
+    (void)snprintf(kept.text, sizeof kept.text, "%.50s/" AUDIT_DIRECTORY, folder.text);
+    TRY(vfs_mkdir(g->vfs, KEPT_AUDIT_DIRECTORY, err));
+    TRY(vfs_mkdir(g->vfs, folder.text, err));
+    TRY(vfs_sync_dir(g->vfs, "", err));
+    TRY(vfs_sync_dir(g->vfs, KEPT_AUDIT_DIRECTORY, err));
+    TRY(vfs_rename(g->vfs, audit.text, kept.text, err));
+    return vfs_sync_dir(g->vfs, folder.text, err);
+}
+
 static Status remove_deleted(Groups *g, GroupId group, Error *err)
 {
     const Path deleted = path_of(group, DELETED_SUFFIX);
+    TRY(keep_audit_log(g, group, err));
     return vfs_remove_tree(g->vfs, deleted.text, err);
 }
 

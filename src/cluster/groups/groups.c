@@ -85,7 +85,11 @@ Seat *seat_new(Groups *g, GroupId group)
     seat->options = (NodeOptions){.engine = g->options->engine,
                                   .address = g->options->address,
                                   .host = g->options->host,
-                                  .hooks = {.arg = seat, .ended = on_ended},
+                                  .hooks = {.arg = seat,
+                                            .promoted = door_open,
+                                            .reloaded = door_reload,
+                                            .closing = door_close,
+                                            .ended = on_ended},
                                   .seat = seat};
     EngineOptions *engine = &seat->options.engine;
     engine->dir = seat->directory;
@@ -272,6 +276,7 @@ Status groups_new(ClusterNode *home, const NodeOptions *options, Vfs *vfs, Error
     g->vfs = vfs;
     atomic_init(&g->engine_count, 1);
     mutex_init(&g->mutex, RANK_ENGINE);
+    mutex_init(&g->doors_mutex, RANK_NONE);
     seat_init(&g->home_seat, g, GROUP_HOME);
     const Status st = prepare(g, err);
     if (st != ST_OK) {
@@ -316,6 +321,7 @@ void groups_free(Groups *g)
     mem_free(g->budget, g->arriving, g->arriving != NULL ? sizeof *g->arriving : 0);
     mem_free(g->budget, (void *)g->settings, g->settings != NULL ? settings_bytes(g) : 0);
     VEC_DONE(&g->rows);
+    mutex_done(&g->doors_mutex);
     mutex_done(&g->mutex);
     mem_free(g->budget, g, sizeof *g);
 }

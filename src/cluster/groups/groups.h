@@ -31,6 +31,12 @@ Seat *groups_home_seat(Groups *g);
 /* The node's id, and the other members of home. */
 void groups_know_nodes(Groups *g, const PeerIdentity *identity);
 
+/* The ACTIVE further group that this node leads, and that takes clients; 0 = none. It reads rdb_group in the node's engine of home. */
+GroupId groups_choose_door(Groups *g, Engine *home);
+struct Connection;
+/* server_visit for the servers of all further groups. */
+void groups_visit_doors(Groups *g, int32_t pid, void (*fn)(void *arg, const struct Connection *c), void *arg);
+
 /* ---- for any replica, on its thread ---- */
 
 GroupId seat_group(const Seat *seat);

@@ -45,6 +45,8 @@ struct Seat {
     NodeOptions options;
     Log log;
     char directory[PATH_MAX];
+    struct Server *door; /* the replica's thread sets it, while the seat is not among the doors */
+    Seat *next_door;
     _Atomic bool has_ended;
     int64_t start_us, pause_us; /* after a failure: when it is started again, and how long that was put off */
     int64_t quiet_until_us;     /* after a failed order: no other is tried before */
@@ -72,6 +74,9 @@ struct Groups {
 
     Seat *seats[GROUPS_MAX - 1]; /* the keeper's own; NULL = free */
     NodeNews *arriving;          /* the teller's own */
+
+    Mutex doors_mutex; /* guards the list; held around calls of servers, so it has no rank */
+    Seat *doors;
 
     /* The manager's own. */
     VEC(CatGroup) rows;
@@ -130,6 +135,12 @@ STATUS directory_delete(Groups *g, GroupId group, Error *err);
 STATUS keeper_start(Groups *g, Error *err);
 void keeper_stop(Groups *g);
 void keeper_wake(Groups *g);
+
+/* ---- doors.c: the NodeHooks `promoted`, `reloaded` and `closing` ---- */
+
+void door_open(void *seat, Engine *engine, uint64_t term);
+void door_reload(void *seat, Engine *engine);
+void door_close(void *seat, Engine *engine, NodeClosing how);
 
 /* ---- conduit.c, steer.c, show.c ---- */
 

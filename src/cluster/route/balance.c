@@ -4,6 +4,7 @@
  * It goes by Raft's status and the nodes' reports. Both can be out of date, which costs time and nothing else: the chosen node checks
  * its own role, and every read passes a fence there.
  */
+#include "cluster/groups/groups.h"
 #include "cluster/route/route_int.h"
 #include "session/replica/reads.h"
 #include "session/replica/replica.h"
@@ -96,6 +97,12 @@ uint64_t balance_follower(Router *r, bool is_sticky)
 bool balance_choose(void *router, ClusterRoute route, bool is_sticky, uint64_t *out_node)
 {
     Router *r = router;
+    Groups *groups = cluster_node_groups(r->node);
+    const GroupId own = route == CLUSTER_ROUTE_ANY && groups != NULL ? groups_choose_door(groups, r->engine) : 0;
+    if (own != 0) {
+        *out_node = CLUSTER_OWN_GROUP + own;
+        return true;
+    }
     uint64_t node = route == CLUSTER_ROUTE_LOCAL     ? r->self
                     : route == CLUSTER_ROUTE_REPLICA ? balance_follower(r, is_sticky)
                                                      : 0;

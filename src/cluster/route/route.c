@@ -7,6 +7,7 @@
  */
 #include "base/planted.h"
 #include "base/try.h"
+#include "cluster/groups/groups.h"
 #include "cluster/route/route_int.h"
 #include "net/protocol.h"
 #include "peer/peer.h"
@@ -80,8 +81,13 @@ static Status dial(void *router, Ctx *cx, uint64_t node, ClusterRoute route, Str
 {
     const Router *r = router;
     PeerStream *stream = NULL;
-    TRY(peer_stream_open(cx, r->peers, node, RELAY_SERVICE, timeout_us, &stream));
-    const Status st = greet(cx, stream, route, hello, out_socket);
+    if (node >= CLUSTER_OWN_GROUP) {
+        TRY(peer_hub_open_stream(cx, seat_hub(groups_home_seat(cluster_node_groups(r->node))), peers_address(r->peers),
+                                 (uint32_t)(node - CLUSTER_OWN_GROUP), RELAY_SERVICE, timeout_us, &stream));
+    } else {
+        TRY(peer_stream_open(cx, r->peers, node, RELAY_SERVICE, timeout_us, &stream));
+    }
+    const Status st = greet(cx, stream, route != CLUSTER_ROUTE_ANY ? route : CLUSTER_ROUTE_LEADER, hello, out_socket);
     peer_stream_close(stream);
     return st;
 }
@@ -134,6 +140,14 @@ static Status serve_relay(void *router, Ctx *cx, PeerStream *stream)
     return st;
 }
 
+static void visit_groups(void *router, int32_t pid, void (*fn)(void *arg, const Connection *c), void *arg)
+{
+    Groups *groups = cluster_node_groups(((Router *)router)->node);
+    if (groups != NULL) {
+        groups_visit_doors(groups, pid, fn, arg);
+    }
+}
+
 static void on_round_ended(void *server, RaftRead read)
 {
     server_round_ended(server, read.ticket);
@@ -165,6 +179,7 @@ Status router_new(ClusterNode *node, EngineCluster *io_table, Error *err, Router
                                     .confirm = confirm,
                                     .choose = balance_choose,
                                     .node_of_pid = balance_node_of_pid,
+                                    .visit_groups = visit_groups,
                                     .dial = dial,
                                     .view = balance_view};
     mutex_init(&r->server_mutex, RANK_NONE);

@@ -17,7 +17,14 @@ static Status read_route(HttpExchange *x, unsigned flags)
     if (asked.p != NULL) {
         TRY(setting_read(&setting_defs[SETTING_cluster_route], asked, NULL, &x->error, &value));
     }
-    x->cluster_route = (flags & ROUTE_NEEDS_LEADER) != 0 ? CLUSTER_ROUTE_LEADER : (ClusterRoute)value.i;
+    if (asked.p != NULL && value.i == CLUSTER_ROUTE_ANY) {
+        const Status st =
+            err_set(&x->error, ST_FEATURE_NOT_SUPPORTED, "cluster_route \"any\" is not supported for HTTP and gRPC");
+        err_hint(&x->error, "Leave the route out, or use PostgreSQL's protocol.");
+        return st;
+    }
+    const bool needs_leader = (flags & ROUTE_NEEDS_LEADER) != 0 || value.i == CLUSTER_ROUTE_ANY;
+    x->cluster_route = needs_leader ? CLUSTER_ROUTE_LEADER : (ClusterRoute)value.i;
     return ST_OK;
 }
 

@@ -13,7 +13,15 @@ enum {
 };
 
 /* The values of the setting cluster_route. */
-typedef enum ClusterRoute { CLUSTER_ROUTE_LEADER, CLUSTER_ROUTE_REPLICA, CLUSTER_ROUTE_LOCAL } ClusterRoute;
+typedef enum ClusterRoute {
+    CLUSTER_ROUTE_LEADER,
+    CLUSTER_ROUTE_REPLICA,
+    CLUSTER_ROUTE_LOCAL,
+    CLUSTER_ROUTE_ANY
+} ClusterRoute;
+
+/* In place of a node's id, with the number of a group added: the server of that further group in this node. */
+#define CLUSTER_OWN_GROUP (UINT64_C(1) << 32)
 
 /* The confirmation of one read. All zero at first. */
 typedef struct ClusterRead {
@@ -40,6 +48,7 @@ typedef struct ClusterSocket {
     Tls *tls;
 } ClusterSocket;
 
+struct Connection;
 /* Any thread may call these. Only `dial` waits. */
 typedef struct ServerCluster {
     void *arg;
@@ -57,6 +66,8 @@ typedef struct ServerCluster {
     bool (*choose)(void *arg, ClusterRoute route, bool is_sticky, uint64_t *out_node);
     /* The other member that gives out this pid; 0 = none. */
     uint64_t (*node_of_pid)(void *arg, int32_t pid);
+    /* server_visit for the servers of the node's further groups, whose pids name the node too. */
+    void (*visit_groups)(void *arg, int32_t pid, void (*fn)(void *arg, const struct Connection *c), void *fn_arg);
     /* Connects to the server of `node`, whose server_adopt gets `hello`. It fails if that node cannot serve `route` now. */
     Status (*dial)(void *arg, Ctx *cx, uint64_t node, ClusterRoute route, Str hello, int64_t timeout_us,
                    ClusterSocket *out_socket);

@@ -106,7 +106,7 @@ static bool take_text(Str *io_bytes, char *out, size_t room)
 static bool read_facts(const uint8_t facts[FACT_BYTES], RelayedClient *r)
 {
     Client *c = &r->client;
-    if (facts[FACT_ROUTE] > CLUSTER_ROUTE_LOCAL || facts[FACT_PROTOCOL] == CLIENT_LIBRARY ||
+    if (facts[FACT_ROUTE] > CLUSTER_ROUTE_ANY || facts[FACT_PROTOCOL] == CLIENT_LIBRARY ||
         facts[FACT_PROTOCOL] >= CLIENT_PROTOCOLS || facts[FACT_FAMILY] > NET_IPV6 ||
         facts[FACT_BINDING_BYTES] > TLS_BINDING_BYTES_MAX) {
         return false;

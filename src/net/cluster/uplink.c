@@ -41,8 +41,8 @@ static Status attach(Connection *c, Uplink *u, Error *err)
         return st;
     }
     c->uplink = u;
-    atomic_store(&c->links_to_leader, u->route == CLUSTER_ROUTE_LEADER);
-    atomic_store(&c->linked_node, u->node);
+    atomic_store(&c->links_to_leader, u->route == CLUSTER_ROUTE_LEADER || u->route == CLUSTER_ROUTE_ANY);
+    atomic_store(&c->linked_node, u->node < CLUSTER_OWN_GROUP ? u->node : 0);
     return ST_OK;
 }
 
@@ -196,7 +196,8 @@ Status uplink_find(Connection *c, const UplinkOrder *order, Error *err)
         return st;
     }
     const Status st =
-        err_set(err, ST_CANNOT_CONNECT_NOW, "could not reach node %llu of the cluster", (unsigned long long)node);
+        err_set(err, ST_CANNOT_CONNECT_NOW, "could not reach %s %llu of the cluster",
+                node < CLUSTER_OWN_GROUP ? "node" : "group", (unsigned long long)(node % CLUSTER_OWN_GROUP));
     log_error(c->server->log, LOG_WARNING, &why,
               "relaying a client"); /* the client has not logged in: it learns no address */
     return st;

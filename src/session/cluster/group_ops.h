@@ -31,6 +31,9 @@ typedef struct ClusterGroupOps {
 typedef Status GroupRows(void *arg, Ctx *cx, const CatGroup *rows, uint32_t count);
 STATUS cluster_read_groups(Ctx *cx, Engine *e, GroupRows *take, void *arg, Lsn *out_gate);
 
+/* 0A000 in an engine of a node's further group, for what concerns the node or the whole cluster. */
+STATUS cluster_require_home(Ctx *cx, const Engine *e, const char *feature);
+
 struct Registry;
 void cluster_replicas_register(struct Registry *registry); /* the rows of rustdb_replicas */
 STATUS cluster_write_group_metrics(Ctx *cx, Engine *e, StrBuf *out);

@@ -33,6 +33,16 @@ Status cluster_read_groups(Ctx *cx, Engine *e, GroupRows *take, void *arg, Lsn *
     return engine_transact(cx, e, read_rows, &reading, out_gate);
 }
 
+Status cluster_require_home(Ctx *cx, const Engine *e, const char *feature)
+{
+    if (e->cluster == NULL || e->cluster->further_group == 0) {
+        return ST_OK;
+    }
+    const Status st = err_set(cx->err, ST_FEATURE_NOT_SUPPORTED, "%s is not supported outside the home group", feature);
+    err_hint(cx->err, "Connect with cluster_route = leader, or local.");
+    return st;
+}
+
 static bool has_groups(const Engine *e)
 {
     return e->cluster != NULL && e->cluster->groups != NULL;
@@ -97,6 +107,7 @@ static Status get_replicas(FnCtx *fx, SrfState *state, const void *const *values
     }
     Listing l = {fx, state, s->engine};
     Reading reading = {add_groups, &l};
+    TRY(cluster_require_home(fx->cx, s->engine, "rustdb_replicas"));
     TRY(add_home(&l));
     return has_groups(s->engine) ? read_rows(&reading, fx->cx, &s->view) : ST_OK;
 }

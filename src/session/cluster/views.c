@@ -43,6 +43,7 @@ static Status begin_listing(FnCtx *fx, SrfState *state, Listing *out)
         return err_set(fx->cx->err, ST_FEATURE_NOT_SUPPORTED, "function %s outside of a session is not supported",
                        fx->call->fn->name);
     }
+    TRY(cluster_require_home(fx->cx, s->engine, "a view of the cluster"));
     const bool is_node = cluster_survey(s->engine, &out->survey);
     if (is_node || s->engine->partitioner != NULL) {
         TRY(session_has_role(s, ROLE_READ_ALL_STATS, &out->with_details));

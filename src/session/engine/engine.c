@@ -78,12 +78,18 @@ static void log_skipped(void *arg, const char *name, const Error *refusal)
     }
 }
 
+/* The directory that the operator has named. That of a further group lies within it. */
+static Vfs *node_directory(const Engine *e)
+{
+    return e->cluster != NULL && e->cluster->node_vfs != NULL ? e->cluster->node_vfs : e->vfs;
+}
+
 static Status read_conf(Engine *e, bool reload, Error *err)
 {
     StrBuf conf, altered;
     strbuf_init(&conf, &e->budget);
     strbuf_init(&altered, &e->budget);
-    Vfs *vfs = e->cluster != NULL && e->cluster->node_vfs != NULL ? e->cluster->node_vfs : e->vfs;
+    Vfs *vfs = node_directory(e);
     Status st = directory_read(vfs, CONF_NAME, &conf, err);
     if (st == ST_OK) {
         st = text_file_decode(&conf, CONF_NAME, err);
@@ -160,7 +166,7 @@ void engine_reload(Engine *e)
 static Status name_files(Engine *e, Error *err)
 {
     StrBuf conf;
-    Str root = str_from(vfs_root(e->vfs));
+    Str root = str_from(vfs_root(node_directory(e)));
     strbuf_init(&conf, &e->budget);
     strbuf_printf(&conf, "%.*s/rustdb.conf", (int)root.len, root.p);
     Status st = conf.failed ? err_set(err, ST_OUT_OF_MEMORY, NULL) : ST_OK;
@@ -335,6 +341,18 @@ static Status read_secret(Engine *e, Error *err, bool *out_found)
     }
     strbuf_done(&sb);
     return st;
+}
+
+/* An unknown role must get the same mock salt in all groups, as a known one has the same salt. */
+static void share_secret(Engine *e)
+{
+    StrBuf sb;
+    strbuf_init(&sb, &e->budget);
+    if (node_directory(e) != e->vfs && directory_read(node_directory(e), secret_name, &sb, NULL) == ST_OK &&
+        sb.len == sizeof e->secret) {
+        memcpy(e->secret, sb.p, sizeof e->secret);
+    }
+    strbuf_done(&sb);
 }
 
 /* ---- temporary tables that a crash has left ---- */
@@ -550,6 +568,7 @@ static Status open_parts(Ctx *cx, Engine *e, const EngineOptions *o, const Sessi
         complete = true;
     }
     if (st == ST_OK) {
+        share_secret(e);
         st = catalog_new(&e->budget, e->vfs, cx->err, &e->catalog);
     }
     if (st == ST_OK) {

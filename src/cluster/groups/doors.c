@@ -1,0 +1,119 @@
+/*
+ * cluster/groups/doors.c: `cluster_route = any`. A leading engine of a further group has a server without sockets, its *door*.
+ *
+ * Home's server takes every client, and relays such a one to a door as it would to another node. So the group's server does the
+ * login, and fences its reads by the group's own router.
+ */
+#include "cluster/groups/groups_int.h"
+#include "cluster/route/route.h"
+#include "net/protocol.h"
+
+/* ---- the hooks of a replica ---- */
+
+static void on_engine_failed(void *node)
+{
+    cluster_node_engine_failed(node);
+}
+
+void door_open(void *arg, Engine *engine, uint64_t term)
+{
+    Seat *seat = arg;
+    Groups *g = seat->groups;
+    Listeners none = {.n = 0};
+    const ServerOptions options = {.engine = engine,
+                                   .listeners = &none,
+                                   .protocols = g->options->group_protocols,
+                                   .cluster = router_for_server(cluster_node_router(seat->node)),
+                                   .failed = on_engine_failed,
+                                   .arg = seat->node};
+    Error err;
+    (void)term;
+    err_clear(&err);
+    if (options.protocols == NULL) {
+        return;
+    }
+    if (server_start(&options, &err, &seat->door) != ST_OK) {
+        log_error(engine_log(engine), LOG_WARNING, &err, "preparing for clients; home's leader serves them instead");
+        return;
+    }
+    mutex_lock(&g->doors_mutex);
+    seat->next_door = g->doors;
+    g->doors = seat;
+    mutex_unlock(&g->doors_mutex);
+}
+
+void door_reload(void *arg, Engine *engine)
+{
+    const Seat *seat = arg;
+    (void)engine;
+    if (seat->door != NULL) {
+        server_reload(seat->door);
+    }
+}
+
+/* At an orderly stop home's server has let the statements end already. */
+void door_close(void *arg, Engine *engine, NodeClosing how)
+{
+    Seat *seat = arg;
+    Groups *g = seat->groups;
+    (void)engine;
+    (void)how;
+    if (seat->door == NULL) {
+        return;
+    }
+    mutex_lock(&g->doors_mutex);
+    Seat **at = &g->doors;
+    while (*at != seat) {
+        at = &(*at)->next_door;
+    }
+    *at = seat->next_door;
+    mutex_unlock(&g->doors_mutex);
+    server_depose(seat->door);
+    server_free(seat->door);
+    seat->door = NULL;
+}
+
+/* ---- for home's router ---- */
+
+typedef struct Choice {
+    GroupList open;
+    GroupId chosen;
+} Choice;
+
+static Status choose_active(void *arg, Ctx *cx, const CatGroup *rows, uint32_t count)
+{
+    Choice *choice = arg;
+    (void)cx;
+    for (uint32_t i = 0; choice->chosen == 0 && i < count; i++) {
+        choice->chosen = rows[i].state == GROUP_ACTIVE && group_list_has(&choice->open, rows[i].id) ? rows[i].id : 0;
+    }
+    return ST_OK;
+}
+
+GroupId groups_choose_door(Groups *g, Engine *home)
+{
+    Choice choice = {0};
+    Error err;
+    Ctx cx;
+    Lsn gate;
+    mutex_lock(&g->doors_mutex);
+    for (const Seat *seat = g->doors; seat != NULL; seat = seat->next_door) {
+        if (!server_is_deposed(seat->door)) {
+            group_list_add(&choice.open, seat->group);
+        }
+    }
+    mutex_unlock(&g->doors_mutex);
+    err_clear(&err);
+    ctx_init(&cx, &err, g->budget, NULL);
+    return choice.open.n > 0 && cluster_read_groups(&cx, home, choose_active, &choice, &gate) == ST_OK ? choice.chosen
+                                                                                                       : 0;
+}
+
+void groups_visit_doors(Groups *g, int32_t pid, void (*fn)(void *arg, const Connection *c), void *arg)
+{
+    mutex_lock(&g->doors_mutex);
+    for (const Seat *seat = g->doors; seat != NULL; seat = seat->next_door) {
+        server_visit(seat->door, pid, fn, arg);
+    }
+    mutex_unlock(&g->doors_mutex);
+}
