@@ -1,4 +1,4 @@
-"""A single server whose tables spread over several groups (debug_groups), for tests in which Raft is not the subject."""
+"""A single server with several groups (debug_groups), for tests in which Raft is not the subject."""
 import os
 import re
 
@@ -6,10 +6,10 @@ from server import Server
 
 
 class Shards(Server):
-    """with Shards("build/rustdb", groups=3) as s: s.connect().query("CREATE TABLE t (k int) WITH (distributed_by = 'k')")
+    """with Shards("build/rustdb", groups=3) as s: s.connect().query("TABLE rustdb_shards")
 
-    On a fresh directory all groups are members from the start. After a restart with another `groups`, the partition manager adds or
-    retires groups."""
+    On a fresh directory all groups are members from the start. After a restart with another `groups`, the partition
+    manager adds or retires groups."""
 
     def __init__(self, program, *options, groups=3, **more):
         super().__init__(program, "--set", "buffer_pool_size=16MB", *options, **more)
@@ -25,5 +25,6 @@ class Shards(Server):
         folder = os.path.join(self.data, "groups")
         for name in os.listdir(folder) if os.path.isdir(folder) else ():
             group = int(re.match(r"\d+", name)[0])
-            os.rename(os.path.join(folder, name), os.path.join(folder, f"{group}.down" if group in down else str(group)))
+            new_name = f"{group}.down" if group in down else str(group)
+            os.rename(os.path.join(folder, name), os.path.join(folder, new_name))
         return self.start()

@@ -138,10 +138,14 @@ static void open_engine(Ctx *cx)
     Session *s = NULL;
     (void)snprintf(folder, sizeof folder, "%s/rustdb-fuzz-XXXXXX", base != NULL ? base : "/tmp");
     check(mkdtemp(folder) != NULL);
-    const EngineOptions options = {
-        .dir = folder, .settings = settings, .n_settings = ARRAY_LEN(settings) / 2, .no_threads = true, .links = &links};
+    const EngineOptions options = {.dir = folder,
+                                   .settings = settings,
+                                   .n_settings = ARRAY_LEN(settings) / 2,
+                                   .no_threads = true,
+                                   .links = &links};
     check(engine_open(&options, cx->err, &engine) == ST_OK);
-    check(session_open(cx, engine, &(SessionOptions){.user = "postgres", .database = "postgres", .pid = 1}, &s) == ST_OK);
+    check(session_open(cx, engine, &(SessionOptions){.user = "postgres", .database = "postgres", .pid = 1}, &s) ==
+          ST_OK);
     strbuf_init(&greeting, &budget);
     run_schema(s);
     make_greeting(s);

@@ -90,8 +90,8 @@ def fresh():
 
 def savepoints_reach_the_groups_that_were_used_since():
     c = fresh()
-    c.query(f"BEGIN; {add(2)}; SAVEPOINT a; SAVEPOINT b; {add(2, 10)}; {add(3, 10)}; RELEASE b; SAVEPOINT c; {add(3, 100)}")
-    c.query("ROLLBACK TO c")
+    c.query(f"BEGIN; {add(2)}; SAVEPOINT a; SAVEPOINT b; {add(2, 10)}; {add(3, 10)}; RELEASE b")
+    c.query(f"SAVEPOINT c; {add(3, 100)}; ROLLBACK TO c")
     assert counts(c) == [0, 11, 10]
     assert state(c, f"UPDATE t SET n = NULL WHERE k = {key[3]}") == "23502"
     c.query("ROLLBACK TO a")
@@ -104,7 +104,8 @@ def savepoints_reach_the_groups_that_were_used_since():
 
 def a_statement_sees_earlier_commands_and_not_its_own():
     c = fresh()
-    c.query("""BEGIN; CREATE FUNCTION total() RETURNS bigint STABLE LANGUAGE plpgsql AS 'BEGIN RETURN (SELECT sum(n) FROM t); END';
+    c.query("""BEGIN; CREATE FUNCTION total() RETURNS bigint STABLE LANGUAGE plpgsql
+               AS 'BEGIN RETURN (SELECT sum(n) FROM t); END';
                INSERT INTO t SELECT k + 60 FROM t""")
     assert value(c, "SELECT count(*) FROM t") == "120"
     c.query(f"DO $$ BEGIN FOR i IN 1..3 LOOP {add(2)}; ASSERT total() = i; END LOOP; END $$")
@@ -114,8 +115,8 @@ def a_statement_sees_earlier_commands_and_not_its_own():
 def cursors_keep_their_snapshots_and_share_a_conduit():
     c = fresh()
     wide = "SELECT k, n, repeat('x', 200) || i FROM t, generate_series(1, 100) i"
-    c.query(f"BEGIN; DECLARE a CURSOR FOR {wide}; FETCH 1 FROM a; UPDATE t SET n = 1; DECLARE b CURSOR FOR {wide}; FETCH 1 FROM b")
-    c.query("UPDATE t SET n = 2")
+    c.query(f"BEGIN; DECLARE a CURSOR FOR {wide}; FETCH 1 FROM a; UPDATE t SET n = 1")
+    c.query(f"DECLARE b CURSOR FOR {wide}; FETCH 1 FROM b; UPDATE t SET n = 2")
     for name, n in (("a", "0"), ("b", "1")):
         rest = rows(c, f"FETCH ALL FROM {name}")
         assert len(rest) == 5999 and {row[1] for row in rest} == {n}
@@ -146,15 +147,17 @@ def a_transaction_has_one_snapshot_and_can_export_it():
 
 def a_participant_imitates_roles_settings_and_clock():
     c = connect(user="alice")
-    facts = ("SELECT concat_ws(' ', current_user, session_user, now(), current_setting('app.tenant'), current_setting('work_mem'),"
-             " current_setting('transaction_isolation'), current_setting('is_superuser'))")
+    facts = ("SELECT concat_ws(' ', current_user, session_user, now(), current_setting('app.tenant'),"
+             " current_setting('work_mem'), current_setting('transaction_isolation'),"
+             " current_setting('is_superuser'))")
     c.query("SET app.tenant = 'a'; SET TimeZone = 'Asia/Tokyo'; BEGIN ISOLATION LEVEL SERIALIZABLE")
     for change in ("SAVEPOINT a", "SET LOCAL app.tenant = 'b'; SET work_mem = '1MB'", "ROLLBACK TO a"):
         c.query(change)
         assert there(c, 2, facts) == value(c, facts)
     c.query("COMMIT")
     assert state(c, inserting(2, "SELECT count(*) FROM child")) == "42501"
-    admin.query(f"CREATE FUNCTION as_owner() RETURNS text SECURITY DEFINER LANGUAGE sql AS $${inserting(2, 'SELECT current_user')}$$")
+    body = inserting(2, "SELECT current_user")
+    admin.query(f"CREATE FUNCTION as_owner() RETURNS text SECURITY DEFINER LANGUAGE sql AS $${body}$$")
     assert value(c, "SELECT as_owner()") == "postgres" and there(c, 2, "SELECT current_user") == "alice"
 
 
@@ -164,11 +167,13 @@ def errors_notices_and_notifications_come_back():
     c.query("LISTEN news")
     there(c, 2, "DO $$ BEGIN RAISE WARNING 'far' USING HINT = 'away'; NOTIFY news, 'sent'; END $$")
     c.query(f"BEGIN; SAVEPOINT a; {inserting(3, 'NOTIFY news')}; ROLLBACK TO a; COMMIT")
-    assert heard == [(c.pid, "news", "sent")] and [(n["S"], n["M"], n["H"]) for n in notices] == [("WARNING", "far", "away")]
+    assert heard == [(c.pid, "news", "sent")]
+    assert [(n["S"], n["M"], n["H"]) for n in notices] == [("WARNING", "far", "away")]
     near, far = (error(c, f"INSERT INTO t VALUES ({key[group]})").fields for group in (1, 2))
     assert far == near | {"D": f"Key (k)=({key[2]}) already exists."}
     assert state(c, inserting(2, "DO $$ BEGIN RAISE SQLSTATE 'U0001'; END $$")) == "U0001"
-    for sql in ("LISTEN news", "SELECT pg_advisory_lock(1)", "SELECT lo_get(1)", "CREATE TEMP TABLE x ()", "SELECT count(*) FROM t"):
+    for sql in ("LISTEN news", "SELECT pg_advisory_lock(1)", "SELECT lo_get(1)", "CREATE TEMP TABLE x ()",
+                "SELECT count(*) FROM t"):
         assert state(c, inserting(2, sql)) == "0A000", sql
     assert state(c, f"BEGIN; {add(2)}; PREPARE TRANSACTION 'x'") == "0A000"
     c.query("BEGIN; INSERT INTO child SELECT generate_series(100, 120)")
@@ -188,10 +193,10 @@ def interrupts_reach_a_participant_that_waits():
         c.cancel()
         assert waiting.result() == "57014"
         c.query("ROLLBACK TO a; COMMIT")
-        for end, sqlstate in ((c.cancel, "57014"), (lambda: admin.query(f"SELECT pg_terminate_backend({c.pid})"), "57P01")):
+        for function, sqlstate in (("pg_cancel_backend", "57014"), ("pg_terminate_backend", "57P01")):
             waiting = pool.submit(state, c, add(2))
             await_waiters(2, 1)
-            end()
+            admin.query(f"SELECT {function}({c.pid})")
             assert waiting.result() == sqlstate
             await_waiters(2, 0)
     holder.query("COMMIT")
@@ -202,7 +207,8 @@ def a_lost_participant_is_replaced_unless_it_was_used():
     c = fresh()
 
     def lose():
-        there(admin, 2, "SELECT bool_and(pg_terminate_backend(pid, 60000)) FROM pg_stat_activity WHERE application_name = 'victim'")
+        there(admin, 2, "SELECT bool_and(pg_terminate_backend(pid, 60000)) FROM pg_stat_activity"
+                        " WHERE application_name = 'victim'")
 
     c.query(f"SET application_name = victim; {add(2)}")
     lose()
@@ -225,7 +231,9 @@ def a_group_that_is_down_leaves_the_others_usable():
     server.restart(down=[3], kill=True)
     c = connect()
     failure = error(c, add(3))
-    assert failure.sqlstate == "08001" and 'of table "t" in group 3' in failure.fields["M"] and "shard " in failure.fields["M"]
+    shard = value(c, f"SELECT rustdb_shard_of('t', {key[3]})")
+    message = f'shard {shard} of table "t" in group 3 is not available'
+    assert (failure.sqlstate, failure.fields["M"]) == ("08001", message)
     assert state(c, "SELECT count(*) FROM t") == "08001"
     c.query(f"BEGIN ISOLATION LEVEL REPEATABLE READ; {add(1)}; SAVEPOINT a")
     assert state(c, add(3)) == "08001"
@@ -236,10 +244,12 @@ def a_group_that_is_down_leaves_the_others_usable():
 with Shards(sys.argv[1], "--set", "max_prepared_transactions=1") as server:
     admin = connect()
     admin.query(SCHEMA)
-    placed = [(int(k), int(path[-1]) if "/groups/" in path else 1) for k, path in rows(admin, "SELECT k, v FROM probe ORDER BY k")]
+    placed = [(int(k), int(path[-1]) if "/groups/" in path else 1)
+              for k, path in rows(admin, "SELECT k, v FROM probe ORDER BY k")]
     key, other_key = {group: k for k, group in placed}, {group: k for k, group in reversed(placed)}
     tap.run(savepoints_reach_the_groups_that_were_used_since, a_statement_sees_earlier_commands_and_not_its_own,
-            cursors_keep_their_snapshots_and_share_a_conduit, large_rows_travel_in_pieces, a_transaction_has_one_snapshot_and_can_export_it,
+            cursors_keep_their_snapshots_and_share_a_conduit, large_rows_travel_in_pieces,
+            a_transaction_has_one_snapshot_and_can_export_it,
             a_participant_imitates_roles_settings_and_clock, errors_notices_and_notifications_come_back,
             interrupts_reach_a_participant_that_waits, a_lost_participant_is_replaced_unless_it_was_used,
             participants_leave_a_database_that_is_dropped, a_group_that_is_down_leaves_the_others_usable)

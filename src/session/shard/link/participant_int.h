@@ -30,16 +30,15 @@ typedef struct Participant {
 
     /* The rest is its own thread's. */
     Imitated imitated;
-    bool imitates;            /* false for remote_ask */
     uint64_t settings_serial; /* after the last settings that it was sent */
     FragmentPlans plans;
+    bool imitates; /* false for remote_ask */
 
     /* Of the coordinator's transaction: */
-    bool is_joined;
+    bool is_joined, has_been_called;
     uint64_t joined_at; /* Block.n_ended */
-    bool has_been_called;
-    U64Map views;             /* by id: ParticipantView */
-    U64Map runs;              /* by id: ParticipantRun */
+    U64Map views;       /* by id: ParticipantView */
+    U64Map runs;        /* by id: ParticipantRun */
 
     /* Of the request: */
     StrBuf items;

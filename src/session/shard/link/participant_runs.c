@@ -368,7 +368,8 @@ static Status end_if_possible(Participant *p, unsigned start_flags)
     if (notify_is_pending(s)) {
         return ST_OK;
     }
-    TRY(strbuf_reserve(&p->items, 2 * (1 + sizeof(uint64_t))) ? block_commit(s, NULL) : ctx_nomem(&s->cx, p->items.len));
+    TRY(strbuf_reserve(&p->items, 2 * (1 + sizeof(uint64_t))) ? block_commit(s, NULL)
+                                                              : ctx_nomem(&s->cx, p->items.len));
     if (commits) {
         p->flags |= ANSWER_COMMITTED;
         wire_put_u8(&p->items, ITEM_PUBLISHED);
