@@ -10,7 +10,7 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path += [str(ROOT / "tests"), str(ROOT / "tests/unit/build")]
 import server  # noqa: E402
 import tap  # noqa: E402
-from answers import expect, fails  # noqa: E402
+from answers import expect, fails, one  # noqa: E402
 from pgwire import Connection, PgError  # noqa: E402
 
 PROGRAM = os.path.abspath(sys.argv[1])
@@ -126,6 +126,58 @@ def debug_distribute_finds_a_key() -> None:
     expect(c, "create temp table x (k int); " + options("x"), "")
 
 
+def related_tables_are_converted_together() -> None:
+    c = fresh("related")
+    notices: list[str] = []
+    c.on_notice = lambda fields: notices.append(fields["M"])
+    c.query("create table land (id int primary key); create table a (id int primary key, land int references land); "
+            "create table b (a bigint references a, n int, primary key (a, n)); "
+            "create table c (x int, y bigint, foreign key (y, x) references b); create role guest; "
+            "grant usage on schema related to guest")
+    fails(c, "set role guest; select rustdb_distribute('a', 'id')", "42501")
+    fails(c, "begin read only; select rustdb_distribute('a', 'id')", "25006")
+    fails(c, "rollback; select rustdb_distribute('a', 'id', 0)", "22023")
+    fails(c, "select rustdb_distribute('a', 'none')", "42703")
+    fails(c, "select rustdb_replicate_table('a_pkey')", "42809")
+    fails(c, "select rustdb_replicate_table('pg_class')", "42501")
+    fails(c, "select rustdb_undistribute(1)", "42P01")
+    refused(c, "select rustdb_replicate_table('a')", 'cannot reference table "land"')
+    refused(c, "select rustdb_distribute('a', 'land')", "must contain the distribution key")
+    notices.clear()
+    expect(c, "select rustdb_replicate_table('land'), rustdb_distribute('b', 'a', 8); " + options("c"),
+           "{distributed_by=y,shards=8}")
+    c.query("select rustdb_distribute('a', 'id', 8)")
+    assert [n.split('"')[1] for n in notices] == ["a", "c", "a"] and "skipping" in notices[2], notices
+    refused(c, "select rustdb_distribute('a', 'id')", "already")
+    refused(c, "select rustdb_undistribute('land')", "cannot reference")
+    colocation = "select distinct colocation from rustdb_shards where table_name = '{}'::regclass"
+    number = one(c, colocation.format("a"))
+    expect(c, "select rustdb_undistribute('c'); " + options("a"), "")
+    expect(c, "select rustdb_distribute('a', 'id', 9); " + colocation.format("c"), number)  # the old one has gone
+
+
+def features_that_need_all_rows_are_refused_in_both_orders() -> None:
+    c = SERVER.connect()
+    c.query("create database features")
+    c = SERVER.connect(database="features")
+    c.query("create table t (k int primary key); create view v as table t; "
+            "create function f() returns trigger language plpgsql as 'begin return null; end'")
+    distribute = "select rustdb_distribute('t', 'k')"
+    for feature, words in (("create publication p for table t", "publication"),
+                           ("create publication p for all tables", "publication"),
+                           ("create publication p; alter publication p add tables in schema public", "publication"),
+                           ("create materialized view m with (incremental) as table v", "incremental"),
+                           ("create trigger g after insert on t referencing new table n execute function f()",
+                            "transition tables")):
+        refused(c, f"{feature}; {distribute}", words)
+        refused(c, f"{distribute}; {feature}", words)
+    c.query(f"{distribute}; create schema s; create publication p for tables in schema s")
+    refused(c, "alter table t set schema s", "publication")
+    refused(c, "create table s.x (k int) with (distributed_by = k)", "publication")
+    c.query("create table s.r (k int) with (reference)")
+
+
 with server.Server(PROGRAM) as SERVER:
     tap.run(options_show_the_placement, keys_and_tables_must_fit, unique_keys_contain_the_key,
-            foreign_keys_stay_in_one_group, debug_distribute_finds_a_key)
+            foreign_keys_stay_in_one_group, debug_distribute_finds_a_key, related_tables_are_converted_together,
+            features_that_need_all_rows_are_refused_in_both_orders)
