@@ -78,6 +78,7 @@ def all_kinds_of_definitions_run() -> None:
     expect(c, "select tableowner from pg_tables where tablename = 'by_definer'", "owner")
     refused(c, "create table from_temporary (like scratch)", "temporary and permanent")
     refused(c, "create temp table child () inherits (kept)", "temporary and permanent")
+    refused(c, "create table of_temporary (s scratch)", "temporary and permanent")
     notices: list[dict[str, str]] = []
     c.on_notice = notices.append
     c.query("drop table if exists absent, kept")
@@ -231,7 +232,7 @@ def nothing_takes_a_part_for_the_whole() -> None:
 def without_one_group_nothing_is_defined() -> None:
     SERVER.restart(down=[3])
     c = SERVER.connect()
-    fails(c, "set statement_timeout = '200ms'; create table public.nowhere (k int)", "57014")
+    fails(c, "create table public.nowhere (k int)", "08001")
     expect(c, "create temp table here (k int); select to_regclass('public.nowhere')", "")
 
 

@@ -222,14 +222,11 @@ static Status gather_rows(Ddl *d, const CatRelation *was, const GroupList *other
     const GroupList home = {.n = 1, .v = {GROUP_HOME}};
     const RowSet all = {.table = was->oid};
     const CatRelation *table = NULL;
-    uint64_t n_gathered = 0;
     for (uint32_t i = 0; i < others->n; i++) {
-        uint64_t n = 0;
         TRY(cat_is_reference(was) ? rows_delete(d->s, &all, others->v[i], NULL)
-                                  : rows_copy(d->s, &all, others->v[i], &home, &n));
-        n_gathered += n;
+                                  : rows_copy(d->s, &all, others->v[i], &home, NULL));
     }
-    if (n_gathered == 0) {
+    if (cat_is_reference(was)) {
         return ST_OK;
     }
     TRY(ddl_again(d, was->oid, &table));

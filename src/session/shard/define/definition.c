@@ -3,6 +3,8 @@
  */
 #include "session/shard/define/definition.h"
 
+#include <stdio.h>
+
 #include "catalog/shard/placement.h"
 #include "session/core.h"
 #include "session/shard/define/request.h"
@@ -56,16 +58,23 @@ static Status send(Definition *definition, DefineHeader header, Str body)
     return ST_OK;
 }
 
-/* The members know no temporary object, and might take a permanent one of the same name for it. */
-static Status refuse_mixture(const Definition *definition)
+static Status refuse_mixture(Session *s)
 {
-    Session *s = definition->session;
-    const bool copies_temporary = definition->tree->tag == AST_CREATE_STMT && s->view.used_temp;
-    if (definition->others.n == 0 || (!definition->tape.made_temporary && !copies_temporary)) {
-        return ST_OK;
-    }
     return placement_refuse(&s->cx, "Define the permanent object without the temporary one, or make both temporary.",
                             "a definition in several groups cannot link temporary and permanent objects");
+}
+
+/* A member might take a permanent table for the temporary one of the same name that LIKE copies. */
+static bool is_mixture(const Definition *definition)
+{
+    return definition->tape.made_temporary ||
+           (definition->tree->tag == AST_CREATE_STMT && definition->session->view.used_temp);
+}
+
+static bool is_missing_object(Status st)
+{
+    return st == ST_UNDEFINED_TABLE || st == ST_UNDEFINED_OBJECT || st == ST_UNDEFINED_FUNCTION ||
+           st == ST_INVALID_SCHEMA_NAME;
 }
 
 Status definition_send_text(Session *s, Str text)
@@ -74,8 +83,17 @@ Status definition_send_text(Session *s, Str text)
     if (definition == NULL || !definition->tape.wrote_permanent) {
         return ST_OK;
     }
-    TRY(refuse_mixture(definition));
-    return send(definition, (DefineHeader){.kind = DEFINE_TEXT}, text.p != NULL ? text : definition->text);
+    TRY(definition->others.n > 0 && is_mixture(definition) ? refuse_mixture(s) : ST_OK);
+    const Status st = send(definition, (DefineHeader){.kind = DEFINE_TEXT}, text.p != NULL ? text : definition->text);
+    if (!is_missing_object(st) || s->view.temp == 0) {
+        return st;
+    }
+    char missing[ERROR_TEXT_BYTES];
+    (void)snprintf(missing, sizeof missing, "%s", s->error.message);
+    err_clear(&s->error);
+    const Status refused = refuse_mixture(s);
+    err_detail(&s->error, "In another group, %s.", missing);
+    return refused;
 }
 
 Status definition_send_step(Session *s, uint32_t step, const uint32_t *args, uint32_t n_args)
