@@ -84,7 +84,7 @@ STATUS ddl_set_schema(Ddl *d, const AstAlterSchemaStmt *q)
     TRY(capture_alter(d->s, rel, 0));
     TRY(rel->partitioning != NULL ? publication_invalidate(d, NULL) : ST_OK); /* partitions are published with it */
     TRY(catalog_set_schema(d->cx, d->v, rel->oid, schema));
-    TRY(ddl_check_placement(d, rel->oid));
+    TRY(ddl_check_placed_schema(d, rel));
     return ddl_each_sequence(d, rel->oid, 0, move_sequence, &schema);
 }
 

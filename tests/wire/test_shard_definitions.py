@@ -1,4 +1,4 @@
-"""Definitions in several groups: equal catalogs, checks and rewrites of each group's rows, conversions, and what is refused.
+"""Definitions in several groups: equal catalogs, checks and rewrites of rows, conversions, and refusals.
 
     tests/wire/test_shard_definitions.py PROGRAM
 """
@@ -122,7 +122,8 @@ def rewrites_keep_all_rows() -> None:
     c.query("create table t (k int primary key, v int) with (distributed_by = k); "
             "create table r (n int) with (reference); "
             "insert into t select i, i from generate_series(1, 100) i; insert into r values (1)")
-    c.query("alter table t add s serial, add i int generated always as identity (start 1000 increment -2 maxvalue 1000), "
+    c.query("alter table t add s serial, "
+            "add i int generated always as identity (start 1000 increment -2 maxvalue 1000), "
             "add u uuid default gen_random_uuid(), add pid int default pg_backend_pid(), alter v type text using v * 2")
     c.query("cluster t using t_pkey")
     expect(c, "select count(distinct s), max(s), count(distinct i), min(i), count(distinct u), count(distinct pid), "
@@ -172,7 +173,8 @@ def tables_are_converted_with_their_rows() -> None:
     expect(c, f"begin; {convert}; {digest}", before)
     expect(c, f"rollback; {digest}", before)
     old.query("set search_path = converted; begin isolation level repeatable read; select 1")
-    expect(c, f"{convert}; select count(distinct group_id) from rustdb_shards where table_name = 'child'::regclass", "3")
+    c.query(convert)
+    expect(c, "select count(distinct group_id) from rustdb_shards where table_name = 'child'::regclass", "3")
     fails(old, f"select * from child where parent = {key_in(c, 'child', 2)}", "40001")
     expect(old, f"rollback; begin isolation level repeatable read; {digest}", before)
     old.query("commit")

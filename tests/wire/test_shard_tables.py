@@ -2,6 +2,7 @@
 
     tests/wire/test_shard_tables.py PROGRAM
 """
+import concurrent.futures
 import os
 import pathlib
 import sys
@@ -10,7 +11,7 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path += [str(ROOT / "tests"), str(ROOT / "tests/unit/build")]
 import server  # noqa: E402
 import tap  # noqa: E402
-from answers import expect, fails, one  # noqa: E402
+from answers import expect, fails, one, start_blocked  # noqa: E402
 from pgwire import Connection, PgError  # noqa: E402
 
 PROGRAM = os.path.abspath(sys.argv[1])
@@ -113,7 +114,8 @@ def foreign_keys_stay_in_one_group() -> None:
     for placement in ("with (distributed_by = k, shards = 8)", "with (reference)", ""):
         refused(c, f"create table y (k int references p (k)) {placement}", "cannot reference")
     refused(c, "create table y (k int references home) with (reference)", "cannot reference")
-    c.query("create table y (k int references ref) with (reference); alter table home add foreign key (k) references ref")
+    c.query("create table y (k int references ref) with (reference)")
+    c.query("alter table home add foreign key (k) references ref")
 
 
 def debug_distribute_finds_a_key() -> None:
@@ -177,7 +179,25 @@ def features_that_need_all_rows_are_refused_in_both_orders() -> None:
     c.query("create table s.r (k int) with (reference)")
 
 
+def concurrent_definitions_cannot_break_the_rules() -> None:
+    SERVER.connect().query("create database races")
+    first, second = SERVER.connect(database="races"), SERVER.connect(database="races")
+    first.query("create table r (k int primary key) with (reference); create table t (k int, r int references r)")
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        for begun, rival, undo in (("select rustdb_undistribute('r')", "select rustdb_distribute('t', 'k')", ""),
+                                   ("create table d (k int) with (distributed_by = k)",
+                                    "create publication p for all tables", "drop table d"),
+                                   ("create publication p for all tables",
+                                    "create table d (k int) with (distributed_by = k)", "")):
+            first.query("begin; " + begun)
+            waiting = start_blocked(pool, second, rival, first)
+            first.query("commit")
+            error = waiting.exception()
+            assert isinstance(error, PgError) and error.sqlstate == "0A000", (rival, error)
+            first.query(undo)
+
+
 with server.Server(PROGRAM) as SERVER:
     tap.run(options_show_the_placement, keys_and_tables_must_fit, unique_keys_contain_the_key,
             foreign_keys_stay_in_one_group, debug_distribute_finds_a_key, related_tables_are_converted_together,
-            features_that_need_all_rows_are_refused_in_both_orders)
+            features_that_need_all_rows_are_refused_in_both_orders, concurrent_definitions_cannot_break_the_rules)

@@ -126,7 +126,8 @@ static Status take_along(Conversion *c, Oid oid, int16_t key, const CatConstrain
 /* Follows the foreign keys of `child` that pair a column with the key of `from`, which is either of their tables. */
 static Status follow_keys(Conversion *c, const CatRelation *child, Converted from)
 {
-    for (const CatConstraint *k = child->constraints; k < child->constraints + child->n_constraints; k++) {
+    for (unsigned at = 0; at < child->n_constraints; at++) {
+        const CatConstraint *k = &child->constraints[at];
         for (unsigned i = 0; k->type == 'f' && i < k->n_keys; i++) {
             if (child->oid == from.table->oid && k->keys[i] == from.key) {
                 TRY(take_along(c, k->ref_table, k->ref_keys[i], k));
@@ -186,11 +187,26 @@ static Status refuse_projections(Ddl *d, const CatRelation *table, Oid relation,
     return ST_OK;
 }
 
+/* Nobody converts the other table of a foreign key meanwhile. It cannot be dropped without the lock on this one. */
+static Status keep_related(Ddl *d, const CatRelation *table)
+{
+    const CatRelation *other = NULL;
+    for (unsigned i = 0; i < table->n_constraints; i++) {
+        const CatConstraint *k = &table->constraints[i];
+        TRY(k->type == 'f' ? ddl_open_oid(d, k->ref_table, LOCK_ACCESS_SHARE, &other) : ST_OK);
+    }
+    for (unsigned i = 0; i < table->n_references; i++) {
+        TRY(ddl_open_oid(d, table->references[i].table, LOCK_ACCESS_SHARE, &other));
+    }
+    return ST_OK;
+}
+
 static Status check_rules(Ddl *d, Oid oid)
 {
     const CatRelation *table = NULL;
     U64Map seen;
     TRY(ddl_again(d, oid, &table));
+    TRY(keep_related(d, table));
     TRY(placement_check_table(d->cx, d->v, table));
     TRY(placement_check_foreign_keys(d->cx, d->v, table));
     TRY(placement_check_referrers(d->cx, d->v, table));

@@ -54,9 +54,21 @@ Status ddl_distribution_key(Ddl *d, const CatRelation *rel, Str name, const CatC
     return placement_check_key(d->cx, d->v, key);
 }
 
+/*
+ * A publication of all tables, or of a schema, locks no table. So those who change one take this lock in one mode, and those who
+ * distribute a table or change its schema in another. The two modes conflict only with each other.
+ */
+static Status lock_publishing(Ddl *d, bool changes_publication)
+{
+    const LockTag tag = lock_tag_object(d->v->database, CLASS_PUBLICATION, 0);
+    return lock_acquire(d->cx, txn_lock_owner(d->v->txn), &tag, changes_publication ? LOCK_SHARE : LOCK_ROW_EXCLUSIVE,
+                        LOCK_WAIT, -1);
+}
+
 Status ddl_place(Ddl *d, Oid table, const CatColumn *key, uint32_t n_shards)
 {
     uint32_t colocation = 0;
+    TRY(key != NULL ? lock_publishing(d, false) : ST_OK);
     TRY(key != NULL ? catalog_join_colocation(d->cx, d->v, key->value_type.oid, n_shards, &colocation) : ST_OK);
     return catalog_place_table(d->cx, d->v, table, colocation, key != NULL ? key->attnum : (int16_t)0);
 }
@@ -148,6 +160,15 @@ Status ddl_check_placement(Ddl *d, Oid table)
     return placement_check_table(d->cx, d->v, rel);
 }
 
+Status ddl_check_placed_schema(Ddl *d, const CatRelation *rel)
+{
+    if (!cat_is_distributed(rel)) {
+        return ST_OK;
+    }
+    TRY(lock_publishing(d, false));
+    return ddl_check_placement(d, rel->oid);
+}
+
 Status ddl_check_placed_foreign_keys(Ddl *d, Oid table)
 {
     const CatRelation *rel = NULL;
@@ -159,6 +180,7 @@ Status ddl_check_all_placements(Ddl *d)
 {
     CatColocation *colocations = NULL;
     uint32_t n_colocations = 0;
+    TRY(lock_publishing(d, true));
     TRY(catalog_colocations(d->cx, d->v, &colocations, &n_colocations));
     for (uint32_t i = 0; i < n_colocations; i++) {
         Oid *tables = NULL;

@@ -11,9 +11,11 @@
 STATUS ddl_place_new_table(Ddl *d, Oid table, const AstList *options);
 /* 0A000 if the options of ALTER TABLE or of a materialized view speak of a placement. */
 STATUS ddl_refuse_placement_options(Ddl *d, char kind, const AstList *options);
-/* After a table has got an index, constraint, trigger or schema: 0A000 if that breaks a rule of catalog/shard/rules.h. */
+/* After a table has got an index, constraint or trigger: 0A000 if that breaks a rule of catalog/shard/rules.h. */
 STATUS ddl_check_placement(Ddl *d, Oid table);
 STATUS ddl_check_placed_foreign_keys(Ddl *d, Oid table);
+/* The same after SET SCHEMA. */
+STATUS ddl_check_placed_schema(Ddl *d, const CatRelation *rel);
 /* ddl_check_placement for all distributed tables, after a publication has changed. */
 STATUS ddl_check_all_placements(Ddl *d);
 

@@ -202,6 +202,7 @@ Status ddl_lend_numbers(Ddl *d, const CatRelation *rel, int16_t attnum)
         return ST_OK;
     }
     TRY(open_sequence_of(d, rel->oid, attnum, &sequence));
+    ASSERT(sequence != NULL);
     TRY(ddl_replays(d) ? ST_OK : definition_lock_table(d->s, rel, LOCK_ACCESS_EXCLUSIVE, LOCK_WAIT));
     const GroupList *owners = &rel->placement->colocation.groups;
     for (uint32_t i = 0; i < owners->n; i++) {
