@@ -213,13 +213,12 @@ static STATUS find_by_key(Series *s, Change *c)
     TRY(take_row(s, c->old_row, s->old_row));
     TRY(write_key(w, x, s->old_row, &key, &kind));
     for (TxnRowResult result = TXN_ROW_GONE; result != TXN_ROW_OK;) {
-        Tid tid = TID_NONE;
         bool own = false;
         TRY(ctx_poll(s->env->cx));
-        TRY(txn_index_find(&w->cx, s->env->txn, rel->indexes[x].tree, rel->table, key, &tid, &own));
-        TRY(tid.v != 0 ? txn_lock_row(&w->cx, s->env->txn, rel->table, tid, TXN_NO_KEY_UPDATE, LOCK_WAIT, ANY_VERSION,
-                                      &result, &c->tid)
-                       : missing(s));
+        TRY(txn_index_find(&w->cx, s->env->txn, rel->indexes[x].tree, rel->table, key, &c->tid, &own));
+        TRY(c->tid.v != 0 ? txn_lock_row(&w->cx, s->env->txn, rel->table, c->tid, TXN_NO_KEY_UPDATE, LOCK_WAIT,
+                                         ANY_VERSION, &result, &c->tid)
+                          : missing(s));
         TRY(result == TXN_ROW_SELF ? missing(s) : ST_OK);
     }
     return ST_OK;

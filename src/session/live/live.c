@@ -9,7 +9,6 @@
 #include "catalog/shard/whole.h"
 #include "session/feed/feeds.h"
 #include "session/live/live_int.h"
-#include "session/shard/remote.h"
 #include "types/user_fn.h"
 
 enum { COMPARE_PAUSE_US = 100000, POLL_US = 1000000 };
@@ -373,11 +372,6 @@ static Status open_query(Live *live, Str text)
     Session *s = live->session;
     Portal *p = NULL;
     bool is_new = false;
-    if (session_group(s) != GROUP_HOME) {
-        return placement_refuse(&s->cx, "Connect with cluster_route = leader.",
-                                "a live query cannot run in group %u, which lacks the events of home",
-                                session_group(s));
-    }
     TRY(parse_query(live, text));
     TRY(begin_transaction(live));
     session_log_statement(s, source_only_statement(live->source)->tree);
