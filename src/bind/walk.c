@@ -36,3 +36,12 @@ Status logical_walk_exprs(const LogicalQuery *q, ExprVisit (*visit)(void *arg, c
     }
     return logical_each_expr(NULL, q->root, visit_tree, &w);
 }
+
+Status logical_own_exprs(Logical *l, Status (*fn)(void *arg, const Expr **io), void *arg)
+{
+    Logical one = *l;
+    one.left = one.right = NULL;
+    TRY(logical_each_expr(NULL, &one, fn, arg));
+    l->u = one.u;
+    return ST_OK;
+}

@@ -2,6 +2,7 @@
  * exec/classes.c: which operator runs which kind of node.
  */
 #include "exec/exec_int.h"
+#include "exec/shard/gather.h"
 
 /* clang-format off */
 static const OpClass *const classes[PHYSICAL_KIND_COUNT] = {
@@ -33,6 +34,7 @@ static const OpClass *const classes[PHYSICAL_KIND_COUNT] = {
     [PHYSICAL_LOCK_ROWS] = &op_lock_rows,
     [PHYSICAL_MODIFY] = &op_modify,
     [PHYSICAL_MERGE_INTO] = &op_merge_into,
+    [PHYSICAL_REMOTE] = &op_remote,
 };
 /* clang-format on */
 

@@ -18,6 +18,7 @@
 #include "exec/collect.h"
 
 #include "base/try.h"
+#include "exec/cte_rows.h"
 #include "os/thread.h"
 
 typedef struct CteScan CteScan;
@@ -266,6 +267,22 @@ static Status keep_chunk(ExecCte *c)
     TRY(op_next(c->root, &chunk, &answer));
     c->complete = answer != EXEC_OUTPUT;
     return c->complete ? ST_OK : rows_add(c->rows, chunk);
+}
+
+Status exec_cte_rows(Exec *e, uint32_t number, RowStore **out_rows)
+{
+    ExecCte *c;
+    while (e->first != NULL) {
+        e = e->first;
+    }
+    TRY(get_cte(e, number, &c));
+    TRY(get_root(e, number, c));
+    TRY(c->rows == NULL ? new_store(c, &c->rows) : ST_OK);
+    while (!c->complete) {
+        TRY(keep_chunk(c));
+    }
+    *out_rows = c->rows;
+    return ST_OK;
 }
 
 /* The last page of a store may go to its file when another reader adds rows, so nobody may go on looking at it. */

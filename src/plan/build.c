@@ -4,6 +4,7 @@
 #include "plan/build.h"
 
 #include "plan/cte_conditions.h"
+#include "plan/shard/remote_plan.h"
 
 Status build_node(Planner *p, PhysicalKind kind, Physical *left, Physical *right, Physical **out)
 {
@@ -102,6 +103,11 @@ static Turn turn_of(const Expr *e)
     }
     bool compares = e->nargs == 2 && is_plain_operand(e->args[0]) && is_plain_operand(e->args[1]);
     return compares || expr_is_leakproof(e) ? TURN_SIMPLE : TURN_COMPUTED;
+}
+
+bool build_is_simple(const Expr *cond)
+{
+    return turn_of(cond) == TURN_SIMPLE;
 }
 
 Status build_condition(Planner *p, const Exprs *conds, PhysicalExprs *out)
@@ -277,7 +283,7 @@ static Status build_kind(Planner *p, const Rel *r, Exprs *conds, PlanOrder *orde
     case LOGICAL_SET_OPERATION: return build_set_operation(p, r, conds, order, out);
     case LOGICAL_RECURSIVE: return build_recursive(p, r, out);
     case LOGICAL_MODIFY: return build_modify(p, r, out);
-    case LOGICAL_REMOTE:
+    case LOGICAL_REMOTE: return build_remote(p, r, out);
     case LOGICAL_ROUTE:
     case LOGICAL_WINDOW:
     case LOGICAL_SCAN:
@@ -469,7 +475,7 @@ static Status build_cte(Planner *p, const LogicalQuery *owner, const LogicalCte 
     uint32_t number = p->ctes.n;
     Outer outer = {0};
     Physical *root;
-    PhysicalCte made = {.name = cte->name, .modifies = cte->query->root->kind == LOGICAL_MODIFY};
+    PhysicalCte made = {.name = cte->name, .modifies = logical_changes_rows(cte->query->root)};
     while (p->cte_names.n <= cte->number) {
         TRY(PUSH(p, &p->cte_names, (PlanCte){0}));
     }

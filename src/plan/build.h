@@ -30,6 +30,8 @@ STATUS build_push_through(Planner *p, const Logical *l, const Expr *const *v, ui
 /* Moves the conditions that neither fail nor have effects, whatever rows they see, from `conds` to `taken`. */
 STATUS build_take_leakproof(Planner *p, Exprs *conds, Exprs *taken);
 
+bool build_is_simple(const Expr *cond); /* it is tested before those that compute */
+
 /* build_source.c */
 STATUS build_values(Planner *p, const Rel *r, Physical **out);
 STATUS build_functions(Planner *p, const Rel *r, Physical **out);

@@ -8,6 +8,7 @@
 #include "plan/joint.h"
 #include "plan/members.h"
 #include "plan/plan_int.h"
+#include "plan/shard/split.h"
 #include "types/array/array.h"
 
 void plan_table_size(const Planner *p, const CatRelation *r, double *out_pages, double *out_rows)
@@ -20,8 +21,10 @@ void plan_table_size(const Planner *p, const CatRelation *r, double *out_pages, 
     } else if (p->statistics != NULL) {
         p->statistics->relation(p->statistics->arg, r, &pages, &rows);
     }
-    *out_rows = fmax(1, rows);
-    *out_pages = fmax(1, pages);
+    const SplitStatement *split = p->plan->statement->split;
+    const double scale = split != NULL && split->is_cut ? split_table_scale(r, split->here) : 1;
+    *out_rows = fmax(1, rows * scale);
+    *out_pages = fmax(1, pages * scale);
 }
 
 const CatRelation *cost_table(const Planner *p, const Expr *e, int16_t *out_attribute)

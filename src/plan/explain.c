@@ -6,6 +6,7 @@
 #include "os/thread.h"
 #include "plan/explain_int.h"
 #include "plan/member_scan.h"
+#include "plan/shard/remote_plan.h"
 
 /* ---- costs and what has happened ---- */
 
@@ -299,6 +300,7 @@ static Status node_details(Explain *x, const Shown *s)
         return explain_first(x, "Join Filter", &n->u.join.condition);
     case PHYSICAL_NESTED_LOOP: return explain_first(x, "Join Filter", &n->u.join.condition);
     case PHYSICAL_MODIFY: return put_conflict(x, &n->u.modify);
+    case PHYSICAL_REMOTE: return explain_remote(x, n);
     case PHYSICAL_MERGE_INTO: put_merged(x, n); return ST_OK;
     case PHYSICAL_SORT:
     case PHYSICAL_MERGE_APPEND:
@@ -478,6 +480,7 @@ static Status find_subplans(Subplans *s, const Physical *n)
     case PHYSICAL_SORT: return find_in(s, &n->u.sort.keys);
     case PHYSICAL_LIMIT: TRY(find_in(s, &n->u.limit.count)); return find_in(s, &n->u.limit.offset);
     case PHYSICAL_MODIFY: TRY(find_in(s, &n->u.modify.values)); return find_in(s, &n->u.modify.returning);
+    case PHYSICAL_REMOTE: return find_in(s, &n->u.remote->call.values);
     case PHYSICAL_MERGE_INTO: return find_in_whens(s, &n->u.merge_into);
     default: return ST_OK;
     }
@@ -623,8 +626,26 @@ static bool shows_source(const Physical *n)
     return n->kind == PHYSICAL_BITMAP_SCAN && !is_tid_scan(n);
 }
 
+/* As the coordinator's own group would plan it. What its nodes have done is not known. */
+static Status put_fragment(Explain *x, const PhysicalPlan *plan)
+{
+    ExplainOptions options = *x->o;
+    Explain inner = *x;
+    options.actual = NULL;
+    inner.o = &options;
+    inner.plan = plan;
+    inner.shown = ARENA_ARRAY(x->cx->arena, bool, plan->n_subplans);
+    TRY(inner.shown != NULL ? put_node(&inner, plan->root, "Fragment", NULL) : ctx_nomem(x->cx, plan->n_subplans));
+    x->comma = inner.comma;
+    return ST_OK;
+}
+
 static Status put_children(Explain *x, const Physical *n)
 {
+    if (n->kind == PHYSICAL_REMOTE) {
+        TRY(put_fragment(x, n->u.remote->call.plan));
+        return n->left != NULL ? put_node(x, n->left, "Otherwise", "Otherwise") : ST_OK;
+    }
     for (uint32_t i = 0; n->kind == PHYSICAL_MEMBER_SCAN && i < n->u.members->n_scans; i++) {
         const PhysicalMembers *m = n->u.members;
         TRY(put_node(x, m->scans[m->backward ? m->n_scans - 1 - i : i].node, "Member", NULL));
@@ -671,7 +692,7 @@ static Status put_node(Explain *x, const Physical *n, const char *relationship, 
     if (!os_stack_ok(OS_STACK_RESERVE)) {
         return err_set(x->cx->err, ST_STATEMENT_TOO_COMPLEX, NULL);
     }
-    node_begin(x, name, first);
+    node_begin(x, name, relationship == NULL);
     TRY(put_title(x, &s, relationship, name));
     put_cost(x, &s.top->cost);
     if (x->o->actual != NULL) {
@@ -693,7 +714,7 @@ static Status put_node(Explain *x, const Physical *n, const char *relationship, 
             break;
         }
     }
-    bool plans = s.node->left != NULL || s.node->kind == PHYSICAL_MEMBER_SCAN || shows_source(s.node) || subplans.n > 0 || (first && x->plan->n_ctes > 0);
+    bool plans = s.node->left != NULL || s.node->kind == PHYSICAL_MEMBER_SCAN || s.node->kind == PHYSICAL_REMOTE || shows_source(s.node) || subplans.n > 0 || (first && x->plan->n_ctes > 0);
     if (!is_text(x) && plans) {
         explain_open(x, "Plans", "Plans", '[');
     }
@@ -713,13 +734,28 @@ static Status put_node(Explain *x, const Physical *n, const char *relationship, 
 
 /* ---- the whole ---- */
 
+static uint32_t count_all_sources(const PhysicalPlan *p);
+
 static uint32_t count_sources(const Physical *n)
 {
     if (n == NULL) {
         return 0;
     }
     bool source = n->kind >= PHYSICAL_SEQ_SCAN && n->kind <= PHYSICAL_WORK_SCAN;
-    return source + count_sources(n->left) + count_sources(n->right);
+    const uint32_t remote = n->kind == PHYSICAL_REMOTE ? count_all_sources(n->u.remote->call.plan) : 0;
+    return source + remote + count_sources(n->left) + count_sources(n->right);
+}
+
+static uint32_t count_all_sources(const PhysicalPlan *p)
+{
+    uint32_t sources = count_sources(p->root);
+    for (uint32_t i = 0; i < p->n_subplans; i++) {
+        sources += count_sources(p->subplans[i].root);
+    }
+    for (uint32_t i = 0; i < p->n_ctes; i++) {
+        sources += count_sources(p->ctes[i].root);
+    }
+    return sources;
 }
 
 static void put_time(Explain *x, const char *label, double ms)
@@ -791,17 +827,10 @@ static void put_summary(Explain *x)
 Status plan_explain(Ctx *cx, const PhysicalPlan *p, const ExplainOptions *o, StrBuf *out)
 {
     Explain x = {.cx = cx, .plan = p, .o = o, .out = out, .shown = ARENA_ARRAY(cx->arena, bool, p->n_subplans)};
-    uint32_t sources = count_sources(p->root);
     if (x.shown == NULL) {
         return ctx_nomem(cx, p->n_subplans);
     }
-    for (uint32_t i = 0; i < p->n_subplans; i++) {
-        sources += count_sources(p->subplans[i].root);
-    }
-    for (uint32_t i = 0; i < p->n_ctes; i++) {
-        sources += count_sources(p->ctes[i].root);
-    }
-    x.several = sources > 1;
+    x.several = count_all_sources(p) > 1;
     x.qualify = x.several || o->verbose;
     if (!is_text(&x)) {
         explain_begin(&x);

@@ -34,6 +34,7 @@ typedef struct ExplainActual {
     uint32_t workers;                  /* that have shared this scan with the leader */
     double inserted, updated, deleted; /* by MERGE */
     ExplainPages pages;
+    const struct GroupRows *by_group; /* of a fragment (shard/remote_plan.h); NULL = it is none */
 } ExplainActual;
 
 typedef struct ExplainOptions {

@@ -57,6 +57,7 @@ void explain_list_end(Explain *x, const char *key, bool nested);
 /* ---- explain_put.c ---- */
 
 void explain_indent(const Explain *x); /* text */
+STATUS explain_expr(Explain *x, const Expr *e, StrBuf *out);
 /* Properties, in all formats. Nothing is written for none. */
 STATUS explain_condition(Explain *x, const char *label, const Expr *e);
 STATUS explain_current_of(Explain *x, const char *cursor);
@@ -66,6 +67,10 @@ STATUS explain_join_keys(Explain *x, const char *label, const PhysicalJoin *j);
 /* "a, b DESC" (`order` NULL: without directions). `nested`: as an element of a list, and then also when there are none. */
 STATUS explain_keys(Explain *x, const char *label, const PhysicalExprs *e, uint32_t n, const PhysicalSortKey *order,
                     bool nested);
+
+/* ---- shard/explain_remote.c ---- */
+
+STATUS explain_remote(Explain *x, const Physical *n); /* its properties */
 
 /* ---- explain_title.c ---- */
 

@@ -16,8 +16,6 @@ void explain_indent(const Explain *x)
 
 /* ---- names of columns ---- */
 
-static Status put_expr(Explain *x, const Expr *e, StrBuf *out);
-
 static const Expr *aggregate_column(const LogicalAggregate *a, uint32_t i)
 {
     const LogicalExprs *parts[] = {&a->keys, &a->aggregates, &a->groupings};
@@ -67,7 +65,7 @@ static Status put_id(Explain *x, ColumnId id, StrBuf *out)
     if (e != NULL) {
         bool own = c->producer == x->own;
         strbuf_puts(out, own ? "" : "(");
-        TRY(put_expr(x, e, out));
+        TRY(explain_expr(x, e, out));
         strbuf_puts(out, own ? "" : ")");
         return ST_OK;
     }
@@ -143,7 +141,7 @@ static Status field_name(void *arg, const Expr *e, StrBuf *out)
     return ST_OK;
 }
 
-static Status put_expr(Explain *x, const Expr *e, StrBuf *out)
+Status explain_expr(Explain *x, const Expr *e, StrBuf *out)
 {
     const ExprNames names = {.arg = x,
                              .column = column_name,
@@ -180,7 +178,7 @@ Status explain_condition(Explain *x, const char *label, const Expr *e)
         return ST_OK;
     }
     strbuf_init(&text, x->cx->budget);
-    Status st = put_expr(x, e, &text);
+    Status st = explain_expr(x, e, &text);
     x->out->failed |= text.failed;
     if (st == ST_OK) {
         property_text(x, label, &text);
@@ -248,7 +246,7 @@ typedef struct Keys {
 static Status put_key(Explain *x, const void *items, uint32_t i, StrBuf *out)
 {
     const Keys *k = items;
-    TRY(put_expr(x, k->exprs->exprs[i], out));
+    TRY(explain_expr(x, k->exprs->exprs[i], out));
     if (k->order != NULL) {
         strbuf_puts(out, k->order[i].descending ? " DESC" : "");
         if (k->order[i].nulls_first != k->order[i].descending) {
@@ -289,9 +287,9 @@ Status explain_join_keys(Explain *x, const char *label, const PhysicalJoin *j)
     for (uint32_t i = 0; i < j->left_keys.n && st == ST_OK; i++) {
         bool distinct = j->null_equal != NULL && j->null_equal[i];
         strbuf_puts(&text, i > 0 ? " AND (" : "(");
-        st = put_expr(x, j->left_keys.exprs[i], &text);
+        st = explain_expr(x, j->left_keys.exprs[i], &text);
         strbuf_puts(&text, distinct ? " IS NOT DISTINCT FROM " : " = ");
-        st = st != ST_OK ? st : put_expr(x, j->right_keys.exprs[i], &text);
+        st = st != ST_OK ? st : explain_expr(x, j->right_keys.exprs[i], &text);
         strbuf_putc(&text, ')');
     }
     strbuf_puts(&text, j->left_keys.n > 1 ? ")" : "");

@@ -65,6 +65,7 @@ Title explain_title(const Physical *n)
         [PHYSICAL_MERGE_APPEND] = "Merge Append",
         [PHYSICAL_RECURSIVE] = "Recursive Union",
         [PHYSICAL_LOCK_ROWS] = "LockRows",
+        [PHYSICAL_REMOTE] = "Remote",
     };
     const char *name = names[n->kind];
     switch (n->kind) {

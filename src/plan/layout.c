@@ -8,6 +8,7 @@
 #include "plan/member_scan.h"
 #include "plan/past_scan.h"
 #include "plan/plan_int.h"
+#include "plan/shard/remote_plan.h"
 #include "plan/tid_source.h"
 
 /* What the parent makes of positions. */
@@ -784,6 +785,17 @@ static Status lay_window(Planner *p, Physical *n, Wanted w, uint32_t mark)
     return ST_OK;
 }
 
+/* The fragment has no columns that nobody names. */
+static Status lay_remote(Planner *p, Physical *n)
+{
+    if (n->left != NULL) {
+        TRY(use_columns(p, n->left));
+        TRY(layout(p, &n->left, (Wanted){.positions = FIRST}));
+    }
+    TRY(compile(p, &n->u.remote->early_keys, &nothing));
+    return compile(p, &n->u.remote->call.values, &nothing);
+}
+
 static Status lay_kind(Planner *p, Physical **io, Wanted w, uint32_t mark)
 {
     Physical *n = *io;
@@ -821,7 +833,7 @@ static Status lay_kind(Planner *p, Physical **io, Wanted w, uint32_t mark)
     case PHYSICAL_LOCK_ROWS: return lay_lock(p, n, w);
     case PHYSICAL_MODIFY: return lay_modify(p, n);
     case PHYSICAL_MERGE_INTO: return lay_merge_into(p, n);
-    case PHYSICAL_REMOTE:
+    case PHYSICAL_REMOTE: return lay_remote(p, n);
     case PHYSICAL_ROUTE:
     case PHYSICAL_KIND_COUNT: break;
     }

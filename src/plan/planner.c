@@ -1,6 +1,8 @@
 /*
  * plan/planner.c: the planner's frame: a plan, its life, memory.
  */
+#include "plan/planner.h"
+
 #include "base/guard.h"
 #include "base/work.h"
 #include "os/thread.h"
@@ -67,7 +69,7 @@ Status plan_deeper(const Planner *p)
 static Status set_output(Planner *p, const LogicalColumns *named)
 {
     PhysicalPlan *plan = p->plan;
-    LogicalColumn *v = arena_copy(&plan->arena, named->v, named->n * sizeof *v);
+    LogicalColumn *v = arena_copy(p->b.arena, named->v, named->n * sizeof *v);
     if (v == NULL) {
         return plan_nomem(p);
     }
@@ -136,45 +138,61 @@ static Status run(Planner *p, const LogicalStatement *s)
     return set_output(p, &s->query->output);
 }
 
-Status plan_statement(Ctx *cx, const LogicalStatement *s, const PlanSettings *settings,
-                      const PlanStatistics *statistics, const Registry *registry, PhysicalPlan **out_plan)
+Status plan_allocate(Ctx *cx, PhysicalPlan **out_plan)
 {
     Arena arena;
     arena_init(&arena, cx->budget, PLAN_CHUNK_BYTES);
     PhysicalPlan *plan = ARENA_NEW(&arena, PhysicalPlan);
     if (plan == NULL) {
         arena_done(&arena);
-        return ctx_nomem(cx, sizeof *plan);
+        (void)ctx_nomem(cx, sizeof *plan);
+        return ST_OUT_OF_MEMORY;
     }
     plan->arena = arena; /* the plan lives in its own arena */
-    plan->statement = s;
     atomic_init(&plan->references, 1);
+    *out_plan = plan;
+    return ST_OK;
+}
+
+Status plan_fill(const ExprBuilder *b, const LogicalStatement *s, const PlanSettings *settings,
+                 const PlanStatistics *statistics, PhysicalPlan *plan)
+{
     Status failed = ST_OK;
     Planner p = {
-        .cx = cx,
+        .cx = b->cx,
         .failed = &failed,
-        .b = {.cx = cx, .arena = &plan->arena, .registry = registry},
+        .b = *b,
         .plan = plan,
         .settings = settings,
         .statistics = statistics,
         .next_place = 1,
         .loops = 1,
         .snapshot = {UINT64_MAX},
-        .known = ARENA_ARRAY(&plan->arena, KnownColumn, s->next_column + 1u),
-        .columns = ARENA_ARRAY(&plan->arena, Column, s->next_column + 1u),
+        .known = ARENA_ARRAY(b->arena, KnownColumn, s->next_column + 1u),
+        .columns = ARENA_ARRAY(b->arena, Column, s->next_column + 1u),
         .n_columns = s->next_column,
         .columns_cap = s->next_column + 1u,
     };
+    plan->statement = s;
     if (statistics != NULL && statistics->snapshot.v != TS_NONE.v) {
         p.snapshot = statistics->snapshot;
     }
-    Status st = p.columns != NULL && p.known != NULL ? GUARDED(cx, run(&p, s)) : plan_nomem(&p);
-    st = st == ST_OK ? failed : st;
+    TRY(p.columns != NULL && p.known != NULL ? GUARDED(b->cx, run(&p, s)) : plan_nomem(&p));
+    TRY(failed);
+    ASSERT_SLOW((plan_check(plan), true));
+    return ST_OK;
+}
+
+Status plan_statement(Ctx *cx, const LogicalStatement *s, const PlanSettings *settings,
+                      const PlanStatistics *statistics, const Registry *registry, PhysicalPlan **out_plan)
+{
+    PhysicalPlan *plan;
+    TRY(plan_allocate(cx, &plan));
+    const Status st = plan_fill(&(ExprBuilder){cx, &plan->arena, registry}, s, settings, statistics, plan);
     if (st != ST_OK) {
         plan_release(plan);
         return st;
     }
-    ASSERT_SLOW((plan_check(plan), true));
     *out_plan = plan;
     return ST_OK;
 }

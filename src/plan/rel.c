@@ -7,6 +7,7 @@
  */
 #include "expr/fold.h"
 #include "plan/plan_int.h"
+#include "plan/shard/remote_plan.h"
 
 static Status new_rel(Planner *p, LogicalKind kind, const Logical *l, Rel **out)
 {
@@ -197,6 +198,7 @@ static RelMode mode_below(const Planner *p, const Logical *l, RelMode mode, bool
     switch (l->kind) {
     case LOGICAL_PROJECT: /* one that is dropped stands for nothing: what is below it meets the same parents */
         return !may_drop(p, l, mode) ? REL_ANY : may_drop(p, l, REL_COLUMNS) ? mode : once;
+    case LOGICAL_REMOTE:
     case LOGICAL_LIMIT:
     case LOGICAL_LOCK: return mode; /* computed above it */
     case LOGICAL_SORT: return sorts_by_sublink(l) ? once : mode;
@@ -443,6 +445,7 @@ Status rel_make(Planner *p, const Logical *l, RelMode mode, Rel **out)
         }
         produce(p, l, p->next_place++);
         break;
+    case LOGICAL_REMOTE: TRY(remote_produce(p, l, p->next_place++)); break;
     default: produce(p, l, p->next_place++); break;
     }
     r->first = first;

@@ -6,6 +6,7 @@
 #include <math.h>
 #include <stdio.h>
 
+#include "exec/shard/gather.h"
 #include "session/core.h"
 #include "session/shard/remote.h"
 
@@ -152,7 +153,8 @@ static void actual_of(void *arg, uint32_t node, ExplainActual *out)
                            .inserted = (double)n->merged[LOGICAL_INSERT],
                            .updated = (double)n->merged[LOGICAL_UPDATE],
                            .deleted = (double)n->merged[LOGICAL_DELETE],
-                           .pages = pages_between((ExecPages){0}, n->pages)};
+                           .pages = pages_between((ExecPages){0}, n->pages),
+                           .by_group = exec_remote_rows(arg, node)};
 }
 
 static Status run_to_end(Session *s, Exec *exec)

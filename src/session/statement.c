@@ -11,6 +11,8 @@
 #include "exec/resting.h"
 #include "parse/normalize.h"
 #include "parse/parse.h"
+#include "plan/shard/split.h"
+#include "session/shard/remote.h"
 #include "storage/frozen/frozen.h"
 #include "txn/serial/serial.h"
 
@@ -411,8 +413,10 @@ static uint64_t pages_of(const LogicalStatement *l)
     return pages;
 }
 
-Status session_plan_logical(Session *s, const LogicalStatement *l, const ExprParam *params, PhysicalPlan **out_plan)
+static Status plan_rows(Session *s, const LogicalStatement *l, SplitRows rows, const ExprParam *params,
+                        PhysicalPlan **out_plan)
 {
+    const SplitOptions split = {&s->view, session_group(s), rows, s->engine->links != NULL};
     Asked asked = {.s = s};
     const PlanStatistics statistics = {
         .arg = &asked,
@@ -426,9 +430,28 @@ Status session_plan_logical(Session *s, const LogicalStatement *l, const ExprPar
     arena_init(&asked.arena, &s->budget, STATISTICS_ARENA_BYTES);
     PlanSettings settings = s->own->planning;
     settings.narrow_reads = txn_records_reads(s->txn);
-    const Status st = plan_statement(&s->cx, l, &settings, &statistics, &s->engine->registry, out_plan);
+    const Status st = plan_split_statement(&s->cx, l, &split, &settings, &statistics, &s->engine->registry, out_plan);
     arena_done(&asked.arena);
     return st == ST_OK ? asked.failed : st;
+}
+
+/* Each group runs a definition, and checks a foreign key, over its own rows. */
+static SplitRows rows_meant(const FrameOptions *o)
+{
+    if (o->stored_rows || (o->internal && o->defines && o->refreshed == 0)) {
+        return o->stored_rows ? SPLIT_STORED : SPLIT_OWNED;
+    }
+    return o->internal && o->leaves_events ? SPLIT_OWNED : SPLIT_ALL;
+}
+
+Status session_plan_logical(Session *s, const LogicalStatement *l, const ExprParam *params, PhysicalPlan **out_plan)
+{
+    return plan_rows(s, l, rows_meant(&s->own->frame->options), params, out_plan);
+}
+
+Status session_plan_fragment(Session *s, const LogicalStatement *l, const ExprParam *params, PhysicalPlan **out_plan)
+{
+    return plan_rows(s, l, SPLIT_OWNED, params, out_plan);
 }
 
 /* What a plan is made for, beside its statement. */
@@ -740,7 +763,7 @@ static Status make_bound_plan(Session *s, Plan *p, PlanBinder *bind, void *arg)
     p->narrow_reads = txn_records_reads(s->txn);
     p->pages = pages_of(p->logical);
     p->definitions = definitions_seen(s);
-    return session_plan_logical(s, p->logical, NULL, &p->physical);
+    return session_plan_fragment(s, p->logical, NULL, &p->physical);
 }
 
 /* Like a text that comes again, and unlike a prepared statement, it is planned anew after any definition or change of the planner's settings. */

@@ -24,4 +24,6 @@ STATUS op_call_feed(const OpCall *c, const CatRelation *rel, GroupId group, Remo
 STATUS op_call_groups(const OpCall *c, const CatRelation *rel, uint32_t input, GroupList *out_groups);
 void op_call_end(OpCall *c);
 
+void param_of_vector(const Vector *v, ExprParam *out); /* of its first row */
+
 #endif

@@ -1,11 +1,12 @@
 /*
- * exec/write/transition_scan.c: the rows of a trigger's transition table.
+ * exec/write/transition_scan.c: the rows of a trigger's transition table, or of a fragment's input.
  *
  * The session keeps the rows, and frees them when the trigger's statement ends. A cursor may outlive that, so each step
  * asks for them anew. They are copied, because other scans of the same table share its one read buffer.
  */
 #include "base/try.h"
 #include "exec/exec_int.h"
+#include "exec/shard/remote.h"
 #include "exec/write/row_hooks.h"
 
 typedef struct TransitionScan {
@@ -52,7 +53,12 @@ static Status transition_step(Op *op, const Chunk *in, ExecAnswer *out_answer)
     const char *name = op->node->u.transition_table;
     ExecKept *rows = NULL;
     uint64_t serial = 0;
-    TRY(hooks->transition_table(hooks->arg, name, op->node->types, op->node->n_columns, &rows, &serial));
+    const ExecInputs *inputs = op->exec->env->inputs;
+    if (inputs != NULL) {
+        rows = inputs->rows(inputs->arg, name);
+    } else {
+        TRY(hooks->transition_table(hooks->arg, name, op->node->types, op->node->n_columns, &rows, &serial));
+    }
     if (s->at > 0 && serial != s->serial) {
         return err_set(op->exec->cx->err, ST_UNDEFINED_TABLE, "transition table \"%s\" no longer exists", name);
     }

@@ -42,8 +42,7 @@ typedef struct LogicalRemote {
     const RemoteOrder *order; /* each group gives its rows in this order, and they are merged */
     uint32_t n_order;
     LogicalColumns otherwise;
-    const Logical *origin; /* the subtree that the fragment was made of: it names the columns */
-    double times;          /* how many times the own group's rows all groups are taken to give */
+    double times; /* how many times the own group's rows all groups are taken to give */
 } LogicalRemote;
 
 typedef struct PhysicalCall {
@@ -59,6 +58,15 @@ typedef struct PhysicalRemote {
     PhysicalExprs
         early_keys; /* the values of logical->keys, if they are known before the plan runs; otherwise n is 0 */
 } PhysicalRemote;
+
+/* The rows that each group has given, or without RETURNING changed; ascending by group. */
+typedef struct GroupRows {
+    uint32_t n;
+    struct {
+        GroupId group;
+        uint64_t rows;
+    } v[GROUPS_MAX];
+} GroupRows;
 
 /* ---- for the planner's passes ---- */
 

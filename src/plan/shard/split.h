@@ -25,6 +25,7 @@ typedef struct SplitOptions {
 
 /* LogicalStatement.split, of the statement of a plan that was made in a cluster for SPLIT_ALL. */
 typedef struct SplitStatement {
+    GroupId here;
     bool is_cut;
     bool reads_here;  /* the coordinator reads a table that is neither a reference table, temporary nor a catalog */
     bool writes_here; /* it changes or locks rows */
@@ -38,6 +39,9 @@ typedef struct SplitStatement {
 STATUS plan_split_statement(Ctx *cx, const LogicalStatement *s, const SplitOptions *options,
                             const PlanSettings *settings, const PlanStatistics *statistics, const Registry *registry,
                             PhysicalPlan **out_plan);
+
+/* How many times the rows that this group has of the table the whole cluster is taken to have. */
+double split_table_scale(const CatRelation *rel, GroupId here);
 
 /* ---- what a fragment takes from the coordinator ---- */
 

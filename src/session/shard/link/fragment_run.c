@@ -134,7 +134,7 @@ static Status begin(FragmentRun *r)
     if (!needs_special_plan(r)) {
         return plan_start(s, r->plan, &env, &r->exec);
     }
-    TRY(session_plan_logical(s, r->logical, r->params, &r->special));
+    TRY(session_plan_fragment(s, r->logical, r->params, &r->special));
     plan_env(&(const Plan){.logical = (LogicalStatement *)(uintptr_t)r->logical}, &env); /* it only reads it */
     return exec_start(&env, r->special, &r->exec);
 }

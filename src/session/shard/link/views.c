@@ -393,6 +393,10 @@ Status remote_view_begin(Session *s, const Plan *p, const void *owner, TxnNewerR
     TRY(check_map(s, p->logical));
     TRY(find_reachable(s, &others));
     if (others.n > 0) {
+        const ExecRemote here = {.here = session_group(s)};
+        ExecEnv asking = *env;
+        asking.remote = &here;
+        TRY(exec_remote_reach(&asking, p->physical, &reach));
         TRY(admit_reach(s, &reach));
     }
     const bool takes_snapshot = txn_isolation(s->txn) == TXN_READ_COMMITTED || newer != TXN_NEWER_HIDDEN;

@@ -1,0 +1,12 @@
+/*
+ * exec/cte_rows.h: a WITH query for an operator that reads it without a scan. Private.
+ */
+#ifndef RDB_EXEC_CTE_ROWS_H
+#define RDB_EXEC_CTE_ROWS_H
+
+#include "exec/exec_int.h"
+
+/* All rows of plan->ctes[number], which names nothing from outside. They are computed once, and live as long as the execution. */
+STATUS exec_cte_rows(Exec *e, uint32_t number, RowStore **out_rows);
+
+#endif

@@ -1,0 +1,113 @@
+/*
+ * exec/shard/call.c: see call.h.
+ */
+#include "exec/shard/call.h"
+
+#include "base/try.h"
+#include "exec/cte_rows.h"
+
+Status op_call_open(Op *op, const PhysicalCall *plan, OpCall *out_call)
+{
+    *out_call = (OpCall){.op = op, .plan = plan, .params = ARENA_ARRAY(&op->exec->arena, ExprParam, plan->values.n)};
+    if (out_call->params == NULL) {
+        return ctx_nomem(op->exec->cx, plan->values.n * sizeof(ExprParam));
+    }
+    return op_exprs_open(op, &plan->values, 1, &out_call->values);
+}
+
+void param_of_vector(const Vector *v, ExprParam *out)
+{
+    out->is_null = vec_is_null(v, 0);
+    if (!out->is_null) {
+        memcpy(&out->value, vec_at(v, 0), phys_bytes((PhysType)v->phys));
+    }
+}
+
+Status op_call_prepare(OpCall *c)
+{
+    for (uint32_t i = 0; i < c->plan->fragment->n_inputs; i++) {
+        RowStore *rows;
+        TRY(c->plan->inputs[i].cte != CALL_FED ? exec_cte_rows(c->op->exec, c->plan->inputs[i].cte, &rows) : ST_OK);
+    }
+    op_exprs_restart(&c->values);
+    TRY(op_exprs_eval(&c->values, NULL, NULL, 1));
+    for (uint32_t i = 0; i < c->plan->values.n; i++) {
+        param_of_vector(c->values.values[i], &c->params[i]);
+    }
+    return ST_OK;
+}
+
+void op_call_end(OpCall *c)
+{
+    op_exprs_end(&c->values);
+}
+
+/* ---- inputs ---- */
+
+/* A pass over an input: it feeds `run` the rows of `group`, or lists the groups. */
+typedef struct Pass {
+    const OpCall *call;
+    const CatRelation *rel;
+    uint32_t input;
+    GroupId group;
+    RemoteRun *run;
+    GroupList *groups;
+} Pass;
+
+static Status pass_chunk(const Pass *p, const Chunk *rows)
+{
+    const ExecRemote *remote = p->call->op->exec->env->remote;
+    const uint32_t key = p->call->plan->inputs[p->input].key;
+    if (key == CALL_NO_KEY) {
+        return remote->feed(p->run, p->input, rows);
+    }
+    const CatColocation *colocation = &p->rel->placement->colocation;
+    const ValueType *type = &p->call->plan->fragment->inputs[p->input].types[key];
+    const Vector *keys = &rows->columns[key];
+    uint16_t sel[VECTOR_SIZE];
+    Chunk own = *rows;
+    own.sel = sel;
+    own.sel_count = 0;
+    for (uint32_t i = 0; i < chunk_rows(rows); i++) {
+        const uint32_t row = sel_row(rows->sel, i);
+        const void *value = vec_is_null(keys, row) ? NULL : vec_at(keys, row);
+        const GroupId owner = colocation->owners[shard_of_key(type, value, colocation->n_shards)];
+        if (p->groups != NULL) {
+            group_list_add(p->groups, owner);
+        } else if (owner == p->group) {
+            sel[own.sel_count++] = (uint16_t)row;
+        }
+    }
+    return own.sel_count > 0 ? remote->feed(p->run, p->input, &own) : ST_OK;
+}
+
+static Status pass(const Pass *p)
+{
+    RowStore *store;
+    RowReader reader;
+    Chunk *rows = NULL;
+    TRY(exec_cte_rows(p->call->op->exec, p->call->plan->inputs[p->input].cte, &store));
+    TRY(rows_read_begin(store, &reader));
+    Status st = rows_read(&reader, &rows);
+    while (st == ST_OK && rows != NULL) {
+        st = pass_chunk(p, rows);
+        st = st == ST_OK ? rows_read(&reader, &rows) : st;
+    }
+    rows_read_end(&reader);
+    return st;
+}
+
+Status op_call_feed(const OpCall *c, const CatRelation *rel, GroupId group, RemoteRun *run)
+{
+    for (uint32_t i = 0; i < c->plan->fragment->n_inputs; i++) {
+        TRY(c->plan->inputs[i].cte != CALL_FED ? pass(&(Pass){c, rel, i, group, run, NULL}) : ST_OK);
+    }
+    return ST_OK;
+}
+
+Status op_call_groups(const OpCall *c, const CatRelation *rel, uint32_t input, GroupList *out_groups)
+{
+    ASSERT(c->plan->inputs[input].key != CALL_NO_KEY);
+    out_groups->n = 0;
+    return pass(&(Pass){.call = c, .rel = rel, .input = input, .groups = out_groups});
+}

@@ -1,0 +1,242 @@
+/*
+ * plan/shard/cut_output.c: the end of a query: select list, ORDER BY, DISTINCT ON, FOR UPDATE and LIMIT, which are cut together.
+ *
+ * Each group sorts and gives no more than the limit, and the coordinator merges. A select list that the groups cannot compute waits until
+ * the coordinator has the rows that are left.
+ */
+#include "plan/shard/cutter.h"
+
+/* From the top; each may be NULL. */
+typedef struct Ending {
+    const Logical *limit, *lock, *distinct, *sort;
+    const Logical *waiting;    /* the select list, if it waits; */
+    const Logical *lower_sort; /* `sort` as it is below that */
+} Ending;
+
+static const Exprs no_conds;
+
+static const Logical *take(const Logical **io, bool is_it)
+{
+    const Logical *l = *io;
+    *io = is_it ? l->left : l;
+    return is_it ? l : NULL;
+}
+
+/* ---- the select list ---- */
+
+typedef struct Lowering {
+    Cutter *c;
+    const Logical *project;
+    bool is_possible;
+} Lowering;
+
+static Status lower_key(void *arg, const Expr **io)
+{
+    Lowering *w = arg;
+    const Expr *e;
+    TRY(cut_definitions(w->c, w->project, &w->project->u.project, *io, &e));
+    w->is_possible &= e != NULL;
+    *io = e != NULL ? e : *io;
+    return ST_OK;
+}
+
+static Status lower_lock(Cutter *c, const Logical *project, Logical *below, const Logical **io_lock)
+{
+    Logical *lock;
+    TRY(tree_over(c, *io_lock, below, NULL, &lock));
+    ColumnId *rows = arena_copy(c->p.b.arena, lock->u.lock.rows, lock->u.lock.n * sizeof *rows);
+    if (rows == NULL) {
+        return plan_nomem(&c->p);
+    }
+    for (uint32_t i = 0; i < lock->u.lock.n; i++) {
+        const Logical *source = tree_source_of(project, &rows[i]);
+        ASSERT(source != NULL); /* an address is only handed up */
+    }
+    lock->u.lock.rows = rows;
+    *io_lock = lock;
+    return ST_OK;
+}
+
+/* Leaves e->waiting NULL if the groups can compute the list, or cannot sort without it. */
+static Status let_wait(Cutter *c, const Logical *project, const Part *part, Ending *e)
+{
+    Part unforced = *part;
+    Lowering w = {c, project, true};
+    Logical *fitted, *sort = NULL;
+    unforced.anchors = 0;
+    TRY(fit_node(c, &unforced, project, 0, &fitted));
+    if (fitted != NULL || part->anchors != (e->lock != NULL ? e->lock->u.lock.n : 0)) {
+        return ST_OK;
+    }
+    if (e->sort != NULL) {
+        TRY(tree_map(c, e->sort, part->tree, NULL, lower_key, &w, &sort));
+        TRY(w.is_possible ? fit_node(c, part, sort, 0, &fitted) : ST_OK);
+        if (fitted == NULL) {
+            return ST_OK;
+        }
+    }
+    e->waiting = project;
+    e->lower_sort = sort;
+    return e->lock != NULL ? lower_lock(c, project, part->tree, &e->lock) : ST_OK;
+}
+
+static Status cut_rows(Cutter *c, const Logical *l, const Exprs *conds, Ending *e, Part *out)
+{
+    Exprs below = {0}, above = {0};
+    const bool may_wait = l->kind == LOGICAL_PROJECT && e->distinct == NULL && (e->limit != NULL || e->lock != NULL);
+    TRY(may_wait ? cut_push(c, l, &l->u.project, conds, &below, &above) : ST_OK);
+    if (!may_wait || above.n > 0) {
+        return cut_settled(c, l, conds, out);
+    }
+    TRY(cut_settled(c, l->left, &below, out));
+    TRY(part_is_remote(out) ? let_wait(c, l, out, e) : ST_OK);
+    return e->waiting == NULL ? cut_put_project(c, l, out) : ST_OK;
+}
+
+/* ---- limits ---- */
+
+static bool is_plain_count(const Expr *e)
+{
+    return e == NULL || !(e->facts & (EXPR_HAS_VOLATILE | EXPR_HAS_SUBLINK));
+}
+
+/* count + offset, which neither a NULL nor the largest numbers upset. */
+static Status rows_needed(Cutter *c, const Logical *limit, const Expr **out)
+{
+    enum { OPER_INT8_PLUS = 684 };
+    const ValueType int8 = value_type_of(OID_INT8);
+    const int64_t values[2] = {0, INT64_C(1) << 61};
+    const Expr *count[2] = {limit->u.limit.count}, *offset[2] = {limit->u.limit.offset};
+    *out = count[0];
+    if (offset[0] == NULL) {
+        return ST_OK;
+    }
+    TRY(expr_const(&c->p.b, &int8, &values[0], -1, &offset[1]));
+    TRY(expr_coalesce(&c->p.b, offset, 2, -1, &offset[0]));
+    TRY(expr_const(&c->p.b, &int8, &values[1], -1, &count[1]));
+    offset[1] = count[1];
+    TRY(expr_min_max(&c->p.b, true, count, 2, -1, &count[0]));
+    TRY(expr_min_max(&c->p.b, true, offset, 2, -1, &offset[0]));
+    return expr_operator(&c->p.b, oper_by_oid(OPER_INT8_PLUS), count[0], offset[0], OID_INT8, 0, -1, out);
+}
+
+/* The limit that each group may keep to; NULL: none. */
+static Status limit_of_groups(Cutter *c, const Part *part, const Logical *limit, const Expr **out)
+{
+    *out = NULL;
+    if (limit == NULL || limit->u.limit.count == NULL || !is_plain_count(limit->u.limit.count) ||
+        !is_plain_count(limit->u.limit.offset)) {
+        return ST_OK;
+    }
+    TRY(rows_needed(c, limit, out));
+    return fit_expr(c, part, *out, 0, out);
+}
+
+/* ---- the operators ---- */
+
+static Status put_if(Cutter *c, const Logical *l, Part *io)
+{
+    return l != NULL ? part_put(c, l, io) : ST_OK;
+}
+
+static Status put_waiting(Cutter *c, const Ending *e, Part *io)
+{
+    TRY(e->waiting != NULL ? part_gather(c, io) : ST_OK);
+    return put_if(c, e->waiting, io);
+}
+
+/* One site has all rows. */
+static Status put_all(Cutter *c, const Ending *e, Part *io)
+{
+    TRY(put_if(c, e->lower_sort, io));
+    TRY(put_if(c, e->distinct, io));
+    TRY(e->lock != NULL ? lock_put(c, e->lock, io) : ST_OK);
+    TRY(put_if(c, e->limit, io));
+    io->is_unsettled |= io->spread.site == SITE_ANY && (e->limit != NULL || e->distinct != NULL);
+    return put_waiting(c, e, io);
+}
+
+/* Groups lock their rows one group after the other, so only a look-up for each row keeps to an order and locks no more than is wanted. */
+static Status put_locks_in_order(Cutter *c, const Ending *e, const Logical *sort, Part *io)
+{
+    if (e->limit != NULL && e->limit->u.limit.with_ties) {
+        return placement_refuse(c->p.cx, "Name one value of the distribution key, or leave out WITH TIES.",
+                                "rows of several groups cannot be locked under WITH TIES");
+    }
+    TRY(lock_in_order(c, e->lock, sort, io));
+    TRY(put_waiting(c, e, io));
+    return put_if(c, e->limit, io);
+}
+
+/* `sort` is e->lower_sort, fitted. */
+static Status put_in_halves(Cutter *c, const Ending *e, Logical *sort, Part *io)
+{
+    const bool with_ties = e->limit != NULL && e->limit->u.limit.with_ties;
+    const bool merges = sort != NULL && e->lock == NULL && !with_ties && part_can_merge(io, sort);
+    const Expr *count;
+    bool is_distinct = true;
+    TRY(limit_of_groups(c, io, e->limit, &count));
+    if (sort != NULL && (merges || count != NULL || e->lock != NULL || e->distinct != NULL)) {
+        io->tree = sort;
+    }
+    TRY(e->distinct != NULL ? cut_put_distinct(c, e->distinct, io, &is_distinct) : ST_OK);
+    TRY(e->lock != NULL ? lock_put(c, e->lock, io) : ST_OK);
+    if (count != NULL && part_is_remote(io)) {
+        TRY(tree_limit(c, count, &io->tree));
+        io->tree->u.limit.with_ties = with_ties;
+    }
+    if (sort == NULL && e->limit == NULL) {
+        return put_waiting(c, e, io);
+    }
+    TRY(merges ? part_gather_sorted(c, io, sort) : part_gather(c, io));
+    TRY(put_waiting(c, e, io));
+    TRY(merges ? ST_OK : put_if(c, e->sort, io));
+    TRY(is_distinct ? ST_OK : put_if(c, e->distinct, io));
+    return put_if(c, e->limit, io);
+}
+
+static Status fits_if(Cutter *c, const Part *part, const Logical *l, Logical **out, bool *io_fits)
+{
+    *out = NULL;
+    TRY(l != NULL ? fit_node(c, part, l, 0, out) : ST_OK);
+    *io_fits &= l == NULL || *out != NULL;
+    return ST_OK;
+}
+
+static Status put_ending(Cutter *c, const Ending *e, Part *io)
+{
+    Logical *sort, *other;
+    Part unforced = *io;
+    bool sorts = true, limits = true;
+    unforced.anchors = 0;
+    TRY(fits_if(c, io, e->lower_sort, &sort, &sorts));
+    TRY(fits_if(c, io, e->distinct, &other, &sorts));
+    TRY(fits_if(c, &unforced, e->limit, &other, &limits));
+    TRY(!sorts || (!limits && !part_is_remote(io)) ? part_gather(c, io) : ST_OK);
+    /* An operator further up locks the rows. */
+    const bool must_stay =
+        io->anchors > (e->lock != NULL ? e->lock->u.lock.n : 0) && e->limit == NULL && e->distinct == NULL;
+    if (!part_is_remote(io) || (spread_is_single(&io->spread) && limits) || must_stay) {
+        return put_all(c, e, io);
+    }
+    if (e->lock != NULL && sort != NULL && (e->limit != NULL || io->spread.list != NULL)) {
+        return put_locks_in_order(c, e, sort, io);
+    }
+    return put_in_halves(c, e, sort, io);
+}
+
+Status cut_output(Cutter *c, const Logical *l, const Exprs *conds, Part *out)
+{
+    const uint32_t n_anchors = c->anchors.n;
+    Ending e = {0};
+    e.limit = take(&l, l->kind == LOGICAL_LIMIT);
+    e.lock = take(&l, l->kind == LOGICAL_LOCK);
+    e.distinct = take(&l, e.lock == NULL && l->kind == LOGICAL_DISTINCT && l->left->kind == LOGICAL_SORT);
+    e.sort = e.lower_sort = take(&l, l->kind == LOGICAL_SORT);
+    const bool pushes = e.limit == NULL && e.distinct == NULL;
+    TRY(e.lock != NULL ? lock_anchor(c, e.lock, &e.lock) : ST_OK);
+    TRY(cut_rows(c, l, pushes ? conds : &no_conds, &e, out));
+    c->anchors.n = n_anchors;
+    TRY(put_ending(c, &e, out));
+    return part_apply(c, out, pushes ? &no_conds : conds);
+}

@@ -1,0 +1,322 @@
+/*
+ * plan/shard/cut_pair.c: where a join of two parts runs, and the joins whose sides stand: outer and lateral ones.
+ *
+ * A join runs in the groups if each row that it keeps is computed in one group, and that group has all of the row's partners.
+ */
+#include "plan/build.h"
+#include "plan/shard/cutter.h"
+
+/* ---- where it runs ---- */
+
+static Status add_keys(Cutter *c, Spread *to, const Key *k, bool may_be_null)
+{
+    if (k == NULL) {
+        return ST_OK;
+    }
+    TRY(plan_deeper(&c->p));
+    TRY(add_keys(c, to, k->next, may_be_null));
+    return spread_add_key(c, to, (Key){NULL, k->id, k->is_exact && !may_be_null, k->not_null && !may_be_null});
+}
+
+/* Adds what narrows the groups of `from`, unless it names the other side of a lateral join. */
+static Status add_pins(Cutter *c, Spread *to, const Spread *from, const Part *other)
+{
+    Named named = {0};
+    for (const Pin *pin = from->pins; pin != NULL; pin = pin->next) {
+        TRY(tree_names(c, pin->value, &other->tree->columns, &named));
+        TRY(named.own ? ST_OK : spread_add_pin(c, to, pin->value));
+    }
+    if (to->list == NULL && from->list != NULL) {
+        TRY(tree_names(c, from->list, &other->tree->columns, &named));
+        to->list = named.own ? NULL : from->list;
+    }
+    to->driver = to->driver != NULL ? to->driver : from->driver;
+    return ST_OK;
+}
+
+/* The rows of the join are where those of `lead` are. */
+static Status follow(Cutter *c, const Part *lead, const Part *other, bool other_may_miss, Spread *out)
+{
+    const Spread *s = &lead->spread;
+    *out = (Spread){
+        .site = s->site, .group = s->group, .relation = s->relation, .is_divided = s->is_divided, .keys = s->keys};
+    TRY(add_pins(c, out, s, other));
+    return add_keys(c, out, other->spread.keys, other_may_miss);
+}
+
+static bool joins_on_keys(const Pair *pair, const Spread *a, const Spread *b)
+{
+    for (uint32_t i = 0; i < pair->conds.n; i++) {
+        const Expr *e = pair->conds.v[i];
+        for (uint32_t side = 0; side < 2 && is_key_equality(e); side++) {
+            if (spread_key(a, e->args[side]) != NULL && spread_key(b, e->args[1 - side]) != NULL) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+static bool is_sound(const Spread *s)
+{
+    return s->is_divided || spread_is_single(s);
+}
+
+/* `everywhere` is in all groups. Its rows without partners would come from each of them. */
+static Status with_copies(Cutter *c, const Part *remote, const Part *everywhere, bool keeps_copies, bool is_lateral,
+                          Spread *out, bool *out_can)
+{
+    TRY(follow(c, remote, everywhere, false, out));
+    if (!keeps_copies) {
+        *out_can = is_sound(out) && (!everywhere->is_unsettled || is_lateral || spread_is_single(out));
+        return ST_OK;
+    }
+    *out_can = spread_is_single(out);
+    if (*out_can) {
+        out->keys = NULL;
+        spread_undivide(out);
+    }
+    return ST_OK;
+}
+
+/* `kind` is INNER, LEFT or FULL. */
+static Status with_shards(Cutter *c, const Pair *pair, LogicalJoinKind kind, const Part *a, const Part *b, Spread *out,
+                          bool *out_can)
+{
+    const Spread *x = &a->spread, *y = &b->spread;
+    const bool on_keys = joins_on_keys(pair, x, y);
+    bool is_beside;
+    const Expr *pin;
+    TRY(spread_is_beside(c, x, y, &is_beside));
+    TRY(spread_common_pin(c, x, y, &pin));
+    if (kind != LOGICAL_FULL && (is_beside || (on_keys && y->is_divided))) {
+        TRY(follow(c, a, b, kind == LOGICAL_LEFT, out));
+        TRY(kind == LOGICAL_INNER && x->is_divided && y->is_divided ? add_pins(c, out, y, a) : ST_OK);
+    } else if (kind == LOGICAL_INNER && on_keys && x->is_divided) {
+        TRY(follow(c, b, a, false, out));
+    } else if (kind == LOGICAL_FULL && (on_keys || pin != NULL)) {
+        *out = (Spread){.site = SITE_SHARDS, .relation = x->relation, .is_divided = x->is_divided && y->is_divided};
+        TRY(pin != NULL ? spread_add_pin(c, out, pin) : ST_OK);
+        TRY(add_keys(c, out, x->keys, true));
+        TRY(add_keys(c, out, y->keys, true));
+    }
+    *out_can = is_sound(out);
+    return ST_OK;
+}
+
+Status pair_spread(Cutter *c, const Pair *pair, const Part *left, const Part *right, Spread *out, bool *out_can)
+{
+    const bool turned = pair->kind == LOGICAL_RIGHT;
+    const LogicalJoinKind kind = turned ? LOGICAL_LEFT : pair->kind;
+    const Part *a = turned ? right : left, *b = turned ? left : right;
+    const Site x = a->spread.site, y = b->spread.site;
+    *out = (Spread){.site = SITE_ANY};
+    *out_can = x == SITE_ANY && y == SITE_ANY;
+    if (site_is_remote(x) && y == SITE_ANY) {
+        bool is_closed = true;
+        TRY(pair->lateral && b->is_unsettled ? tree_is_closed(c, b->tree, &is_closed) : ST_OK);
+        return with_copies(c, a, b, kind == LOGICAL_FULL, !is_closed, out, out_can);
+    }
+    if (x == SITE_ANY && site_is_remote(y)) {
+        return with_copies(c, b, a, kind != LOGICAL_INNER, false, out, out_can);
+    }
+    if (x == SITE_GROUP && y == SITE_GROUP) {
+        *out = a->spread;
+        *out_can = a->spread.group == b->spread.group;
+    }
+    return spread_same_shards(&a->spread, &b->spread) ? with_shards(c, pair, kind, a, b, out, out_can) : ST_OK;
+}
+
+/* ---- making it ---- */
+
+/* The conditions of an inner join are those of a filter above it. */
+static Status join_at(Cutter *c, const Pair *pair, const Part *left, const Part *right, const Spread *at, Part *out,
+                      bool *out_done)
+{
+    Part part = {.spread = *at,
+                 .anchors = left->anchors + right->anchors,
+                 .is_unsettled = at->site == SITE_ANY && (left->is_unsettled || right->is_unsettled)};
+    TRY(tree_node(c, LOGICAL_JOIN, left->tree, right->tree, &part.tree));
+    TRY(plan_append(&c->p, &part.pending, &left->pending));
+    TRY(plan_append(&c->p, &part.pending, &right->pending));
+    Logical *join = part.tree;
+    join->u.join.kind = pair->kind;
+    join->u.join.lateral = pair->lateral;
+    *out_done = true;
+    if (pair->kind == LOGICAL_INNER) {
+        TRY(part_apply(c, &part, &pair->conds));
+    } else if (pair->conds.n > 0) {
+        const Expr *on;
+        TRY(tree_conjunction(c, &pair->conds, &on));
+        TRY(fit_expr(c, &part, on, FIT_CONDITION, &join->u.join.condition));
+        *out_done = join->u.join.condition != NULL;
+    }
+    *out = *out_done ? part : *out;
+    return ST_OK;
+}
+
+Status pair_join(Cutter *c, const Pair *pair, const Part *left, const Part *right, Part *out, bool *out_done)
+{
+    Spread at;
+    TRY(pair_spread(c, pair, left, right, &at, out_done));
+    return *out_done ? join_at(c, pair, left, right, &at, out, out_done) : ST_OK;
+}
+
+Status pair_join_here(Cutter *c, const Pair *pair, const Part *left, const Part *right, Part *out)
+{
+    Part a = *left, b = *right;
+    bool done;
+    TRY(part_gather(c, &a));
+    TRY(part_gather(c, &b));
+    return join_at(c, pair, &a, &b, &a.spread, out, &done);
+}
+
+/* The column of `small` that the join compares with a key of `big`; NULL: none. */
+static const Expr *dealing_key(const Pair *pair, const Part *small, const Part *big)
+{
+    for (uint32_t i = 0; i < pair->conds.n; i++) {
+        const Expr *e = pair->conds.v[i];
+        for (uint32_t side = 0; side < 2 && is_key_equality(e); side++) {
+            const Expr *own = key_operand(e->args[1 - side]);
+            if (spread_key(&big->spread, e->args[side]) != NULL && own->kind == EXPR_COLUMN &&
+                columns_find(&small->tree->columns, own->u.column) != NO_COLUMN) {
+                return big->spread.is_divided ? own : NULL;
+            }
+        }
+    }
+    return NULL;
+}
+
+Status pair_send(Cutter *c, const Pair *pair, const Part *left, const Part *right, bool sends_left, Part *out,
+                 bool *out_done)
+{
+    const Part *big = sends_left ? right : left;
+    Part small = sends_left ? *left : *right;
+    bool is_closed, travel, pays = false;
+    *out_done = false;
+    if (!part_is_remote(big) || small.anchors > 0) {
+        return ST_OK;
+    }
+    const Expr *key = dealing_key(pair, &small, big);
+    TRY(part_gather(c, &small));
+    TRY(part_apply(c, &small, &(Exprs){0}));
+    TRY(tree_is_closed(c, small.tree, &is_closed));
+    TRY(fit_columns(c, &small.tree->columns, &travel));
+    TRY(is_closed && travel ? estimate_sending_pays(c, small.tree, big, key != NULL, &pays) : ST_OK);
+    if (!pays) {
+        return ST_OK;
+    }
+    TRY(part_send(c, &small, &big->spread, key));
+    return pair_join(c, pair, sends_left ? &small : left, sends_left ? right : &small, out, out_done);
+}
+
+/* ---- outer and lateral joins ---- */
+
+static bool is_among(void *arg, ColumnId id)
+{
+    return columns_find(arg, id) != NO_COLUMN;
+}
+
+static bool rejects(const Exprs *conds, const Logical *side)
+{
+    LogicalColumns columns = side->columns;
+    for (uint32_t i = 0; i < conds->n; i++) {
+        if (expr_rejects_nulls(conds->v[i], is_among, &columns)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+LogicalJoinKind pair_reduced(const Logical *join, const Exprs *conds)
+{
+    const LogicalJoinKind kind = join->u.join.kind;
+    const bool keeps_left = (kind == LOGICAL_LEFT || kind == LOGICAL_FULL) && !rejects(conds, join->right);
+    const bool keeps_right = (kind == LOGICAL_RIGHT || kind == LOGICAL_FULL) && !rejects(conds, join->left);
+    return keeps_left && keeps_right ? LOGICAL_FULL
+           : keeps_left              ? LOGICAL_LEFT
+           : keeps_right             ? LOGICAL_RIGHT
+                                     : LOGICAL_INNER;
+}
+
+/* Conditions on one side alone go to to[side], if that is not NULL. */
+static Status deal_conditions(Cutter *c, const Logical *l, const Exprs *conds, Exprs *const to[2], Exprs *rest)
+{
+    for (uint32_t i = 0; i < conds->n; i++) {
+        const Expr *e = conds->v[i];
+        Named left, right;
+        TRY(tree_names(c, e, &l->left->columns, &left));
+        TRY(tree_names(c, e, &l->right->columns, &right));
+        Exprs *side = left.own == right.own || (e->facts & EXPR_HAS_VOLATILE) ? NULL : to[right.own];
+        TRY(ADD(c, side != NULL ? side : rest, e));
+    }
+    return ST_OK;
+}
+
+static Status cut_right(Cutter *c, const Logical *l, const Exprs *conds, bool pulls_once, Part *out)
+{
+    const bool before = c->pulls_once;
+    c->pulls_once = pulls_once;
+    const Status st = cut_settled(c, l->right, conds, out);
+    c->pulls_once = before;
+    return st;
+}
+
+/* A right side that names the left one, and cannot run beside it as it is. */
+static Status join_lateral(Cutter *c, const Logical *l, const Pair *pair, const Exprs *right_conds, const Part *left,
+                           Part *right, Part *out)
+{
+    bool repeats, done;
+    if (left->anchors > 0 && part_is_remote(left) && right->anchors == 0) {
+        Pair forced = {pair->kind, true, {0}};
+        *right = (Part){.spread = {.site = SITE_ANY}};
+        TRY(force_tree(c, left, l->right, &(Exprs){0}, &right->tree));
+        TRY(plan_append(&c->p, &forced.conds, right_conds));
+        TRY(plan_append(&c->p, &forced.conds, &pair->conds));
+        TRY(pair_join(c, &forced, left, right, out, &done));
+        return done ? ST_OK : lock_refuse_spread(c);
+    }
+    TRY(estimate_repeating_pays(c, left, &(LogicalQuery){.root = l->right}, right->spread.pins != NULL, false,
+                                &repeats));
+    TRY(repeats ? ST_OK : cut_right(c, l, right_conds, true, right));
+    return pair_join_here(c, pair, left, right, out);
+}
+
+static Status join_sides(Cutter *c, const Logical *l, const Pair *pair, const Exprs below[2], Part *out)
+{
+    Part left, right;
+    bool may_fail = false, done;
+    for (uint32_t i = 0; i < pair->conds.n; i++) {
+        may_fail |= !build_is_simple(pair->conds.v[i]);
+    }
+    /* The left side's conditions may wait only if nothing that could fail sees its rows meanwhile. */
+    TRY(cut(c, l->left, &below[0], &left));
+    TRY(pair->kind != LOGICAL_LEFT || pair->lateral || may_fail ? part_settle(c, &left) : ST_OK);
+    TRY(cut_right(c, l, &below[1], c->pulls_once && !pair->lateral, &right));
+    TRY(pair_join(c, pair, &left, &right, out, &done));
+    TRY(done ? ST_OK : pair_send(c, pair, &left, &right, false, out, &done));
+    TRY(done ? ST_OK : pair_send(c, pair, &left, &right, true, out, &done));
+    if (done) {
+        return ST_OK;
+    }
+    return pair->lateral ? join_lateral(c, l, pair, &below[1], &left, &right, out)
+                         : pair_join_here(c, pair, &left, &right, out);
+}
+
+Status cut_pair(Cutter *c, const Logical *l, const Exprs *conds, Part *out)
+{
+    Pair pair = {pair_reduced(l, conds), l->u.join.lateral, {0}};
+    const bool is_inner = pair.kind == LOGICAL_INNER;
+    Exprs own = {0}, below[2] = {{0}, {0}}, above = {0};
+    Exprs *const from_on[2] = {is_inner || pair.kind == LOGICAL_RIGHT ? &below[0] : NULL,
+                               is_inner || pair.kind == LOGICAL_LEFT ? &below[1] : NULL};
+    Exprs *const from_above[2] = {from_on[1] != NULL ? &below[0] : NULL, from_on[0] != NULL ? &below[1] : NULL};
+    TRY(tree_conjuncts(c, l->u.join.condition, &own));
+    TRY(deal_conditions(c, l, &own, from_on, &pair.conds));
+    TRY(deal_conditions(c, l, conds, from_above, is_inner ? &pair.conds : &above));
+    TRY(join_sides(c, l, &pair, below, out));
+    if (l->u.join.condition != NULL && (l->u.join.condition->facts & EXPR_HAS_VOLATILE)) {
+        TRY(part_settle(c, out));
+    }
+    return part_apply(c, out, &above);
+}

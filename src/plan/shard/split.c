@@ -1,0 +1,263 @@
+/*
+ * plan/shard/split.c: from a bound statement to the plan of its coordinator (see split.h).
+ */
+#include "base/guard.h"
+#include "plan/shard/cutter.h"
+#include "types/user_fn.h"
+
+/* ---- what the statement has ---- */
+
+static Status survey_scan(Cutter *c, const Logical *l)
+{
+    const LogicalScan *scan = &l->u.scan;
+    const Site site = spread_of_table(c, scan->relation).site;
+    const bool is_elsewhere = c->options->rows == SPLIT_ALL && site_is_remote(site);
+    if (scan->cursor != NULL && (is_elsewhere || cat_is_distributed(scan->relation))) {
+        return placement_refuse(c->p.cx, "Fetch the primary key with the cursor, and name it in WHERE.",
+                                "WHERE CURRENT OF is not supported for %s \"%s\"", placement_kind_name(scan->relation),
+                                scan->relation->name);
+    }
+    if (scan->past && is_elsewhere) {
+        return placement_refuse(c->p.cx, "Restore a backup of the cluster to that moment.",
+                                "the past of table \"%s\" cannot be read, because it has rows in other groups",
+                                scan->relation->name);
+    }
+    c->survey.needs_groups |= is_elsewhere;
+    c->survey.has_strays |= table_has_strays(scan->relation, c->options->here);
+    c->survey.may_go_whole &= site == SITE_SHARDS || site == SITE_ANY;
+    c->split->reads_here |=
+        site == SITE_COORDINATOR && (cat_is_distributed(scan->relation) || cat_is_home_table(scan->relation));
+    for (uint32_t i = 0; i < l->columns.n; i++) {
+        c->survey.n_ctids += site == SITE_SHARDS && scan->attributes[i] == ATTRIBUTE_CTID;
+        c->survey.may_go_whole &= site == SITE_SHARDS || scan->attributes[i] > 0;
+    }
+    return ST_OK;
+}
+
+static Status survey_node(TreeWalk *w, const Logical *l)
+{
+    Cutter *c = w->c;
+    const bool cuts = c->options->rows == SPLIT_ALL;
+    c->survey.may_go_whole &= l->kind != LOGICAL_INPUT;
+    if (l->kind == LOGICAL_MODIFY) {
+        c->survey.needs_groups |= cuts && site_is_remote(spread_of_table(c, l->u.modify.relation).site);
+    }
+    for (uint32_t i = 0; l->kind == LOGICAL_LOCK && i < l->u.lock.n; i++) {
+        c->survey.needs_groups |= cuts && cat_is_reference(l->u.lock.relations[i]) && c->options->here != GROUP_HOME;
+    }
+    return l->kind == LOGICAL_SCAN ? survey_scan(c, l) : ST_OK;
+}
+
+static void survey_query(TreeWalk *w, const LogicalQuery *q)
+{
+    for (uint32_t i = 0; i < q->n_ctes; i++) {
+        uint32_t *end = &w->c->survey.cte_end;
+        *end = q->ctes[i].number >= *end ? q->ctes[i].number + 1 : *end;
+    }
+}
+
+/* A volatile routine takes snapshots of its own, and an immutable one reads no table. */
+static bool reads_under_snapshot(const FnRow *fn)
+{
+    const UserFn *user = user_fn(fn);
+    return user != NULL ? user_fn_has_body(user) && fn->volatility == 's'
+                        : fn != NULL && fn->volatility != 'i' && strstr(fn->name, "_to_xml") != NULL;
+}
+
+static void survey_expr(TreeWalk *w, const Expr *e)
+{
+    Cutter *c = w->c;
+    const FnRow *fn = e->kind == EXPR_CALL || e->kind == EXPR_SET ? e->u.call->call.fn : NULL;
+    const bool travels = expr_node_travels(c, e);
+    c->survey.may_go_whole &= travels;
+    if (!travels) {
+        c->survey.draws |= fn != NULL && (strcmp(fn->name, "nextval") == 0 || strcmp(fn->name, "setval") == 0);
+        c->split->is_open |= fn == NULL || reads_under_snapshot(fn);
+    }
+}
+
+static Status survey(Cutter *c)
+{
+    const LogicalStatement *s = c->statement;
+    for (uint32_t i = 0; i < s->n_relations; i++) {
+        const CatPlacement *placement = s->relations[i]->placement;
+        if (placement != NULL && placement->colocation.valid_from.v > c->split->valid_from.v) {
+            c->split->valid_from = placement->colocation.valid_from;
+        }
+    }
+    c->survey.may_go_whole = s->call == NULL;
+    return tree_walk(&(TreeWalk){.c = c, .query = survey_query, .node = survey_node, .expr = survey_expr}, s->query);
+}
+
+/* ---- cutting ---- */
+
+static Status cut_and_finish(Cutter *c, const LogicalQuery *q, double *out_rows, LogicalQuery **out)
+{
+    const LogicalQuery *finished;
+    TRY(cut_query(c, q, out));
+    TRY(out_rows != NULL ? estimate_rows(c, (*out)->root, out_rows) : ST_OK);
+    TRY(finish_query(&(Finishing){.c = c}, *out, &finished));
+    *out = (LogicalQuery *)(uintptr_t)finished;
+    return ST_OK;
+}
+
+/* Equal ctids of different groups mean different rows, so they may meet only within one fragment. */
+static Status check_ctids(Cutter *c)
+{
+    const uint32_t n = c->survey.n_ctids;
+    if ((n > 1 && c->n_calls > 1) || (n == 1 && c->changes_unpinned)) {
+        return placement_refuse(c->p.cx, "Use the primary key in its place, or name one value of the distribution key.",
+                                "ctid does not identify a row of a table that is in several groups");
+    }
+    return ST_OK;
+}
+
+/* The WITH queries that the cutter adds for one of the statement's come before it. */
+static Status cut_statement(Cutter *c, LogicalStatement *io)
+{
+    LogicalQuery body = *io->query;
+    c->cte_facts = ARENA_ARRAY(c->p.b.arena, CteFacts, c->survey.cte_end);
+    if (c->cte_facts == NULL) {
+        return plan_nomem(&c->p);
+    }
+    c->split->is_cut = true;
+    for (uint32_t i = 0; i < body.n_ctes; i++) {
+        LogicalCte cte = body.ctes[i];
+        CteFacts *facts = &c->cte_facts[cte.number];
+        TRY(cut_and_finish(c, cte.query, logical_changes_rows(cte.query->root) ? NULL : &facts->rows, &cte.query));
+        TRY(ADD(c, &c->ctes, cte));
+        facts->is_at_top = true;
+    }
+    body.n_ctes = 0;
+    for (uint32_t i = 0; i < io->n_places; i++) {
+        const Site site = spread_of_table(c, io->places[i].relation).site;
+        io->n_places = site_is_remote(site) || (site == SITE_ANY && c->options->here != GROUP_HOME) ? 0 : io->n_places;
+    }
+    for (uint32_t i = 0; i < io->n_places; i++) {
+        plan_column(&c->p, io->places[i].row)->uses = 1;
+    }
+    TRY(cut_and_finish(c, &body, NULL, &io->query));
+    TRY(check_ctids(c));
+    TRY(io->n_places == 0 ? whole_try(c, io->query) : ST_OK);
+    io->query->ctes = c->ctes.v;
+    io->query->n_ctes = c->ctes.n;
+    return ST_OK;
+}
+
+static Status skip_strays(Cutter *c, LogicalStatement *io)
+{
+    const LogicalQuery *q;
+    for (uint32_t i = 0; i < io->n_places; i++) {
+        plan_column(&c->p, io->places[i].row)->uses = 1;
+    }
+    TRY(finish_query(&(Finishing){.c = c}, io->query, &q));
+    io->query = (LogicalQuery *)(uintptr_t)q;
+    return ST_OK;
+}
+
+static Status rewrite(Cutter *c, LogicalStatement *io)
+{
+    Planner *p = &c->p;
+    const uint32_t n = io->next_column;
+    TRY(survey(c));
+    if (!c->survey.needs_groups) {
+        c->split->writes_here = !io->read_only;
+        if (!c->survey.has_strays) {
+            return ST_OK;
+        }
+    }
+    p->known = ARENA_ARRAY(p->b.arena, KnownColumn, n + 1u);
+    p->columns = ARENA_ARRAY(p->b.arena, Column, n + 1u);
+    p->n_columns = n;
+    p->columns_cap = n + 1u;
+    if (p->known == NULL || p->columns == NULL) {
+        return plan_nomem(p);
+    }
+    TRY(c->survey.needs_groups ? cut_statement(c, io) : skip_strays(c, io));
+    io->next_column = p->n_columns;
+    return *p->failed;
+}
+
+/* ---- planning ---- */
+
+typedef PLAN_VEC(const Physical *) Nodes;
+
+static Status find_remotes(Planner *p, const Physical *n, Nodes *to)
+{
+    for (; n != NULL; n = n->left) {
+        TRY(plan_deeper(p));
+        TRY(n->kind == PHYSICAL_REMOTE || n->kind == PHYSICAL_ROUTE ? PUSH(p, to, n) : ST_OK);
+        TRY(find_remotes(p, n->right, to));
+    }
+    return ST_OK;
+}
+
+static Status list_remotes(Planner *p, const PhysicalPlan *plan, SplitStatement *io)
+{
+    Nodes nodes = {0};
+    TRY(find_remotes(p, plan->root, &nodes));
+    for (uint32_t i = 0; i < plan->n_ctes; i++) {
+        TRY(find_remotes(p, plan->ctes[i].root, &nodes));
+    }
+    for (uint32_t i = 0; i < plan->n_subplans; i++) {
+        TRY(find_remotes(p, plan->subplans[i].root, &nodes));
+    }
+    io->remotes = nodes.v;
+    io->n_remotes = nodes.n;
+    return ST_OK;
+}
+
+static Status split_and_plan(Cutter *c, const PlanStatistics *statistics, PhysicalPlan *plan)
+{
+    LogicalStatement *s = arena_copy(&plan->arena, c->statement, sizeof *s);
+    c->split = ARENA_NEW(&plan->arena, SplitStatement);
+    if (s == NULL || c->split == NULL) {
+        return plan_nomem(&c->p);
+    }
+    c->split->here = c->options->here;
+    s->split = c->split;
+    plan->statement = s;
+    TRY(rewrite(c, s));
+    s->split = c->options->rows == SPLIT_ALL && (c->options->in_cluster || c->split->is_cut) ? c->split : NULL;
+    TRY(plan_fill(&c->p.b, s, c->p.settings, statistics, plan));
+    return c->split->is_cut ? list_remotes(&c->p, plan, c->split) : ST_OK;
+}
+
+static bool concerns_groups(const LogicalStatement *s, const SplitOptions *options)
+{
+    bool yes = options->rows == SPLIT_ALL && options->in_cluster;
+    for (uint32_t i = 0; i < s->n_relations && options->rows != SPLIT_STORED; i++) {
+        yes |= s->relations[i]->placement != NULL;
+    }
+    return yes;
+}
+
+Status plan_split_statement(Ctx *cx, const LogicalStatement *s, const SplitOptions *options,
+                            const PlanSettings *settings, const PlanStatistics *statistics, const Registry *registry,
+                            PhysicalPlan **out_plan)
+{
+    if (!concerns_groups(s, options)) {
+        return plan_statement(cx, s, settings, statistics, registry, out_plan);
+    }
+    PhysicalPlan *plan;
+    TRY(plan_allocate(cx, &plan));
+    PlanStatistics for_any = *statistics; /* a fragment numbers its parameters in its own way */
+    for_any.params = NULL;
+    Status failed = ST_OK;
+    Cutter c = {.p = {.cx = cx,
+                      .b = {.cx = cx, .arena = &plan->arena, .registry = registry},
+                      .plan = plan,
+                      .settings = settings,
+                      .statistics = &for_any,
+                      .loops = 1,
+                      .failed = &failed},
+                .options = options,
+                .statement = s};
+    const Status st = GUARDED(cx, split_and_plan(&c, statistics, plan));
+    if (st != ST_OK) {
+        plan_release(plan);
+        return st;
+    }
+    *out_plan = plan;
+    return ST_OK;
+}
