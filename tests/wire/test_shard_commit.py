@@ -81,15 +81,16 @@ def listed(c, state):
 
 
 def await_blocked(c, other):
-    wait_until(lambda: rows(c, f"select 1 from pg_stat_activity where pid = {other.pid} and wait_event_type in ('Lock', 'IPC')"),
-               "a wait")
+    waits = f"select 1 from pg_stat_activity where pid = {other.pid} and wait_event_type in ('Lock', 'IPC')"
+    wait_until(lambda: rows(c, waits), "a wait")
 
 
 def open_accounts():
     with connect() as c:
         c.query("create table accounts (id int primary key, balance int) with (distributed_by = 'id', shards = 6)")
         c.query("select rustdb_cluster_wait()")
-        c.query(f"insert into accounts select i, {BALANCE} from generate_series(1, {ACCOUNTS}) i; create table log (n int)")
+        c.query(f"insert into accounts select i, {BALANCE} from generate_series(1, {ACCOUNTS}) i")
+        c.query("create table log (n int)")
         for key, group in rows(c, f"select i, group_id from generate_series(1, {ACCOUNTS}) i, rustdb_shards "
                                   "where table_name = 'accounts'::regclass and shard = rustdb_shard_of('accounts', i)"):
             KEYS.setdefault(int(group), []).append(int(key))
@@ -148,7 +149,8 @@ def a_deferred_constraint_fails_in_all_groups():
     with connect() as c:
         c.query("create table cards (id int references accounts deferrable initially deferred) "
                 "with (distributed_by = 'id', shards = 6)")
-        c.query(f"begin; {add(x, 1)}; insert into log values (1); insert into cards values ({y}); delete from accounts where id = {y}")
+        c.query(f"begin; {add(x, 1)}; insert into log values (1); insert into cards values ({y})")
+        c.query(f"delete from accounts where id = {y}")
         assert sqlstate(c.query, "commit") == "23503"
         assert balances(c) == (BALANCE, BALANCE) and rows(c, "table log") == []
         c.query("drop table cards")
@@ -178,7 +180,7 @@ def deadlocks_across_groups_are_found():
 # ---- with faults ----
 
 def readers_wait_for_the_outcome():
-    """Group 2 is not told, and its resolver does not ask. The transaction is acknowledged, so no reader may see the old row."""
+    """Group 2 does not learn of a commit that is acknowledged. No reader may see the old row."""
     need_steps()
     x, y = reset()
     with connect() as writer, connect() as reader, connect() as c:
@@ -288,8 +290,8 @@ def users_cannot_touch_the_parts():
 
 
 CASES = (every_snapshot_has_the_same_sum, a_snapshot_stays_in_a_group_whose_clock_is_behind,
-         write_skew_across_groups_is_refused, a_deferred_constraint_fails_in_all_groups, deadlocks_across_groups_are_found,
-         readers_wait_for_the_outcome,
+         write_skew_across_groups_is_refused, a_deferred_constraint_fails_in_all_groups,
+         deadlocks_across_groups_are_found, readers_wait_for_the_outcome,
          validation_takes_a_marked_transaction_for_committed, failures_tell_the_truth,
          a_cancel_request_ends_a_commit_only_before_its_decision, users_cannot_touch_the_parts,
          a_kill_leaves_all_or_nothing, definitions_in_doubt_outlast_a_restart)

@@ -21,6 +21,7 @@ from model import Outcome
 
 TRANSACTIONS_BETWEEN_FAULTS = 60
 READERS_ONE_IN = 4  # clients that only read, at whatever node they reach
+READERS_ROUTES = ("local", "replica")
 
 
 class Target:
@@ -54,7 +55,7 @@ class Round(run.Round):
         for client in self.clients[::READERS_ONE_IN]:
             client.only_reads = True
             if not options.shards:  # with several groups only leaders serve reads
-                client.connect = lambda **more: target.connect(cluster_route=random.choice(("local", "replica")), **more)
+                client.connect = lambda **more: target.connect(cluster_route=random.choice(READERS_ROUTES), **more)
 
     def work(self, client):
         transact, most = client.transact, 2 * self.options.rest_ms / 1000
@@ -92,8 +93,8 @@ def check_rounds(target, options):
     target.query(workload.SHARDED_SCHEMA if options.shards else workload.SCHEMA)
     if options.shards:
         target.cluster.settle()
-        wait_until(lambda: target.cluster.leader().rows("SELECT count(DISTINCT group_id) FROM rustdb_shards") == [("3",)],
-                   "shards in three groups")
+        count = "SELECT count(DISTINCT group_id) FROM rustdb_shards"
+        wait_until(lambda: target.cluster.leader().rows(count) == [("3",)], "shards in three groups")
     rows, tick, names = [], itertools.count(1).__next__, itertools.cycle(options.faults)
     deadline = time.monotonic() + 60 * options.minutes
     for number in itertools.count():
@@ -122,7 +123,7 @@ def main():
     parser.add_argument("--clients", type=int, default=8)
     parser.add_argument("--rounds", type=int, default=1, help="at least so many")
     parser.add_argument("--minutes", type=float, default=0, help="at least so long")
-    parser.add_argument("--faults", nargs="+", choices=faults.NAMES + faults.NEED_SHARDS, help="in turns; by default all")
+    parser.add_argument("--faults", nargs="+", choices=faults.NAMES + faults.NEED_SHARDS, help="in turns")
     parser.add_argument("--shards", action="store_true", help="distribute the tables over the nodes")
     parser.add_argument("--faults-per-round", type=int, default=3)
     parser.add_argument("--rest-ms", type=float, default=0, help="of a client between transactions, on average")

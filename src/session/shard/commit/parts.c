@@ -1,6 +1,7 @@
 /*
  * session/shard/commit/parts.c: a participant's side of a commit. Its *part* is a marked, prepared transaction, whose gid names the decision.
  */
+#include "base/planted.h"
 #include "session/shard/commit/commit_int.h"
 #include "session/two_phase.h"
 
@@ -79,7 +80,8 @@ static Status commit_claimed(Ctx *cx, Engine *e, Session *s, Txn *t, Ts shared)
     if (e->links->here == GROUP_HOME) { /* its followers serve reads */
         wal_request(engine_store(e), wal_end(engine_store(e)));
     }
-    return ST_OK;
+    /* That bug shows only if this record outlasts the crash. */
+    return PLANTED("tell_before_durable") ? txn_fence(cx, e->txns) : ST_OK;
 }
 
 Status part_finish(Ctx *cx, Engine *e, Session *s, DecisionKey key, uint64_t outcome)
