@@ -436,9 +436,10 @@ static Status plan_rows(Session *s, const LogicalStatement *l, SplitRows rows, c
 }
 
 /* Each group runs a definition, and checks a foreign key, over its own rows. */
-static SplitRows rows_meant(const FrameOptions *o)
+static SplitRows rows_meant(const Frame *f)
 {
-    if (o->stored_rows || (o->internal && o->defines && o->refreshed == 0)) {
+    const FrameOptions *o = &f->options;
+    if (o->stored_rows || (o->internal && f->defines && o->refreshed == 0)) {
         return o->stored_rows ? SPLIT_STORED : SPLIT_OWNED;
     }
     return o->internal && o->leaves_events ? SPLIT_OWNED : SPLIT_ALL;
@@ -446,7 +447,7 @@ static SplitRows rows_meant(const FrameOptions *o)
 
 Status session_plan_logical(Session *s, const LogicalStatement *l, const ExprParam *params, PhysicalPlan **out_plan)
 {
-    return plan_rows(s, l, rows_meant(&s->own->frame->options), params, out_plan);
+    return plan_rows(s, l, rows_meant(s->own->frame), params, out_plan);
 }
 
 Status session_plan_fragment(Session *s, const LogicalStatement *l, const ExprParam *params, PhysicalPlan **out_plan)
