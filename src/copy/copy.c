@@ -258,6 +258,7 @@ Status copy_open(Session *s, const AstCopyStmt *stmt, Str text, Copy **out_copy)
     }
     *c = (Copy){.s = s, .from = stmt->is_from};
     strbuf_init(&c->in.buffer, s->cx.budget);
+    strbuf_init(&c->in.sent.lines, s->cx.budget);
     arena_init(&c->in.batch, s->cx.budget, 4096);
     strbuf_init(&c->to.out, s->cx.budget);
     strbuf_init(&c->to.value, s->cx.budget);

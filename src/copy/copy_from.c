@@ -7,6 +7,7 @@
 #include <stdio.h>
 
 #include "copy/copy_int.h"
+#include "exec/shard/route.h"
 
 enum { PORTION_BYTES = 64 * 1024, SHOWN_BYTES = 100 };
 
@@ -55,13 +56,12 @@ static Status check_utf8(Copy *c, Str text)
 /* ---- the plan ---- */
 
 /* PostgreSQL shows the line unless the error came from an index. */
-static Status row_error(Copy *c, Status st)
+static Status row_error(Copy *c, const char *lines, const CopyRowAt *row_at, uint32_t n_rows, Status st)
 {
-    const CopyFrom *in = &c->in;
     uint64_t row = exec_row_fed(c->exec, exec_rows_changed(c->exec) - c->rows);
-    if (row < in->rows.count) {
-        const CopyRowAt *r = &in->row_at[row];
-        Str line = {in->buffer.p + r->at, r->len};
+    if (row < n_rows) {
+        const CopyRowAt *r = &row_at[row];
+        Str line = {lines + r->at, r->len};
         add_context(c, r->line, NULL, st == ST_UNIQUE_VIOLATION || c->o.format == COPY_BINARY ? NULL : &line);
     }
     return st;
@@ -75,7 +75,7 @@ static Status run_plan(Copy *c, bool end)
         ExecAnswer answer;
         Status st = exec_next(c->exec, &unused, &answer);
         if (st != ST_OK) {
-            return row_error(c, st);
+            return row_error(c, c->in.buffer.p, c->in.row_at, c->in.rows.count, st);
         }
         if (answer == EXEC_DONE) {
             return references_settle(c->s);
@@ -85,6 +85,30 @@ static Status run_plan(Copy *c, bool end)
         }
         ASSERT(answer != EXEC_BLOCKED); /* it was told that there is no more */
     }
+}
+
+/* Keeps the lines of the chunk that has just been dealt out. */
+static Status note_sent(Copy *c)
+{
+    const CopyFrom *in = &c->in;
+    CopySent *sent = &c->in.sent;
+    const size_t first = in->row_at[0].at;
+    const CopyRowAt *last = &in->row_at[in->rows.count - 1];
+    strbuf_reset(&sent->lines);
+    strbuf_append(&sent->lines, in->buffer.p + first, last->at + last->len - first);
+    for (uint32_t i = 0; i < in->rows.count; i++) {
+        sent->row_at[i] = in->row_at[i];
+        sent->row_at[i].at -= first;
+    }
+    sent->n_rows = in->rows.count;
+    return sent->lines.failed ? ctx_nomem(&c->s->cx, last->at - first) : ST_OK;
+}
+
+static Status wait_for_sent(Copy *c)
+{
+    const CopySent *sent = &c->in.sent;
+    const Status st = sent->n_rows > 0 ? exec_route_wait(c->exec) : ST_OK;
+    return st != ST_OK ? row_error(c, sent->lines.p, sent->row_at, sent->n_rows, st) : ST_OK;
 }
 
 Status copy_feed(Copy *c)
@@ -97,8 +121,10 @@ Status copy_feed(Copy *c)
         TRY(run_plan(c, false));
         in->asked = true;
     }
+    TRY(wait_for_sent(c));
     exec_feed(c->exec, &in->rows);
     TRY(run_plan(c, false));
+    TRY(in->sent.row_at != NULL ? note_sent(c) : ST_OK);
     c->rows = exec_rows_changed(c->exec);
     chunk_reset(&in->rows);
     arena_reset(&in->batch);
@@ -383,6 +409,7 @@ Status copy_finish(Copy *c)
     if (!c->in.asked) {
         TRY(run_plan(c, false));
     }
+    TRY(wait_for_sent(c));
     exec_feed(c->exec, NULL);
     TRY(run_plan(c, true));
     c->rows = exec_rows_changed(c->exec);
@@ -400,7 +427,9 @@ Status copy_from_open(Copy *c)
     ValueType *types = ARENA_ARRAY(cx->arena, ValueType, c->n_columns + 1u);
     in->fields = ARENA_ARRAY(cx->arena, CopyField, c->n_columns + 1u);
     in->row_at = ARENA_ARRAY(cx->arena, CopyRowAt, c->env.vector_size);
-    if (types == NULL || in->fields == NULL || in->row_at == NULL) {
+    const bool routes = exec_routes(c->exec);
+    in->sent.row_at = routes ? ARENA_ARRAY(cx->arena, CopyRowAt, c->env.vector_size) : NULL;
+    if (types == NULL || in->fields == NULL || in->row_at == NULL || (routes && in->sent.row_at == NULL)) {
         return ctx_nomem(cx, c->n_columns * sizeof *types);
     }
     for (uint32_t i = 0; i < c->n_columns; i++) {
@@ -421,6 +450,7 @@ void copy_from_done(Copy *c)
     copy_skip_done(c);
     chunk_done(&in->rows);
     strbuf_done(&in->buffer);
+    strbuf_done(&in->sent.lines);
     mem_free(c->s->cx.budget, in->scratch, in->scratch_bytes);
     in->scratch = NULL;
     in->scratch_bytes = 0;

@@ -119,6 +119,13 @@ typedef struct CopyHints {
     uint64_t stray_quotes; /* rows that a stray quote has made of several lines */
 } CopyHints;
 
+/* The chunk before the current one, which other groups may still be writing (exec_routes). */
+typedef struct CopySent {
+    StrBuf lines;
+    CopyRowAt *row_at; /* `at` counts in `lines` */
+    uint32_t n_rows;
+} CopySent;
+
 typedef struct CopyFrom {
     StrBuf buffer; /* bytes not yet taken, and before them those of the rows that were not fed yet: for errors */
     size_t at;     /* the first byte not taken */
@@ -134,6 +141,7 @@ typedef struct CopyFrom {
     size_t scratch_bytes;
     Chunk rows;
     CopyRowAt *row_at; /* by row of the chunk */
+    CopySent sent;
     bool asked;        /* the plan has asked for rows */
     Arena batch;       /* scratch of type_in */
     struct CopyAhead *ahead;  /* NULL: no line has been read ahead */

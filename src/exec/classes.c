@@ -3,6 +3,7 @@
  */
 #include "exec/exec_int.h"
 #include "exec/shard/gather.h"
+#include "exec/shard/route.h"
 
 /* clang-format off */
 static const OpClass *const classes[PHYSICAL_KIND_COUNT] = {
@@ -35,6 +36,7 @@ static const OpClass *const classes[PHYSICAL_KIND_COUNT] = {
     [PHYSICAL_MODIFY] = &op_modify,
     [PHYSICAL_MERGE_INTO] = &op_merge_into,
     [PHYSICAL_REMOTE] = &op_remote,
+    [PHYSICAL_ROUTE] = &op_deal,
 };
 /* clang-format on */
 

@@ -61,6 +61,7 @@ exec_sources = files(
   'shard/call.c',
   'shard/gather.c',
   'shard/reach.c',
+  'shard/route.c',
   'sort.c',
   'sort_key.c',
   'sort_merge.c',

@@ -5,6 +5,7 @@
 
 #include "plan/cte_conditions.h"
 #include "plan/shard/remote_plan.h"
+#include "plan/shard/route.h"
 
 Status build_node(Planner *p, PhysicalKind kind, Physical *left, Physical *right, Physical **out)
 {
@@ -284,7 +285,7 @@ static Status build_kind(Planner *p, const Rel *r, Exprs *conds, PlanOrder *orde
     case LOGICAL_RECURSIVE: return build_recursive(p, r, out);
     case LOGICAL_MODIFY: return build_modify(p, r, out);
     case LOGICAL_REMOTE: return build_remote(p, r, out);
-    case LOGICAL_ROUTE:
+    case LOGICAL_ROUTE: return build_route(p, r, out);
     case LOGICAL_WINDOW:
     case LOGICAL_SCAN:
     case LOGICAL_FILTER:

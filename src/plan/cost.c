@@ -265,6 +265,7 @@ void cost_node(const Planner *p, Physical *n)
         out->total += l->rows * c->cpu_tuple_cost;
         break;
     case PHYSICAL_MODIFY:
+    case PHYSICAL_ROUTE:
     case PHYSICAL_MERGE_INTO:
         *out = *l;
         out->rows = n->n_columns > 0 ? l->rows : 0;

@@ -7,6 +7,7 @@
 #include "plan/explain_int.h"
 #include "plan/member_scan.h"
 #include "plan/shard/remote_plan.h"
+#include "plan/shard/route.h"
 
 /* ---- costs and what has happened ---- */
 
@@ -481,6 +482,10 @@ static Status find_subplans(Subplans *s, const Physical *n)
     case PHYSICAL_LIMIT: TRY(find_in(s, &n->u.limit.count)); return find_in(s, &n->u.limit.offset);
     case PHYSICAL_MODIFY: TRY(find_in(s, &n->u.modify.values)); return find_in(s, &n->u.modify.returning);
     case PHYSICAL_REMOTE: return find_in(s, &n->u.remote->call.values);
+    case PHYSICAL_ROUTE:
+        TRY(find_in(s, &n->u.route->values));
+        TRY(find_in(s, &n->u.route->call.values));
+        return find_in(s, &n->u.route->returning);
     case PHYSICAL_MERGE_INTO: return find_in_whens(s, &n->u.merge_into);
     default: return ST_OK;
     }
@@ -642,6 +647,10 @@ static Status put_fragment(Explain *x, const PhysicalPlan *plan)
 
 static Status put_children(Explain *x, const Physical *n)
 {
+    if (n->kind == PHYSICAL_ROUTE) {
+        TRY(put_node(x, n->left, "Outer", NULL));
+        return put_fragment(x, n->u.route->call.plan);
+    }
     if (n->kind == PHYSICAL_REMOTE) {
         TRY(put_fragment(x, n->u.remote->call.plan));
         return n->left != NULL ? put_node(x, n->left, "Otherwise", "Otherwise") : ST_OK;

@@ -4,6 +4,7 @@
 #include "plan/explain_int.h"
 #include "plan/member_scan.h"
 #include "plan/past_scan.h"
+#include "plan/shard/route.h"
 
 static Title join_title(const Physical *n)
 {
@@ -66,6 +67,7 @@ Title explain_title(const Physical *n)
         [PHYSICAL_RECURSIVE] = "Recursive Union",
         [PHYSICAL_LOCK_ROWS] = "LockRows",
         [PHYSICAL_REMOTE] = "Remote",
+        [PHYSICAL_ROUTE] = "Route",
     };
     const char *name = names[n->kind];
     switch (n->kind) {
@@ -117,6 +119,7 @@ static void target_of(const Explain *x, const Physical *n, const char **out_key,
         *out_name = n->u.past->table->relation->name;
         *out_alias = n->u.past->table->alias;
         break;
+    case PHYSICAL_ROUTE: *out_name = n->u.route->logical->relation->name; break;
     case PHYSICAL_MODIFY: *out_name = n->u.modify.relation->name; break;
     case PHYSICAL_MERGE_INTO:
         *out_name = n->u.merge_into.relation->name;
@@ -142,6 +145,7 @@ static const CatRelation *relation_of(const Physical *n)
 {
     return physical_is_scan(n) ? n->u.scan.relation
            : n->kind == PHYSICAL_PAST_SCAN                                ? n->u.past->table->relation
+           : n->kind == PHYSICAL_ROUTE                                    ? n->u.route->logical->relation
            : n->kind == PHYSICAL_MODIFY                                   ? n->u.modify.relation
            : n->kind == PHYSICAL_MERGE_INTO                               ? n->u.merge_into.relation
                                                                           : NULL;

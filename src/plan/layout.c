@@ -9,6 +9,7 @@
 #include "plan/past_scan.h"
 #include "plan/plan_int.h"
 #include "plan/shard/remote_plan.h"
+#include "plan/shard/route.h"
 #include "plan/tid_source.h"
 
 /* What the parent makes of positions. */
@@ -796,6 +797,21 @@ static Status lay_remote(Planner *p, Physical *n)
     return compile(p, &n->u.remote->call.values, &nothing);
 }
 
+static Status lay_route(Planner *p, Physical *n)
+{
+    PhysicalRoute *r = n->u.route;
+    TRY(use_exprs(p, &r->values));
+    TRY(layout(p, &n->left, (Wanted){0}));
+    const ExprLayout from = layout_of(n->left);
+    TRY(compile(p, &r->values, &from));
+    TRY(compile(p, &r->returning, &r->returned));
+    PhysicalModify as_one = {.values = r->values, .returning = r->returning};
+    TRY(keep_rows_in_turn(p, &as_one, n->left));
+    r->values.in_turn = as_one.values.in_turn;
+    TRY(compile(p, &r->keys, &nothing));
+    return compile(p, &r->call.values, &nothing);
+}
+
 static Status lay_kind(Planner *p, Physical **io, Wanted w, uint32_t mark)
 {
     Physical *n = *io;
@@ -834,7 +850,7 @@ static Status lay_kind(Planner *p, Physical **io, Wanted w, uint32_t mark)
     case PHYSICAL_MODIFY: return lay_modify(p, n);
     case PHYSICAL_MERGE_INTO: return lay_merge_into(p, n);
     case PHYSICAL_REMOTE: return lay_remote(p, n);
-    case PHYSICAL_ROUTE:
+    case PHYSICAL_ROUTE: return lay_route(p, n);
     case PHYSICAL_KIND_COUNT: break;
     }
     return err_set(p->cx->err, ST_INTERNAL, "no layout for node %d", (int)n->kind);

@@ -65,6 +65,8 @@ plan_sources = files(
   'shard/subquery.c',
   'shard/tree.c',
   'shard/whole.c',
+  'shard/route.c',
+  'shard/route_build.c',
   'subplan.c',
   'subplan_forms.c',
   'subplan_input.c',

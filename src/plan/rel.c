@@ -8,6 +8,7 @@
 #include "expr/fold.h"
 #include "plan/plan_int.h"
 #include "plan/shard/remote_plan.h"
+#include "plan/shard/route.h"
 
 static Status new_rel(Planner *p, LogicalKind kind, const Logical *l, Rel **out)
 {
@@ -446,6 +447,10 @@ Status rel_make(Planner *p, const Logical *l, RelMode mode, Rel **out)
         produce(p, l, p->next_place++);
         break;
     case LOGICAL_REMOTE: TRY(remote_produce(p, l, p->next_place++)); break;
+    case LOGICAL_ROUTE:
+        route_produce(p, l, p->next_place);
+        produce(p, l, p->next_place++);
+        break;
     default: produce(p, l, p->next_place++); break;
     }
     r->first = first;

@@ -4,6 +4,7 @@
 #include "base/try.h"
 #include "exec/shard/call.h"
 #include "exec/shard/gather.h"
+#include "exec/shard/route.h"
 #include "types/array/array.h"
 
 uint32_t remote_key_groups(const PhysicalRemote *remote, uint32_t number, const ExprParam *value, GroupList *io_groups)
@@ -97,6 +98,10 @@ Status exec_remote_reach(const ExecEnv *env, const PhysicalPlan *plan, RemoteRea
     for (uint32_t i = 0; i < split->n_remotes; i++) {
         const Physical *node = split->remotes[i];
         GroupList groups = {0};
+        if (node->kind == PHYSICAL_ROUTE) {
+            TRY(route_reach(env, node, &reach));
+            continue;
+        }
         TRY(groups_of(env, node->u.remote, &groups));
         add_all(&reach.reads, &groups);
         if (!node->u.remote->call.fragment->statement->read_only) {

@@ -14,6 +14,7 @@
 
 #include "base/try.h"
 #include "exec/route/route.h"
+#include "exec/shard/route.h"
 #include "txn/deferred.h"
 
 enum { BATCH_ROWS = 256 }; /* physical rows of a batch are all in memory */
@@ -316,6 +317,9 @@ static Status modify_step(Op *op, const Chunk *in, ExecAnswer *out_answer)
 
 uint64_t exec_row_fed(const Exec *e, uint64_t n)
 {
+    if (exec_routes(e)) {
+        return exec_route_failed_row(e);
+    }
     ASSERT(e->root->node->kind == PHYSICAL_MODIFY);
     if (e->root->class == &op_route) {
         return routing_row_fed(e->root);

@@ -200,7 +200,7 @@ Status cut_change(Cutter *c, const Logical *l, Part *out)
     const bool is_remote = site_is_remote(spread_of_table(c, m->relation).site);
     if (m->kind == LOGICAL_INSERT && is_remote) {
         *out = (Part){.spread = {.site = SITE_COORDINATOR}};
-        return build_unsupported(&c->p, "INSERT into other groups is");
+        return split_insert(c, l, &out->tree);
     }
     if (logical_changes_by_address(m->kind, m->relation)) {
         int16_t attribute;
