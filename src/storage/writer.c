@@ -374,6 +374,8 @@ Status writer_open(Ctx *cx, Store *s)
             st = file_sync(wr->dw, cx->err);
         }
     }
+    /* A base copy or a backup comes without the file. A power cut must not take its name, or P1 is void. */
+    st = st == ST_OK ? vfs_sync_dir(s->vfs, "", cx->err) : st;
     return st == ST_OK ? ioq_new(s->vfs, wr->max, cx->err, &wr->io) : st;
 }
 

@@ -78,7 +78,7 @@ static void await_successor(ClusterNode *node)
 static NodeStep after_failed_open(ClusterNode *node, Status st, const Error *err)
 {
     const bool is_lost = st == ST_LOG_LOST || st == ST_FILE_NOT_FOUND || status_is_damage(st);
-    if (!is_lost && !node->has_served) {
+    if (!is_lost && st != ST_DISK_FULL && !node->has_served) {
         return node_fail(node, err);
     }
     log_error(node->log, LOG_ERROR, err, "opening the log");
