@@ -169,6 +169,28 @@ static void a_failed_control_write_is_repeated_in_its_slot(void **state)
     close_store(f, false);
 }
 
+static void a_new_doublewrite_file_survives_a_power_cut(void **state)
+{
+    Fixture *f = *state;
+    ObjectRef ref = store_with_pages(f, 3);
+    PageId id = page_of(f, ref, 1);
+    close_store(f, true);
+    OK(f, vfs_unlink(f->vfs, "doublewrite", &f->err)); /* as in a copy */
+    OK(f, vfs_sync_dir(f->vfs, "", &f->err));
+    open_store(f, false);
+    StoreObject *o = open_object(f, ref);
+    set_cell(f, o, 1, 0, 7);
+    object_close(o);
+    OK(f, store_checkpoint(&f->cx, f->store));
+    cut_power(f, 0);
+    OK(f, simdisk_corrupt(f->disk, "data", page_number(id) * PAGE_BYTES + 512, 512, &f->err));
+    open_store(f, false);
+    o = open_object(f, ref);
+    assert_int_equal(get_cell(f, o, 1, 0), 7);
+    object_close(o);
+    close_store(f, false);
+}
+
 static void a_lost_data_file_is_an_error(void **state)
 {
     Fixture *f = *state;
@@ -210,6 +232,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_torn_page_is_restored_from_the_doublewrite_area, setup_sim, teardown),
         cmocka_unit_test_setup_teardown(one_damaged_control_slot_does_no_harm_two_do, setup_sim, teardown),
         cmocka_unit_test_setup_teardown(a_failed_control_write_is_repeated_in_its_slot, setup_sim, teardown),
+        cmocka_unit_test_setup_teardown(a_new_doublewrite_file_survives_a_power_cut, setup_sim, teardown),
         cmocka_unit_test_setup_teardown(a_lost_data_file_is_an_error, setup_sim, teardown),
         cmocka_unit_test_setup_teardown(what_is_no_store_is_left_alone, setup_sim, teardown),
         cmocka_unit_test_setup_teardown(nonsense_in_the_configuration_is_an_error, setup_sim, teardown),
