@@ -47,7 +47,8 @@ static Status collect(Joining *j, const Logical *l, uint32_t waiting)
     Exprs conds = {0};
     TRY(plan_deeper(&j->c->p));
     if (j->items.n + waiting + 2 > ITEMS_MAX || !is_free(l, &j->conds)) {
-        return ADD(j->c, &j->items, ((Item){.leaf = l, .leaves = bit(j->items.n)}));
+        const Item item = {.leaf = l, .leaves = bit(j->items.n)};
+        return ADD(j->c, &j->items, item);
     }
     TRY(tree_conjuncts(j->c, l->u.join.condition, &conds));
     TRY(plan_append(&j->c->p, &conds, &j->conds));
