@@ -171,6 +171,12 @@ def errors_notices_and_notifications_come_back():
     assert [(n["S"], n["M"], n["H"]) for n in notices] == [("WARNING", "far", "away")]
     near, far = (error(c, f"INSERT INTO t VALUES ({key[group]})").fields for group in (1, 2))
     assert far == near | {"D": f"Key (k)=({key[2]}) already exists."}
+    c.query(f"DELETE FROM t WHERE k = {key[2]}; INSERT INTO t VALUES ({key[2]})")
+    try:
+        c.query("COPY t (k) FROM STDIN", f"1000\n1001\n{key[2]}\n1002\n".encode())
+        raise AssertionError("the key is there")
+    except PgError as e:
+        assert e.fields["W"] == "COPY t, line 3"
     assert state(c, inserting(2, "DO $$ BEGIN RAISE SQLSTATE 'U0001'; END $$")) == "U0001"
     for sql in ("LISTEN news", "SELECT pg_advisory_lock(1)", "SELECT lo_get(1)", "CREATE TEMP TABLE x ()",
                 "SELECT count(*) FROM t"):

@@ -170,7 +170,7 @@ static uint64_t find_failed_row(FragmentRun *r)
     Session *s = r->session;
     const Physical *input = inserted_input(physical_of(r)->root);
     ExecKept *rows = input != NULL && r->n_inputs == 1 ? r->inputs[0].reading : NULL;
-    const uint64_t n_read = rows != NULL ? exec_node_stats(r->exec, input->id)->rows : 0;
+    const uint64_t n_read = rows != NULL ? exec_node_stats(r->exec, input->id)->rows - r->read_before : 0;
     const Chunk *page = NULL;
     uint32_t at = 0;
     if (n_read == 0 || n_read > exec_kept_count(rows) || exec_kept_read(rows, n_read - 1, &page, &at) != ST_OK) {
@@ -223,6 +223,8 @@ static Status keep_result(FragmentRun *r, const Chunk *chunk)
 
 Status fragment_run_change(FragmentRun *r)
 {
+    const Physical *input = r->exec != NULL ? inserted_input(physical_of(r)->root) : NULL;
+    r->read_before = input != NULL ? exec_node_stats(r->exec, input->id)->rows : 0;
     while (r->exec != NULL && r->logical->changes) {
         const Chunk *chunk = NULL;
         TRY(pull(r, UINT32_MAX, &chunk));

@@ -64,6 +64,7 @@ typedef struct FragmentRun {
     Exec *exec;       /* NULL after its end */
     ExecKept *result; /* of a change */
     uint64_t result_at, changed, failed_row;
+    uint64_t read_before; /* input rows that an execution which has rested had counted already */
 } FragmentRun;
 
 void fragment_run_init(FragmentRun *r, Session *s);
