@@ -62,6 +62,7 @@ wire_scripts = [
   'test_shard_seed',
   'test_shard_tables',
   'test_shard_links',
+  'test_shard_queries',
   'test_snapshots',
   'test_stat_statements',
   'test_statement_firewall',
