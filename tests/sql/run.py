@@ -5,7 +5,8 @@ With the program (rustdb) against a server that it starts. With the library (lib
 directory: a crash fails one file, and the next one recovers from it.
 
 --hostile makes the server work under conditions that are rare, with the same answers: small_pool, small_vectors, equal_hashes, files (in place of memory), parallel,
-frozen (all rows are encoded after each commit), or crashes: kill -9 after every 50th record, as far as nothing is lost with a session.
+frozen (all rows are encoded after each commit), or crashes: kill -9 after every 50th record, as far as nothing is lost with a session;
+or distributed (tables are spread over three groups; distributed.py says what may then differ).
 
 --every N runs each N-th file; --queries N as many queries, spread over all files, with all statements before them. Records of files from elsewhere that cannot pass yet are listed in left_out.tsv.
 """
@@ -23,10 +24,12 @@ HERE = pathlib.Path(__file__).resolve().parent
 ROOT = HERE.parents[1]
 sys.path[:0] = [str(ROOT / "tests"), str(ROOT / "tools")]
 import slt  # noqa: E402
+from distributed import DistributedRunner  # noqa: E402
 from via_follower import suite_server  # noqa: E402
 
 
 LEFT_OUT = HERE / "left_out.tsv"
+SKIP = " # SKIP "
 HOSTILE = {
     "small_pool": ["buffer_pool_size=2MB"],
     "small_vectors": ["debug_execution=small_vectors"],
@@ -35,6 +38,7 @@ HOSTILE = {
     "parallel": ["force_parallel_mode=on"],
     "frozen": ["freeze_after=0"],
     "crashes": [],
+    "distributed": ["debug_groups=3", "debug_distribute=on"],
 }
 
 
@@ -71,11 +75,21 @@ def run_apart(options, path):
     return done.returncode == 0, done.stdout + done.stderr
 
 
-def run_crashing(crashing, stride, path):
-    options = argparse.Namespace(library=None, host=crashing.host, port=crashing.port, user="postgres", password=None, database="postgres", stride=stride)
+def options_for(server, stride):
+    return argparse.Namespace(library=None, host=server.host, port=server.port, user="postgres", password=None, database="postgres", stride=stride)
+
+
+def run_here(runner, path):
     said = io.StringIO()
     with contextlib.redirect_stdout(said):
-        return CrashingRunner(options, crashing).run_file(str(path), slt.find_known(str(path), LEFT_OUT)), said.getvalue()
+        return runner.run_file(str(path), slt.find_known(str(path), LEFT_OUT)), said.getvalue()
+
+
+def run_distributed(server, stride, path):
+    """What a file that has passed says is why it ended early."""
+    runner = DistributedRunner(options_for(server, stride))
+    ok, said = run_here(runner, path)
+    return ok, f"{SKIP}{runner.refusal}" if ok and runner.refusal else said
 
 
 def count_queries(files):
@@ -92,7 +106,9 @@ def target(program, hostile, stride):
         return
     with suite_server(program, *(o for s in HOSTILE.get(hostile, []) for o in ("--set", s))) as s:
         if hostile == "crashes":
-            yield lambda path: run_crashing(s, stride, path)
+            yield lambda path: run_here(CrashingRunner(options_for(s, stride), s), path)
+        elif hostile == "distributed":
+            yield lambda path: run_distributed(s, stride, path)
         else:
             yield lambda path: run_apart([*how, "--host", s.host, "--port", str(s.port)], path)
 
@@ -121,7 +137,8 @@ def main():
             failed += not ok
             if not ok:
                 print("\n".join(f"# {line}" for line in said.splitlines()[:25]))
-            print(f"{'ok' if ok else 'not ok'} {number} - {path.parent.name}/{path.stem}", flush=True)
+            skip = said if said.startswith(SKIP) else ""
+            print(f"{'ok' if ok else 'not ok'} {number} - {path.parent.name}/{path.stem}{skip}", flush=True)
     return failed != 0
 
 

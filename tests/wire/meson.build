@@ -49,6 +49,7 @@ wire_scripts = [
   'test_projections',
   'test_prometheus',
   'test_purge',
+  'test_shard_writes',
   'test_replication_login',
   'test_resources',
   'test_roles',
