@@ -1,7 +1,7 @@
-"""The runner of the hostile configuration `distributed`, in which every table that allows it is spread over three groups.
+"""The runner of the hostile configuration `distributed`, in which tables are spread over three groups.
 
-The files were written for one server. So a file ends at the first thing that a distributed table refuses, rows without ORDER BY may come in any
-order, and records that show how rows are stored or found run without being judged.
+The files were written for one server. So a file ends at the first thing that a distributed table refuses, rows
+without ORDER BY may come in any order, and records that show how rows are stored or found are not judged.
 """
 import argparse
 import re
@@ -9,8 +9,9 @@ import re
 import slt
 from pgwire import Connection, PgError, Result
 
-REFUSAL = re.compile(r"distribut|reference table|\bshards?\b|\bgroup \d|(another|other|several) groups?", re.IGNORECASE)
-PHYSICAL = re.compile(r"\b(explain|ctid|xmin|xmax|cmin|cmax|relpages|relallvisible|reloptions|pg_\w+_size|pg_statio_\w+|pg_locks)\b", re.IGNORECASE)
+REFUSAL = re.compile(r"distribut|reference table|\bshards?\b|\bgroup \d|(another|other|several) groups?", re.I)
+PHYSICAL = re.compile(r"\b(explain|ctid|xmin|xmax|cmin|cmax|relpages|relallvisible|reloptions"
+                      r"|pg_\w+_size|pg_statio_\w+|pg_locks)\b", re.IGNORECASE)
 PARENTHESES = re.compile(r"\([^()]*\)")
 
 

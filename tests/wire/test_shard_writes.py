@@ -2,7 +2,8 @@
 
     tests/wire/test_shard_writes.py PROGRAM [all]
 
-Each case runs its statements in two schemas, one with placements and one without, and compares all that a client sees. `all` adds the slow cases.
+Each case runs its statements in two schemas, one with placements and one without, and compares all that a
+client sees. `all` adds the slow cases.
 """
 import contextlib
 import pathlib
@@ -38,7 +39,8 @@ class Twins:
         self.spread, self.plain = db.connect(), db.connect()
         self.spread.query(f"create schema {name}; set search_path = {name}")
         self.plain.query(f"create schema {name}_plain; set search_path = {name}_plain")
-        self.run("create table probe (k int) with (distributed_by = 'k'); insert into probe select generate_series(1, 24)")
+        self.run("create table probe (k int) with (distributed_by = 'k'); insert into probe select "
+                 "generate_series(1, 24)")
 
     def compare(self, sql: str, data: bytes | None) -> Any:
         spread, plain = outcome(self.spread, sql, data), outcome(self.plain, PLACEMENT.sub("", sql), data)
@@ -88,7 +90,8 @@ def rows_return_in_the_order_of_the_input() -> None:
         for setting in ("reset debug_execution", SMALL):
             t.run(setting)
             t.run("insert into a default values returning *")
-            t.run("insert into a (note) values ('x'), ('y'), (repeat('z', 20000)), (null) returning id, md5(note), twice")
+            t.run("insert into a (note) values ('x'), ('y'), (repeat('z', 20000)), (null) returning id, md5(note), "
+                  "twice")
             t.run("insert into a (n) select g from generate_series(1, 40) g returning n, id, currval('a_id_seq'), 1")
             t.run("insert into a (id, n) select g, g from generate_series(60, 1, -1) g on conflict (id) "
                   "do update set n = a.n + excluded.n where a.id % 3 > 0 returning id, twice, xmax = 0")
@@ -106,7 +109,8 @@ def rows_return_in_the_order_of_the_input() -> None:
 
 def an_insert_does_not_read_its_own_rows() -> None:
     with twins("own") as t:
-        t.run("create table a (k int, v int) with (distributed_by = 'k'); insert into a select k, k from probe; " + SMALL)
+        t.run("create table a (k int, v int) with (distributed_by = 'k'); insert into a select k, k from probe; "
+              "" + SMALL)
         for source, is_routed in (("k, v + 1", False), ("v + 1, k", True)):
             sql = f"insert into a select {source} from a"
             assert ("Route" in str(t.spread.query("explain " + sql)[0].rows)) == is_routed
@@ -123,9 +127,11 @@ def policies_judge_rows_in_the_groups() -> None:
     with twins("secured") as t:
         t.spread.query("create role writer")
         t.run("""create table allowed (k int); insert into allowed values (1), (2), (3), (4);
-                 create table a (k int primary key) with (distributed_by = 'k'); alter table a enable row level security;
+                 create table a (k int primary key) with (distributed_by = 'k'); alter table a enable row level
+                     security;
                  create policy p on a using (k in (select k from allowed)); grant all on a, allowed to writer;
-                 do $$begin execute format('grant usage on schema %I to writer', current_schema); end$$; set role writer""")
+                 do $$begin execute format('grant usage on schema %I to writer', current_schema); end$$; set role
+                     writer""")
         t.run("insert into a values (4), (3), (2), (1) returning k")
         for k in range(5, 11):
             t.fails("42501", f"insert into a values ({k})")
@@ -137,9 +143,11 @@ def copy_names_the_line_that_fails() -> None:
         lines = [f"{i}\t{i}\n".encode() for i in range(1, 4301)]
         for setting in ("off", "on"):
             t.run(f"set force_parallel_mode = {setting}")
-            for number, line, sqlstate in ((7, b"7\t0\n", "23514"), (2049, b"2049\t0\n", "23514"), (2050, b"1\t1\n", "23505"),
+            for number, line, sqlstate in ((7, b"7\t0\n", "23514"), (2049, b"2049\t0\n", "23514"), (2050, b"1\t1\n",
+                                                                                                    "23505"),
                                            (4298, b"4298\t0\n", "23514"), (4300, b"x\t1\n", "22P02")):
-                error = t.fails(sqlstate, "copy a (k, v) from stdin where k <> 3", b"".join([*lines[:number - 1], line, *lines[number:]]))
+                error = t.fails(sqlstate, "copy a (k, v) from stdin where k <> 3", b"".join([*lines[:number - 1],
+                                                                                             line, *lines[number:]]))
                 assert re.match(rf"COPY a, line {number}\b", error["W"]), error
         t.run("select setval('a_n_seq', 1); copy a (k, v) from stdin", b"".join(lines))
         t.run("copy a from stdin", b"")
@@ -149,8 +157,10 @@ def copy_names_the_line_that_fails() -> None:
 
 def the_key_cannot_change() -> None:
     with twins("keyed") as t:
-        t.run("""create table a (k numeric unique, v int) with (distributed_by = 'k'); insert into a select k, k from probe;
-                 create function shift() returns trigger language plpgsql as $$begin new.k := new.k + (new.v < 0)::int; return new; end$$""")
+        t.run("""create table a (k numeric unique, v int) with (distributed_by = 'k'); insert into a select k, k
+                     from probe;
+                 create function shift() returns trigger language plpgsql as $$begin new.k := new.k + (new.v <
+                     0)::int; return new; end$$""")
         t.run("update a set k = k * 1.0, v = 2")
         for k in range(1, 7):
             t.refuses(f"update a set k = k + 100 where k = {k}", "distribution key")
@@ -165,15 +175,19 @@ def the_key_cannot_change() -> None:
 
 def all_copies_of_a_reference_table_agree() -> None:
     with twins("copies") as t:
-        t.run("""create table keyed (id int primary key, gone int, u int unique, long text, r float8 default 1) with (reference);
+        t.run("""create table keyed (id int primary key, gone int, u int unique, long text, r float8 default 1) with
+                     (reference);
                  alter table keyed drop gone; create table loose (a int, b text) with (reference);
                  create table late (a int unique deferrable) with (reference);
-                 create function long(n int) returns text language sql as  -- one value needs overflow pages
-                     $$select string_agg(md5(g::text), '') from generate_series(1, case n when 4 then 300 else n end) g$$""")
+                 create function long(n int) returns text language sql as
+                     $$select string_agg(md5(g::text), '') from generate_series(1, case n when 4 then 300 else n
+                     end) g$$""")
         steps = ["insert into keyed select g, nullif(g, 3), long(g) from generate_series(1, 9) g",
                  "update keyed set r = r + 1", "update keyed set id = id + 100, long = long || 'x' where id % 2 = 0",
-                 "insert into keyed values (1), (20) on conflict (id) do update set u = -1", "delete from keyed where id = 5",
-                 "merge into keyed using probe on id = k when matched and k < 4 then delete when matched then update set r = k "
+                 "insert into keyed values (1), (20) on conflict (id) do update set u = -1", "delete from keyed "
+                 "where id = 5",
+                 "merge into keyed using probe on id = k when matched and k < 4 then delete when matched then update "
+                 "set r = k "
                  "when not matched and k = 2 then insert values (k)",
                  "insert into loose select g / 2, long(g / 2) from generate_series(1, 14) g",
                  "insert into loose select * from loose", "update loose set a = a + 1", "delete from loose where a = 3",
@@ -187,8 +201,9 @@ def all_copies_of_a_reference_table_agree() -> None:
             t.run("savepoint s; delete from keyed; delete from loose; rollback to s")
             t.run(ending)
         t.fails("23505", "insert into keyed values (50), (20)")
-        t.run("with u as (update keyed set r = -1) select k, sum(r) from probe, keyed where r + k > 0 group by 1 order by 1")
-        t.run("copy loose from stdin", b"".join(f"{i}\t{'x' * 4000}\n".encode() for i in range(100, 400)))  # over one batch
+        t.run("with u as (update keyed set r = -1) select k, sum(r) from probe, keyed where r + k > 0 group by 1 "
+              "order by 1")
+        t.run("copy loose from stdin", b"".join(f"{i}\t{'x' * 4000}\n".encode() for i in range(100, 400)))
         t.run("update loose set a = a + 1, b = 'short' where a >= 100; delete from loose where a > 110")
         for table in ("keyed", "loose", "late"):
             t.same_copies(table)
@@ -215,12 +230,14 @@ def writers_of_a_reference_table_take_turns() -> None:
 
 
 FAMILY = """create table kinds (id int primary key) with (reference);
-    create table sorts (id int primary key, kind int references kinds on delete cascade on update cascade) with (reference);
+    create table sorts (id int primary key, kind int references kinds on delete cascade on update cascade) with
+                     (reference);
     create table parents (k int primary key, sort int references sorts on delete cascade on update cascade,
                           kind int references kinds deferrable) with (distributed_by = 'k');
     create table children (k int references parents on delete cascade deferrable, n int) with (distributed_by = 'k');
     create table local (sort int references sorts on delete set null on update cascade);
-    insert into kinds values (1), (2), (3); insert into sorts select id, id from kinds; insert into local select id from sorts;
+    insert into kinds values (1), (2), (3); insert into sorts select id, id from kinds; insert into local select id
+                     from sorts;
     insert into parents select k, k % 2 + 1 from probe; insert into children select k, k from probe"""
 
 
@@ -257,7 +274,8 @@ def deferred_keys_are_checked_in_every_group() -> None:
             t.run(f"rollback to s; insert into children values ({k}); insert into parents values ({k}, 1, 3); commit")
             t.run("begin; set constraints all deferred; delete from kinds where id = 3")
             t.fails("23503", "commit")
-            t.run("begin; set constraints all deferred; delete from kinds where id = 3; insert into kinds values (3); commit")
+            t.run("begin; set constraints all deferred; delete from kinds where id = 3; insert into kinds values "
+                  "(3); commit")
             t.run(f"delete from parents where k = {k}")
         t.same("children")
 
@@ -265,7 +283,8 @@ def deferred_keys_are_checked_in_every_group() -> None:
 def a_caught_error_loses_no_check() -> None:
     with twins("caught") as t:
         t.run(FAMILY + """; create function catch() returns trigger language plpgsql as $$begin
-                 begin insert into children select k, 0 from parents; perform 1 / 0; exception when division_by_zero then null; end;
+                 begin insert into children select k, 0 from parents; perform 1 / 0; exception when division_by_zero
+                     then null; end;
                  return old; end$$;
                  create trigger c before delete on sorts for each row execute function catch()""")
         t.run("delete from sorts")
@@ -278,22 +297,26 @@ def triggers_fire_once() -> None:
                  create table a (k int primary key, v int) with (distributed_by = 'k');
                  create table history (k int, v int) with (distributed_by = 'k');
                  create function note() returns trigger language plpgsql as $$begin
-                     insert into log (what) select concat_ws(' ', tg_table_name, tg_when, tg_op, count(*)) from a; return null; end$$;
+                     insert into log (what) select concat_ws(' ', tg_table_name, tg_when, tg_op, count(*)) from a;
+                     return null; end$$;
                  create function keep() returns trigger language plpgsql as $$begin
                      insert into history select new.k, new.v * rate from rates; return null; end$$;
                  create trigger b before insert or update of v or delete on a execute function note();
                  create trigger a after insert or update or delete on a execute function note();
                  create trigger r after insert or update on a for each row execute function keep();
-                 create trigger r after insert on rates for each row execute function note(); insert into rates values (2);""" + SMALL)
+                 create trigger r after insert on rates for each row execute function note(); insert into rates
+                     values (2);""" + SMALL)
         t.run("insert into a select 25 - k, k from probe")
         t.run("insert into a select k + 100, 1 from probe where false")
         t.run("insert into a select k, 1 from probe on conflict (k) do update set v = 5")
         t.run("copy a from stdin", b"31\t1\n32\t1\n33\t1\n34\t1\n35\t1\n")
         t.run("update a set v = v + 1; update a set v = 0 where k = 2; delete from a where k > 20")
-        t.run("merge into a using probe p on a.k = p.k when matched then update set v = 9 when not matched then insert values (p.k, 8)")
+        t.run("merge into a using probe p on a.k = p.k when matched then update set v = 9 when not matched then "
+              "insert values (p.k, 8)")
         for table in ("log", "history", "a"):
             t.same(table)
-        t.run("create or replace function keep() returns trigger language plpgsql as $$begin update rates set rate = 3; return null; end$$")
+        t.run("create or replace function keep() returns trigger language plpgsql as $$begin update rates set rate = "
+              "3; return null; end$$")
         t.refuses("insert into a select k + 100, 1 from probe", "reference table")
         t.refuses("create trigger t after insert on history referencing new table as n execute function note(); "
                   "insert into history values (1, 1)", "transition tables")
@@ -301,8 +324,10 @@ def triggers_fire_once() -> None:
 
 def counters_see_the_rows_of_all_groups() -> None:
     with twins("counted") as t:
-        t.run("create table a (k int) with (distributed_by = 'k'); insert into a select 25 - k from probe; delete from a where k < 11")
-        assert t.run("select n_tup_ins, n_tup_del from pg_stat_user_tables where relid = 'a'::regclass") == [[b"24", b"10"]]
+        t.run("create table a (k int) with (distributed_by = 'k'); insert into a select 25 - k from probe; delete "
+              "from a where k < 11")
+        assert t.run("select n_tup_ins, n_tup_del from pg_stat_user_tables where relid = 'a'::regclass") == [[b"24",
+                                                                                                              b"10"]]
 
 
 def readers_of_events_do_not_answer_from_one_group() -> None:
@@ -313,7 +338,8 @@ def readers_of_events_do_not_answer_from_one_group() -> None:
 
 with Shards(sys.argv[1], "--set", "autovacuum=off") as db:
     slow = [copy_names_the_line_that_fails, writers_of_a_reference_table_take_turns] if sys.argv[2:] == ["all"] else []
-    tap.run(rows_return_in_the_order_of_the_input, an_insert_does_not_read_its_own_rows, policies_judge_rows_in_the_groups,
+    tap.run(rows_return_in_the_order_of_the_input, an_insert_does_not_read_its_own_rows,
+            policies_judge_rows_in_the_groups,
             the_key_cannot_change, all_copies_of_a_reference_table_agree, foreign_keys_hold_in_every_group,
             deferred_keys_are_checked_in_every_group, a_caught_error_loses_no_check, triggers_fire_once,
             counters_see_the_rows_of_all_groups, readers_of_events_do_not_answer_from_one_group, *slow)

@@ -334,7 +334,7 @@ static STATUS apply_series(Series *s, Str *io_changes)
     const ExecEnv *env = s->env;
     CatRelation *rel = NULL;
     for (Str rest = *io_changes; rest.len > 0; *io_changes = rest) {
-        Change c;
+        Change c = {0};
         TRY(take_change(&rest, &c) ? ST_OK : malformed(s));
         if (s->changes.n > 0 && (c.table != s->changes.v[0].table || c.command != s->changes.v[0].command)) {
             break;

@@ -313,7 +313,7 @@ static STATUS collect(Route *r)
     }
     for (;;) {
         TRY(first_lane(r, &l));
-        if (l == NULL || c->count == c->capacity) {
+        if (l == NULL || c == NULL || c->count == c->capacity) {
             break;
         }
         const uint16_t row = (uint16_t)sel_row(l->head->sel, l->head_at++);
