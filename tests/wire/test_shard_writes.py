@@ -19,7 +19,7 @@ import tap  # noqa: E402
 from pgwire import Connection, PgError  # noqa: E402
 from shards import Shards  # noqa: E402
 
-PLACEMENT = re.compile(r" with \((distributed_by[^)]*|reference)\)")
+PLACEMENT = re.compile(r"\swith\s+\((distributed_by[^)]*|reference)\)")
 SMALL = "set debug_execution = small_vectors"  # batches of two rows
 
 
