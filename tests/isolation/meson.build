@@ -7,6 +7,7 @@ test('isolation/history_checker', python, args: files('history/test_checker.py')
 histories = {
   'repeatable_read': ['--level', 'repeatable read', '--two-phase'],
   'serializable': ['--two-phase'],
+  'shards': ['--shards', '--rounds', '1', '--clients', '8'],
   'finds_write_skew': ['--level', 'repeatable read', '--expect-cycle', '--rounds', '30'],
 }
 if slow_checks

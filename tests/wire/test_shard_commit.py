@@ -123,9 +123,11 @@ def every_snapshot_has_the_same_sum():
 
 
 def a_snapshot_stays_in_a_group_whose_clock_is_behind():
-    reset()
+    """The arrival of the transfer in group 3 is a timestamp of which the other groups have not heard."""
+    x, y = reset()
     with connect() as reader, connect() as writer:
-        writer.query(add(KEYS[3][0], 0))
+        writer.query(transfer(x, y, 0))
+        writer.query(balance(y))
         assert number(reader, f"begin isolation level repeatable read; {balance(KEYS[2][1])}") == BALANCE
         for group in (2, HOME):
             writer.query(add(KEYS[group][0], 1))
@@ -221,7 +223,7 @@ def failures_tell_the_truth():
                 assert balances(c) == (BALANCE - 5 * commits, BALANCE + 5 * commits), step
             c.query(transfer(x, y, 1))
     with connect() as c, STEPS.doing("fail", ("committed", 2)):
-        assert sqlstate(c.query, f"update accounts set balance = 7 where id = {x}") == "08007"
+        assert sqlstate(c.query, f"begin; update accounts set balance = 7 where id = {x}; commit") == "08007"
         assert number(c, balance(x)) == 7
 
 
@@ -241,11 +243,11 @@ def a_cancel_request_ends_a_commit_only_before_its_decision():
 
 def a_kill_leaves_all_or_nothing():
     need_steps()
-    steps = [("prepared", HOME, {False}), ("decided", HOME, {False, True}), ("finished", 3, {True})]
+    steps = [("decided", HOME, {False, True})]
     if ALL:
         steps += [("marked", HOME, {False}), ("prepare", 2, {False}), ("prepare", 3, {False}), ("raise", 2, {False}),
                   ("raised", HOME, {False}), ("durable", HOME, {True}), ("finish", 2, {True}), ("finished", 2, {True}),
-                  ("forget", HOME, {True})]
+                  ("prepared", HOME, {False}), ("finished", 3, {True}), ("forget", HOME, {True})]
     for step, group, outcomes in steps:
         x, y = reset()
         with connect() as c:
