@@ -104,7 +104,7 @@ static Status cut_filter(Cutter *c, const Logical *l, const Exprs *conds, Part *
     Exprs own = {0}, below = {0}, here = {0};
     TRY(tree_conjuncts(c, l->u.filter.condition, &own));
     for (uint32_t i = 0; i < own.n; i++) {
-        TRY(ADD(c, own.v[i]->facts & EXPR_HAS_VOLATILE ? &here : &below, own.v[i]));
+        TRY(exprs_add(c, own.v[i]->facts & EXPR_HAS_VOLATILE ? &here : &below, own.v[i]));
     }
     TRY(plan_append(&c->p, &below, conds));
     TRY(cut(c, l->left, &below, out));
@@ -121,7 +121,7 @@ static Status cut_barrier(Cutter *c, const Logical *l, const Exprs *conds, Part 
     Exprs below = {0}, above = {0};
     for (uint32_t i = 0; i < conds->n; i++) {
         const Expr *e = conds->v[i];
-        TRY(ADD(c, expr_leaks_no_column(e) && !(e->facts & EXPR_HAS_SUBLINK) ? &below : &above, e));
+        TRY(exprs_add(c, expr_leaks_no_column(e) && !(e->facts & EXPR_HAS_SUBLINK) ? &below : &above, e));
     }
     TRY(cut_settled(c, l->left, &below, out));
     TRY(part_put(c, l, out));

@@ -190,7 +190,8 @@ static Status imply_values(Joining *j)
 static Status pair_of(Joining *j, const Item *a, const Item *b, Pair *out)
 {
     *out = (Pair){.kind = LOGICAL_INNER};
-    for (const Tie *t = j->ties.v; t < j->ties.v + j->ties.n; t++) {
+    for (uint32_t i = 0; i < j->ties.n; i++) {
+        const Tie *t = &j->ties.v[i];
         const bool ties = (t->leaves & a->leaves) && (t->leaves & b->leaves) && !(t->leaves & ~(a->leaves | b->leaves));
         TRY(ties ? ADD(j->c, &out->conds, t->cond) : ST_OK);
     }

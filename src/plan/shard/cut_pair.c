@@ -248,7 +248,7 @@ static Status deal_conditions(Cutter *c, const Logical *l, const Exprs *conds, E
         TRY(tree_names(c, e, &l->left->columns, &left));
         TRY(tree_names(c, e, &l->right->columns, &right));
         Exprs *side = left.own == right.own || (e->facts & EXPR_HAS_VOLATILE) ? NULL : to[right.own];
-        TRY(ADD(c, side != NULL ? side : rest, e));
+        TRY(exprs_add(c, side != NULL ? side : rest, e));
     }
     return ST_OK;
 }

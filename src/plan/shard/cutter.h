@@ -132,6 +132,12 @@ struct Cutter {
     PLAN_VEC(PinnedCall) pinned; /* those of the calls that go to the group of a constant or parameter */
 };
 
+/* ADD names its array several times. */
+MUST_CHECK static inline Status exprs_add(Cutter *c, Exprs *to, const Expr *e)
+{
+    return ADD(c, to, e);
+}
+
 static inline bool site_is_remote(Site site)
 {
     return site == SITE_GROUP || site == SITE_SHARDS;

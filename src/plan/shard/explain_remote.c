@@ -79,9 +79,10 @@ static Status put_inputs(Explain *x, const Physical *n, StrBuf *out)
 static Status put_order(Explain *x, const Physical *n, StrBuf *out)
 {
     const LogicalRemote *l = n->u.remote->logical;
-    for (const RemoteOrder *o = l->order; o < l->order + l->n_order; o++) {
+    for (uint32_t i = 0; i < l->n_order; i++) {
+        const RemoteOrder *o = &l->order[i];
         const Expr column = {.kind = EXPR_COLUMN, .type = o->type, .u.column = n->ids[o->column]};
-        strbuf_puts(out, o > l->order ? ", " : "");
+        strbuf_puts(out, i > 0 ? ", " : "");
         TRY(explain_expr(x, &column, out));
         strbuf_puts(out, o->direction.descending ? " DESC" : "");
         if (o->direction.nulls_first != o->direction.descending) {

@@ -170,7 +170,7 @@ static Status force_filter(Cutter *c, const Part *host, const Logical *l, Logica
         TRY(tree_names(c, e, &l->left->columns, &named));
         const bool goes = is_closed && !named.other && build_is_simple(e);
         TRY(goes ? ST_OK : fit_expr(c, host, e, FIT_FORCED, &e));
-        TRY(ADD(c, goes ? &below : &above, e));
+        TRY(exprs_add(c, goes ? &below : &above, e));
     }
     TRY(force_tree(c, host, l->left, &below, out));
     return tree_filter(c, &above, out);
