@@ -2,7 +2,7 @@
 
     tests/wire/test_shard_moves.py PROGRAM [all | PART OF THE NAMES OF CASES]
 
-`all` makes the load last longer. A build without slow checks skips the cases that need planted code.
+`all` adds load, kills and growth. A build without slow checks skips the cases that need planted code.
 tests/wire/test_shard_growth.py has real nodes.
 """
 import collections
@@ -295,7 +295,7 @@ def a_move_resumes_after_a_kill_in_each_stage() -> None:
         c, writer = s.connect(), Writer(0)
         c.query(SCHEMA)
         writer.transact(c, 60)
-        for stage in STAGES:
+        for stage in STAGES if IS_LONG else (COPIED, SWEEPING):
             target = stage % 2 + 2
             c.query(f"select pg_advisory_lock({stage}); select rustdb_move_shard(1, {target})")
             await_stage(c, stage)
@@ -362,7 +362,9 @@ def the_planted_stale_map_is_found() -> None:
 
 
 CASES = [orders_are_checked_shown_and_audited, a_long_reader_holds_up_the_move_and_nobody_else, rows_arrive_as_they_are,
-         shards_move_under_load, groups_come_and_go_with_the_nodes, an_old_snapshot_is_refused]
+         shards_move_under_load, an_old_snapshot_is_refused]
+if IS_LONG:
+    CASES.append(groups_come_and_go_with_the_nodes)
 if HAS_PLANTS:
     CASES += [writes_in_each_stage_arrive, a_move_that_fails_leaves_nothing_and_is_repeated,
               a_move_resumes_after_a_kill_in_each_stage, the_planted_stale_map_is_found]

@@ -101,7 +101,7 @@ export function Shards() {
   if (groups.length < 2 && tables.length === 0) return null;
   return (
     <>
-      <Groups groups={groups} />
+      {groups.length > 0 && <Groups groups={groups} />}
       <Tables tables={tables} />
     </>
   );
