@@ -61,6 +61,7 @@ wire_scripts = [
   'test_shard_moves',
   'test_shard_definitions',
   'test_shard_seed',
+  'test_shard_sequences',
   'test_shard_commit',
   'test_shard_tables',
   'test_shard_links',
