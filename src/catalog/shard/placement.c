@@ -347,16 +347,13 @@ Status catalog_note_rows_moved(Ctx *cx, CatView *v, Oid table)
     return storage_replace(cx, v, &storage, &storage.storage, (Ts){1}, &storage.shape);
 }
 
-static Status raise_valid_from(Ctx *cx, CatView *v, Oid table, Tid placement_row, Ts *io_valid_from)
+static Status find_conversion(Ctx *cx, CatView *v, Oid table, Tid placement_row, Ts *out_time)
 {
     StorageRow storage;
     CatTable *placements = NULL;
-    Ts birth = TS_NONE;
     TRY(storage_find(cx, v, v->database, table, &storage));
     TRY(table_handles(cx, v->catalog, v->db, CAT_rdb_placement, &placements));
-    TRY(storage.valid_from.v != 0 ? txn_row_birth(cx, v->txn, placements->heap, placement_row, &birth) : ST_OK);
-    *io_valid_from = birth.v > io_valid_from->v ? birth : *io_valid_from;
-    return ST_OK;
+    return storage.valid_from.v != 0 ? txn_row_birth(cx, v->txn, placements->heap, placement_row, out_time) : ST_OK;
 }
 
 static Status has_placement_option(Ctx *cx, const HeapValue *class_row, bool *out_has)
@@ -396,5 +393,5 @@ Status placement_load(Ctx *cx, CatView *v, Arena *arena, CatRelation *rel, const
         }
         TRY(read_colocation(cx, arena, map.values, &placement->colocation));
     }
-    return raise_valid_from(cx, v, rel->oid, row.tid, &placement->colocation.valid_from);
+    return find_conversion(cx, v, rel->oid, row.tid, &placement->converted_at);
 }

@@ -33,6 +33,7 @@ typedef struct CatPlacement {
     bool is_reference;
     int16_t key;              /* of a distributed table: the number of the column, */
     CatColocation colocation; /* and its shards */
+    Ts converted_at; /* under an older snapshot its rows were elsewhere: 40001. 0 once this group has no such snapshot. */
 } CatPlacement;
 
 static inline bool cat_is_distributed(const CatRelation *rel)

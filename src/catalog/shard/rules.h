@@ -24,7 +24,7 @@ STATUS placement_check_referrers(Ctx *cx, CatView *v, const CatRelation *rel);
 
 /* In home, before and after it locks a relation: waits for a move of the relation's shards. 55006 if one was cut short. */
 STATUS placement_await_move(Ctx *cx, CatView *v, Oid relation);
-/* A conversion moves the table's rows in this transaction. Its placement's valid_from will be the commit, or later. */
+/* A conversion moves the table's rows in this transaction. Its commit becomes CatPlacement.converted_at. */
 STATUS catalog_note_rows_moved(Ctx *cx, CatView *v, Oid table);
 
 #endif

@@ -355,7 +355,12 @@ static bool may_commit_with_run(const Session *s, const Plan *p, const void *own
 /* At READ COMMITTED a statement can have taken its snapshot before it waited for the move, as COPY does. */
 static Status check_map(Session *s, const LogicalStatement *l)
 {
-    const Ts valid_from = fragment_valid_from(l);
+    Ts valid_from = fragment_valid_from(l);
+    for (uint32_t i = 0; i < l->n_relations; i++) {
+        const CatPlacement *placement = l->relations[i]->placement;
+        valid_from =
+            placement != NULL && placement->converted_at.v > valid_from.v ? placement->converted_at : valid_from;
+    }
     if (txn_snapshot_ts(s->txn).v >= valid_from.v || PLANTED("stale_map")) {
         return ST_OK;
     }
