@@ -380,6 +380,7 @@ static Status truncate(Ddl *d, const AstTruncateStmt *q, Emptied *e)
         TRY(q->restart_identity ? ddl_restart_sequences(d, e->v[i]->oid) : ST_OK);
         TRY(e->v[i]->partitioning == NULL ? catalog_truncate(d->cx, d->v, e->v[i]->oid) : ST_OK);
     }
+    session_check_plans_again(d->s); /* those of the BEFORE triggers read the old storage */
     TRY(definition_send_text(d->s, (Str){0})); /* the triggers, which only home fires, find all groups emptied */
     return ddl_replays(d) ? ST_OK : triggers_truncate(d->s, e->v, e->n, false);
 }

@@ -134,6 +134,11 @@ static Status end_definition(Session *s, Frame *frame, size_t unsettled, Status 
     return st;
 }
 
+void session_check_plans_again(Session *s)
+{
+    s->own->block.serial++;
+}
+
 Status command_define_with(Session *s, Status (*run)(Session *s, void *arg), void *arg)
 {
     Frame *frame;

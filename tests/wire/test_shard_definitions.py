@@ -2,22 +2,31 @@
 
     tests/wire/test_shard_definitions.py PROGRAM
 """
+import concurrent.futures
 import os
 import pathlib
 import shutil
+import subprocess
 import sys
 import tempfile
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path += [str(ROOT / "tests"), str(ROOT / "tests/unit/build")]
 import tap  # noqa: E402
-from answers import expect, fails, rows  # noqa: E402
+import web  # noqa: E402
+from answers import expect, fails, one, rows, start_blocked  # noqa: E402
 from pgwire import Connection, PgError  # noqa: E402
 from server import Server  # noqa: E402
 from shards import Shards  # noqa: E402
 
 PROGRAM = os.path.abspath(sys.argv[1])
 OWN_TO_EACH_GROUP = {"pg_statistic", "pg_statistic_ext_data", "pg_largeobject", "pg_largeobject_metadata"}
+
+
+def fresh(schema: str) -> Connection:
+    c = SERVER.connect()
+    c.query(f"create schema {schema}; set search_path = {schema}")
+    return c
 
 
 def refused(c: Connection, query: str, words: str) -> None:
@@ -77,6 +86,152 @@ def all_kinds_of_definitions_run() -> None:
     c.close()
 
 
+def key_in(c: Connection, table: str, group: int) -> str:
+    """The least positive key whose shard that group owns."""
+    return one(c, f"select min(k) from generate_series(1, 100) k, rustdb_shards where table_name = '{table}'::regclass "
+                  f"and group_id = {group} and shard = rustdb_shard_of('{table}', k)")
+
+
+def each_group_checks_its_own_rows() -> None:
+    c = fresh("checks")
+    c.query("create table p (k int primary key) with (distributed_by = k); create domain small as int; "
+            "create table t (k int, v small) with (distributed_by = k); "
+            "insert into p select generate_series(1, 100); insert into t select k, k from p")
+    for group in 1, 2, 3:
+        k = key_in(c, "t", group)
+        for statement, sqlstate in ((f"alter table t add check (v <> {k})", "23514"),
+                                    (f"alter domain small add check (value <> {k})", "23514"),
+                                    (f"alter table t alter v type int using 1 / (v - {k})", "22012"),
+                                    (f"insert into t values ({k}); alter table t alter v set not null", "23502"),
+                                    (f"insert into t values ({k}); alter table t add unique (k)", "23505"),
+                                    (f"delete from p where k = {k}; alter table t add foreign key (k) references p",
+                                     "23503")):
+            fails(c, statement, sqlstate)
+    expect(c, "select count(*) from pg_constraint where conrelid = 't'::regclass", "0")
+    k = key_in(c, "t", 3)
+    c.query(f"insert into t values ({k})")
+    fails(c, "create unique index concurrently once on t (k)", "23505")
+    expect(c, "select indisvalid, indisready from pg_index where indexrelid = 'once'::regclass", "f|f")
+    c.query(f"insert into t values ({k}); delete from t where v is null")
+    c.query("reindex index concurrently once")
+    fails(c, f"insert into t values ({k})", "23505")
+
+
+def rewrites_keep_all_rows() -> None:
+    c = fresh("rewrites")
+    c.query("create table t (k int primary key, v int) with (distributed_by = k); "
+            "create table r (n int) with (reference); "
+            "insert into t select i, i from generate_series(1, 100) i; insert into r values (1)")
+    c.query("alter table t add s serial, "
+            "add i int generated always as identity (start 1000 increment -2 maxvalue 1000), "
+            "add u uuid default gen_random_uuid(), add pid int default pg_backend_pid(), alter v type text using v * 2")
+    c.query("cluster t using t_pkey")
+    expect(c, "select count(distinct s), max(s), count(distinct i), min(i), count(distinct u), count(distinct pid), "
+              "sum(v::int) from t", "100|100|100|802|100|1|10100")
+    expect(c, "insert into t (k) values (0) returning s, i", "101|800")
+    for change in ("add s serial", "add x float8 default random()", "alter n type float8 using random()"):
+        refused(c, "alter table r " + change, "volatile values")
+    c.query("alter table r add made timestamptz default now(), alter n type text using n + 1")
+    expect(c, "select count(*), count(distinct r) from t join r on t.k + r.n::int > 0", "101|1")
+    c.query("create table log (n bigint); create function count_rows() returns trigger language plpgsql as "
+            "$$ declare n bigint := count(*) from t; begin insert into log values (n); return null; end $$; "
+            "create trigger b before truncate on t execute function count_rows(); "
+            "create trigger a after truncate on t execute function count_rows()")
+    expect(c, "truncate t; select n from log order by n", "0", "101")
+
+
+def locks_and_indexes_wait_for_other_groups() -> None:
+    c, other = fresh("locks"), SERVER.connect()
+    c.query("create table t (k int, v int) with (distributed_by = k)")
+    k = key_in(c, "t", 2)
+    locks = "select count(*) from pg_locks where relation = 't'::regclass"
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        for statement in "create index concurrently on t (v)", "begin; lock t in share mode":
+            other.query(f"begin; insert into locks.t values ({k}, 7)")
+            waiting = start_blocked(pool, c, statement, other)
+            other.query("commit")
+            waiting.result()
+    fails(other, "begin; lock locks.t nowait", "55P03")
+    expect(c, f"commit; {locks}", "0")
+    expect(c, "set enable_seqscan = off; select count(*) from t where v = 7", "2")
+
+
+def tables_are_converted_with_their_rows() -> None:
+    c, old = fresh("converted"), SERVER.connect()
+    c.query("create table kind (id int primary key); insert into kind values (0), (1); "
+            "create table parent (id serial primary key, kind int references kind, long text); "
+            "create table child (parent int references parent on delete cascade, n int); create index on child (n); "
+            "insert into parent select i, i % 2, repeat(md5(i::text), i * 10) from generate_series(1, 100) i; "
+            "insert into child select id, id from parent; create view both_tables as select * from parent, child "
+            "where id = parent and kind in (table kind); "
+            "create function never() returns trigger language plpgsql as $$ begin raise 'fired'; end $$; "
+            "create trigger never before insert or delete on child for each row execute function never()")
+    digest = "select md5(string_agg(b::text, '' order by id)) from both_tables b"
+    before = one(c, digest)
+    refused(c, "select rustdb_distribute('parent', 'id')", 'cannot reference table "kind"')
+    convert = "select rustdb_replicate_table('kind'), rustdb_distribute('parent', 'id')"
+    expect(c, f"begin; {convert}; {digest}", before)
+    expect(c, f"rollback; {digest}", before)
+    old.query("set search_path = converted")
+    old.query("begin isolation level repeatable read; select 1")
+    c.query(convert)
+    expect(c, "select count(distinct group_id) from rustdb_shards where table_name = 'child'::regclass", "3")
+    fails(old, f"select * from child where parent = {key_in(c, 'child', 2)}", "40001")
+    expect(old, f"rollback; begin isolation level repeatable read; {digest}", before)
+    old.query("commit")
+    for group in 1, 2, 3:
+        k = key_in(c, "parent", group)
+        expect(c, f"select n from both_tables where id = {k}", k)
+        fails(c, f"delete from parent where id = {k}", "P0001", "fired")
+    expect(c, f"select rustdb_undistribute('child'), rustdb_undistribute('kind'); {digest}", before)
+    expect(c, f"{convert}; {digest}", before)
+
+
+def a_template_is_copied_in_all_groups() -> None:
+    c = SERVER.connect()
+    c.query("create database origin")
+    source = SERVER.connect(database="origin")
+    source.query("create table r (n int primary key) with (reference); insert into r values (1); "
+                 "create table t (k serial primary key, n int references r) with (distributed_by = k, shards = 6); "
+                 "insert into t (n) select 1 from generate_series(1, 30)")
+    source.close()
+    c.query("create database copied template origin")
+    c.query("create database restored")
+    login = ["-h", SERVER.host, "-p", str(SERVER.port), "-U", "postgres"]
+    dump = subprocess.run(["pg_dump", *login, "copied"], capture_output=True, text=True, check=True).stdout
+    assert "WITH (distributed_by=k, shards='6')" in dump and "WITH (reference='true')" in dump, dump
+    subprocess.run(["psql", *login, "-Xq", "-v", "ON_ERROR_STOP=1", "restored"], input=dump, text=True, check=True,
+                   stdout=subprocess.DEVNULL)
+    for database in "copied", "restored":
+        copy = SERVER.connect(database=database)
+        expect(copy, "insert into t (n) values (1); select count(*), max(k) from t join r using (n)", "31|31")
+        expect(copy, "select count(distinct group_id) from rustdb_shards where table_name = 't'::regclass", "3")
+        c.query(f"drop database {database} with (force)")
+
+
+def nothing_takes_a_part_for_the_whole() -> None:
+    c = fresh("parts")
+    c.query("create extension pgstattuple; create table h (k int primary key) with (history = '1 day'); "
+            "create table t (k int primary key, v bytea) with (distributed_by = k, history = '1 day')")
+    here, there = key_in(c, "t", 1), key_in(c, "t", 2)
+    for writes in f"insert into t values ({here})", f"insert into h values (1); insert into t values ({there})":
+        refused(c, f"select rustdb_undo({one(c, writes + '; select txid_current()')})", "distributed over groups")
+    refused(c, "select * from rustdb_changes(array['t'::regclass])", "reading changes")
+    expect(c, "select count(*) > 0 from rustdb_changes(array['h'::regclass])", "t")
+    refused(c, "select * from pgstattuple('t')", "pgstattuple")
+    for path in "/live?query=table+parts.t", "/changes?tables=parts.t":
+        assert web.request(SERVER, "GET", path).sqlstate == "0A000", path
+    c.query("select pg_create_logical_replication_slot('all', 'test_decoding', true)")
+    refused(c, "select pg_logical_slot_get_changes('all', null, null)", "test_decoding")
+    c.query("select pg_drop_replication_slot('all')")
+    for work, words in (("create table x (k int)", "CREATE TABLE"), ("perform lo_create(0)", "large object"),
+                        ("perform rustdb_seal('key', 'x')", "named key"),
+                        ("perform rustdb_create_token('postgres', '1h')", "token")):
+        refused(c, f"create function f() returns trigger language plpgsql as $$ begin {work}; return new; end $$; "
+                   f"create trigger f before update on t for each row execute function f(); "
+                   f"update t set v = 'x' where k = {there}", words)
+
+
 def without_one_group_nothing_is_defined() -> None:
     SERVER.restart(down=[3])
     c = SERVER.connect()
@@ -91,4 +246,7 @@ def all_groups_have_the_same_catalogs() -> None:
 
 if __name__ == "__main__":
     with Shards(PROGRAM) as SERVER:
-        tap.run(all_kinds_of_definitions_run, without_one_group_nothing_is_defined, all_groups_have_the_same_catalogs)
+        tap.run(all_kinds_of_definitions_run, each_group_checks_its_own_rows, rewrites_keep_all_rows,
+                locks_and_indexes_wait_for_other_groups, tables_are_converted_with_their_rows,
+                a_template_is_copied_in_all_groups, nothing_takes_a_part_for_the_whole,
+                without_one_group_nothing_is_defined, all_groups_have_the_same_catalogs)

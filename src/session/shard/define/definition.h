@@ -45,6 +45,9 @@ const GroupList *definition_others(const Session *s);
 STATUS definition_send_text(Session *s, Str text);
 STATUS definition_send_step(Session *s, uint32_t step, const uint32_t *args, uint32_t n_args);
 
+/* In the middle of any definition: the session's plans are checked against their relations before they run again. */
+void session_check_plans_again(Session *s);
+
 /* ---- outside of definitions ---- */
 
 /* Runs a step that makes no choice in those other groups that have rows of the table. */
