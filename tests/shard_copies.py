@@ -3,8 +3,10 @@ import json
 
 from pgwire import PgError
 
-NOTED = {"Aggregate": "group", "Unique": "group", "Limit": "limit", "WindowAgg": "window", "LockRows": "lock", "ModifyTable": "change", "SetOp": "setop"}
-GROUPS = [("if that is one", "choice"), ("the group of", "one"), ("the groups of the keys", "dealt"), ("the groups of", "some"), (",", "all"), ("", "fixed")]
+NOTED = {"Aggregate": "group", "Unique": "group", "Limit": "limit", "WindowAgg": "window",
+         "LockRows": "lock", "ModifyTable": "change", "SetOp": "setop"}
+GROUPS = [("if that is one", "choice"), ("the group of", "one"), ("the groups of the keys", "dealt"),
+          ("the groups of", "some"), (",", "all"), ("", "fixed")]
 
 
 def nodes(plan):
@@ -24,8 +26,10 @@ def remotes(plan):
 def summary(remote):
     """Such as "all: a b input / group": the groups, what the fragment reads, and what it does beside joining."""
     inside = list(nodes(next(child for child in remote["Plans"] if child["Parent Relationship"] == "Fragment")))
-    reads = {node.get("Relation Name", "input") for node in inside if "Relation Name" in node or node["Node Type"] == "Input"}
-    does = {NOTED[node["Node Type"]] for node in inside if node["Node Type"] in NOTED} | ({"merge"} if "Merge Key" in remote else set())
+    reads = {node.get("Relation Name", "input") for node in inside
+             if "Relation Name" in node or node["Node Type"] == "Input"}
+    does = {NOTED[node["Node Type"]] for node in inside if node["Node Type"] in NOTED}
+    does |= {"merge"} if "Merge Key" in remote else set()
     groups = next(name for words, name in GROUPS if words in remote["Groups"])
     return " ".join([f"{groups}:", *sorted(reads), *(["/", *sorted(does)] if does else [])])
 

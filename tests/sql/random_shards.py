@@ -3,7 +3,8 @@
 
     tests/sql/random_shards.py PROGRAM [--seed 1] [--rounds 4] [--queries 100] [--tpch TPCH_DATA]
 
-Each round places the tables of random_joins.py at random. With --tpch, the program that `ninja bench/tpch_data` makes, TPC-H's queries are compared too.
+Each round places the tables of random_joins.py at random. With --tpch, the program that `ninja bench/tpch_data` makes,
+TPC-H's queries are compared too.
 """
 import argparse
 import pathlib
@@ -45,7 +46,8 @@ def compare_tpch(server, generator):
         def load(connection):
             for table, columns in tpch.TABLES.items():
                 # At this scale a part has the same supplier twice.
-                connection.query(f"CREATE TABLE {table} ({columns.replace(', primary key (ps_partkey, ps_suppkey)', '')})")
+                columns = columns.replace(", primary key (ps_partkey, ps_suppkey)", "")
+                connection.query(f"CREATE TABLE {table} ({columns})")
                 connection.query(f"COPY {table} FROM STDIN", (pathlib.Path(folder) / f"{table}.txt").read_bytes())
             connection.query("; ".join(f"CREATE INDEX ON {index}" for index in tpch.INDEXES))
         db = Copies(server, load, {table: TPCH_KEYS.get(table, "reference") for table in tpch.TABLES})

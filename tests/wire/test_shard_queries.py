@@ -1,4 +1,4 @@
-"""Statements over distributed tables under debug_groups: their answers beside those of plain copies, and where they run.
+"""Statements over distributed tables: their answers beside those of plain copies, and where they run.
 
     tests/wire/test_shard_queries.py PROGRAM
 """
@@ -26,7 +26,8 @@ CREATE TABLE s (name varchar(10) PRIMARY KEY, v int);
 CREATE TABLE r (id int PRIMARY KEY, name text);
 CREATE TABLE h (id int PRIMARY KEY, v int);
 CREATE TABLE big (id int PRIMARY KEY, v int);
-INSERT INTO a SELECT i, nullif(i % 7, 0), i * 1.25, 'row ' || i % 13, i / 4.0, i * interval '90 minutes', i % 6 FROM generate_series(1, 300) i;
+INSERT INTO a SELECT i, nullif(i % 7, 0), i * 1.25, 'row ' || i % 13, i / 4.0, i * interval '90 minutes', i % 6
+    FROM generate_series(1, 300) i;
 INSERT INTO b SELECT i, j, nullif(i * j % 11, 3) FROM generate_series(1, 330, 2) i, generate_series(1, 3) j;
 INSERT INTO n SELECT nullif(i % 20, 7), i FROM generate_series(1, 90) i;
 INSERT INTO c SELECT i, i * 3, i % 5 FROM generate_series(1, 200) i;
@@ -34,15 +35,17 @@ INSERT INTO s SELECT 'n' || i, i FROM generate_series(1, 40) i;
 INSERT INTO r SELECT i, 'name ' || i FROM generate_series(1, 8) i;
 INSERT INTO h SELECT i * 2, i FROM generate_series(1, 6) i;
 INSERT INTO big SELECT i, i % 9 FROM generate_series(1, 900) i;
-CREATE FUNCTION from_home(int) RETURNS int STABLE LANGUAGE plpgsql AS 'BEGIN RETURN (SELECT max(v) FROM h WHERE id <= $1); END';
+CREATE FUNCTION from_home(int) RETURNS int STABLE LANGUAGE plpgsql
+    AS 'BEGIN RETURN (SELECT max(v) FROM h WHERE id <= $1); END';
 CREATE FUNCTION is_number(text) RETURNS bool STABLE LANGUAGE plpgsql AS $$BEGIN RETURN $1 ~ '^[0-9]+$'; END$$"""
 PLACEMENTS = {"a": "k", "b": "k", "n": "k", "c": ("k", 8), "s": "name", "r": "reference"}
 
 
 def check(cases, changes=False):
-    """Each case is a statement, "=>", and where it runs (shard_copies.summary). Only ORDER BY outside parentheses orders the answer."""
+    """Each case is a statement, "=>", and where it runs (shard_copies.summary); it goes on in lines that are indented
+    further. Only ORDER BY outside parentheses orders the answer."""
     faults = []
-    for line in cases.strip().splitlines():
+    for line in cases.strip().replace("\n        ", " ").splitlines():
         sql, _, wanted = (part.strip() for part in line.partition("=>"))
         ordered = re.search(r"ORDER BY[^)]*$", sql) is not None
         faults.append(db.difference_of_change(sql, ["a", "b", "c", "h"]) if changes else db.difference(sql, ordered))
@@ -117,7 +120,8 @@ def joins_run_in_the_groups_where_that_is_sound():
     SELECT * FROM a, LATERAL (SELECT v FROM b WHERE b.k = a.k ORDER BY j DESC LIMIT 1) l => all: a b / limit
     SELECT * FROM a, generate_series(1, a.g) u WHERE a.r = 2 => all: a
     WITH RECURSIVE w (k) AS (SELECT 1 UNION SELECT c.a FROM w JOIN c USING (k)) SELECT * FROM w => all: c""")
-    db.both("CREATE TEMP TABLE tmp AS SELECT id, v FROM h; ANALYZE tmp; CREATE TYPE pg_temp.mood AS ENUM ('row 1', 'row 2')")
+    db.both("CREATE TEMP TABLE tmp AS SELECT id, v FROM h; ANALYZE tmp")
+    db.both("CREATE TYPE pg_temp.mood AS ENUM ('row 1', 'row 2')")
     check("""
     SELECT a.k, tmp.v FROM a JOIN tmp ON tmp.id = a.k => dealt: a input
     SELECT t::pg_temp.mood::text FROM a WHERE t IN ('row 1', 'row 2') => all: a""")
@@ -142,10 +146,13 @@ def subqueries_run_beside_their_rows_or_once():
 
 def groups_aggregate_wholly_or_in_part():
     check("""
-    SELECT count(*), count(g), sum(g), sum(x), sum(f), sum(i), avg(g), avg(k::bigint), avg(x), avg(f), avg(i), min(t), max(x) FROM a => all: a / group
+    SELECT count(*), count(g), sum(g), sum(x), sum(f), sum(i), avg(g), avg(k::bigint), avg(x), avg(f),
+        avg(i), min(t), max(x) FROM a => all: a / group
     SELECT count(*), sum(g), avg(x), min(t) FROM a WHERE g > 99 => all: a / group
-    SELECT g, bool_and(r > 0), bool_or(r > 4), bit_and(k), bit_or(k), bit_xor(k), avg(x / g) FILTER (WHERE r = 1) FROM a GROUP BY g => all: a / group
-    SELECT r, count(DISTINCT g), sum(DISTINCT g) FILTER (WHERE k > 50), count(DISTINCT k), sum(x) FROM a GROUP BY r HAVING count(*) > 1 => all: a / group
+    SELECT g, bool_and(r > 0), bool_or(r > 4), bit_and(k), bit_or(k), bit_xor(k), avg(x / g) FILTER
+        (WHERE r = 1) FROM a GROUP BY g => all: a / group
+    SELECT r, count(DISTINCT g), sum(DISTINCT g) FILTER (WHERE k > 50), count(DISTINCT k), sum(x) FROM a
+        GROUP BY r HAVING count(*) > 1 => all: a / group
     SELECT array_agg(DISTINCT t ORDER BY t), count(DISTINCT 6 / r) FILTER (WHERE r > 0) FROM a => all: a / group
     SELECT g, r, GROUPING(g, r), count(*), avg(x) FROM a GROUP BY CUBE (g, r) => all: a / group
     SELECT k, array_agg(v ORDER BY j), stddev(v) FROM b GROUP BY k HAVING sum(v) > 9 => all: b / group
@@ -197,20 +204,28 @@ def policies_come_first_and_can_pin():
 def changes_run_in_the_groups():
     check("""
     UPDATE a SET x = x + 1, k = k WHERE k = 7 RETURNING * => one: a / change
-    UPDATE a SET t = r.name FROM r, b WHERE r.id = a.r AND b.k = a.k AND b.j = 2 RETURNING a.k, b.v => all: a b r / change
+    UPDATE a SET t = r.name FROM r, b WHERE r.id = a.r AND b.k = a.k AND b.j = 2 RETURNING a.k, b.v =>
+        all: a b r / change
     UPDATE a SET g = c.v FROM c WHERE c.a = a.k => all: c; dealt: a input / change
-    UPDATE a SET g = (SELECT max(v) FROM h WHERE h.id <= a.r), r = (SELECT count(*) FROM c WHERE c.v = a.g) => all: a input / change group; all: c
+    UPDATE a SET g = (SELECT max(v) FROM h WHERE h.id <= a.r), r = (SELECT count(*) FROM c WHERE c.v =
+        a.g) => all: a input / change group; all: c
     UPDATE a SET (g, r) = (SELECT min(v), max(v) FROM b WHERE b.k = a.k) WHERE random() < 2 => all: a b / change group
-    UPDATE a SET g = u FROM h, LATERAL (SELECT c.v AS u FROM c WHERE c.k = h.id) l WHERE a.k = h.v => all: c; dealt: a input / change
-    DELETE FROM b WHERE k IN (SELECT k FROM a ORDER BY x DESC LIMIT 9) RETURNING j => all: a / limit merge; dealt: b input / change
+    UPDATE a SET g = u FROM h, LATERAL (SELECT c.v AS u FROM c WHERE c.k = h.id) l WHERE a.k = h.v =>
+        all: c; dealt: a input / change
+    DELETE FROM b WHERE k IN (SELECT k FROM a ORDER BY x DESC LIMIT 9) RETURNING j => all: a / limit
+        merge; dealt: b input / change
     DELETE FROM a WHERE NOT EXISTS (SELECT FROM b WHERE b.k = a.k) => all: a b / change
     DELETE FROM b x USING b y WHERE x.k = y.k AND x.ctid <> y.ctid AND x.j > y.j => all: b / change
     UPDATE h SET v = a.g FROM a WHERE a.k = h.id => all: a
-    WITH gone AS (DELETE FROM b WHERE v = 1 RETURNING k) UPDATE a SET g = 0 WHERE k IN (SELECT k FROM gone) => all: b / change; dealt: a input / change
+    WITH gone AS (DELETE FROM b WHERE v = 1 RETURNING k) UPDATE a SET g = 0 WHERE k IN (SELECT k FROM
+        gone) => all: b / change; dealt: a input / change
     WITH unread AS (UPDATE a SET g = 1) SELECT count(*) FROM a WHERE g = 1 => all: a / change; all: a / group
-    MERGE INTO a USING c ON a.k = c.a WHEN MATCHED AND c.v = 1 THEN DELETE WHEN MATCHED THEN UPDATE SET g = c.v WHEN NOT MATCHED THEN INSERT (k) VALUES (c.a) => all: c; dealt: a input / change
-    MERGE INTO b USING a ON b.k = a.k AND b.j = 1 WHEN MATCHED THEN UPDATE SET v = 0 WHEN NOT MATCHED THEN INSERT VALUES (a.k, 1, 1) => all: a b / change
-    MERGE INTO a USING (VALUES (499)) v (k) ON a.k = v.k + 1 WHEN NOT MATCHED THEN INSERT (k) VALUES (v.k + 1) => dealt: a input / change
+    MERGE INTO a USING c ON a.k = c.a WHEN MATCHED AND c.v = 1 THEN DELETE WHEN MATCHED THEN UPDATE SET
+        g = c.v WHEN NOT MATCHED THEN INSERT (k) VALUES (c.a) => all: c; dealt: a input / change
+    MERGE INTO b USING a ON b.k = a.k AND b.j = 1 WHEN MATCHED THEN UPDATE SET v = 0 WHEN NOT MATCHED
+        THEN INSERT VALUES (a.k, 1, 1) => all: a b / change
+    MERGE INTO a USING (VALUES (499)) v (k) ON a.k = v.k + 1 WHEN NOT MATCHED THEN INSERT (k) VALUES
+        (v.k + 1) => dealt: a input / change
     MERGE INTO a USING h ON a.g = h.id WHEN MATCHED THEN DELETE => all: a input / change
     MERGE INTO h USING a ON a.k = h.id AND a.k < 9 WHEN MATCHED THEN UPDATE SET v = a.g => all: a""", changes=True)
 
@@ -236,7 +251,8 @@ def no_more_rows_are_locked_than_are_given():
     SELECT k FROM a WHERE r = 1 ORDER BY t, k FOR UPDATE => all: a / lock
     SELECT k, from_home(k) FROM a WHERE k = 4 FOR SHARE => one: a / lock
     SELECT * FROM (SELECT k FROM a ORDER BY k LIMIT 3) l FOR UPDATE => all: a / limit merge; one: a / lock
-    SELECT a.k, j FROM a JOIN b USING (k) ORDER BY j DESC, a.k LIMIT 4 FOR UPDATE OF a => all: a b / group limit merge; one: a b / lock
+    SELECT a.k, j FROM a JOIN b USING (k) ORDER BY j DESC, a.k LIMIT 4 FOR UPDATE OF a => all: a b /
+        group limit merge; one: a b / lock
     SELECT v FROM n WHERE v > 5 ORDER BY v LIMIT 4 FOR UPDATE => all: n / limit merge; one: n / lock""")
     other = db.connect()
     for order in "ORDER BY x DESC", "":
@@ -255,8 +271,10 @@ def a_row_that_was_waited_for_is_looked_at_again():
     other, watcher = db.connect(), db.connect()
     db.spread.query("BEGIN; UPDATE c SET v = v + 100 WHERE k = 2; UPDATE c SET a = 0 WHERE k IN (4, 6)")
     with concurrent.futures.ThreadPoolExecutor() as pool:
-        update = pool.submit(rows, other, "BEGIN; UPDATE c SET v = c.v + h.v FROM h WHERE h.id = c.k AND a > 0 RETURNING k, c.v")
-        while not update.done() and rows(watcher, "SELECT count(*) FROM pg_stat_activity WHERE state = 'active' AND query LIKE '%c.v + h.v%'") != [("2",)]:
+        sql = "BEGIN; UPDATE c SET v = c.v + h.v FROM h WHERE h.id = c.k AND a > 0 RETURNING k, c.v"
+        active = "SELECT count(*) FROM pg_stat_activity WHERE state = 'active' AND query LIKE '%c.v + h.v%'"
+        update = pool.submit(rows, other, sql)
+        while not update.done() and rows(watcher, active) != [("2",)]:
             time.sleep(0.01)
         db.spread.query("COMMIT")
         assert sorted(update.result()) == [("10", "5"), ("12", "8"), ("2", "103"), ("8", "7")]
@@ -277,8 +295,9 @@ def explain_shows_groups_in_all_formats():
 with Shards(sys.argv[1]) as server:
     db = Copies(server, SCHEMA, PLACEMENTS)
     db.spread.query("ANALYZE a, b, n, c, s, r, h, big")
-    tap.run(keys_pin_statements_to_groups, a_cached_plan_finds_its_groups_each_time, joins_run_in_the_groups_where_that_is_sound,
-            subqueries_run_beside_their_rows_or_once, groups_aggregate_wholly_or_in_part, groups_sort_and_limit,
-            functions_of_the_session_stay_in_the_coordinator, policies_come_first_and_can_pin, changes_run_in_the_groups,
-            what_cannot_be_right_is_refused, no_more_rows_are_locked_than_are_given, explain_shows_groups_in_all_formats,
+    tap.run(keys_pin_statements_to_groups, a_cached_plan_finds_its_groups_each_time,
+            joins_run_in_the_groups_where_that_is_sound, subqueries_run_beside_their_rows_or_once,
+            groups_aggregate_wholly_or_in_part, groups_sort_and_limit, functions_of_the_session_stay_in_the_coordinator,
+            policies_come_first_and_can_pin, changes_run_in_the_groups, what_cannot_be_right_is_refused,
+            no_more_rows_are_locked_than_are_given, explain_shows_groups_in_all_formats,
             a_row_that_was_waited_for_is_looked_at_again)

@@ -100,6 +100,7 @@ static ExprVisit find_routine(void *arg, const Expr *e)
 static Status find_early_keys(Planner *p, PhysicalRemote *io)
 {
     Exprs keys = {0};
+    ASSERT(io->logical->n_keys == 0 || io->call.values.exprs != NULL);
     for (uint32_t i = 0; i < io->logical->n_keys; i++) {
         const Expr *e = io->call.values.exprs[io->logical->keys[i].value];
         bool is_late = !expr_is_row_free(e) || (e->facts & EXPR_HAS_EXEC_PARAM);

@@ -22,7 +22,7 @@ static Status cut_query_part(Cutter *c, const LogicalQuery *q, Part *out_part, L
     TRY(plan_deeper(&c->p));
     TRY(tree_as_query(c, q, q->root, out));
     TRY(own_ctes(c, *out, &ctes));
-    for (uint32_t i = 0; i < q->n_ctes; i++) {
+    for (uint32_t i = 0; ctes != NULL && i < q->n_ctes; i++) {
         TRY(cut_query(c, q->ctes[i].query, &ctes[i].query));
     }
     TRY(cut_settled(c, q->root, &no_conds, out_part));
@@ -220,7 +220,7 @@ static Status force_query(Cutter *c, const Part *host, const LogicalQuery *q, Lo
     TRY(plan_deeper(&c->p));
     TRY(tree_as_query(c, q, q->root, out));
     TRY(own_ctes(c, *out, &ctes));
-    for (uint32_t i = 0; i < q->n_ctes; i++) {
+    for (uint32_t i = 0; ctes != NULL && i < q->n_ctes; i++) {
         TRY(force_query(c, host, q->ctes[i].query, &ctes[i].query));
     }
     return force_tree(c, host, q->root, &no_conds, &(*out)->root);
