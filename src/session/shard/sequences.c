@@ -306,7 +306,7 @@ Status shard_sequence_next(void *session, Ctx *cx, const CatRelation *rel, int64
     }
     for (unsigned fetches = 1;; fetches++) {
         SequenceCall call = call_about(s, OP_RANGE, rel);
-        Range seen;
+        Range seen = {0};
         TRY(take_number(all, key_of(&call), rel, &seen) ? ST_OK : ctx_nomem(cx, sizeof seen));
         if (seen.left > 0) {
             *out_value = seen.next;
