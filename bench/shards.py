@@ -3,7 +3,7 @@
 
     bench/shards.py BUILD_FOLDER [--only TEXT]
 
-All nodes share the machine, so throughput says nothing. The figures are processor time and messages, which do not depend on that.
+All nodes share the machine, so throughput says nothing. The figures are processor time and messages.
 """
 import contextlib
 import pathlib
@@ -55,7 +55,8 @@ class Growing(contextlib.ExitStack):
 
 def messages(node: Node) -> float:
     with urllib.request.urlopen(f"http://{node.host}:{node.port}/metrics") as answer:
-        return sum(map(float, re.findall(r"^rustdb_shard_messages_total\S* (\S+)", answer.read().decode(), re.MULTILINE)))
+        text = answer.read().decode()
+    return sum(map(float, re.findall(r"^rustdb_shard_messages_total\S* (\S+)", text, re.MULTILINE)))
 
 
 @dataclass(order=True)
@@ -84,8 +85,9 @@ def transactions(db: RustDB, *arguments: str) -> int:
 
 def growth(work: str, size: int, cost: Cost, alone: Cost, unit: str) -> Figure:
     scale = {"us": 1e6, "ms": 1e3}[unit]
-    return Figure(f"{work}, {size} node{'s' * (size > 1)}: CPU time of the busiest node, and of all; requests from home",
-                  f"{cost.busiest_seconds * scale:,.0f} {unit} ({cost.busiest_seconds / alone.busiest_seconds:.2f} x one node), "
+    return Figure(f"{work}, {size} node{'s' * (size > 1)}: CPU time of the busiest node and of all; home's requests",
+                  f"{cost.busiest_seconds * scale:,.0f} {unit} "
+                  f"({cost.busiest_seconds / alone.busiest_seconds:.2f} x one node), "
                   f"{cost.all_seconds * scale:,.0f} {unit}; {cost.requests:.1f}")
 
 
@@ -137,7 +139,7 @@ def one_shard(build: pathlib.Path) -> Iterator[Figure]:
         def run() -> float:
             before = sum(db.cpu_seconds() for db in servers)
             count = transactions(servers[0], "-S")
-            return (sum(db.cpu_seconds() for db in servers) - before) / count
+            return float(sum(db.cpu_seconds() for db in servers) - before) / count
         return run
     with Growing(build) as cluster, RustDB(build / "rustdb") as single:
         fill(cluster.first, SCALE)
@@ -146,7 +148,8 @@ def one_shard(build: pathlib.Path) -> Iterator[Figure]:
         yield from grow_under_load(cluster, 3)
         ours, alone = medians([cpu_seconds([*cluster.nodes]), cpu_seconds([single])], TURNS)
         yield Figure("a SELECT by key on 3 nodes: CPU time of all nodes, beside a single server's",
-                     f"{ours / alone:.2f} x ({ours * 1e6:.0f} and {alone * 1e6:.0f} us)", "at most 2 x", ours <= 2 * alone)
+                     f"{ours / alone:.2f} x ({ours * 1e6:.0f} and {alone * 1e6:.0f} us)",
+                     "at most 2 x", ours <= 2 * alone)
         yield from grow_under_load(cluster, 5)
 
 
@@ -194,4 +197,5 @@ def tpch_queries(build: pathlib.Path) -> Iterator[Figure]:
 
 if __name__ == "__main__":
     main([one_shard, tpcc_mix, tpch_queries], "Shards", "shards",
-         "All nodes share them too, and one disk. Clients connect to home's leader. From 3 nodes on, each group has three replicas.")
+         "All nodes share them too, and one disk. Clients connect to home's leader. "
+         "From 3 nodes on, each group has three replicas.")

@@ -135,7 +135,8 @@ def extremes_and_the_newest_rows_are_found_without_reading_all():
     change = "update t set few = -8 where id = 30000; delete from t where id > 50000"
 
     def answers():
-        return [rows(s, f"set force_parallel_mode = {mode}; {q}") for q in [extremes, newest, *others] for mode in ("on", "off")]
+        return [rows(s, f"set force_parallel_mode = {mode}; {q}")
+                for q in [extremes, newest, *others] for mode in ("on", "off")]
 
     with server.Server(PROGRAM, *NEVER) as s:
         rows(s, TABLE + "; alter table t add nothing bigint, add later int2 default -3")

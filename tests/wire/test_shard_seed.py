@@ -1,4 +1,4 @@
-"""A server with a rich schema gets new groups, which must have its catalogs and reference tables and none of its other rows.
+"""A server with a rich schema gets new groups, which must have its catalogs and reference tables, and no other rows.
 
     tests/wire/test_shard_seed.py PROGRAM [all]
 
@@ -61,20 +61,23 @@ def catalogs(s: server.Server, database: str) -> dict[str, str]:
     c = s.connect(database=database)
     row = {"pg_class": "(to_jsonb(t) - 'relpages' - 'reltuples')::text"}
     return {name: one(c, f"""select md5(string_agg(r, '' order by r collate "C")) from (
-                                 select {row.get(name, "t::text")} r from {name} t) all_rows""") for name in rows(c, CATALOGS)}
+                                 select {row.get(name, "t::text")} r from {name} t) all_rows""")
+            for name in rows(c, CATALOGS)}
 
 
 def fill(s: Shards) -> None:
     c = s.connect()
     c.query("create role reader login password 'secret' in role pg_monitor; alter role reader set work_mem = '5MB'")
     c.query("create database other owner reader")
-    c.query("create table letters (word text primary key) with (reference); insert into letters values ('b'), ('A'), ('C')")
+    c.query("create table letters (word text primary key) with (reference); "
+            "insert into letters values ('b'), ('A'), ('C')")
     c.query("create table spread (k int primary key) with (distributed_by = k, shards = 4)")
     s.connect(database="other").query(SCHEMA)
 
 
 def is_spread(s: Shards) -> bool:
-    return one(s.connect(), "select count(distinct group_id) from rustdb_shards where shard is not null") == str(s.groups)
+    n = one(s.connect(), "select count(distinct group_id) from rustdb_shards where shard is not null")
+    return n == str(s.groups)
 
 
 def check_groups(s: Shards) -> None:
@@ -91,9 +94,11 @@ def check_groups(s: Shards) -> None:
             for database, tables in wanted.items():
                 got = catalogs(group, database)
                 assert got == tables, (folder, database, [name for name in tables if got[name] != tables[name]])
-            expect(group.connect(), "set enable_seqscan = off; select word from letters where word > 'B' order by 1", "C")
+            expect(group.connect(),
+                   "set enable_seqscan = off; select word from letters where word > 'B' order by 1", "C")
             c = group.connect(database="other")
-            expect(c, "set enable_seqscan = off; select word, length(tag), m, added from words where word > '' order by word",
+            expect(c, "set enable_seqscan = off; "
+                      "select word, length(tag), m, added from words where word > '' order by word",
                    "A|1|glad|7", "b|1|sad|7", "C|64000||7")
             expect(c, "select pg_relation_size('local') <= 16384, count(*) from pg_largeobject_metadata", "t|0")
 
@@ -119,7 +124,8 @@ def temporary_objects_stay_in_home() -> None:
         wait_until(lambda: is_spread(s), "the shards to spread")
         c.query("discard temp")
         c.close()
-        wait_until(lambda: one(s.connect(), "select count(*) from pg_namespace where nspname ~ 'temp'") == "0", "the session to end")
+        wait_until(lambda: one(s.connect(), "select count(*) from pg_namespace where nspname ~ 'temp'") == "0",
+                   "the session to end")
         check_groups(s)
 
 
@@ -134,7 +140,8 @@ def seeding_survives_kills() -> None:
             s.kill()
             s.start()
             if n % 4 == 3:  # a definition waits for the seeding that is under way
-                s.connect(database="other").query(f"drop table if exists r; create table r with (reference) as select {n} n")
+                s.connect(database="other").query(
+                    f"drop table if exists r; create table r with (reference) as select {n} n")
             time.sleep(pauses.random() * 0.7)
         wait_until(lambda: is_spread(s), "the shards to spread")
         check_groups(s)

@@ -105,7 +105,8 @@ def sizes_are_sums_over_the_groups() -> None:
                 f"insert into {table} select i, md5(i::text) || md5((-i)::text) from generate_series(1, 6000) i")
     for function in "relation_size", "table_size", "total_relation_size":
         spread, copied, plain = (int(one(c, f"select pg_{function}('{t}')")) for t in ("spread", "copied", "plain"))
-        assert 6000 * 68 <= spread <= 2 * plain and 2.7 * plain <= copied <= 3.3 * plain, (function, spread, copied, plain)
+        assert 6000 * 68 <= spread <= 2 * plain, (function, spread, plain)
+        assert 2.7 * plain <= copied <= 3.3 * plain, (function, copied, plain)
     expect(c, "select pg_indexes_size('spread') = pg_relation_size('spread_pkey'),"
               " pg_indexes_size('copied') > 2 * pg_indexes_size('plain')", "t|t")
     c.query("commit")

@@ -26,7 +26,8 @@ static char *extend(StrBuf *b, size_t len)
 static Status take_bytes(Ctx *cx, Str *io, size_t len, const char **out)
 {
     if (len > io->len) {
-        return ship_malformed(cx, "length");
+        (void)ship_malformed(cx, "length");
+        return ST_PROTOCOL_VIOLATION;
     }
     *out = io->p;
     *io = (Str){io->p + len, io->len - len};

@@ -102,6 +102,7 @@ static void aggregate(Ship *s, Expr *e)
     if (!ship_expect(s, a->fn != NULL, "aggregate")) {
         return;
     }
+    ASSERT(a->fn != NULL);
     static const AggRow of_user = {.kind = 'n'};
     const bool has_row = ship_flag(s, a->agg != NULL);
     if (has_row && s->is_taking) {

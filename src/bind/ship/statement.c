@@ -33,6 +33,7 @@ uint32_t ship_relation(Ship *s, const CatRelation **io)
 {
     uint64_t place = 0;
     if (!s->is_taking && ship_expect(s, *io != NULL, "relation")) {
+        ASSERT(*io != NULL);
         if ((*io)->persistence == 't') {
             ship_own_only(s, "a temporary table");
         }

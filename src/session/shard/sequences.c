@@ -259,6 +259,7 @@ static Status answer_in_home(void *arg, Ctx *cx, CatView *v)
     CatRelation *rel = NULL;
     bool called = call->called != 0;
     TRY(open_in_home(cx, v, call, &rel));
+    ASSERT(rel != NULL);
     const Status st = rel->sequence == NULL  ? malformed(cx)
                       : call->op == OP_RANGE ? catalog_sequence_range(cx, v, rel, &call->count, &call->value)
                       : call->op == OP_SET   ? set_and_void(cx, home->engine, v, rel, call->value, called)

@@ -87,7 +87,8 @@ uint64_t seed_table_stamp(const Catalog *c, CatTableNo table)
 
 Status seed_malformed(Ctx *cx)
 {
-    return err_set(cx->err, ST_PROTOCOL_VIOLATION, "invalid catalog rows from another group");
+    (void)err_set(cx->err, ST_PROTOCOL_VIOLATION, "invalid catalog rows from another group");
+    return ST_PROTOCOL_VIOLATION;
 }
 
 static Status take_bytes(Ctx *cx, Str *io, uint64_t len, Str *out)
