@@ -10,14 +10,13 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-#include "catalog/shard/groups.h"
 #include "backup/record.h"
 #include "backup/tar.h"
 #include "base/try.h"
 #include "replication/backup.h"
 #include "replication/backup_pace.h"
-#include "session/engine/engine_int.h"
 #include "session/foreign_command.h"
+#include "session/shard/member_groups.h"
 #include "settings/conf_file.h"
 #include "storage/archive/backup_label.h"
 #include "storage/archive/side_file.h"
@@ -347,17 +346,11 @@ static Status refuse_logical(Error *err)
     return st;
 }
 
-static Status read_members(void *out_members, Ctx *cx, CatView *v)
-{
-    return catalog_member_groups(cx, v, out_members);
-}
-
 /* A copy of one group would lack the rows of the others. */
 static Status refuse_several_groups(Session *s)
 {
     GroupList members = {0};
-    Lsn gate;
-    TRY(s->engine->links != NULL ? engine_transact(&s->cx, s->engine, read_members, &members, &gate) : ST_OK);
+    TRY(engine_member_groups(&s->cx, s->engine, &members));
     return members.n > 1 ? err_set(&s->error, ST_FEATURE_NOT_SUPPORTED, "cannot back up a cluster with several groups")
                          : ST_OK;
 }

@@ -125,6 +125,7 @@ session_sources = files(
   'shard/move/source.c',
   'shard/move/strays.c',
   'shard/seed.c',
+  'shard/member_groups.c',
   'shard/sequences.c',
   'shard/sizes.c',
   'shard/write/write.c',

@@ -37,7 +37,7 @@ static Status take_bytes(Ctx *cx, Str *io, size_t len, const char **out)
 static Status take_string(Ctx *cx, Str *io, uint32_t len, StrView *out)
 {
     const char *p = NULL;
-    TRY(len <= VALUE_BYTES_MAX ? take_bytes(cx, io, len, &p) : ship_malformed(cx, "length"));
+    TRY(take_bytes(cx, io, len <= VALUE_BYTES_MAX ? len : SIZE_MAX, &p));
     *out = strview_make(p, len);
     return ST_OK;
 }
