@@ -31,6 +31,8 @@ void budget_init(Budget *b, const char *name, Budget *parent, size_t limit, size
     atomic_init(&b->drawn, 0);
     atomic_init(&b->unused, 0);
     atomic_init(&b->peak, 0);
+    atomic_init(&b->lent, 0);
+    b->cushion = 0;
     atomic_init(&b->reserve, 0);
     atomic_init(&b->freed, 0);
     atomic_init(&b->bounds_resident, false);
@@ -56,6 +58,10 @@ static void give_back(Budget *b, size_t bytes);
 
 void budget_done(Budget *b)
 {
+    if (b->cushion > 0) {
+        budget_release(b, b->cushion);
+        b->cushion = 0;
+    }
     budget_trim(b);
     if (UNLIKELY(load(&b->drawn) != 0) && budget_leaks_expected(b)) {
         give_back(b, load(&b->drawn));
@@ -262,12 +268,24 @@ bool budget_charge(Budget *b, size_t bytes)
     if (LIKELY(!over_limit(b) && take_unused(b, bytes))) {
         return true;
     }
-    return charge_slow(b, bytes);
+    return charge_slow(b, bytes) || (bytes <= BUDGET_SMALL_BYTES && b->cushion > 0 && raise_within(&b->lent, bytes, b->cushion));
+}
+
+/* Returns what is left of `bytes`. */
+static size_t fill_cushion(Budget *b, size_t bytes)
+{
+    size_t lent = load(&b->lent);
+    while (!atomic_compare_exchange_weak_explicit(&b->lent, &lent, less(lent, bytes), memory_order_relaxed, memory_order_relaxed)) {
+    }
+    return less(bytes, lent);
 }
 
 /* Keeps at most two quanta: one to serve what comes next, one so that a charge-release pair does not flutter. */
 void budget_release(Budget *b, size_t bytes)
 {
+    if (UNLIKELY(load(&b->lent) != 0)) {
+        bytes = fill_cushion(b, bytes);
+    }
     note_peak(b);
     size_t unused = atomic_fetch_add_explicit(&b->unused, bytes, memory_order_relaxed) + bytes;
     if (UNLIKELY(over_limit(b))) {
@@ -288,6 +306,13 @@ void budget_set_limit(Budget *b, size_t limit)
 void budget_set_reserve(Budget *b, size_t bytes)
 {
     atomic_store_explicit(&b->reserve, bytes, memory_order_relaxed);
+}
+
+bool budget_keep_cushion(Budget *b, size_t bytes)
+{
+    ASSERT(b->cushion == 0);
+    b->cushion = budget_charge(b, bytes) ? bytes : 0;
+    return b->cushion == bytes;
 }
 
 void budget_set_group(Budget *b, _Atomic size_t *group, size_t limit)

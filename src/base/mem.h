@@ -14,7 +14,8 @@
  * Sharing: a budget may have a reserve, the top of its limit. A child that serves clients (BudgetShare) draws on the
  * reserve only while it is modest, and not on the last quarter of it, which is left to the other children. So a
  * session that takes all it can get fails neither small statements nor the engine's own work. BUDGET_OF_CLIENTS may
- * take half of that quarter in draws of at most BUDGET_QUANTUM.
+ * take half of that quarter in draws of at most BUDGET_QUANTUM. The engine's work may leave nothing at all, so a budget
+ * that must still report the shortage keeps a cushion: bytes charged in advance, which serve small charges that fail.
  *
  * Groups: budgets that are not parent and child may be limited together, as the sessions of one role are. Each member
  * adds what it draws to the group's counter, and compares the sum with the limit that it was given. The top sixteenth of
@@ -51,7 +52,7 @@ typedef struct MemFault {
     _Atomic uint64_t fired;
 } MemFault;
 
-enum { BUDGET_QUANTUM = 64 * 1024, BUDGET_MODEST_BYTES = 2 * 1024 * 1024 };
+enum { BUDGET_SMALL_BYTES = 32 * 1024, BUDGET_QUANTUM = 64 * 1024, BUDGET_MODEST_BYTES = 2 * 1024 * 1024 };
 
 /* When a budget may draw on its parent's reserve. */
 typedef enum BudgetShare {
@@ -69,6 +70,8 @@ typedef struct Budget {
     _Atomic size_t drawn;   /* bytes taken from the parent (of a root: taken into use) */
     _Atomic size_t unused;  /* of those, the ones not charged */
     _Atomic size_t peak;    /* highest `used` noted; read it with budget_peak */
+    _Atomic size_t lent;    /* of the cushion; releases fill it again first */
+    size_t cushion;         /* changes only while nobody charges */
     _Atomic size_t reserve; /* bytes at the top of the limit; 0 = none */
     _Atomic size_t freed;   /* with bounds_resident: bytes given back since the allocator last released its pages */
     _Atomic bool bounds_resident;
@@ -92,6 +95,8 @@ void budget_release(Budget *b, size_t bytes);
 void budget_trim(Budget *b);
 void budget_set_limit(Budget *b, size_t limit); /* may be below used: charges fail until it shrinks */
 void budget_set_reserve(Budget *b, size_t bytes);
+/* Charges a cushion for charges of at most BUDGET_SMALL_BYTES, until budget_done. Once, while nobody charges. */
+MUST_CHECK bool budget_keep_cushion(Budget *b, size_t bytes);
 /*
  * Moves the budget into a group, or out of it with NULL, while nobody charges it. That cannot fail: above the limit,
  * charges fail until the group shrinks.

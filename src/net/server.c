@@ -19,7 +19,10 @@ enum {
     LOOK_IN_CLUSTER_US = 200 * 1000, /* so long a relay may take to notice a new leader */
     LAST_WORDS_US = 200 * 1000,      /* for the clients of a deposed server to be told */
     LOOK_WHEN_EMPTY_US = 10 * 1000 * 1000,
+    CUSHION_BYTES = 256 * 1024, /* to tell clients that there is no memory */
 };
+
+_Static_assert(SLOTS_PER_BLOCK * sizeof(Connection) <= BUDGET_SMALL_BYTES, "the cushion serves new slots too");
 
 /* ---- host rules ---- */
 
@@ -251,7 +254,8 @@ static Status size_up(Server *s, Error *err)
     s->blocks_max = (uint32_t)(slots / SLOTS_PER_BLOCK);
     s->blocks = mem_alloc0(&s->budget, s->blocks_max * sizeof *s->blocks);
     s->seated = mem_alloc0(&s->budget, SEATS_MAX * sizeof *s->seated);
-    return s->blocks != NULL && s->seated != NULL ? ST_OK : err_set(err, ST_OUT_OF_MEMORY, NULL);
+    const bool has_cushion = budget_keep_cushion(&s->budget, CUSHION_BYTES);
+    return s->blocks != NULL && s->seated != NULL && has_cushion ? ST_OK : err_set(err, ST_OUT_OF_MEMORY, NULL);
 }
 
 static void take_held_clients(Server *s)

@@ -90,6 +90,31 @@ static void the_reserve_is_kept_from_greedy_clients(void **state)
     budget_done(&root);
 }
 
+static void a_cushion_serves_small_charges_when_nothing_is_left(void **state)
+{
+    (void)state;
+    enum { LIMIT = 1024 * 1024, CUSHION = 2 * BUDGET_SMALL_BYTES };
+    Budget root;
+    Budget leaf;
+    budget_init(&root, "root", NULL, LIMIT, 0);
+    budget_init(&leaf, "leaf", &root, 0, 0);
+    assert_true(budget_keep_cushion(&leaf, CUSHION));
+    assert_true(budget_charge(&leaf, 100));
+    assert_true(budget_charge(&root, LIMIT - CUSHION - 100));
+    assert_false(budget_charge(&leaf, BUDGET_SMALL_BYTES + 1));
+    assert_true(budget_charge(&leaf, BUDGET_SMALL_BYTES));
+    assert_true(budget_charge(&leaf, BUDGET_SMALL_BYTES));
+    assert_false(budget_charge(&leaf, 1));
+    budget_release(&leaf, BUDGET_SMALL_BYTES);
+    assert_false(budget_charge(&root, 1)); /* it went back into the cushion */
+    assert_true(budget_charge(&leaf, BUDGET_SMALL_BYTES));
+    budget_release(&leaf, CUSHION + 100);
+    assert_true(budget_charge(&root, 100));
+    budget_release(&root, LIMIT - CUSHION);
+    budget_done(&leaf);
+    budget_done(&root);
+}
+
 static void a_leaf_draws_quanta_and_gives_them_back(void **state)
 {
     (void)state;
@@ -412,6 +437,7 @@ int main(void)
         cmocka_unit_test(a_charge_within_the_limit_is_granted_to_the_byte),
         cmocka_unit_test(every_ancestor_limits),
         cmocka_unit_test(the_reserve_is_kept_from_greedy_clients),
+        cmocka_unit_test(a_cushion_serves_small_charges_when_nothing_is_left),
         cmocka_unit_test(a_leaf_draws_quanta_and_gives_them_back),
         cmocka_unit_test(a_lowered_limit_refuses_until_worked_off),
         cmocka_unit_test(concurrent_charges_never_pass_a_limit_nor_lose_a_byte),
