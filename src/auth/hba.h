@@ -23,7 +23,7 @@
 #include "base/mem.h"
 #include "base/status.h"
 #include "base/str.h"
-#include "os/socket.h"
+#include "os/net/socket.h"
 
 typedef enum HbaType { HBA_LOCAL, HBA_HOST, HBA_HOSTSSL, HBA_HOSTNOSSL, HBA_HOSTNOGSSENC } HbaType;
 typedef enum HbaMethod { HBA_TRUST, HBA_REJECT, HBA_SCRAM, HBA_CERT } HbaMethod;

@@ -2,7 +2,7 @@
  * auth/token.h: tokens as text: JSON Web Tokens (RFC 7519) that are signed with HS256.
  *
  * A good signature (net/token_verify.h) only says that this server once issued the token. Whether it is still valid is a
- * matter of its row (catalog/credentials.h). No function here puts a token into an error.
+ * matter of its row (catalog/rights/credentials.h). No function here puts a token into an error.
  */
 #ifndef RDB_AUTH_TOKEN_H
 #define RDB_AUTH_TOKEN_H

@@ -2,7 +2,7 @@
  * bind/catalog.c: BindCatalog over a view of the real catalog.
  */
 #include "bind/bind.h"
-#include "catalog/collation.h"
+#include "catalog/objects/collation.h"
 #include "types/array/array.h"
 
 static Status relation(void *arg, Ctx *cx, Str schema, Str name, LockMode mode, const CatRelation **out_rel)

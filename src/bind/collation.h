@@ -9,7 +9,7 @@
 #define RDB_BIND_COLLATION_H
 
 #include "bind/bind_int.h"
-#include "catalog/collation.h"
+#include "catalog/objects/collation.h"
 
 /*
  * Derives the collations of the nodes that have none yet, in place; bind_expr does this for what it returns. Fails with

@@ -116,7 +116,7 @@ typedef struct LogicalScan {
     uint32_t range;     /* number of the FROM item, for FOR UPDATE OF and EXPLAIN */
     const char *cursor; /* WHERE CURRENT OF: only the row that it stands on; NULL = all */
     const struct Hierarchy *hierarchy; /* its descendants, which are read too (hierarchy.h); NULL = none */
-    bool past;                         /* as it was at the execution's moment (plan/past_scan.h) */
+    bool past;                         /* as it was at the execution's moment (plan/scan/past_scan.h) */
 } LogicalScan;
 
 typedef struct LogicalFunctions {

@@ -9,7 +9,7 @@
 #define RDB_BIND_OVERLOAD_H
 
 #include "bind/coerce.h"
-#include "catalog/routine.h"
+#include "catalog/objects/routine.h"
 
 enum { OVERLOAD_ARGS_MAX = 100 };
 

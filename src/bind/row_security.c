@@ -6,7 +6,7 @@
  */
 #include "bind/row_security.h"
 
-#include "catalog/policy.h"
+#include "catalog/rights/policy.h"
 #include "expr/require.h"
 
 /* The tables whose policies are being bound, one inside another. */

@@ -16,7 +16,7 @@
  *     deleted by, not by what else its loader had read. (load_entry, cat_entry)
  */
 #include "catalog/catalog_int.h"
-#include "catalog/publication.h"
+#include "catalog/objects/publication.h"
 
 #include "base/rng.h"
 

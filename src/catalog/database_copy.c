@@ -12,7 +12,7 @@
 #include "base/sort.h"
 #include "base/try.h"
 #include "catalog/builtin/rows_int.h"
-#include "catalog/collation.h"
+#include "catalog/objects/collation.h"
 
 enum { BATCH_ROWS = 128, BATCH_BYTES = 1 << 20, BATCH_ENTRIES = 256 };
 

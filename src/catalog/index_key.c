@@ -8,11 +8,11 @@
  *     evaluated under the same facts whoever asks, never under a session's settings; the columns they read never change in place
  *     (catalog_index_reads). So the key can be made again when the row is purged. Undo needs no key: its records have it.
  *     Where a function turns out to be less immutable than it says (another version of the time zone data), purge does not find the
- *     entry and looks for the row's address instead: txn/purge.c.
+ *     entry and looks for the row's address instead: txn/purge/purge.c.
  */
 #include "catalog/catalog_int.h"
 #include "catalog/partition/partition.h"
-#include "catalog/collation.h"
+#include "catalog/objects/collation.h"
 #include "expr/deparse.h"
 
 struct CatKeyMaker {

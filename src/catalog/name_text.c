@@ -6,8 +6,8 @@
 
 #include "base/try.h"
 #include "catalog/catalog_int.h"
-#include "catalog/collation.h"
-#include "catalog/extension.h"
+#include "catalog/objects/collation.h"
+#include "catalog/objects/extension.h"
 #include "parse/keywords.h"
 #include "parse/parse.h"
 #include "types/array/array.h"

@@ -2,14 +2,14 @@
  * catalog/relation.c: a relation as one immutable object, made from its rows.
  */
 #include "catalog/catalog_int.h"
-#include "catalog/collation.h"
-#include "catalog/policy.h"
-#include "catalog/publication.h"
-#include "catalog/user_trigger.h"
+#include "catalog/objects/collation.h"
+#include "catalog/rights/policy.h"
+#include "catalog/objects/publication.h"
+#include "catalog/objects/user_trigger.h"
 #include "catalog/method/method.h"
 #include "catalog/shard/placement_int.h"
 #include "storage/damage.h"
-#include "txn/freeze.h"
+#include "txn/freeze/freeze.h"
 #include "types/array/array.h"
 
 enum { OID_CLASS_CLASS = 1259, OID_CONSTRAINT_CLASS = 2606 };

@@ -15,7 +15,7 @@
 #include "base/status.h"
 #include "base/str.h"
 #include "cli/conninfo.h"
-#include "os/socket.h"
+#include "os/net/socket.h"
 #include "types/value.h"
 
 typedef enum LineResult { LINE_READ, LINE_ABANDONED /* by Ctrl-C */, LINE_END } LineResult;

@@ -5,7 +5,7 @@
 #include <unistd.h>
 
 #include "cli/stream.h"
-#include "os/socket.h"
+#include "os/net/socket.h"
 
 enum { SSL_REQUEST = 1234 << 16 | 5679 };
 

@@ -6,7 +6,7 @@
 #include <stdio.h>
 
 #include "parse/parse.h"
-#include "catalog/trigger.h"
+#include "catalog/objects/trigger.h"
 #include "copy/copy_int.h"
 #include "session/shard/remote.h"
 

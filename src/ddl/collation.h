@@ -4,7 +4,7 @@
 #ifndef RDB_DDL_COLLATION_H
 #define RDB_DDL_COLLATION_H
 
-#include "catalog/collation.h"
+#include "catalog/objects/collation.h"
 #include "ddl/object_class.h"
 
 /* Fails with 42704 (undefined_object). `location` is for errors. */

@@ -3,7 +3,7 @@
  */
 #include <stdio.h>
 
-#include "catalog/role_rights.h"
+#include "catalog/rights/role_rights.h"
 #include "catalog/shard/rules.h"
 #include "parse/parse.h"
 #include "ddl/ddl_int.h"

@@ -4,7 +4,7 @@
  * Subcommands run in passes, as in PostgreSQL: what is dropped first, then new columns, then what needs them. Each pass takes the
  * subcommands that belong to it in the order written.
  */
-#include "catalog/publication.h"
+#include "catalog/objects/publication.h"
 #include "expr/eval.h"
 #include "expr/fold.h"
 #include "parse/parse.h"

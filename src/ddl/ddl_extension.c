@@ -2,7 +2,7 @@
  * ddl/ddl_extension.c: CREATE, ALTER and DROP EXTENSION. All extensions are built in (types/extensions/extension.h), so
  * these statements write and remove only catalog rows: that of pg_extension, and those of the members.
  */
-#include "catalog/extension.h"
+#include "catalog/objects/extension.h"
 #include "catalog/shard/oid_tape.h"
 #include "ddl/object_class.h"
 

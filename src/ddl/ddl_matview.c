@@ -11,7 +11,7 @@
  */
 #include <stdio.h>
 
-#include "catalog/projection.h"
+#include "catalog/objects/projection.h"
 #include "catalog/shard/oid_tape.h"
 #include "ddl/ddl_int.h"
 #include "ddl/history.h"

@@ -7,7 +7,7 @@
  *
  * Rows stay where they are when each value is its own new value: a longer varchar, or text.
  */
-#include "catalog/collation.h"
+#include "catalog/objects/collation.h"
 #include "ddl/collation.h"
 #include "ddl/history.h"
 #include "parse/parse.h"

@@ -1,7 +1,7 @@
 /*
  * ddl/large_object.c: large objects as a class of objects, for GRANT, COMMENT, OWNER TO and what concerns their owners.
  */
-#include "catalog/large_object.h"
+#include "catalog/objects/large_object.h"
 
 #include "ddl/object_class.h"
 

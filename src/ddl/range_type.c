@@ -4,9 +4,9 @@
  */
 #include "ddl/range_type.h"
 
-#include "catalog/collation.h"
+#include "catalog/objects/collation.h"
 #include "catalog/method/method.h"
-#include "catalog/range_type.h"
+#include "catalog/objects/range_type.h"
 #include "catalog/shard/oid_tape.h"
 #include "ddl/collation.h"
 #include "ddl/routine/routine_ddl.h"

@@ -4,7 +4,7 @@
 #ifndef RDB_EXEC_AGGREGATE_H
 #define RDB_EXEC_AGGREGATE_H
 
-#include "exec/sorter.h"
+#include "exec/sort/sorter.h"
 
 enum { SPLIT_GROUPS = 16, READY_CHUNKS = 8 };
 

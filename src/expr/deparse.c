@@ -976,7 +976,7 @@ static Status put_call_form(Deparse *d, const Expr *e, bool show_implicit)
     }
 }
 
-/* With hooks that know it by its name of today; else by OID, as the catalog reads it (catalog/collation.h). */
+/* With hooks that know it by its name of today; else by OID, as the catalog reads it (catalog/objects/collation.h). */
 static Status put_collation(Deparse *d, Oid collation)
 {
     const CollationRow *c = collation_by_oid(collation);

@@ -1,7 +1,7 @@
 /*
  * feed/captured_table.c: whether a table is captured, and how its rows are encoded; remembered by each session.
  */
-#include "catalog/publication.h"
+#include "catalog/objects/publication.h"
 #include "feed/capture_int.h"
 
 enum { TABLES_REMEMBERED = 1024 };

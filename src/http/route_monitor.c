@@ -6,7 +6,7 @@
 #include "http/http_int.h"
 #include "http/routes.h"
 #include "http/subscribe/subscription.h"
-#include "os/cidr.h"
+#include "os/net/cidr.h"
 #include "session/stats/metrics.h"
 
 static Status answer_ok(HttpExchange *x)

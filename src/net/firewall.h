@@ -7,7 +7,7 @@
 #ifndef RDB_NET_FIREWALL_H
 #define RDB_NET_FIREWALL_H
 
-#include "os/cidr.h"
+#include "os/net/cidr.h"
 #include "os/thread.h"
 #include "settings/settings.h"
 

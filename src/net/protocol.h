@@ -18,7 +18,7 @@
 #include "net/outq.h"
 #include "net/server.h"
 #include "net/throttle.h"
-#include "os/socket.h"
+#include "os/net/socket.h"
 #include "tls/tls.h"
 
 enum {

@@ -11,7 +11,7 @@
 #ifndef RDB_NET_SERVER_H
 #define RDB_NET_SERVER_H
 
-#include "os/socket.h"
+#include "os/net/socket.h"
 #include "session/engine/engine.h"
 #include "tls/tls.h"
 

@@ -1,6 +1,6 @@
 /*
  * os/file.h: files. All durable bytes of the engine go through a Vfs, so that the whole engine runs on real files or on
- * the simulated disk of os/simdisk.h.
+ * the simulated disk of os/sim/simdisk.h.
  *
  * Contracts common to all implementations
  *  - Paths are relative to the Vfs's root directory; no "..".

@@ -2,7 +2,7 @@
  * os/thread.h: threads, ranked locks, parking, sync points, clocks.
  *
  * Key idea: everything at which a thread can lose the processor to another goes through this file (and os/file.h for
- * I/O). So a test can run the whole engine under the deterministic scheduler of os/sched.h: exactly one of its threads
+ * I/O). So a test can run the whole engine under the deterministic scheduler of os/sim/sched.h: exactly one of its threads
  * runs at a time and the next one is chosen from a seed at every lock, wait, park, sync point and I/O.
  *
  * Locks are not recursive. Timeouts are relative microseconds; negative = wait for ever. Under the deterministic

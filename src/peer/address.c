@@ -1,7 +1,7 @@
 /*
  * peer/address.c: the addresses of nodes.
  */
-#include "os/socket.h"
+#include "os/net/socket.h"
 #include "peer/link.h"
 
 static Status refuse(Error *err, const char *address, const char *why)

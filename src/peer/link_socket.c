@@ -4,7 +4,7 @@
 #include <stdio.h>
 
 #include "base/try.h"
-#include "os/dial.h"
+#include "os/net/dial.h"
 #include "os/thread.h"
 #include "peer/link.h"
 #include "tls/tls_node.h"

@@ -1,9 +1,9 @@
 /*
  * plan/check.c: the invariants of plans.
  */
-#include "plan/member_scan.h"
-#include "plan/past_scan.h"
-#include "plan/tid_source.h"
+#include "plan/scan/member_scan.h"
+#include "plan/scan/past_scan.h"
+#include "plan/scan/tid_source.h"
 
 typedef struct Check {
     const PhysicalPlan *plan;

@@ -6,7 +6,7 @@
 #include "os/thread.h"
 #include "plan/facts.h"
 #include "plan/joint.h"
-#include "plan/members.h"
+#include "plan/scan/members.h"
 #include "plan/plan_int.h"
 #include "plan/shard/split.h"
 #include "types/array/array.h"

@@ -7,7 +7,7 @@
 #include "plan/facts.h"
 
 #include "expr/fold.h"
-#include "plan/members.h"
+#include "plan/scan/members.h"
 #include "types/numeric/numeric.h"
 #include "types/place.h"
 

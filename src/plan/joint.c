@@ -7,7 +7,7 @@
  */
 #include "plan/joint.h"
 
-#include "catalog/joint_statistics.h"
+#include "catalog/statistics/joint_statistics.h"
 
 /* A condition on a column, or a key that is one. */
 typedef struct Term {

@@ -5,12 +5,12 @@
  * project that only renames the first columns of its input vanishes: to make that so, the order it wants is handed down.
  */
 #include "expr/fold.h"
-#include "plan/member_scan.h"
-#include "plan/past_scan.h"
+#include "plan/scan/member_scan.h"
+#include "plan/scan/past_scan.h"
 #include "plan/plan_int.h"
 #include "plan/shard/remote_plan.h"
 #include "plan/shard/route.h"
-#include "plan/tid_source.h"
+#include "plan/scan/tid_source.h"
 
 /* What the parent makes of positions. */
 typedef enum Positions { BY_ID, FIRST, EXACT } Positions;

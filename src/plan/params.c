@@ -5,7 +5,7 @@
  * it reads many rows of a table, and tests them against a parameter in a column that an index has. A pattern may then turn out to have a
  * prefix, an optional filter ($1 IS NULL OR a = $1) to be one, a range to be short or a value to be rare.
  */
-#include "plan/member_scan.h"
+#include "plan/scan/member_scan.h"
 #include "plan/plan_int.h"
 
 /* Scans of these costs take a few times as long as planning anew. That of an index scan is mostly for pages that are in memory. */

@@ -9,7 +9,7 @@
  * This works on physical nodes before their layout, because only then is it known which subqueries have dissolved into joins.
  */
 #include "plan/build.h"
-#include "plan/member_scan.h"
+#include "plan/scan/member_scan.h"
 
 typedef struct Marking {
     Planner *p;

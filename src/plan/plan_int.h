@@ -18,7 +18,7 @@
 #define RDB_PLAN_PLAN_INT_H
 
 #include "base/try.h"
-#include "catalog/statistics.h"
+#include "catalog/statistics/statistics.h"
 #include "expr/pred.h"
 #include "plan/physical.h"
 

@@ -6,7 +6,7 @@
 #include "base/guard.h"
 #include "base/work.h"
 #include "os/thread.h"
-#include "plan/member_scan.h"
+#include "plan/scan/member_scan.h"
 #include "plan/plan_int.h"
 
 const PlanSettings plan_settings_default = {

@@ -39,7 +39,7 @@ static Status type_name(Session *s, const ValueType *t, AstTypeName **out)
     return st;
 }
 
-/* The clause names the collation by its OID (catalog/collation.h). */
+/* The clause names the collation by its OID (catalog/objects/collation.h). */
 static Status collate_clause(Session *s, const LogicalColumn *column, AstCollateClause **out)
 {
     const ValueType *t = &column->type;

@@ -1,7 +1,7 @@
 /*
  * session/explain.c: EXPLAIN: options, and with ANALYZE the execution whose figures are shown.
  */
-#include "plan/explain.h"
+#include "plan/explain/explain.h"
 
 #include <math.h>
 #include <stdio.h>

@@ -7,7 +7,7 @@
  */
 #include <stdio.h>
 
-#include "catalog/role_rights.h"
+#include "catalog/rights/role_rights.h"
 #include "session/core.h"
 
 static Status may_replicate(Session *s, const CatObject *role)

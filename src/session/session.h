@@ -35,7 +35,7 @@ typedef struct SessionOptions {
     uint32_t n_settings;         /* pairs */
     const char *client_address;  /* for pg_stat_activity; "" = Unix socket */
     int32_t client_port;
-    const struct NetTls *tls; /* how its bytes are encrypted (os/socket.h); NULL = they are not */
+    const struct NetTls *tls; /* how its bytes are encrypted (os/net/socket.h); NULL = they are not */
     SessionOrigin origin;
     /* Around waits, and at every interrupt poll (see Ctx): how a server gives up its run token. NULL = nothing. */
     void *owner;

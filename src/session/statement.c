@@ -6,8 +6,8 @@
 #include "session/planning.h"
 #include "settings/value.h"
 
-#include "catalog/joint_statistics.h"
-#include "catalog/statistics.h"
+#include "catalog/statistics/joint_statistics.h"
+#include "catalog/statistics/statistics.h"
 #include "exec/resting.h"
 #include "parse/normalize.h"
 #include "parse/parse.h"

@@ -3,14 +3,14 @@
  */
 #include <stdio.h>
 
-#include "catalog/large_object.h"
+#include "catalog/objects/large_object.h"
 #include "session/core.h"
 #include "session/projection/projection.h"
 #include "session/replica/replica_int.h"
 #include "session/shard/link/hooks.h"
 #include "settings/value.h"
 #include "session/two_phase.h"
-#include "txn/freeze.h"
+#include "txn/freeze/freeze.h"
 #include "txn/next.h"
 #include "txn/serial/serial.h"
 #include "txn/snapshot.h"

@@ -5,7 +5,7 @@
  */
 #include "audit/record.h"
 #include "base/encoding_name.h"
-#include "os/cidr.h"
+#include "os/net/cidr.h"
 #include "settings/value.h"
 
 /* ---- DateStyle: "style, order" in any sequence ---- */

@@ -9,7 +9,7 @@
 
 #include "base/map.h"
 #include "base/str.h"
-#include "os/sched.h"
+#include "os/sim/sched.h"
 #include "os/vmem.h"
 #include "storage/storage.h"
 #include "storage/wal.h"

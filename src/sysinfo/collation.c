@@ -1,7 +1,7 @@
 /*
  * sysinfo/collation.c: the collation of an expression, and the versions of collations.
  */
-#include "catalog/collation.h"
+#include "catalog/objects/collation.h"
 
 #include "sysinfo/sysinfo_int.h"
 

@@ -1,16 +1,16 @@
 /*
  * sysinfo/credentials.c: the functions for tokens, and the rows of rustdb_tokens and rustdb_bans.
  *
- * A role manages its own tokens, an administrator those of the roles that are not protected (catalog/role_rights.h),
+ * A role manages its own tokens, an administrator those of the roles that are not protected (catalog/rights/role_rights.h),
  * and a superuser all.
  */
 #include <stdio.h>
 
 #include "auth/bans.h"
-#include "catalog/credentials.h"
-#include "catalog/role_rights.h"
+#include "catalog/rights/credentials.h"
+#include "catalog/rights/role_rights.h"
 #include "catalog/shard/whole.h"
-#include "os/cidr.h"
+#include "os/net/cidr.h"
 #include "sysinfo/sysinfo_int.h"
 #include "types/datetime/datetime.h"
 

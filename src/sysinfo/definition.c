@@ -5,7 +5,7 @@
  */
 #include "bind/bind.h"
 #include "bind/stored/row_condition.h"
-#include "catalog/collation.h"
+#include "catalog/objects/collation.h"
 #include "catalog/index_state.h"
 #include "catalog/method/method.h"
 #include "catalog/partition/partition.h"

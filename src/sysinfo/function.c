@@ -4,7 +4,7 @@
 #include <stdio.h>
 
 #include "bind/routine/routine.h"
-#include "catalog/routine.h"
+#include "catalog/objects/routine.h"
 #include "sysinfo/sysinfo_int.h"
 
 /* What pg_proc says of the arguments. */

@@ -1,7 +1,7 @@
 /*
  * sysinfo/joint_statistics.c: pg_get_statisticsobjdef and its kin, pg_mcv_list_items.
  */
-#include "catalog/joint_statistics.h"
+#include "catalog/statistics/joint_statistics.h"
 
 #include "sysinfo/sysinfo_int.h"
 

@@ -3,11 +3,11 @@
  *
  * lo_import and lo_export are not here: SQL has no access to the server's files.
  */
-#include "catalog/large_object.h"
+#include "catalog/objects/large_object.h"
 
 #include <inttypes.h>
 
-#include "catalog/role_rights.h"
+#include "catalog/rights/role_rights.h"
 #include "catalog/shard/whole.h"
 #include "sysinfo/sysinfo_int.h"
 

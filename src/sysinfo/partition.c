@@ -4,7 +4,7 @@
 #include <stdlib.h>
 
 #include "bind/bind.h"
-#include "catalog/collation.h"
+#include "catalog/objects/collation.h"
 #include "catalog/partition/partition.h"
 #include "sysinfo/sysinfo_int.h"
 #include "types/portable_hash.h"

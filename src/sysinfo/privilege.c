@@ -7,7 +7,7 @@
 #include <ctype.h>
 #include <strings.h>
 
-#include "catalog/role_rights.h"
+#include "catalog/rights/role_rights.h"
 #include "sysinfo/sysinfo_int.h"
 
 static const char *const privilege_names[ACL_BITS] = {

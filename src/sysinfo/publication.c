@@ -1,7 +1,7 @@
 /*
  * sysinfo/publication.c: what a subscriber asks about publications before it copies their tables.
  */
-#include "catalog/publication.h"
+#include "catalog/objects/publication.h"
 
 #include "sysinfo/sysinfo_int.h"
 

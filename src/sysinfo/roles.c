@@ -1,7 +1,7 @@
 /*
  * sysinfo/roles.c: the rows of rustdb_users and rustdb_allowed_statements, and the functions that forget statements.
  */
-#include "catalog/role_rights.h"
+#include "catalog/rights/role_rights.h"
 #include "sysinfo/sysinfo_int.h"
 
 enum { CLASS_ROLE = 1260 };

@@ -11,7 +11,7 @@
 #include "audit/record.h"
 #include "auth/origin.h"
 #include "catalog/catalog.h"
-#include "os/socket.h"
+#include "os/net/socket.h"
 #include "types/srf.h"
 
 /* One row of pg_stat_progress_create_index. Commands and phases have the numbers that the view decodes. */

@@ -2,8 +2,8 @@
  * sysinfo/trigger.c: pg_get_triggerdef, pg_trigger_depth, row_security_active.
  */
 #include "bind/stored/row_condition.h"
-#include "catalog/policy.h"
-#include "catalog/user_trigger.h"
+#include "catalog/rights/policy.h"
+#include "catalog/objects/user_trigger.h"
 #include "sysinfo/sysinfo_int.h"
 
 /* ---- pg_get_triggerdef ---- */

@@ -1,7 +1,7 @@
 /*
  * tls/tls.c: a connection's TLS: handshake, bytes, end.
  *
- * libssl reads and writes through a BIO of ours over os/socket.h: with MSG_NOSIGNAL, since the library has no signal handlers, and without a
+ * libssl reads and writes through a BIO of ours over os/net/socket.h: with MSG_NOSIGNAL, since the library has no signal handlers, and without a
  * system call when the socket is known to be empty. It reads ahead, so a message costs one call, as without TLS.
  */
 #include <openssl/err.h>
@@ -10,7 +10,7 @@
 #include <string.h>
 
 #include "tls/tls_int.h"
-#include "os/socket.h"
+#include "os/net/socket.h"
 
 struct Tls {
     TlsContext *context;

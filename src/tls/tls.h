@@ -24,7 +24,7 @@
 #include "base/mem.h"
 #include "base/status.h"
 #include "base/str.h"
-#include "os/socket.h"
+#include "os/net/socket.h"
 
 enum {
     TLS_SHAKING_BYTES = 80 * 1024, /* charged for a connection until it is open */

@@ -6,7 +6,7 @@
 #include "txn/carry.h"
 
 #include "base/try.h"
-#include "txn/versions_spill.h"
+#include "txn/undo/versions_spill.h"
 
 enum {
     PURGE_PAGES_IN_VAIN = 32

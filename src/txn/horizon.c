@@ -8,9 +8,9 @@
  */
 #include <stdlib.h>
 
-#include "txn/purge.h"
+#include "txn/purge/purge.h"
 #include "txn/replay/replay_int.h"
-#include "txn/versions_spill.h"
+#include "txn/undo/versions_spill.h"
 
 enum {
     TS_PER_US = 4096,

@@ -11,7 +11,7 @@
 #include "txn/rival.h"
 #include "txn/serial/read_set.h"
 #include "txn/snapshot.h"
-#include "txn/versions_spill.h"
+#include "txn/undo/versions_spill.h"
 
 typedef struct UniqueCheck {
     Txn *t;

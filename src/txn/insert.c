@@ -5,7 +5,7 @@
 #include "base/try.h"
 #include "storage/damage.h"
 #include "txn/txn_int.h"
-#include "txn/versions_spill.h"
+#include "txn/undo/versions_spill.h"
 
 /* ---- overflow ---- */
 

@@ -13,7 +13,7 @@
 #include "txn/fetch_run.h"
 #include "txn/rival.h"
 #include "txn/txn_int.h"
-#include "txn/versions_spill.h"
+#include "txn/undo/versions_spill.h"
 
 /* What the walk found out about the visible version. */
 typedef struct Version {

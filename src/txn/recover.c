@@ -12,7 +12,7 @@
  * Y1  After the pieces of a transaction were replayed its list equals what it was when they were written.
  * Y2  Every delete mark in a page is known to somebody: a running transaction, an unpurged one in a lane, or the sweep list.
  */
-#include "txn/damaged.h"
+#include "txn/repair/damaged.h"
 #include "txn/prepared/prepared_int.h"
 #include "txn/replay/replay_int.h"
 

@@ -14,7 +14,7 @@
 #include "storage/frozen/frozen.h"
 #include "txn/carry.h"
 #include "txn/prepared/prepared_int.h"
-#include "txn/versions_spill.h"
+#include "txn/undo/versions_spill.h"
 
 /* ---- a request for a row ---- */
 

@@ -3,10 +3,10 @@
  */
 #include "base/try.h"
 #include "os/vmem.h"
-#include "txn/freeze.h"
+#include "txn/freeze/freeze.h"
 #include "txn/prepared/prepared_int.h"
 #include "txn/replay/replay_int.h"
-#include "txn/versions_spill.h"
+#include "txn/undo/versions_spill.h"
 
 enum {
     SWEEP_ROWS = 16, /* so many entries by their keys cost about as much as reading a leaf through */

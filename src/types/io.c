@@ -14,7 +14,7 @@
 #include "types/text/text_format.h"
 #include "types/text/text_part.h"
 
-/* Only ANALYZE makes values of these (catalog/joint_statistics.h). */
+/* Only ANALYZE makes values of these (catalog/statistics/joint_statistics.h). */
 enum { OID_PG_NDISTINCT = 3361, OID_PG_DEPENDENCIES = 3402, OID_PG_MCV_LIST = 5017 };
 
 Status recv_size(Error *err, Str bytes, size_t want)

@@ -8,7 +8,7 @@
 
 #include "base/try.h"
 #include "cluster/route/route.h"
-#include "os/sched_machine.h"
+#include "os/sim/sched_machine.h"
 #include "os/thread.h"
 #include "session/replica/replica.h"
 #include "simulator.h"

@@ -2,7 +2,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-#include "os/sched_machine.h"
+#include "os/sim/sched_machine.h"
 #include "os/thread.h"
 #include "simulator.h"
 

@@ -3,7 +3,7 @@
 #include <limits.h>
 #include <stdio.h>
 
-#include "os/sched_machine.h"
+#include "os/sim/sched_machine.h"
 #include "os/thread.h"
 #include "session/replica/replica.h"
 #include "simulator.h"

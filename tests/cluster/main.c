@@ -12,7 +12,7 @@
 #include <unistd.h>
 
 #include "base/planted.h"
-#include "os/sched.h"
+#include "os/sim/sched.h"
 #include "os/thread.h"
 #include "simulator.h"
 

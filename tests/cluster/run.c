@@ -6,8 +6,8 @@
 
 #include "boot/boot.h"
 #include "catalog/catalog.h"
-#include "os/sched.h"
-#include "os/sched_machine.h"
+#include "os/sim/sched.h"
+#include "os/sim/sched_machine.h"
 #include "os/thread.h"
 #include "session/replica/replica.h"
 #include "simulator.h"

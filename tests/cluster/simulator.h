@@ -8,7 +8,7 @@
 #include "base/map.h"
 #include "base/rng.h"
 #include "cluster/node.h"
-#include "os/simdisk.h"
+#include "os/sim/simdisk.h"
 #include "peer/simnet.h"
 #include "session/session.h"
 #include "storage/entries/entry_log.h"

@@ -15,7 +15,7 @@
 #include <cmocka.h>
 
 #include "base/rng.h"
-#include "os/sched.h"
+#include "os/sim/sched.h"
 #include "storage_model.h"
 
 typedef struct Trial {

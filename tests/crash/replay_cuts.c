@@ -22,8 +22,8 @@
 #include <cmocka.h>
 
 #include "base/rng.h"
-#include "os/sched.h"
-#include "os/simdisk.h"
+#include "os/sim/sched.h"
+#include "os/sim/simdisk.h"
 #include "pool_choice.h"
 #include "storage/entries/entry_log.h"
 #include "txn/replay/replay.h"

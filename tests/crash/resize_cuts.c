@@ -11,7 +11,7 @@
 #include <cmocka.h>
 
 #include "base/rng.h"
-#include "os/sched.h"
+#include "os/sim/sched.h"
 #include "storage_model.h"
 
 enum { SEEDS = 4, CUTS_PER_RUN = 16 };

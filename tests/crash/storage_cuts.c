@@ -16,7 +16,7 @@
 #include <cmocka.h>
 
 #include "base/rng.h"
-#include "os/sched.h"
+#include "os/sim/sched.h"
 #include "storage_model.h"
 
 static const uint64_t SURVIVALS[] = {0, 7, UINT64_MAX};

@@ -13,7 +13,7 @@
 #ifndef RDB_TESTS_STORAGE_MODEL_H
 #define RDB_TESTS_STORAGE_MODEL_H
 
-#include "os/simdisk.h"
+#include "os/sim/simdisk.h"
 #include "storage/storage.h"
 
 typedef struct Model Model;

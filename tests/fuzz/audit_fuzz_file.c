@@ -9,7 +9,7 @@
 
 #include "audit/audit.h"
 #include "audit/reader.h"
-#include "os/simdisk.h"
+#include "os/sim/simdisk.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -4,8 +4,8 @@
  */
 #include "base/try.h"
 #include "cluster/join/join_int.h"
-#include "os/sched.h"
-#include "os/simdisk.h"
+#include "os/sim/sched.h"
+#include "os/sim/simdisk.h"
 #include "peer/simnet.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);

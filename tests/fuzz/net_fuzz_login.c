@@ -8,7 +8,7 @@
 
 #include "auth/hba.h"
 #include "net/token_verify.h"
-#include "os/cidr.h"
+#include "os/net/cidr.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

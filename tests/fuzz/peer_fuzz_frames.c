@@ -2,7 +2,7 @@
  * tests/fuzz/peer_fuzz_frames.c: any bytes as a hello, an error and an address; and as all that a member sends on a connection
  * for messages, on one for a service, and in place of its hello. The node runs under the scheduler on the simulated network.
  */
-#include "os/sched.h"
+#include "os/sim/sched.h"
 #include "peer/peer_int.h"
 #include "peer/simnet.h"
 

@@ -7,7 +7,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "os/simdisk.h"
+#include "os/sim/simdisk.h"
 #include "storage/entries/entry_int.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);

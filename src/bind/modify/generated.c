@@ -5,7 +5,7 @@
  * volatile defaults are evaluated once, and no generated column can read another.
  */
 #include "bind/modify/modify_int.h"
-#include "catalog/trigger.h"
+#include "catalog/objects/trigger.h"
 
 typedef struct Reads {
     const ColumnId *row;

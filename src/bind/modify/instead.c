@@ -5,7 +5,7 @@
  * statement hands all their columns to the executor (logical_changes_by_address).
  */
 #include "bind/modify/modify_int.h"
-#include "catalog/trigger.h"
+#include "catalog/objects/trigger.h"
 
 bool modify_is_instead(const CatRelation *rel, LogicalModifyKind kind)
 {

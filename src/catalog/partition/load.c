@@ -4,7 +4,7 @@
 #include "base/sort.h"
 #include "base/try.h"
 #include "catalog/catalog_int.h"
-#include "catalog/collation.h"
+#include "catalog/objects/collation.h"
 #include "catalog/partition/partition.h"
 #include "types/array/array.h"
 

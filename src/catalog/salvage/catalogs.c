@@ -8,7 +8,7 @@
 #include "catalog/builtin/rows_int.h"
 #include "catalog/salvage/salvage_int.h"
 #include "catalog/upgrade/upgrade_int.h"
-#include "txn/salvage.h"
+#include "txn/repair/salvage.h"
 #include "types/extensions/extension.h"
 
 typedef struct Copy {

@@ -8,7 +8,7 @@
 #include "base/try.h"
 #include "catalog/salvage/salvage_int.h"
 #include "catalog/upgrade/upgrade_int.h"
-#include "txn/salvage.h"
+#include "txn/repair/salvage.h"
 
 /* A key column is a byte that says "not NULL", then the value, big-endian, with the sign bit of a signed one flipped. */
 enum { RELATION_KEY_BYTES = 2 * (1 + sizeof(Oid)), OBJECT_KEY_BYTES = 1 + sizeof(uint64_t) };

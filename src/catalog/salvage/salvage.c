@@ -17,7 +17,7 @@
 #include "base/try.h"
 #include "catalog/salvage/salvage_int.h"
 #include "txn/prepared/prepared.h"
-#include "txn/salvage.h"
+#include "txn/repair/salvage.h"
 
 const char *salvage_database_text(Ctx *cx, const CatSalvage *s, Oid database)
 {

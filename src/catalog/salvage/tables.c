@@ -3,7 +3,7 @@
  */
 #include "base/try.h"
 #include "catalog/salvage/salvage_int.h"
-#include "txn/salvage.h"
+#include "txn/repair/salvage.h"
 
 typedef struct Table {
     CatSalvage *salvage;

@@ -6,7 +6,7 @@
  */
 #include "base/try.h"
 #include "catalog/catalog_int.h"
-#include "catalog/routine.h"
+#include "catalog/objects/routine.h"
 #include "catalog/shard/oid_tape.h"
 #include "catalog/shard/placement_int.h"
 #include "catalog/shard/rules.h"

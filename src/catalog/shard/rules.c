@@ -5,7 +5,7 @@
 
 #include "base/try.h"
 #include "catalog/shard/placement_int.h"
-#include "catalog/trigger.h"
+#include "catalog/objects/trigger.h"
 #include "types/text/collator.h"
 
 Status placement_refuse(Ctx *cx, const char *hint, const char *fmt, ...)

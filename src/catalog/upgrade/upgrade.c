@@ -10,7 +10,7 @@
  *     that before the engine is open.
  */
 #include "base/try.h"
-#include "catalog/trigger.h"
+#include "catalog/objects/trigger.h"
 #include "catalog/upgrade/upgrade_int.h"
 #include "types/datetime/datetime.h"
 

@@ -5,7 +5,7 @@
 
 #include "cluster/node/node_int.h"
 #include "cluster/node/report_format.h"
-#include "os/sched.h"
+#include "os/sim/sched.h"
 #include "os/usage.h"
 #include "session/replica/replica.h"
 #include "storage/health.h"

@@ -4,8 +4,8 @@
 #ifndef RDB_SESSION_ANALYZE_H
 #define RDB_SESSION_ANALYZE_H
 
-#include "catalog/joint_statistics.h"
-#include "catalog/statistics.h"
+#include "catalog/statistics/joint_statistics.h"
+#include "catalog/statistics/statistics.h"
 
 /* A value that is not NULL and not too long to be kept. */
 typedef struct SampleValue {

@@ -8,7 +8,7 @@
 
 #include "base/sort.h"
 #include "base/try.h"
-#include "catalog/joint_statistics.h"
+#include "catalog/statistics/joint_statistics.h"
 #include "ddl/maintain/analyze.h"
 
 /* The rows of the sample in groups that are numbered from 0. */

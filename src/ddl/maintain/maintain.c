@@ -8,7 +8,7 @@
 #include "ddl/ddl_int.h"
 #include "ddl/partition/hierarchy.h"
 #include "ddl/shard/steps.h"
-#include "txn/freeze.h"
+#include "txn/freeze/freeze.h"
 
 /* ---- options ---- */
 

@@ -5,7 +5,7 @@
  */
 #include "ddl/maintain/statistics_define.h"
 
-#include "catalog/joint_statistics.h"
+#include "catalog/statistics/joint_statistics.h"
 #include "ddl/trigger/table_part.h"
 
 enum { TARGET_MAX = 10000 };

@@ -1,7 +1,7 @@
 /*
  * ddl/partition/inherit.c: makes a table that exists the child of another, and takes that back.
  */
-#include "catalog/trigger.h"
+#include "catalog/objects/trigger.h"
 #include "ddl/partition/hierarchy.h"
 #include "ddl/history.h"
 

@@ -4,7 +4,7 @@
  * A column that the key reads is recorded as an internal part of its table, so that dropping the column's type drops
  * the table.
  */
-#include "catalog/collation.h"
+#include "catalog/objects/collation.h"
 #include "ddl/collation.h"
 #include "ddl/partition/hierarchy.h"
 #include "types/portable_hash.h"

@@ -3,10 +3,10 @@
  *
  * Each is a row of pg_publication_rel or pg_publication_namespace, which goes with the publication and with its member.
  */
-#include "catalog/publication.h"
-#include "catalog/routine.h"
+#include "catalog/objects/publication.h"
+#include "catalog/objects/routine.h"
 #include "catalog/shard/oid_tape.h"
-#include "catalog/user_trigger.h"
+#include "catalog/objects/user_trigger.h"
 #include "ddl/partition/hierarchy.h"
 #include "ddl/publication/publication.h"
 

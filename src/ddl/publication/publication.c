@@ -3,7 +3,7 @@
  */
 #include "ddl/publication/publication.h"
 
-#include "catalog/publication.h"
+#include "catalog/objects/publication.h"
 #include "catalog/shard/oid_tape.h"
 #include "ddl/shard/place.h"
 

@@ -6,7 +6,7 @@
  */
 #include <stdio.h>
 
-#include "catalog/role_rights.h"
+#include "catalog/rights/role_rights.h"
 #include "ddl/object_class.h"
 #include "ddl/shard/steps.h"
 

@@ -4,7 +4,7 @@
  * Key idea: columns have ACLs of their own, beside the table's; who may use the whole table needs none of them. A privilege that is taken on the
  * table is taken on all of its columns.
  */
-#include "catalog/role_rights.h"
+#include "catalog/rights/role_rights.h"
 #include "ddl/ddl_int.h"
 
 typedef struct ColumnGrant {

@@ -1,7 +1,7 @@
 /*
- * ddl/role/ownership.c: whether the current role counts as an object's owner (catalog/role_rights.h has the rules).
+ * ddl/role/ownership.c: whether the current role counts as an object's owner (catalog/rights/role_rights.h has the rules).
  */
-#include "catalog/role_rights.h"
+#include "catalog/rights/role_rights.h"
 #include "ddl/ddl_int.h"
 
 Status ddl_owns(Ddl *d, Oid object, Oid owner, bool *out_owns)

@@ -2,7 +2,7 @@
  * ddl/role/role.c: CREATE and ALTER ROLE; who may do what with roles.
  *
  * Who may: superusers everything; a role with CREATEROLE what does not touch superusers, REPLICATION or BYPASSRLS; an administrator the
- * same with roles that are not protected (catalog/role_rights.h), and without giving CREATEROLE; everybody his own
+ * same with roles that are not protected (catalog/rights/role_rights.h), and without giving CREATEROLE; everybody his own
  * password.
  */
 #include "ddl/role/role_int.h"

@@ -4,7 +4,7 @@
 #ifndef RDB_SESSION_ROLE_INT_H
 #define RDB_SESSION_ROLE_INT_H
 
-#include "catalog/role_rights.h"
+#include "catalog/rights/role_rights.h"
 #include "ddl/ddl_int.h"
 
 /* Superuser, CREATEROLE, or an administrator if `role` is not protected. `role` 0: one that is yet to be created. */

@@ -1,7 +1,7 @@
 /*
  * ddl/role/role_owned.c: DROP OWNED, REASSIGN OWNED: what a role has in this database, and the databases it owns.
  */
-#include "catalog/role_rights.h"
+#include "catalog/rights/role_rights.h"
 #include "ddl/object_class.h"
 #include "ddl/trigger/table_part.h"
 #include "ddl/role/role_int.h"

@@ -4,7 +4,7 @@
 #ifndef RDB_DDL_ROLE_PASSWORD_H
 #define RDB_DDL_ROLE_PASSWORD_H
 
-#include "catalog/credentials.h"
+#include "catalog/rights/credentials.h"
 #include "ddl/role/role_int.h"
 
 /* The two parts of a record (password_split), in the statement's arena. Both are empty for no password. */

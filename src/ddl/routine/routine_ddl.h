@@ -7,7 +7,7 @@
 #define RDB_DDL_ROUTINE_H
 
 #include "bind/routine/routine.h"
-#include "catalog/routine.h"
+#include "catalog/objects/routine.h"
 #include "ddl/object_class.h"
 
 enum { CLASS_CAST = 2605, CLASS_LANGUAGE = 2612, CLASS_OPERATOR = 2617 };

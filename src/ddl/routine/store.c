@@ -4,7 +4,7 @@
  * Stored expressions name a routine by its OID. So a replacement must keep all that a call was bound by: the result, the
  * names of the parameters, and their having defaults.
  */
-#include "catalog/role_rights.h"
+#include "catalog/rights/role_rights.h"
 #include "catalog/shard/oid_tape.h"
 #include "ddl/routine/routine_ddl.h"
 

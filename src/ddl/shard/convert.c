@@ -7,7 +7,7 @@
  * Two tables with a foreign key between their distribution keys could not be converted one after the other, as the state between
  * breaks the rules. So such tables are converted together.
  */
-#include "catalog/projection.h"
+#include "catalog/objects/projection.h"
 #include "catalog/shard/rules.h"
 #include "ddl/history.h"
 #include "ddl/shard/place.h"

@@ -5,9 +5,9 @@
  * columns and WHEN by the partition's own attribute numbers.
  */
 #include "bind/stored/row_condition.h"
-#include "catalog/routine.h"
+#include "catalog/objects/routine.h"
 #include "catalog/shard/oid_tape.h"
-#include "catalog/user_trigger.h"
+#include "catalog/objects/user_trigger.h"
 #include "ddl/routine/routine_ddl.h"
 #include "ddl/shard/place.h"
 #include "ddl/trigger/check_trigger.h"

@@ -5,7 +5,7 @@
  */
 #include "session/trigger/event_trigger.h"
 
-#include "catalog/routine.h"
+#include "catalog/objects/routine.h"
 #include "catalog/shard/oid_tape.h"
 #include "ddl/trigger/table_part.h"
 

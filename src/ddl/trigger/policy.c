@@ -1,10 +1,10 @@
 /*
  * ddl/trigger/policy.c: CREATE, ALTER and DROP POLICY, and the switches of row-level security.
  */
-#include "catalog/policy.h"
+#include "catalog/rights/policy.h"
 
 #include "bind/stored/row_condition.h"
-#include "catalog/user_trigger.h"
+#include "catalog/objects/user_trigger.h"
 #include "ddl/trigger/table_part.h"
 
 static const TablePart POLICY_PART = {&POLICY_CLASS, "policy", pg_policy_polrelid_polname_index, pg_policy_polrelid};

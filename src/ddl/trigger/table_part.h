@@ -6,7 +6,7 @@
 #ifndef RDB_DDL_TABLE_PART_H
 #define RDB_DDL_TABLE_PART_H
 
-#include "catalog/trigger.h"
+#include "catalog/objects/trigger.h"
 #include "ddl/object_class.h"
 
 /* ---- table_part.c ---- */

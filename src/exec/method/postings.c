@@ -6,7 +6,7 @@
 #include "base/sort.h"
 #include "base/try.h"
 #include "base/work.h"
-#include "exec/sorter.h"
+#include "exec/sort/sorter.h"
 
 enum { COLUMN_KEY, COLUMN_FIRST, COLUMN_LIST, COLUMNS }; /* LIST: the TIDs behind the first */
 enum { LIST_TIDS_MAX = 512, SLOTS_MIN = 1024, ARENA_BYTES = 16 * 1024 };

@@ -5,7 +5,7 @@
 
 #include "base/try.h"
 #include "exec/method/key_search.h"
-#include "plan/scan_method.h"
+#include "plan/scan/scan_method.h"
 #include "txn/snapshot.h"
 
 enum { SEARCH_BYTES = 128 * 1024 };

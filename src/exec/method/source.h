@@ -4,7 +4,7 @@
 #ifndef RDB_EXEC_METHOD_SOURCE_H
 #define RDB_EXEC_METHOD_SOURCE_H
 
-#include "exec/tid_source.h"
+#include "exec/scan/tid_source.h"
 
 extern const TidSourceClass METHOD_SOURCE;
 

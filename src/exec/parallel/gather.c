@@ -8,7 +8,7 @@
 #include "exec/parallel/gather.h"
 
 #include "base/try.h"
-#include "exec/join.h"
+#include "exec/join/join.h"
 #include "exec/parallel/pipeline.h"
 #include "exec/runtime/filter.h"
 

@@ -9,7 +9,7 @@
 
 #include "exec/repeat/keyed_scan.h"
 #include "os/thread.h"
-#include "plan/member_scan.h"
+#include "plan/scan/member_scan.h"
 
 /* What each worker computes for itself may be this share of the pipeline's work. */
 static const double REPEATED_SHARE_MAX = 0.25;

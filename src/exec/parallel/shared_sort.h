@@ -4,7 +4,7 @@
 #ifndef RDB_EXEC_PARALLEL_SHARED_SORT_H
 #define RDB_EXEC_PARALLEL_SHARED_SORT_H
 
-#include "exec/sorter.h"
+#include "exec/sort/sorter.h"
 
 /* sort_range of all entries, with helpers if there are enough of both. `spare` has room for as many. */
 STATUS shared_sort(Sorter *s, SortEntry *spare);

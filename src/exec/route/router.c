@@ -2,7 +2,7 @@
  * exec/route/router.c: from a row to its partition, level by level.
  */
 #include "base/try.h"
-#include "catalog/policy.h"
+#include "catalog/rights/policy.h"
 #include "exec/route/route.h"
 
 /* One partitioned table. */

@@ -7,7 +7,7 @@
 #include "exec/runtime/filter.h"
 
 #include "base/try.h"
-#include "exec/scan_reads.h"
+#include "exec/scan/scan_reads.h"
 
 enum {
     PAGES_MIN = 8, /* a smaller table is filtered in less time than this takes */

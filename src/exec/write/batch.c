@@ -4,9 +4,9 @@
 #include "exec/write/batch.h"
 
 #include "base/try.h"
-#include "catalog/publication.h"
+#include "catalog/objects/publication.h"
 #include "exec/route/route.h"
-#include "exec/scan.h"
+#include "exec/scan/scan.h"
 #include "exec/shard/placed_rows.h"
 #include "txn/deferred.h"
 

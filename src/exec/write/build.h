@@ -5,7 +5,7 @@
 #define RDB_EXEC_WRITE_BUILD_H
 
 #include "exec/method/postings.h"
-#include "exec/sorter.h"
+#include "exec/sort/sorter.h"
 #include "exec/write/writer.h"
 
 enum {

@@ -14,7 +14,7 @@
 #include "base/try.h"
 #include "exec/route/route.h"
 #include "exec/write/merge_when.h"
-#include "exec/scan.h"
+#include "exec/scan/scan.h"
 
 enum { STRINGS_BYTES = 1024 };
 

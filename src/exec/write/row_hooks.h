@@ -8,7 +8,7 @@
 #ifndef RDB_EXEC_ROW_HOOKS_H
 #define RDB_EXEC_ROW_HOOKS_H
 
-#include "catalog/trigger.h"
+#include "catalog/objects/trigger.h"
 #include "exec/exec.h"
 
 /* A change of one row, or what a statement does as a whole. */

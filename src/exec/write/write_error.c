@@ -5,7 +5,7 @@
  * (for want of memory, say) costs the DETAIL and not the error.
  */
 #include "catalog/index_state.h"
-#include "catalog/policy.h"
+#include "catalog/rights/policy.h"
 #include "exec/write/writer.h"
 
 enum { FIELD_BYTES_MAX = 64 }; /* of each value in "Failing row contains", as PostgreSQL cuts them */

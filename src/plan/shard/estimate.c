@@ -5,7 +5,7 @@
  */
 #include <math.h>
 
-#include "plan/join.h"
+#include "plan/join/join.h"
 #include "plan/shard/cutter.h"
 
 enum {

@@ -1,7 +1,7 @@
 /*
  * plan/shard/explain_remote.c: what EXPLAIN says of where a fragment runs.
  */
-#include "plan/explain_int.h"
+#include "plan/explain/explain_int.h"
 #include "plan/shard/remote_plan.h"
 
 static void put_property(Explain *x, const char *label, const StrBuf *text)

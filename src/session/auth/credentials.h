@@ -7,7 +7,7 @@
 
 #include "auth/bans.h"
 #include "auth/hash_gate.h"
-#include "catalog/credentials.h"
+#include "catalog/rights/credentials.h"
 #include "session/engine/engine.h"
 
 /* Rises when a transaction commits that may have changed a role or database, or that has revoked a token. */

@@ -13,9 +13,9 @@
  *
  * F1 holds while the key's triggers fire. Whether they do is decided when the row is written, as in PostgreSQL.
  */
-#include "catalog/policy.h"
+#include "catalog/rights/policy.h"
 #include "catalog/shard/placement.h"
-#include "catalog/trigger.h"
+#include "catalog/objects/trigger.h"
 #include "os/thread.h"
 #include "session/core.h"
 #include "session/shard/write/write.h"

@@ -5,7 +5,7 @@
 
 #include "base/metrics_text.h"
 #include "base/try.h"
-#include "catalog/credentials.h"
+#include "catalog/rights/credentials.h"
 #include "os/process.h"
 #include "session/engine/engine_int.h"
 #include "session/replica/engine_cluster.h"

@@ -4,7 +4,7 @@
 #include "session/engine/engine_int.h"
 #include "session/projection/projection.h"
 #include "session/shard/move/partitioner.h"
-#include "txn/freeze.h"
+#include "txn/freeze/freeze.h"
 
 enum { ARENA_BYTES = 64 * 1024 };
 

@@ -35,7 +35,7 @@
 #include "settings/value.h"
 #include "storage/damage.h"
 #include "sysinfo/sysinfo.h"
-#include "txn/freeze.h"
+#include "txn/freeze/freeze.h"
 
 static const char secret_name[] = "rustdb.secret";
 

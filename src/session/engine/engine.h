@@ -93,7 +93,7 @@ enum { ENGINE_RECORD_BYTES = 2048 };
 typedef struct EngineLogin {
     uint32_t role; /* its OID */
     bool role_exists, may_login, superuser, expired;
-    int64_t valid_until_us; /* these two as in CatAccount (catalog/credentials.h) */
+    int64_t valid_until_us; /* these two as in CatAccount (catalog/rights/credentials.h) */
     uint64_t password_stamp;
     char record[ENGINE_RECORD_BYTES + 1]; /* password record (auth/password.h), "" = none */
     bool database_exists, database_allows;

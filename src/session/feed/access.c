@@ -5,7 +5,7 @@
  * whose only row consists of the query's parameters (BindGiven.is_row), so a change is visible if it returns a row.
  */
 #include "bind/walk.h"
-#include "catalog/policy.h"
+#include "catalog/rights/policy.h"
 #include "catalog/shard/whole.h"
 #include "feed/format.h"
 #include "session/core.h"

@@ -3,7 +3,7 @@
  */
 #include "session/feed/subscriber.h"
 
-#include "catalog/role_rights.h"
+#include "catalog/rights/role_rights.h"
 #include "session/core.h"
 
 #define FEED_STATEMENT "SELECT * FROM rustdb_changes($1)"

@@ -2,7 +2,7 @@
  * session/logical/decoder.c: drives an output plugin from a reader of the event store, and checks rights (see decoder.h).
  */
 #include "base/try.h"
-#include "catalog/publication.h"
+#include "catalog/objects/publication.h"
 #include "session/feed/feeds.h"
 #include "session/logical/plugin.h"
 #include "settings/value.h"

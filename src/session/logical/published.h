@@ -7,7 +7,7 @@
 #ifndef RDB_SESSION_LOGICAL_PUBLISHED_H
 #define RDB_SESSION_LOGICAL_PUBLISHED_H
 
-#include "catalog/publication.h"
+#include "catalog/objects/publication.h"
 #include "feed/feed.h"
 
 typedef struct PublishedColumn {

@@ -5,7 +5,7 @@
 
 #include "base/try.h"
 #include "bind/stored/row_condition.h"
-#include "catalog/collation.h"
+#include "catalog/objects/collation.h"
 #include "session/frame_statement.h"
 
 enum { ARENA_BYTES = 1024 };

@@ -7,7 +7,7 @@
  */
 #include "bind/hierarchy.h"
 #include "catalog/shard/placement.h"
-#include "exec/past.h"
+#include "exec/scan/past.h"
 #include "feed/format.h"
 #include "feed/reader.h"
 #include "session/core.h"

@@ -4,7 +4,7 @@
 #ifndef RDB_SESSION_PROJECTION_INT_H
 #define RDB_SESSION_PROJECTION_INT_H
 
-#include "catalog/projection.h"
+#include "catalog/objects/projection.h"
 #include "session/core.h"
 #include "session/delta/delta.h"
 #include "session/feed/feeds.h"

@@ -6,7 +6,7 @@
  */
 #include "base/rng.h"
 #include "bind/routine/routine.h"
-#include "catalog/routine.h"
+#include "catalog/objects/routine.h"
 #include "session/routine/routine_int.h"
 #include "types/range/range.h"
 

@@ -4,7 +4,7 @@
  * A routine runs in the session that Ctx.session names. Purge, constant folding and `rustdb check` have none: there the
  * call fails, and they do without its value.
  */
-#include "catalog/role_rights.h"
+#include "catalog/rights/role_rights.h"
 #include "os/thread.h"
 #include "session/routine/routine_int.h"
 #include "types/array/record.h"

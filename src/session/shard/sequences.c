@@ -13,7 +13,7 @@
 #include "session/shard/sequences.h"
 
 #include "catalog/other_database.h"
-#include "catalog/sequence_range.h"
+#include "catalog/objects/sequence_range.h"
 #include "catalog/shard/oid_tape.h"
 #include "session/core.h"
 

@@ -5,7 +5,7 @@
 
 #include <stdio.h>
 
-#include "catalog/routine.h"
+#include "catalog/objects/routine.h"
 #include "session/core.h"
 #include "session/routine.h"
 #include "sysinfo/identify.h"

@@ -4,7 +4,7 @@
 #ifndef RDB_SYSINFO_KEYS_KEYS_H
 #define RDB_SYSINFO_KEYS_KEYS_H
 
-#include "catalog/named_key.h"
+#include "catalog/rights/named_key.h"
 #include "sysinfo/sysinfo_int.h"
 
 extern const SysList sys_manage_keys_list; /* manage.c */

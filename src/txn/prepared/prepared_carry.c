@@ -8,9 +8,9 @@
 #include <stdlib.h>
 
 #include "base/try.h"
-#include "txn/damaged.h"
+#include "txn/repair/damaged.h"
 #include "txn/prepared/prepared_int.h"
-#include "txn/versions_spill.h"
+#include "txn/undo/versions_spill.h"
 
 enum { PLACES_PER_RECORD = 128 };
 STATIC_ASSERT(sizeof(LockPlace) == 24, "the body of WAL_TXN_CARRIED is an array of them");

@@ -5,9 +5,9 @@
  * their locks come with the promotion.
  */
 #include "base/try.h"
-#include "txn/damaged.h"
+#include "txn/repair/damaged.h"
 #include "txn/prepared/prepared_int.h"
-#include "txn/versions_spill.h"
+#include "txn/undo/versions_spill.h"
 
 /* ---- replay ---- */
 

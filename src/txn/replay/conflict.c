@@ -6,7 +6,7 @@
  * make conflicts rare it also counts the followers' oldest snapshot as one of its own.
  */
 #include "base/planted.h"
-#include "txn/purge.h"
+#include "txn/purge/purge.h"
 #include "txn/replay/replay_int.h"
 
 enum { READERS_LOOK_US = 2000, GRACE_LOOK_US = 100 };

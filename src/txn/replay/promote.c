@@ -6,7 +6,7 @@
  * the version chains already, so readers and writers can work beside their rollback.
  */
 #include "txn/prepared/prepared_int.h"
-#include "txn/purge.h"
+#include "txn/purge/purge.h"
 #include "txn/replay/replay_int.h"
 
 enum { INTERRUPT_LOOK_US = 10000 };

@@ -5,9 +5,9 @@
  * A record's undo is pushed, or popped, before the page is latched. Nobody finds it before it is linked under the latch (X2).
  */
 #include "access/piece.h"
-#include "txn/damaged.h"
+#include "txn/repair/damaged.h"
 #include "txn/replay/replay_int.h"
-#include "txn/versions_spill.h"
+#include "txn/undo/versions_spill.h"
 
 enum {
     TABLES_MAX = 4096, /* handles that are kept open for hints */

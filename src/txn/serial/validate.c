@@ -12,7 +12,7 @@
 #include "base/planted.h"
 #include "base/try.h"
 #include "txn/serial/read_set.h"
-#include "txn/versions_spill.h"
+#include "txn/undo/versions_spill.h"
 
 enum {
     ROUNDS_MAX = 4,     /* of validation without the mutex */

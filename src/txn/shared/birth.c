@@ -5,7 +5,7 @@
 
 #include "base/try.h"
 #include "txn/txn_int.h"
-#include "txn/versions_spill.h"
+#include "txn/undo/versions_spill.h"
 
 /* Inside an epoch, with the page latched. A record that has been purged was older than all snapshots. */
 static Status find_insert(Ctx *cx, Txn *t, UndoPtr ptr, Ts *out_birth)

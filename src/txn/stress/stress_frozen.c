@@ -7,7 +7,7 @@
 #include "txn/stress/stress_int.h"
 
 #include "base/try.h"
-#include "txn/freeze.h"
+#include "txn/freeze/freeze.h"
 
 static bool freezes(const Stress *s)
 {

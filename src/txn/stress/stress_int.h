@@ -5,7 +5,7 @@
 #define RDB_TXN_STRESS_INT_H
 
 #include "base/rng.h"
-#include "txn/freeze.h"
+#include "txn/freeze/freeze.h"
 #include "txn/stress/stress.h"
 #include "txn/txn_int.h"
 

@@ -5,7 +5,7 @@
  */
 #include "txn/snapshot.h"
 #include "txn/stress/stress_int.h"
-#include "txn/dead_ranges.h"
+#include "txn/purge/dead_ranges.h"
 
 /* ---- what must be seen ---- */
 

@@ -7,7 +7,7 @@
 
 #include "access/btree.h"
 #include "base/rng.h"
-#include "os/simdisk.h"
+#include "os/sim/simdisk.h"
 
 /* Aborts with file, line and the error's text: for what must not fail in a test. */
 #define OK(cx, call) bt_expect_ok((call), (cx)->err, #call, __FILE__, __LINE__)

@@ -19,8 +19,8 @@
 
 #include "btree_model.h"
 #include "base/str.h"
-#include "os/sched.h"
-#include "os/simdisk.h"
+#include "os/sim/sched.h"
+#include "os/sim/simdisk.h"
 #include "os/thread.h"
 
 enum { THREADS = 3, STEPS = 260, OPS_MAX = THREADS * STEPS * 2 };

@@ -16,7 +16,7 @@
 
 #include "btree_model.h"
 #include "base/str.h"
-#include "os/sched.h"
+#include "os/sim/sched.h"
 #include "os/thread.h"
 
 enum { THREADS = 4, KEYS_EACH = 4000 };

@@ -7,7 +7,7 @@
 #include "access/long_value.h"
 #include "access/overflow_int.h"
 #include "access/piece.h"
-#include "os/simdisk.h"
+#include "os/sim/simdisk.h"
 #include "os/thread.h"
 
 enum { ROWS_MAX = 20000 };

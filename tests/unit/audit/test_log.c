@@ -11,7 +11,7 @@
 
 #include "audit/audit.h"
 #include "audit/reader.h"
-#include "os/simdisk.h"
+#include "os/sim/simdisk.h"
 #include "os/thread.h"
 
 #define OK(call) assert_int_equal((call), ST_OK)

@@ -12,7 +12,7 @@
 #include "backup/tar.h"
 #include "backup/unpack.h"
 #include "backup/verify.h"
-#include "os/simdisk.h"
+#include "os/sim/simdisk.h"
 
 typedef struct Fixture {
     Budget budget;

@@ -15,7 +15,7 @@
 #include <cmocka.h>
 
 #include "catalog/catalog.h"
-#include "os/simdisk.h"
+#include "os/sim/simdisk.h"
 
 typedef struct Fixture {
     Budget disk_budget;

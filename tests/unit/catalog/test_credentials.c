@@ -3,7 +3,7 @@
  */
 #include "fixture.h"
 
-#include "catalog/credentials.h"
+#include "catalog/rights/credentials.h"
 
 static CatToken create(Fixture *f, CatView *v)
 {

@@ -3,7 +3,7 @@
  */
 #include "fixture.h"
 
-#include "catalog/sequence_range.h"
+#include "catalog/objects/sequence_range.h"
 #include "os/thread.h"
 
 static Oid create(Fixture *f, CatView *v, const char *name, int64_t increment)

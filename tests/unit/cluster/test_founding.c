@@ -12,8 +12,8 @@
 
 #include "boot/boot.h"
 #include "cluster/node.h"
-#include "os/sched.h"
-#include "os/simdisk.h"
+#include "os/sim/sched.h"
+#include "os/sim/simdisk.h"
 #include "os/thread.h"
 #include "peer/simnet.h"
 

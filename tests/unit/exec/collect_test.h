@@ -10,7 +10,7 @@
 
 #include "base/rng.h"
 #include "exec/collect.h"
-#include "os/simdisk.h"
+#include "os/sim/simdisk.h"
 
 typedef struct Run {
     Bench b;

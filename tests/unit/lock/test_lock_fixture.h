@@ -19,7 +19,7 @@
 #include <cmocka.h>
 
 #include "base/rng.h"
-#include "os/sched.h"
+#include "os/sim/sched.h"
 #include "os/thread.h"
 #include "lock/lock.h"
 

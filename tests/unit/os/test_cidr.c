@@ -7,7 +7,7 @@
 
 #include <cmocka.h>
 
-#include "os/cidr.h"
+#include "os/net/cidr.h"
 
 static NetAddr address_of(const char *text)
 {

@@ -10,7 +10,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "os/sched.h"
+#include "os/sim/sched.h"
 #include "os/thread.h"
 
 static SchedStats run(uint64_t seed, unsigned one_in, void (*fn)(void *arg), void *arg)

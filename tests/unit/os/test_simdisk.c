@@ -9,8 +9,8 @@
 #include <string.h>
 
 #include "base/rng.h"
-#include "os/sched.h"
-#include "os/simdisk.h"
+#include "os/sim/sched.h"
+#include "os/sim/simdisk.h"
 #include "os/thread.h"
 
 enum { SECTOR = 512 };

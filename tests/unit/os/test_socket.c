@@ -10,7 +10,7 @@
 #include <unistd.h>
 #include <cmocka.h>
 
-#include "os/socket.h"
+#include "os/net/socket.h"
 
 static void addresses(void **state)
 {

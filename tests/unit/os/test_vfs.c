@@ -15,8 +15,8 @@
 
 #include "base/rng.h"
 #include "os/file.h"
-#include "os/sched.h"
-#include "os/simdisk.h"
+#include "os/sim/sched.h"
+#include "os/sim/simdisk.h"
 #include "os/thread.h"
 #include "os/vfs_int.h"
 

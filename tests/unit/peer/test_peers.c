@@ -6,9 +6,9 @@
 #include <cmocka.h>
 #include <stdio.h>
 
-#include "os/sched.h"
-#include "os/simdisk.h"
-#include "os/socket.h"
+#include "os/sim/sched.h"
+#include "os/sim/simdisk.h"
+#include "os/net/socket.h"
 #include "os/thread.h"
 #include "peer/peer.h"
 #include "peer/simnet.h"

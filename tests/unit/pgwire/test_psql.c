@@ -14,7 +14,7 @@
 #include "pgwire/order.h"
 #include "pgwire/pgwire.h"
 #include "pgwire/reply.h"
-#include "os/socket.h"
+#include "os/net/socket.h"
 #include "os/thread.h"
 
 typedef struct Server {

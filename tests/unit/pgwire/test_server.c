@@ -14,7 +14,7 @@
 #include "base/rng.h"
 #include "fake_session.h"
 #include "pgwire/protocol.h"
-#include "os/socket.h"
+#include "os/net/socket.h"
 #include "os/thread.h"
 
 enum { PATIENCE_MS = 10000, ROOM = 1 << 20 };

@@ -4,7 +4,7 @@
  * With statements as arguments the program prints their plans as entries of plans.def.
  */
 #include "../bind/bind_fixture.h"
-#include "plan/explain.h"
+#include "plan/explain/explain.h"
 
 static const char *const statements[] = {
 #define TREE_CASE(s, t) s,

@@ -6,7 +6,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "os/sched.h"
+#include "os/sim/sched.h"
 #include "storage/follow/follow.h"
 
 enum { RECORD_BYTES_MAX = 8192 };

@@ -23,7 +23,7 @@
 #include <cmocka.h>
 
 #include "boot/boot.h"
-#include "os/simdisk.h"
+#include "os/sim/simdisk.h"
 #include "session/session.h"
 
 typedef struct Sql {

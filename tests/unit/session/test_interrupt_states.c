@@ -4,7 +4,7 @@
  * Everything runs under the deterministic scheduler, whose clock stands still while anybody computes. So a statement times out where a hook on
  * a sync point sleeps, and nowhere else. What needs a socket is in tests/wire/test_interrupts.py.
  */
-#include "os/sched.h"
+#include "os/sim/sched.h"
 #include "os/thread.h"
 #include "sql_fixture.h"
 

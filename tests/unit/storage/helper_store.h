@@ -5,7 +5,7 @@
 #ifndef RDB_TESTS_HELPER_STORE_H
 #define RDB_TESTS_HELPER_STORE_H
 
-#include "os/simdisk.h"
+#include "os/sim/simdisk.h"
 #include "storage/storage_int.h"
 
 enum { TEST_REDO = 60, TEST_WAL = 100, TEST_CELLS = 100 };

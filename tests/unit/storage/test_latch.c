@@ -12,7 +12,7 @@
 
 #include "base/rng.h"
 #include "helper_store.h"
-#include "os/sched.h"
+#include "os/sim/sched.h"
 
 enum { THREADS = 4 };
 

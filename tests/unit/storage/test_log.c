@@ -10,7 +10,7 @@
 #include <cmocka.h>
 
 #include "helper_store.h"
-#include "os/sched.h"
+#include "os/sim/sched.h"
 #include "storage/wal_format.h"
 
 static Lsn append(Fixture *f, uint32_t body_bytes)

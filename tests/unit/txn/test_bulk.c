@@ -3,7 +3,7 @@
  */
 #include "base/rng.h"
 #include "test_txn_fixture.h"
-#include "txn/dead_ranges.h"
+#include "txn/purge/dead_ranges.h"
 #include "txn/deferred.h"
 #include "txn/give_up.h"
 #include "txn/txn_int.h"

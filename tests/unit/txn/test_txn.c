@@ -2,7 +2,7 @@
  * Transactions over one table with one index, on the simulated disk: what each snapshot sees, what waits, what rollback
  * restores, what purge takes away, what recovery finds.
  */
-#include "os/sched.h"
+#include "os/sim/sched.h"
 #include "test_txn_fixture.h"
 
 static void snapshots_see_what_was_committed(void **state)

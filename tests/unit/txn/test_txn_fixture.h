@@ -14,7 +14,7 @@
 
 #include <cmocka.h>
 
-#include "os/simdisk.h"
+#include "os/sim/simdisk.h"
 #include "os/thread.h"
 #include "txn/next.h"
 

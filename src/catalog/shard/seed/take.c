@@ -3,9 +3,9 @@
  *
  * The catalog tables of template1 and postgres keep their storage, because the engine and its followers have them open.
  */
-#include "catalog/collation.h"
+#include "catalog/objects/collation.h"
 #include "catalog/database_copy.h"
-#include "catalog/publication.h"
+#include "catalog/objects/publication.h"
 #include "catalog/shard/seed/seed_int.h"
 
 enum { COUNTER_SEEDING = 2 }; /* the row of rdb_counter that has the newest attempt */

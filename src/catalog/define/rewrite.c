@@ -1,0 +1,143 @@
+/*
+ * catalog/define/rewrite.c: new storage for tables and indexes that exist: TRUNCATE, and rewrites of all rows; new types for columns.
+ *
+ * Key idea: old and new storage are different objects, and rdb_storage says in the transaction which one it is. So a rollback, or a crash, leaves
+ * the old one as it was, and the commit frees it. Who holds a CatRelation from before still reads the old rows.
+ */
+#include "catalog/catalog_int.h"
+#include "catalog/index_state.h"
+#include "catalog/statistics/joint_statistics.h"
+#include "catalog/shard/oid_tape.h"
+#include "catalog/shard/placement_int.h"
+
+/* ---- storage ---- */
+
+/* PostgreSQL's number of the file, which tells clients that the storage is another one. */
+static STATUS new_filenode(Ctx *cx, CatView *v, Oid oid)
+{
+    const HeapValue key = cat_oid(oid);
+    CatRow row = {0};
+    Oid node = 0;
+    Status st = v->oid_tape != NULL ? cat_find_one(cx, v, pg_class_oid_index, &key, 1, &row) : ST_OK;
+    if (st == ST_OK) { /* one statement may renew temporary and permanent tables */
+        const bool is_temporary = row.values != NULL && row.values[pg_class_relpersistence].u8 == 't';
+        st = is_temporary ? catalog_new_oid(cx, v->catalog, &node) : catalog_draw_oid(cx, v, &node);
+    }
+    return st == ST_OK ? class_update(cx, v, oid, pg_class_relfilenode, cat_oid(node)) : st;
+}
+
+static STATUS swap_index(Ctx *cx, CatView *v, const CatIndex *x)
+{
+    StorageRow old;
+    BTreeRef ref;
+    Status st = storage_find(cx, v, v->database, x->oid, &old);
+    if (st == ST_OK) {
+        st = txn_create_index(cx, v->txn, &ref);
+    }
+    if (st == ST_OK) {
+        CatStorage s = {ref.object, ref.root};
+        st = storage_replace(cx, v, &old, &s, TS_NONE, NULL);
+    }
+    if (st == ST_OK) {
+        st = new_filenode(cx, v, x->oid);
+    }
+    return st == ST_OK ? txn_drop_object(cx, v->txn, old.storage.object) : st;
+}
+
+/* `shape` NULL: as it was. */
+static STATUS swap_table(Ctx *cx, CatView *v, const CatRelation *rel, const Shape *shape)
+{
+    StorageRow old;
+    CatStorage s = {.root = PAGE_NONE};
+    Status st = cat_changed_relation(cx, v, rel->oid);
+    if (st == ST_OK) {
+        st = storage_find(cx, v, v->database, rel->oid, &old);
+    }
+    if (st == ST_OK) {
+        st = txn_create_table(cx, v->txn, &s.object);
+    }
+    if (st == ST_OK) {
+        st = storage_replace(cx, v, &old, &s, TS_NONE, shape != NULL ? shape : &old.shape);
+    }
+    if (st == ST_OK) {
+        st = new_filenode(cx, v, rel->oid);
+    }
+    if (st == ST_OK) {
+        st = txn_drop_object(cx, v->txn, old.storage.object);
+    }
+    for (unsigned i = 0; st == ST_OK && i < rel->n_indexes; i++) {
+        st = swap_index(cx, v, &rel->indexes[i]);
+    }
+    return st;
+}
+
+STATUS catalog_truncate(Ctx *cx, CatView *v, Oid oid)
+{
+    CatRelation *rel;
+    Status st = catalog_relation(cx, v, oid, &rel);
+    if (st == ST_OK) {
+        st = swap_table(cx, v, rel, NULL);
+        for (unsigned i = 0; st == ST_OK && i < rel->n_indexes; i++) {
+            const CatIndex *x = &rel->indexes[i];
+            /* No index of an empty table lacks a row; but as in PostgreSQL, uniqueness is not switched on in passing. */
+            st = x->valid || x->unique ? ST_OK : catalog_set_index_state(cx, v, oid, x->oid, CAT_INDEX_VALID);
+        }
+        catalog_release(rel);
+    }
+    return st;
+}
+
+/* One layout, of the columns as they are now: nothing is filled in, and a dropped column takes a byte of NULL. */
+STATUS catalog_renew_storage(Ctx *cx, CatView *v, Oid oid)
+{
+    CatRelation *rel;
+    uint32_t id = 1;
+    Status st = catalog_relation(cx, v, oid, &rel);
+    if (st != ST_OK) {
+        return st;
+    }
+    Shape shape = {.n_columns = rel->n_columns,
+                   .columns = ARENA_ARRAY(cx->arena, ShapeColumn, rel->n_columns + 1u),
+                   .n_layouts = 1,
+                   .layout_ids = &id,
+                   .layout_columns = &rel->n_columns};
+    for (unsigned i = 0; shape.columns != NULL && i < rel->n_columns; i++) {
+        const CatColumn *c = &rel->columns[i];
+        shape.columns[i] = (ShapeColumn){.attnum = c->attnum,
+                                         .width = c->dropped ? HEAP_W1 : (uint8_t)width_of_phys(c->value_type.phys),
+                                         .fill = heap_null()};
+    }
+    st = shape.columns != NULL ? swap_table(cx, v, rel, &shape) : ctx_nomem(cx, rel->n_columns * sizeof(ShapeColumn));
+    catalog_release(rel);
+    return st;
+}
+
+/* ---- indexes that are marked ---- */
+
+STATUS catalog_flag_index(Ctx *cx, CatView *v, const CatRelation *table, unsigned column, Oid index)
+{
+    Status st = cat_changed_relation(cx, v, table->oid);
+    for (unsigned i = 0; st == ST_OK && i < table->n_indexes; i++) {
+        const CatIndex *x = &table->indexes[i];
+        const CatSet set = {column, cat_bool(x->oid == index)};
+        st = index_set(cx, v, x->oid, &set, 1);
+    }
+    return st;
+}
+
+/* ---- types of columns ---- */
+
+STATUS catalog_set_column_type(Ctx *cx, CatView *v, Oid table, int16_t attnum, const CatColumnNew *c)
+{
+    ValueType t;
+    const HeapValue key[] = {cat_oid(table), cat_int2(attnum)};
+    Status st = placement_keep_key(cx, v, table, attnum, "alter the type of");
+    st = st == ST_OK ? column_value_type(cx, v, c, &t) : st;
+    if (st == ST_OK) {
+        st = attribute_retype(cx, v, table, attnum, &t);
+    }
+    if (st == ST_OK) {
+        st = catalog_forget_joint_column(cx, v, table, attnum);
+    }
+    return st == ST_OK ? delete_where(cx, v, pg_statistic_relid_att_inh_index, key, ARRAY_LEN(key)) : st;
+}

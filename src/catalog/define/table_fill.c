@@ -1,0 +1,151 @@
+/*
+ * catalog/define/table_fill.c: fills a new catalog table that nobody else sees yet: rows go in by the page, and each index is built from its
+ * sorted keys when the last row is in.
+ */
+#include "catalog/catalog_int.h"
+
+#include <stdlib.h>
+
+enum { FILL_ROWS = 128 };
+
+typedef VEC(BTreeEntry) Entries;
+
+struct TableFill {
+    Catalog *catalog;
+    Txn *txn;
+    CatTable *table;
+    CatTableNo no;
+    const HeapValue *rows[FILL_ROWS];
+    uint32_t n;
+    Arena row_bytes; /* of `rows` */
+    Arena key_bytes; /* of `entries` */
+    StrBuf key;
+    Entries entries[CAT_TABLE_INDEXES_MAX];
+};
+
+STATUS fill_new(Ctx *cx, Catalog *c, Txn *t, CatTable *table, CatTableNo no, TableFill **out)
+{
+    TableFill *f = mem_alloc0(cx->budget, sizeof *f);
+    *out = f;
+    if (f == NULL) {
+        return ctx_nomem(cx, sizeof *f);
+    }
+    f->catalog = c;
+    f->txn = t;
+    f->table = table;
+    f->no = no;
+    arena_init(&f->row_bytes, cx->budget, PAGE_BYTES);
+    arena_init(&f->key_bytes, cx->budget, PAGE_BYTES);
+    strbuf_init(&f->key, cx->budget);
+    for (unsigned x = 0; x < ARRAY_LEN(f->entries); x++) {
+        f->entries[x].budget = cx->budget;
+    }
+    return ST_OK;
+}
+
+void fill_free(Ctx *cx, TableFill *f)
+{
+    if (f == NULL) {
+        return;
+    }
+    for (unsigned x = 0; x < ARRAY_LEN(f->entries); x++) {
+        VEC_DONE(&f->entries[x]);
+    }
+    strbuf_done(&f->key);
+    arena_done(&f->key_bytes);
+    arena_done(&f->row_bytes);
+    mem_free(cx->budget, f, sizeof *f);
+}
+
+static STATUS add_entries(Ctx *cx, TableFill *f, const HeapValue *row, Tid tid)
+{
+    const CatShape *s = &f->catalog->shapes[f->no];
+    for (unsigned x = 0; x < f->catalog->indexes[f->no].n; x++) {
+        const CatIndexDef *d = &cat_index_defs[f->catalog->indexes[f->no].first + x];
+        strbuf_reset(&f->key);
+        for (unsigned k = 0; k < d->n_keys; k++) {
+            cat_key_append(&s->keys[x][k], &row[s->keys[x][k].physical], &f->key);
+        }
+        const uint8_t *bytes = f->key.failed ? NULL : arena_copy(&f->key_bytes, f->key.p, f->key.len);
+        const BTreeEntry e = {.key = {bytes, (uint32_t)f->key.len}, .tid = tid};
+        if (bytes == NULL || !VEC_PUSH(&f->entries[x], e)) {
+            return ctx_nomem(cx, f->key.len);
+        }
+    }
+    return ST_OK;
+}
+
+static STATUS write_rows(Ctx *cx, TableFill *f)
+{
+    Tid tids[FILL_ROWS];
+    ArenaMark mark = arena_mark(cx->arena);
+    Status st = txn_insert_many(cx, f->txn, f->table->heap, &f->catalog->shapes[f->no].shape, f->rows, f->n, tids);
+    arena_rewind(cx->arena, mark);
+    for (uint32_t i = 0; st == ST_OK && i < f->n; i++) {
+        st = add_entries(cx, f, f->rows[i], tids[i]);
+    }
+    f->n = 0;
+    arena_reset(&f->row_bytes);
+    return st;
+}
+
+STATUS fill_add(Ctx *cx, TableFill *f, const HeapValue *values)
+{
+    unsigned n = f->catalog->columns[f->no].n;
+    HeapValue *row = arena_copy(&f->row_bytes, values, n * sizeof *row);
+    if (row == NULL) {
+        return ctx_nomem(cx, n * sizeof *row);
+    }
+    for (unsigned i = 0; i < n; i++) {
+        ASSERT(row[i].state != HEAP_NULL || !cat_column_defs[f->catalog->columns[f->no].first + i].not_null);
+        if (f->catalog->shapes[f->no].columns[i].width != HEAP_STRING || row[i].state == HEAP_NULL ||
+            row[i].view.len <= HEAP_VIEW_INLINE) {
+            continue;
+        }
+        const char *p = arena_copy(&f->row_bytes, row[i].view.ptr, row[i].view.len);
+        if (p == NULL) {
+            return ctx_nomem(cx, row[i].view.len);
+        }
+        row[i].view = heap_view(p, row[i].view.len);
+    }
+    f->rows[f->n++] = row;
+    return f->n == FILL_ROWS ? write_rows(cx, f) : ST_OK;
+}
+
+static int by_key(const void *a, const void *b)
+{
+    const BTreeEntry *x = a, *y = b;
+    int c = str_cmp((Str){(const char *)x->key.p, x->key.len}, (Str){(const char *)y->key.p, y->key.len});
+    return c != 0 ? c : (x->tid.v > y->tid.v) - (x->tid.v < y->tid.v);
+}
+
+typedef struct Sorted {
+    const Entries *entries;
+    size_t at;
+} Sorted;
+
+static Status next_entry(void *arg, Ctx *cx, BTreeEntry *out)
+{
+    Sorted *s = arg;
+    (void)cx;
+    if (s->at == s->entries->n) {
+        return ST_END;
+    }
+    *out = s->entries->v[s->at++];
+    return ST_OK;
+}
+
+STATUS fill_finish(Ctx *cx, TableFill *f)
+{
+    Status st = f->n > 0 ? write_rows(cx, f) : ST_OK;
+    for (unsigned x = 0; st == ST_OK && x < f->catalog->indexes[f->no].n; x++) {
+        Entries *e = &f->entries[x];
+        Sorted s = {.entries = e};
+        BTreeBuilt built;
+        if (e->n > 1) {
+            qsort(e->v, e->n, sizeof *e->v, by_key);
+        }
+        st = btree_build(cx, f->table->index[x], next_entry, &s, &built);
+    }
+    return st;
+}

@@ -1,0 +1,19 @@
+/*
+ * catalog/objects/extension.h: the catalog rows of a built-in extension's objects (types/extensions/extension.h).
+ */
+#ifndef RDB_CATALOG_EXTENSION_H
+#define RDB_CATALOG_EXTENSION_H
+
+#include "catalog/catalog.h"
+#include "types/extensions/extension.h"
+
+/*
+ * Writes the objects into the schema, as members of the row `oid` of pg_extension. The first superuser owns them. Fails
+ * with 42710 (duplicate_object) or 42723 (duplicate_function) if one of their names is taken.
+ */
+STATUS catalog_add_extension_members(Ctx *cx, CatView *v, const Extension *x, Oid oid, Oid schema);
+
+/* The row of pg_ts_dict with this name; 0 = none. Schema 0: along the search path. */
+STATUS catalog_dictionary_oid(Ctx *cx, CatView *v, Oid schema, Str name, Oid *out_oid);
+
+#endif

@@ -1,0 +1,59 @@
+/*
+ * catalog/objects/large_object.h: large objects, stored as PostgreSQL stores them: a row of pg_largeobject_metadata, and rows of
+ * pg_largeobject with up to LARGE_PAGE_BYTES each. Missing pages and their missing ends read as zeros.
+ *
+ * Nothing here checks privileges. Functions that write see the newest committed state, as all writes to catalogs do.
+ */
+#ifndef RDB_CATALOG_LARGE_OBJECT_H
+#define RDB_CATALOG_LARGE_OBJECT_H
+
+#include "catalog/catalog.h"
+
+enum { CLASS_LARGE_OBJECT = 2613, LARGE_PAGE_BYTES = 2048 };
+#define LARGE_OBJECT_BYTES_MAX ((int64_t)INT32_MAX * LARGE_PAGE_BYTES)
+
+/* An open large object. */
+typedef struct LargeObject {
+    Oid oid; /* 0 = a free descriptor */
+    bool writes;
+    bool has_view; /* it reads by `view`, as the statement that opened it does; otherwise the newest state */
+    TxnView view;
+    int64_t offset;
+    uint32_t savepoint; /* the first that was made after it was opened; 0 = none yet */
+} LargeObject;
+
+/* Makes an empty object of the view's role. *io_oid 0: chooses one. Fails with 23505 if the OID is taken. */
+STATUS large_object_create(Ctx *cx, CatView *v, Oid *io_oid);
+STATUS large_object_lock(Ctx *cx, CatView *v, Oid oid, LockMode mode);
+/* Removes the contents and the row of metadata of a locked object. */
+STATUS large_object_remove(Ctx *cx, CatView *v, Oid oid);
+
+/*
+ * Opens an object and gives its row of metadata. Fails with 42704 (undefined_object). What was opened is closed by
+ * large_object_close or by the end of the transaction. Nobody removes an object that was opened for writing until then.
+ */
+STATUS large_object_open(Ctx *cx, CatView *v, Oid oid, bool writes, LargeObject *out_object, CatRow *out_metadata);
+void large_object_close(CatView *v, LargeObject *o);
+
+STATUS large_object_size(Ctx *cx, CatView *v, const LargeObject *o, int64_t *out_size);
+/* Fills `out` from the offset on, and advances it. The caller has made sure that the object is long enough. */
+STATUS large_object_read(Ctx *cx, CatView *v, LargeObject *o, char *out, size_t len);
+/* These fail with 22023 (invalid_parameter_value) beyond LARGE_OBJECT_BYTES_MAX. */
+STATUS large_object_write(Ctx *cx, CatView *v, LargeObject *o, Str bytes);
+STATUS large_object_truncate(Ctx *cx, CatView *v, Oid oid, int64_t size);
+
+/* ---- descriptors of the transaction ---- */
+
+/* Takes over an open object under the lowest free number. */
+STATUS large_object_keep(Ctx *cx, CatView *v, const LargeObject *o, int32_t *out_descriptor);
+/* NULL if there is no such descriptor. Valid until the next large_object_keep. */
+LargeObject *large_object_of(CatView *v, int32_t descriptor);
+/*
+ * A rollback to a savepoint closes the descriptors opened since: their locks are gone, and their OIDs may come to name
+ * other objects. The numbers of savepoints are above 0 and grow.
+ */
+void large_objects_savepoint(CatView *v, uint32_t savepoint);
+void large_objects_back_to(CatView *v, uint32_t savepoint);
+void large_objects_forget(CatView *v); /* at the end of the transaction */
+
+#endif

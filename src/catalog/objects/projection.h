@@ -1,0 +1,49 @@
+/*
+ * catalog/objects/projection.h: what is stored of an incremental materialized view beside its rows, in rdb_projection and
+ * rdb_projection_state. No SQL reaches either table. session/projection/README.md tells what the values mean.
+ */
+#ifndef RDB_CATALOG_PROJECTION_H
+#define RDB_CATALOG_PROJECTION_H
+
+#include "catalog/catalog.h"
+
+typedef struct CatProjection {
+    Oid view;          /* 0: the relation is no projection */
+    Lsn position;      /* up to which its rows have all commits */
+    uint64_t consumer; /* the token of the consumer that has held its events since then; 0 = none */
+    uint64_t stamp;    /* of the query and the storage that the state belongs to; 0: there is no valid state */
+    TxnId filler;      /* the transaction that computed all rows last, */
+    Lsn filled_at;     /* and the end of the log at that moment */
+    Str error;         /* why it has stopped; p NULL: it has not. In cx->arena */
+} CatProjection;
+
+STATUS catalog_projection(Ctx *cx, CatView *v, Oid view, CatProjection *out_projection);
+/* The same by the statement's snapshot, so that it belongs to the rows of the view that the statement sees. */
+STATUS catalog_projection_seen(Ctx *cx, CatView *v, Oid view, CatProjection *out_projection);
+/* The OIDs of all projections of the database, ascending, in cx->arena. */
+STATUS catalog_projections(Ctx *cx, CatView *v, const Oid **out_views, uint32_t *out_n);
+STATUS catalog_set_projection(Ctx *cx, CatView *v, const CatProjection *projection);
+/* With its state. Does nothing for a relation that is no projection. */
+STATUS catalog_drop_projection(Ctx *cx, CatView *v, Oid view);
+
+/* ---- state: entries by section, key and place. Keys may have any length. What is read lies in cx->arena ---- */
+
+typedef struct CatStateKey {
+    Oid view;
+    uint8_t section;
+    Str key;
+} CatStateKey;
+
+/* An entry with the place 0. out_data->p NULL: there is none. */
+STATUS catalog_state_get(Ctx *cx, CatView *v, const CatStateKey *key, Str *out_data);
+STATUS catalog_state_put(Ctx *cx, CatView *v, const CatStateKey *key, Str data); /* data.p NULL removes it */
+STATUS catalog_state_each(Ctx *cx, CatView *v, Oid view, uint8_t section, Status (*fn)(void *arg, Str data), void *arg);
+
+/* Entries without data, of which one key may have many. */
+STATUS catalog_state_add_place(Ctx *cx, CatView *v, const CatStateKey *key, uint64_t place);
+/* Removes n entries of the key and gives their places. ST_RETRY, with no error set: it has fewer. */
+STATUS catalog_state_take_places(Ctx *cx, CatView *v, const CatStateKey *key, uint32_t n, uint64_t *out_places);
+
+STATUS catalog_state_clear(Ctx *cx, CatView *v, Oid view);
+
+#endif

@@ -1,0 +1,19 @@
+/*
+ * catalog/objects/range_type.h: the rows of a range type that a user defines.
+ */
+#ifndef RDB_CATALOG_RANGE_TYPE_H
+#define RDB_CATALOG_RANGE_TYPE_H
+
+#include "catalog/catalog.h"
+
+typedef struct CatRangeNew {
+    Oid schema, multirange_schema;
+    Str name, multirange_name;
+    Oid subtype; /* one that user_range_type knows */
+    Oid collation, opclass, subtype_diff;
+} CatRangeNew;
+
+/* The range type, its multirange type, the types of their arrays, and the row of pg_range. 42710, 54000. */
+STATUS catalog_create_range(Ctx *cx, CatView *v, const CatRangeNew *range, Oid *out_oid);
+
+#endif

@@ -1,0 +1,429 @@
+/*
+ * catalog/objects/view.c: the engine's Catalog and the views of transactions on it: open, databases, begin, commit, abort, OIDs.
+ */
+#include "base/try.h"
+#include "catalog/catalog_int.h"
+#include "catalog/objects/collation.h"
+#include "catalog/objects/large_object.h"
+#include "catalog/prepared.h"
+#include "catalog/shard/whole.h"
+#include "types/extensions/extension.h"
+#include "txn/give_up.h"
+
+enum { OID_BATCH = 256, COUNTER_OID = 1 };
+
+STATUS catalog_new(Budget *budget, Vfs *vfs, Error *err, Catalog **out_catalog)
+{
+    Catalog *c = mem_alloc0(budget, sizeof *c);
+    if (c == NULL) {
+        return err_set(err, ST_OUT_OF_MEMORY, NULL);
+    }
+    c->budget = budget;
+    c->vfs = vfs;
+    cache_init(c);
+    mutex_init(&c->databases_mutex, RANK_LEAF);
+    mutex_init(&c->oid_mutex, RANK_CATALOG_CACHE);
+    mutex_init(&c->sequences_mutex, RANK_CATALOG_CACHE);
+    u64map_init(&c->sequences, budget);
+    c->sequences_trim_at = 1024;
+    u64map_init(&c->databases, budget);
+    u64map_init(&c->collator_of, budget);
+    c->collators = collator_set_new(budget);
+    Status st = c->collators != NULL ? epoch_new(budget, err, &c->epoch) : err_set(err, ST_OUT_OF_MEMORY, NULL);
+    if (st == ST_OK) {
+        st = shapes_init(c, err);
+    }
+    if (st != ST_OK) {
+        catalog_free(c);
+        return st;
+    }
+    *out_catalog = c;
+    return ST_OK;
+}
+
+/*
+ * Lets go of everything that rests on the store: the last thing that txn_close does above it, because until then purge may
+ * ask for tables.
+ */
+void catalog_close(Catalog *c)
+{
+    size_t cursor = 0;
+    uint64_t oid, db;
+    atomic_store_explicit(&c->ready, false, memory_order_release);
+    purge_forget(c);
+    epoch_free(c->epoch); /* runs what was retired */
+    c->epoch = NULL;
+    cache_done(c);
+    sequences_done(c);
+    while (u64map_next(&c->databases, &cursor, &oid, &db)) {
+        database_free(c, (CatDatabase *)(uintptr_t)db);
+    }
+    u64map_done(&c->databases);
+    database_free(c, c->shared);
+    c->shared = NULL;
+    c->ts = NULL;
+}
+
+void catalog_free(Catalog *c)
+{
+    if (c == NULL) {
+        return;
+    }
+    if (c->epoch != NULL) {
+        catalog_close(c); /* there was no txn_close */
+    }
+    u64map_done(&c->collator_of);
+    collator_set_free(c->collators);
+    mutex_done(&c->databases_mutex);
+    mutex_done(&c->oid_mutex);
+    mutex_done(&c->sequences_mutex);
+    mem_free(c->budget, c, sizeof *c);
+}
+
+TxnSystem *catalog_txns(Catalog *c)
+{
+    return c->ts;
+}
+
+/* ---- databases ---- */
+
+/* Storage of a catalog table or index, from rows of rdb_storage ordered by relation OID. */
+static bool storage_of(const CatRowSet *set, Oid relid, CatStorage *out)
+{
+    uint32_t low = 0, high = set->n;
+    while (low < high) {
+        uint32_t mid = low + (high - low) / 2;
+        if (cat_get_oid(&set->rows[mid].values[rdb_storage_relid]) < relid) {
+            low = mid + 1;
+        } else {
+            high = mid;
+        }
+    }
+    if (low == set->n || cat_get_oid(&set->rows[low].values[rdb_storage_relid]) != relid) {
+        return false;
+    }
+    const HeapValue *r = set->rows[low].values;
+    *out = (CatStorage){.object = {{r[rdb_storage_object].u64}, {r[rdb_storage_header].u64}},
+                        .root = {r[rdb_storage_root].u64}};
+    return true;
+}
+
+STATUS database_fill(Ctx *cx, Catalog *c, CatView *v, CatDatabase *db)
+{
+    CatRowSet set;
+    HeapValue key = cat_oid(db->oid);
+    Status st = cat_find(cx, v, rdb_storage_relation_index, &key, 1, &set);
+    if (st == ST_OK && set.n == 0) {
+        return err_set(cx->err, ST_INVALID_CATALOG_NAME, "database with OID %u does not exist", db->oid);
+    }
+    for (unsigned t = 0; st == ST_OK && t < CAT_TABLE_COUNT; t++) {
+        if (cat_table_defs[t].shared != (db->oid == 0) || t == CAT_rdb_storage) {
+            continue;
+        }
+        bool found = storage_of(&set, cat_table_defs[t].oid, &db->tables[t].storage);
+        for (unsigned x = 0; x < c->indexes[t].n; x++) {
+            found =
+                found && storage_of(&set, cat_index_defs[c->indexes[t].first + x].oid, &db->tables[t].index_storage[x]);
+        }
+        if (!found && !(c->stale_format != 0 && atomic_load(&c->follows))) {
+            st = err_set(cx->err, ST_CORRUPTED, "catalog table \"%s\" of database %u has no storage",
+                         cat_table_defs[t].name, db->oid);
+        }
+    }
+    return st;
+}
+
+static bool has_storage(Catalog *c, const CatTable *table)
+{
+    mutex_lock(&c->databases_mutex);
+    const bool has = table->storage.object.id.v != 0;
+    mutex_unlock(&c->databases_mutex);
+    return has;
+}
+
+Status database_find_late(Ctx *cx, Catalog *c, CatDatabase *db, CatTableNo no)
+{
+    CatTable *table = &db->tables[no];
+    CatView v;
+    if (has_storage(c, table)) {
+        return ST_OK;
+    }
+    CatDatabase *now = ARENA_NEW(cx->arena, CatDatabase);
+    if (now == NULL) {
+        return ctx_nomem(cx, sizeof *now);
+    }
+    now->oid = db->oid;
+    TRY(internal_begin(cx, c, 0, &v));
+    TRY(internal_end(cx, &v, database_fill(cx, c, &v, now)));
+    if (!has_storage(c, &now->tables[no])) {
+        return err_set(cx->err, ST_OBJECT_NOT_IN_PREREQUISITE_STATE,
+                       "catalog table \"%s\" does not exist until a node of this version has led the cluster",
+                       cat_table_defs[no].name);
+    }
+    mutex_lock(&c->databases_mutex);
+    if (table->storage.object.id.v == 0) {
+        table->storage = now->tables[no].storage;
+        memcpy(table->index_storage, now->tables[no].index_storage, sizeof table->index_storage);
+    }
+    mutex_unlock(&c->databases_mutex);
+    return ST_OK;
+}
+
+static CatDatabase *database_known(Catalog *c, Oid oid)
+{
+    uint64_t at = 0;
+    mutex_lock(&c->databases_mutex);
+    (void)u64map_get(&c->databases, oid, &at);
+    mutex_unlock(&c->databases_mutex);
+    return (CatDatabase *)(uintptr_t)at;
+}
+
+STATUS database_get(Ctx *cx, Catalog *c, Oid oid, CatDatabase **out_db)
+{
+    CatView v;
+    *out_db = database_known(c, oid);
+    if (*out_db != NULL) {
+        return ST_OK;
+    }
+    CatDatabase *db = mem_alloc0(c->budget, sizeof *db);
+    if (db == NULL) {
+        return ctx_nomem(cx, sizeof *db);
+    }
+    db->oid = oid;
+    Status st = internal_begin(cx, c, 0, &v);
+    if (st == ST_OK) {
+        st = database_fill(cx, c, &v, db);
+        st = internal_end(cx, &v, st == ST_OK ? database_load_locale(cx, &v, db) : st);
+    }
+    mutex_lock(&c->databases_mutex);
+    uint64_t other;
+    bool first = !u64map_get(&c->databases, oid, &other);
+    if (st == ST_OK && first && !u64map_put(&c->databases, oid, (uintptr_t)db)) {
+        st = ctx_nomem(cx, sizeof *db);
+    }
+    mutex_unlock(&c->databases_mutex);
+    if (st != ST_OK || !first) {
+        database_free(c, db);
+        db = first ? NULL : (CatDatabase *)(uintptr_t)other;
+    }
+    *out_db = db;
+    return st;
+}
+
+/* ---- views ---- */
+
+STATUS catalog_view_init(Ctx *cx, Catalog *c, Oid database, Oid role, CatView *out_view)
+{
+    static const Oid default_path[] = {OID_PG_CATALOG, OID_PUBLIC};
+    *out_view = (CatView){.catalog = c, .database = database, .role = role, .path = default_path, .n_path = 2};
+    u64map_init(&out_view->changed, c->budget);
+    u64map_init(&out_view->local, c->budget);
+    u64map_init(&out_view->new_labels, c->budget);
+    u64map_init(&out_view->dropped_columns, c->budget);
+    return database == 0 ? ST_OK : database_get(cx, c, database, &out_view->db);
+}
+
+void catalog_view_done(CatView *v)
+{
+    ASSERT(v->txn == NULL);
+    u64map_done(&v->changed);
+    u64map_done(&v->local);
+    u64map_done(&v->new_labels);
+    u64map_done(&v->dropped_columns);
+}
+
+void catalog_view_begin(CatView *v, Txn *t)
+{
+    ASSERT(v->txn == NULL && v->changed.count == 0 && v->local.count == 0);
+    v->txn = t;
+    v->used_temp = false;
+}
+
+static void each_changed(CatView *v, void (*fn)(Catalog *c, uint64_t hash))
+{
+    size_t cursor = 0;
+    uint64_t hash, ignored;
+    while (u64map_next(&v->changed, &cursor, &hash, &ignored)) {
+        fn(v->catalog, hash);
+    }
+}
+
+static void view_ended(CatView *v)
+{
+    view_forget(v);
+    u64map_clear(&v->changed);
+    u64map_clear(&v->new_labels);
+    u64map_clear(&v->dropped_columns);
+    large_objects_forget(v);
+    v->txn = NULL;
+}
+
+void catalog_set_commit_hook(Catalog *c, CatCommitHook *hook, void *arg)
+{
+    c->commit_hook = hook;
+    c->commit_arg = arg;
+}
+
+static void put_changed(const CatView *v, StrBuf *out)
+{
+    size_t cursor = 0;
+    uint64_t hash, ignored;
+    while (u64map_next(&v->changed, &cursor, &hash, &ignored)) {
+        prepared_put_u64(out, hash);
+    }
+}
+
+static Status call_commit_hook(Ctx *cx, CatView *v)
+{
+    Catalog *c = v->catalog;
+    StrBuf keys;
+    strbuf_init(&keys, cx->budget);
+    put_changed(v, &keys);
+    const Status st =
+        keys.failed ? ctx_nomem(cx, keys.len) : c->commit_hook(c->commit_arg, cx, v->txn, strbuf_str(&keys));
+    strbuf_done(&keys);
+    return st;
+}
+
+STATUS catalog_commit(Ctx *cx, CatView *v, Lsn *out_gate)
+{
+    TRY(UNLIKELY(v->changed.count > 0) && v->catalog->commit_hook != NULL ? call_commit_hook(cx, v) : ST_OK);
+    each_changed(v, cache_block);
+    SYNC_POINT("catalog.blocked");
+    Status st = txn_commit(cx, v->txn, out_gate);
+    SYNC_POINT("catalog.committed");
+    each_changed(v, cache_unblock);
+    if (st == ST_OK) {
+        view_ended(v);
+    }
+    return st;
+}
+
+Status catalog_abort(Ctx *cx, CatView *v)
+{
+    view_forget(v);
+    Status st = v->changed.count == 0 ? txn_give_up(cx, v->txn) : txn_abort(cx, v->txn);
+    view_ended(v);
+    return st;
+}
+
+void catalog_rolled_back(CatView *v)
+{
+    view_forget(v); /* `changed` stays: those keys are read from the tables until the end, which is right and rare */
+}
+
+/* ---- two-phase commit ---- */
+
+STATUS catalog_prepare(Ctx *cx, CatView *v, Str gid, Oid owner, StrBuf *sections)
+{
+    const size_t begin = prepared_section_begin(sections, PREPARED_CATALOG);
+    put_changed(v, sections);
+    prepared_section_end(sections, begin);
+    view_forget(v); /* as before a rollback, which another session may begin at once */
+    Status st = txn_prepare(cx, &v->txn, gid, owner, v->database, sections);
+    if (st == ST_OK) {
+        view_ended(v);
+    }
+    return st;
+}
+
+static void each_hash(Catalog *c, Str hashes, void (*fn)(Catalog *c, uint64_t hash))
+{
+    for (size_t at = 0; at + sizeof(uint64_t) <= hashes.len; at += sizeof(uint64_t)) {
+        fn(c, load_u64(hashes.p + at));
+    }
+}
+
+void catalog_block_keys(Catalog *c, Str keys)
+{
+    each_hash(c, keys, cache_block);
+}
+
+void catalog_unblock_keys(Catalog *c, Str keys)
+{
+    each_hash(c, keys, cache_unblock);
+}
+
+STATUS catalog_commit_prepared(Ctx *cx, Catalog *c, Txn *t)
+{
+    const Str section = prepared_section(t, PREPARED_CATALOG);
+    StrBuf hashes; /* a copy, as the section goes with the commit */
+    Lsn gate;      /* prepared_gate covers it */
+    strbuf_init(&hashes, cx->budget);
+    strbuf_append(&hashes, section.p, section.len);
+    if (hashes.failed) {
+        return ctx_nomem(cx, section.len);
+    }
+    catalog_block_keys(c, strbuf_str(&hashes));
+    Status st = txn_commit(cx, t, &gate);
+    catalog_unblock_keys(c, strbuf_str(&hashes));
+    strbuf_done(&hashes);
+    return st;
+}
+
+/* ---- OIDs ---- */
+
+/*
+ * OIDs are reserved in batches by transactions of their own. They need not be durable before an OID is used: the user's
+ * transaction commits later in the same log, so if it survives, so does the reservation.
+ */
+STATUS catalog_skip_oids(Ctx *cx, CatView *v, Oid highest)
+{
+    CatRow row;
+    const HeapValue next[2] = {
+        [rdb_counter_id] = cat_int4(COUNTER_OID), [rdb_counter_value] = heap_i64((int64_t)highest + 1)};
+    Status st = cat_find_one(cx, v, rdb_counter_id_index, &next[rdb_counter_id], 1, &row);
+    if (st != ST_OK || highest < (row.values != NULL ? row.values[rdb_counter_value].u64 : OID_FIRST_NORMAL)) {
+        return st;
+    }
+    return row.values != NULL ? cat_update(cx, v, CAT_rdb_counter, &row, next)
+                              : cat_insert(cx, v, CAT_rdb_counter, next);
+}
+
+static STATUS reserve_oids(Ctx *cx, Catalog *c, CatView *v)
+{
+    CatRow row;
+    HeapValue key = cat_int4(COUNTER_OID), next[2];
+    Status st = cat_find_one(cx, v, rdb_counter_id_index, &key, 1, &row);
+    if (st != ST_OK) {
+        return st;
+    }
+    uint64_t from = row.values != NULL ? row.values[rdb_counter_value].u64 : OID_FIRST_NORMAL;
+    if (from > OID_EXTENSION_FIRST - OID_BATCH) {
+        return err_set(cx->err, ST_PROGRAM_LIMIT_EXCEEDED, "no object identifiers are left");
+    }
+    next[rdb_counter_id] = key;
+    next[rdb_counter_value] = heap_i64((int64_t)(from + OID_BATCH));
+    st = row.values != NULL ? cat_update(cx, v, CAT_rdb_counter, &row, next) : cat_insert(cx, v, CAT_rdb_counter, next);
+    if (st == ST_OK) {
+        c->next_oid = from;
+        c->oid_end = from + OID_BATCH;
+    }
+    return st;
+}
+
+STATUS catalog_new_oid(Ctx *cx, Catalog *c, Oid *out_oid)
+{
+    Status st = ST_OK;
+    if (c->is_outside_home) { /* home may give the same OID to an object of all members */
+        return whole_require_home(cx, &(CatView){.catalog = c}, "creating an object");
+    }
+    mutex_lock(&c->oid_mutex);
+    if (c->next_oid == c->oid_end) {
+        CatView v;
+        uint64_t old_next = c->next_oid, old_end = c->oid_end;
+        st = internal_begin(cx, c, 0, &v);
+        if (st == ST_OK) {
+            st = internal_end(cx, &v, reserve_oids(cx, c, &v));
+        }
+        if (st != ST_OK) { /* the commit may have failed after the batch was noted */
+            c->next_oid = old_next;
+            c->oid_end = old_end;
+        }
+    }
+    if (st == ST_OK) {
+        *out_oid = (Oid)c->next_oid++;
+    }
+    mutex_unlock(&c->oid_mutex);
+    return st;
+}

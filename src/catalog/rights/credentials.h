@@ -1,0 +1,68 @@
+/*
+ * catalog/rights/credentials.h: what proves a role's identity beside pg_authid: its Argon2id verifier, its tokens, and the keys
+ * that sign them. They lie in the private tables rdb_password, rdb_token and rdb_token_key.
+ *
+ * T1  A token is valid while its row exists and has not expired, its role exists, may log in and has the password that
+ *     it had then, and the token that was used to create it is valid. Each look-up checks all of that, so a token that
+ *     is created while its password or parent is being taken away ends too.
+ * T2  Only catalog_sweep_tokens deletes expired rows, so it rarely meets a row that a statement is deleting.
+ *
+ * Times are seconds or microseconds since 1970.
+ */
+#ifndef RDB_CATALOG_CREDENTIALS_H
+#define RDB_CATALOG_CREDENTIALS_H
+
+#include "auth/token.h"
+#include "catalog/catalog.h"
+
+enum { TOKEN_CHAIN_MAX = 8 }; /* of tokens that were each created with the one before */
+
+/* ---- roles ---- */
+
+typedef struct CatAccount {
+    bool may_login;          /* false also if there is no such role */
+    int64_t valid_until_us;  /* INT64_MAX = for ever */
+    uint64_t password_stamp; /* changes with rolpassword */
+} CatAccount;
+CatAccount catalog_account_of(const HeapValue *pg_authid_row);
+STATUS catalog_account(Ctx *cx, CatView *v, Oid role, CatAccount *out_account);
+
+/* The verifier that rolpassword does not show; empty = none. It lives in cx->arena. */
+STATUS catalog_argon2id(Ctx *cx, CatView *v, Oid role, Str *out_verifier);
+STATUS catalog_set_argon2id(Ctx *cx, CatView *v, Oid role, Str verifier);
+
+/* ---- tokens ---- */
+
+typedef struct CatToken {
+    TokenClaims claims;
+    Oid role;
+    uint64_t key_id;
+    bool by_trust;
+    unsigned chain_length; /* with itself */
+    int64_t until_us;      /* when it ends unless something changes; 0 = it is not valid (T1) */
+} CatToken;
+/* A token without a row is all zero. */
+STATUS catalog_token(Ctx *cx, CatView *v, const uint8_t id[TOKEN_ID_BYTES], CatToken *out_token);
+STATUS catalog_token_key(Ctx *cx, CatView *v, uint64_t id, TokenKey *out_key, bool *out_found);
+/* Calls fn for each valid token, in no order. */
+STATUS catalog_each_token(Ctx *cx, CatView *v, Status (*fn)(void *arg, const CatToken *token), void *arg);
+
+typedef struct CatTokenOrder {
+    Oid role;
+    uint64_t password_stamp;     /* of the role, when the client was authenticated */
+    int64_t lifetime_s;          /* it is cut to that of the client's own token */
+    const SessionOrigin *origin; /* of the client that asks */
+} CatTokenOrder;
+/* Appends the token. Fails with 28000 if it would not be valid, and with 54000 beyond TOKEN_CHAIN_MAX. */
+STATUS catalog_create_token(Ctx *cx, CatView *v, const CatTokenOrder *order, StrBuf *out, TokenClaims *out_claims);
+/* These two do nothing about tokens that have no row, or have expired. */
+STATUS catalog_revoke_token(Ctx *cx, CatView *v, const uint8_t id[TOKEN_ID_BYTES]);
+STATUS catalog_revoke_tokens_of(Ctx *cx, CatView *v, Oid role);
+/* Deletes all tokens and their keys. Nobody else may be at work. */
+STATUS catalog_end_all_tokens(Ctx *cx, CatView *v);
+/* Adds the key that signs from now on. */
+STATUS catalog_rotate_token_key(Ctx *cx, CatView *v);
+/* Deletes expired tokens, and replaced keys that no token names. It calls ctx_poll for each row. */
+STATUS catalog_sweep_tokens(Ctx *cx, CatView *v);
+
+#endif

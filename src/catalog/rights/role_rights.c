@@ -1,0 +1,259 @@
+/*
+ * catalog/rights/role_rights.c: the rights of the four built-in roles (role_rights.h).
+ */
+#include "catalog/rights/role_rights.h"
+
+#include <stdlib.h>
+
+#include "base/try.h"
+
+/* ---- roles ---- */
+
+static Status note_highest(void *arg, Ctx *cx, CatView *v, Oid role)
+{
+    Oid *highest = arg;
+    (void)cx;
+    (void)v;
+    *highest = role >= ROLE_READONLY && role <= ROLE_ADMINISTRATOR && role > *highest ? role : *highest;
+    return ST_OK;
+}
+
+/* The highest of the four whose privileges the role has without SET ROLE; 0 = none. */
+static Status level_in_force(Ctx *cx, CatView *v, Oid role, Oid *out_level)
+{
+    *out_level = 0;
+    return catalog_each_role(cx, v, role, CAT_PRIVILEGED, note_highest, out_level);
+}
+
+static Status note_standing(void *arg, Ctx *cx, CatView *v, Oid role)
+{
+    RoleStanding *standing = arg;
+    const HeapValue key = cat_oid(role);
+    CatRow row;
+    TRY(cat_find_one(cx, v, pg_authid_oid_index, &key, 1, &row));
+    const HeapValue *r = row.values;
+    standing->is_protected |=
+        r == NULL || r[pg_authid_rolsuper].u8 || r[pg_authid_rolcreaterole].u8 || r[pg_authid_rolreplication].u8 ||
+        r[pg_authid_rolbypassrls].u8 || role == ROLE_READ_SERVER_FILES || role == ROLE_WRITE_SERVER_FILES ||
+        role == ROLE_EXECUTE_SERVER_PROGRAM || role == ROLE_READ_ALL_DATA || role == ROLE_WRITE_ALL_DATA;
+    return note_highest(&standing->highest, cx, v, role);
+}
+
+Status catalog_role_standing(Ctx *cx, CatView *v, Oid role, RoleStanding *out_standing)
+{
+    const ArenaMark mark = arena_mark(cx->arena);
+    *out_standing = (RoleStanding){0};
+    const Status st = catalog_each_role(cx, v, role, CAT_GRANTED, note_standing, out_standing);
+    arena_rewind(cx->arena, mark);
+    return st;
+}
+
+static Status level_acts_for(Ctx *cx, CatView *v, Oid level, Oid other, bool *out_may)
+{
+    RoleStanding standing;
+    *out_may = false;
+    if (level >= ROLE_DEVELOPER) {
+        TRY(catalog_role_standing(cx, v, other, &standing));
+        *out_may = !standing.is_protected && (level == ROLE_ADMINISTRATOR || standing.highest == ROLE_DEVELOPER);
+    }
+    return ST_OK;
+}
+
+Status catalog_acts_for(Ctx *cx, CatView *v, Oid role, Oid other, bool *out_may)
+{
+    Oid level;
+    TRY(level_in_force(cx, v, role, &level));
+    return level_acts_for(cx, v, level, other, out_may);
+}
+
+Status catalog_manages_role(Ctx *cx, CatView *v, Oid manager, Oid role, bool *out_may)
+{
+    CatObject me;
+    Oid level;
+    TRY(catalog_object(cx, v, CAT_ROLE, manager, &me));
+    TRY(level_in_force(cx, v, manager, &level));
+    *out_may = me.superuser;
+    return *out_may || level != ROLE_ADMINISTRATOR ? ST_OK : level_acts_for(cx, v, level, role, out_may);
+}
+
+/* ---- views over secret catalogs ---- */
+
+/* The relations that a view reads, directly or through other views; each once. */
+typedef struct Reached {
+    U64Map set;
+    VEC(Oid) list;
+} Reached;
+
+static Status reach(Ctx *cx, Reached *r, Oid relation)
+{
+    uint64_t ignored;
+    return u64map_get(&r->set, relation, &ignored) || (u64map_put(&r->set, relation, 0) && VEC_PUSH(&r->list, relation))
+               ? ST_OK
+               : ctx_nomem(cx, sizeof relation);
+}
+
+/*
+ * A stored query names a relation "#"."OID" or "#n"."OID" (bind/stored/query_text.h). A string constant that looks
+ * the same counts too, which can only withhold a right.
+ */
+static Status reach_named(Ctx *cx, Reached *r, const char *query)
+{
+    for (const char *p = query; (p = strstr(p, "\"#")) != NULL;) {
+        p += 2 + strspn(p + 2, "0123456789");
+        TRY(strncmp(p, "\".\"", 3) == 0 ? reach(cx, r, (Oid)strtoul(p + 3, NULL, 10)) : ST_OK);
+    }
+    return ST_OK;
+}
+
+static bool is_view(const CatRow *row)
+{
+    return row->values[pg_class_relkind].u8 == 'v' || row->values[pg_class_relkind].u8 == 'm';
+}
+
+static Status visit_reached(Ctx *cx, CatView *v, Oid role, Oid oid, Reached *r, bool *out_secret)
+{
+    const HeapValue key = cat_oid(oid);
+    CatRow row;
+    CatRelation *view;
+    AclMode allowed;
+    TRY(cat_find_one(cx, v, pg_class_oid_index, &key, 1, &row));
+    if (row.values != NULL && oid < OID_FIRST_NORMAL) {
+        TRY(catalog_acl(cx, v, 'r', cat_get_oid(&row.values[pg_class_relowner]), &row.values[pg_class_relacl], role,
+                        ACL_SELECT, &allowed, NULL));
+        *out_secret = allowed == 0;
+    } else if (row.values != NULL && is_view(&row)) {
+        TRY(catalog_relation(cx, v, oid, &view));
+        const Status st = view->view_text != NULL ? reach_named(cx, r, view->view_text) : ST_OK;
+        catalog_release(view);
+        return st;
+    }
+    return ST_OK;
+}
+
+static Status reads_secret(Ctx *cx, CatView *v, Oid role, Oid view, bool *out_secret)
+{
+    Reached r = {.list = {.budget = cx->budget}};
+    u64map_init(&r.set, cx->budget);
+    *out_secret = false;
+    Status st = reach(cx, &r, view);
+    for (size_t i = 0; st == ST_OK && !*out_secret && i < r.list.n; i++) { /* it grows meanwhile */
+        st = visit_reached(cx, v, role, r.list.v[i], &r, out_secret);
+    }
+    u64map_done(&r.set);
+    VEC_DONE(&r.list);
+    return st;
+}
+
+/* ---- objects ---- */
+
+static Status is_user_relation(Ctx *cx, CatView *v, Oid role, const CatRow *row, bool *out_is)
+{
+    RoleStanding owner = {0};
+    bool secret = false;
+    TRY(is_view(row) ? catalog_role_standing(cx, v, cat_get_oid(&row->values[pg_class_relowner]), &owner) : ST_OK);
+    TRY(owner.is_protected ? reads_secret(cx, v, role, cat_get_oid(&row->values[pg_class_oid]), &secret) : ST_OK);
+    *out_is = !secret && row->values[pg_class_relpersistence].u8 != 't';
+    return ST_OK;
+}
+
+/* Whoever could grant or take over a SECURITY DEFINER routine of a protected role would gain what it does. */
+static Status is_user_routine(Ctx *cx, CatView *v, const CatRow *row, bool *out_is)
+{
+    RoleStanding owner = {0};
+    if (row->values[pg_proc_prosecdef].u8 != 0) {
+        TRY(catalog_role_standing(cx, v, cat_get_oid(&row->values[pg_proc_proowner]), &owner));
+    }
+    *out_is = !owner.is_protected;
+    return ST_OK;
+}
+
+/* Users' objects of all kinds take their OIDs from one counter, so the OID alone tells which is meant. */
+static Status is_user_object(Ctx *cx, CatView *v, Oid role, Oid object, bool *out_is)
+{
+    const HeapValue key = cat_oid(object);
+    CatObject schema;
+    CatRow relation, routine;
+    if (object < OID_FIRST_NORMAL) {
+        *out_is = object == OID_PUBLIC || object == OID_POSTGRES_DB;
+        return ST_OK;
+    }
+    TRY(cat_find_one(cx, v, pg_class_oid_index, &key, 1, &relation));
+    if (relation.values != NULL) {
+        return is_user_relation(cx, v, role, &relation, out_is);
+    }
+    TRY(cat_find_one(cx, v, pg_proc_oid_index, &key, 1, &routine));
+    if (routine.values != NULL) {
+        return is_user_routine(cx, v, &routine, out_is);
+    }
+    TRY(catalog_object(cx, v, CAT_SCHEMA, object, &schema));
+    *out_is = schema.oid == 0 || strncmp(schema.name, "pg_", 3) != 0;
+    return ST_OK;
+}
+
+/* The level that counts towards the object, and whether it makes the role an owner. */
+static Status level_towards(Ctx *cx, CatView *v, Oid role, Oid object, Oid owner, Oid *out_level, bool *out_owns)
+{
+    bool applies = false;
+    TRY(level_in_force(cx, v, role, out_level));
+    if (*out_level != 0) {
+        const ArenaMark mark = arena_mark(cx->arena);
+        const Status st = is_user_object(cx, v, role, object, &applies);
+        arena_rewind(cx->arena, mark);
+        TRY(st);
+    }
+    if (!applies) {
+        *out_level = 0;
+    } else if (v->database == OID_TEMPLATE1) { /* an object in it would make CREATE DATABASE fail for everybody */
+        *out_level = ROLE_READONLY;
+    }
+    *out_owns = *out_level == ROLE_ADMINISTRATOR;
+    return *out_owns ? ST_OK : level_acts_for(cx, v, *out_level, owner, out_owns);
+}
+
+Status catalog_acts_as_owner(Ctx *cx, CatView *v, Oid role, Oid object, Oid owner, bool *out_is)
+{
+    Oid level;
+    TRY(catalog_is_member(cx, v, role, owner, CAT_PRIVILEGED, out_is));
+    return *out_is ? ST_OK : level_towards(cx, v, role, object, owner, &level, out_is);
+}
+
+static AclMode modes_of_level(Oid level, char kind)
+{
+    static const struct {
+        char kind;
+        Oid from_level;
+        AclMode modes;
+    } given[] = {
+        {'n', ROLE_READONLY, ACL_USAGE},
+        {'r', ROLE_READONLY, ACL_SELECT},
+        {'s', ROLE_READONLY, ACL_SELECT},
+        {'L', ROLE_READONLY, ACL_SELECT},
+        {'L', ROLE_REGULAR, ACL_UPDATE},
+        {'r', ROLE_REGULAR, ACL_INSERT | ACL_UPDATE | ACL_DELETE},
+        {'s', ROLE_REGULAR, ACL_USAGE | ACL_UPDATE},
+        {'n', ROLE_DEVELOPER, ACL_CREATE},
+        {'d', ROLE_DEVELOPER, ACL_CREATE | ACL_CREATE_TEMP},
+    };
+    AclMode modes = 0;
+    for (size_t i = 0; i < ARRAY_LEN(given); i++) {
+        modes |= given[i].kind == kind && level >= given[i].from_level ? given[i].modes : 0;
+    }
+    return modes;
+}
+
+Status catalog_rights(Ctx *cx, CatView *v, const CatSecured *object, Oid role, AclMode want, AclMode *out_allowed,
+                      AclMode *out_grantable)
+{
+    Oid level;
+    bool owns;
+    TRY(catalog_acl(cx, v, object->kind, object->owner, object->acl, role, want, out_allowed, out_grantable));
+    if (*out_allowed == want && (out_grantable == NULL || *out_grantable == want)) {
+        return ST_OK;
+    }
+    TRY(level_towards(cx, v, role, object->oid, object->owner, &level, &owns));
+    *out_allowed |= want & (owns ? acl_default_owner(object->kind) : modes_of_level(level, object->kind));
+    if (out_grantable != NULL && owns) {
+        *out_grantable = want;
+    }
+    return ST_OK;
+}

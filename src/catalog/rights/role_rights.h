@@ -1,0 +1,49 @@
+/*
+ * catalog/rights/role_rights.h: what pg_readonly, pg_regular, pg_developer and pg_administrator may do without a grant.
+ *
+ * Terms
+ *   user object     One that a user has made, the schema public and the database postgres. Temporary objects are not,
+ *                   and neither is a protected role's view over a catalog that the asking role may not read.
+ *   protected role  One that may do something which an administrator may not: a superuser, a role with CREATEROLE,
+ *                   REPLICATION or BYPASSRLS, a role that reaches server files or all data, and every member of one.
+ *
+ * Invariant: the four roles give rights on user objects only, and no power over a protected role. So nobody gains
+ * through them the rights of a protected role (tests/wire/test_roles.py).
+ */
+#ifndef RDB_CATALOG_ROLE_RIGHTS_H
+#define RDB_CATALOG_ROLE_RIGHTS_H
+
+#include "catalog/catalog.h"
+
+/* Calls fn for `member` and each role that it belongs to. A superuser has only the roles that were granted to it. */
+STATUS catalog_each_role(Ctx *cx, CatView *v, Oid member, CatMembership how,
+                         Status (*fn)(void *arg, Ctx *cx, CatView *v, Oid role), void *arg);
+
+typedef struct RoleStanding {
+    Oid highest; /* of ROLE_READONLY to ROLE_ADMINISTRATOR; 0 = none */
+    bool is_protected;
+} RoleStanding;
+/* By all its memberships, also those that need SET ROLE. */
+STATUS catalog_role_standing(Ctx *cx, CatView *v, Oid role, RoleStanding *out_standing);
+
+/* May `manager` administer `role`? A superuser may always, an administrator unless the role is protected. */
+STATUS catalog_manages_role(Ctx *cx, CatView *v, Oid manager, Oid role, bool *out_may);
+/*
+ * May `role` make objects that belong to `other` and run with its rights? An administrator may for a role that is not
+ * protected, and a developer for another developer. Membership in `other` is not looked at.
+ */
+STATUS catalog_acts_for(Ctx *cx, CatView *v, Oid role, Oid other, bool *out_may);
+/* Does `role` count as the owner of the relation, schema, database or type: by membership, or by one of the four? */
+STATUS catalog_acts_as_owner(Ctx *cx, CatView *v, Oid role, Oid object, Oid owner, bool *out_is);
+
+/* A relation, schema, database or type. */
+typedef struct CatSecured {
+    char kind; /* as in acl_default_owner */
+    Oid oid, owner;
+    const HeapValue *acl;
+} CatSecured;
+/* catalog_acl, together with what the four roles give. */
+STATUS catalog_rights(Ctx *cx, CatView *v, const CatSecured *object, Oid role, AclMode want, AclMode *out_allowed,
+                      AclMode *out_grantable);
+
+#endif

@@ -1,0 +1,70 @@
+/*
+ * catalog/statistics/joint_statistics.h: statistics about several columns together (CREATE STATISTICS): the rows of pg_statistic_ext and
+ * pg_statistic_ext_data.
+ *
+ * Values of pg_ndistinct and pg_dependencies are stored as the text that they show. A pg_mcv_list is a series of arrays, each behind
+ * its length in 4 bytes: the frequencies, the base frequencies, and the values of each column.
+ */
+#ifndef RDB_CATALOG_JOINT_STATISTICS_H
+#define RDB_CATALOG_JOINT_STATISTICS_H
+
+#include "catalog/catalog.h"
+#include "types/array/array.h"
+
+enum { JOINT_COLUMNS_MAX = 8, JOINT_SETS = 1 << JOINT_COLUMNS_MAX };
+
+/* Bit i stands for letter i of JOINT_KIND_LETTERS (stxkind), and for name i of joint_kind_names. */
+typedef enum JointKind { JOINT_DISTINCT = 1, JOINT_DEPENDENCIES = 2, JOINT_COMMON = 4, JOINT_ALL_KINDS = 7 } JointKind;
+enum { JOINT_KINDS = 3 };
+#define JOINT_KIND_LETTERS "dfm"
+extern const char *const joint_kind_names[JOINT_KINDS];
+
+typedef struct CatJointDefinition {
+    Oid oid, table;
+    int32_t target; /* -1: the largest of its columns' */
+    unsigned kinds;
+    unsigned n_columns;
+    int16_t attnums[JOINT_COLUMNS_MAX]; /* ascending */
+} CatJointDefinition;
+
+/* A number about a set of columns: bit i stands for attnums[i]. */
+typedef struct JointFigure {
+    uint8_t columns;
+    uint8_t implied; /* of a dependency: the number of the column that follows from `columns` */
+    double value;    /* the combinations that there are, or the part of the rows for which the dependency holds */
+} JointFigure;
+
+/* The most common combinations. All arrays have one element for each. */
+typedef struct JointCommon {
+    unsigned n_columns; /* 0: there are none */
+    ArrayView fractions,
+        base_fractions; /* float8: of all rows, falling; and as they would be for independent columns */
+    ArrayView values[JOINT_COLUMNS_MAX];
+} JointCommon;
+
+/* What ANALYZE found for one object. */
+typedef struct CatJointStatistics {
+    CatJointDefinition of;
+    JointFigure *distinct, *dependencies;
+    uint32_t n_distinct, n_dependencies;
+    JointCommon common;
+    const struct CatJointStatistics *next; /* of the same table */
+} CatJointStatistics;
+
+void joint_read_definition(const HeapValue *row, CatJointDefinition *out);
+/* The objects of a table, in cx->arena. */
+STATUS catalog_joint_definitions(Ctx *cx, CatView *v, Oid table, CatJointDefinition **out, uint32_t *out_n);
+/* Adds a row to pg_statistic_ext and sets io->oid; the dependencies are the caller's. The name is free. */
+STATUS catalog_add_joint(Ctx *cx, CatView *v, Oid schema, Str name, Oid owner, CatJointDefinition *io);
+
+/* The findings for all objects of a table, as a list in cx->arena; NULL = none. */
+STATUS catalog_joint_statistics(Ctx *cx, CatView *v, Oid table, const CatJointStatistics **out);
+/* Replaces the findings. `common`: 2 + n_columns arrays as a pg_mcv_list has them, in place of s->common; NULL = none. */
+STATUS catalog_set_joint_statistics(Ctx *cx, CatView *v, const CatJointStatistics *s, const StrView *common);
+STATUS catalog_forget_joint_statistics(Ctx *cx, CatView *v, Oid object);
+/* The same for all objects that have this column. */
+STATUS catalog_forget_joint_column(Ctx *cx, CatView *v, Oid table, int16_t attnum);
+/* Reads a pg_mcv_list, whose bytes must outlive the result. */
+void joint_read_common(Str value, JointCommon *out);
+
+#endif

@@ -1,0 +1,112 @@
+/*
+ * exec/join/join_direct.c: the index of a hash join whose one key is an integer of a dense range (see join.h).
+ *
+ * The key itself says where the first of its tuples is noted, so a probe neither hashes nor compares.
+ */
+#include "base/allocator.h"
+#include "base/try.h"
+#include "base/work.h"
+#include "exec/join/join.h"
+#include "os/thread.h"
+
+enum {
+    PLACES_PER_TUPLE = 8,       /* as much memory as slots may take, */
+    PLACES_SPARE_MAX = 1 << 17, /* and more where many left rows pay for it */
+    AHEAD = 16,
+};
+
+static bool suits(const JoinState *s)
+{
+    return s->n_keys == 1 && runtime_keys_suit(&s->table.columns[0].type) && !s->spilled && s->table.count > 0 &&
+           (s->node->null_equal == NULL || !s->node->null_equal[0]) && !s->op->exec->env->all_hashes_equal;
+}
+
+/* From the last tuple to the first, so that partners are found in the order they came. */
+static Status link_tuples(JoinState *s)
+{
+    const Tuples *t = &s->table;
+    JoinDirect *d = &s->direct;
+    const size_t bytes = phys_bytes((PhysType)t->columns[0].type.phys);
+    uint32_t any_next = 0;
+    for (uint32_t i = t->count; i-- > 0;) {
+        int64_t key;
+        TRY(ctx_round(s->op->exec->cx, i));
+        if (i >= AHEAD && tuple_integer(t, 0, bytes, i - AHEAD, &key)) {
+            __builtin_prefetch(&d->first[(uint64_t)key - d->min], 1);
+        }
+        if (tuple_integer(t, 0, bytes, i, &key)) {
+            uint32_t *first = &d->first[(uint64_t)key - d->min];
+            any_next |= tuple_head(t, i)->next = *first;
+            *first = i + 1;
+        }
+    }
+    d->is_unique = any_next == 0;
+    return ST_OK;
+}
+
+Status join_direct_index(JoinState *s)
+{
+    int64_t min, max;
+    if (!suits(s)) {
+        return ST_OK;
+    }
+    TRY(tuples_integer_range(&s->table, 0, &min, &max));
+    const double left_rows = s->op->node->left->cost.rows;
+    const uint64_t spare = left_rows < PLACES_SPARE_MAX ? (uint64_t)left_rows : PLACES_SPARE_MAX;
+    const uint64_t span = (uint64_t)max - (uint64_t)min;
+    if (min > max || span >= (uint64_t)s->table.count * PLACES_PER_TUPLE + spare) {
+        return ST_OK;
+    }
+    const size_t bytes = (span + 2) * sizeof *s->direct.first;
+    s->direct = (JoinDirect){.first = mem_alloc0(&s->budget, bytes), .min = (uint64_t)min, .n = span + 1};
+    if (s->direct.first == NULL) {
+        return ctx_nomem(s->op->exec->cx, bytes);
+    }
+    allocator_prefer_huge_pages(s->direct.first, bytes);
+    SYNC_POINT("join.index");
+    TRY(link_tuples(s));
+    SYNC_POINT("join.indexed");
+    return ST_OK;
+}
+
+void join_direct_clear(JoinState *s)
+{
+    if (s->direct.first != NULL) {
+        mem_free(&s->budget, s->direct.first, (s->direct.n + 1) * sizeof *s->direct.first);
+    }
+    s->direct = (JoinDirect){0};
+}
+
+/* Nothing in the first loop depends on what it reads, so the cache misses of many rows overlap. */
+static inline __attribute__((always_inline)) uint32_t look_up(const JoinDirect d, const Vector *keys, size_t bytes,
+                                                              const uint16_t *sel, uint32_t n, uint16_t *out_rows,
+                                                              uint32_t *out_next)
+{
+    const char *values = keys->data;
+    const uint32_t mask = vec_mask(keys);
+    uint32_t found = 0;
+    for (uint32_t i = 0; i < n; i++) {
+        const uint32_t row = sel_row(sel, i);
+        const uint64_t at = (uint64_t)key_filter_load(values + (row & mask) * bytes, bytes) - d.min;
+        out_next[row] = d.first[at < d.n ? at : d.n];
+    }
+    for (uint32_t i = 0; i < n; i++) {
+        const uint32_t row = sel_row(sel, i);
+        out_rows[found] = (uint16_t)row;
+        found += out_next[row] != 0;
+    }
+    return found;
+}
+
+void join_direct_begin(JoinState *s)
+{
+    JoinBatch *b = &s->batch;
+    const Vector *keys = b->keys[0];
+    const uint16_t *sel = keys->nulls != NULL ? s->hits : b->sel;
+    const uint32_t n = keys->nulls != NULL ? join_without_nulls(s, b->keys, b->sel, b->n, s->hits) : b->n;
+    switch (keys->phys) {
+    case P_I16: b->n_todo = look_up(s->direct, keys, sizeof(int16_t), sel, n, b->todo, b->next); break;
+    case P_I32: b->n_todo = look_up(s->direct, keys, sizeof(int32_t), sel, n, b->todo, b->next); break;
+    default: b->n_todo = look_up(s->direct, keys, sizeof(int64_t), sel, n, b->todo, b->next); break;
+    }
+}

@@ -1,0 +1,499 @@
+/*
+ * exec/join/join_probe.c: joining a batch of left rows with the table of right rows (see join.h).
+ *
+ * In each round every left row that may have partners left is compared with one tuple, column by column. Pairs of one round are given
+ * out without copying the left side: the output looks at the batch, and right values are put at the rows' places. Only when a
+ * round leaves room (rows with many partners) those of several rounds are put together, and left values copied.
+ *
+ * SEMI and ANTI only note who has a partner; rows that have one do not look further, unless it is the right side's rows that count.
+ * A SEMI `with_partner` gives out the pair by which a row has got its first one.
+ */
+#include "base/allocator.h"
+#include "base/try.h"
+#include "base/work.h"
+#include "exec/join/join.h"
+#include "os/thread.h"
+
+enum { SLOTS_MIN = 16, AHEAD = 16, SLOT_BITS = 8, SIFT_TRIAL = 16384 };
+
+/* ---- the table ---- */
+
+static uint64_t slot_of(uint64_t hash, uint32_t number)
+{
+    return (hash >> 32 << 32) | (number + 1);
+}
+
+static size_t bits_bytes(const JoinState *s)
+{
+    return (size_t)s->n_slots * SLOT_BITS / 8;
+}
+
+static inline uint64_t *word_of(uint64_t *bits, uint32_t n_slots, uint64_t hash)
+{
+    return &bits[hash & (n_slots / (64 / SLOT_BITS) - 1)];
+}
+
+static inline uint64_t bits_of(uint64_t hash)
+{
+    return UINT64_C(1) << (hash >> 32 & 63) | UINT64_C(1) << (hash >> 38 & 63) | UINT64_C(1) << (hash >> 44 & 63);
+}
+
+/*
+ * Tuples of one hash hang on one slot, the first one that has its upper half, seen from the lower half's place. From the last to the
+ * first, so that partners are found in the order they came.
+ */
+static Status make_slots(JoinState *s)
+{
+    uint64_t n_slots = SLOTS_MIN;
+    while (n_slots < s->table.count * UINT64_C(2)) {
+        n_slots *= 2;
+    }
+    size_t bytes = n_slots * sizeof *s->slots;
+    s->slots = n_slots <= UINT32_MAX ? mem_alloc0(&s->budget, bytes) : NULL;
+    if (s->slots == NULL) {
+        return ctx_nomem(s->op->exec->cx, bytes);
+    }
+    allocator_prefer_huge_pages(s->slots, bytes);
+    s->n_slots = (uint32_t)n_slots;
+    s->bits = mem_alloc0(&s->budget, bits_bytes(s));
+    if (s->bits == NULL) {
+        return ctx_nomem(s->op->exec->cx, bits_bytes(s));
+    }
+    SYNC_POINT("join.index");
+    s->n_probed = s->n_sifted = 0;
+    uint32_t mask = s->n_slots - 1;
+    for (uint32_t i = s->table.count; i-- > 0;) {
+        TRY(ctx_round(s->op->exec->cx, i));
+        if (i >= AHEAD) {
+            const uint64_t ahead = tuple_head(&s->table, i - AHEAD)->hash;
+            __builtin_prefetch(&s->slots[(uint32_t)ahead & mask], 1);
+            __builtin_prefetch(word_of(s->bits, s->n_slots, ahead), 1);
+        }
+        TupleHead *head = tuple_head(&s->table, i);
+        uint32_t at = (uint32_t)head->hash & mask;
+        *word_of(s->bits, s->n_slots, head->hash) |= bits_of(head->hash);
+        while (s->slots[at] != 0 && s->slots[at] >> 32 != head->hash >> 32) {
+            at = (at + 1) & mask;
+        }
+        head->next = (uint32_t)s->slots[at];
+        s->slots[at] = slot_of(head->hash, i);
+    }
+    SYNC_POINT("join.indexed");
+    return ST_OK;
+}
+
+Status join_table_index(JoinState *s)
+{
+    TRY(join_direct_index(s));
+    return s->direct.first == NULL ? make_slots(s) : ST_OK;
+}
+
+void join_table_clear(JoinState *s)
+{
+    join_direct_clear(s);
+    mem_free(&s->budget, s->slots, s->n_slots * sizeof *s->slots);
+    mem_free(&s->budget, s->bits, s->bits != NULL ? bits_bytes(s) : 0);
+    s->slots = s->bits = NULL;
+    s->n_slots = 0;
+    tuples_clear(&s->table);
+}
+
+uint32_t join_without_nulls(const JoinState *s, const Vector *const *keys, const uint16_t *sel, uint32_t n,
+                            uint16_t *out)
+{
+    if (sel != NULL) {
+        memmove(out, sel, n * sizeof *sel);
+    }
+    for (uint32_t i = 0; sel == NULL && i < n; i++) {
+        out[i] = (uint16_t)i;
+    }
+    for (uint32_t k = 0; k < s->n_keys; k++) {
+        if (keys[k]->nulls == NULL || (s->node->null_equal != NULL && s->node->null_equal[k])) {
+            continue;
+        }
+        uint32_t kept = 0;
+        for (uint32_t i = 0; i < n; i++) {
+            uint16_t row = out[i];
+            out[kept] = row;
+            kept += !vec_is_null(keys[k], row);
+        }
+        n = kept;
+    }
+    return n;
+}
+
+/* ---- probing ---- */
+
+Status join_probe_open(JoinState *s)
+{
+    Op *op = s->op;
+    Arena *a = &op->exec->arena;
+    uint32_t n = op->exec->env->vector_size;
+    uint32_t n_columns = s->n_left + s->n_right;
+    s->batch.matched = ARENA_ARRAY(a, uint64_t, vec_null_words(n));
+    s->batch.todo = SCRATCH(a, uint16_t, n);
+    s->batch.next = SCRATCH(a, uint32_t, n);
+    s->batch.columns = ARENA_ARRAY(a, const Vector *, s->n_left);
+    s->pair_rows = SCRATCH(a, uint16_t, n);
+    s->pair_tuples = SCRATCH(a, uint32_t, n);
+    s->sel = SCRATCH(a, uint16_t, n);
+    s->hits = SCRATCH(a, uint16_t, n);
+    s->misses = SCRATCH(a, uint16_t, n);
+    s->tuple = SCRATCH(a, uint32_t, n);
+    s->own_types = ARENA_ARRAY(a, ValueType, n_columns);
+    s->own_at = ARENA_ARRAY(a, uint32_t, n_columns);
+    Vector *columns = ARENA_ARRAY(a, Vector, n_columns);
+    bool ok = s->batch.matched != NULL && s->batch.todo != NULL && s->batch.next != NULL && s->batch.columns != NULL &&
+              s->pair_rows != NULL && s->pair_tuples != NULL && s->sel != NULL && s->hits != NULL &&
+              s->misses != NULL && s->tuple != NULL && s->own_types != NULL && s->own_at != NULL && columns != NULL;
+    for (uint32_t i = 0; i < n_columns && ok; i++) {
+        const Physical *side = i < s->n_left ? op->node->left : op->node->right;
+        const ValueType *type = &side->types[i < s->n_left ? i : i - s->n_left];
+        columns[i].phys = type->phys;
+        columns[i].capacity = n;
+        if (s->needed[i]) {
+            s->own_at[i] = s->n_own;
+            s->own_types[s->n_own++] = *type;
+        }
+    }
+    s->pairs = (Chunk){.columns = columns, .ncolumns = n_columns};
+    return ok ? ST_OK : ctx_nomem(op->exec->cx, n * sizeof *s->tuple);
+}
+
+/* Room for pairs of a batch with so many rows. */
+static STATUS pairs_room(JoinState *s, uint32_t rows)
+{
+    Status st = chunk_room(s->op, s->own_types, s->n_own, rows, &s->own);
+    s->pairs.capacity = st == ST_OK ? s->own->capacity : 0;
+    return st;
+}
+
+/*
+ * Leaves out rows without a partner as their bits tell, without a branch; given up for good when a first part of the left side shows that most
+ * rows have one.
+ */
+static uint32_t sift(JoinState *s, uint16_t *rows, uint32_t n)
+{
+    if (s->n_probed >= SIFT_TRIAL && s->n_sifted < s->n_probed / 4) {
+        return n;
+    }
+    const uint64_t *hashes = s->batch.hashes;
+    uint64_t *bits = s->bits;
+    uint32_t *passes = s->tuple; /* free until the first round */
+    const uint32_t n_slots = s->n_slots;
+    uint32_t kept = 0;
+    for (uint32_t i = 0; i < n; i++) { /* on its own, so that the cache misses overlap */
+        const uint64_t hash = hashes[rows[i]];
+        passes[i] = (~*word_of(bits, n_slots, hash) & bits_of(hash)) == 0;
+    }
+    for (uint32_t i = 0; i < n; i++) {
+        rows[kept] = rows[i];
+        kept += passes[i];
+    }
+    if (s->n_probed < SIFT_TRIAL) {
+        s->n_probed += n;
+        s->n_sifted += n - kept;
+    }
+    return kept;
+}
+
+Status join_batch_begin(JoinState *s)
+{
+    JoinBatch *b = &s->batch;
+    Status st = pairs_room(s, b->count);
+    if (st != ST_OK) {
+        return st;
+    }
+    b->rest_given = false;
+    if (s->direct.first != NULL) {
+        join_direct_begin(s);
+        return ST_OK;
+    }
+    uint32_t mask = s->n_slots - 1;
+    uint32_t n = sift(s, s->hits, join_without_nulls(s, b->keys, b->sel, b->n, s->hits));
+    b->n_todo = 0;
+    for (uint32_t i = 0; i < n; i++) {
+        __builtin_prefetch(&s->slots[(uint32_t)b->hashes[s->hits[i]] & mask]);
+    }
+    for (uint32_t i = 0; i < n; i++) {
+        uint16_t row = s->hits[i];
+        uint64_t hash = b->hashes[row];
+        uint32_t at = (uint32_t)hash & mask;
+        while (s->slots[at] != 0 && s->slots[at] >> 32 != hash >> 32) {
+            at = (at + 1) & mask;
+        }
+        b->next[row] = (uint32_t)s->slots[at];
+        b->todo[b->n_todo] = row;
+        b->n_todo += b->next[row] != 0;
+        __builtin_prefetch(tuple_at(&s->table, b->next[row] != 0 ? b->next[row] - 1 : 0));
+    }
+    return ST_OK;
+}
+
+static bool is_matched(const JoinBatch *b, uint32_t row)
+{
+    return b->matched[row / 64] >> (row % 64) & 1;
+}
+
+/* Each row of todo has exactly one partner. */
+static uint32_t only_round(JoinState *s, uint32_t n_pairs)
+{
+    JoinBatch *b = &s->batch;
+    const uint32_t n = b->n_todo;
+    const uint32_t *next = b->next;
+    uint32_t *tuples = s->pair_tuples + n_pairs;
+    uint16_t *rows = memcpy(s->pair_rows + n_pairs, b->todo, n * sizeof *b->todo);
+    for (uint32_t i = 0; i < n; i++) {
+        tuples[i] = next[rows[i]] - 1;
+        __builtin_prefetch(tuple_at(&s->table, tuples[i]));
+    }
+    b->n_todo = 0;
+    return n;
+}
+
+/* Compares each row of todo with its next tuple: equal ones are appended to the pairs. Rows without more tuples leave todo. */
+static uint32_t one_round(JoinState *s, uint32_t n_pairs)
+{
+    JoinBatch *b = &s->batch;
+    uint32_t n_hits = b->n_todo;
+    uint32_t n_misses = 0;
+    for (uint32_t i = 0; i < b->n_todo; i++) {
+        uint16_t row = b->todo[i];
+        s->hits[i] = row;
+        s->tuple[row] = b->next[row] - 1;
+    }
+    for (uint32_t k = 0; k < s->n_keys && s->direct.first == NULL; k++) {
+        bool null_equal = s->node->null_equal != NULL && s->node->null_equal[k];
+        Vector keys = *b->keys[k];
+        keys.nulls = null_equal ? keys.nulls : NULL; /* rows with a NULL have been left out */
+        n_hits = tuples_match(&s->table, k, &keys, s->tuple, null_equal, s->hits, n_hits, s->misses, &n_misses);
+    }
+    for (uint32_t i = 0; i < n_hits; i++) {
+        s->pair_rows[n_pairs + i] = s->hits[i];
+        s->pair_tuples[n_pairs + i] = s->tuple[s->hits[i]];
+    }
+    uint32_t n_todo = 0;
+    for (uint32_t i = 0; i < b->n_todo; i++) {
+        uint16_t row = b->todo[i];
+        uint32_t next = tuple_head(&s->table, s->tuple[row])->next;
+        b->next[row] = next;
+        b->todo[n_todo] = row;
+        n_todo += next != 0;
+        __builtin_prefetch(tuple_at(&s->table, next - (next != 0)));
+    }
+    b->n_todo = n_todo;
+    return n_hits;
+}
+
+/* Columns of s->pairs. In place: at the left rows' places, which needs at most one pair a row; otherwise one after another. */
+static void fill_columns(JoinState *s, uint32_t n, bool in_place)
+{
+    for (uint32_t i = 0; i < s->n_left + s->n_right; i++) {
+        if (!s->needed[i]) {
+            continue;
+        }
+        Vector *own = &s->own->columns[s->own_at[i]];
+        if (i < s->n_left && in_place) {
+            vec_ref(&s->pairs.columns[i], s->batch.columns[i]);
+            continue;
+        }
+        vec_reset(own);
+        if (i < s->n_left) {
+            vec_gather(own, s->batch.columns[i], s->pair_rows, n);
+        } else {
+            tuples_get(&s->table, s->right_at[i - s->n_left], s->pair_tuples, n, in_place ? s->pair_rows : NULL, own);
+        }
+        vec_ref(&s->pairs.columns[i], own);
+    }
+}
+
+static STATUS test_pairs(JoinState *s, uint32_t *io_n, bool in_place)
+{
+    s->pairs.count = in_place ? s->batch.count : *io_n;
+    s->pairs.sel = in_place && *io_n < s->batch.count ? s->pair_rows : NULL;
+    s->pairs.sel_count = *io_n;
+    if (s->condition.state == NULL) {
+        return ST_OK;
+    }
+    Status st = expr_filter(s->condition.state, &s->pairs, s->pairs.sel, *io_n, s->sel, io_n);
+    s->pairs.sel = s->sel;
+    s->pairs.sel_count = *io_n;
+    return st;
+}
+
+/* Parallel workers mark the same table. Relaxed: the marks are read when all of them have ended. */
+static void mark_tuple(TupleHead *head)
+{
+    if (__atomic_load_n(&head->flags, __ATOMIC_RELAXED) != JOIN_MATCHED) {
+        __atomic_store_n(&head->flags, JOIN_MATCHED, __ATOMIC_RELAXED);
+    }
+}
+
+/* Notes the partners of the pairs that are selected. */
+static void mark_pairs(JoinState *s, bool in_place)
+{
+    uint32_t pair = 0;
+    for (uint32_t i = 0; i < chunk_rows(&s->pairs); i++, pair++) {
+        uint32_t at = sel_row(s->pairs.sel, i);
+        while (in_place && s->pair_rows[pair] != at) {
+            pair++;
+        }
+        pair = in_place ? pair : at;
+        uint32_t row = s->pair_rows[pair];
+        s->batch.matched[row / 64] |= (uint64_t)!s->node->right_only << (row % 64);
+        if (join_gives_right(s)) {
+            mark_tuple(tuple_head(&s->table, s->pair_tuples[pair]));
+        }
+    }
+}
+
+/* Of the selected pairs of one round, keeps those whose tuple had no partner yet. */
+static uint32_t first_pairs_of_tuples(JoinState *s)
+{
+    uint32_t n = 0;
+    for (uint32_t i = 0; i < chunk_rows(&s->pairs); i++) {
+        const uint32_t row = sel_row(s->pairs.sel, i);
+        TupleHead *head = tuple_head(&s->table, s->tuple[row]);
+        s->sel[n] = (uint16_t)row;
+        n += !(head->flags & JOIN_MATCHED);
+        head->flags |= JOIN_MATCHED;
+    }
+    s->pairs.sel = s->sel;
+    s->pairs.sel_count = n;
+    return n;
+}
+
+static void show(JoinState *s)
+{
+    Chunk *out = s->op->out;
+    for (uint32_t i = 0; i < out->ncolumns; i++) {
+        vec_ref(&out->columns[i], &s->pairs.columns[s->node->output[i]]);
+    }
+    out->count = s->pairs.count;
+    out->sel = s->pairs.sel;
+    out->sel_count = s->pairs.sel_count;
+}
+
+static void null_columns(JoinState *s, uint32_t first, uint32_t n)
+{
+    static const uint64_t is_null[1] = {1};
+    static const uint64_t zero[2] VALUE_ALIGNED = {0, 0};
+    for (uint32_t i = first; i < first + n; i++) {
+        Vector *v = &s->pairs.columns[i];
+        v->kind = VEC_CONSTANT;
+        v->data = (void *)(uintptr_t)zero;
+        v->nulls = (uint64_t *)(uintptr_t)is_null;
+    }
+}
+
+/* Left rows that are given out for having, or not having, a partner. */
+static uint32_t left_rest(JoinState *s)
+{
+    JoinBatch *b = &s->batch;
+    bool wanted = s->kind == LOGICAL_SEMI;
+    uint32_t n = 0;
+    for (uint32_t i = 0; i < b->n; i++) {
+        uint32_t row = sel_row(b->sel, i);
+        s->sel[n] = (uint16_t)row;
+        n += is_matched(b, row) == wanted;
+    }
+    for (uint32_t i = 0; i < s->n_left; i++) {
+        if (s->needed[i]) {
+            vec_ref(&s->pairs.columns[i], b->columns[i]);
+        }
+    }
+    null_columns(s, s->n_left, s->n_right);
+    s->pairs.count = b->count;
+    s->pairs.sel = s->sel;
+    s->pairs.sel_count = n;
+    return n;
+}
+
+/* Rows that have a partner look no further. */
+static void drop_matched(JoinBatch *b)
+{
+    uint32_t n = 0;
+    for (uint32_t i = 0; i < b->n_todo; i++) {
+        uint16_t row = b->todo[i];
+        b->todo[n] = row;
+        n += !is_matched(b, row);
+    }
+    b->n_todo = n;
+}
+
+Status join_batch_next(JoinState *s, uint32_t *out_n)
+{
+    JoinBatch *b = &s->batch;
+    const bool all_pairs = join_gives_all_pairs(s);
+    const bool pairs_wanted = all_pairs || s->node->with_partner;
+    while (b->n_todo > 0) {
+        uint32_t n = 0;
+        uint32_t rounds = 0;
+        do {
+            uint32_t hits = s->direct.is_unique && !s->node->with_partner ? only_round(s, n) : one_round(s, n);
+            n += hits;
+            rounds += hits > 0;
+        } while (b->n_todo > 0 && n + b->n_todo <= s->pairs.capacity && all_pairs);
+        bool in_place = rounds <= 1;
+        if (pairs_wanted || s->condition.state != NULL) {
+            fill_columns(s, n, in_place);
+        }
+        Status st = test_pairs(s, &n, in_place);
+        if (st != ST_OK) {
+            return st;
+        }
+        if (s->node->with_partner && s->node->right_only) {
+            n = first_pairs_of_tuples(s);
+        } else if (s->kind != LOGICAL_INNER) {
+            mark_pairs(s, in_place);
+        }
+        if (!all_pairs) {
+            drop_matched(b);
+        }
+        if (pairs_wanted && n > 0) {
+            show(s);
+            *out_n = n;
+            return ctx_poll(s->op->exec->cx);
+        }
+    }
+    *out_n = 0;
+    bool gives_left = s->kind == LOGICAL_SEMI && !s->node->right_only && !pairs_wanted;
+    if (!b->rest_given && (gives_left || (join_keeps_left(s) && s->last_slice))) {
+        b->rest_given = true;
+        *out_n = left_rest(s);
+        show(s);
+    }
+    return ST_OK;
+}
+
+Status join_rest_next(JoinState *s, uint32_t *out_n)
+{
+    const uint32_t wanted = s->kind == LOGICAL_SEMI ? JOIN_MATCHED : 0;
+    uint32_t n = 0;
+    uint32_t left = s->table.count - s->rest_at;
+    Status st = pairs_room(s, left < s->op->capacity ? left : s->op->capacity);
+    if (st != ST_OK) {
+        return st;
+    }
+    for (; s->rest_at < s->table.count && n < s->pairs.capacity; s->rest_at++) {
+        s->pair_tuples[n] = s->rest_at;
+        n += (tuple_head(&s->table, s->rest_at)->flags & JOIN_MATCHED) == wanted;
+    }
+    *out_n = n;
+    if (n == 0) {
+        return ST_OK;
+    }
+    null_columns(s, 0, s->n_left);
+    for (uint32_t i = 0; i < s->n_right; i++) {
+        if (s->needed[s->n_left + i]) {
+            Vector *own = &s->own->columns[s->own_at[s->n_left + i]];
+            vec_reset(own);
+            tuples_get(&s->table, s->right_at[i], s->pair_tuples, n, NULL, own);
+            vec_ref(&s->pairs.columns[s->n_left + i], own);
+        }
+    }
+    s->pairs.count = n;
+    s->pairs.sel = NULL;
+    show(s);
+    return ST_OK;
+}

@@ -1,0 +1,449 @@
+/*
+ * exec/join/nested_loop.c: joins that look at the right side once for each row of the left one.
+ *
+ * The right side depends on the left row (its parameters are set and it starts anew: an index look-up, a lateral subquery), or it does
+ * not: then it is read once, kept, and gone through again. A merge join is the same loop over the right rows of one key (merge.h).
+ *
+ * Key idea: a left row stands beside a chunk of right rows as constants, so the condition is evaluated a chunk at a time. Matches are
+ * gathered until a chunk is full or the left chunk is done with: left columns by row number, right ones copied, since their rows go
+ * with the next ones. Many matches at a time need no copy: then the output looks at both sides.
+ *
+ * SEMI and ANTI copy nothing: their output is a selection of the left chunk. A SEMI `with_partner` is an inner join that ends at the first match.
+ *
+ * State: left row `row` of chunk `left`; its right side is `open`; of the last right chunk, matches at..n_matches are still to be put out.
+ */
+#include "exec/join/merge.h"
+
+enum { BY_REFERENCE = 256 }; /* matches that are worth a chunk of their own */
+
+typedef struct NestedLoop {
+    OpExprs condition;
+    Chunk *pair;       /* [left columns as constants, right columns] */
+    Chunk *out;        /* gathered */
+    Chunk *view;       /* by reference, or a selection of the left chunk */
+    const Chunk *left; /* NULL: to be asked for */
+    uint32_t row;      /* 0..chunk_rows(left) */
+    bool open;
+    bool matched; /* the left row has been */
+    const Chunk *right;
+    uint16_t *matches;
+    uint32_t at, n_matches;
+    uint16_t *left_rows; /* [capacity] of each row of out */
+    RowStore *kept;      /* the right side without parameters; NULL: not read yet */
+    RowReader reader;
+    bool read, empty; /* `empty`: it was read, and has no rows */
+    Merge *merge;     /* NULL: no merge join */
+} NestedLoop;
+
+static bool left_only(const Op *op)
+{
+    return physical_gives_one_side(&op->node->u.join);
+}
+
+static Status pair_open(Op *op, NestedLoop *s)
+{
+    const Physical *l = op->node->left;
+    const Physical *r = op->node->right;
+    Exec *e = op->exec;
+    ValueType *types = ARENA_ARRAY(&e->arena, ValueType, l->n_columns + r->n_columns);
+    if (types == NULL) {
+        return ctx_nomem(e->cx, sizeof *types);
+    }
+    memcpy(types, l->types, l->n_columns * sizeof *types);
+    memcpy(types + l->n_columns, r->types, r->n_columns * sizeof *types);
+    return op_new_view(op, types, l->n_columns + r->n_columns, &s->pair);
+}
+
+static Status loop_open(Op *op)
+{
+    NestedLoop *s = op->state;
+    const Physical *p = op->node;
+    Exec *e = op->exec;
+    s->matches = ARENA_ARRAY(&e->arena, uint16_t, e->env->vector_size);
+    s->left_rows = ARENA_ARRAY(&e->arena, uint16_t, e->env->vector_size);
+    if (s->matches == NULL || s->left_rows == NULL) {
+        return ctx_nomem(e->cx, e->env->vector_size * sizeof *s->matches);
+    }
+    Status st = pair_open(op, s);
+    if (st == ST_OK) {
+        st = op_exprs_open(op, &p->u.join.condition, e->env->vector_size, &s->condition);
+    }
+    if (st == ST_OK) {
+        st = op_new_view(op, p->types, p->n_columns, &s->view);
+    }
+    if (st == ST_OK && p->kind == PHYSICAL_MERGE_JOIN) {
+        st = merge_open(op, &s->merge);
+    }
+    return st == ST_OK && !left_only(op) ? op_new_chunk(op, p->types, p->n_columns, &s->out) : st;
+}
+
+/* ---- the right side ---- */
+
+static Status keep_right(Op *op, NestedLoop *s)
+{
+    const Physical *r = op->node->right;
+    Chunk *c;
+    ExecAnswer answer;
+    if (s->read) {
+        rows_read_again(&s->reader);
+        return ST_OK;
+    }
+    Status st = rows_new(op, r->types, r->n_columns, op->exec->env->work_mem_bytes, &s->kept);
+    s->empty = true;
+    while (st == ST_OK && (st = op_next(op->child[1], &c, &answer)) == ST_OK && answer == EXEC_OUTPUT) {
+        s->empty &= chunk_rows(c) == 0;
+        st = rows_add(s->kept, c);
+    }
+    if (st == ST_OK) {
+        st = rows_read_begin(s->kept, &s->reader);
+    }
+    s->read = st == ST_OK;
+    return st;
+}
+
+/* Starts the right side for the left row. */
+static Status open_right(Op *op, NestedLoop *s)
+{
+    const PhysicalJoin *j = &op->node->u.join;
+    s->open = true;
+    s->matched = false;
+    s->at = s->n_matches = 0;
+    if (s->merge != NULL) {
+        return merge_find(s->merge, sel_row(s->left->sel, s->row));
+    }
+    if (j->n_params == 0) {
+        return keep_right(op, s);
+    }
+    uint32_t row = sel_row(s->left->sel, s->row);
+    for (uint32_t i = 0; i < j->n_params; i++) {
+        const Vector *v = &s->left->columns[j->params[i].column];
+        ExprParam *to = &op->exec->exec[j->params[i].number];
+        to->is_null = vec_is_null(v, row);
+        if (!to->is_null) {
+            memcpy(&to->value, vec_at(v, row), phys_bytes((PhysType)v->phys));
+        }
+    }
+    return op_restart(op->child[1]);
+}
+
+static Status next_right(Op *op, NestedLoop *s, Chunk **out)
+{
+    ExecAnswer answer;
+    if (s->merge != NULL) {
+        return merge_next(s->merge, out);
+    }
+    if (op->node->u.join.n_params == 0) {
+        return rows_read(&s->reader, out);
+    }
+    /* Rows of a LATERAL subquery may be locked: those for which there is no use any more are not. */
+    const bool one = left_only(op) || op->node->u.join.with_partner;
+    op->child[1]->wanted = one ? 1 : op->wanted == UINT32_MAX ? UINT32_MAX : op->wanted - s->out->count;
+    Status st = op_next(op->child[1], out, &answer);
+    *out = answer == EXEC_OUTPUT ? *out : NULL;
+    return st;
+}
+
+/* ---- matches ---- */
+
+/* Makes `to` stand for one row of `from`. */
+static void constant(Vector *to, const Vector *from, uint32_t row)
+{
+    static uint64_t null_bit = 1; /* never written */
+    to->kind = VEC_CONSTANT;
+    to->data = vec_at(from, row);
+    to->nulls = vec_is_null(from, row) ? &null_bit : NULL;
+}
+
+static Status find_matches(Op *op, NestedLoop *s)
+{
+    const Chunk *r = s->right;
+    uint32_t n = chunk_rows(r);
+    s->at = 0;
+    if (s->condition.state == NULL) {
+        for (uint32_t i = 0; i < n; i++) {
+            s->matches[i] = (uint16_t)sel_row(r->sel, i);
+        }
+        s->n_matches = n;
+        return ST_OK;
+    }
+    uint32_t n_left = op->node->left->n_columns;
+    uint32_t row = sel_row(s->left->sel, s->row);
+    for (uint32_t i = 0; i < n_left; i++) {
+        constant(&s->pair->columns[i], &s->left->columns[i], row);
+    }
+    for (uint32_t i = 0; i < op->node->right->n_columns; i++) {
+        vec_ref(&s->pair->columns[n_left + i], &r->columns[i]);
+    }
+    s->pair->count = r->count;
+    return expr_filter(s->condition.state, s->pair, r->sel, n, s->matches, &s->n_matches);
+}
+
+/* The output looks at the left row and the right chunk. */
+static void refer(Op *op, NestedLoop *s)
+{
+    const Physical *p = op->node;
+    uint32_t n_left = p->left->n_columns;
+    Chunk *v = s->view;
+    for (uint32_t i = 0; i < p->n_columns; i++) {
+        uint32_t from = p->u.join.output[i];
+        if (from < n_left) {
+            constant(&v->columns[i], &s->left->columns[from], sel_row(s->left->sel, s->row));
+        } else {
+            vec_ref(&v->columns[i], &s->right->columns[from - n_left]);
+        }
+    }
+    v->count = s->right->count;
+    v->sel = s->matches;
+    v->sel_count = s->n_matches;
+    s->at = s->n_matches;
+    op->out = v;
+}
+
+/* Copies matches behind the rows that `out` has, as many as fit. */
+static Status gather(Op *op, NestedLoop *s)
+{
+    const Physical *p = op->node;
+    uint32_t n_left = p->left->n_columns;
+    Chunk *out = s->out;
+    uint32_t n = s->n_matches - s->at < out->capacity - out->count ? s->n_matches - s->at : out->capacity - out->count;
+    for (uint32_t i = 0; i < p->n_columns; i++) {
+        uint32_t from = p->u.join.output[i];
+        if (from >= n_left &&
+            !vec_copy(&out->columns[i], out->count, &s->right->columns[from - n_left], s->matches + s->at, n)) {
+            return ctx_nomem(op->exec->cx, n * sizeof(StrView));
+        }
+    }
+    uint16_t row = (uint16_t)sel_row(s->left->sel, s->row);
+    for (uint32_t i = 0; i < n; i++) {
+        s->left_rows[out->count + i] = row;
+    }
+    out->count += n;
+    s->at += n;
+    return ST_OK;
+}
+
+/* A left row that nothing matched, in an outer join. */
+static void gather_alone(Op *op, NestedLoop *s)
+{
+    const Physical *p = op->node;
+    Chunk *out = s->out;
+    for (uint32_t i = 0; i < p->n_columns; i++) {
+        if (p->u.join.output[i] >= p->left->n_columns) {
+            vec_set_null(&out->columns[i], out->count);
+        }
+    }
+    s->left_rows[out->count++] = (uint16_t)sel_row(s->left->sel, s->row);
+}
+
+/* Fills in the left columns of what was gathered. */
+static void finish_gathered(Op *op, NestedLoop *s)
+{
+    const Physical *p = op->node;
+    for (uint32_t i = 0; i < p->n_columns; i++) {
+        uint32_t from = p->u.join.output[i];
+        if (from < p->left->n_columns) {
+            vec_gather(&s->out->columns[i], &s->left->columns[from], s->left_rows, s->out->count);
+        }
+    }
+    op->out = s->out;
+}
+
+/* ---- the loop ---- */
+
+/* Puts out what was found for the current left row, or goes on to look. *out_ready: op->out is to be given out before more is done. */
+static Status advance(Op *op, NestedLoop *s, bool *out_ready)
+{
+    *out_ready = false;
+    if (s->at < s->n_matches) {
+        s->matched = true;
+        if (s->out->count == 0 && s->at == 0 && s->n_matches >= BY_REFERENCE) {
+            refer(op, s);
+            *out_ready = true;
+            return ST_OK;
+        }
+        return gather(op, s);
+    }
+    const bool first_only = op->node->u.join.with_partner;
+    Chunk *right = NULL;
+    Status st = s->open ? ST_OK : open_right(op, s);
+    if (st == ST_OK && !(first_only && s->matched)) {
+        st = next_right(op, s, &right);
+    }
+    if (st != ST_OK) {
+        return st;
+    }
+    s->right = right;
+    if (right != NULL) {
+        st = find_matches(op, s);
+        if (first_only && s->n_matches > 1) {
+            s->n_matches = 1;
+        }
+        if (st == ST_OK && s->merge != NULL) {
+            merge_matched(s->merge, s->matches, s->n_matches);
+        }
+        return st;
+    }
+    if (!s->matched && (op->node->u.join.kind == LOGICAL_LEFT || op->node->u.join.kind == LOGICAL_FULL)) {
+        gather_alone(op, s);
+    }
+    s->open = false;
+    s->row++;
+    return ST_OK;
+}
+
+static Status inner_step(Op *op, NestedLoop *s, ExecAnswer *out_answer)
+{
+    const uint32_t most = op->wanted < s->out->capacity ? op->wanted : s->out->capacity;
+    chunk_reset(s->out);
+    *out_answer = EXEC_OUTPUT;
+    while (s->row < chunk_rows(s->left)) {
+        bool ready;
+        Status st = advance(op, s, &ready);
+        if (st != ST_OK || ready) {
+            return st;
+        }
+        if (s->out->count > 0 && s->out->count >= most) {
+            finish_gathered(op, s);
+            return ST_OK;
+        }
+    }
+    if (s->out->count > 0) {
+        finish_gathered(op, s);
+        return ST_OK;
+    }
+    *out_answer = EXEC_INPUT;
+    return ST_OK;
+}
+
+/* SEMI: the left rows that have a match; ANTI: the others. */
+static Status semi_step(Op *op, NestedLoop *s, ExecAnswer *out_answer)
+{
+    const Physical *p = op->node;
+    bool wanted = p->u.join.kind == LOGICAL_SEMI;
+    uint32_t n = 0;
+    for (; s->row < chunk_rows(s->left); s->row++) {
+        Chunk *right;
+        Status st = open_right(op, s);
+        while (st == ST_OK && s->n_matches == 0 && (st = next_right(op, s, &right)) == ST_OK && right != NULL) {
+            s->right = right;
+            st = find_matches(op, s);
+        }
+        if (st != ST_OK) {
+            return st;
+        }
+        if ((s->n_matches > 0) == wanted) {
+            s->left_rows[n++] = (uint16_t)sel_row(s->left->sel, s->row);
+        }
+    }
+    for (uint32_t i = 0; i < p->n_columns; i++) {
+        ASSERT(p->u.join.output[i] < p->left->n_columns);
+        vec_ref(&s->view->columns[i], &s->left->columns[p->u.join.output[i]]);
+    }
+    s->view->count = s->left->count;
+    s->view->sel = s->left_rows;
+    s->view->sel_count = n;
+    op->out = s->view;
+    *out_answer = n > 0 ? EXEC_OUTPUT : EXEC_INPUT;
+    return ST_OK;
+}
+
+/* The left side has ended: of a merge join, right rows without a partner may follow. */
+static Status right_rest(Op *op, NestedLoop *s, ExecAnswer *out_answer)
+{
+    static const uint64_t nothing[2] VALUE_ALIGNED = {0, 0};
+    static uint64_t null_bit = 1; /* never written */
+    const Physical *p = op->node;
+    const uint32_t n_left = p->left->n_columns;
+    Chunk *rest = NULL;
+    Status st = ST_OK;
+    if (p->u.join.kind == LOGICAL_RIGHT || p->u.join.kind == LOGICAL_FULL) {
+        st = merge_rest(s->merge, &rest);
+    }
+    *out_answer = rest != NULL ? EXEC_OUTPUT : EXEC_DONE;
+    for (uint32_t i = 0; i < p->n_columns && rest != NULL; i++) {
+        Vector *v = &s->view->columns[i];
+        uint32_t from = p->u.join.output[i];
+        if (from >= n_left) {
+            vec_ref(v, &rest->columns[from - n_left]);
+        } else {
+            v->kind = VEC_CONSTANT;
+            v->data = (void *)(uintptr_t)nothing;
+            v->nulls = &null_bit;
+        }
+    }
+    s->view->count = rest != NULL ? rest->count : 0;
+    s->view->sel = NULL;
+    op->out = s->view;
+    return st;
+}
+
+/* Nothing can come any more, however many left rows there are. */
+static bool is_over(const Op *op, const NestedLoop *s)
+{
+    LogicalJoinKind kind = op->node->u.join.kind;
+    return s->read && s->empty && (kind == LOGICAL_INNER || kind == LOGICAL_SEMI);
+}
+
+static Status loop_step(Op *op, const Chunk *in, ExecAnswer *out_answer)
+{
+    NestedLoop *s = op->state;
+    if (in != NULL) {
+        Status st = s->merge != NULL ? merge_left(s->merge, in) : ST_OK;
+        if (st != ST_OK) {
+            return st;
+        }
+        s->left = in;
+        s->row = 0;
+        s->open = false;
+        s->at = s->n_matches = 0;
+    }
+    op->child[0]->wanted = op_wanted_of_child(op);
+    if (op->ended[0] && s->merge != NULL) {
+        return right_rest(op, s, out_answer);
+    }
+    if (s->left == NULL || op->ended[0] || is_over(op, s)) {
+        *out_answer = op->ended[0] || is_over(op, s) ? EXEC_DONE : EXEC_INPUT;
+        return ST_OK;
+    }
+    return left_only(op) ? semi_step(op, s, out_answer) : inner_step(op, s, out_answer);
+}
+
+static void forget_right(NestedLoop *s)
+{
+    rows_read_end(&s->reader);
+    rows_free(s->kept);
+    s->kept = NULL;
+    s->read = false;
+}
+
+static Status loop_restart(Op *op)
+{
+    NestedLoop *s = op->state;
+    forget_right(s);
+    if (s->merge != NULL) {
+        merge_restart(s->merge);
+    }
+    s->left = NULL;
+    op_exprs_restart(&s->condition);
+    return ST_OK;
+}
+
+static void loop_end(Op *op)
+{
+    NestedLoop *s = op->state;
+    forget_right(s);
+    merge_end(s->merge);
+    op_exprs_end(&s->condition);
+    if (s->out != NULL) {
+        chunk_done(s->out);
+    }
+}
+
+const OpClass op_nested_loop = {
+    .state_bytes = sizeof(NestedLoop),
+    .open = loop_open,
+    .step = loop_step,
+    .restart = loop_restart,
+    .renew = op_renew_by_restart,
+    .end = loop_end,
+};

@@ -1,0 +1,226 @@
+/*
+ * exec/scan/bitmap_scan.c: rows by way of a set of TIDs.
+ *
+ * Key idea: the sources (tid_source.h) are asked for all of their TIDs before the first row. The rows are then fetched in the order of
+ * their pages, as the snapshot sees them. Every version that the snapshot sees had its index entries before the scan began, so the set
+ * lacks none, whatever is changed or moved meanwhile.
+ *
+ * A row is rechecked against the source's condition if the source is not exact, or if the row comes from a whole page of a lossy set. A
+ * pinned scan asks no source: its address is given, and it is rechecked too.
+ */
+#include "base/try.h"
+#include "exec/scan/scan.h"
+#include "exec/scan/tid_source.h"
+#include "storage/prefetch.h"
+#include "storage/read_together.h"
+#include "txn/purge/page_tids.h"
+
+enum { PREFETCH_TIDS = 64, STRINGS_CHUNK_BYTES = 64 * 1024, CHUNK_STRINGS_BYTES = 4 << 20 };
+
+typedef struct BitmapScan {
+    ScanMap map;
+    ReadTogether reads;
+    ScanMap lean; /* for rows that are not rechecked: without the columns that only the recheck reads */
+    ScanFilter filter;
+    TidRun source;
+    TidSet set;
+    size_t at;      /* next entry of the set */
+    Tid *page_tids; /* [HEAP_SLOTS_MAX] of the whole page being read; NULL until there is one */
+    uint32_t page_at, n_page_tids;
+    uint64_t marks[VECTOR_SIZE / 64]; /* rows of op->out to be rechecked */
+    uint64_t fetched;                 /* rows since the start */
+    uint32_t given, n;                /* rows of op->out: those that were given, all */
+    bool started;
+    bool exact;    /* the set's TIDs need no recheck */
+    Arena strings; /* of this chunk */
+} BitmapScan;
+
+static Status open_lean_map(Op *op, BitmapScan *s)
+{
+    const bool *recheck_only = op->node->u.scan.source->recheck_only;
+    ScanMap *lean = &s->lean;
+    TRY(scan_map(op, &op->node->u.scan, lean));
+    lean->n = 0;
+    for (uint32_t i = 0; i < s->map.n; i++) {
+        if (!recheck_only[s->map.column[i]]) {
+            lean->physical[lean->n] = s->map.physical[i];
+            lean->column[lean->n++] = s->map.column[i];
+        }
+    }
+    return ST_OK;
+}
+
+static Status bitmap_open(Op *op)
+{
+    BitmapScan *s = op->state;
+    const PhysicalScan *scan = &op->node->u.scan;
+    arena_init(&s->strings, &op->exec->budget, STRINGS_CHUNK_BYTES);
+    tid_set_init(&s->set, op);
+    TRY(scan_map(op, scan, &s->map));
+    TRY(open_lean_map(op, s));
+    TRY(tid_run_open(op, scan->source, &s->source));
+    TRY(scan_filter_open(op, scan, &s->filter));
+    return op_new_chunk(op, op->node->types, op->node->n_columns, &op->out);
+}
+
+/* ---- addresses ---- */
+
+static Status start(Op *op, BitmapScan *s)
+{
+    const PhysicalScan *scan = &op->node->u.scan;
+    const ExecPinned *pinned = scan_pinned(op, scan);
+    s->started = true;
+    s->at = 0;
+    s->page_at = s->n_page_tids = 0;
+    s->fetched = 0;
+    s->exact = scan->source->exact && pinned == NULL;
+    if (pinned != NULL) {
+        return tid_set_add(&s->set, &pinned->tid, pinned->tid.v != 0);
+    }
+    TRY(tid_run_collect(op, &s->source, &s->set));
+    s->exact = s->exact && !s->set.inexact;
+    return tid_set_sort(&s->set);
+}
+
+static void prefetch_pages(const Op *op, BitmapScan *s)
+{
+    PageId pages[PREFETCH_TIDS];
+    unsigned n = 0;
+    for (size_t i = s->at; i < s->set.n && i < s->at + PREFETCH_TIDS; i++) {
+        pages[n] = tid_page(s->set.v[i]);
+        n += n == 0 || !page_eq(pages[n - 1], pages[n]);
+    }
+    StoreObject *table = txn_table_object(op->node->u.scan.relation->table);
+    buf_prefetch(object_store(table), pages, n);
+    object_read_together(op->exec->cx, table, &s->reads, pages, n);
+}
+
+static Status list_page(Op *op, BitmapScan *s, PageId page)
+{
+    Exec *e = op->exec;
+    if (s->page_tids == NULL && (s->page_tids = ARENA_ARRAY(&e->arena, Tid, HEAP_SLOTS_MAX)) == NULL) {
+        return ctx_nomem(e->cx, HEAP_SLOTS_MAX * sizeof(Tid));
+    }
+    s->page_at = s->n_page_tids = 0;
+    return scan_pass_damage(op, txn_page_tids(e->cx, e->env->txn, op->node->u.scan.relation->table, page, 0,
+                                              HEAP_SLOTS_MAX, s->page_tids, &s->n_page_tids));
+}
+
+/* *out_tid is TID_NONE at the end. */
+static Status next_tid(Op *op, BitmapScan *s, Tid *out_tid, bool *out_recheck)
+{
+    *out_tid = TID_NONE;
+    while (s->page_at == s->n_page_tids) {
+        if (s->at == s->set.n) {
+            return ST_OK;
+        }
+        if (s->at % PREFETCH_TIDS == 0) {
+            TRY(ctx_poll(op->exec->cx));
+            prefetch_pages(op, s);
+        }
+        const Tid tid = s->set.v[s->at++];
+        if (!tid_is_whole_page(tid)) {
+            *out_tid = tid;
+            *out_recheck = !s->exact;
+            return ST_OK;
+        }
+        TRY(list_page(op, s, tid_page(tid)));
+    }
+    *out_tid = s->page_tids[s->page_at++];
+    *out_recheck = true;
+    return ST_OK;
+}
+
+/* ---- rows ---- */
+
+static Status fetch_row(Op *op, BitmapScan *s, Tid tid, bool recheck, bool *out_found)
+{
+    const PhysicalScan *scan = &op->node->u.scan;
+    for (uint32_t i = 0; !recheck && s->lean.n < s->map.n && i < s->map.n; i++) {
+        if (scan->source->recheck_only[s->map.column[i]]) {
+            vec_set_null(&op->out->columns[s->map.column[i]], s->n);
+        }
+    }
+    return scan_fetch(op, scan, recheck ? &s->map : &s->lean, tid, &s->strings, op->out, s->n, out_found);
+}
+
+static Status fetch_rows(Op *op, BitmapScan *s)
+{
+    Chunk *out = op->out;
+    TRY(s->started ? ST_OK : start(op, s));
+    const uint32_t rows = scan_fetch_rows(op, &s->filter, s->fetched);
+    s->given = s->n = 0;
+    arena_reset(&s->strings);
+    chunk_reset(out);
+    memset(s->marks, 0, sizeof s->marks);
+    while (s->n < rows && (s->n == 0 || s->strings.total_bytes < CHUNK_STRINGS_BYTES)) {
+        Tid tid;
+        bool recheck = false, found;
+        TRY(next_tid(op, s, &tid, &recheck));
+        if (tid.v == 0) {
+            break;
+        }
+        TRY(fetch_row(op, s, tid, recheck, &found));
+        s->marks[s->n / 64] |= (uint64_t)(found && recheck) << (s->n % 64);
+        s->n += found;
+    }
+    out->count = s->n;
+    s->fetched += s->n;
+    return ST_OK;
+}
+
+static Status bitmap_step(Op *op, const Chunk *in, ExecAnswer *out_answer)
+{
+    (void)in;
+    BitmapScan *s = op->state;
+    if (s->given < s->n) {
+        scan_select_rest(op->out, s->given, s->n);
+    } else {
+        TRY(fetch_rows(op, s));
+    }
+    *out_answer = s->n == 0 ? EXEC_DONE : EXEC_OUTPUT;
+    TRY(s->n > 0 ? scan_filter(op, &s->filter, s->marks, 0, op->out) : ST_OK);
+    s->given = op->out->count;
+    return ST_OK;
+}
+
+static Status bitmap_restart(Op *op)
+{
+    BitmapScan *s = op->state;
+    tid_set_done(&s->set);
+    s->started = false;
+    s->given = s->n = 0;
+    scan_filter_restart(&s->filter);
+    return ST_OK;
+}
+
+static bool bitmap_renew(Op *op)
+{
+    BitmapScan *s = op->state;
+    read_together_done(&s->reads);
+    arena_done(&s->strings);
+    arena_init(&s->strings, &op->exec->budget, STRINGS_CHUNK_BYTES);
+    return bitmap_restart(op) == ST_OK;
+}
+
+static void bitmap_end(Op *op)
+{
+    BitmapScan *s = op->state;
+    read_together_done(&s->reads);
+    tid_run_end(&s->source);
+    tid_set_done(&s->set);
+    scan_filter_end(&s->filter);
+    arena_done(&s->strings);
+    if (op->out != NULL) {
+        chunk_done(op->out);
+    }
+}
+
+const OpClass op_bitmap_scan = {
+    .state_bytes = sizeof(BitmapScan),
+    .open = bitmap_open,
+    .step = bitmap_step,
+    .restart = bitmap_restart,
+    .renew = bitmap_renew,
+    .end = bitmap_end,
+};

@@ -1,0 +1,62 @@
+/*
+ * exec/scan/frozen_scan.c: the part of a table scan that reads frozen pages from their row groups (frozen_scan.h).
+ *
+ * Any frozen page can also be read as a page. So that is the answer to a row group that has gone, and to one that is damaged: the page
+ * path reports the damage, or passes over it.
+ */
+#include "exec/scan/frozen_scan.h"
+
+#include "base/try.h"
+
+PageSource frozen_scan_source(FrozenScan *f, StoreObject *table, uint32_t ordinal)
+{
+    if (ordinal < GROUP_FIRST_ORDINAL) {
+        return SOURCE_PAGE;
+    }
+    if (f->start != group_start(ordinal)) {
+        f->start = group_start(ordinal);
+        const ExtentView view = object_extent_view(table, f->start);
+        f->frozen = view.scannable;
+        f->rowless = view.rowless;
+        f->is_entered = false;
+    }
+    if ((f->frozen >> (ordinal - f->start) & 1) != 0) {
+        return f->is_entered ? SOURCE_GROUP : SOURCE_NEW_GROUP;
+    }
+    return (f->rowless >> (ordinal - f->start) & 1) != 0 ? SOURCE_NONE : SOURCE_PAGE;
+}
+
+static Status read_run(Op *op, FrozenScan *f, uint32_t ordinal, uint32_t end, GroupBatch *io_batch)
+{
+    const unsigned first = ordinal - f->start;
+    const uint64_t others = ~(f->frozen >> first);
+    const uint32_t run = others == 0 ? GROUP_PAGES : (uint32_t)__builtin_ctzll(others);
+    if (run > 0) {
+        TRY(group_scan_next(op->exec->cx, f->group, first, run < end - ordinal ? run : end - ordinal, HEAP_SLOTS_MAX,
+                            io_batch));
+        ctx_count(op->exec->cx, COUNT_ROWS_SCANNED, io_batch->n_rows);
+    }
+    return ST_OK;
+}
+
+Status frozen_scan_read(Op *op, FrozenScan *f, const GroupQuery *query, uint32_t ordinal, uint32_t end,
+                        GroupBatch *io_batch)
+{
+    Exec *e = op->exec;
+    Status st = ST_OK;
+    io_batch->n_pages = io_batch->n_rows = 0;
+    TRY(f->group == NULL ? group_scan_new(e->cx, &e->budget, &f->group) : ST_OK);
+    if (!f->is_entered) {
+        f->is_entered = true;
+        groups_prefetch(query->object, f->start);
+        st = txn_enter_group(e->cx, e->env->txn, f->group, query, f->start, &f->frozen);
+    }
+    st = st == ST_OK ? read_run(op, f, ordinal, end, io_batch) : st;
+    if (st == ST_RETRY || st == ST_CORRUPTED) {
+        err_clear(e->cx->err);
+        io_batch->n_pages = io_batch->n_rows = 0;
+        f->frozen = 0;
+        return ST_OK;
+    }
+    return st;
+}

@@ -1,0 +1,303 @@
+/*
+ * exec/scan/index_range.c: conditions on index columns as ranges of keys (see index_range.h).
+ */
+#include "exec/scan/index_range.h"
+
+#include <stdlib.h>
+
+#include "base/sort.h"
+#include "base/try.h"
+#include "base/work.h"
+#include "types/array/array.h"
+#include "types/place.h"
+
+typedef struct IndexSpan IndexSpan;
+
+Status ranges_open(Op *op, const PhysicalScan *scan, IndexRanges *out)
+{
+    *out = (IndexRanges){
+        .scan = scan, .index = &scan->relation->indexes[scan->index], .timezone = op->exec->env->facts->timezone};
+    strbuf_init(&out->bytes, &op->exec->budget);
+    return op_exprs_open(op, &scan->bounds, 1, &out->bounds);
+}
+
+void ranges_end(IndexRanges *r)
+{
+    op_exprs_end(&r->bounds);
+    if (r->bytes.budget != NULL) {
+        mem_free(r->bytes.budget, r->spans, r->max * sizeof *r->spans);
+        strbuf_done(&r->bytes);
+    }
+}
+
+static Status reserve(Op *op, IndexRanges *r, uint32_t n)
+{
+    size_t max = r->max;
+    if (n > max && !vec_grow(r->bytes.budget, (void **)&r->spans, &max, n, sizeof *r->spans)) {
+        return ctx_nomem(op->exec->cx, n * sizeof *r->spans);
+    }
+    r->max = (uint32_t)max;
+    return ST_OK;
+}
+
+/* ---- keys ---- */
+
+static bool bound_is_null(const IndexRanges *r, int32_t number)
+{
+    return vec_is_null(r->bounds.values[number], 0);
+}
+
+/*
+ * The part of a key for a value of type t, or for the least value of the column not less than it; nothing when that is above all. t may
+ * be another type with the same keys, or another representation.
+ */
+static TypePlace append_value(IndexRanges *r, uint32_t column, const ValueType *t, const void *value, TypeSide side)
+{
+    CatKeyColumn c = r->index->columns[column];
+    HeapValue v = {.state = HEAP_PRESENT};
+    TypePlace place = PLACE_EQUAL;
+    if (type_has_place(t->oid, c.type.oid)) {
+        place = type_place(r->timezone, t, value, c.type.oid, side, v.bytes);
+    } else {
+        c.type = *t;
+        type_copy_collation(&c.type, &r->index->columns[column].type);
+        memcpy(v.bytes, value, phys_bytes((PhysType)t->phys));
+    }
+    if (place != PLACE_ABOVE_ALL) {
+        cat_key_append(&c, &v, &r->bytes);
+    }
+    return place;
+}
+
+static TypePlace append_bound(IndexRanges *r, uint32_t column, int32_t number, TypeSide side)
+{
+    const ValueType *t = &r->bounds.exprs->exprs[number]->type;
+    return append_value(r, column, t, vec_at(r->bounds.values[number], 0), side);
+}
+
+/* A column that equals one value, or is NULL. false: no row does. */
+static bool append_equal(IndexRanges *r, uint32_t column)
+{
+    const int32_t number = r->scan->equal[column];
+    if (number < 0) {
+        HeapValue null = heap_null();
+        cat_key_append(&r->index->columns[column], &null, &r->bytes);
+        return true;
+    }
+    return !bound_is_null(r, number) && append_bound(r, column, number, SIDE_BOTH) == PLACE_EQUAL;
+}
+
+/* The part of a key that the equal columns so far make: offsets into the buffer. */
+typedef struct Head {
+    uint32_t at, len;
+} Head;
+
+/* Copies the head behind the buffer: the beginning of another key. */
+static uint32_t begin_key(IndexRanges *r, Head head)
+{
+    uint32_t at = (uint32_t)r->bytes.len;
+    if (strbuf_reserve(&r->bytes, head.len) && head.len > 0) {
+        strbuf_append(&r->bytes, r->bytes.p + head.at, head.len);
+    }
+    return at;
+}
+
+/* ---- kinds of conditions ---- */
+
+static Status add_span(Op *op, IndexRanges *r, const IndexSpan *span)
+{
+    Status st = reserve(op, r, r->n + 1);
+    if (st == ST_OK) {
+        r->spans[r->n++] = *span;
+    }
+    return st;
+}
+
+/* Everything that begins with the key from `at` to the end of the buffer. */
+static Status add_prefix(Op *op, IndexRanges *r, uint32_t at)
+{
+    uint32_t len = (uint32_t)r->bytes.len - at;
+    IndexSpan s = {.low = at, .low_len = len, .high = at, .high_len = len};
+    return add_span(op, r, &s);
+}
+
+/* One end of a range of values. */
+typedef struct Side {
+    uint32_t at, len;
+    bool exclusive;
+} Side;
+
+/* The further values of a row comparison, as far as the key columns can hold them exactly. */
+static void append_more(IndexRanges *r, int32_t first, uint32_t n, TypeSide side)
+{
+    for (uint32_t i = 1; i <= n && !bound_is_null(r, first + (int32_t)i); i++) {
+        const size_t len = r->bytes.len;
+        if (append_bound(r, r->scan->n_equal + i, first + (int32_t)i, side) != PLACE_EQUAL) {
+            r->bytes.len = len;
+            return;
+        }
+    }
+}
+
+/* false: no value is beyond the bound. */
+static bool add_side(IndexRanges *r, Head head, TypeSide side, Side *out)
+{
+    const PhysicalScan *p = r->scan;
+    const int32_t number = side == SIDE_LOWER ? p->low : p->high; /* less than 0: the end is open */
+    const bool inclusive = side == SIDE_LOWER ? p->low_inclusive : p->high_inclusive;
+    TypePlace place = PLACE_ABOVE_ALL;
+    uint32_t at = begin_key(r, head);
+    if (number >= 0) {
+        place = bound_is_null(r, number) ? PLACE_ABOVE_ALL : append_bound(r, r->scan->n_equal, number, side);
+        if (place == PLACE_ABOVE_ALL && (side == SIDE_LOWER || bound_is_null(r, number))) {
+            return false;
+        }
+    }
+    if (place == PLACE_ABOVE_ALL) {
+        strbuf_putc(&r->bytes, 1); /* begins all values */
+    } else if (place == PLACE_EQUAL) {
+        append_more(r, number, side == SIDE_LOWER ? p->n_more_low : p->n_more_high, side);
+    }
+    /* Between two values: the upper one is beyond a lower bound, whatever the operator, and not within an upper one. */
+    bool exclusive = place == PLACE_BELOW ? side == SIDE_UPPER : place == PLACE_EQUAL && !inclusive;
+    *out = (Side){at, (uint32_t)r->bytes.len - at, exclusive};
+    return true;
+}
+
+static Status add_between(Op *op, IndexRanges *r, Head head)
+{
+    const PhysicalScan *p = r->scan;
+    Side low;
+    Side high;
+    if (!add_side(r, head, SIDE_LOWER, &low) || !add_side(r, head, SIDE_UPPER, &high)) {
+        return ST_OK;
+    }
+    if (r->index->columns[p->n_equal].desc) {
+        Side t = low;
+        low = high;
+        high = t;
+    }
+    IndexSpan s = {low.at, low.len, high.at, high.len, low.exclusive, high.exclusive};
+    return add_span(op, r, &s);
+}
+
+static int compare_spans(const void *a, const void *b, void *bytes)
+{
+    const IndexSpan *x = a;
+    const IndexSpan *y = b;
+    const char *p = bytes;
+    int c = memcmp(p + x->low, p + y->low, x->low_len < y->low_len ? x->low_len : y->low_len);
+    return c != 0 ? c : (x->low_len > y->low_len) - (x->low_len < y->low_len);
+}
+
+/* Lists may have their values in any order, and twice. */
+static Status sort_spans(Op *op, IndexRanges *r)
+{
+    TRY(sort_array(op->exec->cx, r->spans, r->n, sizeof *r->spans, compare_spans, r->bytes.p));
+    uint32_t k = 1;
+    for (uint32_t i = 1; i < r->n; i++) {
+        TRY(ctx_work(op->exec->cx, WORK_CACHE_MISS));
+        if (compare_spans(&r->spans[k - 1], &r->spans[i], r->bytes.p) != 0) {
+            r->spans[k++] = r->spans[i];
+        }
+    }
+    r->n = k;
+    return ST_OK;
+}
+
+static Status add_text_prefix(Op *op, IndexRanges *r, uint32_t at)
+{
+    if (bound_is_null(r, r->scan->prefix)) {
+        return ST_OK;
+    }
+    (void)append_bound(r, r->scan->n_equal, r->scan->prefix, SIDE_BOTH); /* a text */
+    if (!r->bytes.failed) {
+        r->bytes.len--; /* the byte that ends a text */
+    }
+    return add_prefix(op, r, at);
+}
+
+static Status add_from(Op *op, IndexRanges *r, uint32_t column, uint32_t at);
+
+static Status add_list(Op *op, IndexRanges *r, uint32_t column, Head head)
+{
+    const int32_t number = r->scan->equal[column];
+    if (bound_is_null(r, number)) {
+        return ST_OK;
+    }
+    ArrayView a;
+    array_view(vec_at(r->bounds.values[number], 0), &a);
+    ValueType t = value_type_of(a.elem);
+    for (uint32_t i = 0; i < a.n; i++) {
+        TRY(ctx_work(op->exec->cx, WORK_CACHE_MISS));
+        if (array_is_null(&a, i)) {
+            continue;
+        }
+        uint64_t value[2] VALUE_ALIGNED;
+        array_element(&a, i, value);
+        const uint32_t at = begin_key(r, head);
+        if (append_value(r, column, &t, value, SIDE_BOTH) == PLACE_EQUAL) {
+            TRY(add_from(op, r, column + 1, at));
+        }
+    }
+    return ST_OK;
+}
+
+/* The ranges of all keys that begin as the buffer does from `at` to its end, with the columns before `column`. */
+static Status add_from(Op *op, IndexRanges *r, uint32_t column, uint32_t at)
+{
+    const PhysicalScan *p = r->scan;
+    for (; column < p->n_equal && !(p->lists >> column & 1); column++) {
+        if (!append_equal(r, column)) {
+            return ST_OK;
+        }
+    }
+    if (r->bytes.failed || r->bytes.len > UINT32_MAX / 2) {
+        return ctx_nomem(op->exec->cx, r->bytes.len);
+    }
+    const Head head = {at, (uint32_t)r->bytes.len - at};
+    if (column < p->n_equal) {
+        return add_list(op, r, column, head);
+    }
+    if (p->prefix >= 0) {
+        return add_text_prefix(op, r, at);
+    }
+    return p->low >= 0 || p->high >= 0 || p->not_null ? add_between(op, r, head) : add_prefix(op, r, at);
+}
+
+Status ranges_compute(Op *op, IndexRanges *r)
+{
+    r->n = 0;
+    r->whole_keys = r->scan->n_equal == r->index->n_keys;
+    strbuf_reset(&r->bytes);
+    TRY(op_exprs_eval(&r->bounds, NULL, NULL, 1));
+    TRY(add_from(op, r, 0, 0));
+    if (r->bytes.failed) {
+        return ctx_nomem(op->exec->cx, r->bytes.len);
+    }
+    return r->n > 1 ? sort_spans(op, r) : ST_OK;
+}
+
+/* ---- use ---- */
+
+static BTreeBound bound(const IndexRanges *r, uint32_t at, uint32_t len, bool exclusive)
+{
+    if (len == 0) {
+        return (BTreeBound){.edge = BTREE_UNBOUNDED};
+    }
+    return (BTreeBound){
+        .edge = exclusive ? BTREE_EXCLUSIVE : BTREE_INCLUSIVE,
+        .prefix = true,
+        .key = {(const uint8_t *)r->bytes.p + at, len},
+    };
+}
+
+void ranges_get(const IndexRanges *r, uint32_t i, BTreeRange *out)
+{
+    const IndexSpan *s = &r->spans[i];
+    *out = (BTreeRange){
+        .lower = bound(r, s->low, s->low_len, s->low_exclusive),
+        .upper = bound(r, s->high, s->high_len, s->high_exclusive),
+        .backward = r->scan->backward,
+    };
+}

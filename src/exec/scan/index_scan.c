@@ -1,0 +1,271 @@
+/*
+ * exec/scan/index_scan.c: rows by way of an index.
+ *
+ * Key idea: the index gives addresses, the row's page says whether the snapshot sees it. Nothing more needs to be compared: the indexed
+ * columns of an address never change, and an address whose slot has been used again is not found (access/README.md).
+ *
+ * A point look-up copies addresses out of one leaf and opens no cursor. A scan remembers its place as a key (btree.h), so between two
+ * steps nothing is latched.
+ *
+ * A pinned scan does not go by the tree: the address is given, and the planner's `recheck` repeats the conditions.
+ */
+#include "exec/scan/index_range.h"
+#include "exec/scan/scan.h"
+#include "storage/prefetch.h"
+#include "storage/read_together.h"
+#include "txn/purge/dead_ranges.h"
+#include "txn/snapshot.h"
+
+enum { TIDS = 64, STRINGS_CHUNK_BYTES = 64 * 1024 };
+
+enum { SHORT_RANGE_ROWS = 256 }; /* of a chunk: full vectors, here and above, would cost more to make than to fill */
+
+typedef struct IndexScan {
+    ScanMap map;
+    ReadTogether reads;
+    ScanFilter filter;
+    IndexRanges ranges;
+    BTreeCursor *cursor;
+    Tid tids[TIDS]; /* at..n_tids are to be fetched */
+    uint32_t at, n_tids;
+    uint32_t misses;     /* addresses in a row that led to no row */
+    uint32_t next_range; /* ranges done or begun */
+    uint32_t rows;       /* of this chunk, at most */
+    uint64_t fetched, addresses; /* rows and TIDs since the start */
+    uint32_t given, n;   /* rows of op->out: those that were given, all */
+    bool started;
+    bool pinned;   /* one address, given from outside */
+    Arena strings; /* of this chunk */
+} IndexScan;
+
+static Status index_open(Op *op)
+{
+    IndexScan *s = op->state;
+    Exec *e = op->exec;
+    const PhysicalScan *scan = &op->node->u.scan;
+    const CatIndex *index = &scan->relation->indexes[scan->index];
+    arena_init(&s->strings, &e->budget, STRINGS_CHUNK_BYTES);
+    if (index->unique && scan->n_equal == index->n_keys && scan->lists == 0) {
+        op->capacity = 1; /* or several chunks, when NULLs are looked for */
+    } else if (op->node->cost.rows < VECTOR_SIZE && op->capacity > SHORT_RANGE_ROWS) {
+        op->capacity = SHORT_RANGE_ROWS;
+    }
+    Status st = scan_map(op, scan, &s->map);
+    if (st == ST_OK) {
+        st = ranges_open(op, scan, &s->ranges);
+    }
+    if (st == ST_OK) {
+        st = scan_filter_open(op, scan, &s->filter);
+    }
+    return st == ST_OK ? op_new_chunk(op, op->node->types, op->node->n_columns, &op->out) : st;
+}
+
+/* ---- addresses ---- */
+
+static void current_range(const IndexScan *s, BTreeRange *out)
+{
+    ranges_get(&s->ranges, s->ranges.scan->backward ? s->ranges.n - s->next_range : s->next_range - 1, out);
+}
+
+/* Only as far as the scan has come: who takes the first row of a queue has not read its end. */
+static void record_range(const Op *op, const IndexScan *s)
+{
+    BTreeRange range;
+    if (!exec_records_reads(op->exec->env, s->ranges.scan->relation)) {
+        return;
+    }
+    current_range(s, &range);
+    if (s->cursor != NULL) {
+        btree_cursor_covered(s->cursor, &range);
+    }
+    txn_read_keys(op->exec->env->txn, s->ranges.index->tree, &range);
+}
+
+/* The addresses of the next range: all at once, or through a cursor. */
+static Status begin_range(Op *op, IndexScan *s, BTreeBatch *io_batch)
+{
+    BTreeRange range;
+    bool more = true;
+    s->next_range++;
+    current_range(s, &range);
+    if (s->ranges.whole_keys) {
+        Status st = btree_lookup(op->exec->cx, s->ranges.index->tree, range.lower.key, io_batch, &more);
+        if (st != ST_OK || !more) {
+            record_range(op, s);
+            return st;
+        }
+        io_batch->n = 0;
+    }
+    return btree_cursor_open(op->exec->cx, s->ranges.index->tree, &range, &s->cursor);
+}
+
+/* All their pages are wanted soon. */
+static void prefetch_pages(const Op *op, IndexScan *s)
+{
+    PageId pages[TIDS];
+    for (uint32_t i = 0; i < s->n_tids; i++) {
+        pages[i] = tid_page(s->tids[i]);
+    }
+    StoreObject *table = txn_table_object(op->node->u.scan.relation->table);
+    buf_prefetch(object_store(table), pages, s->n_tids);
+    object_read_together(op->exec->cx, table, &s->reads, pages, s->n_tids);
+}
+
+static Status skip_dead(Op *op, IndexScan *s)
+{
+    s->misses = 0;
+    return txn_skip_dead(op->exec->cx, op->exec->env->txn, s->ranges.scan->relation->table, s->ranges.index->tree,
+                         s->cursor);
+}
+
+/* Fills s->tids; none at the end. */
+static Status more_tids(Op *op, IndexScan *s)
+{
+    Status st = ST_OK;
+    s->at = s->n_tids = 0;
+    if (s->pinned) { /* has been given */
+        return ST_OK;
+    }
+    while (s->n_tids == 0 && st == ST_OK) {
+        const uint64_t batch = s->rows > s->addresses ? s->rows : s->addresses; /* many may lead to no row */
+        BTreeBatch b = {.tids = s->tids, .max = batch < TIDS ? (uint32_t)batch : TIDS};
+        if (s->cursor != NULL) {
+            st = s->misses >= DEAD_SKIP_AFTER ? skip_dead(op, s) : ST_OK;
+            st = st == ST_OK ? btree_cursor_next(op->exec->cx, s->cursor, &b) : st;
+            if (st == ST_OK) {
+                record_range(op, s);
+            }
+            if (st == ST_OK && b.n == 0) {
+                btree_cursor_close(s->cursor);
+                s->cursor = NULL;
+            }
+        } else if (s->next_range == s->ranges.n) {
+            return ST_OK;
+        } else {
+            b.max = TIDS;
+            st = begin_range(op, s, &b);
+        }
+        st = st == ST_OK ? txn_snapshot_check(op->exec->cx, op->exec->env->txn) : st;
+        s->n_tids = st == ST_OK ? b.n : 0;
+        s->addresses += s->n_tids;
+    }
+    if (s->n_tids > 1) {
+        prefetch_pages(op, s);
+    }
+    return st;
+}
+
+/* ---- rows ---- */
+
+static Status start(Op *op, IndexScan *s)
+{
+    ExecPinned *pinned = scan_pinned(op, s->ranges.scan);
+    Status st = ranges_compute(op, &s->ranges);
+    s->started = true;
+    s->at = s->n_tids = s->next_range = s->misses = 0;
+    s->fetched = s->addresses = 0;
+    s->pinned = pinned != NULL;
+    ASSERT(s->ranges.index->valid_from.v <= txn_snapshot_ts(op->exec->env->txn).v); /* P4 of physical.h */
+    if (st == ST_OK && s->pinned && s->ranges.n > 0 && pinned->tid.v != 0) {
+        s->tids[s->n_tids++] = pinned->tid;
+    }
+    return st;
+}
+
+static Status fetch_rows(Op *op, IndexScan *s)
+{
+    Chunk *out = op->out;
+    uint32_t n = 0;
+    Status st = s->started ? ST_OK : start(op, s);
+    s->rows = scan_fetch_rows(op, &s->filter, s->fetched);
+    arena_reset(&s->strings);
+    chunk_reset(out);
+    while (n < s->rows && st == ST_OK) {
+        if (s->at == s->n_tids) {
+            st = ctx_poll(op->exec->cx);
+            if (st == ST_OK) {
+                st = more_tids(op, s);
+            }
+            if (st != ST_OK || s->n_tids == 0) {
+                break;
+            }
+        }
+        const uint32_t before = n, left = s->n_tids - s->at, room = s->rows - n;
+        uint32_t taken;
+        st = scan_fetch_some(op, s->ranges.scan, &s->map, &s->tids[s->at], left < room ? left : room, &s->strings, out, &n,
+                             &taken);
+        s->at += taken;
+        s->misses = n > before ? 0 : s->misses + taken;
+    }
+    s->n = n;
+    s->fetched += n;
+    out->count = n;
+    return st;
+}
+
+static Status index_step(Op *op, const Chunk *in, ExecAnswer *out_answer)
+{
+    static const uint64_t mark = 1;
+    (void)in;
+    IndexScan *s = op->state;
+    Status st = ST_OK;
+    if (s->given < s->n) {
+        scan_select_rest(op->out, s->given, s->n);
+    } else {
+        st = fetch_rows(op, s);
+    }
+    *out_answer = s->n == 0 ? EXEC_DONE : EXEC_OUTPUT;
+    if (st != ST_OK || s->n == 0) {
+        return st;
+    }
+    bool pinned = scan_pinned(op, s->ranges.scan) != NULL; /* its address did not come out of the ranges */
+    st = scan_filter(op, &s->filter, pinned ? &mark : NULL, 0, op->out);
+    s->given = op->out->count;
+    return st;
+}
+
+static Status index_restart(Op *op)
+{
+    IndexScan *s = op->state;
+    btree_cursor_close(s->cursor);
+    s->cursor = NULL;
+    s->started = false;
+    s->given = s->n = 0;
+    op_exprs_restart(&s->ranges.bounds);
+    scan_filter_restart(&s->filter);
+    return ST_OK;
+}
+
+static bool index_renew(Op *op)
+{
+    IndexScan *s = op->state;
+    Budget *budget = &op->exec->budget;
+    read_together_done(&s->reads);
+    if (s->strings.total_bytes > 0) {
+        arena_done(&s->strings);
+        arena_init(&s->strings, budget, STRINGS_CHUNK_BYTES);
+    }
+    return index_restart(op) == ST_OK;
+}
+
+static void index_end(Op *op)
+{
+    IndexScan *s = op->state;
+    btree_cursor_close(s->cursor);
+    read_together_done(&s->reads);
+    ranges_end(&s->ranges);
+    scan_filter_end(&s->filter);
+    arena_done(&s->strings);
+    if (op->out != NULL) {
+        chunk_done(op->out);
+    }
+}
+
+const OpClass op_index_scan = {
+    .state_bytes = sizeof(IndexScan),
+    .open = index_open,
+    .step = index_step,
+    .restart = index_restart,
+    .renew = index_renew,
+    .end = index_end,
+};

@@ -1,0 +1,220 @@
+/*
+ * exec/scan/tid_source.c: the kinds of sources of TIDs (see tid_source.h).
+ */
+#include "exec/scan/tid_source.h"
+
+#include "base/try.h"
+#include "exec/scan/index_range.h"
+#include "exec/method/source.h"
+#include "os/thread.h"
+#include "storage/page_owner.h"
+#include "txn/purge/page_tids.h"
+#include "types/array/array.h"
+
+/* ---- ranges of a B+tree ---- */
+
+static Status open_ranges(Op *op, const TidSource *source, void *state)
+{
+    return ranges_open(op, &source->scan, state);
+}
+
+static Status collect_ranges(Op *op, const TidSource *source, void *state, TidSet *io_set)
+{
+    IndexRanges *r = state;
+    op_exprs_restart(&r->bounds);
+    TRY(ranges_compute(op, r));
+    for (uint32_t i = 0; i < r->n; i++) {
+        BTreeRange range;
+        ranges_get(r, i, &range);
+        TRY(tid_set_add_range(io_set, source->scan.relation, r->index->tree, &range));
+    }
+    return ST_OK;
+}
+
+static void end_ranges(void *state)
+{
+    ranges_end(state);
+}
+
+/* ---- ctid ---- */
+
+static Status open_ctid(Op *op, const TidSource *source, void *state)
+{
+    return op_exprs_open(op, &source->scan.bounds, 1, state);
+}
+
+/* An address without a row can get one by any insert. */
+static Status record_absence(Op *op, const CatRelation *rel, Tid tid)
+{
+    const Exec *e = op->exec;
+    bool visible = false;
+    TRY(tid.v != 0 ? txn_visible(e->cx, e->env->txn, rel->table, tid, &visible) : ST_OK);
+    if (!visible) {
+        txn_read_table(e->env->txn, rel->table, &rel->shape, NULL, 0, 0);
+    }
+    return ST_OK;
+}
+
+/* A ctid is the page's number and the slot plus one (scan_system_column). The client may name any page of the file, or none. */
+static Status add_ctid(Op *op, const CatRelation *rel, uint64_t ctid, TidSet *io_set)
+{
+    const Exec *e = op->exec;
+    const unsigned offset = (unsigned)(ctid & 0xffff);
+    const PageId page = page_id(SPACE_MAIN, ctid >> 16 & PAGE_NO_MAX);
+    Tid tid = TID_NONE;
+    uint32_t n = 0;
+    TRY(ctx_poll(e->cx));
+    if (offset > 0 && page_number(page) == ctid >> 16 && object_has_page(txn_table_object(rel->table), page)) {
+        TRY(txn_page_tids(e->cx, e->env->txn, rel->table, page, offset - 1, 1, &tid, &n));
+    }
+    TRY(exec_records_reads(e->env, rel) ? record_absence(op, rel, tid) : ST_OK);
+    return tid_set_add(io_set, &tid, n);
+}
+
+static Status collect_ctid(Op *op, const TidSource *source, void *state, TidSet *io_set)
+{
+    const CatRelation *rel = source->scan.relation;
+    ExprValue value;
+    bool is_null;
+    op_exprs_restart(state);
+    TRY(op_exprs_value(state, 0, &value, &is_null));
+    if (is_null || source->scan.bounds.exprs[0]->type.oid == OID_TID) {
+        return is_null ? ST_OK : add_ctid(op, rel, (uint64_t)value.i64, io_set);
+    }
+    ArrayView a;
+    array_view(&value.str, &a);
+    for (uint32_t i = 0; i < a.n; i++) {
+        ExprValue element;
+        if (!array_is_null(&a, i)) {
+            array_element(&a, i, &element);
+            TRY(add_ctid(op, rel, (uint64_t)element.i64, io_set));
+        }
+    }
+    return ST_OK;
+}
+
+static void end_ctid(void *state)
+{
+    op_exprs_end(state);
+}
+
+/* ---- AND, OR ---- */
+
+typedef struct Members {
+    TidRun *v;
+    uint32_t n;
+} Members;
+
+static Status open_members(Op *op, const TidSource *source, void *state)
+{
+    Members *m = state;
+    m->v = ARENA_ARRAY(&op->exec->arena, TidRun, source->n_members);
+    if (m->v == NULL) {
+        return ctx_nomem(op->exec->cx, source->n_members * sizeof *m->v);
+    }
+    m->n = source->n_members;
+    for (uint32_t i = 0; i < m->n; i++) {
+        TRY(tid_run_open(op, &source->members[i], &m->v[i]));
+    }
+    return ST_OK;
+}
+
+static Status collect_or(Op *op, const TidSource *source, void *state, TidSet *io_set)
+{
+    Members *m = state;
+    for (uint32_t i = 0; i < source->n_members; i++) {
+        TRY(tid_run_collect(op, &m->v[i], io_set));
+    }
+    return ST_OK;
+}
+
+/* Once nothing is left, the other members need not be read: a new row would also enter a range that was. */
+static Status collect_and(Op *op, const TidSource *source, void *state, TidSet *io_set)
+{
+    Members *m = state;
+    TidSet all, next;
+    tid_set_init(&all, op);
+    tid_set_init(&next, op);
+    Status st = tid_run_collect(op, &m->v[0], &all);
+    for (uint32_t i = 1; i < source->n_members && st == ST_OK && all.n > 0; i++) {
+        st = tid_run_collect(op, &m->v[i], &next);
+        st = st == ST_OK ? tid_set_intersect(&all, &next) : st;
+        all.inexact |= next.inexact;
+        tid_set_done(&next);
+    }
+    io_set->inexact |= all.inexact;
+    st = st == ST_OK ? tid_set_add(io_set, all.v, all.n) : st;
+    tid_set_done(&all);
+    return st;
+}
+
+static void end_members(void *state)
+{
+    Members *m = state;
+    for (uint32_t i = 0; i < m->n; i++) {
+        tid_run_end(&m->v[i]);
+    }
+}
+
+/* ---- all kinds ---- */
+
+static const TidSourceClass *const classes[TID_SOURCE_KIND_COUNT] = {
+    [TID_SOURCE_RANGES] = &(const TidSourceClass){sizeof(IndexRanges), open_ranges, collect_ranges, end_ranges},
+    [TID_SOURCE_METHOD] = &METHOD_SOURCE,
+    [TID_SOURCE_CTID] = &(const TidSourceClass){sizeof(OpExprs), open_ctid, collect_ctid, end_ctid},
+    [TID_SOURCE_AND] = &(const TidSourceClass){sizeof(Members), open_members, collect_and, end_members},
+    [TID_SOURCE_OR] = &(const TidSourceClass){sizeof(Members), open_members, collect_or, end_members},
+};
+
+/* The source has an Op for its counters alone, where exec_node_stats finds them. The driver never sees it. */
+Status tid_run_open(Op *op, const TidSource *source, TidRun *out_run)
+{
+    Exec *e = op->exec;
+    const TidSourceClass *class = classes[source->kind];
+    ASSERT(class != NULL && source->id < e->plan->n_nodes);
+    if (!os_stack_ok(OS_STACK_RESERVE)) {
+        return err_set(e->cx->err, ST_STATEMENT_TOO_COMPLEX, NULL);
+    }
+    Op *counters = ARENA_NEW(&e->arena, Op);
+    void *state = arena_alloc0(&e->arena, class->state_bytes);
+    if (counters == NULL || state == NULL) {
+        return ctx_nomem(e->cx, class->state_bytes);
+    }
+    e->ops[source->id] = counters;
+    *out_run = (TidRun){.source = source, .state = state, .stats = &counters->stats};
+    return class->open(op, source, state);
+}
+
+Status tid_run_collect(Op *op, TidRun *run, TidSet *io_set)
+{
+    const Exec *e = op->exec;
+    const TidSource *source = run->source;
+    const uint64_t added = io_set->added;
+    const int64_t began_us = e->take_times ? os_monotonic_us() : 0;
+    const ExecPages before = e->take_pages ? exec_pages(e->cx) : (ExecPages){0};
+    if (!os_stack_ok(OS_STACK_RESERVE)) {
+        return err_set(e->cx->err, ST_STATEMENT_TOO_COMPLEX, NULL);
+    }
+    ASSERT(!tid_source_reads_index(source) || /* P4 of physical.h */
+           source->scan.relation->indexes[source->scan.index].valid_from.v <= txn_snapshot_ts(e->env->txn).v);
+    TRY(classes[source->kind]->collect(op, source, run->state, io_set));
+    run->stats->loops++;
+    run->stats->rows += io_set->added - added;
+    if (e->take_times) {
+        run->stats->startup_us = run->stats->total_us += os_monotonic_us() - began_us;
+    }
+    if (e->take_pages) {
+        const ExecPages now = exec_pages(e->cx);
+        run->stats->pages.hit += now.hit - before.hit;
+        run->stats->pages.read += now.read - before.read;
+    }
+    return ST_OK;
+}
+
+void tid_run_end(TidRun *run)
+{
+    if (run->source != NULL) {
+        classes[run->source->kind]->end(run->state);
+        run->source = NULL;
+    }
+}

@@ -1,0 +1,308 @@
+/*
+ * exec/window/window.c: window functions over rows that come in the order of their window: the operator (see window.h).
+ */
+#include "exec/window/window.h"
+
+#include "parse/ast.h"
+
+/* ---- opening ---- */
+
+static bool has_exclusion(int32_t frame)
+{
+    return (frame & (AST_FRAME_EXCLUDE_CURRENT_ROW | AST_FRAME_EXCLUDE_GROUP | AST_FRAME_EXCLUDE_TIES)) != 0;
+}
+
+static WindowLook frame_look(const PhysicalWindow *w)
+{
+    const int32_t following =
+        AST_FRAME_END_UNBOUNDED_FOLLOWING | AST_FRAME_END_OFFSET_FOLLOWING | AST_FRAME_START_OFFSET_FOLLOWING;
+    bool by_row = w->frame & AST_FRAME_ROWS;
+    bool peers = w->frame & (AST_FRAME_EXCLUDE_GROUP | AST_FRAME_EXCLUDE_TIES);
+    return w->frame & following ? LOOK_PARTITION : by_row && !peers ? LOOK_NOWHERE : LOOK_PEERS;
+}
+
+/* How far lag and lead by a constant look; otherwise the offset may be anything, even negative: UINT64_MAX. */
+static uint64_t offset_rows(const PhysicalWindow *w, const PhysicalWindowCall *c)
+{
+    const Expr *offset = c->n_args > 1 ? w->inputs.exprs[c->first_arg + 1] : NULL;
+    if (offset == NULL) {
+        return 1;
+    }
+    bool known = expr_is_const(offset) && offset->u.value != NULL && offset->u.value->i32 >= 0;
+    return known ? (uint64_t)offset->u.value->i32 : UINT64_MAX;
+}
+
+/* What the call must know of rows around its own. */
+static void look_for(WindowState *s, const PhysicalWindowCall *c)
+{
+    WindowLook look = LOOK_NOWHERE;
+    WindowFrames *f = &s->frames;
+    switch (c->fn) {
+    case WINDOW_ROW_NUMBER:
+    case WINDOW_RANK:
+    case WINDOW_DENSE_RANK: break;
+    case WINDOW_CUME_DIST:
+        f->has_peers = true;
+        look = LOOK_PARTITION;
+        break;
+    case WINDOW_PERCENT_RANK:
+    case WINDOW_NTILE: look = LOOK_PARTITION; break;
+    case WINDOW_LAG:
+    case WINDOW_LEAD: {
+        uint64_t rows = offset_rows(s->node, c);
+        uint64_t *far = c->fn == WINDOW_LEAD && rows != UINT64_MAX ? &s->ahead : &s->back;
+        look = rows == UINT64_MAX ? LOOK_PARTITION : LOOK_NOWHERE;
+        *far = rows > *far ? rows : *far;
+        break;
+    }
+    default:
+        f->has_frame = true;
+        f->has_peers |= !(s->node->frame & AST_FRAME_ROWS) || has_exclusion(s->node->frame);
+        f->reads_frame |= c->fn != WINDOW_AGGREGATE || has_exclusion(s->node->frame) ||
+                          !(s->node->frame & AST_FRAME_START_UNBOUNDED_PRECEDING);
+        look = frame_look(s->node);
+    }
+    s->look = look > s->look ? look : s->look;
+}
+
+static STATUS open_calls(Op *op)
+{
+    WindowState *s = op->state;
+    const PhysicalWindow *w = s->node;
+    Arena *a = &op->exec->arena;
+    uint32_t keys = w->n_partition + w->n_order;
+    ValueType *types = ARENA_ARRAY(a, ValueType, w->n_calls);
+    s->calls = ARENA_ARRAY(a, WindowCall, w->n_calls);
+    if (s->calls == NULL || types == NULL) {
+        return ctx_nomem(op->exec->cx, w->n_calls * sizeof *s->calls);
+    }
+    Status st = ST_OK;
+    for (uint32_t i = 0; i < w->n_calls && st == ST_OK; i++) {
+        const PhysicalWindowCall *call = &w->calls[i];
+        s->calls[i].call = call;
+        s->calls[i].arg = 1 + call->first_arg - keys;
+        s->calls[i].filter = call->filter >= 0 ? 1 + (uint32_t)call->filter - keys : 0;
+        types[i] = call->fn == WINDOW_AGGREGATE ? call->aggregate.result
+                   : call->fn >= WINDOW_LAG     ? w->inputs.exprs[call->first_arg]->type
+                                                : call->expr->type;
+        look_for(s, call);
+        st = call->fn == WINDOW_AGGREGATE ? window_aggregate_open(op, &s->calls[i]) : ST_OK;
+    }
+    return st != ST_OK ? st : op_new_chunk(op, types, w->n_calls, &s->results);
+}
+
+/* Which columns the buffer has, and where the output finds its own. */
+static STATUS open_buffer(Op *op)
+{
+    WindowState *s = op->state;
+    const Physical *p = op->node;
+    const PhysicalWindow *w = s->node;
+    Arena *a = &op->exec->arena;
+    uint32_t keys = w->n_partition + w->n_order;
+    uint32_t n = 1 + w->inputs.n - keys;
+    ValueType *types = ARENA_ARRAY(a, ValueType, n + p->n_columns);
+    s->columns = ARENA_ARRAY(a, const Vector *, n + p->n_columns);
+    s->passed = ARENA_ARRAY(a, uint32_t, p->n_columns);
+    s->out_columns = ARENA_ARRAY(a, uint32_t, p->n_columns);
+    if (types == NULL || s->columns == NULL || s->passed == NULL || s->out_columns == NULL) {
+        return ctx_nomem(op->exec->cx, n * sizeof *types);
+    }
+    types[0] = value_type_of(OID_BOOL); /* marks: bytes */
+    for (uint32_t i = 1; i < n; i++) {
+        types[i] = w->inputs.exprs[keys + i - 1]->type;
+    }
+    for (uint32_t i = 0; i < p->n_columns; i++) {
+        bool is_call = w->output[i] >= p->left->n_columns;
+        s->out_columns[i] = is_call ? UINT32_MAX - (w->output[i] - p->left->n_columns) : n + s->n_passed;
+        if (!is_call) {
+            types[n + s->n_passed] = p->types[i];
+            s->passed[s->n_passed++] = w->output[i];
+        }
+    }
+    return window_buffer_open(&s->buffer, op, types, n + s->n_passed);
+}
+
+static Status window_open(Op *op)
+{
+    WindowState *s = op->state;
+    const Physical *p = op->node;
+    const PhysicalWindow *w = &p->u.window;
+    Arena *a = &op->exec->arena;
+    uint32_t keys = w->n_partition + w->n_order;
+    ValueType *types = ARENA_ARRAY(a, ValueType, keys);
+    s->node = w;
+    s->marks = SCRATCH(a, uint8_t, op->exec->env->vector_size);
+    s->ascending = SCRATCH(a, uint16_t, op->capacity);
+    if (types == NULL || s->marks == NULL || s->ascending == NULL) {
+        return ctx_nomem(op->exec->cx, op->capacity * sizeof *s->ascending);
+    }
+    for (uint32_t i = 0; i < op->capacity; i++) {
+        s->ascending[i] = (uint16_t)i;
+    }
+    for (uint32_t i = 0; i < keys; i++) {
+        types[i] = w->inputs.exprs[i]->type;
+    }
+    Status st = window_frames_open(op);
+    st = st != ST_OK ? st : op_exprs_open(op, &w->inputs, op->child[0]->capacity, &s->inputs);
+    st = st != ST_OK ? st : changes_open(&s->changes, op, types, w->n_partition, keys);
+    st = st != ST_OK ? st : open_buffer(op);
+    st = st != ST_OK ? st : open_calls(op);
+    return st != ST_OK ? st : op_new_view(op, p->types, p->n_columns, &op->out);
+}
+
+/* ---- rows that come ---- */
+
+static void note_begins(WindowState *s, const uint16_t *sel, uint32_t n)
+{
+    uint64_t first = s->buffer.end;
+    for (uint32_t i = 0; i < n; i++) {
+        uint8_t mark = s->marks[sel_row(sel, i)];
+        if (mark != 0) {
+            s->last_peers = first + i;
+        }
+        if (mark & CHANGE_MAJOR) {
+            s->last_partition = first + i;
+            window_frames_begin(&s->frames, first + i);
+        }
+    }
+}
+
+static STATUS add_input(Op *op, const Chunk *in)
+{
+    WindowState *s = op->state;
+    uint32_t keys = s->node->n_partition + s->node->n_order;
+    uint32_t n = chunk_rows(in);
+    uint32_t column = 0;
+    const Vector marks = {.phys = P_BOOL, .kind = VEC_FLAT, .capacity = op->exec->env->vector_size, .data = s->marks};
+    Status st = op_exprs_eval(&s->inputs, in, in->sel, n);
+    st = st != ST_OK ? st : changes_mark(&s->changes, s->inputs.values, in->sel, n, s->marks);
+    if (st != ST_OK) {
+        return st;
+    }
+    note_begins(s, in->sel, n);
+    s->columns[column++] = &marks;
+    for (uint32_t i = keys; i < s->node->inputs.n; i++) {
+        s->columns[column++] = s->inputs.values[i];
+    }
+    for (uint32_t i = 0; i < s->n_passed; i++) {
+        s->columns[column++] = &in->columns[s->passed[i]];
+    }
+    return window_buffer_add(&s->buffer, s->columns, in->sel, n);
+}
+
+/* ---- rows that are given out ---- */
+
+/* Rows before this one have all around them that their calls look at. */
+static uint64_t ready(const Op *op)
+{
+    const WindowState *s = op->state;
+    uint64_t near = s->buffer.end > s->ahead ? s->buffer.end - s->ahead : 0;
+    near = near > s->last_partition ? near : s->last_partition; /* partitions that have ended */
+    return op->ended[0]                                    ? s->buffer.end
+           : s->look == LOOK_PARTITION                     ? s->last_partition
+           : s->look == LOOK_PEERS && s->last_peers < near ? s->last_peers
+                                                           : near;
+}
+
+static void fill_out(Op *op, const Chunk *page, uint32_t first, uint32_t n)
+{
+    WindowState *s = op->state;
+    Chunk *out = op->out;
+    for (uint32_t i = 0; i < out->ncolumns; i++) {
+        uint32_t at = s->out_columns[i];
+        bool is_call = at > UINT32_MAX - s->node->n_calls;
+        vec_ref(&out->columns[i], is_call ? &s->results->columns[UINT32_MAX - at] : &page->columns[at]);
+    }
+    out->count = first + n;
+    out->sel = first > 0 ? s->ascending + first : NULL;
+    out->sel_count = n;
+}
+
+/* The next rows of one page of the buffer: their columns are looked at where they lie. */
+static STATUS give_rows(Op *op, uint64_t end)
+{
+    WindowState *s = op->state;
+    uint32_t first;
+    Status st = window_find(&s->buffer, &s->out, s->at, &first);
+    if (st != ST_OK) {
+        return st;
+    }
+    const Chunk *page = s->out.page;
+    uint32_t n = end - s->at < page->count - first ? (uint32_t)(end - s->at) : page->count - first;
+    st = window_frames_find(op, page, first, n);
+    chunk_reset(s->results);
+    for (uint32_t i = 0; i < s->node->n_calls && st == ST_OK; i++) {
+        st = window_values(op, &s->calls[i], page, first, n, &s->results->columns[i]);
+    }
+    fill_out(op, page, first, n);
+    s->at += n;
+    return st;
+}
+
+static Status window_step(Op *op, const Chunk *in, ExecAnswer *out_answer)
+{
+    WindowState *s = op->state;
+    Status st =
+        s->started ? ST_OK : window_frames_start(op); /* offsets that make no sense are errors without rows, too */
+    s->started = true;
+    if (st == ST_OK && in != NULL) {
+        st = add_input(op, in);
+    }
+    if (st != ST_OK) {
+        return st;
+    }
+    uint64_t end = ready(op);
+    if (s->at < end) {
+        *out_answer = EXEC_OUTPUT;
+        return give_rows(op, end);
+    }
+    *out_answer = op->ended[0] ? EXEC_DONE : EXEC_INPUT;
+    bool few = s->look == LOOK_NOWHERE && op->wanted < UINT32_MAX - s->ahead;
+    op->child[0]->wanted = few ? op->wanted + (uint32_t)s->ahead : UINT32_MAX;
+    return op->ended[0] || s->buffer.end == 0 ? ST_OK : window_buffer_forget(&s->buffer, window_frames_keep(s));
+}
+
+static Status window_restart(Op *op)
+{
+    WindowState *s = op->state;
+    window_buffer_clear(&s->buffer);
+    window_frames_restart(&s->frames);
+    changes_restart(&s->changes);
+    op_exprs_restart(&s->inputs);
+    for (uint32_t i = 0; i < s->node->n_calls; i++) {
+        if (s->calls[i].aggregate != NULL) {
+            window_aggregate_restart(s->calls[i].aggregate);
+        }
+    }
+    s->at = s->last_partition = s->last_peers = 0;
+    s->started = false;
+    return ST_OK;
+}
+
+static void window_end(Op *op)
+{
+    WindowState *s = op->state;
+    if (s->node == NULL) {
+        return;
+    }
+    for (uint32_t i = 0; i < s->node->n_calls && s->calls != NULL; i++) {
+        window_aggregate_end(&s->calls[i]);
+        window_reader_end(&s->calls[i].reader);
+    }
+    window_reader_end(&s->out);
+    window_frames_end(&s->frames);
+    changes_end(&s->changes);
+    op_exprs_end(&s->inputs);
+    window_buffer_end(&s->buffer);
+    if (s->results != NULL) {
+        chunk_done(s->results);
+    }
+}
+
+const OpClass op_window = {
+    .state_bytes = sizeof(WindowState),
+    .open = window_open,
+    .step = window_step,
+    .restart = window_restart,
+    .end = window_end,
+};

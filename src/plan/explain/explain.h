@@ -1,0 +1,65 @@
+/*
+ * plan/explain/explain.h: plans as EXPLAIN of PostgreSQL 15 shows them, in its four formats.
+ *
+ * Key idea: our operators are finer than PostgreSQL's, so some are shown as part of the node below (filters, projects), and the build
+ * side of a hash join as the "Hash" node that clients look for. Columns are named by what computes them.
+ */
+#ifndef RDB_PLAN_EXPLAIN_H
+#define RDB_PLAN_EXPLAIN_H
+
+#include "plan/physical.h"
+
+typedef enum ExplainFormat { EXPLAIN_TEXT, EXPLAIN_JSON, EXPLAIN_XML, EXPLAIN_YAML } ExplainFormat;
+
+/* Of tables and indexes, and of temporary files; what was logged. With those of the nodes below. */
+typedef struct ExplainPages {
+    double hit, read;
+    double temp_read, temp_written;
+    double wal_records, wal_bytes;
+} ExplainPages;
+
+/* A setting that plans depend on and that is not as it comes. */
+typedef struct ExplainSetting {
+    const char *name;
+    const char *value;
+} ExplainSetting;
+
+/* What a node has really done, summed over its loops; loops 0: never executed. */
+typedef struct ExplainActual {
+    double startup_ms, total_ms;
+    double rows, loops;
+    double rows_removed;               /* by the node's own conditions */
+    double runtime_filters;            /* of joins and sorts above a scan, tested on its pages */
+    double lookups;                    /* loops that a scan has answered from its own hash index */
+    uint32_t workers;                  /* that have shared this scan with the leader */
+    double inserted, updated, deleted; /* by MERGE */
+    ExplainPages pages;
+    const struct GroupRows *by_group; /* of a fragment (shard/remote_plan.h); NULL = it is none */
+} ExplainActual;
+
+typedef struct ExplainOptions {
+    const SessionFacts *facts; /* how constants are written, and the types of users; NULL: as nobody in particular */
+    ExplainFormat format;
+    bool costs;   /* COSTS, on by default in SQL */
+    bool verbose; /* adds "Output" */
+    bool timing;  /* with `actual` */
+    bool summary;
+    bool buffers; /* pages, of `actual` and of planning */
+    bool wal;     /* with `actual` */
+    const ExplainSetting *settings;
+    uint32_t n_settings;
+    bool has_settings; /* they are asked for */
+    ExplainPages planning_pages;
+    double planning_ms, execution_ms; /* with `summary`; execution only with `actual` */
+    /* ANALYZE: by node number (Physical.id); NULL = not executed. */
+    void (*actual)(void *arg, uint32_t node, ExplainActual *out);
+    void *arg;
+} ExplainOptions;
+
+/*
+ * Appends the plan: TEXT as lines that end with '\n' (one result row each), the others as one value. cx->arena is scratch. Statuses:
+ * ST_OUT_OF_MEMORY, ST_STATEMENT_TOO_COMPLEX.
+ */
+STATUS plan_explain(Ctx *cx, const PhysicalPlan *p, const ExplainOptions *o, StrBuf *out);
+
+#endif

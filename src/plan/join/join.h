@@ -1,0 +1,209 @@
+/*
+ * plan/join/join.h: what the files that join tables share. Private.
+ *
+ *   join.c         joins that hang together are one *group*: its leaves, and the conditions on them
+ *   join_equal.c   what equalities say beside what is written
+ *   join_order.c   in which order the leaves are joined: by estimates, nothing is built
+ *   join_first.c   another order, when only the first rows are wanted
+ *   join_price.c   those estimates
+ *   join_method.c  making the nodes
+ *   join_unique.c  left joins that may be dropped
+ *   join_merge.c   merge joins: inputs in order
+ *
+ * Sets of leaves are masks. A leaf of kind INNER goes where it is cheapest. The right side of an outer, semi or anti join is one leaf too,
+ * of that kind: it joins on its own, as the right side, once the leaves that it `needs` are there (J1). That is always legal, since what
+ * is left of such a join may be joined with others before or after it.
+ */
+#ifndef RDB_PLAN_JOIN_H
+#define RDB_PLAN_JOIN_H
+
+#include "plan/plan_int.h"
+
+enum { LEAVES_MAX = 64, CLASSES_MAX = 63 };
+
+/* What finding a leaf's rows by an index costs, for one row of the other side of a join; or all of them, in the order of its keys. */
+typedef struct Lookup {
+    struct Lookup *next;
+    uint64_t conds; /* that tie it to that side, as a number */
+    double loops;   /* how often, roughly: later look-ups find pages that earlier ones have read */
+    bool in_order;  /* the latter */
+    bool found;     /* there is such an index */
+    PhysicalCost cost;
+} Lookup;
+
+typedef struct Leaf {
+    const Rel *rel;
+    LogicalJoinKind kind; /* INNER; LEFT, SEMI, ANTI: it is the right side of such a join, */
+    const Rel *join;      /* which is this one */
+    Exprs conds;          /* that concern it alone, and are tested before it is joined */
+    Exprs late; /* likewise, but a subquery runs for each row: tested where there are fewest (join_place_late) */
+    const struct JoinTree *late_at;
+    Physical *plan;
+    Outer outer; /* lateral: what it takes from other leaves */
+    uint64_t
+        needs; /* leaves that must be there before: whose columns it takes, or its join's conditions name; 0: none */
+    uint64_t near; /* leaves that conditions tie it to */
+    bool lateral;
+    Lookup *lookups;
+} Leaf;
+
+/* A condition over several leaves, or one that must be tested on joined rows. */
+typedef struct Edge {
+    const Expr *cond;
+    uint64_t leaves;
+    uint64_t sides[2];  /* of an equality that can be hashed: the leaves of both operands; 0, 0: it is something else */
+    uint32_t owner;     /* number of the leaf whose outer, semi or anti join it belongs to, + 1; 0: inner */
+    uint32_t equal;     /* class of equal columns: one such condition joins two sides, all others follow; 0: none */
+    uint32_t skip;      /* number of the first condition behind those of the class that follow here; 0: none do */
+    double selectivity; /* < 0: not asked yet */
+    Exprs implied;      /* what single leaves have been told of it: their rows are fewer already */
+    bool done;          /* other conditions say it already */
+} Edge;
+
+typedef struct Group {
+    Planner *p;
+    Leaf *v; /* [LEAVES_MAX], in the order of places */
+    uint32_t n;
+    PLAN_VEC(Edge) edges;
+    Exprs conds;    /* not yet given to leaves or edges; then: to be computed for each row of the result */
+    Arena *scratch; /* for estimates */
+    double first_part; /* of the rows, that will be read; 1 but in join_first.c, */
+    bool keeps_order;  /* which may also allow only methods that keep the order of their left side */
+} Group;
+
+typedef enum JoinMethod {
+    JOIN_LEAF,        /* no join: a leaf's own plan */
+    JOIN_HASH,        /* the right side is built */
+    JOIN_HASH_TURNED, /* the left side is built, though the right one is outer, semi or anti joined to it */
+    JOIN_MERGE,       /* both sides in the order of their keys */
+    JOIN_LOOP,        /* the right side is kept, or run for each left row when it takes parameters */
+    JOIN_LOOKUP,      /* the right leaf by an index, for each left row */
+    JOIN_VALUES       /* left IN (a few values): the left leaf by an index, for each of them */
+} JoinMethod;
+
+/* An order: what joins two sides. */
+typedef struct JoinTree JoinTree;
+struct JoinTree {
+    uint64_t leaves;
+    uint64_t near;
+    JoinMethod method;
+    const JoinTree *left, *right;
+    PhysicalCost cost;
+};
+
+/* ---- join.c ---- */
+
+/* The leaves whose columns the expression names. */
+STATUS join_leaves_of(const Group *g, const Expr *e, uint64_t *out);
+static inline uint64_t join_bit(uint32_t leaf)
+{
+    return UINT64_C(1) << leaf;
+}
+static inline bool join_is_lone(uint64_t leaves)
+{
+    return (leaves & (leaves - 1)) == 0;
+}
+static inline uint32_t join_first(uint64_t leaves)
+{
+    return (uint32_t)__builtin_ctzll(leaves);
+}
+/* Is it a leaf that joins on its own, as the right side? (J1) */
+static inline const Leaf *join_needy(const Group *g, uint64_t leaves)
+{
+    const Leaf *l = join_is_lone(leaves) ? &g->v[join_first(leaves)] : NULL;
+    return l != NULL && l->needs != 0 ? l : NULL;
+}
+/* Is it the right side of an outer, semi or anti join? */
+static inline bool join_is_outer(const Group *g, uint64_t leaves)
+{
+    const Leaf *needy = join_needy(g, leaves);
+    return needy != NULL && needy->kind != LOGICAL_INNER;
+}
+/*
+ * The next condition, from number *io on, that is tested when these two sides are joined; NULL: no more. `outer`: join_is_outer(right). Of equal
+ * columns it is the first one only: `io_classes` notes them, from 0.
+ */
+static inline Edge *join_next_edge(const Group *g, uint64_t left, uint64_t right, bool outer, uint32_t *io,
+                                   uint64_t *io_classes)
+{
+    while (*io < g->edges.n) {
+        Edge *e = &g->edges.v[(*io)++];
+        if (*io_classes >> e->equal & 1) {
+            *io = *io < e->skip ? e->skip : *io;
+        } else if (!e->done && (e->leaves & ~(left | right)) == 0 && (e->leaves & ~left) != 0 &&
+                   (outer || (e->leaves & ~right) != 0)) {
+            *io_classes |= e->equal != 0 ? UINT64_C(1) << e->equal : 0;
+            return e;
+        }
+    }
+    return NULL;
+}
+/* ... and then behind the join, because the right side's rows may be missing? */
+static inline bool join_is_above(const Edge *e, bool outer)
+{
+    return outer && e->owner == 0;
+}
+
+/* ---- join_equal.c ---- */
+
+/* `=` of a type whose values can be hashed. */
+bool join_is_equality(const Expr *e);
+bool join_may_be_key(const Expr *e); /* its operands can be computed apart, and hashed or sorted */
+/* Conditions that the written ones imply: a = 1 and a = b give b = 1; a = b and b = c give a = c. */
+STATUS join_imply(Group *g);
+
+/* ---- join_order.c ---- */
+
+STATUS join_order(Group *g, const JoinTree **out);
+/* After join_order: a greedy order that begins with this leaf, which needs no other and has this cost. */
+STATUS join_order_from(Group *g, uint32_t first, const PhysicalCost *cost, const JoinTree **out);
+
+/* ---- join_first.c ---- */
+
+/* Replaces the order that join_order has chosen, and the plan of its first leaf, if that suits the wish `o` (or NULL) better. */
+STATUS join_for_first_rows(Group *g, PlanOrder *o, const JoinTree **io);
+
+/* ---- join_unique.c ---- */
+
+/* Is the leaf the right side of a left join with these conditions, in which each row has one partner at most? */
+STATUS join_has_one_partner(const Group *g, uint64_t leaf, const Exprs *conds, bool *out);
+
+/* ---- join_price.c ---- */
+
+double join_selectivity(const Planner *p, const Expr *e, double left_rows, double right_rows);
+/* Without the rows that come out. `again`: the right side runs for each left row. */
+PhysicalCost join_hash_cost(const Planner *p, const PhysicalCost *probe, const PhysicalCost *build, uint32_t n_keys);
+PhysicalCost join_loop_cost(const Planner *p, const PhysicalCost *left, const PhysicalCost *right, bool again,
+                            uint32_t n_conds);
+/* Finds the cheapest way to join two sides that may be joined; *io, when it is another way to have the same leaves, is kept if it costs less. */
+STATUS join_price(Group *g, const JoinTree *left, const JoinTree *right, JoinTree *io);
+
+/* ---- join_merge.c ---- */
+
+typedef struct JoinKeys {
+    Exprs left, right, rest;
+    PLAN_VEC(bool) null_equal;
+    bool any_null_equal;
+} JoinKeys;
+
+/* What a side costs with a sort above it; what the join costs of sides that are in order. */
+PhysicalCost join_sorted_cost(const Planner *p, const PhysicalCost *side);
+PhysicalCost join_merge_cost(const Planner *p, const PhysicalCost *left, const PhysicalCost *right, uint32_t n_keys);
+/* `t` NULL: a full join. */
+STATUS join_make_merge(Group *g, const JoinTree *t, LogicalJoinKind kind, const JoinKeys *k, Physical *left,
+                       Physical *right, Physical **out);
+
+/* ---- join_method.c ---- */
+
+/* Conditions of the join of two sides, and those that are tested behind it. */
+STATUS join_conditions(const Group *g, uint64_t left, uint64_t right, Exprs *conds, Exprs *above);
+/* Takes the conditions apart: equalities of something on the left and something on the right, and the rest. Placed on the way. */
+STATUS join_keys(Group *g, const Exprs *conds, uint64_t left, uint64_t right, JoinKeys *out);
+/* Where in the order conditions with subqueries are tested. */
+void join_place_late(Group *g, const JoinTree *root);
+/* Makes the nodes. */
+STATUS join_make(Group *g, const JoinTree *t, Physical **out);
+/* A full join, whose sides stay where they are; `conds` are its own. */
+STATUS join_make_full(Group *g, const Exprs *conds, Physical **out);
+
+#endif

@@ -1,0 +1,235 @@
+/*
+ * plan/join/join_equal.c: what equalities say beside what is written. a = b and a = 1 give b = 1; then a = b says nothing more. a = b and
+ * b = c give a = c, so that a and c can be joined first, or meet in an index.
+ *
+ * Columns that equalities tie together are a *class*. All pairs of them from different leaves get a condition, and any one of those
+ * is enough to join two sides: within each side the class's columns are equal already (join_next_edge).
+ */
+#include "base/work.h"
+#include "plan/join/join.h"
+
+bool join_is_equality(const Expr *e)
+{
+    const OperRow *op = e->kind == EXPR_CALL && e->nargs == 2 ? oper_by_oid(e->u.call->oper) : NULL;
+    return op != NULL && op->can_hash && strcmp(op->name, "=") == 0;
+}
+
+/* Two columns of one type. */
+static bool ties_columns(const Expr *e)
+{
+    return join_is_equality(e) && e->args[0]->kind == EXPR_COLUMN && e->args[1]->kind == EXPR_COLUMN &&
+           e->args[0]->type.oid == e->args[1]->type.oid;
+}
+
+/* ---- known values ---- */
+
+/* In `cond`, a comparison of the column `a` by the same operator with something that needs no row. */
+static const Expr *value_of(const Expr *cond, const Expr *a, Oid oper)
+{
+    for (uint32_t i = 0; i < 2 && join_is_equality(cond) && cond->u.call->oper == oper; i++) {
+        if (cond->args[i]->kind == EXPR_COLUMN && cond->args[i]->u.column == a->u.column &&
+            expr_is_row_free(cond->args[1 - i])) {
+            return cond->args[1 - i];
+        }
+    }
+    return NULL;
+}
+
+/* Gives leaf `to` the value that the edge says its column has, if it is known for leaf `from`. */
+static Status imply_value(Group *g, Edge *edge, uint32_t from, uint32_t to)
+{
+    const Expr *e = edge->cond;
+    if (g->v[from].kind != LOGICAL_INNER || (g->v[to].kind != LOGICAL_INNER && edge->owner != to + 1)) {
+        return ST_OK; /* its rows may be there without the value, or must be kept without it */
+    }
+    uint32_t first = rel_has(g->v[from].rel, plan_column(g->p, e->args[0]->u.column)->place) ? 0 : 1;
+    const Expr *a = e->args[first];
+    const Expr *b = e->args[1 - first];
+    if (!rel_has(g->v[to].rel, plan_column(g->p, b->u.column)->place)) {
+        return ST_OK;
+    }
+    for (uint32_t i = 0; i < g->v[from].conds.n && !edge->done; i++) {
+        const Expr *value = value_of(g->v[from].conds.v[i], a, e->u.call->oper);
+        const Expr *implied;
+        if (value != NULL) {
+            TRY(expr_operator(&g->p->b, oper_by_oid(e->u.call->oper), b, value, OID_BOOL, 0, -1, &implied));
+            TRY(PUSH(g->p, &g->v[to].conds, implied));
+            edge->done = true;
+        }
+    }
+    return ST_OK;
+}
+
+static Status imply_values(Group *g)
+{
+    bool more = true;
+    while (more) { /* each round but the last ends an edge */
+        more = false;
+        for (uint32_t i = 0; i < g->edges.n; i++) {
+            Edge *e = &g->edges.v[i];
+            uint64_t rest = e->leaves & (e->leaves - 1);
+            if (e->done || rest == 0 || !join_is_lone(rest) || !ties_columns(e->cond)) {
+                continue;
+            }
+            uint32_t a = join_first(e->leaves);
+            uint32_t b = join_first(rest);
+            TRY(imply_value(g, e, a, b));
+            if (!e->done) {
+                TRY(imply_value(g, e, b, a));
+            }
+            more |= e->done;
+        }
+    }
+    return ST_OK;
+}
+
+/* ---- classes of columns ---- */
+
+typedef struct Member {
+    const Expr *column;
+    Oid oper; /* by which it equals the others */
+    uint32_t class;
+    uint32_t leaf;
+} Member;
+typedef PLAN_VEC(Member) Members;
+
+static bool is_inner(const Group *g, const Edge *e)
+{
+    uint64_t rest = e->leaves & (e->leaves - 1);
+    return e->owner == 0 && !e->done && rest != 0 && join_is_lone(rest) &&
+           g->v[join_first(e->leaves)].kind == LOGICAL_INNER && g->v[join_first(rest)].kind == LOGICAL_INNER;
+}
+
+static Status member(Group *g, Members *m, const Expr *column, Oid oper, uint32_t *out)
+{
+    uint64_t leaf;
+    for (uint32_t i = 0; i < m->n; i++) {
+        if (m->v[i].column->u.column == column->u.column && m->v[i].oper == oper) {
+            *out = i;
+            return ST_OK;
+        }
+    }
+    TRY(join_leaves_of(g, column, &leaf));
+    *out = m->n;
+    return PUSH(g->p, m, ((Member){column, oper, m->n + 1, join_first(leaf)}));
+}
+
+static void unite(Members *m, uint32_t a, uint32_t b)
+{
+    uint32_t from = m->v[a].class;
+    for (uint32_t i = 0; i < m->n; i++) {
+        m->v[i].class = m->v[i].class == from ? m->v[b].class : m->v[i].class;
+    }
+}
+
+static Edge *find_edge(const Group *g, ColumnId a, ColumnId b, Oid oper)
+{
+    for (uint32_t i = 0; i < g->edges.n; i++) {
+        Edge *e = &g->edges.v[i];
+        if (is_inner(g, e) && ties_columns(e->cond) && e->cond->u.call->oper == oper &&
+            ((e->cond->args[0]->u.column == a && e->cond->args[1]->u.column == b) ||
+             (e->cond->args[0]->u.column == b && e->cond->args[1]->u.column == a))) {
+            return e;
+        }
+    }
+    return NULL;
+}
+
+/* The two are equal: a condition of their leaf, or an edge of this class. */
+static Status tie(Group *g, const Member *a, const Member *b, uint32_t class)
+{
+    Edge *known = find_edge(g, a->column->u.column, b->column->u.column, a->oper);
+    const Expr *e;
+    if (known != NULL) {
+        known->equal = class;
+        return ST_OK;
+    }
+    TRY(expr_operator(&g->p->b, oper_by_oid(a->oper), a->column, b->column, OID_BOOL, 0, -1, &e));
+    if (a->leaf == b->leaf) {
+        return PUSH(g->p, &g->v[a->leaf].conds, e);
+    }
+    uint64_t sides[2] = {join_bit(a->leaf), join_bit(b->leaf)};
+    Edge edge = {
+        .cond = e, .leaves = sides[0] | sides[1], .sides = {sides[0], sides[1]}, .equal = class, .selectivity = -1};
+    return PUSH(g->p, &g->edges, edge);
+}
+
+/* Classes of two columns are left alone: their condition says all. */
+static Status imply_equalities(Group *g)
+{
+    Members m = {0};
+    uint32_t n_classes = 0;
+    for (uint32_t i = 0; i < g->edges.n; i++) {
+        const Expr *e = g->edges.v[i].cond;
+        uint32_t a;
+        uint32_t b;
+        if (is_inner(g, &g->edges.v[i]) && ties_columns(e)) {
+            TRY(member(g, &m, e->args[0], e->u.call->oper, &a));
+            TRY(member(g, &m, e->args[1], e->u.call->oper, &b));
+            unite(&m, a, b);
+        }
+    }
+    for (uint32_t i = 0; i < m.n && n_classes < CLASSES_MAX; i++) {
+        uint32_t size = 0;
+        uint32_t class = m.v[i].class;
+        for (uint32_t k = 0; k < m.n; k++) {
+            size += m.v[k].class == class;
+        }
+        n_classes += class != 0 && size > 2;
+        const uint32_t first = g->edges.n;
+        for (uint32_t k = i; k < m.n && class != 0; k++) {
+            for (uint32_t j = k + 1; j < m.n && size > 2 && m.v[k].class == class; j++) {
+                TRY(ctx_work(g->p->cx, (size_t)g->edges.n * WORK_CACHE_MISS));
+                TRY(m.v[j].class == class ? tie(g, &m.v[k], &m.v[j], n_classes) : ST_OK);
+            }
+            m.v[k].class = m.v[k].class == class ? 0 : m.v[k].class;
+        }
+        for (uint32_t k = first; k < g->edges.n; k++) {
+            g->edges.v[k].skip = g->edges.n;
+        }
+    }
+    return ST_OK;
+}
+
+/* ---- ORs ---- */
+
+typedef struct OfLeaf {
+    const Group *g;
+    uint64_t leaf;
+} OfLeaf;
+
+static Status is_of_leaf(void *arg, const Expr *e, bool *out)
+{
+    const OfLeaf *o = arg;
+    uint64_t leaves;
+    TRY(join_leaves_of(o->g, e, &leaves));
+    *out = leaves == o->leaf;
+    return ST_OK;
+}
+
+/* What an OR over several leaves says of each of them is tested there. */
+static Status imply_restrictions(Group *g, Edge *edge)
+{
+    for (uint64_t rest = edge->leaves; rest != 0; rest &= rest - 1) {
+        uint32_t i = join_first(rest);
+        OfLeaf of = {g, join_bit(i)};
+        const Expr *e = NULL;
+        if (edge->owner == 0 ? g->v[i].kind == LOGICAL_INNER : edge->owner == i + 1) {
+            TRY(or_restrict(g->p, edge->cond, is_of_leaf, &of, &e));
+        }
+        if (e != NULL) {
+            TRY(PUSH(g->p, &g->v[i].conds, e));
+            TRY(PUSH(g->p, &edge->implied, e));
+        }
+    }
+    return ST_OK;
+}
+
+Status join_imply(Group *g)
+{
+    for (uint32_t i = 0; i < g->edges.n; i++) {
+        TRY(g->edges.v[i].cond->kind == EXPR_OR ? imply_restrictions(g, &g->edges.v[i]) : ST_OK);
+    }
+    TRY(imply_values(g));
+    return g->edges.n > 1 ? imply_equalities(g) : ST_OK;
+}

@@ -1,0 +1,559 @@
+/*
+ * plan/join/join_price.c: how many rows a join gives, and what each way to make it costs. Nothing is built here: an order is chosen from
+ * thousands of pairs.
+ */
+#include <math.h>
+
+#include "plan/facts.h"
+#include "plan/join/join.h"
+#include "plan/order.h"
+
+/* ---- rows ---- */
+
+double join_selectivity(const Planner *p, const Expr *e, double left, double right)
+{
+    if (!join_is_equality(e)) {
+        return cost_selectivity(p, e, fmax(left, right));
+    }
+    return cost_join_equality(p, e->args[0], left, e->args[1], right);
+}
+
+/* The part of the left rows without a partner. Partners are rarely spread evenly, and who asks for such rows expects some. */
+static double unmatched(double left, double right, double selectivity)
+{
+    return fmax(0.1, 1 - fmax(1, left * right * selectivity) / fmax(1, left));
+}
+
+static double joined_rows(LogicalJoinKind kind, double left, double right, double selectivity)
+{
+    double inner = fmax(1, left * right * selectivity);
+    switch (kind) {
+    case LOGICAL_INNER: return inner;
+    case LOGICAL_LEFT: return fmax(left, inner);
+    case LOGICAL_RIGHT: return fmax(right, inner);
+    case LOGICAL_FULL: return fmax(inner, fmax(left, right));
+    case LOGICAL_SEMI: return fmax(1, fmin(left, inner));
+    case LOGICAL_ANTI: return fmax(1, left * unmatched(left, right, selectivity));
+    }
+    return inner;
+}
+
+/*
+ * A dimension may have many keys beyond the range that the other side uses, as a calendar has. Who filters it asks for keys within that
+ * range, so its rows find more partners than their share of all keys says. Returns by what factor.
+ */
+static double used_keys_factor(const Group *g, const Edge *e, uint32_t side)
+{
+    const Planner *p = g->p;
+    const Expr *key = e->cond->args[side], *other = e->cond->args[!side];
+    if (key->kind != EXPR_COLUMN || other->kind != EXPR_COLUMN || key->type.phys == P_STR) {
+        return 1;
+    }
+    const double rows = g->v[join_first(e->sides[side])].plan->cost.rows;
+    const Facts keys = facts_of(p, key, rows, false);
+    const double used = cost_distinct(p, other, rows), least = fmax(rows, used);
+    if (!keys.unique || keys.distinct < 2 * least) {
+        return 1;
+    }
+    return keys.distinct / fmax(least, keys.distinct * facts_overlap(p, key, other));
+}
+
+static double edge_selectivity(const Group *g, Edge *e)
+{
+    if (e->selectivity < 0) {
+        double most = 1;
+        for (uint64_t rest = e->leaves; rest != 0; rest &= rest - 1) {
+            most = fmax(most, g->v[join_first(rest)].plan->cost.rows);
+        }
+        double s = join_selectivity(g->p, e->cond, most, most);
+        if (e->sides[0] != 0 && join_is_equality(e->cond)) {
+            s *= fmax(used_keys_factor(g, e, 0), used_keys_factor(g, e, 1));
+        }
+        for (uint32_t i = 0; i < e->implied.n; i++) {
+            s /= fmax(1e-10, cost_selectivity(g->p, e->implied.v[i], most));
+        }
+        e->selectivity = fmin(1, s);
+    }
+    return e->selectivity;
+}
+
+/* Is it an equality of something on one side and something on the other? */
+static bool is_key(const Edge *e, uint64_t left, uint64_t right)
+{
+    return e->sides[0] != 0 && (((e->sides[0] & ~left) == 0 && (e->sides[1] & ~right) == 0) ||
+                                ((e->sides[1] & ~left) == 0 && (e->sides[0] & ~right) == 0));
+}
+
+/* ---- keys that are unique ---- */
+
+enum { BOUND_MAX = 16 };
+
+/* Columns of tables that equalities with the other side bind. */
+typedef struct Bound {
+    const Expr *v[BOUND_MAX];
+    uint32_t n;
+} Bound;
+
+static void note_bound(Bound *b, const Expr *e)
+{
+    for (uint32_t i = 0; i < 2 && b->n < BOUND_MAX; i++) {
+        b->v[b->n] = e->args[i];
+        b->n += e->args[i]->kind == EXPR_COLUMN;
+    }
+}
+
+static bool binds(const Planner *p, const Bound *b, const Logical *scan, int16_t attribute)
+{
+    for (uint32_t i = 0; i < b->n; i++) {
+        const Column *c = plan_column(p, b->v[i]->u.column);
+        if (c->producer == scan && scan->u.scan.attributes[c->index] == attribute) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/*
+ * When all columns of a unique index are bound, a row finds one of the table's rows, not the part that its columns would let through one by one,
+ * as if they had nothing to do with each other.
+ */
+static double unique_selectivity(const Planner *p, const Bound *b)
+{
+    double least = 0;
+    for (uint32_t i = 0; i < b->n; i++) {
+        int16_t attribute;
+        const CatRelation *r = cost_table(p, b->v[i], &attribute);
+        for (uint32_t k = 0; r != NULL && k < r->n_indexes; k++) {
+            const CatIndex *x = &r->indexes[k];
+            const Logical *scan = plan_column(p, b->v[i]->u.column)->producer;
+            bool all = x->unique && x->valid && x->predicate == NULL && x->expressions == NULL && x->n_keys > 1;
+            for (uint32_t n = 0; n < x->n_keys && all; n++) {
+                all = binds(p, b, scan, x->columns[n].attnum);
+            }
+            if (all) {
+                double pages;
+                double rows;
+                plan_table_size(p, r, &pages, &rows);
+                least = fmax(least, 1 / rows);
+            }
+        }
+    }
+    return least;
+}
+
+/*
+ * Several columns of one table that equal those of another one mostly refer to its rows, with or without an index: the larger table has
+ * no more combinations of them than rows. 0: they are not of just two tables.
+ */
+static double two_tables_selectivity(const Planner *p, const Bound *b, uint32_t n_keys)
+{
+    const Logical *scans[2] = {NULL, NULL};
+    double most = 1;
+    for (uint32_t i = 0; i < b->n; i++) {
+        int16_t attribute;
+        double pages, rows;
+        const CatRelation *r = cost_table(p, b->v[i], &attribute);
+        const Logical *scan = plan_column(p, b->v[i]->u.column)->producer;
+        const Logical **known = &scans[scans[0] != NULL && scans[0] != scan];
+        if (r == NULL || (*known != NULL && *known != scan)) {
+            return 0;
+        }
+        *known = scan;
+        plan_table_size(p, r, &pages, &rows);
+        most = fmax(most, rows);
+    }
+    return b->n == 2 * n_keys ? 1 / most : 0;
+}
+
+/* ---- what two sides have to do with each other ---- */
+
+typedef struct Tie {
+    LogicalJoinKind kind;
+    uint32_t n_keys, n_others; /* conditions of the join: equalities to be hashed, and others */
+    double selectivity;        /* of them */
+    double above;              /* of conditions on the rows of an outer join, which are tested behind it */
+    bool wants_unmatched;      /* one of those is: a column of the right side IS NULL */
+    uint64_t conds;            /* names the join's conditions; equal columns may stand for each other */
+} Tie;
+
+/* So mixed that sums of them differ. */
+static uint64_t name_of(uint64_t number)
+{
+    uint64_t x = (number + 1) * UINT64_C(0x9e3779b97f4a7c15);
+    x = (x ^ x >> 30) * UINT64_C(0xbf58476d1ce4e5b9);
+    return x ^ x >> 31;
+}
+
+static Tie tie(Group *g, uint64_t left, uint64_t right)
+{
+    const Leaf *needy = join_needy(g, right);
+    Tie t = {.kind = needy != NULL ? needy->kind : LOGICAL_INNER, .selectivity = 1, .above = 1};
+    const bool outer = join_is_outer(g, right);
+    uint64_t classes = 0;
+    Bound bound = {.n = 0};
+    uint32_t next = 0;
+    for (Edge *e; (e = join_next_edge(g, left, right, outer, &next, &classes)) != NULL;) {
+        if (join_is_above(e, outer) && e->leaves == right && e->cond->kind == EXPR_NULL_TEST && e->cond->op == 0) {
+            t.wants_unmatched = true;
+            continue;
+        }
+        if (join_is_above(e, outer)) {
+            t.above *= edge_selectivity(g, e);
+            continue;
+        }
+        t.selectivity *= edge_selectivity(g, e);
+        t.conds += name_of(e->equal != 0 ? e->equal : next + CLASSES_MAX + 1);
+        if (is_key(e, left, right)) {
+            t.n_keys++;
+            note_bound(&bound, e->cond);
+        } else {
+            t.n_others++;
+        }
+    }
+    if (t.n_keys > 1) {
+        t.selectivity = fmax(t.selectivity, unique_selectivity(g->p, &bound));
+        t.selectivity = fmax(t.selectivity, two_tables_selectivity(g->p, &bound, t.n_keys));
+    }
+    return t;
+}
+
+/* ---- prices ---- */
+
+PhysicalCost join_hash_cost(const Planner *p, const PhysicalCost *probe, const PhysicalCost *build, uint32_t n_keys)
+{
+    const PlanSettings *c = p->settings;
+    double built = build->total + build->rows * (c->cpu_operator_cost * n_keys + c->cpu_tuple_cost);
+    double spill = cost_spill(p, build->rows, build->width); /* then the probing side goes to files too */
+    return (PhysicalCost){
+        .startup = probe->startup + built,
+        .total = probe->total + built + probe->rows * c->cpu_operator_cost * n_keys +
+                 (spill > 0 ? spill + 2 * ceil(probe->rows * (probe->width + 16) / PAGE_BYTES) * c->seq_page_cost : 0),
+        .width = probe->width + build->width,
+    };
+}
+
+PhysicalCost join_loop_cost(const Planner *p, const PhysicalCost *left, const PhysicalCost *right, bool again,
+                            uint32_t n_conds)
+{
+    const PlanSettings *c = p->settings;
+    double each = again ? right->total : right->rows * c->cpu_operator_cost;
+    return (PhysicalCost){
+        .startup = left->startup + (again ? right->startup : right->total),
+        .total = left->total + (again ? 0 : right->total) +
+                 left->rows * (each + right->rows * (c->cpu_tuple_cost + n_conds * c->cpu_operator_cost)),
+        .width = left->width + right->width,
+    };
+}
+
+/* Two sides, and the cheapest way to join them so far. */
+typedef struct Choice {
+    Group *g;
+    const JoinTree *left, *right;
+    Tie tie;
+    double rows;
+    JoinTree *io;
+} Choice;
+
+/* ---- look-ups by index ---- */
+
+typedef struct Naming {
+    const Planner *p;
+    const Rel *scan;
+    int16_t attribute;
+} Naming;
+
+static bool is_attribute(void *arg, ColumnId id)
+{
+    const Naming *n = arg;
+    const Column *c = plan_column(n->p, id);
+    return c->producer == n->scan->l && n->scan->l->u.scan.attributes[c->index] == n->attribute;
+}
+
+/* Does one of the conditions name this column of the table? */
+static bool is_named(const Planner *p, const Rel *scan, const Exprs *conds, int16_t attribute)
+{
+    Naming naming = {p, scan, attribute};
+    Error ignored; /* too deep a condition names nothing */
+    err_clear(&ignored);
+    for (uint32_t i = 0; i < conds->n; i++) {
+        bool named = false;
+        if (expr_uses_columns(conds->v[i], is_attribute, &naming, &ignored, &named) == ST_OK && named) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/*
+ * Could an index of the leaf's table use one of the join's conditions, with values from the left side? All columns before that one must
+ * be bound too. Sure only when it is planned.
+ */
+static bool may_use_index(const Planner *p, const Leaf *leaf, const Exprs *conds)
+{
+    const Rel *r = leaf->rel->kind == LOGICAL_FILTER ? leaf->rel->left : leaf->rel;
+    if (r->kind != LOGICAL_SCAN || !p->settings->enable_indexscan) {
+        return false;
+    }
+    if (is_named(p, r, conds, ATTRIBUTE_CTID)) {
+        return true;
+    }
+    const Exprs *own = leaf->rel == r ? NULL : &leaf->rel->conds;
+    const CatRelation *t = r->l->u.scan.relation;
+    if (r->l->u.scan.hierarchy != NULL) {
+        return true; /* its members have indexes of their own */
+    }
+    for (uint32_t i = 0; i < t->n_indexes; i++) {
+        const CatIndex *x = &t->indexes[i];
+        for (uint32_t k = 0; k < x->n_keys && scan_may_use(p, x); k++) {
+            int16_t attribute = x->columns[k].attnum;
+            if (attribute == 0 && x->computed->n_inputs > 0) { /* f(a): looked for as a */
+                attribute = (int16_t)(x->computed->inputs[0] + 1);
+            }
+            if (is_named(p, r, conds, attribute)) {
+                return true;
+            }
+            if (!is_named(p, r, &leaf->conds, attribute) && (own == NULL || !is_named(p, r, own, attribute))) {
+                break;
+            }
+        }
+    }
+    return false;
+}
+
+/* Those of a condition with a subquery are left out: naming them here would plan it. */
+static Status add_plain(Planner *p, const Exprs *from, Exprs *to)
+{
+    for (uint32_t i = 0; i < from->n; i++) {
+        TRY(from->v[i]->facts & EXPR_HAS_SUBLINK ? ST_OK : PUSH(p, to, from->v[i]));
+    }
+    return ST_OK;
+}
+
+static Status price_scan(Planner *p, const Leaf *leaf, const Exprs *conds, PlanOrder *order, Lookup *out)
+{
+    const Rel *r = leaf->rel->kind == LOGICAL_FILTER ? leaf->rel->left : leaf->rel;
+    Exprs all = {0};
+    Outer o;
+    TRY(add_plain(p, &leaf->conds, &all));
+    TRY(leaf->rel != r ? add_plain(p, &leaf->rel->conds, &all) : ST_OK);
+    TRY(add_plain(p, conds, &all));
+    place_begin(p, &o, leaf->rel->first, leaf->rel->end, false);
+    Status st = (r->l->u.scan.past ? past_scan_price : scan_price)(p, r, &all, order, &out->cost, &out->found);
+    place_end(p, &o);
+    return st;
+}
+
+/* The whole leaf, which is one of the two sides, in the order of the keys that the conditions give it. */
+static Status price_in_order(Group *g, const Leaf *leaf, const Exprs *conds, uint64_t both, Lookup *out)
+{
+    Planner *p = g->p;
+    const uint64_t own = join_bit((uint32_t)(leaf - g->v));
+    Exprs plain = {0};
+    JoinKeys keys = {0};
+    TRY(add_plain(p, conds, &plain));
+    TRY(join_keys(g, &plain, own, both & ~own, &keys));
+    const PhysicalSortKey *ascending = ARENA_ARRAY(p->b.arena, PhysicalSortKey, keys.left.n);
+    if (ascending == NULL) {
+        return plan_nomem(p);
+    }
+    PlanOrder order = {.keys = keys.left.v, .order = ascending, .n = keys.left.n, .limit = -1};
+    return order.n > 0 ? price_scan(p, leaf, &(Exprs){0}, &order, out) : ST_OK;
+}
+
+/*
+ * A view or subquery that takes the join's conditions down to its indexes, planned for one row of the other side at a time. Not where rows are
+ * changed or locked: a second look at one takes a subquery's row as it was, and would not test those conditions again (partners.c).
+ */
+static Status price_subquery(Planner *p, const Leaf *leaf, const Exprs *conds, Lookup *out)
+{
+    enum { LOOKUP_COST_MIN = 4 };
+    const Rel *r = leaf->rel->kind == LOGICAL_FILTER ? leaf->rel->left : leaf->rel;
+    const double whole = leaf->plan->cost.total;
+    Exprs all = {0};
+    if (r->kind == LOGICAL_SCAN || out->in_order || !trial_is_allowed(p) || !p->plan->statement->read_only ||
+        LOOKUP_COST_MIN * out->loops > whole || !trial_is_repeatable(leaf->rel)) {
+        return ST_OK;
+    }
+    TRY(add_plain(p, &leaf->conds, &all));
+    TRY(add_plain(p, conds, &all));
+    TRY(trial_price(p, leaf->rel, &all, NULL, &out->cost));
+    out->found = out->cost.total < whole / 2;
+    return ST_OK;
+}
+
+/* As if the leaf were read as `out` says. What that makes, expressions and parameters, is forgotten at once. */
+static Status new_lookup(Group *g, const Leaf *leaf, uint64_t left, uint64_t right, Lookup *out)
+{
+    Planner *p = g->p;
+    Exprs conds = {0};
+    Exprs above = {0};
+    const Planner before = *p;
+    ArenaMark mark = arena_mark(g->scratch);
+    p->b.arena = g->scratch;
+    p->outer = NULL; /* whatever comes from outside is a parameter */
+    p->loops *= out->loops;
+    memset(&p->params, 0, sizeof p->params); /* new ones are numbered from 0: it does not matter here */
+    memset(&p->param_columns, 0, sizeof p->param_columns);
+    Status st = join_conditions(g, left, right, &conds, &above);
+    if (st == ST_OK && may_use_index(p, leaf, &conds)) {
+        st =
+            out->in_order ? price_in_order(g, leaf, &conds, left | right, out) : price_scan(p, leaf, &conds, NULL, out);
+    } else if (st == ST_OK) {
+        st = price_subquery(p, leaf, &conds, out);
+    }
+    p->b.arena = before.b.arena;
+    p->outer = before.outer;
+    p->loops = before.loops;
+    p->params = before.params;
+    p->param_columns = before.param_columns;
+    p->columns = before.columns; /* there may be new ones, in other memory */
+    p->n_columns = before.n_columns;
+    p->columns_cap = before.columns_cap;
+    arena_rewind(g->scratch, mark);
+    return st;
+}
+
+/* Reading `leaf`, which is one of the two sides, by an index for each of `loops` rows of the other one, or once `in_order`. */
+static Status lookup(const Choice *c, Leaf *leaf, double loops, bool in_order, const Lookup **out)
+{
+    Group *g = c->g;
+    for (Lookup *l = leaf->lookups; l != NULL; l = l->next) {
+        if (l->conds == c->tie.conds && l->in_order == in_order && l->loops <= 2 * loops && loops <= 2 * l->loops) {
+            *out = l;
+            return ST_OK;
+        }
+    }
+    Lookup *l = ARENA_NEW(g->scratch, Lookup);
+    if (l == NULL) {
+        return plan_nomem(g->p);
+    }
+    *l = (Lookup){.next = leaf->lookups, .conds = c->tie.conds, .loops = loops, .in_order = in_order};
+    leaf->lookups = l;
+    *out = l;
+    return new_lookup(g, leaf, c->left->leaves, c->right->leaves, l);
+}
+
+/* ---- the choice ---- */
+
+/* What the rows cost that will be read. */
+static double price(const Group *g, const PhysicalCost *cost)
+{
+    return g->first_part < 1 ? cost->startup + (cost->total - cost->startup) * g->first_part : cost->total;
+}
+
+static void consider(const Choice *c, JoinMethod method, PhysicalCost cost)
+{
+    cost.rows = c->rows;
+    cost.total += c->rows * c->g->p->settings->cpu_tuple_cost;
+    if (c->io->leaves == 0 || price(c->g, &cost) < price(c->g, &c->io->cost)) {
+        *c->io = (JoinTree){.leaves = c->left->leaves | c->right->leaves,
+                            .near = c->left->near | c->right->near,
+                            .method = method,
+                            .left = c->left,
+                            .right = c->right,
+                            .cost = cost};
+    }
+}
+
+static void consider_hash(const Choice *c)
+{
+    const Planner *p = c->g->p;
+    const uint32_t n = c->tie.n_keys;
+    const double off = p->settings->enable_hashjoin ? 0 : COST_DISABLED;
+    if (n == 0) {
+        return;
+    }
+    PhysicalCost cost = join_hash_cost(p, &c->left->cost, &c->right->cost, n);
+    cost.total += off;
+    consider(c, JOIN_HASH, cost);
+    if (c->tie.kind != LOGICAL_INNER) { /* which has its turned pair, too */
+        cost = join_hash_cost(p, &c->right->cost, &c->left->cost, n);
+        cost.total += off;
+        consider(c, JOIN_HASH_TURNED, cost);
+    }
+}
+
+/* A side of a merge join: sorted, or read by an index that has the order. */
+static Status cost_merge_side(const Choice *c, const JoinTree *side, PhysicalCost *out)
+{
+    Leaf *leaf = &c->g->v[join_first(side->leaves)];
+    const Lookup *l = NULL;
+    TRY(side->method == JOIN_LEAF && !leaf->lateral ? lookup(c, leaf, 1, true, &l) : ST_OK);
+    *out = join_sorted_cost(c->g->p, &side->cost);
+    if (l != NULL && l->found && l->cost.total < out->total) {
+        out->startup = l->cost.startup;
+        out->total = l->cost.total;
+    }
+    return ST_OK;
+}
+
+/* For all rows, having both sides in order never costs less than a hash table that fits into memory. The first rows come sooner. */
+static Status consider_merge(const Choice *c)
+{
+    const Planner *p = c->g->p;
+    const PhysicalCost *a = &c->left->cost;
+    const PhysicalCost *b = &c->right->cost;
+    bool fits = p->settings->enable_hashjoin &&
+                (cost_spill(p, a->rows, a->width) == 0 || cost_spill(p, b->rows, b->width) == 0);
+    if (c->tie.n_keys > 0 && (!fits || c->g->first_part < 1)) {
+        PhysicalCost left, right;
+        TRY(cost_merge_side(c, c->left, &left));
+        TRY(cost_merge_side(c, c->right, &right));
+        PhysicalCost cost = join_merge_cost(p, &left, &right, c->tie.n_keys);
+        cost.total += p->settings->enable_mergejoin ? 0 : COST_DISABLED;
+        consider(c, JOIN_MERGE, cost);
+    }
+    return ST_OK;
+}
+
+/* No index scan costs less than this: most pairs need no closer look. */
+static bool may_pay(const Choice *c, double left_total, double loops)
+{
+    const PlanSettings *s = c->g->p->settings;
+    return c->io->leaves == 0 || c->g->first_part < 1 || left_total + loops * 100 * s->cpu_operator_cost < c->io->cost.total;
+}
+
+static Status consider_lookups(const Choice *c)
+{
+    Group *g = c->g;
+    const JoinTree *a = c->left;
+    const JoinTree *b = c->right;
+    const Lookup *l;
+    if (b->method == JOIN_LEAF && may_pay(c, a->cost.total, a->cost.rows)) {
+        TRY(lookup(c, &g->v[join_first(b->leaves)], fmax(1, a->cost.rows * g->first_part), false, &l));
+        if (l->found) {
+            consider(c, JOIN_LOOKUP, join_loop_cost(g->p, &a->cost, &l->cost, true, 0));
+        }
+    }
+    if (c->tie.kind == LOGICAL_SEMI && a->method == JOIN_LEAF && c->tie.n_keys > 0 && c->tie.n_others == 0 &&
+        !g->keeps_order && may_pay(c, b->cost.total, b->cost.rows)) {
+        PhysicalCost values = b->cost;
+        values.total += b->cost.rows * c->tie.n_keys * g->p->settings->cpu_operator_cost;
+        TRY(lookup(c, &g->v[join_first(a->leaves)], b->cost.rows, false, &l));
+        if (l->found) {
+            consider(c, JOIN_VALUES, join_loop_cost(g->p, &values, &l->cost, true, 0));
+        }
+    }
+    return ST_OK;
+}
+
+Status join_price(Group *g, const JoinTree *left, const JoinTree *right, JoinTree *io)
+{
+    const Planner *p = g->p;
+    Choice c = {.g = g, .left = left, .right = right, .tie = tie(g, left->leaves, right->leaves), .io = io};
+    const bool again = right->method == JOIN_LEAF && g->v[join_first(right->leaves)].outer.params.n > 0;
+    const LogicalJoinKind like = c.tie.wants_unmatched ? LOGICAL_ANTI : c.tie.kind;
+    c.rows = fmax(1, c.tie.above * joined_rows(like, left->cost.rows, right->cost.rows, c.tie.selectivity));
+    if (io->leaves != 0) { /* the same rows, whatever the order: who knows of a unique key knows best */
+        c.rows = io->cost.rows = fmax(c.rows, io->cost.rows);
+    }
+    if (!again && !g->keeps_order) { /* a hash join that goes to files loses the order */
+        consider_hash(&c);
+        TRY(consider_merge(&c));
+    }
+    TRY(!again && p->settings->enable_nestloop ? consider_lookups(&c) : ST_OK);
+    PhysicalCost loop = join_loop_cost(p, &left->cost, &right->cost, again, c.tie.n_keys + c.tie.n_others);
+    loop.total += p->settings->enable_nestloop || again ? 0 : COST_DISABLED;
+    consider(&c, JOIN_LOOP, loop);
+    return ST_OK;
+}

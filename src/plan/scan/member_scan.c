@@ -1,0 +1,321 @@
+/*
+ * plan/scan/member_scan.c: planning the scan of a table with its partitions or children (see member_scan.h).
+ *
+ * Each member that pruning leaves is planned as a table of its own, with its own indexes and statistics. Meanwhile the
+ * scan's columns count as produced by that member.
+ */
+#include <math.h>
+
+#include "plan/scan/members.h"
+
+/* Lookups of few rows, and merges of many scans, get short vectors. */
+enum { SHORT_CHUNK_ROWS = 64, FEW_ROWS = 4, MANY_SCANS = 16 };
+
+typedef struct Scanning {
+    Planner *p;
+    const Rel *r;
+    const Hierarchy *h;
+    Exprs conds; /* placed */
+    PhysicalMembers plan;
+    uint32_t *chosen; /* members */
+    uint32_t n_chosen;
+} Scanning;
+
+/* ---- sizes ---- */
+
+static void member_size(const Planner *p, const Member *m, double *out_pages, double *out_rows)
+{
+    *out_pages = *out_rows = 0;
+    if (p->statistics != NULL && m->rel->partitioning == NULL) {
+        p->statistics->relation(p->statistics->arg, m->rel, out_pages, out_rows);
+    }
+}
+
+void members_size(const Planner *p, const Hierarchy *h, double *out_pages, double *out_rows)
+{
+    enum { SAMPLES = 32 }; /* join planning asks often */
+    const uint32_t step = (h->n_members + SAMPLES - 1) / SAMPLES;
+    double pages, rows;
+    *out_pages = *out_rows = 0;
+    for (uint32_t i = 0; i < h->n_members; i += step) {
+        member_size(p, &h->members[h->n_members - 1 - i], &pages, &rows);
+        *out_pages += pages * step;
+        *out_rows += rows * step;
+    }
+}
+
+const CatStatistics *members_statistics(const Planner *p, const Hierarchy *h, int16_t attribute)
+{
+    const Member *largest = &h->members[0];
+    for (const Member *m = largest; m < h->members + h->n_members; m++) {
+        if (m->rel->partitioning == NULL &&
+            (largest->rel->partitioning != NULL || m->rel->stat_rows > largest->rel->stat_rows)) {
+            largest = m;
+        }
+    }
+    return largest->rel->stat_rows > 0
+               ? p->statistics->column(p->statistics->arg, largest->rel, largest->attributes[attribute - 1])
+               : NULL;
+}
+
+/* ---- which members ---- */
+
+static Status choose_members(Scanning *s, const Exprs *conds)
+{
+    Planner *p = s->p;
+    bool never = false;
+    for (uint32_t i = 0; i < conds->n; i++) {
+        const Expr *e;
+        TRY(place_expr(p, conds->v[i], &e));
+        never |= expr_is_false(e) || expr_is_null_const(e);
+        TRY(PUSH(p, &s->conds, e));
+    }
+    s->plan = (PhysicalMembers){.hierarchy = s->h, .range = s->r->l->u.scan.range};
+    TRY(members_read_steps(p, s->r->l, &s->conds, &s->plan));
+    PruneValue *values = ARENA_ARRAY(p->b.arena, PruneValue, s->plan.values.n);
+    s->chosen = ARENA_ARRAY(p->b.arena, uint32_t, s->h->n_members);
+    if (values == NULL || s->chosen == NULL) {
+        return plan_nomem(p);
+    }
+    for (uint32_t i = 0; i < s->plan.values.n; i++) {
+        const Expr *e = s->plan.values.exprs[i];
+        values[i] = (PruneValue){.known = expr_is_const(e), .is_null = expr_is_null_const(e)};
+        if (values[i].known && !values[i].is_null) {
+            memcpy(&values[i].value, e->u.value, phys_bytes((PhysType)e->type.phys));
+        }
+    }
+    return never ? ST_OK : members_prune(p->cx, &s->plan, values, NULL, s->chosen, &s->n_chosen);
+}
+
+/* The part of the chosen members that one run reads: equalities on all key columns leave one partition. */
+static double part_read(const Scanning *s)
+{
+    if (!s->plan.prunes_when_run || s->n_chosen == 0) {
+        return 1;
+    }
+    const CatPartitioning *top = s->h->members[0].rel->partitioning;
+    const PruneStep *step = &s->plan.steps[0];
+    uint64_t equal = 0;
+    bool varies = false;
+    for (const PruneTerm *t = step->terms; t < step->terms + step->n_terms; t++) {
+        if (t->kind == EXPR_BOUND_EQ) {
+            equal |= UINT64_C(1) << t->key;
+            varies |= !expr_is_const(s->plan.values.exprs[t->value]);
+        }
+    }
+    const bool one = varies && equal == (UINT64_C(1) << top->key.n_keys) - 1;
+    return one ? fmax(1.0 / top->n_partitions, 1.0 / s->n_chosen) : 1;
+}
+
+/* ---- one member ---- */
+
+static void produce_by(Planner *p, const Logical *l)
+{
+    p->planning_member = l->u.scan.hierarchy == NULL;
+    for (uint32_t i = 0; i < l->columns.n; i++) {
+        plan_column(p, l->columns.v[i].id)->producer = l;
+        p->known[l->columns.v[i].id] = (KnownColumn){0};
+    }
+}
+
+/* The Rel that scans one member. Its columns are the member's until produce_by says otherwise. */
+static Status enter_member(Scanning *s, uint32_t number, Rel *out)
+{
+    Planner *p = s->p;
+    const Member *m = &s->h->members[s->chosen[number]];
+    Logical *l = arena_copy(p->b.arena, s->r->l, sizeof *l);
+    int16_t *attributes = ARENA_ARRAY(p->b.arena, int16_t, s->r->l->columns.n);
+    if (l == NULL || attributes == NULL) {
+        return plan_nomem(p);
+    }
+    for (uint32_t i = 0; i < l->columns.n; i++) {
+        const int16_t named = l->u.scan.attributes[i];
+        attributes[i] = named > 0 ? m->attributes[named - 1] : named;
+    }
+    l->u.scan.relation = m->rel;
+    l->u.scan.attributes = attributes;
+    l->u.scan.hierarchy = NULL;
+    if (s->n_chosen > 1 && (l->u.scan.alias = arena_printf(p->b.arena, "%s_%u", l->u.scan.alias, number + 1)) == NULL) {
+        return plan_nomem(p);
+    }
+    *out = *s->r;
+    out->l = l;
+    produce_by(p, l);
+    return plan_deeper(p);
+}
+
+static void add_cost(PhysicalCost *to, const PhysicalCost *one, double times)
+{
+    to->startup = to->total == 0 ? one->startup : to->startup;
+    to->total += one->total * times;
+    to->rows += one->rows * times;
+    to->width = one->width;
+}
+
+/* ---- order ---- */
+
+/* Scans are merged by plain columns of their own. */
+static bool can_merge(const Scanning *s, const PlanOrder *order)
+{
+    for (uint32_t i = 0; order != NULL && i < order->n; i++) {
+        const Expr *key = order->keys[i];
+        if (key->kind != EXPR_COLUMN || plan_column(s->p, key->u.column)->producer != s->r->l) {
+            return false;
+        }
+    }
+    return order != NULL && order->n > 0;
+}
+
+/* Do all rows of each chosen partition come before those of the next? */
+static bool bounds_give_order(const Scanning *s, const PlanOrder *order)
+{
+    const CatPartitioning *top = s->h->members[0].rel->partitioning;
+    const int16_t attribute = s->r->l->u.scan.attributes[plan_column(s->p, order->keys[0]->u.column)->index];
+    bool yes = top != NULL && top->strategy == PARTITION_RANGE && top->key.columns[0].attnum == attribute &&
+               top->key.columns[0].type.collation == order->keys[0]->type.collation &&
+               (top->key.n_keys == 1 || order->n == 1);
+    for (uint32_t i = 0; yes && i < s->n_chosen; i++) {
+        yes = s->h->members[s->chosen[i]].parent == 0 &&
+              (top->fallback == PARTITION_NONE || s->h->members[0].partitions[top->fallback] != s->chosen[i]);
+    }
+    return yes;
+}
+
+static Status sort_scan(Planner *p, const PlanOrder *order, Physical **io)
+{
+    TRY(build_node(p, PHYSICAL_SORT, *io, NULL, io));
+    (*io)->u.sort.order = order->order;
+    TRY(place_exprs(p, order->keys, order->n, &(*io)->u.sort.keys));
+    cost_node(p, *io);
+    return ST_OK;
+}
+
+/* If the scans that have the order by themselves give most rows, the others are sorted. */
+static Status serve_order(Scanning *s, PlanOrder *order, const bool *served)
+{
+    PhysicalMembers *m = &s->plan;
+    double balance = 0;
+    for (uint32_t i = 0; i < m->n_scans; i++) {
+        balance += served[i] ? m->scans[i].node->cost.rows : -m->scans[i].node->cost.rows;
+    }
+    order->served = balance > 0;
+    for (uint32_t i = 0; order->served && i < m->n_scans; i++) {
+        TRY(served[i] ? ST_OK : sort_scan(s->p, order, &m->scans[i].node));
+    }
+    if (!order->served || bounds_give_order(s, order)) {
+        m->backward = order->served && order->order[0].descending;
+        return ST_OK;
+    }
+    m->keys = order->keys;
+    m->order = order->order;
+    m->n_keys = order->n;
+    m->key_columns = ARENA_ARRAY(s->p->b.arena, uint32_t, order->n);
+    return m->key_columns != NULL ? ST_OK : plan_nomem(s->p);
+}
+
+/* A member is asked for the whole order or none of it. */
+static PlanOrder order_of_member(const PlanOrder *order)
+{
+    return (PlanOrder){
+        .keys = order->keys, .order = order->order, .n = order->n, .limit = order->limit, .no_nulls = order->no_nulls};
+}
+
+/* ---- the node ---- */
+
+static Status build_scans(Scanning *s, PlanOrder *order)
+{
+    Planner *p = s->p;
+    uint32_t *scan_of = ARENA_ARRAY(p->b.arena, uint32_t, s->h->n_members);
+    bool *served = ARENA_ARRAY(p->b.arena, bool, s->n_chosen);
+    s->plan.scans = ARENA_ARRAY(p->b.arena, MemberScan, s->n_chosen);
+    if (scan_of == NULL || served == NULL || s->plan.scans == NULL) {
+        return plan_nomem(p);
+    }
+    memset(scan_of, 0xff, s->h->n_members * sizeof *scan_of);
+    for (uint32_t i = 0; i < s->n_chosen; i++) {
+        PlanOrder own = order != NULL ? order_of_member(order) : (PlanOrder){0};
+        Rel member;
+        TRY(enter_member(s, i, &member));
+        TRY(build_scan(p, &member, &s->conds, order != NULL ? &own : NULL, &s->plan.scans[i].node));
+        served[i] = own.served;
+        scan_of[s->chosen[i]] = s->plan.n_scans++;
+    }
+    produce_by(p, s->r->l);
+    s->plan.scan_of = scan_of;
+    return order != NULL ? serve_order(s, order, served) : ST_OK;
+}
+
+static Status make_node(Scanning *s, Physical **out)
+{
+    Planner *p = s->p;
+    const LogicalColumns *columns = &s->r->l->columns;
+    PhysicalMembers *m = arena_copy(p->b.arena, &s->plan, sizeof *m);
+    ColumnId *ids = ARENA_ARRAY(p->b.arena, ColumnId, columns->n);
+    ValueType *types = ARENA_ARRAY(p->b.arena, ValueType, columns->n);
+    const double part = part_read(s);
+    bool few = true;
+    if (m == NULL || ids == NULL || types == NULL) {
+        return plan_nomem(p);
+    }
+    for (uint32_t i = 0; i < columns->n; i++) {
+        ids[i] = columns->v[i].id;
+        types[i] = columns->v[i].type;
+    }
+    TRY(build_node(p, PHYSICAL_MEMBER_SCAN, NULL, NULL, out));
+    Physical *n = *out;
+    for (uint32_t i = 0; i < m->n_scans; i++) {
+        add_cost(&n->cost, &m->scans[i].node->cost, part);
+        few &= m->scans[i].node->kind == PHYSICAL_INDEX_SCAN && m->scans[i].node->cost.rows <= FEW_ROWS;
+    }
+    m->chunk_rows = few || (m->n_keys > 0 && m->n_scans > MANY_SCANS) ? SHORT_CHUNK_ROWS : VECTOR_SIZE;
+    m->values.n = m->prunes_when_run ? m->values.n : 0;
+    n->cost.rows = fmax(1, n->cost.rows);
+    n->ids = ids;
+    n->types = types;
+    n->n_columns = columns->n;
+    n->u.members = m;
+    return ST_OK;
+}
+
+Status members_build_scan(Planner *p, const Rel *r, const Exprs *conds, PlanOrder *order, Physical **out)
+{
+    Scanning s = {.p = p, .r = r, .h = r->l->u.scan.hierarchy};
+    TRY(choose_members(&s, conds));
+    if (s.n_chosen == 1) {
+        Rel member;
+        TRY(enter_member(&s, 0, &member));
+        TRY(build_scan(p, &member, &s.conds, order, out));
+        produce_by(p, r->l);
+        return ST_OK;
+    }
+    TRY(build_scans(&s, can_merge(&s, order) ? order : NULL));
+    return make_node(&s, out);
+}
+
+Status members_scan_price(Planner *p, const Rel *r, const Exprs *conds, PlanOrder *order, PhysicalCost *out,
+                          bool *out_by_index)
+{
+    enum { SAMPLES = 8 }; /* join planning asks often */
+    Scanning s = {.p = p, .r = r, .h = r->l->u.scan.hierarchy};
+    double balance = 0;
+    TRY(choose_members(&s, conds));
+    const uint32_t n = s.n_chosen < SAMPLES ? s.n_chosen : SAMPLES;
+    const bool may_serve = order == NULL || can_merge(&s, order);
+    const double part = part_read(&s);
+    *out = (PhysicalCost){0};
+    for (uint32_t i = 0; i < n; i++) {
+        PlanOrder own = order != NULL ? order_of_member(order) : (PlanOrder){0};
+        PhysicalCost cost;
+        Rel member;
+        bool by_index;
+        TRY(enter_member(&s, (uint32_t)((uint64_t)i * s.n_chosen / n), &member));
+        TRY(scan_price(p, &member, &s.conds, order != NULL ? &own : NULL, &cost, &by_index));
+        add_cost(out, &cost, part * s.n_chosen / n);
+        balance += by_index ? 1 : 0;
+    }
+    produce_by(p, r->l);
+    out->rows = fmax(1, out->rows);
+    /* An order counts only if it costs no sort; a lookup may also gain by pruning alone. */
+    *out_by_index = order != NULL ? may_serve && n > 0 && balance == n : balance > 0 || part < 1;
+    return ST_OK;
+}

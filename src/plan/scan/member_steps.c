@@ -1,0 +1,167 @@
+/*
+ * plan/scan/member_steps.c: what the conditions of a scan say about partition keys, as pruning steps (member_scan.h).
+ */
+#include "plan/scan/members.h"
+#include "types/place.h"
+
+typedef struct Reading {
+    Planner *p;
+    const Hierarchy *h;
+    const Logical *scan;
+    Exprs values;
+    bool varies;
+    /* Of the partitioned table at hand: */
+    const CatIndex *key;
+    ColumnId *ids;                        /* by attribute, plus one; 0 = not read */
+    const Expr *keys[PARTITION_KEYS_MAX]; /* those that are computed, over the scan's columns */
+} Reading;
+
+typedef PLAN_VEC(PruneTerm) Terms;
+typedef PLAN_VEC(PruneChoice) Choices;
+
+static bool is_text(Oid type)
+{
+    return type == OID_TEXT || type == OID_VARCHAR || type == OID_NAME;
+}
+
+/* Are keys and hashes of the value comparable with those of the column, as they are or once it is placed? */
+static bool fits_key(const ValueType *column, const ExprBound *b)
+{
+    const bool is_list = b->kind == EXPR_BOUND_IN;
+    const Oid from = is_list ? type_element(b->value->type.oid) : b->value->type.oid;
+    if (from == column->oid || (is_text(from) && (is_text(column->oid) || column->oid == OID_BPCHAR))) {
+        return true;
+    }
+    return type_has_place(from, column->oid) && !(is_list && type_place_is_loose(from, column->oid));
+}
+
+static Status add_value(Reading *r, const Expr *value, uint32_t *out_number)
+{
+    enum { LOOK_BACK = 16 }; /* the tables of one level mostly have the same key */
+    for (uint32_t i = r->values.n; i-- > 0 && r->values.n - i <= LOOK_BACK;) {
+        if (r->values.v[i] == value) {
+            *out_number = i;
+            return ST_OK;
+        }
+    }
+    *out_number = r->values.n;
+    r->varies |= !expr_is_const(value);
+    return PUSH(r->p, &r->values, value);
+}
+
+static Status add_term(Reading *r, uint32_t k, const ExprBound *b, Terms *io)
+{
+    PruneTerm term = {.key = k, .kind = b->kind};
+    const bool loose = b->value != NULL && type_place_is_loose(b->value->type.oid, r->key->columns[k].type.oid);
+    TRY(b->value != NULL ? add_value(r, b->value, &term.value) : ST_OK);
+    r->varies |= loose; /* with the time zone */
+    if (loose && b->kind == EXPR_BOUND_EQ) {
+        term.kind = EXPR_BOUND_GE;
+        TRY(PUSH(r->p, io, term));
+        term.kind = EXPR_BOUND_LE;
+    }
+    return PUSH(r->p, io, term);
+}
+
+/* A boolean key on its own, or negated. */
+static Status boolean_bound(Planner *p, const Expr *cond, ColumnId id, bool *out_found, ExprBound *out)
+{
+    const Expr *column = cond->kind == EXPR_NOT ? cond->args[0] : cond;
+    *out_found = column->kind == EXPR_COLUMN && column->u.column == id;
+    *out = (ExprBound){.column = column, .kind = EXPR_BOUND_EQ};
+    return *out_found ? expr_const_bool(&p->b, column == cond, &out->value) : ST_OK;
+}
+
+static Status read_comparison(Reading *r, const Expr *cond, uint32_t k, Terms *io)
+{
+    const CatKeyColumn *key = &r->key->columns[k];
+    const ColumnId id = key->attnum > 0 ? r->ids[key->attnum] : INDEX_KEY_COLUMN + 1;
+    ExprBound b;
+    bool found = false;
+    if (id == 0) {
+        return ST_OK;
+    }
+    TRY(key->attnum == 0 ? index_condition(r->p, cond, r->keys[k], &cond) : ST_OK);
+    TRY(boolean_bound(r->p, cond, id - 1, &found, &b));
+    TRY(found ? ST_OK : expr_index_bound(&r->p->b, cond, id - 1, NULL, NULL, &found, &b));
+    const bool usable = found && b.kind != EXPR_BOUND_PREFIX && expr_bound_fits(&b, key->type.collator) &&
+                        (b.value == NULL || fits_key(&key->type, &b));
+    return usable ? add_term(r, k, &b, io) : ST_OK;
+}
+
+static Status read_step(Reading *r, const Expr *const *conds, uint32_t n, PruneStep *out);
+
+/* An OR prunes only if each of its arms does. */
+static Status read_choice(Reading *r, const Expr *e, Choices *io)
+{
+    PruneStep *arms = ARENA_ARRAY(r->p->b.arena, PruneStep, e->nargs);
+    if (arms == NULL) {
+        return plan_nomem(r->p);
+    }
+    for (uint32_t i = 0; i < e->nargs; i++) {
+        const Expr *arm = e->args[i];
+        TRY(arm->kind == EXPR_AND ? read_step(r, arm->args, arm->nargs, &arms[i])
+                                  : read_step(r, &e->args[i], 1, &arms[i]));
+        if (arms[i].n_terms + arms[i].n_choices == 0) {
+            return ST_OK;
+        }
+    }
+    const PruneChoice choice = {arms, e->nargs};
+    return PUSH(r->p, io, choice);
+}
+
+static Status read_step(Reading *r, const Expr *const *conds, uint32_t n, PruneStep *out)
+{
+    Terms terms = {0};
+    Choices choices = {0};
+    TRY(plan_deeper(r->p));
+    for (uint32_t i = 0; i < n; i++) {
+        TRY(conds[i]->kind == EXPR_OR ? read_choice(r, conds[i], &choices) : ST_OK);
+        for (uint32_t k = 0; k < r->key->n_keys && conds[i]->kind != EXPR_OR; k++) {
+            TRY(read_comparison(r, conds[i], k, &terms));
+        }
+    }
+    *out = (PruneStep){terms.v, terms.n, choices.v, choices.n};
+    return ST_OK;
+}
+
+static Status begin_table(Reading *r, const Member *m)
+{
+    r->key = &m->rel->partitioning->key;
+    r->ids = ARENA_ARRAY(r->p->b.arena, ColumnId, m->rel->n_columns + 1u);
+    if (r->ids == NULL) {
+        return plan_nomem(r->p);
+    }
+    for (uint32_t i = 0; i < r->scan->columns.n; i++) {
+        const int16_t attribute = r->scan->u.scan.attributes[i];
+        if (attribute > 0) {
+            r->ids[m->attributes[attribute - 1]] = r->scan->columns.v[i].id + 1;
+        }
+    }
+    for (uint32_t k = 0; k < r->key->n_keys; k++) {
+        TRY(r->key->columns[k].attnum == 0 ? index_expr(r->p, r->ids, r->key->computed->keys[k], &r->keys[k]) : ST_OK);
+    }
+    return ST_OK;
+}
+
+Status members_read_steps(Planner *p, const Logical *scan, const Exprs *conds, PhysicalMembers *io)
+{
+    Reading r = {.p = p, .h = io->hierarchy, .scan = scan};
+    if (r.h->members[0].rel->partitioning == NULL) {
+        return ST_OK;
+    }
+    PruneStep *steps = ARENA_ARRAY(p->b.arena, PruneStep, r.h->n_members);
+    if (steps == NULL) {
+        return plan_nomem(p);
+    }
+    for (uint32_t i = 0; i < r.h->n_members && conds->n > 0; i++) {
+        if (r.h->members[i].rel->partitioning != NULL) {
+            TRY(begin_table(&r, &r.h->members[i]));
+            TRY(read_step(&r, conds->v, conds->n, &steps[i]));
+        }
+    }
+    io->steps = steps;
+    io->values = (PhysicalExprs){.exprs = r.values.v, .n = r.values.n};
+    io->prunes_when_run = r.varies;
+    return ST_OK;
+}

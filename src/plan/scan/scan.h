@@ -1,0 +1,109 @@
+/*
+ * plan/scan/scan.h: what the files that plan the reading of one table share. Private.
+ *
+ *   scan.c         the choice between pages, an index and a bitmap; making the node
+ *   scan_match.c   what a B+tree index can do: bounds and order
+ *   scan_bound.c   what one condition says about one key
+ *   scan_bitmap.c  sets of TIDs, with AND and OR
+ */
+#ifndef RDB_PLAN_SCAN_H
+#define RDB_PLAN_SCAN_H
+
+#include "plan/plan_int.h"
+#include "plan/scan/tid_source.h"
+
+enum { KEYS_MAX = 32 }; /* of an index */
+
+typedef struct Scan {
+    Planner *p;
+    const Rel *r;
+    const CatRelation *relation;
+    const Exprs *conds; /* placed; all must hold */
+    PlanOrder *order;   /* wanted by a sort above; NULL = any */
+    double pages, rows; /* of the table */
+    double rows_out;    /* after all conditions */
+    double width;
+    ColumnId *ids;      /* by attribute: its ColumnId + 1; 0 = not read */
+    uint32_t n_bounded; /* B+tree indexes whose keys the conditions bound */
+    const Expr *rare;   /* one of the conditions; an index has shown that no more than rare_rows satisfy it */
+    double rare_rows;
+    bool wants_params;
+} Scan;
+
+/* What an index can do for the scan. */
+typedef struct Match {
+    const CatIndex *index; /* NULL: read the pages */
+    uint32_t number;
+    uint32_t n_equal;
+    ExprBound equal[KEYS_MAX];   /* of the first keys: EQ, NULL or IN */
+    uint32_t lists;              /* bit k: equal[k] is IN */
+    ExprBound low, high, prefix; /* of the next key; kind 0: none */
+    bool not_null;               /* of the next key, which has no other bound */
+    Exprs more_low, more_high;   /* a row comparison's values for the keys behind that one */
+    uint32_t used[KEYS_MAX + 2]; /* conditions that the bounds come from, */
+    uint32_t n_used;
+    uint32_t done[KEYS_MAX + 2]; /* and those of them that the bounds decide completely */
+    uint32_t n_done;
+    const Expr *keys[KEYS_MAX]; /* those that are computed, over the scan's columns; NULL = a column */
+    const Expr *predicate;      /* of a partial index, likewise */
+    bool one_row;               /* all keys of a unique index are given */
+    bool backward, ordered;
+    uint32_t n_sorted; /* leading keys of the wanted order that the rows come in */
+    double part;       /* of the table's rows that the bounds leave */
+    PhysicalCost cost;
+    TidSource *source;   /* a bitmap scan; then `index` is NULL, */
+    const bool *covered; /* and source->condition says all that these conditions say */
+} Match;
+
+/* ---- scan_bound.c ---- */
+
+/* What a condition says about key k of m->index, as a bound of the column, or of the expression as if it were one. */
+STATUS scan_bound(const Scan *s, const Match *m, uint32_t k, const Expr *cond, bool *out_found, ExprBound *out);
+/*
+ * A row comparison, or the OR that spells one out, as an inclusive bound of key k. The values with which it goes on to bound the following
+ * keys are appended to `more`.
+ */
+STATUS scan_row_bound(const Scan *s, const Match *m, uint32_t k, const Expr *cond, bool *out_found, ExprBound *out,
+                      Exprs *more);
+/* Do the conditions leave the column one value? */
+STATUS scan_is_fixed(const Scan *s, const Expr *column, bool *out);
+
+/* ---- scan_match.c ---- */
+
+/* Begins a match: what the index computes, in terms of the scan. *out_usable false: it is a partial one that may lack wanted rows. */
+STATUS scan_match_computed(Scan *s, uint32_t number, Match *out, bool *out_usable);
+/* Bounds, order and cost of a B+tree index; *out_useful false: it has nothing to offer. */
+STATUS scan_match(Scan *s, uint32_t number, Match *out, bool *out_useful);
+STATUS scan_make_bounds(Planner *p, const Match *m, PhysicalScan *io);
+/* Pages read for each of `loops` scans that fetch `n` of `pages` at random. */
+double scan_page_fetches(double pages, double n, double loops);
+/* Of a page of the table or an index that is read at random. */
+double scan_page_cost(const Scan *s);
+/* What it costs to take `entries` TIDs out of a B+tree of about as many entries as the table has rows. */
+PhysicalCost scan_tree_cost(const Scan *s, double entries);
+/* What a scan costs more under SERIALIZABLE when no key bounds it. */
+double scan_unbounded_cost(const Scan *s);
+
+/* ---- scan_bitmap.c ---- */
+
+/*
+ * Offers a source of TIDs that reads index `number` for some of s->conds. Sets *out_found, and if so the kind, cost, condition, exact, scan.bounds
+ * and search of `out`, which comes zeroed but for scan.relation and scan.index. It sets out_covered[i] for each of s->conds that out->condition
+ * includes; those come false. It is called for the whole scan and for each arm of an OR, and only for an index that scan_may_use.
+ */
+typedef Status TidOffer(Scan *s, uint32_t number, TidSource *out, bool *out_covered, bool *out_found);
+
+/* scan_method.c: the offer of other methods than btree, and a look into their indexes that may lower s->rows_out. */
+TidOffer scan_offer_method;
+STATUS scan_find_rare(Scan *s);
+
+/* The cheapest bitmap scan; out->source NULL: there is none. */
+STATUS scan_bitmap(Scan *s, Match *out);
+/* Notes that the plan depends on the indexes that the source reads (P4 of physical.h). */
+void scan_bitmap_taken(Planner *p, const TidSource *source);
+
+/* ---- scan.c ---- */
+
+void scan_index_taken(Planner *p, const CatIndex *x);
+
+#endif

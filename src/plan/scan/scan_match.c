@@ -1,0 +1,400 @@
+/*
+ * plan/scan/scan_match.c: what a B+tree index can do for a scan: which conditions bound its keys, in what order rows come, and what that costs.
+ *
+ * An index entry's key always equals that of its row (txn.h), so a condition that is exactly a bound is done with.
+ */
+#include <math.h>
+
+#include "plan/facts.h"
+#include "plan/scan/scan.h"
+#include "types/text/collator.h"
+
+/* ---- bounds ---- */
+
+/* The best bound of one sort that the conditions give a key. */
+typedef struct Found {
+    ExprBound bound; /* kind 0: none */
+    uint32_t cond;
+    Exprs more;
+} Found;
+
+typedef struct KeyBounds {
+    Found equal, list, low, high, prefix, not_null;
+} KeyBounds;
+
+static void take(Match *m, const Found *f, ExprBound *to)
+{
+    *to = f->bound;
+    if (f->bound.kind == 0) {
+        return;
+    }
+    if (m->n_used == 0 || m->used[m->n_used - 1] != f->cond) { /* one may bound both sides */
+        m->used[m->n_used++] = f->cond;
+    }
+    if (f->bound.exact && (m->n_done == 0 || m->done[m->n_done - 1] != f->cond)) { /* counted as in `used` */
+        m->done[m->n_done++] = f->cond;
+    }
+}
+
+/* Of two bounds the one that leaves fewer rows; of two alike the one that goes on to more keys, or else the first. */
+static void keep_better(const Scan *s, const Found *f, Found *io)
+{
+    if (io->bound.kind != 0) {
+        const double had = cost_selectivity(s->p, s->conds->v[io->cond], s->rows);
+        const double has = cost_selectivity(s->p, s->conds->v[f->cond], s->rows);
+        if (f->more.n > io->more.n ? has > 2 * had : f->more.n < io->more.n ? 2 * has > had : has >= had) {
+            return;
+        }
+    }
+    *io = *f;
+}
+
+static void note_bound(const Scan *s, Found f, KeyBounds *io)
+{
+    if (f.bound.kind == EXPR_BOUND_EQ && !f.bound.exact) { /* of a loose pair */
+        io->low = io->high = f;
+        io->low.bound.kind = EXPR_BOUND_GE;
+        io->high.bound.kind = EXPR_BOUND_LE;
+        return;
+    }
+    switch (f.bound.kind) {
+    case EXPR_BOUND_EQ:
+    case EXPR_BOUND_NULL: io->equal = f; break;
+    case EXPR_BOUND_IN: keep_better(s, &f, &io->list); break;
+    case EXPR_BOUND_LT:
+    case EXPR_BOUND_LE: keep_better(s, &f, &io->high); break;
+    case EXPR_BOUND_GE:
+    case EXPR_BOUND_GT: keep_better(s, &f, &io->low); break;
+    case EXPR_BOUND_PREFIX: keep_better(s, &f, &io->prefix); break;
+    case EXPR_BOUND_NOT_NULL: io->not_null = f; break;
+    }
+}
+
+static Status find_bounds(const Scan *s, const Match *m, uint32_t k, KeyBounds *io)
+{
+    for (uint32_t i = 0; i < s->conds->n && io->equal.bound.kind == 0; i++) {
+        Found f = {.cond = i};
+        bool found;
+        TRY(scan_bound(s, m, k, s->conds->v[i], &found, &f.bound));
+        TRY(found ? ST_OK : scan_row_bound(s, m, k, s->conds->v[i], &found, &f.bound, &f.more));
+        if (found) {
+            note_bound(s, f, io);
+        }
+    }
+    return ST_OK;
+}
+
+/* Each combination of the lists' values is a range. Infinite if `sure` and a length is not known yet. */
+static double count_ranges(const Match *m, const Expr *more, bool sure)
+{
+    double n = 1;
+    for (uint32_t k = 0; k <= m->n_equal; k++) {
+        const Expr *list = k == m->n_equal ? more : m->lists >> k & 1 ? m->equal[k].value : NULL;
+        ArrayView a;
+        if (list != NULL && sure && !expr_is_const(list) && list->kind != EXPR_ARRAY) {
+            return INFINITY;
+        }
+        n *= list != NULL ? fmax(1, facts_elements(list, &a)) : 1;
+    }
+    return n;
+}
+
+/* Looks for what binds the next key column; false in *out_equal when the prefix ends with it. Equality goes before a list, a range, a prefix. */
+static Status match_key(const Scan *s, uint32_t k, Match *m, bool *out_equal)
+{
+    enum { RANGES_MAX = 1000 }; /* that several lists may make */
+    KeyBounds b = {0};
+    TRY(find_bounds(s, m, k, &b));
+    const bool listed = b.equal.bound.kind == 0 && b.list.bound.kind != 0 &&
+                        (m->lists == 0 || count_ranges(m, b.list.bound.value, true) <= RANGES_MAX);
+    *out_equal = listed || b.equal.bound.kind != 0;
+    if (*out_equal) {
+        m->lists |= (uint32_t)listed << k;
+        take(m, listed ? &b.list : &b.equal, &m->equal[m->n_equal++]);
+    } else if (b.low.bound.kind != 0 || b.high.bound.kind != 0) {
+        take(m, &b.low, &m->low);
+        take(m, &b.high, &m->high);
+        m->more_low = b.low.more;
+        m->more_high = b.high.more;
+    } else if (b.prefix.bound.kind != 0) {
+        take(m, &b.prefix, &m->prefix);
+    } else {
+        ExprBound not_null;
+        take(m, &b.not_null, &not_null);
+        m->not_null = not_null.kind != 0;
+    }
+    return ST_OK;
+}
+
+/* ---- order ---- */
+
+/* Is e the index's key k? */
+static bool is_key(const Scan *s, const Match *m, uint32_t k, const Expr *e)
+{
+    const CatKeyColumn *key = &m->index->columns[k];
+    Error ignored;
+    bool same = false;
+    if (collator_order(e->type.collator) != collator_order(key->type.collator)) {
+        return false;
+    }
+    e = expr_without_collate(e);
+    if (key->attnum > 0) {
+        return e->kind == EXPR_COLUMN && s->ids[key->attnum] == e->u.column + 1;
+    }
+    err_clear(&ignored); /* too deep a tree is not the same */
+    return m->keys[k]->hash == e->hash && expr_equal(m->keys[k], e, &ignored, &same) == ST_OK && same;
+}
+
+static bool has_one_value(const Match *m, uint32_t k)
+{
+    return k < m->n_equal && !(m->lists >> k & 1);
+}
+
+static Status is_fixed(const Scan *s, const Match *m, const Expr *e, bool *out)
+{
+    for (uint32_t k = 0; k < m->n_equal; k++) {
+        if (has_one_value(m, k) && is_key(s, m, k, e)) {
+            *out = true;
+            return ST_OK;
+        }
+    }
+    return scan_is_fixed(s, e, out);
+}
+
+/* Can the scan meet a NULL in key k? */
+static bool meets_nulls(const Scan *s, const Match *m, uint32_t k)
+{
+    const int16_t attribute = m->index->columns[k].attnum;
+    if (k < m->n_equal) {
+        return m->equal[k].kind == EXPR_BOUND_NULL;
+    }
+    const bool bounded =
+        k == m->n_equal && (m->not_null || m->low.kind != 0 || m->high.kind != 0 || m->prefix.kind != 0);
+    return !bounded && (attribute == 0 || !s->relation->columns[attribute - 1].not_null);
+}
+
+/* Do the keys tell all rows of the scan apart? */
+static bool is_unique(const Scan *s, const Match *m)
+{
+    bool unique = m->index->unique && m->index->immediate;
+    for (uint32_t k = 0; k < m->index->n_keys && unique; k++) {
+        unique = !meets_nulls(s, m, k);
+    }
+    return unique;
+}
+
+static uint32_t next_varying(const Match *m, uint32_t k)
+{
+    while (has_one_value(m, k)) {
+        k++;
+    }
+    return k;
+}
+
+/*
+ * In the order of how many of the wanted keys do the rows come? Columns with one value do not count, on either side, and behind the keys of a
+ * unique index nothing does.
+ */
+static Status match_order(const Scan *s, Match *m)
+{
+    const PlanOrder *o = s->order;
+    uint32_t k = next_varying(m, 0);
+    int backward = -1;
+    uint32_t i = 0;
+    for (; i < o->n; i++) {
+        bool fixed = k == m->index->n_keys && is_unique(s, m);
+        if (fixed || k == m->index->n_keys || !is_key(s, m, k, o->keys[i])) {
+            TRY(fixed ? ST_OK : is_fixed(s, m, o->keys[i], &fixed));
+            if (fixed) {
+                continue;
+            }
+            break;
+        }
+        const CatKeyColumn *key = &m->index->columns[k];
+        const bool turned = key->desc != o->order[i].descending;
+        const bool nulls_agree = o->no_nulls || (key->nulls_first != o->order[i].nulls_first) == turned;
+        if ((!nulls_agree && meets_nulls(s, m, k)) || (backward >= 0 && backward != turned)) {
+            break;
+        }
+        backward = turned;
+        k = next_varying(m, k + 1);
+    }
+    m->ordered = i == o->n;
+    m->n_sorted = m->ordered || (o->partial && backward >= 0) ? i : 0;
+    m->backward = m->n_sorted > 0 && backward == 1;
+    return ST_OK;
+}
+
+/* ---- costs (costsize.c of PostgreSQL) ---- */
+
+/* Later scans find what earlier ones have read (Mackert and Lohman, the cache holding the table). */
+double scan_page_fetches(double pages, double n, double loops)
+{
+    double all = n * loops;
+    return fmin(pages, 2 * pages * all / (2 * pages + all)) / loops;
+}
+
+/* A small table in which a join looks up rows again and again is taken to be in memory, where the order of pages does not matter. */
+double scan_page_cost(const Scan *s)
+{
+    enum { CACHED_PAGES = 4096 };
+    const PlanSettings *c = s->p->settings;
+    return s->p->loops > 1 && s->pages <= CACHED_PAGES ? fmin(c->seq_page_cost, c->random_page_cost)
+                                                       : c->random_page_cost;
+}
+
+/* Reading the pages of an index's rows: at random, one after the other, or in between, as the order of keys is that of the rows. */
+static double cost_rows_pages(const Scan *s, const Match *m, double rows, double loops)
+{
+    const PlanSettings *c = s->p->settings;
+    ColumnId first = m->keys[0] == NULL ? s->ids[m->index->columns[0].attnum] : 0;
+    double at_random = scan_page_fetches(s->pages, rows, loops) * scan_page_cost(s);
+    double pages = ceil(m->part * s->pages);
+    double in_order = loops > 1 ? scan_page_fetches(s->pages, pages, loops) * scan_page_cost(s)
+                                : c->random_page_cost + (pages - 1) * c->seq_page_cost;
+    double correlation = m->one_row || first == 0 ? 0 : cost_correlation(s->p, first - 1);
+    correlation *= m->index->n_keys > 1 ? 0.75 : 1;
+    return at_random + correlation * correlation * (in_order - at_random);
+}
+
+/* One condition may bound a key and imply the predicate too. */
+static bool is_used(const Match *m, const Exprs *conds, const Expr *e)
+{
+    for (uint32_t i = 0; i < m->n_used; i++) {
+        if (conds->v[m->used[i]]->hash == e->hash) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/*
+ * A scan that no key bounds may conflict with every writer of the table. A fixed price for that risk has small tables searched by key,
+ * and leaves the plans for large ones as they are.
+ */
+double scan_unbounded_cost(const Scan *s)
+{
+    enum { RETRY_PAGES = 100 };
+    const PlanSettings *c = s->p->settings;
+    const bool recorded = c->narrow_reads && s->relation->oid >= OID_FIRST_NORMAL && s->relation->persistence != 't';
+    return recorded ? RETRY_PAGES * c->random_page_cost : 0;
+}
+
+PhysicalCost scan_tree_cost(const Scan *s, double entries)
+{
+    enum { LEAF_ENTRIES = 300 };
+    const PlanSettings *c = s->p->settings;
+    const double pages =
+        scan_page_fetches(ceil(s->rows / LEAF_ENTRIES), ceil(entries / LEAF_ENTRIES), fmax(1, s->p->loops));
+    const double startup = (ceil(log2(s->rows + 1)) + 100) * c->cpu_operator_cost;
+    return (PhysicalCost){startup, startup + pages * scan_page_cost(s) + entries * c->cpu_index_tuple_cost, entries, 0};
+}
+
+static void cost_index(const Scan *s, Match *m)
+{
+    const PlanSettings *c = s->p->settings;
+    const Expr *used[KEYS_MAX + 3];
+    uint32_t n = 0;
+    for (uint32_t i = 0; i < m->n_used; i++) {
+        used[n++] = s->conds->v[m->used[i]];
+    }
+    if (m->predicate != NULL && !is_used(m, s->conds, m->predicate)) {
+        used[n++] = m->predicate;
+    }
+    Exprs bound = {used, n, n};
+    m->part = m->one_row ? 1 / s->rows : cost_conditions(s->p, &bound, s->rows);
+    const double rows = fmax(1, s->rows * m->part);
+    m->cost = scan_tree_cost(s, rows);
+    m->cost.total += cost_rows_pages(s, m, rows, fmax(1, s->p->loops)) +
+                     rows * (c->cpu_tuple_cost + s->conds->n * c->cpu_operator_cost);
+    m->cost.total += m->lists != 0 ? (count_ranges(m, NULL, false) - 1) * log2(s->rows + 1) * c->cpu_operator_cost : 0;
+    m->cost.total += m->n_used == m->not_null ? scan_unbounded_cost(s) : 0;
+}
+
+/* ---- an index as a whole ---- */
+
+Status scan_match_computed(Scan *s, uint32_t number, Match *m, bool *out_usable)
+{
+    const CatIndex *x = &s->relation->indexes[number];
+    *m = (Match){.index = x, .number = number};
+    *out_usable = true;
+    if (x->computed == NULL) {
+        return ST_OK;
+    }
+    for (uint32_t k = 0; k < x->n_keys; k++) {
+        TRY(x->columns[k].attnum == 0 ? index_expr(s->p, s->ids, x->computed->keys[k], &m->keys[k]) : ST_OK);
+    }
+    if (x->computed->predicate != NULL) {
+        bool wants_params;
+        TRY(index_implied(s->p, s->relation, s->ids, s->conds, x->computed, out_usable, &wants_params));
+        s->wants_params |= wants_params;
+        TRY(index_expr(s->p, s->ids, x->computed->predicate, &m->predicate));
+    }
+    return ST_OK;
+}
+
+Status scan_match(Scan *s, uint32_t number, Match *m, bool *out_useful)
+{
+    *out_useful = s->relation->indexes[number].sections == NULL; /* other methods have no order */
+    TRY(*out_useful ? scan_match_computed(s, number, m, out_useful) : ST_OK);
+    if (!*out_useful) {
+        return ST_OK;
+    }
+    const CatIndex *x = m->index;
+    bool equal = true;
+    for (uint32_t k = 0; k < x->n_keys && equal; k++) {
+        TRY(match_key(s, k, m, &equal));
+    }
+    m->one_row = m->n_equal == x->n_keys && m->lists == 0 && is_unique(s, m);
+    TRY(s->order != NULL ? match_order(s, m) : ST_OK);
+    *out_useful = m->n_used > 0 || m->n_sorted > 0 || m->predicate != NULL;
+    if (*out_useful) {
+        cost_index(s, m);
+    }
+    return ST_OK;
+}
+
+/* ---- for the executor ---- */
+
+static Status add_bound(Planner *p, const ExprBound *b, Exprs *bounds, int32_t *out_number)
+{
+    *out_number = -1;
+    if (b->kind == 0) {
+        return ST_OK;
+    }
+    *out_number = (int32_t)bounds->n;
+    return PUSH(p, bounds, b->value);
+}
+
+Status scan_make_bounds(Planner *p, const Match *m, PhysicalScan *io)
+{
+    int32_t *equal = ARENA_ARRAY(p->b.arena, int32_t, m->n_equal);
+    Exprs bounds = {0};
+    if (equal == NULL) {
+        return plan_nomem(p);
+    }
+    for (uint32_t i = 0; i < m->n_equal; i++) {
+        if (m->equal[i].kind == EXPR_BOUND_NULL) {
+            equal[i] = -2 - (int32_t)i;
+        } else {
+            TRY(add_bound(p, &m->equal[i], &bounds, &equal[i]));
+        }
+    }
+    io->index = m->number;
+    io->backward = m->backward;
+    io->equal = equal;
+    io->n_equal = m->n_equal;
+    io->lists = m->lists;
+    io->not_null = m->not_null;
+    TRY(add_bound(p, &m->low, &bounds, &io->low));
+    TRY(plan_append(p, &bounds, &m->more_low));
+    TRY(add_bound(p, &m->high, &bounds, &io->high));
+    TRY(plan_append(p, &bounds, &m->more_high));
+    TRY(add_bound(p, &m->prefix, &bounds, &io->prefix));
+    io->n_more_low = m->more_low.n;
+    io->n_more_high = m->more_high.n;
+    io->low_inclusive = m->low.kind == EXPR_BOUND_GE;
+    io->high_inclusive = m->high.kind == EXPR_BOUND_LE;
+    io->bounds = (PhysicalExprs){.exprs = bounds.v, .n = bounds.n};
+    return ST_OK;
+}

@@ -1,0 +1,277 @@
+/*
+ * plan/scan/scan_method.c: what an index of another method than btree offers a bitmap scan.
+ *
+ * Every condition that the class of some column knows goes into the search. Whether the rows found need a recheck depends
+ * on the values, so the source counts as exact, and the execution says when it is not.
+ */
+#include "plan/scan/scan_method.h"
+
+#include <math.h>
+
+#include "catalog/method/method.h"
+#include "expr/fold.h"
+#include "plan/scan/scan.h"
+
+typedef struct Found {
+    MethodCondition condition;
+    const Expr *value; /* NULL: nothing was found */
+    bool whole;        /* the condition says no more than this */
+} Found;
+
+/* ---- one condition and one column ---- */
+
+/* Through casts that leave a string as it is: varchar as text, cidr as inet. */
+static bool is_column(const Expr *e, ColumnId id)
+{
+    e = expr_without_collate(e);
+    while (e->kind == EXPR_CALL && e->u.call->relabel && e->type.phys == P_STR &&
+           (e->type.oid == e->args[0]->type.oid || type_element(e->type.oid) == 0)) {
+        e = expr_without_collate(e->args[0]);
+    }
+    return e->kind == EXPR_COLUMN && e->u.column == id;
+}
+
+static Status find_operator(const Scan *s, const Match *m, uint32_t k, const Expr *cond, Found *out)
+{
+    const CatKeyColumn *key = &m->index->columns[k];
+    const bool any = cond->kind == EXPR_ANY_ALL && cond->op == 0;
+    if ((cond->kind != EXPR_CALL && !any) || cond->nargs != 2 || (key->attnum > 0 && s->ids[key->attnum] == 0)) {
+        return ST_OK;
+    }
+    const FnCall *call = &cond->u.call->call;
+    const OperRow *oper = any ? oper_by_oid(cond->u.call->oper) : NULL;
+    const FnRow *fn = oper != NULL ? fn_by_oid(oper->fn) : any ? NULL : call->fn;
+    const Expr *const *args = cond->args;
+    for (unsigned arg = 0; arg < (any ? 1U : 2U); arg++) {
+        const IndexOperator *known = index_class_operator(m->index->sections->classes[k], fn, arg);
+        const Expr *column = args[arg];
+        if (known == NULL || (args[1 - arg]->facts & (EXPR_HAS_COLUMN | EXPR_HAS_VOLATILE)) != 0 ||
+            (key->type.collation != 0 && call->args[arg].collator != key->type.collator)) {
+            continue;
+        }
+        TRY(key->attnum == 0 ? index_condition(s->p, column, m->keys[k], &column) : ST_OK);
+        if (is_column(column, key->attnum > 0 ? s->ids[key->attnum] - 1 : INDEX_KEY_COLUMN)) {
+            *out = (Found){{k, known->strategy, any}, args[1 - arg], true};
+        }
+    }
+    return ST_OK;
+}
+
+static Status find_comparison(const Scan *s, const Match *m, uint32_t k, const Expr *cond, Found *out)
+{
+    ExprBound b;
+    bool found = false;
+    TRY(scan_bound(s, m, k, cond, &found, &b));
+    const bool equal = found && (b.kind == EXPR_BOUND_EQ || b.kind == EXPR_BOUND_IN);
+    if (equal || (found && b.kind <= EXPR_BOUND_GT && m->index->method != METHOD_HASH)) {
+        const int strategy = equal ? INDEX_EQ : INDEX_LT + (int)(b.kind - EXPR_BOUND_LT);
+        *out = (Found){{k, strategy, b.kind == EXPR_BOUND_IN}, b.value, b.exact};
+    }
+    return ST_OK;
+}
+
+/* *out_test, in the planner's arena, is NULL unless the value is a constant for a class with many keys. */
+static Status test_of(const Scan *s, const CatIndex *x, const Found *found, KeyTest **out_test)
+{
+    const IndexClass *class = x->sections->classes[found->condition.column];
+    const SessionFacts *facts = s->p->statistics != NULL ? s->p->statistics->facts : NULL;
+    const Expr *value = found->value;
+    *out_test = NULL;
+    if (class->one_key || found->condition.any || !expr_is_const(value) || expr_is_null_const(value) || facts == NULL) {
+        return ST_OK;
+    }
+    FnCtx fx = {.cx = s->p->b.cx, .arena = s->p->b.arena, .facts = facts};
+    IndexSearch search = {.fx = &fx,
+                          .column = &x->columns[found->condition.column].type,
+                          .strategy = found->condition.strategy,
+                          .query_type = &value->type,
+                          .query = value->u.value};
+    KeyTest *test = NULL;
+    TRY(class->search(&search, &test));
+    TRY(search.failed ? plan_nomem(s->p) : ST_OK);
+    *out_test = key_settle(test);
+    return ST_OK;
+}
+
+/* A constant may be one that the keys do not help with, such as the pattern '%a%'. */
+static Status drop_if_useless(const Scan *s, const CatIndex *x, Found *io)
+{
+    const ArenaMark mark = arena_mark(s->p->b.arena);
+    KeyTest *test = NULL;
+    TRY(test_of(s, x, io, &test));
+    io->value = test != NULL && test->kind == KEY_ALL ? NULL : io->value;
+    arena_rewind(s->p->b.arena, mark);
+    return ST_OK;
+}
+
+static Status find_condition(const Scan *s, const Match *m, const Expr *cond, Found *out)
+{
+    *out = (Found){.value = NULL};
+    for (uint32_t k = 0; k < m->index->n_keys && out->value == NULL; k++) {
+        TRY(find_operator(s, m, k, cond, out));
+        TRY(out->value == NULL && m->index->sections->classes[k]->compares ? find_comparison(s, m, k, cond, out)
+                                                                           : ST_OK);
+        TRY(out->value != NULL ? drop_if_useless(s, m->index, out) : ST_OK);
+    }
+    return ST_OK;
+}
+
+/* ---- the offer ---- */
+
+Status scan_offer_method(Scan *s, uint32_t number, TidSource *out, bool *out_covered, bool *out_found)
+{
+    Planner *p = s->p;
+    PLAN_VEC(MethodCondition) conditions = {0};
+    Exprs used = {0}, values = {0};
+    double rows_max = s->rows;
+    Match m;
+    TRY(scan_match_computed(s, number, &m, out_found));
+    out->exact = true;
+    for (uint32_t i = 0; *out_found && i < s->conds->n; i++) {
+        Found found;
+        TRY(find_condition(s, &m, s->conds->v[i], &found));
+        if (found.value != NULL) {
+            TRY(PUSH(p, &conditions, found.condition));
+            TRY(PUSH(p, &values, found.value));
+            TRY(PUSH(p, &used, s->conds->v[i]));
+            out_covered[i] = true;
+            rows_max = s->conds->v[i] == s->rare ? s->rare_rows : rows_max;
+            out->exact = out->exact && found.whole;
+        }
+    }
+    *out_found = used.n > 0;
+    if (!*out_found) {
+        return ST_OK;
+    }
+    out->kind = TID_SOURCE_METHOD;
+    out->search = conditions.v;
+    out->scan.bounds = (PhysicalExprs){.exprs = values.v, .n = values.n};
+    TRY(expr_and(&p->b, used.v, used.n, &out->condition));
+    TRY(m.predicate != NULL ? PUSH(p, &used, m.predicate) : ST_OK);
+    out->cost = scan_tree_cost(s, fmax(1, fmin(rows_max, s->rows * cost_conditions(p, &used, s->rows))));
+    return ST_OK;
+}
+
+/* ---- rare keys ---- */
+
+enum { PROBE_TABLE_ROWS_MIN = 10000, PROBE_ENTRIES_MAX = 1024, PROBE_STEPS_MAX = 32 };
+
+typedef struct Probe {
+    Ctx *cx;
+    BTree *tree;
+    char section;
+    unsigned steps_left;
+    Tid tids[PROBE_ENTRIES_MAX];
+} Probe;
+
+static BTreeBound probe_bound(const Probe *probe, Str key, bool prefix, uint8_t out_bytes[2 + INDEX_KEY_STORED_MAX])
+{
+    out_bytes[0] = (uint8_t)probe->section;
+    out_bytes[1] = KEY_MARK;
+    memcpy(out_bytes + 2, key.p, key.len);
+    return (BTreeBound){BTREE_INCLUSIVE, prefix, {out_bytes, (uint32_t)key.len + 2}};
+}
+
+static Status count_entries(Probe *probe, const KeyTest *test, uint32_t *io_count)
+{
+    uint8_t low[2 + INDEX_KEY_STORED_MAX], high[2 + INDEX_KEY_STORED_MAX];
+    const bool range = test->kind == KEY_BETWEEN;
+    const BTreeRange keys = {.lower = probe_bound(probe, test->low.bytes, range, low),
+                             .upper = probe_bound(probe, range ? test->high.bytes : test->low.bytes, range, high)};
+    BTreeBatch batch = {.tids = probe->tids, .max = *io_count};
+    BTreeCursor *cursor = NULL;
+    TRY(btree_cursor_open(probe->cx, probe->tree, &keys, &cursor));
+    const Status st = btree_cursor_next(probe->cx, cursor, &batch);
+    btree_cursor_close(cursor);
+    *io_count = batch.n;
+    return st;
+}
+
+/* Lowers *io_count if fewer rows than that can pass the test. */
+static Status count_rows(Probe *probe, const KeyTest *test, uint32_t *io_count)
+{
+    uint32_t sum = 0;
+    if (*io_count == 0 || probe->steps_left == 0) {
+        return ST_OK;
+    }
+    probe->steps_left--;
+    if (test->kind == KEY_EQUAL || test->kind == KEY_BETWEEN) {
+        return count_entries(probe, test, io_count);
+    }
+    for (const KeyTest *part = test->parts; test->kind == KEY_AND && part != NULL; part = part->next) {
+        TRY(count_rows(probe, part, io_count));
+    }
+    for (const KeyTest *part = test->parts; test->kind == KEY_OR && part != NULL; part = part->next) {
+        uint32_t count = *io_count - sum;
+        TRY(count_rows(probe, part, &count));
+        sum += count;
+    }
+    *io_count = test->kind == KEY_OR || test->kind == KEY_NONE ? sum : *io_count;
+    return ST_OK;
+}
+
+static Status put_parameter(void *arg, const ExprBuilder *b, const Expr *e, const Expr **out)
+{
+    const ExprParam *params = arg;
+    *out = e;
+    if (e->kind != EXPR_PARAM || e->op != EXPR_PARAM_EXTERN) {
+        return ST_OK;
+    }
+    const ExprParam *param = &params[e->u.number - 1];
+    return expr_const(b, &e->type, param->is_null ? NULL : &param->value, -1, out);
+}
+
+static Status probe_condition(Scan *s, const CatIndex *x, const Expr *cond, Found found)
+{
+    const PlanStatistics *known = s->p->statistics;
+    KeyTest *test = NULL;
+    if ((found.value->facts & EXPR_HAS_PARAM) != 0 && known->params == NULL) {
+        s->wants_params = true;
+        return ST_OK;
+    }
+    if (known->params != NULL) {
+        TRY(expr_rewrite(&s->p->b, found.value, put_parameter, (void *)(uintptr_t)known->params, &found.value));
+    }
+    TRY(expr_fold(&s->p->b, known->facts, found.value, &found.value));
+    TRY(test_of(s, x, &found, &test));
+    if (test == NULL) {
+        return ST_OK;
+    }
+    Probe probe = {s->p->b.cx, x->tree, (char)found.condition.column, .steps_left = PROBE_STEPS_MAX};
+    const uint32_t limit = s->rare != NULL ? (uint32_t)s->rare_rows : PROBE_ENTRIES_MAX;
+    uint32_t count = limit;
+    TRY(count_rows(&probe, test, &count));
+    if (count < limit) {
+        s->rare = cond;
+        s->rare_rows = count;
+        s->rows_out = fmax(1, fmin(s->rows_out, count));
+    }
+    return ST_OK;
+}
+
+/*
+ * No statistics tell a rare word from a frequent one. Under ORDER BY with LIMIT the guess would have the table read in
+ * order until enough rows match, which for a rare word is all of it. So the entries are counted, up to a small number.
+ */
+Status scan_find_rare(Scan *s)
+{
+    const PlanStatistics *known = s->p->statistics;
+    if (s->order == NULL || s->order->limit < 0 || s->rows < PROBE_TABLE_ROWS_MIN || known == NULL ||
+        known->facts == NULL) {
+        return ST_OK;
+    }
+    for (uint32_t number = 0; number < s->relation->n_indexes; number++) {
+        const CatIndex *x = &s->relation->indexes[number];
+        bool usable = x->sections != NULL && scan_may_use(s->p, x);
+        Match m;
+        TRY(usable ? scan_match_computed(s, number, &m, &usable) : ST_OK);
+        for (uint32_t i = 0; usable && i < s->conds->n; i++) {
+            Found found;
+            TRY(find_condition(s, &m, s->conds->v[i], &found));
+            if (found.value != NULL && !x->sections->classes[found.condition.column]->one_key) {
+                TRY(probe_condition(s, x, s->conds->v[i], found));
+            }
+        }
+    }
+    return ST_OK;
+}

@@ -1,0 +1,16 @@
+/*
+ * plan/scan/scan_method.h: TidSource.search of a TID_SOURCE_METHOD: one MethodCondition for each of scan.bounds.
+ */
+#ifndef RDB_PLAN_SCAN_METHOD_H
+#define RDB_PLAN_SCAN_METHOD_H
+
+#include "plan/scan/tid_source.h"
+
+/* column OP bound, or column OP ANY (bound). */
+typedef struct MethodCondition {
+    unsigned column; /* of the index */
+    int strategy;    /* of the column's IndexClass */
+    bool any;
+} MethodCondition;
+
+#endif

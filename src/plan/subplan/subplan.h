@@ -1,0 +1,34 @@
+/*
+ * plan/subplan/subplan.h: other forms of a subquery that serve its readers better. Private.
+ */
+#ifndef RDB_PLAN_SUBPLAN_H
+#define RDB_PLAN_SUBPLAN_H
+
+#include "plan/plan_int.h"
+
+/* ---- subplan.c ---- */
+
+/* The EXPR_SUBPLAN of a sublink whose rows come from `root`, which was built inside of `outer`. */
+STATUS subplan_of(Planner *p, const Expr *link, Physical *root, const Outer *outer, const Expr **out);
+/* Can equality of all pairs of the link's operands and the root's columns be looked up by hash? */
+bool subplan_may_hash(const Physical *root, const Expr *link);
+/* What a sublink of kind ROW or ANY asks of one row, whose columns are `right`. */
+STATUS subplan_row_test(Planner *p, const Expr *link, const Expr *const *right, const Expr **out);
+
+/* ---- subplan_forms.c; *out is NULL where the form does not apply ---- */
+
+/* May the subquery be planned once more, in another form? */
+bool subplan_may_plan_again(const Planner *p, const Expr *link);
+/* (a, b) > (SELECT x, y ...) as (a, b) > ((SELECT x ...), (SELECT y ...)), which can bound an index. The operands are placed. */
+STATUS subplan_by_fields(Planner *p, const Expr *link, const Expr **out);
+/* EXISTS (SELECT ... WHERE x = outer) as a look-up in a hash table of all x, if that costs less than `each` for each of p->calls rows. */
+STATUS subplan_hashed_exists(Planner *p, const Expr *link, const PhysicalCost *each, const Expr **out);
+/* An OR, not placed yet, with a IN (SELECT ...) in its arms as a = ANY (ARRAY(SELECT ...)), which can bound an index. It comes placed. */
+STATUS subplan_as_lists(Planner *p, const Expr *either, const Expr **out);
+
+/* ---- subplan_input.c ---- */
+
+/* A correlated aggregate whose join is computed once for all outer rows, if that costs little more than `each`; else *out is NULL. */
+STATUS subplan_over_kept_input(Planner *p, const Expr *link, const PhysicalCost *each, const Expr **out);
+
+#endif

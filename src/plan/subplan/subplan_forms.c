@@ -1,0 +1,188 @@
+/*
+ * plan/subplan/subplan_forms.c: other forms of a subquery (see subplan.h). Each plans the subquery once more, so it must have no effects.
+ */
+#include "plan/subplan/subplan.h"
+
+/* Subqueries within subqueries double the work at each level. Beyond so many subplans they stay as they are written. */
+enum { SUBPLANS_MAX = 200 };
+
+bool subplan_may_plan_again(const Planner *p, const Expr *link)
+{
+    return !link->u.sublink->is_volatile && p->subplans.n < SUBPLANS_MAX;
+}
+
+static const LogicalQuery *query_of(const Expr *link)
+{
+    return link->u.sublink->query;
+}
+
+/* ---- rows ---- */
+
+Status subplan_by_fields(Planner *p, const Expr *link, const Expr **out)
+{
+    const LogicalQuery *q = query_of(link);
+    Exprs fields = {0};
+    *out = NULL;
+    if (link->op != EXPR_SUBLINK_ROW || q->n_outer > 0 || link->nargs > FN_ARGS_MAX ||
+        !subplan_may_plan_again(p, link)) {
+        return ST_OK;
+    }
+    for (uint32_t i = 0; i < link->nargs; i++) {
+        const LogicalColumns one = {&q->output.v[i], 1};
+        const Expr *field;
+        Outer outer;
+        Physical *root;
+        TRY(expr_sublink(&p->b, EXPR_SUBLINK_SCALAR, link->u.sublink, NULL, 0, &one.v->type, link->location, &field));
+        TRY(build_query(p, q, &outer, &one, &root));
+        TRY(subplan_of(p, field, root, &outer, &field));
+        TRY(PUSH(p, &fields, field));
+    }
+    return subplan_row_test(p, link, fields.v, out);
+}
+
+/* ---- lists ---- */
+
+static Status as_list(Planner *p, const Expr *e, const Expr **out)
+{
+    *out = e;
+    if (e->kind != EXPR_SUBLINK || e->op != EXPR_SUBLINK_ANY || e->nargs != 1 || query_of(e)->n_outer > 0 ||
+        !subplan_may_plan_again(p, e)) {
+        return ST_OK;
+    }
+    const OperRow *op = e->u.sublink->opers[0];
+    const ValueType *element = &query_of(e)->output.v[0].type;
+    if (strcmp(op->name, "=") != 0 || element->oid != op->right || element->domain != 0 || type_array(op->right) == 0) {
+        return ST_OK;
+    }
+    const ValueType array = value_type_of(type_array(op->right));
+    TRY(expr_sublink(&p->b, EXPR_SUBLINK_ARRAY, e->u.sublink, NULL, 0, &array, e->location, out));
+    return expr_any_all(&p->b, op, false, e->args[0], *out, e->location, out);
+}
+
+/* Below AND and OR only: elsewhere false and NULL differ. */
+static Status with_lists(Planner *p, const Expr *e, const Expr **out)
+{
+    if (e->kind != EXPR_AND && e->kind != EXPR_OR) {
+        return as_list(p, e, out);
+    }
+    const Expr **args = ARENA_ARRAY(p->b.arena, const Expr *, e->nargs);
+    if (args == NULL) {
+        return plan_nomem(p);
+    }
+    TRY(plan_deeper(p));
+    for (uint32_t i = 0; i < e->nargs; i++) {
+        TRY(with_lists(p, e->args[i], &args[i]));
+    }
+    return expr_with_args(&p->b, e, args, out);
+}
+
+Status subplan_as_lists(Planner *p, const Expr *either, const Expr **out)
+{
+    const Expr *listed = either;
+    *out = NULL;
+    if (either->kind == EXPR_OR && (either->facts & (EXPR_HAS_SUBLINK | EXPR_HAS_VOLATILE)) == EXPR_HAS_SUBLINK) {
+        TRY(with_lists(p, either, &listed));
+    }
+    return listed != either ? place_expr(p, listed, out) : ST_OK;
+}
+
+/* ---- EXISTS ---- */
+
+typedef struct Whose {
+    const Rel *r;
+    bool own, outer; /* columns */
+} Whose;
+
+static void note_column(void *arg, const Column *c)
+{
+    Whose *w = arg;
+    *(rel_has(w->r, c->place) ? &w->own : &w->outer) = true;
+}
+
+/* outer[i] opers[i] inner[i] */
+typedef struct Pairs {
+    Exprs outer, inner;
+    PLAN_VEC(const OperRow *) opers;
+} Pairs;
+
+/* *out_ok: the condition is an equality of something of `r` and something from outside. */
+static Status add_pair(Planner *p, const Rel *r, const Expr *cond, Pairs *io, bool *out_ok)
+{
+    const OperRow *op = cond->kind == EXPR_CALL && cond->nargs == 2 ? oper_by_oid(cond->u.call->oper) : NULL;
+    Whose sides[2] = {{.r = r}, {.r = r}};
+    *out_ok = false;
+    if (op == NULL) {
+        return ST_OK;
+    }
+    TRY(rel_columns(p, cond->args[0], note_column, &sides[0]));
+    TRY(rel_columns(p, cond->args[1], note_column, &sides[1]));
+    const bool turned = sides[0].own;
+    op = turned ? oper_by_oid(op->commutator) : op;
+    *out_ok = op != NULL && !sides[turned].own && !sides[!turned].outer;
+    TRY(PUSH(p, &io->outer, cond->args[turned]));
+    TRY(PUSH(p, &io->inner, cond->args[!turned]));
+    return PUSH(p, &io->opers, op);
+}
+
+/* All rows of `r`, as the values of `keys`. */
+static Status build_keys(Planner *p, const Rel *r, const Exprs *keys, Physical **out)
+{
+    LogicalColumn *columns = ARENA_ARRAY(p->b.arena, LogicalColumn, keys->n);
+    if (columns == NULL) {
+        return plan_nomem(p);
+    }
+    for (uint32_t i = 0; i < keys->n; i++) {
+        TRY(plan_new_column(p, &columns[i].id));
+        columns[i].type = keys->v[i]->type;
+        plan_column(p, columns[i].id)->alias = keys->v[i];
+    }
+    p->aliases = true;
+    TRY(build_rel(p, r, (Exprs){0}, out));
+    return build_columns(p, &(LogicalColumns){columns, keys->n}, NULL, out);
+}
+
+Status subplan_hashed_exists(Planner *p, const Expr *link, const PhysicalCost *each, const Expr **out)
+{
+    enum { WORTH_COST = 20, CALLS_MIN = 8 };
+    const LogicalQuery *q = query_of(link);
+    const double calls = p->calls * p->loops;
+    Exprs lifted = {0};
+    Pairs pairs = {0};
+    Rel *r;
+    *out = NULL;
+    if (link->op != EXPR_SUBLINK_EXISTS || q->n_outer == 0 || q->n_ctes > 0 || each->total < WORTH_COST ||
+        calls < CALLS_MIN || !subplan_may_plan_again(p, link)) {
+        return ST_OK;
+    }
+    TRY(rel_make(p, q->root, REL_ANY, &r));
+    r = rel_without_trimmings(r);
+    TRY(rel_lift_conditions(p, r, &lifted));
+    bool ok = lifted.n > 0;
+    for (uint32_t i = 0; i < lifted.n && ok; i++) {
+        TRY(add_pair(p, r, lifted.v[i], &pairs, &ok));
+    }
+    if (!ok) {
+        return ST_OK;
+    }
+    Outer outer;
+    Physical *root = NULL;
+    place_begin(p, &outer, r->first, r->end, true);
+    const Status st = build_keys(p, r, &pairs.inner, &root);
+    place_end(p, &outer);
+    TRY(st);
+    /* A run for one row ends at its first match, if it has one. */
+    const double run = each->startup + (each->total - each->startup) * (each->rows > 1 ? 1 / each->rows + 0.1 : 1);
+    if (outer.params.n > 0 || root->cost.total + root->cost.rows * p->settings->cpu_tuple_cost > calls * run / 2) {
+        return ST_OK;
+    }
+    const ExprSublink any = {.query = q, .opers = pairs.opers.v};
+    PhysicalExprs operands;
+    TRY(place_exprs(p, pairs.outer.v, pairs.outer.n, &operands));
+    TRY(expr_sublink(&p->b, EXPR_SUBLINK_ANY, &any, operands.exprs, operands.n, &link->type, link->location, &link));
+    if (!subplan_may_hash(root, link)) {
+        return ST_OK;
+    }
+    TRY(subplan_of(p, link, root, &outer, out));
+    p->subplans.v[(*out)->u.number].null_is_false = true;
+    return ST_OK;
+}

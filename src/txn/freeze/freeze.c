@@ -1,0 +1,179 @@
+/*
+ * txn/freeze/freeze.c: the thread that freezes cold pages (freeze.h).
+ *
+ * Pages have LSNs, not times. So the thread notes the end of the log at each tick, and a page is as old as the oldest note that
+ * covers its LSN.
+ */
+#include "txn/freeze/freeze.h"
+
+#include "base/try.h"
+#include "txn/freeze/freeze_extent.h"
+#include "txn/purge/purge.h"
+#include "txn/replay/replay.h"
+
+enum {
+    TICKS_PER_DELAY = 2,
+    MIXED_DELAYS = 60,
+    NOTES = TICKS_PER_DELAY * MIXED_DELAYS + 1,
+    TICK_US_MIN = 10000,
+    TABLE_EXTENTS_MIN = 4, /* a smaller table gains too little */
+    SAY_EVERY_US = 60000000,
+};
+
+typedef struct Freezer {
+    OsThread *thread;
+    _Atomic uint32_t intr;
+    _Atomic uint32_t wakes; /* rises when the delay changes, and at the stop */
+    /* The thread's own: */
+    Lsn notes[NOTES]; /* a ring */
+    uint64_t ticks;
+    int64_t said_us;
+} Freezer;
+
+/* ---- tables ---- */
+
+static Status freeze_object(void *arg, Ctx *cx, StoreObject *o)
+{
+    const FreezeRule *rule = arg;
+    for (uint32_t start = GROUP_FIRST_ORDINAL; start < object_page_count(o); start += GROUP_PAGES) {
+        bool has_worked = false;
+        TRY(freeze_extent(cx, o, start, rule, &has_worked));
+        TRY(has_worked ? ctx_poll(cx) : ST_OK);
+    }
+    return ST_OK;
+}
+
+static int64_t delay_of(TxnSystem *ts)
+{
+    return atomic_load_explicit(&ts->freeze_delay_us, memory_order_relaxed); /* relaxed: a setting */
+}
+
+static FreezeRule rule_of_now(TxnSystem *ts)
+{
+    const Lsn all = {LSN_MAX.v - 1}; /* but pages with versions */
+    return (FreezeRule){.cold = all, .long_cold = all, .everything = delay_of(ts) == FREEZE_EVERYTHING};
+}
+
+void txn_table_allow_freezing(TxnTable *tb)
+{
+    object_allow_freezing(tb->object, delay_of(tb->ts) == FREEZE_EVERYTHING);
+}
+
+Status txn_freeze_table(Ctx *cx, TxnTable *tb)
+{
+    FreezeRule rule = rule_of_now(tb->ts);
+    rule.looks_again = true;
+    return freeze_object(&rule, cx, tb->object);
+}
+
+Status txn_enter_group(Ctx *cx, Txn *t, GroupScan *g, const GroupQuery *query, uint32_t start, uint64_t *out_pages)
+{
+    ASSERT(t->snapshot != 0);
+    TRY(group_scan_enter(cx, g, query, start, out_pages));
+    return snapshot_valid(cx, t->ts, t->snapshot); /* afterwards: it is cancelled before its versions go */
+}
+
+/* ---- passes ---- */
+
+static bool may_freeze(TxnSystem *ts)
+{
+    return !txn_is_follower(ts) && purge_may_run(ts);
+}
+
+static Status run_pass(Ctx *cx, TxnSystem *ts, FreezeRule rule)
+{
+    return store_each_freezable(cx, ts->store, rule.everything ? 1 : TABLE_EXTENTS_MIN, freeze_object, &rule);
+}
+
+void txn_freeze_for_tests(TxnSystem *ts)
+{
+    Error err;
+    Ctx cx;
+    uint64_t left = 0;
+    if (delay_of(ts) != FREEZE_EVERYTHING || !may_freeze(ts)) {
+        return;
+    }
+    err_clear(&err);
+    ctx_init(&cx, &err, ts->budget, NULL);
+    Status st = wal_wait(&cx, ts->store, wal_end(ts->store));
+    st = st == ST_OK ? txn_purge(&cx, ts, &left) : st;
+    st = st == ST_OK ? run_pass(&cx, ts, rule_of_now(ts)) : st;
+    if (st != ST_OK) {
+        log_error(ts->log, LOG_DEBUG, &err, "encoding all rows");
+    }
+}
+
+static Lsn note_before(const Freezer *fr, uint64_t ticks)
+{
+    return fr->ticks > ticks ? fr->notes[(fr->ticks - 1 - ticks) % NOTES] : LSN_NONE;
+}
+
+static void tick(TxnSystem *ts, Freezer *fr)
+{
+    Error err;
+    Ctx cx;
+    err_clear(&err);
+    ctx_init(&cx, &err, ts->budget, NULL);
+    cx.intr = &fr->intr;
+    fr->notes[fr->ticks++ % NOTES] = wal_end(ts->store);
+    const FreezeRule aged = {.cold = note_before(fr, TICKS_PER_DELAY), .long_cold = note_before(fr, NOTES - 1)};
+    const Status st = run_pass(&cx, ts, delay_of(ts) == FREEZE_EVERYTHING ? rule_of_now(ts) : aged);
+    if (st != ST_OK && st != ST_CRASH_SHUTDOWN && st != ST_ADMIN_SHUTDOWN &&
+        (fr->said_us == 0 || os_monotonic_us() - fr->said_us >= SAY_EVERY_US)) {
+        fr->said_us = os_monotonic_us();
+        log_error(ts->log, LOG_WARNING, &err, "encoding cold rows");
+    }
+}
+
+static void freezer_main(void *arg)
+{
+    TxnSystem *ts = arg;
+    Freezer *fr = ts->freezer;
+    for (uint32_t wakes = atomic_load(&fr->wakes); atomic_load(&fr->intr) == 0; wakes = atomic_load(&fr->wakes)) {
+        const int64_t tick_us = delay_of(ts) / TICKS_PER_DELAY;
+        os_park(&fr->wakes, wakes, delay_of(ts) < 0 ? -1 : tick_us > TICK_US_MIN ? tick_us : TICK_US_MIN);
+        if (atomic_load(&fr->wakes) == wakes && delay_of(ts) >= 0 && may_freeze(ts)) {
+            tick(ts, fr);
+        }
+    }
+}
+
+/* ---- the thread's life ---- */
+
+static void wake(Freezer *fr)
+{
+    atomic_fetch_add(&fr->wakes, 1);
+    os_unpark(&fr->wakes, 1);
+}
+
+void txn_set_freeze_delay(TxnSystem *ts, int64_t delay_us)
+{
+    if (atomic_exchange(&ts->freeze_delay_us, delay_us) != delay_us && ts->freezer != NULL) {
+        wake(ts->freezer);
+    }
+}
+
+Status freezer_start(Ctx *cx, TxnSystem *ts)
+{
+    ts->freezer = mem_alloc0(ts->budget, sizeof *ts->freezer);
+    return ts->freezer != NULL ? os_thread_start("freeze", freezer_main, ts, cx->err, &ts->freezer->thread)
+                               : ctx_nomem(cx, sizeof *ts->freezer);
+}
+
+void txn_stop_freezing(TxnSystem *ts)
+{
+    Freezer *fr = ts->freezer;
+    if (fr != NULL && fr->thread != NULL) {
+        atomic_store(&fr->intr, INTR_TERMINATE);
+        wake(fr);
+        os_thread_join(fr->thread);
+        fr->thread = NULL;
+    }
+}
+
+void freezer_free(TxnSystem *ts)
+{
+    txn_stop_freezing(ts);
+    mem_free(ts->budget, ts->freezer, ts->freezer != NULL ? sizeof *ts->freezer : 0);
+    ts->freezer = NULL;
+}

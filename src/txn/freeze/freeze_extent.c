@@ -1,0 +1,173 @@
+/*
+ * txn/freeze/freeze_extent.c: deciding about one extent of a table, and freezing it.
+ *
+ * The pages are copied one by one and encoded with no latch held. Storage then freezes those that have not changed since.
+ */
+#include "txn/freeze/freeze_extent.h"
+
+#include "access/encoded/row_group.h"
+#include "base/try.h"
+#include "storage/damage.h"
+
+enum {
+    NEW_PAGES_MIN = GROUP_PAGES / 4, /* for fewer, an extent is not encoded, or encoded again */
+    ARENA_BYTES = 512 * 1024,
+};
+
+/* What the pages of an extent are like. */
+typedef struct Survey {
+    uint64_t takeable; /* among those that are not frozen */
+    unsigned n_mixed;  /* of these, with rows of several transactions */
+    Lsn newest;        /* LSN_MAX: a page has versions */
+} Survey;
+
+static int count(uint64_t pages)
+{
+    return __builtin_popcountll(pages);
+}
+
+static bool is_takeable(BufFrame *f, const FreezeRule *rule)
+{
+    const uint8_t *page = buf_page(f);
+    return row_group_takes(page) && (rule->everything || buf_is_frozen(f) || row_group_page_is_dense(page));
+}
+
+/* A page with versions is not read: a large transaction may keep many for long. */
+static Status survey_page(Ctx *cx, StoreObject *o, PageId id, const FreezeRule *rule, unsigned index, Survey *io)
+{
+    BufFrame *f = NULL;
+    TRY(buf_fix_versions(cx, object_store(o), id, &f));
+    const bool has_versions = buf_versions(f) != NULL;
+    buf_unfix_versions(f);
+    if (has_versions) {
+        io->newest = LSN_MAX;
+        return ST_OK;
+    }
+    TRY(buf_fix(cx, object_store(o), id, object_ref(o).id, LATCH_SHARED, &f));
+    if (page_header_const(buf_page(f))->type == PAGE_TABLE) {
+        io->newest = lsn_max(io->newest, buf_page_lsn(f));
+    }
+    if (is_takeable(f, rule)) {
+        io->takeable |= UINT64_C(1) << index;
+        io->n_mixed += !row_group_page_is_uniform(buf_page(f));
+    }
+    buf_unfix(f);
+    return ST_OK;
+}
+
+/* Ends at the first page that is too warm. */
+static Status survey(Ctx *cx, StoreObject *o, uint32_t start, uint64_t frozen, const FreezeRule *rule, Lsn cold,
+                     Survey *out_survey)
+{
+    const ExtentView view = object_extent_view(o, start);
+    Survey s = {0};
+    ReadAhead ahead = {0};
+    for (uint64_t left = ~(view.rowless | frozen); left != 0 && lsn_le(s.newest, cold); left &= left - 1) {
+        const unsigned i = (unsigned)__builtin_ctzll(left);
+        if (s.takeable != 0) {
+            object_read_ahead(cx, o, &ahead, start + i);
+        }
+        TRY(survey_page(cx, o, (PageId){view.first_page.v + i}, rule, i, &s));
+    }
+    *out_survey = s;
+    return ST_OK;
+}
+
+/* Takes the pages out of *io_pages that are no longer fit. */
+static Status copy_pages(Ctx *cx, StoreObject *o, uint32_t start, Arena *arena, const uint8_t **out_copies,
+                         uint64_t *io_pages)
+{
+    const PageId first = object_extent_view(o, start).first_page;
+    for (uint64_t left = *io_pages; left != 0; left &= left - 1) {
+        const unsigned i = (unsigned)__builtin_ctzll(left);
+        uint8_t *copy = arena_alloc(arena, PAGE_BYTES);
+        BufFrame *f = NULL;
+        if (copy == NULL) {
+            return ctx_nomem(cx, PAGE_BYTES);
+        }
+        TRY(buf_fix(cx, object_store(o), (PageId){first.v + i}, object_ref(o).id, LATCH_SHARED, &f));
+        memcpy(copy, buf_page(f), PAGE_BYTES);
+        buf_unfix(f);
+        out_copies[i] = copy;
+        *io_pages &= row_group_takes(copy) ? UINT64_MAX : ~(UINT64_C(1) << i);
+    }
+    return ST_OK;
+}
+
+static bool is_worth_it(uint64_t pages, uint64_t frozen, size_t bytes, const FreezeRule *rule)
+{
+    const size_t raw_bytes = (size_t)count(pages) * PAGE_BYTES;
+    if (bytes > GROUP_BYTES_MAX) {
+        return false;
+    }
+    return rule->everything ? (pages & ~frozen) != 0
+                            : count(pages) >= count(frozen) + NEW_PAGES_MIN && bytes <= raw_bytes - raw_bytes / 8;
+}
+
+/* An old row group is dissolved only if a trial shows a gain. Thawing moves the LSNs of its pages, so these are then copied again. */
+static Status encode(Ctx *cx, StoreObject *o, uint32_t start, uint64_t pages, uint64_t frozen, const FreezeRule *rule,
+                     Arena *arena)
+{
+    const uint8_t *copies[GROUP_PAGES] = {0};
+    for (bool is_trial = frozen != 0;; is_trial = false) {
+        Str bytes = {0};
+        TRY(is_trial ? ST_OK : group_dissolve(cx, o, start));
+        const Lsn as_of = wal_end(object_store(o));
+        arena_reset(arena);
+        TRY(copy_pages(cx, o, start, arena, copies, &pages));
+        TRY(pages != 0 ? row_group_encode(cx, arena, copies, &pages, &bytes) : ST_OK);
+        if (!is_worth_it(pages, is_trial ? frozen : 0, bytes.len, rule)) {
+            return ST_OK;
+        }
+        if (!is_trial) {
+            return group_freeze(cx, o, start, pages, as_of, bytes);
+        }
+    }
+}
+
+static Status freeze_surveyed(Ctx *cx, StoreObject *o, uint32_t start, const Survey *s, uint64_t frozen,
+                              const FreezeRule *rule)
+{
+    Arena arena;
+    if (count(s->takeable) < (rule->everything ? 1 : NEW_PAGES_MIN)) {
+        return frozen == 0 ? group_dissolve(cx, o, start) : ST_OK;
+    }
+    arena_init(&arena, cx->budget, ARENA_BYTES);
+    const Status st = encode(cx, o, start, s->takeable | frozen, frozen, rule, &arena);
+    arena_done(&arena);
+    return st;
+}
+
+static Status freeze_if_cold(Ctx *cx, StoreObject *o, uint32_t start, const FreezeRule *rule)
+{
+    const Lsn now = wal_end(object_store(o));
+    const ExtentAge age = object_extent_age(o, start);
+    Survey s = {0};
+    TRY(survey(cx, o, start, age.frozen, rule, age.is_mixed ? rule->long_cold : rule->cold, &s));
+    const bool is_whole = lsn_le(s.newest, age.is_mixed ? rule->long_cold : rule->cold);
+    const bool is_mixed = is_whole ? (int)s.n_mixed * 4 > count(s.takeable) : age.is_mixed;
+    object_note_age(o, start, lsn_min(s.newest, now), is_mixed);
+    if (!is_whole || (is_mixed && (rule->long_cold.v == 0 || lsn_lt(rule->long_cold, s.newest)))) {
+        return ST_OK;
+    }
+    TRY(freeze_surveyed(cx, o, start, &s, age.frozen, rule));
+    return extent_settle(cx, o, start, now);
+}
+
+Status freeze_extent(Ctx *cx, StoreObject *o, uint32_t start, const FreezeRule *rule, bool *out_worked)
+{
+    const ExtentAge age = object_extent_age(o, start);
+    const Lsn cold = age.is_mixed ? rule->long_cold : rule->cold;
+    *out_worked = (!age.is_settled || rule->looks_again) && cold.v != 0 && lsn_le(age.changed, cold);
+    if (!*out_worked || !object_freezing_begin(o)) {
+        return ST_OK;
+    }
+    Status st = freeze_if_cold(cx, o, start, rule);
+    if (status_is_damage(st) || st == ST_INTERNAL) { /* it stays as it is, and its readers get the error */
+        log_error(store_log_sink(object_store(o)), LOG_WARNING, cx->err, "encoding an extent");
+        err_clear(cx->err);
+        st = extent_settle(cx, o, start, LSN_MAX);
+    }
+    object_freezing_end(o);
+    return st;
+}

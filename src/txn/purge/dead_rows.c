@@ -1,0 +1,341 @@
+/*
+ * txn/purge/dead_rows.c: freeing the deleted rows that no snapshot sees, many at a time.
+ *
+ * Key idea: purge and the sweep only list such rows. The list is sorted by table and address, and each table's rows go together: their
+ * index entries (dead_entries.c), then their slots, with one record for a page. While a row is listed its version table keeps the entry
+ * of its delete, so checkpoints know its page (Y2), and a crash or a failure loses nothing.
+ *
+ * G1  A deleted row goes in this order: index entries, then in one record its slot and the promise to free its chains.
+ */
+#include "txn/purge/dead_rows.h"
+
+#include <stdlib.h>
+
+#include "access/heap_packed.h"
+#include "base/sort.h"
+#include "base/try.h"
+#include "txn/carry.h"
+#include "txn/repair/damaged.h"
+#include "txn/replay/replay_int.h"
+#include "txn/undo/versions_spill.h"
+
+enum { PURGE_BODY_BYTES = 8 + OBJECT_BODY_BYTES, KEPT_ROWS = 1024 /* the list keeps so much room between passes */ };
+
+/* ---- one row ---- */
+
+bool is_dead(const BufFrame *f, const HeapPage *p, unsigned slot, UndoPtr ptr)
+{
+    HeapRow row = heap_row(p, slot);
+    UndoPtr head = versions_head(page_versions(f), slot);
+    return row.used && row.deleted && (head == 0 || head == ptr);
+}
+
+static bool is_still_dead(const BufFrame *f, const HeapPage *p, const DeadRow *row)
+{
+    return is_dead(f, p, tid_slot(row->tid), row->ptr) && tid_eq(heap_tid(p, tid_slot(row->tid)), row->tid);
+}
+
+/* Reads all columns of a packed row, and adds the chains of its values to that of its tail. */
+static Status read_packed(Ctx *cx, Purge *pg, const HeapPage *p, unsigned slot, const uint16_t *columns, DeadValues *v)
+{
+    Ctx sub = *cx;
+    unsigned n = 0;
+    sub.arena = &pg->arena;
+    if (v->n_chains > 1) {
+        return err_set(cx->err, ST_CORRUPTED, "a packed row has more than one tail");
+    }
+    Status st = heap_packed_chains(&sub, pg->ts->store, p, slot, v->chains + v->n_chains, NULL, &n);
+    v->n_chains += n;
+    return st == ST_OK ? heap_packed_read(&sub, pg->ts->store, p, slot, columns, v->n, v->values) : st;
+}
+
+static Status read_latched(Ctx *cx, Purge *pg, const HeapPage *p, unsigned slot, DeadValues *v)
+{
+    uint16_t *columns = arena_alloc(&pg->arena, (v->n + 1u) * sizeof *columns);
+    char *strings = arena_alloc(&pg->arena, PAGE_BYTES);
+    v->values = arena_alloc(&pg->arena, (v->n + 1u) * sizeof *v->values);
+    v->chains = arena_alloc(&pg->arena, (p->packed ? HEAP_ROW_CHAINS_MAX : p->n_columns + 1u) * sizeof *v->chains);
+    if (columns == NULL || strings == NULL || v->values == NULL || v->chains == NULL) {
+        return ctx_nomem(cx, PAGE_BYTES);
+    }
+    for (uint16_t c = 0; c < v->n; c++) {
+        columns[c] = c;
+    }
+    TRY(heap_row_chains(p, slot, cx->err, v->chains, &v->n_chains));
+    return p->packed ? read_packed(cx, pg, p, slot, columns, v)
+                     : heap_read(p, slot, columns, v->n, strings, cx->err, v->values);
+}
+
+Status dead_row_read(Ctx *cx, const DeadTable *d, const DeadRow *row, DeadValues *out)
+{
+    BufFrame *f;
+    HeapPage p;
+    arena_reset(&d->pg->arena);
+    TRY(table_page_fix(cx, d->pg->ts, tid_page(row->tid), d->table.id, LATCH_SHARED, &f));
+    Status st = heap_open(buf_page(f), d->shape, cx->err, &p);
+    *out = (DeadValues){.is_dead = st == ST_OK && is_still_dead(f, &p, row), .n = heap_newest(d->shape)->n_columns};
+    st = out->is_dead ? read_latched(cx, d->pg, &p, tid_slot(row->tid), out) : st;
+    buf_unfix(f);
+    return st;
+}
+
+Status dead_row_survive(Ctx *cx, const DeadTable *d, DeadRow *row, Status st)
+{
+    if (!status_is_damage(st)) {
+        return st;
+    }
+    row->state = 0;
+    return damaged_leave_row(cx, d->pg->ts, row, &d->pg->damage_logged);
+}
+
+/* ---- the rows of one page ---- */
+
+typedef Status PageWork(Ctx *cx, const DeadTable *d, DeadRow *rows, size_t n);
+
+/* Damage leaves the rows of that page. */
+static Status each_page(Ctx *cx, const DeadTable *d, PageWork *work)
+{
+    for (size_t from = 0, to = 0; from < d->n; from = to) {
+        while (to < d->n && page_eq(tid_page(d->rows[to].tid), tid_page(d->rows[from].tid))) {
+            to++;
+        }
+        TRY(ctx_poll(cx));
+        const Status st = work(cx, d, d->rows + from, to - from);
+        for (size_t i = from; st != ST_OK && i < to; i++) {
+            TRY(dead_row_survive(cx, d, &d->rows[i], st));
+        }
+    }
+    return ST_OK;
+}
+
+static Status confirm_latched(Ctx *cx, Purge *pg, BufFrame *f, DeadRow *rows, size_t n)
+{
+    HeapPage p;
+    unsigned confirmed = HEAP_SLOTS_MAX; /* the last slot: a row may be listed twice */
+    TRY(heap_open(buf_page(f), NULL, cx->err, &p));
+    arena_reset(&pg->arena);
+    PageId *chains = arena_alloc(&pg->arena, (p.n_columns + 1u) * sizeof *chains);
+    if (chains == NULL) {
+        return ctx_nomem(cx, p.n_columns * sizeof *chains);
+    }
+    for (DeadRow *row = rows; row < rows + n; row++) {
+        const unsigned slot = tid_slot(row->tid);
+        unsigned n_chains = 0;
+        row->state = 0;
+        if (slot != confirmed && is_dead(f, &p, slot, row->ptr)) {
+            TRY(heap_row_chains(&p, slot, cx->err, chains, &n_chains));
+            row->state = n_chains > 0 || p.packed ? DEAD_CONFIRMED | DEAD_HAS_CHAINS : DEAD_CONFIRMED;
+            row->tid = heap_tid(&p, slot);
+            confirmed = slot;
+        }
+    }
+    return ST_OK;
+}
+
+/* After a pass that failed half way, a slot may be another row's. */
+static Status confirm_rows(Ctx *cx, const DeadTable *d, DeadRow *rows, size_t n)
+{
+    BufFrame *f;
+    TRY(table_page_fix(cx, d->pg->ts, tid_page(rows->tid), d->table.id, LATCH_SHARED, &f));
+    const Status st = confirm_latched(cx, d->pg, f, rows, n);
+    buf_unfix(f);
+    return st;
+}
+
+/* What one record frees: the rows in this state, with these chains. */
+typedef struct Freeing {
+    const DeadRow *rows;
+    size_t n;
+    unsigned state;
+    const PageId *chains;
+    unsigned n_chains;
+} Freeing;
+
+static Status log_free(Ctx *cx, const DeadTable *d, StoreOp *op, BufFrame *f, const Freeing *what)
+{
+    TxnSystem *ts = d->pg->ts;
+    const uint64_t horizon = d->pg->census.horizon;
+    uint8_t body[PURGE_BODY_BYTES + 8 * HEAP_ROW_CHAINS_MAX];
+    uint16_t slots[HEAP_SLOTS_MAX];
+    unsigned n = 0;
+    HeapPage p;
+    HeapData data;
+    TRY(heap_open(buf_page(f), NULL, cx->err, &p));
+    for (const DeadRow *row = what->rows; row < what->rows + what->n; row++) {
+        if ((row->state & (DEAD_CONFIRMED | DEAD_HAS_CHAINS)) == what->state && is_still_dead(f, &p, row)) {
+            slots[n++] = (uint16_t)tid_slot(row->tid);
+        }
+    }
+    if (n == 0) {
+        return ST_OK;
+    }
+    TRY(pending_reserve(cx, ts, what->n_chains));
+    store_u64(body, horizon);
+    put_object(body + 8, d->table);
+    for (size_t i = 0; i < what->n_chains; i++) {
+        store_u64(body + PURGE_BODY_BYTES + 8 * i, what->chains[i].v);
+    }
+    heap_free_build(&p, slots, n, d->pg->buf, &data);
+    const Lsn lsn = heap_log(op, f, &data, REC_PURGE, TXN_NONE, body, PURGE_BODY_BYTES + 8 * what->n_chains);
+    for (unsigned i = 0; i < what->n_chains; i++) {
+        pending_put(ts, (PendingFree){d->table, what->chains[i], horizon, lsn.v});
+    }
+    PageVersions *v = page_versions(f);
+    while (n-- > 0) { /* from the end, where a sparse table moves nothing */
+        if (versions_head(v, slots[n]) != 0) {
+            carried_forget(ts, v, slots[n]);
+            versions_remove(v, slots[n]);
+            versions_sub_delete(ts, v);
+        }
+    }
+    versions_trim(ts, f);
+    return ST_OK;
+}
+
+static Status free_slots(Ctx *cx, const DeadTable *d, const Freeing *what)
+{
+    TxnSystem *ts = d->pg->ts;
+    const uint32_t most = what->n < HEAP_SLOTS_MAX ? (uint32_t)what->n : HEAP_SLOTS_MAX;
+    /* The sweep runs beside transactions and must not take their reserve. */
+    const OpNeed need = {.wal_bytes =
+                             wal_record_bytes(1, heap_slots_bytes(most) + PURGE_BODY_BYTES + 8 * what->n_chains),
+                         .frames = 2,
+                         .is_undo = what->rows->ptr != 0};
+    StoreOp op;
+    BufFrame *f;
+    HeapSpace space = {0};
+    StoreObject *table = NULL;
+    SYNC_POINT("purge.before_free");
+    TRY(op_begin(cx, ts->store, &need, &op));
+    mutex_lock(&ts->free_mutex);
+    mutex_lock(&ts->pending_mutex);
+    Status st = table_page_fix(cx, ts, tid_page(what->rows->tid), d->table.id, LATCH_EXCLUSIVE, &f);
+    if (st == ST_OK) {
+        st = log_free(cx, d, &op, f, what);
+        space = st == ST_OK ? space_after_free(f) : space;
+        buf_unfix(f);
+    }
+    mutex_unlock(&ts->pending_mutex);
+    mutex_unlock(&ts->free_mutex);
+    op_end(&op);
+    if (st == ST_OK) {
+        space_offer(cx, ts, d->table, space, &table);
+        object_close(table);
+    }
+    return st;
+}
+
+static Status free_with_chains(Ctx *cx, const DeadTable *d, const DeadRow *row)
+{
+    DeadValues v;
+    TRY(dead_row_read(cx, d, row, &v));
+    const Freeing what = {row, 1, DEAD_CONFIRMED | DEAD_HAS_CHAINS, v.chains, v.n_chains};
+    return v.is_dead ? free_slots(cx, d, &what) : ST_OK;
+}
+
+static Status free_rows(Ctx *cx, const DeadTable *d, DeadRow *rows, size_t n)
+{
+    bool any_plain = false;
+    for (DeadRow *row = rows; row < rows + n; row++) {
+        const unsigned state = row->state & (DEAD_CONFIRMED | DEAD_HAS_CHAINS);
+        any_plain |= state == DEAD_CONFIRMED;
+        TRY(state > DEAD_CONFIRMED ? dead_row_survive(cx, d, row, free_with_chains(cx, d, row)) : ST_OK);
+    }
+    return any_plain ? free_slots(cx, d, &(Freeing){.rows = rows, .n = n, .state = DEAD_CONFIRMED}) : ST_OK;
+}
+
+/* ---- the rows of one table ---- */
+
+/* The whole table goes, or is gone. */
+static Status forget_rows(Ctx *cx, const DeadTable *d, DeadRow *rows, size_t n)
+{
+    for (const DeadRow *row = rows; row < rows + n; row++) {
+        TRY(drop_entry(cx, d->pg->ts, d->table, tid_page(row->tid), tid_slot(row->tid), row->ptr));
+    }
+    return ST_OK;
+}
+
+static Status free_table(Ctx *cx, DeadTable *d)
+{
+    TxnSystem *ts = d->pg->ts;
+    const Status st = ts->hooks.shape(ts->hooks.arg, cx, d->table, &d->shape);
+    if (st == ST_NOT_FOUND) {
+        err_clear(cx->err);
+        return each_page(cx, d, forget_rows);
+    }
+    if (st != ST_OK) {
+        for (size_t i = 0; i < d->n; i++) {
+            TRY(dead_row_survive(cx, d, &d->rows[i], st));
+        }
+        return ST_OK;
+    }
+    TRY(each_page(cx, d, confirm_rows));
+    TRY(dead_entries_remove(cx, d));
+    return each_page(cx, d, free_rows);
+}
+
+/* ---- the list ---- */
+
+static int by_address(const void *a, const void *b)
+{
+    const DeadRow *x = a, *y = b;
+    if (x->table.id.v != y->table.id.v) {
+        return x->table.id.v < y->table.id.v ? -1 : 1;
+    }
+    return (x->tid.v > y->tid.v) - (x->tid.v < y->tid.v);
+}
+
+static int compare_rows(const void *a, const void *b, void *arg)
+{
+    (void)arg;
+    return by_address(a, b);
+}
+
+static Status sort_rows(Ctx *cx, DeadRow *rows, size_t n)
+{
+    size_t sorted = 1;
+    while (sorted < n && by_address(&rows[sorted - 1], &rows[sorted]) <= 0) {
+        sorted++;
+    }
+    const Status st = sorted < n ? sort_array(cx, rows, n, sizeof *rows, compare_rows, NULL) : ST_OK;
+    if (st == ST_OUT_OF_MEMORY) { /* purge is what gives memory back */
+        err_clear(cx->err);
+        qsort(rows, n, sizeof *rows, by_address);
+        return ST_OK;
+    }
+    return st;
+}
+
+Status dead_rows_free(Ctx *cx, Purge *pg)
+{
+    TxnSystem *ts = pg->ts;
+    if (ts->dead.n == 0) {
+        return ST_OK;
+    }
+    TRY(horizon_announce(cx, ts, pg->census.horizon));
+    TRY(sort_rows(cx, ts->dead.v, ts->dead.n));
+    while (ts->dead.n > 0) {
+        DeadTable d = {.pg = pg, .table = ts->dead.v[ts->dead.n - 1].table, .rows = ts->dead.v + ts->dead.n};
+        for (; d.rows > ts->dead.v && d.rows[-1].table.id.v == d.table.id.v; d.rows--) {
+            d.n++;
+        }
+        TRY(free_table(cx, &d));
+        ts->dead.n -= d.n;
+    }
+    if (ts->dead.cap > KEPT_ROWS) {
+        VEC_DONE(&ts->dead);
+    }
+    return ST_OK;
+}
+
+Status purge_deleted(Ctx *cx, Purge *pg, DeadRow row)
+{
+    TxnSystem *ts = pg->ts;
+    if (pg->only_forgets) { /* the leader frees the row; until then its page is on the sweep list */
+        return drop_entry(cx, ts, row.table, tid_page(row.tid), tid_slot(row.tid), row.ptr);
+    }
+    if (ts->dead.n * sizeof row >= txn_batch_bytes(ts) || !VEC_RESERVE(&ts->dead, 1)) {
+        TRY(dead_rows_free(cx, pg));
+    }
+    return VEC_PUSH(&ts->dead, row) ? ST_OK : ctx_nomem(cx, sizeof row);
+}
