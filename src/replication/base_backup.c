@@ -346,15 +346,6 @@ static Status refuse_logical(Error *err)
     return st;
 }
 
-/* A copy of one group would lack the rows of the others. */
-static Status refuse_several_groups(Session *s)
-{
-    GroupList members = {0};
-    TRY(engine_member_groups(&s->cx, s->engine, &members));
-    return members.n > 1 ? err_set(&s->error, ST_FEATURE_NOT_SUPPORTED, "cannot back up a cluster with several groups")
-                         : ST_OK;
-}
-
 static Status begin_backup(Replication *r)
 {
     Session *s = r->session;
@@ -365,7 +356,6 @@ static Status begin_backup(Replication *r)
     strbuf_init(&b->content, &s->budget);
     TRY(r->has_database ? refuse_logical(&s->error) : ST_OK);
     TRY(backup_options_read(r->command, &s->error, &b->options));
-    TRY(refuse_several_groups(s));
     b->label = (BackupLabel){.history = store_history(b->store), .start_us = os_wall_us()};
     b->entry = (BackupEntry){.phase = BACKUP_CHECKPOINT,
                              .pid = s->pid,
