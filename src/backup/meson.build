@@ -2,6 +2,7 @@ backup_sources = files(
   'checksum.c',
   'manifest.c',
   'record.c',
+  'start.c',
   'tar.c',
   'unpack.c',
   'verify.c',

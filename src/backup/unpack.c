@@ -102,7 +102,7 @@ static Status begin_file(Unpacker *u, const TarEntry *entry)
         return end_file(u);
     }
     /* A server counts on the blocks of its log. */
-    const bool is_log = strncmp(file.path, "wal/", 4) == 0;
+    const bool is_log = strncmp(file.path, "wal/", 4) == 0 || strstr(file.path, "/wal/") != NULL;
     return is_log ? file_allocate(u->file, 0, file.bytes, err) : file_truncate(u->file, file.bytes, err);
 }
 

@@ -111,6 +111,28 @@ static Status check_is_listed(void *arg, const char *name)
     return err_set(v->cx->err, ST_CORRUPTED, "file \"%s\" is in the backup, but not in its manifest", path);
 }
 
+/* Each further group has a folder, with the same layout. */
+static Status check_folders_of_groups(Verifier *v)
+{
+    char folder[BACKUP_PATH_BYTES], last[BACKUP_PATH_BYTES] = "";
+    for (size_t i = 0; i < v->manifest->files.n; i++) {
+        const char *path = v->manifest->files.v[i].path, *slash = strrchr(path, '/');
+        if (strncmp(path, "groups/", strlen("groups/")) != 0 || slash == NULL) {
+            continue;
+        }
+        (void)snprintf(folder, sizeof folder, "%.*s", (int)(slash - path + 1), path);
+        if (strcmp(folder, last) != 0) {
+            memcpy(last, folder, sizeof last);
+            folder[slash - path] = '\0';
+            v->prefix = last;
+            const Status st = vfs_list(v->directory, folder, check_is_listed, v, v->cx->err);
+            v->prefix = "";
+            TRY(st);
+        }
+    }
+    return ST_OK;
+}
+
 static Status check_names(Verifier *v)
 {
     static const char *const needed[] = {BACKUP_LABEL_FILE, "control", "data"};
@@ -123,6 +145,7 @@ static Status check_names(Verifier *v)
     }
     v->prefix = "";
     TRY(vfs_list(v->directory, "", check_is_listed, v, v->cx->err));
+    TRY(check_folders_of_groups(v));
     v->prefix = "wal/";
     return vfs_list(v->directory, "wal", check_is_listed, v, v->cx->err);
 }

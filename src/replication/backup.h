@@ -5,18 +5,13 @@
 #define RDB_REPLICATION_BACKUP_H
 
 #include "backup/checksum.h"
+#include "backup/start.h"
 #include "replication/run.h"
 
 extern const ReplCommandDef REPL_BASE_BACKUP_DEF;
 extern const ReplCommandDef REPL_CREATE_PHYSICAL_SLOT_DEF, REPL_DROP_PHYSICAL_SLOT_DEF, REPL_START_PHYSICAL_DEF;
 
 /* ---- backup_options.c ---- */
-
-typedef enum BackupStart {
-    BACKUP_FROM_RECENT_CHECKPOINT, /* "spread": the last one, unless much log has followed it */
-    BACKUP_FROM_NEW_CHECKPOINT,
-    BACKUP_FROM_LAST_CHECKPOINT,
-} BackupStart;
 
 typedef struct BackupOptions {
     const char *label;

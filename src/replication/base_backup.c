@@ -3,6 +3,7 @@
  *
  *     checkpoint --> "data" --> segments of the log --> small files, label, control file, version --> manifest
  *
+ * The "data" of further groups follows home's, and their other files follow home's log (session/shard/backup).
  * The keyring is taken after the end of the log is fixed, so it has every key that a page or a block can need. The version file
  * is the last, so no server opens a directory that was unpacked in part. The other small files are listed here by name: a master
  * key, a log or an export that lies in the data directory must not get into a backup.
@@ -16,7 +17,7 @@
 #include "replication/backup.h"
 #include "replication/backup_pace.h"
 #include "session/foreign_command.h"
-#include "session/shard/member_groups.h"
+#include "session/shard/backup/backup.h"
 #include "settings/conf_file.h"
 #include "storage/archive/backup_label.h"
 #include "storage/archive/side_file.h"
@@ -36,9 +37,12 @@ typedef struct Backup {
     Manifest manifest; /* the last of its files is being sent while `is_in_file` */
     Checksum checksum;
     bool is_in_file;
-    Str unsent;     /* of the piece that was read last */
-    StrBuf content; /* of a small file */
-    int64_t due_us; /* nothing is sent before */
+    GroupBackup groups;
+    bool is_of_group;  /* that file is a further group's */
+    bool has_sent_log; /* home's */
+    Str unsent;        /* of the piece that was read last */
+    StrBuf content;    /* of a small file */
+    int64_t due_us;    /* nothing is sent before */
     BackupPace pace;
     int64_t reported_us;
 } Backup;
@@ -221,25 +225,9 @@ static Status send_manifest(Backup *b)
 
 /* ---- phases ---- */
 
-/* A checkpoint's burst of writes delays commits, so by default one runs only to keep the log below a third of the backup. */
-static Status open_copy(Backup *b)
-{
-    if (b->options.start != BACKUP_FROM_NEW_CHECKPOINT) {
-        TRY(store_copy_open(b->cx, b->store, b->options.verifies, &b->copy));
-        const uint64_t log_bytes = wal_end(b->store).v - store_copy_start(b->copy).v;
-        if (b->options.start == BACKUP_FROM_LAST_CHECKPOINT || log_bytes <= store_copy_data_bytes(b->copy) / 2) {
-            return ST_OK;
-        }
-        store_copy_close(b->copy);
-        b->copy = NULL;
-    }
-    TRY(store_checkpoint(b->cx, b->store));
-    return store_copy_open(b->cx, b->store, b->options.verifies, &b->copy);
-}
-
 static Status start_pages(Backup *b)
 {
-    TRY(open_copy(b));
+    TRY(backup_open_copy(b->cx, b->store, b->options.start, b->options.verifies, &b->copy));
     b->label.start = b->entry.start = store_copy_start(b->copy);
     b->entry.total_bytes = store_copy_data_bytes(b->copy) + store_copy_log_bytes(b->copy);
     b->entry.phase = BACKUP_PAGES;
@@ -253,10 +241,11 @@ static Status start_pages(Backup *b)
     return begin_file(b, "data", store_copy_data_bytes(b->copy));
 }
 
+/* ST_RETRY: another group comes first. */
 static Status start_log(Backup *b)
 {
     b->label.stop_us = os_wall_us(); /* first: a restore takes the backup for complete up to this time */
-    TRY(store_copy_stop(b->cx, b->copy, &b->label.stop));
+    TRY(group_backup_cut(&b->groups, b->copy, &b->label.stop));
     b->entry.stop = b->label.stop;
     b->entry.total_bytes = b->entry.sent_bytes + store_copy_log_bytes(b->copy);
     b->entry.phase = BACKUP_LOG;
@@ -273,23 +262,48 @@ static Status finish(Backup *b)
     return send_position(b, (Lsn){placeholder_position(b->label.start).v + PLACEHOLDER_BYTES});
 }
 
-static Status begin_next_file(Backup *b, ReplNext *out_next)
+/* ST_END: there is none now. */
+static Status begin_file_of_group(Backup *b)
+{
+    GroupFile file;
+    TRY(group_backup_next(&b->groups, &file));
+    b->is_of_group = true;
+    const uint64_t least_bytes = b->entry.sent_bytes + file.bytes;
+    b->entry.total_bytes = least_bytes > b->entry.total_bytes ? least_bytes : b->entry.total_bytes;
+    return begin_file(b, file.path, file.bytes);
+}
+
+static Status begin_segment(Backup *b)
 {
     CopiedSegment segment;
-    TRY(b->entry.phase == BACKUP_PAGES ? start_log(b) : ST_OK);
     const Status st = store_copy_segment(b->cx, b->copy, &segment);
-    if (st == ST_END) {
+    b->is_of_group = false;
+    b->has_sent_log = st == ST_END;
+    return st == ST_OK ? begin_file(b, segment.path, segment.bytes) : st == ST_END ? ST_OK : st;
+}
+
+static Status begin_next_file(Backup *b, ReplNext *out_next)
+{
+    if (b->entry.phase == BACKUP_LOG && !b->has_sent_log) {
+        return begin_segment(b);
+    }
+    Status st = begin_file_of_group(b);
+    if (st != ST_END) {
+        return st;
+    }
+    if (b->has_sent_log) {
         out_next->step = REPL_DONE;
         return finish(b);
     }
-    return st == ST_OK ? begin_file(b, segment.path, segment.bytes) : st;
+    st = start_log(b);
+    return st == ST_RETRY ? ST_OK : st;
 }
 
-/* Resting must not cost the backup its hold on the log. */
+/* Resting must not cost the backup its hold on the log. How the logs of further groups grow is not known here. */
 static bool may_rest(const Backup *b)
 {
     const int64_t limit_mb = server_setting(engine_settings(b->r->session->engine), SETTING_max_slot_wal_keep_size).i;
-    return limit_mb < 0 || store_copy_log_growth(b->copy) < ((uint64_t)limit_mb << 20) / 4;
+    return b->groups.opened.n == 0 && (limit_mb < 0 || store_copy_log_growth(b->copy) < ((uint64_t)limit_mb << 20) / 4);
 }
 
 /* Time in which the client did not read is no credit for a burst. */
@@ -317,8 +331,9 @@ static Status continue_file(Backup *b, ReplNext *out_next)
         return store_copy_check(b->copy, b->cx->err);
     }
     if (b->unsent.len == 0) {
-        const Status st = b->entry.phase == BACKUP_PAGES ? store_copy_pages(b->cx, b->copy, &b->unsent)
-                                                         : store_copy_log(b->cx, b->copy, &b->unsent);
+        const Status st = b->is_of_group                   ? group_backup_read(&b->groups, &b->unsent)
+                          : b->entry.phase == BACKUP_PAGES ? store_copy_pages(b->cx, b->copy, &b->unsent)
+                                                           : store_copy_log(b->cx, b->copy, &b->unsent);
         if (st == ST_WOULD_BLOCK) {
             *out_next = (ReplNext){REPL_WAIT, TORN_PAGE_WAIT_US};
             return ST_OK;
@@ -356,6 +371,7 @@ static Status begin_backup(Replication *r)
     strbuf_init(&b->content, &s->budget);
     TRY(r->has_database ? refuse_logical(&s->error) : ST_OK);
     TRY(backup_options_read(r->command, &s->error, &b->options));
+    TRY(group_backup_begin(s, b->options.start, b->options.verifies, &b->groups));
     b->label = (BackupLabel){.history = store_history(b->store), .start_us = os_wall_us()};
     b->entry = (BackupEntry){.phase = BACKUP_CHECKPOINT,
                              .pid = s->pid,
@@ -407,6 +423,7 @@ static void record_end(Backup *b, Status outcome)
 static void end_backup(Replication *r, Status outcome)
 {
     Backup *b = r->state;
+    group_backup_end(&b->groups);
     store_copy_close(b->copy);
     if (b->entry.id != 0) {
         record_end(b, outcome);

@@ -729,6 +729,7 @@ typedef struct SessionPrivate {
     VEC(Oid) defined; /* the relations that running definitions have open (in_use.c) */
     Frame root_frame, *frame; /* `frame` is the top of the stack */
     TableChanges changes;
+    struct BackupSource *backup_source; /* shard/backup; NULL unless it gives its group's files to a backup */
     struct Mover *mover; /* shard/move; NULL unless it takes part in a move */
     SessionCapture capture;
     SessionAudit audit;

@@ -6,6 +6,7 @@
 #include "session/core.h"
 #include "session/logical/slots.h"
 #include "session/replica/replica_int.h"
+#include "session/shard/backup/backup.h"
 #include "session/shard/link/hooks.h"
 #include "session/shard/move/rows.h"
 #include "txn/next.h"
@@ -422,6 +423,7 @@ void session_close(Session *s)
         remote_done(s);
     }
     move_session_ends(s);
+    backup_session_ends(s);
     slots_session_ends(s);
     txn_forget_home(&own->last_txn); /* its advisory locks are free before it is seen to have gone */
     notify_done(s);

@@ -76,7 +76,8 @@ typedef struct Copying {
 /* Free extents of the data file take no room. */
 static Status copy_content(Ctx *cx, Copying *c, const ManifestFile *listed, File *from, File *to)
 {
-    const bool is_sparse = strcmp(listed->path, "data") == 0;
+    const char *slash = strrchr(listed->path, '/');
+    const bool is_sparse = strcmp(slash != NULL ? slash + 1 : listed->path, "data") == 0;
     TRY(file_truncate(to, listed->bytes, cx->err));
     for (uint64_t at = 0; at < listed->bytes; at += PIECE_BYTES) {
         const size_t len = listed->bytes - at < PIECE_BYTES ? (size_t)(listed->bytes - at) : PIECE_BYTES;

@@ -10,6 +10,8 @@
 #include "cli/key_option.h"
 #include "cli/restore/destination.h"
 #include "os/signal.h"
+#include "os/tree.h"
+#include "session/shard/backup/backup.h"
 #include "storage/archive/restore.h"
 #include "storage/archive/text.h"
 #include "storage/archive/upkeep.h"
@@ -50,6 +52,7 @@ typedef struct Job {
     BackupLabel label;
     Destination destination;
     HistoryId begun;
+    bool has_groups; /* beside home */
 } Job;
 
 /* ---- the target ---- */
@@ -116,6 +119,22 @@ static Status verify(Ctx *cx, Job *job)
     return backup_label_read(cx, job->backup, &job->label);
 }
 
+/* The archives of the groups have no common clock. */
+static Status find_groups(Ctx *cx, Job *job)
+{
+    for (size_t i = 0; i < job->manifest.files.n; i++) {
+        job->has_groups |=
+            strncmp(job->manifest.files.v[i].path, BACKUP_GROUPS_FOLDER "/", sizeof BACKUP_GROUPS_FOLDER) == 0;
+    }
+    if (!job->has_groups || (job->restore.archive == NULL && job->restore.target == RESTORE_TO_END)) {
+        return ST_OK;
+    }
+    const Status st =
+        err_set(cx->err, ST_FEATURE_NOT_SUPPORTED, "a backup with several groups can be restored only to its own end");
+    err_hint(cx->err, "Leave out --archive, --to-time, --to-lsn and --before-xid.");
+    return st;
+}
+
 static Status copy(Ctx *cx, Job *job)
 {
     const Restore *r = &job->restore;
@@ -127,6 +146,20 @@ static Status copy(Ctx *cx, Job *job)
     }
     return archive_take_keyring(cx, r->archive, r->history.v != 0 ? r->history : job->label.history, &job->label,
                                 job->destination.vfs);
+}
+
+static Status gather(Ctx *cx, const Job *job, Engine *engine, bool *out_is_whole)
+{
+    if (job->has_groups) {
+        (void)begin_step("Moving all shards into one group");
+    }
+    TRY(restore_gather_groups(cx, engine, out_is_whole));
+    if (!*out_is_whole) {
+        (void)fprintf(
+            stderr, "Some shards have not moved. Start the directory with \"rustdb serve\", without --cluster, and end "
+                    "the prepared transactions; rustdb_cluster_jobs shows the rest.\n");
+    }
+    return ST_OK;
 }
 
 static Status recover(Ctx *cx, Job *job)
@@ -148,9 +181,13 @@ static Status recover(Ctx *cx, Job *job)
                              .leaves_archive = true};
     TRY(engine_open(&o, cx->err, &engine));
     job->begun = store_history(engine_store(engine));
-    const Status st = engine_checkpoint(engine, cx->err); /* engine_close would not tell of a failure */
+    bool is_whole = false;
+    Status st = gather(cx, job, engine, &is_whole);
+    st = st == ST_OK ? engine_checkpoint(engine, cx->err) : st; /* engine_close would not tell of a failure */
     engine_close(engine, st == ST_OK);
-    return st;
+    return st == ST_OK && is_whole && job->has_groups
+               ? vfs_remove_tree(job->destination.vfs, BACKUP_GROUPS_FOLDER, cx->err)
+               : st;
 }
 
 static Status run(Ctx *cx, Job *job)
@@ -158,6 +195,7 @@ static Status run(Ctx *cx, Job *job)
     TRY(vfs_open_dir(cx->budget, backup_path, false, cx->err, &job->backup));
     TRY(archive_path != NULL ? vfs_open_dir(cx->budget, archive_path, false, cx->err, &job->restore.archive) : ST_OK);
     TRY(verify(cx, job)); /* recovery would pass over a torn page without a word */
+    TRY(find_groups(cx, job));
     TRY(destination_open(cx, data, &job->destination));
     TRY(copy(cx, job));
     TRY(recover(cx, job));

@@ -1,6 +1,7 @@
 /*
  * session/shard/link/handlers.c: who serves each kind of call.
  */
+#include "session/shard/backup/backup.h"
 #include "session/shard/commit/commit.h"
 #include "session/shard/define/definition.h"
 #include "session/shard/link/participant_int.h"
@@ -24,6 +25,7 @@ static CallHandler *const HANDLERS[CALL_KINDS] = {
     [CALL_SEQUENCE] = sequence_serve,
     [CALL_SEED] = seed_serve,
     [CALL_MOVE] = move_serve,
+    [CALL_BACKUP] = backup_serve,
     [CALL_STATISTICS] = sizes_serve,
 };
 

@@ -10,6 +10,10 @@
 #include "os/tree.h"
 #include "session/shard/link/memory_conduit.h"
 #include "session/shard/link/participant_int.h"
+#include "storage/archive/backup_label.h"
+#include "storage/archive/restore.h"
+#include "storage/seal/keyring.h"
+#include "txn/commit_record.h"
 
 static const char GROUPS_DIRECTORY[] = "groups";
 
@@ -206,7 +210,7 @@ static void nodes(void *groups, ShardNodes *out_nodes)
     err_clear(&err);
     *out_nodes = (ShardNodes){.n = read_rows(all, &err, &rows) == ST_OK ? all->n_nodes : 0};
     for (const CatGroup *g = rows.v; rows.n > 0 && g < rows.v + rows.n; g++) {
-        if (g->state != GROUP_RETIRED && g->founder > all->n_nodes) {
+        if (g->state != GROUP_RETIRED && (g->founder > all->n_nodes || g->founder == 1)) { /* home has node 1 */
             out_nodes->to_retire = g->id;
         } else if (g->state != GROUP_RETIRED) {
             busy |= UINT64_C(1) << g->founder;
@@ -254,12 +258,48 @@ static void name_directory(GroupId id, char out_name[NAME_BYTES])
     (void)snprintf(out_name, NAME_BYTES, "%s/%u", GROUPS_DIRECTORY, id);
 }
 
+/* A group from a backup may be encrypted, under the master keys of home's settings. */
+static bool lend_master_keys(LocalGroups *all, Arena *arena, EngineOptions *io)
+{
+    static const SettingId ids[] = {SETTING_encryption_key_file, SETTING_encryption_key_command};
+    Engine *home = home_of(all);
+    const char **settings = ARENA_ARRAY(arena, const char *, 2 * (io->n_settings + ARRAY_LEN(ids)));
+    size_t n = 2 * (size_t)io->n_settings;
+    bool is_option = false, has_all = settings != NULL;
+    for (size_t i = 0; i < ARRAY_LEN(ids); i++) {
+        is_option |= server_setting_source(home->settings, ids[i]) == SETTING_FROM_COMMAND_LINE;
+    }
+    for (size_t i = 0; has_all && i < n; i++) {
+        settings[i] = io->settings[i];
+    }
+    for (size_t i = 0; has_all && !is_option && i < ARRAY_LEN(ids); i++, n += 2) {
+        const Str value = server_setting(home->settings, ids[i]).s;
+        settings[n] = setting_defs[ids[i]].name;
+        settings[n + 1] = arena_strndup(arena, value.len > 0 ? value.p : "", value.len);
+        has_all = settings[n + 1] != NULL;
+    }
+    io->settings = settings;
+    io->n_settings = (uint32_t)(n / 2);
+    io->key_home = vfs_root(home->vfs);
+    return has_all;
+}
+
+static Status has_file(const LocalGroup *g, const char *file, Error *err, bool *out_has)
+{
+    char path[2 * NAME_BYTES];
+    (void)snprintf(path, sizeof path, "%s/%u/%s", GROUPS_DIRECTORY, g->links.here, file);
+    return vfs_exists(home_of(g->all)->vfs, path, err, out_has);
+}
+
 static Status open_engine(LocalGroup *g, bool must_exist, Error *err)
 {
     LocalGroups *all = g->all;
     Vfs *vfs = home_of(all)->vfs;
     char name[NAME_BYTES];
     StrBuf path;
+    bool has_keyring = false, is_backup = false;
+    TRY(has_file(g, KEYRING_FILE, err, &has_keyring));
+    TRY(has_file(g, BACKUP_LABEL_FILE, err, &is_backup));
     name_directory(g->links.here, name);
     TRY(vfs_mkdir(vfs, GROUPS_DIRECTORY, err));
     TRY(vfs_sync_dir(vfs, "", err));
@@ -269,8 +309,11 @@ static Status open_engine(LocalGroup *g, bool must_exist, Error *err)
     o.dir = path.p;
     o.must_exist = must_exist;
     o.links = &g->links;
-    const Status st =
-        path.failed ? err_set(err, ST_OUT_OF_MEMORY, NULL) : engine_open_with(&o, all->modules, err, &g->engine);
+    Restore to_its_end = {.target = RESTORE_TO_END, .commit_time = commit_record_time};
+    o.restore = o.restore != NULL && is_backup ? &to_its_end : NULL;
+    const Status st = path.failed || (has_keyring && !lend_master_keys(all, &all->arena, &o))
+                          ? err_set(err, ST_OUT_OF_MEMORY, NULL)
+                          : engine_open_with(&o, all->modules, err, &g->engine);
     strbuf_done(&path);
     return st == ST_OK ? vfs_sync_dir(vfs, GROUPS_DIRECTORY, err) : st;
 }
@@ -423,17 +466,18 @@ static Status keep_options(LocalGroups *all, const EngineOptions *o, Error *err)
     all->options.locale = keep_text(&all->arena, o->locale, &is_kept);
     all->options.password = keep_text(&all->arena, o->password, &is_kept);
     all->options.leaves_archive = true;
+    all->options.restore = o->restore;
     return is_kept ? ST_OK : err_set(err, ST_OUT_OF_MEMORY, NULL);
 }
 
 static Status local_groups_new(Engine *e, const EngineOptions *o, const SessionModules *modules, Error *err)
 {
-    const int64_t n_nodes = server_setting(e->settings, SETTING_debug_groups).i;
+    const int64_t n_nodes = o->restore != NULL ? 1 : server_setting(e->settings, SETTING_debug_groups).i;
     bool has_groups = false;
-    if (o->dir == NULL || o->no_threads || o->entry_log != NULL || o->restore != NULL) {
+    if (o->dir == NULL || o->no_threads || o->entry_log != NULL) {
         return ST_OK;
     }
-    TRY(o->serves ? vfs_exists(e->vfs, GROUPS_DIRECTORY, err, &has_groups) : ST_OK);
+    TRY(o->serves || o->restore != NULL ? vfs_exists(e->vfs, GROUPS_DIRECTORY, err, &has_groups) : ST_OK);
     if (n_nodes == 1 && !has_groups) {
         return ST_OK;
     }

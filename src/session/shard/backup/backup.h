@@ -1,0 +1,65 @@
+/*
+ * session/shard/backup/backup.h: the further groups in a backup of home. README.md tells why the result is consistent.
+ *
+ *     (group_backup_next: "data" of each group) ... --> group_backup_cut --> (group_backup_next: the other files) ...
+ *            ^----------- a group has been added -----------'
+ */
+#ifndef RDB_SESSION_SHARD_BACKUP_H
+#define RDB_SESSION_SHARD_BACKUP_H
+
+#include "backup/manifest.h"
+#include "backup/start.h"
+#include "session/shard/remote.h"
+
+#define BACKUP_GROUPS_FOLDER "groups"
+
+/* ---- in home ---- */
+
+typedef struct GroupBackup {
+    Session *session;
+    BackupStart start;
+    bool verifies;
+    GroupList opened;
+    bool is_cut;
+    uint32_t n_done; /* after the cut: so many of `opened` have given all their files */
+    GroupId reading;
+    uint64_t left_bytes; /* of the file that is being read */
+    StrBuf answer;
+} GroupBackup;
+
+typedef struct GroupFile {
+    char path[BACKUP_PATH_BYTES]; /* in the backup */
+    uint64_t bytes;
+} GroupFile;
+
+/* group_backup_end is needed after a failure too. Fails with 0A000 unless the session can back up the whole cluster. */
+STATUS group_backup_begin(Session *s, BackupStart start, bool verifies, GroupBackup *out_backup);
+/* Releases the log that the groups hold. It keeps the session's error. A zeroed one is allowed. */
+void group_backup_end(GroupBackup *b);
+
+/* Begins the next file. ST_END, without an error: there is no other before the cut, or after it none at all. */
+STATUS group_backup_next(GroupBackup *b, GroupFile *out_file);
+/* The next piece of that file, valid until the next call; empty at its end. */
+STATUS group_backup_read(GroupBackup *b, Str *out_piece);
+
+/*
+ * Fixes the end of the log in all groups at one moment, and last that of `home`, as store_copy_stop does. Commits across groups
+ * wait meanwhile. ST_RETRY, without an error: there is a new member, whose pages come first.
+ */
+STATUS group_backup_cut(GroupBackup *b, StoreCopy *home, Lsn *out_stop);
+
+/* ---- in a further group ---- */
+
+CallHandler backup_serve; /* CALL_BACKUP */
+void backup_session_ends(Session *s);
+
+/* ---- after a restore ---- */
+
+/*
+ * For an engine that was opened with EngineOptions.restore: waits until the partition manager has moved all shards into home and
+ * retired the other groups. *out_is_whole is false if that has stopped making progress; a server then goes on with it. Fails with
+ * 0A000 if a member is missing from the directory.
+ */
+STATUS restore_gather_groups(Ctx *cx, Engine *e, bool *out_is_whole);
+
+#endif

@@ -1,0 +1,27 @@
+/*
+ * session/shard/backup/backup_int.h: the requests of CALL_BACKUP. Private.
+ */
+#ifndef RDB_SESSION_SHARD_BACKUP_INT_H
+#define RDB_SESSION_SHARD_BACKUP_INT_H
+
+#include "session/core.h"
+#include "session/shard/backup/backup.h"
+
+/* The first of a request's three bytes. The numbers are sent. */
+typedef enum BackupOp {
+    OP_OPEN = 1, /* with a BackupStart, and whether pages are verified */
+    OP_NEXT = 2, /* answers the size (u64) and the path of the next file, or nothing */
+    OP_READ = 3, /* answers its next bytes */
+    OP_PAUSE = 4,
+    OP_STOP = 5,
+    OP_RESUME = 6,
+    OP_CLOSE = 7,
+} BackupOp;
+enum { BACKUP_REQUEST_BYTES = 3 };
+
+static inline Status backup_malformed(Ctx *cx)
+{
+    return err_set(cx->err, ST_PROTOCOL_VIOLATION, "invalid message about a backup from another group");
+}
+
+#endif

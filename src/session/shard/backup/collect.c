@@ -1,0 +1,175 @@
+/*
+ * session/shard/backup/collect.c: home fetches the files of the further groups, and ends all logs at one moment (see backup.h).
+ */
+#include <stdio.h>
+
+#include "session/shard/backup/backup_int.h"
+#include "session/shard/commit/commit.h"
+
+/* ---- calls ---- */
+
+static Status keep_answer(void *backup, GroupId group, Str answer)
+{
+    GroupBackup *b = backup;
+    (void)group;
+    strbuf_append(&b->answer, answer.p, answer.len);
+    return b->answer.failed ? ctx_nomem(&b->session->cx, answer.len) : ST_OK;
+}
+
+static Status call(GroupBackup *b, const GroupList *groups, BackupOp op)
+{
+    const char request[BACKUP_REQUEST_BYTES] = {(char)op, (char)b->start, (char)b->verifies};
+    strbuf_reset(&b->answer);
+    return groups->n == 0 ? ST_OK
+                          : remote_call(b->session, groups, CALL_BACKUP, CALL_OUTSIDE, (Str){request, sizeof request},
+                                        keep_answer, b);
+}
+
+static Status call_one(GroupBackup *b, GroupId group, BackupOp op)
+{
+    return call(b, &(GroupList){1, {group}}, op);
+}
+
+/* ---- members ---- */
+
+static Status read_members(void *out_members, Ctx *cx, CatView *v)
+{
+    return catalog_member_groups(cx, v, out_members);
+}
+
+/* A member whose pages are not in the backup; 0 = none. */
+static Status find_new_member(const GroupBackup *b, GroupId *out_group)
+{
+    Session *s = b->session;
+    GroupList members = {0};
+    Lsn gate;
+    TRY(engine_transact(&s->cx, s->engine, read_members, &members, &gate));
+    *out_group = 0;
+    for (uint32_t i = members.n; i-- > 0;) {
+        *out_group =
+            members.v[i] != GROUP_HOME && !group_list_has(&b->opened, members.v[i]) ? members.v[i] : *out_group;
+    }
+    if (*out_group != 0 && (s->engine->links == NULL || engine_follows(s->engine) || session_group(s) != GROUP_HOME)) {
+        const Status st = err_set(&s->error, ST_FEATURE_NOT_SUPPORTED,
+                                  "only the leader of home can back up a cluster with several groups");
+        err_hint(&s->error, "Connect with cluster_route = leader.");
+        return st;
+    }
+    return ST_OK;
+}
+
+Status group_backup_begin(Session *s, BackupStart start, bool verifies, GroupBackup *out_backup)
+{
+    GroupId unused = 0;
+    *out_backup = (GroupBackup){.session = s, .start = start, .verifies = verifies};
+    strbuf_init(&out_backup->answer, &s->budget);
+    return s->engine->links != NULL ? find_new_member(out_backup, &unused) : ST_OK;
+}
+
+void group_backup_end(GroupBackup *b)
+{
+    const char request[BACKUP_REQUEST_BYTES] = {OP_CLOSE};
+    if (b->opened.n > 0) {
+        remote_tell(b->session, &b->opened, CALL_BACKUP, (Str){request, sizeof request});
+    }
+    if (b->session != NULL) {
+        strbuf_done(&b->answer);
+    }
+}
+
+/* ---- files ---- */
+
+static Status next_of(GroupBackup *b, GroupId group, GroupFile *out_file)
+{
+    TRY(call_one(b, group, OP_NEXT));
+    if (b->answer.len == 0) {
+        return ST_END;
+    }
+    TRY(b->answer.len > sizeof out_file->bytes ? ST_OK : backup_malformed(&b->session->cx));
+    const Str name = {b->answer.p + sizeof out_file->bytes, b->answer.len - sizeof out_file->bytes};
+    TRY(backup_path_is_safe(name) ? ST_OK : backup_malformed(&b->session->cx));
+    const int len =
+        snprintf(out_file->path, sizeof out_file->path, BACKUP_GROUPS_FOLDER "/%u/%.*s", group, (int)name.len, name.p);
+    b->reading = group;
+    b->left_bytes = out_file->bytes = load_u64(b->answer.p);
+    return (size_t)len < sizeof out_file->path ? ST_OK : backup_malformed(&b->session->cx);
+}
+
+static Status members_changed(Session *s)
+{
+    const Status st = err_set(&s->error, ST_OBJECT_IN_USE, "the groups of the cluster have changed during the backup");
+    err_hint(&s->error, "Repeat the backup.");
+    return st;
+}
+
+static Status next_data_file(GroupBackup *b, GroupFile *out_file)
+{
+    GroupId group = 0;
+    TRY(b->session->engine->links != NULL ? find_new_member(b, &group) : ST_OK);
+    if (group == 0) {
+        return ST_END;
+    }
+    TRY(b->opened.n < GROUPS_MAX ? ST_OK : members_changed(b->session));
+    group_list_add(&b->opened, group);
+    TRY(call_one(b, group, OP_OPEN));
+    const Status st = next_of(b, group, out_file);
+    return st == ST_END ? backup_malformed(&b->session->cx) : st;
+}
+
+Status group_backup_next(GroupBackup *b, GroupFile *out_file)
+{
+    ASSERT(b->left_bytes == 0);
+    if (!b->is_cut) {
+        return next_data_file(b, out_file);
+    }
+    for (; b->n_done < b->opened.n; b->n_done++) {
+        const Status st = next_of(b, b->opened.v[b->n_done], out_file);
+        if (st != ST_END) {
+            return st;
+        }
+        TRY(call_one(b, b->opened.v[b->n_done], OP_CLOSE));
+    }
+    return ST_END;
+}
+
+Status group_backup_read(GroupBackup *b, Str *out_piece)
+{
+    *out_piece = STR_LIT("");
+    if (b->left_bytes == 0) {
+        return ST_OK;
+    }
+    TRY(call_one(b, b->reading, OP_READ));
+    TRY(b->answer.len > 0 && b->answer.len <= b->left_bytes ? ST_OK : backup_malformed(&b->session->cx));
+    b->left_bytes -= b->answer.len;
+    *out_piece = strbuf_str(&b->answer);
+    return ST_OK;
+}
+
+/* ---- the cut ---- */
+
+/* Home comes last, so its log has every range of a sequence that the others have used. */
+static Status stop_all(GroupBackup *b, StoreCopy *home, Lsn *out_stop)
+{
+    GroupId group = 0;
+    TRY(find_new_member(b, &group));
+    TRY(group != 0 ? ST_RETRY : call(b, &b->opened, OP_PAUSE));
+    TRY(call(b, &b->opened, OP_STOP));
+    TRY(store_copy_stop(&b->session->cx, home, out_stop));
+    TRY(call(b, &b->opened, OP_RESUME));
+    TRY(find_new_member(b, &group)); /* a follower cannot keep the leader from adding one */
+    return group == 0 ? ST_OK : members_changed(b->session);
+}
+
+/* A group becomes a member by a decision of home. After a failure the others resume with group_backup_end. */
+Status group_backup_cut(GroupBackup *b, StoreCopy *home, Lsn *out_stop)
+{
+    Session *s = b->session;
+    const bool pauses = !engine_follows(s->engine);
+    TRY(pauses ? decisions_pause(&s->cx, s->engine) : ST_OK);
+    const Status st = s->engine->links != NULL ? stop_all(b, home, out_stop) : store_copy_stop(&s->cx, home, out_stop);
+    if (pauses) {
+        decisions_resume(s->engine);
+    }
+    b->is_cut = st == ST_OK;
+    return st;
+}
