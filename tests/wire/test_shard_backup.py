@@ -28,11 +28,12 @@ IS_LONG = "all" in sys.argv[2:]
 del sys.argv[2:]
 ACCOUNTS = 300
 SCHEMA = f"""
-create table account (id int primary key, balance int not null) with (distributed_by = id, shards = 6);
+create table account (id int primary key, balance int not null);
 create table transfer (id serial primary key, amount int);
-create table rate (n int) with (reference);
+create table rate (n int);
 insert into account select generate_series(1, {ACCOUNTS}), 100;
-insert into rate values (1)"""
+insert into rate values (1);
+select rustdb_distribute('account', 'id', 6), rustdb_replicate_table('rate')"""
 # Each transfer also takes a fee, which a table in home notes.
 STATE = "select count(*), sum(balance) + (select count(*) from transfer), (select sum(n) from rate) from account"
 BALANCED = f"{ACCOUNTS}|{100 * ACCOUNTS}|1"
