@@ -128,7 +128,6 @@ session_sources = files(
   'shard/backup/gather.c',
   'shard/backup/source.c',
   'shard/seed.c',
-  'shard/member_groups.c',
   'shard/sequences.c',
   'shard/sizes.c',
   'shard/write/write.c',
