@@ -1,17 +1,11 @@
 /*
  * session/cluster/roster_tables.c: a roster in its tables. Saving writes only the rows that differ from what was loaded.
- *
- * The `detail` of a job with progress begins with that, as "#shards done/shards in all/rows ".
  */
-#include <stdio.h>
-#include <stdlib.h>
-
 #include "base/try.h"
 #include "session/cluster/roster.h"
 #include "session/engine/engine_int.h"
 
 enum { HEAD_ID = 1 }; /* of the only row of rdb_cluster */
-enum { STORED_DETAIL_BYTES = JOB_DETAIL_BYTES + sizeof "#4294967295/4294967295/18446744073709551615 " };
 
 static HeapValue time_value(int64_t us)
 {
@@ -94,24 +88,6 @@ static Status load_tokens(Ctx *cx, CatView *v, Roster *r)
     return ST_OK;
 }
 
-static uint64_t take_number(char **io_at)
-{
-    return **io_at != '\0' ? strtoull(*io_at + 1, io_at, 10) : 0;
-}
-
-static void load_detail(const HeapValue *value, RosterJob *job)
-{
-    char stored[STORED_DETAIL_BYTES] = {0}, *at = stored;
-    copy_out(value, stored, sizeof stored - 1);
-    if (*at == '#') {
-        job->progress.shards_done = (uint32_t)take_number(&at);
-        job->progress.shards_total = (uint32_t)take_number(&at);
-        job->progress.rows = take_number(&at);
-        at += *at == ' ';
-    }
-    memcpy(job->detail, at, strnlen(at, sizeof job->detail - 1));
-}
-
 static Status load_jobs(Ctx *cx, CatView *v, Roster *r)
 {
     CatRowSet set;
@@ -125,7 +101,10 @@ static Status load_jobs(Ctx *cx, CatView *v, Roster *r)
         job->state = (JobState)row[rdb_cluster_job_state].u32;
         job->started_us = time_of(&row[rdb_cluster_job_started_at]);
         job->ended_us = time_of(&row[rdb_cluster_job_ended_at]);
-        load_detail(&row[rdb_cluster_job_detail], job);
+        copy_out(&row[rdb_cluster_job_detail], job->detail, sizeof job->detail - 1);
+        job->progress = (JobProgress){.shards_done = row[rdb_cluster_job_shards_done].u32,
+                                      .shards_total = row[rdb_cluster_job_shards_total].u32,
+                                      .rows = row[rdb_cluster_job_rows_copied].u64};
         if (job->kind == JOB_MOVE) {
             job->database = row[rdb_cluster_job_dbid].u32;
             job->shard = row[rdb_cluster_job_shard].u32;
@@ -228,11 +207,7 @@ static bool progress_equal(const JobProgress *a, const JobProgress *b)
 static Status save_job(Ctx *cx, CatView *v, const RosterJob *job)
 {
     const JobProgress *p = &job->progress;
-    const bool is_move = job->kind == JOB_MOVE,
-               has_progress = job->detail[0] == '#' || !progress_equal(p, &(JobProgress){0});
-    char stored[STORED_DETAIL_BYTES];
-    (void)snprintf(stored, sizeof stored, "#%u/%u/%llu %s", p->shards_done, p->shards_total,
-                   (unsigned long long)p->rows, job->detail);
+    const bool is_move = job->kind == JOB_MOVE;
     const HeapValue row[] = {[rdb_cluster_job_id] = heap_i64(job->id),
                              [rdb_cluster_job_kind] = cat_int4((int32_t)job->kind),
                              [rdb_cluster_job_node] = cat_int4((int32_t)job->node),
@@ -240,10 +215,13 @@ static Status save_job(Ctx *cx, CatView *v, const RosterJob *job)
                              [rdb_cluster_job_started_at] = time_value(job->started_us),
                              [rdb_cluster_job_ended_at] =
                                  job->state != JOB_RUNNING ? time_value(job->ended_us) : heap_null(),
-                             [rdb_cluster_job_detail] = cat_text(has_progress ? stored : job->detail),
+                             [rdb_cluster_job_detail] = cat_text(job->detail),
                              [rdb_cluster_job_dbid] = is_move ? cat_oid(job->database) : heap_null(),
                              [rdb_cluster_job_shard] = is_move ? cat_int4((int32_t)job->shard) : heap_null(),
-                             [rdb_cluster_job_group_id] = is_move ? cat_int4((int32_t)job->group) : heap_null()};
+                             [rdb_cluster_job_group_id] = is_move ? cat_int4((int32_t)job->group) : heap_null(),
+                             [rdb_cluster_job_shards_done] = cat_int4((int32_t)p->shards_done),
+                             [rdb_cluster_job_shards_total] = cat_int4((int32_t)p->shards_total),
+                             [rdb_cluster_job_rows_copied] = heap_i64((int64_t)p->rows)};
     return put_row(cx, v, CAT_rdb_cluster_job, rdb_cluster_job_id_index, row);
 }
 
