@@ -241,7 +241,6 @@ static Status start_pages(Backup *b)
     return begin_file(b, "data", store_copy_data_bytes(b->copy));
 }
 
-/* ST_RETRY: another group comes first. */
 static Status start_log(Backup *b)
 {
     b->label.stop_us = os_wall_us(); /* first: a restore takes the backup for complete up to this time */
@@ -287,7 +286,7 @@ static Status begin_next_file(Backup *b, ReplNext *out_next)
     if (b->entry.phase == BACKUP_LOG && !b->has_sent_log) {
         return begin_segment(b);
     }
-    Status st = begin_file_of_group(b);
+    const Status st = begin_file_of_group(b);
     if (st != ST_END) {
         return st;
     }
@@ -295,8 +294,7 @@ static Status begin_next_file(Backup *b, ReplNext *out_next)
         out_next->step = REPL_DONE;
         return finish(b);
     }
-    st = start_log(b);
-    return st == ST_RETRY ? ST_OK : st;
+    return start_log(b);
 }
 
 /* Resting must not cost the backup its hold on the log. How the logs of further groups grow is not known here. */

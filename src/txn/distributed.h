@@ -47,6 +47,11 @@ void txn_raise_command(Txn *t, uint32_t command);
 /* ---- the count of a group, on its leader ---- */
 
 Ts txn_published(TxnSystem *ts);
+/*
+ * Not below the clock, nor below any commit in the log. A group that is told this, and raises what it has published to it, commits
+ * later than all that the caller has logged. A restore to a time relies on that order.
+ */
+Ts txn_now(TxnSystem *ts);
 /* Later commits and snapshots are not below `least`, until the engine closes. 08P01 for a number that no clock has given. */
 STATUS txn_raise_published(Ctx *cx, TxnSystem *ts, Ts least);
 /* The same for good, once the log is durable up to *out_gate. */
@@ -56,6 +61,9 @@ STATUS txn_reach(Ctx *cx, TxnSystem *ts, Ts least, Lsn *out_gate);
  * over when it looked.
  */
 STATUS txn_fence(Ctx *cx, TxnSystem *ts);
+/* Between these two, transactions that have written wait at the start of their commit. Neither waits itself. Holds nest. */
+void txn_hold_commits(TxnSystem *ts);
+void txn_release_commits(TxnSystem *ts);
 /* For tests, before the first transaction: the clock of commits is so much ahead, or behind. */
 void txn_set_clock_offset(TxnSystem *ts, int64_t offset_us);
 

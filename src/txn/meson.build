@@ -55,6 +55,7 @@ txn_sources = files(
   'serial/validate.c',
   'shared/birth.c',
   'shared/count.c',
+  'shared/hold.c',
   'shared/marks.c',
   'stress/follower.c',
   'stress/stress.c',

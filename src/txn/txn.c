@@ -536,6 +536,12 @@ Status txn_commit_begin(Ctx *cx, Txn *t)
         t->state = TXN_COMMITTING;
         return ST_OK;
     }
+    if (UNLIKELY(atomic_load(&t->ts->shared.n_holds) > 0)) {
+        const Status waited = commit_hold_wait(cx, t->ts);
+        if (waited != ST_OK) {
+            return waited;
+        }
+    }
     mutex_lock(&t->undo_mutex);
     Status st = log_pending(cx, t, log_is_reserved(t));
     mutex_unlock(&t->undo_mutex);

@@ -521,7 +521,7 @@ typedef struct Undoer {
     OsThread *thread;
 } Undoer;
 
-/* shared/count.c, shared/marks.c */
+/* shared/count.c, shared/hold.c, shared/marks.c */
 typedef struct SharedCount {
     uint64_t wanted;          /* the highest ceiling that may be in the log; guarded by commit_lock, as the next two */
     uint64_t logged;          /* the highest that this engine has appended, */
@@ -530,8 +530,10 @@ typedef struct SharedCount {
     _Atomic uint32_t n_decided; /* counts the ends of marks; waiters park on it */
     _Atomic uint32_t n_waiting;
     _Atomic uint32_t n_defining; /* marked transactions that have changed definitions */
+    _Atomic uint32_t n_holds;    /* of commits, which park on it */
     int64_t clock_offset_us;
 } SharedCount;
+STATUS commit_hold_wait(Ctx *cx, TxnSystem *ts);
 
 struct TxnSystem {
     Budget *budget;

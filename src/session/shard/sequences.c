@@ -9,6 +9,7 @@
  *      commit.
  *  N4  A range is kept only if the entry has not changed since it was asked for. So setval, which voids the entries after it has
  *      set the number, leaves no older range, and one group's numbers ascend.
+ *  N5  A commit that uses a range has a later timestamp than home had when it logged the range. So a restore to a time repeats no number.
  */
 #include "session/shard/sequences.h"
 
@@ -16,6 +17,7 @@
 #include "catalog/objects/sequence_range.h"
 #include "catalog/shard/oid_tape.h"
 #include "session/core.h"
+#include "txn/distributed.h"
 
 enum {
     RANGE_FIRST = 16,
@@ -37,8 +39,9 @@ typedef struct SequenceCall {
     Oid database, sequence;
     uint32_t count; /* of a range: wanted, and in the answer given */
     int64_t value;  /* its first number; the last one of OP_SET and OP_STATE */
+    uint64_t now;   /* in the answer: home's txn_now */
 } SequenceCall;
-STATIC_ASSERT(sizeof(SequenceCall) == 24, "it is sent, as request and as answer");
+STATIC_ASSERT(sizeof(SequenceCall) == 32, "it is sent, as request and as answer");
 
 /* ---- the ranges of a group ---- */
 
@@ -292,6 +295,7 @@ Status sequence_serve(Session *s, Str request, StrBuf *answer)
         TRY(engine_transact(&s->cx, e, in_its_database, &(HomeCall){e, &call}, &gate));
         TRY(wal_wait(&s->cx, engine_store(e), gate)); /* N1 */
     }
+    call.now = txn_now(e->txns).v;
     strbuf_append(answer, &call, sizeof call);
     return answer->failed ? ctx_nomem(&s->cx, sizeof call) : ST_OK;
 }
@@ -316,6 +320,7 @@ Status shard_sequence_next(void *session, Ctx *cx, const CatRelation *rel, int64
         call.count = seen.length;
         TRY(ask(cx, s->engine, GROUP_HOME, &call));
         TRY(call.count > 0 && call.count <= seen.length ? ST_OK : malformed(cx));
+        TRY(txn_raise_published(cx, s->engine->txns, (Ts){call.now})); /* N5 */
         if (keep_range(all, &call, rel, seen.stamp) || fetches == FETCHES_MAX) {
             *out_value = call.value;
             return ST_OK;

@@ -19,6 +19,16 @@ Ts txn_published(TxnSystem *ts)
     return (Ts){atomic_load(&ts->published)};
 }
 
+/* Under the lock, since a commit has its place in the log before it is published. */
+Ts txn_now(TxnSystem *ts)
+{
+    const uint64_t clock = txn_clock(ts);
+    spin_lock(&ts->commit_lock);
+    const uint64_t published = atomic_load(&ts->published);
+    spin_unlock(&ts->commit_lock);
+    return (Ts){clock > published ? clock : published};
+}
+
 void txn_set_clock_offset(TxnSystem *ts, int64_t offset_us)
 {
     ts->shared.clock_offset_us = offset_us;

@@ -2,7 +2,6 @@
  * session/shard/backup/backup.h: the further groups in a backup of home. README.md tells why the result is consistent.
  *
  *     (group_backup_next: "data" of each group) ... --> group_backup_cut --> (group_backup_next: the other files) ...
- *            ^----------- a group has been added -----------'
  */
 #ifndef RDB_SESSION_SHARD_BACKUP_H
 #define RDB_SESSION_SHARD_BACKUP_H
@@ -43,8 +42,8 @@ STATUS group_backup_next(GroupBackup *b, GroupFile *out_file);
 STATUS group_backup_read(GroupBackup *b, Str *out_piece);
 
 /*
- * Fixes the end of the log in all groups at one moment, and last that of `home`, as store_copy_stop does. Commits across groups
- * wait meanwhile. ST_RETRY, without an error: there is a new member, whose pages come first.
+ * Fixes the end of the log in all groups at one moment, and last that of `home`, as store_copy_stop does. If there are
+ * several, all commits wait meanwhile.
  */
 STATUS group_backup_cut(GroupBackup *b, StoreCopy *home, Lsn *out_stop);
 

@@ -12,12 +12,15 @@ typedef enum BackupOp {
     OP_OPEN = 1, /* with a BackupStart, and whether pages are verified */
     OP_NEXT = 2, /* answers the size (u64) and the path of the next file, or nothing */
     OP_READ = 3, /* answers its next bytes */
-    OP_PAUSE = 4,
+    OP_HOLD = 4, /* its commits */
     OP_STOP = 5,
-    OP_RESUME = 6,
+    OP_RELEASE = 6,
     OP_CLOSE = 7,
 } BackupOp;
 enum { BACKUP_REQUEST_BYTES = 3 };
+
+/* In a transaction of its own. */
+STATUS backup_read_members(Ctx *cx, Engine *e, GroupList *out_members);
 
 static inline Status backup_malformed(Ctx *cx)
 {

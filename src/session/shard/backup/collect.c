@@ -4,7 +4,7 @@
 #include <stdio.h>
 
 #include "session/shard/backup/backup_int.h"
-#include "session/shard/commit/commit.h"
+#include "txn/distributed.h"
 
 /* ---- calls ---- */
 
@@ -37,13 +37,18 @@ static Status read_members(void *out_members, Ctx *cx, CatView *v)
     return catalog_member_groups(cx, v, out_members);
 }
 
+Status backup_read_members(Ctx *cx, Engine *e, GroupList *out_members)
+{
+    Lsn gate = LSN_NONE;
+    return engine_transact(cx, e, read_members, out_members, &gate);
+}
+
 /* A member whose pages are not in the backup; 0 = none. */
 static Status find_new_member(const GroupBackup *b, GroupId *out_group)
 {
     Session *s = b->session;
     GroupList members = {0};
-    Lsn gate;
-    TRY(engine_transact(&s->cx, s->engine, read_members, &members, &gate));
+    TRY(backup_read_members(&s->cx, s->engine, &members));
     *out_group = 0;
     for (uint32_t i = members.n; i-- > 0;) {
         *out_group =
@@ -63,7 +68,7 @@ Status group_backup_begin(Session *s, BackupStart start, bool verifies, GroupBac
     GroupId unused = 0;
     *out_backup = (GroupBackup){.session = s, .start = start, .verifies = verifies};
     strbuf_init(&out_backup->answer, &s->budget);
-    return s->engine->links != NULL ? find_new_member(out_backup, &unused) : ST_OK;
+    return find_new_member(out_backup, &unused);
 }
 
 void group_backup_end(GroupBackup *b)
@@ -105,7 +110,7 @@ static Status members_changed(Session *s)
 static Status next_data_file(GroupBackup *b, GroupFile *out_file)
 {
     GroupId group = 0;
-    TRY(b->session->engine->links != NULL ? find_new_member(b, &group) : ST_OK);
+    TRY(find_new_member(b, &group));
     if (group == 0) {
         return ST_END;
     }
@@ -147,29 +152,34 @@ Status group_backup_read(GroupBackup *b, Str *out_piece)
 
 /* ---- the cut ---- */
 
-/* Home comes last, so its log has every range of a sequence that the others have used. */
+/* Home's commits are held. After a failure the others are released by group_backup_end. */
 static Status stop_all(GroupBackup *b, StoreCopy *home, Lsn *out_stop)
 {
-    GroupId group = 0;
-    TRY(find_new_member(b, &group));
-    TRY(group != 0 ? ST_RETRY : call(b, &b->opened, OP_PAUSE));
+    Session *s = b->session;
+    const ShardLinks *links = s->engine->links;
+    TRY(call(b, &b->opened, OP_HOLD));
     TRY(call(b, &b->opened, OP_STOP));
-    TRY(store_copy_stop(&b->session->cx, home, out_stop));
-    TRY(call(b, &b->opened, OP_RESUME));
-    TRY(find_new_member(b, &group)); /* a follower cannot keep the leader from adding one */
-    return group == 0 ? ST_OK : members_changed(b->session);
+    TRY(store_copy_stop(&s->cx, home, out_stop));
+    TRY(links->confirm_lead != NULL ? links->confirm_lead(links->arg, &s->cx) : ST_OK);
+    return call(b, &b->opened, OP_RELEASE);
 }
 
-/* A group becomes a member by a decision of home. After a failure the others resume with group_backup_end. */
+static Status stop_at_one_moment(GroupBackup *b, StoreCopy *home, Lsn *out_stop)
+{
+    TxnSystem *txns = b->session->engine->txns;
+    TRY(call(b, &b->opened, OP_RELEASE)); /* it changes nothing, but no commit is to wait for a group that has gone */
+    txn_hold_commits(txns);
+    const Status st = stop_all(b, home, out_stop);
+    txn_release_commits(txns);
+    return st;
+}
+
 Status group_backup_cut(GroupBackup *b, StoreCopy *home, Lsn *out_stop)
 {
     Session *s = b->session;
-    const bool pauses = !engine_follows(s->engine);
-    TRY(pauses ? decisions_pause(&s->cx, s->engine) : ST_OK);
-    const Status st = s->engine->links != NULL ? stop_all(b, home, out_stop) : store_copy_stop(&s->cx, home, out_stop);
-    if (pauses) {
-        decisions_resume(s->engine);
-    }
-    b->is_cut = st == ST_OK;
-    return st;
+    GroupId newcomer = 0;
+    TRY(b->opened.n > 0 ? stop_at_one_moment(b, home, out_stop) : store_copy_stop(&s->cx, home, out_stop));
+    TRY(find_new_member(b, &newcomer));
+    b->is_cut = true;
+    return newcomer == 0 ? ST_OK : members_changed(s); /* K2 */
 }

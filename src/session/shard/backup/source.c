@@ -3,13 +3,13 @@
  *
  *     OPEN --> PAGES --> PAGES_READ --STOP--> LOG --> SMALL_FILES
  *
- * All of it belongs to the participant. So when home's session or its conduit ends, the pause ends and the log is released.
+ * All of it belongs to the participant. So when home's session or its conduit ends, the commits and the log are released.
  */
 #include "session/shard/backup/backup_int.h"
-#include "session/shard/commit/commit.h"
 #include "storage/archive/backup_label.h"
 #include "storage/archive/side_file.h"
 #include "storage/seal/keyring.h"
+#include "txn/distributed.h"
 
 enum { TORN_PAGE_WAIT_US = 1000 };
 
@@ -19,7 +19,7 @@ typedef struct BackupSource {
     StoreCopy *copy;
     SourcePhase phase;
     BackupLabel label;
-    bool pauses;
+    bool holds_commits;
     bool is_in_segment;
     uint64_t data_read_bytes;
     unsigned n_small_files; /* that have been looked at */
@@ -32,11 +32,11 @@ static const char *const SMALL_FILES[] = {KEYRING_FILE,      "catalog.root", "ru
 
 /* ---- life ---- */
 
-static void resume(Session *s, BackupSource *b)
+static void release_commits(Session *s, BackupSource *b)
 {
-    if (b->pauses) {
-        decisions_resume(s->engine);
-        b->pauses = false;
+    if (b->holds_commits) {
+        txn_release_commits(s->engine->txns);
+        b->holds_commits = false;
     }
 }
 
@@ -44,7 +44,7 @@ void backup_session_ends(Session *s)
 {
     BackupSource *b = s->own->backup_source;
     if (b != NULL) {
-        resume(s, b);
+        release_commits(s, b);
         store_copy_close(b->copy);
         strbuf_done(&b->content);
         mem_free(&s->budget, b, sizeof *b);
@@ -166,16 +166,18 @@ static Status read_piece(Session *s, BackupSource *b, StrBuf *answer)
 
 /* ---- the cut ---- */
 
-static Status pause_commits(Session *s, BackupSource *b)
+static Status hold_commits(Session *s, BackupSource *b)
 {
-    TRY(b->pauses ? backup_malformed(&s->cx) : decisions_pause(&s->cx, s->engine));
-    b->pauses = true;
+    TRY(b->holds_commits ? backup_malformed(&s->cx) : ST_OK);
+    txn_hold_commits(s->engine->txns);
+    b->holds_commits = true;
     return ST_OK;
 }
 
+/* The answer proves that this engine still leads (call_needs_lead), so no other has commits that this log lacks. */
 static Status stop_log(Session *s, BackupSource *b)
 {
-    TRY(b->pauses && b->phase == PHASE_PAGES_READ ? ST_OK : backup_malformed(&s->cx));
+    TRY(b->holds_commits && b->phase == PHASE_PAGES_READ ? ST_OK : backup_malformed(&s->cx));
     b->label.stop_us = os_wall_us();
     TRY(store_copy_stop(&s->cx, b->copy, &b->label.stop));
     b->phase = PHASE_LOG;
@@ -199,9 +201,9 @@ static Status serve(Session *s, const uint8_t *request, StrBuf *answer)
     switch (request[0]) {
     case OP_NEXT: return next_file(s, b, answer);
     case OP_READ: return read_piece(s, b, answer);
-    case OP_PAUSE: return pause_commits(s, b);
+    case OP_HOLD: return hold_commits(s, b);
     case OP_STOP: return stop_log(s, b);
-    case OP_RESUME: resume(s, b); return ST_OK;
+    case OP_RELEASE: release_commits(s, b); return ST_OK;
     default: return backup_malformed(&s->cx);
     }
 }

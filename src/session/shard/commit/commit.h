@@ -13,13 +13,6 @@ void decisions_stop(Engine *e);
 void decisions_free(Engine *e);
 
 /*
- * Returns when this engine coordinates no commit and deletes no decision, and keeps it so until decisions_resume. While all groups
- * are paused, the ends of their logs are one consistent moment: what is in doubt there resolves alike everywhere. Pauses nest.
- */
-STATUS decisions_pause(Ctx *cx, Engine *e);
-void decisions_resume(Engine *e);
-
-/*
  * May `group` be retired, as far as this engine is concerned? The group's own answer decides: it has no decision left that a
  * participant may ask for, and makes no more unless it becomes ACTIVE again. It must be DRAINING or FORMING.
  */

@@ -73,11 +73,8 @@ typedef struct Decisions {
     _Atomic uint32_t interrupts; /* of both workers */
     const char *faults;          /* faults.c; NULL = none */
     Mutex mutex;                 /* RANK_LEAF: all below */
-    Cond changed;                /* n_active or n_pauses has fallen to 0 */
     uint64_t last_number;
-    U64Map running;    /* the numbers of the commits that sessions coordinate now */
-    uint32_t n_active; /* those, and a deletion of decisions */
-    uint32_t n_pauses;
+    U64Map running; /* the numbers of the commits that sessions coordinate now */
     bool is_sealed; /* unless the group is ACTIVE, it coordinates nothing */
     Worker resolver, detector;
     WaitNotice notices[GROUPS_MAX]; /* in home: the groups that have told of long waits */
@@ -93,12 +90,10 @@ typedef struct WorkerCtx {
 /* decisions.c */
 /* 57P03 for an engine that does not lead. */
 STATUS decisions_of(Session *s, Decisions **out_decisions);
-/* Around the commit that a session coordinates. Waits while decisions are paused. */
+/* Around the commit that a session coordinates. */
 STATUS decision_begin(Session *s, Decisions *d, DecisionKey *out_key);
 void decision_end(Decisions *d, DecisionKey key);
 bool decision_is_running(Decisions *d, DecisionKey key);
-STATUS deletion_begin(Ctx *cx, Decisions *d);
-void deletion_end(Decisions *d);
 STATUS group_state_of(Ctx *cx, CatView *v, GroupId group, GroupState *out_state); /* ACTIVE if it has no row */
 void worker_wake(Decisions *d, Worker *w);
 /* Returns when the worker has been woken since the last call; false: the engine stops. */

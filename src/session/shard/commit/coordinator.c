@@ -7,6 +7,7 @@
  * C1  No participant is told to commit before the decision is durable.
  * C3  Every participant has reached the shared timestamp before the decision is made.
  * C4  From the moment that a commit may have happened, the only error is 08007.
+ * C7  By their timestamps, the decision follows all that precedes a prepared part in its log, and the parts' commits follow the decision.
  */
 #include "base/guard.h"
 #include "base/planted.h"
@@ -90,13 +91,13 @@ typedef struct Commit {
 static Status take_mark(void *arg, GroupId group, Str answer)
 {
     Commit *c = arg;
-    TRY(words_expect(&c->s->cx, answer, 2, 0));
+    TRY(words_expect(&c->s->cx, answer, 3, 0));
     if (word_at(answer, 0) > c->row.shared.v) {
         c->row.shared.v = word_at(answer, 0);
         c->at_shared = group;
     }
     c->defines |= word_at(answer, 1) != 0;
-    return ST_OK;
+    return txn_raise_published(&c->s->cx, c->s->engine->txns, (Ts){word_at(answer, 2)}); /* C7 */
 }
 
 /* The coordinator marks first and the participants above it. So the last of them needs no raise, and often it is the only one. */
@@ -137,7 +138,8 @@ static void tell(Commit *c, uint64_t outcome, bool waits)
 {
     Session *s = c->s;
     const DecisionKey key = c->row.key;
-    const Str request = WORDS(COMMIT_PREPARED, key.coordinator, key.term, key.number, outcome);
+    const Str request =
+        WORDS(COMMIT_PREPARED, key.coordinator, key.term, key.number, outcome, txn_now(s->engine->txns).v);
     Error kept;
     err_copy(&kept, &s->error);
     if (!waits) {

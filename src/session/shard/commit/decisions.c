@@ -1,11 +1,11 @@
 /*
- * session/shard/commit/decisions.c: what an engine knows of the commits that it coordinates now, pausing them, and its two workers.
+ * session/shard/commit/decisions.c: what an engine knows of the commits that it coordinates now, and its two workers.
  *
  * C2  A number is in `running` from before the first participant hears of it until its decision is committed here or never will be.
  */
 #include "session/shard/commit/commit_int.h"
 
-enum { INTERRUPT_LOOK_US = 20000, WORKER_ARENA_BYTES = 16 * 1024 };
+enum { WORKER_ARENA_BYTES = 16 * 1024 };
 
 /* ---- the workers ---- */
 
@@ -72,7 +72,6 @@ Status decisions_start(Engine *e, Error *err)
     d->is_sealed = true; /* the engine before may have been */
     d->resolver.is_due = true;
     mutex_init(&d->mutex, RANK_LEAF);
-    cond_init(&d->changed);
     cond_init(&d->resolver.wake);
     cond_init(&d->detector.wake);
     u64map_init(&d->running, &e->budget);
@@ -109,11 +108,10 @@ void decisions_free(Engine *e)
     if (d == NULL) {
         return;
     }
-    ASSERT(d->n_active == 0 && d->resolver.thread == NULL && d->detector.thread == NULL);
+    ASSERT(d->running.count == 0 && d->resolver.thread == NULL && d->detector.thread == NULL);
     u64map_done(&d->running);
     cond_done(&d->detector.wake);
     cond_done(&d->resolver.wake);
-    cond_done(&d->changed);
     mutex_done(&d->mutex);
     mem_free(&e->budget, d, sizeof *d);
     e->decisions = NULL;
@@ -128,76 +126,6 @@ Status decisions_of(Session *s, Decisions **out_decisions)
 {
     *out_decisions = engine_follows(s->engine) ? NULL : s->engine->decisions;
     return *out_decisions != NULL ? ST_OK : does_not_lead(&s->cx);
-}
-
-/* ---- pauses ---- */
-
-/* Returns with the mutex held, unless it fails. */
-static Status lock_when_zero(Ctx *cx, Decisions *d, const uint32_t *count)
-{
-    for (mutex_lock(&d->mutex); *count > 0; mutex_lock(&d->mutex)) {
-        mutex_unlock(&d->mutex);
-        TRY(ctx_interrupted(cx));
-        ctx_wait_begin(cx, WAIT_DECISION);
-        mutex_lock(&d->mutex);
-        if (*count > 0) {
-            (void)cond_wait_for(&d->changed, &d->mutex, INTERRUPT_LOOK_US);
-        }
-        mutex_unlock(&d->mutex);
-        ctx_wait_end(cx);
-    }
-    return ST_OK;
-}
-
-static void lower_locked(Decisions *d, uint32_t *count)
-{
-    ASSERT(*count > 0);
-    if (--*count == 0) {
-        cond_broadcast(&d->changed);
-    }
-}
-
-Status decisions_pause(Ctx *cx, Engine *e)
-{
-    Decisions *d = engine_follows(e) ? NULL : e->decisions;
-    if (d == NULL) {
-        return e->links == NULL ? ST_OK : does_not_lead(cx);
-    }
-    mutex_lock(&d->mutex);
-    d->n_pauses++;
-    mutex_unlock(&d->mutex);
-    const Status st = lock_when_zero(cx, d, &d->n_active);
-    if (st == ST_OK) {
-        mutex_unlock(&d->mutex);
-    } else {
-        decisions_resume(e);
-    }
-    return st;
-}
-
-void decisions_resume(Engine *e)
-{
-    Decisions *d = e->decisions;
-    if (d != NULL) {
-        mutex_lock(&d->mutex);
-        lower_locked(d, &d->n_pauses);
-        mutex_unlock(&d->mutex);
-    }
-}
-
-Status deletion_begin(Ctx *cx, Decisions *d)
-{
-    TRY(lock_when_zero(cx, d, &d->n_pauses));
-    d->n_active++;
-    mutex_unlock(&d->mutex);
-    return ST_OK;
-}
-
-void deletion_end(Decisions *d)
-{
-    mutex_lock(&d->mutex);
-    lower_locked(d, &d->n_active);
-    mutex_unlock(&d->mutex);
 }
 
 /* ---- commits that run ---- */
@@ -233,10 +161,9 @@ static Status unseal(Session *s, Decisions *d)
 
 Status decision_begin(Session *s, Decisions *d, DecisionKey *out_key)
 {
-    TRY(lock_when_zero(&s->cx, d, &d->n_pauses));
+    mutex_lock(&d->mutex);
     const DecisionKey key = {d->here, d->term, ++d->last_number};
     const bool is_entered = u64map_put(&d->running, key.number, 0), is_sealed = d->is_sealed;
-    d->n_active += is_entered;
     mutex_unlock(&d->mutex);
     if (!is_entered) {
         return ctx_nomem(&s->cx, sizeof(struct U64Slot));
@@ -254,7 +181,6 @@ void decision_end(Decisions *d, DecisionKey key)
 {
     mutex_lock(&d->mutex);
     (void)u64map_remove(&d->running, key.number, NULL);
-    lower_locked(d, &d->n_active);
     mutex_unlock(&d->mutex);
     worker_wake(d, &d->resolver);
 }

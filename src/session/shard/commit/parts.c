@@ -52,7 +52,7 @@ Status commit_serve_prepare(Session *s, Str request, StrBuf *answer)
     TRY(st);
     worker_wake(d, &d->resolver);
     TRY(reach(s, mark));
-    return words_append(&s->cx, answer, WORDS(mark.v, marking.defines));
+    return words_append(&s->cx, answer, WORDS(mark.v, marking.defines, txn_now(s->engine->txns).v));
 }
 
 Status commit_serve_raise(Session *s, Str request, StrBuf *answer)
@@ -105,9 +105,10 @@ Status part_finish(Ctx *cx, Engine *e, Session *s, DecisionKey key, uint64_t out
 static Status commit_prepared(Session *s, const Decisions *d, Str request)
 {
     DecisionKey key;
-    TRY(words_expect(&s->cx, request, 5, 0));
+    TRY(words_expect(&s->cx, request, 6, 0));
     TRY(read_key(&s->cx, request, 1, &key));
     TRY(fault_at(&s->cx, d, "finish"));
+    TRY(txn_raise_published(&s->cx, s->engine->txns, (Ts){word_at(request, 5)})); /* C7 */
     TRY(part_finish(&s->cx, s->engine, s, key, word_at(request, 4)));
     return fault_at(&s->cx, d, "finished");
 }

@@ -43,6 +43,7 @@ static Status answer_outcomes(Ctx *cx, Answering *a)
     Lsn gate;
     TRY(words_expect(cx, a->request, 1, 2));
     TRY(engine_transact(cx, e, put_outcomes, a, &gate));
+    TRY(words_append(cx, a->answer, WORDS(txn_now(e->txns).v)));
     return a->is_final ? txn_fence(cx, e->txns) : ST_OK;
 }
 
@@ -58,7 +59,9 @@ static Status answer_unfinished(Ctx *cx, const Answering *a)
                                                        : ST_OK;
     }
     VEC_DONE(&parts);
-    return st == ST_OK ? txn_fence(cx, e->txns) : st;
+    TRY(st);
+    TRY(words_append(cx, a->answer, WORDS(txn_now(e->txns).v)));
+    return txn_fence(cx, e->txns);
 }
 
 typedef struct StateQuestion {
@@ -121,6 +124,16 @@ static Status ask(Resolver *r, GroupId group, Str request)
     return remote_ask(&r->w.cx, r->engine, group, 0, CALL_RESOLVE, request, ASK_TIMEOUT_US, &r->answer);
 }
 
+/* For an answer that ends with the other group's txn_now, which is taken off. What is committed because of it comes later (C7). */
+static Status ask_in_order(Resolver *r, GroupId group, Str request)
+{
+    TRY(ask(r, group, request));
+    const Str answer = strbuf_str(&r->answer);
+    TRY(words_expect(&r->w.cx, answer, 1, 1));
+    r->answer.len -= WORD_BYTES;
+    return txn_raise_published(&r->w.cx, r->engine->txns, (Ts){word_at(answer, word_count(answer) - 1)});
+}
+
 /* After `group` has failed to answer. If so that error is cleared, and otherwise it is kept. */
 static bool is_retired(Resolver *r, GroupId group)
 {
@@ -165,7 +178,7 @@ static Status resolve_with(Resolver *r, GroupId coordinator, const Parts *parts)
         TRY(p->key.coordinator == coordinator ? words_append(cx, &r->request, WORDS(p->key.term, p->key.number))
                                               : ST_OK);
     }
-    const Status asked = ask(r, coordinator, strbuf_str(&r->request));
+    const Status asked = ask_in_order(r, coordinator, strbuf_str(&r->request));
     if (asked != ST_OK && !is_retired(r, coordinator)) {
         return asked;
     }
@@ -264,7 +277,7 @@ static uint64_t hash_of(uint64_t term, uint64_t number)
 /* Strikes the group from the rows of which it has no part. They were committed, and so prepared, before it is asked. */
 static Status strike(Resolver *r, Forgetting *f, GroupId group)
 {
-    const Status asked = ask(r, group, WORDS(RESOLVE_UNFINISHED, r->decisions->here));
+    const Status asked = ask_in_order(r, group, WORDS(RESOLVE_UNFINISHED, r->decisions->here));
     if (asked != ST_OK && !is_retired(r, group)) {
         return asked;
     }
@@ -313,10 +326,7 @@ static Status forget_some(Resolver *r, Forgetting *f)
     }
     strike_all(r, f);
     TRY(fault_at(cx, r->decisions, "forget"));
-    TRY(deletion_begin(cx, r->decisions));
-    const Status st = engine_transact(cx, r->engine, delete_rows, f, &gate);
-    deletion_end(r->decisions);
-    return st;
+    return engine_transact(cx, r->engine, delete_rows, f, &gate);
 }
 
 /* Returns whether decisions may be left. */
