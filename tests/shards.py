@@ -1,7 +1,9 @@
 """A single server with several groups (debug_groups), for tests in which Raft is not the subject."""
+import contextlib
 import os
 import re
 
+from cluster import Cluster
 from server import Server
 
 
@@ -28,3 +30,17 @@ class Shards(Server):
             new_name = f"{group}.down" if group in down else str(group)
             os.rename(os.path.join(folder, name), os.path.join(folder, new_name))
         return self.start()
+
+
+@contextlib.contextmanager
+def three_groups(program, *options, nodes=False):
+    """The server that coordinates three groups: in its own process, or on real nodes."""
+    if not nodes:
+        with Shards(program, *options) as server:
+            yield server
+        return
+    with Cluster(program, "--set", "buffer_pool_size=32MB", "--set", "cluster_election_timeout=20s", *options) as cluster:
+        cluster.leader().rows("CREATE TABLE founds_groups (k int) WITH (distributed_by = 'k')")
+        cluster.settle()
+        assert cluster.leader().rows("SELECT count(DISTINCT group_id) FROM rustdb_shards") == [("3",)]
+        yield cluster.leader()

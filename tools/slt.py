@@ -82,12 +82,14 @@ def show(value, kind):
 class Waiting:
     """Work on a connection that waits for a lock of another one. Made once it does, or once the work has ended without."""
 
-    def __init__(self, connection, watcher, work):
+    QUESTION = "SELECT cardinality(pg_blocking_pids({})) > 0"
+
+    def __init__(self, connection, watcher, work, question=QUESTION):
         self.value, self.error, self.has_waited = None, None, False
         self.thread = threading.Thread(target=self.run, args=(work,), daemon=True)
         self.thread.start()
         while self.thread.is_alive() and not self.has_waited:
-            answer = watcher.query(f"SELECT cardinality(pg_blocking_pids({connection.pid})) > 0")
+            answer = watcher.query(question.format(connection.pid))
             self.has_waited = answer[0].rows[0][0] == b"t"
             self.thread.join(0.01)
 
@@ -105,6 +107,8 @@ class Waiting:
 
 
 class Runner:
+    IS_WAITING = Waiting.QUESTION
+
     def __init__(self, options):
         self.options = options
         self.passed = self.failed = self.skipped = self.queries = 0
@@ -193,7 +197,7 @@ class Runner:
         self.end_waiting(path, connection)
         c = self.connection(connection)
         if waits:
-            waiting = Waiting(c, self.watcher, lambda: self.execute(lines, c))
+            waiting = Waiting(c, self.watcher, lambda: self.execute(lines, c), self.IS_WAITING)
             self.waiting[connection] = record.line, waiting
             if not waiting.has_waited:
                 self.fail(path, record.line, "did not wait for a lock")

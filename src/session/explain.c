@@ -278,7 +278,8 @@ static Status show_plan(Session *s, Portal *p, const Options *o, double planning
     if (st == ST_OK) {
         PhysicalPlan shown;
         memcpy(&shown, p->plan->physical, sizeof shown);
-        shown.root = o->fills ? shown.root->left : shown.root;
+        /* Where the groups fill the table themselves, the INSERT is a part of their fragment. */
+        shown.root = o->fills && shown.root->kind != PHYSICAL_REMOTE ? shown.root->left : shown.root;
         st = plan_explain(&s->cx, &shown, &show, &sb);
     }
     if (st == ST_OK) {

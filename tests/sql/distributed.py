@@ -1,18 +1,28 @@
 """The runner of the hostile configuration `distributed`, in which tables are spread over three groups.
 
-The files were written for one server. So a file ends at the first thing that a distributed table refuses, rows
-without ORDER BY may come in any order, and records that show how rows are stored or found are not judged.
+The files were written for one server. Three things may differ, and nothing else:
+
+- Rows without ORDER BY may come in any order, and EXPLAIN may say anything.
+- When a distributed table refuses a record (0A000), the tables concerned become home tables and the record runs again.
+  Within a transaction block that cannot be done, so the file ends there and is shown as skipped.
+- The records that distributed.tsv lists may differ, each in the way that it names.
 """
 import argparse
+import contextlib
+import pathlib
 import re
 
 import slt
 from pgwire import Connection, PgError, Result
 
-REFUSAL = re.compile(r"distribut|reference table|\bshards?\b|\bgroup \d|(another|other|several) groups?", re.I)
-PHYSICAL = re.compile(r"\b(explain|ctid|xmin|xmax|cmin|cmax|relpages|relallvisible|reloptions"
-                      r"|pg_\w+_size|pg_statio_\w+|pg_locks)\b", re.IGNORECASE)
+REFUSAL = re.compile(r"distribut|reference table|\bshards?\b|\bgroup \d|(another|other|several|their) groups?", re.I)
+EXPLAIN = re.compile(r"\s*explain\b", re.IGNORECASE)
 PARENTHESES = re.compile(r"\([^()]*\)")
+OTHER_VALUES = re.compile(r"value \d+ of \d+: |expected \d+ (values|rows)|expected an error, got none")
+EXCUSED = pathlib.Path(__file__).with_suffix(".tsv")
+DISTRIBUTED = "SELECT DISTINCT oid, relname FROM rustdb_shards JOIN pg_class ON oid = table_name"
+LEFT_ROLES = "SELECT oid::regrole FROM pg_roles WHERE oid >= 16384"
+PATIENCE_SECONDS = 120
 
 
 class Refused(Exception):
@@ -20,7 +30,7 @@ class Refused(Exception):
 
 
 class Watched:
-    """A connection whose refusals end the file, unless the record expects one."""
+    """A connection that raises Refused, unless the record expects a refusal."""
 
     def __init__(self, connection: Connection, expects_refusal: bool) -> None:
         self.connection, self.expects_refusal = connection, expects_refusal
@@ -47,22 +57,64 @@ def sorted_rows(values: list[str], width: int) -> list[str]:
     return [value for row in sorted(values[i:i + width] for i in range(0, len(values), width)) for value in row]
 
 
+def excuses(path: str) -> list[tuple[str, list[str]]]:
+    """For the file: a part of a statement, and how its outcome may differ."""
+    rows = [line.split("\t") for line in EXCUSED.read_text(encoding="utf-8").splitlines() if not line.startswith("#")]
+    return [(text, how.split()) for name, text, how, _ in rows if path.endswith(f"/{name}.slt")]
+
+
 class DistributedRunner(slt.Runner):
+    # pg_blocking_pids does not see a wait in another group.
+    IS_WAITING = """SELECT cardinality(pg_blocking_pids(pid)) > 0
+        OR wait_event = 'RemoteGroup' AND clock_timestamp() - query_start > '1s' FROM pg_stat_activity WHERE pid = {}"""
+
     def __init__(self, options: argparse.Namespace) -> None:
         super().__init__(options)
         self.refusal = ""
+        self.excused: list[tuple[str, list[str]]] = []
+
+    def connect(self, database: str) -> Connection:
+        o = self.options
+        return Connection(host=o.host, port=o.port, user=o.user, database=database, timeout=PATIENCE_SECONDS)
+
+    def run_file(self, path: str, known: set[int]) -> bool:
+        self.excused = excuses(path)
+        ok = bool(super().run_file(path, known))
+        with contextlib.closing(self.connect(self.options.database)) as admin:
+            for role, in admin.query(LEFT_ROLES)[0].rows:  # by a file that has ended early
+                admin.query(f"DROP ROLE {role.decode()}")
+        return ok
 
     def run_record(self, path: str, record: slt.Record, known: set[int]) -> bool:
-        try:
-            return bool(super().run_record(path, record, known))
-        except Refused as e:
-            self.refusal = f"line {record.line}: {e}"
-            self.waiting.clear()  # they end with their connections
+        while True:
+            try:
+                return bool(super().run_record(path, record, known))
+            except Refused as e:
+                if not self.bring_home(str(e), " ".join(record.lines)):
+                    self.refusal = f"line {record.line}: {e}"
+                    self.waiting.clear()  # they end with their connections
+                    return False
+
+    def bring_home(self, message: str, sql: str) -> bool:
+        """Undistributes a table that the message names, or else the record, or else any. False: there is none."""
+        if self.waiting or any(c.status != "I" for c in self.connections.values()):
             return False
+        with contextlib.closing(self.connect(self.database)) as admin:
+            tables = [(int(oid), name.decode()) for oid, name in admin.query(DISTRIBUTED)[0].rows]
+            tables.sort(key=lambda t: (f'"{t[1]}"' not in message, not re.search(rf"\b{re.escape(t[1])}\b", sql), -t[0]))
+            for oid, _ in tables[:1]:
+                admin.query(f"SELECT rustdb_undistribute({oid}::regclass)")
+        return bool(tables)
 
     def execute(self, lines: list[str], connection: Connection) -> str | None:
+        sql = " ".join(lines[1:]).split(" ----")[0]
+        allowed = [word for text, how in self.excused if text in sql for word in how]
+        if "unrun" in allowed:
+            return None
         problem: str | None = super().execute(lines, Watched(connection, lines[0].split()[2:3] == ["0A000"]))
-        return None if PHYSICAL.search(" ".join(lines[1:])) else problem
+        if problem and OTHER_VALUES.match(problem):
+            return None if "values" in allowed or EXPLAIN.match(sql) else problem
+        return None if problem and any(f"ERROR {state}:" in problem for state in allowed) else problem
 
     def query(self, words: list[str], sql: str, expected: list[str], connection: Watched) -> str | None:
         is_hash = len(expected) == 1 and " values hashing to " in expected[0]

@@ -1,12 +1,14 @@
 #!/usr/bin/python3
-"""Queries over tables that are spread over three groups, compared with plain copies.
+"""Statements over tables that are spread over three groups, compared with plain copies.
 
-    tests/sql/random_shards.py PROGRAM [--seed 1] [--rounds 4] [--queries 100] [--tpch TPCH_DATA]
+    tests/sql/random_shards.py PROGRAM [--seed 1] [--rounds 4] [--queries 100] [--nodes] [--tpch TPCH_DATA]
 
-Each round places the tables of random_joins.py at random. With --tpch, the program that `ninja bench/tpch_data` makes,
-TPC-H's queries are compared too.
+Each round places five tables at random. One round in four has the joins of random_joins.py, the others the queries,
+prepared statements and changes of random_cuts.py. With --tpch, the program that `ninja bench/tpch_data` makes, TPC-H's
+queries are compared too. --nodes starts three real nodes in place of one process.
 """
 import argparse
+import collections
 import pathlib
 import random
 import subprocess
@@ -16,27 +18,64 @@ import tempfile
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path += [str(ROOT / "tests"), str(ROOT / "tools"), str(ROOT / "bench")]
 import tpch  # noqa: E402
+from random_cuts import Cuts  # noqa: E402
 from random_joins import Joins  # noqa: E402
 from shard_copies import Copies, answer  # noqa: E402
-from shards import Shards  # noqa: E402
+from shards import three_groups  # noqa: E402
 
-KEYS = ["a", "a", "a", "a", "b", ("a", 8), "c", "reference", "reference", None]
+KEYS = ["a", "a", "a", "a", "a", "b", ("a", 8), "c", "reference", "reference", None]
 TPCH_KEYS = {"orders": "o_orderkey", "lineitem": "l_orderkey", "customer": "c_custkey", "part": "p_partkey"}
+TOO_SLOW = "57014"
+counts = collections.Counter()
 
 
-def compare_joins(server, seed, n_queries):
-    joins = Joins(random.Random(seed))
-    placements = {f"t{i}": key for i in range(5) if (key := joins.rng.choice(KEYS))}
-    db = Copies(server, "; ".join(joins.tables()), placements, name=str(seed))
+def difference(db, sql, may_be_refused):
+    """Only a statement that changes or locks rows may answer 0A000."""
+    wanted = answer(db.plain, f"BEGIN; {sql}")
+    db.plain.query("ROLLBACK")
+    if wanted[0] == TOO_SLOW:
+        counts["too slow"] += 1
+        return None
+    got = answer(db.spread, f"BEGIN; {sql}")
+    db.spread.query("ROLLBACK")
+    is_refused = may_be_refused and got[0] == "0A000"
+    counts["refused" if is_refused else "errors" if len(wanted) == 2 else "answers"] += 1
+    if got == wanted or is_refused or len(wanted) == 2 and got[0] == wanted[0]:
+        return None
+    return f"{sql}\n  one group: {str(wanted)[:300]}\n  spread:    {str(got)[:300]}"
+
+
+def statements(maker):
+    """The next statements to compare, and whether they may be refused."""
+    rng, kind = maker.rng, maker.rng.random()
+    if kind < .1:
+        return [maker.locking_query()], True
+    if kind < .75 or not isinstance(maker, Cuts):
+        return [maker.query()], False
+    if kind < .92:
+        sql, table = maker.change()
+        return [sql, f"{sql}; TABLE {table}"], True
+    maker.parameters = 2
+    prepare = f"DEALLOCATE ALL; SET LOCAL plan_cache_mode = force_generic_plan; PREPARE p (int, int) AS {maker.query()}"
+    maker.parameters = 0
+    calls = [f"EXECUTE p ({rng.randrange(6)}, {rng.choice(['NULL', *range(6)])})" for _ in range(3)]
+    return [f"{prepare}; {calls[0]}", f"{prepare}; {'; '.join(calls)}"], False
+
+
+def compare_round(server, seed, n_queries):
+    maker = (Cuts if seed % 4 else Joins)(random.Random(seed))
+    placements = {f"t{i}": key for i in range(5) if (key := maker.rng.choice(KEYS))}
+    db = Copies(server, "; ".join(maker.tables()), placements, name=str(seed))
     db.spread.query("ANALYZE t0, t1, t2")
     db.plain.query("SET statement_timeout = '1s'")
     for _ in range(n_queries):
-        locks = joins.rng.random() < .2
-        sql = joins.locking_query() if locks else joins.query()
-        wanted = answer(db.plain, sql)
-        got = wanted if wanted[0] == "57014" else answer(db.spread, sql)
-        if got != wanted and not (locks and got[0] == "0A000"):
-            yield f"seed {seed}, {placements}\n{sql}\n  one group: {str(wanted)[:300]}\n  spread:    {str(got)[:300]}"
+        texts, may_be_refused = statements(maker)
+        for sql in texts:
+            if found := difference(db, sql, may_be_refused):
+                yield f"seed {seed}, {placements}\n{found}"
+                break
+    db.plain.close()
+    db.spread.close()
 
 
 def compare_tpch(server, generator):
@@ -63,16 +102,21 @@ def main():
     parser.add_argument("--seed", type=int, default=1)
     parser.add_argument("--rounds", type=int, default=4)
     parser.add_argument("--queries", type=int, default=100)
+    parser.add_argument("--nodes", action="store_true")
     parser.add_argument("--tpch")
     options = parser.parse_args()
     wrong = 0
-    with Shards(options.program) as server:
-        runs = [compare_joins(server, options.seed + i, options.queries) for i in range(options.rounds)]
-        for run in runs + ([compare_tpch(server, options.tpch)] if options.tpch else []):
-            for difference in filter(None, run):
-                wrong += 1
-                print(difference, flush=True)
-    print(f"{wrong} queries differ")
+    with three_groups(options.program, nodes=options.nodes) as server:
+        runs = [compare_round(server, options.seed + i, options.queries) for i in range(options.rounds)]
+        try:
+            for run in runs + ([compare_tpch(server, options.tpch)] if options.tpch else []):
+                for found in filter(None, run):
+                    wrong += 1
+                    print(found, flush=True)
+        except ConnectionError:
+            print(server.log()[-3000:])
+            raise
+    print(f"{wrong} statements differ; {dict(counts)}")
     return wrong > 0
 
 

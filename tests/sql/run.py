@@ -88,7 +88,13 @@ def run_here(runner, path):
 def run_distributed(server, stride, path):
     """What a file that has passed says is why it ended early."""
     runner = DistributedRunner(options_for(server, stride))
-    ok, said = run_here(runner, path)
+    try:
+        ok, said = run_here(runner, path)
+    except OSError:
+        server.kill()
+        said = "\n".join(["the server has ended, or does not answer:", *server.log().splitlines()[-12:]])
+        server.start()
+        return False, said
     return ok, f"{SKIP}{runner.refusal}" if ok and runner.refusal else said
 
 

@@ -3,6 +3,7 @@
     tests/wire/test_shard_queries.py PROGRAM
 """
 import concurrent.futures
+import itertools
 import json
 import pathlib
 import re
@@ -81,7 +82,14 @@ def keys_pin_statements_to_groups():
     SELECT * FROM a, c WHERE a.k = 4 AND c.k = 9 => choice: a c
     SELECT * FROM n WHERE k IS NULL => all: n
     SELECT * FROM a WHERE k = 7.0 => all: a
-    SELECT * FROM r, h WHERE r.id = h.id =>""")
+    SELECT * FROM r, h WHERE r.id = h.id =>
+    SELECT (SELECT count(*) FROM b WHERE h.v <> 1 AND b.k = 10 / (h.v - 1)) FROM h WHERE id = 2 => all: b / group""")
+
+
+def two_pins_may_name_different_groups():
+    for i, j in itertools.permutations(range(1, 12, 2), 2):
+        sql = f"SELECT count(*), (SELECT count(*) FROM b WHERE k = {i}) FROM a JOIN n USING (k) WHERE a.k = {j} AND n.k = {i}"
+        assert db.difference(sql) is None, db.difference(sql)
 
 
 def a_cached_plan_finds_its_groups_each_time():
@@ -119,6 +127,7 @@ def joins_run_in_the_groups_where_that_is_sound():
     SELECT * FROM a JOIN (SELECT id FROM r ORDER BY id LIMIT 2) l ON l.id = a.r => all: a input
     SELECT * FROM a, LATERAL (SELECT v FROM b WHERE b.k = a.k ORDER BY j DESC LIMIT 1) l => all: a b / limit
     SELECT * FROM a, generate_series(1, a.g) u WHERE a.r = 2 => all: a
+    SELECT * FROM a, LATERAL (WITH w AS MATERIALIZED (SELECT a.t) SELECT * FROM w) l => all: a
     WITH RECURSIVE w (k) AS (SELECT 1 UNION SELECT c.a FROM w JOIN c USING (k)) SELECT * FROM w => all: c""")
     db.both("CREATE TEMP TABLE tmp AS SELECT id, v FROM h; ANALYZE tmp")
     db.both("CREATE TYPE pg_temp.mood AS ENUM ('row 1', 'row 2')")
@@ -154,6 +163,13 @@ def groups_aggregate_wholly_or_in_part():
     SELECT r, count(DISTINCT g), sum(DISTINCT g) FILTER (WHERE k > 50), count(DISTINCT k), sum(x) FROM a
         GROUP BY r HAVING count(*) > 1 => all: a / group
     SELECT array_agg(DISTINCT t ORDER BY t), count(DISTINCT 6 / r) FILTER (WHERE r > 0) FROM a => all: a / group
+    SELECT count(DISTINCT k), sum(v) FROM b => all: b / group
+    SELECT count(DISTINCT k), count(DISTINCT v) FROM b => all: b / group
+    SELECT j, count(DISTINCT k), avg(DISTINCT k) FROM b GROUP BY ROLLUP (j) => all: b / group
+    SELECT count(DISTINCT 1), count(*) FROM b WHERE v > 99 => all: b / group
+    SELECT n FROM (SELECT sum(1 / r), count(*) AS n FROM a) u => all: a / group
+    SELECT count(*) FROM (SELECT sum(1 / r) FROM a) u => all: a / group
+    SELECT sum(k) FROM (SELECT k, 1 / r FROM a UNION ALL SELECT id, v FROM h) u => all: a
     SELECT g, r, GROUPING(g, r), count(*), avg(x) FROM a GROUP BY CUBE (g, r) => all: a / group
     SELECT k, array_agg(v ORDER BY j), stddev(v) FROM b GROUP BY k HAVING sum(v) > 9 => all: b / group
     SELECT k, count(*) FROM n GROUP BY k => all: n / group
@@ -195,14 +211,17 @@ def functions_of_the_session_stay_in_the_coordinator():
 
 def policies_come_first_and_can_pin():
     db.spread.query("CREATE ROLE tenant; GRANT USAGE ON SCHEMA plain, spread TO tenant")
-    db.both("""GRANT SELECT ON b TO tenant; ALTER TABLE b ENABLE ROW LEVEL SECURITY;
+    db.both("""GRANT ALL ON a, b, c, h TO tenant; ALTER TABLE b ENABLE ROW LEVEL SECURITY;
         CREATE POLICY own ON b USING (k = current_setting('app.tenant')::int); SET app.tenant = 5; SET ROLE tenant""")
     check("SELECT sum(x.v / (x.k - 7)) FROM b x JOIN b y USING (j) => one: b / group")
+    check("INSERT INTO b VALUES (5, 1, 0) ON CONFLICT (k, j) DO UPDATE SET v = 9 RETURNING * =>", changes=True)
     db.both("RESET ROLE; ALTER TABLE b DISABLE ROW LEVEL SECURITY")
 
 
 def changes_run_in_the_groups():
+    db.both("CREATE VIEW flagged AS SELECT k, g, k IN (SELECT k FROM n) AS f FROM a")
     check("""
+    UPDATE flagged SET g = 0 WHERE f AND f <> (g > 3) => all: a input n / change; all: n
     UPDATE a SET x = x + 1, k = k WHERE k = 7 RETURNING * => one: a / change
     UPDATE a SET t = r.name FROM r, b WHERE r.id = a.r AND b.k = a.k AND b.j = 2 RETURNING a.k, b.v =>
         all: a b r / change
@@ -237,6 +256,7 @@ def what_cannot_be_right_is_refused():
                 "DECLARE cur CURSOR FOR SELECT * FROM a FOR UPDATE; FETCH cur; DELETE FROM a WHERE CURRENT OF cur",
                 "SELECT * FROM a JOIN h ON h.id = a.k FOR UPDATE",
                 "SELECT * FROM a JOIN c ON c.a = a.k FOR UPDATE",
+                "SELECT * FROM a, LATERAL (WITH w AS MATERIALIZED (SELECT a.t) TABLE w) l FOR UPDATE OF a",
                 "MERGE INTO a USING h ON a.g = h.id WHEN NOT MATCHED THEN INSERT (k) VALUES (h.id)"]:
         assert answer(db.spread, f"BEGIN; {sql}")[0] == "0A000", sql
         db.spread.query("ROLLBACK")
@@ -289,13 +309,16 @@ def explain_shows_groups_in_all_formats():
     assert "Remote" in rows(db.spread, f"EXPLAIN (FORMAT YAML) {sql}")[0][0]
     tree = xml.etree.ElementTree.fromstring(rows(db.spread, f"EXPLAIN (FORMAT XML) {sql}")[0][0])
     assert [node.text for node in tree.iter() if node.tag.endswith("Groups")] == ["1, 2, 3"]
+    copied = "EXPLAIN ANALYZE CREATE TABLE copied WITH (distributed_by = 'k') AS TABLE a"
+    assert "Insert on copied" in str(rows(db.spread, copied)) and rows(db.spread, "SELECT count(*) FROM copied") == [("300",)]
     assert json.dumps(db.plan("SELECT * FROM a WHERE k = 7")).count('"Groups": "the group of k = 7"') == 1
 
 
 with Shards(sys.argv[1]) as server:
     db = Copies(server, SCHEMA, PLACEMENTS)
     db.spread.query("ANALYZE a, b, n, c, s, r, h, big")
-    tap.run(keys_pin_statements_to_groups, a_cached_plan_finds_its_groups_each_time,
+    tap.run(keys_pin_statements_to_groups, two_pins_may_name_different_groups,
+            a_cached_plan_finds_its_groups_each_time,
             joins_run_in_the_groups_where_that_is_sound, subqueries_run_beside_their_rows_or_once,
             groups_aggregate_wholly_or_in_part, groups_sort_and_limit, functions_of_the_session_stay_in_the_coordinator,
             policies_come_first_and_can_pin, changes_run_in_the_groups, what_cannot_be_right_is_refused,

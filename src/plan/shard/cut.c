@@ -232,7 +232,7 @@ static Status set_spread(Cutter *c, const Logical *l, const Part sides[2], const
         if (s->site == SITE_ANY || (meet && spread_is_single(s))) {
             *out = (Spread){.site = s->site, .group = s->group, .relation = s->relation, .pins = s->pins};
         }
-        return ST_OK;
+        return out->site == SITE_SHARDS ? spread_undivide(c, out) : ST_OK;
     }
     if (!spread_same_shards(a, b)) {
         return ST_OK;
@@ -249,15 +249,20 @@ static Status set_spread(Cutter *c, const Logical *l, const Part sides[2], const
     return ST_OK;
 }
 
-/* Duplicates within a group need not travel. */
-static Status gather_side(Cutter *c, const Logical *l, Part *io)
+/* Duplicates within a group need not travel. Below a project, neither need the columns of UNION ALL that nobody reads. */
+static Status gather_side(Cutter *c, const Logical *l, const LogicalExprs *columns, Part *io)
 {
     const LogicalSetKind kind = l->u.set_operation.kind;
     const bool drops = kind == LOGICAL_UNION || kind == LOGICAL_INTERSECT || kind == LOGICAL_EXCEPT;
     if (drops && part_is_remote(io) && io->tree->columns.n == l->columns.n && l->columns.n > 0) {
         TRY(tree_node(c, LOGICAL_DISTINCT, io->tree, NULL, &io->tree));
     }
-    return part_gather(c, io);
+    Exprs all = {0};
+    for (uint32_t i = 0; i < columns->n; i++) {
+        TRY(ADD(c, &all, columns->v[i]));
+    }
+    TRY(part_gather(c, io));
+    return kind == LOGICAL_UNION_ALL && io->tree->kind != LOGICAL_PROJECT ? tree_project(c, &all, &io->tree) : ST_OK;
 }
 
 static Status cut_set_operation(Cutter *c, const Logical *l, const Exprs *conds, Part *out)
@@ -277,7 +282,7 @@ static Status cut_set_operation(Cutter *c, const Logical *l, const Exprs *conds,
     *out = (Part){.is_unsettled = sides[0].is_unsettled || sides[1].is_unsettled};
     TRY(set_spread(c, l, sides, columns, &out->spread));
     for (uint32_t i = 0; i < 2 && out->spread.site == SITE_COORDINATOR; i++) {
-        TRY(gather_side(c, l, &sides[i]));
+        TRY(gather_side(c, l, &columns[i], &sides[i]));
     }
     TRY(tree_over(c, l, sides[0].tree, sides[1].tree, &out->tree));
     return part_apply(c, out, &above);

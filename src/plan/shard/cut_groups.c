@@ -13,7 +13,6 @@ typedef struct Half {
 
 typedef struct Halves {
     Cutter *c;
-    const Spread *spread;
     Half lower, upper;
 } Halves;
 
@@ -39,22 +38,35 @@ static Combination combination_of(const Expr *call)
     return COMBINE_NONE;
 }
 
-/* Equal keys are in one group, so no value is counted twice. */
-static bool is_combined(const Spread *s, const Expr *call)
+static bool is_combined(const Expr *call, bool combines_distinct)
 {
-    const ExprAggregate *a = call->u.aggregate;
-    return combination_of(call) != COMBINE_NONE && (!a->distinct || spread_key(s, call->args[0]) != NULL);
+    return combination_of(call) != COMBINE_NONE && (!call->u.aggregate->distinct || combines_distinct);
+}
+
+/*
+ * Equal keys are in one group, so DISTINCT of a key can be done there. But a group must then give one row for each row of the result: grouping sets
+ * and the further keys of other aggregates would let one value count in several.
+ */
+static bool can_combine_distinct(const Spread *s, const LogicalAggregate *a)
+{
+    bool can = a->grouping_sets == NULL;
+    for (uint32_t i = 0; i < a->aggregates.n && can; i++) {
+        const Expr *call = a->aggregates.v[i];
+        can = is_combined(call, call->u.aggregate->distinct && spread_key(s, call->args[0]) != NULL);
+    }
+    return can;
 }
 
 static bool can_halve(const Spread *s, const LogicalAggregate *a)
 {
+    const bool combines_distinct = can_combine_distinct(s, a);
     for (uint32_t i = 0; i < a->aggregates.n; i++) {
         const Expr *call = a->aggregates.v[i];
         bool by_keys = call->u.aggregate->distinct && call->u.aggregate->ndirect == 0;
         for (uint32_t k = 0; k < call->nargs; k++) {
             by_keys &= expr_is_const(call->args[k]) || type_is_hashable(call->args[k]->type.oid);
         }
-        if (!by_keys && !is_combined(s, call)) {
+        if (!by_keys && !is_combined(call, combines_distinct)) {
             return false;
         }
     }
@@ -197,6 +209,11 @@ static Status regroup(Halves *h, const Expr *call, const Expr **out)
         TRY(expr_is_const(arg) ? ST_OK : add_column(c, arg, &h->lower.keys, &h->lower.key_columns, &arg));
         TRY(ADD(c, &args, arg));
     }
+    if (h->lower.keys.n == 0) { /* without a key, a group that has no rows would give one */
+        const Expr *any;
+        TRY(expr_const_bool(&c->p.b, true, &any));
+        TRY(add_column(c, any, &h->lower.keys, &h->lower.key_columns, &any));
+    }
     TRY(expr_with_args(&c->p.b, call, args.v, out));
     return add_call(c, &h->upper, *out, out);
 }
@@ -229,7 +246,8 @@ static Status stand_in(Cutter *c, const LogicalColumn *of, Columns *to, const Ex
 static Status halve(Cutter *c, const Logical *l, Part *io)
 {
     const LogicalAggregate *a = &l->u.aggregate;
-    Halves h = {.c = c, .spread = &io->spread};
+    const bool combines_distinct = can_combine_distinct(&io->spread, a);
+    Halves h = {.c = c};
     Exprs results = {0};
     Columns groupings = {0};
     for (uint32_t i = 0; i < l->columns.n; i++) {
@@ -240,7 +258,7 @@ static Status halve(Cutter *c, const Logical *l, Part *io)
             TRY(stand_in(c, &l->columns.v[i], &h.upper.key_columns, &e));
         } else if (i < a->keys.n + a->aggregates.n) {
             const Expr *call = a->aggregates.v[i - a->keys.n];
-            TRY(is_combined(h.spread, call) ? combine(&h, call, &e) : regroup(&h, call, &e));
+            TRY(is_combined(call, combines_distinct) ? combine(&h, call, &e) : regroup(&h, call, &e));
         } else {
             TRY(stand_in(c, &l->columns.v[i], &groupings, &e));
         }
@@ -288,9 +306,7 @@ static Status put_aggregate(Cutter *c, const Logical *l, Part *io)
     }
     TRY(part_put(c, l, io));
     io->is_unsettled |= s->site == SITE_ANY && depends_on_order(a);
-    if (part_is_remote(io) && !is_keyed) {
-        spread_undivide(s);
-    }
+    TRY(part_is_remote(io) && !is_keyed ? spread_undivide(c, s) : ST_OK);
     return spread_rename(c, s, is_keyed ? &a->keys : &(LogicalExprs){0}, &l->columns);
 }
 

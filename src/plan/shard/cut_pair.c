@@ -72,11 +72,8 @@ static Status with_copies(Cutter *c, const Part *remote, const Part *everywhere,
         return ST_OK;
     }
     *out_can = spread_is_single(out);
-    if (*out_can) {
-        out->keys = NULL;
-        spread_undivide(out);
-    }
-    return ST_OK;
+    out->keys = NULL;
+    return *out_can ? spread_undivide(c, out) : ST_OK;
 }
 
 /* `kind` is INNER, LEFT or FULL. */

@@ -49,7 +49,7 @@ typedef struct Sent {
     bool has_cte;
 } Sent;
 
-/* Where the rows of a subtree are. The lists are immutable. S1: SITE_SHARDS is divided or has a pin. */
+/* Where the rows of a subtree are. The lists are immutable. S1: SITE_SHARDS is divided, or has exactly one pin. */
 typedef struct Spread {
     Site site;
     GroupId group;               /* SITE_GROUP */
@@ -82,9 +82,10 @@ typedef struct Anchor {
 } Anchor;
 
 typedef struct CteFacts {
-    bool is_at_top; /* and finished: a WITH query that the cutter adds may read it */
+    bool is_at_top; /* finished, and free of outer columns: a WITH query that the cutter adds may read it */
     double rows;    /* 0: not known */
     uint32_t stamp;
+    uint32_t fragment; /* Making.serial of the last fragment that has it */
 } CteFacts;
 
 typedef struct PinnedCall {
@@ -223,7 +224,7 @@ STATUS spread_add_pin(Cutter *c, Spread *s, const Expr *value);
 /* Keeps the keys that stand among the expressions, as the columns that these compute. */
 STATUS spread_rename(Cutter *c, Spread *s, const LogicalExprs *exprs, const LogicalColumns *columns);
 bool spread_has_exact_key(const Spread *s, const LogicalExprs *exprs);
-void spread_undivide(Spread *s); /* groups without rows may give some */
+STATUS spread_undivide(Cutter *c, Spread *s); /* groups without rows may give some */
 bool spread_same_shards(const Spread *a, const Spread *b);
 bool is_key_operator(Oid oper, const ValueType *a, const ValueType *b); /* equal values have one shard */
 bool is_key_equality(const Expr *e);

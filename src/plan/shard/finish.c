@@ -100,14 +100,18 @@ static Status finish_slot(void *arg, const Expr **io)
 
 /* ---- operators ---- */
 
+static bool is_needed(Cutter *c, const LogicalColumn *column, const Expr *value)
+{
+    return plan_column(&c->p, column->id)->uses > 0 || (value->facts & EXPR_HAS_VOLATILE);
+}
+
 /* Those that `keeps` does not name become NULL, so the others keep their positions. */
 static Status without_unused(Cutter *c, const LogicalColumns *keeps, LogicalExprs *io)
 {
     Exprs exprs = {0};
     for (uint32_t i = 0; i < io->n; i++) {
         const Expr *e = io->v[i];
-        const bool stays =
-            keeps != NULL && (plan_column(&c->p, keeps->v[i].id)->uses > 0 || (e->facts & EXPR_HAS_VOLATILE));
+        const bool stays = keeps != NULL && is_needed(c, &keeps->v[i], e);
         TRY(stays ? ST_OK : expr_const_null(&c->p.b, &e->type, &e));
         TRY(ADD(c, &exprs, e));
     }
@@ -115,10 +119,36 @@ static Status without_unused(Cutter *c, const LogicalColumns *keeps, LogicalExpr
     return ST_OK;
 }
 
+/* An aggregate that nobody reads must neither travel nor fail. */
+static Status without_unused_aggregates(Cutter *c, Logical *io)
+{
+    LogicalAggregate *a = &io->u.aggregate;
+    Exprs calls = {0};
+    Columns columns = {0};
+    for (uint32_t i = 0; i < io->columns.n; i++) {
+        const Expr *call = i >= a->keys.n && i - a->keys.n < a->aggregates.n ? a->aggregates.v[i - a->keys.n] : NULL;
+        if (call == NULL || is_needed(c, &io->columns.v[i], call)) {
+            TRY(ADD(c, &columns, io->columns.v[i]));
+            TRY(call != NULL ? ADD(c, &calls, call) : ST_OK);
+        }
+    }
+    io->columns = (LogicalColumns){columns.v, columns.n};
+    a->aggregates = (LogicalExprs){calls.v, calls.n};
+    return ST_OK;
+}
+
 /* What an operator reads without an expression. */
 static void use_implied(Cutter *c, const Logical *l)
 {
-    if (l->kind == LOGICAL_SET_OPERATION || l->kind == LOGICAL_RECURSIVE) {
+    if (l->kind == LOGICAL_SET_OPERATION && l->u.set_operation.kind == LOGICAL_UNION_ALL &&
+        l->left->kind == LOGICAL_PROJECT && l->right->kind == LOGICAL_PROJECT) { /* they keep their positions */
+        for (uint32_t i = 0; i < l->columns.n; i++) {
+            if (plan_column(&c->p, l->columns.v[i].id)->uses > 0) {
+                use(c, l->left->columns.v[i].id);
+                use(c, l->right->columns.v[i].id);
+            }
+        }
+    } else if (l->kind == LOGICAL_SET_OPERATION || l->kind == LOGICAL_RECURSIVE) {
         finish_use(c, &(LogicalColumns){l->left->columns.v, l->columns.n});
         finish_use(c, &(LogicalColumns){l->right->columns.v, l->columns.n});
     } else if (l->kind == LOGICAL_DISTINCT && l->u.distinct.on.n == 0) {
@@ -160,6 +190,7 @@ static Status finish_tree(Finishing *f, const Logical *l, Logical **out)
         return fragment_input(c, f->fragment, sent, out);
     }
     TRY(l->kind == LOGICAL_PROJECT ? without_unused(c, &l->columns, &own.u.project) : ST_OK);
+    TRY(l->kind == LOGICAL_AGGREGATE ? without_unused_aggregates(c, &own) : ST_OK);
     if (l->kind == LOGICAL_AGGREGATE && f->fragment != NULL) { /* only EXPLAIN reads them */
         TRY(without_unused(c, NULL, &own.u.aggregate.groupings));
     }
@@ -190,6 +221,9 @@ Status finish_query(Finishing *f, const LogicalQuery *q, const LogicalQuery **ou
     for (uint32_t i = 0; i < q->n_ctes; i++) {
         LogicalCte cte = q->ctes[i];
         const LogicalQuery *query;
+        if (f->fragment != NULL) {
+            c->cte_facts[cte.number].fragment = f->fragment->serial;
+        }
         TRY(finish_query(f, cte.query, &query));
         cte.query = (LogicalQuery *)(uintptr_t)query;
         TRY(ADD(c, &ctes, cte));

@@ -5,6 +5,7 @@
  * computes it before the fragment starts. That is not done below CASE and COALESCE, which may never evaluate it.
  */
 #include "bind/ship/ship.h"
+#include "expr/require.h"
 #include "plan/shard/cutter.h"
 #include "types/user_fn.h"
 
@@ -28,7 +29,7 @@ static bool has_call(const Expr *e)
 /* Kernels of the modules above `types` ask the session or the catalog; participants imitate all that the others depend on. */
 static bool function_travels(const Cutter *c, const FnRow *fn)
 {
-    if (fn == NULL || fn->volatility == 'i') {
+    if (fn == NULL || fn->volatility == 'i' || fn == expr_require_call()->fn) {
         return true;
     }
     if (fn->volatility == 'v' || fn->parallel != 's' || (fn->flags & (FN_USER | FN_RETSET)) != 0) {

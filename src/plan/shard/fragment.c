@@ -65,6 +65,11 @@ Status fragment_note_node(Cutter *c, Making *m, const Logical *l)
 {
     m->locks |= l->kind == LOGICAL_LOCK;
     m->changes |= l->kind == LOGICAL_MODIFY;
+    if (l->kind == LOGICAL_CTE_SCAN && c->cte_facts[l->u.cte_scan.number].fragment != m->serial) {
+        return placement_refuse(c->p.cx, "Write the WITH query as a subquery in FROM.",
+                                "a statement that changes or locks rows in other groups cannot use a WITH query of a "
+                                "lateral subquery there");
+    }
     if (l->kind != LOGICAL_SCAN && l->kind != LOGICAL_MODIFY) {
         return ST_OK;
     }

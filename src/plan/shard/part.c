@@ -30,12 +30,35 @@ static Status waits(Cutter *c, const Part *part, const Expr *e, bool *out)
     return ST_OK;
 }
 
-/* A condition that may fail never overtakes one that stays behind: that may be its guard. */
+/* Is there a condition that names none of the part's columns? It may keep a key's value from failing. */
+static Status has_gate(Cutter *c, const Part *part, const Exprs *conds, bool *out)
+{
+    *out = false;
+    for (uint32_t i = 0; i < conds->n && !*out && part->spread.site == SITE_SHARDS; i++) {
+        Named named;
+        TRY(tree_names(c, conds->v[i], &part->tree->columns, &named));
+        *out = !named.own;
+    }
+    return ST_OK;
+}
+
+static bool has_failing_operand(const Expr *cond)
+{
+    bool has = false;
+    for (uint32_t i = 0; i < cond->nargs; i++) {
+        has |= !expr_is_leakproof(cond->args[i]);
+    }
+    return has;
+}
+
+/* The coordinator computes a pin before any condition is tested. A condition that may fail never overtakes one that stays behind: that may be its guard. */
 static Status apply(Cutter *c, Part *io, const Exprs *conds, bool is_last)
 {
     Exprs all = {0}, now = {0}, rest = {0};
     TRY(plan_append(&c->p, &all, &io->pending));
     TRY(plan_append(&c->p, &all, conds));
+    bool is_gated;
+    TRY(has_gate(c, io, &all, &is_gated));
     for (Turn turn = TURN_SIMPLE; turn < TURN_COUNT; turn++) {
         for (uint32_t i = 0; i < all.n; i++) {
             const Expr *e = all.v[i], *fitted = NULL;
@@ -46,7 +69,7 @@ static Status apply(Cutter *c, Part *io, const Exprs *conds, bool is_last)
             TRY(stays || is_last ? ST_OK : waits(c, io, e, &stays));
             TRY(stays ? ST_OK : fit_expr(c, io, e, FIT_CONDITION, &fitted));
             TRY(fitted != NULL ? ADD(c, &now, fitted) : ADD(c, &rest, e));
-            TRY(fitted != NULL ? spread_learn(c, io, fitted) : ST_OK);
+            TRY(fitted != NULL && !(is_gated && has_failing_operand(fitted)) ? spread_learn(c, io, fitted) : ST_OK);
         }
     }
     io->pending = rest;
@@ -76,7 +99,8 @@ static Status gather(Cutter *c, Part *io, const RemoteOrder *order, uint32_t n_o
     if (part_is_remote(io)) {
         Gathered *g = ARENA_NEW(c->p.b.arena, Gathered);
         TRY(io->anchors > 0 ? lock_refuse_spread(c) : g != NULL ? ST_OK : plan_nomem(&c->p));
-        ASSERT(io->spread.is_divided || spread_is_single(&io->spread)); /* S1 */
+        const Spread *s = &io->spread;
+        ASSERT(s->site == SITE_GROUP || s->is_divided || (s->pins != NULL && s->pins->next == NULL)); /* S1 */
         *g = (Gathered){.remote = {.order = order, .n_order = n_order}, .tree = io->tree, .spread = io->spread};
         TRY(tree_node(c, LOGICAL_REMOTE, NULL, NULL, &io->tree));
         io->tree->columns = g->tree->columns;

@@ -123,10 +123,13 @@ static Status cut_statement(Cutter *c, LogicalStatement *io)
     c->split->is_cut = true;
     for (uint32_t i = 0; i < body.n_ctes; i++) {
         LogicalCte cte = body.ctes[i];
+        bool is_closed;
         CteFacts *facts = &c->cte_facts[cte.number];
         TRY(cut_and_finish(c, cte.query, logical_changes_rows(cte.query->root) ? NULL : &facts->rows, &cte.query));
         TRY(ADD(c, &c->ctes, cte));
-        facts->is_at_top = true;
+        facts->is_at_top = true; /* for its own work table */
+        TRY(query_is_closed(c, body.ctes[i].query, &is_closed));
+        facts->is_at_top = is_closed; /* one of a lateral subquery stands here too */
     }
     body.n_ctes = 0;
     for (uint32_t i = 0; i < io->n_places; i++) {

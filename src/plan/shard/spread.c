@@ -31,12 +31,22 @@ bool spread_same_shards(const Spread *a, const Spread *b)
            colocation_of(a->relation)->id == colocation_of(b->relation)->id;
 }
 
-void spread_undivide(Spread *s)
+/*
+ * It keeps one pin. Two may name different groups, and then both give rows: but what is put beside the part by one pin is right only in that pin's
+ * group. An outer column is kept first, because the part can run beside that column's rows.
+ */
+Status spread_undivide(Cutter *c, Spread *s)
 {
     ASSERT(spread_is_single(s)); /* S1 */
+    const Pin *kept = s->pins;
+    for (const Pin *pin = s->pins; pin != NULL; pin = pin->next) {
+        kept = kept->value->kind == EXPR_COLUMN ? kept : pin;
+    }
     s->is_divided = false;
     s->list = NULL;
     s->driver = NULL;
+    s->pins = NULL;
+    return kept != NULL ? spread_add_pin(c, s, kept->value) : ST_OK;
 }
 
 /* ---- keys ---- */

@@ -126,8 +126,9 @@ Status subquery_sent(Cutter *c, const Expr *link, uint32_t key, const LogicalQue
 {
     Subquery *sub;
     TRY(subquery_of(c, link, &sub));
-    if (key != CALL_NO_KEY && sub->original->shared) {
-        key = CALL_NO_KEY; /* its other sublinks compare other operands */
+    const Sent *dealt = sub->sent[1] != NULL ? sent_of(c, sub->sent[1]->root) : NULL;
+    if (sub->original->shared || (dealt != NULL && dealt->key != key)) {
+        key = CALL_NO_KEY; /* another sublink, or another try of this one, compares another operand */
     }
     const LogicalQuery **made = &sub->sent[key != CALL_NO_KEY];
     if (*made == NULL) {
@@ -135,7 +136,12 @@ Status subquery_sent(Cutter *c, const Expr *link, uint32_t key, const LogicalQue
         LogicalQuery *q;
         Sent *sent;
         TRY(subquery_outside(c, NULL, link, &source));
-        TRY(sent_new(c, &source->output, source, key, &sent));
+        Columns columns = {0}; /* new ones: the fragment may have the query itself too */
+        for (uint32_t i = 0; i < source->output.n; i++) {
+            TRY(ADD(c, &columns, source->output.v[i]));
+            TRY(plan_new_column(&c->p, &columns.v[i].id));
+        }
+        TRY(sent_new(c, &(LogicalColumns){columns.v, columns.n}, source, key, &sent));
         TRY(tree_as_query(c, NULL, sent->scan, &q));
         q->shared = source->shared;
         *made = q;
