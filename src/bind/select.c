@@ -360,6 +360,18 @@ static Status distinct_first(Binder *b, Scope *s, const Targets *t, const SortIt
     return bind_project(b, l, &shown, out);
 }
 
+/* Without ORDER BY, PostgreSQL returns the rows of DISTINCT ON in the order of its keys, and programs rely on that. */
+static Status order_of_keys(Binder *b, const Targets *t, const ExprVec *on, SortItems *out)
+{
+    for (uint32_t i = 0; i < on->n; i++) {
+        const SortItem item = {on->v[i]->u.number, {.key = t->v[on->v[i]->u.number].expr}};
+        Oid unordered;
+        TRY(type_without_order(b, item.sort.key, &unordered));
+        TRY(unordered == 0 ? PUSH(b, out, item) : ST_OK);
+    }
+    return ST_OK;
+}
+
 /* The select list, ORDER BY and DISTINCT. `records_last`: the functions that deliver records have not been joined yet. */
 static Status add_output(Binder *b, Scope *s, const AstSelectStmt *q, const Targets *t, const SortItems *order,
                          const ExprVec *on, bool records_last, Logical *l, Rows *out)
@@ -375,8 +387,11 @@ static Status add_output(Binder *b, Scope *s, const AstSelectStmt *q, const Targ
         TRY(add_distinct(b, q, on, out));
         return add_sort(b, order, out);
     }
+    SortItems afterwards = {0};
+    TRY(order->n == 0 ? order_of_keys(b, t, on, &afterwards) : ST_OK);
     TRY(add_sort(b, order, out));
-    return add_distinct(b, q, on, out);
+    TRY(add_distinct(b, q, on, out));
+    return add_sort(b, &afterwards, out);
 }
 
 /* ---- LIMIT ---- */
