@@ -20,6 +20,11 @@ static Status drop_family_operators(Ddl *d, const HeapValue *family)
 
 /* Classes of which only extensions have objects, so that no statement names them. */
 static const ObjectClass member_classes[] = {
+    {.class_id = 2601,
+     .table = CAT_pg_am,
+     .by_oid = pg_am_oid_index,
+     .kinds = {AST_OBJECT_ACCESS_METHOD},
+     .name = pg_am_amname},
     {.class_id = 2616,
      .table = CAT_pg_opclass,
      .by_oid = pg_opclass_oid_index,

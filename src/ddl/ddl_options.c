@@ -33,6 +33,7 @@ static const OptionDef option_defs[] = {
     {"buffering", OPTION_CLEANUP, 0, 0, "G"},
     {"pages_per_range", OPTION_INT, 1, 131072, "B"},
     {"autosummarize", OPTION_BOOL, 0, 1, "B"},
+    {"length", OPTION_INT, 1, 4096, "F"},
     {"siglen", OPTION_INT, 1, 2024, "S"},
     {"n_distinct_per_range", OPTION_REAL, -1, INT32_MAX, "L"},
     {"false_positive_rate", OPTION_REAL, 0.0001, 0.25, "L"},
@@ -171,6 +172,14 @@ static Status check_value(Ddl *d, const OptionDef *o, Str text)
     return st;
 }
 
+/* col1 to col32 of a bloom index. */
+static bool names_bloom_column(Str name)
+{
+    const bool numbered = name.len > 3 && memcmp(name.p, "col", 3) == 0 && name.p[3] >= '1' && name.p[3] <= '9';
+    char *end = NULL;
+    return numbered && strtol(name.p + 3, &end, 10) <= CAT_INDEX_COLUMNS_MAX && end == name.p + name.len;
+}
+
 static Status check_option(Ddl *d, const AstDefElem *e, char kind, bool reset, Str *out_value)
 {
     if (e->name_space.p != NULL) {
@@ -182,6 +191,10 @@ static Status check_option(Ddl *d, const AstDefElem *e, char kind, bool reset, S
     }
     if (reset && e->arg != NULL) {
         return ddl_fail(d, -1, ST_SYNTAX_ERROR, "RESET must not include values for parameters");
+    }
+    if (kind == 'F' && names_bloom_column(e->name)) {
+        TRY(ddl_option_text(d, e, out_value));
+        return reset ? ST_OK : check_value(d, &(OptionDef){e->name.p, OPTION_INT, 1, 4095, "F"}, *out_value);
     }
     for (unsigned i = 0; i < ARRAY_LEN(option_defs); i++) {
         const OptionDef *o = &option_defs[i];

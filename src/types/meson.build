@@ -140,6 +140,7 @@ types_sources += custom_target(
 )
 
 types_sources += files(
+  'extensions/bloom.c',
   'extensions/btree_gin.c',
   'extensions/btree_gist.c',
   'extensions/citext.c',

@@ -14,7 +14,7 @@ typedef struct NamedClass {
     const IndexClass *class;
 } NamedClass;
 
-/* Every other class of a type with an order is INDEX_CLASS_SCALAR: those of hash, brin, btree_gin and btree_gist. */
+/* Every other class of a type with an order is INDEX_CLASS_SCALAR: those of hash, brin, bloom, btree_gin and btree_gist. */
 static const NamedClass classes[] = {
     {"gin", "array_ops", &INDEX_CLASS_ARRAY},
     {"gin", "gin_hstore_ops", &INDEX_CLASS_JSONB},

@@ -2,6 +2,7 @@
  * catalog/method/methods.c: the table of index methods.
  */
 #include "catalog/method/method.h"
+#include "types/extensions/extension.h"
 
 /* clang-format off */
 static const IndexMethod methods[] = {
@@ -15,6 +16,7 @@ static const IndexMethod methods[] = {
     {"brin", 3580, 'B', .can_multi_col = true, .search_nulls = true},
     {"spgist", 4000, 'P', .can_exclude = true, .can_include = true, .index_scan = true, .search_nulls = true,
      .returnable = true},
+    {"bloom", OID_BLOOM_METHOD, 'F', .can_multi_col = true},
 };
 /* clang-format on */
 

@@ -7,7 +7,7 @@
 #include "catalog/catalog_int.h"
 #include "types/array/array.h"
 
-enum { LANGUAGE_INTERNAL = 12, LANGUAGE_SQL = 14, SQL_FUNCTION_COST = 100 };
+enum { LANGUAGE_INTERNAL = 12, LANGUAGE_SQL = 14, SQL_FUNCTION_COST = 100, FUNCTION_BTHANDLER = 330 };
 
 typedef struct Members {
     Ctx *cx;
@@ -20,7 +20,7 @@ static Status depend(const Members *m, CatTableNo table, Oid oid)
 {
     const CatAddress member = {cat_table_defs[table].oid, oid, 0};
     const CatAddress schema = {cat_table_defs[CAT_pg_namespace].oid, m->schema, 0};
-    TRY(table != CAT_pg_cast ? catalog_depend(m->cx, m->v, member, schema, 'n') : ST_OK);
+    TRY(table != CAT_pg_cast && table != CAT_pg_am ? catalog_depend(m->cx, m->v, member, schema, 'n') : ST_OK);
     return catalog_depend(m->cx, m->v, member, (CatAddress){cat_table_defs[CAT_pg_extension].oid, m->oid, 0}, 'e');
 }
 
@@ -175,6 +175,17 @@ static Status add_cast(const Members *m, const CastRow *cast)
     return insert(m, CAT_pg_cast, row, "cast of extension", m->x->name);
 }
 
+static Status add_method(const Members *m)
+{
+    const HeapValue row[] = {
+        [pg_am_oid] = cat_oid(m->x->method),
+        [pg_am_amname] = cat_text(m->x->name),
+        [pg_am_amhandler] = cat_oid(FUNCTION_BTHANDLER),
+        [pg_am_amtype] = cat_char('i'),
+    };
+    return insert(m, CAT_pg_am, row, "access method", m->x->name);
+}
+
 static Status add_class(const Members *m, const OpclassRow *c)
 {
     const HeapValue family[] = {
@@ -249,6 +260,7 @@ Status catalog_add_extension_members(Ctx *cx, CatView *v, const Extension *x, Oi
     ADD_EACH(aggregates, add_aggregate)
     ADD_EACH(operators, add_operator)
     ADD_EACH(casts, add_cast)
+    TRY(x->method != 0 ? add_method(&m) : ST_OK);
     ADD_EACH(classes, add_class)
     ADD_EACH(amops, add_amop)
     return x->dictionary != NULL ? add_dictionary(&m, x->dictionary) : ST_OK;

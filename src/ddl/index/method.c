@@ -38,7 +38,10 @@ Status ddl_index_method(Ddl *d, const AstIndexStmt *q, bool for_exclusion, const
         name = STR_LIT("gist");
     }
     const IndexMethod *method = index_method_named(name);
-    if (method == NULL) {
+    const HeapValue key = cat_str(name);
+    CatRow row = {0}; /* the method of an extension has one only while that exists */
+    TRY(method != NULL ? cat_find_one(d->cx, d->v, pg_am_name_index, &key, 1, &row) : ST_OK);
+    if (row.values == NULL) {
         return ddl_fail(d, -1, ST_UNDEFINED_OBJECT, "access method \"%s\" does not exist", name.p);
     }
     const char *lacking = lacking_feature(method, q, for_exclusion);

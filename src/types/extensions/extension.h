@@ -30,6 +30,7 @@ typedef enum ExtensionNo {
     EXTENSION_BTREE_GIN,
     EXTENSION_BTREE_GIST,
     EXTENSION_PGSTATTUPLE,
+    EXTENSION_BLOOM,
     EXTENSION_COUNT
 } ExtensionNo;
 
@@ -45,6 +46,7 @@ enum {
     BLOCK_OPERATORS = 300,
     BLOCK_CASTS = 400,
     BLOCK_DICTIONARIES = 450,
+    BLOCK_METHODS = 490,
     BLOCK_CLASSES = 500,
     BLOCK_FAMILIES = 600,
     BLOCK_AMOPS = 700,
@@ -62,6 +64,7 @@ enum {
     OID_LTXTQUERY,
     OID_UNACCENT_TEMPLATE = EXTENSION_OID(EXTENSION_UNACCENT, BLOCK_DICTIONARIES),
     OID_UNACCENT_DICTIONARY,
+    OID_BLOOM_METHOD = EXTENSION_OID(EXTENSION_BLOOM, BLOCK_METHODS),
 };
 
 static inline bool oid_is_of_extension(Oid oid)
@@ -81,6 +84,7 @@ typedef struct Extension {
     bool is_resident;                      /* its objects are always there, in pg_catalog; its lists are empty */
     bool is_restricted;                    /* PUBLIC may not call its functions */
     const ExtensionDictionary *dictionary; /* NULL = none */
+    Oid method;                            /* an index method of the same name; 0 = none */
     const TypeRow *types;
     const TypeOps *const *type_ops; /* one for each pair of a type and its array type */
     const FnRow *functions;         /* `src` names a kernel, or is the body of a function of language SQL */

@@ -5,7 +5,7 @@
 
 extern const Extension pgcrypto_extension, uuid_ossp_extension, pg_trgm_extension, citext_extension, hstore_extension,
     ltree_extension, unaccent_extension, fuzzystrmatch_extension, btree_gin_extension, btree_gist_extension,
-    pgstattuple_extension;
+    pgstattuple_extension, bloom_extension;
 
 static const Extension plpgsql = {.name = "plpgsql",
                                   .version = "1.0",
@@ -31,6 +31,7 @@ const Extension *const extensions[EXTENSION_COUNT] = {
     [EXTENSION_BTREE_GIN] = &btree_gin_extension,
     [EXTENSION_BTREE_GIST] = &btree_gist_extension,
     [EXTENSION_PGSTATTUPLE] = &pgstattuple_extension,
+    [EXTENSION_BLOOM] = &bloom_extension,
 };
 
 const Extension *extension_named(Str name)

@@ -9,6 +9,7 @@ import contextlib
 import gzip
 import os
 import pathlib
+import re
 import shutil
 import subprocess
 import sys
@@ -20,6 +21,11 @@ sys.path.insert(0, str(HERE.parents[1]))
 import server  # noqa: E402
 
 FOLDER = pathlib.Path(sys.argv[2]).resolve()
+DJANGO_DIFFERENCES = {
+    "test_allow_migrate",  # needs the extension tablefunc
+    "test_order_by_slice",  # expects rows with equal sort keys in the order that PostgreSQL's quicksort leaves
+    "test_unaccent_with_conforming_strings_off",  # standard_conforming_strings is always on
+}
 
 
 def run(*command, **options):
@@ -40,6 +46,23 @@ def unpacked(folder, *packages):
         for package in folder.glob("*.deb"):
             subprocess.run(["dpkg-deb", "--extract", package, folder], check=True)
     return folder
+
+
+def upstream_source(folder, package):
+    """The top folder of the upstream archive of a Debian package. The system's lists of packages stay as they are."""
+    if not (folder / "source").exists():
+        (folder / "lists/partial").mkdir(parents=True, exist_ok=True)
+        mirrors = run("apt-get", "indextargets", "--format", "deb-src $(REPO_URI) $(RELEASE) main", "Origin: Debian",
+                      "Identifier: Packages")
+        (folder / "sources.list").write_text("\n".join(set(mirrors.splitlines())), encoding="utf-8")
+        apt = ["apt-get", "-qq", "-o", f"Dir::Etc::SourceList={folder}/sources.list", "-o", "Dir::Etc::SourceParts=-",
+               "-o", f"Dir::State::Lists={folder}/lists", "-o", f"Dir::Cache={folder}"]
+        run(*apt, "update")
+        files = [line.split() for line in run(*apt, "source", "--print-uris", package).splitlines()]
+        uri, name, _, checksum = next(file for file in files if ".orig.tar." in file[1])
+        run("/usr/lib/apt/apt-helper", "download-file", uri.strip("'"), folder / name, checksum)
+        run("tar", "-xf", name, "--one-top-level=source", "--strip-components=1", cwd=folder)
+    return folder / "source"
 
 
 def from_npm(name):
@@ -65,6 +88,19 @@ def rails(_):
 
 def django(_):
     run(sys.executable, HERE / "django_postgres.py")
+
+
+def django_suite(scratch):
+    """Django's own tests of contrib.postgres and JSONField."""
+    tests = upstream_source(FOLDER / "django", "python-django") / "tests"
+    databases = {name: {"ENGINE": "django.db.backends.postgresql", "NAME": name} for name in ("default", "other")}
+    (scratch / "on_rustdb.py").write_text(f"from test_sqlite import *\nDATABASES = {databases}\n", encoding="utf-8")
+    done = subprocess.run([sys.executable, "runtests.py", "--settings=on_rustdb", "--parallel=1", "--noinput",
+                           "postgres_tests", "model_fields.test_jsonfield"], cwd=tests, text=True, check=False,
+                          env={**os.environ, "PYTHONPATH": str(scratch)}, stdout=subprocess.DEVNULL, stderr=subprocess.PIPE)
+    failed = set(re.findall(r"^(?:ERROR|FAIL): (\w+)", done.stderr, re.MULTILINE))
+    assert failed == DJANGO_DIFFERENCES and re.search(r"^Ran \d{3,} tests", done.stderr, re.MULTILINE), done.stderr
+    return done.stderr.split("-" * 70)[-1]
 
 
 def sqlalchemy(scratch):
@@ -130,7 +166,8 @@ def zabbix(scratch):
 
 APPLICATIONS = {
     **{name: from_npm(name) for name in ("pg-boss", "graphile-worker", "postgraphile", "typeorm", "sequelize")},
-    **{function.__name__: function for function in (pgjdbc, rails, django, sqlalchemy, mediawiki, zabbix)}}
+    **{function.__name__: function for function in
+       (pgjdbc, rails, django, django_suite, sqlalchemy, mediawiki, zabbix)}}
 
 
 def main():

@@ -1,0 +1,17 @@
+/*
+ * types/extensions/bloom.c: bloom: an index method for equality on any of several columns. INDEX_CLASS_SCALAR serves it.
+ */
+#include "types/extensions/declare.h"
+
+#define THIS EXTENSION_BLOOM
+
+static const OpclassRow classes[] = {
+    OPERATOR_CLASS(0, "int4_ops", OID_BLOOM_METHOD, OID_INT4, true),
+    OPERATOR_CLASS(1, "text_ops", OID_BLOOM_METHOD, OID_TEXT, true),
+};
+
+const Extension bloom_extension = {.name = "bloom",
+                                   .version = "1.0",
+                                   .comment = "bloom access method - signature file based index",
+                                   .method = OID_BLOOM_METHOD,
+                                   LIST(classes)};
