@@ -1,5 +1,7 @@
 """What happens to the nodes of a cluster while run_cluster.py records a history. Each fault ends by itself."""
+import collections
 import contextlib
+import itertools
 import os
 import pathlib
 import random
@@ -7,12 +9,18 @@ import struct
 import time
 
 from cluster import Cluster, wait_until
-from commit_steps import SKEWS_MS, Steps
+from commit_steps import OF_COORDINATORS, OF_PARTICIPANTS, SKEWS_MS, Steps
 from pgwire import PgError
 
 NO_NEW_BLOCKS, NO_WRITES = 1, 2  # as in machine_faults.c
-JOB_SECONDS = 300
+JOB_SECONDS, LULL_AFTER_SECONDS = 300, 15
+MOMENT_SECONDS = 40  # for which a fault waits for its moment
+MOVE_STAGES = range(1, 8)  # as in src/session/shard/move/move.c
 SECTOR, BLOCK_MAGIC = 4096, (b"BKWR", b"SLWR")
+
+
+def in_turns(values):
+    return itertools.cycle(random.sample(values, len(values)))
 
 
 class FaultyCluster(Cluster):
@@ -22,7 +30,9 @@ class FaultyCluster(Cluster):
         timeout = f"cluster_election_timeout={round(election_seconds * 1000)}"
         super().__init__(program, *options, "--set", timeout, proxied=True)
         self.preload, self.election_seconds, self.removed = preload, election_seconds, []
-        self.shards = shards
+        self.shards, self.settling_since = shards, None
+        self.steps, self.stages = in_turns(OF_COORDINATORS + OF_PARTICIPANTS), in_turns(MOVE_STAGES)
+        self.kills_at_steps, self.faults_at_stages = collections.Counter(), collections.Counter()
 
     def new_node(self, *options, data=None):
         node = super().new_node(*options, data=data)
@@ -31,10 +41,24 @@ class FaultyCluster(Cluster):
         if self.preload:
             node.environment = {"LD_PRELOAD": str(self.preload), "MACHINE_FAULTS": str(node.machine)}
         node.steps = Steps(node, random.choice(SKEWS_MS)) if self.shards else None
+        if self.shards:
+            node.environment["RDB_PLANT"] = os.environ.get("RDB_PLANT", "move_stages")
         return node
 
     def members(self):
         return [node for node in self.nodes if node.process and node not in self.removed]
+
+    def settle(self, seconds=JOB_SECONDS):
+        self.settling_since = time.monotonic()
+        try:
+            super().settle(seconds)
+        finally:
+            self.settling_since = None
+
+    def lull_seconds(self):
+        """A move needs a moment at which all transactions are short. On a busy machine the clients must make room."""
+        since = self.settling_since
+        return 0 if since is None else max(0, time.monotonic() - since - LULL_AFTER_SECONDS) / 4
 
     def recover(self):
         """Waits until all members are up, and three of them vote."""
@@ -147,30 +171,73 @@ class Faults:
         wait_until(is_gone, f"the removal of {old}", JOB_SECONDS)
         old.kill()
 
-    def kill_at_step(self):
-        """At some step of a distributed commit, if the node comes to one."""
-        node = self.victim()
-        node.steps.kill_at_random(self.random)
-        node.kill()
-        self.hold()
-        node.launch()
+    def await_deaths(self, step, seconds):
+        """The first node that comes to the step dies there, and perhaps others at the same moment."""
+        nodes = [node for node in self.cluster.members() if node.is_running()]
+        with contextlib.ExitStack() as stack, contextlib.suppress(TimeoutError):
+            for node in nodes:
+                stack.enter_context(node.steps.killing_at(step))
+            wait_until(lambda: not all(node.is_running() for node in nodes), step, seconds)
+        dead = [node for node in nodes if node.steps.has_killed]
+        self.cluster.kills_at_steps[step] += len(dead)
+        for node in dead:
+            node.kill()
+            node.steps.skew_at_random(self.random)
+        return dead
 
-    def disturb_job(self):
+    def kill_at_step(self):
+        """At the next step of a distributed commit. Sometimes another node dies when it ends a part in doubt."""
+        dead = self.await_deaths(next(self.cluster.steps), MOMENT_SECONDS)
+        if self.random.random() < 0.3:
+            dead += self.await_deaths("resolve", 6 * self.cluster.election_seconds)
         self.hold()
-        self.random.choice((self.kill, self.kill_at_step, self.pause, self.partition, self.hold))()
+        for node in dead:
+            node.launch()
+
+    def disturb_move(self, start_job):
+        """Stops the job's first move at the next stage, and lets a fault happen there."""
+        stage = next(self.cluster.stages)
+        with contextlib.closing(wait_until(lambda: self.hold_stage(stage), "a session")) as holder:
+            start_job()
+            waits = "SELECT FROM pg_locks WHERE locktype = 'advisory' AND NOT granted"
+            deadline, is_there = time.monotonic() + MOMENT_SECONDS, False
+            with contextlib.suppress(PgError, OSError):
+                while not is_there and time.monotonic() < deadline:
+                    time.sleep(0.05)
+                    is_there = bool(holder.query(waits)[0].rows)
+            self.cluster.faults_at_stages[stage] += is_there
+            self.random.choice((self.kill, self.kill, self.pause, self.partition))()
+        self.hold()
+        self.random.choice((self.kill_at_step, self.hold))()
+        self.cluster.settle()
+
+    def hold_stage(self, stage):
+        holder = self.cluster.leader().connect()
+        holder.query(f"SELECT pg_advisory_lock({stage})")
+        return holder
+
+    def move_shard(self):
+        def order():
+            shard, group = self.random.choice(self.cluster.leader().rows(
+                "SELECT DISTINCT a.shard, b.group_id FROM rustdb_shards a, rustdb_shards b "
+                "WHERE a.group_id <> b.group_id AND a.table_name = 'items'::regclass ORDER BY 1, 2"))
+            return self.cluster.leader().rows(f"SELECT rustdb_move_shard({shard}, {group})")
+        self.disturb_move(lambda: wait_until(order, "the order to move a shard"))
+
+    def await_groups(self, count):
+        owners = "SELECT count(DISTINCT group_id) FROM rustdb_shards"
+        wait_until(lambda: self.cluster.leader().rows(owners) == [(str(count),)], f"shards in {count} groups", JOB_SECONDS)
 
     def grow_and_shrink(self):
         """Three nodes become five and then three again. Shards move meanwhile, and each job meets another fault."""
-        for _ in range(2):
-            self.cluster.invite().start()
-            self.disturb_job()
-            self.cluster.settle(JOB_SECONDS)
-        for _ in range(2):
+        for count in (4, 5):
+            self.disturb_move(lambda: self.cluster.invite().start())
+            self.await_groups(count)
+        for count in (4, 3):
             old = self.random.choice(self.cluster.members())
-            self.call("rustdb_drain_node", old)
-            self.disturb_job()
-            self.cluster.settle(JOB_SECONDS)
+            self.disturb_move(lambda old=old: self.call("rustdb_drain_node", old))
             self.remove(old)
+            self.await_groups(count)
 
     def clock_jump(self):
         """It stays until the next one."""
@@ -214,6 +281,7 @@ class Faults:
 NAMES = ("kill", "partition", "pause", "switchover", "one_way_partition", "lagging_survivor", "kill_majority",
          "replace_member", "damaged_file", "clock_jump", "full_disk")
 NAMES_WITH_SHARDS = ("kill", "kill_at_step", "partition", "pause", "kill_at_step", "switchover", "one_way_partition",
-                     "lagging_survivor", "kill_at_step", "kill_majority", "clock_jump", "grow_and_shrink")
-NEED_SHARDS = ("kill_at_step", "grow_and_shrink")
+                     "lagging_survivor", "kill_at_step", "move_shard", "kill_at_step", "kill_majority", "clock_jump",
+                     "kill_at_step", "grow_and_shrink")
+NEED_SHARDS = ("kill_at_step", "move_shard", "grow_and_shrink")
 NEED_PRELOAD = ("clock_jump", "full_disk")

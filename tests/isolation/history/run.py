@@ -160,6 +160,8 @@ class Round:
         with contextlib.closing(self.server.connect()) as connection:
             if left := connection.query("SELECT gid FROM pg_prepared_xacts")[0].rows:
                 raise RuntimeError(f"transactions that were finished or refused are still prepared: {left}")
+            if self.options.shards:  # a session in another group than the client's next one may still commit
+                connection.query("BEGIN; LOCK TABLE receipts IN SHARE MODE; COMMIT")
             last, rows, receipts = workload.read_everything(connection, self.tick)
         if not receipts:
             raise RuntimeError("no write was committed")

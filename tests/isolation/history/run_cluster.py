@@ -9,6 +9,7 @@ import contextlib
 import itertools
 import pathlib
 import random
+import re
 import sys
 import time
 
@@ -17,11 +18,12 @@ import checker
 import faults
 import workload
 from cluster import wait_until
-from model import Outcome
+from model import Outcome, Write
 
 TRANSACTIONS_BETWEEN_FAULTS = 60
 READERS_ONE_IN = 4  # clients that only read, at whatever node they reach
 READERS_ROUTES = ("local", "replica")
+SHARDS_ROUTES = ("leader", "any")  # with the second, further groups coordinate too
 
 
 class Target:
@@ -56,12 +58,14 @@ class Round(run.Round):
             client.only_reads = True
             if not options.shards:  # with several groups only leaders serve reads
                 client.connect = lambda **more: target.connect(cluster_route=random.choice(READERS_ROUTES), **more)
+        for client in self.clients if options.shards else ():
+            client.connect = lambda **more: target.connect(cluster_route=random.choice(SHARDS_ROUTES), **more)
 
     def work(self, client):
         transact, most = client.transact, 2 * self.options.rest_ms / 1000
 
         def rest_and_transact():
-            time.sleep(random.uniform(0, most))
+            time.sleep(random.uniform(0, most + self.server.cluster.lull_seconds()))
             return transact()
         client.transact = rest_and_transact
         super().work(client)
@@ -89,6 +93,25 @@ class Round(run.Round):
                 raise
 
 
+def count_shared_commits(target, history):
+    """Those that have written in several groups, by the shard map of now."""
+    def groups(table, values):
+        sql = (f"SELECT v, group_id FROM unnest(ARRAY{sorted(values)}::int[]) v, rustdb_shards "
+               f"WHERE table_name = '{table}'::regclass AND shard = rustdb_shard_of('{table}', v)")
+        return {int(v): group for v, group in wait_until(lambda: target.cluster.leader().rows(sql), sql)}
+    keys = {t.id: {o.row.key for o in t.operations if isinstance(o, Write) and o.row}
+            for t in history.transactions if t.id in history.receipts}
+    of_key, of_receipt = groups("items", set().union(*keys.values())), groups("receipts", keys)
+    return sum(len({of_receipt[t], *map(of_key.get, written)}) > 1 for t, written in keys.items())
+
+
+def show_coverage(cluster, shared_commits):
+    log = "".join(node.log() for node in cluster.nodes if node.process)
+    print(f"# so far: {shared_commits} commits in several groups, {log.count('was in doubt')} parts in doubt,",
+          f"{len(re.findall('shards: .*: moved ', log))} moves; kills at steps: {dict(cluster.kills_at_steps)};",
+          f"faults at stages of moves: {dict(sorted(cluster.faults_at_stages.items()))}", flush=True)
+
+
 def check_rounds(target, options):
     target.query(workload.SHARDED_SCHEMA if options.shards else workload.SCHEMA)
     if options.shards:
@@ -96,7 +119,7 @@ def check_rounds(target, options):
         count = "SELECT count(DISTINCT group_id) FROM rustdb_shards"
         wait_until(lambda: target.cluster.leader().rows(count) == [("3",)], "shards in three groups")
     rows, tick, names = [], itertools.count(1).__next__, itertools.cycle(options.faults)
-    deadline = time.monotonic() + 60 * options.minutes
+    deadline, shared_commits = time.monotonic() + 60 * options.minutes, 0
     for number in itertools.count():
         if number >= options.rounds and time.monotonic() >= deadline:
             print(f"1..{number}")
@@ -110,6 +133,9 @@ def check_rounds(target, options):
         verdict = "not ok" if violations and not options.expect_violation else "ok"
         print(f"{verdict} {number + 1} - {options.level}, seed {options.seed}, {', '.join(chosen)}:",
               ", ".join(f"{outcomes[o]} {o.value}" for o in Outcome), flush=True)
+        if options.shards:
+            shared_commits += count_shared_commits(target, history)
+            show_coverage(target.cluster, shared_commits)
         if violations:
             print(*(f"# {line}" for line in target.cluster.logs()), f"1..{number + 1}", sep="\n")
             return options.expect_violation
@@ -136,7 +162,7 @@ def main():
     options.two_phase = not options.shards
     options.faults = options.faults or (faults.NAMES_WITH_SHARDS if options.shards else faults.NAMES)
     if set(options.faults) & set(faults.NEED_SHARDS) and not options.shards:
-        parser.error(f"the faults {' and '.join(faults.NEED_SHARDS)} need --shards")
+        parser.error(f"the faults {', '.join(faults.NEED_SHARDS)} need --shards")
     preload = None
     if set(options.faults) & set(faults.NEED_PRELOAD):
         preload = options.program.resolve().parent / "tests/isolation/machine_faults.so"
