@@ -42,7 +42,7 @@ TSAN_SETUP := -Doptimization=1 -Dc_args=-g1 -Db_sanitize=thread $(FAST_LINK)
 FIXED_ADDRESSES := $(shell setarch -R true 2>/dev/null && echo setarch -R)
 
 .NOTPARALLEL:
-.PHONY: all console plugin install deb help deps deps-test run test hostile ci-more asan tsan clang fuzz sqlsmith soak replay crash-pools crash-encrypted kill kill-changes kill-subscribers subscriber restores damage history past projections anomalies clients bench bench-serving bench-features bench-bulk bench-history bench-replicas bench-shards bench-analytics cluster cluster-failover cluster-history cluster-sim cluster-plants shard-history shard-plants test-via-follower oracle coverage-of-sql corpus corpus-hostile long-reader format lint clean
+.PHONY: all console plugin install deb help deps deps-test run test hostile ci-more asan tsan clang fuzz sqlsmith soak replay crash-pools crash-encrypted kill kill-changes kill-subscribers subscriber restores damage history past projections anomalies clients bench bench-serving bench-features bench-bulk bench-history bench-replicas bench-shards bench-analytics cluster cluster-failover cluster-history cluster-sim cluster-plants shard-tests shard-history shard-plants test-via-follower oracle coverage-of-sql corpus corpus-hostile long-reader format lint clean
 
 all: deps $(WITH_CONSOLE) ## build the release: build/rustdb
 	$(CONFIGURE) $(BUILD) $(RELEASE_SETUP)
@@ -204,11 +204,19 @@ cluster-plants: deps-test ## show that each planted bug of a cluster is found wi
 	    $(BUILD)-test/tests/cluster/cluster_simulator --plant $$plant --runs 10000 --seconds 60 || exit 1; done
 	$(BUILD)-test/tests/crash/crash_replay_cuts # plants no_horizon itself
 
+shard-tests: deps-test ## the long forms of the tests of shards, also on real nodes: commits, moves, writes, new groups, growth
+	$(CONFIGURE) $(BUILD)-test $(TEST_SETUP)
+	$(NINJA) -C $(BUILD)-test rustdb
+	@$(call with_plugin,$(BUILD)-test)
+	for name in shard_commit shard_moves shard_writes shard_seed cluster_groups; do \
+	    /usr/bin/python3 tests/wire/test_$$name.py $(BUILD)-test/rustdb all || exit 1; done
+	/usr/bin/python3 tests/wire/test_shard_doubts.py $(BUILD)-test/rustdb
+	/usr/bin/python3 tests/wire/test_shard_growth.py $(BUILD)-test/rustdb
+
 shard-history: deps-test ## histories across shards with kills at the steps of commits, for SHARD_MINUTES (30) at each of two levels: in one process, then on 3 to 5 nodes
 	$(CONFIGURE) $(BUILD)-test $(TEST_SETUP)
 	$(NINJA) -C $(BUILD)-test rustdb tests/isolation/machine_faults.so
 	@$(call with_plugin,$(BUILD)-test)
-	/usr/bin/python3 tests/wire/test_shard_commit.py $(BUILD)-test/rustdb all
 	for level in serializable "repeatable read"; do \
 	    tests/isolation/history/run.py $(BUILD)-test/rustdb --shards --level "$$level" --seconds 5 --rounds $$((8 * $${SHARD_MINUTES:-30})) && \
 	    tests/isolation/history/run_cluster.py $(BUILD)-test/rustdb --shards --level "$$level" --rounds 4 --minutes $${SHARD_MINUTES:-30} || exit 1; done

@@ -143,6 +143,7 @@ session_sources = files(
   'trigger/transition.c',
   'trigger/trigger_expr.c',
   'two_phase.c',
+  'shard/commit/by_hand.c',
   'shard/commit/coordinator.c',
   'shard/commit/deadlocks.c',
   'shard/commit/decision_rows.c',

@@ -13,6 +13,7 @@
 #include "feed/store.h"
 #include "session/projection/projection.h"
 #include "session/replica/replica_int.h"
+#include "session/shard/commit/commit.h"
 #include "session/shard/link/hooks.h"
 #include "txn/snapshot.h"
 
@@ -182,7 +183,12 @@ Status two_phase_finish(Session *s, Str gid, bool commits, const Portal *running
     TRY(session_prepare(s));
     TRY(block_statement(s, running));
     TRY(session_prevent_block(s, commits ? "COMMIT PREPARED" : "ROLLBACK PREPARED"));
+    bool is_distributed = false;
+    TRY(s->engine->links != NULL ? shard_end_by_hand(s, gid, commits, &is_distributed) : ST_OK);
     TRY(block_commit(s, running));
+    if (is_distributed) {
+        return ST_OK;
+    }
     Status st = prepared_claim(&s->cx, s->engine->txns, gid, may_finish, s, &t);
     st = st == ST_OK ? audit_outcome(s, t, commits) : st;
     if (st == ST_OK) {

@@ -244,11 +244,12 @@ Status block_commit(Session *s, const Portal *keep)
         wrote && (setting_i64(s->settings, SETTING_synchronous_commit) != SYNCHRONOUS_COMMIT_OFF || b->revoked || s->engine->replica != NULL);
     const bool defines = b->defined;
     definer_enter(s->engine, defines);
+    Status st = ST_OK;
     if (s->txn != NULL) {
         Lsn gate;
         txn_set_async_commit(s->txn, !synchronous);
-        Status st = UNLIKELY(is_shared) ? shard_commit(s, &gate) : catalog_commit(&s->cx, &s->view, &gate);
-        if (st != ST_OK) {
+        st = UNLIKELY(is_shared) ? shard_commit(s, &gate) : catalog_commit(&s->cx, &s->view, &gate);
+        if (st != ST_OK && s->txn != NULL) { /* otherwise other sessions see the commit, and must be told of it */
             definer_leave(s->engine, defines);
             block_abort(s, keep);
             return st;
@@ -278,11 +279,11 @@ Status block_commit(Session *s, const Portal *keep)
     }
     ended(s, true);
     b->state = BLOCK_NONE;
-    if (synchronous) {
+    if (synchronous && st == ST_OK) {
         store_after_commit(&s->cx, engine_store(s->engine));
         txn_freeze_for_tests(s->engine->txns);
     }
-    return ST_OK;
+    return st;
 }
 
 /* ---- after errors ---- */

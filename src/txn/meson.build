@@ -56,6 +56,7 @@ txn_sources = files(
   'shared/birth.c',
   'shared/count.c',
   'shared/hold.c',
+  'shared/follow.c',
   'shared/marks.c',
   'stress/follower.c',
   'stress/stress.c',

@@ -227,6 +227,16 @@ def failures_tell_the_truth():
         assert number(c, balance(x)) == 7
 
 
+def a_commit_of_unknown_outcome_is_announced():
+    need_steps()
+    x, y = reset()
+    with connect() as c, connect(search_path="unsure, public") as other:
+        assert rows(other, "select current_schema") == [("public",)]
+        with STEPS.doing("fail", ("decided", HOME)):
+            assert sqlstate(c.query, f"create schema unsure; {transfer(x, y, 5)}") == "08007"
+        assert rows(other, "select current_schema") == [("unsure",)] and balances(other) == (BALANCE - 5, BALANCE + 5)
+
+
 def a_cancel_request_ends_a_commit_only_before_its_decision():
     need_steps()
     for step, commits in (("prepared", False), ("decided", True)):
@@ -286,7 +296,11 @@ def users_cannot_touch_the_parts():
         STEPS.await_held("raised", HOME)
         (name,), = rows(c, "select distinct transaction from rustdb_distributed_transactions where state = 'prepared'")
         assert rows(c, "table pg_prepared_xacts") == []
-        assert sqlstate(c.query, f"rollback prepared '{name}'") == "42704"
+        assert sqlstate(c.query, f"rollback prepared '{name}'") == "55000"
+        assert sqlstate(c.query, f"commit prepared '{name}0'") == "42704"
+        c.query("set role pg_monitor")
+        assert sqlstate(c.query, f"commit prepared '{name}'") == "42501"
+        c.query("reset role")
         assert sqlstate(c.query, r"rollback prepared E'\xff1-1-1'") == "22021"
         assert sqlstate(c.query, f"begin; {transfer(KEYS[2][1], KEYS[3][1], 1)}; prepare transaction 'p'") == "0A000"
 
@@ -295,6 +309,7 @@ CASES = (every_snapshot_has_the_same_sum, a_snapshot_stays_in_a_group_whose_cloc
          write_skew_across_groups_is_refused, a_deferred_constraint_fails_in_all_groups,
          deadlocks_across_groups_are_found, readers_wait_for_the_outcome,
          validation_takes_a_marked_transaction_for_committed, failures_tell_the_truth,
+         a_commit_of_unknown_outcome_is_announced,
          a_cancel_request_ends_a_commit_only_before_its_decision, users_cannot_touch_the_parts,
          a_kill_leaves_all_or_nothing, definitions_in_doubt_outlast_a_restart)
 

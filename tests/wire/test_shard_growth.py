@@ -2,7 +2,7 @@
 
     tests/wire/test_shard_growth.py PROGRAM [PART OF THE NAMES OF CASES]
 
-It takes minutes, so `make test` leaves it out. tests/wire/test_shard_moves.py has the moves themselves.
+It takes minutes, so only `make shard-tests` runs it. tests/wire/test_shard_moves.py has the moves themselves.
 """
 import contextlib
 import os

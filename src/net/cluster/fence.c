@@ -4,6 +4,7 @@
 #include "net/login_int.h"
 #include "session/replica/reads.h"
 #include "session/replica/replica.h"
+#include "txn/shared/follow.h"
 
 enum {
     REPLAY_WAIT_US = 5 * 1000,  /* on the worker's thread; replay is mostly a moment behind the commit index */
@@ -106,9 +107,29 @@ static bool holds_commits(Connection *c, Lsn lsn, bool may_wait)
     return lsn_le(lsn, engine_replayed_lsn(engine));
 }
 
-static Status refuse(Fence *f, Error *err)
+/* A commit in several groups may have been acknowledged while its part in this one is only prepared. */
+static bool holds_parts(Connection *c, Lsn lsn, bool may_wait)
 {
+    Engine *engine = c->server->engine;
+    Error ignored; /* as above */
+    Ctx cx;
+    if (!engine_is_follower(engine) || c->fence.staleness_us > 0) {
+        return true;
+    }
+    err_clear(&ignored);
+    login_ctx(c, &ignored, &cx);
+    return txn_wait_parts(&cx, engine_txns(engine), lsn, may_wait ? REPLAY_WAIT_US : 0) == ST_OK;
+}
+
+static Status refuse(Connection *c, Error *err)
+{
+    Fence *f = &c->fence;
     f->state = FENCE_FAILED;
+    if (f->read.has_lsn && holds_commits(c, f->read.lsn, false) && !holds_parts(c, f->read.lsn, false)) {
+        const Status st = err_set(err, ST_CANNOT_CONNECT_NOW, "this node waits for a transaction that is in doubt");
+        err_hint(err, "Connect to the leader, or set cluster_max_staleness to read older data.");
+        return st;
+    }
     if (f->read.has_lsn) {
         return err_set(err, ST_CANNOT_CONNECT_NOW, "this node is too far behind the leader of the cluster");
     }
@@ -122,20 +143,21 @@ Status fence_pass(Connection *c, Error *err)
     const ServerCluster *ops = c->server->cluster.ops;
     Fence *f = &c->fence;
     if (f->state == FENCE_DOWN || f->state == FENCE_FAILED) {
-        return f->state == FENCE_DOWN ? ST_OK : refuse(f, err);
+        return f->state == FENCE_DOWN ? ST_OK : refuse(c, err);
     }
     if (f->state == FENCE_UP) {
         f->state = FENCE_ASKED;
         f->until_us = os_monotonic_us() + CLUSTER_PATIENCE_US;
     }
     const bool had_lsn = f->read.has_lsn;
-    if ((had_lsn || ops->confirm(ops->arg, f->staleness_us, &f->read)) && holds_commits(c, f->read.lsn, !had_lsn)) {
+    if ((had_lsn || ops->confirm(ops->arg, f->staleness_us, &f->read)) && holds_commits(c, f->read.lsn, !had_lsn) &&
+        holds_parts(c, f->read.lsn, !had_lsn)) {
         f->state = FENCE_DOWN;
         return ST_OK;
     }
     const int64_t now_us = os_monotonic_us();
     if (now_us >= f->until_us) {
-        return refuse(f, err);
+        return refuse(c, err);
     }
     if (f->read.has_lsn) {
         task_wake_at(c, now_us + REPLAY_POLL_US);

@@ -6,8 +6,14 @@
 #include "session/replica/offload.h"
 #include "session/replica/offload_format.h"
 #include "session/replica/replica.h"
+#include "txn/shared/follow.h"
 
-enum { REPLAY_WAIT_US = 2 * 1000 * 1000, PIECE_BYTES = 128 * 1024, ARENA_BYTES = 16 * 1024 };
+enum {
+    REPLAY_WAIT_US = 2 * 1000 * 1000,
+    PARTS_WAIT_US = 100 * 1000,
+    PIECE_BYTES = 128 * 1024,
+    ARENA_BYTES = 16 * 1024
+};
 
 struct Offload {
     Budget *budget;
@@ -66,7 +72,8 @@ static Status open_session(Ctx *cx, Engine *e, Offload *o)
         settings[i] = take_text(r);
     }
     TRY(r->is_broken ? refuse(cx->err) : ST_OK);
-    const Status st = engine_is_follower(e) ? engine_wait_replayed(cx, e, lsn, REPLAY_WAIT_US) : ST_WOULD_BLOCK;
+    Status st = engine_is_follower(e) ? engine_wait_replayed(cx, e, lsn, REPLAY_WAIT_US) : ST_WOULD_BLOCK;
+    st = st == ST_OK ? txn_wait_parts(cx, e->txns, lsn, PARTS_WAIT_US) : st;
     TRY(st == ST_WOULD_BLOCK ? err_set(cx->err, ST_CANNOT_CONNECT_NOW, "this node does not follow the leader closely")
                              : st);
     options.settings = settings;

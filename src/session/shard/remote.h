@@ -104,7 +104,7 @@ STATUS remote_ask(Ctx *cx, Engine *e, GroupId group, Oid database, CallKind kind
 
 /*
  * For a transaction that has used other groups, in place of catalog_commit: commits it everywhere, or nowhere. On failure the
- * caller rolls back. 08007 if the outcome is not known.
+ * caller rolls back. 08007 if the outcome is not known; if s->txn is NULL then, the caller ends it as one that has committed.
  */
 STATUS shard_commit(Session *s, Lsn *out_gate);
 

@@ -28,6 +28,7 @@ struct Prepared {
     StrBuf state;
     bool in_log;         /* the log has the whole state and no decision to roll back; guarded by txn->undo_mutex */
     PreparedPhase phase; /* guarded by the table's mutex, as `same_hash` */
+    Lsn replayed_before; /* on a follower, under that mutex too: how far replay was when it became prepared */
     Prepared *same_hash;
 };
 

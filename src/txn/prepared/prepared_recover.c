@@ -7,6 +7,7 @@
 #include "base/try.h"
 #include "txn/repair/damaged.h"
 #include "txn/prepared/prepared_int.h"
+#include "txn/replay/replay.h"
 #include "txn/undo/versions_spill.h"
 
 /* ---- replay ---- */
@@ -85,7 +86,9 @@ static Status publish(Ctx *cx, Txn *t)
 {
     TRY(prepared_state_identify(cx, t));
     TRY(prepared_enter(cx, t->ts, t->prepared, SIZE_MAX));
+    const Lsn replayed = txn_is_follower(t->ts) && !t->ts->recovering ? txn_replayed_lsn(t->ts) : LSN_NONE;
     mutex_lock(&t->ts->prepared.mutex);
+    t->prepared->replayed_before = replayed;
     t->prepared->phase = PHASE_WAITING;
     mutex_unlock(&t->ts->prepared.mutex);
     return ST_OK;

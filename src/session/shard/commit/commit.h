@@ -18,6 +18,18 @@ void decisions_free(Engine *e);
  */
 STATUS shard_is_settled(Ctx *cx, Engine *e, GroupId group, bool *out_settled);
 
+/*
+ * For a client's session in a further group, after definitions have changed: 57P01 once the group is DRAINING. It hears of no change
+ * after its retirement, not even of that.
+ */
+STATUS shard_admit_client(Session *s);
+
+/*
+ * COMMIT PREPARED and ROLLBACK PREPARED for a name of rustdb_distributed_transactions: ends the parts in all groups that answer.
+ * 55000 while the coordinator's group does. *out_is_found false: no part has that name.
+ */
+STATUS shard_end_by_hand(Session *s, Str name, bool commits, bool *out_is_found);
+
 void commit_view_register(Registry *registry); /* rustdb_distributed_transactions */
 
 CallHandler commit_serve_prepare, commit_serve_raise, commit_serve_commit, commit_serve_resolve, commit_serve_waits;

@@ -52,6 +52,10 @@ typedef struct DecisionKey {
 
 void key_to_gid(DecisionKey key, char out_gid[PREPARED_GID_BYTES]);
 bool key_from_gid(const char *gid, DecisionKey *out_key);
+/* What users see. It lacks the coordinator. */
+enum { KEY_NAME_BYTES = 48 };
+Str key_to_name(DecisionKey key, char out_name[KEY_NAME_BYTES]);
+bool key_from_name(Str name, DecisionKey *out_key);
 
 /* ---- the engine's state ---- */
 
@@ -125,8 +129,11 @@ typedef struct Part {
 typedef VEC(Part) Parts;
 STATUS parts_list(Ctx *cx, Engine *e, Parts *out_parts); /* appends this group's prepared parts */
 
-/* view.c: appends what this group adds to the view. */
-STATUS view_put_rows(Ctx *cx, const Decisions *d, StrBuf *out);
+/* view.c. The words of a row. A decision has no database, and no mark of a part is above ROW_TS. */
+enum { ROW_COORDINATOR, ROW_TERM, ROW_NUMBER, ROW_IS_DECISION, ROW_DATABASE, ROW_WALL_US, ROW_TS, ROW_WORDS };
+STATUS view_put_rows(Ctx *cx, const Decisions *d, StrBuf *out); /* appends this group's */
+/* Replaces `out` with the rows of any group. Warns the session of `cx` if that does not answer. */
+STATUS view_get_rows(Ctx *cx, const Decisions *d, GroupId group, StrBuf *out, bool *out_answers);
 
 /* resolver.c, deadlocks.c */
 void resolver_main(void *decisions);

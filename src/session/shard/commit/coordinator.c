@@ -161,7 +161,7 @@ static Status await_decision(Commit *c, Lsn gate)
     return fault_at(&s->cx, c->decisions, "durable");
 }
 
-static Status run_phases(Commit *c)
+static Status run_phases(Commit *c, Lsn *out_gate)
 {
     Session *s = c->s;
     Lsn gate = LSN_NONE;
@@ -176,7 +176,8 @@ static Status run_phases(Commit *c)
     }
     remote_ended(s, &c->row.participants);
     if (await_decision(c, gate) != ST_OK) {
-        s->txn = NULL; /* nothing is left to roll back */
+        s->txn = NULL; /* it has committed here, as far as this engine will ever know */
+        *out_gate = gate;
         return outcome_unknown(s);
     }
     /* Catalogs and their caches know no marks: the client's next session is to find its definitions everywhere. */
@@ -184,13 +185,13 @@ static Status run_phases(Commit *c)
     return ST_OK;
 }
 
-static Status commit_in_phases(Session *s, const GroupList *participants)
+static Status commit_in_phases(Session *s, const GroupList *participants, Lsn *out_gate)
 {
     Commit c = {.s = s, .row = {.participants = *participants}};
     TRY(decisions_of(s, &c.decisions));
     TRY(decision_begin(s, c.decisions, &c.row.key));
     guard_hold(); /* the participants would wait for ever for a commit that stays running */
-    const Status st = run_phases(&c);
+    const Status st = run_phases(&c, out_gate);
     guard_release();
     decision_end(c.decisions, c.row.key);
     return st;
@@ -212,5 +213,5 @@ Status shard_commit(Session *s, Lsn *out_gate)
         return commit_alone(s, &parts, out_gate);
     }
     *out_gate = LSN_NONE;
-    return commit_in_phases(s, &parts);
+    return commit_in_phases(s, &parts, out_gate);
 }

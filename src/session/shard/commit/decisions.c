@@ -196,6 +196,16 @@ bool decision_is_running(Decisions *d, DecisionKey key)
 
 /* ---- retiring a group ---- */
 
+Status shard_admit_client(Session *s)
+{
+    GroupState state = GROUP_ACTIVE;
+    TRY(group_state_of(&s->cx, &s->view, session_group(s), &state));
+    return state != GROUP_DRAINING
+               ? ST_OK
+               : err_set(&s->error, ST_ADMIN_SHUTDOWN, "terminating connection because group %u is being retired",
+                         session_group(s));
+}
+
 static Status has_no_rows(void *arg, Ctx *cx, CatView *v)
 {
     DecisionRow first;
@@ -207,6 +217,7 @@ static Status has_no_rows(void *arg, Ctx *cx, CatView *v)
 static Status seal(Ctx *cx, Decisions *d, bool *out_settled)
 {
     Lsn gate;
+    TRY(txn_await_definitions(cx, d->engine->txns)); /* it stays sealed only if it knows that it is DRAINING */
     mutex_lock(&d->mutex);
     const bool is_idle = d->running.count == 0;
     d->is_sealed = true;

@@ -57,3 +57,25 @@ bool key_from_gid(const char *gid, DecisionKey *out_key)
     *out_key = (DecisionKey){(GroupId)fields[0], fields[1], fields[2]};
     return true;
 }
+
+Str key_to_name(DecisionKey key, char out_name[KEY_NAME_BYTES])
+{
+    (void)snprintf(out_name, KEY_NAME_BYTES, "%016" PRIx64 "-%" PRIu64, key.term, key.number);
+    return str_from(out_name);
+}
+
+bool key_from_name(Str name, DecisionKey *out_key)
+{
+    char text[KEY_NAME_BYTES] = {0}, *end = NULL;
+    if (name.len == 0 || name.len >= sizeof text) {
+        return false;
+    }
+    memcpy(text, name.p, name.len);
+    DecisionKey key = {.term = strtoull(text, &end, 16)};
+    key.number = *end == '-' ? strtoull(end + 1, NULL, 10) : 0;
+    if (!str_eq(key_to_name(key, text), name)) {
+        return false;
+    }
+    *out_key = key;
+    return true;
+}

@@ -77,9 +77,6 @@ static Status commit_claimed(Ctx *cx, Engine *e, Session *s, Txn *t, Ts shared)
     }
     txn_set_async_commit(t, true);
     TRY(two_phase_commit_claimed(cx, e, s, t));
-    if (e->links->here == GROUP_HOME) { /* its followers serve reads */
-        wal_request(engine_store(e), wal_end(engine_store(e)));
-    }
     /* That bug shows only if this record outlasts the crash. */
     return PLANTED("tell_before_durable") ? txn_fence(cx, e->txns) : ST_OK;
 }
@@ -99,6 +96,9 @@ Status part_finish(Ctx *cx, Engine *e, Session *s, DecisionKey key, uint64_t out
     const uint32_t masked = atomic_exchange_explicit(&cx->intr_masked, UINT32_MAX, memory_order_relaxed);
     st = outcome == DECISION_ABORTED ? txn_abort(cx, t) : commit_claimed(cx, e, s, t, (Ts){outcome});
     atomic_store_explicit(&cx->intr_masked, masked, memory_order_relaxed);
+    if (e->links->here == GROUP_HOME) { /* the readers on its followers wait for this record */
+        wal_request(engine_store(e), wal_end(engine_store(e)));
+    }
     return st;
 }
 

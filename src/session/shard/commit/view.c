@@ -1,14 +1,9 @@
 /*
  * session/shard/commit/view.c: the rows of rustdb_distributed_transactions: the prepared parts and the kept decisions of all members.
  */
-#include <inttypes.h>
-#include <stdio.h>
-
 #include "session/shard/commit/commit_int.h"
 
 enum { OID_GET_DISTRIBUTED_TRANSACTIONS = 15440, TS_COUNTER_BITS = 12 };
-/* The words of a row. A decision has no database. */
-enum { ROW_COORDINATOR, ROW_TERM, ROW_NUMBER, ROW_IS_DECISION, ROW_DATABASE, ROW_WALL_US, ROW_WORDS };
 
 /* ---- in each group ---- */
 
@@ -27,7 +22,8 @@ static Status put_decisions(void *arg, Ctx *cx, CatView *v)
             return ST_OK;
         }
         const uint64_t wall_us = row.shared.v >> TS_COUNTER_BITS;
-        TRY(words_append(cx, l->out, WORDS(l->decisions->here, row.key.term, row.key.number, true, 0, wall_us)));
+        TRY(words_append(cx, l->out,
+                         WORDS(l->decisions->here, row.key.term, row.key.number, true, 0, wall_us, row.shared.v)));
     }
 }
 
@@ -36,11 +32,13 @@ Status view_put_rows(Ctx *cx, const Decisions *d, StrBuf *out)
     Parts parts = {.budget = cx->budget};
     Lsn gate;
     Status st = parts_list(cx, d->engine, &parts);
+    const Ts published = txn_published(d->engine->txns);
     for (size_t i = 0; i < parts.n && st == ST_OK; i++) {
         const Part *p = &parts.v[i];
         const DecisionKey key = p->key;
-        st = words_append(cx, out,
-                          WORDS(key.coordinator, key.term, key.number, false, p->database, (uint64_t)p->wall_us));
+        st = words_append(
+            cx, out,
+            WORDS(key.coordinator, key.term, key.number, false, p->database, (uint64_t)p->wall_us, published.v));
     }
     VEC_DONE(&parts);
     TRY(st);
@@ -52,11 +50,10 @@ Status view_put_rows(Ctx *cx, const Decisions *d, StrBuf *out)
 
 static Status add_rows(FnCtx *fx, SrfState *state, GroupId group, Str words)
 {
-    TRY(words_expect(fx->cx, words, 0, ROW_WORDS));
     for (size_t i = 0; i < word_count(words); i += ROW_WORDS) {
-        char text[48];
-        const int len = snprintf(text, sizeof text, "%016" PRIx64 "-%" PRIu64, word_at(words, i + ROW_TERM),
-                                 word_at(words, i + ROW_NUMBER));
+        char text[KEY_NAME_BYTES];
+        const DecisionKey key = {.term = word_at(words, i + ROW_TERM), .number = word_at(words, i + ROW_NUMBER)};
+        const size_t len = key_to_name(key, text).len;
         const bool is_decision = word_at(words, i + ROW_IS_DECISION) != 0;
         const char *word = is_decision ? "committed" : "prepared";
         const StrView name = strview_make(text, (uint32_t)len), status = strview_make(word, (uint32_t)strlen(word));
@@ -70,15 +67,15 @@ static Status add_rows(FnCtx *fx, SrfState *state, GroupId group, Str words)
 }
 
 /* The view is wanted most while a group is down. */
-static Status add_group(FnCtx *fx, SrfState *state, const Decisions *d, GroupId group, StrBuf *words)
+Status view_get_rows(Ctx *cx, const Decisions *d, GroupId group, StrBuf *out, bool *out_answers)
 {
-    Ctx *cx = fx->cx;
-    strbuf_reset(words);
-    const Status st = group == d->here ? view_put_rows(cx, d, words)
-                                       : remote_ask(cx, d->engine, group, 0, CALL_RESOLVE, WORDS(RESOLVE_LIST),
-                                                    ASK_TIMEOUT_US, words);
-    if (st != ST_CONNECTION_FAILURE && st != ST_SQLCLIENT_UNABLE_TO_ESTABLISH_SQLCONNECTION) {
-        return st == ST_OK ? add_rows(fx, state, group, strbuf_str(words)) : st;
+    strbuf_reset(out);
+    const Status st = group == d->here
+                          ? view_put_rows(cx, d, out)
+                          : remote_ask(cx, d->engine, group, 0, CALL_RESOLVE, WORDS(RESOLVE_LIST), ASK_TIMEOUT_US, out);
+    *out_answers = st != ST_CONNECTION_FAILURE && st != ST_SQLCLIENT_UNABLE_TO_ESTABLISH_SQLCONNECTION;
+    if (*out_answers) {
+        return st == ST_OK ? words_expect(cx, strbuf_str(out), 0, ROW_WORDS) : st;
     }
     err_clear(cx->err);
     session_notice(cx->session, "WARNING", st, NULL, "group %u does not answer, so its rows are missing", group);
@@ -104,7 +101,9 @@ static Status get_transactions(FnCtx *fx, SrfState *state, const void *const *va
     strbuf_init(&words, fx->cx->budget);
     Status st = ST_OK;
     for (uint32_t i = 0; i < members.n && st == ST_OK; i++) {
-        st = add_group(fx, state, d, members.v[i], &words);
+        bool answers = false;
+        st = view_get_rows(fx->cx, d, members.v[i], &words, &answers);
+        st = st == ST_OK && answers ? add_rows(fx, state, members.v[i], strbuf_str(&words)) : st;
     }
     strbuf_done(&words);
     return st;

@@ -1,0 +1,106 @@
+"""Commits that a further group coordinates, on real nodes: what followers see, and the loss of that group.
+
+    tests/wire/test_shard_doubts.py PROGRAM [PART OF THE NAMES OF CASES]
+
+It needs a build with slow checks, and `make shard-tests` runs it. tests/wire/test_shard_commit.py has the protocol.
+"""
+import concurrent.futures
+import contextlib
+import pathlib
+import sys
+
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+sys.path += [str(ROOT / "tests"), str(ROOT / "tests/unit/build")]
+import tap  # noqa: E402
+from cluster import PATIENCE_SECONDS, Cluster, wait_until  # noqa: E402
+from commit_steps import Steps  # noqa: E402
+from pgwire import PgError  # noqa: E402
+
+HOME, ROWS = 1, 30
+SETTINGS = ("buffer_pool_size=16MB", "cluster_election_timeout=5s")
+PARTS = "SELECT DISTINCT transaction FROM rustdb_distributed_transactions WHERE state = 'prepared'"
+
+
+class SteppedCluster(Cluster):
+    def new_node(self, *options, data=None):
+        node = super().new_node(*options, data=data)
+        node.steps = Steps(node)
+        return node
+
+
+@contextlib.contextmanager
+def sharded(*settings):
+    """Gives the cluster, a node that leads a further group, and that group."""
+    with SteppedCluster(sys.argv[1], *(word for s in SETTINGS + settings for word in ("--set", s))) as c:
+        c.leader().rows("CREATE TABLE plain AS SELECT 0 n; CREATE TABLE t (k int, n int) WITH (distributed_by = 'k')")
+        c.settle()
+        c.leader().rows(f"INSERT INTO t SELECT generate_series(1, {ROWS}), 0")
+        (address, group), = c.leader().rows("SELECT address, group_id FROM rustdb_nodes JOIN rustdb_replicas "
+                                            "ON node = id WHERE role = 'leader' ORDER BY 2 DESC LIMIT 1")
+        node = next(node for node in c.nodes if node.address == address)
+        wait_until(lambda: node.rows("SELECT rustdb_node_id()", cluster_route="any") == [(str(node.node_id()),)],
+                   "a session in the node's group")
+        yield c, node, int(group)
+
+
+def sqlstate(call, *arguments, **more):
+    try:
+        call(*arguments, **more)
+    except PgError as e:
+        return e.sqlstate
+    return None
+
+
+def followers_miss_no_commit_and_a_draining_group_serves_nobody():
+    with sharded() as (c, node, group), contextlib.ExitStack() as stack:
+        home = c.leader()
+        writer, reader, hasty = (stack.enter_context(contextlib.closing(node.connect(timeout=PATIENCE_SECONDS, **more)))
+                                 for more in ({"cluster_route": "any"}, {"cluster_route": "local"},
+                                              {"cluster_route": "local", "cluster_max_staleness": "1h"}))
+        for n in range(1, 20):
+            writer.query(f"UPDATE t SET n = {n}; UPDATE plain SET n = {n}")
+            assert reader.query("TABLE plain")[0].rows == [[b"%d" % n]]
+        with home.steps.doing("fail", ("finish", HOME), ("resolve", HOME)):
+            writer.query("UPDATE t SET n = 50; UPDATE plain SET n = 50")
+            assert hasty.query("TABLE plain")[0].rows == [[b"19"]]
+            assert sqlstate(node.rows, "TABLE plain", cluster_route="local") == "57P03"
+            reader.send_query("TABLE plain")
+        assert reader.read_results()[0].rows == [[b"50"]]
+
+        with contextlib.closing(home.connect()) as report:  # which keeps the shards in the group
+            report.query("BEGIN; TABLE t")
+            home.rows(f"SELECT rustdb_drain_node({node.node_id()})")
+            wait_until(lambda: f"group {group}: gives up its shards" in home.log(), "the draining")
+            assert sqlstate(writer.query, "SELECT 1") == "57P01"
+
+
+def parts_are_ended_by_hand_when_their_coordinator_is_lost():
+    with sharded("cluster_replicas=1") as (c, node, group), concurrent.futures.ThreadPoolExecutor() as pool:
+        home = c.leader()
+        owners = home.rows(f"SELECT k, group_id FROM generate_series(1, {ROWS}) k, rustdb_shards "
+                           "WHERE shard = rustdb_shard_of('t', k)")
+        left = {owner: [k for k, g in owners if g == owner] for _, owner in owners if owner != str(group)}
+        keys = [", ".join(of_group[i] for of_group in left.values()) for i in range(2)]
+        with node.steps.doing("hold", ("raised", group)):
+            names = []
+            for some in keys:
+                pool.submit(node.rows, f"INSERT INTO t SELECT unnest(ARRAY[{some}]), 1", cluster_route="any")
+                names += wait_until(lambda: [name for name, in home.rows(
+                    f"{PARTS} GROUP BY 1 HAVING count(*) = {len(left)}") if name not in names], "the parts")
+            assert sqlstate(home.rows, f"COMMIT PREPARED '{names[0]}'") == "55000"
+            node.kill()
+        read = "SELECT sum(n) FROM t WHERE k IN ({})"
+        assert sqlstate(home.rows, read.format(keys[0]), statement_timeout="200") == "57014"
+        home.rows(f"COMMIT PREPARED '{names[0]}'")
+        home.rows(f"ROLLBACK PREPARED '{names[1]}'")
+        for survivor in c.running():
+            survivor.kill()
+            survivor.launch()
+        for some, total in zip(keys, (len(left), 0)):
+            assert wait_until(lambda some=some: home.rows(read.format(some)), "the rows") == [(str(total),)]
+        assert home.rows(PARTS) == [] and sqlstate(home.rows, f"COMMIT PREPARED '{names[0]}'") == "42704"
+
+
+CASES = (followers_miss_no_commit_and_a_draining_group_serves_nobody,
+         parts_are_ended_by_hand_when_their_coordinator_is_lost)
+tap.run(*(case for case in CASES if "".join(sys.argv[2:]) in case.__name__))
