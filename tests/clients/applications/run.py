@@ -97,7 +97,8 @@ def django_suite(scratch):
     (scratch / "on_rustdb.py").write_text(f"from test_sqlite import *\nDATABASES = {databases}\n", encoding="utf-8")
     done = subprocess.run([sys.executable, "runtests.py", "--settings=on_rustdb", "--parallel=1", "--noinput",
                            "postgres_tests", "model_fields.test_jsonfield"], cwd=tests, text=True, check=False,
-                          env={**os.environ, "PYTHONPATH": str(scratch)}, stdout=subprocess.DEVNULL, stderr=subprocess.PIPE)
+                          env={**os.environ, "PYTHONPATH": str(scratch)}, stdout=subprocess.DEVNULL,
+                          stderr=subprocess.PIPE)
     failed = set(re.findall(r"^(?:ERROR|FAIL): (\w+)", done.stderr, re.MULTILINE))
     assert failed == DJANGO_DIFFERENCES and re.search(r"^Ran \d{3,} tests", done.stderr, re.MULTILINE), done.stderr
     return done.stderr.split("-" * 70)[-1]

@@ -337,7 +337,13 @@ uint32_t engine_session_count(Engine *e)
 
 /* ---- the log ---- */
 
-/* The server of these tests is no cluster's node, so it calls none of the next seven. */
+/* The server of these tests is no cluster's node, so it calls none of the next eight. */
+
+struct TxnSystem *engine_txns(Engine *e)
+{
+    (void)e;
+    abort();
+}
 
 bool engine_is_follower(const Engine *e)
 {
