@@ -226,7 +226,8 @@ class Faults:
 
     def await_groups(self, count):
         owners = "SELECT count(DISTINCT group_id) FROM rustdb_shards"
-        wait_until(lambda: self.cluster.leader().rows(owners) == [(str(count),)], f"shards in {count} groups", JOB_SECONDS)
+        wait_until(lambda: self.cluster.leader().rows(owners) == [(str(count),)], f"shards in {count} groups",
+                   JOB_SECONDS)
 
     def grow_and_shrink(self):
         """Three nodes become five and then three again. Shards move meanwhile, and each job meets another fault."""
