@@ -101,7 +101,8 @@ class DistributedRunner(slt.Runner):
             return False
         with contextlib.closing(self.connect(self.database)) as admin:
             tables = [(int(oid), name.decode()) for oid, name in admin.query(DISTRIBUTED)[0].rows]
-            tables.sort(key=lambda t: (f'"{t[1]}"' not in message, not re.search(rf"\b{re.escape(t[1])}\b", sql), -t[0]))
+            tables.sort(key=lambda t: (f'"{t[1]}"' not in message,
+                                       not re.search(rf"\b{re.escape(t[1])}\b", sql), -t[0]))
             for oid, _ in tables[:1]:
                 admin.query(f"SELECT rustdb_undistribute({oid}::regclass)")
         return bool(tables)

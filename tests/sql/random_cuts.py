@@ -28,9 +28,12 @@ class Cuts(Joins):
         out = list(FUNCTIONS)
         for i in range(n):
             nulls, keys = r.choice([0, .1]), r.choice([6, 6, 14])
-            out.append(f"create table t{i} (a {r.choice(['int', 'bigint'])}{'' if nulls else ' not null'}, b int, c text)")
-            rows = [f"({r.randrange(keys) if r.random() >= nulls else 'null'}, {self.maybe(.9, str(r.randrange(6))) or 'null'}, "
-                    f"{self.maybe(.9, repr(f'c{r.randrange(4)}')) or 'null'})" for _ in range(r.choice([2, 5, 12, 25, 60]))]
+            key = r.choice(["int", "bigint"]) + ("" if nulls else " not null")
+            out.append(f"create table t{i} (a {key}, b int, c text)")
+            rows = [f"({r.randrange(keys) if r.random() >= nulls else 'null'}, "
+                    f"{self.maybe(.9, str(r.randrange(6))) or 'null'}, "
+                    f"{self.maybe(.9, repr(f'c{r.randrange(4)}')) or 'null'})"
+                    for _ in range(r.choice([2, 5, 12, 25, 60]))]
             out.append(f"insert into t{i} values {', '.join(rows)}")
         return out
 
@@ -47,7 +50,8 @@ class Cuts(Joins):
         n = r.randrange(6)
         if self.parameters and r.random() < .6:
             return f"${r.randint(1, self.parameters)}"
-        return r.choice([str(n)] * 8 + ["null::int", f"stays({n})", f"(select {n})", f"(select min(b) from {self.table()})"])
+        return r.choice([str(n)] * 8 + ["null::int", f"stays({n})", f"(select {n})",
+                                        f"(select min(b) from {self.table()})"])
 
     def operand(self, scope: Scope) -> str:
         form = self.rng.choice(["{}"] * 12 + ["{}::bigint", "({} + 1)", "coalesce({}, 2)", "stays({})", "goes({})"])
@@ -101,17 +105,18 @@ class Cuts(Joins):
 
     # ---- queries ----
 
-    def item(self, depth: int, outer: Scope, may_look: bool = True) -> tuple[str, Scope]:
+    def item(self, depth: int, outer: Scope) -> tuple[str, Scope]:
         r = self.rng
         x, kind = self.name(), r.random()
         if depth <= 0 or kind < .3:
-            return (f"{self.table()} {x}" if r.random() < .93 else f"(values (1, 2, 'c1'), (3, 1, null)) {x} (a, b, c)"), [x]
+            values = f"(values (1, 2, 'c1'), (3, 1, null)) {x} (a, b, c)"
+            return (f"{self.table()} {x}" if r.random() < .93 else values), [x]
         if kind < .65:
-            looks = may_look and bool(outer) and r.random() < .6
+            looks = bool(outer) and r.random() < .6
             return f"{'lateral ' * looks}({self.select(depth - 1, outer if looks else [])}) {x}", [x]
         how = r.choice(["join", "join", "left join", "left join", "right join", "full join"])
         left, names = self.item(depth - 1, outer)
-        right, more = self.item(depth - 1, outer + names, how in ("join", "left join")) if how[0] in "jl" else self.item(depth - 1, [])
+        right, more = self.item(depth - 1, outer + names if how in ("join", "left join") else [])
         on = f"{self.column(names)} = {self.column(more)}"
         if how != "full join":
             on = r.choice([on, on, on, "true", self.condition(names, more), f"{on} and {self.pin(names + more)}",
@@ -136,7 +141,8 @@ class Cuts(Joins):
         rest = f"from {source}{self.where(scope, outer, depth)}"
         a, b, kind = self.operand(scope), self.scalar(scope, depth), r.random()
         if kind < .1:
-            b = f"{r.choice(['count(*)', 'rank()'])} over ({self.maybe(.8, 'partition by ' + self.column(scope))} order by {self.column(scope)})"
+            call, partition = r.choice(["count(*)", "rank()"]), self.maybe(.8, f"partition by {self.column(scope)}")
+            b = f"{call} over ({partition} order by {self.column(scope)})"
         elif kind < .13:
             b = f"generate_series(1, {self.column(scope)} % 3)"
         columns = f"{a} as a, {b} as b, {r.choice(scope)}.c {rest}"
@@ -156,7 +162,8 @@ class Cuts(Joins):
         if self.rng.random() < .3:
             step, names = self.item(1, [])
             body = (f"select a::bigint, b::bigint, c from ({body}) s union "
-                    f"select {self.column(names)}::bigint, {x}.a, {x}.c from w {x}, {step} where {self.condition([x], names)}")
+                    f"select {self.column(names)}::bigint, {x}.a, {x}.c "
+                    f"from w {x}, {step} where {self.condition([x], names)}")
         self.ctes = ["w"]
         return f"with recursive w (a, b, c) as materialized ({body}) "
 
@@ -170,7 +177,8 @@ class Cuts(Joins):
         joined = self.maybe(.5, f" {self.rng.choice(['join', 'left join'])} {source} on {self.condition([x], scope)}")
         limit = self.maybe(.6, f" order by 1, 2, 3{self.maybe(.7, ' limit 4')}")
         where = self.where([x, *scope] if joined else [x], [], 2)
-        return f"select {x}.a, {self.scalar([x], 1)}, {x}.c from {self.table()} {x}{joined}{where}{limit} for update of {x}"
+        rest = f"from {self.table()} {x}{joined}{where}{limit}"
+        return f"select {x}.a, {self.scalar([x], 1)}, {x}.c {rest} for update of {x}"
 
     # ---- changes ----
 
@@ -180,16 +188,20 @@ class Cuts(Joins):
         table, x, prefix, kind = f"t{r.randrange(5)}", self.name(), self.with_queries(), r.random()
         returning = self.maybe(.5, f" returning {x}.a, {self.scalar([x], 1)}")
         if kind < .25:
-            return f"{prefix}insert into {table} as {x} select * from ({self.select(2, [])}) s where a is not null{returning}", table
+            source = f"select * from ({self.select(2, [])}) s where a is not null"
+            return f"{prefix}insert into {table} as {x} {source}{returning}", table
         if kind < .45 and not prefix:
             y = self.name()
-            source = f"(select distinct on (a) * from ({self.select(1, [])}) s where a is not null order by a, b, c) {y}"
-            whens = [f"when matched and {self.test([x, y], 1)} then delete", f"when matched then update set b = {self.scalar([x, y], 1)}",
+            source = f"select distinct on (a) * from ({self.select(1, [])}) s where a is not null order by a, b, c"
+            whens = [f"when matched and {self.test([x, y], 1)} then delete",
+                     f"when matched then update set b = {self.scalar([x, y], 1)}",
                      f"when not matched then insert values ({y}.a, {self.scalar([y], 1)}, {y}.c)"]
             on = f"{x}.a = {y}.a{self.maybe(.3, ' and ' + self.pin([x, y]))}"
-            return f"merge into {table} {x} using {source} on {on} {' '.join(self.maybe(.7, w) for w in whens).strip() or whens[1]}", table
+            actions = " ".join(self.maybe(.7, w) for w in whens).strip() or whens[1]
+            return f"merge into {table} {x} using ({source}) {y} on {on} {actions}", table
         source, scope = self.item(2, []) if r.random() < .5 else ("", [])
         where = self.where([x], scope, 2)
         if kind < .8:
-            return f"{prefix}update {table} {x} set b = {self.scalar([x], 2)}{source and ' from ' + source}{where}{returning}", table
+            rest = f"{source and ' from ' + source}{where}{returning}"
+            return f"{prefix}update {table} {x} set b = {self.scalar([x], 2)}{rest}", table
         return f"{prefix}delete from {table} {x}{source and ' using ' + source}{where}{returning}", table

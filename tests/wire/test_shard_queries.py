@@ -88,7 +88,8 @@ def keys_pin_statements_to_groups():
 
 def two_pins_may_name_different_groups():
     for i, j in itertools.permutations(range(1, 12, 2), 2):
-        sql = f"SELECT count(*), (SELECT count(*) FROM b WHERE k = {i}) FROM a JOIN n USING (k) WHERE a.k = {j} AND n.k = {i}"
+        sql = (f"SELECT count(*), (SELECT count(*) FROM b WHERE k = {i}) FROM a JOIN n USING (k)"
+               f" WHERE a.k = {j} AND n.k = {i}")
         assert db.difference(sql) is None, db.difference(sql)
 
 
@@ -310,7 +311,8 @@ def explain_shows_groups_in_all_formats():
     tree = xml.etree.ElementTree.fromstring(rows(db.spread, f"EXPLAIN (FORMAT XML) {sql}")[0][0])
     assert [node.text for node in tree.iter() if node.tag.endswith("Groups")] == ["1, 2, 3"]
     copied = "EXPLAIN ANALYZE CREATE TABLE copied WITH (distributed_by = 'k') AS TABLE a"
-    assert "Insert on copied" in str(rows(db.spread, copied)) and rows(db.spread, "SELECT count(*) FROM copied") == [("300",)]
+    assert "Insert on copied" in str(rows(db.spread, copied))
+    assert rows(db.spread, "SELECT count(*) FROM copied") == [("300",)]
     assert json.dumps(db.plan("SELECT * FROM a WHERE k = 7")).count('"Groups": "the group of k = 7"') == 1
 
 
