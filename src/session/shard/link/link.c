@@ -132,6 +132,9 @@ void request_done(Request *r)
     if (r->link->request == r) {
         r->link->request = NULL;
     }
+    if (r->link->spoiler == r) {
+        r->link->spoiler = NULL;
+    }
     strbuf_done(&r->answer);
 }
 
@@ -210,6 +213,7 @@ static void deliver(Link *link)
         r->flags = flags;
         r->state = REQUEST_ANSWERED;
         link->inbox = spare;
+        link->spoiler = (flags & ANSWER_SPOILED) != 0 ? r : link->spoiler;
     }
     strbuf_reset(&link->inbox);
     if ((flags & ANSWER_FATAL) != 0) {

@@ -71,8 +71,9 @@ struct Link {
     uint64_t joins; /* rises whenever a participant joins */
     bool is_used;   /* for more than a snapshot */
     bool may_have_written, has_called_to_write, has_deferred, has_reads;
-    bool is_spoiled; /* K3 */
-    bool is_lost;    /* K4 */
+    bool is_spoiled;        /* K3 */
+    bool is_lost;           /* K4 */
+    const Request *spoiler; /* the last one whose failure has spoiled it; NULL: it is gone */
     LinkSnapshot snapshot;
     VEC(uint32_t) savepoints; /* for each of the participant's, the number of the coordinator's innermost one then */
 };
@@ -182,7 +183,7 @@ STATUS ask_cancel(Ctx *cx, Engine *e, GroupId group, uint64_t id, uint64_t reque
 
 /* Adds the steps that bring the participant into the transaction, its snapshot and its innermost savepoint. */
 void link_join(Link *link, bool uses);
-STATUS link_refuse_spoiled(const Link *link); /* 25P02; K3 */
+STATUS link_refuse_spoiled(const Link *link); /* K3: with the error that has spoiled it if that is unread, else 25P02 */
 
 /* ---- views (views.c) and runs (runs.c) ---- */
 

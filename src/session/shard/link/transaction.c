@@ -64,11 +64,35 @@ void link_join(Link *link, bool uses)
     }
 }
 
+/* Leaves the reader at the error of an answer; false: it has none. */
+static bool skip_to_error(WireReader *answer)
+{
+    (void)wire_take_u8(answer);
+    (void)wire_take_u32(answer);
+    (void)wire_take_field(answer);
+    while (!answer->is_broken && answer->left.len > 0) {
+        switch (wire_take_u8(answer)) {
+        case ITEM_ERROR: return true;
+        case ITEM_ROWS: (void)wire_take_field(answer); break;
+        case ITEM_FAILED_ROW: (void)wire_take_u64(answer); break;
+        default: return false;
+        }
+    }
+    return false;
+}
+
+/* While groups write a batch of an INSERT, its query or a trigger may come to use the link before the batch's answer is read. */
 Status link_refuse_spoiled(const Link *link)
 {
-    return link->is_spoiled ? err_set(link->session->cx.err, ST_IN_FAILED_SQL_TRANSACTION,
-                                      "current transaction is aborted in group %u", link->group)
-                            : ST_OK;
+    Error *err = link->session->cx.err;
+    if (!link->is_spoiled) {
+        return ST_OK;
+    }
+    const bool is_unread = link->spoiler != NULL && link->spoiler->state == REQUEST_ANSWERED;
+    WireReader answer = {.left = is_unread ? strbuf_str(&link->spoiler->answer) : STR_LIT("")};
+    return is_unread && skip_to_error(&answer)
+               ? wire_take_error(&answer, err)
+               : err_set(err, ST_IN_FAILED_SQL_TRANSACTION, "current transaction is aborted in group %u", link->group);
 }
 
 void remote_before_statement(Session *s)
