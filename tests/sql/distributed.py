@@ -22,7 +22,7 @@ OTHER_VALUES = re.compile(r"value \d+ of \d+: |expected \d+ (values|rows)|expect
 EXCUSED = pathlib.Path(__file__).with_suffix(".tsv")
 DISTRIBUTED = "SELECT DISTINCT oid, relname FROM rustdb_shards JOIN pg_class ON oid = table_name"
 LEFT_ROLES = "SELECT oid::regrole FROM pg_roles WHERE oid >= 16384"
-PATIENCE_SECONDS = 120
+PATIENCE_SECONDS = 60
 
 
 class Refused(Exception):
@@ -94,6 +94,12 @@ class DistributedRunner(slt.Runner):
                     self.refusal = f"line {record.line}: {e}"
                     self.waiting.clear()  # they end with their connections
                     return False
+
+    def fail(self, path: str, line: int, text: str) -> None:
+        for at, waiting in self.waiting.values():
+            if at == line and isinstance(waiting.error, Refused):  # that is why it has not waited
+                raise waiting.error
+        super().fail(path, line, text)
 
     def bring_home(self, message: str, sql: str) -> bool:
         """Undistributes a table that the message names, or else the record, or else any. False: there is none."""

@@ -250,6 +250,17 @@ def changes_run_in_the_groups():
     MERGE INTO h USING a ON a.k = h.id AND a.k < 9 WHEN MATCHED THEN UPDATE SET v = a.g => all: a""", changes=True)
 
 
+def a_failed_batch_gives_its_own_error():
+    """The query uses the group again before the answer to the batch is read."""
+    far = rows(db.spread, "SELECT min(k) FROM a, rustdb_shards WHERE table_name = 'a'::regclass AND group_id = 2"
+                          " AND shard = rustdb_shard_of('a', k)")[0][0]
+    db.both("CREATE FUNCTION looks_up(int) RETURNS int STABLE LANGUAGE plpgsql"
+            " AS 'BEGIN RETURN (SELECT k FROM a WHERE k = $1); END'; SET debug_execution = small_vectors")
+    sql = f"INSERT INTO a (k) SELECT {far} FROM big WHERE looks_up({far} + id * 0) > 0"
+    assert answer(db.spread, sql) == answer(db.plain, sql) and answer(db.plain, sql)[0] == "23505"
+    db.both("RESET debug_execution")
+
+
 def what_cannot_be_right_is_refused():
     for sql in ["UPDATE a SET k = k + 1000 WHERE k = 1",
                 "DELETE FROM a WHERE ctid IN (SELECT ctid FROM a LIMIT 1)",
@@ -284,6 +295,11 @@ def no_more_rows_are_locked_than_are_given():
         db.spread.query("ROLLBACK")
         assert rows(db.spread, "SELECT count(*) FROM (SELECT FROM a FOR UPDATE SKIP LOCKED) free") == [("295",)]
         other.query("ROLLBACK")
+    ordered = "SELECT k FROM a ORDER BY x FOR UPDATE"
+    for take in f"DECLARE cur CURSOR FOR {ordered}; FETCH 2 FROM cur", f"SELECT * FROM ({ordered}) l LIMIT 2":
+        assert rows(db.spread, f"BEGIN; {take}") == [("1",), ("2",)]
+        assert rows(other, "SELECT count(*) FROM (SELECT FROM a FOR UPDATE SKIP LOCKED) free") == [("298",)]
+        db.spread.query("ROLLBACK")
     check("UPDATE a SET g = 0 WHERE k = (SELECT k FROM a ORDER BY x LIMIT 1 FOR UPDATE SKIP LOCKED) RETURNING k"
           " => all: a / limit merge; one: a / change; one: a / lock", changes=True)
 
@@ -323,6 +339,7 @@ with Shards(sys.argv[1]) as server:
             a_cached_plan_finds_its_groups_each_time,
             joins_run_in_the_groups_where_that_is_sound, subqueries_run_beside_their_rows_or_once,
             groups_aggregate_wholly_or_in_part, groups_sort_and_limit, functions_of_the_session_stay_in_the_coordinator,
-            policies_come_first_and_can_pin, changes_run_in_the_groups, what_cannot_be_right_is_refused,
+            policies_come_first_and_can_pin, changes_run_in_the_groups, a_failed_batch_gives_its_own_error,
+            what_cannot_be_right_is_refused,
             no_more_rows_are_locked_than_are_given, explain_shows_groups_in_all_formats,
             a_row_that_was_waited_for_is_looked_at_again)

@@ -205,16 +205,33 @@ static Status refuse_order(Cutter *c)
                             "the rows of this query cannot be locked in their order across groups");
 }
 
+static Status find_shape(Cutter *c, const Part *part, Shape *out)
+{
+    *out = (Shape){0};
+    return tree_walk(&(TreeWalk){.c = c, .node = note_shape, .arg = out}, &(LogicalQuery){.root = part->tree});
+}
+
+/* A look-up must find the candidate again. */
+Status lock_can_keep_order(Cutter *c, const Logical *lock, const Part *part, bool *out)
+{
+    Shape shape;
+    TRY(find_shape(c, part, &shape));
+    *out = !shape.has_volatile_test && !(shape.has_join && shape.has_volatile_value) &&
+           part->anchors == lock->u.lock.n && part->spread.site == SITE_SHARDS;
+    return ST_OK;
+}
+
 /* With joins a locked row may come several times, so its place in the order is a part of what the look-up asks for. */
 Status lock_in_order(Cutter *c, const Logical *lock, const Logical *sort, Part *io)
 {
     const CatRelation *rel = lock->u.lock.relations[0];
-    Shape shape = {0};
+    Shape shape;
+    bool can;
     Exprs named = {0}, conds = {0};
     const Expr *key = NULL;
-    TRY(tree_walk(&(TreeWalk){.c = c, .node = note_shape, .arg = &shape}, &(LogicalQuery){.root = io->tree}));
-    if (shape.has_volatile_test || (shape.has_join && shape.has_volatile_value) || io->anchors != lock->u.lock.n ||
-        io->spread.site != SITE_SHARDS) {
+    TRY(find_shape(c, io, &shape));
+    TRY(lock_can_keep_order(c, lock, io, &can));
+    if (!can) {
         return refuse_order(c);
     }
     for (uint32_t i = 0; i < lock->u.lock.n; i++) {

@@ -219,10 +219,10 @@ static Status put_ending(Cutter *c, const Ending *e, Part *io)
     if (!part_is_remote(io) || (spread_is_single(&io->spread) && limits) || must_stay) {
         return put_all(c, e, io);
     }
-    if (e->lock != NULL && sort != NULL && (e->limit != NULL || io->spread.list != NULL)) {
-        return put_locks_in_order(c, e, sort, io);
-    }
-    return put_in_halves(c, e, sort, io);
+    const bool has_order = e->lock != NULL && sort != NULL;
+    bool keeps_order = has_order && (e->limit != NULL || io->spread.list != NULL);
+    TRY(has_order && !keeps_order && c->may_stop ? lock_can_keep_order(c, e->lock, io, &keeps_order) : ST_OK);
+    return keeps_order ? put_locks_in_order(c, e, sort, io) : put_in_halves(c, e, sort, io);
 }
 
 Status cut_output(Cutter *c, const Logical *l, const Exprs *conds, Part *out)
@@ -235,7 +235,10 @@ Status cut_output(Cutter *c, const Logical *l, const Exprs *conds, Part *out)
     e.sort = e.lower_sort = take(&l, l->kind == LOGICAL_SORT);
     const bool pushes = e.limit == NULL && e.distinct == NULL;
     TRY(e.lock != NULL ? lock_anchor(c, e.lock, &e.lock) : ST_OK);
+    const bool may_stop = c->may_stop;
+    c->may_stop |= e.limit != NULL;
     TRY(cut_rows(c, l, pushes ? conds : &no_conds, &e, out));
+    c->may_stop = may_stop;
     c->anchors.n = n_anchors;
     TRY(put_ending(c, &e, out));
     return part_apply(c, out, pushes ? &no_conds : conds);

@@ -119,6 +119,7 @@ struct Cutter {
     /* Cutting: */
     bool pulls_once;   /* what names outer columns stays in the coordinator */
     bool sends_always; /* whatever the estimates say */
+    bool may_stop;     /* a cursor or a LIMIT above may not ask for all rows */
     bool changes_unpinned;
     PLAN_VEC(Anchor) anchors;
     Exprs hoisted;
@@ -317,6 +318,7 @@ STATUS cut_change(Cutter *c, const Logical *l, Part *out);
 /* cut_lock.c. Anchors the tables of a LOGICAL_LOCK; *out_lock lacks those that a lock below has seen to, and is NULL if none is left. */
 STATUS lock_anchor(Cutter *c, const Logical *lock, const Logical **out_lock);
 STATUS lock_put(Cutter *c, const Logical *lock, Part *io);
+STATUS lock_can_keep_order(Cutter *c, const Logical *lock, const Part *part, bool *out);
 /* Locks the rows of a remote part one by one as they are asked for, in the order of `sort`. */
 STATUS lock_in_order(Cutter *c, const Logical *lock, const Logical *sort, Part *io);
 STATUS lock_refuse_spread(Cutter *c);

@@ -121,6 +121,7 @@ static Status cut_statement(Cutter *c, LogicalStatement *io)
         return plan_nomem(&c->p);
     }
     c->split->is_cut = true;
+    c->may_stop = io->n_places > 0; /* it is a cursor's query */
     for (uint32_t i = 0; i < body.n_ctes; i++) {
         LogicalCte cte = body.ctes[i];
         bool is_closed;
