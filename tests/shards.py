@@ -39,7 +39,8 @@ def three_groups(program, *options, nodes=False):
         with Shards(program, *options) as server:
             yield server
         return
-    with Cluster(program, "--set", "buffer_pool_size=32MB", "--set", "cluster_election_timeout=20s", *options) as cluster:
+    settings = ("--set", "buffer_pool_size=32MB", "--set", "cluster_election_timeout=20s")
+    with Cluster(program, *settings, *options) as cluster:
         cluster.leader().rows("CREATE TABLE founds_groups (k int) WITH (distributed_by = 'k')")
         cluster.settle()
         assert cluster.leader().rows("SELECT count(DISTINCT group_id) FROM rustdb_shards") == [("3",)]

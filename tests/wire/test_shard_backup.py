@@ -58,7 +58,8 @@ def transfers(s: Server) -> Iterator[None]:
             low, high = sorted(random.sample(range(1, ACCOUNTS + 1), 2))
             try:
                 c.query(f"update account set balance = balance - 8 where id = {low};"
-                        f"update account set balance = balance + 7 where id = {high}; insert into transfer (amount) values (7)")
+                        f"update account set balance = balance + 7 where id = {high};"
+                        "insert into transfer (amount) values (7)")
             except PgError as e:
                 if e.sqlstate not in ("40001", "40P01"):
                     errors.append(e)
@@ -128,7 +129,8 @@ def pg_basebackup_is_whole_and_starts_in_place() -> None:
     with Shards(PROGRAM) as s:
         s.connect().query(SCHEMA)
         copy = Server(PROGRAM)
-        run(0, "/usr/lib/postgresql/15/bin/pg_basebackup", "-h", s.host, "-p", s.port, "-U", "postgres", "-D", copy.data)
+        run(0, "/usr/lib/postgresql/15/bin/pg_basebackup", "-h", s.host, "-p", s.port, "-U", "postgres",
+            "-D", copy.data)
         run(0, PROGRAM, "backup", "verify", copy.data)
     with copy:
         expect(copy.connect(), STATE, BALANCED)
