@@ -39,4 +39,16 @@ consoleTest('nodes and jobs are shown, and a node is drained, added and removed'
   await eventually(() => sql('select count(*) from rustdb_nodes'), [[3]]);
 });
 
+consoleTest('the groups and shards of a distributed table are shown', 'Cluster', '', async (page) => {
+  await sql(`create table spread with (distributed_by = 'k', shards = 3) as select generate_series(1, 30) as k`);
+  await sql('select rustdb_cluster_wait()');
+  const groups = page.getByLabel('Groups', { exact: true });
+  await eventually(() => groups.locator('tbody td:nth-child(4)').allTextContents(), ['1', '1', '1']);
+  await page.getByLabel('Shards', { exact: true }).getByText('1 in 1, 1 in 2, 1 in 3').waitFor();
+  await page
+    .getByLabel('Jobs', { exact: true })
+    .getByText(/2 of 2 shards, [1-9]\d* rows/)
+    .waitFor();
+});
+
 void runCases(process.argv[2] ?? '').finally(closeBrowser);

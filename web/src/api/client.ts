@@ -120,7 +120,7 @@ export async function execute(query: string, params: Cell[] = [], signal?: Abort
   return answer;
 }
 
-/** The same for a SELECT, with each row as an object. */
+/** The same for a SELECT without a WITH of its own, with each row as an object. */
 export async function select<Row>(query: string, params: Cell[] = [], signal?: AbortSignal): Promise<Row[]> {
   const { columns, rows } = await execute(OWN_MARK + query, params, signal);
   return rows.map((row) => Object.fromEntries(columns.map(({ name }, i) => [name, row[i]])) as Row);

@@ -4,7 +4,7 @@ import { execute } from '../api/client';
 import { useRows } from '../api/hooks';
 import { Button } from '../ui/controls';
 import { FormDialog } from '../ui/dialog';
-import { Badge, Card } from '../ui/layout';
+import { Await, Badge, Card } from '../ui/layout';
 import { Table } from '../ui/table';
 
 interface Group {
@@ -17,13 +17,15 @@ interface Group {
 }
 
 const GROUPS = `
-  with s as (select distinct shard, group_id, target_group from rustdb_shards where shard is not null)
-  select r.group_id as id, min(r.node) filter (where r.role = 'leader') as leader,
-         string_agg(r.node::text, ', ' order by r.node) as replicas,
-         (select count(*) from s where s.group_id = r.group_id) as shards,
-         (select count(*) from s where s.target_group = r.group_id) as arriving,
-         (select count(s.target_group) from s where s.group_id = r.group_id) as leaving
-  from rustdb_replicas r group by r.group_id order by r.group_id`;
+  select r.group_id as id, r.leader, r.replicas,
+         count(distinct s.shard) filter (where s.group_id = r.group_id) as shards,
+         count(distinct s.shard) filter (where s.target_group = r.group_id) as arriving,
+         count(distinct s.shard) filter (where s.group_id = r.group_id and s.target_group is not null) as leaving
+  from (select group_id, min(node) filter (where role = 'leader') as leader,
+               string_agg(node::text, ', ' order by node) as replicas
+        from rustdb_replicas group by group_id) r
+  left join rustdb_shards s on r.group_id in (s.group_id, s.target_group)
+  group by 1, 2, 3 order by 1`;
 
 interface Spread {
   name: string;
@@ -96,13 +98,14 @@ function Tables({ tables }: { tables: Spread[] }) {
 }
 
 export function Shards() {
-  const groups = useRows<Group>(GROUPS, [], 1000).rows ?? [];
-  const tables = useRows<Spread>(TABLES, [], 1000).rows ?? [];
-  if (groups.length < 2 && tables.length === 0) return null;
+  const groups = useRows<Group>(GROUPS, [], 1000);
+  const tables = useRows<Spread>(TABLES, [], 1000);
+  const hasShards = (groups.rows?.length ?? 0) > 1 || Boolean(tables.rows?.length);
+  if (!hasShards && !groups.problem && !tables.problem) return null;
   return (
     <>
-      {groups.length > 0 && <Groups groups={groups} />}
-      <Tables tables={tables} />
+      <Await data={groups}>{(rows) => <Groups groups={rows} />}</Await>
+      <Await data={tables}>{(rows) => <Tables tables={rows} />}</Await>
     </>
   );
 }
