@@ -1,5 +1,6 @@
 backup_sources = files(
   'checksum.c',
+  'groups.c',
   'manifest.c',
   'record.c',
   'start.c',

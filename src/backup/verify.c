@@ -5,6 +5,7 @@
 
 #include <stdio.h>
 
+#include "backup/groups.h"
 #include "base/try.h"
 #include "os/vmem.h"
 #include "storage/archive/backup_label.h"
@@ -117,7 +118,7 @@ static Status check_folders_of_groups(Verifier *v)
     char folder[BACKUP_PATH_BYTES], last[BACKUP_PATH_BYTES] = "";
     for (size_t i = 0; i < v->manifest->files.n; i++) {
         const char *path = v->manifest->files.v[i].path, *slash = strrchr(path, '/');
-        if (strncmp(path, "groups/", strlen("groups/")) != 0 || slash == NULL) {
+        if (strncmp(path, BACKUP_GROUPS_FOLDER "/", sizeof BACKUP_GROUPS_FOLDER) != 0 || slash == NULL) {
             continue;
         }
         (void)snprintf(folder, sizeof folder, "%.*s", (int)(slash - path + 1), path);
@@ -130,7 +131,8 @@ static Status check_folders_of_groups(Verifier *v)
             TRY(st);
         }
     }
-    return ST_OK;
+    v->prefix = BACKUP_GROUPS_FOLDER "/";
+    return last[0] != '\0' ? vfs_list(v->directory, BACKUP_GROUPS_FOLDER, check_is_listed, v, v->cx->err) : ST_OK;
 }
 
 static Status check_names(Verifier *v)

@@ -1,0 +1,28 @@
+/*
+ * backup/groups.h: where a backup and an archive keep the further groups of a cluster.
+ *
+ * A backup has a folder groups/ID for each, which is a backup by itself but for the manifest. An archive has a folder group-ID.
+ */
+#ifndef RDB_BACKUP_GROUPS_H
+#define RDB_BACKUP_GROUPS_H
+
+#include "base/map.h"
+#include "storage/archive/backup_label.h"
+
+#define BACKUP_GROUPS_FOLDER "groups"
+#define ARCHIVE_GROUP_PREFIX "group-"
+
+typedef VEC(uint32_t) GroupNumbers;
+
+/* Both fill an empty list, in ascending order. */
+STATUS backup_list_groups(Ctx *cx, Vfs *backup, GroupNumbers *io_groups);
+STATUS archive_list_groups(Ctx *cx, Vfs *archive, GroupNumbers *io_groups);
+
+STATUS backup_read_group_label(Ctx *cx, Vfs *backup, uint32_t group, BackupLabel *out_label);
+/* Without the group's folder it opens the archive itself, where archive_command may have put the files of all groups. */
+STATUS archive_open_group(Ctx *cx, Vfs *archive, uint32_t group, Vfs **out_archive);
+
+/* Puts "group ID: " before the message of a failure. Returns `st`. */
+Status backup_name_group(Status st, uint32_t group, Error *err);
+
+#endif
