@@ -30,6 +30,7 @@ cli_sources = files(
   'repair/workspace.c',
   'restore/archive.c',
   'restore/destination.c',
+  'restore/groups.c',
   'restore/restore.c',
   'run.c',
   'run_as.c',

@@ -2,6 +2,7 @@
  * sysinfo/archiver.c: pg_stat_archiver and pg_switch_wal.
  */
 #include "storage/archive/archiver.h"
+#include "sysinfo/groups.h"
 #include "sysinfo/sysinfo_int.h"
 
 #define EPOCH_2000_US INT64_C(946684800000000)
@@ -40,6 +41,7 @@ SYS_FN(switch_wal)
     }
     TRY(sys_refuse_in_recovery(r));
     TRY(r->session->audit(r->session->arg, AUDIT_ADMIN, STR_LIT("")));
+    TRY(r->session->groups != NULL ? r->session->groups->flush_archives(r->session->arg) : ST_OK);
     const Lsn end = wal_end(store);
     TRY(wal_wait(r->cx, store, end));
     TRY(archiver != NULL ? archiver_flush(r->cx, archiver, &done) : ST_OK);

@@ -1,5 +1,5 @@
 /*
- * sysinfo/groups.h: what the functions for sequences and sizes ask of the other groups of a cluster.
+ * sysinfo/groups.h: what the functions for sequences, sizes and the archive ask of the other groups of a cluster.
  */
 #ifndef RDB_SYSINFO_GROUPS_H
 #define RDB_SYSINFO_GROUPS_H
@@ -22,6 +22,8 @@ typedef struct SysGroups {
     /* Turns the sizes in the own group into those in the cluster. `relation` is `table` or one of its indexes. */
     Status (*relation_sizes)(void *arg, const CatRelation *table, Oid relation, SysSizes *io_sizes);
     Status (*database_sizes)(void *arg, Oid database, SysSizes *io_sizes);
+    /* Has the other groups archive their commits, and warns of each that does not. */
+    Status (*flush_archives)(void *arg);
 } SysGroups;
 
 /* The sizes in the view's group; zeros if there is no such relation. */

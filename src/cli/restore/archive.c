@@ -4,6 +4,7 @@
 #include <inttypes.h>
 #include <unistd.h>
 
+#include "backup/groups.h"
 #include "backup/verify.h"
 #include "base/try.h"
 #include "cli/backup/backup_int.h"
@@ -70,13 +71,14 @@ static void files_verified(void *arg, uint64_t done, uint64_t total)
     }
 }
 
-static Status list(Ctx *cx, Vfs *archive, bool verifies)
+static Status list_histories(Ctx *cx, Vfs *archive, bool verifies)
 {
     ArchivedHistories histories = {.budget = cx->budget};
     int64_t shown_us = os_monotonic_us();
     Status st = archive_describe(cx, archive, &histories);
     if (st == ST_OK && histories.n == 0) {
-        st = err_set(cx->err, ST_FILE_NOT_FOUND, "\"%s\" is not an archive: it has no file *.history", directory);
+        st = err_set(cx->err, ST_FILE_NOT_FOUND, "\"%s\" is not an archive: it has no file *.history",
+                     vfs_root(archive));
     }
     for (size_t i = 0; st == ST_OK && i < histories.n; i++) {
         st = verifies ? archive_verify(cx, archive, histories.v[i].id, files_verified, &shown_us) : ST_OK;
@@ -85,6 +87,28 @@ static Status list(Ctx *cx, Vfs *archive, bool verifies)
         }
     }
     VEC_DONE(&histories);
+    return st;
+}
+
+static Status list_group(Ctx *cx, Vfs *archive, uint32_t group, bool verifies)
+{
+    Vfs *own = NULL;
+    TRY(archive_open_group(cx, archive, group, &own));
+    printf("group %" PRIu32 ":\n", group);
+    const Status st = list_histories(cx, own, verifies);
+    vfs_free(own);
+    return st;
+}
+
+static Status list(Ctx *cx, Vfs *archive, bool verifies)
+{
+    GroupNumbers groups = {.budget = cx->budget};
+    TRY(list_histories(cx, archive, verifies));
+    Status st = archive_list_groups(cx, archive, &groups);
+    for (size_t i = 0; st == ST_OK && i < groups.n; i++) {
+        st = backup_name_group(list_group(cx, archive, groups.v[i], verifies), groups.v[i], cx->err);
+    }
+    VEC_DONE(&groups);
     if (st == ST_OK && verifies) {
         printf("the archive is intact\n");
     }
@@ -100,30 +124,61 @@ static void bytes_verified(void *arg, uint64_t done_bytes, uint64_t total_bytes)
 }
 
 /* The log before a backup that cannot be restored may be the only way back. */
-static Status read_intact_label(Ctx *cx, BackupLabel *out_label)
+static Status verify_backup(Ctx *cx, Vfs *backup)
 {
-    Vfs *backup = NULL;
     Manifest manifest;
     Progress progress = {.begin_us = os_monotonic_us()};
-    TRY(vfs_open_dir(cx->budget, backup_path, false, cx->err, &backup));
     manifest_init(&manifest, cx->budget);
-    Status st = backup_verify(cx, backup, bytes_verified, &progress, &manifest);
+    const Status st = backup_verify(cx, backup, bytes_verified, &progress, &manifest);
     progress_end(&progress);
-    st = st == ST_OK ? backup_label_read(cx, backup, out_label) : st;
     manifest_done(&manifest);
-    vfs_free(backup);
+    return st;
+}
+
+static Status prune_before(Ctx *cx, Vfs *archive, const BackupLabel *label, const char *whose)
+{
+    uint64_t files = 0;
+    TRY(archive_prune(cx, archive, label, dry_run != NULL, &files));
+    printf("%s%s %" PRIu64 " file%s with log before LSN %s\n", whose, dry_run != NULL ? "would remove" : "removed",
+           files, files == 1 ? "" : "s", position_text(label->start).text);
+    return ST_OK;
+}
+
+static Status prune_group(Ctx *cx, Vfs *archive, Vfs *backup, uint32_t group)
+{
+    char whose[sizeof "group 4294967295: "];
+    BackupLabel label = {0};
+    Vfs *own = NULL;
+    (void)snprintf(whose, sizeof whose, "group %" PRIu32 ": ", group);
+    TRY(backup_read_group_label(cx, backup, group, &label));
+    TRY(archive_open_group(cx, archive, group, &own));
+    const Status st = prune_before(cx, own, &label, whose);
+    vfs_free(own);
+    return st;
+}
+
+static Status prune_all(Ctx *cx, Vfs *archive, Vfs *backup)
+{
+    GroupNumbers groups = {.budget = cx->budget};
+    BackupLabel label = {0};
+    TRY(verify_backup(cx, backup));
+    TRY(backup_label_read(cx, backup, &label));
+    TRY(prune_before(cx, archive, &label, ""));
+    Status st = backup_list_groups(cx, backup, &groups);
+    for (size_t i = 0; st == ST_OK && i < groups.n; i++) {
+        st = backup_name_group(prune_group(cx, archive, backup, groups.v[i]), groups.v[i], cx->err);
+    }
+    VEC_DONE(&groups);
     return st;
 }
 
 static Status prune(Ctx *cx, Vfs *archive)
 {
-    BackupLabel label = {0};
-    uint64_t files = 0;
-    TRY(read_intact_label(cx, &label));
-    TRY(archive_prune(cx, archive, &label, dry_run != NULL, &files));
-    printf("%s %" PRIu64 " file%s with log before LSN %s\n", dry_run != NULL ? "would remove" : "removed", files,
-           files == 1 ? "" : "s", position_text(label.start).text);
-    return ST_OK;
+    Vfs *backup = NULL;
+    TRY(vfs_open_dir(cx->budget, backup_path, false, cx->err, &backup));
+    const Status st = prune_all(cx, archive, backup);
+    vfs_free(backup);
+    return st;
 }
 
 int archive_main(int argc, char **argv)

@@ -9,6 +9,7 @@
 #include "cli/backup/backup_int.h"
 #include "cli/key_option.h"
 #include "cli/restore/destination.h"
+#include "cli/restore/groups.h"
 #include "os/signal.h"
 #include "os/tree.h"
 #include "session/shard/backup/backup.h"
@@ -52,7 +53,7 @@ typedef struct Job {
     BackupLabel label;
     Destination destination;
     HistoryId begun;
-    bool has_groups; /* beside home */
+    GroupNumbers further; /* the groups beside home */
 } Job;
 
 /* ---- the target ---- */
@@ -119,20 +120,11 @@ static Status verify(Ctx *cx, Job *job)
     return backup_label_read(cx, job->backup, &job->label);
 }
 
-/* The archives of the groups have no common clock. */
 static Status find_groups(Ctx *cx, Job *job)
 {
-    for (size_t i = 0; i < job->manifest.files.n; i++) {
-        job->has_groups |=
-            strncmp(job->manifest.files.v[i].path, BACKUP_GROUPS_FOLDER "/", sizeof BACKUP_GROUPS_FOLDER) == 0;
-    }
-    if (!job->has_groups || (job->restore.archive == NULL && job->restore.target == RESTORE_TO_END)) {
-        return ST_OK;
-    }
-    const Status st =
-        err_set(cx->err, ST_FEATURE_NOT_SUPPORTED, "a backup with several groups can be restored only to its own end");
-    err_hint(cx->err, "Leave out --archive, --to-time, --to-lsn and --before-xid.");
-    return st;
+    TRY(backup_list_groups(cx, job->backup, &job->further));
+    return job->further.n > 0 ? restore_choose_moment(cx, job->backup, &job->label, &job->further, &job->restore)
+                              : ST_OK;
 }
 
 static Status copy(Ctx *cx, Job *job)
@@ -150,7 +142,7 @@ static Status copy(Ctx *cx, Job *job)
 
 static Status gather(Ctx *cx, const Job *job, Engine *engine, bool *out_is_whole)
 {
-    if (job->has_groups) {
+    if (job->further.n > 0) {
         (void)begin_step("Moving all shards into one group");
     }
     TRY(restore_gather_groups(cx, engine, out_is_whole));
@@ -185,7 +177,7 @@ static Status recover(Ctx *cx, Job *job)
     Status st = gather(cx, job, engine, &is_whole);
     st = st == ST_OK ? engine_checkpoint(engine, cx->err) : st; /* engine_close would not tell of a failure */
     engine_close(engine, st == ST_OK);
-    return st == ST_OK && is_whole && job->has_groups
+    return st == ST_OK && is_whole && job->further.n > 0
                ? vfs_remove_tree(job->destination.vfs, BACKUP_GROUPS_FOLDER, cx->err)
                : st;
 }
@@ -217,6 +209,13 @@ static void print_result(const Job *job)
     history_id_text(job->begun, begun);
     printf("\"%s\" is restored to LSN %s, and begins history %s\n", data, position_text(job->restore.reached).text,
            begun);
+    if (job->further.n > 0) {
+        const Restore *r = &job->restore;
+        const int64_t at_us = r->target == RESTORE_TO_TIME      ? r->time_us
+                              : r->target == RESTORE_BEFORE_XID ? r->first_left_out.time_us
+                                                                : job->label.stop_us;
+        printf("it has all groups as of %s; LSN and transactions are those of home\n", moment_text(at_us).text);
+    }
     print_commit("last commit restored", job->restore.last_restored);
     print_commit("first commit left out", job->restore.first_left_out);
 }
@@ -268,7 +267,8 @@ int restore_main(int argc, char **argv)
     Arena arena;
     Error err;
     Ctx cx;
-    Job job = {.restore.commit_time = commit_record_time};
+    Job job = {.restore = {.commit_time = commit_record_time, .commit_ts = commit_record_ts},
+               .further = {.budget = &budget}};
     const OptionsResult parsed = options_parse(&restore_command, argc, argv);
     if (parsed != OPTIONS_OK) {
         return parsed == OPTIONS_HELP ? EXIT_WELL : EXIT_USAGE;
@@ -283,6 +283,7 @@ int restore_main(int argc, char **argv)
     manifest_init(&job.manifest, &budget);
     const int status = run_watched(&cx, &job);
     destination_close(&job.destination);
+    VEC_DONE(&job.further);
     manifest_done(&job.manifest);
     vfs_free(job.restore.archive);
     vfs_free(job.backup);

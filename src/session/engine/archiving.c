@@ -3,12 +3,14 @@
  */
 #include "session/engine/archiving.h"
 
+#include "backup/groups.h"
 #include "base/metrics_text.h"
 #include "base/try.h"
 #include "catalog/rights/credentials.h"
 #include "os/process.h"
 #include "session/engine/engine_int.h"
 #include "session/replica/engine_cluster.h"
+#include "session/shard/backup/backup.h"
 #include "settings/value.h"
 #include "storage/archive/archiver.h"
 #include "storage/archive/backup_label.h"
@@ -78,11 +80,17 @@ static Status settle_history(Ctx *cx, Engine *e)
 /* A further group has a folder in its node's archive. Home's archiver makes that. */
 static void name_archive(const Engine *e, Str named, StrBuf *out)
 {
-    const EngineCluster *cluster = e->cluster;
-    const bool is_further = cluster != NULL && cluster->further_group != 0;
-    os_resolve_path(str_from(vfs_root(is_further ? cluster->node_vfs : e->vfs)), named, out);
-    if (is_further && out->len > 0) {
-        strbuf_printf(out, "/group-%u", cluster->further_group);
+    const bool is_replica = e->cluster != NULL && e->cluster->further_group != 0;
+    const GroupId group = is_replica ? e->cluster->further_group : e->links != NULL ? e->links->here : GROUP_HOME;
+    Str node = str_from(vfs_root(is_replica ? e->cluster->node_vfs : e->vfs));
+    if (!is_replica && group != GROUP_HOME) { /* it runs in home's process, in groups/ID of home's directory */
+        const char *last = memrchr(node.p, '/', node.len);
+        ASSERT(last != NULL && (size_t)(last - node.p) >= sizeof BACKUP_GROUPS_FOLDER);
+        node.len = (size_t)(last - node.p) - sizeof BACKUP_GROUPS_FOLDER;
+    }
+    os_resolve_path(node, named, out);
+    if (group != GROUP_HOME && out->len > 0) {
+        strbuf_printf(out, "/" ARCHIVE_GROUP_PREFIX "%u", group);
     }
 }
 
@@ -141,15 +149,17 @@ void archiving_stop(Engine *e, bool is_clean_stop)
     e->archiver = NULL;
 }
 
-void archiving_write_metrics(Engine *e, StrBuf *out)
+void archiving_write_metrics(Ctx *cx, Engine *e, StrBuf *out)
 {
     ArchiverStats n;
+    const int64_t others_us = group_archives_lag_us(cx, e);
     archiver_stats(e->archiver, &n);
+    const int64_t own_us = n.complete_us != 0 ? os_wall_us() - n.complete_us : 0;
     metrics_write_counter(out, "rustdb_archive_files_total", "Files written to the archive.", (double)n.archived);
     metrics_write_counter(out, "rustdb_archive_failures_total", "Attempts to archive that have failed.",
                           (double)n.failed);
     metrics_write_gauge(out, "rustdb_archive_lag_seconds", "Time since the archive was last complete; 0 without one.",
-                        n.complete_us != 0 ? (double)(os_wall_us() - n.complete_us) / 1e6 : 0);
+                        (double)(own_us > others_us ? own_us : others_us) / 1e6);
     metrics_write_gauge(out, "rustdb_archive_pending_bytes", "Size of the full log segments that wait for the archive.",
                         (double)n.held_bytes);
 }

@@ -14,6 +14,6 @@ STATUS archiving_start(Ctx *cx, Engine *e, const EngineOptions *o);
 void archiving_reload(Engine *e);
 /* After the last commit. Also of a half opened engine. */
 void archiving_stop(Engine *e, bool is_clean_stop);
-void archiving_write_metrics(Engine *e, StrBuf *out);
+void archiving_write_metrics(Ctx *cx, Engine *e, StrBuf *out);
 
 #endif

@@ -8,6 +8,7 @@
 
 #include "catalog/shard/placement.h"
 #include "session/core.h"
+#include "session/shard/backup/backup.h"
 #include "session/shard/sequences.h"
 
 typedef struct SizeRequest {
@@ -93,4 +94,5 @@ const SysGroups shard_sys_groups = {.sequence_next = shard_sequence_next,
                                     .sequence_state = shard_sequence_state,
                                     .is_participant = is_participant,
                                     .relation_sizes = relation_sizes,
-                                    .database_sizes = database_sizes};
+                                    .database_sizes = database_sizes,
+                                    .flush_archives = group_archives_flush};

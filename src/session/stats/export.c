@@ -210,7 +210,7 @@ Status engine_write_metrics(Ctx *cx, Engine *e, StrBuf *out)
     write_tallies(e, out);
     write_sessions(e, out);
     TRY(write_transactions(cx, e, out));
-    archiving_write_metrics(e, out);
+    archiving_write_metrics(cx, e, out);
     write_log(engine_store(e), out);
     backup_record_write_metrics(e->backups, out);
     engine_encryption_metrics(e, out);

@@ -49,7 +49,9 @@ static void note_extents(Search *search, const WalRecord *rec)
 static bool is_beyond(const Restore *r, const WalRecord *rec, const RestoreCommit *commit)
 {
     switch (r->target) {
-    case RESTORE_TO_TIME: return commit->xid.v != 0 && commit->time_us > r->time_us;
+    case RESTORE_TO_TIME:
+        return commit->xid.v != 0 &&
+               (commit->time_us > r->time_us || (r->before_ts.v != 0 && commit->ts.v >= r->before_ts.v));
     case RESTORE_TO_LSN: return lsn_lt(r->lsn, rec->end);
     case RESTORE_BEFORE_XID: return commit->xid.v != 0 && commit->xid.v == r->xid.v;
     default: return false;
@@ -68,6 +70,7 @@ static Status look_at(void *arg, Ctx *cx, const WalRecord *rec)
     }
     if (r->commit_time != NULL && r->commit_time(rec, &commit.time_us)) {
         commit.xid = rec->txn;
+        commit.ts = r->commit_ts != NULL ? r->commit_ts(rec) : TS_NONE;
     }
     if (is_beyond(r, rec, &commit)) {
         r->first_left_out = commit;

@@ -22,6 +22,7 @@ typedef enum RestoreTarget {
 typedef struct RestoreCommit {
     TxnId xid; /* TXN_NONE = there is none */
     int64_t time_us;
+    Ts ts; /* with Restore.commit_ts */
 } RestoreCommit;
 
 typedef struct Restore {
@@ -29,10 +30,12 @@ typedef struct Restore {
     HistoryId history; /* to follow; 0 = the backup's own */
     RestoreTarget target;
     int64_t time_us; /* since 1970 */
+    Ts before_ts; /* if it is set, RESTORE_TO_TIME also ends before the first commit with this timestamp or a later one */
     Lsn lsn;
     TxnId xid;
     /* Is the record a commit, and when was it made? Storage does not know the records of transactions. */
     bool (*commit_time)(const WalRecord *record, int64_t *out_us);
+    Ts (*commit_ts)(const WalRecord *record); /* of a commit; may be NULL */
 
     /* Results. */
     Lsn reached;

@@ -99,6 +99,18 @@ Status archive_describe(Ctx *cx, Vfs *archive, ArchivedHistories *io_histories)
     return st;
 }
 
+Status archive_complete_until(Ctx *cx, Vfs *archive, HistoryId id, int64_t *out_us)
+{
+    Listing l;
+    ArchivedHistory history = {0};
+    Status st = listing_open(cx, archive, &l);
+    st = st == ST_OK ? describe_one(cx, &l, id, &history) : st;
+    listing_close(&l);
+    TRY(st);
+    *out_us = history.complete_us;
+    return ST_OK;
+}
+
 /* ---- verifying ---- */
 
 static Status refuse_gap(Ctx *cx, const LogTail *tail, const ArchiveEntry *next)

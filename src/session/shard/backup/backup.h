@@ -6,11 +6,11 @@
 #ifndef RDB_SESSION_SHARD_BACKUP_H
 #define RDB_SESSION_SHARD_BACKUP_H
 
+#include "backup/groups.h"
 #include "backup/manifest.h"
 #include "backup/start.h"
 #include "session/shard/remote.h"
-
-#define BACKUP_GROUPS_FOLDER "groups"
+#include "storage/archive/restore.h"
 
 /* ---- in home ---- */
 
@@ -52,7 +52,24 @@ STATUS group_backup_cut(GroupBackup *b, StoreCopy *home, Lsn *out_stop);
 CallHandler backup_serve; /* CALL_BACKUP */
 void backup_session_ends(Session *s);
 
-/* ---- after a restore ---- */
+/* ---- the archives of the other groups; these do nothing unless the own group has one ---- */
+
+/* Warns of each group whose log is not being archived. */
+STATUS group_archives_check(Session *s);
+/* SysGroups.flush_archives: the same, after each has archived all its commits. */
+STATUS group_archives_flush(void *session);
+/* The longest time since one that answers was complete. For a group without an archive that is the age of this engine. */
+int64_t group_archives_lag_us(Ctx *cx, Engine *e);
+
+/* ---- in a restore ---- */
+
+/*
+ * Once home has reached its target: the same moment for the copy of a further group in `directory`, which also gets the archive's
+ * keyring. The caller frees out_restore->archive.
+ */
+STATUS restore_prepare_group(Ctx *cx, const Restore *home, GroupId group, const char *directory, Restore *out_restore);
+/* 0A000: the group is a member at the target, and the backup lacks it. */
+Status restore_refuse_new_group(Error *err, GroupId group);
 
 /*
  * For an engine that was opened with EngineOptions.restore: waits until the partition manager has moved all shards into home and

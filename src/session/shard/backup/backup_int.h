@@ -16,9 +16,11 @@ typedef enum BackupOp {
     OP_STOP = 5,
     OP_RELEASE = 6,
     OP_CLOSE = 7,
+    OP_ARCHIVE = 8, /* needs no backup; with whether the archive is flushed first. Answers its state */
 } BackupOp;
 enum { BACKUP_REQUEST_BYTES = 3 };
 
+STATUS archive_serve(Session *s, bool flushes, StrBuf *answer);
 /* In a transaction of its own. */
 STATUS backup_read_members(Ctx *cx, Engine *e, GroupList *out_members);
 

@@ -68,7 +68,8 @@ Status group_backup_begin(Session *s, BackupStart start, bool verifies, GroupBac
     GroupId unused = 0;
     *out_backup = (GroupBackup){.session = s, .start = start, .verifies = verifies};
     strbuf_init(&out_backup->answer, &s->budget);
-    return find_new_member(out_backup, &unused);
+    TRY(find_new_member(out_backup, &unused));
+    return group_archives_check(s);
 }
 
 void group_backup_end(GroupBackup *b)

@@ -190,6 +190,9 @@ static Status serve(Session *s, const uint8_t *request, StrBuf *answer)
     if (request[0] == OP_OPEN && request[1] <= BACKUP_FROM_LAST_CHECKPOINT) {
         return open_source(s, (BackupStart)request[1], request[2] != 0);
     }
+    if (request[0] == OP_ARCHIVE) {
+        return archive_serve(s, request[1] != 0, answer);
+    }
     if (request[0] == OP_CLOSE) {
         backup_session_ends(s);
         return ST_OK;

@@ -3,17 +3,16 @@
  *
  * Key idea: the server plays nodes 1 to debug_groups, and each group of rdb_group runs in groups/ID of its directory. A group whose
  * founder is beyond the last node is to be retired, so a restart with another number grows or shrinks the cluster.
+ * The further groups of a backup run in the same way, with one node, until their shards are in home (shard/backup).
  */
 #include <stdio.h>
 #include <stdlib.h>
 
 #include "os/tree.h"
+#include "session/shard/backup/backup.h"
 #include "session/shard/link/memory_conduit.h"
 #include "session/shard/link/participant_int.h"
-#include "storage/archive/backup_label.h"
-#include "storage/archive/restore.h"
 #include "storage/seal/keyring.h"
-#include "txn/commit_record.h"
 
 static const char GROUPS_DIRECTORY[] = "groups";
 
@@ -291,15 +290,42 @@ static Status has_file(const LocalGroup *g, const char *file, Error *err, bool *
     return vfs_exists(home_of(g->all)->vfs, path, err, out_has);
 }
 
+static Status open_with_keys(LocalGroup *g, EngineOptions *o, Error *err)
+{
+    LocalGroups *all = g->all;
+    bool has_keyring = false;
+    TRY(has_file(g, KEYRING_FILE, err, &has_keyring));
+    TRY(!has_keyring || lend_master_keys(all, &all->arena, o) ? ST_OK : err_set(err, ST_OUT_OF_MEMORY, NULL));
+    return engine_open_with(o, all->modules, err, &g->engine);
+}
+
+/* o->restore is home's. A group that is forming at the target has no rows yet, and is made anew. */
+static Status open_in_restore(LocalGroup *g, EngineOptions *o, Error *err)
+{
+    const Restore *home = o->restore;
+    Restore own = {0};
+    Ctx cx;
+    bool is_backup = false;
+    TRY(has_file(g, BACKUP_LABEL_FILE, err, &is_backup));
+    if (!is_backup) {
+        o->restore = NULL;
+        return o->must_exist ? restore_refuse_new_group(err, g->links.here) : open_with_keys(g, o, err);
+    }
+    ctx_init(&cx, err, &g->all->budget, NULL);
+    o->restore = &own;
+    Status st = restore_prepare_group(&cx, home, g->links.here, o->dir, &own);
+    st = st == ST_OK ? open_with_keys(g, o, err) : st;
+    o->restore = NULL;
+    vfs_free(own.archive);
+    return backup_name_group(st, g->links.here, err);
+}
+
 static Status open_engine(LocalGroup *g, bool must_exist, Error *err)
 {
     LocalGroups *all = g->all;
     Vfs *vfs = home_of(all)->vfs;
     char name[NAME_BYTES];
     StrBuf path;
-    bool has_keyring = false, is_backup = false;
-    TRY(has_file(g, KEYRING_FILE, err, &has_keyring));
-    TRY(has_file(g, BACKUP_LABEL_FILE, err, &is_backup));
     name_directory(g->links.here, name);
     TRY(vfs_mkdir(vfs, GROUPS_DIRECTORY, err));
     TRY(vfs_sync_dir(vfs, "", err));
@@ -309,16 +335,14 @@ static Status open_engine(LocalGroup *g, bool must_exist, Error *err)
     o.dir = path.p;
     o.must_exist = must_exist;
     o.links = &g->links;
-    Restore to_its_end = {.target = RESTORE_TO_END, .commit_time = commit_record_time};
-    o.restore = o.restore != NULL && is_backup ? &to_its_end : NULL;
-    const Status st = path.failed || (has_keyring && !lend_master_keys(all, &all->arena, &o))
-                          ? err_set(err, ST_OUT_OF_MEMORY, NULL)
-                          : engine_open_with(&o, all->modules, err, &g->engine);
+    const Status st = path.failed         ? err_set(err, ST_OUT_OF_MEMORY, NULL)
+                      : o.restore != NULL ? open_in_restore(g, &o, err)
+                                          : open_with_keys(g, &o, err);
     strbuf_done(&path);
     return st == ST_OK ? vfs_sync_dir(vfs, GROUPS_DIRECTORY, err) : st;
 }
 
-/* A member whose directory cannot be opened stays down, and the others go on. */
+/* A member whose directory cannot be opened stays down, and the others go on. A restore needs them all. */
 static Status open_group(LocalGroups *all, GroupId id, bool must_exist, Error *err)
 {
     mutex_lock(&all->mutex);
@@ -331,7 +355,8 @@ static Status open_group(LocalGroups *all, GroupId id, bool must_exist, Error *e
         return err_set(err, ST_CONFIGURATION_LIMIT, "there are more than %d groups", GROUPS_MAX);
     }
     const Status st = g->engine == NULL && !g->is_missing ? open_engine(g, must_exist, err) : ST_OK;
-    if (st != ST_OK && must_exist) {
+    const bool may_stay_down = must_exist && all->options.restore == NULL;
+    if (st != ST_OK && may_stay_down) {
         log_error(all->options.log, LOG_WARNING, err, "opening a group of debug_groups");
         err_clear(err);
     }
@@ -340,7 +365,7 @@ static Status open_group(LocalGroups *all, GroupId id, bool must_exist, Error *e
     g->is_missing = g->engine == NULL && must_exist;
     cond_broadcast(&all->changed);
     mutex_unlock(&all->mutex);
-    return must_exist ? ST_OK : st;
+    return may_stay_down ? ST_OK : st;
 }
 
 static void interrupt_servers(LocalGroup *g)
@@ -465,7 +490,7 @@ static Status keep_options(LocalGroups *all, const EngineOptions *o, Error *err)
     all->options.admin = keep_text(&all->arena, o->admin, &is_kept);
     all->options.locale = keep_text(&all->arena, o->locale, &is_kept);
     all->options.password = keep_text(&all->arena, o->password, &is_kept);
-    all->options.leaves_archive = true;
+    all->options.leaves_archive = o->leaves_archive;
     all->options.restore = o->restore;
     return is_kept ? ST_OK : err_set(err, ST_OUT_OF_MEMORY, NULL);
 }
@@ -518,6 +543,18 @@ Status local_groups_open(Ctx *cx, Engine *e)
     TRY(open_group(all, GROUP_HOME, true, cx->err));
     TRY(follow_rows(all, cx->err));
     return os_thread_start("groups", keep_groups, all, cx->err, &all->keeper);
+}
+
+uint64_t local_groups_log_bytes(Engine *e)
+{
+    LocalGroups *all = e->local_groups;
+    uint64_t bytes = 0;
+    mutex_lock(&all->mutex);
+    for (const LocalGroup *g = all->groups; g < all->groups + GROUPS_MAX; g++) {
+        bytes += g->serves ? wal_end(engine_store(g->engine)).v : 0;
+    }
+    mutex_unlock(&all->mutex);
+    return bytes;
 }
 
 void local_groups_close(Engine *e, bool checkpoint)
