@@ -204,11 +204,11 @@ cluster-plants: deps-test ## show that each planted bug of a cluster is found wi
 	    $(BUILD)-test/tests/cluster/cluster_simulator --plant $$plant --runs 10000 --seconds 60 || exit 1; done
 	$(BUILD)-test/tests/crash/crash_replay_cuts # plants no_horizon itself
 
-shard-tests: deps-test ## the long forms of the tests of shards, also on real nodes: commits, moves, writes, new groups, growth
+shard-tests: deps-test ## the long forms of the tests of shards, also on real nodes: commits, moves, writes, new groups, backups, growth
 	$(CONFIGURE) $(BUILD)-test $(TEST_SETUP)
 	$(NINJA) -C $(BUILD)-test rustdb
 	@$(call with_plugin,$(BUILD)-test)
-	for name in shard_commit shard_moves shard_writes shard_seed cluster_groups; do \
+	for name in shard_commit shard_moves shard_writes shard_seed shard_backup shard_dump cluster_groups; do \
 	    /usr/bin/python3 tests/wire/test_$$name.py $(BUILD)-test/rustdb all || exit 1; done
 	/usr/bin/python3 tests/wire/test_shard_doubts.py $(BUILD)-test/rustdb
 	/usr/bin/python3 tests/wire/test_shard_growth.py $(BUILD)-test/rustdb
