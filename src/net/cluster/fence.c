@@ -4,7 +4,6 @@
 #include "net/login_int.h"
 #include "session/replica/reads.h"
 #include "session/replica/replica.h"
-#include "txn/shared/follow.h"
 
 enum {
     REPLAY_WAIT_US = 5 * 1000,  /* on the worker's thread; replay is mostly a moment behind the commit index */
@@ -118,7 +117,7 @@ static bool holds_parts(Connection *c, Lsn lsn, bool may_wait)
     }
     err_clear(&ignored);
     login_ctx(c, &ignored, &cx);
-    return txn_wait_parts(&cx, engine_txns(engine), lsn, may_wait ? REPLAY_WAIT_US : 0) == ST_OK;
+    return engine_wait_parts(&cx, engine, lsn, may_wait ? REPLAY_WAIT_US : 0) == ST_OK;
 }
 
 static Status refuse(Connection *c, Error *err)

@@ -6,6 +6,7 @@
 #include "session/core.h"
 #include "settings/value.h"
 #include "types/array/array.h"
+#include "txn/shared/follow.h"
 
 SessionReadState session_read_state(const Session *s)
 {
@@ -18,6 +19,11 @@ SessionReadState session_read_state(const Session *s)
         .has_written = has_begun && txn_id(s->txn).v != 0,
         .has_failed = b->state == BLOCK_FAILED,
     };
+}
+
+Status engine_wait_parts(Ctx *cx, Engine *e, Lsn lsn, int64_t timeout_us)
+{
+    return txn_wait_parts(cx, e->txns, lsn, timeout_us);
 }
 
 typedef struct RoutingSearch {

@@ -339,9 +339,9 @@ uint32_t engine_session_count(Engine *e)
 
 /* The server of these tests is no cluster's node, so it calls none of the next eight. */
 
-struct TxnSystem *engine_txns(Engine *e)
+Status engine_wait_parts(Ctx *cx, Engine *e, Lsn lsn, int64_t timeout_us)
 {
-    (void)e;
+    (void)cx, (void)e, (void)lsn, (void)timeout_us;
     abort();
 }
 
