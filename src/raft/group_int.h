@@ -87,6 +87,11 @@ typedef struct Shared {
     RaftMembers wanted_members;
 } Shared;
 
+typedef struct RoundWaiters {
+    _Atomic uint32_t n_ended; /* they park on it */
+    _Atomic uint32_t n_parked;
+} RoundWaiters;
+
 struct RaftGroup {
     /* Constant. */
     uint64_t id;
@@ -105,9 +110,10 @@ struct RaftGroup {
     _Atomic bool has_requests;  /* in `shared` */
     _Atomic bool wants_records; /* the thread would propose at once, so the engine should wake it */
     _Atomic RaftTicket ticket_wanted, ticket_begun, ticket_ended;
+    RoundWaiters waiters[2]; /* of even and of odd tickets: the open round's, and the next one's */
 
     Mutex mutex;
-    Cond cond; /* state, members, `change` or `read` have changed */
+    Cond cond; /* state, members or `change` have changed */
     Shared shared;
 
     Mutex listener_mutex; /* held while the listener runs */

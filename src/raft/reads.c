@@ -8,6 +8,8 @@
  * The heartbeats of a confirmation go at once only to the voters that made the last majority. The others get theirs if that has
  * not been enough after SPARE_DELAY_US.
  */
+#include <limits.h>
+
 #include "base/try.h"
 #include "raft/group_int.h"
 
@@ -175,8 +177,12 @@ static void end_round_if_answered(RaftGroup *g)
     mutex_lock(&g->mutex);
     g->shared.read = read;
     atomic_store(&g->ticket_ended, read.ticket);
-    cond_broadcast(&g->cond);
     mutex_unlock(&g->mutex);
+    RoundWaiters *waiters = &g->waiters[read.ticket % ARRAY_LEN(g->waiters)];
+    atomic_fetch_add(&waiters->n_ended, 1);
+    if (atomic_load(&waiters->n_parked) > 0) {
+        os_unpark(&waiters->n_ended, UINT_MAX);
+    }
     raft_reads_tell_listener(g, read);
 }
 
@@ -242,19 +248,36 @@ void raft_read_listen(RaftGroup *g, void (*ended)(void *arg, RaftRead read), voi
     mutex_unlock(&g->listener_mutex);
 }
 
-static STATUS wait_locked(Ctx *cx, RaftGroup *g, RaftTicket ticket, int64_t deadline_us)
+static STATUS may_wait(Ctx *cx, RaftGroup *g, bool is_late)
 {
-    while (g->shared.read.ticket < ticket) {
-        if (os_monotonic_us() >= deadline_us) {
-            TRY(raft_failure_locked(g, cx->err));
-            err_set(cx->err, ST_CANNOT_CONNECT_NOW, "this node cannot reach a majority of the cluster");
-            err_detail(cx->err, g->shared.state.leader == 0 ? "It knows no leader."
-                                                            : "The leader has not confirmed the read in time.");
-            return ST_CANNOT_CONNECT_NOW;
-        }
-        TRY(raft_wait_locked(cx, g, deadline_us));
+    mutex_lock(&g->mutex);
+    const Status status = raft_failure_locked(g, cx->err);
+    const bool knows_leader = g->shared.state.leader != 0;
+    mutex_unlock(&g->mutex);
+    TRY(status);
+    if (is_late) {
+        err_set(cx->err, ST_CANNOT_CONNECT_NOW, "this node cannot reach a majority of the cluster");
+        err_detail(cx->err, knows_leader ? "The leader has not confirmed the read in time." : "It knows no leader.");
+        return ST_CANNOT_CONNECT_NOW;
     }
-    return ST_OK;
+    return ctx_poll(cx);
+}
+
+/* The end of a round wakes only its own waiters, and they need no mutex to see it. */
+static STATUS await_round(Ctx *cx, RaftGroup *g, RaftTicket ticket, int64_t deadline_us)
+{
+    RoundWaiters *waiters = &g->waiters[ticket % ARRAY_LEN(g->waiters)];
+    for (;;) {
+        const uint32_t seen = atomic_load(&waiters->n_ended);
+        if (raft_read_confirmed(g) >= ticket) {
+            return ST_OK;
+        }
+        const int64_t left_us = deadline_us - os_monotonic_us();
+        TRY(may_wait(cx, g, left_us <= 0));
+        atomic_fetch_add(&waiters->n_parked, 1);
+        os_park(&waiters->n_ended, seen, left_us < INTERRUPT_CHECK_US ? left_us : INTERRUPT_CHECK_US);
+        atomic_fetch_sub(&waiters->n_parked, 1);
+    }
 }
 
 Status raft_read_index(Ctx *cx, RaftGroup *g, int64_t timeout_us, RaftRead *out_read)
@@ -262,12 +285,10 @@ Status raft_read_index(Ctx *cx, RaftGroup *g, int64_t timeout_us, RaftRead *out_
     int64_t deadline_us = timeout_us < 0 ? INT64_MAX : os_monotonic_us() + timeout_us;
     RaftTicket ticket = raft_read_request(g);
     ctx_wait_begin(cx, WAIT_LOG);
-    mutex_lock(&g->mutex);
-    Status status = wait_locked(cx, g, ticket, deadline_us);
-    if (status == ST_OK) {
-        *out_read = g->shared.read;
-    }
-    mutex_unlock(&g->mutex);
+    Status status = await_round(cx, g, ticket, deadline_us);
     ctx_wait_end(cx);
+    if (status == ST_OK) {
+        *out_read = raft_read_last(g);
+    }
     return status;
 }
