@@ -13,7 +13,7 @@ import tempfile
 import threading
 import time
 import urllib.request
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass
 
 import tpcc
@@ -22,8 +22,8 @@ from figures import Figure, main, medians
 from replicas import Node, fill, value
 from systems import RustDB, pgbench
 
-SIZES, TURNS, SECONDS, CLIENTS = (1, 3, 5), 3, 3, 4
-SCALE, WAREHOUSES, TPCH_SCALE = 5, 5, "0.2"
+SIZES, TURNS, SECONDS, CLIENTS, KEY_CLIENTS = (1, 3, 5), 3, 3, 4, 16
+SCALE, WAREHOUSES, TPCH_SCALE = 2, 5, "0.2"
 TPCC_KEYS = {"warehouse": "w_id", "district": "d_w_id", "customer": "c_w_id", "history": "h_w_id", "orders": "o_w_id",
              "new_order": "no_w_id", "order_line": "ol_w_id", "stock": "s_w_id", "item": None}
 TPCH_KEYS = {"lineitem": "l_orderkey", "orders": "o_orderkey", "part": "p_partkey", "partsupp": "ps_partkey",
@@ -78,8 +78,9 @@ def cost_of(nodes: list[Node], work: Callable[[], int]) -> Cost:
     return sorted(turns[1:])[TURNS // 2]
 
 
-def transactions(db: RustDB, *arguments: str) -> int:
-    output = pgbench(db, "-n", "-M", "prepared", "-c", str(CLIENTS), "-T", str(SECONDS), *arguments)
+def transactions(db: RustDB, *arguments: str, clients: int = CLIENTS, settings: str = "") -> int:
+    output = pgbench(db, "-n", "-M", "prepared", "-c", str(clients), "-T", str(SECONDS), *arguments,
+                     database=f"dbname=postgres options='{settings}'")
     return int(re.findall(r"actually processed: (\d+)", output)[0])
 
 
@@ -133,23 +134,40 @@ def grow_under_load(cluster: Growing, size: int) -> Iterator[Figure]:
     yield Figure(f"{work}: shards moved", f"{moved} of {len(before)}", f"{needed}", moved <= needed)
 
 
+def by_key(statement: str, servers: Sequence[RustDB], settings: str = "") -> Callable[[], float]:
+    """Measures the processor time of all servers for the statement, on random accounts."""
+    script = pathlib.Path(tempfile.mkdtemp(dir=servers[0].folder), "statement.sql")
+    script.write_text(f"\\set aid random(1, {SCALE * 100000})\n{statement} where aid = :aid;\n", encoding="ascii")
+
+    def run() -> float:
+        before = sum(db.cpu_seconds() for db in servers)
+        count = transactions(servers[0], "-f", str(script), clients=KEY_CLIENTS, settings=settings)
+        return float(sum(db.cpu_seconds() for db in servers) - before) / count
+    return run
+
+
+def statements(cluster: Growing, single: RustDB) -> Iterator[Figure]:
+    """A third of the accounts are in the coordinator's own group. The table in home shows what replication costs."""
+    select, update = "select abalance from {}", "update {} set abalance = abalance + 1"
+    for work, statement, settings in (("a SELECT by key", select, ""), ("an UPDATE by key", update, ""),
+                                      ("a SELECT that may be 1 s stale", select, "-ccluster_max_staleness=1s")):
+        spread, home, alone = medians([by_key(statement.format("pgbench_accounts"), cluster.nodes, settings),
+                                       by_key(statement.format("in_home"), cluster.nodes, settings),
+                                       by_key(statement.format("pgbench_accounts"), [single])], TURNS)
+        for other, cost in ("a single server's", alone), ("that for a table in home", home):
+            yield Figure(f"{work}, {KEY_CLIENTS} clients: CPU time of all 3 nodes, beside {other}",
+                         f"{spread / cost:.2f} x ({spread * 1e6:.0f} and {cost * 1e6:.0f} us)", "at most 2 x",
+                         spread <= 2 * cost)
+
+
 def one_shard(build: pathlib.Path) -> Iterator[Figure]:
-    """Statements on random accounts, of which a third are in the coordinator's own group."""
-    def cpu_seconds(servers: list[RustDB]) -> Callable[[], float]:
-        def run() -> float:
-            before = sum(db.cpu_seconds() for db in servers)
-            count = transactions(servers[0], "-S")
-            return float(sum(db.cpu_seconds() for db in servers) - before) / count
-        return run
     with Growing(build) as cluster, RustDB(build / "rustdb") as single:
         fill(cluster.first, SCALE)
         fill(single, SCALE)
+        cluster.first.do("create table in_home as table pgbench_accounts", "alter table in_home add primary key (aid)")
         cluster.distribute({"pgbench_accounts": "aid"})
         yield from grow_under_load(cluster, 3)
-        ours, alone = medians([cpu_seconds([*cluster.nodes]), cpu_seconds([single])], TURNS)
-        yield Figure("a SELECT by key on 3 nodes: CPU time of all nodes, beside a single server's",
-                     f"{ours / alone:.2f} x ({ours * 1e6:.0f} and {alone * 1e6:.0f} us)",
-                     "at most 2 x", ours <= 2 * alone)
+        yield from statements(cluster, single)
         yield from grow_under_load(cluster, 5)
 
 

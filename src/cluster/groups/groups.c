@@ -22,13 +22,13 @@ int64_t groups_setting(const Groups *g, SettingId id)
 
 /* ---- links ---- */
 
-static Status confirm_lead(void *arg, Ctx *cx)
+static Status confirm_lead(void *arg, Ctx *cx, int64_t staleness_us)
 {
     const Seat *seat = arg;
     if (atomic_load(&seat->term) == 0) {
         return err_set(cx->err, ST_CANNOT_CONNECT_NOW, "this node does not lead group %" PRIu32, seat->group);
     }
-    return router_confirm_read(cx, cluster_node_router(seat->node), 0,
+    return router_confirm_read(cx, cluster_node_router(seat->node), staleness_us,
                                CONFIRM_TIMEOUTS * groups_setting(seat->groups, SETTING_cluster_election_timeout));
 }
 

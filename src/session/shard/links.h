@@ -39,10 +39,10 @@ typedef struct ShardLinks {
     /* Waits at most timeout_us for the group to have a leader; 08001 then. participant_serve runs at the other end. */
     Status (*dial)(void *arg, Ctx *cx, GroupId group, int64_t timeout_us, Conduit **out_conduit);
     /*
-     * Returns when a majority has confirmed, after the call began, that this engine still leads its group; 57P03 otherwise. An answer
-     * that waits for no commit of its own needs it. NULL: the group has no other replicas.
+     * Returns when a majority has confirmed that this engine still leads its group, in a round that began at most `staleness_us` before
+     * the call; 57P03 otherwise. An answer that waits for no commit of its own needs it. NULL: the group has no other replicas.
      */
-    Status (*confirm_lead)(void *arg, Ctx *cx);
+    Status (*confirm_lead)(void *arg, Ctx *cx, int64_t staleness_us);
     /* Raft's term in which this engine writes; 0 on a follower. May be NULL like confirm_lead. */
     uint64_t (*term)(void *arg);
     /* The others are for home's leader. `n` counts the nodes that have joined and neither drain nor leave, up or down. */

@@ -161,7 +161,7 @@ static Status stop_all(GroupBackup *b, StoreCopy *home, Lsn *out_stop)
     TRY(call(b, &b->opened, OP_HOLD));
     TRY(call(b, &b->opened, OP_STOP));
     TRY(store_copy_stop(&s->cx, home, out_stop));
-    TRY(links->confirm_lead != NULL ? links->confirm_lead(links->arg, &s->cx) : ST_OK);
+    TRY(links->confirm_lead != NULL ? links->confirm_lead(links->arg, &s->cx, 0) : ST_OK);
     return call(b, &b->opened, OP_RELEASE);
 }
 

@@ -334,9 +334,13 @@ static Status pass_gate(Participant *p, Lsn log_end, bool has_failed)
     const Lsn gate = session_gate(s);
     TRY(wal_wait(&s->cx, engine_store(p->engine), gate));
     const bool will_prove = participant_is_joined(p) && txn_id(s->txn).v != 0;
-    const bool needs_proof = has_failed || (p->has_read && !will_prove);
-    return needs_proof && links->confirm_lead != NULL && lsn_le(gate, log_end) ? links->confirm_lead(links->arg, &s->cx)
-                                                                               : ST_OK;
+    const bool needs_proof = has_failed || ((p->has_read || p->has_read_alone) && !will_prove);
+    if (!needs_proof || links->confirm_lead == NULL || !lsn_le(gate, log_end)) {
+        return ST_OK;
+    }
+    const int64_t staleness_ms =
+        has_failed || p->has_read ? 0 : setting_i64(s->settings, SETTING_cluster_max_staleness);
+    return links->confirm_lead(links->arg, &s->cx, 1000 * staleness_ms);
 }
 
 static void put_failure(Participant *p, Status st)
@@ -385,7 +389,7 @@ static Status serve_message(Participant *p, Ctx *cx, WireReader *r, StrBuf *head
     Session *s = p->session;
     const Lsn log_end = wal_end(engine_store(p->engine));
     p->flags = 0;
-    p->has_read = p->has_work = false;
+    p->has_read = p->has_read_alone = p->has_work = false;
     strbuf_reset(&p->items);
     Status st = SESSION_GUARDED(s, serve_steps(p, r, false));
     if (st != ST_OK) {

@@ -43,8 +43,9 @@ typedef struct Participant {
     /* Of the request: */
     StrBuf items;
     unsigned flags;
-    bool has_read; /* its answer rests on this engine being the leader */
-    bool has_work; /* it has steps, so its answer passes the gate */
+    bool has_read;       /* its answer rests on this engine being the leader */
+    bool has_read_alone; /* the same, under a snapshot that no other group shares, which may therefore be stale */
+    bool has_work;       /* it has steps, so its answer passes the gate */
 } Participant;
 
 /* Is it still in the transaction, which the handler of a call may have ended? */

@@ -69,7 +69,7 @@ Status serve_snapshot(Participant *p, WireReader *r)
     txn_statement(s->txn);
     s->own->block.statements++;
     TRY(snapshot.v != 0 ? txn_read_at(&s->cx, s->txn, snapshot) : ST_OK);
-    p->has_read |= snapshot.v == 0;
+    p->has_read_alone |= snapshot.v == 0;
     participant_drop_view(p, VIEW_OF_TRANSACTION);
     return ST_OK;
 }
@@ -118,7 +118,7 @@ static Status keep(Participant *p, const ViewWanted *wanted, Ts *out_snapshot)
     TRY(u64map_reserve(&p->views, p->views.count + 1) ? ST_OK : ctx_nomem(&s->cx, sizeof(uint64_t)));
     *out_snapshot = (Ts){txn_view_keep(s->txn).snapshot};
     participant_drop_view(p, wanted->id); /* its floor */
-    p->has_read |= wanted->snapshot.v == 0;
+    p->has_read_alone |= wanted->snapshot.v == 0;
     return put_view(p, wanted->id, out_snapshot->v);
 }
 
