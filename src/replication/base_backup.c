@@ -229,7 +229,7 @@ static Status start_pages(Backup *b)
 {
     TRY(backup_open_copy(b->cx, b->store, b->options.start, b->options.verifies, &b->copy));
     b->label.start = b->entry.start = store_copy_start(b->copy);
-    b->entry.total_bytes = store_copy_data_bytes(b->copy) + store_copy_log_bytes(b->copy);
+    b->entry.total_bytes = store_copy_data_bytes(b->copy) + store_copy_log_bytes(b->copy) + b->groups.due_bytes;
     b->entry.phase = BACKUP_PAGES;
     b->pace = backup_pace_begin(os_monotonic_us(), wal_end(b->store));
     TRY(send_position(b, placeholder_position(b->label.start)));
@@ -246,7 +246,7 @@ static Status start_log(Backup *b)
     b->label.stop_us = os_wall_us(); /* first: a restore takes the backup for complete up to this time */
     TRY(group_backup_cut(&b->groups, b->copy, &b->label.stop));
     b->entry.stop = b->label.stop;
-    b->entry.total_bytes = b->entry.sent_bytes + store_copy_log_bytes(b->copy);
+    b->entry.total_bytes = b->entry.sent_bytes + store_copy_log_bytes(b->copy) + b->groups.due_bytes;
     b->entry.phase = BACKUP_LOG;
     return ST_OK;
 }
@@ -267,7 +267,7 @@ static Status begin_file_of_group(Backup *b)
     GroupFile file;
     TRY(group_backup_next(&b->groups, &file));
     b->is_of_group = true;
-    const uint64_t least_bytes = b->entry.sent_bytes + file.bytes;
+    const uint64_t least_bytes = b->entry.sent_bytes + file.bytes + b->groups.due_bytes;
     b->entry.total_bytes = least_bytes > b->entry.total_bytes ? least_bytes : b->entry.total_bytes;
     return begin_file(b, file.path, file.bytes);
 }

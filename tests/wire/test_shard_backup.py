@@ -220,6 +220,14 @@ def a_backup_starts_in_place_and_needs_every_group():
         run(0, "/usr/lib/postgresql/15/bin/pg_basebackup", "-h", s.host, "-p", s.port, "-U", "postgres",
             "-D", copy.data)
         run(0, PROGRAM, "backup", "verify", copy.data)
+        with subprocess.Popen([PROGRAM, "backup", "--host", s.host, "--port", str(s.port), "-U", "postgres", "--quiet",
+                               "--to", folder / "slow", "--max-rate", "1"], stderr=subprocess.DEVNULL) as slow:
+            c = s.connect()
+            estimate = "select total_bytes from rustdb_backups where state = 'running' and sent_bytes > 0"
+            wait_until(lambda: bool(rows(c, estimate)), "the first bytes")
+            total = int(one(c, estimate))
+            slow.terminate()
+        assert total >= sum(file.stat().st_size for file in pathlib.Path(copy.data).rglob("data"))
         s.restart(down=[3])
         assert "group 3" in back_up(s, folder / "partial", status=1)
         assert not (folder / "partial/rustdb.version").exists()

@@ -112,6 +112,11 @@ Lsn store_copy_start(const StoreCopy *copy)
     return copy->start;
 }
 
+Status store_copy_measure(Ctx *cx, Store *s, uint64_t *out_bytes)
+{
+    return file_size(s->data, cx->err, out_bytes);
+}
+
 uint64_t store_copy_data_bytes(const StoreCopy *copy)
 {
     return copy->data_bytes;

@@ -37,6 +37,9 @@ uint64_t store_copy_data_bytes(const StoreCopy *copy);
  */
 STATUS store_copy_pages(Ctx *cx, StoreCopy *copy, Str *out_piece);
 
+/* About what store_copy_data_bytes would be for a copy that is opened now. */
+STATUS store_copy_measure(Ctx *cx, Store *s, uint64_t *out_bytes);
+
 /* After the last page: fixes the end of the log in the copy, and waits until it is durable. */
 STATUS store_copy_stop(Ctx *cx, StoreCopy *copy, Lsn *out_stop);
 /* Of the segments that are yet to be opened; an estimate before store_copy_stop. */

@@ -23,6 +23,7 @@ typedef struct GroupBackup {
     uint32_t n_done; /* after the cut: so many of `opened` have given all their files */
     GroupId reading;
     uint64_t left_bytes; /* of the file that is being read */
+    uint64_t due_bytes;  /* an estimate of the files that have not begun; of logs only after the cut */
     StrBuf answer;
 } GroupBackup;
 

@@ -13,10 +13,11 @@ typedef enum BackupOp {
     OP_NEXT = 2, /* answers the size (u64) and the path of the next file, or nothing */
     OP_READ = 3, /* answers its next bytes */
     OP_HOLD = 4, /* its commits */
-    OP_STOP = 5,
+    OP_STOP = 5, /* answers the size of its log (u64) */
     OP_RELEASE = 6,
     OP_CLOSE = 7,
     OP_ARCHIVE = 8, /* needs no backup; with whether the archive is flushed first. Answers its state */
+    OP_SIZE = 9,    /* needs no backup; answers the size of its data (u64) */
 } BackupOp;
 enum { BACKUP_REQUEST_BYTES = 3 };
 

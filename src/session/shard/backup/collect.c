@@ -30,6 +30,18 @@ static Status call_one(GroupBackup *b, GroupId group, BackupOp op)
     return call(b, &(GroupList){1, {group}}, op);
 }
 
+/* For a call that each group answers with a size. */
+static Status call_for_sizes(GroupBackup *b, const GroupList *groups, BackupOp op)
+{
+    TRY(call(b, groups, op));
+    TRY(b->answer.len == groups->n * sizeof b->due_bytes ? ST_OK : backup_malformed(&b->session->cx));
+    b->due_bytes = 0;
+    for (uint32_t i = 0; i < groups->n; i++) {
+        b->due_bytes += load_u64(b->answer.p + i * sizeof b->due_bytes);
+    }
+    return ST_OK;
+}
+
 /* ---- members ---- */
 
 static Status read_members(void *out_members, Ctx *cx, CatView *v)
@@ -66,9 +78,13 @@ static Status find_new_member(const GroupBackup *b, GroupId *out_group)
 Status group_backup_begin(Session *s, BackupStart start, bool verifies, GroupBackup *out_backup)
 {
     GroupId unused = 0;
+    GroupList further = {0};
     *out_backup = (GroupBackup){.session = s, .start = start, .verifies = verifies};
     strbuf_init(&out_backup->answer, &s->budget);
     TRY(find_new_member(out_backup, &unused));
+    TRY(backup_read_members(&s->cx, s->engine, &further));
+    group_list_remove(&further, GROUP_HOME);
+    TRY(call_for_sizes(out_backup, &further, OP_SIZE)); /* with a group down it fails before anything is copied */
     return group_archives_check(s);
 }
 
@@ -98,6 +114,7 @@ static Status next_of(GroupBackup *b, GroupId group, GroupFile *out_file)
         snprintf(out_file->path, sizeof out_file->path, BACKUP_GROUPS_FOLDER "/%u/%.*s", group, (int)name.len, name.p);
     b->reading = group;
     b->left_bytes = out_file->bytes = load_u64(b->answer.p);
+    b->due_bytes -= b->due_bytes < out_file->bytes ? b->due_bytes : out_file->bytes;
     return (size_t)len < sizeof out_file->path ? ST_OK : backup_malformed(&b->session->cx);
 }
 
@@ -159,7 +176,7 @@ static Status stop_all(GroupBackup *b, StoreCopy *home, Lsn *out_stop)
     Session *s = b->session;
     const ShardLinks *links = s->engine->links;
     TRY(call(b, &b->opened, OP_HOLD));
-    TRY(call(b, &b->opened, OP_STOP));
+    TRY(call_for_sizes(b, &b->opened, OP_STOP));
     TRY(store_copy_stop(&s->cx, home, out_stop));
     TRY(links->confirm_lead != NULL ? links->confirm_lead(links->arg, &s->cx, 0) : ST_OK);
     return call(b, &b->opened, OP_RELEASE);

@@ -70,6 +70,14 @@ static Status open_source(Session *s, BackupStart start, bool verifies)
 
 /* ---- files ---- */
 
+static Status put_data_size(Session *s, StrBuf *answer)
+{
+    uint64_t bytes = 0;
+    TRY(store_copy_measure(&s->cx, engine_store(s->engine), &bytes));
+    strbuf_append(answer, &bytes, sizeof bytes);
+    return ST_OK;
+}
+
 static void put_file(const char *path, uint64_t bytes, StrBuf *answer)
 {
     strbuf_append(answer, &bytes, sizeof bytes);
@@ -175,12 +183,14 @@ static Status hold_commits(Session *s, BackupSource *b)
 }
 
 /* The answer proves that this engine still leads (call_needs_lead), so no other has commits that this log lacks. */
-static Status stop_log(Session *s, BackupSource *b)
+static Status stop_log(Session *s, BackupSource *b, StrBuf *answer)
 {
     TRY(b->holds_commits && b->phase == PHASE_PAGES_READ ? ST_OK : backup_malformed(&s->cx));
     b->label.stop_us = os_wall_us();
     TRY(store_copy_stop(&s->cx, b->copy, &b->label.stop));
     b->phase = PHASE_LOG;
+    const uint64_t bytes = store_copy_log_bytes(b->copy);
+    strbuf_append(answer, &bytes, sizeof bytes);
     return ST_OK;
 }
 
@@ -192,6 +202,9 @@ static Status serve(Session *s, const uint8_t *request, StrBuf *answer)
     }
     if (request[0] == OP_ARCHIVE) {
         return archive_serve(s, request[1] != 0, answer);
+    }
+    if (request[0] == OP_SIZE) {
+        return put_data_size(s, answer);
     }
     if (request[0] == OP_CLOSE) {
         backup_session_ends(s);
@@ -205,7 +218,7 @@ static Status serve(Session *s, const uint8_t *request, StrBuf *answer)
     case OP_NEXT: return next_file(s, b, answer);
     case OP_READ: return read_piece(s, b, answer);
     case OP_HOLD: return hold_commits(s, b);
-    case OP_STOP: return stop_log(s, b);
+    case OP_STOP: return stop_log(s, b, answer);
     case OP_RELEASE: release_commits(s, b); return ST_OK;
     default: return backup_malformed(&s->cx);
     }
