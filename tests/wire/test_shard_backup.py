@@ -26,7 +26,7 @@ from cluster import Cluster  # noqa: E402
 from commit_steps import Steps  # noqa: E402
 from pgwire import PgError  # noqa: E402
 from server import Server  # noqa: E402
-from shards import Shards  # noqa: E402
+from shards import Shards, three_groups  # noqa: E402
 
 PROGRAM, CHOSEN = os.path.abspath(sys.argv[1]), sys.argv[2:]
 ALL = CHOSEN == ["all"]
@@ -307,6 +307,32 @@ def every_time_under_transfers_and_moves_is_consistent():
                 expect(copy, "select sum(turn), (select count(*) from transfer) from account", f"{ACCOUNTS}|{total}")
 
 
+def idle_groups_do_not_hold_back_what_a_command_has_copied():
+    """Each node has a directory of its own. Group 2 writes nothing after the backup."""
+    for is_real in False, True:
+        with temporary_folder() as folder:
+            backup, vault = folder / "backup", folder / "vault"
+            vault.mkdir()
+            settings = ("archive_directory=spool", f"archive_command=mv %p {vault}", "archive_timeout=1s")
+            options = [word for setting in settings for word in ("--set", setting)]
+            with three_groups(PROGRAM, *options, nodes=is_real) as s:
+                c = s.connect(timeout=400)
+                c.query(SCHEMA)
+                c.query("select rustdb_cluster_wait()")
+                back_up(s, backup)
+                wait_until(lambda: not rows(c, "table rustdb_distributed_transactions"), "the last decision to go")
+                for key in rows(c, KEYS)[::-2]:
+                    c.query(f"update account set turn = 1 where id = {key}")
+                time, time_us = one(c, "select now(), (extract(epoch from now()) * 1e6)::bigint").split("|")
+                wait_until(lambda: len({mark.name.split("-")[0] for mark in vault.glob("*.complete")
+                                        if int(mark.stem.rsplit("-", 1)[1], 16) > int(time_us)}) == 3, "later marks")
+            run(0, PROGRAM, "archive", "verify", vault)
+            run(0, PROGRAM, "archive", "prune", vault, "--backup", backup)
+            assert len(list(vault.glob("*.complete"))) == 3
+            with restored(backup, "--archive", vault, "--to-time", time) as copy:
+                expect(copy, "select sum(turn) from account", "2")
+
+
 def groups_come_and_go_after_the_backup():
     def change(groups):
         s.groups = groups
@@ -418,5 +444,6 @@ def real_nodes_are_restored_and_grow_again():
 SHORT = (a_backup_under_transfers_is_one_moment, a_time_between_the_steps_of_a_commit_has_none_of_it)
 CASES = (*SHORT, commits_in_flight_are_restored_wholly_or_not_at_all, shards_may_move_during_a_backup,
          a_backup_starts_in_place_and_needs_every_group, every_time_under_transfers_and_moves_is_consistent,
-         groups_come_and_go_after_the_backup, real_nodes_are_restored_and_grow_again)
+         idle_groups_do_not_hold_back_what_a_command_has_copied, groups_come_and_go_after_the_backup,
+         real_nodes_are_restored_and_grow_again)
 tap.run(*(CASES if ALL else [case for case in CASES if case.__name__ in CHOSEN] if CHOSEN else SHORT))

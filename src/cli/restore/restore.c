@@ -147,9 +147,9 @@ static Status gather(Ctx *cx, const Job *job, Engine *engine, bool *out_is_whole
     }
     TRY(restore_gather_groups(cx, engine, out_is_whole));
     if (!*out_is_whole) {
-        (void)fprintf(
-            stderr, "Some shards have not moved. Start the directory with \"rustdb serve\", without --cluster, and end "
-                    "the prepared transactions; rustdb_cluster_jobs shows the rest.\n");
+        (void)fprintf(stderr,
+                      "Some shards have not moved, and are still in the folder \"groups\". A server goes on with "
+                      "them; rustdb_cluster_jobs shows what they wait for, such as a prepared transaction.\n");
     }
     return ST_OK;
 }

@@ -77,7 +77,7 @@ static Status settle_history(Ctx *cx, Engine *e)
 
 /* ---- settings ---- */
 
-/* A further group has a folder in its node's archive. Home's archiver makes that. */
+/* A further group has a folder in its node's archive. */
 static void name_archive(const Engine *e, Str named, StrBuf *out)
 {
     const bool is_replica = e->cluster != NULL && e->cluster->further_group != 0;
@@ -106,13 +106,18 @@ static Status configure(Ctx *cx, Engine *e)
     if (named.len == 0 && line.len > 0 && e->serves) {
         log_line(e->log, LOG_WARNING, "archive_command is not run, because archive_directory is not set");
     }
+    const bool is_further = e->links != NULL && e->links->here != GROUP_HOME;
     const ArchiverConfig config = {.directory = directory.p,
                                    .command = command.p,
                                    .timeout_us = engine_setting(e, "archive_timeout"),
-                                   .may_give_up = e->serves};
+                                   .may_give_up = e->serves,
+                                   .is_folder = is_further};
     const Status st = directory.failed || command.failed ? ctx_nomem(cx, named.len + line.len)
                       : e->archiver == NULL              ? archiver_new(cx, engine_store(e), &config, &e->archiver)
                                                          : archiver_configure(cx, e->archiver, &config);
+    if (is_further) { /* in home the partition manager knows */
+        archiver_set_is_one_of_several(e->archiver, true);
+    }
     strbuf_done(&directory);
     strbuf_done(&command);
     return st;

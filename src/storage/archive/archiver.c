@@ -22,13 +22,14 @@ enum {
 typedef struct Settings {
     StrBuf directory, command;
     int64_t timeout_us;
-    bool may_give_up;
+    bool may_give_up, is_folder;
 } Settings;
 
 struct Archiver {
     Store *store;
     OsThread *thread;
     _Atomic uint32_t interrupt;
+    _Atomic bool is_one_of_several;
 
     Mutex mutex; /* RANK_TASK: down to `stats` */
     Cond wake, done;
@@ -136,6 +137,18 @@ static Status file_finished(void *arg, Ctx *cx, const ArchiveEntry *file)
 
 /* ---- rounds ---- */
 
+static Status create_parent(Ctx *cx, const StrBuf *path)
+{
+    const char *slash = strrchr(path->p, '/');
+    StrBuf parent;
+    ASSERT(slash != NULL);
+    strbuf_init(&parent, cx->budget);
+    strbuf_append(&parent, path->p, (size_t)(slash - path->p) + (slash == path->p));
+    const Status st = parent.failed ? ctx_nomem(cx, path->len) : vfs_create_root(parent.p, cx->err);
+    strbuf_done(&parent);
+    return st;
+}
+
 static Status attempt(Ctx *cx, Archiver *a)
 {
     const StrBuf *path = &a->settings.directory;
@@ -145,8 +158,10 @@ static Status attempt(Ctx *cx, Archiver *a)
     /* But where a command takes the files away, each node of a cluster may have a directory of its own. */
     const bool is_new = a->store->retention->archive.directory != directory ||
                         (a->store->wal->entries != NULL && a->settings.command.len > 0 && a->shipper.seen_segment == 0);
+    TRY(is_new && a->settings.is_folder && a->settings.command.len > 0 ? create_parent(cx, path) : ST_OK);
     TRY(vfs_open_data_dir(cx->budget, path->p, is_new, cx->err, &archive));
     a->shipper.files_may_leave = a->settings.command.len > 0;
+    a->shipper.finishes_marks = a->shipper.files_may_leave && atomic_load(&a->is_one_of_several);
     const Status st = shipper_round(cx, &a->shipper, archive, directory);
     vfs_free(archive);
     return st;
@@ -261,6 +276,7 @@ Status archiver_configure(Ctx *cx, Archiver *a, const ArchiverConfig *config)
     strbuf_puts(&settings.command, config->command);
     settings.timeout_us = config->timeout_us;
     settings.may_give_up = config->may_give_up;
+    settings.is_folder = config->is_folder;
     const Status st = settings.directory.failed || settings.command.failed ? ctx_nomem(cx, strlen(config->command))
                                                                            : take_settings(cx, a, &settings);
     settings_done(&settings);
@@ -293,6 +309,13 @@ Status archiver_new(Ctx *cx, Store *s, const ArchiverConfig *config, Archiver **
 Archiver *store_archiver(Store *s)
 {
     return atomic_load(&s->retention->archiver);
+}
+
+void archiver_set_is_one_of_several(Archiver *a, bool is_one_of_several)
+{
+    if (a != NULL) {
+        atomic_store(&a->is_one_of_several, is_one_of_several);
+    }
 }
 
 static void stop_thread(Archiver *a, bool last_round)

@@ -16,6 +16,7 @@ typedef struct ArchiverConfig {
     int64_t timeout_us;    /* 0 = only full segments, and on request */
     /* Without a directory, may log that waits for an archive go? If not, it stays for a server that archives. */
     bool may_give_up;
+    bool is_folder; /* of a larger archive, which is made too if there is a command */
 } ArchiverConfig;
 
 /* Starts no thread until there is a directory. */
@@ -23,6 +24,11 @@ STATUS archiver_new(Ctx *cx, Store *s, const ArchiverConfig *config, Archiver **
 Archiver *store_archiver(Store *s); /* NULL if it has none */
 /* One caller at a time. */
 STATUS archiver_configure(Ctx *cx, Archiver *a, const ArchiverConfig *config);
+/*
+ * Says whether the log is one of several that are restored to one time. Then the command also gets the mark of each idle round,
+ * without which an idle log would keep the others from being restored beyond its last file. Takes NULL.
+ */
+void archiver_set_is_one_of_several(Archiver *a, bool is_one_of_several);
 /* With `last_round` archives what is left first; a command that takes more than a few seconds is killed. Takes NULL. */
 void archiver_free(Archiver *a, bool last_round);
 

@@ -326,10 +326,19 @@ static Status run(Ctx *cx, Round *r, uint64_t directory)
     TRY(find_limit(cx, r));
     TRY(sh->attached != directory ? attach(cx, r, directory) : ST_OK);
     TRY(ship_keyring(cx, r));
-    if (place_before(state_of(r).next, r->limit)) {
+    const WalPlace before = state_of(r).next;
+    if (place_before(before, r->limit)) {
         TRY(is_cluster(r) ? stream_ship(cx, r) : ship_log(cx, r));
     }
-    return r->complete_us != 0 && state_of(r).next.offset != 0 ? ship_mark(cx, r) : ST_OK;
+    if (r->complete_us == 0 || state_of(r).next.offset == 0) {
+        return ST_OK;
+    }
+    TRY(ship_mark(cx, r));
+    if (!sh->finishes_marks || place_before(before, state_of(r).next)) { /* the last file has the time too */
+        return ST_OK;
+    }
+    sh->current = sh->mark;
+    return sh->finished(sh->arg, cx, &sh->current);
 }
 
 Status shipper_round(Ctx *cx, Shipper *sh, Vfs *archive, uint64_t directory)

@@ -19,6 +19,8 @@ typedef struct Shipper {
     void *arg;
     bool files_may_leave; /* `finished` may move them elsewhere, so what is missing is not written again */
     bool is_asked;        /* somebody waits for this round: it leaves out no record, however idle the log is */
+    bool
+        finishes_marks; /* a round that has no log to ship calls `finished` for its mark, and repeats that with a newer one */
 
     ArchiveEntry current; /* the file at work, for reports of a failure */
 

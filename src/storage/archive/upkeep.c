@@ -212,6 +212,23 @@ static Status prune_history(Ctx *cx, Listing *l, HistoryId id, Lsn before, bool 
     return ST_OK;
 }
 
+/* Copies that archive_command has made pile up. The newest says all that they do, and a server may be renaming that one. */
+static Status prune_marks(Ctx *cx, Listing *l, HistoryId id, bool dry_run, uint64_t *io_files)
+{
+    const ArchiveEntry *older = NULL;
+    for (const ArchiveEntry *entry = l->entries.v; entry < l->entries.v + l->entries.n; entry++) {
+        if (!is_of(entry, ARCHIVE_MARK, id)) {
+            continue;
+        }
+        const Status st = older != NULL && !dry_run ? vfs_unlink(l->archive, archive_name(older).text, cx->err) : ST_OK;
+        TRY(st == ST_FILE_NOT_FOUND ? ST_OK : st);
+        err_clear(cx->err);
+        *io_files += older != NULL;
+        older = entry;
+    }
+    return ST_OK;
+}
+
 Status archive_prune(Ctx *cx, Vfs *archive, const BackupLabel *oldest, bool dry_run, uint64_t *out_files)
 {
     Listing l;
@@ -222,6 +239,7 @@ Status archive_prune(Ctx *cx, Vfs *archive, const BackupLabel *oldest, bool dry_
         const HistoryEntry *entry = &l.lineage.entries.v[i];
         const Lsn before = i + 1 < l.lineage.entries.n ? lsn_min(entry[1].fork, oldest->start) : oldest->start;
         st = prune_history(cx, &l, entry->id, before, dry_run, out_files);
+        st = st == ST_OK ? prune_marks(cx, &l, entry->id, dry_run, out_files) : st;
     }
     listing_close(&l);
     return st == ST_OK && !dry_run ? vfs_sync_dir(archive, "", cx->err) : st;

@@ -10,6 +10,7 @@
 #include "base/metrics_text.h"
 #include "session/audit/audit.h"
 #include "session/shard/move/partitioner_int.h"
+#include "storage/archive/archiver.h"
 
 enum {
     ARENA_BYTES = 16 * 1024,
@@ -179,6 +180,7 @@ static void publish_layout(Partitioner *p, const ShardLayout *layout)
     for (uint32_t i = 0; i < layout->n_groups; i++) {
         n_members += layout->groups[i].state == GROUP_ACTIVE || layout->groups[i].state == GROUP_DRAINING;
     }
+    archiver_set_is_one_of_several(store_archiver(engine_store(p->engine)), n_members > 1);
     atomic_store(&p->has_shards, layout->n_maps > 0);
     mutex_lock(&p->mutex);
     p->counts.groups = n_members;
