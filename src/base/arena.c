@@ -65,21 +65,27 @@ void arena_done(Arena *a)
     arena_init(a, a->budget, a->first_bytes);
 }
 
-void arena_reset(Arena *a)
+/* Inlined, it would make each reset save registers. */
+static __attribute__((noinline)) void free_all_but_first(Arena *a)
 {
     ArenaChunk *first = a->head;
-    if (LIKELY(a->large == NULL && (first == NULL || first->older == NULL))) { /* nothing to free: of most statements */
-        a->next = first == NULL ? NULL : chunk_data(first);
-        a->chunk_bytes = a->first_bytes;
-        return;
-    }
     while (first != NULL && first->older != NULL) {
         first = first->older;
     }
     free_down_to(a, &a->large, NULL);
     free_down_to(a, &a->head, first);
     bump_from(a, first, first == NULL ? NULL : chunk_data(first));
+}
+
+void arena_reset(Arena *a)
+{
+    ArenaChunk *first = a->head;
     a->chunk_bytes = a->first_bytes;
+    if (LIKELY(a->large == NULL && (first == NULL || first->older == NULL))) { /* nothing to free: of most statements */
+        a->next = first == NULL ? NULL : chunk_data(first);
+    } else {
+        free_all_but_first(a);
+    }
 }
 
 ArenaMark arena_mark(const Arena *a)

@@ -81,8 +81,8 @@ static uint32_t next_chunk_size(const OutQueue *q, size_t wanted)
     return (uint32_t)(size < 2 * OUTQ_CHUNK_BYTES_MIN ? OUTQ_CHUNK_BYTES_MIN : size) - (uint32_t)sizeof(OutChunk);
 }
 
-/* A new tail, for `wanted` bytes or a part of them. */
-static MUST_CHECK bool add_chunk(OutQueue *q, size_t wanted)
+/* A new tail, for `wanted` bytes or a part of them. Inlined, it would make each message save registers. */
+static MUST_CHECK __attribute__((noinline)) bool add_chunk(OutQueue *q, size_t wanted)
 {
     uint32_t size = next_chunk_size(q, wanted);
     const bool greedy = q->held_bytes > BUDGET_MODEST_BYTES && budget_room(q->budget) < size;
@@ -169,7 +169,7 @@ void outq_drop(OutQueue *q)
     q->failed = false;
 }
 
-static MUST_CHECK bool grow_ranges(OutQueue *q)
+static MUST_CHECK __attribute__((noinline)) bool grow_ranges(OutQueue *q)
 {
     uint32_t cap = q->range_cap == 0 ? RANGES_MIN : 2 * q->range_cap;
     OutRange *ranges = mem_alloc(q->budget, cap * sizeof *ranges);

@@ -30,10 +30,10 @@ void wire_in_done(WireIn *in)
 void wire_in_check(const WireIn *in)
 {
     ASSERT(in->start <= in->end && in->end <= in->cap); /* W1 */
-    ASSERT((in->buf == NULL) == (in->cap == 0));
-    ASSERT(in->phase == WIRE_MAIN || in->cap <= WIRE_STARTUP_BYTES_MAX); /* W2 */
-    ASSERT(in->skipping || in->skip_bytes == 0);
-    ASSERT(!in->skipping || in->copy_bytes == 0);
+    ASSERT_SLOW((in->buf == NULL) == (in->cap == 0));
+    ASSERT_SLOW(in->phase == WIRE_MAIN || in->cap <= WIRE_STARTUP_BYTES_MAX); /* W2 */
+    ASSERT_SLOW(in->skipping || in->skip_bytes == 0);
+    ASSERT_SLOW(!in->skipping || in->copy_bytes == 0);
 }
 
 void wire_set_phase(WireIn *in, WirePhase phase)
