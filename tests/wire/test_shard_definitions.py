@@ -92,6 +92,16 @@ def key_in(c: Connection, table: str, group: int) -> str:
                   f"and group_id = {group} and shard = rustdb_shard_of('{table}', k)")
 
 
+def an_event_trigger_hears_of_a_renamed_key() -> None:
+    c = fresh("renamed")
+    expect(c, """begin; create table t (k int) with (distributed_by = 'k'); create table heard (what text);
+        create function hear() returns event_trigger language plpgsql
+            as 'begin insert into heard select object_identity from pg_event_trigger_ddl_commands(); end';
+        create event trigger hear on ddl_command_end execute function hear();
+        alter table t rename k to j; table heard""", "renamed.t.j")
+    c.query("rollback")
+
+
 def each_group_checks_its_own_rows() -> None:
     c = fresh("checks")
     c.query("create table p (k int primary key) with (distributed_by = k); create domain small as int; "
@@ -246,7 +256,8 @@ def all_groups_have_the_same_catalogs() -> None:
 
 if __name__ == "__main__":
     with Shards(PROGRAM) as SERVER:
-        tap.run(all_kinds_of_definitions_run, each_group_checks_its_own_rows, rewrites_keep_all_rows,
+        tap.run(all_kinds_of_definitions_run, an_event_trigger_hears_of_a_renamed_key,
+                each_group_checks_its_own_rows, rewrites_keep_all_rows,
                 locks_and_indexes_wait_for_other_groups, tables_are_converted_with_their_rows,
                 a_template_is_copied_in_all_groups, nothing_takes_a_part_for_the_whole,
                 without_one_group_nothing_is_defined, all_groups_have_the_same_catalogs)

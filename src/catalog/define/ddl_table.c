@@ -447,10 +447,12 @@ STATUS catalog_rename_column(Ctx *cx, CatView *v, Oid table, int16_t attnum, Str
     }
     if (st == ST_OK) {
         st = index_rename_column(cx, v, rel, attnum, name);
+        st = st == ST_OK ? attribute_update(cx, v, table, attnum, &set, 1) : st;
+        /* After the column: event triggers report the object that is written first. */
         st = st == ST_OK ? placement_rename_column(cx, v, rel, attnum, name) : st;
         catalog_release(rel);
     }
-    return st == ST_OK ? attribute_update(cx, v, table, attnum, &set, 1) : st;
+    return st;
 }
 
 static bool names_column(const int16_t *keys, unsigned n, int16_t attnum)
