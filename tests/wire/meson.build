@@ -68,6 +68,7 @@ wire_scripts = [
   'test_shard_tables',
   'test_shard_links',
   'test_shard_queries',
+  'test_shard_keys',
   'test_snapshots',
   'test_stat_statements',
   'test_statement_firewall',
