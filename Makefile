@@ -42,7 +42,7 @@ TSAN_SETUP := -Doptimization=1 -Dc_args=-g1 -Db_sanitize=thread $(FAST_LINK)
 FIXED_ADDRESSES := $(shell setarch -R true 2>/dev/null && echo setarch -R)
 
 .NOTPARALLEL:
-.PHONY: all console plugin install deb help deps deps-test run test hostile ci-more asan tsan clang fuzz sqlsmith soak replay crash-pools crash-encrypted kill kill-changes kill-subscribers subscriber restores damage history past projections anomalies clients bench bench-serving bench-features bench-bulk bench-history bench-replicas bench-shards bench-analytics cluster cluster-failover cluster-history cluster-sim cluster-plants shard-tests shard-history shard-plants test-via-follower oracle coverage-of-sql corpus corpus-hostile long-reader format lint clean
+.PHONY: all console plugin install deb help deps deps-test run test hostile ci-more asan tsan clang fuzz sqlsmith soak replay crash-pools crash-encrypted kill kill-changes kill-subscribers subscriber restores damage history past projections anomalies clients bench bench-serving bench-features bench-bulk bench-history bench-replicas bench-shards bench-analytics cluster cluster-failover cluster-history cluster-sim cluster-plants shard-tests shard-answers shard-sql shard-history shard-plants test-via-follower oracle coverage-of-sql corpus corpus-hostile long-reader format lint clean
 
 all: deps $(WITH_CONSOLE) ## build the release: build/rustdb
 	$(CONFIGURE) $(BUILD) $(RELEASE_SETUP)
@@ -212,6 +212,15 @@ shard-tests: deps-test ## the long forms of the tests of shards, also on real no
 	    /usr/bin/python3 tests/wire/test_$$name.py $(BUILD)-test/rustdb all || exit 1; done
 	/usr/bin/python3 tests/wire/test_shard_doubts.py $(BUILD)-test/rustdb
 	/usr/bin/python3 tests/wire/test_shard_growth.py $(BUILD)-test/rustdb
+
+shard-answers: plugin deps-test ## three nodes answer as one does: random statements beside PostgreSQL 15, random queries and TPC-H beside plain copies
+	$(NINJA) -C $(BUILD) bench/tpch_data
+	tools/oracle.sh tests/sql/random_statements.py $(BUILD)/rustdb --shards nodes --seed $${SHARD_SEED:-1} --rounds $${SHARD_ROUNDS:-30}
+	tests/sql/random_shards.py $(BUILD)/rustdb --nodes --seed $${SHARD_SEED:-1} --rounds $${SHARD_ROUNDS:-30} --tpch $(BUILD)/bench/tpch_data
+	tests/wire/test_shard_keys.py $(BUILD)/rustdb all
+
+shard-sql: all deps-test ## the SQL tests with their tables distributed over three groups
+	tests/sql/run.py --hostile distributed $(BUILD)/rustdb
 
 shard-history: deps-test ## histories across shards with kills at the steps of commits, for SHARD_MINUTES (30) at each of two levels: in one process, then on 3 to 5 nodes
 	$(CONFIGURE) $(BUILD)-test $(TEST_SETUP)

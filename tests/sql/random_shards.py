@@ -5,7 +5,7 @@
 
 Each round places five tables at random. One round in four has the joins of random_joins.py, the others the queries,
 prepared statements and changes of random_cuts.py. With --tpch, the program that `ninja bench/tpch_data` makes, TPC-H's
-queries are compared too. --nodes starts three real nodes in place of one process.
+queries at scale 0.01 are compared too. --nodes starts three real nodes in place of one process.
 """
 import argparse
 import collections
@@ -29,6 +29,10 @@ TOO_SLOW = "57014"
 counts = collections.Counter()
 
 
+def describe(sql, wanted, got):
+    return f"{sql}\n  one group: {str(wanted)[:300]}\n  spread:    {str(got)[:300]}"
+
+
 def difference(db, sql, may_be_refused):
     """Only a statement that changes or locks rows may answer 0A000."""
     wanted = answer(db.plain, f"BEGIN; {sql}")
@@ -42,7 +46,7 @@ def difference(db, sql, may_be_refused):
     counts["refused" if is_refused else "errors" if len(wanted) == 2 else "answers"] += 1
     if got == wanted or is_refused or len(wanted) == 2 and got[0] == wanted[0]:
         return None
-    return f"{sql}\n  one group: {str(wanted)[:300]}\n  spread:    {str(got)[:300]}"
+    return describe(sql, wanted, got)
 
 
 def statements(maker):
@@ -80,7 +84,7 @@ def compare_round(server, seed, n_queries):
 
 def compare_tpch(server, generator):
     with tempfile.TemporaryDirectory() as folder:
-        subprocess.run([generator, "0.003", folder], check=True)
+        subprocess.run([generator, "0.01", folder], check=True)
 
         def load(connection):
             for table, columns in tpch.TABLES.items():
@@ -92,8 +96,12 @@ def compare_tpch(server, generator):
         db = Copies(server, load, {table: TPCH_KEYS.get(table, "reference") for table in tpch.TABLES})
     db.both("ANALYZE " + ", ".join(tpch.TABLES))
     for sql in tpch.queries().values():
-        assert answer(db.plain, sql)[0][:4] in ("SELE", "DROP"), sql
-        yield db.difference(sql, ordered=True)
+        for statement in filter(str.strip, sql.split(";")):  # one query makes and drops a view
+            wanted, got = (answer(connection, statement, ordered=True) for connection in (db.plain, db.spread))
+            assert len(wanted) == 3, (statement, wanted)
+            counts["TPC-H queries"] += wanted[0].startswith("SELECT")
+            counts["TPC-H rows"] += len(wanted[2])
+            yield None if got == wanted else describe(statement, wanted, got)
 
 
 def main():

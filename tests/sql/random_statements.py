@@ -1,12 +1,12 @@
 #!/usr/bin/python3
 """Random statements on RustDB and on PostgreSQL 15: the answers must be the same rows, types and SQLSTATEs.
 
-    tools/oracle.sh tests/sql/random_statements.py build/rustdb [--seed N] [--rounds N | --seconds N] [--set NAME=VALUE] [--strict]
+    tools/oracle.sh tests/sql/random_statements.py build/rustdb [--seed N] [--rounds N | --seconds N] [--set NAME=VALUE] [--strict] [--shards groups|nodes]
 
 A round is one seed: a schema with rows (random_schema.py), then statements over it (random_sql.py). Functions, operators and casts are taken from
 PostgreSQL's own catalog, so whatever both know between the types here is called; what answers 0A000 or is unknown to RustDB is
 left out (and counted). What differs is made smaller before it is shown: every piece that can go without the difference going.
-Speaks TAP, one test a round.
+Speaks TAP, one test a round. With --shards, RustDB's tables are placed at random over three groups: in one process, or on three nodes.
 
 Not compared: which of several run-time errors (class 22) comes first, and whether a part that nobody needs is computed. So a run-time error that
 only one server raises is counted, not reported. --strict reports those of RustDB: most come from another order of evaluation, but a guard that
@@ -27,6 +27,7 @@ from pgwire import Connection, PgError  # noqa: E402
 from random_schema import Schema  # noqa: E402
 from random_script import Script  # noqa: E402
 from random_sql import STORED, Calls, Generator, Node  # noqa: E402
+from shards import three_groups  # noqa: E402
 
 STATEMENTS = 150  # of a round
 WAYS = ["RESET enable_hashjoin; RESET enable_nestloop; RESET enable_seqscan; RESET work_mem; RESET plan_cache_mode",  # to plan and run; of RustDB only
@@ -39,8 +40,8 @@ SESSION = "SET timezone = 'America/New_York'; SET statement_timeout = '5s'"
 class Pair:
     """The same statement to both servers."""
 
-    def __init__(self, program, oracle, strict):
-        self.server, self.oracle, self.strict = program, oracle, strict
+    def __init__(self, program, oracle, strict, spreads=False):
+        self.server, self.oracle, self.strict, self.spreads = program, oracle, strict, spreads
         self.counts = collections.Counter()
         self.unbuilt = collections.Counter()  # messages
         self.states = collections.Counter()  # of PostgreSQL's errors
@@ -66,6 +67,20 @@ class Pair:
     def both(self, sql):
         for connection in (self.rustdb, self.oracle):
             connection.query(sql)
+
+    def spread(self, rng, table):
+        """Places a new table of RustDB. A definition that it then refuses is made on neither server. Returns the statement."""
+        key = rng.choice(["c0", "c0", "c0", "c1", "c1", "reference", "home"])
+        sql = f"SELECT rustdb_replicate_table('{table}')" if key == "reference" else f"SELECT rustdb_distribute('{table}', '{key}', {rng.choice([32, 32, 32, 8])})"
+        try:
+            if key != "home":
+                self.rustdb.query(sql)
+        except PgError as e:
+            if e.sqlstate != "0A000":
+                raise
+            return self.spread(rng, table)  # no key has the type of c1
+        self.counts[f"{'distributed' if key[0] == 'c' else key} tables"] += 1
+        return "" if key == "home" else sql
 
     @staticmethod
     def answer(connection, sql, data):
@@ -209,6 +224,8 @@ def round_of(seed, pair, calls):
             found.append(f"{sql}\n-- RustDB:     {difference[1][0]}\n-- PostgreSQL: {difference[1][1]}\n-- after {'; '.join(setup)[-1500:]}")
         elif pair.worked:
             setup.append(sql)
+            if pair.spreads and sql.startswith("CREATE TABLE"):
+                setup.append(pair.spread(rng, sql.split()[2]))
         return pair.worked
 
     Schema(generator, run).make()
@@ -258,14 +275,16 @@ def main():
     parser.add_argument("--seconds", type=int, help="as many rounds as fit")
     parser.add_argument("--set", action="append", default=[], help="a setting of the server")
     parser.add_argument("--strict", action="store_true", help="report run-time errors that only RustDB raises")
+    parser.add_argument("--shards", choices=["groups", "nodes"])
     options = parser.parse_args()
     if "PGHOST" not in os.environ:
         print("1..0 # SKIP no PostgreSQL: run under tools/oracle.sh")
         return 0
     failed, until = 0, time.monotonic() + (options.seconds or 1e9)
-    with server.Server(options.program, *(a for s in options.set for a in ("--set", s))) as s:
+    how = [options.program, *(a for s in options.set for a in ("--set", s))]
+    with three_groups(*how, nodes=options.shards == "nodes") if options.shards else server.Server(*how) as s:
         oracle = Connection(host=os.environ["PGHOST"], port=int(os.environ["PGPORT"]), user=os.environ["PGUSER"])
-        pair = Pair(s, oracle, options.strict)
+        pair = Pair(s, oracle, options.strict, options.shards is not None)
         calls = Calls(oracle, pair.rustdb)
         print(f"# {sum(map(len, calls.functions.values()))} functions, {sum(map(len, calls.aggregates.values()))} aggregates; left out:",
               {k: len(v) for k, v in calls.left_out.items()}, flush=True)
