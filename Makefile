@@ -268,7 +268,7 @@ bench-features: all deps-test ## only PL/pgSQL, triggers, jsonb, GIN, ICU and lo
 bench-bulk: all deps-test ## only large changes and a queue under an old snapshot of it, 15 minutes: bench/BULK.md
 	bench/bulk.py $(BUILD) $(BENCH)
 
-bench-history: all deps-test ## only encryption, backup, feeds and projections of it, 6 minutes: bench/HISTORY.md
+bench-history: all deps-test ## only encryption, backup, feeds and projections of it, 11 minutes: bench/HISTORY.md
 	bench/history.py $(BUILD) $(BENCH)
 
 bench-replicas: plugin deps-test ## only the cluster of it, 6 minutes: bench/REPLICAS.md

@@ -22,9 +22,12 @@ Case = Callable[[pathlib.Path], Iterator[Figure]]
 
 
 def medians(runs: Sequence[Callable[[], float]], turns: int = TURNS) -> list[float]:
-    """They take turns, after one turn that is not counted."""
-    taken = [[run() for run in runs] for _ in range(turns + 1)][1:]
-    return [statistics.median(figures) for figures in zip(*taken)]
+    """They take turns, after one that is not counted. The order alternates, so that no run always follows the same."""
+    taken: list[list[float]] = [[] for _ in runs]
+    for turn in range(turns + 1):
+        for run, figures in list(zip(runs, taken))[::-1 if turn % 2 else 1]:
+            figures.append(run())
+    return [statistics.median(figures[1:]) for figures in taken]
 
 
 def main(cases: Sequence[Case], title: str, report: str, method: str) -> None:

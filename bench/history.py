@@ -28,7 +28,9 @@ from systems import BIN, PostgreSQL, RustDB, System, pgbench, thread_seconds
 from pgwire import Connection
 
 TINY = "BENCH_TINY" in os.environ
-TURNS, SECONDS, CLIENTS = (1, 1, 2) if TINY else (3, 2, 8)
+TURNS, LOAD_TURNS, CLIENTS = (1, 1, 2) if TINY else (3, 21, 8)
+SECONDS = 1  # of a turn of TPC-B: the disk's speed changes slowly, so short turns meet the same disk
+LONG_SECONDS = 3  # beside work that takes seconds itself
 SCALE, BACKUP_SCALE = (1, 1) if TINY else (10, 30)
 FEED_TRANSACTIONS, ROWS_PER_TRANSACTION = (5, 100) if TINY else (1000, 1000)
 SAMPLES = 20 if TINY else 1000  # of a delay
@@ -107,8 +109,8 @@ def seconds_of(work: Callable[[], object]) -> float:
 
 # ---- what TPC-B loses ----
 
-def tps(db: System) -> float:
-    output = pgbench(db, "-n", "-M", "prepared", "-c", str(CLIENTS), "-T", str(SECONDS))
+def tps(db: System, seconds: int = SECONDS) -> float:
+    output = pgbench(db, "-n", "-M", "prepared", "-c", str(CLIENTS), "-T", str(seconds))
     return float(re.findall(r"tps = ([\d.]+)", output)[0])
 
 
@@ -122,14 +124,14 @@ def tps_beside(db: System, work: Callable[[], object]) -> float:
     with concurrent.futures.ThreadPoolExecutor() as pool:
         repeating = pool.submit(repeat)
         try:
-            return tps(db)
+            return tps(db, LONG_SECONDS)
         finally:
             done.set()
             repeating.result()
 
 
-def rates(*systems: System) -> list[float]:
-    return medians([functools.partial(tps, db) for db in systems], TURNS + 2)
+def rates(*systems: System, turns: int = LOAD_TURNS) -> list[float]:
+    return medians([functools.partial(tps, db) for db in systems], turns)
 
 
 def loss(work: str, without: float, using: float, percent_max: float | None) -> Figure:
@@ -156,7 +158,7 @@ def key_rotation(build: pathlib.Path) -> Iterator[Figure]:
             db.do("select rustdb_encrypt('aes-256-gcm')")
             while value(db, "select state from rustdb_encryption") != "on":
                 time.sleep(0.1)
-        idle, busy = medians([lambda: tps(db), lambda: tps_beside(db, rotate)], TURNS)
+        idle, busy = medians([lambda: tps(db, LONG_SECONDS), lambda: tps_beside(db, rotate)], TURNS + 2)
     yield loss("while the data key is rotated without pause", idle, busy, 20)
 
 
@@ -173,7 +175,7 @@ def capture(build: pathlib.Path) -> Iterator[Figure]:
     with with_accounts(SCALE, PostgreSQL(), Logical()) as systems:
         systems[1].do(*(f"alter table {table} replica identity full" for table in TPCB_TABLES),
                       "select pg_create_logical_replication_slot('held', 'pgoutput')")
-        plain, logical = rates(*systems)
+        plain, logical = rates(*systems, turns=TURNS + 2)
     yield loss("PostgreSQL with `wal_level = logical` and whole old rows", plain, logical, None)
 
 
@@ -207,11 +209,12 @@ def backup_under_load(build: pathlib.Path) -> Iterator[Figure]:
     with with_accounts(SCALE, Ours(build)) as [ours]:
         def beside(*options: str) -> Callable[[], float]:
             return lambda: tps_beside(ours, lambda: copied(lambda to: [*backup_command(ours, to), *options]))
-        idle, auto, new = medians([lambda: tps(ours), beside(), beside("--checkpoint", "new")], TURNS)
+        idle, auto, new = medians([lambda: tps(ours, LONG_SECONDS), beside(), beside("--checkpoint", "new")],
+                                  TURNS + 2)
     yield loss("during one backup after the other", idle, auto, 20)
     yield loss("the same with `--checkpoint new`", idle, new, None)
     with with_accounts(SCALE, PostgreSQL()) as [db]:
-        idle, busy = medians([lambda: tps(db), lambda: tps_beside(db, lambda: back_up(db))], TURNS)
+        idle, busy = medians([lambda: tps(db, LONG_SECONDS), lambda: tps_beside(db, lambda: back_up(db))], TURNS)
     yield loss("PostgreSQL during one pg_basebackup after the other", idle, busy, None)
 
 
@@ -377,5 +380,6 @@ def projections(build: pathlib.Path) -> Iterator[Figure]:
 if __name__ == "__main__":
     main((encryption, key_rotation, capture, backup_under_load, backup_speed, feed_rate, feed_delay, projections),
          "Encryption, backup, feeds and projections", "history",
-         f"TPC-B has scale {SCALE} and {CLIENTS} clients, and its figures are medians of turns of {SECONDS} s.\n"
-         "The disk's speed varies, so such a ratio can differ by 0.2 between runs;")
+         f"TPC-B has scale {SCALE} and {CLIENTS} clients, and its ratios are of the medians of {LOAD_TURNS} "
+         f"alternating turns of {SECONDS} s.\nBeside a backup or a rotation there are {TURNS + 2} turns of "
+         f"{LONG_SECONDS} s, and the ratio is less exact;")
