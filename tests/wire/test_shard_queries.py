@@ -250,6 +250,12 @@ def changes_run_in_the_groups():
     MERGE INTO h USING a ON a.k = h.id AND a.k < 9 WHEN MATCHED THEN UPDATE SET v = a.g => all: a""", changes=True)
 
 
+def a_change_has_one_transaction_id():
+    sql = "WITH u AS (UPDATE a SET g = g RETURNING CASE WHEN k > 0 THEN txid_current() END AS id)"
+    assert rows(db.spread, f"BEGIN; {sql} SELECT every(id = txid_current()) FROM u") == [("t",)]
+    db.spread.query("ROLLBACK")
+
+
 def a_failed_batch_gives_its_own_error():
     """The query uses the group again before the answer to the batch is read."""
     far = rows(db.spread, "SELECT min(k) FROM a, rustdb_shards WHERE table_name = 'a'::regclass AND group_id = 2"
@@ -340,6 +346,6 @@ with Shards(sys.argv[1]) as server:
             joins_run_in_the_groups_where_that_is_sound, subqueries_run_beside_their_rows_or_once,
             groups_aggregate_wholly_or_in_part, groups_sort_and_limit, functions_of_the_session_stay_in_the_coordinator,
             policies_come_first_and_can_pin, changes_run_in_the_groups, a_failed_batch_gives_its_own_error,
-            what_cannot_be_right_is_refused,
+            a_change_has_one_transaction_id, what_cannot_be_right_is_refused,
             no_more_rows_are_locked_than_are_given, explain_shows_groups_in_all_formats,
             a_row_that_was_waited_for_is_looked_at_again)

@@ -2,7 +2,7 @@
  * plan/shard/fit.c: can an expression run where its rows are?
  *
  * A function travels if every group computes what the coordinator would. One that does not, but needs no row, is hoisted: the coordinator
- * computes it before the fragment starts. That is not done below CASE and COALESCE, which may never evaluate it.
+ * computes it before the fragment starts. That is not done below CASE and COALESCE, which may never evaluate it, if it could fail.
  */
 #include "bind/ship/ship.h"
 #include "expr/require.h"
@@ -76,6 +76,13 @@ static bool never_travels(const Expr *e)
     return reads_last_draw(e) || calls_one_of(e, names, ARRAY_LEN(names));
 }
 
+/* A built-in function without arguments, such as txid_current(), does no harm if no row asks for it. A group would give its own answer. */
+static bool may_be_early(const Expr *e, unsigned how)
+{
+    return !(how & FIT_LAZY) || ((how & FIT_FORCED) && e->kind == EXPR_CALL && e->nargs == 0 &&
+                                 !(e->facts & EXPR_HAS_VOLATILE) && user_fn(e->u.call->call.fn) == NULL);
+}
+
 static bool is_hoistable(const Fit *f, const Expr *e, unsigned how)
 {
     const unsigned bound = EXPR_HAS_COLUMN | EXPR_HAS_SUBLINK | EXPR_HAS_AGGREGATE | EXPR_HAS_WINDOW | EXPR_HAS_SET |
@@ -84,7 +91,7 @@ static bool is_hoistable(const Fit *f, const Expr *e, unsigned how)
     for (uint32_t i = 0; i < e->nargs; i++) {
         below |= e->args[i]->facts;
     }
-    if ((e->facts & bound) || (below & EXPR_HAS_VOLATILE) || (how & FIT_LAZY)) {
+    if ((e->facts & bound) || (below & EXPR_HAS_VOLATILE) || !may_be_early(e, how)) {
         return false;
     }
     const bool repeats = never_travels(e) && !(reads_last_draw(e) && f->c->survey.draws);
