@@ -4,7 +4,8 @@ The files were written for one server. Three things may differ, and nothing else
 
 - Rows without ORDER BY may come in any order, and EXPLAIN may say anything.
 - When a distributed table refuses a record (0A000), the tables concerned become home tables and the record runs again.
-  Within a transaction block that cannot be done, so the file ends there and is shown as skipped.
+  Within a transaction block that cannot be done, so the file runs again, with home tables for that block.
+  If that is refused too, the file ends there and is shown as skipped.
 - The records that distributed.tsv lists may differ, each in the way that it names.
 """
 import argparse
@@ -21,6 +22,8 @@ PARENTHESES = re.compile(r"\([^()]*\)")
 OTHER_VALUES = re.compile(r"value \d+ of \d+: |expected \d+ (values|rows)|expected an error, got none")
 EXCUSED = pathlib.Path(__file__).with_suffix(".tsv")
 DISTRIBUTED = "SELECT DISTINCT oid, relname FROM rustdb_shards JOIN pg_class ON oid = table_name"
+KEYS = """SELECT oid, option_value FROM pg_class, pg_options_to_table(reloptions)
+    WHERE option_name = 'distributed_by' ORDER BY oid"""
 LEFT_ROLES = "SELECT oid::regrole FROM pg_roles WHERE oid >= 16384"
 PATIENCE_SECONDS = 60
 
@@ -68,8 +71,12 @@ class DistributedRunner(slt.Runner):
     IS_WAITING = """SELECT cardinality(pg_blocking_pids(pid)) > 0
         OR wait_event = 'RemoteGroup' AND clock_timestamp() - query_start > '1s' FROM pg_stat_activity WHERE pid = {}"""
 
-    def __init__(self, options: argparse.Namespace) -> None:
+    def __init__(self, options: argparse.Namespace, pauses: dict[int, int]) -> None:
+        """`pauses`: the first and last lines of stretches that need home tables. A refusal adds one."""
         super().__init__(options)
+        self.pauses = pauses
+        self.idle_at = self.pause_end = 0  # lines
+        self.paused: list[tuple[int, str]] = []  # tables and their keys
         self.refusal = ""
         self.excused: list[tuple[str, list[str]]] = []
 
@@ -86,12 +93,15 @@ class DistributedRunner(slt.Runner):
         return ok
 
     def run_record(self, path: str, record: slt.Record, known: set[int]) -> bool:
+        if self.is_idle():
+            self.pause_or_resume(record.line)
         while True:
             try:
                 return bool(super().run_record(path, record, known))
             except Refused as e:
                 if not self.bring_home(str(e), " ".join(record.lines)):
                     self.refusal = f"line {record.line}: {e}"
+                    self.pauses[self.idle_at] = record.line
                     self.waiting.clear()  # they end with their connections
                     return False
 
@@ -101,9 +111,27 @@ class DistributedRunner(slt.Runner):
                 raise waiting.error
         super().fail(path, line, text)
 
+    def is_idle(self) -> bool:
+        return not self.waiting and all(c.status == "I" for c in self.connections.values())
+
+    def pause_or_resume(self, line: int) -> None:
+        self.idle_at = line
+        if line in self.pauses:
+            with contextlib.closing(self.connect(self.database)) as admin:
+                self.paused += [(int(oid), key.decode()) for oid, key in admin.query(KEYS)[0].rows]
+            self.pause_end = self.pauses[line]
+            while self.bring_home("", ""):
+                pass
+        elif self.paused and line > self.pause_end:
+            with contextlib.closing(self.connect(self.database)) as admin:
+                for oid, key in self.paused:
+                    with contextlib.suppress(PgError):  # it is gone, has another key, or has come along with another
+                        admin.query(f"SELECT rustdb_distribute({oid}::regclass, $key${key}$key$)")
+            self.paused = []
+
     def bring_home(self, message: str, sql: str) -> bool:
         """Undistributes a table that the message names, or else the record, or else any. False: there is none."""
-        if self.waiting or any(c.status != "I" for c in self.connections.values()):
+        if not self.is_idle():
             return False
         with contextlib.closing(self.connect(self.database)) as admin:
             tables = [(int(oid), name.decode()) for oid, name in admin.query(DISTRIBUTED)[0].rows]

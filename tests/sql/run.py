@@ -85,9 +85,9 @@ def run_here(runner, path):
         return runner.run_file(str(path), slt.find_known(str(path), LEFT_OUT)), said.getvalue()
 
 
-def run_distributed(server, stride, path):
+def run_distributed(server, stride, path, pauses):
     """What a file that has passed says is why it ended early."""
-    runner = DistributedRunner(options_for(server, stride))
+    runner = DistributedRunner(options_for(server, stride), dict(pauses))
     try:
         ok, said = run_here(runner, path)
     except OSError:
@@ -95,6 +95,8 @@ def run_distributed(server, stride, path):
         said = "\n".join(["the server has ended, or does not answer:", *server.log().splitlines()[-12:]])
         server.start()
         return False, said
+    if ok and len(runner.pauses) > len(pauses):
+        return run_distributed(server, stride, path, runner.pauses)
     return ok, f"{SKIP}{runner.refusal}" if ok and runner.refusal else said
 
 
@@ -114,7 +116,7 @@ def target(program, hostile, stride):
         if hostile == "crashes":
             yield lambda path: run_here(CrashingRunner(options_for(s, stride), s), path)
         elif hostile == "distributed":
-            yield lambda path: run_distributed(s, stride, path)
+            yield lambda path: run_distributed(s, stride, path, {})
         else:
             yield lambda path: run_apart([*how, "--host", s.host, "--port", str(s.port)], path)
 
