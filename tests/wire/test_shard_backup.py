@@ -351,6 +351,7 @@ def groups_come_and_go_after_the_backup():
             back_up(s, backup)
             shrunk, grown, shrunk_again = change(2), change(3), change(2)
             back_up(s, folder / "later")
+            assert "group 4 is in no backup" in s.log()
         assert "had group 4 at the target" in refusal(backup, "--archive", archive, "--to-time", grown)
         for time, n_transfers in (shrunk, "1"), (shrunk_again, "3"):
             with restored(backup, "--archive", archive, "--to-time", time) as copy:

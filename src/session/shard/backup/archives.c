@@ -47,6 +47,15 @@ Status archive_serve(Session *s, bool flushes, StrBuf *answer)
     return ST_OK;
 }
 
+void group_archives_note_member(Engine *e, GroupId group)
+{
+    if (own_archive(e).health != ARCHIVE_NONE) {
+        log_line(e->log, LOG_WARNING,
+                 "group %u is in no backup, so the archive cannot be restored beyond this time; take a new backup",
+                 group);
+    }
+}
+
 /* ---- asking ---- */
 
 /* None unless this group is archived. */

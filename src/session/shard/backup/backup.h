@@ -59,6 +59,8 @@ void backup_session_ends(Session *s);
 STATUS group_archives_check(Session *s);
 /* SysGroups.flush_archives: the same, after each has archived all its commits. */
 STATUS group_archives_flush(void *session);
+/* Logs that the new member needs a new backup. */
+void group_archives_note_member(Engine *e, GroupId group);
 /* The longest time since one that answers was complete. For a group without an archive that is the age of this engine. */
 int64_t group_archives_lag_us(Ctx *cx, Engine *e);
 

@@ -3,6 +3,7 @@
  */
 #include <stdio.h>
 
+#include "session/shard/backup/backup.h"
 #include "session/shard/move/partitioner_int.h"
 #include "session/shard/move/place.h"
 #include "session/shard/seed.h"
@@ -64,6 +65,7 @@ static Status seed(Partitioner *p, CatGroup group, const Roster *roster, bool *o
         TRY(shard_seed(&p->cx, p->engine, group.id));
         group.state = GROUP_ACTIVE;
         announce(p, &group);
+        group_archives_note_member(p->engine, group.id);
     }
     return ST_OK;
 }
