@@ -111,7 +111,8 @@ class Writer(threading.Thread):
 
 
 def owners(db: RustDB) -> list[str]:
-    return value(db, "select string_agg(group_id::text, ' ' order by shard) from rustdb_shards").split()
+    return value(db, "select string_agg(group_id::text, ' ' order by shard) from rustdb_shards "
+                     "where table_name = 'pgbench_accounts'::regclass").split()
 
 
 def grow_under_load(cluster: Growing, size: int) -> Iterator[Figure]:
@@ -160,15 +161,35 @@ def statements(cluster: Growing, single: RustDB) -> Iterator[Figure]:
                          spread <= 2 * cost)
 
 
+def fan_out(cluster: Growing) -> Figure:
+    script = pathlib.Path(cluster.first.folder, "fan_out.sql")
+    script.write_text("select count(*) from pgbench_tellers;\n", encoding="ascii")
+    cost = cost_of(cluster.nodes, lambda: transactions(cluster.first, "-f", str(script)))
+    return Figure(f"a count of a few rows in all groups, {len(cluster.nodes)} nodes: CPU time of the busiest node and "
+                  "of all; home's requests",
+                  f"{cost.busiest_seconds * 1e6:,.0f} us, {cost.all_seconds * 1e6:,.0f} us; {cost.requests:.1f}")
+
+
+def idle(cluster: Growing) -> Figure:
+    def rest() -> int:
+        time.sleep(1)
+        return 1
+    cost = cost_of(cluster.nodes, rest)
+    return Figure(f"a second without clients, {len(cluster.nodes)} nodes: CPU time of the busiest node and of all",
+                  f"{cost.busiest_seconds * 1e3:.0f} ms, {cost.all_seconds * 1e3:.0f} ms")
+
+
 def one_shard(build: pathlib.Path) -> Iterator[Figure]:
     with Growing(build) as cluster, RustDB(build / "rustdb") as single:
         fill(cluster.first, SCALE)
         fill(single, SCALE)
         cluster.first.do("create table in_home as table pgbench_accounts", "alter table in_home add primary key (aid)")
-        cluster.distribute({"pgbench_accounts": "aid"})
+        cluster.distribute({"pgbench_accounts": "aid", "pgbench_tellers": "tid"})
         yield from grow_under_load(cluster, 3)
         yield from statements(cluster, single)
+        yield from (fan_out(cluster), idle(cluster))
         yield from grow_under_load(cluster, 5)
+        yield from (fan_out(cluster), idle(cluster))
 
 
 # ---- what limits growth ----
