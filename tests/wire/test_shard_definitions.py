@@ -141,6 +141,12 @@ def rewrites_keep_all_rows() -> None:
     expect(c, "insert into t (k) values (0) returning s, i", "101|800")
     for change in ("add s serial", "add x float8 default random()", "alter n type float8 using random()"):
         refused(c, "alter table r " + change, "volatile values")
+    c.query("create domain positive as bigint check (value > 0); create domain stamp as bigint default txid_current()")
+    for change in ("alter n type bigint using n + txid_current()", "add p positive default pg_backend_pid()",
+                   "add x stamp"):
+        refused(c, "alter table r " + change, "not parallel safe")
+    c.query("alter table r add writer bigint default txid_current(), add day date; "
+            "alter table r alter day type timestamptz using now()")
     c.query("alter table r add made timestamptz default now(), alter n type text using n + 1")
     expect(c, "select count(*), count(distinct r) from t join r on t.k + r.n::int > 0", "101|1")
     c.query("create table log (n bigint); create function count_rows() returns trigger language plpgsql as "

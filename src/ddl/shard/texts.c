@@ -119,13 +119,36 @@ Status ddl_agree_on_value(Ddl *d, const ValueType *type, HeapValue *io_value, bo
     return ST_OK;
 }
 
+/* A stable function that is not parallel safe, such as txid_current(), may give each session its own answer. */
+static ExprVisit find_session_function(void *out_fn, const Expr *e)
+{
+    const bool calls =
+        e->kind == EXPR_CALL || e->kind == EXPR_DISTINCT || e->kind == EXPR_NULLIF || e->kind == EXPR_ANY_ALL;
+    const FnRow *fn = calls ? e->u.call->call.fn : NULL;
+    if (fn == NULL || fn->volatility == 'i' || fn->parallel == 's') {
+        return EXPR_DESCEND;
+    }
+    *(const FnRow **)out_fn = fn;
+    return EXPR_STOP;
+}
+
 Status ddl_check_same_everywhere(Ddl *d, const CatRelation *rel, const Expr *value)
 {
-    if (!cat_is_reference(rel) || definition_others(d->s) == NULL || value == NULL || expr_volatility(value) != 'v') {
+    static const char hint[] = "Add a column without a default, fill it with UPDATE, and then set its default.";
+    const FnRow *fn = NULL;
+    if (!cat_is_reference(rel) || definition_others(d->s) == NULL || value == NULL) {
         return ST_OK;
     }
-    return placement_refuse(d->cx, "Add a column without a default, fill it with UPDATE, and then set its default.",
-                            "cannot compute volatile values for the rows of reference table \"%s\"", rel->name);
+    if (expr_volatility(value) == 'v') {
+        return placement_refuse(d->cx, hint, "cannot compute volatile values for the rows of reference table \"%s\"",
+                                rel->name);
+    }
+    TRY(expr_walk(value, find_session_function, (void *)&fn, d->cx->err));
+    return fn == NULL ? ST_OK
+                      : placement_refuse(d->cx, hint,
+                                         "function %s is not parallel safe, so it cannot compute values for the rows "
+                                         "of reference table \"%s\"",
+                                         fn->name, rel->name);
 }
 
 Status ddl_check_fill(Ddl *d, const CatRelation *rel, const CatColumn *column)
