@@ -1,4 +1,8 @@
-"""TCP proxies between the nodes of a test's cluster, which hold back bytes as a partition does."""
+"""TCP proxies between the nodes of a test's cluster, which hold back bytes as a partition does.
+
+One thread serves all connections. Five nodes with shards have hundreds, and as many threads would spend a busy
+machine's time on the interpreter's lock."""
+import asyncio
 import contextlib
 import socket
 import threading
@@ -16,23 +20,25 @@ class Network:
     """A node is known by its peer_host, from which it also connects. Held bytes arrive after heal(), as with TCP."""
 
     def __init__(self):
-        self.changed = threading.Condition()
         self.cuts = set()  # (sender's host, receiver's host)
-        self.listeners, self.connections = [], set()
+        self.listeners, self.connections, self.tasks = [], set(), set()
+        self.loop, self.healed = asyncio.new_event_loop(), None
+        self.thread = threading.Thread(target=self.loop.run_forever, daemon=True)
+        self.thread.start()
 
     def put_before(self, address):
         """Listens on a node's advertised address, and returns the address on which the node itself is to listen."""
         host, port = address.split(":")
         listener = socket.create_server((host, int(port)))
+        listener.setblocking(False)
         behind = next(p for p in iter(free_port, None) if p != int(port))
         self.listeners.append(listener)
-        threading.Thread(target=self._accept, args=(listener, host, behind), daemon=True).start()
+        self.loop.call_soon_threadsafe(self.loop.add_reader, listener, self._accept, listener, host, behind)
         return f"{host}:{behind}"
 
     def cut(self, sender, receiver):
         """One direction only."""
-        with self.changed:
-            self.cuts.add((sender.peer_host, receiver.peer_host))
+        self.cuts.add((sender.peer_host, receiver.peer_host))
 
     def separate(self, some, others):
         for a in some:
@@ -42,49 +48,67 @@ class Network:
                     self.cut(b, a)
 
     def heal(self):
-        with self.changed:
-            self.cuts.clear()
-            self.changed.notify_all()
+        self.cuts.clear()
+        self.loop.call_soon_threadsafe(self._wake)
 
     def reset(self):
         """Breaks every connection; what was held back is lost."""
         shut(*list(self.connections))
 
     def close(self):
-        shut(*self.listeners)
-        self.reset()
-        self.heal()
+        asyncio.run_coroutine_threadsafe(self._close(), self.loop).result()
+        self.loop.call_soon_threadsafe(self.loop.stop)
+        self.thread.join()
+        self.loop.close()
+
+    async def _close(self):
+        for listener in self.listeners:
+            self.loop.remove_reader(listener)
+            listener.close()
+        for task in self.tasks:
+            task.cancel()
+        await asyncio.gather(*self.tasks, return_exceptions=True)
+
+    def _wake(self):
+        if self.healed:
+            self.healed.set()
+            self.healed = None
 
     def _accept(self, listener, host, port):
-        with listener, contextlib.suppress(OSError):
+        with contextlib.suppress(OSError):  # in the end BlockingIOError
             while True:
                 near, (source, _) = listener.accept()
-                threading.Thread(target=self._serve, args=(near, source, host, port), daemon=True).start()
+                task = self.loop.create_task(self._serve(near, source, host, port))
+                self.tasks.add(task)
+                task.add_done_callback(self.tasks.discard)
 
-    def _serve(self, near, source, host, port):
-        with near, contextlib.suppress(OSError), socket.create_connection((host, port), None, (source, 0)) as far:
+    async def _serve(self, near, source, host, port):
+        with near, contextlib.suppress(OSError), socket.socket() as far:
             for s in (near, far):
+                s.setblocking(False)
                 s.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+            far.bind((source, 0))
+            await self.loop.sock_connect(far, (host, port))
             self.connections |= {near, far}
-            back = threading.Thread(target=self._carry, args=(far, near, (host, source)), daemon=True)
-            back.start()
-            self._carry(near, far, (source, host))
-            back.join()
+            await asyncio.gather(self._carry(near, far, (source, host)), self._carry(far, near, (host, source)),
+                                 return_exceptions=True)
             self.connections -= {near, far}
 
-    def _carry(self, origin, target, direction):
+    async def _carry(self, origin, target, direction):
         while True:
             try:
-                data = origin.recv(1 << 16)
+                data = await self.loop.sock_recv(origin, 1 << 16)
             except OSError:
                 data = b""
-            with self.changed:  # the end of a connection is held back too
-                self.changed.wait_for(lambda: direction not in self.cuts)
+            while direction in self.cuts:  # the end of a connection is held back too
+                self.healed = self.healed or asyncio.Event()
+                await self.healed.wait()
             try:
                 if not data:
                     target.shutdown(socket.SHUT_WR)
                     return
-                target.sendall(data)
+                await self.loop.sock_sendall(target, data)
             except OSError:
                 shut(origin, target)
                 return
+            await asyncio.sleep(0)  # neither call above yields while its socket is ready
