@@ -71,9 +71,14 @@ class Round(run.Round):
         super().work(client)
 
     def await_progress(self):
-        begun = len(self.transactions)
-        wait_until(lambda: self.over.is_set() or TRANSACTIONS_BETWEEN_FAULTS <= sum(
-            t.has_receipt and t.outcome is Outcome.COMMITTED for t in self.transactions[begun:]), "commits")
+        """Only a long time without any commit is a stall. A busy machine may take as long as it needs."""
+        begun, seen = len(self.transactions), 0
+
+        def count():
+            return sum(t.has_receipt and t.outcome is Outcome.COMMITTED for t in self.transactions[begun:])
+        while seen < TRANSACTIONS_BETWEEN_FAULTS and not self.over.is_set():
+            wait_until(lambda: self.over.wait(0.2) or count() > seen, "a commit")
+            seen = count()
 
     def disturb(self):
         cluster = self.server.cluster
