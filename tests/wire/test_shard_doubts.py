@@ -1,11 +1,13 @@
-"""Commits that a further group coordinates, on real nodes: what followers see, and the loss of that group.
+"""Transactions across real nodes: what followers see, deadlocks, and the loss of a group.
 
     tests/wire/test_shard_doubts.py PROGRAM [PART OF THE NAMES OF CASES]
 
 It needs a build with slow checks, and `make shard-tests` runs it. tests/wire/test_shard_commit.py has the protocol.
 """
+import collections
 import concurrent.futures
 import contextlib
+import itertools
 import pathlib
 import sys
 
@@ -51,6 +53,18 @@ def sqlstate(call, *arguments, **more):
     return None
 
 
+def keys_by_group(c):
+    keys = collections.defaultdict(list)
+    for k, group in c.leader().rows(f"SELECT k, group_id FROM generate_series(1, {ROWS}) k, rustdb_shards "
+                                    "WHERE shard = rustdb_shard_of('t', k) ORDER BY 1"):
+        keys[int(group)].append(k)
+    return keys
+
+
+def add(key):
+    return f"UPDATE t SET n = n + 1 WHERE k = {key}"
+
+
 def followers_miss_no_commit_and_a_draining_group_serves_nobody():
     with sharded() as (c, node, group), contextlib.ExitStack() as stack:
         home = c.leader()
@@ -77,9 +91,7 @@ def followers_miss_no_commit_and_a_draining_group_serves_nobody():
 def parts_are_ended_by_hand_when_their_coordinator_is_lost():
     with sharded("cluster_replicas=1") as (c, node, group), concurrent.futures.ThreadPoolExecutor() as pool:
         home = c.leader()
-        owners = home.rows(f"SELECT k, group_id FROM generate_series(1, {ROWS}) k, rustdb_shards "
-                           "WHERE shard = rustdb_shard_of('t', k)")
-        left = {owner: [k for k, g in owners if g == owner] for _, owner in owners if owner != str(group)}
+        left = {owner: keys for owner, keys in keys_by_group(c).items() if owner != group}
         keys = [", ".join(of_group[i] for of_group in left.values()) for i in range(2)]
         with node.steps.doing("hold", ("raised", group)):
             names = []
@@ -101,6 +113,54 @@ def parts_are_ended_by_hand_when_their_coordinator_is_lost():
         assert home.rows(PARTS) == [] and sqlstate(home.rows, f"COMMIT PREPARED '{names[0]}'") == "42704"
 
 
-CASES = (followers_miss_no_commit_and_a_draining_group_serves_nobody,
+def deadlocks_across_nodes_are_found():
+    with sharded() as (c, _, _), contextlib.ExitStack() as stack:
+        keys = [of_group[0] for of_group in keys_by_group(c).values()]
+        for node in c.nodes:
+            wait_until(lambda node=node: node.rows("SELECT rustdb_node_id()", cluster_route="any") ==
+                       [(str(node.node_id()),)], "a session in the node's group")
+        sessions = [stack.enter_context(contextlib.closing(node.connect(cluster_route="any", timeout=PATIENCE_SECONDS)))
+                    for node in c.nodes]
+
+        def finish(session, key):
+            return sqlstate(session.query, f"{add(key)}; COMMIT")
+        cycles = [list(zip(sessions, order)) for order in itertools.permutations(keys)]
+        cycles += [list(zip(pair, keys[i:])) for pair in itertools.combinations(sessions, 2) for i in range(2)]
+        for cycle in cycles:
+            for session, key in cycle:
+                session.query(f"BEGIN; {add(key)}")
+            waiters, held = zip(*cycle)
+            with concurrent.futures.ThreadPoolExecutor(len(cycle)) as pool:
+                outcomes = list(pool.map(finish, waiters, held[1:] + held[:1]))
+            assert outcomes == [None] * (len(cycle) - 1) + ["40P01"], outcomes
+            waiters[-1].query("ROLLBACK")
+        assert c.leader().rows("SELECT sum(n) FROM t") == [(str(sum(2 * (len(cycle) - 1) for cycle in cycles)),)]
+
+
+def a_group_that_is_down_leaves_the_others_usable():
+    with sharded("cluster_replicas=1", "cluster_election_timeout=2s") as (c, node, group):
+        keys = keys_by_group(c)
+        lost, left = keys.pop(group)[0], [of_group[0] for of_group in keys.values()]
+        (shard,), = c.leader().rows(f"SELECT rustdb_shard_of('t', {lost})")
+        others, commits = [other for other in c.nodes if other is not node], 0
+        for harm, heal in ((node.pause, node.resume), (node.kill, node.launch)):
+            harm()
+            for other, level in itertools.product(others, ("READ COMMITTED", "SERIALIZABLE")):
+                other.rows(f"BEGIN ISOLATION LEVEL {level}; {'; '.join(map(add, left))}; "
+                           "UPDATE plain SET n = n + 1; COMMIT", cluster_route="any", timeout=PATIENCE_SECONDS)
+                commits += 1
+            try:
+                others[0].rows(f"{add(left[0])}; {add(lost)}", timeout=PATIENCE_SECONDS)
+                raise AssertionError("a group that is down has answered")
+            except PgError as e:
+                assert e.sqlstate == "08001", e
+                assert e.fields["M"] == f'shard {shard} of table "t" in group {group} is not available', e
+            heal()
+            assert wait_until(lambda: others[0].rows("SELECT sum(n), (TABLE plain) FROM t"), "the group") == \
+                [(str(commits * len(left)), str(commits))]
+
+
+CASES = (followers_miss_no_commit_and_a_draining_group_serves_nobody, deadlocks_across_nodes_are_found,
+         a_group_that_is_down_leaves_the_others_usable,
          parts_are_ended_by_hand_when_their_coordinator_is_lost)
 tap.run(*(case for case in CASES if "".join(sys.argv[2:]) in case.__name__))
