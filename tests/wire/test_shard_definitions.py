@@ -255,6 +255,14 @@ def without_one_group_nothing_is_defined() -> None:
     expect(c, "create temp table here (k int); select to_regclass('public.nowhere')", "")
 
 
+def home_alone_defines_nothing() -> None:
+    assert SERVER.stop() == 0
+    for query in ("select rustdb_undistribute('rewrites.t')", "truncate rewrites.r", "create table nowhere (k int)"):
+        done = subprocess.run([PROGRAM, "shell", "--data", SERVER.data, "-d", "postgres", "-c", query],
+                              capture_output=True, text=True, check=False)
+        assert done.returncode != 0 and "group 2 is not available" in done.stderr, done
+
+
 def all_groups_have_the_same_catalogs() -> None:
     assert SERVER.stop() == 0
     assert_equal_catalogs(SERVER)
@@ -266,4 +274,4 @@ if __name__ == "__main__":
                 each_group_checks_its_own_rows, rewrites_keep_all_rows,
                 locks_and_indexes_wait_for_other_groups, tables_are_converted_with_their_rows,
                 a_template_is_copied_in_all_groups, nothing_takes_a_part_for_the_whole,
-                without_one_group_nothing_is_defined, all_groups_have_the_same_catalogs)
+                without_one_group_nothing_is_defined, home_alone_defines_nothing, all_groups_have_the_same_catalogs)

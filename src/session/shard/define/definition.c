@@ -147,8 +147,16 @@ Status definition_begin(Session *s, const char *name, const AstNode *tree, Str t
 {
     *out_definition = (Definition){.session = s, .outer = s->view.oid_tape, .tree = tree, .text = text};
     s->view.oid_tape = NULL;
-    if (s->engine->links == NULL || (tree != NULL && tree->tag == AST_VACUUM_STMT)) {
+    if (tree != NULL && tree->tag == AST_VACUUM_STMT) {
         return ST_OK;
+    }
+    if (s->engine->links == NULL) {
+        /* A program that has opened home without its other members must fail when it sends, not define in home alone. */
+        GroupList members;
+        TRY(catalog_member_groups(&s->cx, &s->view, &members));
+        if (members.n == 1) {
+            return ST_OK;
+        }
     }
     TRY(refuse_outside_home(s, name));
     return changes_no_definition(tree) ? ST_OK : keep_members(out_definition);
