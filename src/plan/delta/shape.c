@@ -234,6 +234,12 @@ static Status add_distinct(const Shaper *s, const Logical *l)
 
 /* ---- operators ---- */
 
+/* The binder adds such a sort by itself, so the refusal is to name the DISTINCT ON. */
+static bool orders_distinct_on(const Logical *sort)
+{
+    return sort->left->kind == LOGICAL_DISTINCT && sort->left->u.distinct.on.n > 0;
+}
+
 /* NULL: the operator is allowed. */
 static const char *refused_operator(const Shaper *s, const Logical *l)
 {
@@ -245,7 +251,7 @@ static const char *refused_operator(const Shaper *s, const Logical *l)
     case LOGICAL_AGGREGATE:
     case LOGICAL_DISTINCT: return NULL;
     case LOGICAL_JOIN: return l->u.join.kind != LOGICAL_INNER ? "an outer join" : l->u.join.lateral ? "LATERAL" : NULL;
-    case LOGICAL_SORT: return s->use == DELTA_IN_SESSION ? NULL : "ORDER BY";
+    case LOGICAL_SORT: return s->use == DELTA_IN_SESSION || orders_distinct_on(l) ? NULL : "ORDER BY";
     case LOGICAL_LIMIT: return l->u.limit.barrier ? NULL : "LIMIT or OFFSET";
     case LOGICAL_SET_OPERATION:
         return l->u.set_operation.kind == LOGICAL_UNION_ALL ? NULL
