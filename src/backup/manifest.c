@@ -14,25 +14,6 @@
 #define LAST_LINE_TAIL "\"}\n"
 enum { SHA256_DIGITS = 64, LAST_LINE_BYTES = sizeof LAST_LINE_HEAD - 1 + SHA256_DIGITS + sizeof LAST_LINE_TAIL - 1 };
 
-bool backup_path_is_safe(Str path)
-{
-    size_t from = 0;
-    for (size_t i = 0; i <= path.len; i++) {
-        if (i < path.len && path.p[i] != '/') {
-            if ((uint8_t)path.p[i] < ' ') {
-                return false;
-            }
-            continue;
-        }
-        const Str part = {path.p + from, i - from};
-        if (part.len == 0 || str_eq(part, STR_LIT(".")) || str_eq(part, STR_LIT(".."))) {
-            return false;
-        }
-        from = i + 1;
-    }
-    return path.len < BACKUP_PATH_BYTES;
-}
-
 void manifest_init(Manifest *m, Budget *budget)
 {
     *m = (Manifest){.files.budget = budget};

@@ -2,6 +2,7 @@ backup_sources = files(
   'checksum.c',
   'groups.c',
   'manifest.c',
+  'path.c',
   'record.c',
   'start.c',
   'tar.c',
