@@ -268,13 +268,13 @@ bench-features: all deps-test ## only PL/pgSQL, triggers, jsonb, GIN, ICU and lo
 bench-bulk: all deps-test ## only large changes and a queue under an old snapshot of it, 15 minutes: bench/BULK.md
 	bench/bulk.py $(BUILD) $(BENCH)
 
-bench-history: all deps-test ## only encryption, backup, feeds and projections of it, 11 minutes: bench/HISTORY.md
+bench-history: all deps-test ## only encryption, backup, feeds and projections of it, 10 minutes: bench/HISTORY.md
 	bench/history.py $(BUILD) $(BENCH)
 
 bench-replicas: plugin deps-test ## only the cluster of it, 6 minutes: bench/REPLICAS.md
 	bench/replicas.py $(BUILD) $(BENCH)
 
-bench-shards: plugin deps-test ## only the shards of it, 8 minutes: bench/SHARDS.md
+bench-shards: plugin deps-test ## only the shards of it, 10 minutes: bench/SHARDS.md
 	$(NINJA) -C $(BUILD) bench/tpch_data
 	bench/shards.py $(BUILD) $(BENCH)
 

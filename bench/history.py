@@ -28,7 +28,7 @@ from systems import BIN, PostgreSQL, RustDB, System, pgbench, thread_seconds
 from pgwire import Connection
 
 TINY = "BENCH_TINY" in os.environ
-TURNS, LOAD_TURNS, CLIENTS = (1, 1, 2) if TINY else (3, 21, 8)
+TURNS, LOAD_TURNS, CLIENTS = (1, 1, 2) if TINY else (3, 15, 8)
 SECONDS = 1  # of a turn of TPC-B: the disk's speed changes slowly, so short turns meet the same disk
 LONG_SECONDS = 3  # beside work that takes seconds itself
 SCALE, BACKUP_SCALE = (1, 1) if TINY else (10, 30)

@@ -24,6 +24,7 @@ from systems import RustDB, pgbench
 
 SIZES, TURNS, SECONDS, CLIENTS, KEY_CLIENTS = (1, 3, 5), 3, 3, 4, 16
 SCALE, WAREHOUSES, TPCH_SCALE = 2, 5, "0.2"
+RESTING_LOAD, REST_SECONDS_MAX = 0.3, 20  # the load is in processors
 TPCC_KEYS = {"warehouse": "w_id", "district": "d_w_id", "customer": "c_w_id", "history": "h_w_id", "orders": "o_w_id",
              "new_order": "no_w_id", "order_line": "ol_w_id", "stock": "s_w_id", "item": None}
 TPCH_KEYS = {"lineitem": "l_orderkey", "orders": "o_orderkey", "part": "p_partkey", "partsupp": "ps_partkey",
@@ -51,6 +52,15 @@ class Growing(contextlib.ExitStack):
         invited = [self.new_node().invited_by(self.first) for _ in range(size - len(self.nodes))]
         self.nodes += [self.enter_context(node) for node in invited]
         value(self.first, "select rustdb_cluster_wait()")
+
+    def rest(self) -> None:
+        """After moves, the old owners purge the rows that have left, and the new ones analyze theirs."""
+        self.first.settle()
+        for _ in range(REST_SECONDS_MAX):
+            before = sum(node.cpu_seconds() for node in self.nodes)
+            time.sleep(1)
+            if sum(node.cpu_seconds() for node in self.nodes) - before < RESTING_LOAD:
+                return
 
 
 def messages(node: Node) -> float:
@@ -186,10 +196,12 @@ def one_shard(build: pathlib.Path) -> Iterator[Figure]:
         cluster.first.do("create table in_home as table pgbench_accounts", "alter table in_home add primary key (aid)")
         cluster.distribute({"pgbench_accounts": "aid", "pgbench_tellers": "tid"})
         yield from grow_under_load(cluster, 3)
+        cluster.rest()
+        yield from (idle(cluster), fan_out(cluster))
         yield from statements(cluster, single)
-        yield from (fan_out(cluster), idle(cluster))
         yield from grow_under_load(cluster, 5)
-        yield from (fan_out(cluster), idle(cluster))
+        cluster.rest()
+        yield from (idle(cluster), fan_out(cluster))
 
 
 # ---- what limits growth ----
@@ -202,6 +214,7 @@ def tpcc_mix(build: pathlib.Path) -> Iterator[Figure]:
         costs = []
         for size in SIZES:
             cluster.grow_to(size)
+            cluster.rest()
             costs.append(cost_of(cluster.nodes, lambda: transactions(cluster.first, *arguments)))
             yield growth("a transaction of the TPC-C mix", size, costs[-1], costs[0], "us")
 
@@ -229,7 +242,7 @@ def tpch_queries(build: pathlib.Path) -> Iterator[Figure]:
         costs = []
         for size in SIZES:
             cluster.grow_to(size)
-            cluster.first.settle()
+            cluster.rest()
             costs.append(cost_of(cluster.nodes, run_all))
             yield growth(f"the mean TPC-H query at scale {TPCH_SCALE}", size, costs[-1], costs[0], "ms")
 
