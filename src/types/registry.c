@@ -460,7 +460,7 @@ static bool reserve_kernels(Registry *r, size_t count)
     return true;
 }
 
-STATUS registry_add_kernels(Registry *r, const KernelDef *defs, uint32_t n, Error *err)
+static Status enter_kernels(Registry *r, const KernelDef *defs, uint32_t n, Error *err)
 {
     if (!reserve_kernels(r, r->src_count + n)) {
         return err_set(err, ST_OUT_OF_MEMORY, NULL);
@@ -470,10 +470,23 @@ STATUS registry_add_kernels(Registry *r, const KernelDef *defs, uint32_t n, Erro
         r->src_count += *slot == NULL;
         *slot = &defs[i];
     }
+    return ST_OK;
+}
+
+static void resolve_functions(Registry *r)
+{
     for (uint32_t i = 0; i < fn_row_count; i++) {
         r->fn_kernels[i] = *src_slot(r, fn_rows[i].src);
     }
-    return ST_OK;
+}
+
+STATUS registry_add_kernels(Registry *r, const KernelDef *defs, uint32_t n, Error *err)
+{
+    const Status st = enter_kernels(r, defs, n, err);
+    if (st == ST_OK) {
+        resolve_functions(r);
+    }
+    return st;
 }
 
 const KernelDef *registry_kernel_named(const Registry *r, const char *src)
@@ -501,12 +514,13 @@ Status registry_init(Registry *r, Budget *budget, Error *err)
         return err_set(err, ST_OUT_OF_MEMORY, NULL);
     }
     for (const KernelList *const *list = kernel_lists; *list != NULL; list++) {
-        Status st = registry_add_kernels(r, (*list)->defs, (*list)->n, err);
+        Status st = enter_kernels(r, (*list)->defs, (*list)->n, err);
         if (st != ST_OK) {
             registry_done(r);
             return st;
         }
     }
+    resolve_functions(r);
     return ST_OK;
 }
 
