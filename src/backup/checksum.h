@@ -33,6 +33,7 @@ typedef struct Checksum {
 /* It may be called again on the same object, without checksum_done in between. */
 STATUS checksum_begin(Checksum *c, ChecksumKind kind, Error *err);
 void checksum_add(Checksum *c, Str bytes);
+void checksum_add_zeros(Checksum *c, uint64_t n); /* a CRC takes them in logarithmic time */
 /* In lower-case hexadecimal digits, as PostgreSQL writes it; "" for CHECKSUM_NONE. */
 STATUS checksum_end(Checksum *c, Error *err, char out_text[CHECKSUM_TEXT_BYTES]);
 void checksum_done(Checksum *c);

@@ -2,7 +2,7 @@
  * backup/unpack.c: see unpack.h.
  *
  * Large files are written past the page cache, several pieces at a time. So the disk works while the next piece arrives,
- * the final sync has little to do, and a backup on the server's machine displaces nothing. A piece of zeros is left as a hole.
+ * the final sync has little to do, and a backup on the server's machine displaces nothing.
  */
 #include "backup/unpack.h"
 
@@ -67,7 +67,7 @@ static Status write_piece(Unpacker *u)
     char *p = req->buf;
     const size_t len = u->filled_bytes;
     u->filled_bytes = 0;
-    if (p[0] == '\0' && memcmp(p, p + 1, len - 1) == 0) {
+    if (len == 0) {
         return ST_OK;
     }
     *req = (IoReq){.op = IO_WRITE, .file = u->file, .buf = p, .len = (uint32_t)len, .offset = u->file_at - len};
@@ -78,7 +78,7 @@ static Status write_piece(Unpacker *u)
 
 static Status end_file(Unpacker *u)
 {
-    TRY(u->filled_bytes > 0 ? write_piece(u) : ST_OK);
+    TRY(write_piece(u));
     TRY(await_idle(u, PIECES));
     TRY(file_sync(u->file, u->cx->err));
     file_close(u->file);
@@ -170,6 +170,31 @@ Status unpack_add(Unpacker *u, Str bytes)
         }
     }
     return ST_OK;
+}
+
+/* A piece begins at an aligned offset, so it has room up to the next one. */
+static void fill_with_zeros(Unpacker *u, size_t n)
+{
+    ASSERT(n <= PIECE_BYTES - u->filled_bytes);
+    memset((char *)u->idle[u->n_idle - 1]->buf + u->filled_bytes, 0, n);
+    u->filled_bytes += n;
+    u->file_at += n;
+}
+
+Status unpack_add_zeros(Unpacker *u, uint64_t n)
+{
+    if (u->file == NULL || n > current_file(u)->bytes - u->file_at) {
+        return err_set(u->cx->err, ST_CORRUPTED, "the backup's archive has a hole outside of its files");
+    }
+    const uint64_t end = u->file_at + n, to_aligned = -u->file_at % FILE_ALIGN_MAX;
+    checksum_add_zeros(&u->checksum, n);
+    fill_with_zeros(u, (size_t)(n < to_aligned ? n : to_aligned));
+    if (n >= to_aligned) {
+        TRY(write_piece(u));
+        u->file_at = end - end % FILE_ALIGN_MAX;
+        fill_with_zeros(u, (size_t)(end - u->file_at));
+    }
+    return end == current_file(u)->bytes ? end_file(u) : ST_OK;
 }
 
 /* ---- beginning and end ---- */

@@ -17,6 +17,8 @@ typedef struct Unpacker Unpacker;
 STATUS unpack_open(Ctx *cx, Vfs *directory, Unpacker **out_unpacker);
 /* The next bytes of the tar archive, in pieces of any size. After a failure only unpack_close may follow. */
 STATUS unpack_add(Unpacker *u, Str bytes);
+/* The next `n` bytes of the archive are zeros, and lie within the contents of one file. They are left as a hole. */
+STATUS unpack_add_zeros(Unpacker *u, uint64_t n);
 /* Compares the files with the manifest and completes the directory, durably. */
 STATUS unpack_finish(Unpacker *u, Str manifest_text);
 /* Removes the files that it has made, unless unpack_finish has succeeded. Empty folders stay. NULL is allowed. */

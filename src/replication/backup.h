@@ -18,6 +18,7 @@ typedef struct BackupOptions {
     BackupStart start;
     bool reports_progress, verifies, is_discarded;
     bool has_manifest, encodes_paths;
+    bool is_sparse; /* runs of zeros are sent as their length */
     ChecksumKind checksum;
     uint32_t max_bytes_per_s; /* 0 = no limit */
 } BackupOptions;

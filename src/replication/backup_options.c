@@ -29,6 +29,11 @@ static Status read_verify(const ReplOption *option, Error *err, BackupOptions *o
     return repl_option_bool(option, err, &o->verifies);
 }
 
+static Status read_sparse(const ReplOption *option, Error *err, BackupOptions *o)
+{
+    return repl_option_bool(option, err, &o->is_sparse);
+}
+
 /* A backup always has its log, so it never waits for the archive; and there are no tablespaces. */
 static Status read_settled(const ReplOption *option, Error *err, BackupOptions *o)
 {
@@ -123,6 +128,7 @@ static const struct {
     {"tablespace_map", read_settled},
     {"max_rate", read_max_rate},
     {"verify_checksums", read_verify},
+    {"sparse", read_sparse},
     {"manifest", read_manifest},
     {"manifest_checksums", read_checksums},
     {"target", read_target},

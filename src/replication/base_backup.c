@@ -25,6 +25,10 @@
 #include "storage/seal/keyring.h"
 
 enum { TORN_PAGE_WAIT_US = 1000, PROGRESS_EVERY_US = 250 * 1000, SLICES_PER_S = 8 };
+enum {
+    BLOCK_BYTES = 64 * 1024,      /* the least run of zeros that is left out */
+    SLICE_BYTES_MAX = 256 * 1024, /* it stays in the processor's cache while it is summed, queued and sent */
+};
 
 typedef struct Backup {
     Replication *r;
@@ -82,10 +86,15 @@ static Status send_bytes(Backup *b, Str bytes)
 
 /* ---- the archive ---- */
 
+static void count_sent(Backup *b, size_t len)
+{
+    b->entry.sent_bytes += len;
+    b->entry.total_bytes = b->entry.sent_bytes > b->entry.total_bytes ? b->entry.sent_bytes : b->entry.total_bytes;
+}
+
 static Status archive_bytes(Backup *b, Str bytes)
 {
-    b->entry.sent_bytes += bytes.len;
-    b->entry.total_bytes = b->entry.sent_bytes > b->entry.total_bytes ? b->entry.sent_bytes : b->entry.total_bytes;
+    count_sent(b, bytes.len);
     return send_bytes(b, bytes);
 }
 
@@ -134,6 +143,15 @@ static Status add_to_file(Backup *b, Str bytes)
 {
     checksum_add(&b->checksum, bytes);
     return archive_bytes(b, bytes);
+}
+
+static Status add_hole_to_file(Backup *b, size_t len)
+{
+    char message[1 + sizeof(uint64_t)] = {'z'};
+    store_be64(message + 1, len);
+    checksum_add_zeros(&b->checksum, len);
+    count_sent(b, len);
+    return b->options.is_discarded ? ST_OK : repl_send_data(b->r, (Str){message, sizeof message}, STR_LIT(""));
 }
 
 static Status end_file(Backup *b)
@@ -304,11 +322,31 @@ static bool may_rest(const Backup *b)
     return b->groups.opened.n == 0 && (limit_mb < 0 || store_copy_log_growth(b->copy) < ((uint64_t)limit_mb << 20) / 4);
 }
 
-/* Time in which the client did not read is no credit for a burst. */
+static bool begins_with_hole(const Backup *b, size_t at)
+{
+    const char *p = b->unsent.p + at;
+    return b->options.is_sparse && b->unsent.len - at >= BLOCK_BYTES && p[0] == '\0' &&
+           memcmp(p, p + 1, BLOCK_BYTES - 1) == 0;
+}
+
+/* The next blocks that are all zeros, or none of which is. */
+static Str next_run(const Backup *b, bool *out_is_hole)
+{
+    const bool is_hole = begins_with_hole(b, 0);
+    size_t len = BLOCK_BYTES;
+    while (len < b->unsent.len && (is_hole || len < SLICE_BYTES_MAX) && begins_with_hole(b, len) == is_hole) {
+        len += BLOCK_BYTES;
+    }
+    *out_is_hole = is_hole;
+    return (Str){b->unsent.p, len < b->unsent.len ? len : b->unsent.len};
+}
+
+/* Time in which the client did not read is no credit for a burst. Holes count for the rate, as they do for progress. */
 static Status send_slice(Backup *b, int64_t now_us)
 {
     const uint32_t rate = b->options.max_bytes_per_s;
-    Str slice = b->unsent;
+    bool is_hole = false;
+    Str slice = next_run(b, &is_hole);
     if (rate != 0) {
         const int64_t earliest_us = now_us - 1000000 / SLICES_PER_S;
         slice.len = slice.len < rate / SLICES_PER_S ? slice.len : rate / SLICES_PER_S;
@@ -317,7 +355,7 @@ static Status send_slice(Backup *b, int64_t now_us)
         b->due_us = backup_pace_next(&b->pace, now_us, wal_end(b->store));
     }
     b->unsent = (Str){b->unsent.p + slice.len, b->unsent.len - slice.len};
-    TRY(add_to_file(b, slice));
+    TRY(is_hole ? add_hole_to_file(b, slice.len) : add_to_file(b, slice));
     return now_us - b->reported_us >= PROGRESS_EVERY_US ? send_progress(b) : ST_OK;
 }
 

@@ -264,6 +264,15 @@ def pg_basebackup_and_pg_verifybackup_work() -> None:
     assert origin.value("select state from rustdb_backups order by id desc") == "discarded"
 
 
+def zeros_are_not_sent() -> None:
+    def sent_bytes(options: str) -> int:
+        return sum(len(message) for message in Paused(origin, options).messages())
+    assert sent_bytes("SPARSE") < sent_bytes("SPARSE false") - 4e6
+    with Directory(PROGRAM) as copy:
+        succeeds(*backup_words(origin, copy.data))
+        succeeds(POSTGRES / "pg_verifybackup", "-n", copy.data)
+
+
 def damage_is_refused_by_name() -> None:
     with Directory(PROGRAM) as copy:
         succeeds(*backup_words(origin, copy.data))
@@ -413,7 +422,7 @@ with Directory(PROGRAM) as origin:
     fill(origin.start(), "t", 40000)
     tap.run(a_backup_starts_as_it_is, the_file_may_grow_and_tables_may_go_meanwhile,
             backups_under_load_hold_a_committed_state, a_backup_has_all_commits_up_to_its_stop_time,
-            a_checkpoint_runs_only_after_much_log,
+            a_checkpoint_runs_only_after_much_log, zeros_are_not_sent,
             a_backup_rests_for_writers_unless_it_has_a_rate, pg_basebackup_and_pg_verifybackup_work,
             damage_is_refused_by_name, an_interrupted_backup_does_not_look_whole, options_are_checked,
             a_client_that_does_not_read_loses_its_backup, backups_are_on_record, the_manual_is_right,

@@ -67,14 +67,26 @@ static Status take_data(Receiver *r, Str bytes)
     return unpack_add(r->unpacker, bytes);
 }
 
+static Status take_zeros(Receiver *r, Str count)
+{
+    if (count.len != sizeof(uint64_t)) {
+        return err_set(r->cx.err, ST_PROTOCOL_VIOLATION, "the server has sent an invalid message");
+    }
+    r->done_bytes += load_be64(count.p);
+    progress_show(&r->progress, r->done_bytes, r->total_bytes);
+    return unpack_add_zeros(r->unpacker, load_be64(count.p));
+}
+
 static void on_copy_out(void *arg, Str message)
 {
     Receiver *r = arg;
     if (message.len == 0 || r->cx.err->status != ST_OK) {
         return;
     }
-    r->is_in_manifest |= message.p[0] == 'm';
-    if (message.p[0] == 'd' && take_data(r, (Str){message.p + 1, message.len - 1}) != ST_OK) {
+    const char kind = message.p[0];
+    const Str body = {message.p + 1, message.len - 1};
+    r->is_in_manifest |= kind == 'm';
+    if ((kind == 'd' ? take_data(r, body) : kind == 'z' ? take_zeros(r, body) : ST_OK) != ST_OK) {
         r->shell->link->ops->cancel(r->shell->link);
     }
 }
@@ -94,8 +106,8 @@ static void on_notification(void *arg, int32_t pid, Str channel, Str payload)
 
 static void write_command(const BackupJob *job, StrBuf *out)
 {
-    strbuf_printf(out, "BASE_BACKUP (PROGRESS, MANIFEST 'yes', CHECKPOINT '%s', VERIFY_CHECKSUMS %d, ", job->checkpoint,
-                  job->verifies);
+    strbuf_printf(out, "BASE_BACKUP (PROGRESS, SPARSE, MANIFEST 'yes', CHECKPOINT '%s', VERIFY_CHECKSUMS %d, ",
+                  job->checkpoint, job->verifies);
     if (job->max_mb_per_s != 0) {
         strbuf_printf(out, "MAX_RATE %" PRIu64 ", ", job->max_mb_per_s * 1024);
     }

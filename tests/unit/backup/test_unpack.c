@@ -14,6 +14,8 @@
 #include "backup/verify.h"
 #include "os/sim/simdisk.h"
 
+enum { HOLED_BYTES = (1 << 20) + 16384 };
+
 typedef struct Fixture {
     Budget budget;
     Error err;
@@ -38,18 +40,14 @@ static void add_entry(Fixture *f, Manifest *m, const char *path, size_t bytes, b
     assert_true(is_folder || VEC_PUSH(&m->files, file));
 }
 
-static int setup(void **state)
+static void make_archive(Fixture *f, size_t data_bytes)
 {
     static const char end[2 * TAR_BLOCK_BYTES];
-    Fixture *f = test_calloc(1, sizeof *f);
     Manifest m;
-    budget_init(&f->budget, "test", NULL, 0, 0);
-    err_clear(&f->err);
-    ctx_init(&f->cx, &f->err, &f->budget, NULL);
-    strbuf_init(&f->archive, &f->budget);
-    strbuf_init(&f->manifest, &f->budget);
+    strbuf_reset(&f->archive);
+    strbuf_reset(&f->manifest);
     manifest_init(&m, &f->budget);
-    add_entry(f, &m, "data", 32768, false);
+    add_entry(f, &m, "data", data_bytes, false);
     add_entry(f, &m, "wal", 0, true);
     add_entry(f, &m, "wal/1.wal", 8192, false);
     add_entry(f, &m, "a \"quoted\" name", 0, false);
@@ -59,6 +57,17 @@ static int setup(void **state)
     strbuf_append(&f->archive, end, sizeof end);
     assert_int_equal(manifest_write(&m, 0, false, &f->manifest, &f->err), ST_OK);
     manifest_done(&m);
+}
+
+static int setup(void **state)
+{
+    Fixture *f = test_calloc(1, sizeof *f);
+    budget_init(&f->budget, "test", NULL, 0, 0);
+    err_clear(&f->err);
+    ctx_init(&f->cx, &f->err, &f->budget, NULL);
+    strbuf_init(&f->archive, &f->budget);
+    strbuf_init(&f->manifest, &f->budget);
+    make_archive(f, 32768);
     *state = f;
     return 0;
 }
@@ -167,6 +176,81 @@ static void what_was_changed_on_the_way_is_refused(void **state)
     expect_refusal(f, f->archive.len, "no file of a data directory");
 }
 
+static void expect_crc(Str text, const char *expected)
+{
+    char found[CHECKSUM_TEXT_BYTES];
+    assert_int_equal(checksum_of(CHECKSUM_CRC32C, text, NULL, found), ST_OK);
+    assert_string_equal(found, expected);
+}
+
+static void a_checksum_does_not_depend_on_pieces_and_holes(void **state)
+{
+    enum { BYTES = 200003, HOLE_AT = 70001, HOLE_BYTES = 9999, PIECE_BYTES = 7 };
+    static char text[BYTES];
+    (void)state;
+    expect_crc(STR_LIT("123456789"), "839206e3");
+    for (size_t i = 0; i < BYTES; i++) {
+        text[i] = (char)(i - HOLE_AT < HOLE_BYTES ? 0 : i * i >> 3);
+    }
+    for (ChecksumKind kind = CHECKSUM_CRC32C; kind <= CHECKSUM_SHA256; kind++) {
+        char whole[CHECKSUM_TEXT_BYTES], pieced[CHECKSUM_TEXT_BYTES];
+        Checksum c = {0};
+        assert_int_equal(checksum_of(kind, (Str){text, BYTES}, NULL, whole), ST_OK);
+        assert_int_equal(checksum_begin(&c, kind, NULL), ST_OK);
+        checksum_add(&c, (Str){text, HOLE_AT});
+        checksum_add_zeros(&c, HOLE_BYTES);
+        for (size_t at = HOLE_AT + HOLE_BYTES; at < BYTES; at += PIECE_BYTES) {
+            checksum_add(&c, (Str){text + at, BYTES - at < PIECE_BYTES ? BYTES - at : PIECE_BYTES});
+        }
+        assert_int_equal(checksum_end(&c, NULL, pieced), ST_OK);
+        checksum_done(&c);
+        assert_string_equal(whole, pieced);
+    }
+}
+
+/* The first file, of HOLED_BYTES, has zeros from `from` to `to`, which are given as a hole. */
+static void unpack_with_hole(Fixture *f, size_t from, size_t to)
+{
+    Manifest m;
+    Vfs *vfs = NULL;
+    Unpacker *u = NULL;
+    SimDisk *disk = new_disk(f);
+    make_archive(f, HOLED_BYTES);
+    char *data = f->archive.p + TAR_BLOCK_BYTES;
+    memset(data + from, 0, to - from);
+    manifest_init(&m, &f->budget);
+    assert_int_equal(manifest_parse(strbuf_str(&f->manifest), &f->err, &m), ST_OK);
+    ManifestFile *listed = &m.files.v[manifest_find(&m, "data") - m.files.v];
+    assert_int_equal(checksum_of(listed->kind, (Str){data, HOLED_BYTES}, &f->err, listed->checksum), ST_OK);
+    strbuf_reset(&f->manifest);
+    assert_int_equal(manifest_write(&m, 0, false, &f->manifest, &f->err), ST_OK);
+    manifest_done(&m);
+    assert_int_equal(simdisk_vfs(disk, &f->err, &vfs), ST_OK);
+    assert_int_equal(unpack_open(&f->cx, vfs, &u), ST_OK);
+    assert_int_equal(unpack_add_zeros(u, 1), ST_CORRUPTED);
+    err_clear(&f->err);
+    assert_int_equal(unpack_add(u, (Str){f->archive.p, TAR_BLOCK_BYTES + from}), ST_OK);
+    assert_int_equal(unpack_add_zeros(u, HOLED_BYTES - from + 1), ST_CORRUPTED);
+    err_clear(&f->err);
+    assert_int_equal(unpack_add_zeros(u, to - from), ST_OK);
+    assert_int_equal(unpack_add(u, (Str){data + to, f->archive.len - TAR_BLOCK_BYTES - to}), ST_OK);
+    assert_int_equal(unpack_finish(u, strbuf_str(&f->manifest)), ST_OK);
+    unpack_close(u);
+    vfs_free(vfs);
+    assert_true(is_whole(f, disk));
+    simdisk_free(disk);
+}
+
+static void a_hole_may_begin_and_end_anywhere(void **state)
+{
+    static const size_t places[] = {0, 1, 4096, 5000, (1 << 20) - 1, 1 << 20, HOLED_BYTES - 1, HOLED_BYTES};
+    for (size_t i = 0; i + 1 < ARRAY_LEN(places); i++) {
+        for (size_t k = i; k < ARRAY_LEN(places); k++) {
+            unpack_with_hole(*state, places[i], places[k]);
+        }
+    }
+}
+
 static void a_size_may_exceed_8_gb(void **state)
 {
     static const uint64_t sizes[] = {(UINT64_C(8) << 30) - 1, UINT64_C(8) << 30, UINT64_C(16) << 40};
@@ -185,6 +269,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(pieces_of_any_size_give_the_same_files, setup, teardown),
         cmocka_unit_test_setup_teardown(no_power_cut_leaves_what_only_looks_whole, setup, teardown),
         cmocka_unit_test_setup_teardown(what_was_changed_on_the_way_is_refused, setup, teardown),
+        cmocka_unit_test(a_checksum_does_not_depend_on_pieces_and_holes),
+        cmocka_unit_test_setup_teardown(a_hole_may_begin_and_end_anywhere, setup, teardown),
         cmocka_unit_test_setup_teardown(a_size_may_exceed_8_gb, setup, teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
