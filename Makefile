@@ -41,6 +41,9 @@ TSAN_SETUP := -Doptimization=1 -Dc_args=-g1 -Db_sanitize=thread $(FAST_LINK)
 # The sanitizers of these compilers cannot place their shadow in a very random address space (vm.mmap_rnd_bits 32).
 FIXED_ADDRESSES := $(shell setarch -R true 2>/dev/null && echo setarch -R)
 
+# Each run of the simulator is a new process, and would spend a third of its time in page faults.
+FEW_PAGE_FAULTS := glibc.malloc.hugetlb=1:glibc.malloc.arena_max=1:glibc.malloc.top_pad=0x1000000:glibc.malloc.mmap_threshold=0x2000000
+
 .NOTPARALLEL:
 .PHONY: all console plugin install deb help deps deps-test run test hostile ci-more asan tsan clang fuzz sqlsmith soak replay crash-pools crash-encrypted kill kill-changes kill-subscribers subscriber restores damage history past projections anomalies clients bench bench-serving bench-features bench-bulk bench-history bench-replicas bench-shards bench-analytics cluster cluster-failover cluster-history cluster-sim cluster-plants shard-tests shard-answers shard-sql shard-history shard-plants test-via-follower oracle coverage-of-sql corpus corpus-hostile long-reader format lint clean
 
@@ -193,7 +196,7 @@ cluster-sim: deps-test ## whole clusters under the deterministic scheduler with 
 	$(CONFIGURE) $(BUILD)-test $(TEST_SETUP)
 	$(NINJA) -C $(BUILD)-test tests/cluster/cluster_simulator
 	@$(call with_plugin,$(BUILD)-test)
-	$(BUILD)-test/tests/cluster/cluster_simulator --seed $${CLUSTER_SEED:-1} --runs $${CLUSTER_RUNS:-10000}
+	GLIBC_TUNABLES=$(FEW_PAGE_FAULTS) $(BUILD)-test/tests/cluster/cluster_simulator --seed $${CLUSTER_SEED:-1} --runs $${CLUSTER_RUNS:-10000}
 
 cluster-plants: deps-test ## show that each planted bug of a cluster is found within a minute
 	$(CONFIGURE) $(BUILD)-test $(TEST_SETUP)

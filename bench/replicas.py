@@ -103,8 +103,10 @@ class Load:
         self.costs.append([(db.cpu_seconds() - was) / count for db, was in zip(self.servers, before)])
         return float(re.findall(r"tps = ([\d.]+)", output)[0])
 
-    def microseconds(self, server: int) -> float:
-        return 1e6 * statistics.median(turn[server] for turn in self.costs[1:])
+    def microseconds(self, rank: int) -> float:
+        """Rank 0 is the first server. The others follow by their cost in each turn, the highest first."""
+        return 1e6 * statistics.median([first, *sorted(others, reverse=True)][rank]
+                                       for first, *others in self.costs[1:])
 
 
 def throughput(build: pathlib.Path) -> Iterator[Figure]:
@@ -118,11 +120,12 @@ def throughput(build: pathlib.Path) -> Iterator[Figure]:
                          f"{ours / theirs:.2f} x ({ours:,.0f} and {theirs:,.0f} tps; a single server {alone:,.0f})",
                          "at least 1.3 x", ours >= 1.3 * theirs)
             base = loads[2].microseconds(0)
-            for who, server, most in ("the leader's", 0, 1.3), ("a follower's", 1, 0.3):
-                cost = loads[0].microseconds(server)
+            for who, rank, most in (("the leader's", 0, 1.3), ("the busier follower's", 1, 0.3),
+                                    ("the other follower's", 2, 0.3)):
+                cost = loads[0].microseconds(rank)
                 yield Figure(f"{who} CPU time for a transaction, beside a single server's",
                              f"{cost / base:.2f} x ({cost:.0f} and {base:.0f} us; "
-                             f"PostgreSQL's {loads[1].microseconds(server):.0f})",
+                             f"PostgreSQL's {loads[1].microseconds(rank):.0f})",
                              f"at most {most} x", cost <= most * base)
 
 

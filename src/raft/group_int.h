@@ -30,6 +30,9 @@ typedef struct Link {
     RaftMessage notice;
     uint64_t backlog_after, backlog_last; /* the library has sent these entries, but they have not left; equal = none */
     uint64_t append_turn;                 /* the last turn in which an append left */
+    int64_t append_us;                    /* when it left */
+    int64_t batch_due_us;                 /* the backlog is a batch that gathers until then; 0 = it is not */
+    int64_t urgent_until_us;              /* before then no batch begins */
     uint64_t round_waiting, round_confirming; /* its rounds of ReadIndex; 0 = none */
     uint64_t helped_context;                  /* the last confirmation whose majority it was part of */
     bool has_heartbeat;                       /* `heartbeat`, of the confirmation under way, is held back */
@@ -192,6 +195,20 @@ RaftCommand *raft_library_command(RaftGroup *g, CommandKind kind, uint64_t argum
 /* Runs turns until the library has nothing more to do. Each Ready is stored, sent and applied. */
 void raft_library_settle(RaftGroup *g);
 
+/* ---- batch.c ---- */
+
+static inline bool link_has_backlog(const Link *link)
+{
+    return link->backlog_after < link->backlog_last;
+}
+
+/* Before the append joins the member's backlog: begins, continues or ends its batch. */
+void raft_batch_decide(RaftGroup *g, Link *link, const RaftMessage *append);
+/* Ends the member's batch, and sends it each entry at once for a while. */
+void raft_batch_urge(RaftGroup *g, Link *link);
+/* Ends the batches that are due, or that a commit may wait for. */
+void raft_batch_end_due(RaftGroup *g);
+
 /* ---- send.c and receive.c ---- */
 
 /* Sends those messages of the Ready that a leader may send before its sync, or the others. */
@@ -199,8 +216,8 @@ void raft_send_ready(RaftGroup *g, bool of_leader);
 bool raft_send_message(RaftGroup *g, const RaftMessage *message); /* false = dropped */
 void raft_send_notice(RaftGroup *g, Link *link);
 void raft_send_notices(RaftGroup *g);
-/* Sends each member one append of its backlog. True: more could be sent at once. */
-bool raft_send_backlogs(RaftGroup *g);
+/* Sends each member one append of its backlog. Returns as raft_lead_work does. */
+int64_t raft_send_backlogs(RaftGroup *g);
 bool raft_send_bytes(RaftGroup *g, uint64_t to, WireKind kind, const Str *parts, unsigned part_count);
 /* Waits for messages, and steps them. */
 void raft_receive_messages(RaftGroup *g, int64_t timeout_us);

@@ -148,6 +148,7 @@ int64_t raft_lead_work(RaftGroup *g)
     /* G6: the turn of a proposal has no other command, so the library cannot have lost the lead and drop it. */
     ASSERT(g->turn.command_count == 0);
     drive_transfer(g);
+    raft_batch_end_due(g);
     if (lead->established && lead->transfer == TRANSFER_NONE) {
         raft_members_propose(g);
     }
@@ -157,9 +158,8 @@ int64_t raft_lead_work(RaftGroup *g)
             due_us = 0;
         }
     }
-    if (raft_send_backlogs(g)) {
-        due_us = 0;
-    }
+    int64_t backlogs_due_us = raft_send_backlogs(g);
+    due_us = backlogs_due_us < due_us ? backlogs_due_us : due_us;
     if (lead->notices_due_us != 0 && g->now_us >= lead->notices_due_us) {
         raft_send_notices(g);
     }

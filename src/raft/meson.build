@@ -1,5 +1,6 @@
 # rustdb-raft.so is built from plugin/ by tools/raft_plugin.sh, and loaded at run time.
 raft_sources = files(
+  'batch.c',
   'group.c',
   'lead.c',
   'library.c',

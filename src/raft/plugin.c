@@ -61,7 +61,7 @@ static bool resolve(void *library, const char *name, void *out_function)
  */
 static void *open_with_slack(const char *path)
 {
-    enum { SLACK_NS = 4 * 1000 * 1000 };
+    enum { SLACK_NS = 20 * 1000 * 1000 };
     int before_ns = prctl(PR_GET_TIMERSLACK);
     (void)prctl(PR_SET_TIMERSLACK, (unsigned long)SLACK_NS);
     void *library = dlopen(path, RTLD_NOW | RTLD_LOCAL);

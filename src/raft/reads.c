@@ -97,6 +97,7 @@ void raft_reads_confirmed(RaftGroup *g, uint64_t context, uint64_t index)
         } else if (answer.round != 0) {
             uint8_t bytes[WIRE_READ_BYTES];
             wire_put_read(&answer, bytes);
+            raft_batch_urge(g, link);
             raft_send_notice(g, link);
             raft_send_bytes(g, link->id, WIRE_READ_ANSWER, &(Str){(const char *)bytes, sizeof bytes}, 1);
         }

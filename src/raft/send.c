@@ -78,11 +78,6 @@ void raft_send_notices(RaftGroup *g)
 
 /* ---- backlogs ---- */
 
-static bool has_backlog(const Link *link)
-{
-    return link->backlog_after < link->backlog_last;
-}
-
 static bool has_room(RaftGroup *g, const Link *link)
 {
     return peers_queued_bytes(g->peers, link->id) < QUEUED_BYTES_MAX;
@@ -94,6 +89,7 @@ static void send_now(RaftGroup *g, Link *link, const RaftMessage *append)
     link->has_notice = false;
     link->commit_sent = append->commit;
     link->append_turn = g->turns;
+    link->append_us = g->now_us;
     if (!raft_send_message(g, append)) {
         link->backlog_after = link->backlog_last = 0;
         if (g->turn.command_count < TURN_COMMANDS_MAX / 2) {
@@ -126,28 +122,32 @@ static void send_from_backlog(RaftGroup *g, Link *link)
     send_now(g, link, &append);
 }
 
-bool raft_send_backlogs(RaftGroup *g)
+int64_t raft_send_backlogs(RaftGroup *g)
 {
-    bool has_more = false;
+    int64_t due_us = INT64_MAX;
     for (Link *link = g->links; link < g->links + g->members.count; link++) {
-        if (has_backlog(link) && has_room(g, link)) {
+        if (link->batch_due_us != 0) {
+            due_us = link->batch_due_us < due_us ? link->batch_due_us : due_us;
+        } else if (link_has_backlog(link) && has_room(g, link)) {
             send_from_backlog(g, link);
-            has_more |= has_backlog(link);
+            due_us = link_has_backlog(link) ? 0 : due_us;
         }
     }
-    return has_more;
+    return due_us;
 }
 
 /* ---- the library's messages ---- */
 
 static void send_append_with_entries(RaftGroup *g, Link *link, const RaftMessage *append)
 {
-    if (!has_backlog(link) || link->backlog_last != append->index) {
+    raft_batch_decide(g, link, append);
+    if (!link_has_backlog(link) || link->backlog_last != append->index) {
         link->backlog_after = append->index;
     }
     link->backlog_last = append->index + append->entry_count;
     link->has_notice = false;
-    if (link->backlog_after == append->index && link->append_turn != g->turns && has_room(g, link)) {
+    if (link->batch_due_us == 0 && link->backlog_after == append->index && link->append_turn != g->turns &&
+        has_room(g, link)) {
         link->backlog_after = link->backlog_last;
         send_now(g, link, append);
     }
@@ -159,7 +159,7 @@ static void send_append(RaftGroup *g, Link *link, const RaftMessage *message)
         send_append_with_entries(g, link, message);
         return;
     }
-    if (has_backlog(link)) {
+    if (link_has_backlog(link)) {
         return; /* it would overtake the backlog, whose appends carry the commit index too */
     }
     link->has_notice = message->commit > link->commit_sent;

@@ -57,6 +57,51 @@ static void a_commit_costs_one_message_for_each_follower(Rig *rig)
     rig_check_all(rig);
 }
 
+static void make_disks_fast(Rig *rig)
+{
+    for (int id = 1; id <= 3; id++) {
+        simdisk_set_latency(rig->at[id].f->disk, 0, 0, 300);
+    }
+    rig->write_every_us = 100;
+}
+
+static uint64_t syncs_of_followers(Rig *rig)
+{
+    return counts_of(&rig->at[2]).syncs + counts_of(&rig->at[3]).syncs;
+}
+
+static void the_follower_that_no_commit_needs_gets_batches(Rig *rig)
+{
+    const uint64_t entries = counts_of(&rig->at[1]).entries, syncs = syncs_of_followers(rig);
+    make_disks_fast(rig);
+    rig_write(rig, 500);
+    ASSERT(syncs_of_followers(rig) - syncs < (counts_of(&rig->at[1]).entries - entries) * 3 / 2);
+    rig_check_all(rig);
+}
+
+static void a_batch_delays_neither_commits_nor_reads(Rig *rig)
+{
+    enum { SOON_US = 5000 };
+    make_disks_fast(rig);
+    for (int round = 0; round < 8; round++) {
+        const Replica *follower = &rig->at[2 + round / 2 % 2];
+        rig->writes = true;
+        os_sleep_us(TIMEOUT_US + 1300 * round);
+        if (round % 2 == 0) {
+            ASSERT(read_at(rig, follower, SOON_US) == ST_OK);
+            continue;
+        }
+        simnet_isolate(follower->host, true);
+        const uint32_t enough = rig->receipt_count + 2;
+        os_sleep_us(SOON_US);
+        ASSERT(rig->receipt_count >= enough);
+        simnet_heal(rig->net);
+        os_sleep_us(2 * TIMEOUT_US);
+    }
+    rig->writes = false;
+    rig_check_all(rig);
+}
+
 static void a_dead_leader_is_replaced(Rig *rig)
 {
     for (int round = 0; round < 3; round++) {
@@ -430,6 +475,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         STORY(a_lone_voter_commits_and_reads, 1),
         STORY(a_commit_costs_one_message_for_each_follower, 3),
+        STORY(the_follower_that_no_commit_needs_gets_batches, 3),
+        STORY(a_batch_delays_neither_commits_nor_reads, 3),
         STORY(a_dead_leader_is_replaced, 3),
         STORY(a_killed_leader_is_replaced_within_a_timeout, 3),
         STORY(an_isolated_leader_neither_commits_nor_reads, 3),
