@@ -266,7 +266,7 @@ def pg_basebackup_and_pg_verifybackup_work() -> None:
 
 def zeros_are_not_sent() -> None:
     def sent_bytes(options: str) -> int:
-        return sum(len(message) for message in Paused(origin, options).messages())
+        return sum(len(message) for message in Stalled(origin, options).messages())
     assert sent_bytes("SPARSE") < sent_bytes("SPARSE false") - 4e6
     with Directory(PROGRAM) as copy:
         succeeds(*backup_words(origin, copy.data))
