@@ -473,18 +473,21 @@ static Status enter_kernels(Registry *r, const KernelDef *defs, uint32_t n, Erro
     return ST_OK;
 }
 
-static void resolve_functions(Registry *r)
+static void resolve_functions(Registry *r, bool again)
 {
     for (uint32_t i = 0; i < fn_row_count; i++) {
-        r->fn_kernels[i] = *src_slot(r, fn_rows[i].src);
+        if (again || r->fn_kernels[i] == NULL) {
+            r->fn_kernels[i] = *src_slot(r, fn_rows[i].src);
+        }
     }
 }
 
 STATUS registry_add_kernels(Registry *r, const KernelDef *defs, uint32_t n, Error *err)
 {
+    const size_t count_if_all_are_new = r->src_count + n;
     const Status st = enter_kernels(r, defs, n, err);
     if (st == ST_OK) {
-        resolve_functions(r);
+        resolve_functions(r, r->src_count != count_if_all_are_new);
     }
     return st;
 }
@@ -520,7 +523,7 @@ Status registry_init(Registry *r, Budget *budget, Error *err)
             return st;
         }
     }
-    resolve_functions(r);
+    resolve_functions(r, false);
     return ST_OK;
 }
 

@@ -171,8 +171,9 @@ SimBlob *sim_write_blob(const SimState *s, uint32_t inode, uint64_t offset, cons
     uint64_t first = offset / SIM_SECTOR;
     uint64_t end = (offset + len + SIM_SECTOR - 1) / SIM_SECTOR;
     SimBlob *blob = sim_blob_new(s->budget, (size_t)(end - first) * SIM_SECTOR);
-    if (blob != NULL && f != NULL) {
-        sim_tree_read(&f->visible, first * SIM_SECTOR, blob->data, blob->bytes);
+    if (blob != NULL && f != NULL && end > first) {
+        sim_tree_read(&f->visible, first * SIM_SECTOR, blob->data, SIM_SECTOR);
+        sim_tree_read(&f->visible, (end - 1) * SIM_SECTOR, blob->data + blob->bytes - SIM_SECTOR, SIM_SECTOR);
         memcpy(blob->data + (offset - first * SIM_SECTOR), buf, len);
     }
     return blob;
