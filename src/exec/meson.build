@@ -44,7 +44,7 @@ exec_sources = files(
   'repeat/keyed_scan.c',
   'result.c',
   'rows.c',
-  'runtime/extremes.c',
+  'runtime/summaries.c',
   'runtime/join_keys.c',
   'runtime/link.c',
   'runtime/parameter_tests.c',

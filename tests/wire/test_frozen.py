@@ -150,6 +150,34 @@ def extremes_and_the_newest_rows_are_found_without_reading_all():
         assert rows(s, f"{change}; {extremes}") == changed
 
 
+def frozen_rows_are_counted_with_changed_ones():
+    conditions = ["true", "id > 20000", "few = 1 and kind <> 'kind 2'", "few is null", "id % 3 = 0", "id < 0", "later = -3"]
+    change = "delete from t where id % 9000 = 1; insert into t (id) values (0)"
+
+    def check(c):
+        for condition in conditions:
+            expected = c.query(f"select count(id + 0), count(id + 0) from t where {condition}")[0].rows
+            for mode in "on", "off":
+                assert c.query(f"set force_parallel_mode = {mode}; "
+                               f"select count(*), count(*) from t where {condition}")[-1].rows == expected, condition
+        assert c.query("execute above(2)")[0].rows == c.query("select count(id + 0) from t where few > 2")[0].rows
+
+    with server.Server(PROGRAM, *NEVER) as s, contextlib.closing(s.connect()) as c:
+        rows(s, TABLE + "; alter table t add later int2 default -3")
+        freeze(s)
+        c.query("set plan_cache_mode = force_generic_plan; prepare above(int) as select count(*) from t where few > $1")
+        check(c)
+        assert rows_scanned(s, "select count(*) from t") == 60000
+        assert rows(s, "select count(*) from t group by grouping sets ((), ())") == [[b"60000"]] * 2
+        assert rows(s, "select count(*) filter (where few = 1), count(*) from t") == [[b"8572", b"60000"]]
+        c.query("begin isolation level repeatable read; select 1")
+        rows(s, change)
+        assert c.query("select count(*) from t")[0].rows == [[b"60000"]]
+        check(c)
+        assert c.query("commit; select count(*) from t")[-1].rows == [[b"59994"]]
+        check(c)
+
+
 def a_cursor_outlives_its_row_groups():
     with server.Server(PROGRAM, *NEVER) as s, contextlib.closing(s.connect()) as c:
         rows(s, TABLE)
@@ -231,5 +259,5 @@ def followers_freeze_and_thaw_with_the_leader():
 
 tap.run(cold_rows_shrink_by_themselves_and_stay_the_same, old_rows_do_not_depend_on_the_log,
         frozen_rows_change_as_others_do, extremes_and_the_newest_rows_are_found_without_reading_all,
-        a_cursor_outlives_its_row_groups, a_backup_has_the_frozen_rows,
+        frozen_rows_are_counted_with_changed_ones, a_cursor_outlives_its_row_groups, a_backup_has_the_frozen_rows,
         repair_keeps_frozen_rows, followers_freeze_and_thaw_with_the_leader)

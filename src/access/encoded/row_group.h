@@ -53,6 +53,8 @@ typedef struct GroupQuery {
      * group, also more than once. Their columns of more than 8 bytes are NULL.
      */
     bool wants_extremes;
+    /* Only the number of rows that pass matters. There are no columns and no TIDs, and a batch may have any number of rows. */
+    bool wants_count;
 } GroupQuery;
 
 /*

@@ -304,6 +304,12 @@ Status group_scan_next(Ctx *cx, GroupScan *g, unsigned first, unsigned n, uint32
         io_batch->n_rows = EXTREME_ROWS;
         return ST_OK;
     }
+    if (g->query.wants_count && g->n_tests == 0) {
+        ASSERT(g->query.n_columns == 0 && io_batch->tids == NULL);
+        io_batch->n_pages = n;
+        io_batch->n_rows = g->none_pass ? 0 : first_row[n] - first_row[0];
+        return ST_OK;
+    }
     while (n_pages < n && first_row[n_pages + 1] - first_row[0] <= rows_max) {
         n_pages++;
     }

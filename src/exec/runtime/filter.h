@@ -42,10 +42,12 @@ STATUS runtime_filters_inherit(const Op *parent, Op *member, const uint32_t *col
 /* Is the scan better read from its end? Only a sort sees the order of its rows then. */
 bool runtime_filters_are_outrun(const Op *scan);
 
-/* ---- extremes.c ---- */
+/* ---- summaries.c ---- */
 
 /* Do the rows of a SEQ_SCAN go only into min and max of its columns (GroupQuery.wants_extremes)? */
 bool scan_wants_extremes(const Op *scan);
+/* Do they go only into count(*)? The scan may then give chunks of any length whose columns have no values. */
+bool scan_wants_count(const Op *scan);
 
 /* ---- join_keys.c ---- */
 

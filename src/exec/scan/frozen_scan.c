@@ -26,14 +26,24 @@ PageSource frozen_scan_source(FrozenScan *f, StoreObject *table, uint32_t ordina
     return (f->rowless >> (ordinal - f->start) & 1) != 0 ? SOURCE_NONE : SOURCE_PAGE;
 }
 
+/* The length of the run of `pages`, a set of the extent at hand, that begins at `ordinal`. */
+static uint32_t run_of(const FrozenScan *f, uint64_t pages, uint32_t ordinal, uint32_t end)
+{
+    const uint64_t others = ~(pages >> (ordinal - f->start));
+    const uint32_t run = others == 0 ? GROUP_PAGES : (uint32_t)__builtin_ctzll(others);
+    return run < end - ordinal ? run : end - ordinal;
+}
+
+uint32_t frozen_scan_rowless_run(const FrozenScan *f, uint32_t ordinal, uint32_t end)
+{
+    return run_of(f, f->rowless & ~f->frozen, ordinal, end);
+}
+
 static Status read_run(Op *op, FrozenScan *f, uint32_t ordinal, uint32_t end, GroupBatch *io_batch)
 {
-    const unsigned first = ordinal - f->start;
-    const uint64_t others = ~(f->frozen >> first);
-    const uint32_t run = others == 0 ? GROUP_PAGES : (uint32_t)__builtin_ctzll(others);
+    const uint32_t run = run_of(f, f->frozen, ordinal, end);
     if (run > 0) {
-        TRY(group_scan_next(op->exec->cx, f->group, first, run < end - ordinal ? run : end - ordinal, HEAP_SLOTS_MAX,
-                            io_batch));
+        TRY(group_scan_next(op->exec->cx, f->group, ordinal - f->start, run, HEAP_SLOTS_MAX, io_batch));
         ctx_count(op->exec->cx, COUNT_ROWS_SCANNED, io_batch->n_rows);
     }
     return ST_OK;

@@ -24,6 +24,8 @@ typedef enum PageSource {
 } PageSource;
 
 PageSource frozen_scan_source(FrozenScan *f, StoreObject *table, uint32_t ordinal);
+/* After SOURCE_NONE for `ordinal`: how many pages from it on, and before `end`, have that source. At least one. */
+uint32_t frozen_scan_rowless_run(const FrozenScan *f, uint32_t ordinal, uint32_t end);
 /* Reads pages from `ordinal` on, and before `end`. With io_batch->n_pages 0 the source of that page is to be asked again. */
 STATUS frozen_scan_read(Op *op, FrozenScan *f, const GroupQuery *query, uint32_t ordinal, uint32_t end,
                         GroupBatch *io_batch);

@@ -16,6 +16,7 @@
  *  Q2  A page that has overflow values is the last one of its fill, so their bits need no place but the page's own.
  *  Q3  Pages added after the scan began are not read: they hold nothing that the snapshot sees.
  *  Q4  A fill with strings takes rows from one row group at most: the strings lie in the scan's copy of it.
+ *  Q5  With `wants_count` the rows of row groups reach no buffer. They are given out as one chunk that has only a count.
  */
 #include "base/try.h"
 #include "exec/scan/frozen_scan.h"
@@ -30,6 +31,7 @@ enum {
     STRING_PAGES = 8,         /* string areas of a fill */
     OVERFLOW_BYTES = 4 << 20, /* of one slice, beyond its first value */
     ARENA_CHUNK_BYTES = 64 * 1024,
+    COUNTED_MAX = 1 << 30,
     STRETCH_PAGES_MAX = 32 * GROUP_PAGES,
 };
 
@@ -57,7 +59,8 @@ typedef struct SeqScan {
     uint32_t page, n_pages;
     /* Once it has turned round, the pages first_left..end_left-1 are read after page..n_pages-1, in stretches from their end. */
     uint32_t first_left, end_left, stretch_pages;
-    bool wants_extremes;
+    bool wants_extremes, wants_count;
+    uint32_t counted; /* Q5: in this fill, and not given out yet */
     ReadAhead ahead;
     FrozenScan frozen;
     uint32_t fill_pages; /* most pages of the next fill: few at first, somebody may want one row only */
@@ -251,14 +254,16 @@ static Status read_frozen(Op *op, SeqScan *s, uint32_t *out_pages, uint32_t *out
                               .preds = s->tests.v,
                               .n_preds = s->tests.n,
                               .columns = s->columns,
-                              .n_columns = s->map.n,
-                              .wants_extremes = s->wants_extremes};
+                              .n_columns = s->wants_count ? 0 : s->map.n,
+                              .wants_extremes = s->wants_extremes,
+                              .wants_count = s->wants_count};
     GroupBatch batch = {.tids = s->tids != NULL ? s->tids + s->n_rows : NULL, .strings = &s->heap};
     aim_columns(op, s);
     memset(s->page_marks, 0, sizeof s->page_marks);
     TRY(frozen_scan_read(op, &s->frozen, &query, s->page, s->n_pages, &batch));
     *out_pages = batch.n_pages;
-    *out_rows = batch.n_rows;
+    *out_rows = s->wants_count ? 0 : batch.n_rows;
+    s->counted += s->wants_count ? batch.n_rows : 0;
     return ST_OK;
 }
 
@@ -286,11 +291,13 @@ static Status fill(Op *op, SeqScan *s)
     scan_tests_refresh(op, &s->tests);
     StoreObject *o = txn_table_object(op->node->u.scan.relation->table);
     bool holds_group = false; /* Q4 */
-    for (uint32_t pages = 0, step = 1; s->page < s->n_pages && !s->overflow; s->page += step) {
+    for (uint32_t pages = 0, step = 1; s->page < s->n_pages && !s->overflow && s->counted < COUNTED_MAX;
+         s->page += step) {
         const PageSource source = s->stamps == NULL ? frozen_scan_source(&s->frozen, o, s->page) : SOURCE_PAGE;
         uint32_t n = 0;
         step = 1;
         if (source == SOURCE_NONE) {
+            step = frozen_scan_rowless_run(&s->frozen, s->page, s->n_pages);
             continue;
         }
         if (s->n_rows > 0 &&
@@ -511,8 +518,10 @@ static Status seq_step(Op *op, const Chunk *in, ExecAnswer *out_answer)
         s->fill_pages = 1;
         s->first_left = s->end_left = s->stretch_pages = 0;
         s->wants_extremes = s->n_pages > GROUP_FIRST_ORDINAL && s->tids == NULL && scan_wants_extremes(op);
-        s->n_rows = s->at = 0;
+        s->n_rows = s->at = s->counted = 0;
         TRY(scan_tests_start(op, s->n_pages, &s->tests));
+        s->wants_count = s->n_pages > GROUP_FIRST_ORDINAL && s->tids == NULL &&
+                         (op->node->u.scan.filter.n == 0 || s->tests.decide_filter) && scan_wants_count(op);
         if (exec_records_reads(op->exec->env, op->node->u.scan.relation)) {
             TRY(scan_record_table(op, &s->map, &s->heap));
         }
@@ -534,6 +543,14 @@ static Status seq_step(Op *op, const Chunk *in, ExecAnswer *out_answer)
         if (st != ST_OK) {
             return st;
         }
+    }
+    if (s->counted > 0) {
+        op->out = s->view;
+        op->out->count = s->counted;
+        op->out->sel = NULL;
+        s->counted = 0;
+        *out_answer = EXEC_OUTPUT;
+        return ST_OK;
     }
     *out_answer = s->n_rows == 0 ? EXEC_DONE : EXEC_OUTPUT;
     return s->n_rows == 0 ? ST_OK : slice(op, s);

@@ -1,5 +1,5 @@
 /*
- * exec/runtime/extremes.c: finds the scans of which only the least and the greatest values are asked (see filter.h).
+ * exec/runtime/summaries.c: finds the scans of which only the extreme values or the number of rows are asked (see filter.h).
  */
 #include "exec/parallel/gather.h"
 #include "exec/runtime/filter.h"
@@ -41,6 +41,27 @@ bool scan_wants_extremes(const Op *scan)
     bool wants = a->n_keys == 0 && a->n_calls > 0;
     for (uint32_t i = 0; wants && i < a->n_calls; i++) {
         wants = is_extreme_of_column(a, &a->calls[i]);
+    }
+    return wants;
+}
+
+static bool counts_all_rows(const PhysicalAggregateCall *call)
+{
+    return call->call.nargs == 0 && call->call.fn->oid < OID_FIRST_NORMAL; /* count(*) is the only such function */
+}
+
+/* A worker without a copy of the aggregate keeps its rows for the leader, so only the scan's own execution is asked. */
+bool scan_wants_count(const Op *scan)
+{
+    const Op *consumer =
+        scan->parent != NULL && scan->parent->class == &op_gather ? scan->parent->parent : scan->parent;
+    if (consumer == NULL || consumer->class != &op_aggregate) {
+        return false;
+    }
+    const PhysicalAggregate *a = &consumer->node->u.aggregate;
+    bool wants = a->inputs.n == 0 && a->grouping_sets == NULL;
+    for (uint32_t i = 0; wants && i < a->n_calls; i++) {
+        wants = counts_all_rows(&a->calls[i]);
     }
     return wants;
 }
