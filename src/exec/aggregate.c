@@ -25,6 +25,8 @@
 
 enum { SPLIT_ROWS_MIN = 256, SORTED_GROUPS = 1024, STATES_CHUNK_BYTES = 4096, SCRATCH_CHUNK_BYTES = 8192, CALL_ARGS_MAX = 3 };
 
+static const uint64_t ALL_DROPPED = UINT64_C(0x0101010101010101);
+
 static FnCtx function_ctx(Op *op)
 {
     AggregateState *s = op->state;
@@ -501,6 +503,7 @@ static STATUS finish_pass(Op *op)
 {
     AggregateState *s = op->state;
     Status st = finish_calls(op);
+    st = st != ST_OK || s->team == NULL ? st : partial_groups_absorb(op);
     return st != ST_OK || s->plain ? st : spread_close(&s->spread);
 }
 
@@ -613,6 +616,9 @@ Status aggregate_next_groups(Op *op, Chunk **io_chunk)
     const Tuples *t = &s->groups.tuples;
     uint32_t n = 0;
     for (; s->at < t->count && n < op->capacity; s->at++) {
+        while (s->dropped != NULL && s->at + sizeof(uint64_t) < t->count && load_u64(s->dropped + s->at) == ALL_DROPPED) {
+            s->at += sizeof(uint64_t);
+        }
         s->numbers[n] = s->at;
         n += s->dropped == NULL || !s->dropped[s->at];
     }
@@ -667,10 +673,12 @@ static Status aggregate_step(Op *op, const Chunk *in, ExecAnswer *out_answer)
     op->child[0]->wanted = s->node->sorted ? op->wanted : UINT32_MAX;
     if (!s->began) {
         s->began = true;
-        s->gives_alone = false;
+        s->gives_alone = s->gives_teams = false;
+        s->n_given = 0;
         TRY(partial_groups_collect(op, &s->team));
+        s->any_row |= s->team != NULL;
     }
-    if (s->team != NULL && op->ended[0]) {
+    if (s->gives_teams) {
         return give_workers_groups(op, out_answer);
     }
     if (!s->collected && !op->ended[0]) {
@@ -695,7 +703,8 @@ static Status aggregate_step(Op *op, const Chunk *in, ExecAnswer *out_answer)
         forget_groups(s);
         if (part == NULL) {
             *out_answer = EXEC_DONE;
-            return ST_OK;
+            s->gives_teams = s->team != NULL;
+            return s->gives_teams ? give_workers_groups(op, out_answer) : ST_OK;
         }
         st = collect_part(op, part);
         spread_part_free(&s->spread, part);

@@ -126,6 +126,7 @@ STATUS tuples_open(Tuples *t, Op *op, Budget *budget, const ValueType *types, ui
                    size_t tail_bytes);
 void tuples_clear(Tuples *t); /* no rows, no memory */
 STATUS tuples_reserve(Tuples *t, uint32_t more); /* adding so many moves no row */
+void tuples_trim(Tuples *t); /* gives room back if less than half of it is used */
 /* Adds the rows of the selection, with heads of zeros. */
 STATUS tuples_add(Tuples *t, const Vector *const *columns, const uint16_t *sel, uint32_t n);
 /*

@@ -135,6 +135,18 @@ static Status filter_step(Op *op, const Chunk *in, ExecAnswer *out_answer)
     return ST_OK;
 }
 
+static Status filter_narrow(Op *copy, const Op *leader, Chunk *io)
+{
+    (void)leader;
+    FilterState *s = copy->state;
+    ASSERT(!copy->node->u.filter.once && s->lasting.state == NULL);
+    uint32_t passed = 0;
+    const Status st = expr_filter(s->condition.state, io, io->sel, chunk_rows(io), s->sel, &passed);
+    io->sel = s->sel;
+    io->sel_count = passed;
+    return st;
+}
+
 static Status filter_restart(Op *op)
 {
     FilterState *s = op->state;
@@ -157,6 +169,7 @@ const OpClass op_filter = {
     .open = filter_open,
     .step = filter_step,
     .restart = filter_restart,
+    .narrow = filter_narrow,
     .renew = op_renew_by_restart,
     .end = filter_end,
 };

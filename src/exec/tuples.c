@@ -100,6 +100,18 @@ Status tuples_reserve(Tuples *t, uint32_t more)
     return ST_OK;
 }
 
+void tuples_trim(Tuples *t)
+{
+    if (t->count == 0 || t->count >= t->capacity / 2) {
+        return;
+    }
+    char *rows = mem_realloc(t->budget, t->rows, (size_t)t->capacity * t->stride, (size_t)t->count * t->stride);
+    if (rows != NULL) {
+        t->rows = rows;
+        t->capacity = t->count;
+    }
+}
+
 /* ---- writing ---- */
 
 #define PUT_VALUES(T)                                                                                                  \

@@ -151,7 +151,8 @@ def extremes_and_the_newest_rows_are_found_without_reading_all():
 
 
 def frozen_rows_are_counted_with_changed_ones():
-    conditions = ["true", "id > 20000", "few = 1 and kind <> 'kind 2'", "few is null", "id % 3 = 0", "id < 0", "later = -3"]
+    conditions = ["true", "id > 20000", "few = 1 and kind <> 'kind 2'", "few is null", "id % 3 = 0", "id < 0",
+                  "later = -3"]
     change = "delete from t where id % 9000 = 1; insert into t (id) values (0)"
 
     def check(c):

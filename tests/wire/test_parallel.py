@@ -43,6 +43,16 @@ IN_ANY_ORDER = [
     "select sum((select kind from d where id = many)) from t where i % 20 = 0",
     "select right(s, 1), count(*) from parts where i >= (select 14000) group by 1",
     "select k, (select count(distinct many) from t where few < k) from generate_series(1, 3) k",
+    "select count(*), sum(a.i), max(b.s) from t a join t b on b.i = a.many and b.few = a.few",
+    "select k, (select count(*) from t a join t b on b.i = a.many + k and b.few < k) from generate_series(1, 3) k",
+    "select count(*), count(x.i), count(t.i) from t full join "
+    "(select i, id from t right join d on id = many and few = 1) x on x.id = t.many",
+    # Groups that have both matched and unmatched rows of the right side.
+    "select id / 2, count(i), count(*), min(name), max(s) from d left join t on id = many and few = 1 group by 1",
+    "select id / 2, kind, count(*), sum(n) from d left join t on id = many and few = 1 group by rollup (1, 2)",
+    "select id / 2, count(distinct few), count(distinct kind) from d left join t on id = many and few < 2 group by 1",
+    "select i / 2, sum(many), min(s) from t group by 1 having sum(many) % 50 = 0",
+    "select i / 2, avg(n) from t group by 1 having avg(n) > 1",
 ]
 IN_ORDER = [
     "select i, s from t where i % 100 = 3",
@@ -53,6 +63,9 @@ IN_ORDER = [
     "select few, string_agg(i::text, ',') from t where i % 50 = 0 group by few order by few",
     "select i, s from parts where i % 500 = 0",
     "select i from (select i, rank() over (partition by few order by many desc) from t) r where rank <= 3 order by i",
+    "select a.i, b.i, b.s from t a join t b on b.many = a.i where a.i % 40 = 0 and b.few < 5",
+    "select i / 2, sum(many), min(s) from t group by 1 order by 2 desc, 1 limit 20 offset 3",
+    "select s, few, avg(n) from t group by 1, 2 order by 3, 1 desc, 2 limit 700",
 ]
 
 
@@ -104,6 +117,29 @@ def explain_shows_the_workers_and_all_rows():
             assert figures(shared, is_sampled) == figures(alone, is_sampled), sql
 
 
+def groups_that_workers_drop_are_counted():
+    needs_two_processors()
+    for sql in IN_ANY_ORDER[-2], IN_ORDER[-2]:
+        shared, alone = ([(node["Actual Rows"], node.get("Rows Removed by Filter")) for node in plan_of(sql, setting)]
+                         for setting in (SHARED, ALONE))
+        assert shared == alone, sql
+
+
+def workers_fill_a_hash_table_from_a_plain_scan():
+    """Its rows cost too little to be kept for the leader."""
+    needs_two_processors()
+    plan = plan_of("select count(*) from t a join t b on b.i = a.many", SHARED)
+    assert ["Workers Launched" in node for node in plan if node["Node Type"] == "Seq Scan"] == [True, True]
+
+
+def a_hash_table_that_outgrows_its_estimate_spills():
+    sql = "select count(*), max(b.s || a.s) from t a join t b on b.i = a.many where b.i % 1 = 0"
+    settings = [SHARED, "set work_mem = '256kB'"]
+    assert run(sql, *settings) == run(sql, ALONE)
+    scans = [node for node in plan_of(sql, *settings) if node.get("Alias") == "b"]
+    assert [node["Actual Rows"] for node in scans] == [40000]
+
+
 def a_large_sort_is_shared():
     needs_two_processors()
     sql = ("select i from (select i, i % 3 as few, 'a long common prefix ' || i * 7 % 9000 as s "
@@ -127,6 +163,8 @@ def what_needs_the_session_runs_alone():
 
 def errors_come_as_they_would_alone():
     for sql in ("select sum(case when i > 20000 then s::int end) from t", "select i from t where 1 / (i - 30000) > 5",
+                "select count(*) from t a join t b on a.i = 1 / (b.i - 30000) where b.few < 7 and b.i % 2 = 0",
+                "select i / 2 from t group by 1 having 1 / (min(i) - 30000) > 5",
                 "select i / 2, avg(i), sum(case i / 2 when 9000 then 9e16::money end) from t group by 1"):
         errors = []
         for setting in ALONE, FORCED:
@@ -201,6 +239,8 @@ def workers_answer_to_cancel():
 with server.Server(sys.argv[1], "--set", "autovacuum=off") as db:
     run(SCHEMA)
     tap.run(answers_are_those_of_one_thread, explain_shows_the_workers_and_all_rows, a_large_sort_is_shared,
+            groups_that_workers_drop_are_counted, workers_fill_a_hash_table_from_a_plain_scan,
+            a_hash_table_that_outgrows_its_estimate_spills,
             what_needs_the_session_runs_alone,
             errors_come_as_they_would_alone, workers_see_the_statements_snapshot,
             a_serializable_reader_conflicts_as_usual, a_correlated_scan_is_shared_under_serializable,

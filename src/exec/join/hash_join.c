@@ -15,10 +15,13 @@
 #include "base/try.h"
 #include "exec/join/join.h"
 #include "exec/parallel/pipeline.h"
+#include "exec/parallel/shared_build.h"
+#include "exec/parallel/shared_tasks.h"
 
 enum { BUILD, PROBE, PART, REST, END };
 enum { HOSTILE_ROWS = 10, DEPTH_MAX = 8, ROW_OVERHEAD = 2 * sizeof(TupleHead) };
 enum { SPILLED_GROWTH = 8, FILTER_MEMORY_PARTS = 4 };
+enum { SHARED_INDEX_TUPLES_MIN = 1 << 15 };
 
 /* ---- opening ---- */
 
@@ -70,10 +73,12 @@ static STATUS plan_rows(JoinState *s)
     s->hashes = SCRATCH(a, uint64_t, op->exec->env->vector_size);
     s->part_keys = ARENA_ARRAY(a, const Vector *, s->n_keys);
     s->part_sel = SCRATCH(a, uint16_t, op->exec->env->vector_size);
-    if (right == NULL || left == NULL || s->right_at == NULL || s->left_at == NULL || s->right_row == NULL ||
+    s->ranges = ARENA_ARRAY(a, KeyRange, s->n_keys);
+    if (s->ranges == NULL || right == NULL || left == NULL || s->right_at == NULL || s->left_at == NULL || s->right_row == NULL ||
         s->left_row == NULL || s->hashes == NULL || s->part_keys == NULL || s->part_sel == NULL) {
         return ctx_nomem(op->exec->cx, (1 + s->n_keys + s->n_right) * sizeof *right);
     }
+    key_ranges_clear(s->ranges, s->n_keys);
     s->hash_column = vec_of_i64(s->hashes, op->exec->env->vector_size);
     right[0] = left[0] = value_type_of(OID_INT8);
     uint32_t n = 1;
@@ -170,15 +175,19 @@ static bool is_full(const JoinState *s)
                : collect_is_full(s->op, budget_used(&s->budget) + slots, s->op->exec->env->work_mem_bytes);
 }
 
-/* Rows in s->right_row become tuples. */
-static STATUS add_tuples(JoinState *s, const uint64_t *hashes, const uint16_t *sel, uint32_t n)
+Status join_add_tuples(const JoinState *s, const JoinIntake *rows, Tuples *to, KeyRange *ranges)
 {
-    uint32_t first = s->table.count;
-    Status st = tuples_add(&s->table, s->right_row + 1, sel, n);
-    for (uint32_t i = 0; i < n && st == ST_OK; i++) {
-        tuple_head(&s->table, first + i)->hash = hashes[sel_row(sel, i)];
+    const uint32_t first = to->count;
+    TRY(tuples_add(to, rows->row + 1, rows->sel, rows->n));
+    for (uint32_t i = 0; i < rows->n; i++) {
+        tuple_head(to, first + i)->hash = rows->hashes[sel_row(rows->sel, i)];
     }
-    return st;
+    for (uint32_t i = 0; i < s->n_keys; i++) {
+        if (runtime_keys_suit(&to->columns[i].type)) {
+            key_range_add(&ranges[i], to, i, first);
+        }
+    }
+    return ST_OK;
 }
 
 /* The filters outlive the table, in a part of the memory that it had. */
@@ -234,31 +243,35 @@ static STATUS move_table(JoinState *s)
     return st;
 }
 
-static STATUS add_right(JoinState *s, const Chunk *in)
+Status join_intake(const JoinState *s, const Chunk *in, JoinIntake *io)
 {
-    Status st = !s->spilled && is_full(s) ? move_table(s) : ST_OK;
-    st = st != ST_OK ? st : op_exprs_eval(&s->right_keys, in, in->sel, chunk_rows(in));
-    if (st != ST_OK) {
-        return st;
-    }
-    const Vector *const *keys = s->right_keys.values;
-    const uint16_t *sel = in->sel;
-    uint32_t n = chunk_rows(in);
+    io->sel = in->sel;
+    io->n = chunk_rows(in);
+    TRY(op_exprs_eval(io->keys, in, io->sel, io->n));
+    const Vector *const *keys = io->keys->values;
     if (!join_keeps_right(s)) {
-        n = join_without_nulls(s, keys, sel, n, s->sel);
-        sel = s->sel;
+        io->n = join_without_nulls(s, keys, io->sel, io->n, io->sel_room);
+        io->sel = io->sel_room;
     }
-    hash_keys(&s->table, s->n_keys, keys, sel, n, s->hashes);
-    s->right_row[0] = &s->hash_column;
+    hash_keys(&s->table, s->n_keys, keys, io->sel, io->n, io->hashes);
     for (uint32_t i = 0; i < s->n_keys; i++) {
-        s->right_row[1 + i] = keys[i];
+        io->row[1 + i] = keys[i];
     }
     for (uint32_t i = 0; i < s->n_right; i++) {
         if (s->needed[s->n_left + i]) {
-            s->right_row[1 + s->right_at[i]] = &in->columns[i];
+            io->row[1 + s->right_at[i]] = &in->columns[i];
         }
     }
-    return s->spilled ? spill_right(s, sel, n) : add_tuples(s, s->hashes, sel, n);
+    return ST_OK;
+}
+
+static STATUS add_right(JoinState *s, const Chunk *in)
+{
+    JoinIntake rows = {.keys = &s->right_keys, .row = s->right_row, .hashes = s->hashes, .sel_room = s->sel};
+    TRY(!s->spilled && is_full(s) ? move_table(s) : ST_OK);
+    TRY(join_intake(s, in, &rows));
+    s->right_row[0] = &s->hash_column;
+    return s->spilled ? spill_right(s, rows.sel, rows.n) : join_add_tuples(s, &rows, &s->table, s->ranges);
 }
 
 /* ---- the left side ---- */
@@ -383,7 +396,8 @@ static STATUS load_slice(JoinState *s)
             for (uint32_t i = 0; i < in->ncolumns; i++) {
                 s->right_row[i] = &in->columns[i];
             }
-            st = add_tuples(s, in->columns[0].data, NULL, in->count);
+            const JoinIntake rows = {.row = s->right_row, .hashes = in->columns[0].data, .n = in->count};
+            st = join_add_tuples(s, &rows, &s->table, s->ranges);
             s->waiting = NULL;
         }
     }
@@ -398,7 +412,7 @@ static STATUS load_slice(JoinState *s)
     s->left_row_number = 0;
     rows_read_again(&s->left_reader);
     s->phase = PART;
-    return st != ST_OK ? st : join_table_index(s);
+    return st != ST_OK ? st : join_table_index(s->op->exec->cx, s);
 }
 
 /* The next part that may give rows, and the first slice of its right side. */
@@ -507,6 +521,24 @@ static void begin_probe(JoinState *s)
     s->last_slice = true;
 }
 
+/* The index and the filter of each key. Only the index writes to tuples, and to no byte that a filter reads. */
+static Status finish_table(void *arg, Ctx *cx, uint32_t task)
+{
+    JoinState *s = arg;
+    return task == 0 ? join_table_index(cx, s)
+                     : runtime_keys_collect(cx, &s->filters[task - 1], &s->table, task - 1, s->ranges[task - 1]);
+}
+
+static uint32_t count_finishing_threads(const JoinState *s)
+{
+    const ExecParallel *parallel = &s->op->exec->env->parallel;
+    uint32_t helpers = 0;
+    for (uint32_t i = 0; i < s->n_keys && (s->table.count >= SHARED_INDEX_TUPLES_MIN || parallel->forced); i++) {
+        helpers += helpers < parallel->helpers && runtime_keys_pay(&s->filters[i], s->table.count);
+    }
+    return 1 + helpers;
+}
+
 static STATUS end_build(JoinState *s)
 {
     begin_probe(s);
@@ -517,10 +549,7 @@ static STATUS end_build(JoinState *s)
         return ST_OK;
     }
     s->has_kept_table = s->keeps_table;
-    for (uint32_t i = 0; i < s->n_keys; i++) {
-        TRY(runtime_keys_collect(&s->filters[i], &s->table, i));
-    }
-    return join_table_index(s);
+    return shared_tasks_run(s->op->exec, count_finishing_threads(s), 1 + s->n_keys, finish_table, s);
 }
 
 static STATUS take_input(JoinState *s, const Chunk *in)
@@ -550,6 +579,7 @@ static Status join_step(Op *op, const Chunk *in, ExecAnswer *out_answer)
             op->wants = s->phase == BUILD;
             s->batch.count = 0;
             if (!op->ended[op->wants]) {
+                TRY(s->phase == BUILD ? shared_build(s) : ST_OK);
                 op->child[0]->wanted = s->spilled ? UINT32_MAX : op_wanted_of_child(op);
                 *out_answer = EXEC_INPUT;
                 return ST_OK;

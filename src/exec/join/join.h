@@ -36,6 +36,16 @@ typedef struct JoinDirect {
     bool is_unique; /* no key has two tuples */
 } JoinDirect;
 
+/* Right rows on their way into a table. Each thread that takes rows has one. */
+typedef struct JoinIntake {
+    OpExprs *keys;
+    const Vector **row; /* as JoinState.right_row */
+    uint64_t *hashes;   /* by row */
+    uint16_t *sel_room;
+    const uint16_t *sel; /* the rows that are kept */
+    uint32_t n;
+} JoinIntake;
+
 typedef struct JoinState {
     Op *op;
     const PhysicalJoin *node;
@@ -48,6 +58,9 @@ typedef struct JoinState {
 
     Budget budget; /* the table */
     Tuples table;
+    KeyRange *ranges;       /* [n_keys] of the table's keys, where these are integers */
+    Arena *workers_strings; /* of the tuples that parallel workers have made; NULL = none */
+    uint32_t n_workers_strings;
     uint32_t *right_at; /* [n_right] where the column lies in the table */
     uint64_t *slots;    /* the upper half of a hash, and number + 1 of a tuple; 0 = empty */
     uint32_t n_slots;
@@ -99,10 +112,16 @@ typedef struct JoinState {
     uint32_t rest_at; /* tuples seen, when those without partner are given out */
 } JoinState;
 
+/* hash_join.c. Of `s` these read only what does not change after `open`. */
+/* Evaluates the keys of a right chunk, and sets `row`, `hashes`, `sel` and `n`. */
+STATUS join_intake(const JoinState *s, const Chunk *in, JoinIntake *io);
+/* Adds those rows to tuples that are laid out as the table's, and widens ranges[n_keys] to their keys. */
+STATUS join_add_tuples(const JoinState *s, const JoinIntake *rows, Tuples *to, KeyRange *ranges);
+
 /* join_probe.c */
 STATUS join_probe_open(JoinState *s);
-/* After the last tuple. */
-STATUS join_table_index(JoinState *s);
+/* After the last tuple. Any thread may call it, with a Ctx of its own. */
+STATUS join_table_index(Ctx *cx, JoinState *s);
 void join_table_clear(JoinState *s);
 /* Rows of s->batch (columns, keys, hashes, sel, n, count are set) look for partners. */
 STATUS join_batch_begin(JoinState *s);
@@ -113,7 +132,7 @@ STATUS join_rest_next(JoinState *s, uint32_t *out_n);
 
 /* join_direct.c */
 /* Makes s->direct, if the keys of the table suit. */
-STATUS join_direct_index(JoinState *s);
+STATUS join_direct_index(Ctx *cx, JoinState *s);
 void join_direct_clear(JoinState *s);
 /* Sets `todo` and `next` of s->batch, which needs no hashes. */
 void join_direct_begin(JoinState *s);

@@ -22,7 +22,7 @@ static bool suits(const JoinState *s)
 }
 
 /* From the last tuple to the first, so that partners are found in the order they came. */
-static Status link_tuples(JoinState *s)
+static Status link_tuples(Ctx *cx, JoinState *s)
 {
     const Tuples *t = &s->table;
     JoinDirect *d = &s->direct;
@@ -30,7 +30,7 @@ static Status link_tuples(JoinState *s)
     uint32_t any_next = 0;
     for (uint32_t i = t->count; i-- > 0;) {
         int64_t key;
-        TRY(ctx_round(s->op->exec->cx, i));
+        TRY(ctx_round(cx, i));
         if (i >= AHEAD && tuple_integer(t, 0, bytes, i - AHEAD, &key)) {
             __builtin_prefetch(&d->first[(uint64_t)key - d->min], 1);
         }
@@ -44,13 +44,12 @@ static Status link_tuples(JoinState *s)
     return ST_OK;
 }
 
-Status join_direct_index(JoinState *s)
+Status join_direct_index(Ctx *cx, JoinState *s)
 {
-    int64_t min, max;
     if (!suits(s)) {
         return ST_OK;
     }
-    TRY(tuples_integer_range(&s->table, 0, &min, &max));
+    const int64_t min = s->ranges[0].min, max = s->ranges[0].max;
     const double left_rows = s->op->node->left->cost.rows;
     const uint64_t spare = left_rows < PLACES_SPARE_MAX ? (uint64_t)left_rows : PLACES_SPARE_MAX;
     const uint64_t span = (uint64_t)max - (uint64_t)min;
@@ -60,11 +59,11 @@ Status join_direct_index(JoinState *s)
     const size_t bytes = (span + 2) * sizeof *s->direct.first;
     s->direct = (JoinDirect){.first = mem_alloc0(&s->budget, bytes), .min = (uint64_t)min, .n = span + 1};
     if (s->direct.first == NULL) {
-        return ctx_nomem(s->op->exec->cx, bytes);
+        return ctx_nomem(cx, bytes);
     }
     allocator_prefer_huge_pages(s->direct.first, bytes);
     SYNC_POINT("join.index");
-    TRY(link_tuples(s));
+    TRY(link_tuples(cx, s));
     SYNC_POINT("join.indexed");
     return ST_OK;
 }

@@ -42,7 +42,7 @@ static inline uint64_t bits_of(uint64_t hash)
  * Tuples of one hash hang on one slot, the first one that has its upper half, seen from the lower half's place. From the last to the
  * first, so that partners are found in the order they came.
  */
-static Status make_slots(JoinState *s)
+static Status make_slots(Ctx *cx, JoinState *s)
 {
     uint64_t n_slots = SLOTS_MIN;
     while (n_slots < s->table.count * UINT64_C(2)) {
@@ -51,19 +51,19 @@ static Status make_slots(JoinState *s)
     size_t bytes = n_slots * sizeof *s->slots;
     s->slots = n_slots <= UINT32_MAX ? mem_alloc0(&s->budget, bytes) : NULL;
     if (s->slots == NULL) {
-        return ctx_nomem(s->op->exec->cx, bytes);
+        return ctx_nomem(cx, bytes);
     }
     allocator_prefer_huge_pages(s->slots, bytes);
     s->n_slots = (uint32_t)n_slots;
     s->bits = mem_alloc0(&s->budget, bits_bytes(s));
     if (s->bits == NULL) {
-        return ctx_nomem(s->op->exec->cx, bits_bytes(s));
+        return ctx_nomem(cx, bits_bytes(s));
     }
     SYNC_POINT("join.index");
     s->n_probed = s->n_sifted = 0;
     uint32_t mask = s->n_slots - 1;
     for (uint32_t i = s->table.count; i-- > 0;) {
-        TRY(ctx_round(s->op->exec->cx, i));
+        TRY(ctx_round(cx, i));
         if (i >= AHEAD) {
             const uint64_t ahead = tuple_head(&s->table, i - AHEAD)->hash;
             __builtin_prefetch(&s->slots[(uint32_t)ahead & mask], 1);
@@ -82,10 +82,10 @@ static Status make_slots(JoinState *s)
     return ST_OK;
 }
 
-Status join_table_index(JoinState *s)
+Status join_table_index(Ctx *cx, JoinState *s)
 {
-    TRY(join_direct_index(s));
-    return s->direct.first == NULL ? make_slots(s) : ST_OK;
+    TRY(join_direct_index(cx, s));
+    return s->direct.first == NULL ? make_slots(cx, s) : ST_OK;
 }
 
 void join_table_clear(JoinState *s)
@@ -96,6 +96,13 @@ void join_table_clear(JoinState *s)
     s->slots = s->bits = NULL;
     s->n_slots = 0;
     tuples_clear(&s->table);
+    key_ranges_clear(s->ranges, s->ranges != NULL ? s->n_keys : 0);
+    for (uint32_t i = 0; i < s->n_workers_strings; i++) {
+        arena_done(&s->workers_strings[i]);
+    }
+    mem_free(&s->budget, s->workers_strings, s->n_workers_strings * sizeof *s->workers_strings);
+    s->workers_strings = NULL;
+    s->n_workers_strings = 0;
 }
 
 uint32_t join_without_nulls(const JoinState *s, const Vector *const *keys, const uint16_t *sel, uint32_t n,

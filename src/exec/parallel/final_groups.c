@@ -9,9 +9,11 @@
 
 #include "base/try.h"
 #include "exec/aggregate.h"
+#include "exec/parallel/sifted_groups.h"
 #include "exec/parallel/team.h"
 
-enum { COLUMNS_MAX = 16 }; /* bounds the memory of the chunks that wait */
+enum { COLUMNS_MAX = 16 };          /* bounds the memory of the chunks that wait */
+enum { CHUNKS_BEFORE_SIFTING = 4 }; /* a sort has a bound by then, and few groups are out already */
 
 static bool has_groups_left(const AggregateState *s)
 {
@@ -73,10 +75,21 @@ static Status make_alone(const Team *t, Chunk **out_chunk)
     return ST_OK;
 }
 
+static bool is_time_to_sift(const Op *op)
+{
+    const AggregateState *s = op->state;
+    const bool has_sieve = s->team->workers[0]->consumer->parent != NULL;
+    const bool at_once = has_sieve && op->exec->env->parallel.forced && op->parent->class == &op_filter;
+    return has_sieve && s->n_given == (at_once ? 0 : CHUNKS_BEFORE_SIFTING) && !s->gives_alone &&
+           op->wanted == UINT32_MAX;
+}
+
 Status final_groups_next(Op *op, Chunk **out_chunk)
 {
     AggregateState *s = op->state;
     Chunk *rows;
+    TRY(is_time_to_sift(op) ? groups_sift(op) : ST_OK);
+    s->n_given++;
     do {
         rows = take_ready(s->team);
         if (rows == NULL && round_pays(op)) {

@@ -85,11 +85,18 @@ static Status make_team(Op *op, const Physical *consumer, Team **out_team)
     return team_new(op->child[0], g->source, consumer, out_team);
 }
 
-Status gather_take_team(Op *gather, Team **out_team)
+Status gather_take_team(Op *gather, const Physical *consumer, Team **out_team)
 {
     ASSERT(((Gather *)gather->state)->phase == FIRST);
     gather->started = true; /* so that op_restart does not pass it over */
-    return make_team(gather, gather->parent->node, out_team);
+    return make_team(gather, consumer, out_team);
+}
+
+void gather_begin_again(Op *gather)
+{
+    Gather *g = gather->state;
+    ASSERT(g->phase == ALONE && g->early == NULL && !g->source->has_range);
+    g->phase = FIRST;
 }
 
 /* ---- a round ---- */
@@ -211,7 +218,9 @@ static Status give_kept(Op *op)
 static const Physical *narrowing_consumer(const Op *op)
 {
     const Op *parent = op->parent;
-    if (parent == NULL || parent->class->narrow == NULL || !pipeline_node_is_safe(op->exec, parent->node)) {
+    /* A filter that workers should run is part of the pipeline. */
+    if (parent == NULL || parent->class->narrow == NULL || parent->class == &op_filter ||
+        !pipeline_node_is_safe(op->exec, parent->node)) {
         return NULL;
     }
     const Physical *node = parent->node;

@@ -12,11 +12,13 @@
 extern const OpClass op_gather;
 
 /*
- * Before the gather is first asked for rows: builds the pipeline's hash tables and makes a team with copies of the gather's
- * parent. *out_team is the caller's, or NULL if there can be none. The gather then gives the rows of the leader's own pipeline:
+ * Before the gather is first asked for rows: builds the pipeline's hash tables and makes a team, with `consumer` as for
+ * team_new. *out_team is the caller's, or NULL if there can be none. The gather then gives the rows of the leader's own pipeline:
  * all of them, unless the caller has called team_leave_rest.
  */
-STATUS gather_take_team(Op *gather, Team **out_team);
+STATUS gather_take_team(Op *gather, const Physical *consumer, Team **out_team);
+/* The caller has dropped what the team that it took has made: the gather is to give all rows, with a new team if that pays. */
+void gather_begin_again(Op *gather);
 /* Has the pipeline rows that come after its source has ended, as the unmatched ones of a right join do? */
 bool gather_has_late_rows(const Op *gather);
 

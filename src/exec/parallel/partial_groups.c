@@ -11,6 +11,9 @@
  * Without keys the leader combines the workers' states in place of step 3. A worker whose groups exceed work_mem fails: the
  * leader then collects all input alone, and spills as usual.
  *
+ * *Late rows*, the unmatched ones of a right join, come when the workers have ended. The leader makes groups of its own of them,
+ * which absorb their twins among the workers'. That cannot undo step 2, so with DISTINCT calls the leader merges alone.
+ *
  * Invariant
  *  A1  After step 3 a state may point into the memory of any worker, so none is freed before all groups are given out.
  */
@@ -20,6 +23,7 @@
 #include "exec/aggregate.h"
 #include "exec/parallel/gather.h"
 #include "exec/parallel/pipeline.h"
+#include "exec/parallel/sifted_groups.h"
 #include "exec/parallel/twins.h"
 
 enum { MANY_ROWS = 8192, FORCED_MANY_ROWS = 4, ARENA_BYTES = 4096, GROUP_OVERHEAD_BYTES = 16 };
@@ -256,6 +260,48 @@ static Status merge_by_workers(Team *t, Op *op, bool *out_complete)
     return st;
 }
 
+/* ---- late rows ---- */
+
+static Status absorb_twins(Op *op, Op *copy, const KeyReader *r)
+{
+    const AggregateState *s = op->state;
+    AggregateState *from = copy->state;
+    from->groups.max = from->groups.tuples.count;
+    TRY(groups_find(&from->groups, r->columns, s->hashes, NULL, r->n, s->group));
+    for (uint32_t i = 0; i < r->n; i++) {
+        const uint32_t twin = s->group[i];
+        if (twin != GROUP_NONE && !from->dropped[twin]) {
+            from->dropped[twin] = true;
+            TRY(aggregate_combine(op, tuple_at(r->rows, r->numbers[i]), tuple_at(&from->groups.tuples, twin)));
+        }
+    }
+    return ST_OK;
+}
+
+static Status absorb_all(Op *op, Arena *arena)
+{
+    const AggregateState *s = op->state;
+    KeyReader r;
+    TRY(keys_read_begin(op, arena, &s->groups.tuples, NULL, &r));
+    while (keys_read(&r)) {
+        TRY(ctx_poll(op->exec->cx));
+        hash_keys(&s->groups.tuples, s->n_keys, r.columns, NULL, r.n, s->hashes);
+        for (uint32_t w = 0; w < s->team->n_workers; w++) {
+            TRY(absorb_twins(op, s->team->workers[w]->consumer, &r));
+        }
+    }
+    return ST_OK;
+}
+
+Status partial_groups_absorb(Op *op)
+{
+    Arena arena;
+    arena_init(&arena, &op->exec->budget, ARENA_BYTES);
+    const Status st = absorb_all(op, &arena);
+    arena_done(&arena);
+    return st;
+}
+
 /* ---- the whole ---- */
 
 static uint64_t count_collected(const Team *t)
@@ -275,14 +321,18 @@ Status partial_groups_collect(Op *op, Team **out_team)
 {
     const AggregateState *s = op->state;
     Team *t = *out_team = NULL;
-    TRY(suits_workers(op) ? gather_take_team(op->child[0], &t) : ST_OK);
+    if (!suits_workers(op)) {
+        return ST_OK;
+    }
+    const Physical *sieve = groups_sieve(op);
+    TRY(gather_take_team(op->child[0], sieve != NULL ? sieve : op->node, &t));
     if (t == NULL) {
         return ST_OK;
     }
     bool complete;
     team_offer(t, t->n_morsels);
     Status st = team_run(t, collect_morsels, NULL, &complete);
-    const bool by_workers = !gather_has_late_rows(op->child[0]) &&
+    const bool by_workers = !(s->has_hashed_calls && gather_has_late_rows(op->child[0])) &&
                             count_collected(t) >= (op->exec->env->parallel.forced ? FORCED_MANY_ROWS : MANY_ROWS);
     st = st == ST_OK && complete ? (by_workers ? merge_by_workers(t, op, &complete) : merge_by_leader(t, op)) : st;
     if (st == ST_OUT_OF_MEMORY) { /* one table may fit where several did not */

@@ -12,5 +12,10 @@
  * one worker's copy of the aggregate, and *out_team is the caller's to give out and free.
  */
 STATUS partial_groups_collect(Op *op, Team **out_team);
+/*
+ * `op` has such a team, and has collected groups of the rows that the workers have left. These take over the states of the workers'
+ * groups with equal keys, which are dropped.
+ */
+STATUS partial_groups_absorb(Op *op);
 
 #endif

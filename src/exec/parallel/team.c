@@ -207,8 +207,8 @@ static Status worker_open(Team *t, Worker *w, const Physical *consumer)
     memcpy(e->exec, leader->exec, leader->plan->n_exec_params * sizeof *e->exec);
     e->take_times = leader->take_times;
     e->take_pages = leader->take_pages;
-    w->consumer = consumer != NULL ? e->root : NULL;
     w->top = e->ops[t->top->node->id];
+    w->consumer = consumer != NULL ? w->top->parent : NULL;
     w->source = e->ops[t->source->node->id];
     w->source->runtime_links = t->source->runtime_links;
     return ST_OK;

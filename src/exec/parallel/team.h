@@ -57,8 +57,8 @@ struct Team {
 };
 
 /*
- * The leader's pipeline `top` stands paused at its source, with its hash tables built and in memory. Workers get a copy of
- * `consumer` too, unless it is NULL. *out_team is NULL if the table is too small to share or memory is short.
+ * The leader's pipeline `top` stands paused at its source, with its hash tables built and in memory. Workers get copies of
+ * the operators above it too, up to `consumer`, unless that is NULL. *out_team is NULL if the table is too small to share or memory is short.
  */
 STATUS team_new(Op *top, Op *source, const Physical *consumer, Team **out_team);
 /* Adds the workers' figures to those of EXPLAIN ANALYZE if `counts`. NULL is allowed. */

@@ -60,10 +60,21 @@ static inline bool tuple_integer(const Tuples *t, uint32_t column, size_t bytes,
     *out_value = key_filter_load(tuple + t->columns[column].at, bytes);
     return !t->columns[column].nulls || (tuple[t->nulls_at + column / 8] >> (column % 8) & 1) == 0;
 }
-/* The least and the greatest of them; *out_min > *out_max if there is none. */
-STATUS tuples_integer_range(const Tuples *t, uint32_t column, int64_t *out_min, int64_t *out_max);
-/* The filter becomes the values in that column of a join's table. It stays empty if it would not pay or memory is short. */
-STATUS runtime_keys_collect(RuntimeFilter *f, const Tuples *table, uint32_t column);
+/* The least and the greatest of such values; min > max if there is none. */
+typedef struct KeyRange {
+    int64_t min, max;
+} KeyRange;
+void key_ranges_clear(KeyRange *ranges, uint32_t n);
+void key_range_join(KeyRange *r, KeyRange other);
+/* Widens the range to the values of the tuples from `first` on, which are few. */
+void key_range_add(KeyRange *r, const Tuples *t, uint32_t column, uint32_t first);
+/* Would a filter of so many keys pay? */
+bool runtime_keys_pay(const RuntimeFilter *f, uint32_t count);
+/*
+ * The filter becomes the values in that column of a join's table, which have this range. It stays empty if it would not pay or memory
+ * is short. Any thread may call it, with a Ctx of its own.
+ */
+STATUS runtime_keys_collect(Ctx *cx, RuntimeFilter *f, const Tuples *table, uint32_t column, KeyRange range);
 /* The same for keys that pass by on their way to files, in at most `bytes`: about `expected` are added between begin and finish. */
 void runtime_keys_begin(RuntimeFilter *f, Budget *budget, double expected, size_t bytes);
 void runtime_keys_add(RuntimeFilter *f, const Vector *keys, const uint16_t *sel, uint32_t n);

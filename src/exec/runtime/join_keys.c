@@ -20,21 +20,30 @@ bool runtime_keys_suit(const ValueType *type)
     return type->phys == P_I16 || type->phys == P_I32 || type->phys == P_I64;
 }
 
-Status tuples_integer_range(const Tuples *t, uint32_t column, int64_t *out_min, int64_t *out_max)
+void key_ranges_clear(KeyRange *ranges, uint32_t n)
+{
+    for (uint32_t i = 0; i < n; i++) {
+        ranges[i] = (KeyRange){.min = INT64_MAX, .max = INT64_MIN};
+    }
+}
+
+void key_range_join(KeyRange *r, KeyRange other)
+{
+    r->min = other.min < r->min ? other.min : r->min;
+    r->max = other.max > r->max ? other.max : r->max;
+}
+
+void key_range_add(KeyRange *r, const Tuples *t, uint32_t column, uint32_t first)
 {
     const size_t bytes = phys_bytes((PhysType)t->columns[column].type.phys);
-    int64_t min = INT64_MAX, max = INT64_MIN;
-    for (uint32_t i = 0; i < t->count; i++) {
+    KeyRange range = *r;
+    for (uint32_t i = first; i < t->count; i++) {
         int64_t key;
-        TRY(ctx_round(t->op->exec->cx, i));
         if (tuple_integer(t, column, bytes, i, &key)) {
-            min = key < min ? key : min;
-            max = key > max ? key : max;
+            key_range_join(&range, (KeyRange){key, key});
         }
     }
-    *out_min = min;
-    *out_max = max;
-    return ST_OK;
+    *r = range;
 }
 
 static void choose_form(KeyFilter *keys, uint32_t count, double scan_cost)
@@ -64,17 +73,20 @@ static void free_words(KeyFilter *keys, Budget *budget)
     keys->words = NULL;
 }
 
-Status runtime_keys_collect(RuntimeFilter *f, const Tuples *t, uint32_t column)
+bool runtime_keys_pay(const RuntimeFilter *f, uint32_t count)
+{
+    return count < f->scan_cost * KEYS_PER_COST_MAX;
+}
+
+Status runtime_keys_collect(Ctx *cx, RuntimeFilter *f, const Tuples *t, uint32_t column, KeyRange range)
 {
     KeyFilter *keys = &f->keys;
     ASSERT(f->kind == RUNTIME_NOTHING_YET && keys->words == NULL);
-    if (t->count >= f->scan_cost * KEYS_PER_COST_MAX) {
+    if (!runtime_keys_pay(f, t->count) || range.min > range.max) {
         return ST_OK;
     }
-    TRY(tuples_integer_range(t, column, &keys->min, &keys->max));
-    if (keys->min > keys->max) {
-        return ST_OK;
-    }
+    keys->min = range.min;
+    keys->max = range.max;
     choose_form(keys, t->count, f->scan_cost);
     keys->words = mem_alloc0(t->budget, keys->n_words * sizeof *keys->words);
     if (keys->words == NULL) {
@@ -83,7 +95,7 @@ Status runtime_keys_collect(RuntimeFilter *f, const Tuples *t, uint32_t column)
     const size_t bytes = phys_bytes((PhysType)t->columns[column].type.phys);
     for (uint32_t i = 0; i < t->count; i++) {
         int64_t key;
-        TRY(ctx_round(t->op->exec->cx, i));
+        TRY(ctx_round(cx, i));
         if (tuple_integer(t, column, bytes, i, &key)) {
             key_filter_add(keys, key);
         }
