@@ -5,6 +5,7 @@
 #define RDB_CATALOG_INT_H
 
 #include "catalog/catalog.h"
+#include "catalog/shard/far_temp.h"
 #include "catalog/following.h"
 #include "os/thread.h"
 
@@ -134,6 +135,7 @@ struct Catalog {
     /* shard/turnstile.h */
     _Atomic uint32_t n_turnstiles;
     Status (*_Atomic turnstile)(Ctx *cx, CatView *v, Oid table);
+    FarTempTest *_Atomic far_temp;
 };
 void purge_forget(Catalog *c); /* purge.c: lets go of purge_rel */
 

@@ -55,6 +55,7 @@ catalog_sources = files(
   'objects/routine.c',
   'objects/sequence.c',
   'shape.c',
+  'shard/far_temp.c',
   'shard/groups.c',
   'shard/key_hash.c',
   'shard/oid_tape.c',

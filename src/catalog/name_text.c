@@ -30,8 +30,10 @@ STATUS catalog_relation_visible(Ctx *cx, CatView *v, Oid oid, bool *out_visible)
     if (st != ST_OK) {
         return st == ST_UNDEFINED_TABLE ? ST_OK : st;
     }
-    st = catalog_relation_oid(cx, v, 0, str_from(rel->name), &found);
-    *out_visible = st == ST_OK && found == oid;
+    if (!far_temp_has(cx, v, FAR_RELATION, str_from(rel->name), rel->schema)) {
+        st = catalog_relation_oid(cx, v, 0, str_from(rel->name), &found);
+        *out_visible = st == ST_OK && found == oid;
+    }
     catalog_release(rel);
     return st;
 }
@@ -88,7 +90,8 @@ STATUS catalog_format_type(Ctx *cx, CatView *v, Oid type, int32_t typmod, StrBuf
             return st;
         }
     }
-    if (st == ST_OK) {
+    found.oid = 0;
+    if (st == ST_OK && !far_temp_has(cx, v, FAR_TYPE, str_from(o.name), o.schema)) {
         st = catalog_object_named(cx, v, CAT_TYPE, 0, str_from(o.name), &found);
     }
     if (st == ST_OK && found.oid != o.oid) {

@@ -46,9 +46,10 @@ STATUS catalog_relation_oid(Ctx *cx, CatView *v, Oid schema, Str name, Oid *out_
     Status st = ST_OK;
     *out_oid = 0;
     for (unsigned i = 0; st == ST_OK && *out_oid == 0 && i < v->n_path; i++) {
-        st = name_in_schema(cx, v, v->path[i], name, out_oid);
+        schema = v->path[i];
+        st = name_in_schema(cx, v, schema, name, out_oid);
     }
-    return st;
+    return st == ST_OK ? far_temp_refuse(cx, v, FAR_RELATION, name, *out_oid != 0 ? schema : 0) : st;
 }
 
 static STATUS no_relation(Ctx *cx, Str schema, Str name)
@@ -233,13 +234,14 @@ STATUS catalog_object_named(Ctx *cx, CatView *v, CatKind kind, Oid schema, Str n
     for (unsigned i = 0; st == ST_OK && out_object->oid == 0 && i < v->n_path; i++) {
         st = object_of(cx, v, object_key(v, kind, v->path[i], name), out_object);
     }
-    return st;
+    return st == ST_OK ? far_temp_refuse(cx, v, FAR_TYPE, name, out_object->schema) : st;
 }
 
 STATUS catalog_schema(Ctx *cx, CatView *v, Str name, Oid *out_oid)
 {
     CatObject o;
-    Status st = catalog_object_named(cx, v, CAT_SCHEMA, 0, name, &o);
+    Status st = far_temp_refuse(cx, v, FAR_SCHEMA, name, 0);
+    st = st == ST_OK ? catalog_object_named(cx, v, CAT_SCHEMA, 0, name, &o) : st;
     if (st == ST_OK && o.oid == 0) {
         return err_set(cx->err, ST_INVALID_SCHEMA_NAME, "schema \"%.*s\" does not exist", (int)name.len, name.p);
     }

@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "pgwire/pgwire_int.h"
+#include "session/shard/batch.h"
 
 /* ---- what the session has to tell ---- */
 
@@ -436,6 +437,12 @@ static Status describe(Connection *c, const WireMsg *m)
     return describe_columns(c, columns, NULL);
 }
 
+static bool is_sync_next(const WireIn *in)
+{
+    static const char sync[] = {WIRE_SYNC, 0, 0, 0, 4};
+    return wire_pending_bytes(in) >= sizeof sync && memcmp(wire_pending(in).p, sync, sizeof sync) == 0;
+}
+
 /* The run itself is query_advance's. */
 static Status execute(Connection *c, const WireMsg *m)
 {
@@ -444,6 +451,7 @@ static Status execute(Connection *c, const WireMsg *m)
         pg(c)->work = WORK_EXECUTE;
         pg(c)->rows_max =
             m->execute.rows_max <= INT32_MAX ? m->execute.rows_max : 0; /* PostgreSQL: negative is no limit */
+        session_foresee_batch(pg(c)->session, pg(c)->rows_max == 0 && is_sync_next(&pg(c)->in) ? pg(c)->portal : NULL);
     }
     return st;
 }

@@ -7,6 +7,7 @@
 
 #include "base/rng.h"
 #include "session/core.h"
+#include "session/shard/link/hooks.h"
 #include "session/resources/sizing.h"
 #include "session/shard/commit/commit.h"
 #include "types/extensions/trigram/trigram.h"
@@ -260,7 +261,7 @@ static Status make_path(Session *s, Oid *path, uint32_t max, uint32_t *out_n)
 {
     enum { IMPLIED = 2 }; /* the temporary schema and pg_catalog: before all others unless they are named */
     char name[PATH_NAME_BYTES];
-    uint32_t n = IMPLIED, first = IMPLIED;
+    uint32_t n = IMPLIED, first = IMPLIED, temp_at = 0;
     bool has_catalog = false;
     CatView *v = &s->view;
     TRY(temp_find(s));
@@ -270,6 +271,7 @@ static Status make_path(Session *s, Oid *path, uint32_t max, uint32_t *out_n)
         const char *wanted = strcmp(name, "$user") == 0 ? s->own->role_name : name;
         if (strcmp(name, "pg_temp") == 0) {
             v->temp_default |= n == IMPLIED;
+            temp_at = v->temp_named ? temp_at : n;
             v->temp_named = true;
         }
         TRY(catalog_object_named(&s->cx, &s->view, CAT_SCHEMA, 0, str_from(wanted), &schema));
@@ -288,6 +290,9 @@ static Status make_path(Session *s, Oid *path, uint32_t max, uint32_t *out_n)
     }
     if (!v->temp_named && v->temp != 0) {
         path[--first] = v->temp;
+    }
+    if (s->own->participant != NULL) {
+        participant_place_temporaries(s, v->temp_named ? temp_at - first : 0);
     }
     *out_n = n - first;
     memmove(path, path + first, *out_n * sizeof *path);

@@ -102,6 +102,7 @@ session_sources = files(
   'shard/link/participant_views.c',
   'shard/link/participants.c',
   'shard/link/runs.c',
+  'shard/link/temporaries.c',
   'shard/link/transaction.c',
   'shard/link/views.c',
   'shard/link/wire.c',

@@ -216,6 +216,7 @@ Status block_commit(Session *s, const Portal *keep)
     Status held = references_settle(s);
     held = held == ST_OK ? references_settle_deferred(s) : held;
     held = held == ST_OK ? portals_hold(s) : held;
+    held = held == ST_OK && UNLIKELY(own->coordinator != NULL) ? remote_note_temporaries(s) : held;
     if (held == ST_OK) {
         portals_drop(s, 0, keep); /* first: ON COMMIT drops and empties tables that they may read */
         held = temp_before_commit(s);

@@ -14,6 +14,7 @@
 #include "base/rng.h"
 #include "os/thread.h"
 #include "settings/conf_file.h"
+#include "settings/copies.h"
 #include "settings/undo.h"
 #include "settings/value.h"
 
@@ -290,6 +291,7 @@ typedef struct Cell {
     bool has_reset;
     uint8_t reset_by; /* SettingHow; SETTING_SET: by the session itself (setting_put) */
     bool decided;     /* while a commit goes through the undo list */
+    uint64_t touched; /* the serial after its last change */
     SettingValue now;
     SettingValue reset;
 } Cell;
@@ -509,11 +511,22 @@ void setting_reset_text(const SessionSettings *s, SettingId id, StrBuf *out)
     write_for_sql(s, id, c != NULL && c->has_reset ? &c->reset : &s->base->v[id], false, out);
 }
 
+bool setting_touched_since(const SessionSettings *s, SettingId id, uint64_t serial)
+{
+    return s->slot[id] != 0 && s->cells.v[s->slot[id] - 1].touched > serial;
+}
+
 bool setting_next_custom(const SessionSettings *s, uint32_t *io_at, Str *out_name, Str *out_value)
+{
+    return setting_next_touched_custom(s, 0, io_at, out_name, out_value);
+}
+
+bool setting_next_touched_custom(const SessionSettings *s, uint64_t serial, uint32_t *io_at, Str *out_name,
+                                 Str *out_value)
 {
     while (*io_at < s->cells.n) {
         const Cell *c = &s->cells.v[(*io_at)++];
-        if (c->id == SETTING_COUNT) {
+        if (c->id == SETTING_COUNT && c->touched > serial) {
             *out_name = c->name;
             *out_value = cell_value(s, c)->s;
             return true;
@@ -542,6 +555,7 @@ static bool new_cell(SessionSettings *s, SettingId id, Str name, uint32_t *out)
     } else {
         s->slot[id] = (uint16_t)(s->cells.n + 1);
     }
+    c.touched = ++s->serial;
     *out = (uint32_t)s->cells.n;
     s->cells.v[s->cells.n++] = c;
     return true;
@@ -562,7 +576,7 @@ static Status change(SessionSettings *s, uint32_t at, bool is_set, SettingValue 
     }
     c->now = value;
     c->is_set = is_set;
-    s->serial++;
+    c->touched = ++s->serial;
     return ST_OK;
 }
 
@@ -655,7 +669,7 @@ static void put_reset(SessionSettings *s, Cell *c, SettingValue value, SettingHo
     c->reset = value;
     c->has_reset = true;
     c->reset_by = (uint8_t)by;
-    s->serial++;
+    c->touched = ++s->serial;
 }
 
 Status setting_set(SessionSettings *s, Str name, Str value, SettingHow how, bool superuser, Error *err)
@@ -706,6 +720,13 @@ Status setting_put(SessionSettings *s, SettingId id, Str value, Error *err)
     return ST_OK;
 }
 
+Status setting_unset(SessionSettings *s, Str name, Error *err)
+{
+    const SettingId id = setting_find(name);
+    const uint32_t at = id != SETTING_COUNT ? s->slot[id] - 1u : custom_find(s, name);
+    return at != NO_CELL && s->cells.v[at].is_set ? change(s, at, false, (SettingValue){0}, false, err) : ST_OK;
+}
+
 /* RESET ALL leaves alone what belongs to the transaction or names a user, as PostgreSQL's GUC_NO_RESET_ALL. */
 static bool stays_at_reset(SettingId id)
 {
@@ -738,7 +759,7 @@ static void restore(SessionSettings *s, Undo *u)
     string_free(s, &c->now);
     c->now = u->old;
     c->is_set = u->was_set;
-    s->serial++;
+    c->touched = ++s->serial;
 }
 
 void settings_rollback_to(SessionSettings *s, uint32_t level)

@@ -1,6 +1,7 @@
 /*
  * sysinfo/session.c: who and where the session is, its settings, other sessions by pid.
  */
+#include "catalog/shard/far_temp.h"
 #include "sysinfo/sysinfo_int.h"
 
 #include "os/thread.h"
@@ -113,7 +114,7 @@ SYS_FN(load_time)
 SYS_FN(my_temp_schema)
 {
     r->value.oid = r->view->temp;
-    return ST_OK;
+    return far_temp_refuse(r->cx, r->view, FAR_SCHEMA, STR_LIT("pg_temp"), 0);
 }
 
 SYS_FN(is_other_temp_schema)

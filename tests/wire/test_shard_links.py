@@ -4,14 +4,17 @@
 """
 import concurrent.futures
 import pathlib
+import re
+import struct
 import sys
 import time
+import urllib.request
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path += [str(ROOT / "tests"), str(ROOT / "tests/unit/build")]
 import tap  # noqa: E402
 from shards import Shards  # noqa: E402
-from pgwire import PgError  # noqa: E402
+from pgwire import Connection, PgError  # noqa: E402
 
 # A row trigger runs in the group of its row. That of `probe` stores there what the query in `v` gives.
 SCHEMA = """
@@ -161,6 +164,63 @@ def a_participant_imitates_roles_settings_and_clock():
     assert value(c, "SELECT as_owner()") == "postgres" and there(c, 2, "SELECT current_user") == "alice"
 
 
+def a_setting_of_a_trigger_gives_way_to_the_sessions() -> None:
+    c = connect()
+    for name, first, second, third in (("app.tenant", "a", "b", "c"), ("work_mem", "1MB", "2MB", "3MB")):
+        shown = f"SELECT current_setting('{name}')"
+        for later in (first, second, third):
+            c.query(f"SET {name} = '{first}'; BEGIN")
+            there(c, 2, f"SELECT set_config('{name}', '{second}', false)")
+            c.query("SET app.other = 'x'")
+            assert there(c, 2, shown) == second
+            c.query(f"SET {name} = '{later}'")
+            assert there(c, 2, shown) == later
+            c.query("COMMIT")
+            assert there(c, 2, shown) == later
+        there(c, 2, f"SELECT set_config('{name}', '{first}', false)")
+        assert there(c, 2, shown) == value(c, shown)
+
+
+def a_participant_refuses_the_names_of_temporary_objects() -> None:
+    c = connect()
+    c.query("""CREATE TABLE hidden (k int, n int) WITH (reference); INSERT INTO hidden VALUES (1, 1);
+               CREATE SEQUENCE hidden_seq; CREATE TYPE mood AS ENUM ('ok');
+               CREATE FUNCTION peek() RETURNS int LANGUAGE plpgsql AS 'BEGIN RETURN (SELECT n FROM hidden); END';
+               CREATE FUNCTION careful() RETURNS int LANGUAGE sql SET search_path = public, pg_temp
+               AS 'SELECT peek()'""")
+    for definition, uses in (
+            ("TABLE pg_temp.hidden (n int PRIMARY KEY)",
+             ("peek()", "n FROM hidden", "NULL::hidden", "NULL::_hidden", "to_regclass('hidden_pkey')",
+              "to_regclass('pg_temp.hidden')", "pg_my_temp_schema()")),
+            ("VIEW pg_temp.hidden AS SELECT 2 n", ("peek()", "n FROM hidden")),
+            ("SEQUENCE pg_temp.hidden_seq", ("nextval('hidden_seq')",)),
+            ("TYPE pg_temp.mood AS ENUM ('sad')", ("'ok'::mood", "to_regtype('mood')", "to_regtype('_mood')")),
+            ("TYPE pg_temp.hidden AS (n int)", ("NULL::hidden", "to_regclass('hidden')")),
+            ("FUNCTION pg_temp.f() RETURNS int RETURN 1", ("to_regprocedure('pg_temp.f()')",))):
+        for use in uses:
+            there(c, 2, f"SELECT {use}")  # which leaves a plan
+            c.query(f"BEGIN; CREATE {definition}")
+            assert state(c, inserting(2, f"SELECT {use}")) == "0A000", use
+            c.query("ROLLBACK")
+    c.query("CREATE TEMP TABLE hidden AS SELECT 2 n; CREATE TYPE pg_temp.mood AS ENUM ('sad')")
+    for sql, wanted in (("SELECT n FROM public.hidden", "1"), ("SELECT careful()", "1"),
+                        ("SELECT 'public.hidden'::regclass || ' ' || 'public.mood'::regtype",
+                         "public.hidden public.mood")):
+        assert there(c, 1, sql) == there(c, 2, sql) == wanted
+    assert there(c, 1, "SELECT peek()") == "2" and state(c, inserting(2, "SELECT peek()")) == "0A000"
+    assert state(c, "ALTER TABLE child ADD m mood") == "0A000"
+    c.query("DISCARD TEMP")
+    assert there(c, 2, "SELECT peek()") == "1"
+    c.query("""CREATE TABLE late (k int) WITH (distributed_by = 'k');
+               CREATE FUNCTION peek_late() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN PERFORM peek(); RETURN NULL; END';
+               CREATE CONSTRAINT TRIGGER late AFTER INSERT ON late INITIALLY DEFERRED
+               FOR EACH ROW EXECUTE FUNCTION peek_late()""")
+    c.query(f"BEGIN; INSERT INTO late VALUES ({key[2]}); CREATE TEMP TABLE hidden (n int) ON COMMIT DROP")
+    assert state(c, "COMMIT") == "0A000"
+    c.query(f"BEGIN; CREATE TEMP TABLE hidden (n int) ON COMMIT DROP; {add(2)}; COMMIT")
+    assert there(c, 2, "SELECT peek()") == "1"
+
+
 def errors_notices_and_notifications_come_back():
     c, heard, notices = connect(), [], []
     c.on_notification, c.on_notice = lambda *what: heard.append(what), notices.append
@@ -184,6 +244,38 @@ def errors_notices_and_notifications_come_back():
     assert state(c, f"BEGIN; {add(2)}; PREPARE TRANSACTION 'x'") == "0A000"
     c.query("BEGIN; INSERT INTO child SELECT generate_series(100, 120)")
     assert state(c, "COMMIT") == "23503" and value(c, "SELECT count(*) FROM child") == "0"
+
+
+def requests() -> float:
+    with urllib.request.urlopen(f"http://127.0.0.1:{server.port}/metrics") as answer:
+        return float(re.findall(r"^rustdb_shard_messages_total\S* (\S+)", answer.read().decode(), re.MULTILINE)[0])
+
+
+def batch(c: Connection, *statements: str) -> str | None:
+    """Sends them by the extended protocol in one write, with one Sync. Gives the SQLSTATE, if there is an error."""
+    messages = [message for sql in statements
+                for message in ((b"P", b"\0" + sql.encode() + bytes(3)), (b"B", bytes(8)), (b"E", bytes(5)))]
+    c.sock.sendall(b"".join(kind + struct.pack("!i", len(body) + 4) + body for kind, body in [*messages, (b"S", b"")]))
+    try:
+        c.read_results()
+    except PgError as e:
+        return str(e.sqlstate)
+    return None
+
+
+def a_change_commits_with_its_run_if_it_is_all_of_a_batch() -> None:
+    c = fresh()
+    c.query(add(2))
+    before = requests()
+    assert [batch(c, add(2)) for _ in range(20)] == [None] * 20
+    assert 20 <= requests() - before < 30  # the engine sends a few by itself
+    failing = f"UPDATE t SET n = NULL WHERE k = {key[3]}"
+    assert batch(c, add(2), failing) == batch(c, add(1), failing) == "23502"
+    assert batch(c, "BEGIN", add(2)) is None and batch(c, add(3)) is None and batch(c, "ROLLBACK") is None
+    orphan = value(c, f"SELECT min(k) FROM generate_series(2000, 3000) k WHERE rustdb_shard_of('t', k) = "
+                      f"rustdb_shard_of('t', {key[2]})")
+    assert batch(c, f"INSERT INTO child VALUES ({orphan})") == "23503"
+    assert batch(c, add(1), add(3)) is None and counts(admin) == [1, 21, 1]
 
 
 def interrupts_reach_a_participant_that_waits():
@@ -257,5 +349,7 @@ with Shards(sys.argv[1], "--set", "max_prepared_transactions=1") as server:
             cursors_keep_their_snapshots_and_share_a_conduit, large_rows_travel_in_pieces,
             a_transaction_has_one_snapshot_and_can_export_it,
             a_participant_imitates_roles_settings_and_clock, errors_notices_and_notifications_come_back,
+            a_setting_of_a_trigger_gives_way_to_the_sessions, a_participant_refuses_the_names_of_temporary_objects,
+            a_change_commits_with_its_run_if_it_is_all_of_a_batch,
             interrupts_reach_a_participant_that_waits, a_lost_participant_is_replaced_unless_it_was_used,
             participants_leave_a_database_that_is_dropped, a_group_that_is_down_leaves_the_others_usable)

@@ -117,6 +117,17 @@ static Status take_answer(void *caller, Link *link, Str answer)
     return c->take(c->arg, link->group, answer);
 }
 
+/* The steps of a commit run no code of users, and must not read the catalog. */
+static Status list_temporaries(Session *s, CallKind kind)
+{
+    Coordinator *co = s->own->coordinator;
+    if ((kind != CALL_SQL && kind != CALL_DEFINE && kind != CALL_APPLY) || (co == NULL && s->view.temp == 0)) {
+        return ST_OK;
+    }
+    TRY(coordinator_get(s, &co));
+    return temporaries_list(s, &co->temporaries);
+}
+
 Status remote_call(Session *s, const GroupList *groups, CallKind kind, unsigned flags, Str request, CallAnswer *take,
                    void *arg)
 {
@@ -124,6 +135,7 @@ Status remote_call(Session *s, const GroupList *groups, CallKind kind, unsigned 
     const char head[] = {STEP_CALL, (char)kind, (char)flags};
     Caller caller = {take, arg};
     TRY(is_outside ? ST_OK : block_need(s));
+    TRY(is_outside ? ST_OK : list_temporaries(s, kind));
     const Broadcast b = {.groups = groups,
                          .how = is_outside ? SEND_ONCE : SEND_JOINS | SEND_USES | SEND_MAY_WRITE,
                          .parts = {{head, sizeof head}, request},

@@ -26,6 +26,8 @@ void links_done(Engine *e);                          /* when none of its threads
 void remote_before_statement(Session *s);
 /* Has the transaction written in another group? Any session may ask. */
 bool remote_has_written(const Session *s);
+/* Before ON COMMIT drops tables, which the participants' deferred triggers must still know of. */
+STATUS remote_note_temporaries(Session *s);
 /* No statement may run afterwards. *out_is_shared: shard_commit is to commit the transaction. */
 STATUS remote_before_commit(Session *s, bool *out_is_shared);
 /* 0A000 if the transaction has used other groups. */
@@ -38,6 +40,8 @@ void remote_done(Session *s); /* with the session */
 
 /* For sessions with own->participant, before their transaction ends. */
 void participant_close_runs(Session *s);
+/* For those too, whenever their search path is made: so many of its schemas come before the temporary one. */
+void participant_place_temporaries(Session *s, uint32_t place);
 /* 0A000 in a participant: "cannot <action> ...". */
 STATUS participant_refuse(Session *s, const char *action);
 

@@ -2,11 +2,13 @@
  * session/shard/link/imitation.c: see imitation.h.
  *
  * Key idea: a participant logs in as the administrator, and is then told who it is. Its settings are plain copies that no rollback
- * touches, because the coordinator sends those again that its own rollback has changed.
+ * touches, because the coordinator sends those again that its own rollback has changed. What a trigger sets stands above the
+ * copy, until the coordinator sends that setting again or the transaction ends.
  */
 #include "session/shard/link/imitation.h"
 
 #include "base/rng.h"
+#include "settings/copies.h"
 #include "settings/value.h"
 #include "txn/distributed.h"
 
@@ -40,8 +42,9 @@ static bool travels(SettingId id)
 
 /* ---- the coordinator's side ---- */
 
-static uint64_t hash_text(uint64_t hash, Str text)
+uint64_t imitation_hash(uint64_t seed, Str text)
 {
+    uint64_t hash = seed;
     for (size_t i = 0; i < text.len; i++) {
         hash = mix64(hash + (uint8_t)text.p[i]);
     }
@@ -60,17 +63,11 @@ static void look_at_settings(const SessionSettings *v, SettingsHistory *history)
     history->serial = settings_serial(v);
     for (SettingId id = 0; id < SETTING_COUNT; id++) {
         const double real = setting_defs[id].type == SETTING_REAL ? setting_real(v, id) : 0;
-        const uint64_t hash = setting_defs[id].type == SETTING_STRING ? hash_text(0, setting_str(v, id))
+        const uint64_t hash = setting_defs[id].type == SETTING_STRING ? imitation_hash(0, setting_str(v, id))
                               : setting_defs[id].type == SETTING_REAL ? load_u64(&real)
                                                                       : (uint64_t)setting_i64(v, id);
         note(&history->settings[id], hash, history->serial);
     }
-    Str name, value;
-    uint64_t hash = 0;
-    for (uint32_t at = 0; setting_next_custom(v, &at, &name, &value);) {
-        hash = hash_text(hash_text(hash, name), value);
-    }
-    note(&history->customs, hash, history->serial);
 }
 
 /* Unlike setting_text it loses nothing. */
@@ -96,7 +93,7 @@ void imitation_put_settings(Session *s, SettingsHistory *history, uint64_t *io_s
     }
     wire_put_u8(out, STEP_SETTINGS);
     for (SettingId id = 0; id < SETTING_COUNT; id++) {
-        if (history->settings[id].serial > *io_serial && travels(id)) {
+        if ((history->settings[id].serial > *io_serial || setting_touched_since(v, id, *io_serial)) && travels(id)) {
             wire_put_field(out, str_from(setting_defs[id].name));
             const size_t begin = wire_field_begin(out);
             write_value(v, id, out);
@@ -104,7 +101,7 @@ void imitation_put_settings(Session *s, SettingsHistory *history, uint64_t *io_s
         }
     }
     Str name, value;
-    for (uint32_t at = 0; history->customs.serial > *io_serial && setting_next_custom(v, &at, &name, &value);) {
+    for (uint32_t at = 0; setting_next_touched_custom(v, *io_serial, &at, &name, &value);) {
         wire_put_field(out, name);
         wire_put_field(out, value.p != NULL ? value : STR_LIT(""));
     }
@@ -149,6 +146,7 @@ Status imitation_begin(Session *s)
 static Status take_setting(Session *s, Str name, Str value, StrBuf *scratch)
 {
     const SettingId id = setting_find(name);
+    TRY(setting_unset(s->settings, name, &s->error));
     if (id == SETTING_COUNT) { /* without a dot it is a parameter of a later version */
         return memchr(name.p, '.', name.len) != NULL
                    ? setting_set(s->settings, name, value, SETTING_CONNECT, true, &s->error)

@@ -12,10 +12,13 @@ typedef struct SettingsHistory {
     uint64_t serial; /* settings_serial at the last look */
     struct SettingSeen {
         uint64_t hash, serial;
-    } settings[SETTING_COUNT], customs;
+    } settings[SETTING_COUNT];
 } SettingsHistory;
 
-/* Appends STEP_SETTINGS, unless none has changed since *io_serial (0 at first), which is brought up to date. */
+/* The same on all nodes. */
+uint64_t imitation_hash(uint64_t seed, Str text);
+
+/* Appends STEP_SETTINGS, unless none was set or has changed since *io_serial (0 at first), which is brought up to date. */
 void imitation_put_settings(Session *s, SettingsHistory *history, uint64_t *io_serial, StrBuf *out);
 /* Appends STEP_CONTEXT. */
 void imitation_put_context(const Session *s, StrBuf *out);

@@ -37,6 +37,7 @@ Status coordinator_get(Session *s, Coordinator **out_coordinator)
             return ctx_nomem(&s->cx, sizeof *co);
         }
         u64map_init(&co->by_group, &s->budget);
+        strbuf_init(&co->temporaries.hashes, &s->budget);
         co->links.budget = co->holds.budget = &s->budget;
         s->own->coordinator = co;
     }
@@ -95,7 +96,7 @@ static void hang_up(Link *link)
         link->conduit->ops->close(link->conduit);
     }
     link->conduit = NULL;
-    link->n_requests = link->settings_serial = link->shown = 0;
+    link->n_requests = link->settings_serial = link->temporaries_digest = link->shown = 0;
     link->slots = (FragmentSlots){0};
     strbuf_reset(&link->steps);
     strbuf_reset(&link->inbox);
@@ -411,6 +412,7 @@ static void put_imitation(Link *link)
     Session *s = link->session;
     const SessionPrivate *own = s->own;
     imitation_put_settings(s, &own->coordinator->settings, &link->settings_serial, &link->steps);
+    temporaries_put(&own->coordinator->temporaries, &link->temporaries_digest, &link->steps);
     if (link->shown != own->shown) { /* only this thread writes the text */
         wire_put_u8(&link->steps, STEP_TEXT);
         wire_put_field(&link->steps, (Str){own->activity.query, own->activity.query_len});

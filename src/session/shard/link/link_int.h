@@ -7,6 +7,7 @@
 #include "session/shard/link/fragment_run.h"
 #include "session/shard/link/hooks.h"
 #include "session/shard/link/imitation.h"
+#include "session/shard/link/temporaries.h"
 
 enum { DIAL_PATIENCE_US = 10 * 1000 * 1000 };
 
@@ -54,7 +55,7 @@ struct Link {
     Conduit *conduit;    /* NULL = none */
     uint64_t id;         /* by which a cancel request finds the participant */
     uint64_t n_requests; /* 0: the participant has not been greeted */
-    uint64_t settings_serial, shown;
+    uint64_t settings_serial, temporaries_digest, shown;
     FragmentSlots slots;
     StrBuf steps; /* that go with the next message */
     StrBuf inbox;
@@ -92,6 +93,7 @@ typedef struct Coordinator {
     U64Map by_group; /* Link */
     VEC(Link *) links;
     SettingsHistory settings;
+    Temporaries temporaries;
     FragmentSlots own_slots;
     FragmentPlans own_plans;
     uint32_t last_id; /* of views and runs */
@@ -100,8 +102,9 @@ typedef struct Coordinator {
     VEC(ViewHold) holds;
     uint32_t last_command; /* the highest that a participant has used */
     Sharing sharing;
-    Ts snapshot;     /* TS_NONE under SHARING_SINGLE */
-    GroupList asked; /* for it; under SHARING_SINGLE the one group, once it is known */
+    Ts snapshot;                 /* TS_NONE under SHARING_SINGLE */
+    GroupList asked;             /* for it; under SHARING_SINGLE the one group, once it is known */
+    const Portal *last_of_batch; /* session_foresee_batch; only compared */
     bool has_exported;
     bool is_committed; /* by the only participant, together with its run */
 } Coordinator;

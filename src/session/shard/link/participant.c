@@ -233,6 +233,7 @@ static const struct {
     [STEP_FRAGMENT] = {serve_fragment, false},
     [STEP_CLOSE] = {serve_close, false},
     [STEP_DROP_VIEW] = {serve_drop_view, false},
+    [STEP_TEMPORARIES] = {serve_temporaries, false},
     [STEP_CALL] = {serve_call, false},
     [STEP_FLOOR] = {serve_floor, true},
     [STEP_OPEN] = {serve_open, true},
@@ -462,6 +463,7 @@ static Status serve_hello(Participant *p, Ctx *cx, WireReader *r)
     mutex_unlock(&p->engine->sessions_mutex);
     u64map_init(&p->views, &s->budget);
     u64map_init(&p->runs, &s->budget);
+    u64map_init(&p->temporaries.hashes, &s->budget);
     strbuf_init(&p->items, &s->budget);
     const Status st = imitation_begin(s);
     if (st != ST_OK) {
@@ -525,6 +527,7 @@ static void close_session(Participant *p)
     fragment_plans_done(s, &p->plans);
     u64map_done(&p->views);
     u64map_done(&p->runs);
+    u64map_done(&p->temporaries.hashes);
     strbuf_done(&p->items);
     session_close(s);
 }

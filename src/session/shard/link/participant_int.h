@@ -7,6 +7,7 @@
 #include "session/shard/link/fragment_run.h"
 #include "session/shard/link/hooks.h"
 #include "session/shard/link/imitation.h"
+#include "session/shard/link/temporaries.h"
 
 typedef struct Participant {
     Engine *engine;
@@ -31,6 +32,7 @@ typedef struct Participant {
     /* The rest is its own thread's. */
     Imitated imitated;
     uint64_t settings_serial; /* after the last settings that it was sent */
+    FarTemporaries temporaries;
     FragmentPlans plans;
     bool imitates; /* false for remote_ask */
 
@@ -76,6 +78,10 @@ void participant_forget_views(Participant *p); /* with the transaction */
 /* ---- participant_runs.c ---- */
 
 StepHandler serve_fragment, serve_open, serve_feed, serve_start, serve_fetch, serve_close;
+
+/* ---- temporaries.c ---- */
+
+StepHandler serve_temporaries;
 
 /* ---- handlers.c, calls.c ---- */
 

@@ -175,6 +175,8 @@ static void put_open(const RemoteRun *run, StrBuf *out)
 static Status get_ready(RemoteRun *run)
 {
     FarRun *far = &run->far;
+    Session *s = run->view->session;
+    TRY(temporaries_list(s, &s->own->coordinator->temporaries));
     TRY(link_ready(&far->request, DIAL_PATIENCE_US));
     TRY(link_refuse_spoiled(far->request.link));
     strbuf_reset(&far->steps);
@@ -242,7 +244,7 @@ static Status await_commit(RemoteRun *run)
         err_hint(&s->error, "Find out whether it has committed before you repeat it.");
     } else if ((r->flags & ANSWER_COMMITTED) != 0) {
         err_clear(&s->error);
-        s->own->coordinator->is_committed = true;
+        s->own->coordinator->is_committed = s->own->running->ends_text = true;
         atomic_store_explicit(&s->cx.intr_masked, UINT32_MAX,
                               memory_order_relaxed); /* S7; relaxed: own thread reads it */
         return ST_OK;

@@ -171,6 +171,11 @@ static Status may_commit(Session *s, Link *link)
     return link_refuse(&about, "The connection to its leader was lost, and the transaction has been rolled back.");
 }
 
+Status remote_note_temporaries(Session *s)
+{
+    return s->txn != NULL && remote_has_written(s) ? temporaries_list(s, &s->own->coordinator->temporaries) : ST_OK;
+}
+
 /* Deferred triggers run now, while their notifications can still join the coordinator's. */
 Status remote_before_commit(Session *s, bool *out_is_shared)
 {
@@ -276,6 +281,7 @@ void remote_transaction_ended(Session *s, bool committed)
     co->last_command = 0;
     co->sharing = SHARING_NONE;
     co->asked.n = 0;
+    co->last_of_batch = NULL;
     co->has_exported = co->is_committed = false;
 }
 
@@ -306,6 +312,7 @@ void remote_done(Session *s)
     }
     quiet_end(s, &quiet);
     fragment_plans_done(s, &co->own_plans);
+    strbuf_done(&co->temporaries.hashes);
     u64map_done(&co->by_group);
     VEC_DONE(&co->links);
     VEC_DONE(&co->holds);

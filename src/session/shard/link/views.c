@@ -7,6 +7,7 @@
  */
 #include "base/planted.h"
 #include "plan/shard/split.h"
+#include "session/shard/batch.h"
 #include "session/shard/link/link_int.h"
 #include "txn/distributed.h"
 
@@ -334,14 +335,22 @@ static bool has_one_run(const PhysicalPlan *plan)
     return n == 1 && plan->n_subplans == 0 && plan->n_ctes == 0;
 }
 
+void session_foresee_batch(Session *s, const Portal *last)
+{
+    if (UNLIKELY(s->own->coordinator != NULL)) {
+        s->own->coordinator->last_of_batch = last;
+    }
+}
+
 /* Is the statement all of its transaction, and can nothing but its one run change anything or fail? */
 static bool may_commit_with_run(const Session *s, const Plan *p, const void *owner, const RemoteReach *reach)
 {
     const SessionPrivate *own = s->own;
     const Portal *portal = own->running;
-    if (portal != owner || !portal->ends_text || portal->kind != PORTAL_PLANNED || portal->columns != NULL ||
-        portal->audit.due != 0 || own->block.state != BLOCK_NONE || own->block.statements != 1 ||
-        own->temp.ends.n > 0 || reach->writes.n != 1 || txn_isolation(s->txn) != TXN_READ_COMMITTED) {
+    if (portal != owner || !(portal->ends_text || portal == own->coordinator->last_of_batch) ||
+        portal->kind != PORTAL_PLANNED || portal->columns != NULL || portal->audit.due != 0 ||
+        own->block.state != BLOCK_NONE || own->block.statements != 1 || own->temp.ends.n > 0 || reach->writes.n != 1 ||
+        txn_isolation(s->txn) != TXN_READ_COMMITTED) {
         return false;
     }
     for (uint32_t i = 0; i < p->logical->n_relations; i++) {

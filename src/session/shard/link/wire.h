@@ -26,6 +26,7 @@ typedef enum Step {
     STEP_FRAGMENT = 10,
     STEP_CLOSE = 11,
     STEP_DROP_VIEW = 12,
+    STEP_TEMPORARIES = 13,
     /* The steps behind this one have one answer together. The first that fails ends the request. */
     STEP_REQUEST = 32,
     STEP_CALL = 33,

@@ -1,0 +1,17 @@
+/*
+ * settings/copies.h: for keeping a copy of a session's settings in another session.
+ */
+#ifndef RDB_SETTINGS_COPIES_H
+#define RDB_SETTINGS_COPIES_H
+
+#include "settings/settings.h"
+
+/* Has the session set, reset or restored it since settings_serial was `serial`, even to the value that it had? */
+bool setting_touched_since(const SessionSettings *s, SettingId id, uint64_t serial);
+/* setting_next_custom for those that were touched since then. */
+bool setting_next_touched_custom(const SessionSettings *s, uint64_t serial, uint32_t *io_at, Str *out_name,
+                                 Str *out_value);
+/* RESET without checks. It does nothing unless a SET is in force. */
+STATUS setting_unset(SessionSettings *s, Str name, Error *err);
+
+#endif
