@@ -9,6 +9,7 @@ import concurrent.futures
 import contextlib
 import itertools
 import pathlib
+import select
 import sys
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
@@ -31,9 +32,10 @@ class SteppedCluster(Cluster):
 
 
 @contextlib.contextmanager
-def sharded(*settings):
+def sharded(*settings, size=3):
     """Gives the cluster, a node that leads a further group, and that group."""
-    with SteppedCluster(sys.argv[1], *(word for s in SETTINGS + settings for word in ("--set", s))) as c:
+    with SteppedCluster(sys.argv[1], *(word for s in SETTINGS + settings for word in ("--set", s)),
+                        size=size) as c:
         c.leader().rows("CREATE TABLE plain AS SELECT 0 n; CREATE TABLE t (k int, n int) WITH (distributed_by = 'k')")
         c.settle()
         c.leader().rows(f"INSERT INTO t SELECT generate_series(1, {ROWS}), 0")
@@ -160,7 +162,33 @@ def a_group_that_is_down_leaves_the_others_usable():
                 [(str(commits * len(left)), str(commits))]
 
 
-CASES = (followers_miss_no_commit_and_a_draining_group_serves_nobody, deadlocks_across_nodes_are_found,
+def only_a_read_of_one_group_may_be_stale() -> None:
+    """Of four nodes, home's leader cannot have the followers of all further groups."""
+    with sharded("cluster_replicas=2", "cluster_election_timeout=20s", size=4) as (c, _, _), \
+            contextlib.ExitStack() as stack:
+        home, keys = c.leader(), keys_by_group(c)
+        group, address = home.rows(f"""SELECT group_id, address FROM rustdb_replicas JOIN rustdb_nodes ON node = id
+                                       WHERE role <> 'leader' AND group_id <> {HOME} AND id <> {home.node_id()}""")[0]
+        follower = next(node for node in c.nodes if node.address == address)
+        one = f"SELECT count(*) FROM t WHERE k = {keys[int(group)][0]}"
+        both = f"SELECT count(*) FROM t WHERE k IN ({keys[int(group)][0]}, {keys[HOME][0]})"
+        hasty, strict, wide = (stack.enter_context(contextlib.closing(home.connect(
+            timeout=PATIENCE_SECONDS, cluster_max_staleness=staleness))) for staleness in ("1h", "0", "1h"))
+        for session in hasty, strict, wide:
+            session.query(one)
+        follower.pause()  # so the group's leader can get no round
+        try:
+            strict.send_query(one)
+            wide.send_query(both)
+            assert [hasty.query(one)[0].rows for _ in range(200)] == [[[b"1"]]] * 200
+            assert select.select([strict.sock, wide.sock], [], [], 0)[0] == []
+        finally:
+            follower.resume()
+        assert [session.read_results()[0].rows for session in (strict, wide)] == [[[b"1"]], [[b"2"]]]
+
+
+CASES = (only_a_read_of_one_group_may_be_stale,
+         followers_miss_no_commit_and_a_draining_group_serves_nobody, deadlocks_across_nodes_are_found,
          a_group_that_is_down_leaves_the_others_usable,
          parts_are_ended_by_hand_when_their_coordinator_is_lost)
 tap.run(*(case for case in CASES if "".join(sys.argv[2:]) in case.__name__))
