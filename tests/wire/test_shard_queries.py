@@ -154,6 +154,21 @@ def subqueries_run_beside_their_rows_or_once():
     SELECT k FROM a WHERE (SELECT max(v) FROM c WHERE c.v = a.g) BETWEEN 2 AND 3 => all: a; all: c""")
 
 
+def a_correlated_subquery_is_repeated_only_if_that_is_cheaper() -> None:
+    db.both("""CREATE TABLE sale (k int, item int, day int);
+               INSERT INTO sale SELECT i, i % 3000, i % 100 FROM generate_series(1, 60000) i;
+               CREATE INDEX ON sale (item)""")
+    db.spread.query("SELECT rustdb_distribute('sale', 'k')")
+    db.spread.query("ANALYZE sale, big")
+    for work_mem, n_outer, condition, runs in (("1MB", 900, "day < 10", 1),  # only the rows that pass fit
+                                               ("64MB", 20, "true", 20), ("64MB", 900, "true", 1)):
+        db.spread.query(f"SET work_mem = '{work_mem}'")
+        sql = f"SELECT id, (SELECT sum(k) FROM sale WHERE item = id AND {condition}) FROM big WHERE id <= {n_outer}"
+        assert db.difference(sql) is None
+        assert [remote["Actual Loops"] for remote in remotes(db.plan(sql, ", ANALYZE"))] == [runs], sql
+    db.both("RESET work_mem; DROP TABLE sale")
+
+
 def groups_aggregate_wholly_or_in_part():
     check("""
     SELECT count(*), count(g), sum(g), sum(x), sum(f), sum(i), avg(g), avg(k::bigint), avg(x), avg(f),
@@ -344,6 +359,7 @@ with Shards(sys.argv[1]) as server:
     tap.run(keys_pin_statements_to_groups, two_pins_may_name_different_groups,
             a_cached_plan_finds_its_groups_each_time,
             joins_run_in_the_groups_where_that_is_sound, subqueries_run_beside_their_rows_or_once,
+            a_correlated_subquery_is_repeated_only_if_that_is_cheaper,
             groups_aggregate_wholly_or_in_part, groups_sort_and_limit, functions_of_the_session_stay_in_the_coordinator,
             policies_come_first_and_can_pin, changes_run_in_the_groups, a_failed_batch_gives_its_own_error,
             a_change_has_one_transaction_id, what_cannot_be_right_is_refused,

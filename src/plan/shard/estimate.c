@@ -5,15 +5,17 @@
  */
 #include <math.h>
 
+#include "plan/build.h"
 #include "plan/join/join.h"
 #include "plan/shard/cutter.h"
 
 enum {
     UNKNOWN_ROWS = 100,
-    ROUND_TRIP_ROWS = 50, /* that travel in the time of one request */
+    REQUEST_ROWS = 500, /* that travel in the time of one request */
     FEW_OUTER_ROWS = 10,
     KEPT_ROW_BYTES = 64,
 };
+static const double SPARED_ROW_COST = 0.1; /* of a row that is only read, beside one that travels */
 
 double split_table_scale(const CatRelation *rel, GroupId here)
 {
@@ -121,23 +123,116 @@ Status estimate_sending_pays(Cutter *c, const Logical *rows, const Part *to, boo
     return ST_OK;
 }
 
+/* ---- correlated subqueries ---- */
+
+/* Of the tables of a subquery that have rows in other groups. */
+typedef struct Pulling {
+    Cutter *c;
+    double rows;
+    double spared;    /* of those, what their own conditions leave in the groups */
+    double looked_up; /* of those, the rows of tables in which an index finds an outer value */
+    uint32_t n_groups;
+    LogicalColumns own; /* the columns of the join that is being looked at */
+} Pulling;
+
+static bool is_remote_scan(const Cutter *c, const Logical *l)
+{
+    return l->kind == LOGICAL_SCAN && site_is_remote(spread_of_table(c, l->u.scan.relation).site);
+}
+
 static Status add_remote_rows(TreeWalk *w, const Logical *l)
 {
-    if (l->kind == LOGICAL_SCAN && site_is_remote(spread_of_table(w->c, l->u.scan.relation).site)) {
-        *(double *)w->arg += leaf_rows(w->c, l);
+    Pulling *p = w->arg;
+    if (is_remote_scan(w->c, l)) {
+        const CatRelation *rel = l->u.scan.relation;
+        const uint32_t n_groups = cat_is_distributed(rel) ? colocation_of(rel)->groups.n : 1;
+        p->rows += leaf_rows(w->c, l);
+        p->n_groups = n_groups > p->n_groups ? n_groups : p->n_groups;
     }
     return ST_OK;
 }
 
-/* Kept rows that do not fit into memory are read whole for each outer row, unless the planner makes a join of the subquery. */
+static bool leads_index(const CatRelation *rel, int16_t attribute)
+{
+    for (const CatIndex *x = rel->indexes; x < rel->indexes + rel->n_indexes; x++) {
+        if (x->valid && x->computed == NULL && x->sections == NULL && x->columns[0].attnum == attribute) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The attribute of the scan that the condition compares with an outer value by `=`; 0: none. */
+static Status correlated_attribute(const Pulling *p, const Logical *scan, const Expr *cond, int16_t *out)
+{
+    *out = 0;
+    for (uint32_t side = 0; side < 2 && is_key_equality(cond); side++) {
+        const Expr *column = key_operand(cond->args[side]);
+        const uint32_t at = column->kind == EXPR_COLUMN ? columns_find(&scan->columns, column->u.column) : NO_COLUMN;
+        Named value;
+        TRY(tree_names(p->c, cond->args[1 - side], &p->own, &value));
+        if (at != NO_COLUMN && value.other && !value.own) {
+            *out = scan->u.scan.attributes[at];
+        }
+    }
+    return ST_OK;
+}
+
+/* Conditions that compute wait for the correlated ones, and so are not tested in the groups. */
+static Status weigh_scan(Pulling *p, const Logical *scan, const Exprs *conds)
+{
+    Exprs local = {0};
+    bool is_keyed = false, is_indexed = false;
+    for (uint32_t i = 0; i < conds->n; i++) {
+        int16_t attribute;
+        Named named;
+        TRY(correlated_attribute(p, scan, conds->v[i], &attribute));
+        TRY(tree_names(p->c, conds->v[i], &scan->columns, &named));
+        TRY(named.own && !named.other && build_is_simple(conds->v[i]) ? ADD(p->c, &local, conds->v[i]) : ST_OK);
+        is_keyed |= attribute != 0;
+        is_indexed |= attribute != 0 && leads_index(scan->u.scan.relation, attribute);
+    }
+    const double rows = leaf_rows(p->c, scan);
+    p->spared += is_keyed ? rows * (1 - cost_conditions(&p->c->p, &local, rows)) : 0;
+    p->looked_up += is_indexed ? rows : 0;
+    return ST_OK;
+}
+
+/* `above` are the conditions of the filters and inner joins right above `l`; NULL: there are no such operators. */
+static Status weigh(Pulling *p, const Logical *l, const Exprs *above)
+{
+    const bool is_inner = l->kind == LOGICAL_JOIN && l->u.join.kind == LOGICAL_INNER && !l->u.join.lateral;
+    const bool passes = is_inner || l->kind == LOGICAL_FILTER;
+    const LogicalColumns outer = p->own;
+    Exprs conds = {0};
+    TRY(plan_deeper(&p->c->p));
+    if (is_remote_scan(p->c, l)) {
+        return above != NULL ? weigh_scan(p, l, above) : ST_OK;
+    }
+    TRY(passes ? tree_conjuncts(p->c, is_inner ? l->u.join.condition : l->u.filter.condition, &conds) : ST_OK);
+    TRY(passes && above != NULL ? plan_append(&p->c->p, &conds, above) : ST_OK);
+    p->own = above == NULL ? l->columns : p->own;
+    TRY(l->left != NULL ? weigh(p, l->left, passes ? &conds : NULL) : ST_OK);
+    TRY(l->right != NULL ? weigh(p, l->right, passes ? &conds : NULL) : ST_OK);
+    p->own = outer;
+    return ST_OK;
+}
+
+/*
+ * Without a pin or an index, each run reads the tables whole. So does each outer row with kept rows that do not fit into memory,
+ * unless the planner makes a join of the subquery.
+ */
 Status estimate_repeating_pays(Cutter *c, const Part *outer, const LogicalQuery *q, bool is_pinned, bool is_joined,
                                bool *out)
 {
-    double runs = 1, pulled = 0;
-    TRY(tree_walk(&(TreeWalk){.c = c, .node = add_remote_rows, .arg = &pulled}, q));
-    TRY(outer != NULL && outer->tree != NULL && pulled > 0 ? estimate_rows(c, outer->tree, &runs) : ST_OK);
-    const bool is_cheap = runs * ROUND_TRIP_ROWS < pulled && (is_pinned || runs <= FEW_OUTER_ROWS);
+    Pulling p = {.c = c};
+    double runs = 1;
+    TRY(tree_walk(&(TreeWalk){.c = c, .node = add_remote_rows, .arg = &p}, q));
+    TRY(outer != NULL && outer->tree != NULL && p.rows > 0 ? estimate_rows(c, outer->tree, &runs) : ST_OK);
+    TRY(runs > 1 ? weigh(&p, q->root, NULL) : ST_OK);
+    const double pulled = p.rows - p.spared, requests = runs * (is_pinned ? 1 : p.n_groups);
+    const bool reads_little = is_pinned || p.looked_up >= p.rows || runs <= FEW_OUTER_ROWS;
     const bool can_keep = is_joined || pulled * KEPT_ROW_BYTES <= (double)c->p.settings->work_mem_bytes;
-    *out = pulled == 0 || runs <= 1 || is_cheap || !can_keep;
+    *out = runs <= 1 || (reads_little && requests * REQUEST_ROWS < pulled + p.spared * SPARED_ROW_COST) || !can_keep;
     return ST_OK;
 }
