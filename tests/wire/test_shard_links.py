@@ -3,6 +3,7 @@
     tests/wire/test_shard_links.py PROGRAM
 """
 import concurrent.futures
+import os
 import pathlib
 import re
 import struct
@@ -316,6 +317,22 @@ def a_lost_participant_is_replaced_unless_it_was_used():
     assert counts(c) == [0, 1, 0]
 
 
+def a_new_session_takes_over_a_conduit_and_nothing_else() -> None:
+    def threads() -> set[str]:
+        return set(os.listdir(f"/proc/{server.process.pid}/task"))
+    first, seen = threads(), set()
+    for _ in range(20):
+        c = connect()
+        assert there(c, 2, "SELECT current_setting('app.trace', true) IS NULL") == "true"
+        there(c, 2, "PREPARE left_behind AS SELECT 1")
+        c.query(f"SET app.trace = 'x'; SET application_name = leaving; BEGIN; {add(2, 1000)}")
+        seen |= threads()
+        c.close()
+        await_there(2, "SELECT count(*) FROM pg_stat_activity WHERE application_name = 'leaving'", "0")
+    assert len(seen - first) < 10  # each new conduit has a thread
+    assert counts(admin)[1] < 1000
+
+
 def participants_leave_a_database_that_is_dropped():
     admin.query("CREATE DATABASE doomed")
     c = connect(database="doomed")
@@ -352,4 +369,5 @@ with Shards(sys.argv[1], "--set", "max_prepared_transactions=1") as server:
             a_setting_of_a_trigger_gives_way_to_the_sessions, a_participant_refuses_the_names_of_temporary_objects,
             a_change_commits_with_its_run_if_it_is_all_of_a_batch,
             interrupts_reach_a_participant_that_waits, a_lost_participant_is_replaced_unless_it_was_used,
+            a_new_session_takes_over_a_conduit_and_nothing_else,
             participants_leave_a_database_that_is_dropped, a_group_that_is_down_leaves_the_others_usable)

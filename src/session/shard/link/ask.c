@@ -1,10 +1,13 @@
 /*
- * session/shard/link/ask.c: calls of the engine itself, on conduits that it keeps for them.
+ * session/shard/link/ask.c: calls of the engine itself, and the idle conduits that it keeps for them and for new sessions.
  */
 #include "session/shard/link/link_int.h"
 #include "session/shard/link/participant_int.h"
 
 enum { CANCEL_PATIENCE_US = 1000 * 1000 };
+
+/* In place of a database: the conduit has no participant. */
+#define SPARE UINT32_MAX
 
 typedef struct Question {
     GroupId group;
@@ -46,6 +49,51 @@ static void keep_idle(Participants *all, const Question *q, Conduit *c)
     if (oldest != NULL) {
         oldest->ops->close(oldest);
     }
+}
+
+/* ---- spare conduits, which save a new session the handshake of TLS ---- */
+
+static Status send_step(Ctx *cx, Engine *e, Conduit *c, Step step)
+{
+    const char byte = (char)step;
+    return wire_send(cx, e, c, &(Str){&byte, 1}, 1);
+}
+
+void link_keep_spare(Ctx *cx, Engine *e, GroupId group, Conduit *c)
+{
+    if (send_step(cx, e, c, STEP_BYE) == ST_OK) {
+        keep_idle(e->participants, &(Question){.group = group, .database = SPARE}, c);
+    } else {
+        c->ops->close(c);
+    }
+}
+
+/* A request that may commit cannot be repeated, so it must not be the one to find that the other end has gone. */
+static Status ping(Ctx *cx, Engine *e, Conduit *c)
+{
+    StrBuf answer;
+    TRY(send_step(cx, e, c, STEP_PING));
+    strbuf_init(&answer, cx->budget);
+    Status st = wire_receive(cx, c, &answer);
+    st = st == ST_OK ? wire_check(cx, &(WireReader){0}, wire_is_step(strbuf_str(&answer), STEP_PING)) : st;
+    strbuf_done(&answer);
+    return st;
+}
+
+Status link_dial_or_reuse(Ctx *cx, Engine *e, GroupId group, int64_t patience_us, Conduit **out_conduit)
+{
+    const Question spare = {.group = group, .database = SPARE};
+    for (Conduit *c; e->participants != NULL && (c = take_idle(e->participants, &spare)) != NULL;) {
+        const Status st = c->ops->is_broken(c) ? ST_CONNECTION_FAILURE : ping(cx, e, c);
+        if (st == ST_OK) {
+            *out_conduit = c;
+            return ST_OK;
+        }
+        c->ops->close(c);
+        TRY(wire_was_interrupted(cx, st) ? st : ST_OK);
+        err_clear(cx->err);
+    }
+    return link_dial(cx, e, group, patience_us, out_conduit);
 }
 
 /* ---- one question ---- */

@@ -114,7 +114,12 @@ static void hang_up(Link *link)
 
 void link_free(Link *link)
 {
-    Budget *budget = &link->session->budget;
+    Session *s = link->session;
+    Budget *budget = &s->budget;
+    if (link->conduit != NULL && link->n_requests > 0 && !link->awaits_answer) {
+        link_keep_spare(&s->cx, s->engine, link->group, link->conduit);
+        link->conduit = NULL;
+    }
     hang_up(link);
     strbuf_done(&link->steps);
     strbuf_done(&link->inbox);
@@ -351,7 +356,7 @@ static Status dial(Request *r, int64_t patience_us)
     Link *link = r->link;
     Session *s = link->session;
     Error *err = s->cx.err;
-    const Status st = link_dial(&s->cx, s->engine, link->group, patience_us, &link->conduit);
+    const Status st = link_dial_or_reuse(&s->cx, s->engine, link->group, patience_us, &link->conduit);
     if (st != ST_OK && memcmp(status_sqlstate(st), "08", 2) == 0) {
         Error cause;
         err_copy(&cause, err);

@@ -179,6 +179,10 @@ STATUS link_broadcast(Session *s, const Broadcast *b);
 void link_put_hello(StrBuf *out, uint64_t id, GroupId here, int32_t pid, Oid database);
 /* links->dial, also for an engine without links. */
 STATUS link_dial(Ctx *cx, Engine *e, GroupId group, int64_t patience_us, Conduit **out_conduit);
+/* The same, but first tries the conduits that sessions have left. The result is as good as a new one. */
+STATUS link_dial_or_reuse(Ctx *cx, Engine *e, GroupId group, int64_t patience_us, Conduit **out_conduit);
+/* Ends the participant, which owes no answer, and takes the conduit over. */
+void link_keep_spare(Ctx *cx, Engine *e, GroupId group, Conduit *c);
 /* Cancels request number `request` of the participant with this id. *out_found false: there is no such participant. */
 STATUS ask_cancel(Ctx *cx, Engine *e, GroupId group, uint64_t id, uint64_t request, bool *out_found);
 

@@ -497,6 +497,11 @@ static void set_idle(Participant *p, bool is_idle)
 static Status serve(Participant *p, Ctx *cx, StrBuf *inbox, StrBuf *head)
 {
     TRY(wire_receive(cx, p->conduit, inbox));
+    while (wire_is_step(strbuf_str(inbox), STEP_PING)) {
+        TRY(wire_send(cx, p->engine, p->conduit, &(Str){inbox->p, inbox->len}, 1));
+        strbuf_reset(inbox);
+        TRY(wire_receive(cx, p->conduit, inbox));
+    }
     WireReader r = {.left = strbuf_str(inbox)};
     const Status st = serve_hello(p, cx, &r);
     TRY(st != ST_OK ? refuse_hello(p, cx, st, head) : ST_OK);
@@ -515,6 +520,9 @@ static Status serve(Participant *p, Ctx *cx, StrBuf *inbox, StrBuf *head)
         set_idle(p, false);
         TRY(ctx_interrupted(cx));
         r = (WireReader){.left = strbuf_str(inbox)};
+        if (wire_is_step(r.left, STEP_BYE)) {
+            return ST_OK;
+        }
     }
 }
 
@@ -532,9 +540,9 @@ static void close_session(Participant *p)
     session_close(s);
 }
 
-Status participant_serve(Ctx *cx, Engine *e, Conduit *c)
+/* ST_OK: the conduit is spare. */
+static Status serve_one(Ctx *cx, Engine *e, Conduit *c)
 {
-    ASSERT(e->participants != NULL);
     Participant *p = mem_alloc0(&e->budget, sizeof *p);
     if (p == NULL) {
         return ctx_nomem(cx, sizeof *p);
@@ -559,6 +567,16 @@ Status participant_serve(Ctx *cx, Engine *e, Conduit *c)
     strbuf_done(&head);
     strbuf_done(&inbox);
     mem_free(&e->budget, p, sizeof *p);
+    return st;
+}
+
+Status participant_serve(Ctx *cx, Engine *e, Conduit *c)
+{
+    Status st = ST_OK;
+    ASSERT(e->participants != NULL);
+    while ((st = serve_one(cx, e, c)) == ST_OK) {
+        err_clear(cx->err);
+    }
     if (st == ST_CONNECTION_FAILURE) { /* as every conduit ends */
         err_clear(cx->err);
         return ST_OK;

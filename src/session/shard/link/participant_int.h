@@ -112,7 +112,7 @@ typedef struct Participants {
     Cond changed;
 
     Mutex idle_mutex;                    /* RANK_LEAF: the rest */
-    IdleConduit idle[IDLE_CONDUITS_MAX]; /* of remote_ask, the oldest first */
+    IdleConduit idle[IDLE_CONDUITS_MAX]; /* of remote_ask, and spare ones; the oldest first */
     uint32_t n_idle;
     GroupList down; /* the last attempt to dial these has failed */
 } Participants;

@@ -27,6 +27,9 @@ typedef enum Step {
     STEP_CLOSE = 11,
     STEP_DROP_VIEW = 12,
     STEP_TEMPORARIES = 13,
+    /* Each of these is a message of its own. */
+    STEP_BYE = 14,  /* ends the participant, and leaves its conduit spare */
+    STEP_PING = 15, /* comes back on a spare conduit */
     /* The steps behind this one have one answer together. The first that fails ends the request. */
     STEP_REQUEST = 32,
     STEP_CALL = 33,
@@ -87,6 +90,11 @@ static inline void wire_put_u32(StrBuf *out, uint32_t n)
 static inline void wire_put_u64(StrBuf *out, uint64_t n)
 {
     strbuf_append(out, &n, sizeof n);
+}
+
+static inline bool wire_is_step(Str message, Step step)
+{
+    return message.len == 1 && message.p[0] == (char)step;
 }
 
 /* Between transactions: frees a buffer that has grown large, with what is in it. */
