@@ -205,6 +205,7 @@ def a_participant_refuses_the_names_of_temporary_objects() -> None:
             c.query("ROLLBACK")
     c.query("CREATE TEMP TABLE hidden AS SELECT 2 n; CREATE TYPE pg_temp.mood AS ENUM ('sad')")
     for sql, wanted in (("SELECT n FROM public.hidden", "1"), ("SELECT careful()", "1"),
+                        ("SELECT count(to_regclass(chr(i) || 'ood')) FROM generate_series(97, 122) i", "0"),
                         ("SELECT 'public.hidden'::regclass || ' ' || 'public.mood'::regtype",
                          "public.hidden public.mood")):
         assert there(c, 1, sql) == there(c, 2, sql) == wanted
