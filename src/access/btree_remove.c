@@ -9,6 +9,7 @@
 #include "access/btree_remove.h"
 
 #include "access/btree_int.h"
+#include "base/cache.h"
 #include "base/try.h"
 
 enum { SMALL_MAX = 32, SMALL_KEY_BYTES = 2 * BTREE_ENTRY_MAX };
@@ -159,7 +160,7 @@ static bool choose_listed(Removal *r, EntryList *list, size_t *io_at)
     do {
         ListedEntry *e = &list->entries.v[*io_at];
         if (*io_at + AHEAD < end) {
-            __builtin_prefetch(list->keys.v + e[AHEAD].key_at);
+            cache_prefetch(list->keys.v + e[AHEAD].key_at);
         }
         if (!find_slot(n, slot, listed_key(list, *io_at), &slot, &e->found) || (e->found && !add_slot(r, slot++))) {
             return false;

@@ -7,6 +7,7 @@
  * one.
  */
 #include "access/heap_int.h"
+#include "base/cache.h"
 
 /* No bits at or beyond n_slots: on a sound page there are none, on a damaged one they would lead outside the arrays. */
 void heap_selection_clip(const HeapPage *p, HeapSelection *s)
@@ -293,7 +294,7 @@ static inline __attribute__((always_inline)) void prefetch_arrays(const HeapPage
         unsigned offset = heap_dir_const(p->page)[columns[i].column].offset;
         unsigned bytes = rows->n * heap_width_bytes(p->layout->columns[columns[i].column].width);
         for (unsigned at = 0; at < bytes && at < AHEAD_BYTES; at += LINE_BYTES) {
-            __builtin_prefetch(p->page + offset + at);
+            cache_prefetch(p->page + offset + at);
         }
     }
 }

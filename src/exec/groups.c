@@ -10,6 +10,7 @@
  * first of them makes the group and all others find it.
  */
 #include "base/allocator.h"
+#include "base/cache.h"
 #include "base/try.h"
 #include "base/work.h"
 #include "exec/collect.h"
@@ -135,13 +136,13 @@ static inline __attribute__((always_inline)) uint32_t walk(Groups *g, bool is_la
     uint32_t made = 0;
     uint32_t found = 0;
     for (uint32_t i = 0; is_large && i < n && i < AHEAD; i++) {
-        __builtin_prefetch(&table.slots[table.place[table.todo[i]]]);
+        cache_prefetch(&table.slots[table.place[table.todo[i]]]);
     }
     for (uint32_t i = 0; i < n; i++) {
         if (is_large && i + AHEAD < n) {
             const uint32_t ahead = table.place[table.todo[i + AHEAD]];
-            __builtin_prefetch(&table.slots[ahead]);
-            __builtin_prefetch(&table.slots[(ahead + 2) & mask]);
+            cache_prefetch(&table.slots[ahead]);
+            cache_prefetch(&table.slots[(ahead + 2) & mask]);
         }
         const uint16_t row = table.todo[i];
         const uint64_t tag = tag_of(hashes[row]);
@@ -157,8 +158,8 @@ static inline __attribute__((always_inline)) uint32_t walk(Groups *g, bool is_la
             table.found[found++] = row;
             if (is_large) {
                 const char *candidate = tuple_at(&table.tuples, (uint32_t)slot - 1);
-                __builtin_prefetch(candidate);
-                __builtin_prefetch(candidate + table.tuples.stride - 1); /* the caller's state */
+                cache_prefetch(candidate);
+                cache_prefetch(candidate + table.tuples.stride - 1); /* the caller's state */
             }
         } else if (count < table.max) {
             table.slots[at] = tag << 32 | (count + 1);
@@ -180,7 +181,7 @@ static void prefetch_strings(const Groups *g, uint32_t column, const uint32_t *g
     const char *base = g->tuples.rows + g->tuples.columns[column].at;
     for (uint32_t i = 0; i < n_found; i++) {
         const StrView *v = (const StrView *)(const void *)(base + (size_t)groups[g->found[i]] * g->tuples.stride);
-        __builtin_prefetch(v->len > STRVIEW_INLINE ? v->ptr : base);
+        cache_prefetch(v->len > STRVIEW_INLINE ? v->ptr : base);
     }
 }
 

@@ -4,6 +4,7 @@
  * The key itself says where the first of its tuples is noted, so a probe neither hashes nor compares.
  */
 #include "base/allocator.h"
+#include "base/cache.h"
 #include "base/try.h"
 #include "base/work.h"
 #include "exec/join/join.h"
@@ -32,7 +33,7 @@ static Status link_tuples(Ctx *cx, JoinState *s)
         int64_t key;
         TRY(ctx_round(cx, i));
         if (i >= AHEAD && tuple_integer(t, 0, bytes, i - AHEAD, &key)) {
-            __builtin_prefetch(&d->first[(uint64_t)key - d->min], 1);
+            cache_prefetch_to_write(&d->first[(uint64_t)key - d->min]);
         }
         if (tuple_integer(t, 0, bytes, i, &key)) {
             uint32_t *first = &d->first[(uint64_t)key - d->min];

@@ -9,6 +9,7 @@
  * A SEMI `with_partner` gives out the pair by which a row has got its first one.
  */
 #include "base/allocator.h"
+#include "base/cache.h"
 #include "base/try.h"
 #include "base/work.h"
 #include "exec/join/join.h"
@@ -66,8 +67,8 @@ static Status make_slots(Ctx *cx, JoinState *s)
         TRY(ctx_round(cx, i));
         if (i >= AHEAD) {
             const uint64_t ahead = tuple_head(&s->table, i - AHEAD)->hash;
-            __builtin_prefetch(&s->slots[(uint32_t)ahead & mask], 1);
-            __builtin_prefetch(word_of(s->bits, s->n_slots, ahead), 1);
+            cache_prefetch_to_write(&s->slots[(uint32_t)ahead & mask]);
+            cache_prefetch_to_write(word_of(s->bits, s->n_slots, ahead));
         }
         TupleHead *head = tuple_head(&s->table, i);
         uint32_t at = (uint32_t)head->hash & mask;
@@ -220,7 +221,7 @@ Status join_batch_begin(JoinState *s)
     uint32_t n = sift(s, s->hits, join_without_nulls(s, b->keys, b->sel, b->n, s->hits));
     b->n_todo = 0;
     for (uint32_t i = 0; i < n; i++) {
-        __builtin_prefetch(&s->slots[(uint32_t)b->hashes[s->hits[i]] & mask]);
+        cache_prefetch(&s->slots[(uint32_t)b->hashes[s->hits[i]] & mask]);
     }
     for (uint32_t i = 0; i < n; i++) {
         uint16_t row = s->hits[i];
@@ -232,7 +233,7 @@ Status join_batch_begin(JoinState *s)
         b->next[row] = (uint32_t)s->slots[at];
         b->todo[b->n_todo] = row;
         b->n_todo += b->next[row] != 0;
-        __builtin_prefetch(tuple_at(&s->table, b->next[row] != 0 ? b->next[row] - 1 : 0));
+        cache_prefetch(tuple_at(&s->table, b->next[row] != 0 ? b->next[row] - 1 : 0));
     }
     return ST_OK;
 }
@@ -252,7 +253,7 @@ static uint32_t only_round(JoinState *s, uint32_t n_pairs)
     uint16_t *rows = memcpy(s->pair_rows + n_pairs, b->todo, n * sizeof *b->todo);
     for (uint32_t i = 0; i < n; i++) {
         tuples[i] = next[rows[i]] - 1;
-        __builtin_prefetch(tuple_at(&s->table, tuples[i]));
+        cache_prefetch(tuple_at(&s->table, tuples[i]));
     }
     b->n_todo = 0;
     return n;
@@ -286,7 +287,7 @@ static uint32_t one_round(JoinState *s, uint32_t n_pairs)
         b->next[row] = next;
         b->todo[n_todo] = row;
         n_todo += next != 0;
-        __builtin_prefetch(tuple_at(&s->table, next - (next != 0)));
+        cache_prefetch(tuple_at(&s->table, next - (next != 0)));
     }
     b->n_todo = n_todo;
     return n_hits;

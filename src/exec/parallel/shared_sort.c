@@ -9,7 +9,7 @@
 #include "base/try.h"
 #include "exec/parallel/shared_tasks.h"
 
-enum { THREAD_ROWS_MIN = 1 << 15, FORCED_THREAD_ROWS_MIN = 16, THREADS_MAX = 64, PARTS_PER_THREAD = 4 };
+enum { THREAD_ROWS_MIN = 1 << 13, FORCED_THREAD_ROWS_MIN = 16, THREADS_MAX = 64, PARTS_PER_THREAD = 4 };
 
 /* Two neighbours together exceed part_rows, which bounds their number. */
 enum { PARTS_MAX = 2 * THREADS_MAX * PARTS_PER_THREAD + 1 };

@@ -10,6 +10,7 @@
  */
 #include "exec/parallel/twins.h"
 
+#include "base/cache.h"
 #include "base/try.h"
 
 enum { PIECE_ROWS = 4096, FORCED_PIECE_ROWS = 16, PIECE_BITS_MAX = 24, CHAIN_BITS = 13, AHEAD = 8 };
@@ -111,7 +112,7 @@ static void chain_entries(Piece *p)
     p->n_waiting = 0;
     for (uint32_t i = 0; i < p->n_entries; i++) {
         Entry *e = &p->entries[i];
-        e->next = e->table == 0 ? NO_ENTRY : next_candidate(p, e, *chain_of(p, e));
+        e->next = e->table == p->entries[0].table ? NO_ENTRY : next_candidate(p, e, *chain_of(p, e));
         if (e->next == NO_ENTRY) {
             keep(p, i);
         } else {
@@ -145,17 +146,17 @@ static void prefetch(const Piece *p, const Entry *e, bool has_come)
     const Tuples *t = &table->rows->tuples;
     const char *row = row_of(p, e);
     if (!has_come) {
-        __builtin_prefetch(row);
-        __builtin_prefetch(row + t->stride - 1);
+        cache_prefetch(row);
+        cache_prefetch(row + t->stride - 1);
         return;
     }
     if (table->groups != NULL) {
-        __builtin_prefetch(group_of(p, e));
+        cache_prefetch(group_of(p, e));
     }
     for (uint32_t i = 0; t->strings.total_bytes > 0 && i < t->n_columns; i++) {
         if (t->columns[i].type.phys == P_STR) {
             const StrView *v = (const StrView *)(const void *)(row + t->columns[i].at);
-            __builtin_prefetch(v->len > STRVIEW_INLINE ? v->ptr : row);
+            cache_prefetch(v->len > STRVIEW_INLINE ? v->ptr : row);
         }
     }
 }
@@ -204,8 +205,8 @@ static Status search_pieces(Search *s, Worker *w)
             return ST_OK;
         }
         p.n_entries = 0;
-        for (uint32_t table = 0; table < s->n_tables; table++) {
-            TRY(add_slots(&p, table, piece));
+        for (uint32_t i = 0; i < s->n_tables; i++) { /* twins stay in the first table, so the tables take turns */
+            TRY(add_slots(&p, (piece + i) % s->n_tables, piece));
         }
         chain_entries(&p);
         TRY(compare_waiting(&p));

@@ -6,6 +6,7 @@
  * all 96 bits and have more bytes borrow the next 12 of those for their bits, and are sorted in the same way. What is still equal after
  * BORROWED_BYTES_MAX is merged, comparing the bytes.
  */
+#include "base/cache.h"
 #include "base/try.h"
 #include "base/work.h"
 #include "exec/sort/sorter.h"
@@ -150,11 +151,11 @@ static void prefetch_ties(const Sorter *s, const SortEntry *e, uint32_t at, uint
 {
     const uint64_t far = (uint64_t)at + 2 * AHEAD, near = (uint64_t)at + AHEAD;
     if (far + 1 < n && (sort_same_key(e[far], e[far - 1]) || sort_same_key(e[far], e[far + 1]))) {
-        __builtin_prefetch(rest_of(s, e[far]));
+        cache_prefetch(rest_of(s, e[far]));
     }
     if (near + 1 < n && (sort_same_key(e[near], e[near - 1]) || sort_same_key(e[near], e[near + 1]))) {
         const StrView *rest = rest_of(s, e[near]);
-        __builtin_prefetch(strview_ptr(rest) + (rest->len > offset ? offset : 0));
+        cache_prefetch(strview_ptr(rest) + (rest->len > offset ? offset : 0));
     }
 }
 

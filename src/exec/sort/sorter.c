@@ -9,6 +9,7 @@
 #include "base/allocator.h"
 #include "exec/parallel/shared_sort.h"
 #include "os/thread.h"
+#include "base/cache.h"
 
 enum { ENTRIES_FIRST = 64, HOSTILE_ROWS = 50, STRINGS_CHUNK_BYTES = 4096 };
 
@@ -312,7 +313,7 @@ uint32_t sort_next_collected(Sorter *s)
         if (!s->unique || sort_is_new(s, e, rest != NULL ? (const StrView *)(const void *)(row + rest->at) : NULL)) {
             s->batch[n] = e >> 32 << 32;
             s->numbers[n++] = (uint32_t)e;
-            __builtin_prefetch(row);
+            cache_prefetch(row);
         }
     }
     for (uint32_t c = 0; c < s->rows.n_columns && n > 0; c++) {
