@@ -84,6 +84,9 @@ STATUS spill_rest(SpillFile *f);
 
 /* ---- tuples.c ---- */
 
+/* mem_alloc0 for a table that is going to be written all over, or read at random. */
+void *table_alloc0(Budget *budget, size_t bytes);
+
 typedef enum TupleEqual { TUPLE_EQ_BITS, TUPLE_EQ_FLOAT, TUPLE_EQ_STRING, TUPLE_EQ_COMPARE } TupleEqual;
 
 typedef struct TupleColumn {

@@ -9,7 +9,6 @@
  * Invariant G1: in each round rows come in the order of the batch. Rows of equal keys walk the same slots in the same rounds, so the
  * first of them makes the group and all others find it.
  */
-#include "base/allocator.h"
 #include "base/cache.h"
 #include "base/try.h"
 #include "base/work.h"
@@ -106,11 +105,10 @@ static STATUS make_room(Groups *g, uint32_t n)
         n_slots *= 2;
     }
     size_t bytes = n_slots * sizeof *g->slots;
-    uint64_t *slots = n_slots <= UINT32_MAX ? mem_alloc0(g->tuples.budget, bytes) : NULL;
+    uint64_t *slots = n_slots <= UINT32_MAX ? table_alloc0(g->tuples.budget, bytes) : NULL;
     if (slots == NULL) {
         return ctx_nomem(g->tuples.op->exec->cx, bytes);
     }
-    allocator_prefer_huge_pages(slots, bytes);
     SYNC_POINT("groups.grow");
     const Status st = move_slots(g, slots, (uint32_t)n_slots);
     if (st != ST_OK) {

@@ -12,6 +12,21 @@
 
 enum { CHUNK_FEW = 64, TUPLES_FIRST = 64, STRINGS_CHUNK_BYTES = 4096 };
 
+/*
+ * jemalloc's calloc zeroes a large block by giving its pages back. Each page then costs a fault, and each call interrupts the
+ * processors that other workers run on.
+ */
+void *table_alloc0(Budget *budget, size_t bytes)
+{
+    if (bytes < ALLOCATOR_MAPPED_BYTES) {
+        void *block = mem_alloc(budget, bytes);
+        return block != NULL ? memset(block, 0, bytes) : NULL;
+    }
+    void *block = mem_alloc0(budget, bytes);
+    allocator_prefer_huge_pages(block, bytes);
+    return block;
+}
+
 /* ---- layout ---- */
 
 static uint32_t phys_align(uint8_t phys)
@@ -81,6 +96,31 @@ void tuples_clear(Tuples *t)
     }
 }
 
+/* A mapped block ends where a huge page ends: the rest would lie in small pages. */
+static uint64_t fit_huge_pages(const Tuples *t, uint64_t capacity, uint64_t need)
+{
+    const uint64_t bytes = capacity * t->stride, whole = bytes - bytes % ALLOCATOR_HUGE_PAGE_BYTES;
+    if (bytes < ALLOCATOR_MAPPED_BYTES || whole == bytes) {
+        return capacity;
+    }
+    const bool is_enough = whole / t->stride >= need && whole > ALLOCATOR_MAPPED_BYTES;
+    return (is_enough ? whole : whole + ALLOCATOR_HUGE_PAGE_BYTES) / t->stride;
+}
+
+/* As mem_realloc, but the first mapped block has its huge pages before the rows are copied to it. */
+static char *move_rows(const Tuples *t, size_t bytes)
+{
+    const size_t old_bytes = (size_t)t->capacity * t->stride;
+    const bool is_first_mapped = old_bytes < ALLOCATOR_MAPPED_BYTES && bytes >= ALLOCATOR_MAPPED_BYTES;
+    char *rows = is_first_mapped ? mem_alloc(t->budget, bytes) : mem_realloc(t->budget, t->rows, old_bytes, bytes);
+    allocator_prefer_huge_pages(rows, bytes);
+    if (is_first_mapped && rows != NULL && t->rows != NULL) {
+        memcpy(rows, t->rows, old_bytes);
+        mem_free(t->budget, t->rows, old_bytes);
+    }
+    return rows;
+}
+
 Status tuples_reserve(Tuples *t, uint32_t more)
 {
     uint64_t need = (uint64_t)t->count + more;
@@ -88,13 +128,12 @@ Status tuples_reserve(Tuples *t, uint32_t more)
         return ST_OK;
     }
     uint64_t capacity = t->capacity * UINT64_C(2) > need ? t->capacity * UINT64_C(2) : need;
-    capacity = capacity > TUPLES_FIRST ? capacity : TUPLES_FIRST;
+    capacity = fit_huge_pages(t, capacity > TUPLES_FIRST ? capacity : TUPLES_FIRST, need);
     size_t bytes = (size_t)capacity * t->stride;
-    char *rows = capacity < UINT32_MAX ? mem_realloc(t->budget, t->rows, (size_t)t->capacity * t->stride, bytes) : NULL;
+    char *rows = capacity < UINT32_MAX ? move_rows(t, bytes) : NULL;
     if (rows == NULL) {
         return ctx_nomem(t->op->exec->cx, bytes);
     }
-    allocator_prefer_huge_pages(rows, bytes);
     t->rows = rows;
     t->capacity = (uint32_t)capacity;
     return ST_OK;

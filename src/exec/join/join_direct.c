@@ -3,7 +3,6 @@
  *
  * The key itself says where the first of its tuples is noted, so a probe neither hashes nor compares.
  */
-#include "base/allocator.h"
 #include "base/cache.h"
 #include "base/try.h"
 #include "base/work.h"
@@ -58,11 +57,10 @@ Status join_direct_index(Ctx *cx, JoinState *s)
         return ST_OK;
     }
     const size_t bytes = (span + 2) * sizeof *s->direct.first;
-    s->direct = (JoinDirect){.first = mem_alloc0(&s->budget, bytes), .min = (uint64_t)min, .n = span + 1};
+    s->direct = (JoinDirect){.first = table_alloc0(&s->budget, bytes), .min = (uint64_t)min, .n = span + 1};
     if (s->direct.first == NULL) {
         return ctx_nomem(cx, bytes);
     }
-    allocator_prefer_huge_pages(s->direct.first, bytes);
     SYNC_POINT("join.index");
     TRY(link_tuples(cx, s));
     SYNC_POINT("join.indexed");

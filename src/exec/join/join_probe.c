@@ -8,7 +8,6 @@
  * SEMI and ANTI only note who has a partner; rows that have one do not look further, unless it is the right side's rows that count.
  * A SEMI `with_partner` gives out the pair by which a row has got its first one.
  */
-#include "base/allocator.h"
 #include "base/cache.h"
 #include "base/try.h"
 #include "base/work.h"
@@ -50,13 +49,12 @@ static Status make_slots(Ctx *cx, JoinState *s)
         n_slots *= 2;
     }
     size_t bytes = n_slots * sizeof *s->slots;
-    s->slots = n_slots <= UINT32_MAX ? mem_alloc0(&s->budget, bytes) : NULL;
+    s->slots = n_slots <= UINT32_MAX ? table_alloc0(&s->budget, bytes) : NULL;
     if (s->slots == NULL) {
         return ctx_nomem(cx, bytes);
     }
-    allocator_prefer_huge_pages(s->slots, bytes);
     s->n_slots = (uint32_t)n_slots;
-    s->bits = mem_alloc0(&s->budget, bits_bytes(s));
+    s->bits = table_alloc0(&s->budget, bits_bytes(s));
     if (s->bits == NULL) {
         return ctx_nomem(cx, bits_bytes(s));
     }

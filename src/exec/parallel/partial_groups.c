@@ -223,7 +223,7 @@ static Status merge_groups(Team *t, TwinTable *tables, bool *out_complete)
 {
     for (uint32_t w = 0; w < t->n_workers; w++) {
         AggregateState *s = state_of(t, w);
-        s->dropped = mem_alloc0(&s->budget, s->groups.tuples.count);
+        s->dropped = table_alloc0(&s->budget, s->groups.tuples.count);
         if (s->dropped == NULL) {
             return ctx_nomem(t->leader->cx, s->groups.tuples.count);
         }

@@ -88,7 +88,7 @@ Status runtime_keys_collect(Ctx *cx, RuntimeFilter *f, const Tuples *t, uint32_t
     keys->min = range.min;
     keys->max = range.max;
     choose_form(keys, t->count, f->scan_cost);
-    keys->words = mem_alloc0(t->budget, keys->n_words * sizeof *keys->words);
+    keys->words = table_alloc0(t->budget, keys->n_words * sizeof *keys->words);
     if (keys->words == NULL) {
         return ST_OK;
     }
@@ -119,7 +119,7 @@ void runtime_keys_begin(RuntimeFilter *f, Budget *budget, double expected, size_
            2 * keys->n_words * sizeof *keys->words <= bytes) {
         keys->n_words *= 2;
     }
-    keys->words = mem_alloc0(budget, keys->n_words * sizeof *keys->words);
+    keys->words = table_alloc0(budget, keys->n_words * sizeof *keys->words);
 }
 
 void runtime_keys_add(RuntimeFilter *f, const Vector *v, const uint16_t *sel, uint32_t n)
