@@ -228,6 +228,12 @@ void groups_clear(Groups *g);
  */
 STATUS groups_find(Groups *g, const Vector *const *keys, const uint64_t *hashes, const uint16_t *sel, uint32_t n,
                    uint32_t *out_groups);
+/*
+ * For parallel workers. After groups_prepare_lending, and while the lender does not change, groups_find on `g` looks keys up in
+ * the lender's table and writes nothing to it. `g` owns nothing outside the arena of op's execution, and is not cleared.
+ */
+STATUS groups_prepare_lending(Groups *lender);
+STATUS groups_borrow(Groups *g, Op *op, const Groups *lender);
 /* The rows of the selection that made groups, ascending; returns how many. */
 uint32_t groups_fresh(const Groups *g, const uint16_t *sel, uint32_t n, uint16_t *out_sel);
 /* To be called before rows are added: past `memory_bytes` (or soon, when everything is to spill) no more groups are made. */

@@ -122,6 +122,9 @@ struct Exec {
     uint64_t temp_read_bytes, temp_written_bytes;
     bool take_times, take_pages;
     ExecNodeStats *workers_stats; /* by node, of operators that only parallel workers have made; NULL = none */
+    /* Of a parallel worker on trial (gather.c): it fails where it needs a subplan's value that the leader has not computed. */
+    bool is_on_trial;
+    const PhysicalSubplan *lacks; /* that subplan; NULL = none */
 };
 
 /* An execution of a part of the plan on its own; pins NULL = none. */
@@ -263,6 +266,12 @@ void exec_look_end(Op *op); /* by the `end` of those who have called it */
 /* ExprEnv.subplan; `arg` is the Exec. */
 Status exec_subplan(void *arg, uint32_t number, const Vector *const *inputs, const uint16_t *sel, uint32_t n,
                     Vector *out, uint32_t *out_row);
+/* Is its answer one value for the whole execution? Parallel workers take such an answer from the leader, if that has it. */
+static inline bool subplan_is_constant(const PhysicalSubplan *p)
+{
+    return p->n_params == 0 && p->n_operands == 0;
+}
+STATUS exec_subplan_compute(Exec *e, const PhysicalSubplan *constant);
 void exec_subplans_restart(const Exec *e, uint32_t first, uint32_t end); /* forgets the answers that vary */
 void exec_subplans_end(Exec *e);
 

@@ -18,7 +18,7 @@
 enum { SLOTS_MIN = 256, SLOTS_LARGE = 1 << 14, SLOTS_DENSE = 1 << 20, HOSTILE_GROUPS = 5 };
 enum { AHEAD = 24 }; /* rows between the prefetch of a slot and its use */
 
-Status groups_open(Groups *g, Op *op, Budget *budget, const ValueType *keys, uint32_t n_keys, size_t tail_bytes)
+static STATUS open_batch(Groups *g, Op *op)
 {
     Arena *a = &op->exec->arena;
     uint32_t n = op->exec->env->vector_size;
@@ -35,7 +35,12 @@ Status groups_open(Groups *g, Op *op, Budget *budget, const ValueType *keys, uin
         g->again == NULL) {
         return ctx_nomem(op->exec->cx, n * sizeof *g->place);
     }
-    Status st = ST_OK;
+    return ST_OK;
+}
+
+Status groups_open(Groups *g, Op *op, Budget *budget, const ValueType *keys, uint32_t n_keys, size_t tail_bytes)
+{
+    Status st = open_batch(g, op);
     for (uint32_t i = 0; i < n_keys && st == ST_OK; i++) {
         st = key_type_check(op, &keys[i]);
     }
@@ -118,6 +123,23 @@ static STATUS make_room(Groups *g, uint32_t n)
     mem_free(g->tuples.budget, g->slots, g->n_slots * sizeof *g->slots);
     g->slots = slots;
     g->n_slots = (uint32_t)n_slots;
+    return ST_OK;
+}
+
+/* groups_find makes room for a batch even where it makes no group. */
+Status groups_prepare_lending(Groups *lender)
+{
+    return make_room(lender, lender->tuples.op->exec->env->vector_size);
+}
+
+Status groups_borrow(Groups *g, Op *op, const Groups *lender)
+{
+    TRY(open_batch(g, op));
+    g->tuples = lender->tuples;
+    g->tuples.op = op;
+    g->max = lender->tuples.count;
+    g->slots = lender->slots;
+    g->n_slots = lender->n_slots;
     return ST_OK;
 }
 

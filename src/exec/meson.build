@@ -36,6 +36,7 @@ exec_sources = files(
   'parallel/partial_groups.c',
   'parallel/pipeline.c',
   'parallel/shared_build.c',
+  'parallel/shared_counts.c',
   'parallel/shared_sort.c',
   'parallel/shared_tasks.c',
   'parallel/sifted_groups.c',

@@ -8,11 +8,7 @@
  * off afterwards, as the inputs were.
  */
 #include "exec/collect.h"
-
-typedef struct SideCounts {
-    int64_t left;
-    int64_t right;
-} SideCounts;
+#include "exec/parallel/shared_counts.h"
 
 typedef struct SetState {
     Budget budget;
@@ -49,11 +45,6 @@ static Status set_open(Op *op)
     memcpy(types + 1, p->types, p->n_columns * sizeof *types);
     Status st = groups_open(&s->groups, op, &s->budget, p->types, p->n_columns, sizeof(SideCounts));
     return st != ST_OK ? st : spread_open(&s->spread, op, types, 1 + p->n_columns, types, 1 + p->n_columns);
-}
-
-static SideCounts *counts_of(const Groups *g, uint32_t group)
-{
-    return (SideCounts *)(void *)(tuple_at(&g->tuples, group) + g->tuples.tail_at);
 }
 
 /* Rows in s->row. Of the right side only those count that the left one has. */
@@ -193,7 +184,8 @@ static Status set_step(Op *op, const Chunk *in, ExecAnswer *out_answer)
     if (!op->ended[0] || !op->ended[1]) {
         op->wants = op->ended[0];
         *out_answer = EXEC_INPUT;
-        return ST_OK;
+        SetState *s = op->state;
+        return op->ended[0] && !s->aside ? shared_counts(op, &s->groups) : ST_OK;
     }
     for (bool found = true; found;) {
         Status st = give_groups(op);

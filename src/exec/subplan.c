@@ -298,14 +298,15 @@ static Status run_array(Exec *e, ExecSubplan *s)
 
 /*
  * A row looked at again meets the answers that the statement had before: they may be numbers taken from a sequence, or rows locked for it
- * (EvalPlanQualStart copies the values of InitPlans for the same reason).
+ * (EvalPlanQualStart copies the values of InitPlans for the same reason). A parallel worker meets those of its leader.
  */
 static bool was_answered(const Exec *e, ExecSubplan *s)
 {
-    if (e->first == NULL || e->first->subplans == NULL || s->plan->n_params > 0 || s->plan->n_operands > 0) {
+    const Exec *other = e->env->shared_pipeline != NULL ? e->env->shared_pipeline->exec : e->first;
+    if (other == NULL || other->subplans == NULL || !subplan_is_constant(s->plan)) {
         return false;
     }
-    const ExecSubplan *before = &e->first->subplans[s - e->subplans];
+    const ExecSubplan *before = &other->subplans[s - e->subplans];
     if (before->known) {
         s->answer = before->answer;
         s->known = true;
@@ -317,6 +318,10 @@ static Status one_value(Exec *e, ExecSubplan *s)
 {
     if (s->known || was_answered(e, s)) {
         return ST_OK;
+    }
+    if (e->is_on_trial && subplan_is_constant(s->plan)) {
+        e->lacks = s->plan;
+        return err_set(e->cx->err, ST_RETRY, NULL);
     }
     arena_reset(&s->answer_strings);
     Status st;
@@ -578,6 +583,17 @@ static Status answer_row(Exec *e, ExecSubplan *s, const Vector *const *inputs, u
         answers_keep(&s->earlier, &(ExprParam){.value = out->value, .is_null = out->is_null}, phys);
     }
     return ST_OK;
+}
+
+Status exec_subplan_compute(Exec *e, const PhysicalSubplan *constant)
+{
+    ExecSubplan *s = NULL;
+    Answer unused;
+    ASSERT(subplan_is_constant(constant));
+    Status st = get_subplan(e, (uint32_t)(constant - e->plan->subplans), &s);
+    st = st != ST_OK ? st : answer_row(e, s, NULL, 0, &unused);
+    e->subplan_failed = st != ST_OK;
+    return st;
 }
 
 Status exec_subplan(void *arg, uint32_t number, const Vector *const *inputs, const uint16_t *sel, uint32_t n,

@@ -47,6 +47,13 @@ IN_ANY_ORDER = [
     "select k, (select count(*) from t a join t b on b.i = a.many + k and b.few < k) from generate_series(1, 3) k",
     "select count(*), count(x.i), count(t.i) from t full join "
     "(select i, id from t right join d on id = many and few = 1) x on x.id = t.many",
+    "select many, s from t where few < 3 except select many, s from t where i > 9000",
+    "select few from t where i < 900 except all select few from t where i % 50 < 1 or few = 2",
+    "select many from t intersect all select id from t right join d on id = i and few = 1",
+    "select m::text, few from t where i < 5 intersect select m::text, few from t",
+    "select count(*) from t where n > (select avg(n) from t) and s < (select max(s) from t where few = 1)",
+    "select count(*) from t where case when i > 39000 then n > (select avg(n) from t) end",
+    "select count(*) from t where i > 0 or i = (select i from t)",
     # Groups that have both matched and unmatched rows of the right side.
     "select id / 2, count(i), count(*), min(name), max(s) from d left join t on id = many and few = 1 group by 1",
     "select id / 2, kind, count(*), sum(n) from d left join t on id = many and few = 1 group by rollup (1, 2)",
@@ -140,6 +147,18 @@ def a_hash_table_that_outgrows_its_estimate_spills():
     assert [node["Actual Rows"] for node in scans] == [40000]
 
 
+def a_subquery_of_one_value_runs_once():
+    needs_two_processors()
+    plan = plan_of("select count(*) from t where n > (select avg(n) from t)", SHARED)
+    scans = [("Workers Launched" in node, node["Actual Loops"]) for node in plan if node["Node Type"] == "Seq Scan"]
+    assert scans == [(True, 1), (True, 1)]
+
+
+def workers_look_up_the_right_side_of_a_set_operation():
+    needs_two_processors()
+    assert is_shared("select 1 except select i from t")
+
+
 def a_large_sort_is_shared():
     needs_two_processors()
     sql = ("select i from (select i, i % 3 as few, 'a long common prefix ' || i * 7 % 9000 as s "
@@ -164,6 +183,8 @@ def what_needs_the_session_runs_alone():
 def errors_come_as_they_would_alone():
     for sql in ("select sum(case when i > 20000 then s::int end) from t", "select i from t where 1 / (i - 30000) > 5",
                 "select count(*) from t a join t b on a.i = 1 / (b.i - 30000) where b.few < 7 and b.i % 2 = 0",
+                "select count(*) from t where i + 0 = (select i from t where few = 1)",
+                "select few from t except select 1 / (i - 30000) from t",
                 "select i / 2 from t group by 1 having 1 / (min(i) - 30000) > 5",
                 "select i / 2, avg(i), sum(case i / 2 when 9000 then 9e16::money end) from t group by 1"):
         errors = []
@@ -240,7 +261,8 @@ with server.Server(sys.argv[1], "--set", "autovacuum=off") as db:
     run(SCHEMA)
     tap.run(answers_are_those_of_one_thread, explain_shows_the_workers_and_all_rows, a_large_sort_is_shared,
             groups_that_workers_drop_are_counted, workers_fill_a_hash_table_from_a_plain_scan,
-            a_hash_table_that_outgrows_its_estimate_spills,
+            a_hash_table_that_outgrows_its_estimate_spills, a_subquery_of_one_value_runs_once,
+            workers_look_up_the_right_side_of_a_set_operation,
             what_needs_the_session_runs_alone,
             errors_come_as_they_would_alone, workers_see_the_statements_snapshot,
             a_serializable_reader_conflicts_as_usual, a_correlated_scan_is_shared_under_serializable,

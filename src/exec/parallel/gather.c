@@ -4,6 +4,9 @@
  * The workers run in rounds. In a round each keeps the output of its morsels, and the leader then gives these out in the order of
  * the morsels. A sort with a limit and a DISTINCT have the workers drop most rows first (OpClass.narrow). After the last
  * morsel, or the last before one that failed, the leader's own pipeline goes on.
+ *
+ * A subquery runs only when a row needs it. To learn which ones do, a *trial* runs the pipeline up to its first output in a team that is
+ * thrown away. The leader computes the values that the trial lacks, with workers of their own, and the real team reads them.
  */
 #include "exec/parallel/gather.h"
 
@@ -62,6 +65,45 @@ bool gather_has_late_rows(const Op *gather)
     return false;
 }
 
+static Status try_first_rows(void *arg, Worker *w)
+{
+    (void)arg;
+    uint32_t morsel;
+    Chunk *rows;
+    w->exec->is_on_trial = true;
+    return w->number == 0 && worker_begin_morsel(w, &morsel) ? worker_next(w, &rows) : ST_OK;
+}
+
+/* *out_lacks is NULL if the first rows need no further value, or fail for another reason. */
+static Status run_trial(Op *op, const PhysicalSubplan **out_lacks)
+{
+    Team *t;
+    bool complete;
+    *out_lacks = NULL;
+    TRY(team_new(op->child[0], ((Gather *)op->state)->source, NULL, &t));
+    if (t == NULL) {
+        return ST_OK;
+    }
+    team_offer(t, t->n_morsels);
+    const Status st = team_run(t, try_first_rows, NULL, &complete);
+    *out_lacks = t->workers[0]->exec->lacks;
+    team_free(t, false);
+    return st;
+}
+
+/* Each turn computes another of the plan's subqueries. One thread would meet their errors with the same rows. */
+static Status compute_constants(Op *op)
+{
+    for (;;) {
+        const PhysicalSubplan *lacks;
+        TRY(run_trial(op, &lacks));
+        if (lacks == NULL) {
+            return ST_OK;
+        }
+        TRY(exec_subplan_compute(op->exec, lacks));
+    }
+}
+
 /* The pipeline runs as it always does until it first asks its source, which it does with all hash tables built. */
 static Status make_team(Op *op, const Physical *consumer, Team **out_team)
 {
@@ -82,6 +124,7 @@ static Status make_team(Op *op, const Physical *consumer, Team **out_team)
             return ST_OK;
         }
     }
+    TRY(pipeline_has_costly_constants(op->exec, op->node) ? compute_constants(op) : ST_OK);
     return team_new(op->child[0], g->source, consumer, out_team);
 }
 

@@ -2,8 +2,8 @@
  * exec/parallel/pipeline.c: see pipeline.h.
  *
  * A worker has no session, and what it did may be thrown away and done again. So it runs nothing volatile, no routine of a
- * user, and no function of a module above `types`, since those ask the session. Each worker runs the subqueries and the inner
- * sides of nested loops for itself.
+ * user, and no function of a module above `types`, since those ask the session. Each worker runs the inner sides of nested
+ * loops for itself, and the subqueries whose value the leader has not computed.
  */
 #include "exec/parallel/pipeline.h"
 
@@ -13,12 +13,15 @@
 
 /* What each worker computes for itself may be this share of the pipeline's work. */
 static const double REPEATED_SHARE_MAX = 0.25;
+/* From this share on, subqueries of one value are worth a trial (gather.c). */
+static const double CONSTANTS_SHARE_MIN = 0.03;
 
 typedef struct Check {
     const Exec *exec;
     bool safe;
     bool names_outer_values;
-    double repeated; /* cost that is paid by each worker */
+    double repeated;  /* cost that is paid by each worker */
+    double constants; /* cost of the subqueries that have one value */
 } Check;
 
 static void check_tree(Check *c, const Physical *node);
@@ -33,7 +36,8 @@ static bool needs_session(const Registry *registry, const FnCall *call)
 static void check_subplan(Check *c, const PhysicalSubplan *subplan)
 {
     c->safe &= !subplan->varies;
-    c->repeated += subplan->n_params == 0 ? subplan->root->cost.total : 0;
+    *(subplan_is_constant(subplan) ? &c->constants : &c->repeated) +=
+        subplan->n_params == 0 ? subplan->root->cost.total : 0;
     check_exprs(c, &subplan->test);
     check_exprs(c, &subplan->probe);
     check_tree(c, subplan->root);
@@ -191,6 +195,23 @@ double pipeline_work(const Physical *top)
     return top->cost.total - top->cost.startup;
 }
 
+static void check_pipeline(Check *c, const Physical *top)
+{
+    for (const Physical *node = top; c->safe && node != NULL; node = node->left) {
+        check_node(c, node);
+        if (node->kind == PHYSICAL_NESTED_LOOP) {
+            check_tree(c, node->right);
+        }
+    }
+}
+
+bool pipeline_has_costly_constants(const Exec *e, const Physical *top)
+{
+    Check c = {.exec = e, .safe = e->plan->n_subplans > 0};
+    check_pipeline(&c, top);
+    return c.constants > (e->env->parallel.forced ? 0 : CONSTANTS_SHARE_MIN * pipeline_work(top));
+}
+
 bool pipeline_is_parallel(const Exec *e, const Physical *top)
 {
     const ExecParallel *parallel = &e->env->parallel;
@@ -202,11 +223,6 @@ bool pipeline_is_parallel(const Exec *e, const Physical *top)
         source = source->left;
     }
     Check c = {.exec = e, .safe = is_source(source) && !keyed_scan_suits(e, source)};
-    for (const Physical *node = top; c.safe && node != NULL; node = node->left) {
-        check_node(&c, node);
-        if (node->kind == PHYSICAL_NESTED_LOOP) {
-            check_tree(&c, node->right);
-        }
-    }
+    check_pipeline(&c, top);
     return c.safe && (parallel->forced || c.repeated <= REPEATED_SHARE_MAX * top->cost.total);
 }

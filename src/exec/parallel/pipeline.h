@@ -13,6 +13,8 @@
 double pipeline_work(const Physical *top);
 /* Does a pipeline end at `top` that workers may run, and that has enough work for two? */
 bool pipeline_is_parallel(const Exec *e, const Physical *top);
+/* Has such a pipeline subqueries of one value that cost too much for each worker to run them? */
+bool pipeline_has_costly_constants(const Exec *e, const Physical *top);
 /* May a worker evaluate the expressions of this node? It says nothing about the node's children. */
 bool pipeline_node_is_safe(const Exec *e, const Physical *node);
 /* Does running the tree have no effect but its rows? */
