@@ -273,6 +273,30 @@ def zeros_are_not_sent() -> None:
         succeeds(POSTGRES / "pg_verifybackup", "-n", copy.data)
 
 
+def pages_in_use_get_their_blocks_back() -> None:
+    """Without blocks, a write of a page could fail on a full disk. Frozen pages need none."""
+    extent = 1 << 20
+
+    def restored_bytes(source: Directory) -> tuple[int, int]:
+        """Of the extents that hold anything, and of all blocks."""
+        with Directory(PROGRAM, "--set", "freeze_after=-1") as copy:
+            succeeds(*backup_words(source, copy.data, "--checkpoint", "new"))
+            with started(copy):
+                assert copy.run(DIGEST) == source.run(DIGEST)
+            with copy.path("data").open("rb") as data:
+                in_use = sum(any(pages) for pages in iter(lambda: data.read(extent), b""))
+            return in_use * extent, copy.path("data").stat().st_blocks * 512
+
+    with Directory(PROGRAM, "--set", "freeze_after=-1") as source:
+        fill(source.start(), "t", 40000)
+        for i in range(12):
+            fill(source, f"t{i}", 1500)  # which leaves most of an extent empty
+        in_use, allocated = restored_bytes(source)
+        assert allocated >= in_use, (in_use, allocated)
+        source.run("vacuum freeze t")
+        assert restored_bytes(source)[1] < allocated - 5 * extent
+
+
 def damage_is_refused_by_name() -> None:
     with Directory(PROGRAM) as copy:
         succeeds(*backup_words(origin, copy.data))
@@ -422,7 +446,7 @@ with Directory(PROGRAM) as origin:
     fill(origin.start(), "t", 40000)
     tap.run(a_backup_starts_as_it_is, the_file_may_grow_and_tables_may_go_meanwhile,
             backups_under_load_hold_a_committed_state, a_backup_has_all_commits_up_to_its_stop_time,
-            a_checkpoint_runs_only_after_much_log, zeros_are_not_sent,
+            a_checkpoint_runs_only_after_much_log, zeros_are_not_sent, pages_in_use_get_their_blocks_back,
             a_backup_rests_for_writers_unless_it_has_a_rate, pg_basebackup_and_pg_verifybackup_work,
             damage_is_refused_by_name, an_interrupted_backup_does_not_look_whole, options_are_checked,
             a_client_that_does_not_read_loses_its_backup, backups_are_on_record, the_manual_is_right,

@@ -6,6 +6,7 @@
  * B2  The target is not before the label's stop: only from there on has the log all changes that the pages have.
  * B3  The data file is grown to the highest extent in the log first. Its growth is not logged.
  * B4  The label goes only when the new history and a block at the cut are durable. Until then a crash repeats everything.
+ * B5  Pages in use get their blocks before the label goes (E2). A backup has holes for zeros, and redo allocates nothing.
  */
 #include "storage/archive/restore.h"
 
@@ -13,6 +14,7 @@
 #include "storage/archive/fetch.h"
 #include "storage/archive/text.h"
 #include "storage/entries/entry_int.h"
+#include "storage/frozen/frozen_int.h"
 
 enum { PROGRESS_EVERY_US = 2000000 };
 
@@ -271,6 +273,29 @@ static Status close_cut(Ctx *cx, Store *s)
     return wal_wait(cx, s, end);
 }
 
+/* A bit for each page of the extent that may be written without being allocated first. */
+static uint64_t writable_pages(Store *s, uint32_t extent)
+{
+    const FrozenExtent frozen = frozen_get(s, extent);
+    return space_is_free(s, extent) || frozen.is_unknown ? 0 : ~frozen.frozen;
+}
+
+static Status allocate_pages_in_use(Ctx *cx, Store *s)
+{
+    uint64_t page = 0, run_begin = 0;
+    for (uint32_t extent = 0; extent <= s->space.n_extents; extent++) {
+        const uint64_t writable = extent < s->space.n_extents ? writable_pages(s, extent) : 0; /* ends the last run */
+        for (unsigned i = 0; i < EXTENT_PAGES; i++, page++) {
+            if ((writable >> i & 1) == 0) {
+                const uint64_t bytes = (page - run_begin) * PAGE_BYTES;
+                TRY(bytes > 0 ? file_allocate(s->data, run_begin * PAGE_BYTES, bytes, cx->err) : ST_OK);
+                run_begin = page + 1;
+            }
+        }
+    }
+    return file_sync(s->data, cx->err);
+}
+
 Status restore_finish(Ctx *cx, Store *s)
 {
     char parent[HISTORY_TEXT_BYTES], own[HISTORY_TEXT_BYTES];
@@ -278,6 +303,7 @@ Status restore_finish(Ctx *cx, Store *s)
     if (!s->retention->is_backup && !was_node) {
         return ST_OK;
     }
+    TRY(s->retention->is_backup ? allocate_pages_in_use(cx, s) : ST_OK); /* B5 */
     const Lineage *lineage = &s->retention->lineage;
     const Lsn fork = wal_end(s);
     const WalPlace place = wal_place(s->wal);
