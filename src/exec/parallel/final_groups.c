@@ -11,6 +11,7 @@
 #include "exec/aggregate.h"
 #include "exec/parallel/sifted_groups.h"
 #include "exec/parallel/team.h"
+#include "os/thread.h"
 
 enum { COLUMNS_MAX = 16 };          /* bounds the memory of the chunks that wait */
 enum { CHUNKS_BEFORE_SIFTING = 4 }; /* a sort has a bound by then, and few groups are out already */
@@ -90,6 +91,7 @@ Status final_groups_next(Op *op, Chunk **out_chunk)
     Chunk *rows;
     TRY(is_time_to_sift(op) ? groups_sift(op) : ST_OK);
     s->n_given++;
+    SYNC_POINT("groups.give");
     do {
         rows = take_ready(s->team);
         if (rows == NULL && round_pays(op)) {
