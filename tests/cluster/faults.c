@@ -283,6 +283,14 @@ static void destroy_vote(World *w)
         must(w, simdisk_corrupt(m->disk, ENTRY_STATE_FILE, 0, 32768, NULL), NULL, "damaging a file");
         m->may_lose_its_id = true;
         m->vote = (EntryVote){0};
+        if (draw(w, 2) == 0) {
+            note(w, "m%u starts on a full disk", m->number);
+            simdisk_set_capacity(m->disk, simdisk_used_bytes(m->disk) + 1);
+            machine_start(m);
+            os_sleep_us(draw_time_us(w));
+            simdisk_set_capacity(m->disk, 0);
+            return;
+        }
         crash_while_starting(w, m);
     }
 }

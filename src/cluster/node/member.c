@@ -54,16 +54,16 @@ static Status obtain_id(Ctx *cx, ClusterNode *node)
     return ST_OK;
 }
 
-/* A full disk holds the node up, as it does during a copy. Asking again is the same request (J2). */
-static Status obtain_id_when_there_is_room(Ctx *cx, ClusterNode *node)
+/* A full disk holds the node up, as it does during a copy. Both steps can be repeated: asking again is the same request (J2). */
+static Status when_there_is_room(Ctx *cx, ClusterNode *node, Status (*step)(Ctx *cx, ClusterNode *node))
 {
-    Status st = obtain_id(cx, node);
+    Status st = step(cx, node);
     while (st == ST_DISK_FULL) {
         log_error(node->log, LOG_ERROR, cx->err, "joining the cluster");
         err_clear(cx->err);
         pause_after_failure(node);
         TRY(ctx_poll(cx));
-        st = obtain_id(cx, node);
+        st = step(cx, node);
     }
     return st;
 }
@@ -98,9 +98,15 @@ void node_remember_members(ClusterNode *node)
     }
 }
 
-/* N3. The data stay until the cluster has granted the next id: they may be the last copy. */
-static Status give_up_id(ClusterNode *node, Error *err)
+static Status note_rejoining(Ctx *cx, ClusterNode *node)
 {
+    return join_begin_again(node->vfs, node->identity.contacts, node->identity.contact_count, cx->err);
+}
+
+/* N3. The data stay until the cluster has granted the next id: they may be the last copy. */
+static Status give_up_id(Ctx *cx, ClusterNode *node)
+{
+    Error *err = cx->err;
     if (node->identity.contact_count == 0) {
         const Status st = err_set(err, ST_CORRUPTED, "the log of the cluster's only node is damaged");
         err_hint(err, "Restore a backup, or run \"rustdb cluster force\" on the data directory.");
@@ -109,7 +115,7 @@ static Status give_up_id(ClusterNode *node, Error *err)
     log_line(node->log, LOG_WARNING,
              "node %" PRIu64 " no longer votes: it asks the leader for a new id, and then copies the data again",
              node->identity.node);
-    TRY(join_begin_again(node->vfs, node->identity.contacts, node->identity.contact_count, err));
+    TRY(when_there_is_room(cx, node, note_rejoining));
     return peer_identity_load(node->vfs, err, &node->identity);
 }
 
@@ -229,7 +235,7 @@ static void announce_id(ClusterNode *node)
 
 static NodeStep run_member(Ctx *cx, ClusterNode *node)
 {
-    if (obtain_id_when_there_is_room(cx, node) != ST_OK || node_open_peers(node, cx->err) != ST_OK) {
+    if (when_there_is_room(cx, node, obtain_id) != ST_OK || node_open_peers(node, cx->err) != ST_OK) {
         return node_fail(node, cx->err);
     }
     atomic_store(&node->id, node->identity.node);
@@ -238,7 +244,7 @@ static NodeStep run_member(Ctx *cx, ClusterNode *node)
     peers_close(node->peers);
     node->peers = NULL;
     err_clear(cx->err);
-    return step == STEP_REJOIN && give_up_id(node, cx->err) != ST_OK ? node_fail(node, cx->err) : step;
+    return step == STEP_REJOIN && give_up_id(cx, node) != ST_OK ? node_fail(node, cx->err) : step;
 }
 
 void node_run(ClusterNode *node)
