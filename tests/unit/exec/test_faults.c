@@ -142,8 +142,8 @@ static void workers_and_repeated_scans_meet_no_memory(void **state)
         "select count(distinct b), sum(a) from t where a > 5",
         "select x.a % 3, count(y.b) from t x full join t y on y.a = x.a * 2 group by 1 order by 1",
         "select x.a, y.b from t x join t y on y.a + 1 = x.a * 9 order by 2 limit 5",
-        "select x.a / 2, count(y.b), max(x.b) from t x full join t y on y.a = x.a * 2 "
-        "group by 1 having count(*) > 1 order by 1",
+        ("select x.a / 2, count(y.b), max(x.b) from t x full join t y on y.a = x.a * 2 "
+         "group by 1 having count(*) > 1 order by 1"),
         "select b from t where a < 30 except all select b from t where a > (select min(a) + 5 from t) order by 1",
         "select distinct a % 4 from t",
         "select (select max(u.a) from t u where u.b = t.b) from t where a < 7",

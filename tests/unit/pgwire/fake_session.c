@@ -14,6 +14,7 @@
 #include "session/client_text.h"
 #include "session/replica/reads.h"
 #include "session/replica/replica.h"
+#include "session/shard/batch.h"
 #include "session/stats/metrics.h"
 #include "settings/settings.h"
 
@@ -655,6 +656,11 @@ Status session_end_of_batch(Session *s)
     s->simple = NULL;
     err_clear(&s->error);
     return ST_OK;
+}
+
+void session_foresee_batch(Session *s, const Portal *last)
+{
+    (void)s, (void)last;
 }
 
 static unsigned find_statement(Session *s, const char *name, bool make)
