@@ -45,7 +45,7 @@ FIXED_ADDRESSES := $(shell setarch -R true 2>/dev/null && echo setarch -R)
 FEW_PAGE_FAULTS := glibc.malloc.hugetlb=1:glibc.malloc.arena_max=1:glibc.malloc.top_pad=0x1000000:glibc.malloc.mmap_threshold=0x2000000
 
 .NOTPARALLEL:
-.PHONY: all console plugin install deb help deps deps-test run test hostile ci-more asan tsan clang fuzz sqlsmith soak replay crash-pools crash-encrypted kill kill-changes kill-subscribers subscriber restores damage history past projections anomalies clients bench bench-serving bench-features bench-bulk bench-history bench-replicas bench-shards bench-analytics cluster cluster-failover cluster-history cluster-sim cluster-plants shard-tests shard-answers shard-sql shard-history shard-plants test-via-follower oracle coverage-of-sql corpus corpus-hostile long-reader format lint clean
+.PHONY: all console plugin install deb help deps deps-test run test hostile ci-more asan tsan clang fuzz sqlsmith soak replay crash-pools crash-encrypted kill kill-changes kill-subscribers subscriber restores damage history past projections anomalies clients bench bench-serving bench-features bench-bulk bench-history bench-replicas bench-shards bench-analytics bench-large cluster cluster-failover cluster-history cluster-sim cluster-plants shard-tests shard-answers shard-sql shard-history shard-plants test-via-follower oracle coverage-of-sql corpus corpus-hostile long-reader format lint clean
 
 all: deps $(WITH_CONSOLE) ## build the release: build/rustdb
 	$(CONFIGURE) $(BUILD) $(RELEASE_SETUP)
@@ -253,12 +253,16 @@ clients: all deps-test ## client libraries and applications from Debian and npm 
 	@tools/install-deps.sh applications
 	tests/clients/applications/run.py $(BUILD)/rustdb $(BUILD)/applications
 
+# KEEP=dir keeps the loaded analytical data there, for profiles and the next run.
+KEPT_DATA = $(if $(KEEP),--keep "$(KEEP)")
+
 bench: plugin deps-test ## beside PostgreSQL 15, SQLite and DuckDB, in turns, two hours: bench/REPORT.md; BENCH="--quick" or "--only TEXT" for less
 	@tools/install-deps.sh bench
 	$(NINJA) -C $(BUILD) bench/embedded bench/tpch_data
+	$(if $(BENCH),,bench/large.py $(BUILD) $(KEPT_DATA) && bench/analytics.py $(BUILD) $(KEPT_DATA) && bench/bulk.py $(BUILD))
 	bench/bench.py $(BUILD) $(BENCH)
 	$(if $(BENCH),,bench/serving.py $(BUILD) && bench/features.py $(BUILD) && bench/history.py $(BUILD))
-	$(if $(BENCH),,bench/replicas.py $(BUILD) && bench/shards.py $(BUILD) && bench/analytics.py $(BUILD) && bench/bulk.py $(BUILD))
+	$(if $(BENCH),,bench/replicas.py $(BUILD) && bench/shards.py $(BUILD))
 
 bench-serving: all deps-test ## only the protocols, monitoring and resources of it, 9 minutes: bench/SERVING.md
 	@tools/install-deps.sh bench
@@ -284,7 +288,12 @@ bench-shards: plugin deps-test ## only the shards of it, 10 minutes: bench/SHARD
 bench-analytics: all deps-test ## only the queries beside DuckDB of it, 20 minutes: bench/ANALYTICS.md
 	@tools/install-deps.sh bench
 	$(NINJA) -C $(BUILD) bench/tpch_data
-	bench/analytics.py $(BUILD) $(BENCH)
+	bench/analytics.py $(BUILD) $(KEPT_DATA) $(BENCH)
+
+bench-large: all deps-test ## only TPC-H at scale 10 with a pool of 2 GB of it, 12 minutes: bench/LARGE.md
+	@tools/install-deps.sh bench
+	$(NINJA) -C $(BUILD) bench/tpch_data
+	bench/large.py $(BUILD) $(KEPT_DATA) $(BENCH)
 
 oracle: deps-test ## the SQL and isolation tests against PostgreSQL 15: it must agree with every answer
 	tools/oracle.sh sh -c 'tools/slt.py --host "$$PGHOST" --port "$$PGPORT" --quiet tests/sql'

@@ -7,6 +7,7 @@ A run with --only or --queries prints its tables and leaves the report as it is.
 next run. The exit status tells whether answers differ.
 """
 import argparse
+import concurrent.futures
 import contextlib
 import os
 import pathlib
@@ -94,10 +95,12 @@ class Ours(RustDB):
 
 def load_tpch(ours: Ours, duck: DuckDB, build: pathlib.Path, size: float, files: str) -> None:
     subprocess.run([build / "bench/tpch_data", str(size), files], check=True)
-    tpch.load(ours, files)
-    for table, columns in tpch.TABLES.items():  # DuckDB would use no key, and loads faster without
-        duck.query(f"create table {table} ({re.sub(r', primary key .*| primary key', '', columns)}); "
-                   f"copy {table} from '{files}/{table}.txt' {TEXT_FORMAT}")
+    with concurrent.futures.ThreadPoolExecutor(1) as pool:
+        loading = pool.submit(tpch.load, ours, files)
+        for table, columns in tpch.TABLES.items():  # DuckDB would use no key, and loads faster without
+            duck.query(f"create table {table} ({re.sub(r', primary key .*| primary key', '', columns)}); "
+                       f"copy {table} from '{files}/{table}.txt' {TEXT_FORMAT}")
+        loading.result()
 
 
 def load_generated(ours: Ours, duck: DuckDB, name: str, size: float, files: str) -> None:

@@ -316,7 +316,10 @@ class Results:
     def __init__(self, path, program, size):
         self.path = path
         self.program = hashlib.sha256(pathlib.Path(program).read_bytes()).hexdigest()[:12]
-        self.commit = subprocess.run(["git", "-C", HERE, "describe", "--always", "--dirty"], capture_output=True, text=True, check=False).stdout.strip()
+        self.commit = subprocess.run(["git", "-C", HERE, "describe", "--always"], capture_output=True, text=True, check=False).stdout.strip()
+        changed = subprocess.run(["git", "-C", HERE, "diff", "--name-only", "HEAD", "--", ":/", ":!*.md", ":!*.svg"],
+                                 capture_output=True, check=False).stdout  # the reports of this run do not count
+        self.commit += "-dirty" if changed else ""
         kept = json.loads(path.read_text(encoding="utf-8")) if path.exists() else {}
         self.size = vars(size)
         self.cases = kept["cases"] if kept.get("size") == self.size else {}
