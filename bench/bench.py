@@ -40,7 +40,7 @@ HERE = pathlib.Path(__file__).resolve().parent
 class Size:
     """How much is done of everything."""
     rounds: int = 5
-    seconds: int = 8
+    seconds: int = 5
     accounts: int = 50  # scale of pgbench's own tables
     warehouses: int = 4
     tpch: str = "1"
