@@ -49,9 +49,10 @@ enum { OWNED = 1u << 0 };
 
 /* See K4 in worker.c. */
 typedef enum Seat {
-    SEAT_NONE, /* parked, or runs without one */
-    SEAT_HELD, /* nobody can take it away */
-    SEAT_LENT, /* he runs a connection, and can lose it */
+    SEAT_NONE,     /* parked, or runs without one */
+    SEAT_HELD,     /* nobody can take it away */
+    SEAT_LENT,     /* he runs a connection, and can lose it */
+    SEAT_RELIEVED, /* the same, while another worker takes his batch (K5) */
 } Seat;
 
 struct Worker {
@@ -62,11 +63,12 @@ struct Worker {
     _Atomic uint32_t parked;  /* 1 while parked */
     _Atomic bool ended;
     _Atomic Seat seat;
-    uint32_t seat_at;      /* index in Server.seated; under queue_lock */
-    _Atomic uint32_t runs; /* rises with each connection he runs */
-    uint32_t runs_seen;    /* by the watch; under queue_lock */
-    bool has_more;         /* there was more in the batch when this run began */
-    bool timed;            /* a statement runs, since since_us */
+    uint32_t seat_at;        /* index in Server.seated; under queue_lock */
+    _Atomic uint32_t runs;   /* rises with each connection he runs */
+    uint32_t runs_seen;      /* by the watch; under queue_lock */
+    uint32_t neighbour_runs; /* those of the next seated worker, at the last look */
+    bool has_more;           /* there was more in the batch when this run began */
+    bool timed;              /* a statement runs, since since_us */
     int64_t since_us;
     Connection *first, *last;          /* the batch */
     Connection *followers[EVENTS_MAX]; /* woken by the running turn; they join the batch when it has ended */
@@ -118,14 +120,14 @@ struct Server {
     NetPoller poller;
     Listeners listen;
     _Atomic bool listeners_taken; /* by server_take_listeners */
-    _Atomic bool accept_paused; /* no descriptors: tried again by the clock */
+    _Atomic bool accept_paused;   /* no descriptors: tried again by the clock */
 
     Mutex table; /* down to `tls` */
     Connection **blocks;
     uint32_t n_blocks, blocks_max;
     Connection *free_slots;
     uint32_t connections;                     /* slots in use */
-    uint32_t relayed; /* of those */
+    uint32_t relayed;                         /* of those */
     uint32_t tasks;                           /* of those */
     Connection *waiting_first, *waiting_last; /* tasks that wait for a place */
     uint32_t sessions;                        /* counted against max_connections */

@@ -19,6 +19,7 @@
  *  K3  Only a SEATED worker has a batch: nothing in it would be run while he waits for a seat. So gather runs no statement.
  *  K4  The batch is the worker's own while his seat is SEAT_HELD. While he runs a connection it is SEAT_LENT, and whoever changes that to
  *      SEAT_NONE under queue_lock has both, seat and batch. The worker then looks at his batch no more until he took queue_lock for a new seat.
+ *  K5  SEAT_RELIEVED comes from SEAT_LENT and goes back to it within one hold of queue_lock. Whoever set it has the batch, but not the seat.
  */
 #include <limits.h>
 
@@ -289,7 +290,7 @@ void worker_wait_begin(void *owner)
     if (waits_for_row(c)) {
         throttle_wait_begin(&c->server->throttle, &c->throttle);
     }
-    if (seat_of(w) == SEAT_LENT) {
+    if (seat_of(w) != SEAT_NONE) { /* K5 */
         leave_seat(w);
     }
 }
@@ -371,6 +372,25 @@ static void give_up_surplus_seat(Worker *w)
     send_help(s, h);
 }
 
+/*
+ * The kernel may have taken the next worker off his processor, for milliseconds. If he has begun no connection since our last look,
+ * the rest of his batch becomes ours. He keeps his seat, so no thread is woken.
+ */
+static void relieve_neighbour_locked(Worker *w)
+{
+    const Server *s = w->server;
+    ASSERT(w->first == NULL);
+    Worker *other = s->seated[(w->seat_at + 1) % s->n_seated];
+    uint32_t runs = atomic_load_explicit(&other->runs, memory_order_relaxed); /* relaxed: a hint */
+    if (runs == w->neighbour_runs && take_lent_seat(other, SEAT_RELIEVED)) {
+        w->first = other->first;
+        w->last = other->last;
+        other->first = other->last = NULL;
+        atomic_store_explicit(&other->seat, SEAT_LENT, memory_order_release); /* K4 */
+    }
+    w->neighbour_runs = runs;
+}
+
 /* Fills the batch: what is ready now, or, if nothing is queued, what comes next. */
 static void gather(Worker *w)
 {
@@ -383,7 +403,8 @@ static void gather(Worker *w)
         give_up_surplus_seat(w);
         return;
     }
-    bool wait = s->queue_first == NULL && !atomic_load_explicit(&s->stopping, memory_order_relaxed);
+    relieve_neighbour_locked(w);
+    bool wait = w->first == NULL && s->queue_first == NULL && !atomic_load_explicit(&s->stopping, memory_order_relaxed);
     s->polling += wait;
     mutex_unlock(&s->queue_lock);
     err_reuse(&w->scratch.err);
@@ -447,6 +468,20 @@ static bool get_seat(Worker *w)
     return seat_of(w) == SEAT_HELD;
 }
 
+static bool take_seat_back(Worker *w)
+{
+    if (take_lent_seat(w, SEAT_HELD)) {
+        return true;
+    }
+    if (seat_of(w) == SEAT_NONE) {
+        return false;
+    }
+    mutex_lock(&w->server->queue_lock); /* K5 */
+    bool taken = take_lent_seat(w, SEAT_HELD);
+    mutex_unlock(&w->server->queue_lock);
+    return taken;
+}
+
 /* Runs one connection; meanwhile the rest of the batch can be taken away, with the seat. */
 static void run_lent(Worker *w, Connection *c)
 {
@@ -455,7 +490,7 @@ static void run_lent(Worker *w, Connection *c)
     atomic_store_explicit(&w->seat, SEAT_LENT, memory_order_release); /* K4 */
     connection_run(w, c);
     os_stack_release();
-    if (!take_lent_seat(w, SEAT_HELD)) {
+    if (!take_seat_back(w)) {
         worker_queue_followers(w);
     }
     for (uint32_t i = 0; i < w->n_followers; i++) {
