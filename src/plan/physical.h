@@ -246,7 +246,8 @@ typedef struct PhysicalWindow {
 } PhysicalWindow;
 
 typedef struct PhysicalSort {
-    PhysicalExprs keys; /* over the child's chunk; MERGE_APPEND: over the node's own columns, which either child has too */
+    PhysicalExprs
+        keys; /* over the child's chunk; MERGE_APPEND: over the node's own columns, which either child has too */
     const PhysicalSortKey *order;
     uint32_t n_presorted; /* SORT: the rows come in the order of so many keys, and are sorted a few groups at a time */
     /* Only the first `limit + offset` rows are wanted (expressions of the LIMIT above, over nothing); n 0 = all. */
@@ -309,11 +310,11 @@ typedef struct PhysicalModify {
     PhysicalExprs checks;    /* CHECK conditions over the row; check_names[i] */
     const char *const *check_names;
     const struct LogicalCheck *logical_checks; /* what each of them is */
-    uint32_t view_checks;    /* from this one on they are the CHECK OPTION of the views named */
-    LogicalColumns system;   /* system columns of the row */
+    uint32_t view_checks;                      /* from this one on they are the CHECK OPTION of the views named */
+    LogicalColumns system;                     /* system columns of the row */
     PhysicalExprs returning; /* over [the row, the child's columns, `system`]; these are the node's output */
     bool old_row;            /* UPDATE, DELETE: something names columns of the row that are not set: fetch them */
-    const PhysicalConflict *conflict; /* NULL = none */
+    const PhysicalConflict *conflict;  /* NULL = none */
     const struct Hierarchy *hierarchy; /* the tables that get the rows; NULL = `relation` alone */
 } PhysicalModify;
 
@@ -490,6 +491,8 @@ extern const PlanSettings plan_settings_default;
 typedef struct PlanStatistics {
     void *arg;
     void (*relation)(void *arg, const CatRelation *r, double *out_pages, double *out_rows);
+    /* The share of its pages that a look-up must rebuild from their encoded form. NULL = none. */
+    double (*rebuilt_share)(void *arg, const CatRelation *r);
     /* What ANALYZE found about a column, valid until the plan is made. NULL = nothing, or no such function. */
     const struct CatStatistics *(*column)(void *arg, const CatRelation *r, int16_t attnum);
     /* The same about its columns together (CREATE STATISTICS). */

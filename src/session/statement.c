@@ -367,6 +367,12 @@ static void relation_size(void *arg, const CatRelation *r, double *out_pages, do
     *out_rows = pages * density;
 }
 
+static double rebuilt_share(void *arg, const CatRelation *r)
+{
+    (void)arg;
+    return r->table == NULL ? 0 : object_rebuilt_share(txn_table_object(r->table));
+}
+
 /* What the planner asks about columns, and what came of it. */
 typedef struct Asked {
     Session *s;
@@ -421,6 +427,7 @@ static Status plan_rows(Session *s, const LogicalStatement *l, SplitRows rows, c
     const PlanStatistics statistics = {
         .arg = &asked,
         .relation = relation_size,
+        .rebuilt_share = rebuilt_share,
         .column = column_statistics,
         .joint = joint_statistics,
         .facts = &s->facts,
@@ -576,7 +583,8 @@ Status plan_with_params(Session *s, const Statement *st, const ExprParam *params
     for (uint32_t i = 0; i < l->n_params; i++) {
         types[i] = type_declared(&l->params[i]);
     }
-    const PlanFor use = {.params = params, .cursor = st->is_cursor, .prepared = !(*io_plan)->has_variables && st->analysed};
+    const PlanFor use = {
+        .params = params, .cursor = st->is_cursor, .prepared = !(*io_plan)->has_variables && st->analysed};
     TRY(new_plan(s, st->tree, st->source->text, types, l->n_params, &use, &p));
     plan_drop(s, *io_plan);
     *io_plan = p;
@@ -694,7 +702,8 @@ static Status refuse_policies(Session *s, const CatRelation *rel)
     const Status st = err_set(&s->error, ST_INSUFFICIENT_PRIVILEGE,
                               "query would be affected by row-level security policy for table \"%s\"", rel->name);
     if (rel->force_row_security && rel->owner == s->role) {
-        err_hint(&s->error, "To disable the policy for the table's owner, use ALTER TABLE NO FORCE ROW LEVEL SECURITY.");
+        err_hint(&s->error,
+                 "To disable the policy for the table's owner, use ALTER TABLE NO FORCE ROW LEVEL SECURITY.");
     }
     return st;
 }

@@ -32,7 +32,7 @@ enum {
     REDO_OBJECT_HEADER = 2, /* initialises a header page */
     REDO_OBJECT_MAP = 3,    /* changes a header, map or directory page */
     REDO_OBJECT_USER = 4,
-    REDO_PAGE_LOST = 5, /* damage.c */
+    REDO_PAGE_LOST = 5,    /* damage.c */
     REDO_EXTENT_GROUP = 6, /* this and the next three: frozen/ */
     REDO_GROUP_PAGE = 7,
     REDO_GROUP_PARTS = 8,
@@ -250,9 +250,10 @@ struct StoreObject {
     Mutex grow_mutex;             /* RANK_OBJECT_GROW: one growth at a time */
     Mutex freeze_mutex;           /* RANK_OBJECT_LOAD: one at a time changes its row groups */
     _Atomic bool is_dropped;
-    SpinLock lock;                /* RANK_OBJECT: all below */
+    SpinLock lock; /* RANK_OBJECT: all below */
     bool may_freeze, starts_with_extent;
     uint32_t group_pages;
+    uint32_t frozen_pages;
     uint64_t group_pages_as_of; /* Frozen.group_changes + 1 when they were counted */
     uint32_t n_singles;
     PageId singles[SINGLES_MAX];
@@ -353,12 +354,12 @@ typedef struct Restartpoint {
 
 /* All zero at the start. */
 typedef struct Following {
-    _Atomic bool ended;        /* it is the leader now */
-    _Atomic bool throttled;    /* store_set_throttle */
-    _Atomic bool restart_due;  /* `restart` is newer than the control file; changes under job_mutex */
-    Restartpoint restart;      /* the last that was replayed; guarded by job_mutex */
-    _Atomic uint64_t position; /* no record before it is left to replay */
-    uint32_t file_extents;     /* recovery: the file has at least so many */
+    _Atomic bool ended;           /* it is the leader now */
+    _Atomic bool throttled;       /* store_set_throttle */
+    _Atomic bool restart_due;     /* `restart` is newer than the control file; changes under job_mutex */
+    Restartpoint restart;         /* the last that was replayed; guarded by job_mutex */
+    _Atomic uint64_t position;    /* no record before it is left to replay */
+    uint32_t file_extents;        /* recovery: the file has at least so many */
     struct LookAhead *look_ahead; /* replay's own; NULL until its first miss */
 } Following;
 
@@ -375,10 +376,10 @@ struct Store {
     File *data;
     File *lock_file;
     Epoch *epoch;
-    _Atomic int status;        /* StoreStatus */
-    _Atomic bool read_only;    /* the data file failed */
-    SpinLock error_lock;       /* RANK_LEAF */
-    Error error;               /* of the failure; guarded by error_lock */
+    _Atomic int status;                                /* StoreStatus */
+    _Atomic bool read_only;                            /* the data file failed */
+    SpinLock error_lock;                               /* RANK_LEAF */
+    Error error;                                       /* of the failure; guarded by error_lock */
     _Atomic uint64_t refused_for_space, damaged_reads; /* health.h */
     BufPool pool;
     Wal *wal;
@@ -411,8 +412,8 @@ struct Store {
     _Atomic int64_t checkpoint_every_us;
     _Atomic bool log_checkpoints;
     _Atomic int64_t write_behind_us; /* store_set_delays */
-    _Atomic bool stop;                            /* set under job_mutex */
-    _Atomic bool threads_running;                 /* changes only while one thread uses the store */
+    _Atomic bool stop;               /* set under job_mutex */
+    _Atomic bool threads_running;    /* changes only while one thread uses the store */
     _Atomic uint64_t last_checkpoint_lsn;
     _Atomic uint64_t last_checkpoint_segment; /* where the log was at its begin */
     _Atomic int64_t last_checkpoint_us;
@@ -508,7 +509,7 @@ void strategy_note_batch_locked(Store *s); /* a batch has succeeded; caller hold
 
 /* store_wal.c: the store as the owner of its log */
 STATUS store_wal_new(Ctx *cx, Store *s);
-void store_wal_identify(Store *s); /* tells the log what the control file says about it */
+void store_wal_identify(Store *s);              /* tells the log what the control file says about it */
 WalSpace wal_take(StoreOp *op, uint32_t bytes); /* from the operation's admission */
 
 /* wal_end.c */

@@ -236,6 +236,17 @@ def repair_keeps_frozen_rows():
         assert_sound(s)
 
 
+def a_frozen_table_beyond_the_pool_is_scanned_sooner():
+    def plan(s, keys):
+        return str(rows(s, f"explain select note from t join generate_series(1, {keys}) i on id = i * 100"))
+    with server.Server(PROGRAM, *NEVER, "--set", "buffer_pool_size=8MB") as s:
+        rows(s, TABLE.replace("60000", "200000"))
+        rows(s, "analyze t")
+        assert "t_pkey" in plan(s, 300)
+        freeze(s)
+        assert "Seq Scan on t" in plan(s, 301) and "t_pkey" in plan(s, 3)
+
+
 def error_of(s, sql):
     try:
         rows(s, sql)
@@ -261,4 +272,5 @@ def followers_freeze_and_thaw_with_the_leader():
 tap.run(cold_rows_shrink_by_themselves_and_stay_the_same, old_rows_do_not_depend_on_the_log,
         frozen_rows_change_as_others_do, extremes_and_the_newest_rows_are_found_without_reading_all,
         frozen_rows_are_counted_with_changed_ones, a_cursor_outlives_its_row_groups, a_backup_has_the_frozen_rows,
-        repair_keeps_frozen_rows, followers_freeze_and_thaw_with_the_leader)
+        repair_keeps_frozen_rows, a_frozen_table_beyond_the_pool_is_scanned_sooner,
+        followers_freeze_and_thaw_with_the_leader)

@@ -347,6 +347,9 @@ static Status plan_scan(Planner *p, const Rel *r, const Exprs *conds, PlanOrder 
     *out = (Scan){.p = p, .r = r, .relation = r->l->u.scan.relation, .conds = placed};
     out->order = order != NULL && order->n > 0 ? order : NULL;
     plan_table_size(p, out->relation, &out->pages, &out->rows);
+    if (p->statistics != NULL && p->statistics->rebuilt_share != NULL) {
+        out->rebuilt = p->statistics->rebuilt_share(p->statistics->arg, out->relation);
+    }
     TRY(count_calls(out, conds, order));
     for (uint32_t i = 0; i < conds->n; i++) {
         TRY(place_condition(p, r, conds->v[i], placed, out_never));

@@ -21,6 +21,7 @@ typedef struct Scan {
     const Exprs *conds; /* placed; all must hold */
     PlanOrder *order;   /* wanted by a sort above; NULL = any */
     double pages, rows; /* of the table */
+    double rebuilt;     /* the share of the pages that a look-up must rebuild */
     double rows_out;    /* after all conditions */
     double width;
     ColumnId *ids;      /* by attribute: its ColumnId + 1; 0 = not read */
@@ -79,6 +80,8 @@ STATUS scan_make_bounds(Planner *p, const Match *m, PhysicalScan *io);
 double scan_page_fetches(double pages, double n, double loops);
 /* Of a page of the table or an index that is read at random. */
 double scan_page_cost(const Scan *s);
+/* What a page of the table costs more when an address leads to it, and not a scan. */
+double scan_rebuild_cost(const Scan *s);
 /* What it costs to take `entries` TIDs out of a B+tree of about as many entries as the table has rows. */
 PhysicalCost scan_tree_cost(const Scan *s, double entries);
 /* What a scan costs more under SERIALIZABLE when no key bounds it. */

@@ -26,7 +26,7 @@ static double fetch_cost(const Scan *s, double rows)
     const PlanSettings *c = s->p->settings;
     const double pages = scan_page_fetches(s->pages, rows, fmax(1, s->p->loops));
     const double near = pages < 2 ? 0 : sqrt(pages / s->pages);
-    return pages * (scan_page_cost(s) - (scan_page_cost(s) - c->seq_page_cost) * near) +
+    return pages * (scan_page_cost(s) - (scan_page_cost(s) - c->seq_page_cost) * near + scan_rebuild_cost(s)) +
            rows * (FETCH_TUPLES * c->cpu_tuple_cost + s->conds->n * c->cpu_operator_cost);
 }
 

@@ -243,15 +243,23 @@ double scan_page_cost(const Scan *s)
                                                        : c->random_page_cost;
 }
 
+/* A look-up decodes all columns of a frozen page. A scan reads a few of them, for 64 pages at once, and keeps no page in the pool. */
+double scan_rebuild_cost(const Scan *s)
+{
+    enum { REBUILD_PAGES = 100 };
+    return s->rebuilt * REBUILD_PAGES * s->p->settings->seq_page_cost;
+}
+
 /* Reading the pages of an index's rows: at random, one after the other, or in between, as the order of keys is that of the rows. */
 static double cost_rows_pages(const Scan *s, const Match *m, double rows, double loops)
 {
     const PlanSettings *c = s->p->settings;
     ColumnId first = m->keys[0] == NULL ? s->ids[m->index->columns[0].attnum] : 0;
-    double at_random = scan_page_fetches(s->pages, rows, loops) * scan_page_cost(s);
+    const double rebuild = scan_rebuild_cost(s), page = scan_page_cost(s) + rebuild;
+    double at_random = scan_page_fetches(s->pages, rows, loops) * page;
     double pages = ceil(m->part * s->pages);
-    double in_order = loops > 1 ? scan_page_fetches(s->pages, pages, loops) * scan_page_cost(s)
-                                : c->random_page_cost + (pages - 1) * c->seq_page_cost;
+    double in_order = loops > 1 ? scan_page_fetches(s->pages, pages, loops) * page
+                                : c->random_page_cost + (pages - 1) * c->seq_page_cost + pages * rebuild;
     double correlation = m->one_row || first == 0 ? 0 : cost_correlation(s->p, first - 1);
     correlation *= m->index->n_keys > 1 ? 0.75 : 1;
     return at_random + correlation * correlation * (in_order - at_random);

@@ -55,26 +55,47 @@ FrozenCounts object_frozen_counts(StoreObject *o)
     return counts;
 }
 
-uint32_t object_plain_pages(StoreObject *o)
+/* As they were when a row group last got or lost a page. */
+static FrozenCounts recent_counts_locked(StoreObject *o)
 {
     Space *sp = &o->store->space;
+    spin_lock(&sp->lock);
+    const uint64_t changes = sp->frozen.group_changes + 1;
+    spin_unlock(&sp->lock);
+    if (o->group_pages_as_of != changes) {
+        const FrozenCounts counts = count_locked(o);
+        o->group_pages_as_of = changes;
+        o->group_pages = counts.group_pages;
+        o->frozen_pages = counts.frozen_pages;
+    }
+    return (FrozenCounts){.frozen_pages = o->frozen_pages, .group_pages = o->group_pages};
+}
+
+uint32_t object_plain_pages(StoreObject *o)
+{
     const uint32_t pages = object_page_count(o);
     if (pages <= SINGLES_MAX) {
         return pages;
     }
     spin_lock(&o->lock);
-    spin_lock(&sp->lock);
-    const uint64_t changes = sp->frozen.group_changes + 1;
-    spin_unlock(&sp->lock);
-    if (o->group_pages_as_of != changes) {
-        o->group_pages_as_of = changes;
-        o->group_pages = count_locked(o).group_pages;
-    }
     /* With few extents, what is not used yet would count for much. */
     const uint32_t unused = o->starts_with_extent ? SINGLES_MAX - o->n_singles + o->n_free : 0;
-    const uint32_t others = o->group_pages + unused;
+    const uint32_t others = recent_counts_locked(o).group_pages + unused;
     spin_unlock(&o->lock);
     return pages > others ? pages - others : 0;
+}
+
+double object_rebuilt_share(StoreObject *o)
+{
+    const double pages = object_page_count(o);
+    const double frames = pool_frames(&o->store->pool);
+    if (pages <= frames) {
+        return 0;
+    }
+    spin_lock(&o->lock);
+    const FrozenCounts counts = recent_counts_locked(o);
+    spin_unlock(&o->lock);
+    return counts.frozen_pages / pages * (1 - frames / pages);
 }
 
 /* ---- which objects ---- */
