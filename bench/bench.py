@@ -363,10 +363,15 @@ def main():
     p.add_argument("--only", help="measure only the cases whose names contain this, anew")
     p.add_argument("--quick", action="store_true", help="little of everything, to try the benchmark")
     p.add_argument("--brief", action="store_true", help="with --only: fewer turns on less data, printed")
+    p.add_argument("--turns", type=int, help="of each case on each system; the default is 5")
     options = p.parse_args()
     if options.brief and (options.quick or options.only is None):
         p.error("--brief needs --only, and excludes --quick")
     size, kept = (QUICK, "bench-quick.json") if options.quick else (BRIEF, "bench-brief.json") if options.brief else (Size(), "bench.json")
+    if options.turns is not None:
+        if options.turns < 1:
+            p.error("--turns must be at least 1")
+        size.rounds = options.turns
     build = pathlib.Path(options.build).resolve()
     os.sched_setaffinity(0, sorted(os.sched_getaffinity(0))[:2])  # for all that is started here: servers and clients
     results = Results(build / kept, build / "rustdb", size)
