@@ -259,8 +259,8 @@ KEPT_DATA = $(if $(KEEP),--keep "$(KEEP)")
 bench: plugin deps-test ## beside PostgreSQL 15, SQLite and DuckDB, in turns, two hours: bench/REPORT.md; BENCH="--quick" or "--only TEXT" for less
 	@tools/install-deps.sh bench
 	$(NINJA) -C $(BUILD) bench/embedded bench/tpch_data
-	$(if $(BENCH),,bench/large.py $(BUILD) $(KEPT_DATA) && bench/analytics.py $(BUILD) $(KEPT_DATA) && bench/bulk.py $(BUILD))
 	bench/bench.py $(BUILD) $(if $(TURNS),--turns $(TURNS)) $(BENCH)
+	$(if $(BENCH),,bench/large.py $(BUILD) $(KEPT_DATA) && bench/analytics.py $(BUILD) $(KEPT_DATA) && bench/bulk.py $(BUILD))
 	$(if $(BENCH),,bench/serving.py $(BUILD) && bench/features.py $(BUILD) && bench/history.py $(BUILD))
 	$(if $(BENCH),,bench/replicas.py $(BUILD) && bench/shards.py $(BUILD))
 

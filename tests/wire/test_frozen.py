@@ -245,6 +245,7 @@ def a_frozen_table_beyond_the_pool_is_scanned_sooner():
         assert "t_pkey" in plan(s, 300)
         freeze(s)
         assert "Seq Scan on t" in plan(s, 301) and "t_pkey" in plan(s, 3)
+        assert "t_pkey" in str(rows(s, "explain delete from t using generate_series(1, 300) i where id = i * 100"))
 
 
 def error_of(s, sql):

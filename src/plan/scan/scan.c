@@ -347,7 +347,8 @@ static Status plan_scan(Planner *p, const Rel *r, const Exprs *conds, PlanOrder 
     *out = (Scan){.p = p, .r = r, .relation = r->l->u.scan.relation, .conds = placed};
     out->order = order != NULL && order->n > 0 ? order : NULL;
     plan_table_size(p, out->relation, &out->pages, &out->rows);
-    if (p->statistics != NULL && p->statistics->rebuilt_share != NULL) {
+    /* The pages of rows that are changed are rebuilt, however they were found. */
+    if (p->statistics != NULL && p->statistics->rebuilt_share != NULL && !is_changed(r->l)) {
         out->rebuilt = p->statistics->rebuilt_share(p->statistics->arg, out->relation);
     }
     TRY(count_calls(out, conds, order));

@@ -87,7 +87,7 @@ uint32_t object_plain_pages(StoreObject *o)
 
 double object_rebuilt_share(StoreObject *o)
 {
-    const double pages = object_page_count(o);
+    const double pages = object_plain_pages(o);
     const double frames = pool_frames(&o->store->pool);
     if (pages <= frames) {
         return 0;
