@@ -68,9 +68,9 @@ select code, class, sum(price), sum(price) * 100 / sum(sum(price)) over (partiti
 with monthly as (select brand, store_id, year, month, sum(price) as total, avg(sum(price)) over (partition by brand, store_id,
   year) as usual, rank() over (partition by brand, store_id order by year, month) as n from store_sales join days on day_id =
   sold_on join items using (item_id) where month_number between 11 and 24 group by 1, 2, 3, 4) select m.brand, m.store_id,
-  m.month, m.total, b.total, a.total from monthly m, monthly b, monthly a where (m.brand, m.store_id, m.n) = (b.brand, b.store_id,
-  b.n + 1) and (m.brand, m.store_id, m.n) = (a.brand, a.store_id, a.n - 1) and m.year = 2021 and m.total > 1.1 * m.usual order by
-  m.total desc, 1, 2, 3 limit 100;
+  m.month, m.total, b.total, a.total from monthly m, monthly b, monthly a where m.brand = b.brand and m.store_id = b.store_id and
+  m.n = b.n + 1 and m.brand = a.brand and m.store_id = a.store_id and m.n = a.n - 1 and m.year = 2021 and m.total > 1.1 * m.usual
+  order by m.total desc, 1, 2, 3 limit 100;
 -- Q19
 with web as (select item_id, sold_on, sum(sum(price)) over (partition by item_id order by sold_on) as so_far from web_sales where
   sold_on between 365 and 729 group by 1, 2), shop as (select item_id, sold_on, sum(sum(price)) over (partition by item_id order
