@@ -77,13 +77,21 @@ static unsigned char_bytes_checked(const char *p, size_t len)
     return n;
 }
 
+static inline uint64_t or_of_words(const char *p)
+{
+    return load_u64(p) | load_u64(p + 8) | load_u64(p + 16) | load_u64(p + 24);
+}
+
 bool utf8_valid(const char *p, size_t len, size_t *out_bad_offset)
 {
     const uint64_t high_bits = UINT64_C(0x8080808080808080);
     size_t i = 0;
     while (i < len) {
-        if (len - i >= 8 && (load_u64(p + i) & high_bits) == 0) { /* eight ASCII characters at once */
+        if (len - i >= 8 && (load_u64(p + i) & high_bits) == 0) { /* eight ASCII characters at once, then 32 */
             i += 8;
+            while (len - i >= 32 && (or_of_words(p + i) & high_bits) == 0) {
+                i += 32;
+            }
             continue;
         }
         if (len >= 8 && len - i < 8 && (load_u64(p + len - 8) & high_bits) == 0) {

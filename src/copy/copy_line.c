@@ -6,6 +6,14 @@
  */
 #include "copy/copy_int.h"
 
+/* Bit 7 of each byte of the word that is `c`. */
+static inline uint64_t bytes_equal(uint64_t word, char c)
+{
+    const uint64_t low7 = UINT64_C(0x7f7f7f7f7f7f7f7f);
+    uint64_t x = word ^ (low7 / 0x7f * (uint8_t)c);
+    return ~(((x & low7) + low7) | x | low7);
+}
+
 /* ---- ends of lines ---- */
 
 static Status stray(CopyLines *l, const char *what, const char *escape)
@@ -93,6 +101,20 @@ static size_t next_special(const char *p, size_t at, size_t len)
     return cr != NULL ? (size_t)(cr - p) : end;
 }
 
+/* Passes over bytes that change nothing in the scan of a CSV line, but not over the last one. */
+static size_t skip_ordinary(const CopyOptions *o, const char *p, size_t at, size_t len)
+{
+    for (; len - at > 8; at += 8) {
+        const uint64_t word = load_u64(p + at);
+        const uint64_t found = bytes_equal(word, o->quote) | bytes_equal(word, o->escape) | bytes_equal(word, '\n') |
+                               bytes_equal(word, '\r');
+        if (found != 0) {
+            return at + (size_t)__builtin_ctzll(found) / 8;
+        }
+    }
+    return at;
+}
+
 /* CSV: likewise outside of quotes, whose state it keeps. A backslash counts at the start of a line only. */
 static size_t next_special_csv(CopyLines *l, const char *p, size_t len)
 {
@@ -100,6 +122,9 @@ static size_t next_special_csv(CopyLines *l, const char *p, size_t len)
     char quote = l->o->quote, escape = l->o->escape == quote ? '\0' : l->o->escape;
     char counted = l->eol == COPY_EOL_LF ? '\n' : '\r';
     for (size_t i = s->at; i < len; i++) {
+        if (i > 0 && !s->after_escape) {
+            i = skip_ordinary(l->o, p, i, len);
+        }
         char c = p[i];
         if (s->in_quote && escape != '\0' && c == escape) {
             s->after_escape = !s->after_escape;
@@ -222,35 +247,42 @@ static uint32_t escaped_fields(const CopyOptions *o, Str line, char *scratch, Co
     }
 }
 
-/* Bit 7 of each byte of the word that is `c`. */
-static inline uint64_t bytes_equal(uint64_t word, char c)
+/* Bit i: byte i of the word is `c`. */
+static inline uint64_t places_of(uint64_t word, char c)
 {
-    const uint64_t low7 = UINT64_C(0x7f7f7f7f7f7f7f7f);
-    uint64_t x = word ^ (low7 / 0x7f * (uint8_t)c);
-    return ~(((x & low7) + low7) | x | low7);
+    return (bytes_equal(word, c) >> 7) * UINT64_C(0x0102040810204080) >> 56;
 }
 
-/* Eight bytes at a time: fields are mostly short. */
+/* Bit i: a field ends at p[i], for the first 64 of the line's `left` bytes. The line ends like a field. */
+static inline uint64_t field_ends(const char *p, size_t left, char delimiter)
+{
+    const size_t n = left < 64 ? left : 64;
+    uint64_t ends = 0;
+    size_t at = 0;
+    for (; at + 8 <= n; at += 8) {
+        ends |= places_of(load_u64(p + at), delimiter) << at;
+    }
+    if (left < 64) {
+        const uint64_t last = UINT64_C(1) << left;
+        ends = ((ends | places_of(load_few(p + at, left - at), delimiter) << at) & (last - 1)) | last;
+    }
+    return ends;
+}
+
+/* Fields are mostly short, so the ends of many are found without a branch that depends on them. */
 static uint32_t plain_fields(const CopyOptions *o, Str line, CopyField *fields, uint32_t max)
 {
+    const Str null = o->null;
+    const char delimiter = o->delimiter;
     size_t from = 0;
     uint32_t n = 0;
-    for (size_t at = 0; at <= line.len; at += 8) {
-        size_t left = line.len - at;
-        uint64_t found;
-        if (LIKELY(left >= 8)) {
-            found = bytes_equal(load_u64(line.p + at), o->delimiter);
-        } else { /* the line ends like a field */
-            uint64_t word = 0;
-            memcpy(&word, line.p + at, left);
-            found = bytes_equal(word, o->delimiter) & ((UINT64_C(1) << (8 * left)) - 1);
-            found |= UINT64_C(0x80) << (8 * left);
-        }
-        for (; found != 0; found &= found - 1, n++) {
-            size_t end = at + (size_t)__builtin_ctzll(found) / 8;
+    for (size_t at = 0; at <= line.len; at += 64) {
+        for (uint64_t ends = field_ends(line.p + at, line.len - at, delimiter); ends != 0; ends &= ends - 1, n++) {
+            const size_t end = at + (size_t)__builtin_ctzll(ends);
+            const Str text = {line.p + from, end - from};
             if (n < max) {
-                Str text = {line.p + from, end - from};
-                fields[n].text = str_eq(text, o->null) ? (Str){0} : text;
+                const bool may_be_null = text.len == 0 || null.len == 0 || text.p[0] == null.p[0];
+                fields[n].text = may_be_null && str_eq(text, null) ? (Str){0} : text;
             }
             from = end + 1;
         }
@@ -312,7 +344,9 @@ uint32_t copy_line_fields(const CopyLines *l, Str line, bool has_backslash, char
 {
     *out_unterminated = false;
     if (l->o->format == COPY_CSV) {
-        return csv_fields(l->o, line, scratch, fields, max, out_unterminated);
+        const bool is_plain = line.len > 0 && memchr(line.p, l->o->quote, line.len) == NULL;
+        return is_plain ? plain_fields(l->o, line, fields, max)
+                        : csv_fields(l->o, line, scratch, fields, max, out_unterminated);
     }
     return has_backslash ? escaped_fields(l->o, line, scratch, fields, max) : plain_fields(l->o, line, fields, max);
 }

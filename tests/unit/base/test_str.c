@@ -96,6 +96,15 @@ static void the_first_bad_byte_is_named(void **state)
     assert_int_equal(bad, 10);
     assert_false(utf8_valid("ab\xe2\x82", 4, &bad));
     assert_int_equal(bad, 2);
+    char text[120];
+    for (size_t len = 1; len <= sizeof text; len++) {
+        for (size_t at = 0; at < len; at++) {
+            memset(text, 'a', len);
+            text[at] = '\xff';
+            assert_false(utf8_valid(text, len, &bad));
+            assert_int_equal(bad, at);
+        }
+    }
 }
 
 static void clipping_and_counting_respect_characters(void **state)

@@ -131,12 +131,63 @@ static void portions_do_not_matter(void **state)
     }
 }
 
+/* Appends a field of letters; in CSV it may be quoted, around what would end it. An empty one is NULL there. */
+static void add_random_field(const CopyOptions *o, Rng *rng, char *data, char *want)
+{
+    const bool is_csv = o->format == COPY_CSV, is_quoted = is_csv && rng_below(rng, 8) == 0;
+    const size_t len = rng_below(rng, 2) == 0 ? rng_below(rng, 3) : rng_below(rng, 70);
+    data += strlen(data);
+    want += strlen(want);
+    data = stpcpy(data, is_quoted ? "\"" : "");
+    want = stpcpy(want, is_csv && !is_quoted && len == 0 ? "<NULL" : "<");
+    for (size_t i = 0; i < len; i++) {
+        const char c = "ab-N\x80,\n\""[rng_below(rng, is_quoted ? 8 : 5)];
+        if (c == '"') {
+            *data++ = o->escape;
+        }
+        *data++ = *want++ = c;
+    }
+    (void)stpcpy(data, is_quoted ? "\"" : "");
+    (void)stpcpy(want, ">");
+}
+
+static void append(char *text, char c)
+{
+    const size_t len = strlen(text);
+    text[len] = c;
+    text[len + 1] = '\0';
+}
+
+/* Lines are searched 8 and 64 bytes at a time: a field may end at any place in them. */
+static void long_lines(void **state)
+{
+    CopyOptions options[] = {text_options, csv_options, csv_options};
+    Rng rng;
+    (void)state;
+    options[2].escape = '\\';
+    rng_seed(&rng, 11);
+    for (unsigned round = 0; round < 20000; round++) {
+        const CopyOptions *o = &options[round % ARRAY_LEN(options)];
+        char data[OUT_BYTES] = "", want[OUT_BYTES] = "", got[OUT_BYTES];
+        for (unsigned line = 0; line < 2; line++) {
+            for (size_t left = 1 + rng_below(&rng, FIELDS); left > 0; left--) {
+                add_random_field(o, &rng, data, want);
+                append(data, (char)(left > 1 ? o->delimiter : '\n'));
+            }
+            append(want, ';');
+        }
+        read_lines(o, data, strlen(data), rng_below(&rng, strlen(data) + 1), got);
+        assert_string_equal(got, want);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(text_lines),
         cmocka_unit_test(csv_lines),
         cmocka_unit_test(portions_do_not_matter),
+        cmocka_unit_test(long_lines),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
