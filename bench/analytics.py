@@ -9,6 +9,7 @@ next run. The exit status tells whether answers differ.
 import argparse
 import concurrent.futures
 import contextlib
+import functools
 import os
 import pathlib
 import re
@@ -17,7 +18,7 @@ import subprocess
 import sys
 import tempfile
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass
 
 import tpch
@@ -143,24 +144,33 @@ class Timing:
     two: float
 
 
-def median_of(run: Callable[[], Answer | None], rounds: int) -> Answer:
-    """After a run that is not counted. A query that takes too long counts as the limit, and has no rows."""
-    answers = []
+def medians_of(runs: Sequence[Callable[[], Answer | None]], rounds: int) -> list[Answer]:
+    """The runs take turns, so that a change of the machine's speed meets them alike. The first round is not counted.
+
+    If a query takes too long, all count as the limit, and have no rows.
+    """
+    answers: list[list[Answer]] = [[] for _ in runs]
     for _ in range(rounds + 1):
-        if (answer := run()) is None:
-            return Answer([], QUERY_SECONDS_MAX, QUERY_SECONDS_MAX)
-        answers.append(answer)
-    return Answer(answers[0].rows, statistics.median(a.seconds for a in answers[1:]),
-                  max(statistics.median(a.cpu for a in answers[1:]), 1e-4))
+        for run, its in zip(runs, answers):
+            if (answer := run()) is None:
+                return [Answer([], QUERY_SECONDS_MAX, QUERY_SECONDS_MAX) for _ in runs]
+            its.append(answer)
+    return [Answer(its[0].rows, statistics.median(a.seconds for a in its[1:]),
+                   max(statistics.median(a.cpu for a in its[1:]), 1e-4)) for its in answers]
+
+
+def median_of(run: Callable[[], Answer | None], rounds: int) -> Answer:
+    return medians_of([run], rounds)[0]
 
 
 def measure(ours: Ours, duck: DuckDB, sql: str, options: argparse.Namespace) -> tuple[Timing, Timing, str]:
-    def both(threads: int) -> tuple[Answer, Answer]:
+    def of_duckdb(threads: int) -> Answer:  # not in turns, because the setting restarts its threads
         duck.query(f"set threads = {threads}")
-        return (median_of(lambda: ours.query(sql, threads), options.rounds),
-                median_of(lambda: duck.query(sql), options.rounds))
-    a, b = both(1)
-    a2, b2 = (a, b) if options.one_thread else both(2)
+        return median_of(lambda: duck.query(sql), options.rounds)
+    counts = (1,) if options.one_thread else (1, 2)
+    mine = medians_of([functools.partial(ours.query, sql, threads) for threads in counts], options.rounds)
+    theirs = [of_duckdb(threads) for threads in counts]
+    a, a2, b, b2 = mine[0], mine[-1], theirs[0], theirs[-1]
     remark = ("not done" if QUERY_SECONDS_MAX in (a.seconds, a2.seconds)
               else "" if agree(a.rows, b.rows) and agree(a2.rows, b.rows) else "**differs**")
     return Timing(a.cpu, a.seconds, a2.seconds), Timing(b.cpu, b.seconds, b2.seconds), remark
@@ -205,7 +215,7 @@ def main() -> int:
     p.add_argument("--only", action="append", choices=[suite.name for suite in SUITES])
     p.add_argument("--queries", default="", help="names with commas")
     p.add_argument("--size", type=float, default=1, help="1 is TPC-H's scale 1, 10 million hits and 3 million sales")
-    p.add_argument("--rounds", type=int, default=3)
+    p.add_argument("--rounds", type=int, default=9)
     p.add_argument("--one-thread", action="store_true", help="leave out the runs on two threads")
     p.add_argument("--keep", type=pathlib.Path)
     p.add_argument("--set", action="append", default=[], metavar="NAME=VALUE", help="a setting of the server")
@@ -227,9 +237,9 @@ def main() -> int:
             f"TPC-H has scale {options.size:g}, the web log {ROWS['weblog'] * options.size:,.0f} rows, and the "
             f"largest table of the star schema {ROWS['star'] * options.size:,.0f}.",
             (f"Figures are medians of {options.rounds} runs" if options.rounds > 1 else "Each figure is of one run")
-            + " on warm caches. The serial share follows from the speed-up",
-            "on two threads by Amdahl's law. The speed-ups at 16 and 64 processors are computed from it, not measured,",
-            "and ignore memory bandwidth.",
+            + " on warm caches; RustDB's on one thread and on two take turns.",
+            "The serial share follows from the speed-up on two threads by Amdahl's law.",
+            "The speed-ups at 16 and 64 processors are computed from it, not measured, and ignore memory bandwidth.",
             "", *lines]), encoding="utf-8")
     return int(any("differs" in line for line in lines))
 
