@@ -285,7 +285,7 @@ bench-shards: plugin deps-test ## only the shards of it, 10 minutes: bench/SHARD
 	$(NINJA) -C $(BUILD) bench/tpch_data
 	bench/shards.py $(BUILD) $(BENCH)
 
-bench-analytics: all deps-test ## only the queries beside DuckDB of it, 20 minutes: bench/ANALYTICS.md
+bench-analytics: all deps-test ## only the queries beside DuckDB of it, 15 minutes: bench/ANALYTICS.md
 	@tools/install-deps.sh bench
 	$(NINJA) -C $(BUILD) bench/tpch_data
 	bench/analytics.py $(BUILD) $(KEPT_DATA) $(BENCH)
